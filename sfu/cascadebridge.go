@@ -25,6 +25,8 @@ type Member struct {
 	Tracks  []MemberTrack
 	// Unconfirmed marks a member whose node has not confirmed all changes. The Bridge only stores it.
 	Unconfirmed bool `json:",omitempty"`
+	// Conference is the ID of the conference on Node that has the endpoint. The Bridge only stores it.
+	Conference string `json:",omitempty"`
 }
 
 // MemberTrack describes a publication of a Member.

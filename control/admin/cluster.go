@@ -48,6 +48,8 @@ type Node struct {
 	StandbySessions int     `json:"standbySessions" doc:"Media sessions for which it is the hot standby."`
 	MaxSessions     int     `json:"maxSessions"`
 	CPU             float64 `json:"cpu" doc:"Utilization of its media threads, from 0 to 1."`
+
+	StrandedClients int `json:"strandedClients,omitempty" doc:"Set while clients cannot reach its media port: the number of clients whose ICE checks fail here and succeed on another node. It then gets no meetings, unless no other node can take them."`
 }
 
 // ClusterStatus is one node's view of its cluster.

@@ -113,6 +113,13 @@ groups:
         annotations:
           summary: "Meetings would not survive the loss of a node."
           description: "sotto doctor names what is missing."
+      - alert: SottoNodeUnreachableForClients
+        expr: max_over_time(sotto_cluster_stranded_clients[2m]) > 0
+        for: 3m
+        labels: {severity: critical}
+        annotations:
+          summary: "Clients cannot reach the media port of a node, although they reach other nodes."
+          description: "Meetings avoid the node. Check its public address, uplink and firewall."
       - alert: SottoNodeCertificateExpiring
         expr: sotto_cluster_certificate_expiry_timestamp_seconds - time() < 14 * 86400
         labels: {severity: warning}

@@ -250,6 +250,23 @@ tests:
     alert_rule_test:
       - alertname: SottoClusterNotRedundant
         eval_time: 30m
+  - name: SottoNodeUnreachableForClients
+    interval: 1m
+    input_series:
+      - {series: 'sotto_cluster_stranded_clients', values: '2x40'}
+    alert_rule_test:
+      - alertname: SottoNodeUnreachableForClients
+        eval_time: 30m
+        exp_alerts:
+          - exp_labels: {severity: critical}
+            exp_annotations: {summary: "Clients cannot reach the media port of a node, although they reach other nodes.", description: "Meetings avoid the node. Check its public address, uplink and firewall."}
+  - name: SottoNodeUnreachableForClients is quiet
+    interval: 1m
+    input_series:
+      - {series: 'sotto_cluster_stranded_clients', values: '0x40'}
+    alert_rule_test:
+      - alertname: SottoNodeUnreachableForClients
+        eval_time: 30m
   - name: SottoNodeCertificateExpiring
     interval: 1m
     input_series:

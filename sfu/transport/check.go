@@ -92,6 +92,7 @@ func (s *Session) transmit(p *path, g *generation, now int64) {
 	m.commit(b.End(g.remoteKey, true), p.addr)
 	m.counters.Checks++
 
+	p.sent = now
 	t.tries++
 	t.next = now + t.wait
 	switch {

@@ -37,6 +37,8 @@ func Settled(s *Session) bool {
 type Standby struct {
 	s     *Session
 	owner ownerPath
+
+	offered bool // it was a standby before the client connected, so the first offer had its candidate
 }
 
 // ownerPath is the path that the owner of a session has selected.
@@ -58,6 +60,7 @@ func NewStandby(m *Mux, c Checkpoint, now int64) (*Standby, error) {
 	}
 	b := &Standby{s: s}
 	b.noteOwner(s)
+	b.offered = !b.owner.connected
 	s.forget()
 	s.standBy()
 	if _, err := m.admit(s); err != nil {

@@ -62,7 +62,7 @@ http {
  * Starts the nodes, nginx and then the browsers, because Chromium aborts its requests when an interface appears. `call` sends a request
  * to internal/tests/clustertest/rig. With `services`, the nodes run a KMS, and with `pair` there are two; only Chromium starts then.
  */
-async function startCluster(t, config = '', { services = false, pair = false } = {}) {
+async function startCluster(t, config = '', { services = false, pair = false, onlyChromium = services || pair } = {}) {
   const rig = spawn(rigBinary, [process.env.SOTTO_BIN ?? join(root, 'bin/sotto'), config, String(services)], {
     env: { ...process.env, SOTTO_BENCH_NAMESPACE: '1', RIG_PAIR: String(pair) }, stdio: ['pipe', 'pipe', 'inherit'], // run.mjs has set up the namespace
   })
@@ -96,7 +96,7 @@ async function startCluster(t, config = '', { services = false, pair = false } =
     await once(socket, 'connect')
     return socket.destroy()
   })
-  ;[cr, ff] = await Promise.all([chromium(), services || pair ? undefined : firefox()])
+  ;[cr, ff] = await Promise.all([chromium(), onlyChromium ? undefined : firefox()])
   return cluster
 }
 
@@ -288,22 +288,88 @@ test('browsers on three nodes share an encrypted meeting through the loss of the
   await checkMedia(people)
   assert.deepEqual(await identities(), before)
 
+  await awaitProtectedEdges(cluster)
   await cluster.call('kill', { node: edge })
-  await until('Cy has rejoined', async () => {
-    const { me, media } = await people[2].state()
-    return me && me !== before[2] && media === 'connected'
-  })
-  await sameSecurityCode(people)
+  await until('Cy has left the edge', async () => (await nodesInUse())[2] !== edge)
   await checkMedia(people)
 
   await cluster.call('start', { node: edge })
   await cluster.call('protected', { node: owner })
-  const rejoined = await identities()
+  await awaitProtectedEdges(cluster)
   await cluster.call('kill', { node: owner })
   await findOwner(cluster, room)
   await checkMedia(people)
-  assert.deepEqual(await identities(), rejoined)
-  assert.deepEqual(rejoined.slice(0, 2), before.slice(0, 2))
+  assert.deepEqual(await identities(), before)
+  cluster.passed = true
+})
+
+async function awaitProtectedEdges(cluster) {
+  for (const node of Object.keys(cluster.nodes)) {
+    const read = (name) => cluster.call('metric', { node, text: `sotto_cluster_${name}` })
+    await until(`the edges on ${node} are protected`, async () => await read('protected_edges') === await read('edges'))
+  }
+}
+
+async function findMediaNode(cluster, person) {
+  const pair = await selectedPair(person)
+  return Object.keys(cluster.nodes).find((node) => cluster.nodes[node].address === pair?.remote)
+}
+
+/** Injects a fault into the media node of the last person, checks that the meeting continues unchanged, and logs the gaps. */
+async function surviveFault(t, cluster, people, fault) {
+  const describe = async () => [await sameSecurityCode(people), ...await Promise.all(people.map(async (p) => (await p.state()).me))]
+  const [before, node] = [await describe(), await findMediaNode(cluster, people.at(-1))]
+  await Promise.all(people.map((p) => p.do(() => {
+    const last = new Map()
+    window.gaps = { audio: 0, video: 0 }
+    setInterval(() => {
+      for (const receiver of window.sotto.pc.getReceivers()) {
+        const [{ kind }, at] = [receiver.track, receiver.getSynchronizationSources()[0]?.timestamp]
+        window.gaps[kind] = Math.max(window.gaps[kind], Math.round(at - last.get(receiver)) || 0)
+        last.set(receiver, at)
+      }
+    }, 20)
+  })))
+  const sent = await chatDuring(people, fault, async () => {
+    await cluster.call(fault, { node })
+    await until(`media has left ${node}`, async () => ![node, undefined].includes(await findMediaNode(cluster, people.at(-1))))
+    await checkMedia(people)
+  })
+  for (const p of people) {
+    await until(`${p.name} has every chat message`, async () => (await p.state()).chat.length === sent.flat().length)
+    t.diagnostic(`longest gaps of ${p.name} in ms: ${JSON.stringify(await p.do(() => window.gaps))}`)
+  }
+  assert.deepEqual(await describe(), before)
+  return node
+}
+
+test('Chromium keeps its session when its edge loses power', { skip: unless('cluster'), timeout }, async (t) => {
+  const cluster = await startCluster(t, 'cluster.cascade_threshold = 1', { onlyChromium: true })
+  const room = await cluster.call('open')
+  const people = [await joinBrowser(cr, cluster, room, 'Ann', 523), await joinBrowser(cr, cluster, room, 'Ben', 784)]
+  await checkMedia(people)
+  await awaitProtectedEdges(cluster)
+  assert.notEqual(await findOwner(cluster, room), await surviveFault(t, cluster, people, 'power-off'))
+  cluster.passed = true
+})
+
+test('Chromium leaves the nodes that it cannot reach, in a new meeting and in a running one', { skip: unless('cluster'), timeout }, async (t) => {
+  const cluster = await startCluster(t, '', { onlyChromium: true })
+  const room = await cluster.call('open')
+  const awaitVerdict = (node, out) => until(`${node} is ${out ? 'out of' : 'in'} service`, async () => await cluster.call('metric', { node, text: 'sotto_cluster_stranded_clients' }) > 0 === out)
+  const nodes = Object.keys(cluster.nodes)
+  for (const node of nodes) await cluster.call('cut-from-clients', { node }) // the owner is not known yet
+  const joining = Promise.all([joinBrowser(cr, cluster, room, 'Ann', 523), joinBrowser(cr, cluster, room, 'Ben', 784)])
+  const first = await findOwner(cluster, room)
+  for (const node of nodes.filter((name) => name !== first)) await cluster.call('filter', { node, text: '-F' })
+  const people = await joining
+  await checkMedia(people)
+  await awaitVerdict(first, true)
+  await cluster.call('filter', { node: first, text: '-F' })
+  await awaitVerdict(first, false)
+
+  await cluster.call('protected', { node: await findOwner(cluster, room) })
+  await awaitVerdict(await surviveFault(t, cluster, people, 'cut-from-clients'), true)
   cluster.passed = true
 })
 

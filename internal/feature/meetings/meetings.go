@@ -102,7 +102,10 @@ func Open(cfg Config) (_ *Meetings, err error) {
 		return nil, err
 	}
 	if cfg.Routing != nil {
-		m.Cascade = cascade.New(media, cascade.Config{Links: cfg.Routing.Links, Members: cfg.Routing.Members, Pins: cfg.Routing.Pins, Threshold: cfg.Settings.Cluster.CascadeThreshold, Log: cfg.Log})
+		m.Cascade = cascade.New(media, cascade.Config{
+			Links: cfg.Routing.Links, Members: cfg.Routing.Members, Pins: cfg.Routing.Pins, Detours: cfg.Routing.Detours(),
+			Threshold: cfg.Settings.Cluster.CascadeThreshold, Log: cfg.Log,
+		})
 		signals.Media = m.Cascade
 	}
 	if r := cfg.Settings.Recording; r.Enabled {

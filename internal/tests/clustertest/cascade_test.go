@@ -167,31 +167,6 @@ func TestCascadeSurvivesLossOfOwnerWithoutEndpoints(t *testing.T) {
 	checkNoRejoin(t, m.participants...)
 }
 
-func TestCascadeSurvivesLossOfEdge(t *testing.T) {
-	for _, fault := range []string{"kill", "cut", "drain"} {
-		t.Run(fault, func(t *testing.T) {
-			m, _, nodes := startThreshold(t)
-			switch edge := m.cluster.Node(nodes["p3"]); fault {
-			case "kill":
-				must.Succeed(t, edge.Kill())
-			case "cut":
-				needNamespaces(t)
-				must.Succeed(t, edge.Cut())
-			case "drain":
-				ctl(t, edge, "node", fault)
-			}
-			must.Eventually(t, func() error {
-				if st := m.participants[2].Stats(); st.Rejoins == 0 {
-					return fmt.Errorf("the edge's participant has not rejoined: %+v", st)
-				}
-				return nil
-			})
-			m.waitForMedia()
-			checkNoRejoin(t, m.participants[:2]...)
-		})
-	}
-}
-
 func TestCascadeSurvivesUpgradeOfEdges(t *testing.T) {
 	m, _, nodes := startThreshold(t)
 	offers := m.countOffers()

@@ -10,6 +10,7 @@ import (
 
 	"github.com/sotto-edge/sotto/cmd/internal/ctl"
 	"github.com/sotto-edge/sotto/control/admin"
+	"github.com/sotto-edge/sotto/internal/feature/cluster/member"
 )
 
 // Node is `sotto ctl node`.
@@ -38,7 +39,13 @@ func printNodes(w io.Writer, nodes []admin.Node) {
 		if n.WitnessOnly {
 			n.State += " (witness)"
 		}
+		if n.StrandedClients > 0 {
+			n.State += " (unreachable for clients)"
+		}
 		fmt.Fprintf(w, "%s\t%s\t%s\t%s\t%s\t%s\t%s\n", n.Name, n.State, cmp.Or(n.Address, "-"), cmp.Or(n.Region, "-"), cmp.Or(n.Zone, "-"), load, cmp.Or(n.Version, "-"))
+	}
+	for _, line := range member.CheckReachability(nodes) {
+		fmt.Fprintf(w, "\nWarning: %s.\nTo do: %s.\n", line.Found, line.Do)
 	}
 }
 

@@ -9,7 +9,8 @@
 // Guarantees:
 //   - Commands and events are delivered in order and once, also across a reconnect.
 //   - No call of an endpoint waits longer than two seconds for an edge.
-//   - When an edge is lost or drains, its participants' sessions end so that their clients rejoin.
+//   - When an edge is lost or drains, its standby continues its endpoints. If it has none, their
+//     sessions end so that their clients rejoin.
 //   - Close returns after all goroutines have exited.
 package cascade
 
@@ -29,7 +30,10 @@ import (
 
 	"github.com/sotto-edge/sotto/internal/feature/cluster/link"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/node"
+	"github.com/sotto-edge/sotto/internal/feature/cluster/placement"
+	"github.com/sotto-edge/sotto/internal/feature/cluster/replica"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/residency"
+	"github.com/sotto-edge/sotto/internal/rpc"
 	"github.com/sotto-edge/sotto/internal/sfu/trunk"
 	"github.com/sotto-edge/sotto/sfu"
 	"github.com/sotto-edge/sotto/signaling"
@@ -37,7 +41,7 @@ import (
 
 // edgePrefix starts the ID of a conference that this node serves as an edge. It is separate from
 // the room's conference, because the node can also be the meeting's standby or its next owner.
-const edgePrefix = "cascade/"
+const edgePrefix = replica.EdgePrefix
 
 // IsEdgeConference reports whether an sfu conference is part of a meeting that is owned elsewhere.
 func IsEdgeConference(id string) bool { return strings.HasPrefix(id, edgePrefix) }
@@ -57,6 +61,7 @@ type Config struct {
 	// placed on other nodes. 0 keeps all endpoints on the owner; the node still serves as an edge.
 	Threshold int
 	Log       *slog.Logger
+	Detours   *placement.Detours // may be nil
 }
 
 // Media implements signaling.Media for a node of a cluster.
@@ -70,6 +75,8 @@ type Media struct {
 	trunks   trunkKeys
 	edge     edgeServer
 	counters counters
+
+	replicate func(context.Context, replica.Meeting) // nil: edge conferences have no standby
 
 	ctx     context.Context // ends with Close
 	cancel  context.CancelFunc
@@ -114,8 +121,16 @@ func (m *Media) Start() {
 	m.cascade = sfu.NewCascade(m.Node, string(m.self))
 	m.listen(controlProtocol, m.edge.serve)
 	m.listen(trunkProtocol, m.trunks.serve)
+	m.cfg.Links.Handle("POST "+relocationPath, rpc.NewHandler(rpc.Server{MaxRequestBytes: maxRelocationBytes}, m.followRelocation))
 	m.spawn(m.trunks.expireKeys)
 }
+
+// ReplicateEdges reports each edge conference to open, which is replica.Manager.Open. Call it before
+// the links are served.
+func (m *Media) ReplicateEdges(open func(context.Context, replica.Meeting)) { m.replicate = open }
+
+// ListContacts describes the connectivity of all clients of this node.
+func (m *Media) ListContacts() []sfu.Contact { return m.cascade.ListContacts() }
 
 // Close stops all control connections. The edges of this node's meetings wait for another owner.
 func (m *Media) Close() {
@@ -279,7 +294,7 @@ func (m *Media) Inspect(ctx context.Context) (infos []sfu.ConferenceInfo) {
 }
 
 type counters struct {
-	remoteJoins, fallbacks, reconnects, edgesLost, evictions, trunkOutages atomic.Uint64
+	remoteJoins, fallbacks, reconnects, edgeMoves, edgesLost, evictions, trunkOutages atomic.Uint64
 }
 
 // Stats are the metrics of a Media.
@@ -290,8 +305,9 @@ type Stats struct {
 	RemoteJoins     uint64      `metric:"remote_joins_total" help:"Endpoints placed on an edge."`
 	Fallbacks       uint64      `metric:"fallbacks_total" help:"Endpoints placed on the owner because the chosen edge failed."`
 	Reconnects      uint64      `metric:"reconnects_total" help:"Control connections to edges that were re-established."`
+	EdgeMoves       uint64      `metric:"edge_moves_total" help:"Edges of a meeting that continued on another node after a failure or a drain."`
 	EdgesLost       uint64      `metric:"edges_lost_total" help:"Edges of a meeting that were given up."`
-	Evictions       uint64      `metric:"evictions_total" help:"Participants told to rejoin because their edge was lost or is draining."`
+	Evictions       uint64      `metric:"evictions_total" help:"Participants told to rejoin because their edge was lost or drained without a standby."`
 	TrunkOutages    uint64      `metric:"trunk_outages_total" help:"Times that a node left requests for tracks unanswered for a second."`
 	Trunk           trunk.Stats `metric:"trunk"`
 }
@@ -301,7 +317,7 @@ func (m *Media) Stats(ctx context.Context) (st Stats, err error) {
 	c := &m.counters
 	st = Stats{
 		RemoteJoins: c.remoteJoins.Load(), Fallbacks: c.fallbacks.Load(), Reconnects: c.reconnects.Load(),
-		EdgesLost: c.edgesLost.Load(), Evictions: c.evictions.Load(), TrunkOutages: c.trunkOutages.Load(),
+		EdgeMoves: c.edgeMoves.Load(), EdgesLost: c.edgesLost.Load(), Evictions: c.evictions.Load(), TrunkOutages: c.trunkOutages.Load(),
 	}
 	st.EdgeConferences, st.EdgeEndpoints = m.edge.count()
 	m.mu.Lock()

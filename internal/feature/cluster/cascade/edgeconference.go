@@ -18,16 +18,22 @@ type edgeConference struct {
 	media  *Media
 	id     string
 	bridge *sfu.Bridge
+	moves  uint64 // how often it has been activated from a checkpoint
 
 	connections chan edgeConnection
-	ended       chan struct{} // capacity 1; signalled by opEnd
-	freezes     chan chan<- edgeFreeze
-	exported    chan struct{} // capacity 1; signalled by sfu.EventExported
-	closed      chan struct{}
+	ended       chan struct{}  // capacity 1; signalled by opEnd
+	pending     chan struct{}  // capacity 1; a checkpoint is due
+	exported    chan edgeState // capacity 1; filled at sfu.EventExported
+	done        chan struct{}  // the conference has ended or left this node
+	closed      chan struct{}  // after done, when the server has forgotten it
 
-	session sessionID // used by runConference only
+	// lifecycle serializes replication with a change of the session and the closing of done. It is
+	// taken first.
+	lifecycle sync.Mutex
 
-	mu        sync.Mutex // guards what reportEvent uses; only the command handler writes endpoints
+	mu        sync.Mutex // guards what events use; only the command handler writes endpoints
+	session   sessionID
+	holding   bool
 	stream    *stream[report, command]
 	endpoints map[sfu.ParticipantID]*edgeEndpoint
 }
@@ -44,14 +50,20 @@ func newEdgeConference(m *Media, id string, bridge *sfu.Bridge) *edgeConference 
 	return &edgeConference{
 		media: m, id: id, bridge: bridge, endpoints: make(map[sfu.ParticipantID]*edgeEndpoint),
 		connections: make(chan edgeConnection), ended: make(chan struct{}, 1), closed: make(chan struct{}),
-		freezes: make(chan chan<- edgeFreeze), exported: make(chan struct{}, 1),
+		pending: make(chan struct{}, 1), exported: make(chan edgeState, 1), done: make(chan struct{}),
+		stream: newStream[report, command](),
 	}
 }
 
-func (c *edgeConference) setStream(s *stream[report, command]) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	c.stream = s
+// startSession replaces the control stream. No connection is running.
+func (c *edgeConference) startSession(id sessionID) {
+	_ = c.useConference(func(*sfu.Conference) error {
+		c.mu.Lock()
+		defer c.mu.Unlock()
+		c.session, c.stream = id, newStream[report, command]()
+		c.stream.setHolding(c.holding)
+		return nil
+	})
 }
 
 func (c *edgeConference) reportEvent(event sfu.Event) {
@@ -65,6 +77,9 @@ func (c *edgeConference) reportEvent(event sfu.Event) {
 	e.latest = slices.DeleteFunc(e.latest, func(o sfu.Event) bool { return o.Type == event.Type && o.Track == event.Track })
 	e.latest = append(e.latest, event)
 	c.stream.send(report{Event: &event})
+	if event.Type != sfu.EventQuality { // frequent, and can wait for the periodic checkpoint
+		notify(c.pending)
+	}
 }
 
 func (c *edgeConference) handleCommand(ctx context.Context, cmd *command) {
@@ -80,6 +95,7 @@ func (c *edgeConference) handleCommand(ctx context.Context, cmd *command) {
 	if cmd.Call != 0 {
 		c.stream.send(r)
 	}
+	notify(c.pending)
 }
 
 // describe returns a local participant's state, or nil if it has left.
@@ -106,10 +122,7 @@ func (c *edgeConference) execute(ctx context.Context, cmd *command, r *report) e
 	case opRemove:
 		return c.bridge.Remove(cmd.Participant)
 	case opEnd:
-		select {
-		case c.ended <- struct{}{}:
-		default:
-		}
+		notify(c.ended)
 		return nil
 	case opInspect:
 		var err error
@@ -250,6 +263,10 @@ func (e *edgeEndpoint) rollBack(ctx context.Context, m sfu.Member) error {
 }
 
 func (c *edgeConference) close() {
+	_ = c.useConference(func(*sfu.Conference) error {
+		close(c.done)
+		return nil
+	})
 	for _, id := range slices.Collect(maps.Keys(c.endpoints)) {
 		c.closeEndpoint(id)
 	}

@@ -20,9 +20,13 @@ const (
 	edgeTimeout = 10 * time.Second
 	// gossipGrace is how long an edge must be unreachable before gossip's verdict counts. A process
 	// that has just started has not heard from any node yet.
-	gossipGrace    = 2 * time.Second
+	gossipGrace    = 3 * time.Second
 	redialInterval = 50 * time.Millisecond
-	// A draining edge loses evictionBatch participants of a meeting per watchInterval, which spreads
+	// takeoverGrace is how long the standby of an edge that is gone has to announce itself.
+	takeoverGrace = 3 * time.Second
+	// moveTimeout is how long a draining edge has to move its conference.
+	moveTimeout = 30 * time.Second
+	// One that cannot loses evictionBatch participants of a meeting per watchInterval, which spreads
 	// their handshakes and key frames.
 	watchInterval = 250 * time.Millisecond
 	evictionBatch = 10
@@ -33,11 +37,14 @@ var errSessionRefused = errors.New("the edge refused the session")
 // edgeLink is the owner's session with one edge of a meeting.
 type edgeLink struct {
 	meeting *meeting
-	node    node.ID
-	hello   hello // used by run only
+	hello   hello // only run uses its flags
 	stream  *stream[command, report]
 
 	// Guarded by the meeting's lock.
+	node           node.ID
+	moves          uint64 // of the last relocation
+	movable        bool   // a standby may continue the conference
+	redial         func() // ends the current connection or attempt
 	endpoints      map[sfu.ParticipantID]*remoteEndpoint
 	calls          map[uint64]*call
 	lastCall       uint64
@@ -49,6 +56,7 @@ type edgeLink struct {
 func newEdgeLink(mt *meeting, id node.ID, h hello) *edgeLink {
 	return &edgeLink{
 		meeting: mt, node: id, hello: h, stream: newStream[command, report](),
+		movable: h.Existing && isUniqueID(h.Conference), redial: func() {},
 		endpoints: make(map[sfu.ParticipantID]*remoteEndpoint), calls: make(map[uint64]*call),
 	}
 }
@@ -108,17 +116,20 @@ func (l *edgeLink) run(ctx context.Context) {
 	mt.removeEdge(l)
 }
 
-// watch evicts the participants of a draining edge. It returns when the session should end.
+// watch evicts the participants of a draining edge that does not move. It returns when the session
+// should end.
 func (l *edgeLink) watch(ctx context.Context) error {
-	for mt := l.meeting; run.Sleep(ctx, watchInterval); {
-		info, known := mt.media.cfg.Members.Get(l.node)
+	for mt, servingAt := l.meeting, time.Now(); run.Sleep(ctx, watchInterval); {
 		mt.mu.Lock()
+		info, known := mt.media.cfg.Members.Get(l.node)
 		if err := mt.bridge.Err(); err != nil && !l.ending { // the last commands are still delivered
 			mt.mu.Unlock()
 			return err
 		}
 		failed := known && !info.Reachable() && !l.disconnectedAt.IsZero() && time.Since(l.disconnectedAt) > gossipGrace
-		if known && info.State == node.Draining {
+		if info.State != node.Draining && !info.Avoided() {
+			servingAt = time.Now()
+		} else if !l.movable || time.Since(servingAt) > moveTimeout {
 			l.evictBatch()
 		}
 		mt.mu.Unlock()
@@ -141,30 +152,39 @@ func (l *edgeLink) evictBatch() {
 
 func (l *edgeLink) connectRepeatedly(ctx context.Context) error {
 	for connectedAt := time.Now(); ; {
-		conn, err := l.connect(ctx)
+		attempt, cancel := context.WithCancel(ctx)
+		conn, err := l.connect(attempt, cancel)
 		if err == nil {
-			l.setDisconnected(false)
-			err = l.stream.run(ctx, conn, l.handleReport)
+			err = l.stream.run(attempt, conn, l.handleReport)
 			connectedAt = time.Now()
 		}
-		l.setDisconnected(true)
-		var refusal *link.Refusal
-		if errors.Is(err, errSessionRefused) || errors.Is(err, syscall.ECONNREFUSED) || errors.As(err, &refusal) ||
-			l.stream.failure() != nil || time.Since(connectedAt) > edgeTimeout {
-			return err
+		timeout := l.noteFailure(err)
+		if attempt.Err() != nil { // the conference has moved
+			connectedAt, timeout = time.Now(), edgeTimeout
 		}
-		if conn == nil && !run.Sleep(ctx, redialInterval) || ctx.Err() != nil {
+		lost := l.stream.failure() != nil || time.Since(connectedAt) >= timeout
+		if conn == nil && !lost {
+			run.Sleep(attempt, redialInterval)
+		}
+		if cancel(); lost || ctx.Err() != nil {
 			return err
 		}
 	}
 }
 
-func (l *edgeLink) connect(ctx context.Context) (*link.Conn, error) {
-	m := l.meeting.media
-	conn, err := m.dial(ctx, l.node, controlProtocol)
+// connect dials the conference's current node. A relocation calls cancel.
+func (l *edgeLink) connect(ctx context.Context, cancel func()) (*link.Conn, error) {
+	mt, m := l.meeting, l.meeting.media
+	mt.mu.Lock()
+	to := l.node
+	l.redial = cancel
+	mt.mu.Unlock()
+	conn, err := m.dial(ctx, to, controlProtocol)
 	if err != nil {
 		return nil, err
 	}
+	defer context.AfterFunc(ctx, func() { _ = conn.Close() })()
+	l.hello.Resume = l.stream.hasStarted() // before that, a standby may not know the session
 	var w welcome
 	if err = writeHandshake(conn, l.hello); err == nil {
 		err = readHandshake(conn, &w)
@@ -179,18 +199,28 @@ func (l *edgeLink) connect(ctx context.Context) (*link.Conn, error) {
 	if l.hello.Resume {
 		m.counters.reconnects.Add(1)
 	}
-	l.hello.Resume = true
+	mt.mu.Lock()
+	defer mt.mu.Unlock()
+	l.hello.Existing, l.movable, l.moves, l.disconnectedAt = true, w.Movable, max(l.moves, w.Moves), time.Time{}
 	return conn, nil
 }
 
-func (l *edgeLink) setDisconnected(disconnected bool) {
+// noteFailure records the failure of a connection or an attempt, and returns for how long the edge
+// may be disconnected.
+func (l *edgeLink) noteFailure(err error) time.Duration {
 	l.meeting.mu.Lock()
 	defer l.meeting.mu.Unlock()
-	if !disconnected {
-		l.disconnectedAt = time.Time{}
-	} else if l.disconnectedAt.IsZero() {
+	if l.disconnectedAt.IsZero() {
 		l.disconnectedAt = time.Now()
 	}
+	var refusal *link.Refusal
+	switch gone := errors.Is(err, errSessionRefused) || errors.Is(err, syscall.ECONNREFUSED) || errors.As(err, &refusal); {
+	case !gone:
+		return edgeTimeout
+	case l.movable && !l.ending:
+		return takeoverGrace
+	}
+	return 0
 }
 
 func (l *edgeLink) handleReport(r *report) {

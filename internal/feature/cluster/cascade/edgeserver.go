@@ -16,6 +16,7 @@ const orphanTimeout = 30 * time.Second
 var (
 	errUnknownSession = errors.New("unknown session")
 	errStaleSession   = errors.New("a later session has replaced this one")
+	errConferenceGone = errors.New("the conference has left this node")
 	errFrozen         = errors.New("the node is being upgraded")
 )
 
@@ -68,7 +69,7 @@ func (s *edgeServer) openConference(ctx context.Context, h hello) (*edgeConferen
 	if c := s.conferences[h.Conference]; c != nil {
 		return c, nil
 	}
-	if h.Resume || !IsEdgeConference(h.Conference) {
+	if h.Resume || h.Existing || !IsEdgeConference(h.Conference) {
 		return nil, errUnknownSession
 	}
 	bridge, err := s.media.cascade.OpenBridge(ctx, h.Conference)
@@ -77,14 +78,18 @@ func (s *edgeServer) openConference(ctx context.Context, h hello) (*edgeConferen
 	}
 	c := newEdgeConference(s.media, h.Conference, bridge)
 	s.conferences[h.Conference] = c
-	s.media.spawn(func(ctx context.Context) { s.runConference(ctx, c) })
+	s.media.spawn(func(ctx context.Context) {
+		c.startReplication(ctx)
+		s.runConference(ctx, c)
+	})
 	return c, nil
 }
 
 // runConference serves the control connections of a conference, one at a time, until it ends.
 func (s *edgeServer) runConference(ctx context.Context, c *edgeConference) {
 	var running sync.WaitGroup
-	disconnect := func() {}
+	unconnected, disconnect := context.WithCancel(ctx)
+	running.Go(func() { c.announceRelocation(unconnected) })
 	orphaned := time.NewTimer(orphanTimeout)
 	defer func() {
 		disconnect()
@@ -99,10 +104,7 @@ func (s *edgeServer) runConference(ctx context.Context, c *edgeConference) {
 		case next = <-c.connections:
 		case <-c.ended:
 			return
-		case result := <-c.freezes:
-			disconnect()
-			running.Wait()
-			result <- c.freeze(ctx)
+		case <-c.done:
 			return
 		case <-orphaned.C:
 			s.media.log.Warn("cascade: no owner, closing the meeting on this edge", "conference", c.id)
@@ -111,16 +113,15 @@ func (s *edgeServer) runConference(ctx context.Context, c *edgeConference) {
 			return
 		}
 		order := next.hello.Session.compare(c.session)
-		if order < 0 || next.hello.Resume && (order > 0 || c.stream == nil) {
+		if order < 0 || next.hello.Resume && order > 0 {
 			next.done <- errors.Join(errStaleSession, writeHandshake(next.conn, welcome{Refusal: errStaleSession.Error()}))
 			continue
 		}
 		disconnect()
 		running.Wait()
 		orphaned.Stop()
-		if order > 0 || c.stream == nil {
-			c.session = next.hello.Session
-			c.setStream(newStream[report, command]())
+		if order > 0 {
+			c.startSession(next.hello.Session)
 			select {
 			case <-c.ended: // by the session that is now replaced
 			default:
@@ -129,12 +130,13 @@ func (s *edgeServer) runConference(ctx context.Context, c *edgeConference) {
 		connected, cancel := context.WithCancel(ctx)
 		disconnect = cancel
 		running.Go(func() {
-			err := writeHandshake(next.conn, welcome{})
+			err := writeHandshake(next.conn, welcome{Movable: c.Movable(), Moves: c.moves})
 			if err == nil {
 				err = c.stream.run(connected, next.conn, func(cmd *command) { c.handleCommand(ctx, cmd) })
 			}
 			orphaned.Reset(orphanTimeout)
 			next.done <- err
+			c.announceRelocation(connected) // the next owner may know only its previous node
 		})
 	}
 }
@@ -142,7 +144,9 @@ func (s *edgeServer) runConference(ctx context.Context, c *edgeConference) {
 func (s *edgeServer) removeConference(c *edgeConference) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	delete(s.conferences, c.id)
+	if s.conferences[c.id] == c {
+		delete(s.conferences, c.id)
+	}
 	close(c.closed)
 }
 
@@ -156,10 +160,9 @@ func (s *edgeServer) reportEvent(e sfu.Event) {
 	case isEndpointEvent(e.Type):
 		c.reportEvent(e)
 	case e.Type == sfu.EventExported:
-		select {
-		case c.exported <- struct{}{}:
-		default:
-		}
+		c.captureState()
+	case e.Type == sfu.EventChanged:
+		notify(c.pending)
 	}
 }
 

@@ -1,9 +1,10 @@
 package cascade
 
 import (
+	"cmp"
 	"context"
 	"errors"
-	"fmt"
+	"slices"
 	"sync"
 
 	"github.com/sotto-edge/sotto/internal/feature/cluster/node"
@@ -22,14 +23,14 @@ type meeting struct {
 	room   string
 	bridge *sfu.Bridge
 
-	mu       sync.Mutex // also guards the edges and their endpoints; taken before the conference's lock
-	edges    map[node.ID]*edgeLink
+	mu       sync.Mutex  // also guards the edges and their endpoints; taken before the conference's lock
+	edges    []*edgeLink // a node has several after it has taken over from another
 	sessions uint64
 	closed   bool
 }
 
 func newMeeting(m *Media, room string, bridge *sfu.Bridge) *meeting {
-	return &meeting{media: m, room: room, bridge: bridge, edges: make(map[node.ID]*edgeLink)}
+	return &meeting{media: m, room: room, bridge: bridge}
 }
 
 // join creates an endpoint on an edge.
@@ -39,9 +40,10 @@ func (mt *meeting) join(ctx context.Context, to node.ID, o sfu.JoinOptions) (sig
 		mt.mu.Unlock()
 		return nil, errMeetingClosed
 	}
-	edge, known := mt.edges[to]
+	edge := mt.findEdge(to, "")
+	known := edge != nil
 	if !known {
-		edge = mt.addEdge(to)
+		edge = mt.addEdge(to, "")
 		edge.stream.send(command{Op: opAttach})
 	}
 	e := edge.addEndpoint(o.Participant)
@@ -62,14 +64,27 @@ func (mt *meeting) join(ctx context.Context, to node.ID, o sfu.JoinOptions) (sig
 	return e, nil
 }
 
-// addEdge starts a session with an edge. The meeting's lock is held.
-func (mt *meeting) addEdge(id node.ID) *edgeLink {
+// findEdge returns the session with a conference on a node, or with any if conference is empty. A
+// unique ID matches on every node, because a checkpoint can be from the middle of a move. The
+// meeting's lock is held.
+func (mt *meeting) findEdge(id node.ID, conference string) *edgeLink {
+	for _, l := range mt.edges {
+		if (conference == "" || conference == l.hello.Conference) && (l.node == id || isUniqueID(conference)) {
+			return l
+		}
+	}
+	return nil
+}
+
+// addEdge starts a session with a conference on a node, or with a new one if conference is empty.
+// The meeting's lock is held.
+func (mt *meeting) addEdge(id node.ID, conference string) *edgeLink {
 	instance, epoch := mt.bridge.ID()
 	mt.sessions++
-	edge := newEdgeLink(mt, id, hello{
-		Conference: fmt.Sprintf("%s%016x/%s", edgePrefix, instance, mt.room), Session: sessionID{epoch, mt.sessions},
-	})
-	mt.edges[id] = edge
+	h := hello{Session: sessionID{epoch, mt.sessions}, Existing: conference != ""}
+	h.Conference = cmp.Or(conference, formatUniqueID(instance, h.Session, mt.room))
+	edge := newEdgeLink(mt, id, h)
+	mt.edges = append(mt.edges, edge)
 	mt.media.spawn(edge.run)
 	return edge
 }
@@ -77,9 +92,7 @@ func (mt *meeting) addEdge(id node.ID) *edgeLink {
 // removeEdge forgets an edge, and closes the meeting's cascade with the last one. The meeting's
 // lock is held.
 func (mt *meeting) removeEdge(edge *edgeLink) {
-	if mt.edges[edge.node] == edge {
-		delete(mt.edges, edge.node)
-	}
+	mt.edges = slices.DeleteFunc(mt.edges, func(l *edgeLink) bool { return l == edge })
 	mt.closeIfUnused()
 }
 
@@ -105,12 +118,14 @@ func (mt *meeting) reattach() (endpoints []*remoteEndpoint) {
 	defer mt.mu.Unlock()
 	members, _ := mt.bridge.Members()
 	remotes, _ := mt.bridge.Remotes()
+	instance, _ := mt.bridge.ID()
 	for _, member := range remotes {
-		id := node.ID(member.Node)
-		if mt.edges[id] == nil {
-			mt.addEdge(id)
+		id, conference := node.ID(member.Node), cmp.Or(member.Conference, formatSharedID(instance, mt.room))
+		edge := mt.findEdge(id, conference)
+		if edge == nil {
+			edge = mt.addEdge(id, conference)
 		}
-		e := mt.edges[id].addEndpoint(member.ID)
+		e := edge.addEndpoint(member.ID)
 		e.member, e.circle, e.joined = member, member.Circle, true
 		endpoints = append(endpoints, e)
 		mt.media.trunks.require(&member)
@@ -155,8 +170,8 @@ func (mt *meeting) announceLocal(id sfu.ParticipantID) {
 func (mt *meeting) countRemotes(counts map[node.ID]int) {
 	mt.mu.Lock()
 	defer mt.mu.Unlock()
-	for id, edge := range mt.edges {
-		counts[id] += len(edge.endpoints)
+	for _, edge := range mt.edges {
+		counts[edge.node] += len(edge.endpoints)
 	}
 }
 

@@ -33,6 +33,7 @@ func (m *Media) place(ctx context.Context, room string, o *sfu.JoinOptions) node
 	m.mu.Lock()
 	nodes = slices.DeleteFunc(nodes, func(n node.Info) bool { return n.ID != m.self && time.Since(m.failedAt[n.ID]) < failurePenalty })
 	m.mu.Unlock()
+	nodes = slices.DeleteFunc(nodes, func(n node.Info) bool { return n.ID != m.self && m.cfg.Detours.Avoids(room, n.ID) })
 	return chooseNode(nodes, m.self, cmp.Or(node.Entry(ctx), m.self), counts, m.cfg.Threshold)
 }
 

@@ -17,7 +17,8 @@ const (
 type hello struct {
 	Conference string // ID of the conference on the edge
 	Session    sessionID
-	Resume     bool // the session has been accepted before
+	Resume     bool // the edge has sent or acknowledged messages of this session
+	Existing   bool `json:",omitempty"` // the conference exists, perhaps elsewhere, and must not be created
 }
 
 // sessionID identifies one stream between an owner and an edge. An edge accepts no session that is
@@ -31,6 +32,8 @@ func (s sessionID) compare(o sessionID) int {
 // welcome answers hello.
 type welcome struct {
 	Refusal string `json:",omitempty"`
+	Movable bool   `json:",omitempty"` // a standby may continue the conference
+	Moves   uint64 `json:",omitempty"` // see relocation
 }
 
 // operation is the type of a command.

@@ -118,6 +118,7 @@ func (e *remoteEndpoint) updateMember(m sfu.Member) {
 		return
 	}
 	m.ID, m.Node, m.Circle, m.Unconfirmed = e.id, string(e.edge.node), e.circle, e.overdue > 0
+	m.Conference = e.edge.hello.Conference
 	e.member = m
 	if err := mt.bridge.Set(m); err == nil {
 		mt.media.trunks.require(&m)

@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"io"
 	"net"
+	"slices"
 	"sync"
 	"time"
 )
@@ -75,15 +76,20 @@ func readHandshake(conn net.Conn, v any) error {
 // A stream sends messages of type Out and receives messages of type In, in order and exactly once,
 // over one connection after another.
 type stream[Out, In any] struct {
-	wake chan struct{} // capacity 1
+	wake     chan struct{} // capacity 1
+	handling sync.Mutex    // held from the acceptance of a message until it has been handled
 
 	mu       sync.Mutex
 	unacked  [][]byte // bodies of the messages after acked
 	backlog  int      // their size
 	acked    uint64
 	received uint64
-	err      error // the stream has lost a message and cannot continue
+	err      error        // the stream has lost a message and cannot continue
+	limit    *streamLimit // nil unless output is held
 }
+
+// streamLimit holds the last sequence numbers that a stream may send and acknowledge.
+type streamLimit struct{ seq, ack uint64 }
 
 func newStream[Out, In any]() *stream[Out, In] {
 	return &stream[Out, In]{wake: make(chan struct{}, 1)}
@@ -95,10 +101,10 @@ type streamState struct {
 	Acked, Received uint64
 }
 
-func (s *stream[Out, In]) state() (streamState, error) {
+func (s *stream[Out, In]) state() streamState {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return streamState{s.unacked, s.acked, s.received}, s.err
+	return streamState{slices.Clone(s.unacked), s.acked, s.received}
 }
 
 func restoreStream[Out, In any](st streamState) *stream[Out, In] {
@@ -124,10 +130,59 @@ func (s *stream[Out, In]) send(m Out) {
 		s.unacked, s.backlog = append(s.unacked, body), s.backlog+len(body)
 	}
 	s.mu.Unlock()
+	notify(s.wake)
+}
+
+// notify signals a channel of capacity 1 without blocking.
+func notify(c chan<- struct{}) {
 	select {
-	case s.wake <- struct{}{}:
+	case c <- struct{}{}:
 	default:
 	}
+}
+
+// getLimit returns how far the stream may send and acknowledge. The lock is held.
+func (s *stream[Out, In]) getLimit() streamLimit {
+	if s.limit != nil {
+		return *s.limit
+	}
+	return streamLimit{s.acked + uint64(len(s.unacked)), s.received}
+}
+
+// setHolding sets whether further messages and acknowledgments wait for commit.
+func (s *stream[Out, In]) setHolding(on bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	limit := s.getLimit()
+	if s.limit = nil; on {
+		s.limit = &limit
+	}
+	notify(s.wake)
+}
+
+// commit sends the held output that an earlier state covers.
+func (s *stream[Out, In]) commit(st streamState) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.limit != nil {
+		s.limit = &streamLimit{st.Acked + uint64(len(st.Unacked)), st.Received}
+		notify(s.wake)
+	}
+}
+
+// hasStarted reports whether the other side has sent or acknowledged a message.
+func (s *stream[Out, In]) hasStarted() bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.acked+s.received > 0
+}
+
+// stop makes the stream send and accept nothing more.
+func (s *stream[Out, In]) stop(reason error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.err = reason
+	notify(s.wake)
 }
 
 // failure returns the error after which the stream cannot continue, or nil.
@@ -157,11 +212,12 @@ func (s *stream[Out, In]) write(ctx context.Context, conn net.Conn) error {
 	for written := uint64(0); ; {
 		s.mu.Lock()
 		var out []byte
-		for written = max(written, s.acked); written < s.acked+uint64(len(s.unacked)); written++ {
-			out = frame{written + 1, s.received, s.unacked[written-s.acked]}.appendTo(out)
+		limit := s.getLimit()
+		for written = max(written, s.acked); written < limit.seq; written++ {
+			out = frame{written + 1, limit.ack, s.unacked[written-s.acked]}.appendTo(out)
 		}
 		if out == nil {
-			out = frame{ack: s.received}.appendTo(nil)
+			out = frame{ack: limit.ack}.appendTo(nil)
 		}
 		err := s.err
 		s.mu.Unlock()
@@ -188,12 +244,14 @@ func (s *stream[Out, In]) read(conn net.Conn, handle func(*In)) error {
 		if err != nil {
 			return err
 		}
+		s.handling.Lock()
 		m, err := s.accept(f)
-		if err != nil {
-			return err
-		}
 		if m != nil {
 			handle(m)
+		}
+		s.handling.Unlock()
+		if err != nil {
+			return err
 		}
 	}
 }
@@ -202,6 +260,9 @@ func (s *stream[Out, In]) read(conn net.Conn, handle func(*In)) error {
 func (s *stream[Out, In]) accept(f frame) (*In, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	if s.err != nil {
+		return nil, s.err
+	}
 	if f.ack > s.acked+uint64(len(s.unacked)) || f.seq > s.received+1 {
 		s.err = fmt.Errorf("message %d with acknowledgment %d is out of sequence", f.seq, f.ack)
 		return nil, s.err

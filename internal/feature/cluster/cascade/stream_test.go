@@ -102,7 +102,6 @@ func FuzzCommands(f *testing.F) {
 		must.Succeed(t, err) // the previous input must have left nothing
 		c := newEdgeConference(m, edgePrefix, bridge)
 		defer c.close()
-		c.setStream(newStream[report, command]())
 		for r := bytes.NewReader(input); ; {
 			f, err := readFrame(r)
 			if err != nil {

@@ -82,10 +82,7 @@ func (k *trunkKeys) require(m *sfu.Member) {
 	}
 	if s.neededAt = time.Now(); s.process != m.Process {
 		s.process, s.changedAt = m.Process, s.neededAt
-		select {
-		case s.changed <- struct{}{}:
-		default:
-		}
+		notify(s.changed)
 	}
 }
 

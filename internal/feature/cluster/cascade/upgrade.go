@@ -9,18 +9,20 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/sotto-edge/sotto/internal/feature/cluster/replica"
 	"github.com/sotto-edge/sotto/sfu"
 	"github.com/sotto-edge/sotto/signaling"
 )
 
-// An edge checkpoint moves an edge conference to the next process of the same node. It consists of
-// checkpointPrefix, an edgeState as one line of JSON, and an sfu.Handover. It includes the control
-// stream, so the owner sees nothing but a reconnect.
+// An edge checkpoint moves an edge conference to a standby, or to the next process of the same node.
+// It consists of checkpointPrefix, an edgeState as one line of JSON, and an sfu.Handover. It includes
+// the control stream, so the owner resumes that as after a reconnect.
 const checkpointPrefix = "sotto edge 1\n"
 
 type edgeState struct {
 	Conference string
 	Session    sessionID
+	Moves      uint64 `json:",omitempty"`
 	Stream     streamState
 	Endpoints  map[sfu.ParticipantID]edgeEndpointState
 }
@@ -30,13 +32,16 @@ type edgeEndpointState struct {
 	Latest   []sfu.Event
 }
 
-// edgeFreeze is the result of freezing a conference. Both fields are nil if it had no session.
-type edgeFreeze struct {
-	checkpoint []byte
-	err        error
+func encodeCheckpoint(state []byte, h sfu.Handover) []byte {
+	return slices.Concat([]byte(checkpointPrefix), state, []byte("\n"), h.Expose())
 }
 
-// IsEdgeCheckpoint reports whether b is a result of FreezeEdges.
+func splitCheckpoint(b []byte) (state []byte, h sfu.Handover) {
+	state, handover, _ := bytes.Cut(bytes.TrimPrefix(b, []byte(checkpointPrefix)), []byte("\n"))
+	return state, sfu.NewHandover(handover)
+}
+
+// IsEdgeCheckpoint reports whether b is an edge checkpoint.
 func IsEdgeCheckpoint(b []byte) bool { return bytes.HasPrefix(b, []byte(checkpointPrefix)) }
 
 // FreezeEdges stops the conferences that this node serves as an edge, and returns their checkpoints,
@@ -48,20 +53,12 @@ func (m *Media) FreezeEdges() (checkpoints [][]byte, err error) {
 	s.frozen = true
 	conferences := slices.Collect(maps.Values(s.conferences))
 	s.mu.Unlock()
-	results, started := make(chan edgeFreeze, len(conferences)), 0
 	for _, c := range conferences {
-		select {
-		case c.freezes <- results:
-			started++
-		case <-c.closed:
-		case <-m.ctx.Done():
-		}
-	}
-	for range started {
-		if r := <-results; r.checkpoint != nil {
-			checkpoints = append(checkpoints, r.checkpoint)
-		} else {
-			err = errors.Join(err, r.err)
+		if checkpoint, failure := c.Export(m.ctx, replica.Freeze); failure == nil {
+			checkpoints = append(checkpoints, checkpoint.Full())
+			_ = checkpoint.Commit(m.ctx) // it only wipes the keys
+		} else if !errors.Is(failure, replica.ErrMeetingGone) {
+			err = errors.Join(err, failure)
 		}
 	}
 	for _, c := range conferences { // so that ImportEdge can take them back
@@ -80,54 +77,23 @@ func (m *Media) ThawEdges() {
 	m.edge.frozen = false
 }
 
-// freeze drops the conference from the SFU and returns its checkpoint. No connection is running.
-func (c *edgeConference) freeze(ctx context.Context) edgeFreeze {
-	if c.stream == nil {
-		return edgeFreeze{}
-	}
-	conference := c.media.Node.Conference(c.id)
-	defer conference.Abandon()
-	handover, err := conference.Export(ctx, sfu.Freeze)
-	if err != nil {
-		return edgeFreeze{err: fmt.Errorf("export %s: %w", c.id, err)}
-	}
-	defer clear(handover.Expose())
-	select {
-	case <-c.exported: // all earlier events are in the stream
-	case <-ctx.Done():
-		return edgeFreeze{err: ctx.Err()}
-	}
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	st := edgeState{Conference: c.id, Session: c.session, Endpoints: make(map[sfu.ParticipantID]edgeEndpointState)}
-	for id, e := range c.endpoints {
-		st.Endpoints[id] = edgeEndpointState{e.answered, e.latest}
-	}
-	st.Stream, err = c.stream.state()
-	line, encodeErr := json.Marshal(st)
-	if err = errors.Join(err, encodeErr); err != nil {
-		return edgeFreeze{err: fmt.Errorf("export %s: %w", c.id, err)}
-	}
-	return edgeFreeze{checkpoint: slices.Concat([]byte(checkpointPrefix), line, []byte("\n"), handover.Expose())}
-}
-
-// EdgeStandby is an imported edge checkpoint.
+// EdgeStandby is an imported edge checkpoint. It implements replica.Standby.
 type EdgeStandby struct {
 	media   *Media
 	state   edgeState
 	standby signaling.MediaStandby
 }
 
-// ImportEdge reads a checkpoint of FreezeEdges. It keeps no reference to it.
+// ImportEdge reads an edge checkpoint. It keeps no reference to it.
 func (m *Media) ImportEdge(ctx context.Context, checkpoint []byte) (*EdgeStandby, error) {
 	s := &EdgeStandby{media: m}
-	line, handover, _ := bytes.Cut(bytes.TrimPrefix(checkpoint, []byte(checkpointPrefix)), []byte("\n"))
+	line, handover := splitCheckpoint(checkpoint)
 	err := json.Unmarshal(line, &s.state)
 	if err == nil && !IsEdgeConference(s.state.Conference) {
 		err = fmt.Errorf("%q is not the ID of an edge conference", s.state.Conference)
 	}
 	if err == nil {
-		s.standby, err = m.Import(ctx, sfu.NewHandover(handover))
+		s.standby, err = m.Import(ctx, handover)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("cascade: import an edge checkpoint: %w", err)
@@ -135,10 +101,32 @@ func (m *Media) ImportEdge(ctx context.Context, checkpoint []byte) (*EdgeStandby
 	return s, nil
 }
 
+// Update applies a later checkpoint of the same conference.
+func (s *EdgeStandby) Update(ctx context.Context, checkpoint []byte) error {
+	var state edgeState
+	line, handover := splitCheckpoint(checkpoint)
+	err := json.Unmarshal(line, &state)
+	if err == nil {
+		err = s.standby.Update(ctx, handover)
+	}
+	if err != nil {
+		return fmt.Errorf("cascade: update %s: %w", s.state.Conference, err)
+	}
+	s.state = state
+	return nil
+}
+
+// Unreached lists the participants that have no validated candidate pair with this node.
+func (s *EdgeStandby) Unreached() []string { return convertIDs[string](s.standby.Unreached()) }
+
+// Close drops the checkpoint and wipes its keys.
+func (s *EdgeStandby) Close() error { return s.standby.Close(context.Background()) }
+
 // Activate continues the conference in this process. It may be called once.
 func (s *EdgeStandby) Activate(ctx context.Context) error {
 	m, id := s.media, s.state.Conference
 	c := newEdgeConference(m, id, nil)
+	c.moves = s.state.Moves + 1
 	c.session, c.stream = s.state.Session, restoreStream[report, command](s.state.Stream)
 	for participant, e := range s.state.Endpoints {
 		c.endpoints[participant] = &edgeEndpoint{answered: e.Answered, latest: e.Latest}
@@ -152,7 +140,7 @@ func (s *EdgeStandby) Activate(ctx context.Context) error {
 	}
 	if err != nil {
 		_ = s.standby.Close(ctx) // it never fails
-		m.Node.Conference(id).Abandon()
+		c.Abandon()
 		m.edge.removeConference(c)
 		return fmt.Errorf("cascade: activate %s: %w", id, err)
 	}
@@ -168,6 +156,7 @@ func (s *EdgeStandby) Activate(ctx context.Context) error {
 	for _, member := range remotes {
 		m.trunks.require(&member)
 	}
+	c.startReplication(ctx) // last, so that the reports above do not wait for a new standby
 	m.spawn(func(ctx context.Context) { m.edge.runConference(ctx, c) })
 	return nil
 }

@@ -263,7 +263,7 @@ func fullProcess() process {
 	return process{key: pki.NewKey().ID(), started: time.Now().UnixMilli(), digest: "0123456789ab", Info: node.Info{
 		ID: "n1", Incarnation: 1<<64 - 1, State: node.Draining, Version: "v1", Region: "eu", Zone: "a", WitnessOnly: true,
 		Link: v6, Media: []netip.AddrPort{v6},
-		Load: node.Load{Meetings: 1e5, Sessions: 1e6, StandbySessions: 2e6, MaxSessions: 3e6, CPU: 0.25},
+		Load: node.Load{Meetings: 1e5, Sessions: 1e6, StandbySessions: 2e6, MaxSessions: 3e6, CPU: 0.25, StrandedClients: 4096},
 	}}
 }
 
@@ -271,7 +271,7 @@ func TestMetaCarriesEveryField(t *testing.T) {
 	want := fullProcess()
 	for _, v := range []reflect.Value{reflect.ValueOf(want.Info), reflect.ValueOf(want.Load)} {
 		for i := range v.NumField() {
-			if v.Field(i).IsZero() {
+			if v.Field(i).IsZero() && v.Type().Field(i).Name != "LastResort" { // each node derives that
 				t.Errorf("add %s to meta and to this test", v.Type().Field(i).Name)
 			}
 		}

@@ -63,9 +63,10 @@ func (v *view) change(f func()) {
 		}
 	}
 	slices.SortFunc(list, func(a, b node.Info) int { return cmp.Compare(a.ID, b.ID) })
+	node.MarkLastResorts(list)
 	old := v.list.Swap(&list)
 	if old == nil || !slices.EqualFunc(*old, list, func(a, b node.Info) bool {
-		return a.ID == b.ID && a.State == b.State && a.Incarnation == b.Incarnation
+		return a.ID == b.ID && a.State == b.State && a.Incarnation == b.Incarnation && a.Avoided() == b.Avoided()
 	}) {
 		v.changed.Ring()
 	}

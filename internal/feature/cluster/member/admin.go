@@ -81,6 +81,7 @@ func describeNode(n node.Info, self node.ID) admin.Node {
 	out := admin.Node{
 		Name: string(n.ID), State: string(n.State), Self: n.ID == self, Version: n.Version, Region: n.Region, Zone: n.Zone, WitnessOnly: n.WitnessOnly,
 		Media: []string{}, Meetings: n.Load.Meetings, Sessions: n.Load.Sessions, StandbySessions: n.Load.StandbySessions, MaxSessions: n.Load.MaxSessions, CPU: n.Load.CPU,
+		StrandedClients: n.Load.StrandedClients,
 	}
 	if n.Link.IsValid() {
 		out.Address = n.Link.String()
@@ -101,7 +102,7 @@ func assessRedundancy(nodes []node.Info, database databaseWitness) (bool, string
 		if n.Reachable() {
 			running, sessions = running+1, sessions+n.Load.Sessions
 		}
-		if n.Eligible() {
+		if n.Eligible() && !n.LastResort {
 			eligible, capacity, largest = eligible+1, capacity+n.Load.MaxSessions, max(largest, n.Load.MaxSessions)
 		}
 	}

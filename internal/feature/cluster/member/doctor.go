@@ -69,6 +69,7 @@ func examineRunningMember(get func(path string, out any) error) (lines []doctor.
 		return []doctor.Line{{Status: doctor.Warn, Check: "cluster links", Found: "not tested: " + oneline.Format(err), Do: "run doctor as the user of the node"}}
 	}
 	self := status.Nodes[slices.IndexFunc(status.Nodes, func(n admin.Node) bool { return n.Self })]
+	lines = CheckReachability(status.Nodes)
 	for _, l := range probed.Links {
 		lines = append(lines, checkNodeLink(l, self, "links in both directions and gossip over UDP work")...)
 	}

@@ -104,13 +104,13 @@ func (d *drains) apply(method string) admin.Drain {
 
 // evacuate drains a node that is about to stop, for as long as that can help.
 func (d *drains) evacuate() {
-	if d.manager.Stats().Owned == 0 {
+	if stats := d.manager.Stats(); stats.Owned+stats.Edges == 0 {
 		return
 	}
 	self := d.member.Members.Self().ID
 	for deadline := time.Now().Add(evacuationTimeout); d.hasDestination(self); time.Sleep(drainPollInterval) {
 		progress := d.apply(http.MethodPut)
-		if progress.Meetings == progress.Immovable {
+		if progress.Meetings == progress.Immovable && d.manager.Stats().Edges == 0 {
 			return
 		}
 		if time.Now().After(deadline) {

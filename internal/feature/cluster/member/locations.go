@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/sotto-edge/sotto/control/config"
+	"github.com/sotto-edge/sotto/internal/feature/cluster/cascade"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/gossip"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/node"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/placement"
@@ -24,7 +25,7 @@ type locationRules struct {
 }
 
 func (l locationRules) acceptStandby(room string, n node.Info) bool {
-	return l.zones.AllowsStandby(l.members.Self(), n) && l.pins.AllowsNode(room, n)
+	return l.zones.AllowsStandby(l.members.Self(), n) && l.pins.AllowsNode(cascade.RoomOf(room), n)
 }
 
 // acceptWitness takes nil for the database. A witness holds no content, so any region will do.

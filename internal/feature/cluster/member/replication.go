@@ -7,6 +7,7 @@ import (
 
 	"github.com/sotto-edge/sotto/control/activity"
 	"github.com/sotto-edge/sotto/control/admin"
+	"github.com/sotto-edge/sotto/internal/feature/cluster/cascade"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/dbwitness"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/directory"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/node"
@@ -15,7 +16,6 @@ import (
 	"github.com/sotto-edge/sotto/internal/gcdefer"
 	"github.com/sotto-edge/sotto/internal/obs"
 	"github.com/sotto-edge/sotto/internal/run"
-	"github.com/sotto-edge/sotto/sfu"
 	"github.com/sotto-edge/sotto/signaling"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
@@ -46,9 +46,13 @@ func (m *Member) Replicate(plane *MediaPlane, events *activity.Log) (err error) 
 			return m.Links.Dial(ctx, to, replica.Protocol)
 		},
 		Rank: func(room string) []node.Info {
-			return placement.Standbys(room, m.Members.Self(), m.Members.List())
+			return placement.Standbys(cascade.RoomOf(room), m.Members.Self(), m.Members.List())
 		},
-		Changed: func(o replica.Ownership, owned bool) { r.routing.directory.Update(directory.Ownership(o), owned) },
+		Changed: func(o replica.Ownership, owned bool) {
+			if !cascade.IsEdgeConference(o.Room) {
+				r.routing.directory.Update(directory.Ownership(o), owned)
+			}
+		},
 	})
 	if err != nil {
 		return err
@@ -62,6 +66,8 @@ func (m *Member) Replicate(plane *MediaPlane, events *activity.Log) (err error) 
 		m.loads = append(m.loads, newLoadMeter(plane).measure, func(l *node.Load) { l.StandbySessions = r.manager.Stats().StandbySessions })
 		r.drains.serveLinks()
 		r.arrivals.serve(r.routing.Proxy)
+		plane.Cascade.ReplicateEdges(r.manager.Open)
+		r.monitorReachability(m)
 	}
 	obs.Expose(m.metrics, "sotto_cluster", func() (replica.Stats, error) { return r.manager.Stats(), nil })
 	m.replicas = r
@@ -143,6 +149,9 @@ func (r *replication) importCopy(ctx context.Context, checkpoint []byte) (replic
 	if r.service == nil {
 		return nil, errors.New("a witness-only node cannot be a standby")
 	}
+	if cascade.IsEdgeCheckpoint(checkpoint) {
+		return r.routing.plane.Cascade.ImportEdge(ctx, checkpoint)
+	}
 	s, err := signaling.NewHandovers(r.service).Import(ctx, signaling.NewCheckpoint(checkpoint))
 	if err != nil {
 		return nil, err
@@ -153,10 +162,8 @@ func (r *replication) importCopy(ctx context.Context, checkpoint []byte) (replic
 // replicatedMeeting implements replica.Meeting.
 type replicatedMeeting struct{ *signaling.Meeting }
 
-var handoverModes = [...]sfu.HandoverMode{replica.Copy: sfu.Copy, replica.ICEOnly: sfu.ICEOnly, replica.Freeze: sfu.Freeze}
-
 func (m replicatedMeeting) Export(ctx context.Context, mode replica.Mode) (replica.Checkpoint, error) {
-	c, err := m.Meeting.Export(ctx, handoverModes[mode])
+	c, err := m.Meeting.Export(ctx, cascade.HandoverModes[mode])
 	if errors.Is(err, signaling.ErrMeetingGone) {
 		return nil, replica.ErrMeetingGone
 	}
@@ -167,11 +174,7 @@ func (m replicatedMeeting) Export(ctx context.Context, mode replica.Mode) (repli
 }
 
 func (m replicatedMeeting) SetStandbys(ctx context.Context, nodes []node.Info) error {
-	standbys := make([]sfu.StandbyNode, len(nodes))
-	for i, n := range nodes {
-		standbys[i] = sfu.StandbyNode{ID: string(n.ID), Addrs: n.Media}
-	}
-	return m.Meeting.SetStandbys(ctx, standbys)
+	return m.Meeting.SetStandbys(ctx, cascade.DescribeStandbys(nodes))
 }
 
 // meetingCheckpoint implements replica.Checkpoint.

@@ -1,7 +1,10 @@
 // Package node defines the description of a cluster node that the other cluster packages share.
 package node
 
-import "net/netip"
+import (
+	"net/netip"
+	"slices"
+)
 
 // ID is the name of a node: unique in its cluster, and the subject of its certificate.
 type ID string
@@ -32,6 +35,8 @@ type Info struct {
 	Media []netip.AddrPort // at which clients reach the media port over UDP
 
 	Load Load
+	// LastResort keeps a node eligible although clients cannot reach it, because no other one is.
+	LastResort bool
 }
 
 // Load is the utilization of a node. It is about a second old on other nodes.
@@ -41,10 +46,25 @@ type Load struct {
 	StandbySessions int     // media sessions for which it is the hot standby
 	MaxSessions     int     // its capacity
 	CPU             float64 // utilization of its media threads, from 0 to 1
+	// StrandedClients is positive while clients cannot reach the node: the number of those that reach
+	// another node instead.
+	StrandedClients int
 }
 
 // Reachable reports whether the node is believed to be running.
 func (i Info) Reachable() bool { return i.State == Alive || i.State == Draining }
 
 // Eligible reports whether the node may take a new meeting or standby role.
-func (i Info) Eligible() bool { return i.State == Alive && !i.WitnessOnly }
+func (i Info) Eligible() bool { return i.State == Alive && !i.WitnessOnly && !i.Avoided() }
+
+// Avoided reports whether other nodes should serve this one's clients, because those cannot reach it.
+func (i Info) Avoided() bool { return i.Load.StrandedClients > 0 && !i.LastResort }
+
+// MarkLastResorts keeps the nodes that clients cannot reach eligible if no other one in the list is.
+func MarkLastResorts(list []Info) {
+	if !slices.ContainsFunc(list, Info.Eligible) {
+		for i := range list {
+			list[i].LastResort = list[i].Load.StrandedClients > 0
+		}
+	}
+}

@@ -41,6 +41,8 @@ var ErrOverloaded = errors.New("placement: no node has capacity for a new meetin
 type Placer struct {
 	// PreferEntry keeps a meeting on the entry node whenever that node has capacity.
 	PreferEntry bool
+	// Detours lists the nodes that a room gets only if no other has capacity.
+	Detours Detours
 
 	mu     sync.Mutex
 	recent []placed // oldest first
@@ -89,6 +91,7 @@ func (p *Placer) choose(room string, entry node.Info, members []node.Info) (node
 	}
 	return slices.MinFunc(candidates, func(a, b node.Info) int {
 		return cmp.Or(
+			prefer(!p.Detours.Avoids(room, a.ID), !p.Detours.Avoids(room, b.ID)),
 			prefer(p.PreferEntry && a.ID == entry.ID, p.PreferEntry && b.ID == entry.ID),
 			prefer(a.Region == entry.Region, b.Region == entry.Region),
 			cmp.Compare(utilization(a.Load), utilization(b.Load)),

@@ -63,7 +63,9 @@ func (e *RegionError) Unwrap() error { return ErrOverloaded }
 
 // PlaceInRegion is Place among the members of a region, or among all for "".
 func (p *Placer) PlaceInRegion(region, room string, entry node.Info, members []node.Info) (node.ID, error) {
-	id, err := p.Place(room, entry, InRegion(members, region))
+	members = InRegion(members, region)
+	node.MarkLastResorts(members)
+	id, err := p.Place(room, entry, members)
 	if err != nil && region != "" {
 		err = &RegionError{region}
 	}

@@ -13,13 +13,38 @@ const (
 	movePollInterval = 200 * time.Millisecond
 	// validationTimeout is how long a move waits for clients to validate a pair with the standby.
 	validationTimeout = 6 * time.Second
+	// moveRequestTimeout is how long a call of Move stays in effect.
+	moveRequestTimeout = 30 * time.Second
 )
+
+// Move hands a meeting whose clients cannot reach this node to its first standby, in the background.
+// It reports whether there is one.
+func (m *Manager) Move(room string) bool {
+	o := m.owner(room)
+	if o == nil || !o.status.Load().followed {
+		return false
+	}
+	deadline := time.Now().Add(moveRequestTimeout)
+	o.moveBy.Store(&deadline)
+	notify(o.wake)
+	return true
+}
+
+// isLeaving reports whether the meeting should move to another node.
+func (o *owner) isLeaving() bool { return o.m.draining.Load() || o.isStranded() }
+
+// isStranded reports whether clients cannot reach the meeting here, so that a move waits for none.
+func (o *owner) isStranded() bool {
+	self, _ := o.m.cfg.Members.Get(o.m.self)
+	deadline := o.moveBy.Load()
+	return self.Avoided() || deadline != nil && time.Now().Before(*deadline)
+}
 
 // tryMove hands the meeting to its first standby once every participant can follow, or after
 // validationTimeout; the new owner then restarts ICE for the others. It returns nil if the meeting
 // stays for now.
 func (o *owner) tryMove(ctx context.Context) error {
-	if len(o.succession.followers) == 0 {
+	if !hasSuccessor(o.succession.followers) {
 		o.drainingAt = time.Time{}
 		return nil
 	}
@@ -28,7 +53,7 @@ func (o *owner) tryMove(ctx context.Context) error {
 	}
 	target := o.succession.followers[0]
 	current := target.acknowledged == kindCopy || target.acknowledged == kindICE
-	if ready := o.succession.followable() || time.Since(o.drainingAt) >= validationTimeout; !ready || !current || target.failed {
+	if ready := o.succession.followable() || o.isStranded() || time.Since(o.drainingAt) >= validationTimeout; !ready || !current || target.failed {
 		time.AfterFunc(movePollInterval, func() { notify(o.wake) })
 		return nil
 	}
@@ -44,7 +69,7 @@ func (o *owner) tryMove(ctx context.Context) error {
 	if reserve := o.m.cfg.ReserveMove; reserve != nil && !reserve(ctx, target.info.ID) {
 		return nil
 	}
-	if target.conn.closed() || !o.m.draining.Load() {
+	if target.conn.closed() || !o.isLeaving() {
 		return nil
 	}
 	return o.move(ctx, target)

@@ -33,6 +33,7 @@ type owner struct {
 	done      chan struct{}
 	status    atomic.Pointer[Status]
 	abandoned atomic.Bool
+	moveBy    atomic.Pointer[time.Time] // set by Manager.Move
 
 	id         termID
 	succession succession
@@ -51,6 +52,7 @@ type Status struct {
 	witness    node.ID // of the term with Standby
 	idle       bool    // no standby holds keys, and no output is held
 	suspension uint64  // the last Suspend that the choice of standbys has taken into account
+	followed   bool    // a standby could take the meeting in a move
 }
 
 // run replicates the meeting until it leaves this node, and then releases its standbys.
@@ -109,7 +111,7 @@ func (o *owner) serve(ctx context.Context) error {
 			return err
 		}
 		o.publish()
-		if o.m.draining.Load() {
+		if o.isLeaving() {
 			if err := o.tryMove(ctx); err != nil {
 				return err
 			}
@@ -137,7 +139,7 @@ func (o *owner) serve(ctx context.Context) error {
 func (o *owner) reconfigure(ctx context.Context) error {
 	o.suspension = o.m.suspensions.Load()
 	wanted := o.succession.choose(o.m, o.meeting)
-	if t := o.term; t != nil && (t.failed || len(wanted) == 0 || wanted[0] != t.standby || o.needsOtherWitness()) {
+	if t := o.term; t != nil && (t.failed || !hasSuccessor(wanted) || wanted[0] != t.standby || o.needsOtherWitness()) {
 		if err := o.endTerm(ctx); err != nil {
 			return err
 		}
@@ -146,7 +148,7 @@ func (o *owner) reconfigure(ctx context.Context) error {
 	if !o.m.suspended.Load() { // otherwise the next process takes the standbys over
 		o.dropCopies(ctx, removed)
 	}
-	if o.term == nil && len(wanted) > 0 {
+	if o.term == nil && hasSuccessor(wanted) {
 		o.beginTerm(ctx, wanted[0])
 	}
 	return nil
@@ -216,7 +218,7 @@ func (o *owner) replicate(ctx context.Context) (time.Duration, error) {
 	if err := checkpoint.Commit(ctx); err != nil {
 		o.log.Warn("checkpoint not committed", "err", err)
 	}
-	if o.term != nil || o.m.draining.Load() {
+	if o.term != nil || o.isLeaving() && hasSuccessor(o.succession.followers) {
 		o.succession.refresh(ctx, o.meeting)
 	}
 	return pause, nil
@@ -248,7 +250,7 @@ func (o *owner) send(ctx context.Context, i int, checkpoint Checkpoint) status {
 	case i == 0 && o.term != nil:
 		request.Kind, request.Data, sent = kindCopy, checkpoint.Full(), iceState{}
 	case sent != f.sent, time.Since(f.sentAt) >= refreshInterval,
-		i == 0 && o.m.draining.Load(): // a move needs the standby's report
+		i == 0 && o.isLeaving(): // a move needs the standby's report
 		request.Data = checkpoint.ICE()
 	default:
 		return statusOK
@@ -288,6 +290,7 @@ func (o *owner) publish() {
 	s := &Status{
 		Ownership: Ownership{Room: o.id.Room, Instance: o.id.Instance, Generation: o.id.Generation, Owner: o.m.self},
 		Movable:   o.meeting.Movable(), idle: o.term == nil && !o.holding, suspension: o.suspension,
+		followed: hasSuccessor(o.succession.followers),
 	}
 	if t := o.term; t != nil && !t.failed && t.standby.acknowledged == kindCopy {
 		s.Standby, s.Protected = t.standby.info.ID, o.succession.followable()

@@ -26,6 +26,10 @@ import (
 // Protocol is the ALPN name of the replication connections.
 const Protocol = "sotto-replica/1"
 
+// EdgePrefix starts the room of a Meeting that is only an edge's part of a cascaded meeting. It is
+// replicated in the same way, and counted separately.
+const EdgePrefix = "cascade/"
+
 const (
 	maxStandbys = 2
 

@@ -1,6 +1,9 @@
 package replica
 
-import "sync/atomic"
+import (
+	"strings"
+	"sync/atomic"
+)
 
 type counters struct {
 	takeovers, evictions, moves, abandoned, lost atomic.Int64
@@ -17,9 +20,12 @@ type Stats struct {
 	Standby         int `metric:"standby_meetings" help:"Meetings for which this node is the hot standby."`
 	StandbySessions int `metric:"standby_sessions" help:"Participant sessions for which this node is the hot standby."`
 
-	Takeovers int64 `metric:"takeovers_total" help:"Meetings taken over from a failed node."`
+	Edges          int `metric:"edges" help:"Parts of cascaded meetings that this node serves as an edge and can move."`
+	ProtectedEdges int `metric:"protected_edges" help:"Edges of this node whose hot standby has a checkpoint and can reach every participant."`
+
+	Takeovers int64 `metric:"takeovers_total" help:"Meetings and edges taken over from a failed node."`
 	Evictions int64 `metric:"evictions_total" help:"Hot standbys removed with the witness's consent."`
-	Moves     int64 `metric:"moves_total" help:"Meetings moved to another node by a drain."`
+	Moves     int64 `metric:"moves_total" help:"Meetings and edges moved to another node, by a drain or because clients could not reach them."`
 	Abandoned int64 `metric:"abandoned_total" help:"Meetings given up because another node owns them, or may."`
 	Lost      int64 `metric:"failed_handovers_total" help:"Takeovers and moves that failed, so that the participants had to rejoin."`
 
@@ -39,6 +45,12 @@ func (m *Manager) Stats() Stats {
 		LostConnections: c.lostConnections.Load(), Malformed: c.malformed.Load(),
 	}
 	for _, meeting := range m.statuses() {
+		if strings.HasPrefix(meeting.Room, EdgePrefix) {
+			if s.Edges++; meeting.Protected {
+				s.ProtectedEdges++
+			}
+			continue
+		}
 		s.Owned++
 		if meeting.Protected {
 			s.Protected++

@@ -16,6 +16,7 @@ type succession struct {
 	passedOver  map[node.ID]time.Time // until when
 	unannounced bool                  // the meeting does not have this list yet
 	refreshing  int                   // participants whose ICE restart is under way
+	lot         float64               // random; decides whether the meeting takes an observer
 }
 
 // follower is a standby as the owner sees it.
@@ -33,6 +34,7 @@ type follower struct {
 	unreached    []string  // participants that have no validated pair with it
 	failed       bool
 	refused      bool // it is passed over for refusalBackoff
+	observer     bool // see addObserver
 }
 
 type iceState struct {
@@ -55,6 +57,9 @@ func (s *succession) choose(m *Manager, meeting Meeting) (wanted []*follower) {
 		}
 		// The connection decides whether the node is alive; gossip may be wrong about that.
 		info, ok := m.cfg.Members.Get(f.info.ID)
+		if f.observer = false; info.Avoided() || len(wanted) == maxStandbys {
+			continue
+		}
 		if ok && info.State != node.Draining && info.State != node.Left && !f.failed && !f.conn.closed() && m.cfg.AllowStandby(meeting.Room(), info) {
 			wanted = append(wanted, f)
 		}
@@ -78,7 +83,7 @@ func (s *succession) choose(m *Manager, meeting Meeting) (wanted []*follower) {
 			add(info)
 		}
 	}
-	return wanted
+	return s.addObserver(m, meeting.Room(), wanted)
 }
 
 // replace makes wanted the list. It returns the standbys whose node is no longer in it.

@@ -121,6 +121,11 @@ func (r rig) execute(req request) (any, error) {
 		}})
 		r.clients[req.Name] = p
 		return nil, err
+	case "cut-from-clients":
+		return nil, node.CutFromClients()
+	case "metric":
+		metrics, err := node.Metrics(ctx)
+		return metrics.Sum(req.Text), err
 	case "chat":
 		return participant.Chat(ctx, req.Text)
 	case "state":

@@ -15,6 +15,10 @@ function DrainState({ name }: { name: string }): VNode {
   return <Badge tone="warning">{t(data?.done ? 'drained' : 'state.draining')}</Badge>;
 }
 
+function NodeState({ node: { state, strandedClients } }: { node: Node }): VNode {
+  return strandedClients ? <Badge tone="danger">{t('state.stranded')}</Badge> : <Badge tone={stateTones[state]}>{t(`state.${state}`)}</Badge>;
+}
+
 function NodeActions({ node: { name, state, witnessOnly } }: { node: Node }): VNode | null {
   const drain = (): void => confirmAction({
     title: t('drainTitle', { name }), message: t('drainMessage'), label: t('drain'), danger: false,
@@ -50,7 +54,7 @@ function Cluster({ cluster: { member, nodes, redundant, redundancy, singlePoints
       <DataTable label={t('title')} rows={nodes} rowKey={(node) => node.name} empty={t('empty')}
         columns={[
           { header: t('node'), kind: 'nowrap', cell: (node) => <><strong>{node.name}</strong> {node.self && <Badge>{t('self')}</Badge>} {node.witnessOnly && <Badge>{t('witness')}</Badge>}</> },
-          { header: common('status'), cell: ({ name, state }) => (member && state === 'draining' ? <DrainState name={name} /> : <Badge tone={stateTones[state]}>{t(`state.${state}`)}</Badge>) },
+          { header: common('status'), cell: (node) => (member && node.state === 'draining' ? <DrainState name={node.name} /> : <NodeState node={node} />) },
           member && { header: t('location'), cell: (node) => [node.region, node.zone].filter(Boolean).join(' / ') || missing },
           { header: t('meetings'), kind: 'number', cell: (node) => formatNumber(node.meetings) },
           { header: t('sessions'), kind: 'number', cell: (node) => `${formatNumber(node.sessions)} / ${formatNumber(node.maxSessions)}` },

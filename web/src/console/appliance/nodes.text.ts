@@ -28,6 +28,7 @@ export const t = defineText({
   'state.alive': ['Running', '稼働中'],
   'state.draining': ['Draining', 'ドレイン中'],
   'state.failed': ['Failed', '障害'],
+  'state.stranded': ['Unreachable for clients', 'クライアントから接続不可'],
   'state.left': ['Stopped', '停止'],
   drained: ['Drained, safe to stop', 'ドレイン完了（停止可能）'],
   drain: ['Drain', 'ドレイン'],
