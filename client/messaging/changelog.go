@@ -46,10 +46,20 @@ func (l *changeLog) refresh(ctx context.Context, client *kms.Client, resource st
 	return nil
 }
 
+// discardCopy makes the next refresh read the whole record, whose end the KMS may have lost.
+func (l *changeLog) discardCopy() {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.count, l.byAccount = 0, nil
+}
+
 // mergePage skips the changes that a concurrent refresh has added.
 func (l *changeLog) mergePage(after int, page []kmswire.MemberChange) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
+	if after > l.count { // the copy was discarded meanwhile
+		return
+	}
 	if l.byAccount == nil {
 		l.byAccount = map[string][]kmswire.MemberChange{}
 	}

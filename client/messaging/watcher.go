@@ -308,6 +308,7 @@ func (w *Watcher) catchUp(ctx context.Context, id string) error {
 		}
 		if page.ReusedFrom > 0 { // a site promotion has lost the later messages
 			f.Sequence = min(f.Sequence, page.ReusedFrom-1)
+			f.space.changes.discardCopy()
 		}
 		for _, m := range page.Messages {
 			latest[m.Sequence] = m

@@ -23,11 +23,19 @@ export class ChangeLog {
     this.resource = resource;
   }
 
+  /** Makes the next refresh read the whole record, whose end the KMS may have lost. */
+  discardCopy(): void {
+    this.count = 0;
+    this.byAccount.clear();
+    this.suspensions.clear();
+  }
+
   /** Fetches the new changes. Fails only if the KMS cannot be asked. */
   async refresh(): Promise<void> {
     for (let more = true; more;) {
       const after = this.count;
       const page = await this.fetchPage(after);
+      if (after > this.count) continue; // the copy was discarded meanwhile
       for (const change of page.slice(this.count - after)) { // a concurrent refresh may have added some
         const changes = this.byAccount.get(change.authId) ?? [];
         this.byAccount.set(change.authId, changes);

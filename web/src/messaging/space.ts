@@ -207,6 +207,7 @@ export class Space {
   rewind(state: wire.Space): void {
     this.state = state;
     this.writer.forgetKey();
+    this.members.changes.discardCopy();
     for (const timeline of this.timelines.values()) timeline.reload();
   }
 
