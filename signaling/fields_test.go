@@ -33,7 +33,7 @@ var checkpointFields = map[string]string{
 	"credential.Credential":         "Lineages Links Meeting |",
 	"token.Lineage":                 "Account Device Grant IssuedAt Binding |",
 	"credential.Meeting":            "Epoch Durable Locked |",
-	"signaling.roomGuard":           "origin allowed approvals | room loaded restored",
+	"signaling.roomGuard":           "origin allowed approvals | room loaded restored organization",
 	"signaling.roomOrigin":          "guarded organization application |",
 	"apptoken.Session":              "Application TokenID Subject Permissions |",
 	"wire.Permissions":              "Publish Subscribe Chat ReadChat Data |",
