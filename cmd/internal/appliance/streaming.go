@@ -35,8 +35,7 @@ func openLiveStreams(a *appliance, wrap func(http.Handler) http.Handler) *live.M
 	})
 	a.exclusive.Go("live streams", func(ctx context.Context) error {
 		m.ResumeLegacy(ctx, filepath.Join(a.dir, "streams.json"), a.isSuccessor())
-		<-ctx.Done()
-		return nil
+		return m.RunFailover(ctx)
 	})
 	return m
 }

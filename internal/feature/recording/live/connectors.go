@@ -26,6 +26,8 @@ type Answer struct {
 	Stream          *admin.LiveStream // one that runs, or else one that has failed
 	HasParticipants bool
 	Connectors      []streamlink.Connector
+
+	partial bool // a node has not answered
 }
 
 func (a *Answer) addStream(s *admin.LiveStream) {
@@ -63,10 +65,13 @@ type Connectors struct {
 	query proxy.Procedure[Query, Answer]
 	call  proxy.Procedure[streamlink.Call, streamlink.Result]
 	links proxy.Procedure[string, *int64]
+
+	failover *failover
 }
 
 func newConnectors(hub *streamlink.Hub, cfg Config) *Connectors {
 	c := &Connectors{hub: hub, cfg: cfg}
+	c.failover = newFailover(c)
 	if r := cfg.Routing; r != nil {
 		c.self = string(r.Links.Self())
 		c.query = proxy.NewProcedure(r.Proxy, "live-stream", func(ctx context.Context, q Query) (Answer, error) { return c.answer(ctx, q), nil })
@@ -105,6 +110,9 @@ func (c *Connectors) answer(ctx context.Context, q Query) Answer {
 		a.Connectors[i].Node = c.self
 		a.addStream(describeStream(a.Connectors[i]))
 	}
+	if q.Stop {
+		a.addStream(c.failover.endJobs(q.Room))
+	}
 	return a
 }
 
@@ -114,7 +122,8 @@ func (c *Connectors) Ask(ctx context.Context, q Query) Answer {
 	if c.cfg.Routing == nil {
 		return all
 	}
-	others, _ := member.Gather(ctx, c.cfg.Routing, c.query, q) // the connectors of a node that is down move to another
+	others, err := member.Gather(ctx, c.cfg.Routing, c.query, q) // the connectors of a node that is down move to another
+	all.partial = err != nil
 	for _, a := range others {
 		all.HasParticipants, all.Connectors = all.HasParticipants || a.HasParticipants, append(all.Connectors, a.Connectors...)
 		all.addStream(a.Stream)

@@ -2,7 +2,7 @@
 // and passes them to the streaming connectors of the cluster. Start with [Open].
 //
 // Guarantees:
-//   - The node keeps no state of a stream, and decodes no media.
+//   - The node decodes no media, and keeps the state of streams only in memory.
 //   - The key of an encrypted stream passes through the node only as ciphertext, and no other key is
 //     stored or logged.
 package live
@@ -126,9 +126,15 @@ func (m *Manager) start(ctx context.Context, r request, actor string) (admin.Liv
 	if start.Ticket.Token, err = streamtoken.Issue(m.cfg.Tokens.Signer, streamtoken.Job{ID: start.ID, Room: r.Room, Host: r.Host, Admission: r.Admission, Credential: r.Credential}); err != nil {
 		return admin.LiveStream{}, err
 	}
+	if !start.Encrypted {
+		start.Checkpoint = m.Connectors.failover.sealCheckpoint(start)
+	}
 	connector.Stream = new(streamlink.Stream)
 	if err := m.Connectors.Call(ctx, *connector, streamlink.StartPath, start, connector.Stream); err != nil {
 		return admin.LiveStream{}, err
+	}
+	if !start.Encrypted && running == nil {
+		m.Connectors.failover.announceJobs(ctx, []streamlink.Job{{Checkpoint: start.Checkpoint}})
 	}
 	if !r.Resume {
 		m.cfg.Audit("stream.started", r.Room, r.Destination, actor, "")

@@ -58,6 +58,7 @@ type stream struct {
 	target  string // empty until an encrypted stream has its order
 	status  streamlink.Stream
 	endedAt time.Time
+	lost    bool // it has ended only here, and may run on another connector
 }
 
 // run returns why the stream has ended.

@@ -28,6 +28,8 @@ import (
 const (
 	// endedLifetime is how long the outcome of a stream is reported.
 	endedLifetime = 10 * time.Minute
+	// endedJobLifetime is how long the nodes are reminded not to continue a stream.
+	endedJobLifetime = time.Minute
 	// approvalInterval is the least time between two checks whether the KMS has approved the connector,
 	// and approvalTimeout the time for one, within that of a status call.
 	approvalInterval = 5 * time.Second
@@ -87,6 +89,7 @@ func (s *Streamer) Handler() *http.ServeMux {
 	mux.Handle("POST "+streamlink.StatusPath, rpc.NewHandler(server, s.reportStatus))
 	mux.Handle("POST "+streamlink.StartPath, rpc.NewHandler(server, s.start))
 	mux.Handle("POST "+streamlink.OrderPath, rpc.NewHandler(server, s.takeOrder))
+	mux.Handle("POST "+streamlink.JobsPath, rpc.NewHandler(server, s.listJobs))
 	return mux
 }
 
@@ -153,6 +156,17 @@ func (s *Streamer) reportStatus(ctx context.Context, q streamlink.Query) (stream
 		}
 	}
 	return status, nil
+}
+
+func (s *Streamer) listJobs(context.Context, struct{}) (jobs []streamlink.Job, _ error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, st := range s.streams {
+		if running := st.status.IsRunning(); st.Checkpoint != nil && (running || !st.lost && time.Since(st.endedAt) < endedJobLifetime) {
+			jobs = append(jobs, streamlink.Job{Checkpoint: st.Checkpoint, Ended: !running})
+		}
+	}
+	return jobs, nil
 }
 
 // checkApproval asks the KMS only while the connector has no certificate, so that an approval applies
@@ -263,7 +277,7 @@ func (s *Streamer) finish(st *stream, cause error) {
 	if s.streams[st.status.Room] == st && (errors.Is(cause, errHandedOver) || errors.Is(cause, errLost) && st.Encrypted) {
 		delete(s.streams, st.status.Room)
 	}
-	switch st.endedAt = time.Now(); {
+	switch st.endedAt, st.lost = time.Now(), errors.Is(cause, errLost); {
 	case errors.Is(cause, errHandedOver):
 		s.mu.Unlock()
 		log.Info("live stream left to another process")

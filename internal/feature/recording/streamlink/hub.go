@@ -3,7 +3,9 @@ package streamlink
 import (
 	"context"
 	"encoding/json"
+	"fmt"
 	"log/slog"
+	"net"
 	"net/http"
 	"slices"
 	"sync"
@@ -60,10 +62,11 @@ type Hub struct {
 }
 
 type hubLink struct {
-	id     string
-	remote string
-	conn   *reversehttp.Conn
-	client *http.ClientConn
+	id       string
+	remote   string
+	separate bool // see Job
+	conn     *reversehttp.Conn
+	client   *http.ClientConn
 }
 
 func (l *hubLink) call(ctx context.Context, path string, in, out any) error {
@@ -108,6 +111,25 @@ func (h *Hub) List(ctx context.Context, q Query) []Connector {
 	return slices.DeleteFunc(all, func(c Connector) bool { return c.Link == "" })
 }
 
+// ListJobs returns the jobs of the connectors that answer in time.
+func (h *Hub) ListJobs(ctx context.Context) []Job {
+	ctx, cancel := context.WithTimeout(ctx, statusTimeout)
+	defer cancel()
+	links := h.listLinks()
+	jobs := make([][]Job, len(links))
+	var asking sync.WaitGroup
+	for i, l := range links {
+		asking.Go(func() {
+			_ = l.call(ctx, JobsPath, struct{}{}, &jobs[i]) // an older connector has none
+			for j := range jobs[i] {
+				jobs[i][j].Separate = l.separate
+			}
+		})
+	}
+	asking.Wait()
+	return slices.Concat(jobs...)
+}
+
 // Call calls a connector of this node. Its error is always nil: a failure is in the Result, which
 // can cross to another node.
 func (h *Hub) Call(ctx context.Context, c Call) (r Result, _ error) {
@@ -148,7 +170,7 @@ func (h *Hub) serveLink(w http.ResponseWriter, r *http.Request) {
 		return // Accept has answered
 	}
 	defer conn.Close()
-	l := &hubLink{id: id.New("l_"), remote: r.RemoteAddr, conn: conn}
+	l := &hubLink{id: id.New("l_"), remote: r.RemoteAddr, separate: isFromOtherMachine(r), conn: conn}
 	if l.client, err = reversehttp.Open(context.WithoutCancel(r.Context()), conn); err != nil || !h.add(l) {
 		return
 	}
@@ -156,6 +178,12 @@ func (h *Hub) serveLink(w http.ResponseWriter, r *http.Request) {
 	h.log.Info("streaming connector connected", slog.String("remote", r.RemoteAddr))
 	<-conn.Closed()
 	h.log.Info("streaming connector disconnected", slog.String("remote", r.RemoteAddr))
+}
+
+func isFromOtherMachine(r *http.Request) bool {
+	remote, _, _ := net.SplitHostPort(r.RemoteAddr) // the server has formatted both
+	local, _, _ := net.SplitHostPort(fmt.Sprint(r.Context().Value(http.LocalAddrContextKey)))
+	return remote != local
 }
 
 func (h *Hub) add(l *hubLink) bool {

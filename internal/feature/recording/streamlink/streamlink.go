@@ -35,6 +35,7 @@ const (
 	StatusPath = "/status" // Query to Status
 	StartPath  = "/start"  // Start to Stream
 	OrderPath  = "/order"  // SealedOrder to nothing
+	JobsPath   = "/jobs"   // nothing to []Job
 )
 
 const maxMessageBytes = 256 << 10
@@ -125,6 +126,16 @@ type Start struct {
 	Layout    string `json:"layout,omitempty"`
 	// Resume means that the stream ran before, so that a destination that refuses it is tried again.
 	Resume bool `json:"resume,omitempty"`
+	// Checkpoint is this Start, encrypted by the appliance for itself. An encrypted stream has none.
+	Checkpoint []byte `json:"checkpoint,omitempty"`
+}
+
+// Job is a stream that another connector could continue, unless it has ended.
+type Job struct {
+	Checkpoint []byte `json:"checkpoint"`
+	Ended      bool   `json:"ended,omitempty"`
+	// Separate, which the Hub sets, means that the connector is on another machine than its node.
+	Separate bool `json:"separate,omitempty"`
 }
 
 // OrderPurpose is the purpose under which a host's client seals an Order.
