@@ -26,6 +26,7 @@ type clusterGateways struct {
 	list    proxy.Procedure[struct{}, phonelink.DialIn]
 	dial    proxy.Procedure[forwardedDial, phonelink.Refusal] // an empty Reason means answered
 	ring    proxy.Procedure[string, struct{}]
+	locate  proxy.Procedure[string, time.Time]
 	ringing sync.Map // func() by the ID of a call that this node has forwarded
 
 	mu       sync.Mutex // held while the other nodes are asked
@@ -42,6 +43,7 @@ func newClusterGateways(hub *phonelink.Hub, m *member.Member, r *member.Routing)
 	c := &clusterGateways{peerAdmin: newPeerAdmin(hub, m, r), hub: hub, routing: r}
 	c.list = proxy.NewProcedure(r.Proxy, "sip-gateways", func(context.Context, struct{}) (phonelink.DialIn, error) { return hub.DialIn(), nil })
 	c.dial = proxy.NewProcedure(r.Proxy, "sip-dial", c.serveDial)
+	c.locate = proxy.NewProcedure(r.Proxy, "sip-registration", hub.FindRegistration)
 	c.ring = proxy.NewProcedure(r.Proxy, "sip-ringing", func(_ context.Context, call string) (struct{}, error) {
 		if notify, ok := c.ringing.Load(call); ok {
 			notify.(func())()
@@ -73,24 +75,44 @@ func (c *clusterGateways) DialIn() phonelink.DialIn {
 	return all
 }
 
-// Dial implements gatewaySet. It prefers a gateway of this node.
+// Dial implements gatewaySet.
 func (c *clusterGateways) Dial(ctx context.Context, r phonelink.DialRequest, ringing func()) error {
-	if c.hub.DialIn().DialOut {
+	peer := c.selectPeer(ctx, r.Number)
+	if peer == "" {
 		return c.hub.Dial(ctx, r, ringing)
 	}
-	for _, peer := range c.listPeers() {
-		if !peer.Value.DialOut {
-			continue
-		}
-		c.ringing.Store(r.ID, ringing)
-		defer c.ringing.Delete(r.ID)
-		result := c.dial.Call(ctx, []node.ID{peer.Node}, forwardedDial{c.routing.Links.Self(), r})[0]
-		if result.Value.Reason != "" {
-			return &result.Value
-		}
-		return result.Err
+	c.ringing.Store(r.ID, ringing)
+	defer c.ringing.Delete(r.ID)
+	result := c.dial.Call(ctx, []node.ID{peer}, forwardedDial{c.routing.Links.Self(), r})[0]
+	if result.Value.Reason != "" {
+		return &result.Value
 	}
-	return phonelink.ErrNoGateway
+	return result.Err
+}
+
+// selectPeer returns the node that places a call, or "" for this one. It prefers the node with the
+// callee's latest registration, and then this one.
+func (c *clusterGateways) selectPeer(ctx context.Context, target string) (selected node.ID) {
+	var able []node.ID
+	for _, peer := range c.listPeers() {
+		if peer.Value.DialOut {
+			able = append(able, peer.Node)
+		}
+	}
+	if len(able) == 0 {
+		return ""
+	} else if !c.hub.DialIn().DialOut {
+		selected = able[0]
+	}
+	latest, _ := c.hub.FindRegistration(ctx, target)
+	ctx, cancel := context.WithTimeout(ctx, 2*gatewayListTimeout) // a node waits for its gateways
+	defer cancel()
+	for _, peer := range c.locate.Call(ctx, able, target) {
+		if peer.Value.After(latest) {
+			selected, latest = peer.Node, peer.Value
+		}
+	}
+	return selected
 }
 
 func (c *clusterGateways) serveDial(ctx context.Context, d forwardedDial) (phonelink.Refusal, error) {

@@ -101,6 +101,9 @@ func New(cfg Config) (*Gateway, error) {
 func (g *Gateway) Run(ctx context.Context) error {
 	var syncing sync.WaitGroup
 	syncing.Go(func() { g.failover.run(ctx) })
+	if g.cfg.Store.Shared() {
+		syncing.Go(func() { (&registrationSync{g: g}).run(ctx) })
+	}
 	for ctx.Err() == nil {
 		settings := g.cfg.Store.Snapshot()
 		g.trunks.apply(settings, g.agent)
@@ -200,7 +203,7 @@ func digestAccount(password string, md5 bool) ua.Account {
 func (g *Gateway) dropStaleBindings(before, after *store.Snapshot) {
 	for _, old := range before.Accounts {
 		if current, ok := after.Account(old.Username); !ok || current.Password != old.Password {
-			g.agent.Unregister(old.Username)
+			g.agent.Registrar().Unregister(old.Username)
 		}
 	}
 }

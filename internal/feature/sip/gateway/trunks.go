@@ -50,6 +50,7 @@ type trunk struct {
 type trunkHealth struct {
 	stop    context.CancelFunc // nil until the loops have started
 	running sync.WaitGroup
+	refresh chan struct{} // of the registration
 
 	mu                   sync.Mutex
 	state                string
@@ -84,7 +85,7 @@ func (s *trunkSet) replaceTrunks(settings *store.Snapshot) (obsolete []*trunk) {
 		if setting.Disabled {
 			continue
 		}
-		t := &trunk{Trunk: setting, roots: s.defaultRoots, health: &trunkHealth{state: trunkUnknown}}
+		t := &trunk{Trunk: setting, roots: s.defaultRoots, health: &trunkHealth{state: trunkUnknown, refresh: make(chan struct{}, 1)}}
 		if setting.CA != "" {
 			t.roots = x509.NewCertPool()
 			t.roots.AppendCertsFromPEM([]byte(setting.CA)) // the store has validated it
@@ -100,6 +101,16 @@ func (s *trunkSet) replaceTrunks(settings *store.Snapshot) (obsolete []*trunk) {
 }
 
 func (s *trunkSet) close() { stopTrunks(s.list()) }
+
+// refreshRegistrations registers again, because many carriers call only the latest contact.
+func (s *trunkSet) refreshRegistrations() {
+	for _, t := range s.list() {
+		select {
+		case t.health.refresh <- struct{}{}:
+		default:
+		}
+	}
+}
 
 func stopTrunks(trunks []*trunk) {
 	for _, t := range trunks {
@@ -304,7 +315,7 @@ func (t *trunk) start(agent *ua.Agent, log *slog.Logger) {
 		report := func(peer ua.Peer, err error) { h.recordRegistration(log, peer, err) }
 		h.running.Go(func() {
 			err := agent.Register(ctx, ua.RegisterOptions{
-				Registrar: uri, User: t.Username, Auth: ua.Credentials{Username: t.Username, Password: t.Password}, Report: report,
+				Registrar: uri, User: t.Username, Auth: ua.Credentials{Username: t.Username, Password: t.Password}, Report: report, Refresh: h.refresh,
 			})
 			if err != nil && ctx.Err() == nil {
 				report(ua.Peer{}, err)

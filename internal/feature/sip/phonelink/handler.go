@@ -54,6 +54,9 @@ func newGatewayHandler(dialIn *dialInSource, h Handlers) http.Handler {
 	if h.Dialer != nil {
 		mux.HandleFunc("POST "+dialPath, func(w http.ResponseWriter, r *http.Request) { serveDial(w, r, h.Dialer) })
 	}
+	if registrar, ok := h.Dialer.(Registrar); ok {
+		mux.Handle("POST "+registrationPath, rpc.NewHandler(newServer(), registrar.FindRegistration))
+	}
 	if h.Admin != nil {
 		mux.Handle(adminPrefix+"/", http.StripPrefix(adminPrefix, h.Admin))
 	}

@@ -106,7 +106,7 @@ func (d DialIn) Merge(other DialIn) DialIn {
 	return merged
 }
 
-// Dial implements Dialer, through the gateways that dial out, in turn.
+// Dial implements Dialer, through the callee's Registrar or else the gateways that dial out, in turn.
 func (h *Hub) Dial(ctx context.Context, r DialRequest, ringing func()) error {
 	h.mu.Lock()
 	able := slices.DeleteFunc(slices.Clone(h.gateways), func(g *gateway) bool { return !g.dialIn.DialOut })
@@ -116,7 +116,11 @@ func (h *Hub) Dial(ctx context.Context, r DialRequest, ringing func()) error {
 	if len(able) == 0 {
 		return ErrNoGateway
 	}
-	return requestDial(ctx, able[turn%len(able)].client, r, ringing)
+	var registrar *gateway
+	if len(able) > 1 {
+		registrar, _ = findRegistrar(ctx, able, r.Number)
+	}
+	return requestDial(ctx, cmp.Or(registrar, able[turn%len(able)]).client, r, ringing)
 }
 
 // Gateways returns a transport to the Admin handler of each connected gateway, oldest first. Only

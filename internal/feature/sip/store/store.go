@@ -72,6 +72,8 @@ type Config struct {
 
 // Store is the open database. It is safe for concurrent use.
 type Store struct {
+	Bindings *BindingTable
+
 	db        *db.Store
 	aead      cipher.AEAD
 	id        string
@@ -104,6 +106,7 @@ func Open(ctx context.Context, cfg Config) (*Store, error) {
 	if err != nil {
 		return nil, err
 	}
+	s.Bindings = &BindingTable{s.db, s.aead, s.owner, s.Snapshot}
 	location := ""
 	if !s.shared {
 		host, _ := os.Hostname() // the path alone is enough on one machine

@@ -36,7 +36,7 @@ type Agent struct {
 	transactions transactions
 	dialogs      dialogTable
 	verifier     verifier
-	registrar    registrar
+	registrar    Registrar
 	locator      locator
 
 	ctx    context.Context
@@ -72,7 +72,7 @@ func Listen(cfg Config) (*Agent, error) {
 	a.transactions = transactions{agent: a, servers: map[serverKey]*serverTx{}, clients: map[clientKey]*clientTx{}}
 	a.dialogs = dialogTable{users: map[dialogKey]dialogUser{}, invites: map[inviteKey]bool{}}
 	a.verifier = verifier{agent: a, key: []byte(newToken()), counts: map[string]nonceUse{}}
-	a.registrar = registrar{agent: a, users: map[string][]*binding{}}
+	a.registrar = Registrar{agent: a, users: map[string][]*binding{}}
 	a.locator = locator{resolver: cfg.Resolver, failed: map[netip.AddrPort]time.Time{}}
 	if err := a.transports.listen(&cfg); err != nil {
 		return nil, err

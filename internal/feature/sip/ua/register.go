@@ -27,6 +27,8 @@ type RegisterOptions struct {
 	Expires   time.Duration // the default is one hour
 	// Report receives the outcome of each attempt: the server that accepted it, or an error.
 	Report func(Peer, error)
+	// Refresh, if not nil, causes an early attempt.
+	Refresh <-chan struct{}
 }
 
 // registration is the client side of RFC 3261 §10.2.
@@ -93,7 +95,12 @@ func (r *registration) maintain(ctx context.Context) (registered bool) {
 		}
 		if err != nil {
 			r.report(Peer{}, err)
-			run.Sleep(ctx, max(backoff.Next(0), min(responseSeconds(err, "Retry-After"), time.Hour)))
+			select {
+			case <-time.After(max(backoff.Next(0), min(responseSeconds(err, "Retry-After"), time.Hour))):
+			case <-r.opts.Refresh:
+				backoff.Reset()
+			case <-ctx.Done():
+			}
 			continue
 		}
 		backoff.Reset()
@@ -159,6 +166,8 @@ func (r *registration) keepFlowOpen(ctx context.Context, f flow, duration time.D
 		select {
 		case <-time.After(keepaliveInterval):
 			r.agent.transports.sendKeepalive(f)
+		case <-r.opts.Refresh:
+			return
 		case <-closed:
 			run.Sleep(ctx, minRegisterBackoff)
 			return

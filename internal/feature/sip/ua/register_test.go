@@ -104,7 +104,7 @@ func TestRegistrar(t *testing.T) {
 	for name, remove := range map[string]func(){
 		"wildcard":   func() { register(200, "Contact: *", "Expires: 0") },
 		"expiry":     func() { a.registrar.maintainBindings(time.Now().Add(2 * time.Hour)) },
-		"Unregister": func() { a.Unregister("alice") },
+		"Unregister": func() { a.Registrar().Unregister("alice") },
 	} {
 		register(200)
 		if remove(); len(a.Bindings("")) != 0 {

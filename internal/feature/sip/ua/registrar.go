@@ -37,8 +37,8 @@ type binding struct {
 	release func()
 }
 
-// registrar implements RFC 3261 §10.3 for one domain, in memory.
-type registrar struct {
+// Registrar implements RFC 3261 §10.3 for one domain, in memory.
+type Registrar struct {
 	agent *Agent
 
 	mu    sync.Mutex
@@ -64,16 +64,32 @@ func (a *Agent) Bindings(user string) []Binding {
 	return list
 }
 
+// Registrar returns the agent's registrar.
+func (a *Agent) Registrar() *Registrar { return &a.registrar }
+
+// Adopt adds a contact that was registered with another agent, behind those of this one. The phone is
+// then called on a new connection.
+func (r *Registrar) Adopt(b Binding) {
+	address, err := sipmsg.ParseAddress("<" + b.Contact + ">")
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	known := r.users[b.User]
+	if err != nil || len(known) >= maxBindingsPerUser || slices.ContainsFunc(known, func(k *binding) bool { return isSameContact(address, k.address) && !k.Expires.Before(b.Expires) }) {
+		return
+	}
+	r.removeBindings(b.User, func(k *binding) bool { return isSameContact(address, k.address) })
+	r.users[b.User] = append(r.users[b.User], &binding{Binding: b, address: address, release: r.agent.retainPeer(flow{Peer: b.Peer})})
+}
+
 // Unregister removes a user's contacts, for example after the account was deleted.
-func (a *Agent) Unregister(user string) {
-	r := &a.registrar
+func (r *Registrar) Unregister(user string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.removeBindings(user, func(*binding) bool { return true })
 }
 
 // removeBindings deletes the bindings of a user that match. The caller holds mu.
-func (r *registrar) removeBindings(user string, match func(*binding) bool) {
+func (r *Registrar) removeBindings(user string, match func(*binding) bool) {
 	r.users[user] = slices.DeleteFunc(r.users[user], func(b *binding) bool {
 		if !match(b) {
 			return false
@@ -87,7 +103,7 @@ func (r *registrar) removeBindings(user string, match func(*binding) bool) {
 }
 
 // maintainBindings removes expired bindings and keeps the NAT bindings of UDP phones open.
-func (r *registrar) maintainBindings(now time.Time) {
+func (r *Registrar) maintainBindings(now time.Time) {
 	r.mu.Lock()
 	for user := range r.users {
 		r.removeBindings(user, func(b *binding) bool { return now.After(b.Expires) })
@@ -106,7 +122,7 @@ type contactChange struct {
 	expires time.Duration
 }
 
-func (r *registrar) handleRegister(tx *serverTx) {
+func (r *Registrar) handleRegister(tx *serverTx) {
 	m := tx.req
 	changes, removeAll, ok := parseContactChanges(m)
 	if !ok || !m.To.URI.IsSIP() {
@@ -163,7 +179,7 @@ func isSameContact(a, b sipmsg.Address) bool {
 
 // applyChanges returns the Contact headers of the response. It changes nothing and reports false
 // for a request that is older than a binding.
-func (r *registrar) applyChanges(tx *serverTx, user string, changes []contactChange, removeAll bool) ([]sipmsg.Field, bool) {
+func (r *Registrar) applyChanges(tx *serverTx, user string, changes []contactChange, removeAll bool) ([]sipmsg.Field, bool) {
 	m, now := tx.req, time.Now()
 	isAffected := func(b *binding) bool {
 		return removeAll || slices.ContainsFunc(changes, func(c contactChange) bool { return isSameContact(c.address, b.address) })
