@@ -44,6 +44,8 @@ type PhoneConfig struct {
 	Tone int
 	// Echo sends back the received audio instead of a tone. Unlike Heard, it continues after a re-INVITE.
 	Echo bool
+	// Host is the IP address of the phone. The default is 127.0.0.1.
+	Host string
 }
 
 // PhoneTone is the default frequency of a telephone's microphone, in Hz.
@@ -69,7 +71,7 @@ type phoneEvent struct {
 
 const baresipConfig = `poll_method epoll
 sip_listen %[1]s
-net_interface 127.0.0.1
+net_interface %[5]s
 dns_server 127.0.0.1:9
 ctrl_tcp_listen %[2]s
 audio_source ausine,%[3]d
@@ -104,9 +106,10 @@ var baresipCodecs = map[string]string{"PCMU": "pcmu/8000/1", "PCMA": "pcma/8000/
 func StartPhone(t testing.TB, cfg PhoneConfig) *Phone {
 	t.Helper()
 	program := suite.RequireTool(t, "baresip")
-	p := &Phone{Address: fmt.Sprintf("127.0.0.1:%d", FreePort(t)), dir: t.TempDir()}
+	host := cmp.Or(cfg.Host, "127.0.0.1")
+	p := &Phone{Address: fmt.Sprintf("%s:%d", host, FreePort(t)), dir: t.TempDir()}
 	control := fmt.Sprintf("127.0.0.1:%d", FreePort(t))
-	config := fmt.Sprintf(baresipConfig, p.Address, control, cmp.Or(cfg.Tone, PhoneTone), p.dir)
+	config := fmt.Sprintf(baresipConfig, p.Address, control, cmp.Or(cfg.Tone, PhoneTone), p.dir, host)
 	if cfg.Echo {
 		config = strings.NewReplacer(fmt.Sprint("ausine,", PhoneTone), "aubridge,nil", "ausrc_channels 2", "ausrc_channels 1").Replace(config)
 	}

@@ -31,6 +31,10 @@ type CarrierConfig struct {
 	Password string
 	// Algorithm is the digest algorithm, "MD5" (the default) or "SHA-256".
 	Algorithm string
+	// Host replaces CarrierAddress.
+	Host string
+	// OneContact keeps only the latest registration of a user.
+	OneContact bool
 }
 
 // Carrier is a running Kamailio: a registrar and a record-routing proxy. It answers 486 for the
@@ -81,7 +85,7 @@ request_route {
       www_challenge("$td", "1");
       exit;
     }
-    save("location");
+    save("location", "%[9]d");
     exit;
   }
   if ($var(password) != "" && $ua =~ "^Sotto") {
@@ -114,13 +118,17 @@ func StartCarrier(t testing.TB, cfg CarrierConfig) *Carrier {
 	t.Helper()
 	program := suite.RequireTool(t, "kamailio")
 	port, dir := FreePort(t), t.TempDir()
-	c := &Carrier{Address: fmt.Sprintf("%s:%d", CarrierAddress, port), TLSAddress: fmt.Sprintf("%s:%d", CarrierAddress, port+1)}
+	host, saveFlags := cmp.Or(cfg.Host, CarrierAddress), 0
+	if cfg.OneContact {
+		saveFlags = 4
+	}
+	c := &Carrier{Address: fmt.Sprintf("%s:%d", host, port), TLSAddress: fmt.Sprintf("%s:%d", host, port+1)}
 	tls := ""
 	if cfg.Certificate.CertFile != "" {
 		tls = fmt.Sprintf(kamailioTLS, c.TLSAddress, cfg.Certificate.CertFile, cfg.Certificate.KeyFile)
 	}
-	config := lab.WriteFile(t, filepath.Join(dir, "kamailio.cfg"), fmt.Sprintf(kamailioConfig, CarrierAddress, c.Address, tls,
-		cmp.Or(cfg.Algorithm, "MD5"), cfg.Password, BusyNumber, cfg.Gateway, cfg.GatewayTLS))
+	config := lab.WriteFile(t, filepath.Join(dir, "kamailio.cfg"), fmt.Sprintf(kamailioConfig, host, c.Address, tls,
+		cmp.Or(cfg.Algorithm, "MD5"), cfg.Password, BusyNumber, cfg.Gateway, cfg.GatewayTLS, saveFlags))
 	c.Process = lab.StartProcess(t, nil, exec.Command(program, "-DD", "-E", "--atexit=no", "-f", config, "-Y", dir, "-w", dir))
 	must.WaitFor(t, "Kamailio to listen", func() bool {
 		conn, err := net.Dial("tcp", c.Address)

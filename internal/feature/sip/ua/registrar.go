@@ -67,8 +67,8 @@ func (a *Agent) Bindings(user string) []Binding {
 // Registrar returns the agent's registrar.
 func (a *Agent) Registrar() *Registrar { return &a.registrar }
 
-// Adopt adds a contact that was registered with another agent, behind those of this one. The phone is
-// then called on a new connection.
+// Adopt adds a contact that was registered with another agent. The phone is then called on a new
+// connection.
 func (r *Registrar) Adopt(b Binding) {
 	address, err := sipmsg.ParseAddress("<" + b.Contact + ">")
 	r.mu.Lock()
@@ -79,6 +79,7 @@ func (r *Registrar) Adopt(b Binding) {
 	}
 	r.removeBindings(b.User, func(k *binding) bool { return isSameContact(address, k.address) })
 	r.users[b.User] = append(r.users[b.User], &binding{Binding: b, address: address, release: r.agent.retainPeer(flow{Peer: b.Peer})})
+	slices.SortStableFunc(r.users[b.User], func(x, y *binding) int { return y.Expires.Compare(x.Expires) })
 }
 
 // Unregister removes a user's contacts, for example after the account was deleted.
