@@ -24,6 +24,7 @@ import (
 
 	"github.com/sotto-edge/sotto/internal/run"
 	"github.com/sotto-edge/sotto/internal/unixsock"
+	"github.com/sotto-edge/sotto/kms/internal/keepalive"
 	"github.com/sotto-edge/sotto/kms/link"
 	"github.com/sotto-edge/sotto/kms/relay"
 )
@@ -138,5 +139,6 @@ func (r Relay) line(ctx context.Context, serve Serve) error {
 			open.Go(func() { serve(ctx, c) })
 		}
 	})
+	defer keepalive.Start(ctx, conn)()
 	return m.Run(ctx)
 }

@@ -18,11 +18,11 @@ import (
 	"slices"
 	"strings"
 	"sync"
-	"time"
 
 	"github.com/coder/websocket"
 
 	"github.com/sotto-edge/sotto/internal/ratelimit"
+	"github.com/sotto-edge/sotto/kms/internal/keepalive"
 	"github.com/sotto-edge/sotto/kms/link"
 )
 
@@ -213,7 +213,7 @@ func (r *Relay) serve(w http.ResponseWriter, req *http.Request) {
 	r.mu.Unlock()
 	log := r.cfg.Log.With(slog.String("domain", domain), slog.String("remote", req.RemoteAddr))
 	log.Info(r.cfg.Service + " connected")
-	stop := r.beat(conn)
+	stop := keepalive.Start(r.ctx, conn)
 	err = m.Run(r.ctx)
 	stop()
 	r.mu.Lock()
@@ -223,32 +223,4 @@ func (r *Relay) serve(w http.ResponseWriter, req *http.Request) {
 	}
 	r.mu.Unlock()
 	log.Info(r.cfg.Service+" disconnected", slog.Any("err", err))
-}
-
-// heartbeat is how often a KMS that is silent is asked whether it is there.
-const heartbeat = 20 * time.Second
-
-// beat closes a line that has died without a word. The function that it returns ends it, and waits.
-func (r *Relay) beat(conn *websocket.Conn) func() {
-	ctx, cancel := context.WithCancel(r.ctx)
-	var running sync.WaitGroup
-	running.Go(func() {
-		tick := time.NewTicker(heartbeat)
-		defer tick.Stop()
-		for {
-			select {
-			case <-tick.C:
-			case <-ctx.Done():
-				return
-			}
-			timed, done := context.WithTimeout(ctx, heartbeat)
-			err := conn.Ping(timed)
-			done()
-			if err != nil {
-				_ = conn.CloseNow()
-				return
-			}
-		}
-	})
-	return func() { cancel(); running.Wait() }
 }
