@@ -38,7 +38,7 @@ func startDLPProvider(t *testing.T, cluster *lab.Lab) (string, *sync.Map) {
 	return "https://" + listener.Addr().String(), &seen
 }
 
-// Row A10. A token that the API gateway of n1 has issued works on n2, and DLP goes on there.
+// Rows A10 and AV1. A token that the API gateway of n1 has issued works on n2, and DLP goes on there.
 func TestGatewayAndDLPSurvivePowerLoss(t *testing.T) {
 	cluster, _ := startWithDevices(t, lab.Config{Nodes: 2, TOML: "messaging.gateway_listen = '127.0.0.1:8447'"})
 	n1, n2 := cluster.Nodes[0], cluster.Nodes[1]

@@ -55,7 +55,7 @@ func appointOfficers(t *testing.T, first *lab.Node) func(n *lab.Node, args ...st
 	}
 }
 
-// Row A10. The findings follow the database, the approvals and the services of the nodes.
+// Rows A10 and AV1. The findings follow the database, the approvals and the services of the nodes.
 func TestStatusNamesSinglePoints(t *testing.T) {
 	cluster, _ := startWithDevices(t, lab.Config{Nodes: 2, Standby: true, TOML: "recording.enabled = true"})
 	n1, n2 := cluster.Nodes[0], cluster.Nodes[1]
@@ -90,7 +90,7 @@ func TestStatusNamesSinglePoints(t *testing.T) {
 	}
 }
 
-// Row A10. A client of n3 searches while first n1 and then n2, which run the service, are lost.
+// Rows A10 and AV1. A client of n3 searches while first n1 and then n2, which run the service, are lost.
 func TestSearchSurvivesItsMachine(t *testing.T) {
 	cluster, _ := startWithDevices(t, lab.Config{})
 	n1, n2, n3 := cluster.Nodes[0], cluster.Nodes[1], cluster.Nodes[2]
