@@ -96,6 +96,7 @@ func (c *conn) deliver(reply *message) {
 	defer c.mu.Unlock()
 	if waiter := c.calls[reply.Call]; waiter != nil {
 		delete(c.calls, reply.Call)
+		c.adjustWakeups()
 		waiter <- reply
 	}
 }
@@ -139,6 +140,7 @@ func (c *conn) call(ctx context.Context, m message) (*message, error) {
 	c.lastCall++
 	m.Call = c.lastCall
 	c.calls[m.Call] = waiter
+	c.adjustWakeups()
 	c.mu.Unlock()
 	frame, err := encodeFrame(&m)
 	if err != nil {

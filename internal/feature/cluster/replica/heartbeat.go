@@ -28,8 +28,9 @@ var heartbeatFrame = []byte{0, 0, 0, 0}
 // monitor sends heartbeats until the connection ends or the peer fails.
 func (c *conn) monitor() error {
 	var (
-		acks   ackWatch
-		silent time.Duration
+		acks     ackWatch
+		silent   time.Duration
+		received uint64
 	)
 	timer := time.NewTimer(0)
 	defer timer.Stop()
@@ -50,17 +51,34 @@ func (c *conn) monitor() error {
 		case <-c.done:
 			return nil
 		}
+		state, known := readTCPState(transportOf(c.raw))
 		// Intervals are counted instead of elapsed time, so that a pause of this process does not
 		// count against the peer.
-		if silent += interval; c.heard.Swap(false) {
-			silent = 0
+		if silent += interval; c.heard.Swap(false) || state.received > received {
+			silent, received = 0, state.received
 		}
 		if silent >= hangTimeout {
 			return errHung
 		}
-		if state, ok := readTCPState(transportOf(c.raw)); ok && acks.expired(state, time.Now(), interval) {
+		if known && acks.expired(state, time.Now(), interval) {
 			return errHostLost
 		}
+	}
+}
+
+// idleLowWaterMark is about a second of fast heartbeats.
+const idleLowWaterMark = 1024
+
+// adjustWakeups leaves heartbeats in the kernel, where monitor sees them, while no reply is due.
+// Waking for each would cost an owner more than its checkpoints do. c.mu is held.
+func (c *conn) adjustWakeups() {
+	switch len(c.calls) {
+	case 0:
+		if state, _ := readTCPState(transportOf(c.raw)); state.received > 0 { // some sandboxes do not count
+			setLowWaterMark(transportOf(c.raw), idleLowWaterMark)
+		}
+	case 1:
+		setLowWaterMark(transportOf(c.raw), 1)
 	}
 }
 
@@ -69,6 +87,7 @@ type tcpState struct {
 	unacknowledged bool
 	sinceLastAck   time.Duration
 	rtt            time.Duration
+	received       uint64 // bytes, including unread ones
 }
 
 // ackWatch measures how long sent data has gone without any acknowledgement.

@@ -76,7 +76,7 @@ func TestHostTimeoutCountsOnlyUnacknowledgedTime(t *testing.T) {
 		var watch ackWatch
 		start, got := time.Now(), false
 		for _, s := range c.samples {
-			got = watch.expired(tcpState{s.unacknowledged, s.sinceLastAck, c.rtt}, start.Add(s.at), fastHeartbeat)
+			got = watch.expired(tcpState{unacknowledged: s.unacknowledged, sinceLastAck: s.sinceLastAck, rtt: c.rtt}, start.Add(s.at), fastHeartbeat)
 		}
 		if got != c.want {
 			t.Errorf("%s: expired is %v", name, got)
