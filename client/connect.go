@@ -86,7 +86,6 @@ func (l *link) open(ctx context.Context, r wire.Join) (*wire.JoinOK, error) {
 		if err == nil {
 			l.sessionID, l.secret = joined.Session, joined.ResumeToken
 			l.window = time.Duration(joined.ResumeWindowMs) * time.Millisecond
-			l.spread.set(joined.ResumeSpreadMs)
 			l.beat = cmp.Or(time.Duration(joined.HeartbeatMs)*time.Millisecond, 10*time.Second)
 			return joined, nil
 		}

@@ -33,7 +33,7 @@ func (sess *Session) handle(l *Link, f wire.Frame) {
 	}
 	if ping, ok := f.Request.(*wire.Ping); ok {
 		sess.acknowledge(ping.LastSeq)
-		l.replyNow(f.ID, &wire.PingOK{ResumeSpreadMs: getResumeSpread(l.svc)})
+		l.replyNow(f.ID, &wire.PingOK{ResumeSpreadMs: computeResumeSpread(l.svc.Stats().Sessions)})
 		return
 	}
 	ctx, endOperation, refusal := sess.room.beginOperation(context.Background())

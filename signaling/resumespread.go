@@ -18,10 +18,3 @@ func computeResumeSpread(sessions int) int {
 	}
 	return int(min(time.Duration(sessions)*spreadPerSession, maxResumeSpread).Milliseconds())
 }
-
-// getResumeSpread returns the current spread of a node, in milliseconds.
-func getResumeSpread(s *Service) int {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return computeResumeSpread(len(s.sessions))
-}

@@ -300,7 +300,7 @@ func (sess *Session) reserve(cause wire.FallbackKind, percResource string) *wire
 // sit makes the reserved seat a taken one: from here on the session is told of everything. It fails when the session was ended
 // meanwhile.
 func (sess *Session) sit(l *Link, reqID int64, endpoint Endpoint, publish []sfu.Publish, ids map[sfu.Source]sfu.TrackID, t terms) bool {
-	r, spread := sess.room, getResumeSpread(sess.svc)
+	r := sess.room
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if sess.ended || r.departed.Load() {
@@ -310,7 +310,7 @@ func (sess *Session) sit(l *Link, reqID int64, endpoint Endpoint, publish []sfu.
 	sess.media.endpoint, sess.seated, sess.link = endpoint, true, l
 	ok := &wire.JoinOK{
 		Version: wire.Version, Session: sess.id, ResumeToken: t.secret, Participant: string(sess.participant), Role: sess.principal.Role,
-		Room: r.id, Limits: sess.svc.cfg.limits(), ICEServers: t.ice, ResumeSpreadMs: spread,
+		Room: r.id, Limits: sess.svc.cfg.limits(), ICEServers: t.ice,
 		ResumeWindowMs: int(sess.svc.cfg.ResumeWindow / time.Millisecond), HeartbeatMs: int(sess.svc.cfg.Heartbeat / time.Millisecond),
 		Recording: r.recording, CanRecord: sess.svc.cfg.Recorder != nil,
 		Pass: t.pass, Door: r.admission.policy.Door, Breakouts: r.breakouts.describe(sess.principal.Role == wire.RoleHost), Metadata: r.metadata,

@@ -20,9 +20,6 @@ type JoinOK struct {
 	ICEServers []ICEServer `json:"iceServers"`
 	// How long the session can be resumed after a disconnect, in milliseconds.
 	ResumeWindowMs int `json:"resumeWindowMs"`
-	// Present on a node with many sessions. After losing its WebSocket, a client with nothing to send
-	// should wait between an eighth of these milliseconds and all of them before it resumes.
-	ResumeSpreadMs int `json:"resumeSpreadMs,omitempty"`
 	// Interval of the server's WebSocket pings and timeout for the pong, in milliseconds.
 	HeartbeatMs int `json:"heartbeatMs"`
 	// The client's tracks, in the order of the request's publish field.
@@ -121,7 +118,8 @@ type LeaveOK struct{}
 
 // PingOK is the reply to a ping.
 type PingOK struct {
-	// The current value of resumeSpreadMs; see the reply to join.
+	// Present on a node with many sessions. After losing its WebSocket, a client with nothing to send
+	// should wait between an eighth of these milliseconds and all of them before it resumes.
 	ResumeSpreadMs int `json:"resumeSpreadMs,omitempty"`
 }
 

@@ -125,7 +125,6 @@ export class Signaling {
         resolve: (reply) => {
           const ok = reply as JoinOK;
           this.seat = ok;
-          this.spreadMs = ok.resumeSpreadMs ?? 0;
           this.enter();
           try {
             this.handler.joined(ok);

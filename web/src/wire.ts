@@ -642,11 +642,6 @@ export interface JoinOK {
   iceServers: ICEServer[];
   /** How long the session can be resumed after a disconnect, in milliseconds. */
   resumeWindowMs: number;
-  /**
-   * Present on a node with many sessions. After losing its WebSocket, a client with nothing to send should wait between
-   * an eighth of these milliseconds and all of them before it resumes.
-   */
-  resumeSpreadMs?: number;
   /** Interval of the server's WebSocket pings and timeout for the pong, in milliseconds. */
   heartbeatMs: number;
   /** The client's tracks, in the order of the request's publish field. */
@@ -1130,7 +1125,10 @@ export interface EndMeetingOK {
 /** PingOK is the reply to a ping. */
 export interface PingOK {
   type: "ping.ok";
-  /** The current value of resumeSpreadMs; see the reply to join. */
+  /**
+   * Present on a node with many sessions. After losing its WebSocket, a client with nothing to send should wait between
+   * an eighth of these milliseconds and all of them before it resumes.
+   */
   resumeSpreadMs?: number;
 }
 

@@ -120,7 +120,7 @@ func openHTTPSPort(h *host, in *ingress, cluster *member.Member) (p httpsPort, e
 	}
 	secure := httpserver.TLSConfig(p.cert)
 	if cluster != nil {
-		cluster.ShareTLSSessions(secure)
+		cluster.Tickets.Configure(secure)
 	}
 	p.mux = tcpmux.New(in.limiter.Wrap(l), tcpmux.Config{TLS: secure, TURN: h.cfg.TURN.Enabled && h.cfg.TURN.SharedPorts, ICE: h.cfg.Media.TCP})
 	h.closers.Add(p.mux.Close)

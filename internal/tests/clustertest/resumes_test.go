@@ -73,13 +73,12 @@ func TestBusyNodeSpreadsResumes(t *testing.T) {
 		defer c.CloseNow()
 		c.SetReadLimit(-1)
 		reply := call(c, 1, &wire.Join{Version: wire.Version, Token: issued.Token, Name: fmt.Sprint(i)})
-		joined, ok := reply.(*wire.JoinOK)
-		if !ok {
+		if _, ok := reply.(*wire.JoinOK); !ok {
 			t.Fatalf("join: %+v", reply)
 		}
 		pong := call(c, 2, &wire.Ping{}).(*wire.PingOK)
-		if i == 0 && joined.ResumeSpreadMs+pong.ResumeSpreadMs != 0 || i == clients-1 && min(joined.ResumeSpreadMs, pong.ResumeSpreadMs) < 300 {
-			t.Errorf("client %d: spreads of %d and %d ms", i, joined.ResumeSpreadMs, pong.ResumeSpreadMs)
+		if i == 0 && pong.ResumeSpreadMs != 0 || i == clients-1 && pong.ResumeSpreadMs < 300 {
+			t.Errorf("client %d: spread of %d ms", i, pong.ResumeSpreadMs)
 		}
 		go func() { // answers the server's pings
 			for err == nil {

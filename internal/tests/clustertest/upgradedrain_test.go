@@ -3,11 +3,12 @@
 package clustertest
 
 import (
+	"context"
 	"fmt"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
-	"time"
 
 	"github.com/sotto-edge/sotto/internal/control/upgrade"
 	"github.com/sotto-edge/sotto/internal/lab"
@@ -20,9 +21,15 @@ const pauseFileVariable = "SOTTO_TEST_PAUSE_FILE"
 
 func pauseSuccessor() {
 	file := os.Getenv(pauseFileVariable)
-	for err := os.WriteFile(file, nil, 0o600); err == nil; _, err = os.Stat(file) {
-		time.Sleep(10 * time.Millisecond)
+	if file == "" || os.WriteFile(file, nil, 0o600) != nil {
+		return
 	}
+	_ = must.Poll(context.Background(), func() error {
+		if _, err := os.Stat(file); err == nil {
+			return os.ErrExist
+		}
+		return nil
+	})
 }
 
 // A meeting that arrived after the freeze would end with the old process.
@@ -32,7 +39,7 @@ func TestNoMeetingMovesToAFrozenNode(t *testing.T) {
 	target := startInstallation(t, lab.Config{Cluster: true, Nodes: 2, TOML: `cluster.placement = "entry"`, Env: []string{pauseFileVariable + "=" + paused}})
 	source := target.cluster.Nodes[1]
 	m := startMeeting(t, target.cluster, 2, through(source), withoutVideo)
-	time.Sleep(3 * time.Second) // the clients validate their pairs with the target, so that a move needs no wait
+	m.waitUntilProtected()
 	target.installFaulty(upgrade.Import)
 	source.Binary = target.binary
 	upgraded := make(chan error, 1)
@@ -41,17 +48,12 @@ func TestNoMeetingMovesToAFrozenNode(t *testing.T) {
 		upgraded <- err
 	}()
 	must.Eventually(t, func() error { _, err := os.Stat(paused); return err })
-	frozen := time.Now()
 	drained := make(chan error, 1)
 	go func() {
 		_, err := source.Ctl(must.Context(t), "node", "drain")
 		drained <- err
 	}()
-	time.Sleep(3 * time.Second)
-	// The target ends the freeze by itself after 5 s.
-	if readMetric(t, source, "sotto_cluster_owned_meetings") != 1 && time.Since(frozen) < 4*time.Second {
-		t.Error("the meeting has moved during the freeze")
-	}
+	must.WaitFor(t, "the target to refuse the meeting", func() bool { return strings.Contains(source.Log(), "move postponed") })
 	must.Succeed(t, os.Remove(paused), <-drained)
 	if err := <-upgraded; err == nil {
 		t.Error("the faulty successor has taken over")

@@ -67,6 +67,8 @@ type Member struct {
 	Members *gossip.Members
 	// Redundancy takes the checks of features for single points of failure.
 	Redundancy *redundancy.Monitor
+	// Tickets lets the public HTTPS server resume the TLS sessions of the other nodes.
+	Tickets tickets.Keys
 	// loads contribute to this node's load, in order, once per second. Append before Start.
 	loads []func(*node.Load)
 
@@ -75,7 +77,6 @@ type Member struct {
 	roster   *roster.File
 	sockets  clusterSockets
 	joins    *join.Server
-	tickets  tickets.Keys
 	activity *activity.Log // nil on a witness-only node
 	routing  *Routing      // nil on a witness-only node
 	replicas *replication

@@ -87,7 +87,7 @@ func (m *Member) OpenRouting(cfg RoutingConfig) *Routing {
 	})
 	obs.Expose(m.metrics, "sotto_cluster_directory", func() (directory.Stats, error) { return r.directory.Stats(), nil })
 	obs.Expose(m.metrics, "sotto_cluster_proxy", func() (proxy.Stats, error) { return r.Proxy.Stats(), nil })
-	m.exchangeTicketKeys(r)
+	r.exchangeTicketKeys(&m.Tickets, m.ListPeers)
 	m.routing = r
 	m.rules = locationRules{m.Members, placement.ZoneRule(cfg.Settings.Cluster.RequireZones), cfg.Pins}
 	return r
