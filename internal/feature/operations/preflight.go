@@ -23,6 +23,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/control/servicelink"
 	"github.com/sotto-edge/sotto/internal/control/supervisor"
 	"github.com/sotto-edge/sotto/internal/datadir"
+	"github.com/sotto-edge/sotto/internal/feature/cluster/pki"
 	"github.com/sotto-edge/sotto/internal/oneline"
 )
 
@@ -126,7 +127,7 @@ func checkWritable(dir string) error {
 	return nil
 }
 
-// listenAddress is a socket that the appliance opens.
+// listenAddress is a socket that the appliance or one of its services opens.
 type listenAddress struct{ key, network, host, port string }
 
 func (p preflight) listListeners() (all []listenAddress) {
@@ -138,6 +139,10 @@ func (p preflight) listListeners() (all []listenAddress) {
 		}
 	}
 	add("server.admin_listen", "tcp", p.cfg.Server.AdminListen)
+	if p.isMember() {
+		add("cluster.listen", "tcp", p.cfg.Cluster.Listen)
+		add("cluster.listen", "udp", p.cfg.Cluster.Listen)
+	}
 	if p.cfg.Cluster.WitnessOnly {
 		return all
 	}
@@ -155,8 +160,21 @@ func (p preflight) listListeners() (all []listenAddress) {
 			}
 		}
 	}
+	add("server.http_listen", "tcp", p.cfg.Server.HTTPListen)
+	add("identity.listen", "tcp", p.cfg.Identity.Listen)
+	add("messaging.gateway_listen", "tcp", p.cfg.Messaging.GatewayListen)
+	add("streaming.ingest_listen", "tcp", p.cfg.Streaming.IngestListen)
+	add("streaming.ingest_listen", "udp", p.cfg.Streaming.IngestListen)
+	if s := p.cfg.SIP; s.Enabled {
+		add("sip.listen", "tcp", s.Listen)
+		add("sip.listen", "udp", s.Listen)
+		add("sip.tls_listen", "tcp", s.TLSListen)
+		add("sip.metrics_listen", "tcp", s.MetricsListen)
+	}
 	return all
 }
+
+func (p preflight) isMember() bool { return p.dir != "" && pki.Exists(datadir.Cluster(p.dir)) }
 
 func (l listenAddress) overlaps(other listenAddress) bool {
 	isWildcard := func(host string) bool { addr, err := netip.ParseAddr(host); return err != nil || addr.IsUnspecified() }
@@ -184,6 +202,9 @@ func (p preflight) checkListeners() {
 		p.check(func() error {
 			if j := slices.IndexFunc(all[:i], func(other listenAddress) bool { return other.key != l.key && l.overlaps(other) }); j >= 0 {
 				return fmt.Errorf("%s port %s is also that of %s; change one of them", strings.ToUpper(l.network), l.port, all[j].key)
+			}
+			if host, port, _ := net.SplitHostPort(p.cfg.Cluster.Listen); !p.isMember() && l.overlaps(listenAddress{"", l.network, host, port}) {
+				p.warn(l.key, "%s port %s is also that of cluster.listen; change one of them before this node joins a cluster", strings.ToUpper(l.network), port)
 			}
 			if errors.Is(l.tryBind("0"), unix.EADDRNOTAVAIL) {
 				return fmt.Errorf("%s is not an address of this machine; behind a NAT, listen on a local address and set media.public_addresses", l.host)
