@@ -9,6 +9,7 @@ import (
 	"log/slog"
 	"net"
 	"net/netip"
+	"slices"
 	"sync"
 	"time"
 
@@ -30,6 +31,9 @@ const (
 	requestTimeout = 5 * time.Second
 	redeemTimeout  = 20 * time.Second
 )
+
+// ErrKeyUsed reports that a candidate needs a new key. Its text is part of the protocol.
+var ErrKeyUsed = errors.New("the key was used before")
 
 // Candidate describes a node that wants to join.
 type Candidate struct {
@@ -74,6 +78,8 @@ func Redeem(ctx context.Context, t Token, c Candidate) (Admission, error) {
 	switch {
 	case err != nil:
 		return Admission{}, fmt.Errorf("no answer from node %s: %w", conn.Peer(), err)
+	case r.Error == ErrKeyUsed.Error():
+		return Admission{}, ErrKeyUsed
 	case r.Admission == nil:
 		return Admission{}, fmt.Errorf("node %s refused: %s", conn.Peer(), r.Error)
 	}
@@ -85,6 +91,7 @@ type Config struct {
 	Dir       string // the cluster directory, which holds the tokens
 	Authority *pki.Authority
 	Members   *gossip.Members
+	Roster    func() roster.State
 	// Database identifies this node's database; "" if it is unknown.
 	Database func() string
 	// Secrets returns the secrets that a candidate needs, by name.
@@ -201,7 +208,16 @@ func (s *Server) admit(ctx context.Context, r request) (*Admission, error) {
 		return nil, err
 	}
 	member := roster.Member{Key: r.Key, Name: r.Name, WitnessOnly: r.WitnessOnly, Addr: r.Addr}
-	state, err := s.cfg.Members.Admit(ctx, member, func() error { return consumeToken(s.cfg.Dir, r.Secret) })
+	state, authorize := s.cfg.Roster(), func() error { return consumeToken(s.cfg.Dir, r.Secret) }
+	switch known, ok := state.Find(r.Key); {
+	case !ok:
+		state, err = s.cfg.Members.Admit(ctx, member, authorize)
+	case known.Removed || known.Name != r.Name || known.WitnessOnly != r.WitnessOnly,
+		slices.ContainsFunc(s.cfg.Members.List(), func(n node.Info) bool { return n.ID == r.Name && n.Reachable() }):
+		err = ErrKeyUsed
+	default: // the node has not received or saved its admission
+		err = authorize()
+	}
 	if errors.Is(err, gossip.ErrNameTaken) {
 		return nil, fmt.Errorf("the cluster already has a node named %s: set another cluster.name, or, if that node is gone for good, run `sotto ctl node remove %[1]s` on a member", r.Name)
 	}

@@ -128,6 +128,9 @@ func pruneTokens(dir string) {
 }
 
 func checkToken(dir string, secret []byte) (grant.Lineage, error) {
+	if matchesSharedKey(dir, secret) {
+		return grant.Lineage{}, nil
+	}
 	expires, lineage, err := readToken(tokenPath(dir, secret))
 	switch {
 	case err != nil:
@@ -138,8 +141,12 @@ func checkToken(dir string, secret []byte) (grant.Lineage, error) {
 	return lineage, nil
 }
 
-// consumeToken succeeds once per token, because only one caller can remove the file.
+// consumeToken succeeds once per token, because only one caller can remove the file. A shared
+// key is not consumed.
 func consumeToken(dir string, secret []byte) error {
+	if matchesSharedKey(dir, secret) {
+		return nil
+	}
 	path := tokenPath(dir, secret)
 	if err := os.Remove(path); errors.Is(err, fs.ErrNotExist) {
 		return errUnknownToken

@@ -131,6 +131,7 @@ func Open(cfg Config) (*Member, error) {
 	m.Redundancy = redundancy.NewMonitor(m.Links, m.Members.List, m.metrics)
 	m.joins = join.NewServer(join.Config{
 		Dir: dir, Authority: m.identity.Authority(), Members: m.Members, Database: cfg.Database.id, Observe: m.recordJoinRequest, Log: cfg.Log,
+		Roster: m.roster.State,
 		Grants: func() grant.Authority { return m.Grants },
 		Secrets: func(candidate join.Candidate) (map[string]string, error) {
 			return readSharedSecrets(cfg.DataDir, candidate.WitnessOnly)

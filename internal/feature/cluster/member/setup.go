@@ -71,12 +71,13 @@ func (s Setup) Init() (change admin.MembershipChange, err error) {
 }
 
 // Join redeems a token and installs the cluster's secrets. It keeps a copy of any that it replaces.
+// After a failure it can be repeated with another token, even if the node was admitted.
 func (s Setup) Join(ctx context.Context, text string) (change admin.MembershipChange, err error) {
 	t, err := join.ParseToken(text)
 	if err != nil {
 		return change, err
 	}
-	candidate, key, err := s.describeCandidate([]netip.AddrPort{t.Addr})
+	candidate, _, err := s.describeCandidate([]netip.AddrPort{t.Addr})
 	if err != nil {
 		return change, err
 	}
@@ -85,7 +86,11 @@ func (s Setup) Join(ctx context.Context, text string) (change admin.MembershipCh
 			return change, fmt.Errorf("store.database: %w", err)
 		}
 	}
-	admission, err := join.Redeem(ctx, t, candidate)
+	keyFile := filepath.Join(s.DataDir, "joining-key")
+	admission, key, err := requestAdmission(ctx, t, candidate, keyFile)
+	if errors.Is(err, join.ErrKeyUsed) && os.Remove(keyFile) == nil {
+		admission, key, err = requestAdmission(ctx, t, candidate, keyFile)
+	}
 	if err != nil {
 		return change, err
 	}
@@ -98,10 +103,22 @@ func (s Setup) Join(ctx context.Context, text string) (change admin.MembershipCh
 		change, err = s.saveMembership(ca, candidate.Name, key, admission.Roster)
 	}
 	if err != nil {
-		return change, fmt.Errorf("the node was admitted, but cannot save that; run `sotto ctl node remove %s` on a member before you retry: %w", candidate.Name, err)
+		return change, fmt.Errorf("the node was admitted, but cannot save that; join again, or run `sotto ctl node remove %s` on a member: %w", candidate.Name, err)
 	}
 	change.Notes = notes
-	return change, nil
+	return change, os.Remove(keyFile)
+}
+
+// requestAdmission saves the node's key first, so that a repeated request is recognized as this node's.
+func requestAdmission(ctx context.Context, t join.Token, c join.Candidate, keyFile string) (join.Admission, pki.Key, error) {
+	seed, err := token.LoadSeed(keyFile)
+	if err != nil {
+		return join.Admission{}, pki.Key{}, err
+	}
+	key := pki.DeriveKey(seed.Key())
+	c.Key = key.ID()
+	admission, err := join.Redeem(ctx, t, c)
+	return admission, key, err
 }
 
 // Leave ends the membership of a stopped node. With force it does so even if no other node can be told.

@@ -73,9 +73,14 @@ type Key struct {
 
 // NewKey generates a key.
 func NewKey() Key {
-	seed := make([]byte, ed25519.SeedSize)
-	rand.Read(seed)
-	private := ed25519.NewKeyFromSeed(seed)
+	var seed [ed25519.SeedSize]byte
+	rand.Read(seed[:])
+	return DeriveKey(seed)
+}
+
+// DeriveKey returns the key of a random seed.
+func DeriveKey(seed [ed25519.SeedSize]byte) Key {
+	private := ed25519.NewKeyFromSeed(seed[:])
 	return Key{private: &private}
 }
 
