@@ -3,6 +3,8 @@ package main
 import (
 	"cmp"
 	"context"
+	"crypto/ed25519"
+	"encoding/base64"
 	"errors"
 	"fmt"
 	"io"
@@ -24,6 +26,7 @@ import (
 
 type contentCommand struct {
 	Enable contentEnable `cmd:"" help:"Consent to a plaintext service, such as search, and create its KMS account. Two officers must each run this."`
+	Key    contentKey    `cmd:"" help:"Print the public key of a service's account, for 'enable --key' on the KMS's machine. It creates the key if there is none."`
 	Status contentStatus `cmd:"" help:"Show the state of each service of a running content process."`
 	Serve  contentServe  `cmd:"" help:"Run the content process apart from the appliance. It can decrypt every message of the organization."`
 
@@ -69,7 +72,19 @@ func (c contentServe) Run(env environment) error {
 type contentEnable struct {
 	kmsOpsFlags
 	Service string `arg:"" help:"Name of the service, such as search."`
-	Dir     string `help:"Directory for the service's key, if the content process runs apart from the appliance." placeholder:"DIR"`
+	Dir     string `xor:"key" help:"Directory for the service's key, if the content process runs apart from the appliance." placeholder:"DIR"`
+	Key     string `xor:"key" help:"Public key from 'sotto content key', if the content process runs on another machine." placeholder:"KEY"`
+}
+
+func (c contentEnable) loadKey(dir string) (ed25519.PublicKey, error) {
+	if c.Key == "" {
+		return content.LoadPublicKey(dir, c.Service)
+	}
+	key, err := base64.StdEncoding.DecodeString(c.Key)
+	if err != nil || len(key) != ed25519.PublicKeySize {
+		return nil, fmt.Errorf("content: invalid public key %q; copy the output of `sotto content key`", c.Key)
+	}
+	return key, nil
 }
 
 // Run gives one officer's approval of both the account and the consent. It can be repeated.
@@ -89,7 +104,7 @@ func (c contentEnable) Run(env environment) error {
 	if err != nil {
 		return err
 	}
-	key, err := content.LoadPublicKey(dir, c.Service)
+	key, err := c.loadKey(dir)
 	if err != nil {
 		return err
 	}
@@ -113,6 +128,9 @@ func (c contentEnable) Run(env environment) error {
 		return nil
 	}
 	fmt.Fprintf(env.out, "%s is enabled; `sotto kms consent %s off` withdraws the consent\n", c.Service, definition.Type)
+	if c.Key != "" {
+		return nil
+	}
 	return c.startService(env, dir, data)
 }
 
@@ -148,6 +166,26 @@ func findContentDir(env environment, appliance location, given string) (dir, dat
 	}
 	_, data, err = appliance.load(env)
 	return datadir.Content(data), data, err
+}
+
+type contentKey struct {
+	location
+	Service string `arg:"" help:"Name of the service, such as search."`
+	Dir     string `help:"Directory of a content process that runs apart from the appliance." placeholder:"DIR"`
+}
+
+// Run prints the public key.
+func (c contentKey) Run(env environment) error {
+	_, unknown := findContentService(c.Service)
+	dir, _, err := findContentDir(env, c.location, c.Dir)
+	if err := errors.Join(unknown, err); err != nil {
+		return err
+	}
+	key, err := content.LoadPublicKey(dir, c.Service)
+	if err == nil {
+		fmt.Fprintln(env.out, base64.StdEncoding.EncodeToString(key))
+	}
+	return err
 }
 
 type contentStatus struct {

@@ -16,7 +16,7 @@ import (
 type kmsOpsFlags struct {
 	location
 	Ops         string `name:"ops-socket" help:"Operator socket of the KMS (default: <data>/kms/ops.sock)." placeholder:"PATH"`
-	OfficerFile string `type:"existingfile" help:"File with an officer's credential, for operations that need approval. Revoking a service's access needs none." placeholder:"FILE"`
+	OfficerFile string `type:"existingfile" help:"File with an officer's credential, or - for standard input, for operations that need approval. Revoking a service's access needs none." placeholder:"FILE"`
 }
 
 // call sends a request to the KMS: a POST of in, or a GET if in is nil.

@@ -12,6 +12,7 @@ import (
 	"os"
 	"regexp"
 	"strings"
+	"sync"
 
 	"github.com/sotto-edge/sotto/internal/unixsock"
 )
@@ -22,7 +23,7 @@ var protocolPrefix = regexp.MustCompile(`^wire: \d+ ([a-z]+_[a-z_]+: )?`)
 // KMS calls the operator socket of a running KMS.
 type KMS struct {
 	Socket      string
-	OfficerFile string // file with an officer's credential; empty: none
+	OfficerFile string // file with an officer's credential; -: standard input; empty: none
 }
 
 // Call posts in as JSON, or sends a GET request if in is nil, and decodes the response into out.
@@ -40,7 +41,7 @@ func (k KMS) Call(path string, in, out any) error {
 		return err
 	}
 	if k.OfficerFile != "" {
-		text, err := os.ReadFile(k.OfficerFile)
+		text, err := k.readOfficerFile()
 		if err != nil {
 			return err
 		}
@@ -64,4 +65,14 @@ func (k KMS) Call(path string, in, out any) error {
 		return errors.New(protocolPrefix.ReplaceAllString(strings.TrimSpace(string(response)), "kms: "))
 	}
 	return json.Unmarshal(response, out)
+}
+
+// readStdin keeps its result, because a command may make several calls.
+var readStdin = sync.OnceValues(func() ([]byte, error) { return io.ReadAll(io.LimitReader(os.Stdin, 4<<10)) })
+
+func (k KMS) readOfficerFile() ([]byte, error) {
+	if k.OfficerFile == "-" {
+		return readStdin()
+	}
+	return os.ReadFile(k.OfficerFile)
 }
