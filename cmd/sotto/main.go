@@ -51,6 +51,7 @@ type commands struct {
 	Streaming streamingCommand `cmd:"" help:"Run a streaming connector, apart from the appliance."`
 	Backup    backupCommand    `cmd:"" help:"Write the appliance's secrets and database to an encrypted file. The appliance may be running."`
 	Restore   restoreCommand   `cmd:"" help:"Restore a backup of the appliance, or verify it (--verify)."`
+	Setup     setupCommand     `cmd:"" help:"Prepare the databases of a cluster, and join nodes with all their services."`
 	Migrate   migrateCommand   `cmd:"" help:"Move the databases of a stopped appliance and its services from SQLite to the PostgreSQL databases in its configuration."`
 	Doctor    doctorCommand    `cmd:"" help:"Check this machine's ports, buffers, clock, certificate and addresses, and suggest fixes."`
 	Ctl       ctlCommand       `cmd:"" help:"Manage a running appliance: meetings, TURN, accounts and logs."`

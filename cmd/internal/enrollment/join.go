@@ -165,3 +165,20 @@ func (in Instance) ReplaceSecrets(ctx context.Context, out io.Writer) error {
 		return nil
 	})
 }
+
+// HasJoined reports whether the instance has the current secrets of a cluster's service.
+func (in Instance) HasJoined(ctx context.Context) (joined bool) {
+	err := supervisor.AsOwner(in.Dir, func() error {
+		db, err := in.openRegistered(ctx)
+		if err != nil {
+			return err
+		}
+		in.Role, in.ExternalCertificate = JoinedNode, db.record.Fingerprints[certificateFile] == ""
+		joined = in.readMembership().ID == db.record.ID
+		if in.Service == datadir.KindKMS {
+			_, err = in.verifySealKey(ctx, db.Store)
+		}
+		return errors.Join(err, in.checkSecrets(*db.record), db.Close())
+	})
+	return joined && err == nil
+}

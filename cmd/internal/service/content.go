@@ -33,6 +33,7 @@ func describeContent(cfg config.Config, data string) supervisor.Descriptor {
 			Name: "content", FallbackUID: 60905, Args: args, Dirs: []string{dir},
 			ReadySocket: filepath.Join(dir, datadir.ContentOpsSocket), SharedSockets: slices.Sorted(maps.Values(contentlink.ListSockets(dir))),
 		},
+		JoinFiles:  []string{"*.key", "dlp.json", datadir.ContentEnabled},
 		Configured: ServesMessaging(cfg),
 		EnableFile: filepath.Join(dir, datadir.ContentEnabled),
 	}

@@ -16,6 +16,7 @@ func describeRecorder(cfg config.Config, data string) supervisor.Descriptor {
 			Args: []string{"recording", "serve", "--data=" + dir, "--domain=" + cfg.KMS.Domain, "--kms-roots=" + LocateKMSRoots(cfg, data)},
 			Dirs: []string{dir}, ReadySocket: socket, SharedSockets: []string{socket},
 		},
+		JoinFiles:  []string{datadir.RecorderKey("")},
 		Configured: cfg.Recording.Enabled && cfg.Recording.Connector && cfg.Recording.ConnectorSocket == "" && cfg.Recording.ConnectorTokenFile == "",
 	}
 }

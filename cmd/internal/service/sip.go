@@ -27,6 +27,7 @@ func describeSIP(cfg config.Config, data string) supervisor.Descriptor {
 			Name: "sip", FallbackUID: 60904, Args: []string{"sip", "child", "--data=" + dir},
 			Dirs: []string{dir}, ReadySocket: ops, SharedSockets: []string{ops, filepath.Join(dir, datadir.SIPAttachSocket)},
 		},
+		JoinFiles:     []string{datadir.SIPServiceKey},
 		Configured:    cfg.SIP.Enabled,
 		Data:          SIPData(dir, cfg.SIP.Database),
 		MetricsPrefix: "sotto_sip_",

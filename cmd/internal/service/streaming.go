@@ -25,6 +25,7 @@ func describeStreaming(cfg config.Config, data string) supervisor.Descriptor {
 			Args: []string{"streaming", "child", "--data=" + dir, "--max-streams=" + strconv.Itoa(cfg.Streaming.MaxStreams)},
 			Dirs: []string{dir}, ReadySocket: ops, SharedSockets: []string{ops, filepath.Join(dir, datadir.StreamingAttachSocket)},
 		},
+		JoinFiles:     []string{datadir.StreamingKey},
 		Configured:    len(cfg.Streaming.Destinations) > 0 || cfg.Streaming.IngestListen != "",
 		MetricsPrefix: "sotto_streaming_",
 	}

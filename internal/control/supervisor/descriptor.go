@@ -34,6 +34,8 @@ type Descriptor struct {
 	// Data is what backups contain; nil: the service has no backups. A service with Data must accept
 	// the --backup-* flags, and must run the schedule itself.
 	Data *Data
+	// JoinFiles are patterns of the names in Dirs[0] that `sotto setup join` copies, in this order.
+	JoinFiles []string
 	// MetricsPrefix selects the metrics on ReadySocket that the appliance includes in its own; empty:
 	// none. ReadySocket must then be among SharedSockets.
 	MetricsPrefix string

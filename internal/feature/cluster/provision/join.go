@@ -1,0 +1,199 @@
+package provision
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/sotto-edge/sotto/control/config"
+	"github.com/sotto-edge/sotto/internal/atomicfile"
+	"github.com/sotto-edge/sotto/internal/control/supervisor"
+	"github.com/sotto-edge/sotto/internal/datadir"
+	"github.com/sotto-edge/sotto/internal/feature/cluster/join"
+	"github.com/sotto-edge/sotto/internal/feature/cluster/member"
+	"github.com/sotto-edge/sotto/internal/feature/cluster/pki"
+	"github.com/sotto-edge/sotto/internal/tomledit"
+)
+
+// JoinConfig configures [Node.Join].
+type JoinConfig struct {
+	Overrides map[string]string // configuration values by key
+	Force     bool              // replace files that differ, and leave this node's own data unused
+	// JoinService installs the bundle of the KMS or of the identity service, unless it has joined.
+	JoinService func(l Layout, service, bundle string) error
+}
+
+// Join installs an invitation. The node becomes a member last, because the cluster then counts on it.
+// On a member it updates the configuration and the files.
+func (n Node) Join(ctx context.Context, in Invitation, cfg JoinConfig) error {
+	clearPostgresEnvironment()
+	own, err := n.readDocument()
+	if err != nil {
+		return err
+	}
+	doc, err := tomledit.Parse(in.Config.Content)
+	if err != nil {
+		return fmt.Errorf("the invitation's configuration: %w", err)
+	}
+	unset, err := mergeSettings(doc, own, cfg.Overrides)
+	if err != nil {
+		return err
+	}
+	// The files of secrets do not exist yet. Their problems are reported once they do.
+	l, err := n.resolveLayout(config.Preview(doc.Bytes(), config.Default()).Config)
+	if err != nil {
+		return err
+	}
+	isMember, err := l.checkCandidate(in.Token, cfg.Force)
+	if err != nil {
+		return err
+	}
+	if err := n.installConfiguration(l, in, doc, cfg.Force); err != nil {
+		return err
+	}
+	if l, err = n.Load(); err != nil {
+		return err
+	}
+	for _, db := range l.listDatabases() {
+		if err := Execute(ctx, db.url, "SELECT"); err != nil {
+			return fmt.Errorf("%s: %w", db.key, err)
+		}
+	}
+	for _, d := range l.Services {
+		if err := n.joinService(l, d, in, cfg); err != nil {
+			return fmt.Errorf("%s: %w", d.Name, err)
+		}
+	}
+	if len(unset) > 0 {
+		fmt.Fprintf(n.Out, "These keys of the inviting node were not copied, and may need a value here: %s.\n", strings.Join(unset, ", "))
+	}
+	if isMember {
+		fmt.Fprintln(n.Out, "This node is already a member. Restart it if a file was written.")
+		return nil
+	}
+	if err := l.removePublishedCertificates(); err != nil {
+		return err
+	}
+	setup := member.Setup{Config: l.Config, DataDir: l.DataDir}
+	return setup.WhileStopped(func() error {
+		change, err := setup.Join(ctx, in.Token)
+		if err == nil {
+			fmt.Fprintf(n.Out, "Node %s joined cluster %s.\n%s\n", change.Node, change.Cluster, strings.Join(append(change.Notes, "Start it now."), "\n"))
+		}
+		return err
+	})
+}
+
+// removePublishedCertificates removes the public copies of the certificates that the node had before
+// the join. Another service could read one before its owner starts, and would keep trusting it.
+func (l Layout) removePublishedCertificates() (err error) {
+	for _, path := range []string{datadir.KMSCertificate(l.DataDir), datadir.IdentityCertificate(l.DataDir)} {
+		err = errors.Join(err, l.accessPath(path, func() error { return os.RemoveAll(path) }))
+	}
+	return err
+}
+
+// checkCandidate returns an error unless the node may join the cluster of a token.
+func (l Layout) checkCandidate(text string, force bool) (isMember bool, _ error) {
+	token, err := join.ParseToken(text)
+	if err != nil {
+		return false, err
+	}
+	if l.Config.Cluster.WitnessOnly {
+		return false, errors.New("a witness-only node needs none of these secrets: use `sotto ctl cluster token` and `sotto ctl cluster join`")
+	}
+	if dir := datadir.Cluster(l.DataDir); pki.Exists(dir) {
+		identity, err := pki.Load(dir)
+		if err == nil && identity.Authority().Pin() != token.Pin {
+			err = errors.New("this node is a member of another cluster: run `sotto ctl cluster leave` first")
+		}
+		return true, err
+	}
+	if _, running := supervisor.ReadInstance(l.DataDir); running {
+		return false, errors.New("stop this node first")
+	}
+	if _, err := os.Lstat(datadir.CoreDatabase(l.DataDir)); err == nil && !force {
+		return false, fmt.Errorf("this node has data of its own in %s, which a join does not merge: --force keeps it on disk, unused", l.DataDir)
+	}
+	return false, nil
+}
+
+// installConfiguration writes the configuration and the invitation's files that it names. It checks
+// all of them first.
+func (n Node) installConfiguration(l Layout, in Invitation, doc *tomledit.Document, force bool) error {
+	offered := map[string]file{}
+	for _, f := range in.Files {
+		offered[f.Path] = f
+	}
+	var files []file
+	var conflicts []string
+	for _, path := range listFiles(doc, func(path string) []byte { return offered[path].Content }) {
+		f, ok := offered[path]
+		if !ok || !filepath.IsAbs(path) {
+			continue
+		}
+		if _, _, err := f.resolveOwner(); err != nil {
+			return fmt.Errorf("%s: %w", path, err)
+		}
+		if own, err := l.readFile(path); err == nil && !bytes.Equal(own.Content, f.Content) {
+			conflicts = append(conflicts, path)
+		}
+		files = append(files, f)
+	}
+	if len(conflicts) > 0 && !force {
+		return fmt.Errorf("these files differ from the inviting node's: %s; --force replaces them and keeps copies", strings.Join(conflicts, ", "))
+	}
+	if err := errors.Join(os.MkdirAll(filepath.Dir(l.DataDir), 0o755), atomicfile.Folder(l.DataDir)); err != nil {
+		return err
+	}
+	for _, f := range files {
+		if err := l.installFile(f, n.Out); err != nil {
+			return err
+		}
+	}
+	if _, err := config.Load("the new configuration", doc.Bytes()); err != nil {
+		return err
+	}
+	in.Config.Path, in.Config.Content = n.ConfigFile, doc.Bytes()
+	return l.installFile(in.Config, n.Out)
+}
+
+// joinService installs a service's bundle or keys. A directory that root creates here is given to
+// the service when it starts.
+func (n Node) joinService(l Layout, d supervisor.Descriptor, in Invitation, cfg JoinConfig) error {
+	bundle, keys := in.Bundles[d.Name], in.Keys[d.Name]
+	if !d.Configured || bundle == "" && len(keys) == 0 {
+		return nil
+	}
+	if err := l.accessPath(d.Dirs[0], func() error { return atomicfile.Folder(d.Dirs[0]) }); err != nil {
+		return err
+	}
+	if bundle != "" {
+		return cfg.JoinService(l, d.Name, bundle)
+	}
+	for _, pattern := range d.JoinFiles {
+		for _, name := range slices.Sorted(maps.Keys(keys)) {
+			if matches, _ := filepath.Match(pattern, name); !matches { // no pattern matches a separator
+				continue
+			}
+			f := newPrivateFile(filepath.Join(d.Dirs[0], name), os.Geteuid(), string(keys[name]))
+			own, err := l.readFile(f.Path)
+			if cfg.Force || errors.Is(err, fs.ErrNotExist) {
+				err = l.installFile(f, n.Out)
+			} else if err == nil && !bytes.Equal(own.Content, f.Content) {
+				fmt.Fprintf(n.Out, "Kept this node's own %s; --force replaces it.\n", f.Path)
+			}
+			if err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
