@@ -45,6 +45,15 @@ groups:
         annotations:
           summary: "A node of the cluster does not respond."
           description: "sotto ctl node list names it."
+      - alert: SottoMeetingsUnprotected
+        expr: |
+          sum by (job) (sotto_cluster_owned_meetings - sotto_cluster_immovable_meetings) > 0
+            and min by (job) (sotto_cluster_redundant) == 0
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "Running meetings would not survive the loss of a node."
+          description: "sotto ctl cluster status says why. Kubernetes does not replace the pod of a dead machine: see docs/kubernetes.md."
       - alert: SottoSIPFraud
         expr: increase(sotto_sip_fraud_blocks_total[10m]) > 0
         labels: {severity: critical}

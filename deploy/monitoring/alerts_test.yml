@@ -233,6 +233,36 @@ tests:
     alert_rule_test:
       - alertname: SottoNodeFailed
         eval_time: 30m
+  - name: SottoMeetingsUnprotected
+    interval: 1m
+    input_series:
+      - {series: 'sotto_cluster_redundant', values: '0x40'}
+      - {series: 'sotto_cluster_owned_meetings', values: '2x40'}
+      - {series: 'sotto_cluster_immovable_meetings', values: '1x40'}
+    alert_rule_test:
+      - alertname: SottoMeetingsUnprotected
+        eval_time: 6m
+        exp_alerts:
+          - exp_labels: {severity: critical}
+            exp_annotations: {summary: "Running meetings would not survive the loss of a node.", description: "sotto ctl cluster status says why. Kubernetes does not replace the pod of a dead machine: see docs/kubernetes.md."}
+  - name: SottoMeetingsUnprotected is quiet
+    interval: 1m
+    input_series:
+      - {series: 'sotto_cluster_redundant', values: '1x3 0x36'}
+      - {series: 'sotto_cluster_owned_meetings', values: '2x40'}
+      - {series: 'sotto_cluster_immovable_meetings', values: '1x40'}
+    alert_rule_test:
+      - alertname: SottoMeetingsUnprotected
+        eval_time: 6m
+  - name: SottoMeetingsUnprotected needs a movable meeting
+    interval: 1m
+    input_series:
+      - {series: 'sotto_cluster_redundant', values: '0x40'}
+      - {series: 'sotto_cluster_owned_meetings', values: '1x40'}
+      - {series: 'sotto_cluster_immovable_meetings', values: '1x40'}
+    alert_rule_test:
+      - alertname: SottoMeetingsUnprotected
+        eval_time: 6m
   - name: SottoClusterNotRedundant
     interval: 1m
     input_series:
