@@ -1,4 +1,4 @@
-# See docs/cluster.md#kubernetes. url and image.repository are required, and domain unless accounts are off.
+# See docs/kubernetes.md. url and image.repository are required, and domain unless accounts are off.
 
 url: ""      # such as https://meet.example.org
 domain: ""   # of your users' email addresses; it cannot be changed later
@@ -22,6 +22,11 @@ service:
 logFormat: json
 storageClass: ""
 
+# How the pods of each component are spread: required or preferred.
+spread:
+  machines: ""       # empty: required, unless the installed release only prefers it
+  zones: preferred   # required needs topology.kubernetes.io/zone on the nodes
+
 core:
   replicas: 3
   # Ports on each Kubernetes node. port is TCP for HTTPS and UDP for media.
@@ -30,11 +35,12 @@ core:
   clusterPort: 8445
   adminAddress: 127.0.0.1   # 0.0.0.0 lets Prometheus scrape; restrict it with server.admin_allow
   drainSeconds: 120         # time for moving meetings before a pod stops
+  zoneLookup: false         # before Kubernetes 1.35: ask the API server for the zone, with a ClusterRole
   # Further keys of the configuration file by table, such as {turn: {enabled: true}}.
   config: {}
   env: []
   storage: 10Gi
-  resources: {}
+  resources: {}   # empty: requests of 500m and 512Mi
   nodeSelector: {}
   tolerations: []
   podAnnotations: {}
@@ -46,7 +52,7 @@ kms:
   args: []   # further flags of `sotto kms serve`, such as --backup-to
   env: []
   storage: 2Gi
-  resources: {}
+  resources: {}   # empty: requests of 100m and 256Mi
   nodeSelector: {}
   tolerations: []
   podAnnotations: {}
@@ -54,9 +60,39 @@ kms:
 identity:
   replicas: 2
   args: []   # further flags of `sotto identity serve`
+  verifierToken: auto   # true, false, or auto: required unless the installed KMS sends none
   env: []
   storage: 2Gi
-  resources: {}
+  resources: {}   # empty: requests of 100m and 256Mi
   nodeSelector: {}
   tolerations: []
   podAnnotations: {}
+
+# Each of these needs a Secret, and also takes env, resources (default: requests of 500m and 512Mi),
+# nodeSelector, tolerations and podAnnotations. image is a full reference, with a tag.
+sip:
+  enabled: false
+  replicas: 2
+  config: {}   # keys of the configuration file by table, such as {sip: {language: ja}}
+  storage: 2Gi
+
+content:
+  enabled: false
+  replicas: 2
+  image: ""   # with the converters of previews
+  args: []    # further flags of `sotto content serve`; /run/roots has identity.crt
+  storage: 2Gi
+
+recorder:
+  enabled: false
+  replicas: 2
+  image: ""      # with ffmpeg, to make videos
+  args: []
+  storage: 10Gi   # holds the recording that is being rendered
+
+streaming:
+  enabled: false
+  replicas: 2
+  image: ""    # with ffmpeg; required
+  config: {}   # such as {streaming: {destinations_file: /run/secret/destinations}}
+  storage: 2Gi

@@ -30,7 +30,7 @@ func installPackage(t *testing.T) (m *machine, shared string) {
 	deb := findArtifact(t, runtime.GOARCH+".deb", "systemd-nspawn", "nsenter")
 	shared = t.TempDir()
 	run(t, "cp", deb, shared)
-	m = bootMachine(t, shared)
+	m = bootMachine(t, shared, nil)
 	m.run("cd /mnt/test\n" + strings.ReplaceAll(readBlock(t, "install.md", "apt install"), "apt install", "apt-get -y install"))
 	return m, shared
 }
@@ -210,7 +210,7 @@ func TestPackageAdoptsData(t *testing.T) {
 
 // TestUnitsFromTarball installs the units as the manual says for other distributions.
 func TestUnitsFromTarball(t *testing.T) {
-	m := bootMachine(t, unpackTarball(t, "systemd-nspawn", "nsenter"))
+	m := bootMachine(t, unpackTarball(t, "systemd-nspawn", "nsenter"), nil)
 	m.run("cd /mnt/test\n" + readBlock(t, "install.md", "systemd-sysusers"))
 	m.configure("")
 	m.run(readBlock(t, "install.md", "systemctl enable"))

@@ -20,16 +20,16 @@ import (
 	"github.com/sotto-edge/sotto/internal/lab/suite"
 )
 
-// machine is a fresh Debian system whose systemd runs in a container. It shares the test's network
-// namespace, and its changes to the file system end with the test.
+// machine is a fresh Debian system whose systemd runs in a container. Its changes to the file system
+// end with the test.
 type machine struct {
 	t   *testing.T
 	pid string // of its systemd
 }
 
 // bootMachine boots the system that `scripts/deps.sh operations` has installed. The files in shared
-// appear in /mnt/test.
-func bootMachine(t *testing.T, shared string) *machine {
+// appear in /mnt/test. A nil network is the test's own.
+func bootMachine(t *testing.T, shared string, network lab.Namespace) *machine {
 	t.Helper()
 	base := suite.RequireTool(t, "debian")
 	layers := t.TempDir()
@@ -40,7 +40,7 @@ func bootMachine(t *testing.T, shared string) *machine {
 	script += "echo 127.0.0.1 localhost > root/etc/hosts\n" // as the installer does
 	options := "--quiet --boot --register=no --console=read-only --link-journal=no --resolv-conf=off --directory=root --bind=" + shared + ":/mnt/test"
 	options += " --capability=CAP_IPC_LOCK,CAP_NET_ADMIN,CAP_BPF,CAP_PERFMON --system-call-filter='bpf memfd_secret'" // as on a real machine
-	name := "sotto-test-" + strconv.Itoa(os.Getpid())
+	name := "sotto-test-" + strconv.Itoa(os.Getpid()) + "-" + filepath.Base(layers)
 	if _, err := os.Stat("/run/systemd/system"); err != nil { // no service manager creates the container's cgroup
 		options += " --keep-unit"
 		for _, group := range createCgroups(t, name) {
@@ -49,7 +49,7 @@ func bootMachine(t *testing.T, shared string) *machine {
 	}
 	cmd := exec.Command("sh", "-ec", script+"exec systemd-nspawn --machine="+name+" "+options+" systemd.show_status=no")
 	cmd.Dir, cmd.SysProcAttr = layers, &syscall.SysProcAttr{Unshareflags: syscall.CLONE_NEWNS}
-	nspawn := lab.StartProcess(t, nil, cmd)
+	nspawn := lab.StartProcess(t, network, cmd)
 	m := &machine{t: t}
 	must.Eventually(t, func() error {
 		if nspawn.Exited() {
@@ -105,7 +105,7 @@ func createCgroups(t *testing.T, name string) (groups []string) {
 
 // try runs a shell script as root, with a login's environment.
 func (m *machine) try(script string) (string, error) {
-	cmd := exec.Command("timeout", fmt.Sprint(must.Timeout.Seconds()), "nsenter", "--target", m.pid, "--mount", "--uts", "--ipc", "--pid", "--root", "--wd", "bash", "-eo", "pipefail", "-c", script)
+	cmd := exec.Command("timeout", fmt.Sprint(must.Timeout.Seconds()), "nsenter", "--target", m.pid, "--mount", "--net", "--uts", "--ipc", "--pid", "--root", "--wd", "bash", "-eo", "pipefail", "-c", script)
 	cmd.Env = []string{"PATH=/usr/sbin:/usr/bin:/sbin:/bin", "HOME=/root", "DEBIAN_FRONTEND=noninteractive"}
 	return tryRun(cmd)
 }

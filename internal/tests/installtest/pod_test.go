@@ -6,12 +6,12 @@ import (
 	"cmp"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"io"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"runtime"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -55,11 +55,16 @@ type container struct {
 		ValueFrom   struct{ FieldRef struct{ FieldPath string } }
 	}
 	VolumeMounts []struct{ Name, MountPath string }
-	StartupProbe action
-	Lifecycle    struct{ PreStop action }
+	Resources    struct{ Requests map[string]string }
+
+	StartupProbe, LivenessProbe, ReadinessProbe action
+	Lifecycle                                   struct{ PreStop action }
 }
 
-type action struct{ Exec struct{ Command []string } }
+type action struct {
+	Exec    struct{ Command []string }
+	HTTPGet struct{ Host, Path string }
+}
 
 // parseObjects returns the objects of a manifest by "Kind/name".
 func parseObjects(t *testing.T, manifest string) map[string]object {
@@ -113,15 +118,15 @@ type pod struct {
 // createPod gives a pod its address on the bridge br0 and its volumes. files holds the contents of
 // the Secrets and ConfigMaps by name.
 func createPod(t *testing.T, i image, name, address string, spec podSpec, files map[string]map[string]string) *pod {
-	p := &pod{t, name, address, t.TempDir(), spec, i, must.Get(netns.NewMachine())(t)}
-	t.Cleanup(p.network.Close)
-	device := fmt.Sprint("pod", p.network.TID())
-	run(t, "ip", "link", "add", device, "master", "br0", "up", "type", "veth", "peer", "name", "eth0", "netns", fmt.Sprint(p.network.TID()))
-	must.Succeed(t, errors.Join(p.network.IP("addr add "+address+"/24 dev eth0"), p.network.IP("link set eth0 up")))
+	p := &pod{t, name, address, t.TempDir(), spec, i, attachNetwork(t, address)}
 	run(t, "cp", "-al", i.root+"/.", p.root)
 	must.Succeed(t, os.Chmod(p.root, 0o755))
 	group := int(spec.SecurityContext.FSGroup)
-	for _, mount := range spec.Containers[0].VolumeMounts {
+	mounts := slices.Clone(spec.Containers[0].VolumeMounts)
+	for _, c := range spec.InitContainers {
+		mounts = append(mounts, c.VolumeMounts...)
+	}
+	for _, mount := range mounts {
 		dir, mode := p.root+mount.MountPath, os.ModeSetgid|0o770
 		must.Succeed(t, os.MkdirAll(dir, 0o755))
 		for _, v := range spec.Volumes {
@@ -131,7 +136,7 @@ func createPod(t *testing.T, i image, name, address string, spec podSpec, files 
 			}
 			mode = 0o755
 			for key, content := range files[source] {
-				if len(v.Secret.Items) == 0 || v.Secret.Items[0].Key == key {
+				if len(v.Secret.Items) == 0 || slices.Contains(v.Secret.Items, struct{ Key string }{key}) {
 					writeFile(t, filepath.Join(dir, key), content, cmp.Or(v.Secret.DefaultMode, 0o644))
 					must.Succeed(t, os.Chown(filepath.Join(dir, key), 0, group))
 				}
@@ -147,7 +152,7 @@ func (p *pod) command(c container, args ...string) *exec.Cmd {
 	user := p.spec.SecurityContext.RunAsUser
 	cmd := &exec.Cmd{Path: p.image.Config.Entrypoint[0], Args: args, Dir: "/", Env: append([]string{}, p.image.Config.Env...)}
 	cmd.SysProcAttr = &syscall.SysProcAttr{Chroot: p.root, Credential: &syscall.Credential{Uid: user, Gid: user}}
-	fields := map[string]string{"metadata.name": p.name, "status.hostIP": p.address}
+	fields := map[string]string{"metadata.name": p.name, "status.hostIP": p.address, "metadata.labels['" + zoneLabel + "']": "zone-of-" + p.name}
 	for _, v := range c.Env {
 		cmd.Env = append(cmd.Env, v.Name+"="+cmp.Or(v.Value, fields[v.ValueFrom.FieldRef.FieldPath]))
 	}
@@ -171,9 +176,42 @@ func (p *pod) start(c container) *lab.Process {
 	return lab.StartProcess(p.t, p.network, p.command(c, append([]string{"sotto"}, c.Args...)...))
 }
 
-// startAfter waits for the init container, and starts the main one.
+// initialize starts the init containers in order, and returns the last one, if any.
+func (p *pod) initialize() (last *lab.Process) {
+	for _, c := range p.spec.InitContainers {
+		if last != nil {
+			must.Succeed(p.t, last.AwaitExit(p.t))
+		}
+		last = p.start(c)
+	}
+	return last
+}
+
+// startAfter waits for the last init container, and starts the main one.
 func (p *pod) startAfter(initial *lab.Process) *lab.Process {
 	p.t.Helper()
-	must.Succeed(p.t, initial.AwaitExit(p.t))
+	if initial != nil {
+		must.Succeed(p.t, initial.AwaitExit(p.t))
+	}
 	return p.start(p.spec.Containers[0])
+}
+
+// probe runs a probe of the main container.
+func (p *pod) probe(a action) (err error) {
+	if get := a.HTTPGet; get.Path != "" {
+		p.network.Do(func() {
+			_, err = tryRun(exec.Command("curl", "-fsSk", "--noproxy", "*", "https://"+get.Host+":8444"+get.Path))
+		})
+	} else {
+		_, err = p.exec(p.spec.Containers[0], "", a.Exec.Command...)
+	}
+	return err
+}
+
+func (p *pod) awaitProbes() {
+	p.t.Helper()
+	c := p.spec.Containers[0]
+	for _, a := range []action{c.StartupProbe, c.ReadinessProbe, c.LivenessProbe} {
+		must.Eventually(p.t, func() error { return p.probe(a) })
+	}
 }

@@ -1,4 +1,22 @@
-{{/* The templates that take a list get the root context and a component: core, kms or identity. */}}
+{{/*
+The templates that take a list get the root context and a component, such as core.
+A value that chart 0.1 lacks may be missing, because `helm upgrade --reuse-values` keeps the old defaults.
+*/}}
+
+{{- define "sotto.enabled" }}{{ if (get (first .).Values (last .) | default dict).enabled }}true{{ end }}{{ end }}
+
+{{/* The pod spec of a component's installed StatefulSet, as JSON. It is empty without an API server. */}}
+{{- define "sotto.installedPod" -}}
+{{- $release := (first .).Release }}
+{{- lookup "apps/v1" "StatefulSet" $release.Namespace (printf "%s-%s" $release.Name (last .)) | dig "spec" "template" "spec" dict | toJson }}
+{{- end }}
+
+{{- define "sotto.requiresVerifierToken" -}}
+{{- $mode := dig "verifierToken" "auto" .Values.identity | toString }}
+{{- $kms := include "sotto.installedPod" (list . "kms") }}
+{{- if not (has $mode (list "auto" "true" "false")) }}{{ fail "set identity.verifierToken to auto, true or false" }}{{ end }}
+{{- if or (eq $mode "true") (and (eq $mode "auto") (or (eq $kms "{}") (contains "identity-token-file" $kms))) }}true{{ end }}
+{{- end }}
 
 {{- define "sotto.selector" -}}
 app.kubernetes.io/name: sotto
@@ -19,8 +37,13 @@ app.kubernetes.io/managed-by: {{ (first .).Release.Service }}
 {{- define "sotto.domain" }}{{ required "set domain, or accounts=false" .Values.domain }}{{ end }}
 
 {{- define "sotto.container" -}}
-image: "{{ required "set image.repository" .Values.image.repository }}:{{ include "sotto.tag" . }}"
-imagePullPolicy: {{ .Values.image.pullPolicy }}
+{{- $root := first . }}
+{{- $values := get $root.Values (last .) }}
+{{- /* Not in values.yaml, where Helm would merge the requests with an operator's lower limits. */}}
+{{- $requests := ternary (dict "cpu" "100m" "memory" "256Mi") (dict "cpu" "500m" "memory" "512Mi") (has (last .) (list "kms" "identity")) -}}
+image: {{ $values.image | default (printf "%s:%s" (required "set image.repository" $root.Values.image.repository) (include "sotto.tag" $root)) | quote }}
+imagePullPolicy: {{ $root.Values.image.pullPolicy }}
+resources: {{ $values.resources | default (dict "requests" $requests) | toJson }}
 securityContext:
   allowPrivilegeEscalation: false
   readOnlyRootFilesystem: true
@@ -35,8 +58,9 @@ automountServiceAccountToken: false
 # Variables such as SOTTO_KMS_PORT would be read as configuration.
 enableServiceLinks: false
 imagePullSecrets: {{ toJson $root.Values.image.pullSecrets }}
-nodeSelector: {{ toJson $values.nodeSelector }}
-tolerations: {{ toJson $values.tolerations }}
+nodeSelector: {{ $values.nodeSelector | default dict | toJson }}
+tolerations: {{ $values.tolerations | default list | toJson }}
+topologySpreadConstraints: {{- include "sotto.spread" . | trim | nindent 2 }}
 securityContext:
   runAsNonRoot: true
   runAsUser: 65532
@@ -48,6 +72,54 @@ securityContext:
     type: RuntimeDefault
 {{- end }}
 
+{{- define "sotto.spread" -}}
+{{- $spread := (first .).Values.spread | default dict }}
+{{- $machines := "required" }}
+{{- /* Pods that were allowed to share a machine may have their volumes on it. */}}
+{{- range (include "sotto.installedPod" . | fromJson).topologySpreadConstraints }}
+{{- if and (eq .topologyKey "kubernetes.io/hostname") (eq .whenUnsatisfiable "ScheduleAnyway") }}{{ $machines = "preferred" }}{{ end }}
+{{- end }}
+{{- range $key, $mode := dict "kubernetes.io/hostname" ($spread.machines | default $machines) "topology.kubernetes.io/zone" ($spread.zones | default "preferred") }}
+- topologyKey: {{ $key }}
+  maxSkew: 1
+  whenUnsatisfiable: {{ get (dict "required" "DoNotSchedule" "preferred" "ScheduleAnyway") (toString $mode) | required "set spread.machines and spread.zones to required or preferred" }}
+  # A dead machine or zone must not keep its pods from being replaced elsewhere.
+  nodeTaintsPolicy: Honor
+  labelSelector:
+    matchLabels: {{- include "sotto.selector" $ | nindent 6 }}
+{{- end }}
+{{- end }}
+
+{{/* The probes of a service. It takes the list of arguments of `sotto kube probe`. */}}
+{{- define "sotto.probes" -}}
+{{- $command := concat (list "sotto" "kube" "probe") . -}}
+startupProbe:
+  exec: {command: {{ append $command "--live" | toJson }}}
+  periodSeconds: 3
+  timeoutSeconds: 15
+  failureThreshold: 100
+livenessProbe:
+  exec: {command: {{ append $command "--live" | toJson }}}
+  periodSeconds: 15
+  timeoutSeconds: 15
+  failureThreshold: 4
+readinessProbe:
+  exec: {command: {{ toJson $command }}}
+  periodSeconds: 10
+  timeoutSeconds: 10
+  failureThreshold: 2
+{{- end }}
+
+{{- define "sotto.caVolume" -}}
+{{- if .Values.tls.privateCA -}}
+- name: ca
+  secret:
+    secretName: {{ required "tls.privateCA needs tls.secretName" .Values.tls.secretName | quote }}
+    items: [{key: ca.crt, path: ca.crt}]
+{{- end }}
+{{- end }}
+
+{{/* Kubernetes refuses any change of this, and of a selector, serviceName or podManagementPolicy. */}}
 {{- define "sotto.claim" -}}
 - metadata:
     name: data
@@ -58,7 +130,7 @@ securityContext:
     {{- end }}
     resources:
       requests:
-        storage: {{ (get (first .).Values (last .)).storage }}
+        storage: {{ (get (first .).Values (last .)).storage | default (ternary "10Gi" "2Gi" (eq (last .) "recorder")) }}
 {{- end }}
 
 {{- define "sotto.budget" -}}
@@ -107,7 +179,17 @@ spec:
 {{- $_ := set $config . (dict "domain" "") }}
 {{- end }}
 {{- end }}
-{{- range $table, $keys := mergeOverwrite $config (deepCopy $core.config) }}
+{{- if include "sotto.enabled" (list . "content") }}
+{{- $_ := set $config "messaging" (dict "content_token_file" "/run/content/token") }}
+{{- end }}
+{{- if include "sotto.enabled" (list . "recorder") }}
+{{- $_ := set $config "recording" (dict "enabled" true "connector_token_file" "/run/recorder/token") }}
+{{- end }}
+{{- include "sotto.tables" (mergeOverwrite $config (deepCopy $core.config)) }}
+{{- end }}
+
+{{- define "sotto.tables" -}}
+{{- range $table, $keys := . }}
 [{{ $table }}]
 {{- range $key, $value := $keys }}
 {{ $key }} = {{ include "sotto.toml" $value }}

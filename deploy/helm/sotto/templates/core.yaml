@@ -1,8 +1,7 @@
 {{- $core := list . "core" }}
 {{- $name := printf "%s-core" .Release.Name }}
 {{- define "sotto.coreContainer" -}}
-{{ include "sotto.container" . }}
-resources: {{ toJson .Values.core.resources }}
+{{ include "sotto.container" (list . "core") }}
 env:
   - name: SOTTO_CONFIG
     value: /etc/sotto/sotto.toml
@@ -18,8 +17,13 @@ env:
 volumeMounts:
   - {name: data, mountPath: /var/lib/sotto}
   - {name: tmp, mountPath: /tmp}
-  - {name: config, mountPath: /etc/sotto, readOnly: true}
+  - {name: pod-config, mountPath: /etc/sotto, readOnly: true}
   - {name: secret, mountPath: /run/secret, readOnly: true}
+  {{- range list "content" "recorder" }}
+  {{- if include "sotto.enabled" (list $ .) }}
+  - {name: {{ . }}, mountPath: /run/{{ . }}, readOnly: true}
+  {{- end }}
+  {{- end }}
   {{- if .Values.tls.secretName }}
   - {name: tls, mountPath: /run/tls, readOnly: true}
   {{- end }}
@@ -48,7 +52,7 @@ spec:
   ports:
     - {name: https, port: {{ .Values.service.port }}, targetPort: https}
 ---
-# The key service and the identity service connect to every address of this name.
+# New core pods, the key service and the identity service connect to every address of this name.
 apiVersion: v1
 kind: Service
 metadata:
@@ -88,9 +92,24 @@ spec:
       hostNetwork: true
       dnsPolicy: ClusterFirstWithHostNet
       terminationGracePeriodSeconds: {{ add .Values.core.drainSeconds 20 }}
+      {{- if .Values.core.zoneLookup }}
+      serviceAccountName: {{ $name }}
+      {{- end }}
       initContainers:
+        - name: zone
+          args: [kube, set-zone, /run/config/sotto.toml, /etc/sotto/sotto.toml{{ if .Values.core.zoneLookup }}, --credentials=/run/api{{ end }}]
+          {{- include "sotto.container" $core | nindent 10 }}
+          env:
+            - {name: POD_ZONE, valueFrom: {fieldRef: {fieldPath: "metadata.labels['topology.kubernetes.io/zone']"}}}
+            - {name: NODE_NAME, valueFrom: {fieldRef: {fieldPath: spec.nodeName}}}
+          volumeMounts:
+            - {name: config, mountPath: /run/config, readOnly: true}
+            - {name: pod-config, mountPath: /etc/sotto}
+            {{- if .Values.core.zoneLookup }}
+            - {name: api, mountPath: /run/api, readOnly: true}
+            {{- end }}
         - name: join
-          args: [kube, await-join]
+          args: [kube, await-join, --key-file=/run/secret/join-key, --peers={{ $name }}, --founder={{ $name }}-0]
           {{- include "sotto.coreContainer" . | nindent 10 }}
       containers:
         - name: sotto
@@ -121,6 +140,19 @@ spec:
         - {name: tmp, emptyDir: {}}
         - {name: config, configMap: {name: {{ $name }}}}
         - {name: secret, secret: {secretName: {{ $name }}, defaultMode: 288}}
+        - {name: pod-config, emptyDir: {}}
+        {{- range list "content" "recorder" }}
+        {{- if include "sotto.enabled" (list $ .) }}
+        - {name: {{ . }}, secret: {secretName: {{ $.Release.Name }}-{{ . }}, defaultMode: 288, items: [{key: token, path: token}]}}
+        {{- end }}
+        {{- end }}
+        {{- if .Values.core.zoneLookup }}
+        - name: api
+          projected:
+            sources:
+              - serviceAccountToken: {path: token, expirationSeconds: 600}
+              - configMap: {name: kube-root-ca.crt}
+        {{- end }}
         {{- with .Values.tls.secretName }}
         - {name: tls, secret: {secretName: {{ quote . }}, defaultMode: 288}}
         {{- end }}

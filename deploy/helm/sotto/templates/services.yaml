@@ -9,6 +9,7 @@ volumeMounts:
   {{- end }}
 {{- end }}
 {{- if .Values.accounts }}
+{{- $ownToken := regexMatch "(identity|verifier)-token-file" (toJson (list .Values.kms.args .Values.identity.args)) }}
 {{- range $service := list "identity" "kms" }}
 {{- $component := list $ $service }}
 {{- $name := printf "%s-%s" $.Release.Name $service }}
@@ -47,12 +48,6 @@ spec:
       annotations: {{ toJson $values.podAnnotations }}
     spec:
       {{- include "sotto.pod" $component | nindent 6 }}
-      topologySpreadConstraints:
-        - maxSkew: 1
-          topologyKey: kubernetes.io/hostname
-          whenUnsatisfiable: ScheduleAnyway
-          labelSelector:
-            matchLabels: {{- include "sotto.selector" $component | nindent 14 }}
       initContainers:
         - name: copy-secret
           {{- if eq $service "kms" }}
@@ -60,9 +55,14 @@ spec:
           {{- else }}
           args: [kube, copy-secret, /run/secret/seed, /var/lib/sotto/identity/seed]
           {{- end }}
-          resources: {{ toJson $values.resources }}
-          {{- include "sotto.container" $ | nindent 10 }}
+          {{- include "sotto.container" $component | nindent 10 }}
           {{- include "sotto.serviceMounts" $ | nindent 10 }}
+        - name: verifier-token
+          args: [kube, verifier-token, /run/kms/relay-token, /run/memory/verifier-token]
+          {{- include "sotto.container" $component | nindent 10 }}
+          volumeMounts:
+            - {name: memory, mountPath: /run/memory}
+            - {name: kms-token, mountPath: /run/kms, readOnly: true}
       containers:
         - name: sotto
           args:
@@ -84,6 +84,11 @@ spec:
             - --kms-roots=/run/secret/kms.crt
             - --listen=:8443
             {{- end }}
+            {{- if and (not $ownToken) (eq $service "kms") }}
+            - --identity-token-file=/run/memory/verifier-token
+            {{- else if and (not $ownToken) (include "sotto.requiresVerifierToken" $) }}
+            - --verifier-token-file=/run/memory/verifier-token
+            {{- end }}
             {{- range $values.args }}
             - {{ quote . }}
             {{- end }}
@@ -97,25 +102,16 @@ spec:
             {{- range $values.env }}
             - {{ toJson . }}
             {{- end }}
-          resources: {{ toJson $values.resources }}
-          {{- include "sotto.container" $ | nindent 10 }}
+          {{- include "sotto.container" $component | nindent 10 }}
           {{- include "sotto.serviceMounts" $ | nindent 10 }}
-          startupProbe:
-            exec:
-              command: {{ ternary "[sotto, kms, state]" "[sotto, ctl, organisations, list]" (eq $service "kms") }}
-            periodSeconds: 3
-            timeoutSeconds: 10
-            failureThreshold: 100
+          {{- $socket := printf "/var/lib/sotto/%s/%s.sock" $service (ternary "ops" "admin" (eq $service "kms")) }}
+          {{- include "sotto.probes" (list $socket "--database-file=/run/secret/database") | nindent 10 }}
       volumes:
         - {name: tmp, emptyDir: {}}
         - {name: memory, emptyDir: {medium: Memory}}
         - {name: secret, secret: {secretName: {{ $name }}, defaultMode: 288}}
-        {{- if $.Values.tls.privateCA }}
-        - name: ca
-          secret:
-            secretName: {{ required "tls.privateCA needs tls.secretName" $.Values.tls.secretName | quote }}
-            items: [{key: ca.crt, path: ca.crt}]
-        {{- end }}
+        - {name: kms-token, secret: {secretName: {{ $.Release.Name }}-kms, defaultMode: 288, items: [{key: relay-token, path: relay-token}]}}
+        {{- include "sotto.caVolume" $ | nindent 8 }}
   volumeClaimTemplates: {{- include "sotto.claim" $component | nindent 4 }}
 {{- end }}
 {{- end }}

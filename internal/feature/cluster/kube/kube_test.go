@@ -3,7 +3,11 @@ package kube
 import (
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
+
+	"github.com/sotto-edge/sotto/control/config"
+	"github.com/sotto-edge/sotto/internal/lab/must"
 )
 
 func TestSecretsAreNeverReplaced(t *testing.T) {
@@ -25,5 +29,19 @@ func TestSecretsAreNeverReplaced(t *testing.T) {
 	}
 	if err := CopySecret(filepath.Join(dir, "identity", "seed"), copied); err == nil {
 		t.Error("another key was replaced")
+	}
+}
+
+func TestZoneFitsTheConfiguration(t *testing.T) {
+	readZone := func(text, label string) string {
+		file := filepath.Join(t.TempDir(), "sotto.toml")
+		must.Succeed(t, putPrivate(file, []byte(text)), WriteConfig(file, file, label))
+		return must.Get(config.Load(file, must.Get(os.ReadFile(file))(t)))(t).Cluster.Zone
+	}
+	if got := readZone("cluster.zone = 'own'", "a"); got != "own" {
+		t.Errorf("the operator's zone became %q", got)
+	}
+	if long := strings.Repeat("z", 62); readZone("", long+"a") == readZone("", long+"b") {
+		t.Error("two long labels became one zone")
 	}
 }

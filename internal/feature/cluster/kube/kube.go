@@ -3,10 +3,10 @@ package kube
 
 import (
 	"bytes"
-	"context"
 	"crypto/ecdsa"
 	"crypto/elliptic"
 	"crypto/rand"
+	"crypto/sha256"
 	"crypto/x509"
 	"crypto/x509/pkix"
 	"encoding/pem"
@@ -19,9 +19,9 @@ import (
 	"slices"
 	"time"
 
+	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/internal/atomicfile"
 	"github.com/sotto-edge/sotto/internal/datadir"
-	"github.com/sotto-edge/sotto/internal/feature/cluster/pki"
 	"github.com/sotto-edge/sotto/internal/token"
 	"github.com/sotto-edge/sotto/kms/seal"
 )
@@ -45,7 +45,8 @@ func CreateSecrets(dir, domain, identityHost string) error {
 	}
 	kmsToken, identityToken := []byte(rand.Text()), []byte(rand.Text())
 	files := map[string][]byte{
-		"core/kms.crt": kmsCert, "core/kms-token": kmsToken, "core/identity.crt": identityCert, "core/identity-token": identityToken,
+		"core/join-key": []byte(rand.Text() + rand.Text()),
+		"core/kms.crt":  kmsCert, "core/kms-token": kmsToken, "core/identity.crt": identityCert, "core/identity-token": identityToken,
 		"kms/tls.crt": kmsCert, "kms/tls.key": kmsKey, "kms/relay-token": kmsToken, "kms/identity.crt": identityCert,
 		"identity/tls.crt": identityCert, "identity/tls.key": identityKey, "identity/relay-token": identityToken, "identity/kms.crt": kmsCert,
 	}
@@ -104,24 +105,12 @@ func putPrivate(path string, content []byte) error {
 	return atomicfile.Put(path, content, 0o400)
 }
 
-// AwaitMembership returns once a data directory belongs to a cluster. It calls waiting first if it
-// does not yet.
-func AwaitMembership(ctx context.Context, data string, waiting func()) error {
-	if pki.Exists(datadir.Cluster(data)) {
-		return nil
+// DeriveVerifierToken writes the identity service's verifier token, a one-way function of the KMS's
+// relay token. The KMS and the appliance have that token, and are the two parties that may verify.
+func DeriveVerifierToken(relayTokenFile, to string) error {
+	relayToken, err := config.ReadSecret(relayTokenFile)
+	if err != nil {
+		return err
 	}
-	waiting()
-	tick := time.NewTicker(pollInterval)
-	defer tick.Stop()
-	// One more tick passes, because the end of a container also ends the command that has joined.
-	for member := false; ; member = pki.Exists(datadir.Cluster(data)) {
-		select {
-		case <-tick.C:
-		case <-ctx.Done():
-			return ctx.Err()
-		}
-		if member {
-			return nil
-		}
-	}
+	return putPrivate(to, fmt.Appendf(nil, "%x", sha256.Sum256([]byte("sotto verifier token 1\x00"+relayToken))))
 }
