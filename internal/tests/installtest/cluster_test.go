@@ -38,7 +38,7 @@ func bootClusterMachines(t *testing.T) (nodes []*machine, shared string) {
 	return nodes, shared
 }
 
-// TestDebianCluster follows docs/cluster.md from one node with data to three with all services.
+// TestDebianCluster follows docs/cluster.md from one node with data to three with all services (TD9).
 func TestDebianCluster(t *testing.T) {
 	nodes, shared := bootClusterMachines(t)
 	first, second, third := nodes[0], nodes[1], nodes[2]

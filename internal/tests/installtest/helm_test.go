@@ -146,7 +146,7 @@ func (r *chartRun) startPods(pods ...*pod) []*pod {
 	return pods
 }
 
-// TestChartRunsCluster runs all pods of the chart, and replaces some during a meeting (C18).
+// TestChartRunsCluster runs all pods of the chart, and replaces some during a meeting (C18, TD9).
 func TestChartRunsCluster(t *testing.T) {
 	r := prepareChart(t, `
 sip: {enabled: true}
