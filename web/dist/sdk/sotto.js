@@ -8793,30 +8793,30 @@ var ng = (e) => `recording file key ${e}`, rg = /* @__PURE__ */ new Map([
 	[Ss.removed, "removed"],
 	[Ss.expired, "expired"],
 	[Ss.goingAway, "expired"]
-]), ig = 6e3, ag = [1500, 3500], og = 3e3, sg = 2e3, cg = 2e3, lg = 1e3, ug = [0, 100], dg = 64, fg = [
+]), ig = 6e3, ag = [1500, 3500], og = 3e3, sg = 2e3, cg = 2e3, lg = 1e3, ug = [0, 100], dg = 5e3, fg = 64, pg = [
 	300,
 	1e3,
 	2e3,
 	4e3
-], pg = /* @__PURE__ */ new Set([
+], mg = /* @__PURE__ */ new Set([
 	"network",
 	"internal",
 	"rate_limited",
 	"too_many",
 	"unavailable"
-]), mg = [1012, Ss.moved];
-function hg(e, t) {
-	let n = fg[Math.min(e, fg.length - 1)] ?? 0;
+]), hg = [1012, Ss.moved];
+function gg(e, t) {
+	let n = pg[Math.min(e, pg.length - 1)] ?? 0;
 	return Math.round(n * (.8 + .4 * t()));
 }
-function gg(e, t) {
+function _g(e, t) {
 	let n = ug[e];
-	return n === void 0 ? hg(e - ug.length, t) : Math.round(n * (.5 + t()));
+	return n === void 0 ? gg(e - ug.length, t) : Math.round(n * (.5 + t()));
 }
-function _g(e) {
-	return e.retryAfterMs > 0 || pg.has(e.code);
+function vg(e) {
+	return e.retryAfterMs > 0 || mg.has(e.code);
 }
-var vg = class {
+var yg = class {
 	url;
 	handler;
 	random;
@@ -8826,6 +8826,8 @@ var vg = class {
 	lastSeq = 0;
 	nextId = 1;
 	pending = /* @__PURE__ */ new Map();
+	spreadMs = 0;
+	awaitingTurn = !1;
 	droppedAt = 0;
 	resumedAt = -Infinity;
 	attempt = 0;
@@ -8865,7 +8867,7 @@ var vg = class {
 			};
 			this.pending.set(a, o), this.connect({
 				opened: () => this.send(a, o),
-				failed: (e) => r(new i("network", "", mg.includes(e) ? 100 : 0))
+				failed: (e) => r(new i("network", "", hg.includes(e) ? 100 : 0))
 			});
 		});
 	}
@@ -8875,7 +8877,7 @@ var vg = class {
 				r(new i("session_gone"));
 				return;
 			}
-			if (this.pending.size >= dg) {
+			if (this.pending.size >= fg) {
 				r(new i("rate_limited"));
 				return;
 			}
@@ -8887,10 +8889,11 @@ var vg = class {
 				resolve: n,
 				reject: r
 			}, o = this.nextId++;
-			this.pending.set(o, a), this.state === "open" && this.send(o, a), this.watchRequests();
+			this.pending.set(o, a), this.state === "open" && this.send(o, a), this.hurry(), this.watchRequests();
 		});
 	}
 	nudge() {
+		if (this.awaitingTurn) return this.hurry();
 		this.state === "resuming" ? (clearTimeout(this.retryTimer), this.resume()) : this.probe(og);
 	}
 	probe(e) {
@@ -8954,12 +8957,16 @@ var vg = class {
 		this.detach(1e3);
 		let t = rg.get(e);
 		if (t) return this.end(t);
-		this.state = "resuming", this.droppedAt = Date.now(), this.timeouts = 0, this.droppedAt - this.resumedAt > lg && (this.attempt = 0), this.handler.status("resuming"), this.retryLater();
+		if (this.state = "resuming", this.droppedAt = Date.now(), this.timeouts = 0, this.droppedAt - this.resumedAt > lg && (this.attempt = 0), this.awaitingTurn = !0, this.spreadMs <= 0 || this.pending.size > 0) return this.hurry();
+		this.retryTimer = setTimeout(() => this.hurry(), Math.min(this.spreadMs, dg) * (1 + 7 * this.random()) / 8);
+	}
+	hurry() {
+		this.awaitingTurn && this.state === "resuming" && (this.awaitingTurn = !1, this.handler.status("resuming"), this.retryLater());
 	}
 	retryLater(e = 0) {
 		let t = this.seat;
 		if (!t || this.state !== "resuming") return;
-		let n = Math.max(e, gg(this.attempt++, this.random));
+		let n = Math.max(e, _g(this.attempt++, this.random));
 		if (Date.now() + n - this.droppedAt > t.resumeWindowMs) return this.end("expired");
 		clearTimeout(this.retryTimer), n === 0 ? this.resume() : this.retryTimer = setTimeout(() => this.resume(), n);
 	}
@@ -8976,7 +8983,7 @@ var vg = class {
 						this.handler.status("open");
 					},
 					reject: (e) => {
-						w("resume refused", e.code), this.detach(1e3), _g(e) ? this.retryLater(e.retryAfterMs) : this.end("expired");
+						w("resume refused", e.code), this.detach(1e3), e.code === "unavailable" && e.retryAfterMs > 0 && e.retryAfterMs < 1e3 && (this.attempt = Math.min(this.attempt, ug.length)), vg(e) ? this.retryLater(e.retryAfterMs) : this.end("expired");
 					}
 				}), t.send(JSON.stringify({
 					id: n,
@@ -9038,7 +9045,9 @@ var vg = class {
 		};
 		this.pending.set(n, {
 			body: null,
-			resolve: r,
+			resolve: (e) => {
+				this.spreadMs = e.resumeSpreadMs ?? 0, r();
+			},
 			reject: r
 		}), t.send(JSON.stringify({
 			id: n,
@@ -9054,7 +9063,7 @@ var vg = class {
 		};
 		i();
 	}
-}, yg = 1e4, bg = 4e3, xg = 100, Sg = class {
+}, bg = 1e4, xg = 4e3, Sg = 100, Cg = class {
 	url;
 	name;
 	hooks;
@@ -9107,7 +9116,7 @@ var vg = class {
 				resumeToken: this.resumeToken,
 				e2ee: this.hooks.e2ee
 			}));
-		}, t.onmessage = (e) => this.receive(JSON.parse(String(e.data))), t.onclose = () => this.again(new i("network")), this.openTimer = setTimeout(() => this.again(new i("network")), bg), this.heard = !0, this.beat(t, 2);
+		}, t.onmessage = (e) => this.receive(JSON.parse(String(e.data))), t.onclose = () => this.again(new i("network")), this.openTimer = setTimeout(() => this.again(new i("network")), xg), this.heard = !0, this.beat(t, 2);
 	}
 	beat(e, t) {
 		clearTimeout(this.timer), this.timer = setTimeout(() => {
@@ -9116,7 +9125,7 @@ var vg = class {
 				id: t,
 				type: "ping"
 			})), this.beat(e, t + 1);
-		}, yg);
+		}, bg);
 	}
 	receive(e) {
 		if (this.heard = !0, e.type === "error") return this.again(new i(e.error.code, e.error.message, e.error.retryAfterMs));
@@ -9125,8 +9134,8 @@ var vg = class {
 	again(e) {
 		if (!this.ended) {
 			if (this.drop(), e.code === "conflict") return this.end("");
-			if (!_g(e) || this.tries >= xg) return this.end(e);
-			this.timer = setTimeout(() => void this.knock(), Math.max(e.retryAfterMs, gg(this.tries++, Math.random)));
+			if (!vg(e) || this.tries >= Sg) return this.end(e);
+			this.timer = setTimeout(() => void this.knock(), Math.max(e.retryAfterMs, _g(this.tries++, Math.random)));
 		}
 	}
 	end(e) {
@@ -9137,21 +9146,21 @@ var vg = class {
 		let e = this.socket;
 		this.socket = null, e && (e.onopen = e.onmessage = e.onclose = null, e.close(1e3));
 	}
-}, Cg = {
+}, wg = {
 	width: 1280,
 	height: 720
-}, wg = [
+}, Tg = [
 	[518400, 3],
 	[129600, 2],
 	[0, 1]
 ];
-function Tg(e) {
+function Eg(e) {
 	return e <= 150 ? 8e4 : e <= 200 ? 13e4 : e <= 300 ? 35e4 : e <= 400 ? 5e5 : e <= 600 ? 1e6 : e <= 800 ? 17e5 : 25e5;
 }
-function Eg(e, t, n, r = t) {
-	let { width: i, height: a } = n.width > 0 && n.height > 0 ? n : Cg, o = Math.min(t, wg.find(([e]) => i * a >= e)[1]), s = Math.min(i, a);
+function Dg(e, t, n, r = t) {
+	let { width: i, height: a } = n.width > 0 && n.height > 0 ? n : wg, o = Math.min(t, Tg.find(([e]) => i * a >= e)[1]), s = Math.min(i, a);
 	return Array.from({ length: t }, (t, n) => {
-		let i = 2 ** Math.max(0, o - 1 - n), a = Tg(s / i);
+		let i = 2 ** Math.max(0, o - 1 - n), a = Eg(s / i);
 		return {
 			active: n < Math.min(o, Math.max(r, 1)),
 			scaleResolutionDownBy: i,
@@ -9161,7 +9170,7 @@ function Eg(e, t, n, r = t) {
 	});
 }
 // src/serveraddress.ts
-var Dg = 1e3, Og = class {
+var Og = 1e3, kg = class {
 	pc;
 	moved;
 	stopped = new AbortController();
@@ -9190,7 +9199,7 @@ var Dg = 1e3, Og = class {
 			let e = await this.pc.getStats().catch(() => null), t = /* @__PURE__ */ new Map();
 			e?.forEach((e, n) => t.set(n, e));
 			let n = [...t.values()].find((e) => e.type === "candidate-pair" && e.selected);
-			this.update(t.get(n?.remoteCandidateId ?? "")), await new Promise((e) => setTimeout(e, Dg));
+			this.update(t.get(n?.remoteCandidateId ?? "")), await new Promise((e) => setTimeout(e, Og));
 		}
 	}
 	update(e) {
@@ -9198,7 +9207,7 @@ var Dg = 1e3, Og = class {
 		let t = this.current;
 		this.current = `${e.address ?? ""}:${e.port ?? 0}`, t !== "" && t !== this.current && (w("server address changed", this.current), this.moved());
 	}
-}, kg = class {
+}, Ag = class {
 	pc;
 	hooks;
 	stream = new MediaStream();
@@ -9216,7 +9225,7 @@ var Dg = 1e3, Og = class {
 			bundlePolicy: "max-bundle",
 			rtcpMuxPolicy: "require",
 			...t.frames && Qs
-		}), this.serverAddress = new Og(this.pc, () => t.serverMoved()), this.pc.oniceconnectionstatechange = () => {
+		}), this.serverAddress = new kg(this.pc, () => t.serverMoved()), this.pc.oniceconnectionstatechange = () => {
 			this.pc.iceConnectionState === "connected" && this.serverAddress.start(), w("ice", this.pc.iceConnectionState), t.iceState(this.pc.iceConnectionState);
 		}, this.pc.ontrack = ({ receiver: e, transceiver: n }) => t.frames?.attachReceiver(e, n.mid ?? ""), this.pc.onconnectionstatechange = () => {
 			w("connection", this.pc.connectionState), this.pc.getReceivers()[0]?.transport?.state === "failed" && t.failed();
@@ -9277,7 +9286,7 @@ var Dg = 1e3, Og = class {
 		if (!t || e === "microphone" || e === "screen-audio") return;
 		let n = t.getParameters(), r = n.encodings ?? [];
 		if (r.length === 0) return;
-		let { width: i = 0, height: a = 0 } = t.track?.getSettings() ?? {}, o = this.wanted.get(this.sections.get(e)?.track ?? ""), s = Eg(e, r.length, {
+		let { width: i = 0, height: a = 0 } = t.track?.getSettings() ?? {}, o = this.wanted.get(this.sections.get(e)?.track ?? ""), s = Dg(e, r.length, {
 			width: i,
 			height: a
 		}, o);
@@ -9294,7 +9303,7 @@ var Dg = 1e3, Og = class {
 		let t = this.chain.then(e);
 		return this.chain = t.catch(() => void 0), Promise.race([t, this.ended]);
 	}
-}, Ag = 12e3, jg = 5e3, Mg = 6, Ng = class {
+}, jg = 12e3, Mg = 5e3, Ng = 6, Pg = class {
 	hooks;
 	connected = !1;
 	wasConnected = !1;
@@ -9308,7 +9317,7 @@ var Dg = 1e3, Og = class {
 	ice(e) {
 		if (!this.stopped) switch (e) {
 			case "checking":
-				this.wasConnected || this.later(Ag);
+				this.wasConnected || this.later(jg);
 				break;
 			case "connected":
 			case "completed":
@@ -9332,25 +9341,25 @@ var Dg = 1e3, Og = class {
 	}
 	ask() {
 		this.asking || this.stopped || (this.asking = !0, w("ask for ICE restart"), this.hooks.restart().catch(() => void 0).finally(() => {
-			this.asking = !1, this.connected || this.later(jg);
+			this.asking = !1, this.connected || this.later(Mg);
 		}));
 	}
 	later(e) {
 		clearTimeout(this.timer), this.stopped || (this.timer = setTimeout(() => {
-			this.connected || this.stopped || (++this.asks > Mg ? (this.stop(), this.hooks.rejoin()) : this.lost());
+			this.connected || this.stopped || (++this.asks > Ng ? (this.stop(), this.hooks.rejoin()) : this.lost());
 		}, e));
 	}
-}, Pg = {
+}, Fg = {
 	width: 0,
 	height: 0,
 	pinned: !1
-}, Fg = 200, Ig = 1e3, Lg = 16;
-function Rg(e, t) {
+}, Ig = 200, Lg = 1e3, Rg = 16;
+function zg(e, t) {
 	let n = /* @__PURE__ */ new Map();
-	for (let r of e.people) if (r.id !== e.me) for (let e of r.tracks) e.kind === "video" && n.set(e.id, t.get(e.source === "screen" ? `${r.id}/screen` : r.id) ?? Pg);
+	for (let r of e.people) if (r.id !== e.me) for (let e of r.tracks) e.kind === "video" && n.set(e.id, t.get(e.source === "screen" ? `${r.id}/screen` : r.id) ?? Fg);
 	return n;
 }
-var zg = class {
+var Bg = class {
 	send;
 	wanted = /* @__PURE__ */ new Map();
 	told = /* @__PURE__ */ new Map();
@@ -9366,7 +9375,7 @@ var zg = class {
 		let t = this.changes();
 		if (t.length === 0) return;
 		let n = t.some((e) => e.width > 0 && this.told.get(e.track)?.width === 0);
-		this.schedule(n ? this.sentAt + Fg - performance.now() : Fg);
+		this.schedule(n ? this.sentAt + Ig - performance.now() : Ig);
 	}
 	close() {
 		clearTimeout(this.timer), this.wanted = /* @__PURE__ */ new Map();
@@ -9374,7 +9383,7 @@ var zg = class {
 	changes() {
 		let e = [];
 		for (let [t, n] of this.wanted) {
-			let r = Bg(t, n), i = this.told.get(t);
+			let r = Vg(t, n), i = this.told.get(t);
 			(i?.width !== r.width || i.height !== r.height || i.pinned !== r.pinned) && e.push(r);
 		}
 		return e;
@@ -9395,12 +9404,12 @@ var zg = class {
 	failed(e, t) {
 		if (w("view failed", t.code), t.code !== "session_gone") {
 			for (let t of e) this.told.get(t.track) === t && this.told.delete(t.track);
-			this.schedule(t.retryAfterMs || Ig);
+			this.schedule(t.retryAfterMs || Lg);
 		}
 	}
 };
-function Bg(e, { width: t, height: n, pinned: r }) {
-	let i = (e) => Math.min(Math.ceil(e / Lg) * Lg, xs.viewPixels), a = {
+function Vg(e, { width: t, height: n, pinned: r }) {
+	let i = (e) => Math.min(Math.ceil(e / Rg) * Rg, xs.viewPixels), a = {
 		track: e,
 		width: i(t),
 		height: i(n)
@@ -9408,7 +9417,7 @@ function Bg(e, { width: t, height: n, pinned: r }) {
 	return r && (a.pinned = !0), a;
 }
 // src/room.ts
-var Vg = {
+var Hg = {
 	came() {},
 	went() {},
 	mutedByHost() {},
@@ -9417,7 +9426,7 @@ var Vg = {
 	recordingOver() {},
 	raised() {},
 	role() {}
-}, Hg = 1, Ug = 4e3, Wg = 3e5, Gg = 3, Kg = /* @__PURE__ */ new Set([
+}, Ug = 1, Wg = 4e3, Gg = 3e5, Kg = 3, qg = /* @__PURE__ */ new Set([
 	"bad_request",
 	"unsupported_version",
 	"unauthorized",
@@ -9431,11 +9440,11 @@ var Vg = {
 	"misdirected",
 	"e2ee_unsupported",
 	"e2ee_downgrade"
-]), qg = 6, Jg = 1500, Yg = 500, Xg = (e) => new Promise((t) => setTimeout(t, e)), Zg = ({ code: e, retryAfterMs: t }) => t > 0 && t < 1e3 && e !== "rate_limited", Qg = ({ code: e, retryAfterMs: t }) => t >= 1e3 && [
+]), Jg = 6, Yg = 1500, Xg = 500, Zg = (e) => new Promise((t) => setTimeout(t, e)), Qg = ({ code: e, retryAfterMs: t }) => t > 0 && t < 1e3 && e !== "rate_limited", $g = ({ code: e, retryAfterMs: t }) => t >= 1e3 && [
 	"unavailable",
 	"too_many",
 	"network"
-].includes(e), $g = class {
+].includes(e), e_ = class {
 	sendConsent;
 	store;
 	publishing;
@@ -9480,8 +9489,8 @@ var Vg = {
 				if (t !== this.stay) throw new i("interrupted");
 				let s = a(n);
 				if (s.code === "lobby") r = await this.knock();
-				else if (Zg(s) && o++ < qg) await Xg(Math.max(s.retryAfterMs, gg(o, Math.random)));
-				else if (e && Qg(s)) await this.countDown(s.retryAfterMs);
+				else if (Qg(s) && o++ < Jg) await Zg(Math.max(s.retryAfterMs, _g(o, Math.random)));
+				else if (e && $g(s)) await this.countDown(s.retryAfterMs);
 				else throw n;
 			}
 			if (t !== this.stay) throw new i("interrupted");
@@ -9492,16 +9501,16 @@ var Vg = {
 		for (let e = n - Date.now(); e > 0 && t === this.stay; e = n - Date.now()) this.store.dispatch({
 			type: "retryIn",
 			seconds: Math.ceil(e / 1e3)
-		}), await Xg(e % 1e3 || 1e3);
+		}), await Zg(e % 1e3 || 1e3);
 		t === this.stay && this.store.dispatch({
 			type: "retryIn",
 			seconds: 0
 		});
 	}
 	async knock() {
-		let { room: e, name: t } = this.store.get(), n = new Sg(this.entry.socket, t, {
+		let { room: e, name: t } = this.store.get(), n = new Cg(this.entry.socket, t, {
 			token: () => this.entry.token(e, t),
-			e2ee: this.encrypts ? Hg : void 0,
+			e2ee: this.encrypts ? Ug : void 0,
 			waiting: (e, t) => this.lobby === n && this.store.dispatch({
 				type: "lobby",
 				lobby: e ? "hosted" : "waiting",
@@ -9527,7 +9536,7 @@ var Vg = {
 		let [s, c] = await Promise.all([this.publishing.publications(), $h()]);
 		if (t !== this.stay) throw new i("interrupted");
 		if (!c && this.store.get().encryption.pin) throw new i("e2ee_unsupported");
-		let l = (e) => this.signaling === u && this.event(e), u = new vg(this.entry.socket, {
+		let l = (e) => this.signaling === u && this.event(e), u = new yg(this.entry.socket, {
 			joined: (e) => this.joined(u, e, s, c),
 			event: (e) => this.signaling === u && (this.encryption?.text ?? this.plain)?.receive(e, l),
 			status: (e) => this.signaling === u && this.status(e),
@@ -9541,7 +9550,7 @@ var Vg = {
 			client: this.entry.client,
 			...e && { pass: e },
 			...c && {
-				e2ee: Hg,
+				e2ee: Ug,
 				features: [...Ce]
 			}
 		}).catch((e) => {
@@ -9689,11 +9698,11 @@ var Vg = {
 		if (this.signaling !== e) return;
 		let a = t.encryption;
 		if (ne(a ? ie(a) : "", this.store.get().encryption.pin)) throw new i("e2ee_downgrade");
-		w("joined", t.participant), this.subscribed = /* @__PURE__ */ new Set(), this.views = new zg((t) => e.request("view", { views: t })), this.inVain++;
-		let o = new Ng({
+		w("joined", t.participant), this.subscribed = /* @__PURE__ */ new Set(), this.views = new Bg((t) => e.request("view", { views: t })), this.inVain++;
+		let o = new Pg({
 			restart: () => e.request("restart", {}),
 			rejoin: () => {
-				this.signaling === e && (this.inVain < Gg ? this.rejoin(0) : this.over("failed", "media"));
+				this.signaling === e && (this.inVain < Kg ? this.rejoin(0) : this.over("failed", "media"));
 			},
 			media: (e) => {
 				e === "connected" && (this.inVain = 0), this.store.dispatch({
@@ -9703,13 +9712,13 @@ var Vg = {
 			}
 		});
 		this.encryption = r && a ? this.encrypt(e, r, t) : null;
-		let s = this.encryption ? null : new tn(this.sendConsent, (t, n) => e.request(t, n)), c = (e) => !s || s.maySend ? e : null, l = new kg(t.iceServers, {
+		let s = this.encryption ? null : new tn(this.sendConsent, (t, n) => e.request(t, n)), c = (e) => !s || s.maySend ? e : null, l = new Ag(t.iceServers, {
 			frames: this.encryption?.frames,
 			trackFor: (e) => c(this.publishing.trackFor(e)),
 			modeFor: (e) => this.publishing.modeFor(e),
 			changed: () => this.receiversChanged(l),
 			iceState: (e) => this.peerNow === l && o.ice(e),
-			serverMoved: () => e.probe(Yg),
+			serverMoved: () => e.probe(Xg),
 			failed: () => o.server("failed")
 		});
 		this.recovery = o, this.peerNow = l, this.plain = s, this.stopReporting = tg(this.store, (t, n) => e.request(t, n));
@@ -9783,7 +9792,7 @@ var Vg = {
 				setTimeout(() => this.store.dispatch({
 					type: "reactionGone",
 					id: e
-				}), Ug);
+				}), Wg);
 				return;
 			}
 			case "moved":
@@ -9839,7 +9848,7 @@ var Vg = {
 		}
 	}
 	show() {
-		this.views?.show(Rg(this.store.get(), this.sizes));
+		this.views?.show(zg(this.store.get(), this.sizes));
 	}
 	subscribe() {
 		this.show(), queueMicrotask(() => {
@@ -9875,7 +9884,7 @@ var Vg = {
 		clearTimeout(this.resumeGrace), e === "resuming" ? this.resumeGrace = setTimeout(() => this.store.dispatch({
 			type: "link",
 			link: "resuming"
-		}), Jg) : (this.counts.resumes++, this.store.get().link === "resuming" && (this.store.dispatch({
+		}), Yg) : (this.counts.resumes++, this.store.get().link === "resuming" && (this.store.dispatch({
 			type: "link",
 			link: "open"
 		}), this.hooks.back()));
@@ -9903,8 +9912,8 @@ var Vg = {
 			type: "media",
 			media: "connecting"
 		});
-		let i = Date.now() + Wg;
-		await Xg(e);
+		let i = Date.now() + Gg;
+		await Zg(e);
 		for (let e = 0;; e++) {
 			if (t !== this.stay) return;
 			try {
@@ -9914,8 +9923,8 @@ var Vg = {
 				if (t !== this.stay) return;
 				let o = a(r);
 				if (w("rejoin failed", o.code), o.code === "room_closed") return this.over("ended");
-				if (Kg.has(o.code) || o.problem === "application_token" || Date.now() > i) return this.over("failed", o.problem);
-				Qg(o) && n !== "closing" ? await this.countDown(o.retryAfterMs) : await Xg(Math.max(o.retryAfterMs, hg(e, Math.random)));
+				if (qg.has(o.code) || o.problem === "application_token" || Date.now() > i) return this.over("failed", o.problem);
+				$g(o) && n !== "closing" ? await this.countDown(o.retryAfterMs) : await Zg(Math.max(o.retryAfterMs, gg(e, Math.random)));
 			}
 		}
 	}
@@ -9937,24 +9946,24 @@ var Vg = {
 	}
 };
 // src/appliance.ts
-function e_() {
+function t_() {
 	return typeof document > "u" ? globalThis.name ?? "" : document.querySelector("meta[name=\"sotto-appliance\"]")?.content ?? "";
 }
-var t_ = () => e_() || location.origin, n_ = "";
-function r_() {
-	return n_ || t_();
+var n_ = () => t_() || location.origin, r_ = "";
+function i_() {
+	return r_ || n_();
 }
 // src/route.ts
-function i_(e, t, n = r_()) {
+function a_(e, t, n = i_()) {
 	return `${n}/watch/${e}#key=${t}`;
 }
 // src/scalability.ts
-var a_ = {
+var o_ = {
 	vp9: ["L3T3_KEY", "L1T3"],
 	av1: ["L3T3_KEY", "L1T3"]
 };
-async function o_(e, t) {
-	for (let n of (t && a_[e]) ?? []) {
+async function s_(e, t) {
+	for (let n of (t && o_[e]) ?? []) {
 		let r = {
 			contentType: `video/${e.toUpperCase()}`,
 			width: 1280,
@@ -9975,7 +9984,7 @@ async function o_(e, t) {
 	return "";
 }
 // src/store.ts
-function s_(e, t) {
+function c_(e, t) {
 	let n = e, r = e, i = !1, a = /* @__PURE__ */ new Set(), o = () => {
 		if (i = !1, n !== r) {
 			r = n;
@@ -9997,7 +10006,7 @@ function s_(e, t) {
 	};
 }
 // src/ui/picture.ts
-var c_ = class {
+var l_ = class {
 	video;
 	live;
 	shown = "";
@@ -10006,20 +10015,20 @@ var c_ = class {
 	}
 	show(e, t) {
 		let n = e && t ? `${e} ${t.id}` : "";
-		if (n === this.shown || (this.shown = n, this.live(!1), u_(this.video, null), !n)) return;
-		u_(this.video, t);
+		if (n === this.shown || (this.shown = n, this.live(!1), d_(this.video, null), !n)) return;
+		d_(this.video, t);
 		let r = () => this.shown === n && this.live(!0);
 		"requestVideoFrameCallback" in this.video ? this.video.requestVideoFrameCallback(r) : this.video.addEventListener("playing", r, { once: !0 });
 	}
 };
-function l_(e, { mode: t }) {
+function u_(e, { mode: t }) {
 	return e && (t === "fallback" || t === "unsupported") ? `${e} plaintext` : e;
 }
-function u_(e, t) {
+function d_(e, t) {
 	(e.srcObject instanceof MediaStream ? e.srcObject.getVideoTracks()[0] ?? null : null) !== t && (e.srcObject = t ? new MediaStream([t]) : null, t && e.play().catch(() => void 0));
 }
 // src/ui/sizes.ts
-var d_ = class {
+var f_ = class {
 	changed;
 	tiles = /* @__PURE__ */ new Map();
 	keys = /* @__PURE__ */ new Map();
@@ -10097,7 +10106,7 @@ var d_ = class {
 	tell() {
 		let e = /* @__PURE__ */ new Map();
 		for (let [t, n] of this.tiles) {
-			let { video: r, inside: i, pinned: a } = n, { width: o, height: s } = f_(n), c = document.pictureInPictureElement === r || i && !this.covered && document.visibilityState === "visible", l = this.other.key === t ? this.other : {
+			let { video: r, inside: i, pinned: a } = n, { width: o, height: s } = p_(n), c = document.pictureInPictureElement === r || i && !this.covered && document.visibilityState === "visible", l = this.other.key === t ? this.other : {
 				width: 0,
 				height: 0
 			};
@@ -10110,7 +10119,7 @@ var d_ = class {
 		this.changed(e);
 	}
 };
-function f_({ video: e, width: t, height: n }) {
+function p_({ video: e, width: t, height: n }) {
 	let { videoWidth: r, videoHeight: i } = e;
 	return !r || !i || getComputedStyle(e).objectFit !== "cover" ? {
 		width: t,
@@ -10121,18 +10130,18 @@ function f_({ video: e, width: t, height: n }) {
 	};
 }
 // src/wake.ts
-var p_ = !1, m_ = null, h_ = !1;
-function g_(e) {
-	p_ !== e && (p_ = e, __());
+var m_ = !1, h_ = null, g_ = !1;
+function __(e) {
+	m_ !== e && (m_ = e, v_());
 }
-async function __() {
-	h_ || (p_ ? m_ || document.hidden || !("wakeLock" in navigator) || (h_ = !0, m_ = await navigator.wakeLock.request("screen").catch(() => null), h_ = !1, m_?.addEventListener("release", () => {
-		m_ = null;
-	}), p_ || await __()) : (await m_?.release().catch(() => void 0), m_ = null));
+async function v_() {
+	g_ || (m_ ? h_ || document.hidden || !("wakeLock" in navigator) || (g_ = !0, h_ = await navigator.wakeLock.request("screen").catch(() => null), g_ = !1, h_?.addEventListener("release", () => {
+		h_ = null;
+	}), m_ || await v_()) : (await h_?.release().catch(() => void 0), h_ = null));
 }
-document.addEventListener("visibilitychange", () => void __());
+document.addEventListener("visibilitychange", () => void v_());
 // node_modules/@noble/hashes/hmac.js
-var v_ = class {
+var y_ = class {
 	oHash;
 	iHash;
 	blockLen;
@@ -10170,31 +10179,31 @@ var v_ = class {
 	destroy() {
 		this.destroyed = !0, this.oHash.destroy(), this.iHash.destroy();
 	}
-}, y_ = (e, t, n) => new v_(e, t).update(n).digest();
-y_.create = (e, t) => new v_(e, t);
+}, b_ = (e, t, n) => new y_(e, t).update(n).digest();
+b_.create = (e, t) => new y_(e, t);
 // node_modules/@noble/hashes/hkdf.js
-function b_(e, t, n) {
-	return ca(e), n === void 0 && (n = new Uint8Array(e.outputLen)), y_(e, n, t);
+function x_(e, t, n) {
+	return ca(e), n === void 0 && (n = new Uint8Array(e.outputLen)), b_(e, n, t);
 }
-var x_ = /* @__PURE__ */ Uint8Array.of(0), S_ = /* @__PURE__ */ Uint8Array.of();
-function C_(e, t, n, r = 32) {
+var S_ = /* @__PURE__ */ Uint8Array.of(0), C_ = /* @__PURE__ */ Uint8Array.of();
+function w_(e, t, n, r = 32) {
 	ca(e), oa(r, "length");
 	let i = e.outputLen;
 	if (r > 255 * i) throw Error("Length must be <= 255*HashLen");
 	let a = Math.ceil(r / i);
-	n === void 0 ? n = S_ : sa(n, void 0, "info");
-	let o = new Uint8Array(a * i), s = y_.create(e, t), c = s._cloneInto(), l = new Uint8Array(s.outputLen);
-	for (let e = 0; e < a; e++) x_[0] = e + 1, c.update(e === 0 ? S_ : l).update(n).update(x_).digestInto(l), o.set(l, i * e), s._cloneInto(c);
-	return s.destroy(), c.destroy(), fa(l, x_), o.slice(0, r);
+	n === void 0 ? n = C_ : sa(n, void 0, "info");
+	let o = new Uint8Array(a * i), s = b_.create(e, t), c = s._cloneInto(), l = new Uint8Array(s.outputLen);
+	for (let e = 0; e < a; e++) S_[0] = e + 1, c.update(e === 0 ? C_ : l).update(n).update(S_).digestInto(l), o.set(l, i * e), s._cloneInto(c);
+	return s.destroy(), c.destroy(), fa(l, S_), o.slice(0, r);
 }
 // node_modules/@noble/hashes/_md.js
-function w_(e, t, n) {
+function T_(e, t, n) {
 	return e & t ^ ~e & n;
 }
-function T_(e, t, n) {
+function E_(e, t, n) {
 	return e & t ^ e & n ^ t & n;
 }
-var E_ = class {
+var D_ = class {
 	blockLen;
 	outputLen;
 	padOffset;
@@ -10246,7 +10255,7 @@ var E_ = class {
 	clone() {
 		return this._cloneInto();
 	}
-}, D_ = /* @__PURE__ */ Uint32Array.from([
+}, O_ = /* @__PURE__ */ Uint32Array.from([
 	1779033703,
 	3144134277,
 	1013904242,
@@ -10255,7 +10264,7 @@ var E_ = class {
 	2600822924,
 	528734635,
 	1541459225
-]), O_ = /* @__PURE__ */ Uint32Array.from([
+]), k_ = /* @__PURE__ */ Uint32Array.from([
 	1116352408,
 	1899447441,
 	3049323471,
@@ -10320,7 +10329,7 @@ var E_ = class {
 	2756734187,
 	3204031479,
 	3329325298
-]), k_ = /* @__PURE__ */ new Uint32Array(64), A_ = class extends E_ {
+]), A_ = /* @__PURE__ */ new Uint32Array(64), j_ = class extends D_ {
 	constructor(e) {
 		super(64, e, 8, !1);
 	}
@@ -10341,63 +10350,63 @@ var E_ = class {
 		this.A = e | 0, this.B = t | 0, this.C = n | 0, this.D = r | 0, this.E = i | 0, this.F = a | 0, this.G = o | 0, this.H = s | 0;
 	}
 	process(e, t) {
-		for (let n = 0; n < 16; n++, t += 4) k_[n] = e.getUint32(t, !1);
+		for (let n = 0; n < 16; n++, t += 4) A_[n] = e.getUint32(t, !1);
 		for (let e = 16; e < 64; e++) {
-			let t = k_[e - 15], n = k_[e - 2], r = ma(t, 7) ^ ma(t, 18) ^ t >>> 3, i = ma(n, 17) ^ ma(n, 19) ^ n >>> 10;
-			k_[e] = i + k_[e - 7] + r + k_[e - 16] | 0;
+			let t = A_[e - 15], n = A_[e - 2], r = ma(t, 7) ^ ma(t, 18) ^ t >>> 3, i = ma(n, 17) ^ ma(n, 19) ^ n >>> 10;
+			A_[e] = i + A_[e - 7] + r + A_[e - 16] | 0;
 		}
 		let { A: n, B: r, C: i, D: a, E: o, F: s, G: c, H: l } = this;
 		for (let e = 0; e < 64; e++) {
-			let t = ma(o, 6) ^ ma(o, 11) ^ ma(o, 25), u = l + t + w_(o, s, c) + O_[e] + k_[e] | 0, d = (ma(n, 2) ^ ma(n, 13) ^ ma(n, 22)) + T_(n, r, i) | 0;
+			let t = ma(o, 6) ^ ma(o, 11) ^ ma(o, 25), u = l + t + T_(o, s, c) + k_[e] + A_[e] | 0, d = (ma(n, 2) ^ ma(n, 13) ^ ma(n, 22)) + E_(n, r, i) | 0;
 			l = c, c = s, s = o, o = a + u | 0, a = i, i = r, r = n, n = u + d | 0;
 		}
 		n = n + this.A | 0, r = r + this.B | 0, i = i + this.C | 0, a = a + this.D | 0, o = o + this.E | 0, s = s + this.F | 0, c = c + this.G | 0, l = l + this.H | 0, this.set(n, r, i, a, o, s, c, l);
 	}
 	roundClean() {
-		fa(k_);
+		fa(A_);
 	}
 	destroy() {
 		this.set(0, 0, 0, 0, 0, 0, 0, 0), fa(this.buffer);
 	}
-}, j_ = class extends A_ {
-	A = D_[0] | 0;
-	B = D_[1] | 0;
-	C = D_[2] | 0;
-	D = D_[3] | 0;
-	E = D_[4] | 0;
-	F = D_[5] | 0;
-	G = D_[6] | 0;
-	H = D_[7] | 0;
+}, M_ = class extends j_ {
+	A = O_[0] | 0;
+	B = O_[1] | 0;
+	C = O_[2] | 0;
+	D = O_[3] | 0;
+	E = O_[4] | 0;
+	F = O_[5] | 0;
+	G = O_[6] | 0;
+	H = O_[7] | 0;
 	constructor() {
 		super(32);
 	}
-}, M_ = /* @__PURE__ */ ya(() => new j_(), /* @__PURE__ */ ba(1)), { subtle: N_ } = crypto, P_ = {
+}, N_ = /* @__PURE__ */ ya(() => new M_(), /* @__PURE__ */ ba(1)), { subtle: P_ } = crypto, F_ = {
 	identify: 1,
 	identity: 2,
 	open: 3,
 	accept: 4,
 	data: 5,
 	reset: 6
-}, F_ = {
+}, I_ = {
 	unknown: 1,
 	identity: 2,
 	version: 3,
 	refused: 4,
 	expired: 5,
 	busy: 6
-}, I_ = 1, L_ = 204800, R_ = 7948800, z_ = 16, B_ = 25, V_ = 16, H_ = (e, t) => _(`sotto ${e} 1 ${t}`), U_ = y(0, 1);
-async function W_(e, t, n) {
+}, L_ = 1, R_ = 204800, z_ = 7948800, B_ = 16, V_ = 25, H_ = 16, U_ = (e, t) => _(`sotto ${e} 1 ${t}`), W_ = y(0, 1);
+async function G_(e, t, n) {
 	let r = new _e(t);
-	if (r.integer(1) !== P_.identity) throw C();
+	if (r.integer(1) !== F_.identity) throw C();
 	let a = r.bytes16(), o = r.integer(1);
 	if (o < 1 || o > 5) throw C();
 	let s = Array.from({ length: o }, () => r.bytes16()), c = r.bytes16();
 	r.end();
 	let l = await Ui(s, e.roots, n);
 	if (!l?.names.includes(e.domain)) throw new i("untrusted", "certificate not trusted for the domain");
-	if (!await Bi(l, v(H_(e.service, "identity"), U_, a), c)) throw new i("untrusted", "invalid identity signature");
+	if (!await Bi(l, v(U_(e.service, "identity"), W_, a), c)) throw new i("untrusted", "invalid identity signature");
 	let u = new _e(a);
-	if (u.integer(1) !== I_) throw C();
+	if (u.integer(1) !== L_) throw C();
 	let d = String.fromCharCode(...u.take(u.integer(1) + 1)), [f, p] = [u.integer(8), u.integer(8)], m = /* @__PURE__ */ new Map();
 	for (let e = u.integer(1); e > 0; e--) {
 		let e = u.integer(2);
@@ -10405,7 +10414,7 @@ async function W_(e, t, n) {
 		m.set(e, u.bytes16());
 	}
 	if (u.end(), d !== e.domain) throw new i("untrusted", "identity is for a different domain");
-	if (n < f * 1e3 || n >= p * 1e3 || p - f > R_) throw new i("stale", "identity out of date");
+	if (n < f * 1e3 || n >= p * 1e3 || p - f > z_) throw new i("stale", "identity out of date");
 	return {
 		service: e.service,
 		domain: d,
@@ -10415,7 +10424,7 @@ async function W_(e, t, n) {
 		chain: s
 	};
 }
-async function G_(e) {
+async function K_(e) {
 	if (e.keys.has(1) && await eo()) return {
 		suite: 1,
 		kem: Xa
@@ -10426,27 +10435,27 @@ async function G_(e) {
 	};
 	throw new i("untrusted", "no common cipher suite");
 }
-async function K_(e, t, n) {
-	let r = await n.generate(), i = v(y(P_.open, 1), y(I_, 1), y(t, 2), e.hash), { enc: a, context: o } = await Ki(n, Wi, e.keys.get(t), v(H_(e.service, "open"), U_, i)), s = v(i, me(a), me(await o.seal(r.publicKey))), c = await o.export(`sotto ${e.service} 1 static`, 32);
+async function q_(e, t, n) {
+	let r = await n.generate(), i = v(y(F_.open, 1), y(L_, 1), y(t, 2), e.hash), { enc: a, context: o } = await Ki(n, Wi, e.keys.get(t), v(U_(e.service, "open"), W_, i)), s = v(i, me(a), me(await o.seal(r.publicKey))), c = await o.export(`sotto ${e.service} 1 static`, 32);
 	return {
 		frame: s,
-		finish: (t) => q_(e.service, n, r, c, s, t)
+		finish: (t) => J_(e.service, n, r, c, s, t)
 	};
 }
-async function q_(e, t, n, r, a, o) {
+async function J_(e, t, n, r, a, o) {
 	let s = new _e(o);
-	if (s.integer(1) !== P_.accept) throw C();
-	let c = s.take(z_), l = s.bytes16(), u = s.take(32);
+	if (s.integer(1) !== F_.accept) throw C();
+	let c = s.take(B_), l = s.bytes16(), u = s.take(32);
 	s.end();
-	let d = await J_(e, r, await (await qi(t, Gi, n, l, v(H_(e, "accept"), U_, await ge(a), c))).export(`sotto ${e} 1 ephemeral`, 32), a, o.slice(0, -32));
+	let d = await Y_(e, r, await (await qi(t, Gi, n, l, v(U_(e, "accept"), W_, await ge(a), c))).export(`sotto ${e} 1 ephemeral`, 32), a, o.slice(0, -32));
 	if (!b(u, d.confirm)) throw new i("untrusted", "key confirmation failed");
-	return new Y_(e, c, d.binding, d.toService, d.toClient);
+	return new X_(e, c, d.binding, d.toService, d.toClient);
 }
-async function J_(e, t, n, r, i) {
-	let a = [r, i].flatMap((e) => [y(e.length, 4), e]), o = await ge(v(H_(e, "transcript"), U_, ...a)), s = b_(M_, n, t);
+async function Y_(e, t, n, r, i) {
+	let a = [r, i].flatMap((e) => [y(e.length, 4), e]), o = await ge(v(U_(e, "transcript"), W_, ...a)), s = x_(N_, n, t);
 	for (let e of [t, n]) e.fill(0);
-	let c = (t, n) => C_(M_, s, v(H_(e, t), U_, o), n), l = async (e) => {
-		let t = c(`${e} key`, 32), n = await N_.importKey("raw", t, "AES-GCM", !1, ["encrypt", "decrypt"]);
+	let c = (t, n) => w_(N_, s, v(U_(e, t), W_, o), n), l = async (e) => {
+		let t = c(`${e} key`, 32), n = await P_.importKey("raw", t, "AES-GCM", !1, ["encrypt", "decrypt"]);
 		return t.fill(0), {
 			key: n,
 			iv: c(`${e} iv`, 12)
@@ -10459,7 +10468,7 @@ async function J_(e, t, n, r, i) {
 	};
 	return s.fill(0), u;
 }
-var Y_ = class {
+var X_ = class {
 	id;
 	binding;
 	service;
@@ -10471,15 +10480,15 @@ var Y_ = class {
 		this.service = e, this.id = t, this.binding = n, this.out = r, this.in = i;
 	}
 	async seal(e) {
-		let t = v(y(P_.data, 1), this.id, y(this.sent++, 8));
-		if (t.length + e.length + V_ > L_) throw new i("too_large");
-		return v(t, new Uint8Array(await N_.encrypt(this.parameters(1, this.out, t), this.out.key, e)));
+		let t = v(y(F_.data, 1), this.id, y(this.sent++, 8));
+		if (t.length + e.length + H_ > R_) throw new i("too_large");
+		return v(t, new Uint8Array(await P_.encrypt(this.parameters(1, this.out, t), this.out.key, e)));
 	}
 	async open(e) {
-		let t = e.slice(0, B_);
-		if (!b(t, v(y(P_.data, 1), this.id, y(this.came++, 8)))) throw C();
+		let t = e.slice(0, V_);
+		if (!b(t, v(y(F_.data, 1), this.id, y(this.came++, 8)))) throw C();
 		try {
-			return new Uint8Array(await N_.decrypt(this.parameters(2, this.in, t), this.in.key, e.slice(B_)));
+			return new Uint8Array(await P_.decrypt(this.parameters(2, this.in, t), this.in.key, e.slice(V_)));
 		} catch {
 			throw C();
 		}
@@ -10491,21 +10500,21 @@ var Y_ = class {
 		}), {
 			name: "AES-GCM",
 			iv: r,
-			additionalData: v(H_(this.service, "frame"), U_, y(e, 1), n)
+			additionalData: v(U_(this.service, "frame"), W_, y(e, 1), n)
 		};
 	}
 };
-function X_(e) {
+function Z_(e) {
 	let t = _(e), n = new Uint8Array(Math.ceil(t.length / 256) * 256).fill(32);
 	return n.set(t), n;
 }
 // src/account/line.ts
-var Z_ = 2e4, Q_ = 6e4, $_ = 33e5, ev = class extends i {
+var Q_ = 2e4, $_ = 6e4, ev = 33e5, tv = class extends i {
 	reason;
 	constructor(e) {
-		super(e === F_.busy ? "busy" : e === F_.version ? "unsupported_version" : "interrupted", `reset ${e}`), this.reason = e;
+		super(e === I_.busy ? "busy" : e === I_.version ? "unsupported_version" : "interrupted", `reset ${e}`), this.reason = e;
 	}
-}, tv = class {
+}, nv = class {
 	socket;
 	queue = [];
 	wake = () => {};
@@ -10533,7 +10542,7 @@ var Z_ = 2e4, Q_ = 6e4, $_ = 33e5, ev = class extends i {
 	}
 	async expect(e) {
 		let t = await this.receive();
-		if (t[0] === P_.reset) throw new ev(t[t.length - 1] ?? 0);
+		if (t[0] === F_.reset) throw new tv(t[t.length - 1] ?? 0);
 		if (t[0] !== e) throw new i("sealed", "unexpected frame type");
 		return t;
 	}
@@ -10544,7 +10553,7 @@ var Z_ = 2e4, Q_ = 6e4, $_ = 33e5, ev = class extends i {
 	close() {
 		this.socket.close();
 	}
-}, nv = class {
+}, rv = class {
 	session;
 	since = Date.now();
 	received = 0;
@@ -10558,7 +10567,7 @@ var Z_ = 2e4, Q_ = 6e4, $_ = 33e5, ev = class extends i {
 		this.frames = e, this.session = t, this.id = n, this.read();
 	}
 	get usable() {
-		return !this.over && Date.now() - this.since < $_;
+		return !this.over && Date.now() - this.since < ev;
 	}
 	ask(e) {
 		return new Promise((t, n) => {
@@ -10566,7 +10575,7 @@ var Z_ = 2e4, Q_ = 6e4, $_ = 33e5, ev = class extends i {
 			this.waiting.set(String(e[this.id]), {
 				resolve: t,
 				reject: n
-			}), clearTimeout(this.idle), this.sending = this.sending.then(async () => this.frames.send(await this.session.seal(X_(JSON.stringify(e))))).catch((e) => this.end(e instanceof i ? e : new i("interrupted", String(e))));
+			}), clearTimeout(this.idle), this.sending = this.sending.then(async () => this.frames.send(await this.session.seal(Z_(JSON.stringify(e))))).catch((e) => this.end(e instanceof i ? e : new i("interrupted", String(e))));
 		});
 	}
 	end(e) {
@@ -10577,14 +10586,14 @@ var Z_ = 2e4, Q_ = 6e4, $_ = 33e5, ev = class extends i {
 	async read() {
 		try {
 			for (;;) {
-				let e = await this.session.open(await this.frames.expect(P_.data)), t = JSON.parse(new TextDecoder().decode(e)), n = String(t[this.id]);
-				this.received++, this.waiting.get(n)?.resolve(t), this.waiting.delete(n), this.waiting.size > 0 || (clearTimeout(this.idle), this.idle = setTimeout(() => this.end(new i("interrupted", "idle")), Q_));
+				let e = await this.session.open(await this.frames.expect(F_.data)), t = JSON.parse(new TextDecoder().decode(e)), n = String(t[this.id]);
+				this.received++, this.waiting.get(n)?.resolve(t), this.waiting.delete(n), this.waiting.size > 0 || (clearTimeout(this.idle), this.idle = setTimeout(() => this.end(new i("interrupted", "idle")), $_));
 			}
 		} catch (e) {
 			this.end(e instanceof i ? e : new i("sealed", String(e)));
 		}
 	}
-}, rv = class {
+}, iv = class {
 	way;
 	peer = null;
 	line = null;
@@ -10592,11 +10601,11 @@ var Z_ = 2e4, Q_ = 6e4, $_ = 33e5, ev = class extends i {
 		this.way = e;
 	}
 	async ask(e, t) {
-		let n = Date.now() + Z_;
+		let n = Date.now() + Q_;
 		for (let r = 0;; r++) {
-			let a = await av(n, this.open()), o = a.received;
+			let a = await ov(n, this.open()), o = a.received;
 			try {
-				return await av(n, a.ask(typeof e == "function" ? await e() : e));
+				return await ov(n, a.ask(typeof e == "function" ? await e() : e));
 			} catch (e) {
 				if (e instanceof i && e.code === "network" && a.received === o && a.end(new i("interrupted", "no response")), !t || r > 0 || !(e instanceof i) || e.code !== "interrupted") throw e;
 			}
@@ -10613,33 +10622,33 @@ var Z_ = 2e4, Q_ = 6e4, $_ = 33e5, ev = class extends i {
 		for (let e = 0;; e++) try {
 			return await this.handshake();
 		} catch (t) {
-			if (!(t instanceof ev) || t.reason !== F_.identity || e > 0) throw t;
+			if (!(t instanceof tv) || t.reason !== I_.identity || e > 0) throw t;
 			this.peer = null;
 		}
 	}
 	async handshake() {
 		let { url: e, protocol: t, trust: n, greet: r, id: i, connect: a = (e, t) => new WebSocket(e, t) } = this.way, o = a(e, t);
 		try {
-			let e = new tv(o);
-			await av(Date.now() + Z_, e.opened()), (!this.peer || Date.now() >= this.peer.until) && (e.send(new Uint8Array([P_.identify])), this.peer = await W_(n, await e.expect(P_.identity), Date.now()));
-			let { suite: t, kem: a } = await G_(this.peer), s = await K_(this.peer, t, a);
+			let e = new nv(o);
+			await ov(Date.now() + Q_, e.opened()), (!this.peer || Date.now() >= this.peer.until) && (e.send(new Uint8Array([F_.identify])), this.peer = await G_(n, await e.expect(F_.identity), Date.now()));
+			let { suite: t, kem: a } = await K_(this.peer), s = await q_(this.peer, t, a);
 			e.send(s.frame);
-			let c = new nv(e, await s.finish(await e.expect(P_.accept)), i);
+			let c = new rv(e, await s.finish(await e.expect(F_.accept)), i);
 			return await r?.(c), c;
 		} catch (e) {
 			throw o.close(), e;
 		}
 	}
 };
-async function iv(e, t, n = (e, t) => new WebSocket(e, t)) {
-	let r = new tv(n(e, t));
+async function av(e, t, n = (e, t) => new WebSocket(e, t)) {
+	let r = new nv(n(e, t));
 	try {
-		return await av(Date.now() + Z_, r.opened().then(() => (r.send(new Uint8Array([P_.identify])), r.expect(P_.identity))));
+		return await ov(Date.now() + Q_, r.opened().then(() => (r.send(new Uint8Array([F_.identify])), r.expect(F_.identity))));
 	} finally {
 		r.close();
 	}
 }
-async function av(e, t) {
+async function ov(e, t) {
 	let n, r = new Promise((t, r) => {
 		n = setTimeout(() => r(new i("network", "request timed out")), Math.max(0, e - Date.now()));
 	});
@@ -10650,15 +10659,15 @@ async function av(e, t) {
 	}
 }
 // src/account/identity.ts
-function ov(e) {
+function sv(e) {
 	return e.startsWith("b_");
 }
-var sv = class {
+var cv = class {
 	domain;
 	asking;
 	nonce = "";
 	constructor(e, t, n) {
-		this.domain = e.domain, this.asking = new rv({
+		this.domain = e.domain, this.asking = new iv({
 			url: `${t.replace(/^http/, "ws")}/identity/${e.domain}`,
 			protocol: "sotto.identity.v1",
 			id: "id",
@@ -10676,9 +10685,9 @@ var sv = class {
 		if (s === "use_dpop_nonce" && o && n.device) {
 			let r = await this.send(e, t, n);
 			if (r.status < 400) return r.body;
-			throw cv(r);
+			throw lv(r);
 		}
-		throw cv({
+		throw lv({
 			status: r,
 			headers: i,
 			body: a
@@ -10715,26 +10724,26 @@ var sv = class {
 		};
 	}
 };
-function cv({ headers: e, body: t }) {
+function lv({ headers: e, body: t }) {
 	let { type: n, code: r = "internal", detail: a = "" } = t ?? {};
 	return new i(n === "/problems/sso-address-subject" ? "sso_address_subject" : r, a, 1e3 * (Number(e["retry-after"]) || 0));
 }
 // src/account/issuer.ts
-var lv = 16, uv = ({ domain: e, roots: t }) => Promise.all(t.map(async (t) => x((await ge(v(_(e), y(0, 1), t))).subarray(0, lv))));
-async function dv(e) {
-	return (await uv(e)).join(".");
+var uv = 16, dv = ({ domain: e, roots: t }) => Promise.all(t.map(async (t) => x((await ge(v(_(e), y(0, 1), t))).subarray(0, uv))));
+async function fv(e) {
+	return (await dv(e)).join(".");
 }
-function fv(e) {
-	return pv(e, async (e, t) => t);
+function pv(e) {
+	return mv(e, async (e, t) => t);
 }
-async function pv({ known: e, pinned: t, expected: n, origin: r, connect: i }, a) {
-	let o = t ? "account" : n ? "fingerprint" : "server", s = o === "fingerprint" ? await mv(e, n) : e, c = new sv(s, r, i);
+async function mv({ known: e, pinned: t, expected: n, origin: r, connect: i }, a) {
+	let o = t ? "account" : n ? "fingerprint" : "server", s = o === "fingerprint" ? await hv(e, n) : e, c = new cv(s, r, i);
 	try {
 		let [, e = ""] = (await c.request("GET", "/v1/issuer")).split("."), { at: t, keys: n } = JSON.parse(new TextDecoder().decode(S(e))), r = Date.parse(t) - Date.now();
 		return await a(c, {
 			service: {
 				domain: s.domain,
-				fingerprint: await dv(s),
+				fingerprint: await fv(s),
 				basis: o
 			},
 			keys: n.map(S),
@@ -10744,8 +10753,8 @@ async function pv({ known: e, pinned: t, expected: n, origin: r, connect: i }, a
 		c.close();
 	}
 }
-async function mv(e, t) {
-	let n = await uv(e), r = e.roots.filter((e, r) => t.split(".").includes(n[r]));
+async function hv(e, t) {
+	let n = await dv(e), r = e.roots.filter((e, r) => t.split(".").includes(n[r]));
 	if (r.length === 0) throw new i("identity_changed", "the identity service does not have the expected fingerprint");
 	return {
 		domain: e.domain,
@@ -10753,7 +10762,7 @@ async function mv(e, t) {
 	};
 }
 // src/account/trust.ts
-async function hv(e) {
+async function gv(e) {
 	let t;
 	try {
 		t = await e("/api/v1/identity", {
@@ -10766,9 +10775,9 @@ async function hv(e) {
 	}
 	if (t.status === 404) return null;
 	if (!t.ok) throw new i("network", `status ${t.status}`);
-	return gv(await t.json().catch(() => null));
+	return _v(await t.json().catch(() => null));
 }
-function gv(e) {
+function _v(e) {
 	let { domain: t, roots: n } = e ?? {};
 	if (typeof t != "string" || !Array.isArray(n) || n.length === 0) throw new i("internal", "no identity");
 	return {
@@ -10776,22 +10785,22 @@ function gv(e) {
 		roots: n.map((e) => S(String(e)))
 	};
 }
-function _v(e, t) {
+function vv(e, t) {
 	return e.domain === t.domain && e.roots.some((e) => t.roots.some((t) => b(e, t)));
 }
-async function vv({ domain: e, roots: t }) {
-	return [e, ...await Promise.all(t.map(async (e) => yv(await ge(e))))];
+async function yv({ domain: e, roots: t }) {
+	return [e, ...await Promise.all(t.map(async (e) => bv(await ge(e))))];
 }
-function yv(e) {
+function bv(e) {
 	return he(e).toUpperCase().replace(/..(?=.)/g, "$&:");
 }
 // src/account/kmstrust.ts
-async function bv(e, t) {
-	let n = await pv(e, async (e, { service: t, clockOffsetMs: n }) => {
+async function xv(e, t) {
+	let n = await mv(e, async (e, { service: t, clockOffsetMs: n }) => {
 		let { kms: r } = await e.request("GET", `/v1/bootstrap?email=${encodeURIComponent(`connector@${t.domain}`)}`);
 		if (!r) throw new i("no_keys");
 		return {
-			...gv(r),
+			..._v(r),
 			service: t,
 			clockOffsetMs: n,
 			chain: []
@@ -10799,10 +10808,10 @@ async function bv(e, t) {
 	});
 	if (!t) return n;
 	try {
-		let t = await iv(`${e.origin.replace(/^http/, "ws")}/kms/${n.domain}`, "sotto.kms.v1", e.connect);
+		let t = await av(`${e.origin.replace(/^http/, "ws")}/kms/${n.domain}`, "sotto.kms.v1", e.connect);
 		return {
 			...n,
-			chain: (await W_({
+			chain: (await G_({
 				service: "kms",
 				domain: n.domain,
 				roots: n.roots
@@ -10813,9 +10822,9 @@ async function bv(e, t) {
 	}
 }
 // sdk/src/identity.ts
-function xv(e, t) {
+function Sv(e, t) {
 	let { origin: n } = new URL(e), r = async () => {
-		let e = await hv((e, t) => fetch(n + String(e), t));
+		let e = await gv((e, t) => fetch(n + String(e), t));
 		if (!e) throw new i("no_accounts");
 		return {
 			known: e,
@@ -10826,16 +10835,16 @@ function xv(e, t) {
 	};
 	return {
 		prove: async () => null,
-		fetchIssuer: async () => fv(await r()),
-		fetchKmsTrust: async (e) => bv(await r(), e)
+		fetchIssuer: async () => pv(await r()),
+		fetchKmsTrust: async (e) => xv(await r(), e)
 	};
 }
 // sdk/src/meeting.ts
-async function Sv(e) {
-	let t = new Cv(e);
+async function Cv(e) {
+	let t = new wv(e);
 	return await t.join(), t;
 }
-var Cv = class {
+var wv = class {
 	store;
 	media;
 	publishing;
@@ -10855,7 +10864,7 @@ var Cv = class {
 			microphone: r,
 			camera: i
 		}, this.server = e;
-		let { get: l, subscribe: u, dispatch: d } = s_($e(n, "en"), et);
+		let { get: l, subscribe: u, dispatch: d } = c_($e(n, "en"), et);
 		this.store = {
 			get: l,
 			subscribe: u,
@@ -10867,7 +10876,7 @@ var Cv = class {
 		let f = navigator.mediaCapabilities;
 		this.publishing = new Qt(this.store, this.media, {
 			codec: a,
-			scalability: o_(a, f?.encodingInfo.bind(f)),
+			scalability: s_(a, f?.encodingInfo.bind(f)),
 			failed: (e, t) => this.emit("problem", {
 				source: e,
 				problem: t
@@ -10880,25 +10889,25 @@ var Cv = class {
 		}), this.speakers.hidden = !0, this.sinks = new It(this.speakers, (e) => this.store.dispatch({
 			type: "sound",
 			blocked: e
-		})), this.stay = new $g(this.store, this.publishing, this.sinks, {
+		})), this.stay = new e_(this.store, this.publishing, this.sinks, {
 			socket: Xt(e),
 			client: "sdk/1",
 			asksConsent: s,
-			identity: xv(e, c),
+			identity: Sv(e, c),
 			token: async () => typeof t == "function" ? t() : t,
 			pass: () => this.pass,
 			keep: (e, t) => {
 				this.pass = t;
 			}
-		}, Vg), u((e) => {
-			this.draw(e), g_(e.screen === "meeting"), this.emit("change", this);
+		}, Hg), u((e) => {
+			this.draw(e), __(e.screen === "meeting"), this.emit("change", this);
 		});
 	}
 	join() {
 		return this.joining ??= this.enter();
 	}
 	async enter() {
-		this.sizes = new d_((e) => this.stay.showing(e)), this.life = new AbortController();
+		this.sizes = new f_((e) => this.stay.showing(e)), this.life = new AbortController();
 		let { signal: e } = this.life;
 		addEventListener("online", () => this.stay.networkChanged(), { signal: e }), addEventListener("pagehide", () => this.leave(), { signal: e }), navigator.mediaDevices?.addEventListener("devicechange", () => void this.sinks.updateSpeaker(), { signal: e }), document.body.append(this.speakers), this.publishing.applyToken("");
 		for (let e of ["microphone", "camera"]) this.wished[e] && this.set(e, !0);
@@ -10956,7 +10965,7 @@ var Cv = class {
 		return this.stay.stats;
 	}
 	get connection() {
-		return Tv(this.store.get());
+		return Ev(this.store.get());
 	}
 	get encryption() {
 		return this.store.get().encryption;
@@ -10978,7 +10987,7 @@ var Cv = class {
 		e === "speaker" ? await this.sinks.selectSpeaker(t).catch((e) => reportError(e)) : await this.publishing.selectDevice(e, t);
 	}
 	show(e, t, n = "camera") {
-		let r = wv(t, n), i = new c_(e, (t) => {
+		let r = Tv(t, n), i = new l_(e, (t) => {
 			e.style.visibility = t ? "" : "hidden";
 		});
 		return e.style.visibility = "hidden", this.pictures.get(r)?.show("", null), this.pictures.set(r, i), t !== this.me && this.sizes?.watch(r, e, e, !1), this.draw(this.store.get()), () => {
@@ -10986,7 +10995,7 @@ var Cv = class {
 		};
 	}
 	track(e, t = "camera") {
-		return this.find(ht(this.store.get()), wv(e, t))?.track ?? null;
+		return this.find(ht(this.store.get()), Tv(e, t))?.track ?? null;
 	}
 	agree(e) {
 		this.stay.sendConsent.agree(e);
@@ -11004,7 +11013,7 @@ var Cv = class {
 		return this.stay.exportKey(e);
 	}
 	async viewerLink() {
-		return i_(this.room, await this.stay.viewerLinks.obtainSecret(), new URL(this.server, location.href).origin);
+		return a_(this.room, await this.stay.viewerLinks.obtainSecret(), new URL(this.server, location.href).origin);
 	}
 	async revokeViewerLink() {
 		await this.stay.viewerLinks.revoke();
@@ -11013,7 +11022,7 @@ var Cv = class {
 		let n = this.store.get();
 		t(e);
 		let r = this.store.get();
-		e.type === "event" && e.event.type !== "lobby" && this.emit(e.event.type, e.event), n.lobby !== r.lobby && this.emit("lobby", r.lobby), (n.link !== r.link || n.media !== r.media) && this.emit("connection", Tv(r)), n.soundBlocked !== r.soundBlocked && this.emit("soundBlocked", r.soundBlocked), n.encryption.mode !== r.encryption.mode && r.screen === "meeting" && this.emit("encryptionMode", r.encryption);
+		e.type === "event" && e.event.type !== "lobby" && this.emit(e.event.type, e.event), n.lobby !== r.lobby && this.emit("lobby", r.lobby), (n.link !== r.link || n.media !== r.media) && this.emit("connection", Ev(r)), n.soundBlocked !== r.soundBlocked && this.emit("soundBlocked", r.soundBlocked), n.encryption.mode !== r.encryption.mode && r.screen === "meeting" && this.emit("encryptionMode", r.encryption);
 		for (let e of r.encryption.alarms) n.encryption.alarms.includes(e) || this.emit("encryptionAlarm", e);
 		if (e.type === "consent" && (n.consent.pending !== r.consent.pending || n.consent.adding !== r.consent.adding) && this.emit("consent", this.pendingConsent), n.encryption.keyHolders !== r.encryption.keyHolders) {
 			let e = new Set(n.encryption.keyHolders.map((e) => e.participant));
@@ -11036,7 +11045,7 @@ var Cv = class {
 		let t = ht(e);
 		for (let [n, r] of this.pictures) {
 			let i = this.find(t, n);
-			r.show(l_(i?.of ?? "", e.encryption), i?.track ?? null);
+			r.show(u_(i?.of ?? "", e.encryption), i?.track ?? null);
 		}
 	}
 	find(e, t) {
@@ -11048,17 +11057,17 @@ var Cv = class {
 			track: r
 		};
 	}
-}, wv = (e, t) => t === "screen" ? `${e}/screen` : e, Tv = ({ link: e, media: t }) => ({
+}, Tv = (e, t) => t === "screen" ? `${e}/screen` : e, Ev = ({ link: e, media: t }) => ({
 	signaling: e,
 	media: t
 });
 // sdk/src/links.ts
-async function Ev({ server: e, room: t, hostToken: n }) {
+async function Dv({ server: e, room: t, hostToken: n }) {
 	return (await c(new URL(`/api/v1/meetings/${encodeURIComponent(t)}/reset-links`, e).href, { hostToken: n })).hostToken;
 }
 // src/account/idle.ts
-var Dv = (e) => Math.min(6e4, 1e3 * e / 3);
-function Ov(e, t, n = globalThis) {
+var Ov = (e) => Math.min(6e4, 1e3 * e / 3);
+function kv(e, t, n = globalThis) {
 	for (let r of [
 		"pointerdown",
 		"keydown",
@@ -11070,7 +11079,7 @@ function Ov(e, t, n = globalThis) {
 	});
 }
 // src/account/kms.ts
-var kv = {
+var Av = {
 	400: "bad_request",
 	401: "unauthorized",
 	403: "forbidden",
@@ -11079,13 +11088,13 @@ var kv = {
 	429: "busy",
 	499: "interrupted",
 	503: "busy"
-}, Av = class {
+}, jv = class {
 	caller;
 	asking;
 	shown = "";
 	refused = "";
 	constructor(e, t, n, r) {
-		this.caller = n, this.asking = new rv({
+		this.caller = n, this.asking = new iv({
 			url: `${t.replace(/^http/, "ws")}/kms/${e.domain}`,
 			protocol: "sotto.kms.v1",
 			id: "requestId",
@@ -11098,13 +11107,13 @@ var kv = {
 		});
 	}
 	async createKeys(e, t) {
-		return Fv(await this.ask("create", "/keys", {
+		return Iv(await this.ask("create", "/keys", {
 			count: e,
 			...t ? { resourceUri: t } : {}
 		}));
 	}
 	async key(e) {
-		return Iv((await this.ask("retrieve", e)).key);
+		return Lv((await this.ask("retrieve", e)).key);
 	}
 	async derivationKey(e) {
 		let { jwk: t, resourceUri: n = "" } = (await this.ask("retrieve", e)).key, r = S(t.k ?? ""), i = await crypto.subtle.importKey("raw", r, "HKDF", !1, ["deriveKey"]);
@@ -11114,12 +11123,12 @@ var kv = {
 		};
 	}
 	async bindKey(e, t) {
-		return Iv((await this.ask("update", e, { resourceUri: t })).key);
+		return Lv((await this.ask("update", e, { resourceUri: t })).key);
 	}
 	async createResource(e) {
 		let t = await this.ask("create", "/resources", { ...e });
 		return this.whole(t).catch(() => ({
-			...Mv(t),
+			...Nv(t),
 			more: !0
 		}));
 	}
@@ -11127,7 +11136,7 @@ var kv = {
 		return this.whole(await this.ask("retrieve", e));
 	}
 	async resourceKeys(e, t = {}) {
-		return Fv(await this.ask("retrieve", `${e}/keys`, t));
+		return Iv(await this.ask("retrieve", `${e}/keys`, t));
 	}
 	async authorize(e, t, n) {
 		return (await this.ask("create", "/authorizations", {
@@ -11154,16 +11163,16 @@ var kv = {
 			command: e
 		}, !1), [, n, r] = /^([a-z_]+): (.*)$/s.exec(String(t.reason ?? "")) ?? [];
 		if (n) throw new i(n, r);
-		return String(jv(t).output);
+		return String(Mv(t).output);
 	}
 	close() {
 		this.asking.close();
 	}
 	async whole(e) {
-		let t = Mv(e), n = [...t.authorizations];
+		let t = Nv(e), n = [...t.authorizations];
 		for (let { more: r } = e; r && n.length > 0;) {
-			let e = await this.ask("retrieve", t.uri, { afterUri: n.at(-1).uri }), a = Mv(e).authorizations;
-			if (n.push(...a), n.length > Nv) throw new i("internal", `more than ${Nv} users`);
+			let e = await this.ask("retrieve", t.uri, { afterUri: n.at(-1).uri }), a = Nv(e).authorizations;
+			if (n.push(...a), n.length > Pv) throw new i("internal", `more than ${Pv} users`);
 			r = e.more && a.length > 0;
 		}
 		return {
@@ -11191,7 +11200,7 @@ var kv = {
 			requestId: Bo(),
 			...e
 		}, n = await this.reach(t);
-		return n.status === 499 ? (this.asking.close(), jv(await this.reach(t))) : jv(n);
+		return n.status === 499 ? (this.asking.close(), Mv(await this.reach(t))) : Mv(n);
 	}
 	async reach(e) {
 		let { refused: t } = this;
@@ -11216,23 +11225,23 @@ var kv = {
 				}
 			}
 		});
-		this.refused = o.status === 401 ? i : "", jv(o), this.shown = i;
+		this.refused = o.status === 401 ? i : "", Mv(o), this.shown = i;
 	}
 };
-function jv(e) {
+function Mv(e) {
 	let t = Number(e.status);
 	if (t < 400) return e;
 	let n = String(e.reason ?? ""), [r = "", a] = /^(daily_limit|unknown_account|account_gone): /.exec(n) ?? [];
-	throw new i(a ?? kv[t] ?? "internal", n.slice(r.length));
+	throw new i(a ?? Av[t] ?? "internal", n.slice(r.length));
 }
-var Mv = (e) => ({
-	...Pv,
+var Nv = (e) => ({
+	...Fv,
 	...e.resource
-}), Nv = 5e4, Pv = {
+}), Pv = 5e4, Fv = {
 	keyUris: [],
 	authorizations: []
-}, Fv = (e) => Promise.all((e.keys ?? []).map(Iv));
-async function Iv(e) {
+}, Iv = (e) => Promise.all((e.keys ?? []).map(Lv));
+async function Lv(e) {
 	let { jwk: t, ...n } = e;
 	return {
 		...n,
@@ -11240,7 +11249,7 @@ async function Iv(e) {
 	};
 }
 // src/account/pending.ts
-var Lv = class {
+var Rv = class {
 	host;
 	device = null;
 	reserved = null;
@@ -11273,7 +11282,7 @@ var Lv = class {
 		let { withheld: e, device: t } = this;
 		e && t && (this.withheld = this.device = this.reserved = null, await this.host.vault.delete("signIn"), await this.host.openSession(e, t));
 	}
-}, Rv = "/v1/session/wipe", zv = class {
+}, zv = "/v1/session/wipe", Bv = class {
 	host;
 	running = Promise.resolve();
 	constructor(e) {
@@ -11298,27 +11307,27 @@ var Lv = class {
 	}
 	async isPending() {
 		let e = new Map((await this.listRetiredKeys()).map(({ user: e, device: t }) => [e, t])), t = [(await this.host.vault.get("session"))?.device, ...[...e.values()].slice(-5)];
-		for (let e of t) if (e && (await this.host.request("GET", Rv, { device: e })).pending) return !0;
+		for (let e of t) if (e && (await this.host.request("GET", zv, { device: e })).pending) return !0;
 		return !1;
 	}
 	async wipe() {
 		let { vault: e } = this.host;
 		await this.host.erase(), await e.delete("signIn"), await e.delete("hosts");
-		for (let { device: e } of await this.listRetiredKeys()) await this.host.request("PUT", Rv, { device: e });
+		for (let { device: e } of await this.listRetiredKeys()) await this.host.request("PUT", zv, { device: e });
 		await e.delete("retiredKeys"), this.host.finish();
 	}
-}, Bv = {
+}, Vv = {
 	service: "unknown",
 	user: null,
 	device: "",
 	fingerprint: "",
 	ended: "",
 	changed: null
-}, Vv = 1e4, Hv = 2e3, Uv = 6e5, Wv = class {
+}, Hv = 1e4, Uv = 2e3, Wv = 6e5, Gv = class {
 	pendingSignIn;
 	confirmationHost;
 	with;
-	state = Bv;
+	state = Vv;
 	known = null;
 	doubted = null;
 	chosen = null;
@@ -11331,7 +11340,7 @@ var Lv = class {
 	wipe;
 	learning = null;
 	constructor(e) {
-		this.with = e, this.wipe = new zv({
+		this.with = e, this.wipe = new Bv({
 			vault: e.vault,
 			request: (e, t, n) => this.request(e, t, n),
 			erase: async () => {
@@ -11343,7 +11352,7 @@ var Lv = class {
 			request: (e, t, n) => this.request(e, t, n),
 			keys: () => this.keys(),
 			connectKms: (e, t) => this.connectKms(e, t)
-		}, this.pendingSignIn = new Lv({
+		}, this.pendingSignIn = new Rv({
 			vault: e.vault,
 			deviceName: e.deviceName,
 			request: (e, t, n) => this.request(e, t, n),
@@ -11444,7 +11453,7 @@ var Lv = class {
 		let { code: n } = await this.authorized("POST", "/v1/invitations", {
 			email: e,
 			...t.length > 0 ? { roles: t } : {}
-		}), { domain: r, roots: i } = await this.learn(), a = (await Gv(i)).join(".");
+		}), { domain: r, roots: i } = await this.learn(), a = (await Kv(i)).join(".");
 		return `/sign-up#${new URLSearchParams({
 			email: e,
 			code: n,
@@ -11455,8 +11464,8 @@ var Lv = class {
 	async invited(e, t) {
 		let n = await this.learn();
 		if (this.state.changed || n === this.chosen) return;
-		let r = e.split("."), i = await Gv(n.roots), a = n.roots.filter((e, t) => r.includes(i[t]));
-		a.length === 0 || t && t !== n.domain ? await this.doubt([...t ? [t] : [], ...r.map((e) => yv(S(e)))], n) : a.length < n.roots.length && this.trust({
+		let r = e.split("."), i = await Kv(n.roots), a = n.roots.filter((e, t) => r.includes(i[t]));
+		a.length === 0 || t && t !== n.domain ? await this.doubt([...t ? [t] : [], ...r.map((e) => bv(S(e)))], n) : a.length < n.roots.length && this.trust({
 			domain: n.domain,
 			roots: a
 		});
@@ -11476,13 +11485,13 @@ var Lv = class {
 	}
 	async proveLeaf(e) {
 		let { kept: t } = this;
-		return !t?.grant.attestation || Date.now() > t.renewAt + Uv ? null : Wo(t.device, t.grant.attestation, e);
+		return !t?.grant.attestation || Date.now() > t.renewAt + Wv ? null : Wo(t.device, t.grant.attestation, e);
 	}
 	async fetchIssuer(e) {
-		return fv(await this.describeIssuerSource(e));
+		return pv(await this.describeIssuerSource(e));
 	}
 	async fetchKmsTrust(e, t = !0) {
-		return bv(await this.describeIssuerSource(e), t);
+		return xv(await this.describeIssuerSource(e), t);
 	}
 	async describeIssuerSource(e) {
 		let t = await this.with.vault.get("trust"), { origin: n, connect: r } = this.with;
@@ -11495,14 +11504,14 @@ var Lv = class {
 		};
 	}
 	async check() {
-		if (!(Date.now() - this.checked < Vv)) {
+		if (!(Date.now() - this.checked < Hv)) {
 			if (!this.kept) return this.wipe.check();
 			this.checked = Date.now(), await this.authorized("GET", "/v1/me").catch(() => {});
 		}
 	}
 	async active() {
 		let e = Date.now();
-		if (!(!this.kept?.grant.idleSeconds || e - this.lastActivity < Hv)) {
+		if (!(!this.kept?.grant.idleSeconds || e - this.lastActivity < Uv)) {
 			if (e >= this.findIdleDeadline(this.kept)) return this.leave("idle");
 			this.lastActivity = e, this.plan(), await this.with.alone(async () => {
 				let t = await this.with.vault.get("session");
@@ -11536,7 +11545,7 @@ var Lv = class {
 	async connectKms(e, t) {
 		let { kms: n } = await this.organisation(e);
 		if (!n) throw new i("no_keys");
-		return new Av(gv(n), this.with.origin, t, this.with.connect);
+		return new jv(_v(n), this.with.origin, t, this.with.connect);
 	}
 	look(e) {
 		this.learn().catch((t) => {
@@ -11549,16 +11558,16 @@ var Lv = class {
 		}), this.learning);
 	}
 	async ask() {
-		let e = await hv(this.with.fetch);
+		let e = await gv(this.with.fetch);
 		if (!e) throw this.show({ service: "none" }), new i("no_accounts");
 		this.known || this.trust(e);
 		let t = this.known;
-		return _v(t, e) || await this.doubt(await vv(t), e), this.show({ service: "there" }), t;
+		return vv(t, e) || await this.doubt(await yv(t), e), this.show({ service: "there" }), t;
 	}
 	async doubt(e, t) {
 		let n = {
 			known: e,
-			offered: await vv(t)
+			offered: await yv(t)
 		};
 		this.doubted = t, this.show({ changed: n });
 	}
@@ -11568,7 +11577,7 @@ var Lv = class {
 	async request(e, t, n = {}) {
 		let r = await this.learn();
 		if (this.state.changed) throw new i("identity_changed");
-		return this.identity ??= new sv(r, this.with.origin, this.with.connect), this.identity.request(e, t, n);
+		return this.identity ??= new cv(r, this.with.origin, this.with.connect), this.identity.request(e, t, n);
 	}
 	async authorized(e, t, n) {
 		let r = ({ grant: r, device: i }) => this.request(e, t, {
@@ -11608,18 +11617,18 @@ var Lv = class {
 		}).catch(() => {});
 	}
 	async renewed({ grant: e, device: t, seen: n }) {
-		if (ov(e.user.id)) return Kv(await this.request("POST", "/v1/session/key", {
+		if (sv(e.user.id)) return qv(await this.request("POST", "/v1/session/key", {
 			body: { id: e.user.id },
 			device: t
 		}), t, n);
 		let r = e.idleSeconds ? Math.max(n, this.lastActivity) : Date.now(), i = Math.floor((Date.now() - r) / 1e3), a = `/v1/session/refresh${i > 0 ? `?idleSeconds=${i}` : ""}`;
-		return Kv(await this.request("POST", a, {
+		return qv(await this.request("POST", a, {
 			body: { refreshToken: e.refreshToken },
 			device: t
 		}), t, r);
 	}
 	async begin(e, t) {
-		await this.with.vault.put("trust", this.known), await this.loadFingerprint(), await this.keep(Kv(e, t, Date.now()));
+		await this.with.vault.put("trust", this.known), await this.loadFingerprint(), await this.keep(qv(e, t, Date.now()));
 	}
 	async keep(e) {
 		return await this.with.vault.put("session", e), this.take(e), this.with.tell(), e;
@@ -11640,18 +11649,18 @@ var Lv = class {
 	}
 	plan() {
 		clearTimeout(this.timer);
-		let { kept: e } = this, t = e ? this.findIdleDeadline(e) : Infinity, n = t - Dv(e?.grant.idleSeconds ?? 0), r = Date.now() >= n;
+		let { kept: e } = this, t = e ? this.findIdleDeadline(e) : Infinity, n = t - Ov(e?.grant.idleSeconds ?? 0), r = Date.now() >= n;
 		r !== (this.state.idleWarning ?? !1) && this.show({ idleWarning: r }), e && (this.timer = setTimeout(() => {
 			if (Date.now() >= t) return void this.leave("idle");
 			if (Date.now() < e.renewAt) return this.plan();
-			this.timer = setTimeout(() => this.plan(), Vv), this.fresh().catch(() => void 0);
+			this.timer = setTimeout(() => this.plan(), Hv), this.fresh().catch(() => void 0);
 		}, Math.max(0, Math.min(e.renewAt, r ? t : n) - Date.now())));
 	}
 	async loadFingerprint() {
 		let e = await this.with.vault.get("trust");
 		this.state = {
 			...this.state,
-			fingerprint: e ? await dv(e) : ""
+			fingerprint: e ? await fv(e) : ""
 		};
 	}
 	show(e) {
@@ -11660,8 +11669,8 @@ var Lv = class {
 			...e
 		}, this.with.changed(this.state);
 	}
-}, Gv = (e) => Promise.all(e.map(async (e) => x(await ge(e))));
-function Kv(e, t, n) {
+}, Kv = (e) => Promise.all(e.map(async (e) => x(await ge(e))));
+function qv(e, t, n) {
 	return {
 		grant: e,
 		device: t,
@@ -11670,17 +11679,17 @@ function Kv(e, t, n) {
 	};
 }
 // src/account/confirmationservice.ts
-async function qv(e, t, n = {}) {
+async function Jv(e, t, n = {}) {
 	return JSON.parse(await e.runCommand({
 		name: t,
 		bearer: "-",
 		input: JSON.stringify(n)
 	}));
 }
-function Jv(e) {
+function Yv(e) {
 	return new TextDecoder().decode(S(e.split(".")[1] ?? "")).includes("\"unc\":");
 }
-var Yv = class {
+var Xv = class {
 	host;
 	triedCode = "";
 	constructor(e) {
@@ -11688,8 +11697,8 @@ var Yv = class {
 	}
 	async readOwn() {
 		let e = await this.host.vault.get("session");
-		if (!e || !Jv(e.grant.kmsToken)) return null;
-		let { code: t, cause: n = "", address: r = "" } = await qv(await this.host.keys(), "get-sign-in");
+		if (!e || !Yv(e.grant.kmsToken)) return null;
+		let { code: t, cause: n = "", address: r = "" } = await Jv(await this.host.keys(), "get-sign-in");
 		if (!t) return null;
 		if (t !== this.triedCode) {
 			let e = await this.confirm(t).then(() => "", (e) => a(e).code);
@@ -11707,7 +11716,7 @@ var Yv = class {
 	}
 	async confirm(e) {
 		let t = e.normalize("NFKC").replace(/[^a-z0-9]/gi, "");
-		if (!await this.useConfirmer((e) => qv(e, "confirm-own-sign-in", { code: t }))) throw new i("wrong_code");
+		if (!await this.useConfirmer((e) => Jv(e, "confirm-own-sign-in", { code: t }))) throw new i("wrong_code");
 	}
 	async useConfirmer(e) {
 		for (let t of await this.listDevices()) {
@@ -11721,7 +11730,7 @@ var Yv = class {
 				token: () => Promise.resolve(n.kmsToken)
 			});
 			try {
-				if ((await qv(r, "get-sign-in")).waiting === 0) continue;
+				if ((await Jv(r, "get-sign-in")).waiting === 0) continue;
 				return await e(r), n.email;
 			} finally {
 				r.close();
@@ -11733,13 +11742,13 @@ var Yv = class {
 		let e = await this.host.vault.get("session");
 		return [...(await this.host.vault.get("retiredKeys") ?? []).filter(({ user: t }) => !e || t === e.grant.user.id), ...e ? [e] : []].slice(-3).reverse().map(({ device: e }) => e);
 	}
-}, Xv = [
+}, Zv = [
 	[/Edg(A|iOS)?\//, "Edge"],
 	[/OPR\//, "Opera"],
 	[/Firefox\/|FxiOS\//, "Firefox"],
 	[/Chrom(e|ium)\/|CriOS\//, "Chrome"],
 	[/Safari\//, "Safari"]
-], Zv = [
+], Qv = [
 	[/iPhone/, "iPhone"],
 	[/iPad/, "iPad"],
 	[/Android/, "Android"],
@@ -11748,12 +11757,12 @@ var Yv = class {
 	[/Mac OS X/, "macOS"],
 	[/Linux/, "Linux"]
 ];
-function Qv(e) {
+function $v(e) {
 	let t = (t) => t.find(([t]) => t.test(e))?.[1] ?? "";
-	return [t(Xv), t(Zv)].filter(Boolean).join(" · ");
+	return [t(Zv), t(Qv)].filter(Boolean).join(" · ");
 }
 // src/account/signinservice.ts
-var $v = class {
+var ey = class {
 	pending;
 	constructor(e) {
 		this.pending = e;
@@ -11794,7 +11803,7 @@ var $v = class {
 	finish() {
 		return this.pending.finish();
 	}
-}, ey = "/api/v1/messaging", ty = 65536, ny = (e) => /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/.test(e), ry = (e) => e.slice(e.lastIndexOf("@") + 1), iy = ({ domain: e, id: t }) => `kms://${e}/resources/${t}`, ay = 3e3, oy = 5e3, sy = (e, t) => `${e}/${t}`, cy = class {
+}, ty = "/api/v1/messaging", ny = 65536, ry = (e) => /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/.test(e), iy = (e) => e.slice(e.lastIndexOf("@") + 1), ay = ({ domain: e, id: t }) => `kms://${e}/resources/${t}`, oy = 3e3, sy = 5e3, cy = (e, t) => `${e}/${t}`, ly = class {
 	socket;
 	changed;
 	states = /* @__PURE__ */ new Map();
@@ -11808,17 +11817,17 @@ var $v = class {
 	}
 	announceTyping(e, t = 0) {
 		let n = {
-			key: sy(e, t),
+			key: cy(e, t),
 			at: Date.now()
 		};
-		n.key === this.announced.key && n.at - this.announced.at < ay || (this.announced = n, this.socket.send({
+		n.key === this.announced.key && n.at - this.announced.at < oy || (this.announced = n, this.socket.send({
 			type: "typing",
 			space: e,
 			thread: t
 		}));
 	}
 	listTyping(e, t = 0) {
-		return [...this.typists.get(sy(e, t))?.keys() ?? []];
+		return [...this.typists.get(cy(e, t))?.keys() ?? []];
 	}
 	setAway(e) {
 		this.socket.sendStanding({
@@ -11841,13 +11850,13 @@ var $v = class {
 		this.states.set(e, t), this.changed();
 	}
 	noteTyping(e, t, n, r) {
-		let i = sy(e, t), a = this.typists.get(i) ?? /* @__PURE__ */ new Map();
-		clearTimeout(a.get(n)), r ? a.set(n, setTimeout(() => this.noteTyping(e, t, n, !1), oy)) : a.delete(n), a.size > 0 ? this.typists.set(i, a) : this.typists.delete(i), this.changed();
+		let i = cy(e, t), a = this.typists.get(i) ?? /* @__PURE__ */ new Map();
+		clearTimeout(a.get(n)), r ? a.set(n, setTimeout(() => this.noteTyping(e, t, n, !1), sy)) : a.delete(n), a.size > 0 ? this.typists.set(i, a) : this.typists.delete(i), this.changed();
 	}
 	reset() {
 		this.states.clear();
 	}
-}, ly = 3e4, uy = 4e3, dy = 6, fy = /* @__PURE__ */ new Set([
+}, uy = 3e4, dy = 4e3, fy = 6, py = /* @__PURE__ */ new Set([
 	"network",
 	"interrupted",
 	"busy",
@@ -11856,19 +11865,19 @@ var $v = class {
 	"internal",
 	"stale_epoch",
 	"use_dpop_nonce"
-]), py = (e, t) => a(e).code === t, my = (e) => fy.has(a(e).code);
-function hy(e) {
-	return Math.min(200 * 2 ** e, uy) * (.5 + Math.random() / 2);
+]), my = (e, t) => a(e).code === t, hy = (e) => py.has(a(e).code);
+function gy(e) {
+	return Math.min(200 * 2 ** e, dy) * (.5 + Math.random() / 2);
 }
 async function Q(e) {
 	for (let t = 0;; t++) try {
 		return await e();
 	} catch (e) {
-		if (!my(e) || t + 1 === dy) throw e;
-		await new Promise((e) => setTimeout(e, hy(t)));
+		if (!hy(e) || t + 1 === fy) throw e;
+		await new Promise((e) => setTimeout(e, gy(t)));
 	}
 }
-var gy = class {
+var _y = class {
 	backend;
 	nonce = "";
 	constructor(e) {
@@ -11889,8 +11898,8 @@ var gy = class {
 		}
 	}
 	async fetch(e, t, n, r = null) {
-		let a = await this.authorize(e, t, r), o = await fetch(this.backend.origin + ey + t, {
-			signal: AbortSignal.timeout(ly),
+		let a = await this.authorize(e, t, r), o = await fetch(this.backend.origin + ty + t, {
+			signal: AbortSignal.timeout(uy),
 			...n,
 			method: e,
 			credentials: "omit",
@@ -11912,7 +11921,7 @@ var gy = class {
 	}
 	async authorize(e, t, n) {
 		n && (this.nonce = n.nonce);
-		let r = await this.backend.agent.authorization(e, ey + t, n ?? (this.nonce ? {
+		let r = await this.backend.agent.authorization(e, ty + t, n ?? (this.nonce ? {
 			authorization: "",
 			nonce: this.nonce
 		} : null));
@@ -11922,21 +11931,21 @@ var gy = class {
 			dpop: r.dpop ?? ""
 		};
 	}
-}, _y = 200, vy = 320, yy = 16, by = 5e3, xy = class {
+}, vy = 200, yy = 320, by = 16, xy = 5e3, Sy = class {
 	services;
 	suffix;
 	cache = /* @__PURE__ */ new Map();
 	requested = /* @__PURE__ */ new Set();
 	batch = [];
 	constructor(e) {
-		this.services = e, this.suffix = `@${ry(e.backend.account)}`;
+		this.services = e, this.suffix = `@${iy(e.backend.account)}`;
 	}
 	async find(e) {
 		return this.remember(await Q(() => this.services.backend.agent.findPeople(e)));
 	}
 	async lookUp(...e) {
-		let t = e.filter((e) => e.length <= vy).map((e) => e.endsWith(this.suffix) ? e.slice(0, -this.suffix.length) : e), n = [];
-		for (let e = 0; e < t.length; e += _y) n.push(...this.remember(await Q(() => this.services.backend.agent.lookUpPeople(t.slice(e, e + _y)))));
+		let t = e.filter((e) => e.length <= yy).map((e) => e.endsWith(this.suffix) ? e.slice(0, -this.suffix.length) : e), n = [];
+		for (let e = 0; e < t.length; e += vy) n.push(...this.remember(await Q(() => this.services.backend.agent.lookUpPeople(t.slice(e, e + vy)))));
 		for (let t of e) this.cache.has(t) || this.cache.set(t, null);
 		return this.services.changed(), n;
 	}
@@ -11945,8 +11954,8 @@ var gy = class {
 	}
 	async findRemoved(e) {
 		let t = e.filter((e) => e.endsWith(this.suffix)).map((e) => e.slice(0, -this.suffix.length)), n = new Set(t);
-		for (let e = 0; e < t.length; e += _y) {
-			let r = await Q(() => this.services.backend.agent.lookUpPeople(t.slice(e, e + _y)));
+		for (let e = 0; e < t.length; e += vy) {
+			let r = await Q(() => this.services.backend.agent.lookUpPeople(t.slice(e, e + vy)));
 			for (let e of r) e.removed || n.delete(e.id);
 		}
 		return [...n].map((e) => e + this.suffix);
@@ -11954,13 +11963,13 @@ var gy = class {
 	lookUpBatch() {
 		let { batch: e } = this;
 		this.batch = [];
-		let t = [.../* @__PURE__ */ new Set([this.suffix.slice(1), ...e.map(ry)])].slice(0, yy), n = (e) => t.indexOf(ry(e));
+		let t = [.../* @__PURE__ */ new Set([this.suffix.slice(1), ...e.map(iy)])].slice(0, by), n = (e) => t.indexOf(iy(e));
 		for (let t of new Set(e.map(n))) {
 			let r = e.filter((e) => n(e) === t);
 			this.lookUp(...r).catch(() => setTimeout(() => {
 				for (let e of r) this.requested.delete(e);
 				this.services.changed();
-			}, by));
+			}, xy));
 		}
 	}
 	remember(e) {
@@ -11977,9 +11986,9 @@ var gy = class {
 		for (let e of t) this.cache.set(e.account, e);
 		return t;
 	}
-}, Sy = 65535, Cy = 4294967295, wy = 20, Ty = 45, Ey = 8, Dy = 2056, Oy;
-function ky(e, t) {
-	let n = Oy ??= Int32Array.from({ length: 256 }, (e, t) => {
+}, Cy = 65535, wy = 4294967295, Ty = 20, Ey = 45, Dy = 8, Oy = 2056, ky;
+function Ay(e, t) {
+	let n = ky ??= Int32Array.from({ length: 256 }, (e, t) => {
 		for (let e = 0; e < 8; e++) t = t >>> 1 ^ (t & 1 ? 3988292384 : 0);
 		return t;
 	}), r = ~e;
@@ -11987,7 +11996,7 @@ function ky(e, t) {
 	return ~r >>> 0;
 }
 var $ = (e, ...t) => Uint8Array.from(t.flatMap((t) => Array.from({ length: e }, (e, n) => Math.floor(t / 256 ** n) % 256)));
-function Ay(e) {
+function jy(e) {
 	let t = e[Symbol.asyncIterator]();
 	return new ReadableStream({
 		async pull(e) {
@@ -11997,7 +12006,7 @@ function Ay(e) {
 		cancel: () => void t.return?.().catch(() => void 0)
 	}, { highWaterMark: 0 });
 }
-async function* jy(e) {
+async function* My(e) {
 	let t = e.getReader();
 	try {
 		for (let e = await t.read(); !e.done; e = await t.read()) yield e.value;
@@ -12005,41 +12014,41 @@ async function* jy(e) {
 		t.cancel().catch(() => void 0);
 	}
 }
-async function* My(e, t) {
-	let n = $(2, Dy, Ey, t.getHours() << 11 | t.getMinutes() << 5 | t.getSeconds() >> 1, Math.max(0, t.getFullYear() - 1980) << 9 | t.getMonth() + 1 << 5 | t.getDate()), r = [], a = 0;
+async function* Ny(e, t) {
+	let n = $(2, Oy, Dy, t.getHours() << 11 | t.getMinutes() << 5 | t.getSeconds() >> 1, Math.max(0, t.getFullYear() - 1980) << 9 | t.getMonth() + 1 << 5 | t.getDate()), r = [], a = 0;
 	for await (let t of e) {
-		let e = _(t.name), o = v($(4, 67324752), $(2, wy), n, $(4, 0, 0, 0), $(2, e.length, 0), e);
+		let e = _(t.name), o = v($(4, 67324752), $(2, Ty), n, $(4, 0, 0, 0), $(2, e.length, 0), e);
 		yield o;
 		let [s, c, l] = [
 			0,
 			0,
 			0
 		], u = async function* () {
-			for await (let e of t.content) s = ky(s, e), c += e.length, e.length > 0 && (yield e);
+			for await (let e of t.content) s = Ay(s, e), c += e.length, e.length > 0 && (yield e);
 		};
-		for await (let e of jy(Ay(u()).pipeThrough(new CompressionStream("deflate-raw")))) l += e.length, yield e;
-		if (Math.max(c, l) >= Cy) throw new i("too_large", "an entry of the archive exceeds 4 GiB");
+		for await (let e of My(jy(u()).pipeThrough(new CompressionStream("deflate-raw")))) l += e.length, yield e;
+		if (Math.max(c, l) >= wy) throw new i("too_large", "an entry of the archive exceeds 4 GiB");
 		let d = $(4, 134695760, s, l, c);
 		yield d;
-		let f = a >= Cy ? v($(2, 1, 8), $(8, a)) : /* @__PURE__ */ new Uint8Array(), p = f.length > 0 ? Ty : wy;
-		r.push(v($(4, 33639248), $(2, p, p), n, $(4, s, l, c), $(2, e.length, f.length, 0, 0, 0), $(4, 0, Math.min(a, Cy)), e, f)), a += o.length + l + d.length;
+		let f = a >= wy ? v($(2, 1, 8), $(8, a)) : /* @__PURE__ */ new Uint8Array(), p = f.length > 0 ? Ey : Ty;
+		r.push(v($(4, 33639248), $(2, p, p), n, $(4, s, l, c), $(2, e.length, f.length, 0, 0, 0), $(4, 0, Math.min(a, wy)), e, f)), a += o.length + l + d.length;
 	}
-	yield* r, yield Ny(r.length, r.reduce((e, t) => e + t.length, 0), a);
+	yield* r, yield Py(r.length, r.reduce((e, t) => e + t.length, 0), a);
 }
-function Ny(e, t, n) {
-	let r = Math.min(e, Sy), i = v($(4, 101010256), $(2, 0, 0, r, r), $(4, Math.min(t, Cy), Math.min(n, Cy)), $(2, 0));
-	return e < Sy && t < Cy && n < Cy ? i : v($(4, 101075792), $(8, 44), $(2, Ty, Ty), $(4, 0, 0), $(8, e, e, t, n), $(4, 117853008, 0), $(8, n + t), $(4, 1), i);
+function Py(e, t, n) {
+	let r = Math.min(e, Cy), i = v($(4, 101010256), $(2, 0, 0, r, r), $(4, Math.min(t, wy), Math.min(n, wy)), $(2, 0));
+	return e < Cy && t < wy && n < wy ? i : v($(4, 101075792), $(8, 44), $(2, Ey, Ey), $(4, 0, 0), $(8, e, e, t, n), $(4, 117853008, 0), $(8, n + t), $(4, 1), i);
 }
 // src/messaging/export.ts
-var Py = 1, Fy = "the content cannot be decrypted";
-function Iy(e) {
+var Fy = 1, Iy = "the content cannot be decrypted";
+function Ly(e) {
 	return [...e.replaceAll("..", "_")].slice(-50).join("").replace(/[^\p{L}\p{N}\p{M}.-]/gu, "_").replace(/\.+$/, "");
 }
-var Ly = (e) => e.length > 0 ? e : void 0;
-async function* Ry(e, t = []) {
+var Ry = (e) => e.length > 0 ? e : void 0;
+async function* zy(e, t = []) {
 	e.done || (yield e.value), yield* t;
 }
-var zy = class {
+var By = class {
 	services;
 	directory;
 	started = /* @__PURE__ */ new Date(Math.floor(Date.now() / 1e3) * 1e3);
@@ -12049,7 +12058,7 @@ var zy = class {
 		this.services = e, this.directory = t;
 	}
 	write(e, t) {
-		return Ay(My(this.listEntries(e, t), this.started));
+		return jy(Ny(this.listEntries(e, t), this.started));
 	}
 	async *listEntries(e, t) {
 		let { account: n } = this.services.backend, r = (await e()).sort((e, t) => e.id < t.id ? -1 : 1), i = [], a = () => t?.({
@@ -12077,7 +12086,7 @@ var zy = class {
 				}), a = await n.next();
 				t.failedFiles?.[r] || (yield {
 					name: r,
-					content: Ry(a, n)
+					content: zy(a, n)
 				});
 			}
 			t.error && this.gaps++, i.push(t);
@@ -12087,7 +12096,7 @@ var zy = class {
 			name: e.name,
 			email: e.email
 		})), s = {
-			format: Py,
+			format: Fy,
 			account: n,
 			exported: this.started.toJSON().replace(".000", ""),
 			spaces: i,
@@ -12095,7 +12104,7 @@ var zy = class {
 		};
 		yield {
 			name: "export.json",
-			content: Ry({ value: _(`${JSON.stringify(s, null, 2)}\n`) })
+			content: zy({ value: _(`${JSON.stringify(s, null, 2)}\n`) })
 		}, a();
 	}
 	async *readSpace(e, t, n) {
@@ -12106,7 +12115,7 @@ var zy = class {
 			Object.assign(t, {
 				title: i || void 0,
 				peer: s || void 0,
-				error: o ? Fy : void 0
+				error: o ? Iy : void 0
 			}), t.members = (await e.members.list().catch((e) => {
 				if (s && a(e).code === "forbidden") return [];
 				throw e;
@@ -12123,10 +12132,10 @@ var zy = class {
 	}
 	async *readFile(e, t, n) {
 		try {
-			yield* jy(e.files.open(t));
+			yield* My(e.files.open(t));
 		} catch (e) {
 			let { code: t, message: r } = a(e);
-			if (my(e) || t === "unauthorized") throw e;
+			if (hy(e) || t === "unauthorized") throw e;
 			this.gaps++, n(r);
 		}
 	}
@@ -12136,7 +12145,7 @@ var zy = class {
 		for (let e of [o, ...p ?? []].flat()) e && this.accounts.add(e);
 		t.unreadable && this.gaps++;
 		let h = (d?.files ?? []).map((t, i) => {
-			let a = `spaces/${e.id}/files/${r}-${i + 1}-${Iy(t.name)}`;
+			let a = `spaces/${e.id}/files/${r}-${i + 1}-${Ly(t.name)}`;
 			return n.set(a, t), {
 				name: t.name,
 				type: t.type || void 0,
@@ -12154,14 +12163,14 @@ var zy = class {
 			deleted: u || void 0,
 			text: d?.text || void 0,
 			meeting: d?.meeting,
-			accounts: Ly(f),
+			accounts: Ry(f),
 			changedBy: p && Object.fromEntries(p),
 			reactions: m.size > 0 ? Object.fromEntries(m) : void 0,
-			files: Ly(h),
-			error: t.unreadable ? Fy : void 0
+			files: Ry(h),
+			error: t.unreadable ? Iy : void 0
 		};
 	}
-}, By = class {
+}, Vy = class {
 	space;
 	transport;
 	report;
@@ -12193,12 +12202,16 @@ var zy = class {
 			messages: [],
 			version: this.position.version,
 			more: !0
-		};
+		}, n = Infinity;
 		for (; t.more;) {
 			t = await this.transport.call("GET", `/spaces/${this.space.id}/changes?limit=200&after=${t.version}`);
 			for (let n of t.messages) e.set(n.sequence, n);
+			t.reusedFrom && (n = Math.min(n, t.reusedFrom - 1));
 		}
-		await this.apply([...e.values()].sort((e, t) => e.sequence - t.sequence), t.version);
+		n < Infinity && (this.space.rewind(await this.transport.call("GET", `/spaces/${this.space.id}`)), this.position = {
+			...this.position,
+			sequence: Math.min(this.position.sequence, n)
+		}), await this.apply([...e.values()].sort((e, t) => e.sequence - t.sequence), t.version);
 	}
 	async apply(e, t) {
 		let n = await this.space.absorb(e), r = this.position.sequence;
@@ -12210,17 +12223,17 @@ var zy = class {
 	}
 };
 // src/messaging/marks.ts
-async function Vy({ kms: e }, t, n) {
+async function Hy({ kms: e }, t, n) {
 	try {
 		return await e.markResource(t, n), !0;
 	} catch (e) {
-		if (py(e, "bad_request")) return !1;
-		throw n === "direct" && py(e, "conflict") ? new i("foreign_member", "a third account could be given access to this direct space") : e;
+		if (my(e, "bad_request")) return !1;
+		throw n === "direct" && my(e, "conflict") ? new i("foreign_member", "a third account could be given access to this direct space") : e;
 	}
 }
 // src/messaging/attachment.ts
-var Hy = 2 ** 31, Uy = 4 << 20, Wy = 12, Gy = 255, Ky = (e) => Math.max(1, Math.ceil(e / Uy));
-function qy(e) {
+var Uy = 2 ** 31, Wy = 4 << 20, Gy = 12, Ky = 255, qy = (e) => Math.max(1, Math.ceil(e / Wy));
+function Jy(e) {
 	let [t, n] = [16, 32].map((e) => crypto.getRandomValues(new Uint8Array(e)));
 	return {
 		id: he(t),
@@ -12228,71 +12241,71 @@ function qy(e) {
 		size: e
 	};
 }
-function Jy(e = []) {
+function Yy(e = []) {
 	return e.flatMap(({ id: e, preview: t }) => t ? [e, t.id] : [e]);
 }
-function Yy(e) {
-	let t = [...e.replace(/[\p{Cc}\p{Cs}\p{Zl}\p{Zp}\p{Bidi_Control}/\\]/gu, "_").trim()], n = t.length > Gy ? [
+function Xy(e) {
+	let t = [...e.replace(/[\p{Cc}\p{Cs}\p{Zl}\p{Zp}\p{Bidi_Control}/\\]/gu, "_").trim()], n = t.length > Ky ? [
 		...t.slice(0, 234),
 		"…",
 		...t.slice(-20)
 	] : t;
 	return n.every((e) => e === ".") ? "file" : n.join("");
 }
-var Xy = (e) => typeof e == "object" && e ? e : {}, Zy = (e, t, n) => typeof e == "number" && Number.isInteger(e) && e >= t && e <= n;
-function Qy(e) {
-	let { id: t, key: n, size: r } = Xy(e);
-	return typeof t == "string" && /^[0-9a-f]{32}$/.test(t) && typeof n == "string" && /^[A-Za-z0-9+/]{43}=$/.test(n) && Zy(r, 0, Hy) ? {
+var Zy = (e) => typeof e == "object" && e ? e : {}, Qy = (e, t, n) => typeof e == "number" && Number.isInteger(e) && e >= t && e <= n;
+function $y(e) {
+	let { id: t, key: n, size: r } = Zy(e);
+	return typeof t == "string" && /^[0-9a-f]{32}$/.test(t) && typeof n == "string" && /^[A-Za-z0-9+/]{43}=$/.test(n) && Qy(r, 0, Uy) ? {
 		id: t,
 		key: n,
 		size: r
 	} : null;
 }
-function $y(e) {
-	let [t, { width: n, height: r }] = [Qy(e), Xy(e)];
-	return t && t.size <= 524288 && Zy(n, 1, 1024) && Zy(r, 1, 1024) ? {
+function eb(e) {
+	let [t, { width: n, height: r }] = [$y(e), Zy(e)];
+	return t && t.size <= 524288 && Qy(n, 1, 1024) && Qy(r, 1, 1024) ? {
 		...t,
 		width: n,
 		height: r
 	} : null;
 }
-function eb(e) {
+function tb(e) {
 	return (Array.isArray(e) ? e : []).slice(0, 10).flatMap((e) => {
-		let { name: t, type: n, preview: r } = Xy(e), [i, a] = [Qy(e), $y(r)];
+		let { name: t, type: n, preview: r } = Zy(e), [i, a] = [$y(e), eb(r)];
 		return !i || typeof t != "string" ? [] : [{
 			...i,
-			name: Yy(t),
+			name: Xy(t),
 			...typeof n == "string" && n ? { type: n } : {},
 			...a ? { preview: a } : {}
 		}];
 	});
 }
-function tb({ id: e, size: t }, n) {
+function nb({ id: e, size: t }, n) {
 	return v(...["sotto messaging 1 file", e].map(_).flatMap((e) => [y(e.length, 4), e]), y(t, 8), y(n, 8));
 }
-var nb = ({ key: e }, t) => crypto.subtle.importKey("raw", S(e), "AES-GCM", !1, [t]);
-async function rb(e, t, n) {
-	let r = crypto.getRandomValues(new Uint8Array(Wy));
+var rb = ({ key: e }, t) => crypto.subtle.importKey("raw", S(e), "AES-GCM", !1, [t]);
+async function ib(e, t, n) {
+	let r = crypto.getRandomValues(new Uint8Array(Gy));
 	return v(r, new Uint8Array(await crypto.subtle.encrypt({
 		name: "AES-GCM",
 		iv: r,
-		additionalData: tb(e, t)
-	}, await nb(e, "encrypt"), n)));
+		additionalData: nb(e, t)
+	}, await rb(e, "encrypt"), n)));
 }
-async function ib(e, t, n) {
+async function ab(e, t, n) {
 	let r = {
 		name: "AES-GCM",
-		iv: n.subarray(0, Wy),
-		additionalData: tb(e, t)
-	}, a = await crypto.subtle.decrypt(r, await nb(e, "decrypt"), n.subarray(Wy)).catch(() => null);
+		iv: n.subarray(0, Gy),
+		additionalData: nb(e, t)
+	}, a = await crypto.subtle.decrypt(r, await rb(e, "decrypt"), n.subarray(Gy)).catch(() => null);
 	if (a?.byteLength !== Math.min(4194304, e.size - t * 4194304)) throw new i("file_damaged", `chunk ${t} fails authentication`);
 	return new Uint8Array(a);
 }
 // src/messaging/envelope.ts
-var ab = "sotto messaging 1", ob = 128, sb = 12, cb = 16, lb = 64;
-function ub({ purpose: e, resource: t, key: n, sender: r, message: i = "", thread: a = 0, revision: o = 0 }) {
+var ob = "sotto messaging 1", sb = 128, cb = 12, lb = 16, ub = 64;
+function db({ purpose: e, resource: t, key: n, sender: r, message: i = "", thread: a = 0, revision: o = 0 }) {
 	return v(...[
-		ab,
+		ob,
 		e,
 		t,
 		n,
@@ -12300,34 +12313,34 @@ function ub({ purpose: e, resource: t, key: n, sender: r, message: i = "", threa
 		i
 	].map(_).flatMap((e) => [y(e.length, 4), e]), y(a, 8), y(o, 8));
 }
-function db(e) {
+function fb(e) {
 	let t = {
 		name: "HKDF",
 		hash: "SHA-256",
 		salt: /* @__PURE__ */ new Uint8Array(),
-		info: _(`${ab} content`)
+		info: _(`${ob} content`)
 	};
 	return crypto.subtle.deriveKey(t, e, {
 		name: "AES-GCM",
 		length: 256
 	}, !1, ["encrypt", "decrypt"]);
 }
-function fb(e) {
-	let t = _(JSON.stringify(e)), n = new Uint8Array(Math.ceil(t.length / ob) * ob).fill(32);
+function pb(e) {
+	let t = _(JSON.stringify(e)), n = new Uint8Array(Math.ceil(t.length / sb) * sb).fill(32);
 	return n.set(t), n;
 }
-function pb(e) {
-	return sb + fb(e).length + cb;
+function mb(e) {
+	return cb + pb(e).length + lb;
 }
-async function mb(e, t, n) {
-	let r = crypto.getRandomValues(new Uint8Array(sb)), i = await crypto.subtle.encrypt({
+async function hb(e, t, n) {
+	let r = crypto.getRandomValues(new Uint8Array(cb)), i = await crypto.subtle.encrypt({
 		name: "AES-GCM",
 		iv: r,
-		additionalData: ub(t)
-	}, e, fb(n));
+		additionalData: db(t)
+	}, e, pb(n));
 	return btoa(Array.from(v(r, new Uint8Array(i)), (e) => String.fromCharCode(e)).join(""));
 }
-function hb(e) {
+function gb(e) {
 	let t = new TextDecoder("utf-8", { ignoreBOM: !0 }).decode(e), n;
 	try {
 		n = JSON.parse(t);
@@ -12336,48 +12349,48 @@ function hb(e) {
 	}
 	let r = 0;
 	for (let e of t.replace(/"(?:[^"\\]|\\.)*"/g, "")) {
-		if ("[{".includes(e) && ++r > lb) return null;
+		if ("[{".includes(e) && ++r > ub) return null;
 		"]}".includes(e) && r--;
 	}
 	return typeof n == "object" && !Array.isArray(n) ? n : null;
 }
-async function gb(e, t, n) {
+async function _b(e, t, n) {
 	try {
 		let r = S(n), i = {
 			name: "AES-GCM",
-			iv: r.subarray(0, sb),
-			additionalData: ub(t)
+			iv: r.subarray(0, cb),
+			additionalData: db(t)
 		};
-		return hb(await crypto.subtle.decrypt(i, e, r.subarray(sb)));
+		return gb(await crypto.subtle.decrypt(i, e, r.subarray(cb)));
 	} catch {
 		return null;
 	}
 }
 // src/messaging/message.ts
-var _b = 32, vb = (e) => Array.isArray(e) ? e.filter((e) => typeof e == "string") : [];
-function yb(e) {
+var vb = 32, yb = (e) => Array.isArray(e) ? e.filter((e) => typeof e == "string") : [];
+function bb(e) {
 	let { text: t = "", mentions: n, meeting: r } = e ?? {};
 	if (!e || typeof t != "string") return null;
-	let i = eb(e.files);
+	let i = tb(e.files);
 	return {
 		text: t,
-		mentions: vb(n),
+		mentions: yb(n),
 		...i.length > 0 ? { files: i } : {},
 		...typeof r == "string" && r ? { meeting: r } : {}
 	};
 }
-function bb(e) {
-	if (pb(e) > 65536) throw new i("too_large", `a message has at most ${ty} bytes of ciphertext`);
+function xb(e) {
+	if (mb(e) > 65536) throw new i("too_large", `a message has at most ${ny} bytes of ciphertext`);
 	if ((e.files?.length ?? 0) > 10) throw new i("too_large", "a message has at most 10 files");
 	if ((e.mentions?.length ?? 0) > 100) throw new i("too_large", "a message has at most 100 mentions");
 }
-function xb(e) {
+function Sb(e) {
 	return {
 		purpose: "reactions",
 		message: `${e.sender}/${e.id}`
 	};
 }
-async function Sb(e, t, n) {
+async function Cb(e, t, n) {
 	let { sequence: r, version: i, id: a, kind: o, sender: s, thread: c = 0, replies: l = 0, revision: u = 0, accounts: d = [] } = n, [f, p] = await Promise.all([n.content ? e.open({
 		purpose: "message",
 		resource: t,
@@ -12387,14 +12400,14 @@ async function Sb(e, t, n) {
 		revision: u
 	}, n.content) : null, Promise.all((n.reactions ?? []).map(async (r) => ({
 		account: r.sender,
-		emoji: vb((await e.open({
-			...xb(n),
+		emoji: yb((await e.open({
+			...Sb(n),
 			resource: t,
 			sender: r.sender
 		}, r.content))?.emoji)
 	})))]), m = /* @__PURE__ */ new Map();
-	for (let { account: e, emoji: t } of p) for (let n of new Set(t)) n && n.length <= _b && m.set(n, [...m.get(n) ?? [], e]);
-	let h = yb(f), g = !!n.deletedBy;
+	for (let { account: e, emoji: t } of p) for (let n of new Set(t)) n && n.length <= vb && m.set(n, [...m.get(n) ?? [], e]);
+	let h = bb(f), g = !!n.deletedBy;
 	return {
 		sequence: r,
 		version: i,
@@ -12413,12 +12426,12 @@ async function Sb(e, t, n) {
 	};
 }
 // src/messaging/outbox.ts
-var Cb = /* @__PURE__ */ new Set([
+var wb = /* @__PURE__ */ new Set([
 	"unauthorized",
 	"identity_changed",
 	"sealed",
 	"no_messaging"
-]), wb = class {
+]), Tb = class {
 	store;
 	submit;
 	changed;
@@ -12464,7 +12477,7 @@ var Cb = /* @__PURE__ */ new Set([
 		try {
 			r = await this.submit(e).then(() => this.store.remove(t), (e) => {
 				let { code: n } = a(e);
-				if (my(e) || Cb.has(n)) throw e;
+				if (hy(e) || wb.has(n)) throw e;
 				return this.store.setError(t, n);
 			}), this.backoffs.delete(n);
 		} catch {
@@ -12480,16 +12493,16 @@ var Cb = /* @__PURE__ */ new Set([
 		};
 		this.backoffs.set(e, t), t.timer = setTimeout(() => {
 			t.timer = null, this.store.list().then((e) => this.adopt(e), () => this.backOff(e));
-		}, hy(t.failures++));
+		}, gy(t.failures++));
 	}
-}, Tb = class {
+}, Eb = class {
 	transport;
 	constructor(e) {
 		this.transport = e;
 	}
 	async subscribe({ pushManager: e }) {
 		let { key: t } = await this.transport.call("GET", "/push").catch((e) => {
-			throw py(e, "not_found") ? new i("no_push") : e;
+			throw my(e, "not_found") ? new i("no_push") : e;
 		}), n = S(t), r;
 		try {
 			let t = await e.getSubscription(), i = new Uint8Array(t?.options.applicationServerKey ?? /* @__PURE__ */ new ArrayBuffer(0));
@@ -12508,15 +12521,15 @@ var Cb = /* @__PURE__ */ new Set([
 	}
 	async unsubscribe() {
 		await this.transport.call("DELETE", "/push/subscription").catch((e) => {
-			if (!py(e, "not_found")) throw e;
+			if (!my(e, "not_found")) throw e;
 		});
 	}
-}, Eb = "[\\p{Script=Latin}\\p{Nd}]", Db = RegExp(`^${Eb}`, "u"), Ob = RegExp(`${Eb}$`, "u"), kb = /[^][\p{M}\uff9e\uff9f]*/gu, Ab = (e) => e.normalize("NFKC").toLowerCase().replaceAll("ς", "σ"), jb = (e) => e.replace(/[\\^$.*+?()[\]{}|]/g, "\\$&");
-function Mb(e, t) {
-	let n = t.map(Ab).filter(Boolean).sort((e, t) => t.length - e.length).map((e) => (Db.test(e) ? `(?<!${Eb})` : "") + jb(e) + (Ob.test(e) ? `(?!${Eb})` : ""));
+}, Db = "[\\p{Script=Latin}\\p{Nd}]", Ob = RegExp(`^${Db}`, "u"), kb = RegExp(`${Db}$`, "u"), Ab = /[^][\p{M}\uff9e\uff9f]*/gu, jb = (e) => e.normalize("NFKC").toLowerCase().replaceAll("ς", "σ"), Mb = (e) => e.replace(/[\\^$.*+?()[\]{}|]/g, "\\$&");
+function Nb(e, t) {
+	let n = t.map(jb).filter(Boolean).sort((e, t) => t.length - e.length).map((e) => (Ob.test(e) ? `(?<!${Db})` : "") + Mb(e) + (kb.test(e) ? `(?!${Db})` : ""));
 	if (n.length === 0) return [];
 	let r = "", i = [];
-	for (let { 0: t, index: n } of e.matchAll(kb)) for (r += Ab(t); i.length < r.length;) i.push({
+	for (let { 0: t, index: n } of e.matchAll(Ab)) for (r += jb(t); i.length < r.length;) i.push({
 		start: n,
 		end: n + t.length
 	});
@@ -12530,32 +12543,32 @@ function Mb(e, t) {
 	}
 	return a;
 }
-function Nb(e, t) {
-	let n = Ab(e), r = Ab(t).split(/\s+/).filter(Boolean).map((e) => {
-		let t = (Db.test(e) ? `(?<!${Eb})` : "") + jb(e) + (Ob.test(e) ? `${Eb}*` : "");
+function Pb(e, t) {
+	let n = jb(e), r = jb(t).split(/\s+/).filter(Boolean).map((e) => {
+		let t = (Ob.test(e) ? `(?<!${Db})` : "") + Mb(e) + (kb.test(e) ? `${Db}*` : "");
 		return n.match(new RegExp(t, "gu")) ?? [];
 	});
 	return r.length > 0 && r.every((e) => e.length > 0) ? [...new Set(r.flat())] : null;
 }
 // src/messaging/search.ts
-var Pb = 1024, Fb = 50;
-async function Ib(e, t, n) {
+var Fb = 1024, Ib = 50;
+async function Lb(e, t, n) {
 	let { text: r, limit: a = 20 } = n;
-	if (new TextEncoder().encode(r).length > Pb) throw new i("too_large", `a query has at most ${Pb} bytes`);
-	if (!Number.isInteger(a) || a < 1 || a > Fb) throw new i("bad_request", `limit must be 1 to ${Fb}`);
+	if (new TextEncoder().encode(r).length > Fb) throw new i("too_large", `a query has at most ${Fb} bytes`);
+	if (!Number.isInteger(a) || a < 1 || a > Ib) throw new i("bad_request", `limit must be 1 to ${Ib}`);
 	if (n.before && Number.isNaN(new Date(n.before).getTime())) throw new i("bad_request", "before is not a valid time");
-	if (t.some(({ id: e, info: t }) => e === n.space && t.host)) return Rb(t, n, a);
+	if (t.some(({ id: e, info: t }) => e === n.space && t.host)) return zb(t, n, a);
 	try {
-		if ((await e.list()).includes("search")) return await Lb(e, t, {
+		if ((await e.list()).includes("search")) return await Rb(e, t, {
 			...n,
 			limit: a
 		});
 	} catch (e) {
-		if (!py(e, "no_consent")) throw e;
+		if (!my(e, "no_consent")) throw e;
 	}
-	return Rb(t, n, a);
+	return zb(t, n, a);
 }
-async function Lb(e, t, { text: n, space: r, sender: i, before: a, limit: o }) {
+async function Rb(e, t, { text: n, space: r, sender: i, before: a, limit: o }) {
 	let s = await e.call("search", "query", {
 		text: n,
 		space: r,
@@ -12577,12 +12590,12 @@ async function Lb(e, t, { text: n, space: r, sender: i, before: a, limit: o }) {
 		scope: "all"
 	};
 }
-function Rb(e, t, n) {
+function zb(e, t, n) {
 	let r = t.before ? new Date(t.before).getTime() : Infinity, i = [];
 	for (let n of e.filter(({ id: e }) => !t.space || e === t.space)) for (let e of n.listLoaded()) {
 		let { content: a, sender: o, created: s } = e;
 		if (!a || s.getTime() >= r || t.sender && o !== t.sender) continue;
-		let c = (a.files ?? []).map(({ name: e }) => e), l = Nb([a.text.replace(/<@[^\s<>]+>/g, " "), ...c].join("\n"), t.text);
+		let c = (a.files ?? []).map(({ name: e }) => e), l = Pb([a.text.replace(/<@[^\s<>]+>/g, " "), ...c].join("\n"), t.text);
 		l && i.push({
 			space: n,
 			message: e,
@@ -12599,7 +12612,7 @@ function Rb(e, t, n) {
 	};
 }
 // src/messaging/servicechannel.ts
-var zb = 429e5, Bb = class {
+var Bb = 429e5, Vb = class {
 	services;
 	channel = null;
 	constructor(e) {
@@ -12610,7 +12623,7 @@ var zb = 429e5, Bb = class {
 	}
 	call(e, t, n) {
 		let r = () => this.attempt(e, t, n);
-		return Q(() => r().catch((e) => py(e, "stale_channel") ? r() : Promise.reject(e)));
+		return Q(() => r().catch((e) => my(e, "stale_channel") ? r() : Promise.reject(e)));
 	}
 	async attempt(e, t, n) {
 		let { transport: r, backend: { keyring: a, account: o } } = this.services, s = this.channel ??= this.createChannel(), c = () => {
@@ -12620,7 +12633,7 @@ var zb = 429e5, Bb = class {
 		});
 		try {
 			let s = Date.now() - d;
-			if (s < 0 || s > zb) throw new i("stale_channel");
+			if (s < 0 || s > Bb) throw new i("stale_channel");
 			let c = Bo(), f = {
 				resource: l,
 				key: u,
@@ -12647,7 +12660,7 @@ var zb = 429e5, Bb = class {
 			if (h.error) throw new i(h.error.code ?? "internal", h.error.detail);
 			return h.output;
 		} catch (e) {
-			throw py(e, "stale_channel") && c(), e;
+			throw my(e, "stale_channel") && c(), e;
 		}
 	}
 	async createChannel() {
@@ -12661,7 +12674,7 @@ var zb = 429e5, Bb = class {
 			createdAt: Date.now()
 		};
 	}
-}, Vb = "/events", Hb = 2e4, Ub = 3e4, Wb = class {
+}, Hb = "/events", Ub = 2e4, Wb = 3e4, Gb = class {
 	url;
 	transport;
 	listener;
@@ -12672,7 +12685,7 @@ var zb = 429e5, Bb = class {
 	failures = 0;
 	ready = !1;
 	constructor(e, t, n) {
-		this.url = e.replace(/^http/, "ws") + ey + Vb, this.transport = t, this.listener = n;
+		this.url = e.replace(/^http/, "ws") + ty + Hb, this.transport = t, this.listener = n;
 	}
 	get connected() {
 		return this.ready;
@@ -12680,7 +12693,7 @@ var zb = 429e5, Bb = class {
 	connect() {
 		this.close();
 		let e = new WebSocket(this.url, "sotto.messaging.v1");
-		this.socket = e, e.onopen = () => void this.authenticate(null), e.onclose = () => this.reconnectLater(), e.onmessage = ({ data: e }) => this.handleEvent(JSON.parse(e)), this.schedule(Hb, () => this.reconnectLater());
+		this.socket = e, e.onopen = () => void this.authenticate(null), e.onclose = () => this.reconnectLater(), e.onmessage = ({ data: e }) => this.handleEvent(JSON.parse(e)), this.schedule(Ub, () => this.reconnectLater());
 	}
 	send(e) {
 		this.ready && this.socket?.send(JSON.stringify(e));
@@ -12697,12 +12710,12 @@ var zb = 429e5, Bb = class {
 		clearTimeout(this.timer), this.timer = setTimeout(t, e);
 	}
 	reconnectLater() {
-		this.close(), this.schedule(hy(this.failures++), () => this.connect()), this.listener.disconnected();
+		this.close(), this.schedule(gy(this.failures++), () => this.connect()), this.listener.disconnected();
 	}
 	async authenticate(e) {
 		let { socket: t } = this;
-		this.schedule(Hb, () => this.reconnectLater());
-		let n = await this.transport.authorize("GET", Vb, e).catch(() => null);
+		this.schedule(Ub, () => this.reconnectLater());
+		let n = await this.transport.authorize("GET", Hb, e).catch(() => null);
 		if (t === this.socket) {
 			if (!n) return this.reconnectLater();
 			this.authorization = n.authorization, t?.send(JSON.stringify({
@@ -12713,43 +12726,43 @@ var zb = 429e5, Bb = class {
 		}
 	}
 	handleEvent(e) {
-		if (e.type === "refused") return e.error.code !== "unauthorized" && e.error.code !== "use_dpop_nonce" ? this.reconnectLater() : this.schedule(hy(this.failures++), () => void this.authenticate({
+		if (e.type === "refused") return e.error.code !== "unauthorized" && e.error.code !== "use_dpop_nonce" ? this.reconnectLater() : this.schedule(gy(this.failures++), () => void this.authenticate({
 			authorization: this.authorization,
 			nonce: e.nonce ?? ""
 		}));
 		if (e.type !== "ready") return this.listener.received(e);
-		if (this.failures = 0, this.schedule(Ub, () => void this.authenticate(null)), !this.ready) {
+		if (this.failures = 0, this.schedule(Wb, () => void this.authenticate(null)), !this.ready) {
 			this.ready = !0;
 			for (let e of this.standing.values()) this.send(e);
 			this.listener.connected();
 		}
 	}
-}, Gb = 6e5;
-async function Kb({ signal: e, waiting: t }, n) {
+}, Kb = 6e5;
+async function qb({ signal: e, waiting: t }, n) {
 	for (let r = 0; !e.aborted; r++) try {
-		let r = await n(AbortSignal.any([e, AbortSignal.timeout(Gb)]));
+		let r = await n(AbortSignal.any([e, AbortSignal.timeout(Kb)]));
 		return t?.(!1), r;
 	} catch (n) {
 		if (e.aborted) break;
-		if (!my(n)) throw n;
-		t?.(!0), await new Promise((e) => setTimeout(e, hy(r)));
+		if (!hy(n)) throw n;
+		t?.(!0), await new Promise((e) => setTimeout(e, gy(r)));
 	}
 	throw new i("cancelled");
 }
-var qb = class {
+var Jb = class {
 	transport;
 	path;
 	constructor(e, t) {
 		this.transport = e, this.path = `/spaces/${t}/files`;
 	}
 	async store(e, t, n, r) {
-		let a = `${this.path}/${e.id}`, { received: o } = await Kb(n, () => this.transport.attempt("PUT", a, { size: e.size }));
+		let a = `${this.path}/${e.id}`, { received: o } = await qb(n, () => this.transport.attempt("PUT", a, { size: e.size }));
 		for (let s = o;; s++) {
-			if (r?.(Math.min(e.size, s * Uy)), s >= Ky(e.size)) return;
-			let o = await t.slice(s * Uy, (s + 1) * Uy).arrayBuffer().catch((e) => {
+			if (r?.(Math.min(e.size, s * Wy)), s >= qy(e.size)) return;
+			let o = await t.slice(s * Wy, (s + 1) * Wy).arrayBuffer().catch((e) => {
 				throw new i("file_unreadable", String(e));
-			}), c = await rb(e, s, o);
-			await Kb(n, (e) => this.transport.fetch("PUT", `${a}/chunks/${s}`, {
+			}), c = await ib(e, s, o);
+			await qb(n, (e) => this.transport.fetch("PUT", `${a}/chunks/${s}`, {
 				body: c,
 				signal: e,
 				headers: { "content-type": "application/octet-stream" }
@@ -12757,27 +12770,27 @@ var qb = class {
 		}
 	}
 	async fetch(e, t, n) {
-		let r = await Kb(n, async (n) => (await this.transport.fetch("GET", `${this.path}/${e.id}/chunks/${t}`, { signal: n })).arrayBuffer().catch((e) => {
+		let r = await qb(n, async (n) => (await this.transport.fetch("GET", `${this.path}/${e.id}/chunks/${t}`, { signal: n })).arrayBuffer().catch((e) => {
 			throw new i("network", String(e));
 		}));
-		return ib(e, t, new Uint8Array(r));
+		return ab(e, t, new Uint8Array(r));
 	}
 	async discard(e) {
 		await this.transport.call("DELETE", `${this.path}/${e.id}`).catch(() => {});
 	}
-}, Jb = "image/jpeg", Yb = 640, Xb = .8, Zb = 50 << 20;
-async function Qb(e) {
-	if (!/^image\/(jpeg|png|gif|webp|avif|bmp|heic)$/.test(e.type) || e.size > Zb) return null;
+}, Yb = "image/jpeg", Xb = 640, Zb = .8, Qb = 50 << 20;
+async function $b(e) {
+	if (!/^image\/(jpeg|png|gif|webp|avif|bmp|heic)$/.test(e.type) || e.size > Qb) return null;
 	let t;
 	try {
 		t = await createImageBitmap(e);
-		let n = Math.min(1, Yb / Math.max(t.width, t.height)), [r, i] = [Math.max(1, Math.round(t.width * n)), Math.max(1, Math.round(t.height * n))], a = new OffscreenCanvas(r, i), o = a.getContext("2d");
+		let n = Math.min(1, Xb / Math.max(t.width, t.height)), [r, i] = [Math.max(1, Math.round(t.width * n)), Math.max(1, Math.round(t.height * n))], a = new OffscreenCanvas(r, i), o = a.getContext("2d");
 		return o.fillStyle = "#fff", o.fillRect(0, 0, r, i), o.imageSmoothingQuality = "high", o.drawImage(t, 0, 0, r, i), {
 			width: r,
 			height: i,
 			image: await a.convertToBlob({
-				type: Jb,
-				quality: Xb
+				type: Yb,
+				quality: Zb
 			})
 		};
 	} catch {
@@ -12786,7 +12799,7 @@ async function Qb(e) {
 		t?.close();
 	}
 }
-function $b(e) {
+function ex(e) {
 	let t = new DataView(e.buffer, e.byteOffset, e.byteLength);
 	if (e.length < 2 || t.getUint16(0) !== 65496) return null;
 	for (let n = 2; n + 9 <= e.length; n += 2 + t.getUint16(n + 2)) {
@@ -12805,7 +12818,7 @@ function $b(e) {
 	return null;
 }
 // src/messaging/documentpreview.ts
-var ex = 3, tx = 20, nx = class extends EventTarget {
+var tx = 3, nx = 20, rx = class extends EventTarget {
 	transport;
 	space;
 	cache = /* @__PURE__ */ new Map();
@@ -12818,25 +12831,25 @@ var ex = 3, tx = 20, nx = class extends EventTarget {
 	async fetchPages(e) {
 		let t = this.cache.get(e.id);
 		if (t) return t;
-		let n = await db(await crypto.subtle.importKey("raw", S(e.key), "HKDF", !1, ["deriveKey"])), r = [];
-		for (let t = 1; r.length < Math.min(t, ex);) {
+		let n = await fb(await crypto.subtle.importKey("raw", S(e.key), "HKDF", !1, ["deriveKey"])), r = [];
+		for (let t = 1; r.length < Math.min(t, tx);) {
 			let { data: a } = await this.transport.call("GET", `/spaces/${this.space}/files/${e.id}/previews/${r.length}`);
 			if (!a) return [];
-			let o = await gb(n, {
+			let o = await _b(n, {
 				purpose: "preview",
 				resource: "",
 				key: "",
 				sender: "",
 				message: e.id,
 				thread: r.length
-			}, a), s = S(typeof o?.image == "string" ? o.image : ""), c = $b(s);
+			}, a), s = S(typeof o?.image == "string" ? o.image : ""), c = ex(s);
 			if (!c || Math.max(c.width, c.height) > 1024) throw new i("file_damaged", "the preview is not a small JPEG image");
-			r.push(new Blob([s], { type: Jb })), t = Number(o?.pages);
+			r.push(new Blob([s], { type: Yb })), t = Number(o?.pages);
 		}
 		let [a] = this.cache.set(e.id, r).keys();
-		return a && this.cache.size > tx && this.cache.delete(a), r;
+		return a && this.cache.size > nx && this.cache.delete(a), r;
 	}
-}, rx = class {
+}, ix = class {
 	name;
 	size;
 	host;
@@ -12851,7 +12864,7 @@ var ex = 3, tx = 20, nx = class extends EventTarget {
 	preview = null;
 	result;
 	constructor(e, t) {
-		this.host = e, this.source = t, this.name = Yy(t.name), this.size = t.size, this.result = this.start();
+		this.host = e, this.source = t, this.name = Xy(t.name), this.size = t.size, this.result = this.start();
 	}
 	get state() {
 		return this.status.state;
@@ -12891,10 +12904,10 @@ var ex = 3, tx = 20, nx = class extends EventTarget {
 	}
 	async run(e) {
 		let { name: t, source: { type: n } } = this;
-		if (this.size > Hy) throw new i("file_too_large", `a file has at most ${Hy} bytes`);
-		let r = await this.storeFile(e), a = await Qb(this.source);
+		if (this.size > Uy) throw new i("file_too_large", `a file has at most ${Uy} bytes`);
+		let r = await this.storeFile(e), a = await $b(this.source);
 		return a && a.image.size <= 524288 && (this.preview && await this.host.chunks.discard(this.preview), this.preview = {
-			...qy(a.image.size),
+			...Jy(a.image.size),
 			width: a.width,
 			height: a.height
 		}, await this.host.chunks.store(this.preview, a.image, e), this.host.cachePreview(this.preview.id, a.image)), {
@@ -12909,22 +12922,22 @@ var ex = 3, tx = 20, nx = class extends EventTarget {
 		if (this.file ??= await r.take(t), this.file) try {
 			return await i(this.file);
 		} catch (e) {
-			if (!py(e, "upload_missing")) throw e;
+			if (!my(e, "upload_missing")) throw e;
 			r.remove(this.file);
 		}
-		return this.file = qy(this.size), await r.add(this.file, t), i(this.file);
+		return this.file = Jy(this.size), await r.add(this.file, t), i(this.file);
 	}
-}, ix = "sotto.upload ", ax = 1728e5, ox = ({ name: e, size: t, lastModified: n }) => JSON.stringify([
+}, ax = "sotto.upload ", ox = 1728e5, sx = ({ name: e, size: t, lastModified: n }) => JSON.stringify([
 	e,
 	t,
 	n
 ]);
-function sx() {
+function cx() {
 	try {
-		for (let e of Object.keys(localStorage)) e.startsWith(ix) && localStorage.removeItem(e);
+		for (let e of Object.keys(localStorage)) e.startsWith(ax) && localStorage.removeItem(e);
 	} catch {}
 }
-var cx = class {
+var lx = class {
 	backend;
 	writer;
 	resource;
@@ -12935,15 +12948,15 @@ var cx = class {
 	async take(e) {
 		let { resource: t, backend: { keyring: n, account: r } } = this;
 		try {
-			for (let i of Object.keys(localStorage).filter((e) => e.startsWith(ix))) {
+			for (let i of Object.keys(localStorage).filter((e) => e.startsWith(ax))) {
 				let a = JSON.parse(localStorage.getItem(i) ?? "{}");
-				if (!(Date.now() - a.created < ax)) localStorage.removeItem(i);
+				if (!(Date.now() - a.created < ox)) localStorage.removeItem(i);
 				else if (a.resource === t) {
 					let i = await n.open({
 						purpose: "upload",
 						resource: t,
 						sender: r
-					}, a.sealed), o = i?.source === ox(e) ? Qy(i) : null;
+					}, a.sealed), o = i?.source === sx(e) ? $y(i) : null;
 					if (!o || this.active.has(o.id)) continue;
 					return this.active.add(o.id), o;
 				}
@@ -12957,9 +12970,9 @@ var cx = class {
 			try {
 				let n = await this.writer.prepare({ purpose: "upload" }, {
 					...e,
-					source: ox(t)
+					source: sx(t)
 				}, async (e) => e)();
-				this.active.has(e.id) && localStorage.setItem(ix + e.id, JSON.stringify({
+				this.active.has(e.id) && localStorage.setItem(ax + e.id, JSON.stringify({
 					created: Date.now(),
 					resource: this.resource,
 					sealed: n
@@ -12970,29 +12983,29 @@ var cx = class {
 	remove({ id: e }) {
 		this.active.delete(e);
 		try {
-			localStorage.removeItem(ix + e);
+			localStorage.removeItem(ax + e);
 		} catch {}
 	}
-}, lx = 50, ux = 3e5, dx = class {
+}, ux = 50, dx = 3e5, fx = class {
 	documents;
 	host;
 	previews = /* @__PURE__ */ new Map();
 	constructor({ backend: e, transport: t, changed: n }, r, i) {
-		this.documents = new nx(t, r.id), this.host = {
+		this.documents = new rx(t, r.id), this.host = {
 			changed: n,
-			chunks: new qb(t, r.id),
-			log: new cx(e, i, iy(r)),
+			chunks: new Jb(t, r.id),
+			log: new lx(e, i, ay(r)),
 			cachePreview: (e, t) => this.cachePreview(e, t)
 		};
 	}
 	upload(e) {
-		return new rx(this.host, e);
+		return new ix(this.host, e);
 	}
 	open(e) {
 		let t = new AbortController(), n = 0;
 		return new ReadableStream({
 			pull: async (r) => {
-				r.enqueue(await this.host.chunks.fetch(e, n, t)), ++n === Ky(e.size) && r.close();
+				r.enqueue(await this.host.chunks.fetch(e, n, t)), ++n === qy(e.size) && r.close();
 			},
 			cancel: () => t.abort()
 		}, { highWaterMark: 0 });
@@ -13000,9 +13013,9 @@ var cx = class {
 	async fetchPreview(e) {
 		let t = this.previews.get(e.id);
 		if (t) return t;
-		let n = await this.host.chunks.fetch(e, 0, { signal: AbortSignal.timeout(ux) }), r = $b(n);
+		let n = await this.host.chunks.fetch(e, 0, { signal: AbortSignal.timeout(dx) }), r = ex(n);
 		if (!r || Math.max(r.width, r.height) > 1024) throw new i("file_damaged", "the preview is not a small JPEG image");
-		let a = new Blob([n], { type: Jb });
+		let a = new Blob([n], { type: Yb });
 		return this.cachePreview(e.id, a), a;
 	}
 	fetchDocumentPreview(e) {
@@ -13013,9 +13026,9 @@ var cx = class {
 	}
 	cachePreview(e, t) {
 		let [n] = this.previews.set(e, t).keys();
-		n && this.previews.size > lx && this.previews.delete(n);
+		n && this.previews.size > ux && this.previews.delete(n);
 	}
-}, fx = 64, px = 1e6, mx = 6e4, hx = ({ kind: e }) => e === "joined" || e === "left", gx = class e {
+}, px = 64, mx = 1e6, hx = 6e4, gx = ({ kind: e }) => e === "joined" || e === "left", _x = class e {
 	kms;
 	resource;
 	byAccount = /* @__PURE__ */ new Map();
@@ -13024,14 +13037,19 @@ var cx = class {
 	constructor(e, t) {
 		this.kms = e, this.resource = t;
 	}
+	discardCopy() {
+		this.count = 0, this.byAccount.clear(), this.suspensions.clear();
+	}
 	async refresh() {
 		for (let e = !0; e;) {
 			let t = this.count, n = await this.fetchPage(t);
-			for (let e of n.slice(this.count - t)) {
-				let t = this.byAccount.get(e.authId) ?? [];
-				this.byAccount.set(e.authId, t), t.push(e), this.suspensions.delete(e.authId), e.suspendedUri && this.suspensions.set(e.authId, this.count), this.count++;
+			if (!(t > this.count)) {
+				for (let e of n.slice(this.count - t)) {
+					let t = this.byAccount.get(e.authId) ?? [];
+					this.byAccount.set(e.authId, t), t.push(e), this.suspensions.delete(e.authId), e.suspendedUri && this.suspensions.set(e.authId, this.count), this.count++;
+				}
+				e = n.length === px && t < mx;
 			}
-			e = n.length === fx && t < px;
 		}
 	}
 	async findSuspended(t) {
@@ -13055,8 +13073,8 @@ var cx = class {
 		return this.byAccount.get(e)?.findLast(({ removed: t, actorId: n }) => !t && n && n !== e)?.actorId ?? "";
 	}
 	async attributeNotices(e) {
-		return e.some(hx) && await this.refresh(), e.map((e) => {
-			if (!hx(e)) return e;
+		return e.some(gx) && await this.refresh(), e.map((e) => {
+			if (!gx(e)) return e;
 			let t = new Map(e.accounts.map((t) => [t, this.findActor(t, e)])), [n = e.sender, r] = new Set(t.values());
 			return {
 				...e,
@@ -13067,20 +13085,20 @@ var cx = class {
 	}
 	fetchPage(e) {
 		return Q(() => this.kms.listChanges(this.resource, e)).catch((e) => {
-			if (py(e, "bad_request") || py(e, "forbidden")) return [];
+			if (my(e, "bad_request") || my(e, "forbidden")) return [];
 			throw e;
 		});
 	}
 	findActor(e, { kind: t, created: n, sender: r }) {
 		if (e === r && t === "left") return r;
-		let i = this.byAccount.get(e) ?? [], a = ({ date: e }) => Date.parse(e) - n.getTime(), o = i.findLastIndex((e) => a(e) <= 0), s = i.slice(Math.max(o, 0), o + 2).findLast((e) => !!e.removed == (t === "left") && a(e) <= mx);
+		let i = this.byAccount.get(e) ?? [], a = ({ date: e }) => Date.parse(e) - n.getTime(), o = i.findLastIndex((e) => a(e) <= 0), s = i.slice(Math.max(o, 0), o + 2).findLast((e) => !!e.removed == (t === "left") && a(e) <= hx);
 		return s ? s.actorId ?? e : r.startsWith("unknown@") ? e : r;
 	}
-}, _x = 1e4;
-function vx({ authId: e }, t) {
+}, vx = 1e4;
+function yx({ authId: e }, t) {
 	return e.includes("@") ? e : `${e}@${t.domain}`;
 }
-var yx = class {
+var bx = class {
 	services;
 	space;
 	repairMembers;
@@ -13095,39 +13113,39 @@ var yx = class {
 			let { uri: o, epoch: s } = await this.fetchSendingKey();
 			a?.key !== o && (a = await r.seal({
 				...e,
-				resource: iy(this.space),
+				resource: ay(this.space),
 				key: o,
 				sender: i
 			}, t));
 			try {
 				return await n(a, s);
 			} catch (e) {
-				throw py(e, "stale_epoch") && this.forgetKey(), e;
+				throw my(e, "stale_epoch") && this.forgetKey(), e;
 			}
 		};
 	}
 	async markDirect() {
-		this.space.peer && !this.marked && (this.marked = await Vy(this.services.backend, iy(this.space), "direct"));
+		this.space.peer && !this.marked && (this.marked = await Hy(this.services.backend, ay(this.space), "direct"));
 	}
 	forgetKey() {
 		this.current = null;
 	}
 	async fetchSendingKey() {
 		let e = Date.now();
-		if (this.current && Math.abs(e - this.current.fetchedAt) < _x) return this.current;
+		if (this.current && Math.abs(e - this.current.fetchedAt) < vx) return this.current;
 		let { space: t, services: { transport: n, backend: r } } = this;
-		if (t.peer && ![t.peer, r.account].map(ry).includes(t.domain)) throw new i("foreign_member", "the KMS of a third organization holds the keys of this direct space");
-		let { epoch: a, members: o } = await n.attempt("GET", `/spaces/${t.id}`), s = await r.kms.resource(iy(t)), c = t.domain === ry(r.account);
-		!t.peer && c && s.authorizations.length > o && (await this.repairMembers(), s = await r.kms.resource(iy(t)));
+		if (t.peer && ![t.peer, r.account].map(iy).includes(t.domain)) throw new i("foreign_member", "the KMS of a third organization holds the keys of this direct space");
+		let { epoch: a, members: o } = await n.attempt("GET", `/spaces/${t.id}`), s = await r.kms.resource(ay(t)), c = t.domain === iy(r.account);
+		!t.peer && c && s.authorizations.length > o && (await this.repairMembers(), s = await r.kms.resource(ay(t)));
 		let { authorizations: l, currentKeyUri: u = "" } = s;
-		if (t.peer && l.some((e) => ![t.peer, r.account].includes(vx(e, t)))) throw new i("foreign_member", "a third account has access to this direct space");
+		if (t.peer && l.some((e) => ![t.peer, r.account].includes(yx(e, t)))) throw new i("foreign_member", "a third account has access to this direct space");
 		return await this.markDirect(), this.current = {
 			uri: u,
 			epoch: a,
 			fetchedAt: e
 		}, this.current;
 	}
-}, bx = class {
+}, xx = class {
 	changes;
 	services;
 	space;
@@ -13138,7 +13156,7 @@ var yx = class {
 	absent = [];
 	requests = 0;
 	constructor(e, t, n) {
-		this.services = e, this.space = t, this.writer = n, this.changes = new gx(e.backend.kms, iy(t)), this.path = `/spaces/${t.id}/members`;
+		this.services = e, this.space = t, this.writer = n, this.changes = new _x(e.backend.kms, ay(t)), this.path = `/spaces/${t.id}/members`;
 	}
 	get current() {
 		return this.listed?.map((e) => ({
@@ -13150,14 +13168,14 @@ var yx = class {
 		return this.absent;
 	}
 	get hasExternal() {
-		let e = ry(this.services.backend.account);
-		return this.listed?.some(({ account: t }) => ry(t) !== e) ?? !1;
+		let e = iy(this.services.backend.account);
+		return this.listed?.some(({ account: t }) => iy(t) !== e) ?? !1;
 	}
 	async list() {
 		let e = ++this.requests, t = await this.services.transport.call("GET", this.path), n = await this.confirmDepartures(t.departed ?? []), r = await this.completeDepartures(n), i = (await this.fetchAuthorizations()).toSorted((e, t) => Date.parse(e.createDate) - Date.parse(t.createDate));
 		await this.changes.refresh();
 		let a = this.space.peer ? [] : await this.changes.listSuspended(), o = i.map((e) => ({
-			account: vx(e, this.space),
+			account: yx(e, this.space),
 			role: e.role
 		}));
 		for (let { account: e, read: n = 0 } of t.members) this.noteRead(e, n);
@@ -13183,7 +13201,7 @@ var yx = class {
 	async remove(e) {
 		this.checkGroup();
 		let t = e === this.services.backend.account, n = (e) => (n) => {
-			if (!t || !py(n, e)) throw n;
+			if (!t || !my(n, e)) throw n;
 		};
 		t || this.checkHost(), this.isGuest || (t && await this.appointSuccessor().catch(n("forbidden")), await this.deauthorize(e).catch(n("forbidden"))), await this.change({ remove: [e] }).catch(n("not_found"));
 	}
@@ -13191,13 +13209,13 @@ var yx = class {
 		this.positions.set(e, Math.max(t, this.positions.get(e) ?? 0));
 	}
 	get isGuest() {
-		return this.space.domain !== ry(this.services.backend.account);
+		return this.space.domain !== iy(this.services.backend.account);
 	}
 	checkHost() {
 		if (this.isGuest) throw new i("forbidden", `only accounts of ${this.space.domain} can change the members of this space`);
 	}
 	async confirmDepartures(e) {
-		let t = (e) => ry(e) === this.space.domain;
+		let t = (e) => iy(e) === this.space.domain;
 		return e.some(t) && await this.changes.refresh(), e.filter((e) => !t(e) || !this.space.peer && e !== this.services.backend.account && this.changes.isLeaver(e));
 	}
 	async completeDepartures(e) {
@@ -13209,11 +13227,11 @@ var yx = class {
 		if (this.space.peer) throw new i("bad_request", "the members of a direct space cannot change");
 	}
 	async fetchAuthorizations() {
-		return (await Q(() => this.services.backend.kms.resource(iy(this.space)))).authorizations;
+		return (await Q(() => this.services.backend.kms.resource(ay(this.space)))).authorizations;
 	}
 	async prepareChange() {
-		let { uri: e, fixed: t, authorizations: n } = await this.services.backend.kms.resource(iy(this.space));
-		return t && await Vy(this.services.backend, e, "group"), n;
+		let { uri: e, fixed: t, authorizations: n } = await this.services.backend.kms.resource(ay(this.space));
+		return t && await Hy(this.services.backend, e, "group"), n;
 	}
 	async repair({ epoch: e, members: t, departed: n = [] }, r, i) {
 		let a = new Map(t.map((e) => [e.account, e.role])), o = new Set(r.map((e) => e.account)), s = [...a.keys()].filter((e) => !o.has(e)).concat(i), c = r.filter(({ account: e, role: t }) => a.has(e) ? t === "moderator" && a.get(e) !== t : !n.includes(e)), l = (e) => this.services.transport.attempt("PATCH", this.path, e).catch(() => void 0);
@@ -13227,20 +13245,20 @@ var yx = class {
 	}
 	async authorize(e, t) {
 		this.checkGroup(), this.checkHost();
-		let n = new Set((await Q(() => this.prepareChange())).map((e) => vx(e, this.space)));
-		await Q(() => this.services.backend.kms.authorize(iy(this.space), t, e));
+		let n = new Set((await Q(() => this.prepareChange())).map((e) => yx(e, this.space)));
+		await Q(() => this.services.backend.kms.authorize(ay(this.space), t, e));
 		try {
 			await this.change({ add: t.map((t) => ({
 				account: t,
 				role: e
 			})) });
 		} catch (e) {
-			if (!my(e)) for (let e of t) n.has(e) || await this.deauthorize(e);
+			if (!hy(e)) for (let e of t) n.has(e) || await this.deauthorize(e);
 			throw e;
 		}
 	}
 	async deauthorize(e) {
-		let { kms: t } = this.services.backend, n = async () => (await this.prepareChange()).find((t) => vx(t, this.space) === e)?.uri;
+		let { kms: t } = this.services.backend, n = async () => (await this.prepareChange()).find((t) => yx(t, this.space) === e)?.uri;
 		await Q(async () => {
 			let r = await n() ?? await this.changes.findSuspended(e) ?? await n();
 			r && await t.deauthorize(r);
@@ -13250,10 +13268,10 @@ var yx = class {
 		return this.writer.forgetKey(), this.services.transport.call("PATCH", this.path, e);
 	}
 	async appointSuccessor() {
-		let e = await this.list(), { account: t } = this.services.backend, n = e.filter((e) => e.account !== t && !ov(e.account) && ry(e.account) === this.space.domain);
+		let e = await this.list(), { account: t } = this.services.backend, n = e.filter((e) => e.account !== t && !sv(e.account) && iy(e.account) === this.space.domain);
 		n[0] && e.some((e) => e.moderator && e.account === t) && !n.some((e) => e.moderator) && await this.promote(n[0].account);
 	}
-}, xx = class {
+}, Sx = class {
 	fetchPage;
 	changed;
 	bySequence = /* @__PURE__ */ new Map();
@@ -13301,7 +13319,7 @@ var yx = class {
 		for (let t of e) this.merge(t);
 		this.floor = t ? e[0]?.sequence ?? 0 : 0, this.sorted = null, this.changed();
 	}
-}, Sx = class {
+}, Cx = class {
 	id;
 	resource;
 	members;
@@ -13318,10 +13336,10 @@ var yx = class {
 		text: ""
 	};
 	constructor(e, t) {
-		this.services = e, this.state = t, this.id = t.id, this.peer = t.peer ?? "", this.domain = t.domain, this.resource = iy(t), this.path = `/spaces/${t.id}`, this.writer = new yx(e, t, () => this.members.list()), this.members = new bx(e, t, this.writer), this.files = new dx(e, t, this.writer);
+		this.services = e, this.state = t, this.id = t.id, this.peer = t.peer ?? "", this.domain = t.domain, this.resource = ay(t), this.path = `/spaces/${t.id}`, this.writer = new bx(e, t, () => this.members.list()), this.members = new xx(e, t, this.writer), this.files = new fx(e, t, this.writer);
 	}
 	get info() {
-		let { peer: e, title: { text: t }, state: { moderated: n, role: r, external: i, members: a, sequence: o, expired: s, read: c, mentioned: l, notify: u, updated: d } } = this, f = this.domain === ry(this.services.backend.account) ? "" : this.domain;
+		let { peer: e, title: { text: t }, state: { moderated: n, role: r, external: i, members: a, sequence: o, expired: s, read: c, mentioned: l, notify: u, updated: d } } = this, f = this.domain === iy(this.services.backend.account) ? "" : this.domain;
 		return {
 			host: f,
 			unreachable: this.state.unreachable === !0,
@@ -13344,7 +13362,7 @@ var yx = class {
 		};
 	}
 	timeline(e = 0) {
-		let t = this.timelines.get(e) ?? new xx((t) => this.history({
+		let t = this.timelines.get(e) ?? new Sx((t) => this.history({
 			thread: e,
 			before: t
 		}), this.services.changed);
@@ -13365,7 +13383,7 @@ var yx = class {
 			...t,
 			files: e.content?.files ?? []
 		};
-		bb(n);
+		xb(n);
 		let r = e.revision + 1;
 		return this.absorbOne(await Q(this.writer.prepare({
 			purpose: "message",
@@ -13387,7 +13405,7 @@ var yx = class {
 			epoch: n,
 			content: t
 		});
-		return this.absorbOne(await Q(t.length === 0 ? n : this.writer.prepare(xb(e), { emoji: t }, n)));
+		return this.absorbOne(await Q(t.length === 0 ? n : this.writer.prepare(Sb(e), { emoji: t }, n)));
 	}
 	setTitle(e) {
 		return Q(this.writer.prepare({ purpose: "title" }, { text: e }, (e, t) => this.services.transport.attempt("PUT", `${this.path}/title`, {
@@ -13418,7 +13436,7 @@ var yx = class {
 			thread: t,
 			content: r,
 			mentions: n.mentions,
-			files: Jy(n.files)
+			files: Yy(n.files)
 		}))());
 	}
 	async update(e) {
@@ -13453,12 +13471,12 @@ var yx = class {
 		this.services.changed();
 	}
 	rewind(e) {
-		this.state = e, this.writer.forgetKey();
+		this.state = e, this.writer.forgetKey(), this.members.changes.discardCopy();
 		for (let e of this.timelines.values()) e.reload();
 	}
 	async decryptMessages(e) {
 		let { keyring: t } = this.services.backend;
-		return this.members.changes.attributeNotices(await Promise.all(e.map((e) => Q(() => Sb(t, this.resource, e)))));
+		return this.members.changes.attributeNotices(await Promise.all(e.map((e) => Q(() => Cb(t, this.resource, e)))));
 	}
 	async absorb(e) {
 		let { account: t } = this.services.backend, n = await this.decryptMessages(e);
@@ -13489,10 +13507,10 @@ var yx = class {
 	async absorbOne(e) {
 		return (await this.absorb([e]))[0];
 	}
-}, Cx = (e) => e.map((e) => ({
+}, wx = (e) => e.map((e) => ({
 	account: e,
 	role: "participant"
-})), wx = class e {
+})), Tx = class e {
 	account;
 	directory;
 	outbox;
@@ -13516,20 +13534,20 @@ var yx = class {
 		let t = () => this.scheduleChange();
 		this.account = e.account, this.services = {
 			backend: e,
-			transport: new gy(e),
+			transport: new _y(e),
 			changed: t
-		}, this.channel = new Bb(this.services), this.push = new Tb(this.services.transport), this.directory = new xy(this.services), this.outbox = new wb(e.outbox, async (e) => (await this.fetchSpace(e.space)).submit(e), t), this.socket = new Wb(e.origin, this.services.transport, {
+		}, this.channel = new Vb(this.services), this.push = new Eb(this.services.transport), this.directory = new Sy(this.services), this.outbox = new Tb(e.outbox, async (e) => (await this.fetchSpace(e.space)).submit(e), t), this.socket = new Gb(e.origin, this.services.transport, {
 			connected: () => this.resync(),
 			disconnected: () => {
 				this.activity.reset(), t();
 			},
 			received: (e) => this.handleEvent(e)
-		}), this.activity = new cy(this.socket, t);
+		}), this.activity = new ly(this.socket, t);
 	}
 	static async start(t) {
 		let n = new e(t);
 		return await n.listSpaces().catch((e) => {
-			throw py(e, "not_found") ? new i("no_messaging") : e;
+			throw my(e, "not_found") ? new i("no_messaging") : e;
 		}), n.started = !0, await n.outbox.flush(), n.socket.connect(), n;
 	}
 	get spaces() {
@@ -13553,7 +13571,7 @@ var yx = class {
 			moderated: n,
 			count: 1
 		}));
-		n && t.length === 1 && await Q(() => Vy(this.services.backend, a, "group"));
+		n && t.length === 1 && await Q(() => Hy(this.services.backend, a, "group"));
 		let s = await Q(() => i.seal({
 			purpose: "title",
 			resource: a,
@@ -13565,7 +13583,7 @@ var yx = class {
 			kind: "group",
 			moderated: n,
 			title: s,
-			members: Cx(t)
+			members: wx(t)
 		});
 	}
 	async openDirect(e) {
@@ -13576,14 +13594,14 @@ var yx = class {
 			moderated: !0,
 			count: 1
 		}));
-		return await Q(() => Vy(this.services.backend, n, "direct")), this.register({
+		return await Q(() => Hy(this.services.backend, n, "direct")), this.register({
 			id: n.slice(-36),
 			kind: "direct",
-			members: Cx([e])
+			members: wx([e])
 		});
 	}
 	async send(e, { thread: t = 0, ...n }) {
-		bb(n);
+		xb(n);
 		let r = Bo();
 		return await this.outbox.add({
 			id: r,
@@ -13594,10 +13612,10 @@ var yx = class {
 		}), e.files.noteQueued(n.files), r;
 	}
 	search(e) {
-		return Ib(this.channel, this.spaces, e);
+		return Lb(this.channel, this.spaces, e);
 	}
 	export(e) {
-		return new zy(this.services, this.directory).write(() => this.listSpaces().then(() => this.spaces), e);
+		return new By(this.services, this.directory).write(() => this.listSpaces().then(() => this.spaces), e);
 	}
 	reconnect() {
 		this.closed || (this.socket.connect(), this.activity.reset(), this.scheduleChange());
@@ -13638,8 +13656,8 @@ var yx = class {
 	follow(e) {
 		let t = this.followers.get(e.id);
 		if (t) return t;
-		if (!ny(e.id)) throw new i("sealed", "malformed space ID");
-		let n = new Sx(this.services, e), r = new By(n, this.started ? {
+		if (!ry(e.id)) throw new i("sealed", "malformed space ID");
+		let n = new Cx(this.services, e), r = new Vy(n, this.started ? {
 			version: e.joinedVersion,
 			sequence: e.joinedSequence
 		} : {
@@ -13676,11 +13694,11 @@ var yx = class {
 		}, () => this.resyncLater());
 	}
 	resyncLater() {
-		!this.closed && this.socket.connected && (this.resyncTimer ??= setTimeout(() => this.resync(), hy(this.resyncFailures++)));
+		!this.closed && this.socket.connected && (this.resyncTimer ??= setTimeout(() => this.resync(), gy(this.resyncFailures++)));
 	}
 	guard(e, t) {
 		return t.catch((t) => {
-			py(t, "not_found") ? this.drop(e) : a(t).code !== "forbidden" && this.resyncLater();
+			my(t, "not_found") ? this.drop(e) : a(t).code !== "forbidden" && this.resyncLater();
 		});
 	}
 	handleEvent(e) {
@@ -13697,7 +13715,7 @@ var yx = class {
 			}
 		}
 	}
-}, Tx = 4096, Ex = class {
+}, Ex = 4096, Dx = class {
 	connect;
 	caches = /* @__PURE__ */ new WeakMap();
 	constructor(e) {
@@ -13708,7 +13726,7 @@ var yx = class {
 		if (!n) throw new i("forbidden", "the KMS does not release the key for this space");
 		return {
 			key: e.key,
-			data: await mb(n, e, t)
+			data: await hb(n, e, t)
 		};
 	}
 	async open(e, t) {
@@ -13716,7 +13734,7 @@ var yx = class {
 			...e,
 			key: t.key
 		}, r = await this.findKey(n);
-		return r && gb(r, n, t.data);
+		return r && _b(r, n, t.data);
 	}
 	async findKey({ key: e, resource: t }) {
 		let n = /^(kms:\/\/[a-z0-9.-]+\/)keys\/[0-9a-f-]{36}$/.exec(e)?.[1];
@@ -13724,9 +13742,9 @@ var yx = class {
 		let r = await this.connect(), i = this.caches.get(r) ?? /* @__PURE__ */ new Map();
 		this.caches.set(r, i);
 		let o = i.get(e);
-		o || (i.size >= Tx && i.clear(), o = r.derivationKey(e).then(async ({ resourceUri: e, key: t }) => ({
+		o || (i.size >= Ex && i.clear(), o = r.derivationKey(e).then(async ({ resourceUri: e, key: t }) => ({
 			resource: e,
-			key: await db(t)
+			key: await fb(t)
 		})), i.set(e, o));
 		try {
 			let e = await o;
@@ -13736,7 +13754,7 @@ var yx = class {
 			throw t;
 		}
 	}
-}, Dx = class {
+}, Ox = class {
 	vault;
 	lock;
 	constructor(e, t) {
@@ -13794,22 +13812,22 @@ var yx = class {
 			}), n;
 		});
 	}
-}, Ox = 3e3, kx = /* @__PURE__ */ new Map();
-async function Ax(e, t) {
+}, kx = 3e3, Ax = /* @__PURE__ */ new Map();
+async function jx(e, t) {
 	let n = `sotto ${e}`, r = (e) => (t) => navigator.locks.request(`${n} ${e}`, t), i = (t, n) => fetch(e + String(t), n), a = await Gt(n);
-	t && await Px(a, i, t);
+	t && await Fx(a, i, t);
 	let o = new BroadcastChannel(n), s = {
-		state: Bv,
+		state: Vv,
 		device: "",
 		client: null
-	}, c = new Wv({
+	}, c = new Gv({
 		origin: e,
 		vault: a,
-		deviceName: Qv(navigator.userAgent),
+		deviceName: $v(navigator.userAgent),
 		fetch: i,
 		alone: r("account"),
 		tell: () => o.postMessage(""),
-		eraseSiteData: async () => sx(),
+		eraseSiteData: async () => cx(),
 		changed(e) {
 			s.state = e, e.device !== s.device && s.client?.close();
 		}
@@ -13821,43 +13839,43 @@ async function Ax(e, t) {
 		session: s
 	};
 }
-async function jx({ server: e, credentials: t, secondFactorCode: n, showConfirmationCode: r, identityFingerprint: i }) {
-	let { origin: a } = new URL(e), { agent: o, vault: s, lock: c, session: l } = await Ax(a, i);
+async function Mx({ server: e, credentials: t, secondFactorCode: n, showConfirmationCode: r, identityFingerprint: i }) {
+	let { origin: a } = new URL(e), { agent: o, vault: s, lock: c, session: l } = await jx(a, i);
 	if (await o.check(), !l.state.user) {
 		let { email: e, password: r } = await t();
-		await (n ? new $v(o.pendingSignIn).signInWithCode(e, r, n) : o.signIn(e, r));
+		await (n ? new ey(o.pendingSignIn).signInWithCode(e, r, n) : o.signIn(e, r));
 	}
-	await Mx(o, r), l.device = l.state.device;
-	let u = await Fx(a, o, s, c("outbox"));
-	return l.client = u, addEventListener("online", () => u.reconnect()), Ov(() => void o.active()), u;
+	await Nx(o, r), l.device = l.state.device;
+	let u = await Ix(a, o, s, c("outbox"));
+	return l.client = u, addEventListener("online", () => u.reconnect()), kv(() => void o.active()), u;
 }
-async function Mx(e, t) {
-	let n = new Yv(e.confirmationHost);
+async function Nx(e, t) {
+	let n = new Xv(e.confirmationHost);
 	if (!t) return void await n.readOwn().catch(() => null);
 	let r = await n.readOwn();
 	if (r) {
 		t(r.code);
 		do
-			await new Promise((e) => setTimeout(e, Ox));
+			await new Promise((e) => setTimeout(e, kx));
 		while (await n.readOwn().catch(() => r));
 	}
 }
-async function Nx({ server: e, code: t }) {
-	let { origin: n } = new URL(e), r = kx.get(n) ?? new Yv((await Ax(n)).agent.confirmationHost);
-	kx.set(n, r), await r.confirm(t);
+async function Px({ server: e, code: t }) {
+	let { origin: n } = new URL(e), r = Ax.get(n) ?? new Xv((await jx(n)).agent.confirmationHost);
+	Ax.set(n, r), await r.confirm(t);
 }
-async function Px(e, t, n) {
-	let r = await e.get("trust") ?? await hv(t);
+async function Fx(e, t, n) {
+	let r = await e.get("trust") ?? await gv(t);
 	if (!r) throw new i("no_accounts");
-	await e.put("trust", await mv(r, n));
+	await e.put("trust", await hv(r, n));
 }
-async function Fx(e, t, n, r) {
-	return wx.start({
+async function Ix(e, t, n, r) {
+	return Tx.start({
 		origin: e,
 		agent: t,
 		account: await t.accountName(),
-		keyring: new Ex(() => t.keys()),
-		outbox: new Dx(n, r),
+		keyring: new Dx(() => t.keys()),
+		outbox: new Ox(n, r),
 		kms: {
 			resource: async (e) => (await t.keys()).resource(e),
 			createResource: async (e) => (await t.keys()).createResource(e),
@@ -13869,37 +13887,37 @@ async function Fx(e, t, n, r) {
 	});
 }
 // sdk/src/bot.ts
-function Ix() {
+function Lx() {
 	let e = Promise.resolve();
 	return (t) => {
 		let n = e.then(t);
 		return e = n.catch(() => void 0), n;
 	};
 }
-async function Lx({ server: e, id: t, key: n, identityFingerprint: r }) {
-	return Rx(e, r, async (e) => e.signInWithKey(t, await Vo(n)));
+async function Rx({ server: e, id: t, key: n, identityFingerprint: r }) {
+	return zx(e, r, async (e) => e.signInWithKey(t, await Vo(n)));
 }
-async function Rx(e, t, n) {
+async function zx(e, t, n) {
 	let { origin: r } = new URL(e), i = (e, t) => fetch(r + String(e), t), a = Yt();
-	t && await Px(a, i, t);
-	let o = null, s = new Wv({
+	t && await Fx(a, i, t);
+	let o = null, s = new Gv({
 		origin: r,
 		vault: a,
 		deviceName: "",
 		fetch: i,
-		alone: Ix(),
+		alone: Lx(),
 		tell: () => void 0,
 		changed({ user: e }) {
 			e || o?.close();
 		}
 	});
-	return await s.start(), await n(s), o = await Fx(r, s, a, Ix()), o;
+	return await s.start(), await n(s), o = await Ix(r, s, a, Lx()), o;
 }
 // sdk/src/signed.ts
-function zx({ server: e, assertion: t, identityFingerprint: n }) {
-	return Rx(e, n, async (e) => {
+function Bx({ server: e, assertion: t, identityFingerprint: n }) {
+	return zx(e, n, async (e) => {
 		await e.pendingSignIn.start(), await e.pendingSignIn.step("/v1/session/signed", { assertion: t });
 		for (let t of ["pointerdown", "keydown"]) addEventListener(t, () => void e.active(), { passive: !0 });
 	});
 }
-export { i as Failure, Cv as Meeting, r as SottoRoom, Nx as confirmSignIn, Lx as connectBot, jx as connectMessaging, zx as connectSignedUser, ov as isBot, Sv as join, Mb as locateMatches, Ev as resetLinks };
+export { i as Failure, wv as Meeting, r as SottoRoom, Px as confirmSignIn, Rx as connectBot, Mx as connectMessaging, Bx as connectSignedUser, sv as isBot, Cv as join, Nb as locateMatches, Dv as resetLinks };
