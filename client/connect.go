@@ -127,7 +127,7 @@ func (l *link) tryJoin(ctx context.Context, r *wire.Join) (_ *wire.JoinOK, knock
 			l.knockToken = ok.ResumeToken
 		}
 		knocked = true
-		if r.Pass, err = awaitAdmission(ctx, conn, l.session.cfg.Lobby); err != nil {
+		if r.Pass, err = l.awaitAdmission(ctx, conn, l.session.cfg.Lobby); err != nil {
 			return nil, true, err
 		}
 		if r.Token, err = l.session.joinToken(ctx); err != nil { // the first one may have expired
@@ -147,14 +147,14 @@ func (l *link) tryJoin(ctx context.Context, r *wire.Join) (_ *wire.JoinOK, knock
 }
 
 // awaitAdmission waits in the lobby for a host's decision and returns the rejoin token.
-func awaitAdmission(ctx context.Context, conn *websocket.Conn, states chan<- wire.Lobby) (pass string, err error) {
+func (l *link) awaitAdmission(ctx context.Context, conn *websocket.Conn, states chan<- wire.Lobby) (pass string, err error) {
 	var pinging sync.WaitGroup
 	defer pinging.Wait()
 	waiting, stop := context.WithCancel(ctx)
 	defer stop()
 	pinging.Go(func() { closeIfSilent(waiting, conn) })
 	for {
-		_, text, err := conn.Read(ctx)
+		text, err := l.keepalive.readFrame(ctx, conn)
 		if err != nil {
 			return "", fmt.Errorf("client: wait in lobby: %w", err)
 		}
@@ -208,7 +208,7 @@ func closeIfSilent(ctx context.Context, conn *websocket.Conn) {
 
 func (l *link) dial(ctx context.Context) (*websocket.Conn, error) {
 	conn, resp, err := websocket.Dial(ctx, l.session.base.String()+"/ws", &websocket.DialOptions{
-		HTTPClient: l.session.http, Subprotocols: []string{wire.Subprotocol},
+		HTTPClient: l.session.http, Subprotocols: []string{wire.Subprotocol, wire.KeepaliveSubprotocol},
 	})
 	if err != nil {
 		return nil, fmt.Errorf("client: connect: %w", cmp.Or(handshakeRefusal(resp), err))
@@ -257,17 +257,15 @@ func (l *link) resume(ctx context.Context) (attempts int, err error) {
 
 // tryResume makes one attempt. Only the handshakes overlap: a second resume request would take the
 // session from the first.
-func (l *link) tryResume(ctx context.Context, timeout time.Duration) (*websocket.Conn, error) {
+func (l *link) tryResume(ctx context.Context, timeout time.Duration) (conn *websocket.Conn, err error) {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	conn, err := race(ctx, maxRedials, redialStagger, false, func(ctx context.Context, _ int) (*websocket.Conn, error) {
-		l.session.dialer.rotate()
-		return l.dial(ctx)
-	}, (*websocket.Conn).CloseNow)
-	l.session.http.CloseIdleConnections() // cancels the dials that lost
-	if err != nil {
-		return nil, err
+	if conn = l.keepalive.spare.Swap(nil); conn == nil {
+		if conn, err = l.redial(ctx, redialStagger); err != nil {
+			return nil, err
+		}
 	}
+	l.keepalive.interval = 0
 	_, err = l.first(ctx, conn, &wire.Resume{
 		Version: wire.Version, Session: l.sessionID, ResumeToken: l.secret, LastSeq: l.lastSeq.Load(),
 	})
@@ -276,4 +274,13 @@ func (l *link) tryResume(ctx context.Context, timeout time.Duration) (*websocket
 		return nil, err
 	}
 	return conn, nil
+}
+
+// redial opens a WebSocket with overlapping handshakes, each to the next address.
+func (l *link) redial(ctx context.Context, stagger time.Duration) (*websocket.Conn, error) {
+	defer l.session.http.CloseIdleConnections() // cancels the dials that lost
+	return race(ctx, maxRedials, stagger, false, func(ctx context.Context, _ int) (*websocket.Conn, error) {
+		l.session.dialer.rotate()
+		return l.dial(ctx)
+	}, (*websocket.Conn).CloseNow)
 }

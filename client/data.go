@@ -63,7 +63,8 @@ type dataChannel struct {
 // The server can refuse a channel only by closing it (RFC 8832 §6), so a refused channel may be
 // open briefly. If it is already closed, OpenData returns ErrDataClosed.
 //
-// A rejoin opens the channel again. Until then Send fails, and queued messages are lost.
+// A takeover (event wire.DataClosed with Restarted) or a rejoin opens the channel again. Meanwhile
+// Send can fail, and messages that were queued or in flight are lost.
 func (c *Client) OpenData(ctx context.Context, label string, o DataOptions) (*DataChannel, error) {
 	s, err := c.liveSession(ctx)
 	if err != nil {
@@ -103,7 +104,7 @@ func (c *Client) OpenData(ctx context.Context, label string, o DataOptions) (*Da
 }
 
 func (d *dataChannel) create(s *session) error {
-	dc, err := s.media.pc.CreateDataChannel(d.label, d.init)
+	dc, err := s.media.sctp.createChannel(d.label, d.init)
 	if err != nil {
 		return fmt.Errorf("client: open data channel: %w", err)
 	}

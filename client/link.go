@@ -35,6 +35,8 @@ type link struct {
 	spread     resumeSpread
 	suspicions chan time.Duration // requests for a probe, with its timeout
 
+	keepalive keepaliveWatch
+
 	// writing orders frames on the socket by their ids. It is taken before mu.
 	writing sync.Mutex
 
@@ -74,7 +76,7 @@ func (l *link) first(ctx context.Context, conn *websocket.Conn, r wire.Request) 
 	if err := conn.Write(ctx, websocket.MessageText, frame); err != nil {
 		return nil, fmt.Errorf("client: %s: %w", r.Kind(), err)
 	}
-	_, text, err := conn.Read(ctx)
+	text, err := l.keepalive.readFrame(ctx, conn)
 	if err != nil {
 		return nil, fmt.Errorf("client: %s: %w", r.Kind(), err)
 	}
@@ -93,6 +95,7 @@ func (l *link) first(ctx context.Context, conn *websocket.Conn, r wire.Request) 
 
 // run reads over successive connections until the session ends, and returns the reason.
 func (l *link) run(ctx context.Context) error {
+	defer l.keepalive.closeSpare()
 	for {
 		err := l.read(ctx)
 		l.mu.Lock()
@@ -108,7 +111,9 @@ func (l *link) run(ctx context.Context) error {
 		}
 		l.session.log.Info("client: connection lost", slog.Any("error", err))
 		l.session.events.put(&Dropped{Err: err})
-		l.awaitTurn(ctx)
+		if l.keepalive.spare.Load() == nil {
+			l.awaitTurn(ctx)
+		}
 		attempts, err := l.resume(ctx)
 		if err != nil {
 			return err
@@ -123,7 +128,7 @@ func (l *link) read(ctx context.Context) error {
 	conn := l.conn
 	l.mu.Unlock()
 	for {
-		_, text, err := conn.Read(ctx)
+		text, err := l.keepalive.watchFrame(ctx, l, conn)
 		if err != nil {
 			return err
 		}
@@ -192,7 +197,7 @@ func (l *link) happened(e wire.Event) {
 	case *wire.Media:
 		l.session.path.report(e.State)
 	case *wire.DataClosed:
-		if e.Reason == wire.DataMoved {
+		if e.Reason == wire.DataMoved && (!e.Restarted || l.session.media.sctp.ended.Load()) {
 			l.session.path.giveUp(errDataLost)
 		}
 	case *wire.Slots:

@@ -35,6 +35,7 @@ type media struct {
 	api     *webrtc.API
 	pc      *webrtc.PeerConnection
 	offers  *queue[*wire.Offer]
+	sctp    association
 	perc    *percSession // nil outside PERC meetings
 	// negotiating is the goroutine that does; it ends before the rest is closed.
 	negotiating sync.WaitGroup
@@ -81,7 +82,8 @@ func newMedia(owner *session, perc *percSession) (*media, error) {
 	}
 	m.pc.SCTP().Transport().ICETransport().OnSelectedCandidatePairChange(owner.path.selectPair)
 	m.pc.OnTrack(m.receive)
-	m.pc.OnDataChannel(m.receiveData)
+	m.sctp.media = m
+	m.sctp.watch(m.pc.SCTP())
 	m.pc.OnConnectionStateChange(m.changeState)
 	checking := sync.OnceFunc(func() { close(m.checking) })
 	m.pc.OnICEConnectionStateChange(func(st webrtc.ICEConnectionState) {
@@ -326,7 +328,7 @@ func (m *media) answer(ctx context.Context, o *wire.Offer) error {
 		return fmt.Errorf("set local description: %w", err)
 	}
 	// Candidates are not waited for: the server sends to where authenticated checks come from (decision 4).
-	_, err = requestOn[*wire.AnswerOK](ctx, m.session, &wire.Answer{Number: o.Number, SDP: onlySending(answer.SDP)})
+	_, err = requestOn[*wire.AnswerOK](ctx, m.session, &wire.Answer{Number: o.Number, SDP: declareReopening(onlySending(answer.SDP))})
 	return err
 }
 

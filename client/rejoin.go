@@ -41,11 +41,7 @@ func rejoin(ctx context.Context, c *Client, lost *session) error {
 	for {
 		s, err := openSession(ctx, c.shared, plan)
 		if err == nil {
-			for d := range c.channels.Range {
-				if err := d.(*dataChannel).create(s); err != nil {
-					s.log.Warn("client: reopening a data channel failed", slog.Any("error", err))
-				}
-			}
+			s.reopenChannels()
 			c.current.Store(s)
 			c.counters.rejoins.Add(1)
 			c.events.put(&Rejoined{Participant: s.room.self.Participant})

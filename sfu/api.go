@@ -277,4 +277,5 @@ type AnswerSection struct {
 	RTXSSRC    uint32   // retransmission stream of the first of SSRCs by a=ssrc-group:FID; 0: none
 	Data       bool     // the section is for data channels …
 	Largest    int      // … whose messages may have so many bytes; 0: any
+	Reopens    bool     // a=sotto-sctp-reopen: the client opens a new SCTP association after a takeover
 }

@@ -16,6 +16,10 @@ const basePreference = 32768
 // hostPriority returns the priority of a host candidate of component 1 (RFC 8445 §5.1.2.1).
 func hostPriority(preference int) uint32 { return 126<<24 | uint32(preference)<<8 | 255 }
 
+// passivePriority returns the priority of a passive TCP candidate (RFC 6544 §4.2), which is below that
+// of every UDP candidate. The offset is added to its local preference.
+func passivePriority(offset int) uint32 { return uint32(90<<16+4<<13+8191+offset)<<8 | 255 }
+
 // candidates lists what clients are offered: public addresses first, then the machine's own, IPv6 before IPv4 (RFC 8421 §4), loopback
 // only if there is nothing else; behind them the same by TCP; above all of them the standbys (decision 3: a client keeps a pair of
 // higher priority alive without using it).
@@ -59,10 +63,9 @@ func candidates(cfg *Config, local netip.AddrPort) ([]transport.Candidate, error
 		if cfg.StreamPort == 0 {
 			break
 		}
-		// RFC 6544 §4.2: the type preference below that of UDP, and in the local one the direction: 4 stands for passive.
 		out = append(out, transport.Candidate{
 			Addr: netip.AddrPortFrom(a.Addr(), cfg.StreamPort), TCP: true, Foundation: fmt.Sprint(len(out) + 1),
-			Priority: uint32(90)<<24 | uint32(4<<13|(8191-i))<<8 | 255,
+			Priority: passivePriority(-i),
 		})
 	}
 	if len(own) == 0 {
@@ -75,6 +78,7 @@ func candidates(cfg *Config, local netip.AddrPort) ([]transport.Candidate, error
 type addressLookup struct {
 	at     atomic.Int64                            // time of the last refresh
 	public atomic.Pointer[func() []netip.AddrPort] // nil: Config.Public
+	relays relayTable
 }
 
 // FollowPublicAddresses makes a node offer what list returns instead of Config.Public. The node

@@ -85,10 +85,12 @@ type conference struct {
 }
 
 func newConference(n *Node, id string) *conference {
-	return &conference{
+	c := &conference{
 		node: n, id: id, endpoints: make(map[ParticipantID]*endpoint), publications: make(map[TrackID]*publication),
 		speakers: make(map[uint64]*endpoint), cast: newCast(n), data: n.data.Room(id), succession: succession{ranking: &ranking{}},
 	}
+	c.data.Watch(func() { n.notices.put(notice{dirty: c}) })
+	return c
 }
 
 // emit queues an event of the conference.
@@ -118,9 +120,6 @@ func (c *conference) shards(f func(s *shard, es []*endpoint, now int64) error) e
 func (c *conference) freeze() {
 	c.away = true
 	c.stopRecording(record.Moved)
-	for _, e := range c.endpoints {
-		e.closeData()
-	}
 	// What has arrived is not sent again by who published it, so it all goes out first: what is on its way between shards, and what
 	// waits for room on a receiver's link. Only a shard that has ended fails, and that one sends nothing.
 	_ = c.shards(func(_ *shard, es []*endpoint, _ int64) error {
@@ -143,6 +142,11 @@ func (c *conference) freeze() {
 		}
 		return nil
 	})
+	for _, e := range c.endpoints {
+		if e.data != nil {
+			e.data.Close() // it can still be exported
+		}
+	}
 }
 
 // publication is what a participant publishes: it is asked for, then offered, then answered, and then has a forward.Track.

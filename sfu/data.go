@@ -13,7 +13,7 @@ const DataBytes = data.MessageBytes
 
 // OpenData gives the endpoint data channels that it did not ask for when it joined: the next offer has a section for them, behind
 // all others. Who has some already keeps them. ErrNotFound: the node has none; ErrConflict: the endpoint's client offers itself, or came
-// by a hand-over, as data goes over the DTLS association, which is the other node's.
+// by a handover without data channels, which leaves its DTLS association behind.
 func (e *Endpoint) OpenData(ctx context.Context) error {
 	return e.do(ctx, func(e *endpoint) error {
 		switch {
@@ -70,9 +70,29 @@ func (e *endpoint) closeData() {
 	}
 }
 
-// loseData tells a participant whose data channels were on another node that they are gone: the association that they went over was
-// not handed over. The section is out of use from the next offer on.
-func (e *endpoint) loseData() {
+// resumeData continues the data channels of an endpoint whose session has been activated. It runs on
+// the shard's thread. If the state is unusable, announceDataMove reports them as lost.
+func (r *restoring) resumeData(e *endpoint) {
+	if len(r.state.DTLS) == 0 || e.sess.Sender() == nil || e.conf.node.cfg.NoData {
+		return
+	}
+	conn, interrupt, err := e.shard.dtls.Import(e.session, r.state.DTLS)
+	if err != nil {
+		return
+	}
+	r.standby.AdoptAssociation()
+	if e.data, err = e.conf.data.Resume(string(e.id), r.state.Circle, conn, interrupt, r.state.Data); err != nil {
+		_ = conn.Close()
+	}
+}
+
+// announceDataMove tells a participant that its data channels are being restarted, or else that they
+// are gone. In that case the next offer rejects their m-section.
+func (e *endpoint) announceDataMove() {
+	if e.data != nil {
+		e.conf.node.dataClosed(e.conf.id, data.Closed{Member: string(e.id), Reason: data.Moved, Restarted: true})
+		return
+	}
 	for _, s := range e.sections {
 		if s.data && !s.lost {
 			s.lost = true

@@ -70,8 +70,8 @@ func TestDataSectionStays(t *testing.T) {
 	}
 }
 
-// The association of data channels is not handed over: the participant is told, and the section is out of use in the next offer.
-// What else was offered stays as it was.
+// Without a DTLS association, data channels cannot move: the participant is told, and the next offer
+// rejects their m-section and leaves the others unchanged.
 func TestDataIsLostByHandover(t *testing.T) {
 	for _, outstanding := range []bool{false, true} {
 		f, g := pair(t)

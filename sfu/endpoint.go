@@ -261,7 +261,7 @@ type endpoint struct {
 	restored bool              // another node has told things that are not known here
 	moved    bool              // it began on another node, which has its DTLS association
 
-	data *data.Member // nil: it has not asked for data, or another node has brought it here
+	data *data.Member // nil: it has not asked for data, or lost it in a takeover
 
 	answers     bool // the client has offered; there are no offers of ours
 	number      int

@@ -12,6 +12,7 @@ import (
 
 	"github.com/sotto-edge/sotto/sfu/record"
 	"github.com/sotto-edge/sotto/sfu/transport"
+	"github.com/sotto-edge/sotto/sfu/transport/handshake"
 )
 
 // ErrState is the error of a Handover that this version cannot read.
@@ -87,8 +88,8 @@ const (
 // copies numbers the Copy exports of this process.
 var copies atomic.Uint64
 
-// Export serializes the conference for another node and emits EventExported. Endpoints whose transport
-// has failed are left out.
+// Export serializes the conference for another node and emits EventExported. Closed endpoints are left
+// out, and so are failed ones whose client makes the offers.
 func (c *Conference) Export(ctx context.Context, mode HandoverMode) (Handover, error) {
 	conf, err := c.node.enter(ctx, c.id, false)
 	if err != nil {
@@ -135,17 +136,17 @@ func emitChanged(c *conference) {
 // be renewed: make the next one when this one is acknowledged or given up. Evict a standby before
 // another node gets a Copy.
 func (c *Conference) Renew(ctx context.Context, h Handover) error {
-	return c.changeLease(ctx, &h, (*transport.Session).Renew)
+	return c.changeLease(ctx, &h, (*transport.Session).Renew, (*handshake.Pool).Renew)
 }
 
 // Release lifts the lease until the next Copy. Call it only when no node can take over any more.
 func (c *Conference) Release(ctx context.Context) error {
-	return c.changeLease(ctx, nil, (*transport.Session).Release)
+	return c.changeLease(ctx, nil, (*transport.Session).Release, (*handshake.Pool).Release)
 }
 
 // changeLease applies change to all sessions, provided that last, unless nil, is the last Copy. It does
 // not wait for the shards, which run it before any later Export.
-func (c *Conference) changeLease(ctx context.Context, last *Handover, change func(*transport.Session)) error {
+func (c *Conference) changeLease(ctx context.Context, last *Handover, change func(*transport.Session), changeDTLS func(*handshake.Pool, transport.SessionID)) error {
 	conf, err := c.node.enter(ctx, c.id, false)
 	if err != nil {
 		return err
@@ -160,6 +161,9 @@ func (c *Conference) changeLease(ctx context.Context, last *Handover, change fun
 	sessions := make([][]*transport.Session, len(c.node.shards))
 	for _, e := range conf.endpoints {
 		sessions[e.shard.index] = append(sessions[e.shard.index], e.sess)
+		if e.data != nil {
+			changeDTLS(e.shard.dtls, e.session)
+		}
 	}
 	for i, list := range sessions {
 		if len(list) > 0 {
@@ -224,7 +228,7 @@ func captureState(c *conference, mode HandoverMode) (*conferenceState, error) {
 	all := make([]captured, 0, len(c.endpoints))
 	err := c.shards(func(_ *shard, es []*endpoint, now int64) error {
 		for _, e := range es {
-			if e.sess.State() >= StateFailed {
+			if state := e.sess.State(); state > StateFailed || state == StateFailed && e.answers {
 				continue
 			}
 			x := captured{e: e, ice: transport.AppendICECheckpoint(make([]byte, 0, 256), e.sess)}
@@ -280,6 +284,9 @@ func captureControl(e *endpoint, es *endpointState) {
 	es.Answers, es.Number, es.Offered, es.Outstanding, es.Dirty, es.Restart = e.answers, e.number, e.offered, e.outstanding, e.dirty, e.restart
 	es.Certificate, es.Ufrag, es.Pwd = e.fingerprint, e.remote.Ufrag, e.remote.Pwd
 	es.Client = Fingerprint{Algorithm: e.remote.Fingerprint.Algorithm(), Value: e.remote.Fingerprint.Value()}
+	if e.data != nil {
+		es.DTLS, es.Data = e.shard.dtls.Export(e.session), e.data.Export()
+	}
 
 	es.Wants = make([]int, 0, len(e.wants[Audio])+len(e.wants[Video]))
 	for _, wants := range e.wants {

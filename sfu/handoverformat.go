@@ -26,8 +26,11 @@ import (
 // of the sessions, and a flag that says whether the media state follows. Everything before the flag is
 // free of SRTP keys and of values that change with time or packets.
 const (
-	handoverVersion = 12
-	oldestHandover  = 11
+	handoverVersion = 13
+	// versionWithoutData is written for a conference without data channels, so that a node of the
+	// previous release can be its standby.
+	versionWithoutData = 12
+	oldestHandover     = 11
 )
 
 // conferenceState is what a Handover contains.
@@ -78,14 +81,22 @@ type endpointState struct {
 	Ranking     int         // index in Rankings
 	Certificate Fingerprint // the server's, as it was offered
 	Transport   []byte      // with SRTP keys
-	Ufrag, Pwd  string      // the client's
-	Client      Fingerprint
 	Peer        forward.PeerState
 	Own         []publicationState
 	Sections    []sectionState
 	Wants       []int
 	Views       []viewState // pinned ones first, in their order
 	Videos      int
+	DTLS        []byte // the record layer, with its keys; empty without data channels
+	Data        []byte // the open data channels
+
+	clientCredentials
+}
+
+// clientCredentials are the ICE credentials and the fingerprint of the client's answer.
+type clientCredentials struct {
+	Ufrag, Pwd string
+	Client     Fingerprint
 }
 
 type viewState struct {
@@ -127,10 +138,11 @@ func (s *conferenceState) indexRanking(r *ranking) int {
 	return len(s.Rankings) - 1
 }
 
-// wipe overwrites the SRTP keys.
+// wipe overwrites the keys.
 func (s *conferenceState) wipe() {
 	for i := range s.Endpoints {
 		clear(s.Endpoints[i].Transport)
+		clear(s.Endpoints[i].DTLS)
 	}
 }
 
@@ -169,7 +181,7 @@ func icePrefix(b []byte) []byte {
 	plain.Int(r, &version)
 	r.UseVarints()
 	plain.Text(r, &id)
-	if r.Blob(&sessions); r.Err() != nil || version != handoverVersion {
+	if r.Blob(&sessions); r.Err() != nil || version < versionWithoutData || version > handoverVersion {
 		return nil
 	}
 	return b[:len(b)-len(r.Bytes())]
@@ -177,7 +189,12 @@ func icePrefix(b []byte) []byte {
 
 // code describes the format and returns its version.
 func (s *conferenceState) code(c *plain.Coder) int {
-	version := handoverVersion
+	version := versionWithoutData
+	for i := range s.Endpoints {
+		if len(s.Endpoints[i].DTLS) > 0 {
+			version = handoverVersion
+		}
+	}
 	if plain.Int(c, &version); version < oldestHandover || version > handoverVersion {
 		c.Fail()
 		return version
@@ -323,6 +340,10 @@ func (s *conferenceState) codeEndpoint(c *plain.Coder, e *endpointState) {
 	if !c.Before(12) {
 		plain.Int(c, &e.Stage)
 		plain.Int(c, &e.Ranking)
+	}
+	if !c.Before(13) {
+		c.Blob(&e.DTLS)
+		c.Blob(&e.Data)
 	}
 }
 

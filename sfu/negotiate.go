@@ -100,6 +100,7 @@ func (e *endpoint) answer(number int, a Answer) error {
 		if sec.data {
 			if as.Data && !as.Rejected && e.data != nil {
 				e.data.SetTakes(as.Largest)
+				e.data.SetReopens(as.Reopens)
 			}
 			continue
 		}

@@ -54,14 +54,18 @@ func (r *ranking) candidates(n *Node) []Candidate {
 			if !slices.ContainsFunc(out, func(c Candidate) bool { return c.Addr == a && !c.TCP }) {
 				out = append(out, Candidate{Addr: a, Priority: hostPriority(basePreference + rank*rankStep - i), Foundation: strconv.Itoa(1000*rank + i)})
 			}
+			if n.cfg.StreamPort != n.LocalAddr().Port() { // other nodes are taken to be configured alike
+				a = netip.AddrPortFrom(a.Addr(), n.cfg.StreamPort)
+			}
+			if a.Port() != 0 && !slices.ContainsFunc(out, func(c Candidate) bool { return c.Addr == a && c.TCP }) {
+				out = append(out, Candidate{Addr: a, TCP: true, Priority: passivePriority(rank*rankStep - i), Foundation: strconv.Itoa(1000*rank + 500 + i)})
+			}
 		}
 	}
 	if r.Own == nil {
 		out = slices.Clone(n.Candidates())
 		for i := range out {
-			if !out[i].TCP {
-				out[i].Priority += uint32(r.Rank*rankStep) << 8
-			}
+			out[i].Priority += uint32(r.Rank*rankStep) << 8
 		}
 	}
 	add(r.Rank, r.Own)

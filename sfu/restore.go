@@ -18,8 +18,8 @@ type takeover struct {
 	order []*endpoint // as in state
 
 	tracks     map[*publication]*forward.TrackState
-	sameSocket bool         // this process has inherited the media port of the frozen owner
-	relays     []netip.Addr // addresses of the previous owner, whose TURN allocations end with it
+	sameSocket bool                // this process has inherited the media port of the frozen owner
+	relay      transport.LostRelay // addresses of the previous owner, whose TURN allocations end with it
 }
 
 // restoring is an endpoint during a takeover.
@@ -37,11 +37,7 @@ func (t *takeover) run(sessions map[transport.SessionID]*standbySession) error {
 	c, st := t.conf, t.state
 	own := ownAddresses(c.node)
 	t.sameSocket = st.Lease == 0 && sameAddresses(own, st.Origin)
-	for _, a := range st.Origin {
-		if !slices.ContainsFunc(own, func(o netip.AddrPort) bool { return o.Addr() == a.Addr() }) {
-			t.relays = append(t.relays, a.Addr())
-		}
-	}
+	t.relay = c.node.lookup.relays.findRelay(st.Origin, own)
 	t.of, t.tracks = make(map[*endpoint]*restoring), make(map[*publication]*forward.TrackState)
 	c.speakerN = st.SpeakerN
 	for i := range st.Endpoints {
@@ -215,8 +211,13 @@ func (t *takeover) restoreLegs(_ *shard, es []*endpoint, now int64) error {
 func (t *takeover) activateSessions(_ *shard, es []*endpoint, now int64) error {
 	for _, e := range es {
 		r := t.of[e]
-		r.follows = r.standby.Activate(t.sameSocket, now) && !slices.Contains(t.relays, r.standby.Client().Addr())
+		if e.state == StateFailed {
+			r.standby.Fail()
+		}
+		t.relay.Avoid(e.sess, now)
+		r.follows = r.standby.Activate(t.sameSocket, now) && !slices.Contains(t.relay, r.standby.Client().Addr())
 		r.failed = e.sess.State() >= StateFailed
+		r.resumeData(e)
 	}
 	return nil
 }
@@ -282,7 +283,7 @@ func (t *takeover) announce(own []netip.AddrPort) {
 		if !r.follows && !e.answers {
 			e.restart, e.dirty = true, true
 		}
-		e.loseData()
+		e.announceDataMove()
 		e.offer()
 	}
 	if st.Recording.ID != "" {

@@ -75,6 +75,7 @@ func (s *shard) open(cands []transport.Candidate, cert tls.Certificate) error {
 		Node: cfg.NodeID, Secret: cfg.Secret, Candidates: cands, Pool: s.pool, Rand: rand.Reader, Watcher: s,
 		MaxSessions: math.MaxInt, // the node enforces its limits
 		Neighbours:  &neighbours{shard: s, known: newRows()},
+		Relays:      &s.node.lookup.relays,
 	}
 	var out transport.Output = s.sock
 	if s.node.carried != nil {

@@ -201,8 +201,9 @@ func (s *Standby) lock() bool {
 	return true
 }
 
-// Unreached returns the participants who are connected to the owner over UDP and have no validated pair
-// with this node, sorted. A pair takes a round trip to validate after the Update that announces it.
+// Unreached returns the connected participants who have no validated pair with this node, or only one
+// through the owner's TURN server, sorted. A pair takes a round trip to validate after the Update that
+// announces it.
 func (s *Standby) Unreached() []ParticipantID {
 	if !s.lock() {
 		return nil
@@ -212,11 +213,15 @@ func (s *Standby) Unreached() []ParticipantID {
 	for _, ss := range s.sessions {
 		on[ss.shard] = append(on[ss.shard], ss)
 	}
+	var ownerRelay transport.LostRelay
+	if s.state != nil {
+		ownerRelay = s.node.lookup.relays.findRelay(s.state.Origin, ownAddresses(s.node))
+	}
 	var out []ParticipantID
 	for sh, list := range on {
 		sh.finish(func(now int64) {
 			for _, ss := range list {
-				if ss.ice.Unreached(now) {
+				if ss.ice.Unreached(now) || ownerRelay.Isolates(ss.ice, now) {
 					out = append(out, ss.participant)
 				}
 			}
@@ -239,11 +244,10 @@ func (s *Standby) Close(context.Context) error {
 // each client keeps with this node; a Freeze from a process whose media port this one has inherited
 // continues on the selected pairs instead. Then it emits:
 //   - EventSlots for every endpoint, and EventDemand for every simulcast track;
-//   - an ICE restart for clients that cannot follow: those on ICE-TCP, on the previous owner's TURN
-//     server, or without a validated pair of higher priority;
+//   - an ICE restart for clients that cannot follow: those without a validated pair that they
+//     would select and that avoids the previous owner's TURN server;
 //   - StateFailed, as soon as the client is heard, for sessions whose DTLS handshake was not complete;
-//   - EventData with data.Moved and an offer for endpoints with data channels, which end with their
-//     DTLS association;
+//   - EventData with data.Moved for endpoints with data channels, whose SCTP association is restarted;
 //   - EventRecording if the conference was being recorded: a new recording, or the end of the old one.
 //
 // There is no lease until the first Copy. An ICE-only standby is refused with ErrConflict and stays.

@@ -145,7 +145,7 @@ func TestHandoverOfAnotherVersion(t *testing.T) {
 	f, g := pair(t)
 	f.join("a", mic)
 	b := f.export(sfu.Copy).Expose()
-	for _, version := range []byte{10, b[7] + 1} {
+	for _, version := range []byte{10, 14} {
 		b[7] = version
 		if _, err := g.node.Import(g.ctx, sfu.NewHandover(b)); !errors.Is(err, sfu.ErrState) || !strings.Contains(err.Error(), fmt.Sprint("version ", version)) {
 			t.Errorf("version %d: %v", version, err)
@@ -429,5 +429,26 @@ func TestRecordingContinues(t *testing.T) {
 		if m.Continues == nil || m.Continues.ID != old.ID || m.Continues.GapSeconds <= 0 || m.By != "ann" || len(m.Tracks) != 1 {
 			t.Errorf("new: %+v, continues %+v", m, m.Continues)
 		}
+	}
+}
+
+// A participant stays in the conference through every move, although its media has never connected.
+func TestFailedEndpointMoves(t *testing.T) {
+	f, g := pair(t)
+	o := f.join("late", mic).answer(1)
+	f.handOver(g)
+	conn, _ := openSocket(t)
+	must.Get(conn.WriteToUDPAddrPort(check(o.ICE, "clnt"), g.node.LocalAddr()))(t)
+	g.until("the failure", func(e sfu.Event) bool { return e.State == sfu.StateFailed })
+	for range 2 {
+		next := start(t, inCluster(t))
+		e := g.handOver(next)["late"]
+		if e == nil {
+			t.Fatal("the participant was dropped")
+		}
+		if err := e.Restart(next.ctx); !errors.Is(err, sfu.ErrClosed) {
+			t.Errorf("ICE restart of a failed transport: %v", err)
+		}
+		g = next
 	}
 }

@@ -69,9 +69,9 @@ func (m *mediaSession) muteData(ctx context.Context, muted bool) *wire.Error {
 
 // dataClosed tells the client that the media side has closed a channel. The room's lock is held.
 func (m *mediaSession) dataClosed(c *sfu.DataClosed) {
-	e := &wire.DataClosed{Label: c.Label, From: c.From, Reason: wire.DataReason(c.Reason)}
+	e := &wire.DataClosed{Label: c.Label, From: c.From, Reason: wire.DataReason(c.Reason), Restarted: c.Restarted}
 	m.session.sendEvent(e)
-	if e.Reason == wire.DataMoved && m.data != "" {
+	if e.Reason == wire.DataMoved && !e.Restarted && m.data != "" {
 		m.data = ""
 		m.session.report(&wire.Updated{Participant: m.session.describe()})
 	}

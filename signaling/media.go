@@ -81,6 +81,7 @@ func (r *room) handleEvent(e sfu.Event) {
 }
 
 func (r *room) offered(p sfu.ParticipantID, o *sfu.Offer, e *wire.Offer) {
+	e.ICEServers = chooseOfferServers(o, r, p)
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	sess := r.members[p]

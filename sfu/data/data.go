@@ -91,7 +91,7 @@ const (
 	TooMany Reason = "too-many"  // the member has as many channels as it may have
 	Refused Reason = "refused"   // its label or protocol is too long, or no text
 	TooBig  Reason = "too-large" // a message on it was larger than it may be
-	Moved   Reason = "moved"     // another node has the conference now: all channels are closed
+	Moved   Reason = "moved"     // another node has the conference now; it affects all channels
 )
 
 // Closed says that a channel was closed by the server.
@@ -100,6 +100,8 @@ type Closed struct {
 	From   string // whose messages it carried; the member itself for a channel of its own
 	Label  string
 	Reason Reason
+	// Restarted qualifies Moved: the channels continue, but messages may have been lost.
+	Restarted bool
 }
 
 // Stats count, but for the first two, from the start.
@@ -158,8 +160,9 @@ func (h *Hub) Stats() Stats {
 
 // Room is the data of one conference.
 type Room struct {
-	hub *Hub
-	id  string
+	hub     *Hub
+	id      string
+	changed func() // nil without Watch
 
 	mu      sync.Mutex
 	members map[*Member]struct{} // with an association
@@ -181,8 +184,10 @@ func (r *Room) Join(id string, conn net.Conn) *Member {
 func (r *Room) add(m *Member) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.members[m] = struct{}{}
-	r.hub.counters.members.Add(1)
+	if _, ok := r.members[m]; !ok {
+		r.members[m] = struct{}{}
+		r.hub.counters.members.Add(1)
+	}
 }
 
 func (r *Room) remove(m *Member) {

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"io"
 	"net"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -46,6 +47,7 @@ type Member struct {
 	streams  []uint16      // free again
 	next     uint16        // not used yet
 	roomier  chan struct{} // closed when there is more room
+	table    channelTable
 }
 
 func newMember(r *Room, id string, conn net.Conn) *Member {
@@ -56,6 +58,7 @@ func newMember(r *Room, id string, conn net.Conn) *Member {
 		bytes:    rate.NewLimiter(rate.Limit(cfg.BytesPerSecond), max(cfg.BytesPerSecond, cfg.MessageBytes)),
 		next:     1, // the DTLS server's streams are odd (RFC 8832 §6)
 		roomier:  make(chan struct{}),
+		table:    channelTable{streams: make(map[uint16]*incoming)},
 	}
 	m.takes.Store(defaultTakes)
 	m.ctx, m.cancel = context.WithCancel(context.Background())
@@ -109,13 +112,32 @@ func (m *Member) Close() {
 	_ = m.conn.Close()
 }
 
-// run is the life of the association.
-func (m *Member) run() {
-	defer m.Close()
-	a, err := sctp.ServerWithOptions(
+// associate waits for the client's SCTP handshake, or starts one for a resumed member.
+func (m *Member) associate() (*sctp.Association, error) {
+	var asServer []sctp.ServerOption
+	var asClient []sctp.ClientOption
+	for _, o := range []sctp.AssociationOption{
 		sctp.WithNetConn(m.conn), sctp.WithMTU(mtu), sctp.WithMaxReceiveBufferSize(receiveBuffer),
 		sctp.WithMaxMessageSize(uint32(m.hub.cfg.MessageBytes)), sctp.WithLoggerFactory(pionlog.Logger{}),
-	)
+	} {
+		asServer, asClient = append(asServer, o), append(asClient, o)
+	}
+	restart, resumed := m.conn.(*restartConn)
+	if !resumed {
+		return sctp.ServerWithOptions(asServer...)
+	}
+	a, err := restart.connect(asClient)
+	if err != nil && m.ctx.Err() == nil {
+		m.told(Closed{Member: m.id, Reason: Moved})
+	}
+	return a, err
+}
+
+// run serves the association until it ends.
+func (m *Member) run() {
+	defer m.Close()
+	defer m.room.remove(m)
+	a, err := m.associate()
 	if err != nil {
 		return
 	}
@@ -124,12 +146,15 @@ func (m *Member) run() {
 	m.assoc = a
 	m.mu.Unlock()
 	m.room.add(m)
-	defer m.room.remove(m)
+	inherited := m.table.reattach(m, a)
 	m.hub.work.Go(m.write)
 	for unheard := 0; unheard <= maxUnheard; {
 		s, err := a.AcceptStream()
 		if err != nil {
 			return
+		}
+		if slices.Contains(inherited, s) {
+			continue
 		}
 		// In the order in which channels come, not in that of their goroutines.
 		place := &m.incoming
@@ -188,6 +213,13 @@ func (m *Member) serve(s *sctp.Stream, full bool) {
 		m.told(Closed{Member: m.id, From: m.id, Label: strings.ToValidUTF8(c.label[:min(len(c.label), maxLabel)], "?"), Reason: reason})
 		return
 	}
+	c.forward(s.StreamIdentifier(), dc)
+}
+
+// forward passes the messages of the channel to the other members until it ends.
+func (c *incoming) forward(stream uint16, dc datachannel.Reader) {
+	m := c.from
+	defer m.table.record(m, stream, c)()
 	m.hub.counters.channels.Add(1)
 	defer m.hub.counters.channels.Add(-1)
 	defer m.gone(c)

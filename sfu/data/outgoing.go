@@ -251,6 +251,7 @@ func (m *Member) fail(o *outgoing) {
 // watch reads a channel to the client: what comes are acknowledgements (RFC 8832 §5.2) and the end. Messages come on channels that the
 // client has opened, and nowhere else.
 func (m *Member) watch(o *outgoing) {
+	remove := m.table.record(m, o.stream, nil)
 	b := make([]byte, 64)
 	for {
 		if _, _, err := o.dc.ReadDataChannel(b); err != nil {
@@ -258,6 +259,7 @@ func (m *Member) watch(o *outgoing) {
 		}
 	}
 	_ = o.dc.Close()
+	remove()
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.drop(o)

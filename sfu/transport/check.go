@@ -47,7 +47,9 @@ func (s *Session) nominate(i int, now, wait int64) {
 	if n := s.nominating; n >= 0 && n != i {
 		s.paths[n].tx = transaction{}
 	}
-	s.nomination++
+	if s.paths[i].needsNomination(s) {
+		s.nomination++
+	}
 	s.nominating = i
 	s.begin(i, txNominate, wait, now)
 	if s.paths[i].tx.kind == txNone {
@@ -84,13 +86,16 @@ func (s *Session) transmit(p *path, g *generation, now int64) {
 	} else {
 		b.ICEControlling(tieBreaker)
 	}
-	if t.kind == txNominate {
+	if t.kind == txNominate && t.value != 0 {
 		b.UseCandidate()
 		b.Nomination(t.value)
 		m.counters.Nominations++
 	}
 	m.commit(b.End(g.remoteKey, true), p.addr)
 	m.counters.Checks++
+	if t.kind == txNominate && t.value == 0 { // see needsNomination
+		m.out.Commit(copy(m.reserve(len(switchMarker)), switchMarker), p.addr)
+	}
 
 	p.sent = now
 	t.tries++

@@ -98,7 +98,11 @@ func appendCredentials(b []byte, s *Session, nomination uint32, silence int64) [
 	s.reported = false
 	b = append(b, checkpointVersion)
 	b = binary.BigEndian.AppendUint64(b, uint64(s.id))
-	b = append(b, byte(s.state), s.role.flags())
+	state := s.state
+	if state == StateFailed { // it has no keys and no paths, like a new session
+		state = StateConnecting
+	}
+	b = append(b, byte(state), s.role.flags())
 	b = binary.BigEndian.AppendUint32(b, nomination)
 	b = appendAge(b, silence, 0)
 	b = append(b, byte(s.fingerprint.hash))

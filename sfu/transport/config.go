@@ -46,6 +46,8 @@ type Config struct {
 	Neighbours Neighbours
 	// Relay takes what is TURN on this port; nil means that there is none.
 	Relay Relay
+	// Relays recognizes the TURN allocations of a cluster; it may be nil.
+	Relays RelayLocator
 	// Watcher is told when a session needs a new checkpoint; it may be nil.
 	Watcher Watcher
 	// Rand is the source of passwords, transaction ids and jitter; nil means

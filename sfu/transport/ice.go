@@ -75,6 +75,8 @@ func (m *Mux) request(d *udp.Datagram, msg *stun.Message, now int64) {
 	case s.keyless:
 		s.fail(now)
 		return
+	case s.udpOnly && d.Path.Way == udp.Stream:
+		return
 	case s.silent:
 		recordCheck(s, d.Path, g, msg, now)
 		return
@@ -98,8 +100,7 @@ func (m *Mux) request(d *udp.Datagram, msg *stun.Message, now int64) {
 	m.commit(b.End(g.localKey, true), d.Path)
 
 	p := &s.paths[i]
-	p.remote, _ = msg.Priority()
-	p.priority = pairPriority(m.localPriority(d.Path), p.remote)
+	p.rankByCheck(m, msg)
 	p.heard, s.heard = now, now
 	if s.role.yielded { // of a controlled agent it has no meaning and is ignored
 		p.named = p.named || msg.UseCandidate()

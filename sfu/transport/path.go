@@ -33,6 +33,9 @@ type path struct {
 	rtt      int64 // of the last answered check that was sent once; 0 unknown
 	credit   int64 // bytes of SRTP received, less the RTCP sent without consent
 
+	relayed     bool // through a TURN server of the cluster
+	followsData bool // relayed, and the client is libwebrtc
+
 	tx transaction
 }
 
@@ -147,7 +150,8 @@ func (s *Session) takePath(a udp.Path, generation uint8, now int64) int {
 			}
 		case p.generation == generation && p.adopt(a):
 			return i
-		case i != s.selected && i != s.nominating && p.heard <= now-pathQuiet &&
+		case i != s.selected && i != s.nominating &&
+			(p.heard <= now-pathQuiet || generation == s.current.number && p.generation != generation) &&
 			(oldest < 0 || p.heard < s.paths[oldest].heard):
 			oldest = i
 		}

@@ -61,7 +61,7 @@ func (s *Session) choose(now int64) {
 	}
 	cur := s.selected
 	if cur < 0 || s.paths[cur].generation != s.current.number || s.role.unconfirmed {
-		if best := s.bestPath(-1, now); best >= 0 {
+		if best := s.bestPath(-1, now); best >= 0 && now >= s.paths[best].findNominationTime(s) {
 			s.nominate(best, now, firstRetry)
 		}
 		return
@@ -76,7 +76,7 @@ func (s *Session) choose(now int64) {
 		// The other one is proven, so media need not wait for the answer.
 		s.selectPath(best, now)
 		s.nominate(best, now, firstRetry)
-	case q.priority > p.priority && now-s.selectedAt < improveWithin:
+	case q.priority > p.priority && now-s.selectedAt < improveWithin && q.canReplace(p, s):
 		s.nominate(best, now, firstRetry)
 	case s.suspect(p, q, now) && p.tx.kind == txNone:
 		s.begin(cur, txCheck, firstRetry, now)
@@ -185,6 +185,9 @@ func (s *Session) choiceDue(now int64) int64 {
 	}
 	if _, at := findUnansweredPath(s, now); at > now {
 		due = min(due, at)
+	}
+	if best := s.bestPath(-1, now); best >= 0 && s.paths[best].findNominationTime(s) > now {
+		due = min(due, s.paths[best].findNominationTime(s))
 	}
 	if needsClientHello(s) {
 		due = min(due, now+connectRetry)

@@ -288,8 +288,9 @@ func (s *Session) Activate(now int64) error {
 	}
 	s.heard = now
 	s.connectBy = now + s.mux.cfg.ConnectTimeout // the client may have got its keys after the checkpoint, or be nowhere
-	// The primary may have nominated again since it wrote the checkpoint.
-	s.nomination += nominationJump
+	if s.nomination != 0 {                       // the primary may have nominated again since it wrote the checkpoint
+		s.nomination += nominationJump
+	}
 	i := s.takeoverPath(now)
 	if i < 0 {
 		s.settle(now)

@@ -12,6 +12,7 @@ type replication struct {
 	inherited int  // the owner's selected path, on a standby; -1 for none
 	silent    bool // a standby that records checks without answering them
 	keyless   bool // taken over without SRTP keys: it fails as soon as the client is heard
+	udpOnly   bool // a standby whose client reaches the owner over UDP: it keeps no TCP connection
 	reported  bool // the Watcher has been told since the last checkpoint
 }
 
@@ -77,6 +78,7 @@ func (b *Standby) noteOwner(n *Session) {
 		b.owner.addr, b.owner.generation, b.owner.priority = p.addr, p.generation, p.remote
 	}
 	b.s.silent = !b.owner.connected || n.role.yielded
+	b.s.udpOnly = b.owner.addr.Remote.IsValid() && b.owner.generation == n.current.number
 }
 
 // Session returns the session, which is closed to end the standby.
@@ -101,6 +103,11 @@ func (b *Standby) Load(c Checkpoint, skip uint64, now int64) error {
 		return err
 	}
 	b.noteOwner(n)
+	for i := range s.paths {
+		if s.udpOnly && s.paths[i].addr.Way == udp.Stream {
+			s.dropPath(i)
+		}
+	}
 	applyUpdate(s, n, now)
 	return nil
 }
@@ -147,12 +154,15 @@ func (b *Standby) Client() netip.AddrPort { return b.owner.addr.Remote }
 // previous owner's. It fails as soon as its client is known to be there, so that the client rejoins.
 func (b *Standby) Activate(sameSocket bool, now int64) (follows bool) {
 	s := b.s
-	s.mux.now, s.silent = now, false
+	s.mux.now, s.silent, s.udpOnly = now, false, false
 	if s.mode != modeStandby || s.over() {
 		return false
 	}
 	if s.send == nil {
-		s.mode, s.keyless, s.connectBy = modeActive, true, now+s.mux.cfg.ConnectTimeout
+		s.mode, s.keyless = modeActive, true
+		if !s.fingerprint.IsZero() { // otherwise the timeout starts with the answer
+			s.connectBy = now + s.mux.cfg.ConnectTimeout
+		}
 		for i := range s.paths {
 			if s.paths[i].used {
 				s.fail(now)
@@ -164,17 +174,40 @@ func (b *Standby) Activate(sameSocket bool, now int64) (follows bool) {
 	if sameSocket && b.resume(now) {
 		return true
 	}
-	// Firefox selects the nominated pair of the highest priority, whatever the nomination value, so it
-	// does not move to a local address that it prefers less.
 	best := s.bestPath(-1, now)
-	follows = best >= 0 && b.owner.addr.Remote.IsValid() &&
-		(s.paths[best].remote == 0 || localPreference(s.paths[best].remote) >= localPreference(b.owner.priority))
+	follows = best >= 0 && b.expectsMoveTo(&s.paths[best])
 	_ = s.Activate(now) // without a path it waits for the client's next check
 	for i := range s.paths {
 		s.trigger(i, now)
 	}
 	s.settle(now)
 	return follows
+}
+
+// expectsMoveTo reports whether the client will move from the owner's path to p.
+func (b *Standby) expectsMoveTo(p *path) bool {
+	switch {
+	case p.relayed && p.priority == 0: // through a LostRelay
+		return false
+	case !p.needsNomination(b.s):
+		return true
+	case p.relayed:
+		return p.addr.Remote == b.owner.addr.Remote
+	case !b.owner.addr.Remote.IsValid():
+		return p.addr.Way == udp.Stream
+	}
+	// Firefox selects the nominated pair of the highest priority, whatever the nomination value, so it
+	// does not move to a local address that it prefers less.
+	return p.remote == 0 || localPreference(p.remote) >= localPreference(b.owner.priority)
+}
+
+// AdoptAssociation says that the Handshaker has imported the session's DTLS association.
+func (b *Standby) AdoptAssociation() { b.s.handshake = handshakeDone }
+
+// Fail takes over a session that had failed on the owner. The handler is not told.
+func (b *Standby) Fail() {
+	b.s.mode = modeActive
+	b.s.end(StateFailed)
 }
 
 // localPreference extracts the local preference from the PRIORITY of a check (RFC 8445 §5.1.2.1). The
@@ -216,7 +249,7 @@ func recordCheck(s *Session, a udp.Path, g *generation, msg *stun.Message, now i
 		return
 	}
 	p := &s.paths[i]
-	p.remote, _ = msg.Priority()
-	p.priority, p.heard = pairPriority(s.mux.localPriority(a), p.remote), now
+	p.rankByCheck(s.mux, msg)
+	p.heard = now
 	s.settle(now)
 }

@@ -145,3 +145,17 @@ func TestWatcher(t *testing.T) {
 		t.Errorf("changes at packets %v", at)
 	}
 }
+
+// The connect timeout starts with the client's answer, also after a takeover.
+func TestUnansweredSessionOutlastsTakeover(t *testing.T) {
+	w := newWorld(t)
+	s, err := w.node(1).mux.Open(1, w.now)
+	if err != nil {
+		t.Fatal(err)
+	}
+	b := newStandby(t, w.node(2), s)
+	takeOver(t, w, b, s, 0, false)
+	if w.run(time.Minute); b.Session().State() != transport.StateConnecting {
+		t.Errorf("state %v", b.Session().State())
+	}
+}

@@ -332,6 +332,8 @@ func (p *parser) attribute(s *section, name, value string) error {
 		}
 		s.Largest = int(min(n, 1<<30))
 		s.sized = true
+	case "sotto-sctp-reopen":
+		s.Reopens = true
 	case "bundle-only":
 		if !p.offer {
 			return p.errorf("bundle-only in an answer")

@@ -8,6 +8,8 @@ type Offer struct {
 	SDP string `json:"sdp"`
 	// The purpose of each m-section, in SDP order.
 	Sections []OfferSection `json:"sections"`
+	// In a cluster, with new ICE credentials: the servers to set before the offer is applied.
+	ICEServers []ICEServer `json:"iceServers,omitempty"`
 }
 
 // OfferSection describes the purpose of one m-section.
@@ -71,6 +73,9 @@ type DataClosed struct {
 	// this field then names the receiver.
 	From   string     `json:"from"`
 	Reason DataReason `json:"reason"`
+	// With the reason moved: the channels continue on a restarted SCTP association, and messages may
+	// have been lost.
+	Restarted bool `json:"restarted,omitempty"`
 }
 
 // Media reports the state of the client's media transport, as seen by the server.
@@ -330,7 +335,7 @@ const (
 	DataTooMany  DataReason = "too-many"  // the client has reached its channel limit
 	DataRefused  DataReason = "refused"   // the label or protocol is too long or is not valid text
 	DataTooLarge DataReason = "too-large" // a message exceeded the size limit
-	DataMoved    DataReason = "moved"     // the meeting moved to another server; join again for new channels
+	DataMoved    DataReason = "moved"     // the meeting moved to another server
 )
 
 // Values returns the known reasons.

@@ -19,6 +19,9 @@ const Version = 1
 // Subprotocol is the WebSocket subprotocol of this protocol (RFC 6455 §1.9).
 const Subprotocol = "sotto.v1"
 
+// KeepaliveSubprotocol, offered in addition to Subprotocol, asks a cluster node for keepalive frames.
+const KeepaliveSubprotocol = "sotto.keepalive"
+
 // Fixed limits of protocol version 1. Limits has those that depend on the server.
 const (
 	MaxFrameBytes   = 64 << 10 // one frame from a client; an SDP answer is the largest

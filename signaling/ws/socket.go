@@ -29,6 +29,8 @@ type socket struct {
 	remote  string
 	cluster Cluster // nil once the connection is known to be served on this node
 
+	wantsKeepalives bool // and they have not started
+
 	// Not the request's context: the handshake has taken the connection over, and package signaling decides when it ends.
 	ctx    context.Context
 	cancel context.CancelFunc
@@ -81,6 +83,7 @@ func (s *socket) read() (route Route, first []byte) {
 		}
 		s.busy.Store(true)
 		if s.cluster != nil {
+			s.startKeepalives()
 			if route, err = s.route(frame); err != nil || route.Upstream != nil {
 				return route, frame
 			}

@@ -18,6 +18,7 @@ import (
 	"net/http"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/coder/websocket"
@@ -56,8 +57,9 @@ type Handler struct {
 	log *slog.Logger
 	mux *http.ServeMux
 
-	watched watched
-	guesses *guesses
+	watched    watched
+	guesses    *guesses
+	keepalives atomic.Int64 // connections that get keepalive frames
 }
 
 // New returns the WebSocket frontend of a Service. Its handlers have returned once the Service is
@@ -146,6 +148,7 @@ func (h *Handler) accept(ctx context.Context, w http.ResponseWriter, r *http.Req
 	conn.SetReadLimit(readLimit)
 	// A goroutine of its own, so that the request, its buffers and the stack that has grown with it are let go.
 	s := &socket{h: h, conn: conn, out: own.bundle, link: link, cluster: cluster, remote: r.RemoteAddr}
+	s.wantsKeepalives = offers(r, wire.KeepaliveSubprotocol)
 	s.ctx, s.cancel = context.WithCancel(ctx)
 	go s.serve()
 }

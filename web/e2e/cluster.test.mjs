@@ -6,12 +6,12 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { connect } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { createInterface } from 'node:readline'
 import { after, before, test } from 'node:test'
 import { setTimeout as pause } from 'node:timers/promises'
 import { officerFlags, runKms } from './approval.mjs'
 import { chromium, firefox, link, root, sameSecurityCode, until } from './lab.mjs'
 import { Device } from './messaging.mjs'
+import { buildRig, startRig } from './rig.mjs'
 import { awaitSegment, fillStreamDialog, listConnectors, listenRtmp, toggleStream } from './streaming.mjs'
 import { unless } from './suites.mjs'
 import { describeVideo, downloadVideo, openNewestRecording, setRecording, startMeetingSignedIn } from './video.mjs'
@@ -24,9 +24,7 @@ const timeout = 300_000
 let cr
 let ff
 
-before(async () => {
-  execFileSync('go', ['build', '-o', rigBinary, './internal/tests/clustertest/rig'], { cwd: root })
-}, { timeout })
+before(() => buildRig(rigBinary), { timeout })
 
 after(() => rmSync(scratch, { recursive: true }))
 
@@ -63,23 +61,7 @@ http {
  * to internal/tests/clustertest/rig. With `services`, the nodes run a KMS, and with `pair` there are two; only Chromium starts then.
  */
 async function startCluster(t, config = '', { services = false, pair = false, onlyChromium = services || pair } = {}) {
-  const rig = spawn(rigBinary, [process.env.SOTTO_BIN ?? join(root, 'bin/sotto'), config, String(services)], {
-    env: { ...process.env, SOTTO_BENCH_NAMESPACE: '1', RIG_PAIR: String(pair) }, stdio: ['pipe', 'pipe', 'inherit'], // run.mjs has set up the namespace
-  })
-  const exited = once(rig, 'exit')
-  const lines = createInterface({ input: rig.stdout })[Symbol.asyncIterator]()
-  const read = async () => {
-    const { value, done } = await lines.next()
-    assert.ok(!done, 'the rig has exited')
-    const { result, error } = JSON.parse(value)
-    assert.ok(!error, error)
-    return result
-  }
-  const cluster = await read()
-  cluster.call = (op, fields) => {
-    rig.stdin.write(`${JSON.stringify({ op, ...fields })}\n`)
-    return read()
-  }
+  const cluster = await startRig(rigBinary, config, { services, env: { RIG_PAIR: String(pair) } })
   writeFileSync(join(cluster.dir, 'nginx.conf'), nginxConfig(cluster))
   const nginx = spawn('/usr/sbin/nginx', ['-e', join(cluster.dir, 'nginx.log'), '-c', join(cluster.dir, 'nginx.conf')], { stdio: 'ignore' })
   t.after(async () => {
@@ -87,8 +69,7 @@ async function startCluster(t, config = '', { services = false, pair = false, on
     await Promise.all([cr?.close(), ff?.close()])
     ;[cr, ff] = []
     nginx.kill('SIGKILL')
-    rig.stdin.end()
-    await exited
+    await cluster.stop()
   })
   const { hostname, port } = new URL(cluster.url)
   await until('nginx listens', async () => {

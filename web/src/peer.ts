@@ -57,6 +57,7 @@ export class Peer {
   async answer(offer: OfferEvent): Promise<string> {
     let answer = '';
     await this.after(async () => {
+      if (offer.iceServers) this.setIceServers(offer.iceServers);
       await this.pc.setRemoteDescription({ type: 'offer', sdp: offer.sdp });
       const asked = new Map<Source, { mid: string; track: string }>();
       for (const { source, mid, track = '' } of offer.sections) {
@@ -119,6 +120,14 @@ export class Peer {
     this.serverAddress.stop();
     this.pc.close();
     this.end();
+  }
+
+  private setIceServers(iceServers: ICEServer[]): void {
+    try {
+      this.pc.setConfiguration({ ...this.pc.getConfiguration(), iceServers });
+    } catch (e) {
+      trace('setConfiguration refused', String(e)); // the previous servers stay
+    }
   }
 
   private transceiver(mid: string): RTCRtpTransceiver | undefined {

@@ -25,6 +25,9 @@ class FakeSocket {
   send(text: string): void {
     this.sent.push(JSON.parse(text));
   }
+  addEventListener(_: 'open', listener: () => void): void {
+    this.onopen = listener;
+  }
   close(): void {
     this.closed = true;
   }
@@ -388,5 +391,59 @@ describe('on a node with many sessions', () => {
     FakeSocket.last.open();
     vi.advanceTimersByTime(1000);
     expect(FakeSocket.all.length).toBe(2);
+  });
+});
+
+describe('keepalives', () => {
+  const keepalive = { type: 'keepalive', nextMs: 200 };
+
+  async function joinCluster() {
+    const s = await joined();
+    const first = FakeSocket.last;
+    first.push(keepalive);
+    return { ...s, first };
+  }
+
+  test('a silent socket is replaced, past an attempt that hangs', async () => {
+    const { first, status } = await joinCluster();
+    vi.advanceTimersByTime(400);
+    const hanging = FakeSocket.last;
+    expect(hanging).not.toBe(first);
+    vi.advanceTimersByTime(250);
+    expect([hanging.closed, status]).toEqual([true, []]);
+    FakeSocket.last.open();
+    expect([FakeSocket.last.request.type, first.closed]).toEqual(['resume', false]);
+    FakeSocket.last.push(keepalive);
+    FakeSocket.last.answer();
+    expect([first.closed, status]).toEqual([true, ['resuming', 'open']]);
+  });
+
+  test('a network that keeps stalling causes a few attempts and no resume', async () => {
+    const { first, status } = await joinCluster();
+    for (let i = 0; i < 15; i++) {
+      vi.advanceTimersByTime(900);
+      first.push(keepalive);
+      first.answer();
+    }
+    expect(status).toEqual([]);
+    expect(FakeSocket.all.map((socket) => socket.closed)).toEqual([false, true, true, true, true, true]);
+  });
+
+  test('they do not answer a probe', async () => {
+    const { first, signaling, status } = await joinCluster();
+    signaling.probe(500);
+    for (let i = 0; i < 3; i++) {
+      first.push(keepalive);
+      vi.advanceTimersByTime(200);
+    }
+    expect(status).toEqual(['resuming']);
+  });
+
+  test('leaving closes the spare', async () => {
+    const { signaling } = await joinCluster();
+    vi.advanceTimersByTime(400);
+    signaling.leave();
+    vi.advanceTimersByTime(60_000);
+    expect(FakeSocket.all.map((socket) => socket.closed)).toEqual([true, true]);
   });
 });

@@ -6,6 +6,7 @@
 // gone it says so and is done.
 
 import { Failure } from './api';
+import { KeepaliveWatch } from './keepalive';
 import { trace } from './trace';
 import { closeCodes, protocolVersion, subprotocol } from './wire';
 import type { ClientRequest, JoinOK, JoinRequest, PingOK, ReplyTo, ResumeOK, ServerEvent, WireError } from './wire';
@@ -47,6 +48,7 @@ const terminal: ReadonlyMap<number, Lost> = new Map<number, Lost>([
   [closeCodes.expired, 'expired'],
   [closeCodes.goingAway, 'expired'],
 ]);
+const subprotocols = [subprotocol, 'sotto.keepalive'];
 const attemptTimeoutMs = 6000;
 // A resume gives up on a dead address quickly, but later attempts allow for a slow network.
 const resumeOpenTimeoutsMs = [1500, 3500];
@@ -85,6 +87,7 @@ export class Signaling {
 
   private state: 'idle' | 'joining' | 'open' | 'resuming' | 'closed' = 'idle';
   private socket: WebSocket | null = null;
+  private replaced: WebSocket | null = null; // open until the resume ends, so that the roster shows no absence
   private seat: Seat | null = null;
   private lastSeq = 0;
 
@@ -104,6 +107,10 @@ export class Signaling {
   private retryTimer: Timer | undefined;
   private attemptTimer: Timer | undefined;
   private heartbeatTimer: Timer | undefined;
+  private readonly keepalive = new KeepaliveWatch({
+    open: () => new WebSocket(this.url, subprotocols),
+    replace: (spare) => this.dropped(0, spare),
+  });
 
   constructor(url: string, handler: SignalingHandler, random: () => number = Math.random) {
     this.url = url;
@@ -217,11 +224,11 @@ export class Signaling {
   }
 
   // A socket, until it fails or is replaced. `opened` sends the first request.
-  private connect(on: { opened(socket: WebSocket): void; failed(code: number): void }): void {
-    this.detach(1000);
+  private connect(on: { opened(socket: WebSocket): void; failed(code: number): void }, spare?: WebSocket): void {
+    if (!spare) this.detach(1000);
     let socket: WebSocket;
     try {
-      socket = new WebSocket(this.url, subprotocol);
+      socket = spare ?? new WebSocket(this.url, subprotocols);
     } catch {
       on.failed(0);
       return;
@@ -240,27 +247,48 @@ export class Signaling {
         ended('timeout', 0);
       }, ms);
     };
-    limit((this.state === 'resuming' && resumeOpenTimeoutsMs[this.timeouts]) || attemptTimeoutMs);
-    socket.onopen = () => {
+    const opened = () => {
       limit(attemptTimeoutMs);
       on.opened(socket);
     };
     socket.onmessage = (message) => {
-      this.received++;
       const why = this.receive(String(message.data));
       if (why !== '') ended(why, 0);
+      else if (this.socket === socket && this.state === 'open') this.keepalive.restart(Math.min(this.spreadMs, longestSpreadMs) * this.random());
     };
     socket.onclose = (close) => ended('closed', close.code);
+    if (spare) return opened();
+    const startedAt = Date.now();
+    socket.onopen = () => {
+      this.keepalive.addOpenTime(Date.now() - startedAt);
+      opened();
+    };
+    limit(this.getOpenTimeout());
   }
 
-  private detach(code: number): void {
+  private getOpenTimeout(): number {
+    if (this.state !== 'resuming') return attemptTimeoutMs;
+    if (this.keepalive.seen) return this.keepalive.getOpenTimeout(this.timeouts);
+    return resumeOpenTimeoutsMs[this.timeouts] ?? attemptTimeoutMs;
+  }
+
+  private closeReplaced(): void {
+    this.replaced?.close(1000);
+    this.replaced = null;
+  }
+
+  private detach(code: number, keepOpen = false): void {
+    this.keepalive.stop();
+    this.keepalive.intervalMs = 0;
+    this.closeReplaced();
     clearTimeout(this.attemptTimer);
     clearTimeout(this.heartbeatTimer);
     const socket = this.socket;
     this.socket = null;
     if (!socket) return;
     socket.onopen = socket.onmessage = socket.onclose = socket.onerror = null;
-    socket.close(code);
+    if (keepOpen) this.replaced = socket;
+    else socket.close(code);
     for (const [id, p] of this.pending) {
       if (p.body === null) this.pending.delete(id);
     }
@@ -268,18 +296,23 @@ export class Signaling {
 
   private enter(): void {
     clearTimeout(this.attemptTimer);
+    this.closeReplaced();
     this.state = 'open';
     this.beat();
   }
 
-  private dropped(code: number): void {
-    this.detach(1000);
+  private dropped(code: number, spare?: WebSocket): void {
+    this.detach(1000, !!spare);
     const why = terminal.get(code);
     if (why) return this.end(why);
     this.state = 'resuming';
     this.droppedAt = Date.now();
     this.timeouts = 0;
     if (this.droppedAt - this.resumedAt > stableMs) this.attempt = 0;
+    if (spare) {
+      this.handler.status('resuming');
+      return this.resume(spare);
+    }
     this.awaitingTurn = true;
     if (this.spreadMs <= 0 || this.pending.size > 0) return this.hurry();
     this.retryTimer = setTimeout(() => this.hurry(), Math.min(this.spreadMs, longestSpreadMs) * (1 + 7 * this.random()) / 8);
@@ -303,7 +336,7 @@ export class Signaling {
     else this.retryTimer = setTimeout(() => this.resume(), wait);
   }
 
-  private resume(): void {
+  private resume(spare?: WebSocket): void {
     const seat = this.seat;
     if (!seat || this.state !== 'resuming') return;
     this.connect({
@@ -336,7 +369,7 @@ export class Signaling {
         if (why) this.end(why);
         else this.retryLater();
       },
-    });
+    }, spare);
   }
 
   private end(why: Lost): void {
@@ -347,12 +380,17 @@ export class Signaling {
 
   // What is wrong with the frame, '' if nothing.
   private receive(text: string): string {
-    let frame: { re?: number; type: string; seq?: number; error?: WireError };
+    let frame: { re?: number; type: string; seq?: number; nextMs?: number; error?: WireError };
     try {
       frame = JSON.parse(text);
     } catch {
       return 'not json';
     }
+    if (frame.type === 'keepalive') { // from the entry node, so it says nothing about the owner
+      this.keepalive.intervalMs = Number(frame.nextMs) || 0;
+      return '';
+    }
+    this.received++;
     if (frame.re !== undefined) {
       this.reply(frame.re, frame);
       return '';

@@ -1233,6 +1233,8 @@ export interface OfferEvent {
   sdp: string;
   /** The purpose of each m-section, in SDP order. */
   sections: OfferSection[];
+  /** In a cluster, with new ICE credentials: the servers to set before the offer is applied. */
+  iceServers?: ICEServer[];
 }
 
 /** OfferSection describes the purpose of one m-section. */
@@ -1312,6 +1314,8 @@ export interface DataClosedEvent {
    */
   from: string;
   reason: DataReason;
+  /** With the reason moved: the channels continue on a restarted SCTP association, and messages may have been lost. */
+  restarted?: boolean;
 }
 
 /** DataReason is the reason why the server closed a data channel. */

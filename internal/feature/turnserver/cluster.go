@@ -4,6 +4,7 @@ import (
 	"context"
 	"maps"
 	"net"
+	"net/netip"
 	"slices"
 	"strings"
 	"sync"
@@ -14,6 +15,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/feature/cluster/placement"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/proxy"
 	"github.com/sotto-edge/sotto/internal/turn/nodelink"
+	"github.com/sotto-edge/sotto/sfu"
 	"github.com/sotto-edge/sotto/signaling"
 	"github.com/sotto-edge/sotto/signaling/wire"
 	"github.com/sotto-edge/sotto/turn"
@@ -57,12 +59,15 @@ func (s *Server) JoinCluster(r *member.Routing) signaling.ICEServers {
 			return relayInfo{}, nil
 		}),
 	}
+	r.NodeLost = c.avoidNode
 	r.AddClusterTask("cluster relays", c.follow)
 	return c
 }
 
-// For implements signaling.ICEServers. The second server is on the best standby that has one, so
-// that a relayed client finds a TURN server after the loss of either node.
+// For implements signaling.ICEServers. It adds the server of the best standby that has one, so that a
+// relayed client has an allocation after the loss of either node. That server comes first, because
+// Firefox moves only to a relay that it prefers. Both have the TLS URLs, so that a load balancer
+// spreads those allocations too.
 func (c *clusterServers) For(ctx context.Context, p signaling.Principal) ([]wire.ICEServer, error) {
 	servers, err := c.local.For(ctx, p)
 	if len(servers) == 0 {
@@ -70,7 +75,7 @@ func (c *clusterServers) For(ctx context.Context, p signaling.Principal) ([]wire
 	}
 	// The cluster's host name may lead to a load balancer, so it is used only where TLS needs it.
 	own := c.local.network.info.Load()
-	secure := slices.DeleteFunc(slices.Clone(own.clientURLs), func(u string) bool { return !strings.HasPrefix(u, "turns:") })
+	secure := own.listSecureURLs()
 	region, err := c.routing.Pins.FindRoomRegion(ctx, p.Room)
 	if err != nil || !c.routing.Pins.AllowsSelf(region) {
 		return nil, err
@@ -84,11 +89,55 @@ func (c *clusterServers) For(ctx context.Context, p signaling.Principal) ([]wire
 	defer c.mu.Unlock()
 	for _, n := range standbys {
 		if second := servers[0]; len(c.known[n.ID].URLs) > 0 {
-			second.URLs = c.known[n.ID].URLs
-			return append(servers, second), nil
+			second.URLs = slices.Concat(c.known[n.ID].URLs, secure)
+			return slices.Insert(servers, 0, second), nil
 		}
 	}
 	return servers, nil
+}
+
+// ForCandidates is For with the first two nodes among the candidates of an offer: the one that has the
+// participant's media, and its standby. It returns nil unless both have a TURN server.
+func (c *clusterServers) ForCandidates(p signaling.Principal, candidates []sfu.Candidate) (servers []wire.ICEServer) {
+	local, _ := c.local.For(context.Background(), p) // on failure the client keeps its servers
+	if len(local) == 0 {
+		return nil
+	}
+	own, members := c.local.network.info.Load(), c.routing.Members.List()
+	isExcluded := func(n node.Info) bool { return !c.routing.Pins.AllowsNode(p.Room, n) }
+	secure := own.listSecureURLs()
+	if slices.ContainsFunc(c.routing.ListOthers(), isExcluded) {
+		secure = nil // the host name may lead to another region
+	}
+	members = slices.DeleteFunc(slices.Clone(members), isExcluded)
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	var previous node.ID
+	for _, candidate := range candidates {
+		holders := slices.DeleteFunc(slices.Clone(members), func(n node.Info) bool {
+			return !n.Reachable() || !slices.Contains(n.Media, candidate.Addr)
+		})
+		if len(holders) != 1 || holders[0].ID == previous {
+			continue
+		}
+		previous = holders[0].ID
+		server, urls := local[0], c.known[previous].URLs
+		if previous == c.routing.Links.Self() {
+			urls = own.URLs
+		}
+		if len(urls) == 0 {
+			break
+		}
+		server.URLs = slices.Concat(urls, secure)
+		if servers = slices.Insert(servers, 0, server); len(servers) == 2 {
+			return servers
+		}
+	}
+	return nil
+}
+
+func (r *relayInfo) listSecureURLs() []string {
+	return slices.DeleteFunc(slices.Clone(r.clientURLs), func(u string) bool { return !strings.HasPrefix(u, "turns:") })
 }
 
 // follow exchanges media ports and TURN addresses with the other nodes until the context ends.
@@ -113,6 +162,7 @@ func (c *clusterServers) follow(ctx context.Context) error {
 			if c.fetchInfo(ctx, others) {
 				server.SetNodes(c.describeNodes(others, senders))
 			}
+			c.describeRelays(others).Apply()
 		}
 		select {
 		case <-changed:
@@ -150,6 +200,35 @@ func (c *clusterServers) describeNodes(others []node.Info, senders map[node.ID]*
 		delete(senders, id)
 	}
 	return nodes
+}
+
+// describeRelays returns the TURN servers of nodes for the SFU. It omits addresses that this node has
+// too, such as that of a container bridge.
+func (c *clusterServers) describeRelays(nodes []node.Info) sfu.ClusterRelays {
+	listAddresses := func(n node.Info, info relayInfo) []netip.Addr {
+		addrs := append(slices.Clone(info.Addresses), n.Link.Addr())
+		for _, a := range n.Media {
+			addrs = append(addrs, a.Addr())
+		}
+		return addrs
+	}
+	own := listAddresses(c.routing.Members.Self(), *c.local.network.info.Load())
+	relays := sfu.ClusterRelays{Node: c.local.network.node}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for _, n := range nodes {
+		info := c.known[n.ID].relayInfo
+		addrs := slices.DeleteFunc(listAddresses(n, info), func(a netip.Addr) bool { return slices.Contains(own, a) })
+		relays.Peers = append(relays.Peers, sfu.RelayNode{Addrs: addrs, FirstPort: info.FirstPort, LastPort: info.LastPort})
+	}
+	return relays
+}
+
+// avoidNode moves the clients that a lost node relays to their other allocations.
+func (c *clusterServers) avoidNode(id node.ID) {
+	if n, ok := c.routing.Members.Get(id); ok && c.local.server.Load() != nil {
+		c.describeRelays([]node.Info{n}).Avoid()
+	}
 }
 
 // fetchInfo asks the nodes whose information is missing or old, and reports whether there were any.

@@ -117,7 +117,9 @@ func TestDrainIsRefusedOrCancelled(t *testing.T) {
 // AV1: with a fourth node, a new hot standby is chosen at once, so failures can follow each other.
 func TestSecondFailure(t *testing.T) {
 	suite.Require(t, suite.Cluster)
-	m := startMeeting(t, startCluster(t, lab.Config{Nodes: 4}), 3, withE2EE)
+	cluster := startCluster(t, lab.Config{Nodes: 4})
+	disableDatabaseWitness(t, cluster) // otherwise the last two nodes restart ICE for a third takeover
+	m := startMeeting(t, cluster, 3, withE2EE)
 	m.waitUntilProtected()
 	offers := m.countOffers()
 	chatDuring(t, m, func() {

@@ -262,7 +262,7 @@ func TestAnyNodeServesAnyRequest(t *testing.T) {
 	})
 }
 
-// testTURNOnTwoNodes allocates on the second TURN server of a participant, and reaches the media
+// testTURNOnTwoNodes allocates on the standby's TURN server of a participant, and reaches the media
 // port of every node through it.
 func testTURNOnTwoNodes(t *testing.T, m *meeting) {
 	var servers []wire.ICEServer
@@ -275,13 +275,13 @@ func testTURNOnTwoNodes(t *testing.T, m *meeting) {
 		return nil
 	})
 	owner := m.findOwner()
-	if want := netip.AddrPortFrom(owner.Addr, owner.Ports.TURN).String(); !strings.Contains(servers[0].URLs[0], want) {
-		t.Errorf("the first TURN server is %v, want %s", servers[0].URLs, want)
+	if want := netip.AddrPortFrom(owner.Addr, owner.Ports.TURN).String(); !strings.Contains(servers[1].URLs[0], want) {
+		t.Errorf("the second TURN server is %v, want %s", servers[1].URLs, want)
 	}
-	address := strings.TrimSuffix(strings.TrimPrefix(servers[1].URLs[0], "turn:"), "?transport=udp")
+	address := strings.TrimSuffix(strings.TrimPrefix(servers[0].URLs[0], "turn:"), "?transport=udp")
 	socket := must.Get(net.ListenPacket("udp4", ":0"))(t)
 	defer socket.Close()
-	c := must.Get(turn.NewClient(&turn.ClientConfig{TURNServerAddr: address, Conn: socket, Username: servers[1].Username, Password: servers[1].Credential}))(t)
+	c := must.Get(turn.NewClient(&turn.ClientConfig{TURNServerAddr: address, Conn: socket, Username: servers[0].Username, Password: servers[0].Credential}))(t)
 	defer c.Close()
 	must.Succeed(t, c.Listen())
 	relayed := must.Get(c.Allocate())(t)

@@ -163,12 +163,7 @@ func (c *dataConn) Write(b []byte) (int, error) {
 	if record == nil {
 		return 0, net.ErrClosed
 	}
-	p, id := c.pool, c.id
-	p.cfg.Post(func(m *transport.Mux, now int64) {
-		if p.owner(id) == k {
-			m.HandshakePacket(id, record, now)
-		}
-	})
+	c.pool.postRecord(c.id, k, record)
 	return len(b), nil
 }
 

@@ -403,7 +403,7 @@ func (p *Pool) leave(id transport.SessionID, k *parked) {
 	b := k.farewell()
 	k.wipe()
 	p.cfg.Post(func(m *transport.Mux, now int64) {
-		if p.vacant(id) {
+		if b != nil && p.vacant(id) {
 			m.HandshakePacket(id, b, now)
 		}
 	})

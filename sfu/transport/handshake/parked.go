@@ -50,11 +50,13 @@ type parked struct {
 	data *dataConn // nil: nobody wants its application data; guarded by the Pool's lock
 	live *live     // nil: the Pool's lock guards what follows, and the keys
 
-	next   uint64 // sequence number of the next record sent
-	top    uint64 // highest one received
-	seen   uint64 // bit n: top-n has been received (RFC 6347 §4.1.2.6)
-	flight []byte // the server's last flight, as it was sent
-	client bool   // in the client role there is no last flight to repeat
+	next     uint64 // sequence number of the next record sent
+	limit    uint64 // first sequence number that another node may use; 0: none
+	exported uint64 // the same for the last Export
+	top      uint64 // highest one received
+	seen     uint64 // bit n: top-n has been received (RFC 6347 §4.1.2.6)
+	flight   []byte // the server's last flight, as it was sent
+	client   bool   // in the client role there is no last flight to repeat
 }
 
 // recordKeys are behind a pointer because printing by reflection follows one that it
@@ -229,10 +231,10 @@ func (p *parked) mark(sequence uint64) {
 // farewell makes a close_notify.
 func (p *parked) farewell() []byte { return p.record(typeAlert, []byte{warning, closeNotify}) }
 
-// record seals a record; nil after wipe.
+// record seals a record; nil after wipe and beyond the limit.
 func (p *parked) record(kind byte, plain []byte) []byte {
 	defer p.hold()()
-	if p.keyLen == 0 {
+	if p.keyLen == 0 || p.next > maxSequence || p.limit != 0 && p.next >= p.limit {
 		return nil
 	}
 	b := make([]byte, headerLen+explicitLen, headerLen+explicitLen+len(plain)+tagLen)

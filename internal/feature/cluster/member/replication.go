@@ -53,6 +53,11 @@ func (m *Member) Replicate(plane *MediaPlane, events *activity.Log) (err error) 
 				r.routing.directory.Update(directory.Ownership(o), owned)
 			}
 		},
+		Lost: func(id node.ID) {
+			if r.routing != nil && r.routing.NodeLost != nil {
+				r.routing.NodeLost(id)
+			}
+		},
 	})
 	if err != nil {
 		return err

@@ -47,6 +47,8 @@ type Routing struct {
 	Members *gossip.Members
 	Proxy   *proxy.Proxy
 	Pins    *residency.Pins // may be nil
+	// NodeLost, if set before the node serves, is called as soon as another node seems to have failed.
+	NodeLost func(node.ID)
 
 	cfg       RoutingConfig
 	placer    placement.Placer

@@ -40,7 +40,7 @@ func (c *conn) monitor() error {
 		default: // other frames are on their way
 		}
 		interval := slowHeartbeat
-		if c.roles.Load() > 0 {
+		if c.roles.Load() > 0 || !acks.since.IsZero() {
 			interval = fastHeartbeat
 		}
 		timer.Reset(interval)

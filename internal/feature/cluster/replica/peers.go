@@ -143,6 +143,9 @@ func (p *peers) connect(ctx context.Context, id node.ID) {
 	if ctx.Err() == nil {
 		p.counters.lostConnections.Add(1)
 		p.cfg.Log.Warn("replication connection lost", "node", id, "reason", c.err)
+		if p.cfg.Lost != nil {
+			p.cfg.Lost(id)
+		}
 	}
 }
 

@@ -141,7 +141,9 @@ type Config struct {
 	// AcceptWitness reports whether a term with this standby may have this witness, which is nil for
 	// the database.
 	AcceptWitness func(standby node.Info, witness *node.Info) bool
-	Log           *slog.Logger
+	// Lost, if set, is called when the connection to a node ends.
+	Lost func(node.ID)
+	Log  *slog.Logger
 }
 
 func (c *Config) validate() error {

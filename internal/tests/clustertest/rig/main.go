@@ -113,10 +113,14 @@ func (r rig) execute(req request) (any, error) {
 		return nil, nil
 	case "start-database":
 		return nil, r.lab.Database.Start()
+	case "heal":
+		return nil, node.Heal()
+	case "arrivals":
+		return listAudioArrivals(participant), nil
 	case "filter":
 		return nil, node.Filter(req.Text)
 	case "join":
-		p, err := probe.Join(ctx, probe.Config{Audio: req.Audio, Video: req.Video, Client: client.Config{
+		p, err := probe.Join(ctx, probe.Config{Audio: req.Audio, Video: req.Video, NoVideo: req.Video == nil, Client: client.Config{
 			URL: r.lab.URL, TLS: r.lab.TLS, Room: req.Room, Name: req.Name, E2EE: client.E2EEPreferred,
 		}})
 		r.clients[req.Name] = p
@@ -134,6 +138,19 @@ func (r rig) execute(req request) (any, error) {
 		return nil, errors.Join(participant.Leave(ctx), participant.Close())
 	}
 	return nil, fmt.Errorf("unknown operation %q", req.Op)
+}
+
+// listAudioArrivals returns when a client has received audio frames, in Unix milliseconds by sender.
+func listAudioArrivals(p *probe.Participant) map[string][]int64 {
+	arrivals := map[string][]int64{}
+	for track, times := range p.Arrivals() {
+		for _, at := range times {
+			if track.Source == wire.Microphone {
+				arrivals[track.Name] = append(arrivals[track.Name], at.UnixMilli())
+			}
+		}
+	}
+	return arrivals
 }
 
 // describeClient returns the state of a client in the terms that the test uses for browsers.

@@ -1,0 +1,59 @@
+package data
+
+import (
+	"net"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/sotto-edge/sotto/internal/plain"
+)
+
+func encodeSampleMember() []byte {
+	w := plain.NewWriter(nil)
+	s := memberState{Muted: true, Takes: 1000, NextStream: 3, Channels: []channelState{
+		{Stream: 0, Incoming: true, incoming: incoming{label: "cursor"}}, {Stream: 1},
+	}}
+	s.code(w)
+	return w.Bytes()
+}
+
+func TestUnansweredRestartIsReportedAndStateSurvives(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		told := make(chan Closed, 1)
+		hub := NewHub(Config{}, func(_ string, c Closed) { told <- c })
+		conn, client := net.Pipe()
+		go func() {
+			for err := error(nil); err == nil; {
+				_, err = client.Read(make([]byte, mtu))
+			}
+		}()
+		m, err := hub.Room("room").Resume("a", "", conn, func() { t.Error("a browser was interrupted") }, encodeSampleMember())
+		if err != nil {
+			t.Fatal(err)
+		}
+		start := time.Now()
+		if c := <-told; c != (Closed{Member: "a", Reason: Moved}) || time.Since(start) != restartTimeout {
+			t.Errorf("%+v after %v", c, time.Since(start))
+		}
+		hub.Close()
+		var s memberState
+		if s.code(plain.NewReader(m.Export())); !s.Muted || s.Takes != 1000 || len(s.Channels) != 2 || s.NextStream != 3+2*streamSkip {
+			t.Errorf("state %+v", s)
+		}
+	})
+}
+
+func FuzzResume(f *testing.F) {
+	f.Add(encodeSampleMember())
+	f.Fuzz(func(t *testing.T, state []byte) {
+		hub := NewHub(Config{}, func(string, Closed) {})
+		conn, _ := net.Pipe()
+		if m, err := hub.Room("room").Resume("a", "", conn, func() {}, state); err == nil {
+			m.Close()
+		}
+		if hub.Close(); hub.Stats().Members != 0 {
+			t.Error("a member is left")
+		}
+	})
+}

@@ -1,0 +1,64 @@
+package transport_test
+
+import (
+	"net/netip"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/sotto-edge/sotto/internal/stun"
+	"github.com/sotto-edge/sotto/sfu/transport"
+	"github.com/sotto-edge/sotto/sfu/transport/transporttest"
+)
+
+type allRelayed struct{}
+
+func (allRelayed) IsRelayed(netip.AddrPort, bool) bool { return true }
+
+// A client has allocations on two other nodes, and the one that it prefers is lost.
+func TestSessionLeavesLostRelay(t *testing.T) {
+	for _, libwebrtc := range []bool{true, false} {
+		w := newWorld(t)
+		n := w.node(1, func(c *transport.Config) { c.Relays = allRelayed{} })
+		s, err := n.mux.Open(1, w.now)
+		if err != nil {
+			t.Fatal(err)
+		}
+		first := w.client(n, 50000, s.Local())
+		second := first.also(50001)
+		second.Addr = netip.AddrPortFrom(clientIP.Next(), 50001)
+		w.clients[second.Addr] = second
+		first.Priority, second.Priority = 110<<24|2<<8, 110<<24|1<<8
+		if err := s.SetRemote(first.Remote(), w.now); err != nil {
+			t.Fatal(err)
+		}
+		for _, c := range []*client{first, second} {
+			n.deliver(c.Addr, c.Request(func(b *stun.Builder) {
+				if libwebrtc {
+					b.Attr(0xc057, make([]byte, 4))
+				}
+			}))
+		}
+		if _, selected := s.Path(); selected != libwebrtc {
+			t.Errorf("libwebrtc %t: selected without waiting for the local relay: %t", libwebrtc, selected)
+		}
+		expectPath := func(c *client) {
+			t.Helper()
+			w.run(time.Second)
+			path, _ := s.Path()
+			nominated := slices.ContainsFunc(c.Checks, func(c transporttest.Check) bool { return c.UseCandidate })
+			if path.Remote != c.Addr || nominated == libwebrtc || (len(c.Other) > 0) != libwebrtc {
+				t.Errorf("libwebrtc %t: path %v, want %v; nominated %t, %d markers", libwebrtc, path.Remote, c.Addr, nominated, len(c.Other))
+			}
+		}
+		expectPath(first)
+		lost := transport.LostRelay{first.Addr.Addr()}
+		if follows := lost.Avoid(s, w.now); follows != libwebrtc {
+			t.Errorf("libwebrtc %t: follows %t", libwebrtc, follows)
+		}
+		expectPath(second)
+		if append(lost, second.Addr.Addr()).Avoid(s, w.now) {
+			t.Error("no ICE restart after the loss of both relays")
+		}
+	}
+}

@@ -1,0 +1,35 @@
+// Drives internal/tests/clustertest/rig, which runs a cluster in network namespaces.
+import assert from 'node:assert/strict'
+import { execFileSync, spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { join } from 'node:path'
+import { createInterface } from 'node:readline'
+import { root } from './lab.mjs'
+
+export const buildRig = (binary) => execFileSync('go', ['build', '-o', binary, './internal/tests/clustertest/rig'], { cwd: root })
+
+/** Returns the description of the cluster, with `call` to send the rig a request and `stop` to end it. */
+export async function startRig(binary, config, { services = false, env = {} } = {}) {
+  const rig = spawn(binary, [process.env.SOTTO_BIN ?? join(root, 'bin/sotto'), config, String(services)], {
+    env: { ...process.env, ...env, SOTTO_BENCH_NAMESPACE: '1' }, stdio: ['pipe', 'pipe', 'inherit'], // run.mjs has set up the namespace
+  })
+  const exited = once(rig, 'exit')
+  const lines = createInterface({ input: rig.stdout })[Symbol.asyncIterator]()
+  const read = async () => {
+    const { value, done } = await lines.next()
+    assert.ok(!done, 'the rig has exited')
+    const { result, error } = JSON.parse(value)
+    assert.ok(!error, error)
+    return result
+  }
+  return Object.assign(await read(), {
+    call(op, fields) {
+      rig.stdin.write(`${JSON.stringify({ op, ...fields })}\n`)
+      return read()
+    },
+    stop() {
+      rig.stdin.end()
+      return exited
+    },
+  })
+}
