@@ -4,6 +4,8 @@ import (
 	"context"
 	"database/sql"
 	"errors"
+	"slices"
+	"strings"
 	"sync/atomic"
 	"time"
 
@@ -124,11 +126,30 @@ type postgresStatements struct {
 	cfg      *pgconfig.Config
 	began    time.Time
 	extended bool // the lock timeout is that of a long transaction
+	changed  bool // a statement is known to have changed a row
+}
+
+var changingCommands = []string{"INSERT", "UPDATE", "DELETE"}
+
+// requireReplication makes the commit of an update without changes wait for the synchronous standbys,
+// as only a commit with WAL records does. The update may confirm a repeated request by a row that only
+// the primary has, because the first commit was abandoned while it waited. A key-share lock on a row
+// that never changes is logged, and conflicts with no other transaction.
+func (s *postgresStatements) requireReplication(ctx context.Context) error {
+	if s.changed || s.attempt.kind != writeTx {
+		return nil
+	}
+	_, err := s.tx.ExecContext(ctx, `SELECT FROM `+own.versions()+` WHERE current_setting('synchronous_standby_names') <> '' LIMIT 1 FOR KEY SHARE`)
+	return err
 }
 
 func (s *postgresStatements) exec(ctx context.Context, q Query, args []any) (sql.Result, error) {
 	defer s.attempt.progress.Store(true)
 	result, err := s.tx.ExecContext(ctx, q.numbered, args...)
+	if err == nil && !s.changed && slices.ContainsFunc(changingCommands, func(c string) bool { return strings.HasPrefix(q.text, c) }) {
+		rows, _ := result.RowsAffected() // 0 if it is unknown
+		s.changed = rows > 0
+	}
 	if err == nil && s.attempt.kind == writeTx && !s.extended && time.Since(s.began) > longTransaction {
 		s.extended = true
 		_, err = s.tx.ExecContext(ctx, s.cfg.FormatLocal(pgconfig.LockTimeout, "5s"))

@@ -4,6 +4,7 @@ import (
 	"context"
 	"database/sql/driver"
 	"errors"
+	"net"
 	"strconv"
 	"sync/atomic"
 
@@ -21,14 +22,18 @@ type connector struct {
 	pooled    bool
 	hosts     []driver.Connector
 	preferred atomic.Int64 // index into hosts
+	timelines timelines    // empty behind a pooler, whose connections outlast a primary
 }
 
 func newConnector(cfg *pgconfig.Config, pooled bool) *connector {
-	c := &connector{cfg: cfg, pooled: pooled}
+	c := &connector{cfg: cfg, pooled: pooled, timelines: timelines{sockets: map[net.Conn]string{}}}
 	for _, host := range cfg.SplitHosts() {
 		if !pooled {
 			host.AfterConnect = func(ctx context.Context, conn *pgconn.PgConn) error {
-				return conn.Exec(ctx, cfg.FormatSession()).Close()
+				if err := conn.Exec(ctx, cfg.FormatSession()).Close(); err != nil {
+					return err
+				}
+				return c.timelines.addConn(ctx, conn)
 			}
 		}
 		c.hosts = append(c.hosts, stdlib.GetConnector(*host))
@@ -65,6 +70,12 @@ func (c *connector) Driver() driver.Driver { return c.hosts[0].Driver() }
 type postgresConn struct {
 	*stdlib.Conn
 	connector *connector
+}
+
+// Close implements driver.Conn.
+func (c postgresConn) Close() error {
+	c.connector.timelines.removeConn(c.Conn.Conn().PgConn())
+	return c.Conn.Close()
 }
 
 // BeginTx implements driver.ConnBeginTx. It takes its options from the context's attempt. Only

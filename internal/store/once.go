@@ -18,7 +18,6 @@ var own = NewDomain("store", migrations)
 var (
 	findKey  = own.Query(`SELECT request, response FROM idempotency WHERE scope = ? AND key = ?`)
 	keepKey  = own.Query(`INSERT INTO idempotency (scope, key, request, response, at) VALUES (?, ?, ?, ?, ?)`)
-	touchKey = own.Query(`UPDATE idempotency SET at = at WHERE scope = ? AND key = ?`)
 	dropOld  = own.Query(`DELETE FROM idempotency WHERE at < ?`)
 )
 
@@ -59,10 +58,7 @@ func (tx *Tx) Once(k Key, f func(*Tx) ([]byte, error)) (response []byte, repeate
 	case err == nil && string(request) != string(sum[:]):
 		return nil, false, ErrReused
 	case err == nil:
-		// The first commit may have been abandoned before it reached the standbys. Only a transaction
-		// that writes waits for them.
-		_, err = tx.Exec(touchKey, k.Scope, k.ID)
-		return response, true, err
+		return response, true, nil
 	case !errors.Is(err, ErrNone):
 		return nil, false, err
 	}

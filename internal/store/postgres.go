@@ -202,6 +202,9 @@ func (e *postgresEngine) runTransaction(ctx context.Context, conn *sql.Conn, a *
 	if err := ctx.Err(); err != nil {
 		return err
 	}
+	if err := on.requireReplication(ctx); err != nil {
+		return err
+	}
 	if err := tx.Commit(); err != nil {
 		if a.kind.isReadOnly() || refused(err) {
 			return err
