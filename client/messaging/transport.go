@@ -22,7 +22,7 @@ const (
 	maxResponseBytes = 64 << 20 // a full page of the largest messages
 	requestTimeout   = 30 * time.Second
 	firstRetryDelay  = 50 * time.Millisecond
-	maxRetryDelay    = 4 * time.Second
+	maxRetryDelay    = 2 * time.Second // adds to the 20 to 25 s of a database failover
 )
 
 // Error is a refusal by the appliance.
