@@ -73,10 +73,12 @@ func (f *failover) awaitSync(c *call) bool {
 func (f *failover) run(ctx context.Context) {
 	for ctx.Err() == nil {
 		state := store.LeaseBusy
-		if f.countClaimable() > 0 {
+		if f.g.cfg.Store.Shared() && f.leases.hasReadyPeer() && isCutOff(f.g.calls.list()) {
+			state = store.LeaseReleased
+		} else if f.countClaimable() > 0 {
 			state = store.LeaseReady
 		}
-		if f.sync(state) {
+		if f.sync(state) && state != store.LeaseReleased {
 			f.claimCalls()
 		}
 		next := time.After(syncInterval)

@@ -57,6 +57,14 @@ func (l *Leg) receiveFrame(w *worker, now tick) int {
 	return len(in)
 }
 
+// IsNearTimeout reports whether nothing has arrived for two thirds of Config.MediaTimeout, even if
+// the call is on hold.
+func (l *Leg) IsNearTimeout() bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.cfg.MediaTimeout > 0 && time.Duration(l.idleTicks)*codec.FrameDuration >= l.cfg.MediaTimeout*2/3
+}
+
 func (l *Leg) drainChannel(c *channel, w *worker, now tick) {
 	for total, more := 0, true; more && total < maxDatagramsPerTick; {
 		var datagrams []datagram
