@@ -105,6 +105,11 @@ run_part() {
       ;;
     race-*) flags+=(-race) ;;
     soak) exec "$go" test "-exec='$PWD/scripts/isolate/run.sh'" -vet=off -count=1 -p=1 -timeout=3h -v -run='^TestSoak' "${packages[@]}" ;;
+    chaos) # CHAOS_TIME sets its length
+      rm -rf bin/chaos && mkdir -p bin/chaos
+      flags=(-timeout=24h -artifacts "-outputdir=$PWD/bin/chaos")
+      trap 'find bin/chaos -name recovery.txt -exec cat {} +' EXIT
+      ;;
     timing) flags=(-p=1 -timeout=30m) ;;
   esac
   [ ${#packages[@]} -eq 0 ] || "${wrapper[@]}" scripts/gotest.sh run -count=1 "${flags[@]}" "${test_filter[@]}" "${packages[@]}" || status=1

@@ -34,11 +34,24 @@ func toneAmplitude(a prompt.Audio, hertz int) float64 {
 	return amplitudes[len(amplitudes)/2]
 }
 
+// Amplitudes of a tone.
+const audible, inaudible = 1000, 100
+
+// HasTone reports whether any 200 ms of the audio from a sample on have a tone, in Hz.
+func (r Recording) HasTone(hertz, start int) bool {
+	a := r()
+	for span := a.Rate / 5; span > 0 && start+span <= len(a.Samples); start += span {
+		if toneAmplitude(prompt.Audio{Rate: a.Rate, Samples: a.Samples[start : start+span]}, hertz) > audible {
+			return true
+		}
+	}
+	return false
+}
+
 // AwaitTones waits for 600 ms of new audio that has all the present tones, in Hz, and none of the
 // absent ones.
 func (r Recording) AwaitTones(t testing.TB, present, absent []int) {
 	t.Helper()
-	const audible, inaudible = 1000, 100
 	start := len(r().Samples)
 	var last []float64
 	done := false

@@ -43,7 +43,7 @@ func (a *Appliance) JoinAsHost(t testing.TB, m Meeting, level client.E2EELevel) 
 	defer cancel()
 	c, err := client.Join(ctx, client.Config{
 		URL: a.URL, TLS: appliancelab.InsecureTLS(), Room: m.Room, HostToken: m.HostToken, Name: "Host", E2EE: level,
-		Publish: []client.Publication{{Source: wire.Microphone}}, AutoSubscribe: true, Rejoin: true,
+		Publish: []client.Publication{{Source: wire.Microphone}}, AutoSubscribeAudio: true, Rejoin: true,
 	})
 	must.Succeed(t, err)
 	h := &Host{Client: c, heard: map[string][]int16{}, calls: map[string][]wire.CallState{}}

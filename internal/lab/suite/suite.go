@@ -30,6 +30,7 @@ type Name string
 const (
 	Access     Name = "access"     // credentials that end, membership of spaces, leavers
 	Appliance  Name = "appliance"  // the binary: commands, configuration, restarts, backups
+	Chaos      Name = "chaos"      // ten minutes of faults in a whole installation under use
 	Cluster    Name = "cluster"    // several nodes: failover, partitions, drain, upgrade, cascade
 	Compat     Name = "compat"     // earlier releases, built from the git history
 	Identity   Name = "identity"   // single sign-on, directories, second factors, OAuth
