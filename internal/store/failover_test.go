@@ -76,3 +76,15 @@ func TestPromotionClosesConnectionsToOldPrimary(t *testing.T) {
 		must.Succeed(t, <-results)
 	}
 }
+
+var setReadOnly = postgresOnly.Query(`SELECT set_config('default_transaction_read_only', 'on', false)`)
+
+// The session behaves like a connection to a pooler whose server has become a standby.
+func TestReadOnlyConnectionIsReplaced(t *testing.T) {
+	s := storetest.Open(t, storetest.Postgres.Fresh(t), ledger)
+	must.Succeed(t, s.View(t.Context(), func(tx *store.Tx) error { return tx.One(setReadOnly, nil, new(string)) }))
+	must.Succeed(t, s.Update(t.Context(), increment("row")))
+	if waits := s.Stats().Waits; waits != 1 {
+		t.Errorf("%d attempts failed, want 1", waits)
+	}
+}

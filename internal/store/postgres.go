@@ -135,6 +135,11 @@ func (e *postgresEngine) transact(ctx context.Context, a *attempt, f func(*Tx) e
 	ctx, stop := a.watch(ctx, e.reserved)
 	defer stop()
 	err = e.runTransaction(ctx, conn, a, f)
+	if pg, ok := errors.AsType[*pgconn.PgError](err); ok && pg.Code == readOnly {
+		// A connection to a pooler outlasts the restart that makes its server a standby.
+		_ = conn.Raw(func(any) error { return driver.ErrBadConn }) // discards it
+		e.closeIdleConns()
+	}
 	if err == nil || !errors.Is(context.Cause(ctx), errNoResponse) {
 		return err
 	}
