@@ -16,9 +16,9 @@ var migrations embed.FS
 var own = NewDomain("store", migrations)
 
 var (
-	findKey  = own.Query(`SELECT request, response FROM idempotency WHERE scope = ? AND key = ?`)
-	keepKey  = own.Query(`INSERT INTO idempotency (scope, key, request, response, at) VALUES (?, ?, ?, ?, ?)`)
-	dropOld  = own.Query(`DELETE FROM idempotency WHERE at < ?`)
+	findKey = own.Query(`SELECT request, response FROM idempotency WHERE scope = ? AND key = ?`)
+	keepKey = own.Query(`INSERT INTO idempotency (scope, key, request, response, at) VALUES (?, ?, ?, ?, ?)`)
+	dropOld = own.Query(`DELETE FROM idempotency WHERE at < ?`)
 )
 
 // Key names a request that its sender may repeat.

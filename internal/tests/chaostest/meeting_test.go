@@ -31,7 +31,8 @@ type meeting struct {
 	host       *siptest.Host
 	guests     []*probe.Participant
 	phone      *siptest.Phone
-	chat       journal[string] // acknowledged
+	chat       journal[string]  // acknowledged
+	others     []*client.Client // the hosts of other meetings
 }
 
 func startMeeting(t *testing.T, s *site) *meeting {
@@ -50,6 +51,11 @@ func startMeeting(t *testing.T, s *site) *meeting {
 		})
 		m.guests = append(m.guests, guest)
 	}
+	t.Cleanup(func() {
+		for _, c := range m.others {
+			_ = c.Close()
+		}
+	})
 	m.phone = siptest.StartPhone(t, siptest.PhoneConfig{Echo: true, Host: netns.Address.String()})
 	m.phone.Call(t, fmt.Sprintf("sip:%s@%s", m.Code, s.Nodes[0].Addr))
 	return m
@@ -126,22 +132,30 @@ func (m *meeting) hearEcho(ctx context.Context) error {
 	return fmt.Errorf("no echo, with %d telephones in the meeting", len(heard))
 }
 
+// otherMeetings is how many of the new meetings run at a time. They give every node clients, without
+// which it cannot know that clients do not reach it.
+const otherMeetings = 6
+
 func (m *meeting) joinNewMeeting(ctx context.Context) error {
 	room, err := client.OpenMeeting(ctx, m.site.URL, m.site.TLS, m.ownerToken)
 	if err != nil {
 		return err
 	}
 	c, err := client.Join(ctx, client.Config{
-		URL: m.site.URL, TLS: m.site.TLS, Room: room.Room, HostToken: room.HostToken, Name: "Host", Publish: []client.Publication{{Source: wire.Microphone}},
+		URL: m.site.URL, TLS: m.site.TLS, Room: room.Room, HostToken: room.HostToken, Name: "Host", Rejoin: true,
+		Publish: []client.Publication{{Source: wire.Microphone}},
 	})
 	if err != nil {
 		return err
 	}
-	defer c.Close()
-	if err := c.Connected(ctx); err != nil {
-		return err
+	err = c.Connected(ctx)
+	if m.others = append(m.others, c); len(m.others) > otherMeetings {
+		oldest := m.others[0]
+		m.others = m.others[1:]
+		defer oldest.Close()
+		err = errors.Join(err, oldest.Leave(ctx))
 	}
-	return c.Leave(ctx)
+	return err
 }
 
 // findGateway returns the node whose gateway carries the call.

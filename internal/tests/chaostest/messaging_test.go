@@ -176,7 +176,9 @@ func (u *messagingUsers) findNewMessage(ctx context.Context) error {
 func (u *messagingUsers) checkDevices(t *testing.T) {
 	acknowledged := u.devices.list()[u.checkedDevices:]
 	var reply struct{ Devices []wire.Device }
-	must.Eventually(t, func() error { return u.carol.Identity().Do(must.Context(t), http.MethodGet, "/v1/devices", nil, &reply) })
+	must.Eventually(t, func() error {
+		return u.carol.Identity().Do(must.Context(t), http.MethodGet, "/v1/devices", nil, &reply)
+	})
 	var found []string
 	finished := acknowledged[:max(0, len(acknowledged)-1)] // the last one may be in use
 	for _, d := range reply.Devices {
