@@ -15,7 +15,7 @@ import (
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
-// A11: to a gateway, a stopped phone looks like a lost route.
+// A11, AV1: to a gateway, a stopped phone looks like a lost route.
 func TestGatewayWithoutMediaReleasesCalls(t *testing.T) {
 	suite.Require(t, suite.SIP)
 	a := siptest.StartWithoutGateway(t)
