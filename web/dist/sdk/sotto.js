@@ -8787,41 +8787,85 @@ function tg(e, t) {
 	};
 }
 // src/filekey.ts
-var ng = (e) => `recording file key ${e}`, rg = /* @__PURE__ */ new Map([
+var ng = (e) => `recording file key ${e}`, rg = 200, ig = 6, ag = 2e4, og = [
+	150,
+	300,
+	1500,
+	3500
+], sg = 6e3, cg = class {
+	seen = !1;
+	intervalMs = 0;
+	hooks;
+	openMs = Infinity;
+	doublings = 0;
+	changedAt = 0;
+	spare = null;
+	timer;
+	constructor(e) {
+		this.hooks = e;
+	}
+	addOpenTime(e) {
+		this.openMs = Math.min(Math.max(0, e), this.openMs);
+	}
+	getOpenTimeout(e) {
+		return Math.min((og[e] ?? Infinity) + 2 * this.openMs, sg);
+	}
+	restart(e) {
+		this.stop(), this.intervalMs <= 0 || (this.seen = !0, this.doublings > 0 && Date.now() - this.changedAt > ag && this.adjustTolerance(-1), this.timer = setTimeout(() => {
+			this.timer = setTimeout(() => {
+				w("keepalive overdue"), this.adjustTolerance(1), this.openSpare(0);
+			}, rg * 2 ** this.doublings - rg / 2 + e);
+		}, this.intervalMs + rg / 2));
+	}
+	stop() {
+		clearTimeout(this.timer), this.spare?.close(1e3), this.spare = null;
+	}
+	adjustTolerance(e) {
+		this.doublings = Math.min(this.doublings + e, ig), this.changedAt = Date.now();
+	}
+	openSpare(e) {
+		this.stop();
+		let t = this.hooks.open();
+		this.spare = t, this.timer = setTimeout(() => this.openSpare(e + 1), this.getOpenTimeout(e)), t.addEventListener("open", () => {
+			this.spare === t && (this.spare = null, this.stop(), this.hooks.replace(t));
+		});
+	}
+}, lg = /* @__PURE__ */ new Map([
 	[Ss.takenOver, "replaced"],
 	[Ss.violation, "refused"],
 	[Ss.removed, "removed"],
 	[Ss.expired, "expired"],
 	[Ss.goingAway, "expired"]
-]), ig = 6e3, ag = [1500, 3500], og = 3e3, sg = 2e3, cg = 2e3, lg = 1e3, ug = [0, 100], dg = 5e3, fg = 64, pg = [
+]), ug = [bs, "sotto.keepalive"], dg = 6e3, fg = [1500, 3500], pg = 3e3, mg = 2e3, hg = 2e3, gg = 1e3, _g = [0, 100], vg = 5e3, yg = 64, bg = [
 	300,
 	1e3,
 	2e3,
 	4e3
-], mg = /* @__PURE__ */ new Set([
+], xg = /* @__PURE__ */ new Set([
 	"network",
 	"internal",
 	"rate_limited",
 	"too_many",
 	"unavailable"
-]), hg = [1012, Ss.moved];
-function gg(e, t) {
-	let n = pg[Math.min(e, pg.length - 1)] ?? 0;
+]), Sg = [1012, Ss.moved];
+function Cg(e, t) {
+	let n = bg[Math.min(e, bg.length - 1)] ?? 0;
 	return Math.round(n * (.8 + .4 * t()));
 }
-function _g(e, t) {
-	let n = ug[e];
-	return n === void 0 ? gg(e - ug.length, t) : Math.round(n * (.5 + t()));
+function wg(e, t) {
+	let n = _g[e];
+	return n === void 0 ? Cg(e - _g.length, t) : Math.round(n * (.5 + t()));
 }
-function vg(e) {
-	return e.retryAfterMs > 0 || mg.has(e.code);
+function Tg(e) {
+	return e.retryAfterMs > 0 || xg.has(e.code);
 }
-var yg = class {
+var Eg = class {
 	url;
 	handler;
 	random;
 	state = "idle";
 	socket = null;
+	replaced = null;
 	seat = null;
 	lastSeq = 0;
 	nextId = 1;
@@ -8839,6 +8883,10 @@ var yg = class {
 	retryTimer;
 	attemptTimer;
 	heartbeatTimer;
+	keepalive = new cg({
+		open: () => new WebSocket(this.url, ug),
+		replace: (e) => this.dropped(0, e)
+	});
 	constructor(e, t, n = Math.random) {
 		this.url = e, this.handler = t, this.random = n;
 	}
@@ -8867,7 +8915,7 @@ var yg = class {
 			};
 			this.pending.set(a, o), this.connect({
 				opened: () => this.send(a, o),
-				failed: (e) => r(new i("network", "", hg.includes(e) ? 100 : 0))
+				failed: (e) => r(new i("network", "", Sg.includes(e) ? 100 : 0))
 			});
 		});
 	}
@@ -8877,7 +8925,7 @@ var yg = class {
 				r(new i("session_gone"));
 				return;
 			}
-			if (this.pending.size >= fg) {
+			if (this.pending.size >= yg) {
 				r(new i("rate_limited"));
 				return;
 			}
@@ -8894,7 +8942,7 @@ var yg = class {
 	}
 	nudge() {
 		if (this.awaitingTurn) return this.hurry();
-		this.state === "resuming" ? (clearTimeout(this.retryTimer), this.resume()) : this.probe(og);
+		this.state === "resuming" ? (clearTimeout(this.retryTimer), this.resume()) : this.probe(pg);
 	}
 	probe(e) {
 		this.ping(Math.min(e * 2 ** this.failedProbes, this.heartbeatMs));
@@ -8917,48 +8965,58 @@ var yg = class {
 		this.pending.clear();
 		for (let n of t) n.reject(e);
 	}
-	connect(e) {
-		this.detach(1e3);
-		let t;
+	connect(e, t) {
+		t || this.detach(1e3);
+		let n;
 		try {
-			t = new WebSocket(this.url, bs);
+			n = t ?? new WebSocket(this.url, ug);
 		} catch {
 			e.failed(0);
 			return;
 		}
-		this.socket = t;
-		let n = (t, n) => {
+		this.socket = n;
+		let r = (t, n) => {
 			w("ws ended", `${t} ${n}`), this.detach(1e3), this.state === "open" ? this.dropped(n) : e.failed(n);
-		}, r = (e) => {
+		}, i = (e) => {
 			clearTimeout(this.attemptTimer), this.attemptTimer = setTimeout(() => {
-				this.timeouts++, n("timeout", 0);
+				this.timeouts++, r("timeout", 0);
 			}, e);
+		}, a = () => {
+			i(dg), e.opened(n);
 		};
-		r(this.state === "resuming" && ag[this.timeouts] || ig), t.onopen = () => {
-			r(ig), e.opened(t);
-		}, t.onmessage = (e) => {
-			this.received++;
+		if (n.onmessage = (e) => {
 			let t = this.receive(String(e.data));
-			t !== "" && n(t, 0);
-		}, t.onclose = (e) => n("closed", e.code);
+			t === "" ? this.socket === n && this.state === "open" && this.keepalive.restart(Math.min(this.spreadMs, vg) * this.random()) : r(t, 0);
+		}, n.onclose = (e) => r("closed", e.code), t) return a();
+		let o = Date.now();
+		n.onopen = () => {
+			this.keepalive.addOpenTime(Date.now() - o), a();
+		}, i(this.getOpenTimeout());
 	}
-	detach(e) {
-		clearTimeout(this.attemptTimer), clearTimeout(this.heartbeatTimer);
-		let t = this.socket;
-		if (this.socket = null, t) {
-			t.onopen = t.onmessage = t.onclose = t.onerror = null, t.close(e);
+	getOpenTimeout() {
+		return this.state === "resuming" ? this.keepalive.seen ? this.keepalive.getOpenTimeout(this.timeouts) : fg[this.timeouts] ?? dg : dg;
+	}
+	closeReplaced() {
+		this.replaced?.close(1e3), this.replaced = null;
+	}
+	detach(e, t = !1) {
+		this.keepalive.stop(), this.keepalive.intervalMs = 0, this.closeReplaced(), clearTimeout(this.attemptTimer), clearTimeout(this.heartbeatTimer);
+		let n = this.socket;
+		if (this.socket = null, n) {
+			n.onopen = n.onmessage = n.onclose = n.onerror = null, t ? this.replaced = n : n.close(e);
 			for (let [e, t] of this.pending) t.body === null && this.pending.delete(e);
 		}
 	}
 	enter() {
-		clearTimeout(this.attemptTimer), this.state = "open", this.beat();
+		clearTimeout(this.attemptTimer), this.closeReplaced(), this.state = "open", this.beat();
 	}
-	dropped(e) {
-		this.detach(1e3);
-		let t = rg.get(e);
-		if (t) return this.end(t);
-		if (this.state = "resuming", this.droppedAt = Date.now(), this.timeouts = 0, this.droppedAt - this.resumedAt > lg && (this.attempt = 0), this.awaitingTurn = !0, this.spreadMs <= 0 || this.pending.size > 0) return this.hurry();
-		this.retryTimer = setTimeout(() => this.hurry(), Math.min(this.spreadMs, dg) * (1 + 7 * this.random()) / 8);
+	dropped(e, t) {
+		this.detach(1e3, !!t);
+		let n = lg.get(e);
+		if (n) return this.end(n);
+		if (this.state = "resuming", this.droppedAt = Date.now(), this.timeouts = 0, this.droppedAt - this.resumedAt > gg && (this.attempt = 0), t) return this.handler.status("resuming"), this.resume(t);
+		if (this.awaitingTurn = !0, this.spreadMs <= 0 || this.pending.size > 0) return this.hurry();
+		this.retryTimer = setTimeout(() => this.hurry(), Math.min(this.spreadMs, vg) * (1 + 7 * this.random()) / 8);
 	}
 	hurry() {
 		this.awaitingTurn && this.state === "resuming" && (this.awaitingTurn = !1, this.handler.status("resuming"), this.retryLater());
@@ -8966,14 +9024,14 @@ var yg = class {
 	retryLater(e = 0) {
 		let t = this.seat;
 		if (!t || this.state !== "resuming") return;
-		let n = Math.max(e, _g(this.attempt++, this.random));
+		let n = Math.max(e, wg(this.attempt++, this.random));
 		if (Date.now() + n - this.droppedAt > t.resumeWindowMs) return this.end("expired");
 		clearTimeout(this.retryTimer), n === 0 ? this.resume() : this.retryTimer = setTimeout(() => this.resume(), n);
 	}
-	resume() {
-		let e = this.seat;
-		e && this.state === "resuming" && this.connect({
-			opened: (t) => {
+	resume(e) {
+		let t = this.seat;
+		t && this.state === "resuming" && this.connect({
+			opened: (e) => {
 				let n = this.nextId++;
 				this.pending.set(n, {
 					body: null,
@@ -8983,22 +9041,22 @@ var yg = class {
 						this.handler.status("open");
 					},
 					reject: (e) => {
-						w("resume refused", e.code), this.detach(1e3), e.code === "unavailable" && e.retryAfterMs > 0 && e.retryAfterMs < 1e3 && (this.attempt = Math.min(this.attempt, ug.length)), vg(e) ? this.retryLater(e.retryAfterMs) : this.end("expired");
+						w("resume refused", e.code), this.detach(1e3), e.code === "unavailable" && e.retryAfterMs > 0 && e.retryAfterMs < 1e3 && (this.attempt = Math.min(this.attempt, _g.length)), Tg(e) ? this.retryLater(e.retryAfterMs) : this.end("expired");
 					}
-				}), t.send(JSON.stringify({
+				}), e.send(JSON.stringify({
 					id: n,
 					type: "resume",
 					version: 1,
-					session: e.session,
-					resumeToken: e.resumeToken,
+					session: t.session,
+					resumeToken: t.resumeToken,
 					lastSeq: this.lastSeq
 				}));
 			},
 			failed: (e) => {
-				let t = rg.get(e);
+				let t = lg.get(e);
 				t ? this.end(t) : this.retryLater();
 			}
-		});
+		}, e);
 	}
 	end(e) {
 		this.state !== "closed" && (this.close(), this.handler.lost(e));
@@ -9010,7 +9068,7 @@ var yg = class {
 		} catch {
 			return "not json";
 		}
-		return t.re === void 0 ? t.seq === void 0 || this.state !== "open" ? "unexpected frame" : t.seq <= this.lastSeq ? "" : t.seq === this.lastSeq + 1 ? (this.lastSeq = t.seq, this.handler.event(t), "") : "gap" : (this.reply(t.re, t), "");
+		return t.type === "keepalive" ? (this.keepalive.intervalMs = Number(t.nextMs) || 0, "") : (this.received++, t.re === void 0 ? t.seq === void 0 || this.state !== "open" ? "unexpected frame" : t.seq <= this.lastSeq ? "" : t.seq === this.lastSeq + 1 ? (this.lastSeq = t.seq, this.handler.event(t), "") : "gap" : (this.reply(t.re, t), ""));
 	}
 	reply(e, t) {
 		let n = this.pending.get(e);
@@ -9034,8 +9092,8 @@ var yg = class {
 		if (this.overdueTimer !== void 0) return;
 		let e = [...this.pending].filter(([, e]) => e.body !== null).map(([e]) => e);
 		e.length !== 0 && (this.overdueTimer = setTimeout(() => {
-			this.overdueTimer = void 0, e.some((e) => this.pending.has(e)) && this.probe(cg), this.watchRequests();
-		}, sg));
+			this.overdueTimer = void 0, e.some((e) => this.pending.has(e)) && this.probe(hg), this.watchRequests();
+		}, mg));
 	}
 	ping(e) {
 		let t = this.socket;
@@ -9063,7 +9121,7 @@ var yg = class {
 		};
 		i();
 	}
-}, bg = 1e4, xg = 4e3, Sg = 100, Cg = class {
+}, Dg = 1e4, Og = 4e3, kg = 100, Ag = class {
 	url;
 	name;
 	hooks;
@@ -9116,7 +9174,7 @@ var yg = class {
 				resumeToken: this.resumeToken,
 				e2ee: this.hooks.e2ee
 			}));
-		}, t.onmessage = (e) => this.receive(JSON.parse(String(e.data))), t.onclose = () => this.again(new i("network")), this.openTimer = setTimeout(() => this.again(new i("network")), xg), this.heard = !0, this.beat(t, 2);
+		}, t.onmessage = (e) => this.receive(JSON.parse(String(e.data))), t.onclose = () => this.again(new i("network")), this.openTimer = setTimeout(() => this.again(new i("network")), Og), this.heard = !0, this.beat(t, 2);
 	}
 	beat(e, t) {
 		clearTimeout(this.timer), this.timer = setTimeout(() => {
@@ -9125,7 +9183,7 @@ var yg = class {
 				id: t,
 				type: "ping"
 			})), this.beat(e, t + 1);
-		}, bg);
+		}, Dg);
 	}
 	receive(e) {
 		if (this.heard = !0, e.type === "error") return this.again(new i(e.error.code, e.error.message, e.error.retryAfterMs));
@@ -9134,8 +9192,8 @@ var yg = class {
 	again(e) {
 		if (!this.ended) {
 			if (this.drop(), e.code === "conflict") return this.end("");
-			if (!vg(e) || this.tries >= Sg) return this.end(e);
-			this.timer = setTimeout(() => void this.knock(), Math.max(e.retryAfterMs, _g(this.tries++, Math.random)));
+			if (!Tg(e) || this.tries >= kg) return this.end(e);
+			this.timer = setTimeout(() => void this.knock(), Math.max(e.retryAfterMs, wg(this.tries++, Math.random)));
 		}
 	}
 	end(e) {
@@ -9146,21 +9204,21 @@ var yg = class {
 		let e = this.socket;
 		this.socket = null, e && (e.onopen = e.onmessage = e.onclose = null, e.close(1e3));
 	}
-}, wg = {
+}, jg = {
 	width: 1280,
 	height: 720
-}, Tg = [
+}, Mg = [
 	[518400, 3],
 	[129600, 2],
 	[0, 1]
 ];
-function Eg(e) {
+function Ng(e) {
 	return e <= 150 ? 8e4 : e <= 200 ? 13e4 : e <= 300 ? 35e4 : e <= 400 ? 5e5 : e <= 600 ? 1e6 : e <= 800 ? 17e5 : 25e5;
 }
-function Dg(e, t, n, r = t) {
-	let { width: i, height: a } = n.width > 0 && n.height > 0 ? n : wg, o = Math.min(t, Tg.find(([e]) => i * a >= e)[1]), s = Math.min(i, a);
+function Pg(e, t, n, r = t) {
+	let { width: i, height: a } = n.width > 0 && n.height > 0 ? n : jg, o = Math.min(t, Mg.find(([e]) => i * a >= e)[1]), s = Math.min(i, a);
 	return Array.from({ length: t }, (t, n) => {
-		let i = 2 ** Math.max(0, o - 1 - n), a = Eg(s / i);
+		let i = 2 ** Math.max(0, o - 1 - n), a = Ng(s / i);
 		return {
 			active: n < Math.min(o, Math.max(r, 1)),
 			scaleResolutionDownBy: i,
@@ -9170,7 +9228,7 @@ function Dg(e, t, n, r = t) {
 	});
 }
 // src/serveraddress.ts
-var Og = 1e3, kg = class {
+var Fg = 1e3, Ig = class {
 	pc;
 	moved;
 	stopped = new AbortController();
@@ -9199,7 +9257,7 @@ var Og = 1e3, kg = class {
 			let e = await this.pc.getStats().catch(() => null), t = /* @__PURE__ */ new Map();
 			e?.forEach((e, n) => t.set(n, e));
 			let n = [...t.values()].find((e) => e.type === "candidate-pair" && e.selected);
-			this.update(t.get(n?.remoteCandidateId ?? "")), await new Promise((e) => setTimeout(e, Og));
+			this.update(t.get(n?.remoteCandidateId ?? "")), await new Promise((e) => setTimeout(e, Fg));
 		}
 	}
 	update(e) {
@@ -9207,7 +9265,7 @@ var Og = 1e3, kg = class {
 		let t = this.current;
 		this.current = `${e.address ?? ""}:${e.port ?? 0}`, t !== "" && t !== this.current && (w("server address changed", this.current), this.moved());
 	}
-}, Ag = class {
+}, Lg = class {
 	pc;
 	hooks;
 	stream = new MediaStream();
@@ -9225,7 +9283,7 @@ var Og = 1e3, kg = class {
 			bundlePolicy: "max-bundle",
 			rtcpMuxPolicy: "require",
 			...t.frames && Qs
-		}), this.serverAddress = new kg(this.pc, () => t.serverMoved()), this.pc.oniceconnectionstatechange = () => {
+		}), this.serverAddress = new Ig(this.pc, () => t.serverMoved()), this.pc.oniceconnectionstatechange = () => {
 			this.pc.iceConnectionState === "connected" && this.serverAddress.start(), w("ice", this.pc.iceConnectionState), t.iceState(this.pc.iceConnectionState);
 		}, this.pc.ontrack = ({ receiver: e, transceiver: n }) => t.frames?.attachReceiver(e, n.mid ?? ""), this.pc.onconnectionstatechange = () => {
 			w("connection", this.pc.connectionState), this.pc.getReceivers()[0]?.transport?.state === "failed" && t.failed();
@@ -9234,7 +9292,7 @@ var Og = 1e3, kg = class {
 	async answer(e) {
 		let t = "";
 		return await this.after(async () => {
-			await this.pc.setRemoteDescription({
+			e.iceServers && this.setIceServers(e.iceServers), await this.pc.setRemoteDescription({
 				type: "offer",
 				sdp: e.sdp
 			});
@@ -9274,6 +9332,16 @@ var Og = 1e3, kg = class {
 	close() {
 		this.pc.oniceconnectionstatechange = null, this.pc.onconnectionstatechange = null, this.serverAddress.stop(), this.pc.close(), this.end();
 	}
+	setIceServers(e) {
+		try {
+			this.pc.setConfiguration({
+				...this.pc.getConfiguration(),
+				iceServers: e
+			});
+		} catch (e) {
+			w("setConfiguration refused", String(e));
+		}
+	}
 	transceiver(e) {
 		return this.pc.getTransceivers().find((t) => t.mid === e);
 	}
@@ -9286,7 +9354,7 @@ var Og = 1e3, kg = class {
 		if (!t || e === "microphone" || e === "screen-audio") return;
 		let n = t.getParameters(), r = n.encodings ?? [];
 		if (r.length === 0) return;
-		let { width: i = 0, height: a = 0 } = t.track?.getSettings() ?? {}, o = this.wanted.get(this.sections.get(e)?.track ?? ""), s = Dg(e, r.length, {
+		let { width: i = 0, height: a = 0 } = t.track?.getSettings() ?? {}, o = this.wanted.get(this.sections.get(e)?.track ?? ""), s = Pg(e, r.length, {
 			width: i,
 			height: a
 		}, o);
@@ -9303,7 +9371,7 @@ var Og = 1e3, kg = class {
 		let t = this.chain.then(e);
 		return this.chain = t.catch(() => void 0), Promise.race([t, this.ended]);
 	}
-}, jg = 12e3, Mg = 5e3, Ng = 6, Pg = class {
+}, Rg = 12e3, zg = 5e3, Bg = 6, Vg = class {
 	hooks;
 	connected = !1;
 	wasConnected = !1;
@@ -9317,7 +9385,7 @@ var Og = 1e3, kg = class {
 	ice(e) {
 		if (!this.stopped) switch (e) {
 			case "checking":
-				this.wasConnected || this.later(jg);
+				this.wasConnected || this.later(Rg);
 				break;
 			case "connected":
 			case "completed":
@@ -9341,25 +9409,25 @@ var Og = 1e3, kg = class {
 	}
 	ask() {
 		this.asking || this.stopped || (this.asking = !0, w("ask for ICE restart"), this.hooks.restart().catch(() => void 0).finally(() => {
-			this.asking = !1, this.connected || this.later(Mg);
+			this.asking = !1, this.connected || this.later(zg);
 		}));
 	}
 	later(e) {
 		clearTimeout(this.timer), this.stopped || (this.timer = setTimeout(() => {
-			this.connected || this.stopped || (++this.asks > Ng ? (this.stop(), this.hooks.rejoin()) : this.lost());
+			this.connected || this.stopped || (++this.asks > Bg ? (this.stop(), this.hooks.rejoin()) : this.lost());
 		}, e));
 	}
-}, Fg = {
+}, Hg = {
 	width: 0,
 	height: 0,
 	pinned: !1
-}, Ig = 200, Lg = 1e3, Rg = 16;
-function zg(e, t) {
+}, Ug = 200, Wg = 1e3, Gg = 16;
+function Kg(e, t) {
 	let n = /* @__PURE__ */ new Map();
-	for (let r of e.people) if (r.id !== e.me) for (let e of r.tracks) e.kind === "video" && n.set(e.id, t.get(e.source === "screen" ? `${r.id}/screen` : r.id) ?? Fg);
+	for (let r of e.people) if (r.id !== e.me) for (let e of r.tracks) e.kind === "video" && n.set(e.id, t.get(e.source === "screen" ? `${r.id}/screen` : r.id) ?? Hg);
 	return n;
 }
-var Bg = class {
+var qg = class {
 	send;
 	wanted = /* @__PURE__ */ new Map();
 	told = /* @__PURE__ */ new Map();
@@ -9375,7 +9443,7 @@ var Bg = class {
 		let t = this.changes();
 		if (t.length === 0) return;
 		let n = t.some((e) => e.width > 0 && this.told.get(e.track)?.width === 0);
-		this.schedule(n ? this.sentAt + Ig - performance.now() : Ig);
+		this.schedule(n ? this.sentAt + Ug - performance.now() : Ug);
 	}
 	close() {
 		clearTimeout(this.timer), this.wanted = /* @__PURE__ */ new Map();
@@ -9383,7 +9451,7 @@ var Bg = class {
 	changes() {
 		let e = [];
 		for (let [t, n] of this.wanted) {
-			let r = Vg(t, n), i = this.told.get(t);
+			let r = Jg(t, n), i = this.told.get(t);
 			(i?.width !== r.width || i.height !== r.height || i.pinned !== r.pinned) && e.push(r);
 		}
 		return e;
@@ -9404,12 +9472,12 @@ var Bg = class {
 	failed(e, t) {
 		if (w("view failed", t.code), t.code !== "session_gone") {
 			for (let t of e) this.told.get(t.track) === t && this.told.delete(t.track);
-			this.schedule(t.retryAfterMs || Lg);
+			this.schedule(t.retryAfterMs || Wg);
 		}
 	}
 };
-function Vg(e, { width: t, height: n, pinned: r }) {
-	let i = (e) => Math.min(Math.ceil(e / Rg) * Rg, xs.viewPixels), a = {
+function Jg(e, { width: t, height: n, pinned: r }) {
+	let i = (e) => Math.min(Math.ceil(e / Gg) * Gg, xs.viewPixels), a = {
 		track: e,
 		width: i(t),
 		height: i(n)
@@ -9417,7 +9485,7 @@ function Vg(e, { width: t, height: n, pinned: r }) {
 	return r && (a.pinned = !0), a;
 }
 // src/room.ts
-var Hg = {
+var Yg = {
 	came() {},
 	went() {},
 	mutedByHost() {},
@@ -9426,7 +9494,7 @@ var Hg = {
 	recordingOver() {},
 	raised() {},
 	role() {}
-}, Ug = 1, Wg = 4e3, Gg = 3e5, Kg = 3, qg = /* @__PURE__ */ new Set([
+}, Xg = 1, Zg = 4e3, Qg = 3e5, $g = 3, e_ = /* @__PURE__ */ new Set([
 	"bad_request",
 	"unsupported_version",
 	"unauthorized",
@@ -9440,11 +9508,11 @@ var Hg = {
 	"misdirected",
 	"e2ee_unsupported",
 	"e2ee_downgrade"
-]), Jg = 6, Yg = 1500, Xg = 500, Zg = (e) => new Promise((t) => setTimeout(t, e)), Qg = ({ code: e, retryAfterMs: t }) => t > 0 && t < 1e3 && e !== "rate_limited", $g = ({ code: e, retryAfterMs: t }) => t >= 1e3 && [
+]), t_ = 6, n_ = 1500, r_ = 500, i_ = (e) => new Promise((t) => setTimeout(t, e)), a_ = ({ code: e, retryAfterMs: t }) => t > 0 && t < 1e3 && e !== "rate_limited", o_ = ({ code: e, retryAfterMs: t }) => t >= 1e3 && [
 	"unavailable",
 	"too_many",
 	"network"
-].includes(e), e_ = class {
+].includes(e), s_ = class {
 	sendConsent;
 	store;
 	publishing;
@@ -9489,8 +9557,8 @@ var Hg = {
 				if (t !== this.stay) throw new i("interrupted");
 				let s = a(n);
 				if (s.code === "lobby") r = await this.knock();
-				else if (Qg(s) && o++ < Jg) await Zg(Math.max(s.retryAfterMs, _g(o, Math.random)));
-				else if (e && $g(s)) await this.countDown(s.retryAfterMs);
+				else if (a_(s) && o++ < t_) await i_(Math.max(s.retryAfterMs, wg(o, Math.random)));
+				else if (e && o_(s)) await this.countDown(s.retryAfterMs);
 				else throw n;
 			}
 			if (t !== this.stay) throw new i("interrupted");
@@ -9501,16 +9569,16 @@ var Hg = {
 		for (let e = n - Date.now(); e > 0 && t === this.stay; e = n - Date.now()) this.store.dispatch({
 			type: "retryIn",
 			seconds: Math.ceil(e / 1e3)
-		}), await Zg(e % 1e3 || 1e3);
+		}), await i_(e % 1e3 || 1e3);
 		t === this.stay && this.store.dispatch({
 			type: "retryIn",
 			seconds: 0
 		});
 	}
 	async knock() {
-		let { room: e, name: t } = this.store.get(), n = new Cg(this.entry.socket, t, {
+		let { room: e, name: t } = this.store.get(), n = new Ag(this.entry.socket, t, {
 			token: () => this.entry.token(e, t),
-			e2ee: this.encrypts ? Ug : void 0,
+			e2ee: this.encrypts ? Xg : void 0,
 			waiting: (e, t) => this.lobby === n && this.store.dispatch({
 				type: "lobby",
 				lobby: e ? "hosted" : "waiting",
@@ -9536,7 +9604,7 @@ var Hg = {
 		let [s, c] = await Promise.all([this.publishing.publications(), $h()]);
 		if (t !== this.stay) throw new i("interrupted");
 		if (!c && this.store.get().encryption.pin) throw new i("e2ee_unsupported");
-		let l = (e) => this.signaling === u && this.event(e), u = new yg(this.entry.socket, {
+		let l = (e) => this.signaling === u && this.event(e), u = new Eg(this.entry.socket, {
 			joined: (e) => this.joined(u, e, s, c),
 			event: (e) => this.signaling === u && (this.encryption?.text ?? this.plain)?.receive(e, l),
 			status: (e) => this.signaling === u && this.status(e),
@@ -9550,7 +9618,7 @@ var Hg = {
 			client: this.entry.client,
 			...e && { pass: e },
 			...c && {
-				e2ee: Ug,
+				e2ee: Xg,
 				features: [...Ce]
 			}
 		}).catch((e) => {
@@ -9698,11 +9766,11 @@ var Hg = {
 		if (this.signaling !== e) return;
 		let a = t.encryption;
 		if (ne(a ? ie(a) : "", this.store.get().encryption.pin)) throw new i("e2ee_downgrade");
-		w("joined", t.participant), this.subscribed = /* @__PURE__ */ new Set(), this.views = new Bg((t) => e.request("view", { views: t })), this.inVain++;
-		let o = new Pg({
+		w("joined", t.participant), this.subscribed = /* @__PURE__ */ new Set(), this.views = new qg((t) => e.request("view", { views: t })), this.inVain++;
+		let o = new Vg({
 			restart: () => e.request("restart", {}),
 			rejoin: () => {
-				this.signaling === e && (this.inVain < Kg ? this.rejoin(0) : this.over("failed", "media"));
+				this.signaling === e && (this.inVain < $g ? this.rejoin(0) : this.over("failed", "media"));
 			},
 			media: (e) => {
 				e === "connected" && (this.inVain = 0), this.store.dispatch({
@@ -9712,13 +9780,13 @@ var Hg = {
 			}
 		});
 		this.encryption = r && a ? this.encrypt(e, r, t) : null;
-		let s = this.encryption ? null : new tn(this.sendConsent, (t, n) => e.request(t, n)), c = (e) => !s || s.maySend ? e : null, l = new Ag(t.iceServers, {
+		let s = this.encryption ? null : new tn(this.sendConsent, (t, n) => e.request(t, n)), c = (e) => !s || s.maySend ? e : null, l = new Lg(t.iceServers, {
 			frames: this.encryption?.frames,
 			trackFor: (e) => c(this.publishing.trackFor(e)),
 			modeFor: (e) => this.publishing.modeFor(e),
 			changed: () => this.receiversChanged(l),
 			iceState: (e) => this.peerNow === l && o.ice(e),
-			serverMoved: () => e.probe(Xg),
+			serverMoved: () => e.probe(r_),
 			failed: () => o.server("failed")
 		});
 		this.recovery = o, this.peerNow = l, this.plain = s, this.stopReporting = tg(this.store, (t, n) => e.request(t, n));
@@ -9792,7 +9860,7 @@ var Hg = {
 				setTimeout(() => this.store.dispatch({
 					type: "reactionGone",
 					id: e
-				}), Wg);
+				}), Zg);
 				return;
 			}
 			case "moved":
@@ -9848,7 +9916,7 @@ var Hg = {
 		}
 	}
 	show() {
-		this.views?.show(zg(this.store.get(), this.sizes));
+		this.views?.show(Kg(this.store.get(), this.sizes));
 	}
 	subscribe() {
 		this.show(), queueMicrotask(() => {
@@ -9884,7 +9952,7 @@ var Hg = {
 		clearTimeout(this.resumeGrace), e === "resuming" ? this.resumeGrace = setTimeout(() => this.store.dispatch({
 			type: "link",
 			link: "resuming"
-		}), Yg) : (this.counts.resumes++, this.store.get().link === "resuming" && (this.store.dispatch({
+		}), n_) : (this.counts.resumes++, this.store.get().link === "resuming" && (this.store.dispatch({
 			type: "link",
 			link: "open"
 		}), this.hooks.back()));
@@ -9912,8 +9980,8 @@ var Hg = {
 			type: "media",
 			media: "connecting"
 		});
-		let i = Date.now() + Gg;
-		await Zg(e);
+		let i = Date.now() + Qg;
+		await i_(e);
 		for (let e = 0;; e++) {
 			if (t !== this.stay) return;
 			try {
@@ -9923,8 +9991,8 @@ var Hg = {
 				if (t !== this.stay) return;
 				let o = a(r);
 				if (w("rejoin failed", o.code), o.code === "room_closed") return this.over("ended");
-				if (qg.has(o.code) || o.problem === "application_token" || Date.now() > i) return this.over("failed", o.problem);
-				$g(o) && n !== "closing" ? await this.countDown(o.retryAfterMs) : await Zg(Math.max(o.retryAfterMs, gg(e, Math.random)));
+				if (e_.has(o.code) || o.problem === "application_token" || Date.now() > i) return this.over("failed", o.problem);
+				o_(o) && n !== "closing" ? await this.countDown(o.retryAfterMs) : await i_(Math.max(o.retryAfterMs, Cg(e, Math.random)));
 			}
 		}
 	}
@@ -9946,24 +10014,24 @@ var Hg = {
 	}
 };
 // src/appliance.ts
-function t_() {
+function c_() {
 	return typeof document > "u" ? globalThis.name ?? "" : document.querySelector("meta[name=\"sotto-appliance\"]")?.content ?? "";
 }
-var n_ = () => t_() || location.origin, r_ = "";
-function i_() {
-	return r_ || n_();
+var l_ = () => c_() || location.origin, u_ = "";
+function d_() {
+	return u_ || l_();
 }
 // src/route.ts
-function a_(e, t, n = i_()) {
+function f_(e, t, n = d_()) {
 	return `${n}/watch/${e}#key=${t}`;
 }
 // src/scalability.ts
-var o_ = {
+var p_ = {
 	vp9: ["L3T3_KEY", "L1T3"],
 	av1: ["L3T3_KEY", "L1T3"]
 };
-async function s_(e, t) {
-	for (let n of (t && o_[e]) ?? []) {
+async function m_(e, t) {
+	for (let n of (t && p_[e]) ?? []) {
 		let r = {
 			contentType: `video/${e.toUpperCase()}`,
 			width: 1280,
@@ -9984,7 +10052,7 @@ async function s_(e, t) {
 	return "";
 }
 // src/store.ts
-function c_(e, t) {
+function h_(e, t) {
 	let n = e, r = e, i = !1, a = /* @__PURE__ */ new Set(), o = () => {
 		if (i = !1, n !== r) {
 			r = n;
@@ -10006,7 +10074,7 @@ function c_(e, t) {
 	};
 }
 // src/ui/picture.ts
-var l_ = class {
+var g_ = class {
 	video;
 	live;
 	shown = "";
@@ -10015,20 +10083,20 @@ var l_ = class {
 	}
 	show(e, t) {
 		let n = e && t ? `${e} ${t.id}` : "";
-		if (n === this.shown || (this.shown = n, this.live(!1), d_(this.video, null), !n)) return;
-		d_(this.video, t);
+		if (n === this.shown || (this.shown = n, this.live(!1), v_(this.video, null), !n)) return;
+		v_(this.video, t);
 		let r = () => this.shown === n && this.live(!0);
 		"requestVideoFrameCallback" in this.video ? this.video.requestVideoFrameCallback(r) : this.video.addEventListener("playing", r, { once: !0 });
 	}
 };
-function u_(e, { mode: t }) {
+function __(e, { mode: t }) {
 	return e && (t === "fallback" || t === "unsupported") ? `${e} plaintext` : e;
 }
-function d_(e, t) {
+function v_(e, t) {
 	(e.srcObject instanceof MediaStream ? e.srcObject.getVideoTracks()[0] ?? null : null) !== t && (e.srcObject = t ? new MediaStream([t]) : null, t && e.play().catch(() => void 0));
 }
 // src/ui/sizes.ts
-var f_ = class {
+var y_ = class {
 	changed;
 	tiles = /* @__PURE__ */ new Map();
 	keys = /* @__PURE__ */ new Map();
@@ -10106,7 +10174,7 @@ var f_ = class {
 	tell() {
 		let e = /* @__PURE__ */ new Map();
 		for (let [t, n] of this.tiles) {
-			let { video: r, inside: i, pinned: a } = n, { width: o, height: s } = p_(n), c = document.pictureInPictureElement === r || i && !this.covered && document.visibilityState === "visible", l = this.other.key === t ? this.other : {
+			let { video: r, inside: i, pinned: a } = n, { width: o, height: s } = b_(n), c = document.pictureInPictureElement === r || i && !this.covered && document.visibilityState === "visible", l = this.other.key === t ? this.other : {
 				width: 0,
 				height: 0
 			};
@@ -10119,7 +10187,7 @@ var f_ = class {
 		this.changed(e);
 	}
 };
-function p_({ video: e, width: t, height: n }) {
+function b_({ video: e, width: t, height: n }) {
 	let { videoWidth: r, videoHeight: i } = e;
 	return !r || !i || getComputedStyle(e).objectFit !== "cover" ? {
 		width: t,
@@ -10130,18 +10198,18 @@ function p_({ video: e, width: t, height: n }) {
 	};
 }
 // src/wake.ts
-var m_ = !1, h_ = null, g_ = !1;
-function __(e) {
-	m_ !== e && (m_ = e, v_());
+var x_ = !1, S_ = null, C_ = !1;
+function w_(e) {
+	x_ !== e && (x_ = e, T_());
 }
-async function v_() {
-	g_ || (m_ ? h_ || document.hidden || !("wakeLock" in navigator) || (g_ = !0, h_ = await navigator.wakeLock.request("screen").catch(() => null), g_ = !1, h_?.addEventListener("release", () => {
-		h_ = null;
-	}), m_ || await v_()) : (await h_?.release().catch(() => void 0), h_ = null));
+async function T_() {
+	C_ || (x_ ? S_ || document.hidden || !("wakeLock" in navigator) || (C_ = !0, S_ = await navigator.wakeLock.request("screen").catch(() => null), C_ = !1, S_?.addEventListener("release", () => {
+		S_ = null;
+	}), x_ || await T_()) : (await S_?.release().catch(() => void 0), S_ = null));
 }
-document.addEventListener("visibilitychange", () => void v_());
+document.addEventListener("visibilitychange", () => void T_());
 // node_modules/@noble/hashes/hmac.js
-var y_ = class {
+var E_ = class {
 	oHash;
 	iHash;
 	blockLen;
@@ -10179,31 +10247,31 @@ var y_ = class {
 	destroy() {
 		this.destroyed = !0, this.oHash.destroy(), this.iHash.destroy();
 	}
-}, b_ = (e, t, n) => new y_(e, t).update(n).digest();
-b_.create = (e, t) => new y_(e, t);
+}, D_ = (e, t, n) => new E_(e, t).update(n).digest();
+D_.create = (e, t) => new E_(e, t);
 // node_modules/@noble/hashes/hkdf.js
-function x_(e, t, n) {
-	return ca(e), n === void 0 && (n = new Uint8Array(e.outputLen)), b_(e, n, t);
+function O_(e, t, n) {
+	return ca(e), n === void 0 && (n = new Uint8Array(e.outputLen)), D_(e, n, t);
 }
-var S_ = /* @__PURE__ */ Uint8Array.of(0), C_ = /* @__PURE__ */ Uint8Array.of();
-function w_(e, t, n, r = 32) {
+var k_ = /* @__PURE__ */ Uint8Array.of(0), A_ = /* @__PURE__ */ Uint8Array.of();
+function j_(e, t, n, r = 32) {
 	ca(e), oa(r, "length");
 	let i = e.outputLen;
 	if (r > 255 * i) throw Error("Length must be <= 255*HashLen");
 	let a = Math.ceil(r / i);
-	n === void 0 ? n = C_ : sa(n, void 0, "info");
-	let o = new Uint8Array(a * i), s = b_.create(e, t), c = s._cloneInto(), l = new Uint8Array(s.outputLen);
-	for (let e = 0; e < a; e++) S_[0] = e + 1, c.update(e === 0 ? C_ : l).update(n).update(S_).digestInto(l), o.set(l, i * e), s._cloneInto(c);
-	return s.destroy(), c.destroy(), fa(l, S_), o.slice(0, r);
+	n === void 0 ? n = A_ : sa(n, void 0, "info");
+	let o = new Uint8Array(a * i), s = D_.create(e, t), c = s._cloneInto(), l = new Uint8Array(s.outputLen);
+	for (let e = 0; e < a; e++) k_[0] = e + 1, c.update(e === 0 ? A_ : l).update(n).update(k_).digestInto(l), o.set(l, i * e), s._cloneInto(c);
+	return s.destroy(), c.destroy(), fa(l, k_), o.slice(0, r);
 }
 // node_modules/@noble/hashes/_md.js
-function T_(e, t, n) {
+function M_(e, t, n) {
 	return e & t ^ ~e & n;
 }
-function E_(e, t, n) {
+function N_(e, t, n) {
 	return e & t ^ e & n ^ t & n;
 }
-var D_ = class {
+var P_ = class {
 	blockLen;
 	outputLen;
 	padOffset;
@@ -10255,7 +10323,7 @@ var D_ = class {
 	clone() {
 		return this._cloneInto();
 	}
-}, O_ = /* @__PURE__ */ Uint32Array.from([
+}, F_ = /* @__PURE__ */ Uint32Array.from([
 	1779033703,
 	3144134277,
 	1013904242,
@@ -10264,7 +10332,7 @@ var D_ = class {
 	2600822924,
 	528734635,
 	1541459225
-]), k_ = /* @__PURE__ */ Uint32Array.from([
+]), I_ = /* @__PURE__ */ Uint32Array.from([
 	1116352408,
 	1899447441,
 	3049323471,
@@ -10329,7 +10397,7 @@ var D_ = class {
 	2756734187,
 	3204031479,
 	3329325298
-]), A_ = /* @__PURE__ */ new Uint32Array(64), j_ = class extends D_ {
+]), L_ = /* @__PURE__ */ new Uint32Array(64), R_ = class extends P_ {
 	constructor(e) {
 		super(64, e, 8, !1);
 	}
@@ -10350,63 +10418,63 @@ var D_ = class {
 		this.A = e | 0, this.B = t | 0, this.C = n | 0, this.D = r | 0, this.E = i | 0, this.F = a | 0, this.G = o | 0, this.H = s | 0;
 	}
 	process(e, t) {
-		for (let n = 0; n < 16; n++, t += 4) A_[n] = e.getUint32(t, !1);
+		for (let n = 0; n < 16; n++, t += 4) L_[n] = e.getUint32(t, !1);
 		for (let e = 16; e < 64; e++) {
-			let t = A_[e - 15], n = A_[e - 2], r = ma(t, 7) ^ ma(t, 18) ^ t >>> 3, i = ma(n, 17) ^ ma(n, 19) ^ n >>> 10;
-			A_[e] = i + A_[e - 7] + r + A_[e - 16] | 0;
+			let t = L_[e - 15], n = L_[e - 2], r = ma(t, 7) ^ ma(t, 18) ^ t >>> 3, i = ma(n, 17) ^ ma(n, 19) ^ n >>> 10;
+			L_[e] = i + L_[e - 7] + r + L_[e - 16] | 0;
 		}
 		let { A: n, B: r, C: i, D: a, E: o, F: s, G: c, H: l } = this;
 		for (let e = 0; e < 64; e++) {
-			let t = ma(o, 6) ^ ma(o, 11) ^ ma(o, 25), u = l + t + T_(o, s, c) + k_[e] + A_[e] | 0, d = (ma(n, 2) ^ ma(n, 13) ^ ma(n, 22)) + E_(n, r, i) | 0;
+			let t = ma(o, 6) ^ ma(o, 11) ^ ma(o, 25), u = l + t + M_(o, s, c) + I_[e] + L_[e] | 0, d = (ma(n, 2) ^ ma(n, 13) ^ ma(n, 22)) + N_(n, r, i) | 0;
 			l = c, c = s, s = o, o = a + u | 0, a = i, i = r, r = n, n = u + d | 0;
 		}
 		n = n + this.A | 0, r = r + this.B | 0, i = i + this.C | 0, a = a + this.D | 0, o = o + this.E | 0, s = s + this.F | 0, c = c + this.G | 0, l = l + this.H | 0, this.set(n, r, i, a, o, s, c, l);
 	}
 	roundClean() {
-		fa(A_);
+		fa(L_);
 	}
 	destroy() {
 		this.set(0, 0, 0, 0, 0, 0, 0, 0), fa(this.buffer);
 	}
-}, M_ = class extends j_ {
-	A = O_[0] | 0;
-	B = O_[1] | 0;
-	C = O_[2] | 0;
-	D = O_[3] | 0;
-	E = O_[4] | 0;
-	F = O_[5] | 0;
-	G = O_[6] | 0;
-	H = O_[7] | 0;
+}, z_ = class extends R_ {
+	A = F_[0] | 0;
+	B = F_[1] | 0;
+	C = F_[2] | 0;
+	D = F_[3] | 0;
+	E = F_[4] | 0;
+	F = F_[5] | 0;
+	G = F_[6] | 0;
+	H = F_[7] | 0;
 	constructor() {
 		super(32);
 	}
-}, N_ = /* @__PURE__ */ ya(() => new M_(), /* @__PURE__ */ ba(1)), { subtle: P_ } = crypto, F_ = {
+}, B_ = /* @__PURE__ */ ya(() => new z_(), /* @__PURE__ */ ba(1)), { subtle: V_ } = crypto, H_ = {
 	identify: 1,
 	identity: 2,
 	open: 3,
 	accept: 4,
 	data: 5,
 	reset: 6
-}, I_ = {
+}, U_ = {
 	unknown: 1,
 	identity: 2,
 	version: 3,
 	refused: 4,
 	expired: 5,
 	busy: 6
-}, L_ = 1, R_ = 204800, z_ = 7948800, B_ = 16, V_ = 25, H_ = 16, U_ = (e, t) => _(`sotto ${e} 1 ${t}`), W_ = y(0, 1);
-async function G_(e, t, n) {
+}, W_ = 1, G_ = 204800, K_ = 7948800, q_ = 16, J_ = 25, Y_ = 16, X_ = (e, t) => _(`sotto ${e} 1 ${t}`), Z_ = y(0, 1);
+async function Q_(e, t, n) {
 	let r = new _e(t);
-	if (r.integer(1) !== F_.identity) throw C();
+	if (r.integer(1) !== H_.identity) throw C();
 	let a = r.bytes16(), o = r.integer(1);
 	if (o < 1 || o > 5) throw C();
 	let s = Array.from({ length: o }, () => r.bytes16()), c = r.bytes16();
 	r.end();
 	let l = await Ui(s, e.roots, n);
 	if (!l?.names.includes(e.domain)) throw new i("untrusted", "certificate not trusted for the domain");
-	if (!await Bi(l, v(U_(e.service, "identity"), W_, a), c)) throw new i("untrusted", "invalid identity signature");
+	if (!await Bi(l, v(X_(e.service, "identity"), Z_, a), c)) throw new i("untrusted", "invalid identity signature");
 	let u = new _e(a);
-	if (u.integer(1) !== L_) throw C();
+	if (u.integer(1) !== W_) throw C();
 	let d = String.fromCharCode(...u.take(u.integer(1) + 1)), [f, p] = [u.integer(8), u.integer(8)], m = /* @__PURE__ */ new Map();
 	for (let e = u.integer(1); e > 0; e--) {
 		let e = u.integer(2);
@@ -10414,7 +10482,7 @@ async function G_(e, t, n) {
 		m.set(e, u.bytes16());
 	}
 	if (u.end(), d !== e.domain) throw new i("untrusted", "identity is for a different domain");
-	if (n < f * 1e3 || n >= p * 1e3 || p - f > z_) throw new i("stale", "identity out of date");
+	if (n < f * 1e3 || n >= p * 1e3 || p - f > K_) throw new i("stale", "identity out of date");
 	return {
 		service: e.service,
 		domain: d,
@@ -10424,7 +10492,7 @@ async function G_(e, t, n) {
 		chain: s
 	};
 }
-async function K_(e) {
+async function $_(e) {
 	if (e.keys.has(1) && await eo()) return {
 		suite: 1,
 		kem: Xa
@@ -10435,27 +10503,27 @@ async function K_(e) {
 	};
 	throw new i("untrusted", "no common cipher suite");
 }
-async function q_(e, t, n) {
-	let r = await n.generate(), i = v(y(F_.open, 1), y(L_, 1), y(t, 2), e.hash), { enc: a, context: o } = await Ki(n, Wi, e.keys.get(t), v(U_(e.service, "open"), W_, i)), s = v(i, me(a), me(await o.seal(r.publicKey))), c = await o.export(`sotto ${e.service} 1 static`, 32);
+async function ev(e, t, n) {
+	let r = await n.generate(), i = v(y(H_.open, 1), y(W_, 1), y(t, 2), e.hash), { enc: a, context: o } = await Ki(n, Wi, e.keys.get(t), v(X_(e.service, "open"), Z_, i)), s = v(i, me(a), me(await o.seal(r.publicKey))), c = await o.export(`sotto ${e.service} 1 static`, 32);
 	return {
 		frame: s,
-		finish: (t) => J_(e.service, n, r, c, s, t)
+		finish: (t) => tv(e.service, n, r, c, s, t)
 	};
 }
-async function J_(e, t, n, r, a, o) {
+async function tv(e, t, n, r, a, o) {
 	let s = new _e(o);
-	if (s.integer(1) !== F_.accept) throw C();
-	let c = s.take(B_), l = s.bytes16(), u = s.take(32);
+	if (s.integer(1) !== H_.accept) throw C();
+	let c = s.take(q_), l = s.bytes16(), u = s.take(32);
 	s.end();
-	let d = await Y_(e, r, await (await qi(t, Gi, n, l, v(U_(e, "accept"), W_, await ge(a), c))).export(`sotto ${e} 1 ephemeral`, 32), a, o.slice(0, -32));
+	let d = await nv(e, r, await (await qi(t, Gi, n, l, v(X_(e, "accept"), Z_, await ge(a), c))).export(`sotto ${e} 1 ephemeral`, 32), a, o.slice(0, -32));
 	if (!b(u, d.confirm)) throw new i("untrusted", "key confirmation failed");
-	return new X_(e, c, d.binding, d.toService, d.toClient);
+	return new rv(e, c, d.binding, d.toService, d.toClient);
 }
-async function Y_(e, t, n, r, i) {
-	let a = [r, i].flatMap((e) => [y(e.length, 4), e]), o = await ge(v(U_(e, "transcript"), W_, ...a)), s = x_(N_, n, t);
+async function nv(e, t, n, r, i) {
+	let a = [r, i].flatMap((e) => [y(e.length, 4), e]), o = await ge(v(X_(e, "transcript"), Z_, ...a)), s = O_(B_, n, t);
 	for (let e of [t, n]) e.fill(0);
-	let c = (t, n) => w_(N_, s, v(U_(e, t), W_, o), n), l = async (e) => {
-		let t = c(`${e} key`, 32), n = await P_.importKey("raw", t, "AES-GCM", !1, ["encrypt", "decrypt"]);
+	let c = (t, n) => j_(B_, s, v(X_(e, t), Z_, o), n), l = async (e) => {
+		let t = c(`${e} key`, 32), n = await V_.importKey("raw", t, "AES-GCM", !1, ["encrypt", "decrypt"]);
 		return t.fill(0), {
 			key: n,
 			iv: c(`${e} iv`, 12)
@@ -10468,7 +10536,7 @@ async function Y_(e, t, n, r, i) {
 	};
 	return s.fill(0), u;
 }
-var X_ = class {
+var rv = class {
 	id;
 	binding;
 	service;
@@ -10480,15 +10548,15 @@ var X_ = class {
 		this.service = e, this.id = t, this.binding = n, this.out = r, this.in = i;
 	}
 	async seal(e) {
-		let t = v(y(F_.data, 1), this.id, y(this.sent++, 8));
-		if (t.length + e.length + H_ > R_) throw new i("too_large");
-		return v(t, new Uint8Array(await P_.encrypt(this.parameters(1, this.out, t), this.out.key, e)));
+		let t = v(y(H_.data, 1), this.id, y(this.sent++, 8));
+		if (t.length + e.length + Y_ > G_) throw new i("too_large");
+		return v(t, new Uint8Array(await V_.encrypt(this.parameters(1, this.out, t), this.out.key, e)));
 	}
 	async open(e) {
-		let t = e.slice(0, V_);
-		if (!b(t, v(y(F_.data, 1), this.id, y(this.came++, 8)))) throw C();
+		let t = e.slice(0, J_);
+		if (!b(t, v(y(H_.data, 1), this.id, y(this.came++, 8)))) throw C();
 		try {
-			return new Uint8Array(await P_.decrypt(this.parameters(2, this.in, t), this.in.key, e.slice(V_)));
+			return new Uint8Array(await V_.decrypt(this.parameters(2, this.in, t), this.in.key, e.slice(J_)));
 		} catch {
 			throw C();
 		}
@@ -10500,21 +10568,21 @@ var X_ = class {
 		}), {
 			name: "AES-GCM",
 			iv: r,
-			additionalData: v(U_(this.service, "frame"), W_, y(e, 1), n)
+			additionalData: v(X_(this.service, "frame"), Z_, y(e, 1), n)
 		};
 	}
 };
-function Z_(e) {
+function iv(e) {
 	let t = _(e), n = new Uint8Array(Math.ceil(t.length / 256) * 256).fill(32);
 	return n.set(t), n;
 }
 // src/account/line.ts
-var Q_ = 2e4, $_ = 6e4, ev = 33e5, tv = class extends i {
+var av = 2e4, ov = 6e4, sv = 33e5, cv = class extends i {
 	reason;
 	constructor(e) {
-		super(e === I_.busy ? "busy" : e === I_.version ? "unsupported_version" : "interrupted", `reset ${e}`), this.reason = e;
+		super(e === U_.busy ? "busy" : e === U_.version ? "unsupported_version" : "interrupted", `reset ${e}`), this.reason = e;
 	}
-}, nv = class {
+}, lv = class {
 	socket;
 	queue = [];
 	wake = () => {};
@@ -10542,7 +10610,7 @@ var Q_ = 2e4, $_ = 6e4, ev = 33e5, tv = class extends i {
 	}
 	async expect(e) {
 		let t = await this.receive();
-		if (t[0] === F_.reset) throw new tv(t[t.length - 1] ?? 0);
+		if (t[0] === H_.reset) throw new cv(t[t.length - 1] ?? 0);
 		if (t[0] !== e) throw new i("sealed", "unexpected frame type");
 		return t;
 	}
@@ -10553,7 +10621,7 @@ var Q_ = 2e4, $_ = 6e4, ev = 33e5, tv = class extends i {
 	close() {
 		this.socket.close();
 	}
-}, rv = class {
+}, uv = class {
 	session;
 	since = Date.now();
 	received = 0;
@@ -10567,7 +10635,7 @@ var Q_ = 2e4, $_ = 6e4, ev = 33e5, tv = class extends i {
 		this.frames = e, this.session = t, this.id = n, this.read();
 	}
 	get usable() {
-		return !this.over && Date.now() - this.since < ev;
+		return !this.over && Date.now() - this.since < sv;
 	}
 	ask(e) {
 		return new Promise((t, n) => {
@@ -10575,7 +10643,7 @@ var Q_ = 2e4, $_ = 6e4, ev = 33e5, tv = class extends i {
 			this.waiting.set(String(e[this.id]), {
 				resolve: t,
 				reject: n
-			}), clearTimeout(this.idle), this.sending = this.sending.then(async () => this.frames.send(await this.session.seal(Z_(JSON.stringify(e))))).catch((e) => this.end(e instanceof i ? e : new i("interrupted", String(e))));
+			}), clearTimeout(this.idle), this.sending = this.sending.then(async () => this.frames.send(await this.session.seal(iv(JSON.stringify(e))))).catch((e) => this.end(e instanceof i ? e : new i("interrupted", String(e))));
 		});
 	}
 	end(e) {
@@ -10586,14 +10654,14 @@ var Q_ = 2e4, $_ = 6e4, ev = 33e5, tv = class extends i {
 	async read() {
 		try {
 			for (;;) {
-				let e = await this.session.open(await this.frames.expect(F_.data)), t = JSON.parse(new TextDecoder().decode(e)), n = String(t[this.id]);
-				this.received++, this.waiting.get(n)?.resolve(t), this.waiting.delete(n), this.waiting.size > 0 || (clearTimeout(this.idle), this.idle = setTimeout(() => this.end(new i("interrupted", "idle")), $_));
+				let e = await this.session.open(await this.frames.expect(H_.data)), t = JSON.parse(new TextDecoder().decode(e)), n = String(t[this.id]);
+				this.received++, this.waiting.get(n)?.resolve(t), this.waiting.delete(n), this.waiting.size > 0 || (clearTimeout(this.idle), this.idle = setTimeout(() => this.end(new i("interrupted", "idle")), ov));
 			}
 		} catch (e) {
 			this.end(e instanceof i ? e : new i("sealed", String(e)));
 		}
 	}
-}, iv = class {
+}, dv = class {
 	way;
 	peer = null;
 	line = null;
@@ -10601,11 +10669,11 @@ var Q_ = 2e4, $_ = 6e4, ev = 33e5, tv = class extends i {
 		this.way = e;
 	}
 	async ask(e, t) {
-		let n = Date.now() + Q_;
+		let n = Date.now() + av;
 		for (let r = 0;; r++) {
-			let a = await ov(n, this.open()), o = a.received;
+			let a = await pv(n, this.open()), o = a.received;
 			try {
-				return await ov(n, a.ask(typeof e == "function" ? await e() : e));
+				return await pv(n, a.ask(typeof e == "function" ? await e() : e));
 			} catch (e) {
 				if (e instanceof i && e.code === "network" && a.received === o && a.end(new i("interrupted", "no response")), !t || r > 0 || !(e instanceof i) || e.code !== "interrupted") throw e;
 			}
@@ -10622,33 +10690,33 @@ var Q_ = 2e4, $_ = 6e4, ev = 33e5, tv = class extends i {
 		for (let e = 0;; e++) try {
 			return await this.handshake();
 		} catch (t) {
-			if (!(t instanceof tv) || t.reason !== I_.identity || e > 0) throw t;
+			if (!(t instanceof cv) || t.reason !== U_.identity || e > 0) throw t;
 			this.peer = null;
 		}
 	}
 	async handshake() {
 		let { url: e, protocol: t, trust: n, greet: r, id: i, connect: a = (e, t) => new WebSocket(e, t) } = this.way, o = a(e, t);
 		try {
-			let e = new nv(o);
-			await ov(Date.now() + Q_, e.opened()), (!this.peer || Date.now() >= this.peer.until) && (e.send(new Uint8Array([F_.identify])), this.peer = await G_(n, await e.expect(F_.identity), Date.now()));
-			let { suite: t, kem: a } = await K_(this.peer), s = await q_(this.peer, t, a);
+			let e = new lv(o);
+			await pv(Date.now() + av, e.opened()), (!this.peer || Date.now() >= this.peer.until) && (e.send(new Uint8Array([H_.identify])), this.peer = await Q_(n, await e.expect(H_.identity), Date.now()));
+			let { suite: t, kem: a } = await $_(this.peer), s = await ev(this.peer, t, a);
 			e.send(s.frame);
-			let c = new rv(e, await s.finish(await e.expect(F_.accept)), i);
+			let c = new uv(e, await s.finish(await e.expect(H_.accept)), i);
 			return await r?.(c), c;
 		} catch (e) {
 			throw o.close(), e;
 		}
 	}
 };
-async function av(e, t, n = (e, t) => new WebSocket(e, t)) {
-	let r = new nv(n(e, t));
+async function fv(e, t, n = (e, t) => new WebSocket(e, t)) {
+	let r = new lv(n(e, t));
 	try {
-		return await ov(Date.now() + Q_, r.opened().then(() => (r.send(new Uint8Array([F_.identify])), r.expect(F_.identity))));
+		return await pv(Date.now() + av, r.opened().then(() => (r.send(new Uint8Array([H_.identify])), r.expect(H_.identity))));
 	} finally {
 		r.close();
 	}
 }
-async function ov(e, t) {
+async function pv(e, t) {
 	let n, r = new Promise((t, r) => {
 		n = setTimeout(() => r(new i("network", "request timed out")), Math.max(0, e - Date.now()));
 	});
@@ -10659,15 +10727,15 @@ async function ov(e, t) {
 	}
 }
 // src/account/identity.ts
-function sv(e) {
+function mv(e) {
 	return e.startsWith("b_");
 }
-var cv = class {
+var hv = class {
 	domain;
 	asking;
 	nonce = "";
 	constructor(e, t, n) {
-		this.domain = e.domain, this.asking = new iv({
+		this.domain = e.domain, this.asking = new dv({
 			url: `${t.replace(/^http/, "ws")}/identity/${e.domain}`,
 			protocol: "sotto.identity.v1",
 			id: "id",
@@ -10685,9 +10753,9 @@ var cv = class {
 		if (s === "use_dpop_nonce" && o && n.device) {
 			let r = await this.send(e, t, n);
 			if (r.status < 400) return r.body;
-			throw lv(r);
+			throw gv(r);
 		}
-		throw lv({
+		throw gv({
 			status: r,
 			headers: i,
 			body: a
@@ -10724,26 +10792,26 @@ var cv = class {
 		};
 	}
 };
-function lv({ headers: e, body: t }) {
+function gv({ headers: e, body: t }) {
 	let { type: n, code: r = "internal", detail: a = "" } = t ?? {};
 	return new i(n === "/problems/sso-address-subject" ? "sso_address_subject" : r, a, 1e3 * (Number(e["retry-after"]) || 0));
 }
 // src/account/issuer.ts
-var uv = 16, dv = ({ domain: e, roots: t }) => Promise.all(t.map(async (t) => x((await ge(v(_(e), y(0, 1), t))).subarray(0, uv))));
-async function fv(e) {
-	return (await dv(e)).join(".");
+var _v = 16, vv = ({ domain: e, roots: t }) => Promise.all(t.map(async (t) => x((await ge(v(_(e), y(0, 1), t))).subarray(0, _v))));
+async function yv(e) {
+	return (await vv(e)).join(".");
 }
-function pv(e) {
-	return mv(e, async (e, t) => t);
+function bv(e) {
+	return xv(e, async (e, t) => t);
 }
-async function mv({ known: e, pinned: t, expected: n, origin: r, connect: i }, a) {
-	let o = t ? "account" : n ? "fingerprint" : "server", s = o === "fingerprint" ? await hv(e, n) : e, c = new cv(s, r, i);
+async function xv({ known: e, pinned: t, expected: n, origin: r, connect: i }, a) {
+	let o = t ? "account" : n ? "fingerprint" : "server", s = o === "fingerprint" ? await Sv(e, n) : e, c = new hv(s, r, i);
 	try {
 		let [, e = ""] = (await c.request("GET", "/v1/issuer")).split("."), { at: t, keys: n } = JSON.parse(new TextDecoder().decode(S(e))), r = Date.parse(t) - Date.now();
 		return await a(c, {
 			service: {
 				domain: s.domain,
-				fingerprint: await fv(s),
+				fingerprint: await yv(s),
 				basis: o
 			},
 			keys: n.map(S),
@@ -10753,8 +10821,8 @@ async function mv({ known: e, pinned: t, expected: n, origin: r, connect: i }, a
 		c.close();
 	}
 }
-async function hv(e, t) {
-	let n = await dv(e), r = e.roots.filter((e, r) => t.split(".").includes(n[r]));
+async function Sv(e, t) {
+	let n = await vv(e), r = e.roots.filter((e, r) => t.split(".").includes(n[r]));
 	if (r.length === 0) throw new i("identity_changed", "the identity service does not have the expected fingerprint");
 	return {
 		domain: e.domain,
@@ -10762,7 +10830,7 @@ async function hv(e, t) {
 	};
 }
 // src/account/trust.ts
-async function gv(e) {
+async function Cv(e) {
 	let t;
 	try {
 		t = await e("/api/v1/identity", {
@@ -10775,9 +10843,9 @@ async function gv(e) {
 	}
 	if (t.status === 404) return null;
 	if (!t.ok) throw new i("network", `status ${t.status}`);
-	return _v(await t.json().catch(() => null));
+	return wv(await t.json().catch(() => null));
 }
-function _v(e) {
+function wv(e) {
 	let { domain: t, roots: n } = e ?? {};
 	if (typeof t != "string" || !Array.isArray(n) || n.length === 0) throw new i("internal", "no identity");
 	return {
@@ -10785,22 +10853,22 @@ function _v(e) {
 		roots: n.map((e) => S(String(e)))
 	};
 }
-function vv(e, t) {
+function Tv(e, t) {
 	return e.domain === t.domain && e.roots.some((e) => t.roots.some((t) => b(e, t)));
 }
-async function yv({ domain: e, roots: t }) {
-	return [e, ...await Promise.all(t.map(async (e) => bv(await ge(e))))];
+async function Ev({ domain: e, roots: t }) {
+	return [e, ...await Promise.all(t.map(async (e) => Dv(await ge(e))))];
 }
-function bv(e) {
+function Dv(e) {
 	return he(e).toUpperCase().replace(/..(?=.)/g, "$&:");
 }
 // src/account/kmstrust.ts
-async function xv(e, t) {
-	let n = await mv(e, async (e, { service: t, clockOffsetMs: n }) => {
+async function Ov(e, t) {
+	let n = await xv(e, async (e, { service: t, clockOffsetMs: n }) => {
 		let { kms: r } = await e.request("GET", `/v1/bootstrap?email=${encodeURIComponent(`connector@${t.domain}`)}`);
 		if (!r) throw new i("no_keys");
 		return {
-			..._v(r),
+			...wv(r),
 			service: t,
 			clockOffsetMs: n,
 			chain: []
@@ -10808,10 +10876,10 @@ async function xv(e, t) {
 	});
 	if (!t) return n;
 	try {
-		let t = await av(`${e.origin.replace(/^http/, "ws")}/kms/${n.domain}`, "sotto.kms.v1", e.connect);
+		let t = await fv(`${e.origin.replace(/^http/, "ws")}/kms/${n.domain}`, "sotto.kms.v1", e.connect);
 		return {
 			...n,
-			chain: (await G_({
+			chain: (await Q_({
 				service: "kms",
 				domain: n.domain,
 				roots: n.roots
@@ -10822,9 +10890,9 @@ async function xv(e, t) {
 	}
 }
 // sdk/src/identity.ts
-function Sv(e, t) {
+function kv(e, t) {
 	let { origin: n } = new URL(e), r = async () => {
-		let e = await gv((e, t) => fetch(n + String(e), t));
+		let e = await Cv((e, t) => fetch(n + String(e), t));
 		if (!e) throw new i("no_accounts");
 		return {
 			known: e,
@@ -10835,16 +10903,16 @@ function Sv(e, t) {
 	};
 	return {
 		prove: async () => null,
-		fetchIssuer: async () => pv(await r()),
-		fetchKmsTrust: async (e) => xv(await r(), e)
+		fetchIssuer: async () => bv(await r()),
+		fetchKmsTrust: async (e) => Ov(await r(), e)
 	};
 }
 // sdk/src/meeting.ts
-async function Cv(e) {
-	let t = new wv(e);
+async function Av(e) {
+	let t = new jv(e);
 	return await t.join(), t;
 }
-var wv = class {
+var jv = class {
 	store;
 	media;
 	publishing;
@@ -10864,7 +10932,7 @@ var wv = class {
 			microphone: r,
 			camera: i
 		}, this.server = e;
-		let { get: l, subscribe: u, dispatch: d } = c_($e(n, "en"), et);
+		let { get: l, subscribe: u, dispatch: d } = h_($e(n, "en"), et);
 		this.store = {
 			get: l,
 			subscribe: u,
@@ -10876,7 +10944,7 @@ var wv = class {
 		let f = navigator.mediaCapabilities;
 		this.publishing = new Qt(this.store, this.media, {
 			codec: a,
-			scalability: s_(a, f?.encodingInfo.bind(f)),
+			scalability: m_(a, f?.encodingInfo.bind(f)),
 			failed: (e, t) => this.emit("problem", {
 				source: e,
 				problem: t
@@ -10889,25 +10957,25 @@ var wv = class {
 		}), this.speakers.hidden = !0, this.sinks = new It(this.speakers, (e) => this.store.dispatch({
 			type: "sound",
 			blocked: e
-		})), this.stay = new e_(this.store, this.publishing, this.sinks, {
+		})), this.stay = new s_(this.store, this.publishing, this.sinks, {
 			socket: Xt(e),
 			client: "sdk/1",
 			asksConsent: s,
-			identity: Sv(e, c),
+			identity: kv(e, c),
 			token: async () => typeof t == "function" ? t() : t,
 			pass: () => this.pass,
 			keep: (e, t) => {
 				this.pass = t;
 			}
-		}, Hg), u((e) => {
-			this.draw(e), __(e.screen === "meeting"), this.emit("change", this);
+		}, Yg), u((e) => {
+			this.draw(e), w_(e.screen === "meeting"), this.emit("change", this);
 		});
 	}
 	join() {
 		return this.joining ??= this.enter();
 	}
 	async enter() {
-		this.sizes = new f_((e) => this.stay.showing(e)), this.life = new AbortController();
+		this.sizes = new y_((e) => this.stay.showing(e)), this.life = new AbortController();
 		let { signal: e } = this.life;
 		addEventListener("online", () => this.stay.networkChanged(), { signal: e }), addEventListener("pagehide", () => this.leave(), { signal: e }), navigator.mediaDevices?.addEventListener("devicechange", () => void this.sinks.updateSpeaker(), { signal: e }), document.body.append(this.speakers), this.publishing.applyToken("");
 		for (let e of ["microphone", "camera"]) this.wished[e] && this.set(e, !0);
@@ -10965,7 +11033,7 @@ var wv = class {
 		return this.stay.stats;
 	}
 	get connection() {
-		return Ev(this.store.get());
+		return Nv(this.store.get());
 	}
 	get encryption() {
 		return this.store.get().encryption;
@@ -10987,7 +11055,7 @@ var wv = class {
 		e === "speaker" ? await this.sinks.selectSpeaker(t).catch((e) => reportError(e)) : await this.publishing.selectDevice(e, t);
 	}
 	show(e, t, n = "camera") {
-		let r = Tv(t, n), i = new l_(e, (t) => {
+		let r = Mv(t, n), i = new g_(e, (t) => {
 			e.style.visibility = t ? "" : "hidden";
 		});
 		return e.style.visibility = "hidden", this.pictures.get(r)?.show("", null), this.pictures.set(r, i), t !== this.me && this.sizes?.watch(r, e, e, !1), this.draw(this.store.get()), () => {
@@ -10995,7 +11063,7 @@ var wv = class {
 		};
 	}
 	track(e, t = "camera") {
-		return this.find(ht(this.store.get()), Tv(e, t))?.track ?? null;
+		return this.find(ht(this.store.get()), Mv(e, t))?.track ?? null;
 	}
 	agree(e) {
 		this.stay.sendConsent.agree(e);
@@ -11013,7 +11081,7 @@ var wv = class {
 		return this.stay.exportKey(e);
 	}
 	async viewerLink() {
-		return a_(this.room, await this.stay.viewerLinks.obtainSecret(), new URL(this.server, location.href).origin);
+		return f_(this.room, await this.stay.viewerLinks.obtainSecret(), new URL(this.server, location.href).origin);
 	}
 	async revokeViewerLink() {
 		await this.stay.viewerLinks.revoke();
@@ -11022,7 +11090,7 @@ var wv = class {
 		let n = this.store.get();
 		t(e);
 		let r = this.store.get();
-		e.type === "event" && e.event.type !== "lobby" && this.emit(e.event.type, e.event), n.lobby !== r.lobby && this.emit("lobby", r.lobby), (n.link !== r.link || n.media !== r.media) && this.emit("connection", Ev(r)), n.soundBlocked !== r.soundBlocked && this.emit("soundBlocked", r.soundBlocked), n.encryption.mode !== r.encryption.mode && r.screen === "meeting" && this.emit("encryptionMode", r.encryption);
+		e.type === "event" && e.event.type !== "lobby" && this.emit(e.event.type, e.event), n.lobby !== r.lobby && this.emit("lobby", r.lobby), (n.link !== r.link || n.media !== r.media) && this.emit("connection", Nv(r)), n.soundBlocked !== r.soundBlocked && this.emit("soundBlocked", r.soundBlocked), n.encryption.mode !== r.encryption.mode && r.screen === "meeting" && this.emit("encryptionMode", r.encryption);
 		for (let e of r.encryption.alarms) n.encryption.alarms.includes(e) || this.emit("encryptionAlarm", e);
 		if (e.type === "consent" && (n.consent.pending !== r.consent.pending || n.consent.adding !== r.consent.adding) && this.emit("consent", this.pendingConsent), n.encryption.keyHolders !== r.encryption.keyHolders) {
 			let e = new Set(n.encryption.keyHolders.map((e) => e.participant));
@@ -11045,7 +11113,7 @@ var wv = class {
 		let t = ht(e);
 		for (let [n, r] of this.pictures) {
 			let i = this.find(t, n);
-			r.show(u_(i?.of ?? "", e.encryption), i?.track ?? null);
+			r.show(__(i?.of ?? "", e.encryption), i?.track ?? null);
 		}
 	}
 	find(e, t) {
@@ -11057,17 +11125,17 @@ var wv = class {
 			track: r
 		};
 	}
-}, Tv = (e, t) => t === "screen" ? `${e}/screen` : e, Ev = ({ link: e, media: t }) => ({
+}, Mv = (e, t) => t === "screen" ? `${e}/screen` : e, Nv = ({ link: e, media: t }) => ({
 	signaling: e,
 	media: t
 });
 // sdk/src/links.ts
-async function Dv({ server: e, room: t, hostToken: n }) {
+async function Pv({ server: e, room: t, hostToken: n }) {
 	return (await c(new URL(`/api/v1/meetings/${encodeURIComponent(t)}/reset-links`, e).href, { hostToken: n })).hostToken;
 }
 // src/account/idle.ts
-var Ov = (e) => Math.min(6e4, 1e3 * e / 3);
-function kv(e, t, n = globalThis) {
+var Fv = (e) => Math.min(6e4, 1e3 * e / 3);
+function Iv(e, t, n = globalThis) {
 	for (let r of [
 		"pointerdown",
 		"keydown",
@@ -11079,7 +11147,7 @@ function kv(e, t, n = globalThis) {
 	});
 }
 // src/account/kms.ts
-var Av = {
+var Lv = {
 	400: "bad_request",
 	401: "unauthorized",
 	403: "forbidden",
@@ -11088,13 +11156,13 @@ var Av = {
 	429: "busy",
 	499: "interrupted",
 	503: "busy"
-}, jv = class {
+}, Rv = class {
 	caller;
 	asking;
 	shown = "";
 	refused = "";
 	constructor(e, t, n, r) {
-		this.caller = n, this.asking = new iv({
+		this.caller = n, this.asking = new dv({
 			url: `${t.replace(/^http/, "ws")}/kms/${e.domain}`,
 			protocol: "sotto.kms.v1",
 			id: "requestId",
@@ -11107,13 +11175,13 @@ var Av = {
 		});
 	}
 	async createKeys(e, t) {
-		return Iv(await this.ask("create", "/keys", {
+		return Uv(await this.ask("create", "/keys", {
 			count: e,
 			...t ? { resourceUri: t } : {}
 		}));
 	}
 	async key(e) {
-		return Lv((await this.ask("retrieve", e)).key);
+		return Wv((await this.ask("retrieve", e)).key);
 	}
 	async derivationKey(e) {
 		let { jwk: t, resourceUri: n = "" } = (await this.ask("retrieve", e)).key, r = S(t.k ?? ""), i = await crypto.subtle.importKey("raw", r, "HKDF", !1, ["deriveKey"]);
@@ -11123,12 +11191,12 @@ var Av = {
 		};
 	}
 	async bindKey(e, t) {
-		return Lv((await this.ask("update", e, { resourceUri: t })).key);
+		return Wv((await this.ask("update", e, { resourceUri: t })).key);
 	}
 	async createResource(e) {
 		let t = await this.ask("create", "/resources", { ...e });
 		return this.whole(t).catch(() => ({
-			...Nv(t),
+			...Bv(t),
 			more: !0
 		}));
 	}
@@ -11136,7 +11204,7 @@ var Av = {
 		return this.whole(await this.ask("retrieve", e));
 	}
 	async resourceKeys(e, t = {}) {
-		return Iv(await this.ask("retrieve", `${e}/keys`, t));
+		return Uv(await this.ask("retrieve", `${e}/keys`, t));
 	}
 	async authorize(e, t, n) {
 		return (await this.ask("create", "/authorizations", {
@@ -11163,16 +11231,16 @@ var Av = {
 			command: e
 		}, !1), [, n, r] = /^([a-z_]+): (.*)$/s.exec(String(t.reason ?? "")) ?? [];
 		if (n) throw new i(n, r);
-		return String(Mv(t).output);
+		return String(zv(t).output);
 	}
 	close() {
 		this.asking.close();
 	}
 	async whole(e) {
-		let t = Nv(e), n = [...t.authorizations];
+		let t = Bv(e), n = [...t.authorizations];
 		for (let { more: r } = e; r && n.length > 0;) {
-			let e = await this.ask("retrieve", t.uri, { afterUri: n.at(-1).uri }), a = Nv(e).authorizations;
-			if (n.push(...a), n.length > Pv) throw new i("internal", `more than ${Pv} users`);
+			let e = await this.ask("retrieve", t.uri, { afterUri: n.at(-1).uri }), a = Bv(e).authorizations;
+			if (n.push(...a), n.length > Vv) throw new i("internal", `more than ${Vv} users`);
 			r = e.more && a.length > 0;
 		}
 		return {
@@ -11200,7 +11268,7 @@ var Av = {
 			requestId: Bo(),
 			...e
 		}, n = await this.reach(t);
-		return n.status === 499 ? (this.asking.close(), Mv(await this.reach(t))) : Mv(n);
+		return n.status === 499 ? (this.asking.close(), zv(await this.reach(t))) : zv(n);
 	}
 	async reach(e) {
 		let { refused: t } = this;
@@ -11225,23 +11293,23 @@ var Av = {
 				}
 			}
 		});
-		this.refused = o.status === 401 ? i : "", Mv(o), this.shown = i;
+		this.refused = o.status === 401 ? i : "", zv(o), this.shown = i;
 	}
 };
-function Mv(e) {
+function zv(e) {
 	let t = Number(e.status);
 	if (t < 400) return e;
 	let n = String(e.reason ?? ""), [r = "", a] = /^(daily_limit|unknown_account|account_gone): /.exec(n) ?? [];
-	throw new i(a ?? Av[t] ?? "internal", n.slice(r.length));
+	throw new i(a ?? Lv[t] ?? "internal", n.slice(r.length));
 }
-var Nv = (e) => ({
-	...Fv,
+var Bv = (e) => ({
+	...Hv,
 	...e.resource
-}), Pv = 5e4, Fv = {
+}), Vv = 5e4, Hv = {
 	keyUris: [],
 	authorizations: []
-}, Iv = (e) => Promise.all((e.keys ?? []).map(Lv));
-async function Lv(e) {
+}, Uv = (e) => Promise.all((e.keys ?? []).map(Wv));
+async function Wv(e) {
 	let { jwk: t, ...n } = e;
 	return {
 		...n,
@@ -11249,7 +11317,7 @@ async function Lv(e) {
 	};
 }
 // src/account/pending.ts
-var Rv = class {
+var Gv = class {
 	host;
 	device = null;
 	reserved = null;
@@ -11282,7 +11350,7 @@ var Rv = class {
 		let { withheld: e, device: t } = this;
 		e && t && (this.withheld = this.device = this.reserved = null, await this.host.vault.delete("signIn"), await this.host.openSession(e, t));
 	}
-}, zv = "/v1/session/wipe", Bv = class {
+}, Kv = "/v1/session/wipe", qv = class {
 	host;
 	running = Promise.resolve();
 	constructor(e) {
@@ -11307,27 +11375,27 @@ var Rv = class {
 	}
 	async isPending() {
 		let e = new Map((await this.listRetiredKeys()).map(({ user: e, device: t }) => [e, t])), t = [(await this.host.vault.get("session"))?.device, ...[...e.values()].slice(-5)];
-		for (let e of t) if (e && (await this.host.request("GET", zv, { device: e })).pending) return !0;
+		for (let e of t) if (e && (await this.host.request("GET", Kv, { device: e })).pending) return !0;
 		return !1;
 	}
 	async wipe() {
 		let { vault: e } = this.host;
 		await this.host.erase(), await e.delete("signIn"), await e.delete("hosts");
-		for (let { device: e } of await this.listRetiredKeys()) await this.host.request("PUT", zv, { device: e });
+		for (let { device: e } of await this.listRetiredKeys()) await this.host.request("PUT", Kv, { device: e });
 		await e.delete("retiredKeys"), this.host.finish();
 	}
-}, Vv = {
+}, Jv = {
 	service: "unknown",
 	user: null,
 	device: "",
 	fingerprint: "",
 	ended: "",
 	changed: null
-}, Hv = 1e4, Uv = 2e3, Wv = 6e5, Gv = class {
+}, Yv = 1e4, Xv = 2e3, Zv = 6e5, Qv = class {
 	pendingSignIn;
 	confirmationHost;
 	with;
-	state = Vv;
+	state = Jv;
 	known = null;
 	doubted = null;
 	chosen = null;
@@ -11340,7 +11408,7 @@ var Rv = class {
 	wipe;
 	learning = null;
 	constructor(e) {
-		this.with = e, this.wipe = new Bv({
+		this.with = e, this.wipe = new qv({
 			vault: e.vault,
 			request: (e, t, n) => this.request(e, t, n),
 			erase: async () => {
@@ -11352,7 +11420,7 @@ var Rv = class {
 			request: (e, t, n) => this.request(e, t, n),
 			keys: () => this.keys(),
 			connectKms: (e, t) => this.connectKms(e, t)
-		}, this.pendingSignIn = new Rv({
+		}, this.pendingSignIn = new Gv({
 			vault: e.vault,
 			deviceName: e.deviceName,
 			request: (e, t, n) => this.request(e, t, n),
@@ -11453,7 +11521,7 @@ var Rv = class {
 		let { code: n } = await this.authorized("POST", "/v1/invitations", {
 			email: e,
 			...t.length > 0 ? { roles: t } : {}
-		}), { domain: r, roots: i } = await this.learn(), a = (await Kv(i)).join(".");
+		}), { domain: r, roots: i } = await this.learn(), a = (await $v(i)).join(".");
 		return `/sign-up#${new URLSearchParams({
 			email: e,
 			code: n,
@@ -11464,8 +11532,8 @@ var Rv = class {
 	async invited(e, t) {
 		let n = await this.learn();
 		if (this.state.changed || n === this.chosen) return;
-		let r = e.split("."), i = await Kv(n.roots), a = n.roots.filter((e, t) => r.includes(i[t]));
-		a.length === 0 || t && t !== n.domain ? await this.doubt([...t ? [t] : [], ...r.map((e) => bv(S(e)))], n) : a.length < n.roots.length && this.trust({
+		let r = e.split("."), i = await $v(n.roots), a = n.roots.filter((e, t) => r.includes(i[t]));
+		a.length === 0 || t && t !== n.domain ? await this.doubt([...t ? [t] : [], ...r.map((e) => Dv(S(e)))], n) : a.length < n.roots.length && this.trust({
 			domain: n.domain,
 			roots: a
 		});
@@ -11485,13 +11553,13 @@ var Rv = class {
 	}
 	async proveLeaf(e) {
 		let { kept: t } = this;
-		return !t?.grant.attestation || Date.now() > t.renewAt + Wv ? null : Wo(t.device, t.grant.attestation, e);
+		return !t?.grant.attestation || Date.now() > t.renewAt + Zv ? null : Wo(t.device, t.grant.attestation, e);
 	}
 	async fetchIssuer(e) {
-		return pv(await this.describeIssuerSource(e));
+		return bv(await this.describeIssuerSource(e));
 	}
 	async fetchKmsTrust(e, t = !0) {
-		return xv(await this.describeIssuerSource(e), t);
+		return Ov(await this.describeIssuerSource(e), t);
 	}
 	async describeIssuerSource(e) {
 		let t = await this.with.vault.get("trust"), { origin: n, connect: r } = this.with;
@@ -11504,14 +11572,14 @@ var Rv = class {
 		};
 	}
 	async check() {
-		if (!(Date.now() - this.checked < Hv)) {
+		if (!(Date.now() - this.checked < Yv)) {
 			if (!this.kept) return this.wipe.check();
 			this.checked = Date.now(), await this.authorized("GET", "/v1/me").catch(() => {});
 		}
 	}
 	async active() {
 		let e = Date.now();
-		if (!(!this.kept?.grant.idleSeconds || e - this.lastActivity < Uv)) {
+		if (!(!this.kept?.grant.idleSeconds || e - this.lastActivity < Xv)) {
 			if (e >= this.findIdleDeadline(this.kept)) return this.leave("idle");
 			this.lastActivity = e, this.plan(), await this.with.alone(async () => {
 				let t = await this.with.vault.get("session");
@@ -11545,7 +11613,7 @@ var Rv = class {
 	async connectKms(e, t) {
 		let { kms: n } = await this.organisation(e);
 		if (!n) throw new i("no_keys");
-		return new jv(_v(n), this.with.origin, t, this.with.connect);
+		return new Rv(wv(n), this.with.origin, t, this.with.connect);
 	}
 	look(e) {
 		this.learn().catch((t) => {
@@ -11558,16 +11626,16 @@ var Rv = class {
 		}), this.learning);
 	}
 	async ask() {
-		let e = await gv(this.with.fetch);
+		let e = await Cv(this.with.fetch);
 		if (!e) throw this.show({ service: "none" }), new i("no_accounts");
 		this.known || this.trust(e);
 		let t = this.known;
-		return vv(t, e) || await this.doubt(await yv(t), e), this.show({ service: "there" }), t;
+		return Tv(t, e) || await this.doubt(await Ev(t), e), this.show({ service: "there" }), t;
 	}
 	async doubt(e, t) {
 		let n = {
 			known: e,
-			offered: await yv(t)
+			offered: await Ev(t)
 		};
 		this.doubted = t, this.show({ changed: n });
 	}
@@ -11577,7 +11645,7 @@ var Rv = class {
 	async request(e, t, n = {}) {
 		let r = await this.learn();
 		if (this.state.changed) throw new i("identity_changed");
-		return this.identity ??= new cv(r, this.with.origin, this.with.connect), this.identity.request(e, t, n);
+		return this.identity ??= new hv(r, this.with.origin, this.with.connect), this.identity.request(e, t, n);
 	}
 	async authorized(e, t, n) {
 		let r = ({ grant: r, device: i }) => this.request(e, t, {
@@ -11617,18 +11685,18 @@ var Rv = class {
 		}).catch(() => {});
 	}
 	async renewed({ grant: e, device: t, seen: n }) {
-		if (sv(e.user.id)) return qv(await this.request("POST", "/v1/session/key", {
+		if (mv(e.user.id)) return ey(await this.request("POST", "/v1/session/key", {
 			body: { id: e.user.id },
 			device: t
 		}), t, n);
 		let r = e.idleSeconds ? Math.max(n, this.lastActivity) : Date.now(), i = Math.floor((Date.now() - r) / 1e3), a = `/v1/session/refresh${i > 0 ? `?idleSeconds=${i}` : ""}`;
-		return qv(await this.request("POST", a, {
+		return ey(await this.request("POST", a, {
 			body: { refreshToken: e.refreshToken },
 			device: t
 		}), t, r);
 	}
 	async begin(e, t) {
-		await this.with.vault.put("trust", this.known), await this.loadFingerprint(), await this.keep(qv(e, t, Date.now()));
+		await this.with.vault.put("trust", this.known), await this.loadFingerprint(), await this.keep(ey(e, t, Date.now()));
 	}
 	async keep(e) {
 		return await this.with.vault.put("session", e), this.take(e), this.with.tell(), e;
@@ -11649,18 +11717,18 @@ var Rv = class {
 	}
 	plan() {
 		clearTimeout(this.timer);
-		let { kept: e } = this, t = e ? this.findIdleDeadline(e) : Infinity, n = t - Ov(e?.grant.idleSeconds ?? 0), r = Date.now() >= n;
+		let { kept: e } = this, t = e ? this.findIdleDeadline(e) : Infinity, n = t - Fv(e?.grant.idleSeconds ?? 0), r = Date.now() >= n;
 		r !== (this.state.idleWarning ?? !1) && this.show({ idleWarning: r }), e && (this.timer = setTimeout(() => {
 			if (Date.now() >= t) return void this.leave("idle");
 			if (Date.now() < e.renewAt) return this.plan();
-			this.timer = setTimeout(() => this.plan(), Hv), this.fresh().catch(() => void 0);
+			this.timer = setTimeout(() => this.plan(), Yv), this.fresh().catch(() => void 0);
 		}, Math.max(0, Math.min(e.renewAt, r ? t : n) - Date.now())));
 	}
 	async loadFingerprint() {
 		let e = await this.with.vault.get("trust");
 		this.state = {
 			...this.state,
-			fingerprint: e ? await fv(e) : ""
+			fingerprint: e ? await yv(e) : ""
 		};
 	}
 	show(e) {
@@ -11669,8 +11737,8 @@ var Rv = class {
 			...e
 		}, this.with.changed(this.state);
 	}
-}, Kv = (e) => Promise.all(e.map(async (e) => x(await ge(e))));
-function qv(e, t, n) {
+}, $v = (e) => Promise.all(e.map(async (e) => x(await ge(e))));
+function ey(e, t, n) {
 	return {
 		grant: e,
 		device: t,
@@ -11679,17 +11747,17 @@ function qv(e, t, n) {
 	};
 }
 // src/account/confirmationservice.ts
-async function Jv(e, t, n = {}) {
+async function ty(e, t, n = {}) {
 	return JSON.parse(await e.runCommand({
 		name: t,
 		bearer: "-",
 		input: JSON.stringify(n)
 	}));
 }
-function Yv(e) {
+function ny(e) {
 	return new TextDecoder().decode(S(e.split(".")[1] ?? "")).includes("\"unc\":");
 }
-var Xv = class {
+var ry = class {
 	host;
 	triedCode = "";
 	constructor(e) {
@@ -11697,8 +11765,8 @@ var Xv = class {
 	}
 	async readOwn() {
 		let e = await this.host.vault.get("session");
-		if (!e || !Yv(e.grant.kmsToken)) return null;
-		let { code: t, cause: n = "", address: r = "" } = await Jv(await this.host.keys(), "get-sign-in");
+		if (!e || !ny(e.grant.kmsToken)) return null;
+		let { code: t, cause: n = "", address: r = "" } = await ty(await this.host.keys(), "get-sign-in");
 		if (!t) return null;
 		if (t !== this.triedCode) {
 			let e = await this.confirm(t).then(() => "", (e) => a(e).code);
@@ -11716,7 +11784,7 @@ var Xv = class {
 	}
 	async confirm(e) {
 		let t = e.normalize("NFKC").replace(/[^a-z0-9]/gi, "");
-		if (!await this.useConfirmer((e) => Jv(e, "confirm-own-sign-in", { code: t }))) throw new i("wrong_code");
+		if (!await this.useConfirmer((e) => ty(e, "confirm-own-sign-in", { code: t }))) throw new i("wrong_code");
 	}
 	async useConfirmer(e) {
 		for (let t of await this.listDevices()) {
@@ -11730,7 +11798,7 @@ var Xv = class {
 				token: () => Promise.resolve(n.kmsToken)
 			});
 			try {
-				if ((await Jv(r, "get-sign-in")).waiting === 0) continue;
+				if ((await ty(r, "get-sign-in")).waiting === 0) continue;
 				return await e(r), n.email;
 			} finally {
 				r.close();
@@ -11742,13 +11810,13 @@ var Xv = class {
 		let e = await this.host.vault.get("session");
 		return [...(await this.host.vault.get("retiredKeys") ?? []).filter(({ user: t }) => !e || t === e.grant.user.id), ...e ? [e] : []].slice(-3).reverse().map(({ device: e }) => e);
 	}
-}, Zv = [
+}, iy = [
 	[/Edg(A|iOS)?\//, "Edge"],
 	[/OPR\//, "Opera"],
 	[/Firefox\/|FxiOS\//, "Firefox"],
 	[/Chrom(e|ium)\/|CriOS\//, "Chrome"],
 	[/Safari\//, "Safari"]
-], Qv = [
+], ay = [
 	[/iPhone/, "iPhone"],
 	[/iPad/, "iPad"],
 	[/Android/, "Android"],
@@ -11757,12 +11825,12 @@ var Xv = class {
 	[/Mac OS X/, "macOS"],
 	[/Linux/, "Linux"]
 ];
-function $v(e) {
+function oy(e) {
 	let t = (t) => t.find(([t]) => t.test(e))?.[1] ?? "";
-	return [t(Zv), t(Qv)].filter(Boolean).join(" · ");
+	return [t(iy), t(ay)].filter(Boolean).join(" · ");
 }
 // src/account/signinservice.ts
-var ey = class {
+var sy = class {
 	pending;
 	constructor(e) {
 		this.pending = e;
@@ -11803,7 +11871,7 @@ var ey = class {
 	finish() {
 		return this.pending.finish();
 	}
-}, ty = "/api/v1/messaging", ny = 65536, ry = (e) => /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/.test(e), iy = (e) => e.slice(e.lastIndexOf("@") + 1), ay = ({ domain: e, id: t }) => `kms://${e}/resources/${t}`, oy = 3e3, sy = 5e3, cy = (e, t) => `${e}/${t}`, ly = class {
+}, cy = "/api/v1/messaging", ly = 65536, uy = (e) => /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/.test(e), dy = (e) => e.slice(e.lastIndexOf("@") + 1), fy = ({ domain: e, id: t }) => `kms://${e}/resources/${t}`, py = 3e3, my = 5e3, hy = (e, t) => `${e}/${t}`, gy = class {
 	socket;
 	changed;
 	states = /* @__PURE__ */ new Map();
@@ -11817,17 +11885,17 @@ var ey = class {
 	}
 	announceTyping(e, t = 0) {
 		let n = {
-			key: cy(e, t),
+			key: hy(e, t),
 			at: Date.now()
 		};
-		n.key === this.announced.key && n.at - this.announced.at < oy || (this.announced = n, this.socket.send({
+		n.key === this.announced.key && n.at - this.announced.at < py || (this.announced = n, this.socket.send({
 			type: "typing",
 			space: e,
 			thread: t
 		}));
 	}
 	listTyping(e, t = 0) {
-		return [...this.typists.get(cy(e, t))?.keys() ?? []];
+		return [...this.typists.get(hy(e, t))?.keys() ?? []];
 	}
 	setAway(e) {
 		this.socket.sendStanding({
@@ -11850,13 +11918,13 @@ var ey = class {
 		this.states.set(e, t), this.changed();
 	}
 	noteTyping(e, t, n, r) {
-		let i = cy(e, t), a = this.typists.get(i) ?? /* @__PURE__ */ new Map();
-		clearTimeout(a.get(n)), r ? a.set(n, setTimeout(() => this.noteTyping(e, t, n, !1), sy)) : a.delete(n), a.size > 0 ? this.typists.set(i, a) : this.typists.delete(i), this.changed();
+		let i = hy(e, t), a = this.typists.get(i) ?? /* @__PURE__ */ new Map();
+		clearTimeout(a.get(n)), r ? a.set(n, setTimeout(() => this.noteTyping(e, t, n, !1), my)) : a.delete(n), a.size > 0 ? this.typists.set(i, a) : this.typists.delete(i), this.changed();
 	}
 	reset() {
 		this.states.clear();
 	}
-}, uy = 3e4, dy = 4e3, fy = 6, py = /* @__PURE__ */ new Set([
+}, _y = 3e4, vy = 4e3, yy = 6, by = /* @__PURE__ */ new Set([
 	"network",
 	"interrupted",
 	"busy",
@@ -11865,19 +11933,19 @@ var ey = class {
 	"internal",
 	"stale_epoch",
 	"use_dpop_nonce"
-]), my = (e, t) => a(e).code === t, hy = (e) => py.has(a(e).code);
-function gy(e) {
-	return Math.min(200 * 2 ** e, dy) * (.5 + Math.random() / 2);
+]), xy = (e, t) => a(e).code === t, Sy = (e) => by.has(a(e).code);
+function Cy(e) {
+	return Math.min(200 * 2 ** e, vy) * (.5 + Math.random() / 2);
 }
 async function Q(e) {
 	for (let t = 0;; t++) try {
 		return await e();
 	} catch (e) {
-		if (!hy(e) || t + 1 === fy) throw e;
-		await new Promise((e) => setTimeout(e, gy(t)));
+		if (!Sy(e) || t + 1 === yy) throw e;
+		await new Promise((e) => setTimeout(e, Cy(t)));
 	}
 }
-var _y = class {
+var wy = class {
 	backend;
 	nonce = "";
 	constructor(e) {
@@ -11898,8 +11966,8 @@ var _y = class {
 		}
 	}
 	async fetch(e, t, n, r = null) {
-		let a = await this.authorize(e, t, r), o = await fetch(this.backend.origin + ty + t, {
-			signal: AbortSignal.timeout(uy),
+		let a = await this.authorize(e, t, r), o = await fetch(this.backend.origin + cy + t, {
+			signal: AbortSignal.timeout(_y),
 			...n,
 			method: e,
 			credentials: "omit",
@@ -11921,7 +11989,7 @@ var _y = class {
 	}
 	async authorize(e, t, n) {
 		n && (this.nonce = n.nonce);
-		let r = await this.backend.agent.authorization(e, ty + t, n ?? (this.nonce ? {
+		let r = await this.backend.agent.authorization(e, cy + t, n ?? (this.nonce ? {
 			authorization: "",
 			nonce: this.nonce
 		} : null));
@@ -11931,21 +11999,21 @@ var _y = class {
 			dpop: r.dpop ?? ""
 		};
 	}
-}, vy = 200, yy = 320, by = 16, xy = 5e3, Sy = class {
+}, Ty = 200, Ey = 320, Dy = 16, Oy = 5e3, ky = class {
 	services;
 	suffix;
 	cache = /* @__PURE__ */ new Map();
 	requested = /* @__PURE__ */ new Set();
 	batch = [];
 	constructor(e) {
-		this.services = e, this.suffix = `@${iy(e.backend.account)}`;
+		this.services = e, this.suffix = `@${dy(e.backend.account)}`;
 	}
 	async find(e) {
 		return this.remember(await Q(() => this.services.backend.agent.findPeople(e)));
 	}
 	async lookUp(...e) {
-		let t = e.filter((e) => e.length <= yy).map((e) => e.endsWith(this.suffix) ? e.slice(0, -this.suffix.length) : e), n = [];
-		for (let e = 0; e < t.length; e += vy) n.push(...this.remember(await Q(() => this.services.backend.agent.lookUpPeople(t.slice(e, e + vy)))));
+		let t = e.filter((e) => e.length <= Ey).map((e) => e.endsWith(this.suffix) ? e.slice(0, -this.suffix.length) : e), n = [];
+		for (let e = 0; e < t.length; e += Ty) n.push(...this.remember(await Q(() => this.services.backend.agent.lookUpPeople(t.slice(e, e + Ty)))));
 		for (let t of e) this.cache.has(t) || this.cache.set(t, null);
 		return this.services.changed(), n;
 	}
@@ -11954,8 +12022,8 @@ var _y = class {
 	}
 	async findRemoved(e) {
 		let t = e.filter((e) => e.endsWith(this.suffix)).map((e) => e.slice(0, -this.suffix.length)), n = new Set(t);
-		for (let e = 0; e < t.length; e += vy) {
-			let r = await Q(() => this.services.backend.agent.lookUpPeople(t.slice(e, e + vy)));
+		for (let e = 0; e < t.length; e += Ty) {
+			let r = await Q(() => this.services.backend.agent.lookUpPeople(t.slice(e, e + Ty)));
 			for (let e of r) e.removed || n.delete(e.id);
 		}
 		return [...n].map((e) => e + this.suffix);
@@ -11963,13 +12031,13 @@ var _y = class {
 	lookUpBatch() {
 		let { batch: e } = this;
 		this.batch = [];
-		let t = [.../* @__PURE__ */ new Set([this.suffix.slice(1), ...e.map(iy)])].slice(0, by), n = (e) => t.indexOf(iy(e));
+		let t = [.../* @__PURE__ */ new Set([this.suffix.slice(1), ...e.map(dy)])].slice(0, Dy), n = (e) => t.indexOf(dy(e));
 		for (let t of new Set(e.map(n))) {
 			let r = e.filter((e) => n(e) === t);
 			this.lookUp(...r).catch(() => setTimeout(() => {
 				for (let e of r) this.requested.delete(e);
 				this.services.changed();
-			}, xy));
+			}, Oy));
 		}
 	}
 	remember(e) {
@@ -11986,9 +12054,9 @@ var _y = class {
 		for (let e of t) this.cache.set(e.account, e);
 		return t;
 	}
-}, Cy = 65535, wy = 4294967295, Ty = 20, Ey = 45, Dy = 8, Oy = 2056, ky;
-function Ay(e, t) {
-	let n = ky ??= Int32Array.from({ length: 256 }, (e, t) => {
+}, Ay = 65535, jy = 4294967295, My = 20, Ny = 45, Py = 8, Fy = 2056, Iy;
+function Ly(e, t) {
+	let n = Iy ??= Int32Array.from({ length: 256 }, (e, t) => {
 		for (let e = 0; e < 8; e++) t = t >>> 1 ^ (t & 1 ? 3988292384 : 0);
 		return t;
 	}), r = ~e;
@@ -11996,7 +12064,7 @@ function Ay(e, t) {
 	return ~r >>> 0;
 }
 var $ = (e, ...t) => Uint8Array.from(t.flatMap((t) => Array.from({ length: e }, (e, n) => Math.floor(t / 256 ** n) % 256)));
-function jy(e) {
+function Ry(e) {
 	let t = e[Symbol.asyncIterator]();
 	return new ReadableStream({
 		async pull(e) {
@@ -12006,7 +12074,7 @@ function jy(e) {
 		cancel: () => void t.return?.().catch(() => void 0)
 	}, { highWaterMark: 0 });
 }
-async function* My(e) {
+async function* zy(e) {
 	let t = e.getReader();
 	try {
 		for (let e = await t.read(); !e.done; e = await t.read()) yield e.value;
@@ -12014,41 +12082,41 @@ async function* My(e) {
 		t.cancel().catch(() => void 0);
 	}
 }
-async function* Ny(e, t) {
-	let n = $(2, Oy, Dy, t.getHours() << 11 | t.getMinutes() << 5 | t.getSeconds() >> 1, Math.max(0, t.getFullYear() - 1980) << 9 | t.getMonth() + 1 << 5 | t.getDate()), r = [], a = 0;
+async function* By(e, t) {
+	let n = $(2, Fy, Py, t.getHours() << 11 | t.getMinutes() << 5 | t.getSeconds() >> 1, Math.max(0, t.getFullYear() - 1980) << 9 | t.getMonth() + 1 << 5 | t.getDate()), r = [], a = 0;
 	for await (let t of e) {
-		let e = _(t.name), o = v($(4, 67324752), $(2, Ty), n, $(4, 0, 0, 0), $(2, e.length, 0), e);
+		let e = _(t.name), o = v($(4, 67324752), $(2, My), n, $(4, 0, 0, 0), $(2, e.length, 0), e);
 		yield o;
 		let [s, c, l] = [
 			0,
 			0,
 			0
 		], u = async function* () {
-			for await (let e of t.content) s = Ay(s, e), c += e.length, e.length > 0 && (yield e);
+			for await (let e of t.content) s = Ly(s, e), c += e.length, e.length > 0 && (yield e);
 		};
-		for await (let e of My(jy(u()).pipeThrough(new CompressionStream("deflate-raw")))) l += e.length, yield e;
-		if (Math.max(c, l) >= wy) throw new i("too_large", "an entry of the archive exceeds 4 GiB");
+		for await (let e of zy(Ry(u()).pipeThrough(new CompressionStream("deflate-raw")))) l += e.length, yield e;
+		if (Math.max(c, l) >= jy) throw new i("too_large", "an entry of the archive exceeds 4 GiB");
 		let d = $(4, 134695760, s, l, c);
 		yield d;
-		let f = a >= wy ? v($(2, 1, 8), $(8, a)) : /* @__PURE__ */ new Uint8Array(), p = f.length > 0 ? Ey : Ty;
-		r.push(v($(4, 33639248), $(2, p, p), n, $(4, s, l, c), $(2, e.length, f.length, 0, 0, 0), $(4, 0, Math.min(a, wy)), e, f)), a += o.length + l + d.length;
+		let f = a >= jy ? v($(2, 1, 8), $(8, a)) : /* @__PURE__ */ new Uint8Array(), p = f.length > 0 ? Ny : My;
+		r.push(v($(4, 33639248), $(2, p, p), n, $(4, s, l, c), $(2, e.length, f.length, 0, 0, 0), $(4, 0, Math.min(a, jy)), e, f)), a += o.length + l + d.length;
 	}
-	yield* r, yield Py(r.length, r.reduce((e, t) => e + t.length, 0), a);
+	yield* r, yield Vy(r.length, r.reduce((e, t) => e + t.length, 0), a);
 }
-function Py(e, t, n) {
-	let r = Math.min(e, Cy), i = v($(4, 101010256), $(2, 0, 0, r, r), $(4, Math.min(t, wy), Math.min(n, wy)), $(2, 0));
-	return e < Cy && t < wy && n < wy ? i : v($(4, 101075792), $(8, 44), $(2, Ey, Ey), $(4, 0, 0), $(8, e, e, t, n), $(4, 117853008, 0), $(8, n + t), $(4, 1), i);
+function Vy(e, t, n) {
+	let r = Math.min(e, Ay), i = v($(4, 101010256), $(2, 0, 0, r, r), $(4, Math.min(t, jy), Math.min(n, jy)), $(2, 0));
+	return e < Ay && t < jy && n < jy ? i : v($(4, 101075792), $(8, 44), $(2, Ny, Ny), $(4, 0, 0), $(8, e, e, t, n), $(4, 117853008, 0), $(8, n + t), $(4, 1), i);
 }
 // src/messaging/export.ts
-var Fy = 1, Iy = "the content cannot be decrypted";
-function Ly(e) {
+var Hy = 1, Uy = "the content cannot be decrypted";
+function Wy(e) {
 	return [...e.replaceAll("..", "_")].slice(-50).join("").replace(/[^\p{L}\p{N}\p{M}.-]/gu, "_").replace(/\.+$/, "");
 }
-var Ry = (e) => e.length > 0 ? e : void 0;
-async function* zy(e, t = []) {
+var Gy = (e) => e.length > 0 ? e : void 0;
+async function* Ky(e, t = []) {
 	e.done || (yield e.value), yield* t;
 }
-var By = class {
+var qy = class {
 	services;
 	directory;
 	started = /* @__PURE__ */ new Date(Math.floor(Date.now() / 1e3) * 1e3);
@@ -12058,7 +12126,7 @@ var By = class {
 		this.services = e, this.directory = t;
 	}
 	write(e, t) {
-		return jy(Ny(this.listEntries(e, t), this.started));
+		return Ry(By(this.listEntries(e, t), this.started));
 	}
 	async *listEntries(e, t) {
 		let { account: n } = this.services.backend, r = (await e()).sort((e, t) => e.id < t.id ? -1 : 1), i = [], a = () => t?.({
@@ -12086,7 +12154,7 @@ var By = class {
 				}), a = await n.next();
 				t.failedFiles?.[r] || (yield {
 					name: r,
-					content: zy(a, n)
+					content: Ky(a, n)
 				});
 			}
 			t.error && this.gaps++, i.push(t);
@@ -12096,7 +12164,7 @@ var By = class {
 			name: e.name,
 			email: e.email
 		})), s = {
-			format: Fy,
+			format: Hy,
 			account: n,
 			exported: this.started.toJSON().replace(".000", ""),
 			spaces: i,
@@ -12104,7 +12172,7 @@ var By = class {
 		};
 		yield {
 			name: "export.json",
-			content: zy({ value: _(`${JSON.stringify(s, null, 2)}\n`) })
+			content: Ky({ value: _(`${JSON.stringify(s, null, 2)}\n`) })
 		}, a();
 	}
 	async *readSpace(e, t, n) {
@@ -12115,7 +12183,7 @@ var By = class {
 			Object.assign(t, {
 				title: i || void 0,
 				peer: s || void 0,
-				error: o ? Iy : void 0
+				error: o ? Uy : void 0
 			}), t.members = (await e.members.list().catch((e) => {
 				if (s && a(e).code === "forbidden") return [];
 				throw e;
@@ -12132,10 +12200,10 @@ var By = class {
 	}
 	async *readFile(e, t, n) {
 		try {
-			yield* My(e.files.open(t));
+			yield* zy(e.files.open(t));
 		} catch (e) {
 			let { code: t, message: r } = a(e);
-			if (hy(e) || t === "unauthorized") throw e;
+			if (Sy(e) || t === "unauthorized") throw e;
 			this.gaps++, n(r);
 		}
 	}
@@ -12145,7 +12213,7 @@ var By = class {
 		for (let e of [o, ...p ?? []].flat()) e && this.accounts.add(e);
 		t.unreadable && this.gaps++;
 		let h = (d?.files ?? []).map((t, i) => {
-			let a = `spaces/${e.id}/files/${r}-${i + 1}-${Ly(t.name)}`;
+			let a = `spaces/${e.id}/files/${r}-${i + 1}-${Wy(t.name)}`;
 			return n.set(a, t), {
 				name: t.name,
 				type: t.type || void 0,
@@ -12163,14 +12231,14 @@ var By = class {
 			deleted: u || void 0,
 			text: d?.text || void 0,
 			meeting: d?.meeting,
-			accounts: Ry(f),
+			accounts: Gy(f),
 			changedBy: p && Object.fromEntries(p),
 			reactions: m.size > 0 ? Object.fromEntries(m) : void 0,
-			files: Ry(h),
-			error: t.unreadable ? Iy : void 0
+			files: Gy(h),
+			error: t.unreadable ? Uy : void 0
 		};
 	}
-}, Vy = class {
+}, Jy = class {
 	space;
 	transport;
 	report;
@@ -12223,17 +12291,17 @@ var By = class {
 	}
 };
 // src/messaging/marks.ts
-async function Hy({ kms: e }, t, n) {
+async function Yy({ kms: e }, t, n) {
 	try {
 		return await e.markResource(t, n), !0;
 	} catch (e) {
-		if (my(e, "bad_request")) return !1;
-		throw n === "direct" && my(e, "conflict") ? new i("foreign_member", "a third account could be given access to this direct space") : e;
+		if (xy(e, "bad_request")) return !1;
+		throw n === "direct" && xy(e, "conflict") ? new i("foreign_member", "a third account could be given access to this direct space") : e;
 	}
 }
 // src/messaging/attachment.ts
-var Uy = 2 ** 31, Wy = 4 << 20, Gy = 12, Ky = 255, qy = (e) => Math.max(1, Math.ceil(e / Wy));
-function Jy(e) {
+var Xy = 2 ** 31, Zy = 4 << 20, Qy = 12, $y = 255, eb = (e) => Math.max(1, Math.ceil(e / Zy));
+function tb(e) {
 	let [t, n] = [16, 32].map((e) => crypto.getRandomValues(new Uint8Array(e)));
 	return {
 		id: he(t),
@@ -12241,71 +12309,71 @@ function Jy(e) {
 		size: e
 	};
 }
-function Yy(e = []) {
+function nb(e = []) {
 	return e.flatMap(({ id: e, preview: t }) => t ? [e, t.id] : [e]);
 }
-function Xy(e) {
-	let t = [...e.replace(/[\p{Cc}\p{Cs}\p{Zl}\p{Zp}\p{Bidi_Control}/\\]/gu, "_").trim()], n = t.length > Ky ? [
+function rb(e) {
+	let t = [...e.replace(/[\p{Cc}\p{Cs}\p{Zl}\p{Zp}\p{Bidi_Control}/\\]/gu, "_").trim()], n = t.length > $y ? [
 		...t.slice(0, 234),
 		"…",
 		...t.slice(-20)
 	] : t;
 	return n.every((e) => e === ".") ? "file" : n.join("");
 }
-var Zy = (e) => typeof e == "object" && e ? e : {}, Qy = (e, t, n) => typeof e == "number" && Number.isInteger(e) && e >= t && e <= n;
-function $y(e) {
-	let { id: t, key: n, size: r } = Zy(e);
-	return typeof t == "string" && /^[0-9a-f]{32}$/.test(t) && typeof n == "string" && /^[A-Za-z0-9+/]{43}=$/.test(n) && Qy(r, 0, Uy) ? {
+var ib = (e) => typeof e == "object" && e ? e : {}, ab = (e, t, n) => typeof e == "number" && Number.isInteger(e) && e >= t && e <= n;
+function ob(e) {
+	let { id: t, key: n, size: r } = ib(e);
+	return typeof t == "string" && /^[0-9a-f]{32}$/.test(t) && typeof n == "string" && /^[A-Za-z0-9+/]{43}=$/.test(n) && ab(r, 0, Xy) ? {
 		id: t,
 		key: n,
 		size: r
 	} : null;
 }
-function eb(e) {
-	let [t, { width: n, height: r }] = [$y(e), Zy(e)];
-	return t && t.size <= 524288 && Qy(n, 1, 1024) && Qy(r, 1, 1024) ? {
+function sb(e) {
+	let [t, { width: n, height: r }] = [ob(e), ib(e)];
+	return t && t.size <= 524288 && ab(n, 1, 1024) && ab(r, 1, 1024) ? {
 		...t,
 		width: n,
 		height: r
 	} : null;
 }
-function tb(e) {
+function cb(e) {
 	return (Array.isArray(e) ? e : []).slice(0, 10).flatMap((e) => {
-		let { name: t, type: n, preview: r } = Zy(e), [i, a] = [$y(e), eb(r)];
+		let { name: t, type: n, preview: r } = ib(e), [i, a] = [ob(e), sb(r)];
 		return !i || typeof t != "string" ? [] : [{
 			...i,
-			name: Xy(t),
+			name: rb(t),
 			...typeof n == "string" && n ? { type: n } : {},
 			...a ? { preview: a } : {}
 		}];
 	});
 }
-function nb({ id: e, size: t }, n) {
+function lb({ id: e, size: t }, n) {
 	return v(...["sotto messaging 1 file", e].map(_).flatMap((e) => [y(e.length, 4), e]), y(t, 8), y(n, 8));
 }
-var rb = ({ key: e }, t) => crypto.subtle.importKey("raw", S(e), "AES-GCM", !1, [t]);
-async function ib(e, t, n) {
-	let r = crypto.getRandomValues(new Uint8Array(Gy));
+var ub = ({ key: e }, t) => crypto.subtle.importKey("raw", S(e), "AES-GCM", !1, [t]);
+async function db(e, t, n) {
+	let r = crypto.getRandomValues(new Uint8Array(Qy));
 	return v(r, new Uint8Array(await crypto.subtle.encrypt({
 		name: "AES-GCM",
 		iv: r,
-		additionalData: nb(e, t)
-	}, await rb(e, "encrypt"), n)));
+		additionalData: lb(e, t)
+	}, await ub(e, "encrypt"), n)));
 }
-async function ab(e, t, n) {
+async function fb(e, t, n) {
 	let r = {
 		name: "AES-GCM",
-		iv: n.subarray(0, Gy),
-		additionalData: nb(e, t)
-	}, a = await crypto.subtle.decrypt(r, await rb(e, "decrypt"), n.subarray(Gy)).catch(() => null);
+		iv: n.subarray(0, Qy),
+		additionalData: lb(e, t)
+	}, a = await crypto.subtle.decrypt(r, await ub(e, "decrypt"), n.subarray(Qy)).catch(() => null);
 	if (a?.byteLength !== Math.min(4194304, e.size - t * 4194304)) throw new i("file_damaged", `chunk ${t} fails authentication`);
 	return new Uint8Array(a);
 }
 // src/messaging/envelope.ts
-var ob = "sotto messaging 1", sb = 128, cb = 12, lb = 16, ub = 64;
-function db({ purpose: e, resource: t, key: n, sender: r, message: i = "", thread: a = 0, revision: o = 0 }) {
+var pb = "sotto messaging 1", mb = 128, hb = 12, gb = 16, _b = 64;
+function vb({ purpose: e, resource: t, key: n, sender: r, message: i = "", thread: a = 0, revision: o = 0 }) {
 	return v(...[
-		ob,
+		pb,
 		e,
 		t,
 		n,
@@ -12313,34 +12381,34 @@ function db({ purpose: e, resource: t, key: n, sender: r, message: i = "", threa
 		i
 	].map(_).flatMap((e) => [y(e.length, 4), e]), y(a, 8), y(o, 8));
 }
-function fb(e) {
+function yb(e) {
 	let t = {
 		name: "HKDF",
 		hash: "SHA-256",
 		salt: /* @__PURE__ */ new Uint8Array(),
-		info: _(`${ob} content`)
+		info: _(`${pb} content`)
 	};
 	return crypto.subtle.deriveKey(t, e, {
 		name: "AES-GCM",
 		length: 256
 	}, !1, ["encrypt", "decrypt"]);
 }
-function pb(e) {
-	let t = _(JSON.stringify(e)), n = new Uint8Array(Math.ceil(t.length / sb) * sb).fill(32);
+function bb(e) {
+	let t = _(JSON.stringify(e)), n = new Uint8Array(Math.ceil(t.length / mb) * mb).fill(32);
 	return n.set(t), n;
 }
-function mb(e) {
-	return cb + pb(e).length + lb;
+function xb(e) {
+	return hb + bb(e).length + gb;
 }
-async function hb(e, t, n) {
-	let r = crypto.getRandomValues(new Uint8Array(cb)), i = await crypto.subtle.encrypt({
+async function Sb(e, t, n) {
+	let r = crypto.getRandomValues(new Uint8Array(hb)), i = await crypto.subtle.encrypt({
 		name: "AES-GCM",
 		iv: r,
-		additionalData: db(t)
-	}, e, pb(n));
+		additionalData: vb(t)
+	}, e, bb(n));
 	return btoa(Array.from(v(r, new Uint8Array(i)), (e) => String.fromCharCode(e)).join(""));
 }
-function gb(e) {
+function Cb(e) {
 	let t = new TextDecoder("utf-8", { ignoreBOM: !0 }).decode(e), n;
 	try {
 		n = JSON.parse(t);
@@ -12349,48 +12417,48 @@ function gb(e) {
 	}
 	let r = 0;
 	for (let e of t.replace(/"(?:[^"\\]|\\.)*"/g, "")) {
-		if ("[{".includes(e) && ++r > ub) return null;
+		if ("[{".includes(e) && ++r > _b) return null;
 		"]}".includes(e) && r--;
 	}
 	return typeof n == "object" && !Array.isArray(n) ? n : null;
 }
-async function _b(e, t, n) {
+async function wb(e, t, n) {
 	try {
 		let r = S(n), i = {
 			name: "AES-GCM",
-			iv: r.subarray(0, cb),
-			additionalData: db(t)
+			iv: r.subarray(0, hb),
+			additionalData: vb(t)
 		};
-		return gb(await crypto.subtle.decrypt(i, e, r.subarray(cb)));
+		return Cb(await crypto.subtle.decrypt(i, e, r.subarray(hb)));
 	} catch {
 		return null;
 	}
 }
 // src/messaging/message.ts
-var vb = 32, yb = (e) => Array.isArray(e) ? e.filter((e) => typeof e == "string") : [];
-function bb(e) {
+var Tb = 32, Eb = (e) => Array.isArray(e) ? e.filter((e) => typeof e == "string") : [];
+function Db(e) {
 	let { text: t = "", mentions: n, meeting: r } = e ?? {};
 	if (!e || typeof t != "string") return null;
-	let i = tb(e.files);
+	let i = cb(e.files);
 	return {
 		text: t,
-		mentions: yb(n),
+		mentions: Eb(n),
 		...i.length > 0 ? { files: i } : {},
 		...typeof r == "string" && r ? { meeting: r } : {}
 	};
 }
-function xb(e) {
-	if (mb(e) > 65536) throw new i("too_large", `a message has at most ${ny} bytes of ciphertext`);
+function Ob(e) {
+	if (xb(e) > 65536) throw new i("too_large", `a message has at most ${ly} bytes of ciphertext`);
 	if ((e.files?.length ?? 0) > 10) throw new i("too_large", "a message has at most 10 files");
 	if ((e.mentions?.length ?? 0) > 100) throw new i("too_large", "a message has at most 100 mentions");
 }
-function Sb(e) {
+function kb(e) {
 	return {
 		purpose: "reactions",
 		message: `${e.sender}/${e.id}`
 	};
 }
-async function Cb(e, t, n) {
+async function Ab(e, t, n) {
 	let { sequence: r, version: i, id: a, kind: o, sender: s, thread: c = 0, replies: l = 0, revision: u = 0, accounts: d = [] } = n, [f, p] = await Promise.all([n.content ? e.open({
 		purpose: "message",
 		resource: t,
@@ -12400,14 +12468,14 @@ async function Cb(e, t, n) {
 		revision: u
 	}, n.content) : null, Promise.all((n.reactions ?? []).map(async (r) => ({
 		account: r.sender,
-		emoji: yb((await e.open({
-			...Sb(n),
+		emoji: Eb((await e.open({
+			...kb(n),
 			resource: t,
 			sender: r.sender
 		}, r.content))?.emoji)
 	})))]), m = /* @__PURE__ */ new Map();
-	for (let { account: e, emoji: t } of p) for (let n of new Set(t)) n && n.length <= vb && m.set(n, [...m.get(n) ?? [], e]);
-	let h = bb(f), g = !!n.deletedBy;
+	for (let { account: e, emoji: t } of p) for (let n of new Set(t)) n && n.length <= Tb && m.set(n, [...m.get(n) ?? [], e]);
+	let h = Db(f), g = !!n.deletedBy;
 	return {
 		sequence: r,
 		version: i,
@@ -12426,12 +12494,12 @@ async function Cb(e, t, n) {
 	};
 }
 // src/messaging/outbox.ts
-var wb = /* @__PURE__ */ new Set([
+var jb = /* @__PURE__ */ new Set([
 	"unauthorized",
 	"identity_changed",
 	"sealed",
 	"no_messaging"
-]), Tb = class {
+]), Mb = class {
 	store;
 	submit;
 	changed;
@@ -12477,7 +12545,7 @@ var wb = /* @__PURE__ */ new Set([
 		try {
 			r = await this.submit(e).then(() => this.store.remove(t), (e) => {
 				let { code: n } = a(e);
-				if (hy(e) || wb.has(n)) throw e;
+				if (Sy(e) || jb.has(n)) throw e;
 				return this.store.setError(t, n);
 			}), this.backoffs.delete(n);
 		} catch {
@@ -12493,16 +12561,16 @@ var wb = /* @__PURE__ */ new Set([
 		};
 		this.backoffs.set(e, t), t.timer = setTimeout(() => {
 			t.timer = null, this.store.list().then((e) => this.adopt(e), () => this.backOff(e));
-		}, gy(t.failures++));
+		}, Cy(t.failures++));
 	}
-}, Eb = class {
+}, Nb = class {
 	transport;
 	constructor(e) {
 		this.transport = e;
 	}
 	async subscribe({ pushManager: e }) {
 		let { key: t } = await this.transport.call("GET", "/push").catch((e) => {
-			throw my(e, "not_found") ? new i("no_push") : e;
+			throw xy(e, "not_found") ? new i("no_push") : e;
 		}), n = S(t), r;
 		try {
 			let t = await e.getSubscription(), i = new Uint8Array(t?.options.applicationServerKey ?? /* @__PURE__ */ new ArrayBuffer(0));
@@ -12521,15 +12589,15 @@ var wb = /* @__PURE__ */ new Set([
 	}
 	async unsubscribe() {
 		await this.transport.call("DELETE", "/push/subscription").catch((e) => {
-			if (!my(e, "not_found")) throw e;
+			if (!xy(e, "not_found")) throw e;
 		});
 	}
-}, Db = "[\\p{Script=Latin}\\p{Nd}]", Ob = RegExp(`^${Db}`, "u"), kb = RegExp(`${Db}$`, "u"), Ab = /[^][\p{M}\uff9e\uff9f]*/gu, jb = (e) => e.normalize("NFKC").toLowerCase().replaceAll("ς", "σ"), Mb = (e) => e.replace(/[\\^$.*+?()[\]{}|]/g, "\\$&");
-function Nb(e, t) {
-	let n = t.map(jb).filter(Boolean).sort((e, t) => t.length - e.length).map((e) => (Ob.test(e) ? `(?<!${Db})` : "") + Mb(e) + (kb.test(e) ? `(?!${Db})` : ""));
+}, Pb = "[\\p{Script=Latin}\\p{Nd}]", Fb = RegExp(`^${Pb}`, "u"), Ib = RegExp(`${Pb}$`, "u"), Lb = /[^][\p{M}\uff9e\uff9f]*/gu, Rb = (e) => e.normalize("NFKC").toLowerCase().replaceAll("ς", "σ"), zb = (e) => e.replace(/[\\^$.*+?()[\]{}|]/g, "\\$&");
+function Bb(e, t) {
+	let n = t.map(Rb).filter(Boolean).sort((e, t) => t.length - e.length).map((e) => (Fb.test(e) ? `(?<!${Pb})` : "") + zb(e) + (Ib.test(e) ? `(?!${Pb})` : ""));
 	if (n.length === 0) return [];
 	let r = "", i = [];
-	for (let { 0: t, index: n } of e.matchAll(Ab)) for (r += jb(t); i.length < r.length;) i.push({
+	for (let { 0: t, index: n } of e.matchAll(Lb)) for (r += Rb(t); i.length < r.length;) i.push({
 		start: n,
 		end: n + t.length
 	});
@@ -12543,32 +12611,32 @@ function Nb(e, t) {
 	}
 	return a;
 }
-function Pb(e, t) {
-	let n = jb(e), r = jb(t).split(/\s+/).filter(Boolean).map((e) => {
-		let t = (Ob.test(e) ? `(?<!${Db})` : "") + Mb(e) + (kb.test(e) ? `${Db}*` : "");
+function Vb(e, t) {
+	let n = Rb(e), r = Rb(t).split(/\s+/).filter(Boolean).map((e) => {
+		let t = (Fb.test(e) ? `(?<!${Pb})` : "") + zb(e) + (Ib.test(e) ? `${Pb}*` : "");
 		return n.match(new RegExp(t, "gu")) ?? [];
 	});
 	return r.length > 0 && r.every((e) => e.length > 0) ? [...new Set(r.flat())] : null;
 }
 // src/messaging/search.ts
-var Fb = 1024, Ib = 50;
-async function Lb(e, t, n) {
+var Hb = 1024, Ub = 50;
+async function Wb(e, t, n) {
 	let { text: r, limit: a = 20 } = n;
-	if (new TextEncoder().encode(r).length > Fb) throw new i("too_large", `a query has at most ${Fb} bytes`);
-	if (!Number.isInteger(a) || a < 1 || a > Ib) throw new i("bad_request", `limit must be 1 to ${Ib}`);
+	if (new TextEncoder().encode(r).length > Hb) throw new i("too_large", `a query has at most ${Hb} bytes`);
+	if (!Number.isInteger(a) || a < 1 || a > Ub) throw new i("bad_request", `limit must be 1 to ${Ub}`);
 	if (n.before && Number.isNaN(new Date(n.before).getTime())) throw new i("bad_request", "before is not a valid time");
-	if (t.some(({ id: e, info: t }) => e === n.space && t.host)) return zb(t, n, a);
+	if (t.some(({ id: e, info: t }) => e === n.space && t.host)) return Kb(t, n, a);
 	try {
-		if ((await e.list()).includes("search")) return await Rb(e, t, {
+		if ((await e.list()).includes("search")) return await Gb(e, t, {
 			...n,
 			limit: a
 		});
 	} catch (e) {
-		if (!my(e, "no_consent")) throw e;
+		if (!xy(e, "no_consent")) throw e;
 	}
-	return zb(t, n, a);
+	return Kb(t, n, a);
 }
-async function Rb(e, t, { text: n, space: r, sender: i, before: a, limit: o }) {
+async function Gb(e, t, { text: n, space: r, sender: i, before: a, limit: o }) {
 	let s = await e.call("search", "query", {
 		text: n,
 		space: r,
@@ -12590,12 +12658,12 @@ async function Rb(e, t, { text: n, space: r, sender: i, before: a, limit: o }) {
 		scope: "all"
 	};
 }
-function zb(e, t, n) {
+function Kb(e, t, n) {
 	let r = t.before ? new Date(t.before).getTime() : Infinity, i = [];
 	for (let n of e.filter(({ id: e }) => !t.space || e === t.space)) for (let e of n.listLoaded()) {
 		let { content: a, sender: o, created: s } = e;
 		if (!a || s.getTime() >= r || t.sender && o !== t.sender) continue;
-		let c = (a.files ?? []).map(({ name: e }) => e), l = Pb([a.text.replace(/<@[^\s<>]+>/g, " "), ...c].join("\n"), t.text);
+		let c = (a.files ?? []).map(({ name: e }) => e), l = Vb([a.text.replace(/<@[^\s<>]+>/g, " "), ...c].join("\n"), t.text);
 		l && i.push({
 			space: n,
 			message: e,
@@ -12612,7 +12680,7 @@ function zb(e, t, n) {
 	};
 }
 // src/messaging/servicechannel.ts
-var Bb = 429e5, Vb = class {
+var qb = 429e5, Jb = class {
 	services;
 	channel = null;
 	constructor(e) {
@@ -12623,7 +12691,7 @@ var Bb = 429e5, Vb = class {
 	}
 	call(e, t, n) {
 		let r = () => this.attempt(e, t, n);
-		return Q(() => r().catch((e) => my(e, "stale_channel") ? r() : Promise.reject(e)));
+		return Q(() => r().catch((e) => xy(e, "stale_channel") ? r() : Promise.reject(e)));
 	}
 	async attempt(e, t, n) {
 		let { transport: r, backend: { keyring: a, account: o } } = this.services, s = this.channel ??= this.createChannel(), c = () => {
@@ -12633,7 +12701,7 @@ var Bb = 429e5, Vb = class {
 		});
 		try {
 			let s = Date.now() - d;
-			if (s < 0 || s > Bb) throw new i("stale_channel");
+			if (s < 0 || s > qb) throw new i("stale_channel");
 			let c = Bo(), f = {
 				resource: l,
 				key: u,
@@ -12660,7 +12728,7 @@ var Bb = 429e5, Vb = class {
 			if (h.error) throw new i(h.error.code ?? "internal", h.error.detail);
 			return h.output;
 		} catch (e) {
-			throw my(e, "stale_channel") && c(), e;
+			throw xy(e, "stale_channel") && c(), e;
 		}
 	}
 	async createChannel() {
@@ -12674,7 +12742,7 @@ var Bb = 429e5, Vb = class {
 			createdAt: Date.now()
 		};
 	}
-}, Hb = "/events", Ub = 2e4, Wb = 3e4, Gb = class {
+}, Yb = "/events", Xb = 2e4, Zb = 3e4, Qb = class {
 	url;
 	transport;
 	listener;
@@ -12685,7 +12753,7 @@ var Bb = 429e5, Vb = class {
 	failures = 0;
 	ready = !1;
 	constructor(e, t, n) {
-		this.url = e.replace(/^http/, "ws") + ty + Hb, this.transport = t, this.listener = n;
+		this.url = e.replace(/^http/, "ws") + cy + Yb, this.transport = t, this.listener = n;
 	}
 	get connected() {
 		return this.ready;
@@ -12693,7 +12761,7 @@ var Bb = 429e5, Vb = class {
 	connect() {
 		this.close();
 		let e = new WebSocket(this.url, "sotto.messaging.v1");
-		this.socket = e, e.onopen = () => void this.authenticate(null), e.onclose = () => this.reconnectLater(), e.onmessage = ({ data: e }) => this.handleEvent(JSON.parse(e)), this.schedule(Ub, () => this.reconnectLater());
+		this.socket = e, e.onopen = () => void this.authenticate(null), e.onclose = () => this.reconnectLater(), e.onmessage = ({ data: e }) => this.handleEvent(JSON.parse(e)), this.schedule(Xb, () => this.reconnectLater());
 	}
 	send(e) {
 		this.ready && this.socket?.send(JSON.stringify(e));
@@ -12710,12 +12778,12 @@ var Bb = 429e5, Vb = class {
 		clearTimeout(this.timer), this.timer = setTimeout(t, e);
 	}
 	reconnectLater() {
-		this.close(), this.schedule(gy(this.failures++), () => this.connect()), this.listener.disconnected();
+		this.close(), this.schedule(Cy(this.failures++), () => this.connect()), this.listener.disconnected();
 	}
 	async authenticate(e) {
 		let { socket: t } = this;
-		this.schedule(Ub, () => this.reconnectLater());
-		let n = await this.transport.authorize("GET", Hb, e).catch(() => null);
+		this.schedule(Xb, () => this.reconnectLater());
+		let n = await this.transport.authorize("GET", Yb, e).catch(() => null);
 		if (t === this.socket) {
 			if (!n) return this.reconnectLater();
 			this.authorization = n.authorization, t?.send(JSON.stringify({
@@ -12726,43 +12794,43 @@ var Bb = 429e5, Vb = class {
 		}
 	}
 	handleEvent(e) {
-		if (e.type === "refused") return e.error.code !== "unauthorized" && e.error.code !== "use_dpop_nonce" ? this.reconnectLater() : this.schedule(gy(this.failures++), () => void this.authenticate({
+		if (e.type === "refused") return e.error.code !== "unauthorized" && e.error.code !== "use_dpop_nonce" ? this.reconnectLater() : this.schedule(Cy(this.failures++), () => void this.authenticate({
 			authorization: this.authorization,
 			nonce: e.nonce ?? ""
 		}));
 		if (e.type !== "ready") return this.listener.received(e);
-		if (this.failures = 0, this.schedule(Wb, () => void this.authenticate(null)), !this.ready) {
+		if (this.failures = 0, this.schedule(Zb, () => void this.authenticate(null)), !this.ready) {
 			this.ready = !0;
 			for (let e of this.standing.values()) this.send(e);
 			this.listener.connected();
 		}
 	}
-}, Kb = 6e5;
-async function qb({ signal: e, waiting: t }, n) {
+}, $b = 6e5;
+async function ex({ signal: e, waiting: t }, n) {
 	for (let r = 0; !e.aborted; r++) try {
-		let r = await n(AbortSignal.any([e, AbortSignal.timeout(Kb)]));
+		let r = await n(AbortSignal.any([e, AbortSignal.timeout($b)]));
 		return t?.(!1), r;
 	} catch (n) {
 		if (e.aborted) break;
-		if (!hy(n)) throw n;
-		t?.(!0), await new Promise((e) => setTimeout(e, gy(r)));
+		if (!Sy(n)) throw n;
+		t?.(!0), await new Promise((e) => setTimeout(e, Cy(r)));
 	}
 	throw new i("cancelled");
 }
-var Jb = class {
+var tx = class {
 	transport;
 	path;
 	constructor(e, t) {
 		this.transport = e, this.path = `/spaces/${t}/files`;
 	}
 	async store(e, t, n, r) {
-		let a = `${this.path}/${e.id}`, { received: o } = await qb(n, () => this.transport.attempt("PUT", a, { size: e.size }));
+		let a = `${this.path}/${e.id}`, { received: o } = await ex(n, () => this.transport.attempt("PUT", a, { size: e.size }));
 		for (let s = o;; s++) {
-			if (r?.(Math.min(e.size, s * Wy)), s >= qy(e.size)) return;
-			let o = await t.slice(s * Wy, (s + 1) * Wy).arrayBuffer().catch((e) => {
+			if (r?.(Math.min(e.size, s * Zy)), s >= eb(e.size)) return;
+			let o = await t.slice(s * Zy, (s + 1) * Zy).arrayBuffer().catch((e) => {
 				throw new i("file_unreadable", String(e));
-			}), c = await ib(e, s, o);
-			await qb(n, (e) => this.transport.fetch("PUT", `${a}/chunks/${s}`, {
+			}), c = await db(e, s, o);
+			await ex(n, (e) => this.transport.fetch("PUT", `${a}/chunks/${s}`, {
 				body: c,
 				signal: e,
 				headers: { "content-type": "application/octet-stream" }
@@ -12770,27 +12838,27 @@ var Jb = class {
 		}
 	}
 	async fetch(e, t, n) {
-		let r = await qb(n, async (n) => (await this.transport.fetch("GET", `${this.path}/${e.id}/chunks/${t}`, { signal: n })).arrayBuffer().catch((e) => {
+		let r = await ex(n, async (n) => (await this.transport.fetch("GET", `${this.path}/${e.id}/chunks/${t}`, { signal: n })).arrayBuffer().catch((e) => {
 			throw new i("network", String(e));
 		}));
-		return ab(e, t, new Uint8Array(r));
+		return fb(e, t, new Uint8Array(r));
 	}
 	async discard(e) {
 		await this.transport.call("DELETE", `${this.path}/${e.id}`).catch(() => {});
 	}
-}, Yb = "image/jpeg", Xb = 640, Zb = .8, Qb = 50 << 20;
-async function $b(e) {
-	if (!/^image\/(jpeg|png|gif|webp|avif|bmp|heic)$/.test(e.type) || e.size > Qb) return null;
+}, nx = "image/jpeg", rx = 640, ix = .8, ax = 50 << 20;
+async function ox(e) {
+	if (!/^image\/(jpeg|png|gif|webp|avif|bmp|heic)$/.test(e.type) || e.size > ax) return null;
 	let t;
 	try {
 		t = await createImageBitmap(e);
-		let n = Math.min(1, Xb / Math.max(t.width, t.height)), [r, i] = [Math.max(1, Math.round(t.width * n)), Math.max(1, Math.round(t.height * n))], a = new OffscreenCanvas(r, i), o = a.getContext("2d");
+		let n = Math.min(1, rx / Math.max(t.width, t.height)), [r, i] = [Math.max(1, Math.round(t.width * n)), Math.max(1, Math.round(t.height * n))], a = new OffscreenCanvas(r, i), o = a.getContext("2d");
 		return o.fillStyle = "#fff", o.fillRect(0, 0, r, i), o.imageSmoothingQuality = "high", o.drawImage(t, 0, 0, r, i), {
 			width: r,
 			height: i,
 			image: await a.convertToBlob({
-				type: Yb,
-				quality: Zb
+				type: nx,
+				quality: ix
 			})
 		};
 	} catch {
@@ -12799,7 +12867,7 @@ async function $b(e) {
 		t?.close();
 	}
 }
-function ex(e) {
+function sx(e) {
 	let t = new DataView(e.buffer, e.byteOffset, e.byteLength);
 	if (e.length < 2 || t.getUint16(0) !== 65496) return null;
 	for (let n = 2; n + 9 <= e.length; n += 2 + t.getUint16(n + 2)) {
@@ -12818,7 +12886,7 @@ function ex(e) {
 	return null;
 }
 // src/messaging/documentpreview.ts
-var tx = 3, nx = 20, rx = class extends EventTarget {
+var cx = 3, lx = 20, ux = class extends EventTarget {
 	transport;
 	space;
 	cache = /* @__PURE__ */ new Map();
@@ -12831,25 +12899,25 @@ var tx = 3, nx = 20, rx = class extends EventTarget {
 	async fetchPages(e) {
 		let t = this.cache.get(e.id);
 		if (t) return t;
-		let n = await fb(await crypto.subtle.importKey("raw", S(e.key), "HKDF", !1, ["deriveKey"])), r = [];
-		for (let t = 1; r.length < Math.min(t, tx);) {
+		let n = await yb(await crypto.subtle.importKey("raw", S(e.key), "HKDF", !1, ["deriveKey"])), r = [];
+		for (let t = 1; r.length < Math.min(t, cx);) {
 			let { data: a } = await this.transport.call("GET", `/spaces/${this.space}/files/${e.id}/previews/${r.length}`);
 			if (!a) return [];
-			let o = await _b(n, {
+			let o = await wb(n, {
 				purpose: "preview",
 				resource: "",
 				key: "",
 				sender: "",
 				message: e.id,
 				thread: r.length
-			}, a), s = S(typeof o?.image == "string" ? o.image : ""), c = ex(s);
+			}, a), s = S(typeof o?.image == "string" ? o.image : ""), c = sx(s);
 			if (!c || Math.max(c.width, c.height) > 1024) throw new i("file_damaged", "the preview is not a small JPEG image");
-			r.push(new Blob([s], { type: Yb })), t = Number(o?.pages);
+			r.push(new Blob([s], { type: nx })), t = Number(o?.pages);
 		}
 		let [a] = this.cache.set(e.id, r).keys();
-		return a && this.cache.size > nx && this.cache.delete(a), r;
+		return a && this.cache.size > lx && this.cache.delete(a), r;
 	}
-}, ix = class {
+}, dx = class {
 	name;
 	size;
 	host;
@@ -12864,7 +12932,7 @@ var tx = 3, nx = 20, rx = class extends EventTarget {
 	preview = null;
 	result;
 	constructor(e, t) {
-		this.host = e, this.source = t, this.name = Xy(t.name), this.size = t.size, this.result = this.start();
+		this.host = e, this.source = t, this.name = rb(t.name), this.size = t.size, this.result = this.start();
 	}
 	get state() {
 		return this.status.state;
@@ -12904,10 +12972,10 @@ var tx = 3, nx = 20, rx = class extends EventTarget {
 	}
 	async run(e) {
 		let { name: t, source: { type: n } } = this;
-		if (this.size > Uy) throw new i("file_too_large", `a file has at most ${Uy} bytes`);
-		let r = await this.storeFile(e), a = await $b(this.source);
+		if (this.size > Xy) throw new i("file_too_large", `a file has at most ${Xy} bytes`);
+		let r = await this.storeFile(e), a = await ox(this.source);
 		return a && a.image.size <= 524288 && (this.preview && await this.host.chunks.discard(this.preview), this.preview = {
-			...Jy(a.image.size),
+			...tb(a.image.size),
 			width: a.width,
 			height: a.height
 		}, await this.host.chunks.store(this.preview, a.image, e), this.host.cachePreview(this.preview.id, a.image)), {
@@ -12922,22 +12990,22 @@ var tx = 3, nx = 20, rx = class extends EventTarget {
 		if (this.file ??= await r.take(t), this.file) try {
 			return await i(this.file);
 		} catch (e) {
-			if (!my(e, "upload_missing")) throw e;
+			if (!xy(e, "upload_missing")) throw e;
 			r.remove(this.file);
 		}
-		return this.file = Jy(this.size), await r.add(this.file, t), i(this.file);
+		return this.file = tb(this.size), await r.add(this.file, t), i(this.file);
 	}
-}, ax = "sotto.upload ", ox = 1728e5, sx = ({ name: e, size: t, lastModified: n }) => JSON.stringify([
+}, fx = "sotto.upload ", px = 1728e5, mx = ({ name: e, size: t, lastModified: n }) => JSON.stringify([
 	e,
 	t,
 	n
 ]);
-function cx() {
+function hx() {
 	try {
-		for (let e of Object.keys(localStorage)) e.startsWith(ax) && localStorage.removeItem(e);
+		for (let e of Object.keys(localStorage)) e.startsWith(fx) && localStorage.removeItem(e);
 	} catch {}
 }
-var lx = class {
+var gx = class {
 	backend;
 	writer;
 	resource;
@@ -12948,15 +13016,15 @@ var lx = class {
 	async take(e) {
 		let { resource: t, backend: { keyring: n, account: r } } = this;
 		try {
-			for (let i of Object.keys(localStorage).filter((e) => e.startsWith(ax))) {
+			for (let i of Object.keys(localStorage).filter((e) => e.startsWith(fx))) {
 				let a = JSON.parse(localStorage.getItem(i) ?? "{}");
-				if (!(Date.now() - a.created < ox)) localStorage.removeItem(i);
+				if (!(Date.now() - a.created < px)) localStorage.removeItem(i);
 				else if (a.resource === t) {
 					let i = await n.open({
 						purpose: "upload",
 						resource: t,
 						sender: r
-					}, a.sealed), o = i?.source === sx(e) ? $y(i) : null;
+					}, a.sealed), o = i?.source === mx(e) ? ob(i) : null;
 					if (!o || this.active.has(o.id)) continue;
 					return this.active.add(o.id), o;
 				}
@@ -12970,9 +13038,9 @@ var lx = class {
 			try {
 				let n = await this.writer.prepare({ purpose: "upload" }, {
 					...e,
-					source: sx(t)
+					source: mx(t)
 				}, async (e) => e)();
-				this.active.has(e.id) && localStorage.setItem(ax + e.id, JSON.stringify({
+				this.active.has(e.id) && localStorage.setItem(fx + e.id, JSON.stringify({
 					created: Date.now(),
 					resource: this.resource,
 					sealed: n
@@ -12983,29 +13051,29 @@ var lx = class {
 	remove({ id: e }) {
 		this.active.delete(e);
 		try {
-			localStorage.removeItem(ax + e);
+			localStorage.removeItem(fx + e);
 		} catch {}
 	}
-}, ux = 50, dx = 3e5, fx = class {
+}, _x = 50, vx = 3e5, yx = class {
 	documents;
 	host;
 	previews = /* @__PURE__ */ new Map();
 	constructor({ backend: e, transport: t, changed: n }, r, i) {
-		this.documents = new rx(t, r.id), this.host = {
+		this.documents = new ux(t, r.id), this.host = {
 			changed: n,
-			chunks: new Jb(t, r.id),
-			log: new lx(e, i, ay(r)),
+			chunks: new tx(t, r.id),
+			log: new gx(e, i, fy(r)),
 			cachePreview: (e, t) => this.cachePreview(e, t)
 		};
 	}
 	upload(e) {
-		return new ix(this.host, e);
+		return new dx(this.host, e);
 	}
 	open(e) {
 		let t = new AbortController(), n = 0;
 		return new ReadableStream({
 			pull: async (r) => {
-				r.enqueue(await this.host.chunks.fetch(e, n, t)), ++n === qy(e.size) && r.close();
+				r.enqueue(await this.host.chunks.fetch(e, n, t)), ++n === eb(e.size) && r.close();
 			},
 			cancel: () => t.abort()
 		}, { highWaterMark: 0 });
@@ -13013,9 +13081,9 @@ var lx = class {
 	async fetchPreview(e) {
 		let t = this.previews.get(e.id);
 		if (t) return t;
-		let n = await this.host.chunks.fetch(e, 0, { signal: AbortSignal.timeout(dx) }), r = ex(n);
+		let n = await this.host.chunks.fetch(e, 0, { signal: AbortSignal.timeout(vx) }), r = sx(n);
 		if (!r || Math.max(r.width, r.height) > 1024) throw new i("file_damaged", "the preview is not a small JPEG image");
-		let a = new Blob([n], { type: Yb });
+		let a = new Blob([n], { type: nx });
 		return this.cachePreview(e.id, a), a;
 	}
 	fetchDocumentPreview(e) {
@@ -13026,9 +13094,9 @@ var lx = class {
 	}
 	cachePreview(e, t) {
 		let [n] = this.previews.set(e, t).keys();
-		n && this.previews.size > ux && this.previews.delete(n);
+		n && this.previews.size > _x && this.previews.delete(n);
 	}
-}, px = 64, mx = 1e6, hx = 6e4, gx = ({ kind: e }) => e === "joined" || e === "left", _x = class e {
+}, bx = 64, xx = 1e6, Sx = 6e4, Cx = ({ kind: e }) => e === "joined" || e === "left", wx = class e {
 	kms;
 	resource;
 	byAccount = /* @__PURE__ */ new Map();
@@ -13048,7 +13116,7 @@ var lx = class {
 					let t = this.byAccount.get(e.authId) ?? [];
 					this.byAccount.set(e.authId, t), t.push(e), this.suspensions.delete(e.authId), e.suspendedUri && this.suspensions.set(e.authId, this.count), this.count++;
 				}
-				e = n.length === px && t < mx;
+				e = n.length === bx && t < xx;
 			}
 		}
 	}
@@ -13073,8 +13141,8 @@ var lx = class {
 		return this.byAccount.get(e)?.findLast(({ removed: t, actorId: n }) => !t && n && n !== e)?.actorId ?? "";
 	}
 	async attributeNotices(e) {
-		return e.some(gx) && await this.refresh(), e.map((e) => {
-			if (!gx(e)) return e;
+		return e.some(Cx) && await this.refresh(), e.map((e) => {
+			if (!Cx(e)) return e;
 			let t = new Map(e.accounts.map((t) => [t, this.findActor(t, e)])), [n = e.sender, r] = new Set(t.values());
 			return {
 				...e,
@@ -13085,20 +13153,20 @@ var lx = class {
 	}
 	fetchPage(e) {
 		return Q(() => this.kms.listChanges(this.resource, e)).catch((e) => {
-			if (my(e, "bad_request") || my(e, "forbidden")) return [];
+			if (xy(e, "bad_request") || xy(e, "forbidden")) return [];
 			throw e;
 		});
 	}
 	findActor(e, { kind: t, created: n, sender: r }) {
 		if (e === r && t === "left") return r;
-		let i = this.byAccount.get(e) ?? [], a = ({ date: e }) => Date.parse(e) - n.getTime(), o = i.findLastIndex((e) => a(e) <= 0), s = i.slice(Math.max(o, 0), o + 2).findLast((e) => !!e.removed == (t === "left") && a(e) <= hx);
+		let i = this.byAccount.get(e) ?? [], a = ({ date: e }) => Date.parse(e) - n.getTime(), o = i.findLastIndex((e) => a(e) <= 0), s = i.slice(Math.max(o, 0), o + 2).findLast((e) => !!e.removed == (t === "left") && a(e) <= Sx);
 		return s ? s.actorId ?? e : r.startsWith("unknown@") ? e : r;
 	}
-}, vx = 1e4;
-function yx({ authId: e }, t) {
+}, Tx = 1e4;
+function Ex({ authId: e }, t) {
 	return e.includes("@") ? e : `${e}@${t.domain}`;
 }
-var bx = class {
+var Dx = class {
 	services;
 	space;
 	repairMembers;
@@ -13113,39 +13181,39 @@ var bx = class {
 			let { uri: o, epoch: s } = await this.fetchSendingKey();
 			a?.key !== o && (a = await r.seal({
 				...e,
-				resource: ay(this.space),
+				resource: fy(this.space),
 				key: o,
 				sender: i
 			}, t));
 			try {
 				return await n(a, s);
 			} catch (e) {
-				throw my(e, "stale_epoch") && this.forgetKey(), e;
+				throw xy(e, "stale_epoch") && this.forgetKey(), e;
 			}
 		};
 	}
 	async markDirect() {
-		this.space.peer && !this.marked && (this.marked = await Hy(this.services.backend, ay(this.space), "direct"));
+		this.space.peer && !this.marked && (this.marked = await Yy(this.services.backend, fy(this.space), "direct"));
 	}
 	forgetKey() {
 		this.current = null;
 	}
 	async fetchSendingKey() {
 		let e = Date.now();
-		if (this.current && Math.abs(e - this.current.fetchedAt) < vx) return this.current;
+		if (this.current && Math.abs(e - this.current.fetchedAt) < Tx) return this.current;
 		let { space: t, services: { transport: n, backend: r } } = this;
-		if (t.peer && ![t.peer, r.account].map(iy).includes(t.domain)) throw new i("foreign_member", "the KMS of a third organization holds the keys of this direct space");
-		let { epoch: a, members: o } = await n.attempt("GET", `/spaces/${t.id}`), s = await r.kms.resource(ay(t)), c = t.domain === iy(r.account);
-		!t.peer && c && s.authorizations.length > o && (await this.repairMembers(), s = await r.kms.resource(ay(t)));
+		if (t.peer && ![t.peer, r.account].map(dy).includes(t.domain)) throw new i("foreign_member", "the KMS of a third organization holds the keys of this direct space");
+		let { epoch: a, members: o } = await n.attempt("GET", `/spaces/${t.id}`), s = await r.kms.resource(fy(t)), c = t.domain === dy(r.account);
+		!t.peer && c && s.authorizations.length > o && (await this.repairMembers(), s = await r.kms.resource(fy(t)));
 		let { authorizations: l, currentKeyUri: u = "" } = s;
-		if (t.peer && l.some((e) => ![t.peer, r.account].includes(yx(e, t)))) throw new i("foreign_member", "a third account has access to this direct space");
+		if (t.peer && l.some((e) => ![t.peer, r.account].includes(Ex(e, t)))) throw new i("foreign_member", "a third account has access to this direct space");
 		return await this.markDirect(), this.current = {
 			uri: u,
 			epoch: a,
 			fetchedAt: e
 		}, this.current;
 	}
-}, xx = class {
+}, Ox = class {
 	changes;
 	services;
 	space;
@@ -13156,7 +13224,7 @@ var bx = class {
 	absent = [];
 	requests = 0;
 	constructor(e, t, n) {
-		this.services = e, this.space = t, this.writer = n, this.changes = new _x(e.backend.kms, ay(t)), this.path = `/spaces/${t.id}/members`;
+		this.services = e, this.space = t, this.writer = n, this.changes = new wx(e.backend.kms, fy(t)), this.path = `/spaces/${t.id}/members`;
 	}
 	get current() {
 		return this.listed?.map((e) => ({
@@ -13168,14 +13236,14 @@ var bx = class {
 		return this.absent;
 	}
 	get hasExternal() {
-		let e = iy(this.services.backend.account);
-		return this.listed?.some(({ account: t }) => iy(t) !== e) ?? !1;
+		let e = dy(this.services.backend.account);
+		return this.listed?.some(({ account: t }) => dy(t) !== e) ?? !1;
 	}
 	async list() {
 		let e = ++this.requests, t = await this.services.transport.call("GET", this.path), n = await this.confirmDepartures(t.departed ?? []), r = await this.completeDepartures(n), i = (await this.fetchAuthorizations()).toSorted((e, t) => Date.parse(e.createDate) - Date.parse(t.createDate));
 		await this.changes.refresh();
 		let a = this.space.peer ? [] : await this.changes.listSuspended(), o = i.map((e) => ({
-			account: yx(e, this.space),
+			account: Ex(e, this.space),
 			role: e.role
 		}));
 		for (let { account: e, read: n = 0 } of t.members) this.noteRead(e, n);
@@ -13201,7 +13269,7 @@ var bx = class {
 	async remove(e) {
 		this.checkGroup();
 		let t = e === this.services.backend.account, n = (e) => (n) => {
-			if (!t || !my(n, e)) throw n;
+			if (!t || !xy(n, e)) throw n;
 		};
 		t || this.checkHost(), this.isGuest || (t && await this.appointSuccessor().catch(n("forbidden")), await this.deauthorize(e).catch(n("forbidden"))), await this.change({ remove: [e] }).catch(n("not_found"));
 	}
@@ -13209,13 +13277,13 @@ var bx = class {
 		this.positions.set(e, Math.max(t, this.positions.get(e) ?? 0));
 	}
 	get isGuest() {
-		return this.space.domain !== iy(this.services.backend.account);
+		return this.space.domain !== dy(this.services.backend.account);
 	}
 	checkHost() {
 		if (this.isGuest) throw new i("forbidden", `only accounts of ${this.space.domain} can change the members of this space`);
 	}
 	async confirmDepartures(e) {
-		let t = (e) => iy(e) === this.space.domain;
+		let t = (e) => dy(e) === this.space.domain;
 		return e.some(t) && await this.changes.refresh(), e.filter((e) => !t(e) || !this.space.peer && e !== this.services.backend.account && this.changes.isLeaver(e));
 	}
 	async completeDepartures(e) {
@@ -13227,11 +13295,11 @@ var bx = class {
 		if (this.space.peer) throw new i("bad_request", "the members of a direct space cannot change");
 	}
 	async fetchAuthorizations() {
-		return (await Q(() => this.services.backend.kms.resource(ay(this.space)))).authorizations;
+		return (await Q(() => this.services.backend.kms.resource(fy(this.space)))).authorizations;
 	}
 	async prepareChange() {
-		let { uri: e, fixed: t, authorizations: n } = await this.services.backend.kms.resource(ay(this.space));
-		return t && await Hy(this.services.backend, e, "group"), n;
+		let { uri: e, fixed: t, authorizations: n } = await this.services.backend.kms.resource(fy(this.space));
+		return t && await Yy(this.services.backend, e, "group"), n;
 	}
 	async repair({ epoch: e, members: t, departed: n = [] }, r, i) {
 		let a = new Map(t.map((e) => [e.account, e.role])), o = new Set(r.map((e) => e.account)), s = [...a.keys()].filter((e) => !o.has(e)).concat(i), c = r.filter(({ account: e, role: t }) => a.has(e) ? t === "moderator" && a.get(e) !== t : !n.includes(e)), l = (e) => this.services.transport.attempt("PATCH", this.path, e).catch(() => void 0);
@@ -13245,20 +13313,20 @@ var bx = class {
 	}
 	async authorize(e, t) {
 		this.checkGroup(), this.checkHost();
-		let n = new Set((await Q(() => this.prepareChange())).map((e) => yx(e, this.space)));
-		await Q(() => this.services.backend.kms.authorize(ay(this.space), t, e));
+		let n = new Set((await Q(() => this.prepareChange())).map((e) => Ex(e, this.space)));
+		await Q(() => this.services.backend.kms.authorize(fy(this.space), t, e));
 		try {
 			await this.change({ add: t.map((t) => ({
 				account: t,
 				role: e
 			})) });
 		} catch (e) {
-			if (!hy(e)) for (let e of t) n.has(e) || await this.deauthorize(e);
+			if (!Sy(e)) for (let e of t) n.has(e) || await this.deauthorize(e);
 			throw e;
 		}
 	}
 	async deauthorize(e) {
-		let { kms: t } = this.services.backend, n = async () => (await this.prepareChange()).find((t) => yx(t, this.space) === e)?.uri;
+		let { kms: t } = this.services.backend, n = async () => (await this.prepareChange()).find((t) => Ex(t, this.space) === e)?.uri;
 		await Q(async () => {
 			let r = await n() ?? await this.changes.findSuspended(e) ?? await n();
 			r && await t.deauthorize(r);
@@ -13268,10 +13336,10 @@ var bx = class {
 		return this.writer.forgetKey(), this.services.transport.call("PATCH", this.path, e);
 	}
 	async appointSuccessor() {
-		let e = await this.list(), { account: t } = this.services.backend, n = e.filter((e) => e.account !== t && !sv(e.account) && iy(e.account) === this.space.domain);
+		let e = await this.list(), { account: t } = this.services.backend, n = e.filter((e) => e.account !== t && !mv(e.account) && dy(e.account) === this.space.domain);
 		n[0] && e.some((e) => e.moderator && e.account === t) && !n.some((e) => e.moderator) && await this.promote(n[0].account);
 	}
-}, Sx = class {
+}, kx = class {
 	fetchPage;
 	changed;
 	bySequence = /* @__PURE__ */ new Map();
@@ -13319,7 +13387,7 @@ var bx = class {
 		for (let t of e) this.merge(t);
 		this.floor = t ? e[0]?.sequence ?? 0 : 0, this.sorted = null, this.changed();
 	}
-}, Cx = class {
+}, Ax = class {
 	id;
 	resource;
 	members;
@@ -13336,10 +13404,10 @@ var bx = class {
 		text: ""
 	};
 	constructor(e, t) {
-		this.services = e, this.state = t, this.id = t.id, this.peer = t.peer ?? "", this.domain = t.domain, this.resource = ay(t), this.path = `/spaces/${t.id}`, this.writer = new bx(e, t, () => this.members.list()), this.members = new xx(e, t, this.writer), this.files = new fx(e, t, this.writer);
+		this.services = e, this.state = t, this.id = t.id, this.peer = t.peer ?? "", this.domain = t.domain, this.resource = fy(t), this.path = `/spaces/${t.id}`, this.writer = new Dx(e, t, () => this.members.list()), this.members = new Ox(e, t, this.writer), this.files = new yx(e, t, this.writer);
 	}
 	get info() {
-		let { peer: e, title: { text: t }, state: { moderated: n, role: r, external: i, members: a, sequence: o, expired: s, read: c, mentioned: l, notify: u, updated: d } } = this, f = this.domain === iy(this.services.backend.account) ? "" : this.domain;
+		let { peer: e, title: { text: t }, state: { moderated: n, role: r, external: i, members: a, sequence: o, expired: s, read: c, mentioned: l, notify: u, updated: d } } = this, f = this.domain === dy(this.services.backend.account) ? "" : this.domain;
 		return {
 			host: f,
 			unreachable: this.state.unreachable === !0,
@@ -13362,7 +13430,7 @@ var bx = class {
 		};
 	}
 	timeline(e = 0) {
-		let t = this.timelines.get(e) ?? new Sx((t) => this.history({
+		let t = this.timelines.get(e) ?? new kx((t) => this.history({
 			thread: e,
 			before: t
 		}), this.services.changed);
@@ -13383,7 +13451,7 @@ var bx = class {
 			...t,
 			files: e.content?.files ?? []
 		};
-		xb(n);
+		Ob(n);
 		let r = e.revision + 1;
 		return this.absorbOne(await Q(this.writer.prepare({
 			purpose: "message",
@@ -13405,7 +13473,7 @@ var bx = class {
 			epoch: n,
 			content: t
 		});
-		return this.absorbOne(await Q(t.length === 0 ? n : this.writer.prepare(Sb(e), { emoji: t }, n)));
+		return this.absorbOne(await Q(t.length === 0 ? n : this.writer.prepare(kb(e), { emoji: t }, n)));
 	}
 	setTitle(e) {
 		return Q(this.writer.prepare({ purpose: "title" }, { text: e }, (e, t) => this.services.transport.attempt("PUT", `${this.path}/title`, {
@@ -13436,7 +13504,7 @@ var bx = class {
 			thread: t,
 			content: r,
 			mentions: n.mentions,
-			files: Yy(n.files)
+			files: nb(n.files)
 		}))());
 	}
 	async update(e) {
@@ -13476,7 +13544,7 @@ var bx = class {
 	}
 	async decryptMessages(e) {
 		let { keyring: t } = this.services.backend;
-		return this.members.changes.attributeNotices(await Promise.all(e.map((e) => Q(() => Cb(t, this.resource, e)))));
+		return this.members.changes.attributeNotices(await Promise.all(e.map((e) => Q(() => Ab(t, this.resource, e)))));
 	}
 	async absorb(e) {
 		let { account: t } = this.services.backend, n = await this.decryptMessages(e);
@@ -13507,10 +13575,10 @@ var bx = class {
 	async absorbOne(e) {
 		return (await this.absorb([e]))[0];
 	}
-}, wx = (e) => e.map((e) => ({
+}, jx = (e) => e.map((e) => ({
 	account: e,
 	role: "participant"
-})), Tx = class e {
+})), Mx = class e {
 	account;
 	directory;
 	outbox;
@@ -13534,20 +13602,20 @@ var bx = class {
 		let t = () => this.scheduleChange();
 		this.account = e.account, this.services = {
 			backend: e,
-			transport: new _y(e),
+			transport: new wy(e),
 			changed: t
-		}, this.channel = new Vb(this.services), this.push = new Eb(this.services.transport), this.directory = new Sy(this.services), this.outbox = new Tb(e.outbox, async (e) => (await this.fetchSpace(e.space)).submit(e), t), this.socket = new Gb(e.origin, this.services.transport, {
+		}, this.channel = new Jb(this.services), this.push = new Nb(this.services.transport), this.directory = new ky(this.services), this.outbox = new Mb(e.outbox, async (e) => (await this.fetchSpace(e.space)).submit(e), t), this.socket = new Qb(e.origin, this.services.transport, {
 			connected: () => this.resync(),
 			disconnected: () => {
 				this.activity.reset(), t();
 			},
 			received: (e) => this.handleEvent(e)
-		}), this.activity = new ly(this.socket, t);
+		}), this.activity = new gy(this.socket, t);
 	}
 	static async start(t) {
 		let n = new e(t);
 		return await n.listSpaces().catch((e) => {
-			throw my(e, "not_found") ? new i("no_messaging") : e;
+			throw xy(e, "not_found") ? new i("no_messaging") : e;
 		}), n.started = !0, await n.outbox.flush(), n.socket.connect(), n;
 	}
 	get spaces() {
@@ -13571,7 +13639,7 @@ var bx = class {
 			moderated: n,
 			count: 1
 		}));
-		n && t.length === 1 && await Q(() => Hy(this.services.backend, a, "group"));
+		n && t.length === 1 && await Q(() => Yy(this.services.backend, a, "group"));
 		let s = await Q(() => i.seal({
 			purpose: "title",
 			resource: a,
@@ -13583,7 +13651,7 @@ var bx = class {
 			kind: "group",
 			moderated: n,
 			title: s,
-			members: wx(t)
+			members: jx(t)
 		});
 	}
 	async openDirect(e) {
@@ -13594,14 +13662,14 @@ var bx = class {
 			moderated: !0,
 			count: 1
 		}));
-		return await Q(() => Hy(this.services.backend, n, "direct")), this.register({
+		return await Q(() => Yy(this.services.backend, n, "direct")), this.register({
 			id: n.slice(-36),
 			kind: "direct",
-			members: wx([e])
+			members: jx([e])
 		});
 	}
 	async send(e, { thread: t = 0, ...n }) {
-		xb(n);
+		Ob(n);
 		let r = Bo();
 		return await this.outbox.add({
 			id: r,
@@ -13612,10 +13680,10 @@ var bx = class {
 		}), e.files.noteQueued(n.files), r;
 	}
 	search(e) {
-		return Lb(this.channel, this.spaces, e);
+		return Wb(this.channel, this.spaces, e);
 	}
 	export(e) {
-		return new By(this.services, this.directory).write(() => this.listSpaces().then(() => this.spaces), e);
+		return new qy(this.services, this.directory).write(() => this.listSpaces().then(() => this.spaces), e);
 	}
 	reconnect() {
 		this.closed || (this.socket.connect(), this.activity.reset(), this.scheduleChange());
@@ -13656,8 +13724,8 @@ var bx = class {
 	follow(e) {
 		let t = this.followers.get(e.id);
 		if (t) return t;
-		if (!ry(e.id)) throw new i("sealed", "malformed space ID");
-		let n = new Cx(this.services, e), r = new Vy(n, this.started ? {
+		if (!uy(e.id)) throw new i("sealed", "malformed space ID");
+		let n = new Ax(this.services, e), r = new Jy(n, this.started ? {
 			version: e.joinedVersion,
 			sequence: e.joinedSequence
 		} : {
@@ -13694,11 +13762,11 @@ var bx = class {
 		}, () => this.resyncLater());
 	}
 	resyncLater() {
-		!this.closed && this.socket.connected && (this.resyncTimer ??= setTimeout(() => this.resync(), gy(this.resyncFailures++)));
+		!this.closed && this.socket.connected && (this.resyncTimer ??= setTimeout(() => this.resync(), Cy(this.resyncFailures++)));
 	}
 	guard(e, t) {
 		return t.catch((t) => {
-			my(t, "not_found") ? this.drop(e) : a(t).code !== "forbidden" && this.resyncLater();
+			xy(t, "not_found") ? this.drop(e) : a(t).code !== "forbidden" && this.resyncLater();
 		});
 	}
 	handleEvent(e) {
@@ -13715,7 +13783,7 @@ var bx = class {
 			}
 		}
 	}
-}, Ex = 4096, Dx = class {
+}, Nx = 4096, Px = class {
 	connect;
 	caches = /* @__PURE__ */ new WeakMap();
 	constructor(e) {
@@ -13726,7 +13794,7 @@ var bx = class {
 		if (!n) throw new i("forbidden", "the KMS does not release the key for this space");
 		return {
 			key: e.key,
-			data: await hb(n, e, t)
+			data: await Sb(n, e, t)
 		};
 	}
 	async open(e, t) {
@@ -13734,7 +13802,7 @@ var bx = class {
 			...e,
 			key: t.key
 		}, r = await this.findKey(n);
-		return r && _b(r, n, t.data);
+		return r && wb(r, n, t.data);
 	}
 	async findKey({ key: e, resource: t }) {
 		let n = /^(kms:\/\/[a-z0-9.-]+\/)keys\/[0-9a-f-]{36}$/.exec(e)?.[1];
@@ -13742,9 +13810,9 @@ var bx = class {
 		let r = await this.connect(), i = this.caches.get(r) ?? /* @__PURE__ */ new Map();
 		this.caches.set(r, i);
 		let o = i.get(e);
-		o || (i.size >= Ex && i.clear(), o = r.derivationKey(e).then(async ({ resourceUri: e, key: t }) => ({
+		o || (i.size >= Nx && i.clear(), o = r.derivationKey(e).then(async ({ resourceUri: e, key: t }) => ({
 			resource: e,
-			key: await fb(t)
+			key: await yb(t)
 		})), i.set(e, o));
 		try {
 			let e = await o;
@@ -13754,7 +13822,7 @@ var bx = class {
 			throw t;
 		}
 	}
-}, Ox = class {
+}, Fx = class {
 	vault;
 	lock;
 	constructor(e, t) {
@@ -13812,22 +13880,22 @@ var bx = class {
 			}), n;
 		});
 	}
-}, kx = 3e3, Ax = /* @__PURE__ */ new Map();
-async function jx(e, t) {
+}, Ix = 3e3, Lx = /* @__PURE__ */ new Map();
+async function Rx(e, t) {
 	let n = `sotto ${e}`, r = (e) => (t) => navigator.locks.request(`${n} ${e}`, t), i = (t, n) => fetch(e + String(t), n), a = await Gt(n);
-	t && await Fx(a, i, t);
+	t && await Hx(a, i, t);
 	let o = new BroadcastChannel(n), s = {
-		state: Vv,
+		state: Jv,
 		device: "",
 		client: null
-	}, c = new Gv({
+	}, c = new Qv({
 		origin: e,
 		vault: a,
-		deviceName: $v(navigator.userAgent),
+		deviceName: oy(navigator.userAgent),
 		fetch: i,
 		alone: r("account"),
 		tell: () => o.postMessage(""),
-		eraseSiteData: async () => cx(),
+		eraseSiteData: async () => hx(),
 		changed(e) {
 			s.state = e, e.device !== s.device && s.client?.close();
 		}
@@ -13839,43 +13907,43 @@ async function jx(e, t) {
 		session: s
 	};
 }
-async function Mx({ server: e, credentials: t, secondFactorCode: n, showConfirmationCode: r, identityFingerprint: i }) {
-	let { origin: a } = new URL(e), { agent: o, vault: s, lock: c, session: l } = await jx(a, i);
+async function zx({ server: e, credentials: t, secondFactorCode: n, showConfirmationCode: r, identityFingerprint: i }) {
+	let { origin: a } = new URL(e), { agent: o, vault: s, lock: c, session: l } = await Rx(a, i);
 	if (await o.check(), !l.state.user) {
 		let { email: e, password: r } = await t();
-		await (n ? new ey(o.pendingSignIn).signInWithCode(e, r, n) : o.signIn(e, r));
+		await (n ? new sy(o.pendingSignIn).signInWithCode(e, r, n) : o.signIn(e, r));
 	}
-	await Nx(o, r), l.device = l.state.device;
-	let u = await Ix(a, o, s, c("outbox"));
-	return l.client = u, addEventListener("online", () => u.reconnect()), kv(() => void o.active()), u;
+	await Bx(o, r), l.device = l.state.device;
+	let u = await Ux(a, o, s, c("outbox"));
+	return l.client = u, addEventListener("online", () => u.reconnect()), Iv(() => void o.active()), u;
 }
-async function Nx(e, t) {
-	let n = new Xv(e.confirmationHost);
+async function Bx(e, t) {
+	let n = new ry(e.confirmationHost);
 	if (!t) return void await n.readOwn().catch(() => null);
 	let r = await n.readOwn();
 	if (r) {
 		t(r.code);
 		do
-			await new Promise((e) => setTimeout(e, kx));
+			await new Promise((e) => setTimeout(e, Ix));
 		while (await n.readOwn().catch(() => r));
 	}
 }
-async function Px({ server: e, code: t }) {
-	let { origin: n } = new URL(e), r = Ax.get(n) ?? new Xv((await jx(n)).agent.confirmationHost);
-	Ax.set(n, r), await r.confirm(t);
+async function Vx({ server: e, code: t }) {
+	let { origin: n } = new URL(e), r = Lx.get(n) ?? new ry((await Rx(n)).agent.confirmationHost);
+	Lx.set(n, r), await r.confirm(t);
 }
-async function Fx(e, t, n) {
-	let r = await e.get("trust") ?? await gv(t);
+async function Hx(e, t, n) {
+	let r = await e.get("trust") ?? await Cv(t);
 	if (!r) throw new i("no_accounts");
-	await e.put("trust", await hv(r, n));
+	await e.put("trust", await Sv(r, n));
 }
-async function Ix(e, t, n, r) {
-	return Tx.start({
+async function Ux(e, t, n, r) {
+	return Mx.start({
 		origin: e,
 		agent: t,
 		account: await t.accountName(),
-		keyring: new Dx(() => t.keys()),
-		outbox: new Ox(n, r),
+		keyring: new Px(() => t.keys()),
+		outbox: new Fx(n, r),
 		kms: {
 			resource: async (e) => (await t.keys()).resource(e),
 			createResource: async (e) => (await t.keys()).createResource(e),
@@ -13887,37 +13955,37 @@ async function Ix(e, t, n, r) {
 	});
 }
 // sdk/src/bot.ts
-function Lx() {
+function Wx() {
 	let e = Promise.resolve();
 	return (t) => {
 		let n = e.then(t);
 		return e = n.catch(() => void 0), n;
 	};
 }
-async function Rx({ server: e, id: t, key: n, identityFingerprint: r }) {
-	return zx(e, r, async (e) => e.signInWithKey(t, await Vo(n)));
+async function Gx({ server: e, id: t, key: n, identityFingerprint: r }) {
+	return Kx(e, r, async (e) => e.signInWithKey(t, await Vo(n)));
 }
-async function zx(e, t, n) {
+async function Kx(e, t, n) {
 	let { origin: r } = new URL(e), i = (e, t) => fetch(r + String(e), t), a = Yt();
-	t && await Fx(a, i, t);
-	let o = null, s = new Gv({
+	t && await Hx(a, i, t);
+	let o = null, s = new Qv({
 		origin: r,
 		vault: a,
 		deviceName: "",
 		fetch: i,
-		alone: Lx(),
+		alone: Wx(),
 		tell: () => void 0,
 		changed({ user: e }) {
 			e || o?.close();
 		}
 	});
-	return await s.start(), await n(s), o = await Ix(r, s, a, Lx()), o;
+	return await s.start(), await n(s), o = await Ux(r, s, a, Wx()), o;
 }
 // sdk/src/signed.ts
-function Bx({ server: e, assertion: t, identityFingerprint: n }) {
-	return zx(e, n, async (e) => {
+function qx({ server: e, assertion: t, identityFingerprint: n }) {
+	return Kx(e, n, async (e) => {
 		await e.pendingSignIn.start(), await e.pendingSignIn.step("/v1/session/signed", { assertion: t });
 		for (let t of ["pointerdown", "keydown"]) addEventListener(t, () => void e.active(), { passive: !0 });
 	});
 }
-export { i as Failure, wv as Meeting, r as SottoRoom, Px as confirmSignIn, Rx as connectBot, Mx as connectMessaging, Bx as connectSignedUser, sv as isBot, Cv as join, Nb as locateMatches, Dv as resetLinks };
+export { i as Failure, jv as Meeting, r as SottoRoom, Vx as confirmSignIn, Gx as connectBot, zx as connectMessaging, qx as connectSignedUser, mv as isBot, Av as join, Bb as locateMatches, Pv as resetLinks };
