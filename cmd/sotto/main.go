@@ -17,6 +17,7 @@ import (
 	"github.com/sotto-edge/sotto/cmd/internal/ctl/messagingctl"
 	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/internal/idlememory"
+	"github.com/sotto-edge/sotto/internal/store/pgconfig"
 )
 
 func main() {
@@ -174,6 +175,7 @@ func (l location) resolve(env environment, report *config.Report) (config.Config
 		return config.Config{}, "", err
 	}
 	cfg := report.Config
+	pgconfig.SetApplianceDatabase(cfg.Store.Database)
 	if l.Data != "" {
 		cfg.Server.DataDir = l.Data
 	}

@@ -27,9 +27,11 @@ var descriptors = []func(cfg config.Config, data string) supervisor.Descriptor{
 // directory, including those that are turned off.
 func Describe(cfg config.Config, data string) (all supervisor.Descriptors) {
 	fence, _ := site.LoadFence(datadir.Cluster(data)) // the appliance reports an error
+	applianceEnv := pgconfig.FormatApplianceEnv(cfg.Store.Database)
 	for _, describe := range descriptors {
 		d := describe(cfg, data)
 		d.Env = append(d.Env, LogFormatVariable+"="+cfg.Log.Format, LogLevelVariable+"="+cfg.Log.Level)
+		d.Env = append(d.Env, applianceEnv...)
 		if fence.Promotion > 0 {
 			d.Env = append(d.Env, pgconfig.FenceVariable+"="+fence.String())
 		}

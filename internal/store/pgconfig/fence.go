@@ -20,8 +20,9 @@ import (
 // FenceVariable passes a Fence to another process.
 const FenceVariable = "SOTTO_DATABASE_FENCE"
 
-// The number of a promotion is in the comment of a database. That is replicated, needs no privilege
-// but ownership, and is visible in every database of the server, and so to every trust domain.
+// The number of a promotion is in the comment of the appliance's database. That is replicated, only
+// its owner can change it, and it is visible in every database of the server, and so to every trust
+// domain. The comments of other databases do not count.
 const (
 	PromotionLabel   = "Sotto site promotion "
 	PromotionPattern = PromotionLabel + "([0-9]{1,9})"
@@ -33,14 +34,15 @@ const surveyTimeout = time.Second
 // ErrSuperseded means that a server lacks a promotion that this process knows of.
 var ErrSuperseded = errors.New("the server is a former primary that `sotto ctl site promote` has replaced")
 
-// Fence is a fencing token: the number of site promotions in the history of a PostgreSQL cluster.
+// Fence is a fencing token: the number of site promotions in the history of an installation.
 // The timeline cannot serve as one, because a former primary's own failovers advance it too.
 type Fence struct {
 	System    string // system identifier; "0" if the server does not disclose it
+	Database  string // OID of the appliance's database; a copy has another
 	Promotion int
 }
 
-var fenceSyntax = regexp.MustCompile(`^(-?[0-9]{1,20})/([0-9]{1,9})\n?$`)
+var fenceSyntax = regexp.MustCompile(`^(-?[0-9]{1,20})/([0-9]{1,10})/([0-9]{1,9})\n?$`)
 
 // ParseFence is the inverse of [Fence.String].
 func ParseFence(text string) (Fence, bool) {
@@ -48,17 +50,24 @@ func ParseFence(text string) (Fence, bool) {
 	if match == nil {
 		return Fence{}, false
 	}
-	promotion, err := strconv.Atoi(match[2])
-	return Fence{match[1], promotion}, err == nil
+	promotion, err := strconv.Atoi(match[3])
+	return Fence{match[1], match[2], promotion}, err == nil
 }
 
-// String returns SYSTEM/PROMOTION.
-func (f Fence) String() string { return f.System + "/" + strconv.Itoa(f.Promotion) }
+// String returns SYSTEM/DATABASE/PROMOTION.
+func (f Fence) String() string { return f.formatScope() + "/" + strconv.Itoa(f.Promotion) }
+
+func (f Fence) formatScope() string { return f.System + "/" + f.Database }
+
+// Supersedes reports whether f is a later promotion of the same database.
+func (f Fence) Supersedes(other Fence) bool {
+	return f.formatScope() == other.formatScope() && f.Promotion > other.Promotion
+}
 
 // fences is shared by all pools of the process, so that they cannot disagree about the primary.
 var fences struct {
 	sync.Mutex
-	highest  map[string]int // by system
+	highest  map[string]int // by system and database
 	accepted Fence
 	surveys  sync.Map // *sync.Once by connection string
 }
@@ -69,10 +78,11 @@ func RaiseFence(f Fence) bool {
 	defer fences.Unlock()
 	if fences.highest == nil {
 		inherited, _ := ParseFence(os.Getenv(FenceVariable))
-		fences.highest = map[string]int{inherited.System: inherited.Promotion}
+		fences.highest = map[string]int{inherited.formatScope(): inherited.Promotion}
 	}
-	fences.highest[f.System] = max(fences.highest[f.System], f.Promotion)
-	return f.Promotion == fences.highest[f.System]
+	scope := f.formatScope()
+	fences.highest[scope] = max(fences.highest[scope], f.Promotion)
+	return f.Promotion == fences.highest[scope]
 }
 
 // GetAcceptedFence returns the fence of the server that this process has last connected to.
@@ -82,24 +92,39 @@ func GetAcceptedFence() Fence {
 	return fences.accepted
 }
 
-// ReadFence returns the fence of a primary or a standby.
-func ReadFence(ctx context.Context, conn *pgconn.PgConn) (Fence, error) {
-	results, err := conn.Exec(ctx, `SELECT coalesce(max(substring(description FROM '`+PromotionPattern+`')::int), 0),
-		has_function_privilege('pg_control_system()', 'EXECUTE') FROM pg_shdescription`).ReadAll()
-	if err != nil {
-		return Fence{}, err
-	}
-	f, row := Fence{System: "0"}, results[0].Rows[0]
-	if f.Promotion, err = strconv.Atoi(string(row[0])); err != nil || string(row[1]) != "t" {
+// ReadFence returns the fence of a primary or a standby. The appliance's database is the first that
+// exists of these: that of FenceVariable, the one with the given name, and that of the connection.
+func ReadFence(ctx context.Context, conn *pgconn.PgConn, name string) (f Fence, err error) {
+	if f.System, err = readSystemIdentifier(ctx, conn); err != nil {
 		return f, err
+	}
+	oid := "0"
+	if inherited, _ := ParseFence(os.Getenv(FenceVariable)); inherited.System == f.System && f.System != "0" {
+		oid = inherited.Database
+	}
+	result := conn.ExecParams(ctx, `SELECT oid, coalesce(substring(shobj_description(oid, 'pg_database') FROM '`+PromotionPattern+`'), '0')
+		FROM pg_database ORDER BY oid::text = $1 DESC, datname = $2 DESC, datname = current_database() DESC LIMIT 1`,
+		[][]byte{[]byte(oid), []byte(name)}, nil, nil, nil).Read()
+	if result.Err != nil {
+		return f, result.Err
+	}
+	f.Database = string(result.Rows[0][0])
+	f.Promotion, err = strconv.Atoi(string(result.Rows[0][1]))
+	return f, err
+}
+
+func readSystemIdentifier(ctx context.Context, conn *pgconn.PgConn) (string, error) {
+	results, err := conn.Exec(ctx, `SELECT has_function_privilege('pg_control_system()', 'EXECUTE')`).ReadAll()
+	if err != nil || string(results[0].Rows[0][0]) != "t" {
+		return "0", err
 	}
 	results, err = conn.Exec(ctx, `SELECT system_identifier FROM pg_control_system()`).ReadAll()
 	if refusal, ok := errors.AsType[*pgconn.PgError](err); ok && refusal.SeverityUnlocalized == "ERROR" {
-		return f, nil // a managed service may lack the function
-	} else if err == nil {
-		f.System = string(results[0].Rows[0][0])
+		return "0", nil // a managed service may lack the function
+	} else if err != nil {
+		return "0", err
 	}
-	return f, err
+	return string(results[0].Rows[0][0]), nil
 }
 
 // SplitHosts returns one configuration for each host of the connection string, in its order.
@@ -139,16 +164,17 @@ func (c *Config) installFence() {
 	if len(hosts) == 1 {
 		return
 	}
+	name := c.findApplianceDatabase()
 	survey, _ := fences.surveys.LoadOrStore(c.ConnString(), new(sync.Once))
 	c.ValidateConnect = func(ctx context.Context, conn *pgconn.PgConn) error {
 		if err := validate(ctx, conn); err != nil {
 			return err
 		}
-		f, err := ReadFence(ctx, conn)
+		f, err := ReadFence(ctx, conn, name)
 		if err != nil {
 			return fmt.Errorf("read the number of site promotions: %w", err)
 		}
-		survey.(*sync.Once).Do(func() { surveyHosts(hosts) })
+		survey.(*sync.Once).Do(func() { surveyHosts(hosts, name) })
 		if !RaiseFence(f) {
 			return ErrSuperseded
 		}
@@ -160,7 +186,7 @@ func (c *Config) installFence() {
 }
 
 // surveyHosts learns of promotions from all hosts that answer, for a process that was given no fence.
-func surveyHosts(hosts []*pgx.ConnConfig) {
+func surveyHosts(hosts []*pgx.ConnConfig, name string) {
 	ctx, cancel := context.WithTimeout(context.Background(), surveyTimeout)
 	defer cancel()
 	var asking sync.WaitGroup
@@ -172,7 +198,7 @@ func surveyHosts(hosts []*pgx.ConnConfig) {
 				return
 			}
 			defer conn.Close(ctx)
-			if f, err := ReadFence(ctx, conn); err == nil {
+			if f, err := ReadFence(ctx, conn, name); err == nil {
 				RaiseFence(f)
 			}
 		})

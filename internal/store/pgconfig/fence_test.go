@@ -2,11 +2,18 @@ package pgconfig
 
 import "testing"
 
-func TestFenceRisesForOneSystem(t *testing.T) {
+func TestFenceRisesForOneDatabase(t *testing.T) {
 	for _, c := range []struct {
 		fence Fence
 		want  bool
-	}{{Fence{"71", 2}, true}, {Fence{"71", 1}, false}, {Fence{"71", 0}, false}, {Fence{"71", 2}, true}, {Fence{"72", 0}, true}} {
+	}{
+		{Fence{"71", "5", 2}, true},
+		{Fence{"71", "5", 1}, false},
+		{Fence{"71", "5", 0}, false},
+		{Fence{"71", "5", 2}, true},
+		{Fence{"71", "6", 0}, true},
+		{Fence{"72", "5", 0}, true},
+	} {
 		if got := RaiseFence(c.fence); got != c.want {
 			t.Errorf("%v: got %v", c.fence, got)
 		}
@@ -14,7 +21,7 @@ func TestFenceRisesForOneSystem(t *testing.T) {
 }
 
 func FuzzParseFence(f *testing.F) {
-	for _, seed := range []string{"7312/1\n", "-5/007", "/", "1/99999999999"} {
+	for _, seed := range []string{"7312/16384/1\n", "-5/1/007", "/", "1/1/99999999999"} {
 		f.Add(seed)
 	}
 	f.Fuzz(func(t *testing.T, text string) {

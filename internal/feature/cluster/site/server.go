@@ -50,7 +50,7 @@ func inspectServers(ctx context.Context, cfg *pgconfig.Config) (servers []*serve
 }
 
 func (s *server) readState(ctx context.Context) (err error) {
-	if s.fence, err = pgconfig.ReadFence(ctx, s.conn.PgConn()); err != nil {
+	if s.fence, err = pgconfig.ReadFence(ctx, s.conn.PgConn(), ""); err != nil {
 		return err
 	}
 	return s.conn.QueryRow(ctx, `SELECT pg_is_in_recovery(),

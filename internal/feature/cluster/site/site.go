@@ -138,7 +138,7 @@ func selectReplica(servers []*server, name, dir string) (*server, error) {
 		return nil, fmt.Errorf("--replica %q: want one of %s", name, strings.Join(addresses, ", "))
 	case matches[0].err != nil:
 		return nil, fmt.Errorf("the replica does not answer: %w", matches[0].err)
-	case known.System == matches[0].fence.System && known.Promotion > matches[0].fence.Promotion:
+	case known.Supersedes(matches[0].fence):
 		return nil, fmt.Errorf("%s: %w: make it a replica of the current primary first", name, pgconfig.ErrSuperseded)
 	}
 	return matches[0], nil
