@@ -165,3 +165,26 @@ func TestVerdictIsAppliedOnce(t *testing.T) {
 		}
 	})
 }
+
+func TestBacklogIgnoresSkippedVersions(t *testing.T) {
+	runOnEachEngine(t, func(f fixture) {
+		expect := func(want int) {
+			f.Helper()
+			if backlog, err := f.journal.MeasureBacklog(f.Context()); backlog.DLP != want || err != nil {
+				f.Errorf("backlog %+v, want %d; %v", backlog, want, err)
+			}
+		}
+		before := f.send(1)[1]
+		f.update(spaces.SkipLostChanges)
+		expect(2)
+		f.epoch += 1 << 24
+		after := f.send(0)[0]
+		f.update(spaces.SkipLostChanges)
+		expect(3)
+		lost := before.Version + 5
+		for cursor, want := range map[int64]int{before.Version: 1, lost: 1, after.Version - 1: 1, after.Version: 0} {
+			f.moveCursor(cursor)
+			expect(want)
+		}
+	})
+}

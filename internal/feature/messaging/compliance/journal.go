@@ -35,7 +35,7 @@ var (
 	deleteSubscriber = Domain.Query(`DELETE FROM msg_subscriber WHERE name = ?`)
 	skipHistory      = Domain.Query(`INSERT INTO msg_cursor (service, space, version) SELECT CAST(? AS TEXT), id, version FROM msg_space WHERE domain = ? ON CONFLICT DO NOTHING`)
 	deleteCursors    = Domain.Query(`DELETE FROM msg_cursor WHERE service = ?`)
-	listFeeds        = Domain.Query(`SELECT u.name, u.seen, (SELECT CAST(COALESCE(SUM(s.version - COALESCE(c.version, 0)), 0) AS BIGINT) FROM msg_space s
+	listFeeds        = Domain.Query(`SELECT u.name, u.seen, (SELECT CAST(COALESCE(SUM(` + spaces.FormatChangeCount("s", "COALESCE(c.version, 0)") + `), 0) AS BIGINT) FROM msg_space s
 		LEFT JOIN msg_cursor c ON c.service = u.name AND c.space = s.id WHERE s.domain = u.domain) FROM msg_subscriber u WHERE u.name LIKE ? ORDER BY u.name`)
 
 	countLagging     = Domain.Query(`SELECT COUNT(*)` + fromLagging + `s.id = ? AND COALESCE(c.version, 0) < ? AND u.seen > ?`)

@@ -1,6 +1,8 @@
 package spaces
 
 import (
+	"fmt"
+
 	"github.com/sotto-edge/sotto/internal/feature/messaging/wire"
 	"github.com/sotto-edge/sotto/internal/store"
 )
@@ -23,6 +25,14 @@ func SkipLostChanges(tx *store.Tx) error {
 	}
 	_, err := tx.Exec(insertRecoveries)
 	return err
+}
+
+// FormatChangeCount returns an SQL expression for the number of changes after a version, in the row
+// of msg_space with the given alias. Versions that [SkipLostChanges] has skipped are no changes.
+func FormatChangeCount(alias, after string) string {
+	return fmt.Sprintf(`%[1]s.version - %[2]s - CASE WHEN %[1]s.version < %[3]d THEN 0 ELSE
+		(SELECT COALESCE(SUM(CASE WHEN r.version - %[2]s < %[3]d THEN r.version - %[2]s ELSE %[3]d END), 0)
+		FROM msg_recovery r WHERE r.space = %[1]s.id AND r.version > %[2]s) END`, alias, after, recoverySkip)
 }
 
 // findReusedSequence returns wire.Messages.ReusedFrom for a client that knows a version.
