@@ -42,6 +42,11 @@ func (l *Library) openDownload(ctx context.Context, rooms []string, d Event) (ht
 	if err != nil {
 		return nil, err
 	}
+	if d.Detail != admin.RecordingVideo {
+		if err := assignJournaledParts(ctx, &l.cfg, c); err != nil {
+			return nil, err
+		}
+	}
 	serve, extension := download{l, c}.serveArchive, ".zip"
 	switch {
 	case c.last().Running:

@@ -204,7 +204,7 @@ func (l *Library) listParts(ctx context.Context, rooms []string) ([]Part, error)
 		var p Part
 		if l.cfg.Bucket != nil && json.Unmarshal([]byte(d.Description), &p) == nil && (d.InBucket || p.Journaled) && validID.MatchString(p.ID) {
 			p.Running = p.Running && time.Since(d.Ended) < silenceTimeout
-			p.Node, p.InBucket, p.NoFFmpeg = l.cfg.Node, true, noFFmpeg
+			p.Node, p.InBucket, p.Journaled, p.NoFFmpeg = l.cfg.Node, true, !d.InBucket, noFFmpeg
 			parts = append(parts, p)
 		}
 	}

@@ -33,7 +33,7 @@ type Part struct {
 	Bytes          int64
 	NoFFmpeg       bool // on its node
 	InBucket       bool // Node reads it from the bucket
-	Journaled      bool `json:",omitempty"` // the bucket has a current journal of it; only in the catalog
+	Journaled      bool `json:",omitempty"` // in the catalog: its journal is current; with InBucket: it is read from that
 	// Videos are those of the recording that ends with this part, by their number of parts, which
 	// grows when an unreachable node returns.
 	Videos map[int]Video

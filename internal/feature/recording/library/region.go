@@ -5,7 +5,7 @@ import (
 	"slices"
 )
 
-// selectProcessor returns a node that may make the videos of a room: this one if it may.
+// selectProcessor returns a node that may process the recordings of a room: this one if it may.
 func selectProcessor(ctx context.Context, cfg *Config, room string) (string, error) {
 	region, err := cfg.Pins.FindRoomRegion(ctx, room)
 	if err != nil || cfg.Pins.AllowsSelf(region) {
@@ -16,7 +16,7 @@ func selectProcessor(ctx context.Context, cfg *Config, room string) (string, err
 			return node, nil
 		}
 	}
-	return "", newUnavailableError("the organization is pinned to the region " + region + ", and no node there can prepare the video")
+	return "", newUnavailableError("the organization is pinned to the region " + region + ", and no node there can process the recording")
 }
 
 // assignBucketParts has a recording that any node could read from the bucket read in its region.
@@ -32,4 +32,17 @@ func assignBucketParts(ctx context.Context, cfg *Config, c chain) (chain, error)
 		}
 	}
 	return c, err
+}
+
+// assignJournaledParts has the parts of a lost node read in their region, because a node replays a
+// journal onto its own disk.
+func assignJournaledParts(ctx context.Context, cfg *Config, c chain) (err error) {
+	for i, p := range c {
+		if p.InBucket && p.Journaled {
+			if c[i].Node, err = selectProcessor(ctx, cfg, p.Room); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
 }
