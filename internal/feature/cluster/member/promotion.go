@@ -34,9 +34,10 @@ func (s Setup) PromoteSite(ctx context.Context, q site.Request) (report site.Rep
 		}
 		m.openOffline()
 		defer m.Links.Close()
-		members := siteMembers{m.Members, m.roster, m.identity.Name(), running}
+		members := &siteMembers{gossip: m.Members, roster: m.roster, self: m.identity.Name(), running: running}
 		if err = members.checkNames(q.Lost); err == nil {
 			report, err = site.Promote(ctx, s.Config, m.dir, members, q)
+			report.Warnings = append(report.Warnings, describeSilentWitnesses(members.silent, q.Lost)...)
 		}
 		return err
 	}
@@ -54,9 +55,22 @@ type siteMembers struct {
 	roster  *roster.File
 	self    node.ID
 	running bool // the node's process, which then owns the roster
+
+	silent []node.Info // the members that did not answer ListRunning
 }
 
-func (s siteMembers) checkNames(lost []string) error {
+// describeSilentWitnesses warns of witness-only nodes that neither answer nor are to be removed.
+// Unlike the other nodes, they are not stopped for a promotion.
+func describeSilentWitnesses(silent []node.Info, lost []string) (warnings []string) {
+	for _, n := range silent {
+		if n.WitnessOnly && !slices.Contains(lost, string(n.ID)) {
+			warnings = append(warnings, fmt.Sprintf("the witness-only node %s does not answer, but stays a member: start it, or add it to --lost", n.ID))
+		}
+	}
+	return warnings
+}
+
+func (s *siteMembers) checkNames(lost []string) error {
 	for _, name := range lost {
 		if node.ID(name) == s.self {
 			return fmt.Errorf("--lost names this node, %s: run the command at the site that remains", name)
@@ -69,7 +83,7 @@ func (s siteMembers) checkNames(lost []string) error {
 }
 
 // ListRunning implements site.Members.
-func (s siteMembers) ListRunning(ctx context.Context) (running []node.Info, err error) {
+func (s *siteMembers) ListRunning(ctx context.Context) (running []node.Info, err error) {
 	if s.running {
 		running = append(running, node.Info{ID: s.self})
 	}
@@ -79,13 +93,15 @@ func (s siteMembers) ListRunning(ctx context.Context) (running []node.Info, err 
 			return nil, explainMembershipError(gossip.ErrRemoved)
 		} else if refused || r.Outbound == nil {
 			running = append(running, r.Peer)
+		} else {
+			s.silent = append(s.silent, r.Peer)
 		}
 	}
 	return running, nil
 }
 
 // RemoveLost implements site.Members.
-func (s siteMembers) RemoveLost(ctx context.Context, names []string) error {
+func (s *siteMembers) RemoveLost(ctx context.Context, names []string) error {
 	next, removed := s.roster.State(), false
 	for _, name := range names {
 		if member, active := next.Named(node.ID(name)); active && s.running {
