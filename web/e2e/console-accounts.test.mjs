@@ -87,6 +87,17 @@ test('the console manages accounts (AD1, AD3)', { timeout: 600_000 }, async (t) 
     assert.deepEqual([name, guests, minimumEncryption, idleSeconds, sessionSeconds, supportAccess], ['Example Trading', false, 'required', 1800, 43_200, 'devices'])
   })
 
+  await t.test('the organization is pinned to a region, and unpinned', async () => {
+    const [{ domain }] = (await lab.identity('GET', '/v1/organisations')).organisations
+    await ui.open('policies')
+    await submitForm(ui, { region: 'eu-west' })
+    await ui.review('policies-region')
+    assert.equal((await lab.identity('GET', `/v1/policies/${domain}`)).region, 'eu-west')
+    await submitForm(ui, { region: '' })
+    const { region, guests } = await lab.identity('GET', `/v1/policies/${domain}`)
+    assert.deepEqual([region, guests], [undefined, false])
+  })
+
   await t.test('support staff see only the lookup', async () => {
     const support = await lab.signIn({ email: bob.email, password })
     await support.see('main[data-page=support]')

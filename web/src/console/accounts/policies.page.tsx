@@ -10,13 +10,13 @@ import { readDomain } from './names';
 import { ViewTabs, administrators, announceSaved } from './parts';
 import { t } from './policies.text';
 
-type Policy = Required<Omit<Identity['Policy'], 'region'>>;
+type Policy = Required<Identity['Policy']>;
 
 const secondsPerHour = 3600;
 
 async function loadPolicy(): Promise<Policy> {
   const policy = await api.get('/v1/policies/{domain}', { path: { domain: await readDomain() } });
-  return { inactiveDays: 0, minimumEncryption: 'off', supportAccess: 'off', ...policy };
+  return { inactiveDays: 0, minimumEncryption: 'off', supportAccess: 'off', region: '', ...policy };
 }
 
 /** Saves only the members that were changed here, because several cards edit one policy. */
@@ -47,7 +47,15 @@ function General({ policy }: { policy: Policy }): VNode {
   const query = useQuery(async () => api.get('/v1/organisations/{domain}', { path: { domain: await readDomain() } }));
   return (
     <div class="columns">
-      <div class="stack"><Loaded query={query}>{(organization) => <OrganizationForm organization={organization} />}</Loaded></div>
+      <div class="stack">
+        <Loaded query={query}>{(organization) => <OrganizationForm organization={organization} />}</Loaded>
+        <PolicyCard title={t('residency')} description={t('residencyDescription')} policy={policy}>{(form) => (
+          <>
+            <TextField label={t('region')} help={t('regionHelp')} maxLength={32} pattern="[A-Za-z0-9][A-Za-z0-9._\-]*" {...form.bind('region')} />
+            {form.values.region !== '' && <Notice tone="warning">{t('regionWarning')}</Notice>}
+          </>
+        )}</PolicyCard>
+      </div>
       <PolicyCard title={t('access')} policy={policy}>{(form) => (
         <>
           <SelectField label={t('signUp')} options={[['invitation', t('signUp.invitation')], ['open', t('signUp.open')]]} {...form.bind('signUp')} />
