@@ -41,7 +41,7 @@ func (in Instance) installBundle(ctx context.Context, b bundle, force bool, out 
 		return err
 	}
 	defer func() { err = errors.Join(err, db.Close()) }()
-	errUnknown := fmt.Errorf("the bundle has expired, was already used, or belongs to another database: check the database URL, and run `sotto %s invite` again", in.Service)
+	errUnknown := fmt.Errorf("the bundle has expired, was already used, or belongs to another database: check the database URL, and run `sotto setup invite` or `sotto %s invite` again", in.Service)
 	var key []byte
 	if err := db.View(ctx, func(tx *store.Tx) error {
 		found, err := sharedstate.Get(tx, b.keyName(), time.Now(), &key)

@@ -114,6 +114,9 @@ func TestMeetingOutlivesTheLinksBetweenNodes(t *testing.T) {
 					}
 				}
 			})
+			must.WaitFor(t, "the status to name the missing links", func() bool {
+				return strings.Contains(ctl(t, owner, "cluster", "status"), "running, but are not connected")
+			})
 			owners := 0
 			for _, n := range cluster.Nodes {
 				if readMetric(t, n, "sotto_cluster_owned_meetings") > 0 {

@@ -54,7 +54,7 @@ type clusterInit struct {
 func (i clusterInit) Run(c *ctl.Client) error {
 	return membershipCommand{
 		path: "/cluster" + forceQuery(i.Force), whileStopped: member.Setup.Init, becomesMember: true,
-		summary: "Node %s created cluster %s. To add a node, run `sotto ctl cluster token` here and `sotto ctl cluster join TOKEN` there.",
+		summary: "Node %s created cluster %s. To add a node, pipe `sotto setup invite` here into `sotto setup join` there.",
 	}.run(c)
 }
 

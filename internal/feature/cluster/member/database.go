@@ -19,7 +19,7 @@ func requireSharedDatabase(cfg config.Config) error {
 		return nil
 	}
 	return errors.New("a cluster needs one PostgreSQL database for all nodes, but store.database is empty, which selects SQLite: " +
-		"set it to a postgres:// URL; to keep the data of the first node, stop that node and run `sotto migrate`, which copies its SQLite database")
+		"run `sotto setup databases`, or set it to a postgres:// URL and, to keep the data of the first node, stop that node and run `sotto migrate`")
 }
 
 // databaseWitness is what the database knows about the nodes. *dbwitness.Witness implements it.

@@ -111,7 +111,7 @@ func (m *Monitor) fetchReport(ctx context.Context, n node.Info, q query) Report 
 	defer m.mu.Unlock()
 	switch refusal, _ := errors.AsType[*rpc.StatusError](err); {
 	case !n.Reachable():
-		missing.AddUnobserved(Nodes, fmt.Sprintf("what ran only on node %s, which is down", n.ID), fmt.Sprintf("start it, or run `sotto ctl node remove %s`", n.ID))
+		missing.AddUnobserved(Nodes, fmt.Sprintf("what ran only on node %s, which is down or cut off", n.ID), fmt.Sprintf("bring it back; if it is gone for good, run `sotto ctl node remove %s`", n.ID))
 	case refusal != nil && refusal.Status == http.StatusNotFound:
 		missing.AddSinglePoint(Nodes, fmt.Sprintf("node %s runs an earlier release, so its services are not counted", n.ID), "finish the upgrade")
 	case err != nil:
