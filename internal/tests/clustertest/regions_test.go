@@ -37,7 +37,7 @@ func labelNodes(key string, values ...string) map[int]lab.NodeConfig {
 // pinOrganization returns once every node has the policy.
 func pinOrganization(t *testing.T, cluster *lab.Lab, region string) {
 	t.Helper()
-	ctl(t, cluster.Nodes[0], "policy", "set", "--region", region)
+	ctl(t, cluster.Nodes[0], "policy", "set", "--force", "--region", region)
 	for _, n := range cluster.Nodes {
 		must.WaitFor(t, "the policy on "+n.Name, func() bool {
 			policies, _ := issuer.Follow(issuer.Config{Keep: filepath.Join(n.DataDir, "identity-issuer")}).WatchPolicies()
@@ -189,9 +189,13 @@ func TestSingleNodeOutsideRegionRefusesMeetings(t *testing.T) {
 	single := startLab(t, lab.Config{Services: true, TOML: "cluster.region = 'us'"})
 	n := single.Nodes[0]
 	must.Succeed(t, lab.WaitForServices(must.Context(t), n))
-	if _, err := n.Ctl(must.Context(t), "policy", "set", "--region", "e u"); err == nil {
+	if _, err := n.Ctl(must.Context(t), "policy", "set", "--force", "--region", "e u"); err == nil {
 		t.Error("an invalid region was accepted")
 	}
+	if _, err := n.Ctl(must.Context(t), "policy", "set", "--region", "su"); err == nil || !strings.Contains(err.Error(), "no running node") {
+		t.Errorf("pin to a region without nodes: %v", err)
+	}
+	ctl(t, n, "policy", "set", "--region", "us")
 	m := openMeeting(t, single)
 	pinOrganization(t, single, "eu")
 	awaitSubstring(t, "pinned to the region eu", func() string { return m.requestJoin(n) })

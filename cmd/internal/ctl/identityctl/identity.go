@@ -90,6 +90,7 @@ type (
 		Idle     *time.Duration `help:"Idle time after which a device is signed out; 0 means never."`
 		Inactive *int           `name:"inactive-days" help:"Days of inactivity after which an account is disabled; 0 means never."`
 		Region   *string        `help:"Region to which meetings, files, recordings and keys are pinned; an empty value removes the pin."`
+		Force    bool           `help:"Pin to a region even if no running node is known to be in it."`
 
 		MinimumEncryption string `help:"Weakest encryption policy of the organization's rooms and of those that members host: off, preferred, required or zero-trust." enum:",off,preferred,required,zero-trust" default:""`
 		SupportAccess     string `help:"Metadata that the support role can look up: off, account, or devices (also devices and times of activity)." enum:",off,account,devices" default:""`
@@ -222,6 +223,11 @@ func (v policySet) Run(c *Client) error {
 	p.SignUp, p.Meetings = cmp.Or(v.SignUp, p.SignUp), cmp.Or(v.Meetings, p.Meetings)
 	p.MinimumEncryption = cmp.Or(v.MinimumEncryption, p.MinimumEncryption)
 	p.SupportAccess = cmp.Or(v.SupportAccess, p.SupportAccess)
+	if v.Region != nil && *v.Region != "" && !v.Force {
+		if err := checkRegion(c, *v.Region); err != nil {
+			return err
+		}
+	}
 	p.Region = *cmp.Or(v.Region, &p.Region)
 	if v.Guests != nil {
 		p.Guests = *v.Guests
