@@ -70,10 +70,11 @@ func (u uploader) upload(ctx context.Context, d catalog.Directory) error {
 	} else if failure == nil && !d.InBucket {
 		u.counters.uploads.Add(1)
 	}
-	if err := errors.Join(failure, u.recordUpload(ctx, d.ID, videos, failure == nil)); err != nil {
-		return err
+	uploaded := failure == nil
+	if uploaded { // first, because a node of any region may read an uploaded part, and would replay its journal
+		failure = u.journals.remove(ctx, d.ID)
 	}
-	return u.journals.remove(ctx, d.ID)
+	return errors.Join(failure, u.recordUpload(ctx, d.ID, videos, uploaded))
 }
 
 // addVideo stores the unencrypted video of a recording whose last part is only in the bucket.
