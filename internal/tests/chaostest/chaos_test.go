@@ -46,7 +46,7 @@ func TestMain(m *testing.M) {
 	m.Run()
 }
 
-// Rows A10 and AV1.
+// Rows A10, AV1 and N13.
 func TestChaos(t *testing.T) {
 	suite.Require(t, suite.Chaos)
 	if !netns.Inside() {
