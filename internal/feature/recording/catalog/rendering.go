@@ -13,6 +13,9 @@ const missingPartInterval = time.Minute
 // ReasonCompleting marks a video that is being made again, because a missing part has returned.
 const ReasonCompleting = "completing"
 
+// ReasonPartUnreachable marks an entry that waits for the node of one of its parts.
+const ReasonPartUnreachable = "part_unreachable"
+
 var (
 	listDue       = Domain.Query(selectEntries + `due > 0 AND due <= ? ORDER BY due LIMIT 1000`)
 	acquireLease  = Domain.Query(`UPDATE rec_entry SET lease = ?, due = ?, state = CASE WHEN state = 'recording' THEN 'preparing' ELSE state END WHERE id = ? AND due > 0 AND due <= ?`)
@@ -21,7 +24,7 @@ var (
 	releaseLease  = Domain.Query(`UPDATE rec_entry SET lease = '', due = ?, reason = CASE WHEN state IN ('preparing', 'ready') THEN ? ELSE reason END WHERE id = ? AND lease = ?`)
 	storeResult   = Domain.Query(`UPDATE rec_entry SET lease = '', due = ?, state = ?, reason = ?, notes = ?, duration = ?, video = ?, bytes = ?, parts = ? WHERE id = ? AND lease = ?`)
 	dropVideos    = Domain.Query(`UPDATE rec_directory SET deleted = 1, owner = '' WHERE recording = ? AND state = 'video' AND id <> ?`)
-	requeueEntry  = Domain.Query(`UPDATE rec_entry SET state = 'preparing', reason = '', parts = 0, lease = '', due = ? WHERE id = ?`)
+	requeueEntry  = Domain.Query(`UPDATE rec_entry SET state = 'preparing', reason = '', parts = CASE WHEN reason = ? THEN -1 ELSE 0 END, lease = '', due = ? WHERE id = ?`)
 )
 
 // ListDue returns the entries that are to be rendered and that no node has leased.
@@ -78,7 +81,11 @@ func (l Lease) Finish(tx *store.Tx, e Entry, now time.Time) error {
 	return err
 }
 
-// Requeue has an entry rendered again, and cancels the attempt under way.
+// Requeue has an entry rendered again, and cancels the attempt under way. An entry that waits
+// for an unreachable part gets a negative number of parts, which ends the wait.
 func Requeue(tx *store.Tx, id string, now time.Time) error {
-	return requireRow(tx.Exec(requeueEntry, store.Micros(now), id))
+	return requireRow(tx.Exec(requeueEntry, ReasonPartUnreachable, store.Micros(now), id))
 }
+
+// IsPartialRequested reports whether the owner has asked for a video of the reachable parts.
+func (e Entry) IsPartialRequested() bool { return e.Parts < 0 }

@@ -285,6 +285,7 @@ func TestRenderingStates(t *testing.T) {
 
 		a.down = true // and b takes the recording over
 		b.record(2, 0, record.Manifest{Continues: &record.Continuation{ID: formatID(1)}})
+		b.work()
 		for _, step := range []struct {
 			err  error
 			want string
@@ -292,6 +293,7 @@ func TestRenderingStates(t *testing.T) {
 			{ErrRendererUnavailable, "preparing part_unreachable"},
 			{ErrNoConnectorKey, "preparing part_unreachable"},
 			{errors.New("connector: " + compose.ErrNoFFmpeg.Error()), "failed no_ffmpeg"},
+			{nil, "preparing part_unreachable"}, // that retry was not for the unreachable part
 			{ErrBadKey, "preparing part_unreachable"},
 			{compose.ErrNoMedia, "preparing part_unreachable"},
 			{nil, "ready missing_part"},
@@ -313,6 +315,23 @@ func TestRenderingStates(t *testing.T) {
 		b.send(http.MethodGet, entryPath+"/video", ticket, "", http.StatusConflict)
 		b.work()
 		b.expectDirectories(1) // the incomplete video is gone
+	})
+}
+
+func TestVideoWaitsForAnUnreachablePart(t *testing.T) {
+	storetest.Each(t, func(t *testing.T, e storetest.Engine) {
+		c, a, b := newTestCluster(t, e, nil)
+		a.recordEntry(time.Second, record.Manifest{Reason: record.Moved})
+		b.record(2, 0, record.Manifest{Continues: &record.Continuation{ID: formatID(1)}})
+		a.down, c.duringRender = true, func() { t.Error("a video is made from one of two parts") }
+		b.work()
+		b.work()
+		b.expectEntry("ann", "preparing part_unreachable")
+
+		a.down, c.duringRender = false, func() {}
+		b.work()
+		b.expectEntry("ann", "ready")
+		b.expectVideo("ann", "media1 media2 ")
 	})
 }
 

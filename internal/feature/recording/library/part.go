@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/control/admin"
+	"github.com/sotto-edge/sotto/internal/feature/recording/catalog"
 	"github.com/sotto-edge/sotto/sfu/record"
 )
 
@@ -69,12 +70,12 @@ const (
 	reasonError     = "error"
 
 	// Only an entry of the catalog has these.
-	reasonKey             = "key"              // failed: the keys do not decrypt the recording
-	reasonWaiting         = "waiting"          // preparing: the connector is unreachable, or reading a part has failed
-	reasonPartUnreachable = "part_unreachable" // preparing: the reachable parts have given no video
-	reasonNoConnectorKey  = "no_connector_key" // preparing, or ready without a part: no connector has the file key
-	reasonVideoMissing    = "video_missing"    // failed: the video is gone, and can be made again
-	reasonFilesMissing    = "files_missing"    // failed: the video and all parts are gone
+	reasonKey             = "key"                         // failed: the keys do not decrypt the recording
+	reasonWaiting         = "waiting"                     // preparing: the connector is unreachable, or reading a part has failed
+	reasonPartUnreachable = catalog.ReasonPartUnreachable // preparing: a part is only on an unreachable node
+	reasonNoConnectorKey  = "no_connector_key"            // preparing, or ready without a part: no connector has the file key
+	reasonVideoMissing    = "video_missing"               // failed: the video is gone, and can be made again
+	reasonFilesMissing    = "files_missing"               // failed: the video and all parts are gone
 )
 
 const videoPattern = "meeting-%d.mp4"

@@ -176,7 +176,8 @@ func (r *rendering) renewLease(ctx context.Context) error {
 
 var errNoNewPart = errors.New("the missing parts are still unreachable")
 
-// findParts returns the parts that can be read now, in order.
+// findParts returns the parts that can be read now, in order. It fails if one is unreachable, unless
+// the owner has asked for an incomplete video or already has one.
 func (r *rendering) findParts(ctx context.Context) (c chain, _ error) {
 	parts, err := r.listParts(ctx, []string{r.entry.Room})
 	if partial := (*admin.PartialError)(nil); err != nil && !errors.As(err, &partial) {
@@ -197,6 +198,8 @@ func (r *rendering) findParts(ctx context.Context) (c chain, _ error) {
 		return nil, errRunning
 	case len(c) <= r.entry.Parts:
 		return nil, errNoNewPart
+	case r.lacksPart && !r.entry.IsPartialRequested() && !slices.Contains(r.entry.Notes, noteMissingPart):
+		return nil, fmt.Errorf("only %d of %d parts are reachable", len(c), len(r.known))
 	}
 	return c, nil
 }
