@@ -44,14 +44,17 @@ type ConnectorSession interface {
 
 const (
 	connectorOpenTimeout = 5 * time.Second
-	// connectorJoinTimeout bounds the wait for the sponsor's commit.
-	connectorJoinTimeout = 15 * time.Second
+	// connectorJoinTimeout bounds the wait for the sponsor's commit. Its client may have to resume its
+	// session, verify the certificate and ask its user first.
+	connectorJoinTimeout = 90 * time.Second
+	sponsorCheckInterval = time.Second
 	connectorQueue       = 256 // events
 )
 
 // Failures that another session of the connector would not mend.
 var (
 	errConnectorRefused = errors.New("the host's client refused the connector")
+	errSponsorTimeout   = errors.New("the host did not add the connector")
 	errSponsorLeft      = errors.New("the connector must be added again, but the host that admitted it has left")
 )
 
@@ -208,8 +211,8 @@ func (c *roomConnector) join() *wire.Error {
 
 // followGroup relays the group's messages until the connector is dismissed or fails.
 func (c *roomConnector) followGroup() error {
-	joinTimer := time.NewTimer(connectorJoinTimeout)
-	defer joinTimer.Stop()
+	sponsorCheck, offeredAt := time.NewTicker(sponsorCheckInterval), time.Now()
+	defer sponsorCheck.Stop()
 	var firstEpoch int64
 	for err := c.call(c.offerKeyPackage); ; {
 		var changed <-chan struct{}
@@ -229,12 +232,12 @@ func (c *roomConnector) followGroup() error {
 			return nil
 		case <-c.session.Done():
 			return errors.New("the connection to the connector was lost")
-		case <-joinTimer.C:
-			return errors.New("the host did not add the connector")
+		case <-sponsorCheck.C:
+			err = c.checkSponsor(offeredAt)
 		case event := <-c.events:
 			switch e := event.(type) {
 			case *wire.E2EEWelcome:
-				joinTimer.Stop()
+				sponsorCheck.Stop()
 				firstEpoch = e.Epoch
 				err = c.enterEpoch(e.Epoch, e.Welcome)
 			case *wire.E2EECommitted:
@@ -249,13 +252,27 @@ func (c *roomConnector) followGroup() error {
 				if e.Reason == wire.ResetRefused {
 					return errConnectorRefused
 				}
-				joinTimer.Reset(connectorJoinTimeout)
-				firstEpoch = 0
+				sponsorCheck.Reset(sponsorCheckInterval)
+				firstEpoch, offeredAt = 0, time.Now()
 				c.beginOutage()
 				err = c.call(c.offerKeyPackage)
 			}
 		}
 	}
+}
+
+// checkSponsor returns an error if the wait for the sponsor's commit is over. It takes the room's lock.
+func (c *roomConnector) checkSponsor(offeredAt time.Time) error {
+	c.room.mu.Lock()
+	defer c.room.mu.Unlock()
+	switch capable := c.room.encryption.capable; {
+	case len(c.events) > 0 || c.isDismissed(): // the Welcome may be among them
+	case capable[c.Sponsor] == nil && (len(capable) > 0 || !c.recording): // the SFU ends the recording of an empty meeting
+		return errSponsorLeft
+	case time.Since(offeredAt) >= connectorJoinTimeout:
+		return errSponsorTimeout
+	}
+	return nil
 }
 
 func (c *roomConnector) enterEpoch(epoch int64, message string) error {

@@ -28,6 +28,13 @@ type reopener interface {
 // in-place upgrade restarts the connector's process just then.
 const reattachInterval = 500 * time.Millisecond
 
+// How long a recording waits for a connector. The fault that moves a meeting may also make the KMS
+// and the database fail over.
+const (
+	connectorLossTimeout = 15 * time.Second
+	connectorMoveTimeout = time.Minute
+)
+
 // reattach replaces the connector of the meeting's previous node with this node's. The sponsor adds
 // it to the group again; if that fails, the recording ends. The room's lock is held, and the
 // connector has its reference to the room.
@@ -46,14 +53,14 @@ func (c *roomConnector) reattach() {
 		case s.cfg.Connector == nil:
 			c.leave(errors.New("this node has no recording connector"))
 		default:
-			c.leave(c.rejoinGroup())
+			c.leave(c.rejoinGroup(connectorMoveTimeout))
 		}
 	})
 }
 
 // isFinal reports whether followGroup has ended in a way that another session would not mend.
 func isFinal(err error) bool {
-	return err == nil || errors.Is(err, errConnectorRefused) || errors.Is(err, errSponsorLeft)
+	return err == nil || errors.Is(err, errConnectorRefused) || errors.Is(err, errSponsorLeft) || errors.Is(err, errSponsorTimeout)
 }
 
 // recoverFrom continues a running recording whose first session has failed.
@@ -63,12 +70,12 @@ func (c *roomConnector) recoverFrom(err error) error {
 	}
 	c.room.log.Warn("signaling: recording connector lost", slog.String("room", c.Room), slog.Any("error", err))
 	c.dropSession()
-	return c.rejoinGroup()
+	return c.rejoinGroup(connectorLossTimeout)
 }
 
-// rejoinGroup is followGroup on new sessions, until none has worked for connectorJoinTimeout.
-func (c *roomConnector) rejoinGroup() error {
-	for deadline := time.Now().Add(connectorJoinTimeout); ; {
+// rejoinGroup is followGroup on new sessions, until none has worked for the timeout.
+func (c *roomConnector) rejoinGroup(timeout time.Duration) error {
+	for deadline := time.Now().Add(timeout); ; {
 		if c.isDismissed() {
 			return nil
 		}
@@ -79,7 +86,7 @@ func (c *roomConnector) rejoinGroup() error {
 			err = c.followGroup()
 		}
 		if c.recording && !c.reattaching { // this session has worked
-			deadline = time.Now().Add(connectorJoinTimeout)
+			deadline = time.Now().Add(timeout)
 		}
 		if isFinal(err) || time.Now().After(deadline) {
 			return err

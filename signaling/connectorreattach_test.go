@@ -80,7 +80,7 @@ func TestConnectorReattachesAfterAMove(t *testing.T) {
 
 func TestRecordingEndsIfTheNewOwnerHasNoConnector(t *testing.T) {
 	afterRecordedMove(t, func(t *testing.T, p *nodePair, ann *client, _ *restartingConnector) {
-		advanceClock(connectorJoinTimeout + time.Second)
+		advanceClock(connectorMoveTimeout + time.Second)
 		if r := see[*wire.Recording](ann).Recording; r.Active || r.Ended != wire.RecordingFailed || p.lives.count(RecordingEnded) != 1 {
 			t.Errorf("%+v, LifeEvents %v", r, p.lives.types)
 		}
@@ -105,6 +105,24 @@ func TestHostsAreWarnedUntilTheConnectorReturns(t *testing.T) {
 		synctest.Wait()
 		if e := see[*wire.Unrecorded](ann); e.Connector {
 			t.Errorf("the warning stays: %+v", e)
+		}
+	})
+}
+
+func TestRecordingWaitsForASlowHostAfterAMove(t *testing.T) {
+	afterRecordedMove(t, func(t *testing.T, _ *nodePair, ann *client, c *restartingConnector) {
+		c.down.Store(false)
+		for range 2 { // the removal of the old leaf, and the new one
+			task := see[*wire.E2EETask](ann)
+			advanceClock(20 * time.Second)
+			must[*wire.E2EECommitOK](ann, &wire.E2EECommit{Task: task.Task, Commit: "c", Welcome: "w"})
+			ann.acknowledge()
+			ann.acknowledge()
+		}
+		advanceClock(2 * connectorJoinTimeout)
+		unseen[*wire.Left](ann)
+		if n := c.resumed.Load(); n != 1 {
+			t.Errorf("resumed %d times", n)
 		}
 	})
 }

@@ -4,7 +4,7 @@ import { t } from './i18n';
 import { Recorder } from './recorder';
 import type { State } from './state';
 
-test.each([[['ben'], 'recorder.sponsorLeft'], [['ann', 'ben'], 'notice.recording.failed']] as const)('a failed recording with %j present is explained by %s', (present, key) => {
+test.each([[['ben'], 'recorder.sponsorLeft'], [['ann', 'ben'], 'recorder.failed']] as const)('a failed recording with %j present is explained by %s', (present, key) => {
   const recorder = { participant: 'r', connector: { kind: 'recorder', admittedBy: 'ann' } };
   const createState = (members: object[]) => ({ me: 'ben', screen: 'meeting', recording: { active: true }, people: present.map((id) => ({ id })), encryption: { members } }) as unknown as State;
   let follow!: (s: State) => void;

@@ -59,7 +59,7 @@ export class Recorder {
   noteEnded(ended: RecordingEnd | ''): void {
     let key = endedNotice[ended || 'stopped'];
     if (this.own && ended === 'failed') key = 'recorder.failed';
-    else if (ended === 'failed' && this.sponsor && !this.app.state.people.some((p) => p.id === this.sponsor)) key = 'recorder.sponsorLeft';
+    else if (ended === 'failed' && this.sponsor) key = this.app.state.people.some((p) => p.id === this.sponsor) ? 'recorder.failed' : 'recorder.sponsorLeft';
     else if (this.own && ended === 'stopped') key = this.own.hasVideo ? 'recorder.saved.video' : 'recorder.saved.escrow';
     else if (ended === 'stopped' && hostToken(this.app.state.room)) key = 'notice.recording.saved';
     this.app.notice(t(key), ended === 'stopped' ? 'plain' : 'warn');

@@ -14,6 +14,9 @@ import (
 // consentLifetime is how long after a request to record the node may name the connector.
 const consentLifetime = 30 * time.Second
 
+// successorLifetime is the same for a replacement. It exceeds the node's wait for a slow host.
+const successorLifetime = 2 * time.Minute
+
 // connectorConsent is the application's consent to one connector.
 type connectorConsent struct {
 	until    time.Time // of a request that no connector has claimed
@@ -39,7 +42,7 @@ func (c *connectorConsent) admit(applicant member, self string, now time.Time) b
 func (c *connectorConsent) noteEvent(event wire.Event) {
 	if left, ok := event.(*wire.Left); ok && left.Participant == c.admitted.Participant {
 		if c.admitted = (member{}); left.Replaced {
-			c.until = time.Now().Add(consentLifetime)
+			c.until = time.Now().Add(successorLifetime)
 		}
 	}
 }

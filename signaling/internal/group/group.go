@@ -90,13 +90,17 @@ func (g *Group) Join(id string) {
 	g.members = append(g.members, &member{id: id, connected: true, keyed: plaintext, ackedStep: g.transition.step})
 }
 
-// Leave removes a participant. If it has a leaf, a new epoch is ordered at once.
+// Leave removes a participant. If it has a leaf or has applied for one, a new epoch is ordered at
+// once: a committer counts the receivers of its Welcome as key holders even if its commit is lost.
 func (g *Group) Leave(id string, now time.Time) {
 	m := g.find(id)
 	if m == nil {
 		return
 	}
 	g.members = slices.DeleteFunc(g.members, func(other *member) bool { return other == m })
+	if !m.hasLeaf && (m.keyPackage != "" || m.isConnector()) {
+		g.commits.epochAt = now.Add(-epochLifetime)
+	}
 	g.commits.dropLeaf(m)
 	g.Advance(now)
 }

@@ -19,6 +19,9 @@ func (g *Group) OfferKeyPackage(id, keyPackage string, now time.Time) *wire.Erro
 	case m.hasLeaf || m.keyPackage != "":
 		return &wire.Error{Code: wire.Conflict, Message: "the client is a member or has sent a KeyPackage already"}
 	}
+	if s := &g.commits; !m.isConnector() && !s.orderedAt.IsZero() && !s.blocksJoiner() && now.Sub(s.orderedAt) >= stallTimeout {
+		s.orderedAt = now // the wait for a late commit does not count toward a restart
+	}
 	m.keyPackage, m.refusals = keyPackage, 0
 	g.Advance(now)
 	return nil

@@ -14,6 +14,7 @@ const (
 	commitTimeout          = 2 * time.Second // before the next committer is named
 	commitTimeoutPerMember = 20 * time.Millisecond
 	stallTimeout           = 10 * time.Second // without a commit, before the group is given up
+	lateCommitTimeout      = 30 * time.Second // without a commit, before tasks are repeated in the same group
 	regroupTimeout         = time.Second      // for the new KeyPackages after a restart
 	deferInterval          = 2 * time.Second  // before a connector is offered again to a host that is being asked
 	maxRefusals            = 3                // of one KeyPackage

@@ -27,7 +27,7 @@ func (s *sequencer) commitDueAt() (at time.Time, needed bool) {
 		return s.firstAddAt(), true
 	case len(s.staleLeaves) > 0 || s.link.needsCommit():
 		return time.Time{}, true
-	case s.hasJoiners():
+	case s.hasJoiners() && s.firstAddAt().Before(s.epochAt.Add(epochLifetime)):
 		return latest(s.nextAddAt, s.firstAddAt()), true
 	}
 	return s.epochAt.Add(epochLifetime), true
@@ -39,12 +39,38 @@ func (s *sequencer) commitDeadline() time.Time {
 		return s.taskDeadline
 	}
 	if !s.orderedAt.IsZero() {
-		return s.orderedAt.Add(stallTimeout)
+		return s.stallDeadline()
 	}
 	if at, needed := s.commitDueAt(); needed {
 		return at
 	}
 	return time.Time{}
+}
+
+// blocksJoiner reports whether a restart would let a participant in. It never helps a connector,
+// which needs its sponsor's commit in any group.
+func (s *sequencer) blocksJoiner() bool {
+	return s.hasLeaves() && slices.ContainsFunc(s.members, func(m *member) bool { return m.keyPackage != "" && !m.isConnector() })
+}
+
+// stallDeadline returns when the outstanding tasks are canceled, which discards the work of slow committers.
+func (s *sequencer) stallDeadline() time.Time {
+	if s.blocksJoiner() || len(s.tasks) == 0 {
+		return s.orderedAt.Add(stallTimeout)
+	}
+	return s.orderedAt.Add(lateCommitTimeout)
+}
+
+// awaitsOnlySponsors reports whether all that is due is in the outstanding tasks of sponsors. Another
+// member's commit would change nothing, and invalidate theirs.
+func (s *sequencer) awaitsOnlySponsors(now time.Time) bool {
+	if len(s.staleLeaves) > 0 || s.link.needsCommit() || !now.Before(s.epochAt.Add(epochLifetime)) {
+		return false
+	}
+	return !slices.ContainsFunc(s.members, func(m *member) bool {
+		_, asked := s.tasks[m.sponsor]
+		return s.isJoiner(m) && !asked
+	})
 }
 
 // expireTasks passes over a committer that is late, and gives up a group in which none commits.
@@ -59,11 +85,11 @@ func (s *sequencer) expireTasks(now time.Time) {
 			}
 		}
 	}
-	if s.orderedAt.IsZero() || !s.taskDeadline.IsZero() || now.Before(s.orderedAt.Add(stallTimeout)) {
+	if s.orderedAt.IsZero() || !s.taskDeadline.IsZero() || now.Before(s.stallDeadline()) {
 		return
 	}
 	s.cancelTasks()
-	if s.hasJoiners() {
+	if s.blocksJoiner() {
 		s.restart(wire.ResetRestart, now)
 	}
 }
@@ -71,7 +97,7 @@ func (s *sequencer) expireTasks(now time.Time) {
 // orderCommit names a committer if a commit is due and no committer is within its time.
 func (s *sequencer) orderCommit(now time.Time) {
 	at, needed := s.commitDueAt()
-	if !needed || now.Before(at) || !s.taskDeadline.IsZero() {
+	if !needed || now.Before(at) || !s.taskDeadline.IsZero() || s.awaitsOnlySponsors(now) {
 		return
 	}
 	if s.orderedAt.IsZero() {

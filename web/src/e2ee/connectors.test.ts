@@ -31,7 +31,7 @@ describe('consent', () => {
     consent.grant(0);
     expect(consent.admit(recorder('r1'), 1)).toBe(true);
     consent.noteLeft('r1', true);
-    expect(consent.admit(recorder('r2', 'ann', 'another key'), performance.now())).toBe(true);
+    expect(consent.admit(recorder('r2', 'ann', 'another key'), performance.now() + 90_000)).toBe(true);
     expect(consent.admit(recorder('r3'), performance.now())).toBe(false);
   });
 

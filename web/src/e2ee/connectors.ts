@@ -5,6 +5,8 @@ import type { ConnectorKind, GroupMember } from './status';
 
 /** How long after a request to record the node may name the connector. */
 const requestLifetimeMs = 30_000;
+/** The same for a replacement. It exceeds the node's wait for a slow host. */
+const successorLifetimeMs = 120_000;
 
 export class ConnectorConsent {
   private readonly self: string;
@@ -36,7 +38,7 @@ export class ConnectorConsent {
   noteLeft(participant: string, replaced = false): void {
     if (this.admitted?.participant !== participant) return;
     this.admitted = null;
-    if (replaced) this.grant(performance.now());
+    if (replaced) this.grant(performance.now(), successorLifetimeMs);
   }
 
   /** Reports whether a connector may be added. The same one may be added again after a restart. */
