@@ -13,6 +13,8 @@ import type { LeafIdentity } from './mls';
 import type { Certification, GroupMember } from './status';
 
 const trustTimeoutMs = 5000;
+/** A later answer is discarded, because its delay is an error in the service's clock. */
+const lateTrustMs = 60_000;
 const trustMaxAgeMs = 60_000;
 const failureMaxAgeMs = 15_000;
 const retryMs = 30_000;
@@ -75,6 +77,12 @@ export class Certifications {
     return check?.result.state === 'certified' ? check.proof : null;
   }
 
+  /** Reports whether the member has a certificate that could not be verified so far. */
+  isUnverified(member: GroupMember): boolean {
+    const check = this.checks.get(idOf(member));
+    return check?.result.state === 'uncertified' && check.proof !== null;
+  }
+
   /** Forgets the results of all other members. */
   retain(members: readonly GroupMember[]): void {
     const kept = new Set(members.filter(needsCertificate).map(idOf));
@@ -106,7 +114,7 @@ export class Certifications {
   }
 
   private async settle(check: Check): Promise<void> {
-    const { proof, seenAt, wasPresent } = check;
+    const { proof, seenAt, wasPresent, result: before } = check;
     if (!proof) {
       check.result = { state: 'invalid' };
       return;
@@ -121,6 +129,7 @@ export class Certifications {
     let result = await judge(seenAt - trustMaxAgeMs);
     // The roots may have changed, or the service may have returned, since the last request.
     if (result?.state !== 'certified') result = await judge(result ? seenAt : seenAt - failureMaxAgeMs) ?? result;
+    if (!result && check.result !== before) return; // a late answer has settled it meanwhile
     check.result = result ?? { state: 'uncertified' };
     if (check.result.state === 'uncertified' && !this.closed) this.retryTimer ??= setTimeout(() => void this.retry(), retryMs);
   }
@@ -128,23 +137,38 @@ export class Certifications {
   private async retry(): Promise<void> {
     this.retryTimer = undefined;
     this.request = null;
+    await this.settleUnverified();
+  }
+
+  private async settleUnverified(): Promise<void> {
     await Promise.all([...this.checks.values()].filter(({ proof, result }) => proof && result.state === 'uncertified').map((check) => this.settle(check)));
     this.changed();
   }
 
   private fetchTrust(since: number, withChain: boolean): TrustRequest['trust'] {
     if (this.request && this.request.at >= since && (this.request.withChain || !withChain)) return this.request.trust;
+    const at = performance.now();
     const trust = new Promise<Awaited<TrustRequest['trust']>>((resolve) => {
-      const timer = setTimeout(() => resolve(null), trustTimeoutMs);
+      let isLate = false;
+      const timer = setTimeout(() => {
+        isLate = true;
+        resolve(null);
+      }, trustTimeoutMs);
       void Promise.resolve(this.provider.fetchKmsTrust?.(withChain))
-        .then((found) => resolve(found ? { ...found, clockAtZero: Date.now() + found.clockOffsetMs - performance.now() } : null))
+        .then((found) => {
+          const answer = found ? { ...found, clockAtZero: Date.now() + found.clockOffsetMs - performance.now() } : null;
+          resolve(answer);
+          if (!answer || !isLate || this.closed || performance.now() - at > lateTrustMs) return;
+          this.request = { at, withChain, trust: Promise.resolve(answer) };
+          void this.settleUnverified();
+        })
         .catch((e: unknown) => {
           trace('KMS roots unavailable', failureOf(e).code);
           resolve(null);
         })
         .finally(() => clearTimeout(timer));
     });
-    this.request = { at: performance.now(), withChain, trust };
+    this.request = { at, withChain, trust };
     return trust;
   }
 }

@@ -6,6 +6,8 @@ import { bytes16, concat, fromBase64, utf8 } from '../account/bytes';
 import type { KmsTrust } from '../account/kmstrust';
 import { Certifications } from './certifications';
 import { checkProof, sealSecret, verifyCertificate } from './connectorcert';
+import { ConnectorGuard } from './connectorguard';
+import type { GuardHooks } from './connectorguard';
 import { parseMember } from './format';
 
 interface Vector {
@@ -48,7 +50,7 @@ function setUp(fetchKmsTrust: () => Promise<KmsTrust>) {
     signatureKey: fromBase64(genuine.signatureKey),
   });
   return {
-    changed, verify: (certificate: string) => certifications.verify([leafWith(certificate)], false),
+    leafWith, changed, verify: (certificate: string) => certifications.verify([leafWith(certificate)], false),
     state: () => certifications.describe(parseMember(leafWith(''))).connector?.certification?.state,
   };
 }
@@ -82,4 +84,32 @@ test('a new leaf neither lifts the question of an uncertified connector early no
   expect(state()).toBe('invalid');
   await verify('');
   expect(state()).toBe('invalid');
+});
+
+const answerAfter = (ms: number) => vi.fn(() => new Promise<KmsTrust>((resolve) => setTimeout(() => resolve(trustWith(roots)), ms)));
+
+test.each([[8000, 'certified'], [61_000, 'uncertified']])('roots that take %d ms leave a key holder %s', async (delay, want) => {
+  vi.useFakeTimers();
+  const fetchTrust = answerAfter(delay);
+  const { verify, state, changed } = setUp(fetchTrust);
+  void verify(genuine.proof);
+  await vi.waitFor(() => expect(fetchTrust).toHaveBeenCalled());
+  await vi.advanceTimersByTimeAsync(delay);
+  await vi.waitFor(() => expect(changed).toHaveBeenCalled());
+  expect(state()).toBe(want);
+});
+
+test.each([[12_000, true], [600_000, false]])('with roots that take %d ms, the host adds a connector unasked: %s', async (delay, added) => {
+  vi.useFakeTimers();
+  const [fetchKmsTrust, askToAdd, changed] = [answerAfter(delay), vi.fn(), vi.fn()];
+  const guard = new ConnectorGuard(genuine.room, 'p_host', { identity: { fetchKmsTrust }, sendConsent: { askToAdd, hasAgreed: () => false }, changed } as unknown as GuardHooks);
+  const leaf = setUp(fetchKmsTrust).leafWith(genuine.proof);
+  const first = guard.mayAdd(parseMember(leaf), leaf);
+  await vi.waitFor(() => expect(fetchKmsTrust).toHaveBeenCalled());
+  await vi.advanceTimersByTimeAsync(5000);
+  expect([await first, guard.isDeferred(genuine.participant), askToAdd.mock.calls.length]).toEqual([false, true, 0]);
+  await vi.advanceTimersByTimeAsync(added ? 8000 : 36_000);
+  await vi.waitFor(() => expect(changed).toHaveBeenCalled());
+  await vi.waitFor(async () => expect(await guard.mayAdd(parseMember(leaf), leaf)).toBe(added));
+  expect(askToAdd).toHaveBeenCalledTimes(added ? 0 : 1);
 });

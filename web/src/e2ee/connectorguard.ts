@@ -14,6 +14,8 @@ import type { Alarm, GroupMember } from './status';
 
 /** How long an uncertified connector waits for the host's answer. */
 const answerTimeoutMs = 60_000;
+/** How long the verification of a certificate is repeated before the host is asked. */
+const verificationTimeoutMs = 20_000;
 
 export interface GuardHooks {
   readonly identity: IdentityProvider;
@@ -36,6 +38,7 @@ export class ConnectorGuard {
   private readonly self: string;
   private readonly hooks: GuardHooks;
   private readonly waiting = new Map<string, ReturnType<typeof setTimeout>>(); // for the host's answer, by participant
+  private readonly unverifiedSince = new Map<string, number>(); // by participant
   private readonly declined = new Set<string>();
   private forged = new Set<string>(); // the key holders that an alarm has named
   private requiredKinds: string | null = null;
@@ -52,23 +55,32 @@ export class ConnectorGuard {
     const { participant, name } = applicant;
     const state = stateOf(this.certifications.describe(applicant));
     if (state === 'invalid') this.hooks.alarm({ kind: 'certificate', name });
-    if (state === 'invalid' || this.declined.has(participant)) return false;
+    if (state === 'invalid' || this.declined.has(participant)) {
+      this.stopWaiting(participant);
+      return false;
+    }
     if (state !== 'uncertified' || this.hooks.sendConsent.hasAgreed(reasonFor(applicant))) {
       this.stopWaiting(participant);
       return true;
+    }
+    if (this.certifications.isUnverified(applicant)) {
+      const since = this.unverifiedSince.get(participant) ?? performance.now();
+      this.unverifiedSince.set(participant, since);
+      if (performance.now() - since < verificationTimeoutMs) return false;
     }
     if (!this.waiting.has(participant)) this.waiting.set(participant, setTimeout(() => this.decline(participant), answerTimeoutMs));
     this.hooks.sendConsent.askToAdd(reasonFor(applicant), () => [...this.waiting.keys()].forEach((id) => this.decline(id)));
     return false;
   }
 
-  /** Reports whether the node should offer a refused participant again, because the user has yet to answer. */
+  /** Reports whether the node should offer a refused participant again, because the user or the identity service has yet to answer. */
   isDeferred(participant: string): boolean {
-    return this.waiting.has(participant);
+    return this.waiting.has(participant) || this.unverifiedSince.has(participant);
   }
 
   /** Call when a participant has left. */
   stopWaiting(participant: string): void {
+    this.unverifiedSince.delete(participant);
     clearTimeout(this.waiting.get(participant));
     if (this.waiting.delete(participant) && this.waiting.size === 0) this.hooks.sendConsent.endAsking();
   }
