@@ -424,7 +424,8 @@ roots_file = "${join(kms.data, 'kms-certificate.pem')}"
   cluster.passed = true
 })
 
-test('the parts of an encrypted recording on two nodes, whose connectors have different keys, become one video (N10)', { timeout: 900_000, skip: unless('cluster') }, async (t) => {
+/** Starts a cluster with approved recorders, and an encrypted meeting that Ann records. */
+async function startRecordedMeeting(t) {
   const cluster = await startCluster(t, 'recording.enabled = true', { services: true })
   const nodes = Object.values(cluster.nodes)
   const first = { binary: process.env.SOTTO_BIN ?? join(root, 'bin/sotto'), data: nodes[0].data, url: cluster.url }
@@ -436,6 +437,48 @@ test('the parts of an encrypted recording on two nodes, whose connectors have di
   const ben = await cr.person('Ben', link(cluster, room, 'Ben'), { tone: 784, hue: 90, ...small })
   await sameSecurityCode([ann, ben])
   await setRecording(ann, true)
+  return { cluster, room, ann, ben }
+}
+
+test('an encrypted recording survives a cut from the clients with a late host, and a power loss (N10)', { timeout: 900_000, skip: unless('cluster') }, async (t) => {
+  const { cluster, room, ann, ben } = await startRecordedMeeting(t)
+  const countReattachments = () => Object.values(cluster.nodes).flatMap(({ log }) => readFileSync(log, 'utf8').match(/recording connector reattached/g) ?? []).length
+  const debug = await ann.page.context().newCDPSession(ann.page)
+  await debug.send('Debugger.enable')
+  for (const fault of ['cut-from-clients', 'power-off']) {
+    await pause(5000)
+    const [node, before] = [await findOwner(cluster, room), countReattachments()]
+    await cluster.call('protected', { node })
+    if (fault === 'cut-from-clients') await Promise.all([new Promise((resolve) => debug.once('Debugger.paused', resolve)), debug.send('Debugger.pause')])
+    await cluster.call(fault, { node })
+    await until('the meeting has moved', async () => await cluster.call('owner', { room }) !== node)
+    if (fault === 'cut-from-clients') {
+      await pause(17_000)
+      await debug.send('Debugger.resume')
+    }
+    await until(`the recording continues after ${fault}`, () => countReattachments() > before, 90_000)
+    await cluster.call('heal', { node })
+    if (fault === 'power-off') await cluster.call('start', { node })
+  }
+  for (const [p, other] of [[ann, ben], [ben, ann]]) await p.seesAndHears([other])
+  await pause(6000)
+  await setRecording(ann, false)
+  for (const p of [ann, ben]) {
+    await until(`the recorder has none of ${p.name}’s keys`, async () => (await p.encryption()).keyHolders.length === 2)
+    assert.deepEqual((await p.encryption()).alarms, [])
+  }
+  await ben.close()
+
+  const row = await openNewestRecording(ann)
+  const seconds = describeVideo(await downloadVideo(ann, row, join(scratch, 'faults.mp4')), [ann, ben])
+  t.diagnostic(JSON.stringify(seconds))
+  assert.doesNotMatch(await row.textContent(), /unreachable/)
+  for (const letters of Object.values(seconds)) for (const part of [letters.slice(0, 5), letters.slice(-5)]) assert.match(part, /\+\+/, letters)
+  cluster.passed = true
+})
+
+test('the parts of an encrypted recording on two nodes, whose connectors have different keys, become one video (N10)', { timeout: 900_000, skip: unless('cluster') }, async (t) => {
+  const { cluster, room, ann, ben } = await startRecordedMeeting(t)
   const findRecorder = async () => (await ben.encryption()).members.find((m) => m.connector?.kind === 'recorder')
   const before = await until('Ben knows the recorder', findRecorder)
   await pause(7000)
