@@ -36,7 +36,7 @@ func TestUnreadHeartbeatsCount(t *testing.T) {
 				<-heartbeats
 			}
 			must.Get(c.call(t.Context(), request))(t)
-			if want == io.EOF {
+			if errors.Is(want, io.EOF) {
 				must.Succeed(t, peer.CloseWrite())
 			}
 			if <-c.done; !errors.Is(c.err, want) {
