@@ -4221,7 +4221,7 @@ async function mo({ subject: e, encryptionKey: t }, n, r, a) {
 	}
 }
 // src/e2ee/certifications.ts
-var ho = 5e3, go = 6e4, _o = 15e3, vo = 3e4, yo = ({ connector: e }) => e !== void 0 && e.kind !== "viewers", bo = ({ participant: e, connector: t }) => JSON.stringify([e, t?.key]), xo = class {
+var ho = 5e3, go = 6e4, _o = 6e4, vo = 15e3, yo = 3e4, bo = ({ connector: e }) => e !== void 0 && e.kind !== "viewers", xo = ({ participant: e, connector: t }) => JSON.stringify([e, t?.key]), So = class {
 	provider;
 	room;
 	changed;
@@ -4233,26 +4233,30 @@ var ho = 5e3, go = 6e4, _o = 15e3, vo = 3e4, yo = ({ connector: e }) => e !== vo
 		this.provider = e, this.room = t, this.changed = n;
 	}
 	prefetch() {
-		this.fetchTrust(performance.now() - vo, !1);
+		this.fetchTrust(performance.now() - yo, !1);
 	}
 	async verify(e, t) {
 		await Promise.all(e.map((e) => this.startCheck(e, t)));
 	}
 	describe(e) {
-		return !e.connector || !yo(e) ? e : {
+		return !e.connector || !bo(e) ? e : {
 			...e,
 			connector: {
 				...e.connector,
-				certification: this.checks.get(bo(e))?.result ?? { state: "checking" }
+				certification: this.checks.get(xo(e))?.result ?? { state: "checking" }
 			}
 		};
 	}
 	findProof(e) {
-		let t = this.checks.get(bo(e));
+		let t = this.checks.get(xo(e));
 		return t?.result.state === "certified" ? t.proof : null;
 	}
+	isUnverified(e) {
+		let t = this.checks.get(xo(e));
+		return t?.result.state === "uncertified" && t.proof !== null;
+	}
 	retain(e) {
-		let t = new Set(e.filter(yo).map(bo));
+		let t = new Set(e.filter(bo).map(xo));
 		for (let e of this.checks.keys()) t.has(e) || this.checks.delete(e);
 	}
 	close() {
@@ -4260,8 +4264,8 @@ var ho = 5e3, go = 6e4, _o = 15e3, vo = 3e4, yo = ({ connector: e }) => e !== vo
 	}
 	startCheck(e, t) {
 		let n = Me(e);
-		if (!n.connector || !yo(n)) return null;
-		let r = this.checks.get(bo(n));
+		if (!n.connector || !bo(n)) return null;
+		let r = this.checks.get(xo(n));
 		if (r && (r.result.state === "invalid" || b(r.credential, e.credential))) return r.done;
 		let i = {
 			credential: e.credential,
@@ -4271,7 +4275,7 @@ var ho = 5e3, go = 6e4, _o = 15e3, vo = 3e4, yo = ({ connector: e }) => e !== vo
 			result: { state: "uncertified" },
 			done: Promise.resolve()
 		};
-		this.checks.set(bo(n), i);
+		this.checks.set(xo(n), i);
 		let { kind: a } = n.connector, { certificate: o } = Ee(e.credential);
 		return typeof o != "string" || o === "" || !so.includes(a) ? null : (i.result = r?.result ?? { state: "checking" }, i.done = uo(o, {
 			kind: a,
@@ -4281,12 +4285,12 @@ var ho = 5e3, go = 6e4, _o = 15e3, vo = 3e4, yo = ({ connector: e }) => e !== vo
 		}).then((e) => (i.proof = e, this.settle(i))), i.done);
 	}
 	async settle(e) {
-		let { proof: t, seenAt: n, wasPresent: r } = e;
+		let { proof: t, seenAt: n, wasPresent: r, result: i } = e;
 		if (!t) {
 			e.result = { state: "invalid" };
 			return;
 		}
-		let i = async (e) => {
+		let a = async (e) => {
 			let i = await this.fetchTrust(e, t.certificate.chain.length === 0);
 			if (!i) return null;
 			let a = await po(t, i, i.clockAtZero + n, r), { basis: o, fingerprint: s } = i.service;
@@ -4297,66 +4301,85 @@ var ho = 5e3, go = 6e4, _o = 15e3, vo = 3e4, yo = ({ connector: e }) => e !== vo
 				basis: o,
 				fingerprint: s
 			} : { state: a };
-		}, a = await i(n - go);
-		a?.state !== "certified" && (a = await i(a ? n : n - _o) ?? a), e.result = a ?? { state: "uncertified" }, e.result.state === "uncertified" && !this.closed && (this.retryTimer ??= setTimeout(() => void this.retry(), vo));
+		}, o = await a(n - _o);
+		o?.state !== "certified" && (o = await a(o ? n : n - vo) ?? o), (o || e.result === i) && (e.result = o ?? { state: "uncertified" }, e.result.state === "uncertified" && !this.closed && (this.retryTimer ??= setTimeout(() => void this.retry(), yo)));
 	}
 	async retry() {
-		this.retryTimer = void 0, this.request = null, await Promise.all([...this.checks.values()].filter(({ proof: e, result: t }) => e && t.state === "uncertified").map((e) => this.settle(e))), this.changed();
+		this.retryTimer = void 0, this.request = null, await this.settleUnverified();
+	}
+	async settleUnverified() {
+		await Promise.all([...this.checks.values()].filter(({ proof: e, result: t }) => e && t.state === "uncertified").map((e) => this.settle(e))), this.changed();
 	}
 	fetchTrust(e, t) {
 		if (this.request && this.request.at >= e && (this.request.withChain || !t)) return this.request.trust;
-		let n = new Promise((e) => {
-			let n = setTimeout(() => e(null), ho);
-			Promise.resolve(this.provider.fetchKmsTrust?.(t)).then((t) => e(t ? {
-				...t,
-				clockAtZero: Date.now() + t.clockOffsetMs - performance.now()
-			} : null)).catch((t) => {
+		let n = performance.now(), r = new Promise((e) => {
+			let r = !1, i = setTimeout(() => {
+				r = !0, e(null);
+			}, ho);
+			Promise.resolve(this.provider.fetchKmsTrust?.(t)).then((i) => {
+				let a = i ? {
+					...i,
+					clockAtZero: Date.now() + i.clockOffsetMs - performance.now()
+				} : null;
+				e(a), !a || !r || this.closed || performance.now() - n > go || (this.request = {
+					at: n,
+					withChain: t,
+					trust: Promise.resolve(a)
+				}, this.settleUnverified());
+			}).catch((t) => {
 				w("KMS roots unavailable", a(t).code), e(null);
-			}).finally(() => clearTimeout(n));
+			}).finally(() => clearTimeout(i));
 		});
 		return this.request = {
-			at: performance.now(),
+			at: n,
 			withChain: t,
-			trust: n
-		}, n;
+			trust: r
+		}, r;
 	}
-}, So = 6e4, Co = (e) => e.connector?.certification?.state, wo = (e) => ({
+}, Co = 6e4, wo = 2e4, To = (e) => e.connector?.certification?.state, Eo = (e) => ({
 	topic: "uncertified",
 	id: le(e) ?? "",
 	name: e.name
-}), To = class {
+}), Do = class {
 	certifications;
 	self;
 	hooks;
 	waiting = /* @__PURE__ */ new Map();
+	unverifiedSince = /* @__PURE__ */ new Map();
 	declined = /* @__PURE__ */ new Set();
 	forged = /* @__PURE__ */ new Set();
 	requiredKinds = null;
 	constructor(e, t, n) {
-		this.self = t, this.hooks = n, this.certifications = new xo(n.identity, e, n.changed);
+		this.self = t, this.hooks = n, this.certifications = new So(n.identity, e, n.changed);
 	}
 	async mayAdd(e, t) {
 		await this.certifications.verify([t], !1);
-		let { participant: n, name: r } = e, i = Co(this.certifications.describe(e));
-		return i === "invalid" && this.hooks.alarm({
+		let { participant: n, name: r } = e, i = To(this.certifications.describe(e));
+		if (i === "invalid" && this.hooks.alarm({
 			kind: "certificate",
 			name: r
-		}), i === "invalid" || this.declined.has(n) ? !1 : i !== "uncertified" || this.hooks.sendConsent.hasAgreed(wo(e)) ? (this.stopWaiting(n), !0) : (this.waiting.has(n) || this.waiting.set(n, setTimeout(() => this.decline(n), So)), this.hooks.sendConsent.askToAdd(wo(e), () => [...this.waiting.keys()].forEach((e) => this.decline(e))), !1);
+		}), i === "invalid" || this.declined.has(n)) return this.stopWaiting(n), !1;
+		if (i !== "uncertified" || this.hooks.sendConsent.hasAgreed(Eo(e))) return this.stopWaiting(n), !0;
+		if (this.certifications.isUnverified(e)) {
+			let e = this.unverifiedSince.get(n) ?? performance.now();
+			if (this.unverifiedSince.set(n, e), performance.now() - e < wo) return !1;
+		}
+		return this.waiting.has(n) || this.waiting.set(n, setTimeout(() => this.decline(n), Co)), this.hooks.sendConsent.askToAdd(Eo(e), () => [...this.waiting.keys()].forEach((e) => this.decline(e))), !1;
 	}
 	isDeferred(e) {
-		return this.waiting.has(e);
+		return this.waiting.has(e) || this.unverifiedSince.has(e);
 	}
 	stopWaiting(e) {
-		clearTimeout(this.waiting.get(e)), this.waiting.delete(e) && this.waiting.size === 0 && this.hooks.sendConsent.endAsking();
+		this.unverifiedSince.delete(e), clearTimeout(this.waiting.get(e)), this.waiting.delete(e) && this.waiting.size === 0 && this.hooks.sendConsent.endAsking();
 	}
 	review(e) {
-		let t = e.filter((e) => Co(e) === "invalid"), n = this.forged;
+		let t = e.filter((e) => To(e) === "invalid"), n = this.forged;
 		this.forged = new Set(t.map((e) => e.participant));
 		for (let { participant: e, name: r } of t) n.has(e) || this.hooks.alarm({
 			kind: "certificate",
 			name: r
 		});
-		let r = new Map(e.filter((e) => Co(e) === "uncertified").map(wo).map((e) => [e.id, e])), i = [...r.keys()].join();
+		let r = new Map(e.filter((e) => To(e) === "uncertified").map(Eo).map((e) => [e.id, e])), i = [...r.keys()].join();
 		return i !== this.requiredKinds && (this.requiredKinds = i, this.hooks.sendConsent.require("uncertified", [...r.values()])), t.length > 0;
 	}
 	seal(e, t, n) {
@@ -4373,7 +4396,7 @@ var ho = 5e3, go = 6e4, _o = 15e3, vo = 3e4, yo = ({ connector: e }) => e !== vo
 	decline(e) {
 		this.stopWaiting(e), this.declined.add(e), this.hooks.remove(e);
 	}
-}, Eo = 3e4, Do = class {
+}, Oo = 3e4, ko = 12e4, Ao = class {
 	self;
 	kind;
 	requestedUntil = -Infinity;
@@ -4384,19 +4407,19 @@ var ho = 5e3, go = 6e4, _o = 15e3, vo = 3e4, yo = ({ connector: e }) => e !== vo
 	get isClaimed() {
 		return this.admitted !== null;
 	}
-	grant(e, t = Eo) {
+	grant(e, t = Oo) {
 		this.requestedUntil = e + t;
 	}
 	cancel() {
 		this.requestedUntil = -Infinity;
 	}
 	noteLeft(e, t = !1) {
-		this.admitted?.participant === e && (this.admitted = null, t && this.grant(performance.now()));
+		this.admitted?.participant === e && (this.admitted = null, t && this.grant(performance.now(), ko));
 	}
 	admit(e, t) {
 		return e.connector?.admittedBy !== this.self || e.connector.kind !== this.kind ? !1 : this.admitted?.participant === e.participant ? this.admitted.connector?.key === e.connector.key : t > this.requestedUntil ? !1 : (this.cancel(), this.admitted = e, !0);
 	}
-}, Oo = 3, ko = 10, Ao = 3, jo = 30, Mo = class {
+}, jo = 3, Mo = 10, No = 3, Po = 30, Fo = class {
 	history = [];
 	observe(e, t) {
 		let n = e.flatMap((e) => t(e.mid).map((t) => ({
@@ -4406,10 +4429,10 @@ var ho = 5e3, go = 6e4, _o = 15e3, vo = 3e4, yo = ({ connector: e }) => e !== vo
 		return this.history = [...this.history, n].slice(-30), n.flatMap((e) => {
 			let { participant: t, source: n } = e.owner, r = this.history.map((r) => r.find((r) => r.report.mid === e.report.mid && r.owner.participant === t && r.owner.source === n)), i = (e) => r.slice(-10).reduce((t, n) => t + (n?.report[e] ?? 0), 0), a = (e, t) => r.length >= e && r.slice(-e).every((e) => e !== void 0 && t(e));
 			return [
-				["tampered", e.report.forged > 0 && i("forged") >= Oo],
-				["replayed", e.report.replayed > 0 && i("replayed") >= ko],
-				["swapped", a(Ao, (t) => No(t) && t.report.origin?.participant === e.report.origin?.participant)],
-				["undecryptable", a(jo, ({ report: e, owner: t }) => t.connected && e.undecryptable > 0 && e.decrypted + e.plaintext === 0)]
+				["tampered", e.report.forged > 0 && i("forged") >= jo],
+				["replayed", e.report.replayed > 0 && i("replayed") >= Mo],
+				["swapped", a(No, (t) => Io(t) && t.report.origin?.participant === e.report.origin?.participant)],
+				["undecryptable", a(Po, ({ report: e, owner: t }) => t.connected && e.undecryptable > 0 && e.decrypted + e.plaintext === 0)]
 			].filter(([, e]) => e).map(([e]) => ({
 				kind: e,
 				participant: t
@@ -4417,23 +4440,23 @@ var ho = 5e3, go = 6e4, _o = 15e3, vo = 3e4, yo = ({ connector: e }) => e !== vo
 		});
 	}
 };
-function No({ report: { origin: e }, owner: t }) {
+function Io({ report: { origin: e }, owner: t }) {
 	return e !== null && (e.participant !== t.participant || e.source !== t.source);
 }
 // src/account/device.ts
-var { subtle: Po } = crypto;
-async function Fo() {
+var { subtle: Lo } = crypto;
+async function Ro() {
 	try {
-		return await Io(await Po.generateKey("Ed25519", !1, ["sign", "verify"]));
+		return await zo(await Lo.generateKey("Ed25519", !1, ["sign", "verify"]));
 	} catch {
-		return Io(await Po.generateKey({
+		return zo(await Lo.generateKey({
 			name: "ECDSA",
 			namedCurve: "P-256"
 		}, !1, ["sign", "verify"]));
 	}
 }
-async function Io({ privateKey: e, publicKey: t }) {
-	let { x: n = "", y: r = "" } = await Po.exportKey("jwk", t);
+async function zo({ privateKey: e, publicKey: t }) {
+	let { x: n = "", y: r = "" } = await Lo.exportKey("jwk", t);
 	return {
 		key: e,
 		jwk: r ? {
@@ -4448,18 +4471,18 @@ async function Io({ privateKey: e, publicKey: t }) {
 		}
 	};
 }
-async function Lo({ key: e }, t) {
-	return new Uint8Array(await Po.sign(e.algorithm.name === "ECDSA" ? {
+async function Bo({ key: e }, t) {
+	return new Uint8Array(await Lo.sign(e.algorithm.name === "ECDSA" ? {
 		name: "ECDSA",
 		hash: "SHA-256"
 	} : "Ed25519", e, t));
 }
-function Ro(e, t) {
-	return Lo(e, v(_("sotto kms 1 client"), y(0, 1), t));
+function Vo(e, t) {
+	return Bo(e, v(_("sotto kms 1 client"), y(0, 1), t));
 }
-async function zo(e, { method: t, url: n, token: r, nonce: i }, a = Date.now()) {
+async function Ho(e, { method: t, url: n, token: r, nonce: i }, a = Date.now()) {
 	let o = {
-		jti: Bo(),
+		jti: Uo(),
 		htm: t,
 		htu: n.replace(/[?#].*$/, ""),
 		iat: Math.floor(a / 1e3)
@@ -4470,56 +4493,56 @@ async function zo(e, { method: t, url: n, token: r, nonce: i }, a = Date.now()) 
 		alg: e.jwk.kty === "EC" ? "ES256" : "EdDSA",
 		jwk: e.jwk
 	}, o].map((e) => x(_(JSON.stringify(e)))).join(".");
-	return `${s}.${x(await Lo(e, _(s)))}`;
+	return `${s}.${x(await Bo(e, _(s)))}`;
 }
-function Bo() {
+function Uo() {
 	return x(crypto.getRandomValues(/* @__PURE__ */ new Uint8Array(18)));
 }
-async function Vo(e) {
+async function Wo(e) {
 	let t = /-----BEGIN PRIVATE KEY-----([\s\w+/=]+)-----END/.exec(e)?.[1];
 	if (!t) throw TypeError("the key must be in PKCS #8 and PEM");
-	let n = Uint8Array.from(atob(t), (e) => e.charCodeAt(0)), r = await Po.importKey("pkcs8", n, "Ed25519", !0, ["sign"]).catch(() => Po.importKey("pkcs8", n, {
+	let n = Uint8Array.from(atob(t), (e) => e.charCodeAt(0)), r = await Lo.importKey("pkcs8", n, "Ed25519", !0, ["sign"]).catch(() => Lo.importKey("pkcs8", n, {
 		name: "ECDSA",
 		namedCurve: "P-256"
 	}, !0, ["sign"]));
-	return Io({
-		privateKey: await Po.importKey("pkcs8", n, r.algorithm, !1, ["sign"]),
+	return zo({
+		privateKey: await Lo.importKey("pkcs8", n, r.algorithm, !1, ["sign"]),
 		publicKey: r
 	});
 }
 // src/account/attestation.ts
-var { subtle: Ho } = crypto, Uo = ({ room: e, participant: t, signatureKey: n }) => v(_("sotto e2ee 1 leaf"), y(0, 1), me(_(e)), me(_(t)), me(n));
-async function Wo(e, t, n) {
+var { subtle: Go } = crypto, Ko = ({ room: e, participant: t, signatureKey: n }) => v(_("sotto e2ee 1 leaf"), y(0, 1), me(_(e)), me(_(t)), me(n));
+async function qo(e, t, n) {
 	return {
 		attestation: t,
 		key: e.jwk,
-		signature: x(await Lo(e, Uo(n)))
+		signature: x(await Bo(e, Ko(n)))
 	};
 }
-async function Go(e, t, n) {
+async function Jo(e, t, n) {
 	try {
-		let { attestation: r, key: i, signature: a } = e, o = await Ko(r, n), s = qo(i);
+		let { attestation: r, key: i, signature: a } = e, o = await Yo(r, n), s = Xo(i);
 		if (!o || o.jkt !== x(await ge(_(JSON.stringify(s))))) return null;
 		let c = s.kty === "EC" ? {
 			name: "ECDSA",
 			namedCurve: "P-256",
 			hash: "SHA-256"
-		} : { name: "Ed25519" }, l = await Ho.importKey("jwk", s, c, !1, ["verify"]);
-		return await Ho.verify(c, l, S(a), Uo(t)) ? o : null;
+		} : { name: "Ed25519" }, l = await Go.importKey("jwk", s, c, !1, ["verify"]);
+		return await Go.verify(c, l, S(a), Ko(t)) ? o : null;
 	} catch {
 		return null;
 	}
 }
-async function Ko(e, t) {
+async function Yo(e, t) {
 	let [n, r = "", i = "", ...a] = e.split(".");
 	if (n !== "sa1" || a.length > 0) return null;
 	for (let e of t) {
-		let t = await Ho.importKey("raw", e, "Ed25519", !1, ["verify"]);
-		if (await Ho.verify("Ed25519", t, S(i), _(`${n}.${r}`))) return JSON.parse(new TextDecoder().decode(S(r)));
+		let t = await Go.importKey("raw", e, "Ed25519", !1, ["verify"]);
+		if (await Go.verify("Ed25519", t, S(i), _(`${n}.${r}`))) return JSON.parse(new TextDecoder().decode(S(r)));
 	}
 	return null;
 }
-function qo(e) {
+function Xo(e) {
 	return e.kty === "EC" ? {
 		crv: "P-256",
 		kty: "EC",
@@ -4532,7 +4555,7 @@ function qo(e) {
 	};
 }
 // src/e2ee/identities.ts
-var Jo = 6e4, Yo = 2e3, Xo = 6e4, Zo = 864e5, Qo = class {
+var Zo = 6e4, Qo = 2e3, $o = 6e4, es = 864e5, ts = class {
 	service = null;
 	provider;
 	room;
@@ -4543,7 +4566,7 @@ var Jo = 6e4, Yo = 2e3, Xo = 6e4, Zo = 864e5, Qo = class {
 	pending = /* @__PURE__ */ new Set();
 	issuer = null;
 	running = !1;
-	retryMs = Yo;
+	retryMs = Qo;
 	retryTimer;
 	constructor(e, t, n) {
 		this.provider = e, this.room = t, this.changed = n;
@@ -4589,7 +4612,7 @@ var Jo = 6e4, Yo = 2e3, Xo = 6e4, Zo = 864e5, Qo = class {
 		clearTimeout(this.retryTimer), this.pending.clear();
 	}
 	noteJoins(e, t) {
-		let n = Date.now() - (this.sources.has(e) ? 0 : Zo);
+		let n = Date.now() - (this.sources.has(e) ? 0 : es);
 		this.sources.add(e);
 		for (let e of t) this.joinTimes.has(e) || this.joinTimes.set(e, n);
 	}
@@ -4598,7 +4621,7 @@ var Jo = 6e4, Yo = 2e3, Xo = 6e4, Zo = 864e5, Qo = class {
 			this.running = !0;
 			try {
 				for (let e of this.pending) e.result = await this.verify(e), this.pending.delete(e);
-				this.retryMs = Yo;
+				this.retryMs = Qo;
 			} catch (e) {
 				let { code: t } = a(e);
 				w("identity service unavailable", t), this.service = t === "identity_changed" || t === "untrusted" ? "mismatch" : "unreachable", this.markPendingUnverified(), this.pending.size > 0 && this.scheduleRetry();
@@ -4609,14 +4632,14 @@ var Jo = 6e4, Yo = 2e3, Xo = 6e4, Zo = 864e5, Qo = class {
 	scheduleRetry() {
 		this.retryTimer = setTimeout(() => {
 			this.retryTimer = void 0, this.run();
-		}, this.retryMs), this.retryMs = Math.min(2 * this.retryMs, Xo);
+		}, this.retryMs), this.retryMs = Math.min(2 * this.retryMs, $o);
 	}
 	markPendingUnverified() {
 		for (let e of this.pending) e.result = { state: "unverified" };
 	}
 	async verify({ leaf: e, proof: t, seenAt: n }) {
-		let r = await this.issuerSince(n - Jo), i = await Go(t, e, r.keys);
-		i ||= (r = await this.issuerSince(n), await Go(t, e, r.keys));
+		let r = await this.issuerSince(n - Zo), i = await Jo(t, e, r.keys);
+		i ||= (r = await this.issuerSince(n), await Jo(t, e, r.keys));
 		let a = (this.joinTimes.get(e.participant) ?? n) + r.clockOffsetMs;
 		return !i || !(a < i.exp * 1e3) ? { state: "unverified" } : {
 			state: "verified",
@@ -4635,7 +4658,7 @@ var Jo = 6e4, Yo = 2e3, Xo = 6e4, Zo = 864e5, Qo = class {
 		}
 		return this.issuer;
 	}
-}, $o = class {
+}, ns = class {
 	epochs = [];
 	beforeOff = /* @__PURE__ */ new Set();
 	enter(e, t) {
@@ -4644,8 +4667,8 @@ var Jo = 6e4, Yo = 2e3, Xo = 6e4, Zo = 864e5, Qo = class {
 			number: e,
 			members: r
 		}), {
-			added: es(r, n),
-			removed: es(n, r)
+			added: rs(r, n),
+			removed: rs(n, r)
 		};
 	}
 	invite(e) {
@@ -4665,8 +4688,8 @@ var Jo = 6e4, Yo = 2e3, Xo = 6e4, Zo = 864e5, Qo = class {
 		let t = this.list();
 		return e && t.every(({ participant: e }) => this.beforeOff.has(e)) ? [] : (this.beforeOff = new Set(e ? [] : t.map(({ participant: e }) => e)), t);
 	}
-}, es = (e, t) => [...e.values()].filter((e) => !t.has(e.participant));
-function ts(e, t, n = !1) {
+}, rs = (e, t) => [...e.values()].filter((e) => !t.has(e.participant));
+function is(e, t, n = !1) {
 	let r = t.connector && !oe(t) && {
 		connector: !0,
 		connectorKind: t.connector.kind
@@ -4680,23 +4703,23 @@ function ts(e, t, n = !1) {
 	};
 }
 // src/e2ee/viewersecret.ts
-var ns = 32, rs = 16, is = 12, as = 16384, os = (e) => /^vl_[\w-]{43}$/.test(e), ss = (e) => crypto.subtle.importKey("raw", e, "AES-GCM", !1, ["encrypt", "decrypt"]).finally(() => e.fill(0));
-async function cs(e, t, n) {
-	let r = crypto.getRandomValues(new Uint8Array(is));
+var as = 32, os = 16, ss = 12, cs = 16384, ls = (e) => /^vl_[\w-]{43}$/.test(e), us = (e) => crypto.subtle.importKey("raw", e, "AES-GCM", !1, ["encrypt", "decrypt"]).finally(() => e.fill(0));
+async function ds(e, t, n) {
+	let r = crypto.getRandomValues(new Uint8Array(ss));
 	return v(r, new Uint8Array(await crypto.subtle.encrypt({
 		name: "AES-GCM",
 		iv: r,
 		additionalData: t
 	}, e, n)));
 }
-async function ls(e, t, n) {
+async function fs(e, t, n) {
 	return new Uint8Array(await crypto.subtle.decrypt({
 		name: "AES-GCM",
-		iv: n.slice(0, is),
+		iv: n.slice(0, ss),
 		additionalData: t
-	}, e, n.slice(is)));
+	}, e, n.slice(ss)));
 }
-var us = class e {
+var ps = class e {
 	text;
 	token;
 	id;
@@ -4706,27 +4729,27 @@ var us = class e {
 		this.room = e, this.text = t, this.token = n, this.id = r, this.wrappingKey = i;
 	}
 	static generate(t) {
-		return e.parse(t, x(crypto.getRandomValues(new Uint8Array(ns))));
+		return e.parse(t, x(crypto.getRandomValues(new Uint8Array(as))));
 	}
 	static async parse(t, n) {
 		let r = S(n);
-		if (r.length !== ns || x(r) !== n) throw Error("e2ee: the secret of the viewer link is incomplete");
+		if (r.length !== as || x(r) !== n) throw Error("e2ee: the secret of the viewer link is incomplete");
 		let i = await crypto.subtle.importKey("raw", r, "HKDF", !1, ["deriveBits"]), a = async (e, n) => new Uint8Array(await crypto.subtle.deriveBits({
 			name: "HKDF",
 			hash: "SHA-256",
 			salt: _(t),
 			info: _(e)
 		}, i, 8 * n)), o = `vl1.${x(await a("sotto viewer link 1 token", 32))}`, s = `vl_${x(new Uint8Array(await crypto.subtle.digest("SHA-256", _(o))))}`;
-		return new e(t, n, o, s, await ss(await a("sotto viewer link 1 key", rs)));
+		return new e(t, n, o, s, await us(await a("sotto viewer link 1 key", os)));
 	}
 	static async open(t, n, r) {
-		return e.parse(t, x(await ls(await ss(n), /* @__PURE__ */ new Uint8Array(), S(r))));
+		return e.parse(t, x(await fs(await us(n), /* @__PURE__ */ new Uint8Array(), S(r))));
 	}
 	async seal(e) {
-		return x(await cs(await ss(e), /* @__PURE__ */ new Uint8Array(), S(this.text)));
+		return x(await ds(await us(e), /* @__PURE__ */ new Uint8Array(), S(this.text)));
 	}
 	async wrap({ epoch: e, baseKey: t, senders: n }) {
-		let r = as, i = v(t, ...[...n].sort(([e], [t]) => e - t).flatMap(([e, t]) => {
+		let r = cs, i = v(t, ...[...n].sort(([e], [t]) => e - t).flatMap(([e, t]) => {
 			r -= _(t).length;
 			let n = _(r < 0 ? "" : t);
 			return [
@@ -4736,11 +4759,11 @@ var us = class e {
 			];
 		}));
 		t.fill(0);
-		let a = await cs(this.wrappingKey, this.bindEpoch(e), i);
+		let a = await ds(this.wrappingKey, this.bindEpoch(e), i);
 		return i.fill(0), x(v(y(e, 4), a));
 	}
 	async unwrap(e) {
-		let t = ds(e), n = await ls(this.wrappingKey, this.bindEpoch(t), S(e).slice(4)), r = new _e(n), i = r.take(rs), a = /* @__PURE__ */ new Map();
+		let t = ms(e), n = await fs(this.wrappingKey, this.bindEpoch(t), S(e).slice(4)), r = new _e(n), i = r.take(os), a = /* @__PURE__ */ new Map();
 		for (; r.left > 0;) a.set(r.integer(2), Oe(new TextDecoder().decode(r.bytes16())));
 		return n.fill(0), {
 			epoch: t,
@@ -4751,14 +4774,14 @@ var us = class e {
 	bindEpoch(e) {
 		return v(y(e, 4), _(this.id), _(this.room));
 	}
-}, ds = (e) => new _e(S(e)).integer(4), fs = ({ participant: e, connector: t }) => t?.kind === "viewers" || os(e), ps = (e) => je(e, "viewers") || ["recorder", "viewers"].includes(Me(e).connector?.kind ?? "");
-async function ms(e, t, n, r, i) {
+}, ms = (e) => new _e(S(e)).integer(4), hs = ({ participant: e, connector: t }) => t?.kind === "viewers" || ls(e), gs = (e) => je(e, "viewers") || ["recorder", "viewers"].includes(Me(e).connector?.kind ?? "");
+async function _s(e, t, n, r, i) {
 	if (!i || n.link !== i) return { active: !1 };
 	let a = t.leaves.map((e) => ({
 		...e,
 		member: Me(e)
 	})), o = a.filter(({ index: e, member: r }) => e === t.ownLeaf || n.keep.includes(r.participant));
-	if (!o.every(ps)) return { active: !1 };
+	if (!o.every(gs)) return { active: !1 };
 	let s = a.find(({ member: e }) => e.participant === i && o.some((t) => t.member.participant === e.connector?.admittedBy));
 	if (s) return {
 		active: !0,
@@ -4778,18 +4801,18 @@ async function ms(e, t, n, r, i) {
 		}
 	};
 }
-function hs(e) {
-	let t = e.filter(fs);
-	return t.length <= 1 && t.every(({ participant: t, connector: n }) => os(t) && n?.kind === "viewers" && e.some((e) => e.participant === n.admittedBy && !e.connector));
+function vs(e) {
+	let t = e.filter(hs);
+	return t.length <= 1 && t.every(({ participant: t, connector: n }) => ls(t) && n?.kind === "viewers" && e.some((e) => e.participant === n.admittedBy && !e.connector));
 }
 // src/e2ee/membership.ts
-var gs = 4096, N = class extends Error {
+var ys = 4096, N = class extends Error {
 	kind;
 	member;
 	constructor(e, t, n = "") {
 		super(t), this.member = n, this.kind = e;
 	}
-}, _s = class {
+}, bs = class {
 	mls;
 	room;
 	self;
@@ -4818,9 +4841,9 @@ var gs = 4096, N = class extends Error {
 			epochOffset: e.epoch - 1
 		})) : this.entered?.mls;
 		if (!n || !e.create && e.epoch !== this.lastEpoch + 1) throw new N("handshake", "the task does not fit the group");
-		let r = ys(n), i = await ms(this.mls, n, e, this.self.participant, t);
+		let r = Ss(n), i = await _s(this.mls, n, e, this.self.participant, t);
 		i.added && this.sponsored.set(t, i.added.member.connector?.key ?? "");
-		let a = (t, r) => fs(r) ? t === i.keptLeaf : t === n.ownLeaf || e.keep.includes(r.participant), o = [...r].filter(([e, t]) => !a(e, t)).map(([e]) => e), s = new Set([...r].filter(([e]) => !o.includes(e)).map(([, e]) => e.participant)), c = (e) => n.commit(o, [...e.map((e) => S(e.keyPackage)), ...i.added ? [i.added.keyPackage] : []]), l = [];
+		let a = (t, r) => hs(r) ? t === i.keptLeaf : t === n.ownLeaf || e.keep.includes(r.participant), o = [...r].filter(([e, t]) => !a(e, t)).map(([e]) => e), s = new Set([...r].filter(([e]) => !o.includes(e)).map(([, e]) => e.participant)), c = (e) => n.commit(o, [...e.map((e) => S(e.keyPackage)), ...i.added ? [i.added.keyPackage] : []]), l = [];
 		for (let t of e.add) !s.has(t.participant) && await this.isAcceptable(t, i.active) && (l.push(t), s.add(t.participant));
 		let u = await c(l).catch(async () => {
 			let e = l;
@@ -4859,14 +4882,14 @@ var gs = 4096, N = class extends Error {
 	async isAcceptable({ participant: e, keyPackage: t }, n) {
 		try {
 			let r = await this.mls.inspect(S(t)), i = Me(r);
-			return fs(i) || n && !ps(r) || (this.isImpostor(r) && this.hooks.refusedImpostor(i), i.participant !== e || this.isImpostor(r) || !await this.hooks.mayAdd(i, r)) ? !1 : (i.connector && this.sponsored.set(e, i.connector.key), !0);
+			return hs(i) || n && !gs(r) || (this.isImpostor(r) && this.hooks.refusedImpostor(i), i.participant !== e || this.isImpostor(r) || !await this.hooks.mayAdd(i, r)) ? !1 : (i.connector && this.sponsored.set(e, i.connector.key), !0);
 		} catch {
 			return !1;
 		}
 	}
 	isImpostor({ credential: e, signatureKey: t }) {
 		let { participant: n } = Ae(e), r = this.signatureKeys.get(n);
-		return r !== void 0 && !os(n) && !b(r, t);
+		return r !== void 0 && !ls(n) && !b(r, t);
 	}
 	enter(e, t) {
 		try {
@@ -4884,15 +4907,15 @@ var gs = 4096, N = class extends Error {
 		let o = {
 			number: e,
 			mls: t,
-			members: ys(t)
+			members: Ss(t)
 		};
-		if (vs(this.entered, o, r), !hs([...o.members.values()])) throw new N("connector", "the leaf of a viewer link is invalid");
+		if (xs(this.entered, o, r), !vs([...o.members.values()])) throw new N("connector", "the leaf of a viewer link is invalid");
 		for (let { participant: e, connector: t } of o.members.values()) if (t?.admittedBy === this.self.participant && this.sponsored.get(e) !== t.key) throw new N("connector", "a connector names this client, which did not add it");
 		for (let e of t.leaves) this.signatureKeys.set(Ae(e.credential).participant, e.signatureKey);
 		return this.leave(), this.entered = o, this.lastEpoch = e, o;
 	}
 };
-function vs(e, { mls: t, members: n }, r) {
+function xs(e, { mls: t, members: n }, r) {
 	let i = t.committer === null ? void 0 : n.get(t.committer);
 	for (let [t, { participant: a, connector: o }] of n) {
 		if (!o) continue;
@@ -4901,21 +4924,21 @@ function vs(e, { mls: t, members: n }, r) {
 		if (i && (i.connector || s && i.participant !== o.admittedBy)) throw new N("connector", "a connector commits, or was added by another member than its host");
 	}
 }
-function ys({ leaves: e }) {
+function Ss({ leaves: e }) {
 	let t = new Map(e.map((e) => [e.index, Me(e)]));
 	if (new Set([...t.values()].map((e) => e.participant)).size < t.size) throw new N("hidden", "two leaves name one participant");
-	if (e.some((e) => e.index >= gs)) throw new N("handshake", "the group is too large");
+	if (e.some((e) => e.index >= ys)) throw new N("handshake", "the group is too large");
 	return t;
 }
 // src/wire.ts
-var bs = "sotto.v1", xs = {
+var Cs = "sotto.v1", ws = {
 	frameBytes: 65536,
 	chatBytes: 2048,
 	nameChars: 64,
 	publications: 8,
 	tracksPerRequest: 64,
 	viewPixels: 16384
-}, Ss = {
+}, Ts = {
 	normal: 1e3,
 	goingAway: 1001,
 	violation: 1008,
@@ -4925,7 +4948,7 @@ var bs = "sotto.v1", xs = {
 	removed: 4003,
 	expired: 4004,
 	moved: 4005
-}, Cs = 4096, ws = class {
+}, Es = 4096, Ds = class {
 	keys;
 	hooks;
 	nonces = /* @__PURE__ */ new Map();
@@ -4982,7 +5005,7 @@ var bs = "sotto.v1", xs = {
 	async seal(e, t, n) {
 		let r = await this.hooks.sendEpoch();
 		if (r === null) return { text: t };
-		if (_(t).length > xs.chatBytes) throw new i("too_large");
+		if (_(t).length > ws.chatBytes) throw new i("too_large");
 		if (De(t) !== t || t.trim() === "") throw new i("bad_request", "the text is empty or has control characters");
 		return {
 			text: "",
@@ -5003,12 +5026,12 @@ var bs = "sotto.v1", xs = {
 		}), null) : this.nonces.has(a.nonce) && this.nonces.get(a.nonce) !== n ? (this.hooks.alarm({
 			kind: "replayed",
 			name: r
-		}), null) : (this.nonces.set(a.nonce, n ?? ""), this.nonces.size > Cs && this.nonces.delete(this.nonces.keys().next().value ?? ""), {
+		}), null) : (this.nonces.set(a.nonce, n ?? ""), this.nonces.size > Es && this.nonces.delete(this.nonces.keys().next().value ?? ""), {
 			...a.fields,
-			text: De(o.slice(0, xs.chatBytes))
+			text: De(o.slice(0, ws.chatBytes))
 		});
 	}
-}, Ts = 15e3, Es = ({ connector: e }) => e?.kind !== "viewers", Ds = class {
+}, Os = 15e3, ks = ({ connector: e }) => e?.kind !== "viewers", As = class {
 	listed = /* @__PURE__ */ new Set();
 	accounts = /* @__PURE__ */ new Map();
 	services = /* @__PURE__ */ new Set();
@@ -5039,27 +5062,27 @@ var bs = "sotto.v1", xs = {
 	}
 	locate(e, t) {
 		let { participant: n, connector: r } = e;
-		if (!Es(e)) return "here";
+		if (!ks(e)) return "here";
 		if (!r && this.services.has(n)) return "unlisted";
 		if (this.listed.has(n)) return "here";
 		this.chargeGrace(t), this.accounts.has(n) || this.accounts.set(n, {
 			departed: !1,
-			graceUsedMs: t - this.breakoutsSeenAt <= Ts ? 0 : Infinity
+			graceUsedMs: t - this.breakoutsSeenAt <= Os ? 0 : Infinity
 		});
 		let { departed: i, graceUsedMs: a } = this.accounts.get(n);
-		return a > Ts ? "unlisted" : i ? "leaving" : "elsewhere";
+		return a > Os ? "unlisted" : i ? "leaving" : "elsewhere";
 	}
 	chargeGrace(e) {
 		let t = e - this.chargedAt;
 		if (this.breakoutsOpen && (this.breakoutsSeenAt = e), !(t <= 0)) {
 			this.chargedAt = e;
-			for (let [e, n] of this.accounts) this.listed.has(e) ? n.graceUsedMs = Math.max(0, Math.min(n.graceUsedMs, Ts) - t) : this.sendsPlaintext || !n.departed && this.breakoutsOpen || (n.graceUsedMs += t);
+			for (let [e, n] of this.accounts) this.listed.has(e) ? n.graceUsedMs = Math.max(0, Math.min(n.graceUsedMs, Os) - t) : this.sendsPlaintext || !n.departed && this.breakoutsOpen || (n.graceUsedMs += t);
 		}
 	}
-}, Os = {
+}, js = {
 	admit: 6e4,
 	dial: 18e4
-}, ks = class {
+}, Ms = class {
 	self;
 	consents = /* @__PURE__ */ new Map();
 	constructor(e) {
@@ -5067,7 +5090,7 @@ var bs = "sotto.v1", xs = {
 	}
 	grant(e, t, n, r = "telephone") {
 		if (this.consents.has(e)) return;
-		let i = new Do(this.self, r);
+		let i = new Ao(this.self, r);
 		i.grant(t, n), this.consents.set(e, i);
 	}
 	cancel(e) {
@@ -5079,7 +5102,7 @@ var bs = "sotto.v1", xs = {
 	admit(e, t) {
 		return this.consents.get(e.connector?.admission ?? "")?.admit(e, t) ?? !1;
 	}
-}, As = class {
+}, Ns = class {
 	messages;
 	send;
 	state;
@@ -5145,7 +5168,7 @@ var bs = "sotto.v1", xs = {
 			lines: r.filter((e) => e !== null)
 		};
 	}
-}, js = 5e3, Ms = 1e3, Ns = class {
+}, Ps = 5e3, Fs = 1e3, Is = class {
 	frames;
 	consent;
 	changed;
@@ -5170,7 +5193,7 @@ var bs = "sotto.v1", xs = {
 	async follow({ phase: e, epoch: t, fallback: n }) {
 		if (this.closed) return;
 		let r = n.length > 0;
-		r && (clearTimeout(this.drainTimer), this.drainTimer = void 0, this.acceptsPlaintext = !0, this.consent.requirePlaintext(n.map((e) => e.kind)), await this.frames.acceptPlaintext(!0)), this.sendsPlaintext && (this.sendEpoch = Math.max(this.sendEpoch, t)), e === "execute" && (this.sendsPlaintext = r, this.sendEpoch = Math.max(this.sendEpoch, t), !r && this.acceptsPlaintext && (this.drainTimer ??= setTimeout(() => void this.endPlaintext().then(this.changed), Ms))), !r && !this.sendsPlaintext && this.consent.requirePlaintext(null), await this.applySendMode();
+		r && (clearTimeout(this.drainTimer), this.drainTimer = void 0, this.acceptsPlaintext = !0, this.consent.requirePlaintext(n.map((e) => e.kind)), await this.frames.acceptPlaintext(!0)), this.sendsPlaintext && (this.sendEpoch = Math.max(this.sendEpoch, t)), e === "execute" && (this.sendsPlaintext = r, this.sendEpoch = Math.max(this.sendEpoch, t), !r && this.acceptsPlaintext && (this.drainTimer ??= setTimeout(() => void this.endPlaintext().then(this.changed), Fs))), !r && !this.sendsPlaintext && this.consent.requirePlaintext(null), await this.applySendMode();
 	}
 	async endPlaintext() {
 		clearTimeout(this.drainTimer), this.drainTimer = void 0, this.acceptsPlaintext = this.sendsPlaintext = !1, this.consent.requirePlaintext(null), await Promise.all([this.frames.acceptPlaintext(!1), this.applySendMode()]);
@@ -5179,7 +5202,7 @@ var bs = "sotto.v1", xs = {
 		(e !== this.lastEpoch + 1 || this.firstEpoch === Infinity) && (this.firstEpoch = e), this.lastEpoch = e;
 		let t = setTimeout(() => {
 			this.switchTimers.delete(t), this.sendEpoch >= e || (this.sendEpoch = e, this.mode === "encrypted" && this.consent.requirePlaintext(null), this.applySendMode().then(this.changed));
-		}, js);
+		}, Ps);
 		return this.switchTimers.add(t), this.applySendMode();
 	}
 	pause(e) {
@@ -5198,7 +5221,7 @@ var bs = "sotto.v1", xs = {
 	get sendMode() {
 		return this.sendsPlaintext ? this.consent.allowsPlaintext ? "plaintext" : "nothing" : this.hasSendKey && !this.paused && !this.consent.holds ? this.sendEpoch : "nothing";
 	}
-}, Ps = 75e3, Fs = /* @__PURE__ */ new Uint8Array(), Is = (e) => e.exportSecret("sotto viewer link 1", Fs, 16), Ls = (e) => [...e?.members.values() ?? []].find(fs)?.participant, Rs = class {
+}, Ls = 75e3, Rs = /* @__PURE__ */ new Uint8Array(), zs = (e) => e.exportSecret("sotto viewer link 1", Rs, 16), Bs = (e) => [...e?.members.values() ?? []].find(hs)?.participant, Vs = class {
 	room;
 	hooks;
 	revoked = /* @__PURE__ */ new Set();
@@ -5217,39 +5240,39 @@ var bs = "sotto.v1", xs = {
 	obtainSecret() {
 		return this.creating ??= this.findOrCreate().finally(() => this.creating = null);
 	}
-	async revoke(e = Ls(this.hooks.currentEpoch()) ?? this.heldId) {
+	async revoke(e = Bs(this.hooks.currentEpoch()) ?? this.heldId) {
 		if (!e) return;
 		await this.hooks.request("viewerLink", {
 			link: e,
 			revoke: !0
 		}), this.revoked.add(e), this.secret?.id === e && (this.secret = null);
-		let t = () => this.hooks.currentEpoch() !== null && Ls(this.hooks.currentEpoch()) !== e;
+		let t = () => this.hooks.currentEpoch() !== null && Bs(this.hooks.currentEpoch()) !== e;
 		if (await this.hooks.waitFor(t), !t()) throw new i("viewer_link_stays");
 	}
 	hasRevoked(e) {
 		return this.revoked.has(e);
 	}
 	handle(e) {
-		e.type === "left" && os(e.participant) && (this.endedId = e.participant), e.type === "closing" && (this.isInterrupted = this.keepUntil === Infinity && this.heldId !== this.endedId);
+		e.type === "left" && ls(e.participant) && (this.endedId = e.participant), e.type === "closing" && (this.isInterrupted = this.keepUntil === Infinity && this.heldId !== this.endedId);
 	}
 	async wrapKeys(e, t) {
 		let { secret: n } = this, r = t.leaves.map((e) => [e.index, Me(e)]);
 		if (!n || !r.some(([, e]) => e.participant === n.id)) return {};
-		let i = new Map(r.filter(([, e]) => !fs(e)).map(([e, { name: t }]) => [e, t]));
+		let i = new Map(r.filter(([, e]) => !hs(e)).map(([e, { name: t }]) => [e, t]));
 		return {
 			viewerKey: await n.wrap({
 				epoch: e,
-				baseKey: await t.exportSecret("SFrame 1.0 Base Key", Fs, 16),
+				baseKey: await t.exportSecret("SFrame 1.0 Base Key", Rs, 16),
 				senders: i
 			}),
-			linkSecret: await n.seal(await Is(t))
+			linkSecret: await n.seal(await zs(t))
 		};
 	}
 	async enter(e, t, n = "") {
-		let r = Ls(e);
+		let r = Bs(e);
 		if (r === void 0 || r !== this.secret?.id) {
-			if (this.keepUntil === Infinity && (this.keepUntil = t ? 0 : Date.now() + Ps), r === void 0 || this.revoked.has(r)) return;
-			let i = await us.open(this.room, await Is(e.mls), n).catch(() => null);
+			if (this.keepUntil === Infinity && (this.keepUntil = t ? 0 : Date.now() + Ls), r === void 0 || this.revoked.has(r)) return;
+			let i = await ps.open(this.room, await zs(e.mls), n).catch(() => null);
 			if (i?.id !== r) return this.hooks.alarm({
 				kind: "key",
 				name: ""
@@ -5261,28 +5284,28 @@ var bs = "sotto.v1", xs = {
 	async restore(e) {
 		try {
 			let [t = "", n, r] = sessionStorage.getItem(this.storageKey)?.split(" ") ?? [];
-			if (sessionStorage.removeItem(this.storageKey), !t || (this.secret = await us.parse(this.room, t), this.keepUntil = Number(n) || 0, this.isResumed = e && r === "true" && this.heldId !== "", !this.isResumed)) return;
-			this.keepUntil = Date.now() + Ps, this.hooks.request("viewerLink", { link: this.heldId }).catch(() => this.isResumed = !1);
+			if (sessionStorage.removeItem(this.storageKey), !t || (this.secret = await ps.parse(this.room, t), this.keepUntil = Number(n) || 0, this.isResumed = e && r === "true" && this.heldId !== "", !this.isResumed)) return;
+			this.keepUntil = Date.now() + Ls, this.hooks.request("viewerLink", { link: this.heldId }).catch(() => this.isResumed = !1);
 		} catch {}
 	}
 	close() {
 		let { heldId: e, secret: t, storageKey: n } = this;
 		if (this.secret = null, e && t) try {
-			let e = `${t.text} ${Math.min(this.keepUntil, Date.now() + Ps)} ${this.isInterrupted}`;
-			sessionStorage.setItem(n, e), setTimeout(() => sessionStorage.getItem(n) === e && sessionStorage.removeItem(n), Ps);
+			let e = `${t.text} ${Math.min(this.keepUntil, Date.now() + Ls)} ${this.isInterrupted}`;
+			sessionStorage.setItem(n, e), setTimeout(() => sessionStorage.getItem(n) === e && sessionStorage.removeItem(n), Ls);
 		} catch {}
 	}
 	get storageKey() {
 		return `sotto.viewerLink.${this.room}`;
 	}
 	async findOrCreate() {
-		let { hooks: e } = this, t = () => this.heldId !== "" && Ls(e.currentEpoch()) === this.heldId;
-		if (await e.waitFor(() => e.status().mode === "fallback" || e.currentEpoch() !== null), await e.waitFor(() => !this.isResumed || this.heldId === ""), Ls(e.currentEpoch()) === void 0 && (this.checkGroup(), await this.requestLink(), await e.waitFor(() => t() || e.currentEpoch()?.mls.leaves.every(ps) === !1)), t() && this.secret) return this.secret.text;
+		let { hooks: e } = this, t = () => this.heldId !== "" && Bs(e.currentEpoch()) === this.heldId;
+		if (await e.waitFor(() => e.status().mode === "fallback" || e.currentEpoch() !== null), await e.waitFor(() => !this.isResumed || this.heldId === ""), Bs(e.currentEpoch()) === void 0 && (this.checkGroup(), await this.requestLink(), await e.waitFor(() => t() || e.currentEpoch()?.mls.leaves.every(gs) === !1)), t() && this.secret) return this.secret.text;
 		throw this.heldId && await this.revoke(this.heldId).catch(() => void 0), this.checkGroup(), new i("viewer_link_pending");
 	}
 	async requestLink() {
-		let e = await us.generate(this.room);
-		Ls(this.hooks.currentEpoch()) === void 0 && (this.secret = e, this.keepUntil = Date.now() + Ps, await this.hooks.request("viewerLink", { link: e.id }).catch((t) => {
+		let e = await ps.generate(this.room);
+		Bs(this.hooks.currentEpoch()) === void 0 && (this.secret = e, this.keepUntil = Date.now() + Ls, await this.hooks.request("viewerLink", { link: e.id }).catch((t) => {
 			if (a(t).code !== "conflict" || this.hooks.status().mode === "fallback") throw this.secret === e && (this.secret = null), t;
 		}));
 	}
@@ -5291,16 +5314,16 @@ var bs = "sotto.v1", xs = {
 		if (e === "zero-trust") throw new i("viewer_link_zero_trust");
 		if (t === "fallback") throw new i("viewer_link_unencrypted");
 		if (!n) throw new i("viewer_link_pending");
-		if (!n.mls.leaves.every(ps)) throw new i("viewer_link_outdated");
+		if (!n.mls.leaves.every(gs)) throw new i("viewer_link_outdated");
 	}
-}, zs = 6e4, Bs = 15e3, Vs = 5e3, Hs = 1e3, Us = [
+}, Hs = 6e4, Us = 15e3, Ws = 5e3, Gs = 1e3, Ks = [
 	"policy",
 	"client",
 	"whip",
 	"whep",
 	"recording",
 	"telephone"
-], Ws = /* @__PURE__ */ new Uint8Array(), Gs = (e) => e.exportSecret("sotto chat history 1", Ws, 16), Ks = class {
+], qs = /* @__PURE__ */ new Uint8Array(), Js = (e) => e.exportSecret("sotto chat history 1", qs, 16), Ys = class {
 	frames;
 	text;
 	consent;
@@ -5315,11 +5338,11 @@ var bs = "sotto.v1", xs = {
 	identities;
 	alarmReporter;
 	chatKeys = new ui();
-	rosterWatch = new Ds();
-	keyHolders = new $o();
+	rosterWatch = new As();
+	keyHolders = new ns();
 	shownHolders = "[]";
 	withholdsCiphertext = !1;
-	frameWatch = new Mo();
+	frameWatch = new Fo();
 	rosterTimer;
 	queue = Promise.resolve();
 	state = null;
@@ -5328,10 +5351,10 @@ var bs = "sotto.v1", xs = {
 	hasStarted = !1;
 	closed = !1;
 	constructor(e, t, { room: n, participant: r, roster: i }, a) {
-		this.store = t, this.hooks = a, this.alarmReporter = new rn(a.request), this.consent = new Do(r, "recorder"), this.streaming = new Do(r, "streaming"), this.telephones = new ks(r), this.frames = e.createFrames({
+		this.store = t, this.hooks = a, this.alarmReporter = new rn(a.request), this.consent = new Ao(r, "recorder"), this.streaming = new Ao(r, "streaming"), this.telephones = new Ms(r), this.frames = e.createFrames({
 			report: (e) => this.checkFrames(e),
 			failed: a.failed
-		}), this.transitions = new Ns(this.frames, a.sendConsent, () => this.publish()), a.sendConsent.onChange(() => void this.transitions.applySendMode()), this.identities = new Qo(a.identity, n, () => this.enqueue(async () => {})), this.connectors = new To(n, r, {
+		}), this.transitions = new Is(this.frames, a.sendConsent, () => this.publish()), a.sendConsent.onChange(() => void this.transitions.applySendMode()), this.identities = new ts(a.identity, n, () => this.enqueue(async () => {})), this.connectors = new Do(n, r, {
 			identity: a.identity,
 			sendConsent: a.sendConsent,
 			alarm: (e) => this.alarm(e),
@@ -5341,7 +5364,7 @@ var bs = "sotto.v1", xs = {
 				participant: e
 			})),
 			withEpoch: (e) => this.withEpoch(e)
-		}), this.membership = new _s(e.mls, n, {
+		}), this.membership = new bs(e.mls, n, {
 			participant: r,
 			name: i.find((e) => e.id === r)?.name ?? ""
 		}, {
@@ -5356,23 +5379,23 @@ var bs = "sotto.v1", xs = {
 				kind: "impostor",
 				name: e
 			})
-		}), this.viewerLinks = new Rs(n, {
+		}), this.viewerLinks = new Vs(n, {
 			request: a.request,
 			currentEpoch: () => this.membership.current,
 			status: () => t.get().encryption,
 			waitFor: (e) => this.waitFor(e),
 			alarm: (e) => this.alarm(e)
 		});
-		let o = new ws(this.chatKeys, {
+		let o = new Ds(this.chatKeys, {
 			sendEpoch: () => this.chatEpoch(),
 			keysSettled: () => this.waitFor(() => this.membership.current !== null),
 			plaintextAllowed: async (e) => (await this.queue, this.pin === "" && (!e || this.transitions.mode === "fallback")),
 			alarm: (e) => this.alarm(e)
 		});
-		this.text = new As(o, a.request, () => t.get());
+		this.text = new Ns(o, a.request, () => t.get());
 	}
 	start(e) {
-		this.rosterTimer = setInterval(() => this.checkRoster(), Hs), this.noteRoster(), this.enqueue(() => this.follow(e));
+		this.rosterTimer = setInterval(() => this.checkRoster(), Gs), this.noteRoster(), this.enqueue(() => this.follow(e));
 		let { role: t, me: n, people: r } = this.store.get();
 		this.enqueue(() => this.viewerLinks.restore(t === "host" && !r.some((e) => e.broadcast || e.role === "host" && e.id !== n && dt(e)))), this.enqueue(() => this.offerKeyPackage());
 	}
@@ -5404,7 +5427,7 @@ var bs = "sotto.v1", xs = {
 				this.alarm({
 					kind: "refused",
 					name: ""
-				}), setTimeout(() => this.enqueue(() => this.offerKeyPackage()), Vs);
+				}), setTimeout(() => this.enqueue(() => this.offerKeyPackage()), Ws);
 				return;
 		}
 	}
@@ -5462,7 +5485,7 @@ var bs = "sotto.v1", xs = {
 			name: ""
 		}), this.state = this.pin === "" ? {
 			...e,
-			fallback: qs(e)
+			fallback: Xs(e)
 		} : {
 			...e,
 			policy: "required",
@@ -5498,10 +5521,10 @@ var bs = "sotto.v1", xs = {
 		let o = i.filter((e) => this.connectors.isDeferred(e)), s = {
 			commit: x(t),
 			welcome: n ? x(n) : "",
-			chatKeys: n ? await this.chatKeys.wrap(await Gs(r)) : ""
+			chatKeys: n ? await this.chatKeys.wrap(await Js(r)) : ""
 		}, c = await this.viewerLinks.wrapKeys(e.epoch, r);
 		for (let t = !0; t;) {
-			let n = { ...s }, r = zs - (c.viewerKey?.length ?? 0);
+			let n = { ...s }, r = Hs - (c.viewerKey?.length ?? 0);
 			for (let e of [
 				"commit",
 				"welcome",
@@ -5529,19 +5552,19 @@ var bs = "sotto.v1", xs = {
 			name: ""
 		}] });
 		let { added: l, removed: u } = this.keyHolders.enter(e, s.values());
-		this.lastEpoch = e, this.logChanges(l, u), await c, this.connectors.certifications.retain(this.keyHolders.list()), this.checkRoster(), this.chatKeys.add(e, await o.exportSecret("sotto chat 1", Ws, 16)), n && await this.chatKeys.unwrap(await Gs(o), n, e).catch(() => this.alarm({
+		this.lastEpoch = e, this.logChanges(l, u), await c, this.connectors.certifications.retain(this.keyHolders.list()), this.checkRoster(), this.chatKeys.add(e, await o.exportSecret("sotto chat 1", qs, 16)), n && await this.chatKeys.unwrap(await Js(o), n, e).catch(() => this.alarm({
 			kind: "message",
 			name: ""
 		})), await this.viewerLinks.enter(a, i, r), await this.frames.addEpoch({
 			epoch: e,
 			ownLeaf: o.ownLeaf,
-			baseKey: await o.exportSecret("SFrame 1.0 Base Key", Ws, 16),
+			baseKey: await o.exportSecret("SFrame 1.0 Base Key", qs, 16),
 			senders: new Map([...s].map(([e, t]) => [e, t.participant]))
 		}), w("e2ee epoch", e), await this.transitions.entered(e);
 	}
 	logChanges(e, t) {
 		let n = (e) => ["elsewhere", "unlisted"].includes(this.rosterWatch.locate(e, performance.now()));
-		this.update({ log: [...t.map((e) => ts("removed", e)), ...e.map((e) => ts("added", e, n(e)))] }), this.checkRoster();
+		this.update({ log: [...t.map((e) => is("removed", e)), ...e.map((e) => is("added", e, n(e)))] }), this.checkRoster();
 	}
 	async chatEpoch() {
 		await this.waitFor(() => this.inFallback || this.membership.current !== null);
@@ -5554,7 +5577,7 @@ var bs = "sotto.v1", xs = {
 		return n.number;
 	}
 	async waitFor(e) {
-		let t = performance.now() + Bs;
+		let t = performance.now() + Us;
 		for (await this.queue; !e() && !this.closed && performance.now() < t; await this.queue) await new Promise((e) => {
 			this.waiting.push(e), setTimeout(e, t - performance.now());
 		});
@@ -5623,49 +5646,49 @@ var bs = "sotto.v1", xs = {
 		});
 	}
 };
-function qs({ fallback: e }) {
+function Xs({ fallback: e }) {
 	return Array.from(e.slice(0, 16), (e) => ({
-		kind: Us.find((t) => t === e?.kind) ?? "policy",
+		kind: Ks.find((t) => t === e?.kind) ?? "policy",
 		name: typeof e?.name == "string" ? e.name : ""
 	}));
 }
 // src/e2ee/sframe/worker.ts?worker&inline
-var Js = "(function(){function e(e){let t=new Uint8Array(e.reduce((e,t)=>e+t.length,0)),n=0;for(let r of e)t.set(r,n),n+=r.length;return t}function t(e,t){let n=new Uint8Array(t);for(let r=t-1;e>0&&r>=0;r--,e=Math.floor(e/256))n[r]=e%256;return n}function n(e){return Uint8Array.from(e.match(/../g)??[],e=>parseInt(e,16))}function r(n,r){let a=i(n),o=i(r);return e([[(a?7+a:n)<<4|(o?7+o:r)],t(n,a),t(r,o)])}function i(e){if(e<8)return 0;let t=1;for(;e>=256**t;)t++;return t}function a(e){let t=e[0];if(t===void 0)return null;let n=1,r=t=>{if(t<8)return t;let r=0;for(let i=7;i<t;i++)r=r*256+(e[n++]??NaN);return r},i=r(t>>4),a=r(t&15);return Number.isSafeInteger(i)&&Number.isSafeInteger(a)?{kid:i,counter:a,length:n}:null}function o(e){let t=crypto.subtle.importKey(`raw`,e,`HKDF`,!1,[`deriveKey`,`deriveBits`]);return e.fill(0),t}var s=class n{kid;key;salt;constructor(e,t,n){this.kid=e,this.key=t,this.salt=n}static async derive(r,i){let a=n=>({name:`HKDF`,hash:`SHA-256`,salt:/* @__PURE__ */ new Uint8Array,info:e([new TextEncoder().encode(n),t(i,8),t(4,2)])}),[o,s]=await Promise.all([crypto.subtle.deriveKey(a(`SFrame 1.0 Secret key `),r,{name:`AES-GCM`,length:128},!1,[`encrypt`,`decrypt`]),crypto.subtle.deriveBits(a(`SFrame 1.0 Secret salt `),r,96)]);return new n(i,o,new Uint8Array(s))}async encrypt(t,n,i){let a=r(this.kid,t),o=await crypto.subtle.encrypt(this.buildParameters(t,a,n),this.key,i);return e([a,new Uint8Array(o)])}async decrypt(e,t,n){let r=this.buildParameters(e.counter,n.subarray(0,e.length),t);try{return new Uint8Array(await crypto.subtle.decrypt(r,this.key,n.subarray(e.length)))}catch{return null}}buildParameters(n,r,i){let a=t(n,12);for(let e=0;e<12;e++)a[e]^=this.salt[e];return{name:`AES-GCM`,iv:a,additionalData:e([r,i])}}};let c=4096;var l=class{highest=-1;seen=new Uint8Array(c);arrivals=[];isFresh(e){return e>this.highest||e>this.highest-4096&&!this.seen[e%4096]}accept(e,t){if(!this.isFresh(e))return!1;for(let t=Math.max(this.highest+1,e-c);t<e;t++)this.seen[t%c]=0;return this.highest=Math.max(this.highest,e),this.seen[e%c]=1,e>this.highest-512&&(this.arrivals[e%512]=t),!0}findArrival(e){return e>this.highest-512?this.arrivals[e%512]:void 0}};let u=[`microphone`,`camera`,`screen`,`screen-audio`],d=4095;var f=class{sendMode=`nothing`;acceptsPlaintext=!1;epochs=/* @__PURE__ */ new Map;counters=/* @__PURE__ */ new Map;latest=-1;nextEpoch=null;addEpoch({epoch:e,baseKey:t,ownLeaf:n,senders:r}){e<=this.latest?t.fill(0):(this.latest=e,this.nextEpoch?.notify(),this.nextEpoch=null,this.epochs.set(e%256,{epoch:e,ownLeaf:n,senders:r,baseKey:o(t),contexts:/* @__PURE__ */ new Map}),setTimeout(()=>{for(let[t,n]of this.epochs)n.epoch<e&&this.epochs.delete(t)},1e4))}findContext(e){let t=this.epochs.get(e%256);if(!t)return null;let n=t.contexts.get(e);if(!n){let r=u[Math.floor(e/2**20)],i=t.senders.get(e>>8&d);if(r===void 0||i===void 0)return null;let a=t.baseKey.then(t=>s.derive(t,e));n={origin:{participant:i,source:r},key:a,window:new l},t.contexts.set(e,n)}return n}async awaitContext(e){let t=e-this.latest&255;if(this.epochs.get(this.latest%256)?.ownLeaf!==-1||t===0||t>8)return null;if(!this.nextEpoch){let e;this.nextEpoch={added:new Promise(t=>{e=t}),notify:e},setTimeout(e,2e3)}return await this.nextEpoch.added,this.findContext(e)}async encrypt(e,t,n){let r=typeof this.sendMode==`number`?this.epochs.get(this.sendMode%256):void 0;if(!r||r.epoch!==this.sendMode||r.ownLeaf>d)return null;let i=u.indexOf(e)<<20|r.ownLeaf<<8|r.epoch%256,a=this.findContext(i);if(!a)return null;let o=this.counters.get(i)??0;return this.counters.set(i,o+1),(await a.key).encrypt(o,t,n)}};function p(e){let t=[];for(let n=0;n<e.length;){let r=e[n++],i=e.subarray(n,r&4?++n:n),a=e.length-n;if(r&2){a=0;for(let t=0,r=!0;r;t++){let i=e[n++];if(i===void 0||t===4)return[];a|=(i&127)<<7*t,r=i>127}}if(a<0||n+a>e.length)return[];t.push({type:r>>3&15,extension:i,payload:e.subarray(n,n+a)}),n+=a}return t}function m({type:e,extension:t,payload:n}){let r=[e<<3|(t.length?4:0)|2,...t],i=n.length;for(;i>127;i>>=7)r.push(i&127|128);return r.push(i),[r,n]}let h={id:5,split(t){let n=p(t),r=n.at(-1);if(!r)return null;let i=n.find(e=>e.type===1);return{plaintext:t,wrap:t=>e([...i?m(i):[],...m({type:6,extension:r.extension,payload:t})])}},extract:e=>p(e).filter(e=>e.type===6).map(e=>({ciphertext:e.payload}))},g=[0,0,0,1];function _(e,t){for(let n=e.indexOf(1,t+2);n>=0;n=e.indexOf(1,n+1))if(e[n-1]===0&&e[n-2]===0)return n+1;return-1}function v(e){let t=[];for(let n=_(e,0);n>=0;){let r=_(e,n),i=r<0?e.length:r-3;for(;i>n&&e[i-1]===0;)i--;let a=e.subarray(n,i),o=(a[0]??0)&31;if(o===1||o===5)return{parameterSets:t,slice:a};(o===7||o===8)&&t.push(a),n=r}return null}function y(e){let t=0;for(let n=1;n<=4;n++)t=t<<8|(e[n]??0);let n=0;for(let e=0;e<3;e++){if(n>=32)return 0;n+=2*Math.clz32(t<<n)+1}let r=1+Math.ceil(n/8);return n>32||r>e.length?0:r}function b(e){let t=[],n=0;for(let r=e.indexOf(0);r>=0;r=e.indexOf(0,r+1))e[r+1]!==0||(e[r+2]??4)>3||(t.push(e.subarray(n,r+2),Uint8Array.of(3)),n=++r+1);return t.push(e.subarray(n)),t}function x(t){let n=[],r=0;for(let e=t.indexOf(3,2);e>=0;e=t.indexOf(3,e+1))t[e-1]===0&&t[e-2]===0&&(n.push(t.subarray(r,e)),r=e+1);return r===0?t:e([...n,t.subarray(r)])}let S={id:4,split(t){let n=v(t),r=n?y(n.slice):0;return!n||r===0?null:{plaintext:t,wrap:t=>e([...n.parameterSets.flatMap(e=>[g,e]),g,...b(e([n.slice.subarray(0,r),t,[128]]))])}},extract(e){let t=v(e);if(!t)return[];let n=x(t.slice),r=y(n);return r>0&&n.at(-1)===128?[{ciphertext:n.subarray(r,-1)}]:[]}};function C(e){return{id:e,split:e=>({plaintext:e,wrap:e=>e}),extract:e=>[{ciphertext:e}]}}function w(e){let t=(e[0]??0)&1?1:10;return e.length<t?null:e.subarray(0,t)}let T={opus:C(1),vp8:{id:2,split(t){let n=w(t);return n&&{prefix:n,plaintext:t.subarray(n.length),wrap:t=>e([n,t])}},extract(e){let t=w(e);return t?[{prefix:t,ciphertext:e.subarray(t.length)}]:[]}},vp9:C(3),h264:S,av1:h};function E(t,n){return e([[t.id],n??[]])}let D=/* @__PURE__ */ new Map([[`audio/opus`,`opus`],[`audio/red`,`red`],[`video/vp8`,`vp8`],[`video/vp9`,`vp9`],[`video/h264`,`h264`],[`video/av1`,`av1`]]);function O(e,t){let n=D.get(e?.toLowerCase()??``)??null;return n===`opus`&&t===63?`red`:n}var k=class{request;interrupted=!1;requestedAt=-1/0;constructor(e){this.request=e}noteDropped(e){e.type!==`audio`&&(this.interrupted=!0)}checkDecodable(e){if(e.type!==`delta`&&(this.interrupted=!1),!this.interrupted)return!0;let t=performance.now();return t-this.requestedAt>=500&&(this.requestedAt=t,this.request()),!1}};let A=1023;function j(e){let t=0;for(;e[4*t]===239;)t++;if(e[4*t]!==111||t>32)return null;let n=[],r=4*t+1;for(let i=0;i<t;i++){let t=e[4*i+1]<<16|e[4*i+2]<<8|e[4*i+3],a=r+(t&A);if(a>e.length)return null;n.push({offset:t>>10,data:e.subarray(r,a)}),r=a}return{redundant:n,primary:e.subarray(r)}}function M({redundant:t,primary:n}){let r=t.filter(({data:e})=>e.length<=A);return e([r.flatMap(({offset:e,data:t})=>{let n=e<<10|t.length;return[239,n>>16,n>>8&255,n&255]}),[111],...r.map(({data:e})=>e),n])}let N={kind:`forged`},P={kind:`undecryptable`},F=()=>({decrypted:0,plaintext:0,forged:0,replayed:0,undecryptable:0}),I=(e,t)=>e.participant===t.participant&&e.source===t.source,L=0;var R=class{ring;mid;slot=L++;recovery;counts=F();origin=null;keyFrameRepeatedAt=-1/0;constructor(e,t,n){this.ring=e,this.mid=t,this.recovery=new k(n)}async process(e){if(e.data.length===0)return null;let t={slot:this.slot,rtpTimestamp:e.rtpTimestamp,time:performance.now()},n=await this.decryptFrame(e,t);if(n.kind===`repeat`)return this.classifyRepeat(e,t,n.first),null;let r=e.data;if(n.kind===`decrypted`)this.counts.decrypted++,this.origin=n.origin,r=n.data;else if(this.ring.acceptsPlaintext)this.counts.plaintext++;else return this.counts[n.kind]++,this.recovery.noteDropped(e),null;return this.recovery.checkDecodable(e)?r:null}takeReport(){if(Object.values(this.counts).every(e=>e===0))return null;let e={mid:this.mid,origin:this.origin,...this.counts};return this.counts=F(),this.origin=null,e}classifyRepeat(e,t,n){if(n?.slot===t.slot&&n.rtpTimestamp===t.rtpTimestamp)return;this.recovery.noteDropped(e);let r=n!==void 0&&t.time-n.time<=2e3;r&&e.type===`key`&&(this.keyFrameRepeatedAt=t.time);let i=t.time-this.keyFrameRepeatedAt<=2e3;(!r||n.slot===t.slot&&!i)&&this.counts.replayed++}async decryptFrame({codec:t,data:n},r){if(t===null)return P;if(t===`red`)return this.decryptRED(n,r);let i=T[t],a=P;for(let t of i.extract(n)){let n=await this.decryptUnit(i,t,r);if(n.kind!==`decrypted`)return n;if(a.kind!==`decrypted`)a=n;else if(I(a.origin,n.origin))a={...n,data:e([a.data,n.data])};else return N}return a}async decryptRED(e,t){let n=j(e);if(!n)return P;let r=await this.decryptUnit(T.opus,{ciphertext:n.primary},t);if(r.kind!==`decrypted`)return r;let i=[];for(let{offset:e,data:o}of n.redundant){let n=a(o),s=n&&this.ring.findContext(n.kid);if(!s||!I(s.origin,r.origin)||!s.window.isFresh(n.counter))continue;let c=await this.decryptUnit(T.opus,{ciphertext:o},{...t,rtpTimestamp:t.rtpTimestamp-e>>>0});c.kind===`decrypted`?i.push({offset:e,data:c.data}):c.kind===`forged`&&this.counts.forged++}return{...r,data:M({redundant:i,primary:r.data})}}async decryptUnit(t,{ciphertext:n,prefix:r},i){let o=a(n),s=o&&(this.ring.findContext(o.kid)??await this.ring.awaitContext(o.kid));if(!s)return P;let c=await(await s.key).decrypt(o,E(t,r),n);return c?s.window.accept(o.counter,i)?{kind:`decrypted`,origin:s.origin,data:r?e([r,c]):c}:{kind:`repeat`,first:s.window.findArrival(o.counter)}:N}};async function z(){let e=new TextEncoder().encode(`IETF SFrame WG`),t=new TextEncoder().encode(`draft-ietf-sframe-enc`),r=n(`9901234567b7412c2513a1b66dbb48841bbaf17f598751176ad847681a69c6d0b091c07018ce4adb34eb`),i=await s.derive(await o(n(`000102030405060708090a0b0c0d0e0f`)),291),c=a(r);return c!==null&&(await i.encrypt(17767,e,t)).join()===r.join()&&(await i.decrypt(c,e,r))?.join()===t.join()&&await i.decrypt(c,t,r)===null}var B=class{ring;recovery;sentBlocks=[];sentCiphertext=!1;paused=!1;resumedAt=null;constructor(e,t){this.ring=e,this.recovery=new k(t)}async process(e,t){if(e.data.length===0)return null;let n=this.ring.sendMode===`plaintext`;if(n&&this.awaitsKeyFrame(e))return null;this.paused=this.ring.sendMode===`nothing`,this.resumedAt=null,n&&this.sentCiphertext&&this.recovery.noteDropped(e),this.sentCiphertext=!n;let r=n?e.data:await this.encryptFrame(e,t);return r?this.recovery.checkDecodable(e):this.recovery.noteDropped(e),r}awaitsKeyFrame(e){return!this.paused||this.recovery.checkDecodable(e)?!1:(this.resumedAt??=performance.now(),performance.now()-this.resumedAt<2e3)}async encryptFrame(e,t){return e.codec===null?null:e.codec===`red`?this.encryptRED(e,t):this.encryptWithLayout(T[e.codec],e.data,t)}async encryptWithLayout(e,t,n){let r=e.split(t);if(!r)return null;let i=await this.ring.encrypt(n,E(e,r.prefix),r.plaintext);return i&&r.wrap(i)}async encryptRED({data:e,rtpTimestamp:t},n){let r=j(e);if(!r?.primary.length)return null;let i=await this.encryptWithLayout(T.opus,r.primary,n);if(!i)return null;let a=r.redundant.flatMap(({offset:e})=>{let n=this.sentBlocks.findLast(n=>n.rtpTimestamp===t-e>>>0);return n?[{offset:e,data:n.data}]:[]});return this.sentBlocks.push({rtpTimestamp:t,data:i})>16&&this.sentBlocks.shift(),M({redundant:a,primary:i})}};let V=self,H=new f,U=/* @__PURE__ */ new Set,W=/* @__PURE__ */ new Map;function G(e){let{mimeType:t,payloadType:n,rtpTimestamp:r}=e.getMetadata();return{data:new Uint8Array(e.data),codec:O(t,n),type:`type`in e?e.type===`key`?`key`:`delta`:`audio`,rtpTimestamp:r??e.timestamp}}async function K({readable:e,writable:t},n){let r=e.getReader(),i=t.getWriter();for(;;){let e=(await r.read().catch(()=>null))?.value;if(!e)return;let t=await n(G(e));t&&(e.data=t.buffer,i.write(e).catch(()=>void 0))}}async function q(e){let{options:t}=e;if(`mid`in t){let n=new R(H,t.mid,()=>void e.sendKeyFrameRequest?.().catch(()=>void 0));U.add(n),await K(e,e=>n.process(e)),U.delete(n);return}let n=new B(H,()=>{let n=()=>V.postMessage({type:`keyFrameNeeded`,sender:t.sender});e.generateKeyFrame?e.generateKeyFrame().catch(n):n()});await K(e,e=>n.process(e,W.get(t.sender)??t.source))}V.onrtctransform=({transformer:e})=>{q(e).catch(e=>V.postMessage({type:`failed`,reason:String(e)}))},V.onmessage=({data:e})=>{switch(e.type){case`addEpoch`:H.addEpoch(e.keys);break;case`setSendMode`:H.sendMode=e.mode;break;case`acceptPlaintext`:H.acceptsPlaintext=e.accept;break;case`setSource`:W.set(e.sender,e.source);break;case`selfTest`:z().catch(()=>!1).then(e=>V.postMessage({type:`selfTested`,passed:e}))}V.postMessage({type:`done`})},setInterval(()=>{V.postMessage({type:`report`,slots:[...U].flatMap(e=>e.takeReport()??[])})},1e3)})();", Ys = typeof self < "u" && self.Blob && new Blob(["(self.URL || self.webkitURL).revokeObjectURL(self.location.href);", Js], { type: "text/javascript;charset=utf-8" });
-function Xs(e) {
+var Zs = "(function(){function e(e){let t=new Uint8Array(e.reduce((e,t)=>e+t.length,0)),n=0;for(let r of e)t.set(r,n),n+=r.length;return t}function t(e,t){let n=new Uint8Array(t);for(let r=t-1;e>0&&r>=0;r--,e=Math.floor(e/256))n[r]=e%256;return n}function n(e){return Uint8Array.from(e.match(/../g)??[],e=>parseInt(e,16))}function r(n,r){let a=i(n),o=i(r);return e([[(a?7+a:n)<<4|(o?7+o:r)],t(n,a),t(r,o)])}function i(e){if(e<8)return 0;let t=1;for(;e>=256**t;)t++;return t}function a(e){let t=e[0];if(t===void 0)return null;let n=1,r=t=>{if(t<8)return t;let r=0;for(let i=7;i<t;i++)r=r*256+(e[n++]??NaN);return r},i=r(t>>4),a=r(t&15);return Number.isSafeInteger(i)&&Number.isSafeInteger(a)?{kid:i,counter:a,length:n}:null}function o(e){let t=crypto.subtle.importKey(`raw`,e,`HKDF`,!1,[`deriveKey`,`deriveBits`]);return e.fill(0),t}var s=class n{kid;key;salt;constructor(e,t,n){this.kid=e,this.key=t,this.salt=n}static async derive(r,i){let a=n=>({name:`HKDF`,hash:`SHA-256`,salt:/* @__PURE__ */ new Uint8Array,info:e([new TextEncoder().encode(n),t(i,8),t(4,2)])}),[o,s]=await Promise.all([crypto.subtle.deriveKey(a(`SFrame 1.0 Secret key `),r,{name:`AES-GCM`,length:128},!1,[`encrypt`,`decrypt`]),crypto.subtle.deriveBits(a(`SFrame 1.0 Secret salt `),r,96)]);return new n(i,o,new Uint8Array(s))}async encrypt(t,n,i){let a=r(this.kid,t),o=await crypto.subtle.encrypt(this.buildParameters(t,a,n),this.key,i);return e([a,new Uint8Array(o)])}async decrypt(e,t,n){let r=this.buildParameters(e.counter,n.subarray(0,e.length),t);try{return new Uint8Array(await crypto.subtle.decrypt(r,this.key,n.subarray(e.length)))}catch{return null}}buildParameters(n,r,i){let a=t(n,12);for(let e=0;e<12;e++)a[e]^=this.salt[e];return{name:`AES-GCM`,iv:a,additionalData:e([r,i])}}};let c=4096;var l=class{highest=-1;seen=new Uint8Array(c);arrivals=[];isFresh(e){return e>this.highest||e>this.highest-4096&&!this.seen[e%4096]}accept(e,t){if(!this.isFresh(e))return!1;for(let t=Math.max(this.highest+1,e-c);t<e;t++)this.seen[t%c]=0;return this.highest=Math.max(this.highest,e),this.seen[e%c]=1,e>this.highest-512&&(this.arrivals[e%512]=t),!0}findArrival(e){return e>this.highest-512?this.arrivals[e%512]:void 0}};let u=[`microphone`,`camera`,`screen`,`screen-audio`],d=4095;var f=class{sendMode=`nothing`;acceptsPlaintext=!1;epochs=/* @__PURE__ */ new Map;counters=/* @__PURE__ */ new Map;latest=-1;nextEpoch=null;addEpoch({epoch:e,baseKey:t,ownLeaf:n,senders:r}){e<=this.latest?t.fill(0):(this.latest=e,this.nextEpoch?.notify(),this.nextEpoch=null,this.epochs.set(e%256,{epoch:e,ownLeaf:n,senders:r,baseKey:o(t),contexts:/* @__PURE__ */ new Map}),setTimeout(()=>{for(let[t,n]of this.epochs)n.epoch<e&&this.epochs.delete(t)},1e4))}findContext(e){let t=this.epochs.get(e%256);if(!t)return null;let n=t.contexts.get(e);if(!n){let r=u[Math.floor(e/2**20)],i=t.senders.get(e>>8&d);if(r===void 0||i===void 0)return null;let a=t.baseKey.then(t=>s.derive(t,e));n={origin:{participant:i,source:r},key:a,window:new l},t.contexts.set(e,n)}return n}async awaitContext(e){let t=e-this.latest&255;if(this.epochs.get(this.latest%256)?.ownLeaf!==-1||t===0||t>8)return null;if(!this.nextEpoch){let e;this.nextEpoch={added:new Promise(t=>{e=t}),notify:e},setTimeout(e,2e3)}return await this.nextEpoch.added,this.findContext(e)}async encrypt(e,t,n){let r=typeof this.sendMode==`number`?this.epochs.get(this.sendMode%256):void 0;if(!r||r.epoch!==this.sendMode||r.ownLeaf>d)return null;let i=u.indexOf(e)<<20|r.ownLeaf<<8|r.epoch%256,a=this.findContext(i);if(!a)return null;let o=this.counters.get(i)??0;return this.counters.set(i,o+1),(await a.key).encrypt(o,t,n)}};function p(e){let t=[];for(let n=0;n<e.length;){let r=e[n++],i=e.subarray(n,r&4?++n:n),a=e.length-n;if(r&2){a=0;for(let t=0,r=!0;r;t++){let i=e[n++];if(i===void 0||t===4)return[];a|=(i&127)<<7*t,r=i>127}}if(a<0||n+a>e.length)return[];t.push({type:r>>3&15,extension:i,payload:e.subarray(n,n+a)}),n+=a}return t}function m({type:e,extension:t,payload:n}){let r=[e<<3|(t.length?4:0)|2,...t],i=n.length;for(;i>127;i>>=7)r.push(i&127|128);return r.push(i),[r,n]}let h={id:5,split(t){let n=p(t),r=n.at(-1);if(!r)return null;let i=n.find(e=>e.type===1);return{plaintext:t,wrap:t=>e([...i?m(i):[],...m({type:6,extension:r.extension,payload:t})])}},extract:e=>p(e).filter(e=>e.type===6).map(e=>({ciphertext:e.payload}))},g=[0,0,0,1];function _(e,t){for(let n=e.indexOf(1,t+2);n>=0;n=e.indexOf(1,n+1))if(e[n-1]===0&&e[n-2]===0)return n+1;return-1}function v(e){let t=[];for(let n=_(e,0);n>=0;){let r=_(e,n),i=r<0?e.length:r-3;for(;i>n&&e[i-1]===0;)i--;let a=e.subarray(n,i),o=(a[0]??0)&31;if(o===1||o===5)return{parameterSets:t,slice:a};(o===7||o===8)&&t.push(a),n=r}return null}function y(e){let t=0;for(let n=1;n<=4;n++)t=t<<8|(e[n]??0);let n=0;for(let e=0;e<3;e++){if(n>=32)return 0;n+=2*Math.clz32(t<<n)+1}let r=1+Math.ceil(n/8);return n>32||r>e.length?0:r}function b(e){let t=[],n=0;for(let r=e.indexOf(0);r>=0;r=e.indexOf(0,r+1))e[r+1]!==0||(e[r+2]??4)>3||(t.push(e.subarray(n,r+2),Uint8Array.of(3)),n=++r+1);return t.push(e.subarray(n)),t}function x(t){let n=[],r=0;for(let e=t.indexOf(3,2);e>=0;e=t.indexOf(3,e+1))t[e-1]===0&&t[e-2]===0&&(n.push(t.subarray(r,e)),r=e+1);return r===0?t:e([...n,t.subarray(r)])}let S={id:4,split(t){let n=v(t),r=n?y(n.slice):0;return!n||r===0?null:{plaintext:t,wrap:t=>e([...n.parameterSets.flatMap(e=>[g,e]),g,...b(e([n.slice.subarray(0,r),t,[128]]))])}},extract(e){let t=v(e);if(!t)return[];let n=x(t.slice),r=y(n);return r>0&&n.at(-1)===128?[{ciphertext:n.subarray(r,-1)}]:[]}};function C(e){return{id:e,split:e=>({plaintext:e,wrap:e=>e}),extract:e=>[{ciphertext:e}]}}function w(e){let t=(e[0]??0)&1?1:10;return e.length<t?null:e.subarray(0,t)}let T={opus:C(1),vp8:{id:2,split(t){let n=w(t);return n&&{prefix:n,plaintext:t.subarray(n.length),wrap:t=>e([n,t])}},extract(e){let t=w(e);return t?[{prefix:t,ciphertext:e.subarray(t.length)}]:[]}},vp9:C(3),h264:S,av1:h};function E(t,n){return e([[t.id],n??[]])}let D=/* @__PURE__ */ new Map([[`audio/opus`,`opus`],[`audio/red`,`red`],[`video/vp8`,`vp8`],[`video/vp9`,`vp9`],[`video/h264`,`h264`],[`video/av1`,`av1`]]);function O(e,t){let n=D.get(e?.toLowerCase()??``)??null;return n===`opus`&&t===63?`red`:n}var k=class{request;interrupted=!1;requestedAt=-1/0;constructor(e){this.request=e}noteDropped(e){e.type!==`audio`&&(this.interrupted=!0)}checkDecodable(e){if(e.type!==`delta`&&(this.interrupted=!1),!this.interrupted)return!0;let t=performance.now();return t-this.requestedAt>=500&&(this.requestedAt=t,this.request()),!1}};let A=1023;function j(e){let t=0;for(;e[4*t]===239;)t++;if(e[4*t]!==111||t>32)return null;let n=[],r=4*t+1;for(let i=0;i<t;i++){let t=e[4*i+1]<<16|e[4*i+2]<<8|e[4*i+3],a=r+(t&A);if(a>e.length)return null;n.push({offset:t>>10,data:e.subarray(r,a)}),r=a}return{redundant:n,primary:e.subarray(r)}}function M({redundant:t,primary:n}){let r=t.filter(({data:e})=>e.length<=A);return e([r.flatMap(({offset:e,data:t})=>{let n=e<<10|t.length;return[239,n>>16,n>>8&255,n&255]}),[111],...r.map(({data:e})=>e),n])}let N={kind:`forged`},P={kind:`undecryptable`},F=()=>({decrypted:0,plaintext:0,forged:0,replayed:0,undecryptable:0}),I=(e,t)=>e.participant===t.participant&&e.source===t.source,L=0;var R=class{ring;mid;slot=L++;recovery;counts=F();origin=null;keyFrameRepeatedAt=-1/0;constructor(e,t,n){this.ring=e,this.mid=t,this.recovery=new k(n)}async process(e){if(e.data.length===0)return null;let t={slot:this.slot,rtpTimestamp:e.rtpTimestamp,time:performance.now()},n=await this.decryptFrame(e,t);if(n.kind===`repeat`)return this.classifyRepeat(e,t,n.first),null;let r=e.data;if(n.kind===`decrypted`)this.counts.decrypted++,this.origin=n.origin,r=n.data;else if(this.ring.acceptsPlaintext)this.counts.plaintext++;else return this.counts[n.kind]++,this.recovery.noteDropped(e),null;return this.recovery.checkDecodable(e)?r:null}takeReport(){if(Object.values(this.counts).every(e=>e===0))return null;let e={mid:this.mid,origin:this.origin,...this.counts};return this.counts=F(),this.origin=null,e}classifyRepeat(e,t,n){if(n?.slot===t.slot&&n.rtpTimestamp===t.rtpTimestamp)return;this.recovery.noteDropped(e);let r=n!==void 0&&t.time-n.time<=2e3;r&&e.type===`key`&&(this.keyFrameRepeatedAt=t.time);let i=t.time-this.keyFrameRepeatedAt<=2e3;(!r||n.slot===t.slot&&!i)&&this.counts.replayed++}async decryptFrame({codec:t,data:n},r){if(t===null)return P;if(t===`red`)return this.decryptRED(n,r);let i=T[t],a=P;for(let t of i.extract(n)){let n=await this.decryptUnit(i,t,r);if(n.kind!==`decrypted`)return n;if(a.kind!==`decrypted`)a=n;else if(I(a.origin,n.origin))a={...n,data:e([a.data,n.data])};else return N}return a}async decryptRED(e,t){let n=j(e);if(!n)return P;let r=await this.decryptUnit(T.opus,{ciphertext:n.primary},t);if(r.kind!==`decrypted`)return r;let i=[];for(let{offset:e,data:o}of n.redundant){let n=a(o),s=n&&this.ring.findContext(n.kid);if(!s||!I(s.origin,r.origin)||!s.window.isFresh(n.counter))continue;let c=await this.decryptUnit(T.opus,{ciphertext:o},{...t,rtpTimestamp:t.rtpTimestamp-e>>>0});c.kind===`decrypted`?i.push({offset:e,data:c.data}):c.kind===`forged`&&this.counts.forged++}return{...r,data:M({redundant:i,primary:r.data})}}async decryptUnit(t,{ciphertext:n,prefix:r},i){let o=a(n),s=o&&(this.ring.findContext(o.kid)??await this.ring.awaitContext(o.kid));if(!s)return P;let c=await(await s.key).decrypt(o,E(t,r),n);return c?s.window.accept(o.counter,i)?{kind:`decrypted`,origin:s.origin,data:r?e([r,c]):c}:{kind:`repeat`,first:s.window.findArrival(o.counter)}:N}};async function z(){let e=new TextEncoder().encode(`IETF SFrame WG`),t=new TextEncoder().encode(`draft-ietf-sframe-enc`),r=n(`9901234567b7412c2513a1b66dbb48841bbaf17f598751176ad847681a69c6d0b091c07018ce4adb34eb`),i=await s.derive(await o(n(`000102030405060708090a0b0c0d0e0f`)),291),c=a(r);return c!==null&&(await i.encrypt(17767,e,t)).join()===r.join()&&(await i.decrypt(c,e,r))?.join()===t.join()&&await i.decrypt(c,t,r)===null}var B=class{ring;recovery;sentBlocks=[];sentCiphertext=!1;paused=!1;resumedAt=null;constructor(e,t){this.ring=e,this.recovery=new k(t)}async process(e,t){if(e.data.length===0)return null;let n=this.ring.sendMode===`plaintext`;if(n&&this.awaitsKeyFrame(e))return null;this.paused=this.ring.sendMode===`nothing`,this.resumedAt=null,n&&this.sentCiphertext&&this.recovery.noteDropped(e),this.sentCiphertext=!n;let r=n?e.data:await this.encryptFrame(e,t);return r?this.recovery.checkDecodable(e):this.recovery.noteDropped(e),r}awaitsKeyFrame(e){return!this.paused||this.recovery.checkDecodable(e)?!1:(this.resumedAt??=performance.now(),performance.now()-this.resumedAt<2e3)}async encryptFrame(e,t){return e.codec===null?null:e.codec===`red`?this.encryptRED(e,t):this.encryptWithLayout(T[e.codec],e.data,t)}async encryptWithLayout(e,t,n){let r=e.split(t);if(!r)return null;let i=await this.ring.encrypt(n,E(e,r.prefix),r.plaintext);return i&&r.wrap(i)}async encryptRED({data:e,rtpTimestamp:t},n){let r=j(e);if(!r?.primary.length)return null;let i=await this.encryptWithLayout(T.opus,r.primary,n);if(!i)return null;let a=r.redundant.flatMap(({offset:e})=>{let n=this.sentBlocks.findLast(n=>n.rtpTimestamp===t-e>>>0);return n?[{offset:e,data:n.data}]:[]});return this.sentBlocks.push({rtpTimestamp:t,data:i})>16&&this.sentBlocks.shift(),M({redundant:a,primary:i})}};let V=self,H=new f,U=/* @__PURE__ */ new Set,W=/* @__PURE__ */ new Map;function G(e){let{mimeType:t,payloadType:n,rtpTimestamp:r}=e.getMetadata();return{data:new Uint8Array(e.data),codec:O(t,n),type:`type`in e?e.type===`key`?`key`:`delta`:`audio`,rtpTimestamp:r??e.timestamp}}async function K({readable:e,writable:t},n){let r=e.getReader(),i=t.getWriter();for(;;){let e=(await r.read().catch(()=>null))?.value;if(!e)return;let t=await n(G(e));t&&(e.data=t.buffer,i.write(e).catch(()=>void 0))}}async function q(e){let{options:t}=e;if(`mid`in t){let n=new R(H,t.mid,()=>void e.sendKeyFrameRequest?.().catch(()=>void 0));U.add(n),await K(e,e=>n.process(e)),U.delete(n);return}let n=new B(H,()=>{let n=()=>V.postMessage({type:`keyFrameNeeded`,sender:t.sender});e.generateKeyFrame?e.generateKeyFrame().catch(n):n()});await K(e,e=>n.process(e,W.get(t.sender)??t.source))}V.onrtctransform=({transformer:e})=>{q(e).catch(e=>V.postMessage({type:`failed`,reason:String(e)}))},V.onmessage=({data:e})=>{switch(e.type){case`addEpoch`:H.addEpoch(e.keys);break;case`setSendMode`:H.sendMode=e.mode;break;case`acceptPlaintext`:H.acceptsPlaintext=e.accept;break;case`setSource`:W.set(e.sender,e.source);break;case`selfTest`:z().catch(()=>!1).then(e=>V.postMessage({type:`selfTested`,passed:e}))}V.postMessage({type:`done`})},setInterval(()=>{V.postMessage({type:`report`,slots:[...U].flatMap(e=>e.takeReport()??[])})},1e3)})();", Qs = typeof self < "u" && self.Blob && new Blob(["(self.URL || self.webkitURL).revokeObjectURL(self.location.href);", Zs], { type: "text/javascript;charset=utf-8" });
+function $s(e) {
 	let t;
 	try {
-		if (t = Ys && (self.URL || self.webkitURL).createObjectURL(Ys), !t) throw "";
+		if (t = Qs && (self.URL || self.webkitURL).createObjectURL(Qs), !t) throw "";
 		let n = new Worker(t, { name: e?.name });
 		return n.addEventListener("error", () => {
 			(self.URL || self.webkitURL).revokeObjectURL(t);
 		}), n;
 	} catch {
-		return new Worker("data:text/javascript;charset=utf-8," + encodeURIComponent(Js), { name: e?.name });
+		return new Worker("data:text/javascript;charset=utf-8," + encodeURIComponent(Zs), { name: e?.name });
 	}
 }
 // src/e2ee/transform.ts
-var Zs = 1e4, Qs = { encodedInsertableStreams: !0 };
-function $s(e) {
-	return new tc(e);
+var ec = 1e4, tc = { encodedInsertableStreams: !0 };
+function nc(e) {
+	return new ic(e);
 }
-async function ec() {
+async function rc() {
 	if (typeof RTCRtpScriptTransform != "function") return !1;
 	let e;
 	try {
-		e = new Xs();
+		e = new $s();
 	} catch {
 		return !1;
 	}
 	let t, n = await new Promise((n) => {
-		t = setTimeout(() => n(!0), Zs), e.onerror = () => n(!1), e.onmessage = ({ data: e }) => {
+		t = setTimeout(() => n(!0), ec), e.onerror = () => n(!1), e.onmessage = ({ data: e }) => {
 			e.type === "selfTested" && n(e.passed);
 		}, e.postMessage({ type: "selfTest" });
 	});
 	return clearTimeout(t), e.terminate(), n;
 }
-var tc = class {
+var ic = class {
 	hooks;
-	worker = new Xs();
+	worker = new $s();
 	senders = [];
 	receivers = /* @__PURE__ */ new WeakSet();
 	pending = [];
@@ -5724,13 +5747,13 @@ var tc = class {
 		});
 	}
 	handleEvent(e) {
-		this.closed || (e.type === "done" ? this.pending.shift()?.() : e.type === "report" ? this.hooks.report(e.slots) : e.type === "failed" ? this.fail(e.reason) : e.type === "keyFrameNeeded" && nc(this.senders[e.sender]).catch(() => void 0));
+		this.closed || (e.type === "done" ? this.pending.shift()?.() : e.type === "report" ? this.hooks.report(e.slots) : e.type === "failed" ? this.fail(e.reason) : e.type === "keyFrameNeeded" && ac(this.senders[e.sender]).catch(() => void 0));
 	}
 	fail(e) {
 		this.closed || (this.close(), this.hooks.failed(e));
 	}
 };
-async function nc(e) {
+async function ac(e) {
 	let t = e.getParameters();
 	await e.setParameters(t, { encodingOptions: t.encodings.map(() => ({ keyFrame: !0 })) });
 }
@@ -5774,12 +5797,12 @@ function I(e, t) {
 	};
 }
 function L(e, t) {
-	return ic(e, t, (e, t) => t);
+	return sc(e, t, (e, t) => t);
 }
-function rc(e, t) {
+function oc(e, t) {
 	return (n, r) => e(n, r) || t(n, r);
 }
-function ic(e, t, n) {
+function sc(e, t, n) {
 	return (r, i) => {
 		let a = e(r, i);
 		if (a !== void 0) {
@@ -5791,10 +5814,10 @@ function ic(e, t, n) {
 		}
 	};
 }
-function ac(e) {
+function cc(e) {
 	return () => [e, 0];
 }
-function oc() {
+function lc() {
 	return () => void 0;
 }
 // node_modules/ts-mls/dist/src/codec/tlsEncoder.js
@@ -5819,17 +5842,17 @@ function B(e, t) {
 		return [i, a];
 	};
 }
-function sc(e) {
+function uc(e) {
 	return (t) => B(e, (e) => e)(t);
 }
-var cc = [0, () => {}], lc = (e) => [1, (t, n) => {
+var dc = [0, () => {}], fc = (e) => [1, (t, n) => {
 	new DataView(n).setUint8(t, e);
-}], uc = (e, t) => {
+}], pc = (e, t) => {
 	let n = e.at(t);
 	return n === void 0 ? void 0 : [n, 1];
-}, dc = (e) => [2, (t, n) => {
+}, mc = (e) => [2, (t, n) => {
 	new DataView(n).setUint16(t, e);
-}], fc = (e, t) => {
+}], hc = (e, t) => {
 	let n = new DataView(e.buffer, e.byteOffset, e.byteLength);
 	try {
 		return [n.getUint16(t), 2];
@@ -5838,16 +5861,16 @@ var cc = [0, () => {}], lc = (e) => [1, (t, n) => {
 	}
 }, V = (e) => [4, (t, n) => {
 	new DataView(n).setUint32(t, e);
-}], pc = (e, t) => {
+}], gc = (e, t) => {
 	let n = new DataView(e.buffer, e.byteOffset, e.byteLength);
 	try {
 		return [n.getUint32(t), 4];
 	} catch {
 		return;
 	}
-}, mc = (e) => [8, (t, n) => {
+}, _c = (e) => [8, (t, n) => {
 	new DataView(n).setBigUint64(t, e);
-}], hc = (e, t) => {
+}], vc = (e, t) => {
 	let n = new DataView(e.buffer, e.byteOffset, e.byteLength);
 	try {
 		return [n.getBigUint64(t), 8];
@@ -5855,12 +5878,12 @@ var cc = [0, () => {}], lc = (e) => [1, (t, n) => {
 		return;
 	}
 }, H = (e) => {
-	let [t, n] = gc(e.length);
+	let [t, n] = yc(e.length);
 	return [t + e.length, (r, i) => {
 		n(r, i), new Uint8Array(i).set(e, r + t);
 	}];
 };
-function gc(e) {
+function yc(e) {
 	if (e < 64) return [1, (t, n) => {
 		new DataView(n).setUint8(t, e & 63);
 	}];
@@ -5874,7 +5897,7 @@ function gc(e) {
 	}];
 	throw new Kr("Length too large to encode (max is 2^30 - 1)");
 }
-function _c(e, t = 0) {
+function bc(e, t = 0) {
 	if (t >= e.length) throw new Kr("Offset beyond buffer");
 	let n = e[t], r = n >> 6;
 	if (r === 0) return {
@@ -5899,7 +5922,7 @@ function _c(e, t = 0) {
 }
 var U = (e, t) => {
 	if (t >= e.length) throw new Kr("Offset beyond buffer");
-	let { length: n, lengthFieldSize: r } = _c(e, t), i = r + n;
+	let { length: n, lengthFieldSize: r } = bc(e, t), i = r + n;
 	if (t + i > e.length) throw new Kr("Data length exceeds buffer");
 	return [e.subarray(t + r, t + i), i];
 };
@@ -5912,7 +5935,7 @@ function W(e) {
 				s(e, t), o(e + c, t);
 			}, n += a;
 		}
-		let [i, a] = gc(n);
+		let [i, a] = yc(n);
 		return [i + n, (e, t) => {
 			a(e, t), r(e + i, t);
 		}];
@@ -5932,42 +5955,42 @@ function G(e) {
 		return [s, a];
 	};
 }
-function vc(e) {
+function xc(e) {
 	return B([W(B([z(H, Rr), e], ([e, t]) => [e, t]))], (e) => [Object.entries(e)]);
 }
-function yc(e) {
+function Sc(e) {
 	return P(G(F([P(U, Lr), e], (e, t) => [e, t])), (e) => {
 		let t = {};
 		for (let [n, r] of e) t[n] = r;
 		return t;
 	});
 }
-function bc(e, t) {
+function Cc(e, t) {
 	return z(W(B([e, t], ([e, t]) => [e, t])), (e) => Object.entries(e).map(([e, t]) => [Number(e), t]));
 }
-function xc(e, t) {
+function wc(e, t) {
 	return P(G(F([e, t], (e, t) => [e, t])), (e) => {
 		let t = {};
 		for (let [n, r] of e) t[n] = r;
 		return t;
 	});
 }
-function Sc(e) {
-	return z(W(B([mc, e], ([e, t]) => [e, t])), (e) => Array.from(e.entries()));
+function Tc(e) {
+	return z(W(B([_c, e], ([e, t]) => [e, t])), (e) => Array.from(e.entries()));
 }
-function Cc(e) {
-	return P(G(F([hc, e], (e, t) => [e, t])), (e) => new Map(e));
+function Ec(e) {
+	return P(G(F([vc, e], (e, t) => [e, t])), (e) => new Map(e));
 }
 // node_modules/ts-mls/dist/src/crypto/hash.js
-function wc(e, t, n) {
-	return n.digest(Tc(e, t));
+function Dc(e, t, n) {
+	return n.digest(Oc(e, t));
 }
-function Tc(e, t) {
+function Oc(e, t) {
 	let n = new TextEncoder().encode(e);
-	return R(sc([H, H]))([n, t]);
+	return R(uc([H, H]))([n, t]);
 }
 // node_modules/ts-mls/dist/src/codec/optional.js
-function Ec(e) {
+function kc(e) {
 	return (t) => {
 		if (t) {
 			let [n, r] = e(t);
@@ -5980,9 +6003,9 @@ function Ec(e) {
 		}];
 	};
 }
-function Dc(e) {
+function Ac(e) {
 	return (t, n) => {
-		if (uc(t, n)?.[0] == 1) {
+		if (pc(t, n)?.[0] == 1) {
 			let r = e(t, n + 1);
 			return r === void 0 ? void 0 : [r[0], r[1] + 1];
 		}
@@ -5990,29 +6013,29 @@ function Dc(e) {
 	};
 }
 // node_modules/ts-mls/dist/src/util/enumHelpers.js
-function Oc(e) {
-	return (t) => Object.values(e).includes(t) ? kc(e)[t] : void 0;
+function jc(e) {
+	return (t) => Object.values(e).includes(t) ? Mc(e)[t] : void 0;
 }
-function kc(e) {
+function Mc(e) {
 	return Object.entries(e).reduce((e, [t, n]) => ({
 		...e,
 		[n]: t
 	}), {});
 }
-function Ac(e) {
+function Nc(e) {
 	return (t) => {
-		let n = Oc(e)(t);
+		let n = jc(e)(t);
 		return n === void 0 ? t.toString() : n;
 	};
 }
-function jc(e) {
+function Pc(e) {
 	return (t) => {
 		let n = e[t];
 		return n === void 0 ? Number(t) : n;
 	};
 }
 // node_modules/ts-mls/dist/src/crypto/ciphersuite.js
-var Mc = {
+var Fc = {
 	MLS_128_DHKEMX25519_AES128GCM_SHA256_Ed25519: 1,
 	MLS_128_DHKEMP256_AES128GCM_SHA256_P256: 2,
 	MLS_128_DHKEMX25519_CHACHA20POLY1305_SHA256_Ed25519: 3,
@@ -6032,13 +6055,13 @@ var Mc = {
 	MLS_256_MLKEM1024_CHACHA20POLY1305_SHA512_MLDSA87: 86,
 	MLS_256_XWING_AES256GCM_SHA512_MLDSA87: 87,
 	MLS_256_XWING_CHACHA20POLY1305_SHA512_MLDSA87: 88
-}, Nc = z(dc, jc(Mc)), Pc = I(fc, Ac(Mc)), Fc = {
+}, Ic = z(mc, Pc(Fc)), Lc = I(hc, Nc(Fc)), Rc = {
 	application_id: 1,
 	ratchet_tree: 2,
 	required_capabilities: 3,
 	external_pub: 4,
 	external_senders: 5
-}, Ic = z(dc, (e) => Fc[e]), Lc = I(fc, Oc(Fc));
+}, zc = z(mc, (e) => Rc[e]), Bc = I(hc, jc(Rc));
 // node_modules/ts-mls/dist/src/util/constantTimeCompare.js
 function K(e, t) {
 	if (e.length !== t.length) return !1;
@@ -6047,210 +6070,210 @@ function K(e, t) {
 	return n === 0;
 }
 // node_modules/ts-mls/dist/src/extension.js
-var Rc = (e) => typeof e == "number" ? dc(e) : Ic(e), zc = rc(Lc, fc), Bc = B([Rc, H], (e) => [e.extensionType, e.extensionData]), Vc = F([zc, U], (e, t) => ({
+var Vc = (e) => typeof e == "number" ? mc(e) : zc(e), Hc = oc(Bc, hc), Uc = B([Vc, H], (e) => [e.extensionType, e.extensionData]), Wc = F([Hc, U], (e, t) => ({
 	extensionType: e,
 	extensionData: t
 }));
-function Hc(e, t) {
+function Gc(e, t) {
 	return e.extensionType === t.extensionType && K(e.extensionData, t.extensionData);
 }
-function Uc(e, t) {
-	return e.length === t.length && e.every((e, n) => Hc(e, t[n]));
+function Kc(e, t) {
+	return e.length === t.length && e.every((e, n) => Gc(e, t[n]));
 }
-function Wc(e, t) {
-	return e.filter((e) => !Gc(e.extensionType)).every((e) => t.extensions.includes(Kc(e.extensionType)));
+function qc(e, t) {
+	return e.filter((e) => !Jc(e.extensionType)).every((e) => t.extensions.includes(Yc(e.extensionType)));
 }
-function Gc(e) {
+function Jc(e) {
 	return typeof e != "number";
 }
-function Kc(e) {
-	return typeof e == "number" ? e : Fc[e];
+function Yc(e) {
+	return typeof e == "number" ? e : Rc[e];
 }
 // node_modules/ts-mls/dist/src/crypto/signature.js
-async function qc(e, t, n, r) {
-	return r.sign(e, R(sc([H, H]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]));
+async function Xc(e, t, n, r) {
+	return r.sign(e, R(uc([H, H]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]));
 }
-async function Jc(e, t, n, r, i) {
-	return i.verify(e, R(sc([H, H]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]), r);
+async function Zc(e, t, n, r, i) {
+	return i.verify(e, R(uc([H, H]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]), r);
 }
 // node_modules/ts-mls/dist/src/protocolVersion.js
-var Yc = { mls10: 1 }, Xc = z(dc, (e) => Yc[e]), Zc = I(fc, Oc(Yc)), Qc = {
+var Qc = { mls10: 1 }, $c = z(mc, (e) => Qc[e]), el = I(hc, jc(Qc)), tl = {
 	basic: 1,
 	x509: 2
-}, $c = z(dc, jc(Qc)), el = I(fc, Ac(Qc)), tl = B([
-	W(Xc),
-	W(Nc),
-	W(dc),
-	W(dc),
-	W($c)
+}, nl = z(mc, Pc(tl)), rl = I(hc, Nc(tl)), il = B([
+	W($c),
+	W(Ic),
+	W(mc),
+	W(mc),
+	W(nl)
 ], (e) => [
 	e.versions,
 	e.ciphersuites,
 	e.extensions,
 	e.proposals,
 	e.credentials
-]), nl = F([
-	G(Zc),
-	G(Pc),
-	G(fc),
-	G(fc),
-	G(el)
+]), al = F([
+	G(el),
+	G(Lc),
+	G(hc),
+	G(hc),
+	G(rl)
 ], (e, t, n, r, i) => ({
 	versions: e,
 	ciphersuites: t,
 	extensions: n,
 	proposals: r,
 	credentials: i
-})), rl = B([$c, H], (e) => [e.credentialType, e.identity]), il = B([$c, W(H)], (e) => [e.credentialType, e.certificates]), al = B([$c, H], (e) => [e.credentialType, e.data]), ol = (e) => {
+})), ol = B([nl, H], (e) => [e.credentialType, e.identity]), sl = B([nl, W(H)], (e) => [e.credentialType, e.certificates]), cl = B([nl, H], (e) => [e.credentialType, e.data]), ll = (e) => {
 	switch (e.credentialType) {
-		case "basic": return rl(e);
-		case "x509": return il(e);
-		default: return al(e);
+		case "basic": return ol(e);
+		case "x509": return sl(e);
+		default: return cl(e);
 	}
-}, sl = P(U, (e) => ({
+}, ul = P(U, (e) => ({
 	credentialType: "basic",
 	identity: e
-})), cl = P(G(U), (e) => ({
+})), dl = P(G(U), (e) => ({
 	credentialType: "x509",
 	certificates: e
-})), ll = L(el, (e) => {
+})), fl = L(rl, (e) => {
 	switch (e) {
-		case "basic": return sl;
-		case "x509": return cl;
+		case "basic": return ul;
+		case "x509": return dl;
 	}
-}), ul = {
+}), pl = {
 	key_package: 1,
 	update: 2,
 	commit: 3
-}, dl = z(lc, (e) => ul[e]), fl = I(uc, Oc(ul)), pl = B([mc, mc], (e) => [e.notBefore, e.notAfter]), ml = F([hc, hc], (e, t) => ({
+}, ml = z(fc, (e) => pl[e]), hl = I(pc, jc(pl)), gl = B([_c, _c], (e) => [e.notBefore, e.notAfter]), _l = F([vc, vc], (e, t) => ({
 	notBefore: e,
 	notAfter: t
-})), hl = {
+})), vl = {
 	notBefore: 0n,
 	notAfter: 9223372036854775807n
-}, gl = B([
+}, yl = B([
 	H,
 	H,
-	ol,
-	tl
+	ll,
+	il
 ], (e) => [
 	e.hpkePublicKey,
 	e.signaturePublicKey,
 	e.credential,
 	e.capabilities
-]), _l = F([
+]), bl = F([
 	U,
 	U,
-	ll,
-	nl
+	fl,
+	al
 ], (e, t, n, r) => ({
 	hpkePublicKey: e,
 	signaturePublicKey: t,
 	credential: n,
 	capabilities: r
-})), vl = B([
-	dl,
-	pl,
-	W(Bc)
+})), xl = B([
+	ml,
+	gl,
+	W(Uc)
 ], (e) => [
 	"key_package",
 	e.lifetime,
 	e.extensions
-]), yl = B([dl, W(Bc)], (e) => [e.leafNodeSource, e.extensions]), bl = B([
-	dl,
+]), Sl = B([ml, W(Uc)], (e) => [e.leafNodeSource, e.extensions]), Cl = B([
+	ml,
 	H,
-	W(Bc)
+	W(Uc)
 ], (e) => [
 	e.leafNodeSource,
 	e.parentHash,
 	e.extensions
-]), xl = (e) => {
+]), wl = (e) => {
 	switch (e.leafNodeSource) {
-		case "key_package": return vl(e);
-		case "update": return yl(e);
-		case "commit": return bl(e);
+		case "key_package": return xl(e);
+		case "update": return Sl(e);
+		case "commit": return Cl(e);
 	}
-}, Sl = F([ml, G(Vc)], (e, t) => ({
+}, Tl = F([_l, G(Wc)], (e, t) => ({
 	leafNodeSource: "key_package",
 	lifetime: e,
 	extensions: t
-})), Cl = P(G(Vc), (e) => ({
+})), El = P(G(Wc), (e) => ({
 	leafNodeSource: "update",
 	extensions: e
-})), wl = F([U, G(Vc)], (e, t) => ({
+})), Dl = F([U, G(Wc)], (e, t) => ({
 	leafNodeSource: "commit",
 	parentHash: e,
 	extensions: t
-})), Tl = L(fl, (e) => {
+})), Ol = L(hl, (e) => {
 	switch (e) {
-		case "key_package": return Sl;
-		case "update": return Cl;
-		case "commit": return wl;
+		case "key_package": return Tl;
+		case "update": return El;
+		case "commit": return Dl;
 	}
-}), El = B([
-	yl,
+}), kl = B([
+	Sl,
 	H,
 	V
 ], (e) => [
 	e,
 	e.groupId,
 	e.leafIndex
-]), Dl = B([
-	bl,
-	H,
-	V
-], (e) => [
-	e,
-	e.groupId,
-	e.leafIndex
-]), Ol = (e) => {
-	switch (e.leafNodeSource) {
-		case "key_package": return vl(e);
-		case "update": return El(e);
-		case "commit": return Dl(e);
-	}
-}, kl = F([
+]), Al = B([
 	Cl,
+	H,
+	V
+], (e) => [
+	e,
+	e.groupId,
+	e.leafIndex
+]), jl = (e) => {
+	switch (e.leafNodeSource) {
+		case "key_package": return xl(e);
+		case "update": return kl(e);
+		case "commit": return Al(e);
+	}
+}, Ml = F([
+	El,
 	U,
-	pc
+	gc
 ], (e, t, n) => ({
 	...e,
 	groupId: t,
 	leafIndex: n
-})), Al = F([
-	wl,
+})), Nl = F([
+	Dl,
 	U,
-	pc
+	gc
 ], (e, t, n) => ({
 	...e,
 	groupId: t,
 	leafIndex: n
 }));
-L(fl, (e) => {
+L(hl, (e) => {
 	switch (e) {
-		case "key_package": return Sl;
-		case "update": return kl;
-		case "commit": return Al;
+		case "key_package": return Tl;
+		case "update": return Ml;
+		case "commit": return Nl;
 	}
 });
-var jl = B([gl, Ol], (e) => [e, e]), Ml = B([
-	gl,
-	xl,
+var Pl = B([yl, jl], (e) => [e, e]), Fl = B([
+	yl,
+	wl,
 	H
 ], (e) => [
 	e,
 	e,
 	e.signature
-]), Nl = F([
-	_l,
-	Tl,
+]), Il = F([
+	bl,
+	Ol,
 	U
 ], (e, t, n) => ({
 	...e,
 	...t,
 	signature: n
-})), Pl = I(Nl, (e) => e.leafNodeSource === "key_package" ? e : void 0), Fl = I(Nl, (e) => e.leafNodeSource === "commit" ? e : void 0), Il = I(Nl, (e) => e.leafNodeSource === "update" ? e : void 0);
-function Ll(e, t, n) {
+})), Ll = I(Il, (e) => e.leafNodeSource === "key_package" ? e : void 0), Rl = I(Il, (e) => e.leafNodeSource === "commit" ? e : void 0), zl = I(Il, (e) => e.leafNodeSource === "update" ? e : void 0);
+function Bl(e, t, n) {
 	switch (e.leafNodeSource) {
 		case "key_package": return {
 			...e,
@@ -6270,66 +6293,66 @@ function Ll(e, t, n) {
 		};
 	}
 }
-async function Rl(e, t, n) {
+async function Vl(e, t, n) {
 	return {
 		...e,
-		signature: await qc(t, "LeafNodeTBS", R(jl)(e), n)
+		signature: await Xc(t, "LeafNodeTBS", R(Pl)(e), n)
 	};
 }
-async function zl(e, t, n) {
+async function Hl(e, t, n) {
 	return {
 		...e,
-		signature: await qc(t, "LeafNodeTBS", R(jl)(e), n)
+		signature: await Xc(t, "LeafNodeTBS", R(Pl)(e), n)
 	};
 }
-function Bl(e, t, n, r) {
-	return Jc(e.signaturePublicKey, "LeafNodeTBS", R(jl)(Ll(e, t, n)), e.signature, r);
+function Ul(e, t, n, r) {
+	return Zc(e.signaturePublicKey, "LeafNodeTBS", R(Pl)(Bl(e, t, n)), e.signature, r);
 }
-function Vl(e, t) {
-	return Jc(e.signaturePublicKey, "LeafNodeTBS", R(jl)(e), e.signature, t);
+function Wl(e, t) {
+	return Zc(e.signaturePublicKey, "LeafNodeTBS", R(Pl)(e), e.signature, t);
 }
 // node_modules/ts-mls/dist/src/keyPackage.js
-var Hl = B([
-	Xc,
-	Nc,
+var Gl = B([
+	$c,
+	Ic,
 	H,
-	Ml,
-	W(Bc)
+	Fl,
+	W(Uc)
 ], (e) => [
 	e.version,
 	e.cipherSuite,
 	e.initKey,
 	e.leafNode,
 	e.extensions
-]), Ul = F([
-	Zc,
-	Pc,
+]), Kl = F([
+	el,
+	Lc,
 	U,
-	Pl,
-	G(Vc)
+	Ll,
+	G(Wc)
 ], (e, t, n, r, i) => ({
 	version: e,
 	cipherSuite: t,
 	initKey: n,
 	leafNode: r,
 	extensions: i
-})), Wl = B([Hl, H], (e) => [e, e.signature]), Gl = F([Ul, U], (e, t) => ({
+})), ql = B([Gl, H], (e) => [e, e.signature]), Jl = F([Kl, U], (e, t) => ({
 	...e,
 	signature: t
 }));
-async function Kl(e, t, n) {
+async function Yl(e, t, n) {
 	return {
 		...e,
-		signature: await qc(t, "KeyPackageTBS", R(Hl)(e), n)
+		signature: await Xc(t, "KeyPackageTBS", R(Gl)(e), n)
 	};
 }
-async function ql(e, t) {
-	return Jc(e.leafNode.signaturePublicKey, "KeyPackageTBS", R(Hl)(e), e.signature, t);
+async function Xl(e, t) {
+	return Zc(e.leafNode.signaturePublicKey, "KeyPackageTBS", R(Gl)(e), e.signature, t);
 }
-function Jl(e, t) {
-	return wc("MLS 1.0 KeyPackage Reference", R(Wl)(e), t);
+function Zl(e, t) {
+	return Dc("MLS 1.0 KeyPackage Reference", R(ql)(e), t);
 }
-async function Yl(e, t, n, r, i, a, o) {
+async function Ql(e, t, n, r, i, a, o) {
 	let s = await a.hpke.generateKeyPair(), c = await a.hpke.generateKeyPair(), l = {
 		initPrivateKey: await a.hpke.exportPrivateKey(s.privateKey),
 		hpkePrivateKey: await a.hpke.exportPrivateKey(c.privateKey),
@@ -6344,20 +6367,20 @@ async function Yl(e, t, n, r, i, a, o) {
 		lifetime: n
 	};
 	return {
-		publicPackage: await Kl({
+		publicPackage: await Yl({
 			version: "mls10",
 			cipherSuite: a.name,
 			initKey: await a.hpke.exportPublicKey(s.publicKey),
-			leafNode: await zl(u, i.signKey, a.signature),
+			leafNode: await Hl(u, i.signKey, a.signature),
 			extensions: r
 		}, i.signKey, a.signature),
 		privatePackage: l
 	};
 }
 // node_modules/ts-mls/dist/src/crypto/kdf.js
-function Xl(e, t, n, r, i) {
-	return i.expand(e, R(sc([
-		dc,
+function $l(e, t, n, r, i) {
+	return i.expand(e, R(uc([
+		mc,
 		H,
 		H
 	]))([
@@ -6367,75 +6390,75 @@ function Xl(e, t, n, r, i) {
 	]), r);
 }
 async function q(e, t, n) {
-	return Xl(e, t, /* @__PURE__ */ new Uint8Array(), n.size, n);
+	return $l(e, t, /* @__PURE__ */ new Uint8Array(), n.size, n);
 }
-async function Zl(e, t, n, r, i) {
-	return Xl(e, t, R(V)(n), r, i);
+async function eu(e, t, n, r, i) {
+	return $l(e, t, R(V)(n), r, i);
 }
 // node_modules/ts-mls/dist/src/presharedkey.js
-var Ql = {
+var tu = {
 	external: 1,
 	resumption: 2
-}, $l = z(lc, (e) => Ql[e]), eu = I(uc, Oc(Ql)), tu = {
+}, nu = z(fc, (e) => tu[e]), ru = I(pc, jc(tu)), iu = {
 	application: 1,
 	reinit: 2,
 	branch: 3
-}, nu = z(lc, (e) => tu[e]), ru = I(uc, Oc(tu)), iu = B([$l, H], (e) => [e.psktype, e.pskId]), au = B([
-	$l,
+}, au = z(fc, (e) => iu[e]), ou = I(pc, jc(iu)), su = B([nu, H], (e) => [e.psktype, e.pskId]), cu = B([
 	nu,
+	au,
 	H,
-	mc
+	_c
 ], (e) => [
 	e.psktype,
 	e.usage,
 	e.pskGroupId,
 	e.pskEpoch
-]), ou = F([
-	ru,
+]), lu = F([
+	ou,
 	U,
-	hc
+	vc
 ], (e, t, n) => ({
 	usage: e,
 	pskGroupId: t,
 	pskEpoch: n
-})), su = (e) => {
+})), uu = (e) => {
 	switch (e.psktype) {
-		case "external": return iu(e);
-		case "resumption": return au(e);
+		case "external": return su(e);
+		case "resumption": return cu(e);
 	}
-}, cu = L(eu, (e) => {
+}, du = L(ru, (e) => {
 	switch (e) {
 		case "external": return P(U, (t) => ({
 			psktype: e,
 			pskId: t
 		}));
-		case "resumption": return P(ou, (t) => ({
+		case "resumption": return P(lu, (t) => ({
 			psktype: e,
 			...t
 		}));
 	}
-}), lu = B([su, H], (e) => [e, e.pskNonce]), uu = F([cu, U], (e, t) => ({
+}), fu = B([uu, H], (e) => [e, e.pskNonce]), pu = F([du, U], (e, t) => ({
 	...e,
 	pskNonce: t
-})), du = B([
-	lu,
-	dc,
-	dc
+})), mu = B([
+	fu,
+	mc,
+	mc
 ], (e) => [
 	e.id,
 	e.index,
 	e.count
 ]);
-async function fu(e, t, n, r, i, a) {
+async function hu(e, t, n, r, i, a) {
 	let o = new Uint8Array(a.kdf.size);
-	return a.kdf.extract(await Xl(await a.kdf.extract(o, n), "derived psk", R(du)({
+	return a.kdf.extract(await $l(await a.kdf.extract(o, n), "derived psk", R(mu)({
 		id: t,
 		index: r,
 		count: i
 	}), a.kdf.size, a.kdf), e);
 }
 // node_modules/ts-mls/dist/src/defaultProposalType.js
-var pu = {
+var gu = {
 	add: 1,
 	update: 2,
 	remove: 3,
@@ -6443,86 +6466,86 @@ var pu = {
 	reinit: 5,
 	external_init: 6,
 	group_context_extensions: 7
-}, mu = z(dc, (e) => pu[e]), hu = I(fc, Oc(pu)), gu = z(Wl, (e) => e.keyPackage), _u = P(Gl, (e) => ({ keyPackage: e })), vu = z(Ml, (e) => e.leafNode), yu = P(Il, (e) => ({ leafNode: e })), bu = z(V, (e) => e.removed), xu = P(pc, (e) => ({ removed: e })), Su = z(lu, (e) => e.preSharedKeyId), Cu = P(uu, (e) => ({ preSharedKeyId: e })), wu = B([
+}, _u = z(mc, (e) => gu[e]), vu = I(hc, jc(gu)), yu = z(ql, (e) => e.keyPackage), bu = P(Jl, (e) => ({ keyPackage: e })), xu = z(Fl, (e) => e.leafNode), Su = P(zl, (e) => ({ leafNode: e })), Cu = z(V, (e) => e.removed), wu = P(gc, (e) => ({ removed: e })), Tu = z(fu, (e) => e.preSharedKeyId), Eu = P(pu, (e) => ({ preSharedKeyId: e })), Du = B([
 	H,
-	Xc,
-	Nc,
-	W(Bc)
+	$c,
+	Ic,
+	W(Uc)
 ], (e) => [
 	e.groupId,
 	e.version,
 	e.cipherSuite,
 	e.extensions
-]), Tu = F([
+]), Ou = F([
 	U,
-	Zc,
-	Pc,
-	G(Vc)
+	el,
+	Lc,
+	G(Wc)
 ], (e, t, n, r) => ({
 	groupId: e,
 	version: t,
 	cipherSuite: n,
 	extensions: r
-})), Eu = z(H, (e) => e.kemOutput), Du = P(U, (e) => ({ kemOutput: e })), Ou = z(W(Bc), (e) => e.extensions), ku = P(G(Vc), (e) => ({ extensions: e })), Au = B([mu, gu], (e) => [e.proposalType, e.add]), ju = B([mu, vu], (e) => [e.proposalType, e.update]), Mu = B([mu, bu], (e) => [e.proposalType, e.remove]), Nu = B([mu, Su], (e) => [e.proposalType, e.psk]), Pu = B([mu, wu], (e) => [e.proposalType, e.reinit]), Fu = B([mu, Eu], (e) => [e.proposalType, e.externalInit]), Iu = B([mu, Ou], (e) => [e.proposalType, e.groupContextExtensions]), Lu = B([dc, H], (e) => [e.proposalType, e.proposalData]), Ru = (e) => {
+})), ku = z(H, (e) => e.kemOutput), Au = P(U, (e) => ({ kemOutput: e })), ju = z(W(Uc), (e) => e.extensions), Mu = P(G(Wc), (e) => ({ extensions: e })), Nu = B([_u, yu], (e) => [e.proposalType, e.add]), Pu = B([_u, xu], (e) => [e.proposalType, e.update]), Fu = B([_u, Cu], (e) => [e.proposalType, e.remove]), Iu = B([_u, Tu], (e) => [e.proposalType, e.psk]), Lu = B([_u, Du], (e) => [e.proposalType, e.reinit]), Ru = B([_u, ku], (e) => [e.proposalType, e.externalInit]), zu = B([_u, ju], (e) => [e.proposalType, e.groupContextExtensions]), Bu = B([mc, H], (e) => [e.proposalType, e.proposalData]), Vu = (e) => {
 	switch (e.proposalType) {
-		case "add": return Au(e);
-		case "update": return ju(e);
-		case "remove": return Mu(e);
-		case "psk": return Nu(e);
-		case "reinit": return Pu(e);
-		case "external_init": return Fu(e);
-		case "group_context_extensions": return Iu(e);
-		default: return Lu(e);
+		case "add": return Nu(e);
+		case "update": return Pu(e);
+		case "remove": return Fu(e);
+		case "psk": return Iu(e);
+		case "reinit": return Lu(e);
+		case "external_init": return Ru(e);
+		case "group_context_extensions": return zu(e);
+		default: return Bu(e);
 	}
-}, zu = P(_u, (e) => ({
+}, Hu = P(bu, (e) => ({
 	proposalType: "add",
 	add: e
-})), Bu = P(yu, (e) => ({
+})), Uu = P(Su, (e) => ({
 	proposalType: "update",
 	update: e
-})), Vu = P(xu, (e) => ({
+})), Wu = P(wu, (e) => ({
 	proposalType: "remove",
 	remove: e
-})), Hu = P(Cu, (e) => ({
+})), Gu = P(Eu, (e) => ({
 	proposalType: "psk",
 	psk: e
-})), Uu = P(Tu, (e) => ({
+})), Ku = P(Ou, (e) => ({
 	proposalType: "reinit",
 	reinit: e
-})), Wu = P(Du, (e) => ({
+})), qu = P(Au, (e) => ({
 	proposalType: "external_init",
 	externalInit: e
-})), Gu = P(ku, (e) => ({
+})), Ju = P(Mu, (e) => ({
 	proposalType: "group_context_extensions",
 	groupContextExtensions: e
 }));
-function Ku(e) {
+function Yu(e) {
 	return P(U, (t) => ({
 		proposalType: e,
 		proposalData: t
 	}));
 }
-var qu = rc(L(hu, (e) => {
+var Xu = oc(L(vu, (e) => {
 	switch (e) {
-		case "add": return zu;
-		case "update": return Bu;
-		case "remove": return Vu;
-		case "psk": return Hu;
-		case "reinit": return Uu;
-		case "external_init": return Wu;
-		case "group_context_extensions": return Gu;
+		case "add": return Hu;
+		case "update": return Uu;
+		case "remove": return Wu;
+		case "psk": return Gu;
+		case "reinit": return Ku;
+		case "external_init": return qu;
+		case "group_context_extensions": return Ju;
 	}
-}), L(fc, (e) => Ku(e))), Ju = {
+}), L(hc, (e) => Yu(e))), Zu = {
 	proposal: 1,
 	reference: 2
-}, Yu = z(lc, (e) => Ju[e]), Xu = I(uc, Oc(Ju)), Zu = B([Yu, Ru], (e) => [e.proposalOrRefType, e.proposal]), Qu = B([Yu, H], (e) => [e.proposalOrRefType, e.reference]), $u = (e) => {
+}, Qu = z(fc, (e) => Zu[e]), $u = I(pc, jc(Zu)), ed = B([Qu, Vu], (e) => [e.proposalOrRefType, e.proposal]), td = B([Qu, H], (e) => [e.proposalOrRefType, e.reference]), nd = (e) => {
 	switch (e.proposalOrRefType) {
-		case "proposal": return Zu(e);
-		case "reference": return Qu(e);
+		case "proposal": return ed(e);
+		case "reference": return td(e);
 	}
-}, ed = L(Xu, (e) => {
+}, rd = L($u, (e) => {
 	switch (e) {
-		case "proposal": return P(qu, (t) => ({
+		case "proposal": return P(Xu, (t) => ({
 			proposalOrRefType: e,
 			proposal: t
 		}));
@@ -6533,21 +6556,21 @@ var qu = rc(L(hu, (e) => {
 	}
 });
 // node_modules/ts-mls/dist/src/crypto/hpke.js
-function td(e, t, n, r, i) {
-	return i.seal(e, r, R(sc([H, H]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]), /* @__PURE__ */ new Uint8Array());
+function id(e, t, n, r, i) {
+	return i.seal(e, r, R(uc([H, H]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]), /* @__PURE__ */ new Uint8Array());
 }
-function nd(e, t, n, r, i, a) {
-	return a.open(e, r, i, R(sc([H, H]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]));
+function ad(e, t, n, r, i, a) {
+	return a.open(e, r, i, R(uc([H, H]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]));
 }
 // node_modules/ts-mls/dist/src/groupContext.js
-var rd = B([
-	Xc,
-	Nc,
+var od = B([
+	$c,
+	Ic,
 	H,
-	mc,
+	_c,
 	H,
 	H,
-	W(Bc)
+	W(Uc)
 ], (e) => [
 	e.version,
 	e.cipherSuite,
@@ -6556,14 +6579,14 @@ var rd = B([
 	e.treeHash,
 	e.confirmedTranscriptHash,
 	e.extensions
-]), id = F([
-	Zc,
-	Pc,
+]), sd = F([
+	el,
+	Lc,
 	U,
-	hc,
+	vc,
 	U,
 	U,
-	G(Vc)
+	G(Wc)
 ], (e, t, n, r, i, a, o) => ({
 	version: e,
 	cipherSuite: t,
@@ -6573,18 +6596,18 @@ var rd = B([
 	confirmedTranscriptHash: a,
 	extensions: o
 }));
-async function ad(e, t, n, r) {
+async function cd(e, t, n, r) {
 	let i = r === void 0 ? new Uint8Array(n.size) : r;
-	return Xl(await n.extract(t, i), "epoch", R(rd)(e), n.size, n);
+	return $l(await n.extract(t, i), "epoch", R(od)(e), n.size, n);
 }
-async function od(e, t, n, r) {
-	return Xl(await r.extract(t, n), "joiner", R(rd)(e), r.size, r);
+async function ld(e, t, n, r) {
+	return $l(await r.extract(t, n), "joiner", R(od)(e), r.size, r);
 }
 // node_modules/ts-mls/dist/src/nodeType.js
-var sd = {
+var ud = {
 	leaf: 1,
 	parent: 2
-}, cd = z(lc, (e) => sd[e]), ld = I(uc, Oc(sd)), ud = B([
+}, dd = z(fc, (e) => ud[e]), fd = I(pc, jc(ud)), pd = B([
 	H,
 	H,
 	W(V)
@@ -6592,10 +6615,10 @@ var sd = {
 	e.hpkePublicKey,
 	e.parentHash,
 	e.unmergedLeaves
-]), dd = F([
+]), md = F([
 	U,
 	U,
-	G(pc)
+	G(gc)
 ], (e, t, n) => ({
 	hpkePublicKey: e,
 	parentHash: t,
@@ -6608,123 +6631,123 @@ function J(e) {
 function Y(e) {
 	return e;
 }
-function fd(e) {
+function hd(e) {
 	if (e === 0) return 0;
 	let t = 0;
 	for (; e >> t > 0;) t++;
 	return t - 1;
 }
-function pd(e) {
+function gd(e) {
 	if (!(e & 1)) return 0;
 	let t = 0;
 	for (; (e >> t & 1) == 1;) t++;
 	return t;
 }
-function md(e) {
+function _d(e) {
 	return e % 2 == 0;
 }
 function X(e) {
 	return J(e * 2);
 }
-function hd(e) {
+function vd(e) {
 	return Y(e / 2);
 }
 function Z(e) {
 	return e == 0 ? 0 : (e - 1) / 2 + 1;
 }
-function gd(e) {
+function yd(e) {
 	return e === 0 ? 0 : 2 * (e - 1) + 1;
 }
-function _d(e) {
-	return J((1 << fd(e)) - 1);
+function bd(e) {
+	return J((1 << hd(e)) - 1);
 }
-function vd(e) {
-	return _d(gd(e));
+function xd(e) {
+	return bd(yd(e));
 }
-function yd(e) {
-	let t = pd(e);
+function Sd(e) {
+	let t = gd(e);
 	if (t === 0) throw new k("leaf node has no children");
 	return J(e ^ 1 << t - 1);
 }
-function bd(e) {
-	let t = pd(e);
+function Cd(e) {
+	let t = gd(e);
 	if (t === 0) throw new k("leaf node has no children");
 	return J(e ^ 3 << t - 1);
 }
-function xd(e, t) {
-	if (e === vd(t)) throw new k("root node has no parent");
-	let n = pd(e), r = e >> n + 1 & 1;
+function wd(e, t) {
+	if (e === xd(t)) throw new k("root node has no parent");
+	let n = gd(e), r = e >> n + 1 & 1;
 	return J((e | 1 << n) ^ r << n + 1);
 }
-function Sd(e, t) {
-	let n = xd(e, t);
-	return e < n ? bd(n) : yd(n);
+function Td(e, t) {
+	let n = wd(e, t);
+	return e < n ? Cd(n) : Sd(n);
 }
-function Cd(e, t) {
-	let n = vd(t);
+function Ed(e, t) {
+	let n = xd(t);
 	if (e === n) return [];
 	let r = [];
-	for (; e !== n;) e = xd(e, t), r.push(e);
+	for (; e !== n;) e = wd(e, t), r.push(e);
 	return r;
 }
-function wd(e, t) {
-	if (e === vd(t)) return [];
-	let n = Cd(e, t);
-	return n.unshift(e), n.pop(), n.map((e) => Sd(e, t));
+function Dd(e, t) {
+	if (e === xd(t)) return [];
+	let n = Ed(e, t);
+	return n.unshift(e), n.pop(), n.map((e) => Td(e, t));
 }
-function Td(e, t, n) {
-	return Cd(e, Z(n)).includes(t);
+function Od(e, t, n) {
+	return Ed(e, Z(n)).includes(t);
 }
 // node_modules/ts-mls/dist/src/ratchetTree.js
-var Ed = (e) => {
+var kd = (e) => {
 	switch (e.nodeType) {
-		case "parent": return B([cd, ud], (e) => [e.nodeType, e.parent])(e);
-		case "leaf": return B([cd, Ml], (e) => [e.nodeType, e.leaf])(e);
+		case "parent": return B([dd, pd], (e) => [e.nodeType, e.parent])(e);
+		case "leaf": return B([dd, Fl], (e) => [e.nodeType, e.leaf])(e);
 	}
-}, Dd = L(ld, (e) => {
+}, Ad = L(fd, (e) => {
 	switch (e) {
-		case "parent": return P(dd, (t) => ({
+		case "parent": return P(md, (t) => ({
 			nodeType: e,
 			parent: t
 		}));
-		case "leaf": return P(Nl, (t) => ({
+		case "leaf": return P(Il, (t) => ({
 			nodeType: e,
 			leaf: t
 		}));
 	}
 });
-function Od(e) {
+function jd(e) {
 	switch (e.nodeType) {
 		case "parent": return e.parent.hpkePublicKey;
 		case "leaf": return e.leaf.hpkePublicKey;
 	}
 }
-function kd(e) {
+function Md(e) {
 	if (e[e.length - 1] === void 0) throw new k("The last node in the ratchet tree must be non-blank.");
-	let t = Ad(e.length), n = e.slice();
+	let t = Nd(e.length), n = e.slice();
 	for (; n.length < t;) n.push(void 0);
 	return n;
 }
-function Ad(e) {
+function Nd(e) {
 	let t = 0;
 	for (; (1 << t + 1) - 1 < e;) t++;
 	return (1 << t + 1) - 1;
 }
-function jd(e) {
+function Pd(e) {
 	let t = e.length - 1;
 	for (; t >= 0 && e[t] === void 0;) t--;
 	return e.slice(0, t + 1);
 }
-var Md = z(W(Ec(Ed)), jd), Nd = P(G(Dc(Dd)), kd);
-function Pd(e) {
-	let t = e.findIndex((e, t) => e === void 0 && md(J(t)));
+var Fd = z(W(kc(kd)), Pd), Id = P(G(Ac(Ad)), Md);
+function Ld(e) {
+	let t = e.findIndex((e, t) => e === void 0 && _d(J(t)));
 	if (!(t < 0)) return J(t);
 }
-function Fd(e) {
-	let t = Pd(e);
+function Rd(e) {
+	let t = Ld(e);
 	return t === void 0 ? J(e.length + 1) : t;
 }
-function Id(e, t) {
+function zd(e, t) {
 	let n = J(e.length + 1);
 	return [[
 		...e,
@@ -6736,10 +6759,10 @@ function Id(e, t) {
 		...Array(e.length - 1)
 	], n];
 }
-function Ld(e, t) {
-	let n = Pd(e);
-	if (n === void 0) return Id(e, t);
-	let r = hd(n), i = Cd(n, Z(e.length)), a = e.slice();
+function Bd(e, t) {
+	let n = Ld(e);
+	if (n === void 0) return zd(e, t);
+	let r = vd(n), i = Ed(n, Z(e.length)), a = e.slice();
 	for (let t of i) {
 		let n = e[t];
 		if (n !== void 0) {
@@ -6758,53 +6781,53 @@ function Ld(e, t) {
 		leaf: t
 	}, [a, n];
 }
-function Rd(e, t, n) {
-	let r = X(n), i = Cd(r, Z(e.length)), a = e.slice();
+function Vd(e, t, n) {
+	let r = X(n), i = Ed(r, Z(e.length)), a = e.slice();
 	for (let t of i) e[t] !== void 0 && (a[t] = void 0);
 	return a[r] = {
 		nodeType: "leaf",
 		leaf: t
 	}, a;
 }
-function zd(e, t) {
-	let n = X(t), r = Cd(n, Z(e.length)), i = e.slice();
+function Hd(e, t) {
+	let n = X(t), r = Ed(n, Z(e.length)), i = e.slice();
 	for (let t of r) e[t] !== void 0 && (i[t] = void 0);
-	return i[n] = void 0, Bd(i);
+	return i[n] = void 0, Ud(i);
 }
-function Bd(e) {
-	return kd(jd(e));
+function Ud(e) {
+	return Md(Pd(e));
 }
-function Vd(e, t) {
+function Wd(e, t) {
 	let n = e[t];
 	if (n === void 0) {
-		if (md(t)) return [];
-		let n = yd(t), r = bd(t), i = Vd(e, n), a = Vd(e, r);
+		if (_d(t)) return [];
+		let n = Sd(t), r = Cd(t), i = Wd(e, n), a = Wd(e, r);
 		return [...i, ...a];
 	}
-	return md(t) ? [t] : [t, ...(n.nodeType === "parent" ? n.parent.unmergedLeaves : []).map((e) => X(Y(e)))];
+	return _d(t) ? [t] : [t, ...(n.nodeType === "parent" ? n.parent.unmergedLeaves : []).map((e) => X(Y(e)))];
 }
-function Hd(e, t) {
-	let n = X(e), r = hd(J(t.length)), i = wd(n, r);
-	return Cd(n, r).filter((e, n) => Vd(t, i[n]).length !== 0);
+function Gd(e, t) {
+	let n = X(e), r = vd(J(t.length)), i = Dd(n, r);
+	return Ed(n, r).filter((e, n) => Wd(t, i[n]).length !== 0);
 }
-function Ud(e, t) {
-	let n = X(e), r = Z(t.length), i = wd(n, r);
-	return Cd(n, r).reduce((e, n, r) => {
-		let a = Vd(t, i[r]);
+function Kd(e, t) {
+	let n = X(e), r = Z(t.length), i = Dd(n, r);
+	return Ed(n, r).reduce((e, n, r) => {
+		let a = Wd(t, i[r]);
 		return a.length === 0 ? e : [...e, {
 			nodeIndex: n,
 			resolution: a
 		}];
 	}, []);
 }
-function Wd(e, t) {
+function qd(e, t) {
 	let n = e.slice();
 	function r(e) {
 		return t.find((t) => e === t) !== void 0;
 	}
 	for (let [t, i] of e.entries()) if (i !== void 0) {
 		let e = J(t);
-		md(e) && r(hd(e)) ? n[t] = void 0 : i.nodeType === "parent" && (n[t] = {
+		_d(e) && r(vd(e)) ? n[t] = void 0 : i.nodeType === "parent" && (n[t] = {
 			...i,
 			parent: {
 				...i.parent,
@@ -6812,12 +6835,12 @@ function Wd(e, t) {
 			}
 		});
 	}
-	return Bd(n);
+	return Ud(n);
 }
-function Gd(e, t, n) {
-	let r = vd(Z(e.length)), i = X(t);
+function Jd(e, t, n) {
+	let r = xd(Z(e.length)), i = X(t);
 	for (; i != r;) {
-		i = xd(i, Z(e.length));
+		i = wd(i, Z(e.length));
 		let t = e[i];
 		if (t !== void 0) {
 			if (t.nodeType === "leaf") throw new k("Expected parent node");
@@ -6826,40 +6849,40 @@ function Gd(e, t, n) {
 		}
 	}
 }
-function Kd(e, t) {
-	return Gd(e, hd(t), (e, t) => e)?.[0] ?? vd(Z(e.length));
+function Yd(e, t) {
+	return Jd(e, vd(t), (e, t) => e)?.[0] ?? xd(Z(e.length));
 }
-function qd(e, t) {
+function Xd(e, t) {
 	let n = e.findIndex((e, n) => {
-		if (md(J(n)) && e !== void 0) {
+		if (_d(J(n)) && e !== void 0) {
 			if (e.nodeType === "parent") throw new k("Found parent node in leaf node position");
-			return K(R(Ml)(e.leaf), R(Ml)(t));
+			return K(R(Fl)(e.leaf), R(Fl)(t));
 		}
 		return !1;
 	});
-	return n === -1 ? void 0 : hd(J(n));
+	return n === -1 ? void 0 : vd(J(n));
 }
-function Jd(e, t) {
+function Zd(e, t) {
 	let n = e[X(t)];
 	if (n === void 0 || n.nodeType === "parent") throw new O("Unable to find leafnode for leafIndex");
 	return n.leaf.signaturePublicKey;
 }
 // node_modules/ts-mls/dist/src/treeHash.js
-var Yd = B([
-	cd,
+var Qd = B([
+	dd,
 	V,
-	Ec(Ml)
+	kc(Fl)
 ], (e) => [
 	e.nodeType,
 	e.leafIndex,
 	e.leafNode
-]), Xd = F([pc, Dc(Nl)], (e, t) => ({
+]), $d = F([gc, Ac(Il)], (e, t) => ({
 	nodeType: "leaf",
 	leafIndex: e,
 	leafNode: t
-})), Zd = B([
-	cd,
-	Ec(ud),
+})), ef = B([
+	dd,
+	kc(pd),
 	H,
 	H
 ], (e) => [
@@ -6867,8 +6890,8 @@ var Yd = B([
 	e.parentNode,
 	e.leftHash,
 	e.rightHash
-]), Qd = F([
-	Dc(dd),
+]), tf = F([
+	Ac(md),
 	U,
 	U
 ], (e, t, n) => ({
@@ -6877,22 +6900,22 @@ var Yd = B([
 	leftHash: t,
 	rightHash: n
 }));
-L(ld, (e) => {
+L(fd, (e) => {
 	switch (e) {
-		case "leaf": return Xd;
-		case "parent": return Qd;
+		case "leaf": return $d;
+		case "parent": return tf;
 	}
 });
-async function $d(e, t) {
-	return ef(e, _d(e.length), t);
+async function nf(e, t) {
+	return rf(e, bd(e.length), t);
 }
-async function ef(e, t, n) {
-	if (md(t)) {
+async function rf(e, t, n) {
+	if (_d(t)) {
 		let r = e[t];
 		if (r?.nodeType === "parent") throw new k("Somehow found parent node in leaf position");
-		let i = R(Yd)({
+		let i = R(Qd)({
 			nodeType: "leaf",
-			leafIndex: hd(t),
+			leafIndex: vd(t),
 			leafNode: r?.leaf
 		});
 		return await n.digest(i);
@@ -6900,17 +6923,17 @@ async function ef(e, t, n) {
 	{
 		let r = e[t];
 		if (r?.nodeType === "leaf") throw new k("Somehow found leaf node in parent position");
-		let i = await ef(e, yd(t), n), a = await ef(e, bd(t), n), o = {
+		let i = await rf(e, Sd(t), n), a = await rf(e, Cd(t), n), o = {
 			nodeType: "parent",
 			parentNode: r?.parent,
 			leftHash: i,
 			rightHash: a
 		};
-		return await n.digest(R(Zd)(o));
+		return await n.digest(R(ef)(o));
 	}
 }
 // node_modules/ts-mls/dist/src/parentHash.js
-var tf = B([
+var af = B([
 	H,
 	H,
 	H
@@ -6919,25 +6942,25 @@ var tf = B([
 	e.parentHash,
 	e.originalSiblingTreeHash
 ]);
-function nf(e, t) {
+function of(e, t) {
 	for (let n of e) if ((t[n] ?? 0) !== 1) return !1;
 	return !0;
 }
-async function rf(e, t) {
+async function sf(e, t) {
 	let n = e.reduce((e, t, n) => t !== void 0 && t.nodeType === "parent" ? [...e, n] : e, []);
-	return n.length === 0 || nf(n, await af(e, t));
+	return n.length === 0 || of(n, await cf(e, t));
 }
-function af(e, t) {
+function cf(e, t) {
 	return e.reduce(async (n, r, i) => {
 		let a = J(i);
-		if (!md(a) || r === void 0) return n;
-		let o = { ...await n }, s = vd(Z(e.length));
+		if (!_d(a) || r === void 0) return n;
+		let o = { ...await n }, s = xd(Z(e.length));
 		for (; a !== s;) {
 			let n = e[a];
 			if (n === void 0) continue;
-			let [r, i] = await sf(e, a, t);
+			let [r, i] = await uf(e, a, t);
 			if (i === void 0) throw new k("Reached root before completing parent hash coeverage");
-			let s = of(n);
+			let s = lf(n);
 			if (s !== void 0 && K(r, s)) {
 				let e = (o[i] ?? 0) + 1;
 				o = {
@@ -6950,41 +6973,41 @@ function af(e, t) {
 		return o;
 	}, Promise.resolve({}));
 }
-function of(e) {
+function lf(e) {
 	if (e.nodeType === "parent") return e.parent.parentHash;
 	if (e.leaf.leafNodeSource === "commit") return e.leaf.parentHash;
 }
-async function sf(e, t, n) {
-	let r = vd(Z(e.length));
+async function uf(e, t, n) {
+	let r = xd(Z(e.length));
 	if (t === r) return [/* @__PURE__ */ new Uint8Array(), void 0];
-	let i = Kd(e, t), a = e[i];
+	let i = Yd(e, t), a = e[i];
 	if (i === r && a === void 0) return [/* @__PURE__ */ new Uint8Array(), i];
-	let o = t < i ? bd(i) : yd(i);
+	let o = t < i ? Cd(i) : Sd(i);
 	if (a === void 0 || a.nodeType === "leaf") throw new k("Expected non-blank parent Node");
-	let s = await ef(Wd(e, a.parent.unmergedLeaves), o, n), c = {
+	let s = await rf(qd(e, a.parent.unmergedLeaves), o, n), c = {
 		encryptionKey: a.parent.hpkePublicKey,
 		parentHash: a.parent.parentHash,
 		originalSiblingTreeHash: s
 	};
-	return [await n.digest(R(tf)(c)), i];
+	return [await n.digest(R(af)(c)), i];
 }
 // node_modules/ts-mls/dist/src/hpkeCiphertext.js
-var cf = B([H, H], (e) => [e.kemOutput, e.ciphertext]), lf = F([U, U], (e, t) => ({
+var df = B([H, H], (e) => [e.kemOutput, e.ciphertext]), ff = F([U, U], (e, t) => ({
 	kemOutput: e,
 	ciphertext: t
-})), uf = B([H, W(cf)], (e) => [e.hpkePublicKey, e.encryptedPathSecret]), df = F([U, G(lf)], (e, t) => ({
+})), pf = B([H, W(df)], (e) => [e.hpkePublicKey, e.encryptedPathSecret]), mf = F([U, G(ff)], (e, t) => ({
 	hpkePublicKey: e,
 	encryptedPathSecret: t
-})), ff = B([Ml, W(uf)], (e) => [e.leafNode, e.nodes]), pf = F([Fl, G(df)], (e, t) => ({
+})), hf = B([Fl, W(pf)], (e) => [e.leafNode, e.nodes]), gf = F([Rl, G(mf)], (e, t) => ({
 	leafNode: e,
 	nodes: t
 }));
-async function mf(e, t, n, r, i, a = []) {
+async function _f(e, t, n, r, i, a = []) {
 	let o = e[X(t)];
 	if (o === void 0 || o.nodeType === "parent") throw new k("Expected non-blank leaf node");
-	let s = i.rng.randomBytes(i.kdf.size), c = await q(s, "node", i.kdf), l = await i.hpke.deriveKeyPair(c), u = Ud(t, e), d = e.slice();
-	vf(d, t);
-	let [f, p] = await _f(u, s, t, d, i, new Set(a)), m = await gf(u, p, i), h = await sf(m, X(t), i.hash), g = await Rl({
+	let s = i.rng.randomBytes(i.kdf.size), c = await q(s, "node", i.kdf), l = await i.hpke.deriveKeyPair(c), u = Kd(t, e), d = e.slice();
+	xf(d, t);
+	let [f, p] = await bf(u, s, t, d, i, new Set(a)), m = await yf(u, p, i), h = await uf(m, X(t), i.hash), g = await Vl({
 		leafNodeSource: "commit",
 		hpkePublicKey: await i.hpke.exportPublicKey(l.publicKey),
 		extensions: o.leaf.extensions,
@@ -6999,7 +7022,7 @@ async function mf(e, t, n, r, i, a = []) {
 		nodeType: "leaf",
 		leaf: g
 	};
-	let ee = await $d(m, i.hash), te = {
+	let ee = await nf(m, i.hash), te = {
 		...n,
 		treeHash: ee,
 		epoch: n.epoch + 1n
@@ -7008,17 +7031,17 @@ async function mf(e, t, n, r, i, a = []) {
 		m,
 		{
 			leafNode: g,
-			nodes: await Promise.all(ne.map(hf(e, m, te, i)))
+			nodes: await Promise.all(ne.map(vf(e, m, te, i)))
 		},
 		ne,
 		l.privateKey
 	];
 }
-function hf(e, t, n, r) {
+function vf(e, t, n, r) {
 	return async (i) => ({
-		hpkePublicKey: Od(t[i.nodeIndex]),
+		hpkePublicKey: jd(t[i.nodeIndex]),
 		encryptedPathSecret: await Promise.all(i.sendTo.map(async (t) => {
-			let { ct: a, enc: o } = await td(await r.hpke.importPublicKey(Od(e[t])), "UpdatePathNode", R(rd)(n), i.secret, r.hpke);
+			let { ct: a, enc: o } = await id(await r.hpke.importPublicKey(jd(e[t])), "UpdatePathNode", R(od)(n), i.secret, r.hpke);
 			return {
 				ciphertext: a,
 				kemOutput: o
@@ -7026,9 +7049,9 @@ function hf(e, t, n, r) {
 		}))
 	});
 }
-async function gf(e, t, n) {
+async function yf(e, t, n) {
 	for (let r = e.length - 1; r >= 0; r--) {
-		let { nodeIndex: i } = e[r], a = await sf(t, i, n.hash), o = t[i];
+		let { nodeIndex: i } = e[r], a = await uf(t, i, n.hash), o = t[i];
 		if (o === void 0 || o.nodeType === "leaf") throw new k("Expected non-blank parent node");
 		t[i] = {
 			nodeType: "parent",
@@ -7040,7 +7063,7 @@ async function gf(e, t, n) {
 	}
 	return t;
 }
-async function _f(e, t, n, r, i, a = /* @__PURE__ */ new Set()) {
+async function bf(e, t, n, r, i, a = /* @__PURE__ */ new Set()) {
 	return await e.reduce(async (e, { nodeIndex: t, resolution: n }) => {
 		let [r, o] = await e, s = r[0], c = await q(s.secret, "path", i.kdf), l = await q(c, "node", i.kdf), { publicKey: u } = await i.hpke.deriveKeyPair(l);
 		return o[t] = {
@@ -7061,10 +7084,10 @@ async function _f(e, t, n, r, i, a = /* @__PURE__ */ new Set()) {
 		sendTo: []
 	}], r]));
 }
-function vf(e, t) {
-	for (let n of Cd(X(t), Z(e.length))) e[n] = void 0;
+function xf(e, t) {
+	for (let n of Ed(X(t), Z(e.length))) e[n] = void 0;
 }
-async function yf(e, t, n, r, i = !1) {
+async function Sf(e, t, n, r, i = !1) {
 	if (!i) {
 		let r = e[X(t)];
 		if (r === void 0 || r.nodeType === "parent") throw new k("Leaf node not defined or is parent");
@@ -7076,12 +7099,12 @@ async function yf(e, t, n, r, i = !1) {
 		nodeType: "leaf",
 		leaf: n.leafNode
 	};
-	let o = Hd(t, e).reverse();
-	vf(a, t);
+	let o = Gd(t, e).reverse();
+	xf(a, t);
 	let s = n.nodes.slice().reverse();
 	if (s.length !== o.length) throw new O("Invalid length of UpdatePath");
 	for (let [e, t] of o.entries()) {
-		let n = await sf(a, t, r);
+		let n = await uf(a, t, r);
 		a[t] = {
 			nodeType: "parent",
 			parent: {
@@ -7091,17 +7114,17 @@ async function yf(e, t, n, r, i = !1) {
 			}
 		};
 	}
-	if (!K((await sf(a, X(t), r))[0], n.leafNode.parentHash)) throw new O("Parent hash did not match the UpdatePath");
+	if (!K((await uf(a, X(t), r))[0], n.leafNode.parentHash)) throw new O("Parent hash did not match the UpdatePath");
 	return a;
 }
-function bf(e, t, n) {
-	let r = Ud(n, e);
-	for (let { nodeIndex: n } of r) if (Td(X(t), n, e.length)) return n;
+function Cf(e, t, n) {
+	let r = Kd(n, e);
+	for (let { nodeIndex: n } of r) if (Od(X(t), n, e.length)) return n;
 	throw new O("Could not find common ancestor");
 }
-function xf(e, t, n, r) {
-	let i = Ud(n, e);
-	for (let [n, { nodeIndex: a, resolution: o }] of i.entries()) if (Td(X(t), a, e.length)) return {
+function wf(e, t, n, r) {
+	let i = Kd(n, e);
+	for (let [n, { nodeIndex: a, resolution: o }] of i.entries()) if (Od(X(t), a, e.length)) return {
 		nodeIndex: a,
 		resolution: o,
 		updateNode: r.nodes[n]
@@ -7109,38 +7132,38 @@ function xf(e, t, n, r) {
 	throw new O("Could not find common ancestor");
 }
 // node_modules/ts-mls/dist/src/commit.js
-var Sf = B([W($u), Ec(ff)], (e) => [e.proposals, e.path]), Cf = F([G(ed), Dc(pf)], (e, t) => ({
+var Tf = B([W(nd), kc(hf)], (e) => [e.proposals, e.path]), Ef = F([G(rd), Ac(gf)], (e, t) => ({
 	proposals: e,
 	path: t
-})), wf = {
+})), Df = {
 	application: 1,
 	proposal: 2,
 	commit: 3
-}, Tf = z(lc, (e) => wf[e]), Ef = I(uc, Oc(wf)), Df = {
+}, Of = z(fc, (e) => Df[e]), kf = I(pc, jc(Df)), Af = {
 	mls_public_message: 1,
 	mls_private_message: 2,
 	mls_welcome: 3,
 	mls_group_info: 4,
 	mls_key_package: 5
-}, Of = (e) => z(dc, (e) => Df[e])(e), kf = I(fc, Oc(Df)), Af = {
+}, jf = (e) => z(mc, (e) => Af[e])(e), Mf = I(hc, jc(Af)), Nf = {
 	member: 1,
 	external: 2,
 	new_member_proposal: 3,
 	new_member_commit: 4
-}, jf = z(lc, (e) => Af[e]), Mf = I(uc, Oc(Af)), Nf = (e) => {
+}, Pf = z(fc, (e) => Nf[e]), Ff = I(pc, jc(Nf)), If = (e) => {
 	switch (e.senderType) {
-		case "member": return B([jf, V], (e) => [e.senderType, e.leafIndex])(e);
-		case "external": return B([jf, V], (e) => [e.senderType, e.senderIndex])(e);
+		case "member": return B([Pf, V], (e) => [e.senderType, e.leafIndex])(e);
+		case "external": return B([Pf, V], (e) => [e.senderType, e.senderIndex])(e);
 		case "new_member_proposal":
-		case "new_member_commit": return jf(e.senderType);
+		case "new_member_commit": return Pf(e.senderType);
 	}
-}, Pf = L(Mf, (e) => {
+}, Lf = L(Ff, (e) => {
 	switch (e) {
-		case "member": return P(pc, (t) => ({
+		case "member": return P(gc, (t) => ({
 			senderType: e,
 			leafIndex: t
 		}));
-		case "external": return P(pc, (t) => ({
+		case "external": return P(gc, (t) => ({
 			senderType: e,
 			senderIndex: t
 		}));
@@ -7148,10 +7171,10 @@ var Sf = B([W($u), Ec(ff)], (e) => [e.proposals, e.path]), Cf = F([G(ed), Dc(pf)
 		case "new_member_commit": return P(() => [void 0, 0], () => ({ senderType: e }));
 	}
 });
-function Ff(e) {
+function Rf(e) {
 	return e.senderType === "member" ? e.leafIndex : void 0;
 }
-var If = B([
+var zf = B([
 	V,
 	V,
 	(e) => [4, (t, n) => {
@@ -7161,50 +7184,50 @@ var If = B([
 	e.leafIndex,
 	e.generation,
 	e.reuseGuard
-]), Lf = B([
+]), Bf = B([
 	H,
-	mc,
-	Tf
+	_c,
+	Of
 ], (e) => [
 	e.groupId,
 	e.epoch,
 	e.contentType
 ]);
-function Rf(e, t) {
+function Vf(e, t) {
 	return t.length < e.kdf.size ? t : t.subarray(0, e.kdf.size);
 }
-async function zf(e, t, n) {
-	let r = Rf(e, n), i = e.hpke.keyLength;
-	return await Xl(t, "key", r, i, e.kdf);
+async function Hf(e, t, n) {
+	let r = Vf(e, n), i = e.hpke.keyLength;
+	return await $l(t, "key", r, i, e.kdf);
 }
-async function Bf(e, t, n) {
-	let r = Rf(e, n), i = e.hpke.nonceLength;
-	return await Xl(t, "nonce", r, i, e.kdf);
+async function Uf(e, t, n) {
+	let r = Vf(e, n), i = e.hpke.nonceLength;
+	return await $l(t, "nonce", r, i, e.kdf);
 }
 // node_modules/ts-mls/dist/src/framedContent.js
-var Vf = B([Tf, H], (e) => [e.contentType, e.applicationData]), Hf = B([Tf, Ru], (e) => [e.contentType, e.proposal]), Uf = B([Tf, Sf], (e) => [e.contentType, e.commit]), Wf = (e) => {
+var Wf = B([Of, H], (e) => [e.contentType, e.applicationData]), Gf = B([Of, Vu], (e) => [e.contentType, e.proposal]), Kf = B([Of, Tf], (e) => [e.contentType, e.commit]), qf = (e) => {
 	switch (e.contentType) {
-		case "application": return Vf(e);
-		case "proposal": return Hf(e);
-		case "commit": return Uf(e);
+		case "application": return Wf(e);
+		case "proposal": return Gf(e);
+		case "commit": return Kf(e);
 	}
-}, Gf = P(U, (e) => ({
+}, Jf = P(U, (e) => ({
 	contentType: "application",
 	applicationData: e
-})), Kf = P(qu, (e) => ({
+})), Yf = P(Xu, (e) => ({
 	contentType: "proposal",
 	proposal: e
-})), qf = P(Cf, (e) => ({
+})), Xf = P(Ef, (e) => ({
 	contentType: "commit",
 	commit: e
-})), Jf = L(Ef, (e) => {
+})), Zf = L(kf, (e) => {
 	switch (e) {
-		case "application": return Gf;
-		case "proposal": return Kf;
-		case "commit": return qf;
+		case "application": return Jf;
+		case "proposal": return Yf;
+		case "commit": return Xf;
 	}
 });
-function Yf(e, t, n) {
+function Qf(e, t, n) {
 	return {
 		protocolVersion: n.version,
 		wireformat: t,
@@ -7213,40 +7236,40 @@ function Yf(e, t, n) {
 		context: n
 	};
 }
-var Xf = B([
+var $f = B([
 	H,
-	mc,
-	Nf,
+	_c,
+	If,
 	H,
-	Wf
+	qf
 ], (e) => [
 	e.groupId,
 	e.epoch,
 	e.sender,
 	e.authenticatedData,
 	e
-]), Zf = F([
+]), ep = F([
 	U,
-	hc,
-	Pf,
+	vc,
+	Lf,
 	U,
-	Jf
+	Zf
 ], (e, t, n, r, i) => ({
 	groupId: e,
 	epoch: t,
 	sender: n,
 	authenticatedData: r,
 	...i
-})), Qf = B([
-	Xc,
-	Of,
-	Xf,
+})), tp = B([
+	$c,
+	jf,
+	$f,
 	(e) => {
 		switch (e.senderType) {
 			case "member":
-			case "new_member_commit": return rd(e.context);
+			case "new_member_commit": return od(e.context);
 			case "external":
-			case "new_member_proposal": return cc;
+			case "new_member_proposal": return dc;
 		}
 	}
 ], (e) => [
@@ -7254,19 +7277,19 @@ var Xf = B([
 	e.wireformat,
 	e.content,
 	e
-]), $f = (e) => {
+]), np = (e) => {
 	switch (e.contentType) {
-		case "commit": return ep(e);
+		case "commit": return rp(e);
 		case "application":
-		case "proposal": return cc;
+		case "proposal": return dc;
 	}
-}, ep = z(H, (e) => e.confirmationTag), tp = B([H, $f], (e) => [e.signature, e]), np = P(U, (e) => ({
+}, rp = z(H, (e) => e.confirmationTag), ip = B([H, np], (e) => [e.signature, e]), ap = P(U, (e) => ({
 	contentType: "commit",
 	confirmationTag: e
 }));
-function rp(e) {
+function op(e) {
 	switch (e) {
-		case "commit": return F([U, np], (e, t) => ({
+		case "commit": return F([U, ap], (e, t) => ({
 			signature: e,
 			...t
 		}));
@@ -7277,19 +7300,19 @@ function rp(e) {
 		}));
 	}
 }
-async function ip(e, t, n, r, i, a) {
-	return Jc(e, "FramedContentTBS", R(Qf)(Yf(n, t, i)), r.signature, a);
+async function sp(e, t, n, r, i, a) {
+	return Zc(e, "FramedContentTBS", R(tp)(Qf(n, t, i)), r.signature, a);
 }
-function ap(e, t, n) {
-	return qc(e, "FramedContentTBS", R(Qf)(t), n);
+function cp(e, t, n) {
+	return Xc(e, "FramedContentTBS", R(tp)(t), n);
 }
-function op(e, t, n) {
+function lp(e, t, n) {
 	return n.mac(e, t);
 }
-function sp(e, t, n, r) {
+function up(e, t, n, r) {
 	return r.verifyMac(e, t, n);
 }
-async function cp(e, t, n, r, i, a, o) {
+async function dp(e, t, n, r, i, a, o) {
 	let s = {
 		protocolVersion: e.version,
 		wireformat: t,
@@ -7303,40 +7326,40 @@ async function cp(e, t, n, r, i, a, o) {
 		},
 		senderType: "member",
 		context: e
-	}, c = await ap(a, s, o);
+	}, c = await cp(a, s, o);
 	return {
 		framedContent: s.content,
 		signature: c
 	};
 }
 // node_modules/ts-mls/dist/src/authenticatedContent.js
-var lp = B([
-	Of,
-	Xf,
-	tp
+var fp = B([
+	jf,
+	$f,
+	ip
 ], (e) => [
 	e.wireformat,
 	e.content,
 	e.auth
 ]);
-L(Zf, (e) => P(rp(e.contentType), (t) => ({
+L(ep, (e) => P(op(e.contentType), (t) => ({
 	content: e,
 	auth: t
 })));
-var up = B([Qf, tp], (e) => [e.contentTbs, e.auth]);
-function dp(e, t, n) {
-	return n.mac(e, R(up)(t));
+var pp = B([tp, ip], (e) => [e.contentTbs, e.auth]);
+function mp(e, t, n) {
+	return n.mac(e, R(pp)(t));
 }
-function fp(e, t, n, r) {
-	return r.verifyMac(e, n, R(up)(t));
+function hp(e, t, n, r) {
+	return r.verifyMac(e, n, R(pp)(t));
 }
-function pp(e, t) {
-	return wc("MLS 1.0 Proposal Reference", R(lp)(e), t);
+function gp(e, t) {
+	return Dc("MLS 1.0 Proposal Reference", R(fp)(e), t);
 }
 // node_modules/ts-mls/dist/src/groupInfo.js
-var mp = B([
-	rd,
-	W(Bc),
+var _p = B([
+	od,
+	W(Uc),
 	H,
 	V
 ], (e) => [
@@ -7344,53 +7367,53 @@ var mp = B([
 	e.extensions,
 	e.confirmationTag,
 	e.signer
-]), hp = F([
-	id,
-	G(Vc),
+]), vp = F([
+	sd,
+	G(Wc),
 	U,
-	pc
+	gc
 ], (e, t, n, r) => ({
 	groupContext: e,
 	extensions: t,
 	confirmationTag: n,
 	signer: r
-})), gp = B([mp, H], (e) => [e, e.signature]), _p = F([hp, U], (e, t) => ({
+})), yp = B([_p, H], (e) => [e, e.signature]), bp = F([vp, U], (e, t) => ({
 	...e,
 	signature: t
 }));
-function vp(e) {
+function xp(e) {
 	let t = e.extensions.find((e) => e.extensionType === "ratchet_tree");
 	if (t !== void 0) {
-		let e = Nd(t.extensionData, 0);
+		let e = Id(t.extensionData, 0);
 		if (e === void 0) throw new Kr("Could not decode RatchetTree");
 		return e[0];
 	}
 }
-async function yp(e, t, n) {
-	let r = await qc(t, "GroupInfoTBS", R(mp)(e), n);
+async function Sp(e, t, n) {
+	let r = await Xc(t, "GroupInfoTBS", R(_p)(e), n);
 	return {
 		...e,
 		signature: r
 	};
 }
-function bp(e, t, n) {
-	return Jc(t, "GroupInfoTBS", R(mp)(e), e.signature, n);
-}
-async function xp(e, t, n, r) {
-	let i = await q(await ad(e.groupContext, t, r.kdf, n), "confirm", r.kdf);
-	return r.hash.verifyMac(i, e.confirmationTag, e.groupContext.confirmedTranscriptHash);
-}
-async function Sp(e, t, n) {
-	return q(await n.extract(e, t), "welcome", n);
-}
-async function Cp(e, t, n, r, i) {
-	return Xl(await q(e, t, i.kdf), "exported", await i.hash.digest(n), r, i.kdf);
+function Cp(e, t, n) {
+	return Zc(t, "GroupInfoTBS", R(_p)(e), e.signature, n);
 }
 async function wp(e, t, n, r) {
-	let i = await ad(n, e, r, t), a = await q(i, "encryption", r);
-	return [await Tp(i, r), a];
+	let i = await q(await cd(e.groupContext, t, r.kdf, n), "confirm", r.kdf);
+	return r.hash.verifyMac(i, e.confirmationTag, e.groupContext.confirmedTranscriptHash);
 }
-async function Tp(e, t) {
+async function Tp(e, t, n) {
+	return q(await n.extract(e, t), "welcome", n);
+}
+async function Ep(e, t, n, r, i) {
+	return $l(await q(e, t, i.kdf), "exported", await i.hash.digest(n), r, i.kdf);
+}
+async function Dp(e, t, n, r) {
+	let i = await cd(n, e, r, t), a = await q(i, "encryption", r);
+	return [await Op(i, r), a];
+}
+async function Op(e, t) {
 	return {
 		initSecret: await q(e, "init", t),
 		senderDataSecret: await q(e, "sender data", t),
@@ -7402,8 +7425,8 @@ async function Tp(e, t) {
 		epochAuthenticator: await q(e, "authentication", t)
 	};
 }
-async function Ep(e, t, n, r, i) {
-	let a = await od(n, e, t, i), o = await Sp(a, r, i), [s, c] = await wp(a, r, n, i);
+async function kp(e, t, n, r, i) {
+	let a = await ld(n, e, t, i), o = await Tp(a, r, i), [s, c] = await Dp(a, r, n, i);
 	return {
 		welcomeSecret: o,
 		joinerSecret: a,
@@ -7412,27 +7435,27 @@ async function Ep(e, t, n, r, i) {
 	};
 }
 // node_modules/ts-mls/dist/src/secretTree.js
-var Dp = B([
+var Ap = B([
 	H,
 	V,
-	bc(V, H)
+	Cc(V, H)
 ], (e) => [
 	e.secret,
 	e.generation,
 	e.unusedGenerations
-]), Op = F([
+]), jp = F([
 	U,
-	pc,
-	xc(pc, U)
+	gc,
+	wc(gc, U)
 ], (e, t, n) => ({
 	secret: e,
 	generation: t,
 	unusedGenerations: n
-})), kp = B([Dp, Dp], (e) => [e.handshake, e.application]), Ap = F([Op, Op], (e, t) => ({
+})), Mp = B([Ap, Ap], (e) => [e.handshake, e.application]), Np = F([jp, jp], (e, t) => ({
 	handshake: e,
 	application: t
-})), jp = W(kp), Mp = G(Ap);
-function Np(e) {
+})), Pp = W(Mp), Fp = G(Np);
+function Ip(e) {
 	let t = Array(e.length * 2);
 	for (let n of e) {
 		t.push(n.application.secret), t.push(n.handshake.secret);
@@ -7441,54 +7464,54 @@ function Np(e) {
 	}
 	return t;
 }
-function Pp(e, t, n) {
-	let r = Array(gd(e)), i = vd(e);
-	return r[i] = t, Ip(r, i, n);
+function Lp(e, t, n) {
+	let r = Array(yd(e)), i = xd(e);
+	return r[i] = t, zp(r, i, n);
 }
-async function Fp(e, t, n) {
-	let r = await Pp(e, t, n);
+async function Rp(e, t, n) {
+	let r = await Lp(e, t, n);
 	return await Promise.all(r.map(async (e) => {
-		let t = await Gp(e, "application", n);
+		let t = await Jp(e, "application", n);
 		return {
-			handshake: await Gp(e, "handshake", n),
+			handshake: await Jp(e, "handshake", n),
 			application: t
 		};
 	}));
 }
-async function Ip(e, t, n) {
-	if (md(t)) return e;
-	let r = yd(t), i = bd(t), a = e[t];
+async function zp(e, t, n) {
+	if (_d(t)) return e;
+	let r = Sd(t), i = Cd(t), a = e[t];
 	if (a === void 0) throw new k("Bad node index for secret tree");
-	let o = await Xl(a, "tree", new TextEncoder().encode("left"), n.size, n), s = await Xl(a, "tree", new TextEncoder().encode("right"), n.size, n);
-	return e[r] = o, e[i] = s, Ip(await Ip(e, r, n), i, n);
+	let o = await $l(a, "tree", new TextEncoder().encode("left"), n.size, n), s = await $l(a, "tree", new TextEncoder().encode("right"), n.size, n);
+	return e[r] = o, e[i] = s, zp(await zp(e, r, n), i, n);
 }
-async function Lp(e, t, n) {
-	return await Zl(e, "nonce", t, n.hpke.nonceLength, n.kdf);
+async function Bp(e, t, n) {
+	return await eu(e, "nonce", t, n.hpke.nonceLength, n.kdf);
 }
-async function Rp(e, t, n) {
-	return await Zl(e, "key", t, n.hpke.keyLength, n.kdf);
+async function Vp(e, t, n) {
+	return await eu(e, "key", t, n.hpke.keyLength, n.kdf);
 }
-async function zp(e, t, n, r) {
-	let i = await Lp(e, t, r);
+async function Hp(e, t, n, r) {
+	let i = await Bp(e, t, r);
 	if (i.length >= 4 && n.length >= 4) for (let e = 0; e < 4; e++) i[e] ^= n[e];
 	else throw new O("Reuse guard or nonce incorrect length");
 	return i;
 }
-async function Bp(e, t, n, r) {
+async function Up(e, t, n, r) {
 	let i = e[t];
 	if (i === void 0) throw new k("Bad node index for secret tree");
-	return Vp(i, t, Wp(i, n), r.rng.randomBytes(4), e, n, [], r);
+	return Wp(i, t, qp(i, n), r.rng.randomBytes(4), e, n, [], r);
 }
-async function Vp(e, t, n, r, i, a, o, s) {
-	let c = await Zl(n.secret, "secret", n.generation, s.kdf.size, s.kdf), l = {
+async function Wp(e, t, n, r, i, a, o, s) {
+	let c = await eu(n.secret, "secret", n.generation, s.kdf.size, s.kdf), l = {
 		...n,
 		secret: c,
 		generation: n.generation + 1
 	};
-	return await Hp(e, t, n.secret, n.generation, r, i, a, o, s, l);
+	return await Gp(e, t, n.secret, n.generation, r, i, a, o, s, l);
 }
-async function Hp(e, t, n, r, i, a, o, s, c, l) {
-	let { nonce: u, key: d } = await Up(n, r, i, c), f = o === "application" ? {
+async function Gp(e, t, n, r, i, a, o, s, c, l) {
+	let { nonce: u, key: d } = await Kp(n, r, i, c), f = o === "application" ? {
 		...e,
 		application: l
 	} : {
@@ -7508,126 +7531,126 @@ async function Hp(e, t, n, r, i, a, o, s, c, l) {
 		]
 	};
 }
-async function Up(e, t, n, r) {
-	let i = await Rp(e, t, r);
+async function Kp(e, t, n, r) {
+	let i = await Vp(e, t, r);
 	return {
-		nonce: await zp(e, t, n, r),
+		nonce: await Hp(e, t, n, r),
 		key: i
 	};
 }
-function Wp(e, t) {
+function qp(e, t) {
 	switch (t) {
 		case "application": return e.application;
 		case "proposal": return e.handshake;
 		case "commit": return e.handshake;
 	}
 }
-async function Gp(e, t, n) {
+async function Jp(e, t, n) {
 	return {
-		secret: await Xl(e, t, /* @__PURE__ */ new Uint8Array(), n.size, n),
+		secret: await $l(e, t, /* @__PURE__ */ new Uint8Array(), n.size, n),
 		generation: 0,
 		unusedGenerations: {}
 	};
 }
 // node_modules/ts-mls/dist/src/transcriptHash.js
-var Kp = B([
-	Of,
-	Xf,
+var Yp = B([
+	jf,
+	$f,
 	H
 ], (e) => [
 	e.wireformat,
 	e.content,
 	e.signature
 ]);
-function qp(e, t, n) {
-	let [r, i] = Kp(t), a = new ArrayBuffer(e.byteLength + r), o = new Uint8Array(a);
+function Xp(e, t, n) {
+	let [r, i] = Yp(t), a = new ArrayBuffer(e.byteLength + r), o = new Uint8Array(a);
 	return o.set(e, 0), i(e.byteLength, a), n.digest(o);
 }
-function Jp(e, t, n) {
+function Zp(e, t, n) {
 	let [r, i] = H(t), a = new ArrayBuffer(e.byteLength + r), o = new Uint8Array(a);
 	return o.set(e, 0), i(e.byteLength, a), n.digest(o);
 }
 // node_modules/ts-mls/dist/src/groupSecrets.js
-var Yp = B([
+var Qp = B([
 	H,
-	Ec(H),
-	W(lu)
+	kc(H),
+	W(fu)
 ], (e) => [
 	e.joinerSecret,
 	e.pathSecret,
 	e.psks
-]), Xp = F([
+]), $p = F([
 	U,
-	Dc(U),
-	G(uu)
+	Ac(U),
+	G(pu)
 ], (e, t, n) => ({
 	joinerSecret: e,
 	pathSecret: t,
 	psks: n
-})), Zp = B([H, cf], (e) => [e.newMember, e.encryptedGroupSecrets]), Qp = F([U, lf], (e, t) => ({
+})), em = B([H, df], (e) => [e.newMember, e.encryptedGroupSecrets]), tm = F([U, ff], (e, t) => ({
 	newMember: e,
 	encryptedGroupSecrets: t
-})), $p = B([
-	Nc,
-	W(Zp),
+})), nm = B([
+	Ic,
+	W(em),
 	H
 ], (e) => [
 	e.cipherSuite,
 	e.secrets,
 	e.encryptedGroupInfo
-]), em = F([
-	Pc,
-	G(Qp),
+]), rm = F([
+	Lc,
+	G(tm),
 	U
 ], (e, t, n) => ({
 	cipherSuite: e,
 	secrets: t,
 	encryptedGroupInfo: n
 }));
-function tm(e, t) {
-	return Xl(e, "nonce", /* @__PURE__ */ new Uint8Array(), t.hpke.nonceLength, t.kdf);
+function im(e, t) {
+	return $l(e, "nonce", /* @__PURE__ */ new Uint8Array(), t.hpke.nonceLength, t.kdf);
 }
-function nm(e, t) {
-	return Xl(e, "key", /* @__PURE__ */ new Uint8Array(), t.hpke.keyLength, t.kdf);
+function am(e, t) {
+	return $l(e, "key", /* @__PURE__ */ new Uint8Array(), t.hpke.keyLength, t.kdf);
 }
-async function rm(e, t, n) {
-	let r = await nm(t, n), i = await tm(t, n);
-	return await n.hpke.encryptAead(r, i, void 0, R(gp)(e));
+async function om(e, t, n) {
+	let r = await am(t, n), i = await im(t, n);
+	return await n.hpke.encryptAead(r, i, void 0, R(yp)(e));
 }
-async function im(e, t, n, r) {
-	let i = await Sp(t, n, r.kdf), a = await nm(i, r), o = await tm(i, r);
-	return _p(await r.hpke.decryptAead(a, o, void 0, e.encryptedGroupInfo), 0)?.[0];
+async function sm(e, t, n, r) {
+	let i = await Tp(t, n, r.kdf), a = await am(i, r), o = await im(i, r);
+	return bp(await r.hpke.decryptAead(a, o, void 0, e.encryptedGroupInfo), 0)?.[0];
 }
-function am(e, t, n, r) {
-	return td(e, "Welcome", t, R(Yp)(n), r);
+function cm(e, t, n, r) {
+	return id(e, "Welcome", t, R(Qp)(n), r);
 }
-async function om(e, t, n, r) {
+async function lm(e, t, n, r) {
 	let i = n.secrets.find((e) => K(e.newMember, t));
 	if (i === void 0) throw new O("No matching secret found");
-	return Xp(await nd(e, "Welcome", n.encryptedGroupInfo, i.encryptedGroupSecrets.kemOutput, i.encryptedGroupSecrets.ciphertext, r), 0)?.[0];
+	return $p(await ad(e, "Welcome", n.encryptedGroupInfo, i.encryptedGroupSecrets.kemOutput, i.encryptedGroupSecrets.ciphertext, r), 0)?.[0];
 }
 // node_modules/ts-mls/dist/src/pathSecrets.js
-function sm(e) {
+function um(e) {
 	return e.reduce((e, t) => ({
 		...e,
 		[t.nodeIndex]: t.secret
 	}), {});
 }
-async function cm(e, t, n, r) {
-	let i = vd(Z(e.length)), a = (await lm(e, t, n, r))[i];
+async function dm(e, t, n, r) {
+	let i = xd(Z(e.length)), a = (await fm(e, t, n, r))[i];
 	if (a === void 0) throw new k("Could not find secret for root");
 	return q(a, "path", r);
 }
-async function lm(e, t, n, r) {
-	let i = vd(Z(e.length)), a = t, o = { [t]: n };
+async function fm(e, t, n, r) {
+	let i = xd(Z(e.length)), a = t, o = { [t]: n };
 	for (; a != i;) {
-		let t = Kd(e, a);
+		let t = Yd(e, a);
 		o[t] = e[t] === void 0 ? o[a] : await q(o[a], "path", r), a = t;
 	}
 	return o;
 }
-bc(V, H), xc(pc, U);
-function um(e, t) {
+Cc(V, H), wc(gc, U);
+function pm(e, t) {
 	return {
 		...e,
 		privateKeys: {
@@ -7636,7 +7659,7 @@ function um(e, t) {
 		}
 	};
 }
-function dm(e, t) {
+function mm(e, t) {
 	return {
 		...e,
 		privateKeys: {
@@ -7645,7 +7668,7 @@ function dm(e, t) {
 		}
 	};
 }
-async function fm(e, t, n) {
+async function hm(e, t, n) {
 	let r = await Promise.all(Object.entries(e).map(async ([e, t]) => {
 		let r = await q(t, "node", n.kdf), { privateKey: i } = await n.hpke.deriveKeyPair(r);
 		return [Number(e), await n.hpke.exportPrivateKey(i)];
@@ -7656,12 +7679,12 @@ async function fm(e, t, n) {
 	};
 }
 // node_modules/ts-mls/dist/src/unappliedProposals.js
-var pm = B([Ru, Ec(V)], (e) => [e.proposal, e.senderLeafIndex]), mm = F([qu, Dc(pc)], (e, t) => ({
+var gm = B([Vu, kc(V)], (e) => [e.proposal, e.senderLeafIndex]), _m = F([Xu, Ac(gc)], (e, t) => ({
 	proposal: e,
 	senderLeafIndex: t
 }));
-vc(pm), yc(mm);
-function hm(e, t, n, r) {
+xc(gm), Sc(_m);
+function vm(e, t, n, r) {
 	let i = Lr(e);
 	return {
 		...t,
@@ -7672,90 +7695,90 @@ function hm(e, t, n, r) {
 	};
 }
 // node_modules/ts-mls/dist/src/pskIndex.js
-var gm = { findPsk(e) {} };
-async function _m(e, t, n, r) {
+var ym = { findPsk(e) {} };
+async function bm(e, t, n, r) {
 	return e.reduce(async (r, i, a) => {
 		let [o, s] = await r, c = t.findPsk(i);
 		if (c === void 0) throw new O("Could not find pskId referenced in proposal");
-		return [await fu(o, i, c, a, e.length, n), [...s, i]];
+		return [await hu(o, i, c, a, e.length, n), [...s, i]];
 	}, Promise.resolve([r, []]));
 }
 // node_modules/ts-mls/dist/src/util/addToMap.js
-function vm(e, t, n) {
+function xm(e, t, n) {
 	let r = new Map(e);
 	return r.set(t, n), r;
 }
-var ym = F([
-	G(fc),
-	G(fc),
-	G(el)
+var Sm = F([
+	G(hc),
+	G(hc),
+	G(rl)
 ], (e, t, n) => ({
 	extensionTypes: e,
 	proposalTypes: t,
 	credentialTypes: n
-})), bm = { async validateCredential(e, t) {
+})), Cm = { async validateCredential(e, t) {
 	return !0;
-} }, xm = {
+} }, wm = {
 	compareKeyPackages(e, t) {
 		return K(e.leafNode.signaturePublicKey, t.leafNode.signaturePublicKey);
 	},
 	compareKeyPackageToLeafNode(e, t) {
 		return K(e.leafNode.signaturePublicKey, t.signaturePublicKey);
 	}
-}, Sm = {
+}, Tm = {
 	retainKeysForGenerations: 10,
 	retainKeysForEpochs: 4,
 	maximumForwardRatchetSteps: 200
-}, Cm = {
+}, Em = {
 	maximumTotalLifetime: 2628000n,
 	validateLifetimeOnReceive: !1
-}, wm = {
+}, Dm = {
 	kind: "padUntilLength",
 	padUntilLength: 256
 };
-function Tm(e, t) {
+function Om(e, t) {
 	return t.kind === "alwaysPad" ? t.paddingLength : e >= t.padUntilLength ? 0 : t.padUntilLength - e;
 }
 // node_modules/ts-mls/dist/src/clientConfig.js
-var Em = {
-	keyRetentionConfig: Sm,
-	lifetimeConfig: Cm,
-	keyPackageEqualityConfig: xm,
-	paddingConfig: wm,
-	authService: bm
-}, Dm = F([U, ll], (e, t) => ({
+var km = {
+	keyRetentionConfig: Tm,
+	lifetimeConfig: Em,
+	keyPackageEqualityConfig: wm,
+	paddingConfig: Dm,
+	authService: Cm
+}, Am = F([U, fl], (e, t) => ({
 	signaturePublicKey: e,
 	credential: t
 }));
 L(P(U, (e) => new TextDecoder().decode(e)), (e) => {
 	switch (e) {
-		case "active": return ac({ kind: "active" });
-		case "suspendedPendingReinit": return P(Tu, (e) => ({
+		case "active": return cc({ kind: "active" });
+		case "suspendedPendingReinit": return P(Ou, (e) => ({
 			kind: "suspendedPendingReinit",
 			reinit: e
 		}));
-		case "removedFromGroup": return ac({ kind: "removedFromGroup" });
-		default: return oc();
+		case "removedFromGroup": return cc({ kind: "removedFromGroup" });
+		default: return lc();
 	}
 });
-var Om = B([
+var jm = B([
 	H,
-	jp,
-	Md,
+	Pp,
+	Fd,
 	H,
-	rd
+	od
 ], (e) => [
 	e.resumptionPsk,
 	e.secretTree,
 	e.ratchetTree,
 	e.senderDataSecret,
 	e.groupContext
-]), km = F([
+]), Mm = F([
 	U,
-	Mp,
-	Nd,
+	Fp,
+	Id,
 	U,
-	id
+	sd
 ], (e, t, n, r, i) => ({
 	resumptionPsk: e,
 	secretTree: t,
@@ -7763,12 +7786,12 @@ var Om = B([
 	senderDataSecret: r,
 	groupContext: i
 }));
-Sc(Om), Cc(km), Sc(Om);
-function Am(e) {
+Tc(jm), Ec(Mm), Tc(jm);
+function Nm(e) {
 	if (e.groupActiveState.kind === "suspendedPendingReinit") throw new qr("Cannot send messages while Group is suspended pending reinit");
 	if (e.groupActiveState.kind === "removedFromGroup") throw new qr("Cannot send messages after being removed from group");
 }
-var jm = {
+var Pm = {
 	add: [],
 	update: [],
 	remove: [],
@@ -7777,59 +7800,59 @@ var jm = {
 	external_init: [],
 	group_context_extensions: []
 };
-function Mm(e) {
+function Fm(e) {
 	return e.reduce((e, { proposal: t }) => [...e, ...t.groupContextExtensions.extensions], []);
 }
-async function Nm(e, t, n, r, i, a) {
+async function Im(e, t, n, r, i, a) {
 	if (e.update.some((e) => e.senderLeafIndex !== void 0 && e.senderLeafIndex === t)) return new O("Commit cannot contain an update proposal sent by committer");
 	if (e.remove.some((e) => e.proposal.remove.removed === t)) return new O("Commit cannot contain a remove proposal removing committer");
 	if (e.update.some(({ senderLeafIndex: t }, n) => e.update.some(({ senderLeafIndex: e }, r) => t === e && n !== r) || e.remove.some((e) => e.proposal.remove.removed === t)) || e.remove.some((t, n) => e.remove.some((e, r) => e.proposal.remove.removed === t.proposal.remove.removed && n !== r) || e.update.some(({ senderLeafIndex: e }) => t.proposal.remove.removed === e))) return new O("Commit cannot contain multiple update and/or remove proposals that apply to the same leaf");
 	if (e.add.some(({ proposal: t }, n) => e.add.some(({ proposal: e }, i) => r.compareKeyPackages(t.add.keyPackage, e.add.keyPackage) && n !== i))) return new O("Commit cannot contain multiple Add proposals that contain KeyPackages that represent the same client");
-	if (e.add.some(({ proposal: t }) => a.some((n, i) => n !== void 0 && n.nodeType === "leaf" && r.compareKeyPackageToLeafNode(t.add.keyPackage, n.leaf) && e.remove.every((e) => e.proposal.remove.removed !== hd(J(i)))))) return new O("Commit cannot contain an Add proposal for someone already in the group");
-	if (!e.add.every(({ proposal: e }) => Wc(n.extensions, e.add.keyPackage.leafNode.capabilities))) return new O("Added leaf node that doesn't support extension in GroupContext");
-	if (e.psk.some((t, n) => e.psk.some((e, r) => K(R(lu)(t.proposal.psk.preSharedKeyId), R(lu)(e.proposal.psk.preSharedKeyId)) && n !== r))) return new O("Commit cannot contain PreSharedKey proposals that reference the same PreSharedKeyID");
+	if (e.add.some(({ proposal: t }) => a.some((n, i) => n !== void 0 && n.nodeType === "leaf" && r.compareKeyPackageToLeafNode(t.add.keyPackage, n.leaf) && e.remove.every((e) => e.proposal.remove.removed !== vd(J(i)))))) return new O("Commit cannot contain an Add proposal for someone already in the group");
+	if (!e.add.every(({ proposal: e }) => qc(n.extensions, e.add.keyPackage.leafNode.capabilities))) return new O("Added leaf node that doesn't support extension in GroupContext");
+	if (e.psk.some((t, n) => e.psk.some((e, r) => K(R(fu)(t.proposal.psk.preSharedKeyId), R(fu)(e.proposal.psk.preSharedKeyId)) && n !== r))) return new O("Commit cannot contain PreSharedKey proposals that reference the same PreSharedKeyID");
 	if (e.group_context_extensions.length > 1) return new O("Commit cannot contain multiple GroupContextExtensions proposals");
-	let o = Mm(e.group_context_extensions), s = o.find((e) => e.extensionType === "required_capabilities");
+	let o = Fm(e.group_context_extensions), s = o.find((e) => e.extensionType === "required_capabilities");
 	if (s !== void 0) {
-		let t = ym(s.extensionData, 0);
+		let t = Sm(s.extensionData, 0);
 		if (t === void 0) return new Kr("Could not decode required_capabilities");
-		if (!a.filter((e) => e !== void 0 && e.nodeType === "leaf").every((e) => Fm(t[0], e.leaf.capabilities))) return new O("Not all members support required capabilities");
-		if (!e.add.every((e) => Fm(t[0], e.proposal.add.keyPackage.leafNode.capabilities))) return new O("Commit contains add proposals of member without required capabilities");
+		if (!a.filter((e) => e !== void 0 && e.nodeType === "leaf").every((e) => Rm(t[0], e.leaf.capabilities))) return new O("Not all members support required capabilities");
+		if (!e.add.every((e) => Rm(t[0], e.proposal.add.keyPackage.leafNode.capabilities))) return new O("Commit contains add proposals of member without required capabilities");
 	}
-	return await Pm(o, i);
+	return await Lm(o, i);
 }
-async function Pm(e, t) {
+async function Lm(e, t) {
 	let n = e.filter((e) => e.extensionType === "external_senders");
 	for (let e of n) {
-		let n = Dm(e.extensionData, 0);
+		let n = Am(e.extensionData, 0);
 		if (n === void 0) return new Kr("Could not decode external_senders");
 		if (!await t.validateCredential(n[0].credential, n[0].signaturePublicKey)) return new O("Could not validate external credential");
 	}
 }
-function Fm(e, t) {
+function Rm(e, t) {
 	return e.credentialTypes.every((e) => t.credentials.includes(e)) && e.extensionTypes.every((e) => t.extensions.includes(e)) && e.proposalTypes.every((e) => t.proposals.includes(e));
 }
-async function Im(e, t, n, r, i, a) {
+async function zm(e, t, n, r, i, a) {
 	let o = /* @__PURE__ */ new Set(), s = /* @__PURE__ */ new Set(), c = /* @__PURE__ */ new Set();
 	for (let [i, l] of e.entries()) {
 		let u = J(i);
 		if (l?.nodeType === "leaf") {
-			if (!md(u)) return new O("Received Ratchet Tree is not structurally sound");
+			if (!_d(u)) return new O("Received Ratchet Tree is not structurally sound");
 			let e = Lr(l.leaf.hpkePublicKey);
 			if (o.has(e)) return new O("hpke keys not unique");
 			o.add(e);
 			let i = Lr(l.leaf.signaturePublicKey);
 			if (s.has(i)) return new O("signature keys not unique");
 			s.add(i), c.add(l.leaf.credential.credentialType);
-			let d = l.leaf.leafNodeSource === "key_package" ? await Bm(l.leaf, t, !1, n, r, a.signature) : await Lm(l.leaf, hd(u), t, r, a.signature);
+			let d = l.leaf.leafNodeSource === "key_package" ? await Um(l.leaf, t, !1, n, r, a.signature) : await Bm(l.leaf, vd(u), t, r, a.signature);
 			if (d !== void 0) return d;
 		} else if (l?.nodeType === "parent") {
-			if (md(u)) return new O("Received Ratchet Tree is not structurally sound");
+			if (_d(u)) return new O("Received Ratchet Tree is not structurally sound");
 			let t = Lr(l.parent.hpkePublicKey);
 			if (o.has(t)) return new O("hpke keys not unique");
 			o.add(t);
 			for (let t of l.parent.unmergedLeaves) {
-				let n = Y(t), r = Cd(X(n), Z(e.length));
+				let n = Y(t), r = Ed(X(n), Z(e.length));
 				if (e[X(n)]?.nodeType !== "leaf" || !r.includes(J(i))) return new O("Unmerged leaf did not represent a non-blank descendant leaf node");
 				for (let n of r.slice(0, r.indexOf(J(i)))) {
 					let r = e[n];
@@ -7844,37 +7867,37 @@ async function Im(e, t, n, r, i, a) {
 	for (let t of e) if (t?.nodeType === "leaf") {
 		for (let e of c) if (!t.leaf.capabilities.credentials.includes(e)) return new O("LeafNode has credential that is not supported by member of the group");
 	}
-	if (!await rf(e, a.hash)) return new Jr("Unable to verify parent hash");
-	if (!K(i, await $d(e, a.hash))) return new O("Unable to verify tree hash");
+	if (!await sf(e, a.hash)) return new Jr("Unable to verify parent hash");
+	if (!K(i, await nf(e, a.hash))) return new O("Unable to verify tree hash");
 }
-async function Lm(e, t, n, r, i) {
-	if (!await Bl(e, n.groupId, t, i)) return new Jr("Could not verify leaf node signature");
-	let a = await zm(e, n, r);
+async function Bm(e, t, n, r, i) {
+	if (!await Ul(e, n.groupId, t, i)) return new Jr("Could not verify leaf node signature");
+	let a = await Hm(e, n, r);
 	if (a !== void 0) return a;
 }
-function Rm(e) {
+function Vm(e) {
 	if (e !== void 0) throw e;
 }
-async function zm(e, t, n) {
+async function Hm(e, t, n) {
 	if (!await n.validateCredential(e.credential, e.signaturePublicKey)) return new O("Could not validate credential");
 	let r = t.extensions.find((e) => e.extensionType === "required_capabilities");
 	if (r !== void 0) {
-		let t = ym(r.extensionData, 0);
+		let t = Sm(r.extensionData, 0);
 		if (t === void 0) return new Kr("Could not decode required_capabilities");
-		if (!Fm(t[0], e.capabilities)) return new O("LeafNode does not support required capabilities");
+		if (!Rm(t[0], e.capabilities)) return new O("LeafNode does not support required capabilities");
 	}
-	if (!Wc(e.extensions, e.capabilities)) return new O("LeafNode contains extension not listed in capabilities");
+	if (!qc(e.extensions, e.capabilities)) return new O("LeafNode contains extension not listed in capabilities");
 }
-async function Bm(e, t, n, r, i, a) {
-	if (!await Vl(e, a)) return new Jr("Could not verify leaf node signature");
+async function Um(e, t, n, r, i, a) {
+	if (!await Wl(e, a)) return new Jr("Could not verify leaf node signature");
 	if ((n || r.validateLifetimeOnReceive) && e.leafNodeSource === "key_package") {
 		let t = BigInt(Math.floor(Date.now() / 1e3));
 		if (e.lifetime.notBefore > t || e.lifetime.notAfter < t) return new O("Current time not within Lifetime");
 	}
-	let o = await zm(e, t, i);
+	let o = await Hm(e, t, i);
 	if (o !== void 0) return o;
 }
-async function Vm(e, t, n) {
+async function Wm(e, t, n) {
 	let r = /* @__PURE__ */ new Set(), i = /* @__PURE__ */ new Set();
 	for (let [a, o] of e.entries()) if (o?.nodeType === "leaf") {
 		if (!o.leaf.capabilities.credentials.includes(t.credential.credentialType)) return new O("LeafNode has credential that is not supported by member of the group");
@@ -7882,7 +7905,7 @@ async function Vm(e, t, n) {
 		if (r.has(e)) return new O("hpke keys not unique");
 		r.add(e);
 		let s = Lr(o.leaf.signaturePublicKey);
-		if (i.has(s) && n !== hd(J(a))) return new O("signature keys not unique");
+		if (i.has(s) && n !== vd(J(a))) return new O("signature keys not unique");
 		i.add(s);
 	} else if (o?.nodeType === "parent") {
 		let e = Lr(o.parent.hpkePublicKey);
@@ -7890,29 +7913,29 @@ async function Vm(e, t, n) {
 		r.add(e);
 	}
 }
-async function Hm(e, t, n, r, i, a, o) {
+async function Gm(e, t, n, r, i, a, o) {
 	if (e.cipherSuite !== t.cipherSuite) return new O("Invalid CipherSuite");
 	if (e.version !== t.version) return new O("Invalid mls version");
-	let s = await Vm(n, e.leafNode);
+	let s = await Wm(n, e.leafNode);
 	if (s !== void 0) return s;
-	let c = await Bm(e.leafNode, t, r, i, a, o);
+	let c = await Um(e.leafNode, t, r, i, a, o);
 	if (c !== void 0) return c;
-	if (!await ql(e, o)) return new Jr("Invalid keypackage signature");
+	if (!await Xl(e, o)) return new Jr("Invalid keypackage signature");
 	if (K(e.initKey, e.leafNode.hpkePublicKey)) return new O("Cannot have identicial init and encryption keys");
 }
-function Um(e, t, n) {
+function Km(e, t, n) {
 	if (e.length !== 1) return new O("Reinit proposal needs to be commited by itself");
-	if (Yc[t.version] < Yc[n.version]) return new O("A ReInit proposal cannot use a version less than the version for the current group");
+	if (Qc[t.version] < Qc[n.version]) return new O("A ReInit proposal cannot use a version less than the version for the current group");
 }
-function Wm(e) {
+function qm(e) {
 	if (e.external_init.length > 1) return new O("Cannot contain more than one external_init proposal");
 	if (e.remove.length > 1) return new O("Cannot contain more than one remove proposal");
 	if (e.add.length > 0 || e.group_context_extensions.length > 0 || e.reinit.length > 0 || e.update.length > 0) return new O("Invalid proposals");
 }
-function Gm(e, t) {
+function Jm(e, t) {
 	if (t[X(Y(e.removed))] === void 0) return new O("Tried to remove empty leaf node");
 }
-async function Km(e, t, n, r, i, a) {
+async function Ym(e, t, n, r, i, a) {
 	let o = t.reduce((t, r) => {
 		if (r.proposalOrRefType === "proposal") return [...t, {
 			proposal: r.proposal,
@@ -7928,10 +7951,10 @@ async function Km(e, t, n, r, i, a) {
 			...e,
 			[t.proposal.proposalType]: [...n, t]
 		};
-	}, jm), c = new Uint8Array(a.kdf.size);
+	}, Pm), c = new Uint8Array(a.kdf.size);
 	if (s.external_init.length > 0) {
-		Rm(Wm(s));
-		let t = s.remove.reduce((e, { proposal: t }) => zd(e, Y(t.remove.removed)), e.ratchetTree), n = new Uint8Array(a.kdf.size), [i, c] = await _m(s.psk.map((e) => e.proposal.psk.preSharedKeyId), r, a, n), l = s.external_init.at(0), u = await a.hpke.deriveKeyPair(e.keySchedule.externalSecret);
+		Vm(qm(s));
+		let t = s.remove.reduce((e, { proposal: t }) => Hd(e, Y(t.remove.removed)), e.ratchetTree), n = new Uint8Array(a.kdf.size), [i, c] = await bm(s.psk.map((e) => e.proposal.psk.preSharedKeyId), r, a, n), l = s.external_init.at(0), u = await a.hpke.deriveKeyPair(e.keySchedule.externalSecret);
 		return {
 			needsUpdatePath: !0,
 			tree: t,
@@ -7939,8 +7962,8 @@ async function Km(e, t, n, r, i, a) {
 			pskIds: c,
 			additionalResult: {
 				kind: "externalCommit",
-				externalInitSecret: await Qm(await a.hpke.exportPrivateKey(u.privateKey), l.proposal.externalInit.kemOutput, a),
-				newMemberLeafIndex: hd(Fd(t))
+				externalInitSecret: await th(await a.hpke.exportPrivateKey(u.privateKey), l.proposal.externalInit.kemOutput, a),
+				newMemberLeafIndex: vd(Rd(t))
 			},
 			selfRemoved: !1,
 			allProposals: o
@@ -7949,7 +7972,7 @@ async function Km(e, t, n, r, i, a) {
 	{
 		if (s.reinit.length > 0) {
 			let t = s.reinit.at(0).proposal.reinit;
-			return Rm(Um(o, t, e.groupContext)), {
+			return Vm(Km(o, t, e.groupContext)), {
 				tree: e.ratchetTree,
 				pskSecret: c,
 				pskIds: [],
@@ -7962,8 +7985,8 @@ async function Km(e, t, n, r, i, a) {
 				allProposals: o
 			};
 		}
-		Rm(await Nm(s, n, e.groupContext, e.clientConfig.keyPackageEqualityConfig, e.clientConfig.authService, e.ratchetTree));
-		let t = Mm(s.group_context_extensions), [l, u] = await $m(e.ratchetTree, s, e.groupContext, i, e.clientConfig.authService, e.clientConfig.lifetimeConfig, a.signature), [d, f] = await _m(s.psk.map((e) => e.proposal.psk.preSharedKeyId), r, a, c), p = l[X(Y(e.privatePath.leafIndex))] === void 0, m = o.length === 0 || Object.values(s.update).length > 0 || Object.values(s.remove).length > 0;
+		Vm(await Im(s, n, e.groupContext, e.clientConfig.keyPackageEqualityConfig, e.clientConfig.authService, e.ratchetTree));
+		let t = Fm(s.group_context_extensions), [l, u] = await nh(e.ratchetTree, s, e.groupContext, i, e.clientConfig.authService, e.clientConfig.lifetimeConfig, a.signature), [d, f] = await bm(s.psk.map((e) => e.proposal.psk.preSharedKeyId), r, a, c), p = l[X(Y(e.privatePath.leafIndex))] === void 0, m = o.length === 0 || Object.values(s.update).length > 0 || Object.values(s.remove).length > 0;
 		return {
 			tree: l,
 			pskSecret: d,
@@ -7979,14 +8002,14 @@ async function Km(e, t, n, r, i, a) {
 		};
 	}
 }
-function qm(e, t) {
+function Xm(e, t) {
 	return { findPsk(n) {
 		if (n.psktype === "external") return t[Lr(n.pskId)];
 		if (e !== void 0 && K(n.pskGroupId, e.groupContext.groupId)) return n.pskEpoch === e.groupContext.epoch ? e.keySchedule.resumptionPsk : e.historicalReceiverData.get(n.pskEpoch)?.resumptionPsk;
 	} };
 }
-async function Jm(e, t, n, r, i, a, o) {
-	let s = await qp(await Jp(e.confirmedTranscriptHash, a, o), {
+async function Zm(e, t, n, r, i, a, o) {
+	let s = await Xp(await Zp(e.confirmedTranscriptHash, a, o), {
 		wireformat: t,
 		content: n,
 		signature: r
@@ -7998,13 +8021,13 @@ async function Jm(e, t, n, r, i, a, o) {
 		confirmedTranscriptHash: s
 	};
 }
-async function Ym(e, t, n, r, i, a, o, s = Em) {
-	return (await Xm(e, t, n, r, i, a, o, s))[0];
+async function Qm(e, t, n, r, i, a, o, s = km) {
+	return (await $m(e, t, n, r, i, a, o, s))[0];
 }
-async function Xm(e, t, n, r, i, a, o, s = Em) {
-	let c = await Jl(t, i.hash), l = await om(await i.hpke.importPrivateKey(n.initPrivateKey), c, e, i.hpke);
+async function $m(e, t, n, r, i, a, o, s = km) {
+	let c = await Zl(t, i.hash), l = await lm(await i.hpke.importPrivateKey(n.initPrivateKey), c, e, i.hpke);
 	if (l === void 0) throw new Kr("Could not decode group secrets");
-	let u = new Uint8Array(i.kdf.size), [d, f] = await _m(l.psks, r, i, u), p = await im(e, l.joinerSecret, d, i);
+	let u = new Uint8Array(i.kdf.size), [d, f] = await bm(l.psks, r, i, u), p = await sm(e, l.joinerSecret, d, i);
 	if (p === void 0) throw new Kr("Could not decode group info");
 	let m = f.find((e) => e.psktype === "resumption");
 	if (m !== void 0) {
@@ -8017,27 +8040,27 @@ async function Xm(e, t, n, r, i, a, o, s = Em) {
 			if (!K(o.groupActiveState.reinit.groupId, p.groupContext.groupId)) throw new O("new groupId mismatch");
 			if (o.groupActiveState.reinit.version !== p.groupContext.version) throw new O("Version mismatch");
 			if (o.groupActiveState.reinit.cipherSuite !== p.groupContext.cipherSuite) throw new O("Ciphersuite mismatch");
-			if (!Uc(o.groupActiveState.reinit.extensions, p.groupContext.extensions)) throw new O("Extensions mismatch");
+			if (!Kc(o.groupActiveState.reinit.extensions, p.groupContext.extensions)) throw new O("Extensions mismatch");
 		}
 	}
-	if (!Wc(p.groupContext.extensions, t.leafNode.capabilities)) throw new qr("client does not support every extension in the GroupContext");
-	let h = vp(p) ?? a;
+	if (!qc(p.groupContext.extensions, t.leafNode.capabilities)) throw new qr("client does not support every extension in the GroupContext");
+	let h = xp(p) ?? a;
 	if (h === void 0) throw new qr("No RatchetTree passed and no ratchet_tree extension");
 	let g = h[X(Y(p.signer))];
 	if (g === void 0) throw new O("Could not find signer leafNode");
 	if (g.nodeType === "parent") throw new O("Expected non blank leaf node");
 	if (!await s.authService.validateCredential(g.leaf.credential, g.leaf.signaturePublicKey)) throw new O("Could not validate credential");
-	if (!await bp(p, g.leaf.signaturePublicKey, i.signature)) throw new Jr("Could not verify groupInfo signature");
+	if (!await Cp(p, g.leaf.signaturePublicKey, i.signature)) throw new Jr("Could not verify groupInfo signature");
 	if (p.groupContext.cipherSuite !== t.cipherSuite) throw new O("cipher suite in the GroupInfo does not match the cipher_suite in the KeyPackage");
-	Rm(await Im(h, p.groupContext, s.lifetimeConfig, s.authService, p.groupContext.treeHash, i));
-	let ee = qd(h, t.leafNode);
+	Vm(await zm(h, p.groupContext, s.lifetimeConfig, s.authService, p.groupContext.treeHash, i));
+	let ee = Xd(h, t.leafNode);
 	if (ee === void 0) throw new O("Could not find own leaf when processing welcome");
 	let te = {
 		leafIndex: ee,
 		privateKeys: { [X(ee)]: n.hpkePrivateKey }
-	}, ne = bf(h, ee, Y(p.signer)), re = l.pathSecret === void 0 ? te : um(await fm(await lm(h, ne, l.pathSecret, i.kdf), ee, i), te), [ie, ae] = await wp(l.joinerSecret, d, p.groupContext, i.kdf);
-	if (!await xp(p, l.joinerSecret, d, i)) throw new Jr("Could not verify confirmation tag");
-	let oe = await Fp(Z(h.length), ae, i.kdf);
+	}, ne = Cf(h, ee, Y(p.signer)), re = l.pathSecret === void 0 ? te : pm(await hm(await fm(h, ne, l.pathSecret, i.kdf), ee, i), te), [ie, ae] = await Dp(l.joinerSecret, d, p.groupContext, i.kdf);
+	if (!await wp(p, l.joinerSecret, d, i)) throw new Jr("Could not verify confirmation tag");
+	let oe = await Rp(Z(h.length), ae, i.kdf);
 	return Br(ae), Br(l.joinerSecret), [{
 		groupContext: p.groupContext,
 		ratchetTree: h,
@@ -8052,7 +8075,7 @@ async function Xm(e, t, n, r, i, a, o, s = Em) {
 		clientConfig: s
 	}, p.extensions];
 }
-async function Zm(e, t, n, r, i, a = Em) {
+async function eh(e, t, n, r, i, a = km) {
 	let o = [{
 		nodeType: "leaf",
 		leaf: t.leafNode
@@ -8063,13 +8086,13 @@ async function Zm(e, t, n, r, i, a = Em) {
 		version: "mls10",
 		cipherSuite: i.name,
 		epoch: 0n,
-		treeHash: await $d(o, i.hash),
+		treeHash: await nf(o, i.hash),
 		groupId: e,
 		extensions: r,
 		confirmedTranscriptHash: c
 	};
-	Rm(await Pm(r, a.authService));
-	let u = i.rng.randomBytes(i.kdf.size), d = await Tp(u, i.kdf), f = await op(d.confirmationKey, c, i.hash), p = await Fp(1, await q(u, "encryption", i.kdf), i.kdf);
+	Vm(await Lm(r, a.authService));
+	let u = i.rng.randomBytes(i.kdf.size), d = await Op(u, i.kdf), f = await lp(d.confirmationKey, c, i.hash), p = await Rp(1, await q(u, "encryption", i.kdf), i.kdf);
 	return Br(u), {
 		ratchetTree: o,
 		keySchedule: d,
@@ -8084,50 +8107,50 @@ async function Zm(e, t, n, r, i, a = Em) {
 		clientConfig: a
 	};
 }
-async function Qm(e, t, n) {
+async function th(e, t, n) {
 	return n.hpke.importSecret(await n.hpke.importPrivateKey(e), new TextEncoder().encode("MLS 1.0 external init secret"), t, n.kdf.size, /* @__PURE__ */ new Uint8Array());
 }
-async function $m(e, t, n, r, i, a, o) {
+async function nh(e, t, n, r, i, a, o) {
 	let s = await t.update.reduce(async (t, { senderLeafIndex: r, proposal: a }) => {
 		if (r === void 0) throw new k("No sender index found for update proposal");
-		return Rm(await Lm(a.update.leafNode, r, n, i, o)), Rm(await Vm(e, a.update.leafNode, r)), Rd(await t, a.update.leafNode, Y(r));
-	}, Promise.resolve(e)), c = t.remove.reduce((t, { proposal: n }) => (Rm(Gm(n.remove, e)), zd(t, Y(n.remove.removed))), s), [l, u] = await t.add.reduce(async (t, { proposal: s }) => {
-		Rm(await Hm(s.add.keyPackage, n, e, r, a, i, o));
-		let [c, l] = await t, [u, d] = Ld(c, s.add.keyPackage.leafNode);
-		return [u, [...l, [hd(d), s.add.keyPackage]]];
+		return Vm(await Bm(a.update.leafNode, r, n, i, o)), Vm(await Wm(e, a.update.leafNode, r)), Vd(await t, a.update.leafNode, Y(r));
+	}, Promise.resolve(e)), c = t.remove.reduce((t, { proposal: n }) => (Vm(Jm(n.remove, e)), Hd(t, Y(n.remove.removed))), s), [l, u] = await t.add.reduce(async (t, { proposal: s }) => {
+		Vm(await Gm(s.add.keyPackage, n, e, r, a, i, o));
+		let [c, l] = await t, [u, d] = Bd(c, s.add.keyPackage.leafNode);
+		return [u, [...l, [vd(d), s.add.keyPackage]]];
 	}, Promise.resolve([c, []]));
 	return [l, u];
 }
-async function eh(e, t, n, r) {
-	let i = await pp(t, r);
+async function rh(e, t, n, r) {
+	let i = await gp(t, r);
 	return {
 		...e,
-		unappliedProposals: hm(i, e.unappliedProposals, n, Ff(t.content.sender))
+		unappliedProposals: vm(i, e.unappliedProposals, n, Rf(t.content.sender))
 	};
 }
-function th(e) {
-	let t = vm(e.historicalReceiverData, e.groupContext.epoch, {
+function ih(e) {
+	let t = xm(e.historicalReceiverData, e.groupContext.epoch, {
 		secretTree: e.secretTree,
 		ratchetTree: e.ratchetTree,
 		senderDataSecret: e.keySchedule.senderDataSecret,
 		groupContext: e.groupContext,
 		resumptionPsk: e.keySchedule.resumptionPsk
 	});
-	return [...t.keys()].length >= e.clientConfig.keyRetentionConfig.retainKeysForEpochs ? nh(t, e.clientConfig.keyRetentionConfig.retainKeysForEpochs) : [t, []];
+	return [...t.keys()].length >= e.clientConfig.keyRetentionConfig.retainKeysForEpochs ? ah(t, e.clientConfig.keyRetentionConfig.retainKeysForEpochs) : [t, []];
 }
-function nh(e, t) {
+function ah(e, t) {
 	let n = [...e.keys()].sort((e, t) => e < t ? -1 : 1), r = n.length - t, i = [], a = /* @__PURE__ */ new Map();
 	for (let [t, o] of n.entries()) {
 		let n = e.get(o);
-		t < r ? i.push(...Np(n.secretTree)) : a.set(o, n);
+		t < r ? i.push(...Ip(n.secretTree)) : a.set(o, n);
 	}
 	return [new Map(n.slice(-t).map((t) => [t, e.get(t)])), []];
 }
 // node_modules/ts-mls/dist/src/privateMessage.js
-var rh = B([
+var oh = B([
 	H,
-	mc,
-	Tf,
+	_c,
+	Of,
 	H,
 	H,
 	H
@@ -8138,10 +8161,10 @@ var rh = B([
 	e.authenticatedData,
 	e.encryptedSenderData,
 	e.ciphertext
-]), ih = F([
+]), sh = F([
 	U,
-	hc,
-	Ef,
+	vc,
+	kf,
 	U,
 	U,
 	U
@@ -8152,10 +8175,10 @@ var rh = B([
 	authenticatedData: r,
 	encryptedSenderData: i,
 	ciphertext: a
-})), ah = B([
+})), ch = B([
 	H,
-	mc,
-	Tf,
+	_c,
+	Of,
 	H
 ], (e) => [
 	e.groupId,
@@ -8163,39 +8186,39 @@ var rh = B([
 	e.contentType,
 	e.authenticatedData
 ]);
-function oh(e) {
+function lh(e) {
 	return (t) => {
 		switch (t.contentType) {
-			case "application": return lh(B([H, tp], (e) => [e.applicationData, e.auth]), e)(t);
-			case "proposal": return lh(B([Ru, tp], (e) => [e.proposal, e.auth]), e)(t);
-			case "commit": return lh(B([Sf, tp], (e) => [e.commit, e.auth]), e)(t);
+			case "application": return fh(B([H, ip], (e) => [e.applicationData, e.auth]), e)(t);
+			case "proposal": return fh(B([Vu, ip], (e) => [e.proposal, e.auth]), e)(t);
+			case "commit": return fh(B([Tf, ip], (e) => [e.commit, e.auth]), e)(t);
 		}
 	};
 }
-function sh(e) {
-	return R(oh(e));
+function uh(e) {
+	return R(lh(e));
 }
-async function ch(e, t, n, r, i) {
-	let a = await zf(i, e, r), o = await Bf(i, e, r);
-	return await i.hpke.encryptAead(a, o, R(Lf)(n), R(If)(t));
+async function dh(e, t, n, r, i) {
+	let a = await Hf(i, e, r), o = await Uf(i, e, r);
+	return await i.hpke.encryptAead(a, o, R(Bf)(n), R(zf)(t));
 }
-function lh(e, t) {
+function fh(e, t) {
 	return (n) => {
 		let [r, i] = e(n);
-		return [r + Tm(r, t), (e, t) => {
+		return [r + Om(r, t), (e, t) => {
 			i(e, t);
 		}];
 	};
 }
 // node_modules/ts-mls/dist/src/messageProtection.js
-async function uh(e, t, n, r, i, a, o, s) {
+async function ph(e, t, n, r, i, a, o, s) {
 	if (r[X(Y(a))] === void 0) throw new k("Bad node index for secret tree");
-	let { newTree: c, generation: l, reuseGuard: u, nonce: d, key: f, consumed: p } = await Bp(r, X(Y(a)), i.contentType, s), m = {
+	let { newTree: c, generation: l, reuseGuard: u, nonce: d, key: f, consumed: p } = await Up(r, X(Y(a)), i.contentType, s), m = {
 		groupId: n.groupId,
 		epoch: n.epoch,
 		contentType: i.contentType,
 		authenticatedData: t
-	}, h = await s.hpke.encryptAead(f, d, R(ah)(m), sh(o)(i)), g = await ch(e, {
+	}, h = await s.hpke.encryptAead(f, d, R(ch)(m), uh(o)(i)), g = await dh(e, {
 		leafIndex: a,
 		generation: l,
 		reuseGuard: u
@@ -8218,15 +8241,15 @@ async function uh(e, t, n, r, i, a, o, s) {
 	};
 }
 // node_modules/ts-mls/dist/src/publicMessage.js
-var dh = (e) => {
+var mh = (e) => {
 	switch (e.senderType) {
 		case "member": return H(e.membershipTag);
 		case "external":
 		case "new_member_proposal":
-		case "new_member_commit": return cc;
+		case "new_member_commit": return dc;
 	}
 };
-function fh(e) {
+function hh(e) {
 	switch (e) {
 		case "member": return P(U, (t) => ({
 			senderType: e,
@@ -8234,27 +8257,27 @@ function fh(e) {
 		}));
 		case "external":
 		case "new_member_proposal":
-		case "new_member_commit": return ac({ senderType: e });
+		case "new_member_commit": return cc({ senderType: e });
 	}
 }
-var ph = B([
-	Xf,
-	tp,
-	dh
+var gh = B([
+	$f,
+	ip,
+	mh
 ], (e) => [
 	e.content,
 	e.auth,
 	e
-]), mh = L(Zf, (e) => F([rp(e.contentType), fh(e.sender.senderType)], (t, n) => ({
+]), _h = L(ep, (e) => F([op(e.contentType), hh(e.sender.senderType)], (t, n) => ({
 	...n,
 	content: e,
 	auth: t
 })));
-function hh(e, t, n) {
+function vh(e, t, n) {
 	switch (n.sender.senderType) {
-		case "member": return Jd(e, Y(n.sender.leafIndex));
+		case "member": return Zd(e, Y(n.sender.leafIndex));
 		case "external": {
-			let e = gh(t.extensions, n.sender.senderIndex);
+			let e = yh(t.extensions, n.sender.senderIndex);
 			if (e === void 0) throw new O("Received external but no external_sender extension");
 			return e.signaturePublicKey;
 		}
@@ -8268,20 +8291,20 @@ function hh(e, t, n) {
 			return n.commit.path.leafNode.signaturePublicKey;
 	}
 }
-function gh(e, t) {
+function yh(e, t) {
 	let n = e.filter((e) => e.extensionType === "external_senders")[t];
 	if (n !== void 0) {
-		let e = Dm(n.extensionData, 0);
+		let e = Am(n.extensionData, 0);
 		if (e === void 0) throw new Kr("Could not decode ExternalSender");
 		return e[0];
 	}
 }
 // node_modules/ts-mls/dist/src/messageProtectionPublic.js
-async function _h(e, t, n, r) {
+async function bh(e, t, n, r) {
 	if (n.content.contentType === "application") throw new qr("Can't make an application message public");
 	if (n.content.sender.senderType == "member") {
-		let i = await dp(e, {
-			contentTbs: Yf(n.content, "mls_public_message", t),
+		let i = await mp(e, {
+			contentTbs: Qf(n.content, "mls_public_message", t),
 			auth: n.auth
 		}, r.hash);
 		return {
@@ -8297,13 +8320,13 @@ async function _h(e, t, n, r) {
 		senderType: n.content.sender.senderType
 	};
 }
-async function vh(e, t, n, r, i, a) {
+async function xh(e, t, n, r, i, a) {
 	if (r.content.contentType === "application") throw new qr("Can't make an application message public");
-	if (r.senderType === "member" && !await fp(e, {
-		contentTbs: Yf(r.content, "mls_public_message", t),
+	if (r.senderType === "member" && !await hp(e, {
+		contentTbs: Qf(r.content, "mls_public_message", t),
 		auth: r.auth
 	}, r.membershipTag, i.hash)) throw new Jr("Could not verify membership");
-	if (!await ip(a === void 0 ? hh(n, t, r.content) : a, "mls_public_message", r.content, r.auth, t, i.signature)) throw new Jr("Signature invalid");
+	if (!await sp(a === void 0 ? vh(n, t, r.content) : a, "mls_public_message", r.content, r.auth, t, i.signature)) throw new Jr("Signature invalid");
 	return {
 		wireformat: "mls_public_message",
 		content: r.content,
@@ -8311,12 +8334,12 @@ async function vh(e, t, n, r, i, a) {
 	};
 }
 // node_modules/ts-mls/dist/src/createCommit.js
-async function yh(e, t) {
-	let { state: n, pskIndex: r = qm(n, {}), cipherSuite: i } = e, { wireAsPublicMessage: a = !1, extraProposals: o = [], ratchetTreeExtension: s = !1, authenticatedData: c = /* @__PURE__ */ new Uint8Array(), groupInfoExtensions: l = [] } = t ?? {};
-	Am(n);
-	let u = a ? "mls_public_message" : "mls_private_message", d = bh(n, o), f = await Km(n, d, Y(n.privatePath.leafIndex), r, !0, i);
+async function Sh(e, t) {
+	let { state: n, pskIndex: r = Xm(n, {}), cipherSuite: i } = e, { wireAsPublicMessage: a = !1, extraProposals: o = [], ratchetTreeExtension: s = !1, authenticatedData: c = /* @__PURE__ */ new Uint8Array(), groupInfoExtensions: l = [] } = t ?? {};
+	Nm(n);
+	let u = a ? "mls_public_message" : "mls_private_message", d = Ch(n, o), f = await Ym(n, d, Y(n.privatePath.leafIndex), r, !0, i);
 	if (f.additionalResult.kind === "externalCommit") throw new qr("Cannot create externalCommit as a member");
-	let p = f.additionalResult.kind === "reinit" ? f.additionalResult.reinit : void 0, m = f.additionalResult.kind === "memberCommit" ? f.additionalResult.addedLeafNodes.map(([e]) => X(e)) : [], [h, g, ee, te] = f.needsUpdatePath ? await mf(f.tree, Y(n.privatePath.leafIndex), n.groupContext, n.signaturePrivateKey, i, m) : [
+	let p = f.additionalResult.kind === "reinit" ? f.additionalResult.reinit : void 0, m = f.additionalResult.kind === "memberCommit" ? f.additionalResult.addedLeafNodes.map(([e]) => X(e)) : [], [h, g, ee, te] = f.needsUpdatePath ? await _f(f.tree, Y(n.privatePath.leafIndex), n.groupContext, n.signaturePrivateKey, i, m) : [
 		f.tree,
 		void 0,
 		[],
@@ -8324,23 +8347,23 @@ async function yh(e, t) {
 	], ne = f.additionalResult.kind === "memberCommit" && f.additionalResult.extensions.length > 0 ? f.additionalResult.extensions : n.groupContext.extensions, re = {
 		...n.groupContext,
 		extensions: ne
-	}, ie = um(te === void 0 ? n.privatePath : dm(n.privatePath, await i.hpke.exportPrivateKey(te)), await fm(sm(ee), n.privatePath.leafIndex, i)), ae = ee.at(-1), oe = ae === void 0 ? g ? i.rng.randomBytes(i.kdf.size) : new Uint8Array(i.kdf.size) : await cm(h, J(ae.nodeIndex), ae.secret, i.kdf), { signature: se, framedContent: ce } = await cp(n.groupContext, u, {
+	}, ie = pm(te === void 0 ? n.privatePath : mm(n.privatePath, await i.hpke.exportPrivateKey(te)), await hm(um(ee), n.privatePath.leafIndex, i)), ae = ee.at(-1), oe = ae === void 0 ? g ? i.rng.randomBytes(i.kdf.size) : new Uint8Array(i.kdf.size) : await dm(h, J(ae.nodeIndex), ae.secret, i.kdf), { signature: se, framedContent: ce } = await dp(n.groupContext, u, {
 		proposals: d,
 		path: g
 	}, {
 		senderType: "member",
 		leafIndex: n.privatePath.leafIndex
-	}, c, n.signaturePrivateKey, i.signature), le = await Jm(re, u, ce, se, await $d(h, i.hash), n.confirmationTag, i.hash), ue = await Ep(n.keySchedule.initSecret, oe, le, f.pskSecret, i.kdf), de = await op(ue.keySchedule.confirmationKey, le.confirmedTranscriptHash, i.hash), [fe, pe, _] = await Th(a, n, c, ce, {
+	}, c, n.signaturePrivateKey, i.signature), le = await Zm(re, u, ce, se, await nf(h, i.hash), n.confirmationTag, i.hash), ue = await kp(n.keySchedule.initSecret, oe, le, f.pskSecret, i.kdf), de = await lp(ue.keySchedule.confirmationKey, le.confirmedTranscriptHash, i.hash), [fe, pe, _] = await Oh(a, n, c, ce, {
 		contentType: ce.contentType,
 		signature: se,
 		confirmationTag: de
-	}, i), v = await xh(s, le, de, n, h, i, ue, f, ee, l), y = f.selfRemoved ? { kind: "removedFromGroup" } : p === void 0 ? { kind: "active" } : {
+	}, i), v = await wh(s, le, de, n, h, i, ue, f, ee, l), y = f.selfRemoved ? { kind: "removedFromGroup" } : p === void 0 ? { kind: "active" } : {
 		kind: "suspendedPendingReinit",
 		reinit: p
-	}, [me, b] = th(n), x = {
+	}, [me, b] = ih(n), x = {
 		groupContext: le,
 		ratchetTree: h,
-		secretTree: await Fp(Z(h.length), ue.encryptionSecret, i.kdf),
+		secretTree: await Rp(Z(h.length), ue.encryptionSecret, i.kdf),
 		keySchedule: ue.keySchedule,
 		privatePath: ie,
 		unappliedProposals: {},
@@ -8361,7 +8384,7 @@ async function yh(e, t) {
 		]
 	};
 }
-function bh(e, t) {
+function Ch(e, t) {
 	let n = Object.keys(e.unappliedProposals).map((e) => ({
 		proposalOrRefType: "reference",
 		reference: Rr(e)
@@ -8371,44 +8394,44 @@ function bh(e, t) {
 	}));
 	return [...n, ...r];
 }
-async function xh(e, t, n, r, i, a, o, s, c, l) {
-	let u = await rm(e ? await wh(t, n, r, i, l, a) : await Ch(t, n, r, l, a), o.welcomeSecret, a), d = s.additionalResult.kind === "memberCommit" ? await Promise.all(s.additionalResult.addedLeafNodes.map(([e, t]) => Sh(i, e, r, c, a, t, u, o, s))) : [];
+async function wh(e, t, n, r, i, a, o, s, c, l) {
+	let u = await om(e ? await Dh(t, n, r, i, l, a) : await Eh(t, n, r, l, a), o.welcomeSecret, a), d = s.additionalResult.kind === "memberCommit" ? await Promise.all(s.additionalResult.addedLeafNodes.map(([e, t]) => Th(i, e, r, c, a, t, u, o, s))) : [];
 	return d.length > 0 ? {
 		cipherSuite: t.cipherSuite,
 		secrets: d,
 		encryptedGroupInfo: u
 	} : void 0;
 }
-async function Sh(e, t, n, r, i, a, o, s, c) {
-	let l = bf(e, t, Y(n.privatePath.leafIndex)), u = r.find((e) => e.nodeIndex === l), d = await am(await i.hpke.importPublicKey(a.initKey), o, {
+async function Th(e, t, n, r, i, a, o, s, c) {
+	let l = Cf(e, t, Y(n.privatePath.leafIndex)), u = r.find((e) => e.nodeIndex === l), d = await cm(await i.hpke.importPublicKey(a.initKey), o, {
 		joinerSecret: s.joinerSecret,
 		pathSecret: u?.secret,
 		psks: c.pskIds
 	}, i.hpke);
 	return {
-		newMember: await Jl(a, i.hash),
+		newMember: await Zl(a, i.hash),
 		encryptedGroupSecrets: {
 			kemOutput: d.enc,
 			ciphertext: d.ct
 		}
 	};
 }
-async function Ch(e, t, n, r, i) {
-	return yp({
+async function Eh(e, t, n, r, i) {
+	return Sp({
 		groupContext: e,
 		extensions: r,
 		confirmationTag: t,
 		signer: n.privatePath.leafIndex
 	}, n.signaturePrivateKey, i.signature);
 }
-async function wh(e, t, n, r, i, a) {
-	let o = R(Md)(r);
-	return await Ch(e, t, n, [...i, {
+async function Dh(e, t, n, r, i, a) {
+	let o = R(Fd)(r);
+	return await Eh(e, t, n, [...i, {
 		extensionType: "ratchet_tree",
 		extensionData: o
 	}], a);
 }
-async function Th(e, t, n, r, i, a) {
+async function Oh(e, t, n, r, i, a) {
 	let o = {
 		wireformat: e ? "mls_public_message" : "mls_private_message",
 		content: r,
@@ -8418,13 +8441,13 @@ async function Th(e, t, n, r, i, a) {
 		{
 			version: "mls10",
 			wireformat: "mls_public_message",
-			publicMessage: await _h(t.keySchedule.membershipKey, t.groupContext, o, a)
+			publicMessage: await bh(t.keySchedule.membershipKey, t.groupContext, o, a)
 		},
 		t.secretTree,
 		[]
 	];
 	{
-		let e = await uh(t.keySchedule.senderDataSecret, n, t.groupContext, t.secretTree, {
+		let e = await ph(t.keySchedule.senderDataSecret, n, t.groupContext, t.secretTree, {
 			...r,
 			auth: i
 		}, t.privatePath.leafIndex, t.clientConfig.paddingConfig, a);
@@ -8439,67 +8462,67 @@ async function Th(e, t, n, r, i, a) {
 		];
 	}
 }
-async function Eh(e, t, n, r, i, a, o) {
-	let { nodeIndex: s, resolution: c, updateNode: l } = xf(e, Y(t.leafIndex), n, i);
-	for (let [e, n] of Dh(c, a).entries()) if (t.privateKeys[n] !== void 0) {
+async function kh(e, t, n, r, i, a, o) {
+	let { nodeIndex: s, resolution: c, updateNode: l } = wf(e, Y(t.leafIndex), n, i);
+	for (let [e, n] of Ah(c, a).entries()) if (t.privateKeys[n] !== void 0) {
 		let i = await o.hpke.importPrivateKey(t.privateKeys[n]), a = l.encryptedPathSecret[e];
 		return {
 			nodeIndex: s,
-			pathSecret: await nd(i, "UpdatePathNode", R(rd)(r), a.kemOutput, a.ciphertext, o.hpke)
+			pathSecret: await ad(i, "UpdatePathNode", R(od)(r), a.kemOutput, a.ciphertext, o.hpke)
 		};
 	}
 	throw new k("No overlap between provided private keys and update path");
 }
-function Dh(e, t) {
+function Ah(e, t) {
 	let n = new Set(t);
 	return e.filter((e) => !n.has(e));
 }
 // node_modules/ts-mls/dist/src/message.js
-var Oh = B([Of, ph], (e) => [e.wireformat, e.publicMessage]), kh = B([Of, $p], (e) => [e.wireformat, e.welcome]), Ah = B([Of, rh], (e) => [e.wireformat, e.privateMessage]), jh = B([Of, gp], (e) => [e.wireformat, e.groupInfo]), Mh = B([Of, Wl], (e) => [e.wireformat, e.keyPackage]), Nh = (e) => {
+var jh = B([jf, gh], (e) => [e.wireformat, e.publicMessage]), Mh = B([jf, nm], (e) => [e.wireformat, e.welcome]), Nh = B([jf, oh], (e) => [e.wireformat, e.privateMessage]), Ph = B([jf, yp], (e) => [e.wireformat, e.groupInfo]), Fh = B([jf, ql], (e) => [e.wireformat, e.keyPackage]), Ih = (e) => {
 	switch (e.wireformat) {
-		case "mls_public_message": return Oh(e);
-		case "mls_welcome": return kh(e);
-		case "mls_private_message": return Ah(e);
-		case "mls_group_info": return jh(e);
-		case "mls_key_package": return Mh(e);
+		case "mls_public_message": return jh(e);
+		case "mls_welcome": return Mh(e);
+		case "mls_private_message": return Nh(e);
+		case "mls_group_info": return Ph(e);
+		case "mls_key_package": return Fh(e);
 	}
-}, Ph = L(kf, (e) => {
+}, Lh = L(Mf, (e) => {
 	switch (e) {
-		case "mls_public_message": return P(mh, (t) => ({
+		case "mls_public_message": return P(_h, (t) => ({
 			wireformat: e,
 			publicMessage: t
 		}));
-		case "mls_welcome": return P(em, (t) => ({
+		case "mls_welcome": return P(rm, (t) => ({
 			wireformat: e,
 			welcome: t
 		}));
-		case "mls_private_message": return P(ih, (t) => ({
+		case "mls_private_message": return P(sh, (t) => ({
 			wireformat: e,
 			privateMessage: t
 		}));
-		case "mls_group_info": return P(_p, (t) => ({
+		case "mls_group_info": return P(bp, (t) => ({
 			wireformat: e,
 			groupInfo: t
 		}));
-		case "mls_key_package": return P(Gl, (t) => ({
+		case "mls_key_package": return P(Jl, (t) => ({
 			wireformat: e,
 			keyPackage: t
 		}));
 	}
-}), Fh = R(B([Xc, Nh], (e) => [e.version, e])), Ih = F([Zc, Ph], (e, t) => ({
+}), Rh = R(B([$c, Ih], (e) => [e.version, e])), zh = F([el, Lh], (e, t) => ({
 	...t,
 	version: e
-})), Lh = () => "accept";
+})), Bh = () => "accept";
 // node_modules/ts-mls/dist/src/processMessages.js
-async function Rh(e, t, n, r, i = Lh) {
+async function Vh(e, t, n, r, i = Bh) {
 	if (t.content.epoch < e.groupContext.epoch) throw new O("Cannot process message, epoch too old");
-	let a = await vh(e.keySchedule.membershipKey, e.groupContext, e.ratchetTree, t, r);
+	let a = await xh(e.keySchedule.membershipKey, e.groupContext, e.ratchetTree, t, r);
 	if (a.content.contentType === "proposal") {
 		let t = i({
 			kind: "proposal",
 			proposal: {
 				proposal: a.content.proposal,
-				senderLeafIndex: Ff(a.content.sender)
+				senderLeafIndex: Rf(a.content.sender)
 			}
 		});
 		return t === "reject" ? {
@@ -8507,16 +8530,16 @@ async function Rh(e, t, n, r, i = Lh) {
 			actionTaken: t,
 			consumed: []
 		} : {
-			newState: await eh(e, a, a.content.proposal, r.hash),
+			newState: await rh(e, a, a.content.proposal, r.hash),
 			actionTaken: t,
 			consumed: []
 		};
 	}
-	return zh(e, a, "mls_public_message", n, i, r);
+	return Hh(e, a, "mls_public_message", n, i, r);
 }
-async function zh(e, t, n, r, i, a) {
+async function Hh(e, t, n, r, i, a) {
 	if (t.content.epoch !== e.groupContext.epoch) throw new O("Could not validate epoch");
-	let o = t.content.sender.senderType === "member" ? Y(t.content.sender.leafIndex) : void 0, s = await Km(e, t.content.commit.proposals, o, r, !1, a), c = i({
+	let o = t.content.sender.senderType === "member" ? Y(t.content.sender.leafIndex) : void 0, s = await Ym(e, t.content.commit.proposals, o, r, !1, a), c = i({
 		kind: "commit",
 		senderLeafIndex: o,
 		proposals: s.allProposals
@@ -8529,7 +8552,7 @@ async function zh(e, t, n, r, i, a) {
 	if (t.content.commit.path !== void 0) {
 		let n = o ?? (s.additionalResult.kind === "externalCommit" ? s.additionalResult.newMemberLeafIndex : void 0);
 		if (n === void 0) throw new O("Cannot verify commit leaf node because no commiter leaf index found");
-		Rm(await Lm(t.content.commit.path.leafNode, n, e.groupContext, e.clientConfig.authService, a.signature)), Rm(await Vm(s.tree, t.content.commit.path.leafNode, n));
+		Vm(await Bm(t.content.commit.path.leafNode, n, e.groupContext, e.clientConfig.authService, a.signature)), Vm(await Wm(s.tree, t.content.commit.path.leafNode, n));
 	}
 	if (s.needsUpdatePath && t.content.commit.path === void 0) throw new O("Update path is required");
 	if (s.selfRemoved) return {
@@ -8545,14 +8568,14 @@ async function zh(e, t, n, r, i, a) {
 	let l = s.additionalResult.kind === "memberCommit" && s.additionalResult.extensions.length > 0 ? {
 		...e.groupContext,
 		extensions: s.additionalResult.extensions
-	} : e.groupContext, [u, d, f] = await Bh(t.content.commit.path, t.content.sender, s.tree, a, e, l, s.additionalResult.kind === "memberCommit" ? s.additionalResult.addedLeafNodes.map((e) => X(Y(e[0]))) : [Pd(s.tree) ?? J(s.tree.length + 1)], a.kdf), p = await $d(f, a.hash);
+	} : e.groupContext, [u, d, f] = await Uh(t.content.commit.path, t.content.sender, s.tree, a, e, l, s.additionalResult.kind === "memberCommit" ? s.additionalResult.addedLeafNodes.map((e) => X(Y(e[0]))) : [Ld(s.tree) ?? J(s.tree.length + 1)], a.kdf), p = await nf(f, a.hash);
 	if (t.auth.contentType !== "commit") throw new O("Received content as commit, but not auth");
-	let m = await Jm(l, n, t.content, t.auth.signature, p, e.confirmationTag, a.hash), h = s.additionalResult.kind === "externalCommit" ? s.additionalResult.externalInitSecret : e.keySchedule.initSecret, g = await Ep(h, d, m, s.pskSecret, a.kdf);
-	if (!await sp(g.keySchedule.confirmationKey, t.auth.confirmationTag, m.confirmedTranscriptHash, a.hash)) throw new Jr("Could not verify confirmation tag");
-	let ee = await Fp(Z(f.length), g.encryptionSecret, a.kdf), te = s.additionalResult.kind === "reinit" ? s.additionalResult.reinit : void 0, ne = s.selfRemoved ? { kind: "removedFromGroup" } : te === void 0 ? { kind: "active" } : {
+	let m = await Zm(l, n, t.content, t.auth.signature, p, e.confirmationTag, a.hash), h = s.additionalResult.kind === "externalCommit" ? s.additionalResult.externalInitSecret : e.keySchedule.initSecret, g = await kp(h, d, m, s.pskSecret, a.kdf);
+	if (!await up(g.keySchedule.confirmationKey, t.auth.confirmationTag, m.confirmedTranscriptHash, a.hash)) throw new Jr("Could not verify confirmation tag");
+	let ee = await Rp(Z(f.length), g.encryptionSecret, a.kdf), te = s.additionalResult.kind === "reinit" ? s.additionalResult.reinit : void 0, ne = s.selfRemoved ? { kind: "removedFromGroup" } : te === void 0 ? { kind: "active" } : {
 		kind: "suspendedPendingReinit",
 		reinit: te
-	}, [re, ie] = th(e);
+	}, [re, ie] = ih(e);
 	Br(d), Br(g.joinerSecret), Br(g.encryptionSecret);
 	let ae = [...ie, h];
 	return {
@@ -8572,16 +8595,16 @@ async function zh(e, t, n, r, i, a) {
 		consumed: ae
 	};
 }
-async function Bh(e, t, n, r, i, a, o, s) {
+async function Uh(e, t, n, r, i, a, o, s) {
 	if (e === void 0) return [
 		i.privatePath,
 		new Uint8Array(s.size),
 		n
 	];
 	if (t.senderType === "member") {
-		let s = await yf(n, Y(t.leafIndex), e, r.hash), [c, l] = await Vh(s, i, Y(t.leafIndex), {
+		let s = await Sf(n, Y(t.leafIndex), e, r.hash), [c, l] = await Wh(s, i, Y(t.leafIndex), {
 			...a,
-			treeHash: await $d(s, r.hash),
+			treeHash: await nf(s, r.hash),
 			epoch: a.epoch + 1n
 		}, e, o, r);
 		return [
@@ -8591,9 +8614,9 @@ async function Bh(e, t, n, r, i, a, o, s) {
 		];
 	}
 	{
-		let [t, s] = Ld(n, e.leafNode), c = hd(s), l = await yf(t, c, e, r.hash, !0), [u, d] = await Vh(l, i, c, {
+		let [t, s] = Bd(n, e.leafNode), c = vd(s), l = await Sf(t, c, e, r.hash, !0), [u, d] = await Wh(l, i, c, {
 			...a,
-			treeHash: await $d(l, r.hash),
+			treeHash: await nf(l, r.hash),
 			epoch: a.epoch + 1n
 		}, e, o, r);
 		return [
@@ -8603,37 +8626,37 @@ async function Bh(e, t, n, r, i, a, o, s) {
 		];
 	}
 }
-async function Vh(e, t, n, r, i, a, o) {
-	let s = await Eh(e, t.privatePath, n, r, i, a, o), c = await lm(e, J(s.nodeIndex), s.pathSecret, o.kdf), l = um(t.privatePath, await fm(c, t.privatePath.leafIndex, o)), u = c[vd(Z(e.length))];
+async function Wh(e, t, n, r, i, a, o) {
+	let s = await kh(e, t.privatePath, n, r, i, a, o), c = await fm(e, J(s.nodeIndex), s.pathSecret, o.kdf), l = pm(t.privatePath, await hm(c, t.privatePath.leafIndex, o)), u = c[xd(Z(e.length))];
 	if (u === void 0) throw new k("Could not find secret for root");
 	return [l, await q(u, "path", o.kdf)];
 }
 // src/e2ee/tsmls.ts
-var Hh = (e) => new Uint8Array(Fh(e));
-function Uh(e, t) {
-	let [n, r] = Ih(e, 0) ?? [];
+var Gh = (e) => new Uint8Array(Rh(e));
+function Kh(e, t) {
+	let [n, r] = zh(e, 0) ?? [];
 	if (n?.wireformat !== t || r !== e.length) throw Error(`mls: malformed ${t}`);
 	return n;
 }
-function Wh({ credential: e, capabilities: t, signaturePublicKey: n }) {
+function qh({ credential: e, capabilities: t, signaturePublicKey: n }) {
 	if (e.credentialType !== "basic" || !t.credentials.includes("basic")) throw Error("mls: the credential is not basic");
 	return {
 		credential: e.identity,
 		signatureKey: n
 	};
 }
-function Gh(e) {
-	e instanceof Uint8Array ? e.fill(0) : typeof e == "object" && e && Object.values(e).forEach(Gh);
+function Jh(e) {
+	e instanceof Uint8Array ? e.fill(0) : typeof e == "object" && e && Object.values(e).forEach(Jh);
 }
-var Kh = (e) => (e?.nodeType === "leaf" ? e.leaf : e?.parent)?.hpkePublicKey;
-async function qh(e, t, n, r = null) {
+var Yh = (e) => (e?.nodeType === "leaf" ? e.leaf : e?.parent)?.hpkePublicKey;
+async function Xh(e, t, n, r = null) {
 	let i = Object.entries(e.privatePath.privateKeys), a = Object.fromEntries(i.filter(([t]) => e.ratchetTree[Number(t)]).map(([e, t]) => [e, t.slice()])), o = i.filter(([, e]) => !n.includes(e));
 	try {
 		for (let [n, r] of o) {
-			let i = Kh(e.ratchetTree[Number(n)]);
+			let i = Yh(e.ratchetTree[Number(n)]);
 			if (i && !b(await ii(t, r), i)) throw Error("mls: a path secret does not match the public key of its node");
 		}
-		return new Jh({
+		return new Zh({
 			...e,
 			privatePath: {
 				...e.privatePath,
@@ -8642,16 +8665,16 @@ async function qh(e, t, n, r = null) {
 			historicalReceiverData: /* @__PURE__ */ new Map()
 		}, t, r);
 	} catch (t) {
-		throw Gh([
+		throw Jh([
 			e.keySchedule,
 			e.secretTree,
 			a
 		]), t;
 	} finally {
-		Gh(o);
+		Jh(o);
 	}
 }
-var Jh = class {
+var Zh = class {
 	groupId;
 	epoch;
 	ownLeaf;
@@ -8663,14 +8686,14 @@ var Jh = class {
 	constructor(e, t, n) {
 		this.state = e, this.suite = t, this.committer = n, this.groupId = e.groupContext.groupId, this.epoch = Number(e.groupContext.epoch), this.ownLeaf = e.privatePath.leafIndex, this.leaves = e.ratchetTree.flatMap((e, t) => e?.nodeType === "leaf" ? [{
 			index: t / 2,
-			...Wh(e.leaf)
+			...qh(e.leaf)
 		}] : []);
 		let r = e.ratchetTree.flatMap((e) => e ? [he((e.nodeType === "leaf" ? e.leaf : e.parent).hpkePublicKey)] : []);
 		if (new Set(r).size < r.length) throw Error("mls: two nodes have one encryption key");
 		this.authenticator = e.keySchedule.epochAuthenticator.slice();
 	}
 	async exportSecret(e, t, n) {
-		return await Cp(this.state.keySchedule.exporterSecret, e, t, n, this.suite);
+		return await Ep(this.state.keySchedule.exporterSecret, e, t, n, this.suite);
 	}
 	sign(e) {
 		return this.suite.signature.sign(this.state.signaturePrivateKey, e);
@@ -8681,8 +8704,8 @@ var Jh = class {
 			remove: { removed: e }
 		})), ...t.map((e) => ({
 			proposalType: "add",
-			add: { keyPackage: Uh(e, "mls_key_package").keyPackage }
-		}))], { commit: r, welcome: i, newState: a } = await yh({
+			add: { keyPackage: Kh(e, "mls_key_package").keyPackage }
+		}))], { commit: r, welcome: i, newState: a } = await Sh({
 			state: this.state,
 			cipherSuite: this.suite
 		}, {
@@ -8691,28 +8714,28 @@ var Jh = class {
 			ratchetTreeExtension: !0
 		});
 		return {
-			commit: Hh(r),
-			welcome: i ? Hh({
+			commit: Gh(r),
+			welcome: i ? Gh({
 				version: "mls10",
 				wireformat: "mls_welcome",
 				welcome: i
 			}) : null,
-			next: await qh(a, this.suite, this.privateKeys)
+			next: await Xh(a, this.suite, this.privateKeys)
 		};
 	}
 	async process(e) {
-		let { publicMessage: t } = Uh(e, "mls_public_message"), { content: n } = t;
+		let { publicMessage: t } = Kh(e, "mls_public_message"), { content: n } = t;
 		if (n.contentType !== "commit" || n.sender.senderType !== "member") throw Error("mls: not a commit of a member");
 		if (Number(n.epoch) !== this.epoch || !b(n.groupId, this.groupId)) throw Error("mls: the commit is for another epoch");
 		if (!n.commit.proposals.every((e) => e.proposalOrRefType === "proposal" && ["add", "remove"].includes(String(e.proposal.proposalType)))) throw Error("mls: the commit has a proposal other than Add and Remove");
-		let { newState: r } = await Rh(this.state, t, gm, this.suite);
+		let { newState: r } = await Vh(this.state, t, ym, this.suite);
 		if (r.groupActiveState.kind !== "active") throw Error("mls: the commit removes this member");
-		let { leafIndex: i } = n.sender, a = await qh(r, this.suite, this.privateKeys, i), [o, s] = [this, a].map((e) => e.leaves.find((e) => e.index === i));
+		let { leafIndex: i } = n.sender, a = await Xh(r, this.suite, this.privateKeys, i), [o, s] = [this, a].map((e) => e.leaves.find((e) => e.index === i));
 		if (!o || !s || !b(o.credential, s.credential) || !b(o.signatureKey, s.signatureKey)) throw a.erase(), Error("mls: the committer changes its identity");
 		return a;
 	}
 	erase() {
-		Gh([
+		Jh([
 			this.state.keySchedule,
 			this.state.secretTree,
 			this.privateKeys
@@ -8722,13 +8745,13 @@ var Jh = class {
 		return Object.values(this.state.privatePath.privateKeys);
 	}
 };
-async function Yh(e, t) {
-	if (e.cipherSuite !== "MLS_128_DHKEMX25519_AES128GCM_SHA256_Ed25519" || !await ql(e, t.signature)) throw Error("mls: invalid KeyPackage");
+async function Qh(e, t) {
+	if (e.cipherSuite !== "MLS_128_DHKEMX25519_AES128GCM_SHA256_Ed25519" || !await Xl(e, t.signature)) throw Error("mls: invalid KeyPackage");
 	let n = /* @__PURE__ */ new Uint8Array();
-	return await t.hpke.seal(await t.hpke.importPublicKey(e.leafNode.hpkePublicKey), n, n), Wh(e.leafNode);
+	return await t.hpke.seal(await t.hpke.importPublicKey(e.leafNode.hpkePublicKey), n, n), qh(e.leafNode);
 }
-async function Xh(e, t, n) {
-	let { publicPackage: r, privatePackage: i } = await Yl({
+async function $h(e, t, n) {
+	let { publicPackage: r, privatePackage: i } = await Ql({
 		credentialType: "basic",
 		identity: await n(t.publicKey)
 	}, {
@@ -8737,44 +8760,44 @@ async function Xh(e, t, n) {
 		extensions: [],
 		proposals: [],
 		credentials: ["basic"]
-	}, hl, [], t, e), a = [i.initPrivateKey, i.hpkePrivateKey];
+	}, vl, [], t, e), a = [i.initPrivateKey, i.hpkePrivateKey];
 	return {
-		keyPackage: Hh({
+		keyPackage: Gh({
 			version: "mls10",
 			wireformat: "mls_key_package",
 			keyPackage: r
 		}),
-		createGroup: async (t) => qh(await Zm(t, r, i, [], e), e, a),
-		join: async (t) => qh(await Ym(Uh(t, "mls_welcome").welcome, r, i, gm, e), e, a),
-		erase: () => Gh(a),
-		renew: () => Xh(e, t, n)
+		createGroup: async (t) => Xh(await eh(t, r, i, [], e), e, a),
+		join: async (t) => Xh(await Qm(Kh(t, "mls_welcome").welcome, r, i, ym, e), e, a),
+		erase: () => Jh(a),
+		renew: () => $h(e, t, n)
 	};
 }
-async function Zh() {
+async function eg() {
 	let e = await ri();
 	return {
-		newApplicant: async (t) => Xh(e, await e.signature.keygen(), t),
-		inspect: async (t) => Yh(Uh(t, "mls_key_package").keyPackage, e)
+		newApplicant: async (t) => $h(e, await e.signature.keygen(), t),
+		inspect: async (t) => Qh(Kh(t, "mls_key_package").keyPackage, e)
 	};
 }
 // src/e2ee/support.ts
-var Qh;
-function $h() {
-	return Qh ??= eg().catch((e) => (w("e2ee unsupported", String(e)), Qh = void 0, null)), Qh;
+var tg;
+function ng() {
+	return tg ??= rg().catch((e) => (w("e2ee unsupported", String(e)), tg = void 0, null)), tg;
 }
-async function eg() {
+async function rg() {
 	let [e, t] = await Promise.all([(async () => {
-		let e = await Zh();
+		let e = await eg();
 		return await e.inspect((await e.newApplicant(async () => _("self-test"))).keyPackage), e;
-	})(), ec()]);
+	})(), rc()]);
 	if (!t) throw Error("no encoded transforms");
 	return {
 		mls: e,
-		createFrames: $s
+		createFrames: nc
 	};
 }
 // src/e2ee/withholding.ts
-function tg(e, t) {
+function ig(e, t) {
 	let n = !1, r, i = () => {
 		let o = e.get().consent.pending.length > 0;
 		o !== n && (n = o, t("withhold", { withheld: o }).catch((e) => {
@@ -8787,12 +8810,12 @@ function tg(e, t) {
 	};
 }
 // src/filekey.ts
-var ng = (e) => `recording file key ${e}`, rg = 200, ig = 6, ag = 2e4, og = [
+var ag = (e) => `recording file key ${e}`, og = 200, sg = 6, cg = 2e4, lg = [
 	150,
 	300,
 	1500,
 	3500
-], sg = 6e3, cg = class {
+], ug = 6e3, dg = class {
 	seen = !1;
 	intervalMs = 0;
 	hooks;
@@ -8808,20 +8831,20 @@ var ng = (e) => `recording file key ${e}`, rg = 200, ig = 6, ag = 2e4, og = [
 		this.openMs = Math.min(Math.max(0, e), this.openMs);
 	}
 	getOpenTimeout(e) {
-		return Math.min((og[e] ?? Infinity) + 2 * this.openMs, sg);
+		return Math.min((lg[e] ?? Infinity) + 2 * this.openMs, ug);
 	}
 	restart(e) {
-		this.stop(), this.intervalMs <= 0 || (this.seen = !0, this.doublings > 0 && Date.now() - this.changedAt > ag && this.adjustTolerance(-1), this.timer = setTimeout(() => {
+		this.stop(), this.intervalMs <= 0 || (this.seen = !0, this.doublings > 0 && Date.now() - this.changedAt > cg && this.adjustTolerance(-1), this.timer = setTimeout(() => {
 			this.timer = setTimeout(() => {
 				w("keepalive overdue"), this.adjustTolerance(1), this.openSpare(0);
-			}, rg * 2 ** this.doublings - rg / 2 + e);
-		}, this.intervalMs + rg / 2));
+			}, og * 2 ** this.doublings - og / 2 + e);
+		}, this.intervalMs + og / 2));
 	}
 	stop() {
 		clearTimeout(this.timer), this.spare?.close(1e3), this.spare = null;
 	}
 	adjustTolerance(e) {
-		this.doublings = Math.min(this.doublings + e, ig), this.changedAt = Date.now();
+		this.doublings = Math.min(this.doublings + e, sg), this.changedAt = Date.now();
 	}
 	openSpare(e) {
 		this.stop();
@@ -8830,36 +8853,36 @@ var ng = (e) => `recording file key ${e}`, rg = 200, ig = 6, ag = 2e4, og = [
 			this.spare === t && (this.spare = null, this.stop(), this.hooks.replace(t));
 		});
 	}
-}, lg = /* @__PURE__ */ new Map([
-	[Ss.takenOver, "replaced"],
-	[Ss.violation, "refused"],
-	[Ss.removed, "removed"],
-	[Ss.expired, "expired"],
-	[Ss.goingAway, "expired"]
-]), ug = [bs, "sotto.keepalive"], dg = 6e3, fg = [1500, 3500], pg = 3e3, mg = 2e3, hg = 2e3, gg = 1e3, _g = [0, 100], vg = 5e3, yg = 64, bg = [
+}, fg = /* @__PURE__ */ new Map([
+	[Ts.takenOver, "replaced"],
+	[Ts.violation, "refused"],
+	[Ts.removed, "removed"],
+	[Ts.expired, "expired"],
+	[Ts.goingAway, "expired"]
+]), pg = [Cs, "sotto.keepalive"], mg = 6e3, hg = [1500, 3500], gg = 3e3, _g = 2e3, vg = 2e3, yg = 1e3, bg = [0, 100], xg = 5e3, Sg = 64, Cg = [
 	300,
 	1e3,
 	2e3,
 	4e3
-], xg = /* @__PURE__ */ new Set([
+], wg = /* @__PURE__ */ new Set([
 	"network",
 	"internal",
 	"rate_limited",
 	"too_many",
 	"unavailable"
-]), Sg = [1012, Ss.moved];
-function Cg(e, t) {
-	let n = bg[Math.min(e, bg.length - 1)] ?? 0;
+]), Tg = [1012, Ts.moved];
+function Eg(e, t) {
+	let n = Cg[Math.min(e, Cg.length - 1)] ?? 0;
 	return Math.round(n * (.8 + .4 * t()));
 }
-function wg(e, t) {
-	let n = _g[e];
-	return n === void 0 ? Cg(e - _g.length, t) : Math.round(n * (.5 + t()));
+function Dg(e, t) {
+	let n = bg[e];
+	return n === void 0 ? Eg(e - bg.length, t) : Math.round(n * (.5 + t()));
 }
-function Tg(e) {
-	return e.retryAfterMs > 0 || xg.has(e.code);
+function Og(e) {
+	return e.retryAfterMs > 0 || wg.has(e.code);
 }
-var Eg = class {
+var kg = class {
 	url;
 	handler;
 	random;
@@ -8883,8 +8906,8 @@ var Eg = class {
 	retryTimer;
 	attemptTimer;
 	heartbeatTimer;
-	keepalive = new cg({
-		open: () => new WebSocket(this.url, ug),
+	keepalive = new dg({
+		open: () => new WebSocket(this.url, pg),
 		replace: (e) => this.dropped(0, e)
 	});
 	constructor(e, t, n = Math.random) {
@@ -8915,7 +8938,7 @@ var Eg = class {
 			};
 			this.pending.set(a, o), this.connect({
 				opened: () => this.send(a, o),
-				failed: (e) => r(new i("network", "", Sg.includes(e) ? 100 : 0))
+				failed: (e) => r(new i("network", "", Tg.includes(e) ? 100 : 0))
 			});
 		});
 	}
@@ -8925,7 +8948,7 @@ var Eg = class {
 				r(new i("session_gone"));
 				return;
 			}
-			if (this.pending.size >= yg) {
+			if (this.pending.size >= Sg) {
 				r(new i("rate_limited"));
 				return;
 			}
@@ -8942,7 +8965,7 @@ var Eg = class {
 	}
 	nudge() {
 		if (this.awaitingTurn) return this.hurry();
-		this.state === "resuming" ? (clearTimeout(this.retryTimer), this.resume()) : this.probe(pg);
+		this.state === "resuming" ? (clearTimeout(this.retryTimer), this.resume()) : this.probe(gg);
 	}
 	probe(e) {
 		this.ping(Math.min(e * 2 ** this.failedProbes, this.heartbeatMs));
@@ -8969,7 +8992,7 @@ var Eg = class {
 		t || this.detach(1e3);
 		let n;
 		try {
-			n = t ?? new WebSocket(this.url, ug);
+			n = t ?? new WebSocket(this.url, pg);
 		} catch {
 			e.failed(0);
 			return;
@@ -8982,11 +9005,11 @@ var Eg = class {
 				this.timeouts++, r("timeout", 0);
 			}, e);
 		}, a = () => {
-			i(dg), e.opened(n);
+			i(mg), e.opened(n);
 		};
 		if (n.onmessage = (e) => {
 			let t = this.receive(String(e.data));
-			t === "" ? this.socket === n && this.state === "open" && this.keepalive.restart(Math.min(this.spreadMs, vg) * this.random()) : r(t, 0);
+			t === "" ? this.socket === n && this.state === "open" && this.keepalive.restart(Math.min(this.spreadMs, xg) * this.random()) : r(t, 0);
 		}, n.onclose = (e) => r("closed", e.code), t) return a();
 		let o = Date.now();
 		n.onopen = () => {
@@ -8994,7 +9017,7 @@ var Eg = class {
 		}, i(this.getOpenTimeout());
 	}
 	getOpenTimeout() {
-		return this.state === "resuming" ? this.keepalive.seen ? this.keepalive.getOpenTimeout(this.timeouts) : fg[this.timeouts] ?? dg : dg;
+		return this.state === "resuming" ? this.keepalive.seen ? this.keepalive.getOpenTimeout(this.timeouts) : hg[this.timeouts] ?? mg : mg;
 	}
 	closeReplaced() {
 		this.replaced?.close(1e3), this.replaced = null;
@@ -9012,11 +9035,11 @@ var Eg = class {
 	}
 	dropped(e, t) {
 		this.detach(1e3, !!t);
-		let n = lg.get(e);
+		let n = fg.get(e);
 		if (n) return this.end(n);
-		if (this.state = "resuming", this.droppedAt = Date.now(), this.timeouts = 0, this.droppedAt - this.resumedAt > gg && (this.attempt = 0), t) return this.handler.status("resuming"), this.resume(t);
+		if (this.state = "resuming", this.droppedAt = Date.now(), this.timeouts = 0, this.droppedAt - this.resumedAt > yg && (this.attempt = 0), t) return this.handler.status("resuming"), this.resume(t);
 		if (this.awaitingTurn = !0, this.spreadMs <= 0 || this.pending.size > 0) return this.hurry();
-		this.retryTimer = setTimeout(() => this.hurry(), Math.min(this.spreadMs, vg) * (1 + 7 * this.random()) / 8);
+		this.retryTimer = setTimeout(() => this.hurry(), Math.min(this.spreadMs, xg) * (1 + 7 * this.random()) / 8);
 	}
 	hurry() {
 		this.awaitingTurn && this.state === "resuming" && (this.awaitingTurn = !1, this.handler.status("resuming"), this.retryLater());
@@ -9024,7 +9047,7 @@ var Eg = class {
 	retryLater(e = 0) {
 		let t = this.seat;
 		if (!t || this.state !== "resuming") return;
-		let n = Math.max(e, wg(this.attempt++, this.random));
+		let n = Math.max(e, Dg(this.attempt++, this.random));
 		if (Date.now() + n - this.droppedAt > t.resumeWindowMs) return this.end("expired");
 		clearTimeout(this.retryTimer), n === 0 ? this.resume() : this.retryTimer = setTimeout(() => this.resume(), n);
 	}
@@ -9041,7 +9064,7 @@ var Eg = class {
 						this.handler.status("open");
 					},
 					reject: (e) => {
-						w("resume refused", e.code), this.detach(1e3), e.code === "unavailable" && e.retryAfterMs > 0 && e.retryAfterMs < 1e3 && (this.attempt = Math.min(this.attempt, _g.length)), Tg(e) ? this.retryLater(e.retryAfterMs) : this.end("expired");
+						w("resume refused", e.code), this.detach(1e3), e.code === "unavailable" && e.retryAfterMs > 0 && e.retryAfterMs < 1e3 && (this.attempt = Math.min(this.attempt, bg.length)), Og(e) ? this.retryLater(e.retryAfterMs) : this.end("expired");
 					}
 				}), e.send(JSON.stringify({
 					id: n,
@@ -9053,7 +9076,7 @@ var Eg = class {
 				}));
 			},
 			failed: (e) => {
-				let t = lg.get(e);
+				let t = fg.get(e);
 				t ? this.end(t) : this.retryLater();
 			}
 		}, e);
@@ -9092,8 +9115,8 @@ var Eg = class {
 		if (this.overdueTimer !== void 0) return;
 		let e = [...this.pending].filter(([, e]) => e.body !== null).map(([e]) => e);
 		e.length !== 0 && (this.overdueTimer = setTimeout(() => {
-			this.overdueTimer = void 0, e.some((e) => this.pending.has(e)) && this.probe(hg), this.watchRequests();
-		}, mg));
+			this.overdueTimer = void 0, e.some((e) => this.pending.has(e)) && this.probe(vg), this.watchRequests();
+		}, _g));
 	}
 	ping(e) {
 		let t = this.socket;
@@ -9121,7 +9144,7 @@ var Eg = class {
 		};
 		i();
 	}
-}, Dg = 1e4, Og = 4e3, kg = 100, Ag = class {
+}, Ag = 1e4, jg = 4e3, Mg = 100, Ng = class {
 	url;
 	name;
 	hooks;
@@ -9163,7 +9186,7 @@ var Eg = class {
 			return this.again(a(e));
 		}
 		if (this.ended) return;
-		let t = new WebSocket(this.url, bs);
+		let t = new WebSocket(this.url, Cs);
 		this.socket = t, t.onopen = () => {
 			clearTimeout(this.openTimer), t.send(JSON.stringify({
 				id: 1,
@@ -9174,7 +9197,7 @@ var Eg = class {
 				resumeToken: this.resumeToken,
 				e2ee: this.hooks.e2ee
 			}));
-		}, t.onmessage = (e) => this.receive(JSON.parse(String(e.data))), t.onclose = () => this.again(new i("network")), this.openTimer = setTimeout(() => this.again(new i("network")), Og), this.heard = !0, this.beat(t, 2);
+		}, t.onmessage = (e) => this.receive(JSON.parse(String(e.data))), t.onclose = () => this.again(new i("network")), this.openTimer = setTimeout(() => this.again(new i("network")), jg), this.heard = !0, this.beat(t, 2);
 	}
 	beat(e, t) {
 		clearTimeout(this.timer), this.timer = setTimeout(() => {
@@ -9183,7 +9206,7 @@ var Eg = class {
 				id: t,
 				type: "ping"
 			})), this.beat(e, t + 1);
-		}, Dg);
+		}, Ag);
 	}
 	receive(e) {
 		if (this.heard = !0, e.type === "error") return this.again(new i(e.error.code, e.error.message, e.error.retryAfterMs));
@@ -9192,8 +9215,8 @@ var Eg = class {
 	again(e) {
 		if (!this.ended) {
 			if (this.drop(), e.code === "conflict") return this.end("");
-			if (!Tg(e) || this.tries >= kg) return this.end(e);
-			this.timer = setTimeout(() => void this.knock(), Math.max(e.retryAfterMs, wg(this.tries++, Math.random)));
+			if (!Og(e) || this.tries >= Mg) return this.end(e);
+			this.timer = setTimeout(() => void this.knock(), Math.max(e.retryAfterMs, Dg(this.tries++, Math.random)));
 		}
 	}
 	end(e) {
@@ -9204,21 +9227,21 @@ var Eg = class {
 		let e = this.socket;
 		this.socket = null, e && (e.onopen = e.onmessage = e.onclose = null, e.close(1e3));
 	}
-}, jg = {
+}, Pg = {
 	width: 1280,
 	height: 720
-}, Mg = [
+}, Fg = [
 	[518400, 3],
 	[129600, 2],
 	[0, 1]
 ];
-function Ng(e) {
+function Ig(e) {
 	return e <= 150 ? 8e4 : e <= 200 ? 13e4 : e <= 300 ? 35e4 : e <= 400 ? 5e5 : e <= 600 ? 1e6 : e <= 800 ? 17e5 : 25e5;
 }
-function Pg(e, t, n, r = t) {
-	let { width: i, height: a } = n.width > 0 && n.height > 0 ? n : jg, o = Math.min(t, Mg.find(([e]) => i * a >= e)[1]), s = Math.min(i, a);
+function Lg(e, t, n, r = t) {
+	let { width: i, height: a } = n.width > 0 && n.height > 0 ? n : Pg, o = Math.min(t, Fg.find(([e]) => i * a >= e)[1]), s = Math.min(i, a);
 	return Array.from({ length: t }, (t, n) => {
-		let i = 2 ** Math.max(0, o - 1 - n), a = Ng(s / i);
+		let i = 2 ** Math.max(0, o - 1 - n), a = Ig(s / i);
 		return {
 			active: n < Math.min(o, Math.max(r, 1)),
 			scaleResolutionDownBy: i,
@@ -9228,7 +9251,7 @@ function Pg(e, t, n, r = t) {
 	});
 }
 // src/serveraddress.ts
-var Fg = 1e3, Ig = class {
+var Rg = 1e3, zg = class {
 	pc;
 	moved;
 	stopped = new AbortController();
@@ -9257,7 +9280,7 @@ var Fg = 1e3, Ig = class {
 			let e = await this.pc.getStats().catch(() => null), t = /* @__PURE__ */ new Map();
 			e?.forEach((e, n) => t.set(n, e));
 			let n = [...t.values()].find((e) => e.type === "candidate-pair" && e.selected);
-			this.update(t.get(n?.remoteCandidateId ?? "")), await new Promise((e) => setTimeout(e, Fg));
+			this.update(t.get(n?.remoteCandidateId ?? "")), await new Promise((e) => setTimeout(e, Rg));
 		}
 	}
 	update(e) {
@@ -9265,7 +9288,7 @@ var Fg = 1e3, Ig = class {
 		let t = this.current;
 		this.current = `${e.address ?? ""}:${e.port ?? 0}`, t !== "" && t !== this.current && (w("server address changed", this.current), this.moved());
 	}
-}, Lg = class {
+}, Bg = class {
 	pc;
 	hooks;
 	stream = new MediaStream();
@@ -9282,8 +9305,8 @@ var Fg = 1e3, Ig = class {
 			iceServers: e,
 			bundlePolicy: "max-bundle",
 			rtcpMuxPolicy: "require",
-			...t.frames && Qs
-		}), this.serverAddress = new Ig(this.pc, () => t.serverMoved()), this.pc.oniceconnectionstatechange = () => {
+			...t.frames && tc
+		}), this.serverAddress = new zg(this.pc, () => t.serverMoved()), this.pc.oniceconnectionstatechange = () => {
 			this.pc.iceConnectionState === "connected" && this.serverAddress.start(), w("ice", this.pc.iceConnectionState), t.iceState(this.pc.iceConnectionState);
 		}, this.pc.ontrack = ({ receiver: e, transceiver: n }) => t.frames?.attachReceiver(e, n.mid ?? ""), this.pc.onconnectionstatechange = () => {
 			w("connection", this.pc.connectionState), this.pc.getReceivers()[0]?.transport?.state === "failed" && t.failed();
@@ -9354,7 +9377,7 @@ var Fg = 1e3, Ig = class {
 		if (!t || e === "microphone" || e === "screen-audio") return;
 		let n = t.getParameters(), r = n.encodings ?? [];
 		if (r.length === 0) return;
-		let { width: i = 0, height: a = 0 } = t.track?.getSettings() ?? {}, o = this.wanted.get(this.sections.get(e)?.track ?? ""), s = Pg(e, r.length, {
+		let { width: i = 0, height: a = 0 } = t.track?.getSettings() ?? {}, o = this.wanted.get(this.sections.get(e)?.track ?? ""), s = Lg(e, r.length, {
 			width: i,
 			height: a
 		}, o);
@@ -9371,7 +9394,7 @@ var Fg = 1e3, Ig = class {
 		let t = this.chain.then(e);
 		return this.chain = t.catch(() => void 0), Promise.race([t, this.ended]);
 	}
-}, Rg = 12e3, zg = 5e3, Bg = 6, Vg = class {
+}, Vg = 12e3, Hg = 5e3, Ug = 6, Wg = class {
 	hooks;
 	connected = !1;
 	wasConnected = !1;
@@ -9385,7 +9408,7 @@ var Fg = 1e3, Ig = class {
 	ice(e) {
 		if (!this.stopped) switch (e) {
 			case "checking":
-				this.wasConnected || this.later(Rg);
+				this.wasConnected || this.later(Vg);
 				break;
 			case "connected":
 			case "completed":
@@ -9409,25 +9432,25 @@ var Fg = 1e3, Ig = class {
 	}
 	ask() {
 		this.asking || this.stopped || (this.asking = !0, w("ask for ICE restart"), this.hooks.restart().catch(() => void 0).finally(() => {
-			this.asking = !1, this.connected || this.later(zg);
+			this.asking = !1, this.connected || this.later(Hg);
 		}));
 	}
 	later(e) {
 		clearTimeout(this.timer), this.stopped || (this.timer = setTimeout(() => {
-			this.connected || this.stopped || (++this.asks > Bg ? (this.stop(), this.hooks.rejoin()) : this.lost());
+			this.connected || this.stopped || (++this.asks > Ug ? (this.stop(), this.hooks.rejoin()) : this.lost());
 		}, e));
 	}
-}, Hg = {
+}, Gg = {
 	width: 0,
 	height: 0,
 	pinned: !1
-}, Ug = 200, Wg = 1e3, Gg = 16;
-function Kg(e, t) {
+}, Kg = 200, qg = 1e3, Jg = 16;
+function Yg(e, t) {
 	let n = /* @__PURE__ */ new Map();
-	for (let r of e.people) if (r.id !== e.me) for (let e of r.tracks) e.kind === "video" && n.set(e.id, t.get(e.source === "screen" ? `${r.id}/screen` : r.id) ?? Hg);
+	for (let r of e.people) if (r.id !== e.me) for (let e of r.tracks) e.kind === "video" && n.set(e.id, t.get(e.source === "screen" ? `${r.id}/screen` : r.id) ?? Gg);
 	return n;
 }
-var qg = class {
+var Xg = class {
 	send;
 	wanted = /* @__PURE__ */ new Map();
 	told = /* @__PURE__ */ new Map();
@@ -9443,7 +9466,7 @@ var qg = class {
 		let t = this.changes();
 		if (t.length === 0) return;
 		let n = t.some((e) => e.width > 0 && this.told.get(e.track)?.width === 0);
-		this.schedule(n ? this.sentAt + Ug - performance.now() : Ug);
+		this.schedule(n ? this.sentAt + Kg - performance.now() : Kg);
 	}
 	close() {
 		clearTimeout(this.timer), this.wanted = /* @__PURE__ */ new Map();
@@ -9451,7 +9474,7 @@ var qg = class {
 	changes() {
 		let e = [];
 		for (let [t, n] of this.wanted) {
-			let r = Jg(t, n), i = this.told.get(t);
+			let r = Zg(t, n), i = this.told.get(t);
 			(i?.width !== r.width || i.height !== r.height || i.pinned !== r.pinned) && e.push(r);
 		}
 		return e;
@@ -9463,8 +9486,8 @@ var qg = class {
 	flush() {
 		this.due = Infinity, this.sentAt = performance.now();
 		let e = this.changes();
-		for (let t = 0; t < e.length; t += xs.tracksPerRequest) {
-			let n = e.slice(t, t + xs.tracksPerRequest);
+		for (let t = 0; t < e.length; t += ws.tracksPerRequest) {
+			let n = e.slice(t, t + ws.tracksPerRequest);
 			for (let e of n) this.told.set(e.track, e);
 			this.send(n).catch((e) => this.failed(n, a(e)));
 		}
@@ -9472,12 +9495,12 @@ var qg = class {
 	failed(e, t) {
 		if (w("view failed", t.code), t.code !== "session_gone") {
 			for (let t of e) this.told.get(t.track) === t && this.told.delete(t.track);
-			this.schedule(t.retryAfterMs || Wg);
+			this.schedule(t.retryAfterMs || qg);
 		}
 	}
 };
-function Jg(e, { width: t, height: n, pinned: r }) {
-	let i = (e) => Math.min(Math.ceil(e / Gg) * Gg, xs.viewPixels), a = {
+function Zg(e, { width: t, height: n, pinned: r }) {
+	let i = (e) => Math.min(Math.ceil(e / Jg) * Jg, ws.viewPixels), a = {
 		track: e,
 		width: i(t),
 		height: i(n)
@@ -9485,7 +9508,7 @@ function Jg(e, { width: t, height: n, pinned: r }) {
 	return r && (a.pinned = !0), a;
 }
 // src/room.ts
-var Yg = {
+var Qg = {
 	came() {},
 	went() {},
 	mutedByHost() {},
@@ -9494,7 +9517,7 @@ var Yg = {
 	recordingOver() {},
 	raised() {},
 	role() {}
-}, Xg = 1, Zg = 4e3, Qg = 3e5, $g = 3, e_ = /* @__PURE__ */ new Set([
+}, $g = 1, e_ = 4e3, t_ = 3e5, n_ = 3, r_ = /* @__PURE__ */ new Set([
 	"bad_request",
 	"unsupported_version",
 	"unauthorized",
@@ -9508,11 +9531,11 @@ var Yg = {
 	"misdirected",
 	"e2ee_unsupported",
 	"e2ee_downgrade"
-]), t_ = 6, n_ = 1500, r_ = 500, i_ = (e) => new Promise((t) => setTimeout(t, e)), a_ = ({ code: e, retryAfterMs: t }) => t > 0 && t < 1e3 && e !== "rate_limited", o_ = ({ code: e, retryAfterMs: t }) => t >= 1e3 && [
+]), i_ = 6, a_ = 1500, o_ = 500, s_ = (e) => new Promise((t) => setTimeout(t, e)), c_ = ({ code: e, retryAfterMs: t }) => t > 0 && t < 1e3 && e !== "rate_limited", l_ = ({ code: e, retryAfterMs: t }) => t >= 1e3 && [
 	"unavailable",
 	"too_many",
 	"network"
-].includes(e), s_ = class {
+].includes(e), u_ = class {
 	sendConsent;
 	store;
 	publishing;
@@ -9557,8 +9580,8 @@ var Yg = {
 				if (t !== this.stay) throw new i("interrupted");
 				let s = a(n);
 				if (s.code === "lobby") r = await this.knock();
-				else if (a_(s) && o++ < t_) await i_(Math.max(s.retryAfterMs, wg(o, Math.random)));
-				else if (e && o_(s)) await this.countDown(s.retryAfterMs);
+				else if (c_(s) && o++ < i_) await s_(Math.max(s.retryAfterMs, Dg(o, Math.random)));
+				else if (e && l_(s)) await this.countDown(s.retryAfterMs);
 				else throw n;
 			}
 			if (t !== this.stay) throw new i("interrupted");
@@ -9569,16 +9592,16 @@ var Yg = {
 		for (let e = n - Date.now(); e > 0 && t === this.stay; e = n - Date.now()) this.store.dispatch({
 			type: "retryIn",
 			seconds: Math.ceil(e / 1e3)
-		}), await i_(e % 1e3 || 1e3);
+		}), await s_(e % 1e3 || 1e3);
 		t === this.stay && this.store.dispatch({
 			type: "retryIn",
 			seconds: 0
 		});
 	}
 	async knock() {
-		let { room: e, name: t } = this.store.get(), n = new Ag(this.entry.socket, t, {
+		let { room: e, name: t } = this.store.get(), n = new Ng(this.entry.socket, t, {
 			token: () => this.entry.token(e, t),
-			e2ee: this.encrypts ? Xg : void 0,
+			e2ee: this.encrypts ? $g : void 0,
 			waiting: (e, t) => this.lobby === n && this.store.dispatch({
 				type: "lobby",
 				lobby: e ? "hosted" : "waiting",
@@ -9601,10 +9624,10 @@ var Yg = {
 	async sit(e) {
 		let t = this.stay, { room: n, name: r } = this.store.get(), o = await this.entry.token(n, r);
 		t === this.stay && this.publishing.applyToken(o);
-		let [s, c] = await Promise.all([this.publishing.publications(), $h()]);
+		let [s, c] = await Promise.all([this.publishing.publications(), ng()]);
 		if (t !== this.stay) throw new i("interrupted");
 		if (!c && this.store.get().encryption.pin) throw new i("e2ee_unsupported");
-		let l = (e) => this.signaling === u && this.event(e), u = new Eg(this.entry.socket, {
+		let l = (e) => this.signaling === u && this.event(e), u = new kg(this.entry.socket, {
 			joined: (e) => this.joined(u, e, s, c),
 			event: (e) => this.signaling === u && (this.encryption?.text ?? this.plain)?.receive(e, l),
 			status: (e) => this.signaling === u && this.status(e),
@@ -9618,7 +9641,7 @@ var Yg = {
 			client: this.entry.client,
 			...e && { pass: e },
 			...c && {
-				e2ee: Xg,
+				e2ee: $g,
 				features: [...Ce]
 			}
 		}).catch((e) => {
@@ -9647,7 +9670,7 @@ var Yg = {
 		}
 	}
 	findAdmissions(e) {
-		return e.type === "dial" ? [[[e.call, "telephone"]], Os.dial] : e.type !== "admit" || !e.connectors || e.refuse ? [[], 0] : [this.store.get().knocks.filter((t) => (t.telephone || t.connector) && e.knocks?.includes(t.knock)).map((e) => [e.knock, e.telephone ? "telephone" : "streaming"]), Os.admit];
+		return e.type === "dial" ? [[[e.call, "telephone"]], js.dial] : e.type !== "admit" || !e.connectors || e.refuse ? [[], 0] : [this.store.get().knocks.filter((t) => (t.telephone || t.connector) && e.knocks?.includes(t.knock)).map((e) => [e.knock, e.telephone ? "telephone" : "streaming"]), js.admit];
 	}
 	consentToStreaming(e) {
 		e ? this.encryption?.streaming.grant(performance.now()) : this.encryption?.streaming.cancel();
@@ -9668,11 +9691,11 @@ var Yg = {
 		let n = this.store.get().knocks, r = !t && n.some((e) => e.telephone || e.connector), i = r && e.length === 0 ? n.map((e) => e.knock) : e, a = 0;
 		do
 			await this.ask("admit", {
-				knocks: i.slice(a, a + xs.tracksPerRequest),
+				knocks: i.slice(a, a + ws.tracksPerRequest),
 				refuse: t,
 				...r && { connectors: r }
 			});
-		while ((a += xs.tracksPerRequest) < i.length);
+		while ((a += ws.tracksPerRequest) < i.length);
 	}
 	async setDoor(e) {
 		await this.need().request("door", { door: e });
@@ -9736,7 +9759,7 @@ var Yg = {
 	}
 	async sendFileKey(e, t, n) {
 		if (!this.encryption) throw new i("e2ee_no_key");
-		let r = await this.encryption.connectors.seal(e, ng(t), n);
+		let r = await this.encryption.connectors.seal(e, ag(t), n);
 		await this.need().request("record.key", {
 			connector: e,
 			recording: t,
@@ -9766,11 +9789,11 @@ var Yg = {
 		if (this.signaling !== e) return;
 		let a = t.encryption;
 		if (ne(a ? ie(a) : "", this.store.get().encryption.pin)) throw new i("e2ee_downgrade");
-		w("joined", t.participant), this.subscribed = /* @__PURE__ */ new Set(), this.views = new qg((t) => e.request("view", { views: t })), this.inVain++;
-		let o = new Vg({
+		w("joined", t.participant), this.subscribed = /* @__PURE__ */ new Set(), this.views = new Xg((t) => e.request("view", { views: t })), this.inVain++;
+		let o = new Wg({
 			restart: () => e.request("restart", {}),
 			rejoin: () => {
-				this.signaling === e && (this.inVain < $g ? this.rejoin(0) : this.over("failed", "media"));
+				this.signaling === e && (this.inVain < n_ ? this.rejoin(0) : this.over("failed", "media"));
 			},
 			media: (e) => {
 				e === "connected" && (this.inVain = 0), this.store.dispatch({
@@ -9780,16 +9803,16 @@ var Yg = {
 			}
 		});
 		this.encryption = r && a ? this.encrypt(e, r, t) : null;
-		let s = this.encryption ? null : new tn(this.sendConsent, (t, n) => e.request(t, n)), c = (e) => !s || s.maySend ? e : null, l = new Lg(t.iceServers, {
+		let s = this.encryption ? null : new tn(this.sendConsent, (t, n) => e.request(t, n)), c = (e) => !s || s.maySend ? e : null, l = new Bg(t.iceServers, {
 			frames: this.encryption?.frames,
 			trackFor: (e) => c(this.publishing.trackFor(e)),
 			modeFor: (e) => this.publishing.modeFor(e),
 			changed: () => this.receiversChanged(l),
 			iceState: (e) => this.peerNow === l && o.ice(e),
-			serverMoved: () => e.probe(r_),
+			serverMoved: () => e.probe(o_),
 			failed: () => o.server("failed")
 		});
-		this.recovery = o, this.peerNow = l, this.plain = s, this.stopReporting = tg(this.store, (t, n) => e.request(t, n));
+		this.recovery = o, this.peerNow = l, this.plain = s, this.stopReporting = ig(this.store, (t, n) => e.request(t, n));
 		for (let e of [this.store.get().room, t.room]) this.entry.keep(e, t.pass);
 		this.store.dispatch({
 			type: "joined",
@@ -9810,7 +9833,7 @@ var Yg = {
 		u && e.request("captions", { language: u }).catch(() => void 0);
 	}
 	encrypt(e, t, n) {
-		return new Ks(t, this.store, n, {
+		return new Ys(t, this.store, n, {
 			request: (t, n) => e.request(t, n),
 			identity: this.entry.identity,
 			sendConsent: this.sendConsent,
@@ -9860,7 +9883,7 @@ var Yg = {
 				setTimeout(() => this.store.dispatch({
 					type: "reactionGone",
 					id: e
-				}), Zg);
+				}), e_);
 				return;
 			}
 			case "moved":
@@ -9916,7 +9939,7 @@ var Yg = {
 		}
 	}
 	show() {
-		this.views?.show(Kg(this.store.get(), this.sizes));
+		this.views?.show(Yg(this.store.get(), this.sizes));
 	}
 	subscribe() {
 		this.show(), queueMicrotask(() => {
@@ -9925,8 +9948,8 @@ var Yg = {
 			let t = new Set(pt(this.store.get()));
 			for (let e of this.subscribed) t.has(e) || this.subscribed.delete(e);
 			let n = [...t].filter((e) => !this.subscribed.has(e));
-			for (let t = 0; t < n.length; t += xs.tracksPerRequest) {
-				let r = n.slice(t, t + xs.tracksPerRequest);
+			for (let t = 0; t < n.length; t += ws.tracksPerRequest) {
+				let r = n.slice(t, t + ws.tracksPerRequest);
 				for (let e of r) this.subscribed.add(e);
 				e.request("subscribe", { tracks: r }).catch((t) => {
 					if (w("subscribe failed", a(t).code), this.signaling !== e) return;
@@ -9952,7 +9975,7 @@ var Yg = {
 		clearTimeout(this.resumeGrace), e === "resuming" ? this.resumeGrace = setTimeout(() => this.store.dispatch({
 			type: "link",
 			link: "resuming"
-		}), n_) : (this.counts.resumes++, this.store.get().link === "resuming" && (this.store.dispatch({
+		}), a_) : (this.counts.resumes++, this.store.get().link === "resuming" && (this.store.dispatch({
 			type: "link",
 			link: "open"
 		}), this.hooks.back()));
@@ -9980,8 +10003,8 @@ var Yg = {
 			type: "media",
 			media: "connecting"
 		});
-		let i = Date.now() + Qg;
-		await i_(e);
+		let i = Date.now() + t_;
+		await s_(e);
 		for (let e = 0;; e++) {
 			if (t !== this.stay) return;
 			try {
@@ -9991,8 +10014,8 @@ var Yg = {
 				if (t !== this.stay) return;
 				let o = a(r);
 				if (w("rejoin failed", o.code), o.code === "room_closed") return this.over("ended");
-				if (e_.has(o.code) || o.problem === "application_token" || Date.now() > i) return this.over("failed", o.problem);
-				o_(o) && n !== "closing" ? await this.countDown(o.retryAfterMs) : await i_(Math.max(o.retryAfterMs, Cg(e, Math.random)));
+				if (r_.has(o.code) || o.problem === "application_token" || Date.now() > i) return this.over("failed", o.problem);
+				l_(o) && n !== "closing" ? await this.countDown(o.retryAfterMs) : await s_(Math.max(o.retryAfterMs, Eg(e, Math.random)));
 			}
 		}
 	}
@@ -10014,24 +10037,24 @@ var Yg = {
 	}
 };
 // src/appliance.ts
-function c_() {
+function d_() {
 	return typeof document > "u" ? globalThis.name ?? "" : document.querySelector("meta[name=\"sotto-appliance\"]")?.content ?? "";
 }
-var l_ = () => c_() || location.origin, u_ = "";
-function d_() {
-	return u_ || l_();
+var f_ = () => d_() || location.origin, p_ = "";
+function m_() {
+	return p_ || f_();
 }
 // src/route.ts
-function f_(e, t, n = d_()) {
+function h_(e, t, n = m_()) {
 	return `${n}/watch/${e}#key=${t}`;
 }
 // src/scalability.ts
-var p_ = {
+var g_ = {
 	vp9: ["L3T3_KEY", "L1T3"],
 	av1: ["L3T3_KEY", "L1T3"]
 };
-async function m_(e, t) {
-	for (let n of (t && p_[e]) ?? []) {
+async function __(e, t) {
+	for (let n of (t && g_[e]) ?? []) {
 		let r = {
 			contentType: `video/${e.toUpperCase()}`,
 			width: 1280,
@@ -10052,7 +10075,7 @@ async function m_(e, t) {
 	return "";
 }
 // src/store.ts
-function h_(e, t) {
+function v_(e, t) {
 	let n = e, r = e, i = !1, a = /* @__PURE__ */ new Set(), o = () => {
 		if (i = !1, n !== r) {
 			r = n;
@@ -10074,7 +10097,7 @@ function h_(e, t) {
 	};
 }
 // src/ui/picture.ts
-var g_ = class {
+var y_ = class {
 	video;
 	live;
 	shown = "";
@@ -10083,20 +10106,20 @@ var g_ = class {
 	}
 	show(e, t) {
 		let n = e && t ? `${e} ${t.id}` : "";
-		if (n === this.shown || (this.shown = n, this.live(!1), v_(this.video, null), !n)) return;
-		v_(this.video, t);
+		if (n === this.shown || (this.shown = n, this.live(!1), x_(this.video, null), !n)) return;
+		x_(this.video, t);
 		let r = () => this.shown === n && this.live(!0);
 		"requestVideoFrameCallback" in this.video ? this.video.requestVideoFrameCallback(r) : this.video.addEventListener("playing", r, { once: !0 });
 	}
 };
-function __(e, { mode: t }) {
+function b_(e, { mode: t }) {
 	return e && (t === "fallback" || t === "unsupported") ? `${e} plaintext` : e;
 }
-function v_(e, t) {
+function x_(e, t) {
 	(e.srcObject instanceof MediaStream ? e.srcObject.getVideoTracks()[0] ?? null : null) !== t && (e.srcObject = t ? new MediaStream([t]) : null, t && e.play().catch(() => void 0));
 }
 // src/ui/sizes.ts
-var y_ = class {
+var S_ = class {
 	changed;
 	tiles = /* @__PURE__ */ new Map();
 	keys = /* @__PURE__ */ new Map();
@@ -10174,7 +10197,7 @@ var y_ = class {
 	tell() {
 		let e = /* @__PURE__ */ new Map();
 		for (let [t, n] of this.tiles) {
-			let { video: r, inside: i, pinned: a } = n, { width: o, height: s } = b_(n), c = document.pictureInPictureElement === r || i && !this.covered && document.visibilityState === "visible", l = this.other.key === t ? this.other : {
+			let { video: r, inside: i, pinned: a } = n, { width: o, height: s } = C_(n), c = document.pictureInPictureElement === r || i && !this.covered && document.visibilityState === "visible", l = this.other.key === t ? this.other : {
 				width: 0,
 				height: 0
 			};
@@ -10187,7 +10210,7 @@ var y_ = class {
 		this.changed(e);
 	}
 };
-function b_({ video: e, width: t, height: n }) {
+function C_({ video: e, width: t, height: n }) {
 	let { videoWidth: r, videoHeight: i } = e;
 	return !r || !i || getComputedStyle(e).objectFit !== "cover" ? {
 		width: t,
@@ -10198,18 +10221,18 @@ function b_({ video: e, width: t, height: n }) {
 	};
 }
 // src/wake.ts
-var x_ = !1, S_ = null, C_ = !1;
-function w_(e) {
-	x_ !== e && (x_ = e, T_());
+var w_ = !1, T_ = null, E_ = !1;
+function D_(e) {
+	w_ !== e && (w_ = e, O_());
 }
-async function T_() {
-	C_ || (x_ ? S_ || document.hidden || !("wakeLock" in navigator) || (C_ = !0, S_ = await navigator.wakeLock.request("screen").catch(() => null), C_ = !1, S_?.addEventListener("release", () => {
-		S_ = null;
-	}), x_ || await T_()) : (await S_?.release().catch(() => void 0), S_ = null));
+async function O_() {
+	E_ || (w_ ? T_ || document.hidden || !("wakeLock" in navigator) || (E_ = !0, T_ = await navigator.wakeLock.request("screen").catch(() => null), E_ = !1, T_?.addEventListener("release", () => {
+		T_ = null;
+	}), w_ || await O_()) : (await T_?.release().catch(() => void 0), T_ = null));
 }
-document.addEventListener("visibilitychange", () => void T_());
+document.addEventListener("visibilitychange", () => void O_());
 // node_modules/@noble/hashes/hmac.js
-var E_ = class {
+var k_ = class {
 	oHash;
 	iHash;
 	blockLen;
@@ -10247,31 +10270,31 @@ var E_ = class {
 	destroy() {
 		this.destroyed = !0, this.oHash.destroy(), this.iHash.destroy();
 	}
-}, D_ = (e, t, n) => new E_(e, t).update(n).digest();
-D_.create = (e, t) => new E_(e, t);
+}, A_ = (e, t, n) => new k_(e, t).update(n).digest();
+A_.create = (e, t) => new k_(e, t);
 // node_modules/@noble/hashes/hkdf.js
-function O_(e, t, n) {
-	return ca(e), n === void 0 && (n = new Uint8Array(e.outputLen)), D_(e, n, t);
+function j_(e, t, n) {
+	return ca(e), n === void 0 && (n = new Uint8Array(e.outputLen)), A_(e, n, t);
 }
-var k_ = /* @__PURE__ */ Uint8Array.of(0), A_ = /* @__PURE__ */ Uint8Array.of();
-function j_(e, t, n, r = 32) {
+var M_ = /* @__PURE__ */ Uint8Array.of(0), N_ = /* @__PURE__ */ Uint8Array.of();
+function P_(e, t, n, r = 32) {
 	ca(e), oa(r, "length");
 	let i = e.outputLen;
 	if (r > 255 * i) throw Error("Length must be <= 255*HashLen");
 	let a = Math.ceil(r / i);
-	n === void 0 ? n = A_ : sa(n, void 0, "info");
-	let o = new Uint8Array(a * i), s = D_.create(e, t), c = s._cloneInto(), l = new Uint8Array(s.outputLen);
-	for (let e = 0; e < a; e++) k_[0] = e + 1, c.update(e === 0 ? A_ : l).update(n).update(k_).digestInto(l), o.set(l, i * e), s._cloneInto(c);
-	return s.destroy(), c.destroy(), fa(l, k_), o.slice(0, r);
+	n === void 0 ? n = N_ : sa(n, void 0, "info");
+	let o = new Uint8Array(a * i), s = A_.create(e, t), c = s._cloneInto(), l = new Uint8Array(s.outputLen);
+	for (let e = 0; e < a; e++) M_[0] = e + 1, c.update(e === 0 ? N_ : l).update(n).update(M_).digestInto(l), o.set(l, i * e), s._cloneInto(c);
+	return s.destroy(), c.destroy(), fa(l, M_), o.slice(0, r);
 }
 // node_modules/@noble/hashes/_md.js
-function M_(e, t, n) {
+function F_(e, t, n) {
 	return e & t ^ ~e & n;
 }
-function N_(e, t, n) {
+function I_(e, t, n) {
 	return e & t ^ e & n ^ t & n;
 }
-var P_ = class {
+var L_ = class {
 	blockLen;
 	outputLen;
 	padOffset;
@@ -10323,7 +10346,7 @@ var P_ = class {
 	clone() {
 		return this._cloneInto();
 	}
-}, F_ = /* @__PURE__ */ Uint32Array.from([
+}, R_ = /* @__PURE__ */ Uint32Array.from([
 	1779033703,
 	3144134277,
 	1013904242,
@@ -10332,7 +10355,7 @@ var P_ = class {
 	2600822924,
 	528734635,
 	1541459225
-]), I_ = /* @__PURE__ */ Uint32Array.from([
+]), z_ = /* @__PURE__ */ Uint32Array.from([
 	1116352408,
 	1899447441,
 	3049323471,
@@ -10397,7 +10420,7 @@ var P_ = class {
 	2756734187,
 	3204031479,
 	3329325298
-]), L_ = /* @__PURE__ */ new Uint32Array(64), R_ = class extends P_ {
+]), B_ = /* @__PURE__ */ new Uint32Array(64), V_ = class extends L_ {
 	constructor(e) {
 		super(64, e, 8, !1);
 	}
@@ -10418,63 +10441,63 @@ var P_ = class {
 		this.A = e | 0, this.B = t | 0, this.C = n | 0, this.D = r | 0, this.E = i | 0, this.F = a | 0, this.G = o | 0, this.H = s | 0;
 	}
 	process(e, t) {
-		for (let n = 0; n < 16; n++, t += 4) L_[n] = e.getUint32(t, !1);
+		for (let n = 0; n < 16; n++, t += 4) B_[n] = e.getUint32(t, !1);
 		for (let e = 16; e < 64; e++) {
-			let t = L_[e - 15], n = L_[e - 2], r = ma(t, 7) ^ ma(t, 18) ^ t >>> 3, i = ma(n, 17) ^ ma(n, 19) ^ n >>> 10;
-			L_[e] = i + L_[e - 7] + r + L_[e - 16] | 0;
+			let t = B_[e - 15], n = B_[e - 2], r = ma(t, 7) ^ ma(t, 18) ^ t >>> 3, i = ma(n, 17) ^ ma(n, 19) ^ n >>> 10;
+			B_[e] = i + B_[e - 7] + r + B_[e - 16] | 0;
 		}
 		let { A: n, B: r, C: i, D: a, E: o, F: s, G: c, H: l } = this;
 		for (let e = 0; e < 64; e++) {
-			let t = ma(o, 6) ^ ma(o, 11) ^ ma(o, 25), u = l + t + M_(o, s, c) + I_[e] + L_[e] | 0, d = (ma(n, 2) ^ ma(n, 13) ^ ma(n, 22)) + N_(n, r, i) | 0;
+			let t = ma(o, 6) ^ ma(o, 11) ^ ma(o, 25), u = l + t + F_(o, s, c) + z_[e] + B_[e] | 0, d = (ma(n, 2) ^ ma(n, 13) ^ ma(n, 22)) + I_(n, r, i) | 0;
 			l = c, c = s, s = o, o = a + u | 0, a = i, i = r, r = n, n = u + d | 0;
 		}
 		n = n + this.A | 0, r = r + this.B | 0, i = i + this.C | 0, a = a + this.D | 0, o = o + this.E | 0, s = s + this.F | 0, c = c + this.G | 0, l = l + this.H | 0, this.set(n, r, i, a, o, s, c, l);
 	}
 	roundClean() {
-		fa(L_);
+		fa(B_);
 	}
 	destroy() {
 		this.set(0, 0, 0, 0, 0, 0, 0, 0), fa(this.buffer);
 	}
-}, z_ = class extends R_ {
-	A = F_[0] | 0;
-	B = F_[1] | 0;
-	C = F_[2] | 0;
-	D = F_[3] | 0;
-	E = F_[4] | 0;
-	F = F_[5] | 0;
-	G = F_[6] | 0;
-	H = F_[7] | 0;
+}, H_ = class extends V_ {
+	A = R_[0] | 0;
+	B = R_[1] | 0;
+	C = R_[2] | 0;
+	D = R_[3] | 0;
+	E = R_[4] | 0;
+	F = R_[5] | 0;
+	G = R_[6] | 0;
+	H = R_[7] | 0;
 	constructor() {
 		super(32);
 	}
-}, B_ = /* @__PURE__ */ ya(() => new z_(), /* @__PURE__ */ ba(1)), { subtle: V_ } = crypto, H_ = {
+}, U_ = /* @__PURE__ */ ya(() => new H_(), /* @__PURE__ */ ba(1)), { subtle: W_ } = crypto, G_ = {
 	identify: 1,
 	identity: 2,
 	open: 3,
 	accept: 4,
 	data: 5,
 	reset: 6
-}, U_ = {
+}, K_ = {
 	unknown: 1,
 	identity: 2,
 	version: 3,
 	refused: 4,
 	expired: 5,
 	busy: 6
-}, W_ = 1, G_ = 204800, K_ = 7948800, q_ = 16, J_ = 25, Y_ = 16, X_ = (e, t) => _(`sotto ${e} 1 ${t}`), Z_ = y(0, 1);
-async function Q_(e, t, n) {
+}, q_ = 1, J_ = 204800, Y_ = 7948800, X_ = 16, Z_ = 25, Q_ = 16, $_ = (e, t) => _(`sotto ${e} 1 ${t}`), ev = y(0, 1);
+async function tv(e, t, n) {
 	let r = new _e(t);
-	if (r.integer(1) !== H_.identity) throw C();
+	if (r.integer(1) !== G_.identity) throw C();
 	let a = r.bytes16(), o = r.integer(1);
 	if (o < 1 || o > 5) throw C();
 	let s = Array.from({ length: o }, () => r.bytes16()), c = r.bytes16();
 	r.end();
 	let l = await Ui(s, e.roots, n);
 	if (!l?.names.includes(e.domain)) throw new i("untrusted", "certificate not trusted for the domain");
-	if (!await Bi(l, v(X_(e.service, "identity"), Z_, a), c)) throw new i("untrusted", "invalid identity signature");
+	if (!await Bi(l, v($_(e.service, "identity"), ev, a), c)) throw new i("untrusted", "invalid identity signature");
 	let u = new _e(a);
-	if (u.integer(1) !== W_) throw C();
+	if (u.integer(1) !== q_) throw C();
 	let d = String.fromCharCode(...u.take(u.integer(1) + 1)), [f, p] = [u.integer(8), u.integer(8)], m = /* @__PURE__ */ new Map();
 	for (let e = u.integer(1); e > 0; e--) {
 		let e = u.integer(2);
@@ -10482,7 +10505,7 @@ async function Q_(e, t, n) {
 		m.set(e, u.bytes16());
 	}
 	if (u.end(), d !== e.domain) throw new i("untrusted", "identity is for a different domain");
-	if (n < f * 1e3 || n >= p * 1e3 || p - f > K_) throw new i("stale", "identity out of date");
+	if (n < f * 1e3 || n >= p * 1e3 || p - f > Y_) throw new i("stale", "identity out of date");
 	return {
 		service: e.service,
 		domain: d,
@@ -10492,7 +10515,7 @@ async function Q_(e, t, n) {
 		chain: s
 	};
 }
-async function $_(e) {
+async function nv(e) {
 	if (e.keys.has(1) && await eo()) return {
 		suite: 1,
 		kem: Xa
@@ -10503,27 +10526,27 @@ async function $_(e) {
 	};
 	throw new i("untrusted", "no common cipher suite");
 }
-async function ev(e, t, n) {
-	let r = await n.generate(), i = v(y(H_.open, 1), y(W_, 1), y(t, 2), e.hash), { enc: a, context: o } = await Ki(n, Wi, e.keys.get(t), v(X_(e.service, "open"), Z_, i)), s = v(i, me(a), me(await o.seal(r.publicKey))), c = await o.export(`sotto ${e.service} 1 static`, 32);
+async function rv(e, t, n) {
+	let r = await n.generate(), i = v(y(G_.open, 1), y(q_, 1), y(t, 2), e.hash), { enc: a, context: o } = await Ki(n, Wi, e.keys.get(t), v($_(e.service, "open"), ev, i)), s = v(i, me(a), me(await o.seal(r.publicKey))), c = await o.export(`sotto ${e.service} 1 static`, 32);
 	return {
 		frame: s,
-		finish: (t) => tv(e.service, n, r, c, s, t)
+		finish: (t) => iv(e.service, n, r, c, s, t)
 	};
 }
-async function tv(e, t, n, r, a, o) {
+async function iv(e, t, n, r, a, o) {
 	let s = new _e(o);
-	if (s.integer(1) !== H_.accept) throw C();
-	let c = s.take(q_), l = s.bytes16(), u = s.take(32);
+	if (s.integer(1) !== G_.accept) throw C();
+	let c = s.take(X_), l = s.bytes16(), u = s.take(32);
 	s.end();
-	let d = await nv(e, r, await (await qi(t, Gi, n, l, v(X_(e, "accept"), Z_, await ge(a), c))).export(`sotto ${e} 1 ephemeral`, 32), a, o.slice(0, -32));
+	let d = await av(e, r, await (await qi(t, Gi, n, l, v($_(e, "accept"), ev, await ge(a), c))).export(`sotto ${e} 1 ephemeral`, 32), a, o.slice(0, -32));
 	if (!b(u, d.confirm)) throw new i("untrusted", "key confirmation failed");
-	return new rv(e, c, d.binding, d.toService, d.toClient);
+	return new ov(e, c, d.binding, d.toService, d.toClient);
 }
-async function nv(e, t, n, r, i) {
-	let a = [r, i].flatMap((e) => [y(e.length, 4), e]), o = await ge(v(X_(e, "transcript"), Z_, ...a)), s = O_(B_, n, t);
+async function av(e, t, n, r, i) {
+	let a = [r, i].flatMap((e) => [y(e.length, 4), e]), o = await ge(v($_(e, "transcript"), ev, ...a)), s = j_(U_, n, t);
 	for (let e of [t, n]) e.fill(0);
-	let c = (t, n) => j_(B_, s, v(X_(e, t), Z_, o), n), l = async (e) => {
-		let t = c(`${e} key`, 32), n = await V_.importKey("raw", t, "AES-GCM", !1, ["encrypt", "decrypt"]);
+	let c = (t, n) => P_(U_, s, v($_(e, t), ev, o), n), l = async (e) => {
+		let t = c(`${e} key`, 32), n = await W_.importKey("raw", t, "AES-GCM", !1, ["encrypt", "decrypt"]);
 		return t.fill(0), {
 			key: n,
 			iv: c(`${e} iv`, 12)
@@ -10536,7 +10559,7 @@ async function nv(e, t, n, r, i) {
 	};
 	return s.fill(0), u;
 }
-var rv = class {
+var ov = class {
 	id;
 	binding;
 	service;
@@ -10548,15 +10571,15 @@ var rv = class {
 		this.service = e, this.id = t, this.binding = n, this.out = r, this.in = i;
 	}
 	async seal(e) {
-		let t = v(y(H_.data, 1), this.id, y(this.sent++, 8));
-		if (t.length + e.length + Y_ > G_) throw new i("too_large");
-		return v(t, new Uint8Array(await V_.encrypt(this.parameters(1, this.out, t), this.out.key, e)));
+		let t = v(y(G_.data, 1), this.id, y(this.sent++, 8));
+		if (t.length + e.length + Q_ > J_) throw new i("too_large");
+		return v(t, new Uint8Array(await W_.encrypt(this.parameters(1, this.out, t), this.out.key, e)));
 	}
 	async open(e) {
-		let t = e.slice(0, J_);
-		if (!b(t, v(y(H_.data, 1), this.id, y(this.came++, 8)))) throw C();
+		let t = e.slice(0, Z_);
+		if (!b(t, v(y(G_.data, 1), this.id, y(this.came++, 8)))) throw C();
 		try {
-			return new Uint8Array(await V_.decrypt(this.parameters(2, this.in, t), this.in.key, e.slice(J_)));
+			return new Uint8Array(await W_.decrypt(this.parameters(2, this.in, t), this.in.key, e.slice(Z_)));
 		} catch {
 			throw C();
 		}
@@ -10568,21 +10591,21 @@ var rv = class {
 		}), {
 			name: "AES-GCM",
 			iv: r,
-			additionalData: v(X_(this.service, "frame"), Z_, y(e, 1), n)
+			additionalData: v($_(this.service, "frame"), ev, y(e, 1), n)
 		};
 	}
 };
-function iv(e) {
+function sv(e) {
 	let t = _(e), n = new Uint8Array(Math.ceil(t.length / 256) * 256).fill(32);
 	return n.set(t), n;
 }
 // src/account/line.ts
-var av = 2e4, ov = 6e4, sv = 33e5, cv = class extends i {
+var cv = 2e4, lv = 6e4, uv = 33e5, dv = class extends i {
 	reason;
 	constructor(e) {
-		super(e === U_.busy ? "busy" : e === U_.version ? "unsupported_version" : "interrupted", `reset ${e}`), this.reason = e;
+		super(e === K_.busy ? "busy" : e === K_.version ? "unsupported_version" : "interrupted", `reset ${e}`), this.reason = e;
 	}
-}, lv = class {
+}, fv = class {
 	socket;
 	queue = [];
 	wake = () => {};
@@ -10610,7 +10633,7 @@ var av = 2e4, ov = 6e4, sv = 33e5, cv = class extends i {
 	}
 	async expect(e) {
 		let t = await this.receive();
-		if (t[0] === H_.reset) throw new cv(t[t.length - 1] ?? 0);
+		if (t[0] === G_.reset) throw new dv(t[t.length - 1] ?? 0);
 		if (t[0] !== e) throw new i("sealed", "unexpected frame type");
 		return t;
 	}
@@ -10621,7 +10644,7 @@ var av = 2e4, ov = 6e4, sv = 33e5, cv = class extends i {
 	close() {
 		this.socket.close();
 	}
-}, uv = class {
+}, pv = class {
 	session;
 	since = Date.now();
 	received = 0;
@@ -10635,7 +10658,7 @@ var av = 2e4, ov = 6e4, sv = 33e5, cv = class extends i {
 		this.frames = e, this.session = t, this.id = n, this.read();
 	}
 	get usable() {
-		return !this.over && Date.now() - this.since < sv;
+		return !this.over && Date.now() - this.since < uv;
 	}
 	ask(e) {
 		return new Promise((t, n) => {
@@ -10643,7 +10666,7 @@ var av = 2e4, ov = 6e4, sv = 33e5, cv = class extends i {
 			this.waiting.set(String(e[this.id]), {
 				resolve: t,
 				reject: n
-			}), clearTimeout(this.idle), this.sending = this.sending.then(async () => this.frames.send(await this.session.seal(iv(JSON.stringify(e))))).catch((e) => this.end(e instanceof i ? e : new i("interrupted", String(e))));
+			}), clearTimeout(this.idle), this.sending = this.sending.then(async () => this.frames.send(await this.session.seal(sv(JSON.stringify(e))))).catch((e) => this.end(e instanceof i ? e : new i("interrupted", String(e))));
 		});
 	}
 	end(e) {
@@ -10654,14 +10677,14 @@ var av = 2e4, ov = 6e4, sv = 33e5, cv = class extends i {
 	async read() {
 		try {
 			for (;;) {
-				let e = await this.session.open(await this.frames.expect(H_.data)), t = JSON.parse(new TextDecoder().decode(e)), n = String(t[this.id]);
-				this.received++, this.waiting.get(n)?.resolve(t), this.waiting.delete(n), this.waiting.size > 0 || (clearTimeout(this.idle), this.idle = setTimeout(() => this.end(new i("interrupted", "idle")), ov));
+				let e = await this.session.open(await this.frames.expect(G_.data)), t = JSON.parse(new TextDecoder().decode(e)), n = String(t[this.id]);
+				this.received++, this.waiting.get(n)?.resolve(t), this.waiting.delete(n), this.waiting.size > 0 || (clearTimeout(this.idle), this.idle = setTimeout(() => this.end(new i("interrupted", "idle")), lv));
 			}
 		} catch (e) {
 			this.end(e instanceof i ? e : new i("sealed", String(e)));
 		}
 	}
-}, dv = class {
+}, mv = class {
 	way;
 	peer = null;
 	line = null;
@@ -10669,11 +10692,11 @@ var av = 2e4, ov = 6e4, sv = 33e5, cv = class extends i {
 		this.way = e;
 	}
 	async ask(e, t) {
-		let n = Date.now() + av;
+		let n = Date.now() + cv;
 		for (let r = 0;; r++) {
-			let a = await pv(n, this.open()), o = a.received;
+			let a = await gv(n, this.open()), o = a.received;
 			try {
-				return await pv(n, a.ask(typeof e == "function" ? await e() : e));
+				return await gv(n, a.ask(typeof e == "function" ? await e() : e));
 			} catch (e) {
 				if (e instanceof i && e.code === "network" && a.received === o && a.end(new i("interrupted", "no response")), !t || r > 0 || !(e instanceof i) || e.code !== "interrupted") throw e;
 			}
@@ -10690,33 +10713,33 @@ var av = 2e4, ov = 6e4, sv = 33e5, cv = class extends i {
 		for (let e = 0;; e++) try {
 			return await this.handshake();
 		} catch (t) {
-			if (!(t instanceof cv) || t.reason !== U_.identity || e > 0) throw t;
+			if (!(t instanceof dv) || t.reason !== K_.identity || e > 0) throw t;
 			this.peer = null;
 		}
 	}
 	async handshake() {
 		let { url: e, protocol: t, trust: n, greet: r, id: i, connect: a = (e, t) => new WebSocket(e, t) } = this.way, o = a(e, t);
 		try {
-			let e = new lv(o);
-			await pv(Date.now() + av, e.opened()), (!this.peer || Date.now() >= this.peer.until) && (e.send(new Uint8Array([H_.identify])), this.peer = await Q_(n, await e.expect(H_.identity), Date.now()));
-			let { suite: t, kem: a } = await $_(this.peer), s = await ev(this.peer, t, a);
+			let e = new fv(o);
+			await gv(Date.now() + cv, e.opened()), (!this.peer || Date.now() >= this.peer.until) && (e.send(new Uint8Array([G_.identify])), this.peer = await tv(n, await e.expect(G_.identity), Date.now()));
+			let { suite: t, kem: a } = await nv(this.peer), s = await rv(this.peer, t, a);
 			e.send(s.frame);
-			let c = new uv(e, await s.finish(await e.expect(H_.accept)), i);
+			let c = new pv(e, await s.finish(await e.expect(G_.accept)), i);
 			return await r?.(c), c;
 		} catch (e) {
 			throw o.close(), e;
 		}
 	}
 };
-async function fv(e, t, n = (e, t) => new WebSocket(e, t)) {
-	let r = new lv(n(e, t));
+async function hv(e, t, n = (e, t) => new WebSocket(e, t)) {
+	let r = new fv(n(e, t));
 	try {
-		return await pv(Date.now() + av, r.opened().then(() => (r.send(new Uint8Array([H_.identify])), r.expect(H_.identity))));
+		return await gv(Date.now() + cv, r.opened().then(() => (r.send(new Uint8Array([G_.identify])), r.expect(G_.identity))));
 	} finally {
 		r.close();
 	}
 }
-async function pv(e, t) {
+async function gv(e, t) {
 	let n, r = new Promise((t, r) => {
 		n = setTimeout(() => r(new i("network", "request timed out")), Math.max(0, e - Date.now()));
 	});
@@ -10727,15 +10750,15 @@ async function pv(e, t) {
 	}
 }
 // src/account/identity.ts
-function mv(e) {
+function _v(e) {
 	return e.startsWith("b_");
 }
-var hv = class {
+var vv = class {
 	domain;
 	asking;
 	nonce = "";
 	constructor(e, t, n) {
-		this.domain = e.domain, this.asking = new dv({
+		this.domain = e.domain, this.asking = new mv({
 			url: `${t.replace(/^http/, "ws")}/identity/${e.domain}`,
 			protocol: "sotto.identity.v1",
 			id: "id",
@@ -10753,9 +10776,9 @@ var hv = class {
 		if (s === "use_dpop_nonce" && o && n.device) {
 			let r = await this.send(e, t, n);
 			if (r.status < 400) return r.body;
-			throw gv(r);
+			throw yv(r);
 		}
-		throw gv({
+		throw yv({
 			status: r,
 			headers: i,
 			body: a
@@ -10766,16 +10789,16 @@ var hv = class {
 	}
 	async send(e, t, { body: n, device: r, token: i, once: a = !1 }) {
 		let o = {};
-		i && (o.authorization = `DPoP ${i}`), i && e === "POST" && (o["idempotency-key"] = Bo());
+		i && (o.authorization = `DPoP ${i}`), i && e === "POST" && (o["idempotency-key"] = Uo());
 		let s = await this.asking.ask(async () => {
-			let a = r && await zo(r, {
+			let a = r && await Ho(r, {
 				method: e,
 				url: `identity://${this.domain}${t}`,
 				...i ? { token: i } : {},
 				...this.nonce ? { nonce: this.nonce } : {}
 			});
 			return {
-				id: Bo(),
+				id: Uo(),
 				method: e,
 				path: t,
 				headers: {
@@ -10792,26 +10815,26 @@ var hv = class {
 		};
 	}
 };
-function gv({ headers: e, body: t }) {
+function yv({ headers: e, body: t }) {
 	let { type: n, code: r = "internal", detail: a = "" } = t ?? {};
 	return new i(n === "/problems/sso-address-subject" ? "sso_address_subject" : r, a, 1e3 * (Number(e["retry-after"]) || 0));
 }
 // src/account/issuer.ts
-var _v = 16, vv = ({ domain: e, roots: t }) => Promise.all(t.map(async (t) => x((await ge(v(_(e), y(0, 1), t))).subarray(0, _v))));
-async function yv(e) {
-	return (await vv(e)).join(".");
+var bv = 16, xv = ({ domain: e, roots: t }) => Promise.all(t.map(async (t) => x((await ge(v(_(e), y(0, 1), t))).subarray(0, bv))));
+async function Sv(e) {
+	return (await xv(e)).join(".");
 }
-function bv(e) {
-	return xv(e, async (e, t) => t);
+function Cv(e) {
+	return wv(e, async (e, t) => t);
 }
-async function xv({ known: e, pinned: t, expected: n, origin: r, connect: i }, a) {
-	let o = t ? "account" : n ? "fingerprint" : "server", s = o === "fingerprint" ? await Sv(e, n) : e, c = new hv(s, r, i);
+async function wv({ known: e, pinned: t, expected: n, origin: r, connect: i }, a) {
+	let o = t ? "account" : n ? "fingerprint" : "server", s = o === "fingerprint" ? await Tv(e, n) : e, c = new vv(s, r, i);
 	try {
 		let [, e = ""] = (await c.request("GET", "/v1/issuer")).split("."), { at: t, keys: n } = JSON.parse(new TextDecoder().decode(S(e))), r = Date.parse(t) - Date.now();
 		return await a(c, {
 			service: {
 				domain: s.domain,
-				fingerprint: await yv(s),
+				fingerprint: await Sv(s),
 				basis: o
 			},
 			keys: n.map(S),
@@ -10821,8 +10844,8 @@ async function xv({ known: e, pinned: t, expected: n, origin: r, connect: i }, a
 		c.close();
 	}
 }
-async function Sv(e, t) {
-	let n = await vv(e), r = e.roots.filter((e, r) => t.split(".").includes(n[r]));
+async function Tv(e, t) {
+	let n = await xv(e), r = e.roots.filter((e, r) => t.split(".").includes(n[r]));
 	if (r.length === 0) throw new i("identity_changed", "the identity service does not have the expected fingerprint");
 	return {
 		domain: e.domain,
@@ -10830,7 +10853,7 @@ async function Sv(e, t) {
 	};
 }
 // src/account/trust.ts
-async function Cv(e) {
+async function Ev(e) {
 	let t;
 	try {
 		t = await e("/api/v1/identity", {
@@ -10843,9 +10866,9 @@ async function Cv(e) {
 	}
 	if (t.status === 404) return null;
 	if (!t.ok) throw new i("network", `status ${t.status}`);
-	return wv(await t.json().catch(() => null));
+	return Dv(await t.json().catch(() => null));
 }
-function wv(e) {
+function Dv(e) {
 	let { domain: t, roots: n } = e ?? {};
 	if (typeof t != "string" || !Array.isArray(n) || n.length === 0) throw new i("internal", "no identity");
 	return {
@@ -10853,22 +10876,22 @@ function wv(e) {
 		roots: n.map((e) => S(String(e)))
 	};
 }
-function Tv(e, t) {
+function Ov(e, t) {
 	return e.domain === t.domain && e.roots.some((e) => t.roots.some((t) => b(e, t)));
 }
-async function Ev({ domain: e, roots: t }) {
-	return [e, ...await Promise.all(t.map(async (e) => Dv(await ge(e))))];
+async function kv({ domain: e, roots: t }) {
+	return [e, ...await Promise.all(t.map(async (e) => Av(await ge(e))))];
 }
-function Dv(e) {
+function Av(e) {
 	return he(e).toUpperCase().replace(/..(?=.)/g, "$&:");
 }
 // src/account/kmstrust.ts
-async function Ov(e, t) {
-	let n = await xv(e, async (e, { service: t, clockOffsetMs: n }) => {
+async function jv(e, t) {
+	let n = await wv(e, async (e, { service: t, clockOffsetMs: n }) => {
 		let { kms: r } = await e.request("GET", `/v1/bootstrap?email=${encodeURIComponent(`connector@${t.domain}`)}`);
 		if (!r) throw new i("no_keys");
 		return {
-			...wv(r),
+			...Dv(r),
 			service: t,
 			clockOffsetMs: n,
 			chain: []
@@ -10876,10 +10899,10 @@ async function Ov(e, t) {
 	});
 	if (!t) return n;
 	try {
-		let t = await fv(`${e.origin.replace(/^http/, "ws")}/kms/${n.domain}`, "sotto.kms.v1", e.connect);
+		let t = await hv(`${e.origin.replace(/^http/, "ws")}/kms/${n.domain}`, "sotto.kms.v1", e.connect);
 		return {
 			...n,
-			chain: (await Q_({
+			chain: (await tv({
 				service: "kms",
 				domain: n.domain,
 				roots: n.roots
@@ -10890,9 +10913,9 @@ async function Ov(e, t) {
 	}
 }
 // sdk/src/identity.ts
-function kv(e, t) {
+function Mv(e, t) {
 	let { origin: n } = new URL(e), r = async () => {
-		let e = await Cv((e, t) => fetch(n + String(e), t));
+		let e = await Ev((e, t) => fetch(n + String(e), t));
 		if (!e) throw new i("no_accounts");
 		return {
 			known: e,
@@ -10903,16 +10926,16 @@ function kv(e, t) {
 	};
 	return {
 		prove: async () => null,
-		fetchIssuer: async () => bv(await r()),
-		fetchKmsTrust: async (e) => Ov(await r(), e)
+		fetchIssuer: async () => Cv(await r()),
+		fetchKmsTrust: async (e) => jv(await r(), e)
 	};
 }
 // sdk/src/meeting.ts
-async function Av(e) {
-	let t = new jv(e);
+async function Nv(e) {
+	let t = new Pv(e);
 	return await t.join(), t;
 }
-var jv = class {
+var Pv = class {
 	store;
 	media;
 	publishing;
@@ -10932,7 +10955,7 @@ var jv = class {
 			microphone: r,
 			camera: i
 		}, this.server = e;
-		let { get: l, subscribe: u, dispatch: d } = h_($e(n, "en"), et);
+		let { get: l, subscribe: u, dispatch: d } = v_($e(n, "en"), et);
 		this.store = {
 			get: l,
 			subscribe: u,
@@ -10944,7 +10967,7 @@ var jv = class {
 		let f = navigator.mediaCapabilities;
 		this.publishing = new Qt(this.store, this.media, {
 			codec: a,
-			scalability: m_(a, f?.encodingInfo.bind(f)),
+			scalability: __(a, f?.encodingInfo.bind(f)),
 			failed: (e, t) => this.emit("problem", {
 				source: e,
 				problem: t
@@ -10957,25 +10980,25 @@ var jv = class {
 		}), this.speakers.hidden = !0, this.sinks = new It(this.speakers, (e) => this.store.dispatch({
 			type: "sound",
 			blocked: e
-		})), this.stay = new s_(this.store, this.publishing, this.sinks, {
+		})), this.stay = new u_(this.store, this.publishing, this.sinks, {
 			socket: Xt(e),
 			client: "sdk/1",
 			asksConsent: s,
-			identity: kv(e, c),
+			identity: Mv(e, c),
 			token: async () => typeof t == "function" ? t() : t,
 			pass: () => this.pass,
 			keep: (e, t) => {
 				this.pass = t;
 			}
-		}, Yg), u((e) => {
-			this.draw(e), w_(e.screen === "meeting"), this.emit("change", this);
+		}, Qg), u((e) => {
+			this.draw(e), D_(e.screen === "meeting"), this.emit("change", this);
 		});
 	}
 	join() {
 		return this.joining ??= this.enter();
 	}
 	async enter() {
-		this.sizes = new y_((e) => this.stay.showing(e)), this.life = new AbortController();
+		this.sizes = new S_((e) => this.stay.showing(e)), this.life = new AbortController();
 		let { signal: e } = this.life;
 		addEventListener("online", () => this.stay.networkChanged(), { signal: e }), addEventListener("pagehide", () => this.leave(), { signal: e }), navigator.mediaDevices?.addEventListener("devicechange", () => void this.sinks.updateSpeaker(), { signal: e }), document.body.append(this.speakers), this.publishing.applyToken("");
 		for (let e of ["microphone", "camera"]) this.wished[e] && this.set(e, !0);
@@ -11033,7 +11056,7 @@ var jv = class {
 		return this.stay.stats;
 	}
 	get connection() {
-		return Nv(this.store.get());
+		return Iv(this.store.get());
 	}
 	get encryption() {
 		return this.store.get().encryption;
@@ -11055,7 +11078,7 @@ var jv = class {
 		e === "speaker" ? await this.sinks.selectSpeaker(t).catch((e) => reportError(e)) : await this.publishing.selectDevice(e, t);
 	}
 	show(e, t, n = "camera") {
-		let r = Mv(t, n), i = new g_(e, (t) => {
+		let r = Fv(t, n), i = new y_(e, (t) => {
 			e.style.visibility = t ? "" : "hidden";
 		});
 		return e.style.visibility = "hidden", this.pictures.get(r)?.show("", null), this.pictures.set(r, i), t !== this.me && this.sizes?.watch(r, e, e, !1), this.draw(this.store.get()), () => {
@@ -11063,7 +11086,7 @@ var jv = class {
 		};
 	}
 	track(e, t = "camera") {
-		return this.find(ht(this.store.get()), Mv(e, t))?.track ?? null;
+		return this.find(ht(this.store.get()), Fv(e, t))?.track ?? null;
 	}
 	agree(e) {
 		this.stay.sendConsent.agree(e);
@@ -11081,7 +11104,7 @@ var jv = class {
 		return this.stay.exportKey(e);
 	}
 	async viewerLink() {
-		return f_(this.room, await this.stay.viewerLinks.obtainSecret(), new URL(this.server, location.href).origin);
+		return h_(this.room, await this.stay.viewerLinks.obtainSecret(), new URL(this.server, location.href).origin);
 	}
 	async revokeViewerLink() {
 		await this.stay.viewerLinks.revoke();
@@ -11090,7 +11113,7 @@ var jv = class {
 		let n = this.store.get();
 		t(e);
 		let r = this.store.get();
-		e.type === "event" && e.event.type !== "lobby" && this.emit(e.event.type, e.event), n.lobby !== r.lobby && this.emit("lobby", r.lobby), (n.link !== r.link || n.media !== r.media) && this.emit("connection", Nv(r)), n.soundBlocked !== r.soundBlocked && this.emit("soundBlocked", r.soundBlocked), n.encryption.mode !== r.encryption.mode && r.screen === "meeting" && this.emit("encryptionMode", r.encryption);
+		e.type === "event" && e.event.type !== "lobby" && this.emit(e.event.type, e.event), n.lobby !== r.lobby && this.emit("lobby", r.lobby), (n.link !== r.link || n.media !== r.media) && this.emit("connection", Iv(r)), n.soundBlocked !== r.soundBlocked && this.emit("soundBlocked", r.soundBlocked), n.encryption.mode !== r.encryption.mode && r.screen === "meeting" && this.emit("encryptionMode", r.encryption);
 		for (let e of r.encryption.alarms) n.encryption.alarms.includes(e) || this.emit("encryptionAlarm", e);
 		if (e.type === "consent" && (n.consent.pending !== r.consent.pending || n.consent.adding !== r.consent.adding) && this.emit("consent", this.pendingConsent), n.encryption.keyHolders !== r.encryption.keyHolders) {
 			let e = new Set(n.encryption.keyHolders.map((e) => e.participant));
@@ -11113,7 +11136,7 @@ var jv = class {
 		let t = ht(e);
 		for (let [n, r] of this.pictures) {
 			let i = this.find(t, n);
-			r.show(__(i?.of ?? "", e.encryption), i?.track ?? null);
+			r.show(b_(i?.of ?? "", e.encryption), i?.track ?? null);
 		}
 	}
 	find(e, t) {
@@ -11125,17 +11148,17 @@ var jv = class {
 			track: r
 		};
 	}
-}, Mv = (e, t) => t === "screen" ? `${e}/screen` : e, Nv = ({ link: e, media: t }) => ({
+}, Fv = (e, t) => t === "screen" ? `${e}/screen` : e, Iv = ({ link: e, media: t }) => ({
 	signaling: e,
 	media: t
 });
 // sdk/src/links.ts
-async function Pv({ server: e, room: t, hostToken: n }) {
+async function Lv({ server: e, room: t, hostToken: n }) {
 	return (await c(new URL(`/api/v1/meetings/${encodeURIComponent(t)}/reset-links`, e).href, { hostToken: n })).hostToken;
 }
 // src/account/idle.ts
-var Fv = (e) => Math.min(6e4, 1e3 * e / 3);
-function Iv(e, t, n = globalThis) {
+var Rv = (e) => Math.min(6e4, 1e3 * e / 3);
+function zv(e, t, n = globalThis) {
 	for (let r of [
 		"pointerdown",
 		"keydown",
@@ -11147,7 +11170,7 @@ function Iv(e, t, n = globalThis) {
 	});
 }
 // src/account/kms.ts
-var Lv = {
+var Bv = {
 	400: "bad_request",
 	401: "unauthorized",
 	403: "forbidden",
@@ -11156,13 +11179,13 @@ var Lv = {
 	429: "busy",
 	499: "interrupted",
 	503: "busy"
-}, Rv = class {
+}, Vv = class {
 	caller;
 	asking;
 	shown = "";
 	refused = "";
 	constructor(e, t, n, r) {
-		this.caller = n, this.asking = new dv({
+		this.caller = n, this.asking = new mv({
 			url: `${t.replace(/^http/, "ws")}/kms/${e.domain}`,
 			protocol: "sotto.kms.v1",
 			id: "requestId",
@@ -11175,13 +11198,13 @@ var Lv = {
 		});
 	}
 	async createKeys(e, t) {
-		return Uv(await this.ask("create", "/keys", {
+		return Kv(await this.ask("create", "/keys", {
 			count: e,
 			...t ? { resourceUri: t } : {}
 		}));
 	}
 	async key(e) {
-		return Wv((await this.ask("retrieve", e)).key);
+		return qv((await this.ask("retrieve", e)).key);
 	}
 	async derivationKey(e) {
 		let { jwk: t, resourceUri: n = "" } = (await this.ask("retrieve", e)).key, r = S(t.k ?? ""), i = await crypto.subtle.importKey("raw", r, "HKDF", !1, ["deriveKey"]);
@@ -11191,12 +11214,12 @@ var Lv = {
 		};
 	}
 	async bindKey(e, t) {
-		return Wv((await this.ask("update", e, { resourceUri: t })).key);
+		return qv((await this.ask("update", e, { resourceUri: t })).key);
 	}
 	async createResource(e) {
 		let t = await this.ask("create", "/resources", { ...e });
 		return this.whole(t).catch(() => ({
-			...Bv(t),
+			...Uv(t),
 			more: !0
 		}));
 	}
@@ -11204,7 +11227,7 @@ var Lv = {
 		return this.whole(await this.ask("retrieve", e));
 	}
 	async resourceKeys(e, t = {}) {
-		return Uv(await this.ask("retrieve", `${e}/keys`, t));
+		return Kv(await this.ask("retrieve", `${e}/keys`, t));
 	}
 	async authorize(e, t, n) {
 		return (await this.ask("create", "/authorizations", {
@@ -11225,22 +11248,22 @@ var Lv = {
 	async runCommand(e) {
 		await this.ask("update", "/ping");
 		let t = await this.asking.ask({
-			requestId: Bo(),
+			requestId: Uo(),
 			method: "create",
 			uri: "/commands",
 			command: e
 		}, !1), [, n, r] = /^([a-z_]+): (.*)$/s.exec(String(t.reason ?? "")) ?? [];
 		if (n) throw new i(n, r);
-		return String(zv(t).output);
+		return String(Hv(t).output);
 	}
 	close() {
 		this.asking.close();
 	}
 	async whole(e) {
-		let t = Bv(e), n = [...t.authorizations];
+		let t = Uv(e), n = [...t.authorizations];
 		for (let { more: r } = e; r && n.length > 0;) {
-			let e = await this.ask("retrieve", t.uri, { afterUri: n.at(-1).uri }), a = Bv(e).authorizations;
-			if (n.push(...a), n.length > Vv) throw new i("internal", `more than ${Vv} users`);
+			let e = await this.ask("retrieve", t.uri, { afterUri: n.at(-1).uri }), a = Uv(e).authorizations;
+			if (n.push(...a), n.length > Wv) throw new i("internal", `more than ${Wv} users`);
 			r = e.more && a.length > 0;
 		}
 		return {
@@ -11265,10 +11288,10 @@ var Lv = {
 	}
 	async send(e) {
 		let t = {
-			requestId: Bo(),
+			requestId: Uo(),
 			...e
 		}, n = await this.reach(t);
-		return n.status === 499 ? (this.asking.close(), zv(await this.reach(t))) : zv(n);
+		return n.status === 499 ? (this.asking.close(), Hv(await this.reach(t))) : Hv(n);
 	}
 	async reach(e) {
 		let { refused: t } = this;
@@ -11280,8 +11303,8 @@ var Lv = {
 		}
 	}
 	async greet(e) {
-		let { id: t, device: n, token: r } = this.caller, i = await r(this.refused), a = x(await Ro(n, e.session.binding)), o = await e.ask({
-			requestId: Bo(),
+		let { id: t, device: n, token: r } = this.caller, i = await r(this.refused), a = x(await Vo(n, e.session.binding)), o = await e.ask({
+			requestId: Uo(),
 			method: "create",
 			uri: "/session",
 			client: {
@@ -11293,23 +11316,23 @@ var Lv = {
 				}
 			}
 		});
-		this.refused = o.status === 401 ? i : "", zv(o), this.shown = i;
+		this.refused = o.status === 401 ? i : "", Hv(o), this.shown = i;
 	}
 };
-function zv(e) {
+function Hv(e) {
 	let t = Number(e.status);
 	if (t < 400) return e;
 	let n = String(e.reason ?? ""), [r = "", a] = /^(daily_limit|unknown_account|account_gone): /.exec(n) ?? [];
-	throw new i(a ?? Lv[t] ?? "internal", n.slice(r.length));
+	throw new i(a ?? Bv[t] ?? "internal", n.slice(r.length));
 }
-var Bv = (e) => ({
-	...Hv,
+var Uv = (e) => ({
+	...Gv,
 	...e.resource
-}), Vv = 5e4, Hv = {
+}), Wv = 5e4, Gv = {
 	keyUris: [],
 	authorizations: []
-}, Uv = (e) => Promise.all((e.keys ?? []).map(Wv));
-async function Wv(e) {
+}, Kv = (e) => Promise.all((e.keys ?? []).map(qv));
+async function qv(e) {
 	let { jwk: t, ...n } = e;
 	return {
 		...n,
@@ -11317,7 +11340,7 @@ async function Wv(e) {
 	};
 }
 // src/account/pending.ts
-var Gv = class {
+var Jv = class {
 	host;
 	device = null;
 	reserved = null;
@@ -11329,10 +11352,10 @@ var Gv = class {
 		return this.host.deviceName;
 	}
 	async reserveKey() {
-		return this.reserved ??= await Fo(), this.reserved;
+		return this.reserved ??= await Ro(), this.reserved;
 	}
 	async start() {
-		this.withheld = null, this.device = this.reserved ?? await Fo(), await this.host.vault.put("signIn", this.device);
+		this.withheld = null, this.device = this.reserved ?? await Ro(), await this.host.vault.put("signIn", this.device);
 	}
 	async post(e, t, n = !1) {
 		if (this.device ??= await this.host.vault.get("signIn") ?? null, !this.device) throw new i("flow_expired");
@@ -11350,7 +11373,7 @@ var Gv = class {
 		let { withheld: e, device: t } = this;
 		e && t && (this.withheld = this.device = this.reserved = null, await this.host.vault.delete("signIn"), await this.host.openSession(e, t));
 	}
-}, Kv = "/v1/session/wipe", qv = class {
+}, Yv = "/v1/session/wipe", Xv = class {
 	host;
 	running = Promise.resolve();
 	constructor(e) {
@@ -11375,27 +11398,27 @@ var Gv = class {
 	}
 	async isPending() {
 		let e = new Map((await this.listRetiredKeys()).map(({ user: e, device: t }) => [e, t])), t = [(await this.host.vault.get("session"))?.device, ...[...e.values()].slice(-5)];
-		for (let e of t) if (e && (await this.host.request("GET", Kv, { device: e })).pending) return !0;
+		for (let e of t) if (e && (await this.host.request("GET", Yv, { device: e })).pending) return !0;
 		return !1;
 	}
 	async wipe() {
 		let { vault: e } = this.host;
 		await this.host.erase(), await e.delete("signIn"), await e.delete("hosts");
-		for (let { device: e } of await this.listRetiredKeys()) await this.host.request("PUT", Kv, { device: e });
+		for (let { device: e } of await this.listRetiredKeys()) await this.host.request("PUT", Yv, { device: e });
 		await e.delete("retiredKeys"), this.host.finish();
 	}
-}, Jv = {
+}, Zv = {
 	service: "unknown",
 	user: null,
 	device: "",
 	fingerprint: "",
 	ended: "",
 	changed: null
-}, Yv = 1e4, Xv = 2e3, Zv = 6e5, Qv = class {
+}, Qv = 1e4, $v = 2e3, ey = 6e5, ty = class {
 	pendingSignIn;
 	confirmationHost;
 	with;
-	state = Jv;
+	state = Zv;
 	known = null;
 	doubted = null;
 	chosen = null;
@@ -11408,7 +11431,7 @@ var Gv = class {
 	wipe;
 	learning = null;
 	constructor(e) {
-		this.with = e, this.wipe = new qv({
+		this.with = e, this.wipe = new Xv({
 			vault: e.vault,
 			request: (e, t, n) => this.request(e, t, n),
 			erase: async () => {
@@ -11420,7 +11443,7 @@ var Gv = class {
 			request: (e, t, n) => this.request(e, t, n),
 			keys: () => this.keys(),
 			connectKms: (e, t) => this.connectKms(e, t)
-		}, this.pendingSignIn = new Gv({
+		}, this.pendingSignIn = new Jv({
 			vault: e.vault,
 			deviceName: e.deviceName,
 			request: (e, t, n) => this.request(e, t, n),
@@ -11437,7 +11460,7 @@ var Gv = class {
 		return this.request("GET", `/v1/bootstrap?email=${encodeURIComponent(e)}`);
 	}
 	async signIn(e, t) {
-		let n = await Fo(), r = {
+		let n = await Ro(), r = {
 			email: e,
 			password: t,
 			deviceName: this.with.deviceName
@@ -11454,7 +11477,7 @@ var Gv = class {
 		}), t);
 	}
 	async signUp({ code: e, ...t }) {
-		let n = await Fo(), r = {
+		let n = await Ro(), r = {
 			...t,
 			...e ? { code: e } : {},
 			deviceName: this.with.deviceName
@@ -11521,7 +11544,7 @@ var Gv = class {
 		let { code: n } = await this.authorized("POST", "/v1/invitations", {
 			email: e,
 			...t.length > 0 ? { roles: t } : {}
-		}), { domain: r, roots: i } = await this.learn(), a = (await $v(i)).join(".");
+		}), { domain: r, roots: i } = await this.learn(), a = (await ny(i)).join(".");
 		return `/sign-up#${new URLSearchParams({
 			email: e,
 			code: n,
@@ -11532,8 +11555,8 @@ var Gv = class {
 	async invited(e, t) {
 		let n = await this.learn();
 		if (this.state.changed || n === this.chosen) return;
-		let r = e.split("."), i = await $v(n.roots), a = n.roots.filter((e, t) => r.includes(i[t]));
-		a.length === 0 || t && t !== n.domain ? await this.doubt([...t ? [t] : [], ...r.map((e) => Dv(S(e)))], n) : a.length < n.roots.length && this.trust({
+		let r = e.split("."), i = await ny(n.roots), a = n.roots.filter((e, t) => r.includes(i[t]));
+		a.length === 0 || t && t !== n.domain ? await this.doubt([...t ? [t] : [], ...r.map((e) => Av(S(e)))], n) : a.length < n.roots.length && this.trust({
 			domain: n.domain,
 			roots: a
 		});
@@ -11543,7 +11566,7 @@ var Gv = class {
 		let { grant: r, device: i } = await this.fresh(n && !n.nonce ? n.authorization.replace("DPoP ", "") : ""), a = (this.with.appliance ?? this.with.origin) + t;
 		return {
 			authorization: `DPoP ${r.cloudToken}`,
-			dpop: await zo(i, {
+			dpop: await Ho(i, {
 				method: e,
 				url: a,
 				token: r.cloudToken,
@@ -11553,13 +11576,13 @@ var Gv = class {
 	}
 	async proveLeaf(e) {
 		let { kept: t } = this;
-		return !t?.grant.attestation || Date.now() > t.renewAt + Zv ? null : Wo(t.device, t.grant.attestation, e);
+		return !t?.grant.attestation || Date.now() > t.renewAt + ey ? null : qo(t.device, t.grant.attestation, e);
 	}
 	async fetchIssuer(e) {
-		return bv(await this.describeIssuerSource(e));
+		return Cv(await this.describeIssuerSource(e));
 	}
 	async fetchKmsTrust(e, t = !0) {
-		return Ov(await this.describeIssuerSource(e), t);
+		return jv(await this.describeIssuerSource(e), t);
 	}
 	async describeIssuerSource(e) {
 		let t = await this.with.vault.get("trust"), { origin: n, connect: r } = this.with;
@@ -11572,14 +11595,14 @@ var Gv = class {
 		};
 	}
 	async check() {
-		if (!(Date.now() - this.checked < Yv)) {
+		if (!(Date.now() - this.checked < Qv)) {
 			if (!this.kept) return this.wipe.check();
 			this.checked = Date.now(), await this.authorized("GET", "/v1/me").catch(() => {});
 		}
 	}
 	async active() {
 		let e = Date.now();
-		if (!(!this.kept?.grant.idleSeconds || e - this.lastActivity < Xv)) {
+		if (!(!this.kept?.grant.idleSeconds || e - this.lastActivity < $v)) {
 			if (e >= this.findIdleDeadline(this.kept)) return this.leave("idle");
 			this.lastActivity = e, this.plan(), await this.with.alone(async () => {
 				let t = await this.with.vault.get("session");
@@ -11613,7 +11636,7 @@ var Gv = class {
 	async connectKms(e, t) {
 		let { kms: n } = await this.organisation(e);
 		if (!n) throw new i("no_keys");
-		return new Rv(wv(n), this.with.origin, t, this.with.connect);
+		return new Vv(Dv(n), this.with.origin, t, this.with.connect);
 	}
 	look(e) {
 		this.learn().catch((t) => {
@@ -11626,16 +11649,16 @@ var Gv = class {
 		}), this.learning);
 	}
 	async ask() {
-		let e = await Cv(this.with.fetch);
+		let e = await Ev(this.with.fetch);
 		if (!e) throw this.show({ service: "none" }), new i("no_accounts");
 		this.known || this.trust(e);
 		let t = this.known;
-		return Tv(t, e) || await this.doubt(await Ev(t), e), this.show({ service: "there" }), t;
+		return Ov(t, e) || await this.doubt(await kv(t), e), this.show({ service: "there" }), t;
 	}
 	async doubt(e, t) {
 		let n = {
 			known: e,
-			offered: await Ev(t)
+			offered: await kv(t)
 		};
 		this.doubted = t, this.show({ changed: n });
 	}
@@ -11645,7 +11668,7 @@ var Gv = class {
 	async request(e, t, n = {}) {
 		let r = await this.learn();
 		if (this.state.changed) throw new i("identity_changed");
-		return this.identity ??= new hv(r, this.with.origin, this.with.connect), this.identity.request(e, t, n);
+		return this.identity ??= new vv(r, this.with.origin, this.with.connect), this.identity.request(e, t, n);
 	}
 	async authorized(e, t, n) {
 		let r = ({ grant: r, device: i }) => this.request(e, t, {
@@ -11685,18 +11708,18 @@ var Gv = class {
 		}).catch(() => {});
 	}
 	async renewed({ grant: e, device: t, seen: n }) {
-		if (mv(e.user.id)) return ey(await this.request("POST", "/v1/session/key", {
+		if (_v(e.user.id)) return ry(await this.request("POST", "/v1/session/key", {
 			body: { id: e.user.id },
 			device: t
 		}), t, n);
 		let r = e.idleSeconds ? Math.max(n, this.lastActivity) : Date.now(), i = Math.floor((Date.now() - r) / 1e3), a = `/v1/session/refresh${i > 0 ? `?idleSeconds=${i}` : ""}`;
-		return ey(await this.request("POST", a, {
+		return ry(await this.request("POST", a, {
 			body: { refreshToken: e.refreshToken },
 			device: t
 		}), t, r);
 	}
 	async begin(e, t) {
-		await this.with.vault.put("trust", this.known), await this.loadFingerprint(), await this.keep(ey(e, t, Date.now()));
+		await this.with.vault.put("trust", this.known), await this.loadFingerprint(), await this.keep(ry(e, t, Date.now()));
 	}
 	async keep(e) {
 		return await this.with.vault.put("session", e), this.take(e), this.with.tell(), e;
@@ -11717,18 +11740,18 @@ var Gv = class {
 	}
 	plan() {
 		clearTimeout(this.timer);
-		let { kept: e } = this, t = e ? this.findIdleDeadline(e) : Infinity, n = t - Fv(e?.grant.idleSeconds ?? 0), r = Date.now() >= n;
+		let { kept: e } = this, t = e ? this.findIdleDeadline(e) : Infinity, n = t - Rv(e?.grant.idleSeconds ?? 0), r = Date.now() >= n;
 		r !== (this.state.idleWarning ?? !1) && this.show({ idleWarning: r }), e && (this.timer = setTimeout(() => {
 			if (Date.now() >= t) return void this.leave("idle");
 			if (Date.now() < e.renewAt) return this.plan();
-			this.timer = setTimeout(() => this.plan(), Yv), this.fresh().catch(() => void 0);
+			this.timer = setTimeout(() => this.plan(), Qv), this.fresh().catch(() => void 0);
 		}, Math.max(0, Math.min(e.renewAt, r ? t : n) - Date.now())));
 	}
 	async loadFingerprint() {
 		let e = await this.with.vault.get("trust");
 		this.state = {
 			...this.state,
-			fingerprint: e ? await yv(e) : ""
+			fingerprint: e ? await Sv(e) : ""
 		};
 	}
 	show(e) {
@@ -11737,8 +11760,8 @@ var Gv = class {
 			...e
 		}, this.with.changed(this.state);
 	}
-}, $v = (e) => Promise.all(e.map(async (e) => x(await ge(e))));
-function ey(e, t, n) {
+}, ny = (e) => Promise.all(e.map(async (e) => x(await ge(e))));
+function ry(e, t, n) {
 	return {
 		grant: e,
 		device: t,
@@ -11747,17 +11770,17 @@ function ey(e, t, n) {
 	};
 }
 // src/account/confirmationservice.ts
-async function ty(e, t, n = {}) {
+async function iy(e, t, n = {}) {
 	return JSON.parse(await e.runCommand({
 		name: t,
 		bearer: "-",
 		input: JSON.stringify(n)
 	}));
 }
-function ny(e) {
+function ay(e) {
 	return new TextDecoder().decode(S(e.split(".")[1] ?? "")).includes("\"unc\":");
 }
-var ry = class {
+var oy = class {
 	host;
 	triedCode = "";
 	constructor(e) {
@@ -11765,8 +11788,8 @@ var ry = class {
 	}
 	async readOwn() {
 		let e = await this.host.vault.get("session");
-		if (!e || !ny(e.grant.kmsToken)) return null;
-		let { code: t, cause: n = "", address: r = "" } = await ty(await this.host.keys(), "get-sign-in");
+		if (!e || !ay(e.grant.kmsToken)) return null;
+		let { code: t, cause: n = "", address: r = "" } = await iy(await this.host.keys(), "get-sign-in");
 		if (!t) return null;
 		if (t !== this.triedCode) {
 			let e = await this.confirm(t).then(() => "", (e) => a(e).code);
@@ -11784,7 +11807,7 @@ var ry = class {
 	}
 	async confirm(e) {
 		let t = e.normalize("NFKC").replace(/[^a-z0-9]/gi, "");
-		if (!await this.useConfirmer((e) => ty(e, "confirm-own-sign-in", { code: t }))) throw new i("wrong_code");
+		if (!await this.useConfirmer((e) => iy(e, "confirm-own-sign-in", { code: t }))) throw new i("wrong_code");
 	}
 	async useConfirmer(e) {
 		for (let t of await this.listDevices()) {
@@ -11798,7 +11821,7 @@ var ry = class {
 				token: () => Promise.resolve(n.kmsToken)
 			});
 			try {
-				if ((await ty(r, "get-sign-in")).waiting === 0) continue;
+				if ((await iy(r, "get-sign-in")).waiting === 0) continue;
 				return await e(r), n.email;
 			} finally {
 				r.close();
@@ -11810,13 +11833,13 @@ var ry = class {
 		let e = await this.host.vault.get("session");
 		return [...(await this.host.vault.get("retiredKeys") ?? []).filter(({ user: t }) => !e || t === e.grant.user.id), ...e ? [e] : []].slice(-3).reverse().map(({ device: e }) => e);
 	}
-}, iy = [
+}, sy = [
 	[/Edg(A|iOS)?\//, "Edge"],
 	[/OPR\//, "Opera"],
 	[/Firefox\/|FxiOS\//, "Firefox"],
 	[/Chrom(e|ium)\/|CriOS\//, "Chrome"],
 	[/Safari\//, "Safari"]
-], ay = [
+], cy = [
 	[/iPhone/, "iPhone"],
 	[/iPad/, "iPad"],
 	[/Android/, "Android"],
@@ -11825,12 +11848,12 @@ var ry = class {
 	[/Mac OS X/, "macOS"],
 	[/Linux/, "Linux"]
 ];
-function oy(e) {
+function ly(e) {
 	let t = (t) => t.find(([t]) => t.test(e))?.[1] ?? "";
-	return [t(iy), t(ay)].filter(Boolean).join(" · ");
+	return [t(sy), t(cy)].filter(Boolean).join(" · ");
 }
 // src/account/signinservice.ts
-var sy = class {
+var uy = class {
 	pending;
 	constructor(e) {
 		this.pending = e;
@@ -11871,7 +11894,7 @@ var sy = class {
 	finish() {
 		return this.pending.finish();
 	}
-}, cy = "/api/v1/messaging", ly = 65536, uy = (e) => /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/.test(e), dy = (e) => e.slice(e.lastIndexOf("@") + 1), fy = ({ domain: e, id: t }) => `kms://${e}/resources/${t}`, py = 3e3, my = 5e3, hy = (e, t) => `${e}/${t}`, gy = class {
+}, dy = "/api/v1/messaging", fy = 65536, py = (e) => /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/.test(e), my = (e) => e.slice(e.lastIndexOf("@") + 1), hy = ({ domain: e, id: t }) => `kms://${e}/resources/${t}`, gy = 3e3, _y = 5e3, vy = (e, t) => `${e}/${t}`, yy = class {
 	socket;
 	changed;
 	states = /* @__PURE__ */ new Map();
@@ -11885,17 +11908,17 @@ var sy = class {
 	}
 	announceTyping(e, t = 0) {
 		let n = {
-			key: hy(e, t),
+			key: vy(e, t),
 			at: Date.now()
 		};
-		n.key === this.announced.key && n.at - this.announced.at < py || (this.announced = n, this.socket.send({
+		n.key === this.announced.key && n.at - this.announced.at < gy || (this.announced = n, this.socket.send({
 			type: "typing",
 			space: e,
 			thread: t
 		}));
 	}
 	listTyping(e, t = 0) {
-		return [...this.typists.get(hy(e, t))?.keys() ?? []];
+		return [...this.typists.get(vy(e, t))?.keys() ?? []];
 	}
 	setAway(e) {
 		this.socket.sendStanding({
@@ -11918,13 +11941,13 @@ var sy = class {
 		this.states.set(e, t), this.changed();
 	}
 	noteTyping(e, t, n, r) {
-		let i = hy(e, t), a = this.typists.get(i) ?? /* @__PURE__ */ new Map();
-		clearTimeout(a.get(n)), r ? a.set(n, setTimeout(() => this.noteTyping(e, t, n, !1), my)) : a.delete(n), a.size > 0 ? this.typists.set(i, a) : this.typists.delete(i), this.changed();
+		let i = vy(e, t), a = this.typists.get(i) ?? /* @__PURE__ */ new Map();
+		clearTimeout(a.get(n)), r ? a.set(n, setTimeout(() => this.noteTyping(e, t, n, !1), _y)) : a.delete(n), a.size > 0 ? this.typists.set(i, a) : this.typists.delete(i), this.changed();
 	}
 	reset() {
 		this.states.clear();
 	}
-}, _y = 3e4, vy = 4e3, yy = 6, by = /* @__PURE__ */ new Set([
+}, by = 3e4, xy = 4e3, Sy = 6, Cy = /* @__PURE__ */ new Set([
 	"network",
 	"interrupted",
 	"busy",
@@ -11933,19 +11956,19 @@ var sy = class {
 	"internal",
 	"stale_epoch",
 	"use_dpop_nonce"
-]), xy = (e, t) => a(e).code === t, Sy = (e) => by.has(a(e).code);
-function Cy(e) {
-	return Math.min(200 * 2 ** e, vy) * (.5 + Math.random() / 2);
+]), wy = (e, t) => a(e).code === t, Ty = (e) => Cy.has(a(e).code);
+function Ey(e) {
+	return Math.min(200 * 2 ** e, xy) * (.5 + Math.random() / 2);
 }
 async function Q(e) {
 	for (let t = 0;; t++) try {
 		return await e();
 	} catch (e) {
-		if (!Sy(e) || t + 1 === yy) throw e;
-		await new Promise((e) => setTimeout(e, Cy(t)));
+		if (!Ty(e) || t + 1 === Sy) throw e;
+		await new Promise((e) => setTimeout(e, Ey(t)));
 	}
 }
-var wy = class {
+var Dy = class {
 	backend;
 	nonce = "";
 	constructor(e) {
@@ -11966,8 +11989,8 @@ var wy = class {
 		}
 	}
 	async fetch(e, t, n, r = null) {
-		let a = await this.authorize(e, t, r), o = await fetch(this.backend.origin + cy + t, {
-			signal: AbortSignal.timeout(_y),
+		let a = await this.authorize(e, t, r), o = await fetch(this.backend.origin + dy + t, {
+			signal: AbortSignal.timeout(by),
 			...n,
 			method: e,
 			credentials: "omit",
@@ -11989,7 +12012,7 @@ var wy = class {
 	}
 	async authorize(e, t, n) {
 		n && (this.nonce = n.nonce);
-		let r = await this.backend.agent.authorization(e, cy + t, n ?? (this.nonce ? {
+		let r = await this.backend.agent.authorization(e, dy + t, n ?? (this.nonce ? {
 			authorization: "",
 			nonce: this.nonce
 		} : null));
@@ -11999,21 +12022,21 @@ var wy = class {
 			dpop: r.dpop ?? ""
 		};
 	}
-}, Ty = 200, Ey = 320, Dy = 16, Oy = 5e3, ky = class {
+}, Oy = 200, ky = 320, Ay = 16, jy = 5e3, My = class {
 	services;
 	suffix;
 	cache = /* @__PURE__ */ new Map();
 	requested = /* @__PURE__ */ new Set();
 	batch = [];
 	constructor(e) {
-		this.services = e, this.suffix = `@${dy(e.backend.account)}`;
+		this.services = e, this.suffix = `@${my(e.backend.account)}`;
 	}
 	async find(e) {
 		return this.remember(await Q(() => this.services.backend.agent.findPeople(e)));
 	}
 	async lookUp(...e) {
-		let t = e.filter((e) => e.length <= Ey).map((e) => e.endsWith(this.suffix) ? e.slice(0, -this.suffix.length) : e), n = [];
-		for (let e = 0; e < t.length; e += Ty) n.push(...this.remember(await Q(() => this.services.backend.agent.lookUpPeople(t.slice(e, e + Ty)))));
+		let t = e.filter((e) => e.length <= ky).map((e) => e.endsWith(this.suffix) ? e.slice(0, -this.suffix.length) : e), n = [];
+		for (let e = 0; e < t.length; e += Oy) n.push(...this.remember(await Q(() => this.services.backend.agent.lookUpPeople(t.slice(e, e + Oy)))));
 		for (let t of e) this.cache.has(t) || this.cache.set(t, null);
 		return this.services.changed(), n;
 	}
@@ -12022,8 +12045,8 @@ var wy = class {
 	}
 	async findRemoved(e) {
 		let t = e.filter((e) => e.endsWith(this.suffix)).map((e) => e.slice(0, -this.suffix.length)), n = new Set(t);
-		for (let e = 0; e < t.length; e += Ty) {
-			let r = await Q(() => this.services.backend.agent.lookUpPeople(t.slice(e, e + Ty)));
+		for (let e = 0; e < t.length; e += Oy) {
+			let r = await Q(() => this.services.backend.agent.lookUpPeople(t.slice(e, e + Oy)));
 			for (let e of r) e.removed || n.delete(e.id);
 		}
 		return [...n].map((e) => e + this.suffix);
@@ -12031,13 +12054,13 @@ var wy = class {
 	lookUpBatch() {
 		let { batch: e } = this;
 		this.batch = [];
-		let t = [.../* @__PURE__ */ new Set([this.suffix.slice(1), ...e.map(dy)])].slice(0, Dy), n = (e) => t.indexOf(dy(e));
+		let t = [.../* @__PURE__ */ new Set([this.suffix.slice(1), ...e.map(my)])].slice(0, Ay), n = (e) => t.indexOf(my(e));
 		for (let t of new Set(e.map(n))) {
 			let r = e.filter((e) => n(e) === t);
 			this.lookUp(...r).catch(() => setTimeout(() => {
 				for (let e of r) this.requested.delete(e);
 				this.services.changed();
-			}, Oy));
+			}, jy));
 		}
 	}
 	remember(e) {
@@ -12054,9 +12077,9 @@ var wy = class {
 		for (let e of t) this.cache.set(e.account, e);
 		return t;
 	}
-}, Ay = 65535, jy = 4294967295, My = 20, Ny = 45, Py = 8, Fy = 2056, Iy;
-function Ly(e, t) {
-	let n = Iy ??= Int32Array.from({ length: 256 }, (e, t) => {
+}, Ny = 65535, Py = 4294967295, Fy = 20, Iy = 45, Ly = 8, Ry = 2056, zy;
+function By(e, t) {
+	let n = zy ??= Int32Array.from({ length: 256 }, (e, t) => {
 		for (let e = 0; e < 8; e++) t = t >>> 1 ^ (t & 1 ? 3988292384 : 0);
 		return t;
 	}), r = ~e;
@@ -12064,7 +12087,7 @@ function Ly(e, t) {
 	return ~r >>> 0;
 }
 var $ = (e, ...t) => Uint8Array.from(t.flatMap((t) => Array.from({ length: e }, (e, n) => Math.floor(t / 256 ** n) % 256)));
-function Ry(e) {
+function Vy(e) {
 	let t = e[Symbol.asyncIterator]();
 	return new ReadableStream({
 		async pull(e) {
@@ -12074,7 +12097,7 @@ function Ry(e) {
 		cancel: () => void t.return?.().catch(() => void 0)
 	}, { highWaterMark: 0 });
 }
-async function* zy(e) {
+async function* Hy(e) {
 	let t = e.getReader();
 	try {
 		for (let e = await t.read(); !e.done; e = await t.read()) yield e.value;
@@ -12082,41 +12105,41 @@ async function* zy(e) {
 		t.cancel().catch(() => void 0);
 	}
 }
-async function* By(e, t) {
-	let n = $(2, Fy, Py, t.getHours() << 11 | t.getMinutes() << 5 | t.getSeconds() >> 1, Math.max(0, t.getFullYear() - 1980) << 9 | t.getMonth() + 1 << 5 | t.getDate()), r = [], a = 0;
+async function* Uy(e, t) {
+	let n = $(2, Ry, Ly, t.getHours() << 11 | t.getMinutes() << 5 | t.getSeconds() >> 1, Math.max(0, t.getFullYear() - 1980) << 9 | t.getMonth() + 1 << 5 | t.getDate()), r = [], a = 0;
 	for await (let t of e) {
-		let e = _(t.name), o = v($(4, 67324752), $(2, My), n, $(4, 0, 0, 0), $(2, e.length, 0), e);
+		let e = _(t.name), o = v($(4, 67324752), $(2, Fy), n, $(4, 0, 0, 0), $(2, e.length, 0), e);
 		yield o;
 		let [s, c, l] = [
 			0,
 			0,
 			0
 		], u = async function* () {
-			for await (let e of t.content) s = Ly(s, e), c += e.length, e.length > 0 && (yield e);
+			for await (let e of t.content) s = By(s, e), c += e.length, e.length > 0 && (yield e);
 		};
-		for await (let e of zy(Ry(u()).pipeThrough(new CompressionStream("deflate-raw")))) l += e.length, yield e;
-		if (Math.max(c, l) >= jy) throw new i("too_large", "an entry of the archive exceeds 4 GiB");
+		for await (let e of Hy(Vy(u()).pipeThrough(new CompressionStream("deflate-raw")))) l += e.length, yield e;
+		if (Math.max(c, l) >= Py) throw new i("too_large", "an entry of the archive exceeds 4 GiB");
 		let d = $(4, 134695760, s, l, c);
 		yield d;
-		let f = a >= jy ? v($(2, 1, 8), $(8, a)) : /* @__PURE__ */ new Uint8Array(), p = f.length > 0 ? Ny : My;
-		r.push(v($(4, 33639248), $(2, p, p), n, $(4, s, l, c), $(2, e.length, f.length, 0, 0, 0), $(4, 0, Math.min(a, jy)), e, f)), a += o.length + l + d.length;
+		let f = a >= Py ? v($(2, 1, 8), $(8, a)) : /* @__PURE__ */ new Uint8Array(), p = f.length > 0 ? Iy : Fy;
+		r.push(v($(4, 33639248), $(2, p, p), n, $(4, s, l, c), $(2, e.length, f.length, 0, 0, 0), $(4, 0, Math.min(a, Py)), e, f)), a += o.length + l + d.length;
 	}
-	yield* r, yield Vy(r.length, r.reduce((e, t) => e + t.length, 0), a);
+	yield* r, yield Wy(r.length, r.reduce((e, t) => e + t.length, 0), a);
 }
-function Vy(e, t, n) {
-	let r = Math.min(e, Ay), i = v($(4, 101010256), $(2, 0, 0, r, r), $(4, Math.min(t, jy), Math.min(n, jy)), $(2, 0));
-	return e < Ay && t < jy && n < jy ? i : v($(4, 101075792), $(8, 44), $(2, Ny, Ny), $(4, 0, 0), $(8, e, e, t, n), $(4, 117853008, 0), $(8, n + t), $(4, 1), i);
+function Wy(e, t, n) {
+	let r = Math.min(e, Ny), i = v($(4, 101010256), $(2, 0, 0, r, r), $(4, Math.min(t, Py), Math.min(n, Py)), $(2, 0));
+	return e < Ny && t < Py && n < Py ? i : v($(4, 101075792), $(8, 44), $(2, Iy, Iy), $(4, 0, 0), $(8, e, e, t, n), $(4, 117853008, 0), $(8, n + t), $(4, 1), i);
 }
 // src/messaging/export.ts
-var Hy = 1, Uy = "the content cannot be decrypted";
-function Wy(e) {
+var Gy = 1, Ky = "the content cannot be decrypted";
+function qy(e) {
 	return [...e.replaceAll("..", "_")].slice(-50).join("").replace(/[^\p{L}\p{N}\p{M}.-]/gu, "_").replace(/\.+$/, "");
 }
-var Gy = (e) => e.length > 0 ? e : void 0;
-async function* Ky(e, t = []) {
+var Jy = (e) => e.length > 0 ? e : void 0;
+async function* Yy(e, t = []) {
 	e.done || (yield e.value), yield* t;
 }
-var qy = class {
+var Xy = class {
 	services;
 	directory;
 	started = /* @__PURE__ */ new Date(Math.floor(Date.now() / 1e3) * 1e3);
@@ -12126,7 +12149,7 @@ var qy = class {
 		this.services = e, this.directory = t;
 	}
 	write(e, t) {
-		return Ry(By(this.listEntries(e, t), this.started));
+		return Vy(Uy(this.listEntries(e, t), this.started));
 	}
 	async *listEntries(e, t) {
 		let { account: n } = this.services.backend, r = (await e()).sort((e, t) => e.id < t.id ? -1 : 1), i = [], a = () => t?.({
@@ -12154,7 +12177,7 @@ var qy = class {
 				}), a = await n.next();
 				t.failedFiles?.[r] || (yield {
 					name: r,
-					content: Ky(a, n)
+					content: Yy(a, n)
 				});
 			}
 			t.error && this.gaps++, i.push(t);
@@ -12164,7 +12187,7 @@ var qy = class {
 			name: e.name,
 			email: e.email
 		})), s = {
-			format: Hy,
+			format: Gy,
 			account: n,
 			exported: this.started.toJSON().replace(".000", ""),
 			spaces: i,
@@ -12172,7 +12195,7 @@ var qy = class {
 		};
 		yield {
 			name: "export.json",
-			content: Ky({ value: _(`${JSON.stringify(s, null, 2)}\n`) })
+			content: Yy({ value: _(`${JSON.stringify(s, null, 2)}\n`) })
 		}, a();
 	}
 	async *readSpace(e, t, n) {
@@ -12183,7 +12206,7 @@ var qy = class {
 			Object.assign(t, {
 				title: i || void 0,
 				peer: s || void 0,
-				error: o ? Uy : void 0
+				error: o ? Ky : void 0
 			}), t.members = (await e.members.list().catch((e) => {
 				if (s && a(e).code === "forbidden") return [];
 				throw e;
@@ -12200,10 +12223,10 @@ var qy = class {
 	}
 	async *readFile(e, t, n) {
 		try {
-			yield* zy(e.files.open(t));
+			yield* Hy(e.files.open(t));
 		} catch (e) {
 			let { code: t, message: r } = a(e);
-			if (Sy(e) || t === "unauthorized") throw e;
+			if (Ty(e) || t === "unauthorized") throw e;
 			this.gaps++, n(r);
 		}
 	}
@@ -12213,7 +12236,7 @@ var qy = class {
 		for (let e of [o, ...p ?? []].flat()) e && this.accounts.add(e);
 		t.unreadable && this.gaps++;
 		let h = (d?.files ?? []).map((t, i) => {
-			let a = `spaces/${e.id}/files/${r}-${i + 1}-${Wy(t.name)}`;
+			let a = `spaces/${e.id}/files/${r}-${i + 1}-${qy(t.name)}`;
 			return n.set(a, t), {
 				name: t.name,
 				type: t.type || void 0,
@@ -12231,14 +12254,14 @@ var qy = class {
 			deleted: u || void 0,
 			text: d?.text || void 0,
 			meeting: d?.meeting,
-			accounts: Gy(f),
+			accounts: Jy(f),
 			changedBy: p && Object.fromEntries(p),
 			reactions: m.size > 0 ? Object.fromEntries(m) : void 0,
-			files: Gy(h),
-			error: t.unreadable ? Uy : void 0
+			files: Jy(h),
+			error: t.unreadable ? Ky : void 0
 		};
 	}
-}, Jy = class {
+}, Zy = class {
 	space;
 	transport;
 	report;
@@ -12291,17 +12314,17 @@ var qy = class {
 	}
 };
 // src/messaging/marks.ts
-async function Yy({ kms: e }, t, n) {
+async function Qy({ kms: e }, t, n) {
 	try {
 		return await e.markResource(t, n), !0;
 	} catch (e) {
-		if (xy(e, "bad_request")) return !1;
-		throw n === "direct" && xy(e, "conflict") ? new i("foreign_member", "a third account could be given access to this direct space") : e;
+		if (wy(e, "bad_request")) return !1;
+		throw n === "direct" && wy(e, "conflict") ? new i("foreign_member", "a third account could be given access to this direct space") : e;
 	}
 }
 // src/messaging/attachment.ts
-var Xy = 2 ** 31, Zy = 4 << 20, Qy = 12, $y = 255, eb = (e) => Math.max(1, Math.ceil(e / Zy));
-function tb(e) {
+var $y = 2 ** 31, eb = 4 << 20, tb = 12, nb = 255, rb = (e) => Math.max(1, Math.ceil(e / eb));
+function ib(e) {
 	let [t, n] = [16, 32].map((e) => crypto.getRandomValues(new Uint8Array(e)));
 	return {
 		id: he(t),
@@ -12309,71 +12332,71 @@ function tb(e) {
 		size: e
 	};
 }
-function nb(e = []) {
+function ab(e = []) {
 	return e.flatMap(({ id: e, preview: t }) => t ? [e, t.id] : [e]);
 }
-function rb(e) {
-	let t = [...e.replace(/[\p{Cc}\p{Cs}\p{Zl}\p{Zp}\p{Bidi_Control}/\\]/gu, "_").trim()], n = t.length > $y ? [
+function ob(e) {
+	let t = [...e.replace(/[\p{Cc}\p{Cs}\p{Zl}\p{Zp}\p{Bidi_Control}/\\]/gu, "_").trim()], n = t.length > nb ? [
 		...t.slice(0, 234),
 		"…",
 		...t.slice(-20)
 	] : t;
 	return n.every((e) => e === ".") ? "file" : n.join("");
 }
-var ib = (e) => typeof e == "object" && e ? e : {}, ab = (e, t, n) => typeof e == "number" && Number.isInteger(e) && e >= t && e <= n;
-function ob(e) {
-	let { id: t, key: n, size: r } = ib(e);
-	return typeof t == "string" && /^[0-9a-f]{32}$/.test(t) && typeof n == "string" && /^[A-Za-z0-9+/]{43}=$/.test(n) && ab(r, 0, Xy) ? {
+var sb = (e) => typeof e == "object" && e ? e : {}, cb = (e, t, n) => typeof e == "number" && Number.isInteger(e) && e >= t && e <= n;
+function lb(e) {
+	let { id: t, key: n, size: r } = sb(e);
+	return typeof t == "string" && /^[0-9a-f]{32}$/.test(t) && typeof n == "string" && /^[A-Za-z0-9+/]{43}=$/.test(n) && cb(r, 0, $y) ? {
 		id: t,
 		key: n,
 		size: r
 	} : null;
 }
-function sb(e) {
-	let [t, { width: n, height: r }] = [ob(e), ib(e)];
-	return t && t.size <= 524288 && ab(n, 1, 1024) && ab(r, 1, 1024) ? {
+function ub(e) {
+	let [t, { width: n, height: r }] = [lb(e), sb(e)];
+	return t && t.size <= 524288 && cb(n, 1, 1024) && cb(r, 1, 1024) ? {
 		...t,
 		width: n,
 		height: r
 	} : null;
 }
-function cb(e) {
+function db(e) {
 	return (Array.isArray(e) ? e : []).slice(0, 10).flatMap((e) => {
-		let { name: t, type: n, preview: r } = ib(e), [i, a] = [ob(e), sb(r)];
+		let { name: t, type: n, preview: r } = sb(e), [i, a] = [lb(e), ub(r)];
 		return !i || typeof t != "string" ? [] : [{
 			...i,
-			name: rb(t),
+			name: ob(t),
 			...typeof n == "string" && n ? { type: n } : {},
 			...a ? { preview: a } : {}
 		}];
 	});
 }
-function lb({ id: e, size: t }, n) {
+function fb({ id: e, size: t }, n) {
 	return v(...["sotto messaging 1 file", e].map(_).flatMap((e) => [y(e.length, 4), e]), y(t, 8), y(n, 8));
 }
-var ub = ({ key: e }, t) => crypto.subtle.importKey("raw", S(e), "AES-GCM", !1, [t]);
-async function db(e, t, n) {
-	let r = crypto.getRandomValues(new Uint8Array(Qy));
+var pb = ({ key: e }, t) => crypto.subtle.importKey("raw", S(e), "AES-GCM", !1, [t]);
+async function mb(e, t, n) {
+	let r = crypto.getRandomValues(new Uint8Array(tb));
 	return v(r, new Uint8Array(await crypto.subtle.encrypt({
 		name: "AES-GCM",
 		iv: r,
-		additionalData: lb(e, t)
-	}, await ub(e, "encrypt"), n)));
+		additionalData: fb(e, t)
+	}, await pb(e, "encrypt"), n)));
 }
-async function fb(e, t, n) {
+async function hb(e, t, n) {
 	let r = {
 		name: "AES-GCM",
-		iv: n.subarray(0, Qy),
-		additionalData: lb(e, t)
-	}, a = await crypto.subtle.decrypt(r, await ub(e, "decrypt"), n.subarray(Qy)).catch(() => null);
+		iv: n.subarray(0, tb),
+		additionalData: fb(e, t)
+	}, a = await crypto.subtle.decrypt(r, await pb(e, "decrypt"), n.subarray(tb)).catch(() => null);
 	if (a?.byteLength !== Math.min(4194304, e.size - t * 4194304)) throw new i("file_damaged", `chunk ${t} fails authentication`);
 	return new Uint8Array(a);
 }
 // src/messaging/envelope.ts
-var pb = "sotto messaging 1", mb = 128, hb = 12, gb = 16, _b = 64;
-function vb({ purpose: e, resource: t, key: n, sender: r, message: i = "", thread: a = 0, revision: o = 0 }) {
+var gb = "sotto messaging 1", _b = 128, vb = 12, yb = 16, bb = 64;
+function xb({ purpose: e, resource: t, key: n, sender: r, message: i = "", thread: a = 0, revision: o = 0 }) {
 	return v(...[
-		pb,
+		gb,
 		e,
 		t,
 		n,
@@ -12381,34 +12404,34 @@ function vb({ purpose: e, resource: t, key: n, sender: r, message: i = "", threa
 		i
 	].map(_).flatMap((e) => [y(e.length, 4), e]), y(a, 8), y(o, 8));
 }
-function yb(e) {
+function Sb(e) {
 	let t = {
 		name: "HKDF",
 		hash: "SHA-256",
 		salt: /* @__PURE__ */ new Uint8Array(),
-		info: _(`${pb} content`)
+		info: _(`${gb} content`)
 	};
 	return crypto.subtle.deriveKey(t, e, {
 		name: "AES-GCM",
 		length: 256
 	}, !1, ["encrypt", "decrypt"]);
 }
-function bb(e) {
-	let t = _(JSON.stringify(e)), n = new Uint8Array(Math.ceil(t.length / mb) * mb).fill(32);
+function Cb(e) {
+	let t = _(JSON.stringify(e)), n = new Uint8Array(Math.ceil(t.length / _b) * _b).fill(32);
 	return n.set(t), n;
 }
-function xb(e) {
-	return hb + bb(e).length + gb;
+function wb(e) {
+	return vb + Cb(e).length + yb;
 }
-async function Sb(e, t, n) {
-	let r = crypto.getRandomValues(new Uint8Array(hb)), i = await crypto.subtle.encrypt({
+async function Tb(e, t, n) {
+	let r = crypto.getRandomValues(new Uint8Array(vb)), i = await crypto.subtle.encrypt({
 		name: "AES-GCM",
 		iv: r,
-		additionalData: vb(t)
-	}, e, bb(n));
+		additionalData: xb(t)
+	}, e, Cb(n));
 	return btoa(Array.from(v(r, new Uint8Array(i)), (e) => String.fromCharCode(e)).join(""));
 }
-function Cb(e) {
+function Eb(e) {
 	let t = new TextDecoder("utf-8", { ignoreBOM: !0 }).decode(e), n;
 	try {
 		n = JSON.parse(t);
@@ -12417,48 +12440,48 @@ function Cb(e) {
 	}
 	let r = 0;
 	for (let e of t.replace(/"(?:[^"\\]|\\.)*"/g, "")) {
-		if ("[{".includes(e) && ++r > _b) return null;
+		if ("[{".includes(e) && ++r > bb) return null;
 		"]}".includes(e) && r--;
 	}
 	return typeof n == "object" && !Array.isArray(n) ? n : null;
 }
-async function wb(e, t, n) {
+async function Db(e, t, n) {
 	try {
 		let r = S(n), i = {
 			name: "AES-GCM",
-			iv: r.subarray(0, hb),
-			additionalData: vb(t)
+			iv: r.subarray(0, vb),
+			additionalData: xb(t)
 		};
-		return Cb(await crypto.subtle.decrypt(i, e, r.subarray(hb)));
+		return Eb(await crypto.subtle.decrypt(i, e, r.subarray(vb)));
 	} catch {
 		return null;
 	}
 }
 // src/messaging/message.ts
-var Tb = 32, Eb = (e) => Array.isArray(e) ? e.filter((e) => typeof e == "string") : [];
-function Db(e) {
+var Ob = 32, kb = (e) => Array.isArray(e) ? e.filter((e) => typeof e == "string") : [];
+function Ab(e) {
 	let { text: t = "", mentions: n, meeting: r } = e ?? {};
 	if (!e || typeof t != "string") return null;
-	let i = cb(e.files);
+	let i = db(e.files);
 	return {
 		text: t,
-		mentions: Eb(n),
+		mentions: kb(n),
 		...i.length > 0 ? { files: i } : {},
 		...typeof r == "string" && r ? { meeting: r } : {}
 	};
 }
-function Ob(e) {
-	if (xb(e) > 65536) throw new i("too_large", `a message has at most ${ly} bytes of ciphertext`);
+function jb(e) {
+	if (wb(e) > 65536) throw new i("too_large", `a message has at most ${fy} bytes of ciphertext`);
 	if ((e.files?.length ?? 0) > 10) throw new i("too_large", "a message has at most 10 files");
 	if ((e.mentions?.length ?? 0) > 100) throw new i("too_large", "a message has at most 100 mentions");
 }
-function kb(e) {
+function Mb(e) {
 	return {
 		purpose: "reactions",
 		message: `${e.sender}/${e.id}`
 	};
 }
-async function Ab(e, t, n) {
+async function Nb(e, t, n) {
 	let { sequence: r, version: i, id: a, kind: o, sender: s, thread: c = 0, replies: l = 0, revision: u = 0, accounts: d = [] } = n, [f, p] = await Promise.all([n.content ? e.open({
 		purpose: "message",
 		resource: t,
@@ -12468,14 +12491,14 @@ async function Ab(e, t, n) {
 		revision: u
 	}, n.content) : null, Promise.all((n.reactions ?? []).map(async (r) => ({
 		account: r.sender,
-		emoji: Eb((await e.open({
-			...kb(n),
+		emoji: kb((await e.open({
+			...Mb(n),
 			resource: t,
 			sender: r.sender
 		}, r.content))?.emoji)
 	})))]), m = /* @__PURE__ */ new Map();
-	for (let { account: e, emoji: t } of p) for (let n of new Set(t)) n && n.length <= Tb && m.set(n, [...m.get(n) ?? [], e]);
-	let h = Db(f), g = !!n.deletedBy;
+	for (let { account: e, emoji: t } of p) for (let n of new Set(t)) n && n.length <= Ob && m.set(n, [...m.get(n) ?? [], e]);
+	let h = Ab(f), g = !!n.deletedBy;
 	return {
 		sequence: r,
 		version: i,
@@ -12494,12 +12517,12 @@ async function Ab(e, t, n) {
 	};
 }
 // src/messaging/outbox.ts
-var jb = /* @__PURE__ */ new Set([
+var Pb = /* @__PURE__ */ new Set([
 	"unauthorized",
 	"identity_changed",
 	"sealed",
 	"no_messaging"
-]), Mb = class {
+]), Fb = class {
 	store;
 	submit;
 	changed;
@@ -12545,7 +12568,7 @@ var jb = /* @__PURE__ */ new Set([
 		try {
 			r = await this.submit(e).then(() => this.store.remove(t), (e) => {
 				let { code: n } = a(e);
-				if (Sy(e) || jb.has(n)) throw e;
+				if (Ty(e) || Pb.has(n)) throw e;
 				return this.store.setError(t, n);
 			}), this.backoffs.delete(n);
 		} catch {
@@ -12561,16 +12584,16 @@ var jb = /* @__PURE__ */ new Set([
 		};
 		this.backoffs.set(e, t), t.timer = setTimeout(() => {
 			t.timer = null, this.store.list().then((e) => this.adopt(e), () => this.backOff(e));
-		}, Cy(t.failures++));
+		}, Ey(t.failures++));
 	}
-}, Nb = class {
+}, Ib = class {
 	transport;
 	constructor(e) {
 		this.transport = e;
 	}
 	async subscribe({ pushManager: e }) {
 		let { key: t } = await this.transport.call("GET", "/push").catch((e) => {
-			throw xy(e, "not_found") ? new i("no_push") : e;
+			throw wy(e, "not_found") ? new i("no_push") : e;
 		}), n = S(t), r;
 		try {
 			let t = await e.getSubscription(), i = new Uint8Array(t?.options.applicationServerKey ?? /* @__PURE__ */ new ArrayBuffer(0));
@@ -12589,15 +12612,15 @@ var jb = /* @__PURE__ */ new Set([
 	}
 	async unsubscribe() {
 		await this.transport.call("DELETE", "/push/subscription").catch((e) => {
-			if (!xy(e, "not_found")) throw e;
+			if (!wy(e, "not_found")) throw e;
 		});
 	}
-}, Pb = "[\\p{Script=Latin}\\p{Nd}]", Fb = RegExp(`^${Pb}`, "u"), Ib = RegExp(`${Pb}$`, "u"), Lb = /[^][\p{M}\uff9e\uff9f]*/gu, Rb = (e) => e.normalize("NFKC").toLowerCase().replaceAll("ς", "σ"), zb = (e) => e.replace(/[\\^$.*+?()[\]{}|]/g, "\\$&");
-function Bb(e, t) {
-	let n = t.map(Rb).filter(Boolean).sort((e, t) => t.length - e.length).map((e) => (Fb.test(e) ? `(?<!${Pb})` : "") + zb(e) + (Ib.test(e) ? `(?!${Pb})` : ""));
+}, Lb = "[\\p{Script=Latin}\\p{Nd}]", Rb = RegExp(`^${Lb}`, "u"), zb = RegExp(`${Lb}$`, "u"), Bb = /[^][\p{M}\uff9e\uff9f]*/gu, Vb = (e) => e.normalize("NFKC").toLowerCase().replaceAll("ς", "σ"), Hb = (e) => e.replace(/[\\^$.*+?()[\]{}|]/g, "\\$&");
+function Ub(e, t) {
+	let n = t.map(Vb).filter(Boolean).sort((e, t) => t.length - e.length).map((e) => (Rb.test(e) ? `(?<!${Lb})` : "") + Hb(e) + (zb.test(e) ? `(?!${Lb})` : ""));
 	if (n.length === 0) return [];
 	let r = "", i = [];
-	for (let { 0: t, index: n } of e.matchAll(Lb)) for (r += Rb(t); i.length < r.length;) i.push({
+	for (let { 0: t, index: n } of e.matchAll(Bb)) for (r += Vb(t); i.length < r.length;) i.push({
 		start: n,
 		end: n + t.length
 	});
@@ -12611,32 +12634,32 @@ function Bb(e, t) {
 	}
 	return a;
 }
-function Vb(e, t) {
-	let n = Rb(e), r = Rb(t).split(/\s+/).filter(Boolean).map((e) => {
-		let t = (Fb.test(e) ? `(?<!${Pb})` : "") + zb(e) + (Ib.test(e) ? `${Pb}*` : "");
+function Wb(e, t) {
+	let n = Vb(e), r = Vb(t).split(/\s+/).filter(Boolean).map((e) => {
+		let t = (Rb.test(e) ? `(?<!${Lb})` : "") + Hb(e) + (zb.test(e) ? `${Lb}*` : "");
 		return n.match(new RegExp(t, "gu")) ?? [];
 	});
 	return r.length > 0 && r.every((e) => e.length > 0) ? [...new Set(r.flat())] : null;
 }
 // src/messaging/search.ts
-var Hb = 1024, Ub = 50;
-async function Wb(e, t, n) {
+var Gb = 1024, Kb = 50;
+async function qb(e, t, n) {
 	let { text: r, limit: a = 20 } = n;
-	if (new TextEncoder().encode(r).length > Hb) throw new i("too_large", `a query has at most ${Hb} bytes`);
-	if (!Number.isInteger(a) || a < 1 || a > Ub) throw new i("bad_request", `limit must be 1 to ${Ub}`);
+	if (new TextEncoder().encode(r).length > Gb) throw new i("too_large", `a query has at most ${Gb} bytes`);
+	if (!Number.isInteger(a) || a < 1 || a > Kb) throw new i("bad_request", `limit must be 1 to ${Kb}`);
 	if (n.before && Number.isNaN(new Date(n.before).getTime())) throw new i("bad_request", "before is not a valid time");
-	if (t.some(({ id: e, info: t }) => e === n.space && t.host)) return Kb(t, n, a);
+	if (t.some(({ id: e, info: t }) => e === n.space && t.host)) return Yb(t, n, a);
 	try {
-		if ((await e.list()).includes("search")) return await Gb(e, t, {
+		if ((await e.list()).includes("search")) return await Jb(e, t, {
 			...n,
 			limit: a
 		});
 	} catch (e) {
-		if (!xy(e, "no_consent")) throw e;
+		if (!wy(e, "no_consent")) throw e;
 	}
-	return Kb(t, n, a);
+	return Yb(t, n, a);
 }
-async function Gb(e, t, { text: n, space: r, sender: i, before: a, limit: o }) {
+async function Jb(e, t, { text: n, space: r, sender: i, before: a, limit: o }) {
 	let s = await e.call("search", "query", {
 		text: n,
 		space: r,
@@ -12658,12 +12681,12 @@ async function Gb(e, t, { text: n, space: r, sender: i, before: a, limit: o }) {
 		scope: "all"
 	};
 }
-function Kb(e, t, n) {
+function Yb(e, t, n) {
 	let r = t.before ? new Date(t.before).getTime() : Infinity, i = [];
 	for (let n of e.filter(({ id: e }) => !t.space || e === t.space)) for (let e of n.listLoaded()) {
 		let { content: a, sender: o, created: s } = e;
 		if (!a || s.getTime() >= r || t.sender && o !== t.sender) continue;
-		let c = (a.files ?? []).map(({ name: e }) => e), l = Vb([a.text.replace(/<@[^\s<>]+>/g, " "), ...c].join("\n"), t.text);
+		let c = (a.files ?? []).map(({ name: e }) => e), l = Wb([a.text.replace(/<@[^\s<>]+>/g, " "), ...c].join("\n"), t.text);
 		l && i.push({
 			space: n,
 			message: e,
@@ -12680,7 +12703,7 @@ function Kb(e, t, n) {
 	};
 }
 // src/messaging/servicechannel.ts
-var qb = 429e5, Jb = class {
+var Xb = 429e5, Zb = class {
 	services;
 	channel = null;
 	constructor(e) {
@@ -12691,7 +12714,7 @@ var qb = 429e5, Jb = class {
 	}
 	call(e, t, n) {
 		let r = () => this.attempt(e, t, n);
-		return Q(() => r().catch((e) => xy(e, "stale_channel") ? r() : Promise.reject(e)));
+		return Q(() => r().catch((e) => wy(e, "stale_channel") ? r() : Promise.reject(e)));
 	}
 	async attempt(e, t, n) {
 		let { transport: r, backend: { keyring: a, account: o } } = this.services, s = this.channel ??= this.createChannel(), c = () => {
@@ -12701,8 +12724,8 @@ var qb = 429e5, Jb = class {
 		});
 		try {
 			let s = Date.now() - d;
-			if (s < 0 || s > qb) throw new i("stale_channel");
-			let c = Bo(), f = {
+			if (s < 0 || s > Xb) throw new i("stale_channel");
+			let c = Uo(), f = {
 				resource: l,
 				key: u,
 				sender: o,
@@ -12728,7 +12751,7 @@ var qb = 429e5, Jb = class {
 			if (h.error) throw new i(h.error.code ?? "internal", h.error.detail);
 			return h.output;
 		} catch (e) {
-			throw xy(e, "stale_channel") && c(), e;
+			throw wy(e, "stale_channel") && c(), e;
 		}
 	}
 	async createChannel() {
@@ -12742,7 +12765,7 @@ var qb = 429e5, Jb = class {
 			createdAt: Date.now()
 		};
 	}
-}, Yb = "/events", Xb = 2e4, Zb = 3e4, Qb = class {
+}, Qb = "/events", $b = 2e4, ex = 3e4, tx = class {
 	url;
 	transport;
 	listener;
@@ -12753,7 +12776,7 @@ var qb = 429e5, Jb = class {
 	failures = 0;
 	ready = !1;
 	constructor(e, t, n) {
-		this.url = e.replace(/^http/, "ws") + cy + Yb, this.transport = t, this.listener = n;
+		this.url = e.replace(/^http/, "ws") + dy + Qb, this.transport = t, this.listener = n;
 	}
 	get connected() {
 		return this.ready;
@@ -12761,7 +12784,7 @@ var qb = 429e5, Jb = class {
 	connect() {
 		this.close();
 		let e = new WebSocket(this.url, "sotto.messaging.v1");
-		this.socket = e, e.onopen = () => void this.authenticate(null), e.onclose = () => this.reconnectLater(), e.onmessage = ({ data: e }) => this.handleEvent(JSON.parse(e)), this.schedule(Xb, () => this.reconnectLater());
+		this.socket = e, e.onopen = () => void this.authenticate(null), e.onclose = () => this.reconnectLater(), e.onmessage = ({ data: e }) => this.handleEvent(JSON.parse(e)), this.schedule($b, () => this.reconnectLater());
 	}
 	send(e) {
 		this.ready && this.socket?.send(JSON.stringify(e));
@@ -12778,12 +12801,12 @@ var qb = 429e5, Jb = class {
 		clearTimeout(this.timer), this.timer = setTimeout(t, e);
 	}
 	reconnectLater() {
-		this.close(), this.schedule(Cy(this.failures++), () => this.connect()), this.listener.disconnected();
+		this.close(), this.schedule(Ey(this.failures++), () => this.connect()), this.listener.disconnected();
 	}
 	async authenticate(e) {
 		let { socket: t } = this;
-		this.schedule(Xb, () => this.reconnectLater());
-		let n = await this.transport.authorize("GET", Yb, e).catch(() => null);
+		this.schedule($b, () => this.reconnectLater());
+		let n = await this.transport.authorize("GET", Qb, e).catch(() => null);
 		if (t === this.socket) {
 			if (!n) return this.reconnectLater();
 			this.authorization = n.authorization, t?.send(JSON.stringify({
@@ -12794,43 +12817,43 @@ var qb = 429e5, Jb = class {
 		}
 	}
 	handleEvent(e) {
-		if (e.type === "refused") return e.error.code !== "unauthorized" && e.error.code !== "use_dpop_nonce" ? this.reconnectLater() : this.schedule(Cy(this.failures++), () => void this.authenticate({
+		if (e.type === "refused") return e.error.code !== "unauthorized" && e.error.code !== "use_dpop_nonce" ? this.reconnectLater() : this.schedule(Ey(this.failures++), () => void this.authenticate({
 			authorization: this.authorization,
 			nonce: e.nonce ?? ""
 		}));
 		if (e.type !== "ready") return this.listener.received(e);
-		if (this.failures = 0, this.schedule(Zb, () => void this.authenticate(null)), !this.ready) {
+		if (this.failures = 0, this.schedule(ex, () => void this.authenticate(null)), !this.ready) {
 			this.ready = !0;
 			for (let e of this.standing.values()) this.send(e);
 			this.listener.connected();
 		}
 	}
-}, $b = 6e5;
-async function ex({ signal: e, waiting: t }, n) {
+}, nx = 6e5;
+async function rx({ signal: e, waiting: t }, n) {
 	for (let r = 0; !e.aborted; r++) try {
-		let r = await n(AbortSignal.any([e, AbortSignal.timeout($b)]));
+		let r = await n(AbortSignal.any([e, AbortSignal.timeout(nx)]));
 		return t?.(!1), r;
 	} catch (n) {
 		if (e.aborted) break;
-		if (!Sy(n)) throw n;
-		t?.(!0), await new Promise((e) => setTimeout(e, Cy(r)));
+		if (!Ty(n)) throw n;
+		t?.(!0), await new Promise((e) => setTimeout(e, Ey(r)));
 	}
 	throw new i("cancelled");
 }
-var tx = class {
+var ix = class {
 	transport;
 	path;
 	constructor(e, t) {
 		this.transport = e, this.path = `/spaces/${t}/files`;
 	}
 	async store(e, t, n, r) {
-		let a = `${this.path}/${e.id}`, { received: o } = await ex(n, () => this.transport.attempt("PUT", a, { size: e.size }));
+		let a = `${this.path}/${e.id}`, { received: o } = await rx(n, () => this.transport.attempt("PUT", a, { size: e.size }));
 		for (let s = o;; s++) {
-			if (r?.(Math.min(e.size, s * Zy)), s >= eb(e.size)) return;
-			let o = await t.slice(s * Zy, (s + 1) * Zy).arrayBuffer().catch((e) => {
+			if (r?.(Math.min(e.size, s * eb)), s >= rb(e.size)) return;
+			let o = await t.slice(s * eb, (s + 1) * eb).arrayBuffer().catch((e) => {
 				throw new i("file_unreadable", String(e));
-			}), c = await db(e, s, o);
-			await ex(n, (e) => this.transport.fetch("PUT", `${a}/chunks/${s}`, {
+			}), c = await mb(e, s, o);
+			await rx(n, (e) => this.transport.fetch("PUT", `${a}/chunks/${s}`, {
 				body: c,
 				signal: e,
 				headers: { "content-type": "application/octet-stream" }
@@ -12838,27 +12861,27 @@ var tx = class {
 		}
 	}
 	async fetch(e, t, n) {
-		let r = await ex(n, async (n) => (await this.transport.fetch("GET", `${this.path}/${e.id}/chunks/${t}`, { signal: n })).arrayBuffer().catch((e) => {
+		let r = await rx(n, async (n) => (await this.transport.fetch("GET", `${this.path}/${e.id}/chunks/${t}`, { signal: n })).arrayBuffer().catch((e) => {
 			throw new i("network", String(e));
 		}));
-		return fb(e, t, new Uint8Array(r));
+		return hb(e, t, new Uint8Array(r));
 	}
 	async discard(e) {
 		await this.transport.call("DELETE", `${this.path}/${e.id}`).catch(() => {});
 	}
-}, nx = "image/jpeg", rx = 640, ix = .8, ax = 50 << 20;
-async function ox(e) {
-	if (!/^image\/(jpeg|png|gif|webp|avif|bmp|heic)$/.test(e.type) || e.size > ax) return null;
+}, ax = "image/jpeg", ox = 640, sx = .8, cx = 50 << 20;
+async function lx(e) {
+	if (!/^image\/(jpeg|png|gif|webp|avif|bmp|heic)$/.test(e.type) || e.size > cx) return null;
 	let t;
 	try {
 		t = await createImageBitmap(e);
-		let n = Math.min(1, rx / Math.max(t.width, t.height)), [r, i] = [Math.max(1, Math.round(t.width * n)), Math.max(1, Math.round(t.height * n))], a = new OffscreenCanvas(r, i), o = a.getContext("2d");
+		let n = Math.min(1, ox / Math.max(t.width, t.height)), [r, i] = [Math.max(1, Math.round(t.width * n)), Math.max(1, Math.round(t.height * n))], a = new OffscreenCanvas(r, i), o = a.getContext("2d");
 		return o.fillStyle = "#fff", o.fillRect(0, 0, r, i), o.imageSmoothingQuality = "high", o.drawImage(t, 0, 0, r, i), {
 			width: r,
 			height: i,
 			image: await a.convertToBlob({
-				type: nx,
-				quality: ix
+				type: ax,
+				quality: sx
 			})
 		};
 	} catch {
@@ -12867,7 +12890,7 @@ async function ox(e) {
 		t?.close();
 	}
 }
-function sx(e) {
+function ux(e) {
 	let t = new DataView(e.buffer, e.byteOffset, e.byteLength);
 	if (e.length < 2 || t.getUint16(0) !== 65496) return null;
 	for (let n = 2; n + 9 <= e.length; n += 2 + t.getUint16(n + 2)) {
@@ -12886,7 +12909,7 @@ function sx(e) {
 	return null;
 }
 // src/messaging/documentpreview.ts
-var cx = 3, lx = 20, ux = class extends EventTarget {
+var dx = 3, fx = 20, px = class extends EventTarget {
 	transport;
 	space;
 	cache = /* @__PURE__ */ new Map();
@@ -12899,25 +12922,25 @@ var cx = 3, lx = 20, ux = class extends EventTarget {
 	async fetchPages(e) {
 		let t = this.cache.get(e.id);
 		if (t) return t;
-		let n = await yb(await crypto.subtle.importKey("raw", S(e.key), "HKDF", !1, ["deriveKey"])), r = [];
-		for (let t = 1; r.length < Math.min(t, cx);) {
+		let n = await Sb(await crypto.subtle.importKey("raw", S(e.key), "HKDF", !1, ["deriveKey"])), r = [];
+		for (let t = 1; r.length < Math.min(t, dx);) {
 			let { data: a } = await this.transport.call("GET", `/spaces/${this.space}/files/${e.id}/previews/${r.length}`);
 			if (!a) return [];
-			let o = await wb(n, {
+			let o = await Db(n, {
 				purpose: "preview",
 				resource: "",
 				key: "",
 				sender: "",
 				message: e.id,
 				thread: r.length
-			}, a), s = S(typeof o?.image == "string" ? o.image : ""), c = sx(s);
+			}, a), s = S(typeof o?.image == "string" ? o.image : ""), c = ux(s);
 			if (!c || Math.max(c.width, c.height) > 1024) throw new i("file_damaged", "the preview is not a small JPEG image");
-			r.push(new Blob([s], { type: nx })), t = Number(o?.pages);
+			r.push(new Blob([s], { type: ax })), t = Number(o?.pages);
 		}
 		let [a] = this.cache.set(e.id, r).keys();
-		return a && this.cache.size > lx && this.cache.delete(a), r;
+		return a && this.cache.size > fx && this.cache.delete(a), r;
 	}
-}, dx = class {
+}, mx = class {
 	name;
 	size;
 	host;
@@ -12932,7 +12955,7 @@ var cx = 3, lx = 20, ux = class extends EventTarget {
 	preview = null;
 	result;
 	constructor(e, t) {
-		this.host = e, this.source = t, this.name = rb(t.name), this.size = t.size, this.result = this.start();
+		this.host = e, this.source = t, this.name = ob(t.name), this.size = t.size, this.result = this.start();
 	}
 	get state() {
 		return this.status.state;
@@ -12972,10 +12995,10 @@ var cx = 3, lx = 20, ux = class extends EventTarget {
 	}
 	async run(e) {
 		let { name: t, source: { type: n } } = this;
-		if (this.size > Xy) throw new i("file_too_large", `a file has at most ${Xy} bytes`);
-		let r = await this.storeFile(e), a = await ox(this.source);
+		if (this.size > $y) throw new i("file_too_large", `a file has at most ${$y} bytes`);
+		let r = await this.storeFile(e), a = await lx(this.source);
 		return a && a.image.size <= 524288 && (this.preview && await this.host.chunks.discard(this.preview), this.preview = {
-			...tb(a.image.size),
+			...ib(a.image.size),
 			width: a.width,
 			height: a.height
 		}, await this.host.chunks.store(this.preview, a.image, e), this.host.cachePreview(this.preview.id, a.image)), {
@@ -12990,22 +13013,22 @@ var cx = 3, lx = 20, ux = class extends EventTarget {
 		if (this.file ??= await r.take(t), this.file) try {
 			return await i(this.file);
 		} catch (e) {
-			if (!xy(e, "upload_missing")) throw e;
+			if (!wy(e, "upload_missing")) throw e;
 			r.remove(this.file);
 		}
-		return this.file = tb(this.size), await r.add(this.file, t), i(this.file);
+		return this.file = ib(this.size), await r.add(this.file, t), i(this.file);
 	}
-}, fx = "sotto.upload ", px = 1728e5, mx = ({ name: e, size: t, lastModified: n }) => JSON.stringify([
+}, hx = "sotto.upload ", gx = 1728e5, _x = ({ name: e, size: t, lastModified: n }) => JSON.stringify([
 	e,
 	t,
 	n
 ]);
-function hx() {
+function vx() {
 	try {
-		for (let e of Object.keys(localStorage)) e.startsWith(fx) && localStorage.removeItem(e);
+		for (let e of Object.keys(localStorage)) e.startsWith(hx) && localStorage.removeItem(e);
 	} catch {}
 }
-var gx = class {
+var yx = class {
 	backend;
 	writer;
 	resource;
@@ -13016,15 +13039,15 @@ var gx = class {
 	async take(e) {
 		let { resource: t, backend: { keyring: n, account: r } } = this;
 		try {
-			for (let i of Object.keys(localStorage).filter((e) => e.startsWith(fx))) {
+			for (let i of Object.keys(localStorage).filter((e) => e.startsWith(hx))) {
 				let a = JSON.parse(localStorage.getItem(i) ?? "{}");
-				if (!(Date.now() - a.created < px)) localStorage.removeItem(i);
+				if (!(Date.now() - a.created < gx)) localStorage.removeItem(i);
 				else if (a.resource === t) {
 					let i = await n.open({
 						purpose: "upload",
 						resource: t,
 						sender: r
-					}, a.sealed), o = i?.source === mx(e) ? ob(i) : null;
+					}, a.sealed), o = i?.source === _x(e) ? lb(i) : null;
 					if (!o || this.active.has(o.id)) continue;
 					return this.active.add(o.id), o;
 				}
@@ -13038,9 +13061,9 @@ var gx = class {
 			try {
 				let n = await this.writer.prepare({ purpose: "upload" }, {
 					...e,
-					source: mx(t)
+					source: _x(t)
 				}, async (e) => e)();
-				this.active.has(e.id) && localStorage.setItem(fx + e.id, JSON.stringify({
+				this.active.has(e.id) && localStorage.setItem(hx + e.id, JSON.stringify({
 					created: Date.now(),
 					resource: this.resource,
 					sealed: n
@@ -13051,29 +13074,29 @@ var gx = class {
 	remove({ id: e }) {
 		this.active.delete(e);
 		try {
-			localStorage.removeItem(fx + e);
+			localStorage.removeItem(hx + e);
 		} catch {}
 	}
-}, _x = 50, vx = 3e5, yx = class {
+}, bx = 50, xx = 3e5, Sx = class {
 	documents;
 	host;
 	previews = /* @__PURE__ */ new Map();
 	constructor({ backend: e, transport: t, changed: n }, r, i) {
-		this.documents = new ux(t, r.id), this.host = {
+		this.documents = new px(t, r.id), this.host = {
 			changed: n,
-			chunks: new tx(t, r.id),
-			log: new gx(e, i, fy(r)),
+			chunks: new ix(t, r.id),
+			log: new yx(e, i, hy(r)),
 			cachePreview: (e, t) => this.cachePreview(e, t)
 		};
 	}
 	upload(e) {
-		return new dx(this.host, e);
+		return new mx(this.host, e);
 	}
 	open(e) {
 		let t = new AbortController(), n = 0;
 		return new ReadableStream({
 			pull: async (r) => {
-				r.enqueue(await this.host.chunks.fetch(e, n, t)), ++n === eb(e.size) && r.close();
+				r.enqueue(await this.host.chunks.fetch(e, n, t)), ++n === rb(e.size) && r.close();
 			},
 			cancel: () => t.abort()
 		}, { highWaterMark: 0 });
@@ -13081,9 +13104,9 @@ var gx = class {
 	async fetchPreview(e) {
 		let t = this.previews.get(e.id);
 		if (t) return t;
-		let n = await this.host.chunks.fetch(e, 0, { signal: AbortSignal.timeout(vx) }), r = sx(n);
+		let n = await this.host.chunks.fetch(e, 0, { signal: AbortSignal.timeout(xx) }), r = ux(n);
 		if (!r || Math.max(r.width, r.height) > 1024) throw new i("file_damaged", "the preview is not a small JPEG image");
-		let a = new Blob([n], { type: nx });
+		let a = new Blob([n], { type: ax });
 		return this.cachePreview(e.id, a), a;
 	}
 	fetchDocumentPreview(e) {
@@ -13094,9 +13117,9 @@ var gx = class {
 	}
 	cachePreview(e, t) {
 		let [n] = this.previews.set(e, t).keys();
-		n && this.previews.size > _x && this.previews.delete(n);
+		n && this.previews.size > bx && this.previews.delete(n);
 	}
-}, bx = 64, xx = 1e6, Sx = 6e4, Cx = ({ kind: e }) => e === "joined" || e === "left", wx = class e {
+}, Cx = 64, wx = 1e6, Tx = 6e4, Ex = ({ kind: e }) => e === "joined" || e === "left", Dx = class e {
 	kms;
 	resource;
 	byAccount = /* @__PURE__ */ new Map();
@@ -13116,7 +13139,7 @@ var gx = class {
 					let t = this.byAccount.get(e.authId) ?? [];
 					this.byAccount.set(e.authId, t), t.push(e), this.suspensions.delete(e.authId), e.suspendedUri && this.suspensions.set(e.authId, this.count), this.count++;
 				}
-				e = n.length === bx && t < xx;
+				e = n.length === Cx && t < wx;
 			}
 		}
 	}
@@ -13141,8 +13164,8 @@ var gx = class {
 		return this.byAccount.get(e)?.findLast(({ removed: t, actorId: n }) => !t && n && n !== e)?.actorId ?? "";
 	}
 	async attributeNotices(e) {
-		return e.some(Cx) && await this.refresh(), e.map((e) => {
-			if (!Cx(e)) return e;
+		return e.some(Ex) && await this.refresh(), e.map((e) => {
+			if (!Ex(e)) return e;
 			let t = new Map(e.accounts.map((t) => [t, this.findActor(t, e)])), [n = e.sender, r] = new Set(t.values());
 			return {
 				...e,
@@ -13153,20 +13176,20 @@ var gx = class {
 	}
 	fetchPage(e) {
 		return Q(() => this.kms.listChanges(this.resource, e)).catch((e) => {
-			if (xy(e, "bad_request") || xy(e, "forbidden")) return [];
+			if (wy(e, "bad_request") || wy(e, "forbidden")) return [];
 			throw e;
 		});
 	}
 	findActor(e, { kind: t, created: n, sender: r }) {
 		if (e === r && t === "left") return r;
-		let i = this.byAccount.get(e) ?? [], a = ({ date: e }) => Date.parse(e) - n.getTime(), o = i.findLastIndex((e) => a(e) <= 0), s = i.slice(Math.max(o, 0), o + 2).findLast((e) => !!e.removed == (t === "left") && a(e) <= Sx);
+		let i = this.byAccount.get(e) ?? [], a = ({ date: e }) => Date.parse(e) - n.getTime(), o = i.findLastIndex((e) => a(e) <= 0), s = i.slice(Math.max(o, 0), o + 2).findLast((e) => !!e.removed == (t === "left") && a(e) <= Tx);
 		return s ? s.actorId ?? e : r.startsWith("unknown@") ? e : r;
 	}
-}, Tx = 1e4;
-function Ex({ authId: e }, t) {
+}, Ox = 1e4;
+function kx({ authId: e }, t) {
 	return e.includes("@") ? e : `${e}@${t.domain}`;
 }
-var Dx = class {
+var Ax = class {
 	services;
 	space;
 	repairMembers;
@@ -13181,39 +13204,39 @@ var Dx = class {
 			let { uri: o, epoch: s } = await this.fetchSendingKey();
 			a?.key !== o && (a = await r.seal({
 				...e,
-				resource: fy(this.space),
+				resource: hy(this.space),
 				key: o,
 				sender: i
 			}, t));
 			try {
 				return await n(a, s);
 			} catch (e) {
-				throw xy(e, "stale_epoch") && this.forgetKey(), e;
+				throw wy(e, "stale_epoch") && this.forgetKey(), e;
 			}
 		};
 	}
 	async markDirect() {
-		this.space.peer && !this.marked && (this.marked = await Yy(this.services.backend, fy(this.space), "direct"));
+		this.space.peer && !this.marked && (this.marked = await Qy(this.services.backend, hy(this.space), "direct"));
 	}
 	forgetKey() {
 		this.current = null;
 	}
 	async fetchSendingKey() {
 		let e = Date.now();
-		if (this.current && Math.abs(e - this.current.fetchedAt) < Tx) return this.current;
+		if (this.current && Math.abs(e - this.current.fetchedAt) < Ox) return this.current;
 		let { space: t, services: { transport: n, backend: r } } = this;
-		if (t.peer && ![t.peer, r.account].map(dy).includes(t.domain)) throw new i("foreign_member", "the KMS of a third organization holds the keys of this direct space");
-		let { epoch: a, members: o } = await n.attempt("GET", `/spaces/${t.id}`), s = await r.kms.resource(fy(t)), c = t.domain === dy(r.account);
-		!t.peer && c && s.authorizations.length > o && (await this.repairMembers(), s = await r.kms.resource(fy(t)));
+		if (t.peer && ![t.peer, r.account].map(my).includes(t.domain)) throw new i("foreign_member", "the KMS of a third organization holds the keys of this direct space");
+		let { epoch: a, members: o } = await n.attempt("GET", `/spaces/${t.id}`), s = await r.kms.resource(hy(t)), c = t.domain === my(r.account);
+		!t.peer && c && s.authorizations.length > o && (await this.repairMembers(), s = await r.kms.resource(hy(t)));
 		let { authorizations: l, currentKeyUri: u = "" } = s;
-		if (t.peer && l.some((e) => ![t.peer, r.account].includes(Ex(e, t)))) throw new i("foreign_member", "a third account has access to this direct space");
+		if (t.peer && l.some((e) => ![t.peer, r.account].includes(kx(e, t)))) throw new i("foreign_member", "a third account has access to this direct space");
 		return await this.markDirect(), this.current = {
 			uri: u,
 			epoch: a,
 			fetchedAt: e
 		}, this.current;
 	}
-}, Ox = class {
+}, jx = class {
 	changes;
 	services;
 	space;
@@ -13224,7 +13247,7 @@ var Dx = class {
 	absent = [];
 	requests = 0;
 	constructor(e, t, n) {
-		this.services = e, this.space = t, this.writer = n, this.changes = new wx(e.backend.kms, fy(t)), this.path = `/spaces/${t.id}/members`;
+		this.services = e, this.space = t, this.writer = n, this.changes = new Dx(e.backend.kms, hy(t)), this.path = `/spaces/${t.id}/members`;
 	}
 	get current() {
 		return this.listed?.map((e) => ({
@@ -13236,14 +13259,14 @@ var Dx = class {
 		return this.absent;
 	}
 	get hasExternal() {
-		let e = dy(this.services.backend.account);
-		return this.listed?.some(({ account: t }) => dy(t) !== e) ?? !1;
+		let e = my(this.services.backend.account);
+		return this.listed?.some(({ account: t }) => my(t) !== e) ?? !1;
 	}
 	async list() {
 		let e = ++this.requests, t = await this.services.transport.call("GET", this.path), n = await this.confirmDepartures(t.departed ?? []), r = await this.completeDepartures(n), i = (await this.fetchAuthorizations()).toSorted((e, t) => Date.parse(e.createDate) - Date.parse(t.createDate));
 		await this.changes.refresh();
 		let a = this.space.peer ? [] : await this.changes.listSuspended(), o = i.map((e) => ({
-			account: Ex(e, this.space),
+			account: kx(e, this.space),
 			role: e.role
 		}));
 		for (let { account: e, read: n = 0 } of t.members) this.noteRead(e, n);
@@ -13269,7 +13292,7 @@ var Dx = class {
 	async remove(e) {
 		this.checkGroup();
 		let t = e === this.services.backend.account, n = (e) => (n) => {
-			if (!t || !xy(n, e)) throw n;
+			if (!t || !wy(n, e)) throw n;
 		};
 		t || this.checkHost(), this.isGuest || (t && await this.appointSuccessor().catch(n("forbidden")), await this.deauthorize(e).catch(n("forbidden"))), await this.change({ remove: [e] }).catch(n("not_found"));
 	}
@@ -13277,13 +13300,13 @@ var Dx = class {
 		this.positions.set(e, Math.max(t, this.positions.get(e) ?? 0));
 	}
 	get isGuest() {
-		return this.space.domain !== dy(this.services.backend.account);
+		return this.space.domain !== my(this.services.backend.account);
 	}
 	checkHost() {
 		if (this.isGuest) throw new i("forbidden", `only accounts of ${this.space.domain} can change the members of this space`);
 	}
 	async confirmDepartures(e) {
-		let t = (e) => dy(e) === this.space.domain;
+		let t = (e) => my(e) === this.space.domain;
 		return e.some(t) && await this.changes.refresh(), e.filter((e) => !t(e) || !this.space.peer && e !== this.services.backend.account && this.changes.isLeaver(e));
 	}
 	async completeDepartures(e) {
@@ -13295,11 +13318,11 @@ var Dx = class {
 		if (this.space.peer) throw new i("bad_request", "the members of a direct space cannot change");
 	}
 	async fetchAuthorizations() {
-		return (await Q(() => this.services.backend.kms.resource(fy(this.space)))).authorizations;
+		return (await Q(() => this.services.backend.kms.resource(hy(this.space)))).authorizations;
 	}
 	async prepareChange() {
-		let { uri: e, fixed: t, authorizations: n } = await this.services.backend.kms.resource(fy(this.space));
-		return t && await Yy(this.services.backend, e, "group"), n;
+		let { uri: e, fixed: t, authorizations: n } = await this.services.backend.kms.resource(hy(this.space));
+		return t && await Qy(this.services.backend, e, "group"), n;
 	}
 	async repair({ epoch: e, members: t, departed: n = [] }, r, i) {
 		let a = new Map(t.map((e) => [e.account, e.role])), o = new Set(r.map((e) => e.account)), s = [...a.keys()].filter((e) => !o.has(e)).concat(i), c = r.filter(({ account: e, role: t }) => a.has(e) ? t === "moderator" && a.get(e) !== t : !n.includes(e)), l = (e) => this.services.transport.attempt("PATCH", this.path, e).catch(() => void 0);
@@ -13313,20 +13336,20 @@ var Dx = class {
 	}
 	async authorize(e, t) {
 		this.checkGroup(), this.checkHost();
-		let n = new Set((await Q(() => this.prepareChange())).map((e) => Ex(e, this.space)));
-		await Q(() => this.services.backend.kms.authorize(fy(this.space), t, e));
+		let n = new Set((await Q(() => this.prepareChange())).map((e) => kx(e, this.space)));
+		await Q(() => this.services.backend.kms.authorize(hy(this.space), t, e));
 		try {
 			await this.change({ add: t.map((t) => ({
 				account: t,
 				role: e
 			})) });
 		} catch (e) {
-			if (!Sy(e)) for (let e of t) n.has(e) || await this.deauthorize(e);
+			if (!Ty(e)) for (let e of t) n.has(e) || await this.deauthorize(e);
 			throw e;
 		}
 	}
 	async deauthorize(e) {
-		let { kms: t } = this.services.backend, n = async () => (await this.prepareChange()).find((t) => Ex(t, this.space) === e)?.uri;
+		let { kms: t } = this.services.backend, n = async () => (await this.prepareChange()).find((t) => kx(t, this.space) === e)?.uri;
 		await Q(async () => {
 			let r = await n() ?? await this.changes.findSuspended(e) ?? await n();
 			r && await t.deauthorize(r);
@@ -13336,10 +13359,10 @@ var Dx = class {
 		return this.writer.forgetKey(), this.services.transport.call("PATCH", this.path, e);
 	}
 	async appointSuccessor() {
-		let e = await this.list(), { account: t } = this.services.backend, n = e.filter((e) => e.account !== t && !mv(e.account) && dy(e.account) === this.space.domain);
+		let e = await this.list(), { account: t } = this.services.backend, n = e.filter((e) => e.account !== t && !_v(e.account) && my(e.account) === this.space.domain);
 		n[0] && e.some((e) => e.moderator && e.account === t) && !n.some((e) => e.moderator) && await this.promote(n[0].account);
 	}
-}, kx = class {
+}, Mx = class {
 	fetchPage;
 	changed;
 	bySequence = /* @__PURE__ */ new Map();
@@ -13387,7 +13410,7 @@ var Dx = class {
 		for (let t of e) this.merge(t);
 		this.floor = t ? e[0]?.sequence ?? 0 : 0, this.sorted = null, this.changed();
 	}
-}, Ax = class {
+}, Nx = class {
 	id;
 	resource;
 	members;
@@ -13404,10 +13427,10 @@ var Dx = class {
 		text: ""
 	};
 	constructor(e, t) {
-		this.services = e, this.state = t, this.id = t.id, this.peer = t.peer ?? "", this.domain = t.domain, this.resource = fy(t), this.path = `/spaces/${t.id}`, this.writer = new Dx(e, t, () => this.members.list()), this.members = new Ox(e, t, this.writer), this.files = new yx(e, t, this.writer);
+		this.services = e, this.state = t, this.id = t.id, this.peer = t.peer ?? "", this.domain = t.domain, this.resource = hy(t), this.path = `/spaces/${t.id}`, this.writer = new Ax(e, t, () => this.members.list()), this.members = new jx(e, t, this.writer), this.files = new Sx(e, t, this.writer);
 	}
 	get info() {
-		let { peer: e, title: { text: t }, state: { moderated: n, role: r, external: i, members: a, sequence: o, expired: s, read: c, mentioned: l, notify: u, updated: d } } = this, f = this.domain === dy(this.services.backend.account) ? "" : this.domain;
+		let { peer: e, title: { text: t }, state: { moderated: n, role: r, external: i, members: a, sequence: o, expired: s, read: c, mentioned: l, notify: u, updated: d } } = this, f = this.domain === my(this.services.backend.account) ? "" : this.domain;
 		return {
 			host: f,
 			unreachable: this.state.unreachable === !0,
@@ -13430,7 +13453,7 @@ var Dx = class {
 		};
 	}
 	timeline(e = 0) {
-		let t = this.timelines.get(e) ?? new kx((t) => this.history({
+		let t = this.timelines.get(e) ?? new Mx((t) => this.history({
 			thread: e,
 			before: t
 		}), this.services.changed);
@@ -13451,7 +13474,7 @@ var Dx = class {
 			...t,
 			files: e.content?.files ?? []
 		};
-		Ob(n);
+		jb(n);
 		let r = e.revision + 1;
 		return this.absorbOne(await Q(this.writer.prepare({
 			purpose: "message",
@@ -13473,7 +13496,7 @@ var Dx = class {
 			epoch: n,
 			content: t
 		});
-		return this.absorbOne(await Q(t.length === 0 ? n : this.writer.prepare(kb(e), { emoji: t }, n)));
+		return this.absorbOne(await Q(t.length === 0 ? n : this.writer.prepare(Mb(e), { emoji: t }, n)));
 	}
 	setTitle(e) {
 		return Q(this.writer.prepare({ purpose: "title" }, { text: e }, (e, t) => this.services.transport.attempt("PUT", `${this.path}/title`, {
@@ -13504,7 +13527,7 @@ var Dx = class {
 			thread: t,
 			content: r,
 			mentions: n.mentions,
-			files: nb(n.files)
+			files: ab(n.files)
 		}))());
 	}
 	async update(e) {
@@ -13544,7 +13567,7 @@ var Dx = class {
 	}
 	async decryptMessages(e) {
 		let { keyring: t } = this.services.backend;
-		return this.members.changes.attributeNotices(await Promise.all(e.map((e) => Q(() => Ab(t, this.resource, e)))));
+		return this.members.changes.attributeNotices(await Promise.all(e.map((e) => Q(() => Nb(t, this.resource, e)))));
 	}
 	async absorb(e) {
 		let { account: t } = this.services.backend, n = await this.decryptMessages(e);
@@ -13575,10 +13598,10 @@ var Dx = class {
 	async absorbOne(e) {
 		return (await this.absorb([e]))[0];
 	}
-}, jx = (e) => e.map((e) => ({
+}, Px = (e) => e.map((e) => ({
 	account: e,
 	role: "participant"
-})), Mx = class e {
+})), Fx = class e {
 	account;
 	directory;
 	outbox;
@@ -13602,20 +13625,20 @@ var Dx = class {
 		let t = () => this.scheduleChange();
 		this.account = e.account, this.services = {
 			backend: e,
-			transport: new wy(e),
+			transport: new Dy(e),
 			changed: t
-		}, this.channel = new Jb(this.services), this.push = new Nb(this.services.transport), this.directory = new ky(this.services), this.outbox = new Mb(e.outbox, async (e) => (await this.fetchSpace(e.space)).submit(e), t), this.socket = new Qb(e.origin, this.services.transport, {
+		}, this.channel = new Zb(this.services), this.push = new Ib(this.services.transport), this.directory = new My(this.services), this.outbox = new Fb(e.outbox, async (e) => (await this.fetchSpace(e.space)).submit(e), t), this.socket = new tx(e.origin, this.services.transport, {
 			connected: () => this.resync(),
 			disconnected: () => {
 				this.activity.reset(), t();
 			},
 			received: (e) => this.handleEvent(e)
-		}), this.activity = new gy(this.socket, t);
+		}), this.activity = new yy(this.socket, t);
 	}
 	static async start(t) {
 		let n = new e(t);
 		return await n.listSpaces().catch((e) => {
-			throw xy(e, "not_found") ? new i("no_messaging") : e;
+			throw wy(e, "not_found") ? new i("no_messaging") : e;
 		}), n.started = !0, await n.outbox.flush(), n.socket.connect(), n;
 	}
 	get spaces() {
@@ -13639,7 +13662,7 @@ var Dx = class {
 			moderated: n,
 			count: 1
 		}));
-		n && t.length === 1 && await Q(() => Yy(this.services.backend, a, "group"));
+		n && t.length === 1 && await Q(() => Qy(this.services.backend, a, "group"));
 		let s = await Q(() => i.seal({
 			purpose: "title",
 			resource: a,
@@ -13651,7 +13674,7 @@ var Dx = class {
 			kind: "group",
 			moderated: n,
 			title: s,
-			members: jx(t)
+			members: Px(t)
 		});
 	}
 	async openDirect(e) {
@@ -13662,15 +13685,15 @@ var Dx = class {
 			moderated: !0,
 			count: 1
 		}));
-		return await Q(() => Yy(this.services.backend, n, "direct")), this.register({
+		return await Q(() => Qy(this.services.backend, n, "direct")), this.register({
 			id: n.slice(-36),
 			kind: "direct",
-			members: jx([e])
+			members: Px([e])
 		});
 	}
 	async send(e, { thread: t = 0, ...n }) {
-		Ob(n);
-		let r = Bo();
+		jb(n);
+		let r = Uo();
 		return await this.outbox.add({
 			id: r,
 			space: e.id,
@@ -13680,10 +13703,10 @@ var Dx = class {
 		}), e.files.noteQueued(n.files), r;
 	}
 	search(e) {
-		return Wb(this.channel, this.spaces, e);
+		return qb(this.channel, this.spaces, e);
 	}
 	export(e) {
-		return new qy(this.services, this.directory).write(() => this.listSpaces().then(() => this.spaces), e);
+		return new Xy(this.services, this.directory).write(() => this.listSpaces().then(() => this.spaces), e);
 	}
 	reconnect() {
 		this.closed || (this.socket.connect(), this.activity.reset(), this.scheduleChange());
@@ -13724,8 +13747,8 @@ var Dx = class {
 	follow(e) {
 		let t = this.followers.get(e.id);
 		if (t) return t;
-		if (!uy(e.id)) throw new i("sealed", "malformed space ID");
-		let n = new Ax(this.services, e), r = new Jy(n, this.started ? {
+		if (!py(e.id)) throw new i("sealed", "malformed space ID");
+		let n = new Nx(this.services, e), r = new Zy(n, this.started ? {
 			version: e.joinedVersion,
 			sequence: e.joinedSequence
 		} : {
@@ -13762,11 +13785,11 @@ var Dx = class {
 		}, () => this.resyncLater());
 	}
 	resyncLater() {
-		!this.closed && this.socket.connected && (this.resyncTimer ??= setTimeout(() => this.resync(), Cy(this.resyncFailures++)));
+		!this.closed && this.socket.connected && (this.resyncTimer ??= setTimeout(() => this.resync(), Ey(this.resyncFailures++)));
 	}
 	guard(e, t) {
 		return t.catch((t) => {
-			xy(t, "not_found") ? this.drop(e) : a(t).code !== "forbidden" && this.resyncLater();
+			wy(t, "not_found") ? this.drop(e) : a(t).code !== "forbidden" && this.resyncLater();
 		});
 	}
 	handleEvent(e) {
@@ -13783,7 +13806,7 @@ var Dx = class {
 			}
 		}
 	}
-}, Nx = 4096, Px = class {
+}, Ix = 4096, Lx = class {
 	connect;
 	caches = /* @__PURE__ */ new WeakMap();
 	constructor(e) {
@@ -13794,7 +13817,7 @@ var Dx = class {
 		if (!n) throw new i("forbidden", "the KMS does not release the key for this space");
 		return {
 			key: e.key,
-			data: await Sb(n, e, t)
+			data: await Tb(n, e, t)
 		};
 	}
 	async open(e, t) {
@@ -13802,7 +13825,7 @@ var Dx = class {
 			...e,
 			key: t.key
 		}, r = await this.findKey(n);
-		return r && wb(r, n, t.data);
+		return r && Db(r, n, t.data);
 	}
 	async findKey({ key: e, resource: t }) {
 		let n = /^(kms:\/\/[a-z0-9.-]+\/)keys\/[0-9a-f-]{36}$/.exec(e)?.[1];
@@ -13810,9 +13833,9 @@ var Dx = class {
 		let r = await this.connect(), i = this.caches.get(r) ?? /* @__PURE__ */ new Map();
 		this.caches.set(r, i);
 		let o = i.get(e);
-		o || (i.size >= Nx && i.clear(), o = r.derivationKey(e).then(async ({ resourceUri: e, key: t }) => ({
+		o || (i.size >= Ix && i.clear(), o = r.derivationKey(e).then(async ({ resourceUri: e, key: t }) => ({
 			resource: e,
-			key: await yb(t)
+			key: await Sb(t)
 		})), i.set(e, o));
 		try {
 			let e = await o;
@@ -13822,7 +13845,7 @@ var Dx = class {
 			throw t;
 		}
 	}
-}, Fx = class {
+}, Rx = class {
 	vault;
 	lock;
 	constructor(e, t) {
@@ -13880,22 +13903,22 @@ var Dx = class {
 			}), n;
 		});
 	}
-}, Ix = 3e3, Lx = /* @__PURE__ */ new Map();
-async function Rx(e, t) {
+}, zx = 3e3, Bx = /* @__PURE__ */ new Map();
+async function Vx(e, t) {
 	let n = `sotto ${e}`, r = (e) => (t) => navigator.locks.request(`${n} ${e}`, t), i = (t, n) => fetch(e + String(t), n), a = await Gt(n);
-	t && await Hx(a, i, t);
+	t && await Gx(a, i, t);
 	let o = new BroadcastChannel(n), s = {
-		state: Jv,
+		state: Zv,
 		device: "",
 		client: null
-	}, c = new Qv({
+	}, c = new ty({
 		origin: e,
 		vault: a,
-		deviceName: oy(navigator.userAgent),
+		deviceName: ly(navigator.userAgent),
 		fetch: i,
 		alone: r("account"),
 		tell: () => o.postMessage(""),
-		eraseSiteData: async () => hx(),
+		eraseSiteData: async () => vx(),
 		changed(e) {
 			s.state = e, e.device !== s.device && s.client?.close();
 		}
@@ -13907,43 +13930,43 @@ async function Rx(e, t) {
 		session: s
 	};
 }
-async function zx({ server: e, credentials: t, secondFactorCode: n, showConfirmationCode: r, identityFingerprint: i }) {
-	let { origin: a } = new URL(e), { agent: o, vault: s, lock: c, session: l } = await Rx(a, i);
+async function Hx({ server: e, credentials: t, secondFactorCode: n, showConfirmationCode: r, identityFingerprint: i }) {
+	let { origin: a } = new URL(e), { agent: o, vault: s, lock: c, session: l } = await Vx(a, i);
 	if (await o.check(), !l.state.user) {
 		let { email: e, password: r } = await t();
-		await (n ? new sy(o.pendingSignIn).signInWithCode(e, r, n) : o.signIn(e, r));
+		await (n ? new uy(o.pendingSignIn).signInWithCode(e, r, n) : o.signIn(e, r));
 	}
-	await Bx(o, r), l.device = l.state.device;
-	let u = await Ux(a, o, s, c("outbox"));
-	return l.client = u, addEventListener("online", () => u.reconnect()), Iv(() => void o.active()), u;
+	await Ux(o, r), l.device = l.state.device;
+	let u = await Kx(a, o, s, c("outbox"));
+	return l.client = u, addEventListener("online", () => u.reconnect()), zv(() => void o.active()), u;
 }
-async function Bx(e, t) {
-	let n = new ry(e.confirmationHost);
+async function Ux(e, t) {
+	let n = new oy(e.confirmationHost);
 	if (!t) return void await n.readOwn().catch(() => null);
 	let r = await n.readOwn();
 	if (r) {
 		t(r.code);
 		do
-			await new Promise((e) => setTimeout(e, Ix));
+			await new Promise((e) => setTimeout(e, zx));
 		while (await n.readOwn().catch(() => r));
 	}
 }
-async function Vx({ server: e, code: t }) {
-	let { origin: n } = new URL(e), r = Lx.get(n) ?? new ry((await Rx(n)).agent.confirmationHost);
-	Lx.set(n, r), await r.confirm(t);
+async function Wx({ server: e, code: t }) {
+	let { origin: n } = new URL(e), r = Bx.get(n) ?? new oy((await Vx(n)).agent.confirmationHost);
+	Bx.set(n, r), await r.confirm(t);
 }
-async function Hx(e, t, n) {
-	let r = await e.get("trust") ?? await Cv(t);
+async function Gx(e, t, n) {
+	let r = await e.get("trust") ?? await Ev(t);
 	if (!r) throw new i("no_accounts");
-	await e.put("trust", await Sv(r, n));
+	await e.put("trust", await Tv(r, n));
 }
-async function Ux(e, t, n, r) {
-	return Mx.start({
+async function Kx(e, t, n, r) {
+	return Fx.start({
 		origin: e,
 		agent: t,
 		account: await t.accountName(),
-		keyring: new Px(() => t.keys()),
-		outbox: new Fx(n, r),
+		keyring: new Lx(() => t.keys()),
+		outbox: new Rx(n, r),
 		kms: {
 			resource: async (e) => (await t.keys()).resource(e),
 			createResource: async (e) => (await t.keys()).createResource(e),
@@ -13955,37 +13978,37 @@ async function Ux(e, t, n, r) {
 	});
 }
 // sdk/src/bot.ts
-function Wx() {
+function qx() {
 	let e = Promise.resolve();
 	return (t) => {
 		let n = e.then(t);
 		return e = n.catch(() => void 0), n;
 	};
 }
-async function Gx({ server: e, id: t, key: n, identityFingerprint: r }) {
-	return Kx(e, r, async (e) => e.signInWithKey(t, await Vo(n)));
+async function Jx({ server: e, id: t, key: n, identityFingerprint: r }) {
+	return Yx(e, r, async (e) => e.signInWithKey(t, await Wo(n)));
 }
-async function Kx(e, t, n) {
+async function Yx(e, t, n) {
 	let { origin: r } = new URL(e), i = (e, t) => fetch(r + String(e), t), a = Yt();
-	t && await Hx(a, i, t);
-	let o = null, s = new Qv({
+	t && await Gx(a, i, t);
+	let o = null, s = new ty({
 		origin: r,
 		vault: a,
 		deviceName: "",
 		fetch: i,
-		alone: Wx(),
+		alone: qx(),
 		tell: () => void 0,
 		changed({ user: e }) {
 			e || o?.close();
 		}
 	});
-	return await s.start(), await n(s), o = await Ux(r, s, a, Wx()), o;
+	return await s.start(), await n(s), o = await Kx(r, s, a, qx()), o;
 }
 // sdk/src/signed.ts
-function qx({ server: e, assertion: t, identityFingerprint: n }) {
-	return Kx(e, n, async (e) => {
+function Xx({ server: e, assertion: t, identityFingerprint: n }) {
+	return Yx(e, n, async (e) => {
 		await e.pendingSignIn.start(), await e.pendingSignIn.step("/v1/session/signed", { assertion: t });
 		for (let t of ["pointerdown", "keydown"]) addEventListener(t, () => void e.active(), { passive: !0 });
 	});
 }
-export { i as Failure, jv as Meeting, r as SottoRoom, Vx as confirmSignIn, Gx as connectBot, zx as connectMessaging, qx as connectSignedUser, mv as isBot, Av as join, Bb as locateMatches, Pv as resetLinks };
+export { i as Failure, Pv as Meeting, r as SottoRoom, Wx as confirmSignIn, Jx as connectBot, Hx as connectMessaging, Xx as connectSignedUser, _v as isBot, Nv as join, Ub as locateMatches, Lv as resetLinks };
