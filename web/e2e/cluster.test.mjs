@@ -150,7 +150,7 @@ async function chatDuring(people, prefix, action) {
 }
 
 /** Kills the owner and checks that nobody renegotiates, rejoins, loses a chat message or changes keys. Returns the killed node. */
-async function killOwner(cluster, room, people, round, fault = 'kill') {
+async function killOwner(cluster, room, people, round, fault = 'kill', newOffers = 0) {
   const node = await findOwner(cluster, room)
   await cluster.call('protected', { node })
   const describe = () => Promise.all(people.map(async (p) => {
@@ -173,7 +173,8 @@ async function killOwner(cluster, room, people, round, fault = 'kill') {
     assert.deepEqual(chat, chats[0], 'all have the same order')
     assert.deepEqual(people.map((p) => chat.filter((line) => line.startsWith(`${p.name}:`))), sent)
   }
-  assert.deepEqual(await describe(), before)
+  if (newOffers > 0) await cluster.call('protected', { node: await findOwner(cluster, room) })
+  assert.deepEqual(await describe(), before.map((p) => ({ ...p, offers: p.offers + newOffers })))
   return node
 }
 
@@ -189,7 +190,8 @@ test('an encrypted meeting of Chromium, Firefox and a Go client survives two kil
 
   const first = await killOwner(cluster, room, people, 'first')
   await cluster.call('start', { node: first })
-  const second = await killOwner(cluster, room, people, 'second')
+  // An offer covers two takeovers, so the third owner restarts ICE once to rank its standby.
+  const second = await killOwner(cluster, room, people, 'second', 'kill', 1)
   assert.notEqual(second, first)
   assert.equal(await sameSecurityCode(people), code)
   assert.equal((await people[2].state()).plaintext, 0)
