@@ -195,7 +195,8 @@ func TestKeyFrameRequest(t *testing.T) {
 func TestSlots(t *testing.T) {
 	t.Parallel()
 	m := newMeeting(t)
-	bob := m.join("Bob", auto)
+	// Late feedback from a busy machine looks like congestion, for which the server would pause videos.
+	bob := m.join("Bob", func(c *client.Config) { c.AutoSubscribe, c.NoFeedback = true, true })
 	var publishers []*member
 	bySSRC := map[uint32]*client.Stream{}
 	last := map[uint32]client.Packet{}
