@@ -21,6 +21,7 @@ type Command struct {
 	Sessions      int           `default:"12" help:"Number of clients on the node."`
 	Participants  int           `default:"4" help:"Number of clients per meeting."`
 	Light         bool          `help:"Use cheap clients, for many sessions: one per meeting publishes audio in 60 ms packets, the others only receive, and none sends feedback."`
+	Sample        int           `default:"1" help:"With --light, measure only one client in this many. The others discard their media until the fault is over, which keeps the clients from saturating their cores."`
 	Bitrate       int           `default:"300000" help:"Video bitrate of each client, in bit/s."`
 	Rounds        int           `default:"10" help:"Number of faults. Plain reconnection is measured at most three times."`
 	Duration      time.Duration `default:"20s" placeholder:"D" help:"Length of the measurement with --fault none (default: 20s)."`
@@ -52,6 +53,8 @@ func (c *Command) Validate() error {
 		return fmt.Errorf("-sessions must be a multiple of -participants (%d), and at most %d", c.Participants, maxSessions)
 	case c.Bitrate < 10_000 || c.Bitrate > 10_000_000:
 		return errors.New("-bitrate must be between 10000 and 10000000")
+	case c.Sample < 0 || c.Sample >= c.Participants || c.Sample > 1 && (!c.Light || c.Fault == "none"):
+		return errors.New("-sample must be between 1 and the receivers of a meeting, and needs -light and a fault")
 	case c.Rounds < 1:
 		return errors.New("-rounds must be at least 1")
 	case c.Duration < time.Second:

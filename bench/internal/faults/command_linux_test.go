@@ -42,3 +42,14 @@ func TestCommand(t *testing.T) {
 		t.Errorf("the report has no timeline: %v", err)
 	}
 }
+
+// Clients that discard their media do not count as gaps, and must have it again in the end.
+func TestSampledClients(t *testing.T) {
+	suite.Require(t, suite.Cluster)
+	out, err := exec.CommandContext(t.Context(), lab.Binary(t), "bench", "failover", "--light", "--sample", "2",
+		"--sessions", "4", "--rounds", "1", "--no-baseline", "--json").Output()
+	var got result
+	if err != nil || json.Unmarshal(out, &got) != nil || got.Sample != 2 || got.Rejoins != 0 || got.GapMax == 0 || got.GapP50 != got.GapMax {
+		t.Errorf("want the gap of one client: %v: %s", err, out)
+	}
+}

@@ -24,8 +24,10 @@ type load struct {
 	cmd  *Command
 	site *site
 	// faulted sends new connections to the site's address for reconnecting.
-	faulted  atomic.Bool
-	meetings [][]*probe.Participant
+	faulted    atomic.Bool
+	meetings   [][]*probe.Participant
+	sinks      [][]sink // by meeting
+	discarding bool     // at the sinks
 }
 
 // startLoad returns when all media flows and, in a cluster, all meetings are protected.
@@ -33,6 +35,7 @@ func startLoad(ctx context.Context, c *Command, s *site) (*load, error) {
 	ctx, cancel := context.WithTimeout(ctx, stepTimeout+time.Duration(c.Sessions)*time.Second/4)
 	defer cancel()
 	l := &load{cmd: c, site: s, meetings: make([][]*probe.Participant, c.Sessions/c.Participants)}
+	l.sinks = make([][]sink, len(l.meetings))
 	err := l.forEachMeeting(func(i int) error { return l.fillMeeting(ctx, i) })
 	if err == nil {
 		err = l.waitForMedia(ctx, time.Now())
@@ -79,6 +82,13 @@ func (l *load) fillMeeting(ctx context.Context, meeting int) error {
 		if l.cmd.Light {
 			cfg.NoVideo, cfg.NoAudio, cfg.AudioInterval, cfg.Client.NoFeedback = true, i > 0, lightAudioInterval, true
 		}
+		if !l.isMeasured(i) {
+			s, err := openSink(lab.Front.Addr())
+			if err != nil {
+				return err
+			}
+			cfg.Client.Conn, l.sinks[meeting] = s.UDPConn, append(l.sinks[meeting], s)
+		}
 		p, err := probe.Join(ctx, cfg)
 		if err != nil {
 			return err
@@ -89,6 +99,18 @@ func (l *load) fillMeeting(ctx context.Context, meeting int) error {
 		}
 	}
 	return nil
+}
+
+// isMeasured reports whether a meeting's participant decodes its media during the fault.
+func (l *load) isMeasured(participant int) bool { return participant%max(l.cmd.Sample, 1) == 0 }
+
+// discardMedia starts or stops discarding the media of the clients that are not measured.
+func (l *load) discardMedia(on bool) (err error) {
+	l.discarding = on
+	for _, s := range slices.Concat(l.sinks...) {
+		err = errors.Join(err, s.discardMedia(on))
+	}
+	return err
 }
 
 // dial connects to the node that will fail, so that the fault also breaks every WebSocket.
@@ -114,6 +136,9 @@ func (l *load) countTracks(participant int) int {
 func (l *load) waitForMedia(ctx context.Context, since time.Time) error {
 	for _, meeting := range l.meetings {
 		for i, p := range meeting {
+			if l.discarding && !l.isMeasured(i) {
+				continue
+			}
 			if err := must.Poll(ctx, func() error { return p.CheckMedia(l.countTracks(i), since) }); err != nil {
 				return err
 			}
@@ -149,7 +174,10 @@ func (l *load) countNegotiations() (offers, rejoins int) {
 
 // findGaps returns each client's longest gaps from start to a fault, and from the fault to end.
 func (l *load) findGaps(start, fault, end time.Time) (clients []clientGaps) {
-	for _, p := range slices.Concat(l.meetings...) {
+	for i, p := range slices.Concat(l.meetings...) {
+		if !l.isMeasured(i % l.cmd.Participants) {
+			continue
+		}
 		tracks := map[probe.Track][]time.Duration{}
 		for track, times := range p.Arrivals() {
 			track.Participant = "" // a publisher has a new ID after it has joined again

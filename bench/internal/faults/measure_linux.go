@@ -47,7 +47,7 @@ type run struct {
 
 func measure(ctx context.Context, c *Command, progress func(string, ...any)) (_ *result, err error) {
 	r := &run{Command: c, progress: progress, result: &result{
-		Bench: "failover", Fault: c.Fault, Sessions: c.Sessions, Participants: c.Participants, Light: c.Light, Saturated: c.Saturate,
+		Bench: "failover", Fault: c.Fault, Sessions: c.Sessions, Participants: c.Participants, Light: c.Light, Sample: c.Sample, Saturated: c.Saturate,
 		Namespaces: netns.Inside(), SeparateCores: c.SeparateCores, Machine: proc.Here(),
 	}}
 	if c.SeparateCores {
@@ -113,6 +113,9 @@ func (r *run) measureRound(ctx context.Context, s *site) (outcome round, err err
 	defer l.close(ctx)
 	ctx, cancel := context.WithTimeout(ctx, stepTimeout+time.Duration(r.Sessions)*time.Second/4)
 	defer cancel()
+	if err := l.discardMedia(true); err != nil {
+		return outcome, err
+	}
 	if r.Sessions >= sessionsWithSpread {
 		if err := runner.Sleep(ctx, heartbeatInterval); err != nil {
 			return outcome, err
@@ -143,6 +146,9 @@ func (r *run) measureRound(ctx context.Context, s *site) (outcome round, err err
 		}
 	}
 	outcome.clients = l.findGaps(start, fault, time.Now())
+	if err := errors.Join(l.discardMedia(false), l.waitForMedia(ctx, fault)); err != nil {
+		return outcome, err
+	}
 	_, outcome.rejoins = l.countNegotiations()
 	outcome.offers, outcome.rejoins = outcome.offers-offers, outcome.rejoins-rejoins
 	return outcome, nil

@@ -19,6 +19,7 @@ type result struct {
 	Participants  int          `json:"participants"`
 	Rounds        int          `json:"rounds"`
 	Light         bool         `json:"light"`
+	Sample        int          `json:"sample"`
 	Saturated     bool         `json:"saturated"`
 	Namespaces    bool         `json:"namespaces"`
 	SeparateCores bool         `json:"separate_cores"`

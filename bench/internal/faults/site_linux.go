@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 
+	"github.com/sotto-edge/sotto/bench/internal/runner"
 	"github.com/sotto-edge/sotto/internal/lab"
 	"github.com/sotto-edge/sotto/internal/lab/must"
 	"github.com/sotto-edge/sotto/internal/lab/netns"
@@ -86,7 +87,8 @@ func (s *site) restore(ctx context.Context, fault string) (err error) {
 	ctx, cancel := context.WithTimeout(ctx, stepTimeout)
 	defer cancel()
 	if fault == "cut" {
-		err = s.victim.Heal()
+		// Dials from before have to time out, or the first offers would lack a standby.
+		err = errors.Join(s.victim.Heal(), runner.Sleep(ctx, settleTime))
 	}
 	if !s.clustered { // it would still hold the sessions of the last round
 		return errors.Join(err, s.victim.Kill(), s.victim.Start(ctx))
