@@ -9,14 +9,15 @@ import (
 )
 
 const (
-	duration = time.Second
+	// duration covers the resumes of the clients, which are spread over at most 3 s.
+	duration = 4 * time.Second
 	// percent is GOGC in the meantime. Turning the collector off would wait for a cycle in progress.
 	percent = 400
 )
 
 var active atomic.Bool
 
-// Begin lets the heap grow for a second. Further calls in that time do nothing. GOMEMLIMIT still applies.
+// Begin lets the heap grow for a while. Further calls in that time do nothing. GOMEMLIMIT still applies.
 func Begin() {
 	if active.Swap(true) {
 		return
