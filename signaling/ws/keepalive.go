@@ -16,6 +16,8 @@ const (
 	keepalivesPerCore    = 500 // per second, over all connections
 )
 
+var keepaliveEpoch = time.Now()
+
 // chooseKeepaliveInterval stretches the interval so that keepalives cost a bounded share of the CPU.
 func chooseKeepaliveInterval(connections int64, cores int) time.Duration {
 	return max(minKeepaliveInterval, time.Duration(connections)*time.Second/time.Duration(keepalivesPerCore*cores))
@@ -37,6 +39,10 @@ func (s *socket) sendKeepalive() {
 	if s.ctx.Err() != nil || s.writeFrame(s.ctx, s.conn, websocket.MessageText, []byte(frame)) != nil {
 		s.h.keepalives.Add(-1)
 		return
+	}
+	if interval == minKeepaliveInterval {
+		// A wake-up costs a quiet node more than a frame does, so all connections share one.
+		interval -= time.Since(keepaliveEpoch) % interval
 	}
 	time.AfterFunc(interval, s.sendKeepalive)
 }

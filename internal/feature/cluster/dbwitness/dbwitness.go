@@ -34,8 +34,10 @@ var Domain = store.NewDomain("witness", migrations)
 const (
 	reportInterval = time.Second
 	// pollInterval is the period of relayed requests, while a running node is disconnected.
-	pollInterval  = 100 * time.Millisecond
-	sweepInterval = 30 * time.Second
+	pollInterval = 100 * time.Millisecond
+	// idlePollInterval is the period otherwise. An owner waits as long before it relays a request.
+	idlePollInterval = 500 * time.Millisecond
+	sweepInterval    = 30 * time.Second
 )
 
 var errUnavailable = errors.New("dbwitness: the database is unavailable")
@@ -98,7 +100,7 @@ func (w *Witness) Run(ctx context.Context, h Handler) error {
 
 // serveConnection executes statements until one fails.
 func (w *Witness) serveConnection(ctx context.Context, c *connection, h Handler) error {
-	reports, polls, sweeps := time.Tick(reportInterval), time.Tick(pollInterval), time.Tick(sweepInterval)
+	reports, polls, sweeps := time.Tick(reportInterval), time.After(pollInterval), time.Tick(sweepInterval)
 	err := w.exchangeReports(ctx, c, h)
 	for err == nil {
 		select {
@@ -110,6 +112,9 @@ func (w *Witness) serveConnection(ctx context.Context, c *connection, h Handler)
 			err = w.exchangeReports(ctx, c, h)
 		case <-polls:
 			err = w.exchangeRequests(ctx, c, h)
+			if polls = time.After(idlePollInterval); w.isPartitioned(h) {
+				polls = time.After(pollInterval)
+			}
 		case <-sweeps:
 			err = w.sweepRows(ctx, c, h)
 		case <-ctx.Done():

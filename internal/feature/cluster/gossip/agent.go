@@ -60,7 +60,7 @@ func startAgent(m *Members) (*agent, error) {
 
 	c := memberlist.DefaultLANConfig()
 	c.Name, c.Label = m.view.selfProcess().memberlistName(), "sotto-"+m.cfg.Identity.Authority().Pin().ClusterID()
-	c.ProbeTimeout, c.ProbeInterval, c.GossipInterval = m.cfg.MaxRTT, 2*m.cfg.MaxRTT, m.cfg.MaxRTT/2
+	c.ProbeTimeout, c.ProbeInterval, c.GossipInterval = m.cfg.MaxRTT, 2*m.cfg.MaxRTT, m.cfg.MaxRTT
 	c.SuspicionMult, c.SuspicionMaxTimeoutMult, c.AwarenessMaxMultiplier = 2, 1, 4
 	c.TCPTimeout, c.PushPullInterval, c.GossipToTheDeadTime = exchangeTimeout, 10*time.Second, 5*time.Second
 	c.EnableCompression = false // allocates tens of kilobytes per datagram
