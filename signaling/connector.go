@@ -74,7 +74,9 @@ type roomConnector struct {
 	outage    connectorOutage
 	proof     connectorProof
 
-	reattaching bool // the recording runs, but the session has not been told; owned by the goroutine
+	// Owned by the goroutine.
+	reattaching bool // the recording runs, but the session has not been told
+	successor string // the session's participant ID, until it replaces Participant
 }
 
 func newConnector(r *room, a ConnectorAssignment) *roomConnector {
@@ -298,13 +300,17 @@ func (c *roomConnector) offerKeyPackage(ctx context.Context) error {
 	r := c.room
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if len(r.encryption.capable) == 0 { // the meeting is ending, and its recording with it
+	if c.successor != "" && r.departed.Load() {
+		return refuseMoved()
+	}
+	if len(r.encryption.capable) == 0 || c.isDismissed() { // the meeting or the recording is ending
 		return nil
 	}
 	if r.encryption.capable[c.Sponsor] == nil {
 		return errSponsorLeft
 	}
 	defer r.encryption.schedule()
+	c.listSuccessor()
 	if refusal := r.encryption.group.OfferKeyPackage(c.Participant, keyPackage, time.Now()); refusal != nil {
 		return refusal
 	}

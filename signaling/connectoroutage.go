@@ -9,8 +9,8 @@ import (
 // connectorOutageDelay is how long the connector may lack the group's epoch before hosts are warned.
 const connectorOutageDelay = 2 * time.Second
 
-// connectorOutage is the time in which the connector lacks the current epoch, so that nothing that
-// is recorded can be decrypted. The room's lock guards it.
+// connectorOutage is the time in which the connector does not follow the group, so that the media of
+// a new epoch cannot be decrypted. The room's lock guards it.
 type connectorOutage struct {
 	timer    *time.Timer // nil: the connector is up to date
 	reported bool

@@ -28,6 +28,8 @@ type reopener interface {
 // in-place upgrade restarts the connector's process just then.
 const reattachInterval = 500 * time.Millisecond
 
+const sponsorPollInterval = 100 * time.Millisecond
+
 // How long a recording waits for a connector. The fault that moves a meeting may also make the KMS
 // and the database fail over.
 const (
@@ -100,8 +102,7 @@ func (c *roomConnector) rejoinGroup(timeout time.Duration) error {
 	}
 }
 
-// reopen opens a new session. A connector with another key takes the place of the previous one in
-// the roster and the group.
+// reopen opens a new session. A connector with another key becomes the successor.
 func (c *roomConnector) reopen() error {
 	r := c.room
 	open := r.svc.cfg.Connector.Open
@@ -109,27 +110,41 @@ func (c *roomConnector) reopen() error {
 		open = connector.Reopen
 	}
 	participant, err := c.open(context.Background(), open)
-	if err != nil || participant == c.Participant {
+	if c.successor = ""; err != nil || participant == c.Participant {
 		return err
 	}
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	e := &r.encryption
-	if r.departed.Load() {
-		return refuseMoved()
+	c.successor = participant
+	return c.awaitSponsor()
+}
+
+// awaitSponsor returns when the sponsor's client is connected, or the recording is over. Once the
+// previous connector has left the roster, its leaf cannot wait for that client.
+func (c *roomConnector) awaitSponsor() error {
+	for r, since := c.room, time.Now(); ; <-time.After(sponsorPollInterval) {
+		r.mu.Lock()
+		sponsor := r.encryption.capable[c.Sponsor]
+		absent := sponsor != nil && sponsor.expiry != nil
+		r.mu.Unlock()
+		if !absent || c.isDismissed() || r.departed.Load() {
+			return nil
+		}
+		if time.Since(since) >= connectorJoinTimeout {
+			return errSponsorTimeout
+		}
 	}
-	if e.capable[c.Sponsor] == nil {
-		return errSponsorLeft
+}
+
+// listSuccessor puts the successor, if there is one, in the place of the previous connector in the
+// roster and the group. The room's lock is held.
+func (c *roomConnector) listSuccessor() {
+	if c.successor == "" {
+		return
 	}
-	defer e.schedule()
+	r := c.room
 	r.sendToAll(everywhere, &wire.Left{Participant: c.Participant, Reason: wire.LeftError, Replaced: true})
-	e.group.Leave(c.Participant, time.Now())
-	if refusal := e.group.JoinConnector(participant, c.Sponsor); refusal != nil {
-		return errors.Join(errConnectorRefused, refusal)
-	}
-	c.Participant = participant
+	group.ReplaceRecorder(r.encryption.group, c.Participant, c.successor)
+	c.Participant, c.successor = c.successor, ""
 	r.sendToAll(everywhere, &wire.Joined{Participant: c.describe()})
-	return nil
 }
 
 // dropSession closes the session, if there is one, and gives up its leaf in the group.

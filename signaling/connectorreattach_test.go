@@ -54,15 +54,15 @@ func TestConnectorReattachesAfterAMove(t *testing.T) {
 		commit := func() *wire.E2EETask {
 			task := see[*wire.E2EETask](ann)
 			must[*wire.E2EECommitOK](ann, &wire.E2EECommit{Task: task.Task, Commit: "c", Welcome: "w"})
-			ann.acknowledge()
-			ann.acknowledge()
 			return task
 		}
-		removal := commit()
 		advanceClock(2 * time.Second)
+		unseen[*wire.E2EETask](ann)
 		c.down.Store(false)
 		advanceClock(time.Second)
-		addition := commit()
+		removal, addition := commit(), commit()
+		ann.acknowledge()
+		ann.acknowledge()
 		synctest.Wait()
 		if len(removal.Remove) != 1 || len(addition.Add) != 1 || addition.Add[0].Participant != removal.Remove[0] || c.resumed.Load() != 1 {
 			t.Errorf("tasks %+v and %+v, %d resumed", removal, addition, c.resumed.Load())
@@ -93,14 +93,12 @@ func TestHostsAreWarnedUntilTheConnectorReturns(t *testing.T) {
 		commit := func() {
 			must[*wire.E2EECommitOK](ann, &wire.E2EECommit{Task: see[*wire.E2EETask](ann).Task, Commit: "c", Welcome: "w"})
 		}
-		commit()
-		ann.acknowledge()
-		ann.acknowledge()
 		advanceClock(connectorOutageDelay + time.Second)
 		for !see[*wire.Unrecorded](ann).Connector { // see fails if none is left
 		}
 		c.down.Store(false)
 		advanceClock(time.Second)
+		commit()
 		commit()
 		synctest.Wait()
 		if e := see[*wire.Unrecorded](ann); e.Connector {
@@ -112,12 +110,11 @@ func TestHostsAreWarnedUntilTheConnectorReturns(t *testing.T) {
 func TestRecordingWaitsForASlowHostAfterAMove(t *testing.T) {
 	afterRecordedMove(t, func(t *testing.T, _ *nodePair, ann *client, c *restartingConnector) {
 		c.down.Store(false)
+		advanceClock(time.Second)
 		for range 2 { // the removal of the old leaf, and the new one
 			task := see[*wire.E2EETask](ann)
 			advanceClock(20 * time.Second)
 			must[*wire.E2EECommitOK](ann, &wire.E2EECommit{Task: task.Task, Commit: "c", Welcome: "w"})
-			ann.acknowledge()
-			ann.acknowledge()
 		}
 		advanceClock(2 * connectorJoinTimeout)
 		unseen[*wire.Left](ann)

@@ -46,7 +46,7 @@ var checkpointFields = map[string]string{
 	"signaling.audience":            "viewers | session refresh quit done revoked",
 	"signaling.viewer":              "id stream ended credential | gone audience subscriptions endpoint",                      // the SFU has the subscriptions
 	"signaling.roomEncryption":      "group capable connector | room updating timer changed percResource unrecorded fallback", // a PERC meeting does not move; fallback: see TestFallbackSurvivesTakeover
-	"signaling.roomConnector":       "ConnectorAssignment recording failed proof | room session events dismissed dismiss reattaching outage",
+	"signaling.roomConnector":       "ConnectorAssignment recording failed proof | room session events dismissed dismiss reattaching successor outage",
 	"signaling.connectorProof":      "kept text |",
 	"signaling.ConnectorAssignment": "Room Participant Sponsor |",
 
@@ -70,7 +70,7 @@ var checkpointFields = map[string]string{
 	"group.member":      "id keyPackage hasLeaf keyed connected stalled demerits refusals resets addAt ackedStep sponsor holdsLink telephone |",
 	"group.cause":       "key FallbackCause |",
 	"group.sequencer": "paused epoch epochAt committer receivers rejections staleLeaves tasks lastTask orderedAt taskDeadline nextAddAt regroupUntil" +
-		" | roster link out",
+		" | onlyRemovedRecorder roster link out",
 	"group.task":       "E2EETask commit welcome chatKeys | viewerKey linkSecret", // only the last part has those
 	"group.ViewerLink": "id leaf keys | group holdUntil",
 	"group.ViewerKey":  "Epoch Wrapped |",

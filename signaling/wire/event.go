@@ -164,7 +164,7 @@ type RecordingState struct {
 // still encrypted, is damaged or does not arrive. Hosts only. The end of the recording empties the list.
 type Unrecorded struct {
 	Tracks []UnrecordedTrack `json:"tracks"`
-	// Whether nothing is being recorded, because the recording connector lacks the current keys.
+	// Whether the recording may have gaps, because the recording connector gets no new keys.
 	Connector bool `json:"connector,omitempty"`
 }
 

@@ -112,7 +112,7 @@ export interface State {
   door: Door; // who else may come in
   knocks: readonly Knocker[]; // who waits for a host; hosts know, others see none
   calls: readonly OutgoingCall[];
-  recorderLost: boolean; // nothing is being recorded, because the connector lacks the keys
+  recorderLost: boolean; // the recording may have gaps, because the connector gets no new keys
   recordingLacksKey: boolean; // the connector has not got this host's file key
   recordingBusy: boolean; // the host has asked to begin or end it
   breakouts: BreakoutState; // hosts see who is in them

@@ -1431,7 +1431,7 @@ export interface RecordingEvent {
 export interface UnrecordedEvent {
   type: "unrecorded";
   tracks: UnrecordedTrack[];
-  /** Whether nothing is being recorded, because the recording connector lacks the current keys. */
+  /** Whether the recording may have gaps, because the recording connector gets no new keys. */
   connector?: boolean;
 }
 

@@ -9,7 +9,9 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 
+	"github.com/sotto-edge/sotto/internal/feature/recording/library"
 	"github.com/sotto-edge/sotto/internal/id"
 	"github.com/sotto-edge/sotto/kms/wire"
 	"github.com/sotto-edge/sotto/perc/frame"
@@ -27,7 +29,7 @@ func Export(ctx context.Context, keys KeySource, src, dst string) (record.Manife
 	if err != nil {
 		return m, err
 	}
-	records, err := readRecords(src, escrowFile)
+	records, err := readEscrow(src)
 	if err != nil {
 		return m, err
 	}
@@ -36,23 +38,55 @@ func Export(ctx context.Context, keys KeySource, src, dst string) (record.Manife
 	}
 	var key escrowKey
 	var epochs []frame.Epoch
-	for i, r := range records {
+	for _, r := range records {
 		if key.aead == nil || r.Key != key.uri { // each session of the connector has its own
-			if key, err = fetchEscrowKey(ctx, keys, r.Key); err != nil {
+			if key, err = fetchEscrowKey(ctx, keys, r.Key); err != nil && r.inherited && len(records) > 1 {
+				continue // its frames are counted as undecrypted
+			} else if err != nil {
 				return m, err
 			}
 		}
-		e, err := key.open(r)
+		e, err := key.open(r.escrowRecord)
 		if err == nil && e.Room != m.Conference && id.FormatReference(e.Room) != m.Conference { // as in an archive for a read-only role
 			err = errors.New("the keys are of another room than the manifest")
 		}
 		if err != nil {
-			return m, fmt.Errorf("recorder: %s, line %d: %w", escrowFile, i+1, err)
+			return m, fmt.Errorf("recorder: %s, line %d: %w", r.file, r.line, err)
 		}
 		defer clear(e.BaseKey)
+		// After a takeover an epoch's number can recur; the later one was the group's.
+		epochs = slices.DeleteFunc(epochs, func(earlier frame.Epoch) bool { return earlier.Number >= e.Epoch })
 		epochs = append(epochs, frame.Epoch{Number: e.Epoch, BaseKey: e.BaseKey, Senders: e.Senders})
 	}
 	return record.Export(src, dst, epochs)
+}
+
+// escrowLine is a record with its origin.
+type escrowLine struct {
+	escrowRecord
+	file      string
+	line      int
+	inherited bool // from an earlier part
+}
+
+// readEscrow returns the escrow of a part. That begins in the last epoch of the earlier parts, whose
+// record comes first if they are beside it.
+func readEscrow(dir string) (lines []escrowLine, _ error) {
+	dir, err := filepath.Abs(dir)
+	if err != nil {
+		return nil, err
+	}
+	parts, _ := library.FindParts(dir) // damage to other parts must not prevent this one's export
+	for _, part := range parts[:max(0, slices.Index(parts, dir))] {
+		if records, _ := readRecords(part, escrowFile); len(records) > 0 {
+			lines = []escrowLine{{records[len(records)-1], filepath.Join(part, escrowFile), len(records), true}}
+		}
+	}
+	records, err := readRecords(dir, escrowFile)
+	for i, r := range records {
+		lines = append(lines, escrowLine{r, escrowFile, i + 1, false})
+	}
+	return lines, err
 }
 
 func fetchEscrowKey(ctx context.Context, keys KeySource, name string) (escrowKey, error) {

@@ -33,7 +33,7 @@ func ExportVideo(ctx context.Context, keys KeySource, src string, x compose.Expo
 	}
 	var encrypted bool
 	for i, dir := range x.Parts {
-		if _, err := os.Stat(filepath.Join(dir, escrowFile)); err != nil {
+		if _, err := os.Stat(filepath.Join(dir, escrowFile)); err != nil && !encrypted { // a later part may have only inherited keys
 			continue
 		}
 		if encrypted = true; keys == nil {

@@ -62,3 +62,32 @@ func (g *Group) excludeConnectors() {
 		}
 	}
 }
+
+// A recorder that is lost has stored the key of its last epoch, so the recording stays decryptable
+// for as long as the senders keep that epoch.
+
+// hasDueRemovals reports whether a leaf must be removed at once. That of a lost recorder waits until
+// the sponsor can add the new one, or for any other commit.
+func (s *sequencer) hasDueRemovals() bool {
+	return slices.ContainsFunc(s.staleLeaves, func(id string) bool { return !s.isRecorder(id) })
+}
+
+// skipsEpoch reports whether the current epoch has only removed a recorder's old leaf, and the next
+// one is about to add its new leaf.
+func (s *sequencer) skipsEpoch() bool {
+	return s.onlyRemovedRecorder && slices.ContainsFunc(s.members, func(m *member) bool { return m.isRecorder() && s.isJoiner(m) })
+}
+
+func (r *roster) isRecorder(id string) bool {
+	m := r.find(id)
+	return m != nil && m.isRecorder()
+}
+
+// ReplaceRecorder gives the place of a recorder to one with another ID, after ResetConnector. If its
+// KeyPackage is offered before the next Advance, one commit exchanges their leaves.
+func ReplaceRecorder(g *Group, id, successor string) {
+	if m := g.find(id); m != nil {
+		*m = member{id: successor, sponsor: m.sponsor}
+		g.commits.epochAt = g.commits.epochAt.Add(-epochLifetime) // as in Leave
+	}
+}

@@ -37,6 +37,8 @@ type sequencer struct {
 	tasks       map[string]task // outstanding for the next epoch, by committer
 	lastTask    int64
 
+	onlyRemovedRecorder bool // the commit of the current epoch did nothing else
+
 	orderedAt    time.Time // when the first task for the next epoch was due; zero if none is
 	taskDeadline time.Time // when the next committer is named
 	nextAddAt    time.Time
@@ -72,6 +74,7 @@ func (s *sequencer) acceptCommit(committer *member, t task, refused, deferred []
 	s.cancelTasks()
 	s.epoch, s.epochAt, s.committer, s.rejections = t.Epoch, now, committer.id, 0
 	s.staleLeaves = slices.DeleteFunc(s.staleLeaves, func(id string) bool { return slices.Contains(t.Remove, id) })
+	s.onlyRemovedRecorder = len(t.Add) == 0 && len(t.Remove) == 1 && s.isRecorder(t.Remove[0]) && !s.link.needsCommit()
 	if t.Create {
 		committer.hasLeaf, committer.keyPackage = true, ""
 		s.staleLeaves, s.regroupUntil = nil, time.Time{}

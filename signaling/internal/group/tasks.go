@@ -25,7 +25,7 @@ func (s *sequencer) commitDueAt() (at time.Time, needed bool) {
 			return latest(s.regroupUntil, s.firstAddAt()), true
 		}
 		return s.firstAddAt(), true
-	case len(s.staleLeaves) > 0 || s.link.needsCommit():
+	case s.hasDueRemovals() || s.link.needsCommit():
 		return time.Time{}, true
 	case s.hasJoiners() && s.firstAddAt().Before(s.epochAt.Add(epochLifetime)):
 		return latest(s.nextAddAt, s.firstAddAt()), true
@@ -64,7 +64,7 @@ func (s *sequencer) stallDeadline() time.Time {
 // awaitsOnlySponsors reports whether all that is due is in the outstanding tasks of sponsors. Another
 // member's commit would change nothing, and invalidate theirs.
 func (s *sequencer) awaitsOnlySponsors(now time.Time) bool {
-	if len(s.staleLeaves) > 0 || s.link.needsCommit() || !now.Before(s.epochAt.Add(epochLifetime)) {
+	if s.hasDueRemovals() || s.link.needsCommit() || !now.Before(s.epochAt.Add(epochLifetime)) {
 		return false
 	}
 	return !slices.ContainsFunc(s.members, func(m *member) bool {

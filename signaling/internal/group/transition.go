@@ -78,7 +78,7 @@ func (g *Group) advanceTransition(now time.Time) {
 		case len(t.fallback) > 0 && len(g.listCauses()) == 0 && !g.commits.membershipChanging(now):
 			// The group catches up first, or senders would return to an outdated epoch.
 			g.beginTransition(nil, now)
-		case len(t.fallback) == 0 && t.epoch != g.commits.epoch:
+		case len(t.fallback) == 0 && t.epoch != g.commits.epoch && !g.commits.skipsEpoch():
 			g.beginTransition(nil, now)
 		default:
 			return
