@@ -1,7 +1,7 @@
 // Verifies the certificates of a meeting's connectors, and keeps the results
 // (docs/reference/e2ee-protocol.md#connector-certificates).
 
-import { equal } from '../account/bytes';
+import { base64url, equal } from '../account/bytes';
 import type { KmsTrust } from '../account/kmstrust';
 import { failureOf } from '../api';
 import { trace } from '../trace';
@@ -16,8 +16,11 @@ const trustTimeoutMs = 5000;
 /** A later answer is discarded, because its delay is an error in the service's clock. */
 const lateTrustMs = 60_000;
 const trustMaxAgeMs = 60_000;
+const quickFailureMs = 1000;
 const failureMaxAgeMs = 15_000;
 const retryMs = 30_000;
+/** The interval within the first `retryMs`, in which a failover of the identity service usually ends. */
+const earlyRetryMs = 3000;
 
 interface Check {
   readonly credential: Uint8Array;
@@ -29,11 +32,14 @@ interface Check {
   done: Promise<void>;
 }
 
+/** `clockAtZero` is the identity service's clock when performance.now() was 0. */
+type Trust = KmsTrust & { clockAtZero: number };
+
 interface TrustRequest {
   readonly at: number;
   readonly withChain: boolean;
-  /** Null if it is unavailable. `clockAtZero` is the identity service's clock when performance.now() was 0. */
-  readonly trust: Promise<(KmsTrust & { clockAtZero: number }) | null>;
+  /** Null if it is unavailable. */
+  readonly trust: Promise<Trust | null>;
 }
 
 const needsCertificate = ({ connector }: GroupMember) => connector !== undefined && connector.kind !== 'viewers';
@@ -44,6 +50,7 @@ export class Certifications {
   private readonly room: string;
   private readonly changed: () => void;
   private readonly checks = new Map<string, Check>();
+  private readonly trustByServiceKey = new Map<string, Trust>(); // the roots under which each was certified in this session
   private request: TrustRequest | null = null;
   private retryTimer: ReturnType<typeof setTimeout> | undefined;
   private closed = false;
@@ -119,19 +126,24 @@ export class Certifications {
       check.result = { state: 'invalid' };
       return;
     }
-    const judge = async (since: number): Promise<Certification | null> => {
-      const trust = await this.fetchTrust(since, proof.certificate.chain.length === 0);
+    const serviceKey = base64url(proof.certificate.key);
+    const verifyWith = async (trust?: Trust | null): Promise<Certification | null> => {
       if (!trust) return null;
       const state = await verifyCertificate(proof, trust, trust.clockAtZero + seenAt, wasPresent);
+      if (state === 'certified') this.trustByServiceKey.set(serviceKey, trust);
       const { basis, fingerprint } = trust.service;
       return state === 'certified' ? { state, organization: trust.domain, account: proof.certificate.account, basis, fingerprint } : { state };
     };
-    let result = await judge(seenAt - trustMaxAgeMs);
+    const fetchAndVerify = async (since: number) => verifyWith(await this.fetchTrust(since, proof.certificate.chain.length === 0));
+    // A service that returns after a failover could as well have stayed, so it needs no newer roots.
+    let result = await verifyWith(this.trustByServiceKey.get(serviceKey));
+    if (result?.state !== 'certified') result = await fetchAndVerify(seenAt - trustMaxAgeMs);
     // The roots may have changed, or the service may have returned, since the last request.
-    if (result?.state !== 'certified') result = await judge(result ? seenAt : seenAt - failureMaxAgeMs) ?? result;
+    if (result?.state !== 'certified') result = await fetchAndVerify(result ? seenAt : seenAt - failureMaxAgeMs) ?? result;
     if (!result && check.result !== before) return; // a late answer has settled it meanwhile
     check.result = result ?? { state: 'uncertified' };
-    if (check.result.state === 'uncertified' && !this.closed) this.retryTimer ??= setTimeout(() => void this.retry(), retryMs);
+    const delayMs = !result && performance.now() - seenAt < retryMs ? earlyRetryMs : retryMs;
+    if (check.result.state === 'uncertified' && !this.closed) this.retryTimer ??= setTimeout(() => void this.retry(), delayMs);
   }
 
   private async retry(): Promise<void> {
@@ -148,7 +160,7 @@ export class Certifications {
   private fetchTrust(since: number, withChain: boolean): TrustRequest['trust'] {
     if (this.request && this.request.at >= since && (this.request.withChain || !withChain)) return this.request.trust;
     const at = performance.now();
-    const trust = new Promise<Awaited<TrustRequest['trust']>>((resolve) => {
+    const trust = new Promise<Trust | null>((resolve) => {
       let isLate = false;
       const timer = setTimeout(() => {
         isLate = true;
@@ -164,6 +176,8 @@ export class Certifications {
         })
         .catch((e: unknown) => {
           trace('KMS roots unavailable', failureOf(e).code);
+          // Repeating a request that fails at once delays nothing.
+          if (this.request?.trust === trust && performance.now() - at < quickFailureMs) this.request = null;
           resolve(null);
         })
         .finally(() => clearTimeout(timer));

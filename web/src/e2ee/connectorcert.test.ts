@@ -50,7 +50,7 @@ function setUp(fetchKmsTrust: () => Promise<KmsTrust>) {
     signatureKey: fromBase64(genuine.signatureKey),
   });
   return {
-    leafWith, changed, verify: (certificate: string) => certifications.verify([leafWith(certificate)], false),
+    certifications, leafWith, changed, verify: (certificate: string) => certifications.verify([leafWith(certificate)], false),
     state: () => certifications.describe(parseMember(leafWith(''))).connector?.certification?.state,
   };
 }
@@ -70,7 +70,7 @@ test('a node that blocks the identity service leaves a connector uncertified, un
   await vi.advanceTimersByTimeAsync(5000);
   await verified;
   expect(state()).toBe('uncertified');
-  await vi.advanceTimersByTimeAsync(30_000);
+  await vi.advanceTimersByTimeAsync(3000);
   await vi.waitFor(() => expect(changed).toHaveBeenCalled());
   expect(state()).toBe('certified');
 });
@@ -96,7 +96,7 @@ test.each([[8000, 'certified'], [61_000, 'uncertified']])('roots that take %d ms
   await vi.waitFor(() => expect(fetchTrust).toHaveBeenCalled());
   await vi.advanceTimersByTimeAsync(delay);
   await vi.waitFor(() => expect(changed).toHaveBeenCalled());
-  expect(state()).toBe(want);
+  await vi.waitFor(() => expect(state()).toBe(want));
 });
 
 test.each([[12_000, true], [600_000, false]])('with roots that take %d ms, the host adds a connector unasked: %s', async (delay, added) => {
@@ -112,4 +112,23 @@ test.each([[12_000, true], [600_000, false]])('with roots that take %d ms, the h
   await vi.waitFor(() => expect(changed).toHaveBeenCalled());
   await vi.waitFor(async () => expect(await guard.mayAdd(parseMember(leaf), leaf)).toBe(added));
   expect(askToAdd).toHaveBeenCalledTimes(added ? 0 : 1);
+});
+
+test.each([[600_000, 'certified'], [7_200_000, 'uncertified']])('without the identity service, a connector that returns after %d ms is %s', async (delay, want) => {
+  vi.useFakeTimers();
+  const { certifications, verify, state } = setUp(vi.fn<() => Promise<KmsTrust>>().mockResolvedValueOnce(trustWith(roots)).mockRejectedValue(new Error('down')));
+  await verify(genuine.proof);
+  certifications.retain([]);
+  await vi.advanceTimersByTimeAsync(delay);
+  await verify(genuine.proof);
+  expect(state()).toBe(want);
+});
+
+test('a failed prefetch does not make a connector uncertified', async () => {
+  vi.useFakeTimers();
+  const { certifications, verify, state } = setUp(vi.fn(async () => trustWith(roots)).mockRejectedValueOnce(new Error('down')));
+  certifications.prefetch();
+  await vi.advanceTimersByTimeAsync(4000);
+  await verify(genuine.proof);
+  expect(state()).toBe('certified');
 });

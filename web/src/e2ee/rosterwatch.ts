@@ -5,10 +5,13 @@ import type { GroupMember, Presence } from './status';
 
 /** For how long in total the roster may fail to account for a key holder. */
 const graceMs = 15_000;
+/** A longer pause between two calls means that the page did not run. */
+const stallMs = 2000;
 
 interface Account {
   departed: boolean; // from the meeting, not to a breakout room
   graceUsedMs: number;
+  stalledMs?: number; // the part of the used grace in which the page did not run
 }
 
 /** A viewer link is a leaf without a session. */
@@ -65,6 +68,13 @@ export class RosterWatch {
     return departed ? 'leaving' : 'elsewhere';
   }
 
+  /** Reports whether an `unlisted` member would be `leaving` had the page not stalled, so that its removal may be queued. */
+  isExcused({ participant, connector }: GroupMember): boolean {
+    const account = this.accounts.get(participant);
+    if (!account?.departed || (!connector && this.services.has(participant))) return false;
+    return account.graceUsedMs - (account.stalledMs ?? 0) <= graceMs;
+  }
+
   // Open breakout rooms only stop the clock. The grace returns as slowly as it is used, and only in the roster.
   private chargeGrace(now: number): void {
     const elapsed = now - this.chargedAt;
@@ -73,7 +83,10 @@ export class RosterWatch {
     this.chargedAt = now;
     for (const [id, account] of this.accounts) {
       if (this.listed.has(id)) account.graceUsedMs = Math.max(0, Math.min(account.graceUsedMs, graceMs) - elapsed);
-      else if (!this.sendsPlaintext && (account.departed || !this.breakoutsOpen)) account.graceUsedMs += elapsed;
+      else if (!this.sendsPlaintext && (account.departed || !this.breakoutsOpen)) {
+        account.graceUsedMs += elapsed;
+        account.stalledMs = (account.stalledMs ?? 0) + Math.max(0, elapsed - stallMs);
+      }
     }
   }
 }

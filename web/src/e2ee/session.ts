@@ -77,6 +77,7 @@ export class EncryptionSession {
   private readonly keyHolders = new KeyHolders();
   private shownHolders = '[]'; // as JSON
   private withholdsCiphertext = false;
+  private isCatchingUp = false; // after a stall, a key holder is beyond its grace: nothing is sent, but no alarm is due
   private readonly frameWatch = new FrameWatch();
   private rosterTimer: ReturnType<typeof setInterval> | undefined;
   private queue: Promise<unknown> = Promise.resolve();
@@ -184,7 +185,7 @@ export class EncryptionSession {
   exportKey(label: string): Promise<{ epoch: number; key: Uint8Array }> {
     return this.withEpoch(async (epoch) => {
       const { encryption, consent } = this.store.get();
-      if (encryption.paused) throw new Failure('e2ee_no_key');
+      if (encryption.paused || this.isCatchingUp) throw new Failure('e2ee_no_key');
       if (consent.pending.some(({ topic }) => topic === 'uncertified')) throw new Failure('e2ee_consent');
       return { epoch: epoch.number, key: await epoch.mls.exportSecret('sotto application 1', utf8(label), 32) };
     });
@@ -336,7 +337,7 @@ export class EncryptionSession {
     if (this.inFallback) return null;
     this.checkRoster();
     const epoch = this.membership.current;
-    if (!epoch || this.store.get().encryption.paused) throw new Failure('e2ee_no_key');
+    if (!epoch || this.isCatchingUp || this.store.get().encryption.paused) throw new Failure('e2ee_no_key');
     return epoch.number;
   }
 
@@ -367,6 +368,9 @@ export class EncryptionSession {
     this.rosterWatch.noteSendMode(sendsPlaintext, now);
     this.keyHolders.dropBefore(this.transitions.oldestSendEpoch);
     const keyHolders = this.keyHolders.listShown(isOff).map((member) => ({ ...this.describe(member), presence: this.rosterWatch.locate(member, now) }));
+    const excused = keyHolders.filter((holder) => holder.presence === 'unlisted' && this.rosterWatch.isExcused(holder));
+    for (const holder of excused) holder.presence = 'leaving';
+    this.isCatchingUp = !sendsPlaintext && excused.length > 0;
     const hidden = sendsPlaintext ? [] : keyHolders.filter((holder) => holder.presence === 'unlisted');
     const paused = this.connectors.review(sendsPlaintext ? [] : keyHolders) || hidden.length > 0;
     const before = this.store.get().encryption;
@@ -378,8 +382,9 @@ export class EncryptionSession {
     }
     // If a committer is at fault, this makes an honest node order a commit that drops the leaf.
     if (hidden.length > 0 && !before.paused) this.send(this.hooks.request('e2ee.reset', { epoch: this.lastEpoch }));
-    if (this.withholdsCiphertext === (paused || sendsPlaintext)) return;
-    this.withholdsCiphertext = paused || sendsPlaintext; // after a fallback, until the check has run again
+    const withholds = paused || this.isCatchingUp || sendsPlaintext; // after a fallback, until the check has run again
+    if (this.withholdsCiphertext === withholds) return;
+    this.withholdsCiphertext = withholds;
     void this.transitions.pause(this.withholdsCiphertext);
   }
 

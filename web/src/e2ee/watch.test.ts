@@ -103,3 +103,14 @@ test('does not take the entry of a service for an ordinary member', () => {
     expect(watch.locate({ ...eve, connector: { kind: 'recorder', admittedBy: 'ann', key: 'k' } }, 1)).not.toBe('unlisted');
   }
 });
+
+test('a stall of the page postpones the alarm about a departed member, but does not extend its grace', () => {
+  const [watch, member] = [new RosterWatch(), { participant: 'ben', name: '' }];
+  watch.update(listOf('ben'), false, 0);
+  watch.noteDeparture('ben', 0);
+  watch.update([], false, 0);
+  for (let now = 60_000; now < 80_000; now += 1000) expect([watch.locate(member, now), watch.isExcused(member)]).toEqual(['unlisted', now <= 73_000]);
+  expect(locate(watch, 200_000, 'mallory')).toEqual(['unlisted']);
+  watch.noteDeparture('mallory', 300_000);
+  expect(watch.isExcused({ participant: 'mallory', name: '' })).toBe(false);
+});
