@@ -130,7 +130,10 @@ func (s *session) join(ctx context.Context, tracks []*LocalTrack) (*wire.JoinOK,
 		request.PERC = s.cfg.PERC.Resource.String()
 	}
 	if s.encryption != nil {
-		request.E2EE, request.Features = wire.E2EEVersion, e2eeformat.ClientFeatures()
+		request.E2EE, request.Features = wire.E2EEVersion, append(e2eeformat.ClientFeatures(), e2eeformat.FeatureCallResumption)
+		if s.connector != nil && s.connector.CallKey != nil {
+			request.Features = append(request.Features, e2eeformat.FeatureCallKey)
+		}
 	}
 	for _, t := range tracks {
 		if err := s.media.add(t); err != nil {

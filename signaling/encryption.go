@@ -90,7 +90,7 @@ func (e *roomEncryption) nextChange() <-chan struct{} {
 func (e *roomEncryption) join(sess *Session) {
 	e.capable[string(sess.participant)] = sess
 	if sponsor := sess.principal.telephone.sponsor; sponsor != "" {
-		group.JoinTelephone(e.group, string(sess.participant), sponsor)
+		group.JoinTelephone(e.group, string(sess.participant), sponsor, sess.principal.resumption.predecessor)
 		return
 	}
 	e.group.Join(string(sess.participant))

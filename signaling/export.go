@@ -172,6 +172,9 @@ func captureRoom(r *room, logBytes int) (*roomState, int) {
 	r.admission.getColleagueRules().capture(st.extensions)
 	r.broadcast.link.capture(st.extensions)
 	r.encryption.fallback.save(st.extensions)
+	for participant, sess := range r.encryption.capable {
+		sess.principal.resumption.capture(st.extensions, participant)
+	}
 	if r.admission.loaded {
 		st.admission = &r.admission.policy
 	}

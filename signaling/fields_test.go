@@ -22,7 +22,8 @@ var checkpointFields = map[string]string{
 	"signaling.eventLog":            "last kept bytes events step stepSeq |",
 	"signaling.replyCache":          "frames order bytes forgotten |",
 	"signaling.replied":             "id after |",
-	"signaling.Principal":           "Room Role Name ID Account Domain Metadata admitted pass telephone application credential | rejoined",
+	"signaling.Principal":           "Room Role Name ID Account Domain Metadata admitted pass telephone application credential resumption | rejoined",
+"signaling.callResumption": "supported | predecessor",
 	"signaling.telephone":           "is sponsor admission |",
 	"signaling.Pass":                "Room Role Holder ID |",
 	"signaling.Door":                "Door Barred |",
@@ -67,7 +68,7 @@ var checkpointFields = map[string]string{
 	"group.Group":       "roster policy causes Link commits transition | out reserved",
 	"group.Policy":      "Level ZeroTrust |",
 	"group.roster":      "members |",
-	"group.member":      "id keyPackage hasLeaf keyed connected stalled demerits refusals resets addAt ackedStep sponsor holdsLink telephone |",
+	"group.member":      "id keyPackage hasLeaf keyed connected stalled demerits refusals resets addAt ackedStep sponsor holdsLink telephone | predecessor",
 	"group.cause":       "key FallbackCause |",
 	"group.sequencer": "paused epoch epochAt committer receivers rejections staleLeaves tasks lastTask orderedAt taskDeadline nextAddAt regroupUntil" +
 		" | onlyRemovedRecorder roster link out",

@@ -88,6 +88,7 @@ func (x *restoration) restoreSession(s *sessionState) {
 	sess.id, sess.participant, sess.resume, sess.since = s.id, s.participant, s.resume, s.since
 	sess.direct, sess.breakoutID, sess.languages, sess.reads, sess.seated = s.direct, s.breakoutID, s.languages, s.reads, true
 	sess.principal.application = apptoken.DecodeSession(x.state.extensions[applicationSessionExtension+string(s.participant)])
+	sess.principal.resumption.restore(x.state.extensions, string(s.participant))
 	m := &sess.media
 	m.dataAllowed, m.data, m.offer, m.offerSeq, m.answered = s.dataAllowed, s.data, s.offer, s.offerSeq, s.answered
 	for _, t := range s.tracks {

@@ -106,6 +106,7 @@ func (s *Service) join(ctx context.Context, l *Link, reqID int64, r *wire.Join) 
 		s.exit(room)
 		return refusal
 	}
+	p.resumeAdmission(room, r)
 	if p.telephone.is || p.rejoined {
 		endPreviousSessions(room, p)
 	}

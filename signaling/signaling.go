@@ -78,6 +78,8 @@ type Principal struct {
 	pass      Pass // claims of the rejoin token
 	telephone telephone
 
+	resumption callResumption
+
 	application *apptoken.Session // nil unless an application signed the token; never changes
 
 	credential credential.Credential

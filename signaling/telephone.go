@@ -113,7 +113,7 @@ type telephone struct {
 }
 
 // findSponsor returns p's telephone with the sponsor that it has at the moment, if any. A dial-out
-// has its host only for the first session, because a host's consent is for one connector. It takes the
+// has its host only for the first session, from which resumeAdmission may pass it on. It takes the
 // room's lock.
 func findSponsor(r *room, p Principal, rejoining bool) (telephone, *wire.Error) {
 	r.mu.Lock()

@@ -130,3 +130,30 @@ func TestTelephoneRejoinsFromAnotherGateway(t *testing.T) {
 		wantCode(t, p.connect().ask(rejoin), wire.RoomClosed)
 	})
 }
+
+func TestResumedCallKeepsItsSponsor(t *testing.T) {
+	for _, released := range []string{"", "host", "first gateway", "second gateway"} {
+		inBubble(t, nil, func(t *testing.T, p *nodePair) {
+			join := func(name, token, pass, feature string) *client {
+				c, request := p.connect(), &wire.Join{Version: 1, Token: token, Pass: pass, Name: name, E2EE: 1}
+				if name != released {
+					request.Features = []string{feature}
+				}
+				c.join = must[*wire.JoinOK](c, request)
+				return c
+			}
+			host := join("host", p.joinToken(true), "", "call-resumption")
+			host.createGroup()
+			token := p.telephoneToken(Call{ID: "call", Host: host.join.Participant})
+			first := join("first gateway", token, "", "call-key")
+			must[*wire.E2EEKeyOK](first, &wire.E2EEKey{KeyPackage: "k"})
+			advanceClock(time.Second)
+			must[*wire.E2EECommitOK](host, &wire.E2EECommit{Task: see[*wire.E2EETask](host).Task, Commit: "c", Welcome: "w"})
+			p.move()
+			second := join("second gateway", token, first.join.Pass, "call-key").join
+			if kept := second.AdmittedBy == host.join.Participant && second.Admission == "call"; kept != (released == "") {
+				t.Errorf("with a released %q: admitted by %q", released, second.AdmittedBy)
+			}
+		})
+	}
+}

@@ -41,6 +41,7 @@ async function host(t, { guarded = true } = {}) {
   return { ann, code: await until('the meeting has a code', () => ann.do(() => window.sotto.state.code)) }
 }
 
+const isGateway = (pid) => readFileSync(`/proc/${pid}/cmdline`, 'utf8').includes('\0sip\0')
 const lock = (p, protection) => p.page.waitForSelector(`.lock[data-protection=${protection}]`, { state: 'attached', timeout: 60_000 })
 const hearsPhone = (p) => until(`${p.name} hears the phone`, async () => Object.values(await p.tones()).some((hz) => Math.abs(hz - phoneTone) <= 12))
 
@@ -53,7 +54,6 @@ async function findSecrets(p) {
     new BroadcastChannel('frames').onmessage = ({ data }) => window.audio.push([...data])
   })
   await until('audio is kept', () => p.do(() => window.audio.length > 100))
-  const isGateway = (pid) => readFileSync(`/proc/${pid}/cmdline`, 'utf8').includes('\0sip\0')
   const all = descendants(server.child.pid)
   for (const pid of all) process.kill(Number(pid), 'SIGSTOP')
   try {
@@ -94,6 +94,13 @@ test('an admitted caller is visible to all, and the node holds no plaintext or k
     assert.equal(await p.page.getAttribute('.key-holders .certification', 'data-certification'), 'certified')
     await p.page.screenshot({ path: join(pictures, `telephone-${p.name}.png`) })
   }
+
+  // The gateway's next process resumes the call, and Ann is not asked again.
+  const findCaller = async () => (await ben.encryption()).members.find((m) => m.connector)?.participant
+  const first = await findCaller()
+  process.kill(Number(descendants(server.child.pid).find(isGateway)), 'SIGKILL')
+  await until('the caller is back in the group', async () => ![first, undefined].includes(await findCaller()))
+  await hearsPhone(ben)
 
   await ann.do(() => window.sotto.remove(window.sotto.state.people.find((p) => p.telephone).id))
   await lock(ben, 'encrypted')

@@ -199,7 +199,7 @@ export class Room {
     });
     this.signaling = signaling;
     this.encrypts = !!capability;
-    await signaling.join({ token, name, publish, ...(this.acceptsFallback && { unencrypted: true }), client: this.entry.client, ...(pass && { pass }), ...(capability && { e2ee: e2eeVersion, features: [...clientFeatures] }) }).catch((e: unknown) => {
+    await signaling.join({ token, name, publish, ...(this.acceptsFallback && { unencrypted: true }), client: this.entry.client, ...(pass && { pass }), ...(capability && { e2ee: e2eeVersion, features: [...clientFeatures, 'call-resumption'] }) }).catch((e: unknown) => {
       throw failureOf(e).problem === 'e2ee_required' ? new Failure('e2ee_unsupported', failureOf(e).message) : e;
     });
   }

@@ -68,6 +68,8 @@ func (s *Session) checkApplicant(applicant member) bool {
 	case applicant.AdmittedBy == s.membership.self.Participant && s.Certificates.isForged(applicant):
 	case isGateway(applicant.Connector) && s.telephones.admit(applicant, s.membership.self.Participant, time.Now()):
 		return true
+	case s.calls.isResumed(applicant, s.membership.self.Participant, time.Now()):
+		return true
 	case applicant.Connector == connectorcert.Recorder && s.consent.admit(applicant, s.membership.self.Participant, time.Now()):
 		return true
 	default:

@@ -141,3 +141,22 @@ func TestConnectorWelcomesNobody(t *testing.T) {
 		})
 	}
 }
+
+func TestOnlyItsOwnKeyResumesACall(t *testing.T) {
+	newCaller := func(participant, key string) member {
+		m := leafOf(1, participant, "ann")
+		m.Connector, m.Admission, m.leaf.SignatureKey = wire.ConnectorTelephone, "knock", []byte(key)
+		return m
+	}
+	now, first, resumed, other := time.Now(), newCaller("p1", "key"), newCaller("p2", "key"), newCaller("p2", "other")
+	calls, consents := sponsoredCalls{}, telephoneConsents{"knock": {admitted: first}}
+	calls.noteEpoch([]member{first}, "ann", now.Add(-time.Hour))
+	consents.noteEvent(&wire.Left{Participant: "p1", Replaced: true}, now)
+	calls.noteEpoch(nil, "ann", now)
+	if !calls.isResumed(resumed, "ann", now) || calls.isResumed(resumed, "ann", now.Add(2*AdmitConsentLifetime)) {
+		t.Error("the key must resume the call, and only for a limited time")
+	}
+	if calls.isResumed(other, "ann", now) || consents.admit(other, "ann", now) {
+		t.Error("another key took the caller's place")
+	}
+}

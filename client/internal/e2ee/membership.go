@@ -62,6 +62,9 @@ func (m *membership) newKeyPackage() (string, error) {
 	if m.signatureKey == nil {
 		m.signatureKey, m.knownKeys, m.sponsored = make([]byte, ed25519.SeedSize), map[string]string{}, map[string]string{}
 		rand.Read(m.signatureKey)
+		if c := m.connector.member; c != nil {
+			copy(m.signatureKey, c.CallKey)
+		}
 	}
 	var err error
 	m.applicant, err = mls.NewApplicant(mls.Config{Suite: mls.X25519, SignatureKey: m.signatureKey, Credential: m.encodeCredential})

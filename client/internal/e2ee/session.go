@@ -64,6 +64,7 @@ type Session struct {
 	messages    messages
 	consent     connectorConsent // to a recorder
 	telephones  telephoneConsents
+	calls       sponsoredCalls
 	state       wire.EncryptionState // the latest, without a fallback that the pin forbids
 	status      Status
 	changed     chan struct{} // closed and replaced when status changes
@@ -83,7 +84,7 @@ type heldEvent struct {
 
 // NewSession returns a Session that sends and accepts nothing until it is started.
 func NewSession(owner Owner, pin e2eeformat.Pin) *Session {
-	s := &Session{owner: owner, changed: make(chan struct{}), alarmed: map[Alarm]time.Time{}, telephones: telephoneConsents{}}
+	s := &Session{owner: owner, changed: make(chan struct{}), alarmed: map[Alarm]time.Time{}, telephones: telephoneConsents{}, calls: sponsoredCalls{}}
 	s.membership = membership{self: e2eeformat.Credential{Features: e2eeformat.ClientFeatures()}, pin: pin, report: s.report, mayAdd: s.checkApplicant}
 	s.messages = messages{keys: chatKeys{}, alarm: s.raiseAlarm}
 	s.Certificates.session, s.transitions.consent.session = s, s
@@ -349,6 +350,7 @@ func (s *Session) advance(number int64, wrappedChatKeys, linkSecret string, appl
 	}
 	e := s.membership.current
 	s.holders.enter(number, e.members)
+	s.calls.noteEpoch(e.members, s.membership.self.Participant, time.Now())
 	s.Certificates.noteEpoch(isFirst, time.Now())
 	if restarted {
 		s.restarts++

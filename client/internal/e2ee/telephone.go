@@ -42,9 +42,36 @@ func (t telephoneConsents) noteEvent(event wire.Event, now time.Time) {
 		t[call.Call].until = time.Time{}
 	}
 	maps.DeleteFunc(t, func(_ string, c *connectorConsent) bool {
-		c.noteEvent(event)
+		if left, ok := event.(*wire.Left); ok && left.Participant == c.admitted.Participant {
+			c.admitted = member{} // unlike a recorder's, this consent never passes to another key
+		}
 		return c.admitted.Participant == "" && !now.Before(c.until)
 	})
+}
+
+// sponsoredCalls has the signature keys of the telephones that this client has added, with the time
+// at which each left the group; zero while it is a member. Only a call's gateways have its key.
+type sponsoredCalls map[string]time.Time
+
+func (c sponsoredCalls) noteEpoch(members []member, self string, now time.Time) {
+	for key, leftAt := range c {
+		if leftAt.IsZero() {
+			c[key] = now
+		} else if now.Sub(leftAt) > AdmitConsentLifetime {
+			delete(c, key)
+		}
+	}
+	for _, m := range members {
+		if m.Connector == wire.ConnectorTelephone && m.AdmittedBy == self {
+			c[string(m.leaf.SignatureKey)] = time.Time{}
+		}
+	}
+}
+
+// isResumed reports whether an applicant continues such a call in a new session.
+func (c sponsoredCalls) isResumed(applicant member, self string, now time.Time) bool {
+	leftAt, ok := c[string(applicant.leaf.SignatureKey)]
+	return ok && applicant.Connector == wire.ConnectorTelephone && applicant.AdmittedBy == self && (leftAt.IsZero() || now.Sub(leftAt) <= AdmitConsentLifetime)
 }
 
 // AllowTelephones lets the node name one connector for each of the knock or call IDs, within the

@@ -13,6 +13,8 @@ type Member struct {
 	*Account
 	// Destination is where a stream out goes, for the credential.
 	Destination string
+	// CallKey, if not nil, is the Ed25519 seed of all leaves of one telephone call.
+	CallKey []byte
 	inbox       atomic.Pointer[connectorcert.Inbox]
 }
 

@@ -74,7 +74,7 @@ func TestZeroTrustRefusesConnectors(t *testing.T) {
 func TestDeferredConnectorWaitsForItsHost(t *testing.T) {
 	r := newRig(t, wire.EncryptionPreferred, "ann")
 	r.defers = []string{"phone"}
-	JoinTelephone(r.Group, "phone", "ann")
+	JoinTelephone(r.Group, "phone", "ann", "")
 	r.offerKey("phone")
 	r.run(5*deferInterval + time.Second)
 	if stranded := ListStrandedTelephones(r.Group); len(r.log) != 6 || len(stranded) > 0 || r.find("phone").hasLeaf {

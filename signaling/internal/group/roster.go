@@ -23,6 +23,8 @@ type member struct {
 	sponsor    string // of a connector: the only member that adds it
 	holdsLink  bool   // it has the secret of the viewer link
 	telephone  bool   // of a connector: it is no recorder
+
+	predecessor string // of a telephone: the participant that had its signature key, if any
 }
 
 // responsive reports whether the member is worth waiting for.

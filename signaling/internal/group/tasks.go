@@ -115,7 +115,7 @@ func (s *sequencer) orderCommit(now time.Time) {
 	}
 	for _, m := range s.members {
 		// A member keeps its signature key, so its new leaf follows the removal of the old one.
-		ready := m.keyPackage != "" && !m.addAt.After(now) && !slices.Contains(t.Remove, m.id)
+		ready := m.keyPackage != "" && !m.addAt.After(now) && !slices.Contains(t.Remove, m.id) && !slices.Contains(t.Remove, m.predecessor)
 		if ready && m != committer && len(t.Add) < maxAdds && (!m.isConnector() || m.sponsor == committer.id) {
 			t.Add = append(t.Add, wire.E2EEAdd{Participant: m.id, KeyPackage: m.keyPackage})
 		}

@@ -15,10 +15,16 @@ func CanSponsor(g *Group, id string) bool {
 }
 
 // JoinTelephone is Join for a telephone. Only the sponsor is asked to add its leaf.
-func JoinTelephone(g *Group, id, sponsor string) {
+func JoinTelephone(g *Group, id, sponsor, predecessor string) {
 	g.Join(id)
 	m := g.find(id)
-	m.sponsor, m.telephone = sponsor, true
+	m.sponsor, m.telephone, m.predecessor = sponsor, true, predecessor
+}
+
+// HasLeaf reports whether a participant is in the current epoch.
+func HasLeaf(g *Group, id string) bool {
+	m := g.find(id)
+	return m != nil && m.hasLeaf
 }
 
 // ListStrandedTelephones returns the telephones without a leaf whose sponsor has left or refuses them.

@@ -308,6 +308,7 @@ export class EncryptionSession {
     // one in a new session, the user must compare the security code again.
     if (!continues && this.store.get().encryption.log.length > 0) this.update({ log: [{ at: Date.now(), kind: 'restarted', name: '' }] });
     const { added, removed } = this.keyHolders.enter(number, members.values());
+    this.telephones.noteEpoch(members.values(), performance.now());
     this.lastEpoch = number;
     this.logChanges(added, removed);
     await verified; // until then the client sends with the previous epoch

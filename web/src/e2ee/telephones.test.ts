@@ -44,3 +44,14 @@ it('tells telephones from other connectors by their kind alone', () => {
   expect(parse({ connector: 'telephone', admission: 'k1' }).connector?.admission).toBe('k1');
   expect(parse({ connector: 'telephone' }).connector?.admission).toBe('');
 });
+
+it('adds a resumed call only with its own key, and for a minute after it has left the group', () => {
+  const consents = new TelephoneConsents('ann');
+  consents.noteEpoch([caller('p1', 'k1'), caller('p9', 'k9', 'ben', 'other')], 0);
+  consents.noteEpoch([], 600_000);
+  consents.noteEpoch([], 630_000);
+  expect(consents.admit(caller('p2', 'k1', 'ann', 'other'), 630_000)).toBe(false);
+  expect(consents.admit(caller('p2', 'k1', 'ben'), 630_000)).toBe(false);
+  expect(consents.admit(caller('p2', 'k1'), 660_000)).toBe(true);
+  expect(consents.admit(caller('p2', 'k1'), 660_001)).toBe(false);
+});

@@ -10,6 +10,8 @@ export const consentLifetimeMs = { admit: 60_000, dial: 180_000 } as const;
 export class TelephoneConsents {
   private readonly self: string;
   private readonly consents = new Map<string, ConnectorConsent>();
+  /** The signature keys of the telephones that this client has added. Only a call's gateways have its key. */
+  private readonly resumableUntil = new Map<string, number>();
 
   constructor(self: string) {
     this.self = self;
@@ -32,8 +34,16 @@ export class TelephoneConsents {
     for (const consent of this.consents.values()) consent.noteLeft(participant);
   }
 
+  /** Takes the members of each epoch. A call may return in a new session shortly after it has left the group. */
+  noteEpoch(members: Iterable<GroupMember>, now: number): void {
+    for (const [key, until] of this.resumableUntil) this.resumableUntil.set(key, Math.min(until, now + consentLifetimeMs.admit));
+    for (const { connector } of members) if (connector?.kind === 'telephone' && connector.admittedBy === this.self) this.resumableUntil.set(connector.key, Infinity);
+  }
+
   /** Reports whether a telephone's connector may be added. */
   admit(member: GroupMember, now: number): boolean {
-    return this.consents.get(member.connector?.admission ?? '')?.admit(member, now) ?? false;
+    const { connector } = member;
+    if (this.consents.get(connector?.admission ?? '')?.admit(member, now)) return true;
+    return connector?.kind === 'telephone' && connector.admittedBy === this.self && now <= (this.resumableUntil.get(connector.key) ?? -Infinity);
   }
 }

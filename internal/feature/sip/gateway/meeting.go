@@ -2,6 +2,8 @@ package gateway
 
 import (
 	"context"
+	"crypto/ed25519"
+	"crypto/rand"
 	"errors"
 	"time"
 
@@ -40,7 +42,12 @@ type attendance struct {
 // attendMeeting joins a meeting and stays until the call or the participant session ends.
 func attendMeeting(c *call, ticket phonelink.Ticket) *ending {
 	c.updateRecord(func(r *store.CDR) { r.Room = ticket.Room })
-	c.updateMembership(func(m *membership) { m.Ticket = ticket })
+	c.updateMembership(func(m *membership) {
+		if m.Ticket = ticket; m.Key == nil {
+			m.Key = make([]byte, ed25519.SeedSize)
+			_, _ = rand.Read(m.Key) // never fails
+		}
+	})
 	for {
 		if e := attendSession(c, ticket); e != nil {
 			return e
@@ -62,7 +69,7 @@ func attendSession(c *call, ticket phonelink.Ticket) *ending {
 		return e
 	}
 	// Leaving takes a round trip, which must not delay the BYE.
-	defer c.tasks.Go(func() { leaveMeeting(a.client) })
+	defer c.tasks.Go(a.leaveMeeting)
 	var err error
 	if a.audio, err = c.g.hub.Attach(a.client, c.media.SampleRate()); err != nil {
 		return c.explainRefusal(err)
@@ -142,7 +149,7 @@ func (a *attendance) joinMeeting(ticket phonelink.Ticket) *ending {
 // openSession joins. A resumed call retries, since its meeting's node may have failed with its gateway.
 func (a *attendance) openSession(ctx context.Context, ticket phonelink.Ticket, cfg client.Config) (*client.Client, error) {
 	for {
-		joined, err := a.g.cfg.Link.Join(ctx, ticket, cfg)
+		joined, err := a.g.cfg.Link.JoinWithKey(ctx, ticket, a.membership.Key, cfg)
 		if !a.resumed || phonelink.ReasonOf(err) != phonelink.Unavailable {
 			return joined, err
 		}
@@ -293,11 +300,13 @@ func (a *attendance) isListedAsMuted() bool {
 	return len(tracks) > 0 && tracks[0].Muted
 }
 
-func leaveMeeting(c *client.Client) {
+// leaveMeeting ends the participant session. If the call moves, a connector's session remains for the
+// next gateway to replace, because it has the host's admission.
+func (a *attendance) leaveMeeting() {
 	ctx, cancel := context.WithTimeout(context.Background(), hangupTimeout)
 	defer cancel()
-	if c.Leave(ctx) != nil {
-		_ = c.Close() // the server notices the disconnect
+	if e := a.ending(); e != nil && e.abandon && a.findSelf().Connector != "" || a.client.Leave(ctx) != nil {
+		_ = a.client.Close() // the server notices the disconnect
 	}
 }
 

@@ -16,6 +16,12 @@ import (
 //
 // Pass an error, and later that of Client.Err, to ReasonOf.
 func (l *Link) Join(ctx context.Context, t Ticket, cfg client.Config) (*client.Client, error) {
+	return l.JoinWithKey(ctx, t, nil, cfg)
+}
+
+// JoinWithKey is Join with the Ed25519 seed of the call's leaves, by which the host's client
+// recognizes the call after it has moved to another gateway.
+func (l *Link) JoinWithKey(ctx context.Context, t Ticket, callKey []byte, cfg client.Config) (*client.Client, error) {
 	cfg.URL, cfg.TLS, cfg.Dial = l.cfg.URL, l.cfg.TLS, l.cfg.Dial
 	if cfg.Dial == nil {
 		cfg.Dial = l.peer.SelectTunnel(ctx)
@@ -25,7 +31,9 @@ func (l *Link) Join(ctx context.Context, t Ticket, cfg client.Config) (*client.C
 		cfg.E2EE = client.E2EERequired
 	}
 	if l.account != nil {
-		ctx = connectorauth.WithMember(ctx, connectorauth.NewMember(l.account))
+		member := connectorauth.NewMember(l.account)
+		member.CallKey = callKey
+		ctx = connectorauth.WithMember(ctx, member)
 	}
 	return client.Join(ctx, cfg)
 }
