@@ -12,6 +12,7 @@ import (
 	"path/filepath"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -22,13 +23,17 @@ import (
 	"github.com/sotto-edge/sotto/internal/rpc"
 )
 
-// startDLPProvider returns the URL of a provider that allows everything, and the texts that it has seen.
+// startDLPProvider returns the URL of a provider that allows everything, and how often it has seen each text.
 func startDLPProvider(t *testing.T, cluster *lab.Lab) (string, *sync.Map) {
 	var seen sync.Map
 	server := &http.Server{Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		var check struct{ Text string }
 		if json.NewDecoder(r.Body).Decode(&check) == nil {
-			seen.Store(check.Text, true)
+			count, _ := seen.LoadOrStore(check.Text, new(atomic.Int64))
+			count.(*atomic.Int64).Add(1)
+			if check.Text == "slow" { // longer than the interval in which each process looks for changes
+				<-time.After(5 * time.Second)
+			}
 			fmt.Fprint(w, `{"action": "allow"}`)
 		}
 	})}
@@ -76,7 +81,11 @@ func TestGatewayAndDLPSurvivePowerLoss(t *testing.T) {
 		must.WaitFor(t, "the provider to see "+text, func() bool { _, ok := seen.Load(text); return ok })
 		t.Logf("%q was sent and checked within %v", text, time.Since(start))
 	}
+	sendAndCheck(n2, "slow")
 	sendAndCheck(n1, "before")
+	if count, _ := seen.Load("slow"); count.(*atomic.Int64).Load() != 1 {
+		t.Errorf("the provider checked one message %d times", count.(*atomic.Int64).Load())
+	}
 	must.Succeed(t, n1.PowerOff())
 	sendAndCheck(n2, "after")
 }

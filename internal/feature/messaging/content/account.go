@@ -175,8 +175,7 @@ func (r *serviceRunner) startService(ctx context.Context) error {
 	}
 	if service.Consume != nil {
 		feed := newFeedReader(r.Name, r.env, service.Consume)
-		r.group.Go("hints", feed.followHints)
-		r.group.Go("feed", feed.deliverRounds)
+		r.group.Go("feed", func(ctx context.Context) error { return feed.followWithLease(ctx, service.Maintain) })
 	}
 	r.setState(r.group.Context(), stateRunning, &channelServer{name: r.Name, env: r.env, operations: service.Operations})
 	return nil

@@ -6,6 +6,7 @@ import (
 	"maps"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"golang.org/x/sync/errgroup"
@@ -31,6 +32,8 @@ type feedReader struct {
 	read    contentlink.Procedure[contentlink.Cursor, contentlink.Batch]
 	consume func(context.Context, contentlink.Batch) error
 	wake    chan struct{}
+
+	failingSince atomic.Pointer[time.Time] // nil if consume last succeeded
 
 	mu          sync.Mutex
 	pending     map[string]struct{}
@@ -143,8 +146,10 @@ func (f *feedReader) deliverBatch(ctx context.Context, space string) error {
 	}
 	if batch.Domain == f.env.Domain { // a service gets no keys of other organizations
 		if err := f.consume(ctx, batch); err != nil {
+			f.failingSince.CompareAndSwap(nil, new(time.Now()))
 			return err
 		}
+		f.failingSince.Store(nil)
 	}
 	cursor.Version = batch.Version
 	if _, err := contentlink.Advance.Call(ctx, f.env.Core, cursor); err != nil {

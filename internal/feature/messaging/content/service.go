@@ -54,6 +54,8 @@ type Service struct {
 	Consume func(context.Context, contentlink.Batch) error
 	// Run does background work until the context ends. If it fails, the service is restarted.
 	Run func(context.Context) error
+	// Maintain is like Run, but runs only in the one process whose Consume receives the changes.
+	Maintain func(context.Context) error
 }
 
 // Operation answers an account's request. A *wire.Problem reaches the client encrypted; any other

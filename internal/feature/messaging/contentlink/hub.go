@@ -91,6 +91,7 @@ func NewHub(cfg Config) *Hub {
 	h.auth.Matches = cfg.Authorized
 	h.lifetime, h.stop = context.WithCancel(context.Background())
 	registerFeed(&h.Core, cfg.Database, cfg.Peers != nil)
+	ClaimFeed.Handle(&h.Core, h.claimFeed)
 	h.Core.Handle("POST /content/"+hintsStream, &h.hints)
 	return h
 }

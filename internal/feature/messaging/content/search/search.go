@@ -37,7 +37,7 @@ var Definition = content.Definition{Name: wire.SearchService, Type: keyring.Inde
 	x := &indexer{env: env, cache: s.cache}
 	return content.Service{
 		Operations: map[string]content.Operation{wire.SearchOperation: content.NewOperation(s.searchAs)},
-		Consume:    x.consume, Run: x.rebuildStale,
+		Consume:    x.consume, Maintain: x.rebuildStale,
 	}, nil
 }}
 
