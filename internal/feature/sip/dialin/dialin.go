@@ -72,6 +72,7 @@ func Open(cfg Config) *Phones {
 		p.gateways = newClusterGateways(p.hub, cfg.Cluster, cfg.Routing)
 		cfg.Cluster.Redundancy.AddCheck(p.checkRedundancy)
 	}
+	p.hub.ServeTransfers(p.gateways)
 	p.Admin = newAdminAPI(p.Token, p.gateways.Gateways, p.hub.Gateways)
 	signaling.SetTelephony(cfg.Meetings, p)
 	p.AddRoute(p.hub, phonelink.Pattern)

@@ -50,6 +50,9 @@ type Gateway struct {
 	hub     *bridge.Hub
 	started chan struct{} // closed once agent is set
 
+	lifetime context.Context // ends when the gateway begins to stop
+	stop context.CancelFunc
+
 	calls      *callTable
 	trunks     *trunkSet
 	guesses    *guessLimiter
@@ -68,6 +71,7 @@ func New(cfg Config) (*Gateway, error) {
 		cfg: cfg, log: cmp.Or(cfg.Logger, slog.New(slog.DiscardHandler)), hub: bridge.NewHub(), started: make(chan struct{}),
 		calls: newCallTable(cmp.Or(cfg.MaxCalls, defaultMaxCalls)), guesses: newGuessLimiter(), refusalLog: new(logLimiter),
 	}
+	g.lifetime, g.stop = context.WithCancel(context.Background())
 	g.failover = newFailover(g)
 	g.trunks = newTrunkSet(cfg.Store.Snapshot(), cfg.Network.RootCAs, g.log)
 	var err error
@@ -85,7 +89,7 @@ func New(cfg Config) (*Gateway, error) {
 		Listen: network.Listen, TLSListen: network.ListenTLS, Certificate: network.Certificate,
 		RootCAs: network.RootCAs, RootsFor: g.trunks.rootsFor, Realm: cfg.Realm, Log: g.log,
 		Handler: g.handleInvite, Trusted: g.trunks.isTrusted, Accounts: g.lookUpAccount, Advertise: g.advertiseHost,
-		DefaultAlgorithm: g.chooseAlgorithm, WantsCertificate: g.trunks.wantsCertificate,
+		DefaultAlgorithm: g.chooseAlgorithm, WantsCertificate: g.trunks.wantsCertificate, ShortBindings: cfg.Store.Shared(),
 	})
 	if err != nil {
 		g.engine.Close()
@@ -115,6 +119,7 @@ func (g *Gateway) Run(ctx context.Context) error {
 		}
 	}
 	g.calls.refuseNewCalls()
+	g.stop()
 	syncing.Wait()
 	g.failover.handOver(g.restarting.Load())
 	g.calls.close()

@@ -76,7 +76,7 @@ func (p party) mayTransfer() bool { return p.account != "" || p.trunk != nil && 
 // which is subject to the dial-out policy. The new caller passes the waiting room like any other.
 func (c *call) followReferral(referral *ua.Referral) {
 	g, target, live := c.g, referral.Target.User, c.describe()
-	_, toAccount := findAccount(g.cfg.Store.Snapshot(), target)
+	account, toAccount := findAccount(g.cfg.Store.Snapshot(), target)
 	inMeeting := live.State == stateMeeting || live.State == stateHeld
 	if !inMeeting || !toAccount && c.party.trunk == nil || !c.transferring.CompareAndSwap(false, true) {
 		c.log.Info("sip: transfer declined")
@@ -85,21 +85,24 @@ func (c *call) followReferral(referral *ua.Referral) {
 	}
 	referral.Accept()
 	// A phone may hang up as soon as its REFER is accepted, so the new call does not depend on it.
-	// The call table ends the new call at shutdown.
-	ctx := context.WithoutCancel(c.ctx)
-	status := 200
-	ticket, err := g.cfg.Link.Resolve(ctx, phonelink.ResolveRequest{Room: live.Room})
-	if err != nil {
-		status = 480
-	} else {
+	ctx, status := g.lifetime, 480
+	if ticket, err := g.cfg.Link.Resolve(ctx, phonelink.ResolveRequest{Room: live.Room}); err == nil {
 		user := "account:" + c.party.account
 		if t := c.party.trunk; t != nil {
 			if user = "trunk:" + t.Name; !toAccount {
 				target = g.cfg.Store.Snapshot().Normalize(t.Name, target)
 			}
 		}
-		if failure := g.placeCall(ctx, dialRequest{target: target, user: user, ticket: ticket}); failure != nil {
+		err = errors.ErrUnsupported
+		if toAccount && g.cfg.Store.Shared() { // the phone may be registered with another gateway
+			err = g.cfg.Link.Transfer(ctx, phonelink.TransferRequest{Account: account.Username, User: user, Ticket: ticket})
+		}
+		if !errors.Is(err, errors.ErrUnsupported) {
+			status = mapTransferError(err)
+		} else if failure := g.placeCall(ctx, dialRequest{target: target, user: user, ticket: ticket}); failure != nil {
 			status = failure.status
+		} else {
+			status = 200
 		}
 	}
 	if status == 200 {
@@ -109,4 +112,17 @@ func (c *call) followReferral(referral *ua.Referral) {
 	}
 	c.log.Info("sip: transfer finished", "status", status)
 	referral.Finish(status)
+}
+
+// mapTransferError returns the SIP status for the result of phonelink.Link.Transfer.
+func mapTransferError(err error) int {
+	switch phonelink.ReasonOf(err) {
+	case "":
+		return 200
+	case phonelink.Busy:
+		return 486
+	case phonelink.Declined:
+		return 603
+	}
+	return 480
 }

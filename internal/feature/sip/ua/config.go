@@ -43,6 +43,9 @@ type Config struct {
 	Trusted func(netip.Addr) bool
 	// Accounts looks up a registrar account by user name. If it is nil, REGISTER gets 405.
 	Accounts AccountLookup
+	// ShortBindings grants registrations for about a minute, so that a phone soon finds another agent
+	// after the loss of this one.
+	ShortBindings bool
 	// DefaultAlgorithm returns the algorithm for challenging a request whose From user has no
 	// account, such as a trunk's INVITE. Nil means SHA256. Return MD5 if any account uses it:
 	// some peers give up when they see a SHA-256 challenge.

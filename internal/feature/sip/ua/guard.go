@@ -152,6 +152,13 @@ func (g *guard) retainSource(addr netip.Addr) (release func()) {
 	}
 }
 
+// countUsers returns the number of calls and bindings of a source.
+func (g *guard) countUsers(addr netip.Addr) int {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	return g.findSource(addr).users
+}
+
 // isKnown reports whether an address belongs to a trunk, a call or a binding.
 func (g *guard) isKnown(addr netip.Addr) bool {
 	if g.trusted(addr) {

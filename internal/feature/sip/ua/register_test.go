@@ -150,3 +150,17 @@ func TestDigestVerification(t *testing.T) {
 		t.Error("a nonce must be valid only for its source and its lifetime")
 	}
 }
+
+func TestShortBindingsGrowWithThePhonesOfASource(t *testing.T) {
+	a := startAgent(t, Config{Accounts: lookUpAlice(MD5), ShortBindings: true})
+	p := connectPeer(t, a, TCP)
+	challenge := p.request("REGISTER", 401, toAlice)
+	for i, want := range []string{";expires=60", ";expires=500"} {
+		if got := p.request("REGISTER", 200, toAlice, authorize(t, challenge, "alice", "secret", i+1), "Expires: 3600").Get("Contact"); !strings.HasSuffix(got, want) {
+			t.Errorf("Contact %q, want %s", got, want)
+		}
+		for range 1000 {
+			a.guard.retainSource(addrPort(p.conn.LocalAddr()).Addr())
+		}
+	}
+}

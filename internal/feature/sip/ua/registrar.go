@@ -16,6 +16,11 @@ const (
 	maxBindingTime     = time.Hour
 	maxBindingsPerUser = 10
 	maxContactLength   = 1024
+
+	// A short binding lasts at least this long for each binding of its source, and for each user. The
+	// refreshes then take less than half of the default Limits.Rate and Limits.Transactions.
+	bindingTimePerNeighbor = 500 * time.Millisecond
+	bindingTimePerUser = 30 * time.Millisecond
 )
 
 // Binding is a contact registered with the registrar.
@@ -191,8 +196,13 @@ func (r *Registrar) applyChanges(tx *serverTx, user string, changes []contactCha
 		return nil, false
 	}
 	r.removeBindings(user, func(b *binding) bool { return isAffected(b) || now.After(b.Expires) })
+	longest := maxBindingTime
+	if r.agent.cfg.ShortBindings { // RFC 3261 §10.3, step 7
+		neighbors := r.agent.guard.countUsers(tx.flow.Addr.Addr())
+		longest = max(minBindingTime, time.Duration(neighbors)*bindingTimePerNeighbor, time.Duration(len(r.users))*bindingTimePerUser)
+	}
 	for _, c := range changes {
-		if c.expires > 0 {
+		if c.expires = min(c.expires, longest); c.expires > 0 {
 			r.users[user] = slices.Insert(r.users[user], 0, &binding{
 				Binding: Binding{user, c.address.URI.String(), tx.flow.Peer, limitText(m.Get("User-Agent")), now.Add(c.expires), tx.flow.stream},
 				address: c.address, callID: m.CallID, cseq: m.CSeq, release: r.agent.retainPeer(tx.flow),
