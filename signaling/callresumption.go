@@ -36,7 +36,7 @@ func (p *Principal) resumeAdmission(r *room, join *wire.Join) {
 		p.resumption.predecessor = string(previous.participant)
 		t := previous.principal.telephone
 		if sponsor := e.capable[t.sponsor]; sponsor != nil && sponsor.principal.resumption.supported && previous.principal.resumption.supported &&
-			group.CanSponsor(e.group, t.sponsor) && group.HasLeaf(e.group, string(previous.participant)) {
+			group.CanSponsor(e.group, t.sponsor) && e.group.HasLeaf(string(previous.participant)) {
 			p.telephone = t
 		}
 	}

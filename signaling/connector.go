@@ -75,8 +75,8 @@ type roomConnector struct {
 	proof     connectorProof
 
 	// Owned by the goroutine.
-	reattaching bool // the recording runs, but the session has not been told
-	successor string // the session's participant ID, until it replaces Participant
+	reattaching bool   // the recording runs, but the session has not been told
+	successor   string // the session's participant ID, until it replaces Participant
 }
 
 func newConnector(r *room, a ConnectorAssignment) *roomConnector {

@@ -142,7 +142,7 @@ func (c *roomConnector) listSuccessor() {
 	}
 	r := c.room
 	r.sendToAll(everywhere, &wire.Left{Participant: c.Participant, Reason: wire.LeftError, Replaced: true})
-	group.ReplaceRecorder(r.encryption.group, c.Participant, c.successor)
+	r.encryption.group.ReplaceRecorder(c.Participant, c.successor)
 	c.Participant, c.successor = c.successor, ""
 	r.sendToAll(everywhere, &wire.Joined{Participant: c.describe()})
 }

@@ -274,3 +274,21 @@ test('honest joins, breakout rooms and departures change each row once and raise
   await shows(ann, ['Ann (you): here', 'Ben: elsewhere'], 'Can listen from other rooms: 1')
   await photograph(ann, 'breakouts')
 })
+
+test('a page that stalls during a removal raises no alarm', slow, async () => {
+  const ann = await host('Ann')
+  const ben = await enter('Ben', link(server, ann.room, 'Ben'))
+  await sameSecurityCode(people)
+  await ann.do(() => {
+    const timer = setInterval(() => {
+      if (window.sotto.state.people.length > 1) return
+      clearInterval(timer)
+      window.stalledWith = window.sotto.state.encryption.keyHolders.length
+      for (const end = performance.now() + 17_000; performance.now() < end;);
+    })
+  })
+  await ben.do(() => window.sotto.leave())
+  await shows(ann, ['Ann (you): here'])
+  assert.equal(await ann.do(() => window.stalledWith), 2, 'the stall began before the removal')
+  assert.deepEqual((await ann.encryption()).alarms, [])
+})

@@ -89,7 +89,7 @@ test('a remote connector that is killed while recording and while rendering make
   assert.doesNotMatch(await row.textContent(), /is missing/)
   const seconds = describeVideo(video, [ann, ben], 'recorder-video.png')
   t.diagnostic(JSON.stringify(seconds))
-  for (const letters of Object.values(seconds)) assert.match(letters, /\+.*-.*\+/, 'media before and after the outage')
+  for (const letters of Object.values(seconds)) assert.match(letters, /^.?[^-]{10,}.?$/, 'media during the outage')
   await until('the connector has removed the ciphertext', () => !existsSync(join(connector.dir, 'spool')))
 
   const plaintext = readFileSync(video)

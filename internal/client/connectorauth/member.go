@@ -15,7 +15,7 @@ type Member struct {
 	Destination string
 	// CallKey, if not nil, is the Ed25519 seed of all leaves of one telephone call.
 	CallKey []byte
-	inbox       atomic.Pointer[connectorcert.Inbox]
+	inbox   atomic.Pointer[connectorcert.Inbox]
 }
 
 type memberKey struct{}

@@ -85,9 +85,8 @@ func (r *roster) isRecorder(id string) bool {
 
 // ReplaceRecorder gives the place of a recorder to one with another ID, after ResetConnector. If its
 // KeyPackage is offered before the next Advance, one commit exchanges their leaves.
-func ReplaceRecorder(g *Group, id, successor string) {
-	if m := g.find(id); m != nil {
+func (r *roster) ReplaceRecorder(id, successor string) {
+	if m := r.find(id); m != nil {
 		*m = member{id: successor, sponsor: m.sponsor}
-		g.commits.epochAt = g.commits.epochAt.Add(-epochLifetime) // as in Leave
 	}
 }

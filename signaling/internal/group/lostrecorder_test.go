@@ -49,7 +49,7 @@ func TestSendersDoNotWaitForASponsorThatStalls(t *testing.T) {
 
 func TestOneCommitReplacesTheRecorder(t *testing.T) {
 	r, _ := loseRecorder(t)
-	ReplaceRecorder(r.Group, "rec", "next")
+	r.ReplaceRecorder("rec", "next")
 	r.offerKey("next")
 	r.run(time.Minute)
 	r.wantTasks("bob: -rec +next")

@@ -22,8 +22,8 @@ func JoinTelephone(g *Group, id, sponsor, predecessor string) {
 }
 
 // HasLeaf reports whether a participant is in the current epoch.
-func HasLeaf(g *Group, id string) bool {
-	m := g.find(id)
+func (r *roster) HasLeaf(id string) bool {
+	m := r.find(id)
 	return m != nil && m.hasLeaf
 }
 

@@ -41,7 +41,7 @@ func (a *busyAppliance) RoundTrip(r *http.Request) (*http.Response, error) {
 
 type follower struct {
 	*run.Group
-	batches             atomic.Int64
+	batches              atomic.Int64
 	failing, maintaining atomic.Bool
 }
 

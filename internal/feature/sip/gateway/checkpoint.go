@@ -47,7 +47,7 @@ type membership struct {
 	Ticket phonelink.Ticket `json:"ticket"`
 	Pass   string           `json:"pass,omitempty"` // the rejoin token; empty until the caller has joined
 	Muted  bool             `json:"muted,omitempty"`
-	Key []byte `json:"key,omitempty"` // see phonelink.Link.JoinWithKey
+	Key    []byte           `json:"key,omitempty"` // see phonelink.Link.JoinWithKey
 }
 
 // markChanged schedules a checkpoint.

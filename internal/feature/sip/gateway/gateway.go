@@ -51,7 +51,7 @@ type Gateway struct {
 	started chan struct{} // closed once agent is set
 
 	lifetime context.Context // ends when the gateway begins to stop
-	stop context.CancelFunc
+	stop     context.CancelFunc
 
 	calls      *callTable
 	trunks     *trunkSet

@@ -20,7 +20,7 @@ const (
 	// A short binding lasts at least this long for each binding of its source, and for each user. The
 	// refreshes then take less than half of the default Limits.Rate and Limits.Transactions.
 	bindingTimePerNeighbor = 500 * time.Millisecond
-	bindingTimePerUser = 30 * time.Millisecond
+	bindingTimePerUser     = 30 * time.Millisecond
 )
 
 // Binding is a contact registered with the registrar.
