@@ -7,11 +7,13 @@ import type { GroupMember, Presence } from './status';
 const graceMs = 15_000;
 /** A longer pause between two calls means that the page did not run. */
 const stallMs = 2000;
+/** The share that counts toward an alarm of the time in which events are queued. The node can keep a client busy. */
+const busyShare = 0.25;
 
 interface Account {
   departed: boolean; // from the meeting, not to a breakout room
   graceUsedMs: number;
-  stalledMs?: number; // the part of the used grace in which the page did not run
+  stalledMs?: number; // the part of the used grace that is due to the page itself
 }
 
 /** A viewer link is a leaf without a session. */
@@ -24,6 +26,7 @@ export class RosterWatch {
   private breakoutsOpen = false;
   private breakoutsSeenAt = -Infinity;
   private sendsPlaintext = false;
+  private isBusy = false;
   private chargedAt = 0;
 
   /** Call after each change of the roster or the breakout rooms. */
@@ -53,6 +56,12 @@ export class RosterWatch {
     this.sendsPlaintext = sendsPlaintext;
   }
 
+  /** Call when the client begins or ends work on the group, behind which a removal may wait. */
+  noteBusy(isBusy: boolean, now: number): void {
+    this.chargeGrace(now);
+    this.isBusy = isBusy;
+  }
+
   /** Says where the node places a member or an applicant. `unlisted` contradicts the tree. */
   locate(member: GroupMember, now: number): Presence {
     const { participant, connector } = member;
@@ -68,7 +77,7 @@ export class RosterWatch {
     return departed ? 'leaving' : 'elsewhere';
   }
 
-  /** Reports whether an `unlisted` member would be `leaving` had the page not stalled, so that its removal may be queued. */
+  /** Reports whether an `unlisted` member would be `leaving` had the page kept up, so that its removal may be queued. */
   isExcused({ participant, connector }: GroupMember): boolean {
     const account = this.accounts.get(participant);
     if (!account?.departed || (!connector && this.services.has(participant))) return false;
@@ -85,7 +94,7 @@ export class RosterWatch {
       if (this.listed.has(id)) account.graceUsedMs = Math.max(0, Math.min(account.graceUsedMs, graceMs) - elapsed);
       else if (!this.sendsPlaintext && (account.departed || !this.breakoutsOpen)) {
         account.graceUsedMs += elapsed;
-        account.stalledMs = (account.stalledMs ?? 0) + Math.max(0, elapsed - stallMs);
+        account.stalledMs = (account.stalledMs ?? 0) + elapsed - Math.min(elapsed, stallMs) * (this.isBusy ? busyShare : 1);
       }
     }
   }

@@ -227,10 +227,16 @@ export class EncryptionSession {
   }
 
   private enqueue(work: () => Promise<void>): void {
-    this.queue = this.queue.then(() => (this.closed ? undefined : work())).catch((e: unknown) => {
+    this.queue = this.queue.then(() => {
+      this.rosterWatch.noteBusy(true, performance.now());
+      return this.closed ? undefined : work();
+    }).catch((e: unknown) => {
       trace('e2ee failed', String(e));
       this.alarm(e instanceof Violation ? { kind: e.kind, name: e.member } : { kind: 'handshake', name: '' });
-    }).then(() => this.publish());
+    }).then(() => {
+      this.rosterWatch.noteBusy(false, performance.now());
+      this.publish();
+    });
   }
 
   // The queue never waits for signaling: a reply may be behind events that are queued here.
@@ -262,7 +268,7 @@ export class EncryptionSession {
     if (this.rosterWatch.locate(member, now) === 'unlisted') kind = 'hidden';
     else if (member.connector && this.pin === 'zero-trust') kind = 'downgrade';
     else if (member.connector && !(member.connector.admission !== undefined ? this.telephones : member.connector.kind === 'streaming' ? this.streaming : this.consent).admit(member, now)) kind = 'connector';
-    if (kind) this.alarm({ kind, name: member.name });
+    if (kind && !(kind === 'hidden' && this.rosterWatch.isExcused(member))) this.alarm({ kind, name: member.name });
     return !kind && (!member.connector || await this.connectors.mayAdd(member, leaf) && !this.closed);
   }
 

@@ -114,3 +114,12 @@ test('a stall of the page postpones the alarm about a departed member, but does 
   watch.noteDeparture('mallory', 300_000);
   expect(watch.isExcused({ participant: 'mallory', name: '' })).toBe(false);
 });
+
+test('a busy client postpones that alarm to at most a minute', () => {
+  const [watch, member] = [new RosterWatch(), { participant: 'ben', name: '' }];
+  watch.update(listOf('ben'), false, 0);
+  watch.noteDeparture('ben', 0);
+  watch.update([], false, 0);
+  watch.noteBusy(true, 0);
+  for (let now = 0; now < 70_000; now += 1000) expect([watch.locate(member, now), watch.isExcused(member)]).toEqual([now <= 15_000 ? 'leaving' : 'unlisted', now <= 60_000]);
+});
