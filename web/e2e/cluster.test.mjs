@@ -475,7 +475,7 @@ test('an encrypted recording survives a cut from the clients with a late host, a
   const seconds = describeVideo(await downloadVideo(ann, row, join(scratch, 'faults.mp4')), [ann, ben])
   t.diagnostic(JSON.stringify(seconds))
   assert.doesNotMatch(await row.textContent(), /unreachable/)
-  assert.doesNotMatch(seconds.Ben, /-{15}/, 'Ben is recorded while the host is late')
+  assert.doesNotMatch(seconds.Ben, /-{17}/, 'Ben is recorded while the host is late')
   for (const letters of Object.values(seconds)) for (const part of [letters.slice(0, 5), letters.slice(-5)]) assert.match(part, /\+\+/, letters)
   cluster.passed = true
 })

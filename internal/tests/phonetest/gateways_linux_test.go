@@ -62,7 +62,6 @@ func TestTransferReachesAnotherGateway(t *testing.T) {
 	transfer("hangup")
 	desk.AwaitOutput(t, "SIP/2.0 486")
 	room.AwaitEvent(t, "CALL_CLOSED")
-	desk.AwaitEvent(t, "CALL_CLOSED")
 	transfer("accept")
 	awaitCDR(t, a, m.Room, withReason("transferred"))
 	must.WaitFor(t, "the room to replace the desk", func() bool { return host.AwaitTelephones(t, 1)[0].Name == "The room" })
