@@ -16,9 +16,11 @@
 // Guarantees:
 //   - A growing queue lowers Target within one feedback packet; a deep queue also sets Congested.
 //   - Random loss without added delay is not mistaken for congestion.
-//   - The target never rises unless packets have arrived at that rate. Because layers are discrete
-//     steps, a node usually sends less than the path can carry. The target then stays at the
-//     acknowledged bitrate, and probes (Want, Probe) confirm more before a layer is switched up.
+//   - A receiver that briefly stops reading its socket keeps its target.
+//   - Unless the receiver stalls repeatedly, the target rises only after packets have arrived at
+//     that rate. Because layers are discrete steps, a node usually sends less than the path can
+//     carry. The target then stays at the acknowledged bitrate, and probes (Want, Probe) confirm
+//     more before a layer is switched up.
 //   - There is no I/O, clock access, locking or per-packet allocation. The table of packets in
 //     flight doubles as needed and never shrinks. Time is passed in as monotonic nanoseconds.
 //
@@ -74,6 +76,7 @@ type Estimator struct {
 	loss  loss
 	probe prober
 	ctl   control
+	stall stallDetector
 
 	feedbacks  uint64
 	feedbackAt int64 // last

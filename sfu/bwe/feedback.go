@@ -92,10 +92,11 @@ func (e *Estimator) arrived(ext, arrival int64, timed bool, now int64) {
 	if d := &e.delay; d.last != unknownBase {
 		if jump := arrival - sent - d.last; jump > clockJump || jump < -clockJump {
 			d.reset()
-			e.acked, e.clock = meter{}, arrival
+			e.acked, e.clock, e.stall = meter{}, arrival, stallDetector{}
 		}
 	}
 	e.delay.add(sent, arrival, int(r.size))
+	e.stall.addPacket(arrival, e.delay.newest(), int(r.size))
 	e.acked.add(arrival, int(r.size))
 	e.probe.arrived(r.probe, sent, arrival, int(r.size))
 	if c := &e.ctl; c.held && sent < c.heldAt/1000 && arrival-sent-e.delay.lowest > quiet {
@@ -138,10 +139,13 @@ func (e *Estimator) finish(now int64) {
 	e.ctl.lossy = e.loss.ratio(now) > lossyShare && e.delay.newest() < e.threshold()
 
 	e.judgeProbe(now)
-	e.update(now)
+	if !e.stall.excuseDelay(e, now) {
+		e.update(now)
+	}
 	if !e.ctl.rivalry {
 		e.byLoss(now)
 	}
+	e.stall.noteTarget(e.target)
 	if e.rtt > 0 && e.delay.newest() < e.threshold()/2 {
 		e.inFront(now)
 	}

@@ -31,6 +31,9 @@ type path struct {
 	feedbackAt int64
 	reports    []report // on their way
 	view       *viewer  // nil: nobody looks
+
+	stalled func(now int64) bool // reports whether the receiver is not running; nil: it always is
+	readAt  int64                // when it has read the last packet
 }
 
 // arrivals are what a receiver of RFC 8888 remembers of a stream since its last report.
@@ -76,8 +79,16 @@ func (p *path) carry(now int64) {
 		x.at = p.free + p.delay
 		p.arrived = append(p.arrived, x)
 	}
-	for len(p.arrived) > 0 && p.arrived[0].at <= now {
+	if p.stalled != nil && p.stalled(now) {
+		p.readAt = now + 5*ms // the next step
+		return
+	}
+	for len(p.arrived) > 0 && max(p.arrived[0].at, p.readAt) <= now {
 		x := p.arrived[0]
+		if p.stalled != nil {
+			x.at = max(x.at, p.readAt)
+			p.readAt = x.at + ms/4
+		}
 		p.arrived = p.arrived[1:]
 		if p.through++; p.nth > 0 && p.through%p.nth == 0 {
 			continue
