@@ -36,7 +36,7 @@ func (x *Cascade) ListContacts() (contacts []Contact) {
 			for _, s := range list {
 				if s.standby != nil {
 					found = append(found, Contact{s.standby.Contact(now), s.conference, true})
-				} else if s.active.State() < StateFailed {
+				} else if x.node.places.session(s.active.ID()) == shard && s.active.State() < StateFailed { // it may have moved
 					found = append(found, Contact{transport.NewContact(now, s.active), s.conference, false})
 				}
 			}

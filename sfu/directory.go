@@ -75,6 +75,19 @@ func (d *directory) remove(id transport.SessionID) {
 	d.mu.Unlock()
 }
 
+// reassign gives sessions and their remote addresses to another shard.
+func (d *directory) reassign(ids []transport.SessionID, paths []udp.Path, to *shard) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	for _, id := range ids {
+		d.sessions[id] = to
+	}
+	for _, a := range paths {
+		d.rows[a.Way][a.Remote] = to
+	}
+	d.change()
+}
+
 func (d *directory) session(id transport.SessionID) *shard {
 	d.mu.Lock()
 	defer d.mu.Unlock()

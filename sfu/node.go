@@ -13,7 +13,7 @@
 // Control is separate from media. Membership, publications, subscriptions and offers belong to the
 // conference and are changed under its lock in the caller's goroutine, so a burst of joins takes no
 // time from media. Packets and the state that they touch belong to their shard; control reaches a
-// shard through call (synchronous) or post (asynchronous). A shard never blocks: it leaves
+// shard through call (synchronous) or post (asynchronous). A shard never waits for control: it leaves
 // notifications for control (transport state, first packet, audio levels) in a mailbox that one
 // goroutine drains.
 //

@@ -14,12 +14,25 @@ type Placement struct {
 	Spread   uint64 `metric:"spread_total" help:"Endpoints placed on the shard with the fewest sessions because their conference is large or its shard is fuller than others."`
 	Packed   uint64 `metric:"packed_total" help:"Endpoints that were the first of their conference and went to a lightly loaded shard that was in use."`
 	Cooler   uint64 `metric:"cooler_total" help:"Endpoints placed on another shard because the preferred one was busy."`
+	Moved    uint64 `metric:"moved_total" help:"Endpoints moved from an overloaded shard to another one."`
 }
 
 // load is what a shard has to do.
 type load struct {
 	sessions int
 	busy     float64 // of its time, lately
+
+	overload       Overload
+	videoReduction int
+}
+
+// findLeastOverload returns the stage of the least overloaded shard, which is the node's.
+func findLeastOverload(loads []load) Overload {
+	least := OverloadRefusesJoins
+	for _, l := range loads {
+		least = min(least, l.overload)
+	}
+	return least
 }
 
 // A shard as busy as hot is left alone where there is one that is cool.
@@ -31,10 +44,11 @@ const (
 // choose picks the shard for one more endpoint of a conference that has on of them on each. Packets of a conference on one shard do
 // not cross, so a small one stays on one; a large one is shared out, since a session's own cost is then the larger part.
 func choose(loads []load, on []int, together int, count *Placement) int {
-	spare := false
+	spare, least := false, findLeastOverload(loads)
 	for _, l := range loads {
-		spare = spare || l.busy < cool
+		spare = spare || l.busy < cool && l.overload == least
 	}
+	avoids := func(l load) bool { return l.overload > least || spare && l.busy >= hot }
 	best, any, home := -1, 0, -1
 	for i, l := range loads {
 		if on[i] > 0 && (home < 0 || on[i] > on[home]) {
@@ -43,7 +57,7 @@ func choose(loads []load, on []int, together int, count *Placement) int {
 		if l.sessions < loads[any].sessions {
 			any = i
 		}
-		if spare && l.busy >= hot {
+		if avoids(l) {
 			continue
 		}
 		if best < 0 || l.sessions < loads[best].sessions {
@@ -58,7 +72,7 @@ func choose(loads []load, on []int, together int, count *Placement) int {
 	}
 	near := home >= 0 && on[home] < together && loads[home].sessions-loads[any].sessions < 2*together
 	switch {
-	case near && (!spare || loads[home].busy < hot):
+	case near && !avoids(loads[home]):
 		count.Together++
 		return home
 	case near || best != any:
@@ -81,7 +95,7 @@ const light = 0.25
 func findLightShard(loads []load, sessions int) int {
 	found := -1
 	for i, l := range loads {
-		if l.sessions > 0 && l.sessions < sessions && l.busy < light && (found < 0 || l.sessions > loads[found].sessions) {
+		if l.sessions > 0 && l.sessions < sessions && l.busy < light && l.overload == OverloadNone && (found < 0 || l.sessions > loads[found].sessions) {
 			found = i
 		}
 	}
@@ -97,18 +111,18 @@ type busySample struct {
 	at   int64
 }
 
-// sampleLoads updates the utilization of the shards if it is due. The caller holds n.mu.
-func sampleLoads(n *Node, now int64) {
-	span := now - n.sampled.at
+// updateLoads updates the utilization of the shards if it is due. The caller holds Node.mu.
+func (b *busySample) updateLoads(loads []load, shards []*shard, now int64) {
+	span := now - b.at
 	if span < sampleEvery {
 		return
 	}
-	for i, s := range n.shards {
-		b := s.busy(now)
-		n.loads[i].busy = float64(b-n.sampled.busy[i]) / float64(span)
-		n.sampled.busy[i] = b
+	for i, s := range shards {
+		busy := s.busy(now)
+		loads[i].busy = float64(busy-b.busy[i]) / float64(span)
+		b.busy[i] = busy
 	}
-	n.sampled.at = now
+	b.at = now
 }
 
 // Load is what a node has to do.
@@ -120,15 +134,21 @@ type Load struct {
 	Conferences, Sessions int
 	// StandbyConferences and StandbySessions count what it stands by for, with or without keys.
 	StandbyConferences, StandbySessions int
+	// Overload is the stage of the least overloaded shard, which would get the next endpoint.
+	// VideoReduction is that of the most overloaded one, from 0 to 40 (audio only). Both need StartLoadShedding.
+	Overload       Overload
+	VideoReduction int
 }
 
 // Load returns the node's load without involving the media threads.
 func (n *Node) Load() Load {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	sampleLoads(n, n.now())
+	n.sampled.updateLoads(n.loads, n.shards, n.now())
 	l := Load{Conferences: len(n.conferences) - n.standbys.conferences, Sessions: n.sessions, StandbyConferences: n.standbys.conferences}
+	l.Overload = findLeastOverload(n.loads)
 	for i := range n.loads {
+		l.VideoReduction = max(l.VideoReduction, n.loads[i].videoReduction)
 		l.Utilization += min(max(n.loads[i].busy, 0), 1) / float64(len(n.loads))
 		l.StandbySessions += n.standbys.sessions[i]
 	}
@@ -189,7 +209,7 @@ func countStandbyConference(n *Node, delta int) {
 	n.standbys.conferences += delta
 }
 
-// place chooses the shard of an endpoint, for its life.
+// place chooses the shard of a new endpoint.
 func (n *Node) place(e *endpoint) error {
 	on := make([]int, len(n.shards))
 	for _, x := range e.conf.endpoints {
@@ -201,7 +221,7 @@ func (n *Node) place(e *endpoint) error {
 	if n.sessions >= n.cfg.MaxSessions {
 		return fmt.Errorf("sfu: %w", transport.ErrTooManySessions)
 	}
-	sampleLoads(n, now)
+	n.sampled.updateLoads(n.loads, n.shards, now)
 	i := choose(n.loads, on, n.cfg.Together, &n.placement)
 	if !n.places.enter(e.session, n.shards[i]) { // on two shards, it would use every index twice
 		return fmt.Errorf("sfu: %w", transport.ErrDuplicate)

@@ -12,19 +12,19 @@ func TestChoose(t *testing.T) {
 		want  int
 		count Placement
 	}{
-		{"the first", []load{{2, 0.3}, {1, 0.3}, {3, 0.3}}, []int{0, 0, 0}, 1, Placement{First: 1}},
-		{"the first of an idle node", []load{{0, 0}, {0, 0}}, []int{0, 0}, 0, Placement{First: 1}},
-		{"the first joins the fullest light shard", []load{{0, 0}, {1, 0}, {3, 0.2}}, []int{0, 0, 0}, 2, Placement{Packed: 1}},
-		{"the first beside a light shard that is full", []load{{4, 0}, {0, 0}}, []int{0, 0}, 1, Placement{First: 1}},
-		{"small", []load{{3, 0}, {0, 0}}, []int{3, 0}, 0, Placement{Together: 1}},
-		{"where most are", []load{{1, 0}, {5, 0}}, []int{1, 3}, 1, Placement{Together: 1}},
-		{"large", []load{{4, 0}, {0, 0}}, []int{4, 0}, 1, Placement{Spread: 1}},
-		{"large and even", []load{{4, 0}, {4, 0}}, []int{4, 4}, 0, Placement{Spread: 1}},
-		{"small on a full shard", []load{{8, 0}, {0, 0}}, []int{1, 0}, 1, Placement{Spread: 1}},
-		{"small on a busy shard", []load{{2, 0.9}, {5, 0.1}}, []int{2, 0}, 1, Placement{Spread: 1, Cooler: 1}},
-		{"the first beside a busy shard", []load{{0, 0.9}, {5, 0.1}}, []int{0, 0}, 1, Placement{First: 1, Cooler: 1}},
-		{"all busy", []load{{2, 0.9}, {5, 0.9}}, []int{2, 0}, 0, Placement{Together: 1}},
-		{"one shard", []load{{7, 0.9}}, []int{7}, 0, Placement{Spread: 1}},
+		{"the first", []load{{sessions: 2, busy: 0.3}, {sessions: 1, busy: 0.3}, {sessions: 3, busy: 0.3}}, []int{0, 0, 0}, 1, Placement{First: 1}},
+		{"the first of an idle node", []load{{sessions: 0, busy: 0}, {sessions: 0, busy: 0}}, []int{0, 0}, 0, Placement{First: 1}},
+		{"the first joins the fullest light shard", []load{{sessions: 0, busy: 0}, {sessions: 1, busy: 0}, {sessions: 3, busy: 0.2}}, []int{0, 0, 0}, 2, Placement{Packed: 1}},
+		{"the first beside a light shard that is full", []load{{sessions: 4, busy: 0}, {sessions: 0, busy: 0}}, []int{0, 0}, 1, Placement{First: 1}},
+		{"small", []load{{sessions: 3, busy: 0}, {sessions: 0, busy: 0}}, []int{3, 0}, 0, Placement{Together: 1}},
+		{"where most are", []load{{sessions: 1, busy: 0}, {sessions: 5, busy: 0}}, []int{1, 3}, 1, Placement{Together: 1}},
+		{"large", []load{{sessions: 4, busy: 0}, {sessions: 0, busy: 0}}, []int{4, 0}, 1, Placement{Spread: 1}},
+		{"large and even", []load{{sessions: 4, busy: 0}, {sessions: 4, busy: 0}}, []int{4, 4}, 0, Placement{Spread: 1}},
+		{"small on a full shard", []load{{sessions: 8, busy: 0}, {sessions: 0, busy: 0}}, []int{1, 0}, 1, Placement{Spread: 1}},
+		{"small on a busy shard", []load{{sessions: 2, busy: 0.9}, {sessions: 5, busy: 0.1}}, []int{2, 0}, 1, Placement{Spread: 1, Cooler: 1}},
+		{"the first beside a busy shard", []load{{sessions: 0, busy: 0.9}, {sessions: 5, busy: 0.1}}, []int{0, 0}, 1, Placement{First: 1, Cooler: 1}},
+		{"all busy", []load{{sessions: 2, busy: 0.9}, {sessions: 5, busy: 0.9}}, []int{2, 0}, 0, Placement{Together: 1}},
+		{"one shard", []load{{sessions: 7, busy: 0.9}}, []int{7}, 0, Placement{Spread: 1}},
 	} {
 		var count Placement
 		if got := choose(c.loads, c.on, together, &count); got != c.want || count != c.count {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/sotto-edge/sotto/sfu/forward"
 	"github.com/sotto-edge/sotto/sfu/record"
+	"github.com/sotto-edge/sotto/sfu/transport"
 )
 
 // RecordOptions say how a conference is recorded.
@@ -135,7 +136,7 @@ func (c *conference) tap(p *publication) {
 		return
 	}
 	s, media := p.owner.shard, p.media
-	keys := &tapKeys{shard: s}
+	keys := &tapKeys{shard: s, session: p.owner.session}
 	ring := c.recording.Add(record.TrackOptions{
 		ID: string(p.id), Participant: string(p.owner.id), Name: p.owner.label, Source: string(p.source), Kind: p.source.Kind(),
 		Encrypted: p.encrypted, Epoch: c.node.epoch, Keys: keys,
@@ -148,14 +149,29 @@ func (c *conference) tap(p *publication) {
 
 // tapKeys lets the recorder ask for key frames.
 type tapKeys struct {
-	shard *shard
-	tap   *forward.Tap // the shard's
+	shard   *shard              // on which the tap began
+	session transport.SessionID // of the publisher; 0 if that is on another node
+	tap     *forward.Tap        // belongs to the publisher's shard
+}
+
+// findShard returns the publisher's shard, or nil if the publisher has left.
+func (k *tapKeys) findShard() *shard {
+	if k.session == 0 {
+		return k.shard
+	}
+	return k.shard.node.places.session(k.session)
 }
 
 // RequestKey implements record.Keys.
 func (k *tapKeys) RequestKey() {
-	k.shard.post(func(now int64) {
-		if k.tap != nil {
+	s := k.findShard()
+	if s == nil {
+		return
+	}
+	s.post(func(now int64) {
+		if k.findShard() != s {
+			k.RequestKey()
+		} else if k.tap != nil {
 			k.tap.RequestKey(now)
 		}
 	})

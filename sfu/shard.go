@@ -342,7 +342,7 @@ func (s *shard) reply(f func(m *transport.Mux, now int64)) {
 	s.post(func(now int64) { f(s.mux, now) })
 }
 
-// call runs f on the shard's thread and waits for it. The thread waits for nobody, so call may be called under any lock.
+// call runs f on the shard's thread and waits for it. The thread never waits for control, so call may be called under any lock.
 func (s *shard) call(f func(now int64) error) error { return s.do(context.Background(), f) }
 
 // finish is call for what cannot fail. After the shard's end it does nothing: all has ended with it.

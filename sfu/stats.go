@@ -25,6 +25,8 @@ type Stats struct {
 
 	StandbyConferences int `metric:"standby_conferences" help:"Conferences of other nodes for which this node is a standby."`
 	StandbyEndpoints   int `metric:"standby_endpoints" help:"Media endpoints of other nodes for which this node is a standby."`
+
+	OverloadStage int `metric:"overload_stage" help:"0: not overloaded. 1: new meetings are refused. 2: video is reduced too. 3: joins are refused too."`
 }
 
 // ShardStats are the figures of one shard.
@@ -39,6 +41,8 @@ type ShardStats struct {
 	BesideDrops         uint64 `metric:"beside_drops_total" help:"Datagrams of external transports (ICE-TCP, in-process TURN) dropped because a queue was full."`
 	BusyNanoseconds     uint64 `metric:"busy_nanoseconds_total" help:"Time that the shard's thread spent working, in nanoseconds."`
 	LifetimeNanoseconds uint64 `metric:"lifetime_nanoseconds_total" help:"Time that the shard's thread has run, in nanoseconds. Busy time divided by this is its utilization."`
+
+	VideoReduction int `metric:"video_reduction_level" help:"How far the shard reduces video because of overload, from 0 (not at all) to 40 (audio only)."`
 }
 
 // Stats returns the figures of now.
@@ -71,9 +75,10 @@ func (n *Node) Stats(ctx context.Context) (Stats, error) {
 	defer n.mu.Unlock()
 	st.Conferences, st.Endpoints, st.Placement = len(n.conferences)-n.standbys.conferences, n.sessions, n.placement
 	st.StandbyConferences = n.standbys.conferences
+	st.OverloadStage = int(findLeastOverload(n.loads))
 	st.Steered = int(n.steered.Load())
 	for i, l := range n.loads {
-		st.Shards[i].Sessions = l.sessions
+		st.Shards[i].Sessions, st.Shards[i].VideoReduction = l.sessions, l.videoReduction
 		st.StandbyEndpoints += n.standbys.sessions[i]
 	}
 	return st, nil

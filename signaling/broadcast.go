@@ -102,6 +102,10 @@ func (s *Service) Watch(ctx context.Context, r StreamRequest) (*Stream, *sfu.Off
 		s.exit(room)
 		return nil, nil, refusal
 	}
+	if refusal := s.counters.overload.checkJoin(ctx, room, p, true); refusal != nil {
+		s.exit(room)
+		return nil, nil, refusal
+	}
 	b := &room.broadcast
 	v, refusal := b.addViewer(p, link)
 	if refusal != nil {

@@ -5,6 +5,7 @@ import (
 	"errors"
 
 	"github.com/sotto-edge/sotto/sfu"
+	"github.com/sotto-edge/sotto/sfu/transport"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
@@ -123,6 +124,9 @@ var nodeErrors = []struct {
 }
 
 func fromNode(err error) error {
+	if errors.Is(err, transport.ErrTooManySessions) {
+		return refuseOverload("the server has reached its limit of media sessions")
+	}
 	for _, n := range nodeErrors {
 		if errors.Is(err, n.is) {
 			return refuse(n.code, err.Error(), n.hint)

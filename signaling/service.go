@@ -52,8 +52,10 @@ type Service struct {
 type counters struct {
 	guardRefusals, credentialsEnded                           atomic.Int64
 	joins, resumes, expired, slow, violations, ingests, views atomic.Int64
-	e2ee                                                      [group.Occurrences]atomic.Int64
-	alarms                                                    alarmCounters
+
+	overload overloadRefusals
+	e2ee     [group.Occurrences]atomic.Int64
+	alarms   alarmCounters
 }
 
 // Stats holds the metrics of a Service.
@@ -82,6 +84,9 @@ type Stats struct {
 	GroupRestarts  int64 `metric:"e2ee_restarts_total" help:"MLS groups restarted."`
 	Fallbacks      int64 `metric:"e2ee_fallbacks_total" help:"Meetings that fell back to hop-by-hop encryption."`
 	GuardRefusals  int64 `metric:"e2ee_guard_refusals_total" help:"WHIP offers, WHEP offers and operator requests refused because they would end the encryption of a guarded room."`
+
+	RefusedMeetings int64 `metric:"overload_refused_meetings_total" help:"Attempts to start a meeting that were refused because the node was overloaded."`
+	RefusedJoins    int64 `metric:"overload_refused_joins_total" help:"Attempts to join or watch a running meeting that were refused because the node was overloaded."`
 }
 
 // New returns a Service. The caller closes it.
@@ -267,6 +272,7 @@ func (s *Service) Stats() Stats {
 	s.mu.Lock()
 	st := Stats{Rooms: len(s.rooms), Sessions: len(s.sessions), Links: len(s.links)}
 	s.mu.Unlock()
+	st.RefusedMeetings, st.RefusedJoins = s.counters.overload.meetings.Load(), s.counters.overload.joins.Load()
 	st.Joins, st.Resumes, st.Expired = s.counters.joins.Load(), s.counters.resumes.Load(), s.counters.expired.Load()
 	st.Slow, st.Violations = s.counters.slow.Load(), s.counters.violations.Load()
 	st.Viewers, st.Ingests, st.Views = int(s.viewers.Load()), s.counters.ingests.Load(), s.counters.views.Load()

@@ -124,6 +124,10 @@ func (s *Service) join(ctx context.Context, l *Link, reqID int64, r *wire.Join) 
 	if p.isStreamOut() {
 		r.Client = "stream" // which tells it from the participants in the admin API
 	}
+	if refusal := s.counters.overload.checkJoin(ctx, room, p, r.Data && terms.data || r.PERC != ""); refusal != nil {
+		s.exit(room)
+		return refusal
+	}
 	sess := newSession(room, p, name, r.Client, l.remote)
 	sess.resume, sess.media.dataAllowed = sha256.Sum256([]byte(terms.secret)), terms.data
 	terms.e2ee = r.E2EE == wire.E2EEVersion

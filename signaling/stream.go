@@ -195,6 +195,10 @@ func (s *Service) Ingest(ctx context.Context, r StreamRequest) (*Stream, *sfu.Of
 		s.exit(room)
 		return nil, nil, refusal
 	}
+	if refusal := s.counters.overload.checkJoin(ctx, room, p, true); refusal != nil {
+		s.exit(room)
+		return nil, nil, refusal
+	}
 	sess := newDirectSession(room, p, name, &r)
 	if refusal := sess.reserve(wire.FallbackWHIP, ""); refusal != nil {
 		defer s.exit(room)

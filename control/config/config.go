@@ -124,6 +124,7 @@ type Media struct {
 	Port            int      `toml:"port" doc:"UDP port for all media, on all addresses. By default it has the same number as the HTTPS port, to simplify firewall rules. 0 selects a free port."`
 	PublicAddresses []string `toml:"public_addresses" doc:"IP addresses or host names at which clients reach this machine but that are not on its interfaces (NAT, floating addresses). Names are looked up every 15 seconds. Interface addresses are detected automatically."`
 	MaxSessions     int      `toml:"max_sessions" doc:"Maximum number of concurrent media sessions. Each may hold about 1 MiB of packets for retransmission."`
+	ShedLoad        bool     `toml:"shed_load" doc:"Protect running meetings when the media threads near their CPU limit: refuse new meetings, then reduce video, then refuse joins. If false, only max_sessions limits the load."`
 	MaxParticipants int      `toml:"max_participants" doc:"Maximum number of participants per meeting."`
 	MaxViewers      int      `toml:"max_viewers" doc:"Maximum number of broadcast (WHEP) viewers per meeting. Viewers are not participants, but count toward max_sessions."`
 	MaxAccountRooms int      `toml:"max_rooms_per_account" doc:"Maximum number of rooms that one account creates in 24 hours, and of its rooms that have a meeting code. 0 means no limit."`
@@ -237,6 +238,7 @@ func Default() Config {
 				Port:            8443,
 				PublicAddresses: []string{},
 				MaxSessions:     2000,
+				ShedLoad:        true,
 				MaxParticipants: 100,
 				MaxViewers:      500,
 				MaxAccountRooms: 1000,

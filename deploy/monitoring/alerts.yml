@@ -17,6 +17,13 @@ groups:
         annotations:
           summary: "The node has the fault {{ $labels.fault }}."
           description: "/readyz and sotto doctor name the remedy."
+      - alert: SottoOverloaded
+        expr: sotto_sfu_overload_stage > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "The node is overloaded and refuses new meetings."
+          description: "Add cores or nodes. /readyz says whether it also reduces video and refuses joins."
       - alert: SottoDatabaseUnavailable
         expr: sotto_store_available == 0
         for: 1m

@@ -35,6 +35,23 @@ tests:
     alert_rule_test:
       - alertname: SottoFault
         eval_time: 30m
+  - name: SottoOverloaded
+    interval: 1m
+    input_series:
+      - {series: 'sotto_sfu_overload_stage', values: '2x40'}
+    alert_rule_test:
+      - alertname: SottoOverloaded
+        eval_time: 30m
+        exp_alerts:
+          - exp_labels: {severity: critical}
+            exp_annotations: {summary: "The node is overloaded and refuses new meetings.", description: "Add cores or nodes. /readyz says whether it also reduces video and refuses joins."}
+  - name: SottoOverloaded is quiet
+    interval: 1m
+    input_series:
+      - {series: 'sotto_sfu_overload_stage', values: '0x29 1 0x10'}
+    alert_rule_test:
+      - alertname: SottoOverloaded
+        eval_time: 30m
   - name: SottoDiskLow
     interval: 1m
     input_series:

@@ -27,6 +27,7 @@ func TestPathAllocatesNothing(t *testing.T) {
 	}
 	tv.Tap(tap.NewRing(1<<20), r.now)
 	ta.Tap(tap.NewRing(0), r.now)
+	r.router.ReduceVideo(0.6, r.now)
 	sv.push(key("begin"))
 	r.null = true
 	const warm, runs = 150, 300 // a second and a half: the history has its size

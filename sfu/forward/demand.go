@@ -18,7 +18,8 @@ func (t *Track) review(now int64) {
 	}
 	top := 0
 	for _, l := range t.legs {
-		top = max(top, l.useful())
+		limit := l.peer.router.reduction.findLimit(l.peer)
+		top = max(top, l.useful(limit.capPixels(l.view.Pixels, l.view.Screen)))
 	}
 	for _, m := range t.mirrors {
 		top = max(top, m.demand)
@@ -50,14 +51,14 @@ func (t *Track) look(at int64) {
 	t.peer.router.timers.sooner(t.peer, at)
 }
 
-// useful is the lowest layer that is as large as the receiver shows it, as far as that is known.
-func (l *Leg) useful() int {
+// useful returns the lowest layer that is large enough for a view of so many pixels, as far as that is known.
+func (l *Leg) useful(pixels uint32) int {
 	t := l.track
-	if l.view.Pixels == 0 {
+	if pixels == 0 {
 		return 0
 	}
 	for i := range t.layers {
-		if 10*uint64(t.pixelsOf(i)) >= 7*uint64(l.view.Pixels) {
+		if 10*uint64(t.pixelsOf(i)) >= 7*uint64(pixels) {
 			return i
 		}
 	}

@@ -139,6 +139,8 @@ type Router struct {
 	layerN uint32
 	trunks Trunks
 
+	reduction videoReduction
+
 	scratch    []byte // RTCP is built here
 	dependency []byte // and a dependency descriptor here
 	payload    []byte // and the payload of a pass-through packet here

@@ -366,6 +366,9 @@ func (p *Peer) adapt(now int64) {
 	for len(r.choice) < len(r.streams) {
 		r.choice = append(r.choice, 0)
 	}
+	if r.reduction > 0 {
+		r.reduction.findLimit(p).restrictStreams(r.streams)
+	}
 	a := bwe.Allocate(budget, r.streams, r.choice[:len(r.streams)])
 	draining := p.out.est.Draining()
 	// While the link settles some more is shown than it is known to carry; later on one picture, if it is not much too large, rather

@@ -26,9 +26,10 @@ const (
 	DatabaseLost        Kind = "database_lost"
 	DiskFull            Kind = "disk_full"
 	CertificateInvalid  Kind = "certificate_invalid"
+	Overloaded          Kind = "overloaded"
 )
 
-var kinds = []Kind{CrashLoop, ServiceNotReady, DatabaseUnavailable, DatabaseLost, DiskFull, CertificateInvalid}
+var kinds = []Kind{CrashLoop, ServiceNotReady, DatabaseUnavailable, DatabaseLost, DiskFull, CertificateInvalid, Overloaded}
 
 const (
 	checkInterval = time.Second
@@ -39,7 +40,7 @@ const (
 // Fault is a condition that needs the operator.
 type Fault struct {
 	Kind    Kind
-	Subject string // a service, "database", "disk" or "certificate"
+	Subject string // a service, "database", "disk", "media" or "certificate"
 	Found   string
 	Remedy  string
 	// Unready means that clients are better served by any other node.

@@ -51,6 +51,9 @@ func openMedia(cfg Config, observer sfu.Observer, recorder *record.Recorder) (*M
 	if err != nil {
 		return nil, fmt.Errorf("media.port: %w (run `sotto doctor` for details)", err)
 	}
+	if cfg.Settings.Media.ShedLoad {
+		m.Node.StartLoadShedding()
+	}
 	sfu.FollowPublicAddresses(m.Node, cfg.Public.ListForMedia)
 	m.steering.expose(m.metrics)
 	if cfg.Settings.Media.TCP {

@@ -9,6 +9,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/datadir"
 	"github.com/sotto-edge/sotto/internal/obs"
 	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/sfu"
 )
 
 const databaseRemedy = "check that PostgreSQL runs, has a primary and accepts connections from this host; no restart is needed"
@@ -48,7 +49,22 @@ func listFaults(cfg *Config, now time.Time) []health.Fault {
 			Unready: status.Origin == tlscert.OriginFile && len(cfg.Settings.Server.TrustedProxies) == 0,
 		})
 	}
-	return faults
+	return append(faults, listOverloadFaults(cfg.Media.Load())...)
+}
+
+// listOverloadFaults never makes the node unready: a load balancer would cut off its meetings, and
+// their load would overload the other nodes in turn.
+func listOverloadFaults(load sfu.Load) []health.Fault {
+	found := "the media threads are at their CPU limit: " + load.Overload.String()
+	switch {
+	case load.VideoReduction > 0 && load.Overload == sfu.OverloadNone:
+		found = "a media thread is at its CPU limit: its video is reduced"
+	case load.Overload == sfu.OverloadNone:
+		return nil
+	}
+	return []health.Fault{{
+		Kind: health.Overloaded, Subject: "media", Found: found, Remedy: "add cores or nodes, or stop other processes that use this machine's CPU",
+	}}
 }
 
 // checkDataDisks returns the least free space, or -1 if it is unknown, and the first fault of the

@@ -30,6 +30,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/periodic"
 	"github.com/sotto-edge/sotto/internal/store"
 	"github.com/sotto-edge/sotto/internal/token"
+	"github.com/sotto-edge/sotto/sfu"
 	"github.com/sotto-edge/sotto/signaling"
 )
 
@@ -62,6 +63,7 @@ type Config struct {
 	Database    *store.Monitor
 	Events      *Events
 	Meetings    *signaling.Service
+	Media       *sfu.Node
 	RoomIDs     *id.Rooms
 	Services    *supervisor.Set
 	Identity    *Identity       // nil: no identity service

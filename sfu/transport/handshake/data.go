@@ -6,6 +6,7 @@ import (
 	"net"
 	"os"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/sotto-edge/sotto/sfu/transport"
@@ -21,7 +22,7 @@ var ErrData = errors.New("handshake: no application data")
 // dataConn is a session's application data: one record each for what is read and what is written. The packet thread does no more
 // than put a copy of a datagram into its queue; records are opened and sealed by whoever reads and writes.
 type dataConn struct {
-	pool *Pool
+	pool atomic.Pointer[Pool] // changes in a Transfer
 	id   transport.SessionID
 	in   chan []byte
 	over chan struct{}
@@ -41,7 +42,8 @@ func (p *Pool) Data(id transport.SessionID) (net.Conn, error) {
 	if p.closed || p.data[id] != nil {
 		return nil, ErrData
 	}
-	c := &dataConn{pool: p, id: id, in: make(chan []byte, dataQueue), over: make(chan struct{})}
+	c := &dataConn{id: id, in: make(chan []byte, dataQueue), over: make(chan struct{})}
+	c.pool.Store(p)
 	if p.data == nil {
 		p.data = make(map[transport.SessionID]*dataConn)
 	}
@@ -132,17 +134,17 @@ func (c *dataConn) open(datagram []byte) {
 		return
 	}
 	var records [][]byte
-	v := c.pool.receive(k, datagram, func(plain []byte) { records = append(records, plain) })
+	v := c.pool.Load().receive(k, datagram, func(plain []byte) { records = append(records, plain) })
 	c.mu.Lock()
 	c.records = append(c.records, records...)
 	c.mu.Unlock()
 	if v == nothing {
 		return
 	}
-	c.pool.mu.Lock()
-	defer c.pool.mu.Unlock()
-	if c.pool.parked[c.id] == k {
-		c.pool.act(c.id, k, v)
+	p := c.lockPool()
+	defer p.mu.Unlock()
+	if p.parked[c.id] == k {
+		p.act(c.id, k, v)
 	}
 }
 
@@ -163,16 +165,16 @@ func (c *dataConn) Write(b []byte) (int, error) {
 	if record == nil {
 		return 0, net.ErrClosed
 	}
-	c.pool.postRecord(c.id, k, record)
+	c.pool.Load().postRecord(c.id, k, record)
 	return len(b), nil
 }
 
 // Close implements net.Conn.
 func (c *dataConn) Close() error {
-	c.pool.mu.Lock()
-	defer c.pool.mu.Unlock()
-	if c.pool.data[c.id] == c {
-		c.pool.cut(c.id)
+	p := c.lockPool()
+	defer p.mu.Unlock()
+	if p.data[c.id] == c {
+		p.cut(c.id)
 	}
 	return nil
 }

@@ -19,6 +19,21 @@ const (
 	failurePenalty = 15 * time.Second
 )
 
+// FindOverload lets a join through on an overloaded owner if an edge can serve it.
+func (m *Media) FindOverload(ctx context.Context, room string, ownerOnly bool) sfu.Overload {
+	stage := m.NodeMedia.FindOverload(ctx, room, ownerOnly)
+	if ownerOnly || stage < sfu.OverloadRefusesJoins {
+		return stage
+	}
+	edge := m.place(ctx, room, &sfu.JoinOptions{})
+	for _, n := range m.cfg.Members.List() {
+		if n.ID == edge && edge != m.self {
+			return sfu.Overload(n.Load.Overload)
+		}
+	}
+	return stage
+}
+
 // place chooses the node of a new endpoint.
 func (m *Media) place(ctx context.Context, room string, o *sfu.JoinOptions) node.ID {
 	// Data channels and double-encrypted tracks do not cross a trunk.
@@ -38,8 +53,8 @@ func (m *Media) place(ctx context.Context, room string, o *sfu.JoinOptions) node
 }
 
 // chooseNode returns the best node for an endpoint whose client is connected to entry. counts has
-// the meeting's endpoints by node. A node that is not full comes first, then one in the client's
-// region, then one below the threshold, and then the choice that needs the fewest trunks.
+// the meeting's endpoints by node. A node that accepts joins and is not full comes first, then one in
+// the client's region, then one below the threshold, and then the choice that needs the fewest trunks.
 func chooseNode(nodes []node.Info, owner, entry node.ID, counts map[node.ID]int, threshold int) node.ID {
 	region := ""
 	for _, n := range nodes {
@@ -50,8 +65,9 @@ func chooseNode(nodes []node.Info, owner, entry node.ID, counts map[node.ID]int,
 	rank := func(n node.Info) []int {
 		count, load := counts[n.ID], n.Load
 		full := load.MaxSessions > 0 && load.Sessions >= load.MaxSessions || load.CPU >= busyCPU && count >= busyEndpoints
+		full = full || load.Overload > 0 && count == 0 && n.ID != owner // a new edge costs as much as a new meeting
 		return []int{
-			last(full), last(n.Region != region), max(0, count-threshold+1), last(n.ID != owner), last(count == 0),
+			last(sfu.Overload(load.Overload) >= sfu.OverloadRefusesJoins), last(full), last(n.Region != region), max(0, count-threshold+1), last(n.ID != owner), last(count == 0),
 			last(n.ID != entry), load.Sessions,
 		}
 	}

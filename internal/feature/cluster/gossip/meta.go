@@ -40,6 +40,7 @@ type meta struct {
 	Media       []netip.AddrPort `json:"m,omitempty"`
 	Load        [5]uint32        `json:"l"`           // meetings, sessions, standby sessions, capacity, CPU in thousandths
 	Stranded    uint32           `json:"u,omitempty"` // not a state, because older releases refuse unknown states
+	Overload    uint8            `json:"o,omitempty"`
 	Key         pki.KeyID        `json:"k"`
 	Started     int64            `json:"t"`
 	Digest      string           `json:"d"`
@@ -54,7 +55,7 @@ func encodeMeta(p process) []byte {
 	m := meta{
 		ID: p.ID, Incarnation: p.Incarnation, State: p.State, Version: label(p.Version), Region: label(p.Region), Zone: label(p.Zone),
 		WitnessOnly: p.WitnessOnly, Link: p.Link, Media: p.Media, Key: p.key, Started: p.started, Digest: p.digest,
-		Stranded: count(p.Load.StrandedClients),
+		Stranded: count(p.Load.StrandedClients), Overload: p.Load.Overload,
 		Load: [5]uint32{
 			count(p.Load.Meetings), count(p.Load.Sessions), count(p.Load.StandbySessions), count(p.Load.MaxSessions),
 			min(count(int(math.Round(p.Load.CPU*1000))), 1000),
@@ -94,7 +95,7 @@ func parseMeta(text []byte) (process, error) {
 		WitnessOnly: m.WitnessOnly, Link: m.Link, Media: m.Media,
 		Load: node.Load{
 			Meetings: int(m.Load[0]), Sessions: int(m.Load[1]), StandbySessions: int(m.Load[2]), MaxSessions: int(m.Load[3]),
-			CPU: float64(m.Load[4]) / 1000, StrandedClients: int(m.Stranded),
+			CPU: float64(m.Load[4]) / 1000, StrandedClients: int(m.Stranded), Overload: m.Overload,
 		},
 	}}, nil
 }

@@ -44,6 +44,7 @@ func (m *loadMeter) measure(load *node.Load) {
 	ctx, cancel := context.WithTimeout(context.Background(), 250*time.Millisecond)
 	defer cancel()
 	m.last.Meetings = m.plane.Service.Stats().Rooms
+	m.last.Overload = uint8(m.plane.Node.Load().Overload)
 	if stats, err := m.plane.Node.Stats(ctx); err == nil { // otherwise the last figures stand
 		var busy, lifetime uint64
 		for _, shard := range stats.Shards {

@@ -49,6 +49,8 @@ type Load struct {
 	// StrandedClients is positive while clients cannot reach the node: the number of those that reach
 	// another node instead.
 	StrandedClients int
+	// Overload is its sfu.Overload: above 0, it takes no new meeting.
+	Overload uint8
 }
 
 // Reachable reports whether the node is believed to be running.

@@ -160,6 +160,9 @@ func hasHeadroom(l node.Load) bool {
 // utilization returns the used share of a node's scarcer resource, sessions or CPU.
 func utilization(l node.Load) float64 {
 	cpu := math.Floor(l.CPU*cpuSteps) / cpuSteps
+	if l.Overload > 0 { // reducing video lowers the CPU load without freeing capacity
+		cpu = max(cpu, maxUtilization)
+	}
 	if l.MaxSessions <= 0 {
 		return cpu
 	}

@@ -12,6 +12,7 @@ export const t = defineText({
   'severity.warning': ['Warning', '警告'],
   'kind.backup_failed': ['Backup failed', 'バックアップの失敗'],
   'kind.certificate_warning': ['Certificate', '証明書'],
+  'kind.overloaded': ['Overloaded', '過負荷'],
   ready: ['Ready', '稼働中'],
   notReady: ['Not ready', '受付停止中'],
   reason: ['Reason', '理由'],

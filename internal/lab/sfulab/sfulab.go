@@ -1,0 +1,32 @@
+// Package sfulab runs an SFU with a signaling service in the test's process, for tests that need both
+// real clients and the internals of the node.
+package sfulab
+
+import (
+	"log/slog"
+	"net/http/httptest"
+	"net/netip"
+	"testing"
+
+	"github.com/sotto-edge/sotto/internal/id"
+	"github.com/sotto-edge/sotto/internal/lab/must"
+	"github.com/sotto-edge/sotto/internal/token"
+	"github.com/sotto-edge/sotto/sfu"
+	"github.com/sotto-edge/sotto/signaling"
+	"github.com/sotto-edge/sotto/signaling/ws"
+)
+
+// Start starts a node on loopback and its HTTPS server. Both end with the test.
+func Start(t testing.TB, cfg sfu.Config) (*sfu.Node, *httptest.Server) {
+	log, media := slog.New(slog.DiscardHandler), &signaling.NodeMedia{}
+	service := must.Get(signaling.New(signaling.Config{
+		Media: media, Auth: &signaling.Tokens{Signer: token.NewSigner(token.Seed{})},
+		Directory: signaling.NewRooms(id.NewRooms([32]byte{7}), nil), DataBytes: sfu.DataBytes,
+	}, log))(t)
+	cfg.Listen, cfg.Observer = netip.MustParseAddrPort("127.0.0.1:0"), service
+	media.Node = must.Get(sfu.NewNode(cfg, log))(t)
+	server := httptest.NewTLSServer(ws.New(service, ws.Config{}, log))
+	t.Cleanup(server.Close)
+	t.Cleanup(func() { must.Succeed(t, service.Close(), media.Node.Close()) })
+	return media.Node, server
+}

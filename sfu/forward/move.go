@@ -1,0 +1,51 @@
+package forward
+
+// MovePeers moves peers to another Router. No other goroutine may use either Router meanwhile. The
+// peers' tracks must have no mirrors, and no leg may connect a moving peer with one that stays.
+// newSpeakers replaces the TrackConfig.Speaker of each track that has one.
+//
+// Buffers belong to their shard's pool, so queued packets are sent first and the retransmission
+// history is dropped.
+func (r *Router) MovePeers(peers []*Peer, to *Router, newSpeakers func() Speakers, now int64) {
+	for _, l := range r.fan.pictures {
+		l.urgent = true
+	}
+	r.Flush(now)
+	for _, p := range peers {
+		p.SendAll(now)
+	}
+	to.layerN = max(to.layerN, r.layerN) // a layer must not get one of its earlier IDs again
+	for _, p := range peers {
+		r.timers.remove(p)
+		delete(r.peers, p)
+		p.router, to.peers[p] = to, struct{}{}
+		to.timers.set(p, now)
+		for _, t := range p.tracks {
+			if t.speaker != nil {
+				t.speaker = newSpeakers()
+			}
+			for _, l := range t.layers {
+				if l.ring != nil {
+					l.ring.Release()
+					l.opening.forget()
+				}
+			}
+		}
+	}
+	r.dropForeignSpans()
+	to.dropForeignSpans()
+	to.reviewDemand(now)
+}
+
+// dropForeignSpans keeps a NACK for a leg's earlier track from reading another shard's history.
+func (r *Router) dropForeignSpans() {
+	for p := range r.peers {
+		for _, l := range p.legs {
+			for i := range l.num.spans {
+				if s := &l.num.spans[i]; s.layer != nil && s.layer.peer.router != r {
+					s.layer = nil
+				}
+			}
+		}
+	}
+}

@@ -1,0 +1,88 @@
+package forward
+
+import (
+	"math"
+
+	"github.com/sotto-edge/sotto/sfu/bwe"
+)
+
+// videoLimit bounds the video that one subscriber gets from an overloaded shard.
+type videoLimit struct {
+	pixels uint32 // of a camera
+	videos int
+}
+
+// videoLimits lists the limits from the mildest. One pixel selects the lowest layer.
+var videoLimits = [...]videoLimit{{math.MaxUint32, math.MaxInt}, {640 * 360, math.MaxInt}, {1, math.MaxInt}, {1, 4}, {1, 1}, {1, 0}}
+
+// cohorts is the number of groups in which subscribers pass from one limit to the next, so that the
+// load changes in small steps.
+const cohorts = 8
+
+// videoReduction counts the steps by which a Router reduces video.
+type videoReduction uint32
+
+// ReduceVideo sheds load. As the share rises from 0 to 1, subscribers get lower layers, then fewer
+// videos, and finally only audio. Publishers are told to stop the layers that become unused.
+func (r *Router) ReduceVideo(share float64, now int64) {
+	r.reduction = videoReduction(math.Round(min(max(share, 0), 1) * float64(cohorts*(len(videoLimits)-1))))
+	r.reviewDemand(now)
+}
+
+// reviewDemand reviews each track that has a subscriber on this shard.
+func (r *Router) reviewDemand(now int64) {
+	for p := range r.peers {
+		for _, l := range p.legs {
+			if l.track != nil && l.track.legs[0] == l {
+				l.track.review(now)
+			}
+		}
+	}
+}
+
+// findLimit returns a subscriber's limit. Its random SSRC selects its cohort.
+func (v videoReduction) findLimit(p *Peer) videoLimit {
+	return videoLimits[(uint32(v)+p.localSSRC%cohorts)/cohorts]
+}
+
+// capPixels returns the displayed size to serve. A screen share keeps its size, to stay legible.
+func (v videoLimit) capPixels(pixels uint32, screen bool) uint32 {
+	if screen {
+		return pixels
+	}
+	return min(pixels, v.pixels)
+}
+
+// restrictStreams hides the least important videos beyond the limit and caps the size of the others.
+func (v videoLimit) restrictStreams(streams []bwe.Stream) {
+	for {
+		visible, least := 0, -1
+		for i := range streams {
+			if streams[i].Pixels == 0 {
+				continue
+			}
+			if visible++; least < 0 || rankVideo(&streams[i]) <= rankVideo(&streams[least]) {
+				least = i
+			}
+		}
+		if visible <= v.videos {
+			break
+		}
+		streams[least].Pixels = 0
+	}
+	for i := range streams {
+		streams[i].Pixels = v.capPixels(streams[i].Pixels, streams[i].Screen)
+	}
+}
+
+// rankVideo puts screen shares above pinned videos, and those above the others by displayed size.
+func rankVideo(s *bwe.Stream) uint64 {
+	rank := uint64(s.Pixels)
+	if s.Pinned {
+		rank |= 1 << 32
+	}
+	if s.Screen {
+		rank |= 1 << 33
+	}
+	return rank
+}

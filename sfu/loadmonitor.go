@@ -1,0 +1,137 @@
+package sfu
+
+import (
+	"slices"
+	"time"
+)
+
+// quietUtilization is the utilization below which the monitor leaves the shards asleep.
+const quietUtilization = 0.2
+
+// loadMonitor samples the shards, applies the decisions of their governors and balances them.
+type loadMonitor struct {
+	node      *Node
+	governors []governor      // by shard
+	last      []shardCounters // by shard
+	balanceAt int64           // earliest time of the next move
+}
+
+// shardCounters are a shard's totals at the last sample.
+type shardCounters struct {
+	at, busy  int64
+	drops     uint64
+	packets   uint64
+	packetsAt int64 // packets is not read while the node is quiet
+}
+
+// StartLoadShedding turns on overload protection: the node moves sessions off a busy shard, reduces
+// video, and reports its stage in Load. Call it at most once, before Close.
+func (n *Node) StartLoadShedding() { n.assessor.Go((&loadMonitor{node: n}).run) }
+
+// run samples until the node closes.
+func (m *loadMonitor) run() {
+	n := m.node
+	m.governors, m.last = make([]governor, len(n.shards)), make([]shardCounters, len(n.shards))
+	for wait, before := governorInterval, (Load{}); ; {
+		select {
+		case <-n.closing:
+			return
+		case <-time.After(wait):
+		}
+		m.governShards(m.sampleShards())
+		m.balanceShards()
+		load := n.Load()
+		m.logChange(before, load)
+		if before, wait = load, governorInterval; load.Sessions == 0 && !m.isOverloaded() {
+			wait = time.Second
+		}
+	}
+}
+
+func (m *loadMonitor) isOverloaded() bool {
+	return slices.ContainsFunc(m.governors, func(g governor) bool { return g.stage != OverloadNone })
+}
+
+func (m *loadMonitor) sampleShards() []loadSample {
+	samples, quiet := make([]loadSample, len(m.last)), !m.isOverloaded()
+	for i, s := range m.node.shards {
+		last, now := &m.last[i], m.node.now()
+		busy, drops := s.busy(now), s.sock.Stats().ReceiveDrops
+		samples[i] = loadSample{utilization: min(max(float64(busy-last.busy)/float64(now-last.at), 0), 1), overflowed: drops != last.drops}
+		last.at, last.busy, last.drops = now, busy, drops
+		quiet = quiet && samples[i].utilization < quietUtilization
+	}
+	if quiet {
+		return samples
+	}
+	for i, s := range m.node.shards {
+		s.finish(func(now int64) {
+			last, c := &m.last[i], &s.router.Counters
+			packets := c.PacketsIn + c.Mirrored + c.PacketsOut
+			samples[i].packetRate = float64(packets-last.packets) / max(time.Duration(now-last.packetsAt), governorInterval).Seconds()
+			last.packets, last.packetsAt = packets, now
+		})
+	}
+	return samples
+}
+
+func (m *loadMonitor) governShards(samples []loadSample) {
+	n := m.node
+	for i, s := range n.shards {
+		g := &m.governors[i]
+		before := g.reduction
+		g.addSample(samples[i])
+		if g.reduction != before {
+			share := float64(g.reduction) / maxReduction
+			s.post(func(now int64) { s.router.ReduceVideo(share, now) })
+		}
+		n.mu.Lock()
+		n.loads[i].overload, n.loads[i].videoReduction = g.stage, g.reduction
+		n.mu.Unlock()
+	}
+}
+
+func (m *loadMonitor) logChange(before, load Load) {
+	switch log := m.node.log; {
+	case load.Overload == before.Overload:
+	case load.Overload == OverloadNone:
+		log.Info("sfu: overload ended", "sessions", load.Sessions)
+	case load.Overload > before.Overload:
+		log.Warn("sfu: node overloaded", "effect", load.Overload.String(), "sessions", load.Sessions)
+	default:
+		log.Info("sfu: overload eased", "effect", load.Overload.String(), "sessions", load.Sessions)
+	}
+}
+
+// balanceInterval lets the smoothed loads follow a move before the next one.
+const balanceInterval = int64(3 * time.Second)
+
+func (m *loadMonitor) balanceShards() {
+	n := m.node
+	from, to, share := planBalance(m.governors)
+	if share == 0 || n.now() < m.balanceAt {
+		return
+	}
+	if moved := (migration{n.shards[from], n.shards[to]}).moveShare(share); moved > 0 {
+		n.log.Info("sfu: sessions moved off a busy shard", "from", from, "to", to, "sessions", moved)
+	}
+	m.balanceAt = n.now() + balanceInterval
+}
+
+// planBalance returns the share of one shard's load that should move to another, or 0. Packet rates
+// decide, because utilization jumps near the limit and would send sessions back and forth.
+func planBalance(governors []governor) (from, to int, share float64) {
+	from, to = -1, -1
+	for i, g := range governors {
+		if g.stage != OverloadNone && (from < 0 || g.packetRate > governors[from].packetRate) {
+			from = i
+		}
+		if g.stage == OverloadNone && g.utilization < cool && (to < 0 || g.packetRate < governors[to].packetRate) {
+			to = i
+		}
+	}
+	if from < 0 || to < 0 || governors[to].packetRate >= 0.7*governors[from].packetRate {
+		return 0, 0, 0
+	}
+	return from, to, (1 - governors[to].packetRate/governors[from].packetRate) / 2
+}

@@ -1,0 +1,155 @@
+package sfu
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/sotto-edge/sotto/sfu/forward"
+	"github.com/sotto-edge/sotto/sfu/transport"
+)
+
+// migration moves sessions between two shards of a node. One shard waits for the other meanwhile,
+// so only one migration may run at a time.
+type migration struct{ from, to *shard }
+
+// maxMovedConferences bounds the time for which a migration keeps the load monitor from sampling.
+const maxMovedConferences = 16
+
+// moveShare moves about the given share of the source shard's load, and returns the number of moved
+// sessions. It prefers whole conferences, whose media continues without a key frame.
+func (m migration) moveShare(share float64) (moved int) {
+	type group struct {
+		conf   *conference
+		weight float64
+	}
+	var groups []group
+	var wanted float64
+	for _, c := range m.from.node.live() {
+		c.mu.Lock()
+		if endpoints, weight := m.listMovable(c); len(endpoints) > 0 {
+			groups, wanted = append(groups, group{c, weight}), wanted+share*weight
+		}
+		c.mu.Unlock()
+	}
+	slices.SortFunc(groups, func(a, b group) int { return cmp.Compare(b.weight, a.weight) })
+	left, count := wanted, 0
+	for _, g := range groups {
+		if g.weight <= left+wanted/4 && left > 0 && count < maxMovedConferences {
+			moved += m.moveConference(g.conf, 1)
+			left, count = left-g.weight, count+1
+		}
+	}
+	if left > wanted/2 && groups[0].weight > wanted+wanted/4 {
+		moved += m.moveConference(groups[0].conf, left/groups[0].weight)
+	}
+	return moved
+}
+
+// listMovable returns the endpoints that can move, and the number of their tracks in both directions.
+// A cascaded conference stays, because other nodes address its shards. The conference's lock is held.
+func (m migration) listMovable(c *conference) (endpoints []*endpoint, tracks float64) {
+	if c.away || c.bridge != nil {
+		return nil, 0
+	}
+	for _, e := range c.endpoints {
+		if e.shard != m.from || e.state != StateConnected {
+			continue
+		}
+		endpoints, tracks = append(endpoints, e), tracks+float64(len(e.own))
+		for _, s := range e.sections {
+			if s.shows != nil && !s.rests && !s.shows.muted {
+				tracks++
+			}
+		}
+	}
+	return endpoints, tracks
+}
+
+// moveConference moves a share of a conference's movable endpoints and returns their number.
+func (m migration) moveConference(c *conference, share float64) (moved int) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	endpoints, _ := m.listMovable(c)
+	// Publishers last: moving one interrupts all subscribers that stay.
+	slices.SortFunc(endpoints, func(a, b *endpoint) int { return len(a.own) - len(b.own) })
+	if endpoints = endpoints[:int(share*float64(len(endpoints)))]; len(endpoints) == 0 {
+		return 0
+	}
+	unbound := m.unbindCrossingSlots(c, endpoints)
+	m.from.finish(func(now int64) {
+		for range linkRoom / batchSize { // requests of closed mirrors still refer to the tracks
+			m.from.links(now)
+		}
+		m.to.finish(func(int64) {
+			if m.transferEndpoints(c, endpoints) {
+				moved = len(endpoints)
+			}
+		})
+	})
+	for s, e := range unbound {
+		e.rest(s, false)
+	}
+	c.flush(nil)
+	return moved
+}
+
+// unbindCrossingSlots unbinds and returns the slots of which either the subscriber or the publisher
+// moves, but not both. Afterwards no moving track has a mirror.
+func (m migration) unbindCrossingSlots(c *conference, endpoints []*endpoint) map[*section]*endpoint {
+	moves, unbound := make(map[*endpoint]bool), make(map[*section]*endpoint)
+	for _, e := range endpoints {
+		moves[e] = true
+	}
+	for _, e := range c.endpoints {
+		for _, s := range e.sections {
+			if s.shows != nil && !s.rests && moves[e] != moves[s.shows.owner] {
+				e.rest(s, true)
+				unbound[s] = e
+			}
+		}
+	}
+	c.flush(nil)
+	for _, s := range c.node.shards {
+		if s != m.from {
+			s.finish(func(int64) { s.publish() })
+		}
+	}
+	return unbound
+}
+
+// transferEndpoints moves all endpoints, or none if one of them is no longer established. Both shards
+// are stopped, and the conference's lock is held.
+func (m migration) transferEndpoints(c *conference, endpoints []*endpoint) bool {
+	var (
+		ids      []transport.SessionID
+		sessions []*transport.Session
+		peers    []*forward.Peer
+	)
+	for _, e := range endpoints {
+		if !e.sess.Ready() {
+			return false
+		}
+		ids, sessions, peers = append(ids, e.session), append(sessions, e.sess), append(peers, e.peer)
+	}
+	if !m.from.dtls.Transfer(ids, m.to.dtls) {
+		return false
+	}
+	n := c.node
+	m.from.router.MovePeers(peers, m.to.router, func() forward.Speakers { return newEar(m.to, c) }, n.now())
+	m.from.sock.Flush() // before the other shard sends later packets
+	n.places.reassign(ids, transport.MoveSessions(sessions, m.to.mux), m.to)
+	for _, e := range endpoints {
+		e.shard = m.to
+		for _, p := range e.own {
+			if local := p.mirrors[m.from]; local != nil {
+				p.mirrors = map[*shard]*mirrored{m.to: local}
+			}
+		}
+	}
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.loads[m.from.index].sessions -= len(endpoints)
+	n.loads[m.to.index].sessions += len(endpoints)
+	n.placement.Moved += uint64(len(endpoints))
+	return true
+}

@@ -1,0 +1,68 @@
+package sfu_test
+
+import (
+	"crypto/tls"
+	"fmt"
+	"log/slog"
+	"testing"
+	"time"
+
+	"github.com/sotto-edge/sotto/client"
+	"github.com/sotto-edge/sotto/internal/lab/must"
+	"github.com/sotto-edge/sotto/internal/lab/probe"
+	"github.com/sotto-edge/sotto/internal/lab/sfulab"
+	"github.com/sotto-edge/sotto/sfu"
+	"github.com/sotto-edge/sotto/sfu/record"
+)
+
+// A recorded conference with data channels is moved whole, split and reunited.
+func TestMigration(t *testing.T) {
+	const size = 4
+	ctx, recorder := must.Context(t), must.Get(record.New(record.Config{Directory: t.TempDir()}, slog.New(slog.DiscardHandler)))(t)
+	t.Cleanup(func() { must.Succeed(t, recorder.Close()) })
+	node, server := sfulab.Start(t, sfu.Config{Shards: shards + 1, Recorder: recorder})
+	insecure := &tls.Config{InsecureSkipVerify: true}
+	room := must.Get(client.OpenMeeting(ctx, server.URL, insecure, ""))(t).Room
+	var people []*probe.Participant
+	var channel *client.DataChannel
+	for i := range size {
+		p := must.Get(probe.Join(ctx, probe.Config{VideoBitrate: 20_000, Client: client.Config{URL: server.URL, Room: room, Name: fmt.Sprint("P", i), TLS: insecure, Data: i < 2}}))(t)
+		t.Cleanup(func() { _ = p.Close() })
+		if people = append(people, p); i < 2 {
+			channel = must.Get(p.OpenData(ctx, "test", client.DataOptions{}))(t)
+		}
+	}
+	must.Get(node.Conference(room).StartRecording(ctx, sfu.RecordOptions{}))(t)
+	expectTraffic := func() {
+		t.Helper()
+		since := time.Now()
+		for _, p := range people {
+			must.Eventually(t, func() error { return p.CheckMedia(2*(size-1), since) })
+		}
+		must.Succeed(t, channel.SendText("ping"))
+		select {
+		case <-people[0].Data():
+		case <-ctx.Done():
+			t.Fatal("no message on the data channel")
+		}
+	}
+	expectTraffic()
+	for from := range shards { // a busy machine can make placement spread the conference
+		sfu.MoveShare(node, from+1, 0, 1)
+	}
+	for _, step := range []struct {
+		from, to int
+		share    float64
+		moved    int
+	}{{0, 1, 1, 4}, {1, 0, 0.5, 2}, {0, shards, 0.5, 1}, {0, 1, 1, 1}} {
+		if moved := sfu.MoveShare(node, step.from, step.to, step.share); moved != step.moved {
+			t.Fatalf("%+v: moved %d sessions", step, moved)
+		}
+		expectTraffic()
+	}
+	if stats := must.Get(node.Stats(ctx))(t); stats.Shards[0].Sessions != 0 || stats.Transport.HandshakesDone != size || stats.Forward.SendErrors != 0 {
+		t.Errorf("after the moves: %+v", stats)
+	}
+	must.Succeed(t, node.Conference(room).Close(ctx))
+	must.WaitFor(t, "the release of all buffers", func() bool { return must.Get(node.Stats(ctx))(t).BuffersInUse == 0 })
+}

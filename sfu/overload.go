@@ -1,0 +1,112 @@
+package sfu
+
+import "time"
+
+// Overload is the stage of a node's overload protection. Each stage includes the ones before it.
+// The node reduces video itself; refusing is left to the caller of Join, who knows which joins
+// continue an earlier session.
+type Overload uint8
+
+// The stages of overload. The nodes of a cluster exchange these values.
+const (
+	OverloadNone            Overload = iota
+	OverloadRefusesMeetings          // no new meeting should start
+	OverloadReducesVideo             // subscribers get lower layers and fewer videos
+	OverloadRefusesJoins             // no participant should be added
+)
+
+// String describes the stage to operators.
+func (o Overload) String() string {
+	switch o {
+	case OverloadNone:
+		return "not overloaded"
+	case OverloadRefusesMeetings:
+		return "new meetings are refused"
+	case OverloadReducesVideo:
+		return "new meetings are refused and video is reduced"
+	}
+	return "new meetings and joins are refused and video is reduced"
+}
+
+// The parameters of a governor; see docs/design/media.md#overload.
+const (
+	governorInterval = 200 * time.Millisecond
+
+	saturated = 0.93 // utilization from which video is reduced
+	relaxed   = 0.75 // utilization below which it is restored
+	reopened  = 0.7  // utilization below which new meetings are accepted again
+
+	// A shard that handles fewer packets a second, about a tenth of a core's capacity, looks busy only
+	// because it is scheduled late, and shedding would not help it. Shedding lowers the rate, so the
+	// second limit applies once it has begun.
+	minPacketRate         = 10_000
+	minSheddingPacketRate = 1000
+
+	// Video is reduced in steps, from none to audio only.
+	maxReduction         = 40
+	refuseJoinsReduction = 28
+	acceptJoinsReduction = 24
+
+	restoreDebt   = 5  // delays the first restoring step by 1.3 s on an idle shard, and longer on a busy one
+	reopenSamples = 15 // below reopened, before new meetings are accepted
+)
+
+// loadSample describes a shard during one governorInterval.
+type loadSample struct {
+	utilization float64
+	packetRate  float64 // media packets received and sent, per second
+	overflowed  bool    // the socket's receive buffer
+}
+
+// governor derives a shard's stage of overload from its samples.
+type governor struct {
+	stage       Overload
+	reduction   int     // from 0 to maxReduction
+	utilization float64 // smoothed over about a second
+	packetRate  float64 // the same
+
+	saturatedSamples, calmSamples int     // consecutive
+	headroom                      float64 // accumulated toward the next restoring step
+}
+
+func (g *governor) addSample(s loadSample) {
+	g.packetRate += (s.packetRate - g.packetRate) / 4
+	if rate := max(g.packetRate, s.packetRate); rate < minSheddingPacketRate || rate < minPacketRate && g.stage == OverloadNone {
+		s = loadSample{}
+	}
+	g.utilization += (s.utilization - g.utilization) / 4
+	g.adjustReduction(s)
+	if g.calmSamples++; g.reduction > 0 || g.utilization >= reopened {
+		g.calmSamples = 0
+	}
+	switch {
+	case g.reduction >= refuseJoinsReduction, g.stage == OverloadRefusesJoins && g.reduction > acceptJoinsReduction:
+		g.stage = OverloadRefusesJoins
+	case g.reduction > 0:
+		g.stage = OverloadReducesVideo
+	case g.utilization >= hot, g.stage != OverloadNone && g.calmSamples < reopenSamples:
+		g.stage = OverloadRefusesMeetings
+	default:
+		g.stage = OverloadNone
+	}
+}
+
+// adjustReduction sheds in growing steps, because the receive buffer fills within a second, and
+// restores in single steps at a rate proportional to the headroom.
+func (g *governor) adjustReduction(s loadSample) {
+	if s.utilization < saturated && (!s.overflowed || s.utilization < cool) {
+		g.saturatedSamples = 0
+		if g.headroom += max(0, relaxed-max(s.utilization, g.utilization)); g.headroom >= 1 {
+			g.reduction, g.headroom = max(0, g.reduction-1), 0
+		}
+		return
+	}
+	g.saturatedSamples++
+	step := 1 << min(g.saturatedSamples, 3)
+	if s.overflowed {
+		step *= 2
+	}
+	if g.stage != OverloadNone || g.saturatedSamples > 2 { // a single stall spans up to two samples
+		g.reduction, g.headroom = min(maxReduction, g.reduction+step), -restoreDebt
+	}
+}
