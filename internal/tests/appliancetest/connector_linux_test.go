@@ -116,7 +116,8 @@ func TestStandaloneConnector(t *testing.T) {
 	if len(recordings) != 2 || packets <= 150 {
 		t.Errorf("%d packets in %q", packets, recordings)
 	}
-	want := slices.Concat(slices.Repeat([]string{"escrow.create by recorder"}, 3), slices.Repeat([]string{"key.release by ediscovery"}, 3))
+	// The export of the second part also needs the key of the first.
+	want := slices.Concat(slices.Repeat([]string{"escrow.create by recorder"}, 3), slices.Repeat([]string{"key.release by ediscovery"}, 4))
 	if suite.Selected(suite.Media) { // one video of both parts
 		video := filepath.Join(t.TempDir(), "meeting.mp4")
 		if out, err := lab.RunCombined(t, "recording", "export", recordings[0], video); err == nil || !strings.Contains(out, "-service") {

@@ -177,8 +177,6 @@ func TestRestartedGatewayResumesCalls(t *testing.T) {
 		awaitCheckpoint()
 		gateway.Kill()
 		gateway.Start(t)
-		// The meeting's keys died with the gateway, so a host must consent again.
-		must.Succeed(t, client.AdmitTelephones(t.Context(), host.Client, host.AwaitKnock(t).Knock))
 		awaitEcho(t, host, caller)
 		must.Succeed(t, client.EndMeeting(t.Context(), host.Client))
 		phone.AwaitEvent(t, "CALL_CLOSED")
