@@ -14,7 +14,7 @@ import (
 // That ends pion's association but not DTLS, over which the client then opens a new one.
 type association struct {
 	media *media
-	// ended is set once DTLS has ended. pion closes it when SCTP writes to a reset ICE-TCP connection.
+	// ended is set once DTLS has ended. pion closes it when a write of SCTP fails.
 	ended atomic.Bool
 
 	mu      sync.Mutex

@@ -100,10 +100,7 @@ func (m *media) settings() (webrtc.SettingEngine, error) {
 	s.SetNetworkTypes([]webrtc.NetworkType{webrtc.NetworkTypeUDP4, webrtc.NetworkTypeUDP6})
 	s.SetIncludeLoopbackCandidate(true)
 	s.SetICEMulticastDNSMode(ice.MulticastDNSModeDisabled)
-	s.DisableActiveTCP(!m.session.cfg.TCP)
-	if m.session.cfg.TCP {
-		s.SetNetworkTypes([]webrtc.NetworkType{webrtc.NetworkTypeTCP4, webrtc.NetworkTypeTCP6})
-	}
+	s.DisableActiveTCP(true) // see tcpMux
 	// The agent would wait for better pairs that cannot come: the server's candidates are all in the offer.
 	s.SetHostAcceptanceMinWait(0)
 	s.SetPrflxAcceptanceMinWait(0)
@@ -126,7 +123,9 @@ func (m *media) settings() (webrtc.SettingEngine, error) {
 		profiles = []dtls.SRTPProtectionProfile{dtls.SRTP_AEAD_AES_128_GCM} // the outer layer of RFC 8723
 	}
 	s.SetSRTPProtectionProfiles(profiles...)
-	if m.session.mux != nil {
+	if m.session.cfg.TCP {
+		s.SetICEUDPMux(tcpMux{})
+	} else if m.session.mux != nil {
 		s.SetICEUDPMux(m.session.mux)
 	}
 	s.SetICEBindingRequestHandler(new(nominations).follow)
@@ -314,6 +313,9 @@ func (m *media) answer(ctx context.Context, o *wire.Offer) error {
 		}
 	}
 	offer := webrtc.SessionDescription{Type: webrtc.SDPTypeOffer, SDP: o.SDP}
+	if m.session.cfg.TCP {
+		offer.SDP = disguiseTCPCandidates(o.SDP)
+	}
 	if err := m.pc.SetRemoteDescription(offer); err != nil {
 		return fmt.Errorf("set remote description: %w", err)
 	}
