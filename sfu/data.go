@@ -3,6 +3,7 @@ package sfu
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strconv"
 
 	"github.com/sotto-edge/sotto/sfu/data"
@@ -11,9 +12,9 @@ import (
 // DataBytes is the largest message that data channels take, unless Config.Data says otherwise.
 const DataBytes = data.MessageBytes
 
-// OpenData gives the endpoint data channels that it did not ask for when it joined: the next offer has a section for them, behind
-// all others. Who has some already keeps them. ErrNotFound: the node has none; ErrConflict: the endpoint's client offers itself, or came
-// by a handover without data channels, which leaves its DTLS association behind.
+// OpenData adds data channels to an endpoint that joined without them: the next offer ends with their
+// m-section. A repeated call does nothing. It returns ErrNotFound if the node has data channels
+// disabled, and ErrConflict if the client makes the offers or a handover lacked its DTLS association.
 func (e *Endpoint) OpenData(ctx context.Context) error {
 	return e.do(ctx, func(e *endpoint) error {
 		switch {
@@ -81,6 +82,11 @@ func (r *restoring) resumeData(e *endpoint) {
 		return
 	}
 	r.standby.AdoptAssociation()
+	if len(r.state.Data) == 0 {
+		e.moved = slices.ContainsFunc(e.sections, func(s *section) bool { return s.data }) // those channels are lost
+		_ = conn.Close()                                                                   // the association stays, for OpenData
+		return
+	}
 	if e.data, err = e.conf.data.Resume(string(e.id), r.state.Circle, conn, interrupt, r.state.Data); err != nil {
 		_ = conn.Close()
 	}

@@ -161,9 +161,7 @@ func (c *Conference) changeLease(ctx context.Context, last *Handover, change fun
 	sessions := make([][]*transport.Session, len(c.node.shards))
 	for _, e := range conf.endpoints {
 		sessions[e.shard.index] = append(sessions[e.shard.index], e.sess)
-		if e.data != nil {
-			changeDTLS(e.shard.dtls, e.session)
-		}
+		changeDTLS(e.shard.dtls, e.session)
 	}
 	for i, list := range sessions {
 		if len(list) > 0 {
@@ -284,8 +282,11 @@ func captureControl(e *endpoint, es *endpointState) {
 	es.Answers, es.Number, es.Offered, es.Outstanding, es.Dirty, es.Restart = e.answers, e.number, e.offered, e.outstanding, e.dirty, e.restart
 	es.Certificate, es.Ufrag, es.Pwd = e.fingerprint, e.remote.Ufrag, e.remote.Pwd
 	es.Client = Fingerprint{Algorithm: e.remote.Fingerprint.Algorithm(), Value: e.remote.Fingerprint.Value()}
+	if e.data != nil || !e.answers && !e.conf.node.cfg.NoData { // the client may request data channels later
+		es.DTLS = e.shard.dtls.Export(e.session)
+	}
 	if e.data != nil {
-		es.DTLS, es.Data = e.shard.dtls.Export(e.session), e.data.Export()
+		es.Data = e.data.Export()
 	}
 
 	es.Wants = make([]int, 0, len(e.wants[Audio])+len(e.wants[Video]))

@@ -27,8 +27,8 @@ import (
 // free of SRTP keys and of values that change with time or packets.
 const (
 	handoverVersion = 13
-	// versionWithoutData is written for a conference without data channels, so that a node of the
-	// previous release can be its standby.
+	// versionWithoutData is written for a conference without DTLS state, so that a node of an
+	// earlier release can be its standby.
 	versionWithoutData = 12
 	oldestHandover     = 11
 )
@@ -87,7 +87,7 @@ type endpointState struct {
 	Wants       []int
 	Views       []viewState // pinned ones first, in their order
 	Videos      int
-	DTLS        []byte // the record layer, with its keys; empty without data channels
+	DTLS        []byte // the record layer, with its keys; empty if data channels are impossible
 	Data        []byte // the open data channels
 
 	clientCredentials

@@ -60,7 +60,7 @@ func (f *dataFlow) await(t *testing.T) int64 {
 	return f.longestGap.Swap(0)
 }
 
-// AV1: Go clients on UDP and ICE-TCP keep their sessions, candidate pairs and data channels. After
+// A10, AV1: Go clients on UDP and ICE-TCP keep their sessions, candidate pairs and data channels. After
 // each fault, their first connection attempt goes to the lost node.
 func TestClientsSurviveSilentLosses(t *testing.T) {
 	suite.Require(t, suite.Cluster)
@@ -91,19 +91,18 @@ func TestClientsSurviveSilentLosses(t *testing.T) {
 	m.waitForMedia()
 	up, down := startDataFlow(t, tcp, udp), startDataFlow(t, udp, tcp)
 
-	lose := func(what string, n *lab.Node, fault func(*lab.Node) error, resetsTCP bool) {
+	lose := func(what string, n *lab.Node, fault func(*lab.Node) error) {
 		_, _ = up.await(t), down.await(t)
 		since := time.Now()
 		lost.Store(n)
-		unreachable.Store(!resetsTCP) // so the data must use pairs that were validated beforehand
+		unreachable.Store(true) // so the data must use pairs that were validated beforehand
 		must.Succeed(t, fault(n))
 		upGap, downGap := up.await(t), down.await(t)
 		unreachable.Store(false)
 		must.Get(tcp.Chat(must.Context(t), what))(t)
 		t.Logf("%s: chat after %d ms, data gaps %d and %d ms", what, time.Since(since).Milliseconds(), upGap, downGap)
 		m.waitForMedia()
-		// pion closes DTLS if SCTP writes to a connection that has been reset, and the client then rejoins.
-		if udp.Stats().Rejoins != 0 || !resetsTCP && tcp.Stats().Rejoins != 0 {
+		if udp.Stats().Rejoins != 0 || tcp.Stats().Rejoins != 0 {
 			t.Errorf("%s: %d and %d rejoins", what, udp.Stats().Rejoins, tcp.Stats().Rejoins)
 		}
 		must.Succeed(t, n.Heal())
@@ -111,10 +110,10 @@ func TestClientsSurviveSilentLosses(t *testing.T) {
 		must.Succeed(t, cluster.WaitForMembers(must.Context(t), cluster.Nodes...))
 	}
 	m.waitUntilProtected()
-	lose("power loss of the entry node", entry, (*lab.Node).PowerOff, false)
+	lose("power loss of the entry node", entry, (*lab.Node).PowerOff)
 	must.WaitFor(t, "the idle client to miss a keepalive", func() bool { return strings.Contains(udp.Log(), "replacing a silent connection") })
-	lose("power loss of the owner", m.waitUntilProtected(), (*lab.Node).PowerOff, false)
-	lose("kill of the owner", m.waitUntilProtected(), (*lab.Node).Kill, true)
+	lose("power loss of the owner", m.waitUntilProtected(), (*lab.Node).PowerOff)
+	lose("kill of the owner", m.waitUntilProtected(), (*lab.Node).Kill)
 
 	owner := m.waitUntilProtected()
 	_, _ = up.await(t), down.await(t)
@@ -126,4 +125,30 @@ func TestClientsSurviveSilentLosses(t *testing.T) {
 			t.Errorf("event %+v", e)
 		}
 	}
+}
+
+// Clients that may not rejoin request data channels after two moves, and keep them through two more.
+func TestDataChannelsAreFirstRequestedAfterAMove(t *testing.T) {
+	suite.Require(t, suite.Cluster)
+	m := openMeeting(t, startCluster(t, lab.Config{}))
+	udp, tcp := m.join("udp", withoutVideo), m.join("tcp", withoutVideo, func(_ *meeting, cfg *probe.Config) { cfg.Client.TCP = true })
+	m.waitForMedia()
+	upgradeOwner := func() {
+		owner := m.waitUntilProtected()
+		ctl(t, owner, "node", "upgrade", owner.Name)
+		m.waitForMedia()
+	}
+	upgradeOwner()
+	first := m.waitUntilProtected()
+	must.Succeed(t, first.Kill())
+	m.waitForMedia()
+	must.Succeed(t, udp.WantData(must.Context(t)), tcp.WantData(must.Context(t)))
+	up, down := startDataFlow(t, tcp, udp), startDataFlow(t, udp, tcp)
+	_, _ = up.await(t), down.await(t)
+
+	must.Succeed(t, first.Start(must.Context(t)), m.cluster.WaitForMembers(must.Context(t), m.cluster.Nodes...))
+	upgradeOwner()
+	t.Logf("upgrade: data gaps %d and %d ms", up.await(t), down.await(t))
+	must.Succeed(t, m.waitUntilProtected().Kill())
+	t.Logf("kill: data gaps %d and %d ms", up.await(t), down.await(t))
 }
