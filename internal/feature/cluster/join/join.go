@@ -1,6 +1,7 @@
 package join
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -35,6 +36,9 @@ const (
 // ErrKeyUsed reports that a candidate needs a new key. Its text is part of the protocol.
 var ErrKeyUsed = errors.New("the key was used before")
 
+// errMalformed's text is part of the protocol.
+var errMalformed = errors.New("malformed join request")
+
 // Candidate describes a node that wants to join.
 type Candidate struct {
 	Name        node.ID        `json:"name"`
@@ -56,6 +60,13 @@ type request struct {
 	Secret []byte `json:"secret"`
 }
 
+// envelope holds a request to join, or one to check. The latter is nested so that a release without
+// checks finds it malformed, instead of admitting the node.
+type envelope struct {
+	request
+	Check *request `json:"check,omitempty"`
+}
+
 type response struct {
 	Error     string     `json:"error,omitempty"`
 	Admission *Admission `json:"admission,omitempty"`
@@ -63,27 +74,48 @@ type response struct {
 
 // Redeem asks the issuer of a token to admit a node.
 func Redeem(ctx context.Context, t Token, c Candidate) (Admission, error) {
+	admission, err := askIssuer(ctx, t, envelope{request: request{c, t.secret[:]}})
+	if err != nil {
+		return Admission{}, err
+	} else if admission == nil {
+		return Admission{}, errors.New("the node that issued the token sent no admission")
+	}
+	return *admission, admission.Roster.Validate()
+}
+
+// Check returns the error that [Redeem] would return for the token or the candidate's name, and changes
+// nothing. It returns nil if the issuer's release has no such check.
+func Check(ctx context.Context, t Token, c Candidate) error {
+	if _, err := askIssuer(ctx, t, envelope{Check: &request{c, t.secret[:]}}); !errors.Is(err, errMalformed) {
+		return err
+	}
+	return nil
+}
+
+func askIssuer(ctx context.Context, t Token, e envelope) (*Admission, error) {
 	ctx, cancel := context.WithTimeout(ctx, redeemTimeout)
 	defer cancel()
 	conn, err := link.DialPinned(ctx, t.Addr.String(), t.Pin, Protocol)
 	if err != nil {
-		return Admission{}, fmt.Errorf("cannot use the node that issued the token, which must be running and reachable over TCP: %w", err)
+		return nil, fmt.Errorf("cannot use the node that issued the token, which must be running and reachable over TCP: %w", err)
 	}
 	defer conn.Close()
 	defer context.AfterFunc(ctx, func() { conn.NetConn().Close() })()
 	var r response
-	if err = json.NewEncoder(conn).Encode(request{c, t.secret[:]}); err == nil {
+	if err = json.NewEncoder(conn).Encode(e); err == nil {
 		err = json.NewDecoder(io.LimitReader(conn, 2*roster.MaxEncodedSize)).Decode(&r)
 	}
 	switch {
 	case err != nil:
-		return Admission{}, fmt.Errorf("no answer from node %s: %w", conn.Peer(), err)
+		return nil, fmt.Errorf("no answer from node %s: %w", conn.Peer(), err)
 	case r.Error == ErrKeyUsed.Error():
-		return Admission{}, ErrKeyUsed
-	case r.Admission == nil:
-		return Admission{}, fmt.Errorf("node %s refused: %s", conn.Peer(), r.Error)
+		return nil, ErrKeyUsed
+	case r.Error == errMalformed.Error():
+		return nil, fmt.Errorf("node %s refused: %w", conn.Peer(), errMalformed)
+	case r.Error != "":
+		return nil, fmt.Errorf("node %s refused: %s", conn.Peer(), r.Error)
 	}
-	return *r.Admission, r.Admission.Roster.Validate()
+	return r.Admission, nil
 }
 
 // Config configures a Server.
@@ -98,7 +130,7 @@ type Config struct {
 	Secrets func(Candidate) (map[string]string, error)
 	// Grants returns the store of the tokens that have a lineage, or nil on a witness-only node.
 	Grants func() grant.Authority
-	// Observe is told the outcome of each well-formed request.
+	// Observe is told the outcome of each well-formed request, except for a check that passes.
 	Observe func(c Candidate, remote string, err error)
 	Log     *slog.Logger
 }
@@ -161,23 +193,31 @@ func (s *Server) count(counter *uint64) {
 }
 
 func (s *Server) serveRequest(ctx context.Context, c net.Conn) {
-	var r request
-	err := json.NewDecoder(io.LimitReader(c, maxRequestSize)).Decode(&r)
+	var e envelope
+	err := json.NewDecoder(io.LimitReader(c, maxRequestSize)).Decode(&e)
 	s.waiting.remove(c)
+	r := *cmp.Or(e.Check, &e.request)
 	if err != nil || pki.CheckName(r.Name) != nil || !r.Key.Valid() {
 		s.count(&s.stats.Malformed)
-		_ = json.NewEncoder(c).Encode(response{Error: "malformed join request"})
+		_ = json.NewEncoder(c).Encode(response{Error: errMalformed.Error()})
 		return
 	}
-	admission, err := s.admit(ctx, r)
-	out := response{Admission: admission}
+	var out response
+	command := "sotto setup invite"
+	if e.Check == nil {
+		command = "sotto ctl cluster token"
+		out.Admission, err = s.admit(ctx, r)
+	} else if err = s.checkRequest(ctx, r); err == nil {
+		_ = json.NewEncoder(c).Encode(out)
+		return
+	}
 	switch {
 	case err == nil:
 		s.count(&s.stats.Admitted)
 		s.cfg.Log.Info("node admitted to the cluster", "node", r.Name, "from", c.RemoteAddr().String())
 	case errors.Is(err, errUnknownToken) || errors.Is(err, errExpiredToken) || errors.As(err, new(grant.Cause)):
 		s.count(&s.stats.RefusedToken)
-		out.Error = err.Error() + "; create another with `sotto ctl cluster token`"
+		out.Error = err.Error() + "; create another with `" + command + "`"
 	default:
 		s.count(&s.stats.Refused)
 		out.Error = err.Error()
@@ -190,13 +230,39 @@ func (s *Server) serveRequest(ctx context.Context, c net.Conn) {
 	_ = json.NewEncoder(c).Encode(out) // the candidate reports the failure
 }
 
-func (s *Server) admit(ctx context.Context, r request) (*Admission, error) {
-	lineage, err := checkToken(s.cfg.Dir, r.Secret)
+func (s *Server) verifyToken(ctx context.Context, secret []byte) (grant.Lineage, error) {
+	lineage, err := checkToken(s.cfg.Dir, secret)
 	if err == nil && lineage != (grant.Lineage{}) {
 		if err = errUnknownToken; s.cfg.Grants() != nil {
 			err = s.cfg.Grants().Check(ctx, lineage)
 		}
 	}
+	return lineage, err
+}
+
+// checkRequest answers [Check]. Only the holder of a valid token learns whether a name is taken.
+func (s *Server) checkRequest(ctx context.Context, r request) error {
+	if _, err := s.verifyToken(ctx, r.Secret); err != nil {
+		return err
+	}
+	if known, taken := s.cfg.Roster().Named(r.Name); taken && !s.isRepeatedJoin(known, r.Candidate) {
+		return describeNameConflict(r.Name)
+	}
+	return nil
+}
+
+// isRepeatedJoin reports whether a candidate is a member that has not received or saved its admission.
+func (s *Server) isRepeatedJoin(known roster.Member, c Candidate) bool {
+	return !known.Removed && known.Key == c.Key && known.Name == c.Name && known.WitnessOnly == c.WitnessOnly &&
+		!slices.ContainsFunc(s.cfg.Members.List(), func(n node.Info) bool { return n.ID == c.Name && n.Reachable() })
+}
+
+func describeNameConflict(name node.ID) error {
+	return fmt.Errorf("the cluster already has a node named %s: set another cluster.name, or, if that node is gone for good, run `sotto ctl node remove %[1]s` on a member", name)
+}
+
+func (s *Server) admit(ctx context.Context, r request) (*Admission, error) {
+	lineage, err := s.verifyToken(ctx, r.Secret)
 	if err != nil {
 		return nil, err
 	}
@@ -212,14 +278,13 @@ func (s *Server) admit(ctx context.Context, r request) (*Admission, error) {
 	switch known, ok := state.Find(r.Key); {
 	case !ok:
 		state, err = s.cfg.Members.Admit(ctx, member, authorize)
-	case known.Removed || known.Name != r.Name || known.WitnessOnly != r.WitnessOnly,
-		slices.ContainsFunc(s.cfg.Members.List(), func(n node.Info) bool { return n.ID == r.Name && n.Reachable() }):
+	case !s.isRepeatedJoin(known, r.Candidate):
 		err = ErrKeyUsed
-	default: // the node has not received or saved its admission
+	default:
 		err = authorize()
 	}
 	if errors.Is(err, gossip.ErrNameTaken) {
-		return nil, fmt.Errorf("the cluster already has a node named %s: set another cluster.name, or, if that node is gone for good, run `sotto ctl node remove %[1]s` on a member", r.Name)
+		return nil, describeNameConflict(r.Name)
 	}
 	if err != nil {
 		return nil, err

@@ -27,6 +27,9 @@ import (
 	"github.com/sotto-edge/sotto/internal/token"
 )
 
+// joiningKeyFile holds the seed of the node's key until its admission is saved.
+const joiningKeyFile = "joining-key"
+
 var errNotMember = errors.New("this node is not a member of a cluster: run `sotto ctl cluster init` or `sotto ctl cluster join TOKEN`")
 
 // Setup changes the cluster membership that a data directory holds. The caller must be the
@@ -86,7 +89,7 @@ func (s Setup) Join(ctx context.Context, text string) (change admin.MembershipCh
 			return change, fmt.Errorf("store.database: %w", err)
 		}
 	}
-	keyFile := filepath.Join(s.DataDir, "joining-key")
+	keyFile := filepath.Join(s.DataDir, joiningKeyFile)
 	admission, key, err := requestAdmission(ctx, t, candidate, keyFile)
 	if errors.Is(err, join.ErrKeyUsed) && os.Remove(keyFile) == nil {
 		admission, key, err = requestAdmission(ctx, t, candidate, keyFile)
@@ -107,6 +110,32 @@ func (s Setup) Join(ctx context.Context, text string) (change admin.MembershipCh
 	}
 	change.Notes = notes
 	return change, os.Remove(keyFile)
+}
+
+// CheckJoin asks the issuer of a token whether it would accept the token and this node's name. It
+// writes nothing, and needs neither the data directory nor the database.
+func (s Setup) CheckJoin(ctx context.Context, text string) error {
+	t, err := join.ParseToken(text)
+	if err != nil {
+		return err
+	}
+	candidate, _, err := s.newCandidate([]netip.AddrPort{t.Addr})
+	if err != nil {
+		return err
+	}
+	keyFile := filepath.Join(s.DataDir, joiningKeyFile)
+	if _, err := os.Lstat(keyFile); err == nil {
+		if err := supervisor.AsOwner(s.DataDir, func() error {
+			seed, err := token.LoadSeed(keyFile)
+			if err == nil {
+				candidate.Key = pki.DeriveKey(seed.Key()).ID()
+			}
+			return err
+		}); err != nil {
+			return err
+		}
+	}
+	return join.Check(ctx, t, candidate)
 }
 
 // requestAdmission saves the node's key first, so that a repeated request is recognized as this node's.
@@ -171,6 +200,10 @@ func (s Setup) describeCandidate(peers []netip.AddrPort) (c join.Candidate, key 
 	if err := requireSharedDatabase(s.Config); err != nil {
 		return c, key, err
 	}
+	return s.newCandidate(peers)
+}
+
+func (s Setup) newCandidate(peers []netip.AddrPort) (c join.Candidate, key pki.Key, err error) {
 	key = pki.NewKey()
 	c = join.Candidate{Name: GetConfiguredName(s.Config.Cluster), Key: key.ID(), WitnessOnly: s.Config.Cluster.WitnessOnly}
 	if err := pki.CheckName(c.Name); err != nil {

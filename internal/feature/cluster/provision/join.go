@@ -30,8 +30,9 @@ type JoinConfig struct {
 	JoinService func(l Layout, service, bundle string) error
 }
 
-// Join installs an invitation. The node becomes a member last, because the cluster then counts on it.
-// On a member it updates the configuration and the files.
+// Join installs an invitation, once the inviting node has accepted its token and this node's name. The
+// node becomes a member last, because the cluster then counts on it. On a member it updates the
+// configuration and the files.
 func (n Node) Join(ctx context.Context, in Invitation, cfg JoinConfig) error {
 	clearPostgresEnvironment()
 	own, err := n.readDocument()
@@ -52,6 +53,9 @@ func (n Node) Join(ctx context.Context, in Invitation, cfg JoinConfig) error {
 		return err
 	}
 	isMember, err := l.checkCandidate(in.Token, cfg.Force)
+	if err == nil && !isMember {
+		err = member.Setup{Config: l.Config, DataDir: l.DataDir}.CheckJoin(ctx, in.Token)
+	}
 	if err != nil {
 		return err
 	}
