@@ -46,11 +46,16 @@ func (r *Routing) Route(ctx context.Context, remote string, request wire.Request
 	case socket == nil: // a resume without a meeting is refused, and the join that follows is routed
 		return ws.Route{Local: target.Place || r.Running(target.Room)}, nil
 	}
+	return r.trackSocket(socket), nil
+}
+
+// trackSocket makes close wait for a proxied WebSocket. Unlike WaitGroup.Add, it may run during close.
+func (r *Routing) trackSocket(socket *proxy.Socket) ws.Route {
 	r.sockets.RLock() // if close has begun, the socket is lost already
 	return ws.Route{Upstream: socket.Conn, Lost: socket.Lost, Release: func() {
 		socket.Release()
 		r.sockets.RUnlock()
-	}}, nil
+	}}
 }
 
 // findSocketTarget returns the room of a join, knock or resume. Only a valid token places a room.
