@@ -43,7 +43,8 @@ func startMeeting(t *testing.T, s *site) *meeting {
 	must.Succeed(t, client.EncryptionOf(m.host.Client).SetPolicy(must.Context(t), wire.EncryptionRequired, false))
 	for _, name := range []string{"first", "second"} {
 		guest := must.Get(probe.Join(must.Context(t), probe.Config{
-			Client: client.Config{URL: s.URL, TLS: s.TLS, Room: m.Room, Name: name, E2EE: client.E2EERequired}, NoAudio: true, VideoBitrate: 30_000,
+			Client:  client.Config{URL: s.URL, TLS: s.TLS, Room: m.Room, Name: name, E2EE: client.E2EERequired, Conn: must.Get(lab.ListenAsClient())(t)},
+			NoAudio: true, VideoBitrate: 30_000,
 		}))(t)
 		t.Cleanup(func() {
 			lab.LogIfFailed(t, name, guest.Log())

@@ -27,6 +27,10 @@ func startEntryCluster(t *testing.T, nodes int) *lab.Lab {
 	return startCluster(t, lab.Config{Nodes: nodes, TOML: `cluster.placement = "entry"`})
 }
 
+func withOwnAddress(m *meeting, cfg *probe.Config) {
+	cfg.Client.Conn = must.Get(lab.ListenAsClient())(m.t)
+}
+
 // waitForUnreachable waits until every node lists exactly the given ones as unreachable for clients.
 func waitForUnreachable(t *testing.T, cluster *lab.Lab, want ...*lab.Node) {
 	t.Helper()
@@ -49,12 +53,12 @@ func TestUnreachableOwnerHandsOverAndReturns(t *testing.T) {
 	for name, inject := range map[string]func(*lab.Node) error{
 		"inbound": (*lab.Node).CutFromClients,
 		"outbound": func(n *lab.Node) error {
-			return n.Filter(fmt.Sprintf("-A OUTPUT -d %s -p udp -j DROP", netns.Address))
+			return n.Filter(fmt.Sprintf("-A OUTPUT -d %s,%s -p udp -j DROP", netns.Address, lab.ClientSubnet))
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			cluster := startEntryCluster(t, 3)
-			m := startMeeting(t, cluster, 2, withE2EE)
+			m := startMeeting(t, cluster, 2, withE2EE, withOwnAddress)
 			cut, since := m.waitUntilProtected(), time.Now()
 			chatDuring(t, m, func() {
 				must.Succeed(t, inject(cut))
@@ -92,7 +96,7 @@ func TestNewMeetingLeavesIdleUnreachableNode(t *testing.T) {
 	cluster := startEntryCluster(t, 2)
 	cut, other, since := cluster.Nodes[0], cluster.Nodes[1], time.Now()
 	must.Succeed(t, cut.CutFromClients())
-	m := startMeeting(t, cluster, 2, through(cut), withRejoin, withE2EE)
+	m := startMeeting(t, cluster, 2, through(cut), withRejoin, withE2EE, withOwnAddress)
 	t.Logf("media after %v", time.Since(since))
 	if readMetric(t, cut, "sotto_cluster_unreachable_moves_total") != 1 || m.findOwner() != other {
 		t.Error("the meeting has not moved")
@@ -113,7 +117,7 @@ func TestNewMeetingLeavesIdleUnreachableNode(t *testing.T) {
 
 func TestUnreachableStandbyIsReplaced(t *testing.T) {
 	cluster := startEntryCluster(t, 3)
-	m := startMeeting(t, cluster, 2)
+	m := startMeeting(t, cluster, 2, withOwnAddress)
 	owner := m.waitUntilProtected()
 	cut := m.findHotStandby(owner)
 	must.Succeed(t, cut.CutFromClients())
@@ -125,6 +129,31 @@ func TestUnreachableStandbyIsReplaced(t *testing.T) {
 		return nil
 	})
 	chatDuring(t, m, func() { killProtectedOwner(t, m) })
+}
+
+// Clients behind one address lose their hot standby, and then their owner. Their meeting finds the
+// third node, and the others stay in service.
+func TestOneAddressTakesNoNodeOutOfService(t *testing.T) {
+	cluster := startEntryCluster(t, 3)
+	m := startMeeting(t, cluster, 2, withoutVideo)
+	owner := m.waitUntilProtected()
+	standby := m.findHotStandby(owner)
+	third := cluster.Others(owner, standby)[0]
+	must.Succeed(t, standby.CutFromClients())
+	must.WaitFor(t, "another hot standby", func() bool { return m.findHotStandby(owner) == third })
+	m.waitUntilProtected()
+	chatDuring(t, m, func() {
+		must.Succeed(t, owner.CutFromClients())
+		m.waitForMedia()
+	})
+	if got := m.findOwner(); got != third {
+		t.Errorf("the meeting is on %s, want %s", got, third)
+	}
+	for _, n := range cluster.Nodes {
+		if strings.Contains(n.Log(), "clients cannot reach") {
+			t.Errorf("%s went out of service", n)
+		}
+	}
 }
 
 func TestFaultsOfClientsMoveNothing(t *testing.T) {

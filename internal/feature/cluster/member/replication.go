@@ -48,6 +48,7 @@ func (m *Member) Replicate(plane *MediaPlane, events *activity.Log) (err error) 
 		Rank: func(room string) []node.Info {
 			return placement.Standbys(cascade.RoomOf(room), m.Members.Self(), m.Members.List())
 		},
+		IsDetoured: func(room string, id node.ID) bool { return r.routing.Detours().Avoids(cascade.RoomOf(room), id) },
 		Changed: func(o replica.Ownership, owned bool) {
 			if !cascade.IsEdgeConference(o.Room) {
 				r.routing.directory.Update(directory.Ownership(o), owned)

@@ -82,7 +82,7 @@ func (s *session) isStranded(now time.Time) bool {
 }
 
 // weighEvidence counts the stranded clients, and reports whether the fault is the node's: they are in
-// over twice as many networks as those that reach it, or else there are two at once and none reaches it.
+// over twice as many networks as those that reach it, or else in two at once while none reaches it.
 func weighEvidence(failing []*session, reached int, now time.Time) (count int, unreachable bool) {
 	var stranded []*session
 	var lastFailure time.Time
@@ -93,16 +93,16 @@ func weighEvidence(failing []*session, reached int, now time.Time) (count int, u
 			}
 		}
 	}
-	networks, concurrent := map[netip.Prefix]bool{}, 0
+	networks, concurrent := map[netip.Prefix]bool{}, map[netip.Prefix]bool{}
 	for _, s := range stranded {
 		if now.Sub(s.failedAt) < evidenceLifetime {
 			networks[s.network] = true
 		}
 		if s.lastElsewhere.After(lastFailure) { // not the earlier session of a client that has rejoined
-			concurrent++
+			concurrent[s.network] = true
 		}
 	}
-	return len(stranded), len(networks) > max(1, 2*reached) || reached == 0 && concurrent > 1
+	return len(stranded), len(networks) > max(1, 2*reached) || reached == 0 && len(concurrent) > 1
 }
 
 // networkOf returns the addresses that one subscriber is likely to control.

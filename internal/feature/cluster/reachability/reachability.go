@@ -6,7 +6,7 @@
 // Guarantees:
 //   - A client that reaches no node is no evidence.
 //   - Clients at one address move no meeting that another client reaches, and take no node out of
-//     service that another client reaches.
+//     service.
 //   - A node that is in service moves a meeting at most once in ten minutes.
 package reachability
 
@@ -49,7 +49,8 @@ type Config struct {
 	ListNodes func() []node.Info
 	// AskPeers returns the results of [Monitor.Answer] on the other nodes.
 	AskPeers func(context.Context, []transport.SessionID) []transport.Contact
-	// Move hands conferences to their standbys, and returns those that have one.
+	// Move makes conferences prefer other nodes in every role. It hands those that this node owns to
+	// their standbys, and returns the ones that have a standby.
 	Move func(ctx context.Context, conferences []string) []string
 	Log  *slog.Logger
 }
@@ -129,7 +130,7 @@ func (m *Monitor) sample(ctx context.Context, now time.Time) {
 	var stranded []string
 	var query []transport.SessionID
 	for _, s := range failing {
-		unserved := !s.Standby && !served[s.Conference]
+		unserved := !served[s.Conference]
 		if unserved && s.isStranded(now) && m.movedAt[s.Conference].IsZero() && !slices.Contains(stranded, s.Conference) {
 			stranded = append(stranded, s.Conference)
 		}

@@ -67,6 +67,7 @@ func simulate(t *testing.T, clients []client, length time.Duration) (moved []str
 			return contacts
 		},
 		Move: func(_ context.Context, rooms []string) []string {
+			rooms = slices.DeleteFunc(rooms, func(room string) bool { return room == "" })
 			moved = append(moved, rooms...)
 			return rooms
 		},
@@ -95,7 +96,8 @@ func TestOnlyComparativeEvidenceCounts(t *testing.T) {
 		ever, finally bool
 	}{
 		"lost address":               {clients: two(client{room: "a", here: lost}), moves: 1, ever: true, finally: true},
-		"one office":                 {clients: guest[:2], moves: 1, ever: true, finally: true},
+		"one office":                 {clients: guest[:2], moves: 1},
+		"standby of one office":      {clients: []client{{here: lost}, {here: lost}}},
 		"unreachable standby":        {clients: two(client{here: always}), ever: true, finally: true},
 		"repair":                     {clients: two(client{here: repaired}), ever: true},
 		"no client left to tell":     {clients: two(client{here: lost, elsewhere: span{30 * s, forever}}), ever: true},

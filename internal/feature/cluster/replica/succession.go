@@ -83,6 +83,9 @@ func (s *succession) choose(m *Manager, meeting Meeting) (wanted []*follower) {
 			add(info)
 		}
 	}
+	if detoured := m.cfg.IsDetoured; detoured != nil && len(wanted) > 1 && detoured(meeting.Room(), wanted[0].info.ID) && !detoured(meeting.Room(), wanted[1].info.ID) {
+		wanted[0], wanted[1] = wanted[1], wanted[0]
+	}
 	return s.addObserver(m, meeting.Room(), wanted)
 }
 
