@@ -76,7 +76,7 @@ type RedundancyFinding struct {
 
 // redundancyAssessor is an optional extension of Cluster, which may wait for the other nodes.
 type redundancyAssessor interface {
-	AssessRedundancy(ctx context.Context) (singlePoints, unobserved []RedundancyFinding)
+	AssessRedundancy(ctx context.Context, status *ClusterStatus)
 }
 
 // NodeLink is the result of testing the paths to another node.
@@ -187,7 +187,7 @@ func respond[T any](o clusterOperations, doing string, call func() (T, error)) (
 func (o clusterOperations) getCluster(ctx context.Context, _ *nothing) (*bodyOf[ClusterStatus], error) {
 	status, err := o.readStatus()
 	if assessor, ok := o.base.cfg.Cluster.(redundancyAssessor); ok && err == nil {
-		status.Body.SinglePoints, status.Body.Unobserved = assessor.AssessRedundancy(ctx)
+		assessor.AssessRedundancy(ctx, &status.Body)
 	}
 	return status, err
 }

@@ -64,7 +64,7 @@ func restartNode(t *testing.T, cluster *lab.Lab, n *lab.Node) {
 	must.Succeed(t, cluster.WaitForMembers(must.Context(t), cluster.Nodes...))
 }
 
-// C15: each node is drained and restarted while it owns the meeting.
+// A10, C15: each node is drained and restarted while it owns the meeting.
 func TestRollingUpgradeDropsNoMeeting(t *testing.T) {
 	t.Parallel()
 	cluster := startCluster(t, lab.Config{})

@@ -92,7 +92,7 @@ func readDataFile(t *testing.T, n *lab.Node, name string) string {
 	return string(must.Get(os.ReadFile(filepath.Join(n.DataDir, name)))(t))
 }
 
-// TestMembership takes three nodes through formation, a failure, a key rotation and a removal.
+// TestMembership takes three nodes through formation, a failure, a key rotation and a removal (A10).
 func TestMembership(t *testing.T) {
 	t.Parallel()
 	cluster := startCluster(t, lab.Config{Manual: true})
@@ -266,7 +266,9 @@ func TestWitnessOnlyNode(t *testing.T) {
 	suite.Require(t, suite.Cluster)
 	cluster := startCluster(t, lab.Config{Node: map[int]lab.NodeConfig{2: {TOML: "store.database = \"\"\ncluster.witness_only = true"}}})
 	witness := cluster.Nodes[2]
-	wantText(t, ctl(t, cluster.Nodes[0], "cluster", "status"), "alive (witness)", "N+1 holds")
+	for _, n := range cluster.Nodes {
+		wantText(t, awaitStatus(t, n, "N+1 holds"), "alive (witness)")
+	}
 	wantText(t, runDoctor(t, witness), "node n1", "node n2")
 	wantCtlError(t, witness, "create the token on another node", "cluster", "token")
 	for _, name := range []string{"seed", "owner-token", "core.db", "tls"} {

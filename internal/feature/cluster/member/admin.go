@@ -58,18 +58,15 @@ func (a *Admin) ClusterStatus() admin.ClusterStatus {
 	name := GetNodeName(a.Member, a.Settings.Cluster)
 	status := admin.ClusterStatus{Node: string(name)}
 	var nodes []node.Info
-	var database databaseWitness // a single node needs none
 	if c := a.Member; c != nil {
-		nodes, database = c.Members.List(), c.witness
+		nodes = c.Members.List()
+		status.Redundant, status.Redundancy = c.replicas.assessCluster(c.witness)
 		status.Member, status.ID, status.KeyRevision, status.CertificateExpires = true, c.id(), c.Members.Stats().Keys, c.identity.Expiry()
 	} else {
 		self := node.Info{ID: name, State: node.Alive, Version: a.Version, Region: a.Settings.Cluster.Region, Zone: a.Settings.Cluster.Zone, Media: ListMediaAddresses(a.Plane.Node)}
 		newLoadMeter(a.Plane).measure(&self.Load)
 		nodes = []node.Info{self}
-	}
-	status.Redundant, status.Redundancy = assessRedundancy(nodes, database)
-	if a.Member != nil {
-		status.Redundant, status.Redundancy = a.Member.rules.qualifyVerdict(status.Redundant, status.Redundancy)
+		status.Redundant, status.Redundancy = assessRedundancy(nodes, nil)
 	}
 	for _, n := range nodes {
 		status.Nodes = append(status.Nodes, describeNode(n, name))
@@ -93,30 +90,6 @@ func describeNode(n node.Info, self node.ID) admin.Node {
 		out.Media = append(out.Media, addr.String())
 	}
 	return out
-}
-
-// assessRedundancy reports whether meetings would survive the loss of any one node, and explains.
-func assessRedundancy(nodes []node.Info, database databaseWitness) (bool, string) {
-	var running, eligible, sessions, capacity, largest int
-	for _, n := range nodes {
-		if n.Reachable() {
-			running, sessions = running+1, sessions+n.Load.Sessions
-		}
-		if n.Eligible() && !n.LastResort {
-			eligible, capacity, largest = eligible+1, capacity+n.Load.MaxSessions, max(largest, n.Load.MaxSessions)
-		}
-	}
-	switch obstacle := findWitnessObstacle(nodes, database); {
-	case eligible < 2:
-		return false, "fewer than two nodes can take meetings: there is no standby, and a failure interrupts all meetings until a node is back"
-	case running < 3 && obstacle != "":
-		return false, "only two nodes are running, and " + obstacle
-	case sessions > capacity-largest:
-		return false, fmt.Sprintf("%d sessions do not fit the capacity of %d that remains without the largest node", sessions, capacity-largest)
-	case running < 3:
-		return true, fmt.Sprintf("either node may fail, with the database as the witness: %d sessions, and capacity for %d without the larger node", sessions, capacity-largest)
-	}
-	return true, fmt.Sprintf("any one node may fail: %d sessions, and capacity for %d without the largest node", sessions, capacity-largest)
 }
 
 // ProbeLinks implements admin.Cluster.

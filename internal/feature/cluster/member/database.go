@@ -9,7 +9,6 @@ import (
 
 	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/dbclaim"
-	"github.com/sotto-edge/sotto/internal/feature/cluster/node"
 	"github.com/sotto-edge/sotto/internal/run"
 )
 
@@ -20,27 +19,6 @@ func requireSharedDatabase(cfg config.Config) error {
 	}
 	return errors.New("a cluster needs one PostgreSQL database for all nodes, but store.database is empty, which selects SQLite: " +
 		"run `sotto setup databases`, or set it to a postgres:// URL and, to keep the data of the first node, stop that node and run `sotto migrate`")
-}
-
-// databaseWitness is what the database knows about the nodes. *dbwitness.Witness implements it.
-type databaseWitness interface {
-	IsReachedBy(node.ID) bool
-	SharesMachine(node.ID) bool
-}
-
-// findWitnessObstacle explains why the database could not decide after the loss of one of the running
-// nodes, or returns "". The database is nil outside a cluster.
-func findWitnessObstacle(nodes []node.Info, database databaseWitness) string {
-	for _, n := range nodes {
-		switch {
-		case !n.Reachable():
-		case database == nil || !database.IsReachedBy(n.ID):
-			return fmt.Sprintf("the database cannot be their witness, because it does not commit the writes of both or node %s runs an older release: participants must rejoin after a failure", n.ID)
-		case database.SharesMachine(n.ID):
-			return fmt.Sprintf("their witness, the database, shares a machine with node %s: move it to a third machine, or add a node", n.ID)
-		}
-	}
-	return ""
 }
 
 // DatabaseClaim keeps two installations from using one PostgreSQL database. A single node holds one too.

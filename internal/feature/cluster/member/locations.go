@@ -14,7 +14,9 @@ import (
 	"github.com/sotto-edge/sotto/internal/feature/cluster/placement"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/redundancy"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/residency"
+	"github.com/sotto-edge/sotto/internal/feature/cluster/site"
 	"github.com/sotto-edge/sotto/internal/run"
+	"github.com/sotto-edge/sotto/internal/store/pgconfig"
 )
 
 // locationRules applies cluster.require_zones and the organizations' regions to replication.
@@ -46,7 +48,7 @@ func (l locationRules) blocksDrain(room string) bool {
 		!slices.ContainsFunc(members, func(n node.Info) bool { return n.Eligible() && l.pins.AllowsNode(room, n) })
 }
 
-// listUnmet describes the rules that leave meetings without a node or a hot standby.
+// listUnmet describes the rules that leave meetings without a node, a hot standby or capacity.
 func (l locationRules) listUnmet() (unmet []string) {
 	if l.zones == "" && l.pins == nil {
 		return nil
@@ -72,25 +74,36 @@ func (l locationRules) listUnmet() (unmet []string) {
 	if l.zones != "" {
 		check("cluster.require_zones", "")
 	}
-	for _, region := range slices.Compact(slices.Sorted(maps.Values(l.pins.List()))) {
+	for _, region := range l.listRegions() {
 		check("the pin to the region "+region, region)
+		if c := measureCapacity(placement.InRegion(members, region)); c.eligible > 1 && c.sessions > c.remaining {
+			unmet = append(unmet, fmt.Sprintf("%d sessions in the pinned region %s do not fit the capacity of %d that remains without its largest node", c.sessions, region, c.remaining))
+		}
 	}
 	return unmet
 }
 
-// qualifyVerdict withdraws a verdict of assessRedundancy that the rules make untrue.
-func (l locationRules) qualifyVerdict(redundant bool, explanation string) (bool, string) {
-	if unmet := l.listUnmet(); redundant && len(unmet) > 0 {
-		return false, strings.Join(unmet, "; ")
-	}
-	return redundant, explanation
+func (l locationRules) listRegions() []string {
+	return slices.Compact(slices.Sorted(maps.Values(l.pins.List())))
 }
 
-// newCheck returns the check for unmet rules, and for recordings that a pin keeps from the bucket.
+// newCheck returns the check for unmet rules, for recordings that a pin keeps from the bucket, and for
+// the standalone services that a pin or a site promotion does not reach.
 func (l locationRules) newCheck(settings config.Config) redundancy.Check {
+	hasSeveralHosts := pgconfig.FormatApplianceEnv(settings.Store.Database) != nil
 	return func(_ context.Context, r *redundancy.Report) {
 		for _, found := range l.listUnmet() {
 			r.AddSinglePoint(redundancy.Zone, found, "start or add a node with the missing cluster.zone or cluster.region (docs/sites.md)")
+		}
+		if hasSeveralHosts {
+			for _, service := range site.ListStandaloneServices(settings) {
+				r.AddUnobserved(redundancy.Database, fmt.Sprintf("whether %s, which runs separately, refuses the former primary after a site promotion", service),
+					"set SOTTO_APPLIANCE_DATABASE_NAME for it if it shares the appliance's PostgreSQL server (docs/sites.md#standalone-services)")
+			}
+		}
+		if region := l.pins.List()[settings.KMS.Domain]; region != "" && settings.KMS.RelayTokenFile != "" {
+			r.AddUnobserved(redundancy.Zone, "whether the KMS, which runs separately, is in the pinned region "+region,
+				"run all its instances and its database there (docs/sites.md#standalone-services)")
 		}
 		for _, region := range l.pins.List() {
 			if settings.Recording.Bucket != "" && region != settings.Cluster.StorageRegion {

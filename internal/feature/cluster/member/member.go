@@ -149,7 +149,7 @@ func Open(cfg Config) (*Member, error) {
 	m.metrics.GaugeFunc("sotto_cluster_certificate_expiry_timestamp_seconds", "Expiry of the node certificate, in seconds since 1970.",
 		func() float64 { return float64(m.identity.Expiry().Unix()) })
 	m.metrics.GaugeFunc("sotto_cluster_redundant", "1 if meetings would survive the loss of any one node, otherwise 0.", func() float64 {
-		if redundant, _ := m.rules.qualifyVerdict(assessRedundancy(m.Members.List(), m.witness)); redundant {
+		if redundant, _ := m.replicas.assessCluster(m.witness); redundant {
 			return 1
 		}
 		return 0

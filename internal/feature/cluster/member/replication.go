@@ -10,6 +10,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/feature/cluster/cascade"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/dbwitness"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/directory"
+	"github.com/sotto-edge/sotto/internal/feature/cluster/gossip"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/node"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/placement"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/replica"
@@ -25,6 +26,7 @@ type replication struct {
 	manager *replica.Manager
 	drains  *drains
 	rules   locationRules
+	members *gossip.Members
 	running *run.Group // outlives the process's group, because shutdown moves meetings
 
 	arrivals arrivals
@@ -37,7 +39,7 @@ type replication struct {
 // Replicate prepares to replicate the meetings of the plane and to hold copies for other nodes. Both
 // arguments are nil on a witness-only node. Nothing is dialed or accepted until [Member.Start].
 func (m *Member) Replicate(plane *MediaPlane, events *activity.Log) (err error) {
-	r := &replication{routing: m.routing, rules: m.rules}
+	r := &replication{members: m.Members, routing: m.routing, rules: m.rules}
 	r.manager, err = replica.New(replica.Config{
 		Members: m.Members, Listener: m.Links.Listen(replica.Protocol), Import: r.importCopy, Log: m.log,
 		Database: m.witness, AllowStandby: r.rules.acceptStandby, AcceptWitness: r.rules.acceptWitness,

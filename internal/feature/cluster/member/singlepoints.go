@@ -6,26 +6,34 @@ import (
 
 	"github.com/sotto-edge/sotto/control/admin"
 	"github.com/sotto-edge/sotto/control/doctor"
-	"github.com/sotto-edge/sotto/internal/feature/cluster/node"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/redundancy"
-	"github.com/sotto-edge/sotto/internal/feature/cluster/replica"
 )
 
-// AssessRedundancy completes the admin API's status. A single node has no findings.
-func (a *Admin) AssessRedundancy(ctx context.Context) (singlePoints, unobserved []admin.RedundancyFinding) {
+// AssessRedundancy adds the findings of all nodes to a status. N+1 holds only if it does in the view of
+// each. A single node has no findings.
+func (a *Admin) AssessRedundancy(ctx context.Context, status *admin.ClusterStatus) {
 	if a.Member == nil {
-		return nil, nil
+		return
 	}
-	return a.Member.Redundancy.Assess(ctx)
+	all := a.Member.Redundancy.Assess(ctx)
+	status.SinglePoints, status.Unobserved = all.SinglePoints, all.Unobserved
+	if status.Redundant && all.Obstacle != "" {
+		status.Redundant, status.Redundancy = false, all.Obstacle
+	}
 }
 
 // CheckMeetings is the redundancy.Check of the nodes' capacity and of this node's meetings.
 func (a *Admin) CheckMeetings(_ context.Context, r *redundancy.Report) {
 	status, stats := a.ClusterStatus(), a.Member.replicas.manager.Stats()
-	if !status.Redundant {
+	broken := a.Member.replicas.listBrokenLinks(a.Member.witness)
+	for _, found := range broken {
+		r.Obstacle = found
+		r.AddSinglePoint(redundancy.Nodes, found, "if this lasts, check cluster.advertise and the firewall; `sotto doctor` tests the links")
+	}
+	if !status.Redundant && len(broken) == 0 {
+		r.Obstacle = status.Redundancy
 		r.AddSinglePoint(redundancy.Nodes, "meetings would not survive the loss of another node", "bring back the nodes that are down or draining, or add one")
 	}
-	a.checkLinks(r)
 	if n := stats.Owned - stats.Protected - stats.Immovable + stats.Edges - stats.ProtectedEdges; n > 0 {
 		r.AddSinglePoint(redundancy.Meetings, fmt.Sprintf("meetings on node %s without a hot standby that reaches every participant: %d", status.Node, n),
 			"if this lasts, check that another node has capacity and that clients reach the media port of every node")
@@ -33,19 +41,6 @@ func (a *Admin) CheckMeetings(_ context.Context, r *redundancy.Report) {
 	if stats.Immovable > 0 {
 		r.AddSinglePoint(redundancy.Meetings, fmt.Sprintf("PERC meetings on node %s, which cannot be replicated: %d", status.Node, stats.Immovable),
 			"use the default end-to-end encryption for meetings that must survive a failure")
-	}
-}
-
-// checkLinks reports the nodes that gossip or the database shows as running, but that this one cannot
-// replicate to.
-func (a *Admin) checkLinks(r *redundancy.Report) {
-	m := a.Member
-	self, links := m.Links.Self(), replica.NewDatabaseHandler(m.replicas.manager)
-	for _, n := range m.Members.List() {
-		if n.ID != self && (n.Reachable() || n.State == node.Failed && m.witness.IsReachedBy(n.ID)) && !links.IsConnected(n.ID) {
-			r.AddSinglePoint(redundancy.Nodes, fmt.Sprintf("nodes %s and %s appear to be running, but are not connected in both directions", min(self, n.ID), max(self, n.ID)),
-				"if this lasts, check cluster.advertise and the firewall; `sotto doctor` tests the links")
-		}
 	}
 }
 

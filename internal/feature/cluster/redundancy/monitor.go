@@ -72,9 +72,8 @@ func (m *Monitor) Run(ctx context.Context) error {
 }
 
 // Assess asks all nodes, and returns within three seconds.
-func (m *Monitor) Assess(ctx context.Context) (singlePoints, unobserved []admin.RedundancyFinding) {
-	all := m.gatherReports(ctx, query{Interactive: true})
-	return all.SinglePoints, all.Unobserved
+func (m *Monitor) Assess(ctx context.Context) Report {
+	return m.gatherReports(ctx, query{Interactive: true})
 }
 
 type query struct{ Interactive bool }
@@ -115,7 +114,8 @@ func (m *Monitor) fetchReport(ctx context.Context, n node.Info, q query) Report 
 	case refusal != nil && refusal.Status == http.StatusNotFound:
 		missing.AddSinglePoint(Nodes, fmt.Sprintf("node %s runs an earlier release, so its services are not counted", n.ID), "finish the upgrade")
 	case err != nil:
-		missing.AddSinglePoint(Nodes, fmt.Sprintf("node %s does not answer, so its services are not counted", n.ID), "run `sotto doctor`, which tests the links")
+		missing.Obstacle = fmt.Sprintf("node %s does not answer, so its services are not counted", n.ID)
+		missing.AddSinglePoint(Nodes, missing.Obstacle, "run `sotto doctor`, which tests the links")
 	default:
 		m.services[n.ID] = r.Services
 		return r

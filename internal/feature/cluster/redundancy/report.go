@@ -1,7 +1,8 @@
 // Package redundancy finds the single points of failure of a cluster.
 //
 // Features register a [Check] with the node's [Monitor]. [Monitor.Assess] runs the checks on all
-// nodes and merges their reports.
+// nodes and merges their reports. The console translates findings by their English text, which must
+// match web/src/console/appliance/findings.text.ts.
 //
 // Guarantees:
 //   - An instance of a service counts only if its node has reported it for this assessment.
@@ -63,6 +64,9 @@ type Report struct {
 	// that are expensive to obtain, or whose query is audited.
 	Interactive bool `json:"-"`
 
+	// Obstacle is a reason why meetings would not survive the loss of a node, or empty.
+	Obstacle string
+
 	Services                 []Service
 	SinglePoints, Unobserved []admin.RedundancyFinding
 }
@@ -81,6 +85,7 @@ func (r *Report) AddUnobserved(kind Kind, found, remedy string) {
 }
 
 func (r *Report) addReport(other Report) {
+	r.Obstacle = cmp.Or(r.Obstacle, other.Obstacle)
 	r.Services = append(r.Services, other.Services...)
 	r.SinglePoints, r.Unobserved = append(r.SinglePoints, other.SinglePoints...), append(r.Unobserved, other.Unobserved...)
 }
@@ -107,7 +112,7 @@ func mergeReports(nodes []node.Info, reports []Report) (all Report) {
 			all.AddSinglePoint(s.Kind, s.Name+" works only on "+names[0], s.Remedy)
 		}
 	}
-	return Report{SinglePoints: sortFindings(all.SinglePoints), Unobserved: sortFindings(all.Unobserved)}
+	return Report{Obstacle: all.Obstacle, SinglePoints: sortFindings(all.SinglePoints), Unobserved: sortFindings(all.Unobserved)}
 }
 
 func (s Service) key() string { return string(s.Kind) + " " + s.Name }

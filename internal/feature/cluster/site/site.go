@@ -118,6 +118,10 @@ func Promote(ctx context.Context, cfg config.Config, dir string, members Members
 	if err := SaveFence(dir, target.fence); err != nil {
 		return r, err
 	}
+	for _, service := range ListStandaloneServices(cfg) {
+		r.Warnings = append(r.Warnings, fmt.Sprintf("%s runs separately and may use the former primary: if its database is on this server, restart it with %s=%s",
+			service, pgconfig.FenceVariable, target.fence))
+	}
 	return r, members.RemoveLost(ctx, q.Lost)
 }
 
@@ -186,6 +190,17 @@ func listUnfenced(cfg config.Config, target *server) (warnings []string) {
 		}
 	}
 	return warnings
+}
+
+// ListStandaloneServices names the services that the node does not start, and so cannot give its fence.
+func ListStandaloneServices(cfg config.Config) (names []string) {
+	if cfg.KMS.Domain != "" && cfg.KMS.RelayTokenFile+cfg.KMS.Socket != "" {
+		names = append(names, "the KMS")
+	}
+	if cfg.Identity.Domain != "" && cfg.Identity.RelayTokenFile+cfg.Identity.Folder != "" {
+		names = append(names, "the identity service")
+	}
+	return names
 }
 
 // isServing reports whether Sotto, and not just a load balancer, answers at the public URL.
