@@ -7,7 +7,7 @@ import { until } from './lab.mjs'
 import { Device } from './messaging.mjs'
 
 test('the console manages accounts (AD1, AD3)', { timeout: 600_000 }, async (t) => {
-  const lab = await ConsoleLab.start()
+  const lab = await ConsoleLab.start({ config: '[cluster]\nregion = "eu-west"\n' })
   t.after(() => lab.stop())
   const ui = await lab.signIn()
   const findUser = async (name) => (await lab.identity('GET', `/v1/users?search=${name}`)).users[0]
@@ -90,6 +90,9 @@ test('the console manages accounts (AD1, AD3)', { timeout: 600_000 }, async (t) 
   await t.test('the organization is pinned to a region, and unpinned', async () => {
     const [{ domain }] = (await lab.identity('GET', '/v1/organisations')).organisations
     await ui.open('policies')
+    await assert.rejects(submitForm(ui, { region: 'eu-wset' }))
+    await ui.see('[role=alert]', 'No node is running in the region “eu-wset”')
+    assert.equal((await lab.identity('GET', `/v1/policies/${domain}`)).region, undefined)
     await submitForm(ui, { region: 'eu-west' })
     await ui.review('policies-region')
     assert.equal((await lab.identity('GET', `/v1/policies/${domain}`)).region, 'eu-west')

@@ -19,13 +19,23 @@ async function loadPolicy(): Promise<Policy> {
   return { inactiveDays: 0, minimumEncryption: 'off', supportAccess: 'off', region: '', ...policy };
 }
 
+/** A pin to a region without a node, such as a misspelled one, would stop the organization's meetings and keys. */
+async function checkRegion(region: string): Promise<void> {
+  const { nodes } = await api.get('/admin/v1/nodes').catch(() => {
+    throw new Error(t('regionUnchecked'));
+  });
+  if (!nodes.some((node) => node.region === region && node.state === 'alive' && !node.witnessOnly)) throw new Error(t('regionEmpty', { region }));
+}
+
 /** Saves only the members that were changed here, because several cards edit one policy. */
 function PolicyCard({ title, description, policy, children }: { title: string; description?: string; policy: Policy; children: (form: FormState<Policy>) => ComponentChildren }): VNode {
   const changes = useForm<Partial<Policy>>({});
   const values = { ...policy, ...changes.values };
   const form: FormState<Policy> = { values, set: changes.set, bind: (name) => ({ name, value: values[name], onChange: (value) => changes.set({ [name]: value }) }) };
-  const submit = async (): Promise<void> =>
-    announceSaved(api.put('/v1/policies/{domain}', { path: { domain: await readDomain() }, body: { ...await loadPolicy(), ...changes.values } }));
+  const submit = async (): Promise<void> => {
+    if (changes.values.region) await checkRegion(changes.values.region);
+    return announceSaved(api.put('/v1/policies/{domain}', { path: { domain: await readDomain() }, body: { ...await loadPolicy(), ...changes.values } }));
+  };
   return <Card title={title} description={description}><Form write onSubmit={submit}>{children(form)}</Form></Card>;
 }
 

@@ -11,6 +11,8 @@ export const t = defineText({
   residencyDescription: ['Keeps new meetings, files, recordings and keys in one region. Existing data is not moved.', '新しい会議、ファイル、録画、鍵を 1 つのリージョン内に限定します。既存のデータは移動されません。'],
   region: ['Region', 'リージョン'],
   regionHelp: ['Exactly as in cluster.region of the nodes, such as eu. Leave empty to allow any region.', 'ノードの cluster.region と同じ値を入力します（例: eu）。空欄の場合は制限しません。'],
+  regionEmpty: ['No node is running in the region “{region}”. Check the spelling, or start a node there first.', 'リージョン「{region}」で稼働中のノードがありません。名前を確認するか、先にそのリージョンでノードを起動してください。'],
+  regionUnchecked: ['The region was not saved because the nodes could not be checked. Try again, or ask the server’s operator to set it.', 'ノードを確認できなかったため、リージョンは保存されませんでした。再試行するか、サーバーの運用担当者に設定を依頼してください。'],
   regionWarning: ['If no node runs in this region, new meetings and access to keys are refused. Uploads need file storage in it.', 'このリージョンで稼働中のノードがない場合、会議の開始や鍵の取得ができなくなります。アップロードには、同じリージョンのストレージが必要です。'],
   access: ['Sign-up and meetings', 'アカウント登録と会議'],
   signUp: ['Sign-up', 'アカウント登録'],

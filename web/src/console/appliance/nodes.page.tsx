@@ -4,6 +4,7 @@ import { hasPermission } from '../session';
 import {
   Badge, Button, Card, DataTable, Loaded, Notice, PageHeader, adminPermissions, api, common, confirmAction, definePage, formatNumber, formatPercent, missing, useQuery,
 } from '../ui';
+import { translateFinding } from './findings';
 import { t } from './nodes.text';
 
 type Node = Admin['Node'];
@@ -33,13 +34,18 @@ function NodeActions({ node: { name, state, witnessOnly } }: { node: Node }): VN
   return hasPermission('cluster:write') ? <Button small variant="danger" action="remove" onClick={remove}>{common('remove')}</Button> : null;
 }
 
+function FindingText({ english }: { english: string }): VNode {
+  const text = translateFinding(english);
+  return <span lang={text === english ? 'en' : undefined}>{text.split('`').map((part, i) => (i % 2 ? <code key={i}>{part}</code> : part))}</span>;
+}
+
 function Findings({ topic, findings }: { topic: 'singlePoints' | 'unobserved'; findings: readonly Admin['RedundancyFinding'][] }): VNode {
   return (
     <Card title={t(topic)} description={t(`${topic}Hint`)}>
       <DataTable label={t(topic)} rows={findings} rowKey={({ found }) => found} empty={t('noFindings')}
         columns={[
-          { header: t('finding'), cell: ({ found }) => <span lang="en">{found}</span> },
-          { header: t('remedy'), cell: ({ remedy }) => <span lang="en">{remedy.split('`').map((text, i) => (i % 2 ? <code key={i}>{text}</code> : text))}</span> },
+          { header: t('finding'), cell: ({ found }) => <FindingText english={found} /> },
+          { header: t('remedy'), cell: ({ remedy }) => <FindingText english={remedy} /> },
         ]} />
     </Card>
   );
@@ -47,10 +53,11 @@ function Findings({ topic, findings }: { topic: 'singlePoints' | 'unobserved'; f
 
 function Cluster({ cluster: { member, nodes, redundant, redundancy, singlePoints = [], unobserved = [] } }: { cluster: Admin['ClusterStatus'] }): VNode {
   const verdict = singlePoints.length > 0 ? 'hasSinglePoints' : 'redundant';
+  const reasons = redundancy.split('; ').map((reason) => <p key={reason}><FindingText english={reason} /></p>);
   return (
     <>
       {!member && <Notice title={t('standalone')}>{t('standaloneHint')}</Notice>}
-      {member && <Notice tone={redundant && verdict === 'redundant' ? 'good' : 'warning'} title={t(redundant ? verdict : 'notRedundant')}>{!redundant && <p lang="en">{redundancy}</p>}</Notice>}
+      {member && <Notice tone={redundant && verdict === 'redundant' ? 'good' : 'warning'} title={t(redundant ? verdict : 'notRedundant')}>{!redundant && reasons}</Notice>}
       <DataTable label={t('title')} rows={nodes} rowKey={(node) => node.name} empty={t('empty')}
         columns={[
           { header: t('node'), kind: 'nowrap', cell: (node) => <><strong>{node.name}</strong> {node.self && <Badge>{t('self')}</Badge>} {node.witnessOnly && <Badge>{t('witness')}</Badge>}</> },

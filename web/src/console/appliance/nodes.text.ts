@@ -5,7 +5,7 @@ export const t = defineText({
   description: ['Drain a node before maintenance: it then refuses new meetings and moves its own to other nodes.', 'メンテナンスの前にノードをドレインすると、新しい会議の受け付けを止め、進行中の会議を他のノードへ移します。'],
   empty: ['No nodes', 'ノードはありません'],
   standalone: ['This node is not part of a cluster', 'このノードはクラスターに参加していません'],
-  standaloneHint: ['For failover and draining, run “sotto cluster init” here and join a second node.', 'フェイルオーバーやドレインを利用するには、このノードで「sotto cluster init」を実行し、2 台目のノードを参加させてください。'],
+  standaloneHint: ['For failover and draining, run “sotto ctl cluster init” here and join a second node.', 'フェイルオーバーやドレインを利用するには、このノードで「sotto ctl cluster init」を実行し、2 台目のノードを参加させてください。'],
   redundant: ['Meetings survive the loss of any one node', 'どのノードが 1 台停止しても会議は継続します'],
   notRedundant: ['The cluster is not redundant', 'クラスターは冗長化されていません'],
   hasSinglePoints: ['The cluster has single points of failure', 'クラスターに単一障害点があります'],
