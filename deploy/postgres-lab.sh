@@ -31,7 +31,8 @@ settings() {
 scope: sotto
 name: node$n
 restapi: {listen: "127.0.0.1:$(rest "$n")", connect_address: "127.0.0.1:$(rest "$n")"}
-etcd3: {host: "127.0.0.1:$base"}
+# With etcd3, Patroni 3.0.2 can lose commits (docs/backup.md#database-failover).
+etcd: {host: "127.0.0.1:$base"}
 bootstrap:
   dcs:
     ttl: 20
@@ -77,7 +78,7 @@ case ${1:-} in
 start)
   mkdir "$lab" || { echo "postgres-lab: stop the one that is there first" >&2; exit 1; }
   if [ "$(id -u)" = 0 ]; then chown postgres: "$lab"; fi
-  background etcd etcd --data-dir "$lab/etcd" --listen-client-urls "http://127.0.0.1:$base" --advertise-client-urls "http://127.0.0.1:$base" \
+  background etcd etcd --enable-v2 --data-dir "$lab/etcd" --listen-client-urls "http://127.0.0.1:$base" --advertise-client-urls "http://127.0.0.1:$base" \
     --listen-peer-urls "http://127.0.0.1:$((base + 1))" --initial-advertise-peer-urls "http://127.0.0.1:$((base + 1))" --initial-cluster "default=http://127.0.0.1:$((base + 1))"
   for n in 1 2 3; do
     settings "$n" >"$lab/node$n.yml"
