@@ -212,7 +212,7 @@ test('Chromium continues when a relay and entry node is lost that is not the own
   m.passed = true
 })
 
-// AV1
+// A10, AV1
 test('Chromium continues on every transport when its owner is lost', { timeout }, async (t) => {
   const m = await Meeting.start(t, chromium, ['ICE-TCP', 'TURN/UDP', 'TURN/TCP'])
   const owner = await m.findOwner()

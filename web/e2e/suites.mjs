@@ -42,7 +42,7 @@ export const suites = {
     'subjects.test.mjs', 'waitingroom.test.mjs', 'transfer.test.mjs',
   ],
   browsers: ['whip.test.mjs', 'meeting.test.mjs', 'hosting.test.mjs', 'relay.test.mjs', 'handover.test.mjs', 'recording.test.mjs', 'speaker.test.mjs', 'localclient.test.mjs'],
-  cluster: ['cluster.test.mjs', 'failover.test.mjs', 'upgrade.test.mjs'],
+  cluster: ['caddy.test.mjs', 'cluster.test.mjs', 'failover.test.mjs', 'upgrade.test.mjs'],
   codecs: ['svc.test.mjs', 'codecs.test.mjs'],
   compat: ['compat.test.mjs'],
   console: ['console-nodes.test.mjs', 'console-signin.test.mjs', 'console-appliance.test.mjs', 'console-telephony.test.mjs', 'console-accounts.test.mjs', 'console-messaging.test.mjs', 'console-authentication.test.mjs'],
