@@ -1,14 +1,19 @@
 package provision
 
 import (
+	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"time"
+
+	"golang.org/x/text/encoding/unicode"
+	"golang.org/x/text/transform"
 
 	"github.com/sotto-edge/sotto/control/doctor"
 	"github.com/sotto-edge/sotto/internal/control/supervisor"
@@ -25,6 +30,8 @@ const (
 	startTimeout = 30 * time.Second
 )
 
+var invitationStart = regexp.MustCompile(`(?m)^[ \t]*\{`)
+
 // Invitation is everything that a new node needs. It holds the secrets of all trust domains.
 type Invitation struct {
 	Format  string            `json:"format"`
@@ -36,12 +43,21 @@ type Invitation struct {
 	Keys map[string]map[string][]byte `json:"keys"`
 }
 
-// ReadInvitation parses the output of `sotto setup invite`. The error never quotes the input.
+// ReadInvitation parses the output of `sotto setup invite`. It accepts a byte order mark, and skips
+// lines around the invitation, such as a remote shell's greeting. The error never quotes the input.
 func ReadInvitation(r io.Reader) (in Invitation, _ error) {
-	if json.NewDecoder(io.LimitReader(r, maxInvitationBytes)).Decode(&in) != nil || in.Format != invitationFormat {
+	text, err := io.ReadAll(transform.NewReader(io.LimitReader(r, maxInvitationBytes), unicode.BOMOverride(transform.Nop)))
+	if err != nil {
+		return in, fmt.Errorf("read the invitation: %w", err)
+	}
+	start := invitationStart.FindIndex(text)
+	if start == nil {
+		return in, errors.New("the input has no invitation: check that `sotto setup invite` succeeds on the other node")
+	}
+	if json.NewDecoder(bytes.NewReader(text[start[0]:])).Decode(&in) != nil || in.Format != invitationFormat || in.Config.Mode == 0 {
 		return in, fmt.Errorf("the input is not a complete invitation of at most %d MiB: pass the output of `sotto setup invite` unchanged", maxInvitationBytes>>20)
 	}
-	_, err := join.ParseToken(in.Token)
+	_, err = join.ParseToken(in.Token)
 	return in, err
 }
 

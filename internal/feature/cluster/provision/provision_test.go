@@ -122,9 +122,27 @@ func TestCreateDatabaseWithoutSuperuser(t *testing.T) {
 	must.Succeed(t, create("sip"), Execute(ctx, s.FormatURL("sip", saved["sip"], nil), "CREATE TABLE t ()"))
 }
 
+func TestReadInvitationAsShellsPassIt(t *testing.T) {
+	token := must.Get(join.Issue(t.TempDir(), netip.MustParseAddrPort("127.0.0.1:1"), pki.Pin{}, time.Now(), grant.Lineage{}))(t).Expose()
+	text := fmt.Sprintf(`{"format": %q, "token": %q, "config": {"mode": 416}}`, invitationFormat, token)
+	for name, input := range map[string]string{
+		"greeting": "Welcome to {node1}\r\n" + text + "\r\nConnection closed.\r\n",
+		"BOM":      "\ufeff" + text,
+		"UTF-16":   "\xff\xfe" + strings.Join(strings.Split(text, ""), "\x00") + "\x00",
+	} {
+		if in, err := ReadInvitation(strings.NewReader(input)); err != nil || in.Token != token || in.Config.Mode != 0o640 {
+			t.Errorf("%s: mode %v, %v", name, in.Config.Mode, err)
+		}
+	}
+	for input, want := range map[string]string{"": "no invitation", text[:40]: "not a complete", strings.Replace(text, ": 416", ": null", 1): "not a complete"} {
+		_, err := ReadInvitation(strings.NewReader(input))
+		wantError(t, err, want)
+	}
+}
+
 func FuzzInvitation(f *testing.F) {
 	token := must.Get(join.Issue(f.TempDir(), netip.MustParseAddrPort("127.0.0.1:1"), pki.Pin{}, time.Now(), grant.Lineage{}))(f)
-	f.Add([]byte(`{"format": "`+invitationFormat+`", "token": "`+token.Expose()+`"}`), "cluster.name = 'a'\nkms.database_file = 'postgres://a,b/c?passfile=/p'")
+	f.Add([]byte(`{"format": "`+invitationFormat+`", "config": {"mode": 416}, "token": "`+token.Expose()+`"}`), "cluster.name = 'a'\nkms.database_file = 'postgres://a,b/c?passfile=/p'")
 	f.Fuzz(func(t *testing.T, text []byte, settings string) {
 		if in, err := ReadInvitation(bytes.NewReader(text)); err == nil && in.Token == "" {
 			t.Error("accepted without a token")
