@@ -66,7 +66,11 @@ func newGoImplementation(cipherSuite CipherSuite) implementation {
 			applicants[r.Name] = newTestApplicant(cipherSuite, r.Name)
 			return peerReply{Message: applicants[r.Name].KeyPackage()}, nil
 		case r.Op == "commit":
-			if pending[r.Name], err = epochs[r.Name].Commit(r.Remove, r.Add); err != nil {
+			commit := epochs[r.Name].CommitPartial
+			if epochs[r.Name].Number()%3 == 2 {
+				commit = epochs[r.Name].Commit
+			}
+			if pending[r.Name], err = commit(r.Remove, r.Add); err != nil {
 				return peerReply{}, err
 			}
 			return peerReply{Message: pending[r.Name].Message, Welcome: pending[r.Name].Welcome}, nil

@@ -196,6 +196,17 @@ type PendingCommit struct {
 
 // Commit removes leaves, adds KeyPackages and gives this member's path fresh keys.
 func (e *Epoch) Commit(remove []uint32, add [][]byte) (*PendingCommit, error) {
+	return e.commit(remove, add, e.state.Commit)
+}
+
+// CommitPartial is Commit, except that a commit that only adds members has no path (RFC 9420 §12.4).
+// Its size is then independent of the group's. The new members cannot derive earlier epochs, but the
+// commit gives no post-compromise security.
+func (e *Epoch) CommitPartial(remove []uint32, add [][]byte) (*PendingCommit, error) {
+	return e.commit(remove, add, e.state.CommitPartial)
+}
+
+func (e *Epoch) commit(remove []uint32, add [][]byte, commitProposals func([]*message.Proposal) (*group.Pending, error)) (*PendingCommit, error) {
 	if e.erased {
 		return nil, errErased
 	}
@@ -210,7 +221,7 @@ func (e *Epoch) Commit(remove []uint32, add [][]byte) (*PendingCommit, error) {
 		}
 		proposals = append(proposals, &message.Proposal{Type: message.ProposalAdd, KeyPackage: m.KeyPackage})
 	}
-	pending, err := e.state.Commit(proposals)
+	pending, err := commitProposals(proposals)
 	if err != nil {
 		return nil, err
 	}

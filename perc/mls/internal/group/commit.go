@@ -40,7 +40,14 @@ type Pending struct {
 
 // Commit commits proposals by value and the valid stored ones (RFC 9420 §12.4.1). The commit is a
 // PublicMessage and always has a path. s stays unchanged.
-func (s *State) Commit(byValue []*message.Proposal) (_ *Pending, err error) {
+func (s *State) Commit(byValue []*message.Proposal) (*Pending, error) { return s.commit(byValue, true) }
+
+// CommitPartial is Commit without a path, unless the proposals require one (RFC 9420 §12.4).
+func (s *State) CommitPartial(byValue []*message.Proposal) (*Pending, error) {
+	return s.commit(byValue, false)
+}
+
+func (s *State) commit(byValue []*message.Proposal, forcePath bool) (_ *Pending, err error) {
 	if s.Context.Epoch == math.MaxUint64 {
 		return nil, errLastEpoch
 	}
@@ -69,21 +76,27 @@ func (s *State) Commit(byValue []*message.Proposal) (_ *Pending, err error) {
 
 	next := s.successor(c)
 	defer next.eraseOnError(&err)
-	path, err := next.private.NewPath(next.Tree, s.Context.GroupID, s.signatureKey)
-	if err != nil {
-		return nil, err
+	var path *tree.Path
+	if forcePath || c.pathRequired {
+		if path, err = next.private.NewPath(next.Tree, s.Context.GroupID, s.signatureKey); err != nil {
+			return nil, err
+		}
+		defer path.Erase()
 	}
-	defer path.Erase()
 	next.Context.TreeHash = next.Tree.Hash()
-	if err := path.Encrypt(next.Tree, c.joiners, &next.Context); err != nil {
-		return nil, err
+	commitSecret := make([]byte, ciphersuite.HashSize)
+	if path != nil {
+		if err := path.Encrypt(next.Tree, c.joiners, &next.Context); err != nil {
+			return nil, err
+		}
+		commitSecret = path.CommitSecret()
 	}
 	content, err := s.signContent(message.Content{Type: message.ContentCommit, Commit: newCommit(list, path)})
 	if err != nil {
 		return nil, err
 	}
 	next.Context.ConfirmedTranscriptHash = schedule.ConfirmedHash(s.interimHash, content)
-	joinerSecret := schedule.JoinerSecret(s.Secrets.Init, path.CommitSecret(), &next.Context)
+	joinerSecret := schedule.JoinerSecret(s.Secrets.Init, commitSecret, &next.Context)
 	defer clear(joinerSecret)
 	content.ConfirmationTag = next.startEpoch(joinerSecret, pskSecret)
 
@@ -100,7 +113,10 @@ func (s *State) Commit(byValue []*message.Proposal) (_ *Pending, err error) {
 }
 
 func newCommit(list []proposal, path *tree.Path) *message.Commit {
-	commit := &message.Commit{Path: &path.Update, Proposals: make([]message.ProposalOrRef, len(list))}
+	commit := &message.Commit{Proposals: make([]message.ProposalOrRef, len(list))}
+	if path != nil {
+		commit.Path = &path.Update
+	}
 	for i, p := range list {
 		if commit.Proposals[i].Ref = p.ref; p.ref == nil {
 			commit.Proposals[i].Proposal = p.Proposal

@@ -212,7 +212,7 @@ func welcomeKey(joinerSecret, pskSecret []byte) *ciphersuite.AEADKey {
 	return ciphersuite.DeriveAEADKey(secret, nil)
 }
 
-// newWelcome returns the Welcome into s for the members that a commit adds.
+// newWelcome returns the Welcome into s for the members that a commit adds. path may be nil.
 func (s *State) newWelcome(c *changes, path *tree.Path, joinerSecret, pskSecret, confirmationTag []byte) ([]byte, error) {
 	info := message.GroupInfo{
 		Context: s.Context, ConfirmationTag: confirmationTag, Signer: s.OwnLeaf(),
@@ -225,9 +225,11 @@ func (s *State) newWelcome(c *changes, path *tree.Path, joinerSecret, pskSecret,
 	defer key.Erase()
 	w := &message.Welcome{Suite: s.Context.Suite, EncryptedGroupInfo: key.Seal(nil, codec.Marshal(&info))}
 	for i, keyPackage := range c.keyPackages {
-		secrets := codec.Marshal(&message.GroupSecrets{
-			JoinerSecret: joinerSecret, Path: &message.PathSecret{Secret: path.SecretFor(c.joiners[i])}, PSKs: c.psks,
-		})
+		groupSecrets := message.GroupSecrets{JoinerSecret: joinerSecret, PSKs: c.psks}
+		if path != nil {
+			groupSecrets.Path = &message.PathSecret{Secret: path.SecretFor(c.joiners[i])}
+		}
+		secrets := codec.Marshal(&groupSecrets)
 		ciphertext, err := w.Suite.EncryptWithLabel(keyPackage.InitKey, welcomeLabel, w.EncryptedGroupInfo, secrets)
 		clear(secrets)
 		if err != nil {
