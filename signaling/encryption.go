@@ -12,6 +12,8 @@ import (
 const (
 	// recordingCause is the key of the fallback that a recording causes. Other keys are participant IDs.
 	recordingCause = "recording"
+	// treeExtension is the checkpoint extension with the shape of the ratchet tree.
+	treeExtension = "tree"
 	// plaintextWait bounds awaitPlaintext. It exceeds the time in which a group falls back.
 	plaintextWait = 6 * time.Second
 )
@@ -97,12 +99,15 @@ func (e *roomEncryption) join(sess *Session) {
 }
 
 // leave removes a session from the group, or withdraws the fallback that it caused.
-func (e *roomEncryption) leave(sess *Session) {
+func (e *roomEncryption) leave(sess *Session, reason wire.LeftReason) {
 	id := string(sess.participant)
 	e.fallback.removeSession(sess)
 	if e.capable[id] == nil {
 		e.group.RemoveCause(id, time.Now())
 	} else {
+		if reason == wire.LeftLeave {
+			e.group.NoteVoluntaryLeave(id)
+		}
 		e.group.Leave(id, time.Now())
 		delete(e.capable, id)
 		if c := e.connector; c != nil && c.Sponsor == id && !c.recording {

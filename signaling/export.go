@@ -175,6 +175,11 @@ func captureRoom(r *room, logBytes int) (*roomState, int) {
 	for participant, sess := range r.encryption.capable {
 		sess.principal.resumption.capture(st.extensions, participant)
 	}
+	if st.group != nil {
+		if tree := st.group.Tree.Encode(); tree != "" {
+			st.extensions[treeExtension] = tree
+		}
+	}
 	if r.admission.loaded {
 		st.admission = &r.admission.policy
 	}

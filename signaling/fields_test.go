@@ -65,13 +65,15 @@ var checkpointFields = map[string]string{
 	"reaction.Signals":  "HandRaisedAt Spotlight |",
 	"breakout.Set":      "rooms lastID assigned endsAt |",
 	"broadcast.State":   "blocked speaker video | invalidated", // all subscriptions are made again
-	"group.Group":       "roster policy causes Link commits transition | out reserved",
+	"group.Group":       "roster policy causes Link Tree commits transition | out reserved",
 	"group.Policy":      "Level ZeroTrust |",
 	"group.roster":      "members |",
-	"group.member":      "id keyPackage hasLeaf keyed connected stalled demerits refusals resets addAt ackedStep sponsor holdsLink telephone | predecessor",
+	"group.member":      "id keyPackage hasLeaf keyed connected stalled demerits refusals resets addAt ackedStep sponsor holdsLink telephone | departing predecessor",
 	"group.cause":       "key FallbackCause |",
 	"group.sequencer": "paused epoch epochAt committer receivers rejections staleLeaves tasks lastTask orderedAt taskDeadline nextAddAt regroupUntil" +
-		" | onlyRemovedRecorder roster link out",
+		" | onlyRemovedRecorder roster link tree out batchesLeaves",
+	"group.Tree":       "shape savings | commits",
+	"group.shape":      "leaves parents |",
 	"group.task":       "E2EETask commit welcome chatKeys | viewerKey linkSecret", // only the last part has those
 	"group.ViewerLink": "id leaf keys | group holdUntil",
 	"group.ViewerKey":  "Epoch Wrapped |",

@@ -161,6 +161,7 @@ func (x *restoration) restoreGroup() {
 			e.capable[id] = sess
 		}
 	}
+	e.group.Tree.Restore(x.state.extensions[treeExtension])
 	// Other causes belong to joins and recordings that had not started; their clients ask again.
 	group.Resume(e.group, e, groupExtension, func(cause string) bool {
 		return r.members[sfu.ParticipantID(cause)] != nil || cause == recordingCause && r.recording.Active

@@ -212,7 +212,7 @@ func (r *room) track(id string) (*Session, *wire.Track) {
 func (r *room) unseat(m *Session, reason wire.LeftReason) {
 	delete(r.members, m.participant)
 	r.seated = slices.DeleteFunc(r.seated, func(s *Session) bool { return s == m })
-	defer r.encryption.leave(m) // after the left event, which explains the change of keys
+	defer r.encryption.leave(m, reason) // after the left event, which explains the change of keys
 	if !m.seated {
 		return
 	}

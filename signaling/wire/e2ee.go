@@ -134,7 +134,7 @@ type E2EETask struct {
 }
 
 // E2EECommit answers a task. Values that exceed one frame are sent in several requests, whose
-// strings the node concatenates field by field, up to 1 MiB in all.
+// strings the node concatenates field by field, up to 1.75 MiB in all.
 type E2EECommit struct {
 	// Number of the task.
 	Task int64 `json:"task"`

@@ -529,7 +529,7 @@ export interface E2EEKeyRequest {
 
 /**
  * E2EECommitRequest answers a task. Values that exceed one frame are sent in several requests, whose strings the node
- * concatenates field by field, up to 1 MiB in all.
+ * concatenates field by field, up to 1.75 MiB in all.
  */
 export interface E2EECommitRequest {
   type: "e2ee.commit";

@@ -26,7 +26,7 @@ import (
 const (
 	sessionPath     = "/v1/session"
 	keyPath         = "/v1/key" // the connector's public key; older connectors lack it
-	maxMessageBytes = 2 << 20   // a Welcome has at most 1 MiB
+	maxMessageBytes = 2 << 20   // a Welcome has at most 1.75 MiB
 	chunkBytes      = 64 << 10  // of a file in one message
 )
 

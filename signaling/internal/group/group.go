@@ -50,6 +50,7 @@ type Group struct {
 	causes   []cause
 
 	Link       ViewerLink
+	Tree       Tree
 	commits    sequencer
 	transition transition
 }
@@ -66,8 +67,8 @@ const maxCauses = 16
 // New returns the Group of a meeting without participants.
 func New(policy Policy, out Outbox) *Group {
 	g := &Group{out: out, policy: policy}
-	g.Link.group = g
-	g.commits = sequencer{roster: &g.roster, link: &g.Link, out: out, paused: policy.Level == wire.EncryptionOff}
+	g.Link.group, g.Tree.commits = g, &g.commits
+	g.commits = sequencer{roster: &g.roster, link: &g.Link, tree: &g.Tree, out: out, paused: policy.Level == wire.EncryptionOff}
 	g.transition = transition{step: 1, phase: wire.PhaseExecute, settled: true, fallback: g.listCauses()}
 	return g
 }
@@ -90,8 +91,8 @@ func (g *Group) Join(id string) {
 	g.members = append(g.members, &member{id: id, connected: true, keyed: plaintext, ackedStep: g.transition.step})
 }
 
-// Leave removes a participant. If it has a leaf or has applied for one, a new epoch is ordered at
-// once: a committer counts the receivers of its Welcome as key holders even if its commit is lost.
+// Leave removes a participant. If it has a leaf or has applied for one, a new epoch is ordered:
+// a committer counts the receivers of its Welcome as key holders even if its commit is lost.
 func (g *Group) Leave(id string, now time.Time) {
 	m := g.find(id)
 	if m == nil {

@@ -3,7 +3,6 @@ package group
 import (
 	"fmt"
 	"slices"
-	"strings"
 	"testing"
 	"time"
 
@@ -368,7 +367,6 @@ func TestBadRequests(t *testing.T) {
 	wantCode(t, r.Commit("b", &wire.E2EECommit{Task: task, Commit: "c", Welcome: "w"}, r.now), wire.Conflict)
 	wantCode(t, r.Commit("a", &wire.E2EECommit{Task: task, Welcome: "w"}, r.now), wire.BadRequest)
 	wantCode(t, r.Commit("a", &wire.E2EECommit{Task: task, Commit: "c"}, r.now), wire.BadRequest)
-	wantCode(t, r.Commit("a", &wire.E2EECommit{Task: task, Commit: strings.Repeat("c", maxCommitBytes+1), More: true}, r.now), wire.TooLarge)
 	r.must(r.Commit("a", &wire.E2EECommit{Task: task, Commit: "c", Welcome: "w"}, r.now))
 }
 

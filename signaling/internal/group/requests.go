@@ -22,6 +22,7 @@ func (g *Group) OfferKeyPackage(id, keyPackage string, now time.Time) *wire.Erro
 	if s := &g.commits; !m.isConnector() && !s.orderedAt.IsZero() && !s.blocksJoiner() && now.Sub(s.orderedAt) >= stallTimeout {
 		s.orderedAt = now // the wait for a late commit does not count toward a restart
 	}
+	g.commits.cancelEmptyTasks()
 	m.keyPackage, m.refusals = keyPackage, 0
 	g.Advance(now)
 	return nil
@@ -34,15 +35,17 @@ func (g *Group) Commit(id string, r *wire.E2EECommit, now time.Time) *wire.Error
 		return err
 	}
 	t, ok := g.commits.tasks[id]
-	if !ok || t.Task != r.Task {
+	if !ok || t.Task != r.Task || t.Task == voidTask {
 		return &wire.Error{Code: wire.Conflict, Message: "the task is not outstanding: another commit may have been accepted"}
 	}
 	t.commit, t.welcome, t.chatKeys = t.commit+r.Commit, t.welcome+r.Welcome, t.chatKeys+r.ChatKeys
 	t.viewerKey, t.linkSecret = r.ViewerKey, r.LinkSecret
 	adds := slices.ContainsFunc(t.Add, func(a wire.E2EEAdd) bool { return !slices.Contains(r.Refused, a.Participant) })
+	if err := g.commits.checkSize(m, t, now); err != nil {
+		g.Advance(now)
+		return err
+	}
 	switch {
-	case len(t.commit)+len(t.welcome)+len(t.chatKeys) > maxCommitBytes:
-		return &wire.Error{Code: wire.TooLarge, Message: "the commit and its Welcome exceed 1 MiB"}
 	case !IsBase64URL(r.Commit) || !IsBase64URL(r.Welcome) || !IsBase64URL(r.ChatKeys):
 		return &wire.Error{Code: wire.BadRequest, Message: "fields commit, welcome and chatKeys: want base64url"}
 	case !IsBase64URL(r.ViewerKey) || !IsBase64URL(r.LinkSecret):

@@ -23,6 +23,7 @@ type member struct {
 	sponsor    string // of a connector: the only member that adds it
 	holdsLink  bool   // it has the secret of the viewer link
 	telephone  bool   // of a connector: it is no recorder
+	departing  bool   // it is about to leave of its own accord
 
 	predecessor string // of a telephone: the participant that had its signature key, if any
 }
@@ -54,6 +55,16 @@ func (m *member) backOff(now time.Time) {
 type roster struct {
 	members []*member // in the order of joining
 }
+
+// NoteVoluntaryLeave precedes Leave for a participant that leaves of its own accord. A large group
+// then removes its leaf together with others, at most maxLeaveInterval later.
+func (r *roster) NoteVoluntaryLeave(id string) {
+	if m := r.find(id); m != nil {
+		m.departing = true
+	}
+}
+
+func (r *roster) isLarge() bool { return len(r.members) > smallGroup }
 
 func (r *roster) find(id string) *member {
 	for _, m := range r.members {

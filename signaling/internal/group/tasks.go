@@ -25,12 +25,19 @@ func (s *sequencer) commitDueAt() (at time.Time, needed bool) {
 			return latest(s.regroupUntil, s.firstAddAt()), true
 		}
 		return s.firstAddAt(), true
-	case s.hasDueRemovals() || s.link.needsCommit():
+	case s.hasDueRemovals() && (!s.batchesLeaves || !s.orderedAt.IsZero()) || s.link.needsCommit():
 		return time.Time{}, true
-	case s.hasJoiners() && s.firstAddAt().Before(s.epochAt.Add(epochLifetime)):
+	}
+	at = s.epochAt.Add(epochLifetime)
+	if s.hasDueRemovals() {
+		at = s.epochAt.Add(min(maxLeaveInterval, time.Duration(len(s.members))*leaveIntervalPerMember))
+	} else if len(s.staleLeaves) == 0 && s.tree.findFiller() != nil {
+		at = earliest(at, latest(s.epochAt, s.nextAddAt).Add(fillInterval))
+	}
+	if s.hasJoiners() && s.firstAddAt().Before(at) {
 		return latest(s.nextAddAt, s.firstAddAt()), true
 	}
-	return s.epochAt.Add(epochLifetime), true
+	return at, true
 }
 
 // commitDeadline returns when orderCommit or expireTasks has something to do.
@@ -56,7 +63,7 @@ func (s *sequencer) blocksJoiner() bool {
 // stallDeadline returns when the outstanding tasks are canceled, which discards the work of slow committers.
 func (s *sequencer) stallDeadline() time.Time {
 	if s.blocksJoiner() || len(s.tasks) == 0 {
-		return s.orderedAt.Add(stallTimeout)
+		return s.orderedAt.Add(min(lateCommitTimeout, max(stallTimeout, time.Duration(len(s.members))*stallTimeoutPerMember)))
 	}
 	return s.orderedAt.Add(lateCommitTimeout)
 }
@@ -65,6 +72,9 @@ func (s *sequencer) stallDeadline() time.Time {
 // member's commit would change nothing, and invalidate theirs.
 func (s *sequencer) awaitsOnlySponsors(now time.Time) bool {
 	if s.hasDueRemovals() || s.link.needsCommit() || !now.Before(s.epochAt.Add(epochLifetime)) {
+		return false
+	}
+	if s.tree.findFiller() != nil && !s.membershipChanging(now) {
 		return false
 	}
 	return !slices.ContainsFunc(s.members, func(m *member) bool {
@@ -124,27 +134,6 @@ func (s *sequencer) orderCommit(now time.Time) {
 		s.nextAddAt = now.Add(joinInterval)
 	}
 	s.tasks[committer.id] = task{E2EETask: t}
-	s.taskDeadline = now.Add(commitTimeout + time.Duration(len(s.members))*commitTimeoutPerMember)
+	s.taskDeadline = now.Add(commitTimeout)
 	s.out.Send(&t, committer.id)
-}
-
-// chooseCommitter returns the connected member without a task that has the best record, and of
-// those the one that joined first; nil if there is none. The sponsor of a waiting connector
-// precedes all.
-func (s *sequencer) chooseCommitter(create bool, now time.Time) *member {
-	var best *member
-	for _, m := range s.members {
-		_, asked := s.tasks[m.id]
-		able := m.hasLeaf || create && m.keyPackage != "" && !m.addAt.After(now)
-		if asked || !able || !m.connected || m.isConnector() {
-			continue
-		}
-		if slices.ContainsFunc(s.members, func(c *member) bool { return c.keyPackage != "" && s.findSponsor(c) == m }) {
-			return m
-		}
-		if best == nil || m.isBetterCommitter(best) {
-			best = m
-		}
-	}
-	return best
 }
