@@ -1,7 +1,9 @@
 import type { Plugin } from 'vite';
 
+type Replacements = Record<string, readonly (readonly [before: string, after: string])[]>;
+
 // Corrections to ts-mls 1.6.4, by file. src/e2ee/tsmls.test.ts fails without any of them.
-const corrections: Record<string, readonly (readonly [before: string, after: string])[]> = {
+const corrections: Replacements = {
   // Valid Welcomes are refused: all parent nodes above an unmerged leaf must have equal lists of
   // unmerged leaves. RFC 9420 §12.4.3.1 requires that the leaf is a non-blank descendant of the
   // node and that each non-blank node between the two lists it.
@@ -25,7 +27,35 @@ const corrections: Record<string, readonly (readonly [before: string, after: str
   ],
 };
 
-/** Applies the corrections. The build fails if the code that they replace has changed. */
+// Changes that keep the results and save most of the time in a large group.
+const optimizations: Replacements = {
+  // The secret tree costs six key derivations per leaf in every epoch. Only a PrivateMessage needs it.
+  'secretTree.js': [['await scaffoldSecretTree(leafWidth, encryptionSecret, kdf)', '[]']],
+  'parentHash.js': [
+    // A leaf without a parent hash starts no chain.
+    ['!isLeaf(currentIndex) || node === undefined', '!isLeaf(currentIndex) || node === undefined || getParentHash(node) === undefined'],
+    ['removeLeaves(tree, parentNode.parent.unmergedLeaves)', 'parentNode.parent.unmergedLeaves.length === 0 ? tree : removeLeaves(tree, parentNode.parent.unmergedLeaves)'],
+  ],
+  // Keeps the last hash of each position with its inputs, which are public and never modified, so
+  // that a commit costs one digest per level.
+  'treeHash.js': [
+    ['export async function treeHash(', `const lastHashes = [];
+async function hashNode(index, encoder, input, h) {
+  const inputs = [h, ...Object.values(input)];
+  const last = lastHashes[index];
+  if (last?.inputs.every((value, i) => value === inputs[i])) return last.hash;
+  const hash = await h.digest(encode(encoder)(input));
+  lastHashes[index] = { inputs, hash };
+  return hash;
+}
+export async function treeHash(`],
+    ['encode(leafNodeHashInputEncoder)({', '({'],
+    ['h.digest(input)', 'hashNode(subtreeIndex, leafNodeHashInputEncoder, input, h)'],
+    ['h.digest(encode(parentNodeHashInputEncoder)(input))', 'hashNode(subtreeIndex, parentNodeHashInputEncoder, input, h)'],
+  ],
+};
+
+/** Applies the corrections and optimizations. The build fails if the code that they replace has changed. */
 export function fixTsMls(): Plugin {
   return {
     name: 'fix-ts-mls',
@@ -33,8 +63,9 @@ export function fixTsMls(): Plugin {
     // @hpke/common imports Node's module where WebCrypto is missing; a stub would become a chunk.
     resolveId: (id, importer) => (id === 'crypto' && importer?.includes('/@hpke/') ? { id, external: true } : null),
     transform(code, id) {
-      const replacements = corrections[/\/ts-mls\/dist\/src\/(\w+\.js)/.exec(id)?.[1] ?? ''];
-      if (!replacements) return null;
+      const file = /\/ts-mls\/dist\/src\/(\w+\.js)/.exec(id)?.[1] ?? '';
+      const replacements = [...corrections[file] ?? [], ...optimizations[file] ?? []];
+      if (replacements.length === 0) return null;
       for (const [before, after] of replacements) {
         if (code.split(before).length !== 2) this.error(`ts-mls has changed: expected one "${before}"`);
         code = code.replace(before, after);

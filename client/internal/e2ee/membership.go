@@ -118,19 +118,19 @@ func (m *membership) commit(task *wire.E2EETask) (_ *mls.PendingCommit, refused 
 			refused = append(refused, add.Participant)
 		}
 	}
-	pending, err := base.Commit(removed, slices.Concat(link.keyPackages, keyPackages))
+	pending, err := base.CommitPartial(removed, slices.Concat(link.keyPackages, keyPackages))
 	if err != nil {
 		// A KeyPackage that conflicts with the tree must not keep the others out.
 		usable := link.keyPackages
 		for i, keyPackage := range keyPackages {
-			if trial, err := base.Commit(removed, append(usable, keyPackage)); err == nil {
+			if trial, err := base.CommitPartial(removed, append(usable, keyPackage)); err == nil {
 				trial.Next.Erase()
 				usable = append(usable, keyPackage)
 			} else {
 				refused = append(refused, added[i])
 			}
 		}
-		if pending, err = base.Commit(removed, usable); err != nil {
+		if pending, err = base.CommitPartial(removed, usable); err != nil {
 			return nil, nil, err
 		}
 	}

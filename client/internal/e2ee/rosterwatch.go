@@ -23,13 +23,13 @@ const (
 
 // A rosterWatch compares the key holders with the node's roster. Its zero value is ready for update.
 type rosterWatch struct {
-	present         map[string]bool
-	accounts        map[string]*rosterAccount // of every participant seen so far
-	services        map[string]bool           // ever listed as a connector or a broadcast
-	breakoutsOpen   bool
-	breakoutsSeenAt time.Time
-	sendsPlaintext  bool
-	chargedAt       time.Time
+	present           map[string]bool
+	accounts          map[string]*rosterAccount // of every participant seen so far
+	services          map[string]bool           // ever listed as a connector or a broadcast
+	breakoutsOpen     bool
+	breakoutsSeenAt   time.Time
+	sendsNoCiphertext bool
+	chargedAt         time.Time
 }
 
 type rosterAccount struct {
@@ -71,10 +71,10 @@ func (w *rosterWatch) noteEvent(event wire.Event, now time.Time) {
 }
 
 // noteSendMode stops the clock of the grace while the client sends no ciphertext: under the policy
-// off, no commit removes those who leave.
-func (w *rosterWatch) noteSendMode(sendsPlaintext bool, now time.Time) {
+// off, no commit removes those who leave, and a client that waits for a Welcome sees no commit.
+func (w *rosterWatch) noteSendMode(sendsNoCiphertext bool, now time.Time) {
 	w.chargeGrace(now)
-	w.sendsPlaintext = sendsPlaintext
+	w.sendsNoCiphertext = sendsNoCiphertext
 }
 
 // locate says where the node places a member or an applicant. Applications do not show the entry of
@@ -126,7 +126,7 @@ func (w *rosterWatch) chargeGrace(now time.Time) {
 	for id, account := range w.accounts {
 		if w.present[id] {
 			account.graceUsed = max(0, min(account.graceUsed, rosterGrace)-elapsed)
-		} else if !w.sendsPlaintext && (account.departed || !w.breakoutsOpen) {
+		} else if !w.sendsNoCiphertext && (account.departed || !w.breakoutsOpen) {
 			account.graceUsed += elapsed
 		}
 	}

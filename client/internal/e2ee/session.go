@@ -389,7 +389,7 @@ func (s *Session) publish() {
 	s.holders.dropBefore(max(s.transitions.firstEpoch, s.transitions.sendEpoch))
 	sendsPlaintext := s.inFallback() && s.state.Phase == wire.PhaseExecute
 	isOff := sendsPlaintext && slices.ContainsFunc(s.state.Fallback, func(c wire.FallbackCause) bool { return c.Kind == wire.FallbackPolicy })
-	s.roster.noteSendMode(sendsPlaintext, time.Now())
+	s.roster.noteSendMode(sendsPlaintext || !s.isMember() && s.transitions.sendEpoch > s.transitions.lastEpoch, time.Now())
 	holders := s.holders.listShown(isOff, &s.roster, time.Now())
 	s.transitions.paused = false
 	for _, holder := range holders {

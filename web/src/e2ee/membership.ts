@@ -91,10 +91,11 @@ export class Membership {
     const members = membersOf(base);
     const link = await planViewerLeaf(this.mls, base, task, this.self.participant, heldLink);
     if (link.added) this.sponsored.set(heldLink, link.added.member.connector?.key ?? '');
-    const stays = (leaf: number, m: GroupMember) => (isViewerLink(m) ? leaf === link.keptLeaf : leaf === base.ownLeaf || task.keep.includes(m.participant));
+    const keep = new Set(task.keep);
+    const stays = (leaf: number, m: GroupMember) => (isViewerLink(m) ? leaf === link.keptLeaf : leaf === base.ownLeaf || keep.has(m.participant));
     const removed = [...members].filter(([leaf, m]) => !stays(leaf, m)).map(([leaf]) => leaf);
     const present = new Set([...members].filter(([leaf]) => !removed.includes(leaf)).map(([, m]) => m.participant));
-    const commit = (adds: readonly E2EEAdd[]) => base.commit(removed, [...adds.map((add) => fromBase64(add.keyPackage)), ...(link.added ? [link.added.keyPackage] : [])]);
+    const commit = (adds: readonly E2EEAdd[]) => base.commit(removed, [...(link.added ? [link.added.keyPackage] : []), ...adds.map((add) => fromBase64(add.keyPackage))]);
 
     let adds: E2EEAdd[] = [];
     for (const add of task.add) {
@@ -114,7 +115,7 @@ export class Membership {
     }).finally(() => task.create && base.erase());
     this.pending?.next.erase();
     this.pending = pending;
-    const invited = pending.next.leaves.filter((leaf) => base.leaves.every(({ index }) => index !== leaf.index || removed.includes(index)));
+    const invited = pending.next.leaves.filter(({ index }) => !members.has(index) || removed.includes(index));
     // They get the chat keys with the Welcome, whether or not the commit is accepted.
     for (const leaf of invited) this.signatureKeys.set(parseCredential(leaf.credential).participant, leaf.signatureKey);
     return { ...pending, invited: invited.map(parseMember), refused: task.add.filter((add) => !adds.includes(add)).map((add) => add.participant) };

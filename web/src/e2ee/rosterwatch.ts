@@ -25,7 +25,7 @@ export class RosterWatch {
   private readonly services = new Set<string>(); // ever listed as a connector or a broadcast
   private breakoutsOpen = false;
   private breakoutsSeenAt = -Infinity;
-  private sendsPlaintext = false;
+  private sendsNoCiphertext = false;
   private isBusy = false;
   private chargedAt = 0;
 
@@ -50,10 +50,13 @@ export class RosterWatch {
     this.breakoutsSeenAt = now;
   }
 
-  /** The grace does not run while the client sends no ciphertext: under the policy off, no commit removes those who leave. */
-  noteSendMode(sendsPlaintext: boolean, now: number): void {
+  /**
+   * The grace does not run while the client sends no ciphertext: under the policy off, no commit removes
+   * those who leave, and a client that waits for a Welcome sees no commit.
+   */
+  noteSendMode(sendsNoCiphertext: boolean, now: number): void {
     this.chargeGrace(now);
-    this.sendsPlaintext = sendsPlaintext;
+    this.sendsNoCiphertext = sendsNoCiphertext;
   }
 
   /** Call when the client begins or ends work on the group, behind which a removal may wait. */
@@ -92,7 +95,7 @@ export class RosterWatch {
     this.chargedAt = now;
     for (const [id, account] of this.accounts) {
       if (this.listed.has(id)) account.graceUsedMs = Math.max(0, Math.min(account.graceUsedMs, graceMs) - elapsed);
-      else if (!this.sendsPlaintext && (account.departed || !this.breakoutsOpen)) {
+      else if (!this.sendsNoCiphertext && (account.departed || !this.breakoutsOpen)) {
         account.graceUsedMs += elapsed;
         account.stalledMs = (account.stalledMs ?? 0) + elapsed - Math.min(elapsed, stallMs) * (this.isBusy ? busyShare : 1);
       }

@@ -372,7 +372,7 @@ export class EncryptionSession {
     const sendsPlaintext = this.inFallback && this.state?.phase === 'execute';
     const isOff = sendsPlaintext && !!this.state?.fallback.some((cause) => cause.kind === 'policy');
     const now = performance.now();
-    this.rosterWatch.noteSendMode(sendsPlaintext, now);
+    this.rosterWatch.noteSendMode(sendsPlaintext || (!this.membership.current && this.transitions.oldestSendEpoch > this.lastEpoch), now);
     this.keyHolders.dropBefore(this.transitions.oldestSendEpoch);
     const keyHolders = this.keyHolders.listShown(isOff).map((member) => ({ ...this.describe(member), presence: this.rosterWatch.locate(member, now) }));
     const excused = keyHolders.filter((holder) => holder.presence === 'unlisted' && this.rosterWatch.isExcused(holder));
