@@ -25,11 +25,15 @@ type Command struct {
 	Report       string        `placeholder:"F.html" help:"Write an HTML report with charts to this file."`
 
 	Server string `hidden:"" help:"Server binary to measure (default: this one)." type:"path"`
+
+	LargeGroup int `placeholder:"N" help:"Measure only joins and leaves, in a group of N members without media."`
 }
 
 const (
 	maxParticipants = 16
 	maxMembers      = 500
+	maxLargeGroup   = 1400
+	sleepers        = 3 // the oldest members of a large group, which stop answering at the end
 )
 
 // Validate checks the flags.
@@ -43,13 +47,22 @@ func (c *Command) Validate() error {
 		return fmt.Errorf("-members must be between 2 and %d", maxMembers)
 	case c.Rounds < 1:
 		return errors.New("-rounds must be at least 1")
+	case c.LargeGroup != 0 && (c.LargeGroup < c.Rounds+sleepers || c.LargeGroup > maxLargeGroup):
+		return fmt.Errorf("-large-group must be between %d and %d", c.Rounds+sleepers, maxLargeGroup)
 	}
 	return nil
 }
 
 // Run measures and prints the result.
 func (c *Command) Run(t terminal.Terminal) error {
-	return runner.Run(t, runner.Flags{JSON: c.JSON, Report: c.Report, Server: c.Server}, func(ctx context.Context, env runner.Env) (*result, error) {
+	flags := runner.Flags{JSON: c.JSON, Report: c.Report, Server: c.Server}
+	if c.LargeGroup > 0 {
+		return runner.Run(t, flags, func(ctx context.Context, env runner.Env) (*largeGroupResult, error) {
+			c.Server = env.Server
+			return measureLargeGroup(ctx, c, env.Progress)
+		})
+	}
+	return runner.Run(t, flags, func(ctx context.Context, env runner.Env) (*result, error) {
 		c.Server = env.Server
 		return measure(ctx, c, env.Progress)
 	})

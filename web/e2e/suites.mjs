@@ -46,7 +46,7 @@ export const suites = {
   codecs: ['svc.test.mjs', 'codecs.test.mjs'],
   compat: ['compat.test.mjs'],
   console: ['console-nodes.test.mjs', 'console-signin.test.mjs', 'console-appliance.test.mjs', 'console-telephony.test.mjs', 'console-accounts.test.mjs', 'console-messaging.test.mjs', 'console-authentication.test.mjs'],
-  e2ee: ['library.test.mjs', 'player.test.mjs', 'consent.test.mjs', 'guard.test.mjs', 'e2ee-go.test.mjs', 'viewerlink.test.mjs', 'keyholders.test.mjs', 'hostile.test.mjs', 'certificates.test.mjs', 'secrecy.test.mjs', 'e2ee.test.mjs'],
+  e2ee: ['library.test.mjs', 'largegroup.test.mjs', 'player.test.mjs', 'consent.test.mjs', 'guard.test.mjs', 'e2ee-go.test.mjs', 'viewerlink.test.mjs', 'keyholders.test.mjs', 'hostile.test.mjs', 'certificates.test.mjs', 'secrecy.test.mjs', 'e2ee.test.mjs'],
   encoders: ['together.test.mjs', 'video.test.mjs', 'streaming.test.mjs', 'encoders.test.mjs', 'ingest.test.mjs'],
   identity: ['account.test.mjs', 'sso.test.mjs', 'factors.test.mjs', 'devicepolicy.test.mjs', 'oauth.test.mjs', 'localclient.test.mjs'],
   messaging: ['conversation.test.mjs', 'files.test.mjs', 'previews.test.mjs', 'federation.test.mjs', 'expiry.test.mjs', 'bots.test.mjs', 'search.test.mjs', 'push.test.mjs'],

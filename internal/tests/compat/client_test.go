@@ -59,6 +59,7 @@ func TestReleasedGoClientInEncryptedMeeting(t *testing.T) {
 type meeting struct {
 	url, room string
 	attendees []*attendee
+	others    int // members without media
 }
 
 type attendee struct {
@@ -103,7 +104,7 @@ func (m *meeting) check(t *testing.T) []attendeeState {
 			}
 		}
 		return !slices.ContainsFunc(states, func(s attendeeState) bool {
-			return s.SecurityCode == "" || s.SecurityCode != states[0].SecurityCode || s.Members != len(states) ||
+			return s.SecurityCode == "" || s.SecurityCode != states[0].SecurityCode || s.Members != len(states)+m.others ||
 				slices.ContainsFunc(m.attendees, func(a *attendee) bool { return !slices.Contains(s.Chat, a.name) })
 		})
 	})
