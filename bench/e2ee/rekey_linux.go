@@ -18,6 +18,12 @@ import (
 // rekeyBitrate makes each video frame one packet, so that one machine can decrypt for all members.
 const rekeyBitrate = 200_000
 
+// The node fills the tree of a group that is larger than smallGroup, with commits less than fillWait apart.
+const (
+	smallGroup = 32
+	fillWait   = 2 * time.Second
+)
+
 // A group is the members of a meeting in which the first sends video to all others, and each sends
 // audio to the next. That audio shows the epoch with which its sender encrypts.
 type group struct {
@@ -77,7 +83,7 @@ func formGroup(m *meeting, n int) (*group, error) {
 	if err != nil {
 		return nil, err
 	}
-	epoch, err := m.awaitGroup(g.members)
+	epoch, err := g.awaitFilledTree(g.members)
 	if err != nil {
 		return nil, err
 	}
@@ -89,6 +95,21 @@ func formGroup(m *meeting, n int) (*group, error) {
 	}
 	m.spawn(func() error { return m.sendVideo(g.members[0].Local(wire.Camera), rekeyBitrate) })
 	return g, g.awaitVideo()
+}
+
+// awaitFilledTree is awaitGroup, and also waits for the empty commits that can follow a join, so that
+// none is taken for a rekey.
+func (g *group) awaitFilledTree(members []*client.Client) (int64, error) {
+	for last := int64(0); ; {
+		epoch, err := g.awaitGroup(members)
+		if err != nil || epoch == last || len(members) <= smallGroup {
+			return epoch, err
+		}
+		last = epoch
+		if err := runner.Sleep(g.ctx, fillWait); err != nil {
+			return 0, err
+		}
+	}
 }
 
 func (g *group) subscribe(receiver int) error {
@@ -117,9 +138,10 @@ func (g *group) readAudio(s *client.Stream, sender int) {
 	}
 }
 
+// sendsWith reports whether a sender has reached an epoch.
 func (g *group) sendsWith(sender int, epoch uint8) bool {
 	sighting := g.audio[sender].Load()
-	return sighting != nil && sighting.epoch == epoch
+	return sighting != nil && int8(sighting.epoch-epoch) >= 0
 }
 
 func (g *group) readVideo(s *client.Stream, receiver int) {
@@ -162,7 +184,7 @@ func (g *group) timeRekey() (time.Duration, error) {
 	if err != nil {
 		return 0, err
 	}
-	epoch, err := g.awaitGroup(append(slices.Clone(g.members), leaver))
+	epoch, err := g.awaitFilledTree(append(slices.Clone(g.members), leaver))
 	if err != nil {
 		return 0, err
 	}
@@ -185,7 +207,7 @@ func (g *group) awaitSenders(epoch int64) (last time.Time, err error) {
 		senders.Go(func() {
 			for !g.sendsWith(i, uint8(epoch)) {
 				var err error
-				if client.EncryptionOf(c).Status().Epoch == epoch {
+				if client.EncryptionOf(c).Status().Epoch >= epoch {
 					err = c.Local(wire.Microphone).WriteFrame(buildFrame("opus", false, audioFrameSize), audioInterval)
 				}
 				if err = errors.Join(err, runner.Sleep(ctx, audioInterval)); err != nil {
