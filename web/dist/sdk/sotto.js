@@ -4221,11 +4221,12 @@ async function mo({ subject: e, encryptionKey: t }, n, r, a) {
 	}
 }
 // src/e2ee/certifications.ts
-var ho = 5e3, go = 6e4, _o = 6e4, vo = 15e3, yo = 3e4, bo = ({ connector: e }) => e !== void 0 && e.kind !== "viewers", xo = ({ participant: e, connector: t }) => JSON.stringify([e, t?.key]), So = class {
+var ho = 5e3, go = 6e4, _o = 6e4, vo = 1e3, yo = 15e3, bo = 3e4, xo = 3e3, So = ({ connector: e }) => e !== void 0 && e.kind !== "viewers", Co = ({ participant: e, connector: t }) => JSON.stringify([e, t?.key]), wo = class {
 	provider;
 	room;
 	changed;
 	checks = /* @__PURE__ */ new Map();
+	trustByServiceKey = /* @__PURE__ */ new Map();
 	request = null;
 	retryTimer;
 	closed = !1;
@@ -4233,30 +4234,30 @@ var ho = 5e3, go = 6e4, _o = 6e4, vo = 15e3, yo = 3e4, bo = ({ connector: e }) =
 		this.provider = e, this.room = t, this.changed = n;
 	}
 	prefetch() {
-		this.fetchTrust(performance.now() - yo, !1);
+		this.fetchTrust(performance.now() - bo, !1);
 	}
 	async verify(e, t) {
 		await Promise.all(e.map((e) => this.startCheck(e, t)));
 	}
 	describe(e) {
-		return !e.connector || !bo(e) ? e : {
+		return !e.connector || !So(e) ? e : {
 			...e,
 			connector: {
 				...e.connector,
-				certification: this.checks.get(xo(e))?.result ?? { state: "checking" }
+				certification: this.checks.get(Co(e))?.result ?? { state: "checking" }
 			}
 		};
 	}
 	findProof(e) {
-		let t = this.checks.get(xo(e));
+		let t = this.checks.get(Co(e));
 		return t?.result.state === "certified" ? t.proof : null;
 	}
 	isUnverified(e) {
-		let t = this.checks.get(xo(e));
+		let t = this.checks.get(Co(e));
 		return t?.result.state === "uncertified" && t.proof !== null;
 	}
 	retain(e) {
-		let t = new Set(e.filter(bo).map(xo));
+		let t = new Set(e.filter(So).map(Co));
 		for (let e of this.checks.keys()) t.has(e) || this.checks.delete(e);
 	}
 	close() {
@@ -4264,8 +4265,8 @@ var ho = 5e3, go = 6e4, _o = 6e4, vo = 15e3, yo = 3e4, bo = ({ connector: e }) =
 	}
 	startCheck(e, t) {
 		let n = Me(e);
-		if (!n.connector || !bo(n)) return null;
-		let r = this.checks.get(xo(n));
+		if (!n.connector || !So(n)) return null;
+		let r = this.checks.get(Co(n));
 		if (r && (r.result.state === "invalid" || b(r.credential, e.credential))) return r.done;
 		let i = {
 			credential: e.credential,
@@ -4275,7 +4276,7 @@ var ho = 5e3, go = 6e4, _o = 6e4, vo = 15e3, yo = 3e4, bo = ({ connector: e }) =
 			result: { state: "uncertified" },
 			done: Promise.resolve()
 		};
-		this.checks.set(xo(n), i);
+		this.checks.set(Co(n), i);
 		let { kind: a } = n.connector, { certificate: o } = Ee(e.credential);
 		return typeof o != "string" || o === "" || !so.includes(a) ? null : (i.result = r?.result ?? { state: "checking" }, i.done = uo(o, {
 			kind: a,
@@ -4290,19 +4291,23 @@ var ho = 5e3, go = 6e4, _o = 6e4, vo = 15e3, yo = 3e4, bo = ({ connector: e }) =
 			e.result = { state: "invalid" };
 			return;
 		}
-		let a = async (e) => {
-			let i = await this.fetchTrust(e, t.certificate.chain.length === 0);
-			if (!i) return null;
-			let a = await po(t, i, i.clockAtZero + n, r), { basis: o, fingerprint: s } = i.service;
-			return a === "certified" ? {
-				state: a,
-				organization: i.domain,
+		let a = x(t.certificate.key), o = async (e) => {
+			if (!e) return null;
+			let i = await po(t, e, e.clockAtZero + n, r);
+			i === "certified" && this.trustByServiceKey.set(a, e);
+			let { basis: o, fingerprint: s } = e.service;
+			return i === "certified" ? {
+				state: i,
+				organization: e.domain,
 				account: t.certificate.account,
 				basis: o,
 				fingerprint: s
-			} : { state: a };
-		}, o = await a(n - _o);
-		o?.state !== "certified" && (o = await a(o ? n : n - vo) ?? o), (o || e.result === i) && (e.result = o ?? { state: "uncertified" }, e.result.state === "uncertified" && !this.closed && (this.retryTimer ??= setTimeout(() => void this.retry(), yo)));
+			} : { state: i };
+		}, s = async (e) => o(await this.fetchTrust(e, t.certificate.chain.length === 0)), c = await o(this.trustByServiceKey.get(a));
+		if (c?.state !== "certified" && (c = await s(n - _o)), c?.state !== "certified" && (c = await s(c ? n : n - yo) ?? c), !c && e.result !== i) return;
+		e.result = c ?? { state: "uncertified" };
+		let l = !c && performance.now() - n < bo ? xo : bo;
+		e.result.state === "uncertified" && !this.closed && (this.retryTimer ??= setTimeout(() => void this.retry(), l));
 	}
 	async retry() {
 		this.retryTimer = void 0, this.request = null, await this.settleUnverified();
@@ -4313,22 +4318,22 @@ var ho = 5e3, go = 6e4, _o = 6e4, vo = 15e3, yo = 3e4, bo = ({ connector: e }) =
 	fetchTrust(e, t) {
 		if (this.request && this.request.at >= e && (this.request.withChain || !t)) return this.request.trust;
 		let n = performance.now(), r = new Promise((e) => {
-			let r = !1, i = setTimeout(() => {
-				r = !0, e(null);
+			let i = !1, o = setTimeout(() => {
+				i = !0, e(null);
 			}, ho);
-			Promise.resolve(this.provider.fetchKmsTrust?.(t)).then((i) => {
-				let a = i ? {
-					...i,
-					clockAtZero: Date.now() + i.clockOffsetMs - performance.now()
+			Promise.resolve(this.provider.fetchKmsTrust?.(t)).then((r) => {
+				let a = r ? {
+					...r,
+					clockAtZero: Date.now() + r.clockOffsetMs - performance.now()
 				} : null;
-				e(a), !a || !r || this.closed || performance.now() - n > go || (this.request = {
+				e(a), !a || !i || this.closed || performance.now() - n > go || (this.request = {
 					at: n,
 					withChain: t,
 					trust: Promise.resolve(a)
 				}, this.settleUnverified());
 			}).catch((t) => {
-				w("KMS roots unavailable", a(t).code), e(null);
-			}).finally(() => clearTimeout(i));
+				w("KMS roots unavailable", a(t).code), this.request?.trust === r && performance.now() - n < vo && (this.request = null), e(null);
+			}).finally(() => clearTimeout(o));
 		});
 		return this.request = {
 			at: n,
@@ -4336,11 +4341,11 @@ var ho = 5e3, go = 6e4, _o = 6e4, vo = 15e3, yo = 3e4, bo = ({ connector: e }) =
 			trust: r
 		}, r;
 	}
-}, Co = 6e4, wo = 2e4, To = (e) => e.connector?.certification?.state, Eo = (e) => ({
+}, To = 6e4, Eo = 2e4, Do = (e) => e.connector?.certification?.state, Oo = (e) => ({
 	topic: "uncertified",
 	id: le(e) ?? "",
 	name: e.name
-}), Do = class {
+}), ko = class {
 	certifications;
 	self;
 	hooks;
@@ -4350,21 +4355,21 @@ var ho = 5e3, go = 6e4, _o = 6e4, vo = 15e3, yo = 3e4, bo = ({ connector: e }) =
 	forged = /* @__PURE__ */ new Set();
 	requiredKinds = null;
 	constructor(e, t, n) {
-		this.self = t, this.hooks = n, this.certifications = new So(n.identity, e, n.changed);
+		this.self = t, this.hooks = n, this.certifications = new wo(n.identity, e, n.changed);
 	}
 	async mayAdd(e, t) {
 		await this.certifications.verify([t], !1);
-		let { participant: n, name: r } = e, i = To(this.certifications.describe(e));
+		let { participant: n, name: r } = e, i = Do(this.certifications.describe(e));
 		if (i === "invalid" && this.hooks.alarm({
 			kind: "certificate",
 			name: r
 		}), i === "invalid" || this.declined.has(n)) return this.stopWaiting(n), !1;
-		if (i !== "uncertified" || this.hooks.sendConsent.hasAgreed(Eo(e))) return this.stopWaiting(n), !0;
+		if (i !== "uncertified" || this.hooks.sendConsent.hasAgreed(Oo(e))) return this.stopWaiting(n), !0;
 		if (this.certifications.isUnverified(e)) {
 			let e = this.unverifiedSince.get(n) ?? performance.now();
-			if (this.unverifiedSince.set(n, e), performance.now() - e < wo) return !1;
+			if (this.unverifiedSince.set(n, e), performance.now() - e < Eo) return !1;
 		}
-		return this.waiting.has(n) || this.waiting.set(n, setTimeout(() => this.decline(n), Co)), this.hooks.sendConsent.askToAdd(Eo(e), () => [...this.waiting.keys()].forEach((e) => this.decline(e))), !1;
+		return this.waiting.has(n) || this.waiting.set(n, setTimeout(() => this.decline(n), To)), this.hooks.sendConsent.askToAdd(Oo(e), () => [...this.waiting.keys()].forEach((e) => this.decline(e))), !1;
 	}
 	isDeferred(e) {
 		return this.waiting.has(e) || this.unverifiedSince.has(e);
@@ -4373,13 +4378,13 @@ var ho = 5e3, go = 6e4, _o = 6e4, vo = 15e3, yo = 3e4, bo = ({ connector: e }) =
 		this.unverifiedSince.delete(e), clearTimeout(this.waiting.get(e)), this.waiting.delete(e) && this.waiting.size === 0 && this.hooks.sendConsent.endAsking();
 	}
 	review(e) {
-		let t = e.filter((e) => To(e) === "invalid"), n = this.forged;
+		let t = e.filter((e) => Do(e) === "invalid"), n = this.forged;
 		this.forged = new Set(t.map((e) => e.participant));
 		for (let { participant: e, name: r } of t) n.has(e) || this.hooks.alarm({
 			kind: "certificate",
 			name: r
 		});
-		let r = new Map(e.filter((e) => To(e) === "uncertified").map(Eo).map((e) => [e.id, e])), i = [...r.keys()].join();
+		let r = new Map(e.filter((e) => Do(e) === "uncertified").map(Oo).map((e) => [e.id, e])), i = [...r.keys()].join();
 		return i !== this.requiredKinds && (this.requiredKinds = i, this.hooks.sendConsent.require("uncertified", [...r.values()])), t.length > 0;
 	}
 	seal(e, t, n) {
@@ -4396,7 +4401,7 @@ var ho = 5e3, go = 6e4, _o = 6e4, vo = 15e3, yo = 3e4, bo = ({ connector: e }) =
 	decline(e) {
 		this.stopWaiting(e), this.declined.add(e), this.hooks.remove(e);
 	}
-}, Oo = 3e4, ko = 12e4, Ao = class {
+}, Ao = 3e4, jo = 12e4, Mo = class {
 	self;
 	kind;
 	requestedUntil = -Infinity;
@@ -4407,19 +4412,19 @@ var ho = 5e3, go = 6e4, _o = 6e4, vo = 15e3, yo = 3e4, bo = ({ connector: e }) =
 	get isClaimed() {
 		return this.admitted !== null;
 	}
-	grant(e, t = Oo) {
+	grant(e, t = Ao) {
 		this.requestedUntil = e + t;
 	}
 	cancel() {
 		this.requestedUntil = -Infinity;
 	}
 	noteLeft(e, t = !1) {
-		this.admitted?.participant === e && (this.admitted = null, t && this.grant(performance.now(), ko));
+		this.admitted?.participant === e && (this.admitted = null, t && this.grant(performance.now(), jo));
 	}
 	admit(e, t) {
 		return e.connector?.admittedBy !== this.self || e.connector.kind !== this.kind ? !1 : this.admitted?.participant === e.participant ? this.admitted.connector?.key === e.connector.key : t > this.requestedUntil ? !1 : (this.cancel(), this.admitted = e, !0);
 	}
-}, jo = 3, Mo = 10, No = 3, Po = 30, Fo = class {
+}, No = 3, Po = 10, Fo = 3, Io = 30, Lo = class {
 	history = [];
 	observe(e, t) {
 		let n = e.flatMap((e) => t(e.mid).map((t) => ({
@@ -4429,10 +4434,10 @@ var ho = 5e3, go = 6e4, _o = 6e4, vo = 15e3, yo = 3e4, bo = ({ connector: e }) =
 		return this.history = [...this.history, n].slice(-30), n.flatMap((e) => {
 			let { participant: t, source: n } = e.owner, r = this.history.map((r) => r.find((r) => r.report.mid === e.report.mid && r.owner.participant === t && r.owner.source === n)), i = (e) => r.slice(-10).reduce((t, n) => t + (n?.report[e] ?? 0), 0), a = (e, t) => r.length >= e && r.slice(-e).every((e) => e !== void 0 && t(e));
 			return [
-				["tampered", e.report.forged > 0 && i("forged") >= jo],
-				["replayed", e.report.replayed > 0 && i("replayed") >= Mo],
-				["swapped", a(No, (t) => Io(t) && t.report.origin?.participant === e.report.origin?.participant)],
-				["undecryptable", a(Po, ({ report: e, owner: t }) => t.connected && e.undecryptable > 0 && e.decrypted + e.plaintext === 0)]
+				["tampered", e.report.forged > 0 && i("forged") >= No],
+				["replayed", e.report.replayed > 0 && i("replayed") >= Po],
+				["swapped", a(Fo, (t) => Ro(t) && t.report.origin?.participant === e.report.origin?.participant)],
+				["undecryptable", a(Io, ({ report: e, owner: t }) => t.connected && e.undecryptable > 0 && e.decrypted + e.plaintext === 0)]
 			].filter(([, e]) => e).map(([e]) => ({
 				kind: e,
 				participant: t
@@ -4440,23 +4445,23 @@ var ho = 5e3, go = 6e4, _o = 6e4, vo = 15e3, yo = 3e4, bo = ({ connector: e }) =
 		});
 	}
 };
-function Io({ report: { origin: e }, owner: t }) {
+function Ro({ report: { origin: e }, owner: t }) {
 	return e !== null && (e.participant !== t.participant || e.source !== t.source);
 }
 // src/account/device.ts
-var { subtle: Lo } = crypto;
-async function Ro() {
+var { subtle: zo } = crypto;
+async function Bo() {
 	try {
-		return await zo(await Lo.generateKey("Ed25519", !1, ["sign", "verify"]));
+		return await Vo(await zo.generateKey("Ed25519", !1, ["sign", "verify"]));
 	} catch {
-		return zo(await Lo.generateKey({
+		return Vo(await zo.generateKey({
 			name: "ECDSA",
 			namedCurve: "P-256"
 		}, !1, ["sign", "verify"]));
 	}
 }
-async function zo({ privateKey: e, publicKey: t }) {
-	let { x: n = "", y: r = "" } = await Lo.exportKey("jwk", t);
+async function Vo({ privateKey: e, publicKey: t }) {
+	let { x: n = "", y: r = "" } = await zo.exportKey("jwk", t);
 	return {
 		key: e,
 		jwk: r ? {
@@ -4471,18 +4476,18 @@ async function zo({ privateKey: e, publicKey: t }) {
 		}
 	};
 }
-async function Bo({ key: e }, t) {
-	return new Uint8Array(await Lo.sign(e.algorithm.name === "ECDSA" ? {
+async function Ho({ key: e }, t) {
+	return new Uint8Array(await zo.sign(e.algorithm.name === "ECDSA" ? {
 		name: "ECDSA",
 		hash: "SHA-256"
 	} : "Ed25519", e, t));
 }
-function Vo(e, t) {
-	return Bo(e, v(_("sotto kms 1 client"), y(0, 1), t));
+function Uo(e, t) {
+	return Ho(e, v(_("sotto kms 1 client"), y(0, 1), t));
 }
-async function Ho(e, { method: t, url: n, token: r, nonce: i }, a = Date.now()) {
+async function Wo(e, { method: t, url: n, token: r, nonce: i }, a = Date.now()) {
 	let o = {
-		jti: Uo(),
+		jti: Go(),
 		htm: t,
 		htu: n.replace(/[?#].*$/, ""),
 		iat: Math.floor(a / 1e3)
@@ -4493,56 +4498,56 @@ async function Ho(e, { method: t, url: n, token: r, nonce: i }, a = Date.now()) 
 		alg: e.jwk.kty === "EC" ? "ES256" : "EdDSA",
 		jwk: e.jwk
 	}, o].map((e) => x(_(JSON.stringify(e)))).join(".");
-	return `${s}.${x(await Bo(e, _(s)))}`;
+	return `${s}.${x(await Ho(e, _(s)))}`;
 }
-function Uo() {
+function Go() {
 	return x(crypto.getRandomValues(/* @__PURE__ */ new Uint8Array(18)));
 }
-async function Wo(e) {
+async function Ko(e) {
 	let t = /-----BEGIN PRIVATE KEY-----([\s\w+/=]+)-----END/.exec(e)?.[1];
 	if (!t) throw TypeError("the key must be in PKCS #8 and PEM");
-	let n = Uint8Array.from(atob(t), (e) => e.charCodeAt(0)), r = await Lo.importKey("pkcs8", n, "Ed25519", !0, ["sign"]).catch(() => Lo.importKey("pkcs8", n, {
+	let n = Uint8Array.from(atob(t), (e) => e.charCodeAt(0)), r = await zo.importKey("pkcs8", n, "Ed25519", !0, ["sign"]).catch(() => zo.importKey("pkcs8", n, {
 		name: "ECDSA",
 		namedCurve: "P-256"
 	}, !0, ["sign"]));
-	return zo({
-		privateKey: await Lo.importKey("pkcs8", n, r.algorithm, !1, ["sign"]),
+	return Vo({
+		privateKey: await zo.importKey("pkcs8", n, r.algorithm, !1, ["sign"]),
 		publicKey: r
 	});
 }
 // src/account/attestation.ts
-var { subtle: Go } = crypto, Ko = ({ room: e, participant: t, signatureKey: n }) => v(_("sotto e2ee 1 leaf"), y(0, 1), me(_(e)), me(_(t)), me(n));
-async function qo(e, t, n) {
+var { subtle: qo } = crypto, Jo = ({ room: e, participant: t, signatureKey: n }) => v(_("sotto e2ee 1 leaf"), y(0, 1), me(_(e)), me(_(t)), me(n));
+async function Yo(e, t, n) {
 	return {
 		attestation: t,
 		key: e.jwk,
-		signature: x(await Bo(e, Ko(n)))
+		signature: x(await Ho(e, Jo(n)))
 	};
 }
-async function Jo(e, t, n) {
+async function Xo(e, t, n) {
 	try {
-		let { attestation: r, key: i, signature: a } = e, o = await Yo(r, n), s = Xo(i);
+		let { attestation: r, key: i, signature: a } = e, o = await Zo(r, n), s = Qo(i);
 		if (!o || o.jkt !== x(await ge(_(JSON.stringify(s))))) return null;
 		let c = s.kty === "EC" ? {
 			name: "ECDSA",
 			namedCurve: "P-256",
 			hash: "SHA-256"
-		} : { name: "Ed25519" }, l = await Go.importKey("jwk", s, c, !1, ["verify"]);
-		return await Go.verify(c, l, S(a), Ko(t)) ? o : null;
+		} : { name: "Ed25519" }, l = await qo.importKey("jwk", s, c, !1, ["verify"]);
+		return await qo.verify(c, l, S(a), Jo(t)) ? o : null;
 	} catch {
 		return null;
 	}
 }
-async function Yo(e, t) {
+async function Zo(e, t) {
 	let [n, r = "", i = "", ...a] = e.split(".");
 	if (n !== "sa1" || a.length > 0) return null;
 	for (let e of t) {
-		let t = await Go.importKey("raw", e, "Ed25519", !1, ["verify"]);
-		if (await Go.verify("Ed25519", t, S(i), _(`${n}.${r}`))) return JSON.parse(new TextDecoder().decode(S(r)));
+		let t = await qo.importKey("raw", e, "Ed25519", !1, ["verify"]);
+		if (await qo.verify("Ed25519", t, S(i), _(`${n}.${r}`))) return JSON.parse(new TextDecoder().decode(S(r)));
 	}
 	return null;
 }
-function Xo(e) {
+function Qo(e) {
 	return e.kty === "EC" ? {
 		crv: "P-256",
 		kty: "EC",
@@ -4555,7 +4560,7 @@ function Xo(e) {
 	};
 }
 // src/e2ee/identities.ts
-var Zo = 6e4, Qo = 2e3, $o = 6e4, es = 864e5, ts = class {
+var $o = 6e4, es = 2e3, ts = 6e4, ns = 864e5, rs = class {
 	service = null;
 	provider;
 	room;
@@ -4566,7 +4571,7 @@ var Zo = 6e4, Qo = 2e3, $o = 6e4, es = 864e5, ts = class {
 	pending = /* @__PURE__ */ new Set();
 	issuer = null;
 	running = !1;
-	retryMs = Qo;
+	retryMs = es;
 	retryTimer;
 	constructor(e, t, n) {
 		this.provider = e, this.room = t, this.changed = n;
@@ -4612,7 +4617,7 @@ var Zo = 6e4, Qo = 2e3, $o = 6e4, es = 864e5, ts = class {
 		clearTimeout(this.retryTimer), this.pending.clear();
 	}
 	noteJoins(e, t) {
-		let n = Date.now() - (this.sources.has(e) ? 0 : es);
+		let n = Date.now() - (this.sources.has(e) ? 0 : ns);
 		this.sources.add(e);
 		for (let e of t) this.joinTimes.has(e) || this.joinTimes.set(e, n);
 	}
@@ -4621,7 +4626,7 @@ var Zo = 6e4, Qo = 2e3, $o = 6e4, es = 864e5, ts = class {
 			this.running = !0;
 			try {
 				for (let e of this.pending) e.result = await this.verify(e), this.pending.delete(e);
-				this.retryMs = Qo;
+				this.retryMs = es;
 			} catch (e) {
 				let { code: t } = a(e);
 				w("identity service unavailable", t), this.service = t === "identity_changed" || t === "untrusted" ? "mismatch" : "unreachable", this.markPendingUnverified(), this.pending.size > 0 && this.scheduleRetry();
@@ -4632,14 +4637,14 @@ var Zo = 6e4, Qo = 2e3, $o = 6e4, es = 864e5, ts = class {
 	scheduleRetry() {
 		this.retryTimer = setTimeout(() => {
 			this.retryTimer = void 0, this.run();
-		}, this.retryMs), this.retryMs = Math.min(2 * this.retryMs, $o);
+		}, this.retryMs), this.retryMs = Math.min(2 * this.retryMs, ts);
 	}
 	markPendingUnverified() {
 		for (let e of this.pending) e.result = { state: "unverified" };
 	}
 	async verify({ leaf: e, proof: t, seenAt: n }) {
-		let r = await this.issuerSince(n - Zo), i = await Jo(t, e, r.keys);
-		i ||= (r = await this.issuerSince(n), await Jo(t, e, r.keys));
+		let r = await this.issuerSince(n - $o), i = await Xo(t, e, r.keys);
+		i ||= (r = await this.issuerSince(n), await Xo(t, e, r.keys));
 		let a = (this.joinTimes.get(e.participant) ?? n) + r.clockOffsetMs;
 		return !i || !(a < i.exp * 1e3) ? { state: "unverified" } : {
 			state: "verified",
@@ -4658,7 +4663,7 @@ var Zo = 6e4, Qo = 2e3, $o = 6e4, es = 864e5, ts = class {
 		}
 		return this.issuer;
 	}
-}, ns = class {
+}, is = class {
 	epochs = [];
 	beforeOff = /* @__PURE__ */ new Set();
 	enter(e, t) {
@@ -4667,8 +4672,8 @@ var Zo = 6e4, Qo = 2e3, $o = 6e4, es = 864e5, ts = class {
 			number: e,
 			members: r
 		}), {
-			added: rs(r, n),
-			removed: rs(n, r)
+			added: as(r, n),
+			removed: as(n, r)
 		};
 	}
 	invite(e) {
@@ -4688,8 +4693,8 @@ var Zo = 6e4, Qo = 2e3, $o = 6e4, es = 864e5, ts = class {
 		let t = this.list();
 		return e && t.every(({ participant: e }) => this.beforeOff.has(e)) ? [] : (this.beforeOff = new Set(e ? [] : t.map(({ participant: e }) => e)), t);
 	}
-}, rs = (e, t) => [...e.values()].filter((e) => !t.has(e.participant));
-function is(e, t, n = !1) {
+}, as = (e, t) => [...e.values()].filter((e) => !t.has(e.participant));
+function os(e, t, n = !1) {
 	let r = t.connector && !oe(t) && {
 		connector: !0,
 		connectorKind: t.connector.kind
@@ -4703,23 +4708,23 @@ function is(e, t, n = !1) {
 	};
 }
 // src/e2ee/viewersecret.ts
-var as = 32, os = 16, ss = 12, cs = 16384, ls = (e) => /^vl_[\w-]{43}$/.test(e), us = (e) => crypto.subtle.importKey("raw", e, "AES-GCM", !1, ["encrypt", "decrypt"]).finally(() => e.fill(0));
-async function ds(e, t, n) {
-	let r = crypto.getRandomValues(new Uint8Array(ss));
+var ss = 32, cs = 16, ls = 12, us = 16384, ds = (e) => /^vl_[\w-]{43}$/.test(e), fs = (e) => crypto.subtle.importKey("raw", e, "AES-GCM", !1, ["encrypt", "decrypt"]).finally(() => e.fill(0));
+async function ps(e, t, n) {
+	let r = crypto.getRandomValues(new Uint8Array(ls));
 	return v(r, new Uint8Array(await crypto.subtle.encrypt({
 		name: "AES-GCM",
 		iv: r,
 		additionalData: t
 	}, e, n)));
 }
-async function fs(e, t, n) {
+async function ms(e, t, n) {
 	return new Uint8Array(await crypto.subtle.decrypt({
 		name: "AES-GCM",
-		iv: n.slice(0, ss),
+		iv: n.slice(0, ls),
 		additionalData: t
-	}, e, n.slice(ss)));
+	}, e, n.slice(ls)));
 }
-var ps = class e {
+var hs = class e {
 	text;
 	token;
 	id;
@@ -4729,27 +4734,27 @@ var ps = class e {
 		this.room = e, this.text = t, this.token = n, this.id = r, this.wrappingKey = i;
 	}
 	static generate(t) {
-		return e.parse(t, x(crypto.getRandomValues(new Uint8Array(as))));
+		return e.parse(t, x(crypto.getRandomValues(new Uint8Array(ss))));
 	}
 	static async parse(t, n) {
 		let r = S(n);
-		if (r.length !== as || x(r) !== n) throw Error("e2ee: the secret of the viewer link is incomplete");
+		if (r.length !== ss || x(r) !== n) throw Error("e2ee: the secret of the viewer link is incomplete");
 		let i = await crypto.subtle.importKey("raw", r, "HKDF", !1, ["deriveBits"]), a = async (e, n) => new Uint8Array(await crypto.subtle.deriveBits({
 			name: "HKDF",
 			hash: "SHA-256",
 			salt: _(t),
 			info: _(e)
 		}, i, 8 * n)), o = `vl1.${x(await a("sotto viewer link 1 token", 32))}`, s = `vl_${x(new Uint8Array(await crypto.subtle.digest("SHA-256", _(o))))}`;
-		return new e(t, n, o, s, await us(await a("sotto viewer link 1 key", os)));
+		return new e(t, n, o, s, await fs(await a("sotto viewer link 1 key", cs)));
 	}
 	static async open(t, n, r) {
-		return e.parse(t, x(await fs(await us(n), /* @__PURE__ */ new Uint8Array(), S(r))));
+		return e.parse(t, x(await ms(await fs(n), /* @__PURE__ */ new Uint8Array(), S(r))));
 	}
 	async seal(e) {
-		return x(await ds(await us(e), /* @__PURE__ */ new Uint8Array(), S(this.text)));
+		return x(await ps(await fs(e), /* @__PURE__ */ new Uint8Array(), S(this.text)));
 	}
 	async wrap({ epoch: e, baseKey: t, senders: n }) {
-		let r = cs, i = v(t, ...[...n].sort(([e], [t]) => e - t).flatMap(([e, t]) => {
+		let r = us, i = v(t, ...[...n].sort(([e], [t]) => e - t).flatMap(([e, t]) => {
 			r -= _(t).length;
 			let n = _(r < 0 ? "" : t);
 			return [
@@ -4759,11 +4764,11 @@ var ps = class e {
 			];
 		}));
 		t.fill(0);
-		let a = await ds(this.wrappingKey, this.bindEpoch(e), i);
+		let a = await ps(this.wrappingKey, this.bindEpoch(e), i);
 		return i.fill(0), x(v(y(e, 4), a));
 	}
 	async unwrap(e) {
-		let t = ms(e), n = await fs(this.wrappingKey, this.bindEpoch(t), S(e).slice(4)), r = new _e(n), i = r.take(os), a = /* @__PURE__ */ new Map();
+		let t = gs(e), n = await ms(this.wrappingKey, this.bindEpoch(t), S(e).slice(4)), r = new _e(n), i = r.take(cs), a = /* @__PURE__ */ new Map();
 		for (; r.left > 0;) a.set(r.integer(2), Oe(new TextDecoder().decode(r.bytes16())));
 		return n.fill(0), {
 			epoch: t,
@@ -4774,14 +4779,14 @@ var ps = class e {
 	bindEpoch(e) {
 		return v(y(e, 4), _(this.id), _(this.room));
 	}
-}, ms = (e) => new _e(S(e)).integer(4), hs = ({ participant: e, connector: t }) => t?.kind === "viewers" || ls(e), gs = (e) => je(e, "viewers") || ["recorder", "viewers"].includes(Me(e).connector?.kind ?? "");
-async function _s(e, t, n, r, i) {
+}, gs = (e) => new _e(S(e)).integer(4), _s = ({ participant: e, connector: t }) => t?.kind === "viewers" || ds(e), vs = (e) => je(e, "viewers") || ["recorder", "viewers"].includes(Me(e).connector?.kind ?? "");
+async function ys(e, t, n, r, i) {
 	if (!i || n.link !== i) return { active: !1 };
 	let a = t.leaves.map((e) => ({
 		...e,
 		member: Me(e)
 	})), o = a.filter(({ index: e, member: r }) => e === t.ownLeaf || n.keep.includes(r.participant));
-	if (!o.every(gs)) return { active: !1 };
+	if (!o.every(vs)) return { active: !1 };
 	let s = a.find(({ member: e }) => e.participant === i && o.some((t) => t.member.participant === e.connector?.admittedBy));
 	if (s) return {
 		active: !0,
@@ -4801,18 +4806,18 @@ async function _s(e, t, n, r, i) {
 		}
 	};
 }
-function vs(e) {
-	let t = e.filter(hs);
-	return t.length <= 1 && t.every(({ participant: t, connector: n }) => ls(t) && n?.kind === "viewers" && e.some((e) => e.participant === n.admittedBy && !e.connector));
+function bs(e) {
+	let t = e.filter(_s);
+	return t.length <= 1 && t.every(({ participant: t, connector: n }) => ds(t) && n?.kind === "viewers" && e.some((e) => e.participant === n.admittedBy && !e.connector));
 }
 // src/e2ee/membership.ts
-var ys = 4096, N = class extends Error {
+var xs = 4096, N = class extends Error {
 	kind;
 	member;
 	constructor(e, t, n = "") {
 		super(t), this.member = n, this.kind = e;
 	}
-}, bs = class {
+}, Ss = class {
 	mls;
 	room;
 	self;
@@ -4841,25 +4846,25 @@ var ys = 4096, N = class extends Error {
 			epochOffset: e.epoch - 1
 		})) : this.entered?.mls;
 		if (!n || !e.create && e.epoch !== this.lastEpoch + 1) throw new N("handshake", "the task does not fit the group");
-		let r = Ss(n), i = await _s(this.mls, n, e, this.self.participant, t);
+		let r = ws(n), i = await ys(this.mls, n, e, this.self.participant, t);
 		i.added && this.sponsored.set(t, i.added.member.connector?.key ?? "");
-		let a = (t, r) => hs(r) ? t === i.keptLeaf : t === n.ownLeaf || e.keep.includes(r.participant), o = [...r].filter(([e, t]) => !a(e, t)).map(([e]) => e), s = new Set([...r].filter(([e]) => !o.includes(e)).map(([, e]) => e.participant)), c = (e) => n.commit(o, [...e.map((e) => S(e.keyPackage)), ...i.added ? [i.added.keyPackage] : []]), l = [];
-		for (let t of e.add) !s.has(t.participant) && await this.isAcceptable(t, i.active) && (l.push(t), s.add(t.participant));
-		let u = await c(l).catch(async () => {
-			let e = l;
-			l = [];
-			for (let t of e) await c([...l, t]).then(({ next: e }) => {
-				e.erase(), l.push(t);
+		let a = new Set(e.keep), o = (e, t) => _s(t) ? e === i.keptLeaf : e === n.ownLeaf || a.has(t.participant), s = [...r].filter(([e, t]) => !o(e, t)).map(([e]) => e), c = new Set([...r].filter(([e]) => !s.includes(e)).map(([, e]) => e.participant)), l = (e) => n.commit(s, [...i.added ? [i.added.keyPackage] : [], ...e.map((e) => S(e.keyPackage))]), u = [];
+		for (let t of e.add) !c.has(t.participant) && await this.isAcceptable(t, i.active) && (u.push(t), c.add(t.participant));
+		let d = await l(u).catch(async () => {
+			let e = u;
+			u = [];
+			for (let t of e) await l([...u, t]).then(({ next: e }) => {
+				e.erase(), u.push(t);
 			}, () => void 0);
-			return c(l);
+			return l(u);
 		}).finally(() => e.create && n.erase());
-		this.pending?.next.erase(), this.pending = u;
-		let d = u.next.leaves.filter((e) => n.leaves.every(({ index: t }) => t !== e.index || o.includes(t)));
-		for (let e of d) this.signatureKeys.set(Ae(e.credential).participant, e.signatureKey);
+		this.pending?.next.erase(), this.pending = d;
+		let f = d.next.leaves.filter(({ index: e }) => !r.has(e) || s.includes(e));
+		for (let e of f) this.signatureKeys.set(Ae(e.credential).participant, e.signatureKey);
 		return {
-			...u,
-			invited: d.map(Me),
-			refused: e.add.filter((e) => !l.includes(e)).map((e) => e.participant)
+			...d,
+			invited: f.map(Me),
+			refused: e.add.filter((e) => !u.includes(e)).map((e) => e.participant)
 		};
 	}
 	async applyCommit(e, t) {
@@ -4882,14 +4887,14 @@ var ys = 4096, N = class extends Error {
 	async isAcceptable({ participant: e, keyPackage: t }, n) {
 		try {
 			let r = await this.mls.inspect(S(t)), i = Me(r);
-			return hs(i) || n && !gs(r) || (this.isImpostor(r) && this.hooks.refusedImpostor(i), i.participant !== e || this.isImpostor(r) || !await this.hooks.mayAdd(i, r)) ? !1 : (i.connector && this.sponsored.set(e, i.connector.key), !0);
+			return _s(i) || n && !vs(r) || (this.isImpostor(r) && this.hooks.refusedImpostor(i), i.participant !== e || this.isImpostor(r) || !await this.hooks.mayAdd(i, r)) ? !1 : (i.connector && this.sponsored.set(e, i.connector.key), !0);
 		} catch {
 			return !1;
 		}
 	}
 	isImpostor({ credential: e, signatureKey: t }) {
 		let { participant: n } = Ae(e), r = this.signatureKeys.get(n);
-		return r !== void 0 && !ls(n) && !b(r, t);
+		return r !== void 0 && !ds(n) && !b(r, t);
 	}
 	enter(e, t) {
 		try {
@@ -4907,15 +4912,15 @@ var ys = 4096, N = class extends Error {
 		let o = {
 			number: e,
 			mls: t,
-			members: Ss(t)
+			members: ws(t)
 		};
-		if (xs(this.entered, o, r), !vs([...o.members.values()])) throw new N("connector", "the leaf of a viewer link is invalid");
+		if (Cs(this.entered, o, r), !bs([...o.members.values()])) throw new N("connector", "the leaf of a viewer link is invalid");
 		for (let { participant: e, connector: t } of o.members.values()) if (t?.admittedBy === this.self.participant && this.sponsored.get(e) !== t.key) throw new N("connector", "a connector names this client, which did not add it");
 		for (let e of t.leaves) this.signatureKeys.set(Ae(e.credential).participant, e.signatureKey);
 		return this.leave(), this.entered = o, this.lastEpoch = e, o;
 	}
 };
-function xs(e, { mls: t, members: n }, r) {
+function Cs(e, { mls: t, members: n }, r) {
 	let i = t.committer === null ? void 0 : n.get(t.committer);
 	for (let [t, { participant: a, connector: o }] of n) {
 		if (!o) continue;
@@ -4924,21 +4929,21 @@ function xs(e, { mls: t, members: n }, r) {
 		if (i && (i.connector || s && i.participant !== o.admittedBy)) throw new N("connector", "a connector commits, or was added by another member than its host");
 	}
 }
-function Ss({ leaves: e }) {
+function ws({ leaves: e }) {
 	let t = new Map(e.map((e) => [e.index, Me(e)]));
 	if (new Set([...t.values()].map((e) => e.participant)).size < t.size) throw new N("hidden", "two leaves name one participant");
-	if (e.some((e) => e.index >= ys)) throw new N("handshake", "the group is too large");
+	if (e.some((e) => e.index >= xs)) throw new N("handshake", "the group is too large");
 	return t;
 }
 // src/wire.ts
-var Cs = "sotto.v1", ws = {
+var Ts = "sotto.v1", Es = {
 	frameBytes: 65536,
 	chatBytes: 2048,
 	nameChars: 64,
 	publications: 8,
 	tracksPerRequest: 64,
 	viewPixels: 16384
-}, Ts = {
+}, Ds = {
 	normal: 1e3,
 	goingAway: 1001,
 	violation: 1008,
@@ -4948,7 +4953,7 @@ var Cs = "sotto.v1", ws = {
 	removed: 4003,
 	expired: 4004,
 	moved: 4005
-}, Es = 4096, Ds = class {
+}, Os = 4096, ks = class {
 	keys;
 	hooks;
 	nonces = /* @__PURE__ */ new Map();
@@ -5005,7 +5010,7 @@ var Cs = "sotto.v1", ws = {
 	async seal(e, t, n) {
 		let r = await this.hooks.sendEpoch();
 		if (r === null) return { text: t };
-		if (_(t).length > ws.chatBytes) throw new i("too_large");
+		if (_(t).length > Es.chatBytes) throw new i("too_large");
 		if (De(t) !== t || t.trim() === "") throw new i("bad_request", "the text is empty or has control characters");
 		return {
 			text: "",
@@ -5026,18 +5031,19 @@ var Cs = "sotto.v1", ws = {
 		}), null) : this.nonces.has(a.nonce) && this.nonces.get(a.nonce) !== n ? (this.hooks.alarm({
 			kind: "replayed",
 			name: r
-		}), null) : (this.nonces.set(a.nonce, n ?? ""), this.nonces.size > Es && this.nonces.delete(this.nonces.keys().next().value ?? ""), {
+		}), null) : (this.nonces.set(a.nonce, n ?? ""), this.nonces.size > Os && this.nonces.delete(this.nonces.keys().next().value ?? ""), {
 			...a.fields,
-			text: De(o.slice(0, ws.chatBytes))
+			text: De(o.slice(0, Es.chatBytes))
 		});
 	}
-}, Os = 15e3, ks = ({ connector: e }) => e?.kind !== "viewers", As = class {
+}, As = 15e3, js = 2e3, Ms = .25, Ns = ({ connector: e }) => e?.kind !== "viewers", Ps = class {
 	listed = /* @__PURE__ */ new Set();
 	accounts = /* @__PURE__ */ new Map();
 	services = /* @__PURE__ */ new Set();
 	breakoutsOpen = !1;
 	breakoutsSeenAt = -Infinity;
-	sendsPlaintext = !1;
+	sendsNoCiphertext = !1;
+	isBusy = !1;
 	chargedAt = 0;
 	update(e, t, n) {
 		this.chargeGrace(n);
@@ -5058,39 +5064,47 @@ var Cs = "sotto.v1", ws = {
 		this.breakoutsSeenAt = e;
 	}
 	noteSendMode(e, t) {
-		this.chargeGrace(t), this.sendsPlaintext = e;
+		this.chargeGrace(t), this.sendsNoCiphertext = e;
+	}
+	noteBusy(e, t) {
+		this.chargeGrace(t), this.isBusy = e;
 	}
 	locate(e, t) {
 		let { participant: n, connector: r } = e;
-		if (!ks(e)) return "here";
+		if (!Ns(e)) return "here";
 		if (!r && this.services.has(n)) return "unlisted";
 		if (this.listed.has(n)) return "here";
 		this.chargeGrace(t), this.accounts.has(n) || this.accounts.set(n, {
 			departed: !1,
-			graceUsedMs: t - this.breakoutsSeenAt <= Os ? 0 : Infinity
+			graceUsedMs: t - this.breakoutsSeenAt <= As ? 0 : Infinity
 		});
 		let { departed: i, graceUsedMs: a } = this.accounts.get(n);
-		return a > Os ? "unlisted" : i ? "leaving" : "elsewhere";
+		return a > As ? "unlisted" : i ? "leaving" : "elsewhere";
+	}
+	isExcused({ participant: e, connector: t }) {
+		let n = this.accounts.get(e);
+		return !n?.departed || !t && this.services.has(e) ? !1 : n.graceUsedMs - (n.stalledMs ?? 0) <= As;
 	}
 	chargeGrace(e) {
 		let t = e - this.chargedAt;
 		if (this.breakoutsOpen && (this.breakoutsSeenAt = e), !(t <= 0)) {
 			this.chargedAt = e;
-			for (let [e, n] of this.accounts) this.listed.has(e) ? n.graceUsedMs = Math.max(0, Math.min(n.graceUsedMs, Os) - t) : this.sendsPlaintext || !n.departed && this.breakoutsOpen || (n.graceUsedMs += t);
+			for (let [e, n] of this.accounts) this.listed.has(e) ? n.graceUsedMs = Math.max(0, Math.min(n.graceUsedMs, As) - t) : this.sendsNoCiphertext || !n.departed && this.breakoutsOpen || (n.graceUsedMs += t, n.stalledMs = (n.stalledMs ?? 0) + t - Math.min(t, js) * (this.isBusy ? Ms : 1));
 		}
 	}
-}, js = {
+}, Fs = {
 	admit: 6e4,
 	dial: 18e4
-}, Ms = class {
+}, Is = class {
 	self;
 	consents = /* @__PURE__ */ new Map();
+	resumableUntil = /* @__PURE__ */ new Map();
 	constructor(e) {
 		this.self = e;
 	}
 	grant(e, t, n, r = "telephone") {
 		if (this.consents.has(e)) return;
-		let i = new Ao(this.self, r);
+		let i = new Mo(this.self, r);
 		i.grant(t, n), this.consents.set(e, i);
 	}
 	cancel(e) {
@@ -5099,10 +5113,15 @@ var Cs = "sotto.v1", ws = {
 	noteLeft(e) {
 		for (let t of this.consents.values()) t.noteLeft(e);
 	}
-	admit(e, t) {
-		return this.consents.get(e.connector?.admission ?? "")?.admit(e, t) ?? !1;
+	noteEpoch(e, t) {
+		for (let [e, n] of this.resumableUntil) this.resumableUntil.set(e, Math.min(n, t + Fs.admit));
+		for (let { connector: t } of e) t?.kind === "telephone" && t.admittedBy === this.self && this.resumableUntil.set(t.key, Infinity);
 	}
-}, Ns = class {
+	admit(e, t) {
+		let { connector: n } = e;
+		return this.consents.get(n?.admission ?? "")?.admit(e, t) ? !0 : n?.kind === "telephone" && n.admittedBy === this.self && t <= (this.resumableUntil.get(n.key) ?? -Infinity);
+	}
+}, Ls = class {
 	messages;
 	send;
 	state;
@@ -5168,7 +5187,7 @@ var Cs = "sotto.v1", ws = {
 			lines: r.filter((e) => e !== null)
 		};
 	}
-}, Ps = 5e3, Fs = 1e3, Is = class {
+}, Rs = 5e3, zs = 1e3, Bs = class {
 	frames;
 	consent;
 	changed;
@@ -5193,7 +5212,7 @@ var Cs = "sotto.v1", ws = {
 	async follow({ phase: e, epoch: t, fallback: n }) {
 		if (this.closed) return;
 		let r = n.length > 0;
-		r && (clearTimeout(this.drainTimer), this.drainTimer = void 0, this.acceptsPlaintext = !0, this.consent.requirePlaintext(n.map((e) => e.kind)), await this.frames.acceptPlaintext(!0)), this.sendsPlaintext && (this.sendEpoch = Math.max(this.sendEpoch, t)), e === "execute" && (this.sendsPlaintext = r, this.sendEpoch = Math.max(this.sendEpoch, t), !r && this.acceptsPlaintext && (this.drainTimer ??= setTimeout(() => void this.endPlaintext().then(this.changed), Fs))), !r && !this.sendsPlaintext && this.consent.requirePlaintext(null), await this.applySendMode();
+		r && (clearTimeout(this.drainTimer), this.drainTimer = void 0, this.acceptsPlaintext = !0, this.consent.requirePlaintext(n.map((e) => e.kind)), await this.frames.acceptPlaintext(!0)), this.sendsPlaintext && (this.sendEpoch = Math.max(this.sendEpoch, t)), e === "execute" && (this.sendsPlaintext = r, this.sendEpoch = Math.max(this.sendEpoch, t), !r && this.acceptsPlaintext && (this.drainTimer ??= setTimeout(() => void this.endPlaintext().then(this.changed), zs))), !r && !this.sendsPlaintext && this.consent.requirePlaintext(null), await this.applySendMode();
 	}
 	async endPlaintext() {
 		clearTimeout(this.drainTimer), this.drainTimer = void 0, this.acceptsPlaintext = this.sendsPlaintext = !1, this.consent.requirePlaintext(null), await Promise.all([this.frames.acceptPlaintext(!1), this.applySendMode()]);
@@ -5202,7 +5221,7 @@ var Cs = "sotto.v1", ws = {
 		(e !== this.lastEpoch + 1 || this.firstEpoch === Infinity) && (this.firstEpoch = e), this.lastEpoch = e;
 		let t = setTimeout(() => {
 			this.switchTimers.delete(t), this.sendEpoch >= e || (this.sendEpoch = e, this.mode === "encrypted" && this.consent.requirePlaintext(null), this.applySendMode().then(this.changed));
-		}, Ps);
+		}, Rs);
 		return this.switchTimers.add(t), this.applySendMode();
 	}
 	pause(e) {
@@ -5221,7 +5240,7 @@ var Cs = "sotto.v1", ws = {
 	get sendMode() {
 		return this.sendsPlaintext ? this.consent.allowsPlaintext ? "plaintext" : "nothing" : this.hasSendKey && !this.paused && !this.consent.holds ? this.sendEpoch : "nothing";
 	}
-}, Ls = 75e3, Rs = /* @__PURE__ */ new Uint8Array(), zs = (e) => e.exportSecret("sotto viewer link 1", Rs, 16), Bs = (e) => [...e?.members.values() ?? []].find(hs)?.participant, Vs = class {
+}, Vs = 75e3, Hs = /* @__PURE__ */ new Uint8Array(), Us = (e) => e.exportSecret("sotto viewer link 1", Hs, 16), Ws = (e) => [...e?.members.values() ?? []].find(_s)?.participant, Gs = class {
 	room;
 	hooks;
 	revoked = /* @__PURE__ */ new Set();
@@ -5240,39 +5259,39 @@ var Cs = "sotto.v1", ws = {
 	obtainSecret() {
 		return this.creating ??= this.findOrCreate().finally(() => this.creating = null);
 	}
-	async revoke(e = Bs(this.hooks.currentEpoch()) ?? this.heldId) {
+	async revoke(e = Ws(this.hooks.currentEpoch()) ?? this.heldId) {
 		if (!e) return;
 		await this.hooks.request("viewerLink", {
 			link: e,
 			revoke: !0
 		}), this.revoked.add(e), this.secret?.id === e && (this.secret = null);
-		let t = () => this.hooks.currentEpoch() !== null && Bs(this.hooks.currentEpoch()) !== e;
+		let t = () => this.hooks.currentEpoch() !== null && Ws(this.hooks.currentEpoch()) !== e;
 		if (await this.hooks.waitFor(t), !t()) throw new i("viewer_link_stays");
 	}
 	hasRevoked(e) {
 		return this.revoked.has(e);
 	}
 	handle(e) {
-		e.type === "left" && ls(e.participant) && (this.endedId = e.participant), e.type === "closing" && (this.isInterrupted = this.keepUntil === Infinity && this.heldId !== this.endedId);
+		e.type === "left" && ds(e.participant) && (this.endedId = e.participant), e.type === "closing" && (this.isInterrupted = this.keepUntil === Infinity && this.heldId !== this.endedId);
 	}
 	async wrapKeys(e, t) {
 		let { secret: n } = this, r = t.leaves.map((e) => [e.index, Me(e)]);
 		if (!n || !r.some(([, e]) => e.participant === n.id)) return {};
-		let i = new Map(r.filter(([, e]) => !hs(e)).map(([e, { name: t }]) => [e, t]));
+		let i = new Map(r.filter(([, e]) => !_s(e)).map(([e, { name: t }]) => [e, t]));
 		return {
 			viewerKey: await n.wrap({
 				epoch: e,
-				baseKey: await t.exportSecret("SFrame 1.0 Base Key", Rs, 16),
+				baseKey: await t.exportSecret("SFrame 1.0 Base Key", Hs, 16),
 				senders: i
 			}),
-			linkSecret: await n.seal(await zs(t))
+			linkSecret: await n.seal(await Us(t))
 		};
 	}
 	async enter(e, t, n = "") {
-		let r = Bs(e);
+		let r = Ws(e);
 		if (r === void 0 || r !== this.secret?.id) {
-			if (this.keepUntil === Infinity && (this.keepUntil = t ? 0 : Date.now() + Ls), r === void 0 || this.revoked.has(r)) return;
-			let i = await ps.open(this.room, await zs(e.mls), n).catch(() => null);
+			if (this.keepUntil === Infinity && (this.keepUntil = t ? 0 : Date.now() + Vs), r === void 0 || this.revoked.has(r)) return;
+			let i = await hs.open(this.room, await Us(e.mls), n).catch(() => null);
 			if (i?.id !== r) return this.hooks.alarm({
 				kind: "key",
 				name: ""
@@ -5284,28 +5303,28 @@ var Cs = "sotto.v1", ws = {
 	async restore(e) {
 		try {
 			let [t = "", n, r] = sessionStorage.getItem(this.storageKey)?.split(" ") ?? [];
-			if (sessionStorage.removeItem(this.storageKey), !t || (this.secret = await ps.parse(this.room, t), this.keepUntil = Number(n) || 0, this.isResumed = e && r === "true" && this.heldId !== "", !this.isResumed)) return;
-			this.keepUntil = Date.now() + Ls, this.hooks.request("viewerLink", { link: this.heldId }).catch(() => this.isResumed = !1);
+			if (sessionStorage.removeItem(this.storageKey), !t || (this.secret = await hs.parse(this.room, t), this.keepUntil = Number(n) || 0, this.isResumed = e && r === "true" && this.heldId !== "", !this.isResumed)) return;
+			this.keepUntil = Date.now() + Vs, this.hooks.request("viewerLink", { link: this.heldId }).catch(() => this.isResumed = !1);
 		} catch {}
 	}
 	close() {
 		let { heldId: e, secret: t, storageKey: n } = this;
 		if (this.secret = null, e && t) try {
-			let e = `${t.text} ${Math.min(this.keepUntil, Date.now() + Ls)} ${this.isInterrupted}`;
-			sessionStorage.setItem(n, e), setTimeout(() => sessionStorage.getItem(n) === e && sessionStorage.removeItem(n), Ls);
+			let e = `${t.text} ${Math.min(this.keepUntil, Date.now() + Vs)} ${this.isInterrupted}`;
+			sessionStorage.setItem(n, e), setTimeout(() => sessionStorage.getItem(n) === e && sessionStorage.removeItem(n), Vs);
 		} catch {}
 	}
 	get storageKey() {
 		return `sotto.viewerLink.${this.room}`;
 	}
 	async findOrCreate() {
-		let { hooks: e } = this, t = () => this.heldId !== "" && Bs(e.currentEpoch()) === this.heldId;
-		if (await e.waitFor(() => e.status().mode === "fallback" || e.currentEpoch() !== null), await e.waitFor(() => !this.isResumed || this.heldId === ""), Bs(e.currentEpoch()) === void 0 && (this.checkGroup(), await this.requestLink(), await e.waitFor(() => t() || e.currentEpoch()?.mls.leaves.every(gs) === !1)), t() && this.secret) return this.secret.text;
+		let { hooks: e } = this, t = () => this.heldId !== "" && Ws(e.currentEpoch()) === this.heldId;
+		if (await e.waitFor(() => e.status().mode === "fallback" || e.currentEpoch() !== null), await e.waitFor(() => !this.isResumed || this.heldId === ""), Ws(e.currentEpoch()) === void 0 && (this.checkGroup(), await this.requestLink(), await e.waitFor(() => t() || e.currentEpoch()?.mls.leaves.every(vs) === !1)), t() && this.secret) return this.secret.text;
 		throw this.heldId && await this.revoke(this.heldId).catch(() => void 0), this.checkGroup(), new i("viewer_link_pending");
 	}
 	async requestLink() {
-		let e = await ps.generate(this.room);
-		Bs(this.hooks.currentEpoch()) === void 0 && (this.secret = e, this.keepUntil = Date.now() + Ls, await this.hooks.request("viewerLink", { link: e.id }).catch((t) => {
+		let e = await hs.generate(this.room);
+		Ws(this.hooks.currentEpoch()) === void 0 && (this.secret = e, this.keepUntil = Date.now() + Vs, await this.hooks.request("viewerLink", { link: e.id }).catch((t) => {
 			if (a(t).code !== "conflict" || this.hooks.status().mode === "fallback") throw this.secret === e && (this.secret = null), t;
 		}));
 	}
@@ -5314,16 +5333,16 @@ var Cs = "sotto.v1", ws = {
 		if (e === "zero-trust") throw new i("viewer_link_zero_trust");
 		if (t === "fallback") throw new i("viewer_link_unencrypted");
 		if (!n) throw new i("viewer_link_pending");
-		if (!n.mls.leaves.every(gs)) throw new i("viewer_link_outdated");
+		if (!n.mls.leaves.every(vs)) throw new i("viewer_link_outdated");
 	}
-}, Hs = 6e4, Us = 15e3, Ws = 5e3, Gs = 1e3, Ks = [
+}, Ks = 6e4, qs = 15e3, Js = 5e3, Ys = 1e3, Xs = [
 	"policy",
 	"client",
 	"whip",
 	"whep",
 	"recording",
 	"telephone"
-], qs = /* @__PURE__ */ new Uint8Array(), Js = (e) => e.exportSecret("sotto chat history 1", qs, 16), Ys = class {
+], Zs = /* @__PURE__ */ new Uint8Array(), Qs = (e) => e.exportSecret("sotto chat history 1", Zs, 16), $s = class {
 	frames;
 	text;
 	consent;
@@ -5338,11 +5357,12 @@ var Cs = "sotto.v1", ws = {
 	identities;
 	alarmReporter;
 	chatKeys = new ui();
-	rosterWatch = new As();
-	keyHolders = new ns();
+	rosterWatch = new Ps();
+	keyHolders = new is();
 	shownHolders = "[]";
 	withholdsCiphertext = !1;
-	frameWatch = new Fo();
+	isCatchingUp = !1;
+	frameWatch = new Lo();
 	rosterTimer;
 	queue = Promise.resolve();
 	state = null;
@@ -5351,10 +5371,10 @@ var Cs = "sotto.v1", ws = {
 	hasStarted = !1;
 	closed = !1;
 	constructor(e, t, { room: n, participant: r, roster: i }, a) {
-		this.store = t, this.hooks = a, this.alarmReporter = new rn(a.request), this.consent = new Ao(r, "recorder"), this.streaming = new Ao(r, "streaming"), this.telephones = new Ms(r), this.frames = e.createFrames({
+		this.store = t, this.hooks = a, this.alarmReporter = new rn(a.request), this.consent = new Mo(r, "recorder"), this.streaming = new Mo(r, "streaming"), this.telephones = new Is(r), this.frames = e.createFrames({
 			report: (e) => this.checkFrames(e),
 			failed: a.failed
-		}), this.transitions = new Is(this.frames, a.sendConsent, () => this.publish()), a.sendConsent.onChange(() => void this.transitions.applySendMode()), this.identities = new ts(a.identity, n, () => this.enqueue(async () => {})), this.connectors = new Do(n, r, {
+		}), this.transitions = new Bs(this.frames, a.sendConsent, () => this.publish()), a.sendConsent.onChange(() => void this.transitions.applySendMode()), this.identities = new rs(a.identity, n, () => this.enqueue(async () => {})), this.connectors = new ko(n, r, {
 			identity: a.identity,
 			sendConsent: a.sendConsent,
 			alarm: (e) => this.alarm(e),
@@ -5364,7 +5384,7 @@ var Cs = "sotto.v1", ws = {
 				participant: e
 			})),
 			withEpoch: (e) => this.withEpoch(e)
-		}), this.membership = new bs(e.mls, n, {
+		}), this.membership = new Ss(e.mls, n, {
 			participant: r,
 			name: i.find((e) => e.id === r)?.name ?? ""
 		}, {
@@ -5379,23 +5399,23 @@ var Cs = "sotto.v1", ws = {
 				kind: "impostor",
 				name: e
 			})
-		}), this.viewerLinks = new Vs(n, {
+		}), this.viewerLinks = new Gs(n, {
 			request: a.request,
 			currentEpoch: () => this.membership.current,
 			status: () => t.get().encryption,
 			waitFor: (e) => this.waitFor(e),
 			alarm: (e) => this.alarm(e)
 		});
-		let o = new Ds(this.chatKeys, {
+		let o = new ks(this.chatKeys, {
 			sendEpoch: () => this.chatEpoch(),
 			keysSettled: () => this.waitFor(() => this.membership.current !== null),
 			plaintextAllowed: async (e) => (await this.queue, this.pin === "" && (!e || this.transitions.mode === "fallback")),
 			alarm: (e) => this.alarm(e)
 		});
-		this.text = new Ns(o, a.request, () => t.get());
+		this.text = new Ls(o, a.request, () => t.get());
 	}
 	start(e) {
-		this.rosterTimer = setInterval(() => this.checkRoster(), Gs), this.noteRoster(), this.enqueue(() => this.follow(e));
+		this.rosterTimer = setInterval(() => this.checkRoster(), Ys), this.noteRoster(), this.enqueue(() => this.follow(e));
 		let { role: t, me: n, people: r } = this.store.get();
 		this.enqueue(() => this.viewerLinks.restore(t === "host" && !r.some((e) => e.broadcast || e.role === "host" && e.id !== n && dt(e)))), this.enqueue(() => this.offerKeyPackage());
 	}
@@ -5427,14 +5447,14 @@ var Cs = "sotto.v1", ws = {
 				this.alarm({
 					kind: "refused",
 					name: ""
-				}), setTimeout(() => this.enqueue(() => this.offerKeyPackage()), Ws);
+				}), setTimeout(() => this.enqueue(() => this.offerKeyPackage()), Js);
 				return;
 		}
 	}
 	exportKey(e) {
 		return this.withEpoch(async (t) => {
 			let { encryption: n, consent: r } = this.store.get();
-			if (n.paused) throw new i("e2ee_no_key");
+			if (n.paused || this.isCatchingUp) throw new i("e2ee_no_key");
 			if (r.pending.some(({ topic: e }) => e === "uncertified")) throw new i("e2ee_consent");
 			return {
 				epoch: t.number,
@@ -5465,7 +5485,7 @@ var Cs = "sotto.v1", ws = {
 		return this.pin === "" && (this.state?.fallback.length ?? 0) > 0;
 	}
 	enqueue(e) {
-		this.queue = this.queue.then(() => this.closed ? void 0 : e()).catch((e) => {
+		this.queue = this.queue.then(() => (this.rosterWatch.noteBusy(!0, performance.now()), this.closed ? void 0 : e())).catch((e) => {
 			w("e2ee failed", String(e)), this.alarm(e instanceof N ? {
 				kind: e.kind,
 				name: e.member
@@ -5473,7 +5493,9 @@ var Cs = "sotto.v1", ws = {
 				kind: "handshake",
 				name: ""
 			});
-		}).then(() => this.publish());
+		}).then(() => {
+			this.rosterWatch.noteBusy(!1, performance.now()), this.publish();
+		});
 	}
 	send(e) {
 		e.catch((e) => w("e2ee request refused", a(e).code));
@@ -5485,7 +5507,7 @@ var Cs = "sotto.v1", ws = {
 			name: ""
 		}), this.state = this.pin === "" ? {
 			...e,
-			fallback: Xs(e)
+			fallback: ec(e)
 		} : {
 			...e,
 			policy: "required",
@@ -5503,7 +5525,7 @@ var Cs = "sotto.v1", ws = {
 	}
 	async mayAdd(e, t) {
 		let n = performance.now(), r = null;
-		return this.rosterWatch.locate(e, n) === "unlisted" ? r = "hidden" : e.connector && this.pin === "zero-trust" ? r = "downgrade" : e.connector && !(e.connector.admission === void 0 ? e.connector.kind === "streaming" ? this.streaming : this.consent : this.telephones).admit(e, n) && (r = "connector"), r && this.alarm({
+		return this.rosterWatch.locate(e, n) === "unlisted" ? r = "hidden" : e.connector && this.pin === "zero-trust" ? r = "downgrade" : e.connector && !(e.connector.admission === void 0 ? e.connector.kind === "streaming" ? this.streaming : this.consent : this.telephones).admit(e, n) && (r = "connector"), r && !(r === "hidden" && this.rosterWatch.isExcused(e)) && this.alarm({
 			kind: r,
 			name: e.name
 		}), !r && (!e.connector || await this.connectors.mayAdd(e, t) && !this.closed);
@@ -5521,10 +5543,10 @@ var Cs = "sotto.v1", ws = {
 		let o = i.filter((e) => this.connectors.isDeferred(e)), s = {
 			commit: x(t),
 			welcome: n ? x(n) : "",
-			chatKeys: n ? await this.chatKeys.wrap(await Js(r)) : ""
+			chatKeys: n ? await this.chatKeys.wrap(await Qs(r)) : ""
 		}, c = await this.viewerLinks.wrapKeys(e.epoch, r);
 		for (let t = !0; t;) {
-			let n = { ...s }, r = Hs - (c.viewerKey?.length ?? 0);
+			let n = { ...s }, r = Ks - (c.viewerKey?.length ?? 0);
 			for (let e of [
 				"commit",
 				"welcome",
@@ -5552,19 +5574,19 @@ var Cs = "sotto.v1", ws = {
 			name: ""
 		}] });
 		let { added: l, removed: u } = this.keyHolders.enter(e, s.values());
-		this.lastEpoch = e, this.logChanges(l, u), await c, this.connectors.certifications.retain(this.keyHolders.list()), this.checkRoster(), this.chatKeys.add(e, await o.exportSecret("sotto chat 1", qs, 16)), n && await this.chatKeys.unwrap(await Js(o), n, e).catch(() => this.alarm({
+		this.telephones.noteEpoch(s.values(), performance.now()), this.lastEpoch = e, this.logChanges(l, u), await c, this.connectors.certifications.retain(this.keyHolders.list()), this.checkRoster(), this.chatKeys.add(e, await o.exportSecret("sotto chat 1", Zs, 16)), n && await this.chatKeys.unwrap(await Qs(o), n, e).catch(() => this.alarm({
 			kind: "message",
 			name: ""
 		})), await this.viewerLinks.enter(a, i, r), await this.frames.addEpoch({
 			epoch: e,
 			ownLeaf: o.ownLeaf,
-			baseKey: await o.exportSecret("SFrame 1.0 Base Key", qs, 16),
+			baseKey: await o.exportSecret("SFrame 1.0 Base Key", Zs, 16),
 			senders: new Map([...s].map(([e, t]) => [e, t.participant]))
 		}), w("e2ee epoch", e), await this.transitions.entered(e);
 	}
 	logChanges(e, t) {
 		let n = (e) => ["elsewhere", "unlisted"].includes(this.rosterWatch.locate(e, performance.now()));
-		this.update({ log: [...t.map((e) => is("removed", e)), ...e.map((e) => is("added", e, n(e)))] }), this.checkRoster();
+		this.update({ log: [...t.map((e) => os("removed", e)), ...e.map((e) => os("added", e, n(e)))] }), this.checkRoster();
 	}
 	async chatEpoch() {
 		await this.waitFor(() => this.inFallback || this.membership.current !== null);
@@ -5573,11 +5595,11 @@ var Cs = "sotto.v1", ws = {
 		if (this.inFallback) return null;
 		this.checkRoster();
 		let n = this.membership.current;
-		if (!n || this.store.get().encryption.paused) throw new i("e2ee_no_key");
+		if (!n || this.isCatchingUp || this.store.get().encryption.paused) throw new i("e2ee_no_key");
 		return n.number;
 	}
 	async waitFor(e) {
-		let t = performance.now() + Us;
+		let t = performance.now() + qs;
 		for (await this.queue; !e() && !this.closed && performance.now() < t; await this.queue) await new Promise((e) => {
 			this.waiting.push(e), setTimeout(e, t - performance.now());
 		});
@@ -5589,20 +5611,25 @@ var Cs = "sotto.v1", ws = {
 	checkRoster() {
 		if (this.closed) return;
 		let e = this.inFallback && this.state?.phase === "execute", t = e && !!this.state?.fallback.some((e) => e.kind === "policy"), n = performance.now();
-		this.rosterWatch.noteSendMode(e, n), this.keyHolders.dropBefore(this.transitions.oldestSendEpoch);
+		this.rosterWatch.noteSendMode(e || !this.membership.current && this.transitions.oldestSendEpoch > this.lastEpoch, n), this.keyHolders.dropBefore(this.transitions.oldestSendEpoch);
 		let r = this.keyHolders.listShown(t).map((e) => ({
 			...this.describe(e),
 			presence: this.rosterWatch.locate(e, n)
-		})), i = e ? [] : r.filter((e) => e.presence === "unlisted"), a = this.connectors.review(e ? [] : r) || i.length > 0, o = this.store.get().encryption, s = JSON.stringify(r);
-		(s !== this.shownHolders || a !== o.paused) && this.update({ set: {
+		})), i = r.filter((e) => e.presence === "unlisted" && this.rosterWatch.isExcused(e));
+		for (let e of i) e.presence = "leaving";
+		this.isCatchingUp = !e && i.length > 0;
+		let a = e ? [] : r.filter((e) => e.presence === "unlisted"), o = this.connectors.review(e ? [] : r) || a.length > 0, s = this.store.get().encryption, c = JSON.stringify(r);
+		(c !== this.shownHolders || o !== s.paused) && this.update({ set: {
 			keyHolders: r,
-			paused: a
-		} }), this.shownHolders = s;
-		for (let { participant: e, name: t } of i) o.paused && o.keyHolders.some((t) => t.participant === e && t.presence === "unlisted") || this.alarm({
+			paused: o
+		} }), this.shownHolders = c;
+		for (let { participant: e, name: t } of a) s.paused && s.keyHolders.some((t) => t.participant === e && t.presence === "unlisted") || this.alarm({
 			kind: "hidden",
 			name: t
 		});
-		i.length > 0 && !o.paused && this.send(this.hooks.request("e2ee.reset", { epoch: this.lastEpoch })), this.withholdsCiphertext !== (a || e) && (this.withholdsCiphertext = a || e, this.transitions.pause(this.withholdsCiphertext));
+		a.length > 0 && !s.paused && this.send(this.hooks.request("e2ee.reset", { epoch: this.lastEpoch }));
+		let l = o || this.isCatchingUp || e;
+		this.withholdsCiphertext !== l && (this.withholdsCiphertext = l, this.transitions.pause(this.withholdsCiphertext));
 	}
 	describe(e) {
 		return this.connectors.certifications.describe(this.identities.describe(e));
@@ -5646,49 +5673,49 @@ var Cs = "sotto.v1", ws = {
 		});
 	}
 };
-function Xs({ fallback: e }) {
+function ec({ fallback: e }) {
 	return Array.from(e.slice(0, 16), (e) => ({
-		kind: Ks.find((t) => t === e?.kind) ?? "policy",
+		kind: Xs.find((t) => t === e?.kind) ?? "policy",
 		name: typeof e?.name == "string" ? e.name : ""
 	}));
 }
 // src/e2ee/sframe/worker.ts?worker&inline
-var Zs = "(function(){function e(e){let t=new Uint8Array(e.reduce((e,t)=>e+t.length,0)),n=0;for(let r of e)t.set(r,n),n+=r.length;return t}function t(e,t){let n=new Uint8Array(t);for(let r=t-1;e>0&&r>=0;r--,e=Math.floor(e/256))n[r]=e%256;return n}function n(e){return Uint8Array.from(e.match(/../g)??[],e=>parseInt(e,16))}function r(n,r){let a=i(n),o=i(r);return e([[(a?7+a:n)<<4|(o?7+o:r)],t(n,a),t(r,o)])}function i(e){if(e<8)return 0;let t=1;for(;e>=256**t;)t++;return t}function a(e){let t=e[0];if(t===void 0)return null;let n=1,r=t=>{if(t<8)return t;let r=0;for(let i=7;i<t;i++)r=r*256+(e[n++]??NaN);return r},i=r(t>>4),a=r(t&15);return Number.isSafeInteger(i)&&Number.isSafeInteger(a)?{kid:i,counter:a,length:n}:null}function o(e){let t=crypto.subtle.importKey(`raw`,e,`HKDF`,!1,[`deriveKey`,`deriveBits`]);return e.fill(0),t}var s=class n{kid;key;salt;constructor(e,t,n){this.kid=e,this.key=t,this.salt=n}static async derive(r,i){let a=n=>({name:`HKDF`,hash:`SHA-256`,salt:/* @__PURE__ */ new Uint8Array,info:e([new TextEncoder().encode(n),t(i,8),t(4,2)])}),[o,s]=await Promise.all([crypto.subtle.deriveKey(a(`SFrame 1.0 Secret key `),r,{name:`AES-GCM`,length:128},!1,[`encrypt`,`decrypt`]),crypto.subtle.deriveBits(a(`SFrame 1.0 Secret salt `),r,96)]);return new n(i,o,new Uint8Array(s))}async encrypt(t,n,i){let a=r(this.kid,t),o=await crypto.subtle.encrypt(this.buildParameters(t,a,n),this.key,i);return e([a,new Uint8Array(o)])}async decrypt(e,t,n){let r=this.buildParameters(e.counter,n.subarray(0,e.length),t);try{return new Uint8Array(await crypto.subtle.decrypt(r,this.key,n.subarray(e.length)))}catch{return null}}buildParameters(n,r,i){let a=t(n,12);for(let e=0;e<12;e++)a[e]^=this.salt[e];return{name:`AES-GCM`,iv:a,additionalData:e([r,i])}}};let c=4096;var l=class{highest=-1;seen=new Uint8Array(c);arrivals=[];isFresh(e){return e>this.highest||e>this.highest-4096&&!this.seen[e%4096]}accept(e,t){if(!this.isFresh(e))return!1;for(let t=Math.max(this.highest+1,e-c);t<e;t++)this.seen[t%c]=0;return this.highest=Math.max(this.highest,e),this.seen[e%c]=1,e>this.highest-512&&(this.arrivals[e%512]=t),!0}findArrival(e){return e>this.highest-512?this.arrivals[e%512]:void 0}};let u=[`microphone`,`camera`,`screen`,`screen-audio`],d=4095;var f=class{sendMode=`nothing`;acceptsPlaintext=!1;epochs=/* @__PURE__ */ new Map;counters=/* @__PURE__ */ new Map;latest=-1;nextEpoch=null;addEpoch({epoch:e,baseKey:t,ownLeaf:n,senders:r}){e<=this.latest?t.fill(0):(this.latest=e,this.nextEpoch?.notify(),this.nextEpoch=null,this.epochs.set(e%256,{epoch:e,ownLeaf:n,senders:r,baseKey:o(t),contexts:/* @__PURE__ */ new Map}),setTimeout(()=>{for(let[t,n]of this.epochs)n.epoch<e&&this.epochs.delete(t)},1e4))}findContext(e){let t=this.epochs.get(e%256);if(!t)return null;let n=t.contexts.get(e);if(!n){let r=u[Math.floor(e/2**20)],i=t.senders.get(e>>8&d);if(r===void 0||i===void 0)return null;let a=t.baseKey.then(t=>s.derive(t,e));n={origin:{participant:i,source:r},key:a,window:new l},t.contexts.set(e,n)}return n}async awaitContext(e){let t=e-this.latest&255;if(this.epochs.get(this.latest%256)?.ownLeaf!==-1||t===0||t>8)return null;if(!this.nextEpoch){let e;this.nextEpoch={added:new Promise(t=>{e=t}),notify:e},setTimeout(e,2e3)}return await this.nextEpoch.added,this.findContext(e)}async encrypt(e,t,n){let r=typeof this.sendMode==`number`?this.epochs.get(this.sendMode%256):void 0;if(!r||r.epoch!==this.sendMode||r.ownLeaf>d)return null;let i=u.indexOf(e)<<20|r.ownLeaf<<8|r.epoch%256,a=this.findContext(i);if(!a)return null;let o=this.counters.get(i)??0;return this.counters.set(i,o+1),(await a.key).encrypt(o,t,n)}};function p(e){let t=[];for(let n=0;n<e.length;){let r=e[n++],i=e.subarray(n,r&4?++n:n),a=e.length-n;if(r&2){a=0;for(let t=0,r=!0;r;t++){let i=e[n++];if(i===void 0||t===4)return[];a|=(i&127)<<7*t,r=i>127}}if(a<0||n+a>e.length)return[];t.push({type:r>>3&15,extension:i,payload:e.subarray(n,n+a)}),n+=a}return t}function m({type:e,extension:t,payload:n}){let r=[e<<3|(t.length?4:0)|2,...t],i=n.length;for(;i>127;i>>=7)r.push(i&127|128);return r.push(i),[r,n]}let h={id:5,split(t){let n=p(t),r=n.at(-1);if(!r)return null;let i=n.find(e=>e.type===1);return{plaintext:t,wrap:t=>e([...i?m(i):[],...m({type:6,extension:r.extension,payload:t})])}},extract:e=>p(e).filter(e=>e.type===6).map(e=>({ciphertext:e.payload}))},g=[0,0,0,1];function _(e,t){for(let n=e.indexOf(1,t+2);n>=0;n=e.indexOf(1,n+1))if(e[n-1]===0&&e[n-2]===0)return n+1;return-1}function v(e){let t=[];for(let n=_(e,0);n>=0;){let r=_(e,n),i=r<0?e.length:r-3;for(;i>n&&e[i-1]===0;)i--;let a=e.subarray(n,i),o=(a[0]??0)&31;if(o===1||o===5)return{parameterSets:t,slice:a};(o===7||o===8)&&t.push(a),n=r}return null}function y(e){let t=0;for(let n=1;n<=4;n++)t=t<<8|(e[n]??0);let n=0;for(let e=0;e<3;e++){if(n>=32)return 0;n+=2*Math.clz32(t<<n)+1}let r=1+Math.ceil(n/8);return n>32||r>e.length?0:r}function b(e){let t=[],n=0;for(let r=e.indexOf(0);r>=0;r=e.indexOf(0,r+1))e[r+1]!==0||(e[r+2]??4)>3||(t.push(e.subarray(n,r+2),Uint8Array.of(3)),n=++r+1);return t.push(e.subarray(n)),t}function x(t){let n=[],r=0;for(let e=t.indexOf(3,2);e>=0;e=t.indexOf(3,e+1))t[e-1]===0&&t[e-2]===0&&(n.push(t.subarray(r,e)),r=e+1);return r===0?t:e([...n,t.subarray(r)])}let S={id:4,split(t){let n=v(t),r=n?y(n.slice):0;return!n||r===0?null:{plaintext:t,wrap:t=>e([...n.parameterSets.flatMap(e=>[g,e]),g,...b(e([n.slice.subarray(0,r),t,[128]]))])}},extract(e){let t=v(e);if(!t)return[];let n=x(t.slice),r=y(n);return r>0&&n.at(-1)===128?[{ciphertext:n.subarray(r,-1)}]:[]}};function C(e){return{id:e,split:e=>({plaintext:e,wrap:e=>e}),extract:e=>[{ciphertext:e}]}}function w(e){let t=(e[0]??0)&1?1:10;return e.length<t?null:e.subarray(0,t)}let T={opus:C(1),vp8:{id:2,split(t){let n=w(t);return n&&{prefix:n,plaintext:t.subarray(n.length),wrap:t=>e([n,t])}},extract(e){let t=w(e);return t?[{prefix:t,ciphertext:e.subarray(t.length)}]:[]}},vp9:C(3),h264:S,av1:h};function E(t,n){return e([[t.id],n??[]])}let D=/* @__PURE__ */ new Map([[`audio/opus`,`opus`],[`audio/red`,`red`],[`video/vp8`,`vp8`],[`video/vp9`,`vp9`],[`video/h264`,`h264`],[`video/av1`,`av1`]]);function O(e,t){let n=D.get(e?.toLowerCase()??``)??null;return n===`opus`&&t===63?`red`:n}var k=class{request;interrupted=!1;requestedAt=-1/0;constructor(e){this.request=e}noteDropped(e){e.type!==`audio`&&(this.interrupted=!0)}checkDecodable(e){if(e.type!==`delta`&&(this.interrupted=!1),!this.interrupted)return!0;let t=performance.now();return t-this.requestedAt>=500&&(this.requestedAt=t,this.request()),!1}};let A=1023;function j(e){let t=0;for(;e[4*t]===239;)t++;if(e[4*t]!==111||t>32)return null;let n=[],r=4*t+1;for(let i=0;i<t;i++){let t=e[4*i+1]<<16|e[4*i+2]<<8|e[4*i+3],a=r+(t&A);if(a>e.length)return null;n.push({offset:t>>10,data:e.subarray(r,a)}),r=a}return{redundant:n,primary:e.subarray(r)}}function M({redundant:t,primary:n}){let r=t.filter(({data:e})=>e.length<=A);return e([r.flatMap(({offset:e,data:t})=>{let n=e<<10|t.length;return[239,n>>16,n>>8&255,n&255]}),[111],...r.map(({data:e})=>e),n])}let N={kind:`forged`},P={kind:`undecryptable`},F=()=>({decrypted:0,plaintext:0,forged:0,replayed:0,undecryptable:0}),I=(e,t)=>e.participant===t.participant&&e.source===t.source,L=0;var R=class{ring;mid;slot=L++;recovery;counts=F();origin=null;keyFrameRepeatedAt=-1/0;constructor(e,t,n){this.ring=e,this.mid=t,this.recovery=new k(n)}async process(e){if(e.data.length===0)return null;let t={slot:this.slot,rtpTimestamp:e.rtpTimestamp,time:performance.now()},n=await this.decryptFrame(e,t);if(n.kind===`repeat`)return this.classifyRepeat(e,t,n.first),null;let r=e.data;if(n.kind===`decrypted`)this.counts.decrypted++,this.origin=n.origin,r=n.data;else if(this.ring.acceptsPlaintext)this.counts.plaintext++;else return this.counts[n.kind]++,this.recovery.noteDropped(e),null;return this.recovery.checkDecodable(e)?r:null}takeReport(){if(Object.values(this.counts).every(e=>e===0))return null;let e={mid:this.mid,origin:this.origin,...this.counts};return this.counts=F(),this.origin=null,e}classifyRepeat(e,t,n){if(n?.slot===t.slot&&n.rtpTimestamp===t.rtpTimestamp)return;this.recovery.noteDropped(e);let r=n!==void 0&&t.time-n.time<=2e3;r&&e.type===`key`&&(this.keyFrameRepeatedAt=t.time);let i=t.time-this.keyFrameRepeatedAt<=2e3;(!r||n.slot===t.slot&&!i)&&this.counts.replayed++}async decryptFrame({codec:t,data:n},r){if(t===null)return P;if(t===`red`)return this.decryptRED(n,r);let i=T[t],a=P;for(let t of i.extract(n)){let n=await this.decryptUnit(i,t,r);if(n.kind!==`decrypted`)return n;if(a.kind!==`decrypted`)a=n;else if(I(a.origin,n.origin))a={...n,data:e([a.data,n.data])};else return N}return a}async decryptRED(e,t){let n=j(e);if(!n)return P;let r=await this.decryptUnit(T.opus,{ciphertext:n.primary},t);if(r.kind!==`decrypted`)return r;let i=[];for(let{offset:e,data:o}of n.redundant){let n=a(o),s=n&&this.ring.findContext(n.kid);if(!s||!I(s.origin,r.origin)||!s.window.isFresh(n.counter))continue;let c=await this.decryptUnit(T.opus,{ciphertext:o},{...t,rtpTimestamp:t.rtpTimestamp-e>>>0});c.kind===`decrypted`?i.push({offset:e,data:c.data}):c.kind===`forged`&&this.counts.forged++}return{...r,data:M({redundant:i,primary:r.data})}}async decryptUnit(t,{ciphertext:n,prefix:r},i){let o=a(n),s=o&&(this.ring.findContext(o.kid)??await this.ring.awaitContext(o.kid));if(!s)return P;let c=await(await s.key).decrypt(o,E(t,r),n);return c?s.window.accept(o.counter,i)?{kind:`decrypted`,origin:s.origin,data:r?e([r,c]):c}:{kind:`repeat`,first:s.window.findArrival(o.counter)}:N}};async function z(){let e=new TextEncoder().encode(`IETF SFrame WG`),t=new TextEncoder().encode(`draft-ietf-sframe-enc`),r=n(`9901234567b7412c2513a1b66dbb48841bbaf17f598751176ad847681a69c6d0b091c07018ce4adb34eb`),i=await s.derive(await o(n(`000102030405060708090a0b0c0d0e0f`)),291),c=a(r);return c!==null&&(await i.encrypt(17767,e,t)).join()===r.join()&&(await i.decrypt(c,e,r))?.join()===t.join()&&await i.decrypt(c,t,r)===null}var B=class{ring;recovery;sentBlocks=[];sentCiphertext=!1;paused=!1;resumedAt=null;constructor(e,t){this.ring=e,this.recovery=new k(t)}async process(e,t){if(e.data.length===0)return null;let n=this.ring.sendMode===`plaintext`;if(n&&this.awaitsKeyFrame(e))return null;this.paused=this.ring.sendMode===`nothing`,this.resumedAt=null,n&&this.sentCiphertext&&this.recovery.noteDropped(e),this.sentCiphertext=!n;let r=n?e.data:await this.encryptFrame(e,t);return r?this.recovery.checkDecodable(e):this.recovery.noteDropped(e),r}awaitsKeyFrame(e){return!this.paused||this.recovery.checkDecodable(e)?!1:(this.resumedAt??=performance.now(),performance.now()-this.resumedAt<2e3)}async encryptFrame(e,t){return e.codec===null?null:e.codec===`red`?this.encryptRED(e,t):this.encryptWithLayout(T[e.codec],e.data,t)}async encryptWithLayout(e,t,n){let r=e.split(t);if(!r)return null;let i=await this.ring.encrypt(n,E(e,r.prefix),r.plaintext);return i&&r.wrap(i)}async encryptRED({data:e,rtpTimestamp:t},n){let r=j(e);if(!r?.primary.length)return null;let i=await this.encryptWithLayout(T.opus,r.primary,n);if(!i)return null;let a=r.redundant.flatMap(({offset:e})=>{let n=this.sentBlocks.findLast(n=>n.rtpTimestamp===t-e>>>0);return n?[{offset:e,data:n.data}]:[]});return this.sentBlocks.push({rtpTimestamp:t,data:i})>16&&this.sentBlocks.shift(),M({redundant:a,primary:i})}};let V=self,H=new f,U=/* @__PURE__ */ new Set,W=/* @__PURE__ */ new Map;function G(e){let{mimeType:t,payloadType:n,rtpTimestamp:r}=e.getMetadata();return{data:new Uint8Array(e.data),codec:O(t,n),type:`type`in e?e.type===`key`?`key`:`delta`:`audio`,rtpTimestamp:r??e.timestamp}}async function K({readable:e,writable:t},n){let r=e.getReader(),i=t.getWriter();for(;;){let e=(await r.read().catch(()=>null))?.value;if(!e)return;let t=await n(G(e));t&&(e.data=t.buffer,i.write(e).catch(()=>void 0))}}async function q(e){let{options:t}=e;if(`mid`in t){let n=new R(H,t.mid,()=>void e.sendKeyFrameRequest?.().catch(()=>void 0));U.add(n),await K(e,e=>n.process(e)),U.delete(n);return}let n=new B(H,()=>{let n=()=>V.postMessage({type:`keyFrameNeeded`,sender:t.sender});e.generateKeyFrame?e.generateKeyFrame().catch(n):n()});await K(e,e=>n.process(e,W.get(t.sender)??t.source))}V.onrtctransform=({transformer:e})=>{q(e).catch(e=>V.postMessage({type:`failed`,reason:String(e)}))},V.onmessage=({data:e})=>{switch(e.type){case`addEpoch`:H.addEpoch(e.keys);break;case`setSendMode`:H.sendMode=e.mode;break;case`acceptPlaintext`:H.acceptsPlaintext=e.accept;break;case`setSource`:W.set(e.sender,e.source);break;case`selfTest`:z().catch(()=>!1).then(e=>V.postMessage({type:`selfTested`,passed:e}))}V.postMessage({type:`done`})},setInterval(()=>{V.postMessage({type:`report`,slots:[...U].flatMap(e=>e.takeReport()??[])})},1e3)})();", Qs = typeof self < "u" && self.Blob && new Blob(["(self.URL || self.webkitURL).revokeObjectURL(self.location.href);", Zs], { type: "text/javascript;charset=utf-8" });
-function $s(e) {
+var tc = "(function(){function e(e){let t=new Uint8Array(e.reduce((e,t)=>e+t.length,0)),n=0;for(let r of e)t.set(r,n),n+=r.length;return t}function t(e,t){let n=new Uint8Array(t);for(let r=t-1;e>0&&r>=0;r--,e=Math.floor(e/256))n[r]=e%256;return n}function n(e){return Uint8Array.from(e.match(/../g)??[],e=>parseInt(e,16))}function r(n,r){let a=i(n),o=i(r);return e([[(a?7+a:n)<<4|(o?7+o:r)],t(n,a),t(r,o)])}function i(e){if(e<8)return 0;let t=1;for(;e>=256**t;)t++;return t}function a(e){let t=e[0];if(t===void 0)return null;let n=1,r=t=>{if(t<8)return t;let r=0;for(let i=7;i<t;i++)r=r*256+(e[n++]??NaN);return r},i=r(t>>4),a=r(t&15);return Number.isSafeInteger(i)&&Number.isSafeInteger(a)?{kid:i,counter:a,length:n}:null}function o(e){let t=crypto.subtle.importKey(`raw`,e,`HKDF`,!1,[`deriveKey`,`deriveBits`]);return e.fill(0),t}var s=class n{kid;key;salt;constructor(e,t,n){this.kid=e,this.key=t,this.salt=n}static async derive(r,i){let a=n=>({name:`HKDF`,hash:`SHA-256`,salt:/* @__PURE__ */ new Uint8Array,info:e([new TextEncoder().encode(n),t(i,8),t(4,2)])}),[o,s]=await Promise.all([crypto.subtle.deriveKey(a(`SFrame 1.0 Secret key `),r,{name:`AES-GCM`,length:128},!1,[`encrypt`,`decrypt`]),crypto.subtle.deriveBits(a(`SFrame 1.0 Secret salt `),r,96)]);return new n(i,o,new Uint8Array(s))}async encrypt(t,n,i){let a=r(this.kid,t),o=await crypto.subtle.encrypt(this.buildParameters(t,a,n),this.key,i);return e([a,new Uint8Array(o)])}async decrypt(e,t,n){let r=this.buildParameters(e.counter,n.subarray(0,e.length),t);try{return new Uint8Array(await crypto.subtle.decrypt(r,this.key,n.subarray(e.length)))}catch{return null}}buildParameters(n,r,i){let a=t(n,12);for(let e=0;e<12;e++)a[e]^=this.salt[e];return{name:`AES-GCM`,iv:a,additionalData:e([r,i])}}};let c=4096;var l=class{highest=-1;seen=new Uint8Array(c);arrivals=[];isFresh(e){return e>this.highest||e>this.highest-4096&&!this.seen[e%4096]}accept(e,t){if(!this.isFresh(e))return!1;for(let t=Math.max(this.highest+1,e-c);t<e;t++)this.seen[t%c]=0;return this.highest=Math.max(this.highest,e),this.seen[e%c]=1,e>this.highest-512&&(this.arrivals[e%512]=t),!0}findArrival(e){return e>this.highest-512?this.arrivals[e%512]:void 0}};let u=[`microphone`,`camera`,`screen`,`screen-audio`],d=4095;var f=class{sendMode=`nothing`;acceptsPlaintext=!1;epochs=/* @__PURE__ */ new Map;counters=/* @__PURE__ */ new Map;latest=-1;nextEpoch=null;addEpoch({epoch:e,baseKey:t,ownLeaf:n,senders:r}){e<=this.latest?t.fill(0):(this.latest=e,this.nextEpoch?.notify(),this.nextEpoch=null,this.epochs.set(e%256,{epoch:e,ownLeaf:n,senders:r,baseKey:o(t),contexts:/* @__PURE__ */ new Map}),setTimeout(()=>{for(let[t,n]of this.epochs)n.epoch<e&&this.epochs.delete(t)},1e4))}findContext(e){let t=this.epochs.get(e%256);if(!t)return null;let n=t.contexts.get(e);if(!n){let r=u[Math.floor(e/2**20)],i=t.senders.get(e>>8&d);if(r===void 0||i===void 0)return null;let a=t.baseKey.then(t=>s.derive(t,e));n={origin:{participant:i,source:r},key:a,window:new l},t.contexts.set(e,n)}return n}async awaitContext(e){let t=e-this.latest&255;if(this.epochs.get(this.latest%256)?.ownLeaf!==-1||t===0||t>8)return null;if(!this.nextEpoch){let e;this.nextEpoch={added:new Promise(t=>{e=t}),notify:e},setTimeout(e,2e3)}return await this.nextEpoch.added,this.findContext(e)}async encrypt(e,t,n){let r=typeof this.sendMode==`number`?this.epochs.get(this.sendMode%256):void 0;if(!r||r.epoch!==this.sendMode||r.ownLeaf>d)return null;let i=u.indexOf(e)<<20|r.ownLeaf<<8|r.epoch%256,a=this.findContext(i);if(!a)return null;let o=this.counters.get(i)??0;return this.counters.set(i,o+1),(await a.key).encrypt(o,t,n)}};function p(e){let t=[];for(let n=0;n<e.length;){let r=e[n++],i=e.subarray(n,r&4?++n:n),a=e.length-n;if(r&2){a=0;for(let t=0,r=!0;r;t++){let i=e[n++];if(i===void 0||t===4)return[];a|=(i&127)<<7*t,r=i>127}}if(a<0||n+a>e.length)return[];t.push({type:r>>3&15,extension:i,payload:e.subarray(n,n+a)}),n+=a}return t}function m({type:e,extension:t,payload:n}){let r=[e<<3|(t.length?4:0)|2,...t],i=n.length;for(;i>127;i>>=7)r.push(i&127|128);return r.push(i),[r,n]}let h={id:5,split(t){let n=p(t),r=n.at(-1);if(!r)return null;let i=n.find(e=>e.type===1);return{plaintext:t,wrap:t=>e([...i?m(i):[],...m({type:6,extension:r.extension,payload:t})])}},extract:e=>p(e).filter(e=>e.type===6).map(e=>({ciphertext:e.payload}))},g=[0,0,0,1];function _(e,t){for(let n=e.indexOf(1,t+2);n>=0;n=e.indexOf(1,n+1))if(e[n-1]===0&&e[n-2]===0)return n+1;return-1}function v(e){let t=[];for(let n=_(e,0);n>=0;){let r=_(e,n),i=r<0?e.length:r-3;for(;i>n&&e[i-1]===0;)i--;let a=e.subarray(n,i),o=(a[0]??0)&31;if(o===1||o===5)return{parameterSets:t,slice:a};(o===7||o===8)&&t.push(a),n=r}return null}function y(e){let t=0;for(let n=1;n<=4;n++)t=t<<8|(e[n]??0);let n=0;for(let e=0;e<3;e++){if(n>=32)return 0;n+=2*Math.clz32(t<<n)+1}let r=1+Math.ceil(n/8);return n>32||r>e.length?0:r}function b(e){let t=[],n=0;for(let r=e.indexOf(0);r>=0;r=e.indexOf(0,r+1))e[r+1]!==0||(e[r+2]??4)>3||(t.push(e.subarray(n,r+2),Uint8Array.of(3)),n=++r+1);return t.push(e.subarray(n)),t}function x(t){let n=[],r=0;for(let e=t.indexOf(3,2);e>=0;e=t.indexOf(3,e+1))t[e-1]===0&&t[e-2]===0&&(n.push(t.subarray(r,e)),r=e+1);return r===0?t:e([...n,t.subarray(r)])}let S={id:4,split(t){let n=v(t),r=n?y(n.slice):0;return!n||r===0?null:{plaintext:t,wrap:t=>e([...n.parameterSets.flatMap(e=>[g,e]),g,...b(e([n.slice.subarray(0,r),t,[128]]))])}},extract(e){let t=v(e);if(!t)return[];let n=x(t.slice),r=y(n);return r>0&&n.at(-1)===128?[{ciphertext:n.subarray(r,-1)}]:[]}};function C(e){return{id:e,split:e=>({plaintext:e,wrap:e=>e}),extract:e=>[{ciphertext:e}]}}function w(e){let t=(e[0]??0)&1?1:10;return e.length<t?null:e.subarray(0,t)}let T={opus:C(1),vp8:{id:2,split(t){let n=w(t);return n&&{prefix:n,plaintext:t.subarray(n.length),wrap:t=>e([n,t])}},extract(e){let t=w(e);return t?[{prefix:t,ciphertext:e.subarray(t.length)}]:[]}},vp9:C(3),h264:S,av1:h};function E(t,n){return e([[t.id],n??[]])}let D=/* @__PURE__ */ new Map([[`audio/opus`,`opus`],[`audio/red`,`red`],[`video/vp8`,`vp8`],[`video/vp9`,`vp9`],[`video/h264`,`h264`],[`video/av1`,`av1`]]);function O(e,t){let n=D.get(e?.toLowerCase()??``)??null;return n===`opus`&&t===63?`red`:n}var k=class{request;interrupted=!1;requestedAt=-1/0;constructor(e){this.request=e}noteDropped(e){e.type!==`audio`&&(this.interrupted=!0)}checkDecodable(e){if(e.type!==`delta`&&(this.interrupted=!1),!this.interrupted)return!0;let t=performance.now();return t-this.requestedAt>=500&&(this.requestedAt=t,this.request()),!1}};let A=1023;function j(e){let t=0;for(;e[4*t]===239;)t++;if(e[4*t]!==111||t>32)return null;let n=[],r=4*t+1;for(let i=0;i<t;i++){let t=e[4*i+1]<<16|e[4*i+2]<<8|e[4*i+3],a=r+(t&A);if(a>e.length)return null;n.push({offset:t>>10,data:e.subarray(r,a)}),r=a}return{redundant:n,primary:e.subarray(r)}}function M({redundant:t,primary:n}){let r=t.filter(({data:e})=>e.length<=A);return e([r.flatMap(({offset:e,data:t})=>{let n=e<<10|t.length;return[239,n>>16,n>>8&255,n&255]}),[111],...r.map(({data:e})=>e),n])}let N={kind:`forged`},P={kind:`undecryptable`},F=()=>({decrypted:0,plaintext:0,forged:0,replayed:0,undecryptable:0}),I=(e,t)=>e.participant===t.participant&&e.source===t.source,L=0;var R=class{ring;mid;slot=L++;recovery;counts=F();origin=null;keyFrameRepeatedAt=-1/0;constructor(e,t,n){this.ring=e,this.mid=t,this.recovery=new k(n)}async process(e){if(e.data.length===0)return null;let t={slot:this.slot,rtpTimestamp:e.rtpTimestamp,time:performance.now()},n=await this.decryptFrame(e,t);if(n.kind===`repeat`)return this.classifyRepeat(e,t,n.first),null;let r=e.data;if(n.kind===`decrypted`)this.counts.decrypted++,this.origin=n.origin,r=n.data;else if(this.ring.acceptsPlaintext)this.counts.plaintext++;else return this.counts[n.kind]++,this.recovery.noteDropped(e),null;return this.recovery.checkDecodable(e)?r:null}takeReport(){if(Object.values(this.counts).every(e=>e===0))return null;let e={mid:this.mid,origin:this.origin,...this.counts};return this.counts=F(),this.origin=null,e}classifyRepeat(e,t,n){if(n?.slot===t.slot&&n.rtpTimestamp===t.rtpTimestamp)return;this.recovery.noteDropped(e);let r=n!==void 0&&t.time-n.time<=2e3;r&&e.type===`key`&&(this.keyFrameRepeatedAt=t.time);let i=t.time-this.keyFrameRepeatedAt<=2e3;(!r||n.slot===t.slot&&!i)&&this.counts.replayed++}async decryptFrame({codec:t,data:n},r){if(t===null)return P;if(t===`red`)return this.decryptRED(n,r);let i=T[t],a=P;for(let t of i.extract(n)){let n=await this.decryptUnit(i,t,r);if(n.kind!==`decrypted`)return n;if(a.kind!==`decrypted`)a=n;else if(I(a.origin,n.origin))a={...n,data:e([a.data,n.data])};else return N}return a}async decryptRED(e,t){let n=j(e);if(!n)return P;let r=await this.decryptUnit(T.opus,{ciphertext:n.primary},t);if(r.kind!==`decrypted`)return r;let i=[];for(let{offset:e,data:o}of n.redundant){let n=a(o),s=n&&this.ring.findContext(n.kid);if(!s||!I(s.origin,r.origin)||!s.window.isFresh(n.counter))continue;let c=await this.decryptUnit(T.opus,{ciphertext:o},{...t,rtpTimestamp:t.rtpTimestamp-e>>>0});c.kind===`decrypted`?i.push({offset:e,data:c.data}):c.kind===`forged`&&this.counts.forged++}return{...r,data:M({redundant:i,primary:r.data})}}async decryptUnit(t,{ciphertext:n,prefix:r},i){let o=a(n),s=o&&(this.ring.findContext(o.kid)??await this.ring.awaitContext(o.kid));if(!s)return P;let c=await(await s.key).decrypt(o,E(t,r),n);return c?s.window.accept(o.counter,i)?{kind:`decrypted`,origin:s.origin,data:r?e([r,c]):c}:{kind:`repeat`,first:s.window.findArrival(o.counter)}:N}};async function z(){let e=new TextEncoder().encode(`IETF SFrame WG`),t=new TextEncoder().encode(`draft-ietf-sframe-enc`),r=n(`9901234567b7412c2513a1b66dbb48841bbaf17f598751176ad847681a69c6d0b091c07018ce4adb34eb`),i=await s.derive(await o(n(`000102030405060708090a0b0c0d0e0f`)),291),c=a(r);return c!==null&&(await i.encrypt(17767,e,t)).join()===r.join()&&(await i.decrypt(c,e,r))?.join()===t.join()&&await i.decrypt(c,t,r)===null}var B=class{ring;recovery;sentBlocks=[];sentCiphertext=!1;paused=!1;resumedAt=null;constructor(e,t){this.ring=e,this.recovery=new k(t)}async process(e,t){if(e.data.length===0)return null;let n=this.ring.sendMode===`plaintext`;if(n&&this.awaitsKeyFrame(e))return null;this.paused=this.ring.sendMode===`nothing`,this.resumedAt=null,n&&this.sentCiphertext&&this.recovery.noteDropped(e),this.sentCiphertext=!n;let r=n?e.data:await this.encryptFrame(e,t);return r?this.recovery.checkDecodable(e):this.recovery.noteDropped(e),r}awaitsKeyFrame(e){return!this.paused||this.recovery.checkDecodable(e)?!1:(this.resumedAt??=performance.now(),performance.now()-this.resumedAt<2e3)}async encryptFrame(e,t){return e.codec===null?null:e.codec===`red`?this.encryptRED(e,t):this.encryptWithLayout(T[e.codec],e.data,t)}async encryptWithLayout(e,t,n){let r=e.split(t);if(!r)return null;let i=await this.ring.encrypt(n,E(e,r.prefix),r.plaintext);return i&&r.wrap(i)}async encryptRED({data:e,rtpTimestamp:t},n){let r=j(e);if(!r?.primary.length)return null;let i=await this.encryptWithLayout(T.opus,r.primary,n);if(!i)return null;let a=r.redundant.flatMap(({offset:e})=>{let n=this.sentBlocks.findLast(n=>n.rtpTimestamp===t-e>>>0);return n?[{offset:e,data:n.data}]:[]});return this.sentBlocks.push({rtpTimestamp:t,data:i})>16&&this.sentBlocks.shift(),M({redundant:a,primary:i})}};let V=self,H=new f,U=/* @__PURE__ */ new Set,W=/* @__PURE__ */ new Map;function G(e){let{mimeType:t,payloadType:n,rtpTimestamp:r}=e.getMetadata();return{data:new Uint8Array(e.data),codec:O(t,n),type:`type`in e?e.type===`key`?`key`:`delta`:`audio`,rtpTimestamp:r??e.timestamp}}async function K({readable:e,writable:t},n){let r=e.getReader(),i=t.getWriter();for(;;){let e=(await r.read().catch(()=>null))?.value;if(!e)return;let t=await n(G(e));t&&(e.data=t.buffer,i.write(e).catch(()=>void 0))}}async function q(e){let{options:t}=e;if(`mid`in t){let n=new R(H,t.mid,()=>void e.sendKeyFrameRequest?.().catch(()=>void 0));U.add(n),await K(e,e=>n.process(e)),U.delete(n);return}let n=new B(H,()=>{let n=()=>V.postMessage({type:`keyFrameNeeded`,sender:t.sender});e.generateKeyFrame?e.generateKeyFrame().catch(n):n()});await K(e,e=>n.process(e,W.get(t.sender)??t.source))}V.onrtctransform=({transformer:e})=>{q(e).catch(e=>V.postMessage({type:`failed`,reason:String(e)}))},V.onmessage=({data:e})=>{switch(e.type){case`addEpoch`:H.addEpoch(e.keys);break;case`setSendMode`:H.sendMode=e.mode;break;case`acceptPlaintext`:H.acceptsPlaintext=e.accept;break;case`setSource`:W.set(e.sender,e.source);break;case`selfTest`:z().catch(()=>!1).then(e=>V.postMessage({type:`selfTested`,passed:e}))}V.postMessage({type:`done`})},setInterval(()=>{V.postMessage({type:`report`,slots:[...U].flatMap(e=>e.takeReport()??[])})},1e3)})();", nc = typeof self < "u" && self.Blob && new Blob(["(self.URL || self.webkitURL).revokeObjectURL(self.location.href);", tc], { type: "text/javascript;charset=utf-8" });
+function rc(e) {
 	let t;
 	try {
-		if (t = Qs && (self.URL || self.webkitURL).createObjectURL(Qs), !t) throw "";
+		if (t = nc && (self.URL || self.webkitURL).createObjectURL(nc), !t) throw "";
 		let n = new Worker(t, { name: e?.name });
 		return n.addEventListener("error", () => {
 			(self.URL || self.webkitURL).revokeObjectURL(t);
 		}), n;
 	} catch {
-		return new Worker("data:text/javascript;charset=utf-8," + encodeURIComponent(Zs), { name: e?.name });
+		return new Worker("data:text/javascript;charset=utf-8," + encodeURIComponent(tc), { name: e?.name });
 	}
 }
 // src/e2ee/transform.ts
-var ec = 1e4, tc = { encodedInsertableStreams: !0 };
-function nc(e) {
-	return new ic(e);
+var ic = 1e4, ac = { encodedInsertableStreams: !0 };
+function oc(e) {
+	return new cc(e);
 }
-async function rc() {
+async function sc() {
 	if (typeof RTCRtpScriptTransform != "function") return !1;
 	let e;
 	try {
-		e = new $s();
+		e = new rc();
 	} catch {
 		return !1;
 	}
 	let t, n = await new Promise((n) => {
-		t = setTimeout(() => n(!0), ec), e.onerror = () => n(!1), e.onmessage = ({ data: e }) => {
+		t = setTimeout(() => n(!0), ic), e.onerror = () => n(!1), e.onmessage = ({ data: e }) => {
 			e.type === "selfTested" && n(e.passed);
 		}, e.postMessage({ type: "selfTest" });
 	});
 	return clearTimeout(t), e.terminate(), n;
 }
-var ic = class {
+var cc = class {
 	hooks;
-	worker = new $s();
+	worker = new rc();
 	senders = [];
 	receivers = /* @__PURE__ */ new WeakSet();
 	pending = [];
@@ -5747,13 +5774,13 @@ var ic = class {
 		});
 	}
 	handleEvent(e) {
-		this.closed || (e.type === "done" ? this.pending.shift()?.() : e.type === "report" ? this.hooks.report(e.slots) : e.type === "failed" ? this.fail(e.reason) : e.type === "keyFrameNeeded" && ac(this.senders[e.sender]).catch(() => void 0));
+		this.closed || (e.type === "done" ? this.pending.shift()?.() : e.type === "report" ? this.hooks.report(e.slots) : e.type === "failed" ? this.fail(e.reason) : e.type === "keyFrameNeeded" && lc(this.senders[e.sender]).catch(() => void 0));
 	}
 	fail(e) {
 		this.closed || (this.close(), this.hooks.failed(e));
 	}
 };
-async function ac(e) {
+async function lc(e) {
 	let t = e.getParameters();
 	await e.setParameters(t, { encodingOptions: t.encodings.map(() => ({ keyFrame: !0 })) });
 }
@@ -5797,12 +5824,12 @@ function I(e, t) {
 	};
 }
 function L(e, t) {
-	return sc(e, t, (e, t) => t);
+	return dc(e, t, (e, t) => t);
 }
-function oc(e, t) {
+function uc(e, t) {
 	return (n, r) => e(n, r) || t(n, r);
 }
-function sc(e, t, n) {
+function dc(e, t, n) {
 	return (r, i) => {
 		let a = e(r, i);
 		if (a !== void 0) {
@@ -5814,10 +5841,10 @@ function sc(e, t, n) {
 		}
 	};
 }
-function cc(e) {
+function fc(e) {
 	return () => [e, 0];
 }
-function lc() {
+function pc() {
 	return () => void 0;
 }
 // node_modules/ts-mls/dist/src/codec/tlsEncoder.js
@@ -5842,17 +5869,17 @@ function B(e, t) {
 		return [i, a];
 	};
 }
-function uc(e) {
+function mc(e) {
 	return (t) => B(e, (e) => e)(t);
 }
-var dc = [0, () => {}], fc = (e) => [1, (t, n) => {
+var hc = [0, () => {}], gc = (e) => [1, (t, n) => {
 	new DataView(n).setUint8(t, e);
-}], pc = (e, t) => {
+}], _c = (e, t) => {
 	let n = e.at(t);
 	return n === void 0 ? void 0 : [n, 1];
-}, mc = (e) => [2, (t, n) => {
+}, vc = (e) => [2, (t, n) => {
 	new DataView(n).setUint16(t, e);
-}], hc = (e, t) => {
+}], yc = (e, t) => {
 	let n = new DataView(e.buffer, e.byteOffset, e.byteLength);
 	try {
 		return [n.getUint16(t), 2];
@@ -5861,16 +5888,16 @@ var dc = [0, () => {}], fc = (e) => [1, (t, n) => {
 	}
 }, V = (e) => [4, (t, n) => {
 	new DataView(n).setUint32(t, e);
-}], gc = (e, t) => {
+}], bc = (e, t) => {
 	let n = new DataView(e.buffer, e.byteOffset, e.byteLength);
 	try {
 		return [n.getUint32(t), 4];
 	} catch {
 		return;
 	}
-}, _c = (e) => [8, (t, n) => {
+}, xc = (e) => [8, (t, n) => {
 	new DataView(n).setBigUint64(t, e);
-}], vc = (e, t) => {
+}], Sc = (e, t) => {
 	let n = new DataView(e.buffer, e.byteOffset, e.byteLength);
 	try {
 		return [n.getBigUint64(t), 8];
@@ -5878,12 +5905,12 @@ var dc = [0, () => {}], fc = (e) => [1, (t, n) => {
 		return;
 	}
 }, H = (e) => {
-	let [t, n] = yc(e.length);
+	let [t, n] = Cc(e.length);
 	return [t + e.length, (r, i) => {
 		n(r, i), new Uint8Array(i).set(e, r + t);
 	}];
 };
-function yc(e) {
+function Cc(e) {
 	if (e < 64) return [1, (t, n) => {
 		new DataView(n).setUint8(t, e & 63);
 	}];
@@ -5897,7 +5924,7 @@ function yc(e) {
 	}];
 	throw new Kr("Length too large to encode (max is 2^30 - 1)");
 }
-function bc(e, t = 0) {
+function wc(e, t = 0) {
 	if (t >= e.length) throw new Kr("Offset beyond buffer");
 	let n = e[t], r = n >> 6;
 	if (r === 0) return {
@@ -5922,7 +5949,7 @@ function bc(e, t = 0) {
 }
 var U = (e, t) => {
 	if (t >= e.length) throw new Kr("Offset beyond buffer");
-	let { length: n, lengthFieldSize: r } = bc(e, t), i = r + n;
+	let { length: n, lengthFieldSize: r } = wc(e, t), i = r + n;
 	if (t + i > e.length) throw new Kr("Data length exceeds buffer");
 	return [e.subarray(t + r, t + i), i];
 };
@@ -5935,7 +5962,7 @@ function W(e) {
 				s(e, t), o(e + c, t);
 			}, n += a;
 		}
-		let [i, a] = yc(n);
+		let [i, a] = Cc(n);
 		return [i + n, (e, t) => {
 			a(e, t), r(e + i, t);
 		}];
@@ -5955,42 +5982,42 @@ function G(e) {
 		return [s, a];
 	};
 }
-function xc(e) {
+function Tc(e) {
 	return B([W(B([z(H, Rr), e], ([e, t]) => [e, t]))], (e) => [Object.entries(e)]);
 }
-function Sc(e) {
+function Ec(e) {
 	return P(G(F([P(U, Lr), e], (e, t) => [e, t])), (e) => {
 		let t = {};
 		for (let [n, r] of e) t[n] = r;
 		return t;
 	});
 }
-function Cc(e, t) {
+function Dc(e, t) {
 	return z(W(B([e, t], ([e, t]) => [e, t])), (e) => Object.entries(e).map(([e, t]) => [Number(e), t]));
 }
-function wc(e, t) {
+function Oc(e, t) {
 	return P(G(F([e, t], (e, t) => [e, t])), (e) => {
 		let t = {};
 		for (let [n, r] of e) t[n] = r;
 		return t;
 	});
 }
-function Tc(e) {
-	return z(W(B([_c, e], ([e, t]) => [e, t])), (e) => Array.from(e.entries()));
+function kc(e) {
+	return z(W(B([xc, e], ([e, t]) => [e, t])), (e) => Array.from(e.entries()));
 }
-function Ec(e) {
-	return P(G(F([vc, e], (e, t) => [e, t])), (e) => new Map(e));
+function Ac(e) {
+	return P(G(F([Sc, e], (e, t) => [e, t])), (e) => new Map(e));
 }
 // node_modules/ts-mls/dist/src/crypto/hash.js
-function Dc(e, t, n) {
-	return n.digest(Oc(e, t));
+function jc(e, t, n) {
+	return n.digest(Mc(e, t));
 }
-function Oc(e, t) {
+function Mc(e, t) {
 	let n = new TextEncoder().encode(e);
-	return R(uc([H, H]))([n, t]);
+	return R(mc([H, H]))([n, t]);
 }
 // node_modules/ts-mls/dist/src/codec/optional.js
-function kc(e) {
+function Nc(e) {
 	return (t) => {
 		if (t) {
 			let [n, r] = e(t);
@@ -6003,9 +6030,9 @@ function kc(e) {
 		}];
 	};
 }
-function Ac(e) {
+function Pc(e) {
 	return (t, n) => {
-		if (pc(t, n)?.[0] == 1) {
+		if (_c(t, n)?.[0] == 1) {
 			let r = e(t, n + 1);
 			return r === void 0 ? void 0 : [r[0], r[1] + 1];
 		}
@@ -6013,29 +6040,29 @@ function Ac(e) {
 	};
 }
 // node_modules/ts-mls/dist/src/util/enumHelpers.js
-function jc(e) {
-	return (t) => Object.values(e).includes(t) ? Mc(e)[t] : void 0;
+function Fc(e) {
+	return (t) => Object.values(e).includes(t) ? Ic(e)[t] : void 0;
 }
-function Mc(e) {
+function Ic(e) {
 	return Object.entries(e).reduce((e, [t, n]) => ({
 		...e,
 		[n]: t
 	}), {});
 }
-function Nc(e) {
+function Lc(e) {
 	return (t) => {
-		let n = jc(e)(t);
+		let n = Fc(e)(t);
 		return n === void 0 ? t.toString() : n;
 	};
 }
-function Pc(e) {
+function Rc(e) {
 	return (t) => {
 		let n = e[t];
 		return n === void 0 ? Number(t) : n;
 	};
 }
 // node_modules/ts-mls/dist/src/crypto/ciphersuite.js
-var Fc = {
+var zc = {
 	MLS_128_DHKEMX25519_AES128GCM_SHA256_Ed25519: 1,
 	MLS_128_DHKEMP256_AES128GCM_SHA256_P256: 2,
 	MLS_128_DHKEMX25519_CHACHA20POLY1305_SHA256_Ed25519: 3,
@@ -6055,13 +6082,13 @@ var Fc = {
 	MLS_256_MLKEM1024_CHACHA20POLY1305_SHA512_MLDSA87: 86,
 	MLS_256_XWING_AES256GCM_SHA512_MLDSA87: 87,
 	MLS_256_XWING_CHACHA20POLY1305_SHA512_MLDSA87: 88
-}, Ic = z(mc, Pc(Fc)), Lc = I(hc, Nc(Fc)), Rc = {
+}, Bc = z(vc, Rc(zc)), Vc = I(yc, Lc(zc)), Hc = {
 	application_id: 1,
 	ratchet_tree: 2,
 	required_capabilities: 3,
 	external_pub: 4,
 	external_senders: 5
-}, zc = z(mc, (e) => Rc[e]), Bc = I(hc, jc(Rc));
+}, Uc = z(vc, (e) => Hc[e]), Wc = I(yc, Fc(Hc));
 // node_modules/ts-mls/dist/src/util/constantTimeCompare.js
 function K(e, t) {
 	if (e.length !== t.length) return !1;
@@ -6070,210 +6097,210 @@ function K(e, t) {
 	return n === 0;
 }
 // node_modules/ts-mls/dist/src/extension.js
-var Vc = (e) => typeof e == "number" ? mc(e) : zc(e), Hc = oc(Bc, hc), Uc = B([Vc, H], (e) => [e.extensionType, e.extensionData]), Wc = F([Hc, U], (e, t) => ({
+var Gc = (e) => typeof e == "number" ? vc(e) : Uc(e), Kc = uc(Wc, yc), qc = B([Gc, H], (e) => [e.extensionType, e.extensionData]), Jc = F([Kc, U], (e, t) => ({
 	extensionType: e,
 	extensionData: t
 }));
-function Gc(e, t) {
+function Yc(e, t) {
 	return e.extensionType === t.extensionType && K(e.extensionData, t.extensionData);
 }
-function Kc(e, t) {
-	return e.length === t.length && e.every((e, n) => Gc(e, t[n]));
+function Xc(e, t) {
+	return e.length === t.length && e.every((e, n) => Yc(e, t[n]));
 }
-function qc(e, t) {
-	return e.filter((e) => !Jc(e.extensionType)).every((e) => t.extensions.includes(Yc(e.extensionType)));
+function Zc(e, t) {
+	return e.filter((e) => !Qc(e.extensionType)).every((e) => t.extensions.includes($c(e.extensionType)));
 }
-function Jc(e) {
+function Qc(e) {
 	return typeof e != "number";
 }
-function Yc(e) {
-	return typeof e == "number" ? e : Rc[e];
+function $c(e) {
+	return typeof e == "number" ? e : Hc[e];
 }
 // node_modules/ts-mls/dist/src/crypto/signature.js
-async function Xc(e, t, n, r) {
-	return r.sign(e, R(uc([H, H]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]));
+async function el(e, t, n, r) {
+	return r.sign(e, R(mc([H, H]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]));
 }
-async function Zc(e, t, n, r, i) {
-	return i.verify(e, R(uc([H, H]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]), r);
+async function tl(e, t, n, r, i) {
+	return i.verify(e, R(mc([H, H]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]), r);
 }
 // node_modules/ts-mls/dist/src/protocolVersion.js
-var Qc = { mls10: 1 }, $c = z(mc, (e) => Qc[e]), el = I(hc, jc(Qc)), tl = {
+var nl = { mls10: 1 }, rl = z(vc, (e) => nl[e]), il = I(yc, Fc(nl)), al = {
 	basic: 1,
 	x509: 2
-}, nl = z(mc, Pc(tl)), rl = I(hc, Nc(tl)), il = B([
-	W($c),
-	W(Ic),
-	W(mc),
-	W(mc),
-	W(nl)
+}, ol = z(vc, Rc(al)), sl = I(yc, Lc(al)), cl = B([
+	W(rl),
+	W(Bc),
+	W(vc),
+	W(vc),
+	W(ol)
 ], (e) => [
 	e.versions,
 	e.ciphersuites,
 	e.extensions,
 	e.proposals,
 	e.credentials
-]), al = F([
-	G(el),
-	G(Lc),
-	G(hc),
-	G(hc),
-	G(rl)
+]), ll = F([
+	G(il),
+	G(Vc),
+	G(yc),
+	G(yc),
+	G(sl)
 ], (e, t, n, r, i) => ({
 	versions: e,
 	ciphersuites: t,
 	extensions: n,
 	proposals: r,
 	credentials: i
-})), ol = B([nl, H], (e) => [e.credentialType, e.identity]), sl = B([nl, W(H)], (e) => [e.credentialType, e.certificates]), cl = B([nl, H], (e) => [e.credentialType, e.data]), ll = (e) => {
+})), ul = B([ol, H], (e) => [e.credentialType, e.identity]), dl = B([ol, W(H)], (e) => [e.credentialType, e.certificates]), fl = B([ol, H], (e) => [e.credentialType, e.data]), pl = (e) => {
 	switch (e.credentialType) {
-		case "basic": return ol(e);
-		case "x509": return sl(e);
-		default: return cl(e);
+		case "basic": return ul(e);
+		case "x509": return dl(e);
+		default: return fl(e);
 	}
-}, ul = P(U, (e) => ({
+}, ml = P(U, (e) => ({
 	credentialType: "basic",
 	identity: e
-})), dl = P(G(U), (e) => ({
+})), hl = P(G(U), (e) => ({
 	credentialType: "x509",
 	certificates: e
-})), fl = L(rl, (e) => {
+})), gl = L(sl, (e) => {
 	switch (e) {
-		case "basic": return ul;
-		case "x509": return dl;
+		case "basic": return ml;
+		case "x509": return hl;
 	}
-}), pl = {
+}), _l = {
 	key_package: 1,
 	update: 2,
 	commit: 3
-}, ml = z(fc, (e) => pl[e]), hl = I(pc, jc(pl)), gl = B([_c, _c], (e) => [e.notBefore, e.notAfter]), _l = F([vc, vc], (e, t) => ({
+}, vl = z(gc, (e) => _l[e]), yl = I(_c, Fc(_l)), bl = B([xc, xc], (e) => [e.notBefore, e.notAfter]), xl = F([Sc, Sc], (e, t) => ({
 	notBefore: e,
 	notAfter: t
-})), vl = {
+})), Sl = {
 	notBefore: 0n,
 	notAfter: 9223372036854775807n
-}, yl = B([
+}, Cl = B([
 	H,
 	H,
-	ll,
-	il
+	pl,
+	cl
 ], (e) => [
 	e.hpkePublicKey,
 	e.signaturePublicKey,
 	e.credential,
 	e.capabilities
-]), bl = F([
+]), wl = F([
 	U,
 	U,
-	fl,
-	al
+	gl,
+	ll
 ], (e, t, n, r) => ({
 	hpkePublicKey: e,
 	signaturePublicKey: t,
 	credential: n,
 	capabilities: r
-})), xl = B([
-	ml,
-	gl,
-	W(Uc)
+})), Tl = B([
+	vl,
+	bl,
+	W(qc)
 ], (e) => [
 	"key_package",
 	e.lifetime,
 	e.extensions
-]), Sl = B([ml, W(Uc)], (e) => [e.leafNodeSource, e.extensions]), Cl = B([
-	ml,
+]), El = B([vl, W(qc)], (e) => [e.leafNodeSource, e.extensions]), Dl = B([
+	vl,
 	H,
-	W(Uc)
+	W(qc)
 ], (e) => [
 	e.leafNodeSource,
 	e.parentHash,
 	e.extensions
-]), wl = (e) => {
+]), Ol = (e) => {
 	switch (e.leafNodeSource) {
-		case "key_package": return xl(e);
-		case "update": return Sl(e);
-		case "commit": return Cl(e);
+		case "key_package": return Tl(e);
+		case "update": return El(e);
+		case "commit": return Dl(e);
 	}
-}, Tl = F([_l, G(Wc)], (e, t) => ({
+}, kl = F([xl, G(Jc)], (e, t) => ({
 	leafNodeSource: "key_package",
 	lifetime: e,
 	extensions: t
-})), El = P(G(Wc), (e) => ({
+})), Al = P(G(Jc), (e) => ({
 	leafNodeSource: "update",
 	extensions: e
-})), Dl = F([U, G(Wc)], (e, t) => ({
+})), jl = F([U, G(Jc)], (e, t) => ({
 	leafNodeSource: "commit",
 	parentHash: e,
 	extensions: t
-})), Ol = L(hl, (e) => {
+})), Ml = L(yl, (e) => {
 	switch (e) {
-		case "key_package": return Tl;
-		case "update": return El;
-		case "commit": return Dl;
+		case "key_package": return kl;
+		case "update": return Al;
+		case "commit": return jl;
 	}
-}), kl = B([
-	Sl,
-	H,
-	V
-], (e) => [
-	e,
-	e.groupId,
-	e.leafIndex
-]), Al = B([
-	Cl,
-	H,
-	V
-], (e) => [
-	e,
-	e.groupId,
-	e.leafIndex
-]), jl = (e) => {
-	switch (e.leafNodeSource) {
-		case "key_package": return xl(e);
-		case "update": return kl(e);
-		case "commit": return Al(e);
-	}
-}, Ml = F([
+}), Nl = B([
 	El,
+	H,
+	V
+], (e) => [
+	e,
+	e.groupId,
+	e.leafIndex
+]), Pl = B([
+	Dl,
+	H,
+	V
+], (e) => [
+	e,
+	e.groupId,
+	e.leafIndex
+]), Fl = (e) => {
+	switch (e.leafNodeSource) {
+		case "key_package": return Tl(e);
+		case "update": return Nl(e);
+		case "commit": return Pl(e);
+	}
+}, Il = F([
+	Al,
 	U,
-	gc
+	bc
 ], (e, t, n) => ({
 	...e,
 	groupId: t,
 	leafIndex: n
-})), Nl = F([
-	Dl,
+})), Ll = F([
+	jl,
 	U,
-	gc
+	bc
 ], (e, t, n) => ({
 	...e,
 	groupId: t,
 	leafIndex: n
 }));
-L(hl, (e) => {
+L(yl, (e) => {
 	switch (e) {
-		case "key_package": return Tl;
-		case "update": return Ml;
-		case "commit": return Nl;
+		case "key_package": return kl;
+		case "update": return Il;
+		case "commit": return Ll;
 	}
 });
-var Pl = B([yl, jl], (e) => [e, e]), Fl = B([
-	yl,
-	wl,
+var Rl = B([Cl, Fl], (e) => [e, e]), zl = B([
+	Cl,
+	Ol,
 	H
 ], (e) => [
 	e,
 	e,
 	e.signature
-]), Il = F([
-	bl,
-	Ol,
+]), Bl = F([
+	wl,
+	Ml,
 	U
 ], (e, t, n) => ({
 	...e,
 	...t,
 	signature: n
-})), Ll = I(Il, (e) => e.leafNodeSource === "key_package" ? e : void 0), Rl = I(Il, (e) => e.leafNodeSource === "commit" ? e : void 0), zl = I(Il, (e) => e.leafNodeSource === "update" ? e : void 0);
-function Bl(e, t, n) {
+})), Vl = I(Bl, (e) => e.leafNodeSource === "key_package" ? e : void 0), Hl = I(Bl, (e) => e.leafNodeSource === "commit" ? e : void 0), Ul = I(Bl, (e) => e.leafNodeSource === "update" ? e : void 0);
+function Wl(e, t, n) {
 	switch (e.leafNodeSource) {
 		case "key_package": return {
 			...e,
@@ -6293,66 +6320,66 @@ function Bl(e, t, n) {
 		};
 	}
 }
-async function Vl(e, t, n) {
+async function Gl(e, t, n) {
 	return {
 		...e,
-		signature: await Xc(t, "LeafNodeTBS", R(Pl)(e), n)
+		signature: await el(t, "LeafNodeTBS", R(Rl)(e), n)
 	};
 }
-async function Hl(e, t, n) {
+async function Kl(e, t, n) {
 	return {
 		...e,
-		signature: await Xc(t, "LeafNodeTBS", R(Pl)(e), n)
+		signature: await el(t, "LeafNodeTBS", R(Rl)(e), n)
 	};
 }
-function Ul(e, t, n, r) {
-	return Zc(e.signaturePublicKey, "LeafNodeTBS", R(Pl)(Bl(e, t, n)), e.signature, r);
+function ql(e, t, n, r) {
+	return tl(e.signaturePublicKey, "LeafNodeTBS", R(Rl)(Wl(e, t, n)), e.signature, r);
 }
-function Wl(e, t) {
-	return Zc(e.signaturePublicKey, "LeafNodeTBS", R(Pl)(e), e.signature, t);
+function Jl(e, t) {
+	return tl(e.signaturePublicKey, "LeafNodeTBS", R(Rl)(e), e.signature, t);
 }
 // node_modules/ts-mls/dist/src/keyPackage.js
-var Gl = B([
-	$c,
-	Ic,
+var Yl = B([
+	rl,
+	Bc,
 	H,
-	Fl,
-	W(Uc)
+	zl,
+	W(qc)
 ], (e) => [
 	e.version,
 	e.cipherSuite,
 	e.initKey,
 	e.leafNode,
 	e.extensions
-]), Kl = F([
-	el,
-	Lc,
+]), Xl = F([
+	il,
+	Vc,
 	U,
-	Ll,
-	G(Wc)
+	Vl,
+	G(Jc)
 ], (e, t, n, r, i) => ({
 	version: e,
 	cipherSuite: t,
 	initKey: n,
 	leafNode: r,
 	extensions: i
-})), ql = B([Gl, H], (e) => [e, e.signature]), Jl = F([Kl, U], (e, t) => ({
+})), Zl = B([Yl, H], (e) => [e, e.signature]), Ql = F([Xl, U], (e, t) => ({
 	...e,
 	signature: t
 }));
-async function Yl(e, t, n) {
+async function $l(e, t, n) {
 	return {
 		...e,
-		signature: await Xc(t, "KeyPackageTBS", R(Gl)(e), n)
+		signature: await el(t, "KeyPackageTBS", R(Yl)(e), n)
 	};
 }
-async function Xl(e, t) {
-	return Zc(e.leafNode.signaturePublicKey, "KeyPackageTBS", R(Gl)(e), e.signature, t);
+async function eu(e, t) {
+	return tl(e.leafNode.signaturePublicKey, "KeyPackageTBS", R(Yl)(e), e.signature, t);
 }
-function Zl(e, t) {
-	return Dc("MLS 1.0 KeyPackage Reference", R(ql)(e), t);
+function tu(e, t) {
+	return jc("MLS 1.0 KeyPackage Reference", R(Zl)(e), t);
 }
-async function Ql(e, t, n, r, i, a, o) {
+async function nu(e, t, n, r, i, a, o) {
 	let s = await a.hpke.generateKeyPair(), c = await a.hpke.generateKeyPair(), l = {
 		initPrivateKey: await a.hpke.exportPrivateKey(s.privateKey),
 		hpkePrivateKey: await a.hpke.exportPrivateKey(c.privateKey),
@@ -6367,20 +6394,20 @@ async function Ql(e, t, n, r, i, a, o) {
 		lifetime: n
 	};
 	return {
-		publicPackage: await Yl({
+		publicPackage: await $l({
 			version: "mls10",
 			cipherSuite: a.name,
 			initKey: await a.hpke.exportPublicKey(s.publicKey),
-			leafNode: await Hl(u, i.signKey, a.signature),
+			leafNode: await Kl(u, i.signKey, a.signature),
 			extensions: r
 		}, i.signKey, a.signature),
 		privatePackage: l
 	};
 }
 // node_modules/ts-mls/dist/src/crypto/kdf.js
-function $l(e, t, n, r, i) {
-	return i.expand(e, R(uc([
-		mc,
+function ru(e, t, n, r, i) {
+	return i.expand(e, R(mc([
+		vc,
 		H,
 		H
 	]))([
@@ -6390,75 +6417,75 @@ function $l(e, t, n, r, i) {
 	]), r);
 }
 async function q(e, t, n) {
-	return $l(e, t, /* @__PURE__ */ new Uint8Array(), n.size, n);
+	return ru(e, t, /* @__PURE__ */ new Uint8Array(), n.size, n);
 }
-async function eu(e, t, n, r, i) {
-	return $l(e, t, R(V)(n), r, i);
+async function iu(e, t, n, r, i) {
+	return ru(e, t, R(V)(n), r, i);
 }
 // node_modules/ts-mls/dist/src/presharedkey.js
-var tu = {
+var au = {
 	external: 1,
 	resumption: 2
-}, nu = z(fc, (e) => tu[e]), ru = I(pc, jc(tu)), iu = {
+}, ou = z(gc, (e) => au[e]), su = I(_c, Fc(au)), cu = {
 	application: 1,
 	reinit: 2,
 	branch: 3
-}, au = z(fc, (e) => iu[e]), ou = I(pc, jc(iu)), su = B([nu, H], (e) => [e.psktype, e.pskId]), cu = B([
-	nu,
-	au,
+}, lu = z(gc, (e) => cu[e]), uu = I(_c, Fc(cu)), du = B([ou, H], (e) => [e.psktype, e.pskId]), fu = B([
+	ou,
+	lu,
 	H,
-	_c
+	xc
 ], (e) => [
 	e.psktype,
 	e.usage,
 	e.pskGroupId,
 	e.pskEpoch
-]), lu = F([
-	ou,
+]), pu = F([
+	uu,
 	U,
-	vc
+	Sc
 ], (e, t, n) => ({
 	usage: e,
 	pskGroupId: t,
 	pskEpoch: n
-})), uu = (e) => {
+})), mu = (e) => {
 	switch (e.psktype) {
-		case "external": return su(e);
-		case "resumption": return cu(e);
+		case "external": return du(e);
+		case "resumption": return fu(e);
 	}
-}, du = L(ru, (e) => {
+}, hu = L(su, (e) => {
 	switch (e) {
 		case "external": return P(U, (t) => ({
 			psktype: e,
 			pskId: t
 		}));
-		case "resumption": return P(lu, (t) => ({
+		case "resumption": return P(pu, (t) => ({
 			psktype: e,
 			...t
 		}));
 	}
-}), fu = B([uu, H], (e) => [e, e.pskNonce]), pu = F([du, U], (e, t) => ({
+}), gu = B([mu, H], (e) => [e, e.pskNonce]), _u = F([hu, U], (e, t) => ({
 	...e,
 	pskNonce: t
-})), mu = B([
-	fu,
-	mc,
-	mc
+})), vu = B([
+	gu,
+	vc,
+	vc
 ], (e) => [
 	e.id,
 	e.index,
 	e.count
 ]);
-async function hu(e, t, n, r, i, a) {
+async function yu(e, t, n, r, i, a) {
 	let o = new Uint8Array(a.kdf.size);
-	return a.kdf.extract(await $l(await a.kdf.extract(o, n), "derived psk", R(mu)({
+	return a.kdf.extract(await ru(await a.kdf.extract(o, n), "derived psk", R(vu)({
 		id: t,
 		index: r,
 		count: i
 	}), a.kdf.size, a.kdf), e);
 }
 // node_modules/ts-mls/dist/src/defaultProposalType.js
-var gu = {
+var bu = {
 	add: 1,
 	update: 2,
 	remove: 3,
@@ -6466,86 +6493,86 @@ var gu = {
 	reinit: 5,
 	external_init: 6,
 	group_context_extensions: 7
-}, _u = z(mc, (e) => gu[e]), vu = I(hc, jc(gu)), yu = z(ql, (e) => e.keyPackage), bu = P(Jl, (e) => ({ keyPackage: e })), xu = z(Fl, (e) => e.leafNode), Su = P(zl, (e) => ({ leafNode: e })), Cu = z(V, (e) => e.removed), wu = P(gc, (e) => ({ removed: e })), Tu = z(fu, (e) => e.preSharedKeyId), Eu = P(pu, (e) => ({ preSharedKeyId: e })), Du = B([
+}, xu = z(vc, (e) => bu[e]), Su = I(yc, Fc(bu)), Cu = z(Zl, (e) => e.keyPackage), wu = P(Ql, (e) => ({ keyPackage: e })), Tu = z(zl, (e) => e.leafNode), Eu = P(Ul, (e) => ({ leafNode: e })), Du = z(V, (e) => e.removed), Ou = P(bc, (e) => ({ removed: e })), ku = z(gu, (e) => e.preSharedKeyId), Au = P(_u, (e) => ({ preSharedKeyId: e })), ju = B([
 	H,
-	$c,
-	Ic,
-	W(Uc)
+	rl,
+	Bc,
+	W(qc)
 ], (e) => [
 	e.groupId,
 	e.version,
 	e.cipherSuite,
 	e.extensions
-]), Ou = F([
+]), Mu = F([
 	U,
-	el,
-	Lc,
-	G(Wc)
+	il,
+	Vc,
+	G(Jc)
 ], (e, t, n, r) => ({
 	groupId: e,
 	version: t,
 	cipherSuite: n,
 	extensions: r
-})), ku = z(H, (e) => e.kemOutput), Au = P(U, (e) => ({ kemOutput: e })), ju = z(W(Uc), (e) => e.extensions), Mu = P(G(Wc), (e) => ({ extensions: e })), Nu = B([_u, yu], (e) => [e.proposalType, e.add]), Pu = B([_u, xu], (e) => [e.proposalType, e.update]), Fu = B([_u, Cu], (e) => [e.proposalType, e.remove]), Iu = B([_u, Tu], (e) => [e.proposalType, e.psk]), Lu = B([_u, Du], (e) => [e.proposalType, e.reinit]), Ru = B([_u, ku], (e) => [e.proposalType, e.externalInit]), zu = B([_u, ju], (e) => [e.proposalType, e.groupContextExtensions]), Bu = B([mc, H], (e) => [e.proposalType, e.proposalData]), Vu = (e) => {
+})), Nu = z(H, (e) => e.kemOutput), Pu = P(U, (e) => ({ kemOutput: e })), Fu = z(W(qc), (e) => e.extensions), Iu = P(G(Jc), (e) => ({ extensions: e })), Lu = B([xu, Cu], (e) => [e.proposalType, e.add]), Ru = B([xu, Tu], (e) => [e.proposalType, e.update]), zu = B([xu, Du], (e) => [e.proposalType, e.remove]), Bu = B([xu, ku], (e) => [e.proposalType, e.psk]), Vu = B([xu, ju], (e) => [e.proposalType, e.reinit]), Hu = B([xu, Nu], (e) => [e.proposalType, e.externalInit]), Uu = B([xu, Fu], (e) => [e.proposalType, e.groupContextExtensions]), Wu = B([vc, H], (e) => [e.proposalType, e.proposalData]), Gu = (e) => {
 	switch (e.proposalType) {
-		case "add": return Nu(e);
-		case "update": return Pu(e);
-		case "remove": return Fu(e);
-		case "psk": return Iu(e);
-		case "reinit": return Lu(e);
-		case "external_init": return Ru(e);
-		case "group_context_extensions": return zu(e);
-		default: return Bu(e);
+		case "add": return Lu(e);
+		case "update": return Ru(e);
+		case "remove": return zu(e);
+		case "psk": return Bu(e);
+		case "reinit": return Vu(e);
+		case "external_init": return Hu(e);
+		case "group_context_extensions": return Uu(e);
+		default: return Wu(e);
 	}
-}, Hu = P(bu, (e) => ({
+}, Ku = P(wu, (e) => ({
 	proposalType: "add",
 	add: e
-})), Uu = P(Su, (e) => ({
+})), qu = P(Eu, (e) => ({
 	proposalType: "update",
 	update: e
-})), Wu = P(wu, (e) => ({
+})), Ju = P(Ou, (e) => ({
 	proposalType: "remove",
 	remove: e
-})), Gu = P(Eu, (e) => ({
+})), Yu = P(Au, (e) => ({
 	proposalType: "psk",
 	psk: e
-})), Ku = P(Ou, (e) => ({
+})), Xu = P(Mu, (e) => ({
 	proposalType: "reinit",
 	reinit: e
-})), qu = P(Au, (e) => ({
+})), Zu = P(Pu, (e) => ({
 	proposalType: "external_init",
 	externalInit: e
-})), Ju = P(Mu, (e) => ({
+})), Qu = P(Iu, (e) => ({
 	proposalType: "group_context_extensions",
 	groupContextExtensions: e
 }));
-function Yu(e) {
+function $u(e) {
 	return P(U, (t) => ({
 		proposalType: e,
 		proposalData: t
 	}));
 }
-var Xu = oc(L(vu, (e) => {
+var ed = uc(L(Su, (e) => {
 	switch (e) {
-		case "add": return Hu;
-		case "update": return Uu;
-		case "remove": return Wu;
-		case "psk": return Gu;
-		case "reinit": return Ku;
-		case "external_init": return qu;
-		case "group_context_extensions": return Ju;
+		case "add": return Ku;
+		case "update": return qu;
+		case "remove": return Ju;
+		case "psk": return Yu;
+		case "reinit": return Xu;
+		case "external_init": return Zu;
+		case "group_context_extensions": return Qu;
 	}
-}), L(hc, (e) => Yu(e))), Zu = {
+}), L(yc, (e) => $u(e))), td = {
 	proposal: 1,
 	reference: 2
-}, Qu = z(fc, (e) => Zu[e]), $u = I(pc, jc(Zu)), ed = B([Qu, Vu], (e) => [e.proposalOrRefType, e.proposal]), td = B([Qu, H], (e) => [e.proposalOrRefType, e.reference]), nd = (e) => {
+}, nd = z(gc, (e) => td[e]), rd = I(_c, Fc(td)), id = B([nd, Gu], (e) => [e.proposalOrRefType, e.proposal]), ad = B([nd, H], (e) => [e.proposalOrRefType, e.reference]), od = (e) => {
 	switch (e.proposalOrRefType) {
-		case "proposal": return ed(e);
-		case "reference": return td(e);
+		case "proposal": return id(e);
+		case "reference": return ad(e);
 	}
-}, rd = L($u, (e) => {
+}, sd = L(rd, (e) => {
 	switch (e) {
-		case "proposal": return P(Xu, (t) => ({
+		case "proposal": return P(ed, (t) => ({
 			proposalOrRefType: e,
 			proposal: t
 		}));
@@ -6556,21 +6583,21 @@ var Xu = oc(L(vu, (e) => {
 	}
 });
 // node_modules/ts-mls/dist/src/crypto/hpke.js
-function id(e, t, n, r, i) {
-	return i.seal(e, r, R(uc([H, H]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]), /* @__PURE__ */ new Uint8Array());
+function cd(e, t, n, r, i) {
+	return i.seal(e, r, R(mc([H, H]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]), /* @__PURE__ */ new Uint8Array());
 }
-function ad(e, t, n, r, i, a) {
-	return a.open(e, r, i, R(uc([H, H]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]));
+function ld(e, t, n, r, i, a) {
+	return a.open(e, r, i, R(mc([H, H]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]));
 }
 // node_modules/ts-mls/dist/src/groupContext.js
-var od = B([
-	$c,
-	Ic,
+var ud = B([
+	rl,
+	Bc,
 	H,
-	_c,
+	xc,
 	H,
 	H,
-	W(Uc)
+	W(qc)
 ], (e) => [
 	e.version,
 	e.cipherSuite,
@@ -6579,14 +6606,14 @@ var od = B([
 	e.treeHash,
 	e.confirmedTranscriptHash,
 	e.extensions
-]), sd = F([
-	el,
-	Lc,
+]), dd = F([
+	il,
+	Vc,
 	U,
-	vc,
+	Sc,
 	U,
 	U,
-	G(Wc)
+	G(Jc)
 ], (e, t, n, r, i, a, o) => ({
 	version: e,
 	cipherSuite: t,
@@ -6596,18 +6623,18 @@ var od = B([
 	confirmedTranscriptHash: a,
 	extensions: o
 }));
-async function cd(e, t, n, r) {
+async function fd(e, t, n, r) {
 	let i = r === void 0 ? new Uint8Array(n.size) : r;
-	return $l(await n.extract(t, i), "epoch", R(od)(e), n.size, n);
+	return ru(await n.extract(t, i), "epoch", R(ud)(e), n.size, n);
 }
-async function ld(e, t, n, r) {
-	return $l(await r.extract(t, n), "joiner", R(od)(e), r.size, r);
+async function pd(e, t, n, r) {
+	return ru(await r.extract(t, n), "joiner", R(ud)(e), r.size, r);
 }
 // node_modules/ts-mls/dist/src/nodeType.js
-var ud = {
+var md = {
 	leaf: 1,
 	parent: 2
-}, dd = z(fc, (e) => ud[e]), fd = I(pc, jc(ud)), pd = B([
+}, hd = z(gc, (e) => md[e]), gd = I(_c, Fc(md)), _d = B([
 	H,
 	H,
 	W(V)
@@ -6615,10 +6642,10 @@ var ud = {
 	e.hpkePublicKey,
 	e.parentHash,
 	e.unmergedLeaves
-]), md = F([
+]), vd = F([
 	U,
 	U,
-	G(gc)
+	G(bc)
 ], (e, t, n) => ({
 	hpkePublicKey: e,
 	parentHash: t,
@@ -6631,123 +6658,123 @@ function J(e) {
 function Y(e) {
 	return e;
 }
-function hd(e) {
+function yd(e) {
 	if (e === 0) return 0;
 	let t = 0;
 	for (; e >> t > 0;) t++;
 	return t - 1;
 }
-function gd(e) {
+function bd(e) {
 	if (!(e & 1)) return 0;
 	let t = 0;
 	for (; (e >> t & 1) == 1;) t++;
 	return t;
 }
-function _d(e) {
+function xd(e) {
 	return e % 2 == 0;
 }
 function X(e) {
 	return J(e * 2);
 }
-function vd(e) {
+function Sd(e) {
 	return Y(e / 2);
 }
 function Z(e) {
 	return e == 0 ? 0 : (e - 1) / 2 + 1;
 }
-function yd(e) {
+function Cd(e) {
 	return e === 0 ? 0 : 2 * (e - 1) + 1;
 }
-function bd(e) {
-	return J((1 << hd(e)) - 1);
+function wd(e) {
+	return J((1 << yd(e)) - 1);
 }
-function xd(e) {
-	return bd(yd(e));
+function Td(e) {
+	return wd(Cd(e));
 }
-function Sd(e) {
-	let t = gd(e);
+function Ed(e) {
+	let t = bd(e);
 	if (t === 0) throw new k("leaf node has no children");
 	return J(e ^ 1 << t - 1);
 }
-function Cd(e) {
-	let t = gd(e);
+function Dd(e) {
+	let t = bd(e);
 	if (t === 0) throw new k("leaf node has no children");
 	return J(e ^ 3 << t - 1);
 }
-function wd(e, t) {
-	if (e === xd(t)) throw new k("root node has no parent");
-	let n = gd(e), r = e >> n + 1 & 1;
+function Od(e, t) {
+	if (e === Td(t)) throw new k("root node has no parent");
+	let n = bd(e), r = e >> n + 1 & 1;
 	return J((e | 1 << n) ^ r << n + 1);
 }
-function Td(e, t) {
-	let n = wd(e, t);
-	return e < n ? Cd(n) : Sd(n);
+function kd(e, t) {
+	let n = Od(e, t);
+	return e < n ? Dd(n) : Ed(n);
 }
-function Ed(e, t) {
-	let n = xd(t);
+function Ad(e, t) {
+	let n = Td(t);
 	if (e === n) return [];
 	let r = [];
-	for (; e !== n;) e = wd(e, t), r.push(e);
+	for (; e !== n;) e = Od(e, t), r.push(e);
 	return r;
 }
-function Dd(e, t) {
-	if (e === xd(t)) return [];
-	let n = Ed(e, t);
-	return n.unshift(e), n.pop(), n.map((e) => Td(e, t));
+function jd(e, t) {
+	if (e === Td(t)) return [];
+	let n = Ad(e, t);
+	return n.unshift(e), n.pop(), n.map((e) => kd(e, t));
 }
-function Od(e, t, n) {
-	return Ed(e, Z(n)).includes(t);
+function Md(e, t, n) {
+	return Ad(e, Z(n)).includes(t);
 }
 // node_modules/ts-mls/dist/src/ratchetTree.js
-var kd = (e) => {
+var Nd = (e) => {
 	switch (e.nodeType) {
-		case "parent": return B([dd, pd], (e) => [e.nodeType, e.parent])(e);
-		case "leaf": return B([dd, Fl], (e) => [e.nodeType, e.leaf])(e);
+		case "parent": return B([hd, _d], (e) => [e.nodeType, e.parent])(e);
+		case "leaf": return B([hd, zl], (e) => [e.nodeType, e.leaf])(e);
 	}
-}, Ad = L(fd, (e) => {
+}, Pd = L(gd, (e) => {
 	switch (e) {
-		case "parent": return P(md, (t) => ({
+		case "parent": return P(vd, (t) => ({
 			nodeType: e,
 			parent: t
 		}));
-		case "leaf": return P(Il, (t) => ({
+		case "leaf": return P(Bl, (t) => ({
 			nodeType: e,
 			leaf: t
 		}));
 	}
 });
-function jd(e) {
+function Fd(e) {
 	switch (e.nodeType) {
 		case "parent": return e.parent.hpkePublicKey;
 		case "leaf": return e.leaf.hpkePublicKey;
 	}
 }
-function Md(e) {
+function Id(e) {
 	if (e[e.length - 1] === void 0) throw new k("The last node in the ratchet tree must be non-blank.");
-	let t = Nd(e.length), n = e.slice();
+	let t = Ld(e.length), n = e.slice();
 	for (; n.length < t;) n.push(void 0);
 	return n;
 }
-function Nd(e) {
+function Ld(e) {
 	let t = 0;
 	for (; (1 << t + 1) - 1 < e;) t++;
 	return (1 << t + 1) - 1;
 }
-function Pd(e) {
+function Rd(e) {
 	let t = e.length - 1;
 	for (; t >= 0 && e[t] === void 0;) t--;
 	return e.slice(0, t + 1);
 }
-var Fd = z(W(kc(kd)), Pd), Id = P(G(Ac(Ad)), Md);
-function Ld(e) {
-	let t = e.findIndex((e, t) => e === void 0 && _d(J(t)));
+var zd = z(W(Nc(Nd)), Rd), Bd = P(G(Pc(Pd)), Id);
+function Vd(e) {
+	let t = e.findIndex((e, t) => e === void 0 && xd(J(t)));
 	if (!(t < 0)) return J(t);
 }
-function Rd(e) {
-	let t = Ld(e);
+function Hd(e) {
+	let t = Vd(e);
 	return t === void 0 ? J(e.length + 1) : t;
 }
-function zd(e, t) {
+function Ud(e, t) {
 	let n = J(e.length + 1);
 	return [[
 		...e,
@@ -6759,10 +6786,10 @@ function zd(e, t) {
 		...Array(e.length - 1)
 	], n];
 }
-function Bd(e, t) {
-	let n = Ld(e);
-	if (n === void 0) return zd(e, t);
-	let r = vd(n), i = Ed(n, Z(e.length)), a = e.slice();
+function Wd(e, t) {
+	let n = Vd(e);
+	if (n === void 0) return Ud(e, t);
+	let r = Sd(n), i = Ad(n, Z(e.length)), a = e.slice();
 	for (let t of i) {
 		let n = e[t];
 		if (n !== void 0) {
@@ -6781,53 +6808,53 @@ function Bd(e, t) {
 		leaf: t
 	}, [a, n];
 }
-function Vd(e, t, n) {
-	let r = X(n), i = Ed(r, Z(e.length)), a = e.slice();
+function Gd(e, t, n) {
+	let r = X(n), i = Ad(r, Z(e.length)), a = e.slice();
 	for (let t of i) e[t] !== void 0 && (a[t] = void 0);
 	return a[r] = {
 		nodeType: "leaf",
 		leaf: t
 	}, a;
 }
-function Hd(e, t) {
-	let n = X(t), r = Ed(n, Z(e.length)), i = e.slice();
+function Kd(e, t) {
+	let n = X(t), r = Ad(n, Z(e.length)), i = e.slice();
 	for (let t of r) e[t] !== void 0 && (i[t] = void 0);
-	return i[n] = void 0, Ud(i);
+	return i[n] = void 0, qd(i);
 }
-function Ud(e) {
-	return Md(Pd(e));
+function qd(e) {
+	return Id(Rd(e));
 }
-function Wd(e, t) {
+function Jd(e, t) {
 	let n = e[t];
 	if (n === void 0) {
-		if (_d(t)) return [];
-		let n = Sd(t), r = Cd(t), i = Wd(e, n), a = Wd(e, r);
+		if (xd(t)) return [];
+		let n = Ed(t), r = Dd(t), i = Jd(e, n), a = Jd(e, r);
 		return [...i, ...a];
 	}
-	return _d(t) ? [t] : [t, ...(n.nodeType === "parent" ? n.parent.unmergedLeaves : []).map((e) => X(Y(e)))];
+	return xd(t) ? [t] : [t, ...(n.nodeType === "parent" ? n.parent.unmergedLeaves : []).map((e) => X(Y(e)))];
 }
-function Gd(e, t) {
-	let n = X(e), r = vd(J(t.length)), i = Dd(n, r);
-	return Ed(n, r).filter((e, n) => Wd(t, i[n]).length !== 0);
+function Yd(e, t) {
+	let n = X(e), r = Sd(J(t.length)), i = jd(n, r);
+	return Ad(n, r).filter((e, n) => Jd(t, i[n]).length !== 0);
 }
-function Kd(e, t) {
-	let n = X(e), r = Z(t.length), i = Dd(n, r);
-	return Ed(n, r).reduce((e, n, r) => {
-		let a = Wd(t, i[r]);
+function Xd(e, t) {
+	let n = X(e), r = Z(t.length), i = jd(n, r);
+	return Ad(n, r).reduce((e, n, r) => {
+		let a = Jd(t, i[r]);
 		return a.length === 0 ? e : [...e, {
 			nodeIndex: n,
 			resolution: a
 		}];
 	}, []);
 }
-function qd(e, t) {
+function Zd(e, t) {
 	let n = e.slice();
 	function r(e) {
 		return t.find((t) => e === t) !== void 0;
 	}
 	for (let [t, i] of e.entries()) if (i !== void 0) {
 		let e = J(t);
-		_d(e) && r(vd(e)) ? n[t] = void 0 : i.nodeType === "parent" && (n[t] = {
+		xd(e) && r(Sd(e)) ? n[t] = void 0 : i.nodeType === "parent" && (n[t] = {
 			...i,
 			parent: {
 				...i.parent,
@@ -6835,12 +6862,12 @@ function qd(e, t) {
 			}
 		});
 	}
-	return Ud(n);
+	return qd(n);
 }
-function Jd(e, t, n) {
-	let r = xd(Z(e.length)), i = X(t);
+function Qd(e, t, n) {
+	let r = Td(Z(e.length)), i = X(t);
 	for (; i != r;) {
-		i = wd(i, Z(e.length));
+		i = Od(i, Z(e.length));
 		let t = e[i];
 		if (t !== void 0) {
 			if (t.nodeType === "leaf") throw new k("Expected parent node");
@@ -6849,40 +6876,40 @@ function Jd(e, t, n) {
 		}
 	}
 }
-function Yd(e, t) {
-	return Jd(e, vd(t), (e, t) => e)?.[0] ?? xd(Z(e.length));
+function $d(e, t) {
+	return Qd(e, Sd(t), (e, t) => e)?.[0] ?? Td(Z(e.length));
 }
-function Xd(e, t) {
+function ef(e, t) {
 	let n = e.findIndex((e, n) => {
-		if (_d(J(n)) && e !== void 0) {
+		if (xd(J(n)) && e !== void 0) {
 			if (e.nodeType === "parent") throw new k("Found parent node in leaf node position");
-			return K(R(Fl)(e.leaf), R(Fl)(t));
+			return K(R(zl)(e.leaf), R(zl)(t));
 		}
 		return !1;
 	});
-	return n === -1 ? void 0 : vd(J(n));
+	return n === -1 ? void 0 : Sd(J(n));
 }
-function Zd(e, t) {
+function tf(e, t) {
 	let n = e[X(t)];
 	if (n === void 0 || n.nodeType === "parent") throw new O("Unable to find leafnode for leafIndex");
 	return n.leaf.signaturePublicKey;
 }
 // node_modules/ts-mls/dist/src/treeHash.js
-var Qd = B([
-	dd,
+var nf = B([
+	hd,
 	V,
-	kc(Fl)
+	Nc(zl)
 ], (e) => [
 	e.nodeType,
 	e.leafIndex,
 	e.leafNode
-]), $d = F([gc, Ac(Il)], (e, t) => ({
+]), rf = F([bc, Pc(Bl)], (e, t) => ({
 	nodeType: "leaf",
 	leafIndex: e,
 	leafNode: t
-})), ef = B([
-	dd,
-	kc(pd),
+})), af = B([
+	hd,
+	Nc(_d),
 	H,
 	H
 ], (e) => [
@@ -6890,8 +6917,8 @@ var Qd = B([
 	e.parentNode,
 	e.leftHash,
 	e.rightHash
-]), tf = F([
-	Ac(md),
+]), of = F([
+	Pc(vd),
 	U,
 	U
 ], (e, t, n) => ({
@@ -6900,40 +6927,49 @@ var Qd = B([
 	leftHash: t,
 	rightHash: n
 }));
-L(fd, (e) => {
+L(gd, (e) => {
 	switch (e) {
-		case "leaf": return $d;
-		case "parent": return tf;
+		case "leaf": return rf;
+		case "parent": return of;
 	}
 });
-async function nf(e, t) {
-	return rf(e, bd(e.length), t);
+async function sf(e, t) {
+	return uf(e, wd(e.length), t);
 }
-async function rf(e, t, n) {
-	if (_d(t)) {
+var cf = [];
+async function lf(e, t, n, r) {
+	let i = [r, ...Object.values(n)], a = cf[e];
+	if (a?.inputs.every((e, t) => e === i[t])) return a.hash;
+	let o = await r.digest(R(t)(n));
+	return cf[e] = {
+		inputs: i,
+		hash: o
+	}, o;
+}
+async function uf(e, t, n) {
+	if (xd(t)) {
 		let r = e[t];
 		if (r?.nodeType === "parent") throw new k("Somehow found parent node in leaf position");
-		let i = R(Qd)({
+		return await lf(t, nf, {
 			nodeType: "leaf",
-			leafIndex: vd(t),
+			leafIndex: Sd(t),
 			leafNode: r?.leaf
-		});
-		return await n.digest(i);
+		}, n);
 	}
 	{
 		let r = e[t];
 		if (r?.nodeType === "leaf") throw new k("Somehow found leaf node in parent position");
-		let i = await rf(e, Sd(t), n), a = await rf(e, Cd(t), n), o = {
+		let i = await uf(e, Ed(t), n), a = await uf(e, Dd(t), n);
+		return await lf(t, af, {
 			nodeType: "parent",
 			parentNode: r?.parent,
 			leftHash: i,
 			rightHash: a
-		};
-		return await n.digest(R(ef)(o));
+		}, n);
 	}
 }
 // node_modules/ts-mls/dist/src/parentHash.js
-var af = B([
+var df = B([
 	H,
 	H,
 	H
@@ -6942,25 +6978,25 @@ var af = B([
 	e.parentHash,
 	e.originalSiblingTreeHash
 ]);
-function of(e, t) {
+function ff(e, t) {
 	for (let n of e) if ((t[n] ?? 0) !== 1) return !1;
 	return !0;
 }
-async function sf(e, t) {
+async function pf(e, t) {
 	let n = e.reduce((e, t, n) => t !== void 0 && t.nodeType === "parent" ? [...e, n] : e, []);
-	return n.length === 0 || of(n, await cf(e, t));
+	return n.length === 0 || ff(n, await mf(e, t));
 }
-function cf(e, t) {
+function mf(e, t) {
 	return e.reduce(async (n, r, i) => {
 		let a = J(i);
-		if (!_d(a) || r === void 0) return n;
-		let o = { ...await n }, s = xd(Z(e.length));
+		if (!xd(a) || r === void 0 || hf(r) === void 0) return n;
+		let o = { ...await n }, s = Td(Z(e.length));
 		for (; a !== s;) {
 			let n = e[a];
 			if (n === void 0) continue;
-			let [r, i] = await uf(e, a, t);
+			let [r, i] = await gf(e, a, t);
 			if (i === void 0) throw new k("Reached root before completing parent hash coeverage");
-			let s = lf(n);
+			let s = hf(n);
 			if (s !== void 0 && K(r, s)) {
 				let e = (o[i] ?? 0) + 1;
 				o = {
@@ -6973,41 +7009,41 @@ function cf(e, t) {
 		return o;
 	}, Promise.resolve({}));
 }
-function lf(e) {
+function hf(e) {
 	if (e.nodeType === "parent") return e.parent.parentHash;
 	if (e.leaf.leafNodeSource === "commit") return e.leaf.parentHash;
 }
-async function uf(e, t, n) {
-	let r = xd(Z(e.length));
+async function gf(e, t, n) {
+	let r = Td(Z(e.length));
 	if (t === r) return [/* @__PURE__ */ new Uint8Array(), void 0];
-	let i = Yd(e, t), a = e[i];
+	let i = $d(e, t), a = e[i];
 	if (i === r && a === void 0) return [/* @__PURE__ */ new Uint8Array(), i];
-	let o = t < i ? Cd(i) : Sd(i);
+	let o = t < i ? Dd(i) : Ed(i);
 	if (a === void 0 || a.nodeType === "leaf") throw new k("Expected non-blank parent Node");
-	let s = await rf(qd(e, a.parent.unmergedLeaves), o, n), c = {
+	let s = await uf(a.parent.unmergedLeaves.length === 0 ? e : Zd(e, a.parent.unmergedLeaves), o, n), c = {
 		encryptionKey: a.parent.hpkePublicKey,
 		parentHash: a.parent.parentHash,
 		originalSiblingTreeHash: s
 	};
-	return [await n.digest(R(af)(c)), i];
+	return [await n.digest(R(df)(c)), i];
 }
 // node_modules/ts-mls/dist/src/hpkeCiphertext.js
-var df = B([H, H], (e) => [e.kemOutput, e.ciphertext]), ff = F([U, U], (e, t) => ({
+var _f = B([H, H], (e) => [e.kemOutput, e.ciphertext]), vf = F([U, U], (e, t) => ({
 	kemOutput: e,
 	ciphertext: t
-})), pf = B([H, W(df)], (e) => [e.hpkePublicKey, e.encryptedPathSecret]), mf = F([U, G(ff)], (e, t) => ({
+})), yf = B([H, W(_f)], (e) => [e.hpkePublicKey, e.encryptedPathSecret]), bf = F([U, G(vf)], (e, t) => ({
 	hpkePublicKey: e,
 	encryptedPathSecret: t
-})), hf = B([Fl, W(pf)], (e) => [e.leafNode, e.nodes]), gf = F([Rl, G(mf)], (e, t) => ({
+})), xf = B([zl, W(yf)], (e) => [e.leafNode, e.nodes]), Sf = F([Hl, G(bf)], (e, t) => ({
 	leafNode: e,
 	nodes: t
 }));
-async function _f(e, t, n, r, i, a = []) {
+async function Cf(e, t, n, r, i, a = []) {
 	let o = e[X(t)];
 	if (o === void 0 || o.nodeType === "parent") throw new k("Expected non-blank leaf node");
-	let s = i.rng.randomBytes(i.kdf.size), c = await q(s, "node", i.kdf), l = await i.hpke.deriveKeyPair(c), u = Kd(t, e), d = e.slice();
-	xf(d, t);
-	let [f, p] = await bf(u, s, t, d, i, new Set(a)), m = await yf(u, p, i), h = await uf(m, X(t), i.hash), g = await Vl({
+	let s = i.rng.randomBytes(i.kdf.size), c = await q(s, "node", i.kdf), l = await i.hpke.deriveKeyPair(c), u = Xd(t, e), d = e.slice();
+	Df(d, t);
+	let [f, p] = await Ef(u, s, t, d, i, new Set(a)), m = await Tf(u, p, i), h = await gf(m, X(t), i.hash), g = await Gl({
 		leafNodeSource: "commit",
 		hpkePublicKey: await i.hpke.exportPublicKey(l.publicKey),
 		extensions: o.leaf.extensions,
@@ -7022,7 +7058,7 @@ async function _f(e, t, n, r, i, a = []) {
 		nodeType: "leaf",
 		leaf: g
 	};
-	let ee = await nf(m, i.hash), te = {
+	let ee = await sf(m, i.hash), te = {
 		...n,
 		treeHash: ee,
 		epoch: n.epoch + 1n
@@ -7031,17 +7067,17 @@ async function _f(e, t, n, r, i, a = []) {
 		m,
 		{
 			leafNode: g,
-			nodes: await Promise.all(ne.map(vf(e, m, te, i)))
+			nodes: await Promise.all(ne.map(wf(e, m, te, i)))
 		},
 		ne,
 		l.privateKey
 	];
 }
-function vf(e, t, n, r) {
+function wf(e, t, n, r) {
 	return async (i) => ({
-		hpkePublicKey: jd(t[i.nodeIndex]),
+		hpkePublicKey: Fd(t[i.nodeIndex]),
 		encryptedPathSecret: await Promise.all(i.sendTo.map(async (t) => {
-			let { ct: a, enc: o } = await id(await r.hpke.importPublicKey(jd(e[t])), "UpdatePathNode", R(od)(n), i.secret, r.hpke);
+			let { ct: a, enc: o } = await cd(await r.hpke.importPublicKey(Fd(e[t])), "UpdatePathNode", R(ud)(n), i.secret, r.hpke);
 			return {
 				ciphertext: a,
 				kemOutput: o
@@ -7049,9 +7085,9 @@ function vf(e, t, n, r) {
 		}))
 	});
 }
-async function yf(e, t, n) {
+async function Tf(e, t, n) {
 	for (let r = e.length - 1; r >= 0; r--) {
-		let { nodeIndex: i } = e[r], a = await uf(t, i, n.hash), o = t[i];
+		let { nodeIndex: i } = e[r], a = await gf(t, i, n.hash), o = t[i];
 		if (o === void 0 || o.nodeType === "leaf") throw new k("Expected non-blank parent node");
 		t[i] = {
 			nodeType: "parent",
@@ -7063,7 +7099,7 @@ async function yf(e, t, n) {
 	}
 	return t;
 }
-async function bf(e, t, n, r, i, a = /* @__PURE__ */ new Set()) {
+async function Ef(e, t, n, r, i, a = /* @__PURE__ */ new Set()) {
 	return await e.reduce(async (e, { nodeIndex: t, resolution: n }) => {
 		let [r, o] = await e, s = r[0], c = await q(s.secret, "path", i.kdf), l = await q(c, "node", i.kdf), { publicKey: u } = await i.hpke.deriveKeyPair(l);
 		return o[t] = {
@@ -7084,10 +7120,10 @@ async function bf(e, t, n, r, i, a = /* @__PURE__ */ new Set()) {
 		sendTo: []
 	}], r]));
 }
-function xf(e, t) {
-	for (let n of Ed(X(t), Z(e.length))) e[n] = void 0;
+function Df(e, t) {
+	for (let n of Ad(X(t), Z(e.length))) e[n] = void 0;
 }
-async function Sf(e, t, n, r, i = !1) {
+async function Of(e, t, n, r, i = !1) {
 	if (!i) {
 		let r = e[X(t)];
 		if (r === void 0 || r.nodeType === "parent") throw new k("Leaf node not defined or is parent");
@@ -7099,12 +7135,12 @@ async function Sf(e, t, n, r, i = !1) {
 		nodeType: "leaf",
 		leaf: n.leafNode
 	};
-	let o = Gd(t, e).reverse();
-	xf(a, t);
+	let o = Yd(t, e).reverse();
+	Df(a, t);
 	let s = n.nodes.slice().reverse();
 	if (s.length !== o.length) throw new O("Invalid length of UpdatePath");
 	for (let [e, t] of o.entries()) {
-		let n = await uf(a, t, r);
+		let n = await gf(a, t, r);
 		a[t] = {
 			nodeType: "parent",
 			parent: {
@@ -7114,17 +7150,17 @@ async function Sf(e, t, n, r, i = !1) {
 			}
 		};
 	}
-	if (!K((await uf(a, X(t), r))[0], n.leafNode.parentHash)) throw new O("Parent hash did not match the UpdatePath");
+	if (!K((await gf(a, X(t), r))[0], n.leafNode.parentHash)) throw new O("Parent hash did not match the UpdatePath");
 	return a;
 }
-function Cf(e, t, n) {
-	let r = Kd(n, e);
-	for (let { nodeIndex: n } of r) if (Od(X(t), n, e.length)) return n;
+function kf(e, t, n) {
+	let r = Xd(n, e);
+	for (let { nodeIndex: n } of r) if (Md(X(t), n, e.length)) return n;
 	throw new O("Could not find common ancestor");
 }
-function wf(e, t, n, r) {
-	let i = Kd(n, e);
-	for (let [n, { nodeIndex: a, resolution: o }] of i.entries()) if (Od(X(t), a, e.length)) return {
+function Af(e, t, n, r) {
+	let i = Xd(n, e);
+	for (let [n, { nodeIndex: a, resolution: o }] of i.entries()) if (Md(X(t), a, e.length)) return {
 		nodeIndex: a,
 		resolution: o,
 		updateNode: r.nodes[n]
@@ -7132,38 +7168,38 @@ function wf(e, t, n, r) {
 	throw new O("Could not find common ancestor");
 }
 // node_modules/ts-mls/dist/src/commit.js
-var Tf = B([W(nd), kc(hf)], (e) => [e.proposals, e.path]), Ef = F([G(rd), Ac(gf)], (e, t) => ({
+var jf = B([W(od), Nc(xf)], (e) => [e.proposals, e.path]), Mf = F([G(sd), Pc(Sf)], (e, t) => ({
 	proposals: e,
 	path: t
-})), Df = {
+})), Nf = {
 	application: 1,
 	proposal: 2,
 	commit: 3
-}, Of = z(fc, (e) => Df[e]), kf = I(pc, jc(Df)), Af = {
+}, Pf = z(gc, (e) => Nf[e]), Ff = I(_c, Fc(Nf)), If = {
 	mls_public_message: 1,
 	mls_private_message: 2,
 	mls_welcome: 3,
 	mls_group_info: 4,
 	mls_key_package: 5
-}, jf = (e) => z(mc, (e) => Af[e])(e), Mf = I(hc, jc(Af)), Nf = {
+}, Lf = (e) => z(vc, (e) => If[e])(e), Rf = I(yc, Fc(If)), zf = {
 	member: 1,
 	external: 2,
 	new_member_proposal: 3,
 	new_member_commit: 4
-}, Pf = z(fc, (e) => Nf[e]), Ff = I(pc, jc(Nf)), If = (e) => {
+}, Bf = z(gc, (e) => zf[e]), Vf = I(_c, Fc(zf)), Hf = (e) => {
 	switch (e.senderType) {
-		case "member": return B([Pf, V], (e) => [e.senderType, e.leafIndex])(e);
-		case "external": return B([Pf, V], (e) => [e.senderType, e.senderIndex])(e);
+		case "member": return B([Bf, V], (e) => [e.senderType, e.leafIndex])(e);
+		case "external": return B([Bf, V], (e) => [e.senderType, e.senderIndex])(e);
 		case "new_member_proposal":
-		case "new_member_commit": return Pf(e.senderType);
+		case "new_member_commit": return Bf(e.senderType);
 	}
-}, Lf = L(Ff, (e) => {
+}, Uf = L(Vf, (e) => {
 	switch (e) {
-		case "member": return P(gc, (t) => ({
+		case "member": return P(bc, (t) => ({
 			senderType: e,
 			leafIndex: t
 		}));
-		case "external": return P(gc, (t) => ({
+		case "external": return P(bc, (t) => ({
 			senderType: e,
 			senderIndex: t
 		}));
@@ -7171,10 +7207,10 @@ var Tf = B([W(nd), kc(hf)], (e) => [e.proposals, e.path]), Ef = F([G(rd), Ac(gf)
 		case "new_member_commit": return P(() => [void 0, 0], () => ({ senderType: e }));
 	}
 });
-function Rf(e) {
+function Wf(e) {
 	return e.senderType === "member" ? e.leafIndex : void 0;
 }
-var zf = B([
+var Gf = B([
 	V,
 	V,
 	(e) => [4, (t, n) => {
@@ -7184,50 +7220,50 @@ var zf = B([
 	e.leafIndex,
 	e.generation,
 	e.reuseGuard
-]), Bf = B([
+]), Kf = B([
 	H,
-	_c,
-	Of
+	xc,
+	Pf
 ], (e) => [
 	e.groupId,
 	e.epoch,
 	e.contentType
 ]);
-function Vf(e, t) {
+function qf(e, t) {
 	return t.length < e.kdf.size ? t : t.subarray(0, e.kdf.size);
 }
-async function Hf(e, t, n) {
-	let r = Vf(e, n), i = e.hpke.keyLength;
-	return await $l(t, "key", r, i, e.kdf);
+async function Jf(e, t, n) {
+	let r = qf(e, n), i = e.hpke.keyLength;
+	return await ru(t, "key", r, i, e.kdf);
 }
-async function Uf(e, t, n) {
-	let r = Vf(e, n), i = e.hpke.nonceLength;
-	return await $l(t, "nonce", r, i, e.kdf);
+async function Yf(e, t, n) {
+	let r = qf(e, n), i = e.hpke.nonceLength;
+	return await ru(t, "nonce", r, i, e.kdf);
 }
 // node_modules/ts-mls/dist/src/framedContent.js
-var Wf = B([Of, H], (e) => [e.contentType, e.applicationData]), Gf = B([Of, Vu], (e) => [e.contentType, e.proposal]), Kf = B([Of, Tf], (e) => [e.contentType, e.commit]), qf = (e) => {
+var Xf = B([Pf, H], (e) => [e.contentType, e.applicationData]), Zf = B([Pf, Gu], (e) => [e.contentType, e.proposal]), Qf = B([Pf, jf], (e) => [e.contentType, e.commit]), $f = (e) => {
 	switch (e.contentType) {
-		case "application": return Wf(e);
-		case "proposal": return Gf(e);
-		case "commit": return Kf(e);
+		case "application": return Xf(e);
+		case "proposal": return Zf(e);
+		case "commit": return Qf(e);
 	}
-}, Jf = P(U, (e) => ({
+}, ep = P(U, (e) => ({
 	contentType: "application",
 	applicationData: e
-})), Yf = P(Xu, (e) => ({
+})), tp = P(ed, (e) => ({
 	contentType: "proposal",
 	proposal: e
-})), Xf = P(Ef, (e) => ({
+})), np = P(Mf, (e) => ({
 	contentType: "commit",
 	commit: e
-})), Zf = L(kf, (e) => {
+})), rp = L(Ff, (e) => {
 	switch (e) {
-		case "application": return Jf;
-		case "proposal": return Yf;
-		case "commit": return Xf;
+		case "application": return ep;
+		case "proposal": return tp;
+		case "commit": return np;
 	}
 });
-function Qf(e, t, n) {
+function ip(e, t, n) {
 	return {
 		protocolVersion: n.version,
 		wireformat: t,
@@ -7236,40 +7272,40 @@ function Qf(e, t, n) {
 		context: n
 	};
 }
-var $f = B([
+var ap = B([
 	H,
-	_c,
-	If,
+	xc,
+	Hf,
 	H,
-	qf
+	$f
 ], (e) => [
 	e.groupId,
 	e.epoch,
 	e.sender,
 	e.authenticatedData,
 	e
-]), ep = F([
+]), op = F([
 	U,
-	vc,
-	Lf,
+	Sc,
+	Uf,
 	U,
-	Zf
+	rp
 ], (e, t, n, r, i) => ({
 	groupId: e,
 	epoch: t,
 	sender: n,
 	authenticatedData: r,
 	...i
-})), tp = B([
-	$c,
-	jf,
-	$f,
+})), sp = B([
+	rl,
+	Lf,
+	ap,
 	(e) => {
 		switch (e.senderType) {
 			case "member":
-			case "new_member_commit": return od(e.context);
+			case "new_member_commit": return ud(e.context);
 			case "external":
-			case "new_member_proposal": return dc;
+			case "new_member_proposal": return hc;
 		}
 	}
 ], (e) => [
@@ -7277,19 +7313,19 @@ var $f = B([
 	e.wireformat,
 	e.content,
 	e
-]), np = (e) => {
+]), cp = (e) => {
 	switch (e.contentType) {
-		case "commit": return rp(e);
+		case "commit": return lp(e);
 		case "application":
-		case "proposal": return dc;
+		case "proposal": return hc;
 	}
-}, rp = z(H, (e) => e.confirmationTag), ip = B([H, np], (e) => [e.signature, e]), ap = P(U, (e) => ({
+}, lp = z(H, (e) => e.confirmationTag), up = B([H, cp], (e) => [e.signature, e]), dp = P(U, (e) => ({
 	contentType: "commit",
 	confirmationTag: e
 }));
-function op(e) {
+function fp(e) {
 	switch (e) {
-		case "commit": return F([U, ap], (e, t) => ({
+		case "commit": return F([U, dp], (e, t) => ({
 			signature: e,
 			...t
 		}));
@@ -7300,19 +7336,19 @@ function op(e) {
 		}));
 	}
 }
-async function sp(e, t, n, r, i, a) {
-	return Zc(e, "FramedContentTBS", R(tp)(Qf(n, t, i)), r.signature, a);
+async function pp(e, t, n, r, i, a) {
+	return tl(e, "FramedContentTBS", R(sp)(ip(n, t, i)), r.signature, a);
 }
-function cp(e, t, n) {
-	return Xc(e, "FramedContentTBS", R(tp)(t), n);
+function mp(e, t, n) {
+	return el(e, "FramedContentTBS", R(sp)(t), n);
 }
-function lp(e, t, n) {
+function hp(e, t, n) {
 	return n.mac(e, t);
 }
-function up(e, t, n, r) {
+function gp(e, t, n, r) {
 	return r.verifyMac(e, t, n);
 }
-async function dp(e, t, n, r, i, a, o) {
+async function _p(e, t, n, r, i, a, o) {
 	let s = {
 		protocolVersion: e.version,
 		wireformat: t,
@@ -7326,40 +7362,40 @@ async function dp(e, t, n, r, i, a, o) {
 		},
 		senderType: "member",
 		context: e
-	}, c = await cp(a, s, o);
+	}, c = await mp(a, s, o);
 	return {
 		framedContent: s.content,
 		signature: c
 	};
 }
 // node_modules/ts-mls/dist/src/authenticatedContent.js
-var fp = B([
-	jf,
-	$f,
-	ip
+var vp = B([
+	Lf,
+	ap,
+	up
 ], (e) => [
 	e.wireformat,
 	e.content,
 	e.auth
 ]);
-L(ep, (e) => P(op(e.contentType), (t) => ({
+L(op, (e) => P(fp(e.contentType), (t) => ({
 	content: e,
 	auth: t
 })));
-var pp = B([tp, ip], (e) => [e.contentTbs, e.auth]);
-function mp(e, t, n) {
-	return n.mac(e, R(pp)(t));
+var yp = B([sp, up], (e) => [e.contentTbs, e.auth]);
+function bp(e, t, n) {
+	return n.mac(e, R(yp)(t));
 }
-function hp(e, t, n, r) {
-	return r.verifyMac(e, n, R(pp)(t));
+function xp(e, t, n, r) {
+	return r.verifyMac(e, n, R(yp)(t));
 }
-function gp(e, t) {
-	return Dc("MLS 1.0 Proposal Reference", R(fp)(e), t);
+function Sp(e, t) {
+	return jc("MLS 1.0 Proposal Reference", R(vp)(e), t);
 }
 // node_modules/ts-mls/dist/src/groupInfo.js
-var _p = B([
-	od,
-	W(Uc),
+var Cp = B([
+	ud,
+	W(qc),
 	H,
 	V
 ], (e) => [
@@ -7367,53 +7403,53 @@ var _p = B([
 	e.extensions,
 	e.confirmationTag,
 	e.signer
-]), vp = F([
-	sd,
-	G(Wc),
+]), wp = F([
+	dd,
+	G(Jc),
 	U,
-	gc
+	bc
 ], (e, t, n, r) => ({
 	groupContext: e,
 	extensions: t,
 	confirmationTag: n,
 	signer: r
-})), yp = B([_p, H], (e) => [e, e.signature]), bp = F([vp, U], (e, t) => ({
+})), Tp = B([Cp, H], (e) => [e, e.signature]), Ep = F([wp, U], (e, t) => ({
 	...e,
 	signature: t
 }));
-function xp(e) {
+function Dp(e) {
 	let t = e.extensions.find((e) => e.extensionType === "ratchet_tree");
 	if (t !== void 0) {
-		let e = Id(t.extensionData, 0);
+		let e = Bd(t.extensionData, 0);
 		if (e === void 0) throw new Kr("Could not decode RatchetTree");
 		return e[0];
 	}
 }
-async function Sp(e, t, n) {
-	let r = await Xc(t, "GroupInfoTBS", R(_p)(e), n);
+async function Op(e, t, n) {
+	let r = await el(t, "GroupInfoTBS", R(Cp)(e), n);
 	return {
 		...e,
 		signature: r
 	};
 }
-function Cp(e, t, n) {
-	return Zc(t, "GroupInfoTBS", R(_p)(e), e.signature, n);
+function kp(e, t, n) {
+	return tl(t, "GroupInfoTBS", R(Cp)(e), e.signature, n);
 }
-async function wp(e, t, n, r) {
-	let i = await q(await cd(e.groupContext, t, r.kdf, n), "confirm", r.kdf);
+async function Ap(e, t, n, r) {
+	let i = await q(await fd(e.groupContext, t, r.kdf, n), "confirm", r.kdf);
 	return r.hash.verifyMac(i, e.confirmationTag, e.groupContext.confirmedTranscriptHash);
 }
-async function Tp(e, t, n) {
+async function jp(e, t, n) {
 	return q(await n.extract(e, t), "welcome", n);
 }
-async function Ep(e, t, n, r, i) {
-	return $l(await q(e, t, i.kdf), "exported", await i.hash.digest(n), r, i.kdf);
+async function Mp(e, t, n, r, i) {
+	return ru(await q(e, t, i.kdf), "exported", await i.hash.digest(n), r, i.kdf);
 }
-async function Dp(e, t, n, r) {
-	let i = await cd(n, e, r, t), a = await q(i, "encryption", r);
-	return [await Op(i, r), a];
+async function Np(e, t, n, r) {
+	let i = await fd(n, e, r, t), a = await q(i, "encryption", r);
+	return [await Pp(i, r), a];
 }
-async function Op(e, t) {
+async function Pp(e, t) {
 	return {
 		initSecret: await q(e, "init", t),
 		senderDataSecret: await q(e, "sender data", t),
@@ -7425,8 +7461,8 @@ async function Op(e, t) {
 		epochAuthenticator: await q(e, "authentication", t)
 	};
 }
-async function kp(e, t, n, r, i) {
-	let a = await ld(n, e, t, i), o = await Tp(a, r, i), [s, c] = await Dp(a, r, n, i);
+async function Fp(e, t, n, r, i) {
+	let a = await pd(n, e, t, i), o = await jp(a, r, i), [s, c] = await Np(a, r, n, i);
 	return {
 		welcomeSecret: o,
 		joinerSecret: a,
@@ -7435,27 +7471,27 @@ async function kp(e, t, n, r, i) {
 	};
 }
 // node_modules/ts-mls/dist/src/secretTree.js
-var Ap = B([
+var Ip = B([
 	H,
 	V,
-	Cc(V, H)
+	Dc(V, H)
 ], (e) => [
 	e.secret,
 	e.generation,
 	e.unusedGenerations
-]), jp = F([
+]), Lp = F([
 	U,
-	gc,
-	wc(gc, U)
+	bc,
+	Oc(bc, U)
 ], (e, t, n) => ({
 	secret: e,
 	generation: t,
 	unusedGenerations: n
-})), Mp = B([Ap, Ap], (e) => [e.handshake, e.application]), Np = F([jp, jp], (e, t) => ({
+})), Rp = B([Ip, Ip], (e) => [e.handshake, e.application]), zp = F([Lp, Lp], (e, t) => ({
 	handshake: e,
 	application: t
-})), Pp = W(Mp), Fp = G(Np);
-function Ip(e) {
+})), Bp = W(Rp), Vp = G(zp);
+function Hp(e) {
 	let t = Array(e.length * 2);
 	for (let n of e) {
 		t.push(n.application.secret), t.push(n.handshake.secret);
@@ -7464,54 +7500,42 @@ function Ip(e) {
 	}
 	return t;
 }
-function Lp(e, t, n) {
-	let r = Array(yd(e)), i = xd(e);
-	return r[i] = t, zp(r, i, n);
-}
-async function Rp(e, t, n) {
-	let r = await Lp(e, t, n);
-	return await Promise.all(r.map(async (e) => {
-		let t = await Jp(e, "application", n);
+async function Up(e, t, n) {
+	return await Promise.all([].map(async (e) => {
+		let t = await Qp(e, "application", n);
 		return {
-			handshake: await Jp(e, "handshake", n),
+			handshake: await Qp(e, "handshake", n),
 			application: t
 		};
 	}));
 }
-async function zp(e, t, n) {
-	if (_d(t)) return e;
-	let r = Sd(t), i = Cd(t), a = e[t];
-	if (a === void 0) throw new k("Bad node index for secret tree");
-	let o = await $l(a, "tree", new TextEncoder().encode("left"), n.size, n), s = await $l(a, "tree", new TextEncoder().encode("right"), n.size, n);
-	return e[r] = o, e[i] = s, zp(await zp(e, r, n), i, n);
+async function Wp(e, t, n) {
+	return await iu(e, "nonce", t, n.hpke.nonceLength, n.kdf);
 }
-async function Bp(e, t, n) {
-	return await eu(e, "nonce", t, n.hpke.nonceLength, n.kdf);
+async function Gp(e, t, n) {
+	return await iu(e, "key", t, n.hpke.keyLength, n.kdf);
 }
-async function Vp(e, t, n) {
-	return await eu(e, "key", t, n.hpke.keyLength, n.kdf);
-}
-async function Hp(e, t, n, r) {
-	let i = await Bp(e, t, r);
+async function Kp(e, t, n, r) {
+	let i = await Wp(e, t, r);
 	if (i.length >= 4 && n.length >= 4) for (let e = 0; e < 4; e++) i[e] ^= n[e];
 	else throw new O("Reuse guard or nonce incorrect length");
 	return i;
 }
-async function Up(e, t, n, r) {
+async function qp(e, t, n, r) {
 	let i = e[t];
 	if (i === void 0) throw new k("Bad node index for secret tree");
-	return Wp(i, t, qp(i, n), r.rng.randomBytes(4), e, n, [], r);
+	return Jp(i, t, Zp(i, n), r.rng.randomBytes(4), e, n, [], r);
 }
-async function Wp(e, t, n, r, i, a, o, s) {
-	let c = await eu(n.secret, "secret", n.generation, s.kdf.size, s.kdf), l = {
+async function Jp(e, t, n, r, i, a, o, s) {
+	let c = await iu(n.secret, "secret", n.generation, s.kdf.size, s.kdf), l = {
 		...n,
 		secret: c,
 		generation: n.generation + 1
 	};
-	return await Gp(e, t, n.secret, n.generation, r, i, a, o, s, l);
+	return await Yp(e, t, n.secret, n.generation, r, i, a, o, s, l);
 }
-async function Gp(e, t, n, r, i, a, o, s, c, l) {
-	let { nonce: u, key: d } = await Kp(n, r, i, c), f = o === "application" ? {
+async function Yp(e, t, n, r, i, a, o, s, c, l) {
+	let { nonce: u, key: d } = await Xp(n, r, i, c), f = o === "application" ? {
 		...e,
 		application: l
 	} : {
@@ -7531,126 +7555,126 @@ async function Gp(e, t, n, r, i, a, o, s, c, l) {
 		]
 	};
 }
-async function Kp(e, t, n, r) {
-	let i = await Vp(e, t, r);
+async function Xp(e, t, n, r) {
+	let i = await Gp(e, t, r);
 	return {
-		nonce: await Hp(e, t, n, r),
+		nonce: await Kp(e, t, n, r),
 		key: i
 	};
 }
-function qp(e, t) {
+function Zp(e, t) {
 	switch (t) {
 		case "application": return e.application;
 		case "proposal": return e.handshake;
 		case "commit": return e.handshake;
 	}
 }
-async function Jp(e, t, n) {
+async function Qp(e, t, n) {
 	return {
-		secret: await $l(e, t, /* @__PURE__ */ new Uint8Array(), n.size, n),
+		secret: await ru(e, t, /* @__PURE__ */ new Uint8Array(), n.size, n),
 		generation: 0,
 		unusedGenerations: {}
 	};
 }
 // node_modules/ts-mls/dist/src/transcriptHash.js
-var Yp = B([
-	jf,
-	$f,
+var $p = B([
+	Lf,
+	ap,
 	H
 ], (e) => [
 	e.wireformat,
 	e.content,
 	e.signature
 ]);
-function Xp(e, t, n) {
-	let [r, i] = Yp(t), a = new ArrayBuffer(e.byteLength + r), o = new Uint8Array(a);
+function em(e, t, n) {
+	let [r, i] = $p(t), a = new ArrayBuffer(e.byteLength + r), o = new Uint8Array(a);
 	return o.set(e, 0), i(e.byteLength, a), n.digest(o);
 }
-function Zp(e, t, n) {
+function tm(e, t, n) {
 	let [r, i] = H(t), a = new ArrayBuffer(e.byteLength + r), o = new Uint8Array(a);
 	return o.set(e, 0), i(e.byteLength, a), n.digest(o);
 }
 // node_modules/ts-mls/dist/src/groupSecrets.js
-var Qp = B([
+var nm = B([
 	H,
-	kc(H),
-	W(fu)
+	Nc(H),
+	W(gu)
 ], (e) => [
 	e.joinerSecret,
 	e.pathSecret,
 	e.psks
-]), $p = F([
+]), rm = F([
 	U,
-	Ac(U),
-	G(pu)
+	Pc(U),
+	G(_u)
 ], (e, t, n) => ({
 	joinerSecret: e,
 	pathSecret: t,
 	psks: n
-})), em = B([H, df], (e) => [e.newMember, e.encryptedGroupSecrets]), tm = F([U, ff], (e, t) => ({
+})), im = B([H, _f], (e) => [e.newMember, e.encryptedGroupSecrets]), am = F([U, vf], (e, t) => ({
 	newMember: e,
 	encryptedGroupSecrets: t
-})), nm = B([
-	Ic,
-	W(em),
+})), om = B([
+	Bc,
+	W(im),
 	H
 ], (e) => [
 	e.cipherSuite,
 	e.secrets,
 	e.encryptedGroupInfo
-]), rm = F([
-	Lc,
-	G(tm),
+]), sm = F([
+	Vc,
+	G(am),
 	U
 ], (e, t, n) => ({
 	cipherSuite: e,
 	secrets: t,
 	encryptedGroupInfo: n
 }));
-function im(e, t) {
-	return $l(e, "nonce", /* @__PURE__ */ new Uint8Array(), t.hpke.nonceLength, t.kdf);
+function cm(e, t) {
+	return ru(e, "nonce", /* @__PURE__ */ new Uint8Array(), t.hpke.nonceLength, t.kdf);
 }
-function am(e, t) {
-	return $l(e, "key", /* @__PURE__ */ new Uint8Array(), t.hpke.keyLength, t.kdf);
+function lm(e, t) {
+	return ru(e, "key", /* @__PURE__ */ new Uint8Array(), t.hpke.keyLength, t.kdf);
 }
-async function om(e, t, n) {
-	let r = await am(t, n), i = await im(t, n);
-	return await n.hpke.encryptAead(r, i, void 0, R(yp)(e));
+async function um(e, t, n) {
+	let r = await lm(t, n), i = await cm(t, n);
+	return await n.hpke.encryptAead(r, i, void 0, R(Tp)(e));
 }
-async function sm(e, t, n, r) {
-	let i = await Tp(t, n, r.kdf), a = await am(i, r), o = await im(i, r);
-	return bp(await r.hpke.decryptAead(a, o, void 0, e.encryptedGroupInfo), 0)?.[0];
+async function dm(e, t, n, r) {
+	let i = await jp(t, n, r.kdf), a = await lm(i, r), o = await cm(i, r);
+	return Ep(await r.hpke.decryptAead(a, o, void 0, e.encryptedGroupInfo), 0)?.[0];
 }
-function cm(e, t, n, r) {
-	return id(e, "Welcome", t, R(Qp)(n), r);
+function fm(e, t, n, r) {
+	return cd(e, "Welcome", t, R(nm)(n), r);
 }
-async function lm(e, t, n, r) {
+async function pm(e, t, n, r) {
 	let i = n.secrets.find((e) => K(e.newMember, t));
 	if (i === void 0) throw new O("No matching secret found");
-	return $p(await ad(e, "Welcome", n.encryptedGroupInfo, i.encryptedGroupSecrets.kemOutput, i.encryptedGroupSecrets.ciphertext, r), 0)?.[0];
+	return rm(await ld(e, "Welcome", n.encryptedGroupInfo, i.encryptedGroupSecrets.kemOutput, i.encryptedGroupSecrets.ciphertext, r), 0)?.[0];
 }
 // node_modules/ts-mls/dist/src/pathSecrets.js
-function um(e) {
+function mm(e) {
 	return e.reduce((e, t) => ({
 		...e,
 		[t.nodeIndex]: t.secret
 	}), {});
 }
-async function dm(e, t, n, r) {
-	let i = xd(Z(e.length)), a = (await fm(e, t, n, r))[i];
+async function hm(e, t, n, r) {
+	let i = Td(Z(e.length)), a = (await gm(e, t, n, r))[i];
 	if (a === void 0) throw new k("Could not find secret for root");
 	return q(a, "path", r);
 }
-async function fm(e, t, n, r) {
-	let i = xd(Z(e.length)), a = t, o = { [t]: n };
+async function gm(e, t, n, r) {
+	let i = Td(Z(e.length)), a = t, o = { [t]: n };
 	for (; a != i;) {
-		let t = Yd(e, a);
+		let t = $d(e, a);
 		o[t] = e[t] === void 0 ? o[a] : await q(o[a], "path", r), a = t;
 	}
 	return o;
 }
-Cc(V, H), wc(gc, U);
-function pm(e, t) {
+Dc(V, H), Oc(bc, U);
+function _m(e, t) {
 	return {
 		...e,
 		privateKeys: {
@@ -7659,7 +7683,7 @@ function pm(e, t) {
 		}
 	};
 }
-function mm(e, t) {
+function vm(e, t) {
 	return {
 		...e,
 		privateKeys: {
@@ -7668,7 +7692,7 @@ function mm(e, t) {
 		}
 	};
 }
-async function hm(e, t, n) {
+async function ym(e, t, n) {
 	let r = await Promise.all(Object.entries(e).map(async ([e, t]) => {
 		let r = await q(t, "node", n.kdf), { privateKey: i } = await n.hpke.deriveKeyPair(r);
 		return [Number(e), await n.hpke.exportPrivateKey(i)];
@@ -7679,12 +7703,12 @@ async function hm(e, t, n) {
 	};
 }
 // node_modules/ts-mls/dist/src/unappliedProposals.js
-var gm = B([Vu, kc(V)], (e) => [e.proposal, e.senderLeafIndex]), _m = F([Xu, Ac(gc)], (e, t) => ({
+var bm = B([Gu, Nc(V)], (e) => [e.proposal, e.senderLeafIndex]), xm = F([ed, Pc(bc)], (e, t) => ({
 	proposal: e,
 	senderLeafIndex: t
 }));
-xc(gm), Sc(_m);
-function vm(e, t, n, r) {
+Tc(bm), Ec(xm);
+function Sm(e, t, n, r) {
 	let i = Lr(e);
 	return {
 		...t,
@@ -7695,90 +7719,90 @@ function vm(e, t, n, r) {
 	};
 }
 // node_modules/ts-mls/dist/src/pskIndex.js
-var ym = { findPsk(e) {} };
-async function bm(e, t, n, r) {
+var Cm = { findPsk(e) {} };
+async function wm(e, t, n, r) {
 	return e.reduce(async (r, i, a) => {
 		let [o, s] = await r, c = t.findPsk(i);
 		if (c === void 0) throw new O("Could not find pskId referenced in proposal");
-		return [await hu(o, i, c, a, e.length, n), [...s, i]];
+		return [await yu(o, i, c, a, e.length, n), [...s, i]];
 	}, Promise.resolve([r, []]));
 }
 // node_modules/ts-mls/dist/src/util/addToMap.js
-function xm(e, t, n) {
+function Tm(e, t, n) {
 	let r = new Map(e);
 	return r.set(t, n), r;
 }
-var Sm = F([
-	G(hc),
-	G(hc),
-	G(rl)
+var Em = F([
+	G(yc),
+	G(yc),
+	G(sl)
 ], (e, t, n) => ({
 	extensionTypes: e,
 	proposalTypes: t,
 	credentialTypes: n
-})), Cm = { async validateCredential(e, t) {
+})), Dm = { async validateCredential(e, t) {
 	return !0;
-} }, wm = {
+} }, Om = {
 	compareKeyPackages(e, t) {
 		return K(e.leafNode.signaturePublicKey, t.leafNode.signaturePublicKey);
 	},
 	compareKeyPackageToLeafNode(e, t) {
 		return K(e.leafNode.signaturePublicKey, t.signaturePublicKey);
 	}
-}, Tm = {
+}, km = {
 	retainKeysForGenerations: 10,
 	retainKeysForEpochs: 4,
 	maximumForwardRatchetSteps: 200
-}, Em = {
+}, Am = {
 	maximumTotalLifetime: 2628000n,
 	validateLifetimeOnReceive: !1
-}, Dm = {
+}, jm = {
 	kind: "padUntilLength",
 	padUntilLength: 256
 };
-function Om(e, t) {
+function Mm(e, t) {
 	return t.kind === "alwaysPad" ? t.paddingLength : e >= t.padUntilLength ? 0 : t.padUntilLength - e;
 }
 // node_modules/ts-mls/dist/src/clientConfig.js
-var km = {
-	keyRetentionConfig: Tm,
-	lifetimeConfig: Em,
-	keyPackageEqualityConfig: wm,
-	paddingConfig: Dm,
-	authService: Cm
-}, Am = F([U, fl], (e, t) => ({
+var Nm = {
+	keyRetentionConfig: km,
+	lifetimeConfig: Am,
+	keyPackageEqualityConfig: Om,
+	paddingConfig: jm,
+	authService: Dm
+}, Pm = F([U, gl], (e, t) => ({
 	signaturePublicKey: e,
 	credential: t
 }));
 L(P(U, (e) => new TextDecoder().decode(e)), (e) => {
 	switch (e) {
-		case "active": return cc({ kind: "active" });
-		case "suspendedPendingReinit": return P(Ou, (e) => ({
+		case "active": return fc({ kind: "active" });
+		case "suspendedPendingReinit": return P(Mu, (e) => ({
 			kind: "suspendedPendingReinit",
 			reinit: e
 		}));
-		case "removedFromGroup": return cc({ kind: "removedFromGroup" });
-		default: return lc();
+		case "removedFromGroup": return fc({ kind: "removedFromGroup" });
+		default: return pc();
 	}
 });
-var jm = B([
+var Fm = B([
 	H,
-	Pp,
-	Fd,
+	Bp,
+	zd,
 	H,
-	od
+	ud
 ], (e) => [
 	e.resumptionPsk,
 	e.secretTree,
 	e.ratchetTree,
 	e.senderDataSecret,
 	e.groupContext
-]), Mm = F([
+]), Im = F([
 	U,
-	Fp,
-	Id,
+	Vp,
+	Bd,
 	U,
-	sd
+	dd
 ], (e, t, n, r, i) => ({
 	resumptionPsk: e,
 	secretTree: t,
@@ -7786,12 +7810,12 @@ var jm = B([
 	senderDataSecret: r,
 	groupContext: i
 }));
-Tc(jm), Ec(Mm), Tc(jm);
-function Nm(e) {
+kc(Fm), Ac(Im), kc(Fm);
+function Lm(e) {
 	if (e.groupActiveState.kind === "suspendedPendingReinit") throw new qr("Cannot send messages while Group is suspended pending reinit");
 	if (e.groupActiveState.kind === "removedFromGroup") throw new qr("Cannot send messages after being removed from group");
 }
-var Pm = {
+var Rm = {
 	add: [],
 	update: [],
 	remove: [],
@@ -7800,59 +7824,59 @@ var Pm = {
 	external_init: [],
 	group_context_extensions: []
 };
-function Fm(e) {
+function zm(e) {
 	return e.reduce((e, { proposal: t }) => [...e, ...t.groupContextExtensions.extensions], []);
 }
-async function Im(e, t, n, r, i, a) {
+async function Bm(e, t, n, r, i, a) {
 	if (e.update.some((e) => e.senderLeafIndex !== void 0 && e.senderLeafIndex === t)) return new O("Commit cannot contain an update proposal sent by committer");
 	if (e.remove.some((e) => e.proposal.remove.removed === t)) return new O("Commit cannot contain a remove proposal removing committer");
 	if (e.update.some(({ senderLeafIndex: t }, n) => e.update.some(({ senderLeafIndex: e }, r) => t === e && n !== r) || e.remove.some((e) => e.proposal.remove.removed === t)) || e.remove.some((t, n) => e.remove.some((e, r) => e.proposal.remove.removed === t.proposal.remove.removed && n !== r) || e.update.some(({ senderLeafIndex: e }) => t.proposal.remove.removed === e))) return new O("Commit cannot contain multiple update and/or remove proposals that apply to the same leaf");
 	if (e.add.some(({ proposal: t }, n) => e.add.some(({ proposal: e }, i) => r.compareKeyPackages(t.add.keyPackage, e.add.keyPackage) && n !== i))) return new O("Commit cannot contain multiple Add proposals that contain KeyPackages that represent the same client");
-	if (e.add.some(({ proposal: t }) => a.some((n, i) => n !== void 0 && n.nodeType === "leaf" && r.compareKeyPackageToLeafNode(t.add.keyPackage, n.leaf) && e.remove.every((e) => e.proposal.remove.removed !== vd(J(i)))))) return new O("Commit cannot contain an Add proposal for someone already in the group");
-	if (!e.add.every(({ proposal: e }) => qc(n.extensions, e.add.keyPackage.leafNode.capabilities))) return new O("Added leaf node that doesn't support extension in GroupContext");
-	if (e.psk.some((t, n) => e.psk.some((e, r) => K(R(fu)(t.proposal.psk.preSharedKeyId), R(fu)(e.proposal.psk.preSharedKeyId)) && n !== r))) return new O("Commit cannot contain PreSharedKey proposals that reference the same PreSharedKeyID");
+	if (e.add.some(({ proposal: t }) => a.some((n, i) => n !== void 0 && n.nodeType === "leaf" && r.compareKeyPackageToLeafNode(t.add.keyPackage, n.leaf) && e.remove.every((e) => e.proposal.remove.removed !== Sd(J(i)))))) return new O("Commit cannot contain an Add proposal for someone already in the group");
+	if (!e.add.every(({ proposal: e }) => Zc(n.extensions, e.add.keyPackage.leafNode.capabilities))) return new O("Added leaf node that doesn't support extension in GroupContext");
+	if (e.psk.some((t, n) => e.psk.some((e, r) => K(R(gu)(t.proposal.psk.preSharedKeyId), R(gu)(e.proposal.psk.preSharedKeyId)) && n !== r))) return new O("Commit cannot contain PreSharedKey proposals that reference the same PreSharedKeyID");
 	if (e.group_context_extensions.length > 1) return new O("Commit cannot contain multiple GroupContextExtensions proposals");
-	let o = Fm(e.group_context_extensions), s = o.find((e) => e.extensionType === "required_capabilities");
+	let o = zm(e.group_context_extensions), s = o.find((e) => e.extensionType === "required_capabilities");
 	if (s !== void 0) {
-		let t = Sm(s.extensionData, 0);
+		let t = Em(s.extensionData, 0);
 		if (t === void 0) return new Kr("Could not decode required_capabilities");
-		if (!a.filter((e) => e !== void 0 && e.nodeType === "leaf").every((e) => Rm(t[0], e.leaf.capabilities))) return new O("Not all members support required capabilities");
-		if (!e.add.every((e) => Rm(t[0], e.proposal.add.keyPackage.leafNode.capabilities))) return new O("Commit contains add proposals of member without required capabilities");
+		if (!a.filter((e) => e !== void 0 && e.nodeType === "leaf").every((e) => Hm(t[0], e.leaf.capabilities))) return new O("Not all members support required capabilities");
+		if (!e.add.every((e) => Hm(t[0], e.proposal.add.keyPackage.leafNode.capabilities))) return new O("Commit contains add proposals of member without required capabilities");
 	}
-	return await Lm(o, i);
+	return await Vm(o, i);
 }
-async function Lm(e, t) {
+async function Vm(e, t) {
 	let n = e.filter((e) => e.extensionType === "external_senders");
 	for (let e of n) {
-		let n = Am(e.extensionData, 0);
+		let n = Pm(e.extensionData, 0);
 		if (n === void 0) return new Kr("Could not decode external_senders");
 		if (!await t.validateCredential(n[0].credential, n[0].signaturePublicKey)) return new O("Could not validate external credential");
 	}
 }
-function Rm(e, t) {
+function Hm(e, t) {
 	return e.credentialTypes.every((e) => t.credentials.includes(e)) && e.extensionTypes.every((e) => t.extensions.includes(e)) && e.proposalTypes.every((e) => t.proposals.includes(e));
 }
-async function zm(e, t, n, r, i, a) {
+async function Um(e, t, n, r, i, a) {
 	let o = /* @__PURE__ */ new Set(), s = /* @__PURE__ */ new Set(), c = /* @__PURE__ */ new Set();
 	for (let [i, l] of e.entries()) {
 		let u = J(i);
 		if (l?.nodeType === "leaf") {
-			if (!_d(u)) return new O("Received Ratchet Tree is not structurally sound");
+			if (!xd(u)) return new O("Received Ratchet Tree is not structurally sound");
 			let e = Lr(l.leaf.hpkePublicKey);
 			if (o.has(e)) return new O("hpke keys not unique");
 			o.add(e);
 			let i = Lr(l.leaf.signaturePublicKey);
 			if (s.has(i)) return new O("signature keys not unique");
 			s.add(i), c.add(l.leaf.credential.credentialType);
-			let d = l.leaf.leafNodeSource === "key_package" ? await Um(l.leaf, t, !1, n, r, a.signature) : await Bm(l.leaf, vd(u), t, r, a.signature);
+			let d = l.leaf.leafNodeSource === "key_package" ? await qm(l.leaf, t, !1, n, r, a.signature) : await Wm(l.leaf, Sd(u), t, r, a.signature);
 			if (d !== void 0) return d;
 		} else if (l?.nodeType === "parent") {
-			if (_d(u)) return new O("Received Ratchet Tree is not structurally sound");
+			if (xd(u)) return new O("Received Ratchet Tree is not structurally sound");
 			let t = Lr(l.parent.hpkePublicKey);
 			if (o.has(t)) return new O("hpke keys not unique");
 			o.add(t);
 			for (let t of l.parent.unmergedLeaves) {
-				let n = Y(t), r = Ed(X(n), Z(e.length));
+				let n = Y(t), r = Ad(X(n), Z(e.length));
 				if (e[X(n)]?.nodeType !== "leaf" || !r.includes(J(i))) return new O("Unmerged leaf did not represent a non-blank descendant leaf node");
 				for (let n of r.slice(0, r.indexOf(J(i)))) {
 					let r = e[n];
@@ -7867,37 +7891,37 @@ async function zm(e, t, n, r, i, a) {
 	for (let t of e) if (t?.nodeType === "leaf") {
 		for (let e of c) if (!t.leaf.capabilities.credentials.includes(e)) return new O("LeafNode has credential that is not supported by member of the group");
 	}
-	if (!await sf(e, a.hash)) return new Jr("Unable to verify parent hash");
-	if (!K(i, await nf(e, a.hash))) return new O("Unable to verify tree hash");
+	if (!await pf(e, a.hash)) return new Jr("Unable to verify parent hash");
+	if (!K(i, await sf(e, a.hash))) return new O("Unable to verify tree hash");
 }
-async function Bm(e, t, n, r, i) {
-	if (!await Ul(e, n.groupId, t, i)) return new Jr("Could not verify leaf node signature");
-	let a = await Hm(e, n, r);
+async function Wm(e, t, n, r, i) {
+	if (!await ql(e, n.groupId, t, i)) return new Jr("Could not verify leaf node signature");
+	let a = await Km(e, n, r);
 	if (a !== void 0) return a;
 }
-function Vm(e) {
+function Gm(e) {
 	if (e !== void 0) throw e;
 }
-async function Hm(e, t, n) {
+async function Km(e, t, n) {
 	if (!await n.validateCredential(e.credential, e.signaturePublicKey)) return new O("Could not validate credential");
 	let r = t.extensions.find((e) => e.extensionType === "required_capabilities");
 	if (r !== void 0) {
-		let t = Sm(r.extensionData, 0);
+		let t = Em(r.extensionData, 0);
 		if (t === void 0) return new Kr("Could not decode required_capabilities");
-		if (!Rm(t[0], e.capabilities)) return new O("LeafNode does not support required capabilities");
+		if (!Hm(t[0], e.capabilities)) return new O("LeafNode does not support required capabilities");
 	}
-	if (!qc(e.extensions, e.capabilities)) return new O("LeafNode contains extension not listed in capabilities");
+	if (!Zc(e.extensions, e.capabilities)) return new O("LeafNode contains extension not listed in capabilities");
 }
-async function Um(e, t, n, r, i, a) {
-	if (!await Wl(e, a)) return new Jr("Could not verify leaf node signature");
+async function qm(e, t, n, r, i, a) {
+	if (!await Jl(e, a)) return new Jr("Could not verify leaf node signature");
 	if ((n || r.validateLifetimeOnReceive) && e.leafNodeSource === "key_package") {
 		let t = BigInt(Math.floor(Date.now() / 1e3));
 		if (e.lifetime.notBefore > t || e.lifetime.notAfter < t) return new O("Current time not within Lifetime");
 	}
-	let o = await Hm(e, t, i);
+	let o = await Km(e, t, i);
 	if (o !== void 0) return o;
 }
-async function Wm(e, t, n) {
+async function Jm(e, t, n) {
 	let r = /* @__PURE__ */ new Set(), i = /* @__PURE__ */ new Set();
 	for (let [a, o] of e.entries()) if (o?.nodeType === "leaf") {
 		if (!o.leaf.capabilities.credentials.includes(t.credential.credentialType)) return new O("LeafNode has credential that is not supported by member of the group");
@@ -7905,7 +7929,7 @@ async function Wm(e, t, n) {
 		if (r.has(e)) return new O("hpke keys not unique");
 		r.add(e);
 		let s = Lr(o.leaf.signaturePublicKey);
-		if (i.has(s) && n !== vd(J(a))) return new O("signature keys not unique");
+		if (i.has(s) && n !== Sd(J(a))) return new O("signature keys not unique");
 		i.add(s);
 	} else if (o?.nodeType === "parent") {
 		let e = Lr(o.parent.hpkePublicKey);
@@ -7913,29 +7937,29 @@ async function Wm(e, t, n) {
 		r.add(e);
 	}
 }
-async function Gm(e, t, n, r, i, a, o) {
+async function Ym(e, t, n, r, i, a, o) {
 	if (e.cipherSuite !== t.cipherSuite) return new O("Invalid CipherSuite");
 	if (e.version !== t.version) return new O("Invalid mls version");
-	let s = await Wm(n, e.leafNode);
+	let s = await Jm(n, e.leafNode);
 	if (s !== void 0) return s;
-	let c = await Um(e.leafNode, t, r, i, a, o);
+	let c = await qm(e.leafNode, t, r, i, a, o);
 	if (c !== void 0) return c;
-	if (!await Xl(e, o)) return new Jr("Invalid keypackage signature");
+	if (!await eu(e, o)) return new Jr("Invalid keypackage signature");
 	if (K(e.initKey, e.leafNode.hpkePublicKey)) return new O("Cannot have identicial init and encryption keys");
 }
-function Km(e, t, n) {
+function Xm(e, t, n) {
 	if (e.length !== 1) return new O("Reinit proposal needs to be commited by itself");
-	if (Qc[t.version] < Qc[n.version]) return new O("A ReInit proposal cannot use a version less than the version for the current group");
+	if (nl[t.version] < nl[n.version]) return new O("A ReInit proposal cannot use a version less than the version for the current group");
 }
-function qm(e) {
+function Zm(e) {
 	if (e.external_init.length > 1) return new O("Cannot contain more than one external_init proposal");
 	if (e.remove.length > 1) return new O("Cannot contain more than one remove proposal");
 	if (e.add.length > 0 || e.group_context_extensions.length > 0 || e.reinit.length > 0 || e.update.length > 0) return new O("Invalid proposals");
 }
-function Jm(e, t) {
+function Qm(e, t) {
 	if (t[X(Y(e.removed))] === void 0) return new O("Tried to remove empty leaf node");
 }
-async function Ym(e, t, n, r, i, a) {
+async function $m(e, t, n, r, i, a) {
 	let o = t.reduce((t, r) => {
 		if (r.proposalOrRefType === "proposal") return [...t, {
 			proposal: r.proposal,
@@ -7951,10 +7975,10 @@ async function Ym(e, t, n, r, i, a) {
 			...e,
 			[t.proposal.proposalType]: [...n, t]
 		};
-	}, Pm), c = new Uint8Array(a.kdf.size);
+	}, Rm), c = new Uint8Array(a.kdf.size);
 	if (s.external_init.length > 0) {
-		Vm(qm(s));
-		let t = s.remove.reduce((e, { proposal: t }) => Hd(e, Y(t.remove.removed)), e.ratchetTree), n = new Uint8Array(a.kdf.size), [i, c] = await bm(s.psk.map((e) => e.proposal.psk.preSharedKeyId), r, a, n), l = s.external_init.at(0), u = await a.hpke.deriveKeyPair(e.keySchedule.externalSecret);
+		Gm(Zm(s));
+		let t = s.remove.reduce((e, { proposal: t }) => Kd(e, Y(t.remove.removed)), e.ratchetTree), n = new Uint8Array(a.kdf.size), [i, c] = await wm(s.psk.map((e) => e.proposal.psk.preSharedKeyId), r, a, n), l = s.external_init.at(0), u = await a.hpke.deriveKeyPair(e.keySchedule.externalSecret);
 		return {
 			needsUpdatePath: !0,
 			tree: t,
@@ -7962,8 +7986,8 @@ async function Ym(e, t, n, r, i, a) {
 			pskIds: c,
 			additionalResult: {
 				kind: "externalCommit",
-				externalInitSecret: await th(await a.hpke.exportPrivateKey(u.privateKey), l.proposal.externalInit.kemOutput, a),
-				newMemberLeafIndex: vd(Rd(t))
+				externalInitSecret: await ah(await a.hpke.exportPrivateKey(u.privateKey), l.proposal.externalInit.kemOutput, a),
+				newMemberLeafIndex: Sd(Hd(t))
 			},
 			selfRemoved: !1,
 			allProposals: o
@@ -7972,7 +7996,7 @@ async function Ym(e, t, n, r, i, a) {
 	{
 		if (s.reinit.length > 0) {
 			let t = s.reinit.at(0).proposal.reinit;
-			return Vm(Km(o, t, e.groupContext)), {
+			return Gm(Xm(o, t, e.groupContext)), {
 				tree: e.ratchetTree,
 				pskSecret: c,
 				pskIds: [],
@@ -7985,8 +8009,8 @@ async function Ym(e, t, n, r, i, a) {
 				allProposals: o
 			};
 		}
-		Vm(await Im(s, n, e.groupContext, e.clientConfig.keyPackageEqualityConfig, e.clientConfig.authService, e.ratchetTree));
-		let t = Fm(s.group_context_extensions), [l, u] = await nh(e.ratchetTree, s, e.groupContext, i, e.clientConfig.authService, e.clientConfig.lifetimeConfig, a.signature), [d, f] = await bm(s.psk.map((e) => e.proposal.psk.preSharedKeyId), r, a, c), p = l[X(Y(e.privatePath.leafIndex))] === void 0, m = o.length === 0 || Object.values(s.update).length > 0 || Object.values(s.remove).length > 0;
+		Gm(await Bm(s, n, e.groupContext, e.clientConfig.keyPackageEqualityConfig, e.clientConfig.authService, e.ratchetTree));
+		let t = zm(s.group_context_extensions), [l, u] = await oh(e.ratchetTree, s, e.groupContext, i, e.clientConfig.authService, e.clientConfig.lifetimeConfig, a.signature), [d, f] = await wm(s.psk.map((e) => e.proposal.psk.preSharedKeyId), r, a, c), p = l[X(Y(e.privatePath.leafIndex))] === void 0, m = o.length === 0 || Object.values(s.update).length > 0 || Object.values(s.remove).length > 0;
 		return {
 			tree: l,
 			pskSecret: d,
@@ -8002,14 +8026,14 @@ async function Ym(e, t, n, r, i, a) {
 		};
 	}
 }
-function Xm(e, t) {
+function eh(e, t) {
 	return { findPsk(n) {
 		if (n.psktype === "external") return t[Lr(n.pskId)];
 		if (e !== void 0 && K(n.pskGroupId, e.groupContext.groupId)) return n.pskEpoch === e.groupContext.epoch ? e.keySchedule.resumptionPsk : e.historicalReceiverData.get(n.pskEpoch)?.resumptionPsk;
 	} };
 }
-async function Zm(e, t, n, r, i, a, o) {
-	let s = await Xp(await Zp(e.confirmedTranscriptHash, a, o), {
+async function th(e, t, n, r, i, a, o) {
+	let s = await em(await tm(e.confirmedTranscriptHash, a, o), {
 		wireformat: t,
 		content: n,
 		signature: r
@@ -8021,13 +8045,13 @@ async function Zm(e, t, n, r, i, a, o) {
 		confirmedTranscriptHash: s
 	};
 }
-async function Qm(e, t, n, r, i, a, o, s = km) {
-	return (await $m(e, t, n, r, i, a, o, s))[0];
+async function nh(e, t, n, r, i, a, o, s = Nm) {
+	return (await rh(e, t, n, r, i, a, o, s))[0];
 }
-async function $m(e, t, n, r, i, a, o, s = km) {
-	let c = await Zl(t, i.hash), l = await lm(await i.hpke.importPrivateKey(n.initPrivateKey), c, e, i.hpke);
+async function rh(e, t, n, r, i, a, o, s = Nm) {
+	let c = await tu(t, i.hash), l = await pm(await i.hpke.importPrivateKey(n.initPrivateKey), c, e, i.hpke);
 	if (l === void 0) throw new Kr("Could not decode group secrets");
-	let u = new Uint8Array(i.kdf.size), [d, f] = await bm(l.psks, r, i, u), p = await sm(e, l.joinerSecret, d, i);
+	let u = new Uint8Array(i.kdf.size), [d, f] = await wm(l.psks, r, i, u), p = await dm(e, l.joinerSecret, d, i);
 	if (p === void 0) throw new Kr("Could not decode group info");
 	let m = f.find((e) => e.psktype === "resumption");
 	if (m !== void 0) {
@@ -8040,27 +8064,27 @@ async function $m(e, t, n, r, i, a, o, s = km) {
 			if (!K(o.groupActiveState.reinit.groupId, p.groupContext.groupId)) throw new O("new groupId mismatch");
 			if (o.groupActiveState.reinit.version !== p.groupContext.version) throw new O("Version mismatch");
 			if (o.groupActiveState.reinit.cipherSuite !== p.groupContext.cipherSuite) throw new O("Ciphersuite mismatch");
-			if (!Kc(o.groupActiveState.reinit.extensions, p.groupContext.extensions)) throw new O("Extensions mismatch");
+			if (!Xc(o.groupActiveState.reinit.extensions, p.groupContext.extensions)) throw new O("Extensions mismatch");
 		}
 	}
-	if (!qc(p.groupContext.extensions, t.leafNode.capabilities)) throw new qr("client does not support every extension in the GroupContext");
-	let h = xp(p) ?? a;
+	if (!Zc(p.groupContext.extensions, t.leafNode.capabilities)) throw new qr("client does not support every extension in the GroupContext");
+	let h = Dp(p) ?? a;
 	if (h === void 0) throw new qr("No RatchetTree passed and no ratchet_tree extension");
 	let g = h[X(Y(p.signer))];
 	if (g === void 0) throw new O("Could not find signer leafNode");
 	if (g.nodeType === "parent") throw new O("Expected non blank leaf node");
 	if (!await s.authService.validateCredential(g.leaf.credential, g.leaf.signaturePublicKey)) throw new O("Could not validate credential");
-	if (!await Cp(p, g.leaf.signaturePublicKey, i.signature)) throw new Jr("Could not verify groupInfo signature");
+	if (!await kp(p, g.leaf.signaturePublicKey, i.signature)) throw new Jr("Could not verify groupInfo signature");
 	if (p.groupContext.cipherSuite !== t.cipherSuite) throw new O("cipher suite in the GroupInfo does not match the cipher_suite in the KeyPackage");
-	Vm(await zm(h, p.groupContext, s.lifetimeConfig, s.authService, p.groupContext.treeHash, i));
-	let ee = Xd(h, t.leafNode);
+	Gm(await Um(h, p.groupContext, s.lifetimeConfig, s.authService, p.groupContext.treeHash, i));
+	let ee = ef(h, t.leafNode);
 	if (ee === void 0) throw new O("Could not find own leaf when processing welcome");
 	let te = {
 		leafIndex: ee,
 		privateKeys: { [X(ee)]: n.hpkePrivateKey }
-	}, ne = Cf(h, ee, Y(p.signer)), re = l.pathSecret === void 0 ? te : pm(await hm(await fm(h, ne, l.pathSecret, i.kdf), ee, i), te), [ie, ae] = await Dp(l.joinerSecret, d, p.groupContext, i.kdf);
-	if (!await wp(p, l.joinerSecret, d, i)) throw new Jr("Could not verify confirmation tag");
-	let oe = await Rp(Z(h.length), ae, i.kdf);
+	}, ne = kf(h, ee, Y(p.signer)), re = l.pathSecret === void 0 ? te : _m(await ym(await gm(h, ne, l.pathSecret, i.kdf), ee, i), te), [ie, ae] = await Np(l.joinerSecret, d, p.groupContext, i.kdf);
+	if (!await Ap(p, l.joinerSecret, d, i)) throw new Jr("Could not verify confirmation tag");
+	let oe = await Up(Z(h.length), ae, i.kdf);
 	return Br(ae), Br(l.joinerSecret), [{
 		groupContext: p.groupContext,
 		ratchetTree: h,
@@ -8075,7 +8099,7 @@ async function $m(e, t, n, r, i, a, o, s = km) {
 		clientConfig: s
 	}, p.extensions];
 }
-async function eh(e, t, n, r, i, a = km) {
+async function ih(e, t, n, r, i, a = Nm) {
 	let o = [{
 		nodeType: "leaf",
 		leaf: t.leafNode
@@ -8086,13 +8110,13 @@ async function eh(e, t, n, r, i, a = km) {
 		version: "mls10",
 		cipherSuite: i.name,
 		epoch: 0n,
-		treeHash: await nf(o, i.hash),
+		treeHash: await sf(o, i.hash),
 		groupId: e,
 		extensions: r,
 		confirmedTranscriptHash: c
 	};
-	Vm(await Lm(r, a.authService));
-	let u = i.rng.randomBytes(i.kdf.size), d = await Op(u, i.kdf), f = await lp(d.confirmationKey, c, i.hash), p = await Rp(1, await q(u, "encryption", i.kdf), i.kdf);
+	Gm(await Vm(r, a.authService));
+	let u = i.rng.randomBytes(i.kdf.size), d = await Pp(u, i.kdf), f = await hp(d.confirmationKey, c, i.hash), p = await Up(1, await q(u, "encryption", i.kdf), i.kdf);
 	return Br(u), {
 		ratchetTree: o,
 		keySchedule: d,
@@ -8107,50 +8131,50 @@ async function eh(e, t, n, r, i, a = km) {
 		clientConfig: a
 	};
 }
-async function th(e, t, n) {
+async function ah(e, t, n) {
 	return n.hpke.importSecret(await n.hpke.importPrivateKey(e), new TextEncoder().encode("MLS 1.0 external init secret"), t, n.kdf.size, /* @__PURE__ */ new Uint8Array());
 }
-async function nh(e, t, n, r, i, a, o) {
+async function oh(e, t, n, r, i, a, o) {
 	let s = await t.update.reduce(async (t, { senderLeafIndex: r, proposal: a }) => {
 		if (r === void 0) throw new k("No sender index found for update proposal");
-		return Vm(await Bm(a.update.leafNode, r, n, i, o)), Vm(await Wm(e, a.update.leafNode, r)), Vd(await t, a.update.leafNode, Y(r));
-	}, Promise.resolve(e)), c = t.remove.reduce((t, { proposal: n }) => (Vm(Jm(n.remove, e)), Hd(t, Y(n.remove.removed))), s), [l, u] = await t.add.reduce(async (t, { proposal: s }) => {
-		Vm(await Gm(s.add.keyPackage, n, e, r, a, i, o));
-		let [c, l] = await t, [u, d] = Bd(c, s.add.keyPackage.leafNode);
-		return [u, [...l, [vd(d), s.add.keyPackage]]];
+		return Gm(await Wm(a.update.leafNode, r, n, i, o)), Gm(await Jm(e, a.update.leafNode, r)), Gd(await t, a.update.leafNode, Y(r));
+	}, Promise.resolve(e)), c = t.remove.reduce((t, { proposal: n }) => (Gm(Qm(n.remove, e)), Kd(t, Y(n.remove.removed))), s), [l, u] = await t.add.reduce(async (t, { proposal: s }) => {
+		Gm(await Ym(s.add.keyPackage, n, e, r, a, i, o));
+		let [c, l] = await t, [u, d] = Wd(c, s.add.keyPackage.leafNode);
+		return [u, [...l, [Sd(d), s.add.keyPackage]]];
 	}, Promise.resolve([c, []]));
 	return [l, u];
 }
-async function rh(e, t, n, r) {
-	let i = await gp(t, r);
+async function sh(e, t, n, r) {
+	let i = await Sp(t, r);
 	return {
 		...e,
-		unappliedProposals: vm(i, e.unappliedProposals, n, Rf(t.content.sender))
+		unappliedProposals: Sm(i, e.unappliedProposals, n, Wf(t.content.sender))
 	};
 }
-function ih(e) {
-	let t = xm(e.historicalReceiverData, e.groupContext.epoch, {
+function ch(e) {
+	let t = Tm(e.historicalReceiverData, e.groupContext.epoch, {
 		secretTree: e.secretTree,
 		ratchetTree: e.ratchetTree,
 		senderDataSecret: e.keySchedule.senderDataSecret,
 		groupContext: e.groupContext,
 		resumptionPsk: e.keySchedule.resumptionPsk
 	});
-	return [...t.keys()].length >= e.clientConfig.keyRetentionConfig.retainKeysForEpochs ? ah(t, e.clientConfig.keyRetentionConfig.retainKeysForEpochs) : [t, []];
+	return [...t.keys()].length >= e.clientConfig.keyRetentionConfig.retainKeysForEpochs ? lh(t, e.clientConfig.keyRetentionConfig.retainKeysForEpochs) : [t, []];
 }
-function ah(e, t) {
+function lh(e, t) {
 	let n = [...e.keys()].sort((e, t) => e < t ? -1 : 1), r = n.length - t, i = [], a = /* @__PURE__ */ new Map();
 	for (let [t, o] of n.entries()) {
 		let n = e.get(o);
-		t < r ? i.push(...Ip(n.secretTree)) : a.set(o, n);
+		t < r ? i.push(...Hp(n.secretTree)) : a.set(o, n);
 	}
 	return [new Map(n.slice(-t).map((t) => [t, e.get(t)])), []];
 }
 // node_modules/ts-mls/dist/src/privateMessage.js
-var oh = B([
+var uh = B([
 	H,
-	_c,
-	Of,
+	xc,
+	Pf,
 	H,
 	H,
 	H
@@ -8161,10 +8185,10 @@ var oh = B([
 	e.authenticatedData,
 	e.encryptedSenderData,
 	e.ciphertext
-]), sh = F([
+]), dh = F([
 	U,
-	vc,
-	kf,
+	Sc,
+	Ff,
 	U,
 	U,
 	U
@@ -8175,10 +8199,10 @@ var oh = B([
 	authenticatedData: r,
 	encryptedSenderData: i,
 	ciphertext: a
-})), ch = B([
+})), fh = B([
 	H,
-	_c,
-	Of,
+	xc,
+	Pf,
 	H
 ], (e) => [
 	e.groupId,
@@ -8186,39 +8210,39 @@ var oh = B([
 	e.contentType,
 	e.authenticatedData
 ]);
-function lh(e) {
+function ph(e) {
 	return (t) => {
 		switch (t.contentType) {
-			case "application": return fh(B([H, ip], (e) => [e.applicationData, e.auth]), e)(t);
-			case "proposal": return fh(B([Vu, ip], (e) => [e.proposal, e.auth]), e)(t);
-			case "commit": return fh(B([Tf, ip], (e) => [e.commit, e.auth]), e)(t);
+			case "application": return gh(B([H, up], (e) => [e.applicationData, e.auth]), e)(t);
+			case "proposal": return gh(B([Gu, up], (e) => [e.proposal, e.auth]), e)(t);
+			case "commit": return gh(B([jf, up], (e) => [e.commit, e.auth]), e)(t);
 		}
 	};
 }
-function uh(e) {
-	return R(lh(e));
+function mh(e) {
+	return R(ph(e));
 }
-async function dh(e, t, n, r, i) {
-	let a = await Hf(i, e, r), o = await Uf(i, e, r);
-	return await i.hpke.encryptAead(a, o, R(Bf)(n), R(zf)(t));
+async function hh(e, t, n, r, i) {
+	let a = await Jf(i, e, r), o = await Yf(i, e, r);
+	return await i.hpke.encryptAead(a, o, R(Kf)(n), R(Gf)(t));
 }
-function fh(e, t) {
+function gh(e, t) {
 	return (n) => {
 		let [r, i] = e(n);
-		return [r + Om(r, t), (e, t) => {
+		return [r + Mm(r, t), (e, t) => {
 			i(e, t);
 		}];
 	};
 }
 // node_modules/ts-mls/dist/src/messageProtection.js
-async function ph(e, t, n, r, i, a, o, s) {
+async function _h(e, t, n, r, i, a, o, s) {
 	if (r[X(Y(a))] === void 0) throw new k("Bad node index for secret tree");
-	let { newTree: c, generation: l, reuseGuard: u, nonce: d, key: f, consumed: p } = await Up(r, X(Y(a)), i.contentType, s), m = {
+	let { newTree: c, generation: l, reuseGuard: u, nonce: d, key: f, consumed: p } = await qp(r, X(Y(a)), i.contentType, s), m = {
 		groupId: n.groupId,
 		epoch: n.epoch,
 		contentType: i.contentType,
 		authenticatedData: t
-	}, h = await s.hpke.encryptAead(f, d, R(ch)(m), uh(o)(i)), g = await dh(e, {
+	}, h = await s.hpke.encryptAead(f, d, R(fh)(m), mh(o)(i)), g = await hh(e, {
 		leafIndex: a,
 		generation: l,
 		reuseGuard: u
@@ -8241,15 +8265,15 @@ async function ph(e, t, n, r, i, a, o, s) {
 	};
 }
 // node_modules/ts-mls/dist/src/publicMessage.js
-var mh = (e) => {
+var vh = (e) => {
 	switch (e.senderType) {
 		case "member": return H(e.membershipTag);
 		case "external":
 		case "new_member_proposal":
-		case "new_member_commit": return dc;
+		case "new_member_commit": return hc;
 	}
 };
-function hh(e) {
+function yh(e) {
 	switch (e) {
 		case "member": return P(U, (t) => ({
 			senderType: e,
@@ -8257,27 +8281,27 @@ function hh(e) {
 		}));
 		case "external":
 		case "new_member_proposal":
-		case "new_member_commit": return cc({ senderType: e });
+		case "new_member_commit": return fc({ senderType: e });
 	}
 }
-var gh = B([
-	$f,
-	ip,
-	mh
+var bh = B([
+	ap,
+	up,
+	vh
 ], (e) => [
 	e.content,
 	e.auth,
 	e
-]), _h = L(ep, (e) => F([op(e.contentType), hh(e.sender.senderType)], (t, n) => ({
+]), xh = L(op, (e) => F([fp(e.contentType), yh(e.sender.senderType)], (t, n) => ({
 	...n,
 	content: e,
 	auth: t
 })));
-function vh(e, t, n) {
+function Sh(e, t, n) {
 	switch (n.sender.senderType) {
-		case "member": return Zd(e, Y(n.sender.leafIndex));
+		case "member": return tf(e, Y(n.sender.leafIndex));
 		case "external": {
-			let e = yh(t.extensions, n.sender.senderIndex);
+			let e = Ch(t.extensions, n.sender.senderIndex);
 			if (e === void 0) throw new O("Received external but no external_sender extension");
 			return e.signaturePublicKey;
 		}
@@ -8291,20 +8315,20 @@ function vh(e, t, n) {
 			return n.commit.path.leafNode.signaturePublicKey;
 	}
 }
-function yh(e, t) {
+function Ch(e, t) {
 	let n = e.filter((e) => e.extensionType === "external_senders")[t];
 	if (n !== void 0) {
-		let e = Am(n.extensionData, 0);
+		let e = Pm(n.extensionData, 0);
 		if (e === void 0) throw new Kr("Could not decode ExternalSender");
 		return e[0];
 	}
 }
 // node_modules/ts-mls/dist/src/messageProtectionPublic.js
-async function bh(e, t, n, r) {
+async function wh(e, t, n, r) {
 	if (n.content.contentType === "application") throw new qr("Can't make an application message public");
 	if (n.content.sender.senderType == "member") {
-		let i = await mp(e, {
-			contentTbs: Qf(n.content, "mls_public_message", t),
+		let i = await bp(e, {
+			contentTbs: ip(n.content, "mls_public_message", t),
 			auth: n.auth
 		}, r.hash);
 		return {
@@ -8320,13 +8344,13 @@ async function bh(e, t, n, r) {
 		senderType: n.content.sender.senderType
 	};
 }
-async function xh(e, t, n, r, i, a) {
+async function Th(e, t, n, r, i, a) {
 	if (r.content.contentType === "application") throw new qr("Can't make an application message public");
-	if (r.senderType === "member" && !await hp(e, {
-		contentTbs: Qf(r.content, "mls_public_message", t),
+	if (r.senderType === "member" && !await xp(e, {
+		contentTbs: ip(r.content, "mls_public_message", t),
 		auth: r.auth
 	}, r.membershipTag, i.hash)) throw new Jr("Could not verify membership");
-	if (!await sp(a === void 0 ? vh(n, t, r.content) : a, "mls_public_message", r.content, r.auth, t, i.signature)) throw new Jr("Signature invalid");
+	if (!await pp(a === void 0 ? Sh(n, t, r.content) : a, "mls_public_message", r.content, r.auth, t, i.signature)) throw new Jr("Signature invalid");
 	return {
 		wireformat: "mls_public_message",
 		content: r.content,
@@ -8334,12 +8358,12 @@ async function xh(e, t, n, r, i, a) {
 	};
 }
 // node_modules/ts-mls/dist/src/createCommit.js
-async function Sh(e, t) {
-	let { state: n, pskIndex: r = Xm(n, {}), cipherSuite: i } = e, { wireAsPublicMessage: a = !1, extraProposals: o = [], ratchetTreeExtension: s = !1, authenticatedData: c = /* @__PURE__ */ new Uint8Array(), groupInfoExtensions: l = [] } = t ?? {};
-	Nm(n);
-	let u = a ? "mls_public_message" : "mls_private_message", d = Ch(n, o), f = await Ym(n, d, Y(n.privatePath.leafIndex), r, !0, i);
+async function Eh(e, t) {
+	let { state: n, pskIndex: r = eh(n, {}), cipherSuite: i } = e, { wireAsPublicMessage: a = !1, extraProposals: o = [], ratchetTreeExtension: s = !1, authenticatedData: c = /* @__PURE__ */ new Uint8Array(), groupInfoExtensions: l = [] } = t ?? {};
+	Lm(n);
+	let u = a ? "mls_public_message" : "mls_private_message", d = Dh(n, o), f = await $m(n, d, Y(n.privatePath.leafIndex), r, !0, i);
 	if (f.additionalResult.kind === "externalCommit") throw new qr("Cannot create externalCommit as a member");
-	let p = f.additionalResult.kind === "reinit" ? f.additionalResult.reinit : void 0, m = f.additionalResult.kind === "memberCommit" ? f.additionalResult.addedLeafNodes.map(([e]) => X(e)) : [], [h, g, ee, te] = f.needsUpdatePath ? await _f(f.tree, Y(n.privatePath.leafIndex), n.groupContext, n.signaturePrivateKey, i, m) : [
+	let p = f.additionalResult.kind === "reinit" ? f.additionalResult.reinit : void 0, m = f.additionalResult.kind === "memberCommit" ? f.additionalResult.addedLeafNodes.map(([e]) => X(e)) : [], [h, g, ee, te] = f.needsUpdatePath ? await Cf(f.tree, Y(n.privatePath.leafIndex), n.groupContext, n.signaturePrivateKey, i, m) : [
 		f.tree,
 		void 0,
 		[],
@@ -8347,23 +8371,23 @@ async function Sh(e, t) {
 	], ne = f.additionalResult.kind === "memberCommit" && f.additionalResult.extensions.length > 0 ? f.additionalResult.extensions : n.groupContext.extensions, re = {
 		...n.groupContext,
 		extensions: ne
-	}, ie = pm(te === void 0 ? n.privatePath : mm(n.privatePath, await i.hpke.exportPrivateKey(te)), await hm(um(ee), n.privatePath.leafIndex, i)), ae = ee.at(-1), oe = ae === void 0 ? g ? i.rng.randomBytes(i.kdf.size) : new Uint8Array(i.kdf.size) : await dm(h, J(ae.nodeIndex), ae.secret, i.kdf), { signature: se, framedContent: ce } = await dp(n.groupContext, u, {
+	}, ie = _m(te === void 0 ? n.privatePath : vm(n.privatePath, await i.hpke.exportPrivateKey(te)), await ym(mm(ee), n.privatePath.leafIndex, i)), ae = ee.at(-1), oe = ae === void 0 ? g ? i.rng.randomBytes(i.kdf.size) : new Uint8Array(i.kdf.size) : await hm(h, J(ae.nodeIndex), ae.secret, i.kdf), { signature: se, framedContent: ce } = await _p(n.groupContext, u, {
 		proposals: d,
 		path: g
 	}, {
 		senderType: "member",
 		leafIndex: n.privatePath.leafIndex
-	}, c, n.signaturePrivateKey, i.signature), le = await Zm(re, u, ce, se, await nf(h, i.hash), n.confirmationTag, i.hash), ue = await kp(n.keySchedule.initSecret, oe, le, f.pskSecret, i.kdf), de = await lp(ue.keySchedule.confirmationKey, le.confirmedTranscriptHash, i.hash), [fe, pe, _] = await Oh(a, n, c, ce, {
+	}, c, n.signaturePrivateKey, i.signature), le = await th(re, u, ce, se, await sf(h, i.hash), n.confirmationTag, i.hash), ue = await Fp(n.keySchedule.initSecret, oe, le, f.pskSecret, i.kdf), de = await hp(ue.keySchedule.confirmationKey, le.confirmedTranscriptHash, i.hash), [fe, pe, _] = await Mh(a, n, c, ce, {
 		contentType: ce.contentType,
 		signature: se,
 		confirmationTag: de
-	}, i), v = await wh(s, le, de, n, h, i, ue, f, ee, l), y = f.selfRemoved ? { kind: "removedFromGroup" } : p === void 0 ? { kind: "active" } : {
+	}, i), v = await Oh(s, le, de, n, h, i, ue, f, ee, l), y = f.selfRemoved ? { kind: "removedFromGroup" } : p === void 0 ? { kind: "active" } : {
 		kind: "suspendedPendingReinit",
 		reinit: p
-	}, [me, b] = ih(n), x = {
+	}, [me, b] = ch(n), x = {
 		groupContext: le,
 		ratchetTree: h,
-		secretTree: await Rp(Z(h.length), ue.encryptionSecret, i.kdf),
+		secretTree: await Up(Z(h.length), ue.encryptionSecret, i.kdf),
 		keySchedule: ue.keySchedule,
 		privatePath: ie,
 		unappliedProposals: {},
@@ -8384,7 +8408,7 @@ async function Sh(e, t) {
 		]
 	};
 }
-function Ch(e, t) {
+function Dh(e, t) {
 	let n = Object.keys(e.unappliedProposals).map((e) => ({
 		proposalOrRefType: "reference",
 		reference: Rr(e)
@@ -8394,44 +8418,44 @@ function Ch(e, t) {
 	}));
 	return [...n, ...r];
 }
-async function wh(e, t, n, r, i, a, o, s, c, l) {
-	let u = await om(e ? await Dh(t, n, r, i, l, a) : await Eh(t, n, r, l, a), o.welcomeSecret, a), d = s.additionalResult.kind === "memberCommit" ? await Promise.all(s.additionalResult.addedLeafNodes.map(([e, t]) => Th(i, e, r, c, a, t, u, o, s))) : [];
+async function Oh(e, t, n, r, i, a, o, s, c, l) {
+	let u = await um(e ? await jh(t, n, r, i, l, a) : await Ah(t, n, r, l, a), o.welcomeSecret, a), d = s.additionalResult.kind === "memberCommit" ? await Promise.all(s.additionalResult.addedLeafNodes.map(([e, t]) => kh(i, e, r, c, a, t, u, o, s))) : [];
 	return d.length > 0 ? {
 		cipherSuite: t.cipherSuite,
 		secrets: d,
 		encryptedGroupInfo: u
 	} : void 0;
 }
-async function Th(e, t, n, r, i, a, o, s, c) {
-	let l = Cf(e, t, Y(n.privatePath.leafIndex)), u = r.find((e) => e.nodeIndex === l), d = await cm(await i.hpke.importPublicKey(a.initKey), o, {
+async function kh(e, t, n, r, i, a, o, s, c) {
+	let l = kf(e, t, Y(n.privatePath.leafIndex)), u = r.find((e) => e.nodeIndex === l), d = await fm(await i.hpke.importPublicKey(a.initKey), o, {
 		joinerSecret: s.joinerSecret,
 		pathSecret: u?.secret,
 		psks: c.pskIds
 	}, i.hpke);
 	return {
-		newMember: await Zl(a, i.hash),
+		newMember: await tu(a, i.hash),
 		encryptedGroupSecrets: {
 			kemOutput: d.enc,
 			ciphertext: d.ct
 		}
 	};
 }
-async function Eh(e, t, n, r, i) {
-	return Sp({
+async function Ah(e, t, n, r, i) {
+	return Op({
 		groupContext: e,
 		extensions: r,
 		confirmationTag: t,
 		signer: n.privatePath.leafIndex
 	}, n.signaturePrivateKey, i.signature);
 }
-async function Dh(e, t, n, r, i, a) {
-	let o = R(Fd)(r);
-	return await Eh(e, t, n, [...i, {
+async function jh(e, t, n, r, i, a) {
+	let o = R(zd)(r);
+	return await Ah(e, t, n, [...i, {
 		extensionType: "ratchet_tree",
 		extensionData: o
 	}], a);
 }
-async function Oh(e, t, n, r, i, a) {
+async function Mh(e, t, n, r, i, a) {
 	let o = {
 		wireformat: e ? "mls_public_message" : "mls_private_message",
 		content: r,
@@ -8441,13 +8465,13 @@ async function Oh(e, t, n, r, i, a) {
 		{
 			version: "mls10",
 			wireformat: "mls_public_message",
-			publicMessage: await bh(t.keySchedule.membershipKey, t.groupContext, o, a)
+			publicMessage: await wh(t.keySchedule.membershipKey, t.groupContext, o, a)
 		},
 		t.secretTree,
 		[]
 	];
 	{
-		let e = await ph(t.keySchedule.senderDataSecret, n, t.groupContext, t.secretTree, {
+		let e = await _h(t.keySchedule.senderDataSecret, n, t.groupContext, t.secretTree, {
 			...r,
 			auth: i
 		}, t.privatePath.leafIndex, t.clientConfig.paddingConfig, a);
@@ -8462,67 +8486,67 @@ async function Oh(e, t, n, r, i, a) {
 		];
 	}
 }
-async function kh(e, t, n, r, i, a, o) {
-	let { nodeIndex: s, resolution: c, updateNode: l } = wf(e, Y(t.leafIndex), n, i);
-	for (let [e, n] of Ah(c, a).entries()) if (t.privateKeys[n] !== void 0) {
+async function Nh(e, t, n, r, i, a, o) {
+	let { nodeIndex: s, resolution: c, updateNode: l } = Af(e, Y(t.leafIndex), n, i);
+	for (let [e, n] of Ph(c, a).entries()) if (t.privateKeys[n] !== void 0) {
 		let i = await o.hpke.importPrivateKey(t.privateKeys[n]), a = l.encryptedPathSecret[e];
 		return {
 			nodeIndex: s,
-			pathSecret: await ad(i, "UpdatePathNode", R(od)(r), a.kemOutput, a.ciphertext, o.hpke)
+			pathSecret: await ld(i, "UpdatePathNode", R(ud)(r), a.kemOutput, a.ciphertext, o.hpke)
 		};
 	}
 	throw new k("No overlap between provided private keys and update path");
 }
-function Ah(e, t) {
+function Ph(e, t) {
 	let n = new Set(t);
 	return e.filter((e) => !n.has(e));
 }
 // node_modules/ts-mls/dist/src/message.js
-var jh = B([jf, gh], (e) => [e.wireformat, e.publicMessage]), Mh = B([jf, nm], (e) => [e.wireformat, e.welcome]), Nh = B([jf, oh], (e) => [e.wireformat, e.privateMessage]), Ph = B([jf, yp], (e) => [e.wireformat, e.groupInfo]), Fh = B([jf, ql], (e) => [e.wireformat, e.keyPackage]), Ih = (e) => {
+var Fh = B([Lf, bh], (e) => [e.wireformat, e.publicMessage]), Ih = B([Lf, om], (e) => [e.wireformat, e.welcome]), Lh = B([Lf, uh], (e) => [e.wireformat, e.privateMessage]), Rh = B([Lf, Tp], (e) => [e.wireformat, e.groupInfo]), zh = B([Lf, Zl], (e) => [e.wireformat, e.keyPackage]), Bh = (e) => {
 	switch (e.wireformat) {
-		case "mls_public_message": return jh(e);
-		case "mls_welcome": return Mh(e);
-		case "mls_private_message": return Nh(e);
-		case "mls_group_info": return Ph(e);
-		case "mls_key_package": return Fh(e);
+		case "mls_public_message": return Fh(e);
+		case "mls_welcome": return Ih(e);
+		case "mls_private_message": return Lh(e);
+		case "mls_group_info": return Rh(e);
+		case "mls_key_package": return zh(e);
 	}
-}, Lh = L(Mf, (e) => {
+}, Vh = L(Rf, (e) => {
 	switch (e) {
-		case "mls_public_message": return P(_h, (t) => ({
+		case "mls_public_message": return P(xh, (t) => ({
 			wireformat: e,
 			publicMessage: t
 		}));
-		case "mls_welcome": return P(rm, (t) => ({
+		case "mls_welcome": return P(sm, (t) => ({
 			wireformat: e,
 			welcome: t
 		}));
-		case "mls_private_message": return P(sh, (t) => ({
+		case "mls_private_message": return P(dh, (t) => ({
 			wireformat: e,
 			privateMessage: t
 		}));
-		case "mls_group_info": return P(bp, (t) => ({
+		case "mls_group_info": return P(Ep, (t) => ({
 			wireformat: e,
 			groupInfo: t
 		}));
-		case "mls_key_package": return P(Jl, (t) => ({
+		case "mls_key_package": return P(Ql, (t) => ({
 			wireformat: e,
 			keyPackage: t
 		}));
 	}
-}), Rh = R(B([$c, Ih], (e) => [e.version, e])), zh = F([el, Lh], (e, t) => ({
+}), Hh = R(B([rl, Bh], (e) => [e.version, e])), Uh = F([il, Vh], (e, t) => ({
 	...t,
 	version: e
-})), Bh = () => "accept";
+})), Wh = () => "accept";
 // node_modules/ts-mls/dist/src/processMessages.js
-async function Vh(e, t, n, r, i = Bh) {
+async function Gh(e, t, n, r, i = Wh) {
 	if (t.content.epoch < e.groupContext.epoch) throw new O("Cannot process message, epoch too old");
-	let a = await xh(e.keySchedule.membershipKey, e.groupContext, e.ratchetTree, t, r);
+	let a = await Th(e.keySchedule.membershipKey, e.groupContext, e.ratchetTree, t, r);
 	if (a.content.contentType === "proposal") {
 		let t = i({
 			kind: "proposal",
 			proposal: {
 				proposal: a.content.proposal,
-				senderLeafIndex: Rf(a.content.sender)
+				senderLeafIndex: Wf(a.content.sender)
 			}
 		});
 		return t === "reject" ? {
@@ -8530,16 +8554,16 @@ async function Vh(e, t, n, r, i = Bh) {
 			actionTaken: t,
 			consumed: []
 		} : {
-			newState: await rh(e, a, a.content.proposal, r.hash),
+			newState: await sh(e, a, a.content.proposal, r.hash),
 			actionTaken: t,
 			consumed: []
 		};
 	}
-	return Hh(e, a, "mls_public_message", n, i, r);
+	return Kh(e, a, "mls_public_message", n, i, r);
 }
-async function Hh(e, t, n, r, i, a) {
+async function Kh(e, t, n, r, i, a) {
 	if (t.content.epoch !== e.groupContext.epoch) throw new O("Could not validate epoch");
-	let o = t.content.sender.senderType === "member" ? Y(t.content.sender.leafIndex) : void 0, s = await Ym(e, t.content.commit.proposals, o, r, !1, a), c = i({
+	let o = t.content.sender.senderType === "member" ? Y(t.content.sender.leafIndex) : void 0, s = await $m(e, t.content.commit.proposals, o, r, !1, a), c = i({
 		kind: "commit",
 		senderLeafIndex: o,
 		proposals: s.allProposals
@@ -8552,7 +8576,7 @@ async function Hh(e, t, n, r, i, a) {
 	if (t.content.commit.path !== void 0) {
 		let n = o ?? (s.additionalResult.kind === "externalCommit" ? s.additionalResult.newMemberLeafIndex : void 0);
 		if (n === void 0) throw new O("Cannot verify commit leaf node because no commiter leaf index found");
-		Vm(await Bm(t.content.commit.path.leafNode, n, e.groupContext, e.clientConfig.authService, a.signature)), Vm(await Wm(s.tree, t.content.commit.path.leafNode, n));
+		Gm(await Wm(t.content.commit.path.leafNode, n, e.groupContext, e.clientConfig.authService, a.signature)), Gm(await Jm(s.tree, t.content.commit.path.leafNode, n));
 	}
 	if (s.needsUpdatePath && t.content.commit.path === void 0) throw new O("Update path is required");
 	if (s.selfRemoved) return {
@@ -8568,14 +8592,14 @@ async function Hh(e, t, n, r, i, a) {
 	let l = s.additionalResult.kind === "memberCommit" && s.additionalResult.extensions.length > 0 ? {
 		...e.groupContext,
 		extensions: s.additionalResult.extensions
-	} : e.groupContext, [u, d, f] = await Uh(t.content.commit.path, t.content.sender, s.tree, a, e, l, s.additionalResult.kind === "memberCommit" ? s.additionalResult.addedLeafNodes.map((e) => X(Y(e[0]))) : [Ld(s.tree) ?? J(s.tree.length + 1)], a.kdf), p = await nf(f, a.hash);
+	} : e.groupContext, [u, d, f] = await qh(t.content.commit.path, t.content.sender, s.tree, a, e, l, s.additionalResult.kind === "memberCommit" ? s.additionalResult.addedLeafNodes.map((e) => X(Y(e[0]))) : [Vd(s.tree) ?? J(s.tree.length + 1)], a.kdf), p = await sf(f, a.hash);
 	if (t.auth.contentType !== "commit") throw new O("Received content as commit, but not auth");
-	let m = await Zm(l, n, t.content, t.auth.signature, p, e.confirmationTag, a.hash), h = s.additionalResult.kind === "externalCommit" ? s.additionalResult.externalInitSecret : e.keySchedule.initSecret, g = await kp(h, d, m, s.pskSecret, a.kdf);
-	if (!await up(g.keySchedule.confirmationKey, t.auth.confirmationTag, m.confirmedTranscriptHash, a.hash)) throw new Jr("Could not verify confirmation tag");
-	let ee = await Rp(Z(f.length), g.encryptionSecret, a.kdf), te = s.additionalResult.kind === "reinit" ? s.additionalResult.reinit : void 0, ne = s.selfRemoved ? { kind: "removedFromGroup" } : te === void 0 ? { kind: "active" } : {
+	let m = await th(l, n, t.content, t.auth.signature, p, e.confirmationTag, a.hash), h = s.additionalResult.kind === "externalCommit" ? s.additionalResult.externalInitSecret : e.keySchedule.initSecret, g = await Fp(h, d, m, s.pskSecret, a.kdf);
+	if (!await gp(g.keySchedule.confirmationKey, t.auth.confirmationTag, m.confirmedTranscriptHash, a.hash)) throw new Jr("Could not verify confirmation tag");
+	let ee = await Up(Z(f.length), g.encryptionSecret, a.kdf), te = s.additionalResult.kind === "reinit" ? s.additionalResult.reinit : void 0, ne = s.selfRemoved ? { kind: "removedFromGroup" } : te === void 0 ? { kind: "active" } : {
 		kind: "suspendedPendingReinit",
 		reinit: te
-	}, [re, ie] = ih(e);
+	}, [re, ie] = ch(e);
 	Br(d), Br(g.joinerSecret), Br(g.encryptionSecret);
 	let ae = [...ie, h];
 	return {
@@ -8595,16 +8619,16 @@ async function Hh(e, t, n, r, i, a) {
 		consumed: ae
 	};
 }
-async function Uh(e, t, n, r, i, a, o, s) {
+async function qh(e, t, n, r, i, a, o, s) {
 	if (e === void 0) return [
 		i.privatePath,
 		new Uint8Array(s.size),
 		n
 	];
 	if (t.senderType === "member") {
-		let s = await Sf(n, Y(t.leafIndex), e, r.hash), [c, l] = await Wh(s, i, Y(t.leafIndex), {
+		let s = await Of(n, Y(t.leafIndex), e, r.hash), [c, l] = await Jh(s, i, Y(t.leafIndex), {
 			...a,
-			treeHash: await nf(s, r.hash),
+			treeHash: await sf(s, r.hash),
 			epoch: a.epoch + 1n
 		}, e, o, r);
 		return [
@@ -8614,9 +8638,9 @@ async function Uh(e, t, n, r, i, a, o, s) {
 		];
 	}
 	{
-		let [t, s] = Bd(n, e.leafNode), c = vd(s), l = await Sf(t, c, e, r.hash, !0), [u, d] = await Wh(l, i, c, {
+		let [t, s] = Wd(n, e.leafNode), c = Sd(s), l = await Of(t, c, e, r.hash, !0), [u, d] = await Jh(l, i, c, {
 			...a,
-			treeHash: await nf(l, r.hash),
+			treeHash: await sf(l, r.hash),
 			epoch: a.epoch + 1n
 		}, e, o, r);
 		return [
@@ -8626,37 +8650,37 @@ async function Uh(e, t, n, r, i, a, o, s) {
 		];
 	}
 }
-async function Wh(e, t, n, r, i, a, o) {
-	let s = await kh(e, t.privatePath, n, r, i, a, o), c = await fm(e, J(s.nodeIndex), s.pathSecret, o.kdf), l = pm(t.privatePath, await hm(c, t.privatePath.leafIndex, o)), u = c[xd(Z(e.length))];
+async function Jh(e, t, n, r, i, a, o) {
+	let s = await Nh(e, t.privatePath, n, r, i, a, o), c = await gm(e, J(s.nodeIndex), s.pathSecret, o.kdf), l = _m(t.privatePath, await ym(c, t.privatePath.leafIndex, o)), u = c[Td(Z(e.length))];
 	if (u === void 0) throw new k("Could not find secret for root");
 	return [l, await q(u, "path", o.kdf)];
 }
 // src/e2ee/tsmls.ts
-var Gh = (e) => new Uint8Array(Rh(e));
-function Kh(e, t) {
-	let [n, r] = zh(e, 0) ?? [];
+var Yh = (e) => new Uint8Array(Hh(e));
+function Xh(e, t) {
+	let [n, r] = Uh(e, 0) ?? [];
 	if (n?.wireformat !== t || r !== e.length) throw Error(`mls: malformed ${t}`);
 	return n;
 }
-function qh({ credential: e, capabilities: t, signaturePublicKey: n }) {
+function Zh({ credential: e, capabilities: t, signaturePublicKey: n }) {
 	if (e.credentialType !== "basic" || !t.credentials.includes("basic")) throw Error("mls: the credential is not basic");
 	return {
 		credential: e.identity,
 		signatureKey: n
 	};
 }
-function Jh(e) {
-	e instanceof Uint8Array ? e.fill(0) : typeof e == "object" && e && Object.values(e).forEach(Jh);
+function Qh(e) {
+	e instanceof Uint8Array ? e.fill(0) : typeof e == "object" && e && Object.values(e).forEach(Qh);
 }
-var Yh = (e) => (e?.nodeType === "leaf" ? e.leaf : e?.parent)?.hpkePublicKey;
-async function Xh(e, t, n, r = null) {
+var $h = (e) => (e?.nodeType === "leaf" ? e.leaf : e?.parent)?.hpkePublicKey;
+async function eg(e, t, n, r = null) {
 	let i = Object.entries(e.privatePath.privateKeys), a = Object.fromEntries(i.filter(([t]) => e.ratchetTree[Number(t)]).map(([e, t]) => [e, t.slice()])), o = i.filter(([, e]) => !n.includes(e));
 	try {
 		for (let [n, r] of o) {
-			let i = Yh(e.ratchetTree[Number(n)]);
+			let i = $h(e.ratchetTree[Number(n)]);
 			if (i && !b(await ii(t, r), i)) throw Error("mls: a path secret does not match the public key of its node");
 		}
-		return new Zh({
+		return new tg({
 			...e,
 			privatePath: {
 				...e.privatePath,
@@ -8665,16 +8689,16 @@ async function Xh(e, t, n, r = null) {
 			historicalReceiverData: /* @__PURE__ */ new Map()
 		}, t, r);
 	} catch (t) {
-		throw Jh([
+		throw Qh([
 			e.keySchedule,
 			e.secretTree,
 			a
 		]), t;
 	} finally {
-		Jh(o);
+		Qh(o);
 	}
 }
-var Zh = class {
+var tg = class {
 	groupId;
 	epoch;
 	ownLeaf;
@@ -8686,14 +8710,14 @@ var Zh = class {
 	constructor(e, t, n) {
 		this.state = e, this.suite = t, this.committer = n, this.groupId = e.groupContext.groupId, this.epoch = Number(e.groupContext.epoch), this.ownLeaf = e.privatePath.leafIndex, this.leaves = e.ratchetTree.flatMap((e, t) => e?.nodeType === "leaf" ? [{
 			index: t / 2,
-			...qh(e.leaf)
+			...Zh(e.leaf)
 		}] : []);
 		let r = e.ratchetTree.flatMap((e) => e ? [he((e.nodeType === "leaf" ? e.leaf : e.parent).hpkePublicKey)] : []);
 		if (new Set(r).size < r.length) throw Error("mls: two nodes have one encryption key");
 		this.authenticator = e.keySchedule.epochAuthenticator.slice();
 	}
 	async exportSecret(e, t, n) {
-		return await Ep(this.state.keySchedule.exporterSecret, e, t, n, this.suite);
+		return await Mp(this.state.keySchedule.exporterSecret, e, t, n, this.suite);
 	}
 	sign(e) {
 		return this.suite.signature.sign(this.state.signaturePrivateKey, e);
@@ -8704,8 +8728,8 @@ var Zh = class {
 			remove: { removed: e }
 		})), ...t.map((e) => ({
 			proposalType: "add",
-			add: { keyPackage: Kh(e, "mls_key_package").keyPackage }
-		}))], { commit: r, welcome: i, newState: a } = await Sh({
+			add: { keyPackage: Xh(e, "mls_key_package").keyPackage }
+		}))], { commit: r, welcome: i, newState: a } = await Eh({
 			state: this.state,
 			cipherSuite: this.suite
 		}, {
@@ -8714,28 +8738,28 @@ var Zh = class {
 			ratchetTreeExtension: !0
 		});
 		return {
-			commit: Gh(r),
-			welcome: i ? Gh({
+			commit: Yh(r),
+			welcome: i ? Yh({
 				version: "mls10",
 				wireformat: "mls_welcome",
 				welcome: i
 			}) : null,
-			next: await Xh(a, this.suite, this.privateKeys)
+			next: await eg(a, this.suite, this.privateKeys)
 		};
 	}
 	async process(e) {
-		let { publicMessage: t } = Kh(e, "mls_public_message"), { content: n } = t;
+		let { publicMessage: t } = Xh(e, "mls_public_message"), { content: n } = t;
 		if (n.contentType !== "commit" || n.sender.senderType !== "member") throw Error("mls: not a commit of a member");
 		if (Number(n.epoch) !== this.epoch || !b(n.groupId, this.groupId)) throw Error("mls: the commit is for another epoch");
 		if (!n.commit.proposals.every((e) => e.proposalOrRefType === "proposal" && ["add", "remove"].includes(String(e.proposal.proposalType)))) throw Error("mls: the commit has a proposal other than Add and Remove");
-		let { newState: r } = await Vh(this.state, t, ym, this.suite);
+		let { newState: r } = await Gh(this.state, t, Cm, this.suite);
 		if (r.groupActiveState.kind !== "active") throw Error("mls: the commit removes this member");
-		let { leafIndex: i } = n.sender, a = await Xh(r, this.suite, this.privateKeys, i), [o, s] = [this, a].map((e) => e.leaves.find((e) => e.index === i));
+		let { leafIndex: i } = n.sender, a = await eg(r, this.suite, this.privateKeys, i), [o, s] = [this, a].map((e) => e.leaves.find((e) => e.index === i));
 		if (!o || !s || !b(o.credential, s.credential) || !b(o.signatureKey, s.signatureKey)) throw a.erase(), Error("mls: the committer changes its identity");
 		return a;
 	}
 	erase() {
-		Jh([
+		Qh([
 			this.state.keySchedule,
 			this.state.secretTree,
 			this.privateKeys
@@ -8745,13 +8769,13 @@ var Zh = class {
 		return Object.values(this.state.privatePath.privateKeys);
 	}
 };
-async function Qh(e, t) {
-	if (e.cipherSuite !== "MLS_128_DHKEMX25519_AES128GCM_SHA256_Ed25519" || !await Xl(e, t.signature)) throw Error("mls: invalid KeyPackage");
+async function ng(e, t) {
+	if (e.cipherSuite !== "MLS_128_DHKEMX25519_AES128GCM_SHA256_Ed25519" || !await eu(e, t.signature)) throw Error("mls: invalid KeyPackage");
 	let n = /* @__PURE__ */ new Uint8Array();
-	return await t.hpke.seal(await t.hpke.importPublicKey(e.leafNode.hpkePublicKey), n, n), qh(e.leafNode);
+	return await t.hpke.seal(await t.hpke.importPublicKey(e.leafNode.hpkePublicKey), n, n), Zh(e.leafNode);
 }
-async function $h(e, t, n) {
-	let { publicPackage: r, privatePackage: i } = await Ql({
+async function rg(e, t, n) {
+	let { publicPackage: r, privatePackage: i } = await nu({
 		credentialType: "basic",
 		identity: await n(t.publicKey)
 	}, {
@@ -8760,44 +8784,44 @@ async function $h(e, t, n) {
 		extensions: [],
 		proposals: [],
 		credentials: ["basic"]
-	}, vl, [], t, e), a = [i.initPrivateKey, i.hpkePrivateKey];
+	}, Sl, [], t, e), a = [i.initPrivateKey, i.hpkePrivateKey];
 	return {
-		keyPackage: Gh({
+		keyPackage: Yh({
 			version: "mls10",
 			wireformat: "mls_key_package",
 			keyPackage: r
 		}),
-		createGroup: async (t) => Xh(await eh(t, r, i, [], e), e, a),
-		join: async (t) => Xh(await Qm(Kh(t, "mls_welcome").welcome, r, i, ym, e), e, a),
-		erase: () => Jh(a),
-		renew: () => $h(e, t, n)
+		createGroup: async (t) => eg(await ih(t, r, i, [], e), e, a),
+		join: async (t) => eg(await nh(Xh(t, "mls_welcome").welcome, r, i, Cm, e), e, a),
+		erase: () => Qh(a),
+		renew: () => rg(e, t, n)
 	};
 }
-async function eg() {
+async function ig() {
 	let e = await ri();
 	return {
-		newApplicant: async (t) => $h(e, await e.signature.keygen(), t),
-		inspect: async (t) => Qh(Kh(t, "mls_key_package").keyPackage, e)
+		newApplicant: async (t) => rg(e, await e.signature.keygen(), t),
+		inspect: async (t) => ng(Xh(t, "mls_key_package").keyPackage, e)
 	};
 }
 // src/e2ee/support.ts
-var tg;
-function ng() {
-	return tg ??= rg().catch((e) => (w("e2ee unsupported", String(e)), tg = void 0, null)), tg;
+var ag;
+function og() {
+	return ag ??= sg().catch((e) => (w("e2ee unsupported", String(e)), ag = void 0, null)), ag;
 }
-async function rg() {
+async function sg() {
 	let [e, t] = await Promise.all([(async () => {
-		let e = await eg();
+		let e = await ig();
 		return await e.inspect((await e.newApplicant(async () => _("self-test"))).keyPackage), e;
-	})(), rc()]);
+	})(), sc()]);
 	if (!t) throw Error("no encoded transforms");
 	return {
 		mls: e,
-		createFrames: nc
+		createFrames: oc
 	};
 }
 // src/e2ee/withholding.ts
-function ig(e, t) {
+function cg(e, t) {
 	let n = !1, r, i = () => {
 		let o = e.get().consent.pending.length > 0;
 		o !== n && (n = o, t("withhold", { withheld: o }).catch((e) => {
@@ -8810,12 +8834,12 @@ function ig(e, t) {
 	};
 }
 // src/filekey.ts
-var ag = (e) => `recording file key ${e}`, og = 200, sg = 6, cg = 2e4, lg = [
+var lg = (e) => `recording file key ${e}`, ug = 200, dg = 6, fg = 2e4, pg = [
 	150,
 	300,
 	1500,
 	3500
-], ug = 6e3, dg = class {
+], mg = 6e3, hg = class {
 	seen = !1;
 	intervalMs = 0;
 	hooks;
@@ -8831,20 +8855,20 @@ var ag = (e) => `recording file key ${e}`, og = 200, sg = 6, cg = 2e4, lg = [
 		this.openMs = Math.min(Math.max(0, e), this.openMs);
 	}
 	getOpenTimeout(e) {
-		return Math.min((lg[e] ?? Infinity) + 2 * this.openMs, ug);
+		return Math.min((pg[e] ?? Infinity) + 2 * this.openMs, mg);
 	}
 	restart(e) {
-		this.stop(), this.intervalMs <= 0 || (this.seen = !0, this.doublings > 0 && Date.now() - this.changedAt > cg && this.adjustTolerance(-1), this.timer = setTimeout(() => {
+		this.stop(), this.intervalMs <= 0 || (this.seen = !0, this.doublings > 0 && Date.now() - this.changedAt > fg && this.adjustTolerance(-1), this.timer = setTimeout(() => {
 			this.timer = setTimeout(() => {
 				w("keepalive overdue"), this.adjustTolerance(1), this.openSpare(0);
-			}, og * 2 ** this.doublings - og / 2 + e);
-		}, this.intervalMs + og / 2));
+			}, ug * 2 ** this.doublings - ug / 2 + e);
+		}, this.intervalMs + ug / 2));
 	}
 	stop() {
 		clearTimeout(this.timer), this.spare?.close(1e3), this.spare = null;
 	}
 	adjustTolerance(e) {
-		this.doublings = Math.min(this.doublings + e, sg), this.changedAt = Date.now();
+		this.doublings = Math.min(this.doublings + e, dg), this.changedAt = Date.now();
 	}
 	openSpare(e) {
 		this.stop();
@@ -8853,36 +8877,36 @@ var ag = (e) => `recording file key ${e}`, og = 200, sg = 6, cg = 2e4, lg = [
 			this.spare === t && (this.spare = null, this.stop(), this.hooks.replace(t));
 		});
 	}
-}, fg = /* @__PURE__ */ new Map([
-	[Ts.takenOver, "replaced"],
-	[Ts.violation, "refused"],
-	[Ts.removed, "removed"],
-	[Ts.expired, "expired"],
-	[Ts.goingAway, "expired"]
-]), pg = [Cs, "sotto.keepalive"], mg = 6e3, hg = [1500, 3500], gg = 3e3, _g = 2e3, vg = 2e3, yg = 1e3, bg = [0, 100], xg = 5e3, Sg = 64, Cg = [
+}, gg = /* @__PURE__ */ new Map([
+	[Ds.takenOver, "replaced"],
+	[Ds.violation, "refused"],
+	[Ds.removed, "removed"],
+	[Ds.expired, "expired"],
+	[Ds.goingAway, "expired"]
+]), _g = [Ts, "sotto.keepalive"], vg = 6e3, yg = [1500, 3500], bg = 3e3, xg = 2e3, Sg = 2e3, Cg = 1e3, wg = [0, 100], Tg = 5e3, Eg = 64, Dg = [
 	300,
 	1e3,
 	2e3,
 	4e3
-], wg = /* @__PURE__ */ new Set([
+], Og = /* @__PURE__ */ new Set([
 	"network",
 	"internal",
 	"rate_limited",
 	"too_many",
 	"unavailable"
-]), Tg = [1012, Ts.moved];
-function Eg(e, t) {
-	let n = Cg[Math.min(e, Cg.length - 1)] ?? 0;
+]), kg = [1012, Ds.moved];
+function Ag(e, t) {
+	let n = Dg[Math.min(e, Dg.length - 1)] ?? 0;
 	return Math.round(n * (.8 + .4 * t()));
 }
-function Dg(e, t) {
-	let n = bg[e];
-	return n === void 0 ? Eg(e - bg.length, t) : Math.round(n * (.5 + t()));
+function jg(e, t) {
+	let n = wg[e];
+	return n === void 0 ? Ag(e - wg.length, t) : Math.round(n * (.5 + t()));
 }
-function Og(e) {
-	return e.retryAfterMs > 0 || wg.has(e.code);
+function Mg(e) {
+	return e.retryAfterMs > 0 || Og.has(e.code);
 }
-var kg = class {
+var Ng = class {
 	url;
 	handler;
 	random;
@@ -8906,8 +8930,8 @@ var kg = class {
 	retryTimer;
 	attemptTimer;
 	heartbeatTimer;
-	keepalive = new dg({
-		open: () => new WebSocket(this.url, pg),
+	keepalive = new hg({
+		open: () => new WebSocket(this.url, _g),
 		replace: (e) => this.dropped(0, e)
 	});
 	constructor(e, t, n = Math.random) {
@@ -8938,7 +8962,7 @@ var kg = class {
 			};
 			this.pending.set(a, o), this.connect({
 				opened: () => this.send(a, o),
-				failed: (e) => r(new i("network", "", Tg.includes(e) ? 100 : 0))
+				failed: (e) => r(new i("network", "", kg.includes(e) ? 100 : 0))
 			});
 		});
 	}
@@ -8948,7 +8972,7 @@ var kg = class {
 				r(new i("session_gone"));
 				return;
 			}
-			if (this.pending.size >= Sg) {
+			if (this.pending.size >= Eg) {
 				r(new i("rate_limited"));
 				return;
 			}
@@ -8965,7 +8989,7 @@ var kg = class {
 	}
 	nudge() {
 		if (this.awaitingTurn) return this.hurry();
-		this.state === "resuming" ? (clearTimeout(this.retryTimer), this.resume()) : this.probe(gg);
+		this.state === "resuming" ? (clearTimeout(this.retryTimer), this.resume()) : this.probe(bg);
 	}
 	probe(e) {
 		this.ping(Math.min(e * 2 ** this.failedProbes, this.heartbeatMs));
@@ -8992,7 +9016,7 @@ var kg = class {
 		t || this.detach(1e3);
 		let n;
 		try {
-			n = t ?? new WebSocket(this.url, pg);
+			n = t ?? new WebSocket(this.url, _g);
 		} catch {
 			e.failed(0);
 			return;
@@ -9005,11 +9029,11 @@ var kg = class {
 				this.timeouts++, r("timeout", 0);
 			}, e);
 		}, a = () => {
-			i(mg), e.opened(n);
+			i(vg), e.opened(n);
 		};
 		if (n.onmessage = (e) => {
 			let t = this.receive(String(e.data));
-			t === "" ? this.socket === n && this.state === "open" && this.keepalive.restart(Math.min(this.spreadMs, xg) * this.random()) : r(t, 0);
+			t === "" ? this.socket === n && this.state === "open" && this.keepalive.restart(Math.min(this.spreadMs, Tg) * this.random()) : r(t, 0);
 		}, n.onclose = (e) => r("closed", e.code), t) return a();
 		let o = Date.now();
 		n.onopen = () => {
@@ -9017,7 +9041,7 @@ var kg = class {
 		}, i(this.getOpenTimeout());
 	}
 	getOpenTimeout() {
-		return this.state === "resuming" ? this.keepalive.seen ? this.keepalive.getOpenTimeout(this.timeouts) : hg[this.timeouts] ?? mg : mg;
+		return this.state === "resuming" ? this.keepalive.seen ? this.keepalive.getOpenTimeout(this.timeouts) : yg[this.timeouts] ?? vg : vg;
 	}
 	closeReplaced() {
 		this.replaced?.close(1e3), this.replaced = null;
@@ -9035,11 +9059,11 @@ var kg = class {
 	}
 	dropped(e, t) {
 		this.detach(1e3, !!t);
-		let n = fg.get(e);
+		let n = gg.get(e);
 		if (n) return this.end(n);
-		if (this.state = "resuming", this.droppedAt = Date.now(), this.timeouts = 0, this.droppedAt - this.resumedAt > yg && (this.attempt = 0), t) return this.handler.status("resuming"), this.resume(t);
+		if (this.state = "resuming", this.droppedAt = Date.now(), this.timeouts = 0, this.droppedAt - this.resumedAt > Cg && (this.attempt = 0), t) return this.handler.status("resuming"), this.resume(t);
 		if (this.awaitingTurn = !0, this.spreadMs <= 0 || this.pending.size > 0) return this.hurry();
-		this.retryTimer = setTimeout(() => this.hurry(), Math.min(this.spreadMs, xg) * (1 + 7 * this.random()) / 8);
+		this.retryTimer = setTimeout(() => this.hurry(), Math.min(this.spreadMs, Tg) * (1 + 7 * this.random()) / 8);
 	}
 	hurry() {
 		this.awaitingTurn && this.state === "resuming" && (this.awaitingTurn = !1, this.handler.status("resuming"), this.retryLater());
@@ -9047,7 +9071,7 @@ var kg = class {
 	retryLater(e = 0) {
 		let t = this.seat;
 		if (!t || this.state !== "resuming") return;
-		let n = Math.max(e, Dg(this.attempt++, this.random));
+		let n = Math.max(e, jg(this.attempt++, this.random));
 		if (Date.now() + n - this.droppedAt > t.resumeWindowMs) return this.end("expired");
 		clearTimeout(this.retryTimer), n === 0 ? this.resume() : this.retryTimer = setTimeout(() => this.resume(), n);
 	}
@@ -9064,7 +9088,7 @@ var kg = class {
 						this.handler.status("open");
 					},
 					reject: (e) => {
-						w("resume refused", e.code), this.detach(1e3), e.code === "unavailable" && e.retryAfterMs > 0 && e.retryAfterMs < 1e3 && (this.attempt = Math.min(this.attempt, bg.length)), Og(e) ? this.retryLater(e.retryAfterMs) : this.end("expired");
+						w("resume refused", e.code), this.detach(1e3), e.code === "unavailable" && e.retryAfterMs > 0 && e.retryAfterMs < 1e3 && (this.attempt = Math.min(this.attempt, wg.length)), Mg(e) ? this.retryLater(e.retryAfterMs) : this.end("expired");
 					}
 				}), e.send(JSON.stringify({
 					id: n,
@@ -9076,7 +9100,7 @@ var kg = class {
 				}));
 			},
 			failed: (e) => {
-				let t = fg.get(e);
+				let t = gg.get(e);
 				t ? this.end(t) : this.retryLater();
 			}
 		}, e);
@@ -9115,8 +9139,8 @@ var kg = class {
 		if (this.overdueTimer !== void 0) return;
 		let e = [...this.pending].filter(([, e]) => e.body !== null).map(([e]) => e);
 		e.length !== 0 && (this.overdueTimer = setTimeout(() => {
-			this.overdueTimer = void 0, e.some((e) => this.pending.has(e)) && this.probe(vg), this.watchRequests();
-		}, _g));
+			this.overdueTimer = void 0, e.some((e) => this.pending.has(e)) && this.probe(Sg), this.watchRequests();
+		}, xg));
 	}
 	ping(e) {
 		let t = this.socket;
@@ -9144,7 +9168,7 @@ var kg = class {
 		};
 		i();
 	}
-}, Ag = 1e4, jg = 4e3, Mg = 100, Ng = class {
+}, Pg = 1e4, Fg = 4e3, Ig = 100, Lg = class {
 	url;
 	name;
 	hooks;
@@ -9186,7 +9210,7 @@ var kg = class {
 			return this.again(a(e));
 		}
 		if (this.ended) return;
-		let t = new WebSocket(this.url, Cs);
+		let t = new WebSocket(this.url, Ts);
 		this.socket = t, t.onopen = () => {
 			clearTimeout(this.openTimer), t.send(JSON.stringify({
 				id: 1,
@@ -9197,7 +9221,7 @@ var kg = class {
 				resumeToken: this.resumeToken,
 				e2ee: this.hooks.e2ee
 			}));
-		}, t.onmessage = (e) => this.receive(JSON.parse(String(e.data))), t.onclose = () => this.again(new i("network")), this.openTimer = setTimeout(() => this.again(new i("network")), jg), this.heard = !0, this.beat(t, 2);
+		}, t.onmessage = (e) => this.receive(JSON.parse(String(e.data))), t.onclose = () => this.again(new i("network")), this.openTimer = setTimeout(() => this.again(new i("network")), Fg), this.heard = !0, this.beat(t, 2);
 	}
 	beat(e, t) {
 		clearTimeout(this.timer), this.timer = setTimeout(() => {
@@ -9206,7 +9230,7 @@ var kg = class {
 				id: t,
 				type: "ping"
 			})), this.beat(e, t + 1);
-		}, Ag);
+		}, Pg);
 	}
 	receive(e) {
 		if (this.heard = !0, e.type === "error") return this.again(new i(e.error.code, e.error.message, e.error.retryAfterMs));
@@ -9215,8 +9239,8 @@ var kg = class {
 	again(e) {
 		if (!this.ended) {
 			if (this.drop(), e.code === "conflict") return this.end("");
-			if (!Og(e) || this.tries >= Mg) return this.end(e);
-			this.timer = setTimeout(() => void this.knock(), Math.max(e.retryAfterMs, Dg(this.tries++, Math.random)));
+			if (!Mg(e) || this.tries >= Ig) return this.end(e);
+			this.timer = setTimeout(() => void this.knock(), Math.max(e.retryAfterMs, jg(this.tries++, Math.random)));
 		}
 	}
 	end(e) {
@@ -9227,21 +9251,21 @@ var kg = class {
 		let e = this.socket;
 		this.socket = null, e && (e.onopen = e.onmessage = e.onclose = null, e.close(1e3));
 	}
-}, Pg = {
+}, Rg = {
 	width: 1280,
 	height: 720
-}, Fg = [
+}, zg = [
 	[518400, 3],
 	[129600, 2],
 	[0, 1]
 ];
-function Ig(e) {
+function Bg(e) {
 	return e <= 150 ? 8e4 : e <= 200 ? 13e4 : e <= 300 ? 35e4 : e <= 400 ? 5e5 : e <= 600 ? 1e6 : e <= 800 ? 17e5 : 25e5;
 }
-function Lg(e, t, n, r = t) {
-	let { width: i, height: a } = n.width > 0 && n.height > 0 ? n : Pg, o = Math.min(t, Fg.find(([e]) => i * a >= e)[1]), s = Math.min(i, a);
+function Vg(e, t, n, r = t) {
+	let { width: i, height: a } = n.width > 0 && n.height > 0 ? n : Rg, o = Math.min(t, zg.find(([e]) => i * a >= e)[1]), s = Math.min(i, a);
 	return Array.from({ length: t }, (t, n) => {
-		let i = 2 ** Math.max(0, o - 1 - n), a = Ig(s / i);
+		let i = 2 ** Math.max(0, o - 1 - n), a = Bg(s / i);
 		return {
 			active: n < Math.min(o, Math.max(r, 1)),
 			scaleResolutionDownBy: i,
@@ -9251,7 +9275,7 @@ function Lg(e, t, n, r = t) {
 	});
 }
 // src/serveraddress.ts
-var Rg = 1e3, zg = class {
+var Hg = 1e3, Ug = class {
 	pc;
 	moved;
 	stopped = new AbortController();
@@ -9280,7 +9304,7 @@ var Rg = 1e3, zg = class {
 			let e = await this.pc.getStats().catch(() => null), t = /* @__PURE__ */ new Map();
 			e?.forEach((e, n) => t.set(n, e));
 			let n = [...t.values()].find((e) => e.type === "candidate-pair" && e.selected);
-			this.update(t.get(n?.remoteCandidateId ?? "")), await new Promise((e) => setTimeout(e, Rg));
+			this.update(t.get(n?.remoteCandidateId ?? "")), await new Promise((e) => setTimeout(e, Hg));
 		}
 	}
 	update(e) {
@@ -9288,7 +9312,7 @@ var Rg = 1e3, zg = class {
 		let t = this.current;
 		this.current = `${e.address ?? ""}:${e.port ?? 0}`, t !== "" && t !== this.current && (w("server address changed", this.current), this.moved());
 	}
-}, Bg = class {
+}, Wg = class {
 	pc;
 	hooks;
 	stream = new MediaStream();
@@ -9305,8 +9329,8 @@ var Rg = 1e3, zg = class {
 			iceServers: e,
 			bundlePolicy: "max-bundle",
 			rtcpMuxPolicy: "require",
-			...t.frames && tc
-		}), this.serverAddress = new zg(this.pc, () => t.serverMoved()), this.pc.oniceconnectionstatechange = () => {
+			...t.frames && ac
+		}), this.serverAddress = new Ug(this.pc, () => t.serverMoved()), this.pc.oniceconnectionstatechange = () => {
 			this.pc.iceConnectionState === "connected" && this.serverAddress.start(), w("ice", this.pc.iceConnectionState), t.iceState(this.pc.iceConnectionState);
 		}, this.pc.ontrack = ({ receiver: e, transceiver: n }) => t.frames?.attachReceiver(e, n.mid ?? ""), this.pc.onconnectionstatechange = () => {
 			w("connection", this.pc.connectionState), this.pc.getReceivers()[0]?.transport?.state === "failed" && t.failed();
@@ -9377,7 +9401,7 @@ var Rg = 1e3, zg = class {
 		if (!t || e === "microphone" || e === "screen-audio") return;
 		let n = t.getParameters(), r = n.encodings ?? [];
 		if (r.length === 0) return;
-		let { width: i = 0, height: a = 0 } = t.track?.getSettings() ?? {}, o = this.wanted.get(this.sections.get(e)?.track ?? ""), s = Lg(e, r.length, {
+		let { width: i = 0, height: a = 0 } = t.track?.getSettings() ?? {}, o = this.wanted.get(this.sections.get(e)?.track ?? ""), s = Vg(e, r.length, {
 			width: i,
 			height: a
 		}, o);
@@ -9394,7 +9418,7 @@ var Rg = 1e3, zg = class {
 		let t = this.chain.then(e);
 		return this.chain = t.catch(() => void 0), Promise.race([t, this.ended]);
 	}
-}, Vg = 12e3, Hg = 5e3, Ug = 6, Wg = class {
+}, Gg = 12e3, Kg = 5e3, qg = 6, Jg = class {
 	hooks;
 	connected = !1;
 	wasConnected = !1;
@@ -9408,7 +9432,7 @@ var Rg = 1e3, zg = class {
 	ice(e) {
 		if (!this.stopped) switch (e) {
 			case "checking":
-				this.wasConnected || this.later(Vg);
+				this.wasConnected || this.later(Gg);
 				break;
 			case "connected":
 			case "completed":
@@ -9432,25 +9456,25 @@ var Rg = 1e3, zg = class {
 	}
 	ask() {
 		this.asking || this.stopped || (this.asking = !0, w("ask for ICE restart"), this.hooks.restart().catch(() => void 0).finally(() => {
-			this.asking = !1, this.connected || this.later(Hg);
+			this.asking = !1, this.connected || this.later(Kg);
 		}));
 	}
 	later(e) {
 		clearTimeout(this.timer), this.stopped || (this.timer = setTimeout(() => {
-			this.connected || this.stopped || (++this.asks > Ug ? (this.stop(), this.hooks.rejoin()) : this.lost());
+			this.connected || this.stopped || (++this.asks > qg ? (this.stop(), this.hooks.rejoin()) : this.lost());
 		}, e));
 	}
-}, Gg = {
+}, Yg = {
 	width: 0,
 	height: 0,
 	pinned: !1
-}, Kg = 200, qg = 1e3, Jg = 16;
-function Yg(e, t) {
+}, Xg = 200, Zg = 1e3, Qg = 16;
+function $g(e, t) {
 	let n = /* @__PURE__ */ new Map();
-	for (let r of e.people) if (r.id !== e.me) for (let e of r.tracks) e.kind === "video" && n.set(e.id, t.get(e.source === "screen" ? `${r.id}/screen` : r.id) ?? Gg);
+	for (let r of e.people) if (r.id !== e.me) for (let e of r.tracks) e.kind === "video" && n.set(e.id, t.get(e.source === "screen" ? `${r.id}/screen` : r.id) ?? Yg);
 	return n;
 }
-var Xg = class {
+var e_ = class {
 	send;
 	wanted = /* @__PURE__ */ new Map();
 	told = /* @__PURE__ */ new Map();
@@ -9466,7 +9490,7 @@ var Xg = class {
 		let t = this.changes();
 		if (t.length === 0) return;
 		let n = t.some((e) => e.width > 0 && this.told.get(e.track)?.width === 0);
-		this.schedule(n ? this.sentAt + Kg - performance.now() : Kg);
+		this.schedule(n ? this.sentAt + Xg - performance.now() : Xg);
 	}
 	close() {
 		clearTimeout(this.timer), this.wanted = /* @__PURE__ */ new Map();
@@ -9474,7 +9498,7 @@ var Xg = class {
 	changes() {
 		let e = [];
 		for (let [t, n] of this.wanted) {
-			let r = Zg(t, n), i = this.told.get(t);
+			let r = t_(t, n), i = this.told.get(t);
 			(i?.width !== r.width || i.height !== r.height || i.pinned !== r.pinned) && e.push(r);
 		}
 		return e;
@@ -9486,8 +9510,8 @@ var Xg = class {
 	flush() {
 		this.due = Infinity, this.sentAt = performance.now();
 		let e = this.changes();
-		for (let t = 0; t < e.length; t += ws.tracksPerRequest) {
-			let n = e.slice(t, t + ws.tracksPerRequest);
+		for (let t = 0; t < e.length; t += Es.tracksPerRequest) {
+			let n = e.slice(t, t + Es.tracksPerRequest);
 			for (let e of n) this.told.set(e.track, e);
 			this.send(n).catch((e) => this.failed(n, a(e)));
 		}
@@ -9495,12 +9519,12 @@ var Xg = class {
 	failed(e, t) {
 		if (w("view failed", t.code), t.code !== "session_gone") {
 			for (let t of e) this.told.get(t.track) === t && this.told.delete(t.track);
-			this.schedule(t.retryAfterMs || qg);
+			this.schedule(t.retryAfterMs || Zg);
 		}
 	}
 };
-function Zg(e, { width: t, height: n, pinned: r }) {
-	let i = (e) => Math.min(Math.ceil(e / Jg) * Jg, ws.viewPixels), a = {
+function t_(e, { width: t, height: n, pinned: r }) {
+	let i = (e) => Math.min(Math.ceil(e / Qg) * Qg, Es.viewPixels), a = {
 		track: e,
 		width: i(t),
 		height: i(n)
@@ -9508,7 +9532,7 @@ function Zg(e, { width: t, height: n, pinned: r }) {
 	return r && (a.pinned = !0), a;
 }
 // src/room.ts
-var Qg = {
+var n_ = {
 	came() {},
 	went() {},
 	mutedByHost() {},
@@ -9517,7 +9541,7 @@ var Qg = {
 	recordingOver() {},
 	raised() {},
 	role() {}
-}, $g = 1, e_ = 4e3, t_ = 3e5, n_ = 3, r_ = /* @__PURE__ */ new Set([
+}, r_ = 1, i_ = 4e3, a_ = 3e5, o_ = 3, s_ = /* @__PURE__ */ new Set([
 	"bad_request",
 	"unsupported_version",
 	"unauthorized",
@@ -9531,11 +9555,11 @@ var Qg = {
 	"misdirected",
 	"e2ee_unsupported",
 	"e2ee_downgrade"
-]), i_ = 6, a_ = 1500, o_ = 500, s_ = (e) => new Promise((t) => setTimeout(t, e)), c_ = ({ code: e, retryAfterMs: t }) => t > 0 && t < 1e3 && e !== "rate_limited", l_ = ({ code: e, retryAfterMs: t }) => t >= 1e3 && [
+]), c_ = 6, l_ = 1500, u_ = 500, d_ = (e) => new Promise((t) => setTimeout(t, e)), f_ = ({ code: e, retryAfterMs: t }) => t > 0 && t < 1e3 && e !== "rate_limited", p_ = ({ code: e, retryAfterMs: t }) => t >= 1e3 && [
 	"unavailable",
 	"too_many",
 	"network"
-].includes(e), u_ = class {
+].includes(e), m_ = class {
 	sendConsent;
 	store;
 	publishing;
@@ -9580,8 +9604,8 @@ var Qg = {
 				if (t !== this.stay) throw new i("interrupted");
 				let s = a(n);
 				if (s.code === "lobby") r = await this.knock();
-				else if (c_(s) && o++ < i_) await s_(Math.max(s.retryAfterMs, Dg(o, Math.random)));
-				else if (e && l_(s)) await this.countDown(s.retryAfterMs);
+				else if (f_(s) && o++ < c_) await d_(Math.max(s.retryAfterMs, jg(o, Math.random)));
+				else if (e && p_(s)) await this.countDown(s.retryAfterMs);
 				else throw n;
 			}
 			if (t !== this.stay) throw new i("interrupted");
@@ -9592,16 +9616,16 @@ var Qg = {
 		for (let e = n - Date.now(); e > 0 && t === this.stay; e = n - Date.now()) this.store.dispatch({
 			type: "retryIn",
 			seconds: Math.ceil(e / 1e3)
-		}), await s_(e % 1e3 || 1e3);
+		}), await d_(e % 1e3 || 1e3);
 		t === this.stay && this.store.dispatch({
 			type: "retryIn",
 			seconds: 0
 		});
 	}
 	async knock() {
-		let { room: e, name: t } = this.store.get(), n = new Ng(this.entry.socket, t, {
+		let { room: e, name: t } = this.store.get(), n = new Lg(this.entry.socket, t, {
 			token: () => this.entry.token(e, t),
-			e2ee: this.encrypts ? $g : void 0,
+			e2ee: this.encrypts ? r_ : void 0,
 			waiting: (e, t) => this.lobby === n && this.store.dispatch({
 				type: "lobby",
 				lobby: e ? "hosted" : "waiting",
@@ -9624,10 +9648,10 @@ var Qg = {
 	async sit(e) {
 		let t = this.stay, { room: n, name: r } = this.store.get(), o = await this.entry.token(n, r);
 		t === this.stay && this.publishing.applyToken(o);
-		let [s, c] = await Promise.all([this.publishing.publications(), ng()]);
+		let [s, c] = await Promise.all([this.publishing.publications(), og()]);
 		if (t !== this.stay) throw new i("interrupted");
 		if (!c && this.store.get().encryption.pin) throw new i("e2ee_unsupported");
-		let l = (e) => this.signaling === u && this.event(e), u = new kg(this.entry.socket, {
+		let l = (e) => this.signaling === u && this.event(e), u = new Ng(this.entry.socket, {
 			joined: (e) => this.joined(u, e, s, c),
 			event: (e) => this.signaling === u && (this.encryption?.text ?? this.plain)?.receive(e, l),
 			status: (e) => this.signaling === u && this.status(e),
@@ -9641,8 +9665,8 @@ var Qg = {
 			client: this.entry.client,
 			...e && { pass: e },
 			...c && {
-				e2ee: $g,
-				features: [...Ce]
+				e2ee: r_,
+				features: [...Ce, "call-resumption"]
 			}
 		}).catch((e) => {
 			throw a(e).problem === "e2ee_required" ? new i("e2ee_unsupported", a(e).message) : e;
@@ -9670,7 +9694,7 @@ var Qg = {
 		}
 	}
 	findAdmissions(e) {
-		return e.type === "dial" ? [[[e.call, "telephone"]], js.dial] : e.type !== "admit" || !e.connectors || e.refuse ? [[], 0] : [this.store.get().knocks.filter((t) => (t.telephone || t.connector) && e.knocks?.includes(t.knock)).map((e) => [e.knock, e.telephone ? "telephone" : "streaming"]), js.admit];
+		return e.type === "dial" ? [[[e.call, "telephone"]], Fs.dial] : e.type !== "admit" || !e.connectors || e.refuse ? [[], 0] : [this.store.get().knocks.filter((t) => (t.telephone || t.connector) && e.knocks?.includes(t.knock)).map((e) => [e.knock, e.telephone ? "telephone" : "streaming"]), Fs.admit];
 	}
 	consentToStreaming(e) {
 		e ? this.encryption?.streaming.grant(performance.now()) : this.encryption?.streaming.cancel();
@@ -9691,11 +9715,11 @@ var Qg = {
 		let n = this.store.get().knocks, r = !t && n.some((e) => e.telephone || e.connector), i = r && e.length === 0 ? n.map((e) => e.knock) : e, a = 0;
 		do
 			await this.ask("admit", {
-				knocks: i.slice(a, a + ws.tracksPerRequest),
+				knocks: i.slice(a, a + Es.tracksPerRequest),
 				refuse: t,
 				...r && { connectors: r }
 			});
-		while ((a += ws.tracksPerRequest) < i.length);
+		while ((a += Es.tracksPerRequest) < i.length);
 	}
 	async setDoor(e) {
 		await this.need().request("door", { door: e });
@@ -9759,7 +9783,7 @@ var Qg = {
 	}
 	async sendFileKey(e, t, n) {
 		if (!this.encryption) throw new i("e2ee_no_key");
-		let r = await this.encryption.connectors.seal(e, ag(t), n);
+		let r = await this.encryption.connectors.seal(e, lg(t), n);
 		await this.need().request("record.key", {
 			connector: e,
 			recording: t,
@@ -9789,11 +9813,11 @@ var Qg = {
 		if (this.signaling !== e) return;
 		let a = t.encryption;
 		if (ne(a ? ie(a) : "", this.store.get().encryption.pin)) throw new i("e2ee_downgrade");
-		w("joined", t.participant), this.subscribed = /* @__PURE__ */ new Set(), this.views = new Xg((t) => e.request("view", { views: t })), this.inVain++;
-		let o = new Wg({
+		w("joined", t.participant), this.subscribed = /* @__PURE__ */ new Set(), this.views = new e_((t) => e.request("view", { views: t })), this.inVain++;
+		let o = new Jg({
 			restart: () => e.request("restart", {}),
 			rejoin: () => {
-				this.signaling === e && (this.inVain < n_ ? this.rejoin(0) : this.over("failed", "media"));
+				this.signaling === e && (this.inVain < o_ ? this.rejoin(0) : this.over("failed", "media"));
 			},
 			media: (e) => {
 				e === "connected" && (this.inVain = 0), this.store.dispatch({
@@ -9803,16 +9827,16 @@ var Qg = {
 			}
 		});
 		this.encryption = r && a ? this.encrypt(e, r, t) : null;
-		let s = this.encryption ? null : new tn(this.sendConsent, (t, n) => e.request(t, n)), c = (e) => !s || s.maySend ? e : null, l = new Bg(t.iceServers, {
+		let s = this.encryption ? null : new tn(this.sendConsent, (t, n) => e.request(t, n)), c = (e) => !s || s.maySend ? e : null, l = new Wg(t.iceServers, {
 			frames: this.encryption?.frames,
 			trackFor: (e) => c(this.publishing.trackFor(e)),
 			modeFor: (e) => this.publishing.modeFor(e),
 			changed: () => this.receiversChanged(l),
 			iceState: (e) => this.peerNow === l && o.ice(e),
-			serverMoved: () => e.probe(o_),
+			serverMoved: () => e.probe(u_),
 			failed: () => o.server("failed")
 		});
-		this.recovery = o, this.peerNow = l, this.plain = s, this.stopReporting = ig(this.store, (t, n) => e.request(t, n));
+		this.recovery = o, this.peerNow = l, this.plain = s, this.stopReporting = cg(this.store, (t, n) => e.request(t, n));
 		for (let e of [this.store.get().room, t.room]) this.entry.keep(e, t.pass);
 		this.store.dispatch({
 			type: "joined",
@@ -9833,7 +9857,7 @@ var Qg = {
 		u && e.request("captions", { language: u }).catch(() => void 0);
 	}
 	encrypt(e, t, n) {
-		return new Ys(t, this.store, n, {
+		return new $s(t, this.store, n, {
 			request: (t, n) => e.request(t, n),
 			identity: this.entry.identity,
 			sendConsent: this.sendConsent,
@@ -9883,7 +9907,7 @@ var Qg = {
 				setTimeout(() => this.store.dispatch({
 					type: "reactionGone",
 					id: e
-				}), e_);
+				}), i_);
 				return;
 			}
 			case "moved":
@@ -9939,7 +9963,7 @@ var Qg = {
 		}
 	}
 	show() {
-		this.views?.show(Yg(this.store.get(), this.sizes));
+		this.views?.show($g(this.store.get(), this.sizes));
 	}
 	subscribe() {
 		this.show(), queueMicrotask(() => {
@@ -9948,8 +9972,8 @@ var Qg = {
 			let t = new Set(pt(this.store.get()));
 			for (let e of this.subscribed) t.has(e) || this.subscribed.delete(e);
 			let n = [...t].filter((e) => !this.subscribed.has(e));
-			for (let t = 0; t < n.length; t += ws.tracksPerRequest) {
-				let r = n.slice(t, t + ws.tracksPerRequest);
+			for (let t = 0; t < n.length; t += Es.tracksPerRequest) {
+				let r = n.slice(t, t + Es.tracksPerRequest);
 				for (let e of r) this.subscribed.add(e);
 				e.request("subscribe", { tracks: r }).catch((t) => {
 					if (w("subscribe failed", a(t).code), this.signaling !== e) return;
@@ -9975,7 +9999,7 @@ var Qg = {
 		clearTimeout(this.resumeGrace), e === "resuming" ? this.resumeGrace = setTimeout(() => this.store.dispatch({
 			type: "link",
 			link: "resuming"
-		}), a_) : (this.counts.resumes++, this.store.get().link === "resuming" && (this.store.dispatch({
+		}), l_) : (this.counts.resumes++, this.store.get().link === "resuming" && (this.store.dispatch({
 			type: "link",
 			link: "open"
 		}), this.hooks.back()));
@@ -10003,8 +10027,8 @@ var Qg = {
 			type: "media",
 			media: "connecting"
 		});
-		let i = Date.now() + t_;
-		await s_(e);
+		let i = Date.now() + a_;
+		await d_(e);
 		for (let e = 0;; e++) {
 			if (t !== this.stay) return;
 			try {
@@ -10014,8 +10038,8 @@ var Qg = {
 				if (t !== this.stay) return;
 				let o = a(r);
 				if (w("rejoin failed", o.code), o.code === "room_closed") return this.over("ended");
-				if (r_.has(o.code) || o.problem === "application_token" || Date.now() > i) return this.over("failed", o.problem);
-				l_(o) && n !== "closing" ? await this.countDown(o.retryAfterMs) : await s_(Math.max(o.retryAfterMs, Eg(e, Math.random)));
+				if (s_.has(o.code) || o.problem === "application_token" || Date.now() > i) return this.over("failed", o.problem);
+				p_(o) && n !== "closing" ? await this.countDown(o.retryAfterMs) : await d_(Math.max(o.retryAfterMs, Ag(e, Math.random)));
 			}
 		}
 	}
@@ -10037,24 +10061,24 @@ var Qg = {
 	}
 };
 // src/appliance.ts
-function d_() {
+function h_() {
 	return typeof document > "u" ? globalThis.name ?? "" : document.querySelector("meta[name=\"sotto-appliance\"]")?.content ?? "";
 }
-var f_ = () => d_() || location.origin, p_ = "";
-function m_() {
-	return p_ || f_();
+var g_ = () => h_() || location.origin, __ = "";
+function v_() {
+	return __ || g_();
 }
 // src/route.ts
-function h_(e, t, n = m_()) {
+function y_(e, t, n = v_()) {
 	return `${n}/watch/${e}#key=${t}`;
 }
 // src/scalability.ts
-var g_ = {
+var b_ = {
 	vp9: ["L3T3_KEY", "L1T3"],
 	av1: ["L3T3_KEY", "L1T3"]
 };
-async function __(e, t) {
-	for (let n of (t && g_[e]) ?? []) {
+async function x_(e, t) {
+	for (let n of (t && b_[e]) ?? []) {
 		let r = {
 			contentType: `video/${e.toUpperCase()}`,
 			width: 1280,
@@ -10075,7 +10099,7 @@ async function __(e, t) {
 	return "";
 }
 // src/store.ts
-function v_(e, t) {
+function S_(e, t) {
 	let n = e, r = e, i = !1, a = /* @__PURE__ */ new Set(), o = () => {
 		if (i = !1, n !== r) {
 			r = n;
@@ -10097,7 +10121,7 @@ function v_(e, t) {
 	};
 }
 // src/ui/picture.ts
-var y_ = class {
+var C_ = class {
 	video;
 	live;
 	shown = "";
@@ -10106,20 +10130,20 @@ var y_ = class {
 	}
 	show(e, t) {
 		let n = e && t ? `${e} ${t.id}` : "";
-		if (n === this.shown || (this.shown = n, this.live(!1), x_(this.video, null), !n)) return;
-		x_(this.video, t);
+		if (n === this.shown || (this.shown = n, this.live(!1), T_(this.video, null), !n)) return;
+		T_(this.video, t);
 		let r = () => this.shown === n && this.live(!0);
 		"requestVideoFrameCallback" in this.video ? this.video.requestVideoFrameCallback(r) : this.video.addEventListener("playing", r, { once: !0 });
 	}
 };
-function b_(e, { mode: t }) {
+function w_(e, { mode: t }) {
 	return e && (t === "fallback" || t === "unsupported") ? `${e} plaintext` : e;
 }
-function x_(e, t) {
+function T_(e, t) {
 	(e.srcObject instanceof MediaStream ? e.srcObject.getVideoTracks()[0] ?? null : null) !== t && (e.srcObject = t ? new MediaStream([t]) : null, t && e.play().catch(() => void 0));
 }
 // src/ui/sizes.ts
-var S_ = class {
+var E_ = class {
 	changed;
 	tiles = /* @__PURE__ */ new Map();
 	keys = /* @__PURE__ */ new Map();
@@ -10197,7 +10221,7 @@ var S_ = class {
 	tell() {
 		let e = /* @__PURE__ */ new Map();
 		for (let [t, n] of this.tiles) {
-			let { video: r, inside: i, pinned: a } = n, { width: o, height: s } = C_(n), c = document.pictureInPictureElement === r || i && !this.covered && document.visibilityState === "visible", l = this.other.key === t ? this.other : {
+			let { video: r, inside: i, pinned: a } = n, { width: o, height: s } = D_(n), c = document.pictureInPictureElement === r || i && !this.covered && document.visibilityState === "visible", l = this.other.key === t ? this.other : {
 				width: 0,
 				height: 0
 			};
@@ -10210,7 +10234,7 @@ var S_ = class {
 		this.changed(e);
 	}
 };
-function C_({ video: e, width: t, height: n }) {
+function D_({ video: e, width: t, height: n }) {
 	let { videoWidth: r, videoHeight: i } = e;
 	return !r || !i || getComputedStyle(e).objectFit !== "cover" ? {
 		width: t,
@@ -10221,18 +10245,18 @@ function C_({ video: e, width: t, height: n }) {
 	};
 }
 // src/wake.ts
-var w_ = !1, T_ = null, E_ = !1;
-function D_(e) {
-	w_ !== e && (w_ = e, O_());
+var O_ = !1, k_ = null, A_ = !1;
+function j_(e) {
+	O_ !== e && (O_ = e, M_());
 }
-async function O_() {
-	E_ || (w_ ? T_ || document.hidden || !("wakeLock" in navigator) || (E_ = !0, T_ = await navigator.wakeLock.request("screen").catch(() => null), E_ = !1, T_?.addEventListener("release", () => {
-		T_ = null;
-	}), w_ || await O_()) : (await T_?.release().catch(() => void 0), T_ = null));
+async function M_() {
+	A_ || (O_ ? k_ || document.hidden || !("wakeLock" in navigator) || (A_ = !0, k_ = await navigator.wakeLock.request("screen").catch(() => null), A_ = !1, k_?.addEventListener("release", () => {
+		k_ = null;
+	}), O_ || await M_()) : (await k_?.release().catch(() => void 0), k_ = null));
 }
-document.addEventListener("visibilitychange", () => void O_());
+document.addEventListener("visibilitychange", () => void M_());
 // node_modules/@noble/hashes/hmac.js
-var k_ = class {
+var N_ = class {
 	oHash;
 	iHash;
 	blockLen;
@@ -10270,31 +10294,31 @@ var k_ = class {
 	destroy() {
 		this.destroyed = !0, this.oHash.destroy(), this.iHash.destroy();
 	}
-}, A_ = (e, t, n) => new k_(e, t).update(n).digest();
-A_.create = (e, t) => new k_(e, t);
+}, P_ = (e, t, n) => new N_(e, t).update(n).digest();
+P_.create = (e, t) => new N_(e, t);
 // node_modules/@noble/hashes/hkdf.js
-function j_(e, t, n) {
-	return ca(e), n === void 0 && (n = new Uint8Array(e.outputLen)), A_(e, n, t);
+function F_(e, t, n) {
+	return ca(e), n === void 0 && (n = new Uint8Array(e.outputLen)), P_(e, n, t);
 }
-var M_ = /* @__PURE__ */ Uint8Array.of(0), N_ = /* @__PURE__ */ Uint8Array.of();
-function P_(e, t, n, r = 32) {
+var I_ = /* @__PURE__ */ Uint8Array.of(0), L_ = /* @__PURE__ */ Uint8Array.of();
+function R_(e, t, n, r = 32) {
 	ca(e), oa(r, "length");
 	let i = e.outputLen;
 	if (r > 255 * i) throw Error("Length must be <= 255*HashLen");
 	let a = Math.ceil(r / i);
-	n === void 0 ? n = N_ : sa(n, void 0, "info");
-	let o = new Uint8Array(a * i), s = A_.create(e, t), c = s._cloneInto(), l = new Uint8Array(s.outputLen);
-	for (let e = 0; e < a; e++) M_[0] = e + 1, c.update(e === 0 ? N_ : l).update(n).update(M_).digestInto(l), o.set(l, i * e), s._cloneInto(c);
-	return s.destroy(), c.destroy(), fa(l, M_), o.slice(0, r);
+	n === void 0 ? n = L_ : sa(n, void 0, "info");
+	let o = new Uint8Array(a * i), s = P_.create(e, t), c = s._cloneInto(), l = new Uint8Array(s.outputLen);
+	for (let e = 0; e < a; e++) I_[0] = e + 1, c.update(e === 0 ? L_ : l).update(n).update(I_).digestInto(l), o.set(l, i * e), s._cloneInto(c);
+	return s.destroy(), c.destroy(), fa(l, I_), o.slice(0, r);
 }
 // node_modules/@noble/hashes/_md.js
-function F_(e, t, n) {
+function z_(e, t, n) {
 	return e & t ^ ~e & n;
 }
-function I_(e, t, n) {
+function B_(e, t, n) {
 	return e & t ^ e & n ^ t & n;
 }
-var L_ = class {
+var V_ = class {
 	blockLen;
 	outputLen;
 	padOffset;
@@ -10346,7 +10370,7 @@ var L_ = class {
 	clone() {
 		return this._cloneInto();
 	}
-}, R_ = /* @__PURE__ */ Uint32Array.from([
+}, H_ = /* @__PURE__ */ Uint32Array.from([
 	1779033703,
 	3144134277,
 	1013904242,
@@ -10355,7 +10379,7 @@ var L_ = class {
 	2600822924,
 	528734635,
 	1541459225
-]), z_ = /* @__PURE__ */ Uint32Array.from([
+]), U_ = /* @__PURE__ */ Uint32Array.from([
 	1116352408,
 	1899447441,
 	3049323471,
@@ -10420,7 +10444,7 @@ var L_ = class {
 	2756734187,
 	3204031479,
 	3329325298
-]), B_ = /* @__PURE__ */ new Uint32Array(64), V_ = class extends L_ {
+]), W_ = /* @__PURE__ */ new Uint32Array(64), G_ = class extends V_ {
 	constructor(e) {
 		super(64, e, 8, !1);
 	}
@@ -10441,63 +10465,63 @@ var L_ = class {
 		this.A = e | 0, this.B = t | 0, this.C = n | 0, this.D = r | 0, this.E = i | 0, this.F = a | 0, this.G = o | 0, this.H = s | 0;
 	}
 	process(e, t) {
-		for (let n = 0; n < 16; n++, t += 4) B_[n] = e.getUint32(t, !1);
+		for (let n = 0; n < 16; n++, t += 4) W_[n] = e.getUint32(t, !1);
 		for (let e = 16; e < 64; e++) {
-			let t = B_[e - 15], n = B_[e - 2], r = ma(t, 7) ^ ma(t, 18) ^ t >>> 3, i = ma(n, 17) ^ ma(n, 19) ^ n >>> 10;
-			B_[e] = i + B_[e - 7] + r + B_[e - 16] | 0;
+			let t = W_[e - 15], n = W_[e - 2], r = ma(t, 7) ^ ma(t, 18) ^ t >>> 3, i = ma(n, 17) ^ ma(n, 19) ^ n >>> 10;
+			W_[e] = i + W_[e - 7] + r + W_[e - 16] | 0;
 		}
 		let { A: n, B: r, C: i, D: a, E: o, F: s, G: c, H: l } = this;
 		for (let e = 0; e < 64; e++) {
-			let t = ma(o, 6) ^ ma(o, 11) ^ ma(o, 25), u = l + t + F_(o, s, c) + z_[e] + B_[e] | 0, d = (ma(n, 2) ^ ma(n, 13) ^ ma(n, 22)) + I_(n, r, i) | 0;
+			let t = ma(o, 6) ^ ma(o, 11) ^ ma(o, 25), u = l + t + z_(o, s, c) + U_[e] + W_[e] | 0, d = (ma(n, 2) ^ ma(n, 13) ^ ma(n, 22)) + B_(n, r, i) | 0;
 			l = c, c = s, s = o, o = a + u | 0, a = i, i = r, r = n, n = u + d | 0;
 		}
 		n = n + this.A | 0, r = r + this.B | 0, i = i + this.C | 0, a = a + this.D | 0, o = o + this.E | 0, s = s + this.F | 0, c = c + this.G | 0, l = l + this.H | 0, this.set(n, r, i, a, o, s, c, l);
 	}
 	roundClean() {
-		fa(B_);
+		fa(W_);
 	}
 	destroy() {
 		this.set(0, 0, 0, 0, 0, 0, 0, 0), fa(this.buffer);
 	}
-}, H_ = class extends V_ {
-	A = R_[0] | 0;
-	B = R_[1] | 0;
-	C = R_[2] | 0;
-	D = R_[3] | 0;
-	E = R_[4] | 0;
-	F = R_[5] | 0;
-	G = R_[6] | 0;
-	H = R_[7] | 0;
+}, K_ = class extends G_ {
+	A = H_[0] | 0;
+	B = H_[1] | 0;
+	C = H_[2] | 0;
+	D = H_[3] | 0;
+	E = H_[4] | 0;
+	F = H_[5] | 0;
+	G = H_[6] | 0;
+	H = H_[7] | 0;
 	constructor() {
 		super(32);
 	}
-}, U_ = /* @__PURE__ */ ya(() => new H_(), /* @__PURE__ */ ba(1)), { subtle: W_ } = crypto, G_ = {
+}, q_ = /* @__PURE__ */ ya(() => new K_(), /* @__PURE__ */ ba(1)), { subtle: J_ } = crypto, Y_ = {
 	identify: 1,
 	identity: 2,
 	open: 3,
 	accept: 4,
 	data: 5,
 	reset: 6
-}, K_ = {
+}, X_ = {
 	unknown: 1,
 	identity: 2,
 	version: 3,
 	refused: 4,
 	expired: 5,
 	busy: 6
-}, q_ = 1, J_ = 204800, Y_ = 7948800, X_ = 16, Z_ = 25, Q_ = 16, $_ = (e, t) => _(`sotto ${e} 1 ${t}`), ev = y(0, 1);
-async function tv(e, t, n) {
+}, Z_ = 1, Q_ = 204800, $_ = 7948800, ev = 16, tv = 25, nv = 16, rv = (e, t) => _(`sotto ${e} 1 ${t}`), iv = y(0, 1);
+async function av(e, t, n) {
 	let r = new _e(t);
-	if (r.integer(1) !== G_.identity) throw C();
+	if (r.integer(1) !== Y_.identity) throw C();
 	let a = r.bytes16(), o = r.integer(1);
 	if (o < 1 || o > 5) throw C();
 	let s = Array.from({ length: o }, () => r.bytes16()), c = r.bytes16();
 	r.end();
 	let l = await Ui(s, e.roots, n);
 	if (!l?.names.includes(e.domain)) throw new i("untrusted", "certificate not trusted for the domain");
-	if (!await Bi(l, v($_(e.service, "identity"), ev, a), c)) throw new i("untrusted", "invalid identity signature");
+	if (!await Bi(l, v(rv(e.service, "identity"), iv, a), c)) throw new i("untrusted", "invalid identity signature");
 	let u = new _e(a);
-	if (u.integer(1) !== q_) throw C();
+	if (u.integer(1) !== Z_) throw C();
 	let d = String.fromCharCode(...u.take(u.integer(1) + 1)), [f, p] = [u.integer(8), u.integer(8)], m = /* @__PURE__ */ new Map();
 	for (let e = u.integer(1); e > 0; e--) {
 		let e = u.integer(2);
@@ -10505,7 +10529,7 @@ async function tv(e, t, n) {
 		m.set(e, u.bytes16());
 	}
 	if (u.end(), d !== e.domain) throw new i("untrusted", "identity is for a different domain");
-	if (n < f * 1e3 || n >= p * 1e3 || p - f > Y_) throw new i("stale", "identity out of date");
+	if (n < f * 1e3 || n >= p * 1e3 || p - f > $_) throw new i("stale", "identity out of date");
 	return {
 		service: e.service,
 		domain: d,
@@ -10515,7 +10539,7 @@ async function tv(e, t, n) {
 		chain: s
 	};
 }
-async function nv(e) {
+async function ov(e) {
 	if (e.keys.has(1) && await eo()) return {
 		suite: 1,
 		kem: Xa
@@ -10526,27 +10550,27 @@ async function nv(e) {
 	};
 	throw new i("untrusted", "no common cipher suite");
 }
-async function rv(e, t, n) {
-	let r = await n.generate(), i = v(y(G_.open, 1), y(q_, 1), y(t, 2), e.hash), { enc: a, context: o } = await Ki(n, Wi, e.keys.get(t), v($_(e.service, "open"), ev, i)), s = v(i, me(a), me(await o.seal(r.publicKey))), c = await o.export(`sotto ${e.service} 1 static`, 32);
+async function sv(e, t, n) {
+	let r = await n.generate(), i = v(y(Y_.open, 1), y(Z_, 1), y(t, 2), e.hash), { enc: a, context: o } = await Ki(n, Wi, e.keys.get(t), v(rv(e.service, "open"), iv, i)), s = v(i, me(a), me(await o.seal(r.publicKey))), c = await o.export(`sotto ${e.service} 1 static`, 32);
 	return {
 		frame: s,
-		finish: (t) => iv(e.service, n, r, c, s, t)
+		finish: (t) => cv(e.service, n, r, c, s, t)
 	};
 }
-async function iv(e, t, n, r, a, o) {
+async function cv(e, t, n, r, a, o) {
 	let s = new _e(o);
-	if (s.integer(1) !== G_.accept) throw C();
-	let c = s.take(X_), l = s.bytes16(), u = s.take(32);
+	if (s.integer(1) !== Y_.accept) throw C();
+	let c = s.take(ev), l = s.bytes16(), u = s.take(32);
 	s.end();
-	let d = await av(e, r, await (await qi(t, Gi, n, l, v($_(e, "accept"), ev, await ge(a), c))).export(`sotto ${e} 1 ephemeral`, 32), a, o.slice(0, -32));
+	let d = await lv(e, r, await (await qi(t, Gi, n, l, v(rv(e, "accept"), iv, await ge(a), c))).export(`sotto ${e} 1 ephemeral`, 32), a, o.slice(0, -32));
 	if (!b(u, d.confirm)) throw new i("untrusted", "key confirmation failed");
-	return new ov(e, c, d.binding, d.toService, d.toClient);
+	return new uv(e, c, d.binding, d.toService, d.toClient);
 }
-async function av(e, t, n, r, i) {
-	let a = [r, i].flatMap((e) => [y(e.length, 4), e]), o = await ge(v($_(e, "transcript"), ev, ...a)), s = j_(U_, n, t);
+async function lv(e, t, n, r, i) {
+	let a = [r, i].flatMap((e) => [y(e.length, 4), e]), o = await ge(v(rv(e, "transcript"), iv, ...a)), s = F_(q_, n, t);
 	for (let e of [t, n]) e.fill(0);
-	let c = (t, n) => P_(U_, s, v($_(e, t), ev, o), n), l = async (e) => {
-		let t = c(`${e} key`, 32), n = await W_.importKey("raw", t, "AES-GCM", !1, ["encrypt", "decrypt"]);
+	let c = (t, n) => R_(q_, s, v(rv(e, t), iv, o), n), l = async (e) => {
+		let t = c(`${e} key`, 32), n = await J_.importKey("raw", t, "AES-GCM", !1, ["encrypt", "decrypt"]);
 		return t.fill(0), {
 			key: n,
 			iv: c(`${e} iv`, 12)
@@ -10559,7 +10583,7 @@ async function av(e, t, n, r, i) {
 	};
 	return s.fill(0), u;
 }
-var ov = class {
+var uv = class {
 	id;
 	binding;
 	service;
@@ -10571,15 +10595,15 @@ var ov = class {
 		this.service = e, this.id = t, this.binding = n, this.out = r, this.in = i;
 	}
 	async seal(e) {
-		let t = v(y(G_.data, 1), this.id, y(this.sent++, 8));
-		if (t.length + e.length + Q_ > J_) throw new i("too_large");
-		return v(t, new Uint8Array(await W_.encrypt(this.parameters(1, this.out, t), this.out.key, e)));
+		let t = v(y(Y_.data, 1), this.id, y(this.sent++, 8));
+		if (t.length + e.length + nv > Q_) throw new i("too_large");
+		return v(t, new Uint8Array(await J_.encrypt(this.parameters(1, this.out, t), this.out.key, e)));
 	}
 	async open(e) {
-		let t = e.slice(0, Z_);
-		if (!b(t, v(y(G_.data, 1), this.id, y(this.came++, 8)))) throw C();
+		let t = e.slice(0, tv);
+		if (!b(t, v(y(Y_.data, 1), this.id, y(this.came++, 8)))) throw C();
 		try {
-			return new Uint8Array(await W_.decrypt(this.parameters(2, this.in, t), this.in.key, e.slice(Z_)));
+			return new Uint8Array(await J_.decrypt(this.parameters(2, this.in, t), this.in.key, e.slice(tv)));
 		} catch {
 			throw C();
 		}
@@ -10591,21 +10615,21 @@ var ov = class {
 		}), {
 			name: "AES-GCM",
 			iv: r,
-			additionalData: v($_(this.service, "frame"), ev, y(e, 1), n)
+			additionalData: v(rv(this.service, "frame"), iv, y(e, 1), n)
 		};
 	}
 };
-function sv(e) {
+function dv(e) {
 	let t = _(e), n = new Uint8Array(Math.ceil(t.length / 256) * 256).fill(32);
 	return n.set(t), n;
 }
 // src/account/line.ts
-var cv = 2e4, lv = 6e4, uv = 33e5, dv = class extends i {
+var fv = 2e4, pv = 6e4, mv = 33e5, hv = class extends i {
 	reason;
 	constructor(e) {
-		super(e === K_.busy ? "busy" : e === K_.version ? "unsupported_version" : "interrupted", `reset ${e}`), this.reason = e;
+		super(e === X_.busy ? "busy" : e === X_.version ? "unsupported_version" : "interrupted", `reset ${e}`), this.reason = e;
 	}
-}, fv = class {
+}, gv = class {
 	socket;
 	queue = [];
 	wake = () => {};
@@ -10633,7 +10657,7 @@ var cv = 2e4, lv = 6e4, uv = 33e5, dv = class extends i {
 	}
 	async expect(e) {
 		let t = await this.receive();
-		if (t[0] === G_.reset) throw new dv(t[t.length - 1] ?? 0);
+		if (t[0] === Y_.reset) throw new hv(t[t.length - 1] ?? 0);
 		if (t[0] !== e) throw new i("sealed", "unexpected frame type");
 		return t;
 	}
@@ -10644,7 +10668,7 @@ var cv = 2e4, lv = 6e4, uv = 33e5, dv = class extends i {
 	close() {
 		this.socket.close();
 	}
-}, pv = class {
+}, _v = class {
 	session;
 	since = Date.now();
 	received = 0;
@@ -10658,7 +10682,7 @@ var cv = 2e4, lv = 6e4, uv = 33e5, dv = class extends i {
 		this.frames = e, this.session = t, this.id = n, this.read();
 	}
 	get usable() {
-		return !this.over && Date.now() - this.since < uv;
+		return !this.over && Date.now() - this.since < mv;
 	}
 	ask(e) {
 		return new Promise((t, n) => {
@@ -10666,7 +10690,7 @@ var cv = 2e4, lv = 6e4, uv = 33e5, dv = class extends i {
 			this.waiting.set(String(e[this.id]), {
 				resolve: t,
 				reject: n
-			}), clearTimeout(this.idle), this.sending = this.sending.then(async () => this.frames.send(await this.session.seal(sv(JSON.stringify(e))))).catch((e) => this.end(e instanceof i ? e : new i("interrupted", String(e))));
+			}), clearTimeout(this.idle), this.sending = this.sending.then(async () => this.frames.send(await this.session.seal(dv(JSON.stringify(e))))).catch((e) => this.end(e instanceof i ? e : new i("interrupted", String(e))));
 		});
 	}
 	end(e) {
@@ -10677,14 +10701,14 @@ var cv = 2e4, lv = 6e4, uv = 33e5, dv = class extends i {
 	async read() {
 		try {
 			for (;;) {
-				let e = await this.session.open(await this.frames.expect(G_.data)), t = JSON.parse(new TextDecoder().decode(e)), n = String(t[this.id]);
-				this.received++, this.waiting.get(n)?.resolve(t), this.waiting.delete(n), this.waiting.size > 0 || (clearTimeout(this.idle), this.idle = setTimeout(() => this.end(new i("interrupted", "idle")), lv));
+				let e = await this.session.open(await this.frames.expect(Y_.data)), t = JSON.parse(new TextDecoder().decode(e)), n = String(t[this.id]);
+				this.received++, this.waiting.get(n)?.resolve(t), this.waiting.delete(n), this.waiting.size > 0 || (clearTimeout(this.idle), this.idle = setTimeout(() => this.end(new i("interrupted", "idle")), pv));
 			}
 		} catch (e) {
 			this.end(e instanceof i ? e : new i("sealed", String(e)));
 		}
 	}
-}, mv = class {
+}, vv = class {
 	way;
 	peer = null;
 	line = null;
@@ -10692,11 +10716,11 @@ var cv = 2e4, lv = 6e4, uv = 33e5, dv = class extends i {
 		this.way = e;
 	}
 	async ask(e, t) {
-		let n = Date.now() + cv;
+		let n = Date.now() + fv;
 		for (let r = 0;; r++) {
-			let a = await gv(n, this.open()), o = a.received;
+			let a = await bv(n, this.open()), o = a.received;
 			try {
-				return await gv(n, a.ask(typeof e == "function" ? await e() : e));
+				return await bv(n, a.ask(typeof e == "function" ? await e() : e));
 			} catch (e) {
 				if (e instanceof i && e.code === "network" && a.received === o && a.end(new i("interrupted", "no response")), !t || r > 0 || !(e instanceof i) || e.code !== "interrupted") throw e;
 			}
@@ -10713,33 +10737,33 @@ var cv = 2e4, lv = 6e4, uv = 33e5, dv = class extends i {
 		for (let e = 0;; e++) try {
 			return await this.handshake();
 		} catch (t) {
-			if (!(t instanceof dv) || t.reason !== K_.identity || e > 0) throw t;
+			if (!(t instanceof hv) || t.reason !== X_.identity || e > 0) throw t;
 			this.peer = null;
 		}
 	}
 	async handshake() {
 		let { url: e, protocol: t, trust: n, greet: r, id: i, connect: a = (e, t) => new WebSocket(e, t) } = this.way, o = a(e, t);
 		try {
-			let e = new fv(o);
-			await gv(Date.now() + cv, e.opened()), (!this.peer || Date.now() >= this.peer.until) && (e.send(new Uint8Array([G_.identify])), this.peer = await tv(n, await e.expect(G_.identity), Date.now()));
-			let { suite: t, kem: a } = await nv(this.peer), s = await rv(this.peer, t, a);
+			let e = new gv(o);
+			await bv(Date.now() + fv, e.opened()), (!this.peer || Date.now() >= this.peer.until) && (e.send(new Uint8Array([Y_.identify])), this.peer = await av(n, await e.expect(Y_.identity), Date.now()));
+			let { suite: t, kem: a } = await ov(this.peer), s = await sv(this.peer, t, a);
 			e.send(s.frame);
-			let c = new pv(e, await s.finish(await e.expect(G_.accept)), i);
+			let c = new _v(e, await s.finish(await e.expect(Y_.accept)), i);
 			return await r?.(c), c;
 		} catch (e) {
 			throw o.close(), e;
 		}
 	}
 };
-async function hv(e, t, n = (e, t) => new WebSocket(e, t)) {
-	let r = new fv(n(e, t));
+async function yv(e, t, n = (e, t) => new WebSocket(e, t)) {
+	let r = new gv(n(e, t));
 	try {
-		return await gv(Date.now() + cv, r.opened().then(() => (r.send(new Uint8Array([G_.identify])), r.expect(G_.identity))));
+		return await bv(Date.now() + fv, r.opened().then(() => (r.send(new Uint8Array([Y_.identify])), r.expect(Y_.identity))));
 	} finally {
 		r.close();
 	}
 }
-async function gv(e, t) {
+async function bv(e, t) {
 	let n, r = new Promise((t, r) => {
 		n = setTimeout(() => r(new i("network", "request timed out")), Math.max(0, e - Date.now()));
 	});
@@ -10750,15 +10774,15 @@ async function gv(e, t) {
 	}
 }
 // src/account/identity.ts
-function _v(e) {
+function xv(e) {
 	return e.startsWith("b_");
 }
-var vv = class {
+var Sv = class {
 	domain;
 	asking;
 	nonce = "";
 	constructor(e, t, n) {
-		this.domain = e.domain, this.asking = new mv({
+		this.domain = e.domain, this.asking = new vv({
 			url: `${t.replace(/^http/, "ws")}/identity/${e.domain}`,
 			protocol: "sotto.identity.v1",
 			id: "id",
@@ -10776,9 +10800,9 @@ var vv = class {
 		if (s === "use_dpop_nonce" && o && n.device) {
 			let r = await this.send(e, t, n);
 			if (r.status < 400) return r.body;
-			throw yv(r);
+			throw Cv(r);
 		}
-		throw yv({
+		throw Cv({
 			status: r,
 			headers: i,
 			body: a
@@ -10789,16 +10813,16 @@ var vv = class {
 	}
 	async send(e, t, { body: n, device: r, token: i, once: a = !1 }) {
 		let o = {};
-		i && (o.authorization = `DPoP ${i}`), i && e === "POST" && (o["idempotency-key"] = Uo());
+		i && (o.authorization = `DPoP ${i}`), i && e === "POST" && (o["idempotency-key"] = Go());
 		let s = await this.asking.ask(async () => {
-			let a = r && await Ho(r, {
+			let a = r && await Wo(r, {
 				method: e,
 				url: `identity://${this.domain}${t}`,
 				...i ? { token: i } : {},
 				...this.nonce ? { nonce: this.nonce } : {}
 			});
 			return {
-				id: Uo(),
+				id: Go(),
 				method: e,
 				path: t,
 				headers: {
@@ -10815,26 +10839,26 @@ var vv = class {
 		};
 	}
 };
-function yv({ headers: e, body: t }) {
+function Cv({ headers: e, body: t }) {
 	let { type: n, code: r = "internal", detail: a = "" } = t ?? {};
 	return new i(n === "/problems/sso-address-subject" ? "sso_address_subject" : r, a, 1e3 * (Number(e["retry-after"]) || 0));
 }
 // src/account/issuer.ts
-var bv = 16, xv = ({ domain: e, roots: t }) => Promise.all(t.map(async (t) => x((await ge(v(_(e), y(0, 1), t))).subarray(0, bv))));
-async function Sv(e) {
-	return (await xv(e)).join(".");
+var wv = 16, Tv = ({ domain: e, roots: t }) => Promise.all(t.map(async (t) => x((await ge(v(_(e), y(0, 1), t))).subarray(0, wv))));
+async function Ev(e) {
+	return (await Tv(e)).join(".");
 }
-function Cv(e) {
-	return wv(e, async (e, t) => t);
+function Dv(e) {
+	return Ov(e, async (e, t) => t);
 }
-async function wv({ known: e, pinned: t, expected: n, origin: r, connect: i }, a) {
-	let o = t ? "account" : n ? "fingerprint" : "server", s = o === "fingerprint" ? await Tv(e, n) : e, c = new vv(s, r, i);
+async function Ov({ known: e, pinned: t, expected: n, origin: r, connect: i }, a) {
+	let o = t ? "account" : n ? "fingerprint" : "server", s = o === "fingerprint" ? await kv(e, n) : e, c = new Sv(s, r, i);
 	try {
 		let [, e = ""] = (await c.request("GET", "/v1/issuer")).split("."), { at: t, keys: n } = JSON.parse(new TextDecoder().decode(S(e))), r = Date.parse(t) - Date.now();
 		return await a(c, {
 			service: {
 				domain: s.domain,
-				fingerprint: await Sv(s),
+				fingerprint: await Ev(s),
 				basis: o
 			},
 			keys: n.map(S),
@@ -10844,8 +10868,8 @@ async function wv({ known: e, pinned: t, expected: n, origin: r, connect: i }, a
 		c.close();
 	}
 }
-async function Tv(e, t) {
-	let n = await xv(e), r = e.roots.filter((e, r) => t.split(".").includes(n[r]));
+async function kv(e, t) {
+	let n = await Tv(e), r = e.roots.filter((e, r) => t.split(".").includes(n[r]));
 	if (r.length === 0) throw new i("identity_changed", "the identity service does not have the expected fingerprint");
 	return {
 		domain: e.domain,
@@ -10853,7 +10877,7 @@ async function Tv(e, t) {
 	};
 }
 // src/account/trust.ts
-async function Ev(e) {
+async function Av(e) {
 	let t;
 	try {
 		t = await e("/api/v1/identity", {
@@ -10866,9 +10890,9 @@ async function Ev(e) {
 	}
 	if (t.status === 404) return null;
 	if (!t.ok) throw new i("network", `status ${t.status}`);
-	return Dv(await t.json().catch(() => null));
+	return jv(await t.json().catch(() => null));
 }
-function Dv(e) {
+function jv(e) {
 	let { domain: t, roots: n } = e ?? {};
 	if (typeof t != "string" || !Array.isArray(n) || n.length === 0) throw new i("internal", "no identity");
 	return {
@@ -10876,22 +10900,22 @@ function Dv(e) {
 		roots: n.map((e) => S(String(e)))
 	};
 }
-function Ov(e, t) {
+function Mv(e, t) {
 	return e.domain === t.domain && e.roots.some((e) => t.roots.some((t) => b(e, t)));
 }
-async function kv({ domain: e, roots: t }) {
-	return [e, ...await Promise.all(t.map(async (e) => Av(await ge(e))))];
+async function Nv({ domain: e, roots: t }) {
+	return [e, ...await Promise.all(t.map(async (e) => Pv(await ge(e))))];
 }
-function Av(e) {
+function Pv(e) {
 	return he(e).toUpperCase().replace(/..(?=.)/g, "$&:");
 }
 // src/account/kmstrust.ts
-async function jv(e, t) {
-	let n = await wv(e, async (e, { service: t, clockOffsetMs: n }) => {
+async function Fv(e, t) {
+	let n = await Ov(e, async (e, { service: t, clockOffsetMs: n }) => {
 		let { kms: r } = await e.request("GET", `/v1/bootstrap?email=${encodeURIComponent(`connector@${t.domain}`)}`);
 		if (!r) throw new i("no_keys");
 		return {
-			...Dv(r),
+			...jv(r),
 			service: t,
 			clockOffsetMs: n,
 			chain: []
@@ -10899,10 +10923,10 @@ async function jv(e, t) {
 	});
 	if (!t) return n;
 	try {
-		let t = await hv(`${e.origin.replace(/^http/, "ws")}/kms/${n.domain}`, "sotto.kms.v1", e.connect);
+		let t = await yv(`${e.origin.replace(/^http/, "ws")}/kms/${n.domain}`, "sotto.kms.v1", e.connect);
 		return {
 			...n,
-			chain: (await tv({
+			chain: (await av({
 				service: "kms",
 				domain: n.domain,
 				roots: n.roots
@@ -10913,9 +10937,9 @@ async function jv(e, t) {
 	}
 }
 // sdk/src/identity.ts
-function Mv(e, t) {
+function Iv(e, t) {
 	let { origin: n } = new URL(e), r = async () => {
-		let e = await Ev((e, t) => fetch(n + String(e), t));
+		let e = await Av((e, t) => fetch(n + String(e), t));
 		if (!e) throw new i("no_accounts");
 		return {
 			known: e,
@@ -10926,16 +10950,16 @@ function Mv(e, t) {
 	};
 	return {
 		prove: async () => null,
-		fetchIssuer: async () => Cv(await r()),
-		fetchKmsTrust: async (e) => jv(await r(), e)
+		fetchIssuer: async () => Dv(await r()),
+		fetchKmsTrust: async (e) => Fv(await r(), e)
 	};
 }
 // sdk/src/meeting.ts
-async function Nv(e) {
-	let t = new Pv(e);
+async function Lv(e) {
+	let t = new Rv(e);
 	return await t.join(), t;
 }
-var Pv = class {
+var Rv = class {
 	store;
 	media;
 	publishing;
@@ -10955,7 +10979,7 @@ var Pv = class {
 			microphone: r,
 			camera: i
 		}, this.server = e;
-		let { get: l, subscribe: u, dispatch: d } = v_($e(n, "en"), et);
+		let { get: l, subscribe: u, dispatch: d } = S_($e(n, "en"), et);
 		this.store = {
 			get: l,
 			subscribe: u,
@@ -10967,7 +10991,7 @@ var Pv = class {
 		let f = navigator.mediaCapabilities;
 		this.publishing = new Qt(this.store, this.media, {
 			codec: a,
-			scalability: __(a, f?.encodingInfo.bind(f)),
+			scalability: x_(a, f?.encodingInfo.bind(f)),
 			failed: (e, t) => this.emit("problem", {
 				source: e,
 				problem: t
@@ -10980,25 +11004,25 @@ var Pv = class {
 		}), this.speakers.hidden = !0, this.sinks = new It(this.speakers, (e) => this.store.dispatch({
 			type: "sound",
 			blocked: e
-		})), this.stay = new u_(this.store, this.publishing, this.sinks, {
+		})), this.stay = new m_(this.store, this.publishing, this.sinks, {
 			socket: Xt(e),
 			client: "sdk/1",
 			asksConsent: s,
-			identity: Mv(e, c),
+			identity: Iv(e, c),
 			token: async () => typeof t == "function" ? t() : t,
 			pass: () => this.pass,
 			keep: (e, t) => {
 				this.pass = t;
 			}
-		}, Qg), u((e) => {
-			this.draw(e), D_(e.screen === "meeting"), this.emit("change", this);
+		}, n_), u((e) => {
+			this.draw(e), j_(e.screen === "meeting"), this.emit("change", this);
 		});
 	}
 	join() {
 		return this.joining ??= this.enter();
 	}
 	async enter() {
-		this.sizes = new S_((e) => this.stay.showing(e)), this.life = new AbortController();
+		this.sizes = new E_((e) => this.stay.showing(e)), this.life = new AbortController();
 		let { signal: e } = this.life;
 		addEventListener("online", () => this.stay.networkChanged(), { signal: e }), addEventListener("pagehide", () => this.leave(), { signal: e }), navigator.mediaDevices?.addEventListener("devicechange", () => void this.sinks.updateSpeaker(), { signal: e }), document.body.append(this.speakers), this.publishing.applyToken("");
 		for (let e of ["microphone", "camera"]) this.wished[e] && this.set(e, !0);
@@ -11056,7 +11080,7 @@ var Pv = class {
 		return this.stay.stats;
 	}
 	get connection() {
-		return Iv(this.store.get());
+		return Bv(this.store.get());
 	}
 	get encryption() {
 		return this.store.get().encryption;
@@ -11078,7 +11102,7 @@ var Pv = class {
 		e === "speaker" ? await this.sinks.selectSpeaker(t).catch((e) => reportError(e)) : await this.publishing.selectDevice(e, t);
 	}
 	show(e, t, n = "camera") {
-		let r = Fv(t, n), i = new y_(e, (t) => {
+		let r = zv(t, n), i = new C_(e, (t) => {
 			e.style.visibility = t ? "" : "hidden";
 		});
 		return e.style.visibility = "hidden", this.pictures.get(r)?.show("", null), this.pictures.set(r, i), t !== this.me && this.sizes?.watch(r, e, e, !1), this.draw(this.store.get()), () => {
@@ -11086,7 +11110,7 @@ var Pv = class {
 		};
 	}
 	track(e, t = "camera") {
-		return this.find(ht(this.store.get()), Fv(e, t))?.track ?? null;
+		return this.find(ht(this.store.get()), zv(e, t))?.track ?? null;
 	}
 	agree(e) {
 		this.stay.sendConsent.agree(e);
@@ -11104,7 +11128,7 @@ var Pv = class {
 		return this.stay.exportKey(e);
 	}
 	async viewerLink() {
-		return h_(this.room, await this.stay.viewerLinks.obtainSecret(), new URL(this.server, location.href).origin);
+		return y_(this.room, await this.stay.viewerLinks.obtainSecret(), new URL(this.server, location.href).origin);
 	}
 	async revokeViewerLink() {
 		await this.stay.viewerLinks.revoke();
@@ -11113,7 +11137,7 @@ var Pv = class {
 		let n = this.store.get();
 		t(e);
 		let r = this.store.get();
-		e.type === "event" && e.event.type !== "lobby" && this.emit(e.event.type, e.event), n.lobby !== r.lobby && this.emit("lobby", r.lobby), (n.link !== r.link || n.media !== r.media) && this.emit("connection", Iv(r)), n.soundBlocked !== r.soundBlocked && this.emit("soundBlocked", r.soundBlocked), n.encryption.mode !== r.encryption.mode && r.screen === "meeting" && this.emit("encryptionMode", r.encryption);
+		e.type === "event" && e.event.type !== "lobby" && this.emit(e.event.type, e.event), n.lobby !== r.lobby && this.emit("lobby", r.lobby), (n.link !== r.link || n.media !== r.media) && this.emit("connection", Bv(r)), n.soundBlocked !== r.soundBlocked && this.emit("soundBlocked", r.soundBlocked), n.encryption.mode !== r.encryption.mode && r.screen === "meeting" && this.emit("encryptionMode", r.encryption);
 		for (let e of r.encryption.alarms) n.encryption.alarms.includes(e) || this.emit("encryptionAlarm", e);
 		if (e.type === "consent" && (n.consent.pending !== r.consent.pending || n.consent.adding !== r.consent.adding) && this.emit("consent", this.pendingConsent), n.encryption.keyHolders !== r.encryption.keyHolders) {
 			let e = new Set(n.encryption.keyHolders.map((e) => e.participant));
@@ -11136,7 +11160,7 @@ var Pv = class {
 		let t = ht(e);
 		for (let [n, r] of this.pictures) {
 			let i = this.find(t, n);
-			r.show(b_(i?.of ?? "", e.encryption), i?.track ?? null);
+			r.show(w_(i?.of ?? "", e.encryption), i?.track ?? null);
 		}
 	}
 	find(e, t) {
@@ -11148,17 +11172,17 @@ var Pv = class {
 			track: r
 		};
 	}
-}, Fv = (e, t) => t === "screen" ? `${e}/screen` : e, Iv = ({ link: e, media: t }) => ({
+}, zv = (e, t) => t === "screen" ? `${e}/screen` : e, Bv = ({ link: e, media: t }) => ({
 	signaling: e,
 	media: t
 });
 // sdk/src/links.ts
-async function Lv({ server: e, room: t, hostToken: n }) {
+async function Vv({ server: e, room: t, hostToken: n }) {
 	return (await c(new URL(`/api/v1/meetings/${encodeURIComponent(t)}/reset-links`, e).href, { hostToken: n })).hostToken;
 }
 // src/account/idle.ts
-var Rv = (e) => Math.min(6e4, 1e3 * e / 3);
-function zv(e, t, n = globalThis) {
+var Hv = (e) => Math.min(6e4, 1e3 * e / 3);
+function Uv(e, t, n = globalThis) {
 	for (let r of [
 		"pointerdown",
 		"keydown",
@@ -11170,7 +11194,7 @@ function zv(e, t, n = globalThis) {
 	});
 }
 // src/account/kms.ts
-var Bv = {
+var Wv = {
 	400: "bad_request",
 	401: "unauthorized",
 	403: "forbidden",
@@ -11179,13 +11203,13 @@ var Bv = {
 	429: "busy",
 	499: "interrupted",
 	503: "busy"
-}, Vv = class {
+}, Gv = class {
 	caller;
 	asking;
 	shown = "";
 	refused = "";
 	constructor(e, t, n, r) {
-		this.caller = n, this.asking = new mv({
+		this.caller = n, this.asking = new vv({
 			url: `${t.replace(/^http/, "ws")}/kms/${e.domain}`,
 			protocol: "sotto.kms.v1",
 			id: "requestId",
@@ -11198,13 +11222,13 @@ var Bv = {
 		});
 	}
 	async createKeys(e, t) {
-		return Kv(await this.ask("create", "/keys", {
+		return Xv(await this.ask("create", "/keys", {
 			count: e,
 			...t ? { resourceUri: t } : {}
 		}));
 	}
 	async key(e) {
-		return qv((await this.ask("retrieve", e)).key);
+		return Zv((await this.ask("retrieve", e)).key);
 	}
 	async derivationKey(e) {
 		let { jwk: t, resourceUri: n = "" } = (await this.ask("retrieve", e)).key, r = S(t.k ?? ""), i = await crypto.subtle.importKey("raw", r, "HKDF", !1, ["deriveKey"]);
@@ -11214,12 +11238,12 @@ var Bv = {
 		};
 	}
 	async bindKey(e, t) {
-		return qv((await this.ask("update", e, { resourceUri: t })).key);
+		return Zv((await this.ask("update", e, { resourceUri: t })).key);
 	}
 	async createResource(e) {
 		let t = await this.ask("create", "/resources", { ...e });
 		return this.whole(t).catch(() => ({
-			...Uv(t),
+			...qv(t),
 			more: !0
 		}));
 	}
@@ -11227,7 +11251,7 @@ var Bv = {
 		return this.whole(await this.ask("retrieve", e));
 	}
 	async resourceKeys(e, t = {}) {
-		return Kv(await this.ask("retrieve", `${e}/keys`, t));
+		return Xv(await this.ask("retrieve", `${e}/keys`, t));
 	}
 	async authorize(e, t, n) {
 		return (await this.ask("create", "/authorizations", {
@@ -11248,22 +11272,22 @@ var Bv = {
 	async runCommand(e) {
 		await this.ask("update", "/ping");
 		let t = await this.asking.ask({
-			requestId: Uo(),
+			requestId: Go(),
 			method: "create",
 			uri: "/commands",
 			command: e
 		}, !1), [, n, r] = /^([a-z_]+): (.*)$/s.exec(String(t.reason ?? "")) ?? [];
 		if (n) throw new i(n, r);
-		return String(Hv(t).output);
+		return String(Kv(t).output);
 	}
 	close() {
 		this.asking.close();
 	}
 	async whole(e) {
-		let t = Uv(e), n = [...t.authorizations];
+		let t = qv(e), n = [...t.authorizations];
 		for (let { more: r } = e; r && n.length > 0;) {
-			let e = await this.ask("retrieve", t.uri, { afterUri: n.at(-1).uri }), a = Uv(e).authorizations;
-			if (n.push(...a), n.length > Wv) throw new i("internal", `more than ${Wv} users`);
+			let e = await this.ask("retrieve", t.uri, { afterUri: n.at(-1).uri }), a = qv(e).authorizations;
+			if (n.push(...a), n.length > Jv) throw new i("internal", `more than ${Jv} users`);
 			r = e.more && a.length > 0;
 		}
 		return {
@@ -11288,10 +11312,10 @@ var Bv = {
 	}
 	async send(e) {
 		let t = {
-			requestId: Uo(),
+			requestId: Go(),
 			...e
 		}, n = await this.reach(t);
-		return n.status === 499 ? (this.asking.close(), Hv(await this.reach(t))) : Hv(n);
+		return n.status === 499 ? (this.asking.close(), Kv(await this.reach(t))) : Kv(n);
 	}
 	async reach(e) {
 		let { refused: t } = this;
@@ -11303,8 +11327,8 @@ var Bv = {
 		}
 	}
 	async greet(e) {
-		let { id: t, device: n, token: r } = this.caller, i = await r(this.refused), a = x(await Vo(n, e.session.binding)), o = await e.ask({
-			requestId: Uo(),
+		let { id: t, device: n, token: r } = this.caller, i = await r(this.refused), a = x(await Uo(n, e.session.binding)), o = await e.ask({
+			requestId: Go(),
 			method: "create",
 			uri: "/session",
 			client: {
@@ -11316,23 +11340,23 @@ var Bv = {
 				}
 			}
 		});
-		this.refused = o.status === 401 ? i : "", Hv(o), this.shown = i;
+		this.refused = o.status === 401 ? i : "", Kv(o), this.shown = i;
 	}
 };
-function Hv(e) {
+function Kv(e) {
 	let t = Number(e.status);
 	if (t < 400) return e;
 	let n = String(e.reason ?? ""), [r = "", a] = /^(daily_limit|unknown_account|account_gone): /.exec(n) ?? [];
-	throw new i(a ?? Bv[t] ?? "internal", n.slice(r.length));
+	throw new i(a ?? Wv[t] ?? "internal", n.slice(r.length));
 }
-var Uv = (e) => ({
-	...Gv,
+var qv = (e) => ({
+	...Yv,
 	...e.resource
-}), Wv = 5e4, Gv = {
+}), Jv = 5e4, Yv = {
 	keyUris: [],
 	authorizations: []
-}, Kv = (e) => Promise.all((e.keys ?? []).map(qv));
-async function qv(e) {
+}, Xv = (e) => Promise.all((e.keys ?? []).map(Zv));
+async function Zv(e) {
 	let { jwk: t, ...n } = e;
 	return {
 		...n,
@@ -11340,7 +11364,7 @@ async function qv(e) {
 	};
 }
 // src/account/pending.ts
-var Jv = class {
+var Qv = class {
 	host;
 	device = null;
 	reserved = null;
@@ -11352,10 +11376,10 @@ var Jv = class {
 		return this.host.deviceName;
 	}
 	async reserveKey() {
-		return this.reserved ??= await Ro(), this.reserved;
+		return this.reserved ??= await Bo(), this.reserved;
 	}
 	async start() {
-		this.withheld = null, this.device = this.reserved ?? await Ro(), await this.host.vault.put("signIn", this.device);
+		this.withheld = null, this.device = this.reserved ?? await Bo(), await this.host.vault.put("signIn", this.device);
 	}
 	async post(e, t, n = !1) {
 		if (this.device ??= await this.host.vault.get("signIn") ?? null, !this.device) throw new i("flow_expired");
@@ -11373,7 +11397,7 @@ var Jv = class {
 		let { withheld: e, device: t } = this;
 		e && t && (this.withheld = this.device = this.reserved = null, await this.host.vault.delete("signIn"), await this.host.openSession(e, t));
 	}
-}, Yv = "/v1/session/wipe", Xv = class {
+}, $v = "/v1/session/wipe", ey = class {
 	host;
 	running = Promise.resolve();
 	constructor(e) {
@@ -11398,27 +11422,27 @@ var Jv = class {
 	}
 	async isPending() {
 		let e = new Map((await this.listRetiredKeys()).map(({ user: e, device: t }) => [e, t])), t = [(await this.host.vault.get("session"))?.device, ...[...e.values()].slice(-5)];
-		for (let e of t) if (e && (await this.host.request("GET", Yv, { device: e })).pending) return !0;
+		for (let e of t) if (e && (await this.host.request("GET", $v, { device: e })).pending) return !0;
 		return !1;
 	}
 	async wipe() {
 		let { vault: e } = this.host;
 		await this.host.erase(), await e.delete("signIn"), await e.delete("hosts");
-		for (let { device: e } of await this.listRetiredKeys()) await this.host.request("PUT", Yv, { device: e });
+		for (let { device: e } of await this.listRetiredKeys()) await this.host.request("PUT", $v, { device: e });
 		await e.delete("retiredKeys"), this.host.finish();
 	}
-}, Zv = {
+}, ty = {
 	service: "unknown",
 	user: null,
 	device: "",
 	fingerprint: "",
 	ended: "",
 	changed: null
-}, Qv = 1e4, $v = 2e3, ey = 6e5, ty = class {
+}, ny = 1e4, ry = 2e3, iy = 6e5, ay = class {
 	pendingSignIn;
 	confirmationHost;
 	with;
-	state = Zv;
+	state = ty;
 	known = null;
 	doubted = null;
 	chosen = null;
@@ -11431,7 +11455,7 @@ var Jv = class {
 	wipe;
 	learning = null;
 	constructor(e) {
-		this.with = e, this.wipe = new Xv({
+		this.with = e, this.wipe = new ey({
 			vault: e.vault,
 			request: (e, t, n) => this.request(e, t, n),
 			erase: async () => {
@@ -11443,7 +11467,7 @@ var Jv = class {
 			request: (e, t, n) => this.request(e, t, n),
 			keys: () => this.keys(),
 			connectKms: (e, t) => this.connectKms(e, t)
-		}, this.pendingSignIn = new Jv({
+		}, this.pendingSignIn = new Qv({
 			vault: e.vault,
 			deviceName: e.deviceName,
 			request: (e, t, n) => this.request(e, t, n),
@@ -11460,7 +11484,7 @@ var Jv = class {
 		return this.request("GET", `/v1/bootstrap?email=${encodeURIComponent(e)}`);
 	}
 	async signIn(e, t) {
-		let n = await Ro(), r = {
+		let n = await Bo(), r = {
 			email: e,
 			password: t,
 			deviceName: this.with.deviceName
@@ -11477,7 +11501,7 @@ var Jv = class {
 		}), t);
 	}
 	async signUp({ code: e, ...t }) {
-		let n = await Ro(), r = {
+		let n = await Bo(), r = {
 			...t,
 			...e ? { code: e } : {},
 			deviceName: this.with.deviceName
@@ -11544,7 +11568,7 @@ var Jv = class {
 		let { code: n } = await this.authorized("POST", "/v1/invitations", {
 			email: e,
 			...t.length > 0 ? { roles: t } : {}
-		}), { domain: r, roots: i } = await this.learn(), a = (await ny(i)).join(".");
+		}), { domain: r, roots: i } = await this.learn(), a = (await oy(i)).join(".");
 		return `/sign-up#${new URLSearchParams({
 			email: e,
 			code: n,
@@ -11555,8 +11579,8 @@ var Jv = class {
 	async invited(e, t) {
 		let n = await this.learn();
 		if (this.state.changed || n === this.chosen) return;
-		let r = e.split("."), i = await ny(n.roots), a = n.roots.filter((e, t) => r.includes(i[t]));
-		a.length === 0 || t && t !== n.domain ? await this.doubt([...t ? [t] : [], ...r.map((e) => Av(S(e)))], n) : a.length < n.roots.length && this.trust({
+		let r = e.split("."), i = await oy(n.roots), a = n.roots.filter((e, t) => r.includes(i[t]));
+		a.length === 0 || t && t !== n.domain ? await this.doubt([...t ? [t] : [], ...r.map((e) => Pv(S(e)))], n) : a.length < n.roots.length && this.trust({
 			domain: n.domain,
 			roots: a
 		});
@@ -11566,7 +11590,7 @@ var Jv = class {
 		let { grant: r, device: i } = await this.fresh(n && !n.nonce ? n.authorization.replace("DPoP ", "") : ""), a = (this.with.appliance ?? this.with.origin) + t;
 		return {
 			authorization: `DPoP ${r.cloudToken}`,
-			dpop: await Ho(i, {
+			dpop: await Wo(i, {
 				method: e,
 				url: a,
 				token: r.cloudToken,
@@ -11576,13 +11600,13 @@ var Jv = class {
 	}
 	async proveLeaf(e) {
 		let { kept: t } = this;
-		return !t?.grant.attestation || Date.now() > t.renewAt + ey ? null : qo(t.device, t.grant.attestation, e);
+		return !t?.grant.attestation || Date.now() > t.renewAt + iy ? null : Yo(t.device, t.grant.attestation, e);
 	}
 	async fetchIssuer(e) {
-		return Cv(await this.describeIssuerSource(e));
+		return Dv(await this.describeIssuerSource(e));
 	}
 	async fetchKmsTrust(e, t = !0) {
-		return jv(await this.describeIssuerSource(e), t);
+		return Fv(await this.describeIssuerSource(e), t);
 	}
 	async describeIssuerSource(e) {
 		let t = await this.with.vault.get("trust"), { origin: n, connect: r } = this.with;
@@ -11595,14 +11619,14 @@ var Jv = class {
 		};
 	}
 	async check() {
-		if (!(Date.now() - this.checked < Qv)) {
+		if (!(Date.now() - this.checked < ny)) {
 			if (!this.kept) return this.wipe.check();
 			this.checked = Date.now(), await this.authorized("GET", "/v1/me").catch(() => {});
 		}
 	}
 	async active() {
 		let e = Date.now();
-		if (!(!this.kept?.grant.idleSeconds || e - this.lastActivity < $v)) {
+		if (!(!this.kept?.grant.idleSeconds || e - this.lastActivity < ry)) {
 			if (e >= this.findIdleDeadline(this.kept)) return this.leave("idle");
 			this.lastActivity = e, this.plan(), await this.with.alone(async () => {
 				let t = await this.with.vault.get("session");
@@ -11636,7 +11660,7 @@ var Jv = class {
 	async connectKms(e, t) {
 		let { kms: n } = await this.organisation(e);
 		if (!n) throw new i("no_keys");
-		return new Vv(Dv(n), this.with.origin, t, this.with.connect);
+		return new Gv(jv(n), this.with.origin, t, this.with.connect);
 	}
 	look(e) {
 		this.learn().catch((t) => {
@@ -11649,16 +11673,16 @@ var Jv = class {
 		}), this.learning);
 	}
 	async ask() {
-		let e = await Ev(this.with.fetch);
+		let e = await Av(this.with.fetch);
 		if (!e) throw this.show({ service: "none" }), new i("no_accounts");
 		this.known || this.trust(e);
 		let t = this.known;
-		return Ov(t, e) || await this.doubt(await kv(t), e), this.show({ service: "there" }), t;
+		return Mv(t, e) || await this.doubt(await Nv(t), e), this.show({ service: "there" }), t;
 	}
 	async doubt(e, t) {
 		let n = {
 			known: e,
-			offered: await kv(t)
+			offered: await Nv(t)
 		};
 		this.doubted = t, this.show({ changed: n });
 	}
@@ -11668,7 +11692,7 @@ var Jv = class {
 	async request(e, t, n = {}) {
 		let r = await this.learn();
 		if (this.state.changed) throw new i("identity_changed");
-		return this.identity ??= new vv(r, this.with.origin, this.with.connect), this.identity.request(e, t, n);
+		return this.identity ??= new Sv(r, this.with.origin, this.with.connect), this.identity.request(e, t, n);
 	}
 	async authorized(e, t, n) {
 		let r = ({ grant: r, device: i }) => this.request(e, t, {
@@ -11708,18 +11732,18 @@ var Jv = class {
 		}).catch(() => {});
 	}
 	async renewed({ grant: e, device: t, seen: n }) {
-		if (_v(e.user.id)) return ry(await this.request("POST", "/v1/session/key", {
+		if (xv(e.user.id)) return sy(await this.request("POST", "/v1/session/key", {
 			body: { id: e.user.id },
 			device: t
 		}), t, n);
 		let r = e.idleSeconds ? Math.max(n, this.lastActivity) : Date.now(), i = Math.floor((Date.now() - r) / 1e3), a = `/v1/session/refresh${i > 0 ? `?idleSeconds=${i}` : ""}`;
-		return ry(await this.request("POST", a, {
+		return sy(await this.request("POST", a, {
 			body: { refreshToken: e.refreshToken },
 			device: t
 		}), t, r);
 	}
 	async begin(e, t) {
-		await this.with.vault.put("trust", this.known), await this.loadFingerprint(), await this.keep(ry(e, t, Date.now()));
+		await this.with.vault.put("trust", this.known), await this.loadFingerprint(), await this.keep(sy(e, t, Date.now()));
 	}
 	async keep(e) {
 		return await this.with.vault.put("session", e), this.take(e), this.with.tell(), e;
@@ -11740,18 +11764,18 @@ var Jv = class {
 	}
 	plan() {
 		clearTimeout(this.timer);
-		let { kept: e } = this, t = e ? this.findIdleDeadline(e) : Infinity, n = t - Rv(e?.grant.idleSeconds ?? 0), r = Date.now() >= n;
+		let { kept: e } = this, t = e ? this.findIdleDeadline(e) : Infinity, n = t - Hv(e?.grant.idleSeconds ?? 0), r = Date.now() >= n;
 		r !== (this.state.idleWarning ?? !1) && this.show({ idleWarning: r }), e && (this.timer = setTimeout(() => {
 			if (Date.now() >= t) return void this.leave("idle");
 			if (Date.now() < e.renewAt) return this.plan();
-			this.timer = setTimeout(() => this.plan(), Qv), this.fresh().catch(() => void 0);
+			this.timer = setTimeout(() => this.plan(), ny), this.fresh().catch(() => void 0);
 		}, Math.max(0, Math.min(e.renewAt, r ? t : n) - Date.now())));
 	}
 	async loadFingerprint() {
 		let e = await this.with.vault.get("trust");
 		this.state = {
 			...this.state,
-			fingerprint: e ? await Sv(e) : ""
+			fingerprint: e ? await Ev(e) : ""
 		};
 	}
 	show(e) {
@@ -11760,8 +11784,8 @@ var Jv = class {
 			...e
 		}, this.with.changed(this.state);
 	}
-}, ny = (e) => Promise.all(e.map(async (e) => x(await ge(e))));
-function ry(e, t, n) {
+}, oy = (e) => Promise.all(e.map(async (e) => x(await ge(e))));
+function sy(e, t, n) {
 	return {
 		grant: e,
 		device: t,
@@ -11770,17 +11794,17 @@ function ry(e, t, n) {
 	};
 }
 // src/account/confirmationservice.ts
-async function iy(e, t, n = {}) {
+async function cy(e, t, n = {}) {
 	return JSON.parse(await e.runCommand({
 		name: t,
 		bearer: "-",
 		input: JSON.stringify(n)
 	}));
 }
-function ay(e) {
+function ly(e) {
 	return new TextDecoder().decode(S(e.split(".")[1] ?? "")).includes("\"unc\":");
 }
-var oy = class {
+var uy = class {
 	host;
 	triedCode = "";
 	constructor(e) {
@@ -11788,8 +11812,8 @@ var oy = class {
 	}
 	async readOwn() {
 		let e = await this.host.vault.get("session");
-		if (!e || !ay(e.grant.kmsToken)) return null;
-		let { code: t, cause: n = "", address: r = "" } = await iy(await this.host.keys(), "get-sign-in");
+		if (!e || !ly(e.grant.kmsToken)) return null;
+		let { code: t, cause: n = "", address: r = "" } = await cy(await this.host.keys(), "get-sign-in");
 		if (!t) return null;
 		if (t !== this.triedCode) {
 			let e = await this.confirm(t).then(() => "", (e) => a(e).code);
@@ -11807,7 +11831,7 @@ var oy = class {
 	}
 	async confirm(e) {
 		let t = e.normalize("NFKC").replace(/[^a-z0-9]/gi, "");
-		if (!await this.useConfirmer((e) => iy(e, "confirm-own-sign-in", { code: t }))) throw new i("wrong_code");
+		if (!await this.useConfirmer((e) => cy(e, "confirm-own-sign-in", { code: t }))) throw new i("wrong_code");
 	}
 	async useConfirmer(e) {
 		for (let t of await this.listDevices()) {
@@ -11821,7 +11845,7 @@ var oy = class {
 				token: () => Promise.resolve(n.kmsToken)
 			});
 			try {
-				if ((await iy(r, "get-sign-in")).waiting === 0) continue;
+				if ((await cy(r, "get-sign-in")).waiting === 0) continue;
 				return await e(r), n.email;
 			} finally {
 				r.close();
@@ -11833,13 +11857,13 @@ var oy = class {
 		let e = await this.host.vault.get("session");
 		return [...(await this.host.vault.get("retiredKeys") ?? []).filter(({ user: t }) => !e || t === e.grant.user.id), ...e ? [e] : []].slice(-3).reverse().map(({ device: e }) => e);
 	}
-}, sy = [
+}, dy = [
 	[/Edg(A|iOS)?\//, "Edge"],
 	[/OPR\//, "Opera"],
 	[/Firefox\/|FxiOS\//, "Firefox"],
 	[/Chrom(e|ium)\/|CriOS\//, "Chrome"],
 	[/Safari\//, "Safari"]
-], cy = [
+], fy = [
 	[/iPhone/, "iPhone"],
 	[/iPad/, "iPad"],
 	[/Android/, "Android"],
@@ -11848,12 +11872,12 @@ var oy = class {
 	[/Mac OS X/, "macOS"],
 	[/Linux/, "Linux"]
 ];
-function ly(e) {
+function py(e) {
 	let t = (t) => t.find(([t]) => t.test(e))?.[1] ?? "";
-	return [t(sy), t(cy)].filter(Boolean).join(" · ");
+	return [t(dy), t(fy)].filter(Boolean).join(" · ");
 }
 // src/account/signinservice.ts
-var uy = class {
+var my = class {
 	pending;
 	constructor(e) {
 		this.pending = e;
@@ -11894,7 +11918,7 @@ var uy = class {
 	finish() {
 		return this.pending.finish();
 	}
-}, dy = "/api/v1/messaging", fy = 65536, py = (e) => /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/.test(e), my = (e) => e.slice(e.lastIndexOf("@") + 1), hy = ({ domain: e, id: t }) => `kms://${e}/resources/${t}`, gy = 3e3, _y = 5e3, vy = (e, t) => `${e}/${t}`, yy = class {
+}, hy = "/api/v1/messaging", gy = 65536, _y = (e) => /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/.test(e), vy = (e) => e.slice(e.lastIndexOf("@") + 1), yy = ({ domain: e, id: t }) => `kms://${e}/resources/${t}`, by = 3e3, xy = 5e3, Sy = (e, t) => `${e}/${t}`, Cy = class {
 	socket;
 	changed;
 	states = /* @__PURE__ */ new Map();
@@ -11908,17 +11932,17 @@ var uy = class {
 	}
 	announceTyping(e, t = 0) {
 		let n = {
-			key: vy(e, t),
+			key: Sy(e, t),
 			at: Date.now()
 		};
-		n.key === this.announced.key && n.at - this.announced.at < gy || (this.announced = n, this.socket.send({
+		n.key === this.announced.key && n.at - this.announced.at < by || (this.announced = n, this.socket.send({
 			type: "typing",
 			space: e,
 			thread: t
 		}));
 	}
 	listTyping(e, t = 0) {
-		return [...this.typists.get(vy(e, t))?.keys() ?? []];
+		return [...this.typists.get(Sy(e, t))?.keys() ?? []];
 	}
 	setAway(e) {
 		this.socket.sendStanding({
@@ -11941,13 +11965,13 @@ var uy = class {
 		this.states.set(e, t), this.changed();
 	}
 	noteTyping(e, t, n, r) {
-		let i = vy(e, t), a = this.typists.get(i) ?? /* @__PURE__ */ new Map();
-		clearTimeout(a.get(n)), r ? a.set(n, setTimeout(() => this.noteTyping(e, t, n, !1), _y)) : a.delete(n), a.size > 0 ? this.typists.set(i, a) : this.typists.delete(i), this.changed();
+		let i = Sy(e, t), a = this.typists.get(i) ?? /* @__PURE__ */ new Map();
+		clearTimeout(a.get(n)), r ? a.set(n, setTimeout(() => this.noteTyping(e, t, n, !1), xy)) : a.delete(n), a.size > 0 ? this.typists.set(i, a) : this.typists.delete(i), this.changed();
 	}
 	reset() {
 		this.states.clear();
 	}
-}, by = 3e4, xy = 4e3, Sy = 6, Cy = /* @__PURE__ */ new Set([
+}, wy = 3e4, Ty = 4e3, Ey = 6, Dy = /* @__PURE__ */ new Set([
 	"network",
 	"interrupted",
 	"busy",
@@ -11956,19 +11980,19 @@ var uy = class {
 	"internal",
 	"stale_epoch",
 	"use_dpop_nonce"
-]), wy = (e, t) => a(e).code === t, Ty = (e) => Cy.has(a(e).code);
-function Ey(e) {
-	return Math.min(200 * 2 ** e, xy) * (.5 + Math.random() / 2);
+]), Oy = (e, t) => a(e).code === t, ky = (e) => Dy.has(a(e).code);
+function Ay(e) {
+	return Math.min(200 * 2 ** e, Ty) * (.5 + Math.random() / 2);
 }
 async function Q(e) {
 	for (let t = 0;; t++) try {
 		return await e();
 	} catch (e) {
-		if (!Ty(e) || t + 1 === Sy) throw e;
-		await new Promise((e) => setTimeout(e, Ey(t)));
+		if (!ky(e) || t + 1 === Ey) throw e;
+		await new Promise((e) => setTimeout(e, Ay(t)));
 	}
 }
-var Dy = class {
+var jy = class {
 	backend;
 	nonce = "";
 	constructor(e) {
@@ -11989,8 +12013,8 @@ var Dy = class {
 		}
 	}
 	async fetch(e, t, n, r = null) {
-		let a = await this.authorize(e, t, r), o = await fetch(this.backend.origin + dy + t, {
-			signal: AbortSignal.timeout(by),
+		let a = await this.authorize(e, t, r), o = await fetch(this.backend.origin + hy + t, {
+			signal: AbortSignal.timeout(wy),
 			...n,
 			method: e,
 			credentials: "omit",
@@ -12012,7 +12036,7 @@ var Dy = class {
 	}
 	async authorize(e, t, n) {
 		n && (this.nonce = n.nonce);
-		let r = await this.backend.agent.authorization(e, dy + t, n ?? (this.nonce ? {
+		let r = await this.backend.agent.authorization(e, hy + t, n ?? (this.nonce ? {
 			authorization: "",
 			nonce: this.nonce
 		} : null));
@@ -12022,21 +12046,21 @@ var Dy = class {
 			dpop: r.dpop ?? ""
 		};
 	}
-}, Oy = 200, ky = 320, Ay = 16, jy = 5e3, My = class {
+}, My = 200, Ny = 320, Py = 16, Fy = 5e3, Iy = class {
 	services;
 	suffix;
 	cache = /* @__PURE__ */ new Map();
 	requested = /* @__PURE__ */ new Set();
 	batch = [];
 	constructor(e) {
-		this.services = e, this.suffix = `@${my(e.backend.account)}`;
+		this.services = e, this.suffix = `@${vy(e.backend.account)}`;
 	}
 	async find(e) {
 		return this.remember(await Q(() => this.services.backend.agent.findPeople(e)));
 	}
 	async lookUp(...e) {
-		let t = e.filter((e) => e.length <= ky).map((e) => e.endsWith(this.suffix) ? e.slice(0, -this.suffix.length) : e), n = [];
-		for (let e = 0; e < t.length; e += Oy) n.push(...this.remember(await Q(() => this.services.backend.agent.lookUpPeople(t.slice(e, e + Oy)))));
+		let t = e.filter((e) => e.length <= Ny).map((e) => e.endsWith(this.suffix) ? e.slice(0, -this.suffix.length) : e), n = [];
+		for (let e = 0; e < t.length; e += My) n.push(...this.remember(await Q(() => this.services.backend.agent.lookUpPeople(t.slice(e, e + My)))));
 		for (let t of e) this.cache.has(t) || this.cache.set(t, null);
 		return this.services.changed(), n;
 	}
@@ -12045,8 +12069,8 @@ var Dy = class {
 	}
 	async findRemoved(e) {
 		let t = e.filter((e) => e.endsWith(this.suffix)).map((e) => e.slice(0, -this.suffix.length)), n = new Set(t);
-		for (let e = 0; e < t.length; e += Oy) {
-			let r = await Q(() => this.services.backend.agent.lookUpPeople(t.slice(e, e + Oy)));
+		for (let e = 0; e < t.length; e += My) {
+			let r = await Q(() => this.services.backend.agent.lookUpPeople(t.slice(e, e + My)));
 			for (let e of r) e.removed || n.delete(e.id);
 		}
 		return [...n].map((e) => e + this.suffix);
@@ -12054,13 +12078,13 @@ var Dy = class {
 	lookUpBatch() {
 		let { batch: e } = this;
 		this.batch = [];
-		let t = [.../* @__PURE__ */ new Set([this.suffix.slice(1), ...e.map(my)])].slice(0, Ay), n = (e) => t.indexOf(my(e));
+		let t = [.../* @__PURE__ */ new Set([this.suffix.slice(1), ...e.map(vy)])].slice(0, Py), n = (e) => t.indexOf(vy(e));
 		for (let t of new Set(e.map(n))) {
 			let r = e.filter((e) => n(e) === t);
 			this.lookUp(...r).catch(() => setTimeout(() => {
 				for (let e of r) this.requested.delete(e);
 				this.services.changed();
-			}, jy));
+			}, Fy));
 		}
 	}
 	remember(e) {
@@ -12077,9 +12101,9 @@ var Dy = class {
 		for (let e of t) this.cache.set(e.account, e);
 		return t;
 	}
-}, Ny = 65535, Py = 4294967295, Fy = 20, Iy = 45, Ly = 8, Ry = 2056, zy;
-function By(e, t) {
-	let n = zy ??= Int32Array.from({ length: 256 }, (e, t) => {
+}, Ly = 65535, Ry = 4294967295, zy = 20, By = 45, Vy = 8, Hy = 2056, Uy;
+function Wy(e, t) {
+	let n = Uy ??= Int32Array.from({ length: 256 }, (e, t) => {
 		for (let e = 0; e < 8; e++) t = t >>> 1 ^ (t & 1 ? 3988292384 : 0);
 		return t;
 	}), r = ~e;
@@ -12087,7 +12111,7 @@ function By(e, t) {
 	return ~r >>> 0;
 }
 var $ = (e, ...t) => Uint8Array.from(t.flatMap((t) => Array.from({ length: e }, (e, n) => Math.floor(t / 256 ** n) % 256)));
-function Vy(e) {
+function Gy(e) {
 	let t = e[Symbol.asyncIterator]();
 	return new ReadableStream({
 		async pull(e) {
@@ -12097,7 +12121,7 @@ function Vy(e) {
 		cancel: () => void t.return?.().catch(() => void 0)
 	}, { highWaterMark: 0 });
 }
-async function* Hy(e) {
+async function* Ky(e) {
 	let t = e.getReader();
 	try {
 		for (let e = await t.read(); !e.done; e = await t.read()) yield e.value;
@@ -12105,41 +12129,41 @@ async function* Hy(e) {
 		t.cancel().catch(() => void 0);
 	}
 }
-async function* Uy(e, t) {
-	let n = $(2, Ry, Ly, t.getHours() << 11 | t.getMinutes() << 5 | t.getSeconds() >> 1, Math.max(0, t.getFullYear() - 1980) << 9 | t.getMonth() + 1 << 5 | t.getDate()), r = [], a = 0;
+async function* qy(e, t) {
+	let n = $(2, Hy, Vy, t.getHours() << 11 | t.getMinutes() << 5 | t.getSeconds() >> 1, Math.max(0, t.getFullYear() - 1980) << 9 | t.getMonth() + 1 << 5 | t.getDate()), r = [], a = 0;
 	for await (let t of e) {
-		let e = _(t.name), o = v($(4, 67324752), $(2, Fy), n, $(4, 0, 0, 0), $(2, e.length, 0), e);
+		let e = _(t.name), o = v($(4, 67324752), $(2, zy), n, $(4, 0, 0, 0), $(2, e.length, 0), e);
 		yield o;
 		let [s, c, l] = [
 			0,
 			0,
 			0
 		], u = async function* () {
-			for await (let e of t.content) s = By(s, e), c += e.length, e.length > 0 && (yield e);
+			for await (let e of t.content) s = Wy(s, e), c += e.length, e.length > 0 && (yield e);
 		};
-		for await (let e of Hy(Vy(u()).pipeThrough(new CompressionStream("deflate-raw")))) l += e.length, yield e;
-		if (Math.max(c, l) >= Py) throw new i("too_large", "an entry of the archive exceeds 4 GiB");
+		for await (let e of Ky(Gy(u()).pipeThrough(new CompressionStream("deflate-raw")))) l += e.length, yield e;
+		if (Math.max(c, l) >= Ry) throw new i("too_large", "an entry of the archive exceeds 4 GiB");
 		let d = $(4, 134695760, s, l, c);
 		yield d;
-		let f = a >= Py ? v($(2, 1, 8), $(8, a)) : /* @__PURE__ */ new Uint8Array(), p = f.length > 0 ? Iy : Fy;
-		r.push(v($(4, 33639248), $(2, p, p), n, $(4, s, l, c), $(2, e.length, f.length, 0, 0, 0), $(4, 0, Math.min(a, Py)), e, f)), a += o.length + l + d.length;
+		let f = a >= Ry ? v($(2, 1, 8), $(8, a)) : /* @__PURE__ */ new Uint8Array(), p = f.length > 0 ? By : zy;
+		r.push(v($(4, 33639248), $(2, p, p), n, $(4, s, l, c), $(2, e.length, f.length, 0, 0, 0), $(4, 0, Math.min(a, Ry)), e, f)), a += o.length + l + d.length;
 	}
-	yield* r, yield Wy(r.length, r.reduce((e, t) => e + t.length, 0), a);
+	yield* r, yield Jy(r.length, r.reduce((e, t) => e + t.length, 0), a);
 }
-function Wy(e, t, n) {
-	let r = Math.min(e, Ny), i = v($(4, 101010256), $(2, 0, 0, r, r), $(4, Math.min(t, Py), Math.min(n, Py)), $(2, 0));
-	return e < Ny && t < Py && n < Py ? i : v($(4, 101075792), $(8, 44), $(2, Iy, Iy), $(4, 0, 0), $(8, e, e, t, n), $(4, 117853008, 0), $(8, n + t), $(4, 1), i);
+function Jy(e, t, n) {
+	let r = Math.min(e, Ly), i = v($(4, 101010256), $(2, 0, 0, r, r), $(4, Math.min(t, Ry), Math.min(n, Ry)), $(2, 0));
+	return e < Ly && t < Ry && n < Ry ? i : v($(4, 101075792), $(8, 44), $(2, By, By), $(4, 0, 0), $(8, e, e, t, n), $(4, 117853008, 0), $(8, n + t), $(4, 1), i);
 }
 // src/messaging/export.ts
-var Gy = 1, Ky = "the content cannot be decrypted";
-function qy(e) {
+var Yy = 1, Xy = "the content cannot be decrypted";
+function Zy(e) {
 	return [...e.replaceAll("..", "_")].slice(-50).join("").replace(/[^\p{L}\p{N}\p{M}.-]/gu, "_").replace(/\.+$/, "");
 }
-var Jy = (e) => e.length > 0 ? e : void 0;
-async function* Yy(e, t = []) {
+var Qy = (e) => e.length > 0 ? e : void 0;
+async function* $y(e, t = []) {
 	e.done || (yield e.value), yield* t;
 }
-var Xy = class {
+var eb = class {
 	services;
 	directory;
 	started = /* @__PURE__ */ new Date(Math.floor(Date.now() / 1e3) * 1e3);
@@ -12149,7 +12173,7 @@ var Xy = class {
 		this.services = e, this.directory = t;
 	}
 	write(e, t) {
-		return Vy(Uy(this.listEntries(e, t), this.started));
+		return Gy(qy(this.listEntries(e, t), this.started));
 	}
 	async *listEntries(e, t) {
 		let { account: n } = this.services.backend, r = (await e()).sort((e, t) => e.id < t.id ? -1 : 1), i = [], a = () => t?.({
@@ -12177,7 +12201,7 @@ var Xy = class {
 				}), a = await n.next();
 				t.failedFiles?.[r] || (yield {
 					name: r,
-					content: Yy(a, n)
+					content: $y(a, n)
 				});
 			}
 			t.error && this.gaps++, i.push(t);
@@ -12187,7 +12211,7 @@ var Xy = class {
 			name: e.name,
 			email: e.email
 		})), s = {
-			format: Gy,
+			format: Yy,
 			account: n,
 			exported: this.started.toJSON().replace(".000", ""),
 			spaces: i,
@@ -12195,7 +12219,7 @@ var Xy = class {
 		};
 		yield {
 			name: "export.json",
-			content: Yy({ value: _(`${JSON.stringify(s, null, 2)}\n`) })
+			content: $y({ value: _(`${JSON.stringify(s, null, 2)}\n`) })
 		}, a();
 	}
 	async *readSpace(e, t, n) {
@@ -12206,7 +12230,7 @@ var Xy = class {
 			Object.assign(t, {
 				title: i || void 0,
 				peer: s || void 0,
-				error: o ? Ky : void 0
+				error: o ? Xy : void 0
 			}), t.members = (await e.members.list().catch((e) => {
 				if (s && a(e).code === "forbidden") return [];
 				throw e;
@@ -12223,10 +12247,10 @@ var Xy = class {
 	}
 	async *readFile(e, t, n) {
 		try {
-			yield* Hy(e.files.open(t));
+			yield* Ky(e.files.open(t));
 		} catch (e) {
 			let { code: t, message: r } = a(e);
-			if (Ty(e) || t === "unauthorized") throw e;
+			if (ky(e) || t === "unauthorized") throw e;
 			this.gaps++, n(r);
 		}
 	}
@@ -12236,7 +12260,7 @@ var Xy = class {
 		for (let e of [o, ...p ?? []].flat()) e && this.accounts.add(e);
 		t.unreadable && this.gaps++;
 		let h = (d?.files ?? []).map((t, i) => {
-			let a = `spaces/${e.id}/files/${r}-${i + 1}-${qy(t.name)}`;
+			let a = `spaces/${e.id}/files/${r}-${i + 1}-${Zy(t.name)}`;
 			return n.set(a, t), {
 				name: t.name,
 				type: t.type || void 0,
@@ -12254,14 +12278,14 @@ var Xy = class {
 			deleted: u || void 0,
 			text: d?.text || void 0,
 			meeting: d?.meeting,
-			accounts: Jy(f),
+			accounts: Qy(f),
 			changedBy: p && Object.fromEntries(p),
 			reactions: m.size > 0 ? Object.fromEntries(m) : void 0,
-			files: Jy(h),
-			error: t.unreadable ? Ky : void 0
+			files: Qy(h),
+			error: t.unreadable ? Xy : void 0
 		};
 	}
-}, Zy = class {
+}, tb = class {
 	space;
 	transport;
 	report;
@@ -12314,17 +12338,17 @@ var Xy = class {
 	}
 };
 // src/messaging/marks.ts
-async function Qy({ kms: e }, t, n) {
+async function nb({ kms: e }, t, n) {
 	try {
 		return await e.markResource(t, n), !0;
 	} catch (e) {
-		if (wy(e, "bad_request")) return !1;
-		throw n === "direct" && wy(e, "conflict") ? new i("foreign_member", "a third account could be given access to this direct space") : e;
+		if (Oy(e, "bad_request")) return !1;
+		throw n === "direct" && Oy(e, "conflict") ? new i("foreign_member", "a third account could be given access to this direct space") : e;
 	}
 }
 // src/messaging/attachment.ts
-var $y = 2 ** 31, eb = 4 << 20, tb = 12, nb = 255, rb = (e) => Math.max(1, Math.ceil(e / eb));
-function ib(e) {
+var rb = 2 ** 31, ib = 4 << 20, ab = 12, ob = 255, sb = (e) => Math.max(1, Math.ceil(e / ib));
+function cb(e) {
 	let [t, n] = [16, 32].map((e) => crypto.getRandomValues(new Uint8Array(e)));
 	return {
 		id: he(t),
@@ -12332,71 +12356,71 @@ function ib(e) {
 		size: e
 	};
 }
-function ab(e = []) {
+function lb(e = []) {
 	return e.flatMap(({ id: e, preview: t }) => t ? [e, t.id] : [e]);
 }
-function ob(e) {
-	let t = [...e.replace(/[\p{Cc}\p{Cs}\p{Zl}\p{Zp}\p{Bidi_Control}/\\]/gu, "_").trim()], n = t.length > nb ? [
+function ub(e) {
+	let t = [...e.replace(/[\p{Cc}\p{Cs}\p{Zl}\p{Zp}\p{Bidi_Control}/\\]/gu, "_").trim()], n = t.length > ob ? [
 		...t.slice(0, 234),
 		"…",
 		...t.slice(-20)
 	] : t;
 	return n.every((e) => e === ".") ? "file" : n.join("");
 }
-var sb = (e) => typeof e == "object" && e ? e : {}, cb = (e, t, n) => typeof e == "number" && Number.isInteger(e) && e >= t && e <= n;
-function lb(e) {
-	let { id: t, key: n, size: r } = sb(e);
-	return typeof t == "string" && /^[0-9a-f]{32}$/.test(t) && typeof n == "string" && /^[A-Za-z0-9+/]{43}=$/.test(n) && cb(r, 0, $y) ? {
+var db = (e) => typeof e == "object" && e ? e : {}, fb = (e, t, n) => typeof e == "number" && Number.isInteger(e) && e >= t && e <= n;
+function pb(e) {
+	let { id: t, key: n, size: r } = db(e);
+	return typeof t == "string" && /^[0-9a-f]{32}$/.test(t) && typeof n == "string" && /^[A-Za-z0-9+/]{43}=$/.test(n) && fb(r, 0, rb) ? {
 		id: t,
 		key: n,
 		size: r
 	} : null;
 }
-function ub(e) {
-	let [t, { width: n, height: r }] = [lb(e), sb(e)];
-	return t && t.size <= 524288 && cb(n, 1, 1024) && cb(r, 1, 1024) ? {
+function mb(e) {
+	let [t, { width: n, height: r }] = [pb(e), db(e)];
+	return t && t.size <= 524288 && fb(n, 1, 1024) && fb(r, 1, 1024) ? {
 		...t,
 		width: n,
 		height: r
 	} : null;
 }
-function db(e) {
+function hb(e) {
 	return (Array.isArray(e) ? e : []).slice(0, 10).flatMap((e) => {
-		let { name: t, type: n, preview: r } = sb(e), [i, a] = [lb(e), ub(r)];
+		let { name: t, type: n, preview: r } = db(e), [i, a] = [pb(e), mb(r)];
 		return !i || typeof t != "string" ? [] : [{
 			...i,
-			name: ob(t),
+			name: ub(t),
 			...typeof n == "string" && n ? { type: n } : {},
 			...a ? { preview: a } : {}
 		}];
 	});
 }
-function fb({ id: e, size: t }, n) {
+function gb({ id: e, size: t }, n) {
 	return v(...["sotto messaging 1 file", e].map(_).flatMap((e) => [y(e.length, 4), e]), y(t, 8), y(n, 8));
 }
-var pb = ({ key: e }, t) => crypto.subtle.importKey("raw", S(e), "AES-GCM", !1, [t]);
-async function mb(e, t, n) {
-	let r = crypto.getRandomValues(new Uint8Array(tb));
+var _b = ({ key: e }, t) => crypto.subtle.importKey("raw", S(e), "AES-GCM", !1, [t]);
+async function vb(e, t, n) {
+	let r = crypto.getRandomValues(new Uint8Array(ab));
 	return v(r, new Uint8Array(await crypto.subtle.encrypt({
 		name: "AES-GCM",
 		iv: r,
-		additionalData: fb(e, t)
-	}, await pb(e, "encrypt"), n)));
+		additionalData: gb(e, t)
+	}, await _b(e, "encrypt"), n)));
 }
-async function hb(e, t, n) {
+async function yb(e, t, n) {
 	let r = {
 		name: "AES-GCM",
-		iv: n.subarray(0, tb),
-		additionalData: fb(e, t)
-	}, a = await crypto.subtle.decrypt(r, await pb(e, "decrypt"), n.subarray(tb)).catch(() => null);
+		iv: n.subarray(0, ab),
+		additionalData: gb(e, t)
+	}, a = await crypto.subtle.decrypt(r, await _b(e, "decrypt"), n.subarray(ab)).catch(() => null);
 	if (a?.byteLength !== Math.min(4194304, e.size - t * 4194304)) throw new i("file_damaged", `chunk ${t} fails authentication`);
 	return new Uint8Array(a);
 }
 // src/messaging/envelope.ts
-var gb = "sotto messaging 1", _b = 128, vb = 12, yb = 16, bb = 64;
-function xb({ purpose: e, resource: t, key: n, sender: r, message: i = "", thread: a = 0, revision: o = 0 }) {
+var bb = "sotto messaging 1", xb = 128, Sb = 12, Cb = 16, wb = 64;
+function Tb({ purpose: e, resource: t, key: n, sender: r, message: i = "", thread: a = 0, revision: o = 0 }) {
 	return v(...[
-		gb,
+		bb,
 		e,
 		t,
 		n,
@@ -12404,34 +12428,34 @@ function xb({ purpose: e, resource: t, key: n, sender: r, message: i = "", threa
 		i
 	].map(_).flatMap((e) => [y(e.length, 4), e]), y(a, 8), y(o, 8));
 }
-function Sb(e) {
+function Eb(e) {
 	let t = {
 		name: "HKDF",
 		hash: "SHA-256",
 		salt: /* @__PURE__ */ new Uint8Array(),
-		info: _(`${gb} content`)
+		info: _(`${bb} content`)
 	};
 	return crypto.subtle.deriveKey(t, e, {
 		name: "AES-GCM",
 		length: 256
 	}, !1, ["encrypt", "decrypt"]);
 }
-function Cb(e) {
-	let t = _(JSON.stringify(e)), n = new Uint8Array(Math.ceil(t.length / _b) * _b).fill(32);
+function Db(e) {
+	let t = _(JSON.stringify(e)), n = new Uint8Array(Math.ceil(t.length / xb) * xb).fill(32);
 	return n.set(t), n;
 }
-function wb(e) {
-	return vb + Cb(e).length + yb;
+function Ob(e) {
+	return Sb + Db(e).length + Cb;
 }
-async function Tb(e, t, n) {
-	let r = crypto.getRandomValues(new Uint8Array(vb)), i = await crypto.subtle.encrypt({
+async function kb(e, t, n) {
+	let r = crypto.getRandomValues(new Uint8Array(Sb)), i = await crypto.subtle.encrypt({
 		name: "AES-GCM",
 		iv: r,
-		additionalData: xb(t)
-	}, e, Cb(n));
+		additionalData: Tb(t)
+	}, e, Db(n));
 	return btoa(Array.from(v(r, new Uint8Array(i)), (e) => String.fromCharCode(e)).join(""));
 }
-function Eb(e) {
+function Ab(e) {
 	let t = new TextDecoder("utf-8", { ignoreBOM: !0 }).decode(e), n;
 	try {
 		n = JSON.parse(t);
@@ -12440,48 +12464,48 @@ function Eb(e) {
 	}
 	let r = 0;
 	for (let e of t.replace(/"(?:[^"\\]|\\.)*"/g, "")) {
-		if ("[{".includes(e) && ++r > bb) return null;
+		if ("[{".includes(e) && ++r > wb) return null;
 		"]}".includes(e) && r--;
 	}
 	return typeof n == "object" && !Array.isArray(n) ? n : null;
 }
-async function Db(e, t, n) {
+async function jb(e, t, n) {
 	try {
 		let r = S(n), i = {
 			name: "AES-GCM",
-			iv: r.subarray(0, vb),
-			additionalData: xb(t)
+			iv: r.subarray(0, Sb),
+			additionalData: Tb(t)
 		};
-		return Eb(await crypto.subtle.decrypt(i, e, r.subarray(vb)));
+		return Ab(await crypto.subtle.decrypt(i, e, r.subarray(Sb)));
 	} catch {
 		return null;
 	}
 }
 // src/messaging/message.ts
-var Ob = 32, kb = (e) => Array.isArray(e) ? e.filter((e) => typeof e == "string") : [];
-function Ab(e) {
+var Mb = 32, Nb = (e) => Array.isArray(e) ? e.filter((e) => typeof e == "string") : [];
+function Pb(e) {
 	let { text: t = "", mentions: n, meeting: r } = e ?? {};
 	if (!e || typeof t != "string") return null;
-	let i = db(e.files);
+	let i = hb(e.files);
 	return {
 		text: t,
-		mentions: kb(n),
+		mentions: Nb(n),
 		...i.length > 0 ? { files: i } : {},
 		...typeof r == "string" && r ? { meeting: r } : {}
 	};
 }
-function jb(e) {
-	if (wb(e) > 65536) throw new i("too_large", `a message has at most ${fy} bytes of ciphertext`);
+function Fb(e) {
+	if (Ob(e) > 65536) throw new i("too_large", `a message has at most ${gy} bytes of ciphertext`);
 	if ((e.files?.length ?? 0) > 10) throw new i("too_large", "a message has at most 10 files");
 	if ((e.mentions?.length ?? 0) > 100) throw new i("too_large", "a message has at most 100 mentions");
 }
-function Mb(e) {
+function Ib(e) {
 	return {
 		purpose: "reactions",
 		message: `${e.sender}/${e.id}`
 	};
 }
-async function Nb(e, t, n) {
+async function Lb(e, t, n) {
 	let { sequence: r, version: i, id: a, kind: o, sender: s, thread: c = 0, replies: l = 0, revision: u = 0, accounts: d = [] } = n, [f, p] = await Promise.all([n.content ? e.open({
 		purpose: "message",
 		resource: t,
@@ -12491,14 +12515,14 @@ async function Nb(e, t, n) {
 		revision: u
 	}, n.content) : null, Promise.all((n.reactions ?? []).map(async (r) => ({
 		account: r.sender,
-		emoji: kb((await e.open({
-			...Mb(n),
+		emoji: Nb((await e.open({
+			...Ib(n),
 			resource: t,
 			sender: r.sender
 		}, r.content))?.emoji)
 	})))]), m = /* @__PURE__ */ new Map();
-	for (let { account: e, emoji: t } of p) for (let n of new Set(t)) n && n.length <= Ob && m.set(n, [...m.get(n) ?? [], e]);
-	let h = Ab(f), g = !!n.deletedBy;
+	for (let { account: e, emoji: t } of p) for (let n of new Set(t)) n && n.length <= Mb && m.set(n, [...m.get(n) ?? [], e]);
+	let h = Pb(f), g = !!n.deletedBy;
 	return {
 		sequence: r,
 		version: i,
@@ -12517,12 +12541,12 @@ async function Nb(e, t, n) {
 	};
 }
 // src/messaging/outbox.ts
-var Pb = /* @__PURE__ */ new Set([
+var Rb = /* @__PURE__ */ new Set([
 	"unauthorized",
 	"identity_changed",
 	"sealed",
 	"no_messaging"
-]), Fb = class {
+]), zb = class {
 	store;
 	submit;
 	changed;
@@ -12568,7 +12592,7 @@ var Pb = /* @__PURE__ */ new Set([
 		try {
 			r = await this.submit(e).then(() => this.store.remove(t), (e) => {
 				let { code: n } = a(e);
-				if (Ty(e) || Pb.has(n)) throw e;
+				if (ky(e) || Rb.has(n)) throw e;
 				return this.store.setError(t, n);
 			}), this.backoffs.delete(n);
 		} catch {
@@ -12584,16 +12608,16 @@ var Pb = /* @__PURE__ */ new Set([
 		};
 		this.backoffs.set(e, t), t.timer = setTimeout(() => {
 			t.timer = null, this.store.list().then((e) => this.adopt(e), () => this.backOff(e));
-		}, Ey(t.failures++));
+		}, Ay(t.failures++));
 	}
-}, Ib = class {
+}, Bb = class {
 	transport;
 	constructor(e) {
 		this.transport = e;
 	}
 	async subscribe({ pushManager: e }) {
 		let { key: t } = await this.transport.call("GET", "/push").catch((e) => {
-			throw wy(e, "not_found") ? new i("no_push") : e;
+			throw Oy(e, "not_found") ? new i("no_push") : e;
 		}), n = S(t), r;
 		try {
 			let t = await e.getSubscription(), i = new Uint8Array(t?.options.applicationServerKey ?? /* @__PURE__ */ new ArrayBuffer(0));
@@ -12612,15 +12636,15 @@ var Pb = /* @__PURE__ */ new Set([
 	}
 	async unsubscribe() {
 		await this.transport.call("DELETE", "/push/subscription").catch((e) => {
-			if (!wy(e, "not_found")) throw e;
+			if (!Oy(e, "not_found")) throw e;
 		});
 	}
-}, Lb = "[\\p{Script=Latin}\\p{Nd}]", Rb = RegExp(`^${Lb}`, "u"), zb = RegExp(`${Lb}$`, "u"), Bb = /[^][\p{M}\uff9e\uff9f]*/gu, Vb = (e) => e.normalize("NFKC").toLowerCase().replaceAll("ς", "σ"), Hb = (e) => e.replace(/[\\^$.*+?()[\]{}|]/g, "\\$&");
-function Ub(e, t) {
-	let n = t.map(Vb).filter(Boolean).sort((e, t) => t.length - e.length).map((e) => (Rb.test(e) ? `(?<!${Lb})` : "") + Hb(e) + (zb.test(e) ? `(?!${Lb})` : ""));
+}, Vb = "[\\p{Script=Latin}\\p{Nd}]", Hb = RegExp(`^${Vb}`, "u"), Ub = RegExp(`${Vb}$`, "u"), Wb = /[^][\p{M}\uff9e\uff9f]*/gu, Gb = (e) => e.normalize("NFKC").toLowerCase().replaceAll("ς", "σ"), Kb = (e) => e.replace(/[\\^$.*+?()[\]{}|]/g, "\\$&");
+function qb(e, t) {
+	let n = t.map(Gb).filter(Boolean).sort((e, t) => t.length - e.length).map((e) => (Hb.test(e) ? `(?<!${Vb})` : "") + Kb(e) + (Ub.test(e) ? `(?!${Vb})` : ""));
 	if (n.length === 0) return [];
 	let r = "", i = [];
-	for (let { 0: t, index: n } of e.matchAll(Bb)) for (r += Vb(t); i.length < r.length;) i.push({
+	for (let { 0: t, index: n } of e.matchAll(Wb)) for (r += Gb(t); i.length < r.length;) i.push({
 		start: n,
 		end: n + t.length
 	});
@@ -12634,32 +12658,32 @@ function Ub(e, t) {
 	}
 	return a;
 }
-function Wb(e, t) {
-	let n = Vb(e), r = Vb(t).split(/\s+/).filter(Boolean).map((e) => {
-		let t = (Rb.test(e) ? `(?<!${Lb})` : "") + Hb(e) + (zb.test(e) ? `${Lb}*` : "");
+function Jb(e, t) {
+	let n = Gb(e), r = Gb(t).split(/\s+/).filter(Boolean).map((e) => {
+		let t = (Hb.test(e) ? `(?<!${Vb})` : "") + Kb(e) + (Ub.test(e) ? `${Vb}*` : "");
 		return n.match(new RegExp(t, "gu")) ?? [];
 	});
 	return r.length > 0 && r.every((e) => e.length > 0) ? [...new Set(r.flat())] : null;
 }
 // src/messaging/search.ts
-var Gb = 1024, Kb = 50;
-async function qb(e, t, n) {
+var Yb = 1024, Xb = 50;
+async function Zb(e, t, n) {
 	let { text: r, limit: a = 20 } = n;
-	if (new TextEncoder().encode(r).length > Gb) throw new i("too_large", `a query has at most ${Gb} bytes`);
-	if (!Number.isInteger(a) || a < 1 || a > Kb) throw new i("bad_request", `limit must be 1 to ${Kb}`);
+	if (new TextEncoder().encode(r).length > Yb) throw new i("too_large", `a query has at most ${Yb} bytes`);
+	if (!Number.isInteger(a) || a < 1 || a > Xb) throw new i("bad_request", `limit must be 1 to ${Xb}`);
 	if (n.before && Number.isNaN(new Date(n.before).getTime())) throw new i("bad_request", "before is not a valid time");
-	if (t.some(({ id: e, info: t }) => e === n.space && t.host)) return Yb(t, n, a);
+	if (t.some(({ id: e, info: t }) => e === n.space && t.host)) return $b(t, n, a);
 	try {
-		if ((await e.list()).includes("search")) return await Jb(e, t, {
+		if ((await e.list()).includes("search")) return await Qb(e, t, {
 			...n,
 			limit: a
 		});
 	} catch (e) {
-		if (!wy(e, "no_consent")) throw e;
+		if (!Oy(e, "no_consent")) throw e;
 	}
-	return Yb(t, n, a);
+	return $b(t, n, a);
 }
-async function Jb(e, t, { text: n, space: r, sender: i, before: a, limit: o }) {
+async function Qb(e, t, { text: n, space: r, sender: i, before: a, limit: o }) {
 	let s = await e.call("search", "query", {
 		text: n,
 		space: r,
@@ -12681,12 +12705,12 @@ async function Jb(e, t, { text: n, space: r, sender: i, before: a, limit: o }) {
 		scope: "all"
 	};
 }
-function Yb(e, t, n) {
+function $b(e, t, n) {
 	let r = t.before ? new Date(t.before).getTime() : Infinity, i = [];
 	for (let n of e.filter(({ id: e }) => !t.space || e === t.space)) for (let e of n.listLoaded()) {
 		let { content: a, sender: o, created: s } = e;
 		if (!a || s.getTime() >= r || t.sender && o !== t.sender) continue;
-		let c = (a.files ?? []).map(({ name: e }) => e), l = Wb([a.text.replace(/<@[^\s<>]+>/g, " "), ...c].join("\n"), t.text);
+		let c = (a.files ?? []).map(({ name: e }) => e), l = Jb([a.text.replace(/<@[^\s<>]+>/g, " "), ...c].join("\n"), t.text);
 		l && i.push({
 			space: n,
 			message: e,
@@ -12703,7 +12727,7 @@ function Yb(e, t, n) {
 	};
 }
 // src/messaging/servicechannel.ts
-var Xb = 429e5, Zb = class {
+var ex = 429e5, tx = class {
 	services;
 	channel = null;
 	constructor(e) {
@@ -12714,7 +12738,7 @@ var Xb = 429e5, Zb = class {
 	}
 	call(e, t, n) {
 		let r = () => this.attempt(e, t, n);
-		return Q(() => r().catch((e) => wy(e, "stale_channel") ? r() : Promise.reject(e)));
+		return Q(() => r().catch((e) => Oy(e, "stale_channel") ? r() : Promise.reject(e)));
 	}
 	async attempt(e, t, n) {
 		let { transport: r, backend: { keyring: a, account: o } } = this.services, s = this.channel ??= this.createChannel(), c = () => {
@@ -12724,8 +12748,8 @@ var Xb = 429e5, Zb = class {
 		});
 		try {
 			let s = Date.now() - d;
-			if (s < 0 || s > Xb) throw new i("stale_channel");
-			let c = Uo(), f = {
+			if (s < 0 || s > ex) throw new i("stale_channel");
+			let c = Go(), f = {
 				resource: l,
 				key: u,
 				sender: o,
@@ -12751,7 +12775,7 @@ var Xb = 429e5, Zb = class {
 			if (h.error) throw new i(h.error.code ?? "internal", h.error.detail);
 			return h.output;
 		} catch (e) {
-			throw wy(e, "stale_channel") && c(), e;
+			throw Oy(e, "stale_channel") && c(), e;
 		}
 	}
 	async createChannel() {
@@ -12765,7 +12789,7 @@ var Xb = 429e5, Zb = class {
 			createdAt: Date.now()
 		};
 	}
-}, Qb = "/events", $b = 2e4, ex = 3e4, tx = class {
+}, nx = "/events", rx = 2e4, ix = 3e4, ax = class {
 	url;
 	transport;
 	listener;
@@ -12776,7 +12800,7 @@ var Xb = 429e5, Zb = class {
 	failures = 0;
 	ready = !1;
 	constructor(e, t, n) {
-		this.url = e.replace(/^http/, "ws") + dy + Qb, this.transport = t, this.listener = n;
+		this.url = e.replace(/^http/, "ws") + hy + nx, this.transport = t, this.listener = n;
 	}
 	get connected() {
 		return this.ready;
@@ -12784,7 +12808,7 @@ var Xb = 429e5, Zb = class {
 	connect() {
 		this.close();
 		let e = new WebSocket(this.url, "sotto.messaging.v1");
-		this.socket = e, e.onopen = () => void this.authenticate(null), e.onclose = () => this.reconnectLater(), e.onmessage = ({ data: e }) => this.handleEvent(JSON.parse(e)), this.schedule($b, () => this.reconnectLater());
+		this.socket = e, e.onopen = () => void this.authenticate(null), e.onclose = () => this.reconnectLater(), e.onmessage = ({ data: e }) => this.handleEvent(JSON.parse(e)), this.schedule(rx, () => this.reconnectLater());
 	}
 	send(e) {
 		this.ready && this.socket?.send(JSON.stringify(e));
@@ -12801,12 +12825,12 @@ var Xb = 429e5, Zb = class {
 		clearTimeout(this.timer), this.timer = setTimeout(t, e);
 	}
 	reconnectLater() {
-		this.close(), this.schedule(Ey(this.failures++), () => this.connect()), this.listener.disconnected();
+		this.close(), this.schedule(Ay(this.failures++), () => this.connect()), this.listener.disconnected();
 	}
 	async authenticate(e) {
 		let { socket: t } = this;
-		this.schedule($b, () => this.reconnectLater());
-		let n = await this.transport.authorize("GET", Qb, e).catch(() => null);
+		this.schedule(rx, () => this.reconnectLater());
+		let n = await this.transport.authorize("GET", nx, e).catch(() => null);
 		if (t === this.socket) {
 			if (!n) return this.reconnectLater();
 			this.authorization = n.authorization, t?.send(JSON.stringify({
@@ -12817,43 +12841,43 @@ var Xb = 429e5, Zb = class {
 		}
 	}
 	handleEvent(e) {
-		if (e.type === "refused") return e.error.code !== "unauthorized" && e.error.code !== "use_dpop_nonce" ? this.reconnectLater() : this.schedule(Ey(this.failures++), () => void this.authenticate({
+		if (e.type === "refused") return e.error.code !== "unauthorized" && e.error.code !== "use_dpop_nonce" ? this.reconnectLater() : this.schedule(Ay(this.failures++), () => void this.authenticate({
 			authorization: this.authorization,
 			nonce: e.nonce ?? ""
 		}));
 		if (e.type !== "ready") return this.listener.received(e);
-		if (this.failures = 0, this.schedule(ex, () => void this.authenticate(null)), !this.ready) {
+		if (this.failures = 0, this.schedule(ix, () => void this.authenticate(null)), !this.ready) {
 			this.ready = !0;
 			for (let e of this.standing.values()) this.send(e);
 			this.listener.connected();
 		}
 	}
-}, nx = 6e5;
-async function rx({ signal: e, waiting: t }, n) {
+}, ox = 6e5;
+async function sx({ signal: e, waiting: t }, n) {
 	for (let r = 0; !e.aborted; r++) try {
-		let r = await n(AbortSignal.any([e, AbortSignal.timeout(nx)]));
+		let r = await n(AbortSignal.any([e, AbortSignal.timeout(ox)]));
 		return t?.(!1), r;
 	} catch (n) {
 		if (e.aborted) break;
-		if (!Ty(n)) throw n;
-		t?.(!0), await new Promise((e) => setTimeout(e, Ey(r)));
+		if (!ky(n)) throw n;
+		t?.(!0), await new Promise((e) => setTimeout(e, Ay(r)));
 	}
 	throw new i("cancelled");
 }
-var ix = class {
+var cx = class {
 	transport;
 	path;
 	constructor(e, t) {
 		this.transport = e, this.path = `/spaces/${t}/files`;
 	}
 	async store(e, t, n, r) {
-		let a = `${this.path}/${e.id}`, { received: o } = await rx(n, () => this.transport.attempt("PUT", a, { size: e.size }));
+		let a = `${this.path}/${e.id}`, { received: o } = await sx(n, () => this.transport.attempt("PUT", a, { size: e.size }));
 		for (let s = o;; s++) {
-			if (r?.(Math.min(e.size, s * eb)), s >= rb(e.size)) return;
-			let o = await t.slice(s * eb, (s + 1) * eb).arrayBuffer().catch((e) => {
+			if (r?.(Math.min(e.size, s * ib)), s >= sb(e.size)) return;
+			let o = await t.slice(s * ib, (s + 1) * ib).arrayBuffer().catch((e) => {
 				throw new i("file_unreadable", String(e));
-			}), c = await mb(e, s, o);
-			await rx(n, (e) => this.transport.fetch("PUT", `${a}/chunks/${s}`, {
+			}), c = await vb(e, s, o);
+			await sx(n, (e) => this.transport.fetch("PUT", `${a}/chunks/${s}`, {
 				body: c,
 				signal: e,
 				headers: { "content-type": "application/octet-stream" }
@@ -12861,27 +12885,27 @@ var ix = class {
 		}
 	}
 	async fetch(e, t, n) {
-		let r = await rx(n, async (n) => (await this.transport.fetch("GET", `${this.path}/${e.id}/chunks/${t}`, { signal: n })).arrayBuffer().catch((e) => {
+		let r = await sx(n, async (n) => (await this.transport.fetch("GET", `${this.path}/${e.id}/chunks/${t}`, { signal: n })).arrayBuffer().catch((e) => {
 			throw new i("network", String(e));
 		}));
-		return hb(e, t, new Uint8Array(r));
+		return yb(e, t, new Uint8Array(r));
 	}
 	async discard(e) {
 		await this.transport.call("DELETE", `${this.path}/${e.id}`).catch(() => {});
 	}
-}, ax = "image/jpeg", ox = 640, sx = .8, cx = 50 << 20;
-async function lx(e) {
-	if (!/^image\/(jpeg|png|gif|webp|avif|bmp|heic)$/.test(e.type) || e.size > cx) return null;
+}, lx = "image/jpeg", ux = 640, dx = .8, fx = 50 << 20;
+async function px(e) {
+	if (!/^image\/(jpeg|png|gif|webp|avif|bmp|heic)$/.test(e.type) || e.size > fx) return null;
 	let t;
 	try {
 		t = await createImageBitmap(e);
-		let n = Math.min(1, ox / Math.max(t.width, t.height)), [r, i] = [Math.max(1, Math.round(t.width * n)), Math.max(1, Math.round(t.height * n))], a = new OffscreenCanvas(r, i), o = a.getContext("2d");
+		let n = Math.min(1, ux / Math.max(t.width, t.height)), [r, i] = [Math.max(1, Math.round(t.width * n)), Math.max(1, Math.round(t.height * n))], a = new OffscreenCanvas(r, i), o = a.getContext("2d");
 		return o.fillStyle = "#fff", o.fillRect(0, 0, r, i), o.imageSmoothingQuality = "high", o.drawImage(t, 0, 0, r, i), {
 			width: r,
 			height: i,
 			image: await a.convertToBlob({
-				type: ax,
-				quality: sx
+				type: lx,
+				quality: dx
 			})
 		};
 	} catch {
@@ -12890,7 +12914,7 @@ async function lx(e) {
 		t?.close();
 	}
 }
-function ux(e) {
+function mx(e) {
 	let t = new DataView(e.buffer, e.byteOffset, e.byteLength);
 	if (e.length < 2 || t.getUint16(0) !== 65496) return null;
 	for (let n = 2; n + 9 <= e.length; n += 2 + t.getUint16(n + 2)) {
@@ -12909,7 +12933,7 @@ function ux(e) {
 	return null;
 }
 // src/messaging/documentpreview.ts
-var dx = 3, fx = 20, px = class extends EventTarget {
+var hx = 3, gx = 20, _x = class extends EventTarget {
 	transport;
 	space;
 	cache = /* @__PURE__ */ new Map();
@@ -12922,25 +12946,25 @@ var dx = 3, fx = 20, px = class extends EventTarget {
 	async fetchPages(e) {
 		let t = this.cache.get(e.id);
 		if (t) return t;
-		let n = await Sb(await crypto.subtle.importKey("raw", S(e.key), "HKDF", !1, ["deriveKey"])), r = [];
-		for (let t = 1; r.length < Math.min(t, dx);) {
+		let n = await Eb(await crypto.subtle.importKey("raw", S(e.key), "HKDF", !1, ["deriveKey"])), r = [];
+		for (let t = 1; r.length < Math.min(t, hx);) {
 			let { data: a } = await this.transport.call("GET", `/spaces/${this.space}/files/${e.id}/previews/${r.length}`);
 			if (!a) return [];
-			let o = await Db(n, {
+			let o = await jb(n, {
 				purpose: "preview",
 				resource: "",
 				key: "",
 				sender: "",
 				message: e.id,
 				thread: r.length
-			}, a), s = S(typeof o?.image == "string" ? o.image : ""), c = ux(s);
+			}, a), s = S(typeof o?.image == "string" ? o.image : ""), c = mx(s);
 			if (!c || Math.max(c.width, c.height) > 1024) throw new i("file_damaged", "the preview is not a small JPEG image");
-			r.push(new Blob([s], { type: ax })), t = Number(o?.pages);
+			r.push(new Blob([s], { type: lx })), t = Number(o?.pages);
 		}
 		let [a] = this.cache.set(e.id, r).keys();
-		return a && this.cache.size > fx && this.cache.delete(a), r;
+		return a && this.cache.size > gx && this.cache.delete(a), r;
 	}
-}, mx = class {
+}, vx = class {
 	name;
 	size;
 	host;
@@ -12955,7 +12979,7 @@ var dx = 3, fx = 20, px = class extends EventTarget {
 	preview = null;
 	result;
 	constructor(e, t) {
-		this.host = e, this.source = t, this.name = ob(t.name), this.size = t.size, this.result = this.start();
+		this.host = e, this.source = t, this.name = ub(t.name), this.size = t.size, this.result = this.start();
 	}
 	get state() {
 		return this.status.state;
@@ -12995,10 +13019,10 @@ var dx = 3, fx = 20, px = class extends EventTarget {
 	}
 	async run(e) {
 		let { name: t, source: { type: n } } = this;
-		if (this.size > $y) throw new i("file_too_large", `a file has at most ${$y} bytes`);
-		let r = await this.storeFile(e), a = await lx(this.source);
+		if (this.size > rb) throw new i("file_too_large", `a file has at most ${rb} bytes`);
+		let r = await this.storeFile(e), a = await px(this.source);
 		return a && a.image.size <= 524288 && (this.preview && await this.host.chunks.discard(this.preview), this.preview = {
-			...ib(a.image.size),
+			...cb(a.image.size),
 			width: a.width,
 			height: a.height
 		}, await this.host.chunks.store(this.preview, a.image, e), this.host.cachePreview(this.preview.id, a.image)), {
@@ -13013,22 +13037,22 @@ var dx = 3, fx = 20, px = class extends EventTarget {
 		if (this.file ??= await r.take(t), this.file) try {
 			return await i(this.file);
 		} catch (e) {
-			if (!wy(e, "upload_missing")) throw e;
+			if (!Oy(e, "upload_missing")) throw e;
 			r.remove(this.file);
 		}
-		return this.file = ib(this.size), await r.add(this.file, t), i(this.file);
+		return this.file = cb(this.size), await r.add(this.file, t), i(this.file);
 	}
-}, hx = "sotto.upload ", gx = 1728e5, _x = ({ name: e, size: t, lastModified: n }) => JSON.stringify([
+}, yx = "sotto.upload ", bx = 1728e5, xx = ({ name: e, size: t, lastModified: n }) => JSON.stringify([
 	e,
 	t,
 	n
 ]);
-function vx() {
+function Sx() {
 	try {
-		for (let e of Object.keys(localStorage)) e.startsWith(hx) && localStorage.removeItem(e);
+		for (let e of Object.keys(localStorage)) e.startsWith(yx) && localStorage.removeItem(e);
 	} catch {}
 }
-var yx = class {
+var Cx = class {
 	backend;
 	writer;
 	resource;
@@ -13039,15 +13063,15 @@ var yx = class {
 	async take(e) {
 		let { resource: t, backend: { keyring: n, account: r } } = this;
 		try {
-			for (let i of Object.keys(localStorage).filter((e) => e.startsWith(hx))) {
+			for (let i of Object.keys(localStorage).filter((e) => e.startsWith(yx))) {
 				let a = JSON.parse(localStorage.getItem(i) ?? "{}");
-				if (!(Date.now() - a.created < gx)) localStorage.removeItem(i);
+				if (!(Date.now() - a.created < bx)) localStorage.removeItem(i);
 				else if (a.resource === t) {
 					let i = await n.open({
 						purpose: "upload",
 						resource: t,
 						sender: r
-					}, a.sealed), o = i?.source === _x(e) ? lb(i) : null;
+					}, a.sealed), o = i?.source === xx(e) ? pb(i) : null;
 					if (!o || this.active.has(o.id)) continue;
 					return this.active.add(o.id), o;
 				}
@@ -13061,9 +13085,9 @@ var yx = class {
 			try {
 				let n = await this.writer.prepare({ purpose: "upload" }, {
 					...e,
-					source: _x(t)
+					source: xx(t)
 				}, async (e) => e)();
-				this.active.has(e.id) && localStorage.setItem(hx + e.id, JSON.stringify({
+				this.active.has(e.id) && localStorage.setItem(yx + e.id, JSON.stringify({
 					created: Date.now(),
 					resource: this.resource,
 					sealed: n
@@ -13074,29 +13098,29 @@ var yx = class {
 	remove({ id: e }) {
 		this.active.delete(e);
 		try {
-			localStorage.removeItem(hx + e);
+			localStorage.removeItem(yx + e);
 		} catch {}
 	}
-}, bx = 50, xx = 3e5, Sx = class {
+}, wx = 50, Tx = 3e5, Ex = class {
 	documents;
 	host;
 	previews = /* @__PURE__ */ new Map();
 	constructor({ backend: e, transport: t, changed: n }, r, i) {
-		this.documents = new px(t, r.id), this.host = {
+		this.documents = new _x(t, r.id), this.host = {
 			changed: n,
-			chunks: new ix(t, r.id),
-			log: new yx(e, i, hy(r)),
+			chunks: new cx(t, r.id),
+			log: new Cx(e, i, yy(r)),
 			cachePreview: (e, t) => this.cachePreview(e, t)
 		};
 	}
 	upload(e) {
-		return new mx(this.host, e);
+		return new vx(this.host, e);
 	}
 	open(e) {
 		let t = new AbortController(), n = 0;
 		return new ReadableStream({
 			pull: async (r) => {
-				r.enqueue(await this.host.chunks.fetch(e, n, t)), ++n === rb(e.size) && r.close();
+				r.enqueue(await this.host.chunks.fetch(e, n, t)), ++n === sb(e.size) && r.close();
 			},
 			cancel: () => t.abort()
 		}, { highWaterMark: 0 });
@@ -13104,9 +13128,9 @@ var yx = class {
 	async fetchPreview(e) {
 		let t = this.previews.get(e.id);
 		if (t) return t;
-		let n = await this.host.chunks.fetch(e, 0, { signal: AbortSignal.timeout(xx) }), r = ux(n);
+		let n = await this.host.chunks.fetch(e, 0, { signal: AbortSignal.timeout(Tx) }), r = mx(n);
 		if (!r || Math.max(r.width, r.height) > 1024) throw new i("file_damaged", "the preview is not a small JPEG image");
-		let a = new Blob([n], { type: ax });
+		let a = new Blob([n], { type: lx });
 		return this.cachePreview(e.id, a), a;
 	}
 	fetchDocumentPreview(e) {
@@ -13117,9 +13141,9 @@ var yx = class {
 	}
 	cachePreview(e, t) {
 		let [n] = this.previews.set(e, t).keys();
-		n && this.previews.size > bx && this.previews.delete(n);
+		n && this.previews.size > wx && this.previews.delete(n);
 	}
-}, Cx = 64, wx = 1e6, Tx = 6e4, Ex = ({ kind: e }) => e === "joined" || e === "left", Dx = class e {
+}, Dx = 64, Ox = 1e6, kx = 6e4, Ax = ({ kind: e }) => e === "joined" || e === "left", jx = class e {
 	kms;
 	resource;
 	byAccount = /* @__PURE__ */ new Map();
@@ -13139,7 +13163,7 @@ var yx = class {
 					let t = this.byAccount.get(e.authId) ?? [];
 					this.byAccount.set(e.authId, t), t.push(e), this.suspensions.delete(e.authId), e.suspendedUri && this.suspensions.set(e.authId, this.count), this.count++;
 				}
-				e = n.length === Cx && t < wx;
+				e = n.length === Dx && t < Ox;
 			}
 		}
 	}
@@ -13164,8 +13188,8 @@ var yx = class {
 		return this.byAccount.get(e)?.findLast(({ removed: t, actorId: n }) => !t && n && n !== e)?.actorId ?? "";
 	}
 	async attributeNotices(e) {
-		return e.some(Ex) && await this.refresh(), e.map((e) => {
-			if (!Ex(e)) return e;
+		return e.some(Ax) && await this.refresh(), e.map((e) => {
+			if (!Ax(e)) return e;
 			let t = new Map(e.accounts.map((t) => [t, this.findActor(t, e)])), [n = e.sender, r] = new Set(t.values());
 			return {
 				...e,
@@ -13176,20 +13200,20 @@ var yx = class {
 	}
 	fetchPage(e) {
 		return Q(() => this.kms.listChanges(this.resource, e)).catch((e) => {
-			if (wy(e, "bad_request") || wy(e, "forbidden")) return [];
+			if (Oy(e, "bad_request") || Oy(e, "forbidden")) return [];
 			throw e;
 		});
 	}
 	findActor(e, { kind: t, created: n, sender: r }) {
 		if (e === r && t === "left") return r;
-		let i = this.byAccount.get(e) ?? [], a = ({ date: e }) => Date.parse(e) - n.getTime(), o = i.findLastIndex((e) => a(e) <= 0), s = i.slice(Math.max(o, 0), o + 2).findLast((e) => !!e.removed == (t === "left") && a(e) <= Tx);
+		let i = this.byAccount.get(e) ?? [], a = ({ date: e }) => Date.parse(e) - n.getTime(), o = i.findLastIndex((e) => a(e) <= 0), s = i.slice(Math.max(o, 0), o + 2).findLast((e) => !!e.removed == (t === "left") && a(e) <= kx);
 		return s ? s.actorId ?? e : r.startsWith("unknown@") ? e : r;
 	}
-}, Ox = 1e4;
-function kx({ authId: e }, t) {
+}, Mx = 1e4;
+function Nx({ authId: e }, t) {
 	return e.includes("@") ? e : `${e}@${t.domain}`;
 }
-var Ax = class {
+var Px = class {
 	services;
 	space;
 	repairMembers;
@@ -13204,39 +13228,39 @@ var Ax = class {
 			let { uri: o, epoch: s } = await this.fetchSendingKey();
 			a?.key !== o && (a = await r.seal({
 				...e,
-				resource: hy(this.space),
+				resource: yy(this.space),
 				key: o,
 				sender: i
 			}, t));
 			try {
 				return await n(a, s);
 			} catch (e) {
-				throw wy(e, "stale_epoch") && this.forgetKey(), e;
+				throw Oy(e, "stale_epoch") && this.forgetKey(), e;
 			}
 		};
 	}
 	async markDirect() {
-		this.space.peer && !this.marked && (this.marked = await Qy(this.services.backend, hy(this.space), "direct"));
+		this.space.peer && !this.marked && (this.marked = await nb(this.services.backend, yy(this.space), "direct"));
 	}
 	forgetKey() {
 		this.current = null;
 	}
 	async fetchSendingKey() {
 		let e = Date.now();
-		if (this.current && Math.abs(e - this.current.fetchedAt) < Ox) return this.current;
+		if (this.current && Math.abs(e - this.current.fetchedAt) < Mx) return this.current;
 		let { space: t, services: { transport: n, backend: r } } = this;
-		if (t.peer && ![t.peer, r.account].map(my).includes(t.domain)) throw new i("foreign_member", "the KMS of a third organization holds the keys of this direct space");
-		let { epoch: a, members: o } = await n.attempt("GET", `/spaces/${t.id}`), s = await r.kms.resource(hy(t)), c = t.domain === my(r.account);
-		!t.peer && c && s.authorizations.length > o && (await this.repairMembers(), s = await r.kms.resource(hy(t)));
+		if (t.peer && ![t.peer, r.account].map(vy).includes(t.domain)) throw new i("foreign_member", "the KMS of a third organization holds the keys of this direct space");
+		let { epoch: a, members: o } = await n.attempt("GET", `/spaces/${t.id}`), s = await r.kms.resource(yy(t)), c = t.domain === vy(r.account);
+		!t.peer && c && s.authorizations.length > o && (await this.repairMembers(), s = await r.kms.resource(yy(t)));
 		let { authorizations: l, currentKeyUri: u = "" } = s;
-		if (t.peer && l.some((e) => ![t.peer, r.account].includes(kx(e, t)))) throw new i("foreign_member", "a third account has access to this direct space");
+		if (t.peer && l.some((e) => ![t.peer, r.account].includes(Nx(e, t)))) throw new i("foreign_member", "a third account has access to this direct space");
 		return await this.markDirect(), this.current = {
 			uri: u,
 			epoch: a,
 			fetchedAt: e
 		}, this.current;
 	}
-}, jx = class {
+}, Fx = class {
 	changes;
 	services;
 	space;
@@ -13247,7 +13271,7 @@ var Ax = class {
 	absent = [];
 	requests = 0;
 	constructor(e, t, n) {
-		this.services = e, this.space = t, this.writer = n, this.changes = new Dx(e.backend.kms, hy(t)), this.path = `/spaces/${t.id}/members`;
+		this.services = e, this.space = t, this.writer = n, this.changes = new jx(e.backend.kms, yy(t)), this.path = `/spaces/${t.id}/members`;
 	}
 	get current() {
 		return this.listed?.map((e) => ({
@@ -13259,14 +13283,14 @@ var Ax = class {
 		return this.absent;
 	}
 	get hasExternal() {
-		let e = my(this.services.backend.account);
-		return this.listed?.some(({ account: t }) => my(t) !== e) ?? !1;
+		let e = vy(this.services.backend.account);
+		return this.listed?.some(({ account: t }) => vy(t) !== e) ?? !1;
 	}
 	async list() {
 		let e = ++this.requests, t = await this.services.transport.call("GET", this.path), n = await this.confirmDepartures(t.departed ?? []), r = await this.completeDepartures(n), i = (await this.fetchAuthorizations()).toSorted((e, t) => Date.parse(e.createDate) - Date.parse(t.createDate));
 		await this.changes.refresh();
 		let a = this.space.peer ? [] : await this.changes.listSuspended(), o = i.map((e) => ({
-			account: kx(e, this.space),
+			account: Nx(e, this.space),
 			role: e.role
 		}));
 		for (let { account: e, read: n = 0 } of t.members) this.noteRead(e, n);
@@ -13292,7 +13316,7 @@ var Ax = class {
 	async remove(e) {
 		this.checkGroup();
 		let t = e === this.services.backend.account, n = (e) => (n) => {
-			if (!t || !wy(n, e)) throw n;
+			if (!t || !Oy(n, e)) throw n;
 		};
 		t || this.checkHost(), this.isGuest || (t && await this.appointSuccessor().catch(n("forbidden")), await this.deauthorize(e).catch(n("forbidden"))), await this.change({ remove: [e] }).catch(n("not_found"));
 	}
@@ -13300,13 +13324,13 @@ var Ax = class {
 		this.positions.set(e, Math.max(t, this.positions.get(e) ?? 0));
 	}
 	get isGuest() {
-		return this.space.domain !== my(this.services.backend.account);
+		return this.space.domain !== vy(this.services.backend.account);
 	}
 	checkHost() {
 		if (this.isGuest) throw new i("forbidden", `only accounts of ${this.space.domain} can change the members of this space`);
 	}
 	async confirmDepartures(e) {
-		let t = (e) => my(e) === this.space.domain;
+		let t = (e) => vy(e) === this.space.domain;
 		return e.some(t) && await this.changes.refresh(), e.filter((e) => !t(e) || !this.space.peer && e !== this.services.backend.account && this.changes.isLeaver(e));
 	}
 	async completeDepartures(e) {
@@ -13318,11 +13342,11 @@ var Ax = class {
 		if (this.space.peer) throw new i("bad_request", "the members of a direct space cannot change");
 	}
 	async fetchAuthorizations() {
-		return (await Q(() => this.services.backend.kms.resource(hy(this.space)))).authorizations;
+		return (await Q(() => this.services.backend.kms.resource(yy(this.space)))).authorizations;
 	}
 	async prepareChange() {
-		let { uri: e, fixed: t, authorizations: n } = await this.services.backend.kms.resource(hy(this.space));
-		return t && await Qy(this.services.backend, e, "group"), n;
+		let { uri: e, fixed: t, authorizations: n } = await this.services.backend.kms.resource(yy(this.space));
+		return t && await nb(this.services.backend, e, "group"), n;
 	}
 	async repair({ epoch: e, members: t, departed: n = [] }, r, i) {
 		let a = new Map(t.map((e) => [e.account, e.role])), o = new Set(r.map((e) => e.account)), s = [...a.keys()].filter((e) => !o.has(e)).concat(i), c = r.filter(({ account: e, role: t }) => a.has(e) ? t === "moderator" && a.get(e) !== t : !n.includes(e)), l = (e) => this.services.transport.attempt("PATCH", this.path, e).catch(() => void 0);
@@ -13336,20 +13360,20 @@ var Ax = class {
 	}
 	async authorize(e, t) {
 		this.checkGroup(), this.checkHost();
-		let n = new Set((await Q(() => this.prepareChange())).map((e) => kx(e, this.space)));
-		await Q(() => this.services.backend.kms.authorize(hy(this.space), t, e));
+		let n = new Set((await Q(() => this.prepareChange())).map((e) => Nx(e, this.space)));
+		await Q(() => this.services.backend.kms.authorize(yy(this.space), t, e));
 		try {
 			await this.change({ add: t.map((t) => ({
 				account: t,
 				role: e
 			})) });
 		} catch (e) {
-			if (!Ty(e)) for (let e of t) n.has(e) || await this.deauthorize(e);
+			if (!ky(e)) for (let e of t) n.has(e) || await this.deauthorize(e);
 			throw e;
 		}
 	}
 	async deauthorize(e) {
-		let { kms: t } = this.services.backend, n = async () => (await this.prepareChange()).find((t) => kx(t, this.space) === e)?.uri;
+		let { kms: t } = this.services.backend, n = async () => (await this.prepareChange()).find((t) => Nx(t, this.space) === e)?.uri;
 		await Q(async () => {
 			let r = await n() ?? await this.changes.findSuspended(e) ?? await n();
 			r && await t.deauthorize(r);
@@ -13359,10 +13383,10 @@ var Ax = class {
 		return this.writer.forgetKey(), this.services.transport.call("PATCH", this.path, e);
 	}
 	async appointSuccessor() {
-		let e = await this.list(), { account: t } = this.services.backend, n = e.filter((e) => e.account !== t && !_v(e.account) && my(e.account) === this.space.domain);
+		let e = await this.list(), { account: t } = this.services.backend, n = e.filter((e) => e.account !== t && !xv(e.account) && vy(e.account) === this.space.domain);
 		n[0] && e.some((e) => e.moderator && e.account === t) && !n.some((e) => e.moderator) && await this.promote(n[0].account);
 	}
-}, Mx = class {
+}, Ix = class {
 	fetchPage;
 	changed;
 	bySequence = /* @__PURE__ */ new Map();
@@ -13410,7 +13434,7 @@ var Ax = class {
 		for (let t of e) this.merge(t);
 		this.floor = t ? e[0]?.sequence ?? 0 : 0, this.sorted = null, this.changed();
 	}
-}, Nx = class {
+}, Lx = class {
 	id;
 	resource;
 	members;
@@ -13427,10 +13451,10 @@ var Ax = class {
 		text: ""
 	};
 	constructor(e, t) {
-		this.services = e, this.state = t, this.id = t.id, this.peer = t.peer ?? "", this.domain = t.domain, this.resource = hy(t), this.path = `/spaces/${t.id}`, this.writer = new Ax(e, t, () => this.members.list()), this.members = new jx(e, t, this.writer), this.files = new Sx(e, t, this.writer);
+		this.services = e, this.state = t, this.id = t.id, this.peer = t.peer ?? "", this.domain = t.domain, this.resource = yy(t), this.path = `/spaces/${t.id}`, this.writer = new Px(e, t, () => this.members.list()), this.members = new Fx(e, t, this.writer), this.files = new Ex(e, t, this.writer);
 	}
 	get info() {
-		let { peer: e, title: { text: t }, state: { moderated: n, role: r, external: i, members: a, sequence: o, expired: s, read: c, mentioned: l, notify: u, updated: d } } = this, f = this.domain === my(this.services.backend.account) ? "" : this.domain;
+		let { peer: e, title: { text: t }, state: { moderated: n, role: r, external: i, members: a, sequence: o, expired: s, read: c, mentioned: l, notify: u, updated: d } } = this, f = this.domain === vy(this.services.backend.account) ? "" : this.domain;
 		return {
 			host: f,
 			unreachable: this.state.unreachable === !0,
@@ -13453,7 +13477,7 @@ var Ax = class {
 		};
 	}
 	timeline(e = 0) {
-		let t = this.timelines.get(e) ?? new Mx((t) => this.history({
+		let t = this.timelines.get(e) ?? new Ix((t) => this.history({
 			thread: e,
 			before: t
 		}), this.services.changed);
@@ -13474,7 +13498,7 @@ var Ax = class {
 			...t,
 			files: e.content?.files ?? []
 		};
-		jb(n);
+		Fb(n);
 		let r = e.revision + 1;
 		return this.absorbOne(await Q(this.writer.prepare({
 			purpose: "message",
@@ -13496,7 +13520,7 @@ var Ax = class {
 			epoch: n,
 			content: t
 		});
-		return this.absorbOne(await Q(t.length === 0 ? n : this.writer.prepare(Mb(e), { emoji: t }, n)));
+		return this.absorbOne(await Q(t.length === 0 ? n : this.writer.prepare(Ib(e), { emoji: t }, n)));
 	}
 	setTitle(e) {
 		return Q(this.writer.prepare({ purpose: "title" }, { text: e }, (e, t) => this.services.transport.attempt("PUT", `${this.path}/title`, {
@@ -13527,7 +13551,7 @@ var Ax = class {
 			thread: t,
 			content: r,
 			mentions: n.mentions,
-			files: ab(n.files)
+			files: lb(n.files)
 		}))());
 	}
 	async update(e) {
@@ -13567,7 +13591,7 @@ var Ax = class {
 	}
 	async decryptMessages(e) {
 		let { keyring: t } = this.services.backend;
-		return this.members.changes.attributeNotices(await Promise.all(e.map((e) => Q(() => Nb(t, this.resource, e)))));
+		return this.members.changes.attributeNotices(await Promise.all(e.map((e) => Q(() => Lb(t, this.resource, e)))));
 	}
 	async absorb(e) {
 		let { account: t } = this.services.backend, n = await this.decryptMessages(e);
@@ -13598,10 +13622,10 @@ var Ax = class {
 	async absorbOne(e) {
 		return (await this.absorb([e]))[0];
 	}
-}, Px = (e) => e.map((e) => ({
+}, Rx = (e) => e.map((e) => ({
 	account: e,
 	role: "participant"
-})), Fx = class e {
+})), zx = class e {
 	account;
 	directory;
 	outbox;
@@ -13625,20 +13649,20 @@ var Ax = class {
 		let t = () => this.scheduleChange();
 		this.account = e.account, this.services = {
 			backend: e,
-			transport: new Dy(e),
+			transport: new jy(e),
 			changed: t
-		}, this.channel = new Zb(this.services), this.push = new Ib(this.services.transport), this.directory = new My(this.services), this.outbox = new Fb(e.outbox, async (e) => (await this.fetchSpace(e.space)).submit(e), t), this.socket = new tx(e.origin, this.services.transport, {
+		}, this.channel = new tx(this.services), this.push = new Bb(this.services.transport), this.directory = new Iy(this.services), this.outbox = new zb(e.outbox, async (e) => (await this.fetchSpace(e.space)).submit(e), t), this.socket = new ax(e.origin, this.services.transport, {
 			connected: () => this.resync(),
 			disconnected: () => {
 				this.activity.reset(), t();
 			},
 			received: (e) => this.handleEvent(e)
-		}), this.activity = new yy(this.socket, t);
+		}), this.activity = new Cy(this.socket, t);
 	}
 	static async start(t) {
 		let n = new e(t);
 		return await n.listSpaces().catch((e) => {
-			throw wy(e, "not_found") ? new i("no_messaging") : e;
+			throw Oy(e, "not_found") ? new i("no_messaging") : e;
 		}), n.started = !0, await n.outbox.flush(), n.socket.connect(), n;
 	}
 	get spaces() {
@@ -13662,7 +13686,7 @@ var Ax = class {
 			moderated: n,
 			count: 1
 		}));
-		n && t.length === 1 && await Q(() => Qy(this.services.backend, a, "group"));
+		n && t.length === 1 && await Q(() => nb(this.services.backend, a, "group"));
 		let s = await Q(() => i.seal({
 			purpose: "title",
 			resource: a,
@@ -13674,7 +13698,7 @@ var Ax = class {
 			kind: "group",
 			moderated: n,
 			title: s,
-			members: Px(t)
+			members: Rx(t)
 		});
 	}
 	async openDirect(e) {
@@ -13685,15 +13709,15 @@ var Ax = class {
 			moderated: !0,
 			count: 1
 		}));
-		return await Q(() => Qy(this.services.backend, n, "direct")), this.register({
+		return await Q(() => nb(this.services.backend, n, "direct")), this.register({
 			id: n.slice(-36),
 			kind: "direct",
-			members: Px([e])
+			members: Rx([e])
 		});
 	}
 	async send(e, { thread: t = 0, ...n }) {
-		jb(n);
-		let r = Uo();
+		Fb(n);
+		let r = Go();
 		return await this.outbox.add({
 			id: r,
 			space: e.id,
@@ -13703,10 +13727,10 @@ var Ax = class {
 		}), e.files.noteQueued(n.files), r;
 	}
 	search(e) {
-		return qb(this.channel, this.spaces, e);
+		return Zb(this.channel, this.spaces, e);
 	}
 	export(e) {
-		return new Xy(this.services, this.directory).write(() => this.listSpaces().then(() => this.spaces), e);
+		return new eb(this.services, this.directory).write(() => this.listSpaces().then(() => this.spaces), e);
 	}
 	reconnect() {
 		this.closed || (this.socket.connect(), this.activity.reset(), this.scheduleChange());
@@ -13747,8 +13771,8 @@ var Ax = class {
 	follow(e) {
 		let t = this.followers.get(e.id);
 		if (t) return t;
-		if (!py(e.id)) throw new i("sealed", "malformed space ID");
-		let n = new Nx(this.services, e), r = new Zy(n, this.started ? {
+		if (!_y(e.id)) throw new i("sealed", "malformed space ID");
+		let n = new Lx(this.services, e), r = new tb(n, this.started ? {
 			version: e.joinedVersion,
 			sequence: e.joinedSequence
 		} : {
@@ -13785,11 +13809,11 @@ var Ax = class {
 		}, () => this.resyncLater());
 	}
 	resyncLater() {
-		!this.closed && this.socket.connected && (this.resyncTimer ??= setTimeout(() => this.resync(), Ey(this.resyncFailures++)));
+		!this.closed && this.socket.connected && (this.resyncTimer ??= setTimeout(() => this.resync(), Ay(this.resyncFailures++)));
 	}
 	guard(e, t) {
 		return t.catch((t) => {
-			wy(t, "not_found") ? this.drop(e) : a(t).code !== "forbidden" && this.resyncLater();
+			Oy(t, "not_found") ? this.drop(e) : a(t).code !== "forbidden" && this.resyncLater();
 		});
 	}
 	handleEvent(e) {
@@ -13806,7 +13830,7 @@ var Ax = class {
 			}
 		}
 	}
-}, Ix = 4096, Lx = class {
+}, Bx = 4096, Vx = class {
 	connect;
 	caches = /* @__PURE__ */ new WeakMap();
 	constructor(e) {
@@ -13817,7 +13841,7 @@ var Ax = class {
 		if (!n) throw new i("forbidden", "the KMS does not release the key for this space");
 		return {
 			key: e.key,
-			data: await Tb(n, e, t)
+			data: await kb(n, e, t)
 		};
 	}
 	async open(e, t) {
@@ -13825,7 +13849,7 @@ var Ax = class {
 			...e,
 			key: t.key
 		}, r = await this.findKey(n);
-		return r && Db(r, n, t.data);
+		return r && jb(r, n, t.data);
 	}
 	async findKey({ key: e, resource: t }) {
 		let n = /^(kms:\/\/[a-z0-9.-]+\/)keys\/[0-9a-f-]{36}$/.exec(e)?.[1];
@@ -13833,9 +13857,9 @@ var Ax = class {
 		let r = await this.connect(), i = this.caches.get(r) ?? /* @__PURE__ */ new Map();
 		this.caches.set(r, i);
 		let o = i.get(e);
-		o || (i.size >= Ix && i.clear(), o = r.derivationKey(e).then(async ({ resourceUri: e, key: t }) => ({
+		o || (i.size >= Bx && i.clear(), o = r.derivationKey(e).then(async ({ resourceUri: e, key: t }) => ({
 			resource: e,
-			key: await Sb(t)
+			key: await Eb(t)
 		})), i.set(e, o));
 		try {
 			let e = await o;
@@ -13845,7 +13869,7 @@ var Ax = class {
 			throw t;
 		}
 	}
-}, Rx = class {
+}, Hx = class {
 	vault;
 	lock;
 	constructor(e, t) {
@@ -13903,22 +13927,22 @@ var Ax = class {
 			}), n;
 		});
 	}
-}, zx = 3e3, Bx = /* @__PURE__ */ new Map();
-async function Vx(e, t) {
+}, Ux = 3e3, Wx = /* @__PURE__ */ new Map();
+async function Gx(e, t) {
 	let n = `sotto ${e}`, r = (e) => (t) => navigator.locks.request(`${n} ${e}`, t), i = (t, n) => fetch(e + String(t), n), a = await Gt(n);
-	t && await Gx(a, i, t);
+	t && await Yx(a, i, t);
 	let o = new BroadcastChannel(n), s = {
-		state: Zv,
+		state: ty,
 		device: "",
 		client: null
-	}, c = new ty({
+	}, c = new ay({
 		origin: e,
 		vault: a,
-		deviceName: ly(navigator.userAgent),
+		deviceName: py(navigator.userAgent),
 		fetch: i,
 		alone: r("account"),
 		tell: () => o.postMessage(""),
-		eraseSiteData: async () => vx(),
+		eraseSiteData: async () => Sx(),
 		changed(e) {
 			s.state = e, e.device !== s.device && s.client?.close();
 		}
@@ -13930,43 +13954,43 @@ async function Vx(e, t) {
 		session: s
 	};
 }
-async function Hx({ server: e, credentials: t, secondFactorCode: n, showConfirmationCode: r, identityFingerprint: i }) {
-	let { origin: a } = new URL(e), { agent: o, vault: s, lock: c, session: l } = await Vx(a, i);
+async function Kx({ server: e, credentials: t, secondFactorCode: n, showConfirmationCode: r, identityFingerprint: i }) {
+	let { origin: a } = new URL(e), { agent: o, vault: s, lock: c, session: l } = await Gx(a, i);
 	if (await o.check(), !l.state.user) {
 		let { email: e, password: r } = await t();
-		await (n ? new uy(o.pendingSignIn).signInWithCode(e, r, n) : o.signIn(e, r));
+		await (n ? new my(o.pendingSignIn).signInWithCode(e, r, n) : o.signIn(e, r));
 	}
-	await Ux(o, r), l.device = l.state.device;
-	let u = await Kx(a, o, s, c("outbox"));
-	return l.client = u, addEventListener("online", () => u.reconnect()), zv(() => void o.active()), u;
+	await qx(o, r), l.device = l.state.device;
+	let u = await Xx(a, o, s, c("outbox"));
+	return l.client = u, addEventListener("online", () => u.reconnect()), Uv(() => void o.active()), u;
 }
-async function Ux(e, t) {
-	let n = new oy(e.confirmationHost);
+async function qx(e, t) {
+	let n = new uy(e.confirmationHost);
 	if (!t) return void await n.readOwn().catch(() => null);
 	let r = await n.readOwn();
 	if (r) {
 		t(r.code);
 		do
-			await new Promise((e) => setTimeout(e, zx));
+			await new Promise((e) => setTimeout(e, Ux));
 		while (await n.readOwn().catch(() => r));
 	}
 }
-async function Wx({ server: e, code: t }) {
-	let { origin: n } = new URL(e), r = Bx.get(n) ?? new oy((await Vx(n)).agent.confirmationHost);
-	Bx.set(n, r), await r.confirm(t);
+async function Jx({ server: e, code: t }) {
+	let { origin: n } = new URL(e), r = Wx.get(n) ?? new uy((await Gx(n)).agent.confirmationHost);
+	Wx.set(n, r), await r.confirm(t);
 }
-async function Gx(e, t, n) {
-	let r = await e.get("trust") ?? await Ev(t);
+async function Yx(e, t, n) {
+	let r = await e.get("trust") ?? await Av(t);
 	if (!r) throw new i("no_accounts");
-	await e.put("trust", await Tv(r, n));
+	await e.put("trust", await kv(r, n));
 }
-async function Kx(e, t, n, r) {
-	return Fx.start({
+async function Xx(e, t, n, r) {
+	return zx.start({
 		origin: e,
 		agent: t,
 		account: await t.accountName(),
-		keyring: new Lx(() => t.keys()),
-		outbox: new Rx(n, r),
+		keyring: new Vx(() => t.keys()),
+		outbox: new Hx(n, r),
 		kms: {
 			resource: async (e) => (await t.keys()).resource(e),
 			createResource: async (e) => (await t.keys()).createResource(e),
@@ -13978,37 +14002,37 @@ async function Kx(e, t, n, r) {
 	});
 }
 // sdk/src/bot.ts
-function qx() {
+function Zx() {
 	let e = Promise.resolve();
 	return (t) => {
 		let n = e.then(t);
 		return e = n.catch(() => void 0), n;
 	};
 }
-async function Jx({ server: e, id: t, key: n, identityFingerprint: r }) {
-	return Yx(e, r, async (e) => e.signInWithKey(t, await Wo(n)));
+async function Qx({ server: e, id: t, key: n, identityFingerprint: r }) {
+	return $x(e, r, async (e) => e.signInWithKey(t, await Ko(n)));
 }
-async function Yx(e, t, n) {
+async function $x(e, t, n) {
 	let { origin: r } = new URL(e), i = (e, t) => fetch(r + String(e), t), a = Yt();
-	t && await Gx(a, i, t);
-	let o = null, s = new ty({
+	t && await Yx(a, i, t);
+	let o = null, s = new ay({
 		origin: r,
 		vault: a,
 		deviceName: "",
 		fetch: i,
-		alone: qx(),
+		alone: Zx(),
 		tell: () => void 0,
 		changed({ user: e }) {
 			e || o?.close();
 		}
 	});
-	return await s.start(), await n(s), o = await Kx(r, s, a, qx()), o;
+	return await s.start(), await n(s), o = await Xx(r, s, a, Zx()), o;
 }
 // sdk/src/signed.ts
-function Xx({ server: e, assertion: t, identityFingerprint: n }) {
-	return Yx(e, n, async (e) => {
+function eS({ server: e, assertion: t, identityFingerprint: n }) {
+	return $x(e, n, async (e) => {
 		await e.pendingSignIn.start(), await e.pendingSignIn.step("/v1/session/signed", { assertion: t });
 		for (let t of ["pointerdown", "keydown"]) addEventListener(t, () => void e.active(), { passive: !0 });
 	});
 }
-export { i as Failure, Pv as Meeting, r as SottoRoom, Wx as confirmSignIn, Jx as connectBot, Hx as connectMessaging, Xx as connectSignedUser, _v as isBot, Nv as join, Ub as locateMatches, Lv as resetLinks };
+export { i as Failure, Rv as Meeting, r as SottoRoom, Jx as confirmSignIn, Qx as connectBot, Kx as connectMessaging, eS as connectSignedUser, xv as isBot, Lv as join, qb as locateMatches, Vv as resetLinks };
