@@ -95,7 +95,10 @@ func Start(ctx context.Context, o Options) (*Server, error) {
 			if o.Profile != "" {
 				args = append(args, "-cpu-profile", o.Profile)
 			}
-			return exec.Command(o.Binary, args...), nil
+			cmd := exec.Command(o.Binary, args...)
+			// A benchmark must get the load that it asks for. Older releases would refuse the key in the file.
+			cmd.Env = append([]string{"SOTTO_MEDIA_SHED_LOAD=false"}, os.Environ()...)
+			return cmd, nil
 		})
 	})
 	if err != nil {

@@ -30,6 +30,7 @@ server.max_connections_per_source = 0
 media.max_sessions = %d
 media.loudest = %d
 `, max(2000, 4*c.Sessions), min(c.Participants, maxParticipants))}
+	cfg.Env = []string{"SOTTO_MEDIA_SHED_LOAD=false"} // reduced video would count as a gap
 	if clustered {
 		cfg.TOML += `cluster.placement = "entry"`
 	} else {
