@@ -19,6 +19,7 @@ func runLargeGroup(t *testing.T, members, rounds int) *largeGroupResult {
 	return r
 }
 
+// Row N11.
 func TestJoinOrLeaveAmong200SendsEachMemberAtMost6kB(t *testing.T) {
 	r := runLargeGroup(t, 200, 3)
 	for _, bytes := range append(r.JoinBytes, r.LeaveBytes...) {
@@ -28,4 +29,5 @@ func TestJoinOrLeaveAmong200SendsEachMemberAtMost6kB(t *testing.T) {
 	}
 }
 
+// Row N11.
 func TestThreeSleepersAmong400DoNotRestartTheGroup(t *testing.T) { runLargeGroup(t, 400, 1) }

@@ -12,6 +12,7 @@ import (
 
 // TestReleasedGoClientInLargeGroup has a released client join by a Welcome without a path secret,
 // follow the commits of many members, and make the one that removes its neighbor in the tree.
+// Row N11.
 func TestReleasedGoClientInLargeGroup(t *testing.T) {
 	suite.Require(t, suite.Compat)
 	binary, current := currentBinary(t), buildCurrentClient(t)
