@@ -38,6 +38,7 @@ func TestGuardAndMinimumHoldOnEveryNode(t *testing.T) {
 	}
 	m := newMeeting(t, cluster, guarded)
 	host := m.join("host", asHost, withE2EE, withoutVideo)
+	must.Succeed(t, host.Connected(must.Context(t))) // a DTLS handshake does not survive a takeover
 	killProtectedOwner(t, m)
 	must.Succeed(t, client.SetGuard(must.Context(t), host.Client, wire.Guard{}))
 	var survivors []*lab.Node
