@@ -386,10 +386,11 @@ func (m *media) attach(o *wire.Offer) error {
 func (m *media) receive(track *webrtc.TrackRemote, receiver *webrtc.RTPReceiver) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if m.closed {
+	transceiver := receiver.RTPTransceiver() // nil if a later offer has already replaced the receiver
+	if m.closed || transceiver == nil {
 		return
 	}
-	s := m.slot(receiver.RTPTransceiver().Mid())
+	s := m.slot(transceiver.Mid())
 	s.assignSSRC(uint32(track.SSRC()))
 	m.goes(func() { s.read(track) })
 	m.goes(func() { // interceptors see RTCP when it is read
