@@ -35,7 +35,7 @@ SOAKTIME ?= 10m
 # file, and further flags (`-scenarios fan,idle -servers sotto,bare-pion`).
 COMPARE_RUNS    ?= 3
 COMPARE_SECONDS ?= 10
-COMPARE_RELEASE ?= 996f668
+COMPARE_RELEASE ?= 812db1cf
 COMPARE_REPORT  ?= bin/compare.html
 COMPARE_FLAGS   ?=
 

@@ -186,6 +186,17 @@ func TestLimit(t *testing.T) {
 	}
 }
 
+func TestFrameCompletionMayAddOneMillisecond(t *testing.T) {
+	for seconds, want := range map[float64]bool{0.0014: true, 0.0016: false} {
+		tab := &table{cells: map[cell][]*sfu.Result{
+			{"fan", release}: {{FrameCompletionP50: 0.0005}}, {"fan", target.Sotto}: {{FrameCompletionP50: seconds}},
+		}}
+		if met, known := tab.met(scenario{name: "fan"}, frameCompletion); met != want || !known {
+			t.Errorf("%g s: met %t, known %t", seconds, met, known)
+		}
+	}
+}
+
 func TestMedian(t *testing.T) {
 	for _, c := range []struct {
 		of   []float64

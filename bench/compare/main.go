@@ -84,9 +84,9 @@ func run(ctx context.Context, args []string, out, progress io.Writer) error {
 			return err // all of it runs again in a network namespace
 		}
 	}
-	if slices.Contains(o.scenarios, "fan") {
+	if slices.ContainsFunc(scenarios, func(s scenario) bool { return s.veth && slices.Contains(o.scenarios, s.name) }) {
 		if err := netns.Possible(); err != nil {
-			missing = append(missing, fmt.Sprintf("1 to 50 runs over loopback instead of veth: %v", err))
+			missing = append(missing, fmt.Sprintf("media runs over loopback instead of veth: %v", err))
 		}
 	}
 	if slices.Contains(o.scenarios, relaying) {

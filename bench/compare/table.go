@@ -38,39 +38,51 @@ type row struct {
 
 	// What is aimed at: shares of the peers' figures, or a value. 0: nothing.
 	ofRelease, ofBare, ofJanus, most float64
+	// overRelease is the most that may be added to the earlier release's value.
+	overRelease float64
 }
 
 // late is compared in every load, and aimed at in one.
 var late = row{name: "latency p99", unit: "ms", value: func(r *sfu.Result) float64 { return r.LatencyP99 * 1e3 }, ofBare: 0.5}
 
-var medianLatency = row{name: "latency p50", unit: "ms", value: func(r *sfu.Result) float64 { return r.LatencyP50 * 1e3 }}
+// A decoder needs a whole frame, so the delay of video is that of each frame's last packet.
+var (
+	frameCompletion     = row{name: "frame completion p50", unit: "ms", value: func(r *sfu.Result) float64 { return r.FrameCompletionP50 * 1e3 }, overRelease: 1}
+	slowFrameCompletion = row{name: "frame completion p99", unit: "ms", value: func(r *sfu.Result) float64 { return r.FrameCompletionP99 * 1e3 }}
+)
 
 var perPacket = func(r *sfu.Result) float64 { return r.ServerCPUNSPerPacket / 1e3 }
 
 // scenarios are the loads of docs/performance.md, in its order.
 var scenarios = []scenario{
-	{name: "pairs", title: "20 rooms of 2", rows: []row{
-		{name: "CPU per packet", unit: "µs", value: perPacket, ratio: true, ofRelease: 0.65},
-		medianLatency,
+	{name: "pairs", title: "20 rooms of 2", veth: true, rows: []row{
+		{name: "CPU per packet", unit: "µs", value: perPacket, ratio: true, ofRelease: 0.85},
+		frameCompletion,
+		slowFrameCompletion,
 	}},
-	{name: "audio", title: "audio, 3 to 60", rows: []row{
-		{name: "CPU per packet", unit: "µs", value: perPacket, ratio: true, ofRelease: 0.75},
+	{name: "audio", title: "audio, 3 to 60", veth: true, rows: []row{
+		{name: "CPU per packet", unit: "µs", value: perPacket, ratio: true, ofRelease: 0.7},
 	}},
 	{name: "fan", title: "1 to 50, 1 Mbit/s", veth: true, rows: []row{
-		{name: "CPU per packet", unit: "µs", value: perPacket, ratio: true, ofRelease: 0.8},
+		{name: "CPU per packet", unit: "µs", value: perPacket, ratio: true, ofRelease: 0.65},
 		{name: "CPU in user space", unit: "µs", value: func(r *sfu.Result) float64 { return r.ServerUserNSPerPacket / 1e3 }, most: 4},
 		{name: "memory per receive-only leg", unit: "kB", value: func(r *sfu.Result) float64 { return r.RSSPerLeg / 1e3 }, most: 70},
+		frameCompletion,
+		slowFrameCompletion,
 	}},
-	{name: "meeting", title: "10 × 10, 1 Mbit/s", rows: []row{
-		{name: "CPU per packet", unit: "µs", value: perPacket, ratio: true, ofRelease: 0.85},
-		medianLatency,
+	{name: "meeting", title: "10 × 10, 1 Mbit/s", veth: true, rows: []row{
+		{name: "CPU per packet", unit: "µs", value: perPacket, ratio: true, ofRelease: 0.7},
+		frameCompletion,
+		slowFrameCompletion,
 		late,
 	}},
 	{name: "fan-4m", title: "1 to 20, 4 Mbit/s", rows: []row{
 		{name: "CPU per packet", unit: "µs", value: perPacket, ratio: true, ofJanus: 0.4},
 	}},
-	{name: "fan-8m", title: "1 to 50, 8 Mbit/s", rows: []row{
+	{name: "fan-8m", title: "1 to 50, 8 Mbit/s", flags: []string{"-paced"}, veth: true, rows: []row{
 		{name: "CPU per packet", unit: "µs", value: perPacket, ratio: true, ofRelease: 1, ofBare: 0.35},
+		frameCompletion,
+		slowFrameCompletion,
 	}},
 	// The earlier release carries the same media without end-to-end encryption and without a standby.
 	{name: "protected", title: "10 × 10, E2EE and standby", load: "meeting", flags: []string{"-burst"}, ownFlags: []string{"-protected"}, noPeers: true, rows: []row{
@@ -165,6 +177,9 @@ func (t *table) ratio(s scenario, r row, peer string) (float64, bool) {
 // limit is the most that our figure may be; 0: nothing is aimed at, or what it is a share of was not measured.
 func (t *table) limit(s scenario, r row) float64 {
 	limit := r.most
+	if f := t.figure(s, r, release); r.overRelease > 0 && f.n > 0 {
+		limit = f.median + r.overRelease
+	}
 	for peer, share := range map[string]float64{release: r.ofRelease, target.BarePion: r.ofBare, target.Janus: r.ofJanus} {
 		if f := t.figure(s, r, peer); share > 0 && f.n > 0 && (limit == 0 || share*f.median < limit) {
 			limit = share * f.median
@@ -178,6 +193,9 @@ func (r row) aim() string {
 	var parts []string
 	if r.ofRelease > 0 {
 		parts = append(parts, fmt.Sprintf("%g of the earlier release", r.ofRelease))
+	}
+	if r.overRelease > 0 {
+		parts = append(parts, fmt.Sprintf("the earlier release + %g %s", r.overRelease, r.unit))
 	}
 	if r.ofBare > 0 {
 		parts = append(parts, fmt.Sprintf("%g of bare pion", r.ofBare))

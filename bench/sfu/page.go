@@ -65,6 +65,11 @@ func (r *Result) figures() []report.Figure {
 			{Name: "latency, p99", Value: seconds(r.LatencyP99), Main: media},
 			{Name: fmt.Sprintf("latency, maximum of %d samples", r.LatencySamples), Value: seconds(r.LatencyMax)},
 		}, f...)
+		if r.FrameCompletionP50 > 0 {
+			f = append(f,
+				report.Figure{Name: "frame completion, p50", Value: seconds(r.FrameCompletionP50)},
+				report.Figure{Name: "frame completion, p99", Value: seconds(r.FrameCompletionP99)})
+		}
 		if r.StaySamples > 0 {
 			f = append(
 				f,

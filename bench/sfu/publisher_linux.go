@@ -24,6 +24,9 @@ type publisher struct {
 	sent  atomic.Uint64
 }
 
+// pacerTick is the interval at which a paced publisher sends the packets that are due.
+const pacerTick = 5 * time.Millisecond
+
 // Payload types that tell a sink's departures apart.
 const (
 	soundType   = 111
@@ -108,14 +111,14 @@ func (p *publisher) pictures(ctx context.Context, out target.Outlet) error {
 			key = true
 		default:
 		}
-		left := frame / 2 // for pacing
+		start, left := time.Now(), frame/2 // for pacing
 		for layer := range seqs {
 			packets, size := p.load.cut(p.load.layer(int(p.rate.Load()), layer), n)
 			gap := left / time.Duration(packets*(len(seqs)-layer))
 			for i := range packets {
 				if p.load.paced && (i > 0 || layer > 0) {
 					left -= gap
-					if runner.Sleep(ctx, gap) != nil {
+					if wait := (frame/2 - left).Truncate(pacerTick) - time.Since(start); wait > 0 && runner.Sleep(ctx, wait) != nil {
 						return nil
 					}
 				}

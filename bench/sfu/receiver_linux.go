@@ -25,6 +25,7 @@ type receiver struct {
 	latencies []float64 // publisher's stack to receiver's socket
 	stays     []float64 // publisher's kernel to receiver's socket
 	sounds    []float64 // those of sound
+	frames    []float64 // latencies of the last packets of video frames
 }
 
 // opened takes what pion has decrypted: the samples, for their time stamps, and repairs.
@@ -56,6 +57,12 @@ func (r *receiver) opened(p target.Packet) {
 	defer r.mu.Unlock()
 	if !r.measuring {
 		return
+	}
+	if p.Marker && p.PayloadType != soundType {
+		r.frames = append(r.frames, float64(at-sent)/1e9)
+		if r.line == nil && p.SequenceNumber%sink.SampleEvery != 0 {
+			return // it would bias the packet latencies toward the ends of frames
+		}
 	}
 	r.latencies = append(r.latencies, float64(at-sent)/1e9)
 	if known && r.line == nil { // a line is no server

@@ -53,6 +53,10 @@ type Result struct {
 	LatencyMax     float64 `json:"latency_seconds_max"`
 	LatencySamples int     `json:"latency_samples"`
 
+	// From the publisher's write of a video frame's last packet until the receiver has it.
+	FrameCompletionP50 float64 `json:"frame_completion_seconds_p50"`
+	FrameCompletionP99 float64 `json:"frame_completion_seconds_p99"`
+
 	// How long packets stay in the server: from their hand-over to the kernel by the publisher to the kernel's time stamp at the
 	// receiver, less what the same takes with no server in between.
 	StayP50      float64 `json:"residence_seconds_p50"`
@@ -77,6 +81,11 @@ type Result struct {
 	// For the report.
 	load load
 	samples
+	history
+}
+
+// history is the course of a run, for the charts.
+type history struct {
 	lines    []*line
 	timeline []moment
 	storm    storm
@@ -84,7 +93,7 @@ type Result struct {
 
 // samples are the distributions behind the quantiles.
 type samples struct {
-	latencies, stays, sounds, joins, pictures, shares, others quantile.Samples
+	latencies, frames, stays, sounds, joins, pictures, shares, others quantile.Samples
 }
 
 // storm is how the joins went when they were spread over a time, in seconds from its beginning.

@@ -108,6 +108,7 @@ func (r *run) window(ctx context.Context, result *Result, profile bool) (err err
 		}
 		v.mu.Lock()
 		result.latencies = append(result.latencies, v.latencies...)
+		result.frames = append(result.frames, v.frames...)
 		result.stays = append(result.stays, v.stays...)
 		result.sounds = append(result.sounds, v.sounds...)
 		v.mu.Unlock()
@@ -257,6 +258,7 @@ func (result *Result) fill(first, last totals, lost uint64, load, busy, stolen t
 	result.PacketsLost = lost
 	result.PacketsRepaired = last.Repaired - first.Repaired
 	result.PacketsDuplicate = last.Duplicates - first.Duplicates
+	result.FrameCompletionP50, result.FrameCompletionP99 = result.frames.At(0.5), result.frames.At(0.99)
 	result.LatencySamples = len(result.latencies)
 	result.LatencyP50, result.LatencyP99, result.LatencyMax = result.latencies.At(0.5), result.latencies.At(0.99), result.latencies.Max()
 	for _, stays := range []quantile.Samples{result.stays, result.sounds} {

@@ -44,6 +44,8 @@ type stream struct {
 	base      int64 // of seen
 	seen      []uint64
 	sampled   [64]sample
+	wantsEnd  bool   // a packet of the current frame was sampled
+	frameEnd  sample // the last packet of the latest such frame
 }
 
 // sample is a packet that was handed on to be opened.
@@ -62,7 +64,7 @@ func (a *account) stream(ssrc uint32) *stream {
 }
 
 // take notes one datagram that came at a moment of the wall clock, and says whether it is to be handed on: what is not RTP, what
-// repairs, and one packet in fifty.
+// repairs, and one packet in fifty with the last packet of its video frame.
 func (a *account) take(b []byte, at int64) (on bool) {
 	if len(b) < 12 || b[0]>>6 != 2 || rtp.IsRTCP(b) {
 		return true
@@ -101,8 +103,12 @@ func (a *account) take(b []byte, at int64) (on bool) {
 	a.bytes += uint64(len(b))
 	every := a.step(s)
 	if h.SequenceNumber%every != 0 {
-		return false
+		if on = s.wantsEnd && h.Marker; on {
+			s.wantsEnd, s.frameEnd = false, sample{h.SequenceNumber, at}
+		}
+		return on
 	}
+	s.wantsEnd = s.video && !h.Marker
 	s.sampled[int(h.SequenceNumber/every)%len(s.sampled)] = sample{h.SequenceNumber, at}
 	return true
 }
@@ -150,6 +156,9 @@ func (a *account) arrival(ssrc uint32, seq uint16) (int64, bool) {
 		return 0, false
 	}
 	v := s.sampled[int(seq/a.step(s))%len(s.sampled)]
+	if seq%a.step(s) != 0 {
+		v = s.frameEnd
+	}
 	return v.at, v.seq == seq && v.at != 0
 }
 
