@@ -33,7 +33,11 @@
 // Probe.
 package bwe
 
-import "math"
+import (
+	"math"
+
+	"github.com/sotto-edge/sotto/internal/sfu/dispersion"
+)
 
 const (
 	millisecond int64 = 1e6
@@ -88,6 +92,9 @@ type Estimator struct {
 	clock      int64 // newest arrival, in microseconds on the receiver's clock
 	ticks      int64 // the same in its ticks, unwrapped
 	clockSet   bool
+
+	// Dispersion measures how fast the path delivers a burst. It has no effect on the target.
+	Dispersion dispersion.Meter
 }
 
 // New makes an estimator.

@@ -97,6 +97,7 @@ func (e *Estimator) arrived(ext, arrival int64, timed bool, now int64) {
 	}
 	e.delay.add(sent, arrival, int(r.size))
 	e.stall.addPacket(arrival, e.delay.newest(), int(r.size))
+	e.Dispersion.AddPacket(ext, sent, arrival, int(r.size))
 	e.acked.add(arrival, int(r.size))
 	e.probe.arrived(r.probe, sent, arrival, int(r.size))
 	if c := &e.ctl; c.held && sent < c.heldAt/1000 && arrival-sent-e.delay.lowest > quiet {

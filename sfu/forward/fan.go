@@ -7,17 +7,16 @@ import (
 	"github.com/sotto-edge/sotto/internal/rtp"
 )
 
-// fan is what goes out to legs: the layers that have some of it, and whose turn it is.
+// fan schedules the pending packets of all layers for their legs.
 type fan struct {
-	pictures []*Layer // with some that wait to be forwarded
-	sound    []*Layer // and such with sound
-	heldTo   int64    // when the packets of an unfinished picture are; math.MaxInt64: there are none
-	refused  uint64   // datagrams that found no room on the way out, so far
-	fullTo   int64    // when it counts as full no more
+	video, audio []*Layer // with pending packets
+	heldTo       int64    // when the first held packet is due; math.MaxInt64: there is none
+	refused      uint64   // datagrams that did not fit into the send buffer, so far
+	fullTo       int64    // until when that buffer counts as full
 
-	ready     []*Layer // what they have goes now
+	ready     []*Layer // forwarded in this flush
 	turns     []turn
-	receivers []*Peer // who has any
+	receivers []*Peer // with turns
 }
 
 // turn is what one leg is to be sent of one layer. Those of a peer are chained.
@@ -30,20 +29,27 @@ type turn struct {
 // turns are a peer's first and last one, counted from 1; 0: it has none.
 type turns struct{ first, last int32 }
 
-// Flush forwards what has come, receiver by receiver, so that what goes to one address leaves as one run, whoever it is of. The packets
-// of a picture wait for its last one, at most for a quantum, where they come close behind each other: a datagram that leaves with others
-// costs a fraction of one that leaves alone. Sound never waits. It comes behind the pictures because a short datagram can end a run and
-// not begin one, and leaves in the same system call; but where the way out is full, what is last is lost.
+// Flush forwards the pending packets, subscriber by subscriber, so that those for one address leave as one GSO batch. The packets of a
+// video frame may wait for its last one. Audio never waits. It follows the video, because only the last datagram of a batch may be short,
+// unless the send buffer was full recently: the last datagrams are the ones that are dropped.
 func (r *Router) Flush(now int64) {
 	f := &r.fan
 	f.heldTo = math.MaxInt64
 	if now < f.fullTo {
-		f.sound = f.gather(f.sound, now)
+		f.audio = f.gather(f.audio, now)
 		f.out(now)
 	}
-	f.pictures = f.gather(f.pictures, now)
-	f.sound = f.gather(f.sound, now)
+	f.video = f.gather(f.video, now)
+	f.audio = f.gather(f.audio, now)
 	f.out(now)
+}
+
+// releaseHeld forwards all pending packets, also those of incomplete frames.
+func (r *Router) releaseHeld(now int64) {
+	for _, l := range r.fan.video {
+		l.hold.urgent = true
+	}
+	r.Flush(now)
 }
 
 // Refused says how many datagrams have found no room on the way out so far.
@@ -53,32 +59,53 @@ func (r *Router) Refused(n uint64, now int64) {
 	}
 }
 
-// add gives leg a turn behind those that its peer has.
-func (f *fan) add(leg *Leg, from *Layer) {
-	f.turns = append(f.turns, turn{leg: leg, from: from})
-	p, i := leg.peer, int32(len(f.turns))
-	if p.turns.first == 0 {
-		p.turns.first = i
-		f.receivers = append(f.receivers, p)
-	} else {
-		f.turns[p.turns.last-1].next = i
+// addTurns gives a turn to each leg that has a use for the packets of l.
+func (f *fan) addTurns(l *Layer, now int64) {
+	t := l.track
+	for _, leg := range t.legs {
+		prefetch.Object(&leg.peer)
 	}
-	p.turns.last = i
+	for _, leg := range t.legs {
+		if l.hold.partial && !leg.immediate[l.index] {
+			continue
+		}
+		if len(t.layers) > 1 && l.isUnusedBy(leg, now) {
+			continue
+		}
+		prefetch.Object(&leg.peer.turns)
+		f.turns = append(f.turns, turn{leg: leg, from: l})
+	}
+}
+
+// isUnusedBy reports whether the leg is sending another simulcast layer, and stays with it.
+func (l *Layer) isUnusedBy(leg *Leg, now int64) bool {
+	at := leg.num.layer
+	return at != nil && at != l && !leg.fresh && leg.waits == 0 && int(leg.sel.Target().Stream) == at.index && at.live(now)
+}
+
+// chainTurns groups the turns by peer.
+func (f *fan) chainTurns() {
+	for i := range int32(len(f.turns)) {
+		p := f.turns[i].leg.peer
+		if p.turns.first == 0 {
+			p.turns.first = i + 1
+			f.receivers = append(f.receivers, p)
+		} else {
+			f.turns[p.turns.last-1].next = i + 1
+		}
+		p.turns.last = i + 1
+	}
 }
 
 // out forwards what is ready.
 func (f *fan) out(now int64) {
-	for _, l := range f.ready {
-		for _, leg := range l.track.legs {
-			prefetch.Object(&leg.peer)
-		}
-		for _, leg := range l.track.legs {
-			prefetch.Object(&leg.peer.turns)
-		}
-		for _, leg := range l.track.legs {
-			f.add(leg, l)
-		}
+	if len(f.ready) == 0 {
+		return
 	}
+	for _, l := range f.ready {
+		f.addTurns(l, now)
+	}
+	f.chainTurns()
 	for n := -prefetchStages; n < 0; n++ {
 		f.prefetchAhead(n)
 	}
@@ -92,6 +119,10 @@ func (f *fan) out(now int64) {
 		p.turns = turns{}
 	}
 	for _, l := range f.ready {
+		if h := &l.hold; h.partial {
+			h.sent, h.sentBytes = len(l.pending), h.bytes
+			continue
+		}
 		if x := l.track.tap; x != nil {
 			x.take(l, l.pending, now)
 		}
@@ -104,44 +135,44 @@ func (f *fan) out(now int64) {
 	f.ready, f.turns, f.receivers = f.ready[:0], f.turns[:0], f.receivers[:0]
 }
 
-// gather makes ready what the layers have, and returns those that wait for more.
+// gather adds the layers that are due to f.ready, and returns those that keep packets.
 func (f *fan) gather(layers []*Layer, now int64) []*Layer {
 	kept := layers[:0]
 	for _, l := range layers {
-		if l.nack != nil {
-			l.askMissing(now)
+		h := &l.hold
+		if h.due <= now || h.urgent {
+			if l.nack != nil {
+				l.askMissing(now)
+			}
+			var forward bool
+			if forward, h.due = h.planFlush(l, now); forward {
+				l.prepare()
+				f.ready = append(f.ready, l)
+			}
 		}
-		if l.unfinished(now) {
-			f.heldTo = min(f.heldTo, l.since+quantum)
+		if h.listed = h.due != 0; h.listed {
+			f.heldTo = min(f.heldTo, h.due)
 			kept = append(kept, l)
-			continue
 		}
-		l.dirty = false
-		l.prepare()
-		f.ready = append(f.ready, l)
 	}
 	clear(layers[len(kept):]) // see out
 	return kept
 }
 
-// unfinished says whether the picture at hand is worth waiting for: its last packet is to come soon.
-func (l *Layer) unfinished(now int64) bool {
-	if l.track.kind != rtp.KindVideo || l.urgent || len(l.pending) == 0 || now-l.since >= quantum || l.gap > quantum/2 {
-		return false
-	}
-	return !l.pending[len(l.pending)-1].h.Marker
-}
-
-// prepare readies what is pending for all legs.
+// prepare does the work on the pending packets that all legs share.
 func (l *Layer) prepare() {
-	if l.track.kind == rtp.KindVideo && !l.track.passThrough {
-		l.peer.router.Counters.Evened += even(l.pending)
+	if l.track.kind != rtp.KindVideo {
+		return
 	}
-	l.size = 0
-	for i := range l.pending {
-		p := &l.pending[i]
-		l.size += len(p.buf.Bytes())
-		if p.info.Key {
+	packets, counters := l.pending, &l.peer.router.Counters
+	if l.hold.partial {
+		packets = packets[l.hold.sent:]
+	}
+	if !l.track.passThrough {
+		counters.Evened += even(packets)
+	}
+	for i := range packets {
+		if packets[i].info.Key {
 			l.keyWanted = false
 		}
 	}
@@ -154,4 +185,5 @@ func (l *Layer) drop() {
 		l.pending[i] = packet{}
 	}
 	l.pending = l.pending[:0]
+	l.hold.reset()
 }

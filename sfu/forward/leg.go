@@ -32,49 +32,63 @@ type CodecMap struct {
 
 // Leg sends one track at a time to one receiver under a constant SSRC.
 type Leg struct {
-	peer   *Peer
-	kind   rtp.Kind
-	mid    []byte
-	ssrc   uint32
-	rtx    uint32
-	fec    uint32
-	codecs []CodecMap
+	// Every packet uses these fields, which are prefetched as one range.
+	peer        *Peer
+	kind        rtp.Kind
+	immediate   [MaxLayers]bool // by layer; see frameHold
+	fresh       bool            // no layer has been chosen yet
+	ended       bool            // the last packet sent ended a frame
+	waits       int             // its packets in the peer's pacer
+	num         numbering
+	track       *Track
+	stream      *transport.Stream
+	mid         []byte
+	codecs      []CodecMap
+	midSpace    [4]byte     // mid is stored here if it fits
+	firstCodecs [5]CodecMap // a copy, which saves a cache miss
+	ssrc        uint32
+	lastTS      uint32
+	packets     uint32
+	octets      uint32
+	lastAt      int64
+	lossyUntil  int64 // until when the loss justifies redundancy
 
-	track  *Track
-	stream *transport.Stream
-	repair *transport.Stream
-	parity *parity // nil but on long links that lose much
+	// Every video packet also uses this one.
+	sel layer.Selector
 
-	num       numbering
-	sel       layer.Selector
 	view      View
-	fresh     bool  // nothing was chosen for it yet
-	waits     int   // packets of it in the peer's pacer
-	slides    bool  // that is where they wait: among slides
-	beginning bool  // a key frame that it begins with is among them
-	keyed     int64 // number of the last one that it began with
-	ended     bool  // what was sent last is the end of a picture
-	lastTS    uint32
-	lastAt    int64
+	slides    bool  // its packets wait in the pacer's queue for screens
+	beginning bool  // they include the key frame that it starts with
+	keyed     int64 // number of the last key frame that it started with
+	clock     int64 // clock rate of the last packet
+	waiting   int64 // since when it waits for a key frame; 0: it does not
+
+	legRepair
+	legReports
+}
+
+// legRepair is the state of a leg's retransmission and FlexFEC streams.
+type legRepair struct {
+	rtx, fec  uint32 // SSRCs
+	repair    *transport.Stream
+	parity    *parity     // nil except on lossy links with a long round-trip time
 	repairSeq int64       // last number of the retransmission stream
 	paritySeq int64       // and of the FlexFEC stream
-	clock     int64       // clock rate of what was sent last
-	waiting   int64       // since when it waits for a key frame; 0: it does not
-	resent    *[64]resent // made when something is asked for again, which most legs never are
+	resent    *[64]resent // nil until the first NACK
+}
 
-	// reports
-	packets, octets uint32
-	reported        uint32 // packets, when the last report came
-	silence         silence
-	srMid           uint32 // middle 32 bits of the NTP time in the last sender report
-	srAt            int64
-	rtt             int64
-	lost            int32 // cumulative, as the receiver reports it
-	fraction        uint8
-	jitter          uint32
-	resends         uint32 // packets sent once more because they were asked for
-	keyRequests     uint32 // of the receiver
-	lossyUntil      int64  // while it counts as losing so much that redundancy is worth its bytes
+// legReports is the RTCP state of a leg.
+type legReports struct {
+	reported    uint32 // Leg.packets at the last receiver report
+	silence     silence
+	srMid       uint32 // middle 32 bits of the NTP time in the last sender report
+	srAt        int64
+	rtt         int64
+	lost        int32 // cumulative, as the receiver reports it
+	fraction    uint8
+	jitter      uint32
+	resends     uint32 // packets retransmitted on request
+	keyRequests uint32 // from the receiver
 }
 
 type resent struct {
@@ -91,10 +105,11 @@ func newSelector() (s layer.Selector) {
 func (p *Peer) NewLeg(cfg LegConfig) *Leg {
 	start := int64(cfg.Start & 0x7fff)
 	l := &Leg{
-		peer: p, kind: cfg.Kind, mid: []byte(cfg.MID), ssrc: cfg.SSRC, rtx: cfg.RTXSSRC, fec: cfg.FECSSRC,
+		peer: p, kind: cfg.Kind, ssrc: cfg.SSRC,
 		num: numbering{highest: start}, sel: newSelector(), view: View{Pixels: unknownPixels}, lastTS: cfg.Timestamp,
-		repairSeq: start, paritySeq: start,
+		legRepair: legRepair{rtx: cfg.RTXSSRC, fec: cfg.FECSSRC, repairSeq: start, paritySeq: start},
 	}
+	l.mid = append(l.midSpace[:0], cfg.MID...)
 	p.legs = append(p.legs, l)
 	return l
 }
@@ -109,7 +124,10 @@ func (l *Leg) Kind() rtp.Kind { return l.kind }
 func (l *Leg) Track() *Track { return l.track }
 
 // SetCodecs says which codecs the receiver takes on this leg. A leg without codecs sends nothing.
-func (l *Leg) SetCodecs(m []CodecMap) { l.codecs = m }
+func (l *Leg) SetCodecs(m []CodecMap) {
+	l.codecs = m
+	copy(l.firstCodecs[:], m)
+}
 
 // Usable says whether the receiver has accepted the leg.
 func (l *Leg) Usable() bool { return len(l.codecs) > 0 }
@@ -121,7 +139,11 @@ func (l *Leg) Supports(c rtp.Codec) bool {
 }
 
 func (l *Leg) codec(c rtp.Codec) (CodecMap, bool) {
-	for _, m := range l.codecs {
+	codecs := l.codecs
+	if len(codecs) <= len(l.firstCodecs) {
+		codecs = l.firstCodecs[:len(codecs)]
+	}
+	for _, m := range codecs {
 		if m.Codec == c {
 			return m, true
 		}
@@ -138,12 +160,15 @@ func (l *Leg) Bind(t *Track, now int64) {
 		l.track.removeLeg(l, now)
 	}
 	l.peer.out.pace.drop(l, now)
-	l.track = t
+	l.track, l.immediate = t, [MaxLayers]bool{}
 	l.restart(now)
 	l.sel.SetTarget(layer.None)
 	if t != nil {
 		t.legs = append(t.legs, l)
 		l.fresh = true
+		for _, y := range t.layers {
+			y.hold.budget = 0 // until the leg is classified
+		}
 		t.review(now)
 		l.askKey(now)
 	}
@@ -177,7 +202,10 @@ func (l *Leg) askKey(now int64) {
 
 // forward sends what is pending of from, as far as this leg shows it.
 func (l *Leg) forward(from *Layer, now int64) {
-	ps := from.pending
+	ps, size := from.pending, 0
+	if l.kind == rtp.KindVideo {
+		ps, size = from.hold.assignPackets(from, l)
+	}
 	if !l.peer.sess.Ready() || l.stream == nil && !l.open() {
 		return
 	}
@@ -188,7 +216,7 @@ func (l *Leg) forward(from *Layer, now int64) {
 	if l.kind == rtp.KindVideo {
 		l.retarget(now)
 	}
-	atOnce := l.kind == rtp.KindAudio || l.peer.out.pace.takes(l, from.size, now)
+	atOnce := l.kind == rtp.KindAudio || l.peer.out.pace.takes(l, size, now)
 	for i := range ps {
 		p := &ps[i]
 		if l.shows(from) && l.num.jumps(p.ext) {

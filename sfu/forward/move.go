@@ -7,10 +7,6 @@ package forward
 // Buffers belong to their shard's pool, so queued packets are sent first and the retransmission
 // history is dropped.
 func (r *Router) MovePeers(peers []*Peer, to *Router, newSpeakers func() Speakers, now int64) {
-	for _, l := range r.fan.pictures {
-		l.urgent = true
-	}
-	r.Flush(now)
 	for _, p := range peers {
 		p.SendAll(now)
 	}

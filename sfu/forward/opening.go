@@ -85,6 +85,7 @@ func (l *Leg) begin(from *Layer, now int64) bool {
 		p.info = o.infos[i]
 		past = append(past, p)
 	}
+	l.immediate[from.index] = false // it needs all pending packets
 	if len(past) == 0 {
 		return true
 	}

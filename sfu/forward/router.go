@@ -45,7 +45,7 @@ const (
 	keyPatience      = 3 * second         // a leg that waits for a key frame starts without one after this
 	keyWish          = 3 * second         // a wish for a key frame is repeated for so long, unless it is renewed
 	resendInterval   = 20 * millisecond   // a packet is not retransmitted twice in this time, if the round trip is unknown
-	quantum          = 1700 * microsecond // the packets of a picture wait for each other so long at most
+	quantum          = 1700 * microsecond // the longest wait for the rest of a frame that arrives as a burst
 )
 
 // Observer hears of what the owner of a Router cannot see from its own calls. It is called on the shard's thread and must not
@@ -94,6 +94,7 @@ type Counters struct {
 	Recovered         uint64 `metric:"recovered_total" help:"Packets recovered by retransmission from the publisher."`
 	Duplicates        uint64 `metric:"duplicates_total" help:"Duplicate packets dropped, mostly bandwidth probes."`
 	Evened            uint64 `metric:"evened_total" help:"Packets padded to share a GSO batch with the other packets of their video frame."`
+	FramesHeld        uint64 `metric:"frames_held_total" help:"Batches for a subscriber in which video packets had waited for the rest of their frame."`
 	Padding           uint64 `metric:"padding_total" help:"Padding-only packets received on retransmission streams."`
 	UnknownSSRC       uint64 `metric:"unknown_ssrc_total" help:"Packets with an SSRC that belongs to no publication."`
 	UnknownPayload    uint64 `metric:"unknown_payload_total" help:"Packets with a payload type that was not negotiated."`
@@ -273,19 +274,14 @@ func (l *Layer) take(b *pktbuf.Buf, h *rtp.Header, ext int64, codec rtp.Codec, l
 		}
 		l.ring.Put(ext, b, now)
 	}
-	l.pace(h.Timestamp, now)
-	if len(l.pending) == 0 {
-		l.since, l.urgent = now, false
-	}
-	if r := l.peer.router; !l.dirty {
-		l.dirty = true
+	if r := l.peer.router; !l.hold.listed {
+		l.hold.listed = true
 		if l.track.kind == rtp.KindVideo {
-			r.fan.pictures = append(r.fan.pictures, l)
+			r.fan.video = append(r.fan.video, l)
 		} else {
-			r.fan.sound = append(r.fan.sound, l)
+			r.fan.audio = append(r.fan.audio, l)
 		}
 	}
-	l.urgent = l.urgent || late
 	b.Retain()
 	pkt := newPacket(b, h, ext, codec, &l.peer.ext)
 	if codec == rtp.RED {
@@ -309,6 +305,7 @@ func (l *Layer) take(b *pktbuf.Buf, h *rtp.Header, ext int64, codec rtp.Codec, l
 		l.ended()
 	}
 	l.meter.add(pkt.info.Spatial, pkt.info.Temporal, len(b.Bytes()), now)
+	l.hold.addPacket(&pkt, late, now)
 	l.pending = append(l.pending, pkt)
 }
 

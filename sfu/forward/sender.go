@@ -33,20 +33,23 @@ const (
 // sender is what is known of the link to one peer, and what is done about it. A peer that says nothing of its link is sent at once
 // all that it can show.
 type sender struct {
-	est     *bwe.Estimator // nil before anything is sent
-	since   int64          // when the first packet left under it
-	heard   int64          // when the first report came; 0: there was none
-	told    int64          // when the last one came
-	full    int64          // when a queue of ours stood on the path last; 0: never
-	pace    pacer
-	parity  allowance
-	probes  uint8   // packets of the history that the last probes have used
-	adaptAt int64   // when layers may be shared out anew
-	repairs int     // packets that may be sent again before more is sent
-	losses  tally   // of pictures, by receiver reports
-	held    []echo  // repairs that wait for room, the oldest first
-	echoes  []echo  // what goes a second time, the next one first
-	copies  *copies // what left last on a link that loses much, else nil
+	// Every packet uses the fields up to pace.
+	est        *bwe.Estimator // nil before anything is sent
+	since      int64          // when the first packet left under it
+	adaptAt    int64          // when layers may be allocated again
+	repairs    int            // packets that may be retransmitted before more is sent
+	holdBudget int            // bytes; see frameHold
+	pace       pacer
+
+	heard  int64 // when the first report came; 0: there was none
+	told   int64 // when the last one came
+	full   int64 // when a queue of ours stood on the path last; 0: never
+	parity allowance
+	probes uint8   // packets of the history that the last probes have used
+	losses tally   // of pictures, by receiver reports
+	held   []echo  // repairs that wait for room, the oldest first
+	echoes []echo  // what goes a second time, the next one first
+	copies *copies // what left last on a link that loses much, else nil
 }
 
 // tally adds up what receiver reports say of several streams: of one alone they are of few packets, and few are lost by chance.
@@ -153,6 +156,7 @@ func (p *Peer) onFeedback(f rtcp.TWCC, now int64) {
 		return
 	}
 	p.out.est.TransportFeedback(f, now)
+	p.out.updateHoldBudget(now)
 	p.router.news = true
 }
 
@@ -162,6 +166,7 @@ func (p *Peer) onStreamFeedback(f rtcp.CCFB, now int64) {
 		return
 	}
 	p.out.est.StreamFeedback(f, now)
+	p.out.updateHoldBudget(now)
 	p.router.news = true
 }
 
@@ -233,6 +238,7 @@ func (p *Peer) release(x *queued, now int64) {
 // SendAll sends everything that waits for room on the peer's link, whatever the link carries: the node that goes on in a moment has
 // none of it, and the publisher does not send again what has arrived here.
 func (p *Peer) SendAll(now int64) {
+	p.router.releaseHeld(now)
 	p.out.pace.set(0, false, now)
 	p.sendHeld(now)
 	p.sendPaced(now)

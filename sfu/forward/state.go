@@ -348,7 +348,8 @@ const nackLookback = 128
 // before may still have used those between.
 func (p *Peer) RestoreLeg(s LegState, t *Track, skip, now int64) *Leg {
 	l := p.NewLeg(LegConfig{MID: s.MID, Kind: s.Kind, SSRC: s.SSRC, RTXSSRC: s.RTX, FECSSRC: s.FEC})
-	l.codecs, l.packets, l.octets = s.Codecs, s.Packets, s.Octets
+	l.SetCodecs(s.Codecs)
+	l.packets, l.octets = s.Packets, s.Octets
 	l.num.highest, l.lastTS, l.lastAt = s.Highest+skip, s.LastTS, since(s.Age, now)
 	l.repairSeq, l.paritySeq = s.RepairSeq+skip, s.ParitySeq+skip
 	p.router.timers.sooner(p, now+reportInterval) // a restored session may be connected already, and never say so

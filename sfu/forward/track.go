@@ -289,13 +289,7 @@ type Layer struct {
 	meter     meter
 	opening   opening
 	pending   []packet // to be forwarded
-	size      int      // of all of them in bytes, once they are on their way
-	dirty     bool     // it is in the router's list of layers with such
-	urgent    bool     // one of them is late already
-	since     int64    // when the first of them came
-	gap       int64    // time between the packets of a picture, smoothed
-	paceAt    int64    // when the last packet came
-	paceTS    uint32   // its timestamp
+	hold      frameHold
 
 	keyWanted bool
 	keyUntil  int64 // when the wish is given up
@@ -323,7 +317,7 @@ func (l *Layer) bind(ssrc uint32) {
 	l.parser = layer.Parser{}
 	l.meter.reset()
 	if l.pending == nil {
-		l.pending = make([]packet, 0, 64)
+		l.pending = make([]packet, 0, 8) // it grows to the largest batch
 	}
 	if l.track.kind == rtp.KindVideo && l.nack == nil { // made once: a publisher that changes its SSRC all the time costs nothing
 		l.nack = new(nack.Generator)
@@ -359,14 +353,6 @@ func (l *Layer) ended() {
 			above.behind++
 		}
 	}
-}
-
-// pace learns how close the packets of a picture come behind each other.
-func (l *Layer) pace(ts uint32, now int64) {
-	if ts == l.paceTS && l.paceAt != 0 {
-		l.gap += (now - l.paceAt - l.gap) / 8
-	}
-	l.paceTS, l.paceAt = ts, now
 }
 
 // tick does what is due for the layer and returns its next deadline.
