@@ -16,6 +16,12 @@ import (
 // Object requests *p.
 func Object[T any](p *T) { fetch(uintptr(unsafe.Pointer(p)), unsafe.Sizeof(*p)) }
 
+// Fields requests the fields of a struct from *first to *last.
+func Fields[F, L any](first *F, last *L) {
+	start := uintptr(unsafe.Pointer(first))
+	fetch(start, uintptr(unsafe.Pointer(last))+unsafe.Sizeof(*last)-start)
+}
+
 // listSize is the capacity of a List. Further ranges are ignored.
 const listSize = 16
 

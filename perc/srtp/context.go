@@ -18,17 +18,17 @@ type Context struct {
 	m    *master
 	t    transform // nil after Zero
 
+	// Who else has the state. It is of this Context alone, and so in no copy.
+	lease uint64 // indices left to a stream that the last copy does not have; 0: there is no copy
+	due   bool   // a stream has used a quarter of the last copy's lease
+	given bool   // another Context goes on: this one never seals again
+
 	// Sender. SRTCP has one index for all SSRCs: it only has to grow, and so
 	// an SSRC that comes and goes needs no memory of its own.
 	streams     table[Stream]
 	rtcpNext    uint64
 	rtcpLimit   uint64
 	rtcpGranted uint64 // the limit once the last copy has been taken
-
-	// Who else has the state. It is of this Context alone, and so in no copy.
-	lease uint64 // indices left to a stream that the last copy does not have; 0: there is no copy
-	due   bool   // a stream has used a quarter of the last copy's lease
-	given bool   // another Context goes on: this one never seals again
 
 	// Receiver.
 	sources table[source]

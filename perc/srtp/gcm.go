@@ -4,10 +4,11 @@ import (
 	"crypto/aes"
 	"crypto/cipher"
 	"encoding/binary"
+	"errors"
 )
 
 // gcm is AEAD_AES_128_GCM and AEAD_AES_256_GCM, RFC 7714.
-type gcm struct{ rtp, rtcp *gcmHalf }
+type gcm struct{ rtp, rtcp gcmHalf }
 
 // gcmHalf has the session key and salt of SRTP or of SRTCP. The arrays are
 // here because what goes through the cipher.AEAD interface would otherwise
@@ -21,29 +22,21 @@ type gcmHalf struct {
 }
 
 func newGCM(rtp, rtcp *session, keyLen int) (*gcm, error) {
-	r, err := newGCMHalf(rtp, keyLen)
-	if err != nil {
+	g := new(gcm)
+	if err := errors.Join(g.rtp.setKey(rtp, keyLen), g.rtcp.setKey(rtcp, keyLen)); err != nil {
 		return nil, err
 	}
-	c, err := newGCMHalf(rtcp, keyLen)
-	if err != nil {
-		return nil, err
-	}
-	return &gcm{r, c}, nil
+	return g, nil
 }
 
-func newGCMHalf(s *session, keyLen int) (*gcmHalf, error) {
+func (h *gcmHalf) setKey(s *session, keyLen int) error {
 	block, err := aes.NewCipher(s.key[:keyLen])
 	if err != nil {
-		return nil, err
+		return err
 	}
-	aead, err := cipher.NewGCM(block)
-	if err != nil {
-		return nil, err
-	}
-	h := &gcmHalf{aead: aead}
 	copy(h.salt[:], s.salt[:])
-	return h, nil
+	h.aead, err = cipher.NewGCM(block)
+	return err
 }
 
 // iv forms the nonce: two zero bytes, SSRC, 48 bits of index, xor the salt.
@@ -69,7 +62,7 @@ func (g *gcm) openRTP(dst, pkt []byte, headerLen int, ssrc uint32, index uint64)
 // sealRTCP: RFC 7714 §9.2. The associated data is the clear header and the
 // word that ends up behind the tag.
 func (g *gcm) sealRTCP(dst, pkt []byte, ssrc, index uint32) []byte {
-	h := g.rtcp
+	h := &g.rtcp
 	copy(h.aad[:], pkt[:rtcpHeaderLen])
 	binary.BigEndian.PutUint32(h.aad[rtcpHeaderLen:], index|encryptedFlag)
 	out := append(dst, pkt[:rtcpHeaderLen]...)
@@ -78,7 +71,7 @@ func (g *gcm) sealRTCP(dst, pkt []byte, ssrc, index uint32) []byte {
 }
 
 func (g *gcm) openRTCP(dst, pkt []byte, ssrc, word uint32) ([]byte, bool) {
-	h := g.rtcp
+	h := &g.rtcp
 	end := len(pkt) - rtcpWordLen
 	iv := h.iv(ssrc, uint64(word&^encryptedFlag))
 	if word&encryptedFlag == 0 {
@@ -106,5 +99,5 @@ func (h *gcmHalf) openClearRTCP(dst, pkt, iv []byte) ([]byte, bool) {
 }
 
 func (g *gcm) wipe() {
-	*g.rtp, *g.rtcp = gcmHalf{}, gcmHalf{}
+	*g = gcm{}
 }

@@ -7,10 +7,15 @@ func ListMemory(l *prefetch.List, c *Context) {
 	if c == nil {
 		return
 	}
-	prefetch.Add(l, c)
-	prefetch.AddPointee(l, c.t)
+	if c.role == Sender {
+		prefetch.AddFields(l, &c.role, &c.given)
+	} else {
+		prefetch.Add(l, c)
+	}
 	if g, ok := c.t.(*gcm); ok {
-		prefetch.Add(l, g.rtp)
+		prefetch.AddFields(l, &g.rtp.aead, &g.rtp.nonce)
 		prefetch.AddPointee(l, g.rtp.aead)
+	} else {
+		prefetch.AddPointee(l, c.t)
 	}
 }

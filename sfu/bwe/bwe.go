@@ -63,29 +63,31 @@ const inheritedFeedbacks = 5
 
 // Estimator follows the path to one receiver.
 type Estimator struct {
+	// Every packet that is sent uses the fields up to probe.active, which are prefetched as one range.
+	started  bool
+	now      int64 // newest time handed in
+	interval int64 // between feedbacks, smoothed
+	rtt      int64 // least age of the newest packet of a feedback, recent
+	flight   flight
+	sent     meter // what was sent, by our clock
+	probe    prober
+
 	cfg Config
 
-	target  float64 // bit/s
-	cap     float64 // limit set by the receiver (REMB), +Inf if it sets none
-	capAt   int64
-	started bool
-	now     int64 // newest time handed in
+	target float64 // bit/s
+	cap    float64 // limit set by the receiver (REMB), +Inf if it sets none
+	capAt  int64
 
-	flight flight
-	keys   []key // beside flight.ring, where packets are told by SentStream
+	keys []key // beside flight.ring, where packets are told by SentStream
 
-	sent  meter // what was sent, by our clock
 	acked meter // what arrived, by the receiver's clock
 	delay delay
 	loss  loss
-	probe prober
 	ctl   control
 	stall stallDetector
 
 	feedbacks  uint64
 	feedbackAt int64 // last
-	interval   int64 // between feedbacks, smoothed
-	rtt        int64 // least age of the newest packet of a feedback, recent
 	told       int64 // newest number that this feedback is the first to tell of, 0: none
 	reportAt   int64 // last receiver report that was acted on
 	fullAt     int64 // last that spoke of a full path

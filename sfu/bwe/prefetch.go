@@ -5,9 +5,7 @@ import "github.com/sotto-edge/sotto/internal/prefetch"
 // ListMemory adds to a list the memory that e uses for every packet that is sent. e may be nil.
 func ListMemory(l *prefetch.List, e *Estimator) {
 	if e != nil {
-		prefetch.AddFields(l, &e.started, &e.sent)
-		prefetch.Add(l, &e.probe)
-		prefetch.AddFields(l, &e.interval, &e.rtt)
+		prefetch.AddFields(l, &e.started, &e.probe.active)
 	}
 }
 

@@ -35,6 +35,8 @@ const (
 
 // prober runs one probe at a time and measures it by itself: how fast it left, how fast it came.
 type prober struct {
+	active bool // a probe is being sent
+
 	want    float64
 	initial bool // in the doubling at the start
 	again   bool // in which one probe has failed
@@ -45,7 +47,6 @@ type prober struct {
 	tried    uint8 // before any feedback
 
 	id      ProbeID
-	active  bool // is leaving
 	pending bool // has left, or part of it, and is not judged
 	rate    float64
 	startAt int64

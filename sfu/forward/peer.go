@@ -16,33 +16,34 @@ const maxInbound = 64
 type Peer struct {
 	User any // the owner's
 
-	router *Router
-	sess   *transport.Session // nil: mirror
-	mirror *Mirror            // stands for the publisher of a track on another shard
-	ext    Extensions
-	stream bool // it tells of arrivals by stream (RFC 8888)
+	// Every packet to the peer uses the fields from sent to out.pace, which are prefetched as one range.
+	sent         prefetch.List // the other memory that it needs
+	turns        turns         // while a Flush is under way
+	router       *Router
+	sess         *transport.Session // nil: mirror
+	ext          Extensions
+	stream       bool   // it reports arrivals by stream (RFC 8888)
+	transportSeq uint16 // transport-wide sequence number of what we send to it
+	out          sender
 
+	// Every packet from the peer uses these.
+	in         []inbound
+	twcc       *rtcp.TWCCRecorder // made with the first packet: most peers only receive
+	feedbackAt int64              // when feedback is due; 0: nothing to report
+	rtt        int64              // last measured, 0: unknown
+	timer      int                // place in the router's heap, -1: not in it
+	deadline   int64
+
+	mirror    *Mirror // stands for the publisher of a track on another shard
 	tracks    []*Track
-	in        []inbound
 	legs      []*Leg
 	localSSRC uint32 // sender of our feedback
 	cname     string // of our SSRCs, all of them
-	rtt       int64  // last measured, 0: unknown
 	clock     clock  // of what it publishes
 	asked     [2]reference
-
-	transportSeq uint16             // transport-wide sequence number of what we send to it
-	twcc         *rtcp.TWCCRecorder // made with the first packet: most peers only receive
-	feedbackAt   int64              // when feedback is due; 0: nothing to report
-	reportAt     int64
-	greetAt      int64 // when its legs begin, once it has connected
-	out          sender
-	skips        skips
-	sent         prefetch.List // the memory that a packet to it needs
-	turns        turns         // while a Flush is under way
-
-	timer    int // place in the router's heap, -1: not in it
-	deadline int64
+	reportAt  int64
+	greetAt   int64 // when its legs begin, once it has connected
+	skips     skips
 }
 
 // inbound is one received stream.

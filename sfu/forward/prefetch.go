@@ -2,6 +2,7 @@ package forward
 
 import (
 	"github.com/sotto-edge/sotto/internal/prefetch"
+	"github.com/sotto-edge/sotto/internal/rtp"
 	"github.com/sotto-edge/sotto/sfu/bwe"
 	"github.com/sotto-edge/sotto/sfu/transport"
 )
@@ -18,7 +19,8 @@ func listMemory(p *Peer) {
 
 	var received prefetch.List
 	if p.twcc != nil {
-		prefetch.AddFields(&received, &p.router, &p.feedbackAt)
+		prefetch.AddFields(&received, &p.router, &p.ext)
+		prefetch.AddFields(&received, &p.in, &p.deadline)
 		prefetch.Add(&received, &p.twcc.Skipped)
 	}
 	for _, t := range p.tracks[:min(len(p.tracks), 2)] {
@@ -38,15 +40,19 @@ const prefetchStages = 3
 // prefetchAhead runs one step for each of the receivers that follow the one at index i.
 func (f *fan) prefetchAhead(i int) {
 	if p := f.receiverAt(i + 3); p != nil {
-		prefetch.Object(p)
-		prefetch.Object(f.turns[p.turns.first-1].leg)
+		prefetch.Fields(&p.sent, &p.out.pace)
+		for n := p.turns.first; n != 0; n = f.turns[n-1].next {
+			if l := f.turns[n-1].leg; l.kind == rtp.KindVideo {
+				prefetch.Fields(&l.peer, &l.view)
+			} else {
+				prefetch.Fields(&l.peer, &l.lossyUntil)
+			}
+		}
 	}
 	if p := f.receiverAt(i + 2); p != nil {
 		p.sent.Fetch()
-		if l := f.turns[p.turns.first-1].leg; l.stream != nil && len(l.codecs) > 0 && len(l.mid) > 0 {
-			prefetch.Object(l.stream)
-			prefetch.Object(&l.codecs[0])
-			prefetch.Object(&l.mid[0])
+		for n := p.turns.first; n != 0; n = f.turns[n-1].next {
+			prefetch.Object(f.turns[n-1].leg.stream)
 		}
 	}
 	if p := f.receiverAt(i + 1); p != nil {

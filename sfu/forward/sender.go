@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"math"
 
+	"github.com/sotto-edge/sotto/internal/prefetch"
 	"github.com/sotto-edge/sotto/internal/rtp"
 	"github.com/sotto-edge/sotto/sfu/bwe"
 	"github.com/sotto-edge/sotto/sfu/layer"
@@ -155,6 +156,7 @@ func (p *Peer) onFeedback(f rtcp.TWCC, now int64) {
 	if p.out.est == nil || p.stream {
 		return
 	}
+	prefetch.Object(p.out.est)
 	p.out.est.TransportFeedback(f, now)
 	p.out.updateHoldBudget(now)
 	p.router.news = true

@@ -8,7 +8,8 @@ import (
 
 // ListSendMemory adds to a list the memory that s uses for every RTP packet that it sends.
 func ListSendMemory(l *prefetch.List, s *Session) {
-	listSessionMemory(l, s)
+	prefetch.AddFields(l, &s.mux, &s.role.publishOnly)
+	prefetch.Add(l, &s.paths[max(s.selected, 0)].addr)
 	srtp.ListMemory(l, s.send)
 }
 
@@ -16,15 +17,9 @@ func ListSendMemory(l *prefetch.List, s *Session) {
 // the session's own is requested before a batch of datagrams is handled.
 func SetReceiveMemory(s *Session, handler prefetch.List) {
 	s.received = handler
-	listSessionMemory(&s.received, s)
+	prefetch.AddFields(&s.received, &s.User, &s.header)
+	prefetch.Add(&s.received, &s.paths[max(s.selected, 0)])
 	srtp.ListMemory(&s.received, s.recv)
-}
-
-func listSessionMemory(l *prefetch.List, s *Session) {
-	prefetch.AddFields(l, &s.User, &s.heard)
-	prefetch.AddFields(l, &s.selected, &s.role)
-	prefetch.AddFields(l, &s.send, &s.header)
-	prefetch.Add(l, &s.paths[max(s.selected, 0)])
 }
 
 // prefetchBatch requests the state of the sessions that sent a batch.

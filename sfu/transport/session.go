@@ -27,15 +27,25 @@ type Session struct {
 	// User belongs to whoever opened the session.
 	User any
 
-	mux   *Mux
-	id    SessionID
-	state State
-	mode  mode
+	// Every RTP packet uses these fields, which are prefetched as one range.
+	mux        *Mux
+	state      State
+	mode       mode
+	deaf       bool // nothing is decrypted any more
+	selected   int  // the path for media; -1 for none
+	send, recv *srtp.Context
+	overhead
+	role role
+
+	// Every received one also uses these.
+	heard  int64 // last authenticated packet on any path
+	header rtp.Header
+
+	id SessionID
 
 	// Timers.
 	timer     int // place in Mux.timers, 0 for none
 	deadline  int64
-	heard     int64 // last authenticated packet on any path
 	arrived   int64 // when the RTCP at hand came in
 	connectBy int64 // when connecting is given up; 0 before SetRemote
 
@@ -43,12 +53,10 @@ type Session struct {
 	current    generation
 	previous   generation // while the old credentials keep media alive after Restart
 	paths      [MaxPaths]path
-	selected   int    // where media goes; -1 for nowhere
 	nominating int    // whose nomination is on its way; -1 for none
 	nomination uint32 // last nomination value used
 	selectedAt int64  // when the current generation got its first selected path
 	newPaths   bucket
-	role       role
 	seeksSince int64 // when it began to look for a way, with these credentials; 0: it does not
 	unsettled  bool  // counted in Mux.unsettled
 
@@ -59,12 +67,6 @@ type Session struct {
 	handshake   handshakeState
 	hello       []byte // a ClientHello that came before the answer
 	lastDTLS    int    // path of the last DTLS datagram; -1
-
-	// SRTP.
-	send, recv *srtp.Context
-	deaf       bool // nothing is opened any more
-	overhead
-	header rtp.Header
 
 	received prefetch.List // the memory that a received RTP packet needs
 }
