@@ -55,7 +55,7 @@ export const suites = {
   screens: ['screens.test.mjs'],
   sip: ['telephone.test.mjs'],
   // make bench
-  timing: ['player.test.mjs', 'impairment.test.mjs', 'svc.test.mjs', 'layers.test.mjs', 'recording.test.mjs', 'prompt.test.mjs', 'data.test.mjs', 'cpu.test.mjs'],
+  timing: ['player.test.mjs', 'hold.test.mjs', 'impairment.test.mjs', 'svc.test.mjs', 'layers.test.mjs', 'recording.test.mjs', 'prompt.test.mjs', 'data.test.mjs', 'cpu.test.mjs'],
 }
 
 /** Files that run with no other file beside them, because browsers reduce their video resolution when they lack CPU time. */
