@@ -188,7 +188,9 @@ class Meeting {
         { name, rejoins: now.rejoins, server: now.server, protocol: now.protocol, relayed: now.relay !== '' },
         { name, rejoins: 0, server: address, protocol: name === 'ICE-TCP' ? 'tcp' : 'udp', relayed: name.startsWith('TURN') })
       const recovery = log.slice(log.lastIndexOf(marks[i]) + 1).join('\n')
-      assert.doesNotMatch(recovery, /ice (disconnected|failed)|ask for ICE restart|setConfiguration/, name)
+      // A TCP reset removes the selected pair at once, and Chromium may report that before it selects the next one, which needs no offer.
+      const reset = fault === 'kill' && /TCP|TLS/.test(name) && recovery.match(/ice disconnected\n(?:(?!.* offer ).*\n)*?\S+ ice connected/)?.[0]
+      assert.doesNotMatch(recovery.replace(reset || '', ''), /ice (disconnected|failed)|ask for ICE restart|setConfiguration/, name)
       if (!restarts.includes(name)) assert.doesNotMatch(recovery.split('server address changed')[0], /answered/, `${name} has used a validated pair`)
     }
   }
