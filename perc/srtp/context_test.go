@@ -415,7 +415,7 @@ func TestZero(t *testing.T) {
 				t.Error("AES-CM state left")
 			}
 		case *gcm:
-			if *tr.rtp != (gcmHalf{}) || *tr.rtcp != (gcmHalf{}) {
+			if tr.rtp != (gcmHalf{}) || tr.rtcp != (gcmHalf{}) {
 				t.Error("AES-GCM state left")
 			}
 		}

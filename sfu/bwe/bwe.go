@@ -91,12 +91,17 @@ type Estimator struct {
 	told       int64 // newest number that this feedback is the first to tell of, 0: none
 	reportAt   int64 // last receiver report that was acted on
 	fullAt     int64 // last that spoke of a full path
-	clock      int64 // newest arrival, in microseconds on the receiver's clock
-	ticks      int64 // the same in its ticks, unwrapped
-	clockSet   bool
+	receiverClock
 
 	// Dispersion measures how fast the path delivers a burst. It has no effect on the target.
 	Dispersion dispersion.Meter
+}
+
+// receiverClock is the time of the newest arrival.
+type receiverClock struct {
+	clock    int64 // in microseconds
+	ticks    int64 // in the feedback's units, unwrapped
+	clockSet bool
 }
 
 // New makes an estimator.

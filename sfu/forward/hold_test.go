@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/sotto-edge/sotto/internal/rtp"
+	"github.com/sotto-edge/sotto/internal/udp"
 	"github.com/sotto-edge/sotto/sfu/forward"
 )
 
@@ -174,5 +175,27 @@ func TestMuteDiscardsHeldPackets(t *testing.T) {
 	k.track.SetMuted(false, k.now)
 	if k.sendFrame(4); len(fast.got) != before+4 {
 		t.Errorf("%d packets of the next frame", len(fast.got)-before)
+	}
+}
+
+func TestFrameHoldAllocatesNothing(t *testing.T) {
+	const frames = 10
+	k := newPacedCall(t, 4, 100e6, 6e6)
+	var input []udp.Datagram
+	for i := range 4 * (frames + 1) {
+		input = append(input, udp.Datagram{Data: k.makePacket(i%4 == 0, i%4 == 3), Path: udp.Path{Remote: k.camera.c.Addr, Local: serverAddr.Addr()}})
+	}
+	k.null = true
+	before := k.router.Counters.FramesHeld
+	allocations := testing.AllocsPerRun(frames, func() {
+		for range 4 {
+			k.mux.Receive(input[:1], k.now)
+			k.router.Flush(k.now)
+			input, k.now = input[1:], k.now+4*ms
+		}
+		k.now += 17 * ms
+	})
+	if held := k.router.Counters.FramesHeld - before; allocations != 0 || held < frames {
+		t.Errorf("%v allocations per frame, with %d frames held", allocations, held)
 	}
 }
