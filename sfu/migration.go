@@ -46,9 +46,9 @@ func (m migration) moveShare(share float64) (moved int) {
 }
 
 // listMovable returns the endpoints that can move, and the number of their tracks in both directions.
-// A cascaded conference stays, because other nodes address its shards. The conference's lock is held.
+// The conference's lock is held.
 func (m migration) listMovable(c *conference) (endpoints []*endpoint, tracks float64) {
-	if c.away || c.bridge != nil {
+	if c.away {
 		return nil, 0
 	}
 	for _, e := range c.endpoints {

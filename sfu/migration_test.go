@@ -11,6 +11,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/lab/must"
 	"github.com/sotto-edge/sotto/internal/lab/probe"
 	"github.com/sotto-edge/sotto/internal/lab/sfulab"
+	"github.com/sotto-edge/sotto/internal/sfu/trunk"
 	"github.com/sotto-edge/sotto/sfu"
 	"github.com/sotto-edge/sotto/sfu/record"
 )
@@ -65,4 +66,44 @@ func TestMigration(t *testing.T) {
 	}
 	must.Succeed(t, node.Conference(room).Close(ctx))
 	must.WaitFor(t, "the release of all buffers", func() bool { return must.Get(node.Stats(ctx))(t).BuffersInUse == 0 })
+}
+
+// Both nodes of a cascade move their participant, who keeps sending to the other and receiving from it.
+func TestMigrationInCascade(t *testing.T) {
+	type site struct {
+		node    *sfu.Node
+		cascade *sfu.Cascade
+		bridge  *sfu.Bridge
+	}
+	var sites [2]site
+	ctx, insecure := must.Context(t), &tls.Config{InsecureSkipVerify: true}
+	for i := range sites {
+		node, server := sfulab.Start(t, sfu.Config{Shards: 2})
+		room := must.Get(client.OpenMeeting(ctx, server.URL, insecure, ""))(t).Room
+		p := must.Get(probe.Join(ctx, probe.Config{VideoBitrate: 20_000, Client: client.Config{URL: server.URL, Room: room, Name: "P", TLS: insecure}}))(t)
+		t.Cleanup(func() { _ = p.Close() })
+		cascade := sfu.NewCascade(node, fmt.Sprint(i))
+		sites[i] = site{node, cascade, must.Get(cascade.OpenBridge(ctx, room))(t)}
+	}
+	for i, s := range sites {
+		other := sites[1-i]
+		must.Succeed(t, s.cascade.AddKey(trunk.NewKey([trunk.SecretSize]byte{4: 1}, i == 0), fmt.Sprint(1-i), other.node.LocalAddr()))
+		var m sfu.Member
+		must.WaitFor(t, "two answered tracks", func() bool {
+			m = must.Get(other.bridge.Members())(t)[0]
+			return len(m.Tracks) == 2 && len(m.Tracks[0].Codecs) > 0 && len(m.Tracks[1].Codecs) > 0
+		})
+		must.Succeed(t, s.bridge.Set(m))
+		must.Succeed(t, sfu.FindLocalEndpoint(s.bridge).Subscribe(ctx, []sfu.TrackID{m.Tracks[0].ID, m.Tracks[1].ID}))
+	}
+	for range 2 {
+		for _, s := range sites {
+			must.WaitFor(t, "a move", func() bool { return sfu.MoveShare(s.node, 0, 1, 1) == 1 || sfu.MoveShare(s.node, 1, 0, 1) == 1 })
+		}
+		for _, s := range sites {
+			countSent := func() uint64 { return must.Get(s.node.Stats(ctx))(t).Forward.PacketsOut }
+			before := countSent()
+			must.WaitFor(t, "media from the other node", func() bool { return countSent() > before+100 })
+		}
+	}
 }

@@ -71,3 +71,13 @@ func TestOverloadedShardIsRelieved(t *testing.T) {
 		}
 	}
 }
+
+// FindLocalEndpoint returns one of the endpoints that a cascaded conference has on this node.
+func FindLocalEndpoint(b *Bridge) *Endpoint {
+	b.conf.mu.Lock()
+	defer b.conf.mu.Unlock()
+	for _, e := range b.conf.endpoints {
+		return &Endpoint{e: e}
+	}
+	return nil
+}

@@ -4,6 +4,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/offheap"
 	"github.com/sotto-edge/sotto/internal/pktbuf"
 	"github.com/sotto-edge/sotto/internal/rtp"
+	"github.com/sotto-edge/sotto/internal/sfu/trunk"
 	"github.com/sotto-edge/sotto/internal/spsc"
 	"github.com/sotto-edge/sotto/internal/udp"
 	"github.com/sotto-edge/sotto/sfu/transport"
@@ -42,6 +43,7 @@ const (
 	parcelRequest                        // RTCP about a layer, from its mirror
 	parcelKey                            // from a mirror that knows no layer yet
 	parcelDemand                         // from a mirror: the highest layer that is of use there
+	parcelTrunk                          // a decrypted trunk message about a track that may have moved to the receiver
 )
 
 // parcel is one slot of a Link.
@@ -56,7 +58,7 @@ type parcel struct {
 	ntp   uint64
 	ids   Extensions
 	to    *Mirror
-	path  udp.Path
+	from  trunk.Route // of a trunk message; a datagram has only the path
 	size  int
 	data  *[pktbuf.Size]byte
 }
@@ -89,7 +91,7 @@ func (l *Link) Forward(d *udp.Datagram) {
 		l.Counters.Dropped++ // longer than anything that is a packet
 		return
 	}
-	p.path = d.Path
+	p.from.Path = d.Path
 	l.ring.Push()
 	l.Counters.Datagrams++
 }
@@ -109,8 +111,11 @@ func (l *Link) Receive(r *Router, m *transport.Mux, limit int, now int64) int {
 		}
 		switch p.kind {
 		case parcelDatagram:
-			l.one[0] = udp.Datagram{Data: p.data[:p.size:p.size], Path: p.path}
+			l.one[0] = udp.Datagram{Data: p.data[:p.size:p.size], Path: p.from.Path}
 			m.Receive(l.one[:], now)
+		case parcelTrunk:
+			r.trunks.handleRelayed(p.data[:p.size], p.from, now)
+			p.from.Session = nil
 		case parcelRequest, parcelKey, parcelDemand:
 			p.to.asked(p, now)
 		default:

@@ -1,8 +1,8 @@
 package forward
 
 // MovePeers moves peers to another Router. No other goroutine may use either Router meanwhile. The
-// peers' tracks must have no mirrors, and no leg may connect a moving peer with one that stays.
-// newSpeakers replaces the TrackConfig.Speaker of each track that has one.
+// peers' tracks must have no mirrors on other shards, and no leg may connect a moving peer with one
+// that stays. newSpeakers replaces the TrackConfig.Speaker of each track that has one.
 //
 // Buffers belong to their shard's pool, so queued packets are sent first and the retransmission
 // history is dropped.
@@ -28,6 +28,7 @@ func (r *Router) MovePeers(peers []*Peer, to *Router, newSpeakers func() Speaker
 			}
 		}
 	}
+	r.trunks.moveTracks(&to.trunks)
 	r.dropForeignSpans()
 	to.dropForeignSpans()
 	to.reviewDemand(now)

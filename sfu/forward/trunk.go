@@ -52,8 +52,9 @@ type Trunks struct {
 	pulls   map[uint64]*Pull   // by ID
 	sources map[string]*source // by node
 
-	tickAt int64
-	head   [32]byte // a message's fixed fields are built here
+	hasMoved bool // an offered track has moved to another shard
+	tickAt   int64
+	head     [32]byte // a message's fixed fields are built here
 }
 
 // source is a node from which tracks are pulled.
@@ -198,7 +199,14 @@ func (r *Router) ReceiveTrunk(d *udp.Datagram, now int64) bool {
 		x.links[shard].Forward(d)
 		return true
 	}
-	if message, from := x.port.Open(d); message != nil && !x.handleMessage(message, from, now) {
+	message, from := x.port.Open(d)
+	if message == nil {
+		return true
+	}
+	if x.hasMoved && x.isForUnknownTrack(message) {
+		x.relayMessage(message, from)
+	}
+	if !x.handleMessage(message, from, now) {
 		x.port.Stats.Malformed++
 	}
 	return true

@@ -155,6 +155,14 @@ type Route struct {
 	Path    udp.Path
 }
 
+// Adopt returns this Port's equivalent of a route from another Port of the node.
+func (p *Port) Adopt(r Route) Route {
+	if r.Session != nil {
+		r.Session = p.sessions[r.Session.id]
+	}
+	return r
+}
+
 // Open decrypts a datagram in place, and returns its message and the route for a reply. The message
 // is valid until the next call. It is nil if the datagram was dropped or is a first part.
 func (p *Port) Open(d *udp.Datagram) ([]byte, Route) {
