@@ -11,8 +11,7 @@ import (
 // between a session and its standbys tells a fault of a node from one of the client.
 type Contact struct {
 	Session SessionID
-	// Addr is the client's address; zero if it is unknown, or the client uses ICE-TCP or this node's
-	// TURN server.
+	// Addr is the client's address; zero if it is unknown, or the client uses this node's TURN server.
 	Addr netip.Addr
 	// Answering reports whether the client has answered the last check: on the selected path, or on
 	// any path of a standby.
@@ -39,7 +38,7 @@ func NewContact(now int64, s *Session) Contact {
 			continue
 		}
 		heard := time.Duration(now - p.heard)
-		if heard < c.SinceHeard && p.addr.Way == udp.Wire {
+		if heard < c.SinceHeard && p.addr.Way != udp.Inside {
 			c.Addr = p.addr.Remote.Addr()
 		}
 		c.SinceHeard = min(c.SinceHeard, heard)

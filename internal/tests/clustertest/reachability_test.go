@@ -92,6 +92,26 @@ func TestUnreachableOwnerHandsOverAndReturns(t *testing.T) {
 	}
 }
 
+func TestICETCPClientIsEvidence(t *testing.T) {
+	for _, role := range []string{"owner", "standby"} {
+		t.Run(role, func(t *testing.T) {
+			cluster := startEntryCluster(t, 3)
+			m := startMeeting(t, cluster, 1, withoutVideo, withOwnAddress)
+			m.join("tcp", withoutVideo, func(_ *meeting, cfg *probe.Config) { cfg.Client.TCP = true })
+			m.waitForMedia()
+			cut := m.waitUntilProtected()
+			if role == "standby" {
+				cut = m.findHotStandby(cut)
+			}
+			must.Succeed(t, cut.CutFromClients())
+			waitForUnreachable(t, cluster, cut)
+			m.waitForMedia()
+			must.Succeed(t, cut.Heal())
+			waitForUnreachable(t, cluster)
+		})
+	}
+}
+
 func TestNewMeetingLeavesIdleUnreachableNode(t *testing.T) {
 	cluster := startEntryCluster(t, 2)
 	cut, other, since := cluster.Nodes[0], cluster.Nodes[1], time.Now()

@@ -68,7 +68,7 @@ func CheckReachability(nodes []admin.Node) (lines []doctor.Line) {
 		line := doctor.Line{
 			Status: doctor.Warn, Check: "client access",
 			Found: fmt.Sprintf("clients cannot reach node %s: ICE fails there for %d clients that reach another node, so meetings avoid it", n.Name, n.StrandedClients),
-			Do: fmt.Sprintf("allow UDP between clients and %s, and check the node's uplink and media.public_addresses; it returns by itself when a client reaches it",
+			Do: fmt.Sprintf("allow UDP and ICE-TCP between clients and %s, and check the node's uplink and media.public_addresses; it returns by itself when a client reaches it",
 				strings.Join(n.Media, ", ")),
 		}
 		if n.Self {

@@ -31,6 +31,7 @@ type session struct {
 	seenAt      time.Time
 	hasAnswered bool      // at some time, on this node
 	failedAt    time.Time // since when checks are unanswered; zero if they are not
+	silentAt    time.Time // when this node last owned the session and heard nothing of it
 
 	// The first and the last time since failedAt that the client reached another node, and from where.
 	firstElsewhere, lastElsewhere time.Time
@@ -40,6 +41,10 @@ type session struct {
 }
 
 func (s *session) update(c sfu.Contact, now time.Time) {
+	silent := !c.Standby && (c.Connecting || c.SinceHeard >= silenceTimeout)
+	if silent {
+		s.silentAt = now
+	}
 	switch {
 	case c.Answering, !c.Expected && !s.hasAnswered:
 		*s = session{hasAnswered: c.Answering}
@@ -47,9 +52,10 @@ func (s *session) update(c sfu.Contact, now time.Time) {
 		s.failedAt = now
 	case !s.firstElsewhere.IsZero():
 		// A client whose own network has just returned reaches one node before the other.
-		silent := !c.Standby && (c.Connecting || c.SinceHeard >= silenceTimeout)
 		checkedAgain := c.SinceCheck >= transitTime && c.SinceCheck < now.Sub(s.firstElsewhere)
-		s.confirmed = s.confirmed || silent || checkedAgain && now.Sub(s.failedAt) >= checkTimeout
+		// After a move, this node cannot check a client on ICE-TCP, because only clients open connections.
+		recoveredByMove := c.Standby && c.SinceCheck == time.Duration(transport.Never) && s.firstElsewhere.Sub(s.silentAt) < checkTimeout
+		s.confirmed = s.confirmed || silent || recoveredByMove || checkedAgain && now.Sub(s.failedAt) >= checkTimeout
 	}
 	s.Contact, s.seenAt = c, now
 }

@@ -122,3 +122,21 @@ func TestOnlyComparativeEvidenceCounts(t *testing.T) {
 		}
 	}
 }
+
+// Another client's evidence moves the meeting before this one has answered a standby.
+func TestTCPClientCountsIfTheMoveRestoresIt(t *testing.T) {
+	const never = time.Duration(transport.Never)
+	for delay, want := range map[time.Duration]bool{time.Second: true, 10 * time.Second: false} {
+		var s session
+		moved := time.Now()
+		s.update(sfu.Contact{Contact: client{}.describe(0, 0)}, moved.Add(-4*time.Second))
+		s.update(sfu.Contact{Contact: client{}.describe(0, time.Second)}, moved.Add(-3*time.Second))
+		s.update(sfu.Contact{Contact: client{}.describe(0, 4*time.Second)}, moved)
+		now := moved.Add(delay)
+		s.compare(client{}.describe(0, 0), now)
+		s.update(sfu.Contact{Contact: transport.Contact{SinceHeard: never, SinceAnswer: never, SinceCheck: never}, Standby: true}, now)
+		if got := s.isStranded(now); got != want {
+			t.Errorf("first answer %v after the move: stranded is %t", delay, got)
+		}
+	}
+}
