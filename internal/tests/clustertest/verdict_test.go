@@ -37,6 +37,22 @@ func TestBrokenLinkWithdrawsTheVerdict(t *testing.T) {
 	awaitStatus(t, cluster.Nodes[2], "N+1 holds")
 }
 
+// The clients share one address, so the standby stays in service.
+func TestUnreachableStandbyWithdrawsTheVerdict(t *testing.T) {
+	cluster := startEntryCluster(t, 2)
+	owner := startMeeting(t, cluster, 2, withoutVideo).waitUntilProtected()
+	standby := cluster.Others(owner)[0]
+	awaitStatus(t, owner, "either node may fail")
+	must.Succeed(t, standby.CutFromClients())
+	reason := "does not reach their hot standby, node " + standby.Name
+	for _, n := range cluster.Nodes {
+		wantText(t, awaitStatus(t, n, reason), "N+1 does not hold")
+	}
+	wantText(t, runDoctor(t, owner), reason)
+	must.Succeed(t, standby.Heal())
+	awaitStatus(t, owner, "either node may fail")
+}
+
 // Row H1. The large node in another region is no reserve for a pinned organization.
 func TestStatusCountsOnlyThePinnedRegion(t *testing.T) {
 	suite.Require(t, suite.Cluster)

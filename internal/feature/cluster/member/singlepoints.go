@@ -1,13 +1,21 @@
 package member
 
 import (
+	"cmp"
 	"context"
 	"fmt"
+	"maps"
+	"slices"
+	"time"
 
 	"github.com/sotto-edge/sotto/control/admin"
 	"github.com/sotto-edge/sotto/control/doctor"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/redundancy"
 )
+
+// protectionDelay is how long a meeting may be unprotected before N+1 does not hold. Every join leaves
+// it so until the standby has validated a candidate pair.
+const protectionDelay = 3 * time.Second
 
 // AssessRedundancy adds the findings of all nodes to a status. N+1 holds only if it does in the view of
 // each. A single node has no findings.
@@ -37,6 +45,14 @@ func (a *Admin) CheckMeetings(_ context.Context, r *redundancy.Report) {
 	if n := stats.Owned - stats.Protected - stats.Immovable + stats.Edges - stats.ProtectedEdges; n > 0 {
 		r.AddSinglePoint(redundancy.Meetings, fmt.Sprintf("meetings on node %s without a hot standby that reaches every participant: %d", status.Node, n),
 			"if this lasts, check that another node has capacity and that clients reach the media port of every node")
+	}
+	unprotected := a.Member.replicas.manager.CountUnprotected(protectionDelay)
+	for _, standby := range slices.Sorted(maps.Keys(unprotected)) {
+		found := fmt.Sprintf("meetings on node %s that have no hot standby: %d", status.Node, unprotected[standby])
+		if standby != "" {
+			found = fmt.Sprintf("meetings on node %s with a participant who does not reach their hot standby, node %s: %d", status.Node, standby, unprotected[standby])
+		}
+		r.Obstacle = cmp.Or(r.Obstacle, found)
 	}
 	if stats.Immovable > 0 {
 		r.AddSinglePoint(redundancy.Meetings, fmt.Sprintf("PERC meetings on node %s, which cannot be replicated: %d", status.Node, stats.Immovable),

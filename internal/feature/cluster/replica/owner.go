@@ -53,6 +53,8 @@ type Status struct {
 	idle       bool    // no standby holds keys, and no output is held
 	suspension uint64  // the last Suspend that the choice of standbys has taken into account
 	followed   bool    // a standby could take the meeting in a move
+
+	unprotectedAt time.Time // since when Protected is false
 }
 
 // run replicates the meeting until it leaves this node, and then releases its standbys.
@@ -295,6 +297,11 @@ func (o *owner) publish() {
 	if t := o.term; t != nil && !t.failed && t.standby.acknowledged == kindCopy {
 		s.Standby, s.Protected = t.standby.info.ID, o.succession.followable()
 		s.witness = t.witness
+	}
+	if previous := o.status.Load(); previous != nil && !previous.Protected {
+		s.unprotectedAt = previous.unprotectedAt
+	} else {
+		s.unprotectedAt = time.Now()
 	}
 	o.status.Store(s)
 }

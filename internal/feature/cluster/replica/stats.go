@@ -3,6 +3,9 @@ package replica
 import (
 	"strings"
 	"sync/atomic"
+	"time"
+
+	"github.com/sotto-edge/sotto/internal/feature/cluster/node"
 )
 
 type counters struct {
@@ -69,4 +72,16 @@ func (m *Manager) Stats() Stats {
 		}
 	}
 	return s
+}
+
+// CountUnprotected counts the movable meetings and edges that have been unprotected for at least a
+// duration, by their hot standby. The empty ID counts those that have none.
+func (m *Manager) CountUnprotected(atLeast time.Duration) map[node.ID]int {
+	counts := map[node.ID]int{}
+	for _, s := range m.statuses() {
+		if s.Movable && !s.Protected && time.Since(s.unprotectedAt) >= atLeast {
+			counts[s.Standby]++
+		}
+	}
+	return counts
 }

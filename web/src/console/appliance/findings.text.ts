@@ -15,6 +15,8 @@ const texts: readonly (readonly [string, string])[] = [
   ['meetings would not survive the loss of another node', 'ノードがあと 1 台停止すると、会議を継続できません'],
   ['bring back the nodes that are down or draining, or add one', '停止中またはドレイン中のノードを復帰させるか、ノードを追加してください'],
   ['meetings on node {node} without a hot standby that reaches every participant: {count}', 'ノード {node} の会議 {count} 件に、参加者全員と通信できるホットスタンバイがありません'],
+  ['meetings on node {node} that have no hot standby: {count}', 'ノード {node} の会議 {count} 件にホットスタンバイがありません'],
+  ['meetings on node {node} with a participant who does not reach their hot standby, node {other}: {count}', 'ノード {node} の会議 {count} 件に、ホットスタンバイ（ノード {other}）と通信できない参加者がいます'],
   ['if this lasts, check that another node has capacity and that clients reach the media port of every node', '解消しない場合は、他のノードに空きがあるか、クライアントが各ノードのメディアポートに接続できるかを確認してください'],
   ['PERC meetings on node {node}, which cannot be replicated: {count}', 'ノード {node} に、複製できない PERC 会議が {count} 件あります'],
   ['use the default end-to-end encryption for meetings that must survive a failure', '障害時にも継続する必要がある会議では、標準のエンドツーエンド暗号化を使用してください'],
