@@ -175,7 +175,7 @@ func (g *Gateway) Registrations() []store.Registration {
 	list := []store.Registration{}
 	for _, b := range g.agent.Bindings("") {
 		list = append(list, store.Registration{
-			Username: b.User, Contact: b.Contact, Source: b.Peer.Addr.String(), UserAgent: b.UserAgent, ExpiresAt: b.Expires.UTC(),
+			Username: b.User, Contact: b.Contact, Source: b.Peer.Addr.String(), UserAgent: b.UserAgent, ExpiresAt: b.ValidUntil().UTC(),
 		})
 	}
 	return list

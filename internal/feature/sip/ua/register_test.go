@@ -164,3 +164,25 @@ func TestShortBindingsGrowWithThePhonesOfASource(t *testing.T) {
 		}
 	}
 }
+
+func TestAdoptedBindingOutlastsTimerF(t *testing.T) {
+	a := startAgent(t, Config{Accounts: lookUpAlice(MD5), ShortBindings: true})
+	expired := time.Now().Add(-33 * time.Second)
+	for _, contact := range []string{"sip:alice@returns.test", "sip:alice@gone.test"} {
+		a.Registrar().Adopt(Binding{User: "alice", Contact: contact, Peer: Peer{Transport: TCP}, Expires: expired})
+	}
+	a.registrar.maintainBindings(time.Now())
+	// The expiry is unchanged, because it ranks the gateways and is saved for the next takeover.
+	if got := a.Bindings("alice"); len(got) != 2 || !got[0].Expires.Equal(expired) {
+		t.Fatalf("after Timer F: %+v", got)
+	}
+	p := connectPeer(t, a, TCP)
+	p.request("REGISTER", 200, toAlice, authorize(t, p.request("REGISTER", 401, toAlice), "alice", "secret", 1), "Contact: <sip:alice@returns.test>")
+	if got := a.Bindings("alice"); len(got) != 2 || !got[0].ValidUntil().Equal(got[0].Expires) {
+		t.Errorf("after the refresh: %+v", got)
+	}
+	a.registrar.maintainBindings(expired.Add(adoptionGrace + time.Second))
+	if got := a.Bindings("alice"); len(got) != 1 || got[0].Contact != "sip:alice@returns.test" {
+		t.Errorf("after the grace period: %+v", got)
+	}
+}

@@ -17,6 +17,11 @@ const (
 	maxBindingsPerUser = 10
 	maxContactLength   = 1024
 
+	// adoptionGrace is how long an adopted binding outlasts its expiry. The phone sends its refresh to
+	// the lost registrar, and tries another only after Timer F, 32 s (RFC 3261 §17.1.2.2, RFC 3263 §4.3).
+	// The rest allows for a second lost address or a delay before the retry.
+	adoptionGrace = 70 * time.Second
+
 	// A short binding lasts at least this long for each binding of its source, and for each user. The
 	// refreshes then take less than half of the default Limits.Rate and Limits.Transactions.
 	bindingTimePerNeighbor = 500 * time.Millisecond
@@ -29,10 +34,14 @@ type Binding struct {
 	Contact   string
 	Peer      Peer
 	UserAgent string
-	Expires   time.Time
+	Expires   time.Time // as granted to the phone
 
 	stream *stream
+	grace  time.Duration
 }
+
+// ValidUntil returns when the binding is removed unless the phone refreshes it.
+func (b Binding) ValidUntil() time.Time { return b.Expires.Add(b.grace) }
 
 type binding struct {
 	Binding
@@ -60,7 +69,7 @@ func (a *Agent) Bindings(user string) []Binding {
 	now := time.Now()
 	for name, bindings := range r.users {
 		for _, b := range bindings {
-			if (user == "" || name == user) && b.Expires.After(now) {
+			if (user == "" || name == user) && b.ValidUntil().After(now) {
 				list = append(list, b.Binding)
 			}
 		}
@@ -75,6 +84,7 @@ func (a *Agent) Registrar() *Registrar { return &a.registrar }
 // Adopt adds a contact that was registered with another agent. The phone is then called on a new
 // connection.
 func (r *Registrar) Adopt(b Binding) {
+	b.grace = adoptionGrace
 	address, err := sipmsg.ParseAddress("<" + b.Contact + ">")
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -112,7 +122,7 @@ func (r *Registrar) removeBindings(user string, match func(*binding) bool) {
 func (r *Registrar) maintainBindings(now time.Time) {
 	r.mu.Lock()
 	for user := range r.users {
-		r.removeBindings(user, func(b *binding) bool { return now.After(b.Expires) })
+		r.removeBindings(user, func(b *binding) bool { return now.After(b.ValidUntil()) })
 	}
 	r.mu.Unlock()
 	for _, b := range r.agent.Bindings("") {
@@ -195,7 +205,7 @@ func (r *Registrar) applyChanges(tx *serverTx, user string, changes []contactCha
 	if slices.ContainsFunc(r.users[user], func(b *binding) bool { return isAffected(b) && b.callID == m.CallID && b.cseq >= m.CSeq }) {
 		return nil, false
 	}
-	r.removeBindings(user, func(b *binding) bool { return isAffected(b) || now.After(b.Expires) })
+	r.removeBindings(user, func(b *binding) bool { return isAffected(b) || now.After(b.ValidUntil()) })
 	longest := maxBindingTime
 	if r.agent.cfg.ShortBindings { // RFC 3261 §10.3, step 7
 		neighbors := r.agent.guard.countUsers(tx.flow.Addr.Addr())
@@ -204,7 +214,7 @@ func (r *Registrar) applyChanges(tx *serverTx, user string, changes []contactCha
 	for _, c := range changes {
 		if c.expires = min(c.expires, longest); c.expires > 0 {
 			r.users[user] = slices.Insert(r.users[user], 0, &binding{
-				Binding: Binding{user, c.address.URI.String(), tx.flow.Peer, limitText(m.Get("User-Agent")), now.Add(c.expires), tx.flow.stream},
+				Binding: Binding{user, c.address.URI.String(), tx.flow.Peer, limitText(m.Get("User-Agent")), now.Add(c.expires), tx.flow.stream, 0},
 				address: c.address, callID: m.CallID, cseq: m.CSeq, release: r.agent.retainPeer(tx.flow),
 			})
 		}
@@ -217,7 +227,7 @@ func (r *Registrar) applyChanges(tx *serverTx, user string, changes []contactCha
 	var fields []sipmsg.Field
 	for _, b := range r.users[user] {
 		address := b.address
-		address.Params = address.Params.With("expires", formatSeconds(b.Expires.Sub(now)))
+		address.Params = address.Params.With("expires", formatSeconds(b.ValidUntil().Sub(now)))
 		fields = append(fields, newField("Contact", address.String()))
 	}
 	return fields, true
