@@ -20,6 +20,8 @@ type decoder struct {
 	assigned     map[any]assignment
 	arrayHeaders map[string]bool // as written
 	sandboxed    bool            // the document must not make this process read files
+
+	staged map[string][]byte // secret files that take the place of those on disk
 }
 
 type assignment struct {
@@ -197,7 +199,7 @@ func (d *decoder) decodeKeyValue(table target, node *unstable.Node) {
 		d.report.Warn(Problem{Line: line, Key: t.key + "_file", What: "the file was not read, so its secret was not checked"})
 	default:
 		from.secretFile = string(value.Data)
-		if err := setFromFile(t, from.secretFile); err != nil {
+		if err := d.setFromFile(t, from.secretFile); err != nil {
 			d.refuse(line, t.key+"_file", err.Error())
 		}
 	}

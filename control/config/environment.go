@@ -66,7 +66,7 @@ func (d *decoder) decodeFileVariable(t target, path, direct string) {
 	d.variable = t.name + "_FILE"
 	if direct != "" {
 		d.refuse(0, t.key, t.name+" is also set; remove one")
-	} else if err := setFromFile(t, path); err != nil {
+	} else if err := d.setFromFile(t, path); err != nil {
 		d.refuse(0, t.key, err.Error())
 	}
 	d.report.origins[t.key] = origin{variable: d.variable, secretFile: path}

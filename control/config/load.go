@@ -77,8 +77,12 @@ func Read(file string, environ []string) (*Report, error) {
 
 // Load reads and validates a document, without the environment; name is the file that it came from.
 // The error of a document that is refused is an *Invalid.
-func Load(name string, document []byte) (Config, error) {
-	r := newReport(name, document, nil)
+func Load(name string, document []byte) (Config, error) { return LoadStaged(name, document, nil) }
+
+// LoadStaged is Load for an installer that has not written its files yet. It takes a secret file from
+// files, by its cleaned path, and reads only the others from disk.
+func LoadStaged(name string, document []byte, files map[string][]byte) (Config, error) {
+	r := newStagedReport(name, document, nil, files)
 	if err := r.Err(); err != nil {
 		return Config{}, err
 	}
@@ -86,8 +90,13 @@ func Load(name string, document []byte) (Config, error) {
 }
 
 func newReport(file string, document []byte, environ []string) *Report {
+	return newStagedReport(file, document, environ, nil)
+}
+
+func newStagedReport(file string, document []byte, environ []string, staged map[string][]byte) *Report {
 	r := &Report{File: file, Config: Default(), origins: map[string]origin{}}
 	d := newDecoder(r)
+	d.staged = staged
 	d.decodeDocument(r.repairSyntax(r.decodeText(document)))
 	d.decodeEnvironment(environ)
 	// An operator who has chosen the policy of new rooms gets exactly that policy.

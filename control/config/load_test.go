@@ -323,3 +323,13 @@ func FuzzStrictDocumentsKeepTheirMeaning(f *testing.F) {
 		}
 	})
 }
+
+func TestLoadStagedValidatesUnwrittenSecrets(t *testing.T) {
+	path := t.TempDir() + "/users"
+	for content, valid := range map[string]bool{"ann:hunter5\n": true, "no password": false, "\n": false} {
+		c, err := LoadStaged("f", []byte("turn.users_file = '"+path+"'"), map[string][]byte{path: []byte(content)})
+		if (err == nil) != valid || valid && len(c.TURN.Users) != 1 {
+			t.Errorf("%q: users %q, error %v", content, c.TURN.Users, err)
+		}
+	}
+}

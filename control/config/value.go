@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math"
 	"os"
+	"path/filepath"
 	"reflect"
 	"strconv"
 	"strings"
@@ -119,11 +120,11 @@ func setLines(t target, text string) error {
 
 // setFromFile stores the secret in a file; a list has one item on each line. An empty path changes
 // nothing.
-func setFromFile(t target, path string) error {
+func (d *decoder) setFromFile(t target, path string) error {
 	if path == "" {
 		return nil
 	}
-	text, err := ReadSecret(path)
+	text, err := d.readSecret(path)
 	if err != nil {
 		return err
 	}
@@ -131,6 +132,13 @@ func setFromFile(t target, path string) error {
 		return setLines(t, text)
 	}
 	return setText(t, text)
+}
+
+func (d *decoder) readSecret(path string) (string, error) {
+	if content, ok := d.staged[filepath.Clean(path)]; ok {
+		return decodeSecret(path, content)
+	}
+	return ReadSecret(path)
 }
 
 // ReadSecret returns the text of a secret file as UTF-8, without the white space around it. An
@@ -143,6 +151,10 @@ func ReadSecret(path string) (string, error) {
 	if err != nil {
 		return "", err
 	}
+	return decodeSecret(path, content)
+}
+
+func decodeSecret(path string, content []byte) (string, error) {
 	text := strings.TrimSpace(toUTF8(content))
 	if text == "" {
 		return "", fmt.Errorf("%s is empty", path)

@@ -19,18 +19,22 @@ func TestRefusedSetupJoinWritesNothing(t *testing.T) {
 	invite := func() string {
 		return must.Get(n1.Run(must.Context(t), "setup", "--config", n1.ConfigFile, "invite"))(t)
 	}
-	join := func(invitation, dir, name, want string) {
+	join := func(invitation, dir, name, want string, flags ...string) {
 		t.Helper()
 		cmd := lab.Command(t, "setup", "--config", filepath.Join(dir, "sotto.toml"), "join", "--set", "cluster.name="+name, "--set", "server.data_dir="+dir+"/data")
 		for _, key := range []string{"server.listen", "server.admin_listen", "cluster.listen"} {
 			cmd.Args = append(cmd.Args, "--set", key+"="+lab.ReserveAddress(t))
 		}
+		cmd.Args = append(cmd.Args, flags...)
 		cmd.Stdin = strings.NewReader(invitation)
 		_, _, out := lab.RunCommand(t, nil, cmd)
 		wantText(t, out, want)
 	}
 	invitation, refused, admitted := invite(), lab.TempDir(t), lab.TempDir(t)
 	join(invitation, refused, "n1", "already has a node named n1")
+	for key, value := range map[string]string{"cluster.regoin": "eu", "cluster.placement": "nearest", "media.max_sessions": "many", "turn.users_file": refused + "/missing"} {
+		join(invitation, refused, "n2", key, "--set", key+"="+value)
+	}
 
 	// The invitation is still valid. This node is admitted, but a file keeps it from saving that.
 	obstacle := filepath.Join(admitted, "data", "cluster")

@@ -30,9 +30,9 @@ type JoinConfig struct {
 	JoinService func(l Layout, service, bundle string) error
 }
 
-// Join installs an invitation, once the inviting node has accepted its token and this node's name. The
-// node becomes a member last, because the cluster then counts on it. On a member it updates the
-// configuration and the files.
+// Join installs an invitation, once the configuration is valid and the inviting node has accepted the
+// token and this node's name. The node becomes a member last, because the cluster then counts on it.
+// On a member it updates the configuration and the files.
 func (n Node) Join(ctx context.Context, in Invitation, cfg JoinConfig) error {
 	clearPostgresEnvironment()
 	own, err := n.readDocument()
@@ -47,8 +47,7 @@ func (n Node) Join(ctx context.Context, in Invitation, cfg JoinConfig) error {
 	if err != nil {
 		return err
 	}
-	// The files of secrets do not exist yet. Their problems are reported once they do.
-	l, err := n.resolveLayout(config.Preview(doc.Bytes(), config.Default()).Config)
+	l, err := n.loadStaged(doc, in.selectFiles(doc))
 	if err != nil {
 		return err
 	}
@@ -129,27 +128,49 @@ func (l Layout) checkCandidate(text string, force bool) (isMember bool, _ error)
 	return false, nil
 }
 
-// installConfiguration writes the configuration and the invitation's files that it names. It checks
-// all of them first.
-func (n Node) installConfiguration(l Layout, in Invitation, doc *tomledit.Document, force bool) error {
+// selectFiles returns the invitation's files that a configuration names.
+func (in Invitation) selectFiles(doc *tomledit.Document) (files []file) {
 	offered := map[string]file{}
 	for _, f := range in.Files {
 		offered[f.Path] = f
 	}
-	var files []file
-	var conflicts []string
 	for _, path := range listFiles(doc, func(path string) []byte { return offered[path].Content }) {
-		f, ok := offered[path]
-		if !ok || !filepath.IsAbs(path) {
-			continue
+		if f, ok := offered[path]; ok && filepath.IsAbs(path) {
+			files = append(files, f)
 		}
+	}
+	return files
+}
+
+// loadStaged validates a configuration as if it and its files had been written.
+func (n Node) loadStaged(doc *tomledit.Document, files []file) (Layout, error) {
+	contents := map[string][]byte{}
+	for _, f := range files {
+		contents[f.Path] = f.Content
+	}
+	cfg, err := config.LoadStaged("the new configuration", doc.Bytes(), contents)
+	if err != nil {
+		return Layout{}, err
+	}
+	return n.resolveLayout(cfg)
+}
+
+// installConfiguration writes the configuration and its files. It checks all of them first.
+func (n Node) installConfiguration(l Layout, in Invitation, doc *tomledit.Document, force bool) error {
+	in.Config.Path, in.Config.Content = n.ConfigFile, doc.Bytes()
+	files := append(in.selectFiles(doc), in.Config)
+	var conflicts []string
+	for _, f := range files {
 		if _, _, err := f.resolveOwner(); err != nil {
-			return fmt.Errorf("%s: %w", path, err)
+			return fmt.Errorf("%s: %w", f.Path, err)
 		}
-		if own, err := l.readFile(path); err == nil && !bytes.Equal(own.Content, f.Content) {
-			conflicts = append(conflicts, path)
+		switch own, err := l.readFile(f.Path); {
+		case errors.Is(err, fs.ErrNotExist):
+		case err != nil:
+			return err
+		case f.Path != n.ConfigFile && !bytes.Equal(own.Content, f.Content):
+			conflicts = append(conflicts, f.Path)
 		}
-		files = append(files, f)
 	}
 	if len(conflicts) > 0 && !force {
 		return fmt.Errorf("these files differ from the inviting node's: %s; --force replaces them and keeps copies", strings.Join(conflicts, ", "))
@@ -162,11 +183,7 @@ func (n Node) installConfiguration(l Layout, in Invitation, doc *tomledit.Docume
 			return err
 		}
 	}
-	if _, err := config.Load("the new configuration", doc.Bytes()); err != nil {
-		return err
-	}
-	in.Config.Path, in.Config.Content = n.ConfigFile, doc.Bytes()
-	return l.installFile(in.Config, n.Out)
+	return nil
 }
 
 // joinService installs a service's bundle or keys. A directory that root creates here is given to
