@@ -108,13 +108,15 @@ func (c *testCluster) IsApplication(ctx context.Context) bool {
 	return ctx.Value(accountKey{}) != c.Account(ctx)
 }
 
-func (c *testCluster) GatherParts(ctx context.Context, rooms []string) (all []Part, _ error) {
-	for _, n := range c.nodes {
-		if !n.down {
+func (c *testCluster) GatherParts(ctx context.Context, rooms []string) (all []Part, err error) {
+	for name, n := range c.nodes {
+		if n.down {
+			err = &admin.PartialError{Unreachable: []string{name}}
+		} else {
 			all = append(all, must.Get(n.ListOwnParts(ctx, rooms))(c)...)
 		}
 	}
-	return all, nil
+	return all, err
 }
 
 func (c *testCluster) Transport(node string) http.RoundTripper { return c.nodes[node] }
@@ -485,10 +487,18 @@ func TestBucket(t *testing.T) {
 				must.Succeed(t, uploader{n.Library}.uploadFinished(t.Context()))
 			}
 		}
+		a.down = true
+		if _, err := b.listChains(t.Context(), nil); !errors.As(err, new(*admin.PartialError)) {
+			t.Errorf("the list lacks a recording that is only on a lost node, but its error is %v", err)
+		}
+		a.down = false
 		upload(a)
 		a.expectDirectories(1) // until its video is made
 
 		a.down = true
+		if chains, err := b.listChains(t.Context(), nil); len(chains) != 1 || err != nil {
+			t.Errorf("with everything in the bucket: %d recordings, error %v", len(chains), err)
+		}
 		b.work()
 		upload(b)
 		b.expectDirectories(0)

@@ -212,7 +212,21 @@ func (l *Library) listParts(ctx context.Context, rooms []string) ([]Part, error)
 		d := byID[parts[i].ID]
 		parts[i].owner, parts[i].encryptedVideo = d.Owner, videos[d.Recording]
 	}
+	if _, partial := errors.AsType[*admin.PartialError](err); partial && l.cfg.Bucket != nil && coversCatalog(parts, registered) {
+		err = nil // the bucket stands in for the nodes that did not answer
+	}
 	return slices.DeleteFunc(parts, func(p Part) bool { return byID[p.ID].Deleted }), err
+}
+
+// coversCatalog reports whether parts has every part that the catalog places on a node's disk.
+func coversCatalog(parts []Part, registered []catalog.Directory) bool {
+	listed := map[string]bool{}
+	for _, p := range parts {
+		listed[p.ID] = true
+	}
+	return !slices.ContainsFunc(registered, func(d catalog.Directory) bool {
+		return d.OnDisk && !d.Deleted && d.State != catalog.Video && !listed[d.ID]
+	})
 }
 
 // listChains returns recordings even with an *admin.PartialError.
