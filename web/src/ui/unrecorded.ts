@@ -1,12 +1,15 @@
 // The hosts' warning about tracks that the recording is missing.
 
 import { language, raw, t } from '../i18n';
+import type { State } from '../state';
 import type { UnrecordedTrack } from '../wire';
 import { h, setText } from './dom';
 import { icon } from './icons';
+import { createMinimumDisplay } from './minimumdisplay';
 import type { View } from './view';
 
 const maxNames = 3;
+const recorderWarningMs = 4000;
 
 /** Names each participant once, with the kinds of media that are missing. */
 function listParticipants(tracks: readonly UnrecordedTrack[]): string {
@@ -27,15 +30,19 @@ function formatList(entries: readonly string[]): string {
 export function unrecordedStrip(): View {
   const words = h('span', { role: 'alert' });
   const element = h('div', { class: 'strip unrecorded', hidden: true }, icon('warning'), words);
-  return {
+  let latest: State;
+  const showsRecorderLost = createMinimumDisplay(recorderWarningMs, () => view.update(latest));
+  const view = {
     element,
-    update({ unrecorded, recorderLost, recordingLacksKey, people, me, role, recording }) {
+    update(s: State): void {
+      latest = s;
+      const { unrecorded, recorderLost, recordingLacksKey, people, me, role, recording } = s;
       // Rejoining does not help a participant who has not agreed, so they get a sentence of their own.
       const withheld = role === 'host' && recording.active ? people.filter((p) => p.withheld) : [];
       const missing = unrecorded.filter((track) => !withheld.some((p) => p.id === track.participant));
       const names = withheld.filter((p) => p.id !== me).map((p) => p.name);
       const warnings = [
-        recorderLost ? t('recorder.lost') : missing.length > 0 && t('unrecorded', { list: listParticipants(missing) }),
+        showsRecorderLost(recorderLost) && recording.active ? t('recorder.lost') : missing.length > 0 && t('unrecorded', { list: listParticipants(missing) }),
         names.length > 0 && t('consent.unrecorded', { list: formatList(names) }),
         recordingLacksKey && t('recorder.novideo'),
       ].filter((text) => text !== false);
@@ -43,4 +50,5 @@ export function unrecordedStrip(): View {
       setText(words, raw(warnings.join(' ')));
     },
   };
+  return view;
 }
