@@ -17,6 +17,7 @@ type callResumption struct {
 	// supported means that a telephone keeps its signature key, or that another client adds that key again.
 	supported   bool
 	predecessor string // the participant that a telephone replaces; used only during the join
+	replacing   bool   // the join has ended the call's previous session
 }
 
 // resumeAdmission notes the client's support, and gives a telephone the sponsor of the session that it

@@ -23,7 +23,7 @@ var checkpointFields = map[string]string{
 	"signaling.replyCache":          "frames order bytes forgotten |",
 	"signaling.replied":             "id after |",
 	"signaling.Principal":           "Room Role Name ID Account Domain Metadata admitted pass telephone application credential resumption | rejoined",
-	"signaling.callResumption":      "supported | predecessor",
+	"signaling.callResumption":      "supported | predecessor replacing",
 	"signaling.telephone":           "is sponsor admission |",
 	"signaling.Pass":                "Room Role Holder ID |",
 	"signaling.Door":                "Door Barred |",

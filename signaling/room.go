@@ -208,8 +208,9 @@ func (r *room) track(id string) (*Session, *wire.Track) {
 	return nil, nil
 }
 
-// unseat takes a member out and tells the others why. The lock is held.
-func (r *room) unseat(m *Session, reason wire.LeftReason) {
+// unseat removes a participant session and reports the reason. The lock is held.
+func (r *room) unseat(m *Session, how ending) {
+	reason := how.reason
 	delete(r.members, m.participant)
 	r.seated = slices.DeleteFunc(r.seated, func(s *Session) bool { return s == m })
 	defer r.encryption.leave(m, reason) // after the left event, which explains the change of keys
@@ -229,7 +230,7 @@ func (r *room) unseat(m *Session, reason wire.LeftReason) {
 		r.lingers = nil
 	}
 	if !r.closed { // otherwise all are about to go, and would see each other being removed
-		m.report(&wire.Left{Participant: string(m.participant), Reason: reason})
+		m.report(&wire.Left{Participant: string(m.participant), Reason: reason, Resuming: how.resuming})
 	}
 	r.clearSpeaker(m.breakoutID, m)
 	if m.breakoutID != mainRoom {

@@ -78,6 +78,8 @@ type ending struct {
 	code    int        // the connection is closed with
 	text    string
 	absence int // not 0: only while this absence lasts, so not if the client has come back
+
+	resuming bool // a new session continues the telephone's call
 }
 
 // join takes a seat for the link. On success the reply is queued; otherwise nothing is left of the attempt.
@@ -108,7 +110,7 @@ func (s *Service) join(ctx context.Context, l *Link, reqID int64, r *wire.Join) 
 	}
 	p.resumeAdmission(room, r)
 	if p.telephone.is || p.rejoined {
-		endPreviousSessions(room, p)
+		p.resumption.replacing = endPreviousSessions(room, p)
 	}
 	terms, refusal := s.terms(ctx, room, p)
 	if refusal == nil {
@@ -347,7 +349,7 @@ func (sess *Session) sit(l *Link, reqID int64, endpoint Endpoint, publish []sfu.
 	l.reply(reqID, ok)
 	early, _ := sess.events.after(0) // the first offer may have been quicker
 	l.replay(early)
-	sess.announceJoin()
+	r.report(sess.breakoutID, sess, &wire.Joined{Participant: sess.describe(), Resumed: sess.principal.resumption.replacing})
 	if who := r.speakers[sess.breakoutID]; who != "" {
 		sess.sendEvent(&wire.Speaker{Participant: who})
 	}
@@ -460,7 +462,7 @@ func (sess *Session) end(how ending) {
 	}
 	sess.expiry.stop()
 	sess.link, sess.media.endpoint, sess.expiry = nil, nil, nil
-	r.unseat(sess, how.reason)
+	r.unseat(sess, how)
 	r.broadcast.detachAudience(sess.broadcast, how.final != nil) // a final event means removal
 	r.broadcast.refreshProgram()
 	r.mu.Unlock()

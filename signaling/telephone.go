@@ -152,16 +152,19 @@ func checkTelephonePass(ctx context.Context, r *room, text string) *wire.Error {
 }
 
 // endPreviousSessions ends the session that a join replaces: that of its rejoin token, or that of
-// the same job of the streaming connector. It takes the room's lock.
-func endPreviousSessions(r *room, p Principal) {
+// the same job of the streaming connector. It reports whether a telephone call continues, and takes
+// the room's lock.
+func endPreviousSessions(r *room, p Principal) (resuming bool) {
 	r.mu.Lock()
 	previous := slices.DeleteFunc(slices.Clone(r.seated), func(sess *Session) bool {
 		return sess.principal.Person() != p.Person() && (!p.isStreaming() || !sess.principal.telephone.is || sess.principal.ID != p.ID)
 	})
 	r.mu.Unlock()
+	resuming = len(previous) > 0 && p.telephone.is && !p.isStreaming()
 	for _, sess := range previous {
-		sess.end(ending{reason: wire.LeftLeave, code: wire.CloseTakenOver, text: "replaced by another session"})
+		sess.end(ending{reason: wire.LeftLeave, code: wire.CloseTakenOver, text: "replaced by another session", resuming: resuming})
 	}
+	return resuming
 }
 
 // checkTelephone returns the reason why the meeting's encryption keeps a telephone out, or nil. The

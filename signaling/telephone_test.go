@@ -119,11 +119,17 @@ func TestTelephoneRejoinsFromAnotherGateway(t *testing.T) {
 	inBubble(t, nil, func(t *testing.T, p *nodePair) {
 		host, token := p.member("Ann", true), p.telephoneToken(Call{})
 		first := must[*wire.JoinOK](p.connect(), &wire.Join{Version: 1, Token: token, Name: "Caller", E2EE: 1})
+		if see[*wire.Joined](host).Resumed {
+			t.Error("a new call is marked as resumed")
+		}
 		host.setDoor(true, true)
 		rejoin := &wire.Join{Version: 1, Token: token, Name: "Caller", E2EE: 1, Pass: first.Pass}
 		second := must[*wire.JoinOK](p.connect(), rejoin)
 		if len(second.Roster) != 2 || slices.ContainsFunc(second.Roster, func(p wire.Participant) bool { return p.ID == first.Participant }) {
 			t.Errorf("roster: %+v", second.Roster)
+		}
+		if left, joined := see[*wire.Left](host), see[*wire.Joined](host); !left.Resuming || left.Replaced || !joined.Resumed {
+			t.Errorf("events of the move: %+v, %+v", left, joined)
 		}
 		host.setDoor(false, false)
 		must[*wire.ModerateOK](host, &wire.Moderate{Action: wire.ActionRemove, Participant: second.Participant})

@@ -86,6 +86,8 @@ type Media struct {
 // Joined reports that another participant has joined.
 type Joined struct {
 	Participant Participant `json:"participant"`
+	// Whether the participant is a telephone that continues its call under a new id.
+	Resumed bool `json:"resumed,omitempty"`
 }
 
 // Left reports that a participant has left. All of the participant's tracks have ended.
@@ -95,6 +97,8 @@ type Left struct {
 	Reason      LeftReason `json:"reason"`
 	// Whether the participant is a connector whose work another one continues, under a new id.
 	Replaced bool `json:"replaced,omitempty"`
+	// Whether the participant is a telephone whose call is about to continue under a new id.
+	Resuming bool `json:"resuming,omitempty"`
 }
 
 // Updated reports the new state of a participant, possibly the client itself, after a change that

@@ -467,14 +467,14 @@ export class Room {
         void this.peerNow?.demand(e.track, e.layers);
         return;
       case 'joined':
-        if (isPerson(e.participant)) this.hooks.came(e.participant.name); // the others have an indicator
+        if (isPerson(e.participant) && !e.resumed) this.hooks.came(e.participant.name); // the others have an indicator
         break;
       case 'updated':
         if (e.participant.hand && e.participant.id !== before.me && !before.people.find((p) => p.id === e.participant.id)?.hand) this.hooks.raised(e.participant.name);
         break;
       case 'left': {
         const who = before.people.find((p) => p.id === e.participant);
-        if (who && isPerson(who) && e.reason !== 'moved') this.hooks.went(who.name, e.reason === 'removed');
+        if (who && isPerson(who) && e.reason !== 'moved' && !e.resuming) this.hooks.went(who.name, e.reason === 'removed');
         this.playSound();
         break;
       }

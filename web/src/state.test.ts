@@ -263,3 +263,9 @@ test('who belongs to another organisation is seen to', () => {
   const s = run({ type: 'updated', participant: at('me', 'a.example') }, { type: 'joined', participant: at('b', 'b.example') }, { type: 'joined', participant: at('c', 'a.example') });
   expect(s.people.filter((p) => isOutside(s, p)).map((p) => p.id)).toEqual(['a', 'b']); // a is a guest
 });
+
+test('a call that moves to another gateway neither leaves nor joins in the chat', () => {
+  const s = run({ type: 'left', participant: 'a', reason: 'leave', resuming: true }, { type: 'joined', participant: person('b'), resumed: true });
+  expect(s.people.map((p) => p.id).sort()).toEqual(['b', 'me']);
+  expect(s.passages).toEqual([]);
+});

@@ -369,13 +369,13 @@ function event(s: State, e: ServerEvent): State {
   switch (e.type) {
     case 'joined':
       if (!isWellFormed(e.participant)) return s;
-      return passed({ ...s, people: [...s.people.filter((p) => p.id !== e.participant.id), e.participant] }, e.participant, true);
+      return passed({ ...s, people: [...s.people.filter((p) => p.id !== e.participant.id), e.participant] }, e.resumed ? undefined : e.participant, true);
     case 'updated':
       if (!isWellFormed(e.participant)) return s;
       return { ...s, people: s.people.map((p) => (p.id === e.participant.id ? e.participant : p)) };
     case 'left':
       return {
-        ...passed(s, s.people.find((p) => p.id === e.participant), false),
+        ...passed(s, e.resuming ? undefined : s.people.find((p) => p.id === e.participant), false),
         people: s.people.filter((p) => p.id !== e.participant),
         slots: s.slots.map((slot) => (slot.participant === e.participant ? { ...slot, track: '', participant: '' } : slot)),
         speaker: s.speaker === e.participant ? '' : s.speaker,

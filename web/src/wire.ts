@@ -1344,6 +1344,8 @@ export type MediaState =
 export interface JoinedEvent {
   type: "joined";
   participant: Participant;
+  /** Whether the participant is a telephone that continues its call under a new id. */
+  resumed?: boolean;
 }
 
 /** LeftEvent reports that a participant has left. All of the participant's tracks have ended. */
@@ -1354,6 +1356,8 @@ export interface LeftEvent {
   reason: LeftReason;
   /** Whether the participant is a connector whose work another one continues, under a new id. */
   replaced?: boolean;
+  /** Whether the participant is a telephone whose call is about to continue under a new id. */
+  resuming?: boolean;
 }
 
 /** LeftReason is the reason why a participant left. */

@@ -6,6 +6,7 @@ import (
 	"context"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -34,6 +35,9 @@ type Host struct {
 	heard  map[string][]int16 // by participant ID
 	frames [][]byte
 	calls  map[string][]wire.CallState
+
+	// Resumptions counts the telephones that replaced their previous session.
+	Resumptions atomic.Int32
 }
 
 // JoinAsHost joins a meeting, with end-to-end encryption unless the level is empty.
@@ -133,6 +137,9 @@ func (h *Host) Frames() [][]byte {
 
 func (h *Host) collectEvents() {
 	for event := range h.Events() {
+		if joined, ok := event.(*wire.Joined); ok && joined.Resumed {
+			h.Resumptions.Add(1)
+		}
 		if changed, ok := event.(*wire.CallChanged); ok {
 			h.mu.Lock()
 			h.calls[changed.Call] = append(h.calls[changed.Call], changed.State)

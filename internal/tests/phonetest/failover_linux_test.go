@@ -104,6 +104,7 @@ func TestCallMovesToAnotherGateway(t *testing.T) {
 			failedAt := time.Now()
 			caller = awaitEcho(t, host, caller)
 			t.Logf("audio was confirmed %v after the signal", time.Since(failedAt).Round(time.Millisecond))
+			must.WaitFor(t, "the join to be marked as resumed", func() bool { return host.Resumptions.Load() > 0 })
 			if tt.signal == syscall.SIGSTOP { // the former owner must neither hang up nor write a CDR
 				must.Succeed(t, first.Signal(syscall.SIGCONT))
 				first.AwaitOutput(t, "moved to another gateway")

@@ -51,12 +51,15 @@ export function keyHolderAnnouncer(announce: (text: Text) => void): (s: State) =
     if (added.length > namedInNotice) {
       announce(t('holder.added.many', { name: added.slice(0, namedInNotice).map(titleOfRow).join(', '), count: added.length - namedInNotice }));
     } else {
-      for (const row of added) announce(holders ? describeAddition(row, announced.has(identify(row))) : describeEarlierHolder(row));
+      for (const row of added) announce(holders ? describeAddition(row, announced.has(identify(row)) || isResumedCall(row, s)) : describeEarlierHolder(row));
     }
     holders = new Set(rows.map(identify));
     for (const holder of holders) announced.add(holder);
   };
 }
+
+// The roster has announced no join for it. It is still a new key holder, which the node cannot hide.
+const isResumedCall = (row: ParticipantRow, s: State): boolean => row.kind === 'telephone' && !s.passages.some(({ id }) => id === row.id);
 
 // It had the keys before this client joined.
 const describeEarlierHolder = (row: ParticipantRow): Text => t(row.presence === 'elsewhere' ? 'holder.present.elsewhere' : 'holder.present', { name: titleOfRow(row) });

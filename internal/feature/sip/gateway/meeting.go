@@ -300,12 +300,12 @@ func (a *attendance) isListedAsMuted() bool {
 	return len(tracks) > 0 && tracks[0].Muted
 }
 
-// leaveMeeting ends the participant session. If the call moves, a connector's session remains for the
-// next gateway to replace, because it has the host's admission.
+// leaveMeeting ends the participant session. If the call moves, the session remains for the next
+// gateway to replace, which keeps the host's admission and announces no departure.
 func (a *attendance) leaveMeeting() {
 	ctx, cancel := context.WithTimeout(context.Background(), hangupTimeout)
 	defer cancel()
-	if e := a.ending(); e != nil && e.abandon && a.findSelf().Connector != "" || a.client.Leave(ctx) != nil {
+	if e := a.ending(); e != nil && e.abandon || a.client.Leave(ctx) != nil {
 		_ = a.client.Close() // the server notices the disconnect
 	}
 }
