@@ -81,3 +81,16 @@ func TestVersionNamesRevision(t *testing.T) {
 		}
 	}
 }
+
+func TestDevelopmentVersionsDifferByRevision(t *testing.T) {
+	for _, tt := range []struct{ version, revision, want string }{
+		{"0.1.0-dev", "0123456789ab", "0.1.0-dev+0123456789ab"},
+		{"0.1.0-dev", "0123456789abcdef+", "0.1.0-dev+0123456789ab.dirty"},
+		{"0.1.0-dev", "", "0.1.0-dev"},
+		{"1.2.3", "0123456789ab", "1.2.3"},
+	} {
+		if got := qualifyVersion(tt.version, tt.revision); got != tt.want {
+			t.Errorf("got %q, want %q", got, tt.want)
+		}
+	}
+}

@@ -19,7 +19,7 @@ func (c doctorCommand) Run(env environment) error {
 	if err != nil {
 		return err
 	}
-	lines := appliance.Examine(cfg, dir, version)
+	lines := appliance.Examine(cfg, dir, describeBuild())
 	if c.JSON {
 		if err := printJSON(env, lines); err != nil {
 			return err

@@ -53,7 +53,7 @@ func (c identityServe) Run(env environment) error {
 		ListenCert: c.ListenCert, ListenKey: c.ListenKey, SelfSigned: c.SelfSigned, URL: c.URL, ApplianceURL: c.Appliance,
 		VerifierTokenFile: c.TokenFile,
 		Endpoint:          service.Endpoint(c.endpointFlags), Backups: backups.Schedule(c.Backups),
-		Version: version, Stdout: env.out, Stderr: env.err,
+		Version: describeBuild(), Stdout: env.out, Stderr: env.err,
 	})
 }
 

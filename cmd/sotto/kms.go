@@ -90,6 +90,6 @@ func (c kmsServe) Run(env environment) error {
 		Identity: c.Identity, IdentityTokenFile: c.Token, Issuers: c.Issuers, PeerRoots: c.Peers, Peers: c.Peer,
 		Socket: c.Socket, OpsSocket: c.Ops, AccountsSocket: c.Accounts,
 		Endpoint: service.Endpoint(c.endpointFlags), Syslog: kmsserver.Syslog(c.Audit), Backups: backups.Schedule(c.Backups),
-		Limits: keyring.Limits(c.Limits), Version: version, Stdout: env.out, Stderr: env.err,
+		Limits: keyring.Limits(c.Limits), Version: describeBuild(), Stdout: env.out, Stderr: env.err,
 	})
 }

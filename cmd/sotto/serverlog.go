@@ -43,7 +43,7 @@ func (l location) runServer(env environment, serve func(appliance.Options) error
 	cfg, dir, err := load()
 	if err == nil {
 		err = serve(appliance.Options{
-			Config: cfg, ConfigFile: l.Config, DataDir: dir, Version: version, Stdout: env.out, Stderr: env.err,
+			Config: cfg, ConfigFile: l.Config, DataDir: dir, Version: describeBuild(), Stdout: env.out, Stderr: env.err,
 			Reload: func() (config.Config, error) {
 				cfg, _, err := load()
 				return cfg, err

@@ -40,7 +40,7 @@ type sipServe struct {
 func (c sipServe) Run(env environment) error {
 	return location(c.sipLocation).runServer(env, func(opts appliance.Options) error {
 		gateway := sipserver.Config{
-			Dir: cmp.Or(c.Data, datadir.SIP(opts.DataDir)), Backups: backups.ScheduleOf(opts.Config.Backup), Version: version, Log: slog.Default(),
+			Dir: cmp.Or(c.Data, datadir.SIP(opts.DataDir)), Backups: backups.ScheduleOf(opts.Config.Backup), Version: describeBuild(), Log: slog.Default(),
 			CPUProfile: c.CPUProfile,
 		}
 		if opts.Config.Log.Format != "json" {
@@ -58,7 +58,7 @@ type sipChild struct {
 // Run serves until the parent exits, or SIGINT or SIGTERM.
 func (c sipChild) Run(env environment) error {
 	return sipserver.RunChild(context.Background(), sipserver.Config{
-		Dir: c.Data, Backups: backups.Schedule(c.Backups), Version: version, Stderr: env.err,
+		Dir: c.Data, Backups: backups.Schedule(c.Backups), Version: describeBuild(), Stderr: env.err,
 	})
 }
 

@@ -28,7 +28,7 @@ func (c streamingServe) Run(env environment) error {
 	return location(c).runServer(env, func(opts appliance.Options) error {
 		return streamserver.Run(context.Background(), streamserver.Config{
 			Dir: cmp.Or(c.Data, datadir.Streaming(opts.DataDir)), Settings: opts.Config.Streaming, PublicAddresses: opts.Config.Media.PublicAddresses,
-			Domain: opts.Config.KMS.Domain, RootsFile: opts.Config.KMS.RootsFile, Version: version, Log: slog.Default(),
+			Domain: opts.Config.KMS.Domain, RootsFile: opts.Config.KMS.RootsFile, Version: describeBuild(), Log: slog.Default(),
 		})
 	})
 }
@@ -49,7 +49,7 @@ type streamingChild struct {
 
 // Run serves until the parent exits, or SIGINT or SIGTERM.
 func (c streamingChild) Run(env environment) error {
-	cfg := streamserver.Config{Dir: c.Data, Domain: c.Domain, RootsFile: c.KMSRoots, Version: version, Stderr: env.err}
+	cfg := streamserver.Config{Dir: c.Data, Domain: c.Domain, RootsFile: c.KMSRoots, Version: describeBuild(), Stderr: env.err}
 	cfg.PublicAddresses, cfg.Settings = c.Public, config.Streaming{
 		MaxStreams: c.MaxStreams, IngestListen: c.IngestListen, IngestCertFile: c.IngestCert, IngestKeyFile: c.IngestKey, MaxEncoders: c.MaxEncoders,
 	}

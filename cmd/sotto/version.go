@@ -24,6 +24,26 @@ func (versionCommand) Run(env environment) error {
 	return nil
 }
 
+// describeBuild returns the version that a running process reports.
+func describeBuild() string {
+	info, _ := debug.ReadBuildInfo()
+	return qualifyVersion(version, findRevision(info))
+}
+
+// qualifyVersion adds the revision to a development version as SemVer build metadata, because many
+// builds share that version. Gossip carries 32 bytes of the result.
+func qualifyVersion(version, revision string) string {
+	revision, modified := strings.CutSuffix(revision, "+")
+	if revision == "" || !strings.HasSuffix(version, "-dev") {
+		return version
+	}
+	version += "+" + revision[:min(12, len(revision))]
+	if modified {
+		version += ".dirty"
+	}
+	return version
+}
+
 // expandVersionFlag turns `sotto --version` into `sotto version`. A flag of the root command would
 // appear in the help of every subcommand.
 func expandVersionFlag(args []string) []string {

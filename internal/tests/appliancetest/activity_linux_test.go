@@ -95,7 +95,11 @@ func TestActivity(t *testing.T) {
 		}
 		got = append(got, strings.TrimRight(fmt.Sprintf("%s %s %s: %s, %s %s x%d", d.Kind, d.Event, d.Outcome, d.Reason, d.Actor, d.Object, d.Times), " "))
 	}
-	version := strings.Fields(must.Get(lab.RunCombined(t, "version"))(t))[1]
+	build := strings.Fields(must.Get(lab.RunCombined(t, "version"))(t))
+	version := build[1]
+	if len(build) > 4 && strings.HasSuffix(version, "-dev") {
+		version += "+" + strings.Replace(build[4], "+", ".dirty", 1)
+	}
 	want := []string{
 		"admin server.started done: ,  " + version + " x1",
 		"meeting meeting.opened done: machine,   x1",
