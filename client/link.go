@@ -195,6 +195,9 @@ func (l *link) happened(e wire.Event) {
 		l.session.media.offers.put(e)
 		return
 	case *wire.Media:
+		if e.State == wire.MediaFailed {
+			l.session.media.noteRemoteFailure()
+		}
 		l.session.path.report(e.State)
 	case *wire.DataClosed:
 		if e.Reason == wire.DataMoved && (!e.Restarted || l.session.media.sctp.ended.Load()) {

@@ -54,6 +54,8 @@ type media struct {
 	state   webrtc.PeerConnectionState
 	wasUp   bool          // state has been connected
 	changed chan struct{} // closed when state changes, and made anew
+
+	remoteFailed bool // the server has given up the transport
 }
 
 func newMedia(owner *session, perc *percSession) (*media, error) {
@@ -180,6 +182,15 @@ func (m *media) changeState(st webrtc.PeerConnectionState) {
 	}
 }
 
+// noteRemoteFailure ends the wait for a connection, which pion would continue until its timeout.
+func (m *media) noteRemoteFailure() {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.remoteFailed = true
+	close(m.changed)
+	m.changed = make(chan struct{})
+}
+
 func (m *media) everConnected() bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -196,6 +207,9 @@ func (m *media) connected(ctx context.Context) error {
 	for {
 		m.mu.Lock()
 		st, changed := m.state, m.changed
+		if m.remoteFailed && st != webrtc.PeerConnectionStateClosed {
+			st = webrtc.PeerConnectionStateFailed
+		}
 		m.mu.Unlock()
 		switch st {
 		case webrtc.PeerConnectionStateConnected:

@@ -124,7 +124,9 @@ func (e *endpoint) answer(number int, a Answer) error {
 		return err
 	}
 	err = e.shard.call(func(now int64) error {
-		if err := e.sess.SetRemote(remote, now); err != nil { // always: after Restart the same credentials are news, too
+		// SetRemote is needed after a Restart even if the credentials are the same. A failed transport, as
+		// after a takeover during the handshake, is no fault of the answer: EventState has the client rejoin.
+		if err := e.sess.SetRemote(remote, now); err != nil && e.sess.State() != StateFailed {
 			return fmt.Errorf("%w: %w", ErrBadAnswer, err)
 		}
 		e.peer.SetExtensions(ext)
