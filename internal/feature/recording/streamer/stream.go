@@ -95,6 +95,15 @@ func (s *stream) attend(ctx context.Context, ticket streamlink.Ticket) (err erro
 	if err != nil {
 		return err
 	}
+	var watching sync.WaitGroup
+	defer watching.Wait()
+	if s.Encrypted { // its client does not rejoin, and would stay without media
+		watching.Go(func() {
+			if awaitMediaFailure(c.Events()) {
+				_ = c.Close() // which ends the session with errLost
+			}
+		})
+	}
 	defer func() {
 		// To a host's client, a connector that disconnects without leaving is one to replace.
 		if !errors.Is(err, errLost) && !errors.Is(context.Cause(ctx), errHandedOver) {
@@ -141,6 +150,16 @@ func (s *stream) join(ctx context.Context, ticket streamlink.Ticket, member *con
 			return nil, fmt.Errorf("%w: %w", errLost, err)
 		}
 	}
+}
+
+// awaitMediaFailure reports whether the server gives up the media transport before the events end.
+func awaitMediaFailure(events <-chan client.Event) bool {
+	for event := range events {
+		if media, ok := event.(*wire.Media); ok && media.State == wire.MediaFailed {
+			return true
+		}
+	}
+	return false
 }
 
 // explainEnd returns why a client has ended.
