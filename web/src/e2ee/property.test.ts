@@ -400,6 +400,19 @@ test('no key is exported while the roster contradicts a key holder', async () =>
   await expect(victim.session.exportKey('data')).rejects.toMatchObject({ code: 'e2ee_no_key' });
 });
 
+test.each([
+  { epoch: 2, alarms: [], when: 'raises no alarm once the senders use a later epoch' },
+  { epoch: 1, alarms: ['hidden'], when: 'raises the alarm while the old epoch is in use' },
+])('a member that leaves while the client awaits a Welcome $when', async ({ epoch, alarms }) => {
+  const { victim } = await startMeeting();
+  await victim.receive({ type: 'e2eeReset', reason: 'restart' });
+  await victim.receive({ type: 'encryption', encryption: { policy: 'preferred', step: 2, phase: 'execute', epoch, fallback: [] } });
+  await victim.receive({ type: 'left', participant: 'p0', reason: 'leave' });
+  await victim.passTime(70_000);
+  expect(victim.status.alarms.map((alarm) => alarm.kind)).toEqual(alarms);
+  expect(victim.violations).toEqual([]);
+});
+
 test('no key is exported until the user agrees to an uncertified connector', async () => {
   const { victim, node } = await startMeeting();
   node.joinerKind = 'recorder';
