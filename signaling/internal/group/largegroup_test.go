@@ -47,14 +47,18 @@ func TestPathsStayShortWithFewEmptyCommits(t *testing.T) {
 		if n := r.findLongestPath(); n > max(pathCiphertexts, len(r.members)/membersPerCiphertext) {
 			t.Fatalf("after %d changes a path has %d ciphertexts", i, n)
 		}
+		limit := r.commits.epoch + 1
 		if random.IntN(2) == 0 {
+			limit++ // an empty commit
 			r.join(fmt.Sprint("q", i))
 		} else {
 			r.leaveVoluntarily(r.members[random.IntN(len(r.members))].id)
 		}
-		r.run(10 * time.Second)
+		if r.run(10 * time.Second); r.commits.epoch > limit {
+			t.Fatalf("change %d caused %d commits too many", i, r.commits.epoch-limit)
+		}
 	}
-	if empty := r.commits.epoch - formed - changes; formed > 24 || empty > changes/10 {
+	if empty := r.commits.epoch - formed - changes; formed > 36 || empty > changes/6 {
 		t.Errorf("%d commits formed the group, and %d empty ones followed", formed, empty)
 	}
 }

@@ -13,8 +13,9 @@ const (
 	// all commits and no departure waits for another.
 	smallGroup = 32
 	// An UpdatePath should have at most this many ciphertexts, or one for every membersPerCiphertext.
-	pathCiphertexts      = 24
-	membersPerCiphertext = 8
+	// Among 200 members, one empty commit after a join then suffices, and the two stay within 6 kB.
+	pathCiphertexts      = 17
+	membersPerCiphertext = 12
 	// linkLeafPrefix precedes the ID of the member that made the leaf of a viewer link.
 	linkLeafPrefix = "link:"
 )
