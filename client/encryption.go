@@ -331,6 +331,7 @@ func (e *sessionEncryption) convertStatus(s e2ee.Status) EncryptionStatus {
 			status.Level = level
 		}
 	}
+	status.Members, status.KeyHolders = slices.Grow(status.Members, len(s.Members)), slices.Grow(status.KeyHolders, len(s.KeyHolders))
 	for _, m := range s.Members {
 		status.Members = append(status.Members, convertMember(m, s.Certifications[m.Participant]))
 	}

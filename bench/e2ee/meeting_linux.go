@@ -36,6 +36,8 @@ type meeting struct {
 	alarms *atomic.Int64
 	paused atomic.Bool // publishers send nothing
 
+	statuses sync.Map // the latest *client.EncryptionStatus by client
+
 	mu      sync.Mutex
 	clients []*client.Client // those of the sinks too
 	sinks   []target.Seat
@@ -87,18 +89,30 @@ func (m *meeting) spawn(task func() error) {
 	})
 }
 
-// adopt closes a client with the meeting, and counts its alarms until then.
+// adopt closes a client with the meeting, and follows its alarms and status until then.
 func (m *meeting) adopt(c *client.Client) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.clients = append(m.clients, c)
 	m.work.Go(func() {
 		for event := range c.Events() {
-			if _, isAlarm := event.(*client.Alarm); isAlarm {
+			switch e := event.(type) {
+			case *client.Alarm:
 				m.alarms.Add(1)
+			case *client.EncryptionStatus:
+				m.statuses.Store(c, e)
 			}
 		}
 	})
+}
+
+// readStatus returns a client's latest status event. Polling Encryption.Status would copy the list
+// of members for each member, and starve the MLS work that the poll waits for.
+func (m *meeting) readStatus(c *client.Client) *client.EncryptionStatus {
+	if status, ok := m.statuses.Load(c); ok {
+		return status.(*client.EncryptionStatus)
+	}
+	return &client.EncryptionStatus{}
 }
 
 // joinClient adds a client. It returns before the client has keys or a media connection.
@@ -202,9 +216,9 @@ func (m *meeting) repeat(n int, step func(i int) error) error {
 // awaitGroup waits until exactly the given clients are members, and returns their common epoch.
 func (m *meeting) awaitGroup(members []*client.Client) (epoch int64, err error) {
 	err = waitFor(m.ctx, fmt.Sprintf("a group of %d members", len(members)), func() bool {
-		epoch = client.EncryptionOf(members[0]).Status().Epoch
+		epoch = m.readStatus(members[0]).Epoch
 		return !slices.ContainsFunc(members, func(c *client.Client) bool {
-			status := client.EncryptionOf(c).Status()
+			status := m.readStatus(c)
 			return status.Mode != client.EncryptionActive || status.Epoch != epoch || len(status.Members) != len(members)
 		})
 	})

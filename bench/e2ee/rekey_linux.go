@@ -207,7 +207,7 @@ func (g *group) awaitSenders(epoch int64) (last time.Time, err error) {
 		senders.Go(func() {
 			for !g.sendsWith(i, uint8(epoch)) {
 				var err error
-				if client.EncryptionOf(c).Status().Epoch >= epoch {
+				if g.readStatus(c).Epoch >= epoch {
 					err = c.Local(wire.Microphone).WriteFrame(buildFrame("opus", false, audioFrameSize), audioInterval)
 				}
 				if err = errors.Join(err, runner.Sleep(ctx, audioInterval)); err != nil {
