@@ -11,7 +11,9 @@ import (
 
 	"github.com/sotto-edge/sotto/bench/e2ee"
 	"github.com/sotto-edge/sotto/bench/internal/calls"
+	"github.com/sotto-edge/sotto/bench/internal/capacity"
 	"github.com/sotto-edge/sotto/bench/internal/faults"
+	"github.com/sotto-edge/sotto/bench/internal/joins"
 	"github.com/sotto-edge/sotto/bench/internal/spaces"
 	"github.com/sotto-edge/sotto/bench/internal/terminal"
 	"github.com/sotto-edge/sotto/bench/internal/viewers"
@@ -36,7 +38,28 @@ type Commands struct {
 	Messaging spaces.Command   `cmd:"" name:"messaging" help:"Benchmark messaging: durable messages per second, delivery time, memory per client and search time."`
 	Failover  faults.Command   `cmd:"" name:"failover" help:"Benchmark the loss of a cluster node: the media gap of each client, compared with plain reconnection."`
 	SIP       calls.Command    `cmd:"" name:"sip" help:"Benchmark the SIP gateway with G.711 calls: CPU and memory per call, answer time, added delay and loss."`
+
+	Capacity  CapacityCommand  `cmd:"" name:"capacity" help:"Add encrypted video meetings of ten until quality falls or the server sheds load: participants per core."`
+	Signaling SignalingCommand `cmd:"" name:"signaling" help:"Benchmark signaling: joins per second, request and event latency, and connections held."`
 }
+
+// CapacityCommand holds the flags of `sotto bench capacity`.
+type CapacityCommand capacity.Command
+
+// Validate checks the flags.
+func (c *CapacityCommand) Validate() error { return (*capacity.Command)(c).Validate() }
+
+// Run measures and prints the result.
+func (c *CapacityCommand) Run(t Terminal) error { return (*capacity.Command)(c).Run(t) }
+
+// SignalingCommand holds the flags of `sotto bench signaling`.
+type SignalingCommand joins.Command
+
+// Validate checks the flags.
+func (c *SignalingCommand) Validate() error { return (*joins.Command)(c).Validate() }
+
+// Run measures and prints the result.
+func (c *SignalingCommand) Run(t Terminal) error { return (*joins.Command)(c).Run(t) }
 
 // BroadcastCommand holds the flags of `sotto bench broadcast`.
 type BroadcastCommand viewers.Command

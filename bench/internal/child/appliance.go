@@ -12,6 +12,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 )
 
 // Server is a running appliance.
@@ -60,6 +61,8 @@ type Options struct {
 	// DefaultLoudest keeps the default of media.loudest. Otherwise all audio is forwarded, as it is by
 	// the servers that Sotto is compared with.
 	DefaultLoudest bool
+	// Env holds further environment variables, as "NAME=value".
+	Env []string
 	// Inside calls a function where the appliance is to run, in a namespace for instance; nil: here.
 	Inside func(func())
 }
@@ -97,7 +100,10 @@ func Start(ctx context.Context, o Options) (*Server, error) {
 			}
 			cmd := exec.Command(o.Binary, args...)
 			// A benchmark must get the load that it asks for. Older releases would refuse the key in the file.
-			cmd.Env = append([]string{"SOTTO_MEDIA_SHED_LOAD=false"}, os.Environ()...)
+			cmd.Env = slices.Concat([]string{"SOTTO_MEDIA_SHED_LOAD=false"}, o.Env, os.Environ())
+			if cmp.Or(o.Public, "127.0.0.1") == "127.0.0.1" { // loopback needs no tc programs on the host's devices
+				cmd.Env = append(cmd.Env, "SOTTO_MEDIA_KERNEL_FAN_OUT=false")
+			}
 			return cmd, nil
 		})
 	})

@@ -42,7 +42,7 @@ type run struct {
 	*Command
 	progress func(format string, args ...any)
 	result   *result
-	cores    coreSplit
+	cores    proc.CoreSplit
 }
 
 func measure(ctx context.Context, c *Command, progress func(string, ...any)) (_ *result, err error) {
@@ -51,7 +51,7 @@ func measure(ctx context.Context, c *Command, progress func(string, ...any)) (_ 
 		Namespaces: netns.Inside(), SeparateCores: c.SeparateCores, Machine: proc.Here(),
 	}}
 	if c.SeparateCores {
-		if r.cores, err = splitCores(); err != nil {
+		if r.cores, err = proc.SplitCores(max(1, runtime.NumCPU()/2)); err != nil {
 			return nil, err
 		}
 	}
@@ -68,7 +68,7 @@ func measure(ctx context.Context, c *Command, progress func(string, ...any)) (_ 
 }
 
 func (r *run) startSite(ctx context.Context, clustered bool) (s *site, err error) {
-	err = r.cores.startServers(func() (err error) {
+	err = r.cores.StartServers(func() (err error) {
 		s, err = startSite(ctx, r.Command, clustered)
 		return err
 	})
@@ -90,7 +90,7 @@ func (r *run) measureRounds(ctx context.Context, clustered bool, n int) (rounds 
 	}
 	for i := range n {
 		if i > 0 {
-			if err := r.cores.startServers(func() error { return s.restore(ctx, r.Fault) }); err != nil {
+			if err := r.cores.StartServers(func() error { return s.restore(ctx, r.Fault) }); err != nil {
 				return nil, fmt.Errorf("%s: restore the node: %w", name, err)
 			}
 		}

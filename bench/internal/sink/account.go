@@ -29,7 +29,7 @@ type account struct {
 	first   int64 // wall clock of the first packet; 0: none
 	picture int64 // and of the first of a key frame
 
-	packets, bytes, duplicates, repaired uint64
+	packets, audioPackets, bytes, duplicates, repaired uint64
 }
 
 // stream is one SSRC.
@@ -98,6 +98,8 @@ func (a *account) take(b []byte, at int64) (on bool) {
 	}
 	if s.video {
 		s.nack.Received(ext, at)
+	} else {
+		a.audioPackets++
 	}
 	a.packets++
 	a.bytes += uint64(len(b))

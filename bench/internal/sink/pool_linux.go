@@ -54,6 +54,13 @@ type message struct {
 
 // NewPool returns a pool without sockets, of which one packet in so many is opened: SampleEvery, or 1 for all. Close ends it.
 func NewPool(every uint16) *Pool {
+	s := NewManualPool(every)
+	s.work.Go(s.run)
+	return s
+}
+
+// NewManualPool returns a pool without a thread, whose owner calls Drain.
+func NewManualPool(every uint16) *Pool {
 	s := &Pool{every: every, buffer: make([]byte, sinkBatch*sinkDatagram)}
 	for i := range s.messages {
 		s.vectors[i].Base = &s.buffer[i*sinkDatagram]
@@ -64,7 +71,6 @@ func NewPool(every uint16) *Pool {
 		s.messages[i].header.Namelen = unix.SizeofSockaddrInet4
 		s.messages[i].header.Control = &s.control[i][0]
 	}
-	s.work.Go(s.run)
 	return s
 }
 
@@ -125,7 +131,7 @@ func (s *Pool) run() {
 			if polled[i].Revents == 0 {
 				continue
 			}
-			s.empty(k)
+			s.Drain(k)
 			if quiet && len(all) <= maxYielding {
 				_, _, _ = unix.RawSyscall(unix.SYS_SCHED_YIELD, 0, 0, 0) // a server that waits for this core need not wait for all of them
 			}
@@ -133,8 +139,8 @@ func (s *Pool) run() {
 	}
 }
 
-// empty takes everything that waits in one socket.
-func (s *Pool) empty(k *Sink) {
+// Drain reads all datagrams that are queued in one socket. It is not safe for concurrent use.
+func (s *Pool) Drain(k *Sink) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	for k.fd >= 0 {

@@ -10,6 +10,7 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+	"unsafe"
 
 	"golang.org/x/sys/unix"
 
@@ -29,6 +30,7 @@ type Sink struct {
 	fd       int        // -1: closed
 	server   netip.AddrPort
 	standbys bool // the socket is not connected, and reaches other nodes too
+	anyHost  bool // those nodes need not be on loopback
 	via      func(server netip.AddrPort) (netip.AddrPort, error)
 	turns    *Turns
 	account  account
@@ -110,6 +112,13 @@ func (k *Sink) ConnectToCluster(owner netip.AddrPort, l Layout) {
 	k.server, k.account.layout, k.standbys = owner, l, true
 }
 
+// Listen is Connect for a client that runs ICE with any IPv4 address.
+func (k *Sink) Listen(l Layout) {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	k.account.layout, k.standbys, k.anyHost = l, true, true
+}
+
 // Via has the socket reach the server through something else, which nobody behind it notices. It is for before Connect.
 func (k *Sink) Via(find func(server netip.AddrPort) (netip.AddrPort, error)) {
 	k.mu.Lock()
@@ -155,7 +164,7 @@ func (k *Sink) WriteToAddrPort(b []byte, to netip.AddrPort) (int, error) {
 	if k.fd < 0 {
 		return 0, net.ErrClosed
 	}
-	if to != k.server && !(k.standbys && to.Addr().IsLoopback() && to.Addr().Is4()) {
+	if to != k.server && !(k.standbys && (k.anyHost || to.Addr().IsLoopback()) && to.Addr().Is4()) {
 		return len(b), nil
 	}
 	now := time.Now().UnixNano()
@@ -237,6 +246,24 @@ func (k *Sink) State() State {
 	defer k.mu.Unlock()
 	a := &k.account
 	return State{a.packets, a.bytes, a.duplicates, a.repaired, a.first, a.picture, len(a.streams), a.highest()}
+}
+
+// Counts are the totals of a socket.
+type Counts struct {
+	Audio, Video uint64 // packets
+	Bytes        uint64
+	Dropped      uint64 // datagrams that arrived, but were not read in time
+}
+
+// ReadCounts returns the socket's totals.
+func (k *Sink) ReadCounts() Counts {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	var memory [unix.SK_MEMINFO_VARS]uint32 // stays zero if the socket is closed
+	size := uint32(unsafe.Sizeof(memory))
+	_, _, _ = unix.Syscall6(unix.SYS_GETSOCKOPT, uintptr(k.fd), unix.SOL_SOCKET, unix.SO_MEMINFO, uintptr(unsafe.Pointer(&memory)), uintptr(unsafe.Pointer(&size)), 0)
+	a := &k.account
+	return Counts{a.audioPackets, a.packets - a.audioPackets, a.bytes, uint64(memory[unix.SK_MEMINFO_DROPS]) + k.lost.Load()}
 }
 
 // Lost counts the packets that are missing between two states, over all streams.

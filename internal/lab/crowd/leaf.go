@@ -83,3 +83,27 @@ func (l *leaf) makeCommit(task *wire.E2EETask) (commit, welcome string, err erro
 	}
 	return encodeBase64(l.pending.Message), encodeBase64(l.pending.Welcome), nil
 }
+
+func (l *leaf) sendKeyPackage(r *wire.JoinOK, padding int, send func(wire.Request) error) error {
+	l.settings.Room = r.Room
+	if r.Encryption.Policy == wire.EncryptionRequired {
+		l.settings.Pin = e2eeformat.PinRequired
+	}
+	keyPackage, err := l.makeKeyPackage(r.Participant, padding)
+	if err != nil {
+		return err
+	}
+	return send(&wire.E2EEKey{KeyPackage: keyPackage})
+}
+
+func (l *leaf) sendCommit(task *wire.E2EETask, send func(wire.Request) error) error {
+	commit, welcome, err := l.makeCommit(task)
+	for more := true; more && err == nil; {
+		part := &wire.E2EECommit{Task: task.Task, Commit: commit[:min(len(commit), partBytes)], Welcome: welcome[:min(len(welcome), partBytes)]}
+		commit, welcome = commit[len(part.Commit):], welcome[len(part.Welcome):]
+		more = commit != "" || welcome != ""
+		part.More = more
+		err = send(part)
+	}
+	return err
+}

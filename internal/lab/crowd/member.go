@@ -12,7 +12,6 @@ import (
 
 	"github.com/coder/websocket"
 
-	"github.com/sotto-edge/sotto/internal/e2eeformat"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
@@ -139,15 +138,7 @@ func (m *Member) handleFrame(frame []byte) error {
 func (m *Member) handleReply(reply wire.Reply) error {
 	switch r := reply.(type) {
 	case *wire.JoinOK:
-		m.leaf.settings.Room = r.Room
-		if r.Encryption.Policy == wire.EncryptionRequired {
-			m.leaf.settings.Pin = e2eeformat.PinRequired
-		}
-		keyPackage, err := m.leaf.makeKeyPackage(r.Participant, m.crowd.cfg.Padding)
-		if err != nil {
-			return err
-		}
-		return m.send(&wire.E2EEKey{KeyPackage: keyPackage})
+		return m.leaf.sendKeyPackage(r, m.crowd.cfg.Padding, m.send)
 	case *wire.Failure:
 		if r.Error.Code != wire.Conflict { // as for a commit that lost a race
 			return &r.Error
@@ -183,13 +174,5 @@ func (m *Member) answerTask(task *wire.E2EETask) error {
 	m.crowd.committing.Add(1)
 	defer m.crowd.committing.Add(-1)
 	defer m.crowd.noteActivity()
-	commit, welcome, err := m.leaf.makeCommit(task)
-	for more := true; more && err == nil; {
-		part := &wire.E2EECommit{Task: task.Task, Commit: commit[:min(len(commit), partBytes)], Welcome: welcome[:min(len(welcome), partBytes)]}
-		commit, welcome = commit[len(part.Commit):], welcome[len(part.Welcome):]
-		more = commit != "" || welcome != ""
-		part.More = more
-		err = m.send(part)
-	}
-	return err
+	return m.leaf.sendCommit(task, m.send)
 }

@@ -1,4 +1,4 @@
-package faults
+package proc
 
 import (
 	"errors"
@@ -10,20 +10,19 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// coreSplit divides the cores between the servers and this process, which runs the clients. The zero
+// CoreSplit divides the cores between the servers and this process, which runs the clients. The zero
 // value divides nothing.
-type coreSplit struct{ servers, clients unix.CPUSet }
+type CoreSplit struct{ servers, clients unix.CPUSet }
 
-// splitCores gives each side half of the cores that this process may use.
-func splitCores() (split coreSplit, err error) {
+// SplitCores gives the servers n of the cores that this process may use.
+func SplitCores(n int) (split CoreSplit, err error) {
 	if err := unix.SchedGetaffinity(0, &split.clients); err != nil {
 		return split, err
 	}
-	half := split.clients.Count() / 2
-	if half == 0 {
-		return split, errors.New("--separate-cores needs at least two cores")
+	if n >= split.clients.Count() {
+		return split, fmt.Errorf("separate cores for servers and clients need at least %d cores", n+1)
 	}
-	for core := 0; split.servers.Count() < half; core++ {
+	for core := 0; split.servers.Count() < n; core++ {
 		if split.clients.IsSet(core) {
 			split.clients.Clear(core)
 			split.servers.Set(core)
@@ -32,8 +31,8 @@ func splitCores() (split coreSplit, err error) {
 	return split, nil
 }
 
-// startServers calls start, whose child processes inherit the servers' cores.
-func (s *coreSplit) startServers(start func() error) error {
+// StartServers calls start, whose child processes inherit the servers' cores.
+func (s *CoreSplit) StartServers(start func() error) error {
 	if s.servers.Count() == 0 {
 		return start()
 	}

@@ -1,0 +1,186 @@
+package capacity
+
+import (
+	"context"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"net/netip"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/pion/rtp/codecs"
+
+	"github.com/sotto-edge/sotto/bench/internal/installation"
+	"github.com/sotto-edge/sotto/bench/internal/sink"
+	"github.com/sotto-edge/sotto/internal/rtp"
+	"github.com/sotto-edge/sotto/internal/udp"
+	"github.com/sotto-edge/sotto/perc/srtp"
+	"github.com/sotto-edge/sotto/signaling/wire"
+)
+
+const (
+	drainInterval   = 20 * time.Millisecond // arrival times come from the kernel, and do not suffer
+	checkInterval   = 100 * time.Millisecond
+	consentInterval = 5 * time.Second // RFC 7675 §5.1
+)
+
+// A participant publishes a camera and a microphone, and receives the others of its meeting.
+type participant struct {
+	transport *transport
+	onlyHost  netip.Addr // if valid, other candidates are ignored
+	session   *installation.Session
+	layers    atomic.Int32              // that the server demands
+	publisher atomic.Pointer[publisher] // nil until DTLS has completed
+	inbound   *srtp.Context             // set before publisher
+	clock     time.Duration             // belongs to the worker
+
+	mu     sync.Mutex
+	delays []float64 // seconds
+}
+
+func (p *participant) joinRoom(ctx context.Context, target *installation.Installation, room wire.Meeting, speaks bool) (err error) {
+	p.layers.Store(int32(len(videoLayers)))
+	tracks := []wire.Publication{{Source: wire.Microphone, Muted: !speaks}, {Source: wire.Camera, Codec: "vp8", Simulcast: true}}
+	p.session, err = target.Join(ctx, room, tracks, p.handleEvent)
+	return err
+}
+
+func (p *participant) connectMedia(ctx context.Context, speaks bool) error {
+	if _, err := installation.Await(ctx, p.session, "ICE", p.transport.nominated); err != nil {
+		if o := p.transport.offer.Load(); o != nil {
+			return fmt.Errorf("connect to the UDP media port at %v: %w", o.candidates, err)
+		}
+		return err
+	}
+	outbound, inbound, err := p.transport.deriveKeys(ctx)
+	if err != nil {
+		return err
+	}
+	sender, err := newPublisher(p.transport, outbound, speaks)
+	if err != nil {
+		return err
+	}
+	p.inbound = inbound
+	p.publisher.Store(sender)
+	return p.session.AwaitKeys(ctx)
+}
+
+// subscribeToOthers shows the first of the others large, and the rest small.
+func (p *participant) subscribeToOthers(ctx context.Context, meeting []*participant) error {
+	var view wire.View
+	var subscribe wire.Subscribe
+	size := videoLayers[len(videoLayers)-1]
+	for _, other := range meeting {
+		if other == p {
+			continue
+		}
+		for _, t := range other.session.Joined.Tracks {
+			if subscribe.Tracks = append(subscribe.Tracks, t.Track); t.Source == wire.Camera {
+				view.Views = append(view.Views, wire.TrackView{Track: t.Track, Width: int(size.width), Height: int(size.height)})
+				size = videoLayers[0]
+			}
+		}
+	}
+	if err := p.session.Request(ctx, &subscribe); err != nil {
+		return err
+	}
+	return p.session.Request(ctx, &view)
+}
+
+func (p *participant) handleEvent(s *installation.Session, event wire.Event) error {
+	switch e := event.(type) {
+	case *wire.Demand:
+		p.layers.Store(int32(e.Layers))
+	case *wire.Offer:
+		o, answer, err := answerOffer(e.SDP, p.transport.own)
+		if err != nil {
+			return err
+		}
+		o.candidates = slices.DeleteFunc(o.candidates, func(c netip.AddrPort) bool { return p.onlyHost.IsValid() && c.Addr() != p.onlyHost })
+		if len(o.candidates) == 0 {
+			return errors.New("the server offers no UDP candidate with an IPv4 address")
+		}
+		p.transport.socket.Listen(sink.Layout{Transport: o.extensions[transportExtension], Sound: opusType, Repair: rtxType})
+		p.transport.offer.Store(o)
+		return s.Send(&wire.Answer{Number: e.Number, SDP: answer})
+	}
+	return nil
+}
+
+// advanceClock does the work of one pacer tick.
+func (p *participant) advanceClock(pool *sink.Pool) {
+	p.clock += pacerTick
+	sender := p.publisher.Load()
+	if sender != nil {
+		sender.sendMedia(p.clock, int(p.layers.Load()))
+	}
+	if p.clock%drainInterval != 0 {
+		return
+	}
+	if pool.Drain(p.transport.socket); sender != nil {
+		sender.sendRTCP(p.clock)
+	}
+	if p.clock%consentInterval == 0 || sender == nil && p.clock%checkInterval == 0 {
+		p.transport.sendChecks()
+	}
+}
+
+// readDatagrams handles all but the unsampled media, until the socket is closed.
+func (p *participant) readDatagrams() {
+	for buffer := make([]byte, 1600); ; {
+		n, from, err := p.transport.socket.ReadFromAddrPort(buffer)
+		if err != nil {
+			return
+		}
+		b, sender := buffer[:n], p.publisher.Load()
+		switch kind := udp.Classify(b); {
+		case kind == udp.KindSTUN:
+			p.transport.answerCheck(b, from)
+		case kind == udp.KindDTLS:
+			_, _ = p.transport.records.Write(b) // closed after the handshake
+		case sender == nil:
+		case rtp.IsRTCP(b):
+			if b, err := p.inbound.OpenRTCP(b[:0], b); err == nil {
+				sender.handleRTCP(b)
+			}
+		default:
+			p.decryptSample(b)
+		}
+	}
+}
+
+func (p *participant) decryptSample(b []byte) {
+	var h rtp.Header
+	if !h.Parse(b) {
+		return
+	}
+	b, _, err := p.inbound.OpenRTP(b[:0], b, h.HeaderLen)
+	if err != nil || h.Padding || len(b) < h.HeaderLen+stampBytes {
+		return
+	}
+	socket, payload, now := p.transport.socket, b[h.HeaderLen:], time.Now().UnixNano()
+	if h.PayloadType == rtxType { // RFC 4588 §4
+		socket.Opened(p.transport.offer.Load().repairs[h.SSRC], binary.BigEndian.Uint16(payload), true, now)
+		return
+	}
+	if arrived, ok := socket.Opened(h.SSRC, h.SequenceNumber, false, now); ok {
+		p.mu.Lock()
+		p.delays = append(p.delays, float64(arrived-int64(binary.BigEndian.Uint64(b[len(b)-stampBytes:])))/1e9)
+		p.mu.Unlock()
+	}
+	var vp8 codecs.VP8Packet
+	if frame, err := vp8.Unmarshal(payload); h.PayloadType == vp8Type && err == nil && vp8.S == 1 && len(frame) > 0 {
+		socket.Began(h.SSRC, frame[0]&1 == 0, now)
+	}
+}
+
+// takeDelays returns the delays sampled since the last call.
+func (p *participant) takeDelays() (delays []float64) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	delays, p.delays = p.delays, nil
+	return delays
+}

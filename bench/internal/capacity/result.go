@@ -1,0 +1,205 @@
+package capacity
+
+import (
+	"fmt"
+	"strings"
+	"text/tabwriter"
+
+	"github.com/sotto-edge/sotto/bench/internal/proc"
+	"github.com/sotto-edge/sotto/bench/internal/report"
+)
+
+// limit is what ended a run.
+type limit string
+
+const (
+	limitRefused     limit = "refused"
+	limitReduced     limit = "video_reduced"
+	limitQuality     limit = "quality"
+	limitFailure     limit = "failure"
+	limitGenerator   limit = "generator"
+	limitMax         limit = "max"
+	limitInterrupted limit = "interrupted"
+)
+
+const (
+	minAudio = 0.99 // shares of the expected packets
+	minVideo = 0.95
+
+	minGeneratorLoad = 0.97
+	// With more late ticks, the generator's own bursts and late feedback may be what lowers the quality.
+	maxGeneratorLate = 0.1
+)
+
+type result struct {
+	Bench     string       `json:"bench"`
+	Machine   proc.Machine `json:"machine"` // of the load generator
+	Target    string       `json:"target"`
+	Veth      bool         `json:"veth"`
+	Encrypted bool         `json:"encrypted"`
+	MaxDelay  float64      `json:"max_delay_seconds"`
+
+	Participants int     `json:"participants"`           // in the last step at full quality
+	Cores        int     `json:"server_cores,omitempty"` // media threads of all nodes
+	PerCore      float64 `json:"participants_per_core,omitempty"`
+	Limit        limit   `json:"limit"`
+	Reason       string  `json:"reason"`
+	Steps        []step  `json:"steps"`
+}
+
+type step struct {
+	Participants     int     `json:"participants"`
+	PacketsPerSecond float64 `json:"packets_per_second"`
+	BitsPerSecond    float64 `json:"bits_per_second"`
+	Audio            float64 `json:"audio_delivered_ratio"`
+	Video            float64 `json:"video_delivered_ratio"`
+	DelayP50         float64 `json:"delay_seconds_p50"`
+	DelayP99         float64 `json:"delay_seconds_p99"`
+
+	ServerCores  float64 `json:"server_cpu_cores,omitempty"`
+	RSSBytes     float64 `json:"rss_bytes,omitempty"`
+	ReducesVideo bool    `json:"video_reduced"`
+
+	GeneratorCPU   float64 `json:"generator_cpu_ratio"`
+	GeneratorLoad  float64 `json:"load_reached_ratio"`
+	GeneratorLate  float64 `json:"generator_late_ratio"`
+	GeneratorDrops uint64  `json:"generator_drops"`
+}
+
+// findLimit returns "" for a step at full quality.
+func (s step) findLimit(maxDelay float64) (_ limit, reason string) {
+	switch {
+	case s.GeneratorLoad < minGeneratorLoad:
+		return limitGenerator, "the load generator sent only " + formatShare(s.GeneratorLoad) + " of the load"
+	case s.ReducesVideo:
+		return limitReduced, "the server was overloaded and reduced video"
+	case s.Audio < minAudio:
+		reason = "only " + formatShare(s.Audio) + " of the audio arrived"
+	case s.Video < minVideo:
+		reason = "only " + formatShare(s.Video) + " of the video arrived"
+	case s.DelayP99 > maxDelay:
+		reason = fmt.Sprintf("the p99 delay was %.0f ms", 1e3*s.DelayP99)
+	default:
+		return "", ""
+	}
+	if s.GeneratorLate > maxGeneratorLate || s.GeneratorDrops > 0 {
+		return limitGenerator, "the load generator fell behind, and " + reason
+	}
+	return limitQuality, reason
+}
+
+func formatShare(share float64) string { return fmt.Sprintf("%.1f %%", 100*min(1, share)) }
+
+var columns = []string{"participants", "Mbit/s", "audio", "video", "delay p99", "server CPU", "generator CPU"}
+
+func (s step) formatCells() []string {
+	server := "unknown"
+	if s.RSSBytes > 0 {
+		server = fmt.Sprintf("%.2f cores", s.ServerCores)
+	}
+	return []string{
+		fmt.Sprint(s.Participants), fmt.Sprintf("%.0f", s.BitsPerSecond/1e6), formatShare(s.Audio), formatShare(s.Video),
+		fmt.Sprintf("%.1f ms", 1e3*s.DelayP99), server, formatShare(s.GeneratorCPU),
+	}
+}
+
+func (s step) formatProgress() string {
+	cells := s.formatCells()
+	for i, name := range columns {
+		cells[i] = name + " " + cells[i]
+	}
+	return strings.Join(cells, ", ")
+}
+
+func (r *result) listFigures() []report.Figure {
+	bound := ""
+	if r.Limit == limitGenerator || r.Limit == limitMax || r.Limit == limitInterrupted {
+		bound = "at least "
+	}
+	figures := []report.Figure{{Name: "Participants at full quality", Value: fmt.Sprint(bound, r.Participants), Main: true}}
+	if r.PerCore > 0 {
+		figures = append(figures,
+			report.Figure{Name: "Server cores", Value: fmt.Sprint(r.Cores), Main: true},
+			report.Figure{Name: "Participants per core", Value: fmt.Sprintf("%s%.0f", bound, r.PerCore), Main: true})
+	}
+	return figures
+}
+
+func (r *result) listSummary() []string {
+	kind := "Unencrypted"
+	if r.Encrypted {
+		kind = "Encrypted"
+	}
+	lines := []string{kind + " meetings of ten on " + r.Target + ".", "The run ended because " + r.Reason + "."}
+	if r.Limit == limitGenerator {
+		lines = append(lines, "The load generator was the limit, not the server: run it on a larger or less busy machine.")
+	}
+	if r.Cores == 0 {
+		lines = append(lines, "Pass --metrics for the server's CPU and the participants per core.")
+	}
+	return lines
+}
+
+// Text implements report.Result.
+func (r *result) Text() string {
+	var b strings.Builder
+	w := tabwriter.NewWriter(&b, 0, 0, 2, ' ', tabwriter.AlignRight)
+	fmt.Fprintln(w, strings.Join(columns, "\t")+"\t")
+	for _, s := range r.Steps {
+		fmt.Fprintln(w, strings.Join(s.formatCells(), "\t")+"\t")
+	}
+	_ = w.Flush() // into memory
+	fmt.Fprintf(&b, "\n%s\n", strings.Join(r.listSummary(), "\n"))
+	for _, f := range r.listFigures() {
+		fmt.Fprintf(&b, "%s: %s\n", f.Name, f.Value)
+	}
+	return b.String()
+}
+
+func (r *result) buildSeries(name string, value func(step) float64) report.Series {
+	series := report.Series{Name: name}
+	for _, s := range r.Steps {
+		series.Points = append(series.Points, report.Point{X: float64(s.Participants), Y: value(s)})
+	}
+	return series
+}
+
+// Page implements report.Result.
+func (r *result) Page() report.Page {
+	table := report.Table{Title: "Steps", Head: columns}
+	for _, s := range r.Steps {
+		var row []report.Cell
+		for _, text := range s.formatCells() {
+			row = append(row, report.Cell{Text: text})
+		}
+		if s.Participants > r.Participants {
+			row[0].Mark = report.Bad
+		}
+		table.Rows = append(table.Rows, row)
+	}
+	chart := func(title, unit string, series ...report.Series) report.Chart {
+		return report.Chart{Title: title, X: "participants", Y: unit, Series: series}
+	}
+	cpu := chart("Load generator CPU", "% of its cores", r.buildSeries("load generator", func(s step) float64 { return 100 * s.GeneratorCPU }))
+	if r.Cores > 0 {
+		cpu = chart("CPU", "% of each side's cores", r.buildSeries("server", func(s step) float64 { return 100 * s.ServerCores / float64(r.Cores) }), cpu.Series[0])
+	}
+	return report.Page{
+		Title: "Capacity", Lead: strings.Join(r.listSummary(), " "), Figures: r.listFigures(), Tables: []report.Table{table},
+		Charts: []report.Chart{
+			cpu,
+			chart("Media delivered", "%",
+				r.buildSeries("audio", func(s step) float64 { return 100 * min(1, s.Audio) }),
+				r.buildSeries("video", func(s step) float64 { return 100 * min(1, s.Video) })),
+			chart("Delay from publisher to subscriber", "ms",
+				r.buildSeries("p50", func(s step) float64 { return 1e3 * s.DelayP50 }),
+				r.buildSeries("p99", func(s step) float64 { return 1e3 * s.DelayP99 })),
+			chart("Traffic to the participants", "Mbit/s", r.buildSeries("traffic", func(s step) float64 { return s.BitsPerSecond / 1e6 })),
+		},
+		Notes: []string{
+			"Each participant publishes simulcast video, and receives one large video, eight small ones and up to three voices.",
+			fmt.Sprintf("At full quality, %.0f %% of the audio and %.0f %% of the video arrive, the p99 delay is at most %.0f ms, and the server reduces no video.",
+				100*minAudio, 100*minVideo, 1e3*r.MaxDelay),
+		},
+	}
+}

@@ -1,0 +1,91 @@
+package installation
+
+import (
+	"context"
+	"crypto/tls"
+	"crypto/x509"
+	"errors"
+	"fmt"
+	"net/http"
+	"runtime"
+	"strings"
+	"time"
+
+	"github.com/sotto-edge/sotto/bench/internal/child"
+	"github.com/sotto-edge/sotto/bench/internal/proc"
+)
+
+// Usage is the resource use of the nodes and of the load generator at one time. The values of the
+// nodes are zero without metrics.
+type Usage struct {
+	At           time.Time
+	MediaThreads int
+	RSSBytes     float64
+	ReducesVideo bool // any media thread
+
+	serverSeconds, generatorSeconds float64 // of CPU time
+}
+
+// MeasureCPU returns the cores that the nodes have used since an earlier reading, and the share of
+// its cores that the load generator has used.
+func (u Usage) MeasureCPU(since Usage) (serverCores, generatorShare float64) {
+	seconds := u.At.Sub(since.At).Seconds()
+	return max(0, u.serverSeconds-since.serverSeconds) / seconds, (u.generatorSeconds - since.generatorSeconds) / seconds / float64(runtime.GOMAXPROCS(0))
+}
+
+// ReadUsage sums the metrics of all nodes.
+func (in *Installation) ReadUsage(ctx context.Context) (u Usage, err error) {
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
+	defer cancel()
+	for _, read := range in.nodes {
+		metrics, err := read(ctx)
+		if err != nil {
+			return u, err
+		}
+		u.serverSeconds += metrics["process_cpu_seconds_total"]
+		u.RSSBytes += metrics["process_resident_memory_bytes"]
+		for series, value := range metrics {
+			switch name, _, _ := strings.Cut(series, "{"); name {
+			case "sotto_sfu_shards_sessions":
+				u.MediaThreads++
+			case "sotto_sfu_shards_video_reduction_level":
+				u.ReducesVideo = u.ReducesVideo || value > 0
+			}
+		}
+	}
+	own, err := proc.Of(0)
+	u.At, u.generatorSeconds = time.Now(), own.CPU().Seconds()
+	return u, err
+}
+
+type metricsReader func(context.Context) (map[string]float64, error)
+
+func newMetricsReaders(o Options) (readers []metricsReader, err error) {
+	for _, node := range strings.Fields(strings.ReplaceAll(o.Metrics, ",", " ")) {
+		origin, err := parseOrigin("--metrics", node)
+		if err != nil {
+			return nil, err
+		}
+		cfg, err := loadRoots(o.MetricsCA)
+		if err != nil {
+			return nil, err
+		}
+		readers = append(readers, func(ctx context.Context) (map[string]float64, error) { return scrapeNode(ctx, origin, cfg) })
+	}
+	return readers, nil
+}
+
+func scrapeNode(ctx context.Context, origin string, cfg *tls.Config) (map[string]float64, error) {
+	client := &http.Client{Transport: &http.Transport{TLSClientConfig: cfg, DisableKeepAlives: true}}
+	metrics, err := child.ReadMetrics(ctx, client, origin+"/metrics")
+	if _, misnamed := errors.AsType[x509.HostnameError](err); misnamed && cfg.RootCAs != nil && cfg.ServerName == "" {
+		return scrapeNode(ctx, origin, &tls.Config{RootCAs: cfg.RootCAs, ServerName: "localhost"}) // the name in a generated certificate
+	}
+	if err == nil && metrics["process_resident_memory_bytes"] == 0 {
+		err = errors.New("the response has no metrics")
+	}
+	if err != nil {
+		return nil, fmt.Errorf("%w; check that %s is an admin listener, server.admin_allow, and --metrics-ca", err, origin)
+	}
+	return metrics, nil
+}
