@@ -416,6 +416,7 @@ func (s *Session) publish() {
 		s.owner.ReportStatus(status) // before any plaintext is sent
 		s.wakeWaiters()
 	}
+	s.status.KeyHolders = holders // the comparison above skips the elements of an identical slice
 	s.media.Store(s.transitions.mediaMode())
 	for ; len(s.held) > 0; s.held = s.held[1:] {
 		next := s.held[0]
