@@ -14,11 +14,14 @@ import (
 	"github.com/pion/dtls/v3/pkg/crypto/selfsign"
 
 	"github.com/sotto-edge/sotto/bench/internal/installation"
+	"github.com/sotto-edge/sotto/bench/internal/runner"
 	"github.com/sotto-edge/sotto/bench/internal/sink"
 	"github.com/sotto-edge/sotto/internal/lab/netns"
 )
 
 const (
+	// joinPause follows each join and subscription, whose work would otherwise overload a single core.
+	joinPause = 25 * time.Millisecond
 	pacerTick = 5 * time.Millisecond
 	// The participants' ticks are spread over phases, so that their packets do not arrive together.
 	phases        = 5
@@ -127,6 +130,9 @@ func (g *generator) addMeeting(ctx context.Context) error {
 		if err := meeting[i].joinRoom(ctx, g.target, room, i < speakers); err != nil {
 			return err
 		}
+		if err := runner.Sleep(ctx, joinPause); err != nil {
+			return err
+		}
 	}
 	for i, p := range meeting {
 		if err := p.connectMedia(ctx, i < speakers); err != nil {
@@ -134,7 +140,7 @@ func (g *generator) addMeeting(ctx context.Context) error {
 		}
 	}
 	for _, p := range meeting {
-		if err := p.subscribeToOthers(ctx, meeting); err != nil {
+		if err := cmp.Or(p.subscribeToOthers(ctx, meeting), runner.Sleep(ctx, joinPause)); err != nil {
 			return err
 		}
 	}

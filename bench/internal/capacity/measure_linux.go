@@ -155,6 +155,7 @@ func (r *run) measureWindow(ctx context.Context) (step, error) {
 	}
 	after, err := r.target.ReadUsage(ctx)
 	s.ServerCores, s.GeneratorCPU = after.MeasureCPU(before)
+	s.OtherCores = after.MeasureOtherWork(before)
 	s.RSSBytes, s.ReducesVideo, r.result.Cores = after.RSSBytes, after.ReducesVideo, before.MediaThreads
 	return s, err
 }

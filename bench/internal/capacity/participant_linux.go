@@ -84,10 +84,10 @@ func (p *participant) subscribeToOthers(ctx context.Context, meeting []*particip
 			}
 		}
 	}
-	if err := p.session.Request(ctx, &subscribe); err != nil {
+	if err := p.session.Request(ctx, &view); err != nil {
 		return err
 	}
-	return p.session.Request(ctx, &view)
+	return p.session.Request(ctx, &subscribe)
 }
 
 func (p *participant) handleEvent(s *installation.Session, event wire.Event) error {

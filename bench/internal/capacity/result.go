@@ -5,6 +5,7 @@ import (
 	"strings"
 	"text/tabwriter"
 
+	"github.com/sotto-edge/sotto/bench/internal/installation"
 	"github.com/sotto-edge/sotto/bench/internal/proc"
 	"github.com/sotto-edge/sotto/bench/internal/report"
 )
@@ -64,6 +65,7 @@ type step struct {
 	GeneratorLoad  float64 `json:"load_reached_ratio"`
 	GeneratorLate  float64 `json:"generator_late_ratio"`
 	GeneratorDrops uint64  `json:"generator_drops"`
+	OtherCores     float64 `json:"others_cpu_cores"`
 }
 
 // findLimit returns "" for a step at full quality.
@@ -136,6 +138,9 @@ func (r *result) listSummary() []string {
 	}
 	if r.Cores == 0 {
 		lines = append(lines, "Pass --metrics for the server's CPU and the participants per core.")
+	}
+	if n := len(r.Steps); n > 0 {
+		lines = append(lines, installation.WarnOfOtherWork(r.Steps[n-1].OtherCores)...)
 	}
 	return lines
 }

@@ -23,7 +23,7 @@ type Usage struct {
 	RSSBytes     float64
 	ReducesVideo bool // any media thread
 
-	serverSeconds, generatorSeconds float64 // of CPU time
+	serverSeconds, generatorSeconds, otherSeconds float64 // of CPU time
 }
 
 // MeasureCPU returns the cores that the nodes have used since an earlier reading, and the share of
@@ -31,6 +31,11 @@ type Usage struct {
 func (u Usage) MeasureCPU(since Usage) (serverCores, generatorShare float64) {
 	seconds := u.At.Sub(since.At).Seconds()
 	return max(0, u.serverSeconds-since.serverSeconds) / seconds, (u.generatorSeconds - since.generatorSeconds) / seconds / float64(runtime.GOMAXPROCS(0))
+}
+
+// MeasureOtherWork returns the cores that anything else has used on this machine since an earlier reading.
+func (u Usage) MeasureOtherWork(since Usage) float64 {
+	return max(0, u.otherSeconds-since.otherSeconds) / u.At.Sub(since.At).Seconds()
 }
 
 // ReadUsage sums the metrics of all nodes.
@@ -55,7 +60,11 @@ func (in *Installation) ReadUsage(ctx context.Context) (u Usage, err error) {
 	}
 	own, err := proc.Of(0)
 	u.At, u.generatorSeconds = time.Now(), own.CPU().Seconds()
-	return u, err
+	busy, errBusy := proc.Busy()
+	if u.otherSeconds = busy.Seconds() - u.generatorSeconds; in.private != nil {
+		u.otherSeconds -= u.serverSeconds
+	}
+	return u, errors.Join(err, errBusy)
 }
 
 type metricsReader func(context.Context) (map[string]float64, error)

@@ -93,6 +93,7 @@ func (r *run) measurePhase(ctx context.Context, p *phase, work func() error) err
 	p.PerSecond = float64(p.Count) / time.Since(before.At).Seconds()
 	after, err := r.target.ReadUsage(ctx)
 	p.ServerCores, p.GeneratorCPU = after.MeasureCPU(before)
+	p.OtherCores = after.MeasureOtherWork(before)
 	p.GeneratorLimited, p.rssGrowth = p.GeneratorCPU >= generatorBusy, after.RSSBytes-before.RSSBytes
 	return err
 }

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/sotto-edge/sotto/bench/internal/installation"
 	"github.com/sotto-edge/sotto/bench/internal/proc"
 	"github.com/sotto-edge/sotto/bench/internal/quantile"
 	"github.com/sotto-edge/sotto/bench/internal/report"
@@ -42,6 +43,7 @@ type phase struct {
 	ServerCores      float64 `json:"server_cpu_cores,omitempty"`
 	GeneratorCPU     float64 `json:"generator_cpu_ratio"`
 	GeneratorLimited bool    `json:"generator_limited"`
+	OtherCores       float64 `json:"others_cpu_cores"`
 	rssGrowth        float64
 }
 
@@ -96,7 +98,7 @@ func (r *result) listSummary() []string {
 	if r.FirstError != "" {
 		lines = append(lines, "First failure: "+r.FirstError)
 	}
-	return lines
+	return append(lines, installation.WarnOfOtherWork(max(r.Joins.OtherCores, r.Requests.OtherCores))...)
 }
 
 // Text implements report.Result.
