@@ -70,6 +70,7 @@ func page(t *testing.T, name string) {
 }
 
 // The bench runs the real appliance as its child, and finds every packet at every receiver.
+// Row A12.
 func TestRun(t *testing.T) {
 	if testing.Short() {
 		t.Skip("starts the appliance")

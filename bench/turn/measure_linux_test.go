@@ -66,6 +66,7 @@ func whole(t *testing.T, c Command) {
 }
 
 // The bench runs the real appliance, and coturn, as its child, and finds every packet at the other end.
+// Row A12.
 func TestRun(t *testing.T) {
 	if testing.Short() {
 		t.Skip("starts servers")

@@ -14,6 +14,7 @@ import (
 )
 
 // TestCommand runs the benchmark through the binary. It asserts no speed.
+// Row A12.
 func TestCommand(t *testing.T) {
 	suite.Require(t, suite.SIP)
 	page := filepath.Join(t.TempDir(), "report.html")

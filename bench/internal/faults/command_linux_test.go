@@ -14,7 +14,7 @@ import (
 )
 
 // TestCommand runs the benchmark through the binary. It asserts what is counted, not how long it took.
-// Row N8.
+// Rows A12 and N8.
 func TestCommand(t *testing.T) {
 	suite.Require(t, suite.Cluster)
 	page := filepath.Join(t.TempDir(), "report.html")
