@@ -277,11 +277,18 @@ type begun struct {
 // Read takes from the connection.
 func (c *begun) Read(b []byte) (int, error) {
 	if len(c.first) > 0 {
-		n := copy(b, c.first)
-		c.first = c.first[n:]
-		return n, nil
+		return consumePrefix(b, &c.first), nil
 	}
 	return c.Conn.Read(b)
+}
+
+// consumePrefix moves bytes from prefix to b, and frees the prefix's buffer once it is empty.
+func consumePrefix(b []byte, prefix *[]byte) int {
+	n := copy(b, *prefix)
+	if *prefix = (*prefix)[n:]; len(*prefix) == 0 {
+		*prefix = nil
+	}
+	return n
 }
 
 // begunTLS is a *tls.Conn of which the first bytes have been read already.
@@ -293,9 +300,7 @@ type begunTLS struct {
 // Read takes from the connection.
 func (c *begunTLS) Read(b []byte) (int, error) {
 	if len(c.first) > 0 {
-		n := copy(b, c.first)
-		c.first = c.first[n:]
-		return n, nil
+		return consumePrefix(b, &c.first), nil
 	}
 	return c.Conn.Read(b)
 }

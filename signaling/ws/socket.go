@@ -43,13 +43,19 @@ type socket struct {
 	beats   sync.WaitGroup // holds a ping that is under way
 }
 
-// serve is the socket's goroutine. A connection that is proxied gives up its Link; otherwise the
-// Link is disconnected after all goroutines of the connection have stopped.
+// serve starts the socket.
 func (s *socket) serve() {
 	s.heard.Store(s.h.now())
 	s.h.watch(s)
 	s.link.Carry(s.write)
-	if route, first := s.read(); route.Upstream != nil {
+	s.receiveFrame()
+}
+
+// finish ends the socket, after proxying it if the route has an upstream. A connection that is
+// proxied gives up its Link; otherwise the Link is disconnected after all goroutines of the
+// connection have stopped.
+func (s *socket) finish(route Route, first []byte) {
+	if route.Upstream != nil {
 		defer route.Release()
 		s.link.Disconnect()
 		s.proxy(route, first)
@@ -70,30 +76,34 @@ func (s *socket) end() {
 	_ = s.conn.CloseNow()
 }
 
-// read passes frames to the Link until the connection ends or a frame is routed to another node.
-func (s *socket) read() (route Route, first []byte) {
-	for {
-		kind, frame, err := s.conn.Read(context.Background()) // until the connection is closed
-		if err != nil {
-			return Route{}, nil // a frame above readLimit has been answered with close code 1009
-		}
-		s.heard.Store(s.h.now())
-		if kind != websocket.MessageText {
-			frame = nil // refused as malformed
-		}
-		s.busy.Store(true)
-		if s.cluster != nil {
-			s.startKeepalives()
-			if route, err = s.route(frame); err != nil || route.Upstream != nil {
-				return route, frame
-			}
-			if route.Local {
-				s.cluster = nil
-			}
-		}
-		s.link.Receive(s.ctx, frame)
-		s.busy.Store(false)
+// receiveFrame passes one frame to the Link, unless the connection ends or the frame is routed to
+// another node. A new goroutine waits for the next one: waiting needs 4 kB of stack, but a stack that
+// a request has grown never shrinks below 8 kB.
+func (s *socket) receiveFrame() {
+	kind, frame, err := s.conn.Read(context.Background()) // until the connection is closed
+	if err != nil {
+		s.finish(Route{}, nil) // a frame above readLimit has been answered with close code 1009
+		return
 	}
+	s.heard.Store(s.h.now())
+	if kind != websocket.MessageText {
+		frame = nil // refused as malformed
+	}
+	s.busy.Store(true)
+	if s.cluster != nil {
+		s.startKeepalives()
+		route, err := s.route(frame)
+		if err != nil || route.Upstream != nil {
+			s.finish(route, frame)
+			return
+		}
+		if route.Local {
+			s.cluster = nil
+		}
+	}
+	s.link.Receive(s.ctx, frame)
+	s.busy.Store(false)
+	go s.receiveFrame()
 }
 
 // write implements signaling.Carrier.

@@ -31,7 +31,7 @@ func TestIdleSocketIsOneGoroutine(t *testing.T) {
 		found := map[string]int{}
 		stacks := make([]byte, 1<<20)
 		for g := range strings.SplitSeq(string(stacks[:runtime.Stack(stacks, true)]), "\n\n") {
-			for _, what := range []string{"ws.(*socket).serve", "net/http.(*conn).serve", "signaling.(*Link).carry", "ws.(*socket).beat"} {
+			for _, what := range []string{"ws.(*socket).receiveFrame(", "net/http.(*conn).serve", "signaling.(*Link).carry", "ws.(*socket).beat"} {
 				if strings.Contains(g, what) {
 					found[what]++
 				}
@@ -44,7 +44,7 @@ func TestIdleSocketIsOneGoroutine(t *testing.T) {
 	limit := time.After(time.Minute)
 	for {
 		found := count()
-		if len(found) == 1 && found["ws.(*socket).serve"] == people {
+		if len(found) == 1 && found["ws.(*socket).receiveFrame("] == people {
 			return
 		}
 		select {
