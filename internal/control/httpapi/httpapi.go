@@ -65,6 +65,7 @@ func New(cfg Config) *API {
 	config.DocsPath, config.SchemasPath, config.OpenAPIPath, config.CreateHooks = "", "", "", nil
 	config.Servers = []*huma.Server{{URL: "/"}}
 	config.Transformers = append(slices.Clone(cfg.Transformers), problem.Transformer(hint))
+	config.OnAddOperation = append(config.OnAddOperation, patternSchemas{}.sharePatterns)
 	if cfg.NameSchema != nil {
 		config.Components.Schemas = huma.NewMapRegistry("#/components/schemas/", cfg.NameSchema)
 	}
