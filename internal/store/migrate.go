@@ -32,6 +32,9 @@ func (s *Store) migrate(ctx context.Context) error {
 			return fmt.Errorf("store: migrate %s: %w", s.cfg.Domains[i].name, err)
 		}
 	}
+	if e, ok := s.engine.(*sqliteEngine); ok {
+		e.writer.SetMaxIdleConns(0) // closes the migrations' connection; the writer holds its own
+	}
 	return nil
 }
 

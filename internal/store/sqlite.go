@@ -9,6 +9,7 @@ import (
 	"os"
 	"path/filepath"
 	"runtime"
+	"time"
 
 	"modernc.org/sqlite"
 	sqlite3 "modernc.org/sqlite/lib"
@@ -42,6 +43,10 @@ type write struct {
 // groupSize bounds what is committed at once, and with it what a crash takes along of what nobody has been told of.
 const groupSize = 128
 
+// readerIdleTimeout closes the connections that a burst of reads leaves behind. Each has its own page
+// cache and copy of the schema.
+const readerIdleTimeout = time.Minute
+
 func openSQLite(ctx context.Context, s *Store) (*sqliteEngine, error) {
 	// Made before SQLite makes it, for the mode; its log files get the same.
 	f, err := os.OpenFile(s.cfg.Database, os.O_RDWR|os.O_CREATE, 0o600)
@@ -73,6 +78,7 @@ func openSQLite(ctx context.Context, s *Store) (*sqliteEngine, error) {
 	}
 	e.readers.SetMaxOpenConns(s.cfg.Connections)
 	e.readers.SetMaxIdleConns(s.cfg.Connections)
+	e.readers.SetConnMaxIdleTime(readerIdleTimeout)
 	e.group = run.NewGroup(context.Background())
 	if err := e.durable(ctx); err != nil {
 		return nil, errors.Join(err, e.close())
