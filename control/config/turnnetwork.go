@@ -3,9 +3,10 @@ package config
 import (
 	"net"
 	"net/netip"
-	"regexp"
 	"slices"
 	"strconv"
+
+	"github.com/sotto-edge/sotto/internal/lazyregexp"
 )
 
 // TURNNetwork holds the keys of the [turn] table that describe the host's network.
@@ -63,6 +64,6 @@ func listenPort(address string) int {
 
 // hostName matches DNS names. The last label begins with a letter, so that a mistyped IPv4 address
 // is not taken for a name.
-var hostName = regexp.MustCompile(`^(?i:([a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?\.)*[a-z]([a-z0-9-]{0,61}[a-z0-9])?\.?)$`)
+var hostName = lazyregexp.New(`^(?i:([a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?\.)*[a-z]([a-z0-9-]{0,61}[a-z0-9])?\.?)$`)
 
-func isHostName(s string) bool { return len(s) <= 253 && hostName.MatchString(s) }
+func isHostName(s string) bool { return len(s) <= 253 && hostName().MatchString(s) }

@@ -2,9 +2,9 @@ package config
 
 import (
 	"net/url"
-	"regexp"
 
 	"github.com/sotto-edge/sotto/control/webhook"
+	"github.com/sotto-edge/sotto/internal/lazyregexp"
 )
 
 // WebhookEndpoint is a receiver that follows the Standard Webhooks specification.
@@ -15,7 +15,7 @@ type WebhookEndpoint struct {
 	Events  []string `toml:"events"`
 }
 
-var webhookName = regexp.MustCompile(`^[a-z0-9][a-z0-9_-]{0,63}$`)
+var webhookName = lazyregexp.New(`^[a-z0-9][a-z0-9_-]{0,63}$`)
 
 func isWebhookURL(text string, withCredentials bool) bool {
 	u, err := url.Parse(text)
@@ -32,7 +32,7 @@ func (w Webhooks) validate(wrong func(key, format string, args ...any)) {
 	const key = "webhooks.endpoints"
 	names := map[string]bool{}
 	for i, e := range w.Endpoints {
-		if !webhookName.MatchString(e.Name) || names[e.Name] {
+		if !webhookName().MatchString(e.Name) || names[e.Name] {
 			wrong(key, "entry %d: want a unique name of 1 to 64 lower-case letters, digits, - and _", i+1)
 		}
 		if names[e.Name] = true; !isWebhookURL(e.URL, true) {

@@ -7,10 +7,11 @@ package policy
 import (
 	"errors"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/sotto-edge/sotto/internal/lazyregexp"
 )
 
 // Role is what somebody is in his organisation. People have several.
@@ -146,7 +147,7 @@ type Policy struct {
 	Region            string `json:"region,omitempty" maxLength:"32" doc:"Region (cluster.region) to which the organization's meetings, files, recordings and keys are pinned. Omitted means any."`
 }
 
-var regionName = regexp.MustCompile(`^([A-Za-z0-9][A-Za-z0-9._-]{0,31})?$`)
+var regionName = lazyregexp.New(`^([A-Za-z0-9][A-Za-z0-9._-]{0,31})?$`)
 
 // Default returns the policy of a new organisation.
 func Default() Policy {
@@ -171,7 +172,7 @@ func (p Policy) Check() error {
 		return errors.New("minimumEncryption: want off, preferred, required or zero-trust")
 	case !slices.Contains([]string{"", SupportOff, SupportAccount, SupportDevices}, p.SupportAccess):
 		return errors.New("supportAccess: want off, account or devices")
-	case !regionName.MatchString(p.Region):
+	case !regionName().MatchString(p.Region):
 		return errors.New("region: want at most 32 letters, digits, dots, hyphens and underscores, starting with a letter or digit")
 	}
 	return nil

@@ -3,6 +3,8 @@ package id
 import (
 	"regexp"
 	"strings"
+
+	"github.com/sotto-edge/sotto/internal/lazyregexp"
 )
 
 // A reference names a room without admitting to it. It is the random part of the room ID, so any
@@ -40,7 +42,7 @@ var (
 	groupedPattern = regexp.MustCompile(`(?:[[:alnum:]]{5}-){4,}[[:alnum:]]{1,6}`)
 	// Any spelling that Parse accepts, in the path of a request and anywhere.
 	pathPattern  = regexp.MustCompile(`/(?:m|watch|embed|meetings|whip|whep|conferences)/ *(?:-*[A-Za-z2-7]){20,}`)
-	loosePattern = regexp.MustCompile(`\b(?:[A-Za-z2-7]-*){26}\b`)
+	loosePattern = lazyregexp.New(`\b(?:[A-Za-z2-7]-*){26}\b`)
 )
 
 // RedactRooms replaces everything that has the form of a room ID with its reference.
@@ -59,7 +61,7 @@ func RedactRooms(text []byte) []byte {
 
 // Redact is RedactRooms, and also finds this key's room IDs in any other spelling.
 func (r *Rooms) Redact(text []byte) []byte {
-	return loosePattern.ReplaceAllFunc(RedactRooms(text), func(match []byte) []byte {
+	return loosePattern().ReplaceAllFunc(RedactRooms(text), func(match []byte) []byte {
 		if room, ok := r.Parse(string(match)); ok {
 			return []byte(FormatReference(room))
 		}

@@ -4,12 +4,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 	"sync"
 
 	"github.com/sotto-edge/sotto/internal/issuer"
+	"github.com/sotto-edge/sotto/internal/lazyregexp"
 )
 
 // Errors of a Directory. The first two are wrapped with the account.
@@ -19,11 +19,11 @@ var (
 	ErrUnavailable = errors.New("the identity service cannot confirm the accounts")
 )
 
-var generatedID = regexp.MustCompile(`^[ub]_[a-z0-9]{16}@`)
+var generatedID = lazyregexp.New(`^[ub]_[a-z0-9]{16}@`)
 
 // HasGeneratedID reports whether the user of USER@DOMAIN has the form of the identity service's IDs,
 // which tells an account from an email address.
-func HasGeneratedID(account string) bool { return generatedID.MatchString(account) }
+func HasGeneratedID(account string) bool { return generatedID().MatchString(account) }
 
 // Statuses is implemented by *issuer.Statuses.
 type Statuses interface {

@@ -4,9 +4,10 @@ import (
 	"embed"
 	"fmt"
 	"io/fs"
-	"regexp"
 	"strconv"
 	"strings"
+
+	"github.com/sotto-edge/sotto/internal/lazyregexp"
 )
 
 // Domain is what one part of the appliance keeps: its migrations, and every query it ever runs. The part declares it once, in
@@ -20,13 +21,13 @@ type Domain struct {
 // Query is one statement of a domain, with ? for each argument. Only a Domain makes them, so that none escapes the test.
 type Query struct{ text, numbered string }
 
-var domainName = regexp.MustCompile(`^[a-z][a-z0-9_]{0,30}$`)
+var domainName = lazyregexp.New(`^[a-z][a-z0-9_]{0,30}$`)
 
 // NewDomain returns a domain. The name stays for ever: the version of its tables is kept under it. The migrations are goose files,
 // the same for both engines: at the root of the file system, or in the folder migrations of what a package embeds. It panics on a name
 // that is none, as regexp.MustCompile does.
 func NewDomain(name string, migrations fs.FS) *Domain {
-	if !domainName.MatchString(name) {
+	if !domainName().MatchString(name) {
 		panic(fmt.Sprintf("store: invalid domain name %q", name))
 	}
 	if embedded, ok := migrations.(embed.FS); ok {

@@ -7,11 +7,11 @@ import (
 	"encoding/base64"
 	"encoding/binary"
 	"errors"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
 
+	"github.com/sotto-edge/sotto/internal/lazyregexp"
 	"github.com/sotto-edge/sotto/internal/store"
 	"github.com/sotto-edge/sotto/kms/audit"
 	"github.com/sotto-edge/sotto/kms/wire"
@@ -26,7 +26,7 @@ const (
 )
 
 var (
-	validRecipient = regexp.MustCompile(`^u_[a-z0-9]{1,62}$`)
+	validRecipient = lazyregexp.New(`^u_[a-z0-9]{1,62}$`)
 
 	countOwnership   = Domain.Query(`SELECT count(*) FROM kr_member WHERE resource = ? AND subject = ? AND role = 'moderator' AND NOT acting`)
 	countLeaverOwner = Domain.Query(`SELECT count(*) FROM kr_leaver WHERE resource = ? AND subject = ? AND role IN ('moderator', '` + roleRemovedModerator + `')`)
@@ -76,7 +76,7 @@ func (t Transfers) guardTransfer(ctx context.Context, actor string, isOfficer bo
 	if t.Guard == nil {
 		return out, wire.Refuse(wire.StatusConflict, "a transfer needs an identity service")
 	}
-	if !validRecipient.MatchString(q.To) || !validName(q.From) || q.From == q.To {
+	if !validRecipient().MatchString(q.To) || !validName(q.From) || q.From == q.To {
 		return out, wire.Refuse(wire.StatusBadRequest, "from and to must be the IDs of two accounts")
 	}
 	err = t.Guard(ctx, []string{q.To}, func() (err error) {

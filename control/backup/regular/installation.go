@@ -7,7 +7,6 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -15,6 +14,7 @@ import (
 
 	"github.com/sotto-edge/sotto/internal/atomicfile"
 	"github.com/sotto-edge/sotto/internal/id"
+	"github.com/sotto-edge/sotto/internal/lazyregexp"
 )
 
 // InstallationFile is the name of the file in [Config.Dir] that holds the installation ID: a
@@ -29,7 +29,7 @@ const installationStanza = "sotto-installation"
 // maxHeaderBytes bounds how much of a file is read to find its installation ID.
 const maxHeaderBytes = 1 << 20
 
-var validInstallationID = regexp.MustCompile(`^[a-z0-9]{16,64}$`)
+var validInstallationID = lazyregexp.New(`^[a-z0-9]{16,64}$`)
 
 // loadInstallationID reads or creates the installation ID and adds its file to the backups.
 func (k *Keeper) loadInstallationID() error {
@@ -39,7 +39,7 @@ func (k *Keeper) loadInstallationID() error {
 		return err
 	}
 	k.installation = strings.TrimSpace(string(text))
-	if !validInstallationID.MatchString(k.installation) {
+	if !validInstallationID().MatchString(k.installation) {
 		if err == nil {
 			k.log.Warn("replacing a damaged installation ID; earlier backups will not be removed", "file", file)
 		}

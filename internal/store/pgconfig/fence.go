@@ -7,7 +7,6 @@ import (
 	"maps"
 	"net"
 	"os"
-	"regexp"
 	"slices"
 	"strconv"
 	"sync"
@@ -15,6 +14,8 @@ import (
 
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgconn"
+
+	"github.com/sotto-edge/sotto/internal/lazyregexp"
 )
 
 // FenceVariable passes a Fence to another process.
@@ -42,11 +43,11 @@ type Fence struct {
 	Promotion int
 }
 
-var fenceSyntax = regexp.MustCompile(`^(-?[0-9]{1,20})/([0-9]{1,10})/([0-9]{1,9})\n?$`)
+var fenceSyntax = lazyregexp.New(`^(-?[0-9]{1,20})/([0-9]{1,10})/([0-9]{1,9})\n?$`)
 
 // ParseFence is the inverse of [Fence.String].
 func ParseFence(text string) (Fence, bool) {
-	match := fenceSyntax.FindStringSubmatch(text)
+	match := fenceSyntax().FindStringSubmatch(text)
 	if match == nil {
 		return Fence{}, false
 	}

@@ -5,9 +5,10 @@ import (
 	"errors"
 	"fmt"
 	"net/netip"
-	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/sotto-edge/sotto/internal/lazyregexp"
 )
 
 // readers has the options that are carried over.
@@ -103,8 +104,8 @@ func isKnown(o option) bool {
 }
 
 var (
-	optionName = regexp.MustCompile(`^[A-Za-z_-]{1,40}[0-9]?$`) // anything else may be a stray secret
-	hostName   = regexp.MustCompile(`^([a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?\.)+[a-z]{2,20}$`)
+	optionName = lazyregexp.New(`^[A-Za-z_-]{1,40}[0-9]?$`) // anything else may be a stray secret
+	hostName   = lazyregexp.New(`^([a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?\.)+[a-z]{2,20}$`)
 )
 
 func (s *settings) read(o option) error {
@@ -117,7 +118,7 @@ func (s *settings) read(o option) error {
 		kind, reason = NotCarriedOver, "unknown option"
 		if meant := strings.ToLower(strings.ReplaceAll(strings.TrimLeft(o.name, "-"), "_", "-")); isKnown(option{name: meant}) {
 			reason = "coturn ignores this spelling of " + meant
-		} else if !optionName.MatchString(o.name) {
+		} else if !optionName().MatchString(o.name) {
 			o.name, reason = "this line", "not an option"
 		}
 	}
@@ -210,7 +211,7 @@ func readExternalAddress(s *settings, o option) error {
 	a, err := parseAddress(public)
 	if a = a.Unmap(); err == nil && !a.IsUnspecified() && !a.IsMulticast() {
 		public = a.String()
-	} else if len(public) > 253 || !hostName.MatchString(public) {
+	} else if len(public) > 253 || !hostName().MatchString(public) {
 		return fmt.Errorf("%q: want a unicast address or a host name", public)
 	}
 	if a.IsValid() && slices.ContainsFunc(s.public, func(p string) bool { return p != public && strings.Contains(p, ":") == a.Is6() }) {

@@ -15,10 +15,10 @@ import (
 	"encoding/pem"
 	"errors"
 	"fmt"
-	"regexp"
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/feature/cluster/node"
+	"github.com/sotto-edge/sotto/internal/lazyregexp"
 	"github.com/sotto-edge/sotto/internal/redact"
 )
 
@@ -33,13 +33,13 @@ const (
 )
 
 var (
-	validName  = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._-]{0,62}$`)
-	validKeyID = regexp.MustCompile(`^[0-9a-f]{32}$`)
+	validName  = lazyregexp.New(`^[A-Za-z0-9][A-Za-z0-9._-]{0,62}$`)
+	validKeyID = lazyregexp.New(`^[0-9a-f]{32}$`)
 )
 
 // CheckName returns an error if name cannot name a node.
 func CheckName(name node.ID) error {
-	if !validName.MatchString(string(name)) {
+	if !validName().MatchString(string(name)) {
 		return fmt.Errorf("invalid node name %.80q: use 1 to 63 letters, digits, dots, hyphens and underscores, starting with a letter or digit", name)
 	}
 	return nil
@@ -58,7 +58,7 @@ func (p Pin) ClusterID() string { return hex.EncodeToString(p[:8]) }
 type KeyID string
 
 // Valid reports whether k has the form of a KeyID.
-func (k KeyID) Valid() bool { return validKeyID.MatchString(string(k)) }
+func (k KeyID) Valid() bool { return validKeyID().MatchString(string(k)) }
 
 func keyIDOf(key ed25519.PublicKey) KeyID {
 	sum := sha256.Sum256(key)

@@ -20,6 +20,7 @@ import (
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgconn"
 
+	"github.com/sotto-edge/sotto/internal/lazyregexp"
 	"github.com/sotto-edge/sotto/internal/run"
 	"github.com/sotto-edge/sotto/internal/store/pgconfig"
 )
@@ -34,7 +35,7 @@ const (
 var (
 	// postgresURL matches the hosts and the query. net/url does not accept every list of hosts.
 	postgresURL = regexp.MustCompile(`^postgres(?:ql)?://(?:[^/?]*@)?([^/?]*)(?:/[^?@]*)?(?:\?(.*))?$`)
-	validPrefix = regexp.MustCompile(`^[a-z][a-z0-9_]{0,49}$`)
+	validPrefix = lazyregexp.New(`^[a-z][a-z0-9_]{0,49}$`)
 	// queryReplacer keeps paths readable, and encodes a space as libpq requires.
 	queryReplacer = strings.NewReplacer("%2F", "/", "+", "%20")
 )
@@ -76,7 +77,7 @@ func Connect(ctx context.Context, cfg ServerConfig) (_ *Server, err error) {
 	switch s.hosts, s.Params, err = splitURL(cfg.URL); {
 	case err != nil:
 		return nil, err
-	case !validPrefix.MatchString(cfg.Prefix):
+	case !validPrefix().MatchString(cfg.Prefix):
 		return nil, fmt.Errorf("--prefix %q: want at most 50 lower-case letters, digits and underscores, starting with a letter", cfg.Prefix)
 	case s.hosts == "" && !s.Params.Has("host"):
 		return nil, errors.New("the URL has no host: name the hosts as all nodes reach them")

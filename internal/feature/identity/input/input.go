@@ -3,19 +3,20 @@ package input
 
 import (
 	"errors"
-	"regexp"
 	"strings"
 	"unicode"
 	"unicode/utf8"
 
 	"golang.org/x/text/unicode/norm"
+
+	"github.com/sotto-edge/sotto/internal/lazyregexp"
 )
 
-var domainName = regexp.MustCompile(`^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?(\.[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?)*$`)
+var domainName = lazyregexp.New(`^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?(\.[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?)*$`)
 
 // IsDomain reports whether s is a domain name in its stored form: lower case, with A-labels (RFC
 // 5890 §2.3.2.1).
-func IsDomain(s string) bool { return len(s) <= 253 && domainName.MatchString(s) }
+func IsDomain(s string) bool { return len(s) <= 253 && domainName().MatchString(s) }
 
 var (
 	ErrEmail = errors.New("email: want an address such as alice@example.org")

@@ -9,6 +9,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/feature/identity/core"
 	"github.com/sotto-edge/sotto/internal/feature/identity/providers"
 	"github.com/sotto-edge/sotto/internal/feature/identity/scim"
+	"github.com/sotto-edge/sotto/internal/lazyregexp"
 	"github.com/sotto-edge/sotto/internal/store"
 )
 
@@ -19,14 +20,14 @@ var getRestorable = core.Domain.Query(selectProvisioned + `u.directory = ? AND u
 
 var (
 	// generatedID matches a UUID, 24 or more hexadecimal digits, a GUID in base64, an Okta ID and a Windows SID.
-	generatedID  = regexp.MustCompile(`^(?i:\{?[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}\}?|[0-9a-f]{24,}|[a-z0-9+/]{22}==|00u[a-z0-9]{17}|S-1(-\d+){4,})$`)
+	generatedID  = lazyregexp.New(`^(?i:\{?[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}\}?|[0-9a-f]{24,}|[a-z0-9+/]{22}==|00u[a-z0-9]{17}|S-1(-\d+){4,})$`)
 	serialNumber = regexp.MustCompile(`^[A-Za-z]?-?\d+$`)
 )
 
 // isImmutableID reports whether an externalId identifies a person permanently. A client may send any
 // text (RFC 7643 §3.1), and a name, an alias or an address can pass to another person.
 func isImmutableID(externalID string, names ...string) bool {
-	if generatedID.MatchString(externalID) {
+	if generatedID().MatchString(externalID) {
 		return true
 	}
 	for _, name := range names {

@@ -37,7 +37,7 @@ func (s *Service) findHome(ctx context.Context, m membership) (*peer, route, err
 
 // Forward implements api.Federation.
 func (s *Service) Forward(w http.ResponseWriter, r *http.Request, caller api.Caller) (forwarded bool, err error) {
-	match := spacePath.FindStringSubmatch(strings.TrimPrefix(r.URL.EscapedPath(), wire.BasePath))
+	match := spacePath().FindStringSubmatch(strings.TrimPrefix(r.URL.EscapedPath(), wire.BasePath))
 	if match == nil {
 		return false, nil
 	}

@@ -5,19 +5,19 @@ import (
 	"encoding/json"
 	"errors"
 	"net/http"
-	"regexp"
 	"strings"
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/feature/messaging/api"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/spaces"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/wire"
+	"github.com/sotto-edge/sotto/internal/lazyregexp"
 	"github.com/sotto-edge/sotto/internal/token"
 )
 
 // spacePath matches the operations on a space that are open to guests. Its groups are the ID and
 // the collection.
-var spacePath = regexp.MustCompile(`^/spaces/([0-9a-f-]{36})(?:/(title|settings|members|messages|changes|history|files)(?:/[0-9a-z]+)*)?$`)
+var spacePath = lazyregexp.New(`^/spaces/([0-9a-f-]{36})(?:/(title|settings|members|messages|changes|history|files)(?:/[0-9a-z]+)*)?$`)
 
 // handler serves the requests of peers.
 type handler struct {
@@ -63,7 +63,7 @@ func (h handler) serve(w http.ResponseWriter, r *http.Request) error {
 		if err = readJSON(w, r, &in); err == nil {
 			err = h.decideAdmission(r.Context(), p, in)
 		}
-	case route == "GET /spaces" || spacePath.MatchString(path):
+	case route == "GET /spaces" || spacePath().MatchString(path):
 		return h.serveGuest(w, r, p, path)
 	default:
 		return wire.Errorf(wire.CodeNotFound, "no such federation operation")

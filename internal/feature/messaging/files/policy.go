@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"net/http"
 	"net/netip"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -13,6 +12,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/feature/messaging/spaces"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/wire"
 	"github.com/sotto-edge/sotto/internal/featureswitch"
+	"github.com/sotto-edge/sotto/internal/lazyregexp"
 	"github.com/sotto-edge/sotto/internal/store"
 )
 
@@ -54,14 +54,14 @@ func validateRule(r *Rule) error {
 		}
 	}
 	for _, group := range r.Groups {
-		if !groupSyntax.MatchString(group) {
+		if !groupSyntax().MatchString(group) {
 			return fmt.Errorf("group %q: want an ID that `sotto ctl groups` lists", group)
 		}
 	}
 	return nil
 }
 
-var groupSyntax = regexp.MustCompile(`^[a-z0-9_]{1,64}$`)
+var groupSyntax = lazyregexp.New(`^[a-z0-9_]{1,64}$`)
 
 // Requester is the sender of a request, as a policy sees it.
 type Requester struct {

@@ -1,8 +1,9 @@
 package wire
 
 import (
-	"regexp"
 	"time"
+
+	"github.com/sotto-edge/sotto/internal/lazyregexp"
 )
 
 // Names of the compliance services and their operations (docs/compliance.md).
@@ -31,13 +32,13 @@ const (
 	ActionDelete = "delete"
 )
 
-var labelSyntax = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$`)
+var labelSyntax = lazyregexp.New(`^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$`)
 
 // LabelSyntax describes what IsLabel accepts.
 const LabelSyntax = `1 to 64 letters, digits, ".", "-" or "_"`
 
 // IsLabel reports whether s can name a matter, a feed, a DLP provider or a rule.
-func IsLabel(s string) bool { return labelSyntax.MatchString(s) }
+func IsLabel(s string) bool { return labelSyntax().MatchString(s) }
 
 // OfficerRequest is the input of an operation for compliance officers.
 type OfficerRequest[T any] struct {

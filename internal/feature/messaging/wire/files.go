@@ -1,6 +1,8 @@
 package wire
 
-import "regexp"
+import (
+	"github.com/sotto-edge/sotto/internal/lazyregexp"
+)
 
 // Limits and sizes of files (docs/reference/messaging-api.md#files).
 const (
@@ -10,10 +12,10 @@ const (
 	ChunkOverhead = 12 + 16 // nonce and tag
 )
 
-var fileSyntax = regexp.MustCompile(`^[0-9a-f]{32}$`)
+var fileSyntax = lazyregexp.New(`^[0-9a-f]{32}$`)
 
 // IsFileID reports whether s is 16 bytes in lower-case hexadecimal.
-func IsFileID(s string) bool { return fileSyntax.MatchString(s) }
+func IsFileID(s string) bool { return fileSyntax().MatchString(s) }
 
 // CountChunks returns the number of chunks of a file. An empty file has one.
 func CountChunks(size int64) int64 { return max(1, (size+ChunkBytes-1)/ChunkBytes) }

@@ -7,13 +7,13 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
-	"regexp"
 	"strings"
 	"time"
 
 	"github.com/sotto-edge/sotto/control/admin"
 	"github.com/sotto-edge/sotto/internal/feature/recording/catalog"
 	"github.com/sotto-edge/sotto/internal/feature/recording/hostapi"
+	"github.com/sotto-edge/sotto/internal/lazyregexp"
 	"github.com/sotto-edge/sotto/internal/signaling/credential"
 	"github.com/sotto-edge/sotto/internal/store"
 	kmswire "github.com/sotto-edge/sotto/kms/wire"
@@ -29,8 +29,8 @@ const (
 )
 
 var (
-	validEntryID = regexp.MustCompile(`^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$`)
-	validName    = regexp.MustCompile(`^[A-Za-z0-9_-]{1,64}$`) // of an account or a room
+	validEntryID = lazyregexp.New(`^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$`)
+	validName    = lazyregexp.New(`^[A-Za-z0-9_-]{1,64}$`) // of an account or a room
 )
 
 // accountAPI serves the entries of the catalog to signed-in users (docs/reference/recording-format.md).
@@ -59,7 +59,7 @@ func serveAccount[In any](a accountAPI, serve func(call, In) (any, error)) http.
 		switch c := (call{r, a.getAccount(r), r.PathValue("id")}); {
 		case c.account == "":
 			return nil, &wire.Error{Code: wire.Unauthorized, Message: "this needs a signed-in user", Hint: "sign in"}
-		case c.id != "" && !validEntryID.MatchString(c.id) && !validID.MatchString(c.id):
+		case c.id != "" && !validEntryID().MatchString(c.id) && !validID().MatchString(c.id):
 			err = admin.ErrNotFound
 		default:
 			out, err = serve(c, in)
@@ -153,7 +153,7 @@ func (a accountAPI) list(c call, in entryQuery) (any, error) {
 	if in.Limit == 0 {
 		in.Limit = defaultListLimit
 	}
-	if in.Limit < 0 || in.Limit > catalog.MaxEntries || in.Room != "" && !validName.MatchString(in.Room) {
+	if in.Limit < 0 || in.Limit > catalog.MaxEntries || in.Room != "" && !validName().MatchString(in.Room) {
 		return nil, newBadRequest("limit must be at most 10000, and room a room ID")
 	}
 	var out entryList
@@ -192,7 +192,7 @@ type createRequest struct {
 }
 
 func (a accountAPI) create(c call, in createRequest) (any, error) {
-	if !validEntryID.MatchString(c.id) || !validName.MatchString(in.Room) {
+	if !validEntryID().MatchString(c.id) || !validName().MatchString(in.Room) {
 		return nil, newBadRequest("the ID must be that of a KMS resource, and room a room ID")
 	}
 	if err := in.Details.validate(); err != nil {
@@ -222,7 +222,7 @@ func (a accountAPI) rename(c call, in renameRequest) (any, error) {
 // delete also takes the ID of a recording that has no entry.
 func (a accountAPI) delete(c call, _ struct{}) (any, error) {
 	part := c.id
-	if !validID.MatchString(part) {
+	if !validID().MatchString(part) {
 		e, err := a.findEntry(c, getOwned)
 		if err != nil {
 			return nil, err
@@ -254,7 +254,7 @@ type shareRequest struct {
 }
 
 func (a accountAPI) share(c call, in shareRequest) (any, error) {
-	if !validName.MatchString(in.Account) || in.Account == c.account {
+	if !validName().MatchString(in.Account) || in.Account == c.account {
 		return nil, newBadRequest("account must be the ID of another user of this organization")
 	}
 	if _, err := a.findEntry(c, getOwned); err != nil {
@@ -271,7 +271,7 @@ func (a accountAPI) share(c call, in shareRequest) (any, error) {
 
 // unshare also lets an account remove its own access.
 func (a accountAPI) unshare(c call, in shareRequest) (any, error) {
-	if !validName.MatchString(in.Account) {
+	if !validName().MatchString(in.Account) {
 		return nil, newBadRequest("account must be the ID of a user")
 	}
 	get := getOwned

@@ -24,7 +24,7 @@ type Intake struct {
 // returns admin.ErrNotFound unless the account has created the entry for that room, and no other
 // recording has it. It is idempotent.
 func (in *Intake) AttachRecording(ctx context.Context, id, room, account, part string) error {
-	if in.directory == "" || !validID.MatchString(part) {
+	if in.directory == "" || !validID().MatchString(part) {
 		return fmt.Errorf("attach recording %q: %w", part, admin.ErrNotFound)
 	}
 	scanErr := in.inventory.scan(ctx, true) // it may concern another part

@@ -137,7 +137,7 @@ func (v *inventory) registerVideos(ctx context.Context) error {
 	entries, err := os.ReadDir(v.cfg.Directory)
 	for _, e := range entries {
 		_, known := v.registered[e.Name()]
-		if match := validVideoID.FindStringSubmatch(e.Name()); match != nil && !known && err == nil && v.storage.hasDirectory(e.Name()) {
+		if match := validVideoID().FindStringSubmatch(e.Name()); match != nil && !known && err == nil && v.storage.hasDirectory(e.Name()) {
 			err = v.register(ctx, catalog.Directory{ID: e.Name(), Node: v.cfg.Node, State: catalog.Video}, match[1])
 		} else if strings.HasPrefix(e.Name(), removedPrefix) {
 			_ = os.RemoveAll(v.storage.locate(e.Name())) // the next scan tries again

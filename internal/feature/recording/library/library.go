@@ -186,7 +186,7 @@ func (l *Library) listParts(ctx context.Context, rooms []string) ([]Part, error)
 	if err == nil && l.cfg.Cluster != nil {
 		var others []Part
 		others, err = l.cfg.Cluster.GatherParts(ctx, rooms)
-		parts = append(parts, slices.DeleteFunc(others, func(p Part) bool { return !validID.MatchString(p.ID) })...)
+		parts = append(parts, slices.DeleteFunc(others, func(p Part) bool { return !validID().MatchString(p.ID) })...)
 	}
 	var registered []catalog.Directory
 	var videos map[string]admin.EncryptedVideoState
@@ -202,7 +202,7 @@ func (l *Library) listParts(ctx context.Context, rooms []string) ([]Part, error)
 	for _, d := range registered {
 		byID[d.ID] = d
 		var p Part
-		if l.cfg.Bucket != nil && json.Unmarshal([]byte(d.Description), &p) == nil && (d.InBucket || p.Journaled) && validID.MatchString(p.ID) {
+		if l.cfg.Bucket != nil && json.Unmarshal([]byte(d.Description), &p) == nil && (d.InBucket || p.Journaled) && validID().MatchString(p.ID) {
 			p.Running = p.Running && time.Since(d.Ended) < silenceTimeout
 			p.Node, p.InBucket, p.Journaled, p.NoFFmpeg = l.cfg.Node, true, !d.InBucket, noFFmpeg
 			parts = append(parts, p)

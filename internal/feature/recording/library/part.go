@@ -5,21 +5,21 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"sync"
 	"time"
 
 	"github.com/sotto-edge/sotto/control/admin"
 	"github.com/sotto-edge/sotto/internal/feature/recording/catalog"
+	"github.com/sotto-edge/sotto/internal/lazyregexp"
 	"github.com/sotto-edge/sotto/sfu/record"
 )
 
 // validID matches the directory names that package record creates, and nothing that leaves a directory.
-var validID = regexp.MustCompile(`^[0-9]{8}T[0-9]{6}Z-[a-z2-7]{16}$`)
+var validID = lazyregexp.New(`^[0-9]{8}T[0-9]{6}Z-[a-z2-7]{16}$`)
 
 // validVideoID matches the directory of an encrypted video: the ID of its recording, and a suffix.
-var validVideoID = regexp.MustCompile(`^([0-9]{8}T[0-9]{6}Z-[a-z2-7]{16})\.video-[A-Z2-7]{26}$`)
+var validVideoID = lazyregexp.New(`^([0-9]{8}T[0-9]{6}Z-[a-z2-7]{16})\.video-[A-Z2-7]{26}$`)
 
 // Part is one directory of a recording. A takeover or an upgrade begins a new one. Nodes exchange
 // parts as JSON.
@@ -136,7 +136,7 @@ func (x *index) list() ([]Part, error) {
 	for _, e := range entries {
 		dir := filepath.Join(x.dir, e.Name())
 		info, err := os.Stat(filepath.Join(dir, "manifest.json"))
-		if err != nil || !validID.MatchString(e.Name()) {
+		if err != nil || !validID().MatchString(e.Name()) {
 			continue
 		}
 		entry, ok := x.known[e.Name()]

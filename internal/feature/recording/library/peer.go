@@ -31,7 +31,7 @@ func (l *Library) PeerHandler() http.Handler {
 	mux := http.NewServeMux()
 	handle := func(method, path string, h func(w http.ResponseWriter, r *http.Request, id string)) {
 		mux.HandleFunc(method+" "+PeerPrefix+"{id}/"+path, func(w http.ResponseWriter, r *http.Request) {
-			if id := r.PathValue("id"); l.cfg.Directory != "" && validID.MatchString(id) {
+			if id := r.PathValue("id"); l.cfg.Directory != "" && validID().MatchString(id) {
 				h(w, r, id)
 			} else {
 				http.NotFound(w, r)
@@ -45,7 +45,7 @@ func (l *Library) PeerHandler() http.Handler {
 		l.storage.serveFile(w, r, id, formatVideoName(parts), "video/mp4")
 	})
 	mux.HandleFunc("GET "+PeerPrefix+"{id}/encrypted", func(w http.ResponseWriter, r *http.Request) {
-		if id := r.PathValue("id"); validVideoID.MatchString(id) {
+		if id := r.PathValue("id"); validVideoID().MatchString(id) {
 			l.storage.serveFile(w, r, id, encryptedVideoName, binaryType)
 		} else {
 			http.NotFound(w, r)
@@ -133,7 +133,7 @@ func (pc peerClient) requestExport(ctx context.Context, c chain) error {
 func (l peerServer) acceptExport(w http.ResponseWriter, r *http.Request, _ string) {
 	var c chain
 	err := json.NewDecoder(http.MaxBytesReader(w, r.Body, 1<<20)).Decode(&c)
-	if err != nil || len(c) == 0 || c.last().Node != l.cfg.Node || slices.ContainsFunc(c, func(p Part) bool { return !validID.MatchString(p.ID) }) {
+	if err != nil || len(c) == 0 || c.last().Node != l.cfg.Node || slices.ContainsFunc(c, func(p Part) bool { return !validID().MatchString(p.ID) }) {
 		w.WriteHeader(http.StatusBadRequest)
 	} else if l.exporter.enqueue(c) != nil {
 		w.WriteHeader(http.StatusServiceUnavailable)

@@ -34,7 +34,7 @@ func (s storage) isOnDisk(id string) bool {
 
 // hasDirectory is like isOnDisk, but the directory of an encrypted video must also have its file.
 func (s storage) hasDirectory(id string) bool {
-	if validVideoID.MatchString(id) {
+	if validVideoID().MatchString(id) {
 		id = filepath.Join(id, encryptedVideoName)
 	}
 	return s.isOnDisk(id)
@@ -136,7 +136,7 @@ func (s storage) visitFile(ctx context.Context, id, name string, visit visitFunc
 
 // removeFromDisk renames the directory first, so that no reader finds a part of its files.
 func (s storage) removeFromDisk(id string) error {
-	if s.root == "" || !validID.MatchString(id) && !validVideoID.MatchString(id) {
+	if s.root == "" || !validID().MatchString(id) && !validVideoID().MatchString(id) {
 		return fmt.Errorf("remove %q: not a directory of a recording", id)
 	}
 	doomed := s.locate(removedPrefix + id)

@@ -19,7 +19,7 @@ type transferRequest struct {
 // transfer gives a recording of the caller to another account. Like delete, it also takes the ID of a
 // recording that has no entry.
 func (a accountAPI) transfer(c call, in transferRequest) (any, error) {
-	if !validName.MatchString(in.To) {
+	if !validName().MatchString(in.To) {
 		return nil, newBadRequest("to must be the ID of another user of this organization")
 	}
 	if _, err := a.findEntry(c, getOwnedRecording); err != nil {
@@ -40,7 +40,7 @@ func (a accountAPI) transfer(c call, in transferRequest) (any, error) {
 
 // getOwnedRecording is getOwned, but for the ID of a part it returns only the room and the recording.
 func getOwnedRecording(tx *store.Tx, c call) (catalog.Entry, error) {
-	if !validID.MatchString(c.id) {
+	if !validID().MatchString(c.id) {
 		return getOwned(tx, c)
 	}
 	d, err := catalog.GetDirectory(tx, c.id)

@@ -3,18 +3,18 @@ package live
 import (
 	"context"
 	"net/http"
-	"regexp"
 	"slices"
 
 	"github.com/sotto-edge/sotto/control/admin"
 	"github.com/sotto-edge/sotto/internal/feature/recording/hostapi"
 	"github.com/sotto-edge/sotto/internal/feature/recording/streamlink"
+	"github.com/sotto-edge/sotto/internal/lazyregexp"
 	"github.com/sotto-edge/sotto/internal/signaling/credential"
 	"github.com/sotto-edge/sotto/internal/token"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
-var validID = regexp.MustCompile(`^[\w-]{0,32}$`)
+var validID = lazyregexp.New(`^[\w-]{0,32}$`)
 
 type hostRequest struct {
 	HostToken   string `json:"hostToken"`
@@ -32,7 +32,7 @@ type hostRequest struct {
 
 func (in hostRequest) validate() error {
 	switch {
-	case !validID.MatchString(in.Stream) || !validID.MatchString(in.Participant) || !validID.MatchString(in.Admission):
+	case !validID().MatchString(in.Stream) || !validID().MatchString(in.Participant) || !validID().MatchString(in.Admission):
 		return &wire.Error{Code: wire.BadRequest, Message: "fields stream, participant and admission: want at most 32 characters of base64url"}
 	case !slices.Contains([]string{"", "grid", "speaker"}, in.Layout):
 		return &wire.Error{Code: wire.BadRequest, Message: "field layout: want grid or speaker"}

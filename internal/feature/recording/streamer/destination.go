@@ -8,6 +8,7 @@ import (
 
 	"github.com/sotto-edge/sotto/internal/e2eeformat"
 	"github.com/sotto-edge/sotto/internal/feature/recording/streamlink"
+	"github.com/sotto-edge/sotto/internal/lazyregexp"
 )
 
 // maxKeyLength is not part of the pattern, where the repetition would allocate 400 kB in every process.
@@ -17,7 +18,7 @@ const maxKeyLength = 512
 // Some RTMP services put a query into it.
 var (
 	validRTMPKey = regexp.MustCompile(`^\w[\w.~=?&%+:-]*$`)
-	validHLSKey  = regexp.MustCompile(`^\w[\w-]{0,63}$`)
+	validHLSKey  = lazyregexp.New(`^\w[\w-]{0,63}$`)
 )
 
 // destinations are the entries of streaming.destinations: NAME=TARGET.
@@ -54,7 +55,7 @@ func (all destinations) resolve(name, key string) (string, error) {
 	}
 	valid := validRTMPKey
 	if strings.HasPrefix(target, "/") {
-		valid = validHLSKey
+		valid = validHLSKey()
 	}
 	switch {
 	case !d.NeedsKey && key != "":

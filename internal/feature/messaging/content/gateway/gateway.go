@@ -21,7 +21,6 @@ import (
 	"fmt"
 	"net"
 	"path/filepath"
-	"regexp"
 
 	"github.com/sotto-edge/sotto/client/identity"
 	"github.com/sotto-edge/sotto/control/tlscert"
@@ -29,6 +28,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/feature/messaging/wire"
 	"github.com/sotto-edge/sotto/internal/httpserver"
 	"github.com/sotto-edge/sotto/internal/id"
+	"github.com/sotto-edge/sotto/internal/lazyregexp"
 	"github.com/sotto-edge/sotto/internal/run"
 	"github.com/sotto-edge/sotto/kms/keyring"
 	kmswire "github.com/sotto-edge/sotto/kms/wire"
@@ -83,7 +83,7 @@ func NewDefinition(cfg Config) content.Definition {
 const restrictedPrefix = "r-"
 
 // tokenSyntax matches the ID of an approval, the ID of a KMS key, and a secret.
-var tokenSyntax = regexp.MustCompile(`^(a_[a-z2-7]{16})\.([0-9a-f-]{36})\.((?:` + restrictedPrefix + `)?[a-z2-7]{32})$`)
+var tokenSyntax = lazyregexp.New(`^(a_[a-z2-7]{16})\.([0-9a-f-]{36})\.((?:` + restrictedPrefix + `)?[a-z2-7]{32})$`)
 
 // tokens converts tokens to device keys.
 type tokens struct{ env content.Env }

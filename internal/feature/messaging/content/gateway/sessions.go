@@ -74,7 +74,7 @@ func newSessionPool(env content.Env, rootsFile string) *sessionPool {
 
 // acquire returns the signed-in session of a token, which the caller must release.
 func (p *sessionPool) acquire(ctx context.Context, token string, source netip.Prefix) (*session, error) {
-	parts := tokenSyntax.FindStringSubmatch(token)
+	parts := tokenSyntax().FindStringSubmatch(token)
 	if parts == nil {
 		return nil, errBadToken()
 	}
