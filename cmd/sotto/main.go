@@ -7,7 +7,11 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"reflect"
 	"regexp"
+	"runtime"
+	"slices"
+	"strings"
 
 	"github.com/alecthomas/kong"
 
@@ -21,7 +25,8 @@ import (
 )
 
 func main() {
-	go idlememory.Watch() // ends with the process
+	runtime.MemProfileRate = 0 // no command writes a heap profile
+	go idlememory.Watch()      // ends with the process
 	os.Exit(execute(os.Args[1:], environment{in: os.Stdin, out: os.Stdout, err: os.Stderr, getenv: os.Getenv, environ: os.Environ(), uid: os.Getuid()}))
 }
 
@@ -86,8 +91,7 @@ func execute(args []string, env environment) (code int) {
 			code = e.code
 		}
 	}()
-	var line commands
-	parser, err := kong.New(&line,
+	parser, err := kong.New(selectGrammar(args),
 		kong.Name("sotto"),
 		kong.Description("An edge media appliance: video meetings, TURN relay, key management and accounts in one binary."),
 		kong.Writers(env.out, env.err),
@@ -122,8 +126,19 @@ func execute(args []string, env environment) (code int) {
 	return 1
 }
 
-// releaseOtherCommands frees the model of the commands that a server does not run, which would
-// otherwise occupy more than a megabyte for as long as it does.
+// selectGrammar returns the root of the command line. For a server, it has only the top-level command
+// that args names: the model of all of them takes 6 MB to build, and leaves the heap fragmented.
+func selectGrammar(args []string) any {
+	if slices.Contains(args[:min(2, len(args))], "serve") {
+		field, ok := reflect.TypeFor[commands]().FieldByNameFunc(func(name string) bool { return strings.ToLower(name) == args[0] })
+		if ok {
+			return reflect.New(reflect.StructOf([]reflect.StructField{field})).Interface()
+		}
+	}
+	return new(commands)
+}
+
+// releaseOtherCommands frees the model of the subcommands that a server does not run.
 func releaseOtherCommands(command *kong.Context) {
 	if selected := command.Selected(); selected != nil && selected.Name == "serve" {
 		for node := selected; node != nil; node = node.Parent {

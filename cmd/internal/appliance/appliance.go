@@ -30,6 +30,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/feature/sip/dialin"
 	"github.com/sotto-edge/sotto/internal/feature/turnserver"
 	"github.com/sotto-edge/sotto/internal/httpserver"
+	"github.com/sotto-edge/sotto/internal/idlememory"
 	"github.com/sotto-edge/sotto/internal/obs"
 	"github.com/sotto-edge/sotto/kms/relay"
 )
@@ -108,6 +109,9 @@ func runOnce(ctx context.Context, opts Options) (err error) {
 	}
 	if a.upgrader != nil {
 		a.upgrader.Enable()
+	}
+	if a.cluster == nil && a.meetings != nil { // a takeover must not wait for page faults
+		defer idlememory.AllowUnmapping(func() bool { return a.meetings.Node.Load().Sessions > 0 || a.turn.HasAllocations() })()
 	}
 	notifyReady(opts.Version, log)
 	<-a.group.Context().Done()

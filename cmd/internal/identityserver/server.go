@@ -21,6 +21,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/datadir"
 	"github.com/sotto-edge/sotto/internal/feature/identity/tokens"
 	"github.com/sotto-edge/sotto/internal/httptunnel"
+	"github.com/sotto-edge/sotto/internal/idlememory"
 	"github.com/sotto-edge/sotto/internal/sharedstate"
 	"github.com/sotto-edge/sotto/internal/store"
 	"github.com/sotto-edge/sotto/internal/token"
@@ -82,6 +83,7 @@ func Run(ctx context.Context, c Config) error {
 		Service: datadir.KindIdentity, Domain: c.Domain, Dir: c.Data, Database: c.Database, ExternalCertificate: c.Endpoint.Cert != "",
 	}.Inherit()
 	c.Database = instance.Database
+	defer idlememory.AllowUnmapping(nil)()
 	return service.Run(ctx, service.Config{
 		Dir: c.Data, ReadySocket: c.AdminSocket, Stderr: c.Stderr,
 		Admit: func(ctx context.Context, log *slog.Logger) error { return instance.Await(ctx, c.AdminSocket, log) },

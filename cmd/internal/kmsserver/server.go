@@ -20,6 +20,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/certfile"
 	"github.com/sotto-edge/sotto/internal/control/servicelink"
 	"github.com/sotto-edge/sotto/internal/datadir"
+	"github.com/sotto-edge/sotto/internal/idlememory"
 	"github.com/sotto-edge/sotto/internal/issuer"
 	"github.com/sotto-edge/sotto/internal/kms/access"
 	"github.com/sotto-edge/sotto/internal/kms/commands"
@@ -86,6 +87,7 @@ func Run(ctx context.Context, c Config) error {
 		Service: datadir.KindKMS, Domain: c.Domain, Dir: c.Data, Database: c.Database, ExternalCertificate: c.Endpoint.Cert != "",
 	}.Inherit()
 	c.Database = instance.Database
+	defer idlememory.AllowUnmapping(nil)()
 	return service.Run(ctx, service.Config{
 		Dir: c.Data, ReadySocket: c.OpsSocket, Stderr: c.Stderr,
 		Admit: func(ctx context.Context, log *slog.Logger) error { return instance.Await(ctx, c.OpsSocket, log) },

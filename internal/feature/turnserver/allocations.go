@@ -48,3 +48,9 @@ func (s *Server) EndAllocation(_ context.Context, id string) error {
 	}
 	return nil
 }
+
+// HasAllocations reports whether any client has an allocation.
+func (s *Server) HasAllocations() bool {
+	active := s.Stats().Allocations
+	return active.UDP+active.TCP+active.TLS+active.DTLS > 0
+}
