@@ -125,6 +125,7 @@ type Media struct {
 	PublicAddresses []string `toml:"public_addresses" doc:"IP addresses or host names at which clients reach this machine but that are not on its interfaces (NAT, floating addresses). Names are looked up every 15 seconds. Interface addresses are detected automatically."`
 	MaxSessions     int      `toml:"max_sessions" doc:"Maximum number of concurrent media sessions. Each may hold about 1 MiB of packets for retransmission."`
 	ShedLoad        bool     `toml:"shed_load" doc:"Protect running meetings when the media threads near their CPU limit: refuse new meetings, then reduce video, then refuse joins. If false, only max_sessions limits the load."`
+	KernelFanOut    bool     `toml:"kernel_fan_out" doc:"Send media through an eBPF program, which saves CPU time. Needs Linux 6.6 and CAP_BPF, CAP_NET_ADMIN and CAP_PERFMON; otherwise sockets are used. Set it to false if the host's firewall must count or limit every outgoing packet."`
 	MaxParticipants int      `toml:"max_participants" doc:"Maximum number of participants per meeting."`
 	MaxViewers      int      `toml:"max_viewers" doc:"Maximum number of broadcast (WHEP) viewers per meeting. Viewers are not participants, but count toward max_sessions."`
 	MaxAccountRooms int      `toml:"max_rooms_per_account" doc:"Maximum number of rooms that one account creates in 24 hours, and of its rooms that have a meeting code. 0 means no limit."`
@@ -239,6 +240,7 @@ func Default() Config {
 				PublicAddresses: []string{},
 				MaxSessions:     2000,
 				ShedLoad:        true,
+				KernelFanOut:    true,
 				MaxParticipants: 100,
 				MaxViewers:      500,
 				MaxAccountRooms: 1000,

@@ -19,6 +19,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/sotto-edge/sotto/internal/lab/must"
+	"github.com/sotto-edge/sotto/internal/lab/netns"
 )
 
 // exitTimeout limits the wait for a process that was told to exit.
@@ -42,6 +43,9 @@ type startedProcess struct {
 func (n *Node) command(ctx context.Context, line []string) *exec.Cmd {
 	cmd := exec.CommandContext(ctx, line[0], line[1:]...)
 	cmd.Env = slices.Concat(os.Environ(), n.env, []string{n.lab.reaper.marker()})
+	if n.namespace == nil && !netns.Inside() && os.Getenv("SOTTO_OUTER_NETNS") == "" { // see scripts/isolate
+		cmd.Env = append(cmd.Env, "SOTTO_MEDIA_KERNEL_FAN_OUT=false") // attaches nothing to the machine's devices
+	}
 	return cmd
 }
 

@@ -46,21 +46,16 @@ func (s *Socket) Post(b []byte, p Path) error {
 	if s.fd < 0 {
 		return net.ErrClosed
 	}
-	for {
-		_, _, errno := unix.RawSyscall(unix.SYS_SENDMSG, uintptr(s.fd), uintptr(unsafe.Pointer(&l.hdr)), unix.MSG_DONTWAIT)
-		s.counters.sendCalls.Add(1)
-		switch errno {
-		case 0:
-			s.counters.sentDatagrams.Add(1)
-			s.counters.sentBytes.Add(uint64(len(b)))
-			return nil
-		case unix.EINTR:
-			continue
-		case unix.EAGAIN:
-			s.counters.sendDrops.Add(1)
-		default:
-			s.counters.sendErrors.Add(1)
-		}
-		return errno
+	errno := sendDatagram(s.fd, &l.hdr, &s.counters)
+	switch errno {
+	case 0:
+		s.counters.sentDatagrams.Add(1)
+		s.counters.sentBytes.Add(uint64(len(b)))
+		return nil
+	case unix.EAGAIN:
+		s.counters.sendDrops.Add(1)
+	default:
+		s.counters.sendErrors.Add(1)
 	}
+	return errno
 }

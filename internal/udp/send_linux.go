@@ -12,11 +12,6 @@ const (
 	sendMessages = 16
 	// arenaSize is how much is written before it has to go: little enough to be in a core's cache still.
 	arenaSize = 256 << 10
-	// maxRun and maxRunBytes bound what is handed over as one message: 64 segments is
-	// what every kernel with GSO takes (128 only from Linux 6.9), and the whole has to fit
-	// one IP packet's length field with its headers.
-	maxRun      = 64
-	maxRunBytes = 65000
 	// shunned paths are remembered by a hash of this many places.
 	shunPlaces = 64
 )
@@ -48,6 +43,8 @@ type sender struct {
 	// than a segment. Two that share a place forget each other, and are found out again.
 	shun    [shunPlaces]netip.Addr
 	shunned bool
+
+	fanOut *FanOut // nil: the socket sends everything
 }
 
 func (t *sender) init() {
@@ -98,8 +95,11 @@ func (s *Socket) Commit(n int, p Path) {
 	}
 	if t.queue == len(t.runs) {
 		s.send()
-		copy(t.arena, t.arena[t.off:t.off+n]) // begin the arena anew, with this datagram
-		t.off = 0
+		// Begin the arena anew with this datagram, unless that would overwrite the caller's bytes.
+		if t.off >= n {
+			copy(t.arena, t.arena[t.off:t.off+n])
+			t.off = 0
+		}
 	}
 	i := t.queue
 	h := &t.msgs[i].Hdr
@@ -111,7 +111,7 @@ func (s *Socket) Commit(n int, p Path) {
 	t.runs[i] = run{path: p, start: t.off, bytes: n, seg: n, count: 1}
 	t.iovs[i].Base = &t.arena[t.off]
 	t.iovs[i].SetLen(n)
-	s.setControl(i, s.putLocal(&t.ctls[i], p.Local))
+	t.setControl(i, s.putLocal(&t.ctls[i], p.Local))
 	t.off += n
 	t.queue++
 }
@@ -131,7 +131,7 @@ func (s *Socket) extend(n int, p Path) bool {
 	}
 	if r.count == 1 {
 		used := int(t.msgs[i].Hdr.Controllen)
-		s.setControl(i, used+putSegment(unsafe.Add(unsafe.Pointer(&t.ctls[i]), used), r.seg))
+		t.setControl(i, used+putSegment(unsafe.Add(unsafe.Pointer(&t.ctls[i]), used), r.seg))
 	}
 	r.count++
 	r.bytes += n
@@ -144,6 +144,9 @@ func (s *Socket) extend(n int, p Path) bool {
 // hold up the rest; when the send buffer is full, the rest of the batch is dropped and
 // counted, for later is too late for media.
 func (s *Socket) Flush() {
+	if s.tx.fanOut != nil {
+		s.tx.fanOut.Flush()
+	}
 	if s.tx.queue > 0 {
 		s.send()
 	}
@@ -189,6 +192,9 @@ func (s *Socket) refused(i int, errno unix.Errno) int {
 		addr := r.path.Remote.Addr()
 		t.shun[shunPlace(addr)] = addr
 		t.shunned = true
+	case errno == unix.EMSGSIZE: // see SetAtomicDatagrams
+		s.sendSingly(i)
+		return 1
 	default:
 		s.counters.sendErrors.Add(uint64(r.count))
 		return 1
@@ -202,18 +208,12 @@ func (s *Socket) refused(i int, errno unix.Errno) int {
 func (s *Socket) sendSingly(i int) {
 	t := &s.tx
 	r := t.runs[i]
-	s.setControl(i, s.putLocal(&t.ctls[i], r.path.Local))
+	t.setControl(i, s.putLocal(&t.ctls[i], r.path.Local))
 	for off := 0; off < r.bytes; off += r.seg {
 		one := run{start: r.start + off, bytes: min(r.seg, r.bytes-off), count: 1}
 		t.iovs[i].Base = &t.arena[one.start]
 		t.iovs[i].SetLen(one.bytes)
-		errno := unix.EINTR
-		for errno == unix.EINTR {
-			_, _, errno = unix.RawSyscall(unix.SYS_SENDMSG, uintptr(s.fd),
-				uintptr(unsafe.Pointer(&t.msgs[i].Hdr)), unix.MSG_DONTWAIT)
-			s.counters.sendCalls.Add(1)
-		}
-		switch errno {
+		switch sendDatagram(s.fd, &t.msgs[i].Hdr, &s.counters) {
 		case 0:
 			s.countSent([]run{one})
 		case unix.EAGAIN, unix.ENOBUFS:
@@ -242,11 +242,11 @@ func (s *Socket) countSent(runs []run) {
 }
 
 // setControl makes the first n bytes of the ancillary data of message i count.
-func (s *Socket) setControl(i, n int) {
-	h := &s.tx.msgs[i].Hdr
+func (t *sender) setControl(i, n int) {
+	h := &t.msgs[i].Hdr
 	h.Control = nil
 	if n > 0 {
-		h.Control = (*byte)(unsafe.Pointer(&s.tx.ctls[i]))
+		h.Control = (*byte)(unsafe.Pointer(&t.ctls[i]))
 	}
 	h.SetControllen(n)
 }

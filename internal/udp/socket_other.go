@@ -26,3 +26,6 @@ func ListenGroup(cfg Config, _ int) ([]*Socket, error) {
 
 // Mute changes nothing: every datagram ends a Wait.
 func Mute(*Socket, bool) {}
+
+// SetAtomicDatagrams changes nothing.
+func SetAtomicDatagrams([]*Socket, bool) {}

@@ -76,6 +76,14 @@ const defaultBuffer = 4 << 20
 // maxDatagram is the most that a UDP datagram carries over IPv4 or IPv6.
 const maxDatagram = 65535 - 8
 
+const (
+	// maxRun and maxRunBytes bound what is handed over as one message: 64 segments is
+	// what every kernel with GSO takes (128 only from Linux 6.9), and the whole has to fit
+	// one IP packet's length field with its headers.
+	maxRun      = 64
+	maxRunBytes = 65000
+)
+
 // Family is what a socket can reach.
 type Family uint8
 

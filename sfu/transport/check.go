@@ -75,10 +75,10 @@ func (s *Session) begin(i int, kind txKind, wait, now int64) {
 	s.transmit(p, g, now)
 }
 
-// transmit sends the outstanding check of p, for the first time or again.
-func (s *Session) transmit(p *path, g *generation, now int64) {
-	m, t := s.mux, &p.tx
-	b := stun.Append(m.reserve(stunRoom)[:0], stun.BindingRequest, t.id)
+// buildCheck begins a Binding request (RFC 8445 §7.2.2) in a new reservation.
+func (p *path) buildCheck(s *Session, g *generation, id stun.TxID) stun.Builder {
+	m := s.mux
+	b := stun.Append(m.reserve(stunRoom)[:0], stun.BindingRequest, id)
 	b.Username(g.username)
 	b.Priority(m.peerReflexivePriority(p.addr))
 	if s.role.yielded {
@@ -86,6 +86,13 @@ func (s *Session) transmit(p *path, g *generation, now int64) {
 	} else {
 		b.ICEControlling(tieBreaker)
 	}
+	return b
+}
+
+// transmit sends the outstanding check of p, for the first time or again.
+func (s *Session) transmit(p *path, g *generation, now int64) {
+	m, t := s.mux, &p.tx
+	b := p.buildCheck(s, g, t.id)
 	if t.kind == txNominate && t.value != 0 {
 		b.UseCandidate()
 		b.Nomination(t.value)

@@ -178,6 +178,9 @@ func (m *Mux) response(d *udp.Datagram, msg *stun.Message, now int64) {
 		m.counters.StrayResponses++
 		return
 	}
+	if s.selected >= 0 && s.paths[s.selected].acceptProbeResponse(s, d.Path, msg, now) {
+		return
+	}
 	i := s.findTransaction(d.Path, msg.Tx)
 	if i < 0 {
 		m.counters.StrayResponses++

@@ -123,7 +123,7 @@ func (m *Mux) countSealError(err error) {
 // room behind them for the authentication tag: n is the length of header and
 // payload together. It is valid until anything else is sent.
 func (s *Session) ReserveRTP(n int) []byte {
-	b := s.mux.reserve(n + s.rtpOver)
+	b := s.paths[max(s.selected, 0)].reserveRTP(s, n+s.rtpOver)
 	if len(b) > 0 {
 		s.mux.reserved = &b[0]
 	}
@@ -151,7 +151,7 @@ func (s *Session) SendRTP(st *srtp.Stream, index uint64, hdr, payload []byte) er
 		m.countSealError(err)
 		return err
 	}
-	m.out.Commit(len(sealed), s.paths[s.selected].addr)
+	s.paths[s.selected].commitRTP(m, sealed)
 	m.counters.RTPOut++
 	m.counters.BytesOut += uint64(len(sealed))
 	return nil

@@ -8,6 +8,9 @@ import "github.com/sotto-edge/sotto/internal/udp"
 func MoveSessions(sessions []*Session, to *Mux) (paths []udp.Path) {
 	for _, s := range sessions {
 		from := s.mux
+		if from.fanOut != nil {
+			from.fanOut.Flush() // its batch refers to the session's flows
+		}
 		for i := range s.paths {
 			if a := s.paths[i].addr; s.paths[i].used && from.rows[a.Way][a.Remote] == s {
 				delete(from.rows[a.Way], a.Remote)

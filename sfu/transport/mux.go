@@ -23,6 +23,7 @@ const Never = int64(1<<63 - 1)
 type Mux struct {
 	cfg       Config
 	out       Output
+	fanOut    *udp.FanOut // of out; may be nil
 	handler   Handler
 	handshake Handshaker
 
@@ -66,6 +67,7 @@ func NewMux(cfg Config, out Output, handler Handler, handshaker Handshaker) (*Mu
 	m := &Mux{
 		cfg:       cfg,
 		out:       out,
+		fanOut:    findFanOut(out),
 		handler:   handler,
 		handshake: handshaker,
 		sessions:  make(map[SessionID]*Session),

@@ -13,6 +13,7 @@ const MaxPaths = 8
 // request came over it.
 type path struct {
 	addr       udp.Path
+	flow       *kernelFlow // nil: only the output sends on this path
 	used       bool
 	generation uint8
 	// inherited paths come from the checkpoint of another node: the client has

@@ -9,8 +9,12 @@ import (
 // ListSendMemory adds to a list the memory that s uses for every RTP packet that it sends.
 func ListSendMemory(l *prefetch.List, s *Session) {
 	prefetch.AddFields(l, &s.mux, &s.role.publishOnly)
-	prefetch.Add(l, &s.paths[max(s.selected, 0)].addr)
+	p := &s.paths[max(s.selected, 0)]
+	prefetch.AddFields(l, &p.addr, &p.flow)
 	srtp.ListMemory(l, s.send)
+	if p.openFlow(s.mux) {
+		prefetch.Add(l, &p.flow.Flow)
+	}
 }
 
 // SetReceiveMemory tells s which memory the handler uses for every RTP packet of s. That memory and

@@ -129,7 +129,7 @@ func (l *lab) deafen(t *testing.T) {
 	l.engine.mu.Lock()
 	var err error
 	for _, w := range l.engine.watches {
-		err = errors.Join(err, w.close())
+		err = errors.Join(err, w.Close())
 	}
 	l.engine.watches = nil
 	l.engine.mu.Unlock()

@@ -7,6 +7,8 @@ import (
 	"os"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/sotto-edge/sotto/internal/netlink"
 )
 
 var (
@@ -78,7 +80,7 @@ func (c conntrack) lookUp(local, remote netip.AddrPort) tracking {
 	if err != nil || len(m.Data) < len(header) {
 		return untracked
 	}
-	for kind, value := range attributes(m.Data[len(header):]) {
+	for kind, value := range netlink.Attributes(m.Data[len(header):]) {
 		if kind == ctaStatus && len(value) == 4 && binary.BigEndian.Uint32(value)&statusNAT != 0 {
 			return translated
 		}

@@ -8,13 +8,14 @@ import (
 	"sync"
 
 	"github.com/sotto-edge/sotto/bpf"
+	"github.com/sotto-edge/sotto/internal/netlink"
 )
 
 // Guard keeps strangers from UDP ports before any socket sees what they send. It stands at all Ethernet interfaces that have an address
 // of a guarded port, and follows them as they come, go, and get other addresses.
 type Guard struct {
 	*bpf.Guard
-	watch  *watch
+	watch  *netlink.Subscription
 	follow sync.WaitGroup
 
 	mu     sync.Mutex
@@ -30,14 +31,14 @@ func NewGuard(cfg bpf.GuardConfig) (*Guard, error) {
 	if err != nil {
 		return nil, fmt.Errorf("relay: %w", err)
 	}
-	w, err := newWatch(changes)
+	w, err := netlink.Subscribe(changes)
 	if err != nil {
 		return nil, errors.Join(err, kernel.Close())
 	}
 	g := &Guard{Guard: kernel, watch: w, at: map[netip.AddrPort]bool{}}
 	g.follow.Go(func() {
 		for {
-			if _, ok := w.wait(); !ok {
+			if _, ok := w.Wait(); !ok {
 				return
 			}
 			g.mu.Lock()
@@ -150,7 +151,7 @@ func (g *Guard) Close() error {
 	var err error
 	if !g.closed {
 		g.closed = true
-		err = errors.Join(g.watch.close(), g.Guard.Close())
+		err = errors.Join(g.watch.Close(), g.Guard.Close())
 	}
 	g.mu.Unlock()
 	g.follow.Wait()

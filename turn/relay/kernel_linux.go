@@ -12,6 +12,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/sotto-edge/sotto/bpf"
+	"github.com/sotto-edge/sotto/internal/netlink"
 )
 
 // Kernel relays in the kernel, where packets come in from the device. Netfilter does not see what it relays, so it refuses
@@ -23,7 +24,7 @@ import (
 // By XDP it does so in the drivers of network cards, which is cheaper there. Its tcx program stands behind: for what XDP leaves, and for
 // interfaces whose drivers have none.
 type Kernel struct {
-	watches []*watch
+	watches []*netlink.Subscription
 	follows sync.WaitGroup // until no one follows what they say
 
 	mu         sync.Mutex
@@ -82,14 +83,14 @@ func (e *Kernel) open(early bool) (err error) {
 
 // watch has f hear of changes until Close.
 func (e *Kernel) watch(groups uint32, f func([]syscall.NetlinkMessage)) error {
-	w, err := newWatch(groups)
+	w, err := netlink.Subscribe(groups)
 	if err != nil {
 		return err
 	}
 	e.watches = append(e.watches, w)
 	e.follows.Go(func() {
 		for {
-			messages, ok := w.wait()
+			messages, ok := w.Wait()
 			if !ok {
 				return
 			}
@@ -296,7 +297,7 @@ func (e *Kernel) Close() error {
 func (e *Kernel) release() error {
 	errs := []error{e.conntrack.close()}
 	for _, w := range e.watches {
-		errs = append(errs, w.close())
+		errs = append(errs, w.Close())
 	}
 	if e.kernel != nil {
 		errs = append(errs, e.kernel.Close())

@@ -9,6 +9,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/sotto-edge/sotto/bpf"
+	"github.com/sotto-edge/sotto/internal/netlink"
 )
 
 // hop is a neighbour at an interface.
@@ -50,7 +51,7 @@ func newNeighbours(kernel *bpf.Relay, r *routes, most int) (*neighbours, error) 
 	if err != nil {
 		return nil, errors.Join(fmt.Errorf("relay: query network device features: %w", err), a.close())
 	}
-	for kind, value := range attributes(m.Data[4:]) {
+	for kind, value := range netlink.Attributes(m.Data[4:]) {
 		if kind == unix.CTRL_ATTR_FAMILY_ID && len(value) >= 2 {
 			n.netdev = binary.NativeEndian.Uint16(value)
 		}
@@ -118,7 +119,7 @@ func (n *neighbours) transmits(index uint32) bool {
 	if err != nil || len(m.Data) < 4 {
 		return false
 	}
-	for kind, value := range attributes(m.Data[4:]) {
+	for kind, value := range netlink.Attributes(m.Data[4:]) {
 		if kind == netdevFeatures && len(value) >= 8 {
 			return binary.NativeEndian.Uint64(value)&netdevTransmit != 0
 		}
@@ -142,7 +143,7 @@ func (n *neighbours) resolve(h hop) (address [6]byte, ok bool) {
 	if state&(unix.NUD_REACHABLE|unix.NUD_STALE|unix.NUD_DELAY|unix.NUD_PROBE|unix.NUD_PERMANENT) == 0 {
 		return address, false
 	}
-	for kind, value := range attributes(m.Data[unix.SizeofNdMsg:]) {
+	for kind, value := range netlink.Attributes(m.Data[unix.SizeofNdMsg:]) {
 		if kind == unix.NDA_LLADDR && len(value) == len(address) {
 			address, ok = [6]byte(value), true
 		}
@@ -159,7 +160,7 @@ func changed(data []byte) (h hop, ok bool) {
 		return h, false
 	}
 	h.at = binary.NativeEndian.Uint32(data[4:])
-	for kind, value := range attributes(data[unix.SizeofNdMsg:]) {
+	for kind, value := range netlink.Attributes(data[unix.SizeofNdMsg:]) {
 		if kind == unix.NDA_DST {
 			h.addr, ok = netip.AddrFromSlice(value)
 		}

@@ -4,8 +4,6 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
-	"iter"
-	"os"
 	"syscall"
 
 	"golang.org/x/sys/unix"
@@ -85,55 +83,9 @@ func attribute(b []byte, kind uint16, value []byte) []byte {
 	return append(b, make([]byte, -len(value)&3)...)
 }
 
-// attributes are those in b, by their kinds.
-func attributes(b []byte) iter.Seq2[uint16, []byte] {
-	return func(yield func(uint16, []byte) bool) {
-		for len(b) >= unix.SizeofRtAttr {
-			size := int(binary.NativeEndian.Uint16(b))
-			if size < unix.SizeofRtAttr || size > len(b) || !yield(binary.NativeEndian.Uint16(b[2:]), b[unix.SizeofRtAttr:size]) {
-				return
-			}
-			b = b[min((size+3)&^3, len(b)):]
-		}
-	}
-}
-
 func number(b []byte) uint32 {
 	if len(b) < 4 {
 		return 0
 	}
 	return binary.NativeEndian.Uint32(b)
 }
-
-// watch hears of changes.
-type watch struct {
-	file *os.File
-	buf  [8192]byte
-}
-
-// newWatch listens to groups of rtnetlink.
-func newWatch(groups uint32) (*watch, error) {
-	fd, err := unix.Socket(unix.AF_NETLINK, unix.SOCK_RAW|unix.SOCK_CLOEXEC|unix.SOCK_NONBLOCK, unix.NETLINK_ROUTE)
-	if err != nil {
-		return nil, fmt.Errorf("relay: open rtnetlink: %w", err)
-	}
-	if err := unix.Bind(fd, &unix.SockaddrNetlink{Family: unix.AF_NETLINK, Groups: groups}); err != nil {
-		return nil, errors.Join(fmt.Errorf("relay: listen to rtnetlink: %w", err), unix.Close(fd))
-	}
-	return &watch{file: os.NewFile(uintptr(fd), "rtnetlink")}, nil
-}
-
-// wait returns when something has changed since the last time, and what; nil: some of it was lost. False after close.
-func (w *watch) wait() ([]syscall.NetlinkMessage, bool) {
-	n, err := w.file.Read(w.buf[:])
-	if err != nil {
-		return nil, errors.Is(err, unix.ENOBUFS)
-	}
-	messages, err := syscall.ParseNetlinkMessage(w.buf[:n])
-	if err != nil {
-		return nil, true
-	}
-	return messages, true
-}
-
-func (w *watch) close() error { return w.file.Close() }

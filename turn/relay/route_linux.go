@@ -9,6 +9,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/sotto-edge/sotto/bpf"
+	"github.com/sotto-edge/sotto/internal/netlink"
 )
 
 var (
@@ -66,7 +67,7 @@ func (r *routes) find(from, to netip.Addr) (bpf.Way, error) {
 	}
 	w := bpf.Way{Hop: to}
 	var mtu uint32
-	for kind, value := range attributes(m.Data[unix.SizeofRtMsg:]) {
+	for kind, value := range netlink.Attributes(m.Data[unix.SizeofRtMsg:]) {
 		switch kind {
 		case unix.RTA_OIF:
 			w.Interface = number(value)
@@ -79,7 +80,7 @@ func (r *routes) find(from, to netip.Addr) (bpf.Way, error) {
 		case unix.RTA_VIA, unix.RTA_ENCAP: // a neighbour of the other family, a tunnel
 			return bpf.Way{}, errNoWay
 		case unix.RTA_METRICS:
-			for kind, value := range attributes(value) {
+			for kind, value := range netlink.Attributes(value) {
 				if kind == unix.RTAX_MTU {
 					mtu = number(value)
 				}
@@ -112,7 +113,7 @@ func (r *routes) device(index uint32) (*device, error) {
 		return nil, errEthernet
 	}
 	d := &device{}
-	for kind, value := range attributes(m.Data[unix.SizeofIfInfomsg:]) {
+	for kind, value := range netlink.Attributes(m.Data[unix.SizeofIfInfomsg:]) {
 		switch kind {
 		case unix.IFLA_MTU:
 			d.mtu = number(value)

@@ -568,3 +568,46 @@ test('the messages page recovers from a database outage without a reload', { tim
   assert.deepEqual(refused, [])
   cluster.passed = true
 })
+
+// A5: fan-out in the kernel.
+test('an encrypted meeting stays on the kernel path through a new next hop, a NAT rule, a takeover and an upgrade', { timeout, skip: unless('cluster') }, async (t) => {
+  const cluster = await startCluster(t)
+  const room = await cluster.call('open')
+  const people = await Promise.all([joinBrowser(cr, cluster, room, 'Ann', 523), joinBrowser(ff, cluster, room, 'Ben', 784)])
+  const code = await sameSecurityCode(people)
+  let node = await findOwner(cluster, room)
+  const run = (on, script) => cluster.call('run', { node: on, args: ['sh', '-ec', script] })
+  const readMetric = (name) => cluster.call('metric', { node, text: `sotto_sfu_${name}_total` })
+  const checkKernelShare = async (step) => {
+    await checkMedia(people)
+    const [sentBefore, kernelBefore] = [await readMetric('transport_rtp_out'), await readMetric('kernel_packets')]
+    await until('1000 more packets', async () => await readMetric('transport_rtp_out') > sentBefore + 1000)
+    const share = (await readMetric('kernel_packets') - kernelBefore) / (await readMetric('transport_rtp_out') - sentBefore)
+    const summary = `${step}: ${(100 * share).toFixed(1)} % of the packets in the kernel`
+    t.diagnostic(summary)
+    assert.ok(share >= 0.9, summary)
+    await checkMedia(people)
+  }
+  await checkKernelShare('start')
+
+  const router = Object.keys(cluster.nodes).find((name) => name !== node)
+  await run(router, 'cd /proc/sys/net/ipv4; echo 1 >ip_forward; echo 0 | tee conf/*/send_redirects; iptables -A FORWARD -p udp')
+  await run(node, `ip route add ${new URL(cluster.url).hostname} via ${cluster.nodes[router].address}`)
+  await checkKernelShare('next hop')
+  const forwarded = parseInt(await run(router, 'iptables -nvxL FORWARD 1'))
+  assert.ok(forwarded >= 900, `the new next hop has forwarded ${forwarded} packets`)
+
+  await run(node, 'iptables -t nat -A POSTROUTING -o eth0 -j MASQUERADE')
+  await checkKernelShare('NAT rule')
+
+  await killOwner(cluster, room, people, 'first')
+  node = await findOwner(cluster, room)
+  await checkKernelShare('takeover')
+
+  await cluster.call('ctl', { node, args: ['node', 'upgrade', node] })
+  node = await findOwner(cluster, room)
+  await checkKernelShare('upgrade')
+  assert.equal(await sameSecurityCode(people), code)
+  for (const p of people) assert.equal(await p.do(() => window.sotto.stats.rejoins), 0, p.name)
+  cluster.passed = true
+})

@@ -20,12 +20,14 @@ import (
 
 // Examine runs the checks of `sotto doctor`.
 func Examine(cfg config.Config, dir, version string) []doctor.Line {
-	return append(examineWith(cfg, dir, version, turnserver.ExamineEngine(cfg), meetings.ExamineSteering(cfg.Media)), examineProviders(dir)...)
+	lines := examineWith(cfg, dir, version, turnserver.ExamineEngine(cfg), meetings.ExamineSteering(cfg.Media), meetings.ExamineFanOut(cfg.Media))
+	return append(lines, examineProviders(dir)...)
 }
 
 // examineWith runs the checks, given the state of the eBPF programs.
-func examineWith(cfg config.Config, dir, version string, engine *doctor.Engine, steering doctor.Steering) []doctor.Line {
+func examineWith(cfg config.Config, dir, version string, engine *doctor.Engine, steering doctor.Steering, fanOut doctor.Line) []doctor.Line {
 	lines := operations.Examine(cfg, dir, service.Describe(cfg, dir), engine, steering)
+	lines = append(lines, fanOut)
 	lines = append(lines, examineRecorder(cfg, dir)...)
 	lines = append(lines, examineRecordingFiles(cfg.Recording, dir)...)
 	if pki.Exists(datadir.Cluster(dir)) && service.ServesMessaging(cfg) && cfg.Messaging.FilesBucket == "" {

@@ -108,7 +108,7 @@ func (a *appliance) openOperations(api admin.Config) (*operations.Operations, er
 		Settings: a.cfg, ConfigFile: a.opts.ConfigFile, DataDir: a.dir, Version: a.opts.Version, URL: a.https.url,
 		Node: string(member.GetNodeName(a.cluster, a.cfg.Cluster)), Reloaded: a.reloaded.Load, Ready: a.checkReady, ListFeatures: a.listFeatures,
 		Examine: func(cfg config.Config) []doctor.Line {
-			return examineWith(cfg, a.dir, a.opts.Version, a.turn.DescribeEngine(), a.meetings.Media.DescribeSteering())
+			return examineWith(cfg, a.dir, a.opts.Version, a.turn.DescribeEngine(), a.meetings.Media.DescribeSteering(), a.meetings.Media.DescribeFanOut())
 		},
 		ListBackups: backups.ScheduleOf(a.cfg.Backup).ListBackups,
 		API:         api, Public: a.mux, Console: web.ConsoleHandler(), RoomIDs: a.core.roomIDs,

@@ -32,6 +32,7 @@ type Media struct {
 
 	sockets  []*udp.Socket
 	steering steering
+	fanOut   fanOut
 	iceTCP   *icetcp.Server // nil: no ICE-TCP
 	serving  sync.WaitGroup // of iceTCP
 	metrics  *obs.Metrics
@@ -46,9 +47,11 @@ func openMedia(cfg Config, observer sfu.Observer, recorder *record.Recorder) (*M
 	}
 	node.Observer, node.Recorder, node.Steering = observer, recorder, m.steering.open
 	if err = m.openSockets(cfg.Sockets, node); err == nil {
+		m.fanOut = openFanOut(cfg.Settings.Media, m.sockets)
 		m.Node, err = sfu.NewNodeOn(m.sockets, node, cfg.Log)
 	}
 	if err != nil {
+		_ = m.fanOut.close()
 		return nil, fmt.Errorf("media.port: %w (run `sotto doctor` for details)", err)
 	}
 	if cfg.Settings.Media.ShedLoad {
@@ -56,6 +59,7 @@ func openMedia(cfg Config, observer sfu.Observer, recorder *record.Recorder) (*M
 	}
 	sfu.FollowPublicAddresses(m.Node, cfg.Public.ListForMedia)
 	m.steering.expose(m.metrics)
+	m.fanOut.report(cfg.Log, m.metrics)
 	if cfg.Settings.Media.TCP {
 		m.serveICETCP(cfg.HTTPS, cfg.Log)
 	}
@@ -111,6 +115,7 @@ func (m *Media) openSockets(predecessor *upgrade.Sockets, node sfu.Config) (err 
 		m.sockets, err = udp.AdoptGroup(sockets, inherited)
 	} else {
 		m.sockets, err = udp.ListenGroup(sockets, node.Threads())
+		udp.SetAtomicDatagrams(m.sockets, true)
 	}
 	return err
 }
@@ -144,6 +149,9 @@ func exposeQualityScores(metrics *obs.Metrics, node *sfu.Node) {
 // DescribeSteering returns the steering that is in use.
 func (m *Media) DescribeSteering() doctor.Steering { return m.steering.describe() }
 
+// DescribeFanOut returns the line of `sotto doctor` that says how media is sent.
+func (m *Media) DescribeFanOut() doctor.Line { return m.fanOut.describe() }
+
 // ListSockets returns the descriptors that a successor inherits, by name.
 func (m *Media) ListSockets() map[string][]int {
 	descriptors := map[string][]int{}
@@ -156,6 +164,7 @@ func (m *Media) ListSockets() map[string][]int {
 // SetPaused stops or resumes reading and steering the sockets.
 func (m *Media) SetPaused(paused bool) {
 	udp.SetPaused(m.sockets, paused)
+	udp.SetAtomicDatagrams(m.sockets, !paused)
 	m.steering.setSuspended(paused)
 }
 
@@ -167,6 +176,7 @@ func (m *Media) ReleaseSteering() error { return m.steering.close() }
 
 // TakeSteering replaces the steering that the predecessor has released.
 func (m *Media) TakeSteering(ctx context.Context) {
+	udp.SetAtomicDatagrams(m.sockets, true)
 	m.steering.reinstall(ctx)
 	m.steering.expose(m.metrics)
 }
@@ -176,5 +186,5 @@ func (m *Media) close() (err error) {
 		err = m.iceTCP.Close()
 		m.serving.Wait()
 	}
-	return errors.Join(err, m.Node.Close(), m.steering.close())
+	return errors.Join(err, m.Node.Close(), m.steering.close(), m.fanOut.close())
 }

@@ -385,7 +385,7 @@ func TestKernelOfAppliance(t *testing.T) {
 	must.WaitFor(t, "the kernel to relay on the new interface", func() bool { return relaysBothWays(client, peer) && b.countRelayed()[1] > 20 })
 	b.exchangeInKernel(client, peer, 20)
 
-	if on, _ := b.listPrograms("s0"); len(on) != 2 { // the guard and the relay
+	if on, _ := b.listPrograms("s0"); len(on) != 3 { // the packet filter, the relay and the fan-out's ICMP program
 		t.Fatalf("%d programs see the clients", len(on))
 	}
 	programs, maps := b.listOwnedObjects()

@@ -69,7 +69,7 @@ func TestGuardOfAppliance(t *testing.T) {
 	b.joinClients()
 	must.WaitFor(t, "the guard on the new interface", func() bool {
 		on, _ := b.listPrograms("s0")
-		return len(on) == 2
+		return len(on) == 3 // with the relay and the fan-out's ICMP program
 	})
 	before := b.readGuardCounters()
 	b.sendWithoutAllocation(3478, 10, invalidPackets...)

@@ -12,6 +12,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"os/exec"
 	"time"
 
 	"github.com/sotto-edge/sotto/client"
@@ -119,6 +120,11 @@ func (r rig) execute(req request) (any, error) {
 		return listAudioArrivals(participant), nil
 	case "filter":
 		return nil, node.Filter(req.Text)
+	case "run": // a command on the node's machine
+		var output []byte
+		var err error
+		node.Do(func() { output, err = exec.CommandContext(ctx, req.Args[0], req.Args[1:]...).CombinedOutput() })
+		return string(output), err
 	case "join":
 		p, err := probe.Join(ctx, probe.Config{Audio: req.Audio, Video: req.Video, NoVideo: req.Video == nil, Client: client.Config{
 			URL: r.lab.URL, TLS: r.lab.TLS, Room: req.Room, Name: req.Name, E2EE: client.E2EEPreferred,

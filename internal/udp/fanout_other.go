@@ -1,0 +1,8 @@
+//go:build !linux
+
+package udp
+
+// triggers exist only on Linux, as does every FanOut.
+type triggers struct{}
+
+func (*triggers) send(*FanOutMemory, *counters) {}
