@@ -14,6 +14,7 @@ const (
 	pacerShut    = second            // unless the path is full and will be free again,
 	pacerSlide   = 8 * second        // or it is of a shared screen: instead of a slide there would be the same one again
 	pacerSlots   = 1024              // most packets that wait in one line
+	pacerFirst   = 2                 // initial size of a queue: most only ever hold the end of a frame
 	pacerFew     = 16                // room for so many is kept, a picture or two;
 	pacerKeeps   = 2 * second        // more, for so long after it was needed
 )
@@ -234,7 +235,7 @@ func (w *line) push(x queued, now int64) bool {
 		if w.n >= pacerSlots {
 			return false
 		}
-		grown := make([]queued, max(pacerFew, 2*len(w.queue)))
+		grown := make([]queued, max(pacerFirst, 2*len(w.queue)))
 		for i := range w.n {
 			grown[i] = *w.get(i)
 		}
