@@ -957,13 +957,13 @@ function at(e, t) {
 		case "joined": return Pe(t.participant) ? lt({
 			...e,
 			people: [...e.people.filter((e) => e.id !== t.participant.id), t.participant]
-		}, t.participant, !0) : e;
+		}, t.resumed ? void 0 : t.participant, !0) : e;
 		case "updated": return Pe(t.participant) ? {
 			...e,
 			people: e.people.map((e) => e.id === t.participant.id ? t.participant : e)
 		} : e;
 		case "left": return {
-			...lt(e, e.people.find((e) => e.id === t.participant), !1),
+			...lt(e, t.resuming ? void 0 : e.people.find((e) => e.id === t.participant), !1),
 			people: e.people.filter((e) => e.id !== t.participant),
 			slots: e.slots.map((e) => e.participant === t.participant ? {
 				...e,
@@ -9886,14 +9886,14 @@ var n_ = {
 				w("demand", `${e.track} ${e.layers}`), this.peerNow?.demand(e.track, e.layers);
 				return;
 			case "joined":
-				dt(e.participant) && this.hooks.came(e.participant.name);
+				dt(e.participant) && !e.resumed && this.hooks.came(e.participant.name);
 				break;
 			case "updated":
 				e.participant.hand && e.participant.id !== t.me && !t.people.find((t) => t.id === e.participant.id)?.hand && this.hooks.raised(e.participant.name);
 				break;
 			case "left": {
 				let n = t.people.find((t) => t.id === e.participant);
-				n && dt(n) && e.reason !== "moved" && this.hooks.went(n.name, e.reason === "removed"), this.playSound();
+				n && dt(n) && e.reason !== "moved" && !e.resuming && this.hooks.went(n.name, e.reason === "removed"), this.playSound();
 				break;
 			}
 			case "trackMuted":
