@@ -93,8 +93,7 @@ type Estimator struct {
 	fullAt     int64 // last that spoke of a full path
 	receiverClock
 
-	// Dispersion measures how fast the path delivers a burst. It has no effect on the target.
-	Dispersion dispersion.Meter
+	bursts dispersion.Meter // it has no effect on the target
 }
 
 // receiverClock is the time of the newest arrival.
@@ -231,6 +230,12 @@ func (e *Estimator) Congested() bool { return e.ctl.held || e.ctl.doubt || e.ctl
 
 // Draining says that a queue of ours is known to stand on the path, and that media waits until it is gone.
 func (e *Estimator) Draining() bool { return e.ctl.held }
+
+// EstimateBurst returns the size of a burst that the path delivers within d nanoseconds. It returns
+// false if no burst was sent recently.
+func (e *Estimator) EstimateBurst(d int64) (bytes int, known bool) {
+	return e.bursts.EstimateBytes(d / 1000)
+}
 
 // Loss is the share of packets lost in the last second, 0 to 1.
 func (e *Estimator) Loss() float64 { return e.loss.ratio(e.now) }

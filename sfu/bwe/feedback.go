@@ -59,16 +59,16 @@ func (e *Estimator) begin(now int64) bool {
 }
 
 // unwrap turns an arrival in ticks of mul/div microseconds, which wrap, into microseconds that do not.
-func (e *Estimator) unwrap(tick uint32, mul, div int64) int64 {
-	if !e.clockSet {
-		e.clockSet, e.ticks = true, int64(tick)
+func (c *receiverClock) unwrap(tick uint32, mul, div int64) int64 {
+	if !c.clockSet {
+		c.clockSet, c.ticks = true, int64(tick)
 	}
-	t := e.ticks + int64(int32(tick-uint32(e.ticks)))
+	t := c.ticks + int64(int32(tick-uint32(c.ticks)))
 	us := t * mul / div
-	if t > e.ticks {
-		e.ticks = t
+	if t > c.ticks {
+		c.ticks = t
 	}
-	e.clock = max(e.clock, us)
+	c.clock = max(c.clock, us)
 	return us
 }
 
@@ -97,7 +97,7 @@ func (e *Estimator) arrived(ext, arrival int64, timed bool, now int64) {
 	}
 	e.delay.add(sent, arrival, int(r.size))
 	e.stall.addPacket(arrival, e.delay.newest(), int(r.size))
-	e.Dispersion.AddPacket(ext, sent, arrival, int(r.size))
+	e.bursts.AddPacket(ext, sent, arrival, int(r.size))
 	e.acked.add(arrival, int(r.size))
 	e.probe.arrived(r.probe, sent, arrival, int(r.size))
 	if c := &e.ctl; c.held && sent < c.heldAt/1000 && arrival-sent-e.delay.lowest > quiet {

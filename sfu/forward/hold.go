@@ -122,7 +122,7 @@ func (h *frameHold) reset() { h.bytes, h.heldBytes, h.sent, h.sentBytes = 0, 0, 
 // updateHoldBudget sets how many bytes of a frame may be held for the subscriber. On a lossy link none
 // may, because the first packets' retransmissions would be later too.
 func (o *sender) updateHoldBudget(now int64) {
-	bytes, known := o.est.Dispersion.EstimateBytes(holdPenalty / microsecond)
+	bytes, known := o.est.EstimateBurst(holdPenalty)
 	if !known {
 		bytes = usefulHold // the next bursts measure the link
 	}

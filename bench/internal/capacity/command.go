@@ -14,6 +14,7 @@ import (
 	"github.com/sotto-edge/sotto/bench/internal/installation"
 	"github.com/sotto-edge/sotto/bench/internal/runner"
 	"github.com/sotto-edge/sotto/bench/internal/terminal"
+	"github.com/sotto-edge/sotto/bench/loadtest"
 )
 
 const (
@@ -31,8 +32,7 @@ type Command struct {
 	Veth     bool          `help:"Reach the private appliance's media port over a veth pair instead of loopback (requires root)."`
 	ShedLoad bool          `default:"true" negatable:"" help:"Keep the private appliance's overload protection on."`
 
-	installation.Options
-	runner.Flags
+	loadtest.Flags
 }
 
 // Validate checks the flags.
@@ -48,7 +48,7 @@ func (c *Command) Validate() error {
 	case c.URL != "" && (c.Veth || !c.ShedLoad):
 		return errors.New("--veth and --no-shed-load apply to the private appliance, and cannot be combined with --url")
 	}
-	return c.CheckFlags()
+	return installation.CheckFlags(c.Flags)
 }
 
 // Run measures and prints the result.
@@ -58,7 +58,7 @@ func (c *Command) Run(t terminal.Terminal) error {
 			return err
 		}
 	}
-	return runner.Run(t, c.Flags, func(ctx context.Context, env runner.Env) (*result, error) {
+	return runner.Run(t, runner.Flags{JSON: c.JSON, Report: c.Report, Server: c.Server}, func(ctx context.Context, env runner.Env) (*result, error) {
 		c.Server = env.Server
 		return measure(ctx, c, env.Progress)
 	})

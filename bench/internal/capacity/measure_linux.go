@@ -45,7 +45,7 @@ func measure(ctx context.Context, c *Command, progress func(string, ...any)) (_ 
 	} else if c.URL == "" {
 		r.onlyHost = netip.AddrFrom4([4]byte{127, 0, 0, 1})
 	}
-	r.target, err = installation.Open(ctx, c.Options, child.Options{
+	r.target, err = installation.Open(ctx, c.Flags, child.Options{
 		Binary: c.Server, Public: r.onlyHost.String(), DefaultLoudest: true,
 		Env: []string{fmt.Sprint("SOTTO_MEDIA_SHED_LOAD=", c.ShedLoad), fmt.Sprint("SOTTO_MEDIA_MAX_SESSIONS=", max(2000, c.Max))},
 	})
