@@ -24,7 +24,7 @@ MISSPELL := $(TOOLS)/misspell-v0.3.4
 
 # Source files, without generated and installed trees.
 SOURCES    = find . \( -name node_modules -o -name .git -o -name .tools -o -name dist -o -name testdata -o -path ./bin -o -path ./web/e2e/out \) -prune -o -type f
-GO_FILES   = $(SOURCES) -name '*.go' -print0
+GO_FILES   = $(SOURCES) -name '*.go' ! -name '*_bpfel.go' -print0
 TEXT_FILES = $(SOURCES) \( -name '*.go' -o -name '*.md' -o -name '*.ts' -o -name '*.mjs' -o -name '*.css' -o -name '*.html' -o -name '*.sh' -o -name Makefile \) -print0
 
 # Duration of each fuzz target and of each soak test.

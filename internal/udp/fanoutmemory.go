@@ -45,8 +45,10 @@ type outgoing struct {
 // egress is the result of the network stack's work on a packet: its Ethernet, IP and UDP headers,
 // its device, and the metadata by which queueing disciplines classify it.
 type egress struct {
-	headers                       [64]byte
-	ifindex, mark, priority, hash uint32
+	headers [64]byte
+	ifindex uint32
+	//lint:ignore U1000 the programs use them, and they count in comparisons
+	mark, priority, hash uint32
 }
 
 const (
