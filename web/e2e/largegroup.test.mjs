@@ -5,7 +5,7 @@ import { execFileSync, spawn } from 'node:child_process'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { test } from 'node:test'
-import { chromium, link, root, Server, until } from './lab.mjs'
+import { chromium, link, pictures, root, Server, until } from './lab.mjs'
 import { needsCommit } from './require.mjs'
 
 const release = '812db1cf'
@@ -72,4 +72,40 @@ test('current and released web clients follow and commit in a large group', { sk
   await command('leave 5')
   await command(`leave ${size + 20}`)
   await agreeOn(size + 30 - clients.length)
+})
+
+test('two browsers keep keys and media in a meeting of 200', { timeout: 400_000 }, async (t) => {
+  const maxParticipants = 200
+  const server = new Server(`[media]\nmax_participants = ${maxParticipants}\n`)
+  await server.start()
+  t.after(() => server.stop())
+  const browser = await chromium()
+  t.after(() => browser.close())
+  const ann = await browser.person('Ann', `${server.url}/`, { tone: 523, hue: 200, ...small })
+  const { room } = await (await ann.page.request.post(`${server.url}/api/v1/meetings`, { data: {} })).json()
+  const command = startCrowd(t, server, room)
+  await ann.page.goto(link(server, room, 'Ann')) // as the oldest member, she commits the Adds
+  await until('Ann has keys', async () => (await ann.encryption()).mode === 'encrypted')
+  await command(`grow ${maxParticipants - 2}`)
+  const ben = await browser.person('Ben', link(server, room, 'Ben'), { tone: 784, hue: 30, ...small })
+  const checkMeeting = async () => {
+    await until('one security code', async () => {
+      const [a, b] = await Promise.all([ann.encryption(), ben.encryption()])
+      return a.code === b.code && a.members.length === maxParticipants
+    })
+    for (const [person, other] of [[ann, ben], [ben, ann]]) {
+      await person.do((name) => { // most participants have no tile
+        const { id } = window.sotto.roster.find((p) => p.name === name)
+        if (window.sotto.state.pinned !== id) window.sotto.pin(id)
+      }, other.name)
+      await person.seesAndHears([other])
+      const { mode, members, alarms } = await person.encryption()
+      assert.deepEqual([mode, members.length, alarms], ['encrypted', maxParticipants, []])
+    }
+  }
+  await checkMeeting()
+  await command('leave 0')
+  await command('grow 1')
+  await checkMeeting()
+  await ben.page.screenshot({ path: join(pictures, 'large-meeting.png') })
 })
