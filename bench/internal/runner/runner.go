@@ -10,6 +10,7 @@ package runner
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"os"
@@ -64,16 +65,16 @@ func Run[R report.Result](t terminal.Terminal, flags Flags, scenario func(contex
 	return err
 }
 
-func writeResult(out io.Writer, flags Flags, result report.Result) error {
-	if flags.Report != "" {
-		if err := report.Save(flags.Report, result.Page()); err != nil {
-			return err
-		}
-	}
+// writeResult prints the result even if the report cannot be saved.
+func writeResult(out io.Writer, flags Flags, result report.Result) (err error) {
 	if flags.JSON {
-		return json.NewEncoder(out).Encode(result)
+		err = json.NewEncoder(out).Encode(result)
+	} else {
+		_, err = io.WriteString(out, result.Text())
 	}
-	_, err := io.WriteString(out, result.Text())
+	if flags.Report != "" {
+		err = errors.Join(err, report.Save(flags.Report, result.Page()))
+	}
 	return err
 }
 
