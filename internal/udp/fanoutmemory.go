@@ -47,8 +47,8 @@ type outgoing struct {
 type egress struct {
 	headers [64]byte
 	ifindex uint32
-	//lint:ignore U1000 the programs use them, and they count in comparisons
-	mark, priority, hash uint32
+	// Only the programs read these, but they count in comparisons.
+	Mark, Priority, Hash uint32
 }
 
 const (
