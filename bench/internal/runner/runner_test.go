@@ -70,3 +70,10 @@ func TestSignalInterruptsScenario(t *testing.T) {
 		t.Errorf("output %q, error %v", &out, err)
 	}
 }
+
+func TestUnwritableReportKeepsTheResult(t *testing.T) {
+	var out strings.Builder
+	if err := writeResult(&out, Flags{Report: t.TempDir()}, result{"server"}); err == nil || out.String() != "server\n" {
+		t.Errorf("output %q, error %v", &out, err)
+	}
+}
