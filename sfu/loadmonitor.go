@@ -91,11 +91,18 @@ func (m *loadMonitor) governShards(samples []loadSample) {
 	}
 }
 
+// isRelieved reports whether a node refuses nothing and none of its shards reduces video.
+func isRelieved(l Load) bool { return l.Overload == OverloadNone && l.VideoReduction == 0 }
+
 func (m *loadMonitor) logChange(before, load Load) {
 	switch log := m.node.log; {
-	case load.Overload == before.Overload:
-	case load.Overload == OverloadNone:
+	case isRelieved(load) && !isRelieved(before):
 		log.Info("sfu: overload ended", "sessions", load.Sessions)
+	case load.Overload == OverloadNone && load.VideoReduction > 0:
+		if before.Overload != OverloadNone || before.VideoReduction == 0 {
+			log.Warn("sfu: video is reduced on a busy shard; others have capacity", "sessions", load.Sessions)
+		}
+	case load.Overload == before.Overload:
 	case load.Overload > before.Overload:
 		log.Warn("sfu: node overloaded", "effect", load.Overload.String(), "sessions", load.Sessions)
 	default:
