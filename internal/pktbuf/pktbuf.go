@@ -19,6 +19,7 @@ import (
 	"math/bits"
 
 	"github.com/sotto-edge/sotto/internal/offheap"
+	"github.com/sotto-edge/sotto/internal/prefetch"
 )
 
 // Headroom is the space in front of the window of a fresh buffer.
@@ -136,6 +137,7 @@ func (c *chunk) put(b *Buf) {
 		p.from = min(p.from, word)
 	}
 	b.next, c.free = c.free, b
+	b.Prefetch() // it is the next to be used, and a second in a history has left it cold
 }
 
 // trimMost is how many chunks give their memory back at a time: that takes some microseconds each, and packets wait.
@@ -163,6 +165,9 @@ func (p *Pool) Trim() (more bool) {
 	}
 	return more
 }
+
+// Prefetch requests the memory that a full video packet occupies.
+func (b *Buf) Prefetch() { prefetch.Object((*[1216]byte)(b.data[Headroom:])) }
 
 // Bytes is the current window. It is valid until the last reference is released.
 func (b *Buf) Bytes() []byte {

@@ -23,7 +23,7 @@ func Fields[F, L any](first *F, last *L) {
 }
 
 // listSize is the capacity of a List. Further ranges are ignored.
-const listSize = 16
+const listSize = 18
 
 // List holds memory ranges that are used together. The zero value is empty.
 type List struct {

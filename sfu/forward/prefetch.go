@@ -26,11 +26,28 @@ func listMemory(p *Peer) {
 	for _, t := range p.tracks[:min(len(p.tracks), 2)] {
 		prefetch.Add(&received, t)
 		prefetch.Add(&received, t.layers[0])
+		prefetch.Add(&received, t.layers[0].ring)
 	}
 	if len(p.in) > 0 {
 		prefetch.Add(&received, &p.in[0])
 	}
 	transport.SetReceiveMemory(p.sess, received)
+}
+
+// prefetchPending requests the place of a packet that has arrived, and if it ends its frame, the held
+// packets and the first leg.
+func (l *Layer) prefetchPending(endsFrame bool) {
+	if n := len(l.pending); n < cap(l.pending) {
+		prefetch.Object(&l.pending[:n+1][n])
+	}
+	if !endsFrame || len(l.track.legs) == 0 {
+		return
+	}
+	for i := range min(len(l.pending), 8) {
+		prefetch.Object(&l.pending[i])
+		l.pending[i].buf.Prefetch()
+	}
+	prefetch.Object(&l.track.legs[0].peer)
 }
 
 // prefetchStages is the number of steps in which the state of a receiver is requested. Each step

@@ -200,6 +200,7 @@ func (r *Router) RTP(s *transport.Session, b *pktbuf.Buf, h *rtp.Header, _ uint6
 		return
 	}
 	l := in.layer
+	l.prefetchPending(h.Marker || l.track.kind == rtp.KindAudio)
 	var ext int64
 	var status rtcp.Status
 	if in.repair {
