@@ -44,7 +44,8 @@ var (
 	ErrRemoved = errors.New("client: removed from the meeting")
 	// ErrStopping means that the server is shutting down.
 	ErrStopping = errors.New("client: server is shutting down")
-	// ErrSeatLost means that the session could not be resumed. Call Join again.
+	// ErrSeatLost means that the session could not be resumed, or that the media connection of a
+	// client that publishes, subscribes or uses data channels has failed. Call Join again.
 	ErrSeatLost = errors.New("client: session lost, join again")
 	// ErrTakenOver means that another connection resumed the session.
 	ErrTakenOver = errors.New("client: session taken over by another connection")

@@ -197,6 +197,7 @@ func (l *link) happened(e wire.Event) {
 	case *wire.Media:
 		if e.State == wire.MediaFailed {
 			l.session.media.noteRemoteFailure()
+			l.session.path.noteRemoteFailure()
 		}
 		l.session.path.report(e.State)
 	case *wire.DataClosed:

@@ -19,7 +19,7 @@ const (
 )
 
 // pathMonitor reacts to changes of a session's media path: it has the WebSocket probed when the
-// server's address changes, restarts ICE when the path is lost, and ends the session for a rejoin.
+// server's address changes, restarts ICE when the path is lost, and ends the session when it has failed.
 type pathMonitor struct {
 	session      *session
 	disconnected chan struct{}
@@ -27,6 +27,8 @@ type pathMonitor struct {
 
 	mu     sync.Mutex
 	server serverAddress // of the selected candidate pair
+	needed bool          // the application has asked for media or data channels
+	dead   bool          // the server has given up the transport, which no ICE restart undoes
 }
 
 type serverAddress struct {
@@ -68,9 +70,37 @@ func (p *pathMonitor) report(state wire.MediaState) {
 
 // giveUp ends the session if the client will rejoin. It does not block.
 func (p *pathMonitor) giveUp(reason error) {
-	if !p.session.cfg.Rejoin {
+	if p.session.cfg.Rejoin {
+		p.endSession(reason)
+	}
+}
+
+// noteRemoteFailure ends a session that needs its media transport. One that uses only signaling
+// continues. It does not block.
+func (p *pathMonitor) noteRemoteFailure() {
+	if p.session.connector != nil { // it disconnects by itself, because a host does not replace one that left
 		return
 	}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.dead = true; p.needed {
+		p.endSession(errTransportLost)
+	}
+}
+
+// requireTransport notes that the session needs its media transport. If that has already failed, it
+// ends the session and returns the reason.
+func (p *pathMonitor) requireTransport() error {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.needed = true; p.dead {
+		p.endSession(errTransportLost)
+		return errTransportLost
+	}
+	return nil
+}
+
+func (p *pathMonitor) endSession(reason error) {
 	select {
 	case p.failed <- reason:
 	default:

@@ -24,6 +24,8 @@ const (
 var (
 	errMediaFailed = errors.New("client: media connection failed (ICE or DTLS)")
 	errDataLost    = errors.New("client: data channels lost in a takeover")
+
+	errTransportLost = fmt.Errorf("%w: %w", ErrSeatLost, errMediaFailed)
 )
 
 // isRecoverable reports whether a new session can replace one that ended with err.

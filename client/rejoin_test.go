@@ -7,6 +7,7 @@ import (
 	"net"
 	"net/http"
 	"net/http/httptest"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -198,6 +199,37 @@ func TestRejoinAfterLostDataChannelsRestoresThemAndSubscriptions(t *testing.T) {
 	if got := receive(t, "message", bob.Data()); got.From != ann.Participant() || string(got.Data) != "here" {
 		t.Errorf("message %+v", got)
 	}
+}
+
+func TestMediaFailureEndsAClientThatUsesMedia(t *testing.T) {
+	t.Parallel()
+	m := newMeeting(t)
+	host := m.join("Host", publish(microphone))
+	track := host.Local(wire.Microphone).ID()
+	failure := &wire.Media{State: wire.MediaFailed}
+	checkEnd := func(c *member) {
+		t.Helper()
+		receive(t, "end of the client", closing(c))
+		if err := c.Err(); !errors.Is(err, client.ErrSeatLost) || !strings.Contains(err.Error(), "media connection failed") {
+			t.Errorf("the client ends with %v", err)
+		}
+		event(host, func(e *wire.Left) bool { return e.Participant == c.Participant() })
+	}
+	subscriber := m.join("Subscriber", nil)
+	must.Get(subscriber.Subscribe(t.Context(), track))(t)
+	for _, c := range []*member{subscriber, m.join("Publisher", publish(camera)), m.join("Listener", auto)} {
+		client.InjectEvent(c.Client, failure)
+		checkEnd(c)
+	}
+
+	bot := m.join("Chat bot", nil)
+	client.InjectEvent(bot.Client, failure)
+	must.Get(bot.Chat(t.Context(), "signaling continues"))(t)
+	must.Get(bot.History(t.Context()))(t)
+	if _, err := bot.Subscribe(t.Context(), track); !errors.Is(err, client.ErrSeatLost) {
+		t.Errorf("subscribe after the failure: %v", err)
+	}
+	checkEnd(bot)
 }
 
 func TestRemovedClientDoesNotRejoin(t *testing.T) {

@@ -94,6 +94,7 @@ type session struct {
 func openSession(ctx context.Context, client *shared, plan joinPlan) (_ *session, err error) {
 	s := &session{shared: client, cfg: plan.cfg, log: plan.cfg.Logger, done: make(chan struct{}), replaced: make(chan struct{})}
 	s.link, s.path = newLink(s), newPathMonitor(s)
+	s.path.needed = len(plan.tracks) > 0 || s.cfg.Data || s.cfg.AutoSubscribe || s.cfg.AutoSubscribeAudio
 	if s.encryption, err = newSessionEncryption(s, plan.pin); err != nil {
 		return nil, err
 	}
@@ -192,6 +193,12 @@ func (s *session) start(ctx context.Context) {
 // requestOn sends a request on one session and returns its reply.
 func requestOn[R wire.Reply](ctx context.Context, s *session, r wire.Request) (R, error) {
 	var none R
+	switch r.(type) {
+	case *wire.Publish, *wire.Subscribe, *wire.Data:
+		if err := s.path.requireTransport(); err != nil {
+			return none, err
+		}
+	}
 	send := s.link.request
 	if s.encryption != nil {
 		send = s.encryption.request

@@ -4,11 +4,13 @@ package clustertest
 
 import (
 	"context"
+	"errors"
 	"net"
 	"strings"
 	"sync/atomic"
 	"testing"
 
+	"github.com/sotto-edge/sotto/client"
 	"github.com/sotto-edge/sotto/internal/lab"
 	"github.com/sotto-edge/sotto/internal/lab/must"
 	"github.com/sotto-edge/sotto/internal/lab/probe"
@@ -83,8 +85,8 @@ func TestOwnerIsKilledDuringHandshakes(t *testing.T) {
 	if err := single.Connected(must.Context(t)); err == nil || !strings.Contains(err.Error(), "media connection failed") {
 		t.Errorf("without Rejoin: %v", err)
 	}
-	must.Get(single.Chat(must.Context(t), "the session remains"))(t)
-	m.leave(single)
+	must.WaitFor(t, "the client without Rejoin to end", func() bool { return errors.Is(single.Err(), client.ErrSeatLost) })
+	m.forget(single)
 	for _, p := range []*probe.Participant{repeating, answered} {
 		must.Succeed(t, p.Connected(must.Context(t)))
 		if rejoins := p.Stats().Rejoins; rejoins != 1 || strings.Contains(p.Log(), "negotiation failed") {

@@ -156,6 +156,11 @@ func (m *meeting) join(name string, options ...joinOption) *probe.Participant {
 func (m *meeting) leave(p *probe.Participant) {
 	m.t.Helper()
 	must.Succeed(m.t, p.Leave(must.Context(m.t)))
+	m.forget(p)
+}
+
+// forget stops expecting media from and for a participant.
+func (m *meeting) forget(p *probe.Participant) {
 	m.participants = slices.DeleteFunc(m.participants, func(other *probe.Participant) bool { return other == p })
 	delete(m.tracks, p)
 }
