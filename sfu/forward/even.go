@@ -26,11 +26,11 @@ func even(ps []packet) (padded uint64) {
 	return padded
 }
 
-// pad adds n bytes of padding; false: it has some already, or there is no room.
+// pad adds n bytes of padding. It fails if the packet has padding, waits in a pacer or fills its buffer.
 func (p *packet) pad(n int) bool {
 	size := len(p.buf.Bytes())
 	tail := p.buf.Tail()
-	if p.h.Padding || size+n > len(tail) {
+	if p.h.Padding || p.queued || size+n > len(tail) {
 		return false
 	}
 	clear(tail[size : size+n])

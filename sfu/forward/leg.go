@@ -232,6 +232,7 @@ func (l *Leg) forward(from *Layer, now int64) {
 			l.apply(from, p, v, stamp, now)
 			continue
 		}
+		p.queued = true
 		l.peer.hold(queued{leg: l, from: from, id: from.id, p: *p, verdict: v, stamp: stamp, at: now}, now)
 	}
 }

@@ -38,6 +38,7 @@ type packet struct {
 	h           rtp.Header
 	codec       rtp.Codec
 	passThrough bool       // of a pass-through track
+	queued      bool       // a pacer has a copy of h, so buf must not change
 	ext         int64      // extended sequence number of the publisher
 	opusAt      uint16     // RED: where in the payload the sound itself begins; 0: it cannot be seen
 	opusType    uint8      // … and its payload type

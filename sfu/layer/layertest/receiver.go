@@ -237,6 +237,9 @@ func (r *Receiver) ready(a *arrived) bool {
 	if a.f.Key && a.f.SID == 0 && r.Late { // what is older is given up
 		for _, o := range r.waiting {
 			o.stale = o.f.Stream != a.f.Stream || o.f.Picture < a.f.Picture
+			if a.codec == rtp.VP8 && !a.described { // frames of the next stream can overtake a key frame
+				o.stale = o.id < a.id
+			}
 		}
 	}
 	return true
