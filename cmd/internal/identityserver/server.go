@@ -110,10 +110,12 @@ func (c Config) start(ctx context.Context, p *service.Process, instance enrollme
 		return err
 	}
 	p.OnClose(closePeers)
+	restoreGC := idlememory.CollectEagerly() // the API's schemas are most of the live heap
 	svc, err := identity.Open(ctx, identity.Config{
 		OAuthIssuer: c.URL, ApplianceURL: c.ApplianceURL,
 		Name: c.Domain, Store: database, Shared: store.Remote(storeCfg.Database), Seed: seed, KeyService: c.kmsRoots, Peers: peers, Log: log,
 	})
+	restoreGC()
 	if err != nil {
 		return err
 	}
