@@ -223,3 +223,14 @@ func TestScenarios(t *testing.T) {
 		}
 	}
 }
+
+func TestDelayRowsIgnoreHeldPackets(t *testing.T) {
+	result := &sfu.Result{LatencyP99: 0.02, StayP99: 0.02, FrameCompletionP50: 0.001, FrameCompletionP99: 0.001, FrameResidenceP99: 0.001}
+	for _, s := range scenarios {
+		for _, r := range s.rows {
+			if got := r.value(result); r.unit == "ms" && got != 1 {
+				t.Errorf("%s, %s: %g ms, want 1", s.name, r.name, got)
+			}
+		}
+	}
+}

@@ -1,12 +1,14 @@
 package main
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
 
 	"github.com/sotto-edge/sotto/bench/internal/report"
 	"github.com/sotto-edge/sotto/bench/internal/target"
+	"github.com/sotto-edge/sotto/bench/sfu"
 )
 
 // names are how the page calls the servers.
@@ -134,12 +136,12 @@ func (t *table) chart(title, unit string, list []scenario, row int) report.Chart
 	return c
 }
 
-// latency shows the 99th of 100 packets, whether it is aimed at or not.
+// latency charts the p99 of frame completion. In a load without video, each packet is a frame.
 func (t *table) latency(list []scenario) report.Chart {
 	var own []scenario
 	for _, s := range list {
-		s.rows = []row{late}
+		s.rows = []row{{value: func(r *sfu.Result) float64 { return cmp.Or(r.FrameCompletionP99, r.LatencyP99) * 1e3 }}}
 		own = append(own, s)
 	}
-	return t.chart("Latency, p99", "ms", own, 0)
+	return t.chart("Frame completion, p99", "ms", own, 0)
 }

@@ -42,9 +42,6 @@ type row struct {
 	overRelease float64
 }
 
-// late is compared in every load, and aimed at in one.
-var late = row{name: "latency p99", unit: "ms", value: func(r *sfu.Result) float64 { return r.LatencyP99 * 1e3 }, ofBare: 0.5}
-
 // A decoder needs a whole frame, so the delay of video is that of each frame's last packet.
 var (
 	frameCompletion     = row{name: "frame completion p50", unit: "ms", value: func(r *sfu.Result) float64 { return r.FrameCompletionP50 * 1e3 }, overRelease: 1}
@@ -73,8 +70,7 @@ var scenarios = []scenario{
 	{name: "meeting", title: "10 × 10, 1 Mbit/s", veth: true, rows: []row{
 		{name: "CPU per packet", unit: "µs", value: perPacket, ratio: true, ofRelease: 0.7},
 		frameCompletion,
-		slowFrameCompletion,
-		late,
+		{name: slowFrameCompletion.name, unit: "ms", value: slowFrameCompletion.value, ofBare: 0.5},
 	}},
 	{name: "fan-4m", title: "1 to 20, 4 Mbit/s", rows: []row{
 		{name: "CPU per packet", unit: "µs", value: perPacket, ratio: true, ofJanus: 0.4},
@@ -92,7 +88,7 @@ var scenarios = []scenario{
 		{name: "CPU, of one core", unit: "%", value: func(r *sfu.Result) float64 { return r.ServerCPURatio * 100 }, ratio: true, most: 2},
 	}},
 	{name: "residence", title: "half of a core", alone: true, rows: []row{
-		{name: "residence time p99", unit: "ms", value: func(r *sfu.Result) float64 { return r.StayP99 * 1e3 }, most: 2},
+		{name: "frame residence time p99", unit: "ms", value: func(r *sfu.Result) float64 { return r.FrameResidenceP99 * 1e3 }, most: 2},
 		{name: "CPU, of one core", unit: "%", value: func(r *sfu.Result) float64 { return r.ServerCPURatio * 100 }},
 		{name: "CPU steal time", unit: "%", value: func(r *sfu.Result) float64 { return r.StolenCPURatio * 100 }},
 	}},

@@ -70,11 +70,14 @@ func (r *Result) figures() []report.Figure {
 				report.Figure{Name: "frame completion, p50", Value: seconds(r.FrameCompletionP50)},
 				report.Figure{Name: "frame completion, p99", Value: seconds(r.FrameCompletionP99)})
 		}
+		if r.FrameResidenceP99 > 0 {
+			f = append(f, report.Figure{Name: "frame residence time, p99", Value: seconds(r.FrameResidenceP99), Main: stay})
+		}
 		if r.StaySamples > 0 {
 			f = append(
 				f,
-				report.Figure{Name: "residence time, p50", Value: seconds(r.StayP50), Main: stay},
-				report.Figure{Name: "residence time, p99", Value: seconds(r.StayP99), Main: stay},
+				report.Figure{Name: "residence time, p50", Value: seconds(r.StayP50)},
+				report.Figure{Name: "residence time, p99", Value: seconds(r.StayP99)},
 				report.Figure{Name: "audio residence time, p99", Value: seconds(r.StaySoundP99)},
 			)
 		}
@@ -191,7 +194,8 @@ func (r *Result) Page() report.Page {
 	if len(r.stays) > 0 {
 		p.Notes = append(p.Notes,
 			fmt.Sprintf("Residence time runs from before the publisher's system call to the kernel timestamp at the receiver's socket, less %s, "+
-				"the median between two directly connected sockets. It includes the server's pacing and scheduling delay.", seconds(r.Loopback)))
+				"the median between two directly connected sockets. It includes the server's pacing, frame hold and scheduling delay. "+
+				"Frame residence time counts only the last packet of each video frame.", seconds(r.Loopback)))
 	}
 	if r.PacketsLost > 0 && r.LoadCPURatio > busy {
 		p.Notes = append(p.Notes, fmt.Sprintf("The load generator used %s of a core, so the receivers were the bottleneck; %d of them had no loss.",

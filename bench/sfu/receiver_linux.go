@@ -26,6 +26,8 @@ type receiver struct {
 	stays     []float64 // publisher's kernel to receiver's socket
 	sounds    []float64 // those of sound
 	frames    []float64 // latencies of the last packets of video frames
+
+	frameResidences []float64 // residence times of those packets
 }
 
 // opened takes what pion has decrypted: the samples, for their time stamps, and repairs.
@@ -60,6 +62,9 @@ func (r *receiver) opened(p target.Packet) {
 	}
 	if p.Marker && p.PayloadType != soundType {
 		r.frames = append(r.frames, float64(at-sent)/1e9)
+		if known && r.line == nil {
+			r.frameResidences = append(r.frameResidences, float64(at-left)/1e9)
+		}
 		if r.line == nil && p.SequenceNumber%sink.SampleEvery != 0 {
 			return // it would bias the packet latencies toward the ends of frames
 		}

@@ -65,6 +65,9 @@ type Result struct {
 	StaySamples  int     `json:"residence_samples"`           // 0 where the publishers are another process
 	Loopback     float64 `json:"loopback_seconds_p50"`
 
+	// The residence time of the last packets of video frames, which the frame hold does not delay.
+	FrameResidenceP99 float64 `json:"frame_residence_seconds_p99"`
+
 	RSS             int64   `json:"rss_bytes"` // with everybody there
 	RSSPerLeg       float64 `json:"rss_bytes_per_leg"`
 	JoinCPU         float64 `json:"server_cpu_seconds_per_join"` // without what was forwarded meanwhile
@@ -80,7 +83,6 @@ type Result struct {
 
 	// For the report.
 	load load
-	samples
 	history
 }
 
@@ -89,11 +91,12 @@ type history struct {
 	lines    []*line
 	timeline []moment
 	storm    storm
+	samples
 }
 
 // samples are the distributions behind the quantiles.
 type samples struct {
-	latencies, frames, stays, sounds, joins, pictures, shares, others quantile.Samples
+	latencies, frames, frameResidences, stays, sounds, joins, pictures, shares, others quantile.Samples
 }
 
 // storm is how the joins went when they were spread over a time, in seconds from its beginning.

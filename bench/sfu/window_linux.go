@@ -109,6 +109,7 @@ func (r *run) window(ctx context.Context, result *Result, profile bool) (err err
 		v.mu.Lock()
 		result.latencies = append(result.latencies, v.latencies...)
 		result.frames = append(result.frames, v.frames...)
+		result.frameResidences = append(result.frameResidences, v.frameResidences...)
 		result.stays = append(result.stays, v.stays...)
 		result.sounds = append(result.sounds, v.sounds...)
 		v.mu.Unlock()
@@ -261,12 +262,13 @@ func (result *Result) fill(first, last totals, lost uint64, load, busy, stolen t
 	result.FrameCompletionP50, result.FrameCompletionP99 = result.frames.At(0.5), result.frames.At(0.99)
 	result.LatencySamples = len(result.latencies)
 	result.LatencyP50, result.LatencyP99, result.LatencyMax = result.latencies.At(0.5), result.latencies.At(0.99), result.latencies.Max()
-	for _, stays := range []quantile.Samples{result.stays, result.sounds} {
+	for _, stays := range []quantile.Samples{result.stays, result.sounds, result.frameResidences} {
 		for i := range stays {
 			stays[i] = max(0, stays[i]-result.Loopback)
 		}
 	}
 	result.StaySamples = len(result.stays)
 	result.StayP50, result.StayP99 = result.stays.At(0.5), result.stays.At(0.99)
+	result.FrameResidenceP99 = result.frameResidences.At(0.99)
 	result.StaySoundP99 = result.sounds.At(0.99)
 }
