@@ -60,20 +60,24 @@ func measure(ctx context.Context, c *Command, progress func(string, ...any)) (_ 
 	if err := r.measurePhase(ctx, &r.result.Joins, func() error { return r.joinRooms(ctx, rooms) }); err != nil {
 		return nil, err
 	}
-	progress("holding %d connections for %s", len(r.participants), c.Duration)
-	if err := r.measurePhase(ctx, &r.result.Requests, func() error { return r.sendRequests(ctx) }); err != nil {
-		return nil, err
-	}
-	for deadline := time.Now().Add(eventTimeout); r.awaitsEvents() && time.Now().Before(deadline); {
-		if err := runner.Sleep(ctx, 10*time.Millisecond); err != nil {
+	if ctx.Err() == nil {
+		progress("holding %d connections for %s", len(r.participants), c.Duration)
+		if err := r.measurePhase(ctx, &r.result.Requests, func() error { return r.sendRequests(ctx) }); err != nil {
 			return nil, err
 		}
+	}
+	if len(r.participants) == 0 {
+		return nil, context.Cause(ctx)
+	}
+	for deadline := time.Now().Add(eventTimeout); ctx.Err() == nil && r.awaitsEvents() && time.Now().Before(deadline); {
+		_ = runner.Sleep(ctx, 10*time.Millisecond)
 	}
 	lost, reason := r.target.CountLost()
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.noteError(reason)
 	out := &r.result
+	out.Interrupted = ctx.Err() != nil
 	out.Held, out.Waits, out.Encrypted = len(r.participants)-lost, r.target.Waits.Load(), r.participants[0].IsEncrypted()
 	out.RSSPerConnection = max(0, out.Joins.rssGrowth+out.Requests.rssGrowth) / float64(len(r.participants))
 	for _, l := range []*latencies{&out.Joins.latencies, &out.Requests.latencies, &out.Events} {
@@ -82,16 +86,17 @@ func measure(ctx context.Context, c *Command, progress func(string, ...any)) (_ 
 	return out, nil
 }
 
+// measurePhase keeps the figures of work that is interrupted.
 func (r *run) measurePhase(ctx context.Context, p *phase, work func() error) error {
-	before, err := r.target.ReadUsage(ctx)
+	before, err := r.target.ReadUsage(context.WithoutCancel(ctx))
 	if err != nil {
 		return err
 	}
-	if err := work(); err != nil {
+	if err := work(); err != nil && ctx.Err() == nil {
 		return err
 	}
 	p.PerSecond = float64(p.Count) / time.Since(before.At).Seconds()
-	after, err := r.target.ReadUsage(ctx)
+	after, err := r.target.ReadUsage(context.WithoutCancel(ctx))
 	p.ServerCores, p.GeneratorCPU = after.MeasureCPU(before)
 	p.OtherCores = after.MeasureOtherWork(before)
 	p.GeneratorLimited, p.rssGrowth = p.GeneratorCPU >= generatorBusy, after.RSSBytes-before.RSSBytes
@@ -143,6 +148,9 @@ func (r *run) joinRooms(ctx context.Context, rooms []wire.Meeting) error {
 func (r *run) joinRoom(ctx context.Context, rooms []wire.Meeting, room int) (ok bool) {
 	start := time.Now()
 	s, err := r.target.Join(ctx, rooms[room], nil, r.newEventTimer())
+	if err != nil && ctx.Err() != nil {
+		return false
+	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.noteError(err); err != nil {
@@ -191,6 +199,9 @@ func (r *run) sendRequests(ctx context.Context) error {
 func (r *run) sendRename(ctx context.Context, p participant) {
 	sent := time.Since(r.start)
 	err := p.Request(ctx, &wire.Rename{Name: strconv.FormatInt(int64(sent), 10)})
+	if err != nil && ctx.Err() != nil {
+		return
+	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.noteError(err); err != nil {

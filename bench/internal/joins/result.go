@@ -18,6 +18,7 @@ type result struct {
 	Participants int          `json:"participants_per_meeting"`
 	Connections  int          `json:"connections"`
 	Held         int          `json:"connections_held"`
+	Interrupted  bool         `json:"interrupted,omitempty"`
 
 	Joins          phase     `json:"joins"`
 	Requests       phase     `json:"requests"`
@@ -48,6 +49,9 @@ type phase struct {
 }
 
 func (l latencies) formatQuantiles() string {
+	if l.Count == 0 {
+		return "not measured"
+	}
 	return fmt.Sprintf("%.1f / %.1f ms", 1e3*l.P50, 1e3*l.P99)
 }
 
@@ -86,6 +90,9 @@ func (r *result) listSummary() []string {
 		kind = "Encrypted"
 	}
 	lines := []string{fmt.Sprintf("%s meetings of %d without media on %s.", kind, r.Participants, r.Target)}
+	if r.Interrupted {
+		lines = append(lines, "Interrupted: the figures cover the run until then.")
+	}
 	if r.Joins.GeneratorLimited {
 		lines = append(lines, "The load generator was the limit during the joins: their rate is a lower bound.")
 	}

@@ -138,7 +138,11 @@ func TestClusterBehindALoadBalancer(t *testing.T) {
 		p.AwaitOutput(t, progress)
 		must.WaitFor(t, "sessions", func() bool { return must.Get(l.SumMetric(must.Context(t), "sotto_signaling_sessions"))(t) > 10 })
 		must.Succeed(t, p.Signal(syscall.SIGINT))
-		if p.AwaitExit(t) == nil {
+		if progress != "" {
+			p.AwaitOutput(t, "Interrupted")
+			p.AwaitOutput(t, "20 of 20")
+			must.Succeed(t, p.AwaitExit(t))
+		} else if p.AwaitExit(t) == nil {
 			t.Errorf("%s succeeded without a result", command)
 		}
 	}
