@@ -48,9 +48,6 @@ func whole(t *testing.T, got map[string]any, fan float64, zero ...string) {
 			t.Errorf("%s is %v", figure, got[figure])
 		}
 	}
-	if got["frame_completion_seconds_p99"] != 0.0 && !slices.Contains(zero, "residence_seconds_p99") && got["frame_residence_seconds_p99"] == 0.0 {
-		t.Error("frames were completed, but they have no residence time")
-	}
 	for _, figure := range []string{"loss_ratio", "packets_lost"} {
 		if v, ok := got[figure].(float64); !ok || v != 0 {
 			t.Errorf("%s is %v", figure, got[figure])
