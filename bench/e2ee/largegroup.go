@@ -41,7 +41,7 @@ func (r *largeGroupResult) listMeasurements() []report.Measurement {
 		describeChange("slowest join", r.Joins, r.JoinBytes),
 		describeChange("slowest leave", r.Leaves, r.LeaveBytes),
 		{Name: "join with the three oldest asleep", Value: fmt.Sprintf("%.2f s", r.SleeperJoinSeconds)},
-		{Name: "false alarms", Value: fmt.Sprint(r.Alarms), Target: "0", Missed: r.Alarms > 0},
+		{Name: "alarms", Value: fmt.Sprint(r.Alarms), Target: "0", Missed: r.Alarms > 0},
 	}
 }
 
