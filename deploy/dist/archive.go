@@ -55,6 +55,11 @@ func (r *release) writeTarball(t target, generated map[string][]byte) error {
 	if err != nil {
 		return err
 	}
+	for i, e := range units {
+		if path.Base(e.path) == "sotto.toml" { // as the package's postinst does for a new installation
+			units[i].content = bytes.Replace(e.content, []byte("[media]\n"), []byte("[media]\nmax_participants = 200\n"), 1)
+		}
+	}
 	entries := append([]entry{
 		{path: "sotto", mode: 0o755, content: t.binary},
 		newFile("sotto.1", generated["man"]),
