@@ -256,8 +256,11 @@ func checkLoopbackTrust(s config.Server) Line {
 
 func mediaPort(cfg Config, m Media, err error) Line {
 	port := fmt.Sprintf("%d/udp", cfg.Config.Media.Port)
+	bound := cfg.Config.Media.BindAddress
 	switch {
-	case err == nil && m.Family == "ipv4":
+	case bound != "" && errors.Is(err, syscall.EADDRNOTAVAIL):
+		return portTrouble(port, "media.bind_address", "", err)
+	case err == nil && m.Family == "ipv4" && bound == "":
 		return Line{Status: Warn, Found: port + " is free, IPv4 only", Do: "enable IPv6 in the kernel if participants connect over IPv6"}
 	case err == nil:
 		return Line{Status: OK, Found: port + " is free"}
@@ -310,6 +313,9 @@ func offload(m Media) Line {
 
 func addresses(cfg Config) []Line {
 	all, err := cfg.Machine.Addresses()
+	if bound, _ := netip.ParseAddr(cfg.Config.Media.BindAddress); bound.IsValid() {
+		all = []netip.Addr{bound.Unmap()}
+	}
 	if err != nil {
 		return []Line{{Status: Fail, Found: err.Error(), Do: "allow the appliance to list the network interfaces: it offers their addresses as ICE candidates"}}
 	}

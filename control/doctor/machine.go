@@ -43,7 +43,7 @@ func (Here) ListenTCP(addr string) error {
 // OpenMedia implements Machine.
 func (Here) OpenMedia(m config.Media) (Media, error) {
 	s, err := udp.Listen(udp.Config{
-		Listen:        netip.AddrPortFrom(netip.IPv6Unspecified(), uint16(m.Port)),
+		Listen:        udp.ParseListenAddress(m.BindAddress, m.Port),
 		ReceiveBuffer: m.ReceiveBuffer, SendBuffer: m.SendBuffer,
 	})
 	if err != nil {

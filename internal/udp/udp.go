@@ -193,3 +193,13 @@ func wildcard(ap netip.AddrPort) bool {
 func unmap(ap netip.AddrPort) netip.AddrPort {
 	return netip.AddrPortFrom(ap.Addr().Unmap(), ap.Port())
 }
+
+// ParseListenAddress returns the Config.Listen for a validated IP address, or for all addresses if it
+// is empty.
+func ParseListenAddress(address string, port int) netip.AddrPort {
+	addr, err := netip.ParseAddr(address)
+	if err != nil {
+		addr = netip.IPv6Unspecified()
+	}
+	return netip.AddrPortFrom(addr.Unmap(), uint16(port))
+}

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"log/slog"
 	"net"
-	"net/netip"
 	"strconv"
 	"sync"
 	"time"
@@ -76,7 +75,7 @@ func newNodeConfig(cfg Config) (sfu.Config, error) {
 	media, turn, key := cfg.Settings.Media, cfg.Settings.TURN, cfg.Seed.Derive("media").Key()
 	secret, err := transport.NewUfragKey(key[:])
 	node := sfu.Config{
-		Listen:        netip.AddrPortFrom(netip.IPv6Unspecified(), uint16(media.Port)),
+		Listen:        udp.ParseListenAddress(media.BindAddress, media.Port),
 		Public:        cfg.Public.ListForMedia(),
 		Secret:        secret,
 		MaxSessions:   media.MaxSessions,

@@ -147,7 +147,7 @@ func (p preflight) listListeners() (all []listenAddress) {
 		return all
 	}
 	add("server.listen", "tcp", p.cfg.Server.Listen)
-	add("media.port", "udp", ":"+strconv.Itoa(p.cfg.Media.Port))
+	add("media.port", "udp", net.JoinHostPort(p.cfg.Media.BindAddress, strconv.Itoa(p.cfg.Media.Port)))
 	if t := p.cfg.TURN; t.Enabled {
 		for _, transport := range [][2]string{{"tcp", "tls"}, {"udp", "dtls"}} {
 			if network := transport[0]; t.Serves(network) {

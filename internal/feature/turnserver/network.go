@@ -120,7 +120,11 @@ func (n *network) apply(server *turn.Server, a turn.Addresses, local []netip.Pre
 	server.SetAddresses(a)
 	n.applied, n.issued = a, n.hasIssuedCertificate()
 	cfg, ports := n.cfg.TURN, n.listeners.ports
-	host := chooseURLHost(cfg.Listen, a)
+	reachable := a
+	if bound, _ := netip.ParseAddr(n.cfg.Media.BindAddress); bound.IsValid() && cfg.SharedPorts {
+		reachable.Relay4 = bound.Unmap() // the only address at which the media port serves TURN
+	}
+	host := chooseURLHost(cfg.Listen, reachable)
 	info := &relayInfo{
 		URLs:       dropDisabledURLs(cfg.TURNAccess, formatURLs(config.Config{}, host, clientPorts{plain: ports.plain}, false)),
 		clientURLs: dropDisabledURLs(cfg.TURNAccess, formatURLs(n.cfg, host, ports, n.issued)),

@@ -1,6 +1,7 @@
 package cascade
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"net/netip"
@@ -38,6 +39,7 @@ const (
 // the accepting node answers once it has installed the connection's key.
 type trunkOffer struct {
 	MediaPort uint16
+	MediaAddr netip.Addr `json:",omitzero"` // if the port is bound to one address
 	Process   uint64
 }
 
@@ -167,7 +169,12 @@ func (k *trunkKeys) serve(_ context.Context, conn *link.Conn) error {
 }
 
 func (k *trunkKeys) sendOffer(conn *link.Conn) error {
-	return writeHandshake(conn, trunkOffer{MediaPort: k.media.Node.LocalAddr().Port(), Process: k.media.cascade.Process()})
+	local := k.media.Node.LocalAddr()
+	offer := trunkOffer{MediaPort: local.Port(), Process: k.media.cascade.Process()}
+	if !local.Addr().IsUnspecified() {
+		offer.MediaAddr = local.Addr()
+	}
+	return writeHandshake(conn, offer)
 }
 
 func (k *trunkKeys) installKey(conn *link.Conn, dialed bool, offer trunkOffer) error {
@@ -175,7 +182,7 @@ func (k *trunkKeys) installKey(conn *link.Conn, dialed bool, offer trunkOffer) e
 	if err != nil {
 		return err
 	}
-	addr := netip.AddrPortFrom(remote.Addr().Unmap(), offer.MediaPort)
+	addr := netip.AddrPortFrom(cmp.Or(offer.MediaAddr, remote.Addr()).Unmap(), offer.MediaPort)
 	state := conn.ConnectionState()
 	secret, err := state.ExportKeyingMaterial(keyLabel, nil, trunk.SecretSize)
 	if err != nil {

@@ -37,7 +37,7 @@ const activationHeadStart = 20 * time.Millisecond
 func listFixedSettings(cfg config.Config) map[string]string {
 	settings := map[string]string{}
 	for key, value := range map[string]any{
-		"server.listen": cfg.Server.Listen, "server.admin_listen": cfg.Server.AdminListen,
+		"server.listen": cfg.Server.Listen, "server.admin_listen": cfg.Server.AdminListen, "media.bind_address": cfg.Media.BindAddress,
 		"media.port": cfg.Media.Port, "media.shards": cfg.Media.Shards, "store.database": cfg.Store.Database,
 		"turn.enabled": cfg.TURN.Enabled, "turn.listen": cfg.TURN.Listen, "turn.tls_listen": cfg.TURN.TLSListen,
 		"kms.sealed": cfg.KMS.Sealed, "cluster.listen": cfg.Cluster.Listen, "cluster.witness_only": cfg.Cluster.WitnessOnly,
@@ -68,6 +68,7 @@ func LockDataDir(p *process.Process, cfg config.Config, dir string) (*supervisor
 	settings := listFixedSettings(cfg)
 	changed := slices.DeleteFunc(slices.Sorted(maps.Keys(settings)), func(key string) bool {
 		before, known := predecessor.Settings[key]
+		known = known || key == "media.bind_address" // releases without the key bind to all addresses
 		return !known || before == settings[key]
 	})
 	if len(changed) > 0 {
