@@ -106,8 +106,8 @@ const (
 )
 
 // pollInterval is the longest that a packet waits in the socket of a shard that would otherwise wake
-// more than a thousand times a second.
-const pollInterval = int64(time.Millisecond)
+// more than 1250 times a second.
+const pollInterval = int64(2 * time.Millisecond)
 
 // run is the shard's thread: a batch in, from the network and from other shards, what is for those handed over at once, everything
 // else that it causes out, then what could wait and the timers, then sleep until there is more.

@@ -20,17 +20,17 @@ func (c *Coalescer) Observe() { c.wakeups++ }
 
 // Polls reports whether the next sleep is to last until the next poll.
 //
-// Polling starts at five wake-ups in four intervals. It ends when more than a third of the polls
-// find nothing, which for random arrivals is at about 1.1 datagrams an interval.
+// Polling starts at five wake-ups in two intervals. It ends when more than a fifth of the polls
+// find nothing, which for random arrivals is at about 1.6 datagrams an interval.
 func (c *Coalescer) Polls(now int64) bool {
 	elapsed := now - c.since
 	if elapsed < coalesceWindow*c.Interval {
 		return c.polling
 	}
 	if covered := c.wakeups * c.Interval; c.polling {
-		c.polling = 3*covered >= 2*elapsed
+		c.polling = 5*covered >= 4*elapsed
 	} else {
-		c.polling = 4*covered >= 5*elapsed
+		c.polling = 2*covered >= 5*elapsed
 	}
 	c.since, c.wakeups = now, 0
 	return c.polling

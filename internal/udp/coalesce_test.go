@@ -38,7 +38,7 @@ func poisson(perSecond float64) func() int64 {
 }
 
 func TestCoalescerPollsOnlyWhenThatSavesWakeups(t *testing.T) {
-	const interval = int64(time.Millisecond)
+	const interval = int64(2 * time.Millisecond)
 	c := &Coalescer{Interval: interval}
 	if _, delayed, _ := simulate(c, 0, poisson(700)); delayed != 0 {
 		t.Errorf("a light load: %.3f of the datagrams waited", delayed)
@@ -46,7 +46,7 @@ func TestCoalescerPollsOnlyWhenThatSavesWakeups(t *testing.T) {
 
 	c = &Coalescer{Interval: interval}
 	wakeups, _, longest := simulate(c, 0, poisson(7000))
-	if wakeups > 1100 || longest > interval {
+	if wakeups > 600 || longest > interval {
 		t.Errorf("a dense load: %.0f wake-ups a second, longest wait %d ns", wakeups, longest)
 	}
 	if _, delayed, _ := simulate(c, 10*int64(time.Second), poisson(700)); delayed > 0.03 {
@@ -58,7 +58,7 @@ func TestCoalescerPollsOnlyWhenThatSavesWakeups(t *testing.T) {
 		if n++; n%100 != 0 {
 			return 0
 		}
-		return 5 * interval
+		return int64(5 * time.Millisecond)
 	}
 	if _, delayed, _ := simulate(&Coalescer{Interval: interval}, 0, bursts); delayed != 0 {
 		t.Errorf("bursts: %.3f of the datagrams waited", delayed)
