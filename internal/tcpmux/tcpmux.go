@@ -305,9 +305,6 @@ func (c *begunTLS) Read(b []byte) (int, error) {
 	return c.Conn.Read(b)
 }
 
-// UnwrapTLS implements tlsbuffer.Wrapper.
-func (c *begunTLS) UnwrapTLS() *tls.Conn { return c.Conn }
-
 // hall is where the connections of one kind wait to be accepted.
 type hall struct {
 	under  net.Listener

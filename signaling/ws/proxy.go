@@ -84,10 +84,11 @@ func (s *socket) proxy(route Route, frame []byte) {
 		if err != nil {
 			break // relayToClient fails too, and tells the client why
 		}
-		if kind, frame, err = s.readFrame(); err != nil {
+		if kind, frame, err = s.conn.Read(context.Background()); err != nil {
 			_ = upstream.CloseNow()
 			break
 		}
+		s.heard.Store(s.h.now())
 	}
 	<-relayed
 }

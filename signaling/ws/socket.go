@@ -14,7 +14,6 @@ import (
 
 	"github.com/coder/websocket"
 
-	"github.com/sotto-edge/sotto/internal/tlsbuffer"
 	"github.com/sotto-edge/sotto/signaling"
 )
 
@@ -77,25 +76,16 @@ func (s *socket) end() {
 	_ = s.conn.CloseNow()
 }
 
-// readFrame waits for the client's next frame, until the connection is closed.
-func (s *socket) readFrame() (websocket.MessageType, []byte, error) {
-	kind, frame, err := s.conn.Read(context.Background())
-	if err == nil {
-		s.heard.Store(s.h.now())
-		tlsbuffer.Release(s.out.Conn) // an SDP answer is far larger than the frames that follow it
-	}
-	return kind, frame, err
-}
-
 // receiveFrame passes one frame to the Link, unless the connection ends or the frame is routed to
 // another node. A new goroutine waits for the next one: waiting needs 4 kB of stack, but a stack that
 // a request has grown never shrinks below 8 kB.
 func (s *socket) receiveFrame() {
-	kind, frame, err := s.readFrame()
+	kind, frame, err := s.conn.Read(context.Background()) // until the connection is closed
 	if err != nil {
 		s.finish(Route{}, nil) // a frame above readLimit has been answered with close code 1009
 		return
 	}
+	s.heard.Store(s.h.now())
 	if kind != websocket.MessageText {
 		frame = nil // refused as malformed
 	}
