@@ -50,7 +50,9 @@ func (m *loadMeter) measure(load *node.Load) {
 		for _, shard := range stats.Shards {
 			busy, lifetime = busy+shard.BusyNanoseconds, lifetime+shard.LifetimeNanoseconds
 		}
-		if lifetime > m.lifetime && busy >= m.busy {
+		// A shard's first moments are start-up work, which would turn new meetings away.
+		started := lifetime >= uint64(len(stats.Shards))*uint64(time.Second)
+		if started && lifetime > m.lifetime && busy >= m.busy {
 			m.last.CPU = min(float64(busy-m.busy)/float64(lifetime-m.lifetime), 1)
 		}
 		m.last.Sessions, m.busy, m.lifetime = stats.Endpoints, busy, lifetime
