@@ -149,7 +149,8 @@ func TestSpokenNotices(t *testing.T) {
 		must.Succeed(t, host.StartRecording(t.Context()))
 		s := dialByScript(t, a, m.Code)
 		caller := host.AwaitTelephones(t, 1)[0].ID
-		s.Press(t, "*6") // cuts the greeting short, but not the notice
+		s.Heard().AwaitPrompt(t, "ja", prompt.Joined) // earlier keys are ignored
+		s.Press(t, "*6")                              // cuts the greeting short, but not the notice
 		s.Heard().AwaitPrompt(t, "ja", prompt.RecordingStarted)
 		s.Heard().AwaitPrompt(t, "ja", prompt.Muted)
 		must.Succeed(t, host.StopRecording(t.Context()))
