@@ -4,8 +4,8 @@ import client from './vite.config.ts';
 // The admin console: a second bundle, built with the web client's settings into dist/console.
 export default defineConfig({
   ...client,
-  root: 'src/console',
+  root: 'src/pages/console',
   base: '/console/',
-  build: { ...client.build, outDir: '../../dist/console', chunkSizeWarningLimit: 1000 },
+  build: { ...client.build, outDir: '../../../dist/console', chunkSizeWarningLimit: 1000 },
   server: {},
 });

@@ -2,7 +2,7 @@ import type { Plugin } from 'vite';
 
 type Replacements = Record<string, readonly (readonly [before: string, after: string])[]>;
 
-// Corrections to ts-mls 1.6.4, by file. src/e2ee/tsmls.test.ts fails without any of them.
+// Corrections to ts-mls 1.6.4, by file. src/lib/e2ee/tsmls.test.ts fails without any of them.
 const corrections: Replacements = {
   // Valid Welcomes are refused: all parent nodes above an unmerged leaf must have equal lists of
   // unmerged leaves. RFC 9420 §12.4.3.1 requires that the leaf is a non-blank descendant of the

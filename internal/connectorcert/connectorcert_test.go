@@ -35,7 +35,7 @@ var (
 	leafKey    = bytes.Repeat([]byte{3}, 32)
 )
 
-// vectors is shared with web/src/e2ee/connectorcert.test.ts. Byte strings are in standard base64.
+// vectors is shared with web/src/lib/e2ee/connectorcert.test.ts. Byte strings are in standard base64.
 type vectors struct {
 	Domain string   `json:"domain"`
 	Roots  [][]byte `json:"roots"`

@@ -16,7 +16,7 @@ import (
 
 var writeChains = flag.Bool("write-chains", false, "generate the browser's certificate chains again; needs openssl")
 
-const browserTestData = "../../web/src/account/testing"
+const browserTestData = "../../web/src/lib/account/testing"
 
 type chainCase struct {
 	Name    string   `json:"name"`
@@ -39,7 +39,7 @@ func (c chainCase) verify(now time.Time) error {
 	return err
 }
 
-// This is one half of a differential test: web/src/account/chains.test.ts holds the browser's
+// This is one half of a differential test: web/src/lib/account/chains.test.ts holds the browser's
 // verifier to the same verdicts.
 func TestBrowserChains(t *testing.T) {
 	name := filepath.Join(browserTestData, "chains.json")

@@ -20,7 +20,7 @@ func (h *hexBytes) UnmarshalText(text []byte) (err error) {
 	return err
 }
 
-// goldenFile is shared with web/src/e2ee/sframe/golden.test.ts.
+// goldenFile is shared with web/src/lib/e2ee/sframe/golden.test.ts.
 type goldenFile struct {
 	Epoch   uint64
 	BaseKey hexBytes

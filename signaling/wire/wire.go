@@ -2,7 +2,7 @@
 // and the JSON bodies of the related HTTP calls.
 //
 // Servers use Decode, EncodeReply and EncodeEvent; clients use EncodeRequest and DecodeServer. The
-// TypeScript types (web/src/wire.ts) are generated from this package, and docs/reference/signaling.md
+// TypeScript types (web/src/lib/wire.ts) are generated from this package, and docs/reference/signaling.md
 // specifies the protocol.
 //
 // Guarantees:
@@ -11,7 +11,7 @@
 //   - Unknown fields are ignored, so that a newer client works with an older server.
 package wire
 
-//go:generate go run ./tsgen -o ../../web/src/wire.ts
+//go:generate go run ./tsgen -o ../../web/src/lib/wire.ts
 
 // Version is the protocol version that join and resume must specify.
 const Version = 1

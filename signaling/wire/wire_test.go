@@ -243,12 +243,12 @@ func TestGeneratedTypes(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	got, err := os.ReadFile(filepath.Join("..", "..", "web", "src", "wire.ts"))
+	got, err := os.ReadFile(filepath.Join("..", "..", "web", "src", "lib", "wire.ts"))
 	if err != nil {
 		t.Fatal(err)
 	}
 	if diff := cmp.Diff(string(want), string(got)); diff != "" {
-		t.Errorf("web/src/wire.ts is not what the generator writes (-generator +file):\n%s", diff)
+		t.Errorf("web/src/lib/wire.ts is not what the generator writes (-generator +file):\n%s", diff)
 	}
 }
 

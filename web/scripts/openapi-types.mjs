@@ -1,9 +1,9 @@
-// Generates src/console/api/schema.ts from docs/*-openapi.json. The output is not committed: `npm run check` and `npm run build`
+// Generates src/pages/console/api/schema.ts from docs/*-openapi.json. The output is not committed: `npm run check` and `npm run build`
 // regenerate it first, so the console is always type-checked against the current API descriptions.
 import { readFileSync, readdirSync, writeFileSync } from 'node:fs'
 
 const docs = new URL('../../docs/', import.meta.url)
-const output = new URL('../src/console/api/schema.ts', import.meta.url)
+const output = new URL('../src/pages/console/api/schema.ts', import.meta.url)
 const methods = ['get', 'post', 'put', 'patch', 'delete']
 const primitives = { string: 'string', integer: 'number', number: 'number', boolean: 'boolean', null: 'null' }
 const quote = JSON.stringify

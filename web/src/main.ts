@@ -1,35 +1,35 @@
 // Starts the page: reads the address, picks the language, draws.
 
-import './style/tokens.css';
-import './style/base.css';
-import './style/layers.css';
-import './style/pages.css';
-import './style/meeting.css';
-import './style/bar.css';
-import './style/encryption.css';
-import './style/consent.css';
-import './style/keyholders.css';
-import './style/recordings.css';
-import './style/telephone.css';
-import './style/watch.css';
-import './style/embedded.css';
-import './account/account.css';
-import './account/factors.css';
-import { captureProviderResponse } from './account/sso';
-import { App } from './app';
-import { Surroundings } from './embedded';
-import type { Entry } from './entry';
-import { testHandle, watchHandle } from './handle';
-import type { TestHandle, WatchHandle } from './handle';
-import { pickLanguage, setLanguage } from './i18n';
-import { parseRoute } from './route';
-import { preference } from './settings';
-import { showTheme } from './theme';
+import './ui/style/tokens.css';
+import './ui/style/base.css';
+import './ui/style/layers.css';
+import './ui/style/pages.css';
+import './ui/style/meeting.css';
+import './ui/style/bar.css';
+import './ui/style/encryption.css';
+import './ui/style/consent.css';
+import './ui/style/keyholders.css';
+import './ui/style/recordings.css';
+import './ui/style/telephone.css';
+import './ui/style/watch.css';
+import './ui/style/embedded.css';
+import './pages/account/account.css';
+import './pages/account/factors.css';
+import { captureProviderResponse } from './lib/account/sso';
+import { App } from './pages/meeting/app';
+import { Surroundings } from './pages/meeting/embedded';
+import type { Entry } from './lib/meeting/entry';
+import { testHandle, watchHandle } from './pages/meeting/handle';
+import type { TestHandle, WatchHandle } from './pages/meeting/handle';
+import { pickLanguage, setLanguage } from './ui/i18n';
+import { parseRoute } from './lib/route';
+import { preference } from './lib/settings';
+import { showTheme } from './ui/theme';
 import { h } from './ui/dom';
-import { listenToKeys, listenToWatchKeys } from './ui/keyboard';
-import { mount } from './ui/root';
-import { mountWatch } from './ui/watch';
-import { Watching } from './watching';
+import { listenToKeys, listenToWatchKeys } from './pages/meeting/views/keyboard';
+import { mount } from './pages/root';
+import { mountWatch } from './pages/meeting/views/watch';
+import { Watching } from './pages/meeting/watching';
 
 declare global {
   interface Window {

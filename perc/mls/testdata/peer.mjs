@@ -1,6 +1,6 @@
 // MLS members for interop_test.go: one JSON request per input line, one reply per output line.
 import { createInterface } from 'node:readline'
-import { loadMls } from '../../../web/src/e2ee/tsmls.ts'
+import { loadMls } from '../../../web/src/lib/e2ee/tsmls.ts'
 
 const mls = await loadMls()
 const members = new Map()

@@ -1,4 +1,4 @@
-// Command tsgen generates the web client's message types, web/src/wire.ts, from package wire. Run
+// Command tsgen generates the web client's message types, web/src/lib/wire.ts, from package wire. Run
 // it with "go generate ./signaling/wire". A test of package wire fails if the file is out of date.
 package main
 

@@ -1,4 +1,4 @@
-// src/frame.ts
+// src/lib/meeting/frame.ts
 var e = new URL(import.meta.url), t = /^\/sdk\/v\d+\//.test(e.pathname) ? e.origin : "", n = "camera; microphone; display-capture; speaker-selection; autoplay; fullscreen; picture-in-picture; clipboard-write; screen-wake-lock", r = class extends HTMLElement {
 	static observedAttributes = ["server", "room"];
 	token = this.token ?? null;
@@ -81,7 +81,7 @@ var e = new URL(import.meta.url), t = /^\/sdk\/v\d+\//.test(e.pathname) ? e.orig
 	}
 };
 customElements.get("sotto-room") || customElements.define("sotto-room", r);
-// src/api.ts
+// src/lib/api.ts
 var i = class extends Error {
 	code;
 	retryAfterMs;
@@ -132,7 +132,7 @@ async function l(e, t, n, r, a = null) {
 	let m = p?.error, h = m?.retryAfterMs || Number(d.headers.get("retry-after")) * 1e3 || 0;
 	throw m?.code ? new i(m.code, m.message, h) : d.status === 401 ? new i("unauthorized") : d.status === 403 ? new i("forbidden") : d.status === 404 ? new i("not_found") : d.status === 429 ? new i("rate_limited", "", h) : new i(d.status >= 502 ? "network" : "internal", `status ${d.status}`, h);
 }
-// src/calls.ts
+// src/lib/calls.ts
 var u = ({ state: e }) => e === "dialing" || e === "ringing";
 function d(e, t, n) {
 	return [...e.filter((e) => u(e) || e.number !== n), {
@@ -147,7 +147,7 @@ function f(e, { call: t, state: n }) {
 		state: n
 	}]);
 }
-// src/e2ee/sendconsent.ts
+// src/lib/e2ee/sendconsent.ts
 var p = {
 	pending: [],
 	declined: !1,
@@ -330,7 +330,7 @@ function fe(e) {
 		causes: [{ kind: "policy" }]
 	} };
 }
-// src/account/bytes.ts
+// src/lib/account/bytes.ts
 var pe = new TextEncoder();
 function _(e) {
 	return pe.encode(e);
@@ -469,7 +469,7 @@ function Ne(e) {
 	let t = new _e(e);
 	return Array.from({ length: 6 }, () => String(t.integer(5) % 1e5).padStart(5, "0")).join(" ");
 }
-// src/rows.ts
+// src/lib/meeting/rows.ts
 function Pe(e) {
 	return typeof e?.id == "string" && typeof e.name == "string" && Array.isArray(e.tracks) && e.tracks.every((e) => typeof e?.id == "string");
 }
@@ -543,7 +543,7 @@ function Ge({ application: e }, t) {
 	let { permissions: n } = e;
 	return !!(t === "subscribe" || t === "chat" || t === "readChat" ? n[t] : n.publish?.includes(t));
 }
-// src/state.ts
+// src/lib/meeting/state.ts
 var Ke = 4, qe = {
 	on: !1,
 	busy: !1,
@@ -1209,7 +1209,7 @@ function ht(e) {
 	}
 	return [...n, ...r];
 }
-// src/settings.ts
+// src/lib/settings.ts
 var gt = "sotto.";
 function _t(e) {
 	try {
@@ -1230,12 +1230,12 @@ function bt(e) {
 function xt(e, t) {
 	vt(e, t), (_t(e) ?? "") === t ? yt.delete(e) : yt.set(e, t);
 }
-// src/trace.ts
+// src/lib/trace.ts
 var St = 400, Ct = [];
 function w(e, t) {
 	Ct.push(`${(performance.now() / 1e3).toFixed(3)} ${e}${t === void 0 ? "" : " " + String(t)}`), Ct.length > St && Ct.splice(0, Ct.length - St);
 }
-// src/media.ts
+// src/lib/meeting/media.ts
 var wt = class extends Error {
 	problem;
 	constructor(e, t) {
@@ -1346,7 +1346,7 @@ var wt = class extends Error {
 			device: e
 		};
 		if (t.aborted) return n;
-		let r = import("../../src/blur/blur").then(async ({ blur: n }) => ({
+		let r = import("../../src/lib/blur/blur").then(async ({ blur: n }) => ({
 			device: e,
 			...await n(e, this.slow, t)
 		})), i = new Promise((r) => t.addEventListener("abort", () => {
@@ -1423,7 +1423,7 @@ async function Nt(e) {
 	};
 	await e.applyConstraints(o).catch((e) => w("camera stays cropped", String(e)));
 }
-// src/audio.ts
+// src/lib/meeting/audio.ts
 var Pt = [
 	523.25,
 	659.25,
@@ -1489,7 +1489,7 @@ async function Rt(e, t = !0) {
 	}).catch(() => void 0);
 	Lt.set(e, n), await n, Lt.get(e) !== n && await Lt.get(e);
 }
-// src/account/encryptedvault.ts
+// src/lib/account/encryptedvault.ts
 var zt = (e) => e === "trust" || e === "outbox", Bt = (e) => `encrypted ${e}`;
 async function Vt(e, t) {
 	let n = [], r = JSON.stringify(t, (e, t) => t instanceof CryptoKey ? { $key: n.push(t) - 1 } : t instanceof Uint8Array ? { $bytes: x(new Uint8Array(t)) } : t), i = await crypto.subtle.generateKey({
@@ -1529,7 +1529,7 @@ function Ut(e) {
 		delete: (t) => e.write(t, void 0, [t, Bt(t)])
 	};
 }
-// src/account/vault.ts
+// src/lib/account/vault.ts
 var Wt = "account";
 async function Gt(e = "sotto") {
 	try {
@@ -1586,12 +1586,12 @@ function Yt() {
 	};
 }
 Promise.resolve();
-// src/entry.ts
+// src/lib/meeting/entry.ts
 function Xt(e) {
 	let t = new URL("/ws", e);
 	return t.protocol = t.protocol.replace("http", "ws"), t.href;
 }
-// src/publishing.ts
+// src/lib/meeting/publishing.ts
 var Zt = 5e3, Qt = class {
 	store;
 	media;
@@ -3389,7 +3389,7 @@ function Zr(e) {
 	let t = 66 - e.byteLength;
 	return zr(new Uint8Array(t), e);
 }
-// src/e2ee/suite.ts
+// src/lib/e2ee/suite.ts
 var Qr = "MLS_128_DHKEMX25519_AES128GCM_SHA256_Ed25519", $r = (e) => e, ei = {
 	async keygen() {
 		let { publicKey: e, privateKey: t } = await crypto.subtle.generateKey("Ed25519", !0, ["sign", "verify"]);
@@ -3443,7 +3443,7 @@ async function ii({ hpke: e }, t) {
 		public: n
 	}, await e.importPrivateKey(t), 256));
 }
-// src/e2ee/chatkeys.ts
+// src/lib/e2ee/chatkeys.ts
 var ai = 16, oi = 12, si = 1024, ci = /* @__PURE__ */ new Uint8Array();
 async function li(e, t, n) {
 	let r = crypto.getRandomValues(new Uint8Array(oi));
@@ -3544,7 +3544,7 @@ function hi(e) {
 	if (e.length === 0 || e[0] >= 128) throw C();
 	return e.reduce((e, t) => e * 256 + t, 0);
 }
-// src/account/constraints.ts
+// src/lib/account/constraints.ts
 var gi = [
 	A.email,
 	A.dns,
@@ -3589,7 +3589,7 @@ function xi(e) {
 	}
 	return !0;
 }
-// src/account/signature.ts
+// src/lib/account/signature.ts
 var { subtle: Si } = crypto, Ci = 1024, wi = {
 	"1.2.840.10045.3.1.7": "P-256",
 	"1.3.132.0.34": "P-384",
@@ -3700,7 +3700,7 @@ async function Pi({ spki: e, kind: t }, n, r, i) {
 		}, await a(n), i, r);
 	}
 }
-// src/account/certificate.ts
+// src/lib/account/certificate.ts
 var Fi = 100;
 function Ii(e, t, n) {
 	switch (e) {
@@ -3832,7 +3832,7 @@ async function Ui(e, t, n) {
 	};
 	return await c([r]) ? r : null;
 }
-// src/account/hpke.ts
+// src/lib/account/hpke.ts
 var Wi = new $n(), Gi = new er();
 async function Ki(e, t, n, r) {
 	let { enc: i, secret: a } = await e.encapsulate(n), o = await Yi(e, t, a, i).createSenderContext({
@@ -4143,7 +4143,7 @@ var $a;
 function eo() {
 	return $a ??= Xa.generate().then(() => !0, () => !1), $a;
 }
-// src/e2ee/connectorcert.ts
+// src/lib/e2ee/connectorcert.ts
 var to = 2400, no = 5, ro = 2 ** 40, io = 8192, ao = 3e5, oo = 864e5, so = [
 	"recorder",
 	"telephone",
@@ -4220,7 +4220,7 @@ async function mo({ subject: e, encryptionKey: t }, n, r, a) {
 		for (let e of [s, c]) e.fill(0);
 	}
 }
-// src/e2ee/certifications.ts
+// src/lib/e2ee/certifications.ts
 var ho = 5e3, go = 6e4, _o = 6e4, vo = 1e3, yo = 15e3, bo = 3e4, xo = 3e3, So = ({ connector: e }) => e !== void 0 && e.kind !== "viewers", Co = ({ participant: e, connector: t }) => JSON.stringify([e, t?.key]), wo = class {
 	provider;
 	room;
@@ -4448,7 +4448,7 @@ var ho = 5e3, go = 6e4, _o = 6e4, vo = 1e3, yo = 15e3, bo = 3e4, xo = 3e3, So = 
 function Ro({ report: { origin: e }, owner: t }) {
 	return e !== null && (e.participant !== t.participant || e.source !== t.source);
 }
-// src/account/device.ts
+// src/lib/account/device.ts
 var { subtle: zo } = crypto;
 async function Bo() {
 	try {
@@ -4515,7 +4515,7 @@ async function Ko(e) {
 		publicKey: r
 	});
 }
-// src/account/attestation.ts
+// src/lib/account/attestation.ts
 var { subtle: qo } = crypto, Jo = ({ room: e, participant: t, signatureKey: n }) => v(_("sotto e2ee 1 leaf"), y(0, 1), me(_(e)), me(_(t)), me(n));
 async function Yo(e, t, n) {
 	return {
@@ -4559,7 +4559,7 @@ function Qo(e) {
 		x: e.x
 	};
 }
-// src/e2ee/identities.ts
+// src/lib/e2ee/identities.ts
 var $o = 6e4, es = 2e3, ts = 6e4, ns = 864e5, rs = class {
 	service = null;
 	provider;
@@ -4707,7 +4707,7 @@ function os(e, t, n = !1) {
 		...r
 	};
 }
-// src/e2ee/viewersecret.ts
+// src/lib/e2ee/viewersecret.ts
 var ss = 32, cs = 16, ls = 12, us = 16384, ds = (e) => /^vl_[\w-]{43}$/.test(e), fs = (e) => crypto.subtle.importKey("raw", e, "AES-GCM", !1, ["encrypt", "decrypt"]).finally(() => e.fill(0));
 async function ps(e, t, n) {
 	let r = crypto.getRandomValues(new Uint8Array(ls));
@@ -4810,7 +4810,7 @@ function bs(e) {
 	let t = e.filter(_s);
 	return t.length <= 1 && t.every(({ participant: t, connector: n }) => ds(t) && n?.kind === "viewers" && e.some((e) => e.participant === n.admittedBy && !e.connector));
 }
-// src/e2ee/membership.ts
+// src/lib/e2ee/membership.ts
 var xs = 4096, N = class extends Error {
 	kind;
 	member;
@@ -4935,7 +4935,7 @@ function ws({ leaves: e }) {
 	if (e.some((e) => e.index >= xs)) throw new N("handshake", "the group is too large");
 	return t;
 }
-// src/wire.ts
+// src/lib/wire.ts
 var Ts = "sotto.v1", Es = {
 	frameBytes: 65536,
 	chatBytes: 2048,
@@ -5679,7 +5679,7 @@ function ec({ fallback: e }) {
 		name: typeof e?.name == "string" ? e.name : ""
 	}));
 }
-// src/e2ee/sframe/worker.ts?worker&inline
+// src/lib/e2ee/sframe/worker.ts?worker&inline
 var tc = "(function(){function e(e){let t=new Uint8Array(e.reduce((e,t)=>e+t.length,0)),n=0;for(let r of e)t.set(r,n),n+=r.length;return t}function t(e,t){let n=new Uint8Array(t);for(let r=t-1;e>0&&r>=0;r--,e=Math.floor(e/256))n[r]=e%256;return n}function n(e){return Uint8Array.from(e.match(/../g)??[],e=>parseInt(e,16))}function r(n,r){let a=i(n),o=i(r);return e([[(a?7+a:n)<<4|(o?7+o:r)],t(n,a),t(r,o)])}function i(e){if(e<8)return 0;let t=1;for(;e>=256**t;)t++;return t}function a(e){let t=e[0];if(t===void 0)return null;let n=1,r=t=>{if(t<8)return t;let r=0;for(let i=7;i<t;i++)r=r*256+(e[n++]??NaN);return r},i=r(t>>4),a=r(t&15);return Number.isSafeInteger(i)&&Number.isSafeInteger(a)?{kid:i,counter:a,length:n}:null}function o(e){let t=crypto.subtle.importKey(`raw`,e,`HKDF`,!1,[`deriveKey`,`deriveBits`]);return e.fill(0),t}var s=class n{kid;key;salt;constructor(e,t,n){this.kid=e,this.key=t,this.salt=n}static async derive(r,i){let a=n=>({name:`HKDF`,hash:`SHA-256`,salt:/* @__PURE__ */ new Uint8Array,info:e([new TextEncoder().encode(n),t(i,8),t(4,2)])}),[o,s]=await Promise.all([crypto.subtle.deriveKey(a(`SFrame 1.0 Secret key `),r,{name:`AES-GCM`,length:128},!1,[`encrypt`,`decrypt`]),crypto.subtle.deriveBits(a(`SFrame 1.0 Secret salt `),r,96)]);return new n(i,o,new Uint8Array(s))}async encrypt(t,n,i){let a=r(this.kid,t),o=await crypto.subtle.encrypt(this.buildParameters(t,a,n),this.key,i);return e([a,new Uint8Array(o)])}async decrypt(e,t,n){let r=this.buildParameters(e.counter,n.subarray(0,e.length),t);try{return new Uint8Array(await crypto.subtle.decrypt(r,this.key,n.subarray(e.length)))}catch{return null}}buildParameters(n,r,i){let a=t(n,12);for(let e=0;e<12;e++)a[e]^=this.salt[e];return{name:`AES-GCM`,iv:a,additionalData:e([r,i])}}};let c=4096;var l=class{highest=-1;seen=new Uint8Array(c);arrivals=[];isFresh(e){return e>this.highest||e>this.highest-4096&&!this.seen[e%4096]}accept(e,t){if(!this.isFresh(e))return!1;for(let t=Math.max(this.highest+1,e-c);t<e;t++)this.seen[t%c]=0;return this.highest=Math.max(this.highest,e),this.seen[e%c]=1,e>this.highest-512&&(this.arrivals[e%512]=t),!0}findArrival(e){return e>this.highest-512?this.arrivals[e%512]:void 0}};let u=[`microphone`,`camera`,`screen`,`screen-audio`],d=4095;var f=class{sendMode=`nothing`;acceptsPlaintext=!1;epochs=/* @__PURE__ */ new Map;counters=/* @__PURE__ */ new Map;latest=-1;nextEpoch=null;addEpoch({epoch:e,baseKey:t,ownLeaf:n,senders:r}){e<=this.latest?t.fill(0):(this.latest=e,this.nextEpoch?.notify(),this.nextEpoch=null,this.epochs.set(e%256,{epoch:e,ownLeaf:n,senders:r,baseKey:o(t),contexts:/* @__PURE__ */ new Map}),setTimeout(()=>{for(let[t,n]of this.epochs)n.epoch<e&&this.epochs.delete(t)},1e4))}findContext(e){let t=this.epochs.get(e%256);if(!t)return null;let n=t.contexts.get(e);if(!n){let r=u[Math.floor(e/2**20)],i=t.senders.get(e>>8&d);if(r===void 0||i===void 0)return null;let a=t.baseKey.then(t=>s.derive(t,e));n={origin:{participant:i,source:r},key:a,window:new l},t.contexts.set(e,n)}return n}async awaitContext(e){let t=e-this.latest&255;if(this.epochs.get(this.latest%256)?.ownLeaf!==-1||t===0||t>8)return null;if(!this.nextEpoch){let e;this.nextEpoch={added:new Promise(t=>{e=t}),notify:e},setTimeout(e,2e3)}return await this.nextEpoch.added,this.findContext(e)}async encrypt(e,t,n){let r=typeof this.sendMode==`number`?this.epochs.get(this.sendMode%256):void 0;if(!r||r.epoch!==this.sendMode||r.ownLeaf>d)return null;let i=u.indexOf(e)<<20|r.ownLeaf<<8|r.epoch%256,a=this.findContext(i);if(!a)return null;let o=this.counters.get(i)??0;return this.counters.set(i,o+1),(await a.key).encrypt(o,t,n)}};function p(e){let t=[];for(let n=0;n<e.length;){let r=e[n++],i=e.subarray(n,r&4?++n:n),a=e.length-n;if(r&2){a=0;for(let t=0,r=!0;r;t++){let i=e[n++];if(i===void 0||t===4)return[];a|=(i&127)<<7*t,r=i>127}}if(a<0||n+a>e.length)return[];t.push({type:r>>3&15,extension:i,payload:e.subarray(n,n+a)}),n+=a}return t}function m({type:e,extension:t,payload:n}){let r=[e<<3|(t.length?4:0)|2,...t],i=n.length;for(;i>127;i>>=7)r.push(i&127|128);return r.push(i),[r,n]}let h={id:5,split(t){let n=p(t),r=n.at(-1);if(!r)return null;let i=n.find(e=>e.type===1);return{plaintext:t,wrap:t=>e([...i?m(i):[],...m({type:6,extension:r.extension,payload:t})])}},extract:e=>p(e).filter(e=>e.type===6).map(e=>({ciphertext:e.payload}))},g=[0,0,0,1];function _(e,t){for(let n=e.indexOf(1,t+2);n>=0;n=e.indexOf(1,n+1))if(e[n-1]===0&&e[n-2]===0)return n+1;return-1}function v(e){let t=[];for(let n=_(e,0);n>=0;){let r=_(e,n),i=r<0?e.length:r-3;for(;i>n&&e[i-1]===0;)i--;let a=e.subarray(n,i),o=(a[0]??0)&31;if(o===1||o===5)return{parameterSets:t,slice:a};(o===7||o===8)&&t.push(a),n=r}return null}function y(e){let t=0;for(let n=1;n<=4;n++)t=t<<8|(e[n]??0);let n=0;for(let e=0;e<3;e++){if(n>=32)return 0;n+=2*Math.clz32(t<<n)+1}let r=1+Math.ceil(n/8);return n>32||r>e.length?0:r}function b(e){let t=[],n=0;for(let r=e.indexOf(0);r>=0;r=e.indexOf(0,r+1))e[r+1]!==0||(e[r+2]??4)>3||(t.push(e.subarray(n,r+2),Uint8Array.of(3)),n=++r+1);return t.push(e.subarray(n)),t}function x(t){let n=[],r=0;for(let e=t.indexOf(3,2);e>=0;e=t.indexOf(3,e+1))t[e-1]===0&&t[e-2]===0&&(n.push(t.subarray(r,e)),r=e+1);return r===0?t:e([...n,t.subarray(r)])}let S={id:4,split(t){let n=v(t),r=n?y(n.slice):0;return!n||r===0?null:{plaintext:t,wrap:t=>e([...n.parameterSets.flatMap(e=>[g,e]),g,...b(e([n.slice.subarray(0,r),t,[128]]))])}},extract(e){let t=v(e);if(!t)return[];let n=x(t.slice),r=y(n);return r>0&&n.at(-1)===128?[{ciphertext:n.subarray(r,-1)}]:[]}};function C(e){return{id:e,split:e=>({plaintext:e,wrap:e=>e}),extract:e=>[{ciphertext:e}]}}function w(e){let t=(e[0]??0)&1?1:10;return e.length<t?null:e.subarray(0,t)}let T={opus:C(1),vp8:{id:2,split(t){let n=w(t);return n&&{prefix:n,plaintext:t.subarray(n.length),wrap:t=>e([n,t])}},extract(e){let t=w(e);return t?[{prefix:t,ciphertext:e.subarray(t.length)}]:[]}},vp9:C(3),h264:S,av1:h};function E(t,n){return e([[t.id],n??[]])}let D=/* @__PURE__ */ new Map([[`audio/opus`,`opus`],[`audio/red`,`red`],[`video/vp8`,`vp8`],[`video/vp9`,`vp9`],[`video/h264`,`h264`],[`video/av1`,`av1`]]);function O(e,t){let n=D.get(e?.toLowerCase()??``)??null;return n===`opus`&&t===63?`red`:n}var k=class{request;interrupted=!1;requestedAt=-1/0;constructor(e){this.request=e}noteDropped(e){e.type!==`audio`&&(this.interrupted=!0)}checkDecodable(e){if(e.type!==`delta`&&(this.interrupted=!1),!this.interrupted)return!0;let t=performance.now();return t-this.requestedAt>=500&&(this.requestedAt=t,this.request()),!1}};let A=1023;function j(e){let t=0;for(;e[4*t]===239;)t++;if(e[4*t]!==111||t>32)return null;let n=[],r=4*t+1;for(let i=0;i<t;i++){let t=e[4*i+1]<<16|e[4*i+2]<<8|e[4*i+3],a=r+(t&A);if(a>e.length)return null;n.push({offset:t>>10,data:e.subarray(r,a)}),r=a}return{redundant:n,primary:e.subarray(r)}}function M({redundant:t,primary:n}){let r=t.filter(({data:e})=>e.length<=A);return e([r.flatMap(({offset:e,data:t})=>{let n=e<<10|t.length;return[239,n>>16,n>>8&255,n&255]}),[111],...r.map(({data:e})=>e),n])}let N={kind:`forged`},P={kind:`undecryptable`},F=()=>({decrypted:0,plaintext:0,forged:0,replayed:0,undecryptable:0}),I=(e,t)=>e.participant===t.participant&&e.source===t.source,L=0;var R=class{ring;mid;slot=L++;recovery;counts=F();origin=null;keyFrameRepeatedAt=-1/0;constructor(e,t,n){this.ring=e,this.mid=t,this.recovery=new k(n)}async process(e){if(e.data.length===0)return null;let t={slot:this.slot,rtpTimestamp:e.rtpTimestamp,time:performance.now()},n=await this.decryptFrame(e,t);if(n.kind===`repeat`)return this.classifyRepeat(e,t,n.first),null;let r=e.data;if(n.kind===`decrypted`)this.counts.decrypted++,this.origin=n.origin,r=n.data;else if(this.ring.acceptsPlaintext)this.counts.plaintext++;else return this.counts[n.kind]++,this.recovery.noteDropped(e),null;return this.recovery.checkDecodable(e)?r:null}takeReport(){if(Object.values(this.counts).every(e=>e===0))return null;let e={mid:this.mid,origin:this.origin,...this.counts};return this.counts=F(),this.origin=null,e}classifyRepeat(e,t,n){if(n?.slot===t.slot&&n.rtpTimestamp===t.rtpTimestamp)return;this.recovery.noteDropped(e);let r=n!==void 0&&t.time-n.time<=2e3;r&&e.type===`key`&&(this.keyFrameRepeatedAt=t.time);let i=t.time-this.keyFrameRepeatedAt<=2e3;(!r||n.slot===t.slot&&!i)&&this.counts.replayed++}async decryptFrame({codec:t,data:n},r){if(t===null)return P;if(t===`red`)return this.decryptRED(n,r);let i=T[t],a=P;for(let t of i.extract(n)){let n=await this.decryptUnit(i,t,r);if(n.kind!==`decrypted`)return n;if(a.kind!==`decrypted`)a=n;else if(I(a.origin,n.origin))a={...n,data:e([a.data,n.data])};else return N}return a}async decryptRED(e,t){let n=j(e);if(!n)return P;let r=await this.decryptUnit(T.opus,{ciphertext:n.primary},t);if(r.kind!==`decrypted`)return r;let i=[];for(let{offset:e,data:o}of n.redundant){let n=a(o),s=n&&this.ring.findContext(n.kid);if(!s||!I(s.origin,r.origin)||!s.window.isFresh(n.counter))continue;let c=await this.decryptUnit(T.opus,{ciphertext:o},{...t,rtpTimestamp:t.rtpTimestamp-e>>>0});c.kind===`decrypted`?i.push({offset:e,data:c.data}):c.kind===`forged`&&this.counts.forged++}return{...r,data:M({redundant:i,primary:r.data})}}async decryptUnit(t,{ciphertext:n,prefix:r},i){let o=a(n),s=o&&(this.ring.findContext(o.kid)??await this.ring.awaitContext(o.kid));if(!s)return P;let c=await(await s.key).decrypt(o,E(t,r),n);return c?s.window.accept(o.counter,i)?{kind:`decrypted`,origin:s.origin,data:r?e([r,c]):c}:{kind:`repeat`,first:s.window.findArrival(o.counter)}:N}};async function z(){let e=new TextEncoder().encode(`IETF SFrame WG`),t=new TextEncoder().encode(`draft-ietf-sframe-enc`),r=n(`9901234567b7412c2513a1b66dbb48841bbaf17f598751176ad847681a69c6d0b091c07018ce4adb34eb`),i=await s.derive(await o(n(`000102030405060708090a0b0c0d0e0f`)),291),c=a(r);return c!==null&&(await i.encrypt(17767,e,t)).join()===r.join()&&(await i.decrypt(c,e,r))?.join()===t.join()&&await i.decrypt(c,t,r)===null}var B=class{ring;recovery;sentBlocks=[];sentCiphertext=!1;paused=!1;resumedAt=null;constructor(e,t){this.ring=e,this.recovery=new k(t)}async process(e,t){if(e.data.length===0)return null;let n=this.ring.sendMode===`plaintext`;if(n&&this.awaitsKeyFrame(e))return null;this.paused=this.ring.sendMode===`nothing`,this.resumedAt=null,n&&this.sentCiphertext&&this.recovery.noteDropped(e),this.sentCiphertext=!n;let r=n?e.data:await this.encryptFrame(e,t);return r?this.recovery.checkDecodable(e):this.recovery.noteDropped(e),r}awaitsKeyFrame(e){return!this.paused||this.recovery.checkDecodable(e)?!1:(this.resumedAt??=performance.now(),performance.now()-this.resumedAt<2e3)}async encryptFrame(e,t){return e.codec===null?null:e.codec===`red`?this.encryptRED(e,t):this.encryptWithLayout(T[e.codec],e.data,t)}async encryptWithLayout(e,t,n){let r=e.split(t);if(!r)return null;let i=await this.ring.encrypt(n,E(e,r.prefix),r.plaintext);return i&&r.wrap(i)}async encryptRED({data:e,rtpTimestamp:t},n){let r=j(e);if(!r?.primary.length)return null;let i=await this.encryptWithLayout(T.opus,r.primary,n);if(!i)return null;let a=r.redundant.flatMap(({offset:e})=>{let n=this.sentBlocks.findLast(n=>n.rtpTimestamp===t-e>>>0);return n?[{offset:e,data:n.data}]:[]});return this.sentBlocks.push({rtpTimestamp:t,data:i})>16&&this.sentBlocks.shift(),M({redundant:a,primary:i})}};let V=self,H=new f,U=/* @__PURE__ */ new Set,W=/* @__PURE__ */ new Map;function G(e){let{mimeType:t,payloadType:n,rtpTimestamp:r}=e.getMetadata();return{data:new Uint8Array(e.data),codec:O(t,n),type:`type`in e?e.type===`key`?`key`:`delta`:`audio`,rtpTimestamp:r??e.timestamp}}async function K({readable:e,writable:t},n){let r=e.getReader(),i=t.getWriter();for(;;){let e=(await r.read().catch(()=>null))?.value;if(!e)return;let t=await n(G(e));t&&(e.data=t.buffer,i.write(e).catch(()=>void 0))}}async function q(e){let{options:t}=e;if(`mid`in t){let n=new R(H,t.mid,()=>void e.sendKeyFrameRequest?.().catch(()=>void 0));U.add(n),await K(e,e=>n.process(e)),U.delete(n);return}let n=new B(H,()=>{let n=()=>V.postMessage({type:`keyFrameNeeded`,sender:t.sender});e.generateKeyFrame?e.generateKeyFrame().catch(n):n()});await K(e,e=>n.process(e,W.get(t.sender)??t.source))}V.onrtctransform=({transformer:e})=>{q(e).catch(e=>V.postMessage({type:`failed`,reason:String(e)}))},V.onmessage=({data:e})=>{switch(e.type){case`addEpoch`:H.addEpoch(e.keys);break;case`setSendMode`:H.sendMode=e.mode;break;case`acceptPlaintext`:H.acceptsPlaintext=e.accept;break;case`setSource`:W.set(e.sender,e.source);break;case`selfTest`:z().catch(()=>!1).then(e=>V.postMessage({type:`selfTested`,passed:e}))}V.postMessage({type:`done`})},setInterval(()=>{V.postMessage({type:`report`,slots:[...U].flatMap(e=>e.takeReport()??[])})},1e3)})();", nc = typeof self < "u" && self.Blob && new Blob(["(self.URL || self.webkitURL).revokeObjectURL(self.location.href);", tc], { type: "text/javascript;charset=utf-8" });
 function rc(e) {
 	let t;
@@ -5693,7 +5693,7 @@ function rc(e) {
 		return new Worker("data:text/javascript;charset=utf-8," + encodeURIComponent(tc), { name: e?.name });
 	}
 }
-// src/e2ee/transform.ts
+// src/lib/e2ee/transform.ts
 var ic = 1e4, ac = { encodedInsertableStreams: !0 };
 function oc(e) {
 	return new cc(e);
@@ -8655,7 +8655,7 @@ async function Jh(e, t, n, r, i, a, o) {
 	if (u === void 0) throw new k("Could not find secret for root");
 	return [l, await q(u, "path", o.kdf)];
 }
-// src/e2ee/tsmls.ts
+// src/lib/e2ee/tsmls.ts
 var Yh = (e) => new Uint8Array(Hh(e));
 function Xh(e, t) {
 	let [n, r] = Uh(e, 0) ?? [];
@@ -8804,7 +8804,7 @@ async function ig() {
 		inspect: async (t) => ng(Xh(t, "mls_key_package").keyPackage, e)
 	};
 }
-// src/e2ee/support.ts
+// src/lib/e2ee/support.ts
 var ag;
 function og() {
 	return ag ??= sg().catch((e) => (w("e2ee unsupported", String(e)), ag = void 0, null)), ag;
@@ -8820,7 +8820,7 @@ async function sg() {
 		createFrames: oc
 	};
 }
-// src/e2ee/withholding.ts
+// src/lib/e2ee/withholding.ts
 function cg(e, t) {
 	let n = !1, r, i = () => {
 		let o = e.get().consent.pending.length > 0;
@@ -8833,7 +8833,7 @@ function cg(e, t) {
 		o(), clearTimeout(r);
 	};
 }
-// src/filekey.ts
+// src/lib/filekey.ts
 var lg = (e) => `recording file key ${e}`, ug = 200, dg = 6, fg = 2e4, pg = [
 	150,
 	300,
@@ -9274,7 +9274,7 @@ function Vg(e, t, n, r = t) {
 		};
 	});
 }
-// src/serveraddress.ts
+// src/lib/serveraddress.ts
 var Hg = 1e3, Ug = class {
 	pc;
 	moved;
@@ -9531,7 +9531,7 @@ function t_(e, { width: t, height: n, pinned: r }) {
 	};
 	return r && (a.pinned = !0), a;
 }
-// src/room.ts
+// src/lib/meeting/room.ts
 var n_ = {
 	came() {},
 	went() {},
@@ -10060,7 +10060,7 @@ var n_ = {
 		}), this.lobby?.leave(), this.lobby = null, this.recovery?.stop(), this.recovery = null, this.views?.close(), this.views = null, this.stopReporting(), this.publishing.detach(), this.peerNow?.close(), this.peerNow = null, this.encryption?.close(), this.encryption = this.plain = null, this.signaling = null, this.sinks.sync(/* @__PURE__ */ new Map());
 	}
 };
-// src/appliance.ts
+// src/lib/appliance.ts
 function h_() {
 	return typeof document > "u" ? globalThis.name ?? "" : document.querySelector("meta[name=\"sotto-appliance\"]")?.content ?? "";
 }
@@ -10068,11 +10068,11 @@ var g_ = () => h_() || location.origin, __ = "";
 function v_() {
 	return __ || g_();
 }
-// src/route.ts
+// src/lib/route.ts
 function y_(e, t, n = v_()) {
 	return `${n}/watch/${e}#key=${t}`;
 }
-// src/scalability.ts
+// src/lib/meeting/scalability.ts
 var b_ = {
 	vp9: ["L3T3_KEY", "L1T3"],
 	av1: ["L3T3_KEY", "L1T3"]
@@ -10098,7 +10098,7 @@ async function x_(e, t) {
 	}
 	return "";
 }
-// src/store.ts
+// src/lib/store.ts
 function S_(e, t) {
 	let n = e, r = e, i = !1, a = /* @__PURE__ */ new Set(), o = () => {
 		if (i = !1, n !== r) {
@@ -10120,7 +10120,7 @@ function S_(e, t) {
 		}
 	};
 }
-// src/ui/picture.ts
+// src/lib/meeting/picture.ts
 var C_ = class {
 	video;
 	live;
@@ -10142,7 +10142,7 @@ function w_(e, { mode: t }) {
 function T_(e, t) {
 	(e.srcObject instanceof MediaStream ? e.srcObject.getVideoTracks()[0] ?? null : null) !== t && (e.srcObject = t ? new MediaStream([t]) : null, t && e.play().catch(() => void 0));
 }
-// src/ui/sizes.ts
+// src/lib/meeting/sizes.ts
 var E_ = class {
 	changed;
 	tiles = /* @__PURE__ */ new Map();
@@ -10244,7 +10244,7 @@ function D_({ video: e, width: t, height: n }) {
 		height: Math.max(n, Math.round(t * i / r))
 	};
 }
-// src/wake.ts
+// src/lib/meeting/wake.ts
 var O_ = !1, k_ = null, A_ = !1;
 function j_(e) {
 	O_ !== e && (O_ = e, M_());
@@ -10623,7 +10623,7 @@ function dv(e) {
 	let t = _(e), n = new Uint8Array(Math.ceil(t.length / 256) * 256).fill(32);
 	return n.set(t), n;
 }
-// src/account/line.ts
+// src/lib/account/line.ts
 var fv = 2e4, pv = 6e4, mv = 33e5, hv = class extends i {
 	reason;
 	constructor(e) {
@@ -10773,7 +10773,7 @@ async function bv(e, t) {
 		clearTimeout(n);
 	}
 }
-// src/account/identity.ts
+// src/lib/account/identity.ts
 function xv(e) {
 	return e.startsWith("b_");
 }
@@ -10843,7 +10843,7 @@ function Cv({ headers: e, body: t }) {
 	let { type: n, code: r = "internal", detail: a = "" } = t ?? {};
 	return new i(n === "/problems/sso-address-subject" ? "sso_address_subject" : r, a, 1e3 * (Number(e["retry-after"]) || 0));
 }
-// src/account/issuer.ts
+// src/lib/account/issuer.ts
 var wv = 16, Tv = ({ domain: e, roots: t }) => Promise.all(t.map(async (t) => x((await ge(v(_(e), y(0, 1), t))).subarray(0, wv))));
 async function Ev(e) {
 	return (await Tv(e)).join(".");
@@ -10876,7 +10876,7 @@ async function kv(e, t) {
 		roots: r
 	};
 }
-// src/account/trust.ts
+// src/lib/account/trust.ts
 async function Av(e) {
 	let t;
 	try {
@@ -10909,7 +10909,7 @@ async function Nv({ domain: e, roots: t }) {
 function Pv(e) {
 	return he(e).toUpperCase().replace(/..(?=.)/g, "$&:");
 }
-// src/account/kmstrust.ts
+// src/lib/account/kmstrust.ts
 async function Fv(e, t) {
 	let n = await Ov(e, async (e, { service: t, clockOffsetMs: n }) => {
 		let { kms: r } = await e.request("GET", `/v1/bootstrap?email=${encodeURIComponent(`connector@${t.domain}`)}`);
@@ -11180,7 +11180,7 @@ var Rv = class {
 async function Vv({ server: e, room: t, hostToken: n }) {
 	return (await c(new URL(`/api/v1/meetings/${encodeURIComponent(t)}/reset-links`, e).href, { hostToken: n })).hostToken;
 }
-// src/account/idle.ts
+// src/lib/account/idle.ts
 var Hv = (e) => Math.min(6e4, 1e3 * e / 3);
 function Uv(e, t, n = globalThis) {
 	for (let r of [
@@ -11193,7 +11193,7 @@ function Uv(e, t, n = globalThis) {
 		...t ? { signal: t } : {}
 	});
 }
-// src/account/kms.ts
+// src/lib/account/kms.ts
 var Wv = {
 	400: "bad_request",
 	401: "unauthorized",
@@ -11363,7 +11363,7 @@ async function Zv(e) {
 		key: t ? await crypto.subtle.importKey("jwk", t, "AES-GCM", !1, ["encrypt", "decrypt"]) : null
 	};
 }
-// src/account/pending.ts
+// src/lib/account/pending.ts
 var Qv = class {
 	host;
 	device = null;
@@ -11793,7 +11793,7 @@ function sy(e, t, n) {
 		renewAt: Date.now() + 800 * e.expiresIn
 	};
 }
-// src/account/confirmationservice.ts
+// src/lib/account/confirmationservice.ts
 async function cy(e, t, n = {}) {
 	return JSON.parse(await e.runCommand({
 		name: t,
@@ -11876,7 +11876,7 @@ function py(e) {
 	let t = (t) => t.find(([t]) => t.test(e))?.[1] ?? "";
 	return [t(dy), t(fy)].filter(Boolean).join(" · ");
 }
-// src/account/signinservice.ts
+// src/lib/account/signinservice.ts
 var my = class {
 	pending;
 	constructor(e) {
@@ -12154,7 +12154,7 @@ function Jy(e, t, n) {
 	let r = Math.min(e, Ly), i = v($(4, 101010256), $(2, 0, 0, r, r), $(4, Math.min(t, Ry), Math.min(n, Ry)), $(2, 0));
 	return e < Ly && t < Ry && n < Ry ? i : v($(4, 101075792), $(8, 44), $(2, By, By), $(4, 0, 0), $(8, e, e, t, n), $(4, 117853008, 0), $(8, n + t), $(4, 1), i);
 }
-// src/messaging/export.ts
+// src/lib/messaging/export.ts
 var Yy = 1, Xy = "the content cannot be decrypted";
 function Zy(e) {
 	return [...e.replaceAll("..", "_")].slice(-50).join("").replace(/[^\p{L}\p{N}\p{M}.-]/gu, "_").replace(/\.+$/, "");
@@ -12337,7 +12337,7 @@ var eb = class {
 		for (let e of n) this.report(e, e.sequence > r);
 	}
 };
-// src/messaging/marks.ts
+// src/lib/messaging/marks.ts
 async function nb({ kms: e }, t, n) {
 	try {
 		return await e.markResource(t, n), !0;
@@ -12346,7 +12346,7 @@ async function nb({ kms: e }, t, n) {
 		throw n === "direct" && Oy(e, "conflict") ? new i("foreign_member", "a third account could be given access to this direct space") : e;
 	}
 }
-// src/messaging/attachment.ts
+// src/lib/messaging/attachment.ts
 var rb = 2 ** 31, ib = 4 << 20, ab = 12, ob = 255, sb = (e) => Math.max(1, Math.ceil(e / ib));
 function cb(e) {
 	let [t, n] = [16, 32].map((e) => crypto.getRandomValues(new Uint8Array(e)));
@@ -12416,7 +12416,7 @@ async function yb(e, t, n) {
 	if (a?.byteLength !== Math.min(4194304, e.size - t * 4194304)) throw new i("file_damaged", `chunk ${t} fails authentication`);
 	return new Uint8Array(a);
 }
-// src/messaging/envelope.ts
+// src/lib/messaging/envelope.ts
 var bb = "sotto messaging 1", xb = 128, Sb = 12, Cb = 16, wb = 64;
 function Tb({ purpose: e, resource: t, key: n, sender: r, message: i = "", thread: a = 0, revision: o = 0 }) {
 	return v(...[
@@ -12481,7 +12481,7 @@ async function jb(e, t, n) {
 		return null;
 	}
 }
-// src/messaging/message.ts
+// src/lib/messaging/message.ts
 var Mb = 32, Nb = (e) => Array.isArray(e) ? e.filter((e) => typeof e == "string") : [];
 function Pb(e) {
 	let { text: t = "", mentions: n, meeting: r } = e ?? {};
@@ -12540,7 +12540,7 @@ async function Lb(e, t, n) {
 		unreadable: o === "text" && !g && !h
 	};
 }
-// src/messaging/outbox.ts
+// src/lib/messaging/outbox.ts
 var Rb = /* @__PURE__ */ new Set([
 	"unauthorized",
 	"identity_changed",
@@ -12665,7 +12665,7 @@ function Jb(e, t) {
 	});
 	return r.length > 0 && r.every((e) => e.length > 0) ? [...new Set(r.flat())] : null;
 }
-// src/messaging/search.ts
+// src/lib/messaging/search.ts
 var Yb = 1024, Xb = 50;
 async function Zb(e, t, n) {
 	let { text: r, limit: a = 20 } = n;
@@ -12726,7 +12726,7 @@ function $b(e, t, n) {
 		scope: "loaded"
 	};
 }
-// src/messaging/servicechannel.ts
+// src/lib/messaging/servicechannel.ts
 var ex = 429e5, tx = class {
 	services;
 	channel = null;
@@ -12932,7 +12932,7 @@ function mx(e) {
 	}
 	return null;
 }
-// src/messaging/documentpreview.ts
+// src/lib/messaging/documentpreview.ts
 var hx = 3, gx = 20, _x = class extends EventTarget {
 	transport;
 	space;

@@ -1,10 +1,10 @@
 // Signs a bot in with its key. Nothing is stored.
 
-import { Agent } from '../../src/account/agent';
-import { importDevice } from '../../src/account/device';
-import { memory } from '../../src/account/vault';
-import type { MessagingClient } from '../../src/messaging/client';
-import type { Lock } from '../../src/messaging/outboxstore';
+import { Agent } from '../../src/lib/account/agent';
+import { importDevice } from '../../src/lib/account/device';
+import { memory } from '../../src/lib/account/vault';
+import type { MessagingClient } from '../../src/lib/messaging/client';
+import type { Lock } from '../../src/lib/messaging/outboxstore';
 import { pinIdentity, startClient } from './messaging';
 
 /** The options of {@link connectBot}. */

@@ -1,7 +1,7 @@
 // <sotto-room>: a custom element that shows a server's meeting interface in an iframe.
 
-import { greeting } from '../../src/frame';
-import type { FromRoom, Glimpse, ToRoom } from '../../src/frame';
+import { greeting } from '../../src/lib/meeting/frame';
+import type { FromRoom, Glimpse, ToRoom } from '../../src/lib/meeting/frame';
 
 // The default server is the one that served this script. A bundled script has no default.
 const own = new URL(import.meta.url);

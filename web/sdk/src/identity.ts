@@ -1,10 +1,10 @@
 // The SDK's identity provider: it verifies other members, and has no account to prove.
 
-import { fetchIssuer } from '../../src/account/issuer';
-import { fetchKmsTrust } from '../../src/account/kmstrust';
-import { offered } from '../../src/account/trust';
-import { Failure } from '../../src/api';
-import type { IdentityProvider } from '../../src/e2ee/identities';
+import { fetchIssuer } from '../../src/lib/account/issuer';
+import { fetchKmsTrust } from '../../src/lib/account/kmstrust';
+import { offered } from '../../src/lib/account/trust';
+import { Failure } from '../../src/lib/api';
+import type { IdentityProvider } from '../../src/lib/e2ee/identities';
 
 export function guestIdentity(server: string, expected: string): IdentityProvider {
   const { origin } = new URL(server);

@@ -1,5 +1,5 @@
-import { post } from '../../src/api';
-import type { ResetLinksReply } from '../../src/wire';
+import { post } from '../../src/lib/api';
+import type { ResetLinksReply } from '../../src/lib/wire';
 
 /** The options of {@link resetLinks}. */
 export interface ResetLinksOptions {

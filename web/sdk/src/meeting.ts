@@ -1,29 +1,29 @@
 // The headless meeting client: the web client's state, signaling and media, without its interface.
 
-import { Failure, failureOf } from '../../src/api';
-import { AudioSinks } from '../../src/audio';
-import type { ConsentReason } from '../../src/e2ee/sendconsent';
-import type { Alarm, EncryptionStatus, KeyHolder } from '../../src/e2ee/status';
-import { socketOf } from '../../src/entry';
-import { LocalMedia, listDevices } from '../../src/media';
-import type { Device, Devices, MediaProblem } from '../../src/media';
-import { isAllowed } from '../../src/permissions';
-import { Publishing } from '../../src/publishing';
-import { Room, untold } from '../../src/room';
-import type { RecoveryStats } from '../../src/room';
-import { encryptedWatchLinkOf } from '../../src/route';
-import { participantRows } from '../../src/rows';
-import type { ParticipantRow } from '../../src/rows';
-import { scalabilityOf } from '../../src/scalability';
-import type { Fields, RequestType } from '../../src/signaling';
-import { initialState, reduce, seats, tiles } from '../../src/state';
-import type { Action, Link, Lobby, Media, Over, Own, OwnSource, State, Tile } from '../../src/state';
-import { createStore } from '../../src/store';
-import type { Store } from '../../src/store';
-import { Picture as Shown, nameVideo } from '../../src/ui/picture';
-import { TileSizes } from '../../src/ui/sizes';
-import { keepAwake } from '../../src/wake';
-import type { ChatLine, Participant, Permissions, ReplyTo, Role, ServerEvent } from '../../src/wire';
+import { Failure, failureOf } from '../../src/lib/api';
+import { AudioSinks } from '../../src/lib/meeting/audio';
+import type { ConsentReason } from '../../src/lib/e2ee/sendconsent';
+import type { Alarm, EncryptionStatus, KeyHolder } from '../../src/lib/e2ee/status';
+import { socketOf } from '../../src/lib/meeting/entry';
+import { LocalMedia, listDevices } from '../../src/lib/meeting/media';
+import type { Device, Devices, MediaProblem } from '../../src/lib/meeting/media';
+import { isAllowed } from '../../src/lib/meeting/permissions';
+import { Publishing } from '../../src/lib/meeting/publishing';
+import { Room, untold } from '../../src/lib/meeting/room';
+import type { RecoveryStats } from '../../src/lib/meeting/room';
+import { encryptedWatchLinkOf } from '../../src/lib/route';
+import { participantRows } from '../../src/lib/meeting/rows';
+import type { ParticipantRow } from '../../src/lib/meeting/rows';
+import { scalabilityOf } from '../../src/lib/meeting/scalability';
+import type { Fields, RequestType } from '../../src/lib/meeting/signaling';
+import { initialState, reduce, seats, tiles } from '../../src/lib/meeting/state';
+import type { Action, Link, Lobby, Media, Over, Own, OwnSource, State, Tile } from '../../src/lib/meeting/state';
+import { createStore } from '../../src/lib/store';
+import type { Store } from '../../src/lib/store';
+import { Picture as Shown, nameVideo } from '../../src/lib/meeting/picture';
+import { TileSizes } from '../../src/lib/meeting/sizes';
+import { keepAwake } from '../../src/lib/meeting/wake';
+import type { ChatLine, Participant, Permissions, ReplyTo, Role, ServerEvent } from '../../src/lib/wire';
 import { guestIdentity } from './identity';
 
 /** Options for joining a meeting. */

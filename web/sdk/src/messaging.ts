@@ -1,21 +1,21 @@
 // Signs in and starts the messaging client. Keys stay in the page as CryptoKeys that cannot be exported.
 
-import { Agent, nobody } from '../../src/account/agent';
-import type { AccountState } from '../../src/account/agent';
-import { ConfirmationService } from '../../src/account/confirmationservice';
-import { onUserActivity } from '../../src/account/idle';
-import { keepExpectedRoots } from '../../src/account/issuer';
-import { deviceName } from '../../src/account/name';
-import { SignInService } from '../../src/account/signinservice';
-import { offered } from '../../src/account/trust';
-import { openVault } from '../../src/account/vault';
-import type { Vault } from '../../src/account/vault';
-import { Failure } from '../../src/api';
-import { MessagingClient } from '../../src/messaging/client';
-import { Keyring } from '../../src/messaging/keyring';
-import { OutboxStore } from '../../src/messaging/outboxstore';
-import type { Lock } from '../../src/messaging/outboxstore';
-import { eraseUploadLog } from '../../src/messaging/uploadlog';
+import { Agent, nobody } from '../../src/lib/account/agent';
+import type { AccountState } from '../../src/lib/account/agent';
+import { ConfirmationService } from '../../src/lib/account/confirmationservice';
+import { onUserActivity } from '../../src/lib/account/idle';
+import { keepExpectedRoots } from '../../src/lib/account/issuer';
+import { deviceName } from '../../src/lib/account/name';
+import { SignInService } from '../../src/lib/account/signinservice';
+import { offered } from '../../src/lib/account/trust';
+import { openVault } from '../../src/lib/account/vault';
+import type { Vault } from '../../src/lib/account/vault';
+import { Failure } from '../../src/lib/api';
+import { MessagingClient } from '../../src/lib/messaging/client';
+import { Keyring } from '../../src/lib/messaging/keyring';
+import { OutboxStore } from '../../src/lib/messaging/outboxstore';
+import type { Lock } from '../../src/lib/messaging/outboxstore';
+import { eraseUploadLog } from '../../src/lib/messaging/uploadlog';
 
 /** The options of {@link connectMessaging}. */
 export interface MessagingOptions {

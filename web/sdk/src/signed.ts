@@ -1,6 +1,6 @@
 // Signs in a user of the embedding application with a signed assertion. Nothing is stored.
 
-import type { MessagingClient } from '../../src/messaging/client';
+import type { MessagingClient } from '../../src/lib/messaging/client';
 import { connectInMemory } from './bot';
 
 /** The options of {@link connectSignedUser}. */

@@ -1,7 +1,7 @@
 // The frame of every dialog: a title that stays, a way out, and what it is about.
 
-import { t } from '../i18n';
-import type { Text } from '../i18n';
+import { t } from './i18n';
+import type { Text } from './i18n';
 import { h } from './dom';
 import type { Child } from './dom';
 import { icon } from './icons';

@@ -1,7 +1,7 @@
 // Making elements. Text comes in only as Text, that is, from the message table
 // or marked as somebody's own words; nothing is ever parsed as HTML.
 
-import type { Text } from '../i18n';
+import type { Text } from './i18n';
 
 export type Child = Node | Text | null | false;
 

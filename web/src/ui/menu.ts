@@ -1,7 +1,7 @@
 // A menu that opens from a button: made anew each time it opens, gone when
 // something was chosen or the person looks elsewhere.
 
-import type { Text } from '../i18n';
+import type { Text } from './i18n';
 import { h } from './dom';
 import { icon } from './icons';
 import type { Icon } from './icons';

@@ -1,11 +1,11 @@
 // Small parts that several screens use.
 
-import type { App } from '../app';
-import { errorText, language, languages, raw, t } from '../i18n';
-import type { Language, Text } from '../i18n';
-import type { Devices } from '../media';
-import { preference } from '../settings';
-import type { State } from '../state';
+import type { App } from '../pages/meeting/app';
+import { errorText, language, languages, raw, t } from './i18n';
+import type { Language, Text } from './i18n';
+import type { Devices } from '../lib/meeting/media';
+import { preference } from '../lib/settings';
+import type { State } from '../lib/meeting/state';
 import { h, setText } from './dom';
 import { icon, logo } from './icons';
 import type { Icon } from './icons';

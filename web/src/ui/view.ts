@@ -1,6 +1,6 @@
 // What every screen and every part of one is: an element that follows the state.
 
-import type { State } from '../state';
+import type { State } from '../lib/meeting/state';
 
 export interface View {
   readonly element: HTMLElement;

@@ -1,5 +1,0 @@
-// Removes an identity provider's response from the URL. It must be imported before the router.
-
-import { captureProviderResponse } from '../../account/sso';
-
-captureProviderResponse();

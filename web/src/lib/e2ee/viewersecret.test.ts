@@ -1,0 +1,38 @@
+import { readFileSync } from 'node:fs';
+import { expect, test } from 'vitest';
+import { base64url, fromBase64 } from '../account/bytes';
+import { isViewerFragment } from '../meeting/viewerkeys';
+import { ViewerSecret } from './viewersecret';
+
+interface Vector {
+  room: string; secret: string; token: string; id: string; epoch: number; baseKey: string; sharingKey: string;
+  senders: Record<string, string>; wrapped: Record<'go' | 'web', string>; sealed: Record<'go' | 'web', string>;
+}
+
+// The Go client's tests read the same file.
+const vector = JSON.parse(readFileSync(new URL('../../../../internal/e2eeformat/testdata/viewerlink.json', import.meta.url), 'utf8')) as Vector;
+const decode = (text: string) => Uint8Array.from(atob(text), (c) => c.charCodeAt(0));
+const epoch = () => ({ epoch: vector.epoch, baseKey: decode(vector.baseKey), senders: new Map(Object.entries(vector.senders).map(([leaf, name]) => [Number(leaf), name])) });
+
+test('agrees with the Go client', async () => {
+  const secret = await ViewerSecret.parse(vector.room, vector.secret);
+  expect([secret.token, secret.id]).toEqual([vector.token, vector.id]);
+  for (const wrapped of [vector.wrapped.go, vector.wrapped.web, await secret.wrap(epoch())]) expect(await secret.unwrap(wrapped)).toEqual(epoch());
+  for (const sealed of [vector.sealed.go, vector.sealed.web, await secret.seal(decode(vector.sharingKey))]) {
+    expect((await ViewerSecret.open(vector.room, decode(vector.sharingKey), sealed)).id).toBe(vector.id);
+  }
+});
+
+test('a wrapped key is bound to its room, link and epoch', async () => {
+  for (const other of [await ViewerSecret.parse('another-room', vector.secret), await ViewerSecret.generate(vector.room)]) {
+    await expect(other.unwrap(vector.wrapped.web)).rejects.toThrow();
+  }
+  const renumbered = fromBase64(vector.wrapped.web);
+  renumbered[3]!++;
+  await expect((await ViewerSecret.parse(vector.room, vector.secret)).unwrap(base64url(renumbered))).rejects.toThrow();
+});
+
+test('a damaged link is refused, and is not taken for a bearer token', async () => {
+  await expect(ViewerSecret.parse(vector.room, vector.secret.slice(0, 40))).rejects.toThrow();
+  for (const fragment of ['key', `key%3D${vector.secret}`, `from=mail&key=${vector.secret}`]) expect(isViewerFragment(fragment)).toBe(true);
+});

@@ -1,0 +1,284 @@
+// Local capture: the microphone, the camera and the screen, and which devices
+// there are. Owns the tracks it opened and stops them. Knows nothing of the
+// meeting; who holds a LocalMedia decides what is sent.
+
+import { preference } from '../settings';
+import { trace } from '../trace';
+import type { Source } from '../wire';
+
+/**
+ * Why a device could not be opened: the user denied access (`denied`), the operating system did
+ * (`system`), there is no such device (`missing`), it is in use (`busy`), the page is not a secure
+ * context (`insecure`), or background blur failed (`blur`).
+ */
+export type MediaProblem = 'denied' | 'system' | 'missing' | 'busy' | 'insecure' | 'blur';
+
+export class MediaFailure extends Error {
+  readonly problem: MediaProblem;
+
+  constructor(problem: MediaProblem, cause: unknown) {
+    super(String(cause));
+    this.name = 'MediaFailure';
+    this.problem = problem;
+  }
+}
+
+/** A source that is captured from a selectable device. */
+export type Input = 'microphone' | 'camera';
+
+/** A microphone, camera or speaker. */
+export interface Device { id: string; label: string }
+/** The available devices, by kind. */
+export interface Devices { microphone: Device[]; camera: Device[]; speaker: Device[] }
+
+/** What is open: the track that is shown and sent, and the device that it comes from. */
+interface Opened { track: MediaStreamTrack; device: MediaStreamTrack; stop?(): void }
+
+export class LocalMedia {
+  private readonly opened = new Map<Source, Opened>();
+  private readonly opening = new Map<Source, AbortController>();
+  private readonly ended: (source: Source) => void;
+  private readonly slow: () => void;
+  /** How often all was given back: what was asked for before that comes too late. */
+  closings = 0;
+
+  /** ended: the device or the person stopped a track, not we. slow: this machine cannot blur what is behind the person as fast as the camera sees it. */
+  constructor(ended: (source: Source) => void, slow: () => void = () => {}) {
+    this.ended = ended;
+    this.slow = slow;
+  }
+
+  track(source: Source): MediaStreamTrack | null {
+    return this.opened.get(source)?.track ?? null;
+  }
+
+  /** The id of the device that is open, '' if none is. */
+  device(source: Source): string {
+    return this.opened.get(source)?.device.getSettings().deviceId ?? '';
+  }
+
+  /** Whether the open camera faces away from the user. Its self-view is not mirrored. */
+  usesRearCamera(): boolean {
+    return this.opened.get('camera')?.device.getSettings().facingMode === 'environment';
+  }
+
+  /** The ID of a camera that faces the other way, or else of the next one in the list; '' if there is no other. */
+  async findOtherCamera(): Promise<string> {
+    const cameras = (await enumerateDevices()).filter((d) => d.kind === 'videoinput');
+    const current = cameras.findIndex((d) => d.deviceId === this.device('camera'));
+    const facing = this.usesRearCamera() ? 'user' : 'environment';
+    const opposite = cameras.find((d) => (d as Partial<InputDeviceInfo>).getCapabilities?.().facingMode?.includes(facing));
+    const other = opposite ?? cameras[(current + 1) % cameras.length];
+    return other && other !== cameras[current] ? other.deviceId : '';
+  }
+
+  /**
+   * Opens the preferred device and replaces the source's track, unless `giveUp` or `closeAll` is
+   * called meanwhile. If another device had to be opened instead, resolves to the reason. With
+   * `restart`, a preferred device that is already open is closed first, or the browser would reuse its capture.
+   */
+  async open(source: Input, restart = false): Promise<MediaProblem | ''> {
+    const signal = this.begin(source);
+    const { device, problem } = await this.acquireDevice(source, restart, signal);
+    if (source === 'camera') await uncropPortrait(device);
+    const opened = source === 'camera' && blurred() ? await this.blur(device, signal) : { track: device, device };
+    if (source === 'camera') opened.track.contentHint = 'motion';
+    this.keep(source, opened, signal);
+    return signal.aborted ? '' : problem;
+  }
+
+  /** Asks for a screen; has its sound too where the browser can. After a `closeAll` meanwhile there is none. */
+  async openScreen(): Promise<void> {
+    const signal = this.begin('screen');
+    const stream = await capture(() => navigator.mediaDevices.getDisplayMedia({
+      video: { frameRate: { ideal: 15, max: 30 } },
+      audio: { restrictOwnAudio: true } as MediaTrackConstraints, // or with the sound of the system the others hear themselves
+    }));
+    const [video] = stream.getVideoTracks();
+    const [audio] = stream.getAudioTracks();
+    if (!video) throw new MediaFailure('missing', 'screen');
+    video.contentHint = 'detail';
+    this.keep('screen', { track: video, device: video }, signal);
+    if (audio) this.keep('screen-audio', { track: audio, device: audio }, signal);
+  }
+
+  /** Stops a track and gives its device back. */
+  close(source: Source): void {
+    const opened = this.opened.get(source);
+    this.opened.delete(source);
+    if (opened) release(opened);
+  }
+
+  /** Gives up what is being opened: a device that waits for its blur goes off at once. */
+  giveUp(source: Source): void {
+    this.opening.get(source)?.abort();
+  }
+
+  /** Gives all devices back, also those that are still being opened. */
+  closeAll(): void {
+    this.closings++;
+    for (const source of this.opening.keys()) this.giveUp(source);
+    for (const source of [...this.opened.keys()]) this.close(source);
+  }
+
+  // Tries the preferred device, then the one that is open, then the default.
+  private async acquireDevice(source: Input, restart: boolean, signal: AbortSignal): Promise<{ device: MediaStreamTrack; problem: MediaProblem | '' }> {
+    const previous = this.device(source);
+    if (restart && previous === preference(source)) this.close(source);
+    let failure: MediaFailure | undefined;
+    for (const id of new Set([preference(source), previous || preference(source), ''])) {
+      try {
+        return { device: await this.requestOrSwapDevice(source, id, signal), problem: failure?.problem ?? '' };
+      } catch (e) {
+        if (!(e instanceof MediaFailure) || signal.aborted) throw e;
+        // After a denial, only a device that was already granted is tried: any other would prompt again.
+        if (e.problem !== 'missing' && e.problem !== 'busy' && (!previous || id === previous)) throw e;
+        if (failure?.problem !== 'busy') failure = e;
+      }
+    }
+    throw failure;
+  }
+
+  // Many phones open only one camera at a time, so a busy device is tried again with the current one closed.
+  private async requestOrSwapDevice(source: Input, id: string, signal: AbortSignal): Promise<MediaStreamTrack> {
+    try {
+      return await requestDevice(source, id);
+    } catch (e) {
+      if (!(e instanceof MediaFailure) || e.problem !== 'busy' || !this.opened.has(source) || signal.aborted) throw e;
+      this.close(source);
+      return requestDevice(source, id);
+    }
+  }
+
+  private begin(source: Source): AbortSignal {
+    const opening = new AbortController();
+    this.opening.set(source, opening);
+    return opening.signal;
+  }
+
+  private keep(source: Source, opened: Opened, signal: AbortSignal): void {
+    this.opening.delete(source);
+    this.close(source);
+    if (signal.aborted) return release(opened);
+    this.opened.set(source, opened);
+    const { width, height } = opened.device.getSettings();
+    trace('opened', `${source} ${width ?? ''}x${height ?? ''}`);
+    opened.track.onended = () => {
+      if (this.opened.get(source) !== opened) return;
+      this.close(source);
+      if (!this.opening.has(source)) this.ended(source); // a browser may end a track to open its replacement
+    };
+  }
+
+  // Without the blur there is no picture: what is behind the person is not to be seen by accident.
+  private async blur(device: MediaStreamTrack, signal: AbortSignal): Promise<Opened> {
+    const unwanted = { track: device, device };
+    if (signal.aborted) return unwanted;
+    const blurred = import('../blur/blur').then(async ({ blur }) => ({ device, ...(await blur(device, this.slow, signal)) }));
+    const givenUp = new Promise<Opened>((resolve) => signal.addEventListener('abort', () => {
+      device.stop();
+      resolve(unwanted);
+    }));
+    try {
+      return await Promise.race([blurred, givenUp]); // what it takes may be long in coming
+    } catch (e) {
+      device.stop();
+      throw new MediaFailure('blur', e);
+    }
+  }
+}
+
+function release({ track, device, stop }: Opened): void {
+  track.onended = null;
+  stop?.();
+  device.stop();
+}
+
+/** Whether what is behind the person is to be blurred. */
+export function blurred(): boolean {
+  return preference('blur') === 'on';
+}
+
+/** Opens the device with an ID, or the default device for ''. */
+async function requestDevice(source: Input, id: string): Promise<MediaStreamTrack> {
+  const deviceId = id ? { deviceId: { exact: id } } : {}; // Chromium answers `ideal` with the default device
+  const constraints: MediaStreamConstraints = source === 'microphone'
+    ? { audio: { ...deviceId, echoCancellation: true, noiseSuppression: true, autoGainControl: true } }
+    : { video: { ...deviceId, width: { ideal: 1280 }, height: { ideal: 720 }, frameRate: { ideal: 30 } } };
+  const [track] = (await capture(() => navigator.mediaDevices.getUserMedia(constraints))).getTracks();
+  if (!track) throw new MediaFailure('missing', source);
+  return track;
+}
+
+async function capture(ask: () => Promise<MediaStream>): Promise<MediaStream> {
+  if (!window.isSecureContext || !navigator.mediaDevices) throw new MediaFailure('insecure', 'no secure context');
+  try {
+    return await ask();
+  } catch (e) {
+    const name = (e as Partial<Error> | null)?.name ?? ''; // OverconstrainedError is not a DOMException in every browser
+    trace('capture refused', name);
+    // Chromium says by words alone that it was the operating system, where the address bar is of no help.
+    if (name === 'NotAllowedError' && /system/i.test(String(e))) throw new MediaFailure('system', e);
+    if (name === 'NotAllowedError' || name === 'SecurityError') throw new MediaFailure('denied', e);
+    if (name === 'NotFoundError' || name === 'OverconstrainedError') throw new MediaFailure('missing', e);
+    throw new MediaFailure('busy', e);
+  }
+}
+
+/** Whose permissions a person has to find: each browser keeps them in another place. */
+export function browser(): 'chromium' | 'firefox' | 'safari' {
+  if ('userAgentData' in navigator || /Chrom/.test(navigator.userAgent)) return 'chromium';
+  return /Firefox/.test(navigator.userAgent) ? 'firefox' : 'safari';
+}
+
+export function canShareScreen(): boolean {
+  return typeof navigator.mediaDevices?.getDisplayMedia === 'function';
+}
+
+export function canChooseSpeaker(): boolean {
+  return 'setSinkId' in HTMLMediaElement.prototype;
+}
+
+/** The devices of this machine; labels are empty until the person allowed one. */
+export async function listDevices(): Promise<Devices> {
+  const found: Devices = { microphone: [], camera: [], speaker: [] };
+  const kinds = { audioinput: found.microphone, videoinput: found.camera, audiooutput: found.speaker };
+  for (const d of await enumerateDevices()) kinds[d.kind].push({ id: d.deviceId, label: d.label });
+  return found;
+}
+
+async function enumerateDevices(): Promise<MediaDeviceInfo[]> {
+  const all = await navigator.mediaDevices?.enumerateDevices().catch(() => []) ?? [];
+  return all.filter((d) => d.deviceId);
+}
+
+/** Calls back with the loudness of a microphone, 0 to 1, until stopped. */
+export function meter(track: MediaStreamTrack, level: (value: number) => void): () => void {
+  const context = new AudioContext();
+  const analyser = context.createAnalyser();
+  analyser.fftSize = 512;
+  context.createMediaStreamSource(new MediaStream([track])).connect(analyser);
+  const samples = new Float32Array(analyser.fftSize);
+  const timer = setInterval(() => {
+    analyser.getFloatTimeDomainData(samples);
+    let sum = 0;
+    for (const s of samples) sum += s * s;
+    const decibels = 10 * Math.log10(sum / samples.length + 1e-10);
+    level(Math.min(1, Math.max(0, (decibels + 60) / 50))); // -60 dB: silence, -10 dB: as loud as it gets
+  }, 80);
+  return () => {
+    clearInterval(timer);
+    void context.close();
+  };
+}
+
+// Asked for 1280×720, a desktop browser crops a camera that is mounted upright. Phones rotate the
+// request themselves.
+async function uncropPortrait(camera: MediaStreamTrack): Promise<void> {
+  const { width = 0, height = 0, resizeMode } = camera.getSettings() as MediaTrackSettings & { resizeMode?: string };
+  if (resizeMode !== 'crop-and-scale' || height > width) return;
+  const { width: widths, height: heights } = camera.getCapabilities();
+  if ((heights?.max ?? 0) <= (widths?.max ?? 0)) return;
+  const upright = { ...camera.getConstraints(), width: { ideal: 720 }, height: { ideal: 1280 } };
+  await camera.applyConstraints(upright).catch((e: unknown) => trace('camera stays cropped', String(e)));
+}

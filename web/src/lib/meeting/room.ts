@@ -1,0 +1,688 @@
+// A stay in a meeting: takes a seat, keeps it through drops and restarts, gives
+// it up. Ties signaling, the peer connection and own tracks together and turns
+// what happens into actions for the store. Does not draw.
+
+import { base64url } from '../account/bytes';
+import { Failure, failureOf } from '../api';
+import type { AudioSinks } from './audio';
+import { clientFeatures } from '../e2ee/format';
+import type { IdentityProvider } from '../e2ee/identities';
+import { PlainSession } from '../e2ee/plainsession';
+import { SendConsent } from '../e2ee/sendconsent';
+import { EncryptionSession } from '../e2ee/session';
+import type { Capability } from '../e2ee/session';
+import { isWeaker, pinOfPolicy, withoutEncryption } from '../e2ee/status';
+import type { ConnectorKind } from '../e2ee/status';
+import { findCapability } from '../e2ee/support';
+import { consentLifetimeMs } from '../e2ee/telephones';
+import { reportWithholding } from '../e2ee/withholding';
+import type { Entry } from './entry';
+import { fileKeyPurpose } from '../filekey';
+import { Lobby } from './lobby';
+import { Peer } from './peer';
+import { isAllowed } from './permissions';
+import type { Publishing } from './publishing';
+import { Recovery } from './recovery';
+import { Signaling, backoff, reconnectDelay } from './signaling';
+import type { Fields, Lost, RequestType } from './signaling';
+import { isPerson, wantedTracks } from './state';
+import type { Action, OwnSource, Over, State } from './state';
+import type { Store } from '../store';
+import { trace } from '../trace';
+import { Views, viewsOf } from './views';
+import type { Shown } from './views';
+import { limits } from '../wire';
+import type { Action as HostAction, BreakoutPlan, ClientRequest, Door, JoinOK, OfferEvent, Publication, RecorderAbsence, RecordingEnd, ReplyTo, Role, ServerEvent } from '../wire';
+
+/** What the people in front of the page should hear of. */
+export interface RoomHooks {
+  came(name: string): void;
+  went(name: string, removed: boolean): void;
+  mutedByHost(source: OwnSource): void;
+  wrote(name: string, text: string): void;
+  back(): void;
+  recordingOver(ended: RecordingEnd | ''): void;
+  raised(name: string): void;
+  role(role: Role): void;
+  linksReset?(): void;
+  accessEnded?(): void;
+}
+
+/** For who reads the state instead. */
+export const untold: RoomHooks = {
+  came() {}, went() {}, mutedByHost() {}, wrote() {}, back() {}, recordingOver() {}, raised() {}, role() {},
+};
+
+const e2eeVersion = 1;
+const reactionMs = 4000;
+const rejoinForMs = 5 * 60_000;
+const seatsInVain = 3; // without sound and picture, one after the other: another one would only be announced to everybody
+// Codes that trying again does not change.
+const final: ReadonlySet<string> = new Set([
+  'bad_request', 'unsupported_version', 'unauthorized', 'forbidden', 'room_closed', 'not_found', 'unsupported_codec', 'room_locked', 'turned_away', 'meeting_ended', 'misdirected',
+  'e2ee_unsupported', 'e2ee_downgrade',
+]);
+
+const maxBriefRetries = 6;
+const resumeGraceMs = 1500; // a resume that is quicker than this is not shown
+const serverMovedProbeMs = 500;
+
+/** Counts of a client's negotiations and recoveries. */
+export interface RecoveryStats {
+  /** SDP offers received, including the first of each session. */
+  readonly offers: number;
+  /** Times that the WebSocket was replaced within a session. */
+  readonly resumes: number;
+  /** Times that a lost session was replaced with a new one. */
+  readonly rejoins: number;
+}
+
+const sleep = (ms: number) => new Promise((resolve) => setTimeout(resolve, ms));
+// A delay below one second means that the meeting is changing nodes.
+const isBrief = ({ code, retryAfterMs }: Failure) => retryAfterMs > 0 && retryAfterMs < 1000 && code !== 'rate_limited';
+const isOverload = ({ code, retryAfterMs }: Failure) => retryAfterMs >= 1000 && ['unavailable', 'too_many', 'network'].includes(code);
+
+export class Room {
+  readonly sendConsent: SendConsent;
+  private readonly store: Store<State, Action>;
+  private readonly publishing: Publishing;
+  private readonly sinks: AudioSinks;
+  private readonly entry: Entry & { readonly identity: IdentityProvider; readonly asksConsent: boolean };
+  private readonly hooks: RoomHooks;
+
+  private signaling: Signaling | null = null;
+  private lobby: Lobby | null = null;
+  private encrypts = false; // as declared in the last join
+  private acceptsFallback = false; // the user, a host, has chosen to join without encryption
+  private peerNow: Peer | null = null;
+  private encryption: EncryptionSession | null = null;
+  private plain: PlainSession | null = null; // in place of `encryption`
+  private stopReporting = () => {};
+  private recovery: Recovery | null = null;
+  private views: Views | null = null;
+  private sizes: ReadonlyMap<string, Shown> = new Map(); // of tiles, by their keys
+  private subscribed = new Set<string>();
+  private inVain = 0; // seats since there was sound and picture
+  private readonly counts = { offers: 0, resumes: 0, rejoins: 0 };
+  private resumeGrace: ReturnType<typeof setTimeout> | undefined;
+  private stay = 0; // counts up when a stay ends, so that what is late for it is noticed
+
+  constructor(store: Store<State, Action>, publishing: Publishing, sinks: AudioSinks, entry: Room['entry'], hooks: RoomHooks) {
+    this.store = store;
+    this.publishing = publishing;
+    this.sinks = sinks;
+    this.entry = entry;
+    this.hooks = hooks;
+    this.sendConsent = new SendConsent(store, entry.asksConsent);
+  }
+
+  get peer(): Peer | null {
+    return this.peerNow;
+  }
+
+  /** How many offers, resumes and rejoins this client has seen. */
+  get stats(): RecoveryStats {
+    return { ...this.counts };
+  }
+
+  /**
+   * Joins, if necessary after a wait in the lobby. Rejects with a Failure if the server, a host or
+   * the network refuses, and with `interrupted` if the participant leaves meanwhile. A refusal
+   * during a takeover is retried. With `awaitCapacity`, so is one by an overloaded server.
+   */
+  async enter(awaitCapacity = false): Promise<void> {
+    const stay = this.stay;
+    const { room } = this.store.get();
+    for (let pass = this.entry.pass(room), briefRetries = 0; ; ) {
+      try {
+        return await this.sit(pass);
+      } catch (e) {
+        if (stay !== this.stay) throw new Failure('interrupted');
+        const failure = failureOf(e);
+        if (failure.code === 'lobby') pass = await this.knock();
+        else if (isBrief(failure) && briefRetries++ < maxBriefRetries) await sleep(Math.max(failure.retryAfterMs, reconnectDelay(briefRetries, Math.random)));
+        else if (awaitCapacity && isOverload(failure)) await this.countDown(failure.retryAfterMs);
+        else throw e;
+      }
+      if (stay !== this.stay) throw new Failure('interrupted');
+    }
+  }
+
+  // Waits as long as an overloaded server has asked, and shows the remaining time.
+  private async countDown(ms: number): Promise<void> {
+    const stay = this.stay;
+    const until = Date.now() + ms * (1 + 0.2 * Math.random());
+    for (let left = until - Date.now(); left > 0 && stay === this.stay; left = until - Date.now()) {
+      this.store.dispatch({ type: 'retryIn', seconds: Math.ceil(left / 1000) });
+      await sleep(left % 1000 || 1000);
+    }
+    if (stay === this.stay) this.store.dispatch({ type: 'retryIn', seconds: 0 });
+  }
+
+  private async knock(): Promise<string> {
+    const { room, name } = this.store.get();
+    const lobby = new Lobby(this.entry.socket, name, {
+      token: () => this.entry.token(room, name),
+      e2ee: this.encrypts ? e2eeVersion : undefined,
+      waiting: (hosted, unencrypted) => this.lobby === lobby && this.store.dispatch({ type: 'lobby', lobby: hosted ? 'hosted' : 'waiting', unencrypted }),
+    });
+    this.lobby = lobby;
+    try {
+      return await lobby.wait();
+    } finally {
+      if (this.lobby === lobby) this.lobby = null;
+      this.store.dispatch({ type: 'lobby', lobby: '' });
+    }
+  }
+
+  /** For a host that waits because it cannot encrypt: joins, which makes the meeting fall back. */
+  joinUnencrypted(): void {
+    this.acceptsFallback = true;
+    this.sendConsent.setAgreedAtJoin(true);
+    this.lobby?.skip();
+  }
+
+  private async sit(pass: string): Promise<void> {
+    const stay = this.stay;
+    const { room, name } = this.store.get();
+    const token = await this.entry.token(room, name);
+    if (stay === this.stay) this.publishing.applyToken(token);
+    const [publish, capability] = await Promise.all([this.publishing.publications(), findCapability()]);
+    if (stay !== this.stay) throw new Failure('interrupted');
+    if (!capability && this.store.get().encryption.pin) throw new Failure('e2ee_unsupported');
+    const deliver = (e: ServerEvent) => this.signaling === signaling && this.event(e);
+    const signaling: Signaling = new Signaling(this.entry.socket, {
+      joined: (reply) => this.joined(signaling, reply, publish, capability),
+      event: (e) => this.signaling === signaling && (this.encryption?.text ?? this.plain)?.receive(e, deliver),
+      status: (status) => this.signaling === signaling && this.status(status),
+      lost: (why) => this.signaling === signaling && this.lost(why),
+    });
+    this.signaling = signaling;
+    this.encrypts = !!capability;
+    await signaling.join({ token, name, publish, ...(this.acceptsFallback && { unencrypted: true }), client: this.entry.client, ...(pass && { pass }), ...(capability && { e2ee: e2eeVersion, features: [...clientFeatures, 'call-resumption'] }) }).catch((e: unknown) => {
+      throw failureOf(e).problem === 'e2ee_required' ? new Failure('e2ee_unsupported', failureOf(e).message) : e;
+    });
+  }
+
+  /** Gives the seat up. */
+  leave(): void {
+    this.stay++;
+    this.inVain = 0;
+    this.acceptsFallback = false;
+    this.signaling?.leave();
+    this.tearDown();
+    this.sendConsent.reset();
+  }
+
+  /** Host only: ends the meeting for all participants. The `removed` event then ends this session too. */
+  async end(): Promise<void> {
+    await this.need().request('end', {});
+  }
+
+  /** Asks anything that the protocol has. */
+  async ask<T extends RequestType>(type: T, fields: Fields<T>): Promise<ReplyTo[T]> {
+    const channel = this.encryption?.text ?? this.plain;
+    if (!channel) throw new Failure('session_gone');
+    const telephones = this.encryption?.telephones;
+    const [admissions, lifetimeMs] = this.findAdmissions({ type, ...fields } as ClientRequest);
+    for (const [id, kind] of admissions) telephones?.grant(id, performance.now(), lifetimeMs, kind);
+    try {
+      return await channel.request(type, fields);
+    } catch (e) {
+      for (const [id] of admissions) telephones?.cancel(id);
+      throw e;
+    }
+  }
+
+  // The telephones and encoders to which a request gives the meeting's keys, and how long that consent lasts.
+  private findAdmissions(request: ClientRequest): [[string, ConnectorKind][], number] {
+    if (request.type === 'dial') return [[[request.call, 'telephone']], consentLifetimeMs.dial];
+    if (request.type !== 'admit' || !request.connectors || request.refuse) return [[], 0];
+    const callers = this.store.get().knocks.filter((k) => (k.telephone || k.connector) && request.knocks?.includes(k.knock));
+    return [callers.map((k) => [k.knock, k.telephone ? 'telephone' : 'streaming']), consentLifetimeMs.admit];
+  }
+
+  /** Lets the node name one streaming connector for this client to add, or withdraws that. */
+  consentToStreaming(granted: boolean): void {
+    if (granted) this.encryption?.streaming.grant(performance.now());
+    else this.encryption?.streaming.cancel();
+  }
+
+  /** Encrypts a secret to a certified connector that this client has added. */
+  async sealForConnector(participant: string, purpose: string, secret: Uint8Array): Promise<Uint8Array> {
+    if (!this.encryption) throw new Failure('e2ee_no_key');
+    return this.encryption.connectors.seal(participant, purpose, secret);
+  }
+
+  /** The encrypted viewer link of the meeting. Throws outside an encrypted session. */
+  get viewerLinks(): EncryptionSession['viewerLinks'] {
+    if (!this.encryption) throw new Failure('viewer_link_unencrypted');
+    return this.encryption.viewerLinks;
+  }
+
+  /** Derives a key from the current epoch for an application's own use. */
+  async exportKey(label: string): Promise<{ epoch: number; key: Uint8Array }> {
+    if (!this.encryption) throw new Failure('e2ee_no_key');
+    return this.encryption.exportKey(label);
+  }
+
+  /** Host only: admits or denies the listed clients of the lobby; with an empty list, all of them. */
+  async admit(listed: string[], refuse: boolean): Promise<void> {
+    const waiting = this.store.get().knocks;
+    const connectors = !refuse && waiting.some((k) => k.telephone || k.connector);
+    const knocks = connectors && listed.length === 0 ? waiting.map((k) => k.knock) : listed;
+    let i = 0;
+    do await this.ask('admit', { knocks: knocks.slice(i, i + limits.tracksPerRequest), refuse, ...(connectors && { connectors }) });
+    while ((i += limits.tracksPerRequest) < knocks.length);
+  }
+
+  /** Host only. */
+  async setDoor(door: Door): Promise<void> {
+    await this.need().request('door', { door });
+  }
+
+  /** Host only: makes breakout rooms and sends people there; after some seconds everybody is called back, 0: when a host does it. */
+  async openBreakouts(rooms: BreakoutPlan[], seconds: number): Promise<void> {
+    await this.need().request('breakout.open', { rooms, seconds });
+  }
+
+  /** Host only: calls everybody back, after some seconds or at once. */
+  async closeBreakouts(seconds: number): Promise<void> {
+    await this.need().request('breakout.close', { seconds });
+  }
+
+  /** Goes to a breakout room, or with '' to the main one; a host may send somebody else. */
+  async move(room: string, participant = ''): Promise<void> {
+    await this.need().request('breakout.move', { ...(room && { room }), ...(participant && { participant }) });
+  }
+
+  /** Everywhere: a host writes to all breakout rooms. */
+  async chat(text: string, everywhere = false): Promise<void> {
+    await this.ask('chat', { text, everywhere });
+  }
+
+  async editLine(line: string, text: string): Promise<void> {
+    await this.ask('chat.edit', { line, text });
+  }
+
+  async deleteLine(line: string): Promise<void> {
+    await this.ask('chat.delete', { line });
+  }
+
+  async raiseHand(raised: boolean): Promise<void> {
+    await this.need().request('hand', { raised });
+  }
+
+  async react(emoji: string): Promise<void> {
+    await this.need().request('react', { emoji });
+  }
+
+  async rename(name: string): Promise<void> {
+    await this.need().request('rename', { name });
+  }
+
+  /** Captions in a language; '' for no more of them. */
+  async captions(language: string): Promise<void> {
+    await this.need().request('captions', { language });
+  }
+
+  /** Host only. Without a participant it is about everybody else, where the action allows that. */
+  async moderate(action: HostAction, participant = '', track = ''): Promise<void> {
+    await this.need().request('moderate', { action, ...(participant && { participant }), ...(track && { track }) });
+  }
+
+  /** Host only. With `connectorOnly` it causes no fallback, and resolves to a reason if nothing is recorded. */
+  async startRecording(connectorOnly: boolean): Promise<RecorderAbsence | undefined> {
+    const consent = this.encryption?.consent;
+    consent?.grant(performance.now());
+    const { declined } = await this.need().request('record.start', { connectorOnly }).catch((e: unknown) => {
+      consent?.cancel();
+      throw e;
+    });
+    if (declined) consent?.cancel();
+    return declined;
+  }
+
+  /** Gives the file key of a recording to the recorder that this client has added. */
+  async sendFileKey(connector: string, recording: string, fileKey: Uint8Array): Promise<void> {
+    if (!this.encryption) throw new Failure('e2ee_no_key');
+    const sealed = await this.encryption.connectors.seal(connector, fileKeyPurpose(recording), fileKey);
+    await this.need().request('record.key', { connector, recording, sealed: base64url(sealed) });
+  }
+
+  async stopRecording(): Promise<void> {
+    await this.need().request('record.stop', {});
+  }
+
+  /** Asks for new ICE credentials, as after a change of network. */
+  async restart(): Promise<void> {
+    await this.need().request('restart', {});
+  }
+
+  /** How large the tiles are, by their keys; those that are not there are not to be seen. */
+  showing(sizes: ReadonlyMap<string, Shown>): void {
+    this.sizes = sizes;
+    this.show();
+  }
+
+  networkChanged(): void {
+    this.signaling?.nudge();
+    this.recovery?.networkChanged();
+  }
+
+  /** Breaks the socket as a bad network would. For tests. */
+  dropSocket(): void {
+    this.signaling?.drop();
+  }
+
+  private need(): Signaling {
+    if (!this.signaling) throw new Failure('session_gone');
+    return this.signaling;
+  }
+
+  private joined(signaling: Signaling, reply: JoinOK, publish: Publication[], capability: Capability | null): void {
+    if (this.signaling !== signaling) return;
+    const offered = reply.encryption as JoinOK['encryption'] | undefined; // an older server has none
+    if (isWeaker(offered ? pinOfPolicy(offered) : '', this.store.get().encryption.pin)) throw new Failure('e2ee_downgrade');
+    trace('joined', reply.participant);
+    this.subscribed = new Set();
+    this.views = new Views((views) => signaling.request('view', { views }));
+    this.inVain++;
+    const recovery = new Recovery({
+      restart: () => signaling.request('restart', {}),
+      rejoin: () => {
+        if (this.signaling !== signaling) return;
+        if (this.inVain < seatsInVain) void this.rejoin(0);
+        else this.over('failed', 'media');
+      },
+      media: (media) => {
+        if (media === 'connected') this.inVain = 0;
+        this.store.dispatch({ type: 'media', media });
+      },
+    });
+    this.encryption = capability && offered ? this.encrypt(signaling, capability, reply) : null;
+    const plain = this.encryption ? null : new PlainSession(this.sendConsent, (type, fields) => signaling.request(type, fields));
+    const gate = (track: MediaStreamTrack | null) => (!plain || plain.maySend ? track : null);
+    const peer = new Peer(reply.iceServers, {
+      frames: this.encryption?.frames,
+      trackFor: (source) => gate(this.publishing.trackFor(source)),
+      modeFor: (source) => this.publishing.modeFor(source),
+      changed: () => this.receiversChanged(peer),
+      iceState: (state) => this.peerNow === peer && recovery.ice(state),
+      serverMoved: () => signaling.probe(serverMovedProbeMs),
+      failed: () => recovery.server('failed'),
+    });
+    this.recovery = recovery;
+    this.peerNow = peer;
+    this.plain = plain;
+    this.stopReporting = reportWithholding(this.store, (type, fields) => signaling.request(type, fields));
+    for (const room of [this.store.get().room, reply.room]) this.entry.keep(room, reply.pass); // as the link spells it, and as it is
+    this.store.dispatch({ type: 'joined', reply });
+    if (this.encryption && offered) this.encryption.start(offered);
+    else this.store.dispatch({ type: 'encryption', update: withoutEncryption(offered) });
+    plain?.start(offered ? 'client' : 'policy', (source) => peer.setTrack(source, gate(this.publishing.trackFor(source))));
+    this.publishing.attach({
+      setTrack: (source, track) => peer.setTrack(source, gate(track)),
+      mute: (track, muted) => signaling.request('mute', { track, muted }),
+      publish: (publications) => signaling.request('publish', { publications }),
+      unpublish: (tracks) => signaling.request('unpublish', { tracks }),
+    }, publish, reply.tracks);
+    this.subscribe();
+    this.readHistory(signaling);
+    const { captionsIn } = this.store.get();
+    if (captionsIn) signaling.request('captions', { language: captionsIn }).catch(() => undefined);
+  }
+
+  private encrypt(signaling: Signaling, capability: Capability, reply: JoinOK): EncryptionSession {
+    return new EncryptionSession(capability, this.store, reply, {
+      request: (type, fields) => signaling.request(type, fields),
+      identity: this.entry.identity,
+      sendConsent: this.sendConsent,
+      started: () => this.subscribe(),
+      failed: (reason) => {
+        trace('e2ee session failed', reason);
+        if (this.signaling === signaling) void this.rejoin(1000);
+      },
+    });
+  }
+
+  private event(e: ServerEvent): void {
+    const before = this.store.get();
+    this.store.dispatch({ type: 'event', event: e });
+    this.encryption?.handle(e);
+    switch (e.type) {
+      case 'offer':
+        this.counts.offers++;
+        void this.answer(e);
+        return;
+      case 'media':
+        trace('media', e.state);
+        this.recovery?.server(e.state);
+        return;
+      case 'slots':
+        this.playSound();
+        return;
+      case 'demand':
+        trace('demand', `${e.track} ${e.layers}`);
+        void this.peerNow?.demand(e.track, e.layers);
+        return;
+      case 'joined':
+        if (isPerson(e.participant) && !e.resumed) this.hooks.came(e.participant.name); // the others have an indicator
+        break;
+      case 'updated':
+        if (e.participant.hand && e.participant.id !== before.me && !before.people.find((p) => p.id === e.participant.id)?.hand) this.hooks.raised(e.participant.name);
+        break;
+      case 'left': {
+        const who = before.people.find((p) => p.id === e.participant);
+        if (who && isPerson(who) && e.reason !== 'moved' && !e.resuming) this.hooks.went(who.name, e.reason === 'removed');
+        this.playSound();
+        break;
+      }
+      case 'trackMuted':
+        if (e.participant === before.me && e.muted && e.by !== before.me) {
+          this.stopped(e.track);
+        }
+        return;
+      case 'trackRemoved':
+        if (e.participant === before.me) this.stopped(e.track);
+        this.playSound();
+        break;
+      case 'reaction': {
+        const { id } = this.store.get().reactions.slice(-1)[0] ?? { id: 0 };
+        setTimeout(() => this.store.dispatch({ type: 'reactionGone', id }), reactionMs);
+        return;
+      }
+      case 'moved': // devices, own tracks and the connection stay; only who is there is new
+        trace('moved', e.room);
+        this.subscribed = new Set();
+        if (this.signaling) this.readHistory(this.signaling);
+        this.playSound();
+        break;
+      case 'role':
+        this.entry.keep(before.room, e.pass);
+        if (e.role === before.role) this.hooks.linksReset?.();
+        else this.hooks.role(e.role);
+        return;
+      case 'chat':
+        if (e.from !== before.me && before.panel !== 'chat') this.hooks.wrote(e.name, e.text);
+        return;
+      case 'recording': // that it begins is said by the mark itself
+        if (!e.recording.active && (before.recording.active || e.recording.ended === 'failed')) this.hooks.recordingOver(e.recording.ended ?? '');
+        return;
+      case 'removed':
+        this.over(e.reason === 'room_closed' || e.reason === 'ended' ? 'ended' : 'removed', e.cause);
+        if (e.cause) this.hooks.accessEnded?.();
+        return;
+      case 'closing':
+        this.store.dispatch({ type: 'link', link: 'closing' });
+        void this.rejoin(e.retryAfterMs + Math.random() * 500);
+        return;
+      default:
+        break;
+    }
+    this.subscribe();
+  }
+
+  private readHistory(signaling: Signaling): void {
+    if (!isAllowed(this.store.get(), 'readChat')) return;
+    this.ask('history', {}).then(
+      ({ lines }) => this.signaling === signaling && this.store.dispatch({ type: 'history', lines }),
+      (e: unknown) => trace('no history', failureOf(e).code),
+    );
+  }
+
+  // A host has muted or ended an own track.
+  private stopped(track: string): void {
+    const source = this.publishing.mutedByOther(track);
+    if (source) this.hooks.mutedByHost(source);
+  }
+
+  private async answer(offer: OfferEvent): Promise<void> {
+    const { peerNow: peer, signaling } = this;
+    if (!peer || !signaling) return;
+    trace('offer', offer.number);
+    try {
+      const sdp = await peer.answer(offer);
+      if (this.peerNow !== peer) return;
+      await signaling.request('answer', { number: offer.number, sdp });
+      trace('answered', offer.number);
+    } catch (e) {
+      if (this.peerNow !== peer) return;
+      const failure = failureOf(e);
+      trace('answer failed', `${failure.code} ${failure.message}`);
+      // A stale offer is followed by a newer one; anything else leaves the two ends apart, and only a new start mends that.
+      if (failure.code !== 'stale_offer') void this.rejoin(1000);
+    }
+  }
+
+  private show(): void {
+    this.views?.show(viewsOf(this.store.get(), this.sizes));
+  }
+
+  // Asks for every track of the others, what came in one turn of the event loop in one request.
+  private subscribe(): void {
+    this.show();
+    queueMicrotask(() => {
+      const signaling = this.signaling;
+      // Before it has keys, a client would be sent key frames that it cannot decrypt.
+      if (!signaling || this.encryption?.started === false) return;
+      const wanted = new Set(wantedTracks(this.store.get()));
+      for (const id of this.subscribed) if (!wanted.has(id)) this.subscribed.delete(id);
+      const missing = [...wanted].filter((id) => !this.subscribed.has(id));
+      for (let i = 0; i < missing.length; i += limits.tracksPerRequest) {
+        const tracks = missing.slice(i, i + limits.tracksPerRequest);
+        for (const id of tracks) this.subscribed.add(id);
+        signaling.request('subscribe', { tracks }).catch((e: unknown) => {
+          trace('subscribe failed', failureOf(e).code);
+          if (this.signaling !== signaling) return;
+          for (const id of tracks) this.subscribed.delete(id);
+          const { code, retryAfterMs } = failureOf(e);
+          if (code === 'rate_limited' || code === 'internal') setTimeout(() => this.subscribe(), retryAfterMs || 1000);
+        });
+      }
+    });
+  }
+
+  private receiversChanged(peer: Peer): void {
+    if (this.peerNow !== peer) return;
+    this.store.dispatch({ type: 'receivers' });
+    this.playSound();
+  }
+
+  private playSound(): void {
+    const { slots, people } = this.store.get();
+    const audio = new Set(people.flatMap((p) => p.tracks.filter((t) => t.kind === 'audio').map((t) => t.id)));
+    const playing = new Map<string, MediaStreamTrack>();
+    for (const slot of slots) {
+      const track = audio.has(slot.track) ? this.peerNow?.receiver(slot.mid) : null;
+      if (track) playing.set(slot.mid, track);
+    }
+    this.sinks.sync(playing);
+  }
+
+  private status(status: 'open' | 'resuming'): void {
+    clearTimeout(this.resumeGrace);
+    if (status === 'resuming') {
+      this.resumeGrace = setTimeout(() => this.store.dispatch({ type: 'link', link: 'resuming' }), resumeGraceMs);
+      return;
+    }
+    this.counts.resumes++;
+    if (this.store.get().link !== 'resuming') return;
+    this.store.dispatch({ type: 'link', link: 'open' });
+    this.hooks.back();
+  }
+
+  private lost(why: Lost): void {
+    trace('session lost', why);
+    switch (why) {
+      case 'expired':
+        void this.rejoin(0);
+        break;
+      case 'replaced':
+        this.over('replaced');
+        break;
+      case 'removed':
+        this.over('removed');
+        break;
+      case 'refused':
+        this.over('failed', 'rate_limited');
+        break;
+    }
+  }
+
+  // A fresh seat with a fresh token and a fresh connection; tries until it
+  // works, is refused for good, or five minutes have passed.
+  private async rejoin(waitMs: number): Promise<void> {
+    const stay = ++this.stay;
+    const { link, media } = this.store.get();
+    if (link === 'closing') this.signaling?.close();
+    else this.signaling?.leave(); // or the others have the old seat beside the new one until it expires
+    this.tearDown();
+    if (link !== 'closing') this.store.dispatch({ type: 'link', link: 'rejoining' });
+    if (media !== 'blocked') this.store.dispatch({ type: 'media', media: 'connecting' }); // else what is said about that stays
+    const until = Date.now() + rejoinForMs;
+    await sleep(waitMs);
+    for (let attempt = 0; ; attempt++) {
+      if (stay !== this.stay) return;
+      try {
+        await this.enter();
+        this.counts.rejoins++;
+        if (media !== 'blocked') this.hooks.back();
+        return;
+      } catch (e) {
+        if (stay !== this.stay) return;
+        const failure = failureOf(e);
+        trace('rejoin failed', failure.code);
+        if (failure.code === 'room_closed') return this.over('ended');
+        if (final.has(failure.code) || failure.problem === 'application_token' || Date.now() > until) return this.over('failed', failure.problem);
+        // A restarting server is not overloaded, and the interface already says what it is doing.
+        if (isOverload(failure) && link !== 'closing') await this.countDown(failure.retryAfterMs);
+        else await sleep(Math.max(failure.retryAfterMs, backoff(attempt, Math.random)));
+      }
+    }
+  }
+
+  private over(over: Over, code?: string): void {
+    this.leave();
+    this.store.dispatch(code ? { type: 'over', over, code } : { type: 'over', over });
+  }
+
+  private tearDown(): void {
+    clearTimeout(this.resumeGrace);
+    this.store.dispatch({ type: 'retryIn', seconds: 0 });
+    this.lobby?.leave();
+    this.lobby = null;
+    this.recovery?.stop();
+    this.recovery = null;
+    this.views?.close();
+    this.views = null;
+    this.stopReporting();
+    this.publishing.detach();
+    this.peerNow?.close();
+    this.peerNow = null;
+    this.encryption?.close();
+    this.encryption = this.plain = null;
+    this.signaling = null;
+    this.sinks.sync(new Map());
+  }
+}

@@ -1,0 +1,119 @@
+// What the browser remembers between visits: the name, the language, the look, the
+// devices, and the meetings that were scheduled here.
+// `sotto.kiosk`, with any value, is set by whoever looks after the machine: links may
+// join by themselves there (`autojoin=1`).
+// Storage may be refused (private windows); then nothing is remembered and everything
+// still works.
+
+import { plainLook } from './meeting/state';
+import type { Look, Plan } from './meeting/state';
+
+const prefix = 'sotto.';
+const maxPlans = 50;
+
+function read(key: string): string | null {
+  try {
+    return localStorage.getItem(prefix + key);
+  } catch {
+    return null;
+  }
+}
+
+function write(key: string, value: string): void {
+  try {
+    if (value === '') localStorage.removeItem(prefix + key);
+    else localStorage.setItem(prefix + key, value);
+  } catch {
+    // Refused storage is a choice of the person, not an error.
+  }
+}
+
+// What is kept over a reload, as long as the tab lives.
+function readTab(key: string): string {
+  try {
+    return sessionStorage.getItem(prefix + key) ?? '';
+  } catch {
+    return '';
+  }
+}
+
+function writeTab(key: string, value: string): void {
+  try {
+    sessionStorage.setItem(prefix + key, value);
+  } catch {
+    // As above.
+  }
+}
+
+/** What lets one back into a meeting; without it one knocks again. */
+export function rememberPass(room: string, pass: string): void {
+  writeTab(`pass.${room}`, pass);
+}
+
+export function passOf(room: string): string {
+  return readTab(`pass.${room}`);
+}
+
+/** Keeps an application's token from a link for as long as the tab lives. */
+export function rememberApplicationToken(room: string, token: string): void {
+  writeTab(`token.${room}`, token);
+}
+
+export function readApplicationToken(room: string): string {
+  return readTab(`token.${room}`);
+}
+
+const layouts: readonly string[] = ['auto', 'tiles', 'speaker', 'sidebar'] satisfies Look['layout'][];
+const selves: readonly string[] = ['auto', 'tile', 'corner', 'hidden'] satisfies Look['self'][];
+
+/** How the person last wanted to see a meeting; what an older or newer page wrote and nobody here knows is left out. */
+export function rememberedLook(): Look {
+  const [layout = '', self = '', corner = ''] = (read('look') ?? '').split(' ');
+  return {
+    layout: layouts.includes(layout) ? layout as Look['layout'] : plainLook.layout,
+    self: selves.includes(self) ? self as Look['self'] : plainLook.self,
+    corner: /^[0-3]$/.test(corner) ? Number(corner) as Look['corner'] : plainLook.corner,
+  };
+}
+
+export function rememberLook({ layout, self, corner }: Look): void {
+  write('look', `${layout} ${self} ${corner}`);
+}
+
+export type Preference = 'name' | 'email' | 'language' | 'microphone' | 'camera' | 'speaker' | 'theme' | 'keys' | 'blur' | 'kiosk';
+
+// Preferences that storage refused. They apply until the page is closed.
+const unsaved = new Map<Preference, string>();
+
+export function preference(key: Preference): string {
+  return unsaved.get(key) ?? read(key) ?? '';
+}
+
+export function remember(key: Preference, value: string): void {
+  write(key, value);
+  if ((read(key) ?? '') === value) unsaved.delete(key);
+  else unsaved.set(key, value);
+}
+
+// A list of what has these properties; what an older page or somebody else wrote is left out.
+function list<T extends object>(key: string, ...has: (keyof T)[]): T[] {
+  try {
+    const stored: unknown = JSON.parse(read(key) ?? '[]');
+    return Array.isArray(stored) ? stored.filter((x): x is T => typeof x === 'object' && x !== null && has.every((name) => name in x)) : [];
+  } catch {
+    return [];
+  }
+}
+
+/** The upcoming meetings that were scheduled in this browser without an account, the next one first. */
+export function plans(): Plan[] {
+  return list<Plan>('plans', 'room', 'title', 'at', 'minutes').filter((p) => p.at + p.minutes * 60_000 > Date.now()).sort((a, b) => a.at - b.at);
+}
+
+export function rememberPlan(plan: Plan): void {
+  write('plans', JSON.stringify([...plans(), plan].slice(-maxPlans)));
+}
+
+export function forgetPlan(room: string): void {
+  write('plans', JSON.stringify(plans().filter((p) => p.room !== room)));
+}

@@ -1,0 +1,27 @@
+import { readFileSync, readdirSync } from 'node:fs';
+import { expect, test } from 'vitest';
+import { language } from '../i18n';
+import { translateFinding } from './findings';
+import { t } from './findings.text';
+
+test('findings are translated with their names, and unknown ones are kept', () => {
+  const findings = ['the trunk "the KMS $&" works only on node n1', 'the pin to the region eu leaves no standby for the meetings of a, b', 'node n1 is new'];
+  language.set('ja');
+  expect(findings.map(translateFinding)).toEqual([
+    'トランク「the KMS $&」：ノード n1 でのみ動作しています', 'a, b の会議には、「リージョン eu への限定」の条件を満たすスタンバイがありません', 'node n1 is new',
+  ]);
+  language.set('en');
+  expect(findings.map(translateFinding)).toEqual(findings);
+});
+
+test('every phrase in the server’s redundancy checks has a translation', () => {
+  const root = new URL('../../../../../internal/feature/', import.meta.url);
+  const functions = readdirSync(root, { recursive: true, encoding: 'utf8' }).filter((file) => /(?<!_test)\.go$/.test(file)).flatMap((file) =>
+    readFileSync(new URL(file, root), 'utf8').split('\nfunc ').slice(1)
+      .filter((body) => /member\/(verdict|locations)\.go/.test(file) || /\.Add(SinglePoint|Unobserved)\(|redundancy\.Service\{/.test(body)));
+  // The console does not show the explanation of a positive verdict.
+  const phrases = functions.flatMap((body) => body.replace(/^\s*(\/\/|return true,|explanation \+=).*/gm, '').match(/"(\\.|[^"\\\n])*"/g) ?? [])
+    .flatMap((literal) => (JSON.parse(literal) as string).split(/%[.\d]*[sdq]/)).filter((phrase) => /\w \w/.test(phrase));
+  expect(phrases.length).toBeGreaterThan(70);
+  expect(phrases.filter((phrase) => !Object.keys(t.table).some((english) => english.includes(phrase)))).toEqual([]);
+}, 60_000);

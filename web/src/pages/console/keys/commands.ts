@@ -1,0 +1,90 @@
+// The commands of the KMS (docs/reference/kms-commands.md).
+
+import type { Account } from '../../../lib/account/account';
+import { readCloudToken } from '../accounts/token';
+
+export interface Generation { version: number; made: string; keeper?: string }
+export interface Officer { name: string; added?: string; at: string }
+export interface ServiceAccount { name: string; type: string; key: string; officer: string; agreed: string; at: string }
+export interface Deletion { resource: string; asked: string; agreed?: string; days: number; due: string }
+
+export interface KmsState {
+  domain: string;
+  sealed: boolean;
+  root: Generation;
+  kek: Generation;
+  keys: number;
+  resources: number;
+  types: string[];
+  consents: string[] | null;
+  /** The officer who has requested a consent, by service type. */
+  asked?: Record<string, string>;
+  deletions: Deletion[] | null;
+  officers: Officer[] | null;
+  services: ServiceAccount[] | null;
+}
+
+export interface KeyMetadata { uri: string; creator: string; created: string; bound: string; kek: string }
+export interface Resource {
+  uri: string;
+  state: 'active' | 'disabled' | 'destroyed';
+  moderated: boolean;
+  created: string;
+  members: number;
+  current: string;
+  bound: number;
+  keys?: KeyMetadata[];
+}
+
+export interface ResourceMember { account: string; role: 'participant' | 'moderator'; acting?: boolean }
+
+export interface AuditRecord {
+  row: number;
+  time: string;
+  event: string;
+  outcome: string;
+  actor?: string;
+  client?: string;
+  service?: string;
+  via?: string;
+  object?: string;
+  resource?: string;
+  reason?: string;
+}
+
+export interface WaitingSignIn { account: string; address: string; device: string; cause: string; since: string }
+interface KeyTransfer { from: string; to: string; key: string; details: string }
+
+type Nothing = Record<string, never>;
+
+/** The input and the output of each command. */
+interface Commands {
+  'get-state': [Nothing, KmsState];
+  'list-resources': [{ after: string; limit: number }, { resources: Resource[] | null }];
+  'get-resource': [{ resource: string }, Resource];
+  'list-members': [{ resource: string; after: string }, { members: ResourceMember[]; next?: string }];
+  'appoint-moderator': [{ resource: string; account: string }, Nothing];
+  'rotate-kek': [Nothing, { wrapped: number; damaged?: number }];
+  'rotate-resource': [{ resource: string }, { current: string }];
+  'withdraw-consent': [{ type: string }, Nothing];
+  'remove-service': [{ name: string }, Nothing];
+  'list-audit': [{ before: number; limit: number; event: string; actor: string; outcome: string }, { records: AuditRecord[]; next?: number }];
+  'verify-audit': [Nothing, { records: number; head: string; problems: string[] }];
+  'list-sign-ins': [Nothing, WaitingSignIn[]];
+  'confirm-sign-in': [{ account: string; code: string }, { confirmed: boolean }];
+  'request-transfer': [KeyTransfer, { approvalsNeeded: number }];
+  'approve-transfer': [KeyTransfer, { approvalsNeeded: number }];
+  'give-consent': [{ type: string }, { allowed: boolean }];
+  'approve-service': [{ name: string; key: string }, Nothing];
+  'add-officer': [{ name: string }, { name: string; credential: string }];
+  'remove-officer': [{ name: string }, Nothing];
+  'request-deletion': [{ resource: string; days: number }, Nothing];
+  'approve-deletion': [{ resource: string }, Deletion];
+  'cancel-deletion': [{ resource: string }, Nothing];
+}
+
+/** `officer` is an officer's credential. It is sent inside the secure channel and stored nowhere. */
+export async function runCommand<N extends keyof Commands>(account: Account, name: N, input: Commands[N][0], officer = ''): Promise<Commands[N][1]> {
+  const command = { name, bearer: await readCloudToken(account.do), input: JSON.stringify(input), ...(officer ? { officer } : {}) };
+  return JSON.parse(await account.keys.runCommand(command)) as Commands[N][1];
+}

@@ -1,0 +1,92 @@
+// The frame of the console: navigation, the current page, dialogs and toasts.
+
+import type { VNode } from 'preact';
+import { useEffect, useErrorBoundary, useLayoutEffect, useRef, useState } from 'preact/hooks';
+import { language } from '../i18n';
+import { AccessContext, sections } from '../page';
+import type { Page, PageProps } from '../page';
+import { pageLink, route } from '../router';
+import { accountState, principal, signOut, tokenIdleWarning } from '../session';
+import type { Principal } from '../session';
+import { useSignal } from '../../../ui/signal';
+import { SignInPage } from '../signin/signin';
+import { Button, DialogHost, EmptyState, ErrorNotice, Loading, ToastHost, closeDialog } from '../ui';
+import { Brand, Preferences, useDocumentTitle } from './chrome';
+import { pages } from './registry';
+import { t } from './text';
+
+export function App(): VNode {
+  const currentLanguage = useSignal(language);
+  const user = useSignal(principal);
+  useLayoutEffect(() => {
+    document.documentElement.lang = currentLanguage;
+  }, [currentLanguage]);
+  useEffect(closeDialog, [!user]);
+  return <>{user ? <Workspace user={user} /> : user === null ? <SignInPage /> : <Loading />}<ToastHost /></>;
+}
+
+function IdleWarning(): VNode | null {
+  const warnings = [useSignal(tokenIdleWarning), useSignal(accountState).idleWarning];
+  return warnings.some(Boolean) ? <div class="idle-warning" role="alert">{t('idleWarning')}</div> : null;
+}
+
+function Navigation({ visible, current }: { visible: readonly Page[]; current: Page | undefined }): VNode {
+  return (
+    <nav aria-label={t('navigation')}>
+      {sections.filter((section) => visible.some((page) => page.section === section)).map((section) => (
+        <div key={section} role="group" aria-labelledby={`section-${section}`}>
+          <div class="section" id={`section-${section}`}>{t(`section.${section}`)}</div>
+          {visible.filter((page) => page.section === section).map((page) => (
+            <a key={page.id} href={pageLink(page.id)} aria-current={page === current ? 'page' : undefined}>{page.title()}</a>
+          ))}
+        </div>
+      ))}
+    </nav>
+  );
+}
+
+/** Keeps the navigation usable if a page throws. */
+function PageBoundary({ page, parameters }: PageProps & { page: Page }): VNode {
+  const [error] = useErrorBoundary(reportError) as [unknown, unknown];
+  return error ? <ErrorNotice error={error} /> : <page.component parameters={parameters} />;
+}
+
+function Workspace({ user }: { user: Principal }): VNode {
+  const [id, ...parameters] = useSignal(route);
+  const [menuOpen, setMenuOpen] = useState(false);
+  const main = useRef<HTMLElement>(null);
+  const visible = pages.filter((page) => page.access(user) !== 'none');
+  const page = id ? visible.find((candidate) => candidate.id === id) : visible[0];
+  const location = pageLink(id ?? '', ...parameters);
+  const title = page?.title() ?? t('unavailable');
+
+  useDocumentTitle(title);
+  useLayoutEffect(() => {
+    closeDialog();
+    setMenuOpen(false);
+    scrollTo(0, 0);
+    main.current?.focus({ preventScroll: true });
+    document.querySelector('.sidebar [aria-current]')?.scrollIntoView({ block: 'nearest' });
+  }, [location]);
+
+  return (
+    <div class="workspace">
+      <header class="topbar">
+        <button type="button" class="button skip" onClick={() => main.current?.focus()}>{t('skip')}</button>
+        <button type="button" class="button small menu" aria-expanded={menuOpen} onClick={() => setMenuOpen(!menuOpen)}>{t('menu')}</button>
+        <Brand />
+        <Preferences />
+        <span class="principal">{user.name || t('adminToken')}</span>
+        <Button small action="sign-out" onClick={() => void signOut()}>{t('signOut')}</Button>
+      </header>
+      <IdleWarning />
+      <div class={`sidebar ${menuOpen ? 'open' : ''}`}><Navigation visible={visible} current={page} /></div>
+      <AccessContext.Provider value={page?.access(user) ?? 'none'}>
+        <main ref={main} tabIndex={-1} data-page={page?.id}>
+          {page ? <PageBoundary key={location} page={page} parameters={parameters} /> : <EmptyState title={title}>{t('unavailableHint')}</EmptyState>}
+        </main>
+        <DialogHost />
+      </AccessContext.Provider>
+    </div>
+  );
+}

@@ -1,0 +1,46 @@
+// Parts that the signed-in and the signed-out layout share.
+
+import type { ComponentChildren, VNode } from 'preact';
+import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
+import logo from '../../../favicon.svg';
+import { setTheme, theme } from '../../../ui/theme';
+import type { Theme } from '../../../ui/theme';
+import { language, setLanguage } from '../i18n';
+import type { Language } from '../i18n';
+import { t } from './text';
+
+export function Brand(): VNode {
+  return <div class="brand"><img src={logo} alt="" width={28} height={28} /><strong>Sotto</strong><span>{t('console')}</span></div>;
+}
+
+export function Preferences(): VNode {
+  const [selectedTheme, selectTheme] = useState(theme);
+  const changeTheme = (value: Theme): void => {
+    setTheme(value);
+    selectTheme(value);
+  };
+  return (
+    <div class="row preferences">
+      <select name="language" aria-label={t('language')} value={language.get()} onChange={(event) => setLanguage(event.currentTarget.value as Language)}>
+        {(['en', 'ja'] as const).map((value) => <option key={value} value={value} lang={value}>{t(`language.${value}`)}</option>)}
+      </select>
+      <select name="theme" aria-label={t('theme')} value={selectedTheme} onChange={(event) => changeTheme(event.currentTarget.value as Theme)}>
+        {(['', 'light', 'dark'] as const).map((value) => <option key={value} value={value}>{t(`theme.${value || 'system'}`)}</option>)}
+      </select>
+    </div>
+  );
+}
+
+/** The layout of the signed-out pages. The focus moves to the first control when `view` changes. */
+export function Standalone({ title, view, children }: { title: string; view: string; children: ComponentChildren }): VNode {
+  const card = useRef<HTMLDivElement>(null);
+  useLayoutEffect(() => (card.current?.querySelector<HTMLElement>('input') ?? card.current?.querySelector<HTMLElement>('form button'))?.focus(), [view]);
+  useDocumentTitle(title);
+  return <main class="standalone"><Brand /><div class="card" ref={card}><h1>{title}</h1>{children}</div><Preferences /></main>;
+}
+
+export function useDocumentTitle(title: string): void {
+  useEffect(() => {
+    document.title = `${title} · Sotto`;
+  }, [title]);
+}

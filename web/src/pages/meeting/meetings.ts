@@ -1,0 +1,237 @@
+// Opening meetings, at once, for later or in a room of one's own, and inviting
+// others to them. Knows what is needed for that of the server and of this browser;
+// the App goes there.
+
+import { isForeignLink, localizeLink } from '../../lib/appliance';
+import { failureOf, joinToken, findRoom, openMeeting, roomCode } from '../../lib/api';
+import type { App } from './app';
+import { rememberedPin } from '../../lib/e2ee/roommemory';
+import { requestJoinToken, sendWithHostToken } from '../../lib/meeting/entry';
+import { describeSeries, period, t, zone } from '../../ui/i18n';
+import type { Text } from '../../ui/i18n';
+import { calendarOf, codeOf, fingerprintOfLink, hostLinkOf, linkOf, pinOfLink, roomOf, withFingerprint } from '../../lib/route';
+import type { When } from '../../lib/route';
+import { AccountSchedule, cleanTitle } from './schedule';
+import type { Repetition } from './schedule';
+import { eraseHostTokens, hostToken, rememberHost } from '../../lib/hosttokens';
+import { plans, rememberPlan } from '../../lib/settings';
+import { refreshShareOrigin, shareOrigin } from '../../lib/sharing';
+import type { Plan } from '../../lib/meeting/state';
+import { describeDialIn, refreshDialIn } from './telephone';
+import { trace } from '../../lib/trace';
+import { encryptsViewerLink, obtainViewerLink } from './viewerlink';
+import type { Meeting, MeetingRequest } from '../../lib/wire';
+
+export class Meetings {
+  private readonly app: App;
+  private readonly accountSchedule: AccountSchedule;
+  private account = '';
+
+  constructor(app: App) {
+    this.app = app;
+    this.accountSchedule = new AccountSchedule(app.store);
+  }
+
+  /** Opens a meeting, or the room that belongs to the account, and goes there. */
+  async start(ownerToken = '', personal = false): Promise<void> {
+    const meeting = await this.open({ personal }, ownerToken);
+    if (!meeting) return;
+    this.free();
+    await this.app.go(meeting.room);
+  }
+
+  /** Creates a meeting hosted by this browser, and returns its room and its link for others. */
+  async createShared(): Promise<{ room: string; link: string }> {
+    const [{ room, hostToken: token }] = await Promise.all([openMeeting(), refreshShareOrigin()]);
+    await rememberHost(room, token);
+    return { room, link: this.addFingerprint(linkOf(room)) };
+  }
+
+  /** Loads what the start page or the preview shows from the server. */
+  refresh(): void {
+    void this.accountSchedule.refresh();
+    void refreshDialIn(this.app.store);
+    void refreshShareOrigin().then(() => this.app.store.dispatch({ type: 'shareOrigin' }));
+  }
+
+  /** Notes the address of the signed-in user, or '' for a guest. */
+  setAccount(email: string): void {
+    if (email === this.account) return;
+    if (email === '') void eraseHostTokens();
+    this.account = email;
+    this.accountSchedule.setSignedIn(email !== '');
+  }
+
+  /** The upcoming meetings of the account and of this browser, the next one first. */
+  listUpcoming(): Plan[] {
+    return [...this.accountSchedule.upcoming, ...plans()].sort((a, b) => a.at - b.at);
+  }
+
+  /**
+   * Schedules a meeting with a waiting room: on the server for a signed-in user, and otherwise in
+   * this browser. Resolves to null if the server refuses; the state then says why.
+   */
+  async schedule(title: string, at: number, minutes: number, ownerToken = '', repetition: Repetition | null = null, admitColleagues = false): Promise<Plan | null> {
+    const name = cleanTitle(title) || t('plan.untitled');
+    const plan = this.account && !ownerToken
+      ? await this.create('', () => this.accountSchedule.create(name, at, minutes, repetition, admitColleagues))
+      : await this.scheduleInBrowser(name, at, minutes, ownerToken);
+    if (!plan) return null;
+    this.free();
+    this.app.store.dispatch({ type: 'planned', plan });
+    return plan;
+  }
+
+  /** Cancels a meeting of the account, with all its occurrences. */
+  async cancel(room: string): Promise<void> {
+    try {
+      await this.accountSchedule.cancel(room);
+      this.app.dialog('');
+      this.app.notice(t('plan.cancelled'));
+    } catch (e) {
+      this.app.dialog('');
+      this.app.problem(failureOf(e).problem);
+    }
+  }
+
+  /** Makes another account the organizer of a meeting. */
+  async transfer(room: string, to: string): Promise<void> {
+    await this.accountSchedule.transfer(room, to);
+    this.app.dialog('');
+    this.app.notice(t('plan.transferred'));
+  }
+
+  private async scheduleInBrowser(title: string, at: number, minutes: number, ownerToken: string): Promise<Plan | null> {
+    const until = at + minutes * 60_000;
+    const meeting = await this.open({ lobby: true, until }, ownerToken);
+    if (!meeting) return null;
+    const code = await roomCode(meeting.room, until).catch((e: unknown) => {
+      trace('no code', failureOf(e).code); // the link does without
+      return '';
+    });
+    const plan = { room: meeting.room, title, at, minutes, code };
+    rememberPlan(plan);
+    return plan;
+  }
+
+  /** Goes to the meeting that a link or code names; false if it names none on this appliance. */
+  goTo(input: string): boolean {
+    const local = localizeLink(input.trim());
+    if (local !== input.trim()) { // under sotto-client, this is how one opens any link to the appliance
+      location.assign(local);
+      return true;
+    }
+    if (isForeignLink(input)) return false;
+    const code = codeOf(input);
+    if (code) {
+      findRoom(code).then((room) => this.app.go(room), (e: unknown) => this.app.store.dispatch({ type: 'problem', code: failureOf(e).problem }));
+      return true;
+    }
+    const room = roomOf(input);
+    if (room) void this.app.go(room, pinOfLink(input), fingerprintOfLink(input));
+    return room !== '';
+  }
+
+  async copyLink(): Promise<void> {
+    const { room, when, encryption } = this.app.state;
+    await this.copyShared(() => this.addFingerprint(linkOf(room, when, encryption.pin)), t('notice.copied'));
+  }
+
+  /** Copies the title, time, link and code of a scheduled meeting. */
+  async copyInvitation(plan: Plan): Promise<void> {
+    const { room, title, code, at, series } = plan;
+    await this.copyShared(() => [
+      t('plan.invitation', { title, when: period(plan), zone: zone(at) }),
+      series && describeSeries(series),
+      this.addFingerprint(linkOf(room, timeInLink(plan), rememberedPin(room))),
+      code && t('plan.invitation.code', { code, host: new URL(shareOrigin()).host }),
+      ...(rememberedPin(room) === 'zero-trust' ? [] : describeDialIn(this.app.state.dialIn, code)),
+    ].filter(Boolean).join('\n'), t('plan.copied'));
+  }
+
+  /** A link that makes others hosts. */
+  async copyHostLink(room = this.app.state.room): Promise<void> {
+    try {
+      if (this.account) await sendWithHostToken(room, (token) => joinToken(room, '', token)); // it may have been revoked
+    } catch (e) {
+      return this.app.problem(failureOf(e).code);
+    }
+    await this.copyShared(() => this.addFingerprint(hostLinkOf(room, hostToken(room) ?? '', rememberedPin(room))), t('notice.copied.host'));
+  }
+
+  /** Asks whether to reset a room's links. */
+  askToResetLinks(room = this.app.state.room): void {
+    import('./views/resetlinks').then(({ showResetDialog }) => showResetDialog(this.app, room), () => this.app.problem('network'));
+  }
+
+  /** Renews or forgets the host token after any host has reset the links of the current meeting. */
+  noteLinksReset(): void {
+    const { room, name, role } = this.app.state;
+    if (role === 'host') this.app.notice(t('links.reset.done'));
+    if (!hostToken(room)) return;
+    void this.accountSchedule.refresh();
+    requestJoinToken(room, name).catch((e: unknown) => trace('host token not renewed', failureOf(e).code));
+  }
+
+  /** The link to the broadcast, for viewers. */
+  async copyWatchLink(): Promise<void> {
+    const encrypted = encryptsViewerLink(this.app.state);
+    try {
+      const compose = await obtainViewerLink(this.app, encrypted);
+      if (compose) await this.copyShared(compose, t(encrypted ? 'viewerLink.copied' : 'notice.copied.watch'));
+    } catch (e) {
+      this.app.problem(failureOf(e).code);
+    }
+  }
+
+  /** The address of a scheduled meeting's iCalendar file. */
+  calendar({ room, title, code, stored, at, minutes }: Plan): string {
+    return stored ? `/api/v1/meetings/${room}/invitation.ics` : calendarOf(room, { at, minutes }, title, code);
+  }
+
+  // Copies a text with a link, and warns if other devices cannot open that link.
+  private async copyShared(compose: () => string, done: Text): Promise<void> {
+    const problem = await refreshShareOrigin();
+    this.app.store.dispatch({ type: 'shareOrigin' });
+    await this.app.copy(compose(), problem ? t('share.local', { reason: t(`share.${problem}`) }) : done, problem ? 'warn' : 'plain');
+  }
+
+  private open(request: MeetingRequest, ownerToken: string): Promise<Meeting | null> {
+    return this.create(ownerToken, async () => {
+      const meeting = await openMeeting(ownerToken || undefined, request);
+      await rememberHost(meeting.room, meeting.hostToken);
+      return meeting;
+    });
+  }
+
+  // Runs a request that creates a room, and puts a refusal into the state.
+  private async create<T>(ownerToken: string, request: () => Promise<T>): Promise<T | null> {
+    const { app } = this;
+    if (app.state.busy) return null;
+    app.store.dispatch({ type: 'busy', busy: 'creating' });
+    try {
+      return await request();
+    } catch (e) {
+      const { code, problem } = failureOf(e);
+      const { service, user } = app.account.state;
+      const refused = code === 'unauthorized' || code === 'forbidden';
+      if (refused && !user) app.store.dispatch({ type: 'needsOwner' });
+      const said = refused && user ? 'moderators_only' : refused && !ownerToken ? (service === 'there' ? 'members_open' : '') : code === 'too_many' ? 'meeting_limit' : problem;
+      app.store.dispatch({ type: 'problem', code: said });
+      return null;
+    }
+  }
+
+  private free(): void {
+    this.app.store.dispatch({ type: 'busy', busy: '' });
+  }
+
+  private addFingerprint(link: string): string {
+    return withFingerprint(link, this.app.identity.fingerprint);
+  }
+}
+
+/** The time that a meeting's link must carry, because the server does not know it. */
+export function timeInLink(plan: Plan): When | null {
+  return plan.stored ? null : plan;
+}

@@ -1,0 +1,71 @@
+// What a host of the web client does with viewer links.
+
+import { failureOf, watchToken } from '../../lib/api';
+import type { App } from './app';
+import { isViewerLink } from '../../lib/e2ee/viewerleaf';
+import { isViewerLinkId } from '../../lib/e2ee/viewersecret';
+import { sendWithHostToken } from '../../lib/meeting/entry';
+import { allowUnencrypted } from './guard';
+import { t } from '../../ui/i18n';
+import { encryptedWatchLinkOf, watchLinkOf } from '../../lib/route';
+import type { State } from '../../lib/meeting/state';
+
+/** A link that a restart of the group or of the node has interrupted returns within this time. */
+const endDelayMs = 5000;
+
+/** Reports whether a viewer link made now would be an encrypted one. */
+export const encryptsViewerLink = ({ encryption: { mode } }: State): boolean => mode === 'encrypted' || mode === 'starting';
+
+/** While a viewer link exists, the node refuses every cause of a fallback. */
+export const hasViewerLink = ({ encryption }: State): boolean => encryption.keyHolders.some(isViewerLink);
+
+/** Resolves to a function that composes the link, or to null if the host declines a fallback. */
+export async function obtainViewerLink(app: App, encrypted: boolean): Promise<(() => string) | null> {
+  const { room } = app.state;
+  if (encrypted) {
+    const secret = await app.room.viewerLinks.obtainSecret();
+    return () => encryptedWatchLinkOf(room, secret);
+  }
+  if (!await allowUnencrypted(app.room, app.store, 'viewers')) return null;
+  const { token } = await sendWithHostToken(room, (hostToken) => watchToken(room, hostToken));
+  return () => watchLinkOf(room, token);
+}
+
+export async function revokeViewerLink(app: App, link: string): Promise<void> {
+  app.confirm('');
+  try {
+    await app.room.viewerLinks.revoke(link);
+    app.notice(t('viewerLink.revoked'));
+  } catch (e) {
+    app.problem(failureOf(e).code);
+  }
+}
+
+/** Returns a function to call with every new state. It calls `ended` when a host's meeting has lost its link. */
+export function watchViewerLinkEnd(ended: (link: string) => void): (s: State) => void {
+  let known = '';
+  let timer: ReturnType<typeof setTimeout> | undefined;
+  return ({ screen, link, role, people, encryption }) => {
+    const listed = encryption.keyHolders.find(isViewerLink)?.participant ?? people.find(({ id }) => isViewerLinkId(id))?.id;
+    known = screen === 'meeting' && role === 'host' ? listed ?? known : '';
+    if (known && !listed && link === 'open' && encryption.mode !== 'starting') {
+      timer ??= setTimeout(() => {
+        const lost = known;
+        known = '';
+        ended(lost);
+      }, endDelayMs);
+    } else {
+      clearTimeout(timer);
+      timer = undefined;
+    }
+  };
+}
+
+export function warnOfEndedLink(app: App, link: string): void {
+  if (!encryptsViewerLink(app.state) || !app.room.viewerLinks.hasRevoked(link)) app.notice(t('viewerLink.ended'), 'warn');
+}
+
+/** Every member knows the link's secret, so a removal alone does not stop a participant from watching. */
+export function warnOfRemovedMember(app: App, name: string): void {
+  if (app.state.role === 'host' && hasViewerLink(app.state)) app.notice(t('viewerLink.removed', { name }), 'warn');
+}

@@ -1,0 +1,79 @@
+// Subscribes the page to Web Push once the user allows notifications, unless they have turned it off.
+
+import { Failure } from '../../lib/api';
+import type { App } from '../meeting/app';
+import { language } from '../../ui/i18n';
+import type { MessagingClient } from '../../lib/messaging/client';
+import workerUrl from './pushworker?worker&url';
+
+/** No page is in this scope. It stays the same when the worker's name changes, and so does the subscription. */
+const scope = '/assets/push/';
+const optOutKey = 'sotto.push-off';
+const renewalMs = 24 * 3600_000;
+
+const subscribed = new WeakSet<MessagingClient>();
+
+export const supportsPush = (): boolean => 'serviceWorker' in navigator && 'PushManager' in window && 'Notification' in window;
+export const isSubscribed = (client: MessagingClient): boolean => subscribed.has(client);
+
+export async function findRegistration(): Promise<ServiceWorkerRegistration | undefined> {
+  return supportsPush() ? navigator.serviceWorker.getRegistration(scope).catch(() => undefined) : undefined;
+}
+
+async function registerWorker(): Promise<ServiceWorkerRegistration> {
+  const registration = await navigator.serviceWorker.register(`${workerUrl}?lang=${language()}`, { scope });
+  const starting = registration.installing ?? registration.waiting;
+  while (starting && !registration.active && starting.state !== 'redundant') await new Promise((resolve) => starting.addEventListener('statechange', resolve, { once: true }));
+  return registration;
+}
+
+async function subscribe(client: MessagingClient): Promise<void> {
+  await client.push.subscribe(await registerWorker().catch((e: unknown) => { throw new Failure('push_failed', String(e)); }));
+  subscribed.add(client);
+}
+
+/** Also closes the notifications, and makes the push service forget the endpoint. */
+async function unregisterWorker(): Promise<void> {
+  const registration = await findRegistration();
+  for (const notification of await registration?.getNotifications() ?? []) notification.close();
+  await registration?.unregister();
+}
+
+/** Asks for the permission, so it needs a user's gesture. */
+export async function enablePush(client: MessagingClient): Promise<void> {
+  if (await Notification.requestPermission() !== 'granted') throw new Failure('push_denied');
+  await subscribe(client);
+  localStorage.removeItem(optOutKey);
+}
+
+export async function disablePush(client: MessagingClient): Promise<void> {
+  await client.push.unsubscribe();
+  localStorage.setItem(optOutKey, '1');
+  subscribed.delete(client);
+  await unregisterWorker();
+}
+
+/** Subscribes if that needs no question. A failure leaves the notifications of the open page. */
+export async function renewPush(client: MessagingClient): Promise<void> {
+  try {
+    if (supportsPush() && Notification.permission === 'granted' && !localStorage.getItem(optOutKey)) await subscribe(client);
+  } catch {
+    subscribed.delete(client); // the menu offers it again, and reports the cause
+  }
+}
+
+/** Keeps the subscription until the signal reports the sign-out, and opens the notifications that the user clicks. */
+export function followPush(app: App, client: MessagingClient, signedOut: AbortSignal): void {
+  if (!supportsPush()) return;
+  void renewPush(client);
+  const timer = setInterval(() => void renewPush(client), renewalMs);
+  navigator.serviceWorker.addEventListener('message', ({ data }: MessageEvent<{ visit?: string }>) => {
+    if (!data.visit?.startsWith('/messages')) return;
+    if (app.state.screen === 'meeting') open(data.visit, '_blank', 'noopener');
+    else app.visit(data.visit);
+  }, { signal: signedOut });
+  signedOut.addEventListener('abort', () => {
+    clearInterval(timer);
+    unregisterWorker().catch(() => undefined); // the appliance deletes the subscription in any case
+  });
+}

@@ -1,0 +1,60 @@
+// The service worker, which shows push messages. It handles no request and has no key. Its `lang`
+// parameter selects the language.
+
+import { pushText } from '../../ui/text/push';
+import { isSpaceId } from '../../lib/messaging/wire';
+
+/** The `data` of a notification. */
+export interface NotificationData { path: string; sequence: number }
+
+// The project compiles with the DOM's types, which lack those of service workers.
+interface Extendable { waitUntil(work: Promise<unknown>): void }
+interface WindowClient { url: string; focus(): Promise<unknown>; postMessage(message: unknown): void }
+interface Events {
+  install: Extendable;
+  push: Extendable & { data: { json(): unknown } | null };
+  notificationclick: Extendable & { notification: Notification };
+}
+const worker = self as unknown as {
+  registration: ServiceWorkerRegistration;
+  clients: { matchAll(options: { type: 'window'; includeUncontrolled: true }): Promise<WindowClient[]>; openWindow(url: string): Promise<unknown> };
+  skipWaiting(): Promise<void>;
+  addEventListener<K extends keyof Events>(type: K, listener: (event: Events[K]) => void): void;
+};
+
+const lang = new URLSearchParams(location.search).get('lang') === 'ja' ? 'ja' : 'en';
+
+function parseMessage(data: Events['push']['data']): Record<string, unknown> {
+  try {
+    return { ...data?.json() as object };
+  } catch {
+    return {};
+  }
+}
+
+// Browsers require a notification for every push message, so a malformed one also shows one.
+async function showMessage(message: Record<string, unknown>): Promise<void> {
+  const toSequence = (value: unknown): number => (Number.isSafeInteger(value) ? Math.max(0, value as number) : 0);
+  const [sequence, thread] = [toSequence(message['sequence']), toSequence(message['thread'])];
+  const space = typeof message['space'] === 'string' && isSpaceId(message['space']) ? message['space'] : '';
+  const data: NotificationData = { sequence, path: space ? `/messages/${space}?${thread ? `thread=${thread}&` : ''}message=${sequence}` : '/messages' };
+  const tag = space || 'messages';
+  // An open page has already announced the message, with the sender's name.
+  const announced = (await worker.registration.getNotifications({ tag })).find((shown) => (shown.data as NotificationData | null)?.sequence === sequence);
+  const title = announced?.title ?? pushText[lang][message['mention'] === true ? 'mention' : 'message'];
+  await worker.registration.showNotification(title, { tag, data, lang, renotify: !announced } as NotificationOptions);
+}
+
+/** Uses an open messages page. Any other page may be in a meeting. */
+async function openPath(path: string): Promise<void> {
+  const page = (await worker.clients.matchAll({ type: 'window', includeUncontrolled: true })).find(({ url }) => new URL(url).pathname.startsWith('/messages'));
+  page?.postMessage({ visit: path });
+  await (page ? page.focus() : worker.clients.openWindow(path));
+}
+
+worker.addEventListener('install', (e) => e.waitUntil(worker.skipWaiting()));
+worker.addEventListener('push', (e) => e.waitUntil(showMessage(parseMessage(e.data))));
+worker.addEventListener('notificationclick', (e) => {
+  e.notification.close();
+  e.waitUntil(openPath((e.notification.data as NotificationData).path));
+});

@@ -1,0 +1,66 @@
+// Hands a decrypted file to the browser as a download, never as a document.
+
+import { Failure } from '../../lib/api';
+import { h } from '../../ui/dom';
+
+/** A larger file is collected in the origin private file system instead of in memory. */
+const maxBufferedBytes = 64 << 20;
+const spoolName = 'sotto-downloads';
+/** How long the browser has to copy a file, which includes the time in its dialog. */
+const spoolLifetimeMs = 3600_000;
+const bufferLifetimeMs = 60_000;
+
+type Content = ReadableStream<Uint8Array<ArrayBuffer>>;
+
+const openSpool = async (create: boolean): Promise<FileSystemDirectoryHandle> => (await navigator.storage.getDirectory()).getDirectoryHandle(spoolName, { create });
+
+/** Removes the copies that pages left behind when they were closed. */
+export async function removeStaleCopies(): Promise<void> {
+  try {
+    const spool = await openSpool(false);
+    for await (const entry of (spool as unknown as { values(): AsyncIterable<FileSystemFileHandle> }).values()) {
+      // A file that is being written is locked, and stays.
+      if (Date.now() - (await entry.getFile()).lastModified > spoolLifetimeMs) await spool.removeEntry(entry.name).catch(() => {});
+    }
+  } catch { /* there is no such directory */ }
+}
+
+interface Sink {
+  readonly writable: WritableStream<Uint8Array<ArrayBuffer>>;
+  readonly lifetimeMs: number;
+  read(): Promise<Blob>;
+  remove(): void;
+}
+
+function createBuffer(): Sink {
+  const parts: Blob[] = []; // unlike arrays, a browser may page blobs out
+  return {
+    writable: new WritableStream({ write: (chunk) => void parts.push(new Blob([chunk])) }), lifetimeMs: bufferLifetimeMs,
+    read: async () => new Blob(parts), remove: () => { parts.length = 0; },
+  };
+}
+
+async function createSpoolFile(): Promise<Sink> {
+  const spool = await openSpool(true);
+  const handle = await spool.getFileHandle(crypto.randomUUID(), { create: true });
+  return { writable: await handle.createWritable(), lifetimeMs: spoolLifetimeMs, read: () => handle.getFile(), remove: () => void spool.removeEntry(handle.name).catch(() => {}) };
+}
+
+/** Saves nothing unless the whole content has been authenticated. */
+export async function saveFile({ name, size }: { name: string; size: number }, content: Content, signal: AbortSignal): Promise<void> {
+  const sink = size > maxBufferedBytes ? await createSpoolFile().catch(createBuffer) : createBuffer();
+  let url: string;
+  try {
+    await content.pipeTo(sink.writable, { signal });
+    // With the sender's type, the address would open as a page of this origin.
+    url = URL.createObjectURL((await sink.read()).slice(0, size, 'application/octet-stream'));
+  } catch (e) {
+    sink.remove();
+    throw e instanceof Failure ? e : new Failure('file_not_saved', String(e));
+  }
+  h('a', { href: url, download: name }).click();
+  setTimeout(() => {
+    URL.revokeObjectURL(url);
+    sink.remove();
+  }, sink.lifetimeMs);
+}
