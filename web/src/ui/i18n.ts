@@ -1,55 +1,22 @@
-// The choice of the language, and the texts in it: the tables are in text/. Text
-// is a branded string: the DOM helper takes nothing else, so a literal cannot
-// reach the page without passing through a table.
+// The texts that every page of the web client loads, and its formats for times and numbers.
 
 import type { When } from '../lib/route';
 import type { Plan } from '../lib/meeting/state';
-import { en } from './text/en';
-import type { Key } from './text/en';
-import { dropHonorifics, ja } from './text/ja';
+import { language } from './language';
+import type english from './text/en/client';
+import { defineText } from './text/translate';
+import type { Text, Translate, Values } from './text/translate';
 
-export type { Key };
+export { language, languages, pickLanguage, setLanguage } from './language';
+export type { Language } from './language';
+export type { Text };
+export type Key = keyof typeof english;
 
-declare const brand: unique symbol;
-export type Text = string & { readonly [brand]: true };
+export const t = defineText<typeof english>(import.meta.glob('./text/*/client/index.ts', { eager: true, import: 'default' }));
 
-export const languages = { en: 'English', ja: '日本語' } as const;
-export type Language = keyof typeof languages;
-
-export const tables: Record<Language, Record<Key, string>> = { en, ja };
-
-let current: Language = 'en';
-
-export function language(): Language {
-  return current;
-}
-
-export function setLanguage(l: Language): void {
-  current = l;
-}
-
-/** The wish (?lang= or a saved choice) if we speak it, else the first language of the browser that we speak, else English. */
-export function pickLanguage(wish: string | null, preferred: readonly string[]): Language {
-  for (const tag of [wish ?? '', ...preferred]) {
-    const base = tag.toLowerCase().split('-')[0] ?? '';
-    if (base in tables) return base as Language;
-  }
-  return 'en';
-}
-
-/** The text of a key in the chosen language, with {placeholders} filled in. */
-export function t(key: Key, values?: Record<string, string | number>): Text {
-  return fillPlaceholders(tables[current][key], values);
-}
-
-/** Returns a `t` that also knows the texts of a view that is loaded on demand. */
-export function extendText<K extends string>(more: Record<Language, Record<K, string>>): (key: K | Key, values?: Record<string, string | number>) => Text {
-  return (key, values) => key in more.en ? fillPlaceholders(more[current][key as K], values) : t(key as Key, values);
-}
-
-export function fillPlaceholders(text: string, values?: Record<string, string | number>): Text {
-  if (!values) return text as Text;
-  return dropHonorifics(text, values).replace(/\{(\w+)\}/g, (whole, name: string) => String(values[name] ?? whole)) as Text;
+/** Returns a `t` that also knows a section that is loaded on demand. */
+export function extendText<K extends string>(section: Translate<K>): (key: K | Key, values?: Values) => Text {
+  return (key, values) => (section.has(key) ? section(key, values) : t(key, values));
 }
 
 /** Text that comes from people or devices, not from us: a name, a message, a label. */
@@ -61,7 +28,7 @@ export function raw(s: string): Text {
 export function errorText(problem: string): { message: Text; hint: Text } {
   const [code = '', address] = problem.split(' ');
   if (code === 'misdirected' && address) return { message: t('error.misdirected'), hint: t('hint.misdirected.to', { address }) };
-  const known = `error.${code}` in en ? code : 'internal';
+  const known = t.has(`error.${code}`) ? code : 'internal';
   return { message: t(`error.${known}` as Key), hint: t(`hint.${known}` as Key) };
 }
 
@@ -72,34 +39,34 @@ export function countPeople(count: number): Text {
 
 /** When a meeting is, on the clock of whoever reads it. */
 export function period({ at, minutes }: When): Text {
-  const day = new Date(at).toLocaleDateString(current, { dateStyle: 'full' }).replaceAll(' ', '\u00a0'); // day and time may stand below each other, and no half of one
+  const day = new Date(at).toLocaleDateString(language(), { dateStyle: 'full' }).replaceAll(' ', '\u00a0'); // day and time may stand below each other, and no half of one
   return t('when', { day, from: clock(new Date(at)), to: clock(new Date(at + minutes * 60_000)) });
 }
 
 /** How a meeting repeats, and until when. */
 export function describeSeries({ repeat, lastAt }: NonNullable<Plan['series']>): Text {
-  return t('plan.series', { repeat: t(`plan.repeat.${repeat}`), day: new Date(lastAt).toLocaleDateString(current, { dateStyle: 'long' }) });
+  return t('plan.series', { repeat: t(`plan.repeat.${repeat}`), day: new Date(lastAt).toLocaleDateString(language(), { dateStyle: 'long' }) });
 }
 
 /** What the clock here is called on a day, for readers elsewhere. */
 export function zone(at: number): string {
-  return new Intl.DateTimeFormat(current, { timeZoneName: 'short' }).formatToParts(at).find((part) => part.type === 'timeZoneName')?.value ?? '';
+  return new Intl.DateTimeFormat(language(), { timeZoneName: 'short' }).formatToParts(at).find((part) => part.type === 'timeZoneName')?.value ?? '';
 }
 
 /** How long something takes, in words. */
 export function span(minutes: number): Text {
   const [unit, value] = minutes < 60 ? ['minute', minutes] : ['hour', minutes / 60];
-  return value.toLocaleString(current, { style: 'unit', unit: unit as string, unitDisplay: 'long', maximumFractionDigits: 2 }) as Text;
+  return value.toLocaleString(language(), { style: 'unit', unit: unit as string, unitDisplay: 'long', maximumFractionDigits: 2 }) as Text;
 }
 
 /** A time of day as people of this language write it. */
 export function clock(at: Date): Text {
-  return at.toLocaleTimeString(current, { hour: 'numeric', minute: '2-digit' }) as Text;
+  return at.toLocaleTimeString(language(), { hour: 'numeric', minute: '2-digit' }) as Text;
 }
 
 /** A number as people of this language write it. */
 export function amount(value: number, digits: number): string {
-  return value.toLocaleString(current, { minimumFractionDigits: digits, maximumFractionDigits: digits });
+  return value.toLocaleString(language(), { minimumFractionDigits: digits, maximumFractionDigits: digits });
 }
 
 /** How long ago that was, in words. */
@@ -107,13 +74,13 @@ export function ago(at: Date): Text {
   const seconds = (Date.now() - at.getTime()) / 1000;
   const steps = [['day', 86_400], ['hour', 3600], ['minute', 60]] as const;
   const [unit, length] = steps.find(([, n]) => seconds >= n) ?? ['minute', 60];
-  return new Intl.RelativeTimeFormat(current, { numeric: 'auto' }).format(-Math.floor(seconds / length), unit) as Text;
+  return new Intl.RelativeTimeFormat(language(), { numeric: 'auto' }).format(-Math.floor(seconds / length), unit) as Text;
 }
 
 /** What a language is called in the chosen one; its tag where nobody knows. */
 export function languageName(tag: string): Text {
   try {
-    return (new Intl.DisplayNames(current, { type: 'language' }).of(tag) ?? tag) as Text;
+    return (new Intl.DisplayNames(language(), { type: 'language' }).of(tag) ?? tag) as Text;
   } catch {
     return tag as Text;
   }

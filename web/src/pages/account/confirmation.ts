@@ -22,7 +22,7 @@ export function waitingCard({ code, cause, address }: Unconfirmed): HTMLElement 
     h('h2', {}, c('waitingTitle')),
     h('p', {}, c(cause === 'provider' ? 'afterProvider' : cause === 'link' ? 'afterLink' : 'afterReset')),
     h('p', { class: 'confirmation-code' }, raw(code)),
-    h('ul', {}, h('li', {}, c('byDevice')), h('li', {}, c('byOfficer', address))),
+    h('ul', {}, h('li', {}, c('byDevice')), h('li', {}, c('byOfficer', { address }))),
     h('p', { class: 'help', role: 'status' }, c('meanwhile')));
 }
 
@@ -34,7 +34,7 @@ function offerCard(app: App, address: string): HTMLElement {
     app.notice(c('confirmed'));
   };
   const card = h('section', { class: 'card stack confirmation', data: { confirmation: 'offer' } },
-    h('h2', {}, c('offerTitle')), h('p', {}, c('offer', address)), form({ fields: [code], submit: 'confirmation.confirm', small: true, run }));
+    h('h2', {}, c('offerTitle')), h('p', {}, c('offer', { address })), form({ fields: [code], submit: 'confirmation.confirm', small: true, run }));
   return card;
 }
 

@@ -5,7 +5,7 @@ import { call, failureOf } from '../../lib/api';
 import type { App } from '../meeting/app';
 import { language, raw, t } from '../../ui/i18n';
 import type { Text } from '../../ui/i18n';
-import { accountGrantText } from '../../ui/text/grants';
+import { grantText } from '../../ui/text/grants';
 import { h } from '../../ui/dom';
 import { problemBox } from '../../ui/parts';
 import './grants.css';
@@ -27,7 +27,7 @@ const pageSize = 8;
 const listedElsewhere = ['device', 'oauth-grant'];
 
 function translate(key: string): Text {
-  return raw(accountGrantText[key]?.[language() === 'ja' ? 1 : 0] ?? key.slice(key.indexOf('.') + 1));
+  return grantText.has(key) ? grantText(key) : raw(key.slice(key.indexOf('.') + 1));
 }
 
 async function fetchGrants(send: (method: string, path: string) => Promise<unknown>, path: string, cursorName: string): Promise<OwnGrant[]> {

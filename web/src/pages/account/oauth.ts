@@ -1,6 +1,6 @@
 // The OAuth routes of the identity service, and the request that waits while its user signs in.
 
-import { t, tables, raw } from '../../ui/i18n';
+import { t, raw } from '../../ui/i18n';
 import type { Key, Text } from '../../ui/i18n';
 import type { Account } from '../../lib/account/account';
 
@@ -39,7 +39,7 @@ export async function revokeApproval(account: Account, id: string): Promise<void
 /** A scope of a newer identity service is shown by its name. */
 export function describeScope(scope: string): Text {
   const key = `oauth.scope.${scope}`;
-  return key in tables.en ? t(key as Key) : raw(scope);
+  return t.has(key) ? t(key as Key) : raw(scope);
 }
 
 const storageKey = 'sotto.oauth';

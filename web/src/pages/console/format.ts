@@ -1,16 +1,16 @@
 // Formats numbers and times in the console's language and the browser's time zone.
 
-import { language } from './i18n';
+import { language } from '../../ui/language';
 
 /** Shown in place of a missing value. */
 export const missing = '–';
 
 export function formatNumber(value: number, maximumFractionDigits = 0): string {
-  return value.toLocaleString(language.get(), { maximumFractionDigits });
+  return value.toLocaleString(language(), { maximumFractionDigits });
 }
 
 export function formatPercent(ratio: number): string {
-  return ratio.toLocaleString(language.get(), { style: 'percent', maximumFractionDigits: 1 });
+  return ratio.toLocaleString(language(), { style: 'percent', maximumFractionDigits: 1 });
 }
 
 function formatScaled(value: number, units: readonly string[]): string {
@@ -43,7 +43,7 @@ export type Timestamp = string | number | null | undefined;
 
 function formatTimestamp(at: Timestamp, options: Intl.DateTimeFormatOptions): string {
   const date = new Date(at ?? NaN);
-  return date.getTime() > 0 ? date.toLocaleString(language.get(), options) : missing; // also for Go's zero time
+  return date.getTime() > 0 ? date.toLocaleString(language(), options) : missing; // also for Go's zero time
 }
 
 export function formatDateTime(at: Timestamp): string {

@@ -1,5 +1,4 @@
 import { expect, test } from 'vitest';
-import { messagingTables } from '../../ui/text/messaging';
 import { maxMarkdownLength, parseMarkdown } from './markdown';
 import type { MarkdownNode } from './markdown';
 import { Mentions, findMentionQuery } from './mentions';
@@ -49,9 +48,4 @@ test('mentions survive an edit, also for equal names', () => {
   expect(shown).toBe('@A (b)さん, @A (b) (2)');
   expect(mentions.encode(shown)).toEqual({ text, mentions: ['u1@x.org', 'u2@x.org'] });
   expect(mentions.encode('`@A (b)`')).toEqual({ text: '`@A (b)`', mentions: [] });
-});
-
-test('both languages have the same placeholders', () => {
-  const placeholders = (table: Record<string, string>) => Object.fromEntries(Object.entries(table).map(([key, text]) => [key, text.match(/\{\w+\}/g)?.sort()]));
-  expect(placeholders(messagingTables.ja)).toEqual(placeholders(messagingTables.en));
 });

@@ -1,6 +1,7 @@
 // The service worker, which shows push messages. It handles no request and has no key. Its `lang`
 // parameter selects the language.
 
+import { pickLanguage, setLanguage } from '../../ui/language';
 import { pushText } from '../../ui/text/push';
 import { isSpaceId } from '../../lib/messaging/wire';
 
@@ -22,7 +23,8 @@ const worker = self as unknown as {
   addEventListener<K extends keyof Events>(type: K, listener: (event: Events[K]) => void): void;
 };
 
-const lang = new URLSearchParams(location.search).get('lang') === 'ja' ? 'ja' : 'en';
+const lang = pickLanguage(new URLSearchParams(location.search).get('lang'), []);
+setLanguage(lang);
 
 function parseMessage(data: Events['push']['data']): Record<string, unknown> {
   try {
@@ -41,7 +43,7 @@ async function showMessage(message: Record<string, unknown>): Promise<void> {
   const tag = space || 'messages';
   // An open page has already announced the message, with the sender's name.
   const announced = (await worker.registration.getNotifications({ tag })).find((shown) => (shown.data as NotificationData | null)?.sequence === sequence);
-  const title = announced?.title ?? pushText[lang][message['mention'] === true ? 'mention' : 'message'];
+  const title = announced?.title ?? pushText(message['mention'] === true ? 'mention' : 'message');
   await worker.registration.showNotification(title, { tag, data, lang, renotify: !announced } as NotificationOptions);
 }
 

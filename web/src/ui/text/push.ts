@@ -1,6 +1,5 @@
-// The text of push notifications. It is separate so that the service worker loads no other table.
+import type english from './en/push';
+import { defineText } from './translate';
 
-export const pushText = {
-  en: { message: 'New message', mention: 'You were mentioned' },
-  ja: { message: '新しいメッセージがあります', mention: 'あなた宛てのメンションがあります' },
-} as const;
+/** The texts of push notifications, the only section that the service worker loads. */
+export const pushText = defineText<typeof english>(import.meta.glob('./*/push.ts', { eager: true, import: 'default' }));

@@ -1,11 +1,13 @@
 import type { VNode } from 'preact';
+import { consoleText } from '../../../ui/text/console';
 import type { Identity } from '../api/schema';
 import { PageHeader, PagedTable, SelectField, accountRoles, api, common, definePage, formatDateTime, useForm } from '../ui';
 import type { PageRequest } from '../ui';
-import { t } from './audit.text';
 import { accountChoices, lookUpNames } from './names';
 import { NameCell, OutcomeBadge } from './parts';
-import { shared } from './shared.text';
+
+const t = consoleText('accounts/audit');
+const shared = consoleText('accounts/shared');
 
 type Row = Identity['Record'] & { actorName?: string; objectName?: string };
 

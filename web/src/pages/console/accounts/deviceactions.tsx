@@ -1,8 +1,10 @@
 import type { VNode } from 'preact';
+import { consoleText } from '../../../ui/text/console';
 import type { Identity } from '../api/schema';
 import { account } from '../session';
 import { Badge, Button, api, confirmAction } from '../ui';
-import { t } from './devices.text';
+
+const t = consoleText('accounts/devices');
 
 /** Without `device`, it wipes all devices of the user. `name` is that of the device or of the user. */
 export function confirmWipe(user: string, name: string, device?: string): void {

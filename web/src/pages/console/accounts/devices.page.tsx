@@ -1,12 +1,14 @@
 import type { VNode } from 'preact';
+import { consoleText } from '../../../ui/text/console';
 import type { Identity } from '../api/schema';
 import { Badge, PageHeader, PagedTable, SelectField, api, common, definePage, formatDateTime, pageLink, useForm } from '../ui';
 import type { PageProps, PageRequest } from '../ui';
 import { DeviceActions } from './deviceactions';
-import { t } from './devices.text';
 import { lookUpNames, toPage } from './names';
 import { NameCell, ViewTabs, accountManagers } from './parts';
-import { shared } from './shared.text';
+
+const t = consoleText('accounts/devices');
+const shared = consoleText('accounts/shared');
 
 async function loadDevices({ search, cursor, limit }: PageRequest): Promise<{ rows: readonly Identity['UserDevice'][]; next?: string }> {
   const { devices, next } = await api.get('/v1/signed-in-devices', { query: { search, after: cursor, limit } });

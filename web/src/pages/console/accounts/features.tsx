@@ -1,12 +1,14 @@
 // The feature switches of the organization, a group or a user.
 
 import type { VNode } from 'preact';
+import { consoleText } from '../../../ui/text/console';
 import type { Identity } from '../api/schema';
 import { AccessContext } from '../page';
 import { Card, Form, Loaded, SelectField, api, useForm, useQuery } from '../ui';
-import { t } from './features.text';
 import { isAdministrator } from './names';
 import { announceSaved } from './parts';
+
+const t = consoleText('accounts/features');
 
 type Features = Identity['Features'];
 type Setting = 'inherit' | 'on' | 'off';

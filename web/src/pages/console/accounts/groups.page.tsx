@@ -1,15 +1,17 @@
 import type { VNode } from 'preact';
+import { consoleText } from '../../../ui/text/console';
 import { Failure } from '../../../lib/api';
 import {
   Button, Card, FormDialog, Loaded, PageHeader, PagedTable, TextField, api, common, confirmAction, definePage, formatNumber, navigate, openDialog, pageLink, useForm, useQuery,
 } from '../ui';
 import type { PageProps } from '../ui';
 import { FeatureCard } from './features';
-import { t } from './groups.text';
 import { accountChoices, groupChoices, toPage } from './names';
 import { NameCell, StateBadge, administrators } from './parts';
 import { Picker } from './picker';
-import { shared } from './shared.text';
+
+const t = consoleText('accounts/groups');
+const shared = consoleText('accounts/shared');
 
 function CreateDialog(): VNode {
   const form = useForm({ name: '' });

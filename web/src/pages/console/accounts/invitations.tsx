@@ -1,12 +1,14 @@
 import type { VNode } from 'preact';
+import { consoleText } from '../../../ui/text/console';
 import type { Identity } from '../api/schema';
 import { account } from '../session';
 import { Button, DataTable, FormDialog, Loaded, TextField, api, confirmAction, formatDateTime, openDialog, showSecret, useForm, useQuery } from '../ui';
 import { readClientOrigin, useNames } from './names';
 import { RoleBadges } from './parts';
 import { RolesField } from './roles';
-import { shared } from './shared.text';
-import { t } from './users.text';
+
+const shared = consoleText('accounts/shared');
+const t = consoleText('accounts/users');
 
 function InviteDialog(): VNode {
   const form = useForm({ email: '', roles: ['member'] as readonly string[] });

@@ -1,9 +1,11 @@
 // Small components that the pages for accounts, keys and messaging share.
 
 import type { ComponentChildren, VNode } from 'preact';
+import { consoleText } from '../../../ui/text/console';
 import { Badge, Tabs, accountRoles, common, pageLink, showToast } from '../ui';
 import './parts.css';
-import { shared } from './shared.text';
+
+const shared = consoleText('accounts/shared');
 
 /** Administrators change accounts and settings, and security officers read them. */
 export const administrators = accountRoles({ read: ['security'], write: ['admin', 'operator'] });

@@ -2,10 +2,12 @@
 
 import type { VNode } from 'preact';
 import { useId, useRef, useState } from 'preact/hooks';
+import { consoleText } from '../../../ui/text/console';
 import { ErrorNotice, common, useDebounced, useQuery } from '../ui';
 import type { Binding } from '../ui';
 import './picker.css';
-import { shared } from './shared.text';
+
+const shared = consoleText('accounts/shared');
 
 export interface Choice { readonly value: string; readonly label: string; readonly detail?: string }
 

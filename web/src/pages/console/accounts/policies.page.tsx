@@ -1,14 +1,16 @@
 import type { ComponentChildren, VNode } from 'preact';
+import { consoleText } from '../../../ui/text/console';
 import type { Identity } from '../api/schema';
 import {
   Card, Checkbox, Form, Loaded, Notice, NumberField, PageHeader, SelectField, TextArea, TextField, api, common, definePage, splitList, useForm, useQuery,
 } from '../ui';
 import type { FormState, PageProps } from '../ui';
 import { FeatureCard } from './features';
-import { t as features } from './features.text';
 import { readDomain } from './names';
 import { ViewTabs, administrators, announceSaved } from './parts';
-import { t } from './policies.text';
+
+const features = consoleText('accounts/features');
+const t = consoleText('accounts/policies');
 
 type Policy = Required<Identity['Policy']>;
 

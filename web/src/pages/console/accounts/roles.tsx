@@ -1,11 +1,13 @@
 // The field that assigns roles.
 
 import type { VNode } from 'preact';
+import { consoleText } from '../../../ui/text/console';
 import { Checkbox } from '../ui';
 import type { Binding } from '../ui';
 import { hasRole } from './names';
-import { shared } from './shared.text';
-import { t } from './users.text';
+
+const shared = consoleText('accounts/shared');
+const t = consoleText('accounts/users');
 
 export const roles = ['member', 'moderator', 'admin', 'support', 'security', 'compliance', 'operator'] as const;
 

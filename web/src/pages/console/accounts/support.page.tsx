@@ -1,12 +1,14 @@
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
+import { consoleText } from '../../../ui/text/console';
 import type { Identity } from '../api/schema';
 import { Card, DataTable, Details, Form, PageHeader, TextField, accountRoles, api, common, definePage, formatDateTime, useForm } from '../ui';
-import { t as devices } from './devices.text';
-import { t as features } from './features.text';
 import { RoleBadges, StateBadge } from './parts';
-import { shared } from './shared.text';
-import { t } from './support.text';
+
+const devices = consoleText('accounts/devices');
+const features = consoleText('accounts/features');
+const shared = consoleText('accounts/shared');
+const t = consoleText('accounts/support');
 
 function Result({ view }: { view: Identity['SupportView'] }): VNode {
   return (

@@ -2,14 +2,16 @@
 
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
+import { consoleText } from '../../../ui/text/console';
 import { runCommand } from '../keys/commands';
-import { t as keys } from '../keys/keys.text';
 import { account } from '../session';
 import { Card, Checkbox, Details, Form, TextField, api, useForm } from '../ui';
 import { accountChoices, readDomain } from './names';
 import { Picker } from './picker';
 import type { ChoiceSource } from './picker';
-import { t } from './transfer.text';
+
+const keys = consoleText('keys/keys');
+const t = consoleText('accounts/transfer');
 
 const parts = ['meetings', 'recordings', 'bots', 'grants'] as const;
 const counters = [...parts, 'skipped', 'keys', 'pending'] as const;

@@ -1,6 +1,7 @@
 // The page of one account.
 
 import type { VNode } from 'preact';
+import { consoleText } from '../../../ui/text/console';
 import type { Identity } from '../api/schema';
 import { HoldNotice } from '../messaging/holdnotice';
 import { account } from '../session';
@@ -9,16 +10,17 @@ import {
   pageLink, showSecret, useForm, useQuery,
 } from '../ui';
 import { DeviceActions, confirmWipe } from './deviceactions';
-import { t as devices } from './devices.text';
 import { FeatureCard } from './features';
 import { groupChoices, isAdministrator, readClientOrigin, toPage } from './names';
 import { RoleBadges, StateBadge, announceSaved } from './parts';
 import { Picker } from './picker';
 import { RolesField } from './roles';
-import { shared } from './shared.text';
-import { t as transfer } from './transfer.text';
 import { SignInMethods } from './usersignin';
-import { t } from './users.text';
+
+const devices = consoleText('accounts/devices');
+const shared = consoleText('accounts/shared');
+const transfer = consoleText('accounts/transfer');
+const t = consoleText('accounts/users');
 
 type User = Identity['User'];
 

@@ -2,12 +2,14 @@
 
 import type { VNode } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
+import { consoleText } from '../../../ui/text/console';
 import type { Identity } from '../api/schema';
 import { ProvisioningReport } from '../authentication/report';
 import { formatCell } from '../messaging/discoveryexport';
 import { Button, Card, Checkbox, FileField, Form, Notice, SelectField, api, formatBytes, saveFile, useForm, useQuery } from '../ui';
-import { shared } from './shared.text';
-import { t } from './userimport.text';
+
+const shared = consoleText('accounts/shared');
+const t = consoleText('accounts/userimport');
 
 type Request = Identity['UserImportRequest'];
 type Encoding = NonNullable<Request['encoding']>;

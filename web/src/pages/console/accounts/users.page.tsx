@@ -1,16 +1,18 @@
 import type { VNode } from 'preact';
+import { consoleText } from '../../../ui/text/console';
 import { PageHeader, PagedTable, SelectField, api, common, definePage, formatDateTime, pageLink, useForm } from '../ui';
 import type { PageProps } from '../ui';
 import { InviteButton, Invitations } from './invitations';
 import { isAdministrator, toPage } from './names';
 import { NameCell, RoleBadges, StateBadge, ViewTabs, accountManagers } from './parts';
 import { roles } from './roles';
-import { shared } from './shared.text';
 import { OwnershipTransfer } from './transfer';
-import { t as transfer } from './transfer.text';
 import { UserDetails } from './user';
 import { UserImport } from './userimport';
-import { t } from './users.text';
+
+const shared = consoleText('accounts/shared');
+const transfer = consoleText('accounts/transfer');
+const t = consoleText('accounts/users');
 
 function UserList(): VNode {
   const filter = useForm({ role: '', state: '' as '' | 'active' | 'disabled' });

@@ -1,12 +1,14 @@
 // How an account signs in: its second factors and its links to identity providers.
 
 import type { VNode } from 'preact';
+import { consoleText } from '../../../ui/text/console';
 import type { Identity } from '../api/schema';
 import { account } from '../session';
 import { Button, Card, DataTable, FormDialog, Loaded, SelectField, TextField, api, common, confirmAction, formatDateTime, openDialog, useForm, useQuery } from '../ui';
 import { isAdministrator } from './names';
 import { NameCell } from './parts';
-import { t } from './users.text';
+
+const t = consoleText('accounts/users');
 
 function Factors({ user: { id, name } }: { user: Identity['User'] }): VNode {
   const path = { user: id };

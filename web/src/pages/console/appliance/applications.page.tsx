@@ -1,10 +1,12 @@
 import type { VNode } from 'preact';
+import { consoleText } from '../../../ui/text/console';
 import { hasPermission } from '../session';
 import {
   Badge, Button, Checkbox, DataTable, FormDialog, Loaded, PageHeader, TextField, adminPermissions, api, common, confirmAction, definePage, formatDateTime, openDialog,
   showSecret, showToast, useForm, useQuery,
 } from '../ui';
-import { t } from './applications.text';
+
+const t = consoleText('appliance/applications');
 
 async function createKey(application: string): Promise<void> {
   const { id, secret } = await api.post('/admin/v1/application-keys', { body: { application } });

@@ -1,12 +1,14 @@
 import type { VNode } from 'preact';
+import { consoleText } from '../../../ui/text/console';
 import type { Admin } from '../api/schema';
 import {
   Badge, Button, PageHeader, PagedTable, SelectField, TextField, adminPermissions, api, common, definePage, download, formatDateTime, missing, useDebounced, useForm,
 } from '../ui';
 import type { PageRequest } from '../ui';
 import { lookUpActors } from './actors';
-import { t } from './audit.text';
 import { localPeriod } from './period';
+
+const t = consoleText('appliance/audit');
 
 type AuditEvent = Admin['Deed'];
 

@@ -1,10 +1,12 @@
 import type { VNode } from 'preact';
+import { consoleText } from '../../../ui/text/console';
 import type { Admin } from '../api/schema';
 import { hasFeature } from '../session';
 import {
   Badge, Button, DataTable, Dialog, Loaded, PageHeader, adminPermissions, api, common, definePage, formatBytes, formatDateTime, missing, openDialog, showToast, useQuery,
 } from '../ui';
-import { t } from './backups.text';
+
+const t = consoleText('appliance/backups');
 
 type Backup = Admin['BackupStatus'];
 

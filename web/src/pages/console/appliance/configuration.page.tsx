@@ -1,8 +1,10 @@
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
+import { consoleText } from '../../../ui/text/console';
 import type { Admin } from '../api/schema';
 import { Card, Form, Loaded, Notice, PageHeader, TextArea, adminPermissions, api, definePage, useQuery } from '../ui';
-import { t } from './configuration.text';
+
+const t = consoleText('appliance/configuration');
 
 function Problems({ problems }: { problems: readonly Admin['ConfigProblem'][] }): VNode {
   return (

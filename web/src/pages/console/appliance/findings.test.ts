@@ -1,16 +1,18 @@
 import { readFileSync, readdirSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { language } from '../i18n';
+import { consoleText } from '../../../ui/text/console';
+import { setLanguage } from '../../../ui/language';
 import { translateFinding } from './findings';
-import { t } from './findings.text';
+
+const t = consoleText('appliance/findings');
 
 test('findings are translated with their names, and unknown ones are kept', () => {
   const findings = ['the trunk "the KMS $&" works only on node n1', 'the pin to the region eu leaves no standby for the meetings of a, b', 'node n1 is new'];
-  language.set('ja');
+  setLanguage('ja');
   expect(findings.map(translateFinding)).toEqual([
     'トランク「the KMS $&」：ノード n1 でのみ動作しています', 'a, b の会議には、「リージョン eu への限定」の条件を満たすスタンバイがありません', 'node n1 is new',
   ]);
-  language.set('en');
+  setLanguage('en');
   expect(findings.map(translateFinding)).toEqual(findings);
 });
 
@@ -23,5 +25,5 @@ test('every phrase in the server’s redundancy checks has a translation', () =>
   const phrases = functions.flatMap((body) => body.replace(/^\s*(\/\/|return true,|explanation \+=).*/gm, '').match(/"(\\.|[^"\\\n])*"/g) ?? [])
     .flatMap((literal) => (JSON.parse(literal) as string).split(/%[.\d]*[sdq]/)).filter((phrase) => /\w \w/.test(phrase));
   expect(phrases.length).toBeGreaterThan(70);
-  expect(phrases.filter((phrase) => !Object.keys(t.table).some((english) => english.includes(phrase)))).toEqual([]);
+  expect(phrases.filter((phrase) => !t.keys.some((english) => english.includes(phrase)))).toEqual([]);
 }, 60_000);

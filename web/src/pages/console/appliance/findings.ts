@@ -1,10 +1,12 @@
 // Translates the findings of the cluster status. They come as English sentences, from nodes that may
 // run different releases.
 
-import { t } from './findings.text';
+import { consoleText } from '../../../ui/text/console';
+
+const t = consoleText('appliance/findings');
 
 // {phrase} is translated in turn, {name} is any text, and other placeholders are single words.
-const patterns = Object.keys(t.table).map((key) => {
+const patterns = t.keys.map((key) => {
   const source = key.replace(/[.*+?^$()|[\]\\]/g, '\\$&')
     .replace(/\{(\w+)\}/g, (_, name: string) => `(?<${name}>${name === 'phrase' || name === 'name' ? '.+' : '\\S+'})`);
   return { key, pattern: new RegExp(`^${source}$`) };

@@ -1,6 +1,6 @@
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
-import { grantText } from '../../../ui/text/grants';
+import { consoleText } from '../../../ui/text/console';
 import { accountChoices, useNames } from '../accounts/names';
 import { Picker } from '../accounts/picker';
 import type { Admin } from '../api/schema';
@@ -9,14 +9,15 @@ import {
   Badge, Button, DataTable, ErrorNotice, FormDialog, Loaded, Notice, PageHeader, SelectField, adminPermissions, api, common, confirmAction, definePage,
   formatDate, formatDateTime, openDialog, showToast, useForm, useQuery,
 } from '../ui';
-import { t } from './grants.text';
+
+const t = consoleText('appliance/grants');
 
 type Grant = Admin['Grant'] & { readonly path: '/admin/v1/grants/{id}' | '/v1/grants/{id}' };
 interface GrantList { readonly grants: readonly Grant[]; readonly truncated: boolean }
 
 /** The number of grants that are loaded from each service. */
 const maxLoaded = 1000;
-const kinds = Object.keys(grantText).filter((key) => key.startsWith('kind.')).map((key) => key.slice('kind.'.length));
+const kinds = t.keys.filter((key) => key.startsWith('kind.')).map((key) => key.slice('kind.'.length));
 
 const toAccountId = (picked: readonly string[]): string => picked[0]?.split('@')[0] ?? '';
 const describeGrant = ({ kind, subject }: Grant): string => [t.value('kind', kind), subject].filter(Boolean).join(' ');

@@ -1,11 +1,13 @@
 import type { VNode } from 'preact';
+import { consoleText } from '../../../ui/text/console';
 import type { Admin } from '../api/schema';
 import { hasPermission } from '../session';
 import {
   Badge, Card, Details, Loaded, Notice, PageHeader, Stats, adminPermissions, api, definePage, formatBytes, formatDateTime, formatNumber, missing, pageLink, useQuery,
 } from '../ui';
-import { t } from './health.text';
 import { UnreachableNodes } from './unreachable';
+
+const t = consoleText('appliance/health');
 
 type NodeHealth = Admin['NodeHealth'];
 

@@ -2,13 +2,15 @@
 
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
+import { consoleText } from '../../../ui/text/console';
 import type { Admin } from '../api/schema';
 import {
   ApiError, Badge, Button, Card, DataTable, Details, EmptyState, ErrorNotice, Loaded, PageHeader, api, common, confirmAction, formatBitrate, formatDateTime,
   formatMilliseconds, formatPercent, missing, navigate, pageLink, useQuery,
 } from '../ui';
-import { t } from './meetings.text';
 import { QualityBadge, QualityCharts, useQualitySamples } from './quality';
+
+const t = consoleText('appliance/meetings');
 
 type Participant = Admin['Participant'];
 

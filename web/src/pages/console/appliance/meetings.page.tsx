@@ -1,10 +1,12 @@
 import type { VNode } from 'preact';
+import { consoleText } from '../../../ui/text/console';
 import type { Admin } from '../api/schema';
 import { DataTable, Loaded, PageHeader, adminPermissions, api, definePage, formatDateTime, formatNumber, pageLink, useQuery } from '../ui';
 import type { PageProps } from '../ui';
 import { EncryptionBadge, Meeting } from './meeting';
-import { t } from './meetings.text';
 import { UnreachableNodes } from './unreachable';
+
+const t = consoleText('appliance/meetings');
 
 const listNames = ({ participants }: Admin['Conference']): string[] => (participants ?? []).map(({ name }) => name);
 

@@ -1,11 +1,13 @@
 import type { VNode } from 'preact';
+import { consoleText } from '../../../ui/text/console';
 import type { Admin } from '../api/schema';
 import { hasPermission } from '../session';
 import {
   Badge, Button, Card, DataTable, Loaded, Notice, PageHeader, adminPermissions, api, common, confirmAction, definePage, formatNumber, formatPercent, missing, useQuery,
 } from '../ui';
 import { translateFinding } from './findings';
-import { t } from './nodes.text';
+
+const t = consoleText('appliance/nodes');
 
 type Node = Admin['Node'];
 

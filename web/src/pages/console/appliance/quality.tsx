@@ -2,10 +2,12 @@
 
 import type { VNode } from 'preact';
 import { useRef } from 'preact/hooks';
+import { consoleText } from '../../../ui/text/console';
 import type { Admin } from '../api/schema';
 import { Badge, Chart, api, formatBitrate, formatMilliseconds, formatNumber, formatPercent, formatTime, missing, useQuery } from '../ui';
 import type { Query, Series } from '../ui';
-import { t } from './meetings.text';
+
+const t = consoleText('appliance/meetings');
 
 type Samples = readonly Admin['Quality'][];
 type Metric = Exclude<keyof Admin['ParticipantQuality'], 'id' | 'name'>;

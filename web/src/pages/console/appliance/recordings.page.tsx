@@ -1,12 +1,14 @@
 import type { VNode } from 'preact';
+import { consoleText } from '../../../ui/text/console';
 import type { Admin } from '../api/schema';
 import { hasPermission } from '../session';
 import {
   Badge, Button, DataTable, Loaded, Notice, PageHeader, TextField, adminPermissions, api, common, confirmAction, definePage, download, formatBytes, formatDateTime,
   formatDuration, useDebounced, useForm, useQuery,
 } from '../ui';
-import { t } from './recordings.text';
 import { UnreachableNodes } from './unreachable';
+
+const t = consoleText('appliance/recordings');
 
 type Recording = Admin['StoredRecording'];
 

@@ -1,10 +1,12 @@
 import type { VNode } from 'preact';
+import { consoleText } from '../../../ui/text/console';
 import type { Admin } from '../api/schema';
 import { hasFeature, principal } from '../session';
 import { FactorSettings, useOwnFactors } from '../signin/factors';
 import { findUnclaimedDomain } from '../signin/firstrun';
 import { Badge, Button, Card, Details, ErrorNotice, Loaded, Notice, PageHeader, adminPermissions, api, definePage, reloadQueries, useQuery } from '../ui';
-import { t } from './setup.text';
+
+const t = consoleText('appliance/setup');
 
 function StepState({ done }: { done: boolean | undefined }): VNode | null {
   return done === undefined ? null : <Badge tone={done ? 'good' : 'warning'}>{t(done ? 'done' : 'todo')}</Badge>;

@@ -1,4 +1,5 @@
 import type { VNode } from 'preact';
+import { consoleText } from '../../../ui/text/console';
 import type { Admin } from '../api/schema';
 import { hasPermission } from '../session';
 import {
@@ -6,8 +7,9 @@ import {
   definePage, formatDate, formatDateTime, openDialog, showSecret, useForm, useQuery,
 } from '../ui';
 import { lookUpActors } from './actors';
-import { t as grants } from './grants.text';
-import { t } from './tokens.text';
+
+const grants = consoleText('appliance/grants');
+const t = consoleText('appliance/tokens');
 
 function CreateDialog({ available }: { available: readonly Admin['Role'][] }): VNode {
   const form = useForm({ name: '', roles: [] as readonly string[], days: 90 });

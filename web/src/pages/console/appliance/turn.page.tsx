@@ -1,8 +1,10 @@
 import type { VNode } from 'preact';
+import { consoleText } from '../../../ui/text/console';
 import type { Admin } from '../api/schema';
 import { Badge, Button, DataTable, Loaded, PageHeader, adminPermissions, api, confirmAction, definePage, formatBytes, formatNumber, formatTime, useQuery } from '../ui';
-import { t } from './turn.text';
 import { UnreachableNodes } from './unreachable';
+
+const t = consoleText('appliance/turn');
 
 type Allocation = Admin['Allocation'];
 

@@ -1,6 +1,8 @@
 import type { VNode } from 'preact';
+import { consoleText } from '../../../ui/text/console';
 import { Notice } from '../ui';
-import { t } from './unreachable.text';
+
+const t = consoleText('appliance/unreachable');
 
 /** Warns that a cluster-wide list is incomplete. */
 export function UnreachableNodes({ nodes }: { nodes: readonly string[] | null | undefined }): VNode | null {

@@ -1,12 +1,14 @@
 import type { VNode } from 'preact';
+import { consoleText } from '../../../ui/text/console';
 import type { Admin } from '../api/schema';
-import { language } from '../i18n';
+import { language } from '../../../ui/language';
 import { hasFeature } from '../session';
 import {
   Button, Chart, Loaded, PageHeader, Stats, TextField, adminPermissions, api, common, definePage, download, formatBytes, formatNumber, useDebounced, useForm, useQuery,
 } from '../ui';
 import { utcDateBefore } from './period';
-import { t } from './usage.text';
+
+const t = consoleText('appliance/usage');
 
 type Metric = keyof Admin['Usage'];
 
@@ -25,7 +27,7 @@ const lastDays = (days: number): { from: string; to: string } => ({ from: utcDat
 
 function Report({ report: { days, total } }: { report: Admin['UsageReport'] }): VNode {
   const visible = charts.filter(({ feature, metrics }) => !feature || hasFeature(feature) || total[metrics[0]] > 0);
-  const labels = days.map(({ date }) => new Date(date).toLocaleDateString(language.get(), { dateStyle: 'medium', timeZone: 'UTC' }));
+  const labels = days.map(({ date }) => new Date(date).toLocaleDateString(language(), { dateStyle: 'medium', timeZone: 'UTC' }));
   return (
     <>
       <Stats items={visible.map(({ metrics: [metric] }) => ({ label: t(metric), value: formatterOf(metric)(total[metric]) }))} />

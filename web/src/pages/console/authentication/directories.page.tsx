@@ -1,19 +1,21 @@
 import type { VNode } from 'preact';
 import { useEffect } from 'preact/hooks';
+import { consoleText } from '../../../ui/text/console';
 import { failureOf } from '../../../lib/api';
 import { readClientOrigin } from '../accounts/names';
 import { administrators } from '../accounts/parts';
-import { shared } from '../accounts/shared.text';
 import type { Identity } from '../api/schema';
 import {
   Badge, Button, Card, CopyValue, DataTable, Dialog, Loaded, Notice, PageHeader, Stats, api, common, confirmAction, definePage, formatDateTime, formatNumber,
   navigate, openDialog, pageLink, showToast, useQuery,
 } from '../ui';
 import type { PageProps } from '../ui';
-import { t } from './directories.text';
 import { DirectoryForm } from './directoryform';
 import { Findings } from './findings';
 import { ProvisioningReport } from './report';
+
+const shared = consoleText('accounts/shared');
+const t = consoleText('authentication/directories');
 
 type Directory = Identity['DirectoryConnection'];
 type SyncReport = Identity['SyncReport'];

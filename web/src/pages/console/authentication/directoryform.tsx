@@ -1,12 +1,14 @@
 // The settings of a SCIM, LDAP or CSV directory.
 
 import type { VNode } from 'preact';
+import { consoleText } from '../../../ui/text/console';
 import { announceSaved } from '../accounts/parts';
-import { shared } from '../accounts/shared.text';
 import type { Identity } from '../api/schema';
 import { Checkbox, Form, Notice, NumberField, SelectField, TextArea, TextField, api, common, useForm, useQuery } from '../ui';
 import type { FormState } from '../ui';
-import { t } from './directories.text';
+
+const shared = consoleText('accounts/shared');
+const t = consoleText('authentication/directories');
 
 type Settings = Identity['DirectorySettings'];
 type Ldap = Required<Identity['LDAPSettings']>;

@@ -1,9 +1,11 @@
 import type { VNode } from 'preact';
+import { consoleText } from '../../../ui/text/console';
 import { failureOf } from '../../../lib/api';
 import { administrators, announceSaved } from '../accounts/parts';
 import type { Identity } from '../api/schema';
 import { Card, Form, Loaded, PageHeader, SelectField, api, definePage, useForm, useQuery } from '../ui';
-import { t } from './factors.text';
+
+const t = consoleText('authentication/factors');
 
 function PolicyForm({ required }: Identity['SecondFactorPolicy']): VNode {
   const form = useForm({ required });

@@ -1,8 +1,10 @@
 // The findings of a provider test or a directory test.
 
 import type { VNode } from 'preact';
+import { consoleText } from '../../../ui/text/console';
 import { Badge, Notice } from '../ui';
-import { t } from './findings.text';
+
+const t = consoleText('authentication/findings');
 
 export interface Finding { readonly name: string; readonly status: string; readonly detail: string; readonly hint?: string }
 

@@ -1,7 +1,7 @@
 import type { VNode } from 'preact';
+import { consoleText } from '../../../ui/text/console';
 import { isAdministrator, toPage } from '../accounts/names';
 import { NameCell, accountManagers, announceSaved } from '../accounts/parts';
-import { shared } from '../accounts/shared.text';
 import type { Identity } from '../api/schema';
 import { AllowButton, AllowedBadge, ApprovalsDialog } from '../messaging/bots.page';
 import {
@@ -9,7 +9,9 @@ import {
   definePage, formatDateTime, formatNumber, navigate, openDialog, pageLink, useForm, useQuery,
 } from '../ui';
 import type { PageProps } from '../ui';
-import { t } from './oauth.text';
+
+const shared = consoleText('accounts/shared');
+const t = consoleText('authentication/oauth');
 
 type Client = Identity['OAuthClient'];
 type Scope = Client['scopes'][number];

@@ -1,18 +1,20 @@
 // The settings of an OIDC or SAML identity provider.
 
 import type { VNode } from 'preact';
+import { consoleText } from '../../../ui/text/console';
 import { encodeMetadata } from '../../../lib/account/sso';
 import { groupChoices, readClientOrigin, readDomain } from '../accounts/names';
 import { announceSaved } from '../accounts/parts';
 import { Picker } from '../accounts/picker';
 import { canGrant, roles } from '../accounts/roles';
-import { shared } from '../accounts/shared.text';
 import type { Identity } from '../api/schema';
 import {
   Button, Checkbox, CopyValue, Details, FileField, Form, Loaded, SelectField, TextArea, TextField, api, common, navigate, splitList, useForm, useQuery,
 } from '../ui';
 import type { Binding, FormState } from '../ui';
-import { t } from './providers.text';
+
+const shared = consoleText('accounts/shared');
+const t = consoleText('authentication/providers');
 
 type Settings = Identity['ProviderSettings'];
 type Mapping = Identity['GroupMapping'];

@@ -1,5 +1,6 @@
 import type { VNode } from 'preact';
 import { useEffect } from 'preact/hooks';
+import { consoleText } from '../../../ui/text/console';
 import { SingleSignOn, hasProviderResponse } from '../../../lib/account/sso';
 import { EnabledBadge, NameCell, administrators } from '../accounts/parts';
 import type { Identity } from '../api/schema';
@@ -10,7 +11,8 @@ import {
 import type { PageProps } from '../ui';
 import { Findings } from './findings';
 import { NewProviderForm, ProviderForm } from './providerform';
-import { t } from './providers.text';
+
+const t = consoleText('authentication/providers');
 
 type Provider = Identity['Provider'];
 type Report = Pick<Identity['ProviderReport'], 'ok' | 'claims'> & { checks: Parameters<typeof Findings>[0]['findings'] };

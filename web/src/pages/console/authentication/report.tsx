@@ -1,9 +1,11 @@
 // What an LDAP synchronization or a CSV import has changed, or would change.
 
 import type { VNode } from 'preact';
+import { consoleText } from '../../../ui/text/console';
 import type { Identity } from '../api/schema';
 import { Badge, DataTable, Stats, formatNumber } from '../ui';
-import { t } from './report.text';
+
+const t = consoleText('authentication/report');
 
 const counters = ['created', 'updated', 'disabled', 'enabled', 'groupsCreated', 'groupsUpdated', 'membershipsAdded', 'membershipsRemoved'] as const;
 

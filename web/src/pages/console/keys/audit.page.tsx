@@ -1,15 +1,17 @@
 import type { VNode } from 'preact';
+import { consoleText } from '../../../ui/text/console';
 import { lookUpNames } from '../accounts/names';
 import { NameCell, OutcomeBadge } from '../accounts/parts';
-import { shared } from '../accounts/shared.text';
 import { account } from '../session';
 import {
   Button, CopyValue, Details, Dialog, Notice, PageHeader, PagedTable, SelectField, accountRoles, common, definePage, formatDateTime, formatNumber, openDialog, useForm,
 } from '../ui';
 import type { PageRequest } from '../ui';
-import { t } from './audit.text';
 import { runCommand } from './commands';
 import type { AuditRecord } from './commands';
+
+const shared = consoleText('accounts/shared');
+const t = consoleText('keys/audit');
 
 type Row = AuditRecord & { actorName?: string };
 

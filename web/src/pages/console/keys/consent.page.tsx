@@ -1,12 +1,14 @@
 import type { VNode } from 'preact';
+import { consoleText } from '../../../ui/text/console';
 import { NameCell } from '../accounts/parts';
 import { account } from '../session';
 import { Badge, Button, Card, DataTable, Details, Loaded, Notice, PageHeader, common, confirmAction, definePage, formatDate, openDialog, pageLink, showToast } from '../ui';
 import { runCommand } from './commands';
 import type { KmsState, ServiceAccount } from './commands';
-import { t } from './consent.text';
-import { t as keys } from './keys.text';
 import { OfficerDialog, canChangeKeys, keyAccess, useKmsState } from './officer';
+
+const t = consoleText('keys/consent');
+const keys = consoleText('keys/keys');
 
 /** Types for which Sotto has a service. The others are listed only while they are in use. */
 const builtInTypes = ['index', 'documents', 'api', 'ediscovery', 'archive', 'dlp', 'recorder', 'telephone', 'streaming'];

@@ -1,7 +1,7 @@
 import type { VNode } from 'preact';
+import { consoleText } from '../../../ui/text/console';
 import { Failure } from '../../../lib/api';
 import { toPage, useNames } from '../accounts/names';
-import { shared } from '../accounts/shared.text';
 import { account } from '../session';
 import {
   Badge, Button, Card, DataTable, Details, Loaded, Notice, NumberField, PageHeader, PagedTable, Stats, common, confirmAction, definePage,
@@ -10,8 +10,10 @@ import {
 import type { PageProps } from '../ui';
 import { runCommand } from './commands';
 import type { Deletion, KeyMetadata, KmsState, Resource } from './commands';
-import { t } from './keys.text';
 import { OfficerDialog, canChangeKeys, keyAccess, useKmsState } from './officer';
+
+const shared = consoleText('accounts/shared');
+const t = consoleText('keys/keys');
 
 const idOf = (uri: string): string => uri.slice(uri.lastIndexOf('/') + 1);
 

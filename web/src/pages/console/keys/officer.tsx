@@ -1,6 +1,7 @@
 // The dialog of a decision that needs a KMS officer, and the state that the pages about keys load.
 
 import type { ComponentChildren, VNode } from 'preact';
+import { consoleText } from '../../../ui/text/console';
 import { failureOf } from '../../../lib/api';
 import { hasRole } from '../accounts/names';
 import { account } from '../session';
@@ -9,7 +10,8 @@ import type { Query } from '../ui';
 import { runCommand } from './commands';
 import type { KmsState } from './commands';
 import type { Page } from '../page';
-import { t } from './keys.text';
+
+const t = consoleText('keys/keys');
 
 const keyViewers = accountRoles({ write: ['admin', 'compliance', 'security', 'operator'] });
 

@@ -1,10 +1,12 @@
 import type { VNode } from 'preact';
+import { consoleText } from '../../../ui/text/console';
 import { account } from '../session';
 import { Button, CopyValue, DataTable, Loaded, Notice, PageHeader, TextField, common, definePage, formatDateTime, openDialog, showSecret, useForm } from '../ui';
 import { runCommand } from './commands';
 import type { Officer } from './commands';
 import { OfficerDialog, keyAccess, useKmsState } from './officer';
-import { t } from './officers.text';
+
+const t = consoleText('keys/officers');
 
 function AppointDialog(): VNode {
   const form = useForm({ name: '' });

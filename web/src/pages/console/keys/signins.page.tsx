@@ -1,10 +1,12 @@
 import type { VNode } from 'preact';
+import { consoleText } from '../../../ui/text/console';
 import { account } from '../session';
 import { Button, DataTable, Loaded, PageHeader, TextField, definePage, formatDateTime, openDialog, showToast, useForm, useQuery } from '../ui';
 import { runCommand } from './commands';
 import type { WaitingSignIn } from './commands';
 import { OfficerDialog, keyAccess } from './officer';
-import { t } from './signins.text';
+
+const t = consoleText('keys/signins');
 
 /** Without `signIn`, it confirms the change of a provider or a client secret. */
 function ConfirmDialog({ signIn }: { signIn?: WaitingSignIn }): VNode {

@@ -1,13 +1,15 @@
 import type { VNode } from 'preact';
+import { consoleText } from '../../../ui/text/console';
 import { accountChoices, isAdministrator, lookUpNames, toPage } from '../accounts/names';
 import { NameCell, ViewTabs, accountManagers, announceSaved } from '../accounts/parts';
 import { Picker } from '../accounts/picker';
-import { shared } from '../accounts/shared.text';
 import type { Identity } from '../api/schema';
 import { hasPermission } from '../session';
 import { Badge, Button, Card, Checkbox, Dialog, Form, FormDialog, Loaded, PageHeader, PagedTable, api, common, confirmAction, definePage, formatDate, formatDateTime, formatNumber, openDialog, useForm, useQuery } from '../ui';
 import type { PageProps, PageRequest } from '../ui';
-import { t } from './bots.text';
+
+const shared = consoleText('accounts/shared');
+const t = consoleText('messaging/bots');
 
 type Kind = 'bots' | 'integrations';
 type Program = Pick<Identity['Bot'], 'id' | 'name' | 'allowed'>;

@@ -1,13 +1,15 @@
 // The ordered rules that allow or deny contact between sets of accounts.
 
 import type { VNode } from 'preact';
+import { consoleText } from '../../../ui/text/console';
 import { accountChoices, groupChoices } from '../accounts/names';
 import { Picker } from '../accounts/picker';
 import type { Choice, ChoiceSource } from '../accounts/picker';
 import type { MessagingAdmin } from '../api/schema';
-import { language } from '../i18n';
+import { language } from '../../../ui/language';
 import { Badge, Button, Card, DataTable, FormDialog, SelectField, api, common, confirmAction, openDialog, useForm, useQuery } from '../ui';
-import { t } from './policy.text';
+
+const t = consoleText('messaging/policy');
 
 type Policy = MessagingAdmin['ContactsPolicy'];
 type Rule = MessagingAdmin['ContactsRule'];
@@ -63,7 +65,7 @@ function RuleDialog({ rules, index }: { rules: readonly Rule[]; index: number })
 
 export function ContactRules({ rules }: { rules: readonly Rule[] }): VNode {
   const selectors = rules.flatMap((rule) => [...rule.between, ...rule.and]);
-  const { data: choices } = useQuery(() => selectorChoices.describe(selectors), [selectors, language.get()]);
+  const { data: choices } = useQuery(() => selectorChoices.describe(selectors), [selectors, language()]);
   const formatSide = (side: readonly string[]): string => side.map((selector) => choices?.find((choice) => choice.value === selector)?.label ?? selector).join(', ');
   const moveUp = (index: number): Promise<void> => replaceRules(rules, rules.toSpliced(index - 1, 2, rules[index]!, rules[index - 1]!));
   const remove = (index: number): void =>

@@ -1,5 +1,6 @@
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
+import { consoleText } from '../../../ui/text/console';
 import { accountChoices } from '../accounts/names';
 import { Picker } from '../accounts/picker';
 import { Card, CopyValue, Form, Loaded, Notice, PageHeader, TextField, common, definePage, pageLink, splitList, useForm, useQuery } from '../ui';
@@ -7,10 +8,11 @@ import type { PageProps } from '../ui';
 import { complianceAccess } from './access';
 import { labelPattern } from './discovery';
 import type { DiscoveryQuery } from './discovery';
-import { t } from './discovery.text';
 import { connectDiscovery } from './discoveryclient';
 import type { DiscoveryClient } from './discoveryclient';
 import { Results } from './discoveryresults';
+
+const t = consoleText('messaging/discovery');
 
 /** Returns the start of a day in the browser's time zone, `offsetDays` after a date input's value. */
 function toInstant(date: string, offsetDays = 0): string | undefined {

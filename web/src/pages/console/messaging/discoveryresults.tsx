@@ -3,19 +3,21 @@
 
 import type { VNode } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
+import { consoleText } from '../../../ui/text/console';
 import { sanitizeName } from '../../../lib/messaging/attachment';
 import { saveFile } from '../../messages/saving';
 import { toStream } from '../../../lib/messaging/zip';
 import { lookUpNames, useNames } from '../accounts/names';
 import { NameCell } from '../accounts/parts';
 import type { Choice } from '../accounts/picker';
-import { shared } from '../accounts/shared.text';
 import { Badge, Button, Card, DataTable, Details, Dialog, ErrorNotice, FormDialog, Notice, common, formatBytes, formatDateTime, formatNumber, openDialog, showToast } from '../ui';
 import type { DiscoveryQuery, MessageRecord, RecordFile, SpaceRecord } from './discovery';
-import { t } from './discovery.text';
 import type { DiscoveryClient } from './discoveryclient';
 import { DiscoveryExporter } from './discoveryexport';
 import type { ExportSummary } from './discoveryexport';
+
+const shared = consoleText('accounts/shared');
+const t = consoleText('messaging/discovery');
 
 const batchSize = 200;
 const maxShownLength = 400;

@@ -1,7 +1,9 @@
 import type { VNode } from 'preact';
+import { consoleText } from '../../../ui/text/console';
 import { hasFeature } from '../session';
 import { ErrorNotice, Notice, api, useQuery } from '../ui';
-import { t } from './spaces.text';
+
+const t = consoleText('messaging/spaces');
 
 /** Warns that the account with an ID is under a legal hold. */
 export function HoldNotice({ id }: { id: string }): VNode {

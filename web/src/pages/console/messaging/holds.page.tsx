@@ -1,8 +1,8 @@
 import type { VNode } from 'preact';
+import { consoleText } from '../../../ui/text/console';
 import { accountChoices, lookUpNames, useNames } from '../accounts/names';
 import { NameCell } from '../accounts/parts';
 import { Picker } from '../accounts/picker';
-import { shared } from '../accounts/shared.text';
 import type { Messaging } from '../api/schema';
 import {
   Badge, Button, Details, Dialog, FormDialog, PageHeader, PagedTable, TextArea, TextField, api, common, confirmAction, definePage, formatDateTime, missing, openDialog, splitList, useForm,
@@ -10,7 +10,9 @@ import {
 import type { PageRequest } from '../ui';
 import { complianceAccess } from './access';
 import { labelPattern } from './discovery';
-import { t } from './holds.text';
+
+const shared = consoleText('accounts/shared');
+const t = consoleText('messaging/holds');
 
 type Hold = Messaging['Hold'];
 type Row = Hold & { nameOf: (account: string) => string };

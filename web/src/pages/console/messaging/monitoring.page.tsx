@@ -1,12 +1,14 @@
 import type { VNode } from 'preact';
+import { consoleText } from '../../../ui/text/console';
 import { lookUpNames } from '../accounts/names';
 import { NameCell } from '../accounts/parts';
-import { shared } from '../accounts/shared.text';
 import { Badge, Card, DataTable, Loaded, PageHeader, PagedTable, api, common, definePage, formatDateTime, formatNumber, pageLink, useQuery } from '../ui';
 import type { Messaging } from '../api/schema';
 import type { PageRequest } from '../ui';
 import { complianceAccess } from './access';
-import { t } from './monitoring.text';
+
+const shared = consoleText('accounts/shared');
+const t = consoleText('messaging/monitoring');
 
 async function loadAlerts({ cursor, limit }: PageRequest): Promise<{ rows: (Messaging['Alert'] & { senderName: string })[]; next?: string }> {
   const { alerts, more } = await api.get('/api/v1/messaging/alerts', { query: { order: 'newest', after: cursor, limit } });

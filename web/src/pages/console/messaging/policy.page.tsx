@@ -1,14 +1,16 @@
 import type { VNode } from 'preact';
+import { consoleText } from '../../../ui/text/console';
 import { groupChoices } from '../accounts/names';
 import { ViewTabs, announceSaved } from '../accounts/parts';
 import { Picker } from '../accounts/picker';
-import { shared } from '../accounts/shared.text';
 import type { MessagingAdmin } from '../api/schema';
 import { Card, Checkbox, CheckboxGroup, Form, Loaded, PageHeader, SelectField, TextArea, api, definePage, splitList, useForm, useQuery } from '../ui';
 import type { PageProps } from '../ui';
 import { settingsAccess } from './access';
 import { ContactRules, loadContacts, updateContacts } from './contactrules';
-import { t } from './policy.text';
+
+const shared = consoleText('accounts/shared');
+const t = consoleText('messaging/policy');
 
 type FileRule = MessagingAdmin['FilesRule'];
 

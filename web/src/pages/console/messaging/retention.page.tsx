@@ -1,13 +1,15 @@
 import type { VNode } from 'preact';
+import { consoleText } from '../../../ui/text/console';
 import { accountChoices } from '../accounts/names';
 import { announceSaved } from '../accounts/parts';
 import { Picker } from '../accounts/picker';
-import { shared } from '../accounts/shared.text';
 import {
   Button, Card, Checkbox, Form, FormDialog, Loaded, Notice, NumberField, PageHeader, api, common, confirmAction, definePage, formatNumber, openDialog, showToast, useForm, useQuery,
 } from '../ui';
 import { settingsAccess } from './access';
-import { t } from './retention.text';
+
+const shared = consoleText('accounts/shared');
+const t = consoleText('messaging/retention');
 
 function PeriodForm({ days: stored }: { days: number }): VNode {
   const form = useForm({ expires: stored > 0, days: stored || 3650 });

@@ -3,10 +3,10 @@
 
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
+import { consoleText } from '../../../ui/text/console';
 import { accountChoices, isAdministrator, lookUpNames } from '../accounts/names';
 import { NameCell } from '../accounts/parts';
 import { Picker } from '../accounts/picker';
-import { shared } from '../accounts/shared.text';
 import { runCommand } from '../keys/commands';
 import type { ResourceMember } from '../keys/commands';
 import { account } from '../session';
@@ -16,7 +16,9 @@ import {
 } from '../ui';
 import type { PageRequest } from '../ui';
 import { settingsAccess } from './access';
-import { t } from './spaces.text';
+
+const shared = consoleText('accounts/shared');
+const t = consoleText('messaging/spaces');
 
 interface Space { readonly id: string; readonly domain: string; readonly kind: 'direct' | 'group'; readonly archived: boolean }
 

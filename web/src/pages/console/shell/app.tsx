@@ -2,7 +2,8 @@
 
 import type { VNode } from 'preact';
 import { useEffect, useErrorBoundary, useLayoutEffect, useRef, useState } from 'preact/hooks';
-import { language } from '../i18n';
+import { consoleText } from '../../../ui/text/console';
+import { useLanguage } from '../../../ui/language';
 import { AccessContext, sections } from '../page';
 import type { Page, PageProps } from '../page';
 import { pageLink, route } from '../router';
@@ -13,10 +14,11 @@ import { SignInPage } from '../signin/signin';
 import { Button, DialogHost, EmptyState, ErrorNotice, Loading, ToastHost, closeDialog } from '../ui';
 import { Brand, Preferences, useDocumentTitle } from './chrome';
 import { pages } from './registry';
-import { t } from './text';
+
+const t = consoleText('shell');
 
 export function App(): VNode {
-  const currentLanguage = useSignal(language);
+  const currentLanguage = useLanguage();
   const user = useSignal(principal);
   useLayoutEffect(() => {
     document.documentElement.lang = currentLanguage;

@@ -3,11 +3,19 @@
 import type { ComponentChildren, VNode } from 'preact';
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import logo from '../../../favicon.svg';
+import { remember } from '../../../lib/settings';
+import { consoleText } from '../../../ui/text/console';
 import { setTheme, theme } from '../../../ui/theme';
 import type { Theme } from '../../../ui/theme';
-import { language, setLanguage } from '../i18n';
-import type { Language } from '../i18n';
-import { t } from './text';
+import { language, languages, setLanguage } from '../../../ui/language';
+import type { Language } from '../../../ui/language';
+
+const t = consoleText('shell');
+
+function chooseLanguage(value: Language): void {
+  remember('language', value);
+  setLanguage(value);
+}
 
 export function Brand(): VNode {
   return <div class="brand"><img src={logo} alt="" width={28} height={28} /><strong>Sotto</strong><span>{t('console')}</span></div>;
@@ -21,8 +29,8 @@ export function Preferences(): VNode {
   };
   return (
     <div class="row preferences">
-      <select name="language" aria-label={t('language')} value={language.get()} onChange={(event) => setLanguage(event.currentTarget.value as Language)}>
-        {(['en', 'ja'] as const).map((value) => <option key={value} value={value} lang={value}>{t(`language.${value}`)}</option>)}
+      <select name="language" aria-label={t('language')} value={language()} onChange={(event) => chooseLanguage(event.currentTarget.value as Language)}>
+        {Object.entries(languages).map(([value, name]) => <option key={value} value={value} lang={value}>{name}</option>)}
       </select>
       <select name="theme" aria-label={t('theme')} value={selectedTheme} onChange={(event) => changeTheme(event.currentTarget.value as Theme)}>
         {(['', 'light', 'dark'] as const).map((value) => <option key={value} value={value}>{t(`theme.${value || 'system'}`)}</option>)}

@@ -1,7 +1,9 @@
 import type { VNode } from 'preact';
+import { consoleText } from '../../../ui/text/console';
 import type { Sip } from '../api/schema';
 import { Button, DataTable, FormDialog, Loaded, SelectField, TextField, api, common, confirmAction, formatDateTime, missing, useForm, useQuery } from '../ui';
-import { t } from './trunks.text';
+
+const t = consoleText('telephony/trunks');
 
 type Block = Sip['Block'];
 

@@ -1,10 +1,12 @@
 // Columns and details that active calls and call records share.
 
 import type { VNode } from 'preact';
+import { consoleText } from '../../../ui/text/console';
 import type { Sip } from '../api/schema';
 import { Button, Details, Dialog, formatDateTime, formatMilliseconds, formatNumber, missing, openDialog } from '../ui';
 import type { Column } from '../ui';
-import { t } from './calls.text';
+
+const t = consoleText('telephony/calls');
 
 export type Call = Sip['CDR'];
 

@@ -1,8 +1,10 @@
 import type { VNode } from 'preact';
+import { consoleText } from '../../../ui/text/console';
 import { Badge, Button, DataTable, Loaded, PageHeader, adminPermissions, api, confirmAction, definePage, formatDuration, useQuery } from '../ui';
 import { DetailsButton, callColumns } from './call';
 import type { Call } from './call';
-import { t } from './calls.text';
+
+const t = consoleText('telephony/calls');
 
 function hangUp({ id, from, to }: Call): void {
   confirmAction({

@@ -1,11 +1,13 @@
 import type { VNode } from 'preact';
+import { consoleText } from '../../../ui/text/console';
 import { localPeriod } from '../appliance/period';
 import {
   Badge, Button, PageHeader, PagedTable, SelectField, TextField, adminPermissions, api, common, definePage, download, formatDuration, useDebounced, useForm,
 } from '../ui';
 import { DetailsButton, callColumns } from './call';
 import type { Call } from './call';
-import { t } from './calls.text';
+
+const t = consoleText('telephony/calls');
 
 function CallResult({ call: { answeredAt, status, reason, fraudRules } }: { call: Call }): VNode {
   if (answeredAt) return <Badge tone="good">{t('connected')}</Badge>;

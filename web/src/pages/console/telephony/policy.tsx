@@ -1,7 +1,9 @@
 import type { VNode } from 'preact';
+import { consoleText } from '../../../ui/text/console';
 import type { Sip } from '../api/schema';
 import { Card, Form, Loaded, NumberField, TextField, api, common, showToast, splitList, useForm, useQuery } from '../ui';
-import { t } from './trunks.text';
+
+const t = consoleText('telephony/trunks');
 
 const numberGroups = {
   limits: ['maxConcurrent', 'maxConcurrentPerMeeting', 'maxCallMinutes', 'dailyCalls', 'dailyCallsPerUser', 'dailyMinutes'],

@@ -1,10 +1,12 @@
 import type { VNode } from 'preact';
+import { consoleText } from '../../../ui/text/console';
 import type { Sip } from '../api/schema';
 import {
   Button, Checkbox, DataTable, FormDialog, Loaded, SelectField, TextField, api, common, confirmAction, missing, openDialog, splitList, useForm, useQuery,
 } from '../ui';
 import { namePattern, omitEmpty } from './fields';
-import { t } from './trunks.text';
+
+const t = consoleText('telephony/trunks');
 
 type Route = Sip['Route'];
 

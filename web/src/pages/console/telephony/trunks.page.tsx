@@ -1,11 +1,13 @@
 import type { FunctionComponent, VNode } from 'preact';
+import { consoleText } from '../../../ui/text/console';
 import { Button, PageHeader, Tabs, adminPermissions, definePage, openDialog, pageLink } from '../ui';
 import type { PageProps } from '../ui';
 import { BlockDialog, Blocks } from './blocks';
 import { Policy } from './policy';
 import { RouteDialog, Routes } from './routes';
 import { TrunkDialog, Trunks } from './trunks';
-import { t } from './trunks.text';
+
+const t = consoleText('telephony/trunks');
 
 interface View {
   readonly id: string;

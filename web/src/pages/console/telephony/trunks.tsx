@@ -1,11 +1,13 @@
 import type { VNode } from 'preact';
+import { consoleText } from '../../../ui/text/console';
 import type { Sip } from '../api/schema';
 import {
   Badge, Button, Checkbox, DataTable, FormDialog, Loaded, NumberField, SelectField, TextField, api, common, confirmAction, formatNumber, missing, openDialog, splitList,
   useForm, useQuery,
 } from '../ui';
 import { namePattern, omitEmpty } from './fields';
-import { t } from './trunks.text';
+
+const t = consoleText('telephony/trunks');
 
 type Trunk = Sip['Trunk'];
 

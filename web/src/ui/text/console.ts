@@ -1,0 +1,61 @@
+// The sections of the admin console, which is one bundle and so loads them all.
+
+import { defineText } from './translate';
+import type { Section, Translate } from './translate';
+
+interface Sections {
+  'accounts/audit': typeof import('./en/console/accounts/audit');
+  'accounts/devices': typeof import('./en/console/accounts/devices');
+  'accounts/features': typeof import('./en/console/accounts/features');
+  'accounts/groups': typeof import('./en/console/accounts/groups');
+  'accounts/policies': typeof import('./en/console/accounts/policies');
+  'accounts/shared': typeof import('./en/console/accounts/shared');
+  'accounts/support': typeof import('./en/console/accounts/support');
+  'accounts/transfer': typeof import('./en/console/accounts/transfer');
+  'accounts/userimport': typeof import('./en/console/accounts/userimport');
+  'accounts/users': typeof import('./en/console/accounts/users');
+  'appliance/applications': typeof import('./en/console/appliance/applications');
+  'appliance/audit': typeof import('./en/console/appliance/audit');
+  'appliance/backups': typeof import('./en/console/appliance/backups');
+  'appliance/configuration': typeof import('./en/console/appliance/configuration');
+  'appliance/findings': typeof import('./en/console/appliance/findings');
+  'appliance/grants': typeof import('./en/console/appliance/grants');
+  'appliance/health': typeof import('./en/console/appliance/health');
+  'appliance/meetings': typeof import('./en/console/appliance/meetings');
+  'appliance/nodes': typeof import('./en/console/appliance/nodes');
+  'appliance/recordings': typeof import('./en/console/appliance/recordings');
+  'appliance/setup': typeof import('./en/console/appliance/setup');
+  'appliance/tokens': typeof import('./en/console/appliance/tokens');
+  'appliance/turn': typeof import('./en/console/appliance/turn');
+  'appliance/unreachable': typeof import('./en/console/appliance/unreachable');
+  'appliance/usage': typeof import('./en/console/appliance/usage');
+  'authentication/directories': typeof import('./en/console/authentication/directories');
+  'authentication/factors': typeof import('./en/console/authentication/factors');
+  'authentication/findings': typeof import('./en/console/authentication/findings');
+  'authentication/oauth': typeof import('./en/console/authentication/oauth');
+  'authentication/providers': typeof import('./en/console/authentication/providers');
+  'authentication/report': typeof import('./en/console/authentication/report');
+  'keys/audit': typeof import('./en/console/keys/audit');
+  'keys/consent': typeof import('./en/console/keys/consent');
+  'keys/keys': typeof import('./en/console/keys/keys');
+  'keys/officers': typeof import('./en/console/keys/officers');
+  'keys/signins': typeof import('./en/console/keys/signins');
+  'messaging/bots': typeof import('./en/console/messaging/bots');
+  'messaging/discovery': typeof import('./en/console/messaging/discovery');
+  'messaging/holds': typeof import('./en/console/messaging/holds');
+  'messaging/monitoring': typeof import('./en/console/messaging/monitoring');
+  'messaging/policy': typeof import('./en/console/messaging/policy');
+  'messaging/retention': typeof import('./en/console/messaging/retention');
+  'messaging/spaces': typeof import('./en/console/messaging/spaces');
+  'shell': typeof import('./en/console/shell');
+  'signin': typeof import('./en/console/signin');
+  'telephony/calls': typeof import('./en/console/telephony/calls');
+  'telephony/trunks': typeof import('./en/console/telephony/trunks');
+}
+
+const files = Object.entries(import.meta.glob<Section>('./*/console/**/*.ts', { eager: true, import: 'default' }));
+
+/** Returns the translator of one of the console's sections. */
+export function consoleText<Name extends keyof Sections>(name: Name): Translate<keyof Sections[Name]['default'] & string> {
+  return defineText(Object.fromEntries(files.filter(([path]) => path.endsWith(`/console/${name}.ts`))));
+}

@@ -1,0 +1,19 @@
+// Guarded rooms.
+
+export default {
+  'guard.wait.guest': 'Your browser does not support end-to-end encryption, so a host must agree to turn it off for everyone. To join with encryption, use a current browser.',
+  'guard.wait.host': 'Your browser does not support end-to-end encryption. You are a host, so you can turn it off for everyone while you are present. The server can then hear, see and record the meeting.',
+  'guard.join': 'Turn off encryption and join',
+  'guard.knocked': '{name} wants to join, but cannot use end-to-end encryption',
+  'guard.knocked.many': '{count} people are waiting, {unencrypted} without end-to-end encryption',
+  'guard.note': 'No end-to-end encryption',
+  'guard.admit': 'Admit…',
+  'guard.admit.one': 'Admit {name} without end-to-end encryption',
+  'guard.admit.others': 'Admit the others',
+  'guard.price': 'Admitting someone without end-to-end encryption turns it off for everyone until they leave. The server can then hear, see and record the meeting.',
+  'guard.allow': 'Unencrypted streams',
+  'guard.allow.publishers': 'Allow unencrypted encoders (WHIP)',
+  'guard.allow.viewers': 'Allow unencrypted viewers (WHEP)',
+  'guard.allow.help': 'For this meeting only. While one is connected, end-to-end encryption is off for everyone.',
+  'guard.dial': 'The person you call must press 1 to join.',
+};

@@ -1,0 +1,27 @@
+// Single sign-on.
+
+export default {
+  'sso.continue': 'Continue with {name}',
+  'sso.administrator': 'Administrator sign-in with a password',
+  'sso.finishing': 'Signing you in…',
+  'sso.title': 'Single sign-on',
+  'sso.linked': 'Your account is linked to {name}.',
+  'sso.notLinked': 'Link your account to sign in with {name}.',
+  'sso.link': 'Link account',
+  'error.sso_required': 'Your organization requires single sign-on.',
+  'hint.sso_required': 'Enter your email address on the sign-in page and continue with your identity provider.',
+  'error.sso_unavailable': 'The identity provider is unavailable.',
+  'hint.sso_unavailable': 'Try again later. Administrators can sign in with their password.',
+  'error.sso_refused': 'The response of the identity provider was not accepted.',
+  'hint.sso_refused': 'Try again. If it keeps failing, ask an administrator to test the provider.',
+  'error.sso_denied': 'The sign-in was canceled, or you have not been given access.',
+  'hint.sso_denied': 'Try again, or ask an administrator.',
+  'error.sso_address_subject': 'The identity provider identifies you only by your email address, which this site does not accept.',
+  'hint.sso_address_subject': 'Ask an administrator to have the provider send a permanent user ID.',
+  'error.sso_origin': 'Single sign-on is not set up for this web address.',
+  'hint.sso_origin': 'Use the usual address of this site, or ask an administrator to add this one.',
+  'error.sso_not_linked': 'Your account is not linked to the identity provider yet.',
+  'hint.sso_not_linked': 'Sign in with your password and link it on your account page, or ask an administrator.',
+  'error.sso_link_refused': 'The accounts could not be linked.',
+  'hint.sso_link_refused': 'Sign in to the identity provider with the same email address, or ask an administrator.',
+};

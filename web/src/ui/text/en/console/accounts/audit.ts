@@ -1,0 +1,6 @@
+export default {
+  title: 'Account audit log',
+  description: 'Sign-ins, changes to accounts and policies, and refused requests, as recorded by the identity service.',
+  search: 'Event, email address or ID',
+  empty: 'No matching records on this page',
+};

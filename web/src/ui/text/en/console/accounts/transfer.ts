@@ -1,0 +1,17 @@
+export default {
+  title: 'Transfer ownership',
+  from: 'Former owner',
+  fromHelp: 'A disabled account. For a deleted one, enter its ID from the audit log.',
+  to: 'New owner',
+  meetings: 'Scheduled meetings',
+  recordings: 'Recordings',
+  bots: 'Bots',
+  grants: 'Tokens and other grants',
+  secretsHelp: 'Their secrets work again. Replace those that the former owner knows.',
+  skipped: 'Skipped for lack of a role',
+  keys: 'Keys of recordings',
+  pending: 'Keys that await approval',
+  credentialHelp: 'If the KMS has officers, the keys of encrypted recordings need the approval of two. Each submits this form with their credential.',
+  submit: 'Transfer',
+  result: 'Transferred',
+};

@@ -1,0 +1,16 @@
+export default {
+  title: 'Configuration',
+  description: 'The configuration file is the only source of these settings. Edit it on the host, then reload or restart Sotto.',
+  current: 'Values in effect',
+  file: 'From {file} and the defaults. Secrets are masked.',
+  noFile: 'This node runs without a configuration file. Secrets are masked.',
+  validateTitle: 'Validate a file',
+  validateHint: 'Checks a configuration without applying it or opening the files that it names.',
+  document: 'Configuration (TOML)',
+  validate: 'Validate',
+  valid: 'The configuration is valid',
+  invalid: 'The configuration has errors',
+  warnings: 'Warnings',
+  line: 'Line {line}',
+  needsRestart: 'These changes need a restart',
+};

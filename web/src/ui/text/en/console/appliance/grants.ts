@@ -1,0 +1,21 @@
+import grantNames from '../../grantnames';
+
+export default {
+  ...grantNames,
+  title: 'Access grants',
+  description: 'Links, tokens, codes, keys and webhooks. Each ends with the account that issued it.',
+  empty: 'No grants',
+  kind: 'Kind',
+  issuer: 'Issuer',
+  subject: 'Subject and scope',
+  created: 'Issued',
+  expires: 'Expires',
+  truncated: 'Only part of the list is shown. Select a kind or an issuer to see the rest.',
+  applianceOnly: 'Sign in with an account to also see invitations, reset codes and bot keys.',
+  revokeTitle: 'Revoke “{name}”?',
+  transfer: 'Transfer',
+  transferTitle: 'Transfer “{name}”',
+  recipient: 'New issuer',
+  recipientHelp: 'The grant then ends with this account, and works again if it had stopped. Its secret does not change: replace it if the former issuer knows it.',
+  transferred: 'Grant transferred',
+};

@@ -1,0 +1,17 @@
+export default {
+  title: 'Setup guide',
+  description: 'What remains to be done before this installation is ready for production.',
+  done: 'Done',
+  todo: 'To do',
+  administrator: 'Create the administrator',
+  claimed: 'The first account exists.',
+  unclaimed: 'There is no account yet. Sign out to create the first administrator.',
+  secondFactor: 'Protect your account with a second factor',
+  secondFactorText: 'An administrator’s password alone should not open the console.',
+  doctor: 'Check this node',
+  doctorText: 'The findings of “sotto doctor”. Most need a change to the configuration file or the host.',
+  runAgain: 'Check again',
+  passed: 'Passed checks ({count})',
+  'status.warn': 'Warning',
+  'status.fail': 'Failure',
+};

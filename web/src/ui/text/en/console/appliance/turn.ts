@@ -1,0 +1,18 @@
+export default {
+  title: 'TURN allocations',
+  description: 'Clients that relay their traffic through this installation.',
+  empty: 'No allocations',
+  emptyHint: 'Clients appear here while they use the TURN server.',
+  user: 'User',
+  client: 'Client',
+  relayed: 'Relayed address',
+  node: 'Node',
+  up: 'From client',
+  down: 'To client',
+  dropped: 'Dropped packets',
+  expires: 'Expires',
+  end: 'End',
+  endTitle: 'End this allocation?',
+  endMessage: 'Traffic of {client} stops. The client can allocate again while its credentials are valid.',
+  ended: 'Allocation ended',
+};

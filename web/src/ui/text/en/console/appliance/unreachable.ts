@@ -1,0 +1,3 @@
+export default {
+  unreachable: 'These nodes did not respond, so their data is missing: {nodes}',
+};

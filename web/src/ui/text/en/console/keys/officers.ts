@@ -1,0 +1,18 @@
+export default {
+  title: 'Officers',
+  description: 'Decisions that expose or destroy keys need two independent officers, each with a personal credential.',
+  empty: 'No officers',
+  firstTitle: 'Appoint the first two officers on the command line',
+  firstMessage: 'Run this once for each of them on the machine of the key service. An account alone must not be able to gain access to keys.',
+  appointedBy: 'Appointed by',
+  appointed: 'Appointed',
+  commandLine: 'Operator of the key service',
+  appoint: 'Appoint officer',
+  appointMessage: 'The new officer cannot be the second approver of your requests. Enter your own credential below.',
+  nameHelp: 'Letters, digits, dots, hyphens and underscores. A name is never reused.',
+  credentialOf: 'Credential of {name}',
+  handOver: 'Give it to the new officer, and keep no copy.',
+  remove: 'Remove',
+  removeTitle: 'Remove {name}?',
+  removeMessage: 'The credential stops working, and its pending service requests are cancelled. If no two independent officers remain, nothing can be approved for 30 days.',
+};

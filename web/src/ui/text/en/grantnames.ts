@@ -1,0 +1,28 @@
+// The kinds and states of grants, for the account page and the console.
+
+export default {
+  'kind.admin-token': 'Admin token',
+  'kind.opener-token': 'Meeting-creation token',
+  'kind.host-token': 'Host link',
+  'kind.viewer-token': 'Viewer link',
+  'kind.ingest-token': 'Encoder token',
+  'kind.cluster-token': 'Cluster join token',
+  'kind.application-key': 'Application key',
+  'kind.webhook': 'Webhook',
+  'kind.device': 'Device',
+  'kind.invitation': 'Invitation',
+  'kind.reset-code': 'Password reset code',
+  'kind.bot-key': 'Bot key',
+  'kind.oauth-grant': 'Authorized application',
+  'kind.oauth-client-secret': 'OAuth client secret',
+  'kind.scim-token': 'SCIM token',
+  'ended.revoked': 'Revoked',
+  'ended.account-ended': 'Issuer disabled or deleted',
+  'ended.device-wiped': 'Device wiped',
+  'ended.signed-out': 'Signed out',
+  'ended.role-lost': 'Issuer lost a role',
+  noExpiry: 'No expiry',
+  revoke: 'Revoke',
+  revokeMessage: 'It stops working at once, as does everything that was issued with it. Anyone who joined a meeting with it is disconnected. This cannot be undone.',
+  revoked: 'Access revoked',
+};

@@ -1,0 +1,4 @@
+export default {
+  message: 'New message',
+  mention: 'You were mentioned',
+};

@@ -1,0 +1,27 @@
+import type english from '../../en/client/sso';
+
+export default {
+  'sso.continue': '{name} で続行',
+  'sso.administrator': '管理者用：パスワードでサインイン',
+  'sso.finishing': 'サインインしています…',
+  'sso.title': 'シングルサインオン',
+  'sso.linked': 'このアカウントは {name} と連携しています。',
+  'sso.notLinked': 'アカウントを連携すると、{name} でサインインできます。',
+  'sso.link': 'アカウントを連携',
+  'error.sso_required': 'この組織ではシングルサインオンが必須です。',
+  'hint.sso_required': 'サインインページでメールアドレスを入力し、ID プロバイダーで続行してください。',
+  'error.sso_unavailable': 'ID プロバイダーに接続できません。',
+  'hint.sso_unavailable': 'しばらくしてからもう一度お試しください。管理者はパスワードでサインインできます。',
+  'error.sso_refused': 'ID プロバイダーからの応答を検証できませんでした。',
+  'hint.sso_refused': 'もう一度お試しください。解決しない場合は、管理者にプロバイダーのテストを依頼してください。',
+  'error.sso_denied': 'サインインがキャンセルされたか、アクセスが許可されていません。',
+  'hint.sso_denied': 'もう一度試すか、管理者にお問い合わせください。',
+  'error.sso_address_subject': 'ID プロバイダーがメールアドレスのみでユーザーを識別しているため、サインインできません。',
+  'hint.sso_address_subject': '永続的なユーザー ID を送信するようプロバイダーの設定変更を、管理者に依頼してください。',
+  'error.sso_origin': 'この URL ではシングルサインオンが設定されていません。',
+  'hint.sso_origin': '通常の URL からアクセスするか、管理者にこの URL の追加を依頼してください。',
+  'error.sso_not_linked': 'このアカウントはまだ ID プロバイダーと連携していません。',
+  'hint.sso_not_linked': 'パスワードでサインインしてアカウントページで連携するか、管理者にお問い合わせください。',
+  'error.sso_link_refused': 'アカウントを連携できませんでした。',
+  'hint.sso_link_refused': 'ID プロバイダーに同じメールアドレスでサインインするか、管理者にお問い合わせください。',
+} satisfies typeof english;

@@ -1,0 +1,27 @@
+import type english from '../../../en/console/accounts/devices';
+
+export default {
+  title: 'デバイス',
+  description: 'ユーザーがサインインしているブラウザーやアプリケーションを、それぞれ 1 台のデバイスとして表示します。',
+  signedIn: 'サインイン中',
+  signedInAt: 'サインイン日時',
+  empty: 'サインイン中のデバイスはありません',
+  thisDevice: 'このブラウザー',
+  signOut: 'サインアウト',
+  signOutAll: 'すべてサインアウト',
+  signOutTitle: '{name} をサインアウトしますか？',
+  signOutAllTitle: '{name} のすべてのデバイスをサインアウトしますか？',
+  signOutMessage: 'アクセスは直ちに無効になります。ユーザーは再びサインインできます。',
+  wipes: 'リモートワイプ',
+  noWipes: 'リモートワイプの履歴はありません',
+  wipe: 'ワイプ',
+  wipeAll: 'すべてワイプ',
+  wipeTitle: '{name} をワイプしますか？',
+  wipeAllTitle: '{name} のすべてのデバイスをワイプしますか？',
+  wipeMessage: 'デバイスは直ちにサインアウトされ、次に接続したときに Sotto の保存データを消去します。ダウンロード済みのファイルは消去されません。',
+  wipeRequested: 'ワイプを要求しました',
+  requested: '要求日時',
+  completed: '完了日時',
+  'state.pending': '保留中',
+  'state.completed': '完了',
+} satisfies typeof english;

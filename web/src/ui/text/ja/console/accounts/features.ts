@@ -1,0 +1,25 @@
+import type english from '../../../en/console/accounts/features';
+
+export default {
+  title: '機能',
+  'description.organization': 'すべてのユーザーの既定値です。グループやユーザーごとに変更できます。',
+  'description.group': '組織の既定値より優先されます。所属するグループ間で設定が異なる場合は、オフが優先されます。',
+  'description.user': '所属するグループや組織の設定より優先されます。',
+  on: 'オン',
+  off: 'オフ',
+  inherit: '継承',
+  inheritOn: '継承（オン）',
+  inheritOff: '継承（オフ）',
+  'feature.meetings': '会議',
+  'feature.recording': '録画',
+  'feature.telephone': '電話',
+  'feature.messaging': 'メッセージ',
+  'feature.files': 'ファイル',
+  'feature.bots': 'ボットと連携アプリ',
+  'help.meetings': '会議の作成と予約',
+  'help.recording': '録画の開始',
+  'help.telephone': '会議からの電話発信',
+  'help.messaging': 'メッセージの送受信',
+  'help.files': 'ファイルのアップロードとダウンロード',
+  'help.bots': 'ボットの作成、連携アプリの登録と承認',
+} satisfies typeof english;

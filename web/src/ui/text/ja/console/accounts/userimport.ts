@@ -1,0 +1,27 @@
+import type english from '../../../en/console/accounts/userimport';
+
+export default {
+  title: 'CSV からインポート',
+  description: 'アカウントを作成、更新します。適用する前に変更内容を確認できます。',
+  template: 'テンプレートをダウンロード',
+  file: 'CSV ファイル',
+  fileHelp: '1 行目は列名です。「メールアドレス」は必須で、「氏名」「ロール」「グループ」「状態」「外部ID」「ユーザー名」は任意です。',
+  encoding: '文字コード',
+  detect: '自動判別',
+  directory: 'シングルサインオン用のディレクトリ',
+  passwordCodes: '新しいアカウントにパスワード設定用のコードを発行する',
+  passwordCodesHelp: 'ID プロバイダーでサインインするユーザーには不要です。',
+  check: 'ファイルを確認',
+  badSize: 'ファイルが空であるか、{size} を超えています。',
+  fileChanged: 'ファイルが変更されたか、読み込めません。もう一度選択してください。',
+  dryRun: 'ドライラン',
+  result: '結果',
+  readAs: '{encoding} として読み込みました',
+  valid: 'ファイルに問題はありません。変更はまだ適用されていません。',
+  invalid: '何も変更されていません。該当する行を修正して、もう一度確認してください。',
+  applied: 'ユーザーをインポートしました。',
+  ignored: '無視された列: {columns}',
+  apply: 'インポートを実行',
+  saveCodes: 'コードをダウンロード',
+  codesHelp: 'このページを離れる前にコードをダウンロードしてください。各ユーザーは、パスワードのリセット画面でコードを入力します。',
+} satisfies typeof english;

@@ -1,0 +1,25 @@
+import type english from '../../../en/console/appliance/applications';
+
+export default {
+  title: 'アプリケーションキー',
+  description: 'API キーを持つアプリケーションは、自身が署名したトークンでのみ参加できるルームを作成できます。',
+  empty: 'API キーはありません',
+  create: 'キーを作成',
+  application: 'アプリケーション',
+  applicationHelp: '半角英小文字、数字、ハイフンが使えます。同じ名前のキーは同じルームを管理します。',
+  id: 'キー ID',
+  created: '作成日時',
+  issuer: '発行者',
+  ended: '移管されるまで停止中',
+  secretTitle: '{application} の API キー',
+  secretHelp: 'ドットの前がキー ID、後ろが署名用のシークレットです。キーはサーバー側で保管してください。',
+  rotate: 'ローテーション',
+  rotateTitle: '{application} のキーをローテーション',
+  rotateMessage: '新しいキーでも同じルームを管理できます。新しいキーに切り替え、古いキーを使用中の会議が終了してから、古いキーを失効させてください。',
+  revoke: '失効',
+  revokeTitle: 'このキーを失効させますか？',
+  revokeMessage: '{id} のトークンで参加している全員の接続が切断されます。ルームは削除されません。この操作は取り消せません。',
+  keepHostTokens: 'ルームのホストトークンを引き継ぐ',
+  keepHostTokensHelp: '計画的なローテーションの場合に選択します。ホストトークンは、残るキーのうち最新のものに引き継がれます。キーが漏えいした場合は選択しないでください。',
+  revoked: 'キーを失効させました',
+} satisfies typeof english;

@@ -1,0 +1,28 @@
+import type english from '../../../en/console/appliance/health';
+
+export default {
+  title: '稼働状況',
+  description: '各ノードの現在の状態と、対応が必要なアラートです。',
+  readyNodes: '稼働中のノード',
+  meetings: '会議',
+  participants: '参加者',
+  alerts: 'アラート',
+  noAlerts: 'アラートはありません',
+  'severity.critical': '重大',
+  'severity.warning': '警告',
+  'kind.backup_failed': 'バックアップの失敗',
+  'kind.certificate_warning': '証明書',
+  'kind.overloaded': '過負荷',
+  ready: '稼働中',
+  notReady: '受付停止中',
+  reason: '理由',
+  version: 'バージョン',
+  started: '起動日時',
+  disk: 'ディスクの空き容量',
+  certificate: '証明書の有効期限',
+  load: '会議数 / 参加者数',
+  serviceDown: '利用不可',
+  'service.identity': 'ID サービス',
+  'service.kms': '鍵管理サービス（KMS）',
+  'service.sip': 'SIP ゲートウェイ',
+} satisfies typeof english;

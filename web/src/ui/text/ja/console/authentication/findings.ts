@@ -1,0 +1,27 @@
+import type english from '../../../en/console/authentication/findings';
+
+export default {
+  passed: 'テストに成功しました。',
+  failed: 'テストで問題が見つかりました。',
+  'status.good': '正常',
+  'status.warning': '警告',
+  'status.danger': '失敗',
+  'check.discovery': 'ディスカバリードキュメント',
+  'check.keys': '署名鍵',
+  'check.client': 'クライアントの認証情報',
+  'check.authorization': '認可リクエスト',
+  'check.metadata': 'メタデータ',
+  'check.certificate': '証明書',
+  'check.clock': '時刻',
+  'check.mappings': 'グループのマッピング',
+  'check.administrator': 'ローカル管理者',
+  'check.response': 'プロバイダーの応答',
+  'check.subject': 'サブジェクト',
+  'check.account': 'アカウント',
+  'check.connect': '接続',
+  'check.tls': 'TLS',
+  'check.bind': 'バインド',
+  'check.server': 'サーバーの種類',
+  'check.users': 'ユーザー',
+  'check.groups': 'グループ',
+} satisfies typeof english;

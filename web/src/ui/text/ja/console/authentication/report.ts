@@ -1,0 +1,27 @@
+import type english from '../../../en/console/authentication/report';
+
+export default {
+  users: '読み込んだユーザー',
+  created: '新規アカウント',
+  updated: '更新',
+  disabled: '無効化',
+  enabled: '有効化',
+  groupsCreated: '新規グループ',
+  groupsUpdated: 'グループの更新',
+  membershipsAdded: 'グループへの追加',
+  membershipsRemoved: 'グループからの除外',
+  problems: '問題',
+  problem: '問題',
+  line: '行',
+  entry: 'ユーザーまたはグループ',
+  changes: '変更',
+  change: '変更内容',
+  truncated: '問題は先頭の 50 件、変更は先頭の 100 件のみ表示しています。',
+  'action.create': '作成',
+  'action.adopt': '引き継ぎ',
+  'action.update': '更新',
+  'action.disable': '無効化',
+  'action.enable': '有効化',
+  'action.createGroup': 'グループの作成',
+  'action.updateGroup': 'グループの更新',
+} satisfies typeof english;

@@ -1,0 +1,25 @@
+import type english from '../../../en/console/messaging/holds';
+
+export default {
+  title: 'リーガルホールド',
+  description: 'ホールド中は、削除や保持期間にかかわらず、メッセージ、編集履歴、ファイル、対象者が所有する録画が保全されます。ユーザーには通知されません。',
+  empty: 'リーガルホールドはありません',
+  place: 'ホールドを設定',
+  matter: '案件',
+  matterHelp: '英数字、ピリオド、ハイフン、アンダースコアを使用できます。この名前は管理者にも表示されます。',
+  custodians: '対象者',
+  custodiansHelp: '対象者が参加中、退出済み、または今後参加するすべてのスペースが対象になります。',
+  spaces: 'スペース ID',
+  spacesHelp: '追加するスペースを 1 行に 1 つずつ入力します。',
+  emptyScope: '対象者またはスペースを 1 つ以上指定してください。',
+  scope: '対象範囲',
+  andOthers: '{custodians} ほか {others} 人',
+  spaceCount: 'スペース {count} 件',
+  inForce: '保全中',
+  released: '解除済み',
+  placedAt: '設定日時',
+  releasedAt: '解除日時',
+  release: '解除',
+  releaseTitle: '{name} を解除しますか？',
+  releaseMessage: 'このホールドだけで保全されているコンテンツは、1 時間以内に削除されます。この操作は元に戻せません。',
+} satisfies typeof english;

@@ -1,0 +1,26 @@
+import type english from '../../en/console/shell';
+
+export default {
+  console: '管理コンソール',
+  navigation: 'ページ',
+  menu: 'メニュー',
+  skip: '本文へスキップ',
+  language: '言語',
+  theme: 'テーマ',
+  'theme.system': '自動テーマ',
+  'theme.light': 'ライト',
+  'theme.dark': 'ダーク',
+  signOut: 'サインアウト',
+  adminToken: '管理トークン',
+  unavailable: 'このページは表示できません',
+  unavailableHint: 'ページが存在しないか、現在のロールでは閲覧できません。',
+  'section.overview': '概要',
+  'section.media': '会議とメディア',
+  'section.telephony': '電話',
+  'section.accounts': 'アカウント',
+  'section.authentication': '認証',
+  'section.messaging': 'メッセージ',
+  'section.keys': '鍵とコンプライアンス',
+  'section.system': 'システム',
+  idleWarning: '操作がないため、まもなくサインアウトします。続けるには、いずれかのキーを押してください。',
+} satisfies typeof english;

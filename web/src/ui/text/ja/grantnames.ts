@@ -1,0 +1,28 @@
+import type english from '../en/grantnames';
+
+export default {
+  'kind.admin-token': '管理トークン',
+  'kind.opener-token': '会議作成トークン',
+  'kind.host-token': '主催者用リンク',
+  'kind.viewer-token': '視聴用リンク',
+  'kind.ingest-token': 'エンコーダー用トークン',
+  'kind.cluster-token': 'クラスター参加トークン',
+  'kind.application-key': 'アプリケーションキー',
+  'kind.webhook': 'Webhook',
+  'kind.device': 'デバイス',
+  'kind.invitation': '招待',
+  'kind.reset-code': 'パスワード再設定コード',
+  'kind.bot-key': 'ボットの鍵',
+  'kind.oauth-grant': '連携中のアプリ',
+  'kind.oauth-client-secret': 'OAuth クライアントシークレット',
+  'kind.scim-token': 'SCIM トークン',
+  'ended.revoked': '失効済み',
+  'ended.account-ended': '発行者が無効または削除済み',
+  'ended.device-wiped': 'デバイス消去済み',
+  'ended.signed-out': 'サインアウト済み',
+  'ended.role-lost': '発行者のロールが解除済み',
+  noExpiry: '無期限',
+  revoke: '失効',
+  revokeMessage: 'ただちに使えなくなり、これを使って発行されたものも無効になります。これを使って会議に参加している人は切断されます。この操作は取り消せません。',
+  revoked: 'アクセス権を失効させました',
+} satisfies typeof english;
