@@ -139,6 +139,14 @@ func TestRefusedFiles(t *testing.T) {
 			},
 		},
 		{
+			"bind address with a port", `media.bind_address = "192.0.2.1:443"`,
+			[]string{`f.toml:1: media.bind_address: "192.0.2.1:443": want a unicast IP address`},
+		},
+		{
+			"bind address without HTTPS", "media.bind_address = \"192.0.2.1\"\nserver.listen = \"192.0.2.2:443\"",
+			[]string{`f.toml:1: media.bind_address: "192.0.2.1": ICE-TCP is offered`},
+		},
+		{
 			"dotted and inline", "log.level = \"x\"\nmedia = { port = -1, shards = 300 }\n",
 			[]string{`f.toml:1: log.level: "x"`, `f.toml:2: media.port: -1`, `f.toml:2: media.shards: 300: want 0 to 256`},
 		},

@@ -45,10 +45,8 @@ func (c Config) validate() []Problem {
 	if p := c.Media.Port; p < 0 || p > 65535 {
 		wrong("media.port", "%d: want a port from 0 to 65535", p)
 	}
-	if a := c.Media.BindAddress; a != "" {
-		if addr, _ := netip.ParseAddr(a); !addr.IsGlobalUnicast() && !addr.IsLoopback() || addr.Zone() != "" {
-			wrong("media.bind_address", "%q: want a unicast IP address of this host without a port, or \"\" for all addresses", a)
-		}
+	if err := c.checkBindAddress(); err != nil {
+		wrong("media.bind_address", "%q: %v", c.Media.BindAddress, err)
 	}
 	for _, a := range c.Media.PublicAddresses {
 		addr, err := netip.ParseAddr(a)

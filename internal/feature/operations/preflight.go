@@ -147,7 +147,11 @@ func (p preflight) listListeners() (all []listenAddress) {
 		return all
 	}
 	add("server.listen", "tcp", p.cfg.Server.Listen)
-	add("media.port", "udp", net.JoinHostPort(p.cfg.Media.BindAddress, strconv.Itoa(p.cfg.Media.Port)))
+	mediaKey := "media.port"
+	if p.cfg.Media.BindAddress != "" {
+		mediaKey = "media.bind_address"
+	}
+	add(mediaKey, "udp", net.JoinHostPort(p.cfg.Media.BindAddress, strconv.Itoa(p.cfg.Media.Port)))
 	if t := p.cfg.TURN; t.Enabled {
 		for _, transport := range [][2]string{{"tcp", "tls"}, {"udp", "dtls"}} {
 			if network := transport[0]; t.Serves(network) {
@@ -196,6 +200,9 @@ func (l listenAddress) tryBind(port string) (err error) {
 }
 
 func (p preflight) checkListeners() {
+	if bound, _ := netip.ParseAddr(p.cfg.Media.BindAddress); bound.IsLoopback() {
+		p.warn("media.bind_address", "only clients on this machine can reach %s", bound)
+	}
 	_, running := supervisor.ReadInstance(p.dir)
 	all := p.listListeners()
 	for i, l := range all {

@@ -20,7 +20,7 @@ func TestMediaPortBoundToOneAddress(t *testing.T) {
 	cluster := startCluster(t, lab.Config{Nodes: 2, TOML: "cluster.cascade_threshold = 1"})
 	for _, n := range cluster.Nodes {
 		address := n.Addr.String() + "00" // hosts 100 and 200 of the subnet
-		must.Succeed(t, n.Configure(fmt.Sprintf("media.bind_address = %q", address)))
+		must.Succeed(t, n.Configure(fmt.Sprintf("media = {bind_address = %q, tcp = false}", address)))
 		if out, _ := n.Run(must.Context(t), "doctor", "-config", n.ConfigFile); !strings.Contains(out, "choose another with media.bind_address") {
 			t.Errorf("doctor, with an address that is not assigned:\n%s", out)
 		}
