@@ -106,7 +106,7 @@ test('a backup can be started, and its files listed', options, async () => {
   const requested = Date.now() - 1000
   await ui.open('backups')
   await ui.press('back-up')
-  await ui.see('.toast', 'Backup started')
+  await ui.see('.notice', 'Backup started')
   await until('every service is backed up', async () => {
     const { backups } = await lab.admin('GET', '/admin/v1/backups')
     assert.deepEqual(backups.filter(({ lastBackupAt }) => !(Date.parse(lastBackupAt) >= requested)), [])
@@ -125,10 +125,10 @@ test('the configuration is shown, and a file is validated', options, async () =>
   await ui.see('pre', backupDirectory)
   await ui.fill({ document: '[log]\nlevel = "debug"\n' })
   await ui.press('submit')
-  await ui.see('.notice', 'The configuration is valid')
+  await ui.see('.callout', 'The configuration is valid')
   await ui.fill({ document: '[server]\n\nlisen = ":443"\n' })
   await ui.press('submit')
-  await ui.see('.notice.danger', /Line 3.*lisen/)
+  await ui.see('.problem', /Line 3.*lisen/)
   await ui.review('configuration')
 })
 
@@ -155,7 +155,7 @@ test('a viewer token gets read-only pages until it is revoked (AD1)', options, a
   await ui.press(ui.action('revoke', await ui.row('monitoring')))
   await ui.confirm()
   await viewer.see('h1', 'Sign in')
-  await viewer.see('.notice', 'expired or was revoked')
+  await viewer.see('.callout', 'expired or was revoked')
   await viewer.page.close()
 })
 
@@ -189,7 +189,7 @@ test('the usage report counts the meeting, also in CSV', options, async () => {
 
 test('a standalone node says so', options, async () => {
   await ui.open('nodes')
-  await ui.see('.notice', 'not part of a cluster')
+  await ui.see('.callout', 'not part of a cluster')
   await ui.row('Running')
   assert.equal(await ui.action('drain').count(), 0)
 })

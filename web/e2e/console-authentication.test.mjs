@@ -83,7 +83,7 @@ test('the console manages authentication', { timeout: 600_000 }, async (t) => {
     }
     await ui.open('users', 'import')
     await upload('not an address;佐藤 花子;;\r\n')
-    await ui.see('.notice', 'Nothing was changed')
+    await ui.see('.callout', 'Nothing was changed')
     assert.equal(await ui.page.locator('tbody td').first().innerText(), '3')
     await ui.review('import-invalid')
     await upload(`sato@example.org;佐藤 花子;;${'長'.repeat(25_000)}\r\n`) // two chunks
@@ -197,7 +197,7 @@ test('the console manages authentication', { timeout: 600_000 }, async (t) => {
     await openAdvanced()
     await submitForm(ui, { userFilter: '(uid=user0)' })
     await ui.press('sync')
-    await ui.see('.notice', '7 users or groups')
+    await ui.see('.callout', '7 users or groups')
     assert.equal((await findUser('user7')).state, 'active')
     await ui.press('confirm-removals')
     await ui.confirm()

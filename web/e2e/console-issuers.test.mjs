@@ -22,7 +22,7 @@ test('the console shows what stops with a leaver, and transfers a bot (I10)', { 
 
   await lab.identity('DELETE', `/v1/users/${bot.owner}`)
   await ui.open('directories', directory.id)
-  await ui.see('.notice', 'neither created nor disabled')
+  await ui.see('.callout', 'neither created nor disabled')
   await ui.review('directory-stopped')
 
   await ui.open('bots')

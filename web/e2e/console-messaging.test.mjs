@@ -47,7 +47,7 @@ test('the console manages keys and messaging (E1, E2)', { timeout: 600_000 }, as
 
   await t.test('officers are appointed and removed', async () => {
     await ui.open('officers')
-    await ui.see('.notice', 'command line')
+    await ui.see('.callout', 'command line')
     for (const name of ['olga', 'otto']) {
       credentials[name] = (await lab.run('kms', 'officers', 'add', name)).trim()
       writeFileSync(officerFile(name), credentials[name], { mode: 0o600 })
@@ -70,7 +70,7 @@ test('the console manages keys and messaging (E1, E2)', { timeout: 600_000 }, as
       '-kms-roots', join(lab.server.data, 'kms-certificate.pem'), '-server-roots', join(lab.server.data, 'tls/cert.pem'),
     ], { stdio: 'ignore' })
     await officer.open('ediscovery')
-    await officer.see('.notice', 'not running')
+    await officer.see('.callout', 'not running')
     await officer.open('holds')
     await ui.open('consent')
     await ui.row('Requested by olga')
@@ -237,11 +237,11 @@ test('the console manages keys and messaging (E1, E2)', { timeout: 600_000 }, as
     assert.equal((await readSettings()).retention.days, 365)
     await ui.review('retention')
     await ui.press('expire')
-    await ui.see('.toast', 'deleted: 0')
+    await ui.see('.notice', 'deleted: 0')
     await ui.press('erase')
     await pick(ui, 'accounts', 'bob', 'Bob Tanaka')
     await ui.confirm()
-    await ui.see('.toast', 'Messages erased: 3')
+    await ui.see('.notice', 'Messages erased: 3')
   })
 
   await t.test('an admin token opens the messaging settings, and no page about accounts or keys', async () => {

@@ -47,7 +47,7 @@ test('a node can be drained and resumed (AD1)', { timeout: 240_000, skip: needsT
   running.push(lab)
   const ui = await lab.signInWithToken()
   await ui.open('nodes')
-  await ui.see('.notice', 'not redundant')
+  await ui.see('.callout', 'not redundant')
   await ui.row(/the database has no standby.*add a synchronous standby/)
   await ui.row(/the load balancer/)
   await ui.page.selectOption('.preferences [name=language]', 'ja')

@@ -47,7 +47,7 @@ test('the first-run guide creates the administrator, adds a second factor and sh
 
   await ui.see('.card', /second factor.*To do/)
   const { findings } = await lab.admin('GET', '/admin/v1/doctor')
-  await ui.see('.notice', findings.find(({ status }) => status !== 'ok').check)
+  await ui.see('.callout', findings.find(({ status }) => status !== 'ok').check)
   await ui.review('setup')
   await ui.press('add-totp')
   const secret = await (await ui.see('dialog .copy code')).innerText()
@@ -148,6 +148,6 @@ test('an admin token works on a phone, and is forgotten when idle', options, asy
   await phone.page.clock.fastForward('14:10')
   await phone.see('.idle-warning')
   await phone.page.clock.fastForward('01:00')
-  await phone.see('.notice', 'period of inactivity')
+  await phone.see('.callout', 'period of inactivity')
   assert.equal(await phone.page.evaluate(() => sessionStorage.getItem('sotto.console.token')), null)
 })

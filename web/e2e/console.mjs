@@ -146,7 +146,7 @@ export class ConsolePage {
   async see(selector, text) {
     const found = this.page.locator(selector, { hasText: text }).first()
     await found.waitFor().catch(async (error) => {
-      throw new Error(`${error.message}\nThe page shows:\n${(await this.page.locator('main, dialog, .toasts').allInnerTexts()).join('\n')}`)
+      throw new Error(`${error.message}\nThe page shows:\n${(await this.page.locator('main, dialog, .notices').allInnerTexts()).join('\n')}`)
     })
     return found
   }

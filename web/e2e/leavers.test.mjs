@@ -38,7 +38,7 @@ test('an administrator archives and repairs a space, and removes a held member (
   await ui.press('appoint')
   await ui.action('appoint').waitFor({ state: 'detached' })
   await ui.press('repair')
-  await ui.see('dialog .notice', 'Members removed: 0. Roles changed: 0.')
+  await ui.see('dialog .callout', 'Members removed: 0. Roles changed: 0.')
   await closeDialog(ui)
 
   await bob.click('details')
@@ -58,7 +58,7 @@ test('an administrator archives and repairs a space, and removes a held member (
   await officer.page.close()
   await ui.open('users', id)
   await ui.press('delete')
-  await ui.see('dialog .notice', 'legal hold')
+  await ui.see('dialog .callout', 'legal hold')
   await ui.review('held-user')
   await ui.confirm()
   await bob.see('.msg-read-only', 'disabled or deleted')

@@ -1,6 +1,7 @@
 // Starts the page: reads the address, picks the language, draws.
 
 import './ui/style/tokens.css';
+import './ui/style/components.css';
 import './ui/style/base.css';
 import './ui/style/layers.css';
 import './ui/style/pages.css';
@@ -44,10 +45,10 @@ setLanguage(language);
 showTheme(options.theme);
 
 const sound = h('div', { hidden: true });
-document.body.append(sound);
 if (watch) startWatch();
 else if (framed) startFramed();
 else startMeeting();
+document.body.append(sound); // after the first render, which would reuse the element
 
 function startMeeting(entry?: Entry): App {
   const app = new App(options, language, sound, entry);

@@ -2,6 +2,7 @@
 
 import './signin/capture';
 import '../../ui/style/tokens.css';
+import '../../ui/style/components.css';
 import './console.css';
 import { render } from 'preact';
 import { preference } from '../../lib/settings';
@@ -9,8 +10,9 @@ import { pickLanguage, setLanguage } from '../../ui/language';
 import { showTheme } from '../../ui/theme';
 import { startSession } from './session';
 import { App } from './shell/app';
+import { ErrorDescriber, describeError } from './ui';
 
 setLanguage(pickLanguage(preference('language'), navigator.languages));
 showTheme();
 startSession();
-render(<App />, document.body);
+render(<ErrorDescriber.Provider value={describeError}><App /></ErrorDescriber.Provider>, document.body);

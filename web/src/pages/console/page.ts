@@ -1,8 +1,6 @@
 // The definition of a page. Every file named `*.page.tsx` under this directory registers its default export.
 
-import { createContext } from 'preact';
 import type { FunctionComponent } from 'preact';
-import { useContext } from 'preact/hooks';
 import type { Principal } from './session';
 
 /** The sections of the navigation, in their order. */
@@ -46,11 +44,4 @@ export function adminPermissions({ read, write = read, feature }: { read: string
     if (!permissions.includes(read) || (feature && !features.includes(feature))) return 'none';
     return permissions.includes(write) ? 'write' : 'read';
   };
-}
-
-export const AccessContext = createContext<Access>('write');
-
-/** Reports whether the current page is writable for the signed-in principal. */
-export function useCanWrite(): boolean {
-  return useContext(AccessContext) === 'write';
 }

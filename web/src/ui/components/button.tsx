@@ -1,45 +1,60 @@
-import type { ComponentChildren, VNode } from 'preact';
-import { useState } from 'preact/hooks';
-import { useCanWrite } from '../../pages/console/page';
-import { describeError, showToast } from './feedback';
+import type { ButtonHTMLAttributes, TargetedMouseEvent, VNode } from 'preact';
+import { useContext, useState } from 'preact/hooks';
+import { joinClasses } from '../classes';
+import { useCanWrite } from './access';
+import { ErrorDescriber } from './feedback';
+import { Icon } from './icon';
+import type { IconName } from './icon';
 import { reloadQueries } from './query';
-import { common } from './text';
+import { showToast } from './toast';
 
-export interface ButtonProps {
-  /** If it returns a promise, the button is busy until that settles. Queries then reload, or the error is shown as a toast. */
-  readonly onClick: () => unknown;
-  readonly variant?: 'primary' | 'danger' | 'link';
-  readonly small?: boolean;
-  readonly disabled?: boolean;
-  /** The button changes something, and is hidden on a read-only page. */
-  readonly write?: boolean;
+interface CommonProps extends ButtonHTMLAttributes {
+  readonly class?: string;
   /** A language-independent name for tests, rendered as data-action. */
   readonly action?: string;
-  readonly children: ComponentChildren;
 }
 
-export function Button({ onClick, variant, small, disabled, write, action, children }: ButtonProps): VNode | null {
-  const [busy, setBusy] = useState(false);
+export interface ButtonProps extends CommonProps {
+  /** If it returns a promise, the button is busy until that settles. Queries then reload, or the error is shown as a toast. */
+  readonly onClick?: (event: TargetedMouseEvent<HTMLButtonElement>) => unknown;
+  readonly variant?: 'primary' | 'danger' | 'link';
+  readonly small?: boolean;
+  readonly large?: boolean;
+  readonly wide?: boolean;
+  readonly icon?: IconName;
+  /** A busy button keeps the focus but does not call `onClick`. */
+  readonly busy?: boolean;
+  /** The button changes something, and is hidden on a read-only page. */
+  readonly write?: boolean;
+}
+
+export function Button({ onClick, variant, small, large, wide, icon, busy, write, action, children, ...native }: ButtonProps): VNode | null {
+  const [pending, setPending] = useState(false);
+  const describeError = useContext(ErrorDescriber);
   if (!useCanWrite() && write) return null;
-  const handleClick = (): void => {
-    const result = busy ? undefined : onClick();
+  const handleClick: ButtonProps['onClick'] = (event) => {
+    const result = busy || pending ? undefined : onClick?.(event);
     if (!(result instanceof Promise)) return;
-    setBusy(true);
+    setPending(true);
     result.then(reloadQueries, (error: unknown) => {
       const { summary, detail } = describeError(error);
       showToast(`${summary}\n${detail}`.trim(), 'danger');
-    }).finally(() => setBusy(false));
+    }).finally(() => setPending(false));
   };
+  const classes = joinClasses('button', variant, small && 'small', large && 'large', wide && 'wide', native.class);
   return (
-    <button type="button" class={`button ${variant ?? ''} ${small ? 'small' : ''}`} disabled={disabled} aria-busy={busy} data-action={action} onClick={handleClick}>
-      {children}
+    <button type="button" data-action={action} aria-busy={busy || pending || undefined} {...native} class={classes} onClick={handleClick}>
+      {icon ? <><Icon name={icon} /><span>{children}</span></> : children}
     </button>
   );
 }
 
-/** A value to be pasted elsewhere, such as a token or a URL, with a copy button. */
-export function CopyValue({ value }: { value: string }): VNode {
-  const [copied, setCopied] = useState(false);
-  const copy = (): void => void navigator.clipboard.writeText(value).then(() => setCopied(true), () => setCopied(false));
-  return <div class="copy"><code>{value}</code><Button small action="copy" onClick={copy}>{common(copied ? 'copied' : 'copy')}</Button></div>;
+export interface IconButtonProps extends CommonProps {
+  readonly icon: IconName;
+  /** The accessible name and the tooltip. */
+  readonly label: string;
+}
+
+export function IconButton({ icon, label, action, class: className = 'plain', children, ...native }: IconButtonProps): VNode {
+  return <button type="button" class={className} aria-label={label} title={label} data-action={action} {...native}><Icon name={icon} />{children}</button>;
 }

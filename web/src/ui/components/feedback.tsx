@@ -1,47 +1,56 @@
-// Errors, empty and loading states, badges and toasts.
+// Errors, empty and loading states, and badges.
 
+import { createContext } from 'preact';
 import type { ComponentChildren, VNode } from 'preact';
-import { Failure } from '../../lib/api';
-import { ApiError } from '../../pages/console/api/client';
-import { Signal, useSignal } from '../signal';
+import { useContext } from 'preact/hooks';
+import { failureOf } from '../../lib/api';
+import { joinClasses } from '../classes';
+import { errorText, t } from '../i18n';
+import { Icon } from './icon';
 import { reloadQueries } from './query';
 import type { Query } from './query';
-import { common } from './text';
 
 export type Tone = 'neutral' | 'good' | 'warning' | 'danger';
 
-const codesByStatus: Readonly<Record<number, string>> = {
-  400: 'bad_request', 401: 'unauthorized', 403: 'forbidden', 404: 'not_found', 409: 'conflict', 412: 'conflict', 422: 'bad_request', 429: 'busy',
-};
-
-/** Returns a translated summary of an error, and the server's explanation, which is in English. */
-export function describeError(error: unknown): { summary: string; detail: string } {
-  if (!(error instanceof Failure)) return { summary: error instanceof Error ? error.message : String(error), detail: '' };
-  const code = (error instanceof ApiError && codesByStatus[error.status]) || error.code;
-  const summary = common.value('error', code);
-  const lines = code === 'network' ? [] : [error.message, error instanceof ApiError ? error.hint : ''];
-  return { summary: summary === code ? common('error.other') : summary, detail: lines.filter(Boolean).join('\n') };
+export interface ErrorDescription {
+  readonly summary: string;
+  readonly detail: string;
+  /** Set if the detail is not translated. */
+  readonly detailLanguage?: string;
 }
 
-export function Notice({ tone = 'neutral', title, children }: { tone?: Tone; title?: string; children?: ComponentChildren }): VNode {
+/** Turns an error code or a thrown value into text. A page with error codes of its own provides its own function. */
+export const ErrorDescriber = createContext((error: unknown): ErrorDescription => {
+  const { message, hint } = errorText(typeof error === 'string' ? error : failureOf(error).code);
+  return { summary: message, detail: hint };
+});
+
+interface NoticeProps {
+  /** "danger" is announced as an alert. */
+  readonly tone?: Tone;
+  readonly title?: string;
+  readonly onRetry?: () => void;
+  readonly hidden?: boolean;
+  readonly children?: ComponentChildren;
+}
+
+export function Notice({ tone = 'neutral', title, onRetry, hidden, children }: NoticeProps): VNode {
+  const isAlert = tone === 'danger';
   return (
-    <div class={`notice ${tone}`} role={tone === 'danger' ? 'alert' : undefined}>
-      {title && <strong>{title}</strong>}
-      {children}
+    <div class={joinClasses('callout', isAlert ? 'problem' : tone)} role={isAlert ? 'alert' : undefined} hidden={hidden}>
+      {isAlert && <Icon name="warning" />}
+      <div>{title && <strong>{title}</strong>}{children}</div>
+      {onRetry && <button type="button" class="button small" data-action="retry" onClick={() => onRetry()}>{t('over.retry')}</button>}
     </div>
   );
 }
 
-/** Renders nothing if there is no error. A plain Error is shown as it is, so a form can throw a translated message. */
-export function ErrorNotice({ error, retry = false }: { error: unknown; retry?: boolean }): VNode | null {
+/** Renders nothing if there is no error. */
+export function ErrorNotice({ error, onRetry }: { error: unknown; onRetry?: () => void }): VNode | null {
+  const describeError = useContext(ErrorDescriber);
   if (!error) return null;
-  const { summary, detail } = describeError(error);
-  return (
-    <Notice tone="danger" title={summary}>
-      {detail && <p class="lines" lang="en">{detail}</p>}
-      {retry && <button type="button" class="button small" onClick={reloadQueries}>{common('retry')}</button>}
-    </Notice>
-  );
+  const { summary, detail, detailLanguage } = describeError(error);
+  return <Notice tone="danger" title={summary} onRetry={onRetry}>{detail && <span class="multiline" lang={detailLanguage}>{detail}</span>}</Notice>;
 }
 
 export function EmptyState({ title, children }: { title: string; children?: ComponentChildren }): VNode {
@@ -49,14 +58,14 @@ export function EmptyState({ title, children }: { title: string; children?: Comp
 }
 
 export function Loading(): VNode {
-  return <div class="empty loading" role="status">{common('loading')}</div>;
+  return <div class="empty loading" role="status">{t('control.loading')}</div>;
 }
 
 /** Renders a query's data, or its loading or error state. */
 export function Loaded<T>({ query, children }: { query: Query<T>; children: (data: T) => ComponentChildren }): VNode {
   return (
     <>
-      <ErrorNotice error={query.error} retry />
+      <ErrorNotice error={query.error} onRetry={reloadQueries} />
       {query.data !== undefined ? children(query.data) : !query.error && <Loading />}
     </>
   );
@@ -64,18 +73,4 @@ export function Loaded<T>({ query, children }: { query: Query<T>; children: (dat
 
 export function Badge({ tone = 'neutral', children }: { tone?: Tone; children: ComponentChildren }): VNode {
   return <span class={`badge ${tone}`}>{children}</span>;
-}
-
-const currentToast = new Signal<{ message: string; tone: Tone } | null>(null);
-let toastTimer: ReturnType<typeof setTimeout> | undefined;
-
-export function showToast(message: string, tone: Tone = 'neutral'): void {
-  currentToast.set({ message, tone });
-  clearTimeout(toastTimer);
-  toastTimer = setTimeout(() => currentToast.set(null), tone === 'danger' ? 12_000 : 4000);
-}
-
-export function ToastHost(): VNode {
-  const toast = useSignal(currentToast);
-  return <div class="toasts" role="status">{toast && <div class={`toast lines ${toast.tone}`}>{toast.message}</div>}</div>;
 }

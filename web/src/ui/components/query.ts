@@ -54,6 +54,7 @@ export interface Action {
   readonly error: unknown;
   /** Runs work unless other work is running, and reports whether it succeeded. */
   run(work: () => unknown): Promise<boolean>;
+  clearError(): void;
 }
 
 export function useAction(): Action {
@@ -75,7 +76,7 @@ export function useAction(): Action {
       running.current = false;
     }
   };
-  return { ...state, run };
+  return { ...state, run, clearError: () => setState((previous) => ({ ...previous, error: undefined })) };
 }
 
 /** Returns `value` once it has been unchanged for `delayMs`. */

@@ -3,7 +3,7 @@
 import type { VNode } from 'preact';
 import { consoleText } from '../../../ui/text/console';
 import type { Identity } from '../api/schema';
-import { AccessContext } from '../page';
+import { WriteAccess } from '../../../ui/components/access';
 import { Card, Form, Loaded, SelectField, api, useForm, useQuery } from '../ui';
 import { isAdministrator } from './names';
 import { announceSaved } from './parts';
@@ -51,10 +51,10 @@ function FeatureForm({ target, features: { switches, effective } }: { target: Ta
 export function FeatureCard(target: Target): VNode {
   const query = useQuery(() => loadFeatures(target), [target.scope, target.id]);
   return (
-    <AccessContext.Provider value={isAdministrator() ? 'write' : 'read'}>
+    <WriteAccess.Provider value={isAdministrator()}>
       <Card title={t('title')} description={t(`description.${target.scope}`)}>
         <Loaded query={query}>{(features) => <FeatureForm target={target} features={features} />}</Loaded>
       </Card>
-    </AccessContext.Provider>
+    </WriteAccess.Provider>
   );
 }

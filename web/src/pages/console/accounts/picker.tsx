@@ -70,7 +70,7 @@ export function Picker({ label, help, name, value, onChange, required, source }:
     <div class="field">
       <label for={id}>{label}</label>
       <div class="picker">
-        <input ref={input} id={id} name={name} type="text" role="combobox" autocomplete="off" spellcheck={false} placeholder={common('search')} value={typed}
+        <input class="input" ref={input} id={id} name={name} type="text" role="combobox" autocomplete="off" spellcheck={false} placeholder={common('search')} value={typed}
           required={required && value.length === 0} aria-autocomplete="list" aria-expanded={choices.length > 0} aria-controls={`${id}-list`}
           aria-activedescendant={choices[active] && `${id}-${active}`} aria-describedby={`${id}-help`}
           onInput={(event) => changeText(event.currentTarget.value)} onKeyDown={handleKey} onFocus={() => setFocused(true)} onBlur={() => setFocused(false)} />

@@ -47,8 +47,8 @@ function Audit(): VNode {
         columns={[
           { header: t('time'), kind: 'nowrap', cell: ({ at }) => formatDateTime(at) },
           { header: t('event'), cell: (row) => <><span lang="en">{row.event}</span>{row.times > 1 && ` ×${row.times}`}<span class="help">{t(`kind.${row.kind}`)}</span></> },
-          { header: t('actor'), cell: (row) => <><span class="lines">{row.actorName ?? (row.actor || missing)}</span><span class="help">{[row.actorName && row.actor, row.source].filter(Boolean).join(' · ')}</span></> },
-          { header: t('object'), cell: (row) => <code class="lines">{[row.room, row.object].filter(Boolean).join('\n') || missing}</code> },
+          { header: t('actor'), cell: (row) => <><span class="multiline">{row.actorName ?? (row.actor || missing)}</span><span class="help">{[row.actorName && row.actor, row.source].filter(Boolean).join(' · ')}</span></> },
+          { header: t('object'), cell: (row) => <code class="multiline">{[row.room, row.object].filter(Boolean).join('\n') || missing}</code> },
           { header: t('outcome'), cell: (row) => <><Badge tone={outcomeTones[row.outcome]}>{t(`outcome.${row.outcome}`)}</Badge><span class="help" lang="en">{row.reason}</span></> },
         ]} />
     </>

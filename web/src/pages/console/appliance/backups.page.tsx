@@ -11,7 +11,7 @@ const t = consoleText('appliance/backups');
 type Backup = Admin['BackupStatus'];
 
 function BackupState({ backup: { error, verifyError, lastBackupAt } }: { backup: Backup }): VNode {
-  if (error || verifyError) return <><Badge tone="danger">{t(error ? 'failed' : 'verifyFailed')}</Badge><p class="help lines" lang="en">{error || verifyError}</p></>;
+  if (error || verifyError) return <><Badge tone="danger">{t(error ? 'failed' : 'verifyFailed')}</Badge><p class="help multiline" lang="en">{error || verifyError}</p></>;
   return lastBackupAt ? <Badge tone="good">{t('ok')}</Badge> : <Badge>{t('pending')}</Badge>;
 }
 
@@ -43,7 +43,7 @@ function Backups(): VNode {
         <DataTable label={t('title')} rows={backups} rowKey={({ service, destination }) => `${service} ${destination}`} empty={t('empty')} emptyHint={t('emptyHint')}
           columns={[
             { header: t('service'), kind: 'nowrap', cell: ({ service }) => t.value('service', service) },
-            { header: t('destination'), cell: ({ destination }) => <code class="lines">{destination}</code> },
+            { header: t('destination'), cell: ({ destination }) => <code class="multiline">{destination}</code> },
             { header: common('status'), cell: (backup) => <BackupState backup={backup} /> },
             { header: t('last'), kind: 'nowrap', cell: ({ lastBackupAt }) => formatDateTime(lastBackupAt) },
             { header: t('size'), kind: 'number', cell: ({ bytes }) => (bytes > 0 ? formatBytes(bytes) : missing) },

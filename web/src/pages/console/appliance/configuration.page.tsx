@@ -10,7 +10,7 @@ function Problems({ problems }: { problems: readonly Admin['ConfigProblem'][] })
   return (
     <>
       {problems.map(({ line, key, message }) => (
-        <p key={`${line} ${key} ${message}`} class="lines">{line > 0 && `${t('line', { line })}: `}{key && <code>{key} </code>}<span lang="en">{message}</span></p>
+        <p key={`${line} ${key} ${message}`} class="multiline">{line > 0 && `${t('line', { line })}: `}{key && <code>{key} </code>}<span lang="en">{message}</span></p>
       ))}
     </>
   );

@@ -50,8 +50,8 @@ function Overview({ health: { nodes, unreachable } }: { health: Admin['Health'] 
         {alerts.length === 0 && <Notice tone="good">{t('noAlerts')}</Notice>}
         {alerts.map(({ node, kind, severity, subject, message, remedy }) => (
           <Notice key={`${node} ${kind} ${subject}`} tone={alertTone(severity)} title={[t(`severity.${severity}`), t.value('kind', kind), total > 1 && node, subject].filter(Boolean).join(' · ')}>
-            <p class="lines" lang="en">{message}</p>
-            <p class="lines muted" lang="en">{remedy}</p>
+            <p class="multiline" lang="en">{message}</p>
+            <p class="multiline muted" lang="en">{remedy}</p>
           </Notice>
         ))}
       </Card>

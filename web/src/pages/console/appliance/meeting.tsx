@@ -75,7 +75,7 @@ function Participants({ room, participants }: { room: string; participants: read
             [t('client'), selected.client || missing],
             Boolean(selected.media.node) && [t('node'), selected.media.node],
             [t('cipher'), selected.media.cipher || missing],
-            [t('tracks'), <span class="lines">{selected.tracks?.map(describeTrack).join('\n') || missing}</span>],
+            [t('tracks'), <span class="multiline">{selected.tracks?.map(describeTrack).join('\n') || missing}</span>],
           ]} />
         </Card>
       )}

@@ -16,7 +16,7 @@ function AdministratorStep(): VNode {
   const { data, error } = useQuery(async () => principal.get()?.kind === 'account' || await findUnclaimedDomain() === '');
   return (
     <Card title={t('administrator')} description={data !== undefined && t(data ? 'claimed' : 'unclaimed')} actions={<StepState done={data} />}>
-      <ErrorNotice error={error} retry />
+      <ErrorNotice error={error} onRetry={reloadQueries} />
     </Card>
   );
 }
@@ -37,8 +37,8 @@ function Findings({ findings }: Admin['FindingList']): VNode {
     <>
       {open.map(({ status, check, found, remedy }) => (
         <Notice key={`${check} ${found}`} tone={status === 'fail' ? 'danger' : 'warning'} title={`${t.value('status', status)} · ${check}`}>
-          <p class="lines" lang="en">{found}</p>
-          <p class="lines muted" lang="en">{remedy}</p>
+          <p class="multiline" lang="en">{found}</p>
+          <p class="multiline muted" lang="en">{remedy}</p>
         </Notice>
       ))}
       <details>

@@ -62,7 +62,7 @@ function ScimUrl({ viaAppliance = false }: { viaAppliance?: boolean | undefined 
 
 function TokenDialog({ directory: { name, token = '', viaAppliance } }: { directory: Directory }): VNode {
   return (
-    <Dialog title={name}>
+    <Dialog lightDismiss={false} title={name}>
       <p>{t('scimHelp')}</p>
       <ScimUrl viaAppliance={viaAppliance} />
       <div class="field"><strong>{t('token')}</strong><CopyValue value={token} /></div>

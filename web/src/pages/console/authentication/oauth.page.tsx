@@ -22,7 +22,7 @@ const grants: readonly Grant[] = ['authorization_code', 'device_code', 'client_c
 
 function showCredentials({ id, name, secret }: Client): void {
   openDialog(
-    <Dialog title={name}>
+    <Dialog lightDismiss={false} title={name}>
       <div class="field"><strong>{t('clientId')}</strong><CopyValue value={id} /></div>
       {secret && <><div class="field"><strong>{t('secret')}</strong><CopyValue value={secret} /></div><Notice tone="warning">{common('secretOnce')}</Notice></>}
     </Dialog>,

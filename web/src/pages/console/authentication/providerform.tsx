@@ -158,7 +158,7 @@ export function NewProviderForm({ protocol }: { protocol: 'oidc' | 'saml' }): VN
   return (
     <Loaded query={query}>{({ domain, settings }) => (
       <>
-        <div class="form">
+        <div class="stack">
           {protocol === 'saml' && <div class="field"><strong>{t('audience')}</strong><CopyValue value={`urn:sotto:${domain}`} /></div>}
           <div class="field">
             <strong>{t(protocol === 'saml' ? 'consumerUrls' : 'redirectUris')}</strong>

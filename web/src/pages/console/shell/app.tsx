@@ -4,7 +4,8 @@ import type { VNode } from 'preact';
 import { useEffect, useErrorBoundary, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { consoleText } from '../../../ui/text/console';
 import { useLanguage } from '../../../ui/language';
-import { AccessContext, sections } from '../page';
+import { WriteAccess } from '../../../ui/components/access';
+import { sections } from '../page';
 import type { Page, PageProps } from '../page';
 import { pageLink, route } from '../router';
 import { accountState, principal, signOut, tokenIdleWarning } from '../session';
@@ -75,7 +76,7 @@ function Workspace({ user }: { user: Principal }): VNode {
     <div class="workspace">
       <header class="topbar">
         <button type="button" class="button skip" onClick={() => main.current?.focus()}>{t('skip')}</button>
-        <button type="button" class="button small menu" aria-expanded={menuOpen} onClick={() => setMenuOpen(!menuOpen)}>{t('menu')}</button>
+        <button type="button" class="button small navigation-toggle" aria-expanded={menuOpen} onClick={() => setMenuOpen(!menuOpen)}>{t('menu')}</button>
         <Brand />
         <Preferences />
         <span class="principal">{user.name || t('adminToken')}</span>
@@ -83,12 +84,12 @@ function Workspace({ user }: { user: Principal }): VNode {
       </header>
       <IdleWarning />
       <div class={`sidebar ${menuOpen ? 'open' : ''}`}><Navigation visible={visible} current={page} /></div>
-      <AccessContext.Provider value={page?.access(user) ?? 'none'}>
+      <WriteAccess.Provider value={page?.access(user) === 'write'}>
         <main ref={main} tabIndex={-1} data-page={page?.id}>
           {page ? <PageBoundary key={location} page={page} parameters={parameters} /> : <EmptyState title={title}>{t('unavailableHint')}</EmptyState>}
         </main>
         <DialogHost />
-      </AccessContext.Provider>
+      </WriteAccess.Provider>
     </div>
   );
 }

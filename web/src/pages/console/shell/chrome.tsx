@@ -4,6 +4,7 @@ import type { ComponentChildren, VNode } from 'preact';
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import logo from '../../../favicon.svg';
 import { remember } from '../../../lib/settings';
+import { Select } from '../../../ui/components/fields';
 import { consoleText } from '../../../ui/text/console';
 import { setTheme, theme } from '../../../ui/theme';
 import type { Theme } from '../../../ui/theme';
@@ -29,12 +30,8 @@ export function Preferences(): VNode {
   };
   return (
     <div class="row preferences">
-      <select name="language" aria-label={t('language')} value={language()} onChange={(event) => chooseLanguage(event.currentTarget.value as Language)}>
-        {Object.entries(languages).map(([value, name]) => <option key={value} value={value} lang={value}>{name}</option>)}
-      </select>
-      <select name="theme" aria-label={t('theme')} value={selectedTheme} onChange={(event) => changeTheme(event.currentTarget.value as Theme)}>
-        {(['', 'light', 'dark'] as const).map((value) => <option key={value} value={value}>{t(`theme.${value || 'system'}`)}</option>)}
-      </select>
+      <Select class="quiet" name="language" aria-label={t('language')} value={language()} onChange={chooseLanguage} options={Object.entries(languages) as [Language, string][]} />
+      <Select class="quiet" name="theme" aria-label={t('theme')} value={selectedTheme} onChange={changeTheme} options={(['', 'light', 'dark'] as const).map((value) => [value, t(`theme.${value || 'system'}`)])} />
     </div>
   );
 }

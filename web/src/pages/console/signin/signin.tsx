@@ -22,7 +22,7 @@ function ChangedService({ changed: { known, offered } }: { changed: NonNullable<
   return (
     <>
       <Notice tone="danger" title={t('changedTitle')}>{t('changedText')}</Notice>
-      <Details items={[[t('known'), <code class="lines">{known.join('\n')}</code>], [t('offered'), <code class="lines">{offered.join('\n')}</code>]]} />
+      <Details items={[[t('known'), <code class="multiline">{known.join('\n')}</code>], [t('offered'), <code class="lines">{offered.join('\n')}</code>]]} />
       <Button variant="danger" action="trust" onClick={() => account.do.trustChanged()}>{t('trust')}</Button>
     </>
   );

@@ -2,7 +2,8 @@
 
 export { ApiError, api, download, saveFile } from '../api/client';
 export * from '../format';
-export { accountRoles, adminPermissions, definePage, useCanWrite } from '../page';
+export { accountRoles, adminPermissions, definePage } from '../page';
+export { useCanWrite } from '../../../ui/components/access';
 export type { PageProps } from '../page';
 export { navigate, pageLink } from '../router';
 export * from '../../../ui/components/button';
@@ -10,7 +11,11 @@ export * from './chart';
 export * from '../../../ui/components/dialog';
 export * from '../../../ui/components/feedback';
 export * from '../../../ui/components/form';
-export * from '../../../ui/components/layout';
+export * from '../../../ui/components/fields';
+export * from '../../../ui/components/toast';
+export * from './errors';
+export * from './layout';
+export * from './secret';
 export * from '../../../ui/components/query';
 export * from './table';
 export { common } from '../../../ui/components/text';

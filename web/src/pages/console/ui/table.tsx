@@ -64,7 +64,7 @@ function Toolbar({ search, onSearch, placeholder, children }: { search: string; 
   const label = placeholder ?? common('search');
   return (
     <div class="toolbar">
-      {onSearch && <input type="search" name="search" aria-label={label} placeholder={label} value={search} onInput={(event) => onSearch(event.currentTarget.value)} />}
+      {onSearch && <input class="input" type="search" name="search" aria-label={label} placeholder={label} value={search} onInput={(event) => onSearch(event.currentTarget.value)} />}
       {children}
     </div>
   );

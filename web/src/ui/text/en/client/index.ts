@@ -176,6 +176,8 @@ export default {
   'control.camera.switch': 'Switch camera',
   'control.cameras': 'Select camera',
   'control.aside': 'Picture-in-picture',
+  'control.cancel': 'Cancel',
+  'control.loading': 'Loading…',
   'control.close': 'Close',
   'control.withKey': '{label} ({key})',
 

@@ -177,6 +177,8 @@ export default {
   'control.camera.switch': 'カメラを切り替え',
   'control.cameras': 'カメラを選択',
   'control.aside': 'ピクチャーインピクチャー',
+  'control.cancel': 'キャンセル',
+  'control.loading': '読み込み中…',
   'control.close': '閉じる',
   'control.withKey': '{label}（{key}）',
 

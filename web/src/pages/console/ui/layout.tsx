@@ -1,10 +1,10 @@
 // The building blocks of a page.
 
 import type { ComponentChildren, VNode } from 'preact';
-import { useCanWrite } from '../../pages/console/page';
-import { Badge } from './feedback';
-import type { Tone } from './feedback';
-import { common } from './text';
+import { useCanWrite } from '../../../ui/components/access';
+import { Badge } from '../../../ui/components/feedback';
+import type { Tone } from '../../../ui/components/feedback';
+import { common } from '../../../ui/components/text';
 
 interface HeaderProps {
   readonly title: string;

@@ -1,0 +1,17 @@
+import { Failure } from '../../../lib/api';
+import type { ErrorDescription } from '../../../ui/components/feedback';
+import { common } from '../../../ui/components/text';
+import { ApiError } from '../api/client';
+
+const codesByStatus: Readonly<Record<number, string>> = {
+  400: 'bad_request', 401: 'unauthorized', 403: 'forbidden', 404: 'not_found', 409: 'conflict', 412: 'conflict', 422: 'bad_request', 429: 'busy',
+};
+
+/** Returns a translated summary of an error, and the server's explanation, which is in English. A plain Error is shown as it is, so a form can throw a translated message. */
+export function describeError(error: unknown): ErrorDescription {
+  if (!(error instanceof Failure)) return { summary: error instanceof Error ? error.message : String(error), detail: '' };
+  const code = (error instanceof ApiError && codesByStatus[error.status]) || error.code;
+  const summary = common.value('error', code);
+  const lines = code === 'network' ? [] : [error.message, error instanceof ApiError ? error.hint : ''];
+  return { summary: summary === code ? common('error.other') : summary, detail: lines.filter(Boolean).join('\n'), detailLanguage: 'en' };
+}

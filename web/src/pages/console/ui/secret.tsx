@@ -1,0 +1,18 @@
+import type { ComponentChildren, VNode } from 'preact';
+import { useState } from 'preact/hooks';
+import { Button } from '../../../ui/components/button';
+import { Dialog, openDialog } from '../../../ui/components/dialog';
+import { Notice } from '../../../ui/components/feedback';
+import { common } from '../../../ui/components/text';
+
+/** A value to be pasted elsewhere, such as a token or a URL, with a copy button. */
+export function CopyValue({ value }: { value: string }): VNode {
+  const [copied, setCopied] = useState(false);
+  const copy = (): void => void navigator.clipboard.writeText(value).then(() => setCopied(true), () => setCopied(false));
+  return <div class="copy"><code>{value}</code><Button small action="copy" onClick={copy}>{common(copied ? 'copied' : 'copy')}</Button></div>;
+}
+
+/** Shows a secret that the server returns only once. */
+export function showSecret(title: string, secret: string, explanation?: ComponentChildren): void {
+  openDialog(<Dialog lightDismiss={false} title={title}>{explanation && <div>{explanation}</div>}<CopyValue value={secret} /><Notice tone="warning">{common('secretOnce')}</Notice></Dialog>);
+}

@@ -1,0 +1,87 @@
+// The root of the client: the current screen, its dialogs and the toasts.
+
+import { Fragment, render } from 'preact';
+import type { FunctionComponent, VNode } from 'preact';
+import { useLayoutEffect } from 'preact/hooks';
+import type { State } from '../lib/meeting/state';
+import { LegacyView } from '../ui/adapters';
+import { ErrorBoundary } from '../ui/components/boundary';
+import { DialogHost, closeDialog } from '../ui/components/dialog';
+import { ToastHost } from '../ui/components/toast';
+import { useStore } from '../ui/hooks';
+import type { View } from '../ui/view';
+import type { App } from './meeting/app';
+import type { ViewProps } from './meeting/viewprops';
+
+import { accountView } from './account/pages';
+
+import { messagesView } from './meeting/views/messages';
+
+import { breakoutsView } from './meeting/views/breakouts';
+import { consentDialog } from './meeting/views/consent';
+import { encryptionDialog } from './meeting/views/encryptiondialog';
+import { meetingView } from './meeting/views/meeting';
+
+import { leaveDialog } from './meeting/views/leave';
+import { networkView } from './meeting/views/network';
+import { overView } from './meeting/views/over';
+import { previewView } from './meeting/views/preview';
+import { recordingsView } from './meeting/views/recordings';
+import { scheduleView } from './meeting/views/schedule';
+import { settingsView } from './meeting/views/settings';
+import { startView } from './meeting/views/start';
+import { streamView } from './meeting/views/stream';
+import { phoneDialog } from './meeting/views/telephone';
+
+export const legacy = (create: (app: App) => View) => ({ app, state }: ViewProps): VNode => <LegacyView create={() => create(app)} state={state} />;
+
+const screens: Record<State['screen'], FunctionComponent<ViewProps>> = {
+  start: legacy(startView),
+  preview: legacy(previewView),
+  over: legacy(overView),
+
+  meeting: legacy(meetingView),
+
+  account: legacy(accountView),
+
+  messages: legacy(messagesView),
+};
+
+/** Each is mounted while the state names it. */
+const dialogs: Partial<Record<State['dialog'], FunctionComponent<ViewProps>>> = {
+
+};
+
+/** These are always mounted. */
+const overlays: readonly FunctionComponent<ViewProps>[] = [
+  ...[settingsView, networkView, scheduleView, leaveDialog, recordingsView, streamView, phoneDialog].map(legacy),
+
+  ...[breakoutsView, encryptionDialog, consentDialog].map(legacy),
+];
+
+/** The screen and its dialogs are mounted anew when this key changes. */
+function getScreenKey({ screen, language, over, room }: State): string {
+  return [screen, language, screen === 'over' && over, screen === 'preview' && room].join(' ');
+}
+
+function Root({ app }: { app: App }): VNode {
+  const state = useStore(app.store);
+  useLayoutEffect(() => {
+    document.documentElement.lang = state.language;
+  }, [state.language]);
+  useLayoutEffect(() => closeDialog, [state.screen]);
+  const layers = [screens[state.screen], dialogs[state.dialog], ...overlays];
+  return (
+    <>
+      <Fragment key={getScreenKey(state)}>
+        {layers.map((Layer) => <ErrorBoundary>{Layer && <Layer app={app} state={state} />}</ErrorBoundary>)}
+      </Fragment>
+      <ErrorBoundary><DialogHost /></ErrorBoundary>
+      <ToastHost>{state.notices.map(({ id, tone, text }) => <div key={id} class={`notice ${tone}`} data-id={id}>{text}</div>)}</ToastHost>
+    </>
+  );
+}
+
+export function mount(app: App, container: HTMLElement): void {
+  render(<Root app={app} />, container);
+}
