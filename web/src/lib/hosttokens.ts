@@ -2,9 +2,8 @@
 // memory that follows the other tabs.
 
 import { openVault } from './account/vault';
-import type { Vault } from './account/vault';
+import type { HostEntry, Vault } from './account/vaultrecords';
 
-export type HostEntry = readonly [room: string, token: string];
 type Change = (stored: readonly HostEntry[]) => readonly HostEntry[];
 
 const maxEntries = 50;

@@ -5,8 +5,9 @@
 // Storage may be refused (private windows); then nothing is remembered and everything
 // still works.
 
-import { plainLook } from './meeting/state';
-import type { Look, Plan } from './meeting/state';
+import { plainLook } from './meeting/look';
+import type { Look } from './meeting/look';
+import type { Plan } from './meeting/plan';
 
 const prefix = 'sotto.';
 const maxPlans = 50;

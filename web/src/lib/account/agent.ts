@@ -23,16 +23,8 @@ import type { Way } from './line';
 import { PendingSignIn } from './pending';
 import { inPairs, inWords, offered, readKnown, same } from './trust';
 import type { Known } from './trust';
-import type { Vault } from './vault';
+import type { Kept, Vault } from './vaultrecords';
 import { RemoteWipe } from './wipe';
-
-/** What the browser keeps of a sign-in. */
-export interface Kept {
-  readonly grant: Grant;
-  readonly device: Device;
-  readonly renewAt: number; // when four fifths of the tokens' time are over
-  readonly seen: number; // when the person was last active, about
-}
 
 export interface AccountState {
   /** Whether this appliance has accounts at all. */

@@ -4,7 +4,7 @@
 
 import { base64url, fromBase64, utf8 } from './bytes';
 import type { Bytes } from './bytes';
-import type { Contents, Vault } from './vault';
+import type { Contents, Vault } from './vaultrecords';
 
 /** A key-value store of anything that the browser can clone. */
 export interface RecordStore {

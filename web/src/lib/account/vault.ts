@@ -1,29 +1,10 @@
 // The local store of an account. It is in IndexedDB, the only storage that holds non-extractable keys.
 
-import type { HostEntry } from '../hosttokens';
-import type { StoredOutbox } from '../messaging/outboxstore';
-import type { Device } from './device';
 import { encryptVault } from './encryptedvault';
 import type { RecordStore } from './encryptedvault';
-import type { Known } from './trust';
-import type { Kept } from './agent';
-import type { RetiredKey } from './wipe';
+import type { Contents, Vault } from './vaultrecords';
 
-export interface Contents {
-  device: Device;
-  trust: Known;
-  session: Kept;
-  signIn: Device; // the key of an unfinished sign-in
-  outbox: StoredOutbox;
-  hosts: readonly HostEntry[];
-  retiredKeys: readonly RetiredKey[];
-}
-
-export interface Vault {
-  get<K extends keyof Contents>(name: K): Promise<Contents[K] | undefined>;
-  put<K extends keyof Contents>(name: K, value: Contents[K]): Promise<void>;
-  delete(name: keyof Contents): Promise<void>;
-}
+export type { Vault };
 
 const store = 'account';
 

@@ -1,12 +1,8 @@
 // The device's side of a remote wipe (docs/policy.md). A wipe ends the session first, so the
 // browser asks for it, and confirms it, with the device key alone, which it keeps after a sign-out.
 
-import type { Device } from './device';
 import type { Request } from './identity';
-import type { Vault } from './vault';
-
-/** The key of an ended session. It opens nothing; `user` is an opaque ID. */
-export interface RetiredKey { readonly user: string; readonly device: Device }
+import type { RetiredKey, Vault } from './vaultrecords';
 
 export interface WipeHost {
   readonly vault: Vault;

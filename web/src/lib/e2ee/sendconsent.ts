@@ -1,7 +1,6 @@
 // The user's consent to send under weaker protection. While a reason lacks it, the client sends no
 // media, chat or captions. It outlives signaling sessions, so that a rejoin does not ask again.
 
-import type { Action, State } from '../meeting/state';
 import type { Store } from '../store';
 import type { FallbackKind } from '../wire';
 
@@ -35,6 +34,9 @@ export interface ConsentState {
   readonly reason?: string;
 }
 
+export interface ConsentAction { type: 'consent'; set: Partial<ConsentState> }
+type ConsentStore = Pick<Store<{ readonly consent: ConsentState }, ConsentAction>, 'get' | 'dispatch'>;
+
 export const initialConsent: ConsentState = { pending: [], declined: false, confirming: '', adding: null };
 
 const expectedForMs = 30_000;
@@ -42,7 +44,7 @@ const plaintext: ConsentReason = { topic: 'plaintext', id: '', name: '' };
 const keyOf = ({ topic, id }: ConsentReason) => `${topic} ${id}`;
 
 export class SendConsent {
-  private readonly store: Store<State, Action>;
+  private readonly store: ConsentStore;
   private readonly asksUser: boolean;
   private reasons: readonly ConsentReason[] = [];
   private readonly agreed = new Set<string>();
@@ -53,7 +55,7 @@ export class SendConsent {
   private listener = () => {};
 
   /** Without `asksUser`, every reason counts as agreed. */
-  constructor(store: Store<State, Action>, asksUser: boolean) {
+  constructor(store: ConsentStore, asksUser: boolean) {
     this.store = store;
     this.asksUser = asksUser;
   }

@@ -3,8 +3,7 @@
 
 import { sanitizeName } from '../e2ee/format';
 import { displayName, parseConnectorKind } from '../e2ee/status';
-import type { ConnectorKind, EncryptionMode, KeyHolder, Presence } from '../e2ee/status';
-import type { State } from './state';
+import type { ConnectorKind, EncryptionMode, EncryptionStatus, KeyHolder, Presence } from '../e2ee/status';
 import type { Participant } from '../wire';
 
 /** An entry of the participant list. */
@@ -25,7 +24,7 @@ export interface ParticipantRow {
   readonly entry?: Participant;
 }
 
-type Source = Pick<State, 'people' | 'encryption'>;
+interface Source { readonly people: readonly Participant[]; readonly encryption: EncryptionStatus }
 
 /** Reports whether a roster entry has the fields without which it cannot be drawn. */
 export function isWellFormed(p: Partial<Participant> | null | undefined): boolean {

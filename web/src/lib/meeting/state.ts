@@ -5,16 +5,18 @@
 import { addCall, updateCall } from '../calls';
 import type { OutgoingCall } from '../calls';
 import { initialConsent } from '../e2ee/sendconsent';
-import type { ConsentState } from '../e2ee/sendconsent';
+import type { ConsentAction, ConsentState } from '../e2ee/sendconsent';
 import { initialEncryption, updateEncryption } from '../e2ee/status';
 import type { ConnectorKind, EncryptionStatus, EncryptionUpdate, Pin } from '../e2ee/status';
-import type { Text } from '../../ui/i18n';
+import { plainLook } from './look';
+import type { Look } from './look';
 import type { Devices, MediaProblem } from './media';
 import type { AccountPage, When } from '../route';
 import { isPersonRow, isWellFormed, participantRows, readRoster } from './rows';
 import { isAllowed } from './permissions';
 import type { ApplicationClaims } from './permissions';
-import type { BreakoutState, CaptionLineEvent, ChatLine, DialIn, Door, Grade, Guard, JoinOK, Knocker, Participant, RecordingState, Recurrence, Role, ServerEvent, Slot, Source, Track, UnrecordedTrack } from '../wire';
+import type { Plan } from './plan';
+import type { BreakoutState, CaptionLineEvent, ChatLine, DialIn, Door, Grade, Guard, JoinOK, Knocker, Participant, RecordingState, Role, ServerEvent, Slot, Source, Track, UnrecordedTrack } from '../wire';
 
 /** The screen that the web client shows. */
 export type Screen = 'start' | 'preview' | 'meeting' | 'over' | 'account' | 'messages';
@@ -48,33 +50,16 @@ export interface Own {
 export type OwnSource = 'microphone' | 'camera' | 'screen';
 
 export type { ChatLine } from '../wire';
+export type { Corner, Layout, Look } from './look';
+export type { Plan };
 /** Somebody came or went, for the line in the chat that says so. */
 export interface Passage { id: string; name: string; came: boolean; at: number }
 /** An emoji that is in the air for a moment. */
 export interface Reaction { id: number; participant: string; emoji: string }
 /** What somebody is saying, in writing. */
 export type Caption = Omit<CaptionLineEvent, 'type'>;
-/** How the stage is laid out: as it suits, all alike, one alone, or one with the others beside. */
-export type Layout = 'auto' | 'tiles' | 'speaker' | 'sidebar';
-export type Corner = 0 | 1 | 2 | 3; // from the upper left, clockwise
-
-/** How the person wants to see the meeting; kept between visits. */
-export interface Look {
-  layout: Layout;
-  self: 'auto' | 'tile' | 'corner' | 'hidden'; // the own picture
-  corner: Corner;
-}
 /** The tone `member` announces a key holder. No notice of another tone displaces it. */
-export interface Notice { id: number; text: Text; tone: 'plain' | 'warn' | 'chat' | 'member' }
-
-/** A meeting that was scheduled. */
-export interface Plan extends When {
-  room: string;
-  title: string;
-  code: string;
-  stored?: boolean; // by the server, for an account; otherwise by this browser
-  series?: { repeat: Recurrence; lastAt: number };
-}
+export interface Notice { id: number; text: string; tone: 'plain' | 'warn' | 'chat' | 'member' }
 
 export interface State {
   screen: Screen;
@@ -169,7 +154,7 @@ export type Action =
   | { type: 'joined'; reply: JoinOK }
   | { type: 'event'; event: ServerEvent }
   | { type: 'encryption'; update: EncryptionUpdate }
-  | { type: 'consent'; set: Partial<ConsentState> }
+  | ConsentAction
   | { type: 'lobby'; lobby: Lobby; unencrypted?: UnencryptedWait }
   | { type: 'retryIn'; seconds: number }
   | { type: 'link'; link: Link }
@@ -204,8 +189,6 @@ const noRecordingWarnings = { unrecorded: [], recorderLost: false, recordingLack
 const notRecorded: RecordingState = { active: false, since: 0, by: '' };
 const open: Door = { lobby: false, locked: false };
 const together: BreakoutState = { rooms: [], endsAt: 0 };
-
-export const plainLook: Look = { layout: 'auto', self: 'auto', corner: 2 };
 
 export function initialState(name: string, language: string, look = plainLook): State {
   return {

@@ -3,9 +3,9 @@
 import { Failure } from '../api';
 import { maxFiles, parseAttachments } from './attachment';
 import type { Attachment } from './attachment';
-import type { Backend } from './backend';
 import { measureSealed } from './envelope';
 import type { Context, Plaintext } from './envelope';
+import type { Keyring } from './keyring';
 import { maxMentions, maxMessageBytes } from './wire';
 import type * as wire from './wire';
 
@@ -78,7 +78,7 @@ export function reactionsContext(target: Pick<Message, 'sender' | 'id'>): Pick<C
 }
 
 /** Fails only if the KMS cannot be asked. */
-export async function decryptMessage(keyring: Backend['keyring'], resource: string, stored: wire.Message): Promise<Message> {
+export async function decryptMessage(keyring: Pick<Keyring, 'open'>, resource: string, stored: wire.Message): Promise<Message> {
   const { sequence, version, id, kind, sender, thread = 0, replies = 0, revision = 0, accounts = [] } = stored;
   const [plaintext, reacted] = await Promise.all([
     stored.content ? keyring.open({ purpose: 'message', resource, sender, message: id, thread, revision }, stored.content) : null,

@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
-import type { Kept } from '../account/agent';
+import type { Kept } from '../account/vaultrecords';
 import { memory } from '../account/vault';
 import type { Vault } from '../account/vault';
 import { Failure } from '../api';

@@ -2,7 +2,6 @@
 // A space's own key would not do: it cannot be fetched offline, and may rotate before the send.
 
 import { utf8 } from '../account/bytes';
-import type { Bytes } from '../account/bytes';
 import type { Vault } from '../account/vault';
 import { Failure } from '../api';
 import type { Content } from './message';
@@ -22,9 +21,6 @@ export interface OutboxEntry {
   /** The error code of a refusal. Such a message waits for `retry` or `discard`. */
   readonly error: string;
 }
-
-/** `device` is the sign-in that wrote the record. */
-export interface StoredOutbox { device: string; key: CryptoKey; iv: Bytes; data: ArrayBuffer }
 
 /** Runs work while no other tab runs any under the same lock. */
 export type Lock = <T>(work: () => Promise<T>) => Promise<T>;

@@ -7,7 +7,6 @@ import { Directory } from './directory';
 import { decodePlaintext } from './envelope';
 import { decryptMessage } from './message';
 import type { Services } from './services';
-import { parseMarkdown } from '../../pages/messages/markdown';
 
 interface Case { name: string; plaintext: string; text: string | null; files: string[] }
 
@@ -24,14 +23,6 @@ test('refuses nesting that the plaintext services cannot decode', () => {
   expect(decodePlaintext(utf8(`{"a":${nested},"a":1,"text":"hidden"}`))).toBeNull();
   const text = `\\"${nested}`;
   expect(decodePlaintext(utf8(JSON.stringify({ text })))).toEqual({ text });
-});
-
-test('a table with too many cells stays text', () => {
-  const table = (columns: number, rows: number, prefix = ''): string => ['a|'.repeat(columns), '-|'.repeat(columns), ...Array<string>(rows).fill('b')].map((line) => prefix + line).join('\n');
-  expect(parseMarkdown(table(10, 200))).toMatchObject([{ tag: 'table' }]);
-  for (const text of [table(990, 1990), table(500, 1000, '>'), table(500, 1000).replaceAll('\n', '\r')]) {
-    expect(JSON.stringify(parseMarkdown(text)).length).toBeLessThan(2 * text.length);
-  }
 });
 
 test('an oversized mention is not looked up', async () => {

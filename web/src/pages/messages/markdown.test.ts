@@ -49,3 +49,11 @@ test('mentions survive an edit, also for equal names', () => {
   expect(mentions.encode(shown)).toEqual({ text, mentions: ['u1@x.org', 'u2@x.org'] });
   expect(mentions.encode('`@A (b)`')).toEqual({ text: '`@A (b)`', mentions: [] });
 });
+
+test('a table with too many cells stays text', () => {
+  const table = (columns: number, rows: number, prefix = ''): string => ['a|'.repeat(columns), '-|'.repeat(columns), ...Array<string>(rows).fill('b')].map((line) => prefix + line).join('\n');
+  expect(parseMarkdown(table(10, 200))).toMatchObject([{ tag: 'table' }]);
+  for (const text of [table(990, 1990), table(500, 1000, '>'), table(500, 1000).replaceAll('\n', '\r')]) {
+    expect(JSON.stringify(parseMarkdown(text)).length).toBeLessThan(2 * text.length);
+  }
+});

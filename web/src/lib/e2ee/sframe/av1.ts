@@ -3,7 +3,7 @@
 // and the SFU recognize a key frame by it; the receiver discards the copy.
 
 import { type Bytes, concatBytes } from './bytes';
-import type { Layout } from './layout';
+import type { Layout } from './framelayout';
 
 const OBU_SEQUENCE_HEADER = 1;
 const OBU_FRAME = 6;

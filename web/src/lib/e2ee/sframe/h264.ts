@@ -4,7 +4,7 @@
 // them to find a decodable key frame; the receiver discards the copies.
 
 import { type Bytes, concatBytes } from './bytes';
-import type { Layout } from './layout';
+import type { Layout } from './framelayout';
 
 const NAL_SLICE = 1;
 const NAL_IDR_SLICE = 5;

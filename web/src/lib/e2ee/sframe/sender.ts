@@ -1,7 +1,8 @@
 import type { Source } from '../../wire';
 import type { Bytes } from './bytes';
 import type { KeyRing } from './keyring';
-import { buildMetadata, type Layout, layouts } from './layout';
+import type { Layout } from './framelayout';
+import { buildMetadata, layouts } from './layout';
 import { KeyFrameRecovery, type MediaFrame } from './media';
 import { encodeRED, parseRED } from './red';
 

@@ -2,23 +2,23 @@
 // session sends: whoever has the key is shown, and nothing is plaintext without the user's consent.
 
 import { afterEach, expect, test, vi } from 'vitest';
-import { base64url, fromBase64, hex, utf8 } from '../account/bytes';
-import { countParticipants, participantRows } from '../meeting/rows';
-import type { Signaling } from '../meeting/signaling';
-import { initialState, reduce, tiles } from '../meeting/state';
-import type { Action, State } from '../meeting/state';
-import { createStore } from '../store';
-import { keyHolderAnnouncer } from '../../pages/meeting/views/keyholders';
-import type { ClientRequest, E2EECommitRequest, EncryptionState, JoinOK, Participant, ServerEvent } from '../wire';
-import { ChatKeys } from './chatkeys';
-import { newGroupId } from './format';
-import type { FrameCrypto, SendMode } from './frames';
-import type { IdentityProvider } from './identities';
-import type { Applicant, MlsEpoch } from './mls';
-import { SendConsent } from './sendconsent';
-import { EncryptionSession } from './session';
-import type { Pin } from './status';
-import { loadMls } from './tsmls';
+import { base64url, fromBase64, hex, utf8 } from '../../../lib/account/bytes';
+import { countParticipants, participantRows } from '../../../lib/meeting/rows';
+import type { Signaling } from '../../../lib/meeting/signaling';
+import { initialState, reduce, tiles } from '../../../lib/meeting/state';
+import type { Action, State } from '../../../lib/meeting/state';
+import { createStore } from '../../../lib/store';
+import { keyHolderAnnouncer } from '../views/keyholders';
+import type { ClientRequest, E2EECommitRequest, EncryptionState, JoinOK, Participant, ServerEvent } from '../../../lib/wire';
+import { ChatKeys } from '../../../lib/e2ee/chatkeys';
+import { newGroupId } from '../../../lib/e2ee/format';
+import type { FrameCrypto, SendMode } from '../../../lib/e2ee/frames';
+import type { IdentityProvider } from '../../../lib/e2ee/identities';
+import type { Applicant, MlsEpoch } from '../../../lib/e2ee/mls';
+import { SendConsent } from '../../../lib/e2ee/sendconsent';
+import { EncryptionSession } from '../../../lib/e2ee/session';
+import type { Pin } from '../../../lib/e2ee/status';
+import { loadMls } from '../../../lib/e2ee/tsmls';
 
 /** Set SOTTO_SEEDS for a longer search. */
 const seeds = Number(process.env['SOTTO_SEEDS'] ?? 8);

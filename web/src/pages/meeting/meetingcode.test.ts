@@ -1,6 +1,6 @@
 import { afterEach, expect, test, vi } from 'vitest';
-import { failureOf, findRoom } from './api';
-import { errorText } from '../ui/i18n';
+import { failureOf, findRoom } from '../../lib/api';
+import { errorText } from '../../ui/i18n';
 
 afterEach(() => vi.unstubAllGlobals());
 

@@ -1,0 +1,38 @@
+// The records of the vault. Browsers hold them across releases, so a change must read the earlier form.
+
+import type { Bytes } from './bytes';
+import type { Device } from './device';
+import type { Grant } from './identity';
+import type { Known } from './trust';
+
+/** The stored session. */
+export interface Kept {
+  readonly grant: Grant;
+  readonly device: Device;
+  readonly renewAt: number; // after four fifths of the tokens' lifetime
+  readonly seen: number; // the approximate time of the user's last activity
+}
+
+/** The key of an ended session. It opens nothing; `user` is an opaque ID. */
+export interface RetiredKey { readonly user: string; readonly device: Device }
+
+/** `device` is the sign-in that wrote the record. */
+export interface StoredOutbox { device: string; key: CryptoKey; iv: Bytes; data: ArrayBuffer }
+
+export type HostEntry = readonly [room: string, token: string];
+
+export interface Contents {
+  device: Device;
+  trust: Known;
+  session: Kept;
+  signIn: Device; // the key of an unfinished sign-in
+  outbox: StoredOutbox;
+  hosts: readonly HostEntry[];
+  retiredKeys: readonly RetiredKey[];
+}
+
+export interface Vault {
+  get<K extends keyof Contents>(name: K): Promise<Contents[K] | undefined>;
+  put<K extends keyof Contents>(name: K, value: Contents[K]): Promise<void>;
+  delete(name: keyof Contents): Promise<void>;
+}

@@ -1,0 +1,11 @@
+import type { When } from '../route';
+import type { Recurrence } from '../wire';
+
+/** A meeting that was scheduled. */
+export interface Plan extends When {
+  room: string;
+  title: string;
+  code: string;
+  stored?: boolean; // by the server, for an account; otherwise by this browser
+  series?: { repeat: Recurrence; lastAt: number };
+}
