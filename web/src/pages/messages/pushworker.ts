@@ -1,8 +1,7 @@
 // The service worker, which shows push messages. It handles no request and has no key. Its `lang`
 // parameter selects the language.
 
-import { pickLanguage, setLanguage } from '../../ui/language';
-import { pushText } from '../../ui/text/push';
+import { findPushText } from '../../ui/text/push';
 import { isSpaceId } from '../../lib/messaging/wire';
 
 /** The `data` of a notification. */
@@ -23,8 +22,7 @@ const worker = self as unknown as {
   addEventListener<K extends keyof Events>(type: K, listener: (event: Events[K]) => void): void;
 };
 
-const lang = pickLanguage(new URLSearchParams(location.search).get('lang'), []);
-setLanguage(lang);
+const { lang, texts } = findPushText(new URLSearchParams(location.search).get('lang') ?? 'en');
 
 function parseMessage(data: Events['push']['data']): Record<string, unknown> {
   try {
@@ -43,7 +41,7 @@ async function showMessage(message: Record<string, unknown>): Promise<void> {
   const tag = space || 'messages';
   // An open page has already announced the message, with the sender's name.
   const announced = (await worker.registration.getNotifications({ tag })).find((shown) => (shown.data as NotificationData | null)?.sequence === sequence);
-  const title = announced?.title ?? pushText(message['mention'] === true ? 'mention' : 'message');
+  const title = announced?.title ?? texts[message['mention'] === true ? 'mention' : 'message'];
   await worker.registration.showNotification(title, { tag, data, lang, renotify: !announced } as NotificationOptions);
 }
 

@@ -1,5 +1,11 @@
-import type english from './en/push';
-import { defineText } from './translate';
+// The texts of push notifications. The service worker reads them directly, because `defineText` would load Preact.
 
-/** The texts of push notifications, the only section that the service worker loads. */
-export const pushText = defineText<typeof english>(import.meta.glob('./*/push.ts', { eager: true, import: 'default' }));
+import type english from './en/push';
+
+const files = import.meta.glob<typeof english>('./*/push.ts', { eager: true, import: 'default' });
+
+/** Returns the texts in the requested language, or else in English. */
+export function findPushText(requested: string): { lang: string; texts: typeof english } {
+  const texts = files[`./${requested}/push.ts`];
+  return texts ? { lang: requested, texts } : findPushText('en');
+}
