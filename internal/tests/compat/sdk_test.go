@@ -1,6 +1,7 @@
 package compat
 
 import (
+	"os"
 	"path/filepath"
 	"regexp"
 	"strings"
@@ -20,8 +21,12 @@ var (
 // their string unions. It reads the declaration files that the compiler emits.
 func TestSDKNames(t *testing.T) {
 	sources(t)
-	tsc := suite.RequireTool(t, "tsc")
+	node, tsc := suite.RequireTool(t, "node"), suite.RequireTool(t, "tsc")
 	t.Parallel()
+	generator := filepath.Join(*tree, "web", "scripts", "openapi-types.mjs")
+	if _, err := os.Stat(generator); err == nil { // -tree may name a release without it
+		run(t, node, generator)
+	}
 	out := t.TempDir()
 	run(t, tsc, "-p", filepath.Join(*tree, "web", "sdk", "tsconfig.types.json"), "--outDir", out)
 	var current []string

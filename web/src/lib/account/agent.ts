@@ -4,6 +4,7 @@
 
 import { Failure, failureOf } from '../api';
 import type { Refused } from '../api';
+import type { Identity as IdentityApi } from '../schema';
 import { proveLeaf } from './attestation';
 import type { LeafBinding, LeafProof } from './attestation';
 import { base64url, fromBase64, sha256 } from './bytes';
@@ -166,7 +167,7 @@ export class Agent {
   }
 
   async devices(): Promise<readonly SignedIn[]> {
-    return (await this.authorized<{ devices: SignedIn[] }>('GET', '/v1/devices')).devices;
+    return (await this.authorized<IdentityApi['Devices']>('GET', '/v1/devices')).devices;
   }
 
   async signOutDevice(id: string): Promise<void> {
@@ -180,11 +181,11 @@ export class Agent {
   }
 
   async findPeople(text: string): Promise<readonly DirectoryEntry[]> {
-    return (await this.authorized<{ entries: DirectoryEntry[] | null }>('GET', `/v1/directory?search=${encodeURIComponent(text)}`)).entries ?? [];
+    return (await this.authorized<IdentityApi['Directory']>('GET', `/v1/directory?search=${encodeURIComponent(text)}`)).entries ?? [];
   }
 
   async lookUpPeople(ids: readonly string[]): Promise<readonly DirectoryEntry[]> {
-    return (await this.authorized<{ entries: DirectoryEntry[] | null }>('POST', '/v1/directory/lookup', { ids })).entries ?? [];
+    return (await this.authorized<IdentityApi['Directory']>('POST', '/v1/directory/lookup', { ids })).entries ?? [];
   }
 
   /** Calls the identity API as the signed-in user, through the secure channel. */
@@ -208,7 +209,7 @@ export class Agent {
 
   /** For administrators: the path of a link by which somebody can sign up. What stands behind its # no server gets to see. */
   async invite(email: string, roles: readonly string[] = []): Promise<string> {
-    const { code } = await this.authorized<{ code: string }>('POST', '/v1/invitations', { email, ...(roles.length > 0 ? { roles } : {}) });
+    const { code } = await this.authorized<Required<IdentityApi['Invitation']>>('POST', '/v1/invitations', { email, ...(roles.length > 0 ? { roles } : {}) });
     const { domain, roots } = await this.learn();
     const root = (await prints(roots)).join('.');
     return `/sign-up#${new URLSearchParams({ email, code, domain, root }).toString()}`;
@@ -451,7 +452,7 @@ export class Agent {
       this.kms = null;
     }
     this.kept = kept;
-    this.show({ user: kept?.grant.user ?? null, device: kept?.grant.device.id ?? '', ended, disabledFeatures: kept?.grant.disabledFeatures ?? [] });
+    this.show({ user: kept?.grant.user ?? null, device: kept?.grant.device.id ?? '', ended, disabledFeatures: (kept?.grant.disabledFeatures ?? []) as readonly Feature[] });
     this.plan();
   }
 

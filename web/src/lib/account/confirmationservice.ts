@@ -2,6 +2,7 @@
 // out, so it confirms with the device key that it has retired.
 
 import { Failure, failureOf } from '../api';
+import type { Identity } from '../schema';
 import { fromBase64 } from './bytes';
 import type { Device } from './device';
 import type { Request } from './identity';
@@ -66,7 +67,7 @@ export class ConfirmationService {
   /** Calls `use` as the newest device that has a sign-in to confirm, and returns its account's address, or ''. */
   private async useConfirmer(use: (kms: Kms) => Promise<unknown>): Promise<string> {
     for (const device of await this.listDevices()) {
-      const granted = await this.host.request<{ kmsToken: string; email: string }>('POST', '/v1/session/confirmation', { device }).catch((e: unknown) => {
+      const granted = await this.host.request<Identity['ConfirmationToken']>('POST', '/v1/session/confirmation', { device }).catch((e: unknown) => {
         if (failureOf(e).code !== 'not_found') throw e;
       });
       if (!granted) continue;

@@ -1,28 +1,16 @@
 // The signed-in user's second factors, without any UI. A change rejects with
 // `reauthentication_required` unless the user has signed in or reauthenticated recently.
 
+import type { Identity } from '../schema';
 import type { Account } from './account';
 import { deviceName } from './name';
 import type { FactorResponse, TotpEnrollment } from './signinservice';
 import { runCeremony } from './webauthn';
 import type { PasskeyOptions } from './webauthn';
 
-export interface Factor {
-  readonly id: string;
-  readonly kind: 'totp' | 'passkey';
-  readonly name: string;
-  /** The only host name on which a passkey works. */
-  readonly host?: string;
-  readonly created: string;
-  readonly used?: string;
-}
+export type Factor = Identity['Factor'];
 
-export interface FactorList {
-  readonly factors: readonly Factor[];
-  readonly recoveryCodes: number;
-  readonly required: boolean;
-  readonly hasPassword: boolean;
-}
+export type FactorList = Identity['Factors'];
 
 export class OwnFactors {
   private readonly account: Account;
@@ -62,7 +50,7 @@ export class OwnFactors {
   }
 
   private async requestCodes(path: string, body?: FactorResponse): Promise<readonly string[]> {
-    return (await this.call<{ recoveryCodes?: string[] }>('POST', path, body)).recoveryCodes ?? [];
+    return (await this.call<Identity['RecoveryCodes']>('POST', path, body)).recoveryCodes ?? [];
   }
 
   private call<T>(method: string, path: string, body?: object): Promise<T> {

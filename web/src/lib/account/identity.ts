@@ -2,50 +2,36 @@
 // request proved by a key of this browser (docs/reference/identity-api.md §1.1, §2).
 
 import { Failure } from '../api';
+import type { Identity as IdentityApi } from '../schema';
 import { proof, random } from './device';
 import type { Device } from './device';
 import { Asking } from './line';
 import type { Way } from './line';
 import type { Known } from './trust';
 
-export interface User { readonly id: string; readonly name: string; readonly email: string; readonly roles: readonly string[] }
+export type User = IdentityApi['Person'];
 
-/** `domain` and `organization` are set for an account of a federated installation. */
 /** Reports whether an account, or the ID of a user, is that of a bot. */
 export function isBot(account: string): boolean {
   return account.startsWith('b_');
 }
 
-export interface DirectoryEntry { readonly id: string; readonly name: string; readonly email: string; readonly domain?: string; readonly organization?: string; readonly removed?: boolean }
+/** `domain` and `organization` are set for an account of a federated installation. */
+export type DirectoryEntry = IdentityApi['DirectoryEntry'];
 
 /** What an administrator can turn off for an account. */
 export type Feature = 'meetings' | 'recording' | 'telephone' | 'messaging' | 'files' | 'bots';
 
-/** What sign-up, sign-in and refresh answer. */
-export interface Grant {
-  kmsToken: string;
-  cloudToken: string;
-  refreshToken: string;
-  expiresIn: number; // seconds
-  domain: string;
-  user: User;
-  device: { id: string; name: string };
-  idleSeconds?: number;
-  disabledFeatures?: readonly Feature[];
-  attestation?: string; // an older service issues none
-}
+/** A service of an earlier release omits these. */
+type LaterMembers = 'attestation' | 'idleSeconds';
+/** The response to a sign-up, a sign-in or a refresh. */
+export type Grant = Omit<IdentityApi['Session'], LaterMembers> & Partial<Pick<IdentityApi['Session'], LaterMembers>>;
 
-/** An organisation, before anybody has signed in. */
-export interface Organisation {
-  domain: string;
-  name: string;
-  methods: readonly string[];
-  signUp: 'claim' | 'invitation' | 'open';
-  kms?: { domain: string; roots: readonly string[] };
-}
+/** The public description of an organization. */
+export type Organisation = IdentityApi['Bootstrap'];
 
-/** Where somebody is signed in. */
-export interface SignedIn { id: string; name: string; created: string; seen: string; current: boolean }
+/** A signed-in device. */
+export type SignedIn = IdentityApi['Device'];
 
 export interface Request {
   body?: object;
@@ -54,7 +40,7 @@ export interface Request {
   once?: boolean; // not to be sent again when the answer is lost
 }
 
-interface Problem { type?: string; code?: string; detail?: string }
+type Problem = Partial<IdentityApi['ErrorModel']>;
 
 export class Identity {
   private readonly domain: string;

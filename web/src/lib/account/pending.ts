@@ -3,22 +3,22 @@
 // it, because its responses contain tokens.
 
 import { Failure } from '../api';
+import type { Identity } from '../schema';
 import { newDevice } from './device';
 import type { Device } from './device';
 import type { Grant, Request } from './identity';
 import type { Vault } from './vault';
 
-export type FactorMethod = 'totp' | 'passkey' | 'recovery';
+export type FactorMethod = SecondFactorStep['methods'][number];
 
 /** The service asks for a second factor. With `enroll`, the account has none and must add one. */
-export interface SecondFactorStep { readonly flow: string; readonly enroll: boolean; readonly methods: readonly FactorMethod[] }
+export type SecondFactorStep = Identity['SecondFactorStep'];
 
-/** What the page learns from a step. Without `secondFactor` and `recoveryCodes`, the user is signed in. */
-export interface SignInProgress {
-  readonly secondFactor?: SecondFactorStep;
-  /** To be shown once. The user is signed in after `finish`. */
-  readonly recoveryCodes?: readonly string[];
-}
+/**
+ * The result of a step, for the page. Without `secondFactor` and `recoveryCodes`, the user is signed in.
+ * Recovery codes are shown once, and `finish` then signs the user in.
+ */
+export type SignInProgress = Omit<Identity['SignInStep'], 'session'>;
 
 export interface SignInHost {
   readonly vault: Vault;
@@ -64,7 +64,7 @@ export class PendingSignIn {
 
   /** Posts a request whose response is a SignInStep, and signs in if that has a session. */
   async step(path: string, body: object, once = true): Promise<SignInProgress> {
-    const { session, ...progress } = await this.post<SignInProgress & { session?: Grant }>(path, body, once);
+    const { session, ...progress } = await this.post<Identity['SignInStep']>(path, body, once);
     this.withheld = session ?? null;
     if (!progress.recoveryCodes) await this.finish();
     return progress;

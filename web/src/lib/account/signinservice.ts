@@ -1,20 +1,15 @@
 // The worker's side of a sign-in with a password, a second factor or a passkey. Pages use SignIn.
 
 import { Failure } from '../api';
+import type { Identity } from '../schema';
 import type { PendingSignIn, SignInProgress } from './pending';
 import type { PasskeyOptions } from './webauthn';
 
-export interface TotpEnrollment {
-  readonly flow: string;
-  /** The key in base32, for manual entry. */
-  readonly secret: string;
-  readonly uri: string;
-  /** The URI as a PNG image in a data URL. */
-  readonly qrCode: string;
-}
+/** `secret` is in base32, for manual entry. `qrCode` is the URI as a PNG image in a data URL. */
+export type TotpEnrollment = Identity['TOTPEnrollment'];
 
 /** Has either a code or a WebAuthn credential. `name` names a factor that is being enrolled. */
-export interface FactorResponse { readonly flow: string; readonly code?: string; readonly credential?: object; readonly name?: string }
+export type FactorResponse = Identity['FactorResponse'];
 
 export class SignInService {
   private readonly pending: PendingSignIn;

@@ -2,22 +2,17 @@
 // captureProviderResponse before it reads its URL, and SingleSignOn.resume once it is shown.
 
 import { Failure, failureOf } from '../api';
+import type { Identity } from '../schema';
 import type { Account } from './account';
 import { fromBase64 } from './bytes';
-import type { SignInProgress } from './pending';
 import type { ProviderChoice, SsoFlow, SsoResponse, SsoService } from './ssoservice';
 
-export interface SignInProvider { readonly name: string; readonly protocol: 'oidc' | 'saml'; readonly issuer: string; readonly required: boolean }
-export interface Link { readonly provider: string; readonly issuer: string; readonly subject: string; readonly created: string }
-export interface Links { readonly links: readonly Link[]; readonly hasPassword: boolean }
-export interface ProviderCheck { readonly name: string; readonly status: 'ok' | 'warning' | 'failed'; readonly detail: string; readonly hint?: string }
-export interface ProviderReport {
-  readonly provider: string;
-  readonly ok: boolean;
-  readonly checks: readonly ProviderCheck[];
-  readonly claims?: Readonly<Record<string, readonly string[]>>;
-}
-export interface SsoResult extends SignInProgress { readonly link?: Link; readonly report?: ProviderReport }
+export type SignInProvider = Identity['SignInProvider'];
+export type Link = Identity['Link'];
+export type Links = Identity['Links'];
+export type ProviderCheck = Identity['ProviderCheck'];
+export type ProviderReport = Identity['ProviderReport'];
+export type SsoResult = Omit<Identity['SSOResult'], 'session'>;
 
 /** `restart` is a sign-in that the provider initiated. */
 type Purpose = 'signIn' | 'restart' | 'link' | 'test';
@@ -91,7 +86,7 @@ export class SingleSignOn {
   /** Returns the provider of an address, or null. Only the domain is sent. */
   async findProvider(email: string): Promise<SignInProvider | null> {
     try {
-      const organisation: { name: string; sso?: SignInProvider } = await this.account.do.organisation(`user${email.slice(email.lastIndexOf('@'))}`);
+      const organisation = await this.account.do.organisation(`user${email.slice(email.lastIndexOf('@'))}`);
       return organisation.sso ?? null;
     } catch (e) {
       if (['not_found', 'bad_request'].includes(failureOf(e).code)) return null;

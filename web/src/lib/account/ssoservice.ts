@@ -1,9 +1,10 @@
 // The worker's part of single sign-on: the requests that the new device key signs.
 
+import type { Identity } from '../schema';
 import type { PendingSignIn, SignInProgress } from './pending';
 
-export interface SsoFlow { readonly flow: string; readonly url: string; readonly state: string }
-export interface SsoResponse { readonly flow: string; readonly part: number; readonly response: string }
+export type SsoFlow = Identity['SSOFlow'];
+export type SsoResponse = Identity['SSOResponse'];
 export type ProviderChoice = { readonly email: string } | { readonly provider: string };
 
 export class SsoService {

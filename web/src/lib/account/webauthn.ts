@@ -3,13 +3,13 @@
 
 import { remoteAppliance } from '../appliance';
 import { Failure } from '../api';
+import type { Identity } from '../schema';
 import { base64url, fromBase64 } from './bytes';
 
-export interface PasskeyOptions {
-  readonly flow: string;
+export type PasskeyOptions = Identity['PasskeyOptions'] & {
   readonly create?: PublicKeyCredentialCreationOptionsJSON;
   readonly get?: PublicKeyCredentialRequestOptionsJSON;
-}
+};
 
 /** Browsers offer passkeys only in a secure context, and not on an IP address. Those of the appliance's origin do not work on that of sotto-client. */
 export function supportsPasskeys(): boolean {

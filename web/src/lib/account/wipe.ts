@@ -1,6 +1,7 @@
 // The device's side of a remote wipe (docs/policy.md). A wipe ends the session first, so the
 // browser asks for it, and confirms it, with the device key alone, which it keeps after a sign-out.
 
+import type { Identity } from '../schema';
 import type { Request } from './identity';
 import type { RetiredKey, Vault } from './vaultrecords';
 
@@ -48,7 +49,7 @@ export class RemoteWipe {
   private async isPending(): Promise<boolean> {
     const newestByUser = new Map((await this.listRetiredKeys()).map(({ user, device }) => [user, device]));
     const devices = [(await this.host.vault.get('session'))?.device, ...[...newestByUser.values()].slice(-maxCheckedUsers)];
-    for (const device of devices) if (device && (await this.host.request<{ pending: boolean }>('GET', path, { device })).pending) return true;
+    for (const device of devices) if (device && (await this.host.request<Identity['WipeStatus']>('GET', path, { device })).pending) return true;
     return false;
   }
 

@@ -2,6 +2,7 @@
 
 import type { Bytes } from '../account/bytes';
 import { Failure } from '../api';
+import type { Messaging } from '../schema';
 import { chunkBytes, countChunks, openChunk, sealChunk } from './attachment';
 import type { StoredFile } from './attachment';
 import { isTransient, retryDelayMs } from './transport';
@@ -45,7 +46,7 @@ export class Chunks {
   /** Stores the chunks that the appliance lacks, and reports the number of bytes that it has. */
   async store(file: StoredFile, content: Blob, transfer: Transfer, progress?: (stored: number) => void): Promise<void> {
     const path = `${this.path}/${file.id}`;
-    const { received } = await persist(transfer, () => this.transport.attempt<{ received: number }>('PUT', path, { size: file.size }));
+    const { received } = await persist(transfer, () => this.transport.attempt<Messaging['Upload']>('PUT', path, { size: file.size }));
     for (let index = received; ; index++) {
       progress?.(Math.min(file.size, index * chunkBytes));
       if (index >= countChunks(file.size)) return;

@@ -214,7 +214,7 @@ export class MessagingClient {
 
   private async register(request: wire.NewSpace): Promise<Space> {
     const state = await this.services.transport.call<wire.Space>('POST', '/spaces', request);
-    const expected = request.kind === 'group' ? state.id === request.id : state.peer === request.members[0]?.account;
+    const expected = request.kind === 'group' ? state.id === request.id : state.peer === request.members?.[0]?.account;
     if (!expected) throw new Failure('sealed', 'the appliance returned another space');
     const follower = this.follow(state);
     await follower.refresh(state);

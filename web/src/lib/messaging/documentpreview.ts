@@ -2,6 +2,7 @@
 
 import { fromBase64 } from '../account/bytes';
 import { Failure } from '../api';
+import type { Messaging } from '../schema';
 import { maxPreviewPixels } from './attachment';
 import type { Attachment } from './attachment';
 import { deriveContentKey, open } from './envelope';
@@ -36,7 +37,7 @@ export class DocumentPreviews extends EventTarget {
     const key = await deriveContentKey(await crypto.subtle.importKey('raw', fromBase64(file.key), 'HKDF', false, ['deriveKey']));
     const images: Blob[] = [];
     for (let pages = 1; images.length < Math.min(pages, maxPages);) {
-      const { data } = await this.transport.call<{ data?: string }>('GET', `/spaces/${this.space}/files/${file.id}/previews/${images.length}`);
+      const { data } = await this.transport.call<Messaging['PreviewPage']>('GET', `/spaces/${this.space}/files/${file.id}/previews/${images.length}`);
       if (!data) return [];
       const page = await open(key, { purpose: 'preview', resource: '', key: '', sender: '', message: file.id, thread: images.length }, data);
       const image = fromBase64(typeof page?.image === 'string' ? page.image : '');

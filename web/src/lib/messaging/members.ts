@@ -157,11 +157,11 @@ export class Members {
   }
 
   // Refusals are ignored: another member may have the right, or have made a newer change.
-  private async repair({ epoch, members: routed, departed = [] }: wire.Members, members: wire.Member[], removed: string[]): Promise<void> {
+  private async repair({ epoch, members: routed, departed }: wire.Members, members: wire.Member[], removed: string[]): Promise<void> {
     const roles = new Map(routed.map((m) => [m.account, m.role]));
     const accounts = new Set(members.map((m) => m.account));
     const remove = [...roles.keys()].filter((account) => !accounts.has(account)).concat(removed);
-    const add = members.filter(({ account, role }) => (roles.has(account) ? role === 'moderator' && roles.get(account) !== role : !departed.includes(account)));
+    const add = members.filter(({ account, role }) => (roles.has(account) ? role === 'moderator' && roles.get(account) !== role : !departed?.includes(account)));
     const submit = (change: wire.MemberChange) => this.services.transport.attempt('PATCH', this.path, change).catch(() => undefined);
     // Removals go alone, so that a refused addition cannot block them.
     if (remove.length > 0) await submit({ epoch, remove });

@@ -79,7 +79,7 @@ export function reactionsContext(target: Pick<Message, 'sender' | 'id'>): Pick<C
 
 /** Fails only if the KMS cannot be asked. */
 export async function decryptMessage(keyring: Pick<Keyring, 'open'>, resource: string, stored: wire.Message): Promise<Message> {
-  const { sequence, version, id, kind, sender, thread = 0, replies = 0, revision = 0, accounts = [] } = stored;
+  const { sequence, version, id, kind, sender, thread = 0, replies = 0, revision = 0 } = stored;
   const [plaintext, reacted] = await Promise.all([
     stored.content ? keyring.open({ purpose: 'message', resource, sender, message: id, thread, revision }, stored.content) : null,
     Promise.all((stored.reactions ?? []).map(async (r) => ({
@@ -93,7 +93,7 @@ export async function decryptMessage(keyring: Pick<Keyring, 'open'>, resource: s
   const content = parseContent(plaintext);
   const deleted = Boolean(stored.deletedBy);
   return {
-    sequence, version, id, kind, sender, thread, replies, revision, accounts, content, reactions, deleted,
+    sequence, version, id, kind, sender, thread, replies, revision, accounts: stored.accounts ?? [], content, reactions, deleted,
     created: new Date(stored.created), unreadable: kind === 'text' && !deleted && !content,
   };
 }

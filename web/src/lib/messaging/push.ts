@@ -2,6 +2,7 @@
 
 import { fromBase64 } from '../account/bytes';
 import { Failure } from '../api';
+import type { Messaging } from '../schema';
 import { hasCode } from './transport';
 import type { Transport } from './transport';
 
@@ -16,7 +17,7 @@ export class Push {
 
   /** Subscribes, or renews the subscription, which lasts for 30 days. Fails with `no_push` if the server has Web Push disabled. */
   async subscribe({ pushManager }: ServiceWorkerRegistration): Promise<void> {
-    const { key } = await this.transport.call<{ key: string }>('GET', '/push').catch((e: unknown) => { throw hasCode(e, 'not_found') ? new Failure('no_push') : e; });
+    const { key } = await this.transport.call<Messaging['PushService']>('GET', '/push').catch((e: unknown) => { throw hasCode(e, 'not_found') ? new Failure('no_push') : e; });
     const applicationServerKey = fromBase64(key);
     let subscription: PushSubscription;
     try {

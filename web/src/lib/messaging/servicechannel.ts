@@ -2,6 +2,7 @@
 
 import { random } from '../account/device';
 import { Failure } from '../api';
+import type { Messaging } from '../schema';
 import type { Services } from './services';
 import { hasCode, retry } from './transport';
 import type { Problem } from './wire';
@@ -21,8 +22,8 @@ export class ServiceChannel {
   }
 
   /** Returns the names of the services that have consent and are running. */
-  async list(): Promise<string[]> {
-    return (await this.services.transport.call<{ services: string[] }>('GET', '/services')).services;
+  async list(): Promise<readonly string[]> {
+    return (await this.services.transport.call<Messaging['Services']>('GET', '/services')).services;
   }
 
   /** Runs an operation. It is repeated while the service is unavailable, so it must be idempotent. */
@@ -45,7 +46,7 @@ export class ServiceChannel {
       const id = random();
       const context = { resource, key, sender: account, message: `${service}/${id}` };
       const content = await keyring.seal({ ...context, purpose: 'request' }, { operation, age: Math.floor(ageMs / 1000), input });
-      const { data } = await transport.attempt<{ data: string }>('POST', `/services/${encodeURIComponent(service)}/requests`, { id, content });
+      const { data } = await transport.attempt<Messaging['ServiceResponse']>('POST', `/services/${encodeURIComponent(service)}/requests`, { id, content });
       const result = await keyring.open({ ...context, purpose: 'response' }, { key, data }) as { output?: T; error?: Problem } | null;
       if (!result) throw new Failure('sealed', `the response of ${service} fails authentication`);
       if (result.error) throw new Failure(result.error.code ?? 'internal', result.error.detail);

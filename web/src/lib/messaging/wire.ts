@@ -1,70 +1,38 @@
 // The objects of the messaging API (docs/reference/messaging-api.md). All content is ciphertext.
 
+import type { Messaging } from '../schema';
+
 export const basePath = '/api/v1/messaging';
 export const maxMessageBytes = 64 << 10;
 export const maxMentions = 100;
 export const maxPageSize = 200;
 export const maxWatched = 200;
 
+// The SDK exports Notify and Presence, so their values are spelled out.
+
 /** The messages of a space that cause a notification. */
 export type Notify = 'all' | 'mentions' | 'none';
 /** The presence of an account, over all its devices. */
 export type Presence = 'active' | 'away' | 'offline';
-export type Role = 'participant' | 'moderator';
+export type Role = Member['role'];
 
 /** `key` is a key URI, and `data` is base64. */
-export interface Sealed { key: string; data: string }
+export type Sealed = Messaging['Sealed'];
 
-export interface Space {
-  id: string;
-  domain: string;
-  kind: 'direct' | 'group';
-  moderated: boolean;
-  peer?: string;
-  title?: { sender: string; content: Sealed };
-  members: number;
-  external: boolean;
-  archived?: boolean;
-  peerGone?: boolean;
-  unreachable?: boolean;
-  epoch: number;
-  sequence: number;
-  version: number;
-  expired: number;
-  updated: string;
-  role: Role;
-  joinedVersion: number;
-  joinedSequence: number;
-  read: number;
-  mentioned: number;
-  notify: Notify;
-}
+export type Space = Messaging['Space'];
 
-export interface Spaces { spaces: Space[]; more: boolean }
-export interface Member { account: string; role: Role; read?: number }
-export interface Members { epoch: number; members: Member[]; departed?: string[] }
-export interface MemberChange { add?: Member[]; remove?: string[]; epoch?: number }
-export interface NewSpace { id: string; kind: Space['kind']; moderated?: boolean; title?: Sealed; members: Member[] }
+export type Spaces = Messaging['Spaces'];
+export type Member = Messaging['Member'];
+export type Members = Messaging['Members'];
+export type MemberChange = Messaging['MemberChange'];
+export type NewSpace = Messaging['NewSpace'];
 
-export interface Message {
-  sequence: number;
-  version: number;
-  id: string;
-  kind: string;
-  sender: string;
-  thread?: number;
-  replies?: number;
-  revision?: number;
-  created: string;
-  content?: Sealed;
-  accounts?: string[];
-  reactions?: { sender: string; content: Sealed }[];
-  deletedBy?: string;
-}
+export type Message = Messaging['Message'];
 
-export interface Messages { messages: Message[]; version: number; more: boolean; reusedFrom?: number }
-export interface Problem { code?: string; detail?: string }
+export type Messages = Messaging['Messages'];
+export type Problem = Partial<Messaging['Problem']>;
 
+// OpenAPI does not describe the WebSocket's messages.
 export type Command =
   | { type: 'authenticate'; authorization: string; proof: string }
   | { type: 'presence'; state: Presence }

@@ -23,7 +23,7 @@ export function SecondStep({ signIn, step, onProgress }: StepProps): VNode {
   const [enrollment, setEnrollment] = useState<TotpEnrollment>();
   const form = useForm({ code: '' });
   // Without recovery codes to show, the step stays until the session has loaded.
-  const advance = (progress: SignInProgress): void => progress.recoveryCodes && onProgress(progress);
+  const advance = (progress: SignInProgress): void => (progress.recoveryCodes ? onProgress(progress) : undefined);
   const submitCode = (): Promise<void> => signIn.submitCode(step, form.values.code.trim()).then(advance);
   const submitPasskey = (): Promise<void> => signIn.usePasskey(step).then(advance);
 
