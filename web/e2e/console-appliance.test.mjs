@@ -51,6 +51,20 @@ test('health counts the meeting and lists the services (AD1)', options, async ()
   await ui.review('health')
 })
 
+test('health shows a ready node with a fault as degraded', options, async (t) => {
+  const alert = { kind: 'overloaded', severity: 'critical', subject: 'media', message: 'the node is overloaded', remedy: 'add a node' }
+  await ui.page.route('**/admin/v1/health', async (route) => {
+    const json = await (await route.fetch()).json()
+    json.nodes[0].alerts = [alert]
+    await route.fulfill({ json })
+  })
+  t.after(() => ui.page.unrouteAll({ behavior: 'wait' }))
+  await ui.open('health')
+  await ui.see('.badge', /^Degraded$/)
+  alert.severity = 'warning'
+  await ui.page.locator('.badge', { hasText: 'Degraded' }).waitFor({ state: 'detached' })
+})
+
 test('a live meeting shows quality charts for each participant', options, async () => {
   await ui.open('meetings')
   await ui.row(markupName)

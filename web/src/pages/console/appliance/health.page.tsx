@@ -11,9 +11,15 @@ const t = consoleText('appliance/health');
 
 type NodeHealth = Admin['NodeHealth'];
 
+/** Shows the verdict of /readyz, whose faults are the critical alerts. */
+function ReadinessBadge({ node }: { node: NodeHealth }): VNode {
+  if (!node.ready) return <Badge tone="danger">{t('notReady')}</Badge>;
+  return node.alerts.some(({ severity }) => severity === 'critical') ? <Badge tone="warning">{t('degraded')}</Badge> : <Badge tone="good">{t('ready')}</Badge>;
+}
+
 function NodeCard({ node }: { node: NodeHealth }): VNode {
   return (
-    <Card title={node.node} actions={<Badge tone={node.ready ? 'good' : 'danger'}>{t(node.ready ? 'ready' : 'notReady')}</Badge>}>
+    <Card title={node.node} actions={<ReadinessBadge node={node} />}>
       <Details items={[
         Boolean(node.reason) && [t('reason'), node.reason],
         [t('version'), node.version],

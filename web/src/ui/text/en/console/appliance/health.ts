@@ -12,6 +12,7 @@ export default {
   'kind.certificate_warning': 'Certificate',
   'kind.overloaded': 'Overloaded',
   ready: 'Ready',
+  degraded: 'Degraded',
   notReady: 'Not ready',
   reason: 'Reason',
   version: 'Version',
@@ -20,7 +21,10 @@ export default {
   certificate: 'Certificate expires',
   load: 'Meetings / participants',
   serviceDown: 'Unavailable',
+  'service.content': 'Content services',
   'service.identity': 'Identity service',
   'service.kms': 'Key service (KMS)',
+  'service.recorder': 'Recording connector',
+  'service.streaming': 'Streaming connector',
   'service.sip': 'SIP gateway',
 };

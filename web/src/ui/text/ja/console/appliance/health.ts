@@ -14,6 +14,7 @@ export default {
   'kind.certificate_warning': '証明書',
   'kind.overloaded': '過負荷',
   ready: '稼働中',
+  degraded: '機能低下',
   notReady: '受付停止中',
   reason: '理由',
   version: 'バージョン',
@@ -22,7 +23,10 @@ export default {
   certificate: '証明書の有効期限',
   load: '会議数 / 参加者数',
   serviceDown: '利用不可',
+  'service.content': 'コンテンツサービス',
   'service.identity': 'ID サービス',
   'service.kms': '鍵管理サービス（KMS）',
+  'service.recorder': '録画コネクター',
+  'service.streaming': '配信コネクター',
   'service.sip': 'SIP ゲートウェイ',
 } satisfies typeof english;
