@@ -17,10 +17,10 @@ import { accountView } from './account/pages';
 
 import { messagesView } from './meeting/views/messages';
 
-import { breakoutsView } from './meeting/views/breakouts';
-import { consentDialog } from './meeting/views/consent';
-import { encryptionDialog } from './meeting/views/encryptiondialog';
-import { meetingView } from './meeting/views/meeting';
+import { BreakoutsDialog } from './meeting/breakouts/breakoutsdialog';
+import { ConsentDialog } from './meeting/encryption/consentdialog';
+import { EncryptionDialog } from './meeting/encryption/encryptiondialog';
+import { MeetingScreen } from './meeting/screen/screen';
 
 import { leaveDialog } from './meeting/views/leave';
 import { networkView } from './meeting/views/network';
@@ -40,7 +40,7 @@ const screens: Record<State['screen'], FunctionComponent<ViewProps>> = {
   preview: legacy(previewView),
   over: legacy(overView),
 
-  meeting: legacy(meetingView),
+  meeting: MeetingScreen,
 
   account: legacy(accountView),
 
@@ -50,13 +50,15 @@ const screens: Record<State['screen'], FunctionComponent<ViewProps>> = {
 /** Each is mounted while the state names it. */
 const dialogs: Partial<Record<State['dialog'], FunctionComponent<ViewProps>>> = {
 
+  breakouts: BreakoutsDialog,
+  encryption: EncryptionDialog,
 };
 
 /** These are always mounted. */
 const overlays: readonly FunctionComponent<ViewProps>[] = [
   ...[settingsView, networkView, scheduleView, leaveDialog, recordingsView, streamView, phoneDialog].map(legacy),
 
-  ...[breakoutsView, encryptionDialog, consentDialog].map(legacy),
+  ConsentDialog,
 ];
 
 /** The screen and its dialogs are mounted anew when this key changes. */

@@ -33,6 +33,14 @@ export function isWellFormed(p: Partial<Participant> | null | undefined): boolea
 
 export const readRoster = (roster: readonly Participant[]): readonly Participant[] => (Array.isArray(roster) ? roster.filter(isWellFormed) : []);
 
+const indexes = new WeakMap<Source['people'], ReadonlyMap<string, Participant>>();
+
+/** Returns the first roster entry with an ID. Each roster is indexed once. */
+export function findParticipant(people: Source['people'], id: string): Participant | undefined {
+  if (!indexes.has(people)) indexes.set(people, new Map(people.map((entry) => [entry.id, entry] as const).reverse()));
+  return indexes.get(people)?.get(id);
+}
+
 // U+2800 is a blank symbol.
 const stripInvisible = (name: string) => name.replace(/[\p{Default_Ignorable_Code_Point}\p{Z}\p{C}\p{M}\u2800]/gu, '');
 

@@ -12,7 +12,7 @@ import { plainLook } from './look';
 import type { Look } from './look';
 import type { Devices, MediaProblem } from './media';
 import type { AccountPage, When } from '../route';
-import { isPersonRow, isWellFormed, participantRows, readRoster } from './rows';
+import { findParticipant, isPersonRow, isWellFormed, participantRows, readRoster } from './rows';
 import { isAllowed } from './permissions';
 import type { ApplicationClaims } from './permissions';
 import type { Plan } from './plan';
@@ -474,7 +474,7 @@ export function timeline(s: State): readonly (ChatLine | Passage)[] {
 
 /** Whether somebody is not of one's own organisation: a guest, or under an account of another one. Guests, who have none, are told of nobody. */
 export function isOutside(s: State, p: Participant): boolean {
-  const own = s.people.find((x) => x.id === s.me)?.domain;
+  const own = findParticipant(s.people, s.me)?.domain;
   return !!own && isPerson(p) && p.domain !== own;
 }
 

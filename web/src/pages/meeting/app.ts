@@ -39,7 +39,7 @@ import { trace } from '../../lib/trace';
 import { warnOfEndedLink, warnOfRemovedMember, watchViewerLinkEnd } from './viewerlink';
 import { keepAwake } from '../../lib/meeting/wake';
 import type { Action as HostAction, BreakoutPlan, Door, Role, Source } from '../../lib/wire';
-import { keyHolderAnnouncer } from './views/keyholders';
+import { keyHolderAnnouncer } from './encryption/announcer';
 
 // How long a notice stays for people to read it; those that want something done, longer.
 const noticeMs = { plain: 5000, chat: 5000, member: 5000, warn: 8000 };

@@ -5,7 +5,7 @@ import { failureOf } from '../../../lib/api';
 import { t } from '../../../ui/i18n';
 import { seats } from '../../../lib/meeting/state';
 import type { State } from '../../../lib/meeting/state';
-import { describeAffiliation } from './affiliation';
+import { describeAffiliation } from '../waitingroom/affiliation';
 import { dialog } from '../../../ui/dialog';
 import { h } from '../../../ui/dom';
 import { problemBox } from '../../../ui/parts';

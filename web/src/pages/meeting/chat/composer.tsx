@@ -1,0 +1,58 @@
+import type { VNode } from 'preact';
+import { useLayoutEffect, useRef } from 'preact/hooks';
+import { isAllowed } from '../../../lib/meeting/permissions';
+import { findParticipant } from '../../../lib/meeting/rows';
+import { limits } from '../../../lib/wire';
+import { Button, IconButton } from '../../../ui/components/button';
+import { useEventListener } from '../../../ui/hooks';
+import { t } from '../../../ui/i18n';
+import type { ViewProps } from '../viewprops';
+
+const maxInputPixels = 140;
+const encoder = new TextEncoder();
+
+/** Writes or edits a chat message. The draft is in the store, so it survives closing the panel. */
+export function Composer({ app, state }: ViewProps): VNode {
+  const { draft, editing } = state;
+  const isTooLong = encoder.encode(draft.trim()).length > limits.chatBytes;
+  const isDisabled = !isAllowed(state, 'chat') || !!findParticipant(state.people, state.me)?.quiet;
+
+  const input = useRef<HTMLTextAreaElement>(null);
+  const fitHeight = (): void => {
+    const area = input.current!;
+    area.style.height = 'auto';
+    area.style.height = `${Math.min(area.scrollHeight + 2, maxInputPixels)}px`;
+  };
+  useLayoutEffect(fitHeight, [draft, isDisabled]);
+  useEventListener(window, 'resize', fitHeight);
+  useLayoutEffect(() => {
+    if (editing) input.current?.focus();
+  }, [editing]);
+
+  const send = (e: Event): void => {
+    e.preventDefault();
+    if (!isTooLong) void app.sendChat(draft);
+  };
+  const handleKey = (e: KeyboardEvent): void => {
+    if (e.key === 'Escape' && editing) {
+      e.stopPropagation(); // keeps the panel open
+      app.editLine('');
+    }
+    // During composition, Enter confirms the input method's conversion.
+    if (e.key === 'Enter' && !e.shiftKey && !e.isComposing) send(e);
+  };
+  return (
+    <footer>
+      {isTooLong && <p class="help warn" role="alert">{t('chat.long')}</p>}
+      {isDisabled && <p class="help">{t(isAllowed(state, 'chat') ? 'chat.quiet' : 'application.readOnly')}</p>}
+      {editing !== '' && <div class="editing"><span>{t('chat.editing')}</span><Button small onClick={() => app.editLine('')}>{t('people.remove.no')}</Button></div>}
+      <form class="composer" hidden={isDisabled} onSubmit={send}>
+        <textarea
+          ref={input} class="input" rows={1} placeholder={t('chat.placeholder')} aria-label={t('chat.placeholder')} value={draft}
+          onInput={(e) => app.store.dispatch({ type: 'draft', text: e.currentTarget.value })} onKeyDown={handleKey}
+        />
+        <IconButton class="round primary" type="submit" icon="send" label={t('chat.send')} action="send" disabled={isTooLong || draft.trim() === ''} />
+      </form>
+    </footer>
+  );
+}

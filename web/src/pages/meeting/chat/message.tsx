@@ -1,0 +1,46 @@
+import { localizeLink } from '../../../lib/appliance';
+import { pieces } from '../../../lib/links';
+import type { ChatLine } from '../../../lib/meeting/state';
+import { hue } from '../../../ui/components/avatar';
+import { memo } from '../../../ui/components/memo';
+import { MenuButton } from '../../../ui/components/menu';
+import type { MenuEntry } from '../../../ui/components/menu';
+import { clock, t } from '../../../ui/i18n';
+import type { App } from '../app';
+
+interface ChatMessageProps {
+  readonly app: App;
+  readonly message: ChatLine;
+  readonly isOwn: boolean;
+  readonly canModerate: boolean;
+  readonly isFirstUnread: boolean;
+  readonly continuesGroup: boolean;
+  readonly warnsOfPlaintext: boolean;
+}
+
+export const ChatMessage = memo(({ app, message, isOwn, canModerate, isFirstUnread, continuesGroup, warnsOfPlaintext }: ChatMessageProps) => {
+  const sentAt = new Date(message.at);
+  const listActions = (): MenuEntry[] => {
+    const remove: MenuEntry = { action: 'delete', glyph: 'close', danger: true, label: t('chat.delete'), run: () => void app.deleteLine(message.id) };
+    return isOwn ? [{ action: 'edit', glyph: 'edit', label: t('chat.edit'), run: () => app.editLine(message.id) }, remove] : [remove];
+  };
+  return (
+    <li class={isOwn ? 'line own' : 'line'} data-id={message.id}>
+      {isFirstUnread && <div class="unseen">{t('chat.unseen')}</div>}
+      {(isFirstUnread || !continuesGroup) && (
+        <div class="line-head">
+          <bdi class="chat-name" style={{ '--hue': hue(message.name) }}>{isOwn ? t('chat.you') : message.name}</bdi>
+          <time dateTime={sentAt.toISOString()}>{clock(sentAt)}</time>
+        </div>
+      )}
+      <div class="line-body">
+        <div class="bubble" dir="auto">
+          {pieces(message.text).map(({ text, href }) => (href ? <a href={localizeLink(href)} target="_blank" rel="noopener noreferrer">{text}</a> : text))}
+          {message.edited !== undefined && <span class="edited">{t('chat.edited')}</span>}
+          {warnsOfPlaintext && <span class="unencrypted">{t('e2ee.chat.plain')}</span>}
+        </div>
+        {(isOwn || canModerate) && <MenuButton class="plain line-more" label={t('chat.more')} action="line" entries={listActions} />}
+      </div>
+    </li>
+  );
+});

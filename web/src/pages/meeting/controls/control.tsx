@@ -1,0 +1,28 @@
+import type { ButtonHTMLAttributes, VNode } from 'preact';
+import { Icon } from '../../../ui/components/icon';
+import type { IconName } from '../../../ui/components/icon';
+import { t } from '../../../ui/i18n';
+
+interface ControlProps extends ButtonHTMLAttributes {
+  readonly action: string;
+  readonly icon: IconName;
+  readonly label: string;
+  readonly shortcut?: string;
+  readonly variant?: 'off' | 'active' | 'leave' | false;
+  readonly busy?: boolean;
+  readonly badge?: string;
+}
+
+/** A button of the control bar. */
+export function Control({ action, icon, label, shortcut, variant, busy, badge, ...native }: ControlProps): VNode {
+  return (
+    <button
+      type="button" class={`control ${variant || ''}${busy ? ' busy' : ''}`} data-action={action} aria-label={label} aria-keyshortcuts={shortcut}
+      title={shortcut ? t('control.withKey', { label, key: shortcut.toUpperCase() }) : label} {...native}
+    >
+      <span class="control-face"><Icon name={icon} /></span>
+      <span class="control-name">{label}</span>
+      {badge && <span class="badge">{badge}</span>}
+    </button>
+  );
+}

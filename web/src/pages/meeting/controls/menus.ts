@@ -1,0 +1,117 @@
+// The entries of the control bar's menus.
+
+import { hostToken } from '../../../lib/hosttokens';
+import { blurred } from '../../../lib/meeting/media';
+import type { Devices } from '../../../lib/meeting/media';
+import { isAllowed } from '../../../lib/meeting/permissions';
+import { captionLanguages, isPerson } from '../../../lib/meeting/state';
+import type { State } from '../../../lib/meeting/state';
+import type { IconName } from '../../../ui/components/icon';
+import type { MenuEntry, MenuItem } from '../../../ui/components/menu';
+import { languageName, t } from '../../../ui/i18n';
+import type { App } from '../app';
+import { canStream } from '../views/stream';
+
+const emojis = ['\u{1f44d}', '\u{2764}\u{fe0f}', '\u{1f602}', '\u{1f62e}', '\u{1f44f}', '\u{1f389}'];
+
+export const createItem = (action: string, glyph: IconName, label: string, run: () => void): MenuItem => ({ action, glyph, label, run });
+
+export function listReactions(app: App): MenuEntry[] {
+  return [{ row: emojis.map((emoji) => ({ action: 'emoji', label: emoji, run: () => void app.react(emoji) })) }];
+}
+
+function listDevices(app: App, kind: keyof Devices): MenuEntry[] {
+  const used = app.deviceInUse(kind);
+  return [{ head: t(`device.${kind}`) }, ...app.state.devices[kind].map(({ id, label }, i): MenuItem => ({
+    action: `device-${kind}`, checked: id === used,
+    label: label || t('device.unnamed', { kind: t(`device.${kind}`), number: i + 1 }),
+    run: () => void app.chooseDevice(kind, id),
+  }))];
+}
+
+export function listDeviceChoices(app: App, kind: 'microphone' | 'camera'): MenuEntry[] {
+  const { devices } = app.state;
+  const entries = listDevices(app, kind);
+  if (devices[kind].length === 0) entries.push({ head: t('device.none') });
+  if (kind === 'microphone' && devices.speaker.length > 0) entries.push(null, ...listDevices(app, 'speaker'));
+  if (kind === 'camera') entries.push(null, { action: 'blur', glyph: 'blur', label: t('blur'), checked: blurred(), toggle: true, run: () => void app.blur(!blurred()) });
+  return [...entries, null, createItem('settings', 'settings', t('control.settings'), () => app.dialog('settings'))];
+}
+
+interface ViewActions {
+  /** Absent while the layout button is visible. */
+  readonly openLayoutMenu: (() => void) | undefined;
+  readonly togglePictureInPicture: () => void;
+}
+
+export function listMoreActions(app: App, view: ViewActions): MenuEntry[] {
+  const { state } = app;
+  const entries = [...listViewActions(app, view), ...listRecordingActions(app, state)];
+  if (state.role === 'host') entries.push(null, ...listHostActions(app, state), createItem('breakouts', 'tiles', t('breakout.title'), () => app.dialog('breakouts')));
+  return [
+    ...entries, ...listCaptionChoices(app, state), null,
+    createItem('network', 'network', t('network.title'), () => app.dialog('network')),
+    createItem('settings', 'settings', t('control.settings'), () => app.dialog('settings')),
+  ];
+}
+
+function listViewActions(app: App, { openLayoutMenu, togglePictureInPicture }: ViewActions): MenuEntry[] {
+  const { own, devices } = app.state;
+  const entries: MenuEntry[] = [];
+  if (own.camera.on && devices.camera.length > 1) entries.push(createItem('switch-camera', 'camera', t('control.camera.switch'), () => void app.switchCamera()));
+  if (openLayoutMenu) entries.push(createItem('layout', 'layout', t('look.title'), openLayoutMenu));
+  if (document.pictureInPictureEnabled) entries.push(createItem('aside', 'aside', t('control.aside'), togglePictureInPicture));
+  if (document.fullscreenEnabled) {
+    const change = document.fullscreenElement ? 'shrink' : 'expand';
+    entries.push(createItem('full', change, t(`watch.${change}`), toggleFullscreen));
+  }
+  return entries;
+}
+
+function toggleFullscreen(): void {
+  (document.fullscreenElement ? document.exitFullscreen() : document.documentElement.requestFullscreen()).catch(() => undefined);
+}
+
+function listRecordingActions(app: App, { role, room, canRecord, recording, recordingBusy }: State): MenuEntry[] {
+  const isHost = role === 'host';
+  const entries: MenuEntry[] = [];
+  if (isHost && canRecord && !recordingBusy && (recording.active || app.account.allows('recording'))) {
+    // Recording has no shortcut, so that a stray keystroke cannot start it.
+    entries.push(null, createItem('record', 'record', t(recording.active ? 'control.record.stop' : 'control.record.start'), () => void app.record(!recording.active)));
+  }
+  if (canRecord && (hostToken(room) || (isHost && app.account.state.user))) entries.push(createItem('recordings', 'play', t('recordings.title'), () => app.dialog('recordings')));
+  if (isHost && canStream() && hostToken(room)) entries.push(createItem('stream', 'broadcast', t('stream.title'), () => app.dialog('stream')));
+  return entries;
+}
+
+/** The admission policy, and the actions that apply to all other participants. */
+function listHostActions(app: App, { door, people, me }: State): MenuEntry[] {
+  const others = people.filter((p) => p.id !== me && isPerson(p));
+  const entries: MenuEntry[] = [
+    { head: t('door.title') },
+    { action: 'lobby', glyph: 'people', label: t('door.lobby'), checked: door.lobby, toggle: true, run: () => void app.setDoor({ lobby: !door.lobby }) },
+    { action: 'lock', glyph: 'lock', label: t('door.locked'), checked: door.locked, toggle: true, run: () => void app.setDoor({ locked: !door.locked }) },
+  ];
+  if (door.lobby && app.account.state.service === 'there') {
+    const checked = door.colleagues === 'admit';
+    entries.splice(2, 0, { action: 'admit-colleagues', glyph: 'verified', label: t('door.colleagues'), checked, toggle: true, run: () => void app.setDoor({ colleagues: checked ? 'wait' : 'admit' }) });
+  }
+  if (others.length === 0) return entries;
+  entries.push(null, { action: 'mute-all', glyph: 'micOff', label: t('host.mute'), run: () => void app.moderate('mute') });
+  if (others.some((p) => p.hand)) entries.push({ action: 'lower-hands', glyph: 'hand', label: t('host.hands'), run: () => void app.moderate('lower-hand') });
+  if (others.some((p) => p.tracks.some((track) => track.source === 'screen'))) {
+    entries.push({ action: 'stop-shares', glyph: 'screen', label: t('host.shares'), run: () => void app.moderate('stop-share') });
+  }
+  const quiet = others.some((p) => p.quiet);
+  entries.push({ action: 'quiet', glyph: 'chat', label: t(quiet ? 'host.unquiet' : 'host.quiet'), run: () => void app.moderate(quiet ? 'unquiet' : 'quiet') });
+  return entries;
+}
+
+function listCaptionChoices(app: App, state: State): MenuEntry[] {
+  const languages = captionLanguages(state);
+  if (languages.length === 0 || !isAllowed(state, 'subscribe')) return [];
+  return [null, { head: t('captions.title') }, ...['', ...languages].map((language): MenuItem => ({
+    action: `captions-${language}`, glyph: 'captions', label: language ? languageName(language) : t('settings.off'),
+    checked: state.captionsIn === language, run: () => void app.captions(language),
+  }))];
+}

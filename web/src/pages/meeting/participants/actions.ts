@@ -1,0 +1,49 @@
+// The menu of a participant, on a tile and in the participant list.
+
+import { isPersonRow, participantRows } from '../../../lib/meeting/rows';
+import type { State } from '../../../lib/meeting/state';
+import type { IconName } from '../../../ui/components/icon';
+import type { MenuEntry } from '../../../ui/components/menu';
+import { t } from '../../../ui/i18n';
+import type { Key } from '../../../ui/i18n';
+import type { App } from '../app';
+import { listSelfViewChoices } from '../stage/layoutmenu';
+
+export function listParticipantActions(app: App, participant: string, kind: 'person' | 'screen' = 'person'): MenuEntry[] {
+  const s = app.state;
+  const row = participantRows(s).find(({ id }) => id === participant);
+  const p = row?.entry;
+  if (!p) return row ? [detailsEntry(app)] : [];
+  if (p.id === s.me) return listSelfViewChoices(app, s);
+  if (row.kind === 'recorder') return listRecorderActions(app, s);
+  if (!isPersonRow(row)) return [detailsEntry(app), ...(s.role === 'host' ? [removeEntry(app, p.id)] : [])];
+  const key = kind === 'screen' ? `${p.id}/screen` : p.id;
+  const pinned = s.pinned === key;
+  const entries: MenuEntry[] = [{ action: 'pin', glyph: 'pin', label: t(pinned ? 'person.unpin' : 'person.pin'), run: () => app.pin(key) }];
+  if (s.role !== 'host') return entries;
+  const track = (source: string) => p.tracks.find((one) => one.source === source && !one.muted);
+  const screen = track('screen');
+  const camera = track('camera');
+  entries.push(null);
+  if (track('microphone') && kind === 'person') entries.push({ action: 'mute', glyph: 'micOff', label: t('person.mute'), run: () => void app.muteOther(p.id) });
+  if (camera && kind === 'person') entries.push({ action: 'stop-camera', glyph: 'cameraOff', label: t('person.camera'), run: () => void app.muteOther(p.id, camera.id) });
+  if (screen) entries.push({ action: 'stop-screen', glyph: 'screen', label: t('person.screen'), run: () => void app.muteOther(p.id, screen.id) });
+  const host = (action: Parameters<App['moderate']>[0], glyph: IconName, label: Key): MenuEntry => ({ action, glyph, label: t(label), run: () => void app.moderate(action, p.id) });
+  if (p.hand) entries.push(host('lower-hand', 'hand', 'person.hand'));
+  entries.push(p.spotlight ? host('unspotlight', 'star', 'person.unspotlight') : host('spotlight', 'star', 'person.spotlight'));
+  if (!p.telephone) {
+    entries.push(p.quiet ? host('unquiet', 'chat', 'person.unquiet') : host('quiet', 'chat', 'person.quiet'));
+    entries.push(p.role === 'host' ? host('make-participant', 'crown', 'person.noHost') : host('make-host', 'crown', 'person.host'));
+  }
+  entries.push(null, removeEntry(app, p.id));
+  return entries;
+}
+
+const detailsEntry = (app: App): MenuEntry => ({ action: 'connector-details', glyph: 'lockConnector', label: t('e2ee.details'), run: () => app.dialog('encryption') });
+const removeEntry = (app: App, id: string): MenuEntry => ({ action: 'remove', glyph: 'remove', danger: true, label: t('person.remove'), run: () => app.askToRemove(id) });
+
+function listRecorderActions(app: App, { role }: State): MenuEntry[] {
+  const entries = [detailsEntry(app)];
+  if (role === 'host') entries.push({ action: 'stop-recording', glyph: 'record', label: t('control.record.stop'), run: () => void app.record(false) });
+  return entries;
+}

@@ -1,0 +1,186 @@
+// A row of the participant list. Text that the node supplies unvalidated is rendered inside an error
+// boundary, so that a malformed roster entry cannot remove a key holder's row.
+
+import type { ComponentChildren, VNode } from 'preact';
+import type { ConnectorKind, GroupMember } from '../../../lib/e2ee/status';
+import { isViewerLinkId } from '../../../lib/e2ee/viewersecret';
+import { chooseName, destinationOf, looksAlike } from '../../../lib/meeting/rows';
+import type { ParticipantRow } from '../../../lib/meeting/rows';
+import { Avatar } from '../../../ui/components/avatar';
+import { ErrorBoundary } from '../../../ui/components/boundary';
+import { IconButton } from '../../../ui/components/button';
+import { Icon } from '../../../ui/components/icon';
+import type { IconName } from '../../../ui/components/icon';
+import { memo } from '../../../ui/components/memo';
+import { MenuButton } from '../../../ui/components/menu';
+import { t } from '../../../ui/i18n';
+import type { App } from '../app';
+import { IdentityBadge, describeIdentity } from '../encryption/identity';
+import type { IdentityLabel } from '../encryption/identity';
+import { revokeViewerLink } from '../viewerlink';
+import { listParticipantActions } from './actions';
+import { InlineConfirmation } from './confirmation';
+import { connectorKinds, describeConnector, titleOfRow } from './kinds';
+import { PhoneAvatar } from './phoneavatar';
+
+export interface ListedParticipant extends ParticipantRow {
+  readonly member: GroupMember | undefined;
+  readonly rosterName: string | undefined;
+  /** The user's name, which the participant may imitate. */
+  readonly ownName: string;
+  readonly isSelf: boolean;
+  readonly isExternal: boolean;
+  readonly isMuted: boolean;
+}
+
+interface ItemProps {
+  readonly app: App;
+  readonly participant: ListedParticipant;
+  readonly canModerate: boolean;
+  readonly isSpeaker: boolean;
+  readonly isConfirming: boolean;
+}
+
+export const ParticipantItem = memo((props: ItemProps) => {
+  const { id, kind, keyHolder, presence } = props.participant;
+  let content: VNode;
+  if (kind === 'person' || kind === 'telephone') content = <Person {...props} />;
+  else if (kind === 'viewers' && isViewerLinkId(id)) content = <ViewerLink {...props} />;
+  else if (kind === 'viewers' && !keyHolder) content = <Broadcast {...props} />;
+  else content = <Connector {...props} kind={kind} />;
+  return <li data-participant={id} data-presence={presence}>{content}</li>;
+});
+
+function Person(props: ItemProps): VNode {
+  const { app, participant, canModerate, isSpeaker, isConfirming } = props;
+  const { id, kind, entry, isSelf, isMuted } = participant;
+  const name = titleOfRow(participant);
+  const identity = describeIdentity(participant.member, participant.rosterName);
+  return (
+    <>
+      <div class={isSpeaker && !isMuted ? 'person speaking' : 'person'}>
+        {kind === 'telephone' ? <PhoneAvatar /> : <Avatar name={name} />}
+        <div class="person-words">
+          <span class="person-title"><bdi class="person-name">{isSelf ? t('meeting.you', { name }) : name}</bdi><IdentityBadge identity={identity} /></span>
+          {identity?.email && <bdi class="person-account">{identity.email}</bdi>}
+          <ErrorBoundary><PersonNotes participant={participant} identity={identity} /></ErrorBoundary>
+          <Presence participant={participant} />
+        </div>
+        {!!entry?.hand && <span class="person-hand" role="img" aria-label={t('meeting.hand')} title={t('meeting.hand')}><Icon name="hand" /></span>}
+        {canModerate && !isSelf && !isMuted
+          ? <IconButton icon="mic" label={t('people.mute', { name })} action="mute" onClick={() => void app.muteOther(id)} />
+          : entry && <MicrophoneState isMuted={isMuted} />}
+        <ParticipantMenu {...props} />
+      </div>
+      {isConfirming && <RemovalConfirmation {...props} />}
+    </>
+  );
+}
+
+function MicrophoneState({ isMuted }: { isMuted: boolean }): VNode {
+  if (!isMuted) return <span class="person-mic"><Icon name="mic" /></span>;
+  return <span class="person-mic off"><Icon name="micOff" /><span class="said">{t('meeting.muted')}</span></span>;
+}
+
+function PersonNotes({ participant, identity }: { participant: ListedParticipant; identity: IdentityLabel | null }): VNode | null {
+  const { entry, keyHolder, isSelf, isExternal } = participant;
+  const isCaller = participant.kind === 'telephone';
+  const notes = [
+    identity?.mismatch,
+    ...listNameWarnings(participant),
+    entry?.role === 'host' && t('meeting.host'),
+    entry?.role === 'captioner' && t('captions.title'),
+    ...(keyHolder ? describeConnector(keyHolder) : [isCaller && t('phone.caller')]),
+    !identity && !isCaller && isExternal && (entry?.domain || t('people.guest')),
+    !identity?.email.endsWith(`@${identity.organization}`) && identity?.organization,
+    entry?.spotlight && t('meeting.spotlight'),
+    entry && !entry.connected && !isSelf && t('meeting.away'),
+    entry?.withheld && t(isSelf ? 'consent.withheld.self' : 'consent.withheld'),
+    entry?.tracks.some((track) => track.source === 'screen') && t('people.sharing'),
+  ].filter(Boolean).join(' · ');
+  return notes ? <span class="person-notes">{notes}</span> : null;
+}
+
+/** Lists what the node or a member could use to pass one participant off as another. */
+function listNameWarnings({ name, keyHolder, ownName, isSelf }: ListedParticipant): (string | false)[] {
+  if (!keyHolder || isSelf) return [];
+  const joinedAs = chooseName(keyHolder.name);
+  return [
+    [ownName, t('meeting.you', { name: ownName })].some((other) => looksAlike(name, other)) && t('holder.sameName'),
+    keyHolder.identity?.state !== 'verified' && joinedAs !== '' && joinedAs !== name && t('e2ee.member.renamed', { name: joinedAs }),
+  ];
+}
+
+function Connector(props: ItemProps & { kind: ConnectorKind }): VNode {
+  const { participant, kind, isConfirming } = props;
+  const notes = participant.keyHolder ? describeConnector(participant.keyHolder).join(' · ') : '';
+  return (
+    <>
+      <Service participant={participant} icon={connectorKinds[kind].glyph} title={titleOfRow(participant)} notes={notes}><ParticipantMenu {...props} /></Service>
+      {isConfirming && <RemovalConfirmation {...props} />}
+    </>
+  );
+}
+
+/** The viewers of an unencrypted broadcast, or an unencrypted outgoing stream. */
+function Broadcast({ app, participant, canModerate, isConfirming }: ItemProps): VNode {
+  const destination = destinationOf(participant);
+  const notes = destination ? t('stream.live', { name: destination }) : t('people.broadcast.note');
+  const label = t('people.broadcast.end');
+  return (
+    <>
+      <Service participant={participant} icon="broadcast" title={t('people.broadcast')} notes={notes}>
+        {canModerate && <IconButton icon="close" label={label} action="remove" onClick={() => app.confirm(participant.id)} />}
+      </Service>
+      {isConfirming && (
+        <InlineConfirmation app={app} label={label} question={t(destination ? 'stream.end.ask' : 'people.broadcast.ask')} onConfirm={() => void app.remove(participant.id)} />
+      )}
+    </>
+  );
+}
+
+function ViewerLink({ app, participant, canModerate, isConfirming }: ItemProps): VNode {
+  const { glyph, title, note } = connectorKinds.viewers;
+  const label = t('viewerLink.revoke');
+  return (
+    <>
+      <Service participant={participant} icon={glyph} title={t(title)} notes={t(note)}>
+        {canModerate && <IconButton icon="link" label={t('people.watch')} action="copy-viewer-link" onClick={() => void app.meetings.copyWatchLink()} />}
+        {canModerate && <IconButton icon="close" label={label} action="revoke-viewer-link" onClick={() => app.confirm(participant.id)} />}
+      </Service>
+      {isConfirming && (
+        <InlineConfirmation app={app} label={label} question={t('viewerLink.revoke.ask')} action="confirm-revoke" onConfirm={() => void revokeViewerLink(app, participant.id)} />
+      )}
+    </>
+  );
+}
+
+interface ServiceProps { participant: ParticipantRow; icon: IconName; title: string; notes: string; children: ComponentChildren }
+
+function Service({ participant, icon, title, notes, children }: ServiceProps): VNode {
+  return (
+    <div class="person">
+      <span class="avatar broadcast" aria-hidden="true"><Icon name={icon} /></span>
+      <div class="person-words"><span class="person-name">{title}</span><span class="person-notes">{notes}</span><Presence participant={participant} /></div>
+      {children}
+    </div>
+  );
+}
+
+function Presence({ participant: { presence } }: { participant: ParticipantRow }): VNode | null {
+  return presence === 'here' ? null : <span class="person-presence">{t(`holder.${presence}`)}</span>;
+}
+
+function ParticipantMenu({ app, participant }: ItemProps): VNode {
+  const name = titleOfRow(participant);
+  return <MenuButton label={t('person.more', { name })} menuLabel={name} action="person" entries={() => listParticipantActions(app, participant.id)} />;
+}
+
+function RemovalConfirmation({ app, participant }: ItemProps): VNode {
+  return (
+    <InlineConfirmation
+      app={app} label={t('person.remove')} question={t('people.remove.ask', { name: titleOfRow(participant) })}
+      confirmLabel={t('people.remove.yes')} onConfirm={() => void app.remove(participant.id)}
+    />
+  );
+}

@@ -1,0 +1,78 @@
+// The searchable participant list. Rows are keyed, so that an open menu and the focus survive changes
+// around them, and memoized, so that a change renders only the rows that it affects.
+
+import type { VNode } from 'preact';
+import { useMemo, useRef, useState } from 'preact/hooks';
+import { memberOf } from '../../../lib/e2ee/status';
+import { findParticipant, isPersonRow, participantRows } from '../../../lib/meeting/rows';
+import { isOutside } from '../../../lib/meeting/state';
+import type { State } from '../../../lib/meeting/state';
+import { Icon } from '../../../ui/components/icon';
+import { isShallowEqual } from '../../../ui/components/memo';
+import { t } from '../../../ui/i18n';
+import type { ViewProps } from '../viewprops';
+import { titleOfRow } from './kinds';
+import { ParticipantItem } from './participantitem';
+import type { ListedParticipant } from './participantitem';
+
+const minRowsForSearch = 8;
+
+export function ParticipantList({ app, state }: ViewProps): VNode {
+  const [query, setQuery] = useState('');
+  const participants = useListedParticipants(state);
+  const { role, speaker, confirming } = state;
+  const items = useMemo(() => {
+    const wanted = query.trim().toLowerCase();
+    return participants.filter((p) => titleOfRow(p).toLowerCase().includes(wanted)).map((p) => (
+      <ParticipantItem key={p.id} app={app} participant={p} canModerate={role === 'host'} isSpeaker={speaker === p.id} isConfirming={confirming === p.id} />
+    ));
+  }, [app, participants, query, role, speaker, confirming]);
+  const list = useMemo(() => <ul class="people" aria-label={t('people.title')}>{items}</ul>, [items]);
+  return (
+    <>
+      <div class="search" hidden={participants.length < minRowsForSearch && !query}>
+        <Icon name="search" />
+        <input
+          class="input" type="search" aria-label={t('people.search')} placeholder={t('people.search')} autocomplete="off"
+          value={query} onInput={(e) => setQuery(e.currentTarget.value)}
+        />
+      </div>
+      <p class="help nobody" role="status" hidden={items.length > 0}>{t('people.nobody')}</p>
+      {list}
+    </>
+  );
+}
+
+/** Returns the sorted participants. An unchanged participant keeps its object. */
+function useListedParticipants(s: State): readonly ListedParticipant[] {
+  const known = useRef(new Map<string, ListedParticipant>()).current; // in the order of arrival
+  const rows = participantRows(s);
+  return useMemo(() => {
+    const ids = new Set(rows.map((row) => row.id));
+    for (const id of known.keys()) if (!ids.has(id)) known.delete(id);
+    const ownName = rows.find((row) => row.id === s.me)?.name ?? s.name;
+    for (const row of rows) {
+      const { id, entry } = row;
+      const previous = known.get(id);
+      const isSelf = id === s.me;
+      // A row that is about to go keeps its appearance.
+      const next = row.presence === 'leaving' && previous?.kind === row.kind ? { ...previous, presence: row.presence } : {
+        ...row, isSelf, ownName, member: memberOf(s.encryption, id), rosterName: findParticipant(s.people, id)?.name,
+        isExternal: !!entry && isOutside(s, entry),
+        isMuted: isSelf ? !s.own.microphone.on : !!(entry?.tracks.find((track) => track.source === 'microphone')?.muted ?? true),
+      };
+      if (!previous || !isShallowEqual(previous, next)) known.set(id, next);
+    }
+    return [...known.values()].sort((a, b) => rankParticipant(a) - rankParticipant(b) || readHand(a) - readHand(b));
+  }, [rows, s.encryption.members, s.me, s.name, s.own.microphone.on]);
+}
+
+const readHand = ({ entry }: ListedParticipant): number => (typeof entry?.hand === 'number' ? entry.hand : 0);
+
+/** Raised hands come first, then the user, people, services, and other rooms. */
+function rankParticipant(p: ListedParticipant): number {
+  if (readHand(p)) return -1;
+  if (p.isSelf) return 0;
+  if (p.presence === 'elsewhere') return 3;
+  return isPersonRow(p) ? 1 : 2;
+}

@@ -1,0 +1,45 @@
+// The meeting screen. Data from the node can make a part throw, which must not take a security
+// indicator with it: each part has its own error boundary, and this component computes nothing.
+
+import type { ComponentType, VNode } from 'preact';
+import { useLayoutEffect, useState } from 'preact/hooks';
+import { ErrorBoundary } from '../../../ui/components/boundary';
+import { BreakoutStrip } from '../breakouts/breakoutstrip';
+import { ChatPanel } from '../chat/chatpanel';
+import { ControlBar } from '../controls/controlbar';
+import { EncryptionStrip, LockButton, WithheldStrip } from '../encryption/indicators';
+import { ParticipantPanel } from '../participants/participantpanel';
+import { Captions, Reactions } from '../stage/overlays';
+import { PictureInPicture } from '../stage/pictureinpicture';
+import { Stage } from '../stage/stage';
+import type { ViewProps } from '../viewprops';
+import { WaitingStrip } from '../waitingroom/waitingstrip';
+import { BroadcastMark, ExternalMark, KeyHolderMarks, MarkAnnouncement, RecordingMark } from './marks';
+import { BlockedAudioStrip, ConnectionBanner, SharingStrip } from './strips';
+import { UnrecordedStrip } from './unrecorded';
+
+const marks = [LockButton, KeyHolderMarks, RecordingMark, BroadcastMark, ExternalMark];
+const strips = [ConnectionBanner, WaitingStrip, EncryptionStrip, WithheldStrip, UnrecordedStrip, BreakoutStrip, SharingStrip, BlockedAudioStrip];
+
+export function MeetingScreen(props: ViewProps): VNode {
+  const [pictureInPicture] = useState(() => new PictureInPicture());
+  useLayoutEffect(() => () => pictureInPicture.close(), [pictureInPicture]);
+  const { panel, link, media } = props.state;
+  const isInterrupted = link === 'rejoining' || link === 'closing' || media === 'interrupted';
+  const isolate = (Part: ComponentType<ViewProps>): VNode => <ErrorBoundary><Part {...props} /></ErrorBoundary>;
+  return (
+    <div class={`meeting${panel ? ' with-panel' : ''}${isInterrupted ? ' troubled' : ''}`}>
+      <main class="meeting-main">
+        <div class="recording" role="status" aria-live="polite">
+          <div class="marks">{marks.map(isolate)}</div>
+          {isolate(MarkAnnouncement)}
+        </div>
+        <div class="strips">{strips.map(isolate)}</div>
+        <ErrorBoundary><Stage {...props} pictureInPicture={pictureInPicture} /></ErrorBoundary>
+        <div class="air">{isolate(Reactions)}{isolate(Captions)}</div>
+      </main>
+      <div class="side">{panel !== '' && isolate(panel === 'chat' ? ChatPanel : ParticipantPanel)}</div>
+      <ErrorBoundary><ControlBar {...props} onPictureInPicture={() => pictureInPicture.toggle()} /></ErrorBoundary>
+    </div>
+  );
+}

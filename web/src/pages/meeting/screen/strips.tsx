@@ -1,0 +1,53 @@
+// The strips about the connection and the user's own media.
+
+import type { VNode } from 'preact';
+import type { State } from '../../../lib/meeting/state';
+import { Button } from '../../../ui/components/button';
+import { Icon } from '../../../ui/components/icon';
+import { errorText, t } from '../../../ui/i18n';
+import type { Text } from '../../../ui/i18n';
+import type { ViewProps } from '../viewprops';
+import { describeUnencryptedWait } from '../waitingroom/unencryptedwait';
+
+function describeConnection(s: State): Text | null {
+  if (s.retryInSeconds) return t('link.busy', { seconds: s.retryInSeconds });
+  switch (s.link) {
+    case 'joining': return t('link.joining');
+    case 'resuming': return t('link.resuming');
+    case 'rejoining': return describeUnencryptedWait(s) ?? t('link.rejoining');
+    case 'closing': return t('link.closing');
+    case 'open': break;
+  }
+  switch (s.media) {
+    case 'connecting': return t('link.connecting');
+    case 'interrupted': return t('link.media');
+    case 'blocked': return errorText('media').hint;
+    case 'connected': return s.interruptedStream ? t('stream.interrupted', { name: s.interruptedStream }) : null;
+  }
+}
+
+export function ConnectionBanner({ state }: ViewProps): VNode {
+  const text = describeConnection(state);
+  const isConnecting = state.link === 'open' && state.media === 'connecting';
+  return <div class={isConnecting ? 'banner calm' : 'banner'} role="status" aria-live="polite" hidden={text === null}><i class="spinner" /><span>{text}</span></div>;
+}
+
+export function SharingStrip({ app, state: { own } }: ViewProps): VNode | null {
+  if (!own.screen.on || own.screen.busy) return null;
+  return (
+    <div class="strip">
+      <Icon name="screen" /><span>{t('meeting.sharing')}</span>
+      <Button small onClick={() => void app.set('screen', false)}>{t('control.share.stop')}</Button>
+    </div>
+  );
+}
+
+export function BlockedAudioStrip({ app, state }: ViewProps): VNode | null {
+  if (!state.soundBlocked) return null;
+  return (
+    <div class="strip">
+      <Icon name="sound" /><span>{t('meeting.sound.blocked')}</span>
+      <Button small variant="primary" action="sound" onClick={() => app.soundOn()}>{t('meeting.sound.on')}</Button>
+    </div>
+  );
+}

@@ -1,0 +1,168 @@
+// Where everybody goes on the stage. Pure: sizes in, places out.
+
+import type { Corner } from '../../../lib/meeting/state';
+
+export interface Grid { columns: number; width: number; height: number }
+export interface Area { x: number; y: number; width: number; height: number }
+export interface Place extends Area { key: string; large: boolean }
+
+const cameraAspect = 16 / 9;
+const wideAspects = [cameraAspect, 4 / 3];
+const tallAspects = [cameraAspect, 4 / 3, 1, 3 / 4];
+const widest = 2;
+const whole = 1.15; // how much smaller a tile may be to show the whole picture
+
+/**
+ * The grid of n tiles that fills an area best. Tiles may be squarer than the
+ * picture, which is cropped then, if that makes them clearly larger; on an
+ * upright screen they may be taller than wide.
+ */
+export function bestGrid(
+  n: number, areaWidth: number, areaHeight: number, gap: number, aspects = areaWidth < areaHeight ? tallAspects : wideAspects,
+): Grid {
+  let best: Grid = { columns: 1, width: 0, height: 0 };
+  let score = 0;
+  for (const aspect of aspects) {
+    for (let columns = 1; columns <= Math.max(n, 1); columns++) {
+      const rows = Math.ceil(n / columns) || 1;
+      const cellWidth = (areaWidth - gap * (columns - 1)) / columns;
+      const cellHeight = (areaHeight - gap * (rows - 1)) / rows;
+      const width = Math.floor(Math.min(cellWidth, cellHeight * aspect));
+      const height = Math.floor(width / aspect);
+      const value = width * height * (aspect === cameraAspect ? whole : 1);
+      if (width > 0 && value > score) {
+        score = value;
+        best = { columns, width, height };
+      }
+    }
+  }
+  return best;
+}
+
+/**
+ * The tiles that fit when there is room for some only: the first ones, and who
+ * spoke last in the place of the last. The rest is counted.
+ */
+export function visible<T extends { spoke: boolean }>(tiles: readonly T[], room: number): { shown: T[]; hidden: number } {
+  if (tiles.length <= room) return { shown: [...tiles], hidden: 0 };
+  const places = Math.max(room - 1, 1); // one is for the count
+  const shown = tiles.slice(0, places);
+  const speaker = tiles.slice(places).find((tile) => tile.spoke);
+  if (speaker) shown[places - 1] = speaker;
+  return { shown, hidden: tiles.length - places };
+}
+
+/**
+ * The order in which tiles stand: whoever was there stays, and who comes takes a place
+ * that has become free. Nobody is to jump because somebody else has begun to speak.
+ */
+export function settled(before: readonly string[], now: readonly string[]): string[] {
+  const [previous, current] = [new Set(before), new Set(now)];
+  const coming = now.filter((key) => !previous.has(key));
+  return [...before.flatMap((key) => (current.has(key) ? key : (coming.shift() ?? []))), ...coming];
+}
+
+/** The cells of n tiles in an area: rows from the top, a last row that is not full in the middle. */
+export function cells(n: number, area: Area, gap: number, aspects?: number[]): Area[] {
+  const { columns, width, height } = bestGrid(n, area.width, area.height, gap, aspects);
+  const rows = Math.ceil(n / columns);
+  const top = area.y + (area.height - rows * height - (rows - 1) * gap) / 2;
+  return Array.from({ length: n }, (_, i) => {
+    const row = Math.floor(i / columns);
+    const inRow = Math.min(columns, n - row * columns);
+    const left = area.x + (area.width - inRow * width - (inRow - 1) * gap) / 2;
+    return { x: Math.round(left + (i % columns) * (width + gap)), y: Math.round(top + row * (height + gap)), width, height };
+  });
+}
+
+export interface Stage { width: number; height: number; gap: number }
+export interface Arrangement {
+  places: Place[]; // in the order of reading
+  more: Area | null; // where it stands how many are not shown
+  hidden: number;
+  note: Area | null;
+}
+
+const smallestTile = 150; // wide; below that faces are not worth their place
+const stripWidth = 208;
+const mostTiles = 49;
+const fewest = 2; // rows that a strip below has
+const noteWidth = 400;
+const noteHeight = 300;
+
+/**
+ * Arranges the large tiles and the others. With `alone`, the large tiles have the
+ * stage for themselves. With `note`, there is room for a few words beside the others.
+ */
+export function arrange<T extends { key: string; spoke: boolean }>(
+  large: readonly T[], others: readonly T[], stage: Stage, { alone = false, note = false } = {},
+): Arrangement {
+  const { width, height, gap } = stage;
+  const all: Area = { x: 0, y: 0, width, height };
+  const empty: Arrangement = { places: [], more: null, hidden: 0, note: null };
+  if (width <= 0 || height <= 0) return empty;
+  if (note) {
+    const beside = width >= 640;
+    const words = beside ? Math.min(noteWidth, Math.round(width * 0.4)) : Math.min(noteHeight, Math.round(height * 0.45));
+    const left = beside ? { ...stage, width: width - words - gap } : { ...stage, height: height - words - gap };
+    return {
+      ...arrange(large, others, left, { alone }),
+      note: beside ? { ...all, x: width - words, width: words } : { ...all, y: height - words, height: words },
+    };
+  }
+
+  let main = all;
+  let rest: Area = all;
+  let aspects: number[] | undefined;
+  if (large.length > 0) {
+    if (alone || others.length === 0) {
+      rest = { x: 0, y: 0, width: 0, height: 0 };
+    } else if (width >= 640 && width > height) {
+      const strip = Math.min(stripWidth, Math.floor(width / 4));
+      main = { ...all, width: width - strip - gap };
+      rest = { ...all, x: width - strip, width: strip };
+      aspects = wideAspects;
+    } else {
+      const most = height - fewest * Math.floor((smallestTile * 9) / 16) - gap * fewest;
+      const mainHeight = Math.floor(Math.max(height * 0.4, Math.min((width * 9) / 16 * large.length, height * 0.62, most)));
+      main = { ...all, height: mainHeight };
+      rest = { ...all, y: mainHeight + gap, height: height - mainHeight - gap };
+    }
+  }
+
+  const places: Place[] = cells(large.length, main, gap).map((cell, i) => ({
+    // A large tile has all of its cell: what is shown is shown whole, in the middle.
+    ...(large.length === 1 ? main : cell), key: large[i]!.key, large: true,
+  }));
+  if (rest.width <= 0 || rest.height <= 0) return { ...empty, places, hidden: others.length };
+
+  const smallest = Math.min(smallestTile, rest.width);
+  const columns = Math.max(1, Math.floor((rest.width + gap) / (smallest + gap)));
+  const rows = Math.max(1, Math.floor((rest.height + gap) / ((smallest * 9) / 16 + gap)));
+  const { shown, hidden } = visible(others, Math.min(columns * rows, mostTiles));
+  // One alone may have it all, as long as that leaves enough of the picture.
+  if (shown.length === 1 && hidden === 0 && large.length === 0) {
+    const wide = Math.min(rest.width, rest.height * widest);
+    return { ...empty, places: [{ ...rest, x: Math.round((rest.width - wide) / 2), width: Math.round(wide), key: shown[0]!.key, large: false }] };
+  }
+  const list = cells(shown.length + (hidden > 0 ? 1 : 0), rest, gap, aspects);
+  shown.forEach((tile, i) => places.push({ ...list[i]!, key: tile.key, large: false }));
+  return { ...empty, places, hidden, more: hidden > 0 ? list[shown.length]! : null };
+}
+
+/** The corner that a point is nearest to. */
+export function cornerOf(x: number, y: number, width: number, height: number): Corner {
+  const right = x > width / 2;
+  return y > height / 2 ? (right ? 2 : 3) : (right ? 1 : 0);
+}
+
+/** Where the own picture floats: small, in a corner, clear of the names at the lower edge. */
+export function floating(corner: Corner, stage: Stage): Area {
+  const upright = stage.width < stage.height;
+  const width = Math.round(Math.max(96, Math.min(upright ? stage.width * 0.28 : stage.width * 0.2, 240)));
+  const height = Math.round(upright ? width * 4 / 3 : width * 9 / 16);
+  const margin = stage.gap;
+  const right = corner === 1 || corner === 2;
+  const low = corner >= 2;
+  return { x: right ? stage.width - width - margin : margin, y: low ? stage.height - height - margin : margin, width, height };
+}

@@ -1,0 +1,58 @@
+// Decides which tiles the stage shows, and where.
+
+import { countParticipants } from '../../../lib/meeting/rows';
+import { canBeMainView, largeTiles, tiles } from '../../../lib/meeting/state';
+import type { State, Tile } from '../../../lib/meeting/state';
+import { arrange, floating, settled } from './layout';
+import type { Area, Stage } from './layout';
+
+export interface Placement {
+  readonly tile: Tile;
+  readonly area: Area;
+  readonly isLarge: boolean;
+  readonly isFloating: boolean;
+}
+
+export interface StagePlan {
+  /** All tiles, including those that do not fit. */
+  readonly all: readonly Tile[];
+  readonly placements: readonly Placement[];
+  /** The keys of the small remote tiles, which the next plan keeps in place. */
+  readonly order: readonly string[];
+  readonly invitation: Area | null;
+  readonly overflow: { readonly area: Area; readonly count: number } | null;
+  /** The tile for picture-in-picture. */
+  readonly featured: Tile | undefined;
+}
+
+export function planStage(s: State, stage: Stage, previousOrder: readonly string[]): StagePlan {
+  const { look } = s;
+  const all = tiles(s);
+  const large = largeTiles(s, all);
+  const small = all.filter((tile) => !large.includes(tile));
+  const self = small.find((tile) => tile.self);
+  const isAlone = countParticipants(s) <= 1 && large.length === 0;
+  const isSpeakerOnly = look.layout === 'speaker' && large.length > 0;
+  const isOneToOne = large.length === 0 && all.length === 2 && all.some(canBeMainView);
+  const floats = !isAlone && (look.self === 'corner' || (look.self === 'auto' && (isSpeakerOnly || isOneToOne)));
+
+  const byKey = new Map(all.map((tile) => [tile.key, tile]));
+  const order = settled(previousOrder, small.filter((tile) => !tile.self).map((tile) => tile.key));
+  const grid = order.map((key) => byKey.get(key)!);
+  if (self && !floats && (isAlone || look.self !== 'hidden')) grid.unshift(self);
+  const { places, more, hidden, note } = arrange(large, grid, stage, { alone: isSpeakerOnly, note: isAlone && !s.application });
+
+  const placements = places.map((place): Placement => ({ tile: byKey.get(place.key)!, area: place, isLarge: place.large, isFloating: false }));
+  if (self && floats) placements.push({ tile: self, area: floating(look.corner, stage), isLarge: false, isFloating: true });
+  return {
+    all, placements, order,
+    invitation: note,
+    overflow: more && !isSpeakerOnly ? { area: more, count: hidden } : null,
+    featured: large[0] ?? all.find((tile) => tile.spoke) ?? all.find(canBeMainView) ?? all.find((tile) => !tile.self),
+  };
+}
+
+/** The custom properties by which the style sheet positions a child of the stage. */
+export function toStyle({ x, y, width, height }: Area): Record<string, string> {
+  return { '--x': `${x}px`, '--y': `${y}px`, '--width': `${width}px`, '--height': `${height}px` };
+}

@@ -1,0 +1,73 @@
+// The stage. Preact renders its frame, and a TileSet adds the video tiles to it.
+
+import type { RefObject, VNode } from 'preact';
+import { useLayoutEffect, useRef, useState } from 'preact/hooks';
+import { linkOf, withFingerprint } from '../../../lib/route';
+import { Button } from '../../../ui/components/button';
+import { t } from '../../../ui/i18n';
+import type { ViewProps } from '../viewprops';
+import type { Area, Stage as StageSize } from './layout';
+import type { PictureInPicture } from './pictureinpicture';
+import { planStage, toStyle } from './plan';
+import { TileSet } from './tileset';
+
+const gap = 8;
+
+export function Stage({ app, state, pictureInPicture }: ViewProps & { pictureInPicture: PictureInPicture }): VNode {
+  const element = useRef<HTMLElement>(null);
+  const size = useStageSize(element);
+  const previous = useRef({ look: state.look, order: [] as readonly string[] });
+  const plan = size && planStage(state, size, previous.current.look === state.look ? previous.current.order : []);
+
+  const tiles = useRef<TileSet>(null);
+  useLayoutEffect(() => {
+    tiles.current = new TileSet(app, element.current!, pictureInPicture);
+    return () => tiles.current?.close();
+  }, [app, pictureInPicture]);
+  // On a narrow screen a panel covers the stage.
+  useLayoutEffect(() => tiles.current?.setCovered(getComputedStyle(element.current!).visibility === 'hidden'), [state.panel, size]);
+  useLayoutEffect(() => {
+    if (!plan) return;
+    previous.current = { look: state.look, order: plan.order };
+    tiles.current?.update(state, plan);
+  });
+
+  return (
+    <section ref={element} class="stage" aria-label={t('meeting.stage')}>
+      {plan?.invitation && <Invitation app={app} state={state} area={plan.invitation} />}
+      {plan?.overflow && <div class="tile more" style={toStyle(plan.overflow.area)}>{t('meeting.more', { count: plan.overflow.count })}</div>}
+    </section>
+  );
+}
+
+/** Returns the stage's last non-empty size, and suspends transitions during a resize. */
+function useStageSize(element: RefObject<HTMLElement | null>): StageSize | null {
+  const [size, setSize] = useState<StageSize | null>(null);
+  useLayoutEffect(() => {
+    const stage = element.current!;
+    const measure = (): void => {
+      const { clientWidth: width, clientHeight: height } = stage;
+      if (width > 0 && height > 0) setSize({ width, height, gap });
+    };
+    const observer = new ResizeObserver(() => {
+      stage.classList.add('resizing');
+      measure();
+      requestAnimationFrame(() => requestAnimationFrame(() => stage.classList.remove('resizing')));
+    });
+    observer.observe(stage);
+    measure(); // the observer does not run in a hidden tab
+    return () => observer.disconnect();
+  }, [element]);
+  return size;
+}
+
+function Invitation({ app, state, area }: ViewProps & { area: Area }): VNode {
+  return (
+    <div class="invite" style={toStyle(area)}>
+      <h2>{t('meeting.alone.title')}</h2>
+      <p>{t('meeting.alone.text')}</p>
+      <p class="code">{withFingerprint(linkOf(state.room, null, state.encryption.pin), app.identity.fingerprint)}</p>
+      <Button variant="primary" icon="link" action="invite" onClick={() => void app.meetings.copyLink()}>{t('control.copy')}</Button>
+    </div>
+  );
+}

@@ -1,0 +1,71 @@
+// Everything on a tile except its video.
+
+import type { VNode } from 'preact';
+import type { GroupMember } from '../../../lib/e2ee/status';
+import type { Blame, Tile } from '../../../lib/meeting/state';
+import { Avatar } from '../../../ui/components/avatar';
+import { IconButton } from '../../../ui/components/button';
+import { Icon } from '../../../ui/components/icon';
+import type { IconName } from '../../../ui/components/icon';
+import { memo } from '../../../ui/components/memo';
+import { MenuButton } from '../../../ui/components/menu';
+import { t } from '../../../ui/i18n';
+import type { App } from '../app';
+import { IdentityBadge, describeIdentity } from '../encryption/identity';
+import { listParticipantActions } from '../participants/actions';
+import { connectorKinds, titleOfRow } from '../participants/kinds';
+import { PhoneAvatar } from '../participants/phoneavatar';
+
+type TileFields = Omit<Tile, 'key'>;
+
+interface TileOverlayProps extends TileFields {
+  readonly app: App;
+  readonly tileKey: string;
+  readonly withheld: boolean;
+  /** The link that lowers the quality; null while that is good. */
+  readonly weakLink: Blame | null;
+  readonly member: GroupMember | undefined;
+  readonly rosterName: string | undefined;
+}
+
+export function formatTileTitle(tile: TileFields): string {
+  if (tile.kind === 'screen') return t('meeting.screenOf', { name: tile.name });
+  const title = titleOfRow({ kind: tile.connector ?? 'person', name: tile.name });
+  const name = tile.connector === 'streaming' && tile.name ? t('encoder.tile', { name: tile.name, title }) : title;
+  return tile.self ? t('meeting.you', { name }) : name;
+}
+
+export const TileOverlay = memo(({ app, tileKey, withheld, weakLink, member, rosterName, ...tile }: TileOverlayProps) => {
+  const name = formatTileTitle(tile);
+  const { quality } = tile;
+  const isPerson = tile.kind === 'person';
+  return (
+    <>
+      <div class="tile-face"><Placeholder {...tile} /></div>
+      {(!tile.connected || (withheld && !tile.self)) && <span class="tile-away">{t(tile.connected ? 'consent.withheld' : 'meeting.away')}</span>}
+      {isPerson && tile.hand && <StatusIcon class="tile-hand" icon="hand" label={t('meeting.hand')} />}
+      <div class="tile-acts">
+        {!tile.self && <IconButton class="tile-act tile-pin" icon="pin" label={t(tile.pinned ? 'meeting.unpin' : 'meeting.pin', { name })} onClick={() => app.pin(tileKey)} />}
+        <MenuButton class="tile-act tile-more" label={t('person.more', { name })} menuLabel={tile.name} entries={() => listParticipantActions(app, tile.participant, tile.kind)} />
+      </div>
+      <div class="plate">
+        {isPerson && !tile.connector && (tile.muted || withheld) && <StatusIcon class="plate-muted" icon="micOff" label={t('meeting.muted')} />}
+        <bdi class="plate-name" title={name}>{name}</bdi>
+        <IdentityBadge identity={describeIdentity(member, rosterName)} showMismatch />
+        {quality !== 'good' && weakLink && (
+          <StatusIcon class="plate-quality" data-grade={quality} icon={quality === 'fair' ? 'signalFair' : 'signalPoor'} label={t(`quality.${quality}.${weakLink}`)} />
+        )}
+      </div>
+    </>
+  );
+});
+
+function Placeholder({ kind, connector, telephone, name }: TileFields): VNode {
+  if (kind === 'screen') return <Icon name="screen" />;
+  if (connector) return <Icon name={connectorKinds[connector].glyph} />;
+  return telephone ? <PhoneAvatar /> : <Avatar name={name} />;
+}
+
+function StatusIcon({ icon, label, ...native }: { class: string; icon: IconName; label: string }): VNode {
+  return <span role="img" aria-label={label} title={label} {...native}><Icon name={icon} /></span>;
+}

@@ -1,0 +1,75 @@
+// The video tiles of the stage. A tile is inserted once and then positioned by CSS, because moving a
+// video element in the DOM can pause it.
+
+import { TileSizes } from '../../../lib/meeting/sizes';
+import { blame } from '../../../lib/meeting/state';
+import type { State, Tile } from '../../../lib/meeting/state';
+import { draggable } from '../../../ui/drag';
+import type { App } from '../app';
+import { cornerOf } from './layout';
+import type { PictureInPicture } from './pictureinpicture';
+import type { StagePlan } from './plan';
+import { TileView } from './tile';
+
+export class TileSet {
+  private readonly app: App;
+  private readonly stage: HTMLElement;
+  private readonly pictureInPicture: PictureInPicture;
+  private readonly views = new Map<string, TileView>();
+  private readonly sizes: TileSizes;
+
+  constructor(app: App, stage: HTMLElement, pictureInPicture: PictureInPicture) {
+    this.app = app;
+    this.stage = stage;
+    this.pictureInPicture = pictureInPicture;
+    this.sizes = new TileSizes((shown) => app.room.showing(shown));
+    pictureInPicture.onResize = (key, width, height) => this.sizes.aside(key, width, height);
+  }
+
+  update(state: State, { all, placements, featured }: StagePlan): void {
+    const placed = new Set(placements.map(({ tile }) => tile.key));
+    for (const [key, view] of this.views) {
+      if (placed.has(key)) continue;
+      this.sizes.forget(key);
+      view.close();
+      this.views.delete(key);
+    }
+    let previous: TileView | undefined;
+    for (const placement of placements) {
+      const { tile } = placement;
+      const view = this.views.get(tile.key) ?? this.insertTile(tile, previous);
+      view.place(placement);
+      view.update(state, tile, this.findTrack(tile), tile.quality === 'good' ? null : blame(all, tile));
+      if (!tile.self) this.sizes.watch(tile.key, view.element, view.video, tile.pinned);
+      previous = view;
+    }
+    this.pictureInPicture.follow(featured ?? null, featured ? this.findTrack(featured) : null);
+  }
+
+  /** The server sends no video for covered tiles. */
+  setCovered(covered: boolean): void {
+    this.sizes.cover(covered);
+  }
+
+  close(): void {
+    this.pictureInPicture.onResize = null;
+    this.pictureInPicture.follow(null, null);
+    this.sizes.close();
+    for (const view of this.views.values()) view.close();
+  }
+
+  private insertTile(tile: Tile, previous: TileView | undefined): TileView {
+    const { app, stage } = this;
+    const view = new TileView(app, tile);
+    this.views.set(tile.key, view);
+    if (tile.self) draggable(view.element, (x, y) => app.look({ corner: cornerOf(x, y, stage.clientWidth, stage.clientHeight) }));
+    if (previous) previous.element.after(view.element);
+    else stage.prepend(view.element);
+    return view;
+  }
+
+  private findTrack({ self, mid }: Tile): MediaStreamTrack | null {
+    if (self) return this.app.media.track('camera');
+    return mid ? this.app.room.peer?.receiver(mid) ?? null : null;
+  }
+}
