@@ -51,20 +51,6 @@ test('health counts the meeting and lists the services (AD1)', options, async ()
   await ui.review('health')
 })
 
-test('health shows a ready node with a fault as degraded', options, async (t) => {
-  const alert = { kind: 'overloaded', severity: 'critical', subject: 'media', message: 'the node is overloaded', remedy: 'add a node' }
-  await ui.page.route('**/admin/v1/health', async (route) => {
-    const json = await (await route.fetch()).json()
-    json.nodes[0].alerts = [alert]
-    await route.fulfill({ json })
-  })
-  t.after(() => ui.page.unrouteAll({ behavior: 'wait' }))
-  await ui.open('health')
-  await ui.see('.badge', /^Degraded$/)
-  alert.severity = 'warning'
-  await ui.page.locator('.badge', { hasText: 'Degraded' }).waitFor({ state: 'detached' })
-})
-
 test('a live meeting shows quality charts for each participant', options, async () => {
   await ui.open('meetings')
   await ui.row(markupName)
@@ -82,7 +68,9 @@ test('a live meeting shows quality charts for each participant', options, async 
 
 test('a TURN allocation is listed and can be ended', options, async () => {
   const { allocations } = await lab.admin('GET', '/admin/v1/turn/allocations')
-  const { id, relayed } = allocations[0]
+  // The browser may release an unused allocation at any time.
+  const countBytes = ({ relays }) => (relays ?? []).reduce((sum, { upBytes }) => sum + upBytes, 0)
+  const [{ id, relayed }] = allocations.sort((a, b) => countBytes(b) - countBytes(a))
   await ui.open('turn')
   await ui.review('turn')
   await ui.fill({ search: relayed })
@@ -206,4 +194,18 @@ test('a standalone node says so', options, async () => {
   await ui.see('.callout', 'not part of a cluster')
   await ui.row('Running')
   assert.equal(await ui.action('drain').count(), 0)
+})
+
+test('health shows a ready node with a fault as degraded', options, async (t) => {
+  const alert = { kind: 'overloaded', severity: 'critical', subject: 'media', message: 'the node is overloaded', remedy: 'add a node' }
+  await ui.page.route('**/admin/v1/health', async (route) => {
+    const json = await (await route.fetch()).json()
+    json.nodes[0].alerts = [alert]
+    await route.fulfill({ json })
+  })
+  t.after(() => ui.page.unrouteAll({ behavior: 'wait' }))
+  await ui.open('health')
+  await ui.see('.badge', /^Degraded$/)
+  alert.severity = 'warning'
+  await ui.page.locator('.badge', { hasText: 'Degraded' }).waitFor({ state: 'detached' })
 })
