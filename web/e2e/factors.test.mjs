@@ -141,7 +141,7 @@ test('an invited administrator enrolls a passkey, which also opens the console o
   await see(page, '.corner-who')
 
   await page.goto(lab.url)
-  await click(page, 'use-passkey')
+  await click(page, 'passkey-sign-in')
   await see(page, '.workspace')
 })
 

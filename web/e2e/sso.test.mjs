@@ -169,8 +169,6 @@ test('administrators sign in to the console through either provider', { timeout,
     const device = await Device.open(browser, { url: consoleOrigin }, username, '/console/')
     const hosts = new Set()
     device.page.on('request', (request) => request.method() === 'POST' && hosts.add(new URL(request.url()).origin))
-    await device.click('use-sso')
-    await device.see('form', 'selects the identity provider')
     await device.page.fill('input[type=email]', email)
     await device.page.keyboard.press('Enter')
     await provider.logIn(device.page, username)

@@ -15,7 +15,6 @@ import './ui/style/telephone.css';
 import './ui/style/watch.css';
 import './ui/style/embedded.css';
 import './pages/account/account.css';
-import './pages/account/factors.css';
 import { captureProviderResponse } from './lib/account/sso';
 import { App } from './pages/meeting/app';
 import { Surroundings } from './pages/meeting/embedded';

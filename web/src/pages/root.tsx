@@ -13,7 +13,7 @@ import type { View } from '../ui/view';
 import type { App } from './meeting/app';
 import type { ViewProps } from './meeting/viewprops';
 
-import { accountView } from './account/pages';
+import { AccountScreen } from './account/screen';
 
 import { messagesView } from './meeting/views/messages';
 
@@ -42,7 +42,7 @@ const screens: Record<State['screen'], FunctionComponent<ViewProps>> = {
 
   meeting: MeetingScreen,
 
-  account: legacy(accountView),
+  account: AccountScreen,
 
   messages: legacy(messagesView),
 };

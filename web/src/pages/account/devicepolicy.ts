@@ -1,12 +1,12 @@
 // The meeting client's part of the device policy: a meeting is activity, and the user is told of an
 // approaching idle timeout and of a remote wipe.
 
-import type { App } from '../meeting/app';
 import { t } from '../../ui/i18n';
 import { activityIntervalMs } from '../../lib/account/idle';
 import { takeWipeNotice } from '../../lib/account/sitedata';
+import type { AccountHost } from './host';
 
-export function followDevicePolicy(app: App): void {
+export function followDevicePolicy(app: Pick<AccountHost, 'account' | 'state' | 'notice' | 'setName'>): void {
   const { account } = app;
   setInterval(() => { if (app.state.screen === 'meeting') account.active(); }, 2 * activityIntervalMs);
   if (takeWipeNotice()) void account.settled().then(() => app.notice(t('policy.wiped'), 'warn')); // the first screen clears notices

@@ -2,8 +2,9 @@
 
 import './messaging.css';
 import './search.css';
-import { confirmationPollMs, readUnconfirmed, waitingCard } from '../account/confirmation';
+import { confirmationPollMs, readUnconfirmed, WaitingCard } from '../account/confirmation';
 import type { Unconfirmed } from '../../lib/account/confirmationservice';
+import { createElement, render } from 'preact';
 import { corner } from '../account/corner';
 import { failureOf } from '../../lib/api';
 import type { App } from '../meeting/app';
@@ -36,7 +37,11 @@ export function messagesPage(app: App): View {
     const own = await readUnconfirmed(app).catch(() => waiting);
     if (device !== checking) return;
     if (!own) return connect();
-    if (!waiting) showStatus(waitingCard(own));
+    if (!waiting) {
+      const card = h('div');
+      render(createElement(WaitingCard, { unconfirmed: own }), card);
+      showStatus(card);
+    }
     timer = setTimeout(() => void awaitConfirmation(own), confirmationPollMs);
   }
 

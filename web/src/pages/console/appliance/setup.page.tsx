@@ -1,8 +1,9 @@
 import type { VNode } from 'preact';
+import { OwnFactors } from '../../../lib/account/factors';
+import { FactorSettings } from '../../account/factors/settings';
 import { consoleText } from '../../../ui/text/console';
 import type { Admin } from '../api/schema';
-import { hasFeature, principal } from '../session';
-import { FactorSettings, useOwnFactors } from '../signin/factors';
+import { account, hasFeature, principal } from '../session';
 import { findUnclaimedDomain } from '../signin/firstrun';
 import { Badge, Button, Card, Details, ErrorNotice, Loaded, Notice, PageHeader, adminPermissions, api, definePage, reloadQueries, useQuery } from '../ui';
 
@@ -22,10 +23,10 @@ function AdministratorStep(): VNode {
 }
 
 function SecondFactorStep(): VNode {
-  const query = useOwnFactors();
+  const query = useQuery(() => new OwnFactors(account).list());
   return (
     <Card title={t('secondFactor')} description={t('secondFactorText')} actions={<StepState done={query.data && query.data.factors.length > 0} />}>
-      <Loaded query={query}>{(list) => <FactorSettings list={list} />}</Loaded>
+      <FactorSettings account={account} />
     </Card>
   );
 }

@@ -36,12 +36,12 @@ export function Preferences(): VNode {
   );
 }
 
-/** The layout of the signed-out pages. The focus moves to the first control when `view` changes. */
+/** The layout of the signed-out pages, which bring their own heading. The focus moves to the first control when `view` changes. */
 export function Standalone({ title, view, children }: { title: string; view: string; children: ComponentChildren }): VNode {
   const card = useRef<HTMLDivElement>(null);
   useLayoutEffect(() => (card.current?.querySelector<HTMLElement>('input') ?? card.current?.querySelector<HTMLElement>('form button'))?.focus(), [view]);
   useDocumentTitle(title);
-  return <main class="standalone"><Brand /><div class="card" ref={card}><h1>{title}</h1>{children}</div><Preferences /></main>;
+  return <main class="standalone"><Brand /><div class="card" ref={card}>{children}</div><Preferences /></main>;
 }
 
 export function useDocumentTitle(title: string): void {

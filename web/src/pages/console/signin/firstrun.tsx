@@ -2,9 +2,10 @@
 
 import type { ComponentChildren, VNode } from 'preact';
 import { offered } from '../../../lib/account/trust';
+import { EmailField, NameField, NewPasswordField, RequiredField } from '../../account/form';
 import { account } from '../session';
 import { Standalone } from '../shell/chrome';
-import { Form, Notice, TextField, navigate, useForm } from '../ui';
+import { Form, Notice, navigate, useForm } from '../ui';
 import { t } from './text';
 
 /** Returns the organization's domain if it has no account yet, and otherwise an empty string. */
@@ -24,13 +25,14 @@ export function FirstRun({ domain, children }: { domain: string; children: Compo
   };
   return (
     <Standalone title={t('welcome')} view="first-run">
+      <h1>{t('welcome')}</h1>
       <p class="muted">{t('welcomeText', { domain })}</p>
       {domain === 'localhost' && <Notice tone="warning">{t('localDomain')}</Notice>}
-      <Form submitLabel={t('createAdministrator')} onSubmit={create}>
-        <TextField label={t('claimCode')} help={t('claimHelp')} required {...form.bind('code')} />
-        <TextField label={t('name')} autocomplete="name" maxLength={64} required {...form.bind('name')} />
-        <TextField label={t('email')} type="email" autocomplete="username" required {...form.bind('email')} />
-        <TextField label={t('password')} help={t('passwordHelp')} type="password" autocomplete="new-password" required {...form.bind('password')} />
+      <Form validate submitLabel={t('createAdministrator')} onSubmit={create}>
+        <RequiredField label={t('account.claim')} help={t('claimHelp')} {...form.bind('code')} />
+        <NameField {...form.bind('name')} />
+        <EmailField {...form.bind('email')} />
+        <NewPasswordField label={t('account.password')} {...form.bind('password')} />
       </Form>
       {children}
     </Standalone>

@@ -1,14 +1,14 @@
 import type { VNode } from 'preact';
-import { Card, Loaded, PageHeader, definePage } from '../ui';
-import { FactorSettings, useOwnFactors } from './factors';
+import { FactorSettings } from '../../account/factors/settings';
+import { account } from '../session';
+import { Card, PageHeader, definePage } from '../ui';
 import { t } from './text';
 
 function Profile(): VNode {
-  const query = useOwnFactors();
   return (
     <>
       <PageHeader title={t('profile')} />
-      <Card title={t('twoStep')} description={t('profileText')}><Loaded query={query}>{(list) => <FactorSettings list={list} />}</Loaded></Card>
+      <Card title={t('factor.title')} description={t('profileText')}><FactorSettings account={account} /></Card>
     </>
   );
 }

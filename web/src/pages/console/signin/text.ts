@@ -1,3 +1,4 @@
+import { extendText } from '../../../ui/i18n';
 import { consoleText } from '../../../ui/text/console';
 
-export const t = consoleText('signin');
+export const t = extendText(consoleText('signin'));

@@ -1,17 +1,21 @@
 import { Failure } from '../../../lib/api';
 import type { ErrorDescription } from '../../../ui/components/feedback';
 import { common } from '../../../ui/components/text';
+import { errorText, t } from '../../../ui/i18n';
 import { ApiError } from '../api/client';
 
 const codesByStatus: Readonly<Record<number, string>> = {
   400: 'bad_request', 401: 'unauthorized', 403: 'forbidden', 404: 'not_found', 409: 'conflict', 412: 'conflict', 422: 'bad_request', 429: 'busy',
 };
 
+/** The errors of signing in and of second factors, which have the client's text. */
+const accountCode = /^(code|enroll|factor|flow|passkey|password|reauthentication|second_factor|sign_in|sso)_|^last_factor$/;
+
 /** Returns a translated summary of an error, and the server's explanation, which is in English. A plain Error is shown as it is, so a form can throw a translated message. */
 export function describeError(error: unknown): ErrorDescription {
   if (!(error instanceof Failure)) return { summary: error instanceof Error ? error.message : String(error), detail: '' };
   const code = (error instanceof ApiError && codesByStatus[error.status]) || error.code;
-  const summary = common.value('error', code);
+  const summary = accountCode.test(code) && t.has(`error.${code}`) ? errorText(code).message : common.value('error', code);
   const lines = code === 'network' ? [] : [error.message, error instanceof ApiError ? error.hint : ''];
   return { summary: summary === code ? common('error.other') : summary, detail: lines.filter(Boolean).join('\n'), detailLanguage: 'en' };
 }

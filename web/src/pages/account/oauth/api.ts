@@ -1,23 +1,17 @@
 // The OAuth routes of the identity service, and the request that waits while its user signs in.
 
-import { t, raw } from '../../ui/i18n';
-import type { Key, Text } from '../../ui/i18n';
-import type { Account } from '../../lib/account/account';
+import { t, raw } from '../../../ui/i18n';
+import type { Text } from '../../../ui/i18n';
+import type { Account } from '../../../lib/account/account';
+import type { Identity } from '../../../lib/schema';
 
 /** The query of an authorization request, or the user code of a device. */
 export type ConsentRequest = { readonly query: string } | { readonly userCode: string };
 
-export interface ConsentPrompt {
-  readonly name: string;
-  readonly ownerEmail: string;
-  readonly scopes: readonly string[];
-  readonly redirectHost?: string;
-  readonly userCode?: string;
-  readonly error?: string;
-}
+export type ConsentPrompt = Identity['ConsentPrompt'];
 
 /** An OAuth grant or, without `scope`, the approval of an integration of the API gateway. */
-export interface Approval { readonly id: string; readonly name: string; readonly created: string; readonly scope?: string }
+export type Approval = Identity['Approval'];
 
 export async function fetchPrompt(account: Account, request: ConsentRequest): Promise<ConsentPrompt> {
   return await account.do.callIdentity('POST', '/v1/oauth/consent/prompt', request) as ConsentPrompt;
@@ -25,11 +19,11 @@ export async function fetchPrompt(account: Account, request: ConsentRequest): Pr
 
 /** Resolves to the URL that carries the response to the application; a device has none. */
 export async function sendDecision(account: Account, request: ConsentRequest, approve: boolean): Promise<string | undefined> {
-  return (await account.do.callIdentity('POST', '/v1/oauth/consent', { ...request, approve }) as { redirect?: string }).redirect;
+  return (await account.do.callIdentity('POST', '/v1/oauth/consent', { ...request, approve }) as Identity['ConsentResult']).redirect;
 }
 
 export async function listApprovals(account: Account): Promise<readonly Approval[]> {
-  return (await account.do.callIdentity('GET', '/v1/approvals') as { approvals: Approval[] }).approvals;
+  return (await account.do.callIdentity('GET', '/v1/approvals') as Identity['Approvals']).approvals;
 }
 
 export async function revokeApproval(account: Account, id: string): Promise<void> {
@@ -39,7 +33,7 @@ export async function revokeApproval(account: Account, id: string): Promise<void
 /** A scope of a newer identity service is shown by its name. */
 export function describeScope(scope: string): Text {
   const key = `oauth.scope.${scope}`;
-  return t.has(key) ? t(key as Key) : raw(scope);
+  return t.has(key) ? t(key) : raw(scope);
 }
 
 const storageKey = 'sotto.oauth';

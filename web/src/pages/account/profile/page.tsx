@@ -1,0 +1,43 @@
+// The signed-in user's account page. Its lists reload after every change.
+
+import './lists.css';
+import type { VNode } from 'preact';
+import type { User } from '../../../lib/account/identity';
+import { Avatar } from '../../../ui/components/avatar';
+import { ErrorBoundary } from '../../../ui/components/boundary';
+import { Button } from '../../../ui/components/button';
+import { t } from '../../../ui/i18n';
+import { FactorSettings } from '../factors/settings';
+import type { HostProps } from '../host';
+import { confirmSignOut } from '../signout';
+import { ApplicationsSection } from './applications';
+import { DevicesSection } from './devices';
+import { InvitationSection, NameSection, PasswordSection } from './forms';
+import { GrantsSection } from './grants';
+import { Section } from './parts';
+import { SingleSignOnSection, useProviderLink } from './sso';
+
+export function ProfilePage({ app, user }: HostProps<'account' | 'notice' | 'copy'> & { user: User }): VNode {
+  const { account } = app;
+  const link = useProviderLink(account, user.email);
+  const signOut = async (): Promise<void> => {
+    if (await confirmSignOut(account)) await account.do.signOut();
+  };
+  return (
+    <div class="mine">
+      <header class="mine-head">
+        <Avatar name={user.name} />
+        <div><h1>{user.name}</h1><p class="help">{user.email}</p></div>
+        <Button action="sign-out" onClick={() => void signOut()}>{t('account.signOut')}</Button>
+      </header>
+      {link && <SingleSignOnSection account={account} link={link} />}
+      <ErrorBoundary><DevicesSection app={app} /></ErrorBoundary>
+      <ErrorBoundary><ApplicationsSection app={app} /></ErrorBoundary>
+      <ErrorBoundary><GrantsSection app={app} /></ErrorBoundary>
+      {user.roles.includes('admin') && <InvitationSection app={app} />}
+      <NameSection app={app} initialName={user.name} />
+      {link?.hasPassword !== false && <PasswordSection app={app} email={user.email} />}
+      <ErrorBoundary><Section title={t('factor.title')}><FactorSettings account={account} /></Section></ErrorBoundary>
+    </div>
+  );
+}
