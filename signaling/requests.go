@@ -3,10 +3,18 @@ package signaling
 import (
 	"context"
 	"fmt"
+	"time"
 
 	"github.com/sotto-edge/sotto/signaling/internal/text"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
+
+// isFullCommitPart reports whether a request is one of the many that carry a large group's commit.
+// Their size limit bounds their number, and a committer that is asked repeatedly must not lose one.
+func isFullCommitPart(r wire.Request) bool {
+	part, ok := r.(*wire.E2EECommit)
+	return ok && part.More && len(part.Commit)+len(part.Welcome)+len(part.ChatKeys) >= 16_000
+}
 
 // handle executes one request of the session, unless it was executed before: then its reply is sent again.
 func (sess *Session) handle(l *Link, f wire.Frame) {
@@ -46,6 +54,8 @@ func (sess *Session) handle(l *Link, f wire.Frame) {
 	reply, err := sess.execute(ctx, f.Request)
 	if err != nil {
 		reply = &wire.Failure{Error: *err}
+	} else if isFullCommitPart(f.Request) {
+		sess.limiter.AllowN(time.Now(), -1) // returns the token
 	}
 	frame, ok := sess.svc.encode(f.ID, reply)
 	if !ok {
