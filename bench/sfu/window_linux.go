@@ -154,7 +154,7 @@ func (r *run) aim(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		begin, sent := time.Now(), r.totals().sent
+		begin, before := time.Now(), r.totals()
 		if err := r.pause(ctx, aimLook); err != nil {
 			return err
 		}
@@ -164,19 +164,21 @@ func (r *run) aim(ctx context.Context) error {
 		}
 		took := time.Since(begin).Seconds()
 		share := (to.CPU() - from.CPU()).Seconds() / took
-		reached := float64(r.totals().sent-sent) / took / r.load.rate()
+		// Receivers that fall behind make the server pause video, so the load is what arrives.
+		reached := float64(r.totals().Packets-before.Packets) / float64(r.load.fan()) / took / r.load.rate()
 		r.tell("at %.2f Mbit/s each: %s of a core, %s of the load", float64(r.load.bitrate)/1e6, percent(share), percent(reached))
 		off := r.load.aim / max(share, 0.01)
 		switch {
-		case off > 1-aimNear && off < 1+aimNear:
+		case reached >= aimLeast && off > 1-aimNear && off < 1+aimNear:
 			return nil
-		case reached < aimLeast && off > 1:
+		case reached < aimLeast && off > 1-aimNear:
 			r.load.bitrate = kept // more cannot be had: what is more than that only queues
 			r.rate.Store(int64(kept))
-			return r.pause(ctx, aimLook)
+			return r.pause(ctx, 3*aimLook) // for paused video to resume
+		case reached >= aimLeast:
+			kept = r.load.bitrate
 		}
-		kept = r.load.bitrate
-		r.load.bitrate = int(float64(r.load.bitrate) * min(2, max(0.5, off)))
+		r.load.bitrate = int(float64(r.load.bitrate) * min(1.5, max(0.5, off)))
 		r.rate.Store(int64(r.load.bitrate))
 		if err := r.pause(ctx, aimLook/2); err != nil {
 			return err
