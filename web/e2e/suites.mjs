@@ -52,7 +52,7 @@ export const suites = {
   messaging: ['conversation.test.mjs', 'files.test.mjs', 'previews.test.mjs', 'federation.test.mjs', 'expiry.test.mjs', 'bots.test.mjs', 'search.test.mjs', 'push.test.mjs'],
   // The end-to-end tests that run against a binary built with -race.
   race: ['account.test.mjs', 'e2ee-go.test.mjs', 'messaging.test.mjs', 'connector.test.mjs', 'console.test.mjs'],
-  screens: ['screens.test.mjs'],
+  screens: ['screens.test.mjs', 'stage.test.mjs'],
   sip: ['telephone.test.mjs'],
   // make bench
   timing: ['player.test.mjs', 'hold.test.mjs', 'impairment.test.mjs', 'svc.test.mjs', 'layers.test.mjs', 'recording.test.mjs', 'prompt.test.mjs', 'data.test.mjs', 'cpu.test.mjs'],

@@ -9,14 +9,29 @@ import type { Blame, State, Tile } from '../../../lib/meeting/state';
 import type { App } from '../app';
 import { toStyle } from './plan';
 import type { Placement } from './plan';
+import { StallDetector } from './stalldetector';
 import { TileOverlay, formatTileTitle } from './tileoverlay';
+import type { TileOverlayProps } from './tileoverlay';
+
+let decodableTypes: readonly string[] | undefined;
+
+function lacksDecoder(codec: unknown): boolean {
+  if (typeof codec !== 'string' || codec === '') return false;
+  decodableTypes ??= RTCRtpReceiver.getCapabilities('video')?.codecs.map(({ mimeType }) => mimeType.toLowerCase());
+  return decodableTypes?.includes(`video/${codec}`) === false;
+}
 
 export class TileView {
   readonly element = document.createElement('article');
   readonly video = document.createElement('video');
   private readonly overlay = document.createElement('div');
-  private readonly player = new Picture(this.video, (live) => this.element.classList.toggle('live', live));
+  private readonly stalls = new StallDetector(this.video, () => this.renderOverlay());
+  private readonly player = new Picture(this.video, (live) => {
+    this.setClasses({ live });
+    if (!live) this.stalls.reset();
+  });
   private readonly app: App;
+  private props: Omit<TileOverlayProps, 'paused'> | null = null;
 
   constructor(app: App, tile: Tile) {
     this.app = app;
@@ -50,13 +65,28 @@ export class TileView {
     if (this.element.getAttribute('aria-label') !== title) this.element.setAttribute('aria-label', title);
     const { key, ...fields } = tile;
     const member = memberOf(encryption, tile.participant);
-    render(<TileOverlay {...fields} app={this.app} tileKey={key} withheld={withheld} weakLink={weakLink} member={member} rosterName={entry?.name} />, this.overlay);
+    // The server binds no slot to a track whose codec the browser has not accepted.
+    const unsupported = !tile.self && !tile.mid && lacksDecoder(entry?.tracks.find(({ id }) => id === tile.video)?.codec);
+    this.props = { ...fields, app: this.app, tileKey: key, withheld, weakLink, unsupported, member, rosterName: entry?.name };
+    this.renderOverlay();
+  }
+
+  /** Only cameras can stall: a static screen share sends no frames. */
+  checkForStall(isRequested: boolean): void {
+    if (isRequested && this.video.srcObject && this.props?.kind === 'person' && this.props.connected) this.stalls.check();
+    else this.stalls.reset();
   }
 
   close(): void {
     this.player.show('', null);
     render(null, this.overlay);
     this.element.remove();
+  }
+
+  private renderOverlay(): void {
+    const paused = this.stalls.isStalled;
+    this.setClasses({ paused });
+    render(this.props && <TileOverlay {...this.props} paused={paused} />, this.overlay);
   }
 
   private setClasses(classes: Record<string, boolean>): void {

@@ -18,10 +18,13 @@ import { PhoneAvatar } from '../participants/phoneavatar';
 
 type TileFields = Omit<Tile, 'key'>;
 
-interface TileOverlayProps extends TileFields {
+export interface TileOverlayProps extends TileFields {
   readonly app: App;
   readonly tileKey: string;
   readonly withheld: boolean;
+  readonly paused: boolean;
+  /** The browser has no decoder for the video. */
+  readonly unsupported: boolean;
   /** The link that lowers the quality; null while that is good. */
   readonly weakLink: Blame | null;
   readonly member: GroupMember | undefined;
@@ -35,14 +38,22 @@ export function formatTileTitle(tile: TileFields): string {
   return tile.self ? t('meeting.you', { name }) : name;
 }
 
-export const TileOverlay = memo(({ app, tileKey, withheld, weakLink, member, rosterName, ...tile }: TileOverlayProps) => {
+function explainMissingMedia({ connected, withheld, self, unsupported, paused }: TileOverlayProps): string {
+  if (!connected) return t('meeting.away');
+  if (withheld && !self) return t('consent.withheld');
+  if (unsupported) return t('meeting.video.unsupported');
+  return paused ? t('meeting.video.paused') : '';
+}
+
+export const TileOverlay = memo((tile: TileOverlayProps) => {
+  const { app, tileKey, withheld, quality, weakLink, member, rosterName } = tile;
   const name = formatTileTitle(tile);
-  const { quality } = tile;
+  const note = explainMissingMedia(tile);
   const isPerson = tile.kind === 'person';
   return (
     <>
       <div class="tile-face"><Placeholder {...tile} /></div>
-      {(!tile.connected || (withheld && !tile.self)) && <span class="tile-away">{t(tile.connected ? 'consent.withheld' : 'meeting.away')}</span>}
+      {note && <span class="tile-away">{note}</span>}
       {isPerson && tile.hand && <StatusIcon class="tile-hand" icon="hand" label={t('meeting.hand')} />}
       <div class="tile-acts">
         {!tile.self && <IconButton class="tile-act tile-pin" icon="pin" label={t(tile.pinned ? 'meeting.unpin' : 'meeting.pin', { name })} onClick={() => app.pin(tileKey)} />}

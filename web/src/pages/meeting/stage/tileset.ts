@@ -4,11 +4,13 @@
 import { TileSizes } from '../../../lib/meeting/sizes';
 import { blame } from '../../../lib/meeting/state';
 import type { State, Tile } from '../../../lib/meeting/state';
+import type { Shown } from '../../../lib/meeting/views';
 import { draggable } from '../../../ui/drag';
 import type { App } from '../app';
 import { cornerOf } from './layout';
 import type { PictureInPicture } from './pictureinpicture';
 import type { StagePlan } from './plan';
+import { stallCheckMs } from './stalldetector';
 import { TileView } from './tile';
 
 export class TileSet {
@@ -17,12 +19,17 @@ export class TileSet {
   private readonly pictureInPicture: PictureInPicture;
   private readonly views = new Map<string, TileView>();
   private readonly sizes: TileSizes;
+  private readonly stallTimer = setInterval(() => this.checkForStalls(), stallCheckMs);
+  private requested: ReadonlyMap<string, Shown> = new Map();
 
   constructor(app: App, stage: HTMLElement, pictureInPicture: PictureInPicture) {
     this.app = app;
     this.stage = stage;
     this.pictureInPicture = pictureInPicture;
-    this.sizes = new TileSizes((shown) => app.room.showing(shown));
+    this.sizes = new TileSizes((shown) => {
+      this.requested = shown;
+      app.room.showing(shown);
+    });
     pictureInPicture.onResize = (key, width, height) => this.sizes.aside(key, width, height);
   }
 
@@ -52,10 +59,18 @@ export class TileSet {
   }
 
   close(): void {
+    clearInterval(this.stallTimer);
     this.pictureInPicture.onResize = null;
     this.pictureInPicture.follow(null, null);
     this.sizes.close();
     for (const view of this.views.values()) view.close();
+  }
+
+  // An interrupted connection has its own banner, and a hidden page presents no frames.
+  private checkForStalls(): void {
+    const { link, media, encryption } = this.app.state;
+    const isReceiving = link === 'open' && media === 'connected' && encryption.mode !== 'starting' && document.visibilityState === 'visible';
+    for (const [key, view] of this.views) view.checkForStall(isReceiving && !!this.requested.get(key)?.width);
   }
 
   private insertTile(tile: Tile, previous: TileView | undefined): TileView {

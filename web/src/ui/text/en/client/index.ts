@@ -192,6 +192,8 @@ export default {
   'meeting.host': 'Host',
   'meeting.hand': 'Hand raised',
   'meeting.spotlight': 'Spotlighted',
+  'meeting.video.paused': 'Video paused: slow connection or busy server',
+  'meeting.video.unsupported': 'Your browser cannot play this video format',
   'meeting.away': 'Reconnecting…',
   'quality.fair.up': 'Unstable connection: some of your audio and video is lost',
   'quality.fair.down': 'Unstable connection: your bandwidth is low',

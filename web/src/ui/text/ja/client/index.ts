@@ -193,6 +193,8 @@ export default {
   'meeting.host': '主催者',
   'meeting.hand': '挙手中',
   'meeting.spotlight': 'スポットライト中',
+  'meeting.video.paused': '回線やサーバーの混雑で映像を一時停止中',
+  'meeting.video.unsupported': 'このブラウザーでは再生できない映像形式です',
   'meeting.away': '再接続中…',
   'quality.fair.up': '接続が不安定です。音声や映像の一部が届いていません',
   'quality.fair.down': '接続が不安定です。お使いの回線の帯域が不足しています',
