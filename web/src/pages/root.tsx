@@ -7,6 +7,7 @@ import type { State } from '../lib/meeting/state';
 import { LegacyView } from '../ui/adapters';
 import { ErrorBoundary } from '../ui/components/boundary';
 import { DialogHost, closeDialog } from '../ui/components/dialog';
+import { lazy } from '../ui/components/lazy';
 import { ToastHost } from '../ui/components/toast';
 import { useStore } from '../ui/hooks';
 import type { View } from '../ui/view';
@@ -14,8 +15,6 @@ import type { App } from './meeting/app';
 import type { ViewProps } from './meeting/viewprops';
 
 import { AccountScreen } from './account/screen';
-
-import { messagesView } from './meeting/views/messages';
 
 import { BreakoutsDialog } from './meeting/breakouts/breakoutsdialog';
 import { ConsentDialog } from './meeting/encryption/consentdialog';
@@ -44,7 +43,7 @@ const screens: Record<State['screen'], FunctionComponent<ViewProps>> = {
 
   account: AccountScreen,
 
-  messages: legacy(messagesView),
+  messages: lazy<ViewProps>(() => import('./messages/page').then((page) => page.MessagesPage)),
 };
 
 /** Each is mounted while the state names it. */

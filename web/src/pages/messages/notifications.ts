@@ -1,14 +1,14 @@
 // Applies the notification setting of a space while the page is open.
 
-import type { App } from '../meeting/app';
 import { m } from '../../ui/text/messaging';
 import type { MessagingClient } from '../../lib/messaging/client';
 import type { Message } from '../../lib/messaging/message';
 import type { Space, SpaceInfo } from '../../lib/messaging/space';
-import { pathOfSpace } from './context';
-import { nameOf } from './names';
+import { pathOfSpace } from './route';
+import { nameOf } from './people/names';
 import { findRegistration } from './pushsetup';
 import type { NotificationData } from './pushworker';
+import type { Shell } from './shell';
 
 /** Whether a space's unread messages count in the page title. */
 export function needsAttention({ unread, mentioned, notify }: SpaceInfo): boolean {
@@ -20,7 +20,7 @@ export function canAskForNotifications(): boolean {
 }
 
 /** Shows a browser notification without the text, because operating systems store notifications. */
-export async function notifyOfMessage(app: App, client: MessagingClient, space: Space, message: Message): Promise<void> {
+export async function notifyOfMessage(app: Shell, client: MessagingClient, space: Space, message: Message): Promise<void> {
   const { notify, read } = space.info;
   const wanted = notify === 'all' || (notify === 'mentions' && message.accounts.includes(client.account));
   const attended = document.hasFocus() && app.state.screen === 'messages';

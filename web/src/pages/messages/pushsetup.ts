@@ -1,10 +1,10 @@
 // Subscribes the page to Web Push once the user allows notifications, unless they have turned it off.
 
 import { Failure } from '../../lib/api';
-import type { App } from '../meeting/app';
 import { language } from '../../ui/i18n';
 import type { MessagingClient } from '../../lib/messaging/client';
 import workerUrl from './pushworker?worker&url';
+import type { Shell } from './shell';
 
 /** No page is in this scope. It stays the same when the worker's name changes, and so does the subscription. */
 const scope = '/assets/push/';
@@ -63,7 +63,7 @@ export async function renewPush(client: MessagingClient): Promise<void> {
 }
 
 /** Keeps the subscription until the signal reports the sign-out, and opens the notifications that the user clicks. */
-export function followPush(app: App, client: MessagingClient, signedOut: AbortSignal): void {
+export function followPush(app: Shell, client: MessagingClient, signedOut: AbortSignal): void {
   if (!supportsPush()) return;
   void renewPush(client);
   const timer = setInterval(() => void renewPush(client), renewalMs);

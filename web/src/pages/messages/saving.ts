@@ -1,7 +1,6 @@
 // Hands a decrypted file to the browser as a download, never as a document.
 
 import { Failure } from '../../lib/api';
-import { h } from '../../ui/dom';
 
 /** A larger file is collected in the origin private file system instead of in memory. */
 const maxBufferedBytes = 64 << 20;
@@ -58,7 +57,7 @@ export async function saveFile({ name, size }: { name: string; size: number }, c
     sink.remove();
     throw e instanceof Failure ? e : new Failure('file_not_saved', String(e));
   }
-  h('a', { href: url, download: name }).click();
+  Object.assign(document.createElement('a'), { href: url, download: name }).click();
   setTimeout(() => {
     URL.revokeObjectURL(url);
     sink.remove();

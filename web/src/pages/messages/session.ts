@@ -1,18 +1,18 @@
 // The page's one messaging client. It outlives the messages page, so that the outbox drains and
 // notifications arrive during a meeting.
 
-import type { App } from '../meeting/app';
 import type { Backend } from '../../lib/messaging/backend';
 import { MessagingClient } from '../../lib/messaging/client';
 import { notifyOfMessage } from './notifications';
 import { followPush } from './pushsetup';
+import type { Shell } from './shell';
 
 const idleMs = 5 * 60_000;
 
 let current: { device: string; client: Promise<MessagingClient> } | null = null;
 
 /** Returns the client of the signed-in account, and starts it if necessary. */
-export function connectClient(app: App): Promise<MessagingClient> {
+export function connectClient(app: Shell): Promise<MessagingClient> {
   const { device } = app.account.state;
   if (current?.device === device) return current.client;
   const session = { device, client: startClient(app, device) };
@@ -21,7 +21,7 @@ export function connectClient(app: App): Promise<MessagingClient> {
   return session.client;
 }
 
-async function startClient(app: App, device: string): Promise<MessagingClient> {
+async function startClient(app: Shell, device: string): Promise<MessagingClient> {
   const { account } = app;
   const client = await MessagingClient.start({
     origin: location.origin, account: await account.do.accountName(), agent: account.do, kms: account.keys,

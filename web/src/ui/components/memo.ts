@@ -10,10 +10,10 @@ export function isShallowEqual<T extends object>(a: T, b: T): boolean {
 }
 
 /** Returns a component that skips its parent's renders while its props are unchanged. */
-export function memo<P extends object>(component: FunctionComponent<P>): ComponentClass<P> {
+export function memo<P extends object>(component: FunctionComponent<P>, isEqual: (a: P, b: P) => boolean = isShallowEqual): ComponentClass<P> {
   return class extends Component<P> {
     override shouldComponentUpdate(next: P): boolean {
-      return !isShallowEqual<P>(this.props, next);
+      return !isEqual(this.props, next);
     }
 
     override render(props: P): ComponentChildren {

@@ -1,0 +1,132 @@
+// The field in which a message is written or edited.
+
+import type { RefObject, VNode } from 'preact';
+import { useLayoutEffect, useState } from 'preact/hooks';
+import type { MessagingClient } from '../../../lib/messaging/client';
+import type { Person } from '../../../lib/messaging/directory';
+import type { Space } from '../../../lib/messaging/space';
+import { Button, IconButton } from '../../../ui/components/button';
+import { Icon } from '../../../ui/components/icon';
+import { MenuButton } from '../../../ui/components/menu';
+import { useStore } from '../../../ui/hooks';
+import { m } from '../../../ui/text/messaging';
+import { useSelector } from '../context';
+import { listEmojiEntries } from '../emoji';
+import { AttachButton, UploadList } from '../files/uploads';
+import { hasTouchKeyboard, isComposing } from '../keyboard';
+import { findMentionQuery } from '../mentions';
+import { matchesQuery, nameOf } from '../people/names';
+import { SuggestionList, useSuggestions } from '../people/suggestions';
+import type { Editor } from './editor';
+
+const maxSuggestions = 6;
+
+interface ComposerProps {
+  readonly editor: Editor;
+  readonly input: RefObject<HTMLTextAreaElement | null>;
+  readonly canAttach: boolean;
+  onSent(): void;
+}
+
+export function Composer({ editor, input, canAttach, onSent }: ComposerProps): VNode {
+  const { space, thread } = editor;
+  const draft = useStore(editor.draft);
+  const edit = useStore(editor.edit);
+  const { text, mentions } = edit ?? draft;
+  const canSubmit = useSelector(() => editor.canSubmit);
+  useAutoHeight(input, text);
+
+  const insertText = (inserted: string, start?: number): void => {
+    const field = input.current;
+    if (!field) return;
+    field.setRangeText(inserted, start ?? field.selectionStart, field.selectionEnd, 'end');
+    field.focus();
+    editor.setText(field.value);
+  };
+  const { suggestions, suggestAtCaret } = useMentionCompletion(space, text, ({ account, name }, start) => insertText(`${mentions.label(account, name)} `, start));
+  const handleSubmit = (e: Event): void => {
+    e.preventDefault();
+    void editor.submit().then((sent) => sent && onSent());
+  };
+  // The editor has the new text before any render. Preact then never assigns the value, which would end an IME composition.
+  const handleInput = (field: HTMLTextAreaElement): void => {
+    editor.setText(field.value);
+    suggestAtCaret(field);
+  };
+  const handleKey = (e: KeyboardEvent): void => {
+    if (isComposing(e) || e.altKey || suggestions.handleKey(e)) return;
+    if (e.key === 'Enter' && !e.shiftKey && (e.ctrlKey || e.metaKey || !hasTouchKeyboard())) handleSubmit(e);
+    else if (e.key === 'Escape' && edit) editor.cancelEdit();
+    else if (e.key === 'ArrowUp' && text === '' && !edit) editor.editLastMessage();
+    else return;
+    e.preventDefault();
+    e.stopPropagation();
+  };
+
+  const label = m(thread ? 'composeReply' : 'compose');
+  return (
+    <form class="msg-composer" onSubmit={handleSubmit}>
+      <TypingIndicator space={space} thread={thread} />
+      <SuggestionList label={m('mentionChoices')} suggestions={suggestions} />
+      {edit && (
+        <div class="msg-editing">
+          <Icon name="edit" /><span>{m('editing')}</span>
+          <Button small action="cancel-edit" onClick={() => editor.cancelEdit()}>{m('cancel')}</Button>
+        </div>
+      )}
+      {canAttach && <UploadList uploads={draft.uploads} onRemove={(upload) => editor.removeUpload(upload)} />}
+      <div class="msg-input">
+        <textarea ref={input} rows={1} aria-label={label} placeholder={label} {...suggestions.inputAttributes} value={text}
+          onInput={(e) => handleInput(e.currentTarget)} onKeyDown={handleKey} onClick={(e) => suggestAtCaret(e.currentTarget)} onBlur={suggestions.onDismiss} />
+        {canAttach && <AttachButton onAttach={(files) => editor.attachFiles(files)} />}
+        <MenuButton icon="smile" label={m('insertEmoji')} action="insert-emoji" entries={() => listEmojiEntries(insertText)} />
+        <IconButton class="round primary" type="submit" icon="send" label={m(edit ? 'save' : 'send')} action="send" disabled={!canSubmit} onMouseDown={keepKeyboardOpen} />
+      </div>
+      {thread === 0 && <p class="msg-hint">{m('composeHelp')}</p>}
+    </form>
+  );
+}
+
+const keepKeyboardOpen = (e: Event): void => e.preventDefault();
+
+function TypingIndicator({ space, thread }: { space: Space; thread: number }): VNode {
+  const text = useSelector((client) => {
+    const [first, second] = client.activity.listTyping(space.id, thread);
+    return second ? m('typingMany') : first && m('typingOne', { name: nameOf(client, first) });
+  });
+  return <p class="msg-typing">{text}</p>;
+}
+
+function useAutoHeight(input: ComposerProps['input'], text: string): void {
+  useLayoutEffect(() => {
+    const field = input.current;
+    const box = field?.parentElement;
+    if (!field || !box?.offsetParent) return;
+    box.style.minHeight = `${box.offsetHeight}px`; // otherwise the measurement would scroll the history
+    field.style.height = 'auto';
+    if (text) field.style.height = `${field.scrollHeight}px`;
+    box.style.minHeight = '';
+  }, [text]);
+}
+
+/** Suggests members for the mention before the caret, until the text changes by other means than typing. */
+function useMentionCompletion(space: Space, text: string, complete: (person: Person, start?: number) => void) {
+  const [caret, setCaret] = useState<{ text: string; offset: number } | null>(null);
+  const typed = caret?.text === text ? findMentionQuery(text, caret.offset) : null;
+  const people = useSelector((client) => (typed ? findMembers(client, space, typed.query) : []));
+  const onDismiss = (): void => setCaret(null);
+  const onChoose = (person: Person): void => {
+    complete(person, typed?.start);
+    onDismiss();
+  };
+  return {
+    suggestions: useSuggestions({ people, acceptsTab: true, onChoose, onDismiss }),
+    suggestAtCaret: (field: HTMLTextAreaElement) => setCaret({ text: field.value, offset: field.selectionStart }),
+  };
+}
+
+function findMembers(client: MessagingClient, space: Space, query: string): Person[] {
+  return (space.members.current ?? []).filter(({ account }) => account !== client.account)
+    .map(({ account }) => client.directory.get(account) ?? { account, name: nameOf(client, account), email: '' })
+    .filter(({ name, email }) => matchesQuery(name, query) || matchesQuery(email, query)).slice(0, maxSuggestions);
+}

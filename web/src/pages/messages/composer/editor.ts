@@ -1,0 +1,123 @@
+import { maxFiles } from '../../../lib/messaging/attachment';
+import type { Message } from '../../../lib/messaging/message';
+import type { Space } from '../../../lib/messaging/space';
+import type { Upload } from '../../../lib/messaging/upload';
+import { Signal } from '../../../ui/signal';
+import { m } from '../../../ui/text/messaging';
+import { runAction } from '../context';
+import type { Messaging } from '../context';
+import { Mentions } from '../mentions';
+import { nameOf } from '../people/names';
+import { openDraft } from './drafts';
+import type { Draft, DraftText } from './drafts';
+
+interface Edit extends DraftText { readonly message: Message }
+
+/** The state and the actions of a composer. An edit of a stored message leaves the draft intact. */
+export class Editor {
+  readonly space: Space;
+  readonly thread: number;
+  readonly draft: Signal<Draft>;
+  readonly edit = new Signal<Edit | null>(null);
+  private readonly messaging: Messaging;
+  private readonly focusInput: () => void;
+
+  constructor(messaging: Messaging, space: Space, thread: number, focusInput: () => void) {
+    this.messaging = messaging;
+    this.space = space;
+    this.thread = thread;
+    this.focusInput = focusInput;
+    this.draft = openDraft(space, thread);
+  }
+
+  /** The text in the field. */
+  get current(): DraftText {
+    return this.edit.get() ?? this.draft.get();
+  }
+
+  get canSubmit(): boolean {
+    const edit = this.edit.get();
+    const hasText = this.current.text.trim() !== '';
+    return edit ? hasText || edit.message.content?.files !== undefined : !this.hasIncompleteUploads && (hasText || this.draft.get().uploads.length > 0);
+  }
+
+  setText(text: string): void {
+    const edit = this.edit.get();
+    if (edit) return this.edit.set({ ...edit, text });
+    this.updateDraft({ text });
+    if (text) this.messaging.client.activity.announceTyping(this.space.id, this.thread);
+  }
+
+  startEdit(message: Message): void {
+    const mentions = new Mentions();
+    this.setEdit({ message, mentions, text: mentions.decode(message.content?.text ?? '', (account) => nameOf(this.messaging.client, account)) });
+  }
+
+  editLastMessage(): void {
+    const last = this.space.timeline(this.thread).messages.findLast(({ sender, content }) => sender === this.messaging.client.account && content?.text);
+    if (last) this.startEdit(last);
+  }
+
+  cancelEdit(): void {
+    this.setEdit(null);
+  }
+
+  attachFiles(files: readonly File[]): void {
+    const { uploads } = this.draft.get();
+    const capacity = Math.max(0, maxFiles - uploads.length);
+    if (files.length > capacity) this.messaging.app.notice(m('tooManyFiles', { count: maxFiles }), 'warn');
+    this.updateDraft({ uploads: [...uploads, ...files.slice(0, capacity).map((file) => this.space.files.upload(file))] });
+    this.focusInput();
+  }
+
+  removeUpload(upload: Upload): void {
+    this.updateDraft({ uploads: this.draft.get().uploads.filter((other) => other !== upload) });
+    void upload.cancel();
+    this.focusInput();
+  }
+
+  /** Saves the edit or sends the draft, and restores it after a failure. Reports whether it has queued a new message. */
+  async submit(): Promise<boolean> {
+    const edit = this.edit.get();
+    if (!edit && this.hasIncompleteUploads) this.messaging.app.notice(m('uploadsIncomplete'), 'warn');
+    if (!this.canSubmit) return false;
+    if (!edit) return this.sendDraft();
+    await this.saveEdit(edit);
+    return false;
+  }
+
+  private get hasIncompleteUploads(): boolean {
+    return this.draft.get().uploads.some(({ state }) => state !== 'complete');
+  }
+
+  private updateDraft(changes: Partial<Draft>): void {
+    this.draft.set({ ...this.draft.get(), ...changes });
+  }
+
+  private setEdit(edit: Edit | null): void {
+    this.edit.set(edit);
+    this.focusInput();
+  }
+
+  private async saveEdit(edit: Edit): Promise<void> {
+    const { message, mentions, text } = edit;
+    const content = mentions.encode(text.trim());
+    this.setEdit(null);
+    if (content.text === message.content?.text) return;
+    if (await runAction(this.messaging, this.space.edit(message, { ...message.content, ...content })) || this.edit.get()) return;
+    // After a conflict, saving again replaces the newer revision.
+    this.setEdit({ ...edit, message: this.space.timeline(message.thread).find(message.sequence) ?? message });
+  }
+
+  private async sendDraft(): Promise<boolean> {
+    const { messaging, space, thread } = this;
+    const { text, mentions, uploads } = this.draft.get();
+    this.updateDraft({ text: '', uploads: [] });
+    const files = await Promise.all(uploads.map((upload) => upload.finish()));
+    const sent = await runAction(messaging, messaging.client.send(space, { ...mentions.encode(text.trim()), ...(files.length > 0 ? { files } : {}), thread }));
+    const next = this.draft.get();
+    if (!sent) this.updateDraft({ text: text + next.text, uploads: [...uploads, ...next.uploads] });
+    else if (next.text === '') this.updateDraft({ mentions: new Mentions() });
+    return sent;
+  }
+}

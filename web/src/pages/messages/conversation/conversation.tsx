@@ -1,0 +1,133 @@
+// An open space: its header, history and composer, and the side panel with a thread or the details.
+
+import type { ComponentChildren, VNode } from 'preact';
+import { useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
+import type { Space } from '../../../lib/messaging/space';
+import { joinClasses } from '../../../ui/classes';
+import { ErrorBoundary } from '../../../ui/components/boundary';
+import { IconButton } from '../../../ui/components/button';
+import { t } from '../../../ui/i18n';
+import { describeError, m } from '../../../ui/text/messaging';
+import { useChangeEffect, useMessaging, useSelector } from '../context';
+import { HistoryLoader } from '../history/loader';
+import { Viewport } from '../history/viewport';
+import { hasTouchKeyboard, isComposing } from '../keyboard';
+import { isReadOnly } from '../permissions';
+import { pathOfSpace } from '../route';
+import { Details } from './details';
+import { ConversationHeader } from './header';
+import { Announcer, ExternalBanner, UnreadThreadsBanner } from './notices';
+import { Pane } from './pane';
+import { ReadState } from './readstate';
+
+const membersRetryMs = 5000;
+
+interface ConversationProps {
+  readonly space: Space;
+  /** The open thread, or 0. */
+  readonly thread: number;
+  /** The message to scroll to, or 0. For a reply, the space scrolls to the start of the thread. */
+  readonly target: number;
+}
+
+export function Conversation({ space, thread, target }: ConversationProps): VNode {
+  const { app } = useMessaging();
+  const readOnly = useSelector(() => isReadOnly(space));
+  const viewport = useViewport(space, 0);
+  const unread = useUnreadThreads(space, thread, viewport);
+  const threads = useMemo(() => ({ unread, open: (root: number) => app.visit(pathOfSpace(space.id, root)) }), [space, unread]);
+  const [wantsDetails, setWantsDetails] = useState(false);
+  const showsDetails = wantsDetails && !thread;
+  const input = useRef<HTMLTextAreaElement>(null);
+  const detailsButton = useRef<HTMLButtonElement>(null);
+  const showedDetails = useRef(false);
+  useMembers(space);
+
+  useLayoutEffect(() => {
+    if (thread || target) setWantsDetails(false);
+  }, [thread, target]);
+  // An open panel takes the focus itself.
+  useLayoutEffect(() => {
+    if (!thread && !showsDetails) {
+      if (showedDetails.current) detailsButton.current?.focus();
+      else if (!hasTouchKeyboard()) input.current?.focus();
+    }
+    showedDetails.current = showsDetails;
+  }, [thread, showsDetails]);
+
+  const toggleDetails = (): void => {
+    if (thread) threads.open(0);
+    setWantsDetails(!showsDetails);
+  };
+  return (
+    <main class={joinClasses('msg-conversation', readOnly && 'read-only')}>
+      <div class="msg-main">
+        <ErrorBoundary>
+          <ConversationHeader space={space}>
+            <IconButton ref={detailsButton} icon="people" label={m('details')} action="details" aria-expanded={showsDetails} onClick={toggleDetails} />
+          </ConversationHeader>
+        </ErrorBoundary>
+        <ExternalBanner space={space} />
+        <UnreadThreadsBanner threads={threads} />
+        <ErrorBoundary><Pane viewport={viewport} threads={threads} target={target && (thread || target)} input={input} /></ErrorBoundary>
+      </div>
+      <Announcer space={space} />
+      <ErrorBoundary>
+        {thread > 0 && <ThreadPanel key={thread} space={space} thread={thread} target={target} onClose={() => threads.open(0)} />}
+        {showsDetails && <SidePanel title={m('details')} onClose={toggleDetails}><Details space={space} /></SidePanel>}
+      </ErrorBoundary>
+    </main>
+  );
+}
+
+function ThreadPanel({ space, thread, target, onClose }: ConversationProps & { onClose(): void }): VNode {
+  const viewport = useViewport(space, thread);
+  const input = useRef<HTMLTextAreaElement>(null);
+  useLayoutEffect(() => {
+    if (!hasTouchKeyboard()) input.current?.focus();
+  }, []);
+  return <SidePanel title={m('thread')} onClose={onClose}><Pane viewport={viewport} threads={null} target={target} input={input} /></SidePanel>;
+}
+
+function SidePanel({ title, children, onClose }: { title: string; children: ComponentChildren; onClose(): void }): VNode {
+  const closeButton = useRef<HTMLButtonElement>(null);
+  useLayoutEffect(() => closeButton.current?.focus(), []);
+  return (
+    <div class="msg-panel" onKeyDown={(e) => e.key === 'Escape' && !isComposing(e) && onClose()}>
+      <header class="msg-bar"><h2>{title}</h2><IconButton ref={closeButton} icon="close" label={t('control.close')} action="close-panel" onClick={onClose} /></header>
+      {children}
+    </div>
+  );
+}
+
+function useViewport(space: Space, thread: number): Viewport {
+  const { app, changes } = useMessaging();
+  return useMemo(() => new Viewport(new HistoryLoader(space, thread, changes.notify), {
+    onChange: changes.notify,
+    onMissingTarget: () => app.notice(describeError('not_found'), 'warn'),
+  }), [space, thread]);
+}
+
+/** Advances the read position, and returns the live set of threads with unread replies. */
+function useUnreadThreads(space: Space, openThread: number, viewport: Viewport): ReadonlySet<number> {
+  const { client, changes } = useMessaging();
+  const readState = useMemo(() => new ReadState(space, changes.notify), [space]);
+  useLayoutEffect(() => readState.followReplies(client), [readState]);
+  useLayoutEffect(() => readState.setOpenThread(openThread), [readState, openThread]);
+  useChangeEffect(() => readState.update(viewport.showsEnd), [readState, viewport]);
+  return readState.threads;
+}
+
+/** Loads the members, and their names for mention completion. */
+function useMembers(space: Space): void {
+  const { client } = useMessaging();
+  useLayoutEffect(() => {
+    let active = true;
+    const loadMembers = (): void => {
+      if (active) space.members.list().catch(() => setTimeout(loadMembers, membersRetryMs));
+    };
+    loadMembers();
+    return () => { active = false; };
+  }, [space]);
+  useChangeEffect(() => space.members.current?.forEach(({ account }) => client.directory.get(account)), [space]);
+}

@@ -1,0 +1,84 @@
+// The title, the notification setting and the members of a space.
+
+import type { VNode } from 'preact';
+import { useLayoutEffect, useState } from 'preact/hooks';
+import type { Space } from '../../../lib/messaging/space';
+import type { Notify } from '../../../lib/messaging/wire';
+import { Button } from '../../../ui/components/button';
+import { RadioGroup } from '../../../ui/components/fields';
+import { m } from '../../../ui/text/messaging';
+import { runAction, useMessaging, useSelector } from '../context';
+import { AddMembersDialog, confirmRemoval, maxTitleLength, showDialog } from '../dialogs';
+import { canAskForNotifications } from '../notifications';
+import { canManageMembers, canRename } from '../permissions';
+import { renewPush } from '../pushsetup';
+import { MemberList } from './members';
+
+export function Details({ space }: { space: Space }): VNode {
+  const messaging = useMessaging();
+  const { showsRename, showsAdd } = useSelector(() => ({ showsRename: canRename(space), showsAdd: canManageMembers(space) }));
+  const confirmLeave = (): void => confirmRemoval(messaging, {
+    title: m('leaveTitle'), message: m('leaveText'), label: m('leave'),
+    async run() {
+      await space.members.remove(messaging.client.account);
+      messaging.app.visit('/messages');
+    },
+  });
+  return (
+    <div class="msg-details">
+      {showsRename && <RenameForm space={space} />}
+      <NotificationSetting space={space} />
+      <section>
+        <header>
+          <h3>{m('members')}</h3>
+          {showsAdd && <Button small action="add-members" onClick={() => showDialog(messaging, <AddMembersDialog space={space} />)}>{m('addMembers')}</Button>}
+        </header>
+        <MemberList space={space} />
+      </section>
+      {!space.info.peer && <Button small class="msg-leave" action="leave-space" onClick={confirmLeave}>{m('leave')}</Button>}
+    </div>
+  );
+}
+
+function RenameForm({ space }: { space: Space }): VNode {
+  const messaging = useMessaging();
+  const stored = useSelector(() => space.info.title);
+  const [title, setTitle] = useState(stored);
+  useLayoutEffect(() => setTitle(stored), [stored]);
+  const saveTitle = (e: Event): void => {
+    e.preventDefault();
+    void runAction(messaging, space.setTitle(title.trim()));
+  };
+  return (
+    <form class="field" onSubmit={saveTitle}>
+      <label for="msg-rename">{m('groupTitle')}</label>
+      <div class="join-row">
+        <input class="input" id="msg-rename" autocomplete="off" maxLength={maxTitleLength} required value={title} onInput={(e) => setTitle(e.currentTarget.value)} />
+        <Button type="submit" action="rename">{m('save')}</Button>
+      </div>
+    </form>
+  );
+}
+
+function NotificationSetting({ space }: { space: Space }): VNode {
+  const messaging = useMessaging();
+  const { stored, canAsk } = useSelector(() => ({ stored: space.info.notify, canAsk: canAskForNotifications() }));
+  const [pending, setPending] = useState<Notify | null>(null);
+  const options: [Notify, string][] = [['all', m('notifyAll')], ['mentions', m('notifyMentions')], ['none', m('notifyNone')]];
+  const saveSetting = async (value: Notify): Promise<void> => {
+    setPending(value);
+    await runAction(messaging, space.setNotify(value));
+    setPending((latest) => (latest === value ? null : latest));
+  };
+  const requestPermission = async (): Promise<void> => {
+    await Notification.requestPermission();
+    messaging.changes.notify();
+    await renewPush(messaging.client);
+  };
+  return (
+    <div class="stack tight">
+      <RadioGroup name="notify" label={m('notify')} options={options} value={pending ?? stored} onChange={(value) => void saveSetting(value)} />
+      {canAsk && <Button small action="allow-notifications" onClick={requestPermission}>{m('enableNotifications')}</Button>}
+    </div>
+  );
+}

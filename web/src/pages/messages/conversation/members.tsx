@@ -1,0 +1,83 @@
+import type { VNode } from 'preact';
+import type { Space } from '../../../lib/messaging/space';
+import { hasCode } from '../../../lib/messaging/transport';
+import { MenuButton } from '../../../ui/components/menu';
+import type { MenuEntry } from '../../../ui/components/menu';
+import { useQuery } from '../../../ui/components/query';
+import { m } from '../../../ui/text/messaging';
+import { runAction, useMessaging, useSelector } from '../context';
+import type { Messaging } from '../context';
+import { confirmRemoval, visitDirect } from '../dialogs';
+import { memoByContent } from '../memo';
+import { Affiliation, BotTag, ExternalTag, PresenceAvatar } from '../people/labels';
+import { isExternal, nameOf } from '../people/names';
+import { canManageMembers } from '../permissions';
+
+interface MemberProps {
+  readonly space: Space;
+  readonly account: string;
+  readonly moderator?: boolean;
+  readonly addedBy?: string;
+  /** Set for an account that is disabled or deleted. */
+  readonly inactive?: 'suspendedMember' | 'removedMember';
+}
+
+export function MemberList({ space }: { space: Space }): VNode {
+  const { directory } = useMessaging().client;
+  const isDirect = space.info.peer !== '';
+  const members = useSelector(() => space.members.current?.map(({ account, moderator, addedBy }) => (isDirect ? { account } : { account, moderator, addedBy })));
+  const suspended = useSelector(() => space.members.suspended);
+  const removed = useQuery(() => directory.findRemoved(suspended), suspended).data; // after a failure, they are shown as suspended
+  return (
+    <ul class="msg-members">
+      {members?.map((member) => <MemberRow key={member.account} space={space} {...member} />)}
+      {suspended.map((account) => <MemberRow key={account} space={space} account={account} inactive={removed?.includes(account) ? 'removedMember' : 'suspendedMember'} />)}
+    </ul>
+  );
+}
+
+const MemberRow = memoByContent((member: MemberProps) => {
+  const messaging = useMessaging();
+  const { client } = messaging;
+  const { space, account, moderator, addedBy, inactive } = member;
+  const own = account === client.account;
+  const { name, person, inviter, hasActions } = useSelector(() => ({
+    name: nameOf(client, account), person: client.directory.get(account), inviter: addedBy && nameOf(client, addedBy),
+    hasActions: !own && (!inactive || canManageMembers(space)),
+  }));
+  return (
+    <li data-account={account}>
+      <span class="msg-person">
+        <PresenceAvatar name={name} account={account} />
+        <span class="msg-lines">
+          <span class="msg-tagged">
+            <span>{name}</span>
+            {own && <span class="msg-tag">{m('you')}</span>}
+            {moderator && <span class="msg-tag">{m('moderator')}</span>}
+            <BotTag account={account} />
+            {isExternal(client, account) && <ExternalTag />}
+          </span>
+          {person && <Affiliation person={person} />}
+          {inactive && <span class="help msg-suspended">{m(inactive)}</span>}
+          {inviter && <span class="help msg-added-by">{m('addedBy', { name: inviter })}</span>}
+        </span>
+      </span>
+      {hasActions && !space.info.peer && <MenuButton label={m('memberActions', { name })} menuLabel={m('more')} action="member-menu" entries={() => listActions(messaging, member)} />}
+    </li>
+  );
+});
+
+function listActions(messaging: Messaging, { space, account, moderator, inactive }: MemberProps): MenuEntry[] {
+  const promoteMember = (): void => void runAction(messaging, space.members.promote(account).catch((e: unknown) => {
+    if (!hasCode(e, 'forbidden')) throw e;
+    messaging.app.notice(m('promoteRefused'), 'warn');
+  }));
+  const removeMember = (): void => confirmRemoval(messaging, {
+    title: m('removeTitle', { name: nameOf(messaging.client, account) }), message: m('removeText'), label: m('remove'), run: () => space.members.remove(account),
+  });
+  const entries: MenuEntry[] = [];
+  if (!inactive) entries.push({ label: m('sendDirect'), action: 'direct', glyph: 'chat', run: () => void runAction(messaging, visitDirect(messaging, account)) });
+  if (space.info.moderator && !space.info.host && !moderator && !inactive) entries.push({ label: m('promote'), action: 'promote', glyph: 'crown', run: promoteMember });
+  if (canManageMembers(space)) entries.push({ label: m('remove'), action: 'remove', glyph: 'remove', danger: true, run: removeMember });
+  return entries;
+}

@@ -1,0 +1,48 @@
+// The banners and live regions of an open space.
+
+import type { VNode } from 'preact';
+import { useLayoutEffect, useState } from 'preact/hooks';
+import type { Space } from '../../../lib/messaging/space';
+import { Icon } from '../../../ui/components/icon';
+import { m } from '../../../ui/text/messaging';
+import { useMessaging, useSelector } from '../context';
+import { toPlainText } from '../history/body';
+import type { Threads } from '../history/message';
+import { nameOf } from '../people/names';
+import { isReadOnly } from '../permissions';
+
+const maxAnnouncedLength = 200;
+
+export function ExternalBanner({ space }: { space: Space }): VNode | null {
+  const { external, host, unreachable } = useSelector(() => space.info);
+  if (!external) return null;
+  return <p class="msg-banner"><Icon name="globe" /><span>{host ? m(unreachable ? 'hostUnreachable' : 'hostedNotice', { domain: host }) : m('externalNotice')}</span></p>;
+}
+
+export function UnreadThreadsBanner({ threads }: { threads: Threads }): VNode | null {
+  const roots = useSelector(() => [...threads.unread]);
+  if (roots.length === 0) return null;
+  return (
+    <button class="msg-banner replies" type="button" data-action="unread-threads" onClick={() => threads.open(Math.min(...roots))}>
+      {m('unreadThreads', { count: roots.length })}
+    </button>
+  );
+}
+
+/** Replaces the composer of a space in which nothing can be sent. */
+export function ReadOnlyNotice({ space }: { space: Space }): VNode {
+  const text = useSelector(() => isReadOnly(space) && m(space.info.archived ? 'error_archived' : 'peerGone'));
+  return <p class="msg-read-only" role="status" hidden={!text}>{text}</p>;
+}
+
+/** Announces new messages to screen readers. */
+export function Announcer({ space }: { space: Space }): VNode {
+  const { client } = useMessaging();
+  const [announcement, setAnnouncement] = useState('');
+  useLayoutEffect(() => client.on('message', (source, { sender, content }, isNew) => {
+    if (source !== space || !isNew || !content || sender === client.account) return;
+    const text = toPlainText(client, content).slice(0, maxAnnouncedLength) || m('meetingStarted');
+    setAnnouncement(m('announcement', { name: nameOf(client, sender), text }));
+  }), [client, space]);
+  return <p class="said" aria-live="polite">{announcement}</p>;
+}

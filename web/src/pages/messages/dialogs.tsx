@@ -1,0 +1,95 @@
+// The dialogs that create spaces, add members and confirm actions.
+
+import type { VNode } from 'preact';
+import { useState } from 'preact/hooks';
+import { failureOf } from '../../lib/api';
+import type { Person } from '../../lib/messaging/directory';
+import type { Space } from '../../lib/messaging/space';
+import { Dialog, FormDialog, openDialog, useCloseDialog } from '../../ui/components/dialog';
+import type { Confirmation } from '../../ui/components/dialog';
+import { ErrorDescriber, ErrorNotice } from '../../ui/components/feedback';
+import { Checkbox, TextField } from '../../ui/components/fields';
+import { useForm } from '../../ui/components/form';
+import { useAction } from '../../ui/components/query';
+import { describeError, m } from '../../ui/text/messaging';
+import { MessagingContext, useMessaging, useSelector } from './context';
+import type { Messaging } from './context';
+import { PeopleField, PersonField } from './people/fields';
+import { pathOfSpace } from './route';
+
+export const maxTitleLength = 200;
+
+const describeFailure = (error: unknown) => ({ summary: describeError(failureOf(error).code), detail: '' });
+
+/** Opens a dialog with the page's context and error texts. */
+export function showDialog(messaging: Messaging, dialog: VNode): void {
+  openDialog(
+    <MessagingContext.Provider value={messaging}>
+      <ErrorDescriber.Provider value={describeFailure}><div class="msg-page">{dialog}</div></ErrorDescriber.Provider>
+    </MessagingContext.Provider>,
+  );
+}
+
+export function confirmRemoval(messaging: Messaging, { title, message, label, run }: Confirmation): void {
+  showDialog(messaging, <FormDialog name="confirm" title={title} submitLabel={label} submit={{ action: 'confirm' }} danger onSubmit={run}><p>{message}</p></FormDialog>);
+}
+
+export async function visitDirect({ app, client }: Messaging, account: string): Promise<void> {
+  app.visit(pathOfSpace((await client.openDirect(account)).id));
+}
+
+/** Closes the dialog before it opens a space, so that the composer can take the focus. */
+function useVisitSpace(): (space: Space) => void {
+  const { app } = useMessaging();
+  const close = useCloseDialog();
+  return (space) => {
+    close();
+    app.visit(pathOfSpace(space.id));
+  };
+}
+
+export function NewDirectDialog(): VNode {
+  const { client } = useMessaging();
+  const action = useAction();
+  const visitSpace = useVisitSpace();
+  return (
+    <Dialog name="new-direct" title={m('newDirect')} initialFocus={['input']}>
+      <div class="stack">
+        <PersonField excluded={[]} onChoose={({ account }) => void action.run(() => client.openDirect(account).then(visitSpace))} />
+        <ErrorNotice error={action.error} />
+      </div>
+    </Dialog>
+  );
+}
+
+export function NewGroupDialog(): VNode {
+  const { client } = useMessaging();
+  const visitSpace = useVisitSpace();
+  const form = useForm({ title: '', people: [] as readonly Person[], moderated: false });
+  const createGroup = async (): Promise<void> => {
+    const { title, people, moderated } = form.values;
+    const space = await client.createGroup({ title: title.trim(), members: people.map(({ account }) => account), moderated });
+    visitSpace(space);
+  };
+  return (
+    <FormDialog name="new-group" title={m('newGroup')} submitLabel={m('createGroup')} submit={{ action: 'confirm' }} onSubmit={createGroup}>
+      <TextField id="msg-title" label={m('groupTitle')} maxLength={maxTitleLength} required {...form.bind('title')} />
+      <PeopleField excluded={[]} {...form.bind('people')} />
+      <Checkbox class="msg-check" id="msg-moderated" label={m('moderated')} {...form.bind('moderated')} />
+    </FormDialog>
+  );
+}
+
+export function AddMembersDialog({ space }: { space: Space }): VNode {
+  const [people, setPeople] = useState<readonly Person[]>([]);
+  const members = useSelector(() => space.members.current?.map(({ account }) => account) ?? []);
+  const addMembers = async (): Promise<void> => {
+    if (people.length > 0) await space.members.add(...people.map(({ account }) => account));
+  };
+  return (
+    <FormDialog name="add-members" title={m('addMembers')} submitLabel={m('add')} submit={{ action: 'confirm' }} onSubmit={addMembers}>
+      <PeopleField excluded={members} value={people} onChange={setPeople} />
+      <p class="help">{m('addMembersHelp')}</p>
+    </FormDialog>
+  );
+}

@@ -1,0 +1,83 @@
+// The scrolling history of a space or a thread.
+
+import type { VNode } from 'preact';
+import { useLayoutEffect, useMemo, useRef } from 'preact/hooks';
+import type { Message } from '../../../lib/messaging/message';
+import type { Space } from '../../../lib/messaging/space';
+import { Button } from '../../../ui/components/button';
+import { describeError, m } from '../../../ui/text/messaging';
+import { useMessaging, useSelector } from '../context';
+import { moveFocus, readArrowStep } from '../keyboard';
+import { memoByContent } from '../memo';
+import { joinNames, nameOf } from '../people/names';
+import { listItems } from './items';
+import type { HistoryLoader, HistoryState } from './loader';
+import type { RowHost } from './message';
+import { HistoryRow } from './row';
+import type { Viewport } from './viewport';
+
+const maxNamedReaders = 3;
+
+interface MessageListProps {
+  readonly viewport: Viewport;
+  readonly host: RowHost;
+  /** The message to scroll to, or 0. */
+  readonly target: number;
+}
+
+export const MessageList = memoByContent(({ viewport, host, target }: MessageListProps) => {
+  const { account, outbox } = useMessaging().client;
+  const { loader, loader: { space, thread, unread } } = viewport;
+  const scroller = useRef<HTMLDivElement>(null);
+  const state = useSelector(() => loader.state);
+  const pending = useSelector(() => outbox.entries.filter((entry) => entry.space === space.id && entry.thread === thread));
+  const { pinned, highlighted } = useSelector(() => ({ pinned: viewport.pinned, highlighted: viewport.highlighted }));
+  const items = useMemo(() => listItems({ ...state, unread, account, pending }), [state, pending]);
+
+  viewport.saveAnchor(); // Preact changes the DOM right after this function returns
+  useLayoutEffect(() => (scroller.current ? viewport.attach(scroller.current) : undefined), [viewport]);
+  useLayoutEffect(() => {
+    if (target) viewport.revealMessage(target);
+  }, [viewport, target]);
+  useLayoutEffect(() => viewport.handleRender(state));
+
+  return (
+    <div class="msg-list">
+      <div ref={scroller} class="msg-scroller" role="region" aria-label={m(thread ? 'thread' : 'history')} tabIndex={0} onScroll={() => viewport.handleScroll()} onKeyDown={handleKey}>
+        <div class="msg-content">
+          <HistoryStart loader={loader} state={state} />
+          <div>{items.map((item) => <HistoryRow key={item.key} item={item} host={host} highlighted={item.type === 'message' && item.message.sequence === highlighted} />)}</div>
+          {state.loaded && state.hasNewer && <div class="msg-top msg-bottom"><Button small action="load-newer" onClick={() => loader.loadNewer()}>{m('loadNewer')}</Button></div>}
+          <ReadReceipts space={space} last={thread || state.hasNewer ? undefined : state.messages.at(-1)} />
+        </div>
+      </div>
+      {!pinned && <Button small class="msg-jump" icon="down" action="latest" onClick={() => viewport.scrollToEnd()}>{m('jumpToLatest')}</Button>}
+    </div>
+  );
+});
+
+/** The list is one tab stop. The arrow keys move between messages, and Tab enters their toolbar. */
+function handleKey(e: KeyboardEvent): void {
+  if (e.target !== e.currentTarget) return moveFocus(e, '.msg-row');
+  if (e.altKey || !readArrowStep(e)) return;
+  e.preventDefault();
+  [...(e.target as HTMLElement).querySelectorAll<HTMLElement>('.msg-row')].at(-1)?.focus();
+}
+
+function HistoryStart({ loader, state: { error, loaded, hasOlder } }: { loader: HistoryLoader; state: HistoryState }): VNode {
+  const status = loaded ? !hasOlder && !loader.thread && m('beginning') : m('loading');
+  return (
+    <div class="msg-top">
+      <p class="msg-notice">{error ? describeError(error) : status}</p>
+      {(error || (loaded && hasOlder)) && <Button small action="load-older" onClick={() => loader.loadOlder()}>{m(error ? 'retry' : 'loadOlder')}</Button>}
+    </div>
+  );
+}
+
+function ReadReceipts({ space, last }: { space: Space; last: Message | undefined }): VNode {
+  const names = useSelector((client) => (last?.kind !== 'text' ? [] : (space.members.current ?? [])
+    .filter(({ account, read }) => read >= last.sequence && account !== client.account && account !== last.sender)
+    .map(({ account }) => nameOf(client, account))));
+  const count = names.length;
+  return <p class="msg-receipts">{count > maxNamedReaders ? m('seenByCount', { count }) : count > 0 && m('seenBy', { names: joinNames(names) })}</p>;
+}

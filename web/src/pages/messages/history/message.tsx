@@ -1,0 +1,123 @@
+// One message: stored, or waiting in the outbox.
+
+import type { VNode } from 'preact';
+import { useState } from 'preact/hooks';
+import type { Message } from '../../../lib/messaging/message';
+import type { OutboxEntry } from '../../../lib/messaging/outboxstore';
+import type { Space } from '../../../lib/messaging/space';
+import { joinClasses } from '../../../ui/classes';
+import { Avatar } from '../../../ui/components/avatar';
+import { Button, IconButton } from '../../../ui/components/button';
+import { Icon } from '../../../ui/components/icon';
+import { MenuButton } from '../../../ui/components/menu';
+import type { MenuEntry } from '../../../ui/components/menu';
+import { clock, language } from '../../../ui/i18n';
+import { describeError, m } from '../../../ui/text/messaging';
+import { runAction, useMessaging, useSelector } from '../context';
+import type { Messaging } from '../context';
+import { confirmRemoval } from '../dialogs';
+import { listEmojiEntries } from '../emoji';
+import { BotTag, ExternalTag } from '../people/labels';
+import { isExternal, nameOf } from '../people/names';
+import { isReadOnly } from '../permissions';
+import { MessageBody, toPlainText } from './body';
+import { Reactions, useReactionToggle } from './reactions';
+
+export interface Threads {
+  /** The first messages of the threads with unread replies. The set is mutable, so read it in a selector. */
+  readonly unread: ReadonlySet<number>;
+  open(root: number): void;
+}
+
+/** What a row needs from its conversation. */
+export interface RowHost {
+  readonly space: Space;
+  /** Null inside a thread. */
+  readonly threads: Threads | null;
+  edit(message: Message): void;
+}
+
+export const describeReplies = (count: number): string => m(count === 1 ? 'replyCountOne' : 'replyCount', { count });
+
+export function MessageRow({ host, message, continued, highlighted }: { host: RowHost; message: Message; continued: boolean; highlighted: boolean }): VNode {
+  const messaging = useMessaging();
+  const [hasToolbar, setHasToolbar] = useState(false); // most rows never need one
+  const { space, threads } = host;
+  const { sequence, content, deleted, unreadable } = message;
+  const toggleReaction = useReactionToggle(space, message);
+  const mentioned = content?.mentions?.includes(messaging.client.account);
+  return (
+    <article class={joinClasses('msg-row', continued && 'continued', deleted && 'deleted', mentioned && 'mentioned', highlighted && 'found')}
+      tabIndex={-1} data-sequence={sequence} onPointerEnter={() => setHasToolbar(true)} onFocusIn={() => setHasToolbar(true)}>
+      <MessageHeader sender={message.sender} created={message.created} />
+      {content ? <MessageBody space={space} content={content} edited={message.revision > 0} stored /> : (
+        <div class="msg-body">
+          <p class={joinClasses('msg-absent', unreadable && 'unreadable')}>{unreadable && <Icon name="warning" />}{m(deleted ? 'deleted' : 'unreadable')}</p>
+        </div>
+      )}
+      {message.reactions.size > 0 && <Reactions reactions={message.reactions} onToggle={toggleReaction} />}
+      {threads && message.replies > 0 && <RepliesButton threads={threads} message={message} />}
+      {hasToolbar && (
+        <div class="msg-toolbar">
+          <MenuButton icon="smile" label={m('react')} action="react" entries={() => listEmojiEntries(toggleReaction)} />
+          {threads && <IconButton icon="chat" label={m('reply')} action="reply" onClick={() => threads.open(sequence)} />}
+          <MenuButton label={m('more')} action="message-menu" entries={() => listActions(messaging, host, message)} />
+        </div>
+      )}
+    </article>
+  );
+}
+
+/** `space` is null if the account is not a member. */
+export function PendingRow({ space, entry: { id, content, error }, continued }: { space: Space | null; entry: OutboxEntry; continued: boolean }): VNode {
+  const messaging = useMessaging();
+  const { account, outbox } = messaging.client;
+  const progress = useSelector((client) => (client.connected ? 'sending' : 'waiting'));
+  return (
+    <article class={joinClasses('msg-row pending', continued && 'continued')} tabIndex={-1}>
+      <MessageHeader sender={account} />
+      <MessageBody space={space} content={content} edited={false} stored={false} />
+      <div class="msg-status" data-state={error ? 'failed' : progress}>
+        {error ? <span role="alert">{m('notSent', { reason: describeError(error) })}</span> : <><Icon name="clock" />{m(progress)}</>}
+        {error !== '' && <Button small action="retry" onClick={() => void runAction(messaging, outbox.retry(id))}>{m('retry')}</Button>}
+        <Button small action="discard" onClick={() => void runAction(messaging, outbox.discard(id))}>{m('discard')}</Button>
+      </div>
+    </article>
+  );
+}
+
+function MessageHeader({ sender, created }: { sender: string; created?: Date }): VNode {
+  const { client } = useMessaging();
+  const person = useSelector(() => client.directory.get(sender));
+  const name = nameOf(client, sender);
+  return (
+    <div class="msg-head">
+      <Avatar name={name} />
+      <strong title={person?.email}>{name}</strong>
+      <BotTag account={sender} />
+      {isExternal(client, sender) && <ExternalTag account={sender} />}
+      {created && <time title={created.toLocaleString(language(), { dateStyle: 'full', timeStyle: 'short' })}>{clock(created)}</time>}
+    </div>
+  );
+}
+
+function RepliesButton({ threads, message: { sequence, replies } }: { threads: Threads; message: Message }): VNode {
+  const unread = useSelector(() => threads.unread.has(sequence));
+  return (
+    <button class={joinClasses('msg-replies', unread && 'unread')} type="button" data-action="open-thread" onClick={() => threads.open(sequence)}>
+      <Icon name="chat" />{describeReplies(replies)}
+    </button>
+  );
+}
+
+function listActions(messaging: Messaging, { space, edit }: RowHost, message: Message): MenuEntry[] {
+  const { app, client } = messaging;
+  const { content } = message;
+  const own = message.sender === client.account;
+  const text = content ? content.meeting ?? toPlainText(client, content) : m('unreadable');
+  const confirmDelete = (): void => confirmRemoval(messaging, { title: m('deleteTitle'), message: m('deleteText'), label: m('delete'), run: () => space.delete(message) });
+  const entries: MenuEntry[] = [{ label: m('copy'), action: 'copy', glyph: 'link', run: () => void app.copy(text, m('copied')) }];
+  if (own && !isReadOnly(space) && (content?.text || content?.files)) entries.push({ label: m('edit'), action: 'edit', glyph: 'edit', run: () => edit(message) });
+  if ((own || space.info.moderator) && !space.info.archived) entries.push({ label: m('delete'), action: 'delete', glyph: 'close', danger: true, run: confirmDelete });
+  return entries;
+}

@@ -1,0 +1,45 @@
+// The names of accounts and spaces.
+
+import type { MessagingClient } from '../../../lib/messaging/client';
+import type { Space } from '../../../lib/messaging/space';
+import { domainOf } from '../../../lib/messaging/wire';
+import type { Presence } from '../../../lib/messaging/wire';
+import { language } from '../../../ui/i18n';
+import { m } from '../../../ui/text/messaging';
+
+export function isExternal(client: MessagingClient, account: string): boolean {
+  return domainOf(account) !== domainOf(client.account);
+}
+
+export function nameOf(client: MessagingClient, account: string): string {
+  const person = client.directory.get(account);
+  if (person) return person.name;
+  if (isExternal(client, account)) return m('externalAccount', { domain: domainOf(account) });
+  return person === null ? m('deletedAccount') : '…';
+}
+
+export function listNames(client: MessagingClient, accounts: readonly string[]): string[] {
+  return accounts.map((account) => nameOf(client, account));
+}
+
+export function joinNames(names: readonly string[]): string {
+  return new Intl.ListFormat(language()).format(names);
+}
+
+export function titleOf(client: MessagingClient, space: Space): string {
+  const { peer, title, titleUnreadable, host } = space.info;
+  if (peer) return nameOf(client, peer);
+  if (titleUnreadable) return m('titleUnreadable');
+  if (title.trim()) return title;
+  return host ? m('hostedSpace', { domain: host }) : m('untitled');
+}
+
+export function describePresence(presence: Presence): string {
+  return m(presence === 'offline' ? 'presenceOffline' : presence);
+}
+
+/** Matches regardless of case and of character width. */
+export function matchesQuery(text: string, query: string): boolean {
+  const fold = (s: string): string => s.normalize('NFKC').toLowerCase();
+  return fold(text).includes(fold(query));
+}

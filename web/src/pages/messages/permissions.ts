@@ -1,0 +1,11 @@
+// The actions that a space offers to the user.
+
+import type { Space } from '../../lib/messaging/space';
+
+export const isReadOnly = ({ info }: Space): boolean => info.archived === true || info.peerGone === true;
+
+const canManage = ({ info }: Space): boolean => !info.peer && (info.moderator || !info.moderated);
+
+export const canRename = (space: Space): boolean => canManage(space) && !space.info.archived;
+
+export const canManageMembers = (space: Space): boolean => canManage(space) && !space.info.host;

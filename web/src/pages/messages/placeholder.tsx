@@ -1,0 +1,28 @@
+import type { VNode } from 'preact';
+import { Button } from '../../ui/components/button';
+import { Icon } from '../../ui/components/icon';
+import { m } from '../../ui/text/messaging';
+import { useMessaging, useSelector } from './context';
+import { NewDirectDialog, NewGroupDialog, showDialog } from './dialogs';
+import { PendingRow } from './history/message';
+
+/** Fills the place of a conversation. It also offers the unsent messages of spaces that the user has left. */
+export function Placeholder({ isMissing }: { isMissing: boolean }): VNode {
+  const messaging = useMessaging();
+  const unsent = useSelector((client) => client.outbox.entries.filter((entry) => entry.error && !client.getSpace(entry.space)));
+  return (
+    <main class="msg-placeholder">
+      <Icon name="lock" />
+      <h2>{m('welcome')}</h2>
+      <p class="help">{m(isMissing ? 'notMember' : 'welcomeText')}</p>
+      <div class="row center">
+        <Button variant="primary" action="new-direct" onClick={() => showDialog(messaging, <NewDirectDialog />)}>{m('newDirect')}</Button>
+        <Button action="new-group" onClick={() => showDialog(messaging, <NewGroupDialog />)}>{m('newGroup')}</Button>
+      </div>
+      <section class="msg-unsent" hidden={unsent.length === 0}>
+        <h3>{m('unsent')}</h3>
+        <div>{unsent.map((entry) => <PendingRow key={entry.id} space={null} entry={entry} continued={false} />)}</div>
+      </section>
+    </main>
+  );
+}

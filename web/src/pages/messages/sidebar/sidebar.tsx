@@ -1,0 +1,92 @@
+// The list of spaces, with a search of their titles and of the directory.
+
+import type { Ref, VNode } from 'preact';
+import { useRef, useState } from 'preact/hooks';
+import { IconButton } from '../../../ui/components/button';
+import { LanguageSelect } from '../../../ui/components/header';
+import { Icon, Logo } from '../../../ui/components/icon';
+import { MenuButton } from '../../../ui/components/menu';
+import type { MenuEntry } from '../../../ui/components/menu';
+import { t } from '../../../ui/i18n';
+import { m } from '../../../ui/text/messaging';
+import { AccountMenu } from '../../account/accountmenu';
+import { Link } from '../../account/link';
+import { runAction, useMessaging, useSelector } from '../context';
+import { NewDirectDialog, NewGroupDialog, showDialog, visitDirect } from '../dialogs';
+import { isComposing, moveFocus } from '../keyboard';
+import { useDirectorySearch } from '../people/directorysearch';
+import { PersonSummary } from '../people/labels';
+import { matchesQuery, titleOf } from '../people/names';
+import { OptionsMenu } from './options';
+import { SpaceRow } from './spacerow';
+
+const resultSelector = '.msg-spaces :is(a, button)';
+
+interface SidebarProps {
+  readonly selected: string;
+  readonly input: Ref<HTMLInputElement>;
+  readonly searchButton: Ref<HTMLButtonElement>;
+  onSearch(text: string): void;
+}
+
+export function Sidebar({ selected, input, searchButton, onSearch }: SidebarProps): VNode {
+  const messaging = useMessaging();
+  const { app } = messaging;
+  const element = useRef<HTMLElement>(null);
+  const [query, setQuery] = useState('');
+  const listCreateEntries = (): MenuEntry[] => [
+    { label: m('newDirect'), action: 'new-direct', glyph: 'chat', run: () => showDialog(messaging, <NewDirectDialog />) },
+    { label: m('newGroup'), action: 'new-group', glyph: 'people', run: () => showDialog(messaging, <NewGroupDialog />) },
+  ];
+  const openFirstResult = (e: KeyboardEvent): void => {
+    if (e.key !== 'Enter' || !query || e.altKey || isComposing(e)) return;
+    e.preventDefault();
+    element.current?.querySelector<HTMLElement>(resultSelector)?.click();
+  };
+  return (
+    <nav ref={element} class="msg-sidebar" aria-label={m('spaces')} onKeyDown={(e) => moveFocus(e, `#msg-search, ${resultSelector}`)}>
+      <header class="msg-bar">
+        <Link app={app} href="/" class="brand" aria-label={t('app.name')} title={t('app.name')}><Logo /></Link>
+        <h1>{m('title')}</h1>
+        <IconButton ref={searchButton} icon="search" label={m('searchMessages')} action="search-messages" onClick={() => onSearch('')} />
+        <MenuButton icon="plus" label={m('create')} action="new-conversation" entries={listCreateEntries} />
+        <OptionsMenu />
+      </header>
+      <div class="search">
+        <Icon name="search" />
+        <input ref={input} class="input" id="msg-search" type="search" autocomplete="off" maxLength={100} aria-label={m('search')} placeholder={m('search')}
+          value={query} onInput={(e) => setQuery(e.currentTarget.value)} onKeyDown={openFirstResult} />
+      </div>
+      <div class="msg-spaces" onClick={(e) => (e.target as Element).closest('a, button') && setQuery('')}>
+        <Results query={query.trim()} selected={selected} onSearch={onSearch} />
+      </div>
+      <footer><AccountMenu app={app} /><LanguageSelect onChange={(value) => app.setLanguage(value)} /></footer>
+    </nav>
+  );
+}
+
+function Results({ query, selected, onSearch }: { query: string } & Pick<SidebarProps, 'selected' | 'onSearch'>): VNode {
+  const messaging = useMessaging();
+  const spaces = useSelector((client) => client.spaces.filter((space) => !query || matchesQuery(titleOf(client, space), query)));
+  const found = useDirectorySearch(query);
+  const people = found.people.filter(({ account }) => !spaces.some((space) => space.info.peer === account));
+  return (
+    <>
+      <ul>{spaces.map((space) => <SpaceRow key={space.id} space={space} isSelected={space.id === selected} />)}</ul>
+      {people.length > 0 && <h2>{m('searchPeople')}</h2>}
+      <ul>
+        {people.map((person) => (
+          <li key={person.account}>
+            <button class="msg-person" type="button" onClick={() => void runAction(messaging, visitDirect(messaging, person.account))}><PersonSummary person={person} /></button>
+          </li>
+        ))}
+      </ul>
+      {query !== '' && (
+        <button class="msg-person msg-find-messages" type="button" data-action="find-messages" onClick={() => onSearch(query)}>
+          <Icon name="search" /><span class="msg-name">{m('searchFor', { text: query })}</span>
+        </button>
+      )}
+      <p class="help" role="status">{spaces.length === 0 && (query ? found.status : m('noSpaces'))}</p>
+    </>
+  );
+}

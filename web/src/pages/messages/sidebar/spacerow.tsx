@@ -1,0 +1,38 @@
+import type { ComponentChildren, VNode } from 'preact';
+import type { Space } from '../../../lib/messaging/space';
+import { joinClasses } from '../../../ui/classes';
+import { Icon } from '../../../ui/components/icon';
+import { m } from '../../../ui/text/messaging';
+import { Link } from '../../account/link';
+import { useMessaging, useSelector } from '../context';
+import { memoByContent } from '../memo';
+import { needsAttention } from '../notifications';
+import { BotTag, ExternalTag, PresenceAvatar } from '../people/labels';
+import { titleOf } from '../people/names';
+import { pathOfSpace } from '../route';
+
+export const SpaceRow = memoByContent(({ space, isSelected }: { space: Space; isSelected: boolean }) => {
+  const { app } = useMessaging();
+  const { title, info } = useSelector((client) => ({ title: titleOf(client, space), info: space.info }));
+  const { peer, unread, external, mentioned } = info;
+  const muted = info.notify === 'none';
+  return (
+    <li>
+      <Link app={app} href={pathOfSpace(space.id)} class={joinClasses('msg-space', unread > 0 && !muted && 'unread')} aria-current={isSelected ? 'page' : 'false'}>
+        <PresenceAvatar name={title} account={peer} />
+        <span class="msg-name">{title}</span>
+        <BotTag account={peer} />
+        {external && <ExternalTag />}
+        {muted && <Indicator class="msg-muted" label={m('muted')}><Icon name="soundOff" /></Indicator>}
+        {mentioned && <Indicator class="msg-badge mention" label={m('mentionsYou')}>@</Indicator>}
+        {unread > 0 && (
+          <Indicator class={joinClasses('msg-badge count', !needsAttention(info) && 'quiet')} label={m('unreadCount', { count: unread })}>{unread > 99 ? '99+' : unread}</Indicator>
+        )}
+      </Link>
+    </li>
+  );
+});
+
+function Indicator({ label, ...native }: { class?: string; label: string; children: ComponentChildren }): VNode {
+  return <span role="img" aria-label={label} title={label} {...native} />;
+}

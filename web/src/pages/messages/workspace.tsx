@@ -1,0 +1,119 @@
+// The sidebar and the space that the URL names.
+
+import type { VNode } from 'preact';
+import { useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
+import type { Space } from '../../lib/messaging/space';
+import { joinClasses } from '../../ui/classes';
+import { ErrorBoundary } from '../../ui/components/boundary';
+import { closeDialog } from '../../ui/components/dialog';
+import { Icon } from '../../ui/components/icon';
+import { useEventListener } from '../../ui/hooks';
+import { t } from '../../ui/i18n';
+import { m } from '../../ui/text/messaging';
+import { ChangeFeed } from './changefeed';
+import { MessagingContext, useChangeEffect, useMessaging, useSelector } from './context';
+import type { Messaging } from './context';
+import { Conversation } from './conversation/conversation';
+import { isComposing, readArrowStep } from './keyboard';
+import { needsAttention } from './notifications';
+import { Placeholder } from './placeholder';
+import { pathOfSpace, readRoute } from './route';
+import { SearchPanel } from './search/panel';
+import { Sidebar } from './sidebar/sidebar';
+
+const offlineGraceMs = 1500;
+const maxPeersWatched = 100;
+
+export function Workspace({ app, client }: Omit<Messaging, 'changes'>): VNode {
+  const messaging = useMemo(() => ({ app, client, changes: new ChangeFeed() }), [app, client]);
+  useLayoutEffect(() => client.on('change', messaging.changes.notify), [messaging]);
+  useLayoutEffect(() => closeDialog, [client]);
+  useEventListener(document, 'visibilitychange', messaging.changes.notify);
+  useDocumentTitle(messaging);
+  return (
+    <MessagingContext.Provider value={messaging}>
+      <div class="msg-workspace"><OfflineBanner /><Columns /></div>
+    </MessagingContext.Provider>
+  );
+}
+
+function Columns(): VNode {
+  const { changes } = useMessaging();
+  const route = useSelector(readRoute);
+  const space = useSelector((client) => client.getSpace(route.space));
+  useLayoutEffect(() => {
+    if (!space || !route.message) return;
+    history.replaceState(null, '', pathOfSpace(space.id, route.thread)); // so that the same link works again
+    changes.notify();
+  });
+  usePresenceSubscription(space);
+  return (
+    <div class={joinClasses('msg-columns', space && 'open')}>
+      <ErrorBoundary><Navigation selected={route.space} /></ErrorBoundary>
+      {space ? <Conversation key={space.id} space={space} thread={route.thread} target={route.message} /> : <Placeholder isMissing={route.space !== ''} />}
+    </div>
+  );
+}
+
+/** The list of spaces, or the message search in its place. */
+function Navigation({ selected }: { selected: string }): VNode {
+  const { app, client } = useMessaging();
+  const [search, setSearch] = useState<string | null>(null);
+  const input = useRef<HTMLInputElement>(null);
+  const searchButton = useRef<HTMLButtonElement>(null);
+  const hasSearched = useRef(false);
+  useLayoutEffect(() => {
+    hasSearched.current ||= search !== null;
+    if (hasSearched.current) (search === null ? searchButton : input).current?.focus();
+  }, [search]);
+  useEventListener(document, 'keydown', (e: KeyboardEvent) => {
+    if (isComposing(e) || document.querySelector('dialog[open]')) return;
+    if ((e.ctrlKey || e.metaKey) && e.key === 'k') {
+      input.current?.focus();
+    } else if (e.altKey && readArrowStep(e)) {
+      const { spaces } = client;
+      const next = spaces[spaces.findIndex(({ id }) => id === selected) + readArrowStep(e)];
+      if (next) app.visit(pathOfSpace(next.id));
+    } else return;
+    e.preventDefault();
+  });
+  if (search !== null) return <SearchPanel initialText={search} input={input} onClose={() => setSearch(null)} />;
+  return <Sidebar selected={selected} input={input} searchButton={searchButton} onSearch={setSearch} />;
+}
+
+function OfflineBanner(): VNode {
+  const connected = useSelector((client) => client.connected);
+  const [shown, setShown] = useState(false);
+  useLayoutEffect(() => {
+    if (connected) return setShown(false);
+    const timer = setTimeout(() => setShown(true), offlineGraceMs);
+    return () => clearTimeout(timer);
+  }, [connected]);
+  return <div role="status">{shown && <p class="msg-banner"><Icon name="warning" />{m('offline')}</p>}</div>;
+}
+
+/** The title also changes in a hidden tab. It names no space, because browsers keep titles in their history. */
+function useDocumentTitle({ client, changes }: Messaging): void {
+  useLayoutEffect(() => {
+    const updateTitle = (): void => {
+      const count = client.spaces.filter((space) => needsAttention(space.info)).length;
+      const title = `${count > 0 ? `(${count}) ` : ''}${m('title')} · ${t('app.name')}`;
+      if (document.title !== title) document.title = title;
+    };
+    updateTitle();
+    const subscriptions = [changes.subscribe(updateTitle), client.on('change', () => document.hidden && updateTitle())];
+    return () => {
+      for (const unsubscribe of subscriptions) unsubscribe();
+      document.title = t('app.name');
+    };
+  }, [client, changes]);
+}
+
+function usePresenceSubscription(space: Space | undefined): void {
+  const { client } = useMessaging();
+  useChangeEffect(() => {
+    const peers = client.spaces.map(({ info }) => info.peer).filter(Boolean).slice(0, maxPeersWatched);
+    client.activity.followPresence([...peers, ...space?.members.current?.map(({ account }) => account) ?? []]);
+  }, [space]);
+  useLayoutEffect(() => () => client.activity.followPresence([]), [client]);
+}
