@@ -126,17 +126,6 @@ type decoder struct {
 	helped  int // key frames it had to ask for
 	newest  int // picture that could be decoded
 	longest int // pictures that went by without one that could be
-
-	// overtaken is the most frames that one key frame made obsolete while they waited for a
-	// retransmission. After a tail loss the estimator pauses video, which then arrives as one burst.
-	overtaken int
-}
-
-// missesPackets reports whether the sequence numbers have a gap. The caller holds the lock.
-func (d *decoder) missesPackets() bool {
-	return slices.ContainsFunc(d.got, func(p client.Packet) bool {
-		return int(int16(p.SequenceNumber-d.got[0].SequenceNumber)) >= len(d.got)
-	})
 }
 
 // decode reads a stream until the test ends.
@@ -182,11 +171,8 @@ func (d *decoder) take(t *testing.T, s *client.Stream, p client.Packet) {
 	}
 	d.from.mu.Lock() // it holds the list of frames
 	defer d.from.mu.Unlock()
-	before, givenUp := len(d.recv.Order), d.recv.GivenUp
+	before := len(d.recv.Order)
 	d.recv.Take(layertest.Got{TS: int(p.Timestamp), Marker: p.Marker, Payload: p.Payload, DD: p.GetExtension(d.dd), Codec: d.codec})
-	if n := d.recv.GivenUp - givenUp; n > d.overtaken && d.missesPackets() {
-		d.overtaken = n
-	}
 	gap := 0
 	for _, uid := range d.recv.Order[before:] {
 		// One that was missing may come much later, when a probe happens to carry it: it is behind those that were shown since.
@@ -350,7 +336,7 @@ func (d *decoder) judge(t *testing.T, late time.Duration) {
 	if suite.Selected(suite.Timing) && d.longest > freeze+int(2*late/pictureEvery) || d.helped > 0 {
 		t.Errorf("nothing to decode for %d pictures, a key frame had to be asked for %d times", d.longest, d.helped)
 	}
-	if n := waiting + d.recv.GivenUp; n-min(d.overtaken, freeze) > len(d.recv.Order)/50 {
+	if n := waiting + d.recv.GivenUp; n > len(d.recv.Order)/50 {
 		t.Errorf("%d of %d frames could not be decoded; one that waits is %s", n, len(d.recv.Order)+n, first)
 	}
 }

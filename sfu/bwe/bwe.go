@@ -86,6 +86,8 @@ type Estimator struct {
 	ctl   control
 	stall stallDetector
 
+	shaper shaperDetector
+
 	feedbacks  uint64
 	feedbackAt int64 // last
 	told       int64 // newest number that this feedback is the first to tell of, 0: none
@@ -218,6 +220,9 @@ func (e *Estimator) Target() uint64 { return uint64(e.target) }
 // PacingRate is how fast what waits may leave, in bit/s: a frame is spread over less than its interval, but not sent as one
 // burst. Audio need not wait.
 func (e *Estimator) PacingRate() uint64 {
+	if p := &e.probe; e.shaper.isProbing(p) {
+		return uint64(max(2.5*e.target, 1.5*p.rate)) // the probe must leave room for media
+	}
 	if c := &e.ctl; c.held || c.rivalry || c.heldAt != 0 && e.now-c.heldAt < afterHold {
 		return uint64(1.2 * e.target) // what has waited must not make the queue again
 	}

@@ -164,6 +164,9 @@ func (e *Estimator) silent(now int64) bool {
 // time. Where that is next to nothing of what we send, there would have been others, and late ones; it is the receiver that has not
 // looked at its socket for a moment.
 func (e *Estimator) mayQueue(now int64) bool {
+	if e.flight.waiting < lateEnough {
+		return false // a tail loss; pausing would also stop the packets that reveal it
+	}
 	late := float64(e.inQueue(now))
 	return late > moment || late*e.sent.rate(now/1000, 300_000) < collapse*packetSize*8e6
 }

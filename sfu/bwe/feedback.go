@@ -96,7 +96,7 @@ func (e *Estimator) arrived(ext, arrival int64, timed bool, now int64) {
 		}
 	}
 	e.delay.add(sent, arrival, int(r.size))
-	e.stall.addPacket(arrival, e.delay.newest(), int(r.size))
+	e.stall.addPacket(sent, arrival, e.delay.newest(), int(r.size))
 	e.bursts.AddPacket(ext, sent, arrival, int(r.size))
 	e.acked.add(arrival, int(r.size))
 	e.probe.arrived(r.probe, sent, arrival, int(r.size))
@@ -146,6 +146,7 @@ func (e *Estimator) finish(now int64) {
 	if !e.ctl.rivalry {
 		e.byLoss(now)
 	}
+	e.shaper.checkOverload(e, now)
 	e.stall.noteTarget(e.target)
 	if e.rtt > 0 && e.delay.newest() < e.threshold()/2 {
 		e.inFront(now)

@@ -27,6 +27,7 @@ const (
 	probeUp       = 3.2  // times the target at most, in a probe for an upgrade
 	probeSoon     = 200 * millisecond
 	probeUse      = 1500 * millisecond
+	probeIdle     = 3 * second
 	probeRetry    = second
 	probeRetryMax = 4 * second
 	probeCalm     = second // after a queue, and a second more for each Mbit/s
@@ -86,7 +87,7 @@ func (e *Estimator) Probe(now int64) (Probe, bool) {
 	if !p.active && !e.beginProbe(e.now) {
 		return Probe{}, false
 	}
-	if e.now-p.startAt > probeTimeout+p.length() {
+	if e.now-p.startAt > probeTimeout+p.length() || e.now-p.startAt > probeTimeout && e.ctl.stalled {
 		e.abandonProbe(e.now)
 		return Probe{}, false
 	}
@@ -145,7 +146,7 @@ func (e *Estimator) beginProbe(now int64) bool {
 		id++
 	}
 	// Jitter blurs a short probe.
-	length := probeTime + int64(1500*e.spread())
+	length := e.shaper.startProbe(now) + int64(1500*e.spread())
 	p.id, p.rate, p.startAt, p.active = id, rate, now, true
 	p.bytes = max(probeBytes, int(rate/8*float64(length)/float64(second)))
 	p.sent, p.burstBytes, p.got, p.gotFirst, p.lost = 0, 0, 0, 0, 0
@@ -155,6 +156,9 @@ func (e *Estimator) beginProbe(now int64) bool {
 
 // calm says that nothing speaks against more.
 func (e *Estimator) calm(now int64) bool {
+	if e.feedbacks > 0 && now-e.flight.last(now) > probeIdle {
+		return true // signs of congestion are stale, and an idle path yields no feedback to clear them
+	}
 	c := &e.ctl
 	return !c.held && !c.stalled && !c.rivalry && e.delay.low() < e.threshold() && e.loss.askedAt == 0 &&
 		e.loss.ratio(now) <= max(lossMinimum, 1.5*e.loss.inherent+0.03)
@@ -250,6 +254,7 @@ func (p *prober) judge(now, patience int64, spread float64) (rate float64, full,
 // judgeProbe makes the target of what a probe has shown.
 func (e *Estimator) judgeProbe(now int64) {
 	p := &e.probe
+	e.shaper.abortIfCongested(e, now)
 	rate, full, done := p.judge(now, 2*e.rtt+2*e.interval, e.spread())
 	if !done {
 		return
@@ -260,6 +265,9 @@ func (e *Estimator) judgeProbe(now int64) {
 		p.nextAt = now // feedback was lost, and says nothing
 	case full:
 		p.retry, p.nextAt, p.provenAt = probeRetry, now, now
+		if !p.initial {
+			e.shaper.proven, e.shaper.provenAt = rate, now
+		}
 		e.set(max(e.target, rate))
 		e.ctl.grewAt = now
 		if rate > e.ctl.limit {

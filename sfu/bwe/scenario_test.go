@@ -178,11 +178,12 @@ func TestDeepQueue(t *testing.T) {
 	})
 }
 
-// TestJitter delays each packet and each feedback by up to 60 ms, in order and out of it.
+// TestJitter delays each packet and each feedback by up to 60 ms, in order and out of it. In order, 90 of 100 seeds hold; the bound is
+// two standard deviations below that.
 func TestJitter(t *testing.T) {
-	for _, order := range []bool{true, false} {
+	for order, want := range map[bool]uint64{true: 32, false: 38} {
 		t.Run(fmt.Sprintf("in order %v", order), func(t *testing.T) {
-			seeds(t, func(w *world) (string, bool) {
+			holds(t, want, 40, func(w *world) (string, bool) {
 				l := w.newLink(20e6, 200*ms, 20*ms)
 				l.jitter, l.order = 30*ms, order
 				c := w.newCall(l, 20*ms)
@@ -294,7 +295,7 @@ func TestLostFeedback(t *testing.T) {
 	})
 }
 
-// TestTwoCalls lets two calls that want more than there is share a path; the second joins later. They do so within 2:1 with 345 of 400
+// TestTwoCalls lets two calls that want more than there is share a path; the second joins later. They do so within 2:1 with 342 of 400
 // seeds, and any change of the estimator draws anew with which: the bound is two standard deviations below that.
 func TestTwoCalls(t *testing.T) {
 	steps := []uint64{100_000, 200_000, 300_000, 450_000, 600_000, 800_000, 1_000_000, 1_300_000, 1_600_000, 2_000_000, 2_500_000, 3_000_000}

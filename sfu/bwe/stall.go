@@ -5,6 +5,11 @@ const (
 	// so many large packets meanwhile.
 	stallPackets = 8
 
+	// A receiver empties its socket when it runs. A backlog that outlasts so many gaps and so many
+	// microseconds is the queue of a link that delivers in bursts.
+	maxBacklogGaps = 3
+	maxBacklogTime = 300_000
+
 	// A receiver that stalls twice within starvedWithin is starved. It gets back only a share of a
 	// reduced target, because the load may be the cause.
 	starvedWithin = 3 * second
@@ -26,6 +31,23 @@ type delayEpisode struct {
 
 	lastGap, lastGapEnd int64
 	burstBytes          int64 // since lastGapEnd
+	batchSent           int64 // send time of the packet that ended the last gap
+
+	backlogGaps, backlogTime int64 // since the receiver last caught up
+}
+
+// isQueue reports whether the backlog has lasted too long for a stall.
+func (ep *delayEpisode) isQueue() bool {
+	return ep.backlogGaps > maxBacklogGaps && ep.backlogTime > maxBacklogTime
+}
+
+// trackBacklog takes a packet's queuing delay and the gap before its arrival.
+func (ep *delayEpisode) trackBacklog(queue, gap int64) {
+	if queue-gap < moment && !ep.isQueue() { // less may be jitter
+		ep.backlogGaps, ep.backlogTime = 0, 0
+	} else if ep.backlogTime += gap; gap > quiet {
+		ep.backlogGaps++
+	}
 }
 
 // stallDetector distinguishes a receiver that does not read its socket from a queue on the path. A
@@ -40,23 +62,28 @@ type stallDetector struct {
 
 	trialAt, trialInterval int64
 	trialFailed            bool
+	trialPartial           bool // the last trial fell short of the next layer, and so tested nothing
 }
 
-// addPacket takes an arrival and its queuing delay, in microseconds.
-func (s *stallDetector) addPacket(arrival, queue int64, size int) {
+// addPacket takes a send time, an arrival time and the queuing delay, in microseconds.
+func (s *stallDetector) addPacket(sent, arrival, queue int64, size int) {
 	ep, gap := &s.episode, min(max(arrival-s.lastArrival, 0), queue)
 	s.lastArrival = max(s.lastArrival, arrival)
 	if queue < quiet && ep.peak == 0 {
 		return
 	}
 	ep.peak, ep.duration = max(ep.peak, queue), ep.duration+gap
+	ep.trackBacklog(queue, gap)
 	if gap > quiet {
+		ep.batchSent = sent
 		ep.gaps, ep.lastGap, ep.lastGapEnd, ep.burstBytes = ep.gaps+gap, gap, arrival, 0
-	} else if ep.burstBytes += int64(size); ep.lastGap*ep.burstBytes >= stallPackets*packetSize*(s.lastArrival-ep.lastGapEnd) {
-		ep.stalls, ep.gaps = ep.stalls+ep.gaps, 0
+	} else if sent-ep.batchSent >= burst { // a shaper releases a GSO batch whole, at any rate
+		if ep.burstBytes += int64(size); ep.lastGap*ep.burstBytes >= stallPackets*packetSize*(s.lastArrival-ep.lastGapEnd) {
+			ep.stalls, ep.gaps = ep.stalls+ep.gaps, 0
+		}
 	}
 	if queue < quiet {
-		stalled := 2*ep.stalls > ep.duration
+		stalled := 2*ep.stalls > ep.duration && !ep.isQueue()
 		s.ended, s.trialFailed = s.ended || stalled, s.trialFailed || !stalled && ep.peak > deep
 		*ep = delayEpisode{}
 	}
@@ -78,7 +105,7 @@ func (s *stallDetector) excuseDelay(e *Estimator, now int64) bool {
 			s.raiseOnTrial(e, now)
 		}
 		s.before = e.target
-	} else if c.held || 2*stalls <= ep.duration || ep.peak > hopeless {
+	} else if c.held || 2*stalls <= ep.duration || ep.peak > hopeless || ep.isQueue() {
 		return false
 	}
 	c.doubt, c.silent, c.over, c.slow, c.clearAt = false, false, false, 0, now
@@ -111,7 +138,10 @@ func (s *stallDetector) raiseOnTrial(e *Estimator, now int64) {
 		interval = min(2*s.trialInterval, maxTrialInterval)
 	}
 	if low && e.probe.want > e.target && e.loss.ratio(now) <= lossMinimum && now-s.trialAt >= interval {
-		s.trialAt, s.trialInterval, s.trialFailed = now, max(interval, minTrialInterval), false
+		if s.trialFailed || !s.trialPartial {
+			s.trialInterval = max(interval, minTrialInterval)
+		}
 		e.set(min(1.1*e.probe.want, max(2*e.target, trialRate)))
+		s.trialAt, s.trialFailed, s.trialPartial = now, false, e.target < e.probe.want
 	}
 }

@@ -15,6 +15,7 @@ import (
 type path struct {
 	c     *client
 	rate  int64 // bit/s
+	burst int64 // bytes that a token bucket passes at once
 	queue int64 // longest, in time; what does not fit is lost
 	delay int64 // behind it
 	back  int64 // of reports on their way to the node
@@ -31,6 +32,9 @@ type path struct {
 	feedbackAt int64
 	reports    []report // on their way
 	view       *viewer  // nil: nobody looks
+
+	gso  bool  // the token bucket releases packets that were sent together as one unit
+	slot int64 // the link delivers only at multiples of this time
 
 	stalled func(now int64) bool // reports whether the receiver is not running; nil: it always is
 	readAt  int64                // when it has read the last packet
@@ -67,16 +71,26 @@ type report struct {
 
 // carry takes what the node has sent to the receiver through the bottleneck.
 func (p *path) carry(now int64) {
+	batch, batchAt := 0, int64(0)
 	for ; p.seen < len(p.c.got); p.seen++ {
 		x := p.c.got[p.seen]
-		start := max(x.at, p.free)
+		start := max(x.at-p.burst*8*sec/p.rate, p.free)
 		if start-x.at > p.queue {
 			p.lost++
 			continue
 		}
 		p.free = start + int64(len(x.raw)+16+28)*8*sec/p.rate
 		p.longest = max(p.longest, p.free-x.at)
-		x.at = p.free + p.delay
+		if x.at != batchAt || int64(batch+1)*1200 > p.burst {
+			batch, batchAt = 0, x.at
+		}
+		if x.at = max(x.at, p.free) + p.delay; p.slot > 0 {
+			x.at += p.slot - x.at%p.slot
+		}
+		for i := 1; p.gso && i <= batch; i++ {
+			p.arrived[len(p.arrived)-i].at = x.at
+		}
+		batch++
 		p.arrived = append(p.arrived, x)
 	}
 	if p.stalled != nil && p.stalled(now) {
@@ -205,7 +219,7 @@ func (k *call) run(d int64, until func() bool) int64 {
 	due := func(every int64) bool { return (k.now-k.begun)/every != (k.now+5*ms-k.begun)/every }
 	k.late = 0
 	for k.now-from < d {
-		if due(20 * ms) {
+		if k.voice != nil && due(20*ms) {
 			k.voice.push(make([]byte, 80))
 		}
 		if due(33 * ms) {

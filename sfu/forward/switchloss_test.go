@@ -82,6 +82,8 @@ type switchingSubscriber struct {
 	feedback rtcp.TWCCRecorder
 	highest  int64
 	missing  map[int64]int64 // since when, by sequence number
+
+	sentAt, longestPause int64 // of the packets that the SFU sends
 }
 
 func (s *switchingSubscriber) receivePacket(p packet) {
@@ -117,6 +119,10 @@ func (s *switchingSubscriber) receivePacket(p packet) {
 func (s *switchingSubscriber) exchangePackets() {
 	now := s.r.now
 	for _, p := range s.take() {
+		if s.sentAt != 0 {
+			s.longestPause = max(s.longestPause, now-s.sentAt)
+		}
+		s.sentAt = now
 		s.link.sendAt(now, func() { s.receivePacket(p) })
 	}
 	s.link.deliverDue(now)
@@ -179,6 +185,9 @@ func runLossySwitches(t *testing.T, seed uint64, spacing int64) {
 	for _, s := range subscribers {
 		decoded := len(s.decoder.Order)
 		switches := len(slices.CompactFunc(s.decoder.Order, func(a, b int) bool { return frames[a].Stream == frames[b].Stream })) - 1
+		if s.longestPause > 120*ms {
+			t.Errorf("video paused for %d ms on a link without a queue", s.longestPause/ms)
+		}
 		if decoded < 400 || switches < 3 {
 			t.Errorf("%d frames decoded, %d switches", decoded, switches)
 		}

@@ -1,0 +1,125 @@
+package forward_test
+
+import (
+	"fmt"
+	"testing"
+
+	"github.com/sotto-edge/sotto/internal/rtp"
+)
+
+// shapedCall adds a single-layer video of 700 kbit/s and 15 frames per second to a call with a small camera.
+type shapedCall struct {
+	*call
+	large  *source
+	frames int
+}
+
+const largeSSRC = 1003
+
+func newShapedCall(t *testing.T, camera int) *shapedCall {
+	k := newCall(t, 20e6, camera)
+	k.p.view = newViewer(k.c)
+	track, large := k.join(3, theirs).video("1", 0x33330001, 0x33330002)
+	k.c.slot(3, rtp.KindVideo, vp8).Bind(track, k.now)
+	return &shapedCall{call: k, large: large}
+}
+
+// play runs the call for d and returns for how long the large video was forwarded.
+func (k *shapedCall) play(d int64) (forwarded int64) {
+	const interval = 65 * ms
+	for end := k.now + d; k.now < end; k.frames++ {
+		head, size, before := delta(""), 700_000/8/15, len(k.c.got)
+		if k.large.c.pli() > 0 || k.frames%30 == 0 {
+			head, size = key(""), 2*size
+		}
+		k.large.picture(head, size)
+		k.run(interval, nil)
+		if len(of(k.c.got[before:], largeSSRC)) > 0 {
+			forwarded += interval
+		}
+	}
+	return forwarded
+}
+
+// shapedLink is a bottleneck of 400 kbit/s; see path for the fields.
+type shapedLink struct {
+	burst, queue, slot int64
+	gso                bool
+}
+
+func (l shapedLink) applyTo(p *path) {
+	p.rate, p.burst, p.queue, p.slot, p.gso = 400e3, l.burst, l.queue, l.slot, l.gso
+}
+
+var shapedLinks = map[string]shapedLink{
+	"small bucket":        {burst: 8 << 10, queue: 200 * ms},
+	"large bucket":        {burst: 128 << 10, queue: 200 * ms},
+	"short queue":         {burst: 32 << 10, queue: 50 * ms},
+	"GSO":                 {burst: 8 << 10, queue: 360 * ms, gso: true},
+	"GSO and short queue": {burst: 16 << 10, queue: 100 * ms, gso: true},
+	"policer":             {burst: 32 << 10},
+	"time slots":          {queue: 300 * ms, slot: 40 * ms},
+}
+
+// A token bucket passes a short probe at any bitrate. A video that exceeds its sustained rate stays
+// paused all the same, and resumes when the limit is lifted.
+func TestOversizedVideoStaysPausedBehindShaper(t *testing.T) {
+	for name, link := range shapedLinks {
+		for i, camera := range []int{30e3, 80e3, 200e3} {
+			t.Run(fmt.Sprint(name, " ", camera), func(t *testing.T) {
+				k := newShapedCall(t, camera)
+				k.p.delay, k.p.back = int64(i)*10*ms, int64(i)*10*ms
+				k.play(4 * sec)
+				link.applyTo(k.p)
+				k.play(12 * sec)
+				early := k.p.lost
+				k.p.lost, k.p.through, k.p.view.shown = 0, 0, nil
+				last, frozen := k.now, int64(0)
+				forwarded := k.play(60 * sec)
+				for _, at := range append(k.p.view.shown, k.now) {
+					if at-last > 200*ms {
+						frozen += at - last
+					}
+					last = at
+				}
+				lost, sent := k.p.lost, k.p.lost+k.p.through
+				k.p.rate = 20e6
+				lifted := k.now
+				for k.play(sec) < sec/2 && k.now-lifted < 60*sec {
+				}
+				t.Logf("forwarded %d ms, lost %d then %d of %d, camera frozen %d ms, resumed after %d s", forwarded/ms, early, lost, sent, frozen/ms, (k.now-lifted)/sec)
+				if forwarded > 3*sec || 20*lost > sent || frozen > 4*sec {
+					t.Error("the large video disturbs the call")
+				}
+				if link.burst > 0 && forwarded > 0 {
+					t.Error("the token bucket misled a probe")
+				}
+				if k.now-lifted > 12*sec {
+					t.Error("the large video resumed late")
+				}
+			})
+		}
+	}
+}
+
+// Without audio, a paused video leaves the path idle, so no feedback shows that congestion has ended.
+func TestOnlyVideoResumesAfterCongestion(t *testing.T) {
+	for name, link := range shapedLinks {
+		for phase := range int64(4) {
+			t.Run(fmt.Sprint(name, " ", phase), func(t *testing.T) {
+				k := newShapedCall(t, 0)
+				k.voice, k.m.s, k.p.delay = nil, nil, phase*7*ms
+				k.play(4*sec + phase*200*ms)
+				link.applyTo(k.p)
+				k.play(12 * sec)
+				limited := k.play(30 * sec)
+				k.p.rate = 20e6
+				k.play(15 * sec)
+				// A larger bucket carries the video for seconds at a time.
+				if lifted := k.play(5 * sec); link.burst <= 16<<10 && limited > 5*sec || lifted < 4*sec {
+					t.Errorf("forwarded for %d ms of 30 s under the limit, and %d ms of 5 s afterwards", limited/ms, lifted/ms)
+				}
+			})
+		}
+	}
+}
