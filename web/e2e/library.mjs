@@ -53,15 +53,16 @@ export async function play(page, row = ':first-child') {
   const result = await page.evaluate((selector) => new Promise((resolve) => {
     const started = performance.now()
     document.querySelector(selector).click()
-    const dialog = document.querySelector('[data-dialog=recording-player][open]') // a closed one is removed a frame later
     const check = () => {
+      const dialog = document.querySelector('[data-dialog=recording-player][open]')
+      if (!dialog) return resolve('the player is not open')
       const [video, problem] = [dialog.querySelector('video'), dialog.querySelector('.problem')]
-      if (!problem.hidden) resolve(problem.textContent)
+      if (problem) resolve(problem.textContent)
       else if (video.videoWidth > 0 && video.readyState >= 2 && video.played.length > 0 && video.played.end(0) > video.played.start(0)) resolve(performance.now() - started)
       else if (performance.now() - started > 60_000) resolve(`nothing plays; readyState ${video.readyState}`)
       else setTimeout(check, 5)
     }
-    check()
+    setTimeout(check) // the dialog is rendered in a microtask
   }), `.recordings li${row} [data-action=play]`)
   assert.equal(typeof result, 'number', result)
   return result

@@ -496,7 +496,7 @@ test('a frame joins by itself where the page around wants it, and says where one
   await page.route('**/around', (route) => route.fulfill({ contentType: 'text/html', body: `<iframe src="/embed/${id}?autojoin=1&name=Ann&lang=en"></iframe>` }))
   await page.goto(`${address}/around`)
   const [, frame] = page.frames()
-  await until('it is told', () => frame.evaluate(() => /open it in a new tab/.test(document.querySelector('.preview-card .problem').textContent)))
+  await until('it is told', () => frame.evaluate(() => /open it in a new tab/.test(document.querySelector('.preview-card .problem')?.textContent)))
   await page.context().close()
 })
 
@@ -575,6 +575,6 @@ test('a blocked camera is explained, and asked for again', { timeout: 60_000 }, 
   })
   await page.click('[data-action=retry]')
   await until('the picture', () => page.evaluate(() => document.querySelector('video').videoWidth > 0))
-  await until('nothing is wrong any more', () => page.evaluate(() => document.querySelector('.preview-devices .problem').hidden))
+  await until('nothing is wrong any more', () => page.evaluate(() => document.querySelector('.preview-devices .problem') === null))
   await page.context().close()
 })

@@ -26,10 +26,10 @@ import { parseRoute } from './lib/route';
 import { preference } from './lib/settings';
 import { showTheme } from './ui/theme';
 import { h } from './ui/dom';
-import { listenToKeys, listenToWatchKeys } from './pages/meeting/views/keyboard';
+import { listenToKeys } from './pages/meeting/controls/shortcuts';
 import { mount } from './pages/root';
-import { mountWatch } from './pages/meeting/views/watch';
-import { Watching } from './pages/meeting/watching';
+import { mountViewer } from './pages/meeting/broadcast/viewerpage';
+import { Watching } from './pages/meeting/broadcast/watching';
 
 declare global {
   interface Window {
@@ -75,8 +75,7 @@ function startFramed(): void {
 function startWatch(): void {
   const app = new Watching(room, language, sound);
   Object.defineProperty(window, 'sotto', { value: watchHandle(app) });
-  mountWatch(app, document.body);
-  listenToWatchKeys(app);
+  mountViewer(app, document.body);
   addEventListener('hashchange', () => void app.start());
   addEventListener('online', () => app.networkChanged());
   addEventListener('pagehide', () => app.leave());

@@ -21,23 +21,23 @@ import { ConsentDialog } from './meeting/encryption/consentdialog';
 import { EncryptionDialog } from './meeting/encryption/encryptiondialog';
 import { MeetingScreen } from './meeting/screen/screen';
 
-import { leaveDialog } from './meeting/views/leave';
-import { networkView } from './meeting/views/network';
-import { overView } from './meeting/views/over';
-import { previewView } from './meeting/views/preview';
-import { recordingsView } from './meeting/views/recordings';
-import { scheduleView } from './meeting/views/schedule';
-import { settingsView } from './meeting/views/settings';
-import { startView } from './meeting/views/start';
-import { streamView } from './meeting/views/stream';
-import { phoneDialog } from './meeting/views/telephone';
+import { EndedScreen } from './meeting/ended/endedscreen';
+import { LeaveDialog } from './meeting/leave/leavedialog';
+import { NetworkDialog } from './meeting/network/networkdialog';
+import { PreviewScreen } from './meeting/preview/previewscreen';
+import { RecordingsOverlay } from './meeting/recordings/recordingsoverlay';
+import { ScheduleDialog } from './meeting/schedule/scheduledialog';
+import { SettingsDialog } from './meeting/settings/settingsdialog';
+import { StartScreen } from './meeting/start/startscreen';
+import { StreamDialog } from './meeting/streaming/streamdialog';
+import { PhoneDialog } from './meeting/telephone/phonedialog';
 
 export const legacy = (create: (app: App) => View) => ({ app, state }: ViewProps): VNode => <LegacyView create={() => create(app)} state={state} />;
 
 const screens: Record<State['screen'], FunctionComponent<ViewProps>> = {
-  start: legacy(startView),
-  preview: legacy(previewView),
-  over: legacy(overView),
+  start: StartScreen,
+  preview: PreviewScreen,
+  over: EndedScreen,
 
   meeting: MeetingScreen,
 
@@ -48,15 +48,19 @@ const screens: Record<State['screen'], FunctionComponent<ViewProps>> = {
 
 /** Each is mounted while the state names it. */
 const dialogs: Partial<Record<State['dialog'], FunctionComponent<ViewProps>>> = {
-
+  settings: SettingsDialog,
+  network: NetworkDialog,
+  schedule: ScheduleDialog,
+  leave: LeaveDialog,
+  stream: StreamDialog,
+  phone: PhoneDialog,
   breakouts: BreakoutsDialog,
   encryption: EncryptionDialog,
 };
 
 /** These are always mounted. */
 const overlays: readonly FunctionComponent<ViewProps>[] = [
-  ...[settingsView, networkView, scheduleView, leaveDialog, recordingsView, streamView, phoneDialog].map(legacy),
-
+  RecordingsOverlay,
   ConsentDialog,
 ];
 

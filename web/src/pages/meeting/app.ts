@@ -24,7 +24,7 @@ import type { Devices } from '../../lib/meeting/media';
 import { Meetings } from './meetings';
 import { isAllowed } from '../../lib/meeting/permissions';
 import { Publishing } from '../../lib/meeting/publishing';
-import { Recorder } from './recorder';
+import { Recorder } from './recordings/recorder';
 import { Room } from '../../lib/meeting/room';
 import { fingerprintOfLink, fragmentOf, parseRoute, withFingerprint } from '../../lib/route';
 import type { Options } from '../../lib/route';
@@ -35,6 +35,7 @@ import { initialState, reduce } from '../../lib/meeting/state';
 import type { Action, Dialog, Look, Notice, OwnSource, Panel, State } from '../../lib/meeting/state';
 import { createStore } from '../../lib/store';
 import type { Store } from '../../lib/store';
+import { StreamController } from './streaming/controller';
 import { trace } from '../../lib/trace';
 import { warnOfEndedLink, warnOfRemovedMember, watchViewerLinkEnd } from './viewerlink';
 import { keepAwake } from '../../lib/meeting/wake';
@@ -52,6 +53,7 @@ export class App {
   readonly identity: PageIdentity;
   readonly account = new Account();
   readonly meetings: Meetings;
+  readonly streaming: StreamController;
   private readonly recorder: Recorder;
   private readonly publishing: Publishing;
   private readonly entry: Entry;
@@ -99,6 +101,7 @@ export class App {
       mutedByHost: (source) => this.notice(t(mutedNotice[source]), 'warn'),
     });
     this.recorder = new Recorder(this);
+    this.streaming = new StreamController(this);
     this.store.subscribe((s) => this.settled(s));
     this.store.subscribe(keyHolderAnnouncer((text) => this.notice(text, 'member')));
     this.store.subscribe(watchViewerLinkEnd((link) => warnOfEndedLink(this, link)));

@@ -6,7 +6,7 @@ import type { App } from './app';
 import type { Language } from '../../ui/i18n';
 import type { State } from '../../lib/meeting/state';
 import { traced } from '../../lib/trace';
-import type { Watching } from './watching';
+import type { Watching } from './broadcast/watching';
 import type { EncryptionPolicy } from '../../lib/wire';
 
 export function testHandle(app: App) {

@@ -1,33 +1,40 @@
-// Opening meetings, at once, for later or in a room of one's own, and inviting
-// others to them. Knows what is needed for that of the server and of this browser;
-// the App goes there.
+// Creates instant, scheduled and personal meetings, and composes the invitations to them.
 
 import { isForeignLink, localizeLink } from '../../lib/appliance';
-import { failureOf, joinToken, findRoom, openMeeting, roomCode } from '../../lib/api';
-import type { App } from './app';
+import { failureOf, joinToken, findRoom, openMeeting, post, roomCode } from '../../lib/api';
+import type { PageIdentity } from '../../lib/account/pageidentity';
+import type { ControllerContext } from './context';
+import type { Pin } from '../../lib/e2ee/status';
 import { rememberedPin } from '../../lib/e2ee/roommemory';
 import { requestJoinToken, sendWithHostToken } from '../../lib/meeting/entry';
 import { describeSeries, period, t, zone } from '../../ui/i18n';
 import type { Text } from '../../ui/i18n';
 import { calendarOf, codeOf, fingerprintOfLink, hostLinkOf, linkOf, pinOfLink, roomOf, withFingerprint } from '../../lib/route';
 import type { When } from '../../lib/route';
-import { AccountSchedule, cleanTitle } from './schedule';
-import type { Repetition } from './schedule';
-import { eraseHostTokens, hostToken, rememberHost } from '../../lib/hosttokens';
-import { plans, rememberPlan } from '../../lib/settings';
+import { AccountSchedule, cleanTitle } from './schedule/accountschedule';
+import type { Repetition } from './schedule/accountschedule';
+import { eraseHostTokens, hostToken, rememberHost, replaceHost } from '../../lib/hosttokens';
+import { forgetPlan, plans, rememberPlan } from '../../lib/settings';
 import { refreshShareOrigin, shareOrigin } from '../../lib/sharing';
-import type { Plan } from '../../lib/meeting/state';
-import { describeDialIn, refreshDialIn } from './telephone';
+import type { Dialog, Notice, Plan } from '../../lib/meeting/state';
+import { describeDialIn, refreshDialIn } from './telephone/dialing';
 import { trace } from '../../lib/trace';
 import { encryptsViewerLink, obtainViewerLink } from './viewerlink';
-import type { Meeting, MeetingRequest } from '../../lib/wire';
+import type { Meeting, MeetingRequest, ResetLinksReply, ResetLinksRequest } from '../../lib/wire';
+
+interface MeetingsContext extends ControllerContext {
+  readonly identity: PageIdentity;
+  go(room: string, pin?: Pin, fingerprint?: string): Promise<void>;
+  dialog(dialog: Dialog): void;
+  copy(text: string, done: Text, tone: Notice['tone']): Promise<void>;
+}
 
 export class Meetings {
-  private readonly app: App;
+  private readonly app: MeetingsContext;
   private readonly accountSchedule: AccountSchedule;
   private account = '';
 
-  constructor(app: App) {
+  constructor(app: MeetingsContext) {
     this.app = app;
     this.accountSchedule = new AccountSchedule(app.store);
   }
@@ -92,6 +99,12 @@ export class Meetings {
       this.app.dialog('');
       this.app.problem(failureOf(e).problem);
     }
+  }
+
+  /** Removes a meeting from this browser's list. Its link keeps working. */
+  forget(room: string): void {
+    forgetPlan(room);
+    this.app.store.dispatch({ type: 'schedule', room: '', plan: null }); // renders the list again
   }
 
   /** Makes another account the organizer of a meeting. */
@@ -159,9 +172,13 @@ export class Meetings {
     await this.copyShared(() => this.addFingerprint(hostLinkOf(room, hostToken(room) ?? '', rememberedPin(room))), t('notice.copied.host'));
   }
 
-  /** Asks whether to reset a room's links. */
-  askToResetLinks(room = this.app.state.room): void {
-    import('./views/resetlinks').then(({ showResetDialog }) => showResetDialog(this.app, room), () => this.app.problem('network'));
+  /** Invalidates the links of a room, and stores its new host token. Rejects with a Failure. */
+  async resetLinks(room: string): Promise<void> {
+    const request: ResetLinksRequest = { hostToken: hostToken(room) ?? '' };
+    const reply = await post<ResetLinksReply>(`/api/v1/meetings/${encodeURIComponent(room)}/reset-links`, request);
+    await replaceHost(room, reply.hostToken);
+    this.refresh();
+    this.app.notice(t('links.reset.done'));
   }
 
   /** Renews or forgets the host token after any host has reset the links of the current meeting. */

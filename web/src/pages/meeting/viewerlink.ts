@@ -1,7 +1,7 @@
 // What a host of the web client does with viewer links.
 
 import { failureOf, watchToken } from '../../lib/api';
-import type { App } from './app';
+import type { ControllerContext } from './context';
 import { isViewerLink } from '../../lib/e2ee/viewerleaf';
 import { isViewerLinkId } from '../../lib/e2ee/viewersecret';
 import { sendWithHostToken } from '../../lib/meeting/entry';
@@ -20,7 +20,7 @@ export const encryptsViewerLink = ({ encryption: { mode } }: State): boolean => 
 export const hasViewerLink = ({ encryption }: State): boolean => encryption.keyHolders.some(isViewerLink);
 
 /** Resolves to a function that composes the link, or to null if the host declines a fallback. */
-export async function obtainViewerLink(app: App, encrypted: boolean): Promise<(() => string) | null> {
+export async function obtainViewerLink(app: ControllerContext, encrypted: boolean): Promise<(() => string) | null> {
   const { room } = app.state;
   if (encrypted) {
     const secret = await app.room.viewerLinks.obtainSecret();
@@ -31,8 +31,8 @@ export async function obtainViewerLink(app: App, encrypted: boolean): Promise<((
   return () => watchLinkOf(room, token);
 }
 
-export async function revokeViewerLink(app: App, link: string): Promise<void> {
-  app.confirm('');
+export async function revokeViewerLink(app: ControllerContext, link: string): Promise<void> {
+  app.store.dispatch({ type: 'confirm', participant: '' });
   try {
     await app.room.viewerLinks.revoke(link);
     app.notice(t('viewerLink.revoked'));
@@ -61,11 +61,11 @@ export function watchViewerLinkEnd(ended: (link: string) => void): (s: State) =>
   };
 }
 
-export function warnOfEndedLink(app: App, link: string): void {
+export function warnOfEndedLink(app: ControllerContext, link: string): void {
   if (!encryptsViewerLink(app.state) || !app.room.viewerLinks.hasRevoked(link)) app.notice(t('viewerLink.ended'), 'warn');
 }
 
 /** Every member knows the link's secret, so a removal alone does not stop a participant from watching. */
-export function warnOfRemovedMember(app: App, name: string): void {
+export function warnOfRemovedMember(app: ControllerContext, name: string): void {
   if (app.state.role === 'host' && hasViewerLink(app.state)) app.notice(t('viewerLink.removed', { name }), 'warn');
 }

@@ -6,6 +6,7 @@ import { useContext } from 'preact/hooks';
 import { failureOf } from '../../lib/api';
 import { joinClasses } from '../classes';
 import { errorText, t } from '../i18n';
+import { TranslatedError } from '../translatederror';
 import { Icon } from './icon';
 import { reloadQueries } from './query';
 import type { Query } from './query';
@@ -21,6 +22,7 @@ export interface ErrorDescription {
 
 /** Turns an error code or a thrown value into text. A page with error codes of its own provides its own function. */
 export const ErrorDescriber = createContext((error: unknown): ErrorDescription => {
+  if (error instanceof TranslatedError) return { summary: error.message, detail: '' };
   const { message, hint } = errorText(typeof error === 'string' ? error : failureOf(error).code);
   return { summary: message, detail: hint };
 });

@@ -9,7 +9,7 @@ import { Menu, MenuButton } from '../../../ui/components/menu';
 import type { MenuEntry } from '../../../ui/components/menu';
 import { useEventListener, useInterval } from '../../../ui/hooks';
 import { clock, t } from '../../../ui/i18n';
-import { askToLeave } from '../views/leave';
+import { askToLeave } from '../leave/asktoleave';
 import { listLayoutChoices, listSelfViewChoices } from '../stage/layoutmenu';
 import type { ViewProps } from '../viewprops';
 import { Control } from './control';

@@ -10,7 +10,6 @@ import type { IconName } from '../../../ui/components/icon';
 import type { MenuEntry, MenuItem } from '../../../ui/components/menu';
 import { languageName, t } from '../../../ui/i18n';
 import type { App } from '../app';
-import { canStream } from '../views/stream';
 
 const emojis = ['\u{1f44d}', '\u{2764}\u{fe0f}', '\u{1f602}', '\u{1f62e}', '\u{1f44f}', '\u{1f389}'];
 
@@ -80,7 +79,7 @@ function listRecordingActions(app: App, { role, room, canRecord, recording, reco
     entries.push(null, createItem('record', 'record', t(recording.active ? 'control.record.stop' : 'control.record.start'), () => void app.record(!recording.active)));
   }
   if (canRecord && (hostToken(room) || (isHost && app.account.state.user))) entries.push(createItem('recordings', 'play', t('recordings.title'), () => app.dialog('recordings')));
-  if (isHost && canStream() && hostToken(room)) entries.push(createItem('stream', 'broadcast', t('stream.title'), () => app.dialog('stream')));
+  if (isHost && app.streaming.available && hostToken(room)) entries.push(createItem('stream', 'broadcast', t('stream.title'), () => app.dialog('stream')));
   return entries;
 }
 

@@ -10,8 +10,9 @@ import type { MenuEntry } from '../../../ui/components/menu';
 import { countPeople, t } from '../../../ui/i18n';
 import type { App } from '../app';
 import { SidePanel } from '../screen/sidepanel';
-import { LegacyView } from '../../../ui/adapters';
-import { callList, phoneButton } from '../views/telephone';
+import { askToResetLinks } from '../links/asktoreset';
+import { PhoneButton } from '../telephone/buttons';
+import { CallList } from '../telephone/calllist';
 import { encryptsViewerLink } from '../viewerlink';
 import type { ViewProps } from '../viewprops';
 import { WaitingList } from '../waitingroom/waitinglist';
@@ -22,7 +23,7 @@ export function ParticipantPanel(props: ViewProps): VNode {
   return (
     <SidePanel app={app} name="people" label={t('people.title')} title={countPeople(countParticipants(state))}>
       <ErrorBoundary><WaitingList {...props} /></ErrorBoundary>
-      <ErrorBoundary><LegacyView create={() => callList(app)} state={state} /></ErrorBoundary>
+      <ErrorBoundary><CallList app={app} state={state} /></ErrorBoundary>
       <ErrorBoundary><ParticipantList {...props} /></ErrorBoundary>
       <ErrorBoundary><InviteFooter {...props} /></ErrorBoundary>
     </SidePanel>
@@ -34,7 +35,7 @@ function InviteFooter({ app, state }: ViewProps): VNode | null {
   return (
     <footer class="inviting">
       <Button wide icon="link" action="invite" onClick={() => void app.meetings.copyLink()}>{t('people.invite')}</Button>
-      <LegacyView create={() => phoneButton(app)} state={state} />
+      <PhoneButton app={app} state={state} />
       {state.role === 'host' && listInviteActions(app).length > 0 && <MenuButton label={t('people.invite.more')} action="invite-more" entries={() => listInviteActions(app)} />}
     </footer>
   );
@@ -50,6 +51,6 @@ function listInviteActions(app: App): MenuEntry[] {
   if (encrypted || hostToken(room)) {
     entries.push({ action: 'watch-link', glyph: 'broadcast', label: t('people.watch'), note: t(encrypted ? 'viewerLink.note' : 'people.watch.note'), run: () => void app.meetings.copyWatchLink() });
   }
-  if (hostToken(room)) entries.push({ action: 'reset-links', glyph: 'remove', label: t('links.reset'), note: t('links.reset.note'), run: () => app.meetings.askToResetLinks() });
+  if (hostToken(room)) entries.push({ action: 'reset-links', glyph: 'remove', label: t('links.reset'), note: t('links.reset.note'), run: () => askToResetLinks(app) });
   return entries;
 }

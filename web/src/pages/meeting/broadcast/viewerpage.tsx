@@ -1,0 +1,61 @@
+// The page that plays a broadcast, or explains why it cannot.
+
+import { render } from 'preact';
+import type { VNode } from 'preact';
+import { useLayoutEffect } from 'preact/hooks';
+import { Button } from '../../../ui/components/button';
+import { SiteHeader } from '../../../ui/components/header';
+import { Icon } from '../../../ui/components/icon';
+import { useStore } from '../../../ui/hooks';
+import { errorText, t } from '../../../ui/i18n';
+import { Outcome } from '../ended/outcome';
+import { Player } from './player';
+import type { ViewerProps } from './player';
+import type { Watching } from './watching';
+
+const permanentErrors = new Set(['link_incomplete', 'link_revoked']);
+const accessErrors = new Set(['unauthorized', 'token_expired', 'forbidden']);
+
+export function mountViewer(viewer: Watching, container: HTMLElement): void {
+  render(<ViewerPage viewer={viewer} />, container);
+}
+
+function ViewerPage({ viewer }: { viewer: Watching }): VNode {
+  const state = useStore(viewer.store);
+  useLayoutEffect(() => {
+    document.documentElement.lang = state.language;
+    document.title = `${t('watch.title')} · ${t('app.name')}`;
+  }, [state.language]);
+  const stopped = state.phase === 'ended' || state.phase === 'failed';
+  return (
+    <div class={stopped ? 'page over' : 'page watch'}>
+      <SiteHeader app={viewer} />
+      {stopped ? <StoppedBroadcast viewer={viewer} state={state} /> : <Broadcast viewer={viewer} state={state} />}
+    </div>
+  );
+}
+
+function Broadcast({ viewer, state }: ViewerProps): VNode {
+  return (
+    <main class="watch-body">
+      <Player viewer={viewer} state={state} />
+      <div class="watch-words">
+        <h1>{t('watch.title')}</h1>
+        <p class="code">{t('pre.room', { room: state.room })}</p>
+        {state.encrypted && <span class="watch-lock" title={t('watch.encrypted.note')}><Icon name="lock" /><span>{t('watch.encrypted')}</span></span>}
+      </div>
+    </main>
+  );
+}
+
+function StoppedBroadcast({ viewer, state: { phase, problem } }: ViewerProps): VNode {
+  const goHome = (): void => viewer.goHome();
+  if (phase === 'ended') return <Outcome kind={phase} icon="check" title={t('watch.ended.title')} buttons={null} onHome={goHome}>{t('watch.ended.text')}</Outcome>;
+  const { message, hint } = errorText(problem);
+  const retry = !permanentErrors.has(problem) && <Button variant="primary" action="again" onClick={() => void viewer.start()}>{t('over.retry')}</Button>;
+  return (
+    <Outcome kind={phase} icon="warning" title={t('watch.failed.title')} buttons={retry} onHome={goHome}>
+      {message}<br />{accessErrors.has(problem) ? t('watch.denied.text') : hint}
+    </Outcome>
+  );
+}

@@ -1,0 +1,52 @@
+// A host's choices when leaving while others are present: hand over the role, or end the meeting.
+
+import type { VNode } from 'preact';
+import { useState } from 'preact/hooks';
+import { failureOf } from '../../../lib/api';
+import { seats } from '../../../lib/meeting/state';
+import type { State } from '../../../lib/meeting/state';
+import { Button } from '../../../ui/components/button';
+import { Dialog } from '../../../ui/components/dialog';
+import { ErrorNotice } from '../../../ui/components/feedback';
+import { SelectField } from '../../../ui/components/fields';
+import { t } from '../../../ui/i18n';
+import type { ViewProps } from '../viewprops';
+import { describeAffiliation } from '../waitingroom/affiliation';
+
+export function LeaveDialog({ app, state }: ViewProps): VNode {
+  const [selected, setSelected] = useState<string | null>(null);
+  const [error, setError] = useState('');
+  const candidates = listSuccessors(state);
+  // The default is the colleague who has been present longest.
+  const successor = candidates.find((p) => (selected === null ? p.colleague : p.id === selected))?.id ?? '';
+  // The affiliation comes first, where a long name cannot hide it.
+  const options = candidates.map((p) => [p.id, t('leave.candidate', { kind: describeAffiliation(p), name: p.name })] as const);
+  // The buttons are never busy: a request that the server does not answer must not prevent leaving.
+  const showError = (e: unknown): void => setError(failureOf(e).problem);
+  const handOverAndLeave = async (): Promise<void> => {
+    if (successor && app.state.link === 'open') await app.room.moderate('make-host', successor);
+    app.leave();
+  };
+  return (
+    <Dialog name="leave" title={t('leave.title')} onClose={() => app.dialog('')}>
+      <div class="stack">
+        {options.length > 0 && (
+          <SelectField id="leave-successor" name="successor" label={t('leave.successor')} options={[...options, ['', t('leave.nobody')]]} value={successor} onChange={(id) => setSelected(id)} />
+        )}
+        <ErrorNotice error={error} />
+        <div class="pair">
+          <Button variant="primary" action="leave-confirm" autofocus onClick={() => void handOverAndLeave().catch(showError)}>{t('leave.do')}</Button>
+          <Button variant="danger" action="end" disabled={state.role !== 'host'} onClick={() => void app.room.end().catch(showError)}>{t('leave.end')}</Button>
+        </div>
+        <p class="help">{t('leave.end.help')}</p>
+      </div>
+    </Dialog>
+  );
+}
+
+/** Returns the participants who can become the host, if the user is the last one. */
+function listSuccessors(state: State): State['people'] {
+  const others = seats(state).filter((p) => p.id !== state.me);
+  if (state.role !== 'host' || others.some((p) => p.role === 'host')) return [];
+  return others.filter((p) => p.role === 'participant' && p.connected && !p.telephone && !p.connector);
+}

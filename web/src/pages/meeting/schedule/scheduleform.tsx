@@ -1,0 +1,69 @@
+// The form that schedules a meeting. The result appears in `state.planned`.
+
+import type { VNode } from 'preact';
+import { useState } from 'preact/hooks';
+import { ErrorNotice, Notice } from '../../../ui/components/feedback';
+import { Checkbox, SelectField, TextField } from '../../../ui/components/fields';
+import { Form, useForm } from '../../../ui/components/form';
+import { useStore } from '../../../ui/hooks';
+import { span, t } from '../../../ui/i18n';
+import { OwnerTokenField } from '../start/fields';
+import type { ViewProps } from '../viewprops';
+import { findLastDay, parseStart, suggestSeriesEnd, suggestTiming, validateTiming } from './timing';
+import type { Timing, TimingError } from './timing';
+
+const durationsInMinutes = [15, 30, 45, 60, 90, 120, 180];
+const recurrences = ['', 'daily', 'weekdays', 'weekly', 'biweekly', 'monthly'] as const;
+
+/** What the server's general error codes mean in this form. */
+const specificErrors: Record<string, string> = { conflict: 'schedule_full', bad_request: 'schedule_invalid' };
+
+export function ScheduleForm({ app, state }: ViewProps): VNode {
+  const { user, service } = useStore(app.account.store);
+  const form = useForm({ ...suggestTiming(), title: '', minutes: '60', admitColleagues: true, ownerToken: '' });
+  const [invalid, setInvalid] = useState<TimingError | null>(null);
+  const scheduleMeeting = (): void => {
+    const { title, minutes, repeat, until, admitColleagues, ownerToken } = form.values;
+    const error = validateTiming(form.values, user !== null);
+    setInvalid(error);
+    if (error) return document.getElementById(`plan-${error.field}`)?.focus();
+    const repetition = user && repeat ? { repeat, repeatUntil: until } : null;
+    void app.meetings.schedule(title, parseStart(form.values), Number(minutes), user ? '' : ownerToken.trim(), repetition, admitColleagues);
+  };
+  const invalidStart = (invalid !== null && invalid.field !== 'until') || undefined;
+  const hasKeyboard = matchMedia('(hover: hover)').matches; // an on-screen keyboard would cover half of the form
+  return (
+    <Form
+      noValidate onSubmit={scheduleMeeting} submitLabel={t(state.busy ? 'start.creating' : 'plan.do')} submit={{ action: 'plan', disabled: state.busy !== '' }}
+      footer={<><p class="help">{t('plan.help')}</p>{!user && service === 'there' && <p class="help">{t('plan.help.account')}</p>}</>}
+    >
+      <TextField id="plan-title" label={t('plan.title')} placeholder={t('plan.title.placeholder')} maxLength={100} autofocus={hasKeyboard} {...form.bind('title')} />
+      <div class="when-row">
+        <TextField id="plan-day" type="date" label={t('plan.day')} aria-invalid={invalidStart} {...form.bind('day')} />
+        <TextField id="plan-time" type="time" label={t('plan.time')} aria-invalid={invalidStart} {...form.bind('time')} />
+        <SelectField id="plan-length" label={t('plan.length')} options={durationsInMinutes.map((minutes) => [String(minutes), span(minutes)])} {...form.bind('minutes')} />
+      </div>
+      {user && <RecurrenceFields timing={form.values} invalid={invalid?.field === 'until'} onChange={form.set} />}
+      {user && <Checkbox class="check-row" id="plan-colleagues" label={t('door.colleagues')} {...form.bind('admitColleagues')} />}
+      {state.needsOwner && <OwnerTokenField id="plan-owner" {...form.bind('ownerToken')} />}
+      {invalid ? <Notice tone="danger" title={t(invalid.message)} /> : <ErrorNotice error={specificErrors[state.problem] ?? state.problem} />}
+    </Form>
+  );
+}
+
+function RecurrenceFields({ timing, invalid, onChange }: { timing: Timing; invalid: boolean; onChange: (change: Partial<Timing>) => void }): VNode {
+  return (
+    <div class="pair">
+      <SelectField
+        id="plan-repeat" name="repeat" label={t('plan.repeat')} options={recurrences.map((repeat) => [repeat, t(`plan.repeat.${repeat || 'never'}`)])}
+        value={timing.repeat} onChange={(repeat) => onChange({ repeat, until: timing.until || suggestSeriesEnd(timing.day) })}
+      />
+      {timing.repeat && (
+        <TextField
+          id="plan-until" name="until" type="date" label={t('plan.until')} max={findLastDay()} aria-invalid={invalid || undefined}
+          value={timing.until} onChange={(until) => onChange({ until })}
+        />
+      )}
+    </div>
+  );
+}

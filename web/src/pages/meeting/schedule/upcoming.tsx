@@ -1,0 +1,39 @@
+// The list of the scheduled meetings of the account and of this browser.
+
+import type { VNode } from 'preact';
+import type { Plan } from '../../../lib/meeting/state';
+import { pathOf } from '../../../lib/route';
+import { IconButton } from '../../../ui/components/button';
+import { describeSeries, period, t } from '../../../ui/i18n';
+import { Link } from '../../account/link';
+import type { App } from '../app';
+import { timeInLink } from '../meetings';
+
+export function UpcomingMeetings({ app, meetings }: { app: App; meetings: readonly Plan[] }): VNode {
+  return (
+    <section class="coming" aria-labelledby="coming">
+      <h2 id="coming">{t('plan.coming')}</h2>
+      <ul class="plans">{meetings.map((meeting) => <MeetingRow key={meeting.room} app={app} meeting={meeting} />)}</ul>
+    </section>
+  );
+}
+
+function MeetingRow({ app, meeting }: { app: App; meeting: Plan }): VNode {
+  const { room, title, series, stored } = meeting;
+  const showDetails = (): void => {
+    app.dialog('schedule');
+    app.store.dispatch({ type: 'planned', plan: meeting });
+  };
+  return (
+    <li data-room={room}>
+      <Link app={app} href={pathOf(room, timeInLink(meeting))} class="plan">
+        <strong>{title}</strong>
+        <span>{period(meeting)}</span>
+        {series && <span>{describeSeries(series)}</span>}
+      </Link>
+      {stored
+        ? <IconButton icon="more" label={t('plan.details', { title })} action="details" onClick={showDetails} />
+        : <IconButton icon="close" label={t('plan.forget', { title })} action="forget" onClick={() => app.meetings.forget(room)} />}
+    </li>
+  );
+}

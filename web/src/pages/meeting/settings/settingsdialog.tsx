@@ -1,0 +1,88 @@
+// The settings: display name, devices, appearance and keyboard shortcuts.
+
+import type { VNode } from 'preact';
+import { useState } from 'preact/hooks';
+import { blurred, canChooseSpeaker } from '../../../lib/meeting/media';
+import { preference, remember } from '../../../lib/settings';
+import { Dialog } from '../../../ui/components/dialog';
+import { Field, RadioGroup } from '../../../ui/components/fields';
+import { LanguageSelect } from '../../../ui/components/header';
+import { t } from '../../../ui/i18n';
+import { setTheme, theme } from '../../../ui/theme';
+import type { Theme } from '../../../ui/theme';
+import type { App } from '../app';
+import { keys } from '../controls/shortcuts';
+import type { ViewProps } from '../viewprops';
+import { DeviceSelect, SpeakerTest } from './devices';
+
+export function SettingsDialog({ app, state }: ViewProps): VNode {
+  return (
+    <Dialog name="settings" title={t('settings.title')} onClose={() => app.dialog('')}>
+      <DisplayName app={app} state={state} />
+      <DeviceSettings app={app} state={state} />
+      <AppearanceSettings app={app} />
+      <ShortcutSettings />
+    </Dialog>
+  );
+}
+
+// The input is uncontrolled: the meeting gets the name when the user has finished typing.
+function DisplayName({ app, state }: ViewProps): VNode {
+  return (
+    <Field id="settings-name" label={t('start.name')}>
+      <input
+        class="input" id="settings-name" autocomplete="name" maxLength={64} disabled={Boolean(state.application?.name)} defaultValue={state.name}
+        onChange={({ currentTarget: { value } }) => value.trim() && void app.rename(value)}
+      />
+    </Field>
+  );
+}
+
+function DeviceSettings({ app, state }: ViewProps): VNode {
+  return (
+    <section>
+      <h3>{t('settings.devices')}</h3>
+      <DeviceSelect app={app} state={state} kind="microphone" idPrefix="settings" />
+      <DeviceSelect app={app} state={state} kind="camera" idPrefix="settings" />
+      {canChooseSpeaker() && <DeviceSelect app={app} state={state} kind="speaker" idPrefix="settings" />}
+      <div><SpeakerTest app={app} /></div>
+      <RadioGroup
+        name="blur" label={t('blur')} options={[['', t('settings.off')], ['on', t('settings.on')]]}
+        value={blurred() ? 'on' : ''} onChange={(value) => void app.blur(value === 'on')}
+      />
+    </section>
+  );
+}
+
+function AppearanceSettings({ app }: { app: App }): VNode {
+  const [selected, setSelected] = useState(theme);
+  const selectTheme = (value: Theme): void => {
+    setTheme(value);
+    setSelected(value);
+  };
+  return (
+    <section>
+      <h3>{t('settings.look')}</h3>
+      <RadioGroup name="theme" label={t('theme.title')} options={[['', t('theme.auto')], ['light', t('theme.light')], ['dark', t('theme.dark')]]} value={selected} onChange={selectTheme} />
+      <div class="field"><span class="label">{t('app.language')}</span><LanguageSelect onChange={(language) => app.setLanguage(language)} /></div>
+    </section>
+  );
+}
+
+function ShortcutSettings(): VNode {
+  const [setting, setSetting] = useState(() => preference('keys'));
+  const saveSetting = (value: string): void => {
+    remember('keys', value);
+    setSetting(value);
+  };
+  const shortcuts = (Object.keys(keys) as (keyof typeof keys)[]).map((name) => [t(`key.${name}`), keys[name] === ' ' ? t('key.space') : keys[name].toUpperCase()]);
+  return (
+    <section class="keys-section">
+      <h3>{t('settings.keys')}</h3>
+      <dl class="keys">
+        {[...shortcuts, [t('key.escape'), t('key.esc')]].map(([action, key]) => <div key={key}><dt>{action}</dt><dd><kbd>{key}</kbd></dd></div>)}
+      </dl>
+      <RadioGroup name="keys" label={t('settings.keys.use')} options={[['', t('settings.on')], ['off', t('settings.off')]]} value={setting} onChange={saveSetting} />
+    </section>
+  );
+}

@@ -1,0 +1,92 @@
+// The home page, on which a user creates, schedules or joins a meeting.
+
+import type { VNode } from 'preact';
+import { useState } from 'preact/hooks';
+import { applianceOrigin, isForeignLink } from '../../../lib/appliance';
+import { Button } from '../../../ui/components/button';
+import { ErrorNotice } from '../../../ui/components/feedback';
+import { SiteHeader } from '../../../ui/components/header';
+import { Icon } from '../../../ui/components/icon';
+import { useStore } from '../../../ui/hooks';
+import { t } from '../../../ui/i18n';
+import { AccountMenu } from '../../account/accountmenu';
+import { Link } from '../../account/link';
+import type { App } from '../app';
+import { RecordingsButton } from '../recordings/recordingsbutton';
+import { UpcomingMeetings } from '../schedule/upcoming';
+import type { ViewProps } from '../viewprops';
+import { NameField, OwnerTokenField } from './fields';
+import { Illustration } from './illustration';
+
+const highlights = [['link', 'start.point.link'], ['home', 'start.point.yours'], ['sound', 'start.point.clear']] as const;
+
+export function StartScreen({ app, state }: ViewProps): VNode {
+  const upcoming = app.meetings.listUpcoming();
+  return (
+    <div class="page start">
+      <SiteHeader app={app}><AccountMenu app={app} /></SiteHeader>
+      <main class="start-body">
+        <section class="start-words">
+          <h1>{t('app.tagline')}</h1>
+          <p class="lead">{t('app.lead')}</p>
+          <NewMeetingForm app={app} state={state} />
+          <p class="divider">{t('start.or')}</p>
+          <JoinByLinkForm app={app} />
+        </section>
+        <aside class="start-art">
+          <Illustration />
+          {upcoming.length > 0
+            ? <UpcomingMeetings app={app} meetings={upcoming} />
+            : <ul class="points">{highlights.map(([icon, key]) => <li key={key}><Icon name={icon} /><span>{t(key)}</span></li>)}</ul>}
+        </aside>
+      </main>
+    </div>
+  );
+}
+
+function NewMeetingForm({ app, state }: ViewProps): VNode {
+  const { user } = useStore(app.account.store);
+  const [ownerToken, setOwnerToken] = useState('');
+  const createMeeting = (event: Event): void => {
+    event.preventDefault();
+    void app.meetings.start(ownerToken.trim());
+  };
+  return (
+    <form class="stack" onSubmit={createMeeting}>
+      {!user && <NameField app={app} state={state} />}
+      {state.needsOwner && <OwnerTokenField id="start-owner" value={ownerToken} onChange={setOwnerToken} />}
+      {app.account.allows('meetings') ? (
+        <>
+          <Button type="submit" variant="primary" large icon="plus" action="new" disabled={state.busy !== ''}>{t(state.busy ? 'start.creating' : 'start.new')}</Button>
+          <div class="pair">
+            <Button icon="calendar" action="schedule" onClick={() => app.dialog('schedule')}>{t('start.later')}</Button>
+            {user && <Button icon="home" action="personal" onClick={() => void app.meetings.start('', true)}>{t('start.mine')}</Button>}
+          </div>
+        </>
+      ) : <p class="help" data-feature="meetings">{t('policy.noMeetings')}</p>}
+      {user && app.account.allows('messaging') && <Link app={app} href="/messages" class="button"><Icon name="chat" /><span>{t('start.messages')}</span></Link>}
+      <RecordingsButton app={app} state={state} />
+      <ErrorNotice error={state.problem} />
+    </form>
+  );
+}
+
+function JoinByLinkForm({ app }: { app: App }): VNode {
+  const [{ link, invalid }, setInput] = useState({ link: '', invalid: false });
+  const followLink = (event: Event): void => {
+    event.preventDefault();
+    setInput({ link, invalid: !app.meetings.goTo(link) });
+  };
+  return (
+    <form class="stack" onSubmit={followLink}>
+      <div class="join-row">
+        <input
+          class="input" id="link" autocomplete="off" placeholder={t('start.link.placeholder')} aria-label={t('start.link')} aria-invalid={invalid || undefined}
+          value={link} onInput={(event) => setInput({ link: event.currentTarget.value, invalid: false })}
+        />
+        <Button type="submit" action="go">{t('start.join')}</Button>
+      </div>
+      {invalid && <p class="help warn" role="alert">{isForeignLink(link) ? t('start.link.foreign', { host: new URL(applianceOrigin()).host }) : t('start.link.bad')}</p>}
+    </form>
+  );
+}

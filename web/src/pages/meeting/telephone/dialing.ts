@@ -1,0 +1,67 @@
+// Telephones in meetings: how callers reach a meeting, and the calls that a host places.
+
+import type { Account } from '../../../lib/account/account';
+import { failureOf, fetchDialIn, roomCode } from '../../../lib/api';
+import { t } from '../../../ui/i18n';
+import type { Text } from '../../../ui/i18n';
+import type { Room } from '../../../lib/meeting/room';
+import type { Action, State } from '../../../lib/meeting/state';
+import type { Store } from '../../../lib/store';
+import { trace } from '../../../lib/trace';
+import type { DialIn, DialInNumber } from '../../../lib/wire';
+
+/** The server gives up after 2 minutes, but cannot say so if the meeting has moved to another node. */
+const callTimeoutMs = 130_000;
+
+const digitsOf = (code: string): string => code.replace(/\D/g, '');
+
+/** Whether a telephone can dial in. */
+const offersDialIn = ({ numbers, sipHost }: DialIn): boolean => !!numbers?.length || !!sipHost;
+
+const admitsTelephones = ({ encryption }: State): boolean => encryption.pin !== 'zero-trust';
+
+export const canDialIn = (state: State): boolean => admitsTelephones(state) && offersDialIn(state.dialIn) && state.code !== '';
+
+export const canDialOut = (state: State, account: Account): boolean =>
+  admitsTelephones(state) && state.screen === 'meeting' && state.role === 'host' && !!state.dialIn.dialOut && account.allows('telephone');
+
+/** A link with which a mobile phone dials the number, pauses, and enters the code. */
+export const telLinkOf = ({ number }: DialInNumber, code: string): string => `tel:${number.replace(/[^+\d]/g, '')},,${digitsOf(code)}`;
+
+export const sipAddressOf = (sipHost: string, code: string): string => `sip:${digitsOf(code)}@${sipHost}`;
+
+export const labelNumber = ({ number, label }: DialInNumber): string => (label ? `${number} (${label})` : number);
+
+/** The lines of an invitation that say how to join by phone. */
+export function describeDialIn({ numbers = [], sipHost }: DialIn, code: string): Text[] {
+  if (!code) return [];
+  const lines = numbers.map((n) => t('phone.invitation', { number: labelNumber(n), code }));
+  return sipHost ? [...lines, t('phone.invitation.sip', { address: sipAddressOf(sipHost, code) })] : lines;
+}
+
+/** Loads what the SIP gateways offer, and the current meeting's code if callers need it. */
+export async function refreshDialIn(store: Store<State, Action>): Promise<void> {
+  try {
+    const dialIn = await fetchDialIn();
+    store.dispatch({ type: 'dialIn', dialIn });
+    const { room, code } = store.get();
+    if (!room || code || !offersDialIn(dialIn)) return;
+    const issued = await roomCode(room);
+    if (store.get().room === room) store.dispatch({ type: 'code', code: issued });
+  } catch (e) {
+    trace('no dial-in', failureOf(e).code);
+  }
+}
+
+/** Calls a telephone into the meeting. `State.calls` shows the progress. Rejects with a Failure. */
+export async function dialOut(room: Room, store: Store<State, Action>, number: string): Promise<void> {
+  const call = crypto.randomUUID().replaceAll('-', '');
+  store.dispatch({ type: 'dialing', call, number });
+  try {
+    await room.ask('dial', { call, number });
+  } catch (e) {
+    store.dispatch({ type: 'callDismissed', call });
+    throw e;
+  }
+  setTimeout(() => store.dispatch({ type: 'event', event: { type: 'call', call, state: 'no-answer' } }), callTimeoutMs);
+}
