@@ -156,9 +156,9 @@ func TestAssetsAreCachedForEverAndThePageIsNot(t *testing.T) {
 	}
 }
 
-// What is needed before anything can be seen: the page, what it names, and the worker that knows who is signed in.
+// The first load is what a guest needs to join a meeting: the page, the files that it names, and the two workers.
 func TestTheFirstLoadIsSmall(t *testing.T) {
-	const most = 225_000 // bytes, compressed
+	const most = 200_000 // bytes, compressed
 	_, page := do(t, "GET", "/")
 	response, text := do(t, "GET", "/", "Accept-Encoding", "br, gzip")
 	size := len(text)

@@ -20,6 +20,8 @@ export default defineConfig({
     reportCompressedSize: false,
     rollupOptions: {
       output: {
+        // One file for the first load, which compresses better than the pieces that lazy chunks share.
+        codeSplitting: { groups: [{ name: 'index', tags: ['$initial'] }] },
         entryFileNames: 'assets/[name]-[hash].js',
         chunkFileNames: 'assets/[name]-[hash].js',
         assetFileNames: 'assets/[name]-[hash][extname]',

@@ -389,6 +389,7 @@ export async function chromium({ silent = false, devices = 0, more = [], executa
       if (!devices) await page.addInitScript(madeUp, { width: 960, height: 540, ...fake })
       await prepare?.(page)
       await page.goto(url)
+      if (url.includes('/watch/')) await page.waitForFunction(() => 'sotto' in window) // the viewer loads lazily
       return Object.assign(new Person(name, page, () => context.close()), fake)
     },
     close: () => browser.close(),
@@ -416,6 +417,7 @@ export async function firefox({ profile, prefs = {} } = {}) {
       await page.setViewport(viewport)
       await page.evaluateOnNewDocument(madeUp, { width: 960, height: 540, ...fake })
       await page.goto(url)
+      if (url.includes('/watch/')) await page.waitForFunction(() => 'sotto' in window) // the viewer loads lazily
       return Object.assign(new Person(name, page, () => page.close()), fake)
     },
     close: () => browser.close(),

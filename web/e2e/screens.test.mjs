@@ -578,3 +578,50 @@ test('a blocked camera is explained, and asked for again', { timeout: 60_000 }, 
   await until('nothing is wrong any more', () => page.evaluate(() => document.querySelector('.preview-devices .problem') === null))
   await page.context().close()
 })
+
+const removeAssets = (page) => page.route('**/assets/*', (route) => route.fulfill({ status: 404 }))
+
+test('a meeting keeps its dialogs when an upgrade replaces the assets', { timeout: 60_000 }, async () => {
+  const page = await open(stage, 'hands')
+  await page.waitForLoadState('networkidle')
+  await removeAssets(page)
+  for (const name of ['settings', 'network', 'encryption', 'leave', 'breakouts', 'phone', 'stream', 'recordings']) {
+    await page.evaluate((dialog) => window.sotto.dialog(dialog), name)
+    await page.waitForSelector(`dialog[data-dialog=${name}][open]`)
+    await page.keyboard.press('Escape')
+    await page.waitForFunction(() => window.sotto.state.dialog === '')
+  }
+  await page.context().close()
+})
+
+test('a page whose code cannot be loaded offers a reload', { timeout: 60_000 }, async () => {
+  const page = await open(stage, 'preview')
+  await removeAssets(page)
+  await page.click('.brand')
+  await page.waitForSelector('main .problem')
+  await page.unrouteAll()
+  await page.click('[data-action=retry]')
+  await page.waitForSelector('[data-action=new]')
+  await page.context().close()
+})
+
+test('a component that throws leaves the rest of the page working, and recovers', { timeout: 60_000 }, async () => {
+  const page = await open(stage, 'three')
+  await page.evaluate(() => {
+    const { showModal } = HTMLDialogElement.prototype
+    HTMLDialogElement.prototype.showModal = function () {
+      if (!window.repaired) throw new Error('injected')
+      showModal.call(this)
+    }
+    window.sotto.dialog('settings')
+  })
+  await page.click('[data-action=chat]')
+  await page.waitForSelector('.panel textarea')
+  assert.match(page.errors.join(), /injected/)
+  await page.evaluate(() => {
+    window.repaired = true
+    window.sotto.panel('people')
+  })
+  await page.waitForSelector('dialog[data-dialog=settings][open]')
+  await page.context().close()
+})

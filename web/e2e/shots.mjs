@@ -214,7 +214,7 @@ export const shots = {
         { id: 'd3', name: '', created: ago(900), seen: ago(600), current: false }],
     },
   }),
-  consent: {
+  authorize: {
     ...account('/authorize#client_id=i_1', {
       user: mio, answers: { callIdentity: { name: 'Calendar Sync', ownerEmail: 'ada@example.org', scopes: ['profile', 'meetings', 'messages:read'], redirectHost: 'calendar.example.com' } },
     }),
@@ -238,6 +238,7 @@ export async function open(stage, name, { size = 'wide', language = 'en', scheme
   } else if (path.startsWith(room) && !scene.denied) {
     await page.waitForFunction(() => document.querySelector('video')?.videoWidth > 0)
   }
+  await page.waitForSelector('.page, .meeting', { state: 'attached' }) // some pages load lazily
   await act?.(page)
   return page
 }

@@ -7,10 +7,6 @@ export interface Readable<T> {
   subscribe(listener: () => void): () => void;
 }
 
-function useRerender(): () => void {
-  return useReducer<number, void>((count) => count + 1, 0)[1];
-}
-
 function useLatest<T>(value: T): { readonly current: T } {
   const latest = useRef(value);
   latest.current = value;
@@ -21,7 +17,7 @@ function useLatest<T>(value: T): { readonly current: T } {
 export function useStore<T>(store: Readable<T>): T;
 export function useStore<T, Part>(store: Readable<T>, select: (state: T) => Part): Part;
 export function useStore<T>(store: Readable<T>, select: (state: T) => unknown = (state) => state): unknown {
-  const rerender = useRerender();
+  const [, rerender] = useReducer<number, void>((count) => count + 1, 0);
   const rendered = useLatest({ select, value: select(store.get()) });
   useLayoutEffect(() => {
     const renderIfChanged = (): void => {
@@ -31,12 +27,6 @@ export function useStore<T>(store: Readable<T>, select: (state: T) => unknown = 
     return store.subscribe(renderIfChanged);
   }, [store]);
   return rendered.current.value;
-}
-
-/** Renders the component whenever a mutable model calls `notify`. `subscribe` returns the function that unsubscribes. */
-export function useSubscription(subscribe: (notify: () => void) => () => void, dependencies: readonly unknown[]): void {
-  const rerender = useRerender();
-  useLayoutEffect(() => subscribe(rerender), dependencies);
 }
 
 export function useEventListener<E extends Event>(target: EventTarget | null | undefined, type: string, listener: (event: E) => void): void {

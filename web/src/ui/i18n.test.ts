@@ -27,6 +27,12 @@ test('who came to the wrong address reads the right one', () => {
   setLanguage('en');
 });
 
+test('a section that loads on demand adds its error codes', async () => {
+  expect(errorText('link_revoked')).toEqual(errorText('internal'));
+  const viewer = await import('./text/viewer');
+  expect(errorText('link_revoked')).toEqual({ message: viewer.t('error.link_revoked'), hint: viewer.t('hint.link_revoked') });
+});
+
 test('a text is filled in', () => {
   setLanguage('en');
   expect(t('notice.joined', { name: 'Aki $& {x}' })).toBe('Aki $& {x} joined');

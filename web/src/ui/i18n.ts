@@ -14,9 +14,14 @@ export type Key = keyof typeof english;
 
 export const t = defineText<typeof english>(import.meta.glob('./text/*/client/index.ts', { eager: true, import: 'default' }));
 
-/** Returns a `t` that also knows a section that is loaded on demand. */
-export function extendText<K extends string>(section: Translate<K>): (key: K | Key, values?: Values) => Text {
-  return (key, values) => (section.has(key) ? section(key, values) : t(key, values));
+/** The sections in which errorText looks for a code. */
+const loadedSections: Pick<Translate<string>, 'has' | 'value'>[] = [t];
+
+/** Returns a `t` that also knows a section that is loaded on demand, and makes that section's error codes known to errorText. */
+export function extendText<K extends string>(section: Translate<K>) {
+  loadedSections.push(section);
+  const translate = (key: K | Key, values?: Values): Text => (section.has(key) ? section(key, values) : t(key, values));
+  return Object.assign(translate, { has: (key: string): key is K | Key => section.has(key) || t.has(key) });
 }
 
 /** Text that comes from people or devices, not from us: a name, a message, a label. */
@@ -28,8 +33,8 @@ export function raw(s: string): Text {
 export function errorText(problem: string): { message: Text; hint: Text } {
   const [code = '', address] = problem.split(' ');
   if (code === 'misdirected' && address) return { message: t('error.misdirected'), hint: t('hint.misdirected.to', { address }) };
-  const known = t.has(`error.${code}`) ? code : 'internal';
-  return { message: t(`error.${known}` as Key), hint: t(`hint.${known}` as Key) };
+  const section = loadedSections.find(({ has }) => has(`error.${code}`));
+  return section ? { message: section.value('error', code), hint: section.value('hint', code) } : errorText('internal');
 }
 
 /** How many people, in words. */

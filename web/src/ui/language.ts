@@ -1,6 +1,7 @@
 // The language of the page, for the web client and the console.
 
-import { Signal, useSignal } from './signal';
+import { useStore } from './hooks';
+import { Signal } from './signal';
 import { languages } from './text/languages';
 import type { Language } from './text/languages';
 
@@ -19,7 +20,7 @@ export function setLanguage(value: Language): void {
 
 /** Returns the language, and renders the component again when it changes. */
 export function useLanguage(): Language {
-  return useSignal(current);
+  return useStore(current);
 }
 
 /** Returns the first supported language of `requested` (?lang= or a saved choice), the browser's preferences, and English. */

@@ -1,6 +1,4 @@
-// An observable value, for state that lives outside the component tree.
-
-import { useLayoutEffect, useState } from 'preact/hooks';
+// An observable value, for state that lives outside the component tree. Components read it with useStore.
 
 export class Signal<T> {
   private current: T;
@@ -23,15 +21,4 @@ export class Signal<T> {
     this.listeners.add(listener);
     return () => this.listeners.delete(listener);
   }
-}
-
-/** Returns the signal's value, and renders the component again when it changes. */
-export function useSignal<T>(signal: Signal<T>): T {
-  const [, setSnapshot] = useState(() => signal.get());
-  useLayoutEffect(() => {
-    const update = (): void => setSnapshot(() => signal.get());
-    update();
-    return signal.subscribe(update);
-  }, [signal]);
-  return signal.get();
 }

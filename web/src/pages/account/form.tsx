@@ -6,7 +6,7 @@ import { TextField } from '../../ui/components/fields';
 import type { TextFieldProps } from '../../ui/components/fields';
 import { Form } from '../../ui/components/form';
 import type { FormProps } from '../../ui/components/form';
-import { t } from '../../ui/i18n';
+import { t } from '../../ui/text/account';
 
 /** A page's only form. Its first empty field gets the focus, except on a touch screen, whose keyboard would cover the page. */
 export function PageForm({ submit, ...props }: FormProps): VNode {

@@ -1,5 +1,6 @@
 // The account screen. The URL and the state of the sign-in select its page.
 
+import './account.css';
 import type { VNode } from 'preact';
 import { useLayoutEffect, useRef } from 'preact/hooks';
 import type { AccountState } from '../../lib/account/agent';
@@ -9,8 +10,8 @@ import { Button } from '../../ui/components/button';
 import { SiteHeader } from '../../ui/components/header';
 import { Icon } from '../../ui/components/icon';
 import { useStore } from '../../ui/hooks';
-import { t } from '../../ui/i18n';
-import type { Key } from '../../ui/i18n';
+import { t } from '../../ui/text/account';
+import type { Key } from '../../ui/text/account';
 import { AccountMenu } from './accountmenu';
 import { ConfirmationCard } from './confirmation';
 import type { AccountHost, HostProps } from './host';

@@ -5,7 +5,7 @@ import type { Account } from '../../lib/account/account';
 import type { OutboxStore } from '../../lib/messaging/outboxstore';
 import { Button } from '../../ui/components/button';
 import { Dialog, openDialog, useCloseDialog } from '../../ui/components/dialog';
-import { t } from '../../ui/i18n';
+import { t } from '../../ui/text/account';
 
 function UnsentDialog({ count, onDiscard }: { count: number; onDiscard: () => void }): VNode {
   const close = useCloseDialog();

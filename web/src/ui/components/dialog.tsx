@@ -4,9 +4,9 @@ import { Fragment, cloneElement, createContext } from 'preact';
 import type { ComponentChildren, DialogHTMLAttributes, VNode } from 'preact';
 import { useContext, useLayoutEffect, useRef } from 'preact/hooks';
 import { joinClasses } from '../classes';
-import { useUniqueId } from '../hooks';
+import { useStore, useUniqueId } from '../hooks';
 import { t } from '../i18n';
-import { Signal, useSignal } from '../signal';
+import { Signal } from '../signal';
 import { Button, IconButton } from './button';
 import { Form } from './form';
 import type { FormProps } from './form';
@@ -34,7 +34,7 @@ export function useCloseDialog(): () => void {
 }
 
 export function DialogHost(): VNode | null {
-  const dialog = useSignal(current);
+  const dialog = useStore(current);
   if (!dialog) return null;
   const closeIfCurrent = (): void => {
     if (current.get() === dialog) closeDialog();

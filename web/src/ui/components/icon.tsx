@@ -1,5 +1,5 @@
 import type { VNode } from 'preact';
-import { paths } from '../icons';
+import { paths } from './iconpaths';
 
 export type IconName = keyof typeof paths;
 

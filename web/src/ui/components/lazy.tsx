@@ -12,7 +12,7 @@ export function LoadError(): VNode {
   return <ErrorNotice error="network" onRetry={() => location.reload()} />;
 }
 
-function PageLoadError(): VNode {
+export function PageLoadError(): VNode {
   return <main class="account-body"><LoadError /></main>;
 }
 

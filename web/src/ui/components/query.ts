@@ -1,7 +1,8 @@
 // Hooks that load data and run actions.
 
 import { useEffect, useRef, useState } from 'preact/hooks';
-import { Signal, useSignal } from '../signal';
+import { useStore } from '../hooks';
+import { Signal } from '../signal';
 
 export interface Query<T> {
   /** The latest result for the current dependencies. It stays while the query reloads or fails. */
@@ -22,7 +23,7 @@ export function useQuery<T>(load: () => Promise<T>, dependencies: readonly unkno
   const [state, setState] = useState<Query<T> & { key: string }>();
   const latestLoad = useRef(load);
   latestLoad.current = load;
-  const currentRevision = useSignal(revision);
+  const currentRevision = useStore(revision);
 
   useEffect(() => {
     let active = true;

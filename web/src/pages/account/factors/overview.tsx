@@ -5,7 +5,8 @@ import type { Factor, FactorList } from '../../../lib/account/factors';
 import { supportsPasskeys } from '../../../lib/account/webauthn';
 import { Button } from '../../../ui/components/button';
 import { Icon } from '../../../ui/components/icon';
-import { ago, language, t } from '../../../ui/i18n';
+import { ago, language } from '../../../ui/i18n';
+import { t } from '../../../ui/text/account';
 
 export function describeFactor({ kind, name }: Factor): string {
   return name ? t('factor.named', { kind: t(`factor.${kind}`), name }) : t(`factor.${kind}`);

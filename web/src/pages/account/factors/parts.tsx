@@ -7,7 +7,7 @@ import type { TotpEnrollment } from '../../../lib/account/signinservice';
 import { Button } from '../../../ui/components/button';
 import { Form } from '../../../ui/components/form';
 import type { FormProps } from '../../../ui/components/form';
-import { t } from '../../../ui/i18n';
+import { t } from '../../../ui/text/account';
 import { RequiredField } from '../form';
 
 /** One step of a flow. Its field, or else its first button, gets the focus when it is mounted. */

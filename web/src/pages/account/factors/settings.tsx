@@ -11,7 +11,7 @@ import { Button } from '../../../ui/components/button';
 import { ErrorNotice, Loading } from '../../../ui/components/feedback';
 import { Form } from '../../../ui/components/form';
 import { useAction } from '../../../ui/components/query';
-import { t } from '../../../ui/i18n';
+import { t } from '../../../ui/text/account';
 import { HiddenUsername, RequiredField } from '../form';
 import { useInitialLoad } from '../initialload';
 import { FactorOverview, describeFactor } from './overview';

@@ -1,6 +1,7 @@
 // The OAuth routes of the identity service, and the request that waits while its user signs in.
 
-import { t, raw } from '../../../ui/i18n';
+import { raw } from '../../../ui/i18n';
+import { t } from '../../../ui/text/account';
 import type { Text } from '../../../ui/i18n';
 import type { Account } from '../../../lib/account/account';
 import type { Identity } from '../../../lib/schema';

@@ -7,7 +7,7 @@ import { Button } from '../../../ui/components/button';
 import { ErrorNotice, Notice } from '../../../ui/components/feedback';
 import { Icon } from '../../../ui/components/icon';
 import { useAction } from '../../../ui/components/query';
-import { t } from '../../../ui/i18n';
+import { t } from '../../../ui/text/account';
 import { describeScope, sendDecision } from './api';
 import type { ConsentPrompt, ConsentRequest } from './api';
 

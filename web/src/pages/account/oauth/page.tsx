@@ -6,7 +6,7 @@ import { useState } from 'preact/hooks';
 import type { Account } from '../../../lib/account/account';
 import { Failure } from '../../../lib/api';
 import { ErrorNotice } from '../../../ui/components/feedback';
-import { t } from '../../../ui/i18n';
+import { t } from '../../../ui/text/account';
 import { PageForm, RequiredField } from '../form';
 import { useInitialLoad } from '../initialload';
 import { fetchPrompt, restoreFragment } from './api';

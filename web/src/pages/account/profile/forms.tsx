@@ -4,7 +4,7 @@ import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
 import { applianceOrigin } from '../../../lib/appliance';
 import { useForm } from '../../../ui/components/form';
-import { t } from '../../../ui/i18n';
+import { t } from '../../../ui/text/account';
 import { EmailField, HiddenUsername, NameField, NewPasswordField, RequiredField, SectionForm } from '../form';
 import type { HostProps } from '../host';
 import { Section } from './parts';

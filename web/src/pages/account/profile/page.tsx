@@ -6,7 +6,7 @@ import type { User } from '../../../lib/account/identity';
 import { Avatar } from '../../../ui/components/avatar';
 import { ErrorBoundary } from '../../../ui/components/boundary';
 import { Button } from '../../../ui/components/button';
-import { t } from '../../../ui/i18n';
+import { t } from '../../../ui/text/account';
 import { FactorSettings } from '../factors/settings';
 import type { HostProps } from '../host';
 import { confirmSignOut } from '../signout';

@@ -6,7 +6,7 @@ import type { Account } from '../../../lib/account/account';
 import { SingleSignOn } from '../../../lib/account/sso';
 import { Button } from '../../../ui/components/button';
 import { ErrorNotice } from '../../../ui/components/feedback';
-import { t } from '../../../ui/i18n';
+import { t } from '../../../ui/text/account';
 import { useInitialLoad } from '../initialload';
 import { Section } from './parts';
 

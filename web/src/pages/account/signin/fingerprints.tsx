@@ -1,7 +1,7 @@
 import './signin.css';
 import type { VNode } from 'preact';
 import type { AccountState } from '../../../lib/account/agent';
-import { t } from '../../../ui/i18n';
+import { t } from '../../../ui/text/account';
 
 export type ServiceChange = NonNullable<AccountState['changed']>;
 

@@ -1,7 +1,7 @@
 import type { VNode } from 'preact';
 import { SignIn } from '../../../lib/account/signin';
 import { useForm } from '../../../ui/components/form';
-import { t } from '../../../ui/i18n';
+import { t } from '../../../ui/text/account';
 import { EmailField, NewPasswordField, PageForm, RequiredField } from '../form';
 import type { SignInFormProps } from './signinform';
 

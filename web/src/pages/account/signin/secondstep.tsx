@@ -10,7 +10,7 @@ import { supportsPasskeys } from '../../../lib/account/webauthn';
 import { Button } from '../../../ui/components/button';
 import { ErrorNotice } from '../../../ui/components/feedback';
 import { useAction } from '../../../ui/components/query';
-import { t } from '../../../ui/i18n';
+import { t } from '../../../ui/text/account';
 import { CodeForm, Panel, RecoveryCodes, TextButton, TotpKey } from '../factors/parts';
 
 interface StepProps {

@@ -13,7 +13,7 @@ import { Button } from '../../../ui/components/button';
 import { ErrorNotice } from '../../../ui/components/feedback';
 import { useForm } from '../../../ui/components/form';
 import { useAction, useDebounced } from '../../../ui/components/query';
-import { t } from '../../../ui/i18n';
+import { t } from '../../../ui/text/account';
 import { TextButton } from '../factors/parts';
 import { EmailField, PageForm, RequiredField } from '../form';
 

@@ -4,7 +4,7 @@ import type { Organisation } from '../../../lib/account/identity';
 import { SignIn } from '../../../lib/account/signin';
 import { Failure, failureOf } from '../../../lib/api';
 import { useForm } from '../../../ui/components/form';
-import { t } from '../../../ui/i18n';
+import { t } from '../../../ui/text/account';
 import { EmailField, NameField, NewPasswordField, PageForm, RequiredField } from '../form';
 import type { SignInFormProps } from './signinform';
 

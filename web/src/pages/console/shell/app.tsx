@@ -10,7 +10,7 @@ import type { Page, PageProps } from '../page';
 import { pageLink, route } from '../router';
 import { accountState, principal, signOut, tokenIdleWarning } from '../session';
 import type { Principal } from '../session';
-import { useSignal } from '../../../ui/signal';
+import { useStore } from '../../../ui/hooks';
 import { SignInPage } from '../signin/signin';
 import { Button, DialogHost, EmptyState, ErrorNotice, Loading, ToastHost, closeDialog } from '../ui';
 import { Brand, Preferences, useDocumentTitle } from './chrome';
@@ -20,7 +20,7 @@ const t = consoleText('shell');
 
 export function App(): VNode {
   const currentLanguage = useLanguage();
-  const user = useSignal(principal);
+  const user = useStore(principal);
   useLayoutEffect(() => {
     document.documentElement.lang = currentLanguage;
   }, [currentLanguage]);
@@ -29,7 +29,7 @@ export function App(): VNode {
 }
 
 function IdleWarning(): VNode | null {
-  const warnings = [useSignal(tokenIdleWarning), useSignal(accountState).idleWarning];
+  const warnings = [useStore(tokenIdleWarning), useStore(accountState).idleWarning];
   return warnings.some(Boolean) ? <div class="idle-warning" role="alert">{t('idleWarning')}</div> : null;
 }
 
@@ -55,7 +55,7 @@ function PageBoundary({ page, parameters }: PageProps & { page: Page }): VNode {
 }
 
 function Workspace({ user }: { user: Principal }): VNode {
-  const [id, ...parameters] = useSignal(route);
+  const [id, ...parameters] = useStore(route);
   const [menuOpen, setMenuOpen] = useState(false);
   const main = useRef<HTMLElement>(null);
   const visible = pages.filter((page) => page.access(user) !== 'none');

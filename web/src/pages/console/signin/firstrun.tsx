@@ -2,6 +2,7 @@
 
 import type { ComponentChildren, VNode } from 'preact';
 import { offered } from '../../../lib/account/trust';
+import { t as accountText } from '../../../ui/text/account';
 import { EmailField, NameField, NewPasswordField, RequiredField } from '../../account/form';
 import { account } from '../session';
 import { Standalone } from '../shell/chrome';
@@ -29,10 +30,10 @@ export function FirstRun({ domain, children }: { domain: string; children: Compo
       <p class="muted">{t('welcomeText', { domain })}</p>
       {domain === 'localhost' && <Notice tone="warning">{t('localDomain')}</Notice>}
       <Form validate submitLabel={t('createAdministrator')} onSubmit={create}>
-        <RequiredField label={t('account.claim')} help={t('claimHelp')} {...form.bind('code')} />
+        <RequiredField label={accountText('account.claim')} help={t('claimHelp')} {...form.bind('code')} />
         <NameField {...form.bind('name')} />
         <EmailField {...form.bind('email')} />
-        <NewPasswordField label={t('account.password')} {...form.bind('password')} />
+        <NewPasswordField label={accountText('account.password')} {...form.bind('password')} />
       </Form>
       {children}
     </Standalone>

@@ -1,4 +1,5 @@
 import type { VNode } from 'preact';
+import { t as accountText } from '../../../ui/text/account';
 import { FactorSettings } from '../../account/factors/settings';
 import { account } from '../session';
 import { Card, PageHeader, definePage } from '../ui';
@@ -8,7 +9,7 @@ function Profile(): VNode {
   return (
     <>
       <PageHeader title={t('profile')} />
-      <Card title={t('factor.title')} description={t('profileText')}><FactorSettings account={account} /></Card>
+      <Card title={accountText('factor.title')} description={t('profileText')}><FactorSettings account={account} /></Card>
     </>
   );
 }

@@ -5,6 +5,7 @@ import { useLayoutEffect, useState } from 'preact/hooks';
 import type { SignInProgress } from '../../../lib/account/pending';
 import { hasProviderResponse } from '../../../lib/account/sso';
 import { useStore } from '../../../ui/hooks';
+import { t as accountText } from '../../../ui/text/account';
 import { Fingerprints } from '../../account/signin/fingerprints';
 import type { ServiceChange } from '../../account/signin/fingerprints';
 import { SecondStep } from '../../account/signin/secondstep';
@@ -18,9 +19,9 @@ import { t } from './text';
 function ChangedService({ change }: { change: ServiceChange }): VNode {
   return (
     <>
-      <Notice tone="danger" title={t('account.changed.title')}>{t('account.changed.text')}</Notice>
+      <Notice tone="danger" title={accountText('account.changed.title')}>{accountText('account.changed.text')}</Notice>
       <Fingerprints change={change} />
-      <Button variant="danger" action="trust" onClick={() => account.do.trustChanged()}>{t('account.changed.yes')}</Button>
+      <Button variant="danger" action="trust" onClick={() => account.do.trustChanged()}>{accountText('account.changed.yes')}</Button>
     </>
   );
 }
@@ -28,7 +29,7 @@ function ChangedService({ change }: { change: ServiceChange }): VNode {
 function TokenForm(): VNode {
   const form = useForm({ token: '' });
   return (
-    <Form submitLabel={t('account.signIn')} onSubmit={() => signInWithToken(form.values.token.trim())}>
+    <Form submitLabel={accountText('account.signIn')} onSubmit={() => signInWithToken(form.values.token.trim())}>
       <TextField label={t('token')} help={t('tokenHelp')} type="password" required pattern="[ -~]+" {...form.bind('token')} />
     </Form>
   );
@@ -44,7 +45,7 @@ export function SignInPage(): VNode {
   const unclaimed = useQuery(async () => (hasAccounts && !changed && !returnsFromProvider ? findUnclaimedDomain() : ''), [hasAccounts, !changed]);
   useLayoutEffect(() => setProgress({}), [end]);
 
-  if (secondFactor) return <Standalone title={t('factor.title')} view="second-step"><SecondStep account={account} step={secondFactor} onRestart={() => setProgress({})} /></Standalone>;
+  if (secondFactor) return <Standalone title={accountText('factor.title')} view="second-step"><SecondStep account={account} step={secondFactor} onRestart={() => setProgress({})} /></Standalone>;
   if (unclaimed.data === undefined && !unclaimed.error) return <Loading />;
 
   const usesToken = prefersToken || !hasAccounts;
@@ -53,8 +54,8 @@ export function SignInPage(): VNode {
   );
   if (unclaimed.data && !usesToken) return <FirstRun domain={unclaimed.data}>{alternative}</FirstRun>;
   return (
-    <Standalone title={t('account.signIn')} view={usesToken ? 'token' : 'account'}>
-      <h1>{t('account.signIn')}</h1>
+    <Standalone title={accountText('account.signIn')} view={usesToken ? 'token' : 'account'}>
+      <h1>{accountText('account.signIn')}</h1>
       {end?.reason && <Notice tone="warning">{t(end.reason === 'wiped' ? 'policy.wiped' : `account.ended.${end.reason}`)}</Notice>}
       <ErrorNotice error={end?.error} />
       {usesToken && <TokenForm />}

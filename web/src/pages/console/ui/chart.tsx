@@ -4,7 +4,7 @@ import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
 import { missing } from '../format';
 import { axisMaximum } from './scale';
-import { common } from '../../../ui/components/text';
+import { common } from '../../../ui/text/common';
 
 export interface Series {
   readonly label: string;

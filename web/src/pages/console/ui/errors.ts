@@ -1,7 +1,8 @@
 import { Failure } from '../../../lib/api';
 import type { ErrorDescription } from '../../../ui/components/feedback';
-import { common } from '../../../ui/components/text';
-import { errorText, t } from '../../../ui/i18n';
+import { common } from '../../../ui/text/common';
+import { errorText } from '../../../ui/i18n';
+import { t } from '../../../ui/text/account';
 import { ApiError } from '../api/client';
 
 const codesByStatus: Readonly<Record<number, string>> = {

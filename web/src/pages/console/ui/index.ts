@@ -18,4 +18,4 @@ export * from './layout';
 export * from './secret';
 export * from '../../../ui/components/query';
 export * from './table';
-export { common } from '../../../ui/components/text';
+export { common } from '../../../ui/text/common';

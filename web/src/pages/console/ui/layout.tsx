@@ -4,7 +4,7 @@ import type { ComponentChildren, VNode } from 'preact';
 import { useCanWrite } from '../../../ui/components/access';
 import { Badge } from '../../../ui/components/feedback';
 import type { Tone } from '../../../ui/components/feedback';
-import { common } from '../../../ui/components/text';
+import { common } from '../../../ui/text/common';
 
 interface HeaderProps {
   readonly title: string;

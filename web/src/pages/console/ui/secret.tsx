@@ -3,7 +3,7 @@ import { useState } from 'preact/hooks';
 import { Button } from '../../../ui/components/button';
 import { Dialog, openDialog } from '../../../ui/components/dialog';
 import { Notice } from '../../../ui/components/feedback';
-import { common } from '../../../ui/components/text';
+import { common } from '../../../ui/text/common';
 
 /** A value to be pasted elsewhere, such as a token or a URL, with a copy button. */
 export function CopyValue({ value }: { value: string }): VNode {

@@ -6,7 +6,7 @@ import { formatNumber } from '../format';
 import { Button } from '../../../ui/components/button';
 import { EmptyState, Loaded } from '../../../ui/components/feedback';
 import { useDebounced, useQuery } from '../../../ui/components/query';
-import { common } from '../../../ui/components/text';
+import { common } from '../../../ui/text/common';
 
 export interface Column<Row> {
   readonly header: string;

@@ -7,7 +7,8 @@ import { Button } from '../../../ui/components/button';
 import { Dialog } from '../../../ui/components/dialog';
 import { NumberField, SelectField } from '../../../ui/components/fields';
 import { Form, useForm } from '../../../ui/components/form';
-import { span, t } from '../../../ui/i18n';
+import { span } from '../../../ui/i18n';
+import { t } from '../../../ui/text/dialogs';
 import type { App } from '../app';
 import type { ViewProps } from '../viewprops';
 

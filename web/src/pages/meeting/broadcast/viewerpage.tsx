@@ -1,13 +1,14 @@
 // The page that plays a broadcast, or explains why it cannot.
 
-import { render } from 'preact';
+import './viewer.css';
 import type { VNode } from 'preact';
 import { useLayoutEffect } from 'preact/hooks';
 import { Button } from '../../../ui/components/button';
 import { SiteHeader } from '../../../ui/components/header';
 import { Icon } from '../../../ui/components/icon';
 import { useStore } from '../../../ui/hooks';
-import { errorText, t } from '../../../ui/i18n';
+import { errorText } from '../../../ui/i18n';
+import { t } from '../../../ui/text/viewer';
 import { Outcome } from '../ended/outcome';
 import { Player } from './player';
 import type { ViewerProps } from './player';
@@ -16,11 +17,7 @@ import type { Watching } from './watching';
 const permanentErrors = new Set(['link_incomplete', 'link_revoked']);
 const accessErrors = new Set(['unauthorized', 'token_expired', 'forbidden']);
 
-export function mountViewer(viewer: Watching, container: HTMLElement): void {
-  render(<ViewerPage viewer={viewer} />, container);
-}
-
-function ViewerPage({ viewer }: { viewer: Watching }): VNode {
+export function ViewerPage({ viewer }: { viewer: Watching }): VNode {
   const state = useStore(viewer.store);
   useLayoutEffect(() => {
     document.documentElement.lang = state.language;

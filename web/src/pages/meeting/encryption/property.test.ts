@@ -8,7 +8,7 @@ import type { Signaling } from '../../../lib/meeting/signaling';
 import { initialState, reduce, tiles } from '../../../lib/meeting/state';
 import type { Action, State } from '../../../lib/meeting/state';
 import { createStore } from '../../../lib/store';
-import { keyHolderAnnouncer } from '../views/keyholders';
+import { keyHolderAnnouncer } from './announcer';
 import type { ClientRequest, E2EECommitRequest, EncryptionState, JoinOK, Participant, ServerEvent } from '../../../lib/wire';
 import { ChatKeys } from '../../../lib/e2ee/chatkeys';
 import { newGroupId } from '../../../lib/e2ee/format';

@@ -8,7 +8,8 @@ import type { State } from '../../../lib/meeting/state';
 import { Dialog } from '../../../ui/components/dialog';
 import { Icon } from '../../../ui/components/icon';
 import { useQuery } from '../../../ui/components/query';
-import { amount, t } from '../../../ui/i18n';
+import { amount } from '../../../ui/i18n';
+import { t } from '../../../ui/text/dialogs';
 import type { ViewProps } from '../viewprops';
 
 const pollMs = 2000;

@@ -1,3 +1,4 @@
+import './recordings.css';
 import type { VNode } from 'preact';
 import { Dialog } from '../../../ui/components/dialog';
 import { t } from '../../../ui/i18n';

@@ -8,7 +8,7 @@ import type { Plan } from '../../../lib/meeting/state';
 import { Button } from '../../../ui/components/button';
 import { TextField } from '../../../ui/components/fields';
 import { Form, useForm } from '../../../ui/components/form';
-import { t } from '../../../ui/text/scheduletransfer';
+import { t } from '../../../ui/text/start';
 import { TranslatedError } from '../../../ui/translatederror';
 import type { App } from '../app';
 

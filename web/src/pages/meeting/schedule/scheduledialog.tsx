@@ -1,6 +1,6 @@
 import type { VNode } from 'preact';
 import { Dialog } from '../../../ui/components/dialog';
-import { t } from '../../../ui/i18n';
+import { t } from '../../../ui/text/start';
 import type { ViewProps } from '../viewprops';
 import { MeetingDetails } from './meetingdetails';
 import { ScheduleForm } from './scheduleform';

@@ -1,7 +1,7 @@
 // The defaults and limits for the time of a scheduled meeting, in the browser's time zone.
 
 import type { Recurrence } from '../../../lib/wire';
-import type { Key } from '../../../ui/i18n';
+import type { Key } from '../../../ui/text/start';
 import { formatLocalTime } from './accountschedule';
 
 const hourMs = 3_600_000;

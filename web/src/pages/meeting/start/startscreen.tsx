@@ -1,5 +1,6 @@
 // The home page, on which a user creates, schedules or joins a meeting.
 
+import './start.css';
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
 import { applianceOrigin, isForeignLink } from '../../../lib/appliance';
@@ -8,11 +9,12 @@ import { ErrorNotice } from '../../../ui/components/feedback';
 import { SiteHeader } from '../../../ui/components/header';
 import { Icon } from '../../../ui/components/icon';
 import { useStore } from '../../../ui/hooks';
-import { t } from '../../../ui/i18n';
+import { t } from '../../../ui/text/start';
 import { AccountMenu } from '../../account/accountmenu';
 import { Link } from '../../account/link';
 import type { App } from '../app';
 import { RecordingsButton } from '../recordings/recordingsbutton';
+import { ScheduleDialog } from '../schedule/scheduledialog';
 import { UpcomingMeetings } from '../schedule/upcoming';
 import type { ViewProps } from '../viewprops';
 import { NameField, OwnerTokenField } from './fields';
@@ -40,6 +42,7 @@ export function StartScreen({ app, state }: ViewProps): VNode {
             : <ul class="points">{highlights.map(([icon, key]) => <li key={key}><Icon name={icon} /><span>{t(key)}</span></li>)}</ul>}
         </aside>
       </main>
+      {state.dialog === 'schedule' && <ScheduleDialog app={app} state={state} />}
     </div>
   );
 }

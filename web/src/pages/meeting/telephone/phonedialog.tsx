@@ -7,7 +7,7 @@ import { Button } from '../../../ui/components/button';
 import { Dialog } from '../../../ui/components/dialog';
 import { ErrorNotice } from '../../../ui/components/feedback';
 import { useAction } from '../../../ui/components/query';
-import { t } from '../../../ui/i18n';
+import { t } from '../../../ui/text/dialogs';
 import { TranslatedError } from '../../../ui/translatederror';
 import type { ViewProps } from '../viewprops';
 import { canDialIn, canDialOut, describeDialIn, dialOut, labelNumber, refreshDialIn, sipAddressOf, telLinkOf } from './dialing';

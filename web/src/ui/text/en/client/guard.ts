@@ -15,5 +15,4 @@ export default {
   'guard.allow.publishers': 'Allow unencrypted encoders (WHIP)',
   'guard.allow.viewers': 'Allow unencrypted viewers (WHEP)',
   'guard.allow.help': 'For this meeting only. While one is connected, end-to-end encryption is off for everyone.',
-  'guard.dial': 'The person you call must press 1 to join.',
 };

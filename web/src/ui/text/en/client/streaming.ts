@@ -1,14 +1,7 @@
 // Live streams.
 
 export default {
-  'stream.layout': 'Layout',
-  'stream.layout.grid': 'Grid',
-  'stream.layout.speaker': 'Active speaker',
-  'stream.help': 'The stream shows the participants of the main room with their names, and shared screens large. Everyone sees where it goes.',
-  'stream.help.encrypted': 'The meeting stays end-to-end encrypted. Only your organization’s streaming connector gets its keys and your stream key. The destination receives it unencrypted.',
   'stream.unapproved': 'No approved streaming connector serves this destination, so end-to-end encryption is off while the stream runs.',
-  'stream.unapproved.required': 'This meeting requires end-to-end encryption, and no approved streaming connector serves this destination. Ask your administrator.',
-  'stream.zeroTrust': 'A Zero-Trust meeting cannot be streamed.',
   'stream.uncertified': 'The stream was not started, because the connector could not prove that it is approved, or names another destination. It did not get your stream key.',
   'stream.unavailable': 'No streaming connector is free. Try again later.',
   'stream.lost': 'The live stream has ended, because no streaming connector could take it over.',

@@ -15,5 +15,4 @@ export default {
   'guard.allow.publishers': '暗号化に未対応のエンコーダー（WHIP）を許可',
   'guard.allow.viewers': '暗号化に未対応の視聴者（WHEP）を許可',
   'guard.allow.help': 'この会議にのみ適用されます。接続中は、会議全体のエンドツーエンド暗号化が無効になります。',
-  'guard.dial': '相手が電話で 1 を押すと、会議に参加します。',
 } satisfies typeof english;

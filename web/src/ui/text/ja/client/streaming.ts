@@ -1,14 +1,7 @@
 import type english from '../../en/client/streaming';
 
 export default {
-  'stream.layout': 'レイアウト',
-  'stream.layout.grid': 'グリッド',
-  'stream.layout.speaker': '話している人を大きく',
-  'stream.help': 'メインルームの参加者を名前付きで配信し、共有画面は大きく表示します。配信先は全員に表示されます。',
-  'stream.help.encrypted': '会議のエンドツーエンド暗号化は維持されます。会議の鍵とストリームキーを受け取るのは組織の配信コネクターだけです。配信先には復号した内容が届きます。',
   'stream.unapproved': 'この配信先には承認済みの配信コネクターがないため、配信中はエンドツーエンド暗号化が無効になります。',
-  'stream.unapproved.required': 'この会議ではエンドツーエンド暗号化が必須ですが、この配信先には承認済みの配信コネクターがありません。管理者にお問い合わせください。',
-  'stream.zeroTrust': 'ゼロトラストの会議は配信できません。',
   'stream.uncertified': 'コネクターが承認済みであることを確認できないか、配信先が一致しないため、配信を開始しませんでした。ストリームキーは渡していません。',
   'stream.unavailable': '利用できる配信コネクターがありません。しばらくしてからもう一度お試しください。',
   'stream.lost': '配信を引き継げるコネクターがないため、ライブ配信は終了しました。',

@@ -1,4 +1,4 @@
-// The icons, drawn on a grid of 24 with a line of 1.8.
+// The SVG paths of the icons, on a 24-unit grid with a stroke width of 1.8.
 
 export const paths = {
   mic: ['M12 3.5a3 3 0 0 1 3 3v5a3 3 0 0 1-6 0v-5a3 3 0 0 1 3-3Z', 'M5.5 11a6.5 6.5 0 0 0 13 0', 'M12 17.5V21'],
@@ -64,45 +64,3 @@ export const paths = {
   clock: ['M12 20.5a8.5 8.5 0 1 0 0-17 8.5 8.5 0 0 0 0 17Z', 'M12 7.5v4.5l3 2'],
   play: ['M8 5.5v13l10.5-6.5Z'],
 } as const;
-
-export type Icon = keyof typeof paths;
-
-const ns = 'http://www.w3.org/2000/svg';
-
-export function icon(name: Icon): SVGSVGElement {
-  const svg = document.createElementNS(ns, 'svg');
-  svg.setAttribute('viewBox', '0 0 24 24');
-  svg.setAttribute('class', 'icon');
-  svg.setAttribute('aria-hidden', 'true');
-  for (const d of paths[name]) {
-    const path = document.createElementNS(ns, 'path');
-    path.setAttribute('d', d);
-    svg.append(path);
-  }
-  return svg;
-}
-
-/** A drawing of shapes, for eyes only; their colours come from the style sheet. */
-export function drawing(viewBox: string, shapes: readonly [tag: string, attributes: Record<string, string>][]): SVGSVGElement {
-  const svg = document.createElementNS(ns, 'svg');
-  svg.setAttribute('viewBox', viewBox);
-  svg.setAttribute('aria-hidden', 'true');
-  for (const [tag, attributes] of shapes) {
-    const shape = document.createElementNS(ns, tag);
-    for (const [key, value] of Object.entries(attributes)) shape.setAttribute(key, value);
-    svg.append(shape);
-  }
-  return svg;
-}
-
-/** The mark of the product: a voice, kept low. */
-export function logo(): SVGSVGElement {
-  const svg = drawing('0 0 32 32', [
-    ['rect', { width: '32', height: '32', rx: '9', class: 'logo-ground' }],
-    ['circle', { cx: '10.5', cy: '16', r: '3.2', class: 'logo-dot' }],
-    ['path', { d: 'M16.2 10.6a7.8 7.8 0 0 1 0 10.8', class: 'logo-wave' }],
-    ['path', { d: 'M20.6 7.2a13 13 0 0 1 0 17.6', class: 'logo-wave far' }],
-  ]);
-  svg.setAttribute('class', 'logo');
-  return svg;
-}

@@ -1,0 +1,45 @@
+// The dialog that the state names, and the loading of the dialogs' code.
+
+import type { FunctionComponent, VNode } from 'preact';
+import { useLayoutEffect } from 'preact/hooks';
+import { hostToken } from '../../lib/hosttokens';
+import type { State } from '../../lib/meeting/state';
+import { Dialog } from '../../ui/components/dialog';
+import { LoadError, lazy } from '../../ui/components/lazy';
+import { t } from '../../ui/i18n';
+import { EncryptionDialog } from './encryption/encryptiondialog';
+import { LeaveDialog } from './leave/leavedialog';
+import { SettingsDialog } from './settings/settingsdialog';
+import type { ViewProps } from './viewprops';
+
+function LoadErrorDialog({ app }: ViewProps): VNode {
+  return <Dialog name="load-error" title={t('app.name')} onClose={() => app.dialog('')}><LoadError /></Dialog>;
+}
+
+function loadLazily(name: keyof typeof import('./secondarydialogs')) {
+  return lazy(() => import('./secondarydialogs').then((module) => module[name]), LoadErrorDialog);
+}
+
+const secondaryDialogs = {
+  breakouts: loadLazily('BreakoutsDialog'), network: loadLazily('NetworkDialog'), phone: loadLazily('PhoneDialog'), stream: loadLazily('StreamDialog'),
+};
+
+const dialogs: Partial<Record<State['dialog'], FunctionComponent<ViewProps>>> = {
+  encryption: EncryptionDialog, leave: LeaveDialog, settings: SettingsDialog, ...secondaryDialogs,
+};
+
+/** Loads the dialogs before they are needed: a meeting outlives an upgrade in place, which replaces the files. */
+function usePreloadedDialogs({ app, state: { screen, room, role } }: ViewProps): void {
+  const isInRoom = screen === 'preview' || screen === 'meeting';
+  const mayManageRoom = isInRoom && Boolean(role === 'host' || app.account.state.user || hostToken(room));
+  useLayoutEffect(() => {
+    if (isInRoom) for (const dialog of Object.values(secondaryDialogs)) void dialog.preload();
+    if (mayManageRoom) void Promise.allSettled([import('./recordings/recordingsdialog'), import('./links/resetdialog')]);
+  }, [isInRoom, mayManageRoom]);
+}
+
+export function CurrentDialog(props: ViewProps): VNode | null {
+  usePreloadedDialogs(props);
+  const Current = dialogs[props.state.dialog];
+  return Current ? <Current {...props} /> : null;
+}

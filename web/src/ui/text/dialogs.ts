@@ -1,0 +1,7 @@
+import { extendText } from '../i18n';
+import type english from './en/dialogs';
+import { defineText } from './translate';
+
+/** The texts of a meeting's secondary dialogs. */
+export const t = extendText(defineText<typeof english>(import.meta.glob('./*/dialogs.ts', { eager: true, import: 'default' })));
+export type Key = Parameters<typeof t>[0];
