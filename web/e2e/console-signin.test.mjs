@@ -66,7 +66,7 @@ test('the first-run guide creates the administrator, adds a second factor and sh
   await ui.enterPassword(administrator)
   await ui.see('h1', 'Two-factor authentication')
   await submit(ui, { 'totp-code': totp(secret, 5) })
-  await ui.see('[role=alert]', 'This code is incorrect')
+  await ui.see('[role=alert]', /This code is incorrect.*Try a new code/)
   await ui.review('second-step')
   await submit(ui, { 'totp-code': totp(secret, 1) })
   await ui.see('.principal', administrator.name)
@@ -77,6 +77,8 @@ test('a recovery code and a passkey sign in', options, async () => {
   await devtools.send('WebAuthn.enable')
   await devtools.send('WebAuthn.addVirtualAuthenticator', { options: { protocol: 'ctap2', transport: 'internal', hasResidentKey: true, hasUserVerification: true, isUserVerified: true } })
   await signOut(ui)
+  await ui.enterPassword(administrator)
+  await ui.press('restart')
   await ui.enterPassword(administrator)
   await ui.press('use-recovery')
   await ui.see('label', 'Recovery code')
@@ -93,6 +95,28 @@ test('a recovery code and a passkey sign in', options, async () => {
   await ui.see('.principal', administrator.name)
   await ui.page.reload()
   await ui.see('[data-factor=passkey]', 'Passkey')
+})
+
+test('a change that needs a recent sign-in asks for the password and is then repeated', options, async () => {
+  // The test cannot wait for the sign-in to age, so it refuses the first request in the worker's place.
+  await ui.page.evaluate(() => {
+    const { postMessage } = Worker.prototype
+    Worker.prototype.postMessage = function (request) {
+      if (request.args[1] !== '/v1/me/recovery-codes') return postMessage.call(this, request)
+      Worker.prototype.postMessage = postMessage
+      this.onmessage({ data: { id: request.id, failure: { code: 'reauthentication_required' } } })
+    }
+  })
+  await ui.press('replace-codes')
+  await ui.see('[data-action=cancel-factor]:focus')
+  await ui.press('confirm-factor')
+  await ui.see('#factor-password:focus')
+  await submit(ui, { 'factor-password': 'not the password' })
+  await ui.see('.factors .problem', 'password is incorrect')
+  await ui.review('reauthentication')
+  await submit(ui, { 'factor-password': administrator.password })
+  await ui.press('codes-saved')
+  await ui.see('[data-factor=recovery]', `${recoveryCodes.length} left`)
 })
 
 test('an OIDC provider signs in, and the console returns to its page', options, async (t) => {

@@ -15,6 +15,8 @@ export type Tone = 'neutral' | 'good' | 'warning' | 'danger';
 
 export interface ErrorDescription {
   readonly summary: string;
+  /** Translated advice, shown before an untranslated detail. */
+  readonly hint?: string;
   readonly detail: string;
   /** Set if the detail is not translated. */
   readonly detailLanguage?: string;
@@ -51,8 +53,8 @@ export function Notice({ tone = 'neutral', title, onRetry, hidden, children }: N
 export function ErrorNotice({ error, onRetry }: { error: unknown; onRetry?: () => void }): VNode | null {
   const describeError = useContext(ErrorDescriber);
   if (!error) return null;
-  const { summary, detail, detailLanguage } = describeError(error);
-  return <Notice tone="danger" title={summary} onRetry={onRetry}>{detail && <span class="multiline" lang={detailLanguage}>{detail}</span>}</Notice>;
+  const { summary, hint, detail, detailLanguage } = describeError(error);
+  return <Notice tone="danger" title={summary} onRetry={onRetry}>{hint && <span>{hint}</span>}{detail && <span class="multiline" lang={detailLanguage}>{detail}</span>}</Notice>;
 }
 
 export function EmptyState({ title, children }: { title: string; children?: ComponentChildren }): VNode {

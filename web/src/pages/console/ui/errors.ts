@@ -16,7 +16,8 @@ const accountCode = /^(code|enroll|factor|flow|passkey|password|reauthentication
 export function describeError(error: unknown): ErrorDescription {
   if (!(error instanceof Failure)) return { summary: error instanceof Error ? error.message : String(error), detail: '' };
   const code = (error instanceof ApiError && codesByStatus[error.status]) || error.code;
-  const summary = accountCode.test(code) && t.has(`error.${code}`) ? errorText(code).message : common.value('error', code);
+  const accountText = accountCode.test(code) && t.has(`error.${code}`) ? errorText(code) : undefined;
+  const summary = accountText?.message ?? common.value('error', code);
   const lines = code === 'network' ? [] : [error.message, error instanceof ApiError ? error.hint : ''];
-  return { summary: summary === code ? common('error.other') : summary, detail: lines.filter(Boolean).join('\n'), detailLanguage: 'en' };
+  return { summary: summary === code ? common('error.other') : summary, hint: accountText?.hint, detail: lines.filter(Boolean).join('\n'), detailLanguage: 'en' };
 }
