@@ -168,7 +168,7 @@ test('an admin token works on a phone, and is forgotten when idle', options, asy
   await phone.enterToken('sat_wrong')
   await phone.see('[role=alert]', 'Authentication failed')
   await phone.enterToken(lab.server.token)
-  await phone.press(await phone.see('.topbar .menu'))
+  await phone.press(await phone.see('.navigation-toggle'))
   assert.equal(await phone.page.locator('.sidebar a[href="#/users"]').count(), 0)
   await phone.press(phone.page.locator('.sidebar a[href="#/audit"]'))
   await phone.row('Refused')
