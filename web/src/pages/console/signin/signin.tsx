@@ -56,7 +56,7 @@ export function SignInPage(): VNode {
   return (
     <Standalone title={accountText('account.signIn')} view={usesToken ? 'token' : 'account'}>
       <h1>{accountText('account.signIn')}</h1>
-      {end?.reason && <Notice tone="warning">{t(end.reason === 'wiped' ? 'policy.wiped' : `account.ended.${end.reason}`)}</Notice>}
+      {end?.reason && <Notice tone="warning">{t(`ended.${end.reason}`)}</Notice>}
       <ErrorNotice error={end?.error} />
       {usesToken && <TokenForm />}
       {!usesToken && (changed ? <ChangedService change={changed} /> : <SignInForm account={account} onProgress={setProgress} />)}
