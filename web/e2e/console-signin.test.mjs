@@ -177,6 +177,6 @@ test('an admin token works on a phone, and is forgotten when idle', options, asy
   await phone.page.clock.fastForward('14:10')
   await phone.see('.idle-warning')
   await phone.page.clock.fastForward('01:00')
-  await phone.see('.callout', 'due to inactivity')
+  await phone.see('.callout', 'period of inactivity')
   assert.equal(await phone.page.evaluate(() => sessionStorage.getItem('sotto.console.token')), null)
 })
