@@ -118,6 +118,10 @@ func (e *Estimator) goal() float64 {
 		}
 	}
 	if top = min(top, 1.1*p.want); p.want > e.target && top > e.target {
+		if e.shaper.isSuspected() && isNearlyIdle(&e.sent, e.target, e.now) {
+			// A smaller step could fit the sustained rate, and its success would bring back short probes.
+			return min(max(probeUp*e.target, e.shaper.refuted), top)
+		}
 		return min(probeUp*e.target, top)
 	}
 	return 0
@@ -146,7 +150,7 @@ func (e *Estimator) beginProbe(now int64) bool {
 		id++
 	}
 	// Jitter blurs a short probe.
-	length := e.shaper.startProbe(now) + int64(1500*e.spread())
+	length := e.shaper.startProbe(now, isNearlyIdle(&e.sent, e.target, e.now)) + int64(1500*e.spread())
 	p.id, p.rate, p.startAt, p.active = id, rate, now, true
 	p.bytes = max(probeBytes, int(rate/8*float64(length)/float64(second)))
 	p.sent, p.burstBytes, p.got, p.gotFirst, p.lost = 0, 0, 0, 0, 0

@@ -295,7 +295,7 @@ func TestLostFeedback(t *testing.T) {
 	})
 }
 
-// TestTwoCalls lets two calls that want more than there is share a path; the second joins later. They do so within 2:1 with 342 of 400
+// TestTwoCalls lets two calls that want more than there is share a path; the second joins later. They do so within 2:1 with 341 of 400
 // seeds, and any change of the estimator draws anew with which: the bound is two standard deviations below that.
 func TestTwoCalls(t *testing.T) {
 	steps := []uint64{100_000, 200_000, 300_000, 450_000, 600_000, 800_000, 1_000_000, 1_300_000, 1_600_000, 2_000_000, 2_500_000, 3_000_000}

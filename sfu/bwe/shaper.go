@@ -5,6 +5,10 @@ const (
 	probation    = 5 * second
 	refutedShare = 0.7
 
+	// Pauses after two probes that are less than pauseMemory apart refute the second probe.
+	pauseMemory = 10 * second
+	idleShare   = 0.25 // of the target; a lower send rate suggests that all video is paused
+
 	minLongProbe   = 500 * millisecond
 	maxLongProbe   = 3 * second
 	longProbeRetry = 6 * second
@@ -17,10 +21,19 @@ const (
 type shaperDetector struct {
 	proven    float64 // bitrate of the last successful probe; 0 once it is refuted
 	provenAt  int64
+	refuted   float64 // bitrate of the last refuted probe
 	refutedAt int64
 	length    int64 // of long probes; it doubles while they are refuted too
 
+	pausedProbeAt int64 // provenAt of the last probe that a pause contradicted
+	fromIdle      bool  // the last probe started on a nearly idle path
+
 	got, lost int // bytes of the current probe as of the previous feedback
+}
+
+// isNearlyIdle reports whether the send rate is far below the target.
+func isNearlyIdle(sent *meter, target float64, now int64) bool {
+	return sent.rate(now/1000, 475_000) < idleShare*target
 }
 
 // isSuspected reports whether a probe was refuted and none has succeeded since.
@@ -31,29 +44,43 @@ func (s *shaperDetector) isOnProbation(now int64) bool {
 	return s.proven > 0 && now-s.provenAt < probation
 }
 
+// isContradicted reports whether target is far below the bitrate of a recent probe.
+func (s *shaperDetector) isContradicted(now int64, target float64) bool {
+	return s.isOnProbation(now) && target < refutedShare*s.proven
+}
+
 // isProbing reports whether a long probe is under way.
 func (s *shaperDetector) isProbing(p *prober) bool { return (p.active || p.pending) && s.isSuspected() }
 
 // checkOverload reviews the last probe if the target was just reduced for a queue that is deep or
-// overflows. Milder congestion refutes no probe: it is how a flow gains its share of a shared link.
+// overflows, or for a repeated pause. Milder congestion refutes no probe: it is how a flow gains
+// its share of a shared link.
 func (s *shaperDetector) checkOverload(e *Estimator, now int64) {
 	reduced := e.ctl.held || now-e.ctl.cutAt < 2*e.response()
 	if reduced && !e.ctl.rivalry && (e.delay.newest() > deep || e.loss.recent(now) && e.loss.ratio(now) > lossyShare) {
 		s.reviewProbe(now, e.target)
 	}
+	// Pausing the only video keeps the queue shallow, however far that video exceeds the link.
+	if e.ctl.held && s.fromIdle && s.isContradicted(now, e.target) && s.pausedProbeAt != s.provenAt {
+		if s.pausedProbeAt != 0 && s.provenAt-s.pausedProbeAt < pauseMemory {
+			s.reviewProbe(now, e.target)
+			s.length = maxLongProbe // the bucket had little time to refill, so its size is unknown
+		}
+		s.pausedProbeAt = s.provenAt
+	}
 }
 
 // reviewProbe lengthens the probes if a reduction to target refutes the last one.
 func (s *shaperDetector) reviewProbe(now int64, target float64) {
-	if s.isOnProbation(now) && target < refutedShare*s.proven {
-		s.proven, s.refutedAt = 0, now
+	if s.isContradicted(now, target) {
+		s.proven, s.refuted, s.refutedAt = 0, s.proven, now
 		s.length = min(max(2*s.length, 2*(now-s.provenAt), minLongProbe), maxLongProbe)
 	}
 }
 
 // startProbe returns the minimum duration of a probe that starts now.
-func (s *shaperDetector) startProbe(now int64) int64 {
-	s.got, s.lost = 0, 0
+func (s *shaperDetector) startProbe(now int64, idle bool) int64 {
+	s.got, s.lost, s.fromIdle = 0, 0, idle
 	if s.proven > 0 && !s.isOnProbation(now) || now-s.refutedAt > shaperMemory {
 		s.length = 0
 	}

@@ -115,8 +115,7 @@ func TestOnlyVideoResumesAfterCongestion(t *testing.T) {
 				limited := k.play(30 * sec)
 				k.p.rate = 20e6
 				k.play(15 * sec)
-				// A larger bucket carries the video for seconds at a time.
-				if lifted := k.play(5 * sec); link.burst <= 16<<10 && limited > 5*sec || lifted < 4*sec {
+				if lifted := k.play(5 * sec); limited > 5*sec || lifted < 4*sec {
 					t.Errorf("forwarded for %d ms of 30 s under the limit, and %d ms of 5 s afterwards", limited/ms, lifted/ms)
 				}
 			})
