@@ -75,6 +75,7 @@ test('the history stays at its end while a draft grows', { timeout }, async () =
   assert.ok(await measureDistanceToEnd(alice) <= 1)
 })
 
+// Row C17.
 test('a row keeps its position, selection and focus while the rows around it change', { timeout }, async () => {
   const row = await alice.row('line 15.')
   const top = await row.evaluate((e) => {
