@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { join } from 'node:path'
 import { after, before, test } from 'node:test'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { chromium, link, pictures, Server, until } from './lab.mjs'
+import { chromium, firefox, link, pictures, Server, until } from './lab.mjs'
 import { theatre } from './scene.mjs'
 import { open } from './shots.mjs'
 
@@ -29,8 +29,8 @@ function controlSenders() {
 test('a camera without frames gives way to the avatar and a note, and returns', { timeout }, async (t) => {
   const server = new Server('')
   await server.start()
-  const browser = await chromium()
-  t.after(() => browser.close().then(() => server.stop()))
+  const [browser, gecko] = await Promise.all([chromium(), firefox()])
+  t.after(() => Promise.all([browser.close(), gecko.close()]).then(() => server.stop()))
   const camera = { tone: 440, hue: 200, width: 160, height: 90, fps: 6 }
   const ann = await browser.person('Ann', `${server.url}/?lang=en&name=Ann`, { ...camera, prepare: (page) => page.addInitScript(controlSenders) })
   const room = await ann.do(async () => {
@@ -41,11 +41,14 @@ test('a camera without frames gives way to the avatar and a note, and returns', 
     return window.sotto.state.room
   })
   const ben = await browser.person('Ben', link(server, room, 'Ben'), camera)
-  const tile = ben.page.locator('.tile[data-kind=person]:not(.self)')
+  const tile = ben.page.locator('.tile[aria-label=Ann]')
   const note = tile.getByText('Video paused')
   const showsVideo = () => tile.locator('video').evaluate((video) => video.checkVisibility({ opacityProperty: true }))
   await ben.page.waitForSelector('.tile.screen.live')
   await until('the camera plays', showsVideo)
+  const cleo = await gecko.person('Cleo', link(server, room, 'Cleo'), camera)
+  const awaitInFirefox = (selector) => until(`Firefox shows ${selector}`, () => cleo.do((s) => document.querySelector(`.tile[aria-label=Ann]${s}`) !== null, selector))
+  await awaitInFirefox('.live')
 
   await ann.do(() => window.setSending(false))
   await note.waitFor()
@@ -66,7 +69,9 @@ test('a camera without frames gives way to the avatar and a note, and returns', 
   await note.waitFor()
   assert.equal(await ben.page.locator('.tile.screen.live:not(.paused)').count(), 1, 'a static screen share stays')
 
+  await awaitInFirefox('.paused')
   await ann.do(() => window.setSending(true))
+  await awaitInFirefox(':not(.paused)')
   await note.waitFor({ state: 'hidden' })
   await until('the camera plays again', showsVideo)
 })
