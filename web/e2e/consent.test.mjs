@@ -310,11 +310,13 @@ test('a click that began before the question could be read does not agree', { ti
   await decline(ann)
   await ann.page.mouse.move(x + width / 2, y + height / 2)
   await ann.page.mouse.down()
-  const enabledAtOnce = await ann.do(async () => {
+  const enabledAtOnce = await ann.do(() => new Promise((resolve) => {
+    new MutationObserver(() => {
+      const button = document.querySelector('[data-action=consent-agree]')
+      if (button) resolve(!button.disabled)
+    }).observe(document.body, { childList: true, subtree: true })
     document.querySelector('[data-action=consent-review]').click()
-    await Promise.resolve()
-    return !document.querySelector('[data-action=consent-agree]').disabled
-  })
+  }))
   assert.equal(enabledAtOnce, false)
   await ann.page.waitForSelector('[data-action=consent-agree]:enabled')
   await ann.page.mouse.up()
