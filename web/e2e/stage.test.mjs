@@ -26,6 +26,7 @@ function controlSenders() {
   }
 }
 
+// Row C11.
 test('a camera without frames gives way to the avatar and a note, and returns', { timeout }, async (t) => {
   const server = new Server('')
   await server.start()
