@@ -198,7 +198,7 @@ test('tokens that were changed, are for the other side, or were taken from anoth
 test('a meeting is joined under the name of the account, and by a guest with the link', { timeout: 300_000 }, async () => {
   await alice.page.goto(`${server.url}/?lang=en`)
   await signedIn(alice, 'Alice Moreau')
-  assert.equal(await alice.do(() => document.getElementById('name').checkVisibility()), false)
+  assert.equal(await alice.do(() => document.getElementById('name') === null), true)
   await alice.do(() => document.querySelector('[data-action=new]').click())
   await until('the preview', async () => (await alice.state()).screen === 'preview')
   await alice.do(() => document.querySelector('[data-action=join]').click())
