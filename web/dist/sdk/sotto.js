@@ -132,32 +132,806 @@ async function l(e, t, n, r, a = null) {
 	let m = p?.error, h = m?.retryAfterMs || Number(d.headers.get("retry-after")) * 1e3 || 0;
 	throw m?.code ? new i(m.code, m.message, h) : d.status === 401 ? new i("unauthorized") : d.status === 403 ? new i("forbidden") : d.status === 404 ? new i("not_found") : d.status === 429 ? new i("rate_limited", "", h) : new i(d.status >= 502 ? "network" : "internal", `status ${d.status}`, h);
 }
-// src/lib/calls.ts
-var u = ({ state: e }) => e === "dialing" || e === "ringing";
-function d(e, t, n) {
-	return [...e.filter((e) => u(e) || e.number !== n), {
-		call: t,
-		number: n,
-		state: "dialing"
-	}];
+// src/lib/meeting/look.ts
+var u = {
+	layout: "auto",
+	self: "auto",
+	corner: 2
+}, d = "sotto.";
+function f(e) {
+	try {
+		return localStorage.getItem(d + e);
+	} catch {
+		return null;
+	}
 }
-function f(e, { call: t, state: n }) {
-	return e.flatMap((e) => e.call !== t || !u(e) ? [e] : n === "answered" || n === "canceled" ? [] : [{
-		...e,
-		state: n
-	}]);
+function p(e, t) {
+	try {
+		t === "" ? localStorage.removeItem(d + e) : localStorage.setItem(d + e, t);
+	} catch {}
 }
-// src/lib/e2ee/sendconsent.ts
-var p = {
+var m = /* @__PURE__ */ new Map();
+function h(e) {
+	return m.get(e) ?? f(e) ?? "";
+}
+function g(e, t) {
+	p(e, t), (f(e) ?? "") === t ? m.delete(e) : m.set(e, t);
+}
+// src/lib/trace.ts
+var ee = 400, te = [];
+function _(e, t) {
+	te.push(`${(performance.now() / 1e3).toFixed(3)} ${e}${t === void 0 ? "" : " " + String(t)}`), te.length > ee && te.splice(0, te.length - ee);
+}
+// src/lib/meeting/media.ts
+var ne = class extends Error {
+	problem;
+	constructor(e, t) {
+		super(String(t)), this.name = "MediaFailure", this.problem = e;
+	}
+}, re = class {
+	opened = /* @__PURE__ */ new Map();
+	opening = /* @__PURE__ */ new Map();
+	ended;
+	slow;
+	closings = 0;
+	constructor(e, t = () => {}) {
+		this.ended = e, this.slow = t;
+	}
+	track(e) {
+		return this.opened.get(e)?.track ?? null;
+	}
+	device(e) {
+		return this.opened.get(e)?.device.getSettings().deviceId ?? "";
+	}
+	usesRearCamera() {
+		return this.opened.get("camera")?.device.getSettings().facingMode === "environment";
+	}
+	async findOtherCamera() {
+		let e = (await ue()).filter((e) => e.kind === "videoinput"), t = e.findIndex((e) => e.deviceId === this.device("camera")), n = this.usesRearCamera() ? "user" : "environment", r = e.find((e) => e.getCapabilities?.().facingMode?.includes(n)) ?? e[(t + 1) % e.length];
+		return r && r !== e[t] ? r.deviceId : "";
+	}
+	async open(e, t = !1) {
+		let n = this.begin(e), { device: r, problem: i } = await this.acquireDevice(e, t, n);
+		e === "camera" && await de(r);
+		let a = e === "camera" && ae() ? await this.blur(r, n) : {
+			track: r,
+			device: r
+		};
+		return e === "camera" && (a.track.contentHint = "motion"), this.keep(e, a, n), n.aborted ? "" : i;
+	}
+	async openScreen() {
+		let e = this.begin("screen"), t = await se(() => navigator.mediaDevices.getDisplayMedia({
+			video: { frameRate: {
+				ideal: 15,
+				max: 30
+			} },
+			audio: { restrictOwnAudio: !0 }
+		})), [n] = t.getVideoTracks(), [r] = t.getAudioTracks();
+		if (!n) throw new ne("missing", "screen");
+		n.contentHint = "detail", this.keep("screen", {
+			track: n,
+			device: n
+		}, e), r && this.keep("screen-audio", {
+			track: r,
+			device: r
+		}, e);
+	}
+	close(e) {
+		let t = this.opened.get(e);
+		this.opened.delete(e), t && ie(t);
+	}
+	giveUp(e) {
+		this.opening.get(e)?.abort();
+	}
+	closeAll() {
+		this.closings++;
+		for (let e of this.opening.keys()) this.giveUp(e);
+		for (let e of [...this.opened.keys()]) this.close(e);
+	}
+	async acquireDevice(e, t, n) {
+		let r = this.device(e);
+		t && r === h(e) && this.close(e);
+		let i;
+		for (let t of /* @__PURE__ */ new Set([
+			h(e),
+			r || h(e),
+			""
+		])) try {
+			return {
+				device: await this.requestOrSwapDevice(e, t, n),
+				problem: i?.problem ?? ""
+			};
+		} catch (e) {
+			if (!(e instanceof ne) || n.aborted || e.problem !== "missing" && e.problem !== "busy" && (!r || t === r)) throw e;
+			i?.problem !== "busy" && (i = e);
+		}
+		throw i;
+	}
+	async requestOrSwapDevice(e, t, n) {
+		try {
+			return await oe(e, t);
+		} catch (r) {
+			if (!(r instanceof ne) || r.problem !== "busy" || !this.opened.has(e) || n.aborted) throw r;
+			return this.close(e), oe(e, t);
+		}
+	}
+	begin(e) {
+		let t = new AbortController();
+		return this.opening.set(e, t), t.signal;
+	}
+	keep(e, t, n) {
+		if (this.opening.delete(e), this.close(e), n.aborted) return ie(t);
+		this.opened.set(e, t);
+		let { width: r, height: i } = t.device.getSettings();
+		_("opened", `${e} ${r ?? ""}x${i ?? ""}`), t.track.onended = () => {
+			this.opened.get(e) === t && (this.close(e), this.opening.has(e) || this.ended(e));
+		};
+	}
+	async blur(e, t) {
+		let n = {
+			track: e,
+			device: e
+		};
+		if (t.aborted) return n;
+		let r = import("../../src/lib/blur/blur").then(async ({ blur: n }) => ({
+			device: e,
+			...await n(e, this.slow, t)
+		})), i = new Promise((r) => t.addEventListener("abort", () => {
+			e.stop(), r(n);
+		}));
+		try {
+			return await Promise.race([r, i]);
+		} catch (t) {
+			throw e.stop(), new ne("blur", t);
+		}
+	}
+};
+function ie({ track: e, device: t, stop: n }) {
+	e.onended = null, n?.(), t.stop();
+}
+function ae() {
+	return h("blur") === "on";
+}
+async function oe(e, t) {
+	let n = t ? { deviceId: { exact: t } } : {}, r = e === "microphone" ? { audio: {
+		...n,
+		echoCancellation: !0,
+		noiseSuppression: !0,
+		autoGainControl: !0
+	} } : { video: {
+		...n,
+		width: { ideal: 1280 },
+		height: { ideal: 720 },
+		frameRate: { ideal: 30 }
+	} }, [i] = (await se(() => navigator.mediaDevices.getUserMedia(r))).getTracks();
+	if (!i) throw new ne("missing", e);
+	return i;
+}
+async function se(e) {
+	if (!window.isSecureContext || !navigator.mediaDevices) throw new ne("insecure", "no secure context");
+	try {
+		return await e();
+	} catch (e) {
+		let t = e?.name ?? "";
+		throw _("capture refused", t), t === "NotAllowedError" && /system/i.test(String(e)) ? new ne("system", e) : t === "NotAllowedError" || t === "SecurityError" ? new ne("denied", e) : t === "NotFoundError" || t === "OverconstrainedError" ? new ne("missing", e) : new ne("busy", e);
+	}
+}
+function ce() {
+	return "setSinkId" in HTMLMediaElement.prototype;
+}
+async function le() {
+	let e = {
+		microphone: [],
+		camera: [],
+		speaker: []
+	}, t = {
+		audioinput: e.microphone,
+		videoinput: e.camera,
+		audiooutput: e.speaker
+	};
+	for (let e of await ue()) t[e.kind].push({
+		id: e.deviceId,
+		label: e.label
+	});
+	return e;
+}
+async function ue() {
+	return (await navigator.mediaDevices?.enumerateDevices().catch(() => []) ?? []).filter((e) => e.deviceId);
+}
+async function de(e) {
+	let { width: t = 0, height: n = 0, resizeMode: r } = e.getSettings();
+	if (r !== "crop-and-scale" || n > t) return;
+	let { width: i, height: a } = e.getCapabilities();
+	if ((a?.max ?? 0) <= (i?.max ?? 0)) return;
+	let o = {
+		...e.getConstraints(),
+		width: { ideal: 720 },
+		height: { ideal: 1280 }
+	};
+	await e.applyConstraints(o).catch((e) => _("camera stays cropped", String(e)));
+}
+// src/lib/meeting/audio.ts
+var fe = [
+	523.25,
+	659.25,
+	783.99
+], pe = 1400, me = class {
+	holder;
+	sinks = /* @__PURE__ */ new Map();
+	tracks = /* @__PURE__ */ new WeakMap();
+	blocked;
+	muted = !1;
+	constructor(e, t) {
+		this.holder = e, this.blocked = t;
+	}
+	sync(e) {
+		for (let [t, n] of this.sinks) e.has(t) || (this.tracks.delete(n), n.srcObject = null, n.remove(), this.sinks.delete(t));
+		for (let [t, n] of e) {
+			let e = this.sinks.get(t) ?? this.add(t);
+			this.tracks.get(e) !== n && this.attachTrack(e, n);
+		}
+	}
+	resume() {
+		this.blocked(!1);
+		for (let e of this.sinks.values()) e.paused && this.play(e);
+	}
+	mute(e) {
+		this.muted = e;
+		for (let t of this.sinks.values()) t.muted = e;
+	}
+	async selectSpeaker(e) {
+		ce() && await document.createElement("audio").setSinkId(e), g("speaker", e), await Promise.all([...this.sinks.values()].map((e) => ge(e)));
+	}
+	async updateSpeaker() {
+		let e = (await le()).speaker.some((e) => e.id === h("speaker"));
+		await Promise.all([...this.sinks.values()].map((t) => ge(t, e)));
+	}
+	async chime(e = fe) {
+		let t = new AudioContext(), n = t.createMediaStreamDestination(), r = document.createElement("audio");
+		await ge(r);
+		let i = t.currentTime + .05;
+		e.forEach((e, r) => {
+			let a = t.createOscillator(), o = t.createGain(), s = i + r * .18;
+			a.frequency.value = e, o.gain.setValueAtTime(0, s), o.gain.linearRampToValueAtTime(.22, s + .02), o.gain.exponentialRampToValueAtTime(.001, s + .9), a.connect(o).connect(n), a.start(s), a.stop(s + .9);
+		}), r.srcObject = n.stream, await r.play().catch(() => void 0), await new Promise((e) => setTimeout(e, pe)), r.srcObject = null, await t.close();
+	}
+	add(e) {
+		let t = document.createElement("audio");
+		return t.autoplay = !0, t.muted = this.muted, t.dataset.mid = e, this.holder.append(t), this.sinks.set(e, t), t;
+	}
+	async attachTrack(e, t) {
+		this.tracks.set(e, t), await ge(e), this.tracks.get(e) === t && (e.srcObject = new MediaStream([t]), this.play(e));
+	}
+	play(e) {
+		e.play().catch((e) => {
+			e instanceof DOMException && e.name === "NotAllowedError" && this.blocked(!0);
+		});
+	}
+}, he = /* @__PURE__ */ new WeakMap();
+async function ge(e, t = !0) {
+	if (!ce()) return;
+	let n = Promise.resolve(he.get(e)).then(() => {
+		let n = t ? h("speaker") : "";
+		return n === e.sinkId ? void 0 : e.setSinkId(n);
+	}).catch(() => void 0);
+	he.set(e, n), await n, he.get(e) !== n && await he.get(e);
+}
+// src/lib/account/bytes.ts
+var _e = new TextEncoder();
+function v(e) {
+	return _e.encode(e);
+}
+function y(...e) {
+	let t = new Uint8Array(e.reduce((e, t) => e + t.length, 0)), n = 0;
+	for (let r of e) t.set(r, n), n += r.length;
+	return t;
+}
+function b(e, t) {
+	let n = new Uint8Array(t);
+	for (let r = t - 1; r >= 0; r--) n[r] = e % 256, e = Math.floor(e / 256);
+	return n;
+}
+function ve(e) {
+	return y(b(e.length, 2), e);
+}
+function x(e, t) {
+	let n = e.length ^ t.length;
+	for (let r = 0; r < e.length; r++) n |= e[r] ^ (t[r] ?? 0);
+	return n === 0;
+}
+function S(e) {
+	let t = "";
+	for (let n of e) t += String.fromCharCode(n);
+	return btoa(t).replaceAll("+", "-").replaceAll("/", "_").replace(/=+$/, "");
+}
+function C(e) {
+	try {
+		let t = atob(e.replaceAll("-", "+").replaceAll("_", "/")), n = new Uint8Array(t.length);
+		for (let e = 0; e < t.length; e++) n[e] = t.charCodeAt(e);
+		return n;
+	} catch {
+		throw w();
+	}
+}
+function ye(e) {
+	return [...e].map((e) => e.toString(16).padStart(2, "0")).join("");
+}
+async function be(e) {
+	return new Uint8Array(await crypto.subtle.digest("SHA-256", e));
+}
+var w = () => new i("sealed", "malformed message"), xe = class {
+	bytes;
+	at = 0;
+	constructor(e) {
+		this.bytes = e;
+	}
+	get left() {
+		return this.bytes.length - this.at;
+	}
+	take(e) {
+		if (e > this.left) throw w();
+		return this.at += e, new Uint8Array(this.bytes.subarray(this.at - e, this.at));
+	}
+	integer(e) {
+		let t = this.take(e).reduce((e, t) => e * 256 + t, 0);
+		if (!Number.isSafeInteger(t)) throw w();
+		return t;
+	}
+	bytes16() {
+		return this.take(this.integer(2));
+	}
+	end() {
+		if (this.left > 0) throw w();
+	}
+}, Se = (e) => e === "trust" || e === "outbox", Ce = (e) => `encrypted ${e}`;
+async function we(e, t) {
+	let n = [], r = JSON.stringify(t, (e, t) => t instanceof CryptoKey ? { $key: n.push(t) - 1 } : t instanceof Uint8Array ? { $bytes: S(new Uint8Array(t)) } : t), i = await crypto.subtle.generateKey({
+		name: "AES-GCM",
+		length: 256
+	}, !1, ["encrypt", "decrypt"]), a = crypto.getRandomValues(/* @__PURE__ */ new Uint8Array(12));
+	return {
+		key: i,
+		iv: a,
+		keys: n,
+		data: await crypto.subtle.encrypt({
+			name: "AES-GCM",
+			iv: a,
+			additionalData: v(e)
+		}, i, v(r))
+	};
+}
+async function Te(e, { key: t, iv: n, data: r, keys: i }) {
+	let a = new TextDecoder().decode(await crypto.subtle.decrypt({
+		name: "AES-GCM",
+		iv: n,
+		additionalData: v(e)
+	}, t, r));
+	return JSON.parse(a, (e, t) => typeof t?.$key == "number" ? i[t.$key] : typeof t?.$bytes == "string" ? C(t.$bytes) : t);
+}
+function Ee(e) {
+	async function t(t) {
+		let n = await e.get(t);
+		if (Se(t)) return n;
+		n !== void 0 && await e.move(t, Ce(t), await we(t, n)).catch(() => void 0);
+		let r = await e.get(Ce(t));
+		return r ? Te(t, r).catch(() => void 0) : n && e.get(t);
+	}
+	return {
+		get: (e) => t(e),
+		put: async (t, n) => Se(t) ? e.write(t, n, []) : e.write(Ce(t), await we(t, n), [t]),
+		delete: (t) => e.write(t, void 0, [t, Ce(t)])
+	};
+}
+// src/lib/account/vault.ts
+var De = "account";
+async function Oe(e = "sotto") {
+	try {
+		let t = indexedDB.open(e, 1);
+		return t.onupgradeneeded = () => t.result.createObjectStore(De), je(Ee(Ae(await ke(t))));
+	} catch {
+		return Me();
+	}
+}
+function ke(e) {
+	return new Promise((t, n) => {
+		e.onsuccess = () => t(e.result), e.onerror = () => n(e.error);
+	});
+}
+function Ae(e) {
+	let t = (t) => new Promise((n, r) => {
+		let i = e.transaction(De, "readwrite", { durability: "strict" });
+		t(i.objectStore(De)), i.oncomplete = () => n(), i.onabort = () => r(i.error);
+	});
+	return {
+		get: (t) => ke(e.transaction(De).objectStore(De).get(t)),
+		write: (e, n, r) => t((t) => {
+			n !== void 0 && t.put(n, e);
+			for (let e of r) t.delete(e);
+		}),
+		move: (e, n, r) => t((t) => {
+			let [i, a] = [t.count(e), t.count(n)];
+			a.onsuccess = () => {
+				i.result > 0 && a.result === 0 && t.put(r, n), t.delete(e);
+			};
+		})
+	};
+}
+function je(e) {
+	let t = Me();
+	return {
+		get: async (n) => await t.get(n) ?? e.get(n),
+		put: (n, r) => e.put(n, r).then(() => t.delete(n), () => t.put(n, r)),
+		delete: async (n) => {
+			await t.delete(n), await e.delete(n);
+		}
+	};
+}
+function Me() {
+	let e = {};
+	return {
+		get: async (t) => e[t],
+		put: async (t, n) => {
+			e[t] = n;
+		},
+		delete: async (t) => {
+			delete e[t];
+		}
+	};
+}
+Promise.resolve();
+// src/lib/meeting/entry.ts
+function Ne(e) {
+	let t = new URL("/ws", e);
+	return t.protocol = t.protocol.replace("http", "ws"), t.href;
+}
+// src/lib/meeting/permissions.ts
+var Pe = {
+	publish: [
+		"microphone",
+		"camera",
+		"screen",
+		"screen-audio"
+	],
+	subscribe: !0,
+	chat: !0,
+	readChat: !0,
+	data: !0
+};
+function Fe(e) {
+	try {
+		let t = atob((e.split(".")[1] ?? "").replace(/-/g, "+").replace(/_/g, "/")), { iss: n, room: r, name: i, permissions: a } = JSON.parse(new TextDecoder().decode(Uint8Array.from(t, (e) => e.charCodeAt(0))));
+		if (typeof n != "string" || !n.startsWith("ak_") || typeof r != "string") return null;
+		let o = a ?? Pe;
+		return {
+			room: r,
+			name: typeof i == "string" ? i : "",
+			permissions: {
+				...o,
+				publish: [...o.publish ?? []],
+				readChat: !!(o.chat || o.readChat)
+			}
+		};
+	} catch {
+		return null;
+	}
+}
+function Ie({ application: e }, t) {
+	if (!e) return !0;
+	let { permissions: n } = e;
+	return !!(t === "subscribe" || t === "chat" || t === "readChat" ? n[t] : n.publish?.includes(t));
+}
+// src/lib/meeting/publishing.ts
+var Le = 5e3, Re = class {
+	store;
+	media;
+	failed;
+	fellBack;
+	refused;
+	codec;
+	scalability;
+	mode = "";
+	microphoneReplacedAt = -Infinity;
+	session = null;
+	ids = /* @__PURE__ */ new Map();
+	told = /* @__PURE__ */ new Map();
+	chains = /* @__PURE__ */ new Map();
+	constructor(e, t, n) {
+		this.store = e, this.media = t, this.codec = n.codec, this.scalability = n.scalability, this.failed = n.failed, this.fellBack = n.fellBack, this.refused = n.refused;
+	}
+	async publications() {
+		this.mode = await this.scalability;
+		let e = this.store.get().own, t = [{
+			source: "microphone",
+			muted: !e.microphone.on
+		}, {
+			...this.video("camera"),
+			muted: !e.camera.on
+		}];
+		return this.media.track("screen") && t.push(this.video("screen")), this.media.track("screen-audio") && t.push({ source: "screen-audio" }), t.filter(({ source: e }) => Ie(this.store.get(), e));
+	}
+	applyToken(e) {
+		let t = Fe(e);
+		(t || this.store.get().application) && this.store.dispatch({
+			type: "application",
+			claims: t
+		});
+		for (let e of [
+			"microphone",
+			"camera",
+			"screen"
+		]) Ie(this.store.get(), e) || (this.set(e, !1), this.after(e, async () => this.media.close(e)));
+	}
+	attach(e, t, n) {
+		this.session = e, this.ids.clear(), this.told.clear();
+		for (let { source: e, track: t } of n) this.ids.set(e, t);
+		for (let { source: e, muted: n } of t) this.told.set(e, n ?? !1);
+		for (let e of [
+			"microphone",
+			"camera",
+			"screen"
+		]) this.settle(e);
+	}
+	detach() {
+		this.session = null, this.ids.clear();
+	}
+	trackFor(e) {
+		return this.media.track(e);
+	}
+	modeFor(e) {
+		return e === "camera" ? this.mode : "";
+	}
+	set(e, t) {
+		return t && !Ie(this.store.get(), e) ? Promise.resolve() : (this.own(e, t ? {
+			on: t,
+			problem: ""
+		} : { on: t }), this.obey(e), e === "camera" && !t && this.media.giveUp(e), this.settle(e));
+	}
+	async selectDevice(e, t) {
+		let n = h(e);
+		g(e, t), await this.reopen(e, { revert: () => {
+			h(e) === t && g(e, n);
+		} });
+	}
+	reopen(e, t) {
+		return this.after(e, async () => {
+			this.media.track(e) && (await this.open(e, t) ? await this.session?.setTrack(e, this.media.track(e)) : await this.stop(e));
+		});
+	}
+	async ended(e) {
+		if (e === "screen-audio") {
+			let t = this.ids.get(e);
+			this.ids.delete(e), t && this.session?.unpublish([t]).catch(() => void 0);
+			return;
+		}
+		let t = e === "microphone" && this.store.get().own.microphone.on && performance.now() - this.microphoneReplacedAt > Le;
+		t && (this.microphoneReplacedAt = performance.now()), await this.set(e, t);
+	}
+	mutedByOther(e) {
+		for (let t of [
+			"microphone",
+			"camera",
+			"screen"
+		]) if (this.ids.get(t) === e && this.store.get().own[t].on) return this.told.set(t, !0), this.set(t, !1), t;
+		return "";
+	}
+	obey(e) {
+		for (let t of e === "screen" ? ["screen", "screen-audio"] : [e]) {
+			let n = this.media.track(t);
+			n && (n.enabled = this.store.get().own[e].on);
+		}
+	}
+	settle(e) {
+		return this.after(e, async () => {
+			let t = this.store.get().own[e].on;
+			e === "screen" ? await (t ? this.startScreen() : this.stopScreen()) : await (t ? this.start(e) : this.stop(e));
+		});
+	}
+	async start(e) {
+		if (this.media.track(e)?.readyState !== "live" && !await this.open(e)) return;
+		let t = this.media.track(e);
+		t && this.store.get().own[e].on && (await this.session?.setTrack(e, t), await this.tell(e, !1));
+	}
+	async stop(e) {
+		this.obey(e), e === "microphone" || (await this.session?.setTrack(e, null), this.media.close(e)), await this.tell(e, !0);
+	}
+	async startScreen() {
+		if (!this.media.track("screen") && !await this.open("screen") || !this.session || this.ids.has("screen")) return;
+		let e = [this.video("screen")];
+		this.media.track("screen-audio") && Ie(this.store.get(), "screen-audio") && e.push({ source: "screen-audio" }), await this.publish(e), this.ids.has("screen") || (this.own("screen", { on: !1 }), await this.stopScreen());
+	}
+	async stopScreen() {
+		this.media.close("screen"), this.media.close("screen-audio");
+		let e = ["screen", "screen-audio"], t = e.flatMap((e) => this.ids.get(e) ?? []);
+		for (let t of e) this.ids.delete(t);
+		this.own("screen", { track: "" }), t.length > 0 && await this.session?.unpublish(t).catch((e) => _("unpublish", a(e).code));
+	}
+	async tell(e, t) {
+		let n = this.session;
+		if (!n) return;
+		let r = this.ids.get(e);
+		if (!r) t || await this.publish([e === "camera" ? this.video(e) : { source: e }]);
+		else if (this.told.get(e) !== t) {
+			this.told.set(e, t);
+			try {
+				await n.mute(r, t);
+			} catch (t) {
+				if (this.session !== n) return;
+				this.told.delete(e), this.refused(a(t));
+			}
+		}
+	}
+	async publish(e) {
+		let t = this.session;
+		if (!t) return;
+		let n = [];
+		try {
+			({tracks: n} = await t.publish(e));
+		} catch (e) {
+			this.session === t && this.refused(a(e));
+		}
+		if (this.session === t) for (let { source: t, track: r } of n) this.ids.set(t, r), this.told.set(t, e.find((e) => e.source === t)?.muted ?? !1), t !== "screen-audio" && this.own(t, { track: r });
+	}
+	async open(e, t) {
+		this.own(e, {
+			busy: !0,
+			problem: ""
+		});
+		try {
+			if (e === "screen") await this.media.openScreen();
+			else {
+				let n = this.media.device(e), r = await this.media.open(e, t !== void 0);
+				r && (t || r !== "missing") && (t?.revert(), this.fellBack(e, r, n !== "" && this.media.device(e) === n));
+			}
+			return this.own(e, { busy: !1 }), this.obey(e), this.media.track(e) !== null;
+		} catch (t) {
+			let n = t instanceof ne ? t.problem : "busy";
+			return this.own(e, {
+				busy: !1,
+				on: !1,
+				problem: n
+			}), this.failed(e, n), !1;
+		}
+	}
+	video(e) {
+		let t = {
+			source: e,
+			simulcast: e === "camera" && !this.mode
+		};
+		return this.codec && (t.codec = this.codec), t;
+	}
+	own(e, t) {
+		this.store.dispatch({
+			type: "own",
+			source: e,
+			set: t
+		});
+	}
+	after(e, t) {
+		let { closings: n } = this.media, r = (this.chains.get(e) ?? Promise.resolve()).then(() => n === this.media.closings ? t() : void 0).catch((t) => _(e, String(t)));
+		return this.chains.set(e, r), r;
+	}
+}, ze = v("sotto1"), Be = {
+	"": 0,
+	required: 1,
+	"zero-trust": 3
+}, Ve = 4096, He = 64, Ue = 320, We = ["viewers"];
+function Ge({ room: e, pin: t, epochOffset: n }) {
+	return y(ze, b(Be[t], 1), b(n, 4), crypto.getRandomValues(/* @__PURE__ */ new Uint8Array(16)), v(e));
+}
+function Ke(e) {
+	let t = new xe(e), n = t.take(ze.length), r = t.integer(1), i = Object.keys(Be).find((e) => Be[e] === r);
+	if (!x(n, ze) || i === void 0) throw Error("e2ee: unknown kind of group");
+	let a = t.integer(4);
+	return t.take(16), {
+		pin: i,
+		epochOffset: a,
+		room: new TextDecoder().decode(t.take(t.left))
+	};
+}
+function qe(e) {
+	let t = JSON.parse(new TextDecoder("utf-8", { fatal: !0 }).decode(e));
+	if (typeof t != "object" || !t) throw Error("e2ee: not a JSON object");
+	return t;
+}
+function Je(e) {
+	return e.replace(/[^\P{Cc}\n\t]|[\u202a-\u202e\u2066-\u2069]/gu, "").replace(/(\p{M}{8})\p{M}+/gu, "$1");
+}
+var Ye = (e) => [...Je(e).replace(/[\n\t]/g, " ")].slice(0, He).join("");
+function Xe({ participant: e, name: t }, n = null) {
+	let r = v(JSON.stringify({
+		participant: e,
+		name: t,
+		features: We,
+		...n && { identity: n }
+	}));
+	return n && r.length > Ve ? Xe({
+		participant: e,
+		name: t
+	}) : r;
+}
+function Ze(e) {
+	if (e.length > Ve) throw Error("e2ee: the credential is too large");
+	let { participant: t, name: n } = qe(e);
+	if (typeof t != "string" || t === "" || typeof n != "string") throw Error("e2ee: malformed credential");
+	return {
+		participant: t,
+		name: Ye(n)
+	};
+}
+function Qe({ credential: e }, t) {
+	let { features: n } = qe(e);
+	return Array.isArray(n) && n.includes(t);
+}
+function $e({ credential: e, signatureKey: t }) {
+	let n = Ze(e), { connector: r, admittedBy: i, admission: a, destination: o } = qe(e);
+	if (r === void 0) return n;
+	if (typeof r != "string" || r === "" || typeof i != "string" || i === "") throw Error("e2ee: malformed credential");
+	let s = (r === "telephone" || r === "streaming" && o === void 0) && { admission: typeof a == "string" ? a : "" }, c = r === "streaming" && typeof o == "string" && { destination: Je(o).slice(0, Ue) };
+	return {
+		...n,
+		connector: {
+			kind: r,
+			admittedBy: i,
+			key: btoa(String.fromCharCode(...t)),
+			...s,
+			...c
+		}
+	};
+}
+function et(e) {
+	let t = new xe(e);
+	return Array.from({ length: 6 }, () => String(t.integer(5) % 1e5).padStart(5, "0")).join(" ");
+}
+// src/lib/e2ee/plainsession.ts
+var tt = [
+	"microphone",
+	"camera",
+	"screen",
+	"screen-audio"
+];
+function nt(e) {
+	let t = { ...e };
+	return delete t.sealed, t;
+}
+var rt = class {
+	consent;
+	send;
+	constructor(e, t) {
+		this.consent = e, this.send = t;
+	}
+	get maySend() {
+		return this.consent.allowsPlaintext;
+	}
+	start(e, t) {
+		let n = this.maySend;
+		this.consent.onChange(() => {
+			if (n !== this.maySend) {
+				n = this.maySend;
+				for (let e of tt) t(e).catch((t) => _(e, String(t)));
+			}
+		}), this.consent.requirePlaintext([e]), this.consent.require("uncertified", []);
+	}
+	async request(e, t) {
+		if ((e === "chat" || e === "chat.edit" || e === "caption") && !this.maySend) throw new i("e2ee_consent");
+		let n = await this.send(e, t);
+		return e === "history" ? {
+			...n,
+			lines: n.lines.map(nt)
+		} : n;
+	}
+	receive(e, t) {
+		t(e.type === "chat" || e.type === "chatEdited" || e.type === "caption" ? nt(e) : e);
+	}
+}, it = {
 	pending: [],
 	declined: !1,
 	confirming: "",
 	adding: null
-}, m = 3e4, h = {
+}, at = 3e4, ot = {
 	topic: "plaintext",
 	id: "",
 	name: ""
-}, g = ({ topic: e, id: t }) => `${e} ${t}`, ee = class {
+}, st = ({ topic: e, id: t }) => `${e} ${t}`, ct = class {
 	store;
 	asksUser;
 	reasons = [];
@@ -174,7 +948,7 @@ var p = {
 		return this.listPending().length > 0;
 	}
 	get allowsPlaintext() {
-		return this.agreed.has(g(h)) && !this.holds;
+		return this.agreed.has(st(ot)) && !this.holds;
 	}
 	onChange(e) {
 		this.listener = e;
@@ -183,9 +957,9 @@ var p = {
 		this.replaceReasons(e, t), this.publish();
 	}
 	requirePlaintext(e) {
-		this.replaceReasons("plaintext", e ? [h] : []);
+		this.replaceReasons("plaintext", e ? [ot] : []);
 		let t = e?.filter((e) => performance.now() < (this.expected.get(e) ?? 0)) ?? [];
-		e && (this.agreedAtJoin || t.length > 0) && this.agreed.add(g(h));
+		e && (this.agreedAtJoin || t.length > 0) && this.agreed.add(st(ot));
 		for (let e of t) this.expected.delete(e);
 		this.agreedAtJoin = !1, this.publish();
 	}
@@ -193,12 +967,12 @@ var p = {
 		this.agreedAtJoin = e;
 	}
 	agree(e) {
-		let { adding: t } = this.store.get().consent, n = new Set([...this.reasons, ...t ? [t] : []].map(g));
-		for (let t of e.map(g)) n.has(t) && this.agreed.add(t);
+		let { adding: t } = this.store.get().consent, n = new Set([...this.reasons, ...t ? [t] : []].map(st));
+		for (let t of e.map(st)) n.has(t) && this.agreed.add(t);
 		t && this.hasAgreed(t) && this.endAsking(), this.publish();
 	}
 	hasAgreed(e) {
-		return !this.asksUser || this.agreed.has(g(e));
+		return !this.asksUser || this.agreed.has(st(e));
 	}
 	askToAdd(e, t) {
 		this.onDecline = t, this.store.get().consent.adding || this.store.dispatch({
@@ -221,14 +995,14 @@ var p = {
 			set: { declined: e && this.holds }
 		});
 	}
-	expectFallback(e, t = m) {
+	expectFallback(e, t = at) {
 		this.expected.set(e, performance.now() + t);
 	}
 	cancelFallback(e) {
 		this.expected.delete(e);
 	}
-	async confirmFallback(e, t = m, n = "") {
-		return this.answerConfirmation(!1), !this.asksUser || this.agreed.has(g(h)) ? !0 : (this.store.dispatch({
+	async confirmFallback(e, t = at, n = "") {
+		return this.answerConfirmation(!1), !this.asksUser || this.agreed.has(st(ot)) ? !0 : (this.store.dispatch({
 			type: "consent",
 			set: {
 				confirming: e,
@@ -236,7 +1010,7 @@ var p = {
 			}
 		}), await new Promise((e) => {
 			this.answer = e;
-		}) ? (this.agree([h]), this.expectFallback(e, t), !0) : !1);
+		}) ? (this.agree([ot]), this.expectFallback(e, t), !0) : !1);
 	}
 	answerConfirmation(e) {
 		this.answer && (this.answer(e), this.answer = null, this.store.dispatch({
@@ -253,14 +1027,14 @@ var p = {
 			id: t,
 			name: n
 		}))];
-		let n = new Set(this.reasons.map(g));
-		if (n.has(g(h)) || this.agreed.delete(g(h)), !this.asksUser) for (let e of n) this.agreed.add(e);
+		let n = new Set(this.reasons.map(st));
+		if (n.has(st(ot)) || this.agreed.delete(st(ot)), !this.asksUser) for (let e of n) this.agreed.add(e);
 	}
 	listPending() {
-		return this.reasons.filter((e) => !this.agreed.has(g(e)));
+		return this.reasons.filter((e) => !this.agreed.has(st(e)));
 	}
 	publish() {
-		let { consent: e } = this.store.get(), t = new Set(e.pending.map(g)), n = this.listPending(), r = n.some((e) => !t.has(g(e)));
+		let { consent: e } = this.store.get(), t = new Set(e.pending.map(st)), n = this.listPending(), r = n.some((e) => !t.has(st(e)));
 		(r || n.length !== t.size) && this.store.dispatch({
 			type: "consent",
 			set: {
@@ -269,15 +1043,30 @@ var p = {
 			}
 		}), this.listener();
 	}
-}, te = [
+}, lt = ({ state: e }) => e === "dialing" || e === "ringing";
+function ut(e, t, n) {
+	return [...e.filter((e) => lt(e) || e.number !== n), {
+		call: t,
+		number: n,
+		state: "dialing"
+	}];
+}
+function dt(e, { call: t, state: n }) {
+	return e.flatMap((e) => e.call !== t || !lt(e) ? [e] : n === "answered" || n === "canceled" ? [] : [{
+		...e,
+		state: n
+	}]);
+}
+// src/lib/e2ee/status.ts
+var ft = [
 	"",
 	"required",
 	"zero-trust"
-], ne = (e, t) => te.indexOf(e) < te.indexOf(t), re = (e, t) => ne(e, t) ? t : e;
-function ie({ policy: e, zeroTrust: t }) {
+], pt = (e, t) => ft.indexOf(e) < ft.indexOf(t), mt = (e, t) => pt(e, t) ? t : e;
+function ht({ policy: e, zeroTrust: t }) {
 	return e === "required" ? t ? "zero-trust" : "required" : "";
 }
-var ae = {
+var gt = {
 	mode: "starting",
 	policy: "preferred",
 	pin: "",
@@ -291,20 +1080,20 @@ var ae = {
 	alarms: [],
 	alarmCounts: {},
 	keyHolders: []
-}, oe = ({ connector: e }) => e?.admission !== void 0 && e.kind !== "streaming", se = [
+}, _t = ({ connector: e }) => e?.admission !== void 0 && e.kind !== "streaming", vt = [
 	"recorder",
 	"telephone",
 	"streaming",
 	"viewers"
-], ce = (e) => se.find((t) => t === e) ?? "unknown", le = ({ connector: e }) => e ? ce(e.kind) : null;
-function ue(e, t) {
+], yt = (e) => vt.find((t) => t === e) ?? "unknown", bt = ({ connector: e }) => e ? yt(e.kind) : null;
+function xt(e, t) {
 	return e?.identity?.state === "verified" ? e.identity.name : t;
 }
-function de(e, t) {
+function St(e, t) {
 	if ("set" in t) return {
 		...e,
 		...t.set,
-		pin: re(e.pin, t.set.pin ?? "")
+		pin: mt(e.pin, t.set.pin ?? "")
 	};
 	if ("log" in t) return {
 		...e,
@@ -320,7 +1109,7 @@ function de(e, t) {
 		}
 	};
 }
-function fe(e) {
+function Ct(e) {
 	return { set: e ? {
 		mode: "unsupported",
 		policy: e.policy
@@ -330,245 +1119,66 @@ function fe(e) {
 		causes: [{ kind: "policy" }]
 	} };
 }
-// src/lib/account/bytes.ts
-var pe = new TextEncoder();
-function _(e) {
-	return pe.encode(e);
-}
-function v(...e) {
-	let t = new Uint8Array(e.reduce((e, t) => e + t.length, 0)), n = 0;
-	for (let r of e) t.set(r, n), n += r.length;
-	return t;
-}
-function y(e, t) {
-	let n = new Uint8Array(t);
-	for (let r = t - 1; r >= 0; r--) n[r] = e % 256, e = Math.floor(e / 256);
-	return n;
-}
-function me(e) {
-	return v(y(e.length, 2), e);
-}
-function b(e, t) {
-	let n = e.length ^ t.length;
-	for (let r = 0; r < e.length; r++) n |= e[r] ^ (t[r] ?? 0);
-	return n === 0;
-}
-function x(e) {
-	let t = "";
-	for (let n of e) t += String.fromCharCode(n);
-	return btoa(t).replaceAll("+", "-").replaceAll("/", "_").replace(/=+$/, "");
-}
-function S(e) {
-	try {
-		let t = atob(e.replaceAll("-", "+").replaceAll("_", "/")), n = new Uint8Array(t.length);
-		for (let e = 0; e < t.length; e++) n[e] = t.charCodeAt(e);
-		return n;
-	} catch {
-		throw C();
-	}
-}
-function he(e) {
-	return [...e].map((e) => e.toString(16).padStart(2, "0")).join("");
-}
-async function ge(e) {
-	return new Uint8Array(await crypto.subtle.digest("SHA-256", e));
-}
-var C = () => new i("sealed", "malformed message"), _e = class {
-	bytes;
-	at = 0;
-	constructor(e) {
-		this.bytes = e;
-	}
-	get left() {
-		return this.bytes.length - this.at;
-	}
-	take(e) {
-		if (e > this.left) throw C();
-		return this.at += e, new Uint8Array(this.bytes.subarray(this.at - e, this.at));
-	}
-	integer(e) {
-		let t = this.take(e).reduce((e, t) => e * 256 + t, 0);
-		if (!Number.isSafeInteger(t)) throw C();
-		return t;
-	}
-	bytes16() {
-		return this.take(this.integer(2));
-	}
-	end() {
-		if (this.left > 0) throw C();
-	}
-}, ve = _("sotto1"), ye = {
-	"": 0,
-	required: 1,
-	"zero-trust": 3
-}, be = 4096, xe = 64, Se = 320, Ce = ["viewers"];
-function we({ room: e, pin: t, epochOffset: n }) {
-	return v(ve, y(ye[t], 1), y(n, 4), crypto.getRandomValues(/* @__PURE__ */ new Uint8Array(16)), _(e));
-}
-function Te(e) {
-	let t = new _e(e), n = t.take(ve.length), r = t.integer(1), i = Object.keys(ye).find((e) => ye[e] === r);
-	if (!b(n, ve) || i === void 0) throw Error("e2ee: unknown kind of group");
-	let a = t.integer(4);
-	return t.take(16), {
-		pin: i,
-		epochOffset: a,
-		room: new TextDecoder().decode(t.take(t.left))
-	};
-}
-function Ee(e) {
-	let t = JSON.parse(new TextDecoder("utf-8", { fatal: !0 }).decode(e));
-	if (typeof t != "object" || !t) throw Error("e2ee: not a JSON object");
-	return t;
-}
-function De(e) {
-	return e.replace(/[^\P{Cc}\n\t]|[\u202a-\u202e\u2066-\u2069]/gu, "").replace(/(\p{M}{8})\p{M}+/gu, "$1");
-}
-var Oe = (e) => [...De(e).replace(/[\n\t]/g, " ")].slice(0, xe).join("");
-function ke({ participant: e, name: t }, n = null) {
-	let r = _(JSON.stringify({
-		participant: e,
-		name: t,
-		features: Ce,
-		...n && { identity: n }
-	}));
-	return n && r.length > be ? ke({
-		participant: e,
-		name: t
-	}) : r;
-}
-function Ae(e) {
-	if (e.length > be) throw Error("e2ee: the credential is too large");
-	let { participant: t, name: n } = Ee(e);
-	if (typeof t != "string" || t === "" || typeof n != "string") throw Error("e2ee: malformed credential");
-	return {
-		participant: t,
-		name: Oe(n)
-	};
-}
-function je({ credential: e }, t) {
-	let { features: n } = Ee(e);
-	return Array.isArray(n) && n.includes(t);
-}
-function Me({ credential: e, signatureKey: t }) {
-	let n = Ae(e), { connector: r, admittedBy: i, admission: a, destination: o } = Ee(e);
-	if (r === void 0) return n;
-	if (typeof r != "string" || r === "" || typeof i != "string" || i === "") throw Error("e2ee: malformed credential");
-	let s = (r === "telephone" || r === "streaming" && o === void 0) && { admission: typeof a == "string" ? a : "" }, c = r === "streaming" && typeof o == "string" && { destination: De(o).slice(0, Se) };
-	return {
-		...n,
-		connector: {
-			kind: r,
-			admittedBy: i,
-			key: btoa(String.fromCharCode(...t)),
-			...s,
-			...c
-		}
-	};
-}
-function Ne(e) {
-	let t = new _e(e);
-	return Array.from({ length: 6 }, () => String(t.integer(5) % 1e5).padStart(5, "0")).join(" ");
-}
 // src/lib/meeting/rows.ts
-function Pe(e) {
+function wt(e) {
 	return typeof e?.id == "string" && typeof e.name == "string" && Array.isArray(e.tracks) && e.tracks.every((e) => typeof e?.id == "string");
 }
-var Fe = (e) => Array.isArray(e) ? e.filter(Pe) : [], Ie = (e) => e.replace(/[\p{Default_Ignorable_Code_Point}\p{Z}\p{C}\p{M}\u2800]/gu, ""), Le = (...e) => e.map(Oe).find((e) => Ie(e) !== "")?.trim() ?? "";
-function Re(e, t, n) {
+var Tt = (e) => Array.isArray(e) ? e.filter(wt) : [], Et = (e) => e.replace(/[\p{Default_Ignorable_Code_Point}\p{Z}\p{C}\p{M}\u2800]/gu, ""), Dt = (...e) => e.map(Ye).find((e) => Et(e) !== "")?.trim() ?? "";
+function Ot(e, t, n) {
 	let { participant: r, name: i, connector: a, presence: o } = e;
 	return {
 		id: r,
-		name: Le(ue(n === "encrypted" ? e : void 0, t?.name ?? ""), i),
-		kind: a ? ce(a.kind) : "person",
+		name: Dt(xt(n === "encrypted" ? e : void 0, t?.name ?? ""), i),
+		kind: a ? yt(a.kind) : "person",
 		presence: o,
 		keyHolder: e,
 		...t && { entry: t }
 	};
 }
-function ze(e) {
+function kt(e) {
 	let t = e.broadcast ? "viewers" : e.connector || e.telephone && "telephone";
 	return {
 		id: e.id,
-		name: Le(e.name),
-		kind: t ? ce(t) : "person",
+		name: Dt(e.name),
+		kind: t ? yt(t) : "person",
 		presence: "here",
 		entry: e
 	};
 }
-var Be = /* @__PURE__ */ new WeakMap();
-function Ve({ people: e, encryption: { keyHolders: t, mode: n } }) {
-	let r = Be.get(e);
+var At = /* @__PURE__ */ new WeakMap();
+function jt({ people: e, encryption: { keyHolders: t, mode: n } }) {
+	let r = At.get(e);
 	if (r?.keyHolders === t && r.mode === n) return r.rows;
-	let i = new Map(e.map((e) => [e.id, ze(e)]));
-	for (let e of t) i.set(e.participant, Re(e, i.get(e.participant)?.entry, n));
+	let i = new Map(e.map((e) => [e.id, kt(e)]));
+	for (let e of t) i.set(e.participant, Ot(e, i.get(e.participant)?.entry, n));
 	let a = [...i.values()];
-	return Be.set(e, {
+	return At.set(e, {
 		keyHolders: t,
 		mode: n,
 		rows: a
 	}), a;
 }
-var He = ({ kind: e }) => e === "person" || e === "telephone", Ue = {
-	publish: [
-		"microphone",
-		"camera",
-		"screen",
-		"screen-audio"
-	],
-	subscribe: !0,
-	chat: !0,
-	readChat: !0,
-	data: !0
-};
-function We(e) {
-	try {
-		let t = atob((e.split(".")[1] ?? "").replace(/-/g, "+").replace(/_/g, "/")), { iss: n, room: r, name: i, permissions: a } = JSON.parse(new TextDecoder().decode(Uint8Array.from(t, (e) => e.charCodeAt(0))));
-		if (typeof n != "string" || !n.startsWith("ak_") || typeof r != "string") return null;
-		let o = a ?? Ue;
-		return {
-			room: r,
-			name: typeof i == "string" ? i : "",
-			permissions: {
-				...o,
-				publish: [...o.publish ?? []],
-				readChat: !!(o.chat || o.readChat)
-			}
-		};
-	} catch {
-		return null;
-	}
-}
-function Ge({ application: e }, t) {
-	if (!e) return !0;
-	let { permissions: n } = e;
-	return !!(t === "subscribe" || t === "chat" || t === "readChat" ? n[t] : n.publish?.includes(t));
-}
-// src/lib/meeting/state.ts
-var Ke = 4, qe = {
+var Mt = ({ kind: e }) => e === "person" || e === "telephone", Nt = 4, Pt = {
 	on: !1,
 	busy: !1,
 	problem: "",
 	track: ""
-}, Je = {
+}, Ft = {
 	unrecorded: [],
 	recorderLost: !1,
 	recordingLacksKey: !1
-}, Ye = {
+}, It = {
 	active: !1,
 	since: 0,
 	by: ""
-}, Xe = {
+}, Lt = {
 	lobby: !1,
 	locked: !1
-}, Ze = {
+}, Rt = {
 	rooms: [],
 	endsAt: 0
-}, Qe = {
-	layout: "auto",
-	self: "auto",
-	corner: 2
 };
-function $e(e, t, n = Qe) {
+function zt(e, t, n = u) {
 	return {
 		screen: "start",
 		page: "mine",
@@ -597,29 +1207,29 @@ function $e(e, t, n = Qe) {
 		slots: [],
 		speaker: "",
 		spoke: "",
-		encryption: ae,
-		consent: p,
+		encryption: gt,
+		consent: it,
 		application: null,
-		recording: Ye,
-		...Je,
+		recording: It,
+		...Ft,
 		canRecord: !1,
 		recordingBusy: !1,
-		door: Xe,
+		door: Lt,
 		guard: null,
 		knocks: [],
 		dialIn: {},
 		calls: [],
 		own: {
-			microphone: qe,
-			camera: qe,
-			screen: qe
+			microphone: Pt,
+			camera: Pt,
+			screen: Pt
 		},
 		link: "joining",
 		media: "connecting",
 		receivers: 0,
 		soundBlocked: !1,
 		interruptedStream: "",
-		breakouts: Ze,
+		breakouts: Rt,
 		breakout: "",
 		reactions: [],
 		captionsIn: "",
@@ -641,15 +1251,15 @@ function $e(e, t, n = Qe) {
 		language: t
 	};
 }
-function et(e, t) {
+function Bt(e, t) {
 	switch (t.type) {
 		case "start": return {
-			...$e(e.name, e.language, e.look),
+			...zt(e.name, e.language, e.look),
 			needsOwner: e.needsOwner,
 			devices: e.devices
 		};
 		case "preview": return {
-			...$e(e.name, e.language, e.look),
+			...zt(e.name, e.language, e.look),
 			screen: "preview",
 			room: t.room,
 			linkedRoom: t.room,
@@ -657,10 +1267,10 @@ function et(e, t) {
 			devices: e.devices,
 			own: {
 				...e.own,
-				screen: qe
+				screen: Pt
 			},
 			encryption: {
-				...ae,
+				...gt,
 				pin: t.pin ?? ""
 			}
 		};
@@ -679,20 +1289,20 @@ function et(e, t) {
 		};
 		case "dialing": return {
 			...e,
-			calls: d(e.calls, t.call, t.number)
+			calls: ut(e.calls, t.call, t.number)
 		};
 		case "callDismissed": return {
 			...e,
 			calls: e.calls.filter((e) => e.call !== t.call)
 		};
 		case "messages": return {
-			...$e(e.name, e.language, e.look),
+			...zt(e.name, e.language, e.look),
 			screen: "messages",
 			devices: e.devices,
 			notices: e.notices
 		};
 		case "account": return {
-			...$e(e.name, e.language),
+			...zt(e.name, e.language),
 			screen: "account",
 			page: t.page,
 			devices: e.devices
@@ -730,7 +1340,7 @@ function et(e, t) {
 			planned: t.plan
 		};
 		case "over": return {
-			...$e(e.name, e.language, e.look),
+			...zt(e.name, e.language, e.look),
 			screen: "over",
 			over: t.over,
 			problem: t.code ?? "",
@@ -739,11 +1349,11 @@ function et(e, t) {
 			devices: e.devices,
 			own: {
 				...e.own,
-				screen: qe
+				screen: Pt
 			},
 			needsOwner: e.needsOwner,
 			encryption: {
-				...ae,
+				...gt,
 				pin: e.encryption.pin
 			}
 		};
@@ -761,12 +1371,12 @@ function et(e, t) {
 				}
 			}
 		};
-		case "joined": return it(e, t.reply);
-		case "event": return at(e, t.event);
+		case "joined": return Wt(e, t.reply);
+		case "event": return Gt(e, t.event);
 		case "encryption": {
-			let n = de(e.encryption, t.update);
+			let n = St(e.encryption, t.update);
 			return n.mode === "encrypted" && e.encryption.mode !== "encrypted" ? {
-				...rt(e),
+				...Ut(e),
 				encryption: n
 			} : n === e.encryption ? e : {
 				...e,
@@ -828,7 +1438,7 @@ function et(e, t) {
 				...t.set
 			}
 		};
-		case "panel": return t.panel === "chat" && !Ge(e, "readChat") ? e : t.panel === "chat" ? {
+		case "panel": return t.panel === "chat" && !Ie(e, "readChat") ? e : t.panel === "chat" ? {
 			...e,
 			panel: t.panel,
 			confirming: "",
@@ -842,7 +1452,7 @@ function et(e, t) {
 		};
 		case "history": return {
 			...e,
-			chat: st(e.chat, t.lines)
+			chat: qt(e.chat, t.lines)
 		};
 		case "edit": return {
 			...e,
@@ -874,7 +1484,7 @@ function et(e, t) {
 		};
 		case "notice": return {
 			...e,
-			notices: tt(e.notices, t.notice)
+			notices: Vt(e.notices, t.notice)
 		};
 		case "noticeGone": return {
 			...e,
@@ -886,20 +1496,20 @@ function et(e, t) {
 		};
 	}
 }
-function tt(e, t) {
+function Vt(e, t) {
 	if (e.some((e) => e.id === t.id)) return e.map((e) => e.id === t.id ? t : e);
-	let n = e.length < Ke ? void 0 : e.find((e) => e.tone !== "member") ?? (t.tone === "member" ? e[0] : void 0);
+	let n = e.length < Nt ? void 0 : e.find((e) => e.tone !== "member") ?? (t.tone === "member" ? e[0] : void 0);
 	return [...e.filter((e) => e !== n), t];
 }
-var nt = (e) => Array.isArray(e?.rooms) ? e : Ze;
-function rt(e) {
+var Ht = (e) => Array.isArray(e?.rooms) ? e : Rt;
+function Ut(e) {
 	return {
 		...e,
 		captions: e.captions.filter((e) => e.sealed),
 		notices: e.notices.filter((e) => e.tone !== "chat")
 	};
 }
-function it(e, t) {
+function Wt(e, t) {
 	let n = (e) => t.tracks.find((t) => t.source === e)?.track ?? "", r = {
 		microphone: {
 			...e.own.microphone,
@@ -924,27 +1534,27 @@ function it(e, t) {
 		room: t.room,
 		me: t.participant,
 		role: t.role,
-		people: Fe(t.roster),
+		people: Tt(t.roster),
 		slots: [],
 		speaker: "",
 		spoke: "",
 		quality: {},
 		own: r,
-		recording: t.recording ?? Ye,
-		...Je,
+		recording: t.recording ?? It,
+		...Ft,
 		canRecord: t.canRecord ?? !1,
 		recordingBusy: !1,
-		door: t.door ?? Xe,
+		door: t.door ?? Lt,
 		guard: t.guard ?? null,
 		knocks: t.knocks ?? [],
-		breakouts: nt(t.breakouts),
+		breakouts: Ht(t.breakouts),
 		breakout: "",
 		calls: [],
 		reactions: [],
 		captions: [],
 		mine: [...e.mine, t.participant],
 		encryption: {
-			...ae,
+			...gt,
 			pin: e.encryption.pin,
 			log: e.encryption.log,
 			alarms: e.encryption.alarms,
@@ -952,18 +1562,18 @@ function it(e, t) {
 		}
 	};
 }
-function at(e, t) {
+function Gt(e, t) {
 	switch (t.type) {
-		case "joined": return Pe(t.participant) ? lt({
+		case "joined": return wt(t.participant) ? Yt({
 			...e,
 			people: [...e.people.filter((e) => e.id !== t.participant.id), t.participant]
 		}, t.resumed ? void 0 : t.participant, !0) : e;
-		case "updated": return Pe(t.participant) ? {
+		case "updated": return wt(t.participant) ? {
 			...e,
 			people: e.people.map((e) => e.id === t.participant.id ? t.participant : e)
 		} : e;
 		case "left": return {
-			...lt(e, t.resuming ? void 0 : e.people.find((e) => e.id === t.participant), !1),
+			...Yt(e, t.resuming ? void 0 : e.people.find((e) => e.id === t.participant), !1),
 			people: e.people.filter((e) => e.id !== t.participant),
 			slots: e.slots.map((e) => e.participant === t.participant ? {
 				...e,
@@ -974,20 +1584,20 @@ function at(e, t) {
 			spoke: e.spoke === t.participant ? "" : e.spoke,
 			confirming: e.confirming === t.participant ? "" : e.confirming
 		};
-		case "trackAdded": return typeof t.track?.id == "string" ? ut(e, t.participant, (e) => [...e.filter((e) => e.id !== t.track.id), t.track]) : e;
+		case "trackAdded": return typeof t.track?.id == "string" ? Xt(e, t.participant, (e) => [...e.filter((e) => e.id !== t.track.id), t.track]) : e;
 		case "trackRemoved": return {
-			...ut(e, t.participant, (e) => e.filter((e) => e.id !== t.track)),
+			...Xt(e, t.participant, (e) => e.filter((e) => e.id !== t.track)),
 			slots: e.slots.map((e) => e.track === t.track ? {
 				...e,
 				track: "",
 				participant: ""
 			} : e)
 		};
-		case "trackMuted": return ut(e, t.participant, (e) => e.map((e) => e.id === t.track ? {
+		case "trackMuted": return Xt(e, t.participant, (e) => e.map((e) => e.id === t.track ? {
 			...e,
 			muted: t.muted
 		} : e));
-		case "trackLive": return ut(e, t.participant, (e) => e.map((e) => e.id === t.track ? {
+		case "trackLive": return Xt(e, t.participant, (e) => e.map((e) => e.id === t.track ? {
 			...e,
 			live: !0
 		} : e));
@@ -1029,7 +1639,7 @@ function at(e, t) {
 		};
 		case "call": return {
 			...e,
-			calls: f(e.calls, t)
+			calls: dt(e.calls, t)
 		};
 		case "knocked": return {
 			...e,
@@ -1041,7 +1651,7 @@ function at(e, t) {
 		};
 		case "chat": {
 			if (e.chat.some((e) => e.id === t.id)) return e;
-			let { type: n, ...r } = t, i = st(e.chat, [r]);
+			let { type: n, ...r } = t, i = qt(e.chat, [r]);
 			return e.panel === "chat" || t.from === e.me ? {
 				...e,
 				chat: i
@@ -1064,7 +1674,7 @@ function at(e, t) {
 		case "chatDeleted": {
 			let n = e.chat[e.chat.findIndex((e) => e.id === t.id) + 1]?.id ?? "";
 			return {
-				...e.editing === t.id ? ot(e) : e,
+				...e.editing === t.id ? Kt(e) : e,
 				chat: e.chat.filter((e) => e.id !== t.id),
 				unreadFrom: e.unreadFrom === t.id ? n : e.unreadFrom
 			};
@@ -1082,12 +1692,12 @@ function at(e, t) {
 		}
 		case "breakouts": return {
 			...e,
-			breakouts: nt(t.breakouts)
+			breakouts: Ht(t.breakouts)
 		};
 		case "moved": return {
-			...ot(e),
+			...Kt(e),
 			breakout: t.room,
-			people: Fe(t.roster),
+			people: Tt(t.roster),
 			speaker: "",
 			quality: {},
 			pinned: "",
@@ -1116,19 +1726,19 @@ function at(e, t) {
 		default: return e;
 	}
 }
-function ot(e) {
+function Kt(e) {
 	return e.editing ? {
 		...e,
 		editing: "",
 		draft: ""
 	} : e;
 }
-function st(e, t) {
-	return [...new Map([...e, ...t].map((e) => [e.id, e])).values()].sort((e, t) => ct(e.id) - ct(t.id)).slice(-500);
+function qt(e, t) {
+	return [...new Map([...e, ...t].map((e) => [e.id, e])).values()].sort((e, t) => Jt(e.id) - Jt(t.id)).slice(-500);
 }
-var ct = (e) => Number(e.slice(1));
-function lt(e, t, n) {
-	if (!t || !dt(t)) return e;
+var Jt = (e) => Number(e.slice(1));
+function Yt(e, t, n) {
+	if (!t || !Zt(t)) return e;
 	let r = {
 		id: t.id,
 		name: t.name,
@@ -1140,7 +1750,7 @@ function lt(e, t, n) {
 		passages: [...e.passages, r].slice(-100)
 	};
 }
-function ut(e, t, n) {
+function Xt(e, t, n) {
 	return {
 		...e,
 		people: e.people.map((e) => e.id === t ? {
@@ -1149,20 +1759,20 @@ function ut(e, t, n) {
 		} : e)
 	};
 }
-var dt = (e) => !e.broadcast && (!e.connector || e.connector === "telephone");
-function ft(e) {
-	return e.people.filter(dt);
+var Zt = (e) => !e.broadcast && (!e.connector || e.connector === "telephone");
+function Qt(e) {
+	return e.people.filter(Zt);
 }
-function pt(e) {
-	return Ge(e, "subscribe") ? e.people.filter((t) => t.id !== e.me).flatMap((e) => e.tracks.map((e) => e.id)) : [];
+function $t(e) {
+	return Ie(e, "subscribe") ? e.people.filter((t) => t.id !== e.me).flatMap((e) => e.tracks.map((e) => e.id)) : [];
 }
-function mt(e, ...t) {
+function en(e, ...t) {
 	let n = t.map((t) => e.quality[t?.id ?? ""]);
 	return n.find((e) => e === "poor") ?? n.find((e) => e === "fair") ?? "good";
 }
-function ht(e) {
+function tn(e) {
 	let t = (t) => e.slots.find((e) => e.track === t)?.mid ?? "", n = [], r = [];
-	for (let i of Ve(e).filter(({ kind: e, presence: t }) => e !== "viewers" && t !== "elsewhere")) {
+	for (let i of jt(e).filter(({ kind: e, presence: t }) => e !== "viewers" && t !== "elsewhere")) {
 		let a = i.entry ?? {
 			id: i.id,
 			name: i.name,
@@ -1176,7 +1786,7 @@ function ht(e) {
 			host: a.role === "host",
 			connected: a.connected || o,
 			hand: !!a.hand,
-			...i.kind !== "person" && !He(i) && { connector: i.kind },
+			...i.kind !== "person" && !Mt(i) && { connector: i.kind },
 			...i.kind === "telephone" && { telephone: !0 }
 		};
 		l && !l.muted && !o && n.push({
@@ -1190,7 +1800,7 @@ function ht(e) {
 			spoke: !1,
 			pinned: e.pinned === `${a.id}/screen`,
 			spotlight: !1,
-			quality: d ? "good" : mt(e, l)
+			quality: d ? "good" : en(e, l)
 		});
 		let p = o ? e.own.camera.on && !e.own.camera.busy : c !== void 0 && !c.muted, m = o ? !e.own.microphone.on : u?.muted ?? !0, h = {
 			...f,
@@ -1203,624 +1813,14 @@ function ht(e) {
 			spoke: e.spoke === a.id,
 			pinned: !o && e.pinned === a.id,
 			spotlight: a.spotlight ?? !1,
-			quality: d ? "good" : mt(e, u, c)
+			quality: d ? "good" : en(e, u, c)
 		};
 		o ? r.unshift(h) : r.push(h);
 	}
 	return [...n, ...r];
 }
-// src/lib/settings.ts
-var gt = "sotto.";
-function _t(e) {
-	try {
-		return localStorage.getItem(gt + e);
-	} catch {
-		return null;
-	}
-}
-function vt(e, t) {
-	try {
-		t === "" ? localStorage.removeItem(gt + e) : localStorage.setItem(gt + e, t);
-	} catch {}
-}
-var yt = /* @__PURE__ */ new Map();
-function bt(e) {
-	return yt.get(e) ?? _t(e) ?? "";
-}
-function xt(e, t) {
-	vt(e, t), (_t(e) ?? "") === t ? yt.delete(e) : yt.set(e, t);
-}
-// src/lib/trace.ts
-var St = 400, Ct = [];
-function w(e, t) {
-	Ct.push(`${(performance.now() / 1e3).toFixed(3)} ${e}${t === void 0 ? "" : " " + String(t)}`), Ct.length > St && Ct.splice(0, Ct.length - St);
-}
-// src/lib/meeting/media.ts
-var wt = class extends Error {
-	problem;
-	constructor(e, t) {
-		super(String(t)), this.name = "MediaFailure", this.problem = e;
-	}
-}, Tt = class {
-	opened = /* @__PURE__ */ new Map();
-	opening = /* @__PURE__ */ new Map();
-	ended;
-	slow;
-	closings = 0;
-	constructor(e, t = () => {}) {
-		this.ended = e, this.slow = t;
-	}
-	track(e) {
-		return this.opened.get(e)?.track ?? null;
-	}
-	device(e) {
-		return this.opened.get(e)?.device.getSettings().deviceId ?? "";
-	}
-	usesRearCamera() {
-		return this.opened.get("camera")?.device.getSettings().facingMode === "environment";
-	}
-	async findOtherCamera() {
-		let e = (await Mt()).filter((e) => e.kind === "videoinput"), t = e.findIndex((e) => e.deviceId === this.device("camera")), n = this.usesRearCamera() ? "user" : "environment", r = e.find((e) => e.getCapabilities?.().facingMode?.includes(n)) ?? e[(t + 1) % e.length];
-		return r && r !== e[t] ? r.deviceId : "";
-	}
-	async open(e, t = !1) {
-		let n = this.begin(e), { device: r, problem: i } = await this.acquireDevice(e, t, n);
-		e === "camera" && await Nt(r);
-		let a = e === "camera" && Dt() ? await this.blur(r, n) : {
-			track: r,
-			device: r
-		};
-		return e === "camera" && (a.track.contentHint = "motion"), this.keep(e, a, n), n.aborted ? "" : i;
-	}
-	async openScreen() {
-		let e = this.begin("screen"), t = await kt(() => navigator.mediaDevices.getDisplayMedia({
-			video: { frameRate: {
-				ideal: 15,
-				max: 30
-			} },
-			audio: { restrictOwnAudio: !0 }
-		})), [n] = t.getVideoTracks(), [r] = t.getAudioTracks();
-		if (!n) throw new wt("missing", "screen");
-		n.contentHint = "detail", this.keep("screen", {
-			track: n,
-			device: n
-		}, e), r && this.keep("screen-audio", {
-			track: r,
-			device: r
-		}, e);
-	}
-	close(e) {
-		let t = this.opened.get(e);
-		this.opened.delete(e), t && Et(t);
-	}
-	giveUp(e) {
-		this.opening.get(e)?.abort();
-	}
-	closeAll() {
-		this.closings++;
-		for (let e of this.opening.keys()) this.giveUp(e);
-		for (let e of [...this.opened.keys()]) this.close(e);
-	}
-	async acquireDevice(e, t, n) {
-		let r = this.device(e);
-		t && r === bt(e) && this.close(e);
-		let i;
-		for (let t of /* @__PURE__ */ new Set([
-			bt(e),
-			r || bt(e),
-			""
-		])) try {
-			return {
-				device: await this.requestOrSwapDevice(e, t, n),
-				problem: i?.problem ?? ""
-			};
-		} catch (e) {
-			if (!(e instanceof wt) || n.aborted || e.problem !== "missing" && e.problem !== "busy" && (!r || t === r)) throw e;
-			i?.problem !== "busy" && (i = e);
-		}
-		throw i;
-	}
-	async requestOrSwapDevice(e, t, n) {
-		try {
-			return await Ot(e, t);
-		} catch (r) {
-			if (!(r instanceof wt) || r.problem !== "busy" || !this.opened.has(e) || n.aborted) throw r;
-			return this.close(e), Ot(e, t);
-		}
-	}
-	begin(e) {
-		let t = new AbortController();
-		return this.opening.set(e, t), t.signal;
-	}
-	keep(e, t, n) {
-		if (this.opening.delete(e), this.close(e), n.aborted) return Et(t);
-		this.opened.set(e, t);
-		let { width: r, height: i } = t.device.getSettings();
-		w("opened", `${e} ${r ?? ""}x${i ?? ""}`), t.track.onended = () => {
-			this.opened.get(e) === t && (this.close(e), this.opening.has(e) || this.ended(e));
-		};
-	}
-	async blur(e, t) {
-		let n = {
-			track: e,
-			device: e
-		};
-		if (t.aborted) return n;
-		let r = import("../../src/lib/blur/blur").then(async ({ blur: n }) => ({
-			device: e,
-			...await n(e, this.slow, t)
-		})), i = new Promise((r) => t.addEventListener("abort", () => {
-			e.stop(), r(n);
-		}));
-		try {
-			return await Promise.race([r, i]);
-		} catch (t) {
-			throw e.stop(), new wt("blur", t);
-		}
-	}
-};
-function Et({ track: e, device: t, stop: n }) {
-	e.onended = null, n?.(), t.stop();
-}
-function Dt() {
-	return bt("blur") === "on";
-}
-async function Ot(e, t) {
-	let n = t ? { deviceId: { exact: t } } : {}, r = e === "microphone" ? { audio: {
-		...n,
-		echoCancellation: !0,
-		noiseSuppression: !0,
-		autoGainControl: !0
-	} } : { video: {
-		...n,
-		width: { ideal: 1280 },
-		height: { ideal: 720 },
-		frameRate: { ideal: 30 }
-	} }, [i] = (await kt(() => navigator.mediaDevices.getUserMedia(r))).getTracks();
-	if (!i) throw new wt("missing", e);
-	return i;
-}
-async function kt(e) {
-	if (!window.isSecureContext || !navigator.mediaDevices) throw new wt("insecure", "no secure context");
-	try {
-		return await e();
-	} catch (e) {
-		let t = e?.name ?? "";
-		throw w("capture refused", t), t === "NotAllowedError" && /system/i.test(String(e)) ? new wt("system", e) : t === "NotAllowedError" || t === "SecurityError" ? new wt("denied", e) : t === "NotFoundError" || t === "OverconstrainedError" ? new wt("missing", e) : new wt("busy", e);
-	}
-}
-function At() {
-	return "setSinkId" in HTMLMediaElement.prototype;
-}
-async function jt() {
-	let e = {
-		microphone: [],
-		camera: [],
-		speaker: []
-	}, t = {
-		audioinput: e.microphone,
-		videoinput: e.camera,
-		audiooutput: e.speaker
-	};
-	for (let e of await Mt()) t[e.kind].push({
-		id: e.deviceId,
-		label: e.label
-	});
-	return e;
-}
-async function Mt() {
-	return (await navigator.mediaDevices?.enumerateDevices().catch(() => []) ?? []).filter((e) => e.deviceId);
-}
-async function Nt(e) {
-	let { width: t = 0, height: n = 0, resizeMode: r } = e.getSettings();
-	if (r !== "crop-and-scale" || n > t) return;
-	let { width: i, height: a } = e.getCapabilities();
-	if ((a?.max ?? 0) <= (i?.max ?? 0)) return;
-	let o = {
-		...e.getConstraints(),
-		width: { ideal: 720 },
-		height: { ideal: 1280 }
-	};
-	await e.applyConstraints(o).catch((e) => w("camera stays cropped", String(e)));
-}
-// src/lib/meeting/audio.ts
-var Pt = [
-	523.25,
-	659.25,
-	783.99
-], Ft = 1400, It = class {
-	holder;
-	sinks = /* @__PURE__ */ new Map();
-	tracks = /* @__PURE__ */ new WeakMap();
-	blocked;
-	muted = !1;
-	constructor(e, t) {
-		this.holder = e, this.blocked = t;
-	}
-	sync(e) {
-		for (let [t, n] of this.sinks) e.has(t) || (this.tracks.delete(n), n.srcObject = null, n.remove(), this.sinks.delete(t));
-		for (let [t, n] of e) {
-			let e = this.sinks.get(t) ?? this.add(t);
-			this.tracks.get(e) !== n && this.attachTrack(e, n);
-		}
-	}
-	resume() {
-		this.blocked(!1);
-		for (let e of this.sinks.values()) e.paused && this.play(e);
-	}
-	mute(e) {
-		this.muted = e;
-		for (let t of this.sinks.values()) t.muted = e;
-	}
-	async selectSpeaker(e) {
-		At() && await document.createElement("audio").setSinkId(e), xt("speaker", e), await Promise.all([...this.sinks.values()].map((e) => Rt(e)));
-	}
-	async updateSpeaker() {
-		let e = (await jt()).speaker.some((e) => e.id === bt("speaker"));
-		await Promise.all([...this.sinks.values()].map((t) => Rt(t, e)));
-	}
-	async chime(e = Pt) {
-		let t = new AudioContext(), n = t.createMediaStreamDestination(), r = document.createElement("audio");
-		await Rt(r);
-		let i = t.currentTime + .05;
-		e.forEach((e, r) => {
-			let a = t.createOscillator(), o = t.createGain(), s = i + r * .18;
-			a.frequency.value = e, o.gain.setValueAtTime(0, s), o.gain.linearRampToValueAtTime(.22, s + .02), o.gain.exponentialRampToValueAtTime(.001, s + .9), a.connect(o).connect(n), a.start(s), a.stop(s + .9);
-		}), r.srcObject = n.stream, await r.play().catch(() => void 0), await new Promise((e) => setTimeout(e, Ft)), r.srcObject = null, await t.close();
-	}
-	add(e) {
-		let t = document.createElement("audio");
-		return t.autoplay = !0, t.muted = this.muted, t.dataset.mid = e, this.holder.append(t), this.sinks.set(e, t), t;
-	}
-	async attachTrack(e, t) {
-		this.tracks.set(e, t), await Rt(e), this.tracks.get(e) === t && (e.srcObject = new MediaStream([t]), this.play(e));
-	}
-	play(e) {
-		e.play().catch((e) => {
-			e instanceof DOMException && e.name === "NotAllowedError" && this.blocked(!0);
-		});
-	}
-}, Lt = /* @__PURE__ */ new WeakMap();
-async function Rt(e, t = !0) {
-	if (!At()) return;
-	let n = Promise.resolve(Lt.get(e)).then(() => {
-		let n = t ? bt("speaker") : "";
-		return n === e.sinkId ? void 0 : e.setSinkId(n);
-	}).catch(() => void 0);
-	Lt.set(e, n), await n, Lt.get(e) !== n && await Lt.get(e);
-}
-// src/lib/account/encryptedvault.ts
-var zt = (e) => e === "trust" || e === "outbox", Bt = (e) => `encrypted ${e}`;
-async function Vt(e, t) {
-	let n = [], r = JSON.stringify(t, (e, t) => t instanceof CryptoKey ? { $key: n.push(t) - 1 } : t instanceof Uint8Array ? { $bytes: x(new Uint8Array(t)) } : t), i = await crypto.subtle.generateKey({
-		name: "AES-GCM",
-		length: 256
-	}, !1, ["encrypt", "decrypt"]), a = crypto.getRandomValues(/* @__PURE__ */ new Uint8Array(12));
-	return {
-		key: i,
-		iv: a,
-		keys: n,
-		data: await crypto.subtle.encrypt({
-			name: "AES-GCM",
-			iv: a,
-			additionalData: _(e)
-		}, i, _(r))
-	};
-}
-async function Ht(e, { key: t, iv: n, data: r, keys: i }) {
-	let a = new TextDecoder().decode(await crypto.subtle.decrypt({
-		name: "AES-GCM",
-		iv: n,
-		additionalData: _(e)
-	}, t, r));
-	return JSON.parse(a, (e, t) => typeof t?.$key == "number" ? i[t.$key] : typeof t?.$bytes == "string" ? S(t.$bytes) : t);
-}
-function Ut(e) {
-	async function t(t) {
-		let n = await e.get(t);
-		if (zt(t)) return n;
-		n !== void 0 && await e.move(t, Bt(t), await Vt(t, n)).catch(() => void 0);
-		let r = await e.get(Bt(t));
-		return r ? Ht(t, r).catch(() => void 0) : n && e.get(t);
-	}
-	return {
-		get: (e) => t(e),
-		put: async (t, n) => zt(t) ? e.write(t, n, []) : e.write(Bt(t), await Vt(t, n), [t]),
-		delete: (t) => e.write(t, void 0, [t, Bt(t)])
-	};
-}
-// src/lib/account/vault.ts
-var Wt = "account";
-async function Gt(e = "sotto") {
-	try {
-		let t = indexedDB.open(e, 1);
-		return t.onupgradeneeded = () => t.result.createObjectStore(Wt), Jt(Ut(qt(await Kt(t))));
-	} catch {
-		return Yt();
-	}
-}
-function Kt(e) {
-	return new Promise((t, n) => {
-		e.onsuccess = () => t(e.result), e.onerror = () => n(e.error);
-	});
-}
-function qt(e) {
-	let t = (t) => new Promise((n, r) => {
-		let i = e.transaction(Wt, "readwrite", { durability: "strict" });
-		t(i.objectStore(Wt)), i.oncomplete = () => n(), i.onabort = () => r(i.error);
-	});
-	return {
-		get: (t) => Kt(e.transaction(Wt).objectStore(Wt).get(t)),
-		write: (e, n, r) => t((t) => {
-			n !== void 0 && t.put(n, e);
-			for (let e of r) t.delete(e);
-		}),
-		move: (e, n, r) => t((t) => {
-			let [i, a] = [t.count(e), t.count(n)];
-			a.onsuccess = () => {
-				i.result > 0 && a.result === 0 && t.put(r, n), t.delete(e);
-			};
-		})
-	};
-}
-function Jt(e) {
-	let t = Yt();
-	return {
-		get: async (n) => await t.get(n) ?? e.get(n),
-		put: (n, r) => e.put(n, r).then(() => t.delete(n), () => t.put(n, r)),
-		delete: async (n) => {
-			await t.delete(n), await e.delete(n);
-		}
-	};
-}
-function Yt() {
-	let e = {};
-	return {
-		get: async (t) => e[t],
-		put: async (t, n) => {
-			e[t] = n;
-		},
-		delete: async (t) => {
-			delete e[t];
-		}
-	};
-}
-Promise.resolve();
-// src/lib/meeting/entry.ts
-function Xt(e) {
-	let t = new URL("/ws", e);
-	return t.protocol = t.protocol.replace("http", "ws"), t.href;
-}
-// src/lib/meeting/publishing.ts
-var Zt = 5e3, Qt = class {
-	store;
-	media;
-	failed;
-	fellBack;
-	refused;
-	codec;
-	scalability;
-	mode = "";
-	microphoneReplacedAt = -Infinity;
-	session = null;
-	ids = /* @__PURE__ */ new Map();
-	told = /* @__PURE__ */ new Map();
-	chains = /* @__PURE__ */ new Map();
-	constructor(e, t, n) {
-		this.store = e, this.media = t, this.codec = n.codec, this.scalability = n.scalability, this.failed = n.failed, this.fellBack = n.fellBack, this.refused = n.refused;
-	}
-	async publications() {
-		this.mode = await this.scalability;
-		let e = this.store.get().own, t = [{
-			source: "microphone",
-			muted: !e.microphone.on
-		}, {
-			...this.video("camera"),
-			muted: !e.camera.on
-		}];
-		return this.media.track("screen") && t.push(this.video("screen")), this.media.track("screen-audio") && t.push({ source: "screen-audio" }), t.filter(({ source: e }) => Ge(this.store.get(), e));
-	}
-	applyToken(e) {
-		let t = We(e);
-		(t || this.store.get().application) && this.store.dispatch({
-			type: "application",
-			claims: t
-		});
-		for (let e of [
-			"microphone",
-			"camera",
-			"screen"
-		]) Ge(this.store.get(), e) || (this.set(e, !1), this.after(e, async () => this.media.close(e)));
-	}
-	attach(e, t, n) {
-		this.session = e, this.ids.clear(), this.told.clear();
-		for (let { source: e, track: t } of n) this.ids.set(e, t);
-		for (let { source: e, muted: n } of t) this.told.set(e, n ?? !1);
-		for (let e of [
-			"microphone",
-			"camera",
-			"screen"
-		]) this.settle(e);
-	}
-	detach() {
-		this.session = null, this.ids.clear();
-	}
-	trackFor(e) {
-		return this.media.track(e);
-	}
-	modeFor(e) {
-		return e === "camera" ? this.mode : "";
-	}
-	set(e, t) {
-		return t && !Ge(this.store.get(), e) ? Promise.resolve() : (this.own(e, t ? {
-			on: t,
-			problem: ""
-		} : { on: t }), this.obey(e), e === "camera" && !t && this.media.giveUp(e), this.settle(e));
-	}
-	async selectDevice(e, t) {
-		let n = bt(e);
-		xt(e, t), await this.reopen(e, { revert: () => {
-			bt(e) === t && xt(e, n);
-		} });
-	}
-	reopen(e, t) {
-		return this.after(e, async () => {
-			this.media.track(e) && (await this.open(e, t) ? await this.session?.setTrack(e, this.media.track(e)) : await this.stop(e));
-		});
-	}
-	async ended(e) {
-		if (e === "screen-audio") {
-			let t = this.ids.get(e);
-			this.ids.delete(e), t && this.session?.unpublish([t]).catch(() => void 0);
-			return;
-		}
-		let t = e === "microphone" && this.store.get().own.microphone.on && performance.now() - this.microphoneReplacedAt > Zt;
-		t && (this.microphoneReplacedAt = performance.now()), await this.set(e, t);
-	}
-	mutedByOther(e) {
-		for (let t of [
-			"microphone",
-			"camera",
-			"screen"
-		]) if (this.ids.get(t) === e && this.store.get().own[t].on) return this.told.set(t, !0), this.set(t, !1), t;
-		return "";
-	}
-	obey(e) {
-		for (let t of e === "screen" ? ["screen", "screen-audio"] : [e]) {
-			let n = this.media.track(t);
-			n && (n.enabled = this.store.get().own[e].on);
-		}
-	}
-	settle(e) {
-		return this.after(e, async () => {
-			let t = this.store.get().own[e].on;
-			e === "screen" ? await (t ? this.startScreen() : this.stopScreen()) : await (t ? this.start(e) : this.stop(e));
-		});
-	}
-	async start(e) {
-		if (this.media.track(e)?.readyState !== "live" && !await this.open(e)) return;
-		let t = this.media.track(e);
-		t && this.store.get().own[e].on && (await this.session?.setTrack(e, t), await this.tell(e, !1));
-	}
-	async stop(e) {
-		this.obey(e), e === "microphone" || (await this.session?.setTrack(e, null), this.media.close(e)), await this.tell(e, !0);
-	}
-	async startScreen() {
-		if (!this.media.track("screen") && !await this.open("screen") || !this.session || this.ids.has("screen")) return;
-		let e = [this.video("screen")];
-		this.media.track("screen-audio") && Ge(this.store.get(), "screen-audio") && e.push({ source: "screen-audio" }), await this.publish(e), this.ids.has("screen") || (this.own("screen", { on: !1 }), await this.stopScreen());
-	}
-	async stopScreen() {
-		this.media.close("screen"), this.media.close("screen-audio");
-		let e = ["screen", "screen-audio"], t = e.flatMap((e) => this.ids.get(e) ?? []);
-		for (let t of e) this.ids.delete(t);
-		this.own("screen", { track: "" }), t.length > 0 && await this.session?.unpublish(t).catch((e) => w("unpublish", a(e).code));
-	}
-	async tell(e, t) {
-		let n = this.session;
-		if (!n) return;
-		let r = this.ids.get(e);
-		if (!r) t || await this.publish([e === "camera" ? this.video(e) : { source: e }]);
-		else if (this.told.get(e) !== t) {
-			this.told.set(e, t);
-			try {
-				await n.mute(r, t);
-			} catch (t) {
-				if (this.session !== n) return;
-				this.told.delete(e), this.refused(a(t));
-			}
-		}
-	}
-	async publish(e) {
-		let t = this.session;
-		if (!t) return;
-		let n = [];
-		try {
-			({tracks: n} = await t.publish(e));
-		} catch (e) {
-			this.session === t && this.refused(a(e));
-		}
-		if (this.session === t) for (let { source: t, track: r } of n) this.ids.set(t, r), this.told.set(t, e.find((e) => e.source === t)?.muted ?? !1), t !== "screen-audio" && this.own(t, { track: r });
-	}
-	async open(e, t) {
-		this.own(e, {
-			busy: !0,
-			problem: ""
-		});
-		try {
-			if (e === "screen") await this.media.openScreen();
-			else {
-				let n = this.media.device(e), r = await this.media.open(e, t !== void 0);
-				r && (t || r !== "missing") && (t?.revert(), this.fellBack(e, r, n !== "" && this.media.device(e) === n));
-			}
-			return this.own(e, { busy: !1 }), this.obey(e), this.media.track(e) !== null;
-		} catch (t) {
-			let n = t instanceof wt ? t.problem : "busy";
-			return this.own(e, {
-				busy: !1,
-				on: !1,
-				problem: n
-			}), this.failed(e, n), !1;
-		}
-	}
-	video(e) {
-		let t = {
-			source: e,
-			simulcast: e === "camera" && !this.mode
-		};
-		return this.codec && (t.codec = this.codec), t;
-	}
-	own(e, t) {
-		this.store.dispatch({
-			type: "own",
-			source: e,
-			set: t
-		});
-	}
-	after(e, t) {
-		let { closings: n } = this.media, r = (this.chains.get(e) ?? Promise.resolve()).then(() => n === this.media.closings ? t() : void 0).catch((t) => w(e, String(t)));
-		return this.chains.set(e, r), r;
-	}
-}, $t = [
-	"microphone",
-	"camera",
-	"screen",
-	"screen-audio"
-];
-function en(e) {
-	let t = { ...e };
-	return delete t.sealed, t;
-}
-var tn = class {
-	consent;
-	send;
-	constructor(e, t) {
-		this.consent = e, this.send = t;
-	}
-	get maySend() {
-		return this.consent.allowsPlaintext;
-	}
-	start(e, t) {
-		let n = this.maySend;
-		this.consent.onChange(() => {
-			if (n !== this.maySend) {
-				n = this.maySend;
-				for (let e of $t) t(e).catch((t) => w(e, String(t)));
-			}
-		}), this.consent.requirePlaintext([e]), this.consent.require("uncertified", []);
-	}
-	async request(e, t) {
-		if ((e === "chat" || e === "chat.edit" || e === "caption") && !this.maySend) throw new i("e2ee_consent");
-		let n = await this.send(e, t);
-		return e === "history" ? {
-			...n,
-			lines: n.lines.map(en)
-		} : n;
-	}
-	receive(e, t) {
-		t(e.type === "chat" || e.type === "chatEdited" || e.type === "caption" ? en(e) : e);
-	}
-}, nn = 3e4, rn = class {
+// src/lib/e2ee/alarms.ts
+var nn = 3e4, rn = class {
 	request;
 	reportedAt = /* @__PURE__ */ new Map();
 	constructor(e) {
@@ -3447,7 +3447,7 @@ async function ii({ hpke: e }, t) {
 var ai = 16, oi = 12, si = 1024, ci = /* @__PURE__ */ new Uint8Array();
 async function li(e, t, n) {
 	let r = crypto.getRandomValues(new Uint8Array(oi));
-	return v(r, await ni.encrypt(e, r, t, n));
+	return y(r, await ni.encrypt(e, r, t, n));
 }
 var ui = class {
 	keys = /* @__PURE__ */ new Map();
@@ -3457,12 +3457,12 @@ var ui = class {
 		this.keys.get(n)?.fill(0), this.keys.delete(n);
 	}
 	async wrap(e) {
-		let t = v(...[...this.keys].flatMap(([e, t]) => [y(e, 4), t])), n = await li(e, ci, t);
-		return t.fill(0), x(n);
+		let t = y(...[...this.keys].flatMap(([e, t]) => [b(e, 4), t])), n = await li(e, ci, t);
+		return t.fill(0), S(n);
 	}
 	async unwrap(e, t, n) {
-		let r = new _e(S(t)), i = await ni.decrypt(e, r.take(oi), ci, r.take(r.left));
-		for (let e = new _e(i); e.left > 0;) {
+		let r = new xe(C(t)), i = await ni.decrypt(e, r.take(oi), ci, r.take(r.left));
+		for (let e = new xe(i); e.left > 0;) {
 			let [t, r] = [e.integer(4), e.take(ai)];
 			t < n && this.add(t, r);
 		}
@@ -3471,14 +3471,14 @@ var ui = class {
 	async seal(e, t, n) {
 		let r = this.keys.get(e);
 		if (!r) throw Error("e2ee: no chat key");
-		let i = y(e, 4);
-		return x(v(i, await li(r, v(i, _(t)), _(JSON.stringify(n)))));
+		let i = b(e, 4);
+		return S(y(i, await li(r, y(i, v(t)), v(JSON.stringify(n)))));
 	}
 	async open(e, t) {
-		let n = new _e(S(t)), r = n.integer(4), i = n.take(oi), a = this.keys.get(r);
+		let n = new xe(C(t)), r = n.integer(4), i = n.take(oi), a = this.keys.get(r);
 		return a ? {
-			fields: Ee(await ni.decrypt(a, i, v(y(r, 4), _(e)), n.take(n.left))),
-			nonce: he(i)
+			fields: qe(await ni.decrypt(a, i, y(b(r, 4), v(e)), n.take(n.left))),
+			nonce: ye(i)
 		} : null;
 	}
 	erase() {
@@ -3509,10 +3509,10 @@ function di(e) {
 		let r = n, i = e[n++], a = e[n++] ?? 128;
 		if (a >= 128) {
 			let t = a & 127;
-			if (t < 1 || t > 3) throw C();
+			if (t < 1 || t > 3) throw w();
 			for (a = 0; t > 0; t--) a = a * 256 + (e[n++] ?? 0);
 		}
-		if (n + a > e.length) throw C();
+		if (n + a > e.length) throw w();
 		t.push({
 			tag: i,
 			whole: e.slice(r, n + a),
@@ -3525,7 +3525,7 @@ function j(e, t) {
 	return di(M(e, t));
 }
 function M(e, t) {
-	if (e?.tag !== t) throw C();
+	if (e?.tag !== t) throw w();
 	return e.content;
 }
 function fi(e) {
@@ -3536,12 +3536,12 @@ function fi(e) {
 var pi = (e) => String.fromCharCode(...e);
 function mi(e) {
 	let t = pi(M(e, e?.tag === A.time ? A.time : A.utcTime)), n = e?.tag === A.time ? t : (Number(t.slice(0, 2)) < 50 ? "20" : "19") + t, r = /^(\d{4})(\d\d)(\d\d)(\d\d)(\d\d)(\d\d)Z$/.exec(n)?.slice(1).map(Number);
-	if (!r) throw C();
+	if (!r) throw w();
 	let [i = 0, a = 0, o, s, c, l] = r;
 	return Date.UTC(i, a - 1, o, s, c, l);
 }
 function hi(e) {
-	if (e.length === 0 || e[0] >= 128) throw C();
+	if (e.length === 0 || e[0] >= 128) throw w();
 	return e.reduce((e, t) => e * 256 + t, 0);
 }
 // src/lib/account/constraints.ts
@@ -3634,7 +3634,7 @@ var { subtle: Si } = crypto, Ci = 1024, wi = {
 	"1.3.101.112": { name: "Ed25519" }
 };
 function ki(e) {
-	if (!e) throw C();
+	if (!e) throw w();
 	let [t, n] = j(e, A.sequence), [r, i] = j(t, A.sequence), a;
 	switch (fi(r)) {
 		case "1.2.840.10045.2.1":
@@ -3682,7 +3682,7 @@ function Ni(e, t) {
 	let n = new Uint8Array(2 * t);
 	return j(di(e)[0], A.sequence).forEach((e, r) => {
 		let i = M(e, A.integer), a = i.slice(+(i[0] === 0));
-		if (r > 1 || a.length > t) throw C();
+		if (r > 1 || a.length > t) throw w();
 		n.set(a, (r + 1) * t - a.length);
 	}), n;
 }
@@ -3715,7 +3715,7 @@ function Ii(e, t, n) {
 		case "2.5.29.30": {
 			let e = j(t, A.sequence).flatMap((e) => di(e.content).map((t) => {
 				let [n] = j(t, A.sequence);
-				if (!n || e.tag !== A.permitted && e.tag !== A.excluded) throw C();
+				if (!n || e.tag !== A.permitted && e.tag !== A.excluded) throw w();
 				return {
 					permitted: e.tag === A.permitted,
 					base: n
@@ -3759,7 +3759,7 @@ function Li(e) {
 	}, n = /* @__PURE__ */ new Set();
 	for (let r of e ? j(j(e, A.extensions)[0], A.sequence) : []) {
 		let [e, ...i] = j(r, A.sequence), a = fi(e);
-		if (n.has(a)) throw C();
+		if (n.has(a)) throw w();
 		n.add(a);
 		let o = i[0]?.tag === A.boolean && i[0].content[0] !== 0, s = M(i.at(-1), A.octets), c = a.startsWith("2.5.29.") && Ii(a, di(s)[0], t);
 		o && !c && (t.understood = !1);
@@ -3768,7 +3768,7 @@ function Li(e) {
 }
 function Ri(e) {
 	let t = di(e), [n, r, i] = j(t[0], A.sequence), a = j(n, A.sequence), o = a[0]?.tag === A.version ? hi(M(j(a.shift(), A.version)[0], A.integer)) + 1 : 1, [s, c, l, u, d, f, ...p] = a;
-	if (t.length !== 1 || !n || o > 3 || !l || !d || !b(M(r, A.sequence), M(c, A.sequence))) throw C();
+	if (t.length !== 1 || !n || o > 3 || !l || !d || !x(M(r, A.sequence), M(c, A.sequence))) throw w();
 	hi(M(s, A.integer));
 	let [m, h] = j(u, A.sequence), g = Li(o === 3 ? p.find((e) => e.tag === A.extensions) : void 0);
 	return {
@@ -3781,7 +3781,7 @@ function Ri(e) {
 		publicKey: ki(f),
 		issuer: l.whole,
 		subject: d.whole,
-		selfIssued: b(l.whole, d.whole),
+		selfIssued: x(l.whole, d.whole),
 		signed: n.whole,
 		scheme: ji(r),
 		signature: M(i, A.bits).slice(1)
@@ -3810,12 +3810,12 @@ function Vi(e, t) {
 	return e.understood && e.allowsServerAuth && t >= e.from && t <= e.until;
 }
 function Hi(e, t, n) {
-	return (t.isCA || n && t.version < 3) && t.signsCertificates && t.maxPathLength >= e.length - 1 && !e.some((e) => b(e.der, t.der)) && e.every((e) => e.altNames.every((e) => _i(t.subtrees, e))) && (!n || xi(e));
+	return (t.isCA || n && t.version < 3) && t.signsCertificates && t.maxPathLength >= e.length - 1 && !e.some((e) => x(e.der, t.der)) && e.every((e) => e.altNames.every((e) => _i(t.subtrees, e))) && (!n || xi(e));
 }
 async function Ui(e, t, n) {
 	let [r, ...i] = e.map(Ri);
 	if (!r || !Vi(r, n)) return null;
-	if (t.some((e) => b(e, r.der))) return r;
+	if (t.some((e) => x(e, r.der))) return r;
 	let a = t.flatMap((e) => {
 		try {
 			return [Ri(e)];
@@ -3826,7 +3826,7 @@ async function Ui(e, t, n) {
 		let { issuer: t, scheme: n, signed: r, signature: i } = e.at(-1);
 		for (let l of o) {
 			let o = a.includes(l);
-			if (!(!n || !l.publicKey || !b(l.subject, t) || ++s > Fi || !Hi(e, l, o)) && await Pi(l.publicKey, n, r, i).catch(() => !1) && (o || await c([...e, l]))) return !0;
+			if (!(!n || !l.publicKey || !x(l.subject, t) || ++s > Fi || !Hi(e, l, o)) && await Pi(l.publicKey, n, r, i).catch(() => !1) && (o || await c([...e, l]))) return !0;
 		}
 		return !1;
 	};
@@ -3871,7 +3871,7 @@ function Xi(e) {
 	return {
 		seal: async (t) => new Uint8Array(await e.seal(t)),
 		open: async (t) => new Uint8Array(await e.open(t)),
-		export: async (t, n) => new Uint8Array(await e.export(_(t), n))
+		export: async (t, n) => new Uint8Array(await e.export(v(t), n))
 	};
 }
 // node_modules/@noble/hashes/_u64.js
@@ -4092,30 +4092,30 @@ function Ka(e, t) {
 				enc: n,
 				recipientKey: r
 			}).catch(() => {
-				throw C();
+				throw w();
 			}));
 		}
 	};
 }
 var qa = (e) => Wa.deserializePublicKey(e).catch(() => {
-	throw C();
+	throw w();
 }), Ja = 1184, Ya = 1088, Xa = {
 	id: 25722,
 	async generate() {
 		let [e, t] = await Promise.all([Ra.generateKey(Ba, !1, ["encapsulateBits", "decapsulateBits"]), Ra.generateKey("X25519", !1, ["deriveBits"])]);
-		return Za(async (t) => new Uint8Array(await za.decapsulateBits("ML-KEM-768", e.privateKey, t)), t.privateKey, v(await Ua(e.publicKey, Va), await Ua(t.publicKey)));
+		return Za(async (t) => new Uint8Array(await za.decapsulateBits("ML-KEM-768", e.privateKey, t)), t.privateKey, y(await Ua(e.publicKey, Va), await Ua(t.publicKey)));
 	},
 	async encapsulate(e) {
-		if (e.length !== 1216) throw C();
+		if (e.length !== 1216) throw w();
 		let t = e.slice(Ja), [n, r, i] = await Promise.all([
 			Ra.importKey(Va, e.slice(0, Ja), Ba, !0, ["encapsulateBits"]).catch(() => {
-				throw C();
+				throw w();
 			}),
 			Ra.importKey("raw", t, "X25519", !0, []),
 			Ra.generateKey("X25519", !1, ["deriveBits"])
 		]), { sharedKey: a, ciphertext: o } = await za.encapsulateBits("ML-KEM-768", n), s = await Ua(i.publicKey), c = Qa(new Uint8Array(a), await Ha(i.privateKey, r), s, t);
 		return {
-			enc: v(new Uint8Array(o), s),
+			enc: y(new Uint8Array(o), s),
 			secret: c
 		};
 	}
@@ -4124,14 +4124,14 @@ function Za(e, t, n) {
 	return {
 		publicKey: n,
 		async decapsulate(r) {
-			if (r.length !== 1120) throw C();
+			if (r.length !== 1120) throw w();
 			let i = r.slice(Ya), a = await Ra.importKey("raw", i, "X25519", !0, []);
 			return Qa(await e(r.slice(0, Ya)), await Ha(t, a), i, n.slice(Ja));
 		}
 	};
 }
 function Qa(e, t, n, r) {
-	let i = v(e, t, n, r, _("\\.//^\\")), a = La(i);
+	let i = y(e, t, n, r, v("\\.//^\\")), a = La(i);
 	for (let n of [
 		e,
 		t,
@@ -4148,11 +4148,11 @@ var to = 2400, no = 5, ro = 2 ** 40, io = 8192, ao = 3e5, oo = 864e5, so = [
 	"recorder",
 	"telephone",
 	"streaming"
-], co = (e, ...t) => v(_(`${e}\0`), ...t.map(me));
+], co = (e, ...t) => y(v(`${e}\0`), ...t.map(ve));
 function lo(e) {
-	let t = new _e(e), [n, r] = [t.bytes16(), t.bytes16()], i = Array.from({ length: t.integer(1) }, () => t.bytes16());
+	let t = new xe(e), [n, r] = [t.bytes16(), t.bytes16()], i = Array.from({ length: t.integer(1) }, () => t.bytes16());
 	t.end();
-	let a = new _e(n), o = a.integer(1), s = () => String.fromCharCode(...a.take(a.integer(1) + 1)), [c, l, u] = [
+	let a = new xe(n), o = a.integer(1), s = () => String.fromCharCode(...a.take(a.integer(1) + 1)), [c, l, u] = [
 		s(),
 		s(),
 		s()
@@ -4178,17 +4178,17 @@ function lo(e) {
 }
 async function uo(e, t) {
 	try {
-		let n = S(e), r = new _e(n), [i, a, o] = [
+		let n = C(e), r = new xe(n), [i, a, o] = [
 			lo(r.bytes16()),
 			r.bytes16(),
 			r.take(64)
 		];
-		if (r.end(), x(n) !== e || i.type !== t.kind || !so.includes(t.kind) || a.length !== 65) return null;
+		if (r.end(), S(n) !== e || i.type !== t.kind || !so.includes(t.kind) || a.length !== 65) return null;
 		await crypto.subtle.importKey("raw", a, {
 			name: "ECDH",
 			namedCurve: "P-256"
 		}, !1, []);
-		let s = co("sotto connector 1 leaf", _(t.room), _(t.participant), t.signatureKey, a), c = await crypto.subtle.importKey("raw", i.key, "Ed25519", !1, ["verify"]);
+		let s = co("sotto connector 1 leaf", v(t.room), v(t.participant), t.signatureKey, a), c = await crypto.subtle.importKey("raw", i.key, "Ed25519", !1, ["verify"]);
 		return await crypto.subtle.verify("Ed25519", c, o, s) ? {
 			subject: t,
 			encryptionKey: a,
@@ -4201,7 +4201,7 @@ async function uo(e, t) {
 async function fo({ statement: e, signature: t, from: n }, r, { domain: i, roots: a }) {
 	try {
 		let o = await Ui(r, a, n);
-		return o !== null && o.names.includes(i) && await Bi(o, v(_("sotto kms 1 connector\0"), e), t);
+		return o !== null && o.names.includes(i) && await Bi(o, y(v("sotto kms 1 connector\0"), e), t);
 	} catch {
 		return !1;
 	}
@@ -4212,10 +4212,10 @@ async function po({ certificate: e }, t, n, r) {
 }
 async function mo({ subject: e, encryptionKey: t }, n, r, a) {
 	if (r.length > io) throw new i("too_large");
-	let o = co(`sotto connector 1 ${a ? "" : "unsigned "}secret`, _(e.room), _(e.participant), _(n), t), s = v(o, r), c = a ? v(await a(s), r) : v(r);
+	let o = co(`sotto connector 1 ${a ? "" : "unsigned "}secret`, v(e.room), v(e.participant), v(n), t), s = y(o, r), c = a ? y(await a(s), r) : y(r);
 	try {
 		let { enc: e, context: n } = await Ki(Ga, Wi, t, o);
-		return v(e, await n.seal(c));
+		return y(e, await n.seal(c));
 	} finally {
 		for (let e of [s, c]) e.fill(0);
 	}
@@ -4264,10 +4264,10 @@ var ho = 5e3, go = 6e4, _o = 6e4, vo = 1e3, yo = 15e3, bo = 3e4, xo = 3e3, So = 
 		this.closed = !0, clearTimeout(this.retryTimer);
 	}
 	startCheck(e, t) {
-		let n = Me(e);
+		let n = $e(e);
 		if (!n.connector || !So(n)) return null;
 		let r = this.checks.get(Co(n));
-		if (r && (r.result.state === "invalid" || b(r.credential, e.credential))) return r.done;
+		if (r && (r.result.state === "invalid" || x(r.credential, e.credential))) return r.done;
 		let i = {
 			credential: e.credential,
 			seenAt: performance.now(),
@@ -4277,7 +4277,7 @@ var ho = 5e3, go = 6e4, _o = 6e4, vo = 1e3, yo = 15e3, bo = 3e4, xo = 3e3, So = 
 			done: Promise.resolve()
 		};
 		this.checks.set(Co(n), i);
-		let { kind: a } = n.connector, { certificate: o } = Ee(e.credential);
+		let { kind: a } = n.connector, { certificate: o } = qe(e.credential);
 		return typeof o != "string" || o === "" || !so.includes(a) ? null : (i.result = r?.result ?? { state: "checking" }, i.done = uo(o, {
 			kind: a,
 			room: this.room,
@@ -4291,7 +4291,7 @@ var ho = 5e3, go = 6e4, _o = 6e4, vo = 1e3, yo = 15e3, bo = 3e4, xo = 3e3, So = 
 			e.result = { state: "invalid" };
 			return;
 		}
-		let a = x(t.certificate.key), o = async (e) => {
+		let a = S(t.certificate.key), o = async (e) => {
 			if (!e) return null;
 			let i = await po(t, e, e.clockAtZero + n, r);
 			i === "certified" && this.trustByServiceKey.set(a, e);
@@ -4332,7 +4332,7 @@ var ho = 5e3, go = 6e4, _o = 6e4, vo = 1e3, yo = 15e3, bo = 3e4, xo = 3e3, So = 
 					trust: Promise.resolve(a)
 				}, this.settleUnverified());
 			}).catch((t) => {
-				w("KMS roots unavailable", a(t).code), this.request?.trust === r && performance.now() - n < vo && (this.request = null), e(null);
+				_("KMS roots unavailable", a(t).code), this.request?.trust === r && performance.now() - n < vo && (this.request = null), e(null);
 			}).finally(() => clearTimeout(o));
 		});
 		return this.request = {
@@ -4343,7 +4343,7 @@ var ho = 5e3, go = 6e4, _o = 6e4, vo = 1e3, yo = 15e3, bo = 3e4, xo = 3e3, So = 
 	}
 }, To = 6e4, Eo = 2e4, Do = (e) => e.connector?.certification?.state, Oo = (e) => ({
 	topic: "uncertified",
-	id: le(e) ?? "",
+	id: bt(e) ?? "",
 	name: e.name
 }), ko = class {
 	certifications;
@@ -4483,7 +4483,7 @@ async function Ho({ key: e }, t) {
 	} : "Ed25519", e, t));
 }
 function Uo(e, t) {
-	return Ho(e, v(_("sotto kms 1 client"), y(0, 1), t));
+	return Ho(e, y(v("sotto kms 1 client"), b(0, 1), t));
 }
 async function Wo(e, { method: t, url: n, token: r, nonce: i }, a = Date.now()) {
 	let o = {
@@ -4492,16 +4492,16 @@ async function Wo(e, { method: t, url: n, token: r, nonce: i }, a = Date.now()) 
 		htu: n.replace(/[?#].*$/, ""),
 		iat: Math.floor(a / 1e3)
 	};
-	r && (o.ath = x(await ge(_(r)))), i && (o.nonce = i);
+	r && (o.ath = S(await be(v(r)))), i && (o.nonce = i);
 	let s = [{
 		typ: "dpop+jwt",
 		alg: e.jwk.kty === "EC" ? "ES256" : "EdDSA",
 		jwk: e.jwk
-	}, o].map((e) => x(_(JSON.stringify(e)))).join(".");
-	return `${s}.${x(await Ho(e, _(s)))}`;
+	}, o].map((e) => S(v(JSON.stringify(e)))).join(".");
+	return `${s}.${S(await Ho(e, v(s)))}`;
 }
 function Go() {
-	return x(crypto.getRandomValues(/* @__PURE__ */ new Uint8Array(18)));
+	return S(crypto.getRandomValues(/* @__PURE__ */ new Uint8Array(18)));
 }
 async function Ko(e) {
 	let t = /-----BEGIN PRIVATE KEY-----([\s\w+/=]+)-----END/.exec(e)?.[1];
@@ -4516,24 +4516,24 @@ async function Ko(e) {
 	});
 }
 // src/lib/account/attestation.ts
-var { subtle: qo } = crypto, Jo = ({ room: e, participant: t, signatureKey: n }) => v(_("sotto e2ee 1 leaf"), y(0, 1), me(_(e)), me(_(t)), me(n));
+var { subtle: qo } = crypto, Jo = ({ room: e, participant: t, signatureKey: n }) => y(v("sotto e2ee 1 leaf"), b(0, 1), ve(v(e)), ve(v(t)), ve(n));
 async function Yo(e, t, n) {
 	return {
 		attestation: t,
 		key: e.jwk,
-		signature: x(await Ho(e, Jo(n)))
+		signature: S(await Ho(e, Jo(n)))
 	};
 }
 async function Xo(e, t, n) {
 	try {
 		let { attestation: r, key: i, signature: a } = e, o = await Zo(r, n), s = Qo(i);
-		if (!o || o.jkt !== x(await ge(_(JSON.stringify(s))))) return null;
+		if (!o || o.jkt !== S(await be(v(JSON.stringify(s))))) return null;
 		let c = s.kty === "EC" ? {
 			name: "ECDSA",
 			namedCurve: "P-256",
 			hash: "SHA-256"
 		} : { name: "Ed25519" }, l = await qo.importKey("jwk", s, c, !1, ["verify"]);
-		return await qo.verify(c, l, S(a), Jo(t)) ? o : null;
+		return await qo.verify(c, l, C(a), Jo(t)) ? o : null;
 	} catch {
 		return null;
 	}
@@ -4543,7 +4543,7 @@ async function Zo(e, t) {
 	if (n !== "sa1" || a.length > 0) return null;
 	for (let e of t) {
 		let t = await qo.importKey("raw", e, "Ed25519", !1, ["verify"]);
-		if (await qo.verify("Ed25519", t, S(i), _(`${n}.${r}`))) return JSON.parse(new TextDecoder().decode(S(r)));
+		if (await qo.verify("Ed25519", t, C(i), v(`${n}.${r}`))) return JSON.parse(new TextDecoder().decode(C(r)));
 	}
 	return null;
 }
@@ -4582,16 +4582,16 @@ var $o = 6e4, es = 2e3, ts = 6e4, ns = 864e5, rs = class {
 	noteLeaves(e) {
 		let t = e.map((e) => ({
 			...e,
-			participant: Ae(e.credential).participant
+			participant: Ze(e.credential).participant
 		}));
 		this.noteJoins("group", t.map((e) => e.participant));
 		let n = this.checks;
 		this.checks = /* @__PURE__ */ new Map();
 		for (let { participant: e, credential: r, signatureKey: i } of t) {
-			let t = Ee(r).identity;
+			let t = qe(r).identity;
 			if (t === void 0) continue;
 			let a = n.get(e);
-			a && b(a.leaf.signatureKey, i) && b(a.credential, r) || (a = {
+			a && x(a.leaf.signatureKey, i) && x(a.credential, r) || (a = {
 				leaf: {
 					room: this.room,
 					participant: e,
@@ -4629,7 +4629,7 @@ var $o = 6e4, es = 2e3, ts = 6e4, ns = 864e5, rs = class {
 				this.retryMs = es;
 			} catch (e) {
 				let { code: t } = a(e);
-				w("identity service unavailable", t), this.service = t === "identity_changed" || t === "untrusted" ? "mismatch" : "unreachable", this.markPendingUnverified(), this.pending.size > 0 && this.scheduleRetry();
+				_("identity service unavailable", t), this.service = t === "identity_changed" || t === "untrusted" ? "mismatch" : "unreachable", this.markPendingUnverified(), this.pending.size > 0 && this.scheduleRetry();
 			}
 			this.running = !1, this.changed();
 		}
@@ -4648,7 +4648,7 @@ var $o = 6e4, es = 2e3, ts = 6e4, ns = 864e5, rs = class {
 		let a = (this.joinTimes.get(e.participant) ?? n) + r.clockOffsetMs;
 		return !i || !(a < i.exp * 1e3) ? { state: "unverified" } : {
 			state: "verified",
-			name: Oe(i.name),
+			name: Ye(i.name),
 			email: i.email,
 			organization: i.org
 		};
@@ -4695,7 +4695,7 @@ var $o = 6e4, es = 2e3, ts = 6e4, ns = 864e5, rs = class {
 	}
 }, as = (e, t) => [...e.values()].filter((e) => !t.has(e.participant));
 function os(e, t, n = !1) {
-	let r = t.connector && !oe(t) && {
+	let r = t.connector && !_t(t) && {
 		connector: !0,
 		connectorKind: t.connector.kind
 	};
@@ -4711,7 +4711,7 @@ function os(e, t, n = !1) {
 var ss = 32, cs = 16, ls = 12, us = 16384, ds = (e) => /^vl_[\w-]{43}$/.test(e), fs = (e) => crypto.subtle.importKey("raw", e, "AES-GCM", !1, ["encrypt", "decrypt"]).finally(() => e.fill(0));
 async function ps(e, t, n) {
 	let r = crypto.getRandomValues(new Uint8Array(ls));
-	return v(r, new Uint8Array(await crypto.subtle.encrypt({
+	return y(r, new Uint8Array(await crypto.subtle.encrypt({
 		name: "AES-GCM",
 		iv: r,
 		additionalData: t
@@ -4734,42 +4734,42 @@ var hs = class e {
 		this.room = e, this.text = t, this.token = n, this.id = r, this.wrappingKey = i;
 	}
 	static generate(t) {
-		return e.parse(t, x(crypto.getRandomValues(new Uint8Array(ss))));
+		return e.parse(t, S(crypto.getRandomValues(new Uint8Array(ss))));
 	}
 	static async parse(t, n) {
-		let r = S(n);
-		if (r.length !== ss || x(r) !== n) throw Error("e2ee: the secret of the viewer link is incomplete");
+		let r = C(n);
+		if (r.length !== ss || S(r) !== n) throw Error("e2ee: the secret of the viewer link is incomplete");
 		let i = await crypto.subtle.importKey("raw", r, "HKDF", !1, ["deriveBits"]), a = async (e, n) => new Uint8Array(await crypto.subtle.deriveBits({
 			name: "HKDF",
 			hash: "SHA-256",
-			salt: _(t),
-			info: _(e)
-		}, i, 8 * n)), o = `vl1.${x(await a("sotto viewer link 1 token", 32))}`, s = `vl_${x(new Uint8Array(await crypto.subtle.digest("SHA-256", _(o))))}`;
+			salt: v(t),
+			info: v(e)
+		}, i, 8 * n)), o = `vl1.${S(await a("sotto viewer link 1 token", 32))}`, s = `vl_${S(new Uint8Array(await crypto.subtle.digest("SHA-256", v(o))))}`;
 		return new e(t, n, o, s, await fs(await a("sotto viewer link 1 key", cs)));
 	}
 	static async open(t, n, r) {
-		return e.parse(t, x(await ms(await fs(n), /* @__PURE__ */ new Uint8Array(), S(r))));
+		return e.parse(t, S(await ms(await fs(n), /* @__PURE__ */ new Uint8Array(), C(r))));
 	}
 	async seal(e) {
-		return x(await ps(await fs(e), /* @__PURE__ */ new Uint8Array(), S(this.text)));
+		return S(await ps(await fs(e), /* @__PURE__ */ new Uint8Array(), C(this.text)));
 	}
 	async wrap({ epoch: e, baseKey: t, senders: n }) {
-		let r = us, i = v(t, ...[...n].sort(([e], [t]) => e - t).flatMap(([e, t]) => {
-			r -= _(t).length;
-			let n = _(r < 0 ? "" : t);
+		let r = us, i = y(t, ...[...n].sort(([e], [t]) => e - t).flatMap(([e, t]) => {
+			r -= v(t).length;
+			let n = v(r < 0 ? "" : t);
 			return [
-				y(e, 2),
-				y(n.length, 2),
+				b(e, 2),
+				b(n.length, 2),
 				n
 			];
 		}));
 		t.fill(0);
 		let a = await ps(this.wrappingKey, this.bindEpoch(e), i);
-		return i.fill(0), x(v(y(e, 4), a));
+		return i.fill(0), S(y(b(e, 4), a));
 	}
 	async unwrap(e) {
-		let t = gs(e), n = await ms(this.wrappingKey, this.bindEpoch(t), S(e).slice(4)), r = new _e(n), i = r.take(cs), a = /* @__PURE__ */ new Map();
-		for (; r.left > 0;) a.set(r.integer(2), Oe(new TextDecoder().decode(r.bytes16())));
+		let t = gs(e), n = await ms(this.wrappingKey, this.bindEpoch(t), C(e).slice(4)), r = new xe(n), i = r.take(cs), a = /* @__PURE__ */ new Map();
+		for (; r.left > 0;) a.set(r.integer(2), Ye(new TextDecoder().decode(r.bytes16())));
 		return n.fill(0), {
 			epoch: t,
 			baseKey: i,
@@ -4777,14 +4777,14 @@ var hs = class e {
 		};
 	}
 	bindEpoch(e) {
-		return v(y(e, 4), _(this.id), _(this.room));
+		return y(b(e, 4), v(this.id), v(this.room));
 	}
-}, gs = (e) => new _e(S(e)).integer(4), _s = ({ participant: e, connector: t }) => t?.kind === "viewers" || ds(e), vs = (e) => je(e, "viewers") || ["recorder", "viewers"].includes(Me(e).connector?.kind ?? "");
+}, gs = (e) => new xe(C(e)).integer(4), _s = ({ participant: e, connector: t }) => t?.kind === "viewers" || ds(e), vs = (e) => Qe(e, "viewers") || ["recorder", "viewers"].includes($e(e).connector?.kind ?? "");
 async function ys(e, t, n, r, i) {
 	if (!i || n.link !== i) return { active: !1 };
 	let a = t.leaves.map((e) => ({
 		...e,
-		member: Me(e)
+		member: $e(e)
 	})), o = a.filter(({ index: e, member: r }) => e === t.ownLeaf || n.keep.includes(r.participant));
 	if (!o.every(vs)) return { active: !1 };
 	let s = a.find(({ member: e }) => e.participant === i && o.some((t) => t.member.participant === e.connector?.admittedBy));
@@ -4792,7 +4792,7 @@ async function ys(e, t, n, r, i) {
 		active: !0,
 		keptLeaf: s.index
 	};
-	let c = await e.newApplicant(async () => _(JSON.stringify({
+	let c = await e.newApplicant(async () => v(JSON.stringify({
 		participant: i,
 		name: "Viewers",
 		connector: "viewers",
@@ -4802,7 +4802,7 @@ async function ys(e, t, n, r, i) {
 		active: !0,
 		added: {
 			keyPackage: c.keyPackage,
-			member: Me(await e.inspect(c.keyPackage))
+			member: $e(await e.inspect(c.keyPackage))
 		}
 	};
 }
@@ -4836,11 +4836,11 @@ var xs = 4096, N = class extends Error {
 		return this.entered;
 	}
 	async apply() {
-		return this.leave(), this.applicant = this.lastApplicant = await (this.lastApplicant?.renew() ?? this.mls.newApplicant(async (e) => ke(this.self, await this.hooks.prove(e)))), x(this.applicant.keyPackage);
+		return this.leave(), this.applicant = this.lastApplicant = await (this.lastApplicant?.renew() ?? this.mls.newApplicant(async (e) => Xe(this.self, await this.hooks.prove(e)))), S(this.applicant.keyPackage);
 	}
 	async commit(e, t = "") {
 		this.checkOrder(e.epoch);
-		let n = e.create ? await this.applicant?.createGroup(we({
+		let n = e.create ? await this.applicant?.createGroup(Ge({
 			room: this.room,
 			pin: this.hooks.pin(),
 			epochOffset: e.epoch - 1
@@ -4848,7 +4848,7 @@ var xs = 4096, N = class extends Error {
 		if (!n || !e.create && e.epoch !== this.lastEpoch + 1) throw new N("handshake", "the task does not fit the group");
 		let r = ws(n), i = await ys(this.mls, n, e, this.self.participant, t);
 		i.added && this.sponsored.set(t, i.added.member.connector?.key ?? "");
-		let a = new Set(e.keep), o = (e, t) => _s(t) ? e === i.keptLeaf : e === n.ownLeaf || a.has(t.participant), s = [...r].filter(([e, t]) => !o(e, t)).map(([e]) => e), c = new Set([...r].filter(([e]) => !s.includes(e)).map(([, e]) => e.participant)), l = (e) => n.commit(s, [...i.added ? [i.added.keyPackage] : [], ...e.map((e) => S(e.keyPackage))]), u = [];
+		let a = new Set(e.keep), o = (e, t) => _s(t) ? e === i.keptLeaf : e === n.ownLeaf || a.has(t.participant), s = [...r].filter(([e, t]) => !o(e, t)).map(([e]) => e), c = new Set([...r].filter(([e]) => !s.includes(e)).map(([, e]) => e.participant)), l = (e) => n.commit(s, [...i.added ? [i.added.keyPackage] : [], ...e.map((e) => C(e.keyPackage))]), u = [];
 		for (let t of e.add) !c.has(t.participant) && await this.isAcceptable(t, i.active) && (u.push(t), c.add(t.participant));
 		let d = await l(u).catch(async () => {
 			let e = u;
@@ -4860,23 +4860,23 @@ var xs = 4096, N = class extends Error {
 		}).finally(() => e.create && n.erase());
 		this.pending?.next.erase(), this.pending = d;
 		let f = d.next.leaves.filter(({ index: e }) => !r.has(e) || s.includes(e));
-		for (let e of f) this.signatureKeys.set(Ae(e.credential).participant, e.signatureKey);
+		for (let e of f) this.signatureKeys.set(Ze(e.credential).participant, e.signatureKey);
 		return {
 			...d,
-			invited: f.map(Me),
+			invited: f.map($e),
 			refused: e.add.filter((e) => !u.includes(e)).map((e) => e.participant)
 		};
 	}
 	async applyCommit(e, t) {
 		this.checkOrder(e);
 		let { pending: n } = this;
-		if (n && x(n.commit) === t) return this.pending = null, this.enter(e, n.next);
+		if (n && S(n.commit) === t) return this.pending = null, this.enter(e, n.next);
 		if (!this.entered) throw new N("handshake", "a commit arrived outside the group");
-		return this.enter(e, await this.entered.mls.process(S(t)));
+		return this.enter(e, await this.entered.mls.process(C(t)));
 	}
 	async applyWelcome(e, t) {
 		if (this.checkOrder(e), !this.applicant) throw new N("handshake", "a Welcome arrived without a KeyPackage");
-		return this.enter(e, await this.applicant.join(S(t)));
+		return this.enter(e, await this.applicant.join(C(t)));
 	}
 	leave() {
 		this.entered?.mls.erase(), this.pending?.next.erase(), this.applicant?.erase(), this.applicant = this.entered = this.pending = null;
@@ -4886,15 +4886,15 @@ var xs = 4096, N = class extends Error {
 	}
 	async isAcceptable({ participant: e, keyPackage: t }, n) {
 		try {
-			let r = await this.mls.inspect(S(t)), i = Me(r);
+			let r = await this.mls.inspect(C(t)), i = $e(r);
 			return _s(i) || n && !vs(r) || (this.isImpostor(r) && this.hooks.refusedImpostor(i), i.participant !== e || this.isImpostor(r) || !await this.hooks.mayAdd(i, r)) ? !1 : (i.connector && this.sponsored.set(e, i.connector.key), !0);
 		} catch {
 			return !1;
 		}
 	}
 	isImpostor({ credential: e, signatureKey: t }) {
-		let { participant: n } = Ae(e), r = this.signatureKeys.get(n);
-		return r !== void 0 && !ds(n) && !b(r, t);
+		let { participant: n } = Ze(e), r = this.signatureKeys.get(n);
+		return r !== void 0 && !ds(n) && !x(r, t);
 	}
 	enter(e, t) {
 		try {
@@ -4904,11 +4904,11 @@ var xs = 4096, N = class extends Error {
 		}
 	}
 	checkAndEnter(e, t) {
-		let { room: n, pin: r, epochOffset: i } = Te(t.groupId);
-		if (ne(r, this.hooks.pin())) throw new N("downgrade", "the group is weaker than the meeting requires");
+		let { room: n, pin: r, epochOffset: i } = Ke(t.groupId);
+		if (pt(r, this.hooks.pin())) throw new N("downgrade", "the group is weaker than the meeting requires");
 		if (this.checkOrder(i + t.epoch), n !== this.room || r !== this.hooks.pin() || e !== i + t.epoch) throw new N("handshake", "the group is of another room, policy or epoch");
 		let a = t.leaves.find((e) => this.isImpostor(e));
-		if (a) throw new N("impostor", "a participant has another signature key", Ae(a.credential).name);
+		if (a) throw new N("impostor", "a participant has another signature key", Ze(a.credential).name);
 		let o = {
 			number: e,
 			mls: t,
@@ -4916,7 +4916,7 @@ var xs = 4096, N = class extends Error {
 		};
 		if (Cs(this.entered, o, r), !bs([...o.members.values()])) throw new N("connector", "the leaf of a viewer link is invalid");
 		for (let { participant: e, connector: t } of o.members.values()) if (t?.admittedBy === this.self.participant && this.sponsored.get(e) !== t.key) throw new N("connector", "a connector names this client, which did not add it");
-		for (let e of t.leaves) this.signatureKeys.set(Ae(e.credential).participant, e.signatureKey);
+		for (let e of t.leaves) this.signatureKeys.set(Ze(e.credential).participant, e.signatureKey);
 		return this.leave(), this.entered = o, this.lastEpoch = e, o;
 	}
 };
@@ -4930,7 +4930,7 @@ function Cs(e, { mls: t, members: n }, r) {
 	}
 }
 function ws({ leaves: e }) {
-	let t = new Map(e.map((e) => [e.index, Me(e)]));
+	let t = new Map(e.map((e) => [e.index, $e(e)]));
 	if (new Set([...t.values()].map((e) => e.participant)).size < t.size) throw new N("hidden", "two leaves name one participant");
 	if (e.some((e) => e.index >= xs)) throw new N("handshake", "the group is too large");
 	return t;
@@ -4980,7 +4980,7 @@ var Ts = "sotto.v1", Es = {
 		return n && {
 			...e,
 			text: n.text,
-			name: Oe(String(n.name ?? ""))
+			name: Ye(String(n.name ?? ""))
 		};
 	}
 	async openEdit(e, t) {
@@ -5010,8 +5010,8 @@ var Ts = "sotto.v1", Es = {
 	async seal(e, t, n) {
 		let r = await this.hooks.sendEpoch();
 		if (r === null) return { text: t };
-		if (_(t).length > Es.chatBytes) throw new i("too_large");
-		if (De(t) !== t || t.trim() === "") throw new i("bad_request", "the text is empty or has control characters");
+		if (v(t).length > Es.chatBytes) throw new i("too_large");
+		if (Je(t) !== t || t.trim() === "") throw new i("bad_request", "the text is empty or has control characters");
 		return {
 			text: "",
 			sealed: await this.keys.seal(r, e, {
@@ -5033,7 +5033,7 @@ var Ts = "sotto.v1", Es = {
 			name: r
 		}), null) : (this.nonces.set(a.nonce, n ?? ""), this.nonces.size > Os && this.nonces.delete(this.nonces.keys().next().value ?? ""), {
 			...a.fields,
-			text: De(o.slice(0, Es.chatBytes))
+			text: Je(o.slice(0, Es.chatBytes))
 		});
 	}
 }, As = 15e3, js = 2e3, Ms = .25, Ns = ({ connector: e }) => e?.kind !== "viewers", Ps = class {
@@ -5150,7 +5150,7 @@ var Ts = "sotto.v1", Es = {
 		this.inbox = this.inbox.then(async () => {
 			let r = await this.open(e);
 			r && this.state().breakout === n && t(r);
-		}).catch((e) => w("message dropped", String(e)));
+		}).catch((e) => _("message dropped", String(e)));
 	}
 	async seal(e) {
 		let { me: t, people: n, chat: r } = this.state();
@@ -5275,7 +5275,7 @@ var Ts = "sotto.v1", Es = {
 		e.type === "left" && ds(e.participant) && (this.endedId = e.participant), e.type === "closing" && (this.isInterrupted = this.keepUntil === Infinity && this.heldId !== this.endedId);
 	}
 	async wrapKeys(e, t) {
-		let { secret: n } = this, r = t.leaves.map((e) => [e.index, Me(e)]);
+		let { secret: n } = this, r = t.leaves.map((e) => [e.index, $e(e)]);
 		if (!n || !r.some(([, e]) => e.participant === n.id)) return {};
 		let i = new Map(r.filter(([, e]) => !_s(e)).map(([e, { name: t }]) => [e, t]));
 		return {
@@ -5417,7 +5417,7 @@ var Ts = "sotto.v1", Es = {
 	start(e) {
 		this.rosterTimer = setInterval(() => this.checkRoster(), Ys), this.noteRoster(), this.enqueue(() => this.follow(e));
 		let { role: t, me: n, people: r } = this.store.get();
-		this.enqueue(() => this.viewerLinks.restore(t === "host" && !r.some((e) => e.broadcast || e.role === "host" && e.id !== n && dt(e)))), this.enqueue(() => this.offerKeyPackage());
+		this.enqueue(() => this.viewerLinks.restore(t === "host" && !r.some((e) => e.broadcast || e.role === "host" && e.id !== n && Zt(e)))), this.enqueue(() => this.offerKeyPackage());
 	}
 	get started() {
 		return this.hasStarted;
@@ -5458,7 +5458,7 @@ var Ts = "sotto.v1", Es = {
 			if (r.pending.some(({ topic: e }) => e === "uncertified")) throw new i("e2ee_consent");
 			return {
 				epoch: t.number,
-				key: await t.mls.exportSecret("sotto application 1", _(e), 32)
+				key: await t.mls.exportSecret("sotto application 1", v(e), 32)
 			};
 		});
 	}
@@ -5486,7 +5486,7 @@ var Ts = "sotto.v1", Es = {
 	}
 	enqueue(e) {
 		this.queue = this.queue.then(() => (this.rosterWatch.noteBusy(!0, performance.now()), this.closed ? void 0 : e())).catch((e) => {
-			w("e2ee failed", String(e)), this.alarm(e instanceof N ? {
+			_("e2ee failed", String(e)), this.alarm(e instanceof N ? {
 				kind: e.kind,
 				name: e.member
 			} : {
@@ -5498,11 +5498,11 @@ var Ts = "sotto.v1", Es = {
 		});
 	}
 	send(e) {
-		e.catch((e) => w("e2ee request refused", a(e).code));
+		e.catch((e) => _("e2ee request refused", a(e).code));
 	}
 	async follow(e) {
-		if (await this.raisePin(ie(e)), e.epoch < (this.state?.epoch ?? 0)) throw new N("rollback", `the state names epoch ${e.epoch}`);
-		(ne(ie(e), this.pin) || this.pin !== "" && e.fallback.length > 0) && this.alarm({
+		if (await this.raisePin(ht(e)), e.epoch < (this.state?.epoch ?? 0)) throw new N("rollback", `the state names epoch ${e.epoch}`);
+		(pt(ht(e), this.pin) || this.pin !== "" && e.fallback.length > 0) && this.alarm({
 			kind: "downgrade",
 			name: ""
 		}), this.state = this.pin === "" ? {
@@ -5521,7 +5521,7 @@ var Ts = "sotto.v1", Es = {
 		this.checkRoster(), await t;
 	}
 	async raisePin(e) {
-		ne(this.pin, e) && (this.update({ set: { pin: e } }), await this.transitions.endPlaintext());
+		pt(this.pin, e) && (this.update({ set: { pin: e } }), await this.transitions.endPlaintext());
 	}
 	async mayAdd(e, t) {
 		let n = performance.now(), r = null;
@@ -5541,8 +5541,8 @@ var Ts = "sotto.v1", Es = {
 		let { commit: t, welcome: n, next: r, refused: i, invited: a } = await this.membership.commit(e, this.viewerLinks.heldId);
 		this.logChanges(this.keyHolders.invite(a), []);
 		let o = i.filter((e) => this.connectors.isDeferred(e)), s = {
-			commit: x(t),
-			welcome: n ? x(n) : "",
+			commit: S(t),
+			welcome: n ? S(n) : "",
 			chatKeys: n ? await this.chatKeys.wrap(await Qs(r)) : ""
 		}, c = await this.viewerLinks.wrapKeys(e.epoch, r);
 		for (let t = !0; t;) {
@@ -5582,7 +5582,7 @@ var Ts = "sotto.v1", Es = {
 			ownLeaf: o.ownLeaf,
 			baseKey: await o.exportSecret("SFrame 1.0 Base Key", Zs, 16),
 			senders: new Map([...s].map(([e, t]) => [e, t.participant]))
-		}), w("e2ee epoch", e), await this.transitions.entered(e);
+		}), _("e2ee epoch", e), await this.transitions.entered(e);
 	}
 	logChanges(e, t) {
 		let n = (e) => ["elsewhere", "unlisted"].includes(this.rosterWatch.locate(e, performance.now()));
@@ -5656,7 +5656,7 @@ var Ts = "sotto.v1", Es = {
 			policy: this.state?.policy ?? "preferred",
 			epoch: this.lastEpoch,
 			...t !== "fallback" && { causes: [] },
-			code: e ? Ne(e.mls.authenticator) : "",
+			code: e ? et(e.mls.authenticator) : "",
 			members: [...e?.members.values() ?? []].map((e) => this.describe(e)),
 			identityService: this.identities.service
 		} });
@@ -5664,7 +5664,7 @@ var Ts = "sotto.v1", Es = {
 		this.hasStarted || t === "starting" || this.closed || (this.hasStarted = !0, this.hooks.started());
 	}
 	alarm(e) {
-		w("e2ee alarm", e.kind), this.update({ alarm: e }), this.closed || this.alarmReporter.report(e.kind, performance.now());
+		_("e2ee alarm", e.kind), this.update({ alarm: e }), this.closed || this.alarmReporter.report(e.kind, performance.now());
 	}
 	update(e) {
 		this.closed || this.store.dispatch({
@@ -7062,14 +7062,14 @@ async function Cf(e, t, n, r, i, a = []) {
 		...n,
 		treeHash: ee,
 		epoch: n.epoch + 1n
-	}, ne = f.slice(0, f.length - 1).reverse();
+	}, _ = f.slice(0, f.length - 1).reverse();
 	return [
 		m,
 		{
 			leafNode: g,
-			nodes: await Promise.all(ne.map(wf(e, m, te, i)))
+			nodes: await Promise.all(_.map(wf(e, m, te, i)))
 		},
-		ne,
+		_,
 		l.privateKey
 	];
 }
@@ -8082,18 +8082,18 @@ async function rh(e, t, n, r, i, a, o, s = Nm) {
 	let te = {
 		leafIndex: ee,
 		privateKeys: { [X(ee)]: n.hpkePrivateKey }
-	}, ne = kf(h, ee, Y(p.signer)), re = l.pathSecret === void 0 ? te : _m(await ym(await gm(h, ne, l.pathSecret, i.kdf), ee, i), te), [ie, ae] = await Np(l.joinerSecret, d, p.groupContext, i.kdf);
+	}, _ = kf(h, ee, Y(p.signer)), ne = l.pathSecret === void 0 ? te : _m(await ym(await gm(h, _, l.pathSecret, i.kdf), ee, i), te), [re, ie] = await Np(l.joinerSecret, d, p.groupContext, i.kdf);
 	if (!await Ap(p, l.joinerSecret, d, i)) throw new Jr("Could not verify confirmation tag");
-	let oe = await Up(Z(h.length), ae, i.kdf);
-	return Br(ae), Br(l.joinerSecret), [{
+	let ae = await Up(Z(h.length), ie, i.kdf);
+	return Br(ie), Br(l.joinerSecret), [{
 		groupContext: p.groupContext,
 		ratchetTree: h,
-		privatePath: re,
+		privatePath: ne,
 		signaturePrivateKey: n.signaturePrivateKey,
 		confirmationTag: p.confirmationTag,
 		unappliedProposals: {},
-		keySchedule: ie,
-		secretTree: oe,
+		keySchedule: re,
+		secretTree: ae,
 		historicalReceiverData: /* @__PURE__ */ new Map(),
 		groupActiveState: { kind: "active" },
 		clientConfig: s
@@ -8368,42 +8368,42 @@ async function Eh(e, t) {
 		void 0,
 		[],
 		void 0
-	], ne = f.additionalResult.kind === "memberCommit" && f.additionalResult.extensions.length > 0 ? f.additionalResult.extensions : n.groupContext.extensions, re = {
+	], _ = f.additionalResult.kind === "memberCommit" && f.additionalResult.extensions.length > 0 ? f.additionalResult.extensions : n.groupContext.extensions, ne = {
 		...n.groupContext,
-		extensions: ne
-	}, ie = _m(te === void 0 ? n.privatePath : vm(n.privatePath, await i.hpke.exportPrivateKey(te)), await ym(mm(ee), n.privatePath.leafIndex, i)), ae = ee.at(-1), oe = ae === void 0 ? g ? i.rng.randomBytes(i.kdf.size) : new Uint8Array(i.kdf.size) : await hm(h, J(ae.nodeIndex), ae.secret, i.kdf), { signature: se, framedContent: ce } = await _p(n.groupContext, u, {
+		extensions: _
+	}, re = _m(te === void 0 ? n.privatePath : vm(n.privatePath, await i.hpke.exportPrivateKey(te)), await ym(mm(ee), n.privatePath.leafIndex, i)), ie = ee.at(-1), ae = ie === void 0 ? g ? i.rng.randomBytes(i.kdf.size) : new Uint8Array(i.kdf.size) : await hm(h, J(ie.nodeIndex), ie.secret, i.kdf), { signature: oe, framedContent: se } = await _p(n.groupContext, u, {
 		proposals: d,
 		path: g
 	}, {
 		senderType: "member",
 		leafIndex: n.privatePath.leafIndex
-	}, c, n.signaturePrivateKey, i.signature), le = await th(re, u, ce, se, await sf(h, i.hash), n.confirmationTag, i.hash), ue = await Fp(n.keySchedule.initSecret, oe, le, f.pskSecret, i.kdf), de = await hp(ue.keySchedule.confirmationKey, le.confirmedTranscriptHash, i.hash), [fe, pe, _] = await Mh(a, n, c, ce, {
-		contentType: ce.contentType,
-		signature: se,
-		confirmationTag: de
-	}, i), v = await Oh(s, le, de, n, h, i, ue, f, ee, l), y = f.selfRemoved ? { kind: "removedFromGroup" } : p === void 0 ? { kind: "active" } : {
+	}, c, n.signaturePrivateKey, i.signature), ce = await th(ne, u, se, oe, await sf(h, i.hash), n.confirmationTag, i.hash), le = await Fp(n.keySchedule.initSecret, ae, ce, f.pskSecret, i.kdf), ue = await hp(le.keySchedule.confirmationKey, ce.confirmedTranscriptHash, i.hash), [de, fe, pe] = await Mh(a, n, c, se, {
+		contentType: se.contentType,
+		signature: oe,
+		confirmationTag: ue
+	}, i), me = await Oh(s, ce, ue, n, h, i, le, f, ee, l), he = f.selfRemoved ? { kind: "removedFromGroup" } : p === void 0 ? { kind: "active" } : {
 		kind: "suspendedPendingReinit",
 		reinit: p
-	}, [me, b] = ch(n), x = {
-		groupContext: le,
+	}, [ge, _e] = ch(n), v = {
+		groupContext: ce,
 		ratchetTree: h,
-		secretTree: await Up(Z(h.length), ue.encryptionSecret, i.kdf),
-		keySchedule: ue.keySchedule,
-		privatePath: ie,
+		secretTree: await Up(Z(h.length), le.encryptionSecret, i.kdf),
+		keySchedule: le.keySchedule,
+		privatePath: re,
 		unappliedProposals: {},
-		historicalReceiverData: me,
-		confirmationTag: de,
+		historicalReceiverData: ge,
+		confirmationTag: ue,
 		signaturePrivateKey: n.signaturePrivateKey,
-		groupActiveState: y,
+		groupActiveState: he,
 		clientConfig: n.clientConfig
 	};
-	return Br(oe), Br(ue.encryptionSecret), Br(ue.joinerSecret), {
-		newState: x,
-		welcome: v,
-		commit: fe,
+	return Br(ae), Br(le.encryptionSecret), Br(le.joinerSecret), {
+		newState: v,
+		welcome: me,
+		commit: de,
 		consumed: [
-			..._,
-			...b,
+			...pe,
+			..._e,
 			n.keySchedule.initSecret
 		]
 	};
@@ -8596,12 +8596,12 @@ async function Kh(e, t, n, r, i, a) {
 	if (t.auth.contentType !== "commit") throw new O("Received content as commit, but not auth");
 	let m = await th(l, n, t.content, t.auth.signature, p, e.confirmationTag, a.hash), h = s.additionalResult.kind === "externalCommit" ? s.additionalResult.externalInitSecret : e.keySchedule.initSecret, g = await Fp(h, d, m, s.pskSecret, a.kdf);
 	if (!await gp(g.keySchedule.confirmationKey, t.auth.confirmationTag, m.confirmedTranscriptHash, a.hash)) throw new Jr("Could not verify confirmation tag");
-	let ee = await Up(Z(f.length), g.encryptionSecret, a.kdf), te = s.additionalResult.kind === "reinit" ? s.additionalResult.reinit : void 0, ne = s.selfRemoved ? { kind: "removedFromGroup" } : te === void 0 ? { kind: "active" } : {
+	let ee = await Up(Z(f.length), g.encryptionSecret, a.kdf), te = s.additionalResult.kind === "reinit" ? s.additionalResult.reinit : void 0, _ = s.selfRemoved ? { kind: "removedFromGroup" } : te === void 0 ? { kind: "active" } : {
 		kind: "suspendedPendingReinit",
 		reinit: te
-	}, [re, ie] = ch(e);
+	}, [ne, re] = ch(e);
 	Br(d), Br(g.joinerSecret), Br(g.encryptionSecret);
-	let ae = [...ie, h];
+	let ie = [...re, h];
 	return {
 		newState: {
 			...e,
@@ -8611,12 +8611,12 @@ async function Kh(e, t, n, r, i, a) {
 			groupContext: m,
 			keySchedule: g.keySchedule,
 			confirmationTag: t.auth.confirmationTag,
-			historicalReceiverData: re,
+			historicalReceiverData: ne,
 			unappliedProposals: {},
-			groupActiveState: ne
+			groupActiveState: _
 		},
 		actionTaken: c,
-		consumed: ae
+		consumed: ie
 	};
 }
 async function qh(e, t, n, r, i, a, o, s) {
@@ -8678,7 +8678,7 @@ async function eg(e, t, n, r = null) {
 	try {
 		for (let [n, r] of o) {
 			let i = $h(e.ratchetTree[Number(n)]);
-			if (i && !b(await ii(t, r), i)) throw Error("mls: a path secret does not match the public key of its node");
+			if (i && !x(await ii(t, r), i)) throw Error("mls: a path secret does not match the public key of its node");
 		}
 		return new tg({
 			...e,
@@ -8712,7 +8712,7 @@ var tg = class {
 			index: t / 2,
 			...Zh(e.leaf)
 		}] : []);
-		let r = e.ratchetTree.flatMap((e) => e ? [he((e.nodeType === "leaf" ? e.leaf : e.parent).hpkePublicKey)] : []);
+		let r = e.ratchetTree.flatMap((e) => e ? [ye((e.nodeType === "leaf" ? e.leaf : e.parent).hpkePublicKey)] : []);
 		if (new Set(r).size < r.length) throw Error("mls: two nodes have one encryption key");
 		this.authenticator = e.keySchedule.epochAuthenticator.slice();
 	}
@@ -8750,12 +8750,12 @@ var tg = class {
 	async process(e) {
 		let { publicMessage: t } = Xh(e, "mls_public_message"), { content: n } = t;
 		if (n.contentType !== "commit" || n.sender.senderType !== "member") throw Error("mls: not a commit of a member");
-		if (Number(n.epoch) !== this.epoch || !b(n.groupId, this.groupId)) throw Error("mls: the commit is for another epoch");
+		if (Number(n.epoch) !== this.epoch || !x(n.groupId, this.groupId)) throw Error("mls: the commit is for another epoch");
 		if (!n.commit.proposals.every((e) => e.proposalOrRefType === "proposal" && ["add", "remove"].includes(String(e.proposal.proposalType)))) throw Error("mls: the commit has a proposal other than Add and Remove");
 		let { newState: r } = await Gh(this.state, t, Cm, this.suite);
 		if (r.groupActiveState.kind !== "active") throw Error("mls: the commit removes this member");
 		let { leafIndex: i } = n.sender, a = await eg(r, this.suite, this.privateKeys, i), [o, s] = [this, a].map((e) => e.leaves.find((e) => e.index === i));
-		if (!o || !s || !b(o.credential, s.credential) || !b(o.signatureKey, s.signatureKey)) throw a.erase(), Error("mls: the committer changes its identity");
+		if (!o || !s || !x(o.credential, s.credential) || !x(o.signatureKey, s.signatureKey)) throw a.erase(), Error("mls: the committer changes its identity");
 		return a;
 	}
 	erase() {
@@ -8807,12 +8807,12 @@ async function ig() {
 // src/lib/e2ee/support.ts
 var ag;
 function og() {
-	return ag ??= sg().catch((e) => (w("e2ee unsupported", String(e)), ag = void 0, null)), ag;
+	return ag ??= sg().catch((e) => (_("e2ee unsupported", String(e)), ag = void 0, null)), ag;
 }
 async function sg() {
 	let [e, t] = await Promise.all([(async () => {
 		let e = await ig();
-		return await e.inspect((await e.newApplicant(async () => _("self-test"))).keyPackage), e;
+		return await e.inspect((await e.newApplicant(async () => v("self-test"))).keyPackage), e;
 	})(), sc()]);
 	if (!t) throw Error("no encoded transforms");
 	return {
@@ -8826,7 +8826,7 @@ function cg(e, t) {
 		let o = e.get().consent.pending.length > 0;
 		o !== n && (n = o, t("withhold", { withheld: o }).catch((e) => {
 			let { code: t, retryAfterMs: o } = a(e);
-			w("withhold refused", t), t === "rate_limited" && (n = null, clearTimeout(r), r = setTimeout(i, o || 1e3));
+			_("withhold refused", t), t === "rate_limited" && (n = null, clearTimeout(r), r = setTimeout(i, o || 1e3));
 		}));
 	}, o = e.subscribe(i);
 	return () => {
@@ -8860,7 +8860,7 @@ var lg = (e) => `recording file key ${e}`, ug = 200, dg = 6, fg = 2e4, pg = [
 	restart(e) {
 		this.stop(), this.intervalMs <= 0 || (this.seen = !0, this.doublings > 0 && Date.now() - this.changedAt > fg && this.adjustTolerance(-1), this.timer = setTimeout(() => {
 			this.timer = setTimeout(() => {
-				w("keepalive overdue"), this.adjustTolerance(1), this.openSpare(0);
+				_("keepalive overdue"), this.adjustTolerance(1), this.openSpare(0);
 			}, ug * 2 ** this.doublings - ug / 2 + e);
 		}, this.intervalMs + ug / 2));
 	}
@@ -9023,7 +9023,7 @@ var Ng = class {
 		}
 		this.socket = n;
 		let r = (t, n) => {
-			w("ws ended", `${t} ${n}`), this.detach(1e3), this.state === "open" ? this.dropped(n) : e.failed(n);
+			_("ws ended", `${t} ${n}`), this.detach(1e3), this.state === "open" ? this.dropped(n) : e.failed(n);
 		}, i = (e) => {
 			clearTimeout(this.attemptTimer), this.attemptTimer = setTimeout(() => {
 				this.timeouts++, r("timeout", 0);
@@ -9083,12 +9083,12 @@ var Ng = class {
 				this.pending.set(n, {
 					body: null,
 					resolve: (e) => {
-						this.enter(), this.resumedAt = Date.now(), w("signaling resumed", `${this.lastSeq} to ${e.seq}`);
+						this.enter(), this.resumedAt = Date.now(), _("signaling resumed", `${this.lastSeq} to ${e.seq}`);
 						for (let [e, t] of this.pending) this.send(e, t);
 						this.handler.status("open");
 					},
 					reject: (e) => {
-						w("resume refused", e.code), this.detach(1e3), e.code === "unavailable" && e.retryAfterMs > 0 && e.retryAfterMs < 1e3 && (this.attempt = Math.min(this.attempt, wg.length)), Mg(e) ? this.retryLater(e.retryAfterMs) : this.end("expired");
+						_("resume refused", e.code), this.detach(1e3), e.code === "unavailable" && e.retryAfterMs > 0 && e.retryAfterMs < 1e3 && (this.attempt = Math.min(this.attempt, wg.length)), Mg(e) ? this.retryLater(e.retryAfterMs) : this.end("expired");
 					}
 				}), e.send(JSON.stringify({
 					id: n,
@@ -9234,7 +9234,7 @@ var Ng = class {
 	}
 	receive(e) {
 		if (this.heard = !0, e.type === "error") return this.again(new i(e.error.code, e.error.message, e.error.retryAfterMs));
-		this.tries = 0, e.type === "knock.ok" && (this.resumeToken = e.resumeToken, this.unencrypted = e.mayJoin ? "host" : e.unencrypted ? "guest" : ""), e.type === "lobby" && (w("lobby", e.state), e.state === "waiting" ? this.hooks.waiting(e.hosted, this.unencrypted) : e.state === "admitted" ? this.end(e.pass ?? "") : this.end(new i(e.state === "closed" ? "room_closed" : e.state === "ended" ? "meeting_ended" : "turned_away")));
+		this.tries = 0, e.type === "knock.ok" && (this.resumeToken = e.resumeToken, this.unencrypted = e.mayJoin ? "host" : e.unencrypted ? "guest" : ""), e.type === "lobby" && (_("lobby", e.state), e.state === "waiting" ? this.hooks.waiting(e.hosted, this.unencrypted) : e.state === "admitted" ? this.end(e.pass ?? "") : this.end(new i(e.state === "closed" ? "room_closed" : e.state === "ended" ? "meeting_ended" : "turned_away")));
 	}
 	again(e) {
 		if (!this.ended) {
@@ -9310,7 +9310,7 @@ var Hg = 1e3, Ug = class {
 	update(e) {
 		if (!e || this.stopped.signal.aborted) return;
 		let t = this.current;
-		this.current = `${e.address ?? ""}:${e.port ?? 0}`, t !== "" && t !== this.current && (w("server address changed", this.current), this.moved());
+		this.current = `${e.address ?? ""}:${e.port ?? 0}`, t !== "" && t !== this.current && (_("server address changed", this.current), this.moved());
 	}
 }, Wg = class {
 	pc;
@@ -9331,9 +9331,9 @@ var Hg = 1e3, Ug = class {
 			rtcpMuxPolicy: "require",
 			...t.frames && ac
 		}), this.serverAddress = new Ug(this.pc, () => t.serverMoved()), this.pc.oniceconnectionstatechange = () => {
-			this.pc.iceConnectionState === "connected" && this.serverAddress.start(), w("ice", this.pc.iceConnectionState), t.iceState(this.pc.iceConnectionState);
+			this.pc.iceConnectionState === "connected" && this.serverAddress.start(), _("ice", this.pc.iceConnectionState), t.iceState(this.pc.iceConnectionState);
 		}, this.pc.ontrack = ({ receiver: e, transceiver: n }) => t.frames?.attachReceiver(e, n.mid ?? ""), this.pc.onconnectionstatechange = () => {
-			w("connection", this.pc.connectionState), this.pc.getReceivers()[0]?.transport?.state === "failed" && t.failed();
+			_("connection", this.pc.connectionState), this.pc.getReceivers()[0]?.transport?.state === "failed" && t.failed();
 		};
 	}
 	async answer(e) {
@@ -9386,7 +9386,7 @@ var Hg = 1e3, Ug = class {
 				iceServers: e
 			});
 		} catch (e) {
-			w("setConfiguration refused", String(e));
+			_("setConfiguration refused", String(e));
 		}
 	}
 	transceiver(e) {
@@ -9411,7 +9411,7 @@ var Hg = 1e3, Ug = class {
 		try {
 			await t.setParameters(n);
 		} catch (e) {
-			w("setParameters refused", String(e));
+			_("setParameters refused", String(e));
 		}
 	}
 	after(e) {
@@ -9455,7 +9455,7 @@ var Hg = 1e3, Ug = class {
 		this.connected = !1, this.hooks.media(this.wasConnected ? "interrupted" : "blocked"), this.ask();
 	}
 	ask() {
-		this.asking || this.stopped || (this.asking = !0, w("ask for ICE restart"), this.hooks.restart().catch(() => void 0).finally(() => {
+		this.asking || this.stopped || (this.asking = !0, _("ask for ICE restart"), this.hooks.restart().catch(() => void 0).finally(() => {
 			this.asking = !1, this.connected || this.later(Kg);
 		}));
 	}
@@ -9517,7 +9517,7 @@ var e_ = class {
 		}
 	}
 	failed(e, t) {
-		if (w("view failed", t.code), t.code !== "session_gone") {
+		if (_("view failed", t.code), t.code !== "session_gone") {
 			for (let t of e) this.told.get(t.track) === t && this.told.delete(t.track);
 			this.schedule(t.retryAfterMs || Zg);
 		}
@@ -9587,7 +9587,7 @@ var n_ = {
 	resumeGrace;
 	stay = 0;
 	constructor(e, t, n, r, i) {
-		this.store = e, this.publishing = t, this.sinks = n, this.entry = r, this.hooks = i, this.sendConsent = new ee(e, r.asksConsent);
+		this.store = e, this.publishing = t, this.sinks = n, this.entry = r, this.hooks = i, this.sendConsent = new ct(e, r.asksConsent);
 	}
 	get peer() {
 		return this.peerNow;
@@ -9666,7 +9666,7 @@ var n_ = {
 			...e && { pass: e },
 			...c && {
 				e2ee: r_,
-				features: [...Ce, "call-resumption"]
+				features: [...We, "call-resumption"]
 			}
 		}).catch((e) => {
 			throw a(e).problem === "e2ee_required" ? new i("e2ee_unsupported", a(e).message) : e;
@@ -9787,7 +9787,7 @@ var n_ = {
 		await this.need().request("record.key", {
 			connector: e,
 			recording: t,
-			sealed: x(r)
+			sealed: S(r)
 		});
 	}
 	async stopRecording() {
@@ -9812,8 +9812,8 @@ var n_ = {
 	joined(e, t, n, r) {
 		if (this.signaling !== e) return;
 		let a = t.encryption;
-		if (ne(a ? ie(a) : "", this.store.get().encryption.pin)) throw new i("e2ee_downgrade");
-		w("joined", t.participant), this.subscribed = /* @__PURE__ */ new Set(), this.views = new e_((t) => e.request("view", { views: t })), this.inVain++;
+		if (pt(a ? ht(a) : "", this.store.get().encryption.pin)) throw new i("e2ee_downgrade");
+		_("joined", t.participant), this.subscribed = /* @__PURE__ */ new Set(), this.views = new e_((t) => e.request("view", { views: t })), this.inVain++;
 		let o = new Jg({
 			restart: () => e.request("restart", {}),
 			rejoin: () => {
@@ -9827,7 +9827,7 @@ var n_ = {
 			}
 		});
 		this.encryption = r && a ? this.encrypt(e, r, t) : null;
-		let s = this.encryption ? null : new tn(this.sendConsent, (t, n) => e.request(t, n)), c = (e) => !s || s.maySend ? e : null, l = new Wg(t.iceServers, {
+		let s = this.encryption ? null : new rt(this.sendConsent, (t, n) => e.request(t, n)), c = (e) => !s || s.maySend ? e : null, l = new Wg(t.iceServers, {
 			frames: this.encryption?.frames,
 			trackFor: (e) => c(this.publishing.trackFor(e)),
 			modeFor: (e) => this.publishing.modeFor(e),
@@ -9843,7 +9843,7 @@ var n_ = {
 			reply: t
 		}), this.encryption && a ? this.encryption.start(a) : this.store.dispatch({
 			type: "encryption",
-			update: fe(a)
+			update: Ct(a)
 		}), s?.start(a ? "client" : "policy", (e) => l.setTrack(e, c(this.publishing.trackFor(e)))), this.publishing.attach({
 			setTrack: (e, t) => l.setTrack(e, c(t)),
 			mute: (t, n) => e.request("mute", {
@@ -9863,7 +9863,7 @@ var n_ = {
 			sendConsent: this.sendConsent,
 			started: () => this.subscribe(),
 			failed: (t) => {
-				w("e2ee session failed", t), this.signaling === e && this.rejoin(1e3);
+				_("e2ee session failed", t), this.signaling === e && this.rejoin(1e3);
 			}
 		});
 	}
@@ -9877,23 +9877,23 @@ var n_ = {
 				this.counts.offers++, this.answer(e);
 				return;
 			case "media":
-				w("media", e.state), this.recovery?.server(e.state);
+				_("media", e.state), this.recovery?.server(e.state);
 				return;
 			case "slots":
 				this.playSound();
 				return;
 			case "demand":
-				w("demand", `${e.track} ${e.layers}`), this.peerNow?.demand(e.track, e.layers);
+				_("demand", `${e.track} ${e.layers}`), this.peerNow?.demand(e.track, e.layers);
 				return;
 			case "joined":
-				dt(e.participant) && !e.resumed && this.hooks.came(e.participant.name);
+				Zt(e.participant) && !e.resumed && this.hooks.came(e.participant.name);
 				break;
 			case "updated":
 				e.participant.hand && e.participant.id !== t.me && !t.people.find((t) => t.id === e.participant.id)?.hand && this.hooks.raised(e.participant.name);
 				break;
 			case "left": {
 				let n = t.people.find((t) => t.id === e.participant);
-				n && dt(n) && e.reason !== "moved" && !e.resuming && this.hooks.went(n.name, e.reason === "removed"), this.playSound();
+				n && Zt(n) && e.reason !== "moved" && !e.resuming && this.hooks.went(n.name, e.reason === "removed"), this.playSound();
 				break;
 			}
 			case "trackMuted":
@@ -9911,7 +9911,7 @@ var n_ = {
 				return;
 			}
 			case "moved":
-				w("moved", e.room), this.subscribed = /* @__PURE__ */ new Set(), this.signaling && this.readHistory(this.signaling), this.playSound();
+				_("moved", e.room), this.subscribed = /* @__PURE__ */ new Set(), this.signaling && this.readHistory(this.signaling), this.playSound();
 				break;
 			case "role":
 				this.entry.keep(t.room, e.pass), e.role === t.role ? this.hooks.linksReset?.() : this.hooks.role(e.role);
@@ -9935,10 +9935,10 @@ var n_ = {
 		this.subscribe();
 	}
 	readHistory(e) {
-		Ge(this.store.get(), "readChat") && this.ask("history", {}).then(({ lines: t }) => this.signaling === e && this.store.dispatch({
+		Ie(this.store.get(), "readChat") && this.ask("history", {}).then(({ lines: t }) => this.signaling === e && this.store.dispatch({
 			type: "history",
 			lines: t
-		}), (e) => w("no history", a(e).code));
+		}), (e) => _("no history", a(e).code));
 	}
 	stopped(e) {
 		let t = this.publishing.mutedByOther(e);
@@ -9947,18 +9947,18 @@ var n_ = {
 	async answer(e) {
 		let { peerNow: t, signaling: n } = this;
 		if (t && n) {
-			w("offer", e.number);
+			_("offer", e.number);
 			try {
 				let r = await t.answer(e);
 				if (this.peerNow !== t) return;
 				await n.request("answer", {
 					number: e.number,
 					sdp: r
-				}), w("answered", e.number);
+				}), _("answered", e.number);
 			} catch (e) {
 				if (this.peerNow !== t) return;
 				let n = a(e);
-				w("answer failed", `${n.code} ${n.message}`), n.code !== "stale_offer" && this.rejoin(1e3);
+				_("answer failed", `${n.code} ${n.message}`), n.code !== "stale_offer" && this.rejoin(1e3);
 			}
 		}
 	}
@@ -9969,14 +9969,14 @@ var n_ = {
 		this.show(), queueMicrotask(() => {
 			let e = this.signaling;
 			if (!e || this.encryption?.started === !1) return;
-			let t = new Set(pt(this.store.get()));
+			let t = new Set($t(this.store.get()));
 			for (let e of this.subscribed) t.has(e) || this.subscribed.delete(e);
 			let n = [...t].filter((e) => !this.subscribed.has(e));
 			for (let t = 0; t < n.length; t += Es.tracksPerRequest) {
 				let r = n.slice(t, t + Es.tracksPerRequest);
 				for (let e of r) this.subscribed.add(e);
 				e.request("subscribe", { tracks: r }).catch((t) => {
-					if (w("subscribe failed", a(t).code), this.signaling !== e) return;
+					if (_("subscribe failed", a(t).code), this.signaling !== e) return;
 					for (let e of r) this.subscribed.delete(e);
 					let { code: n, retryAfterMs: i } = a(t);
 					(n === "rate_limited" || n === "internal") && setTimeout(() => this.subscribe(), i || 1e3);
@@ -10005,7 +10005,7 @@ var n_ = {
 		}), this.hooks.back()));
 	}
 	lost(e) {
-		switch (w("session lost", e), e) {
+		switch (_("session lost", e), e) {
 			case "expired":
 				this.rejoin(0);
 				break;
@@ -10037,7 +10037,7 @@ var n_ = {
 			} catch (r) {
 				if (t !== this.stay) return;
 				let o = a(r);
-				if (w("rejoin failed", o.code), o.code === "room_closed") return this.over("ended");
+				if (_("rejoin failed", o.code), o.code === "room_closed") return this.over("ended");
 				if (s_.has(o.code) || o.problem === "application_token" || Date.now() > i) return this.over("failed", o.problem);
 				p_(o) && n !== "closing" ? await this.countDown(o.retryAfterMs) : await d_(Math.max(o.retryAfterMs, Ag(e, Math.random)));
 			}
@@ -10509,23 +10509,23 @@ var V_ = class {
 	refused: 4,
 	expired: 5,
 	busy: 6
-}, Z_ = 1, Q_ = 204800, $_ = 7948800, ev = 16, tv = 25, nv = 16, rv = (e, t) => _(`sotto ${e} 1 ${t}`), iv = y(0, 1);
+}, Z_ = 1, Q_ = 204800, $_ = 7948800, ev = 16, tv = 25, nv = 16, rv = (e, t) => v(`sotto ${e} 1 ${t}`), iv = b(0, 1);
 async function av(e, t, n) {
-	let r = new _e(t);
-	if (r.integer(1) !== Y_.identity) throw C();
+	let r = new xe(t);
+	if (r.integer(1) !== Y_.identity) throw w();
 	let a = r.bytes16(), o = r.integer(1);
-	if (o < 1 || o > 5) throw C();
+	if (o < 1 || o > 5) throw w();
 	let s = Array.from({ length: o }, () => r.bytes16()), c = r.bytes16();
 	r.end();
 	let l = await Ui(s, e.roots, n);
 	if (!l?.names.includes(e.domain)) throw new i("untrusted", "certificate not trusted for the domain");
-	if (!await Bi(l, v(rv(e.service, "identity"), iv, a), c)) throw new i("untrusted", "invalid identity signature");
-	let u = new _e(a);
-	if (u.integer(1) !== Z_) throw C();
+	if (!await Bi(l, y(rv(e.service, "identity"), iv, a), c)) throw new i("untrusted", "invalid identity signature");
+	let u = new xe(a);
+	if (u.integer(1) !== Z_) throw w();
 	let d = String.fromCharCode(...u.take(u.integer(1) + 1)), [f, p] = [u.integer(8), u.integer(8)], m = /* @__PURE__ */ new Map();
 	for (let e = u.integer(1); e > 0; e--) {
 		let e = u.integer(2);
-		if (m.has(e)) throw C();
+		if (m.has(e)) throw w();
 		m.set(e, u.bytes16());
 	}
 	if (u.end(), d !== e.domain) throw new i("untrusted", "identity is for a different domain");
@@ -10533,7 +10533,7 @@ async function av(e, t, n) {
 	return {
 		service: e.service,
 		domain: d,
-		hash: await ge(a),
+		hash: await be(a),
 		until: p * 1e3,
 		keys: m,
 		chain: s
@@ -10551,25 +10551,25 @@ async function ov(e) {
 	throw new i("untrusted", "no common cipher suite");
 }
 async function sv(e, t, n) {
-	let r = await n.generate(), i = v(y(Y_.open, 1), y(Z_, 1), y(t, 2), e.hash), { enc: a, context: o } = await Ki(n, Wi, e.keys.get(t), v(rv(e.service, "open"), iv, i)), s = v(i, me(a), me(await o.seal(r.publicKey))), c = await o.export(`sotto ${e.service} 1 static`, 32);
+	let r = await n.generate(), i = y(b(Y_.open, 1), b(Z_, 1), b(t, 2), e.hash), { enc: a, context: o } = await Ki(n, Wi, e.keys.get(t), y(rv(e.service, "open"), iv, i)), s = y(i, ve(a), ve(await o.seal(r.publicKey))), c = await o.export(`sotto ${e.service} 1 static`, 32);
 	return {
 		frame: s,
 		finish: (t) => cv(e.service, n, r, c, s, t)
 	};
 }
 async function cv(e, t, n, r, a, o) {
-	let s = new _e(o);
-	if (s.integer(1) !== Y_.accept) throw C();
+	let s = new xe(o);
+	if (s.integer(1) !== Y_.accept) throw w();
 	let c = s.take(ev), l = s.bytes16(), u = s.take(32);
 	s.end();
-	let d = await lv(e, r, await (await qi(t, Gi, n, l, v(rv(e, "accept"), iv, await ge(a), c))).export(`sotto ${e} 1 ephemeral`, 32), a, o.slice(0, -32));
-	if (!b(u, d.confirm)) throw new i("untrusted", "key confirmation failed");
+	let d = await lv(e, r, await (await qi(t, Gi, n, l, y(rv(e, "accept"), iv, await be(a), c))).export(`sotto ${e} 1 ephemeral`, 32), a, o.slice(0, -32));
+	if (!x(u, d.confirm)) throw new i("untrusted", "key confirmation failed");
 	return new uv(e, c, d.binding, d.toService, d.toClient);
 }
 async function lv(e, t, n, r, i) {
-	let a = [r, i].flatMap((e) => [y(e.length, 4), e]), o = await ge(v(rv(e, "transcript"), iv, ...a)), s = F_(q_, n, t);
+	let a = [r, i].flatMap((e) => [b(e.length, 4), e]), o = await be(y(rv(e, "transcript"), iv, ...a)), s = F_(q_, n, t);
 	for (let e of [t, n]) e.fill(0);
-	let c = (t, n) => R_(q_, s, v(rv(e, t), iv, o), n), l = async (e) => {
+	let c = (t, n) => R_(q_, s, y(rv(e, t), iv, o), n), l = async (e) => {
 		let t = c(`${e} key`, 32), n = await J_.importKey("raw", t, "AES-GCM", !1, ["encrypt", "decrypt"]);
 		return t.fill(0), {
 			key: n,
@@ -10595,17 +10595,17 @@ var uv = class {
 		this.service = e, this.id = t, this.binding = n, this.out = r, this.in = i;
 	}
 	async seal(e) {
-		let t = v(y(Y_.data, 1), this.id, y(this.sent++, 8));
+		let t = y(b(Y_.data, 1), this.id, b(this.sent++, 8));
 		if (t.length + e.length + nv > Q_) throw new i("too_large");
-		return v(t, new Uint8Array(await J_.encrypt(this.parameters(1, this.out, t), this.out.key, e)));
+		return y(t, new Uint8Array(await J_.encrypt(this.parameters(1, this.out, t), this.out.key, e)));
 	}
 	async open(e) {
 		let t = e.slice(0, tv);
-		if (!b(t, v(y(Y_.data, 1), this.id, y(this.came++, 8)))) throw C();
+		if (!x(t, y(b(Y_.data, 1), this.id, b(this.came++, 8)))) throw w();
 		try {
 			return new Uint8Array(await J_.decrypt(this.parameters(2, this.in, t), this.in.key, e.slice(tv)));
 		} catch {
-			throw C();
+			throw w();
 		}
 	}
 	parameters(e, t, n) {
@@ -10615,12 +10615,12 @@ var uv = class {
 		}), {
 			name: "AES-GCM",
 			iv: r,
-			additionalData: v(rv(this.service, "frame"), iv, y(e, 1), n)
+			additionalData: y(rv(this.service, "frame"), iv, b(e, 1), n)
 		};
 	}
 };
 function dv(e) {
-	let t = _(e), n = new Uint8Array(Math.ceil(t.length / 256) * 256).fill(32);
+	let t = v(e), n = new Uint8Array(Math.ceil(t.length / 256) * 256).fill(32);
 	return n.set(t), n;
 }
 // src/lib/account/line.ts
@@ -10844,7 +10844,7 @@ function Cv({ headers: e, body: t }) {
 	return new i(n === "/problems/sso-address-subject" ? "sso_address_subject" : r, a, 1e3 * (Number(e["retry-after"]) || 0));
 }
 // src/lib/account/issuer.ts
-var wv = 16, Tv = ({ domain: e, roots: t }) => Promise.all(t.map(async (t) => x((await ge(v(_(e), y(0, 1), t))).subarray(0, wv))));
+var wv = 16, Tv = ({ domain: e, roots: t }) => Promise.all(t.map(async (t) => S((await be(y(v(e), b(0, 1), t))).subarray(0, wv))));
 async function Ev(e) {
 	return (await Tv(e)).join(".");
 }
@@ -10854,14 +10854,14 @@ function Dv(e) {
 async function Ov({ known: e, pinned: t, expected: n, origin: r, connect: i }, a) {
 	let o = t ? "account" : n ? "fingerprint" : "server", s = o === "fingerprint" ? await kv(e, n) : e, c = new Sv(s, r, i);
 	try {
-		let [, e = ""] = (await c.request("GET", "/v1/issuer")).split("."), { at: t, keys: n } = JSON.parse(new TextDecoder().decode(S(e))), r = Date.parse(t) - Date.now();
+		let [, e = ""] = (await c.request("GET", "/v1/issuer")).split("."), { at: t, keys: n } = JSON.parse(new TextDecoder().decode(C(e))), r = Date.parse(t) - Date.now();
 		return await a(c, {
 			service: {
 				domain: s.domain,
 				fingerprint: await Ev(s),
 				basis: o
 			},
-			keys: n.map(S),
+			keys: n.map(C),
 			clockOffsetMs: r
 		});
 	} finally {
@@ -10897,17 +10897,17 @@ function jv(e) {
 	if (typeof t != "string" || !Array.isArray(n) || n.length === 0) throw new i("internal", "no identity");
 	return {
 		domain: t,
-		roots: n.map((e) => S(String(e)))
+		roots: n.map((e) => C(String(e)))
 	};
 }
 function Mv(e, t) {
-	return e.domain === t.domain && e.roots.some((e) => t.roots.some((t) => b(e, t)));
+	return e.domain === t.domain && e.roots.some((e) => t.roots.some((t) => x(e, t)));
 }
 async function Nv({ domain: e, roots: t }) {
-	return [e, ...await Promise.all(t.map(async (e) => Pv(await ge(e))))];
+	return [e, ...await Promise.all(t.map(async (e) => Pv(await be(e))))];
 }
 function Pv(e) {
-	return he(e).toUpperCase().replace(/..(?=.)/g, "$&:");
+	return ye(e).toUpperCase().replace(/..(?=.)/g, "$&:");
 }
 // src/lib/account/kmstrust.ts
 async function Fv(e, t) {
@@ -10979,7 +10979,7 @@ var Rv = class {
 			microphone: r,
 			camera: i
 		}, this.server = e;
-		let { get: l, subscribe: u, dispatch: d } = S_($e(n, "en"), et);
+		let { get: l, subscribe: u, dispatch: d } = S_(zt(n, "en"), Bt);
 		this.store = {
 			get: l,
 			subscribe: u,
@@ -10987,9 +10987,9 @@ var Rv = class {
 		}, d({
 			type: "encryption",
 			update: { set: { pin: o ?? "" } }
-		}), this.media = new Tt((e) => void this.publishing.ended(e));
+		}), this.media = new re((e) => void this.publishing.ended(e));
 		let f = navigator.mediaCapabilities;
-		this.publishing = new Qt(this.store, this.media, {
+		this.publishing = new Re(this.store, this.media, {
 			codec: a,
 			scalability: x_(a, f?.encodingInfo.bind(f)),
 			failed: (e, t) => this.emit("problem", {
@@ -11001,11 +11001,11 @@ var Rv = class {
 				problem: t
 			}),
 			refused: (e) => reportError(e)
-		}), this.speakers.hidden = !0, this.sinks = new It(this.speakers, (e) => this.store.dispatch({
+		}), this.speakers.hidden = !0, this.sinks = new me(this.speakers, (e) => this.store.dispatch({
 			type: "sound",
 			blocked: e
 		})), this.stay = new m_(this.store, this.publishing, this.sinks, {
-			socket: Xt(e),
+			socket: Ne(e),
 			client: "sdk/1",
 			asksConsent: s,
 			identity: Iv(e, c),
@@ -11065,10 +11065,10 @@ var Rv = class {
 		return this.store.get().role;
 	}
 	get participants() {
-		return Ve(this.store.get());
+		return jt(this.store.get());
 	}
 	get people() {
-		return ft(this.store.get());
+		return Qt(this.store.get());
 	}
 	get speaker() {
 		return this.store.get().speaker;
@@ -11093,10 +11093,10 @@ var Rv = class {
 		return this.store.get().own;
 	}
 	set(e, t) {
-		return t && !Ge(this.store.get(), e) ? Promise.reject(new i("forbidden", `the token does not allow the source ${e}`)) : this.publishing.set(e, t);
+		return t && !Ie(this.store.get(), e) ? Promise.reject(new i("forbidden", `the token does not allow the source ${e}`)) : this.publishing.set(e, t);
 	}
 	devices() {
-		return jt();
+		return le();
 	}
 	async use(e, { id: t }) {
 		e === "speaker" ? await this.sinks.selectSpeaker(t).catch((e) => reportError(e)) : await this.publishing.selectDevice(e, t);
@@ -11110,7 +11110,7 @@ var Rv = class {
 		};
 	}
 	track(e, t = "camera") {
-		return this.find(ht(this.store.get()), zv(e, t))?.track ?? null;
+		return this.find(tn(this.store.get()), zv(e, t))?.track ?? null;
 	}
 	agree(e) {
 		this.stay.sendConsent.agree(e);
@@ -11157,7 +11157,7 @@ var Rv = class {
 		for (let n of this.listeners.get(e) ?? []) queueMicrotask(() => n(t));
 	}
 	draw(e) {
-		let t = ht(e);
+		let t = tn(e);
 		for (let [n, r] of this.pictures) {
 			let i = this.find(t, n);
 			r.show(w_(i?.of ?? "", e.encryption), i?.track ?? null);
@@ -11231,7 +11231,7 @@ var Wv = {
 		return Zv((await this.ask("retrieve", e)).key);
 	}
 	async derivationKey(e) {
-		let { jwk: t, resourceUri: n = "" } = (await this.ask("retrieve", e)).key, r = S(t.k ?? ""), i = await crypto.subtle.importKey("raw", r, "HKDF", !1, ["deriveKey"]);
+		let { jwk: t, resourceUri: n = "" } = (await this.ask("retrieve", e)).key, r = C(t.k ?? ""), i = await crypto.subtle.importKey("raw", r, "HKDF", !1, ["deriveKey"]);
 		return r.fill(0), {
 			resourceUri: n,
 			key: i
@@ -11327,7 +11327,7 @@ var Wv = {
 		}
 	}
 	async greet(e) {
-		let { id: t, device: n, token: r } = this.caller, i = await r(this.refused), a = x(await Uo(n, e.session.binding)), o = await e.ask({
+		let { id: t, device: n, token: r } = this.caller, i = await r(this.refused), a = S(await Uo(n, e.session.binding)), o = await e.ask({
 			requestId: Go(),
 			method: "create",
 			uri: "/session",
@@ -11580,7 +11580,7 @@ var Qv = class {
 		let n = await this.learn();
 		if (this.state.changed || n === this.chosen) return;
 		let r = e.split("."), i = await oy(n.roots), a = n.roots.filter((e, t) => r.includes(i[t]));
-		a.length === 0 || t && t !== n.domain ? await this.doubt([...t ? [t] : [], ...r.map((e) => Pv(S(e)))], n) : a.length < n.roots.length && this.trust({
+		a.length === 0 || t && t !== n.domain ? await this.doubt([...t ? [t] : [], ...r.map((e) => Pv(C(e)))], n) : a.length < n.roots.length && this.trust({
 			domain: n.domain,
 			roots: a
 		});
@@ -11784,7 +11784,7 @@ var Qv = class {
 			...e
 		}, this.with.changed(this.state);
 	}
-}, oy = (e) => Promise.all(e.map(async (e) => x(await ge(e))));
+}, oy = (e) => Promise.all(e.map(async (e) => S(await be(e))));
 function sy(e, t, n) {
 	return {
 		grant: e,
@@ -11802,7 +11802,7 @@ async function cy(e, t, n = {}) {
 	}));
 }
 function ly(e) {
-	return new TextDecoder().decode(S(e.split(".")[1] ?? "")).includes("\"unc\":");
+	return new TextDecoder().decode(C(e.split(".")[1] ?? "")).includes("\"unc\":");
 }
 var uy = class {
 	host;
@@ -12132,7 +12132,7 @@ async function* Ky(e) {
 async function* qy(e, t) {
 	let n = $(2, Hy, Vy, t.getHours() << 11 | t.getMinutes() << 5 | t.getSeconds() >> 1, Math.max(0, t.getFullYear() - 1980) << 9 | t.getMonth() + 1 << 5 | t.getDate()), r = [], a = 0;
 	for await (let t of e) {
-		let e = _(t.name), o = v($(4, 67324752), $(2, zy), n, $(4, 0, 0, 0), $(2, e.length, 0), e);
+		let e = v(t.name), o = y($(4, 67324752), $(2, zy), n, $(4, 0, 0, 0), $(2, e.length, 0), e);
 		yield o;
 		let [s, c, l] = [
 			0,
@@ -12145,14 +12145,14 @@ async function* qy(e, t) {
 		if (Math.max(c, l) >= Ry) throw new i("too_large", "an entry of the archive exceeds 4 GiB");
 		let d = $(4, 134695760, s, l, c);
 		yield d;
-		let f = a >= Ry ? v($(2, 1, 8), $(8, a)) : /* @__PURE__ */ new Uint8Array(), p = f.length > 0 ? By : zy;
-		r.push(v($(4, 33639248), $(2, p, p), n, $(4, s, l, c), $(2, e.length, f.length, 0, 0, 0), $(4, 0, Math.min(a, Ry)), e, f)), a += o.length + l + d.length;
+		let f = a >= Ry ? y($(2, 1, 8), $(8, a)) : /* @__PURE__ */ new Uint8Array(), p = f.length > 0 ? By : zy;
+		r.push(y($(4, 33639248), $(2, p, p), n, $(4, s, l, c), $(2, e.length, f.length, 0, 0, 0), $(4, 0, Math.min(a, Ry)), e, f)), a += o.length + l + d.length;
 	}
 	yield* r, yield Jy(r.length, r.reduce((e, t) => e + t.length, 0), a);
 }
 function Jy(e, t, n) {
-	let r = Math.min(e, Ly), i = v($(4, 101010256), $(2, 0, 0, r, r), $(4, Math.min(t, Ry), Math.min(n, Ry)), $(2, 0));
-	return e < Ly && t < Ry && n < Ry ? i : v($(4, 101075792), $(8, 44), $(2, By, By), $(4, 0, 0), $(8, e, e, t, n), $(4, 117853008, 0), $(8, n + t), $(4, 1), i);
+	let r = Math.min(e, Ly), i = y($(4, 101010256), $(2, 0, 0, r, r), $(4, Math.min(t, Ry), Math.min(n, Ry)), $(2, 0));
+	return e < Ly && t < Ry && n < Ry ? i : y($(4, 101075792), $(8, 44), $(2, By, By), $(4, 0, 0), $(8, e, e, t, n), $(4, 117853008, 0), $(8, n + t), $(4, 1), i);
 }
 // src/lib/messaging/export.ts
 var Yy = 1, Xy = "the content cannot be decrypted";
@@ -12219,7 +12219,7 @@ var eb = class {
 		};
 		yield {
 			name: "export.json",
-			content: $y({ value: _(`${JSON.stringify(s, null, 2)}\n`) })
+			content: $y({ value: v(`${JSON.stringify(s, null, 2)}\n`) })
 		}, a();
 	}
 	async *readSpace(e, t, n) {
@@ -12238,7 +12238,7 @@ var eb = class {
 			for (let e of t.members) this.accounts.add(e);
 			for (let i = 0, a = !0; a;) {
 				let o = await r.call("GET", `/spaces/${e.id}/history?limit=200&after=${i}`), s = await e.decryptMessages(o.messages);
-				yield _(s.map((t) => `${JSON.stringify(this.convertMessage(e, t, n))}\n`).join("")), t.messages += s.length, i = s.at(-1)?.sequence ?? 0, a = o.more && s.length > 0;
+				yield v(s.map((t) => `${JSON.stringify(this.convertMessage(e, t, n))}\n`).join("")), t.messages += s.length, i = s.at(-1)?.sequence ?? 0, a = o.more && s.length > 0;
 			}
 		} catch (e) {
 			if (!["forbidden", "not_found"].includes(a(e).code)) throw e;
@@ -12351,7 +12351,7 @@ var rb = 2 ** 31, ib = 4 << 20, ab = 12, ob = 255, sb = (e) => Math.max(1, Math.
 function cb(e) {
 	let [t, n] = [16, 32].map((e) => crypto.getRandomValues(new Uint8Array(e)));
 	return {
-		id: he(t),
+		id: ye(t),
 		key: btoa(String.fromCharCode(...n)),
 		size: e
 	};
@@ -12396,12 +12396,12 @@ function hb(e) {
 	});
 }
 function gb({ id: e, size: t }, n) {
-	return v(...["sotto messaging 1 file", e].map(_).flatMap((e) => [y(e.length, 4), e]), y(t, 8), y(n, 8));
+	return y(...["sotto messaging 1 file", e].map(v).flatMap((e) => [b(e.length, 4), e]), b(t, 8), b(n, 8));
 }
-var _b = ({ key: e }, t) => crypto.subtle.importKey("raw", S(e), "AES-GCM", !1, [t]);
+var _b = ({ key: e }, t) => crypto.subtle.importKey("raw", C(e), "AES-GCM", !1, [t]);
 async function vb(e, t, n) {
 	let r = crypto.getRandomValues(new Uint8Array(ab));
-	return v(r, new Uint8Array(await crypto.subtle.encrypt({
+	return y(r, new Uint8Array(await crypto.subtle.encrypt({
 		name: "AES-GCM",
 		iv: r,
 		additionalData: gb(e, t)
@@ -12419,21 +12419,21 @@ async function yb(e, t, n) {
 // src/lib/messaging/envelope.ts
 var bb = "sotto messaging 1", xb = 128, Sb = 12, Cb = 16, wb = 64;
 function Tb({ purpose: e, resource: t, key: n, sender: r, message: i = "", thread: a = 0, revision: o = 0 }) {
-	return v(...[
+	return y(...[
 		bb,
 		e,
 		t,
 		n,
 		r,
 		i
-	].map(_).flatMap((e) => [y(e.length, 4), e]), y(a, 8), y(o, 8));
+	].map(v).flatMap((e) => [b(e.length, 4), e]), b(a, 8), b(o, 8));
 }
 function Eb(e) {
 	let t = {
 		name: "HKDF",
 		hash: "SHA-256",
 		salt: /* @__PURE__ */ new Uint8Array(),
-		info: _(`${bb} content`)
+		info: v(`${bb} content`)
 	};
 	return crypto.subtle.deriveKey(t, e, {
 		name: "AES-GCM",
@@ -12441,7 +12441,7 @@ function Eb(e) {
 	}, !1, ["encrypt", "decrypt"]);
 }
 function Db(e) {
-	let t = _(JSON.stringify(e)), n = new Uint8Array(Math.ceil(t.length / xb) * xb).fill(32);
+	let t = v(JSON.stringify(e)), n = new Uint8Array(Math.ceil(t.length / xb) * xb).fill(32);
 	return n.set(t), n;
 }
 function Ob(e) {
@@ -12453,7 +12453,7 @@ async function kb(e, t, n) {
 		iv: r,
 		additionalData: Tb(t)
 	}, e, Db(n));
-	return btoa(Array.from(v(r, new Uint8Array(i)), (e) => String.fromCharCode(e)).join(""));
+	return btoa(Array.from(y(r, new Uint8Array(i)), (e) => String.fromCharCode(e)).join(""));
 }
 function Ab(e) {
 	let t = new TextDecoder("utf-8", { ignoreBOM: !0 }).decode(e), n;
@@ -12471,7 +12471,7 @@ function Ab(e) {
 }
 async function jb(e, t, n) {
 	try {
-		let r = S(n), i = {
+		let r = C(n), i = {
 			name: "AES-GCM",
 			iv: r.subarray(0, Sb),
 			additionalData: Tb(t)
@@ -12506,7 +12506,7 @@ function Ib(e) {
 	};
 }
 async function Lb(e, t, n) {
-	let { sequence: r, version: i, id: a, kind: o, sender: s, thread: c = 0, replies: l = 0, revision: u = 0, accounts: d = [] } = n, [f, p] = await Promise.all([n.content ? e.open({
+	let { sequence: r, version: i, id: a, kind: o, sender: s, thread: c = 0, replies: l = 0, revision: u = 0 } = n, [d, f] = await Promise.all([n.content ? e.open({
 		purpose: "message",
 		resource: t,
 		sender: s,
@@ -12520,9 +12520,9 @@ async function Lb(e, t, n) {
 			resource: t,
 			sender: r.sender
 		}, r.content))?.emoji)
-	})))]), m = /* @__PURE__ */ new Map();
-	for (let { account: e, emoji: t } of p) for (let n of new Set(t)) n && n.length <= Mb && m.set(n, [...m.get(n) ?? [], e]);
-	let h = Pb(f), g = !!n.deletedBy;
+	})))]), p = /* @__PURE__ */ new Map();
+	for (let { account: e, emoji: t } of f) for (let n of new Set(t)) n && n.length <= Mb && p.set(n, [...p.get(n) ?? [], e]);
+	let m = Pb(d), h = !!n.deletedBy;
 	return {
 		sequence: r,
 		version: i,
@@ -12532,12 +12532,12 @@ async function Lb(e, t, n) {
 		thread: c,
 		replies: l,
 		revision: u,
-		accounts: d,
-		content: h,
-		reactions: m,
-		deleted: g,
+		accounts: n.accounts ?? [],
+		content: m,
+		reactions: p,
+		deleted: h,
 		created: new Date(n.created),
-		unreadable: o === "text" && !g && !h
+		unreadable: o === "text" && !h && !m
 	};
 }
 // src/lib/messaging/outbox.ts
@@ -12618,7 +12618,7 @@ var Rb = /* @__PURE__ */ new Set([
 	async subscribe({ pushManager: e }) {
 		let { key: t } = await this.transport.call("GET", "/push").catch((e) => {
 			throw Oy(e, "not_found") ? new i("no_push") : e;
-		}), n = S(t), r;
+		}), n = C(t), r;
 		try {
 			let t = await e.getSubscription(), i = new Uint8Array(t?.options.applicationServerKey ?? /* @__PURE__ */ new ArrayBuffer(0));
 			t && i.join() !== n.join() && await t.unsubscribe(), r = await e.subscribe({
@@ -12946,7 +12946,7 @@ var hx = 3, gx = 20, _x = class extends EventTarget {
 	async fetchPages(e) {
 		let t = this.cache.get(e.id);
 		if (t) return t;
-		let n = await Eb(await crypto.subtle.importKey("raw", S(e.key), "HKDF", !1, ["deriveKey"])), r = [];
+		let n = await Eb(await crypto.subtle.importKey("raw", C(e.key), "HKDF", !1, ["deriveKey"])), r = [];
 		for (let t = 1; r.length < Math.min(t, hx);) {
 			let { data: a } = await this.transport.call("GET", `/spaces/${this.space}/files/${e.id}/previews/${r.length}`);
 			if (!a) return [];
@@ -12957,7 +12957,7 @@ var hx = 3, gx = 20, _x = class extends EventTarget {
 				sender: "",
 				message: e.id,
 				thread: r.length
-			}, a), s = S(typeof o?.image == "string" ? o.image : ""), c = mx(s);
+			}, a), s = C(typeof o?.image == "string" ? o.image : ""), c = mx(s);
 			if (!c || Math.max(c.width, c.height) > 1024) throw new i("file_damaged", "the preview is not a small JPEG image");
 			r.push(new Blob([s], { type: lx })), t = Number(o?.pages);
 		}
@@ -13348,8 +13348,8 @@ var Px = class {
 		let { uri: e, fixed: t, authorizations: n } = await this.services.backend.kms.resource(yy(this.space));
 		return t && await nb(this.services.backend, e, "group"), n;
 	}
-	async repair({ epoch: e, members: t, departed: n = [] }, r, i) {
-		let a = new Map(t.map((e) => [e.account, e.role])), o = new Set(r.map((e) => e.account)), s = [...a.keys()].filter((e) => !o.has(e)).concat(i), c = r.filter(({ account: e, role: t }) => a.has(e) ? t === "moderator" && a.get(e) !== t : !n.includes(e)), l = (e) => this.services.transport.attempt("PATCH", this.path, e).catch(() => void 0);
+	async repair({ epoch: e, members: t, departed: n }, r, i) {
+		let a = new Map(t.map((e) => [e.account, e.role])), o = new Set(r.map((e) => e.account)), s = [...a.keys()].filter((e) => !o.has(e)).concat(i), c = r.filter(({ account: e, role: t }) => a.has(e) ? t === "moderator" && a.get(e) !== t : !n?.includes(e)), l = (e) => this.services.transport.attempt("PATCH", this.path, e).catch(() => void 0);
 		s.length > 0 && await l({
 			epoch: e,
 			remove: s
@@ -13755,7 +13755,7 @@ var Px = class {
 	}
 	async register(e) {
 		let t = await this.services.transport.call("POST", "/spaces", e);
-		if (!(e.kind === "group" ? t.id === e.id : t.peer === e.members[0]?.account)) throw new i("sealed", "the appliance returned another space");
+		if (!(e.kind === "group" ? t.id === e.id : t.peer === e.members?.[0]?.account)) throw new i("sealed", "the appliance returned another space");
 		let n = this.follow(t);
 		return await n.refresh(t), n.space;
 	}
@@ -13923,13 +13923,13 @@ var Px = class {
 				data: await crypto.subtle.encrypt({
 					name: "AES-GCM",
 					iv: i
-				}, r, _(JSON.stringify(n)))
+				}, r, v(JSON.stringify(n)))
 			}), n;
 		});
 	}
 }, Ux = 3e3, Wx = /* @__PURE__ */ new Map();
 async function Gx(e, t) {
-	let n = `sotto ${e}`, r = (e) => (t) => navigator.locks.request(`${n} ${e}`, t), i = (t, n) => fetch(e + String(t), n), a = await Gt(n);
+	let n = `sotto ${e}`, r = (e) => (t) => navigator.locks.request(`${n} ${e}`, t), i = (t, n) => fetch(e + String(t), n), a = await Oe(n);
 	t && await Yx(a, i, t);
 	let o = new BroadcastChannel(n), s = {
 		state: ty,
@@ -14013,7 +14013,7 @@ async function Qx({ server: e, id: t, key: n, identityFingerprint: r }) {
 	return $x(e, r, async (e) => e.signInWithKey(t, await Ko(n)));
 }
 async function $x(e, t, n) {
-	let { origin: r } = new URL(e), i = (e, t) => fetch(r + String(e), t), a = Yt();
+	let { origin: r } = new URL(e), i = (e, t) => fetch(r + String(e), t), a = Me();
 	t && await Yx(a, i, t);
 	let o = null, s = new ay({
 		origin: r,
