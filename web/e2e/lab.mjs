@@ -389,7 +389,8 @@ export async function chromium({ silent = false, devices = 0, more = [], executa
       if (!devices) await page.addInitScript(madeUp, { width: 960, height: 540, ...fake })
       await prepare?.(page)
       await page.goto(url)
-      if (url.includes('/watch/')) await page.waitForFunction(() => 'sotto' in window) // the viewer loads lazily
+      // The viewer loads lazily. Waiting for it counts as a user activation, which would allow autoplay.
+      if (url.includes('/watch/') && !silent) await page.waitForFunction(() => 'sotto' in window)
       return Object.assign(new Person(name, page, () => context.close()), fake)
     },
     close: () => browser.close(),
