@@ -42,6 +42,9 @@ export const suites = {
     'subjects.test.mjs', 'waitingroom.test.mjs', 'transfer.test.mjs',
   ],
   browsers: ['whip.test.mjs', 'meeting.test.mjs', 'hosting.test.mjs', 'relay.test.mjs', 'handover.test.mjs', 'recording.test.mjs', 'speaker.test.mjs', 'localclient.test.mjs'],
+  client: [
+    'devices.test.mjs',
+  ],
   cluster: ['caddy.test.mjs', 'cluster.test.mjs', 'failover.test.mjs', 'upgrade.test.mjs'],
   codecs: ['svc.test.mjs', 'codecs.test.mjs'],
   compat: ['compat.test.mjs'],
