@@ -162,6 +162,7 @@ func (b *roomBreakouts) closeNow(ctx context.Context) *wire.Error {
 	r.mu.Lock()
 	b.setTimer(0)
 	b.set.CloseAll()
+	r.chat.polls.deleteBreakoutPolls()
 	moves := map[*Session]string{}
 	for _, m := range r.seated {
 		if m.breakoutID != mainRoom {

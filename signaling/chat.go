@@ -16,6 +16,7 @@ type roomChat struct {
 	room         *room
 	log          chat.Log
 	restrictions chat.Restrictions
+	polls        roomPolls
 }
 
 func (c *roomChat) sendMessage(ctx context.Context, sess *Session, q *wire.Chat) (wire.Reply, *wire.Error) {

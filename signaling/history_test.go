@@ -58,6 +58,10 @@ func (h *history) step() {
 		if ok, sent := c.ask(&wire.Chat{Sealed: name}).(*wire.ChatOK); sent {
 			c.ask(pick[wire.Request](h, &wire.ChatEdit{Line: ok.ID, Sealed: "edited"}, &wire.ChatDelete{Line: ok.ID}))
 		}
+		if ok, created := c.ask(&wire.PollCreate{Sealed: name}).(*wire.PollCreateOK); created {
+			c.ask(&wire.PollVote{Poll: ok.Poll, Sealed: "vote"})
+			c.ask(&wire.PollEnd{Poll: ok.Poll, Delete: coin})
+		}
 	case 6:
 		c.ask(pick[wire.Request](h, &wire.Hand{Raised: coin}, &wire.Rename{Name: name}, &wire.Captions{Language: "en"},
 			&wire.Caption{Language: "en", Text: name}, &wire.Restart{}, &wire.Ping{LastSeq: c.seq}))

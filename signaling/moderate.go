@@ -146,6 +146,7 @@ func (m moderation) changeRole(ctx context.Context, target *Session, role wire.R
 		r.chat.restrictions.SetDisabled(pass.Holder, r.chat.disabledFor(target))
 		r.chat.restrictions.SetDisabled(old.Person(), false)
 		r.chat.log.ReplaceAuthor(old.Person(), pass.Holder)
+		r.chat.polls.set.ReplaceAuthor(old.Person(), pass.Holder)
 		r.breakouts.set.Assign(pass.Holder, target.breakoutID)
 		target.principal.Role, target.principal.pass = role, pass
 		target.sendEvent(&wire.RoleChanged{Role: role, Pass: token})

@@ -26,9 +26,9 @@ func permitRequest(s *apptoken.Session, request wire.Request) *wire.Error {
 		}
 	case *wire.Subscribe, *wire.Captions:
 		return requirePermission(s.Permissions.Subscribe, "subscribe")
-	case *wire.Chat, *wire.ChatEdit, *wire.React:
+	case *wire.Chat, *wire.ChatEdit, *wire.React, *wire.PollCreate, *wire.PollVote:
 		return requirePermission(s.Permissions.Chat, "chat")
-	case *wire.History, *wire.ChatDelete:
+	case *wire.History, *wire.ChatDelete, *wire.PollList, *wire.PollEnd:
 		return requirePermission(s.Permissions.ReadChat, "readChat")
 	case *wire.ViewerLink, *wire.Dial:
 		return refuseOutsider()

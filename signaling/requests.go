@@ -63,7 +63,7 @@ func (sess *Session) handle(l *Link, f wire.Frame) {
 	}
 	sess.room.mu.Lock()
 	switch f.Request.(type) {
-	case *wire.History, *wire.E2EEReady: // may be executed again
+	case *wire.History, *wire.PollList, *wire.E2EEReady: // may be executed again
 	default:
 		sess.replies.add(f.ID, sess.events.last, frame)
 	}
@@ -150,6 +150,14 @@ func (sess *Session) execute(ctx context.Context, r wire.Request) (wire.Reply, *
 		return room.chat.deleteMessage(ctx, sess, r)
 	case *wire.History:
 		return room.chat.listHistory(sess)
+	case *wire.PollCreate:
+		return room.chat.polls.createPoll(sess, r)
+	case *wire.PollVote:
+		return room.chat.polls.castVote(sess, r)
+	case *wire.PollEnd:
+		return room.chat.polls.endPoll(ctx, sess, r)
+	case *wire.PollList:
+		return room.chat.polls.listPolls(sess)
 	case *wire.Caption:
 		return sess.caption(r)
 	case *wire.Captions:

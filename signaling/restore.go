@@ -50,6 +50,7 @@ func newRestoration(s *Service, id string, st *roomState, endpoints map[sfu.Part
 	r.admission.guard.restore(st.extensions)
 	r.admission.getColleagueRules().restore(st.extensions)
 	r.chat.log, r.chat.restrictions = st.chat, st.restrictions
+	r.chat.polls.restore(st.extensions)
 	r.reactions.board, r.breakouts.set, r.broadcast.state = st.reactions, st.breakouts, st.broadcast
 	for i := range st.sessions {
 		x.restoreSession(&st.sessions[i])

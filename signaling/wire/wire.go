@@ -74,7 +74,7 @@ func Requests() []Request {
 		&Admit{}, &SetDoor{}, &SetGuard{}, &SetMetadata{}, &BreakoutOpen{}, &BreakoutClose{}, &BreakoutMove{}, &RecordStart{}, &RecordStop{}, &RecordKey{}, &Chat{},
 		&ChatEdit{}, &ChatDelete{}, &History{}, &Hand{}, &React{}, &Rename{}, &Caption{}, &Captions{}, &Restart{}, &Leave{}, &EndMeeting{}, &Ping{},
 		&SetEncryption{}, &E2EEKey{}, &E2EECommit{}, &E2EEReady{}, &E2EEReset{}, &E2EEAlarm{}, &Withhold{}, &Dial{}, &CancelDial{},
-		&ViewerLink{},
+		&ViewerLink{}, &PollCreate{}, &PollVote{}, &PollEnd{}, &PollList{},
 	}
 }
 
@@ -85,7 +85,7 @@ func Replies() []Reply {
 		&MuteOK{}, &ModerateOK{}, &AdmitOK{}, &SetDoorOK{}, &SetGuardOK{}, &SetMetadataOK{}, &BreakoutOpenOK{}, &BreakoutCloseOK{}, &BreakoutMoveOK{}, &RecordStartOK{}, &RecordStopOK{}, &RecordKeyOK{}, &ChatOK{},
 		&ChatEditOK{}, &ChatDeleteOK{}, &HistoryOK{}, &HandOK{}, &ReactOK{}, &RenameOK{}, &CaptionOK{}, &CaptionsOK{}, &RestartOK{}, &LeaveOK{}, &EndMeetingOK{}, &PingOK{}, &Failure{},
 		&SetEncryptionOK{}, &E2EEKeyOK{}, &E2EECommitOK{}, &E2EEReadyOK{}, &E2EEResetOK{}, &E2EEAlarmOK{}, &WithholdOK{}, &DialOK{}, &CancelDialOK{},
-		&ViewerLinkOK{},
+		&ViewerLinkOK{}, &PollCreateOK{}, &PollVoteOK{}, &PollEndOK{}, &PollListOK{},
 	}
 }
 
@@ -96,5 +96,6 @@ func Events() []Event {
 		&TrackLive{}, &Speaker{}, &Recording{}, &Unrecorded{}, &ChatLine{}, &Removed{}, &Closing{},
 		&Lobby{}, &Knocked{}, &KnockOver{}, &DoorChanged{}, &GuardChanged{}, &MetadataChanged{}, &ChatEdited{}, &ChatDeleted{}, &Reaction{}, &RoleChanged{}, &CaptionLine{}, &Breakouts{}, &Moved{},
 		&EncryptionChanged{}, &E2EETask{}, &E2EECommitted{}, &E2EEWelcome{}, &E2EEExcluded{}, &CallChanged{},
+		&PollCreated{}, &PollVoted{}, &PollEnded{},
 	}
 }

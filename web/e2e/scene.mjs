@@ -141,6 +141,7 @@ function play({ people = [], me = {}, refuse = {}, account, ...joined }) {
       return { tracks }
     },
     subscribe: () => ({ missing: [] }),
+    'poll.list': () => ({ polls: [] }),
     history: () => ({ lines: joined.history ?? [] }),
     hand({ raised }) { scene.update('me', { hand: raised ? Date.now() : undefined }) },
     react({ emoji }) { scene.event('reaction', { participant: 'me', emoji }) },

@@ -619,6 +619,40 @@ export interface ViewerLinkRequest {
   revoke?: boolean;
 }
 
+/** PollCreateRequest starts a poll in the sender's room or breakout room. */
+export interface PollCreateRequest {
+  type: "poll.create";
+  /** A JSON object with question and options. The server does not interpret it. At most 4096 bytes. */
+  text: string;
+  /** The end-to-end encrypted poll, in base64url; text is then empty. At most 8192 bytes. */
+  sealed?: string;
+}
+
+/** PollVoteRequest casts the participant's only vote in a poll. */
+export interface PollVoteRequest {
+  type: "poll.vote";
+  /** Poll id. At most 64 bytes. */
+  poll: string;
+  /** A JSON object with the index of the option. The server does not interpret it. At most 128 bytes. */
+  text: string;
+  /** The end-to-end encrypted vote, in base64url; text is then empty. At most 128 bytes. */
+  sealed?: string;
+}
+
+/** PollEndRequest ends the voting in one of the client's own polls. Hosts may end any poll. */
+export interface PollEndRequest {
+  type: "poll.end";
+  /** Poll id. At most 64 bytes. */
+  poll: string;
+  /** Also delete the poll and its votes. */
+  delete?: boolean;
+}
+
+/** PollListRequest requests the polls of the client's room or breakout room. */
+export interface PollListRequest {
+  type: "poll.list";
+}
+
 // Replies, sent by the server with the id of their request in re.
 
 /** JoinOK confirms a join. Events follow, starting at seq 1 and including the first offer. */
@@ -1222,6 +1256,52 @@ export interface ViewerLinkOK {
   type: "viewerLink.ok";
 }
 
+/** PollCreateOK confirms the request. */
+export interface PollCreateOK {
+  type: "poll.create.ok";
+  /** Poll id. */
+  poll: string;
+}
+
+/** PollVoteOK confirms the request. */
+export interface PollVoteOK {
+  type: "poll.vote.ok";
+}
+
+/** PollEndOK confirms the request. */
+export interface PollEndOK {
+  type: "poll.end.ok";
+}
+
+/** PollListOK returns the polls. */
+export interface PollListOK {
+  type: "poll.list.ok";
+  /** Oldest first. */
+  polls: Poll[];
+}
+
+/** Poll is a poll with its votes. */
+export interface Poll {
+  id: string;
+  /** The creator's name at the time of creation. */
+  name: string;
+  text: string;
+  sealed?: string;
+  /** Whether the receiver created it. */
+  own?: boolean;
+  ended?: boolean;
+  /** In the order of arrival. */
+  votes: Vote[];
+}
+
+/** Vote is a vote in a poll. It does not name the voter. */
+export interface Vote {
+  text: string;
+  sealed?: string;
+  /** Whether the receiver cast it. */
+  own?: boolean;
+}
+
 // Events, sent by the server with a seq that grows by one.
 
 /** OfferEvent is an SDP offer from the server. The server sends the next one only after the answer. */
@@ -1719,6 +1799,30 @@ export type CallState =
   | "failed"
   | "unconfirmed";
 
+/** PollCreatedEvent reports a new poll. */
+export interface PollCreatedEvent {
+  type: "pollCreated";
+  poll: Poll;
+}
+
+/** PollVotedEvent reports a new vote. */
+export interface PollVotedEvent {
+  type: "pollVoted";
+  /** Poll id. */
+  poll: string;
+  /** Position among the poll's votes, from 0. */
+  index: number;
+  vote: Vote;
+}
+
+/** PollEndedEvent reports that a poll accepts no more votes. */
+export interface PollEndedEvent {
+  type: "pollEnded";
+  /** Poll id. */
+  poll: string;
+  deleted?: boolean;
+}
+
 // Bodies of the HTTP calls.
 
 /** MeetingRequest is the body of POST /api/v1/meetings. */
@@ -1999,7 +2103,11 @@ export type ClientRequest =
   | WithholdRequest
   | DialRequest
   | CancelDialRequest
-  | ViewerLinkRequest;
+  | ViewerLinkRequest
+  | PollCreateRequest
+  | PollVoteRequest
+  | PollEndRequest
+  | PollListRequest;
 
 /** Every reply. */
 export type ServerReply =
@@ -2048,7 +2156,11 @@ export type ServerReply =
   | WithholdOK
   | DialOK
   | CancelDialOK
-  | ViewerLinkOK;
+  | ViewerLinkOK
+  | PollCreateOK
+  | PollVoteOK
+  | PollEndOK
+  | PollListOK;
 
 /** Every event. */
 export type ServerEvent =
@@ -2089,7 +2201,10 @@ export type ServerEvent =
   | E2EECommittedEvent
   | E2EEWelcomeEvent
   | E2EEExcludedEvent
-  | CallChangedEvent;
+  | CallChangedEvent
+  | PollCreatedEvent
+  | PollVotedEvent
+  | PollEndedEvent;
 
 /** What the client sends: a request with an id that it has not used before in this session. */
 export type ClientFrame = ClientRequest & { id: number };
@@ -2143,4 +2258,8 @@ export interface ReplyTo {
   "dial": DialOK;
   "dial.cancel": CancelDialOK;
   "viewerLink": ViewerLinkOK;
+  "poll.create": PollCreateOK;
+  "poll.vote": PollVoteOK;
+  "poll.end": PollEndOK;
+  "poll.list": PollListOK;
 }

@@ -10,12 +10,22 @@ const nonceBytes = 12;
 const maxKeys = 1024;
 const noData = new Uint8Array();
 
-export type MessageKind = 'chat' | 'caption';
+export type MessageKind = 'chat' | 'caption' | 'poll' | 'vote';
 
 export interface Opened {
   readonly fields: Record<string, unknown>;
   /** Identifies the ciphertext, to detect a replay. */
   readonly nonce: string;
+}
+
+/** Protects JSON objects as a session protects its chat. The caller validates them and detects replays. */
+export interface ObjectCipher {
+  /** Resolves to '' if the object is to be sent as plaintext. Rejects if nothing may be sent. */
+  sealObject(kind: MessageKind, fields: object): Promise<string>;
+  /** Resolves to null if the key is unknown, and rejects if the object is not authentic. */
+  openObject(kind: MessageKind, sealed: string): Promise<Opened | null>;
+  /** `live` is false for an object from the node's history. */
+  acceptsPlaintext(live: boolean): Promise<boolean>;
 }
 
 async function encrypt(key: Uint8Array, aad: Uint8Array, plaintext: Uint8Array): Promise<Bytes> {

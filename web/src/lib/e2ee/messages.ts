@@ -4,7 +4,7 @@ import { utf8 } from '../account/bytes';
 import { Failure } from '../api';
 import { limits } from '../wire';
 import type { CaptionLineEvent, CaptionRequest, ChatEditedEvent, ChatLine } from '../wire';
-import type { ChatKeys, MessageKind, Opened } from './chatkeys';
+import type { ChatKeys, MessageKind, ObjectCipher, Opened } from './chatkeys';
 import { sanitize, sanitizeName } from './format';
 import type { Alarm } from './status';
 
@@ -23,7 +23,7 @@ export interface MessageHooks {
 /** The two fields of a request that carry its text. */
 export interface Body { text: string; sealed?: string }
 
-export class Messages {
+export class Messages implements ObjectCipher {
   private readonly keys: ChatKeys;
   private readonly hooks: MessageHooks;
   private readonly nonces = new Map<string, string>(); // the ID under which each ciphertext was seen
@@ -63,6 +63,20 @@ export class Messages {
     return fields && { ...caption, text: fields.text };
   }
 
+  async sealObject(kind: MessageKind, fields: object): Promise<string> {
+    const epoch = await this.hooks.sendEpoch();
+    return epoch === null ? '' : this.keys.seal(epoch, kind, fields);
+  }
+
+  async openObject(kind: MessageKind, sealed: string): Promise<Opened | null> {
+    await this.hooks.keysSettled();
+    return this.keys.open(kind, sealed);
+  }
+
+  acceptsPlaintext(live: boolean): Promise<boolean> {
+    return this.hooks.plaintextAllowed(live);
+  }
+
   private async seal(kind: MessageKind, text: string, fields: object): Promise<Body> {
     const epoch = await this.hooks.sendEpoch();
     if (epoch === null) return { text };
@@ -75,8 +89,7 @@ export class Messages {
   private async open(
     kind: MessageKind, sealed: string, id: string | null, name: string, expected: Record<string, string | undefined>,
   ): Promise<(Opened['fields'] & { text: string }) | null> {
-    await this.hooks.keysSettled();
-    const opened = await this.keys.open(kind, sealed).catch(() => 'forged' as const);
+    const opened = await this.openObject(kind, sealed).catch(() => 'forged' as const);
     if (opened === null) return null;
     const text = opened !== 'forged' && opened.fields['text'];
     if (opened === 'forged' || typeof text !== 'string' || Object.entries(expected).some(([key, value]) => opened.fields[key] !== value)) {

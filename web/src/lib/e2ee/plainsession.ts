@@ -5,6 +5,7 @@ import { Failure } from '../api';
 import type { Fields, RequestType, Signaling } from '../meeting/signaling';
 import { trace } from '../trace';
 import type { FallbackKind, HistoryOK, ReplyTo, ServerEvent, Source } from '../wire';
+import type { ObjectCipher } from './chatkeys';
 import type { SendConsent } from './sendconsent';
 
 const sources: readonly Source[] = ['microphone', 'camera', 'screen', 'screen-audio'];
@@ -17,6 +18,11 @@ function withoutSealed<T extends { sealed?: string | undefined }>(message: T): T
 }
 
 export class PlainSession {
+  readonly cipher: ObjectCipher = {
+    sealObject: () => (this.maySend ? Promise.resolve('') : Promise.reject(new Failure('e2ee_consent'))),
+    openObject: async () => null,
+    acceptsPlaintext: async () => true,
+  };
   private readonly consent: SendConsent;
   private readonly send: Signaling['request'];
 

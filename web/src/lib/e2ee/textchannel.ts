@@ -9,7 +9,7 @@ import type { ClientRequest, HistoryOK, ReplyTo, ServerEvent } from '../wire';
 import type { Messages } from './messages';
 
 export class TextChannel {
-  private readonly messages: Messages;
+  readonly messages: Messages;
   private readonly send: Signaling['request'];
   private readonly state: () => State;
   private inbox: Promise<unknown> = Promise.resolve();

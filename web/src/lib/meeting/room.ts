@@ -4,7 +4,9 @@
 
 import { base64url } from '../account/bytes';
 import { Failure, failureOf } from '../api';
+import { findAdmissions } from './admissions';
 import type { AudioSinks } from './audio';
+import type { ObjectCipher } from '../e2ee/chatkeys';
 import { clientFeatures } from '../e2ee/format';
 import type { IdentityProvider } from '../e2ee/identities';
 import { PlainSession } from '../e2ee/plainsession';
@@ -12,9 +14,7 @@ import { SendConsent } from '../e2ee/sendconsent';
 import { EncryptionSession } from '../e2ee/session';
 import type { Capability } from '../e2ee/session';
 import { isWeaker, pinOfPolicy, withoutEncryption } from '../e2ee/status';
-import type { ConnectorKind } from '../e2ee/status';
 import { findCapability } from '../e2ee/support';
-import { consentLifetimeMs } from '../e2ee/telephones';
 import { reportWithholding } from '../e2ee/withholding';
 import type { Entry } from './entry';
 import { fileKeyPurpose } from '../filekey';
@@ -84,6 +84,7 @@ const isOverload = ({ code, retryAfterMs }: Failure) => retryAfterMs >= 1000 && 
 
 export class Room {
   readonly sendConsent: SendConsent;
+  readonly eventListeners = new Set<(e: ServerEvent) => void>(); // for features that keep their own state
   private readonly store: Store<State, Action>;
   private readonly publishing: Publishing;
   private readonly sinks: AudioSinks;
@@ -224,7 +225,7 @@ export class Room {
     const channel = this.encryption?.text ?? this.plain;
     if (!channel) throw new Failure('session_gone');
     const telephones = this.encryption?.telephones;
-    const [admissions, lifetimeMs] = this.findAdmissions({ type, ...fields } as ClientRequest);
+    const [admissions, lifetimeMs] = findAdmissions({ type, ...fields } as ClientRequest, this.store.get().knocks);
     for (const [id, kind] of admissions) telephones?.grant(id, performance.now(), lifetimeMs, kind);
     try {
       return await channel.request(type, fields);
@@ -234,12 +235,9 @@ export class Room {
     }
   }
 
-  // The telephones and encoders to which a request gives the meeting's keys, and how long that consent lasts.
-  private findAdmissions(request: ClientRequest): [[string, ConnectorKind][], number] {
-    if (request.type === 'dial') return [[[request.call, 'telephone']], consentLifetimeMs.dial];
-    if (request.type !== 'admit' || !request.connectors || request.refuse) return [[], 0];
-    const callers = this.store.get().knocks.filter((k) => (k.telephone || k.connector) && request.knocks?.includes(k.knock));
-    return [callers.map((k) => [k.knock, k.telephone ? 'telephone' : 'streaming']), consentLifetimeMs.admit];
+  /** The current session's encryption for polls. */
+  get cipher(): ObjectCipher | undefined {
+    return this.encryption?.text.messages ?? this.plain?.cipher;
   }
 
   /** Lets the node name one streaming connector for this client to add, or withdraws that. */
@@ -450,6 +448,7 @@ export class Room {
     const before = this.store.get();
     this.store.dispatch({ type: 'event', event: e });
     this.encryption?.handle(e);
+    for (const listener of this.eventListeners) listener(e);
     switch (e.type) {
       case 'offer':
         this.counts.offers++;

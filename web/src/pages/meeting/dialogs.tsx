@@ -9,7 +9,6 @@ import { LoadError, lazy } from '../../ui/components/lazy';
 import { t } from '../../ui/i18n';
 import { EncryptionDialog } from './encryption/encryptiondialog';
 import { LeaveDialog } from './leave/leavedialog';
-import { SettingsDialog } from './settings/settingsdialog';
 import type { ViewProps } from './viewprops';
 
 function LoadErrorDialog({ app }: ViewProps): VNode {
@@ -17,15 +16,16 @@ function LoadErrorDialog({ app }: ViewProps): VNode {
 }
 
 function loadLazily(name: keyof typeof import('./secondarydialogs')) {
-  return lazy(() => import('./secondarydialogs').then((module) => module[name]), LoadErrorDialog);
+  return lazy<ViewProps>(() => import('./secondarydialogs').then((module) => module[name]), LoadErrorDialog);
 }
 
 const secondaryDialogs = {
   breakouts: loadLazily('BreakoutsDialog'), network: loadLazily('NetworkDialog'), phone: loadLazily('PhoneDialog'), stream: loadLazily('StreamDialog'),
+  settings: loadLazily('SettingsDialog'),
 };
 
 const dialogs: Partial<Record<State['dialog'], FunctionComponent<ViewProps>>> = {
-  encryption: EncryptionDialog, leave: LeaveDialog, settings: SettingsDialog, ...secondaryDialogs,
+  encryption: EncryptionDialog, leave: LeaveDialog, ...secondaryDialogs,
 };
 
 /** Loads the dialogs before they are needed: a meeting outlives an upgrade in place, which replaces the files. */

@@ -1,6 +1,9 @@
-// The dialogs that load as one chunk, after the first render. Security warnings do not belong here.
+// The dialogs and panels that load as one chunk, after the first render. Security warnings do not belong here.
 
 export { BreakoutsDialog } from './breakouts/breakoutsdialog';
 export { NetworkDialog } from './network/networkdialog';
+export { PollPanel } from './polls/pollpanel';
+export { PollStrip } from './polls/pollstrip';
+export { SettingsDialog } from './settings/settingsdialog';
 export { StreamDialog } from './streaming/streamdialog';
 export { PhoneDialog } from './telephone/phonedialog';

@@ -46,6 +46,7 @@ interface ViewActions {
 export function listMoreActions(app: App, view: ViewActions): MenuEntry[] {
   const { state } = app;
   const entries = [...listViewActions(app, view), ...listRecordingActions(app, state)];
+  if (isAllowed(state, 'readChat')) entries.unshift(createItem('polls', 'poll', t('poll.title'), () => app.panel('polls')));
   if (state.role === 'host') entries.push(null, ...listHostActions(app, state), createItem('breakouts', 'tiles', t('breakout.title'), () => app.dialog('breakouts')));
   return [
     ...entries, ...listCaptionChoices(app, state), null,

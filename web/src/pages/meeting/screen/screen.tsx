@@ -9,6 +9,7 @@ import { ChatPanel } from '../chat/chatpanel';
 import { ControlBar } from '../controls/controlbar';
 import { EncryptionStrip, LockButton, WithheldStrip } from '../encryption/indicators';
 import { ParticipantPanel } from '../participants/participantpanel';
+import { PollPanel, PollStrip } from '../polls/lazy';
 import { Captions, Reactions } from '../stage/overlays';
 import { PictureInPicture } from '../stage/pictureinpicture';
 import { Stage } from '../stage/stage';
@@ -19,7 +20,8 @@ import { BlockedAudioStrip, ConnectionBanner, SharingStrip } from './strips';
 import { UnrecordedStrip } from './unrecorded';
 
 const marks = [LockButton, KeyHolderMarks, RecordingMark, BroadcastMark, ExternalMark];
-const strips = [ConnectionBanner, WaitingStrip, EncryptionStrip, WithheldStrip, UnrecordedStrip, BreakoutStrip, SharingStrip, BlockedAudioStrip];
+const strips = [ConnectionBanner, WaitingStrip, EncryptionStrip, WithheldStrip, UnrecordedStrip, BreakoutStrip, SharingStrip, BlockedAudioStrip, PollStrip];
+const panels = { chat: ChatPanel, people: ParticipantPanel, polls: PollPanel };
 
 export function MeetingScreen(props: ViewProps): VNode {
   const [pictureInPicture] = useState(() => new PictureInPicture());
@@ -38,7 +40,7 @@ export function MeetingScreen(props: ViewProps): VNode {
         <ErrorBoundary><Stage {...props} pictureInPicture={pictureInPicture} /></ErrorBoundary>
         <div class="air">{isolate(Reactions)}{isolate(Captions)}</div>
       </main>
-      <div class="side">{panel !== '' && isolate(panel === 'chat' ? ChatPanel : ParticipantPanel)}</div>
+      <div class="side">{panel !== '' && isolate(panels[panel])}</div>
       <ErrorBoundary><ControlBar {...props} onPictureInPicture={() => pictureInPicture.toggle()} /></ErrorBoundary>
     </div>
   );

@@ -20,8 +20,9 @@ export function SidePanel({ app, name, label, title = label, children }: SidePan
     const input = panel.querySelector('textarea');
     if (input) input.focus();
     else panel.querySelector<HTMLElement>('header button')?.focus({ focusVisible: false } as FocusOptions);
+    const control = name === 'polls' ? 'more' : name;
     return () => {
-      if (panel.contains(document.activeElement)) panel.closest('.meeting')?.querySelector<HTMLElement>(`.control[data-action="${name}"]`)?.focus();
+      if (panel.contains(document.activeElement)) panel.closest('.meeting')?.querySelector<HTMLElement>(`.control[data-action="${control}"]`)?.focus();
     };
   }, [name]);
   return <aside ref={element} class="panel" aria-label={label}><PanelHeader title={title} onClose={() => app.panel(name)} />{children}</aside>;

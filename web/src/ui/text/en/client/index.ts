@@ -292,6 +292,7 @@ export default {
   'host.quiet': 'Disable participant chat',
   'host.unquiet': 'Enable participant chat',
 
+  'poll.title': 'Polls',
   'breakout.title': 'Breakout rooms',
   'breakout.open': '{count} rooms are open',
   'breakout.back': 'Return to main room',

@@ -293,6 +293,7 @@ export default {
   'host.quiet': '参加者のチャットを無効にする',
   'host.unquiet': '参加者のチャットを有効にする',
 
+  'poll.title': '投票',
   'breakout.title': 'ブレイクアウトルーム',
   'breakout.open': '{count} 個のルームを開いています',
   'breakout.back': 'メインルームに戻る',

@@ -1,0 +1,180 @@
+package signaling
+
+import (
+	"context"
+	"errors"
+	"math"
+	"slices"
+	"strconv"
+
+	"github.com/sotto-edge/sotto/internal/id"
+	"github.com/sotto-edge/sotto/internal/plain"
+	"github.com/sotto-edge/sotto/signaling/internal/poll"
+	"github.com/sotto-edge/sotto/signaling/wire"
+)
+
+// pollsExtension, followed by an index, is a piece of the encoded polls in a checkpoint.
+const pollsExtension = "polls/"
+
+// roomPolls handles the poll requests of one room. The room's lock guards its state.
+type roomPolls struct {
+	room *room
+	set  poll.Set
+}
+
+// identifyVoter returns an id that all devices of an account, or of an application's user, share.
+func (p Principal) identifyVoter() string {
+	switch {
+	case p.getSubject() != "":
+		return "subject " + p.getSubject()
+	case p.Account != "":
+		return "account " + p.Account
+	}
+	return p.Person()
+}
+
+func (rp *roomPolls) createPoll(sess *Session, q *wire.PollCreate) (wire.Reply, *wire.Error) {
+	r := rp.room
+	if refusal := rp.validateEntry(sess, q.Text, q.Sealed); refusal != nil {
+		return nil, refusal
+	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if refusal := r.chat.checkSender(sess); refusal != nil {
+		return nil, refusal
+	}
+	p := poll.Poll{
+		Entry: poll.Entry{Author: sess.principal.identifyVoter(), Text: q.Text, Sealed: q.Sealed},
+		ID:    id.New("q_"), Name: sess.name, Breakout: sess.breakoutID,
+	}
+	if err := rp.set.Add(p); err != nil {
+		return nil, convertPollError(err)
+	}
+	rp.sendToReaders(sess, func(reader string) wire.Event { return &wire.PollCreated{Poll: p.Describe(reader)} })
+	return &wire.PollCreateOK{Poll: p.ID}, nil
+}
+
+func (rp *roomPolls) castVote(sess *Session, q *wire.PollVote) (wire.Reply, *wire.Error) {
+	if refusal := rp.validateEntry(sess, q.Text, q.Sealed); refusal != nil {
+		return nil, refusal
+	}
+	rp.room.mu.Lock()
+	defer rp.room.mu.Unlock()
+	p, refusal := rp.findPoll(sess, q.Poll)
+	if refusal != nil {
+		return nil, refusal
+	}
+	index := len(p.Votes)
+	if err := rp.set.AddVote(p, poll.Entry{Author: sess.principal.identifyVoter(), Text: q.Text, Sealed: q.Sealed}); err != nil {
+		return nil, convertPollError(err)
+	}
+	rp.sendToReaders(sess, func(reader string) wire.Event {
+		return &wire.PollVoted{Poll: p.ID, Index: index, Vote: p.DescribeVote(index, reader)}
+	})
+	return &wire.PollVoteOK{}, nil
+}
+
+func (rp *roomPolls) endPoll(ctx context.Context, sess *Session, q *wire.PollEnd) (wire.Reply, *wire.Error) {
+	moderator := sess.authorizeModeration(ctx) == nil
+	rp.room.mu.Lock()
+	defer rp.room.mu.Unlock()
+	p, refusal := rp.findPoll(sess, q.Poll)
+	switch {
+	case refusal != nil:
+		return nil, refusal
+	case !moderator && p.Author != sess.principal.identifyVoter():
+		return nil, refuse(wire.Forbidden, "the poll belongs to another participant", "")
+	case q.Delete:
+		rp.set = slices.DeleteFunc(rp.set, func(p poll.Poll) bool { return p.ID == q.Poll })
+	case p.Ended:
+		return &wire.PollEndOK{}, nil
+	default:
+		p.Ended = true
+	}
+	rp.sendToReaders(sess, func(string) wire.Event { return &wire.PollEnded{Poll: q.Poll, Deleted: q.Delete} })
+	return &wire.PollEndOK{}, nil
+}
+
+func (rp *roomPolls) listPolls(sess *Session) (wire.Reply, *wire.Error) {
+	if refusal := sess.limitRoomEvents(); refusal != nil { // the reply can be large
+		return nil, refusal
+	}
+	rp.room.mu.Lock()
+	defer rp.room.mu.Unlock()
+	reply := &wire.PollListOK{}
+	for _, p := range rp.set {
+		if p.Breakout == sess.breakoutID {
+			reply.Polls = append(reply.Polls, p.Describe(sess.principal.identifyVoter()))
+		}
+	}
+	return reply, nil
+}
+
+func (rp *roomPolls) validateEntry(sess *Session, text, sealed string) *wire.Error {
+	if refusal := rp.room.encryption.validateMessage(sess, text, sealed); refusal != nil {
+		return refusal
+	}
+	return sess.limitRoomEvents()
+}
+
+// findPoll returns a poll that the session can see. The room's lock is held.
+func (rp *roomPolls) findPoll(sess *Session, pollID string) (*poll.Poll, *wire.Error) {
+	if sess.ended {
+		return nil, sessionGone()
+	}
+	if p := rp.set.Find(pollID, sess.breakoutID); p != nil {
+		return p, nil
+	}
+	return nil, refuse(wire.NotFound, "poll not found", "")
+}
+
+// deleteBreakoutPolls keeps only the polls of the main room. The room's lock is held.
+func (rp *roomPolls) deleteBreakoutPolls() {
+	rp.set = slices.DeleteFunc(rp.set, func(p poll.Poll) bool { return p.Breakout != mainRoom })
+}
+
+// sendToReaders sends an event to the sender's breakout, in one form for the sender's own sessions
+// and one for all others. The room's lock is held.
+func (rp *roomPolls) sendToReaders(sender *Session, describe func(reader string) wire.Event) {
+	author := sender.principal.identifyVoter()
+	body, ok := rp.room.encode(describe(""))
+	for _, sess := range rp.room.seated {
+		switch {
+		case !ok || sess.breakoutID != sender.breakoutID || !sess.principal.mayReadChat():
+		case sess.principal.identifyVoter() == author:
+			sess.sendEvent(describe(author))
+		default:
+			sess.enqueueEvent(body, true)
+		}
+	}
+}
+
+// capture adds the polls to the extensions of a checkpoint, in pieces that fit plain.Text.
+func (rp *roomPolls) capture(extensions map[string]string) {
+	if len(rp.set) == 0 {
+		return
+	}
+	w := plain.NewWriter(nil)
+	rp.set.Code(w)
+	for i, piece := range slices.Collect(slices.Chunk(w.Bytes(), math.MaxUint16)) {
+		extensions[pollsExtension+strconv.Itoa(i)] = string(piece)
+	}
+}
+
+func (rp *roomPolls) restore(extensions map[string]string) {
+	var encoded []byte
+	for i := 0; extensions[pollsExtension+strconv.Itoa(i)] != ""; i++ {
+		encoded = append(encoded, extensions[pollsExtension+strconv.Itoa(i)]...)
+	}
+	r := plain.NewReader(encoded)
+	if rp.set.Code(r); r.End() != nil {
+		rp.set = nil
+	}
+}
+
+func convertPollError(err error) *wire.Error {
+	if errors.Is(err, poll.ErrFull) {
+		return refuse(wire.TooMany, err.Error(), "delete a poll")
+	}
+	return refuse(wire.Conflict, err.Error(), "")
+}

@@ -1,0 +1,6 @@
+import { extendText } from '../i18n';
+import type english from './en/polls';
+import { defineText } from './translate';
+
+/** The texts of a meeting's polls. */
+export const t = extendText(defineText<typeof english>(import.meta.glob('./*/polls.ts', { eager: true, import: 'default' })));
