@@ -123,6 +123,11 @@ func (b *roomBreakouts) move(ctx context.Context, sess *Session, q *wire.Breakou
 	if refusal != nil {
 		return nil, refusal
 	}
+	if target != sess && q.Room == mainRoom { // or a rejoin would undo the host's move
+		b.room.mu.Lock()
+		b.set.Unassign(target.principal.Person())
+		b.room.mu.Unlock()
+	}
 	return &wire.BreakoutMoveOK{}, nil
 }
 

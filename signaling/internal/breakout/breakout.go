@@ -52,6 +52,9 @@ func (s *Set) Assign(holder, id string) {
 	s.assigned[holder] = id
 }
 
+// Unassign ends a holder's assignment.
+func (s *Set) Unassign(holder string) { delete(s.assigned, holder) }
+
 // Assignment returns the open breakout that a holder is assigned to, or Main.
 func (s *Set) Assignment(holder string) string {
 	if id := s.assigned[holder]; s.Exists(id) {

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { blame, evenly, hands, initialState, isOutside, largeTiles, reduce, seats, tiles, timeline, wantedTracks } from './state';
+import { blame, hands, initialState, isOutside, largeTiles, reduce, seats, tiles, timeline, wantedTracks } from './state';
 import type { Action, State } from './state';
 import type { JoinOK, Participant, ServerEvent, Track } from '../wire';
 
@@ -255,7 +255,6 @@ test('who goes to a breakout room sees those who are there; own tracks stay', ()
   expect(s).toMatchObject({ breakout: 'b1', chat: [], own: { microphone: { track: 'm0' } } });
   s = reduce(s, { type: 'event', event: { type: 'breakouts', breakouts: { rooms: [], endsAt: 0 } } });
   expect(s.breakouts.rooms).toEqual([]);
-  expect(evenly(['a', 'b', 'c', 'd', 'e'], 2)).toEqual([['a', 'c', 'e'], ['b', 'd']]);
 });
 
 test('who belongs to another organisation is seen to', () => {

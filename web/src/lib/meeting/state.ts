@@ -478,13 +478,6 @@ export function isOutside(s: State, p: Participant): boolean {
   return !!own && isPerson(p) && p.domain !== own;
 }
 
-/** Shares people out among n rooms, as evenly as it goes. */
-export function evenly(people: readonly string[], n: number): string[][] {
-  const rooms: string[][] = Array.from({ length: n }, () => []);
-  people.forEach((id, i) => rooms[i % n]?.push(id));
-  return rooms;
-}
-
 /** The languages in which there are captions. */
 export function captionLanguages(s: State): readonly string[] {
   return [...new Set(s.people.flatMap((p) => p.captions ?? []))].sort();

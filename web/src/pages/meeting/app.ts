@@ -376,7 +376,7 @@ export class App {
     await this.tell(this.room.captions(language));
   }
 
-  /** Host only: makes breakout rooms; state.ts has `evenly` to share people out. Minutes 0: until they are called back. */
+  /** Host only: opens breakout rooms. With 0 minutes they stay open until a host closes them. */
   openBreakouts(rooms: BreakoutPlan[], minutes: number): Promise<void> {
     return this.tell(this.room.openBreakouts(rooms, Math.round(minutes * 60)));
   }

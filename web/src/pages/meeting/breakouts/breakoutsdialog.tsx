@@ -1,21 +1,18 @@
-// Lets a host open, visit and close breakout rooms.
+// Lets a host open, visit and close breakout rooms, and move participants between them.
 
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
-import { evenly, isPerson } from '../../../lib/meeting/state';
+import { isPerson } from '../../../lib/meeting/state';
 import { Button } from '../../../ui/components/button';
 import { Dialog } from '../../../ui/components/dialog';
-import { NumberField, SelectField } from '../../../ui/components/fields';
-import { Form, useForm } from '../../../ui/components/form';
-import { span } from '../../../ui/i18n';
+import type { Options } from '../../../ui/components/fields';
 import { t } from '../../../ui/text/dialogs';
 import type { App } from '../app';
 import type { ViewProps } from '../viewprops';
+import { PlacementList } from './placementlist';
+import type { Placement } from './placementlist';
+import { PlanForm } from './planform';
 
-const maxRooms = 50;
-const maxAssignedPerRoom = 64;
-const defaultRoomSize = 4;
-const minuteChoices = [5, 10, 15, 20, 30, 0]; // 0: until a host closes the rooms
 const warningSeconds = 60;
 
 export function BreakoutsDialog({ app, state }: ViewProps): VNode {
@@ -26,43 +23,30 @@ export function BreakoutsDialog({ app, state }: ViewProps): VNode {
   );
 }
 
-function PlanForm({ app, state }: ViewProps): VNode {
-  const people = state.people.filter(isPerson);
-  const { bind, values } = useForm({ count: Math.min(maxRooms, Math.max(2, Math.ceil(people.length / defaultRoomSize))), minutes: '10' });
-  const openRooms = (): Promise<void> => {
-    const others = people.map((p) => p.id).filter((id) => id !== state.me);
-    const count = Math.min(maxRooms, Math.max(1, Math.ceil(others.length / maxAssignedPerRoom), Math.floor(values.count || 1)));
-    const plans = evenly(others, count).map((participants, i) => ({ name: t('breakout.name', { number: i + 1 }), participants }));
-    return app.openBreakouts(plans, Number(values.minutes));
-  };
-  return (
-    <Form onSubmit={openRooms} submitLabel={t('breakout.start')} submit={{ action: 'open-breakouts' }}>
-      <p class="help">{t('breakout.help')}</p>
-      <div class="device-row">
-        <NumberField id="breakout-count" min={1} max={maxRooms} label={t('breakout.count')} {...bind('count')} />
-        <SelectField
-          id="breakout-minutes" icon="clock" label={t('breakout.length')} {...bind('minutes')}
-          options={minuteChoices.map((minutes) => [String(minutes), minutes ? span(minutes) : t('breakout.forever')])}
-        />
-      </div>
-    </Form>
-  );
-}
-
 function OpenRooms({ app, state }: ViewProps): VNode {
+  const { rooms } = state.breakouts;
+  const choices: Options<string> = [['', t('breakout.main')], ...rooms.map(({ id, name }) => [id, name] as const)];
+  // The roster covers only the host's own room.
+  const placements = new Map<string, Placement>(state.people.filter(isPerson).map(({ id, name }) => [id, { id, name, room: state.breakout }]));
+  for (const room of rooms) for (const { participant: id, name } of room.members) placements.set(id, { id, name, room: room.id });
+  placements.delete(state.me);
   return (
     <div class="stack">
       <ul class="breakouts">
-        {state.breakouts.rooms.map(({ id, name, members }) => (
+        {rooms.map(({ id, name, members }) => (
           <li key={id} data-room={id}>
             <div class="person-words">
               <bdi class="person-name">{name}</bdi>
               <span class="person-notes">{members.length > 0 ? members.map((m) => m.name).join(', ') : t('breakout.empty')}</span>
             </div>
-            {state.breakout !== id && <Button small action="go-there" onClick={() => void app.move(id)}>{t('breakout.join')}</Button>}
+            {state.breakout === id
+              ? <Button small action="go-back" onClick={() => void app.move('')}>{t('breakout.back')}</Button>
+              : <Button small action="go-there" onClick={() => void app.move(id)}>{t('breakout.join')}</Button>}
           </li>
         ))}
       </ul>
+      <PlacementList title={t('breakout.move')} placements={[...placements.values()]} choices={choices} onPlace={(id, room) => app.move(room, id)} />
+      {state.breakout !== '' && <p class="help">{t('breakout.main.help')}</p>}
       <AnnouncementForm app={app} />
       <div class="row">
         <Button action="end-soon" onClick={() => void app.closeBreakouts(warningSeconds)}>{t('breakout.end.soon')}</Button>

@@ -1,5 +1,12 @@
 export default {
-  'breakout.help': 'Participants are assigned to rooms automatically and return when the time is up.',
+  'breakout.help': 'Keep the random assignment, or choose a room for each participant. Everyone returns when the time is up.',
+  'breakout.assign': 'Assign participants',
+  'breakout.move': 'Move participants',
+  'breakout.shuffle': 'Shuffle',
+  'breakout.main': 'Main room',
+  'breakout.main.help': 'Return to the main room to move the participants who are there.',
+  'error.breakout_full': 'A room can open with at most 64 participants.',
+  'hint.breakout_full': 'Add rooms, or move more participants after opening them.',
   'breakout.count': 'Rooms',
   'breakout.length': 'Duration',
   'breakout.forever': 'No time limit',

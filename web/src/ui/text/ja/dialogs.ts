@@ -1,7 +1,14 @@
 import type english from '../en/dialogs';
 
 export default {
-  'breakout.help': '参加者を各ルームに自動で割り当てます。時間になると全員がメインルームに戻ります。',
+  'breakout.help': '割り当てはランダムですが、参加者ごとに変更できます。時間になると全員がメインルームに戻ります。',
+  'breakout.assign': '参加者の割り当て',
+  'breakout.move': '参加者の移動',
+  'breakout.shuffle': 'シャッフル',
+  'breakout.main': 'メインルーム',
+  'breakout.main.help': 'メインルームにいる参加者を移動するには、メインルームに戻ってください。',
+  'error.breakout_full': '開始時に割り当てられるのは、1 ルームにつき 64 人までです。',
+  'hint.breakout_full': 'ルーム数を増やすか、開始後に参加者を移動してください。',
   'breakout.count': 'ルーム数',
   'breakout.length': '制限時間',
   'breakout.forever': '制限なし',
