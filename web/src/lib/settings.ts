@@ -55,6 +55,15 @@ export function passOf(room: string): string {
   return readTab(`pass.${room}`);
 }
 
+/** Keeps, over a reload, that the microphone or camera is off in a room. */
+export function rememberInputOff(room: string, input: 'microphone' | 'camera', isOff: boolean): void {
+  writeTab(`off.${input}.${room}`, isOff ? '1' : '');
+}
+
+export function wasInputOff(room: string, input: 'microphone' | 'camera'): boolean {
+  return readTab(`off.${input}.${room}`) !== '';
+}
+
 /** Keeps an application's token from a link for as long as the tab lives. */
 export function rememberApplicationToken(room: string, token: string): void {
   writeTab(`token.${room}`, token);
@@ -81,7 +90,9 @@ export function rememberLook({ layout, self, corner }: Look): void {
   write('look', `${layout} ${self} ${corner}`);
 }
 
-export type Preference = 'name' | 'email' | 'language' | 'microphone' | 'camera' | 'speaker' | 'theme' | 'keys' | 'blur' | 'kiosk';
+export type Preference = 'name' | 'email' | 'language' | 'microphone' | 'camera' | 'speaker' | 'theme' | 'keys' | 'kiosk'
+  | 'blur' // the background is hidden: by the image that `background` names, or else by blur
+  | 'background' | 'customBackground' | 'noise';
 
 // Preferences that storage refused. They apply until the page is closed.
 const unsaved = new Map<Preference, string>();

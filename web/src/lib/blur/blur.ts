@@ -1,7 +1,7 @@
-// Blurs what is behind the person in front of the camera. The work is done in a
-// worker, so that neither the page nor what others hear waits for it; this is its
-// end in the page, and is loaded when somebody wants it.
+// Blurs the camera's background or replaces it with the selected image. A worker processes the
+// frames, so that neither the page nor the audio waits for them.
 
+import { loadBackground } from './backgrounds';
 import type { Asked, Said } from './painter';
 
 export interface Blurred {
@@ -21,10 +21,12 @@ interface Streams {
  * signal: nobody waits for it any more.
  */
 export async function blur(camera: MediaStreamTrack, slow: () => void, signal: AbortSignal): Promise<Blurred> {
+  const background = await loadBackground();
   signal.throwIfAborted();
   const worker = new Worker(new URL('./painter.ts', import.meta.url), { type: 'module' });
   signal.addEventListener('abort', () => worker.terminate());
   const ask = (asked: Asked, give: Transferable[]) => worker.postMessage(asked, give);
+  if (background) ask({ background }, [background]);
   const { MediaStreamTrackProcessor: Processor, MediaStreamTrackGenerator: Generator } = window as unknown as Partial<Streams>;
   const begun = new Promise<void>((resolve, reject) => {
     worker.addEventListener('message', ({ data }: MessageEvent<Said>) => {

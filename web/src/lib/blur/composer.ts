@@ -1,4 +1,4 @@
-// Puts the person in front of a background that nobody can make out.
+// Draws the person in front of the blurred background or an image.
 
 import type { Segmenter } from './segmenter';
 import { behind, reduced } from './behind';
@@ -25,7 +25,7 @@ export class Composer {
   }
 
   /** The picture in its size, on a canvas that is used again. */
-  compose(picture: CanvasImageSource, width: number, height: number): OffscreenCanvas {
+  compose(picture: CanvasImageSource, width: number, height: number, background?: ImageBitmap): OffscreenCanvas {
     const { small, far, out, person, segmenter } = this;
     // All of it, in its own proportions. What is left beside a tall one is filled with the same colours.
     const scale = Math.min(segmenter.width / width, segmenter.height / height);
@@ -37,7 +37,7 @@ export class Composer {
     const found = segmenter.find(seen.data);
     for (let i = 0; i < person.length; i++) person[i]! += (edge(found[i]!) - person[i]!) * fresh;
 
-    far.putImageData(new ImageData(behind(seen.data, person, segmenter.width, segmenter.height), segmenter.width / reduced), 0, 0);
+    if (!background) far.putImageData(new ImageData(behind(seen.data, person, segmenter.width, segmenter.height), segmenter.width / reduced), 0, 0);
     for (let i = 0; i < person.length; i++) seen.data[i * 4 + 3] = person[i]! * 255;
     small.putImageData(seen, 0, 0);
 
@@ -47,9 +47,16 @@ export class Composer {
     out.globalCompositeOperation = 'source-in'; // the person, sharp
     out.drawImage(picture, 0, 0, width, height);
     out.globalCompositeOperation = 'destination-over';
-    out.drawImage(far.canvas, x / reduced, y / reduced, w / reduced, h / reduced, 0, 0, width, height);
+    if (background) drawCovering(out, background);
+    else out.drawImage(far.canvas, x / reduced, y / reduced, w / reduced, h / reduced, 0, 0, width, height);
     return out.canvas;
   }
+}
+
+function drawCovering(target: Context, image: ImageBitmap): void {
+  const { width, height } = target.canvas;
+  const scale = Math.max(width / image.width, height / image.height);
+  target.drawImage(image, (width - image.width * scale) / 2, (height - image.height * scale) / 2, image.width * scale, image.height * scale);
 }
 
 function edge(confidence: number): number {

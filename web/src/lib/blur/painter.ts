@@ -4,7 +4,7 @@ import { Composer } from './composer';
 import { Pace } from './pace';
 import { Segmenter } from './segmenter';
 
-export type Asked = { from: ReadableStream<VideoFrame>; to: WritableStream<VideoFrame> } | { picture: ImageBitmap };
+export type Asked = { from: ReadableStream<VideoFrame>; to: WritableStream<VideoFrame> } | { picture: ImageBitmap } | { background: ImageBitmap };
 /** What it says: that the first picture is there, that there will be none, that it does not keep up; or a picture. */
 export type Said = 'begun' | 'failed' | 'slow' | ImageBitmap;
 
@@ -13,11 +13,12 @@ const say = (said: Said, give: Transferable[] = []) => postMessage(said, { trans
 const ready = Segmenter.load().then((segmenter) => new Composer(segmenter));
 const pace = new Pace();
 let begun = false;
+let background: ImageBitmap | undefined;
 
 async function compose(frame: VideoFrame | ImageBitmap, width: number, height: number): Promise<OffscreenCanvas> {
   const composer = await ready;
   const before = performance.now();
-  const canvas = composer.compose(frame, width, height);
+  const canvas = composer.compose(frame, width, height, background);
   if (pace.took(performance.now() - before)) say('slow');
   return canvas;
 }
@@ -51,6 +52,10 @@ async function single(picture: ImageBitmap): Promise<void> {
 }
 
 onmessage = ({ data }: MessageEvent<Asked>) => {
+  if ('background' in data) {
+    background = data.background;
+    return;
+  }
   const work = 'picture' in data ? single(data.picture) : stream(data.from, data.to);
   work.catch(() => say('failed'));
 };

@@ -34,18 +34,29 @@ export interface Devices { microphone: Device[]; camera: Device[]; speaker: Devi
 /** What is open: the track that is shown and sent, and the device that it comes from. */
 interface Opened { track: MediaStreamTrack; device: MediaStreamTrack; stop?(): void }
 
+/** A track that is computed from a device's track. */
+export interface ProcessedTrack { readonly track: MediaStreamTrack; stop(): void }
+
+/** The web client's part in audio and video effects. The SDK has none. */
+export interface EffectHooks {
+  /** Resolves to null if the microphone is to be sent as it is. Never rejects. */
+  processMicrophone(device: MediaStreamTrack, signal: AbortSignal): Promise<ProcessedTrack | null>;
+  /** The machine cannot hide the background at the camera's frame rate. */
+  handleSlowBackground(): void;
+}
+
 export class LocalMedia {
   private readonly opened = new Map<Source, Opened>();
   private readonly opening = new Map<Source, AbortController>();
   private readonly ended: (source: Source) => void;
-  private readonly slow: () => void;
+  private readonly effects: EffectHooks | undefined;
   /** How often all was given back: what was asked for before that comes too late. */
   closings = 0;
 
-  /** ended: the device or the person stopped a track, not we. slow: this machine cannot blur what is behind the person as fast as the camera sees it. */
-  constructor(ended: (source: Source) => void, slow: () => void = () => {}) {
+  /** `ended` reports a track that the device or the user stopped. */
+  constructor(ended: (source: Source) => void, effects?: EffectHooks) {
     this.ended = ended;
-    this.slow = slow;
+    this.effects = effects;
   }
 
   track(source: Source): MediaStreamTrack | null {
@@ -81,7 +92,8 @@ export class LocalMedia {
     const signal = this.begin(source);
     const { device, problem } = await this.acquireDevice(source, restart, signal);
     if (source === 'camera') await uncropPortrait(device);
-    const opened = source === 'camera' && blurred() ? await this.blur(device, signal) : { track: device, device };
+    const processed = source === 'microphone' && this.effects && await this.effects.processMicrophone(device, signal);
+    const opened = source === 'camera' && blurred() ? await this.blur(device, signal) : { track: device, device, ...processed };
     if (source === 'camera') opened.track.contentHint = 'motion';
     this.keep(source, opened, signal);
     return signal.aborted ? '' : problem;
@@ -170,11 +182,12 @@ export class LocalMedia {
     };
   }
 
-  // Without the blur there is no picture: what is behind the person is not to be seen by accident.
+  // Fails closed: without the effect there is no video, so that the background is never revealed by accident.
   private async blur(device: MediaStreamTrack, signal: AbortSignal): Promise<Opened> {
     const unwanted = { track: device, device };
     if (signal.aborted) return unwanted;
-    const blurred = import('../blur/blur').then(async ({ blur }) => ({ device, ...(await blur(device, this.slow, signal)) }));
+    const handleSlow = () => this.effects?.handleSlowBackground();
+    const blurred = import('../blur/blur').then(async ({ blur }) => ({ device, ...(await blur(device, handleSlow, signal)) }));
     const givenUp = new Promise<Opened>((resolve) => signal.addEventListener('abort', () => {
       device.stop();
       resolve(unwanted);
@@ -194,7 +207,7 @@ function release({ track, device, stop }: Opened): void {
   device.stop();
 }
 
-/** Whether what is behind the person is to be blurred. */
+/** Reports whether the background is to be hidden, by blur or by an image. */
 export function blurred(): boolean {
   return preference('blur') === 'on';
 }

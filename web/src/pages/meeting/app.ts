@@ -19,7 +19,9 @@ import { pageEntry } from '../../lib/meeting/entry';
 import type { Entry } from '../../lib/meeting/entry';
 import { errorText, setLanguage, t } from '../../ui/i18n';
 import type { Key, Language, Text } from '../../ui/i18n';
-import { LocalMedia, blurred, listDevices } from '../../lib/meeting/media';
+import { Effects } from './effects/effects';
+import { recordInputChoices } from '../../lib/meeting/inputchoice';
+import { LocalMedia, listDevices } from '../../lib/meeting/media';
 import type { Devices } from '../../lib/meeting/media';
 import { Meetings } from './meetings';
 import { isAllowed } from '../../lib/meeting/permissions';
@@ -30,7 +32,7 @@ import { fingerprintOfLink, fragmentOf, parseRoute, withFingerprint } from '../.
 import type { Options } from '../../lib/route';
 import { scalabilityOf } from '../../lib/meeting/scalability';
 import { followHostTokens, hostTokens, loadHostTokens, offerHost } from '../../lib/hosttokens';
-import { preference, remember, rememberLook, rememberedLook } from '../../lib/settings';
+import { preference, remember, rememberLook, rememberedLook, wasInputOff } from '../../lib/settings';
 import { initialState, reduce } from '../../lib/meeting/state';
 import type { Action, Dialog, Look, Notice, OwnSource, Panel, State } from '../../lib/meeting/state';
 import { createStore } from '../../lib/store';
@@ -49,6 +51,7 @@ const nameChars = 64;
 export class App {
   readonly store: Store<State, Action>;
   readonly media: LocalMedia;
+  readonly effects: Effects = new Effects(this, () => this.publishing);
   readonly room: Room;
   readonly identity: PageIdentity;
   readonly account = new Account();
@@ -69,7 +72,7 @@ export class App {
     this.options = this.before = options;
     this.store = createStore<State, Action>(initialState(options.name || preference('name'), language, rememberedLook()), reduce);
     this.meetings = new Meetings(this);
-    this.media = new LocalMedia((source) => void this.deviceEnded(source), () => void this.blurTooSlow());
+    this.media = new LocalMedia((source) => void this.deviceEnded(source), this.effects);
     const capabilities = navigator.mediaCapabilities as MediaCapabilities | undefined;
     const ask = capabilities?.encodingInfo.bind(capabilities);
     this.publishing = new Publishing(this.store, this.media, {
@@ -103,6 +106,7 @@ export class App {
     this.recorder = new Recorder(this);
     this.streaming = new StreamController(this);
     this.store.subscribe((s) => this.settled(s));
+    this.store.subscribe(recordInputChoices(options));
     this.store.subscribe(keyHolderAnnouncer((text) => this.notice(text, 'member')));
     this.store.subscribe(watchViewerLinkEnd((link) => warnOfEndedLink(this, link)));
     this.store.subscribe(breakoutAnnouncer((text) => this.notice(text)));
@@ -186,7 +190,7 @@ export class App {
     if (token) this.publishing.applyToken(token);
     else if (token === '') void this.refuseApplicationRoom(room);
     void this.publishing.set('screen', false); // nothing on this page shows or ends it
-    await Promise.all((['microphone', 'camera'] as const).map((source) => this.publishing.set(source, this.before[source])));
+    await Promise.all((['microphone', 'camera'] as const).map((source) => this.publishing.set(source, this.before[source] && !wasInputOff(room, source))));
     await this.refreshDevices();
   }
 
@@ -284,14 +288,6 @@ export class App {
   async switchCamera(): Promise<void> {
     const id = await this.media.findOtherCamera();
     if (id) await this.chooseDevice('camera', id);
-  }
-
-  /** Blurs what is behind the person, or no more; also in meetings to come. */
-  async blur(on: boolean): Promise<void> {
-    remember('blur', on ? 'on' : '');
-    if (this.state.own.camera.problem === 'blur') await this.set('camera', true);
-    else await this.publishing.reopen('camera');
-    await this.refreshDevices(); // what shows whether it is on is drawn anew
   }
 
   /** The device of a kind that is open, else the one that was wished, else the first. */
@@ -487,6 +483,7 @@ export class App {
     if ((user?.name ?? '') === this.accountName) return;
     this.accountName = user?.name ?? '';
     if (!user && !ended) for (const key of ['name', 'email'] as const) remember(key, ''); // he has left: so has what he typed
+    if (!user && !ended) this.effects.removeCustomBackground();
     const { screen, busy, name } = this.state;
     const within = screen === 'meeting' || busy === 'joining'; // where a seat may have to be taken anew, which nobody gets without a name
     this.setName(this.accountName || (ended || within ? name : ''));
@@ -512,15 +509,6 @@ export class App {
     const replaced = source === 'microphone' && this.state.own.microphone.on;
     this.notice(t(replaced ? 'device.replaced.microphone' : `device.ended.${source}`), 'warn');
     await this.refreshDevices();
-  }
-
-  // In a meeting the camera goes off with the blur: nobody is to see what was behind it without being shown.
-  private async blurTooSlow(): Promise<void> {
-    if (!blurred()) return;
-    const seen = this.state.screen === 'meeting';
-    if (seen) await this.set('camera', false);
-    await this.blur(false);
-    this.notice(t(seen ? 'blur.slow.off' : 'blur.slow'), 'warn');
   }
 
   // A stay that is over gives the devices back; the wishes stay for the next one.

@@ -21,7 +21,7 @@ function loadLazily(name: keyof typeof import('./secondarydialogs')) {
 
 const secondaryDialogs = {
   breakouts: loadLazily('BreakoutsDialog'), network: loadLazily('NetworkDialog'), phone: loadLazily('PhoneDialog'), stream: loadLazily('StreamDialog'),
-  settings: loadLazily('SettingsDialog'),
+  settings: loadLazily('SettingsDialog'), background: loadLazily('BackgroundDialog'),
 };
 
 const dialogs: Partial<Record<State['dialog'], FunctionComponent<ViewProps>>> = {

@@ -71,7 +71,7 @@ export function testHandle(app: App) {
     /** Who is signed in, what one can do with an account, and the client of the key service. */
     account: app.account,
     chooseDevice: (kind: 'microphone' | 'camera' | 'speaker', id: string) => app.chooseDevice(kind, id),
-    blur: (on: boolean) => app.blur(on),
+    blur: (on: boolean) => app.effects.setBackground(on ? 'blur' : ''),
     /** Keeps a tile large, or no more: a participant's id, with "/screen" behind it for a shared screen. */
     pin: (key: string) => app.pin(key),
     panel: (panel: '' | 'people' | 'chat') => app.panel(panel),

@@ -1,6 +1,7 @@
 // The dialogs and panels that load as one chunk, after the first render. Security warnings do not belong here.
 
 export { BreakoutsDialog } from './breakouts/breakoutsdialog';
+export { BackgroundDialog } from './effects/backgrounddialog';
 export { NetworkDialog } from './network/networkdialog';
 export { PollPanel } from './polls/pollpanel';
 export { PollStrip } from './polls/pollstrip';

@@ -1,7 +1,6 @@
 // The entries of the control bar's menus.
 
 import { hostToken } from '../../../lib/hosttokens';
-import { blurred } from '../../../lib/meeting/media';
 import type { Devices } from '../../../lib/meeting/media';
 import { isAllowed } from '../../../lib/meeting/permissions';
 import { captionLanguages, isPerson } from '../../../lib/meeting/state';
@@ -28,13 +27,24 @@ function listDevices(app: App, kind: keyof Devices): MenuEntry[] {
   }))];
 }
 
+function listEffects(app: App, kind: 'microphone' | 'camera'): MenuEntry[] {
+  const { effects } = app;
+  if (kind === 'microphone') {
+    const checked = effects.suppressesNoise;
+    return [{ ...createItem('noise', 'sound', t('noise'), () => void effects.setNoiseSuppression(!checked)), checked, toggle: true }];
+  }
+  return [
+    { ...createItem('blur', 'blur', t('blur'), () => effects.toggleBlur()), checked: effects.background === 'blur', toggle: true },
+    createItem('background', 'background', t('background.title'), () => app.dialog('background')),
+  ];
+}
+
 export function listDeviceChoices(app: App, kind: 'microphone' | 'camera'): MenuEntry[] {
   const { devices } = app.state;
   const entries = listDevices(app, kind);
   if (devices[kind].length === 0) entries.push({ head: t('device.none') });
   if (kind === 'microphone' && devices.speaker.length > 0) entries.push(null, ...listDevices(app, 'speaker'));
-  if (kind === 'camera') entries.push(null, { action: 'blur', glyph: 'blur', label: t('blur'), checked: blurred(), toggle: true, run: () => void app.blur(!blurred()) });
-  return [...entries, null, createItem('settings', 'settings', t('control.settings'), () => app.dialog('settings'))];
+  return [...entries, null, ...listEffects(app, kind), null, createItem('settings', 'settings', t('control.settings'), () => app.dialog('settings'))];
 }
 
 interface ViewActions {
@@ -58,7 +68,7 @@ export function listMoreActions(app: App, view: ViewActions): MenuEntry[] {
 function listViewActions(app: App, { openLayoutMenu, togglePictureInPicture }: ViewActions): MenuEntry[] {
   const { own, devices } = app.state;
   const entries: MenuEntry[] = [];
-  if (own.camera.on && devices.camera.length > 1) entries.push(createItem('switch-camera', 'camera', t('control.camera.switch'), () => void app.switchCamera()));
+  if (own.camera.on && devices.camera.length > 1) entries.push(createItem('switch-camera', 'flip', t('control.camera.switch'), () => void app.switchCamera()));
   if (openLayoutMenu) entries.push(createItem('layout', 'layout', t('look.title'), openLayoutMenu));
   if (document.pictureInPictureEnabled) entries.push(createItem('aside', 'aside', t('control.aside'), togglePictureInPicture));
   if (document.fullscreenEnabled) {

@@ -9,7 +9,7 @@ import { SiteHeader } from '../../../ui/components/header';
 import { t } from '../../../ui/i18n';
 import type { Key } from '../../../ui/i18n';
 import { AccountMenu } from '../../account/accountmenu';
-import { DeviceSelect, SpeakerTest } from '../settings/devices';
+import { DeviceSelect, NoiseSwitch, SpeakerTest } from '../settings/devices';
 import type { ViewProps } from '../viewprops';
 import { JoinForm } from './joinform';
 import { SelfView } from './selfview';
@@ -38,6 +38,7 @@ function DeviceSection({ app, state }: ViewProps): VNode {
         {canChooseSpeaker() && <DeviceSelect app={app} state={state} kind="speaker" idPrefix="preview" />}
       </div>
       {canChooseSpeaker() && <div class="row"><SpeakerTest app={app} /><span class="help">{t('device.test.help')}</span></div>}
+      {isAllowed(state, 'microphone') && <NoiseSwitch app={app} />}
     </section>
   );
 }

@@ -2,7 +2,7 @@
 
 import type { VNode } from 'preact';
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
-import { blurred, meter } from '../../../lib/meeting/media';
+import { meter } from '../../../lib/meeting/media';
 import { isAllowed } from '../../../lib/meeting/permissions';
 import { showTrack } from '../../../lib/meeting/picture';
 import type { State } from '../../../lib/meeting/state';
@@ -31,19 +31,27 @@ export function SelfView({ app, state }: ViewProps): VNode {
       <div class="preview-buttons">
         <SourceToggle app={app} state={state} source="microphone" />
         <SourceToggle app={app} state={state} source="camera" />
-        {isAllowed(state, 'camera') && <IconButton class="round" icon="blur" label={t('blur')} action="blur" aria-pressed={blurred()} onClick={() => void app.blur(!blurred())} />}
+        {isAllowed(state, 'camera') && (
+          <>
+            <IconButton class="round" icon="blur" label={t('blur')} action="blur" aria-pressed={app.effects.background === 'blur'} onClick={() => app.effects.toggleBlur()} />
+            <IconButton class="round" icon="background" label={t('background.title')} action="background" onClick={() => app.dialog('background')} />
+          </>
+        )}
       </div>
+      {state.own.camera.on && state.devices.camera.length > 1 && (
+        <IconButton class="round preview-flip" icon="flip" label={t('control.camera.switch')} action="flip-camera" onClick={() => void app.switchCamera()} />
+      )}
     </section>
   );
 }
 
-function explainMissingVideo(state: State): string {
+export function explainMissingVideo(state: State): string {
   if (!isAllowed(state, 'camera')) return t('application.noCamera');
   const { busy, problem } = state.own.camera;
   return t(busy ? 'pre.camera.starting' : problem ? 'pre.camera.none' : 'pre.camera.off');
 }
 
-function CameraVideo({ track, mirrored }: { track: MediaStreamTrack | null; mirrored: boolean }): VNode {
+export function CameraVideo({ track, mirrored }: { track: MediaStreamTrack | null; mirrored: boolean }): VNode {
   const ref = useRef<HTMLVideoElement>(null);
   const [portrait, setPortrait] = useState(false); // portrait frames are not cropped
   useLayoutEffect(() => {

@@ -5,7 +5,7 @@ import { useState } from 'preact/hooks';
 import type { Devices } from '../../../lib/meeting/media';
 import { preference } from '../../../lib/settings';
 import { Button } from '../../../ui/components/button';
-import { SelectField } from '../../../ui/components/fields';
+import { Checkbox, SelectField } from '../../../ui/components/fields';
 import { t } from '../../../ui/i18n';
 import type { App } from '../app';
 import type { ViewProps } from '../viewprops';
@@ -32,6 +32,10 @@ export function DeviceSelect({ app, state, kind, idPrefix }: ViewProps & { kind:
       options={options} value={selected?.[0] ?? ''} onChange={selectDevice}
     />
   );
+}
+
+export function NoiseSwitch({ app: { effects } }: { app: App }): VNode {
+  return <Checkbox class="check-row" name="noise" label={t('noise')} value={effects.suppressesNoise} onChange={(on) => void effects.setNoiseSuppression(on)} />;
 }
 
 /** Plays a chime through the selected speaker. */

@@ -2,8 +2,9 @@
 
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
-import { blurred, canChooseSpeaker } from '../../../lib/meeting/media';
+import { canChooseSpeaker } from '../../../lib/meeting/media';
 import { preference, remember } from '../../../lib/settings';
+import { Button } from '../../../ui/components/button';
 import { Dialog } from '../../../ui/components/dialog';
 import { Field, RadioGroup } from '../../../ui/components/fields';
 import { LanguageSelect } from '../../../ui/components/header';
@@ -13,7 +14,7 @@ import type { Theme } from '../../../ui/theme';
 import type { App } from '../app';
 import { keys } from '../controls/shortcuts';
 import type { ViewProps } from '../viewprops';
-import { DeviceSelect, SpeakerTest } from './devices';
+import { DeviceSelect, NoiseSwitch, SpeakerTest } from './devices';
 
 export function SettingsDialog({ app, state }: ViewProps): VNode {
   return (
@@ -45,11 +46,11 @@ function DeviceSettings({ app, state }: ViewProps): VNode {
       <DeviceSelect app={app} state={state} kind="microphone" idPrefix="settings" />
       <DeviceSelect app={app} state={state} kind="camera" idPrefix="settings" />
       {canChooseSpeaker() && <DeviceSelect app={app} state={state} kind="speaker" idPrefix="settings" />}
-      <div><SpeakerTest app={app} /></div>
-      <RadioGroup
-        name="blur" label={t('blur')} options={[['', t('settings.off')], ['on', t('settings.on')]]}
-        value={blurred() ? 'on' : ''} onChange={(value) => void app.blur(value === 'on')}
-      />
+      <div class="row">
+        <SpeakerTest app={app} />
+        <Button small icon="background" action="background" onClick={() => app.dialog('background')}>{t('background.title')}</Button>
+      </div>
+      <NoiseSwitch app={app} />
     </section>
   );
 }

@@ -89,13 +89,19 @@ const mostTiles = 49;
 const fewest = 2; // rows that a strip below has
 const noteWidth = 400;
 const noteHeight = 300;
+const thumbnailSize = 88;
+
+type Size = Pick<Area, 'width' | 'height'>;
+export const isUprightPhone = ({ width, height }: Size): boolean => width < 640 && height > width;
+export const isSidewaysPhone = ({ width, height }: Size): boolean => height < 420 && width > height * 1.5;
 
 /**
  * Arranges the large tiles and the others. With `alone`, the large tiles have the
  * stage for themselves. With `note`, there is room for a few words beside the others.
+ * With `thumbnails`, the others get one low row below the large tiles.
  */
 export function arrange<T extends { key: string; spoke: boolean }>(
-  large: readonly T[], others: readonly T[], stage: Stage, { alone = false, note = false } = {},
+  large: readonly T[], others: readonly T[], stage: Stage, { alone = false, note = false, thumbnails = false } = {},
 ): Arrangement {
   const { width, height, gap } = stage;
   const all: Area = { x: 0, y: 0, width, height };
@@ -117,6 +123,9 @@ export function arrange<T extends { key: string; spoke: boolean }>(
   if (large.length > 0) {
     if (alone || others.length === 0) {
       rest = { x: 0, y: 0, width: 0, height: 0 };
+    } else if (thumbnails) {
+      main = { ...all, height: height - thumbnailSize - gap };
+      rest = { ...all, y: height - thumbnailSize, height: thumbnailSize };
     } else if (width >= 640 && width > height) {
       const strip = Math.min(stripWidth, Math.floor(width / 4));
       main = { ...all, width: width - strip - gap };
@@ -136,7 +145,7 @@ export function arrange<T extends { key: string; spoke: boolean }>(
   }));
   if (rest.width <= 0 || rest.height <= 0) return { ...empty, places, hidden: others.length };
 
-  const smallest = Math.min(smallestTile, rest.width);
+  const smallest = Math.min(thumbnails ? thumbnailSize : smallestTile, rest.width);
   const columns = Math.max(1, Math.floor((rest.width + gap) / (smallest + gap)));
   const rows = Math.max(1, Math.floor((rest.height + gap) / ((smallest * 9) / 16 + gap)));
   const { shown, hidden } = visible(others, Math.min(columns * rows, mostTiles));

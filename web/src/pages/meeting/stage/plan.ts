@@ -3,7 +3,7 @@
 import { countParticipants } from '../../../lib/meeting/rows';
 import { canBeMainView, largeTiles, tiles } from '../../../lib/meeting/state';
 import type { State, Tile } from '../../../lib/meeting/state';
-import { arrange, floating, settled } from './layout';
+import { arrange, floating, isSidewaysPhone, isUprightPhone, settled } from './layout';
 import type { Area, Stage } from './layout';
 
 export interface Placement {
@@ -11,6 +11,7 @@ export interface Placement {
   readonly area: Area;
   readonly isLarge: boolean;
   readonly isFloating: boolean;
+  readonly isUncropped?: boolean;
 }
 
 export interface StagePlan {
@@ -36,13 +37,20 @@ export function planStage(s: State, stage: Stage, previousOrder: readonly string
   const isOneToOne = large.length === 0 && all.length === 2 && all.some(canBeMainView);
   const floats = !isAlone && (look.self === 'corner' || (look.self === 'auto' && (isSpeakerOnly || isOneToOne)));
 
+  const isSharing = large.some((tile) => tile.kind === 'screen');
+  const alone = isSpeakerOnly || (isSharing && look.layout === 'auto' && isSidewaysPhone(stage));
+  const thumbnails = isSharing && isUprightPhone(stage);
+
   const byKey = new Map(all.map((tile) => [tile.key, tile]));
   const order = settled(previousOrder, small.filter((tile) => !tile.self).map((tile) => tile.key));
   const grid = order.map((key) => byKey.get(key)!);
   if (self && !floats && (isAlone || look.self !== 'hidden')) grid.unshift(self);
-  const { places, more, hidden, note } = arrange(large, grid, stage, { alone: isSpeakerOnly, note: isAlone && !s.application });
+  const { places, more, hidden, note } = arrange(large, grid, stage, { alone, thumbnails, note: isAlone && !s.application });
 
-  const placements = places.map((place): Placement => ({ tile: byKey.get(place.key)!, area: place, isLarge: place.large, isFloating: false }));
+  const placements = places.map((place): Placement => ({
+    tile: byKey.get(place.key)!, area: place, isLarge: place.large, isFloating: false,
+    isUncropped: isOneToOne && place.width < place.height * 4 / 3, // a narrower crop can cut the face
+  }));
   if (self && floats) placements.push({ tile: self, area: floating(look.corner, stage), isLarge: false, isFloating: true });
   return {
     all, placements, order,

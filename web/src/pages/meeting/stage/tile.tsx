@@ -7,6 +7,7 @@ import { Picture, keepPortraitWhole, nameVideo } from '../../../lib/meeting/pict
 import { findParticipant } from '../../../lib/meeting/rows';
 import type { Blame, State, Tile } from '../../../lib/meeting/state';
 import type { App } from '../app';
+import { isUprightPhone } from './layout';
 import { toStyle } from './plan';
 import type { Placement } from './plan';
 import { StallDetector } from './stalldetector';
@@ -31,7 +32,13 @@ export class TileView {
     if (!live) this.stalls.reset();
   });
   private readonly app: App;
-  private props: Omit<TileOverlayProps, 'paused'> | null = null;
+  private props: Omit<TileOverlayProps, 'paused' | 'isRotated' | 'onRotate'> | null = null;
+  private isUprightMainView = false;
+  private wantsRotation = false;
+  private readonly toggleRotation = (): void => {
+    this.wantsRotation = !this.wantsRotation;
+    this.renderOverlay();
+  };
 
   constructor(app: App, tile: Tile) {
     this.app = app;
@@ -44,18 +51,20 @@ export class TileView {
     // The frame of an uncropped video takes its aspect ratio, so that the labels stay on the video.
     video.addEventListener('resize', () => {
       if (video.videoWidth && video.videoHeight) element.style.setProperty('--aspect', String(video.videoWidth / video.videoHeight));
+      this.renderOverlay();
     });
     keepPortraitWhole(video);
     // Without hover, a tap reveals the buttons.
     element.addEventListener('click', () => element.classList.toggle('touched'));
   }
 
-  place({ area, isLarge, isFloating }: Placement): void {
+  place({ area, isLarge, isFloating, isUncropped = false }: Placement): void {
+    this.isUprightMainView = isLarge && isUprightPhone(area);
     for (const [name, value] of Object.entries(toStyle(area))) this.element.style.setProperty(name, value);
-    this.setClasses({ large: isLarge, floating: isFloating, small: area.width < 200 || area.height < 110 });
+    this.setClasses({ large: isLarge, floating: isFloating, uncropped: isUncropped, small: area.width < 200 || area.height < 110 });
   }
 
-  update({ people, consent, encryption }: State, tile: Tile, track: MediaStreamTrack | null, weakLink: Blame | null): void {
+  update({ people, consent, encryption, own, devices }: State, tile: Tile, track: MediaStreamTrack | null, weakLink: Blame | null): void {
     const entry = findParticipant(people, tile.participant);
     const withheld = tile.self ? consent.pending.length > 0 : !!entry?.withheld;
     this.player.show(tile.self ? tile.video : nameVideo(withheld ? '' : tile.video, encryption), track);
@@ -67,7 +76,8 @@ export class TileView {
     const member = memberOf(encryption, tile.participant);
     // The server binds no slot to a track whose codec the browser has not accepted.
     const unsupported = !tile.self && !tile.mid && lacksDecoder(entry?.tracks.find(({ id }) => id === tile.video)?.codec);
-    this.props = { ...fields, app: this.app, tileKey: key, withheld, weakLink, unsupported, member, rosterName: entry?.name };
+    const canFlip = tile.self && own.camera.on && devices.camera.length > 1;
+    this.props = { ...fields, app: this.app, tileKey: key, withheld, weakLink, unsupported, canFlip, member, rosterName: entry?.name };
     this.renderOverlay();
   }
 
@@ -79,14 +89,17 @@ export class TileView {
 
   close(): void {
     this.player.show('', null);
+    this.props = null;
     render(null, this.overlay);
     this.element.remove();
   }
 
   private renderOverlay(): void {
     const paused = this.stalls.isStalled;
-    this.setClasses({ paused });
-    render(this.props && <TileOverlay {...this.props} paused={paused} />, this.overlay);
+    const canRotate = this.props?.kind === 'screen' && this.isUprightMainView && this.video.videoWidth > this.video.videoHeight;
+    const isRotated = canRotate ? this.wantsRotation : null;
+    this.setClasses({ paused, rotated: !!isRotated });
+    render(this.props && <TileOverlay {...this.props} paused={paused} isRotated={isRotated} onRotate={this.toggleRotation} />, this.overlay);
   }
 
   private setClasses(classes: Record<string, boolean>): void {

@@ -23,6 +23,10 @@ export interface TileOverlayProps extends TileFields {
   readonly tileKey: string;
   readonly withheld: boolean;
   readonly paused: boolean;
+  readonly canFlip: boolean;
+  /** Null if rotating the tile would not enlarge it. */
+  readonly isRotated: boolean | null;
+  readonly onRotate: () => void;
   /** The browser has no decoder for the video. */
   readonly unsupported: boolean;
   /** The link that lowers the quality; null while that is good. */
@@ -58,6 +62,13 @@ export const TileOverlay = memo((tile: TileOverlayProps) => {
       <div class="tile-acts">
         {!tile.self && <IconButton class="tile-act tile-pin" icon="pin" label={t(tile.pinned ? 'meeting.unpin' : 'meeting.pin', { name })} onClick={() => app.pin(tileKey)} />}
         <MenuButton class="tile-act tile-more" label={t('person.more', { name })} menuLabel={tile.name} entries={() => listParticipantActions(app, tile.participant, tile.kind)} />
+        {tile.canFlip && <IconButton class="tile-act tile-flip" icon="flip" label={t('control.camera.switch')} action="flip-camera" onClick={() => void app.switchCamera()} />}
+        {tile.isRotated !== null && (
+          <IconButton
+            class="tile-act tile-rotate" icon={tile.isRotated ? 'shrink' : 'expand'} label={t('share.rotate')} action="rotate-share"
+            aria-pressed={tile.isRotated} onClick={tile.onRotate}
+          />
+        )}
       </div>
       <div class="plate">
         {isPerson && !tile.connector && (tile.muted || withheld) && <StatusIcon class="plate-muted" icon="micOff" label={t('meeting.muted')} />}

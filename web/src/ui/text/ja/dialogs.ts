@@ -1,6 +1,17 @@
 import type english from '../en/dialogs';
 
 export default {
+  'background.none': 'なし',
+  'background.blur': 'ぼかし',
+  'background.office': 'オフィス',
+  'background.hills': '丘',
+  'background.dusk': '夕暮れ',
+  'background.custom': '自分の画像',
+  'background.choose': '画像を選択',
+  'background.remove': '自分の画像を削除',
+  'background.help': '画像はこのブラウザにのみ保存されます。相手には左右反転せずに表示されます。',
+  'error.background_image': 'このファイルは背景に使用できません。',
+  'hint.background_image': '25 MB 以下の JPEG、PNG、WebP 画像を選んでください。',
   'breakout.help': '割り当てはランダムですが、参加者ごとに変更できます。時間になると全員がメインルームに戻ります。',
   'breakout.assign': '参加者の割り当て',
   'breakout.move': '参加者の移動',
