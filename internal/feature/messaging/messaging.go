@@ -24,6 +24,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/feature/messaging/files"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/hub"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/spaces"
+	"github.com/sotto-edge/sotto/internal/feature/messaging/status"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/wire"
 	"github.com/sotto-edge/sotto/internal/issuer"
 	"github.com/sotto-edge/sotto/internal/obs"
@@ -82,6 +83,7 @@ func Open(cfg Config) (_ *Messaging, err error) {
 	m := &Messaging{cfg: cfg, hub: hub.New(), accounts: newAccounts(cfg)}
 	service := spaces.Config{Database: cfg.Database, Publishers: []spaces.Publisher{m.hub, usageCounter{cfg.Usage}}}
 	service.Quotas = spaces.NewQuotas(cfg.Settings.Messaging.SpacesPerDay, cfg.Settings.Messaging.InvitationsPerDay)
+	service.IsPresent = m.hub.IsPresent
 	m.policy = newPolicy(m, &service)
 	m.Admin = m.policy.admin
 	if m.content, err = openContentLink(m, &service); err != nil {
@@ -103,10 +105,13 @@ func Open(cfg Config) (_ *Messaging, err error) {
 	if err != nil {
 		return nil, err
 	}
+	statuses := status.Service{Database: cfg.Database, Publish: m.hub.PublishStatus}
+	m.policy.eraser.Hooks = append(m.policy.eraser.Hooks, status.Forget)
 	operations := spaces.New(service)
 	m.accounts.start(m, operations.Spaces, peers)
 	server := api.Config{
 		GuardMembers: m.accounts.guardMembers,
+		ListStatuses: statuses.List,
 		Service:      operations, Hub: m.hub, WritesPerSecond: cfg.Settings.Messaging.WritesPerSecond, Log: cfg.Log,
 		Authenticator: groupRecorder{newAuthenticator(cfg.Settings, cfg.Accounts, cfg.Replays), m.policy.groups, &issuer.GroupResolver{Follower: cfg.Accounts}},
 	}
@@ -116,6 +121,7 @@ func Open(cfg Config) (_ *Messaging, err error) {
 	m.server = api.New(server)
 	m.content.Register(m.server)
 	hooks.Register(m.server)
+	statuses.Register(m.server)
 	registerBots(m, operations.Members)
 	m.policy.start(m, operations, m.server)
 	m.files.Register(m.server)

@@ -47,6 +47,8 @@ type Config struct {
 	Service       *spaces.Service
 	Hub           *hub.Hub
 	Authenticator Authenticator
+	// ListStatuses returns the statuses that a detailed watch reports. It may be nil.
+	ListStatuses func(ctx context.Context, actor string, accounts []string) ([]wire.AccountStatus, error)
 	// WritesPerSecond limits each account. It may read five times as often, and burst for ten seconds.
 	WritesPerSecond int
 	Federation      Federation // nil: no other installation takes part

@@ -78,6 +78,10 @@ func (s *Server) registerSpaces() {
 		func(ctx context.Context, actor string, in *spaceWith[wire.Settings]) (*struct{}, error) {
 			return nil, service.Spaces.Configure(ctx, actor, in.Space, in.Body)
 		})
+	Register(s, Operation("mark-thread", http.MethodPatch, "/spaces/{space}/settings/read", "Mark one thread as read or unread"),
+		func(ctx context.Context, actor string, in *spaceWith[wire.ReadMark]) (*struct{}, error) {
+			return nil, service.Spaces.MarkThread(ctx, actor, in.Space, in.Body)
+		})
 	Register(s, Operation("list-members", http.MethodGet, "/spaces/{space}/members", "List the members to which the server delivers"),
 		func(ctx context.Context, actor string, in *InSpace) (*Body[wire.Members], error) {
 			return Reply(service.Members.List(ctx, actor, in.Space))

@@ -186,6 +186,8 @@ func (k *socket) handleCommand(ctx context.Context, frame []byte) error {
 		k.expiry.Reset(0)
 	case !s.reads.allow(k.caller.Account):
 		err = wire.Errorf(wire.CodeRateLimited, "too many commands")
+	case command.Type == wire.TypeWatch:
+		reply, err = k.watchAccounts(ctx, command)
 	default:
 		err = k.execute(ctx, command)
 	}
@@ -232,11 +234,25 @@ func (k *socket) authenticate(command wire.Command) (wire.Event, error) {
 	return wire.Event{Type: wire.TypeReady, Account: caller.Account, ExpiresIn: int64(remaining.Seconds())}, nil
 }
 
+// watchAccounts subscribes before it reads the statuses, so that no change is lost. Bots and OAuth
+// clients get no details.
+func (k *socket) watchAccounts(ctx context.Context, command wire.Command) (wire.Event, error) {
+	if len(command.Accounts) > wire.MaxWatched {
+		return wire.Event{}, wire.Errorf(wire.CodeTooLarge, "a socket can watch %d accounts", wire.MaxWatched)
+	}
+	listStatuses := k.server.cfg.ListStatuses
+	detailed := command.Details && listStatuses != nil && !wire.IsBot(k.caller.Account) && !k.caller.Claims.IsApplication()
+	k.subscription.Watch(command.Accounts, detailed)
+	if !detailed {
+		return wire.Event{}, nil
+	}
+	statuses, err := listStatuses(ctx, k.caller.Account, command.Accounts)
+	return wire.Event{Type: wire.TypeStatus, Statuses: statuses}, err
+}
+
 func (k *socket) execute(ctx context.Context, command wire.Command) error {
-	if command.Type != wire.TypeWatch {
-		if err := checkScope(k.caller, token.ScopeMessagesWrite); err != nil {
-			return err
-		}
+	if err := checkScope(k.caller, token.ScopeMessagesWrite); err != nil {
+		return err
 	}
 	switch command.Type {
 	case wire.TypeTyping:
@@ -248,12 +264,10 @@ func (k *socket) execute(ctx context.Context, command wire.Command) error {
 		if command.State != wire.Active && command.State != wire.Away {
 			return wire.Errorf(wire.CodeBadRequest, "state must be active or away")
 		}
-		k.subscription.SetPresence(command.State)
-	case wire.TypeWatch:
-		if len(command.Accounts) > wire.MaxWatched {
-			return wire.Errorf(wire.CodeTooLarge, "a socket can watch %d accounts", wire.MaxWatched)
+		if command.Activity != "" && command.Activity != wire.InBackground && command.Activity != wire.InMeeting {
+			return wire.Errorf(wire.CodeBadRequest, "activity must be background or meeting")
 		}
-		k.subscription.Watch(command.Accounts)
+		k.subscription.SetPresence(command.State, command.Activity)
 	default:
 		return wire.Errorf(wire.CodeBadRequest, "unknown command")
 	}

@@ -33,7 +33,7 @@ type Hub struct {
 	mu       sync.Mutex
 	accounts map[string]set               // subscriptions by their own account
 	watchers map[string]set               // subscriptions by the accounts whose presence they follow
-	remote   map[string]map[string]string // node, account: presence
+	remote   map[string]map[string]presence // by node and account
 	peers    map[string]*peer
 	stats    Stats
 }
@@ -55,7 +55,7 @@ func removeFrom(index map[string]set, key string, s *Subscription) {
 
 // New returns a Hub without subscribers.
 func New() *Hub {
-	return &Hub{accounts: map[string]set{}, watchers: map[string]set{}, remote: map[string]map[string]string{}, peers: map[string]*peer{}}
+	return &Hub{accounts: map[string]set{}, watchers: map[string]set{}, remote: map[string]map[string]presence{}, peers: map[string]*peer{}}
 }
 
 // Stats returns the counters.
@@ -72,7 +72,10 @@ func encode(event wire.Event) []byte {
 
 // Publish sends an event to all sockets of some accounts, on all nodes. It does not block.
 func (h *Hub) Publish(recipients []string, event wire.Event) {
-	d := delivery{recipients, encode(event)}
+	h.publishDelivery(delivery{Recipients: recipients, Frame: encode(event)})
+}
+
+func (h *Hub) publishDelivery(d delivery) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.deliver(d)
@@ -82,6 +85,9 @@ func (h *Hub) Publish(recipients []string, event wire.Event) {
 }
 
 func (h *Hub) deliver(d delivery) {
+	if d.StatusOf != "" {
+		h.deliverStatus(d.StatusOf, d.Frame)
+	}
 	for _, account := range d.Recipients {
 		for s := range h.accounts[account] {
 			s.enqueue(d.Frame)
@@ -109,7 +115,8 @@ type Subscription struct {
 	queue      [][]byte
 	bytes      int
 	overflowed bool
-	state      string
+	presence   presence
+	detailed   bool
 	watched    []string
 }
 
@@ -120,7 +127,7 @@ func (h *Hub) Subscribe(account string) (*Subscription, error) {
 	if len(h.accounts[account]) >= MaxSubscriptions {
 		return nil, wire.Errorf(wire.CodeRateLimited, "an account can have %d event sockets", MaxSubscriptions)
 	}
-	s := &Subscription{hub: h, account: account, ready: make(chan struct{}, 1), state: wire.Away}
+	s := &Subscription{hub: h, account: account, ready: make(chan struct{}, 1), presence: presence{state: wire.Away}}
 	h.changePresence(account, func() { addTo(h.accounts, account, s) })
 	h.stats.Sockets++
 	return s, nil
@@ -160,7 +167,7 @@ func (s *Subscription) Take() (frames [][]byte, ok bool) {
 
 // Close ends the subscription. Call it once.
 func (s *Subscription) Close() {
-	s.Watch(nil)
+	s.Watch(nil, false)
 	h := s.hub
 	h.mu.Lock()
 	defer h.mu.Unlock()

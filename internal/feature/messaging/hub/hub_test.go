@@ -37,7 +37,7 @@ func expect(t *testing.T, s *hub.Subscription, want ...string) {
 		if err := json.Unmarshal(frame, &e); err != nil {
 			t.Fatal(err)
 		}
-		got = append(got, strings.TrimSpace(e.Type+" "+e.State+e.Space))
+		got = append(got, strings.TrimSpace(e.Type+" "+e.State+e.Space+" "+e.Activity))
 	}
 	if !slices.Equal(got, want) {
 		t.Errorf("events %q, want %q", got, want)
@@ -53,7 +53,7 @@ func TestLimits(t *testing.T) {
 	if frames, ok := slow.Take(); ok || len(frames) > 0 || h.Stats().Overflows != 1 {
 		t.Errorf("a slow subscriber keeps %d frames", len(frames))
 	}
-	other.Watch([]string{"u_carol@example.net"})
+	other.Watch([]string{"u_carol@example.net"}, false)
 	expect(t, other)
 	for range hub.MaxSubscriptions - 1 {
 		subscribe(t, h, bob)
@@ -95,14 +95,29 @@ func TestTwoNodes(t *testing.T) {
 		synctest.Wait()
 
 		hers := subscribe(t, nodes["a"].Hub, alice)
-		hers.Watch([]string{bob})
-		subscribe(t, nodes["b"].Hub, bob).SetPresence(wire.Active)
+		hers.Watch([]string{bob}, false)
+		his := subscribe(t, nodes["b"].Hub, bob)
+		his.SetPresence(wire.Active, "")
 		synctest.Wait()
 		hers.Take()
-		hers.Watch([]string{bob})
+		hers.Watch([]string{bob}, false)
 		nodes["b"].Hub.Publish([]string{alice}, wire.Event{Type: wire.TypeMessage, Space: "one"})
 		synctest.Wait()
 		expect(t, hers, "presence active", "message one")
+
+		detailed := subscribe(t, nodes["a"].Hub, alice)
+		detailed.Watch([]string{bob}, true)
+		for _, activity := range []string{wire.InBackground, wire.InMeeting} {
+			his.SetPresence(wire.Away, activity)
+			synctest.Wait()
+			if h := nodes["a"].Hub; h.IsActive(bob) || !h.IsPresent(bob) {
+				t.Errorf("%s: a hidden page must be present, and must not suppress Web Push", activity)
+			}
+		}
+		nodes["b"].Hub.PublishStatus(wire.AccountStatus{Account: bob})
+		synctest.Wait()
+		expect(t, detailed, "presence active", "presence active meeting", "status")
+		expect(t, hers)
 
 		cut.Store(true)
 		nodes["b"].Hub.Publish([]string{alice}, wire.Event{Type: wire.TypeMessage, Space: "lost"})
@@ -110,6 +125,7 @@ func TestTwoNodes(t *testing.T) {
 		cut.Store(false)
 		time.Sleep(time.Second)
 		expect(t, hers, "resync")
+		expect(t, detailed, "resync")
 
 		gone.Store(true)
 		close(changed)
@@ -123,7 +139,7 @@ func FuzzReceive(f *testing.F) {
 	f.Fuzz(func(t *testing.T, batch []byte) {
 		h := hub.New()
 		s := subscribe(t, h, bob)
-		s.Watch([]string{alice})
+		s.Watch([]string{alice}, false)
 		if (hub.Peers{Hub: h}).Receive("b", batch) != nil {
 			expect(t, s, "presence offline")
 		}

@@ -26,6 +26,7 @@ var ErrSnapshotNeeded = errors.New("hub: the batch needs an earlier snapshot")
 type delivery struct {
 	Recipients []string        `json:"recipients"`
 	Frame      json.RawMessage `json:"frame"`
+	StatusOf string `json:"statusOf,omitempty"` // the account whose status the frame carries
 }
 
 // batch is what one node sends to another.
@@ -34,6 +35,7 @@ type batch struct {
 	Resync     bool              `json:"resync,omitempty"`
 	Deliveries []delivery        `json:"deliveries,omitempty"`
 	Presence   map[string]string `json:"presence,omitempty"`
+	Activities map[string]string `json:"activities,omitempty"` // of accounts in Presence
 }
 
 // peer is the backlog for another node. The hub's mutex guards it.
@@ -55,12 +57,14 @@ func (p *peer) enqueue(d delivery) {
 	signal(p.ready)
 }
 
-func (p *peer) setPresence(account, state string) {
-	if p.pending.Presence == nil {
-		p.pending.Presence = map[string]string{}
+func (b *batch) setPresence(account string, p presence) {
+	if b.Presence == nil {
+		b.Presence, b.Activities = map[string]string{}, map[string]string{}
 	}
-	p.pending.Presence[account] = state
-	signal(p.ready)
+	b.Presence[account], b.Activities[account] = p.state, p.activity
+	if p.activity == "" {
+		delete(b.Activities, account)
+	}
 }
 
 // Peers connects a Hub to those of the other nodes.
@@ -95,7 +99,7 @@ func (p Peers) reconcile(ctx context.Context, nodes []string, senders *sync.Wait
 		if !slices.Contains(nodes, node) {
 			backlog.stop()
 			delete(h.peers, node)
-			h.updateRemote(node, nil, true)
+			h.updateRemote(node, batch{Resync: true})
 			delete(h.remote, node)
 			h.requestResync() // it may have failed between a commit and its event
 		}
@@ -141,9 +145,9 @@ func (p Peers) takeBatch(backlog *peer) (b batch) {
 	defer h.mu.Unlock()
 	b, backlog.pending, backlog.bytes = backlog.pending, batch{}, 0
 	if b.Resync {
-		b.Presence = map[string]string{}
+		b.Presence, b.Activities = nil, nil
 		for account := range h.accounts {
-			b.Presence[account] = h.localPresence(account)
+			b.setPresence(account, h.localPresence(account))
 		}
 	}
 	return b
@@ -161,7 +165,7 @@ func (p Peers) Receive(node string, body []byte) error {
 	if h.remote[node] == nil && !b.Resync {
 		return ErrSnapshotNeeded
 	}
-	h.updateRemote(node, b.Presence, b.Resync)
+	h.updateRemote(node, b)
 	for _, d := range b.Deliveries {
 		h.deliver(d)
 	}

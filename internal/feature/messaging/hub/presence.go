@@ -1,104 +1,159 @@
 package hub
 
 import (
-	"maps"
-
 	"github.com/sotto-edge/sotto/internal/feature/messaging/wire"
 )
 
-// mostPresent returns active if either state is, else away if either is.
-func mostPresent(a, b string) string {
-	if b == wire.Active || b == wire.Away && a == wire.Offline {
-		return b
+// presence is the state and the activity of a socket, or of several together.
+type presence struct{ state, activity string }
+
+var offline = presence{state: wire.Offline}
+
+// merge prefers active to away to offline, and a meeting to any other activity.
+func (p presence) merge(other presence) presence {
+	if other.state == wire.Active || other.state == wire.Away && p.state == wire.Offline {
+		p.state = other.state
 	}
-	return a
+	if other.activity == wire.InMeeting || p.activity == "" {
+		p.activity = other.activity
+	}
+	return p
 }
 
-func (h *Hub) localPresence(account string) string {
-	state := wire.Offline
+// show returns the presence as a watcher sees it.
+func (p presence) show(detailed bool) presence {
+	if p.activity != "" {
+		p.state = wire.Active
+	}
+	if !detailed || p.activity != wire.InMeeting {
+		p.activity = ""
+	}
+	return p
+}
+
+func (p presence) encodeEvent(account string) []byte {
+	return encode(wire.Event{Type: wire.TypePresence, Account: account, State: p.state, Activity: p.activity})
+}
+
+func (h *Hub) localPresence(account string) presence {
+	p := offline
 	for s := range h.accounts[account] {
-		state = mostPresent(state, s.state)
+		p = p.merge(s.presence)
 	}
-	return state
+	return p
 }
 
-func (h *Hub) presence(account string) string {
-	state := h.localPresence(account)
-	for _, states := range h.remote {
-		state = mostPresent(state, states[account])
+func (h *Hub) presence(account string) presence {
+	p := h.localPresence(account)
+	for _, accounts := range h.remote {
+		p = p.merge(accounts[account])
 	}
-	return state
+	return p
 }
 
-// IsActive reports whether an account has an active socket on any node.
+// IsActive reports whether an account has an active socket on any node: a visible page that is in use.
 func (h *Hub) IsActive(account string) bool {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	return h.presence(account) == wire.Active
+	return h.presence(account).state == wire.Active
+}
+
+// IsPresent reports whether watchers see an account as active.
+func (h *Hub) IsPresent(account string) bool {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	return h.presence(account).show(false).state == wire.Active
 }
 
 // changePresence applies a change that may affect an account's presence, and tells its watchers and
 // the other nodes.
 func (h *Hub) changePresence(account string, change func()) {
-	local, overall := h.localPresence(account), h.presence(account)
+	local, before := h.localPresence(account), h.presence(account)
 	change()
-	if state := h.localPresence(account); state != local {
+	if changed := h.localPresence(account); changed != local {
 		for _, p := range h.peers {
-			p.setPresence(account, state)
+			p.pending.setPresence(account, changed)
+			signal(p.ready)
 		}
 	}
-	if state := h.presence(account); state != overall && len(h.watchers[account]) > 0 {
-		frame := encode(wire.Event{Type: wire.TypePresence, Account: account, State: state})
-		for s := range h.watchers[account] {
-			s.enqueue(frame)
+	after := h.presence(account)
+	for _, detailed := range []bool{false, true} {
+		if shown := after.show(detailed); shown != before.show(detailed) && len(h.watchers[account]) > 0 {
+			frame := shown.encodeEvent(account)
+			for s := range h.watchers[account] {
+				if s.detailed == detailed {
+					s.enqueue(frame)
+				}
+			}
 		}
 	}
 }
 
 // updateRemote applies the presence changes of another node. A snapshot also drops the accounts that
 // it does not name.
-func (h *Hub) updateRemote(node string, changes map[string]string, snapshot bool) {
+func (h *Hub) updateRemote(node string, b batch) {
 	if h.remote[node] == nil {
-		h.remote[node] = map[string]string{}
+		h.remote[node] = map[string]presence{}
 	}
-	states, merged := h.remote[node], map[string]string{}
-	if snapshot {
-		for account := range states {
-			merged[account] = wire.Offline
+	known, changes := h.remote[node], map[string]presence{}
+	if b.Resync {
+		for account := range known {
+			changes[account] = offline
 		}
 	}
-	maps.Copy(merged, changes)
-	for account, state := range merged {
+	for account, state := range b.Presence {
+		changes[account] = presence{state, b.Activities[account]}
+	}
+	for account, p := range changes {
 		h.changePresence(account, func() {
-			if states[account] = state; state == wire.Offline {
-				delete(states, account)
+			if known[account] = p; p.state == wire.Offline {
+				delete(known, account)
 			}
 		})
 	}
 }
 
-// SetPresence sets the state of this socket to active or away.
-func (s *Subscription) SetPresence(state string) {
+// PublishStatus sends a status to the sockets of its account and of its watchers that have asked for
+// details, on all nodes. It does not block.
+func (h *Hub) PublishStatus(status wire.AccountStatus) {
+	h.publishDelivery(delivery{StatusOf: status.Account, Frame: encode(wire.Event{Type: wire.TypeStatus, Statuses: []wire.AccountStatus{status}})})
+}
+
+func (h *Hub) deliverStatus(account string, frame []byte) {
+	for s := range h.accounts[account] {
+		if s.detailed {
+			s.enqueue(frame)
+		}
+	}
+	for s := range h.watchers[account] {
+		if s.detailed && s.account != account {
+			s.enqueue(frame)
+		}
+	}
+}
+
+// SetPresence sets the state of this socket to active or away, and its activity, which may be empty.
+func (s *Subscription) SetPresence(state, activity string) {
 	s.hub.mu.Lock()
 	defer s.hub.mu.Unlock()
-	s.hub.changePresence(s.account, func() { s.state = state })
+	s.hub.changePresence(s.account, func() { s.presence = presence{state, activity} })
 }
 
 // Watch replaces the accounts whose presence the subscriber follows, and queues their current
-// states. Accounts of other organizations are ignored.
-func (s *Subscription) Watch(accounts []string) {
+// states. Accounts of other organizations are ignored. detailed adds meetings and changes of statuses.
+func (s *Subscription) Watch(accounts []string, detailed bool) {
 	h := s.hub
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	for _, account := range s.watched {
 		removeFrom(h.watchers, account, s)
 	}
-	s.watched = nil
+	s.watched, s.detailed = nil, detailed
 	for _, account := range accounts {
 		if wire.DomainOf(account) == wire.DomainOf(s.account) {
 			addTo(h.watchers, account, s)
 			s.watched = append(s.watched, account)
-			s.enqueue(encode(wire.Event{Type: wire.TypePresence, Account: account, State: h.presence(account)}))
+			s.enqueue(h.presence(account).show(detailed).encodeEvent(account))
 		}
 	}
 }

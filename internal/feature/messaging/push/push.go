@@ -19,6 +19,7 @@ import (
 
 	"github.com/sotto-edge/sotto/internal/egress"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/spaces"
+	"github.com/sotto-edge/sotto/internal/feature/messaging/status"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/wire"
 	"github.com/sotto-edge/sotto/internal/grant"
 	"github.com/sotto-edge/sotto/internal/run"
@@ -206,7 +207,13 @@ func (s *Service) selectDeliveries(ctx context.Context, notices map[string][]not
 				return err
 			}
 			for _, to := range subscribers {
-				if message, ok := selectMessage(space, batch, to); ok && !s.cfg.IsActive(to.account) {
+				message, ok := selectMessage(space, batch, to)
+				if !ok || s.cfg.IsActive(to.account) {
+					continue
+				}
+				if silenced, err := status.IsSilenced(tx, to.account, s.cfg.Now()); err != nil {
+					return err
+				} else if !silenced {
 					deliveries = append(deliveries, delivery{to: to.subscription, message: message})
 				}
 			}

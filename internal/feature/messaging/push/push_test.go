@@ -24,6 +24,7 @@ import (
 
 	"github.com/sotto-edge/sotto/internal/egress"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/spaces"
+	"github.com/sotto-edge/sotto/internal/feature/messaging/status"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/wire"
 	"github.com/sotto-edge/sotto/internal/grant"
 	"github.com/sotto-edge/sotto/internal/lab/must"
@@ -115,7 +116,7 @@ func each(t *testing.T, test func(f *fixture)) {
 		f.mock.Config.ConnState = func(net.Conn, http.ConnState) { f.connections.Add(1) }
 		f.mock.StartTLS()
 		t.Cleanup(f.mock.Close)
-		db := storetest.Open(t, e.Fresh(t), spaces.Domain, Domain)
+		db := storetest.Open(t, e.Fresh(t), spaces.Domain, status.Domain, Domain)
 		guard := egress.Guard{Networks: []netip.Prefix{netip.MustParsePrefix("127.0.0.1/32")}, Roots: f.mock.Client().Transport.(*http.Transport).TLSClientConfig.RootCAs}
 		var err error
 		f.Service, err = New(Config{
@@ -191,6 +192,14 @@ func TestRecipients(t *testing.T) {
 		f.send(bob)
 		f.expect("active")
 		f.active = false
+
+		statuses := status.Service{Database: f.cfg.Database, Publish: func(wire.AccountStatus) {}}
+		must.Get(statuses.Set(f.Context(), bob, wire.Status{SilencedUntil: f.now.Add(time.Hour)}))(f)
+		f.send(bob)
+		f.expect("do not disturb")
+		f.now = f.now.Add(time.Hour)
+		f.send()
+		f.expect("do not disturb has ended", "/laptop", "/phone")
 
 		configure(wire.Settings{Notify: "none"})
 		f.send(bob)

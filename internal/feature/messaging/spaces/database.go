@@ -55,6 +55,8 @@ type Config struct {
 	CheckMember func(tx *store.Tx, space wire.Space, actor, account string) error
 	// CheckWrite decides whether a member may add content to a space. It may be nil.
 	CheckWrite func(tx *store.Tx, space wire.Space, actor string) error
+	// IsPresent selects the members that wire.MentionHere reaches. If it is nil, all are.
+	IsPresent func(account string) bool
 	// Observers run in the transaction of each change. An error aborts it.
 	Observers []func(*store.Tx, Change) error
 	Quotas    *Quotas          // default: no limits

@@ -104,6 +104,9 @@ func (e Editor) Expire(through int64) error {
 			return err
 		}
 	}
+	if _, err := t.Exec(deleteExpiredPositions, t.space.ID); err != nil {
+		return err
+	}
 	t.space.Expired = through
 	if _, err := t.Exec(setExpired, through, t.space.ID); err != nil {
 		return err

@@ -262,6 +262,11 @@ func (r *roster) save() error {
 	t := r.t
 	t.recipients = slices.AppendSeq([]string{}, maps.Keys(r.roles))
 	external := slices.ContainsFunc(t.recipients, func(a string) bool { return wire.DomainOf(a) != t.space.Domain })
+	if len(r.left)+len(r.removedLeavers) > 0 {
+		if err := deleteFormerReads(t.Tx, t.space.ID); err != nil {
+			return err
+		}
+	}
 	t.space.Epoch++
 	t.notify(slices.Concat(t.recipients, r.left), wire.Event{Type: wire.TypeSpace})
 	_, err := t.Exec(setEpoch, t.space.Epoch, len(r.roles), external, t.space.ID)

@@ -72,6 +72,12 @@ func contentOf(m wire.Message) wire.Sealed {
 
 // appendMessage stores the actor's message at the end of the space.
 func (t *transaction) appendMessage(m wire.Message) (wire.Message, error) {
+	// Sending advances the position of the space, but reads no thread.
+	if t.space.Read < t.space.Sequence && !wire.IsBot(t.actor) {
+		if _, err := t.Exec(keepPositions, t.space.ID, t.actor, t.space.Sequence); err != nil {
+			return m, err
+		}
+	}
 	t.space.Sequence++
 	t.space.Version++
 	m.Sequence, m.Version, m.Sender, m.Created = t.space.Sequence, t.space.Version, t.actor, t.now

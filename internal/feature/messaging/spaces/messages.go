@@ -10,8 +10,6 @@ import (
 	"github.com/sotto-edge/sotto/internal/store"
 )
 
-var setMentioned = Domain.Query(`UPDATE msg_member SET mentioned = ? WHERE space = ? AND account = ? AND mentioned < ?`)
-
 // maxReactors bounds the size of a message, which carries its reactions.
 const maxReactors = 100
 
@@ -33,29 +31,18 @@ func (s Messages) Send(ctx context.Context, actor, space string, in wire.NewMess
 		if err := t.checkContent(in.Content, in.Epoch, wire.MaxMessageBytes); err != nil {
 			return err
 		}
-		if err := t.recordMentions(in.Mentions, t.space.Sequence+1); err != nil {
+		mentioned, err := t.recordMentions(in.Mentions, nil, t.space.Sequence+1)
+		if err != nil {
 			return err
 		}
 		if err := t.countReply(in.Thread); err != nil {
 			return err
 		}
 		t.files = in.Files
-		out, err = t.appendMessage(wire.Message{ID: in.ID, Kind: wire.Text, Thread: in.Thread, Content: &in.Content, Accounts: in.Mentions})
+		out, err = t.appendMessage(wire.Message{ID: in.ID, Kind: wire.Text, Thread: in.Thread, Content: &in.Content, Accounts: mentioned})
 		return err
 	})
 	return out, err
-}
-
-func (t *transaction) recordMentions(accounts []string, sequence int64) error {
-	for i, account := range accounts {
-		if !wire.IsAccount(account) {
-			return wire.Errorf(wire.CodeBadRequest, "mention %d must have the form USER@DOMAIN", i+1)
-		}
-		if _, err := t.Exec(setMentioned, sequence, t.space.ID, account, sequence); err != nil {
-			return err
-		}
-	}
-	return nil
 }
 
 func (t *transaction) countReply(thread int64) error {
@@ -116,8 +103,9 @@ func (s Messages) Edit(ctx context.Context, actor, space string, sequence int64,
 		if err := t.checkContent(in.Content, in.Epoch, wire.MaxMessageBytes); err != nil {
 			return false, err
 		}
-		m.Revision, m.Content, m.Accounts = in.Revision, &in.Content, in.Mentions
-		return true, t.recordMentions(in.Mentions, sequence)
+		mentioned, err := t.recordMentions(in.Mentions, m.Accounts, sequence)
+		m.Revision, m.Content, m.Accounts = in.Revision, &in.Content, mentioned
+		return true, err
 	})
 }
 

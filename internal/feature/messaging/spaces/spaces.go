@@ -22,12 +22,8 @@ var (
 	insertSpace = Domain.Query(`INSERT INTO msg_space (id, domain, pair, moderated, title_sender, title_key, members, external, epoch, sequence, version, updated, creator)
 		VALUES (?, ?, ?, ?, '', '', 0, FALSE, 0, 0, 0, ?, ?)`)
 	setTitle    = Domain.Query(`UPDATE msg_space SET title_sender = ?, title_key = ?, title = ? WHERE id = ?`)
-	setSettings = Domain.Query(`UPDATE msg_member SET last_read = ?, notify = ? WHERE space = ? AND account = ?`)
+	setNotify = Domain.Query(`UPDATE msg_member SET notify = ? WHERE space = ? AND account = ?`)
 )
-
-// maxReceiptMembers is the size above which read events go to the reader's own devices only: their
-// number grows with the square of the members.
-const maxReceiptMembers = 50
 
 // Spaces creates and lists spaces.
 type Spaces struct{ cfg *Config }
@@ -69,9 +65,9 @@ func scanSpace(row store.Row) (s wire.Space, err error) {
 
 // Get returns one of the actor's spaces.
 func (s Spaces) Get(ctx context.Context, actor, id string) (out wire.Space, err error) {
-	err = s.cfg.view(ctx, actor, id, func(_ *store.Tx, space wire.Space) error {
+	err = s.cfg.view(ctx, actor, id, func(tx *store.Tx, space wire.Space) error {
 		out = space
-		return nil
+		return attachUnread(tx, &out, actor)
 	})
 	return out, err
 }
@@ -83,6 +79,9 @@ func (s Spaces) List(ctx context.Context, actor, after string, limit int) (out w
 	}
 	err = s.cfg.Database.View(ctx, func(tx *store.Tx) (err error) {
 		out.Spaces, err = store.All(tx, listSpaces, []any{actor, after, limit + 1}, scanSpace)
+		for i := 0; i < len(out.Spaces) && err == nil; i++ {
+			err = attachUnread(tx, &out.Spaces[i], actor)
+		}
 		return err
 	})
 	out.More = len(out.Spaces) > limit
@@ -115,8 +114,10 @@ func (s Spaces) Create(ctx context.Context, actor string, in wire.NewSpace) (out
 		if err != nil {
 			return err
 		}
-		out, err = ReadSpace(t.Tx, actor, id)
-		return err
+		if out, err = ReadSpace(t.Tx, actor, id); err != nil {
+			return err
+		}
+		return attachUnread(t.Tx, &out, actor)
 	})
 	return out, err
 }
@@ -172,19 +173,12 @@ func (t *transaction) setTitle(in wire.Replacement) error {
 // Configure changes the actor's read position and notification setting.
 func (s Spaces) Configure(ctx context.Context, actor, id string, in wire.Settings) error {
 	return s.cfg.update(ctx, actor, id, func(t *transaction) error {
-		read, notify := max(t.space.Read, min(in.Read, t.space.Sequence)), t.space.Notify
-		if in.Notify != "" && in.Notify != notify {
-			notify = in.Notify
+		if in.Notify != "" && in.Notify != t.space.Notify {
 			t.notify([]string{actor}, wire.Event{Type: wire.TypeSpace})
+			if _, err := t.Exec(setNotify, in.Notify, id, actor); err != nil {
+				return err
+			}
 		}
-		if _, err := t.Exec(setSettings, read, notify, id, actor); err != nil || read == t.space.Read {
-			return err
-		}
-		event := wire.Event{Type: wire.TypeRead, Account: actor, Sequence: read}
-		if t.space.Members > maxReceiptMembers {
-			t.notify([]string{actor}, event)
-			return nil
-		}
-		return t.broadcast(event)
+		return readWriter{t}.markSpace(in.Read)
 	})
 }

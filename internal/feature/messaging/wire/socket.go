@@ -41,6 +41,8 @@ type Command struct {
 	Thread   int64    `json:"thread,omitempty"`
 	State    string   `json:"state,omitempty"`
 	Accounts []string `json:"accounts,omitempty"`
+	Activity string `json:"activity,omitempty"`
+	Details bool `json:"details,omitempty"`
 }
 
 // Event is a frame from the server.
@@ -53,6 +55,9 @@ type Event struct {
 	Sequence int64    `json:"sequence,omitempty"`
 	Thread   int64    `json:"thread,omitempty"`
 	State    string   `json:"state,omitempty"`
+
+	Activity string `json:"activity,omitempty"`
+	Statuses []AccountStatus `json:"statuses,omitempty"`
 
 	// Appended tells the publishers of this node that Message is new. It is not sent.
 	Appended bool `json:"-"`

@@ -75,6 +75,8 @@ type Space struct {
 	PeerGone    bool `json:"peerGone,omitempty" doc:"The other account of a direct space is disabled or deleted, so nothing can be sent."`
 	Unreachable bool `json:"unreachable,omitempty" doc:"The installation that hosts the space does not respond, and this is its last known state."`
 
+	Unread *Unread `json:"unread,omitempty" doc:"Your read state per thread. Absent for a bot."`
+
 	Role           string `json:"role" enum:"participant,moderator"`
 	JoinedVersion  int64  `json:"joinedVersion" doc:"Version of the space before you joined."`
 	JoinedSequence int64  `json:"joinedSequence" doc:"Sequence number of the last message before you joined."`
@@ -136,7 +138,7 @@ func (c MemberChange) IsLeave(actor string) bool {
 
 // Settings are a member's own settings for a space. Omitted fields keep their value.
 type Settings struct {
-	Read   int64  `json:"read,omitempty" minimum:"0" doc:"Never moves backwards."`
+	Read   int64  `json:"read,omitempty" minimum:"0" doc:"Marks all threads as read up to this sequence number. Never moves backwards."`
 	Notify string `json:"notify,omitempty" enum:"all,mentions,none"`
 }
 
