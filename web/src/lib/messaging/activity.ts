@@ -2,7 +2,7 @@
 
 import type { EventSocket } from './socket';
 import { maxWatched } from './wire';
-import type { Presence } from './wire';
+import type { Presence, PresenceActivity } from './wire';
 
 const typingIntervalMs = 3000;
 const typingLifetimeMs = 5000;
@@ -13,10 +13,11 @@ const keyOf = (space: string, thread: number): string => `${space}/${thread}`;
 export class Activity {
   private readonly socket: EventSocket;
   private readonly changed: () => void;
-  private readonly states = new Map<string, Presence>();
+  private readonly states = new Map<string, { state: Presence; activity: PresenceActivity }>();
   /** The expiry timers of typing accounts, by space and thread. */
   private readonly typists = new Map<string, Map<string, ReturnType<typeof setTimeout>>>();
   private announced = { key: '', at: 0 };
+  private watch = { type: 'watch' as const, accounts: [] as string[], details: false };
 
   /** @internal */
   constructor(socket: EventSocket, changed: () => void) {
@@ -47,17 +48,39 @@ export class Activity {
   followPresence(accounts: readonly string[]): void {
     const followed = new Set([...new Set(accounts)].slice(0, maxWatched));
     for (const account of this.states.keys()) if (!followed.has(account)) this.states.delete(account);
-    this.socket.sendStanding({ type: 'watch', accounts: [...followed].sort() });
+    this.watch = { ...this.watch, accounts: [...followed].sort() };
+    this.socket.sendStanding(this.watch);
   }
 
   /** Returns the presence of a followed account, once it is known. */
   getPresence(account: string): Presence | undefined {
-    return this.states.get(account);
+    return this.states.get(account)?.state;
+  }
+
+  /** @internal Like `setAway`, with an activity. */
+  setPresence(away: boolean, activity: PresenceActivity): void {
+    this.socket.sendStanding({ type: 'presence', state: away ? 'away' : 'active', activity });
+  }
+
+  /** @internal Also follows meetings and statuses, including the own status. */
+  followDetails(): void {
+    this.watch = { ...this.watch, details: true };
+    this.socket.sendStanding(this.watch);
+  }
+
+  /** @internal Asks for the statuses again, after events may have been lost. */
+  refreshDetails(): void {
+    if (this.watch.details) this.socket.send(this.watch);
   }
 
   /** @internal */
-  notePresence(account: string, state: Presence): void {
-    this.states.set(account, state);
+  isInMeeting(account: string): boolean {
+    return this.states.get(account)?.activity === 'meeting';
+  }
+
+  /** @internal */
+  notePresence(account: string, state: Presence, activity: PresenceActivity = ''): void {
+    this.states.set(account, { state, activity });
     this.changed();
   }
 

@@ -7,6 +7,8 @@ import type { Keyring } from './keyring';
 import type { OutboxStore } from './outboxstore';
 
 export interface Backend {
+  /** Keeps `Space.reads` up to date, which costs requests and memory that the SDK does not need. */
+  readonly tracksThreads?: boolean;
   /** The origin of the appliance. */
   readonly origin: string;
   /** The signed-in account, as USER@DOMAIN. */

@@ -19,6 +19,7 @@ import { ServiceChannel } from './servicechannel';
 import type { Services } from './services';
 import { EventSocket } from './socket';
 import { Space } from './space';
+import { Statuses } from './statuses';
 import { Transport, hasCode, retry, retryDelayMs } from './transport';
 import { isSpaceId, maxPageSize } from './wire';
 import type * as wire from './wire';
@@ -63,6 +64,8 @@ export class MessagingClient {
   readonly outbox: Outbox;
   /** Typing and presence. */
   readonly activity: Activity;
+  /** @internal */
+  readonly statuses: Statuses;
   /** Web Push notifications on this device. */
   readonly push: Push;
   /** @internal */
@@ -82,6 +85,7 @@ export class MessagingClient {
     this.account = backend.account;
     this.services = { backend, transport: new Transport(backend), changed };
     this.channel = new ServiceChannel(this.services);
+    this.statuses = new Statuses(this.services);
     this.push = new Push(this.services.transport);
     this.directory = new Directory(this.services);
     this.outbox = new Outbox(backend.outbox, async (entry) => (await this.fetchSpace(entry.space)).submit(entry), changed);
@@ -183,6 +187,7 @@ export class MessagingClient {
     this.closed = true;
     clearTimeout(this.resyncTimer);
     this.socket.close();
+    this.statuses.close();
     this.outbox.close();
   }
 
@@ -301,14 +306,18 @@ export class MessagingClient {
   private handleEvent(event: wire.Event): void {
     switch (event.type) {
       case 'resync':
+        this.activity.refreshDetails();
         return this.resync();
       case 'presence':
-        return this.activity.notePresence(event.account, event.state);
+        return this.activity.notePresence(event.account, event.state, event.activity);
+      case 'status':
+        return this.statuses.noteStatuses(event.statuses ?? []);
       case 'typing':
         return this.activity.noteTyping(event.space, event.thread ?? 0, event.account, true);
       case 'preview':
         return this.getSpace(event.space)?.files.documents.noteRendered();
       case 'read':
+        if (event.account === this.account) this.getSpace(event.space)?.reads.scheduleSync();
         return this.getSpace(event.space)?.noteRead(event.account, event.sequence);
       case 'space':
       case 'message': {

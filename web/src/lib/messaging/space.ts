@@ -6,6 +6,7 @@ import { Members } from './members';
 import { checkContent, decryptMessage, reactionsContext } from './message';
 import type { Content, Message } from './message';
 import type { OutboxEntry } from './outboxstore';
+import { Reads } from './reads';
 import type { Services } from './services';
 import { Timeline } from './timeline';
 import type { Page } from './timeline';
@@ -76,6 +77,8 @@ export class Space {
   readonly members: Members;
   /** Uploads and downloads files. */
   readonly files: Files;
+  /** @internal The read state per thread. */
+  readonly reads: Reads;
   private readonly services: Services;
   private readonly writer: Writer;
   private readonly path: string;
@@ -95,6 +98,7 @@ export class Space {
     this.domain = state.domain;
     this.resource = resourceOf(state);
     this.path = `/spaces/${state.id}`;
+    this.reads = new Reads(services, state);
     this.writer = new Writer(services, state, () => this.members.list());
     this.members = new Members(services, state, this.writer);
     this.files = new Files(services, state, this.writer);
@@ -192,6 +196,7 @@ export class Space {
     this.state = {
       ...state, sequence: Math.max(state.sequence, before.sequence), read: Math.max(state.read, before.read), mentioned: Math.max(state.mentioned, before.mentioned),
     };
+    this.reads.noteState(state);
     if (state.epoch !== before.epoch) this.writer.forgetKey();
     if (state.expired > before.expired) this.discardExpired(state.expired);
     const { title } = state;
@@ -207,6 +212,7 @@ export class Space {
   rewind(state: wire.Space): void {
     this.state = state;
     this.writer.forgetKey();
+    this.reads.rewind(state);
     this.members.changes.discardCopy();
     for (const timeline of this.timelines.values()) timeline.reload();
   }
@@ -227,6 +233,7 @@ export class Space {
       if (sequence > this.state.sequence) this.state = { ...this.state, sequence, updated: created.toJSON() };
       if (kind === 'text' && accounts.includes(account)) this.state = { ...this.state, mentioned: Math.max(this.state.mentioned, sequence) };
     }
+    for (const message of stored) this.reads.noteMessage(message);
     for (const { sender, sequence } of stored) this.noteRead(sender, sequence);
     return messages;
   }

@@ -5,6 +5,8 @@ import type { Messaging } from '../schema';
 export const basePath = '/api/v1/messaging';
 export const maxMessageBytes = 64 << 10;
 export const maxMentions = 100;
+export const mentionAll = 'all@mention.invalid';
+export const mentionHere = 'here@mention.invalid';
 export const maxPageSize = 200;
 export const maxWatched = 200;
 
@@ -29,14 +31,21 @@ export type NewSpace = Messaging['NewSpace'];
 
 export type Message = Messaging['Message'];
 
+export type Unread = Messaging['Unread'];
+export type UnreadThread = Messaging['UnreadThread'];
+export type UnreadMention = Messaging['UnreadMention'];
+export type AccountStatus = Messaging['AccountStatus'];
+/** Shows an account as active without suppressing Web Push. */
+export type PresenceActivity = '' | 'background' | 'meeting';
+
 export type Messages = Messaging['Messages'];
 export type Problem = Partial<Messaging['Problem']>;
 
 // OpenAPI does not describe the WebSocket's messages.
 export type Command =
   | { type: 'authenticate'; authorization: string; proof: string }
-  | { type: 'presence'; state: Presence }
-  | { type: 'watch'; accounts: readonly string[] }
+  | { type: 'presence'; state: Presence; activity?: PresenceActivity }
+  | { type: 'watch'; accounts: readonly string[]; details: boolean }
   | { type: 'typing'; space: string; thread: number };
 
 export type Event =
@@ -47,7 +56,8 @@ export type Event =
   | { type: 'preview'; space: string; sequence: number }
   | { type: 'read'; space: string; account: string; sequence: number }
   | { type: 'typing'; space: string; account: string; thread?: number }
-  | { type: 'presence'; account: string; state: Presence }
+  | { type: 'presence'; account: string; state: Presence; activity?: PresenceActivity }
+  | { type: 'status'; statuses?: AccountStatus[] }
   | { type: 'resync' };
 
 export const isSpaceId = (id: string): boolean => /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/.test(id);

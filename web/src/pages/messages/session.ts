@@ -26,6 +26,7 @@ async function startClient(app: Shell, device: string): Promise<MessagingClient>
   const client = await MessagingClient.start({
     origin: location.origin, account: await account.do.accountName(), agent: account.do, kms: account.keys,
     keyring: account.remote<Backend['keyring'], keyof Backend['keyring']>('keyring'),
+    tracksThreads: true,
     outbox: account.remote<Backend['outbox'], keyof Backend['outbox']>('outbox'),
   });
   const ended = new AbortController();

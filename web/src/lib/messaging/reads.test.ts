@@ -1,0 +1,50 @@
+import { afterEach, beforeEach, expect, test, vi } from 'vitest';
+import { Failure } from '../api';
+import { Reads } from './reads';
+import type { Services } from './services';
+import type * as wire from './wire';
+
+const account = 'u_bob@example.org';
+const allRead = { id: 's', sequence: 4, version: 4, read: 4, mentioned: 0, unread: { threads: [], mentions: [] } as wire.Unread } as wire.Space;
+const withReply = { ...allRead, unread: { threads: [{ thread: 1, first: 2, last: 2, count: 1 }], mentions: [{ thread: 1, sequence: 2 }] } };
+const mention = { sequence: 5, version: 5, thread: 1, kind: 'text', sender: 'u_alice@example.org', accounts: [account] } as wire.Message;
+
+function createReads(initial: wire.Space, fetched = allRead) {
+  const call = vi.fn((..._request: unknown[]) => Promise.resolve(fetched));
+  const reads = new Reads({ backend: { account, tracksThreads: true }, transport: { call }, changed: vi.fn() } as unknown as Services, initial);
+  return { reads, call };
+}
+
+beforeEach(() => void vi.useFakeTimers());
+afterEach(() => void vi.useRealTimers());
+
+test('a message that overtakes a state counts once, and its deletion removes the mention', async () => {
+  const { reads } = createReads(withReply);
+  reads.markRead(1, 2);
+  reads.noteMessage(mention);
+  reads.noteMessage(mention);
+  await vi.runAllTimersAsync();
+  expect([reads.countUnread(), reads.getPosition(1), reads.hasMention(1), reads.hasMention(0)]).toEqual([1, 4, true, false]);
+  reads.noteMessage({ ...mention, version: 6, accounts: [] });
+  expect([reads.countUnread(), reads.hasMention()]).toEqual([1, false]);
+});
+
+test('a mark made offline is sent with the next state, and an outdated state does not undo it', async () => {
+  const { reads, call } = createReads(withReply);
+  call.mockRejectedValueOnce(new Failure('network'));
+  reads.markRead(1, 2);
+  for (let i = 0; i < 2; i++) {
+    await vi.runAllTimersAsync();
+    reads.noteState(withReply);
+    expect(reads.countUnread()).toBe(0);
+  }
+  expect(call).toHaveBeenNthCalledWith(2, 'PATCH', '/spaces/s/settings/read', { thread: 1, read: 2, mentions: [] });
+});
+
+test('an appliance of an earlier release gets the position of the space', async () => {
+  const { reads, call } = createReads({ id: 's', sequence: 4, version: 4, read: 1, mentioned: 3 } as wire.Space);
+  expect([reads.countUnread(0), reads.hasMention()]).toEqual([3, true]);
+  reads.markRead(0, 4);
+  await vi.runAllTimersAsync();
+  expect(call).toHaveBeenCalledWith('PATCH', '/spaces/s/settings', { read: 4 });
+});

@@ -1,0 +1,162 @@
+// The account's read state in the threads of one space. Thread 0 has the messages that are not replies.
+
+import type { Services } from './services';
+import { hasCode } from './transport';
+import { computeUnread, readSummary } from './unread';
+import type { Arrival, Mark } from './unread';
+import type * as wire from './wire';
+
+const syncIntervalMs = 300;
+const maxMarkedMentions = 200;
+
+/** Marks apply at once. After a failure they are sent again with the next state of the space. */
+export class Reads {
+  /** The threads that a device has marked as unread. A view that is already open must leave them so. */
+  readonly held = new Set<number>();
+  private readonly services: Services;
+  private readonly path: string;
+  private readonly arrivals = new Map<number, Arrival>();
+  private readonly marks = new Map<number, Mark>();
+  private state: wire.Space;
+  private computed: wire.Unread | null = null;
+  private queue: Promise<unknown> = Promise.resolve();
+  private isSyncQueued = false;
+  private hasFetched = false;
+
+  constructor(services: Services, state: wire.Space) {
+    this.services = services;
+    this.state = state;
+    this.path = `/spaces/${state.id}`;
+  }
+
+  /** The unread threads and mentions, the latest first. */
+  get snapshot(): wire.Unread {
+    this.computed ??= computeUnread(this.state, this.arrivals.values(), this.marks);
+    return this.computed;
+  }
+
+  /** False if the space is on an appliance of an earlier release. */
+  get isPerThread(): boolean {
+    return this.state.unread !== undefined;
+  }
+
+  findThread(thread: number): wire.UnreadThread | undefined {
+    return this.snapshot.threads.find((entry) => entry.thread === thread);
+  }
+
+  /** Returns the sequence number after which other members' messages in a thread are unread. */
+  getPosition(thread: number): number {
+    const entry = this.findThread(thread);
+    return entry ? entry.first - 1 : [...this.arrivals.keys()].reduce((a, b) => Math.max(a, b), this.state.sequence);
+  }
+
+  /** Counts in one thread, or in the whole space. A result above 99 is a lower bound. */
+  countUnread(thread?: number): number {
+    return this.snapshot.threads.reduce((sum, entry) => sum + (entry.thread === (thread ?? entry.thread) ? entry.count : 0), 0);
+  }
+
+  hasMention(thread?: number): boolean {
+    return this.snapshot.mentions.some((entry) => entry.thread === (thread ?? entry.thread));
+  }
+
+  /** Marks a thread as read up to a sequence number, and single mentions beyond it. */
+  markRead(thread: number, read: number, mentions: readonly number[] = []): void {
+    const earlier = this.marks.get(thread) ?? { read: 0, mentions: [] };
+    this.marks.set(thread, { read: Math.max(read, earlier.read), mentions: [...earlier.mentions, ...mentions].slice(-maxMarkedMentions) });
+    this.invalidate();
+    this.scheduleSync();
+  }
+
+  /** Marks a message and the later ones of its thread as unread. */
+  markUnread(thread: number, sequence: number): Promise<void> {
+    this.held.add(thread);
+    return this.enqueueWrite(() => this.services.transport.call('PATCH', `${this.path}/settings/read`, { thread, unread: sequence }));
+  }
+
+  markAllRead(): Promise<void> {
+    const read = this.snapshot.threads[0]?.last ?? 0;
+    return this.enqueueWrite(() => this.markSpace(read)).then(() => this.held.clear());
+  }
+
+  /** Sends the marks and fetches the state. */
+  scheduleSync(): void {
+    if (this.isSyncQueued || !this.services.backend.tracksThreads) return;
+    this.isSyncQueued = true;
+    this.queue = this.queue.then(async () => {
+      this.isSyncQueued = false;
+      await this.synchronize().catch(() => undefined);
+      await new Promise((resolve) => setTimeout(resolve, syncIntervalMs));
+    });
+  }
+
+  noteMessage({ sequence, version, thread = 0, kind, sender, accounts, revision }: wire.Message): void {
+    const { account } = this.services.backend;
+    if (!this.services.backend.tracksThreads) return;
+    if (version <= (this.arrivals.get(sequence)?.version ?? this.state.version) || sender === account) return;
+    const mention = kind === 'text' && accounts?.includes(account) === true;
+    this.arrivals.set(sequence, { sequence, version, thread, mention });
+    if (mention && revision && sequence <= this.state.sequence && this.findThread(thread)) this.scheduleSync(); // an edit may have added it
+    this.invalidate();
+  }
+
+  /** Takes a state that was fetched elsewhere. One that differs may predate an own write, so it is fetched again. */
+  noteState(state: wire.Space): void {
+    if (!this.hasFetched && state.version >= this.state.version) this.adoptState(state);
+    const differs = this.hasFetched && JSON.stringify(readSummary(state)) !== JSON.stringify(readSummary(this.state));
+    if (differs || this.marks.size > 0 || (this.hasFetched && this.arrivals.size > 0)) this.scheduleSync();
+  }
+
+  /** Discards all that is known beyond an earlier state. */
+  rewind(state: wire.Space): void {
+    this.arrivals.clear();
+    this.marks.clear();
+    this.adoptState(state);
+  }
+
+  private enqueueWrite(write: () => Promise<void>): Promise<void> {
+    const done = this.queue.then(() => this.synchronize(write));
+    this.queue = done.catch(() => undefined);
+    return done;
+  }
+
+  private async synchronize(write?: () => Promise<void>): Promise<void> {
+    const sent = [...this.marks];
+    for (const [thread, mark] of sent) await this.sendMark(thread, mark);
+    await write?.();
+    const state = await this.services.transport.call<wire.Space>('GET', this.path);
+    for (const [thread, mark] of sent) if (this.marks.get(thread) === mark) this.marks.delete(thread);
+    this.holdRewoundThreads(state);
+    this.hasFetched = true;
+    this.adoptState(state);
+  }
+
+  private async sendMark(thread: number, mark: Mark): Promise<void> {
+    if (!this.isPerThread) return this.markSpace(mark.read);
+    await this.services.transport.call('PATCH', `${this.path}/settings/read`, { thread, ...mark }).catch((e: unknown) => {
+      if (!hasCode(e, 'not_found')) throw e; // the thread has expired, or the node is of an earlier release: the next state tells
+    });
+  }
+
+  private markSpace(read: number): Promise<void> {
+    return this.services.transport.call('PATCH', `${this.path}/settings`, { read });
+  }
+
+  private holdRewoundThreads({ unread }: wire.Space): void {
+    const before = this.state.unread?.threads;
+    if (!before || !unread) return;
+    for (const { thread, first } of unread.threads) {
+      if (first < (before.find((entry) => entry.thread === thread)?.first ?? this.state.sequence + 1)) this.held.add(thread);
+    }
+  }
+
+  private adoptState(state: wire.Space): void {
+    this.state = state;
+    for (const { sequence, version } of this.arrivals.values()) if (version <= state.version) this.arrivals.delete(sequence);
+    this.invalidate();
+  }
+
+  private invalidate(): void {
+    this.computed = null;
+    this.services.changed();
+  }
+}

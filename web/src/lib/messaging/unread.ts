@@ -1,0 +1,52 @@
+// The unread messages of a space: the appliance's summary, and the messages that have arrived since.
+
+import type * as wire from './wire';
+
+/** What the read state needs to know of another member's message. */
+export interface Arrival {
+  readonly sequence: number;
+  readonly version: number;
+  readonly thread: number;
+  readonly mention: boolean;
+}
+
+/** A change of a thread's read state. */
+export interface Mark {
+  readonly read: number;
+  readonly mentions: readonly number[];
+}
+
+/** An appliance of an earlier release has one position, so all its unread messages count as thread 0. */
+export function readSummary({ unread, read, sequence, mentioned }: wire.Space): wire.Unread {
+  return unread ?? {
+    threads: sequence > read ? [{ thread: 0, first: read + 1, last: sequence, count: sequence - read }] : [],
+    mentions: mentioned > read ? [{ thread: 0, sequence: mentioned }] : [],
+  };
+}
+
+/** Applies later messages, and the marks that the appliance has not confirmed, to a state's summary. */
+export function computeUnread(state: wire.Space, arrivals: Iterable<Arrival>, marks: ReadonlyMap<number, Mark>): wire.Unread {
+  const summary = readSummary(state);
+  const threads = new Map(summary.threads.map((entry) => [entry.thread, entry]));
+  const mentions = new Map(summary.mentions.map((entry) => [entry.sequence, entry]));
+  for (const [thread, { read }] of marks) {
+    const entry = threads.get(thread);
+    if (entry && read < entry.last) threads.set(thread, { ...entry, first: Math.max(entry.first, read + 1) });
+    else threads.delete(thread);
+  }
+  for (const { sequence, thread, mention } of arrivals) {
+    if (!mention) mentions.delete(sequence);
+    if (sequence <= Math.max(state.sequence, marks.get(thread)?.read ?? 0)) continue;
+    const { first = sequence, last = sequence, count = 0 } = threads.get(thread) ?? {};
+    threads.set(thread, { thread, first: Math.min(first, sequence), last: Math.max(last, sequence), count: count + 1 });
+    if (mention) mentions.set(sequence, { thread, sequence });
+  }
+  const isUnread = ({ thread, sequence }: wire.UnreadMention): boolean => {
+    const mark = marks.get(thread);
+    return !mark || (sequence > mark.read && !mark.mentions.includes(sequence));
+  };
+  return {
+    threads: [...threads.values()].sort((a, b) => b.last - a.last),
+    mentions: [...mentions.values()].filter(isUnread).sort((a, b) => b.sequence - a.sequence),
+  };
+}
