@@ -31,8 +31,8 @@ type Stats struct {
 // Hub routes events by account. It is safe for concurrent use.
 type Hub struct {
 	mu       sync.Mutex
-	accounts map[string]set               // subscriptions by their own account
-	watchers map[string]set               // subscriptions by the accounts whose presence they follow
+	accounts map[string]set                 // subscriptions by their own account
+	watchers map[string]set                 // subscriptions by the accounts whose presence they follow
 	remote   map[string]map[string]presence // by node and account
 	peers    map[string]*peer
 	stats    Stats

@@ -26,7 +26,7 @@ var ErrSnapshotNeeded = errors.New("hub: the batch needs an earlier snapshot")
 type delivery struct {
 	Recipients []string        `json:"recipients"`
 	Frame      json.RawMessage `json:"frame"`
-	StatusOf string `json:"statusOf,omitempty"` // the account whose status the frame carries
+	StatusOf   string          `json:"statusOf,omitempty"` // the account whose status the frame carries
 }
 
 // batch is what one node sends to another.

@@ -18,8 +18,9 @@ var (
 	getPosition = Domain.Query(`SELECT last_read FROM msg_read WHERE space = ? AND account = ? AND thread = ?`)
 	setPosition = Domain.Query(`INSERT INTO msg_read (space, account, thread, last_read) VALUES (?, ?, ?, ?)
 		ON CONFLICT (space, account, thread) DO UPDATE SET last_read = excluded.last_read`)
+	// "+ 0" keeps SQLite from scanning the whole space in the order of its threads.
 	keepPositions = Domain.Query(`INSERT INTO msg_read (space, account, thread, last_read)
-		SELECT DISTINCT m.space, m.account, g.thread, m.last_read FROM msg_member m CROSS JOIN msg_message g
+		SELECT DISTINCT m.space, m.account, g.thread + 0, m.last_read FROM msg_member m CROSS JOIN msg_message g
 		WHERE m.space = ? AND m.account = ? AND g.space = m.space AND g.sequence > m.last_read AND g.sequence <= ? ON CONFLICT DO NOTHING`)
 	advancePositions         = Domain.Query(`UPDATE msg_read SET last_read = ? WHERE space = ? AND account = ? AND last_read < ?`)
 	deletePosition           = Domain.Query(`DELETE FROM msg_read WHERE space = ? AND account = ? AND thread = ?`)

@@ -21,7 +21,7 @@ var (
 	findSpace   = Domain.Query(`SELECT id FROM msg_space WHERE id = ? OR pair = ? ORDER BY pair IS NULL`)
 	insertSpace = Domain.Query(`INSERT INTO msg_space (id, domain, pair, moderated, title_sender, title_key, members, external, epoch, sequence, version, updated, creator)
 		VALUES (?, ?, ?, ?, '', '', 0, FALSE, 0, 0, 0, ?, ?)`)
-	setTitle    = Domain.Query(`UPDATE msg_space SET title_sender = ?, title_key = ?, title = ? WHERE id = ?`)
+	setTitle  = Domain.Query(`UPDATE msg_space SET title_sender = ?, title_key = ?, title = ? WHERE id = ?`)
 	setNotify = Domain.Query(`UPDATE msg_member SET notify = ? WHERE space = ? AND account = ?`)
 )
 

@@ -41,8 +41,8 @@ type Command struct {
 	Thread   int64    `json:"thread,omitempty"`
 	State    string   `json:"state,omitempty"`
 	Accounts []string `json:"accounts,omitempty"`
-	Activity string `json:"activity,omitempty"`
-	Details bool `json:"details,omitempty"`
+	Activity string   `json:"activity,omitempty"`
+	Details  bool     `json:"details,omitempty"`
 }
 
 // Event is a frame from the server.
@@ -56,7 +56,7 @@ type Event struct {
 	Thread   int64    `json:"thread,omitempty"`
 	State    string   `json:"state,omitempty"`
 
-	Activity string `json:"activity,omitempty"`
+	Activity string          `json:"activity,omitempty"`
 	Statuses []AccountStatus `json:"statuses,omitempty"`
 
 	// Appended tells the publishers of this node that Message is new. It is not sent.
