@@ -66,11 +66,14 @@ const (
 // accountPages are the addresses of the pages about the account of who looks at them.
 var accountPages = []string{"/account", "/sign-in", "/sign-in/callback", "/sign-up", "/reset-password", "/authorize", "/device"}
 
+// shellPages are the paths of the views in a signed-in user's navigation.
+var shellPages = []string{"/messages", "/activity", "/calls", "/recordings"}
+
 // changePassword is where password managers look for the page on which a password is changed:
 // https://w3c.github.io/webappsec-change-password-url/.
 const changePassword = "/.well-known/change-password"
 
-// Handler serves the page at /, /m/{room}, /watch/{room}, /messages and those of the account, and its assets; where there are embedders,
+// Handler serves the page at /, /m/{room}, /watch/{room} and the paths of the shell and the account, and its assets; where there are embedders,
 // to them the room at /embed/{room} and the SDK. Every other path is not found, every other method not allowed.
 func Handler(cfg Config) http.Handler {
 	h, err := newHandler(cfg, FS())
@@ -263,10 +266,10 @@ func pack(content io.Reader) []byte {
 	return out.Bytes()
 }
 
-// isPage tells whether an address shows the page: the start page, an account, a room, its broadcast, or messages.
+// isPage reports whether a path belongs to the web client's page.
 func isPage(p string) bool {
 	return p == "/" || slices.Contains(accountPages, p) || isRoom(p, "/m/") || isRoom(p, "/watch/") ||
-		p == "/messages" || isRoom(p, "/messages/")
+		slices.Contains(shellPages, p) || isRoom(p, "/messages/")
 }
 
 // isRoom tells whether an address is that of a room, below a folder.

@@ -54,6 +54,9 @@ func TestWhichPathsShowThePage(t *testing.T) {
 		"/sign-up":                          200,
 		"/reset-password":                   200,
 		"/messages":                         200,
+		"/activity":                         200,
+		"/calls":                            200,
+		"/recordings":                       200,
 		"/messages/0b6f3f0e-7a52":           200,
 		"/messages/":                        404,
 		"/account/":                         404,
@@ -165,7 +168,11 @@ func TestTheFirstLoadIsSmall(t *testing.T) {
 	if response.Header.Get("Content-Encoding") != "gzip" || size >= len(page) {
 		t.Errorf("the page is not compressed: %v", response.Header)
 	}
+	language := 0 // a guest loads one, so the largest counts
 	for name, a := range mustHandler(t).assets {
+		if strings.HasPrefix(name, "/assets/language-") {
+			language = max(language, len(a.packed()))
+		}
 		if !strings.Contains(page, name) && !strings.HasPrefix(name, "/assets/worker-") {
 			continue
 		}
@@ -179,6 +186,11 @@ func TestTheFirstLoadIsSmall(t *testing.T) {
 			t.Errorf("%s: other bytes, %v, or the ETag of those that are not compressed", name, err)
 		}
 	}
+	if language == 0 {
+		t.Error("the build has no language file")
+	}
+	size += language
+	t.Logf("first load: %d bytes", size)
 	if size > most {
 		t.Errorf("the first load has %d bytes, %d are allowed", size, most)
 	}

@@ -23,7 +23,7 @@ export default defineConfig({
         // One file for the first load, which compresses better than the pieces that lazy chunks share.
         codeSplitting: { groups: [{ name: 'index', tags: ['$initial'] }] },
         entryFileNames: 'assets/[name]-[hash].js',
-        chunkFileNames: 'assets/[name]-[hash].js',
+        chunkFileNames: ({ facadeModuleId }) => `assets/${facadeModuleId?.endsWith('/client/index.ts') ? 'language' : '[name]'}-[hash].js`,
         assetFileNames: 'assets/[name]-[hash][extname]',
       },
     },
@@ -42,6 +42,7 @@ export default defineConfig({
   optimizeDeps: { exclude: ['ts-mls'] }, // so that the plugin sees it
   test: {
     include: ['src/**/*.test.ts', 'sdk/src/**/*.test.ts'], environment: 'node', testTimeout: 30_000,
+    setupFiles: ['src/ui/testing/setup.ts'],
     reporters: ['default', resultsReporter],
     server: { deps: { inline: ['ts-mls'] } },
   },

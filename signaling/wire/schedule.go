@@ -64,6 +64,12 @@ type Schedule struct {
 	Meetings []ScheduledMeeting `json:"meetings"`
 }
 
+// MeetingAccess is the response to GET /api/v1/access: what the caller may do without a bearer token.
+type MeetingAccess struct {
+	Create bool `json:"create"` // create meetings
+	Join   bool `json:"join"`   // join meetings by link
+}
+
 // ShareAddress is the response to GET /api/v1/address. Exactly one field is set.
 type ShareAddress struct {
 	// The origin at which other devices can reach the server, as in "https://192.168.1.20:8443".

@@ -308,6 +308,7 @@ func TestDocumentation(t *testing.T) {
 	check("POST /api/v1/schedule", &wire.ScheduleRequest{})
 	check("POST /api/v1/schedule", &wire.ScheduledMeeting{})
 	check("GET /api/v1/schedule", &wire.Schedule{})
+	check("GET /api/v1/access", &wire.MeetingAccess{})
 	check("GET /api/v1/address", &wire.ShareAddress{})
 	check("GET /api/v1/meetings/{room}/encryption", &wire.RoomEncryption{})
 	check("GET /api/v1/dial-in", &wire.DialIn{})

@@ -86,6 +86,7 @@ func New(svc *signaling.Service, cfg Config, log *slog.Logger) *Handler {
 		{http.MethodGet, "/api/v1/meetings/{room}/invitation.ics", h.invitation},
 		{http.MethodGet, "/api/v1/meetings/{room}/encryption", h.describeEncryption},
 		{http.MethodPost, "/api/v1/codes", h.findRoom},
+		{http.MethodGet, "/api/v1/access", h.serveAccess},
 		{http.MethodGet, "/api/v1/address", h.serveShareAddress},
 		{http.MethodGet, "/api/v1/dial-in", h.serveDialIn},
 	} {
@@ -102,7 +103,7 @@ func New(svc *signaling.Service, cfg Config, log *slog.Logger) *Handler {
 
 // Patterns are the paths to mount the Handler at.
 func Patterns() []string {
-	return []string{"/ws", "/api/v1/meetings", "/api/v1/meetings/", "/api/v1/codes", "/api/v1/schedule", "/api/v1/address", "/api/v1/dial-in"}
+	return []string{"/ws", "/api/v1/meetings", "/api/v1/meetings/", "/api/v1/codes", "/api/v1/schedule", "/api/v1/address", "/api/v1/dial-in", "/api/v1/access"}
 }
 
 // ServeHTTP implements http.Handler.

@@ -46,7 +46,11 @@ async function fill(p, values) {
   await p.page.keyboard.press('Enter')
 }
 const problem = (p) => until(`${p.name} is told of a problem`, () => p.do(() => document.querySelector('.problem:not([hidden])')?.textContent))
-const signedIn = (p, name) => until(`${name} is in the corner`, async () => (await p.do(() => document.querySelector('.corner-who')?.textContent))?.includes(name))
+const signedIn = (p, name) => until(`${name} is in the navigation`, async () => (await p.do(() => document.querySelector('.shell-user')?.textContent))?.includes(name))
+async function openAccount({ page }) {
+  await page.click('[data-action=account-menu]')
+  await page.click('[data-action=account]')
+}
 const signedOut = (p) => until(`${p.name} is signed out`, () => p.do(() => window.sotto.account.state.user === null && window.sotto.account.state.service === 'there'))
 /** Calls the client of the key service; a refusal is its code. */
 const keys = (p, method, ...args) => p.do(([m, a]) => window.sotto.account.keys[m](...a).then((r) => r, (e) => e.code), [method, args])
@@ -83,7 +87,7 @@ test('she signs in elsewhere; a wrong password and an unknown address get one an
   assert.equal(await problem(bob), wrong)
   await fill(bob, { email: 'alice@localhost', password })
   await signedIn(bob, 'Alice Moreau')
-  await bob.do(() => document.querySelector('.corner a').click())
+  await openAccount(bob)
   const devices = () => bob.do(() => [...document.querySelectorAll('.devices li')].map((d) => d.textContent))
   const [first, second] = await until('both devices', async () => (await devices()).length === 2 && devices())
   assert.match(first, /Firefox · Linux.*This browser/)
@@ -106,7 +110,7 @@ test('signed out everywhere, the other browser is out as well', { timeout: 300_0
     return window.sotto.account.state.ended === 'revoked'
   }))
   assert.match(await alice.do(() => document.querySelector('.notice.warn').textContent), /You were signed out/)
-  await alice.do(() => document.querySelector('.corner a').click())
+  await alice.page.click('.corner a')
   await fill(alice, { password }) // the address is remembered
   await signedIn(alice, 'Alice Moreau')
 })
@@ -119,7 +123,7 @@ test('an invitation link makes an account', { timeout: 300_000 }, async () => {
 })
 
 test('a name and a password are changed', { timeout: 300_000 }, async () => {
-  await bob.do(() => document.querySelector('.corner a').click())
+  await openAccount(bob)
   await fill(bob, { name: 'Bob Berg' })
   await signedIn(bob, 'Bob Berg')
   const another = 'eight loud geese at noon'

@@ -120,7 +120,7 @@ test('an invited administrator enrolls a passkey, which also opens the console o
   await submit(page, { name: '田中 美緒', password })
   await click(page, 'add-passkey')
   const codes = await saveRecoveryCodes(page, 'codes-ja')
-  await see(page, '.corner-who')
+  await see(page, '.shell-user')
 
   await signOut(page)
   await submit(page, { email, password })
@@ -138,7 +138,7 @@ test('an invited administrator enrolls a passkey, which also opens the console o
   await submit(page, { email, code: reset, 'new-password': password })
   await click(page, 'use-recovery')
   await submit(page, { 'recovery-code': codes[0] })
-  await see(page, '.corner-who')
+  await see(page, '.shell-user')
 
   await page.goto(lab.url)
   await click(page, 'passkey-sign-in')

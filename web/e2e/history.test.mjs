@@ -131,7 +131,7 @@ test('drafts outlast an edit, a panel, another space and a change of language, a
   await alice.see('.msg-who h2', 'Bob Ito')
   assert.equal(await page.inputValue('textarea:focus'), '')
   await alice.openSpace('Plans')
-  await page.selectOption('.msg-sidebar [data-action=language]', 'ja')
+  for (const action of ['account-menu', 'language-ja']) await alice.click(action)
   await alice.see('.msg-sidebar h1', 'メッセージ')
   assert.equal(await page.inputValue('textarea:focus'), 'main draft')
   assert.deepEqual([...alice.errors, ...bob.errors], [])

@@ -30,8 +30,8 @@ export async function signIn(browser, server, email, options = {}) {
 }
 
 export async function openList(page) {
-  await click(page, '[data-action=recordings]')
-  await see(page, '[data-dialog=recordings]')
+  await click(page, 'a[href="/recordings"]')
+  await see(page, '[data-view=recordings]')
 }
 
 /** Calls an API of the appliance as the page's user. */

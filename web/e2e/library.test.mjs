@@ -201,7 +201,7 @@ test('a legal hold keeps what the owner, the operator and retention would delete
 
 test('the owner deletes it, with its tracks and escrow', options, async () => {
   await confirm(ann, 'delete', 'recording-delete')
-  await see(ann, '[data-dialog=recordings] .help', 'You have no recordings')
+  await see(ann, '[data-view=recordings] .help', 'You have no recordings')
   await until('no copy is left', async () => listDirectories().length + (await meeting.listObjects?.() ?? []).length === 0)
   assert.deepEqual(await listStored(), [])
   assert.match(readActivity(), /recording\.deleted.*owner/)

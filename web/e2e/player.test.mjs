@@ -88,7 +88,7 @@ test('the list and its dialogs fit in both languages, also on a phone', { timeou
     const page = await signIn(cr, server, ann.email, { locale, viewport })
     const review = async (dialog) => {
       await page.screenshot({ path: join(pictures, `${dialog}-${name}.png`), animations: 'disabled' })
-      assert.ok(await page.$eval(`[data-dialog=${dialog}]`, (e) => e.scrollWidth <= e.clientWidth), `${dialog} overflows`)
+      assert.ok(await page.$eval(`[data-dialog=${dialog}], [data-view=${dialog}]`, (e) => e.scrollWidth <= e.clientWidth), `${dialog} overflows`)
     }
     await openList(page)
     await see(page, '.recordings strong', 'Budget <b>2027</b>')
@@ -178,7 +178,7 @@ test('a share needs an account, and is not listed without its key', { timeout },
   const page = await signIn(cr, server, eve.email)
   await openList(page)
   await until('the KMS has refused the key', () => page.evaluate(() => document.querySelector('.recordings li[data-state=unreadable]') !== null))
-  await see(page, '[data-dialog=recordings]', 'You have no recordings.')
+  await see(page, '[data-view=recordings]', 'You have no recordings.')
   assert.deepEqual(await listTitles(page), [])
 })
 

@@ -179,6 +179,8 @@ function play({ people = [], me = {}, refuse = {}, account, ...joined }) {
     if (path.startsWith('/whep/')) return new Response('[]', { status: 201, headers: { Location: '/whep/session' } })
     if (path.endsWith('/token')) return json(200, { token: 't', role: me.host ? 'host' : 'participant', expiresAt: 0 })
     if (path.endsWith('/schedule')) return json(200, { meetings: [] })
+    if (path === '/api/v1/access') return json(200, { create: true, join: true })
+    if (path.startsWith('/api/v1/messaging/')) return json(404, { code: 'not_found', error: { code: 'not_found' } })
     if (path === '/api/v1/library') return json(200, { entries: [] })
     if (path.endsWith('/recordings')) return json(200, { recordings: [] })
     if (path.endsWith('/encryption')) return json(200, { policy: 'preferred', fallback: (joined.encryption?.fallback ?? []).map(({ kind }) => kind) })

@@ -22,9 +22,11 @@ import type { TestHandle, WatchHandle } from './pages/meeting/handle';
 import { pickLanguage, setLanguage } from './ui/i18n';
 import { parseRoute } from './lib/route';
 import { preference } from './lib/settings';
+import { loadAllClientText, loadClientText } from './ui/text/client';
 import { showTheme } from './ui/theme';
 import { PageLoadError } from './ui/components/lazy';
 import { listenToKeys } from './pages/meeting/controls/shortcuts';
+import { announceMeetingToTabs } from './pages/meeting/othertabs';
 import { Root } from './pages/root';
 
 declare global {
@@ -37,6 +39,7 @@ if (location.pathname === '/sign-in/callback') captureProviderResponse('/sign-in
 const { options, room, watch, framed } = parseRoute(new URL(location.href));
 const language = pickLanguage(options.language ?? preference('language'), navigator.languages);
 setLanguage(language);
+const textLoaded = loadClientText(language).catch(loadAllClientText).catch(reportError); // any language is better than none
 showTheme(options.theme);
 
 const audioContainer = Object.assign(document.createElement('div'), { hidden: true });
@@ -48,7 +51,8 @@ function startMeeting(entry?: Entry): App {
   const app = new App(options, language, audioContainer, entry);
   Object.defineProperty(window, 'sotto', { value: testHandle(app) });
   listenToKeys(app);
-  addEventListener('popstate', () => void app.open());
+  if (!framed) announceMeetingToTabs(app);
+  addEventListener('popstate', (event) => void app.navigation.traverse(event));
   addEventListener('online', () => app.networkChanged());
   addEventListener('pagehide', () => app.room.leave());
   // Browsers block audio until a user gesture.
@@ -56,8 +60,10 @@ function startMeeting(entry?: Entry): App {
   addEventListener('keydown', () => app.state.soundBlocked && app.soundOn(), { capture: true });
   navigator.mediaDevices?.addEventListener('devicechange', () => void app.devicesChanged());
   void app.open(); // selects the screen, so that only its code is loaded
-  render(<Root app={app} />, document.body);
-  document.body.append(audioContainer); // after the first render, which would reuse the element
+  void textLoaded.then(() => {
+    render(<Root app={app} />, document.body);
+    document.body.append(audioContainer); // after the first render, which would reuse the element
+  });
   return app;
 }
 
@@ -69,7 +75,8 @@ function startFramed(): void {
 }
 
 function loadViewer(): void {
-  import('./pages/meeting/broadcast/startviewer').then(({ startViewer }) => startViewer(room, audioContainer), () => render(<PageLoadError />, document.body));
+  import('./pages/meeting/broadcast/startviewer').finally(() => textLoaded)
+    .then(({ startViewer }) => startViewer(room, audioContainer), () => render(<PageLoadError />, document.body));
 }
 
 addEventListener('pageshow', (e) => e.persisted && location.reload()); // pagehide ended the session

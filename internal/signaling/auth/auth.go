@@ -114,6 +114,11 @@ func (a *Accounts) IssueSeat(ctx context.Context, p signaling.Principal) (string
 	return a.Tokens.IssueSeat(ctx, p)
 }
 
+// AllowsJoining reports whether the caller may join meetings by link.
+func (a *Accounts) AllowsJoining(ctx context.Context) bool {
+	return a.Account(ctx) != "" || a.guestsAllowed()
+}
+
 // guestsAllowed reports whether users without an account may join. They may until the organisation
 // has published a policy that forbids it; the last policy is kept across restarts.
 func (a *Accounts) guestsAllowed() bool {

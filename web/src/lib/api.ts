@@ -1,7 +1,7 @@
 // The HTTP calls of the client: open a meeting, get a join token, get one to
 // watch. Those of WHEP are in whep.ts.
 
-import type { CodeReply, CodeRequest, DialIn, FindReply, FindRequest, HTTPError, Meeting, MeetingRequest, RoomEncryption, Schedule, ScheduleRequest, ScheduledMeeting, ShareAddress, TokenReply, TokenRequest, WatchReply, WatchRequest } from './wire';
+import type { CodeReply, CodeRequest, DialIn, FindReply, FindRequest, HTTPError, Meeting, MeetingAccess, MeetingRequest, RoomEncryption, Schedule, ScheduleRequest, ScheduledMeeting, ShareAddress, TokenReply, TokenRequest, WatchReply, WatchRequest } from './wire';
 
 /** An error with a stable code, such as `room_full` or `network`. */
 export class Failure extends Error {
@@ -142,6 +142,10 @@ export function fetchShareAddress(): Promise<ShareAddress> {
 
 export function fetchRoomEncryption(room: string): Promise<RoomEncryption> {
   return call<RoomEncryption>('GET', `/api/v1/meetings/${encodeURIComponent(room)}/encryption`);
+}
+
+export function fetchMeetingAccess(): Promise<MeetingAccess> {
+  return call<MeetingAccess>('GET', '/api/v1/access');
 }
 
 export function fetchDialIn(): Promise<DialIn> {

@@ -8,11 +8,16 @@ import { shareOrigin } from './sharing';
 export const accountPages = { '/account': 'mine', '/sign-in': 'sign-in', '/sign-up': 'sign-up', '/reset-password': 'reset', '/authorize': 'consent', '/device': 'device' } as const;
 export type AccountPage = (typeof accountPages)[keyof typeof accountPages];
 
+/** The paths of the views in a signed-in user's navigation. */
+export const viewPaths = { home: '/', messages: '/messages', activity: '/activity', calls: '/calls', recordings: '/recordings' } as const;
+/** `meeting` includes the preview and the page after a meeting. */
+export type View = keyof typeof viewPaths | 'meeting' | 'account';
+
 export interface Route {
+  view: View;
   room: string; // '' on the start page
   account: AccountPage | '';
-  messages: boolean;
-  back: string; // where to go after signing in: '/', a meeting, the messages page or an OAuth page
+  back: string; // where to go after signing in: a view, a meeting or an OAuth page
   watch: boolean; // its broadcast, without a seat
   framed: boolean; // by another page
   when: When | null;
@@ -35,15 +40,22 @@ export interface Options {
 }
 
 const roomPattern = /^[a-z0-9][a-z0-9-]{2,63}$/;
+const returnPattern = /^\/(?:m\/[a-z0-9-]+|authorize|device|(?:activity|calls|recordings|messages(?:\/[0-9a-f-]+)?)(?:\?[\w=&-]*)?)$/i;
+
+function findView(path: string): View {
+  if (path in accountPages) return 'account';
+  if (/^\/messages\/[0-9a-f-]+$/.test(path)) return 'messages';
+  return (Object.keys(viewPaths) as (keyof typeof viewPaths)[]).find((view) => viewPaths[view] === path) ?? 'home';
+}
 
 export function parseRoute(url: URL): Route {
   const query = url.searchParams;
   const match = /^\/(m|watch|embed)\/([^/]+)\/?$/.exec(url.pathname);
   return {
+    view: match ? 'meeting' : findView(url.pathname),
     room: (match?.[2] ?? '').toLowerCase(),
     account: accountPages[url.pathname as keyof typeof accountPages] ?? '',
-    messages: /^\/messages(\/[0-9a-f-]+)?$/.test(url.pathname),
-    back: /^\/(?:m\/[a-z0-9-]+|authorize|device|messages(?:\/[0-9a-f-]+)?)$/i.exec(query.get('to') ?? '')?.[0] ?? '/',
+    back: returnPattern.exec(query.get('to') ?? '')?.[0] ?? '/',
     watch: match?.[1] === 'watch',
     framed: match?.[1] === 'embed',
     when: whenOf(query),

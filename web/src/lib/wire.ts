@@ -2003,6 +2003,12 @@ export interface ScheduledMeeting {
   hostToken?: string;
 }
 
+/** MeetingAccess is the response to GET /api/v1/access: what the caller may do without a bearer token. */
+export interface MeetingAccess {
+  create: boolean;
+  join: boolean;
+}
+
 /** ShareAddress is the response to GET /api/v1/address. Exactly one field is set. */
 export interface ShareAddress {
   /** The origin at which other devices can reach the server, as in "https://192.168.1.20:8443". */

@@ -1,12 +1,15 @@
-// The root of the client: the current screen, its dialogs and the toasts.
+// The root of the client: the shell of a signed-in user, the current screen, its dialogs and the toasts.
 
 import { Fragment } from 'preact';
 import type { FunctionComponent, VNode } from 'preact';
 import { useLayoutEffect } from 'preact/hooks';
+import { isUserKnown } from '../lib/account/account';
+import type { AccountState } from '../lib/account/agent';
 import type { State } from '../lib/meeting/state';
+import type { Route } from '../lib/route';
 import { ErrorBoundary } from '../ui/components/boundary';
 import { DialogHost, closeDialog } from '../ui/components/dialog';
-import { lazy } from '../ui/components/lazy';
+import { PageLoadError, lazy } from '../ui/components/lazy';
 import { ToastHost } from '../ui/components/toast';
 import { useStore } from '../ui/hooks';
 import type { App } from './meeting/app';
@@ -18,29 +21,35 @@ import { RecordingsOverlay } from './meeting/recordings/recordingsoverlay';
 import { MeetingScreen } from './meeting/screen/screen';
 import type { ViewProps } from './meeting/viewprops';
 
-const screens: Record<State['screen'], FunctionComponent<ViewProps>> = {
-  preview: PreviewScreen,
-  meeting: MeetingScreen,
-  over: EndedScreen,
-  start: lazy(() => import('./meeting/start/startscreen').then((module) => module.StartScreen)),
-  account: lazy(() => import('./account/screen').then((module) => module.AccountScreen)),
-  messages: lazy<ViewProps>(() => import('./messages/page').then((page) => page.MessagesPage)),
-};
+const StartScreen = lazy(() => import('./meeting/start/startscreen').then((module) => module.StartScreen));
+const AccountScreen = lazy(() => import('./account/screen').then((module) => module.AccountScreen));
+const Shell = lazy(() => import('./shell/shell').then((module) => module.Shell), ShellLoadError);
+const FloatingControls = lazy(() => import('./shell/shell').then((module) => module.FloatingControls));
 
-/** The screen and its dialogs are mounted anew when this key changes. */
+const meetingScreens: Partial<Record<State['screen'], FunctionComponent<ViewProps>>> = { preview: PreviewScreen, over: EndedScreen };
+const layers = [MeetingLayer, CurrentDialog, RecordingsOverlay, ConsentDialog];
+
+/** The layers are mounted again when this key changes. */
 function getScreenKey({ screen, language, over, room }: State): string {
   return [screen, language, screen === 'over' && over, screen === 'preview' && room].join(' ');
 }
 
 export function Root({ app }: { app: App }): VNode {
   const state = useStore(app.store);
+  const route = useStore(app.navigation.route);
+  const account = useStore(app.account.store);
+  const hasShell = account.user !== null && !route.framed;
   useLayoutEffect(() => {
     document.documentElement.lang = state.language;
   }, [state.language]);
-  useLayoutEffect(() => closeDialog, [state.screen]);
-  const layers = [screens[state.screen], CurrentDialog, RecordingsOverlay, ConsentDialog];
+  useLayoutEffect(() => closeDialog, [route.view, route.view === 'meeting' && state.screen]);
+  useLayoutEffect(() => {
+    if (hasShell) for (const part of [FloatingControls, AccountScreen]) void part.preload(); // before an upgrade replaces the files
+  }, [hasShell]);
   return (
     <>
+      <ErrorBoundary>{hasShell && <Shell key={account.device} app={app} state={state} />}</ErrorBoundary>
+      <ErrorBoundary><PublicPage key={state.language} app={app} state={state} route={route} account={account} /></ErrorBoundary>
       <Fragment key={getScreenKey(state)}>
         {layers.map((Layer) => <ErrorBoundary><Layer app={app} state={state} /></ErrorBoundary>)}
       </Fragment>
@@ -48,4 +57,29 @@ export function Root({ app }: { app: App }): VNode {
       <ToastHost>{state.notices.map(({ id, tone, text }) => <div key={id} class={`notice ${tone}`} data-id={id}>{text}</div>)}</ToastHost>
     </>
   );
+}
+
+/** Meetings and the account pages work without the shell. */
+function ShellLoadError({ app: { navigation } }: ViewProps): VNode | null {
+  return navigation.view === 'meeting' || navigation.view === 'account' ? null : <PageLoadError />;
+}
+
+/** The pages outside a meeting that need no sign-in. The others redirect to it. */
+function PublicPage({ app, state, route, account }: ViewProps & { route: Route; account: AccountState }): VNode | null {
+  const isGuest = !account.user && isUserKnown(account);
+  const needsSignIn = !['home', 'meeting', 'account'].includes(route.view) && (isGuest || account.changed !== null);
+  useLayoutEffect(() => {
+    if (!needsSignIn || app.navigation.view !== route.view) return;
+    history.replaceState(null, '', `/sign-in?to=${encodeURIComponent(location.pathname + location.search)}`);
+    void app.open();
+  }, [needsSignIn]);
+  if (route.account) return <AccountScreen app={app} page={route.account} />;
+  return route.view === 'home' && isGuest ? <StartScreen app={app} state={state} /> : null;
+}
+
+function MeetingLayer(props: ViewProps): VNode | null {
+  const { app: { navigation }, state: { screen } } = props;
+  if (screen === 'meeting') return <MeetingScreen {...props} floatingControls={navigation.isFloating ? <FloatingControls {...props} /> : null} />;
+  const Screen = meetingScreens[screen];
+  return Screen && navigation.view === 'meeting' ? <Screen {...props} /> : null;
 }

@@ -1,26 +1,28 @@
-// Lets a tile that floats be dragged. Whoever cannot drag moves it by its menu.
+// Dragging for an element with the class `floating`. Its owner must also offer a way to move it by keyboard.
 
-const least = 6; // pixels; less is a click
+const minDistance = 6; // pixels; less is a click
 
-/** dropped: where its middle was let go, from the upper left of the element it stands in. */
-export function draggable(element: HTMLElement, dropped: (x: number, y: number) => void): void {
+/** `dropped` gets the element's center, relative to its parent. Returns a function that removes the listeners. */
+export function draggable(element: HTMLElement, dropped: (x: number, y: number) => void): () => void {
+  const listeners = new AbortController();
+  const { signal } = listeners;
   let from: { x: number; y: number } | null = null;
   let moving = false;
   element.addEventListener('pointerdown', (e) => {
     if (!element.classList.contains('floating') || e.button !== 0 || (e.target as Element).closest('button, .menu')) return;
     from = { x: e.clientX, y: e.clientY };
     element.setPointerCapture(e.pointerId); // a fast pointer is elsewhere before it moves here
-  });
+  }, { signal });
   element.addEventListener('pointermove', (e) => {
     if (!from) return;
     const x = e.clientX - from.x;
     const y = e.clientY - from.y;
-    if (!moving && Math.hypot(x, y) < least) return;
+    if (!moving && Math.hypot(x, y) < minDistance) return;
     moving = true;
     element.classList.add('dragged');
     element.style.setProperty('--dx', `${x}px`);
     element.style.setProperty('--dy', `${y}px`);
-  });
+  }, { signal });
   const end = (e: PointerEvent) => {
     if (moving && e.type === 'pointerup') {
       const own = element.getBoundingClientRect();
@@ -33,6 +35,7 @@ export function draggable(element: HTMLElement, dropped: (x: number, y: number) 
     element.style.removeProperty('--dx');
     element.style.removeProperty('--dy');
   };
-  element.addEventListener('pointerup', end);
-  element.addEventListener('pointercancel', end);
+  element.addEventListener('pointerup', end, { signal });
+  element.addEventListener('pointercancel', end, { signal });
+  return () => listeners.abort();
 }

@@ -2,9 +2,11 @@
 
 import type { When } from '../lib/route';
 import type { Plan } from '../lib/meeting/state';
-import { language } from './language';
+import { remember } from '../lib/settings';
+import { language, setLanguage } from './language';
+import type { Language } from './language';
+import { loadClientText, t } from './text/client';
 import type english from './text/en/client';
-import { defineText } from './text/translate';
 import type { Text, Translate, Values } from './text/translate';
 
 export { language, languages, pickLanguage, setLanguage } from './language';
@@ -12,7 +14,14 @@ export type { Language } from './language';
 export type { Text };
 export type Key = keyof typeof english;
 
-export const t = defineText<typeof english>(import.meta.glob('./text/*/client/index.ts', { eager: true, import: 'default' }));
+export { t };
+
+/** Loads a language, shows it and remembers the choice. Rejects if it cannot be loaded. */
+export async function switchLanguage(value: Language): Promise<void> {
+  await loadClientText(value);
+  remember('language', value);
+  setLanguage(value);
+}
 
 /** The sections in which errorText looks for a code. */
 const loadedSections: Pick<Translate<string>, 'has' | 'value'>[] = [t];

@@ -17,6 +17,11 @@ type Remote<T, K extends keyof T> = { readonly [M in K]: T[M] };
 
 const noWorker = () => new Failure('internal', 'no worker');
 
+/** Reports whether it is known who is signed in, if anybody. Unlike `settled`, it does not depend on the network. */
+export function isUserKnown({ restored = false, user, service }: AccountState): boolean {
+  return restored || user !== null || service !== 'unknown';
+}
+
 export class Account {
   readonly store: Store<AccountState, AccountState> = createStore<AccountState, AccountState>(nobody, (_, now) => now);
   /** What a person can do with an account. */

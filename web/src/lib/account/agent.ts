@@ -31,6 +31,8 @@ export interface AccountState {
   /** Whether this appliance has accounts at all. */
   readonly service: 'unknown' | 'none' | 'there';
   readonly user: User | null;
+  /** The stored sign-in has been read, so a null `user` is a guest. */
+  readonly restored?: boolean;
   readonly device: string; // id of this browser's sign-in
   /** Of the identity service that this browser has pinned; empty if it has none. */
   readonly fingerprint: string;
@@ -116,6 +118,7 @@ export class Agent {
   async start(): Promise<void> {
     this.known = (await this.with.vault.get('trust')) ?? null;
     await this.reload();
+    this.show({ restored: true });
     this.look(1000);
     void this.wipe.check();
   }

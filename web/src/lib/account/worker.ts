@@ -5,7 +5,7 @@ import { applianceOrigin } from '../appliance';
 import { Failure, failureOf } from '../api';
 import { Keyring } from '../messaging/keyring';
 import { OutboxStore } from '../messaging/outboxstore';
-import { Agent } from './agent';
+import { Agent, nobody } from './agent';
 import type { AccountState } from './agent';
 import { ConfirmationService } from './confirmationservice';
 import type { Kms } from './kms';
@@ -51,6 +51,7 @@ const started = (async () => {
   const confirmation = new ConfirmationService(agent.confirmationHost);
   return { agent, outbox, confirmation, sso: new SsoService(agent.pendingSignIn), signIn: new SignInService(agent.pendingSignIn), keyring: new Keyring(() => agent.keys()) };
 })();
+started.catch(() => say({ state: { ...nobody, restored: true } })); // meetings work without the vault
 
 onmessage = async ({ data }: MessageEvent<Question>) => {
   const { id, of, method, args } = data;

@@ -1,7 +1,8 @@
 // The meeting client's part of the device policy: a meeting is activity, and the user is told of an
 // approaching idle timeout and of a remote wipe.
 
-import { t } from '../../ui/i18n';
+import { language, t } from '../../ui/i18n';
+import { loadClientText } from '../../ui/text/client';
 import { activityIntervalMs } from '../../lib/account/idle';
 import { takeWipeNotice } from '../../lib/account/sitedata';
 import type { AccountHost } from './host';
@@ -9,7 +10,7 @@ import type { AccountHost } from './host';
 export function followDevicePolicy(app: Pick<AccountHost, 'account' | 'state' | 'notice' | 'setName'>): void {
   const { account } = app;
   setInterval(() => { if (app.state.screen === 'meeting') account.active(); }, 2 * activityIntervalMs);
-  if (takeWipeNotice()) void account.settled().then(() => app.notice(t('policy.wiped'), 'warn')); // the first screen clears notices
+  if (takeWipeNotice()) void Promise.allSettled([account.settled(), loadClientText(language())]).then(() => app.notice(t('policy.wiped'), 'warn')); // the first screen clears notices
   let warned = false;
   let features = '';
   account.store.subscribe(({ idleWarning = false, disabledFeatures = [] }) => {

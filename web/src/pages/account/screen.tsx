@@ -10,6 +10,7 @@ import { Button } from '../../ui/components/button';
 import { SiteHeader } from '../../ui/components/header';
 import { Icon } from '../../ui/components/icon';
 import { useStore } from '../../ui/hooks';
+import { useScreen } from '../../ui/screen';
 import { t } from '../../ui/text/account';
 import type { Key } from '../../ui/text/account';
 import { AccountMenu } from './accountmenu';
@@ -72,7 +73,7 @@ function Page({ app, content, accountState: { user, changed } }: { app: AccountH
   }
 }
 
-export function AccountScreen({ app, state: { page } }: { app: AccountHost; state: { readonly page: AccountPage } }): VNode {
+export function AccountScreen({ app, page }: { app: AccountHost; page: AccountPage }): VNode {
   const accountState = useStore(app.account.store);
   const content = selectContent(accountState, page);
   const previous = useRef<Content>('loading');
@@ -84,10 +85,7 @@ export function AccountScreen({ app, state: { page } }: { app: AccountHost; stat
     if (hasJustSignedIn) app.signedIn();
     else if (needsSignIn) redirectToSignIn(app);
   }, [content, needsSignIn]);
-  useLayoutEffect(() => {
-    if (content !== 'loading') document.title = `${t(titles[content])} · ${t('app.name')}`;
-    return () => { document.title = t('app.name'); };
-  }, [content]);
+  useScreen(content === 'loading' ? null : t(titles[content]));
 
   return (
     <div class="page account">

@@ -7,6 +7,7 @@ import './console.css';
 import { render } from 'preact';
 import { preference } from '../../lib/settings';
 import { pickLanguage, setLanguage } from '../../ui/language';
+import { loadAllClientText } from '../../ui/text/client';
 import { showTheme } from '../../ui/theme';
 import { startSession } from './session';
 import { App } from './shell/app';
@@ -14,5 +15,7 @@ import { ErrorDescriber, describeError } from './ui';
 
 setLanguage(pickLanguage(preference('language'), navigator.languages));
 showTheme();
-startSession();
-render(<ErrorDescriber.Provider value={describeError}><App /></ErrorDescriber.Provider>, document.body);
+void loadAllClientText().then(() => {
+  startSession();
+  render(<ErrorDescriber.Provider value={describeError}><App /></ErrorDescriber.Provider>, document.body);
+});

@@ -22,7 +22,7 @@ export function encryptionAnnouncer(to: Announcer): (s: State) => void {
     if (screen !== 'meeting' || was === now) return;
     const pinRose = now.pin !== (was?.pin ?? '');
     if (pinRose || (now.mode === 'encrypted' && was?.mode !== 'encrypted')) for (const name of new Set([room, linkedRoom])) rememberEncrypted(name, now.pin);
-    if (pinRose) {
+    if (pinRose && /^\/(m|embed)\//.test(location.pathname)) { // a floating meeting gets its URL when it returns
       // The fingerprint stays: without it, a guest would trust the identity service that the node names.
       history.replaceState(null, '', withFingerprint(location.pathname + location.search + fragmentOf(now.pin), fingerprintOfLink(location.hash)));
     }

@@ -17,13 +17,15 @@ import type { Pin } from '../../lib/e2ee/status';
 import { findCapability } from '../../lib/e2ee/support';
 import { pageEntry } from '../../lib/meeting/entry';
 import type { Entry } from '../../lib/meeting/entry';
-import { errorText, setLanguage, t } from '../../ui/i18n';
+import { errorText, switchLanguage, t } from '../../ui/i18n';
 import type { Key, Language, Text } from '../../ui/i18n';
 import { Effects } from './effects/effects';
 import { recordInputChoices } from '../../lib/meeting/inputchoice';
 import { LocalMedia, listDevices } from '../../lib/meeting/media';
 import type { Devices } from '../../lib/meeting/media';
 import { Meetings } from './meetings';
+import { Navigation } from './navigation';
+import type { JoinOptions } from './navigation';
 import { isAllowed } from '../../lib/meeting/permissions';
 import { Publishing } from '../../lib/meeting/publishing';
 import { Recorder } from './recordings/recorder';
@@ -56,6 +58,7 @@ export class App {
   readonly identity: PageIdentity;
   readonly account = new Account();
   readonly meetings: Meetings;
+  readonly navigation: Navigation;
   readonly streaming: StreamController;
   private readonly recorder: Recorder;
   private readonly publishing: Publishing;
@@ -72,6 +75,7 @@ export class App {
     this.options = this.before = options;
     this.store = createStore<State, Action>(initialState(options.name || preference('name'), language, rememberedLook()), reduce);
     this.meetings = new Meetings(this);
+    this.navigation = new Navigation(this);
     this.media = new LocalMedia((source) => void this.deviceEnded(source), this.effects);
     const capabilities = navigator.mediaCapabilities as MediaCapabilities | undefined;
     const ask = capabilities?.encodingInfo.bind(capabilities);
@@ -125,30 +129,13 @@ export class App {
     return this.store.get();
   }
 
-  /** Shows what the address says. */
-  async open(): Promise<void> {
-    const { room, account, messages, framed, options } = parseRoute(new URL(location.href));
-    this.note();
-    this.room.leave(); // also a way in that is not over: a host may still open
-    if (account || messages) {
-      this.media.closeAll();
-      this.store.dispatch(account ? { type: 'account', page: account } : { type: 'messages' });
-      return;
-    }
-    if (!room) {
-      this.media.closeAll();
-      this.store.dispatch({ type: 'start' });
-      this.meetings.refresh();
-      return;
-    }
-    await this.preview(room);
-    // Elsewhere it takes a click: any page can have a link, and would put its visitors live into a meeting.
-    const alone = options.autojoin && (framed || preference('kiosk') !== '');
-    if (alone && this.state.room === room) await this.join();
+  /** Shows the page that the URL names. */
+  open(): Promise<void> {
+    return this.navigation.open();
   }
 
   /** Notes what is on, to be so again after a page on which nothing is. */
-  private note(): void {
+  note(): void {
     const { own, screen } = this.state;
     const on = (source: 'microphone' | 'camera'): boolean => own[source].on || own[source].problem !== '';
     if (screen === 'start') this.before = this.options;
@@ -161,8 +148,7 @@ export class App {
 
   /** Goes to another page of this server. */
   visit(path: string): void {
-    history.pushState(null, '', path);
-    void this.open();
+    void this.navigation.visit(path);
   }
 
   /** Goes on with what one wanted to do before signing in. */
@@ -171,7 +157,7 @@ export class App {
   }
 
   /** The page before the meeting: devices on as wished. */
-  async preview(room: string): Promise<void> {
+  async preview(room: string, options: JoinOptions = {}): Promise<void> {
     this.note();
     void findCapability(); // so that joining need not wait for the self-test
     const { host, when, pin } = parseRoute(new URL(location.href));
@@ -190,7 +176,8 @@ export class App {
     if (token) this.publishing.applyToken(token);
     else if (token === '') void this.refuseApplicationRoom(room);
     void this.publishing.set('screen', false); // nothing on this page shows or ends it
-    await Promise.all((['microphone', 'camera'] as const).map((source) => this.publishing.set(source, this.before[source] && !wasInputOff(room, source))));
+    const wasOn = (source: 'microphone' | 'camera'): boolean => this.before[source] && !wasInputOff(room, source);
+    await Promise.all([this.publishing.set('microphone', wasOn('microphone')), this.publishing.set('camera', options.camera ?? wasOn('camera'))]);
     await this.refreshDevices();
   }
 
@@ -309,6 +296,7 @@ export class App {
   }
 
   panel(panel: Panel): void {
+    if (panel) this.navigation.returnToMeeting(); // a floating meeting has no panels
     this.store.dispatch({ type: 'panel', panel: this.state.panel === panel ? '' : panel });
   }
 
@@ -424,10 +412,8 @@ export class App {
     this.store.dispatch({ type: 'confirm', participant });
   }
 
-  setLanguage(l: Language): void {
-    remember('language', l);
-    setLanguage(l);
-    this.store.dispatch({ type: 'language', language: l });
+  setLanguage(language: Language): Promise<void> {
+    return switchLanguage(language).then(() => this.store.dispatch({ type: 'language', language }), () => this.problem('network'));
   }
 
   soundOn(): void {
@@ -467,8 +453,7 @@ export class App {
 
   /** Goes to a meeting: first to the page before it. */
   async go(room: string, pin: Pin = '', fingerprint = ''): Promise<void> {
-    history.pushState(null, '', withFingerprint(`/m/${room}${fragmentOf(pin)}`, fingerprint));
-    await this.open();
+    await this.navigation.visit(withFingerprint(`/m/${room}${fragmentOf(pin)}`, fingerprint));
   }
 
   // Waits for what was asked of the meeting, and says if it was refused.

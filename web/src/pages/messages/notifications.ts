@@ -23,7 +23,7 @@ export function canAskForNotifications(): boolean {
 export async function notifyOfMessage(app: Shell, client: MessagingClient, space: Space, message: Message): Promise<void> {
   const { notify, read } = space.info;
   const wanted = notify === 'all' || (notify === 'mentions' && message.accounts.includes(client.account));
-  const attended = document.hasFocus() && app.state.screen === 'messages';
+  const attended = document.hasFocus() && app.navigation.view === 'messages';
   if (!wanted || attended || message.kind !== 'text' || message.sequence <= read) return;
   if (!('Notification' in window) || Notification.permission !== 'granted') return;
   try {
@@ -36,7 +36,6 @@ export async function notifyOfMessage(app: Shell, client: MessagingClient, space
     const notification = new Notification(title, { tag: space.id });
     notification.onclick = () => {
       notification.close();
-      if (app.state.screen === 'meeting') return void open(path, '_blank', 'noopener');
       focus();
       app.visit(path);
     };

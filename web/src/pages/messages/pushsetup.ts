@@ -69,8 +69,7 @@ export function followPush(app: Shell, client: MessagingClient, signedOut: Abort
   const timer = setInterval(() => void renewPush(client), renewalMs);
   navigator.serviceWorker.addEventListener('message', ({ data }: MessageEvent<{ visit?: string }>) => {
     if (!data.visit?.startsWith('/messages')) return;
-    if (app.state.screen === 'meeting') open(data.visit, '_blank', 'noopener');
-    else app.visit(data.visit);
+    app.visit(data.visit);
   }, { signal: signedOut });
   signedOut.addEventListener('abort', () => {
     clearInterval(timer);

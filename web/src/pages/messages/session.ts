@@ -1,13 +1,9 @@
-// The page's one messaging client. It outlives the messages page, so that the outbox drains and
-// notifications arrive during a meeting.
+// The page's one messaging client, which runs from sign-in to sign-out.
 
 import type { Backend } from '../../lib/messaging/backend';
 import { MessagingClient } from '../../lib/messaging/client';
-import { notifyOfMessage } from './notifications';
-import { followPush } from './pushsetup';
+import { services } from './services';
 import type { Shell } from './shell';
-
-const idleMs = 5 * 60_000;
 
 let current: { device: string; client: Promise<MessagingClient> } | null = null;
 
@@ -32,11 +28,9 @@ async function startClient(app: Shell, device: string): Promise<MessagingClient>
   const ended = new AbortController();
   const { signal } = ended;
   for (const type of ['online', 'offline']) addEventListener(type, () => client.reconnect(), { signal });
-  reportPresence(client, signal);
-  followPush(app, client, signal);
-  client.on('message', (space, message, isNew) => { if (isNew) void notifyOfMessage(app, client, space, message); });
+  for (const startService of services) startService(app, client, signal);
   const closeIfSignedOut = (): void => {
-    if (account.state.device === device) return;
+    if (account.state.device === device && account.allows('messaging')) return;
     unsubscribe();
     ended.abort();
     client.close();
@@ -45,16 +39,4 @@ async function startClient(app: Shell, device: string): Promise<MessagingClient>
   const unsubscribe = account.store.subscribe(closeIfSignedOut);
   closeIfSignedOut();
   return client;
-}
-
-/** The user is away while the page is hidden, and after five minutes without input. */
-function reportPresence(client: MessagingClient, signal: AbortSignal): void {
-  let timer: ReturnType<typeof setTimeout> | undefined;
-  const report = (): void => {
-    client.activity.setAway(document.hidden);
-    clearTimeout(timer);
-    timer = setTimeout(() => client.activity.setAway(true), idleMs);
-  };
-  for (const type of ['visibilitychange', 'pointerdown', 'keydown', 'wheel']) document.addEventListener(type, report, { signal, passive: true });
-  report();
 }

@@ -1,7 +1,14 @@
+import type { Action, State } from '../../lib/meeting/state';
+import type { Store } from '../../lib/store';
 import type { AccountHost } from '../account/host';
+import type { Navigation } from '../meeting/navigation';
 
 /** What the messages page needs from the application around it. */
-export interface Shell extends Pick<AccountHost, 'account' | 'state' | 'open' | 'visit' | 'goHome' | 'setLanguage' | 'notice' | 'copy'> {
+export interface Shell extends Pick<AccountHost, 'account' | 'open' | 'visit' | 'goHome' | 'setLanguage' | 'notice' | 'copy'> {
+  readonly navigation: Navigation;
+  readonly store: Store<State, Action>;
+  readonly state: State;
+  leave(): void;
   readonly meetings: { createShared(): Promise<{ room: string; link: string }> };
   /** Opens the preview of a meeting. */
   go(room: string): Promise<void>;

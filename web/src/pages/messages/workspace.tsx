@@ -1,21 +1,16 @@
 // The sidebar and the space that the URL names.
 
 import type { VNode } from 'preact';
-import { useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
+import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import type { Space } from '../../lib/messaging/space';
 import { joinClasses } from '../../ui/classes';
 import { ErrorBoundary } from '../../ui/components/boundary';
-import { closeDialog } from '../../ui/components/dialog';
 import { Icon } from '../../ui/components/icon';
 import { useEventListener } from '../../ui/hooks';
-import { t } from '../../ui/i18n';
 import { m } from '../../ui/text/messaging';
-import { ChangeFeed } from './changefeed';
-import { MessagingContext, useChangeEffect, useMessaging, useSelector } from './context';
-import type { Messaging } from './context';
+import { useChangeEffect, useMessaging, useSelector } from './context';
 import { Conversation } from './conversation/conversation';
 import { isComposing, readArrowStep } from './keyboard';
-import { needsAttention } from './notifications';
 import { Placeholder } from './placeholder';
 import { pathOfSpace, readRoute } from './route';
 import { SearchPanel } from './search/panel';
@@ -24,17 +19,8 @@ import { Sidebar } from './sidebar/sidebar';
 const offlineGraceMs = 1500;
 const maxPeersWatched = 100;
 
-export function Workspace({ app, client }: Omit<Messaging, 'changes'>): VNode {
-  const messaging = useMemo(() => ({ app, client, changes: new ChangeFeed() }), [app, client]);
-  useLayoutEffect(() => client.on('change', messaging.changes.notify), [messaging]);
-  useLayoutEffect(() => closeDialog, [client]);
-  useEventListener(document, 'visibilitychange', messaging.changes.notify);
-  useDocumentTitle(messaging);
-  return (
-    <MessagingContext.Provider value={messaging}>
-      <div class="msg-workspace"><OfflineBanner /><Columns /></div>
-    </MessagingContext.Provider>
-  );
+export function Workspace(): VNode {
+  return <div class="msg-workspace"><OfflineBanner /><Columns /></div>;
 }
 
 function Columns(): VNode {
@@ -90,23 +76,6 @@ function OfflineBanner(): VNode {
     return () => clearTimeout(timer);
   }, [connected]);
   return <div role="status">{shown && <p class="msg-banner"><Icon name="warning" />{m('offline')}</p>}</div>;
-}
-
-/** The title also changes in a hidden tab. It names no space, because browsers keep titles in their history. */
-function useDocumentTitle({ client, changes }: Messaging): void {
-  useLayoutEffect(() => {
-    const updateTitle = (): void => {
-      const count = client.spaces.filter((space) => needsAttention(space.info)).length;
-      const title = `${count > 0 ? `(${count}) ` : ''}${m('title')} · ${t('app.name')}`;
-      if (document.title !== title) document.title = title;
-    };
-    updateTitle();
-    const subscriptions = [changes.subscribe(updateTitle), client.on('change', () => document.hidden && updateTitle())];
-    return () => {
-      for (const unsubscribe of subscriptions) unsubscribe();
-      document.title = t('app.name');
-    };
-  }, [client, changes]);
 }
 
 function usePresenceSubscription(space: Space | undefined): void {

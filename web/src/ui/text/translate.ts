@@ -24,18 +24,27 @@ function fillPlaceholders(text: string, values: Values): string {
   return dropHonorifics(text, values).replace(/\{(\w+)\}/g, (placeholder, name: string) => String(values[name] ?? placeholder));
 }
 
-/** Returns the translator of a section. `files` is the result of `import.meta.glob` for the section's file in every catalog. */
+/** `files` is the result of `import.meta.glob` for a section's file in every catalog. */
+export function indexByLanguage<T>(files: Record<string, T>): Map<string, T> {
+  return new Map(Object.entries(files).map(([path, file]) => [/\/([a-z]{2,3})\//.exec(path)?.[1] ?? '', file]));
+}
+
+/** Returns the translator of a section that is loaded in all languages. */
 export function defineText<English, Key extends string = keyof English & string>(files: Record<string, Section>): Translate<Key> {
-  const sections = new Map(Object.entries(files).map(([path, section]) => [/\/([a-z]{2,3})\//.exec(path)?.[1], section]));
-  const english = sections.get('en') ?? {};
+  return createTranslator(indexByLanguage(files));
+}
+
+/** Languages may be added to `sections` later. One that is missing falls back to any other. */
+export function createTranslator<Key extends string>(sections: ReadonlyMap<string, Section>): Translate<Key> {
+  const getSection = (): Section => sections.get(language()) ?? sections.values().next().value ?? {};
   const translate = (key: Key, values?: Values): Text => {
-    const text = sections.get(language())?.[key] ?? '';
+    const text = getSection()[key] ?? '';
     return (values ? fillPlaceholders(text, values) : text) as Text;
   };
-  const has = (key: string): key is Key => Object.hasOwn(english, key);
+  const has = (key: string): key is Key => Object.hasOwn(getSection(), key);
   const value = (prefix: string, name: string): Text => {
     const key = `${prefix}.${name}`;
     return has(key) ? translate(key) : name as Text;
   };
-  return Object.assign(translate, { has, value, keys: Object.keys(english) as Key[] });
+  return Object.defineProperty(Object.assign(translate, { has, value }), 'keys', { get: () => Object.keys(getSection()) }) as Translate<Key>;
 }

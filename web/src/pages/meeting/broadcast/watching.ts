@@ -4,11 +4,10 @@
 import { failureOf } from '../../../lib/api';
 import { AudioSinks } from '../../../lib/meeting/audio';
 import { frameCryptoConfiguration } from '../../../lib/e2ee/transform';
-import { setLanguage } from '../../../ui/i18n';
+import { switchLanguage } from '../../../ui/i18n';
 import type { Language } from '../../../ui/i18n';
 import { Recovery } from '../../../lib/meeting/recovery';
 import { hostToken, loadHostTokens } from '../../../lib/hosttokens';
-import { remember } from '../../../lib/settings';
 import { createStore } from '../../../lib/store';
 import type { Store } from '../../../lib/store';
 import { trace } from '../../../lib/trace';
@@ -186,10 +185,8 @@ export class Watching {
     this.set({ muted });
   }
 
-  setLanguage(l: Language): void {
-    remember('language', l);
-    setLanguage(l);
-    this.set({ language: l });
+  setLanguage(language: Language): Promise<void> {
+    return switchLanguage(language).then(() => this.set({ language }), () => this.set({})); // a failure resets the selector
   }
 
   goHome(): void {

@@ -29,6 +29,7 @@ export function listenToKeys(app: App): void {
   addEventListener('keydown', (e) => {
     const { screen, dialog, panel } = app.state;
     if (screen !== 'meeting' || dialog || e.ctrlKey || e.metaKey || e.altKey || e.isComposing) return;
+    if (app.navigation.isFloating || document.querySelector('[data-dialog="hang-up"]')) return;
     if (e.key === 'Escape' && panel && !e.repeat) {
       if (document.querySelector('dialog[open]')) return; // the key closes only the dialog
       if (app.state.confirming) app.confirm('');

@@ -7,6 +7,7 @@ import { Button } from '../../../ui/components/button';
 import { SiteHeader } from '../../../ui/components/header';
 import type { IconName } from '../../../ui/components/icon';
 import { errorText, t } from '../../../ui/i18n';
+import { useScreen } from '../../../ui/screen';
 import { AccountMenu } from '../../account/accountmenu';
 import { RecordingsButton } from '../recordings/recordingsbutton';
 import type { ViewProps } from '../viewprops';
@@ -18,6 +19,7 @@ const revocationCauses = ['account-ended', 'device-wiped', 'signed-out'] as cons
 export function EndedScreen({ app, state }: ViewProps): VNode {
   const [problem] = useState(state.problem); // a sign-out or a dialog clears it in the state
   const { icon, title, text, rejoinLabel } = describeEnd(state.over, problem);
+  useScreen(title);
   const buttons = (
     <>
       {rejoinLabel && <Button variant="primary" action="again" onClick={() => void app.preview(state.room)}>{rejoinLabel}</Button>}

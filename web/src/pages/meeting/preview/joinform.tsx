@@ -1,17 +1,19 @@
 // The meeting's details, the user's name and the Join button.
 
 import type { VNode } from 'preact';
-import { useRef } from 'preact/hooks';
+import { useLayoutEffect, useRef, useState } from 'preact/hooks';
+import { isUserKnown } from '../../../lib/account/account';
 import { hostToken } from '../../../lib/hosttokens';
 import type { State } from '../../../lib/meeting/state';
 import { ErrorBoundary } from '../../../ui/components/boundary';
 import { Button } from '../../../ui/components/button';
 import { ErrorNotice, Notice } from '../../../ui/components/feedback';
 import { Icon } from '../../../ui/components/icon';
-import { useStore } from '../../../ui/hooks';
+import { useInterval, useStore } from '../../../ui/hooks';
 import { describeSeries, period, t } from '../../../ui/i18n';
 import { RoomEncryptionStatus, useRoomEncryption } from '../encryption/roomencryption';
 import { askToResetLinks } from '../links/asktoreset';
+import { isOpenInOtherTab, moveCallOnJoin } from '../othertabs';
 import { NameField } from '../start/fields';
 import { DialInButton } from '../telephone/buttons';
 import type { ViewProps } from '../viewprops';
@@ -19,29 +21,60 @@ import { UnencryptedWait } from '../waitingroom/unencryptedwait';
 
 const isWaiting = ({ lobby, retryInSeconds }: State): boolean => lobby !== '' || retryInSeconds !== 0;
 
+const tabPollMs = 1000;
+
+/** Reports whether another tab is in the room. Null precedes the first answer. */
+function useOtherTab({ app, state: { linkedRoom } }: ViewProps): boolean | null {
+  const [isOpen, setOpen] = useState<boolean | null>(null);
+  const poll = (): void => void isOpenInOtherTab(linkedRoom).then(setOpen);
+  useLayoutEffect(poll, []);
+  useInterval(poll, tabPollMs);
+  return app.navigation.route.get().framed ? false : isOpen;
+}
+
 export function JoinForm({ app, state }: ViewProps): VNode {
-  const { user } = useStore(app.account.store);
+  const account = useStore(app.account.store);
   const encryption = useRoomEncryption(app);
+  const isInOtherTab = useOtherTab({ app, state });
   const nameInput = useRef<HTMLInputElement>(null);
-  const joinMeeting = (event: Event): void => {
-    event.preventDefault();
-    void app.join(encryption.wasSeenUnencrypted());
+  const joinMeeting = (movesCall: boolean, seenUnencrypted = encryption.wasSeenUnencrypted()): void => {
+    moveCallOnJoin(movesCall ? state.linkedRoom : '');
+    void app.join(seenUnencrypted);
     if (app.state.problem === 'name') nameInput.current?.focus();
   };
+
+  // An early press of Join takes effect once it is known who joins, with the consent of that moment.
+  const isReady = isUserKnown(account) && isInOtherTab !== null;
+  const [earlyPress, setEarlyPress] = useState<{ seenUnencrypted: boolean } | null>(null);
+  useLayoutEffect(() => {
+    if (!isReady || !earlyPress) return;
+    setEarlyPress(null);
+    if (!isInOtherTab) joinMeeting(false, earlyPress.seenUnencrypted);
+  }, [isReady, earlyPress]);
+  const submit = (event: Event): void => {
+    event.preventDefault();
+    if (isReady) joinMeeting(isInOtherTab);
+    else setEarlyPress({ seenUnencrypted: encryption.wasSeenUnencrypted() });
+  };
+
+  const isBusy = state.busy !== '' || earlyPress !== null;
+  const joinLabel = isInOtherTab ? 'tabs.move' : encryption.isUnencrypted ? 'consent.pre.join' : 'pre.join';
   // The boundaries keep malformed details from the server from removing the encryption status.
   return (
-    <form class="preview-card stack" onSubmit={joinMeeting}>
+    <form class="preview-card stack" onSubmit={submit}>
       <ErrorBoundary><MeetingSummary state={state} /></ErrorBoundary>
-      {user || state.application?.name
+      {account.user || state.application?.name
         ? <p class="join-as">{t('account.as', { name: state.name })}</p>
-        : <NameField app={app} state={state} inputRef={nameInput} />}
+        : isUserKnown(account) && <NameField app={app} state={state} inputRef={nameInput} />}
       <RoomEncryptionStatus status={encryption} />
       {state.problem === 'name' ? <Notice tone="danger" title={t('pre.name.missing')} /> : <ErrorNotice error={state.problem} />}
       <WaitingStatus state={state} />
       <UnencryptedWait app={app} state={state} />
-      <Button type="submit" variant="primary" large action="join" hidden={isWaiting(state)} disabled={state.busy !== ''}>
-        {t(state.busy ? 'pre.joining' : encryption.isUnencrypted ? 'consent.pre.join' : 'pre.join')}
+      {isInOtherTab && <div role="alert"><Notice tone="warning" title={t('tabs.open')}><span>{t('tabs.help')}</span></Notice></div>}
+      <Button type="submit" variant="primary" large action={isInOtherTab ? 'move-call' : 'join'} hidden={isWaiting(state)} disabled={isBusy}>
+        {t(isBusy ? 'pre.joining' : joinLabel)}
       </Button>
+      {isInOtherTab && !isBusy && <Button action="join" onClick={() => joinMeeting(false)}>{t('tabs.both')}</Button>}
       {isWaiting(state) && <Button action="stop-waiting" onClick={() => app.stopWaiting()}>{t('people.remove.no')}</Button>}
       {!state.application && <Button icon="link" action="copy" onClick={() => void app.meetings.copyLink()}>{t('people.invite')}</Button>}
       <ErrorBoundary><DialInButton app={app} state={state} /></ErrorBoundary>

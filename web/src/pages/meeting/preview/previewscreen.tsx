@@ -8,8 +8,10 @@ import { ErrorNotice, Notice } from '../../../ui/components/feedback';
 import { SiteHeader } from '../../../ui/components/header';
 import { t } from '../../../ui/i18n';
 import type { Key } from '../../../ui/i18n';
+import { useScreen } from '../../../ui/screen';
 import { AccountMenu } from '../../account/accountmenu';
 import { DeviceSelect, NoiseSwitch, SpeakerTest } from '../settings/devices';
+import { nameMeeting } from '../title';
 import type { ViewProps } from '../viewprops';
 import { JoinForm } from './joinform';
 import { SelfView } from './selfview';
@@ -17,6 +19,7 @@ import { SelfView } from './selfview';
 const sources = ['microphone', 'camera'] as const;
 
 export function PreviewScreen({ app, state }: ViewProps): VNode {
+  useScreen(nameMeeting(state));
   return (
     <div class="page preview">
       <SiteHeader app={app}><AccountMenu app={app} /></SiteHeader>

@@ -78,7 +78,7 @@ function LevelMeter({ track, muted }: { track: MediaStreamTrack | null; muted: b
   return <div class={muted ? 'level off' : 'level'} title={t('pre.level')}><Icon name="mic" /><span><i ref={bar} /></span></div>;
 }
 
-function SourceToggle({ app, state, source }: ViewProps & { source: Source }): VNode | null {
+export function SourceToggle({ app, state, source }: ViewProps & { source: Source }): VNode | null {
   if (!isAllowed(state, source)) return null;
   const { on, busy } = state.own[source];
   const [icon, label] = toggles[source][on ? 'on' : 'off'];

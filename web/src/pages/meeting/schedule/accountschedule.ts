@@ -41,13 +41,13 @@ export class AccountSchedule {
   /** Loads what the current screen shows: the room's title and time, or the account's list. */
   async refresh(): Promise<void> {
     const generation = ++this.generation;
-    const { room } = this.store.get();
+    const { room, screen } = this.store.get();
+    const showsList = !room || screen === 'meeting'; // a meeting can float above the list
     try {
-      const meetings = room ? await findScheduled(room) : this.signedIn ? await listScheduled() : [];
+      const [listed, [found]] = await Promise.all([showsList && this.signedIn ? listScheduled() : [], room ? findScheduled(room) : []]);
       if (generation !== this.generation) return;
-      const plans = meetings.map(acceptMeeting);
-      if (!room) this.upcoming = plans;
-      this.store.dispatch({ type: 'schedule', room, plan: room ? plans[0] ?? null : null });
+      if (showsList) this.upcoming = listed.map(acceptMeeting);
+      this.store.dispatch({ type: 'schedule', room, plan: found ? acceptMeeting(found) : null });
     } catch (e) {
       trace('schedule not loaded', failureOf(e).code); // meetings work without it
     }

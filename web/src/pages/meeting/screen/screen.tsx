@@ -3,7 +3,9 @@
 
 import type { ComponentType, VNode } from 'preact';
 import { useLayoutEffect, useState } from 'preact/hooks';
+import { joinClasses } from '../../../ui/classes';
 import { ErrorBoundary } from '../../../ui/components/boundary';
+import { useScreen } from '../../../ui/screen';
 import { BreakoutStrip } from '../breakouts/breakoutstrip';
 import { ChatPanel } from '../chat/chatpanel';
 import { ControlBar } from '../controls/controlbar';
@@ -13,6 +15,7 @@ import { PollPanel, PollStrip } from '../polls/lazy';
 import { Captions, Reactions } from '../stage/overlays';
 import { PictureInPicture } from '../stage/pictureinpicture';
 import { Stage } from '../stage/stage';
+import { nameMeeting } from '../title';
 import type { ViewProps } from '../viewprops';
 import { WaitingStrip } from '../waitingroom/waitingstrip';
 import { BroadcastMark, ExternalMark, KeyHolderMarks, MarkAnnouncement, RecordingMark } from './marks';
@@ -23,25 +26,30 @@ const marks = [LockButton, KeyHolderMarks, RecordingMark, BroadcastMark, Externa
 const strips = [ConnectionBanner, WaitingStrip, EncryptionStrip, WithheldStrip, UnrecordedStrip, BreakoutStrip, SharingStrip, BlockedAudioStrip, PollStrip];
 const panels = { chat: ChatPanel, people: ParticipantPanel, polls: PollPanel };
 
-export function MeetingScreen(props: ViewProps): VNode {
+/** With `floatingControls`, it is a small window above another page. */
+export function MeetingScreen({ floatingControls, ...props }: ViewProps & { floatingControls: VNode | null }): VNode {
+  const isFloating = floatingControls !== null;
+  const title = nameMeeting(props.state);
+  useScreen(isFloating ? null : title);
   const [pictureInPicture] = useState(() => new PictureInPicture());
   useLayoutEffect(() => () => pictureInPicture.close(), [pictureInPicture]);
   const { panel, link, media } = props.state;
   const isInterrupted = link === 'rejoining' || link === 'closing' || media === 'interrupted';
   const isolate = (Part: ComponentType<ViewProps>): VNode => <ErrorBoundary><Part {...props} /></ErrorBoundary>;
   return (
-    <div class={`meeting${panel ? ' with-panel' : ''}${isInterrupted ? ' troubled' : ''}`}>
-      <main class="meeting-main">
+    <div class={joinClasses('meeting', panel !== '' && 'with-panel', isInterrupted && 'troubled', isFloating && 'floating')}
+      role={isFloating ? 'region' : undefined} aria-label={isFloating ? title : undefined}>
+      <div class="meeting-main" role={isFloating ? undefined : 'main'}>
         <div class="recording" role="status" aria-live="polite">
           <div class="marks">{marks.map(isolate)}</div>
           {isolate(MarkAnnouncement)}
         </div>
         <div class="strips">{strips.map(isolate)}</div>
-        <ErrorBoundary><Stage {...props} pictureInPicture={pictureInPicture} /></ErrorBoundary>
+        <ErrorBoundary><Stage {...props} compact={isFloating} pictureInPicture={pictureInPicture} /></ErrorBoundary>
         <div class="air">{isolate(Reactions)}{isolate(Captions)}</div>
-      </main>
+      </div>
       <div class="side">{panel !== '' && isolate(panels[panel])}</div>
-      <ErrorBoundary><ControlBar {...props} onPictureInPicture={() => pictureInPicture.toggle()} /></ErrorBoundary>
+      <ErrorBoundary>{floatingControls ?? <ControlBar {...props} onPictureInPicture={() => pictureInPicture.toggle()} />}</ErrorBoundary>
     </div>
   );
 }

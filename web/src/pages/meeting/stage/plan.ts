@@ -60,6 +60,13 @@ export function planStage(s: State, stage: Stage, previousOrder: readonly string
   };
 }
 
+/** Fills the stage with the featured tile, or with the user's own while nobody else is present. */
+export function reduceToFeatured(plan: StagePlan, { width, height }: Stage): StagePlan {
+  const tile = plan.featured ?? plan.all[0];
+  const placements = tile ? [{ tile, area: { x: 0, y: 0, width, height }, isLarge: true, isFloating: false }] : [];
+  return { ...plan, placements, invitation: null, overflow: null };
+}
+
 /** The custom properties by which the style sheet positions a child of the stage. */
 export function toStyle({ x, y, width, height }: Area): Record<string, string> {
   return { '--x': `${x}px`, '--y': `${y}px`, '--width': `${width}px`, '--height': `${height}px` };

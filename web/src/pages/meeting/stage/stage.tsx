@@ -8,16 +8,17 @@ import { t } from '../../../ui/i18n';
 import type { ViewProps } from '../viewprops';
 import type { Area, Stage as StageSize } from './layout';
 import type { PictureInPicture } from './pictureinpicture';
-import { planStage, toStyle } from './plan';
+import { planStage, reduceToFeatured, toStyle } from './plan';
 import { TileSet } from './tileset';
 
 const gap = 8;
 
-export function Stage({ app, state, pictureInPicture }: ViewProps & { pictureInPicture: PictureInPicture }): VNode {
+export function Stage({ app, state, compact, pictureInPicture }: ViewProps & { compact: boolean; pictureInPicture: PictureInPicture }): VNode {
   const element = useRef<HTMLElement>(null);
   const size = useStageSize(element);
   const previous = useRef({ look: state.look, order: [] as readonly string[] });
-  const plan = size && planStage(state, size, previous.current.look === state.look ? previous.current.order : []);
+  const fullPlan = size && planStage(state, size, previous.current.look === state.look ? previous.current.order : []);
+  const plan = compact && size && fullPlan ? reduceToFeatured(fullPlan, size) : fullPlan;
 
   const tiles = useRef<TileSet>(null);
   useLayoutEffect(() => {

@@ -1,16 +1,19 @@
-// The home page, on which a user creates, schedules or joins a meeting.
+// A visitor's home page, and the forms that it shares with that of a signed-in user.
 
 import './start.css';
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
+import { fetchMeetingAccess } from '../../../lib/api';
 import { applianceOrigin, isForeignLink } from '../../../lib/appliance';
 import { Button } from '../../../ui/components/button';
 import { ErrorNotice } from '../../../ui/components/feedback';
 import { SiteHeader } from '../../../ui/components/header';
 import { Icon } from '../../../ui/components/icon';
 import { useStore } from '../../../ui/hooks';
+import { useScreen } from '../../../ui/screen';
 import { t } from '../../../ui/text/start';
 import { AccountMenu } from '../../account/accountmenu';
+import { useInitialLoad } from '../../account/initialload';
 import { Link } from '../../account/link';
 import type { App } from '../app';
 import { RecordingsButton } from '../recordings/recordingsbutton';
@@ -24,14 +27,20 @@ const highlights = [['link', 'start.point.link'], ['home', 'start.point.yours'],
 
 export function StartScreen({ app, state }: ViewProps): VNode {
   const upcoming = app.meetings.listUpcoming();
+  const { data: access, error } = useInitialLoad(fetchMeetingAccess);
+  useScreen('');
   return (
     <div class="page start">
       <SiteHeader app={app}><AccountMenu app={app} /></SiteHeader>
       <main class="start-body">
         <section class="start-words">
           <h1>{t('app.tagline')}</h1>
-          <p class="lead">{t('app.lead')}</p>
-          <NewMeetingForm app={app} state={state} />
+          <p class="lead">{t('app.lead')} {access && t(access.join ? 'start.guests' : 'start.noGuests')}</p>
+          <div class="stack">
+            {access?.create === false && <CredentialChoice app={app} state={state} />}
+            {Boolean(access?.create || error) && <NewMeetingForm app={app} state={state} />}
+            <RecordingsButton app={app} state={state} />
+          </div>
           <p class="divider">{t('start.or')}</p>
           <JoinByLinkForm app={app} />
         </section>
@@ -47,7 +56,24 @@ export function StartScreen({ app, state }: ViewProps): VNode {
   );
 }
 
-function NewMeetingForm({ app, state }: ViewProps): VNode {
+/** Shown in place of the form to a visitor who cannot create a meeting without credentials. */
+function CredentialChoice({ app, state }: ViewProps): VNode {
+  const hasAccounts = useStore(app.account.store, ({ service }) => service !== 'none');
+  const askForToken = (): void => {
+    app.store.dispatch({ type: 'needsOwner' });
+    requestAnimationFrame(() => document.getElementById('start-owner')?.focus());
+  };
+  if (state.needsOwner) return <NewMeetingForm app={app} state={state} />;
+  return (
+    <>
+      {hasAccounts ? <Link app={app} href="/sign-in" class="button primary large">{t('start.signIn')}</Link> : <p>{t('start.ownerOnly')}</p>}
+      <Button action="use-owner-token" onClick={askForToken}>{t('start.useOwner')}</Button>
+      <ErrorNotice error={state.problem} />
+    </>
+  );
+}
+
+export function NewMeetingForm({ app, state }: ViewProps): VNode {
   const { user } = useStore(app.account.store);
   const [ownerToken, setOwnerToken] = useState('');
   const createMeeting = (event: Event): void => {
@@ -57,7 +83,7 @@ function NewMeetingForm({ app, state }: ViewProps): VNode {
   return (
     <form class="stack" onSubmit={createMeeting}>
       {!user && <NameField app={app} state={state} />}
-      {state.needsOwner && <OwnerTokenField id="start-owner" value={ownerToken} onChange={setOwnerToken} />}
+      {state.needsOwner && !user && <OwnerTokenField id="start-owner" value={ownerToken} onChange={setOwnerToken} />}
       {app.account.allows('meetings') ? (
         <>
           <Button type="submit" variant="primary" large icon="plus" action="new" disabled={state.busy !== ''}>{t(state.busy ? 'start.creating' : 'start.new')}</Button>
@@ -67,14 +93,12 @@ function NewMeetingForm({ app, state }: ViewProps): VNode {
           </div>
         </>
       ) : <p class="help" data-feature="meetings">{t('policy.noMeetings')}</p>}
-      {user && app.account.allows('messaging') && <Link app={app} href="/messages" class="button"><Icon name="chat" /><span>{t('start.messages')}</span></Link>}
-      <RecordingsButton app={app} state={state} />
       <ErrorNotice error={state.problem} />
     </form>
   );
 }
 
-function JoinByLinkForm({ app }: { app: App }): VNode {
+export function JoinByLinkForm({ app }: { app: App }): VNode {
   const [{ link, invalid }, setInput] = useState({ link: '', invalid: false });
   const followLink = (event: Event): void => {
     event.preventDefault();

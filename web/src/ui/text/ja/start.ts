@@ -2,11 +2,15 @@ import type english from '../en/start';
 
 export default {
   'app.tagline': 'ビデオ会議を、\n自分のサーバーで。',
-  'app.lead': '通話も画面共有もブラウザーだけで。アカウントもインストールも不要です。',
+  'app.lead': '通話も画面共有もブラウザーだけで。インストールは不要です。',
   'start.new': '新しい会議',
   'start.creating': '準備中…',
   'start.later': '会議を予約',
-  'start.messages': 'メッセージ',
+  'start.guests': 'ゲストはリンクから参加できます。',
+  'start.noGuests': 'このサーバーの会議に参加するにはアカウントが必要です。',
+  'start.signIn': 'サインインして会議を作成',
+  'start.ownerOnly': '会議を作成できるのは、このサーバーの所有者だけです。',
+  'start.useOwner': '所有者トークンを使う',
   'start.mine': 'パーソナル会議室',
   'start.or': 'または会議に参加',
   'start.link': '会議のリンク',

@@ -1,0 +1,16 @@
+// The tasks that run for as long as the messaging client does, on every page.
+
+import type { MessagingClient } from '../../lib/messaging/client';
+import { notifyOfMessage } from './notifications';
+import { reportPresence } from './presence';
+import { followPush } from './pushsetup';
+import type { Shell } from './shell';
+
+/** `signal` aborts when the client closes, as at sign-out. */
+export type Service = (app: Shell, client: MessagingClient, signal: AbortSignal) => void;
+
+export const services: readonly Service[] = [
+  followPush,
+  (_app, client, signal) => reportPresence(client, signal),
+  (app, client) => client.on('message', (space, message, isNew) => { if (isNew) void notifyOfMessage(app, client, space, message); }),
+];

@@ -1,0 +1,25 @@
+import type { VNode } from 'preact';
+import { t } from '../../ui/text/shell';
+import { ScheduleDialog } from '../meeting/schedule/scheduledialog';
+import { UpcomingMeetings } from '../meeting/schedule/upcoming';
+import { JoinByLinkForm, NewMeetingForm } from '../meeting/start/startscreen';
+import type { ViewProps } from '../meeting/viewprops';
+
+/** A signed-in user's home page: creating, joining and scheduling meetings. */
+export function Home({ app, state }: ViewProps): VNode {
+  const upcoming = app.meetings.listUpcoming();
+  return (
+    <>
+      <div class="shell-cards">
+        <section class="shell-card"><h2>{t('shell.home.host')}</h2><NewMeetingForm app={app} state={state} /></section>
+        <section class="shell-card">
+          <h2>{t('shell.home.join')}</h2>
+          <JoinByLinkForm app={app} />
+          <p class="help">{t('shell.home.join.help')}</p>
+        </section>
+      </div>
+      {upcoming.length > 0 ? <UpcomingMeetings app={app} meetings={upcoming} /> : <p class="shell-empty">{t('shell.home.empty')}</p>}
+      {state.dialog === 'schedule' && <ScheduleDialog app={app} state={state} />}
+    </>
+  );
+}

@@ -1,0 +1,29 @@
+// What features add to the shell. The components take no props, render inside MessagingContext, and
+// are mounted only while the messaging client runs.
+
+import type { FunctionComponent } from 'preact';
+import type { MessagingClient } from '../../lib/messaging/client';
+import type { MenuEntry } from '../../ui/components/menu';
+import type { Messaging } from '../messages/context';
+
+export interface ViewSlot {
+  /** The content below the view's heading. */
+  readonly View: FunctionComponent;
+  /** The number on the view's link. It runs after every change, so it must be cheap. */
+  countBadge?(client: MessagingClient): number;
+}
+
+export const views: Partial<Record<'activity' | 'calls', ViewSlot>> = {
+};
+
+/** Mounted on every page, and during meetings. */
+export const overlays: readonly FunctionComponent[] = [
+];
+
+/** The sections of the account menu. */
+export const accountEntries: readonly ((messaging: Messaging) => MenuEntry[])[] = [
+];
+
+/** Drawn on the user's avatar in the navigation. */
+export const avatarMarks: readonly FunctionComponent[] = [
+];

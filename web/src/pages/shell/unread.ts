@@ -1,0 +1,24 @@
+import { useLayoutEffect } from 'preact/hooks';
+import type { MessagingClient } from '../../lib/messaging/client';
+import { setTitleCount } from '../../ui/screen';
+import type { Messaging } from '../messages/context';
+import { needsAttention } from '../messages/notifications';
+
+export function countUnreadSpaces(client: MessagingClient): number {
+  return client.spaces.filter((space) => needsAttention(space.info)).length;
+}
+
+/** Keeps the count in the document's title current, also in a hidden tab, where the change feed is silent. */
+export function useTitleCount(messaging: Messaging | null): void {
+  useLayoutEffect(() => {
+    if (!messaging) return;
+    const { client, changes } = messaging;
+    const update = (): void => setTitleCount(countUnreadSpaces(client));
+    update();
+    const subscriptions = [changes.subscribe(update), client.on('change', () => document.hidden && update())];
+    return () => {
+      for (const unsubscribe of subscriptions) unsubscribe();
+      setTitleCount(0);
+    };
+  }, [messaging]);
+}

@@ -1,0 +1,36 @@
+import type { VNode } from 'preact';
+import { Avatar } from '../../ui/components/avatar';
+import { Menu } from '../../ui/components/menu';
+import type { MenuEntry } from '../../ui/components/menu';
+import { language, languages } from '../../ui/i18n';
+import type { Language } from '../../ui/i18n';
+import { t } from '../../ui/text/shell';
+import type { App } from '../meeting/app';
+import type { Messaging } from '../messages/context';
+import { accountEntries, avatarMarks } from './slots';
+
+/** The user's avatar, which opens the account menu. */
+export function UserMenu({ app, messaging }: { app: App; messaging: Messaging | null }): VNode {
+  const { name = '', email } = app.account.state.user ?? {};
+  const label = t('account.of', { name });
+  const listEntries = (): MenuEntry[] => {
+    const sections: MenuEntry[][] = [
+      [{ label: t('shell.account'), note: email, action: 'account', glyph: 'settings', run: () => app.visit('/account') }],
+      ...messaging ? accountEntries.map((list) => list(messaging)) : [],
+      (Object.keys(languages) as Language[]).filter((tag) => tag !== language()).map((tag) => (
+        { label: languages[tag], action: `language-${tag}`, glyph: 'globe', run: () => void app.setLanguage(tag) }
+      )),
+    ];
+    return sections.filter((entries) => entries.length > 0).flatMap((entries) => [null, ...entries]).slice(1);
+  };
+  return (
+    <Menu label={label} entries={listEntries}>
+      {(trigger) => (
+        <button {...trigger} type="button" class="shell-user" data-action="account-menu" title={label}>
+          <span class="shell-avatar"><Avatar name={name} />{messaging && avatarMarks.map((Mark) => <Mark />)}</span>
+          <span class="said">{label}</span>
+        </button>
+      )}
+    </Menu>
+  );
+}

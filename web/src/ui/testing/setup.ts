@@ -1,0 +1,5 @@
+// Runs before each file of unit tests.
+
+import { loadAllClientText } from '../text/client';
+
+await loadAllClientText();

@@ -1,0 +1,17 @@
+export default {
+  'shell.navigation': 'Main navigation',
+  'shell.messages': 'Messages',
+  'shell.activity': 'Mentions and threads',
+  'shell.activity.short': 'Mentions',
+  'shell.calls': 'Calls',
+  'shell.home': 'Meetings',
+  'shell.recordings': 'Recordings',
+  'shell.account': 'Account settings',
+  'shell.unread': '{count} unread',
+  'shell.home.host': 'Host a meeting',
+  'shell.home.join': 'Join a meeting',
+  'shell.home.join.help': 'Use the link or the ten-digit code from your invitation.',
+  'shell.home.empty': 'Scheduled meetings appear here.',
+  'shell.return': 'Return to the meeting',
+  'shell.move': 'Move to the next corner',
+};
