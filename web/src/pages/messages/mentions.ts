@@ -1,7 +1,19 @@
 // Converts between the "@Name" that the composer shows and the "<@ACCOUNT>" that is sent.
 
-import type { Content } from '../../lib/messaging/message';
+import type { Content, Message } from '../../lib/messaging/message';
+import { maxMentions, mentionAll } from '../../lib/messaging/wire';
 import { mentionSyntax } from './markdown';
+import { NameMatcher, isGroupMention } from './typedmentions';
+import type { Mentionable, TypedMention } from './typedmentions';
+
+const codeSyntax = /^ *(`{3,}|~{3,})[^]*?(?:\1|(?![^]))|```[^]*?```|(?<!`)(`+)[^`\n].*?(?<!`)\2(?!`)/u;
+/** An at sign that does not continue an email address, or text in which at signs mean nothing. */
+const candidateSyntax = new RegExp(`${codeSyntax.source}|https?://[^\\s\\u3001\\u3002]+|${mentionSyntax.source}|(?<![\\p{sc=Latin}\\d])[@\\uff20]`, 'gmu');
+
+/** The encrypted content names an account or a group, and the appliance resolves the group. */
+export function isMentioned({ content, accounts }: Message, account: string): boolean {
+  return content?.mentions?.some((named) => named === account || (isGroupMention(named) && accounts.includes(account))) === true;
+}
 
 /** The mention that is being typed before the caret, with a half-width or full-width at sign. */
 export function findMentionQuery(text: string, caret: number): { start: number; query: string } | null {
@@ -16,6 +28,7 @@ export class Mentions {
   /** Returns the label of an account, which no other account of the draft has. */
   label(account: string, name: string): string {
     let label = `@${name}`;
+    if (isGroupMention(account)) return label;
     for (let n = 2; (this.accounts.get(label) ?? account) !== account; n++) label = `@${name} (${n})`;
     this.accounts.set(label, account);
     return label;
@@ -26,17 +39,32 @@ export class Mentions {
     return text.replace(mentionSyntax, (_, account: string) => this.label(account, nameOf(account)));
   }
 
-  /** Replaces the labels that are still in the text, except inside code and longer words. */
-  encode(text: string): Required<Pick<Content, 'text' | 'mentions'>> {
-    const labels = [...this.accounts.keys()].sort((a, b) => b.length - a.length).map((label) => label.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&'));
-    if (labels.length === 0) return { text, mentions: [] };
+  /**
+   * Replaces the labels and the typed names of members, except inside code, addresses and longer words.
+   * A group, and a name that several members share, stay text.
+   */
+  encode(text: string, members: readonly Mentionable[] = []): Required<Pick<Content, 'text' | 'mentions'>> {
+    const names = new NameMatcher(members);
     const mentioned = new Set<string>();
-    const encoded = text.replace(new RegExp(`\`\`\`[^]*?\`\`\`|\`[^\`\\n]+\`|(?<![A-Za-z0-9])(${labels.join('|')})(?![A-Za-z0-9])`, 'g'), (whole, label?: string) => {
-      const account = label && this.accounts.get(label);
-      if (!account) return whole;
-      mentioned.add(account);
-      return `<@${account}>`;
-    });
-    return { text: encoded, mentions: [...mentioned] };
+    let encoded = '';
+    let copied = 0;
+    for (const { 0: candidate, index } of text.matchAll(candidateSyntax)) {
+      if (candidate.length > 1 || index < copied) continue;
+      const [picked, typed] = [this.matchLabel(text, index), names.matchAt(text, index + 1)];
+      const match = picked && picked.length >= (typed?.length ?? 0) ? picked : typed;
+      for (const account of match?.accounts ?? []) mentioned.add(account);
+      if (match?.accounts.length !== 1 || match.accounts.some(isGroupMention)) continue;
+      encoded += `${text.slice(copied, index)}<@${match.accounts[0]}>`;
+      copied = index + 1 + match.length;
+    }
+    // An appliance of an earlier release resolves no group.
+    if (mentioned.has(mentionAll) && mentioned.size + members.length <= maxMentions) for (const { account } of members) mentioned.add(account);
+    return { text: encoded + text.slice(copied), mentions: [...mentioned] };
+  }
+
+  private matchLabel(text: string, at: number): TypedMention | null {
+    const [longest] = [...this.accounts].filter(([label]) => text.startsWith(label, at) && !/[A-Za-z0-9]/.test(text.charAt(at + label.length)))
+      .sort(([a], [b]) => b.length - a.length);
+    return longest ? { length: longest[0].length - 1, accounts: [longest[1]] } : null;
   }
 }

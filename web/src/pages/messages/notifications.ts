@@ -3,7 +3,7 @@
 import { m } from '../../ui/text/messaging';
 import type { MessagingClient } from '../../lib/messaging/client';
 import type { Message } from '../../lib/messaging/message';
-import type { Space, SpaceInfo } from '../../lib/messaging/space';
+import type { Space } from '../../lib/messaging/space';
 import { pathOfSpace } from './route';
 import { nameOf } from './people/names';
 import { findRegistration } from './pushsetup';
@@ -11,8 +11,19 @@ import type { NotificationData } from './pushworker';
 import type { Shell } from './shell';
 
 /** Whether a space's unread messages count in the page title. */
-export function needsAttention({ unread, mentioned, notify }: SpaceInfo): boolean {
-  return notify === 'all' ? unread > 0 : notify === 'mentions' && mentioned;
+export function needsAttention(space: Space): boolean {
+  if (space.reads.countUnread() === 0) return false;
+  const { notify } = space.info;
+  return notify === 'all' || (notify === 'mentions' && space.reads.hasMention());
+}
+
+/** Reports whether a new message deserves a notification or a sound. */
+export function shouldNotify(app: Shell, client: MessagingClient, space: Space, message: Message): boolean {
+  const { notify } = space.info;
+  const wanted = notify === 'all' || (notify === 'mentions' && message.accounts.includes(client.account));
+  const attended = document.hasFocus() && app.navigation.view === 'messages';
+  const unread = message.sender !== client.account && message.sequence >= (space.reads.findThread(message.thread)?.first ?? Infinity);
+  return wanted && unread && !attended && message.kind === 'text' && !client.statuses.isSilenced();
 }
 
 export function canAskForNotifications(): boolean {
@@ -21,10 +32,7 @@ export function canAskForNotifications(): boolean {
 
 /** Shows a browser notification without the text, because operating systems store notifications. */
 export async function notifyOfMessage(app: Shell, client: MessagingClient, space: Space, message: Message): Promise<void> {
-  const { notify, read } = space.info;
-  const wanted = notify === 'all' || (notify === 'mentions' && message.accounts.includes(client.account));
-  const attended = document.hasFocus() && app.navigation.view === 'messages';
-  if (!wanted || attended || message.kind !== 'text' || message.sequence <= read) return;
+  if (!shouldNotify(app, client, space, message)) return;
   if (!('Notification' in window) || Notification.permission !== 'granted') return;
   try {
     if (!client.directory.get(message.sender)) await client.directory.lookUp(message.sender);

@@ -2,7 +2,7 @@
 
 import type { MessagingClient } from '../../lib/messaging/client';
 import { notifyOfMessage } from './notifications';
-import { reportPresence } from './presence';
+import { reportPresence } from './presence/reporter';
 import { followPush } from './pushsetup';
 import type { Shell } from './shell';
 
@@ -11,6 +11,6 @@ export type Service = (app: Shell, client: MessagingClient, signal: AbortSignal)
 
 export const services: readonly Service[] = [
   followPush,
-  (_app, client, signal) => reportPresence(client, signal),
+  reportPresence,
   (app, client) => client.on('message', (space, message, isNew) => { if (isNew) void notifyOfMessage(app, client, space, message); }),
 ];

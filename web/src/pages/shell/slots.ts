@@ -5,6 +5,8 @@ import type { FunctionComponent } from 'preact';
 import type { MessagingClient } from '../../lib/messaging/client';
 import type { MenuEntry } from '../../ui/components/menu';
 import type { Messaging } from '../messages/context';
+import { OwnPresenceDot } from '../messages/presence/labels';
+import { listStatusEntries } from '../messages/presence/statusdialog';
 
 export interface ViewSlot {
   /** The content below the view's heading. */
@@ -22,8 +24,10 @@ export const overlays: readonly FunctionComponent[] = [
 
 /** The sections of the account menu. */
 export const accountEntries: readonly ((messaging: Messaging) => MenuEntry[])[] = [
+  listStatusEntries,
 ];
 
 /** Drawn on the user's avatar in the navigation. */
 export const avatarMarks: readonly FunctionComponent[] = [
+  OwnPresenceDot,
 ];

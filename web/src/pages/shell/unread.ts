@@ -5,7 +5,7 @@ import type { Messaging } from '../messages/context';
 import { needsAttention } from '../messages/notifications';
 
 export function countUnreadSpaces(client: MessagingClient): number {
-  return client.spaces.filter((space) => needsAttention(space.info)).length;
+  return client.spaces.filter(needsAttention).length;
 }
 
 /** Keeps the count in the document's title current, also in a hidden tab, where the change feed is silent. */

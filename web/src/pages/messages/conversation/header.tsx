@@ -8,7 +8,8 @@ import { Link } from '../../account/link';
 import { runAction, useMessaging, useSelector } from '../context';
 import type { Messaging } from '../context';
 import { BotTag, ExternalTag, PresenceAvatar } from '../people/labels';
-import { describePresence, titleOf } from '../people/names';
+import { titleOf } from '../people/names';
+import { describePresence } from '../presence/labels';
 
 export function ConversationHeader({ space, children }: { space: Space; children: ComponentChildren }): VNode {
   const messaging = useMessaging();
@@ -34,8 +35,7 @@ export function ConversationHeader({ space, children }: { space: Space; children
 
 function describeSpace(client: MessagingClient, { info: { peer, members } }: Space): string {
   if (!peer) return m(members === 1 ? 'memberCountOne' : 'memberCount', { count: members });
-  const presence = client.activity.getPresence(peer);
-  return [presence && describePresence(presence), client.directory.get(peer)?.email].filter(Boolean).join(' · ');
+  return [describePresence(client, peer), client.directory.get(peer)?.email].filter(Boolean).join(' · ');
 }
 
 async function startMeeting({ app, client }: Messaging, space: Space): Promise<void> {

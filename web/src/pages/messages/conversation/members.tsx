@@ -12,6 +12,7 @@ import { memoByContent } from '../memo';
 import { Affiliation, BotTag, ExternalTag, PresenceAvatar } from '../people/labels';
 import { isExternal, nameOf } from '../people/names';
 import { canManageMembers } from '../permissions';
+import { StatusLine } from '../presence/labels';
 
 interface MemberProps {
   readonly space: Space;
@@ -58,6 +59,7 @@ const MemberRow = memoByContent((member: MemberProps) => {
             {isExternal(client, account) && <ExternalTag />}
           </span>
           {person && <Affiliation person={person} />}
+          <StatusLine account={account} />
           {inactive && <span class="help msg-suspended">{m(inactive)}</span>}
           {inviter && <span class="help msg-added-by">{m('addedBy', { name: inviter })}</span>}
         </span>

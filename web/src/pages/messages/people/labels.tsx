@@ -7,17 +7,14 @@ import { domainOf } from '../../../lib/messaging/wire';
 import { joinClasses } from '../../../ui/classes';
 import { Avatar } from '../../../ui/components/avatar';
 import { m } from '../../../ui/text/messaging';
-import { useSelector } from '../context';
-import { describePresence } from './names';
+import { PresenceDot } from '../presence/labels';
 
 /** A person is round and has a presence indicator. A group has an empty `account`, and is square. */
 export function PresenceAvatar({ name, account }: { name: string; account: string }): VNode {
-  const presence = useSelector((client) => client.activity.getPresence(account));
-  const label = presence && describePresence(presence);
   return (
     <span class={joinClasses('msg-avatar', !account && 'group')}>
       <Avatar name={name} />
-      {presence && <span class="msg-presence" role="img" aria-label={label} title={label} data-presence={presence} />}
+      {account && <PresenceDot account={account} />}
     </span>
   );
 }

@@ -3,7 +3,6 @@
 import type { MessagingClient } from '../../../lib/messaging/client';
 import type { Space } from '../../../lib/messaging/space';
 import { domainOf } from '../../../lib/messaging/wire';
-import type { Presence } from '../../../lib/messaging/wire';
 import { language } from '../../../ui/i18n';
 import { m } from '../../../ui/text/messaging';
 
@@ -32,10 +31,6 @@ export function titleOf(client: MessagingClient, space: Space): string {
   if (titleUnreadable) return m('titleUnreadable');
   if (title.trim()) return title;
   return host ? m('hostedSpace', { domain: host }) : m('untitled');
-}
-
-export function describePresence(presence: Presence): string {
-  return m(presence === 'offline' ? 'presenceOffline' : presence);
 }
 
 /** Matches regardless of case and of character width. */

@@ -14,7 +14,9 @@ import { pathOfSpace } from '../route';
 export const SpaceRow = memoByContent(({ space, isSelected }: { space: Space; isSelected: boolean }) => {
   const { app } = useMessaging();
   const { title, info } = useSelector((client) => ({ title: titleOf(client, space), info: space.info }));
-  const { peer, unread, external, mentioned } = info;
+  const { unread, mentioned } = useSelector(() => ({ unread: space.reads.countUnread(), mentioned: space.reads.hasMention() }));
+  const { peer, external } = info;
+  const count = unread > 99 ? '99+' : unread;
   const muted = info.notify === 'none';
   return (
     <li>
@@ -26,7 +28,7 @@ export const SpaceRow = memoByContent(({ space, isSelected }: { space: Space; is
         {muted && <Indicator class="msg-muted" label={m('muted')}><Icon name="soundOff" /></Indicator>}
         {mentioned && <Indicator class="msg-badge mention" label={m('mentionsYou')}>@</Indicator>}
         {unread > 0 && (
-          <Indicator class={joinClasses('msg-badge count', !needsAttention(info) && 'quiet')} label={m('unreadCount', { count: unread })}>{unread > 99 ? '99+' : unread}</Indicator>
+          <Indicator class={joinClasses('msg-badge count', !needsAttention(space) && 'quiet')} label={m('unreadCount', { count })}>{count}</Indicator>
         )}
       </Link>
     </li>
