@@ -136,6 +136,8 @@ func (s *Server) do(ctx context.Context, who wire.Caller, r *wire.Request, out *
 		*out.Authorization, out.Current, err = resources.Deauthorize(ctx, who, r.Object)
 	case wire.OpMarkResource, wire.OpResourceChanges:
 		out.Changes, err = s.handleMembership(ctx, who, r)
+	case wire.OpResourceTitle, wire.OpJoinResource:
+		err = s.handleOpenResource(ctx, who, r, out)
 	case wire.OpWithdrawals:
 		out.Withdrawn, out.Last, err = resources.Withdrawals(ctx, who, r.After)
 	case wire.OpCreateDisclosure:

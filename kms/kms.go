@@ -140,6 +140,8 @@ type Parts struct {
 	Memberships Memberships // nil: all are refused
 	SignIns     SignIns     // nil: no sign-in needs confirmation
 	Certifier   Certifier   // nil: all are refused
+
+	OpenResources OpenResources // nil: all are refused
 }
 
 // Server is a KMS. All methods may be called from any goroutine.

@@ -20,6 +20,8 @@ var (
 
 	// ErrActingPromotion keeps a temporary role from creating a permanent one.
 	ErrActingPromotion = errors.New("an acting moderator cannot appoint a moderator; ask an administrator")
+	// ErrActingOpening keeps a temporary role from disclosing the history to the organization.
+	ErrActingOpening = errors.New("an acting moderator cannot open a space; ask an administrator")
 )
 
 // IsBot reports whether an account is a bot. The identity service gives only bots an ID with this

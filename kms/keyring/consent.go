@@ -3,7 +3,9 @@ package keyring
 import (
 	"context"
 	"errors"
+	"slices"
 
+	"github.com/sotto-edge/sotto/internal/connectorcert"
 	"github.com/sotto-edge/sotto/internal/store"
 )
 
@@ -18,4 +20,15 @@ func (r ConsentReader) HasConsent(ctx context.Context, service string) (allowed 
 		return false, k.answer(ctx, err)
 	}
 	return allowed, nil
+}
+
+var listConsented = Domain.Query(`SELECT service FROM kr_consent WHERE org = ? AND allowed ORDER BY service`)
+
+// listReadingServices returns the types of services that may fetch the keys of any resource.
+func listReadingServices(tx *store.Tx, organization string) ([]string, error) {
+	types, err := store.All(tx, listConsented, []any{organization}, func(row store.Row) (service string, err error) {
+		err = row.Scan(&service)
+		return service, err
+	})
+	return slices.DeleteFunc(types, connectorcert.IsType), err
 }

@@ -41,11 +41,14 @@ type Memberships struct {
 }
 
 // MarkResource records a member's statement that a resource is a direct space, a group or a
-// recording. It is idempotent.
+// recording, or opens or closes a group. It is idempotent.
 func (m *Memberships) MarkResource(ctx context.Context, who wire.Caller, uri wire.URI, mark wire.Mark) error {
 	k := m.ring
+	if mark == wire.MarkOpen || mark == wire.MarkClosed {
+		return m.markOpen(ctx, who, uri, mark)
+	}
 	if mark != wire.MarkDirect && mark != wire.MarkGroup && mark != wire.MarkRecording {
-		return wire.Refuse(wire.StatusBadRequest, "mark: want direct, group or recording")
+		return wire.Refuse(wire.StatusBadRequest, "mark: want direct, group, recording, open or closed")
 	}
 	e := k.entry(who, "resource.mark", uri)
 	e.Resource, e.Reason = uri.String(), string(mark)
@@ -97,7 +100,7 @@ func (r resourceRow) applyMark(tx *store.Tx, mark, other wire.Mark, e audit.Entr
 	}
 	inPair := r.peer != "" && r.peer != r.creator && (e.Actor == r.creator || e.Actor == r.peer)
 	switch {
-	case mark == wire.MarkDirect && (!inPair || others > 0):
+	case mark == wire.MarkDirect && (!inPair || others > 0 || r.open):
 		return refuse(e, wire.Refuse(wire.StatusConflict, "the resource is not a direct space"), "not a direct space")
 	case !inPair:
 		return nil
@@ -146,7 +149,7 @@ func (m *Memberships) markRecording(tx *store.Tx, who wire.Caller, uri wire.URI,
 	if err := r.checkChange(who, membership.Promote, e); err != nil {
 		return err
 	}
-	if !r.moderated {
+	if !r.moderated || r.open {
 		return refuse(e, wire.Refuse(wire.StatusConflict, "the resource is not a recording"), "not a recording")
 	}
 	if _, err := tx.Exec(setMark, r.id, "", string(wire.MarkRecording)); err != nil {

@@ -17,7 +17,7 @@ var (
 	addKey      = Domain.Query(`INSERT INTO kr_key (id, org, creator, client, created, resource, bound, place, kek, wrapped) VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?)`)
 	bindKey     = Domain.Query(`UPDATE kr_key SET resource = ?, bound = ?, place = ? WHERE id = ? AND resource = ''`)
 	addResource = Domain.Query(`INSERT INTO kr_resource (id, org, creator, created, moderated, current, bound, state) VALUES (?, ?, ?, ?, ?, '', 0, 'active')`)
-	getResource = Domain.Query(`SELECT r.id, r.moderated, r.current, r.bound, r.state, r.creator, r.peer, r.fixed, coalesce(m.id, ''), coalesce(m.role, '') FROM kr_resource r LEFT JOIN kr_member m ON m.resource = r.id AND m.subject = ? WHERE r.id = ? AND r.org = ?`)
+	getResource = Domain.Query(`SELECT r.id, r.moderated, r.current, r.bound, r.state, r.creator, r.peer, r.fixed, r.is_open, coalesce(m.id, ''), coalesce(m.role, '') FROM kr_resource r LEFT JOIN kr_member m ON m.resource = r.id AND m.subject = ? WHERE r.id = ? AND r.org = ?`)
 	setCurrent  = Domain.Query(`UPDATE kr_resource SET current = ?, bound = ? WHERE id = ?`)
 	keysOf      = Domain.Query(`SELECT id FROM kr_key WHERE resource = ? ORDER BY place DESC LIMIT 500`)
 	addMember   = Domain.Query(`INSERT INTO kr_member (id, resource, subject, authid, role, created) VALUES (?, ?, ?, ?, ?, ?)`)
@@ -32,6 +32,7 @@ type resourceRow struct {
 	id, current, state string
 	bound              int64
 	moderated, fixed   bool
+	open               bool
 	creator, peer      string // peer is empty or the creator if the resource cannot be a direct space
 
 	caller string    // id of the authorization of who asks; empty: there is none
@@ -62,7 +63,7 @@ func (k *Keyring) authorization(m member) wire.Authorization {
 
 // resource reads a resource that is in use, and how a subject is authorised on it.
 func (k *Keyring) resource(tx *store.Tx, id, subject string, e audit.Entry) (r resourceRow, err error) {
-	switch err := tx.One(getResource, []any{subject, id, k.cfg.Host}, &r.id, &r.moderated, &r.current, &r.bound, &r.state, &r.creator, &r.peer, &r.fixed, &r.caller, &r.role); {
+	switch err := tx.One(getResource, []any{subject, id, k.cfg.Host}, &r.id, &r.moderated, &r.current, &r.bound, &r.state, &r.creator, &r.peer, &r.fixed, &r.open, &r.caller, &r.role); {
 	case errors.Is(err, store.ErrNone):
 		return r, refuse(e, forbidden, "no such resource")
 	case err != nil:
@@ -359,7 +360,10 @@ func (k *Keyring) Resource(ctx context.Context, who wire.Caller, uri, beyond wir
 		if err != nil {
 			return err
 		}
-		out = wire.Resource{URI: uri, Moderated: r.moderated, Fixed: r.fixed, Current: k.uri(wire.Keys, r.current)}
+		out = wire.Resource{URI: uri, Moderated: r.moderated, Fixed: r.fixed, Open: r.open, Current: k.uri(wire.Keys, r.current)}
+		if out.Services, err = listReadingServices(tx, k.cfg.Host); err != nil {
+			return err
+		}
 		if out.Keys, err = store.All(tx, keysOf, []any{r.id}, func(row store.Row) (wire.URI, error) {
 			var id string
 			err := row.Scan(&id)

@@ -15,11 +15,16 @@ const (
 
 	// MarkRecording says that the resource is no space, so that no participant succeeds its moderator.
 	MarkRecording Mark = "recording"
+
+	MarkOpen   Mark = "open"   // any person of the organization can join the group
+	MarkClosed Mark = "closed" // undoes MarkOpen
 )
 
 func (m *Mark) parse(c *cursor) {
-	if *m = Mark(c.text("mark", 16)); c.ok() && *m != MarkDirect && *m != MarkGroup && *m != MarkRecording {
-		c.fail("mark: want direct, group or recording")
+	switch *m = Mark(c.text("mark", 16)); *m {
+	case MarkDirect, MarkGroup, MarkRecording, MarkOpen, MarkClosed:
+	default:
+		c.fail("mark: want direct, group, recording, open or closed")
 	}
 }
 

@@ -165,6 +165,9 @@ type Resource struct {
 	Authorizations []Authorization
 	More           bool // there are further authorizations: those beyond the last one are to be asked for
 	Fixed          bool // it is marked as a direct space, so its members cannot change
+
+	Open     bool     // any person of the organization can join
+	Services []string // types of the plaintext services that have consent to fetch its keys
 }
 
 // longest bounds an authorization, and what stands behind a list of them.
@@ -182,6 +185,11 @@ func (r *Resource) append(w *writer, end int) bool {
 		w.name("fixed")
 		w.raw("true")
 	}
+	if r.Open {
+		w.name("open")
+		w.raw("true")
+	}
+	w.texts("services", r.Services)
 	w.uri("currentKeyUri", r.Current)
 	w.uris("keyUris", r.Keys)
 	all := true
@@ -231,6 +239,10 @@ func (c *cursor) resource(r *Resource) {
 			r.URI = c.uri(name, Resources)
 		case "moderated":
 			r.Moderated = c.boolean(name)
+		case "open":
+			r.Open = c.boolean(name)
+		case "services":
+			r.Services = list(c, name, maxServices, func() string { return c.text(name, MaxID) })
 		case "fixed":
 			r.Fixed = c.boolean(name)
 		case "currentKeyUri":

@@ -31,6 +31,8 @@ const (
 	OpCreateCertificate      // certify the calling connector
 	OpMarkResource           // state whether a resource is a direct space
 	OpResourceChanges        // list who added and removed whom
+	OpResourceTitle          // decrypt the title of an open resource
+	OpJoinResource           // join an open resource
 )
 
 // op describes an operation: how it is written, and which members it has beyond method, uri and requestId.
@@ -62,6 +64,8 @@ var ops = [...]op{
 	OpCreateCertificate:   {method: "create", collection: "certificates"},
 	OpMarkResource:        {method: "update", collection: "resources", object: true, required: []string{"mark"}, allowed: []string{"userId"}},
 	OpResourceChanges:     {method: "retrieve", collection: "resources", object: true, part: "changes", allowed: []string{"after", "userId"}},
+	OpResourceTitle:       {method: "retrieve", collection: "resources", object: true, part: "title", allowed: []string{"title"}},
+	OpJoinResource:        {method: "create", collection: "resources", object: true, part: "tickets", required: []string{"challenge"}},
 }
 
 // String returns the method and the shape of the uri.
@@ -105,6 +109,8 @@ type Request struct {
 	Disclosure *Disclosure
 	Command    *Command
 	Mark       Mark
+	Title      *EncryptedTitle
+	Challenge  string // of the appliance, for a ticket
 }
 
 // Client says who holds the channel: a user or service by a token and the key it is bound to, or another KMS by its certificate.
@@ -157,6 +163,11 @@ func AppendRequest(dst []byte, r *Request, host string) ([]byte, error) {
 	w.uri("afterUri", r.Beyond)
 	w.count("after", r.After)
 	w.member("mark", string(r.Mark))
+	w.member("challenge", r.Challenge)
+	if r.Title != nil {
+		w.name("title")
+		r.Title.append(&w)
+	}
 	if r.Disclosure != nil {
 		w.name("disclosure")
 		r.Disclosure.append(&w)
@@ -258,6 +269,11 @@ func ParseRequest(text []byte, host string) (*Request, *Error) {
 			r.After = c.integer(name, maxNumber)
 		case "mark":
 			r.Mark.parse(&c)
+		case "challenge":
+			r.Challenge = c.text(name, MaxID)
+		case "title":
+			r.Title = &EncryptedTitle{}
+			r.Title.parse(&c)
 		case "disclosure":
 			r.Disclosure = &Disclosure{}
 			r.Disclosure.parse(&c)

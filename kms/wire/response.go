@@ -24,6 +24,9 @@ type Response struct {
 	Certificate []byte // of a connector
 
 	Changes []MemberChange
+
+	Title  string // of an open resource
+	Ticket []byte // proves to the appliance that the caller has joined
 }
 
 // Refusal returns the response that refuses a request.
@@ -106,6 +109,11 @@ func AppendResponse(dst []byte, r *Response) ([]byte, error) {
 	w.uris("resourceUris", r.Withdrawn)
 	w.count("last", r.Last)
 	w.member("output", r.Output)
+	w.member("title", r.Title)
+	if len(r.Ticket) > 0 {
+		w.name("ticket")
+		w.bytes(r.Ticket)
+	}
 	if len(r.Certificate) > 0 {
 		w.name("certificate")
 		w.bytes(r.Certificate)
@@ -171,6 +179,10 @@ func ParseResponse(text []byte) (*Response, error) {
 			r.Withdrawn = c.uris(name, MaxWithdrawn, Resources)
 		case "consented":
 			r.Consented = c.boolean(name)
+		case "title":
+			r.Title = c.text(name, MaxText)
+		case "ticket":
+			r.Ticket = c.blob(name, maxTicket)
 		case "output":
 			r.Output = c.text(name, MaxText)
 		case "certificate":

@@ -167,7 +167,7 @@ func (c Config) start(ctx context.Context, p *service.Process, instance enrollme
 	server, err = kms.New(kms.Config{Host: c.Domain}, kms.Parts{
 		Keys: keys, Resources: resources, Tokens: access.WithServices(users, keys), Gate: users, Consents: keyring.ConsentReader{Keyring: keys},
 		Journal: sessionJournal{auditLog, kms.LogJournal{Log: log}}, Peers: peerRoots, Abroad: peers.holder(), Log: log,
-		Memberships: keys.Memberships,
+		Memberships: keys.Memberships, OpenResources: newOpenResources(keys, members, certs),
 		Disclosures: keyring.DisclosureLog{Keyring: keys},
 		Certifier:   keyring.Certifier{Keyring: keys, Certificate: func() ([][]byte, crypto.Signer, error) { return known.Certificate(certs) }},
 		SignIns:     signIns,

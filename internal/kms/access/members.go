@@ -87,6 +87,11 @@ func (m *Members) Deauthorize(ctx context.Context, caller wire.Caller, authoriza
 	return m.Keyring.Deauthorize(ctx, caller, authorization)
 }
 
+// GuardJoin is keyring.OpenResources.Guard.
+func (m *Members) GuardJoin(ctx context.Context, resource wire.URI, user string, join func() error) error {
+	return m.guardChange(ctx, m.selectRoster(resource), []string{user}, join)
+}
+
 // NewTransfers returns transfers of recordings whose recipients must be active accounts.
 func (m *Members) NewTransfers() keyring.Transfers {
 	return keyring.Transfers{Keyring: m.Keyring, Guard: func(ctx context.Context, authIDs []string, change func() error) error {
