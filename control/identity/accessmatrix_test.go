@@ -68,6 +68,7 @@ var accessRules = map[string]accessRule{
 	"get-user":               {path: "/v1/users/{user}", roles: accountOfficers},
 	"change-user":            {path: "/v1/users/{user}", body: `{"state":"disabled"}`, roles: accountOfficers},
 	"delete-user":            {path: "/v1/users/{user}", roles: accountAdmins},
+	"delete-user-photo":      {path: "/v1/users/{user}/photo", roles: accountAdmins},
 	"reset-user":             {path: "/v1/users/{user}/reset", roles: accountAdmins},
 	"list-user-groups":       {path: "/v1/users/{user}/groups", roles: accountOfficers},
 	"list-user-factors":      {path: "/v1/users/{user}/factors", roles: accountOfficers},
@@ -152,7 +153,7 @@ const supportPolicy = `{"signUp":"invitation","guests":true,"meetings":"everybod
 
 // selfServiceOperations need a session but no role, besides those under /v1/me.
 var selfServiceOperations = []string{
-	"sign-out", "my-devices", "sign-out-device", "sign-out-everywhere", "search-directory", "look-up-directory",
+	"sign-out", "my-devices", "sign-out-device", "sign-out-everywhere", "search-directory", "look-up-directory", "look-up-photos", "get-photo",
 	"create-integration", "list-approvals", "create-approval", "delete-approval", "describe-oauth-request", "decide-oauth-request",
 }
 

@@ -48,6 +48,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/feature/identity/groups"
 	"github.com/sotto-edge/sotto/internal/feature/identity/input"
 	"github.com/sotto-edge/sotto/internal/feature/identity/lockout"
+	"github.com/sotto-edge/sotto/internal/feature/identity/photos"
 	"github.com/sotto-edge/sotto/internal/feature/identity/providers"
 	"github.com/sotto-edge/sotto/internal/feature/identity/provisioning"
 	"github.com/sotto-edge/sotto/internal/feature/identity/route"
@@ -184,7 +185,7 @@ func connectParts(cfg Config, c *core.Core, tasks *run.Group) *Service {
 	mux := api.Mux
 	api.UseMiddleware(authn.New(c, keys, proofs, anonymousProofs, cfg.OAuthIssuer).Authenticate)
 	for _, part := range []interface{ Register(huma.API) }{
-		keys, tokens.NewFeed(c, keys, tasks), auditlog.New(c), groups.New(c), switches.New(c), directory.New(c, cfg.Peers),
+		keys, tokens.NewFeed(c, keys, tasks), auditlog.New(c), groups.New(c), switches.New(c), directory.New(c, cfg.Peers), photos.New(c),
 		devices.New(c, sessions, grants.AuthorizeRefresh), wipes,
 		s.organisations, users, passwords, accounts.NewInvitations(c, codes), accounts.NewSupport(c),
 		factors.NewSelfService(c, flows, passwords, factorStore), factors.NewAdmin(c, sessions, factorStore),

@@ -41,6 +41,8 @@ type Commands struct {
 		Remove  usersRemove  `cmd:"" help:"Delete an account."`
 		Reset   usersReset   `cmd:"" help:"Issue a password reset code."`
 
+		RemovePhoto usersRemovePhoto `cmd:"" help:"Remove the profile photo of an account."`
+
 		Forget usersForget `cmd:"" help:"Erase the name and address that compliance officers still see of a deleted account."`
 	} `cmd:"" help:"Manage accounts."`
 	Groups       groupCommands       `cmd:"" help:"Manage groups of accounts, which policies can name."`

@@ -122,6 +122,13 @@ func (v usersRemove) Run(c *Client) error {
 	return c.reduceAccess(v.userArg, http.MethodDelete, nil, "deleted")
 }
 
+type usersRemovePhoto struct{ userArg }
+
+// Run removes a profile photo.
+func (v usersRemovePhoto) Run(c *Client) error {
+	return c.callUser(v.userArg, http.MethodDelete, "/photo", nil, nil, ctl.PrintLine("photo removed"))
+}
+
 // Run issues a password reset code.
 func (v usersReset) Run(c *Client) error {
 	var out wire.Reset
