@@ -28,6 +28,8 @@ type Results struct {
 	Next time.Time // the Before of the next page; zero: there is none
 	// Incomplete means that the query reached the service's work limit, so matches may be missing.
 	Incomplete bool
+	// Indexing means that a searched space has messages that are not indexed yet.
+	Indexing bool
 }
 
 // Search searches the spaces that the account belongs to now. It fails with ErrNoConsent unless the
@@ -43,7 +45,7 @@ func (c *Client) Search(ctx context.Context, query Query) (Results, error) {
 	if err := c.Services().Call(ctx, wire.SearchService, wire.SearchOperation, wire.Query(query), &found); err != nil {
 		return Results{}, err
 	}
-	results := Results{Next: found.Next, Incomplete: found.Incomplete}
+	results := Results{Next: found.Next, Incomplete: found.Incomplete, Indexing: found.Indexing}
 	for _, hit := range found.Hits {
 		m, err := newSpace(c, wire.Space{ID: hit.Space, Domain: wire.DomainOf(c.account)}).newDecrypter().decrypt(ctx, hit.Message)
 		if err != nil {

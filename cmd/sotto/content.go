@@ -142,7 +142,7 @@ func (c contentEnable) startService(env environment, dir, data string) error {
 	if datadir.IsSeparated(data) {
 		fmt.Fprintln(env.out, "start the content process, unless it is running:\n  systemctl start sotto@content")
 	}
-	// The appliance also looks for the process at its next start and at the first request of a client.
+	// The appliance also looks for the process at each health check and at the first request of a client.
 	if admin, err := (&ctlCommand{location: c.location}).ProvideClient(env).ConnectAdmin(); err == nil {
 		_, _ = admin.Do(http.MethodGet, "/readyz", nil)
 	}

@@ -66,6 +66,9 @@ func describeReadiness(state run.ChildState) string {
 // periodically, because the calls measure how long a service has been not ready.
 func (s *Set) ListFaults(now time.Time) (faults []health.Fault) {
 	for _, m := range s.members {
+		if m.EnableFile != "" && !m.demanded.Load() { // the command that enabled it may not have reached the admin port
+			s.Demand(m.Name)
+		}
 		state, expected := m.readState()
 		if !expected {
 			continue

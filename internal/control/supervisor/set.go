@@ -108,7 +108,7 @@ func (s *Set) startOnDemand(ctx context.Context, group *run.Group, m *member) er
 }
 
 // Demand reports whether a service is enabled, and starts it if it has been enabled since Start.
-// Requests that need the service call it, so that nothing polls for an EnableFile.
+// Requests that need the service call it, so that they need not wait for ListFaults.
 func (s *Set) Demand(name string) bool {
 	m := s.findMember(name)
 	if m == nil || !m.IsEnabled() {

@@ -32,6 +32,8 @@ var (
 	selectCursor  = Domain.Query(`SELECT s.domain, s.version, COALESCE(c.version, 0)` + fromCursors + `s.id = ?`)
 	advanceCursor = Domain.Query(`INSERT INTO msg_cursor (service, space, version) VALUES (?, ?, ?)
 		ON CONFLICT (space, service) DO UPDATE SET version = excluded.version WHERE msg_cursor.version < excluded.version`)
+	selectBacklog = Domain.Query(`SELECT s.id` + fromCursors + `s.id IN (SELECT space FROM msg_member WHERE account = ?)
+		AND s.version > COALESCE(c.version, 0) AND EXISTS (SELECT 1 FROM msg_message m WHERE m.space = s.id AND m.version > COALESCE(c.version, 0) AND m.key_uri <> '')`)
 	selectMemberships = Domain.Query(`SELECT space FROM msg_member WHERE account = ?`)
 	selectSpaceIDs    = Domain.Query(`SELECT id FROM msg_space WHERE id > ? ORDER BY id LIMIT ?`)
 )
@@ -41,6 +43,9 @@ type Cursor struct {
 	Service, Space string
 	Version        int64
 }
+
+// Backlog selects the spaces of an account that have content which a service has yet to process.
+type Backlog struct{ Service, Account string }
 
 // Pending is a page of the spaces that have changes beyond a service's cursors.
 type Pending struct {
@@ -76,6 +81,8 @@ type MessageRef struct {
 const (
 	// ListPending takes a service and the last space of the previous page.
 	ListPending Procedure[Cursor, Pending] = "feed/pending"
+	// ListBacklog returns the IDs of spaces. An appliance of an earlier release lacks it.
+	ListBacklog Procedure[Backlog, []string] = "feed/backlog"
 	// ReadChanges takes a service and a space.
 	ReadChanges Procedure[Cursor, Batch] = "feed/changes"
 	// Advance stores a cursor. It never moves one backwards.
@@ -110,6 +117,9 @@ func registerFeed(router *Router, db spaces.Database, clustered bool) {
 	ListPending.Handle(router, View(db, func(tx *store.Tx, c Cursor) (Pending, error) {
 		ids, err := store.All(tx, selectPending, []any{c.Service, c.Space, maxPending}, scanID)
 		return Pending{ids, len(ids) == maxPending, clustered}, err
+	}))
+	ListBacklog.Handle(router, View(db, func(tx *store.Tx, b Backlog) ([]string, error) {
+		return store.All(tx, selectBacklog, []any{b.Service, b.Account}, scanID)
 	}))
 	ReadChanges.Handle(router, View(db, readChanges))
 	Advance.Handle(router, func(ctx context.Context, c Cursor) (struct{}, error) {

@@ -97,4 +97,6 @@ type Hits struct {
 	Next time.Time `json:"next,omitzero"`
 	// Incomplete means that the query reached the service's work limit, so matches may be missing.
 	Incomplete bool `json:"incomplete,omitempty"`
+	// Indexing means that a searched space has messages that are not indexed yet.
+	Indexing bool `json:"indexing,omitempty"`
 }
