@@ -123,6 +123,7 @@ func Open(cfg Config) (_ *Messaging, err error) {
 	hooks.Register(m.server)
 	statuses.Register(m.server)
 	registerBots(m, operations.Members)
+	registerOpenSpaces(m, operations.Spaces)
 	m.policy.start(m, operations, m.server)
 	m.files.Register(m.server)
 	if notifications != nil {

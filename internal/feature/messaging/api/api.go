@@ -95,6 +95,7 @@ func New(cfg Config) *Server {
 		Description: "Spaces and their encrypted messages. See docs/reference/messaging-api.md for encryption and the event socket.",
 	})
 	s.registerSpaces()
+	s.registerBookmarks()
 	s.registerMessages()
 	s.api.Mux.HandleFunc(wire.BasePath+"/", func(w http.ResponseWriter, _ *http.Request) {
 		s.WriteError(w, wire.Errorf(wire.CodeNotFound, "no such operation; see %s", descriptionPath))

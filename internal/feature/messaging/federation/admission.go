@@ -25,16 +25,40 @@ func (s *Service) CheckAdmission(ctx context.Context, actor, space string, chang
 	if space != "" {
 		if err := s.cfg.Database.View(ctx, func(tx *store.Tx) (err error) {
 			if _, err = spaces.ReadSpace(tx, actor, space); err == nil {
-				members, err = store.All(tx, listMembers, []any{space}, func(row store.Row) (account string, err error) {
-					err = row.Scan(&account)
-					return account, err
-				})
+				members, err = readMembers(tx, space)
 			}
 			return err
 		}); err != nil {
 			return err
 		}
 	}
+	return s.requestAdmission(ctx, members, change)
+}
+
+// CheckJoin is CheckAdmission for an account that joins an open space.
+func (s *Service) CheckJoin(ctx context.Context, account, space string) error {
+	if wire.DomainOf(account) != s.cfg.Domain {
+		return nil
+	}
+	var members []string
+	if err := s.cfg.Database.View(ctx, func(tx *store.Tx) (err error) {
+		members, err = readMembers(tx, space)
+		return err
+	}); err != nil {
+		return err
+	}
+	return s.requestAdmission(ctx, members, wire.MemberChange{Add: []wire.Member{{Account: account}}})
+}
+
+func readMembers(tx *store.Tx, space string) ([]string, error) {
+	return store.All(tx, listMembers, []any{space}, func(row store.Row) (account string, err error) {
+		err = row.Scan(&account)
+		return account, err
+	})
+}
+
+// requestAdmission sends the members after a change to each peer that has one of them.
+func (s *Service) requestAdmission(ctx context.Context, members []string, change wire.MemberChange) error {
 	members = slices.DeleteFunc(members, func(account string) bool { return slices.Contains(change.Remove, account) })
 	addsGuest := false
 	for _, m := range change.Add {

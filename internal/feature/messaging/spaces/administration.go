@@ -182,7 +182,9 @@ func (a Administration) Repair(ctx context.Context, id string, kms Roster) (out 
 		for _, m := range stored {
 			if wanted, found := unmatched[m.Account]; !found {
 				out.Removed = append(out.Removed, m.Account)
-				_, err = t.Exec(deleteMember, id, m.Account)
+				if _, err = t.Exec(deleteMember, id, m.Account); err == nil {
+					err = t.revokeTickets()
+				}
 			} else if wanted != m {
 				out.Changed = append(out.Changed, m.Account)
 				_, err = t.Exec(assignRole, wanted.Role, wanted.Acting, id, m.Account)

@@ -216,6 +216,11 @@ func (r *roster) add(members []wire.Member) (err error) {
 }
 
 func (r *roster) remove(accounts []string) error {
+	if len(accounts) > 0 {
+		if err := r.t.revokeTickets(); err != nil {
+			return err
+		}
+	}
 	for _, account := range accounts {
 		if err := r.removeSuspended(account); err != nil {
 			return err
@@ -224,6 +229,9 @@ func (r *roster) remove(accounts []string) error {
 			continue
 		}
 		if _, err := r.t.Exec(deleteMember, r.t.space.ID, account); err != nil {
+			return err
+		}
+		if _, err := r.t.Exec(deleteFavorite, account, r.t.space.ID); err != nil {
 			return err
 		}
 		delete(r.roles, account)

@@ -121,6 +121,11 @@ func (t *transaction) replaceMessage(previous, m wire.Message) (_ wire.Message, 
 		string(reactions), m.DeletedBy, t.space.ID, m.Sequence); err != nil {
 		return m, err
 	}
+	if m.DeletedBy != previous.DeletedBy {
+		if err := t.updatePins(m.Sequence, false); err != nil {
+			return m, err
+		}
+	}
 	return m, t.announce(&previous, m)
 }
 

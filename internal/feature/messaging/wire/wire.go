@@ -15,6 +15,7 @@ const (
 	MaxTitleBytes     = 2 << 10  // ciphertext
 	MaxReactionsBytes = 1 << 10  // ciphertext of one member's reactions to one message
 	MaxPageSize       = 200      // messages or spaces
+	MaxPins           = 50       // of a space
 )
 
 // Kinds of spaces.
@@ -70,6 +71,9 @@ type Space struct {
 	Version   int64     `json:"version" doc:"Increases by one with each change of a message, and by more when the installation moves to another site."`
 	Updated   time.Time `json:"updated" doc:"Time of the last message."`
 	Expired   int64     `json:"expired" doc:"Sequence number up to which messages have expired."`
+
+	Pinned   []int64 `json:"pinned,omitempty" doc:"Sequence numbers of the pinned messages, the latest pin first."`
+	Favorite bool    `json:"favorite,omitempty" doc:"You have marked the space as a favorite."`
 
 	Archived    bool `json:"archived,omitempty" doc:"An administrator has made the space read-only."`
 	PeerGone    bool `json:"peerGone,omitempty" doc:"The other account of a direct space is disabled or deleted, so nothing can be sent."`
