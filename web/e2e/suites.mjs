@@ -44,6 +44,9 @@ export const suites = {
   browsers: ['whip.test.mjs', 'meeting.test.mjs', 'hosting.test.mjs', 'relay.test.mjs', 'handover.test.mjs', 'recording.test.mjs', 'speaker.test.mjs', 'localclient.test.mjs'],
   client: [
     'devices.test.mjs',
+    'openspaces.test.mjs',
+    'sidebar.test.mjs',
+    'spaces.test.mjs',
   ],
   cluster: ['caddy.test.mjs', 'cluster.test.mjs', 'failover.test.mjs', 'upgrade.test.mjs'],
   codecs: ['svc.test.mjs', 'codecs.test.mjs'],
@@ -58,7 +61,7 @@ export const suites = {
   screens: ['screens.test.mjs', 'stage.test.mjs'],
   sip: ['telephone.test.mjs'],
   // make bench
-  timing: ['player.test.mjs', 'hold.test.mjs', 'impairment.test.mjs', 'svc.test.mjs', 'layers.test.mjs', 'recording.test.mjs', 'prompt.test.mjs', 'data.test.mjs', 'cpu.test.mjs'],
+  timing: ['sidebar.test.mjs', 'player.test.mjs', 'hold.test.mjs', 'impairment.test.mjs', 'svc.test.mjs', 'layers.test.mjs', 'recording.test.mjs', 'prompt.test.mjs', 'data.test.mjs', 'cpu.test.mjs'],
 }
 
 /** Files that run with no other file beside them, because browsers reduce their video resolution when they lack CPU time. */

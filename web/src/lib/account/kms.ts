@@ -25,7 +25,7 @@ export interface Key {
 export interface Authorization { uri: string; resourceUri: string; authId: string; role: Role; createDate: string }
 
 /** A member's statement about the kind of space that a resource protects. */
-export type Mark = 'direct' | 'group' | 'recording';
+export type Mark = 'direct' | 'group' | 'recording' | 'open' | 'closed';
 
 /** The record that a user was added or removed. `actorId` is absent if no member did it. */
 export interface MemberChange { authId: string; actorId?: string; removed?: boolean; suspendedUri?: string; date: string }
@@ -34,6 +34,8 @@ export interface Resource {
   uri: string;
   moderated?: boolean;
   fixed?: boolean; // marked as a direct space
+  open?: boolean; // any person of the organization can join
+  services?: readonly string[]; // types of the plaintext services that have consent
   currentKeyUri?: string;
   keyUris: readonly string[];
   authorizations: readonly Authorization[];
@@ -120,6 +122,16 @@ export class Kms {
 
   async markResource(uri: string, mark: Mark): Promise<void> {
     await this.ask('update', uri, { mark });
+  }
+
+  /** Has the KMS decrypt the title of an open resource. Fails with `forbidden` unless the user may join. */
+  async readTitle(uri: string, title?: { keyUri: string; sender: string; data: string }): Promise<string> {
+    return String((await this.ask('retrieve', `${uri}/title`, { title }))['title'] ?? '');
+  }
+
+  /** Joins an open resource, and returns the ticket for the appliance in base64url. */
+  async joinResource(uri: string, challenge: string): Promise<string> {
+    return String((await this.ask('create', `${uri}/tickets`, { challenge }))['ticket']);
   }
 
   /** Returns a page of the member changes, oldest first, skipping the first `after`. */

@@ -226,7 +226,8 @@ export class MessagingClient {
     return follower.space;
   }
 
-  private async fetchSpace(id: string): Promise<Space> {
+  /** @internal */
+  async fetchSpace(id: string): Promise<Space> {
     const known = this.getSpace(id);
     if (known) return known;
     const state = await this.services.transport.call<wire.Space>('GET', `/spaces/${encodeURIComponent(id)}`);

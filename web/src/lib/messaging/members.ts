@@ -146,7 +146,7 @@ export class Members {
   }
 
   private async fetchAuthorizations(): Promise<readonly Authorization[]> {
-    return (await retry(() => this.services.backend.kms.resource(resourceOf(this.space)))).authorizations;
+    return (await retry(() => this.writer.access.fetchResource())).authorizations;
   }
 
   // Returns the authorizations, after contradicting a member who has marked this group as a direct space.

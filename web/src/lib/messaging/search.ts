@@ -43,6 +43,8 @@ export interface SearchResults {
   readonly next: string;
   /** Whether the query reached the service's work limit, so that matches may be missing. */
   readonly incomplete: boolean;
+  /** Set if a searched space has messages that are not indexed yet. */
+  readonly indexing?: boolean;
   /**
    * `loaded`: only the messages in this client's timelines were searched, without inflected forms, because
    * the organization has not enabled search or another organization hosts the selected space.
@@ -51,7 +53,7 @@ export interface SearchResults {
   readonly scope: 'all' | 'loaded';
 }
 
-interface Output { hits: { space: string; message: wire.Message; matches: string[] | null }[] | null; next?: string; incomplete?: boolean }
+interface Output { hits: { space: string; message: wire.Message; matches: string[] | null }[] | null; next?: string; incomplete?: boolean; indexing?: boolean }
 
 /** `spaces` are those of the account. */
 export async function searchMessages(channel: ServiceChannel, spaces: readonly Space[], query: SearchQuery): Promise<SearchResults> {
@@ -76,7 +78,7 @@ async function searchIndex(channel: ServiceChannel, spaces: readonly Space[], { 
     if (!found) return [];
     return (await found.absorb([hit.message])).map((message) => ({ space: found, message, matches: hit.matches ?? [] }));
   }));
-  return { hits: hits.flat(), next: output.next ?? '', incomplete: output.incomplete ?? false, scope: 'all' };
+  return { hits: hits.flat(), next: output.next ?? '', incomplete: output.incomplete ?? false, scope: 'all', ...(output.indexing && { indexing: true }) };
 }
 
 function searchLoaded(spaces: readonly Space[], query: SearchQuery, limit: number): SearchResults {

@@ -1,5 +1,6 @@
 // One conversation: its state for the signed-in account, and the operations on its messages.
 
+import type { Access } from './access';
 import { listUploads } from './attachment';
 import { Files } from './files';
 import { Members } from './members';
@@ -171,6 +172,31 @@ export class Space {
     await this.services.transport.call('PATCH', `${this.path}/settings`, { notify });
     this.state = { ...this.state, notify };
     this.services.changed();
+  }
+
+  /** @internal */
+  get access(): Access {
+    return this.writer.access;
+  }
+
+  /** @internal */
+  get favorite(): boolean {
+    return this.state.favorite === true;
+  }
+
+  /** @internal The sequence numbers of the pinned messages, the latest pin first. */
+  get pinned(): readonly number[] {
+    return this.state.pinned ?? [];
+  }
+
+  /** @internal The state follows with the appliance's event. */
+  setFavorite(favorite: boolean): Promise<void> {
+    return this.services.transport.call(favorite ? 'PUT' : 'DELETE', `${this.path}/settings/favorite`);
+  }
+
+  /** @internal The state follows with the appliance's event. */
+  setPinned(sequence: number, pinned: boolean): Promise<void> {
+    return this.services.transport.call(pinned ? 'PUT' : 'DELETE', `${this.path}/messages/${sequence}/pin`);
   }
 
   /** @internal Returns the messages of all timelines. */

@@ -2,6 +2,7 @@
 
 import type { Authorization } from '../account/kms';
 import { Failure } from '../api';
+import { Access } from './access';
 import type { Context } from './envelope';
 import { markResource } from './marks';
 import type { Services } from './services';
@@ -23,6 +24,7 @@ export function accountOf({ authId }: Authorization, space: wire.Space): string 
 }
 
 export class Writer {
+  readonly access: Access;
   private readonly services: Services;
   private readonly space: wire.Space;
   private readonly repairMembers: () => Promise<unknown>;
@@ -33,6 +35,7 @@ export class Writer {
     this.repairMembers = repairMembers;
     this.services = services;
     this.space = space;
+    this.access = new Access(services, resourceOf(space));
   }
 
   /**
@@ -71,11 +74,11 @@ export class Writer {
       throw new Failure('foreign_member', 'the KMS of a third organization holds the keys of this direct space');
     }
     const { epoch, members } = await transport.attempt<wire.Space>('GET', `/spaces/${space.id}`);
-    let resource = await backend.kms.resource(resourceOf(space));
+    let resource = await this.access.fetchResource();
     const hostedHere = space.domain === domainOf(backend.account);
     if (!space.peer && hostedHere && resource.authorizations.length > members) {
       await this.repairMembers(); // a foreign member may have left; this removes it at the KMS, which rotates the key
-      resource = await backend.kms.resource(resourceOf(space));
+      resource = await this.access.fetchResource();
     }
     const { authorizations, currentKeyUri = '' } = resource;
     if (space.peer && authorizations.some((a) => ![space.peer, backend.account].includes(accountOf(a, space)))) {

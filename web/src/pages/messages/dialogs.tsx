@@ -12,8 +12,10 @@ import { Checkbox, TextField } from '../../ui/components/fields';
 import { useForm } from '../../ui/components/form';
 import { useAction } from '../../ui/components/query';
 import { describeError, m } from '../../ui/text/messaging';
+import { s } from '../../ui/text/spaces';
 import { MessagingContext, useMessaging, useSelector } from './context';
 import type { Messaging } from './context';
+import { connectOpenSpaces } from './open/actions';
 import { PeopleField, PersonField } from './people/fields';
 import { pathOfSpace } from './route';
 
@@ -63,19 +65,24 @@ export function NewDirectDialog(): VNode {
 }
 
 export function NewGroupDialog(): VNode {
-  const { client } = useMessaging();
+  const messaging = useMessaging();
+  const { app, client } = messaging;
   const visitSpace = useVisitSpace();
-  const form = useForm({ title: '', people: [] as readonly Person[], moderated: false });
+  const form = useForm({ title: '', people: [] as readonly Person[], moderated: false, open: false });
   const createGroup = async (): Promise<void> => {
-    const { title, people, moderated } = form.values;
+    const { title, people, moderated, open } = form.values;
     const space = await client.createGroup({ title: title.trim(), members: people.map(({ account }) => account), moderated });
+    if (open) await connectOpenSpaces(messaging).setOpen(space, true).catch(() => app.notice(s('open.failed'), 'warn'));
     visitSpace(space);
   };
   return (
     <FormDialog name="new-group" title={m('newGroup')} submitLabel={m('createGroup')} submit={{ action: 'confirm' }} onSubmit={createGroup}>
       <TextField id="msg-title" label={m('groupTitle')} maxLength={maxTitleLength} required {...form.bind('title')} />
       <PeopleField excluded={[]} {...form.bind('people')} />
-      <Checkbox class="msg-check" id="msg-moderated" label={m('moderated')} {...form.bind('moderated')} />
+      <div>
+        <Checkbox class="msg-check" id="msg-open" label={s('open.option')} {...form.bind('open')} />
+        <Checkbox class="msg-check" id="msg-moderated" label={m('moderated')} {...form.bind('moderated')} />
+      </div>
     </FormDialog>
   );
 }

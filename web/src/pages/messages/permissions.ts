@@ -9,3 +9,5 @@ const canManage = ({ info }: Space): boolean => !info.peer && (info.moderator ||
 export const canRename = (space: Space): boolean => canManage(space) && !space.info.archived;
 
 export const canManageMembers = (space: Space): boolean => canManage(space) && !space.info.host;
+
+export const canPin = (space: Space): boolean => (space.info.peer !== '' || canManage(space)) && !isReadOnly(space);

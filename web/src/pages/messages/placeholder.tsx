@@ -2,9 +2,11 @@ import type { VNode } from 'preact';
 import { Button } from '../../ui/components/button';
 import { Icon } from '../../ui/components/icon';
 import { m } from '../../ui/text/messaging';
+import { s } from '../../ui/text/spaces';
 import { useMessaging, useSelector } from './context';
 import { NewDirectDialog, NewGroupDialog, showDialog } from './dialogs';
 import { PendingRow } from './history/message';
+import { BrowseDialog } from './open/browse';
 
 /** Fills the place of a conversation. It also offers the unsent messages of spaces that the user has left. */
 export function Placeholder({ isMissing }: { isMissing: boolean }): VNode {
@@ -18,6 +20,7 @@ export function Placeholder({ isMissing }: { isMissing: boolean }): VNode {
       <div class="row center">
         <Button variant="primary" action="new-direct" onClick={() => showDialog(messaging, <NewDirectDialog />)}>{m('newDirect')}</Button>
         <Button action="new-group" onClick={() => showDialog(messaging, <NewGroupDialog />)}>{m('newGroup')}</Button>
+        <Button action="browse-spaces" onClick={() => showDialog(messaging, <BrowseDialog />)}>{s('browse')}</Button>
       </div>
       <section class="msg-unsent" hidden={unsent.length === 0}>
         <h3>{m('unsent')}</h3>

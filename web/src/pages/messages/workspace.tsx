@@ -11,9 +11,11 @@ import { m } from '../../ui/text/messaging';
 import { useChangeEffect, useMessaging, useSelector } from './context';
 import { Conversation } from './conversation/conversation';
 import { isComposing, readArrowStep } from './keyboard';
+import { useJoinOffer } from './open/offer';
 import { Placeholder } from './placeholder';
 import { pathOfSpace, readRoute } from './route';
 import { SearchPanel } from './search/panel';
+import { listSpacesInOrder } from './sidebar/favorites';
 import { Sidebar } from './sidebar/sidebar';
 
 const offlineGraceMs = 1500;
@@ -33,6 +35,7 @@ function Columns(): VNode {
     changes.notify();
   });
   usePresenceSubscription(space);
+  useJoinOffer(route.space);
   return (
     <div class={joinClasses('msg-columns', space && 'open')}>
       <ErrorBoundary><Navigation selected={route.space} /></ErrorBoundary>
@@ -57,7 +60,7 @@ function Navigation({ selected }: { selected: string }): VNode {
     if ((e.ctrlKey || e.metaKey) && e.key === 'k') {
       input.current?.focus();
     } else if (e.altKey && readArrowStep(e)) {
-      const { spaces } = client;
+      const spaces = listSpacesInOrder(client);
       const next = spaces[spaces.findIndex(({ id }) => id === selected) + readArrowStep(e)];
       if (next) app.visit(pathOfSpace(next.id));
     } else return;
@@ -81,7 +84,7 @@ function OfflineBanner(): VNode {
 function usePresenceSubscription(space: Space | undefined): void {
   const { client } = useMessaging();
   useChangeEffect(() => {
-    const peers = client.spaces.map(({ info }) => info.peer).filter(Boolean).slice(0, maxPeersWatched);
+    const peers = listSpacesInOrder(client).map(({ info }) => info.peer).filter(Boolean).slice(0, maxPeersWatched);
     client.activity.followPresence([...peers, ...space?.members.current?.map(({ account }) => account) ?? []]);
   }, [space]);
   useLayoutEffect(() => () => client.activity.followPresence([]), [client]);

@@ -1,17 +1,17 @@
 import type { VNode } from 'preact';
-import { Avatar } from '../../ui/components/avatar';
 import { Menu } from '../../ui/components/menu';
 import type { MenuEntry } from '../../ui/components/menu';
 import { language, languages } from '../../ui/i18n';
 import type { Language } from '../../ui/i18n';
 import { t } from '../../ui/text/shell';
+import { UserAvatar } from '../account/photo';
 import type { App } from '../meeting/app';
 import type { Messaging } from '../messages/context';
 import { accountEntries, avatarMarks } from './slots';
 
 /** The user's avatar, which opens the account menu. */
 export function UserMenu({ app, messaging }: { app: App; messaging: Messaging | null }): VNode {
-  const { name = '', email } = app.account.state.user ?? {};
+  const { id = '', name = '', email } = app.account.state.user ?? {};
   const label = t('account.of', { name });
   const listEntries = (): MenuEntry[] => {
     const sections: MenuEntry[][] = [
@@ -27,7 +27,7 @@ export function UserMenu({ app, messaging }: { app: App; messaging: Messaging | 
     <Menu label={label} entries={listEntries}>
       {(trigger) => (
         <button {...trigger} type="button" class="shell-user" data-action="account-menu" title={label}>
-          <span class="shell-avatar"><Avatar name={name} />{messaging && avatarMarks.map((Mark) => <Mark />)}</span>
+          <span class="shell-avatar"><UserAvatar account={app.account} user={{ id, name }} />{messaging && avatarMarks.map((Mark) => <Mark />)}</span>
           <span class="said">{label}</span>
         </button>
       )}

@@ -3,18 +3,19 @@
 import './lists.css';
 import type { VNode } from 'preact';
 import type { User } from '../../../lib/account/identity';
-import { Avatar } from '../../../ui/components/avatar';
 import { ErrorBoundary } from '../../../ui/components/boundary';
 import { Button } from '../../../ui/components/button';
 import { t } from '../../../ui/text/account';
 import { FactorSettings } from '../factors/settings';
 import type { HostProps } from '../host';
+import { UserAvatar } from '../photo';
 import { confirmSignOut } from '../signout';
 import { ApplicationsSection } from './applications';
 import { DevicesSection } from './devices';
 import { InvitationSection, NameSection, PasswordSection } from './forms';
 import { GrantsSection } from './grants';
 import { Section } from './parts';
+import { PhotoSection } from './photo';
 import { SingleSignOnSection, useProviderLink } from './sso';
 
 export function ProfilePage({ app, user }: HostProps<'account' | 'notice' | 'copy'> & { user: User }): VNode {
@@ -26,10 +27,11 @@ export function ProfilePage({ app, user }: HostProps<'account' | 'notice' | 'cop
   return (
     <div class="mine">
       <header class="mine-head">
-        <Avatar name={user.name} />
+        <UserAvatar account={account} user={user} />
         <div><h1>{user.name}</h1><p class="help">{user.email}</p></div>
         <Button action="sign-out" onClick={() => void signOut()}>{t('account.signOut')}</Button>
       </header>
+      <PhotoSection app={app} user={user} />
       {link && <SingleSignOnSection account={account} link={link} />}
       <ErrorBoundary><DevicesSection app={app} /></ErrorBoundary>
       <ErrorBoundary><ApplicationsSection app={app} /></ErrorBoundary>

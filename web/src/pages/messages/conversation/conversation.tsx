@@ -12,8 +12,11 @@ import { useChangeEffect, useMessaging, useSelector } from '../context';
 import { HistoryLoader } from '../history/loader';
 import { Viewport } from '../history/viewport';
 import { hasTouchKeyboard, isComposing } from '../keyboard';
+import { AccessBanner } from '../open/access';
 import { isReadOnly } from '../permissions';
+import { PinsBar } from '../pins/list';
 import { pathOfSpace } from '../route';
+import { FavoriteButton } from '../sidebar/favorites';
 import { Details } from './details';
 import { ConversationHeader } from './header';
 import { Announcer, ExternalBanner, UnreadThreadsBanner } from './notices';
@@ -64,9 +67,12 @@ export function Conversation({ space, thread, target }: ConversationProps): VNod
       <div class="msg-main">
         <ErrorBoundary>
           <ConversationHeader space={space}>
+            <FavoriteButton space={space} />
             <IconButton ref={detailsButton} icon="people" label={m('details')} action="details" aria-expanded={showsDetails} onClick={toggleDetails} />
           </ConversationHeader>
         </ErrorBoundary>
+        <ErrorBoundary><AccessBanner space={space} /></ErrorBoundary>
+        <PinsBar space={space} />
         <ExternalBanner space={space} />
         <UnreadThreadsBanner threads={threads} />
         <ErrorBoundary><Pane viewport={viewport} threads={threads} target={target && (thread || target)} input={input} /></ErrorBoundary>

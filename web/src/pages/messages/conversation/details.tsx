@@ -7,9 +7,11 @@ import type { Notify } from '../../../lib/messaging/wire';
 import { Button } from '../../../ui/components/button';
 import { RadioGroup } from '../../../ui/components/fields';
 import { m } from '../../../ui/text/messaging';
+import { s } from '../../../ui/text/spaces';
 import { runAction, useMessaging, useSelector } from '../context';
 import { AddMembersDialog, confirmRemoval, maxTitleLength, showDialog } from '../dialogs';
 import { canAskForNotifications } from '../notifications';
+import { AccessSetting } from '../open/access';
 import { canManageMembers, canRename } from '../permissions';
 import { renewPush } from '../pushsetup';
 import { MemberList } from './members';
@@ -18,7 +20,7 @@ export function Details({ space }: { space: Space }): VNode {
   const messaging = useMessaging();
   const { showsRename, showsAdd } = useSelector(() => ({ showsRename: canRename(space), showsAdd: canManageMembers(space) }));
   const confirmLeave = (): void => confirmRemoval(messaging, {
-    title: m('leaveTitle'), message: m('leaveText'), label: m('leave'),
+    title: m('leaveTitle'), message: space.access.current?.open && !space.info.host && space.info.members > 1 ? s('open.leave') : m('leaveText'), label: m('leave'),
     async run() {
       await space.members.remove(messaging.client.account);
       messaging.app.visit('/messages');
@@ -28,6 +30,7 @@ export function Details({ space }: { space: Space }): VNode {
     <div class="msg-details">
       {showsRename && <RenameForm space={space} />}
       <NotificationSetting space={space} />
+      <AccessSetting space={space} />
       <section>
         <header>
           <h3>{m('members')}</h3>

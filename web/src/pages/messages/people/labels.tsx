@@ -5,15 +5,15 @@ import { isBot } from '../../../lib/account/identity';
 import type { Person } from '../../../lib/messaging/directory';
 import { domainOf } from '../../../lib/messaging/wire';
 import { joinClasses } from '../../../ui/classes';
-import { Avatar } from '../../../ui/components/avatar';
 import { m } from '../../../ui/text/messaging';
 import { PresenceDot } from '../presence/labels';
+import { AccountAvatar } from './photo';
 
 /** A person is round and has a presence indicator. A group has an empty `account`, and is square. */
 export function PresenceAvatar({ name, account }: { name: string; account: string }): VNode {
   return (
     <span class={joinClasses('msg-avatar', !account && 'group')}>
-      <Avatar name={name} />
+      <AccountAvatar name={name} account={account} />
       {account && <PresenceDot account={account} />}
     </span>
   );
@@ -42,7 +42,7 @@ export function Affiliation({ person: { account, email, organization } }: { pers
 export function PersonSummary({ person }: { person: Person }): VNode {
   return (
     <>
-      <Avatar name={person.name} />
+      <AccountAvatar name={person.name} account={person.account} />
       <span class="msg-lines">
         <span class="msg-tagged"><span>{person.name}</span><BotTag account={person.account} />{person.organization !== undefined && <ExternalTag />}</span>
         <Affiliation person={person} />

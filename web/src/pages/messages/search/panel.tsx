@@ -7,6 +7,7 @@ import type { MessagingClient } from '../../../lib/messaging/client';
 import { Button, IconButton } from '../../../ui/components/button';
 import { Icon } from '../../../ui/components/icon';
 import { describeError, m } from '../../../ui/text/messaging';
+import { s } from '../../../ui/text/spaces';
 import { useSelector } from '../context';
 import { isComposing, moveFocus } from '../keyboard';
 import { pathOfSpace } from '../route';
@@ -65,6 +66,7 @@ function describeLimits(client: MessagingClient, { query, results }: SearchState
   if (!results) return null;
   const foreign = client.spaces.some(({ id, info }) => info.host && (!query?.space || id === query.space));
   if (results.scope === 'loaded') return m(foreign && query?.space ? 'searchForeignLoaded' : 'searchLoadedOnly');
+  if (results.indexing) return s('search.indexing');
   if (results.incomplete) return m('searchIncomplete');
   return foreign ? m('searchForeignOmitted') : null;
 }
@@ -73,5 +75,7 @@ function describeStatus({ error, loading, results }: SearchState, count: number)
   if (error) return describeError(error);
   if (loading) return m('searching');
   if (!results) return m('searchHelp');
+  if (count === 0 && results.scope === 'loaded') return s('search.noneLoaded');
+  if (count === 0 && (results.indexing || results.incomplete)) return s('search.noneYet');
   return m(results.next ? 'searchCountMore' : count === 0 ? 'searchCountNone' : count === 1 ? 'searchCountOne' : 'searchCount', { count });
 }

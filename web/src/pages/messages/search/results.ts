@@ -5,11 +5,16 @@ import type { SearchQuery, SearchResults } from '../../../lib/messaging/search';
 import type { Space } from '../../../lib/messaging/space';
 import { useMessaging } from '../context';
 
+const firstRepeatMs = 1000;
+const maxRepeatMs = 30_000;
+
 export interface SearchState {
   readonly query: SearchQuery | null;
   readonly results: SearchResults | null;
   readonly loading: boolean;
   readonly error: string;
+  /** Whether the user has asked for more than the first page. */
+  readonly extended?: boolean;
 }
 
 export interface MessageSearch extends SearchState {
@@ -25,7 +30,8 @@ function createState(query: SearchQuery): SearchState {
 }
 
 function appendPage(previous: SearchResults | null, page: SearchResults): SearchResults {
-  return previous ? { ...page, hits: [...previous.hits, ...page.hits], incomplete: page.incomplete || previous.incomplete } : page;
+  if (!previous) return page;
+  return { ...page, hits: [...previous.hits, ...page.hits], incomplete: page.incomplete || previous.incomplete, indexing: page.indexing || previous.indexing };
 }
 
 function replaceMessage(state: SearchState, space: Space, message: Message): SearchState {
@@ -48,6 +54,21 @@ export function useMessageSearch(initial: SearchQuery): MessageSearch {
       (e: unknown) => finishRequest(() => ({ error: failureOf(e).code })),
     );
   }, [query, loading]);
+  // The first page follows a growing index. A longer list stays as it is, so that the user keeps their place.
+  const followsIndex = results?.indexing && !state.extended;
+  useLayoutEffect(() => {
+    if (!query || !followsIndex) return;
+    let active = true;
+    const repeatQuery = async (delayMs: number): Promise<void> => {
+      await new Promise((resolve) => setTimeout(resolve, delayMs));
+      const page = active ? await client.search(query).catch(() => null) : null;
+      if (!active) return;
+      if (page) setState((current) => (current.query === query ? { ...current, results: page } : current));
+      void repeatQuery(Math.min(2 * delayMs, maxRepeatMs));
+    };
+    void repeatQuery(firstRepeatMs);
+    return () => { active = false; };
+  }, [query, followsIndex]);
   useLayoutEffect(() => client.on('message', (space, message) => setState((current) => replaceMessage(current, space, message))), [client]);
-  return { ...state, setQuery: (next) => setState(createState(next)), loadMore: () => setState((current) => ({ ...current, loading: true, error: '' })) };
+  return { ...state, setQuery: (next) => setState(createState(next)), loadMore: () => setState((current) => ({ ...current, loading: true, error: '', extended: current.results !== null })) };
 }

@@ -3,22 +3,21 @@
 import type { Ref, VNode } from 'preact';
 import { useRef, useState } from 'preact/hooks';
 import { IconButton } from '../../../ui/components/button';
-import { LanguageSelect } from '../../../ui/components/header';
-import { Icon, Logo } from '../../../ui/components/icon';
+import { Icon } from '../../../ui/components/icon';
 import { MenuButton } from '../../../ui/components/menu';
 import type { MenuEntry } from '../../../ui/components/menu';
-import { t } from '../../../ui/i18n';
 import { m } from '../../../ui/text/messaging';
-import { AccountMenu } from '../../account/accountmenu';
-import { Link } from '../../account/link';
+import { s } from '../../../ui/text/spaces';
 import { runAction, useMessaging, useSelector } from '../context';
 import { NewDirectDialog, NewGroupDialog, showDialog, visitDirect } from '../dialogs';
 import { isComposing, moveFocus } from '../keyboard';
+import { BrowseDialog } from '../open/browse';
 import { useDirectorySearch } from '../people/directorysearch';
 import { PersonSummary } from '../people/labels';
 import { matchesQuery, titleOf } from '../people/names';
+import { listSpacesInOrder } from './favorites';
 import { OptionsMenu } from './options';
-import { SpaceRow } from './spacerow';
+import { SpaceList } from './spacelist';
 
 const resultSelector = '.msg-spaces :is(a, button)';
 
@@ -31,12 +30,12 @@ interface SidebarProps {
 
 export function Sidebar({ selected, input, searchButton, onSearch }: SidebarProps): VNode {
   const messaging = useMessaging();
-  const { app } = messaging;
   const element = useRef<HTMLElement>(null);
   const [query, setQuery] = useState('');
   const listCreateEntries = (): MenuEntry[] => [
     { label: m('newDirect'), action: 'new-direct', glyph: 'chat', run: () => showDialog(messaging, <NewDirectDialog />) },
     { label: m('newGroup'), action: 'new-group', glyph: 'people', run: () => showDialog(messaging, <NewGroupDialog />) },
+    { label: s('browse'), action: 'browse-spaces', glyph: 'search', run: () => showDialog(messaging, <BrowseDialog />) },
   ];
   const openFirstResult = (e: KeyboardEvent): void => {
     if (e.key !== 'Enter' || !query || e.altKey || isComposing(e)) return;
@@ -46,7 +45,6 @@ export function Sidebar({ selected, input, searchButton, onSearch }: SidebarProp
   return (
     <nav ref={element} class="msg-sidebar" aria-label={m('spaces')} onKeyDown={(e) => moveFocus(e, `#msg-search, ${resultSelector}`)}>
       <header class="msg-bar">
-        <Link app={app} href="/" class="brand" aria-label={t('app.name')} title={t('app.name')}><Logo /></Link>
         <h1>{m('title')}</h1>
         <IconButton ref={searchButton} icon="search" label={m('searchMessages')} action="search-messages" onClick={() => onSearch('')} />
         <MenuButton icon="plus" label={m('create')} action="new-conversation" entries={listCreateEntries} />
@@ -60,19 +58,18 @@ export function Sidebar({ selected, input, searchButton, onSearch }: SidebarProp
       <div class="msg-spaces" onClick={(e) => (e.target as Element).closest('a, button') && setQuery('')}>
         <Results query={query.trim()} selected={selected} onSearch={onSearch} />
       </div>
-      <footer><AccountMenu app={app} /><LanguageSelect onChange={(value) => app.setLanguage(value)} /></footer>
     </nav>
   );
 }
 
 function Results({ query, selected, onSearch }: { query: string } & Pick<SidebarProps, 'selected' | 'onSearch'>): VNode {
   const messaging = useMessaging();
-  const spaces = useSelector((client) => client.spaces.filter((space) => !query || matchesQuery(titleOf(client, space), query)));
+  const spaces = useSelector((client) => listSpacesInOrder(client).filter((space) => !query || matchesQuery(titleOf(client, space), query)));
   const found = useDirectorySearch(query);
   const people = found.people.filter(({ account }) => !spaces.some((space) => space.info.peer === account));
   return (
     <>
-      <ul>{spaces.map((space) => <SpaceRow key={space.id} space={space} isSelected={space.id === selected} />)}</ul>
+      <SpaceList key={query} spaces={spaces} selected={selected} />
       {people.length > 0 && <h2>{m('searchPeople')}</h2>}
       <ul>
         {people.map((person) => (

@@ -1,0 +1,37 @@
+// The readers of a space besides its members. Only the KMS reports them, so the appliance cannot conceal them.
+
+import type { Resource } from '../account/kms';
+import type { Services } from './services';
+
+export interface AccessState {
+  /** Whether any person of the hosting organization can join. */
+  readonly open: boolean;
+  /** The types of that organization's plaintext services that have consent. */
+  readonly services: readonly string[];
+}
+
+export class Access {
+  /** Null until the KMS has answered. */
+  current: AccessState | null = null;
+  private readonly services: Services;
+  private readonly uri: string;
+  private requested = 0;
+  private applied = 0;
+
+  constructor(services: Services, uri: string) {
+    this.services = services;
+    this.uri = uri;
+  }
+
+  /** Retrieves the space's resource, and updates `current`. */
+  async fetchResource(): Promise<Resource> {
+    const request = ++this.requested;
+    const resource = await this.services.backend.kms.resource(this.uri);
+    if (request > this.applied) {
+      this.applied = request;
+      this.current = { open: resource.open === true, services: resource.services ?? [] };
+      this.services.changed();
+    }
+    return resource;
+  }
+}
