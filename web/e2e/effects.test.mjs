@@ -22,10 +22,11 @@ function renderFile(name, ...args) {
 before(async () => {
   await server.start()
   if (options.skip) return
-  // A spoken sentence and a pause, over pulsing noise that the browser's own filter does not remove.
+  // A spoken sentence and a pause, over hiss and the clicks of typing.
+  const noise = "anoisesrc=c=pink:a=0.4:seed=1,aeval='val(0)*(0.1+exp(-80*mod(t,0.15)))'"
   const microphone = renderFile(
     'noisy.wav', '-i', join(root, 'internal/feature/sip/prompt/audio/en/zero-trust.wav'), '-filter_complex',
-    '[0]aresample=48000,apad[speech];anoisesrc=c=pink:a=0.15:seed=1,tremolo=f=5:d=0.7[noise];[speech][noise]amix=normalize=0', '-t', String(loopSeconds),
+    `[0]aresample=48000,apad[speech];${noise}[noise];[speech][noise]amix=normalize=0`, '-t', String(loopSeconds),
   )
   const camera = renderFile('wall.y4m', '-f', 'lavfi', '-i', 'color=0x00ff00:s=320x180:r=3:d=1', '-pix_fmt', 'yuv420p')
   browser = await chromium({ devices: 1, more: [`--use-file-for-fake-audio-capture=${microphone}`, `--use-file-for-fake-video-capture=${camera}`] })
@@ -46,10 +47,11 @@ const measureLevels = () => host.do(async (seconds) => {
   context.createMediaStreamSource(document.querySelector('audio[data-mid]').srcObject).connect(analyser)
   const samples = new Float32Array(analyser.fftSize)
   const levels = []
-  while (context.currentTime < seconds + 1) {
+  const warmUp = 3 // seconds, for the automatic gain control
+  while (context.currentTime < seconds + warmUp) {
     await new Promise((resolve) => setTimeout(resolve, 50))
     analyser.getFloatTimeDomainData(samples)
-    if (context.currentTime > 1) levels.push(10 * Math.log10(samples.reduce((sum, s) => sum + s * s, 0) / samples.length + 1e-10))
+    if (context.currentTime > warmUp) levels.push(10 * Math.log10(samples.reduce((sum, s) => sum + s * s, 0) / samples.length + 1e-10))
   }
   await context.close()
   levels.sort((a, b) => a - b)

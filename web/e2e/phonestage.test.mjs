@@ -10,7 +10,7 @@ let browser, host, ben
 
 before(async () => {
   await server.start()
-  browser = await chromium({ devices: '2,fps=5', more: ['--auto-select-desktop-capture-source=Entire screen'] })
+  browser = await chromium({ devices: '2,fps=5', more: ['--use-fake-ui-for-media-stream'] })
   host = await joinMeeting(await openPreview(browser, server, 'Ann'))
   ben = await openPreview(browser, server, 'Ben', { host, off: [], viewport: phone })
 }, options)

@@ -585,7 +585,7 @@ test('a meeting keeps its dialogs when an upgrade replaces the assets', { timeou
   const page = await open(stage, 'hands')
   await page.waitForLoadState('networkidle')
   await removeAssets(page)
-  for (const name of ['settings', 'network', 'encryption', 'leave', 'breakouts', 'phone', 'stream', 'recordings']) {
+  for (const name of ['settings', 'background', 'network', 'encryption', 'leave', 'breakouts', 'phone', 'stream', 'recordings']) {
     await page.evaluate((dialog) => window.sotto.dialog(dialog), name)
     await page.waitForSelector(`dialog[data-dialog=${name}][open]`)
     await page.keyboard.press('Escape')
