@@ -9,7 +9,7 @@ import { needsTool } from './require.mjs'
 
 const server = new Server()
 const options = { timeout: 120_000, skip: needsTool('ffmpeg') }
-const loopSeconds = 6
+const loopSeconds = 8
 const requested = []
 let browser, host, ben
 
@@ -23,7 +23,7 @@ before(async () => {
   await server.start()
   if (options.skip) return
   // A spoken sentence and a pause, over hiss and the clicks of typing.
-  const noise = "anoisesrc=c=pink:a=0.4:seed=1,aeval='val(0)*(0.1+exp(-80*mod(t,0.15)))'"
+  const noise = "anoisesrc=c=pink:a=0.8:seed=1,aeval='val(0)*(0.1+exp(-80*mod(t,0.15)))'"
   const microphone = renderFile(
     'noisy.wav', '-i', join(root, 'internal/feature/sip/prompt/audio/en/zero-trust.wav'), '-filter_complex',
     `[0]aresample=48000,apad[speech];${noise}[noise];[speech][noise]amix=normalize=0`, '-t', String(loopSeconds),
