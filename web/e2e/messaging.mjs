@@ -177,7 +177,7 @@ export class Device {
   async audit() {
     await this.page.evaluate(readFileSync(createRequire(import.meta.url).resolve('axe-core/axe.min.js'), 'utf8'))
     const found = await this.page.evaluate(async () => {
-      await Promise.allSettled(document.getAnimations().map((animation) => animation.finished))
+      await Promise.allSettled(document.getAnimations().filter(({ effect }) => effect.getTiming().iterations !== Infinity).map((animation) => animation.finished))
       const { violations } = await window.axe.run({ runOnly: ['wcag2a', 'wcag2aa', 'wcag21a', 'wcag21aa'] })
       const overflowing = [...document.querySelectorAll('.msg-page :is(button, a, input, textarea)')].filter((e) => e.getBoundingClientRect().right > innerWidth)
       return [...violations.map((v) => `${v.id}: ${v.nodes.map((n) => n.target).join(', ')}`), ...overflowing.map((e) => `overflows: ${e.outerHTML}`)]

@@ -51,6 +51,7 @@ export const suites = {
     'effects.test.mjs',
     'phonestage.test.mjs',
     'polls.test.mjs',
+    'shell.test.mjs',
   ],
   cluster: ['caddy.test.mjs', 'cluster.test.mjs', 'failover.test.mjs', 'upgrade.test.mjs'],
   codecs: ['svc.test.mjs', 'codecs.test.mjs'],

@@ -5,8 +5,9 @@ import type { LocalMedia } from '../../lib/meeting/media';
 import { fingerprintOfLink, fragmentOf, parseRoute, withFingerprint } from '../../lib/route';
 import type { Route, View } from '../../lib/route';
 import { preference } from '../../lib/settings';
-import { t } from '../../ui/i18n';
+import { language, t } from '../../ui/i18n';
 import { Signal } from '../../ui/signal';
+import { loadClientText } from '../../ui/text/client';
 import { BackGuard } from './backguard';
 import type { ControllerContext } from './context';
 import { confirmLeaving } from './leave/confirmleaving';
@@ -141,7 +142,9 @@ export class Navigation {
   private async showPreview({ room, framed, options: { autojoin } }: Route, options?: JoinOptions): Promise<void> {
     await this.app.preview(room, options);
     // Elsewhere joining takes a click, or any site could put its visitors live into a meeting.
-    if (autojoin && (framed || preference('kiosk') !== '') && this.app.state.room === room) await this.app.join();
+    if (!autojoin || (!framed && preference('kiosk') === '')) return;
+    await loadClientText(language()).catch(() => undefined); // for the notices of the join
+    if (this.app.state.room === room) await this.app.join();
   }
 
   private findShownUrl(): string {

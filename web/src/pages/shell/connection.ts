@@ -63,6 +63,7 @@ function useClient(app: Shell, enabled: boolean): { client?: MessagingClient; er
     let active = true;
     connectClient(app).then((client) => active && setResult({ client }), (e: unknown) => {
       setResult({ error: failureOf(e).code });
+      if (failureOf(e).code === 'no_messaging') return;
       setTimeout(() => active && retry(), isTransient(e) ? reconnectMs : Math.min(1000 * 2 ** attempt, maxReconnectMs));
     });
     return () => { active = false; };
