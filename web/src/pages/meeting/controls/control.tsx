@@ -21,7 +21,7 @@ export function Control({ action, icon, label, shortcut, variant, busy, badge, .
       title={shortcut ? t('control.withKey', { label, key: shortcut.toUpperCase() }) : label} {...native}
     >
       <span class="control-face"><Icon name={icon} /></span>
-      <span class="control-name">{label}</span>
+      <span class="control-name">{label}</span>{' '}
       {badge && <span class="badge">{badge}</span>}
     </button>
   );

@@ -14,7 +14,7 @@ export default {
   'start.mine': 'パーソナル会議室',
   'start.or': 'または会議に参加',
   'start.link': '会議のリンク',
-  'start.link.placeholder': 'リンクまたはコードを貼り付け',
+  'start.link.placeholder': 'リンクまたはコード',
   'start.join': '参加',
   'start.link.bad': '会議のリンクまたはコードが正しくありません。',
   'start.link.foreign': 'これは別のサーバーのリンクです。このクライアントは {host} にのみ接続します。',

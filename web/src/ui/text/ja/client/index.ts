@@ -116,7 +116,7 @@ export default {
   'control.hand.lower': '手を下ろす',
   'control.react': 'リアクション',
   'control.chat': 'チャット',
-  'control.chat.unread': 'チャット、未読 {count} 件',
+  'control.chat.unread': 'チャット {count} 件未読',
   'control.people': '参加者',
   'control.people.count': '参加者 {count} 人',
   'control.copy': 'リンクをコピー',
