@@ -8,10 +8,10 @@ import (
 
 // OpenResources serves callers that are not yet members of an open resource.
 type OpenResources interface {
-	// ReadTitle decrypts a title, which may be nil, for a caller that may join the resource.
-	ReadTitle(ctx context.Context, caller wire.Caller, resource wire.URI, title *wire.EncryptedTitle) (string, error)
+	// ReadTitle decrypts a title for a caller that may join the resource.
+	ReadTitle(ctx context.Context, caller wire.Caller, resource wire.URI, title wire.EncryptedTitle) (string, error)
 	// JoinResource authorizes the caller, and returns a ticket for the appliance. It is idempotent.
-	JoinResource(ctx context.Context, caller wire.Caller, resource wire.URI, challenge string) ([]byte, error)
+	JoinResource(ctx context.Context, caller wire.Caller, resource wire.URI, title wire.EncryptedTitle, challenge string) ([]byte, error)
 }
 
 func (s *Server) handleOpenResource(ctx context.Context, caller wire.Caller, r *wire.Request, out *wire.Response) (err error) {
@@ -19,10 +19,10 @@ func (s *Server) handleOpenResource(ctx context.Context, caller wire.Caller, r *
 	case open == nil:
 		err = wire.Refuse(wire.StatusBadRequest, "unknown operation")
 	case r.Op == wire.OpResourceTitle:
-		out.Title, err = open.ReadTitle(ctx, caller, r.Object, r.Title)
+		out.Title, err = open.ReadTitle(ctx, caller, r.Object, *r.Title)
 	default:
 		out.Status = wire.StatusCreated
-		out.Ticket, err = open.JoinResource(ctx, caller, r.Object, r.Challenge)
+		out.Ticket, err = open.JoinResource(ctx, caller, r.Object, *r.Title, r.Challenge)
 	}
 	return err
 }

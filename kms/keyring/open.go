@@ -95,29 +95,17 @@ func (o OpenResources) readJoinable(tx *store.Tx, caller wire.Caller, uri wire.U
 
 // ReadTitle decrypts a title for a caller that may join. It releases no key, so the caller cannot read
 // the space without becoming a visible member.
-func (o OpenResources) ReadTitle(ctx context.Context, caller wire.Caller, uri wire.URI, title *wire.EncryptedTitle) (text string, err error) {
+func (o OpenResources) ReadTitle(ctx context.Context, caller wire.Caller, uri wire.URI, title wire.EncryptedTitle) (text string, err error) {
 	k := o.Keyring
 	e := k.entry(caller, "resource.title", uri)
 	e.Resource = uri.String()
 	err = k.update(ctx, func(tx *store.Tx) error {
 		r, err := o.readJoinable(tx, caller, uri, e)
-		if err != nil || title == nil {
-			return err
-		}
-		rows, err := store.All(tx, getKey, []any{k.local(title.Key), k.cfg.Host}, scanKey)
 		if err != nil {
 			return err
 		}
-		if len(rows) == 0 || rows[0].resource != r.id {
-			return refuse(e, forbidden, "not a key of the resource")
-		}
-		key, err := k.open(tx, rows[0])
-		if err != nil {
+		if text, err = o.verifyTitle(tx, r, title, e); err != nil {
 			return err
-		}
-		defer key.Wipe()
-		if text, err = o.DecryptTitle(key, *title); err != nil {
-			return refuse(e, forbidden, "not a title of the resource")
 		}
 		_, err = k.log.Append(tx, e)
 		return err
@@ -128,13 +116,36 @@ func (o OpenResources) ReadTitle(ctx context.Context, caller wire.Caller, uri wi
 	return text, nil
 }
 
-// JoinResource makes the caller a participant of an open resource, and returns its ticket.
-func (o OpenResources) JoinResource(ctx context.Context, caller wire.Caller, uri wire.URI, challenge string) (_ []byte, err error) {
+// verifyTitle returns the plaintext of a title of the resource.
+func (o OpenResources) verifyTitle(tx *store.Tx, r resourceRow, title wire.EncryptedTitle, e audit.Entry) (string, error) {
+	k := o.Keyring
+	rows, err := store.All(tx, getKey, []any{k.local(title.Key), k.cfg.Host}, scanKey)
+	if err != nil {
+		return "", err
+	}
+	if len(rows) == 0 || rows[0].resource != r.id {
+		return "", refuse(e, forbidden, "not a key of the resource")
+	}
+	key, err := k.open(tx, rows[0])
+	if err != nil {
+		return "", err
+	}
+	defer key.Wipe()
+	text, err := o.DecryptTitle(key, title)
+	if err != nil {
+		return "", refuse(e, forbidden, "not a title of the resource")
+	}
+	return text, nil
+}
+
+// JoinResource makes the caller a participant of an open resource, and returns its ticket. The title
+// shows that the appliance, which alone knows the contact rules, has offered the space.
+func (o OpenResources) JoinResource(ctx context.Context, caller wire.Caller, uri wire.URI, title wire.EncryptedTitle, challenge string) (_ []byte, err error) {
 	k := o.Keyring
 	e := k.entry(caller, "member.add", uri)
 	e.Resource = uri.String()
 	join := func() error {
-		return k.answer(ctx, k.update(ctx, func(tx *store.Tx) error { return o.addCaller(tx, caller, uri, e) }))
+		return k.answer(ctx, k.update(ctx, func(tx *store.Tx) error { return o.addCaller(tx, caller, uri, title, e) }))
 	}
 	if o.Guard == nil || k.mayWrite(caller, e) != nil { // join audits the refusal
 		err = join()
@@ -147,10 +158,13 @@ func (o OpenResources) JoinResource(ctx context.Context, caller wire.Caller, uri
 	return o.IssueTicket(uri.String(), e.Actor, challenge)
 }
 
-func (o OpenResources) addCaller(tx *store.Tx, caller wire.Caller, uri wire.URI, e audit.Entry) error {
+func (o OpenResources) addCaller(tx *store.Tx, caller wire.Caller, uri wire.URI, title wire.EncryptedTitle, e audit.Entry) error {
 	k := o.Keyring
 	r, err := o.readJoinable(tx, caller, uri, e)
 	if err != nil || r.caller != "" {
+		return err
+	}
+	if _, err := o.verifyTitle(tx, r, title, e); err != nil {
 		return err
 	}
 	var members int

@@ -20,11 +20,11 @@ func TestOpenResourceAdmitsOnlyPeopleOfTheOrganization(t *testing.T) {
 			DecryptTitle: func(wire.Key, wire.EncryptedTitle) (string, error) { return "Design", nil },
 			IssueTicket:  func(_, account, _ string) ([]byte, error) { return []byte(account), nil },
 		}
-		title := &wire.EncryptedTitle{Key: space.Current}
+		title := wire.EncryptedTitle{Key: space.Current}
 		expectRefusal := func(cause string, caller wire.Caller) {
 			t.Helper()
 			_, readErr := open.ReadTitle(ctx, caller, space.URI, title)
-			_, joinErr := open.JoinResource(ctx, caller, space.URI, "c")
+			_, joinErr := open.JoinResource(ctx, caller, space.URI, title, "c")
 			if status(t, readErr) != wire.StatusForbidden || status(t, joinErr) != wire.StatusForbidden {
 				t.Errorf("%s: title: %v; join: %v", cause, readErr, joinErr)
 			}
@@ -43,13 +43,13 @@ func TestOpenResourceAdmitsOnlyPeopleOfTheOrganization(t *testing.T) {
 		expectRefusal("federated account", peer("dave"))
 		expectRefusal("other organization", wire.Caller{User: "erin", Domain: "other.example"})
 		expectRefusal("service", service(keyring.Index))
-		if _, err := open.ReadTitle(ctx, bob, space.URI, &wire.EncryptedTitle{Key: other.Current}); status(t, err) != wire.StatusForbidden {
+		if _, err := open.ReadTitle(ctx, bob, space.URI, wire.EncryptedTitle{Key: other.Current}); status(t, err) != wire.StatusForbidden {
 			t.Errorf("title under the key of a private resource: %v", err)
 		}
 		must.Get(open.ReadTitle(ctx, bob, space.URI, title))(t)
 		r.refused(wire.StatusForbidden, bob, space.Current)
 		for range 2 {
-			must.Get(open.JoinResource(ctx, bob, space.URI, "c"))(t)
+			must.Get(open.JoinResource(ctx, bob, space.URI, title, "c"))(t)
 		}
 		r.key(bob, space.Current)
 		events := map[string]int{}
@@ -63,11 +63,11 @@ func TestOpenResourceAdmitsOnlyPeopleOfTheOrganization(t *testing.T) {
 		}
 
 		addAndRemove(bob, "bob")
-		must.Get(open.JoinResource(ctx, bob, space.URI, "c"))(t)
+		must.Get(open.JoinResource(ctx, bob, space.URI, title, "c"))(t)
 		addAndRemove(alice, "bob")
 		expectRefusal("removed", bob)
 		addAndRemove(bob, "bob") // an invitation ends the exclusion
-		must.Get(open.JoinResource(ctx, bob, space.URI, "c"))(t)
+		must.Get(open.JoinResource(ctx, bob, space.URI, title, "c"))(t)
 		must.Succeed(t, r.Memberships.MarkResource(ctx, alice, space.URI, wire.MarkClosed))
 		expectRefusal("closed", user("frank"))
 	})

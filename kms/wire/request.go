@@ -64,8 +64,8 @@ var ops = [...]op{
 	OpCreateCertificate:   {method: "create", collection: "certificates"},
 	OpMarkResource:        {method: "update", collection: "resources", object: true, required: []string{"mark"}, allowed: []string{"userId"}},
 	OpResourceChanges:     {method: "retrieve", collection: "resources", object: true, part: "changes", allowed: []string{"after", "userId"}},
-	OpResourceTitle:       {method: "retrieve", collection: "resources", object: true, part: "title", allowed: []string{"title"}},
-	OpJoinResource:        {method: "create", collection: "resources", object: true, part: "tickets", required: []string{"challenge"}},
+	OpResourceTitle:       {method: "retrieve", collection: "resources", object: true, part: "title", required: []string{"title"}},
+	OpJoinResource:        {method: "create", collection: "resources", object: true, part: "tickets", required: []string{"title", "challenge"}},
 }
 
 // String returns the method and the shape of the uri.

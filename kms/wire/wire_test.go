@@ -73,7 +73,7 @@ func requests() map[string]*Request {
 		"mark":          {ID: "r17", Op: OpMarkResource, Object: uri(Resources, 1), Mark: MarkDirect},
 		"changes":       {ID: "r18", Op: OpResourceChanges, Object: uri(Resources, 1), After: 64},
 		"title":         {ID: "r19", Op: OpResourceTitle, Object: uri(Resources, 1), Title: &EncryptedTitle{uri(Keys, 1), "u_bob@" + host, []byte{0, 255}}},
-		"join":          {ID: "r20", Op: OpJoinResource, Object: uri(Resources, 1), Challenge: "K5RW2"},
+		"join":          {ID: "r20", Op: OpJoinResource, Object: uri(Resources, 1), Title: &EncryptedTitle{uri(Keys, 1), "u_bob@" + host, []byte{1}}, Challenge: "K5RW2"},
 		"certificate":   {ID: "r16", Op: OpCreateCertificate},
 		"command":       {ID: "r15", Op: OpCreateCommand, Command: &Command{Name: "give-consent", Token: NewBearer("token"), Officer: NewBearer("ko_1"), Input: `{"type":"index"}`}},
 		"disclosure":    {ID: "r14", Op: OpCreateDisclosure, Disclosure: &Disclosure{User: "u1", Token: NewBearer("token"), Action: "search", Detail: `{"text":"合併"}`}},

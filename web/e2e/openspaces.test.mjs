@@ -34,10 +34,12 @@ async function browseSpaces() {
 }
 
 /** Calls the KMS about a space as Bob, and returns the result or the error code. */
-const callKms = (method, space, argument) => bob.page.evaluate(async ([name, id, value]) => {
+const callKms = (method, space, ...rest) => bob.page.evaluate(async ([name, id, values]) => {
   const { account } = window.sotto
-  return account.keys[name](`kms://${(await account.do.accountName()).split('@')[1]}/resources/${id}`, value).catch((e) => e.code)
-}, [method, space, argument])
+  return account.keys[name](`kms://${(await account.do.accountName()).split('@')[1]}/resources/${id}`, ...values).catch((e) => e.code)
+}, [method, space, rest])
+
+const toKmsTitle = ({ sender, content }) => ({ keyUri: content.key, sender, data: Buffer.from(content.data, 'base64').toString('base64url') })
 
 test('a colleague finds an open space and reads its history while no member is online', options, async () => {
   await alice.click('new-conversation')
@@ -67,8 +69,7 @@ test('a colleague finds an open space and reads its history while no member is o
 })
 
 test('the KMS decrypts no message in place of a title', options, async () => {
-  const { sender, content } = await callApi(alice, 'GET', `/spaces/${design}/messages/1`)
-  assert.equal(await callKms('readTitle', design, { keyUri: content.key, sender, data: Buffer.from(content.data, 'base64').toString('base64url') }), 'forbidden')
+  assert.equal(await callKms('readTitle', design, toKmsTitle(await callApi(alice, 'GET', `/spaces/${design}/messages/1`))), 'forbidden')
 })
 
 test('members see a moderator close and open the space', options, async () => {
@@ -96,8 +97,8 @@ test('a member who has left joins again from a link', options, async () => {
 })
 
 test('neither a removed member nor a listing at the appliance alone gets past the KMS', options, async () => {
-  const { challenge } = await callApi(bob, 'GET', `/open-spaces/${design}`)
-  const ticket = Buffer.from(await callKms('joinResource', design, challenge), 'base64url').toString('base64')
+  const { title, challenge } = await callApi(bob, 'GET', `/open-spaces/${design}`)
+  const ticket = Buffer.from(await callKms('joinResource', design, toKmsTitle(title), challenge), 'base64url').toString('base64')
   await alice.click('member-menu', await alice.see('.msg-members li', 'Bob Ito'))
   await alice.click('remove')
   await alice.click('confirm')
@@ -108,7 +109,7 @@ test('neither a removed member nor a listing at the appliance alone gets past th
   assert.equal((await callApi(bob, 'POST', `/open-spaces/${design}/members`, { challenge, ticket })).code, 'stale_epoch')
   for (const id of [design, budget]) {
     const listing = await callApi(bob, 'GET', `/open-spaces/${id}`)
-    assert.equal(await callKms('joinResource', id, listing.challenge), 'forbidden')
+    assert.equal(await callKms('joinResource', id, toKmsTitle(listing.title), listing.challenge), 'forbidden')
     assert.equal((await callApi(bob, 'POST', `/open-spaces/${id}/members`, { challenge: listing.challenge, ticket })).code, 'forbidden')
   }
 })
@@ -120,13 +121,15 @@ test('a contact rule hides an open space and refuses the join', options, async (
   await alice.click('confirm')
   await alice.see('[data-access=open]')
   assert.deepEqual(await browseSpaces(), ['Budget'])
-  const { challenge } = await callApi(bob, 'GET', `/open-spaces/${budget}`)
+  const { title, challenge } = await callApi(bob, 'GET', `/open-spaces/${budget}`)
   await runCtl(server, 'messaging', 'rules', 'add', 'deny', `account:${alice.email}`, `account:${bob.email}`)
   await bob.click('join-space')
   await bob.see('dialog', 'このスペースには参加できません')
   assert.equal(await callKms('resource', budget), 'forbidden')
   assert.deepEqual(await callApi(bob, 'GET', '/open-spaces'), { spaces: [] })
+  assert.equal(await callKms('joinResource', budget, { ...toKmsTitle(title), data: 'A'.repeat(208) }, challenge), 'forbidden')
 
-  const ticket = Buffer.from(await callKms('joinResource', budget, challenge), 'base64url').toString('base64')
+  // A listing from before the rule satisfies only the KMS.
+  const ticket = Buffer.from(await callKms('joinResource', budget, toKmsTitle(title), challenge), 'base64url').toString('base64')
   assert.equal((await callApi(bob, 'POST', `/open-spaces/${budget}/members`, { challenge, ticket })).code, 'not_found')
 })

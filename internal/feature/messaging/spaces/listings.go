@@ -10,7 +10,7 @@ import (
 )
 
 const selectListings = `SELECT s.id, s.members, s.external, s.title_sender, s.title_key, s.title, l.challenge
-	FROM msg_listing l JOIN msg_space s ON s.id = l.space WHERE s.domain = ? AND s.members > 0 AND NOT s.archived AND `
+	FROM msg_listing l JOIN msg_space s ON s.id = l.space WHERE s.domain = ? AND s.members > 0 AND NOT s.archived AND s.title_sender <> '' AND `
 
 var (
 	getListing    = Domain.Query(selectListings + `l.space = ?`)
@@ -34,11 +34,8 @@ func readListings(tx *store.Tx, query store.Query, actor string, args ...any) ([
 		return nil, wire.Errorf(wire.CodeForbidden, "a bot cannot browse or join open spaces")
 	}
 	return store.All(tx, query, append([]any{wire.DomainOf(actor)}, args...), func(row store.Row) (l listingRow, err error) {
-		var title wire.Title
+		title := &l.Title
 		err = row.Scan(&l.ID, &l.Members, &l.external, &title.Sender, &title.Content.Key, &title.Content.Data, &l.Challenge)
-		if title.Sender != "" {
-			l.Title = &title
-		}
 		return l, err
 	})
 }
@@ -93,23 +90,12 @@ func (s Listings) List(ctx context.Context, actor, after string, limit int) (out
 			return err
 		}
 		if out.Next = ""; len(rows) > limit {
-			rows, out.Next = rows[:limit], findCursor(rows[limit-1].ID, rows[limit].ID)
+			rows, out.Next = rows[:limit], rows[limit-1].ID
 		}
 		out.Spaces, err = s.keepAllowed(tx, actor, rows)
 		return err
 	})
 	return out, err
-}
-
-// findCursor returns an ID in [last, next) that reveals only a prefix of last. The KMS does not know the
-// contact rules, so an account must not learn the ID of a space that they hide.
-func findCursor(last, next string) string {
-	const highest = "ffffffff-ffff-ffff-ffff-ffffffffffff"
-	common := 0
-	for last[common] == next[common] {
-		common++
-	}
-	return last[:common+1] + highest[common+1:]
 }
 
 // SetListed adds a group to the directory or removes it. Each call makes the members' clients ask the

@@ -13,6 +13,7 @@ import (
 func TestRemovalRevokesTickets(t *testing.T) {
 	each(t, func(f fixture) {
 		ctx, listings := f.Context(), spaces.Listings{Spaces: f.Spaces}
+		f.expect(f.Spaces.SetTitle(ctx, alice, group, wire.Replacement{Epoch: 1, Content: &content}), "")
 		f.expect(listings.Join(ctx, carol, group, ""), wire.CodeNotFound)
 		f.expect(listings.SetListed(ctx, bob, group, true), wire.CodeForbidden)
 		f.expect(listings.SetListed(ctx, alice, group, true), "")
@@ -30,18 +31,18 @@ func TestRemovalRevokesTickets(t *testing.T) {
 	})
 }
 
-func TestListingCursorsRevealNoID(t *testing.T) {
+func TestListingPages(t *testing.T) {
 	each(t, func(f fixture) {
 		ctx, listings := f.Context(), spaces.Listings{Spaces: f.Spaces}
 		ids := []string{"1a" + group[2:], "1b" + group[2:], "f0" + group[2:]}
 		for _, id := range ids {
-			must.Get(f.Spaces.Create(ctx, alice, wire.NewSpace{ID: id, Kind: wire.Group}))(f)
+			must.Get(f.Spaces.Create(ctx, alice, wire.NewSpace{ID: id, Kind: wire.Group, Title: &content}))(f)
 			f.expect(listings.SetListed(ctx, alice, id, true), "")
 		}
 		var page wire.Listings
 		for i, id := range ids {
 			page = must.Get(listings.List(ctx, carol, page.Next, 1))(f)
-			if len(page.Spaces) != 1 || page.Spaces[0].ID != id || slices.Contains(ids, page.Next) || (page.Next == "") != (i == 2) {
+			if len(page.Spaces) != 1 || page.Spaces[0].ID != id || (page.Next == "") != (i == 2) {
 				f.Fatalf("page %d: %+v", i, page)
 			}
 		}

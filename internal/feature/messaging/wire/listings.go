@@ -3,7 +3,7 @@ package wire
 // Listing is an open space as a non-member sees it.
 type Listing struct {
 	ID        string `json:"id"`
-	Title     *Title `json:"title,omitempty" doc:"The KMS decrypts it for an account that may join."`
+	Title     Title  `json:"title" doc:"The KMS decrypts it for an account that may join."`
 	Members   int    `json:"members" doc:"Number of members."`
 	Challenge string `json:"challenge" doc:"Pass it to the KMS when joining."`
 }

@@ -30,6 +30,9 @@ export type Mark = 'direct' | 'group' | 'recording' | 'open' | 'closed';
 /** The record that a user was added or removed. `actorId` is absent if no member did it. */
 export interface MemberChange { authId: string; actorId?: string; removed?: boolean; suspendedUri?: string; date: string }
 
+/** The title of a space, with `data` in base64url. */
+export interface EncryptedTitle { keyUri: string; sender: string; data: string }
+
 export interface Resource {
   uri: string;
   moderated?: boolean;
@@ -125,13 +128,13 @@ export class Kms {
   }
 
   /** Has the KMS decrypt the title of an open resource. Fails with `forbidden` unless the user may join. */
-  async readTitle(uri: string, title?: { keyUri: string; sender: string; data: string }): Promise<string> {
+  async readTitle(uri: string, title: EncryptedTitle): Promise<string> {
     return String((await this.ask('retrieve', `${uri}/title`, { title }))['title'] ?? '');
   }
 
   /** Joins an open resource, and returns the ticket for the appliance in base64url. */
-  async joinResource(uri: string, challenge: string): Promise<string> {
-    return String((await this.ask('create', `${uri}/tickets`, { challenge }))['ticket']);
+  async joinResource(uri: string, title: EncryptedTitle, challenge: string): Promise<string> {
+    return String((await this.ask('create', `${uri}/tickets`, { title, challenge }))['ticket']);
   }
 
   /** Returns a page of the member changes, oldest first, skipping the first `after`. */

@@ -1,7 +1,7 @@
 // Opens, lists and joins open spaces (docs/reference/messaging-api.md#open-spaces).
 
 import { base64url, fromBase64, toBase64 } from '../account/bytes';
-import type { Kms } from '../account/kms';
+import type { EncryptedTitle, Kms } from '../account/kms';
 import type { Messaging } from '../schema';
 import type { MessagingClient } from './client';
 import type { Space } from './space';
@@ -11,6 +11,8 @@ import { domainOf, isSpaceId } from './wire';
 export interface OpenSpace { readonly id: string; readonly title: string; readonly members: number }
 
 type OpenKms = Pick<Kms, 'readTitle' | 'joinResource' | 'markResource' | 'resource' | 'deauthorize'>;
+
+const convertTitle = ({ sender, content }: Messaging['Title']): EncryptedTitle => ({ keyUri: content.key, sender, data: base64url(fromBase64(content.data)) });
 
 export class OpenSpaces {
   private readonly client: MessagingClient;
@@ -47,8 +49,8 @@ export class OpenSpaces {
     let ticket = '';
     try {
       await retry(async () => {
-        const { challenge } = await transport.attempt<Messaging['Listing']>('GET', `/open-spaces/${id}`);
-        ticket = toBase64(fromBase64(await this.kms.joinResource(this.formatUri(id), challenge)));
+        const { title, challenge } = await transport.attempt<Messaging['Listing']>('GET', `/open-spaces/${id}`);
+        ticket = toBase64(fromBase64(await this.kms.joinResource(this.formatUri(id), convertTitle(title), challenge)));
         await transport.attempt('POST', `/open-spaces/${id}/members`, { challenge, ticket });
       });
     } catch (e) {
@@ -61,6 +63,7 @@ export class OpenSpaces {
   /** An interruption leaves at most a listing that the KMS refuses, never an open space that is not listed. */
   async setOpen(space: Space, open: boolean): Promise<void> {
     const updateListing = (): Promise<void> => this.client.services.transport.call(open ? 'PUT' : 'DELETE', `/open-spaces/${space.id}`);
+    if (open && !space.info.title) await space.setTitle(''); // joining needs a ciphertext
     if (open) await updateListing();
     await retry(async () => {
       if ((await space.access.fetchResource()).fixed) await this.kms.markResource(space.resource, 'group');
@@ -76,9 +79,8 @@ export class OpenSpaces {
 
   private async decryptListing({ id, title, members }: Messaging['Listing']): Promise<OpenSpace | null> {
     if (!isSpaceId(id)) return null;
-    const encrypted = title && { keyUri: title.content.key, sender: title.sender, data: base64url(fromBase64(title.content.data)) };
     try {
-      return { id, members, title: await retry(() => this.kms.readTitle(this.formatUri(id), encrypted)) };
+      return { id, members, title: await retry(() => this.kms.readTitle(this.formatUri(id), convertTitle(title))) };
     } catch (e) {
       if (hasCode(e, 'forbidden') || hasCode(e, 'bad_request')) return null;
       throw e;
