@@ -183,7 +183,7 @@ func (a Administration) Repair(ctx context.Context, id string, kms Roster) (out 
 			if wanted, found := unmatched[m.Account]; !found {
 				out.Removed = append(out.Removed, m.Account)
 				if _, err = t.Exec(deleteMember, id, m.Account); err == nil {
-					err = t.revokeTickets()
+					err = revokeTickets(t.Tx, id)
 				}
 			} else if wanted != m {
 				out.Changed = append(out.Changed, m.Account)

@@ -156,7 +156,7 @@ func (s Listings) Join(ctx context.Context, actor, id, challenge string) error {
 }
 
 // revokeTickets keeps a removed member from returning with an earlier ticket.
-func (t *transaction) revokeTickets() error {
-	_, err := t.Exec(setChallenge, rand.Text(), t.space.ID)
+func revokeTickets(tx *store.Tx, space string) error {
+	_, err := tx.Exec(setChallenge, rand.Text(), space)
 	return err
 }

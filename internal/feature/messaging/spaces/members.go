@@ -217,7 +217,7 @@ func (r *roster) add(members []wire.Member) (err error) {
 
 func (r *roster) remove(accounts []string) error {
 	if len(accounts) > 0 {
-		if err := r.t.revokeTickets(); err != nil {
+		if err := revokeTickets(r.t.Tx, r.t.space.ID); err != nil {
 			return err
 		}
 	}

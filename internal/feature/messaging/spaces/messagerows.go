@@ -122,7 +122,7 @@ func (t *transaction) replaceMessage(previous, m wire.Message) (_ wire.Message, 
 		return m, err
 	}
 	if m.DeletedBy != previous.DeletedBy {
-		if err := t.updatePins(m.Sequence, false); err != nil {
+		if err := (pinChange{sequence: m.Sequence}).applyTo(t); err != nil {
 			return m, err
 		}
 	}

@@ -33,12 +33,19 @@ func (s Messages) SetPinned(ctx context.Context, actor, space string, sequence i
 				return false, err
 			}
 		}
-		return false, t.updatePins(sequence, pinned)
+		return false, pinChange{sequence, pinned}.applyTo(t)
 	})
 	return err
 }
 
-func (t *transaction) updatePins(sequence int64, pinned bool) error {
+// pinChange pins or unpins one message.
+type pinChange struct {
+	sequence int64
+	pinned   bool
+}
+
+func (c pinChange) applyTo(t *transaction) error {
+	sequence, pinned := c.sequence, c.pinned
 	var stored string
 	if err := t.One(getPinned, []any{t.space.ID}, &stored); err != nil {
 		return err

@@ -6,7 +6,6 @@ import type { Message } from '../../../lib/messaging/message';
 import type { OutboxEntry } from '../../../lib/messaging/outboxstore';
 import type { Space } from '../../../lib/messaging/space';
 import { joinClasses } from '../../../ui/classes';
-import { Avatar } from '../../../ui/components/avatar';
 import { Button, IconButton } from '../../../ui/components/button';
 import { Icon } from '../../../ui/components/icon';
 import { MenuButton } from '../../../ui/components/menu';
@@ -19,7 +18,9 @@ import { confirmRemoval } from '../dialogs';
 import { listEmojiEntries } from '../emoji';
 import { BotTag, ExternalTag } from '../people/labels';
 import { isExternal, nameOf } from '../people/names';
+import { AccountAvatar } from '../people/photo';
 import { isReadOnly } from '../permissions';
+import { PinMark, listPinActions } from '../pins/actions';
 import { MessageBody, toPlainText } from './body';
 import { Reactions, useReactionToggle } from './reactions';
 
@@ -55,6 +56,7 @@ export function MessageRow({ host, message, continued, highlighted }: { host: Ro
           <p class={joinClasses('msg-absent', unreadable && 'unreadable')}>{unreadable && <Icon name="warning" />}{m(deleted ? 'deleted' : 'unreadable')}</p>
         </div>
       )}
+      <PinMark space={space} sequence={sequence} />
       {message.reactions.size > 0 && <Reactions reactions={message.reactions} onToggle={toggleReaction} />}
       {threads && message.replies > 0 && <RepliesButton threads={threads} message={message} />}
       {hasToolbar && (
@@ -92,7 +94,7 @@ function MessageHeader({ sender, created }: { sender: string; created?: Date }):
   const name = nameOf(client, sender);
   return (
     <div class="msg-head">
-      <Avatar name={name} />
+      <AccountAvatar name={name} account={sender} />
       <strong title={person?.email}>{name}</strong>
       <BotTag account={sender} />
       {isExternal(client, sender) && <ExternalTag account={sender} />}
@@ -117,6 +119,7 @@ function listActions(messaging: Messaging, { space, edit }: RowHost, message: Me
   const text = content ? content.meeting ?? toPlainText(client, content) : m('unreadable');
   const confirmDelete = (): void => confirmRemoval(messaging, { title: m('deleteTitle'), message: m('deleteText'), label: m('delete'), run: () => space.delete(message) });
   const entries: MenuEntry[] = [{ label: m('copy'), action: 'copy', glyph: 'link', run: () => void app.copy(text, m('copied')) }];
+  entries.push(...listPinActions(messaging, space, message));
   if (own && !isReadOnly(space) && (content?.text || content?.files)) entries.push({ label: m('edit'), action: 'edit', glyph: 'edit', run: () => edit(message) });
   if ((own || space.info.moderator) && !space.info.archived) entries.push({ label: m('delete'), action: 'delete', glyph: 'close', danger: true, run: confirmDelete });
   return entries;
