@@ -19,8 +19,8 @@ import (
 //go:embed all:dist
 var dist embed.FS
 
-// FS is the build: index.html and assets/ with the hash of their content in
-// each name.
+// FS is the build: index.html, the service worker, the manifest and its icons, and assets/ with the
+// hash of their content in each name.
 func FS() fs.FS {
 	sub, err := fs.Sub(dist, "dist")
 	if err != nil {

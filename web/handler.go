@@ -22,7 +22,7 @@ import (
 // text may become a script. WebSockets are named by scheme because older browsers do
 // not count wss: as 'self'.
 const policy = "default-src 'none'; script-src 'self' 'wasm-unsafe-eval'; style-src 'self'; connect-src 'self' wss:; " +
-	"img-src 'self' data: blob:; media-src 'self' blob:; base-uri 'none'; form-action 'none'; frame-ancestors 'none'"
+	"img-src 'self' data: blob:; media-src 'self' blob:; manifest-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'"
 
 // permissions are the powerful features that the page uses; nothing that it
 // could ever embed gets them.
@@ -156,6 +156,10 @@ func contentType(name string) string {
 		return "text/css; charset=utf-8"
 	case ".wasm":
 		return "application/wasm"
+	case ".png":
+		return "image/png"
+	case ".webmanifest":
+		return "application/manifest+json"
 	case ".svg":
 		return "image/svg+xml"
 	default:
@@ -192,8 +196,11 @@ func (h *handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	if a, ok := h.assets[r.URL.Path]; ok {
-		// The name changes with the content.
-		header.Set("Cache-Control", "public, max-age=31536000, immutable")
+		if strings.HasPrefix(r.URL.Path, "/assets/") { // the name changes with the content
+			header.Set("Cache-Control", "public, max-age=31536000, immutable")
+		} else { // the service worker, the manifest and its icons
+			header.Set("Cache-Control", "no-cache")
+		}
 		a.serve(w, r)
 		return
 	}

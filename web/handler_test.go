@@ -99,7 +99,7 @@ func TestWhichPathsShowThePage(t *testing.T) {
 func TestEveryAnswerCarriesThePolicies(t *testing.T) {
 	want := map[string]string{
 		"Content-Security-Policy": "default-src 'none'; script-src 'self' 'wasm-unsafe-eval'; style-src 'self'; connect-src 'self' wss:; " +
-			"img-src 'self' data: blob:; media-src 'self' blob:; base-uri 'none'; form-action 'none'; frame-ancestors 'none'",
+			"img-src 'self' data: blob:; media-src 'self' blob:; manifest-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'",
 		"Referrer-Policy":        "no-referrer",
 		"X-Content-Type-Options": "nosniff",
 		"Permissions-Policy": "camera=(self), microphone=(self), display-capture=(self), speaker-selection=(self), " +
@@ -121,17 +121,39 @@ func TestEveryAnswerCarriesThePolicies(t *testing.T) {
 	}
 }
 
+// fixedNames are the files whose names stay across releases, with their content types.
+var fixedNames = map[string]string{
+	"/service-worker.js":         "text/javascript; charset=utf-8",
+	"/manifest.webmanifest":      "application/manifest+json",
+	"/icons/icon-192.png":        "image/png",
+	"/icons/icon-512.png":        "image/png",
+	"/icons/maskable-512.png":    "image/png",
+	"/icons/apple-touch-180.png": "image/png",
+}
+
+func TestFilesWithFixedNamesAreRevalidated(t *testing.T) {
+	for name, kind := range fixedNames {
+		response, _ := do(t, "GET", name)
+		if h := response.Header; response.StatusCode != http.StatusOK || h.Get("Cache-Control") != "no-cache" || h.Get("Content-Type") != kind {
+			t.Errorf("GET %s: status %d, %v", name, response.StatusCode, h)
+		}
+	}
+}
+
 func TestAssetsAreCachedForEverAndThePageIsNot(t *testing.T) {
 	hashed := regexp.MustCompile(`^/assets/[\w-]+-[\w-]{8}\.(js|css|svg|wasm|tflite)$`)
 	types := map[string]string{".js": "text/javascript; charset=utf-8", ".css": "text/css; charset=utf-8", ".svg": "image/svg+xml", ".wasm": "application/wasm", ".tflite": "application/octet-stream"}
 	_, page := do(t, "GET", "/")
 	named := page // or by a script that it loads
 	for name, a := range mustHandler(t).assets {
-		if strings.HasSuffix(name, ".js") {
+		if strings.HasSuffix(name, ".js") && fixedNames[name] == "" {
 			named += string(contentOf(t, a))
 		}
 	}
 	for name := range mustHandler(t).assets {
+		if fixedNames[name] != "" {
+			continue
+		}
 		m := hashed.FindStringSubmatch(name)
 		if m == nil {
 			t.Errorf("%s has no hash in its name", name)

@@ -1,11 +1,12 @@
 import { defineConfig } from 'vitest/config';
 import { resultsReporter } from './vite.reporter.ts';
+import { buildServiceWorker } from './vite.serviceworker.ts';
 import { fixTsMls } from './vite.ts-mls.ts';
 
 // The build is committed and compared byte for byte by `make test`, so nothing
 // in it may depend on the clock, the host or the folder it is built in.
 export default defineConfig({
-  plugins: [fixTsMls()],
+  plugins: [fixTsMls(), buildServiceWorker()],
   base: '/',
   appType: 'spa',
   build: {

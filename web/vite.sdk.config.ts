@@ -7,6 +7,7 @@ export default defineConfig({
   // A page cannot load a worker from another origin, so the frame worker is inlined as a blob.
   resolve: { alias: [{ find: /\/sframe\/worker\?worker$/, replacement: '/sframe/worker?worker&inline' }] },
   plugins: [fixTsMls()],
+  publicDir: false,
   build: {
     outDir: 'dist/sdk',
     emptyOutDir: true,

@@ -226,7 +226,7 @@ test('the outbox is encrypted in the version 1 database, survives a reload, and 
 test('messages written while the appliance is down arrive after its restart', { timeout }, async () => {
   await server.kill()
   await bob.send('during the outage')
-  await bob.see('.msg-banner', 'Offline')
+  await bob.see('.shell-banner', 'Offline')
   await server.start()
   await alice.row('during the outage')
 })

@@ -68,8 +68,9 @@ async function upgradeFrom(release, name, hasOutbox) {
   const second = await user.page.context().newPage() // two tabs migrate at once
   await Promise.all([user.page.reload(), second.goto(server.url)])
   for (const page of [user.page, second]) assert.equal((await readState({ page })).device, device)
+  await until('the offline cache has its key', async () => (await dumpVault(user)).names.includes('encrypted cache'))
   const { names, text, extractable } = await dumpVault(user)
-  assert.deepEqual(names, ['encrypted session', ...(hasOutbox ? ['outbox'] : []), 'trust'])
+  assert.deepEqual(names, ['encrypted cache', 'encrypted session', ...(hasOutbox ? ['outbox'] : []), 'trust'])
   assert.deepEqual([user.email, name, 'st1.', 'sf1.'].filter((secret) => text.includes(secret)), [])
   assert.equal(extractable, false)
   await user.account('rename', `${name} Renamed`) // uses the device key and the refresh token

@@ -27,6 +27,7 @@ import { showTheme } from './ui/theme';
 import { PageLoadError } from './ui/components/lazy';
 import { listenToKeys } from './pages/meeting/controls/shortcuts';
 import { announceMeetingToTabs } from './pages/meeting/othertabs';
+import { captureInstallPrompt } from './pages/offline/installprompt';
 import { Root } from './pages/root';
 
 declare global {
@@ -41,6 +42,7 @@ const language = pickLanguage(options.language ?? preference('language'), naviga
 setLanguage(language);
 const textLoaded = loadClientText(language).catch(loadAllClientText).catch(reportError); // any language is better than none
 showTheme(options.theme);
+captureInstallPrompt();
 
 const audioContainer = Object.assign(document.createElement('div'), { hidden: true });
 if (watch) loadViewer();

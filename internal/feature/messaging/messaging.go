@@ -115,6 +115,7 @@ func Open(cfg Config) (_ *Messaging, err error) {
 		Service:      operations, Hub: m.hub, WritesPerSecond: cfg.Settings.Messaging.WritesPerSecond, Log: cfg.Log,
 		Authenticator: groupRecorder{newAuthenticator(cfg.Settings, cfg.Accounts, cfg.Replays), m.policy.groups, &issuer.GroupResolver{Follower: cfg.Accounts}},
 	}
+	server.ReadRetentionDays = m.readRetentionDays
 	if peers != nil {
 		server.Federation = peers
 	}

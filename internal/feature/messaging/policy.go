@@ -1,6 +1,7 @@
 package messaging
 
 import (
+	"context"
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/feature/messaging/admin"
@@ -10,6 +11,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/feature/messaging/retention"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/spaces"
 	"github.com/sotto-edge/sotto/internal/obs"
+	"github.com/sotto-edge/sotto/internal/store"
 )
 
 // policy applies the organizations' settings and legal holds to spaces. Other features add
@@ -37,6 +39,15 @@ func newPolicy(m *Messaging, service *spaces.Config) *policy {
 	service.CheckMember, service.CheckWrite = p.contacts.CheckMember, p.contacts.CheckWrite
 	admin.RegisterSettings(p.admin, contacts.Settings)
 	return p
+}
+
+func (m *Messaging) readRetentionDays(ctx context.Context, domain string) (days int, err error) {
+	err = m.cfg.Database.View(ctx, func(tx *store.Tx) error {
+		period, err := retention.Settings.Read(tx, domain)
+		days = period.Days
+		return err
+	})
+	return days, err
 }
 
 // start registers the operations and starts the expiry of messages.

@@ -49,6 +49,8 @@ type Config struct {
 	Authenticator Authenticator
 	// ListStatuses returns the statuses that a detailed watch reports. It may be nil.
 	ListStatuses func(ctx context.Context, actor string, accounts []string) ([]wire.AccountStatus, error)
+	// ReadRetentionDays returns the retention period of an organization's messages. It may be nil.
+	ReadRetentionDays func(ctx context.Context, domain string) (int, error)
 	// WritesPerSecond limits each account. It may read five times as often, and burst for ten seconds.
 	WritesPerSecond int
 	Federation      Federation // nil: no other installation takes part

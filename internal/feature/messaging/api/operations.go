@@ -53,7 +53,11 @@ func (s *Server) registerSpaces() {
 			if err != nil {
 				return nil, err
 			}
-			return Reply(s.cfg.Federation.MergeSpaces(ctx, actor, local, in.After, in.Limit))
+			page, err := s.cfg.Federation.MergeSpaces(ctx, actor, local, in.After, in.Limit)
+			if err == nil && s.cfg.ReadRetentionDays != nil {
+				page.RetentionDays, err = s.cfg.ReadRetentionDays(ctx, wire.DomainOf(actor))
+			}
+			return Reply(page, err)
 		})
 	Register(s, Operation("create-space", http.MethodPost, "/spaces", "Register a space, or find the direct space with an account"),
 		func(ctx context.Context, actor string, in *Body[wire.NewSpace]) (*Body[wire.Space], error) {

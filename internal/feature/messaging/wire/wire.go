@@ -96,6 +96,8 @@ func (s Space) Resource() string { return "kms://" + s.Domain + "/resources/" + 
 type Spaces struct {
 	Spaces []Space `json:"spaces" nullable:"false"`
 	More   bool    `json:"more"`
+
+	RetentionDays int `json:"retentionDays,omitempty" doc:"Age at which messages expire in your organization's spaces. Discard older copies. Absent if they never do."`
 }
 
 // Member is an account in a space.

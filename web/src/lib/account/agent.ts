@@ -63,6 +63,7 @@ export interface Surroundings {
   tell(): void;
   changed(state: AccountState): void;
   connect?: Way['connect'];
+  eraseCache?(): Promise<void>;
   /** For a remote wipe: erases what the site has stored outside the vault. */
   eraseSiteData?(): Promise<void>;
   /** A remote wipe has been confirmed. */
@@ -445,6 +446,7 @@ export class Agent {
     if (await this.with.vault.get('session')) await this.with.vault.delete('hosts');
     await this.with.vault.delete('session');
     await this.with.vault.delete('outbox');
+    await this.with.eraseCache?.();
     this.take(null, why);
     this.with.tell();
   }

@@ -14,15 +14,21 @@ async function open<T>(get: () => T | Promise<T>): Promise<T | undefined> {
   }
 }
 
+/** Also removes its notifications, its push subscription and its copy of the page. */
+export async function removeServiceWorker(): Promise<void> {
+  for (const registration of await open(() => navigator.serviceWorker.getRegistrations()) ?? []) {
+    for (const notification of await open(() => registration.getNotifications()) ?? []) notification.close();
+    await registration.unregister();
+  }
+  for (const name of await open(() => caches.keys()) ?? []) await caches.delete(name);
+}
+
 /** Rejects if something that is stored cannot be removed, so that the wipe stays pending. */
 export async function eraseSiteData(): Promise<void> {
   const local = await open(() => localStorage);
   for (const key of Object.keys(local ?? {})) if (!preserved.includes(key)) local?.removeItem(key);
   (await open(() => sessionStorage))?.clear();
-  for (const registration of await open(() => navigator.serviceWorker.getRegistrations()) ?? []) {
-    for (const notification of await open(() => registration.getNotifications()) ?? []) notification.close();
-    await registration.unregister();
-  }
+  await removeServiceWorker();
   const root = await open(() => navigator.storage.getDirectory());
   const names: string[] = [];
   if (root) for await (const name of (root as unknown as { keys(): AsyncIterable<string> }).keys()) names.push(name);

@@ -27,6 +27,7 @@ export interface Contents {
   session: Kept;
   signIn: Device; // the key of an unfinished sign-in
   outbox: StoredOutbox;
+  cache: { device: string; key: Bytes }; // the key of the offline cache, and its sign-in
   hosts: readonly HostEntry[];
   retiredKeys: readonly RetiredKey[];
 }

@@ -3,12 +3,15 @@
 
 import type { Agent } from '../account/agent';
 import type { Kms } from '../account/kms';
+import type { HistorySource } from './fallback';
 import type { Keyring } from './keyring';
 import type { OutboxStore } from './outboxstore';
 
 export interface Backend {
   /** Keeps `Space.reads` up to date, which costs requests and memory that the SDK does not need. */
   readonly tracksThreads?: boolean;
+  /** The offline cache. The SDK has none. */
+  readonly cache?: HistorySource;
   /** The origin of the appliance. */
   readonly origin: string;
   /** The signed-in account, as USER@DOMAIN. */

@@ -5,6 +5,7 @@ import { Failure, failureOf } from '../api';
 import { Activity } from './activity';
 import type { Backend } from './backend';
 import { Directory } from './directory';
+import type { Person } from './directory';
 import { Exporter } from './export';
 import type { ExportProgress } from './export';
 import { Follower } from './follower';
@@ -19,6 +20,7 @@ import { ServiceChannel } from './servicechannel';
 import type { Services } from './services';
 import { EventSocket } from './socket';
 import { Space } from './space';
+import type { SpaceSnapshot } from './space';
 import { Statuses } from './statuses';
 import { Transport, hasCode, retry, retryDelayMs } from './transport';
 import { isSpaceId, maxPageSize } from './wire';
@@ -50,6 +52,13 @@ export interface MessagingEvents {
   left: [space: Space];
 }
 
+/** @internal What a client needs to start without the appliance. */
+export interface ClientSnapshot {
+  readonly spaces: readonly SpaceSnapshot[];
+  readonly people: readonly Person[];
+  readonly retentionDays: number;
+}
+
 type Listeners = { [K in keyof MessagingEvents]: Set<(...args: MessagingEvents[K]) => void> };
 
 const toMembers = (accounts: readonly string[]): wire.Member[] => accounts.map((account) => ({ account, role: 'participant' }));
@@ -70,6 +79,10 @@ export class MessagingClient {
   readonly push: Push;
   /** @internal */
   readonly services: Services;
+  /** @internal The retention period of the own organization's spaces; 0 if there is none. */
+  retentionDays = 0;
+  /** @internal Whether the appliance has listed the spaces. */
+  isListed = false;
   private readonly socket: EventSocket;
   private readonly channel: ServiceChannel;
   private readonly followers = new Map<string, Follower>();
@@ -77,7 +90,6 @@ export class MessagingClient {
   private resyncTimer: ReturnType<typeof setTimeout> | undefined;
   private resyncFailures = 0;
   private changePending = false;
-  private started = false;
   private closed = false;
 
   private constructor(backend: Backend) {
@@ -103,11 +115,20 @@ export class MessagingClient {
   /** @internal Resolves once the spaces are listed. Events report what happens from then on. */
   static async start(backend: Backend): Promise<MessagingClient> {
     const client = new MessagingClient(backend);
-    await client.listSpaces().catch((e: unknown) => { throw hasCode(e, 'not_found') ? new Failure('no_messaging') : e; });
-    client.started = true;
+    await client.listSpaces();
     await client.outbox.flush();
     client.socket.connect();
     return client;
+  }
+
+  /** @internal Starts without waiting for the appliance. `listed` settles with the first attempt to list the spaces. */
+  static restore(backend: Backend, { spaces, people, retentionDays }: ClientSnapshot): { client: MessagingClient; listed: Promise<unknown> } {
+    const client = new MessagingClient(backend);
+    client.retentionDays = retentionDays;
+    client.directory.restore(people);
+    for (const snapshot of spaces) client.follow(snapshot.state).space.restore(snapshot);
+    client.socket.connect();
+    return { client, listed: Promise.all([client.listSpaces(), client.outbox.flush()]) };
   }
 
   /** The account's spaces, the most recently active first. */
@@ -129,6 +150,11 @@ export class MessagingClient {
   /** Returns one of the account's spaces. */
   getSpace(id: string): Space | undefined {
     return this.followers.get(id)?.space;
+  }
+
+  /** @internal Returns the version up to which a space's changes have been reported. */
+  getVersion(id: string): number {
+    return this.followers.get(id)?.version ?? 0;
   }
 
   /** Creates a group space. */
@@ -241,7 +267,7 @@ export class MessagingClient {
     if (known) return known;
     if (!isSpaceId(state.id)) throw new Failure('sealed', 'malformed space ID');
     const space = new Space(this.services, state);
-    const position = this.started ? { version: state.joinedVersion, sequence: state.joinedSequence } : { version: state.version, sequence: state.sequence };
+    const position = this.isListed ? { version: state.joinedVersion, sequence: state.joinedSequence } : { version: state.version, sequence: state.sequence };
     const follower = new Follower(space, position, this.services.transport, (message, isNew) => {
       if (isNew) this.activity.noteTyping(space.id, message.thread, message.sender, false);
       this.emit('message', space, message, isNew);
@@ -263,23 +289,28 @@ export class MessagingClient {
     const absent = new Set(this.followers.keys());
     const states: wire.Space[] = [];
     for (let more = true; more;) {
-      const page = await this.services.transport.call<wire.Spaces>('GET', `/spaces?limit=${maxPageSize}&after=${states.at(-1)?.id ?? ''}`);
+      const page = await this.services.transport.call<wire.Spaces>('GET', `/spaces?limit=${maxPageSize}&after=${states.at(-1)?.id ?? ''}`)
+        .catch((e: unknown) => { throw hasCode(e, 'not_found') ? new Failure('no_messaging') : e; });
+      this.retentionDays = page.retentionDays ?? 0;
       states.push(...page.spaces);
       more = page.more && page.spaces.length > 0;
     }
     for (const { id } of states) absent.delete(id);
     for (const id of absent) this.drop(id);
     if (states.some((state) => state.unreachable)) this.resyncLater();
-    await Promise.all(states.map((state) => {
+    const refreshes = states.map((state) => {
       const follower = this.follow(state);
       const refreshed = this.guard(state.id, this.refreshSpace(follower, state));
       return follower.space.info.host ? undefined : refreshed; // another installation must not delay the own spaces
-    }));
+    });
+    this.isListed = true;
+    this.scheduleChange();
+    await Promise.all(refreshes);
   }
 
   private async refreshSpace(follower: Follower, state?: wire.Space): Promise<void> {
     await follower.refresh(state);
-    if (follower.space.members.current && !state?.unreachable) await follower.space.members.list();
+    if (follower.space.members.isListed && !state?.unreachable) await follower.space.members.list();
   }
 
   private resync(): void {

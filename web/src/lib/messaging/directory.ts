@@ -29,6 +29,7 @@ export class Directory {
   private readonly services: Services;
   private readonly suffix: string;
   private readonly cache = new Map<string, Person | null>();
+  private restored = new Map<string, Person>();
   private readonly requested = new Set<string>();
   private batch: string[] = [];
 
@@ -61,7 +62,12 @@ export class Directory {
       this.requested.add(account);
       if (this.batch.push(account) === 1) queueMicrotask(() => this.lookUpBatch());
     }
-    return this.cache.get(account);
+    return (this.cache.has(account) ? this.cache : this.restored).get(account);
+  }
+
+  /** @internal Sets the entries that `get` returns until their lookup succeeds. */
+  restore(people: readonly Person[]): void {
+    this.restored = new Map(people.map((person) => [person.account, person]));
   }
 
   /** @internal Returns the accounts of the own organization that are permanently deleted. It bypasses the cache. */

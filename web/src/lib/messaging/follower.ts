@@ -26,24 +26,34 @@ export class Follower {
     this.report = report;
   }
 
+  get version(): number {
+    return this.position.version;
+  }
+
   /** Adopts the state, by default a fresh one, and reads the changes that have been missed. */
   refresh(known?: wire.Space): Promise<void> {
-    return this.enqueue(async () => {
-      const state = known && (known.unreachable || known.version >= this.position.version) ? known : await this.transport.call<wire.Space>('GET', `/spaces/${this.space.id}`);
-      if (state.version < this.position.version && !state.unreachable) { // the appliance was restored from a backup, and uses the versions again
-        this.position = { version: state.version, sequence: state.sequence };
-        this.space.rewind(state);
-      }
-      await this.space.update(state);
-      if (state.version > this.position.version && !state.unreachable) await this.catchUp();
-    });
+    return this.enqueue(() => this.adoptState(known));
   }
 
   receive(message: wire.Message): Promise<void> {
     return this.enqueue(async () => {
-      if (message.version === this.position.version + 1) await this.apply([message], message.version);
+      if (this.space.offline.isRestored) await this.adoptState();
+      else if (message.version === this.position.version + 1) await this.apply([message], message.version);
       else if (message.version > this.position.version) await this.catchUp();
     });
+  }
+
+  private async adoptState(known?: wire.Space): Promise<void> {
+    const state = known && (known.unreachable || known.version >= this.position.version) ? known : await this.transport.call<wire.Space>('GET', `/spaces/${this.space.id}`);
+    if (state.unreachable) return this.space.update(state);
+    const { version, sequence } = state;
+    const { isRestored } = this.space.offline;
+    await this.space.reconcile(state);
+    const isRewound = version < this.position.version; // the appliance was restored from a backup, and uses the versions again
+    if (isRewound || isRestored) this.position = { version, sequence }; // as at any start, earlier messages are not reported
+    if (isRewound) this.space.rewind(state);
+    await this.space.update(state);
+    if (version > this.position.version) await this.catchUp();
   }
 
   private enqueue(operation: () => Promise<void>): Promise<void> {

@@ -28,6 +28,8 @@ export interface Member {
 export class Members {
   /** @internal */
   readonly changes: ChangeLog;
+  /** @internal The list in the offline cache, which `current` returns until the first `list`. */
+  restored: readonly Member[] | null = null;
   private readonly services: Services;
   private readonly space: wire.Space;
   private readonly writer: Writer;
@@ -48,7 +50,12 @@ export class Members {
 
   /** The members, which the client keeps up to date after the first `list`. Null until then. */
   get current(): readonly Member[] | null {
-    return this.listed?.map((member) => ({ ...member, read: this.positions.get(member.account) ?? 0 })) ?? null;
+    return this.listed?.map((member) => ({ ...member, read: this.positions.get(member.account) ?? 0 })) ?? this.restored;
+  }
+
+  /** @internal */
+  get isListed(): boolean {
+    return this.listed !== null;
   }
 
   /** The disabled or deleted accounts that rejoin when they are active again, unless `remove` is called. Updated with `current`. */

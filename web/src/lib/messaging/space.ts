@@ -2,8 +2,11 @@
 
 import type { Access } from './access';
 import { listUploads } from './attachment';
+import { Fallback, selectMessage, selectPage } from './fallback';
+import type { RecentHistory } from './fallback';
 import { Files } from './files';
 import { Members } from './members';
+import type { Member } from './members';
 import { checkContent, decryptMessage, reactionsContext } from './message';
 import type { Content, Message } from './message';
 import type { OutboxEntry } from './outboxstore';
@@ -12,7 +15,7 @@ import type { Services } from './services';
 import { Timeline } from './timeline';
 import type { Page } from './timeline';
 import { retry } from './transport';
-import { domainOf, resourceOf } from './wire';
+import { domainOf, maxPageSize, resourceOf } from './wire';
 import type * as wire from './wire';
 import { Writer } from './writer';
 
@@ -68,6 +71,14 @@ export interface PageRequest {
   limit?: number;
 }
 
+/** @internal What the offline cache keeps of a space, apart from its messages. */
+export interface SpaceSnapshot {
+  readonly state: wire.Space;
+  readonly title: { data: string; text: string | null };
+  readonly access: Access['current'];
+  readonly members?: readonly Member[] | null;
+}
+
 /** A direct or group conversation. */
 export class Space {
   /** The ID of the space. */
@@ -80,6 +91,8 @@ export class Space {
   readonly files: Files;
   /** @internal The read state per thread. */
   readonly reads: Reads;
+  /** @internal */
+  readonly offline: Fallback;
   private readonly services: Services;
   private readonly writer: Writer;
   private readonly path: string;
@@ -100,6 +113,7 @@ export class Space {
     this.resource = resourceOf(state);
     this.path = `/spaces/${state.id}`;
     this.reads = new Reads(services, state);
+    this.offline = new Fallback(state.id, services.backend.cache);
     this.writer = new Writer(services, state, () => this.members.list());
     this.members = new Members(services, state, this.writer);
     this.files = new Files(services, state, this.writer);
@@ -125,13 +139,14 @@ export class Space {
 
   /** Reads one page of messages. */
   async history({ thread = 0, before = 0, after = 0, limit = 50 }: PageRequest = {}): Promise<Page> {
-    const page = await this.services.transport.call<wire.Messages>('GET', `${this.path}/messages?thread=${thread}&before=${before}&after=${after}&limit=${limit}`);
-    return { messages: await this.absorb(page.messages), more: page.more };
+    return this.loadPage(() => this.services.transport.call('GET', `${this.path}/messages?thread=${thread}&before=${before}&after=${after}&limit=${limit}`),
+      (recent) => selectPage(recent, { thread, before, after, limit }));
   }
 
   /** Reads one message. */
   async fetchMessage(sequence: number): Promise<Message> {
-    return this.absorbOne(await this.services.transport.call('GET', `${this.path}/messages/${sequence}`));
+    const request = async () => ({ messages: [await this.services.transport.call<wire.Message>('GET', `${this.path}/messages/${sequence}`)], more: false });
+    return (await this.loadPage(request, (recent) => selectMessage(recent, sequence))).messages[0]!;
   }
 
   /** Replaces the content of an own message, except its files. Fails with `conflict` if it was edited since it was read. */
@@ -234,12 +249,50 @@ export class Space {
     this.services.changed();
   }
 
+  /** @internal `version` is the last one that the client has applied. */
+  takeSnapshot(version: number): SpaceSnapshot {
+    const state = { ...this.state, version, external: this.info.external, unread: this.state.unread && this.reads.snapshot };
+    return { state, title: this.title, access: this.access.current };
+  }
+
+  /** @internal */
+  restore({ title, access, members = null }: SpaceSnapshot): void {
+    this.title = title.text === null ? { data: '', text: null } : title; // the key may be available now
+    this.access.current = access;
+    this.members.restored = members;
+    this.offline.isRestored = true;
+  }
+
+  /** @internal Checks all that came from the offline cache against the appliance. */
+  async reconcile(state: wire.Space): Promise<void> {
+    const { offline, state: before } = this;
+    const verified = await offline.verify((sequence) => this.fetchAfter(sequence));
+    const skipsChanges = offline.isRestored && state.version !== before.version;
+    if (state.epoch !== before.epoch) this.members.restored = null;
+    if (offline.isRestored) {
+      if (state.sequence > before.sequence) offline.generation++; // a view opens at the first unread message
+      this.state = state;
+      this.reads.noteState(state);
+      offline.isRestored = false;
+    }
+    if (!verified || (skipsChanges && offline.hasFetched)) this.rewind(state);
+    else this.mergeMessages(verified);
+    this.services.changed();
+  }
+
+  /** @internal Reads messages and replies, without adding them to a timeline. */
+  async fetchAfter(sequence: number): Promise<Page> {
+    const page = await this.services.transport.call<wire.Messages>('GET', `${this.path}/history?limit=${maxPageSize}&after=${sequence}`);
+    return { messages: await this.decryptMessages(page.messages), more: page.more };
+  }
+
   /** @internal Discards all that is known beyond an earlier state. */
   rewind(state: wire.Space): void {
     this.state = state;
     this.writer.forgetKey();
     this.reads.rewind(state);
     this.members.changes.discardCopy();
+    this.offline.generation++;
     for (const timeline of this.timelines.values()) timeline.reload();
   }
 
@@ -275,6 +328,19 @@ export class Space {
   private discardExpired(through: number): void {
     const roots = [...this.timelines.values()].flatMap((timeline) => timeline.expire(through));
     for (const { sequence } of roots) this.fetchMessage(sequence).catch(() => undefined); // not found if the whole thread has expired
+  }
+
+  private async loadPage(request: () => Promise<Pick<wire.Messages, 'messages' | 'more'>>, select: (recent: RecentHistory) => Page | undefined): Promise<Page> {
+    const page = await this.offline.load(async () => {
+      const { messages, more } = await request();
+      return { messages: await this.absorb(messages), more };
+    }, select);
+    this.mergeMessages(page.messages);
+    return page;
+  }
+
+  private mergeMessages(messages: readonly Message[]): void {
+    for (const message of messages) this.timelines.get(message.thread)?.merge(message);
   }
 
   private async absorbOne(stored: wire.Message): Promise<Message> {

@@ -23,7 +23,15 @@ export function findMentionQuery(text: string, caret: number): { start: number; 
 
 /** The mentions of one draft. */
 export class Mentions {
-  private readonly accounts = new Map<string, string>();
+  private readonly accounts: Map<string, string>;
+
+  constructor(labels: Iterable<readonly [label: string, account: string]> = []) {
+    this.accounts = new Map(labels);
+  }
+
+  listLabels(): [label: string, account: string][] {
+    return [...this.accounts];
+  }
 
   /** Returns the label of an account, which no other account of the draft has. */
   label(account: string, name: string): string {

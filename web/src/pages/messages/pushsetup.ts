@@ -1,13 +1,12 @@
 // Subscribes the page to Web Push once the user allows notifications, unless they have turned it off.
 
 import { Failure } from '../../lib/api';
-import { language } from '../../ui/i18n';
 import type { MessagingClient } from '../../lib/messaging/client';
-import workerUrl from './pushworker?worker&url';
+import { findRegistration, registerForPush } from '../offline/registration';
 import type { Shell } from './shell';
 
-/** No page is in this scope. It stays the same when the worker's name changes, and so does the subscription. */
-const scope = '/assets/push/';
+export { findRegistration };
+
 const optOutKey = 'sotto.push-off';
 const renewalMs = 24 * 3600_000;
 
@@ -16,27 +15,16 @@ const subscribed = new WeakSet<MessagingClient>();
 export const supportsPush = (): boolean => 'serviceWorker' in navigator && 'PushManager' in window && 'Notification' in window;
 export const isSubscribed = (client: MessagingClient): boolean => subscribed.has(client);
 
-export async function findRegistration(): Promise<ServiceWorkerRegistration | undefined> {
-  return supportsPush() ? navigator.serviceWorker.getRegistration(scope).catch(() => undefined) : undefined;
-}
-
-async function registerWorker(): Promise<ServiceWorkerRegistration> {
-  const registration = await navigator.serviceWorker.register(`${workerUrl}?lang=${language()}`, { scope });
-  const starting = registration.installing ?? registration.waiting;
-  while (starting && !registration.active && starting.state !== 'redundant') await new Promise((resolve) => starting.addEventListener('statechange', resolve, { once: true }));
-  return registration;
-}
-
 async function subscribe(client: MessagingClient): Promise<void> {
-  await client.push.subscribe(await registerWorker().catch((e: unknown) => { throw new Failure('push_failed', String(e)); }));
+  await client.push.subscribe(await registerForPush().catch((e: unknown) => { throw new Failure('push_failed', String(e)); }));
   subscribed.add(client);
 }
 
-/** Also closes the notifications, and makes the push service forget the endpoint. */
-async function unregisterWorker(): Promise<void> {
+/** Closes the notifications, and makes the push service forget the endpoint. */
+async function cancelSubscription(): Promise<void> {
   const registration = await findRegistration();
   for (const notification of await registration?.getNotifications() ?? []) notification.close();
-  await registration?.unregister();
+  await (await registration?.pushManager.getSubscription())?.unsubscribe();
 }
 
 /** Asks for the permission, so it needs a user's gesture. */
@@ -50,7 +38,7 @@ export async function disablePush(client: MessagingClient): Promise<void> {
   await client.push.unsubscribe();
   localStorage.setItem(optOutKey, '1');
   subscribed.delete(client);
-  await unregisterWorker();
+  await cancelSubscription();
 }
 
 /** Subscribes if that needs no question. A failure leaves the notifications of the open page. */
@@ -73,6 +61,6 @@ export function followPush(app: Shell, client: MessagingClient, signedOut: Abort
   }, { signal: signedOut });
   signedOut.addEventListener('abort', () => {
     clearInterval(timer);
-    unregisterWorker().catch(() => undefined); // the appliance deletes the subscription in any case
+    cancelSubscription().catch(() => undefined); // the appliance deletes the subscription in any case
   });
 }

@@ -1,5 +1,4 @@
-// The service worker, which shows push messages. It handles no request and has no key. Its `lang`
-// parameter selects the language.
+// The part of the service worker that shows push messages. The worker's `lang` parameter selects the language.
 
 import { findPushText } from '../../ui/text/push';
 import { isSpaceId } from '../../lib/messaging/wire';
@@ -43,6 +42,13 @@ async function showMessage(message: Record<string, unknown>): Promise<void> {
   const announced = (await worker.registration.getNotifications({ tag })).find((shown) => (shown.data as NotificationData | null)?.sequence === sequence);
   const title = announced?.title ?? texts[message['mention'] === true ? 'mention' : 'message'];
   await worker.registration.showNotification(title, { tag, data, lang, renotify: !announced } as NotificationOptions);
+  await updateBadge().catch(() => undefined); // not installed, or not permitted
+}
+
+/** An open page knows the count. Without one, each notification stands for a conversation. */
+async function updateBadge(): Promise<void> {
+  const pages = await worker.clients.matchAll({ type: 'window', includeUncontrolled: true });
+  if (pages.length === 0) await navigator.setAppBadge((await worker.registration.getNotifications()).length);
 }
 
 /** Uses an open messages page. Any other page may be in a meeting. */

@@ -2,41 +2,71 @@
 
 import type { Backend } from '../../lib/messaging/backend';
 import { MessagingClient } from '../../lib/messaging/client';
+import { hasCode } from '../../lib/messaging/transport';
+import { openCache, openRecords } from '../offline/records';
+import { keepDrafts } from './composer/drafts';
+import { DraftStore } from './composer/draftstore';
 import { services } from './services';
 import type { Shell } from './shell';
 
-let current: { device: string; client: Promise<MessagingClient> } | null = null;
-
-/** Returns the client of the signed-in account, and starts it if necessary. */
-export function connectClient(app: Shell): Promise<MessagingClient> {
-  const { device } = app.account.state;
-  if (current?.device === device) return current.client;
-  const session = { device, client: startClient(app, device) };
-  current = session;
-  session.client.catch(() => { if (current === session) current = null; });
-  return session.client;
+export interface Session {
+  readonly client: MessagingClient;
+  /** True if a client that started from the cache finds that the appliance has no messaging. It is then closed. */
+  readonly refused: Promise<boolean>;
 }
 
-async function startClient(app: Shell, device: string): Promise<MessagingClient> {
+let current: { device: string; started: Promise<Session> } | null = null;
+
+/** Returns the client of the signed-in account, and starts it if necessary. */
+export function connectClient(app: Shell): Promise<Session> {
+  const { device } = app.account.state;
+  if (current?.device === device) return current.started;
+  const session = { device, started: startClient(app, device) };
+  current = session;
+  session.started.catch(() => { if (current === session) current = null; });
+  return session.started;
+}
+
+async function startClient(app: Shell, device: string): Promise<Session> {
   const { account } = app;
-  const client = await MessagingClient.start({
+  const cache = openCache(account);
+  const backend: Backend = {
     origin: location.origin, account: await account.do.accountName(), agent: account.do, kms: account.keys,
     keyring: account.remote<Backend['keyring'], keyof Backend['keyring']>('keyring'),
-    tracksThreads: true,
+    tracksThreads: true, cache,
     outbox: account.remote<Backend['outbox'], keyof Backend['outbox']>('outbox'),
-  });
+  };
+  const index = await cache.readIndex();
+  const { client, listed } = index ? MessagingClient.restore(backend, index) : { client: await MessagingClient.start(backend), listed: Promise.resolve() };
+  const isRefused = listed.then(() => false, (e: unknown) => hasCode(e, 'no_messaging'));
   const ended = new AbortController();
   const { signal } = ended;
+  cache.follow(client, signal);
+  document.addEventListener('visibilitychange', () => void cache.save(), { signal });
   for (const type of ['online', 'offline']) addEventListener(type, () => client.reconnect(), { signal });
   for (const startService of services) startService(app, client, signal);
-  const closeIfSignedOut = (): void => {
-    if (account.state.device === device && account.allows('messaging')) return;
+  const drafts = new DraftStore(openRecords(account), signal);
+  await drafts.load();
+  keepDrafts(client, drafts);
+  const close = (): void => {
     unsubscribe();
     ended.abort();
     client.close();
     if (current?.device === device) current = null;
   };
-  const unsubscribe = account.store.subscribe(closeIfSignedOut);
-  closeIfSignedOut();
-  return client;
+  const applyAccount = (): void => {
+    if (account.state.device !== device || !account.allows('messaging')) close();
+    else if (account.state.restricted) void cache.erase();
+  };
+  const unsubscribe = account.store.subscribe(applyAccount);
+  applyAccount();
+  return {
+    client,
+    refused: isRefused.then(async (refused) => {
+      if (!refused) return false;
+      close();
+      await cache.erase();
+      return true;
+    }),
+  };
 }

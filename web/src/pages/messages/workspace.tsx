@@ -5,9 +5,7 @@ import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import type { Space } from '../../lib/messaging/space';
 import { joinClasses } from '../../ui/classes';
 import { ErrorBoundary } from '../../ui/components/boundary';
-import { Icon } from '../../ui/components/icon';
 import { useEventListener } from '../../ui/hooks';
-import { m } from '../../ui/text/messaging';
 import { useChangeEffect, useMessaging, useSelector } from './context';
 import { Conversation } from './conversation/conversation';
 import { isComposing, readArrowStep } from './keyboard';
@@ -18,28 +16,28 @@ import { SearchPanel } from './search/panel';
 import { listSpacesInOrder } from './sidebar/favorites';
 import { Sidebar } from './sidebar/sidebar';
 
-const offlineGraceMs = 1500;
 const maxPeersWatched = 100;
 
 export function Workspace(): VNode {
-  return <div class="msg-workspace"><OfflineBanner /><Columns /></div>;
+  return <div class="msg-workspace"><Columns /></div>;
 }
 
 function Columns(): VNode {
   const { changes } = useMessaging();
   const route = useSelector(readRoute);
   const space = useSelector((client) => client.getSpace(route.space));
+  const isCurrent = useSelector((client) => client.isListed && !space?.offline.isRestored); // the cache may lack what the URL names
   useLayoutEffect(() => {
-    if (!space || !route.message) return;
+    if (!space || !route.message || !isCurrent) return;
     history.replaceState(null, '', pathOfSpace(space.id, route.thread)); // so that the same link works again
     changes.notify();
   });
   usePresenceSubscription(space);
-  useJoinOffer(route.space);
+  useJoinOffer(isCurrent ? route.space : '');
   return (
     <div class={joinClasses('msg-columns', space && 'open')}>
       <ErrorBoundary><Navigation selected={route.space} /></ErrorBoundary>
-      {space ? <Conversation key={space.id} space={space} thread={route.thread} target={route.message} /> : <Placeholder isMissing={route.space !== ''} />}
+      {space ? <Conversation key={space.id} space={space} thread={route.thread} target={isCurrent || route.message <= space.info.sequence ? route.message : 0} /> : <Placeholder isMissing={isCurrent && route.space !== ''} />}
     </div>
   );
 }
@@ -68,17 +66,6 @@ function Navigation({ selected }: { selected: string }): VNode {
   });
   if (search !== null) return <SearchPanel initialText={search} input={input} onClose={() => setSearch(null)} />;
   return <Sidebar selected={selected} input={input} searchButton={searchButton} onSearch={setSearch} />;
-}
-
-function OfflineBanner(): VNode {
-  const connected = useSelector((client) => client.connected);
-  const [shown, setShown] = useState(false);
-  useLayoutEffect(() => {
-    if (connected) return setShown(false);
-    const timer = setTimeout(() => setShown(true), offlineGraceMs);
-    return () => clearTimeout(timer);
-  }, [connected]);
-  return <div role="status">{shown && <p class="msg-banner"><Icon name="warning" />{m('offline')}</p>}</div>;
 }
 
 function usePresenceSubscription(space: Space | undefined): void {

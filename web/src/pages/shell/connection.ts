@@ -12,6 +12,7 @@ import { ChangeFeed } from '../messages/changefeed';
 import type { Messaging } from '../messages/context';
 import { connectClient } from '../messages/session';
 import type { Shell } from '../messages/shell';
+import { hasCachedSpaces, openCache } from '../offline/records';
 
 const reconnectMs = 3000;
 const maxReconnectMs = 5 * 60_000;
@@ -32,6 +33,9 @@ export function useConnection(app: Shell): Connection {
   const messaging = useMemo(() => (client ? { app, client, changes: new ChangeFeed() } : null), [app, client]);
   useLayoutEffect(() => messaging?.client.on('change', messaging.changes.notify), [messaging]);
   useLayoutEffect(() => (messaging ? closeDialog : undefined), [messaging]);
+  useLayoutEffect(() => {
+    if (!isAllowed) void openCache(app.account).erase();
+  }, [isAllowed]);
   useEventListener(document, 'visibilitychange', () => messaging?.changes.notify());
   return { messaging, unconfirmed, retry, error: isAllowed ? error : 'feature_disabled', isOff: !isAllowed || error === 'no_messaging' };
 }
@@ -48,6 +52,8 @@ function useUnconfirmed(app: Shell): Unconfirmed | null | undefined {
       if (current) setTimeout(() => void poll(current), confirmationPollMs);
     };
     void poll(null);
+    // A device with a cache has been confirmed, and need not wait for a response.
+    void hasCachedSpaces(app.account).then((isCached) => isCached && setUnconfirmed((known) => known ?? null));
     return () => { active = false; };
   }, [app]);
   return unconfirmed;
@@ -61,7 +67,10 @@ function useClient(app: Shell, enabled: boolean): { client?: MessagingClient; er
   useLayoutEffect(() => {
     if (!enabled) return setResult({});
     let active = true;
-    connectClient(app).then((client) => active && setResult({ client }), (e: unknown) => {
+    connectClient(app).then(async ({ client, refused }) => {
+      if (active) setResult({ client });
+      if (await refused && active) retry();
+    }, (e: unknown) => {
       setResult({ error: failureOf(e).code });
       if (failureOf(e).code === 'no_messaging') return;
       setTimeout(() => active && retry(), isTransient(e) ? reconnectMs : Math.min(1000 * 2 ** attempt, maxReconnectMs));

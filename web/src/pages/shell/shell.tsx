@@ -10,6 +10,7 @@ import { RecordingList, useRecordings } from '../meeting/recordings/recordinglis
 import type { ViewProps } from '../meeting/viewprops';
 import { MessagingContext } from '../messages/context';
 import { MessagesPage } from '../messages/page';
+import { registerForOffline, unregisterIfSignedOut } from '../offline/registration';
 import { useConnection } from './connection';
 import type { Connection } from './connection';
 import { Home } from './home';
@@ -28,6 +29,10 @@ export function Shell({ app, state }: ViewProps): VNode {
   const recordings = useRecordings(app, ''); // outlives its view, so that downloads continue
   useLayoutEffect(() => app.navigation.attachShell(), [app]);
   useTitleCount(messaging);
+  useLayoutEffect(() => {
+    void registerForOffline(app.account);
+    return () => void unregisterIfSignedOut(app.account);
+  }, [app, state.language]);
   return (
     <MessagingContext.Provider value={messaging}>
       <Fragment key={state.language}>

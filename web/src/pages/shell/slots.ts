@@ -7,6 +7,7 @@ import type { MenuEntry } from '../../ui/components/menu';
 import type { Messaging } from '../messages/context';
 import { OwnPresenceDot } from '../messages/presence/labels';
 import { listStatusEntries } from '../messages/presence/statusdialog';
+import { ConnectionBanner } from '../offline/banner';
 
 export interface ViewSlot {
   /** The content below the view's heading. */
@@ -20,6 +21,7 @@ export const views: Partial<Record<'activity' | 'calls', ViewSlot>> = {
 
 /** Mounted on every page, and during meetings. */
 export const overlays: readonly FunctionComponent[] = [
+  ConnectionBanner,
 ];
 
 /** The sections of the account menu. */

@@ -7,6 +7,7 @@ import { t } from '../../ui/text/shell';
 import { UserAvatar } from '../account/photo';
 import type { App } from '../meeting/app';
 import type { Messaging } from '../messages/context';
+import { listInstallEntries } from '../offline/install';
 import { accountEntries, avatarMarks } from './slots';
 
 /** The user's avatar, which opens the account menu. */
@@ -15,7 +16,7 @@ export function UserMenu({ app, messaging }: { app: App; messaging: Messaging | 
   const label = t('account.of', { name });
   const listEntries = (): MenuEntry[] => {
     const sections: MenuEntry[][] = [
-      [{ label: t('shell.account'), note: email, action: 'account', glyph: 'settings', run: () => app.visit('/account') }],
+      [{ label: t('shell.account'), note: email, action: 'account', glyph: 'settings', run: () => app.visit('/account') }, ...listInstallEntries()],
       ...messaging ? accountEntries.map((list) => list(messaging)) : [],
       (Object.keys(languages) as Language[]).filter((tag) => tag !== language()).map((tag) => (
         { label: languages[tag], action: `language-${tag}`, glyph: 'globe', run: () => void app.setLanguage(tag) }

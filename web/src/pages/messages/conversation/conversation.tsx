@@ -22,6 +22,7 @@ import { ConversationHeader } from './header';
 import { Announcer, ExternalBanner, UnreadThreadsBanner } from './notices';
 import { Pane } from './pane';
 import { ReadState } from './readstate';
+import { useLoadRecovery } from './recovery';
 
 const membersRetryMs = 5000;
 
@@ -108,10 +109,13 @@ function SidePanel({ title, children, onClose }: { title: string; children: Comp
 
 function useViewport(space: Space, thread: number): Viewport {
   const { app, changes } = useMessaging();
-  return useMemo(() => new Viewport(new HistoryLoader(space, thread, changes.notify), {
+  const generation = useSelector(() => space.offline.generation);
+  const viewport = useMemo(() => new Viewport(new HistoryLoader(space, thread, changes.notify), {
     onChange: changes.notify,
     onMissingTarget: () => app.notice(describeError('not_found'), 'warn'),
-  }), [space, thread]);
+  }), [space, thread, generation]);
+  useLoadRecovery(viewport.loader);
+  return viewport;
 }
 
 /** Advances the read position, and returns the live set of threads with unread replies. */

@@ -12,7 +12,6 @@ export default {
   welcomeText: 'Messages are end-to-end encrypted, and their history follows you to every device. If a service of your organization can read a conversation, the conversation says so.',
   notMember: 'This conversation does not exist, or you are not a member.',
   loading: 'Loading…',
-  offline: 'Offline. Messages will be sent when you reconnect.',
   unreadCount: '{count} unread',
   mentionsYou: 'Mentions you',
   muted: 'Muted',

@@ -1,0 +1,79 @@
+// Keeps the text of drafts in the offline cache, and equal in all tabs.
+
+import type { Records } from '../../../lib/offline/records';
+
+/** Browsers hold it across releases, so a change must read the earlier form. */
+export interface StoredDraft {
+  readonly text: string;
+  readonly mentions: readonly (readonly [label: string, account: string])[];
+}
+
+const prefix = 'draft/';
+const emptyDraft: StoredDraft = { text: '', mentions: [] };
+
+export const nameDraft = (space: string, thread: number): string => `${prefix}${space}/${thread}`;
+
+export class DraftStore {
+  private readonly records: Records;
+  private readonly tabs = new BroadcastChannel('sotto-drafts');
+  private readonly encoded = new Map<string, string>();
+  private readonly listeners = new Map<string, () => void>();
+  private readonly writing = new Set<string>();
+  private readonly failed = new Set<string>();
+
+  constructor(records: Records, signal: AbortSignal) {
+    this.records = records;
+    this.tabs.onmessage = ({ data }: MessageEvent<string>) => void this.loadDraft(data);
+    signal.addEventListener('abort', () => this.tabs.close());
+    addEventListener('beforeunload', (e) => { if (this.failed.size > 0) e.preventDefault(); }, { signal });
+  }
+
+  async load(): Promise<void> {
+    await Promise.all((await this.records.listNames(prefix).catch(() => [])).map((name) => this.loadDraft(name)));
+  }
+
+  get(name: string): StoredDraft {
+    const encoded = this.encoded.get(name);
+    return encoded ? JSON.parse(encoded) as StoredDraft : emptyDraft;
+  }
+
+  set(name: string, draft: StoredDraft): void {
+    const encoded = draft.text && JSON.stringify(draft);
+    if (encoded === (this.encoded.get(name) ?? '')) return;
+    this.encoded.set(name, encoded);
+    if (!this.writing.has(name)) void this.writeDraft(name);
+  }
+
+  /** Sets the function that is called when another tab has changed a draft. */
+  watch(name: string, listener: () => void): void {
+    this.listeners.set(name, listener);
+  }
+
+  /** Deletes the drafts of the spaces that match. */
+  discard(matches: (space: string) => boolean): void {
+    for (const name of this.encoded.keys()) if (matches(name.split('/')[1] ?? '')) this.set(name, emptyDraft);
+  }
+
+  private async loadDraft(name: string): Promise<void> {
+    const encoded = await this.records.read(name).catch(() => null);
+    if (encoded === null || this.writing.has(name)) return; // this tab's write is the later one
+    this.encoded.set(name, encoded);
+    this.listeners.get(name)?.();
+  }
+
+  // Writes without delay, because a page cannot finish a write while it unloads.
+  private async writeDraft(name: string): Promise<void> {
+    this.writing.add(name);
+    this.failed.delete(name);
+    try {
+      for (let written; written !== this.encoded.get(name);) {
+        written = this.encoded.get(name);
+        await this.records.write(name, written ?? '');
+      }
+      this.tabs.postMessage(name);
+    } catch {
+      if (this.encoded.get(name)) this.failed.add(name);
+    }
+    this.writing.delete(name);
+  }
+}
