@@ -3,7 +3,7 @@ import { build } from 'vite';
 import type { Plugin, Rolldown } from 'vite';
 
 /** Models, WebAssembly and the PDF viewer are large, and of no use without the appliance. */
-const isNeededOffline = (path: string): boolean => /\.(js|css|svg)$/.test(path) && !/^\/assets\/pdf/.test(path);
+const isNeededOffline = (path: string): boolean => /\.(js|css|svg)$/.test(path) && !path.startsWith('/assets/pdf');
 
 /**
  * Builds /service-worker.js with the list of the client's files. Its name is fixed and its content

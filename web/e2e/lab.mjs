@@ -421,6 +421,8 @@ export async function firefox({ profile, prefs = {} } = {}) {
       if (url.includes('/watch/')) await page.waitForFunction(() => 'sotto' in window) // the viewer loads lazily
       return Object.assign(new Person(name, page, () => page.close()), fake)
     },
+    /** A page with the browser's own APIs. */
+    newPage: () => browser.newPage(),
     close: () => browser.close(),
   }
 }

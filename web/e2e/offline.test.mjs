@@ -84,7 +84,7 @@ test('the application opens offline, queues a message and catches up', { timeout
   await bob.openSpace('Plans')
   await bob.see('.msg-row.pending', 'From the train')
 
-  await alice.act('Wrong room', 'more', 'delete', 'confirm')
+  await alice.act('Wrong room', 'message-menu', 'delete', 'confirm')
   await post('Bring the slides')
   link.setMode('up')
   await alice.row('From the train')
@@ -106,7 +106,7 @@ test('a draft survives a reload with its mention, and is the same in every tab',
   await tab.press('.msg-main textarea', 'Enter')
   await alice.see('.msg-row .msg-mention', 'Alice Moreau')
   await awaitDraft(bob.page, '')
-  await alice.act('Bring the slides', 'more', 'delete', 'confirm')
+  await alice.act('Bring the slides', 'message-menu', 'delete', 'confirm')
   await awaitCached(bob, ['Thanks <@'], ['Bring the slides', 'Thanks @Alice'])
   await tab.close()
 })

@@ -39,6 +39,8 @@ export interface AccountState {
   /** Why nobody is signed in any more: signed out elsewhere, or unused for too long. */
   readonly ended: '' | 'revoked' | 'idle';
   readonly disabledFeatures?: readonly Feature[];
+  /** Copying and downloads are turned off on this device. */
+  readonly restricted?: boolean;
   /** The idle timeout is about to end the session. */
   readonly idleWarning?: boolean;
   /** Domains and fingerprints, when the service that answers is not the one that this browser knows. */
