@@ -26,7 +26,7 @@ export class Excerpt {
   }
 
   get messages(): readonly Message[] {
-    return this.loaded ? this.timeline.listKnown().filter(({ sequence }) => sequence >= this.floor && sequence <= this.ceiling) : [];
+    return this.loaded ? this.timeline.listKnown(this.floor, this.ceiling) : [];
   }
 
   /** Whether earlier messages exist. */

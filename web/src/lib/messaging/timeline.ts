@@ -10,11 +10,23 @@ export interface Page {
   readonly more: boolean;
 }
 
+/** @internal Counts the messages of an ascending list that precede a sequence number. */
+export function countBefore(messages: readonly Message[], sequence: number): number {
+  let low = 0;
+  for (let high = messages.length; low < high;) {
+    const middle = (low + high) >> 1;
+    if (messages[middle]!.sequence < sequence) low = middle + 1;
+    else high = middle;
+  }
+  return low;
+}
+
 /** The latest messages of a space or a thread, without gaps. The client keeps them up to date. */
 export class Timeline {
   private readonly fetchPage: (before: number) => Promise<Page>;
   private readonly changed: () => void;
-  private readonly bySequence = new Map<number, Message>();
+  /** In ascending order. */
+  private known: Message[] = [];
   /** All messages from this sequence number on are loaded. */
   private floor = Infinity;
   private expired = 0;
@@ -29,7 +41,7 @@ export class Timeline {
 
   /** The messages in ascending order. */
   get messages(): readonly Message[] {
-    this.sorted ??= this.listKnown().filter((m) => m.sequence >= this.floor);
+    this.sorted ??= this.listKnown(this.floor);
     return this.sorted;
   }
 
@@ -52,34 +64,35 @@ export class Timeline {
 
   /** Returns a message that has been loaded or has changed, even if it precedes `messages`. */
   find(sequence: number): Message | undefined {
-    return this.bySequence.get(sequence);
+    const message = this.known[countBefore(this.known, sequence)];
+    return message?.sequence === sequence ? message : undefined;
   }
 
-  /** @internal Returns all messages that `find` knows, in ascending order and possibly with gaps. */
-  listKnown(): Message[] {
-    return [...this.bySequence.values()].sort((a, b) => a.sequence - b.sequence);
+  /** @internal Returns the messages that `find` knows, in ascending order and possibly with gaps. */
+  listKnown(first = 0, last = Infinity): Message[] {
+    return this.known.slice(countBefore(this.known, first), countBefore(this.known, last + 1));
   }
 
   /** @internal Keeps the state with the highest version. */
   merge(message: Message): void {
     if (message.sequence <= this.expired && !message.deleted) return; // from a response that the expiry overtook
-    if ((this.bySequence.get(message.sequence)?.version ?? 0) >= message.version) return;
-    this.bySequence.set(message.sequence, message);
+    const current = this.find(message.sequence);
+    if ((current?.version ?? 0) >= message.version) return;
+    this.known.splice(countBefore(this.known, message.sequence), current ? 1 : 0, message);
     this.sorted = null;
   }
 
   /** @internal Discards the messages up to a sequence number, and returns those that had replies. */
   expire(through: number): Message[] {
     this.expired = Math.max(this.expired, through);
-    const discarded = [...this.bySequence.values()].filter((m) => m.sequence <= through);
-    for (const { sequence } of discarded) this.bySequence.delete(sequence);
+    const discarded = this.known.splice(0, countBefore(this.known, through + 1));
     this.sorted = null;
     return discarded.filter((m) => m.replies > 0);
   }
 
   /** @internal Discards all messages, and loads the latest page. */
   reload(): void {
-    this.bySequence.clear();
+    this.known = [];
     this.floor = Infinity;
     this.expired = 0;
     this.sorted = null;

@@ -25,6 +25,10 @@ test('the unread divider precedes the first unread message of a known kind', () 
   expect(listKeys(messages, { unread: { after: 1, until: 3 } })).toEqual(['day 1', '1', 'unread', '3']);
 });
 
+test('a window that starts after the first unread message has no divider', () => {
+  expect(listKeys([createMessage(7, 0)], { unread: { after: 1, until: 9 }, hasOlder: true })).toEqual(['day 7', '7']);
+});
+
 test('a thread starts with its first message once all replies are loaded', () => {
   const root = createMessage(1, 0, { replies: 1 });
   expect(listKeys([createMessage(2, 0)], { root })).toEqual(['1', 'replies', '2']);

@@ -3,7 +3,7 @@
 
 import type { Message } from '../../../lib/messaging/message';
 import type { OutboxEntry } from '../../../lib/messaging/outboxstore';
-import type { HistoryLoader, HistoryState } from './loader';
+import type { HistoryState } from './loader';
 
 const continuationMs = 5 * 60_000;
 
@@ -17,7 +17,7 @@ export type HistoryItem = { readonly key: string } & (
   | { readonly type: 'pending'; readonly entry: OutboxEntry; readonly continued: boolean }
 );
 
-interface HistoryContent extends Pick<HistoryState, 'messages' | 'root' | 'hasOlder' | 'hasNewer'>, Pick<HistoryLoader, 'unread'> {
+interface HistoryContent extends Pick<HistoryState, 'messages' | 'root' | 'hasOlder' | 'hasNewer' | 'unread'> {
   /** The signed-in account, and its outbox entries for this history. */
   readonly account: string;
   readonly pending: readonly OutboxEntry[];
@@ -44,10 +44,11 @@ export function listItems({ messages, root, hasOlder, hasNewer, unread, account,
   }
   const shown = messages.filter(({ kind }) => kind === 'text' || kind === 'joined' || kind === 'left');
   const firstUnread = shown.find(({ sequence }) => sequence > unread.after && sequence <= unread.until);
+  const startsAmongUnread = hasOlder && (messages[0]?.sequence ?? 0) > unread.after + 1;
   let previous = root;
   for (const message of shown) {
     if (!previous || !isSameDay(previous.created, message.created)) items.push({ key: `day ${message.sequence}`, type: 'day', date: message.created });
-    if (message === firstUnread) items.push({ key: 'unread', type: 'unread' });
+    if (message === firstUnread && !startsAmongUnread) items.push({ key: 'unread', type: 'unread' });
     addMessage(message);
     previous = message;
   }

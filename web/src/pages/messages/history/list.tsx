@@ -10,6 +10,7 @@ import { useMessaging, useSelector } from '../context';
 import { moveFocus, readArrowStep } from '../keyboard';
 import { memoByContent } from '../memo';
 import { joinNames, nameOf } from '../people/names';
+import { listVisibleRows } from './geometry';
 import { listItems } from './items';
 import type { HistoryLoader, HistoryState } from './loader';
 import type { RowHost } from './message';
@@ -27,14 +28,14 @@ interface MessageListProps {
 
 export const MessageList = memoByContent(({ viewport, host, target }: MessageListProps) => {
   const { account, outbox } = useMessaging().client;
-  const { loader, loader: { space, thread, unread } } = viewport;
+  const { loader, loader: { space, thread } } = viewport;
   const scroller = useRef<HTMLDivElement>(null);
   const state = useSelector(() => loader.state);
   const pending = useSelector(() => outbox.entries.filter((entry) => entry.space === space.id && entry.thread === thread));
   const { pinned, highlighted } = useSelector(() => ({ pinned: viewport.pinned, highlighted: viewport.highlighted }));
-  const items = useMemo(() => listItems({ ...state, unread, account, pending }), [state, pending]);
+  const items = useMemo(() => listItems({ ...state, account, pending }), [state, pending]);
 
-  viewport.saveAnchor(); // Preact changes the DOM right after this function returns
+  viewport.prepareRender(); // Preact changes the DOM right after this function returns
   useLayoutEffect(() => (scroller.current ? viewport.attach(scroller.current) : undefined), [viewport]);
   useLayoutEffect(() => {
     if (target) viewport.revealMessage(target);
@@ -43,11 +44,11 @@ export const MessageList = memoByContent(({ viewport, host, target }: MessageLis
 
   return (
     <div class="msg-list">
-      <div ref={scroller} class="msg-scroller" role="region" aria-label={m(thread ? 'thread' : 'history')} tabIndex={0} onScroll={() => viewport.handleScroll()} onKeyDown={handleKey}>
+      <div ref={scroller} class="msg-scroller" role="region" aria-label={m(thread ? 'thread' : 'history')} tabIndex={0} onScroll={() => viewport.handleScroll()} onKeyDown={(e) => handleKey(e, viewport)}>
         <div class="msg-content">
           <HistoryStart loader={loader} state={state} />
           <div>{items.map((item) => <HistoryRow key={item.key} item={item} host={host} highlighted={item.type === 'message' && item.message.sequence === highlighted} />)}</div>
-          {state.loaded && state.hasNewer && <div class="msg-top msg-bottom"><Button small action="load-newer" onClick={() => loader.loadNewer()}>{m('loadNewer')}</Button></div>}
+          {state.loaded && state.hasNewer && <div class="msg-top msg-bottom"><EdgeButton action="load-newer" label={m('loadNewer')} load={() => loader.loadNewer()} /></div>}
           <ReadReceipts space={space} last={thread || state.hasNewer ? undefined : state.messages.at(-1)} />
         </div>
       </div>
@@ -57,11 +58,26 @@ export const MessageList = memoByContent(({ viewport, host, target }: MessageLis
 });
 
 /** The list is one tab stop. The arrow keys move between messages, and Tab enters their toolbar. */
-function handleKey(e: KeyboardEvent): void {
-  if (e.target !== e.currentTarget) return moveFocus(e, '.msg-row');
-  if (e.altKey || !readArrowStep(e)) return;
+function handleKey(e: KeyboardEvent, viewport: Viewport): void {
+  const scroller = e.currentTarget as HTMLElement;
+  if (e.altKey || e.shiftKey || !(e.target as HTMLElement).matches('.msg-scroller, .msg-row')) return;
+  if (e.key === 'Home' || e.key === 'End') {
+    scroller.focus();
+    if (e.key === 'Home') viewport.scrollToStart();
+    else viewport.scrollToEnd();
+  } else if (e.target === scroller && readArrowStep(e)) {
+    listVisibleRows(scroller).filter((row) => row.matches('.msg-row')).at(readArrowStep(e) < 0 ? -1 : 0)?.focus();
+  } else return moveFocus(e, '.msg-row');
   e.preventDefault();
-  [...(e.target as HTMLElement).querySelectorAll<HTMLElement>('.msg-row')].at(-1)?.focus();
+}
+
+/** A screen reader can press it without having scrolled to it, and scrolling is what moves the window. */
+function EdgeButton({ action, label, load }: { action: string; label: string; load(): void }): VNode {
+  const handleClick = (button: HTMLElement): void => {
+    button.scrollIntoView({ block: 'nearest' });
+    load();
+  };
+  return <Button small action={action} onClick={(e) => handleClick(e.currentTarget)}>{label}</Button>;
 }
 
 function HistoryStart({ loader, state: { error, loaded, hasOlder } }: { loader: HistoryLoader; state: HistoryState }): VNode {
@@ -69,7 +85,7 @@ function HistoryStart({ loader, state: { error, loaded, hasOlder } }: { loader: 
   return (
     <div class="msg-top">
       <p class="msg-notice">{error ? describeError(error) : status}</p>
-      {(error || (loaded && hasOlder)) && <Button small action="load-older" onClick={() => loader.loadOlder()}>{m(error ? 'retry' : 'loadOlder')}</Button>}
+      {(error || (loaded && hasOlder)) && <EdgeButton action="load-older" label={m(error ? 'retry' : 'loadOlder')} load={() => loader.loadOlder()} />}
     </div>
   );
 }

@@ -37,12 +37,12 @@ function DayDivider({ date }: { date: Date }): VNode {
   return <p class="msg-divider">{relative || date.toLocaleDateString(language(), { dateStyle: 'full' })}</p>;
 }
 
-function MembershipNotice({ message: { kind, sender, accounts, changedBy } }: { message: Message }): VNode {
+function MembershipNotice({ message: { sequence, kind, sender, accounts, changedBy } }: { message: Message }): VNode {
   const findActor = (account: string): string => changedBy?.get(account) ?? sender;
   const changes = useSelector((client) => [...new Set(accounts.map(findActor))].map((actor) => {
     const changed = accounts.filter((account) => findActor(account) === actor);
     return { actor: nameOf(client, actor), names: listNames(client, changed), own: changed.every((account) => account === actor) };
   }));
   const [ownKey, otherKey] = kind === 'joined' ? ['rejoined', 'joined'] as const : ['left', 'removed'] as const;
-  return <p class="msg-notice">{changes.map(({ actor, names, own }) => m(own ? ownKey : otherKey, { sender: actor, names: joinNames(names) })).join(' · ')}</p>;
+  return <p class="msg-notice" data-sequence={sequence}>{changes.map(({ actor, names, own }) => m(own ? ownKey : otherKey, { sender: actor, names: joinNames(names) })).join(' · ')}</p>;
 }

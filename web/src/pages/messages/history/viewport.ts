@@ -1,7 +1,10 @@
-import type { HistoryLoader, HistoryState } from './loader';
+import { listSelectedRows, listVisibleRows, readRange } from './geometry';
+import type { HistoryLoader, HistoryState, SequenceRange } from './loader';
 
 const bottomSlackPixels = 40;
-const preloadPixels = 300;
+const preloadPixels = 600;
+/** Selected rows stay rendered, up to this many. */
+const maxRenderedMessages = 1000;
 
 interface ViewportEvents {
   onChange(): void;
@@ -10,25 +13,39 @@ interface ViewportEvents {
 
 /**
  * The scroll position of a history. It either follows the latest message, or keeps the first visible
- * row in place while rows above it are added, removed or resized. It loads pages near both ends.
+ * row in place while rows above it are added, removed or resized. Near either end of the rendered
+ * rows, it moves the loader's window.
  */
 export class Viewport {
   readonly loader: HistoryLoader;
   /** Whether it follows the latest message. */
-  pinned = true;
+  pinned: boolean;
   /** The sequence number of the highlighted message. */
   highlighted = 0;
   private readonly events: ViewportEvents;
   private scroller: HTMLElement | null = null;
   private rendered: HistoryState | null = null;
   /** Where to scroll once the rows are loaded and visible. */
-  private destination: 'unread' | 'highlighted' | null = 'unread';
+  private destination: 'unread' | 'highlighted' | 'start' | null = 'unread';
+  private shown: SequenceRange | null = null;
+  private hadFocus = false;
   private anchor: { row: HTMLElement; offsetTop: number; scrollTop: number } | null = null;
   private pinnedScrollTop = 0;
 
   constructor(loader: HistoryLoader, events: ViewportEvents) {
     this.loader = loader;
     this.events = events;
+    this.pinned = !loader.state.hasNewer;
+  }
+
+  /** The lowest sequence number on the screen, or 0 while the history is loading or hidden. */
+  get firstShown(): number {
+    return this.shown?.first ?? 0;
+  }
+
+  /** The highest sequence number on the screen, or 0. */
+  get lastShown(): number {
+    return this.shown?.last ?? 0;
   }
 
   /** Whether the user can see the latest message. */
@@ -39,59 +56,60 @@ export class Viewport {
   /** Controls a scrolling element until the returned function is called. */
   attach(scroller: HTMLElement): () => void {
     this.scroller = scroller;
-    const observer = new ResizeObserver(() => {
-      this.applyPosition();
-      this.events.onChange(); // it may have become visible
-    });
+    const observer = new ResizeObserver(() => this.applyPosition());
     for (const element of [scroller, ...scroller.children]) observer.observe(element);
     this.loader.loadFirstPage();
     return () => {
       observer.disconnect();
-      this.scroller = null;
+      this.scroller = this.shown = null;
     };
   }
 
-  /** Highlights a message, and scrolls to it after the next render. */
+  /** Highlights a message, and scrolls to it once it is rendered. */
   revealMessage(sequence: number): void {
     this.highlighted = sequence;
-    this.destination = 'highlighted';
-    this.pinned = false;
-    this.loader.loadAround(sequence);
-    this.events.onChange();
+    this.navigateTo('highlighted', sequence);
+  }
+
+  scrollToStart(): void {
+    this.navigateTo('start', this.loader.thread || 1);
   }
 
   scrollToEnd(): void {
-    if (this.destination === 'highlighted') this.destination = null;
+    this.destination = null;
     this.loader.loadLatest();
     this.setPinned(true);
     this.applyPosition();
   }
 
   /** Call it before the rows change. */
-  saveAnchor(): void {
-    const { scroller } = this;
-    if (!scroller?.offsetParent) return;
-    const row = this.pinned ? undefined : findFirstVisibleRow(scroller);
-    this.anchor = row ? { row, offsetTop: row.offsetTop, scrollTop: scroller.scrollTop } : null;
+  prepareRender(): void {
+    this.hadFocus = this.scroller?.contains(document.activeElement) ?? false;
+    if (!this.pinned && this.scroller?.offsetParent) this.saveAnchor(this.scroller, listVisibleRows(this.scroller));
   }
 
   /** Call it when the DOM shows a state. */
   handleRender(state: HistoryState): void {
     this.rendered = state;
+    if (this.hadFocus && document.activeElement === document.body) this.scroller?.focus({ preventScroll: true }); // its row is gone
     this.applyPosition();
   }
 
   handleScroll(): void {
     const { scroller, loadedState: state } = this;
-    if (!scroller?.offsetParent || !state || this.destination) return;
+    if (!scroller?.offsetParent || this.destination) return this.setShown(null);
+    const rows = listVisibleRows(scroller);
+    const visible = readRange(rows);
+    this.saveAnchor(scroller, rows);
+    if (!state) return this.setShown(visible);
     const { scrollTop, scrollHeight, clientHeight } = scroller;
     const below = scrollHeight - scrollTop - clientHeight;
     // The content may have grown between scrolling to the end and this event.
     this.setPinned(!state.hasNewer && (below < bottomSlackPixels || (this.pinned && scrollTop >= this.pinnedScrollTop)));
-    this.saveAnchor();
-    if (state.error) return;
-    if (scrollTop < preloadPixels) this.loader.loadOlder();
-    if (below < preloadPixels) this.loader.loadNewer();
+    if (this.pinned) this.pinnedScrollTop = scrollTop;
+    // The latest message may be of a kind that has no row.
+    this.setShown(visible && this.pinned ? { ...visible, last: state.messages.at(-1)?.sequence ?? visible.last } : visible);
+    this.moveWindow(scroller, state, state.hasOlder && scrollTop < preloadPixels, state.hasNewer && below < preloadPixels);
   }
 
   /** The rendered state, unless its rows are missing or about to be replaced. */
@@ -105,9 +123,42 @@ export class Viewport {
     this.events.onChange();
   }
 
+  private setShown(shown: SequenceRange | null): void {
+    if (shown?.first === this.shown?.first && shown?.last === this.shown?.last) return;
+    this.shown = shown;
+    this.events.onChange();
+  }
+
+  private navigateTo(destination: 'highlighted' | 'start', sequence: number): void {
+    this.destination = destination;
+    this.pinned = false;
+    this.shown = null;
+    this.loader.loadAround(sequence);
+    this.events.onChange();
+    this.applyPosition(); // nothing may need to be rendered
+  }
+
+  private saveAnchor({ scrollTop }: HTMLElement, visible: readonly HTMLElement[]): void {
+    const row = visible.find(({ offsetTop }) => offsetTop >= scrollTop) ?? visible[0];
+    this.anchor = row ? { row, offsetTop: row.offsetTop, scrollTop } : null;
+  }
+
+  private moveWindow(scroller: HTMLElement, { messages, range, error }: HistoryState, needsOlder: boolean, needsNewer: boolean): void {
+    const selected = messages.length < maxRenderedMessages ? readRange(listSelectedRows(scroller)) : null;
+    if (this.pinned) {
+      this.loader.setRange({ first: selected?.first ?? Infinity, last: Infinity });
+    } else if (this.shown && (needsOlder || needsNewer || range.last === Infinity)) {
+      const first = (needsOlder && messages[0]?.sequence) || this.shown.first;
+      const last = (needsNewer && messages.at(-1)?.sequence) || this.shown.last;
+      this.loader.setRange({ first: Math.min(first, selected?.first ?? first), last: Math.max(last, selected?.last ?? last) });
+    }
+    if (needsNewer && !error) this.loader.loadNewer();
+    if (needsOlder && !error) this.loader.loadOlder();
+  }
+
   private applyPosition(): void {
     const { scroller, anchor } = this;
-    if (!scroller?.offsetParent) return;
+    if (!scroller?.offsetParent) return this.setShown(null);
     if (this.pinned) {
       scroller.scrollTop = scroller.scrollHeight;
       this.pinnedScrollTop = scroller.scrollTop;
@@ -115,32 +166,23 @@ export class Viewport {
       scroller.scrollTop = anchor.scrollTop + anchor.row.offsetTop - anchor.offsetTop;
     }
     if (this.destination && this.loadedState) this.scrollToDestination(scroller);
-    this.saveAnchor();
+    this.handleScroll();
   }
 
   private scrollToDestination(scroller: HTMLElement): void {
     if (this.destination === 'unread') {
       const divider = scroller.querySelector<HTMLElement>('.msg-divider.unread');
-      if (divider) scroller.scrollTop = divider.offsetTop - bottomSlackPixels;
+      if (!divider) return this.scrollToEnd();
+      scroller.scrollTop = divider.offsetTop - bottomSlackPixels;
+    } else if (this.destination === 'start') {
+      scroller.scrollTop = 0;
     } else {
       const row = scroller.querySelector<HTMLElement>(`[data-sequence="${this.highlighted}"]`);
       if (row) scroller.scrollTop = row.offsetTop - Math.max(0, scroller.clientHeight - row.offsetHeight) / 2;
       else this.events.onMissingTarget();
+      if (scroller.contains(document.activeElement)) row?.focus({ preventScroll: true });
     }
     this.destination = null;
-    this.handleScroll();
     this.events.onChange();
   }
-}
-
-/** Returns the first row that starts in or below the visible area, or else the last one. */
-function findFirstVisibleRow(scroller: HTMLElement): HTMLElement | undefined {
-  const rows = scroller.getElementsByTagName('article');
-  let low = 0;
-  for (let high = rows.length - 1; low < high;) {
-    const middle = (low + high) >> 1;
-    if ((rows[middle]?.offsetTop ?? 0) < scroller.scrollTop) low = middle + 1;
-    else high = middle;
-  }
-  return rows[low];
 }
