@@ -59,6 +59,7 @@ test('a poll is encrypted, outlasts its creator and takes one vote each (C11)', 
   for (const { page } of [ann, chie]) await expectVotes(page, question, [1, 0, 2])
   assert.equal(await chie.page.locator('[data-action=vote]').count(), 0)
 
+  assert.equal(await ann.do(() => window.sotto.ask('poll.create', { text: 'plain' }).catch((e) => e.code)), 'forbidden')
   assert.deepEqual(requests.map(({ text }) => text), ['', '', '', ''])
   for (const { sealed } of requests) assert.doesNotMatch(Buffer.from(sealed, 'base64url').toString(), /lunch|option/)
   assert.equal(new Set(requests.slice(1).map(({ sealed }) => sealed.length)).size, 1, 'the length reveals no choice')

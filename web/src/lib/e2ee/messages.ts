@@ -73,6 +73,11 @@ export class Messages implements ObjectCipher {
     return this.keys.open(kind, sealed);
   }
 
+  /** Rejects unless plaintext may be sent now. */
+  async requireFallback(): Promise<void> {
+    if (await this.hooks.sendEpoch() !== null) throw new Failure('forbidden', 'the meeting is encrypted, and the request has plaintext');
+  }
+
   acceptsPlaintext(live: boolean): Promise<boolean> {
     return this.hooks.plaintextAllowed(live);
   }
