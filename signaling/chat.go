@@ -3,6 +3,7 @@ package signaling
 import (
 	"context"
 	"errors"
+	"maps"
 	"slices"
 	"time"
 
@@ -17,6 +18,22 @@ type roomChat struct {
 	log          chat.Log
 	restrictions chat.Restrictions
 	polls        roomPolls
+	archivers    map[*Session]int64 // see wire.Participant.ArchivesSince
+}
+
+func (c *roomChat) announceArchiving(sess *Session) (wire.Reply, *wire.Error) {
+	if refusal := sess.limitRoomEvents(); refusal != nil {
+		return nil, refusal
+	}
+	sess.update(func() bool {
+		if c.archivers == nil {
+			c.archivers = map[*Session]int64{}
+		}
+		maps.DeleteFunc(c.archivers, func(other *Session, _ int64) bool { return other.ended })
+		c.archivers[sess] = time.Now().UnixMilli()
+		return true
+	})
+	return &wire.ArchiveOK{}, nil
 }
 
 func (c *roomChat) sendMessage(ctx context.Context, sess *Session, q *wire.Chat) (wire.Reply, *wire.Error) {

@@ -40,7 +40,7 @@ var checkpointFields = map[string]string{
 	"wire.Permissions":              "Publish Subscribe Chat ReadChat Data |",
 	"wire.Guard":                    "Publishers Viewers |",
 	"signaling.roomLobby":           "queue decisions | room links timer",
-	"signaling.roomChat":            "log restrictions polls | room",
+	"signaling.roomChat":            "log restrictions polls | room archivers",
 	"signaling.roomPolls":           "set | room",
 	"signaling.roomReactions":       "board | room",
 	"signaling.roomBreakouts":       "set | room timer timerID",

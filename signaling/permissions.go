@@ -28,7 +28,7 @@ func permitRequest(s *apptoken.Session, request wire.Request) *wire.Error {
 		return requirePermission(s.Permissions.Subscribe, "subscribe")
 	case *wire.Chat, *wire.ChatEdit, *wire.React, *wire.PollCreate, *wire.PollVote:
 		return requirePermission(s.Permissions.Chat, "chat")
-	case *wire.History, *wire.ChatDelete, *wire.PollList, *wire.PollEnd:
+	case *wire.History, *wire.Archive, *wire.ChatDelete, *wire.PollList, *wire.PollEnd:
 		return requirePermission(s.Permissions.ReadChat, "readChat")
 	case *wire.ViewerLink, *wire.Dial:
 		return refuseOutsider()

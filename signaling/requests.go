@@ -166,6 +166,8 @@ func (sess *Session) execute(ctx context.Context, r wire.Request) (wire.Reply, *
 		return room.encryption.handleSetPolicy(ctx, sess, r)
 	case *wire.E2EEKey, *wire.E2EECommit, *wire.E2EEReady, *wire.E2EEReset:
 		return room.encryption.handleGroupRequest(sess, r)
+	case *wire.Archive:
+		return room.chat.announceArchiving(sess)
 	case *wire.Withhold:
 		return room.encryption.fallback.setWithheld(sess, r)
 	case *wire.E2EEAlarm:

@@ -533,7 +533,7 @@ func (sess *Session) describe() wire.Participant {
 		Tracks:    make([]wire.Track, 0, len(sess.media.tracks)), Data: sess.media.data,
 		Hand: signals.HandRaisedAt, Spotlight: signals.Spotlight, Quiet: sess.room.chat.disabledFor(sess), Captions: slices.Clone(sess.languages),
 		Domain: sess.principal.Domain, Metadata: sess.principal.Metadata, Telephone: sess.principal.telephone.is,
-		Withheld: sess.room.encryption.fallback.withheld[sess], Subject: sess.principal.getSubject(),
+		Withheld: sess.room.encryption.fallback.withheld[sess], Subject: sess.principal.getSubject(), ArchivesSince: sess.room.chat.archivers[sess],
 		Colleague: sess.room.admission.getColleagueRules().includes(sess.principal.Account, sess.principal.Domain),
 	}
 	if sess.principal.telephone.sponsor != "" {

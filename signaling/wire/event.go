@@ -232,6 +232,8 @@ type Participant struct {
 	Quiet bool `json:"quiet,omitempty"`
 	// Whether the participant sends nothing because it has not agreed to weaker protection.
 	Withheld bool `json:"withheld,omitempty"`
+	// Time since which the participant saves the chat to a space, in Unix milliseconds.
+	ArchivesSince int64 `json:"archivesSince,omitempty"`
 	// Languages of the captions that the participant sends.
 	Captions []string `json:"captions,omitempty"`
 	// Email domain of the participant's account; omitted for guests.

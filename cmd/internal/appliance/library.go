@@ -13,6 +13,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/feature/cluster/node"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/proxy"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/retention"
+	"github.com/sotto-edge/sotto/internal/feature/messaging/spaces"
 	"github.com/sotto-edge/sotto/internal/feature/recording/bucket"
 	"github.com/sotto-edge/sotto/internal/feature/recording/library"
 	"github.com/sotto-edge/sotto/internal/run"
@@ -44,6 +45,7 @@ func (a *appliance) openLibrary() (err error) {
 	if a.identity != nil {
 		callers, cfg.HasAccount = a.identity.Accounts, a.identity.HasAccount
 		cfg.CheckTransfer = a.identity.Accounts.CheckTransfer
+		cfg.CanReadMessage = spaces.CanUserRead
 	}
 	a.library = library.New(cfg)
 	if a.routing != nil {

@@ -12,6 +12,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/feature/access"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/dbwitness"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/directory"
+	"github.com/sotto-edge/sotto/internal/feature/messaging/calls"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/compliance"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/contacts"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/contentlink"
@@ -37,7 +38,7 @@ func CoreStore(data string, cfg config.Config) store.Config {
 		Domains: []*store.Domain{
 			signaling.Domain, activity.Domain, directory.Domain, sharedstate.Domain, spaces.Domain, files.Domain, settings.Domain, retention.Domain, contacts.Domain, outbox.Domain,
 			contentlink.Domain, federation.Domain, index.Domain, push.Domain, compliance.Domain, webhooks.Domain, status.Domain,
-			adminaccess.Domain, usage.Domain, catalog.Domain, access.Domain, dbwitness.Domain,
+			adminaccess.Domain, usage.Domain, catalog.Domain, access.Domain, dbwitness.Domain, calls.Domain,
 		},
 	}
 }

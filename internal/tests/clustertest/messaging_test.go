@@ -17,9 +17,8 @@ import (
 	"github.com/sotto-edge/sotto/internal/lab/suite"
 )
 
-// connectMessaging connects a device to the first of some nodes that accepts.
-func connectMessaging(t *testing.T, cluster *lab.Lab, signIn func(context.Context, *identity.Client) error, nodes ...*lab.Node) *messaging.Client {
-	transport := &http.Transport{TLSClientConfig: cluster.TLS.Clone(), DialContext: func(ctx context.Context, network, _ string) (conn net.Conn, err error) {
+func newNodeTransport(cluster *lab.Lab, nodes ...*lab.Node) *http.Transport {
+	return &http.Transport{TLSClientConfig: cluster.TLS.Clone(), DialContext: func(ctx context.Context, network, _ string) (conn net.Conn, err error) {
 		for _, n := range nodes {
 			if conn, err = new(net.Dialer).DialContext(ctx, network, strings.TrimPrefix(n.URL, "https://")); err == nil {
 				break
@@ -27,6 +26,11 @@ func connectMessaging(t *testing.T, cluster *lab.Lab, signIn func(context.Contex
 		}
 		return conn, err
 	}}
+}
+
+// connectMessaging connects a device to the first of some nodes that accepts.
+func connectMessaging(t *testing.T, cluster *lab.Lab, signIn func(context.Context, *identity.Client) error, nodes ...*lab.Node) *messaging.Client {
+	transport := newNodeTransport(cluster, nodes...)
 	c := must.Get(messaging.Connect(must.Context(t), messaging.Config{URL: cluster.URL, Transport: transport, SignIn: signIn}))(t)
 	t.Cleanup(func() { _ = c.Close() })
 	return c
@@ -88,4 +92,5 @@ func TestMessagingAcrossNodes(t *testing.T) {
 	must.Get(space.Send(must.Context(t), messaging.Draft{Text: "while his node is down"}))(t)
 	expectText(his, "while his node is down")
 	expectPresence("active")
+	checkCallAcrossNodes(t, connectCallDevice(t, cluster, alice, n1), connectCallDevice(t, cluster, bob, n3), space.ID())
 }

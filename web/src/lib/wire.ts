@@ -592,6 +592,14 @@ export interface WithholdRequest {
 }
 
 /**
+ * ArchiveRequest announces that the client saves the main room's chat, from now on, and its recordings to a space. The
+ * client repeats it if its roster entry loses the mark, as after a failover.
+ */
+export interface ArchiveRequest {
+  type: "archive";
+}
+
+/**
  * DialRequest calls a telephone into the meeting. Call events report the progress. In an end-to-end encrypted meeting,
  * the client must then add the telephone's connector. Hosts only.
  */
@@ -755,6 +763,8 @@ export interface Participant {
   quiet?: boolean;
   /** Whether the participant sends nothing because it has not agreed to weaker protection. */
   withheld?: boolean;
+  /** Time since which the participant saves the chat to a space, in Unix milliseconds. */
+  archivesSince?: number;
   /** Languages of the captions that the participant sends. */
   captions?: string[];
   /** Email domain of the participant's account; omitted for guests. */
@@ -1239,6 +1249,11 @@ export interface E2EEAlarmOK {
 /** WithholdOK confirms the change. */
 export interface WithholdOK {
   type: "withhold.ok";
+}
+
+/** ArchiveOK confirms the request. */
+export interface ArchiveOK {
+  type: "archive.ok";
 }
 
 /** DialOK confirms that the call is being placed. */
@@ -2107,6 +2122,7 @@ export type ClientRequest =
   | E2EEResetRequest
   | E2EEAlarmRequest
   | WithholdRequest
+  | ArchiveRequest
   | DialRequest
   | CancelDialRequest
   | ViewerLinkRequest
@@ -2160,6 +2176,7 @@ export type ServerReply =
   | E2EEResetOK
   | E2EEAlarmOK
   | WithholdOK
+  | ArchiveOK
   | DialOK
   | CancelDialOK
   | ViewerLinkOK
@@ -2261,6 +2278,7 @@ export interface ReplyTo {
   "e2ee.reset": E2EEResetOK;
   "e2ee.alarm": E2EEAlarmOK;
   "withhold": WithholdOK;
+  "archive": ArchiveOK;
   "dial": DialOK;
   "dial.cancel": CancelDialOK;
   "viewerLink": ViewerLinkOK;

@@ -12,7 +12,7 @@ import (
 // maxBatchItems bounds the recipients, memberships and typing events of one batch.
 const maxBatchItems = maxBacklogBytes / itemBytes
 
-var relayedTypes = []string{wire.TypeMessage, wire.TypeSpace, wire.TypeRead, wire.TypeTyping}
+var relayedTypes = []string{wire.TypeMessage, wire.TypeSpace, wire.TypeRead, wire.TypeTyping, wire.TypeCall}
 
 // receiveBatch records the announced memberships, and passes the events on to the local clients.
 func (s *Service) receiveBatch(ctx context.Context, p *peer, b batch) error {

@@ -15,6 +15,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/sotto-edge/sotto/internal/feature/messaging/calls"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/wire"
 )
 
@@ -66,13 +67,20 @@ func (c client) newRequest(ctx context.Context, d delivery) (*http.Request, erro
 	if err != nil {
 		return nil, err
 	}
+	lifetime, topic := timeToLive, d.message.Space
+	if d.message.Call != "" {
+		topic += " call" // the outcome of a call replaces its ring, but no message
+		if d.message.Call != wire.PartyMissed {
+			lifetime = calls.RingTime
+		}
+	}
 	authorization, err := c.vapid.authorize(request.URL, time.Now())
 	request.Header.Set("Authorization", authorization)
 	request.Header.Set("Content-Encoding", "aes128gcm")
 	request.Header.Set("Content-Type", "application/octet-stream")
-	request.Header.Set("TTL", strconv.Itoa(int(timeToLive.Seconds())))
+	request.Header.Set("TTL", strconv.Itoa(int(lifetime.Seconds())))
 	request.Header.Set("Urgency", "high") // RFC 8030 §5.3: a device in power saving defers lower ones
-	request.Header.Set("Topic", deriveTopic(d.to, d.message.Space))
+	request.Header.Set("Topic", deriveTopic(d.to, topic))
 	return request, err
 }
 

@@ -123,6 +123,15 @@ func (s *Service) Publish(_ []string, event wire.Event) {
 	s.signal()
 }
 
+func (s *Service) dropNotice(space string, sequence int64) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if i := slices.IndexFunc(s.notices[space], func(n notice) bool { return n.sequence == sequence }); i >= 0 {
+		s.notices[space] = slices.Delete(s.notices[space], i, i+1)
+		s.count--
+	}
+}
+
 // NoteSignOut deletes the subscription of a device before the next notification. It does not block.
 func (s *Service) NoteSignOut(device string) {
 	s.mu.Lock()
@@ -240,6 +249,9 @@ func selectMessage(space string, notices []notice, to subscriber) (selected wire
 
 // supersedes reports whether a is the better notification of a space than b.
 func supersedes(a, b wire.PushMessage) bool {
+	if a.Sequence == b.Sequence && b.Call == wire.PartyRinging {
+		return true
+	}
 	return a.Mention && !b.Mention || a.Mention == b.Mention && a.Sequence > b.Sequence
 }
 

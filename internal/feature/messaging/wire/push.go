@@ -23,4 +23,6 @@ type PushMessage struct {
 	Sequence int64  `json:"sequence"`
 	Thread   int64  `json:"thread,omitempty"`
 	Mention  bool   `json:"mention,omitempty"`
+	// Call is the recipient's state in the call whose card the message is.
+	Call string `json:"call,omitempty"`
 }

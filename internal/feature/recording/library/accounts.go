@@ -42,6 +42,7 @@ func (a accountAPI) mount(handle func(string, http.Handler)) {
 		"create": serveAccount(a, a.create), "rename": serveAccount(a, a.rename), "delete": serveAccount(a, a.delete),
 		"share": serveAccount(a, a.share), "unshare": serveAccount(a, a.unshare), "transfer": serveAccount(a, a.transfer),
 		"key-offer": serveAccount(a, a.offerKey), "retry": serveAccount(a, a.retry), "open": serveAccount(a, a.open),
+		"post": serveAccount(a, a.postEntry), "unpost": serveAccount(a, a.unpostEntry), "describe": serveAccount(a, a.describePlayable),
 	} {
 		handle("POST "+accountPath+"/{id}/"+action, handler)
 	}
@@ -136,6 +137,7 @@ type entryView struct {
 	Seconds    float64       `json:"seconds"`
 	Bytes      int64         `json:"bytes"`
 	SharedWith []string      `json:"sharedWith,omitempty"` // only for the owner
+	Posted     bool          `json:"posted,omitempty"`     // only for the owner
 	ArchiveURL string        `json:"archiveUrl,omitempty"` // only for the owner
 }
 
@@ -181,6 +183,9 @@ func (a accountAPI) describeEntry(ctx context.Context, tx *store.Tx, e catalog.E
 	}
 	if v.Room = e.Room; v.State != catalog.StateRecording && v.Reason != reasonFilesMissing {
 		v.ArchiveURL = a.formatLink(e.Room, e.Recording, admin.RecordingArchive, account, getSignIn(ctx))
+	}
+	if _, v.Posted, err = catalog.FindPost(tx, e.ID); err != nil {
+		return v, err
 	}
 	v.SharedWith, err = catalog.ListShares(tx, e.ID)
 	return v, err
@@ -370,7 +375,7 @@ type openResponse struct {
 }
 
 func (a accountAPI) open(c call, in openRequest) (any, error) {
-	e, err := a.findEntry(c, getAccessible)
+	e, err := a.findEntry(c, a.getPlayable)
 	if err != nil {
 		return nil, err
 	}
@@ -413,7 +418,7 @@ func (a accountAPI) locateVideo(r *http.Request) (d catalog.Directory, err error
 		return d, err
 	}
 	err = a.view(r.Context(), func(tx *store.Tx) error {
-		e, err := catalog.GetAccessible(tx, t.Entry, t.Account)
+		e, err := a.getPlayable(tx, call{r, t.Account, t.Entry})
 		if err != nil {
 			return err
 		}

@@ -76,6 +76,8 @@ type Config struct {
 	Accounts  Accounts
 	// Credentials checks host tokens and download tickets.
 	Credentials credential.Checker
+	// CanReadMessage reports whether an account can read a message of a space. It may be nil.
+	CanReadMessage func(tx *store.Tx, account, space, message string) (bool, error)
 	// HasAccount reports whether an account ID exists. It is needed if there are accounts.
 	HasAccount func(ctx context.Context, account string) (bool, error)
 	// CheckTransfer refuses an account as the new owner of a recording. It is needed if there are accounts.

@@ -1,0 +1,127 @@
+package push
+
+import (
+	"context"
+	"slices"
+	"sync"
+
+	"github.com/sotto-edge/sotto/internal/feature/messaging/calls"
+	"github.com/sotto-edge/sotto/internal/feature/messaging/status"
+	"github.com/sotto-edge/sotto/internal/feature/messaging/wire"
+	"github.com/sotto-edge/sotto/internal/run"
+	"github.com/sotto-edge/sotto/internal/store"
+)
+
+const maxPendingRings = 256
+
+// Ringer pushes a call to all devices of the members that it rings, and then its outcome.
+//
+// It polls for the outcome, because a timeout has no event and any node may take the answer. Both
+// messages therefore leave one node, in order.
+type Ringer struct {
+	service *Service
+	queue   *queue // apart from that of messages, whose retries would delay a call
+	pending chan wire.CallState
+}
+
+// NewRinger returns a Ringer for the subscriptions of a Service.
+func NewRinger(s *Service) *Ringer {
+	return &Ringer{service: s, queue: newQueue(s.attemptDelivery), pending: make(chan wire.CallState, maxPendingRings)}
+}
+
+// Ring announces a new call, in place of its card. It does not block.
+func (r *Ringer) Ring(call wire.CallState) {
+	select {
+	case r.pending <- call:
+		r.service.dropNotice(call.Space, call.Sequence)
+	default:
+		r.service.dropped.Add(1)
+	}
+}
+
+// Run sends push messages until the context ends.
+func (r *Ringer) Run(ctx context.Context) error {
+	var followers sync.WaitGroup
+	defer r.queue.wait()
+	defer followers.Wait()
+	for {
+		select {
+		case call := <-r.pending:
+			followers.Go(func() {
+				if err := r.followCall(ctx, call); err != nil && ctx.Err() == nil {
+					r.service.dropped.Add(1)
+					r.service.warn("push notifications cannot use the database", "err", err)
+				}
+			})
+		case <-ctx.Done():
+			return nil
+		}
+	}
+}
+
+func (r *Ringer) followCall(ctx context.Context, call wire.CallState) error {
+	cfg := &r.service.cfg
+	ringing, err := r.selectDevices(ctx, call)
+	if err != nil {
+		return err
+	}
+	for _, to := range ringing {
+		r.enqueueState(ctx, to, call)
+	}
+	for len(ringing) > 0 && run.Sleep(ctx, cfg.Delay) {
+		if err := cfg.Database.View(ctx, func(tx *store.Tx) (err error) {
+			call.Parties, err = calls.ReadParties(tx, call.Space, call.Sequence, cfg.Now())
+			return err
+		}); err != nil {
+			return err
+		}
+		var remaining []subscription
+		for _, to := range ringing {
+			if findState(call, to.account) == wire.PartyRinging {
+				remaining = append(remaining, to)
+			} else {
+				r.enqueueState(ctx, to, call)
+			}
+		}
+		ringing = remaining
+	}
+	return nil
+}
+
+// selectDevices skips the members that have muted the space or do not want to be disturbed.
+func (r *Ringer) selectDevices(ctx context.Context, call wire.CallState) (devices []subscription, err error) {
+	now := r.service.cfg.Now()
+	err = r.service.cfg.Database.View(ctx, func(tx *store.Tx) error {
+		devices = nil
+		subscribers, err := readSubscribers(tx, call.Space, now)
+		if err != nil {
+			return err
+		}
+		for _, to := range subscribers {
+			if to.notify == wire.NotifyNone || findState(call, to.account) != wire.PartyRinging {
+				continue
+			}
+			if silenced, err := status.IsSilenced(tx, to.account, now); err != nil {
+				return err
+			} else if !silenced {
+				devices = append(devices, to.subscription)
+			}
+		}
+		return nil
+	})
+	return devices, err
+}
+
+func (r *Ringer) enqueueState(ctx context.Context, to subscription, call wire.CallState) {
+	message := wire.PushMessage{Space: call.Space, Sequence: call.Sequence, Call: findState(call, to.account)}
+	if !r.queue.add(ctx, delivery{to: to, message: message}) {
+		r.service.dropped.Add(1)
+	}
+}
+
+func findState(call wire.CallState, account string) string {
+	if i := slices.IndexFunc(call.Parties, func(p wire.CallParty) bool { return p.Account == account }); i >= 0 {
+		return call.Parties[i].State
+	}
+	return wire.PartyMissed
+}
