@@ -98,6 +98,14 @@ test('a user of another installation reads, writes and leaves, and is marked as 
   await bob.openSpace('Joint launch')
   await bob.shows([...history, 'Are you there?'])
 
+  // A call rings across the installations, and names the host of its meeting.
+  await bob.click('start-meeting')
+  await alice.see('[data-dialog=incoming-call]', /Bob Ito.*External.*:8444/)
+  await alice.click('decline-call')
+  await bob.see('.call-progress', '応答辞退：Alice Moreau')
+  await bob.click('leave')
+  await Promise.all([alice, bob].map((device) => device.see('[data-call=declined]')))
+
   // The marker follows the KMS's list, so it goes only when Alice's client has removed Bob there.
   await bob.click('details')
   await bob.click('leave-space')

@@ -47,15 +47,16 @@ async function subscribe(device, path) {
 }
 
 /** Waits for the next request, verifies it, and returns its path and plaintext. */
-async function receive(serverKey) {
+async function receive(serverKey, ttl = '86400') {
   const { path, headers, body } = await until('a push message', () => requests.shift())
   const [, signed, claims, signature, key] = /^vapid t=([\w-]+\.([\w-]+))\.([\w-]+), k=([\w-]+)$/.exec(headers.authorization)
   assert.equal(key, serverKey.toString('base64url'))
   const jwk = { kty: 'EC', crv: 'P-256', x: serverKey.subarray(1, 33).toString('base64url'), y: serverKey.subarray(33).toString('base64url') }
   assert.ok(verify('sha256', Buffer.from(signed), { key: jwk, format: 'jwk', dsaEncoding: 'ieee-p1363' }, Buffer.from(signature, 'base64url')))
   const { aud, sub, exp } = JSON.parse(Buffer.from(claims, 'base64url'))
-  assert.deepEqual([aud, sub, headers['content-encoding'], headers.ttl], [serviceOrigin, 'mailto:ops@example.org', 'aes128gcm', '86400'])
+  assert.deepEqual([aud, sub, headers['content-encoding'], headers.ttl], [serviceOrigin, 'mailto:ops@example.org', 'aes128gcm', ttl])
   assert.ok(exp > Date.now() / 1000 && exp < Date.now() / 1000 + 86400)
+  assert.equal(headers.urgency, 'high')
   assert.match(headers.topic, /^[\w-]{32}$/)
   return { path, plaintext: String(ece.decrypt(body, { version: 'aes128gcm', privateKey: userAgentKey, authSecret: keys.auth })) }
 }
@@ -108,6 +109,16 @@ test('a message reaches the service worker of a user who is away, until the devi
   for (const [data, title, target] of [[plaintext, '新しいメッセージがあります', `/messages/${space}?message=${sequence}`], ['not JSON', '新しいメッセージがあります', '/messages']]) {
     await devtools.send('ServiceWorker.deliverPushMessage', { origin: server.url, registrationId, data })
     assert.deepEqual(await until('the notification', async () => (await listNotifications()).find((shown) => shown.path === target)), { title, body: '', path: target })
+  }
+
+  // A call is pushed in place of its card, and its outcome replaces the notification.
+  for (const [action, ttl, call, title] of [['start-meeting', '45', 'ringing', '着信があります'], ['leave', '86400', 'missed', '不在着信']]) {
+    await alice.click(action)
+    const { plaintext: data } = await receive(serverKey, ttl)
+    assert.deepEqual(JSON.parse(data), { space, sequence: sequence + 1, call })
+    await devtools.send('ServiceWorker.deliverPushMessage', { origin: server.url, registrationId, data })
+    const listTitles = async () => (await listNotifications()).filter((shown) => shown.path.endsWith(`=${sequence + 1}`)).map((shown) => shown.title)
+    await until(`the call is shown as ${call}`, async () => String(await listTitles()) === title)
   }
 
   // A second device signs the first one out, which cannot unsubscribe by itself.

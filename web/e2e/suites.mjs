@@ -44,6 +44,8 @@ export const suites = {
   browsers: ['whip.test.mjs', 'meeting.test.mjs', 'hosting.test.mjs', 'relay.test.mjs', 'handover.test.mjs', 'recording.test.mjs', 'speaker.test.mjs', 'localclient.test.mjs'],
   client: [
     'breakouts.test.mjs',
+    'callarchive.test.mjs',
+    'calls.test.mjs',
     'devices.test.mjs',
     'openspaces.test.mjs',
     'sidebar.test.mjs',
@@ -69,7 +71,7 @@ export const suites = {
   screens: ['screens.test.mjs', 'stage.test.mjs'],
   sip: ['telephone.test.mjs'],
   // make bench
-  timing: ['sidebar.test.mjs', 'player.test.mjs', 'hold.test.mjs', 'impairment.test.mjs', 'svc.test.mjs', 'layers.test.mjs', 'recording.test.mjs', 'prompt.test.mjs', 'data.test.mjs', 'cpu.test.mjs'],
+  timing: ['calls.test.mjs', 'sidebar.test.mjs', 'player.test.mjs', 'hold.test.mjs', 'impairment.test.mjs', 'svc.test.mjs', 'layers.test.mjs', 'recording.test.mjs', 'prompt.test.mjs', 'data.test.mjs', 'cpu.test.mjs'],
 }
 
 /** Files that run with no other file beside them, because browsers reduce their video resolution when they lack CPU time. */

@@ -30,7 +30,7 @@ function write(key: string, value: string): void {
 }
 
 // What is kept over a reload, as long as the tab lives.
-function readTab(key: string): string {
+export function readTab(key: string): string {
   try {
     return sessionStorage.getItem(prefix + key) ?? '';
   } catch {
@@ -38,7 +38,7 @@ function readTab(key: string): string {
   }
 }
 
-function writeTab(key: string, value: string): void {
+export function writeTab(key: string, value: string): void {
   try {
     sessionStorage.setItem(prefix + key, value);
   } catch {
@@ -92,7 +92,7 @@ export function rememberLook({ layout, self, corner }: Look): void {
 
 export type Preference = 'name' | 'email' | 'language' | 'microphone' | 'camera' | 'speaker' | 'theme' | 'keys' | 'kiosk'
   | 'blur' // the background is hidden: by the image that `background` names, or else by blur
-  | 'background' | 'customBackground' | 'noise';
+  | 'background' | 'customBackground' | 'noise' | 'sounds';
 
 // Preferences that storage refused. They apply until the page is closed.
 const unsaved = new Map<Preference, string>();

@@ -178,7 +178,7 @@ export type Action =
   | { type: 'noticeGone'; id: number }
   | { type: 'language'; language: string };
 
-const chatKept = 500;
+export const chatKept = 500;
 const noticesShown = 4;
 const passagesKept = 100;
 const reactionsShown = 40;

@@ -83,6 +83,8 @@ export class MessagingClient {
   retentionDays = 0;
   /** @internal Whether the appliance has listed the spaces. */
   isListed = false;
+  /** @internal For features of the page that keep their own state. */
+  readonly eventListeners = new Set<(event: wire.Event) => void>();
   private readonly socket: EventSocket;
   private readonly channel: ServiceChannel;
   private readonly followers = new Map<string, Follower>();
@@ -336,6 +338,7 @@ export class MessagingClient {
   }
 
   private handleEvent(event: wire.Event): void {
+    for (const listener of this.eventListeners) listener(event);
     switch (event.type) {
       case 'resync':
         this.activity.refreshDetails();

@@ -3,6 +3,8 @@
 import { Failure } from '../api';
 import { maxFiles, parseAttachments } from './attachment';
 import type { Attachment } from './attachment';
+import { parseCallContent } from './callcontent';
+import type { CallContent } from './callcontent';
 import { measureSealed } from './envelope';
 import type { Context, Plaintext } from './envelope';
 import type { Keyring } from './keyring';
@@ -17,6 +19,8 @@ export interface Content {
   readonly mentions?: readonly string[];
   /** The URL of a meeting that members are invited to join. */
   readonly meeting?: string;
+  /** @internal */
+  readonly call?: CallContent;
   /** At most ten files, each from an `Upload` to this space. */
   readonly files?: readonly Attachment[];
 }
@@ -62,8 +66,9 @@ const listStrings = (value: unknown): string[] => (Array.isArray(value) ? value.
 function parseContent(plaintext: Plaintext | null): Content | null {
   const { text = '', mentions, meeting } = plaintext ?? {};
   if (!plaintext || typeof text !== 'string') return null;
+  const call = parseCallContent(plaintext['call']);
   const files = parseAttachments(plaintext['files']);
-  return { text, mentions: listStrings(mentions), ...(files.length > 0 ? { files } : {}), ...(typeof meeting === 'string' && meeting ? { meeting } : {}) };
+  return { text, mentions: listStrings(mentions), ...(call && { call }), ...(files.length > 0 ? { files } : {}), ...(typeof meeting === 'string' && meeting ? { meeting } : {}) };
 }
 
 /** Fails with `too_large` if the appliance would refuse the content. */

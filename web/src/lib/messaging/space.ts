@@ -93,8 +93,9 @@ export class Space {
   readonly reads: Reads;
   /** @internal */
   readonly offline: Fallback;
+  /** @internal */
+  readonly writer: Writer;
   private readonly services: Services;
-  private readonly writer: Writer;
   private readonly path: string;
   private readonly peer: string;
   private readonly domain: string;

@@ -66,7 +66,8 @@ export class Writer {
     this.current = null;
   }
 
-  private async fetchSendingKey(): Promise<SendingKey> {
+  /** Calling it early takes the requests for the key out of the next write. */
+  async fetchSendingKey(): Promise<SendingKey> {
     const fetchedAt = Date.now(); // unlike performance.now(), it advances while the device sleeps
     if (this.current && Math.abs(fetchedAt - this.current.fetchedAt) < currentKeyLifetimeMs) return this.current;
     const { space, services: { transport, backend } } = this;

@@ -6,6 +6,7 @@ import { fingerprintOfLink, fragmentOf, parseRoute, withFingerprint } from '../.
 import type { Route, View } from '../../lib/route';
 import { preference } from '../../lib/settings';
 import { language, t } from '../../ui/i18n';
+import type { Text } from '../../ui/i18n';
 import { Signal } from '../../ui/signal';
 import { loadClientText } from '../../ui/text/client';
 import { BackGuard } from './backguard';
@@ -38,6 +39,7 @@ export class Navigation {
   /** Set from joining until the meeting ends. */
   private meetingUrl: URL | null = null;
   private isCall = false;
+  private outcome: Text | null = null;
 
   constructor(app: NavigationContext) {
     this.app = app;
@@ -94,6 +96,13 @@ export class Navigation {
     this.isCall = true;
     if (!needsChoice) await app.join();
     return this.isInMeeting && app.state.linkedRoom === room;
+  }
+
+  /** Leaves the meeting, with a notice that says why. */
+  endCall(outcome: Text): void {
+    this.isCall = true;
+    this.outcome = outcome;
+    this.app.leave();
   }
 
   returnToMeeting(): void {
@@ -166,7 +175,7 @@ export class Navigation {
     }
     this.backGuard.release();
     if (this.app.state.screen === 'over') this.showOutcome();
-    this.meetingUrl = null;
+    this.meetingUrl = this.outcome = null;
   }
 
   /** A call or a floating meeting ends with a notice. A failure or a removal needs the full explanation. */
@@ -179,7 +188,7 @@ export class Navigation {
     } else if (wasFloating || this.isCall) {
       if (!wasFloating) history.replaceState(null, '', this.pageUrl);
       void this.show();
-      this.app.notice(t(`over.${over}.title`));
+      this.app.notice(this.outcome ?? t(`over.${over}.title`));
     }
   }
 }

@@ -1,5 +1,6 @@
 // Applies the notification setting of a space while the page is open.
 
+import { maxRingingMembers } from '../../lib/messaging/callcontent';
 import { m } from '../../ui/text/messaging';
 import type { MessagingClient } from '../../lib/messaging/client';
 import type { Message } from '../../lib/messaging/message';
@@ -19,7 +20,9 @@ export function needsAttention(space: Space): boolean {
 
 /** Reports whether a new message deserves a notification or a sound. */
 export function shouldNotify(app: Shell, client: MessagingClient, space: Space, message: Message): boolean {
-  const { notify } = space.info;
+  const { notify, members } = space.info;
+  const { call } = message.content ?? {};
+  if (call && (call.kind !== 'card' || members <= maxRingingMembers)) return false; // the call has its own alerts
   const wanted = notify === 'all' || (notify === 'mentions' && message.accounts.includes(client.account));
   const attended = document.hasFocus() && app.navigation.view === 'messages';
   const unread = message.sender !== client.account && message.sequence >= (space.reads.findThread(message.thread)?.first ?? Infinity);

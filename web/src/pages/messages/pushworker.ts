@@ -2,6 +2,7 @@
 
 import { findPushText } from '../../ui/text/push';
 import { isSpaceId } from '../../lib/messaging/wire';
+import { showCallNotification } from './calls/pushnotification';
 
 /** The `data` of a notification. */
 export interface NotificationData { path: string; sequence: number }
@@ -37,6 +38,7 @@ async function showMessage(message: Record<string, unknown>): Promise<void> {
   const [sequence, thread] = [toSequence(message['sequence']), toSequence(message['thread'])];
   const space = typeof message['space'] === 'string' && isSpaceId(message['space']) ? message['space'] : '';
   const data: NotificationData = { sequence, path: space ? `/messages/${space}?${thread ? `thread=${thread}&` : ''}message=${sequence}` : '/messages' };
+  if (typeof message['call'] === 'string') return showCallNotification(worker.registration, { space, state: message['call'], data }, lang, texts);
   const tag = space || 'messages';
   // An open page has already announced the message, with the sender's name.
   const announced = (await worker.registration.getNotifications({ tag })).find((shown) => (shown.data as NotificationData | null)?.sequence === sequence);

@@ -1,6 +1,7 @@
 // The tasks that run for as long as the messaging client does, on every page.
 
 import type { MessagingClient } from '../../lib/messaging/client';
+import { startCalls } from './calls/alerts';
 import { notifyOfMessage } from './notifications';
 import { reportPresence } from './presence/reporter';
 import { followPush } from './pushsetup';
@@ -10,6 +11,7 @@ import type { Shell } from './shell';
 export type Service = (app: Shell, client: MessagingClient, signal: AbortSignal) => void;
 
 export const services: readonly Service[] = [
+  startCalls,
   followPush,
   reportPresence,
   (app, client) => client.on('message', (space, message, isNew) => { if (isNew) void notifyOfMessage(app, client, space, message); }),

@@ -1,3 +1,4 @@
+import type { Room } from '../../lib/meeting/room';
 import type { Action, State } from '../../lib/meeting/state';
 import type { Store } from '../../lib/store';
 import type { AccountHost } from '../account/host';
@@ -8,8 +9,7 @@ export interface Shell extends Pick<AccountHost, 'account' | 'open' | 'visit' | 
   readonly navigation: Navigation;
   readonly store: Store<State, Action>;
   readonly state: State;
+  readonly room: Pick<Room, 'ask'>;
   leave(): void;
   readonly meetings: { createShared(): Promise<{ room: string; link: string }> };
-  /** Opens the preview of a meeting. */
-  go(room: string): Promise<void>;
 }

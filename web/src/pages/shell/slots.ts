@@ -4,6 +4,9 @@
 import type { FunctionComponent } from 'preact';
 import type { MessagingClient } from '../../lib/messaging/client';
 import type { MenuEntry } from '../../ui/components/menu';
+import { listSoundEntries } from '../messages/calls/alerts';
+import { CallProgress, IncomingCall } from '../messages/calls/overlay';
+import { CallsView, countMissedCalls } from '../messages/calls/view';
 import type { Messaging } from '../messages/context';
 import { OwnPresenceDot } from '../messages/presence/labels';
 import { listStatusEntries } from '../messages/presence/statusdialog';
@@ -17,16 +20,20 @@ export interface ViewSlot {
 }
 
 export const views: Partial<Record<'activity' | 'calls', ViewSlot>> = {
+  calls: { View: CallsView, countBadge: countMissedCalls },
 };
 
 /** Mounted on every page, and during meetings. */
 export const overlays: readonly FunctionComponent[] = [
   ConnectionBanner,
+  IncomingCall,
+  CallProgress,
 ];
 
 /** The sections of the account menu. */
 export const accountEntries: readonly ((messaging: Messaging) => MenuEntry[])[] = [
   listStatusEntries,
+  listSoundEntries,
 ];
 
 /** Drawn on the user's avatar in the navigation. */

@@ -7,6 +7,7 @@ import type { ChatLine, Passage } from '../../../lib/meeting/state';
 import { ErrorBoundary } from '../../../ui/components/boundary';
 import { Icon } from '../../../ui/components/icon';
 import { t } from '../../../ui/i18n';
+import { isArchived } from '../screen/call';
 import { SidePanel } from '../screen/sidepanel';
 import type { ViewProps } from '../viewprops';
 import { Composer } from './composer';
@@ -22,8 +23,9 @@ const isMessage = (entry: ChatLine | Passage | undefined): entry is ChatLine => 
 export function ChatPanel({ app, state }: ViewProps): VNode {
   return (
     <SidePanel app={app} name="chat" label={t('chat.title')}>
-      {state.chat.length === 0 && <div class="empty"><Icon name="chat" /><strong>{t('chat.empty.title')}</strong><p>{t('chat.empty.text')}</p></div>}
+      {state.chat.length === 0 && <div class="empty"><Icon name="chat" /><strong>{t('chat.empty.title')}</strong>{!isArchived(state) && <p>{t('chat.empty.text')}</p>}</div>}
       <ErrorBoundary><ChatLog app={app} state={state} /></ErrorBoundary>
+      {isArchived(state) && <p class="help chat-archived">{t('archive.said')}</p>}
       <Composer app={app} state={state} />
     </SidePanel>
   );

@@ -46,6 +46,8 @@ export interface Entry {
   readonly seconds: number;
   readonly bytes: number;
   readonly sharedWith?: readonly string[];
+  /** The members of a space can play it. */
+  readonly posted?: boolean;
   readonly archiveUrl?: string;
 }
 

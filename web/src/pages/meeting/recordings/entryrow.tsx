@@ -73,12 +73,13 @@ function OwnerActions({ item, title }: EntryProps): VNode {
   );
 }
 
-function describeAccess({ sharedWith }: Entry, { title, created, author }: EntryDetails): string {
+function describeAccess({ sharedWith, posted }: Entry, { title, created, author }: EntryDetails): string {
   const count = sharedWith?.length ?? 0;
   return [
     t('library.encrypted'),
     title && formatDate(created),
     author && t(author.isOwner ? 'library.sharedBy' : 'library.formerOwner', { name: author.name ?? t('library.unknownAccount') }),
+    posted && t('library.posted'),
     count > 0 && t(count === 1 ? 'library.sharedWith.one' : 'library.sharedWith.other', { count }),
   ].filter(Boolean).join(' · ');
 }

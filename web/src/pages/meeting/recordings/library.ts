@@ -157,6 +157,11 @@ export class Library {
     for (const result of results) if (result.status === 'rejected') explainRefusal(result.reason);
   }
 
+  /** Ends the access of the space in which a recording was posted. */
+  async unpost(entry: Entry): Promise<void> {
+    await callEntry(entry.id, 'unpost').catch(explainRefusal);
+  }
+
   /** Takes a recording that another account has shared off the user's list. */
   async leave(entry: Entry): Promise<void> {
     await callEntry(entry.id, 'unshare', { account: this.user }).catch(explainRefusal);
@@ -200,7 +205,7 @@ export class Library {
   }
 }
 
-async function openSource(id: string, download: boolean): Promise<VideoSource> {
+export async function openSource(id: string, download: boolean): Promise<VideoSource> {
   const open = () => retry(() => callEntry<{ ticket: string; bytes: number }>(id, 'open', { download })).catch(explainRefusal);
   const { ticket: first, bytes } = await open();
   let ticket = first;

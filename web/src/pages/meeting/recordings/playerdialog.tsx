@@ -2,6 +2,7 @@ import type { VNode } from 'preact';
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { failureOf } from '../../../lib/api';
 import { playVideo } from '../../../lib/recordings/playback';
+import type { EncryptedVideo } from '../../../lib/recordings/video';
 import { Dialog } from '../../../ui/components/dialog';
 import { ErrorNotice } from '../../../ui/components/feedback';
 import { useCloseWithList } from './editdialogs';
@@ -9,22 +10,23 @@ import type { EntryProps } from './editdialogs';
 
 export function PlayerDialog({ item, title }: EntryProps): VNode {
   useCloseWithList(item.list);
-  return <Dialog name="recording-player" title={title}><RecordingPlayer item={item} title={title} /></Dialog>;
+  const openVideo = (signal: AbortSignal): Promise<EncryptedVideo> => item.list.library.openVideo(item.entry, false, signal);
+  return <Dialog name="recording-player" title={title}><RecordingPlayer openVideo={openVideo} title={title} /></Dialog>;
 }
 
 /** Decrypts and plays a recording. A retry continues at the same position. */
-function RecordingPlayer({ item, title }: EntryProps): VNode {
+export function RecordingPlayer({ openVideo, title }: { openVideo: (signal: AbortSignal) => Promise<EncryptedVideo>; title: string }): VNode {
   const ref = useRef<HTMLVideoElement>(null);
   const [{ attempt, error }, setPlayback] = useState({ attempt: 0, error: '' });
   useLayoutEffect(() => {
     const video = ref.current!;
     const controller = new AbortController();
     const { signal } = controller;
-    item.list.library.openVideo(item.entry, false, signal)
+    openVideo(signal)
       .then((source) => playVideo(video, source, video.currentTime, signal))
       .catch((e: unknown) => signal.aborted || setPlayback({ attempt, error: failureOf(e).code }));
     return () => controller.abort();
-  }, [item, attempt]);
+  }, [attempt]);
   useLayoutEffect(() => {
     const video = ref.current!;
     return () => {

@@ -4,6 +4,7 @@
 
 import type { Bytes } from '../../../lib/account/bytes';
 import { failureOf } from '../../../lib/api';
+import { Signal } from '../../../ui/signal';
 import type { ControllerContext } from '../context';
 import { isRecorder } from '../../../lib/e2ee/status';
 import { t } from '../../../ui/i18n';
@@ -32,6 +33,9 @@ interface OwnRecording {
   /** A connector has accepted the file key. */
   hasVideo: boolean;
 }
+
+/** The running recording that this client has started, once a connector has its file key. */
+export const ownRecording = new Signal<{ readonly id: string; readonly fileKey: Bytes } | null>(null);
 
 export class Recorder {
   private readonly app: ControllerContext;
@@ -115,6 +119,7 @@ export class Recorder {
       if (!isCurrent()) return;
       await app.room.sendFileKey(connector, id, fileKey);
       own.hasVideo = true;
+      if (this.own === own) ownRecording.set({ id, fileKey });
       if (isCurrent()) app.store.dispatch({ type: 'recordingLacksKey', lacks: false });
     } catch (e) {
       const { code } = failureOf(e);
@@ -130,6 +135,7 @@ export class Recorder {
     if (!this.own) return;
     void this.own.entry?.then(({ fileKey }) => fileKey.fill(0), () => undefined);
     this.own = null;
+    ownRecording.set(null);
     this.app.store.dispatch({ type: 'recordingLacksKey', lacks: false });
   }
 }

@@ -32,7 +32,15 @@ export function ShareDialog({ item, title }: EntryProps): VNode {
       <ErrorNotice error={action.error ?? readers.error} />
       <section>
         <h3>{t('library.share.readers')}</h3>
-        {readers.data && <ReaderList readers={readers.data} busy={action.busy} onRemove={(id) => void changeReaders(() => list.library.unshare(item.entry, id))} />}
+        {item.entry.posted && (
+          <ul class="recording-readers">
+            <li>
+              <div><strong>{t('library.share.space')}</strong></div>
+              <Button small action="unpost" disabled={action.busy} onClick={() => void changeReaders(() => list.library.unpost(item.entry))}>{t('library.share.remove')}</Button>
+            </li>
+          </ul>
+        )}
+        {readers.data && (readers.data.length > 0 || !item.entry.posted) && <ReaderList readers={readers.data} busy={action.busy} onRemove={(id) => void changeReaders(() => list.library.unshare(item.entry, id))} />}
       </section>
     </Dialog>
   );

@@ -8,6 +8,7 @@ import { Icon } from '../../../ui/components/icon';
 import { t } from '../../../ui/i18n';
 import { hasViewerLink } from '../viewerlink';
 import type { ViewProps } from '../viewprops';
+import { isArchived } from './call';
 
 const hasViewers = (s: State): boolean => participantRows(s).some((row) => row.kind === 'viewers');
 const countExternal = (s: State): number => s.people.filter((p) => isOutside(s, p)).length;
@@ -58,6 +59,7 @@ export function MarkAnnouncement({ state }: ViewProps): VNode {
     state.recording.active && t('meeting.recording.said'),
     hasViewers(state) && t('meeting.broadcast.said'),
     describeStreams(state),
+    isArchived(state) && t('archive.said'),
     countExternal(state) > 0 && t('meeting.outside.said'),
   ];
   return <span class="said">{sentences.filter(Boolean).join('. ')}</span>;

@@ -18,12 +18,13 @@ import { Stage } from '../stage/stage';
 import { nameMeeting } from '../title';
 import type { ViewProps } from '../viewprops';
 import { WaitingStrip } from '../waitingroom/waitingstrip';
+import { ArchiveMark, CallStrip } from './call';
 import { BroadcastMark, ExternalMark, KeyHolderMarks, MarkAnnouncement, RecordingMark } from './marks';
 import { BlockedAudioStrip, ConnectionBanner, SharingStrip } from './strips';
 import { UnrecordedStrip } from './unrecorded';
 
-const marks = [LockButton, KeyHolderMarks, RecordingMark, BroadcastMark, ExternalMark];
-const strips = [ConnectionBanner, WaitingStrip, EncryptionStrip, WithheldStrip, UnrecordedStrip, BreakoutStrip, SharingStrip, BlockedAudioStrip, PollStrip];
+const marks = [LockButton, KeyHolderMarks, RecordingMark, BroadcastMark, ExternalMark, ArchiveMark];
+const strips = [ConnectionBanner, WaitingStrip, EncryptionStrip, WithheldStrip, UnrecordedStrip, BreakoutStrip, SharingStrip, BlockedAudioStrip, PollStrip, CallStrip];
 const panels = { chat: ChatPanel, people: ParticipantPanel, polls: PollPanel };
 
 /** With `floatingControls`, it is a small window above another page. */

@@ -4,9 +4,10 @@ import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
 import { canChooseSpeaker } from '../../../lib/meeting/media';
 import { preference, remember } from '../../../lib/settings';
+import { areSoundsOn, setSoundsOn } from '../../../lib/sounds';
 import { Button } from '../../../ui/components/button';
 import { Dialog } from '../../../ui/components/dialog';
-import { Field, RadioGroup } from '../../../ui/components/fields';
+import { Checkbox, Field, RadioGroup } from '../../../ui/components/fields';
 import { LanguageSelect } from '../../../ui/components/header';
 import { t } from '../../../ui/i18n';
 import { setTheme, theme } from '../../../ui/theme';
@@ -51,8 +52,18 @@ function DeviceSettings({ app, state }: ViewProps): VNode {
         <Button small icon="background" action="background" onClick={() => app.dialog('background')}>{t('background.title')}</Button>
       </div>
       <NoiseSwitch app={app} />
+      <SoundSwitch />
     </section>
   );
+}
+
+function SoundSwitch(): VNode {
+  const [on, setOn] = useState(areSoundsOn);
+  const saveSetting = (value: boolean): void => {
+    setSoundsOn(value);
+    setOn(value);
+  };
+  return <Checkbox id="settings-sounds" name="sounds" label={t('settings.sounds')} value={on} onChange={saveSetting} />;
 }
 
 function AppearanceSettings({ app }: { app: App }): VNode {

@@ -1,6 +1,7 @@
 // Notifies hosts of the clients in the waiting room.
 
 import type { VNode } from 'preact';
+import { useLayoutEffect, useRef } from 'preact/hooks';
 import type { State } from '../../../lib/meeting/state';
 import { Button } from '../../../ui/components/button';
 import { Icon } from '../../../ui/components/icon';
@@ -23,8 +24,17 @@ function describeWaiting({ knocks, panel, encryption }: State, unencrypted: numb
   return text;
 }
 
+function useKnockSound(waiting: number): void {
+  const before = useRef(0);
+  useLayoutEffect(() => {
+    if (waiting > before.current) import('../../../lib/sounds').then(({ playSound }) => playSound('knock'), () => undefined);
+    before.current = waiting;
+  }, [waiting]);
+}
+
 export function WaitingStrip({ app, state }: ViewProps): VNode {
   const { knocks, panel } = state;
+  useKnockSound(knocks.length);
   const admissible = knocks.filter((k) => !causesFallback(state, k));
   const unencrypted = knocks.length - admissible.length;
   // The live region excludes the buttons, so that only the text is announced.

@@ -12,6 +12,7 @@ import { MenuButton } from '../../../ui/components/menu';
 import type { MenuEntry } from '../../../ui/components/menu';
 import { clock, language } from '../../../ui/i18n';
 import { describeError, m } from '../../../ui/text/messaging';
+import { CallMessageBody } from '../calls/cards';
 import { runAction, useMessaging, useSelector } from '../context';
 import type { Messaging } from '../context';
 import { confirmRemoval } from '../dialogs';
@@ -51,7 +52,7 @@ export function MessageRow({ host, message, continued, highlighted }: { host: Ro
     <article class={joinClasses('msg-row', continued && 'continued', deleted && 'deleted', mentioned && 'mentioned', highlighted && 'found')}
       tabIndex={-1} data-sequence={sequence} onPointerEnter={() => setHasToolbar(true)} onFocusIn={() => setHasToolbar(true)}>
       <MessageHeader sender={message.sender} created={message.created} />
-      {content ? <MessageBody space={space} content={content} edited={message.revision > 0} stored /> : (
+      {content?.call ? <CallMessageBody space={space} message={message} /> : content ? <MessageBody space={space} content={content} edited={message.revision > 0} stored /> : (
         <div class="msg-body">
           <p class={joinClasses('msg-absent', unreadable && 'unreadable')}>{unreadable && <Icon name="warning" />}{m(deleted ? 'deleted' : 'unreadable')}</p>
         </div>
@@ -120,7 +121,7 @@ function listActions(messaging: Messaging, { space, edit }: RowHost, message: Me
   const confirmDelete = (): void => confirmRemoval(messaging, { title: m('deleteTitle'), message: m('deleteText'), label: m('delete'), run: () => space.delete(message) });
   const entries: MenuEntry[] = [{ label: m('copy'), action: 'copy', glyph: 'link', run: () => void app.copy(text, m('copied')) }];
   entries.push(...listPinActions(messaging, space, message));
-  if (own && !isReadOnly(space) && (content?.text || content?.files)) entries.push({ label: m('edit'), action: 'edit', glyph: 'edit', run: () => edit(message) });
+  if (own && !isReadOnly(space) && !content?.call && (content?.text || content?.files)) entries.push({ label: m('edit'), action: 'edit', glyph: 'edit', run: () => edit(message) });
   if ((own || space.info.moderator) && !space.info.archived) entries.push({ label: m('delete'), action: 'delete', glyph: 'close', danger: true, run: confirmDelete });
   return entries;
 }

@@ -35,7 +35,6 @@ export default {
   memberCountOne: '1 member',
   memberCount: '{count} members',
   back: 'Back to conversations',
-  startMeeting: 'Start a meeting',
   meetingStarted: 'Started a meeting',
   joinMeeting: 'Join',
   details: 'Members and settings',

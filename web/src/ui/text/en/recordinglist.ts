@@ -70,6 +70,8 @@ export default {
   'library.share.label': 'Email address',
   'library.share.help': 'People in your organization can play and download the recording after signing in. Removing someone does not affect a copy that they have downloaded.',
   'library.share.readers': 'People with access',
+  'library.share.space': 'Members of the call’s space',
+  'library.posted': 'Posted in a space',
   'library.share.nobody': 'Only you can play this recording.',
   'library.share.remove': 'Remove',
   'library.delete': 'Delete',

@@ -37,7 +37,6 @@ export default {
   memberCountOne: 'メンバー 1 人',
   memberCount: 'メンバー {count} 人',
   back: '会話一覧に戻る',
-  startMeeting: '会議を開始',
   meetingStarted: '会議を開始しました',
   joinMeeting: '参加',
   details: 'メンバーと設定',

@@ -72,6 +72,8 @@ export default {
   'library.share.label': 'メールアドレス',
   'library.share.help': '共有された組織内のユーザーは、サインインすると録画を再生、ダウンロードできます。共有を解除しても、ダウンロード済みのファイルは相手の手元に残ります。',
   'library.share.readers': 'アクセスできるユーザー',
+  'library.share.space': '通話したスペースのメンバー',
+  'library.posted': 'スペースに投稿済み',
   'library.share.nobody': 'この録画を再生できるのはあなただけです。',
   'library.share.remove': '解除',
   'library.delete': '削除',

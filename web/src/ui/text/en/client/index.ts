@@ -203,6 +203,9 @@ export default {
   'people.broadcast.ask': 'End the broadcast for all viewers? It cannot be restarted in this meeting.',
 
   'chat.title': 'Chat',
+  'archive.mark': 'Chat is saved',
+  'archive.mark.recording': 'Chat and recording are saved',
+  'archive.said': 'The chat and recordings are saved to the space of this call, for all its members.',
   'chat.empty.title': 'No messages yet',
   'chat.empty.text': 'Messages are visible to everyone in the meeting and are deleted when it ends.',
   'chat.placeholder': 'Message everyone',
@@ -219,6 +222,7 @@ export default {
 
   'settings.title': 'Settings',
   'settings.devices': 'Devices',
+  'settings.sounds': 'Ringtone and alert sounds',
   'settings.look': 'Appearance',
   'settings.on': 'On',
   'settings.off': 'Off',

@@ -204,6 +204,9 @@ export default {
   'people.broadcast.ask': 'すべての視聴者への配信を終了しますか？この会議では配信を再開できません。',
 
   'chat.title': 'チャット',
+  'archive.mark': 'チャットを保存中',
+  'archive.mark.recording': 'チャットと録画を保存中',
+  'archive.said': 'チャットと録画はこの通話のスペースに保存され、メンバー全員が閲覧できます。',
   'chat.empty.title': 'メッセージはまだありません',
   'chat.empty.text': 'メッセージは会議の参加者全員に表示され、会議が終了すると削除されます。',
   'chat.placeholder': '全員へのメッセージ',
@@ -220,6 +223,7 @@ export default {
 
   'settings.title': '設定',
   'settings.devices': 'デバイス',
+  'settings.sounds': '着信音と通知音',
   'settings.look': '表示',
   'settings.on': 'オン',
   'settings.off': 'オフ',

@@ -1,0 +1,22 @@
+// The parts of a message that a call adds (docs/reference/messaging-api.md#calls).
+
+import type { Plaintext } from './envelope';
+import { isSpaceId } from './wire';
+
+/** A call rings in a space with at most this many members. */
+export const maxRingingMembers = 20;
+
+export type CallContent =
+  | { readonly kind: 'card' }
+  /** `lines` identifies the chat messages that the text is a copy of. */
+  | { readonly kind: 'chat'; readonly lines: readonly string[] }
+  /** `id` is that of the library's entry, and `key` its file key in base64url. */
+  | { readonly kind: 'recording'; readonly id: string; readonly key: string };
+
+export function parseCallContent(value: unknown): CallContent | null {
+  const { kind, lines, id, key } = (value ?? {}) as Plaintext;
+  if (kind === 'card') return { kind };
+  if (kind === 'chat' && Array.isArray(lines)) return { kind, lines: lines.filter((line) => typeof line === 'string') };
+  const isRecording = kind === 'recording' && typeof id === 'string' && isSpaceId(id) && typeof key === 'string' && /^[\w-]{43}$/.test(key);
+  return isRecording ? { kind, id, key } : null;
+}

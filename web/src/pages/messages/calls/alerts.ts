@@ -1,0 +1,74 @@
+// The sounds of calls and messages, and the system notification of a call. They do not depend on
+// rendering, which a hidden tab suspends.
+
+import type { MessagingClient } from '../../../lib/messaging/client';
+import { areSoundsOn, playSound, repeatSound, setSoundsOn } from '../../../lib/sounds';
+import type { Sound } from '../../../lib/sounds';
+import type { MenuEntry } from '../../../ui/components/menu';
+import { t } from '../../../ui/i18n';
+import { c } from '../../../ui/text/calls';
+import { shouldNotify } from '../notifications';
+import { nameOf } from '../people/names';
+import { findRegistration } from '../pushsetup';
+import { pathOfSpace } from '../route';
+import type { Shell } from '../shell';
+import { listParties } from './call';
+import type { Call } from './call';
+import { Phone } from './phone';
+import { tagCall } from './pushnotification';
+
+export function startCalls(app: Shell, client: MessagingClient, signal: AbortSignal): void {
+  const phone = new Phone(app, client, signal);
+  const setSound = runWhileSet<Sound>(signal, repeatSound);
+  const setIncoming = runWhileSet<Call>(signal, (call, ended) => notifyOfCall(client, call, ended).catch(() => undefined));
+  const update = (): void => {
+    const { incoming, attendance } = phone;
+    const outgoing = attendance?.isAlone ? attendance.call.state : null;
+    const isCalling = !outgoing?.answered && listParties(outgoing, 'ringing').length > 0;
+    setIncoming(incoming);
+    if (incoming) setSound(app.state.screen === 'meeting' ? 'waiting' : 'ring');
+    else setSound(isCalling ? 'ringback' : undefined);
+  };
+  client.on('change', update);
+  signal.addEventListener('abort', app.store.subscribe(update));
+  client.on('message', (space, message, isNew) => {
+    if (isNew && app.state.screen !== 'meeting' && shouldNotify(app, client, space, message)) void playSound('message');
+  });
+}
+
+export function listSoundEntries(): MenuEntry[] {
+  return [{ label: t('settings.sounds'), action: 'sounds', glyph: 'sound', toggle: true, checked: areSoundsOn(), run: () => setSoundsOn(!areSoundsOn()) }];
+}
+
+/** Returns a setter. Each new value starts a task, and aborts that of the previous value. */
+function runWhileSet<T>(closed: AbortSignal, task: (value: T, signal: AbortSignal) => Promise<void>): (value: T | undefined) => void {
+  let current: T | undefined;
+  let controller = new AbortController();
+  closed.addEventListener('abort', () => controller.abort());
+  return (value) => {
+    if (value === current) return;
+    controller.abort();
+    [current, controller] = [value, new AbortController()];
+    if (value !== undefined) void task(value, controller.signal);
+  };
+}
+
+/** Fails in mobile browsers, unless there is a service worker. */
+async function notifyOfCall(client: MessagingClient, call: Call, ended: AbortSignal): Promise<void> {
+  const caller = call.card?.sender;
+  if (!caller || document.hasFocus() || !('Notification' in window) || Notification.permission !== 'granted') return;
+  const over = new Promise((resolve) => ended.addEventListener('abort', resolve));
+  if (!client.directory.get(caller)) await client.directory.lookUp(caller);
+  const ringing = await showNotification(call, c('callFrom', { name: nameOf(client, caller) }), { requireInteraction: true });
+  await over;
+  if (call.ownState === 'missed') await showNotification(call, c('missed'), { silent: true });
+  else ringing?.close();
+}
+
+async function showNotification({ spaceId, sequence }: Call, title: string, manner: NotificationOptions): Promise<Notification | undefined> {
+  const options = { ...manner, tag: tagCall(spaceId), data: { path: pathOfSpace(spaceId, 0, sequence), sequence } };
+  const registration = await findRegistration();
+  if (!registration?.active) return Object.assign(new Notification(title, options), { onclick: () => focus() });
+  await registration.showNotification(title, options);
+  return (await registration.getNotifications(options))[0];
+}

@@ -1,0 +1,131 @@
+// Saves a call's chat and recordings to its space, while the meeting shows that to everyone.
+
+import { base64url } from '../../../lib/account/bytes';
+import { Failure, post } from '../../../lib/api';
+import { chatKept } from '../../../lib/meeting/state';
+import type { ChatLine, State } from '../../../lib/meeting/state';
+import type { MessagingClient } from '../../../lib/messaging/client';
+import { hasCode, isTransient, retry, retryDelayMs } from '../../../lib/messaging/transport';
+import { random } from '../../../lib/account/device';
+import { c } from '../../../ui/text/calls';
+import { libraryPath } from '../../meeting/recordings/api';
+import { ownRecording } from '../../meeting/recordings/recorder';
+import type { Shell } from '../shell';
+import type { Call } from './call';
+import { identifyLine, postChatCopy } from './chatcopy';
+
+const announceRetryMs = 5000;
+
+export class Archiver {
+  private readonly app: Shell;
+  private readonly client: MessagingClient;
+  private readonly call: Call;
+  private readonly signedOut: AbortSignal;
+  private readonly unposted = new Map<string, ChatLine>();
+  private readonly posted = new Set<string>();
+  private shown: readonly ChatLine[] = [];
+  private since = Infinity;
+  private announcing = false;
+  private wasInBreakout = false;
+  /** Whether another member in the meeting would post the chat if this page were closed. */
+  private hasStandIn = false;
+  private recording = '';
+
+  constructor(app: Shell, client: MessagingClient, call: Call, signedOut: AbortSignal) {
+    this.app = app;
+    this.client = client;
+    this.call = call;
+    this.signedOut = signedOut;
+  }
+
+  /** Takes each state of the meeting. */
+  update(state: State): void {
+    if (state.encryption.pin === 'zero-trust' || this.call.card?.deleted) {
+      this.unposted.clear();
+    } else if (state.breakout) {
+      this.wasInBreakout = true;
+      this.shown = [];
+    } else {
+      const archivers = state.people.filter((p) => p.archivesSince);
+      const isAnnounced = !this.wasInBreakout && archivers.some((p) => p.id === state.me);
+      if (!isAnnounced) void this.announce();
+      this.collectLines(state.chat, isAnnounced ? Math.min(...archivers.map((p) => p.archivesSince ?? Infinity)) : Infinity);
+      if (isAnnounced && state.recording.active) this.postRecording().catch(() => this.app.notice(c('recordingNotPosted'), 'warn'));
+      const hadStandIn = this.hasStandIn;
+      this.hasStandIn = archivers.some((p) => p.id !== state.me);
+      if (hadStandIn && !this.hasStandIn) void this.postChat();
+    }
+    this.guardUnload();
+  }
+
+  /** Posts the chat after the user has left the meeting. */
+  finish(): void {
+    this.shown = [];
+    this.hasStandIn = false;
+    void this.postChat();
+  }
+
+  private async announce(): Promise<void> {
+    if (this.announcing) return;
+    this.announcing = true;
+    try {
+      await this.app.room.ask('archive', {});
+      this.announcing = this.wasInBreakout = false;
+    } catch {
+      setTimeout(() => { this.announcing = false; }, announceRetryMs);
+    }
+  }
+
+  private collectLines(chat: readonly ChatLine[], since: number): void {
+    if (chat === this.shown && since === this.since) return;
+    const present = new Set(chat.map(identifyLine));
+    const trimmedUntil = chat.length < chatKept ? 0 : chat[0]!.at;
+    for (const line of this.shown) if (line.at > trimmedUntil && !present.has(identifyLine(line))) this.unposted.delete(identifyLine(line));
+    for (const line of chat) {
+      const key = identifyLine(line);
+      if (this.unposted.has(key) || (line.at >= since && !this.posted.has(key))) this.unposted.set(key, line);
+    }
+    this.shown = chat;
+    this.since = since;
+  }
+
+  /** Outlasts a loss of the connection. */
+  private async postChat(failures = 0): Promise<void> {
+    this.guardUnload();
+    const lines = [...this.unposted.values()].sort((a, b) => a.at - b.at);
+    if (lines.length === 0 || this.signedOut.aborted) return;
+    try {
+      const { space } = this.call;
+      if (space) await postChatCopy(space, await this.call.loadCard(), lines);
+    } catch (e) {
+      if (isTransient(e)) return void setTimeout(() => void this.postChat(failures + 1), retryDelayMs(failures));
+      this.app.notice(c('chatNotPosted'), 'warn');
+    }
+    for (const key of lines.map(identifyLine)) {
+      this.unposted.delete(key);
+      this.posted.add(key);
+    }
+    this.guardUnload();
+  }
+
+  /** Posts when the recording starts, so that the post does not depend on how this page ends. */
+  private async postRecording(): Promise<void> {
+    const [own, { space }] = [ownRecording.get(), this.call];
+    if (!own || own.id === this.recording || !space) return;
+    this.recording = own.id;
+    if (space.info.host) throw new Failure('forbidden'); // the library cannot check the members of another installation's space
+    const id = random();
+    const content = { text: c('recordingTitle'), call: { kind: 'recording', id: own.id, key: base64url(own.fileKey) } } as const;
+    await retry(() => post(`${libraryPath}/${own.id}/post`, { space: space.id, message: id }).catch((e: unknown) => {
+      throw hasCode(e, 'not_found') ? new Failure('unavailable') : e; // the entry appears shortly after the start
+    }));
+    await this.client.outbox.add({ id, space: space.id, thread: 0, content, error: '' });
+  }
+
+  private readonly confirmUnload = (event: Event): void => event.preventDefault();
+
+  private guardUnload(): void {
+    if (this.unposted.size > 0 && !this.hasStandIn) addEventListener('beforeunload', this.confirmUnload, { signal: this.signedOut });
+    else removeEventListener('beforeunload', this.confirmUnload);
+  }
+}

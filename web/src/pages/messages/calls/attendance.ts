@@ -1,0 +1,108 @@
+// This tab's part in a call. It lasts as long as the tab shows the call's room.
+
+import { isPerson } from '../../../lib/meeting/state';
+import type { MessagingClient } from '../../../lib/messaging/client';
+import { c } from '../../../ui/text/calls';
+import { nameOf } from '../people/names';
+import type { Shell } from '../shell';
+import { Archiver } from './archiver';
+import { clampDelay } from './call';
+import type { Call } from './call';
+
+/** How long a direct call waits after the other person has left, who may be moving to another device. */
+const hangUpDelayMs = 1500;
+
+export class Attendance {
+  readonly call: Call;
+  readonly room: string;
+  private readonly app: Shell;
+  private readonly client: MessagingClient;
+  private readonly archiver: Archiver;
+  private readonly signedOut: AbortSignal;
+  private joining = false;
+  private wasInMeeting = false;
+  /** Set while the appliance is told that the user is in the call. */
+  private renewal: ReturnType<typeof setTimeout> | undefined;
+  private renewing = false;
+  private renewedAt = -Infinity;
+  private hangUp: ReturnType<typeof setTimeout> | undefined;
+
+  constructor(app: Shell, client: MessagingClient, call: Call, room: string, signedOut: AbortSignal) {
+    this.app = app;
+    this.client = client;
+    this.call = call;
+    this.room = room;
+    this.signedOut = signedOut;
+    this.archiver = new Archiver(app, client, call, signedOut);
+  }
+
+  get isOver(): boolean {
+    return this.signedOut.aborted || this.app.state.linkedRoom !== this.room;
+  }
+
+  get isInMeeting(): boolean {
+    return !this.isOver && this.app.state.screen === 'meeting';
+  }
+
+  /** Whether nobody else is in the meeting or waits for it. */
+  get isAlone(): boolean {
+    const { people, knocks, breakouts, calls } = this.app.state;
+    return this.isInMeeting && people.filter(isPerson).length <= 1 && knocks.length + breakouts.rooms.length + calls.length === 0;
+  }
+
+  /** Enters the meeting. The user counts as present meanwhile, also while the browser asks for the devices. */
+  async join(link: string, camera?: boolean): Promise<void> {
+    this.joining = true;
+    this.scheduleRenewal();
+    await this.app.navigation.joinCall(link, { camera }).finally(() => { this.joining = false; });
+    this.update();
+  }
+
+  /** Takes each change of the meeting or of the call. */
+  update(): void {
+    const { call, isInMeeting } = this;
+    if (isInMeeting) this.archiver.update(this.app.state);
+    else if (this.wasInMeeting) this.archiver.finish();
+    this.wasInMeeting = isInMeeting;
+    if (isInMeeting || (this.joining && !this.isOver)) {
+      const isOutdated = call.state && (call.ownState !== 'joined' || (this.hasCompany && !call.state.answered));
+      if (this.renewal === undefined || (isOutdated && performance.now() - this.renewedAt > 1000)) this.renew();
+    } else if (this.renewal !== undefined) {
+      clearTimeout(this.renewal);
+      this.renewal = undefined;
+      call.change('leave').catch(() => undefined); // the lease expires
+    }
+    this.followPeer();
+  }
+
+  private get hasCompany(): boolean {
+    return this.isInMeeting && this.app.state.people.filter(isPerson).length > 1;
+  }
+
+  private renew(): void {
+    this.scheduleRenewal();
+    if (this.renewing) return;
+    this.renewing = true;
+    this.renewedAt = performance.now();
+    this.call.change('renew', this.hasCompany).catch(() => undefined).finally(() => { this.renewing = false; });
+  }
+
+  // An answer lengthens the interval before this tab has the longer lease, so the timer is never postponed.
+  private scheduleRenewal(): void {
+    clearTimeout(this.renewal);
+    this.renewal = setTimeout(() => this.renew(), clampDelay(this.call.state?.renewInMs));
+  }
+
+  /** Ends a direct call that the other person has declined, missed or left. */
+  private followPeer(): void {
+    const { app, call: { space, state } } = this;
+    const peer = state?.parties.find((party) => party.account === space?.info.peer);
+    if (!peer || peer.state === 'ringing' || peer.state === 'joined' || !this.isAlone || app.state.link !== 'open') {
+      clearTimeout(this.hangUp);
+      this.hangUp = undefined;
+      return;
+    }
+    const text = state?.answered ? c('ended') : c(peer.state === 'declined' ? 'declinedBy' : 'noAnswerFrom', { names: nameOf(this.client, peer.account) });
+    this.hangUp ??= setTimeout(() => app.navigation.endCall(text), hangUpDelayMs);
+  }
+}
