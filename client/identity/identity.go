@@ -94,6 +94,12 @@ func (c *Client) Bootstrap(ctx context.Context, email string) (out wire.Bootstra
 	return out, err
 }
 
+// Enroll marks this device as managed, with an organization's enrollment token. Call it during a
+// session, or at most an hour before signing in.
+func (c *Client) Enroll(ctx context.Context, token string) error {
+	return c.send(ctx, http.MethodPut, "/v1/session/enrollment", "", map[string]string{"token": token}, nil)
+}
+
 // SignUp creates an account and signs this device in.
 func (c *Client) SignUp(ctx context.Context, with wire.SignUp) (wire.Session, error) {
 	return c.open(ctx, "/v1/accounts", with)

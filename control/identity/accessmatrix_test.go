@@ -64,6 +64,12 @@ var accessRules = map[string]accessRule{
 	"get-second-factor-policy":    {path: "/v1/second-factor-policy", roles: allRoles},
 	"change-second-factor-policy": {path: "/v1/second-factor-policy", body: `{"required":"none"}`, roles: accountAdmins},
 
+	"get-device-policy":       {path: "/v1/device-policy", roles: allRoles},
+	"change-device-policy":    {path: "/v1/device-policy", body: `{"lockSeconds":0,"unmanaged":"allow"}`, roles: accountAdmins},
+	"list-enrollment-tokens":  {path: "/v1/enrollment-tokens", roles: accountOfficers},
+	"create-enrollment-token": {path: "/v1/enrollment-tokens", body: `{"name":"Laptops"}`, roles: accountAdmins},
+	"revoke-enrollment-token": {path: "/v1/enrollment-tokens/{enrollmentToken}", roles: accountAdmins},
+
 	"list-users":             {path: "/v1/users", roles: accountOfficers},
 	"get-user":               {path: "/v1/users/{user}", roles: accountOfficers},
 	"change-user":            {path: "/v1/users/{user}", body: `{"state":"disabled"}`, roles: accountOfficers},
@@ -220,6 +226,8 @@ func (f *accessFixtures) create(name string) string {
 		owner, session := f.join(f.admin, f.expand("user{n}"))
 		f.owner, f.objects["{device}"] = owner, session.Device.ID
 		return session.User.ID
+	case "{enrollmentToken}":
+		return createEnrollmentToken(f.rig, f.admin).ID
 	case "{admin}":
 		return f.prepare(&f.admin, http.MethodGet, "/v1/me", "")
 	case "{deletedUser}":

@@ -7,6 +7,7 @@ import (
 
 	"github.com/sotto-edge/sotto/internal/feature/identity/accounts"
 	"github.com/sotto-edge/sotto/internal/feature/identity/core"
+	"github.com/sotto-edge/sotto/internal/feature/identity/devicepolicy"
 	"github.com/sotto-edge/sotto/internal/feature/identity/devices"
 	"github.com/sotto-edge/sotto/internal/feature/identity/flow"
 	"github.com/sotto-edge/sotto/internal/feature/identity/grants"
@@ -50,7 +51,7 @@ func (h *housekeeping) runOnce(ctx context.Context) error {
 		}
 		for _, deleteExpired := range []func(*store.Tx, time.Time) error{
 			core.DeleteExpiredChanges, accounts.DeleteExpiredCodes, flow.DeleteExpired, grants.DeleteExpired, provisioning.DeleteExpired, devices.DeleteExpired,
-			status.DeleteExpired,
+			status.DeleteExpired, devicepolicy.DeleteExpired,
 		} {
 			if err := deleteExpired(tx, now); err != nil {
 				return err

@@ -40,6 +40,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/feature/identity/bots"
 	"github.com/sotto-edge/sotto/internal/feature/identity/core"
 	"github.com/sotto-edge/sotto/internal/feature/identity/credentials"
+	"github.com/sotto-edge/sotto/internal/feature/identity/devicepolicy"
 	"github.com/sotto-edge/sotto/internal/feature/identity/devices"
 	"github.com/sotto-edge/sotto/internal/feature/identity/directory"
 	"github.com/sotto-edge/sotto/internal/feature/identity/factors"
@@ -187,6 +188,7 @@ func connectParts(cfg Config, c *core.Core, tasks *run.Group) *Service {
 	for _, part := range []interface{ Register(huma.API) }{
 		keys, tokens.NewFeed(c, keys, tasks), auditlog.New(c), groups.New(c), switches.New(c), directory.New(c, cfg.Peers), photos.New(c),
 		devices.New(c, sessions, grants.AuthorizeRefresh), wipes,
+		devicepolicy.NewSettings(c), devicepolicy.NewEnrollments(c, wrapper), devicepolicy.NewLocks(c, wrapper, sessions),
 		s.organisations, users, passwords, accounts.NewInvitations(c, codes), accounts.NewSupport(c),
 		factors.NewSelfService(c, flows, passwords, factorStore), factors.NewAdmin(c, sessions, factorStore),
 		signin.New(c, lockouts, codes, passwords, challenges, finisher, providers.SignInPolicy{}, cfg.KeyService),

@@ -72,6 +72,7 @@ type UserDevice struct {
 	User     string `json:"user"`
 	UserName string `json:"userName"`
 	Email    string `json:"email"`
+	Managed  bool   `json:"managed,omitempty" doc:"Whether the device is enrolled."`
 }
 
 // UserDevices is a page of the signed-in devices of an organisation.

@@ -49,6 +49,8 @@ type Session struct {
 	Attestation  string `json:"attestation" doc:"Signed statement that the device key belongs to the account, for other participants of encrypted meetings. It grants no access."`
 
 	DisabledFeatures []string `json:"disabledFeatures,omitempty" doc:"Features that are turned off for the account."`
+	LockSeconds      int64    `json:"lockSeconds,omitempty" doc:"Idle time in seconds after which the client must ask for a PIN or a passkey. Omitted: no lock."`
+	Restricted       bool     `json:"restricted,omitempty" doc:"The device is unmanaged, and the client must not offer copying or downloads."`
 }
 
 // Person is a user as he sees himself.

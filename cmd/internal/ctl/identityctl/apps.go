@@ -74,8 +74,7 @@ func (c *Apps) buildConfig(streams ctl.Streams) (cfg messaging.Config, err error
 		return cfg, err
 	}
 	cfg.SignIn = func(ctx context.Context, account *identity.Client) error {
-		_, err := account.SignInWithCode(ctx, wire.SignIn{Email: c.User, Password: strings.TrimRight(string(secret), "\r\n"), DeviceName: "sotto apps"}, c.ReadCode)
-		return err
+		return c.SignIn(ctx, account, wire.SignIn{Email: c.User, Password: strings.TrimRight(string(secret), "\r\n"), DeviceName: "sotto apps"})
 	}
 	return cfg, err
 }

@@ -57,6 +57,9 @@ type Commands struct {
 		Remove devicesRemove `cmd:"" help:"Sign out one of a user's devices, or all of them."`
 		Wipe   devicesWipe   `cmd:"" help:"Sign out one of a user's devices, or all of them, and have it erase its local data."`
 		Wipes  devicesWipes  `cmd:"" help:"List remote wipes and whether the devices have confirmed them."`
+
+		Policy devicesPolicy      `cmd:"" help:"Show or change the application lock and the access of unmanaged devices."`
+		Tokens enrollmentCommands `cmd:"" help:"Manage the tokens that enroll managed devices."`
 	} `cmd:"" help:"Manage signed-in devices."`
 	Features featureCommands `cmd:"" help:"Turn features on or off for an organization, a group or a user."`
 	Policy   struct {

@@ -7,6 +7,8 @@ import (
 	"os"
 	"time"
 
+	"github.com/sotto-edge/sotto/client/identity"
+	"github.com/sotto-edge/sotto/control/identity/wire"
 	"github.com/sotto-edge/sotto/internal/feature/identity/totp"
 )
 
@@ -14,6 +16,19 @@ import (
 type SecondFactorFlags struct {
 	Code        string `xor:"second-factor" help:"TOTP code or recovery code, if the account has a second factor."`
 	TOTPKeyFile string `xor:"second-factor" name:"totp-key-file" help:"File with the account's TOTP key in base32, for unattended use." placeholder:"FILE"`
+
+	EnrollmentToken string `env:"SOTTO_ENROLLMENT_TOKEN" help:"Enrollment token, if the organization admits only managed devices." placeholder:"TOKEN"`
+}
+
+// SignIn signs a client in with a password and with what the flags provide.
+func (f SecondFactorFlags) SignIn(ctx context.Context, c *identity.Client, credentials wire.SignIn) error {
+	if f.EnrollmentToken != "" {
+		if err := c.Enroll(ctx, f.EnrollmentToken); err != nil {
+			return err
+		}
+	}
+	_, err := c.SignInWithCode(ctx, credentials, f.ReadCode)
+	return err
 }
 
 // ReadCode returns the code to sign in with.

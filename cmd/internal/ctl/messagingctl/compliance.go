@@ -60,8 +60,7 @@ func (f officerFlags) newClientConfig() (cfg messaging.Config, err error) {
 	}
 	cfg = messaging.Config{URL: f.Server, Transport: egress.NewTransport(trust)}
 	cfg.SignIn = func(ctx context.Context, c *identity.Client) error {
-		_, err := c.SignInWithCode(ctx, wire.SignIn{Email: f.Email, Password: strings.TrimRight(string(password), "\r\n"), DeviceName: "sotto compliance"}, f.ReadCode)
-		return err
+		return f.SignIn(ctx, c, wire.SignIn{Email: f.Email, Password: strings.TrimRight(string(password), "\r\n"), DeviceName: "sotto compliance"})
 	}
 	if f.IdentityRoots != "" {
 		cfg.Roots, err = certfile.LoadPool(f.IdentityRoots)

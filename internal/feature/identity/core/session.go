@@ -84,6 +84,9 @@ func VerifySession(tx *store.Tx, device string, e *Entry) (d Device, a Account, 
 	if err == nil {
 		err = EnforceFactorPolicy(tx, a, d, *e)
 	}
+	if err == nil {
+		err = EnforceDevicePolicy(tx, a, d, *e, Unauthorized)
+	}
 	return d, a, p, err
 }
 

@@ -19,7 +19,8 @@ import (
 )
 
 // CROSS JOIN keeps SQLite from starting with the devices.
-var searchDevices = core.Domain.Query(`SELECT d.id, d.name, d.created, d.seen, a.id, a.name, a.email
+var searchDevices = core.Domain.Query(`SELECT d.id, d.name, d.created, d.seen, a.id, a.name, a.email,
+		EXISTS (SELECT 1 FROM id_enrollment e JOIN id_enrollment_token t ON t.id = e.token WHERE e.thumbprint = d.proof AND t.organisation = ?)
 		FROM (SELECT id, name, email FROM id_account WHERE organisation = ? AND email >= ? AND ` + search.MatchAccount + `) AS a CROSS JOIN id_device d
 		WHERE d.account = a.id AND d.closed = 0 AND (a.email > ? OR d.id > ?) ORDER BY a.email, d.id LIMIT ?`)
 
@@ -185,10 +186,10 @@ func (s *Service) listDevices(ctx context.Context, in *devicePage) (wire.UserDev
 	}
 	device, email, _ := strings.Cut(in.After, ":")
 	return core.Read(ctx, s.core, func(tx *store.Tx) (wire.UserDevices, error) {
-		args := slices.Concat([]any{organisation, email}, search.ToMatchArguments(in.Search), []any{email, device, in.Limit + 1})
+		args := slices.Concat([]any{organisation, organisation, email}, search.ToMatchArguments(in.Search), []any{email, device, in.Limit + 1})
 		found, err := store.All(tx, searchDevices, args, func(row store.Row) (d wire.UserDevice, err error) {
 			var created, seen int64
-			err = row.Scan(&d.ID, &d.Name, &created, &seen, &d.User, &d.UserName, &d.Email)
+			err = row.Scan(&d.ID, &d.Name, &created, &seen, &d.User, &d.UserName, &d.Email, &d.Managed)
 			d.Created, d.Seen, d.Current = store.Time(created), store.Time(seen), d.ID == core.CallerOf(ctx).Device.ID
 			return d, err
 		})

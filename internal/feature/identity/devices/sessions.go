@@ -113,6 +113,10 @@ func (s *Sessions) IssueTokens(tx *store.Tx, a core.Account, d core.Device, p po
 	if err != nil {
 		return nil, err
 	}
+	rules, err := core.ResolveDevicePolicy(tx, a, d)
+	if err != nil {
+		return nil, err
+	}
 	lifetime := limitTokenLifetime(p, d, now)
 	claims := token.Claims{
 		Audience: token.KMS, ID: id.New("t_"), Expires: now.Add(lifetime), Subject: a.ID, Domain: a.Organisation, Device: d.ID, Proof: d.Thumbprint,
@@ -155,6 +159,7 @@ func (s *Sessions) IssueTokens(tx *store.Tx, a core.Account, d core.Device, p po
 	return &wire.Session{
 		Attestation: attested, KMSToken: forKMS, CloudToken: forCloud, RefreshToken: s.formatRefreshToken(d.ID, d.Generation), ExpiresIn: int(lifetime / time.Second),
 		Domain: a.Organisation, User: a.ToPerson(), Device: wire.Named{ID: d.ID, Name: d.Name}, IdleSeconds: p.IdleSeconds, DisabledFeatures: disabledFeatures,
+		LockSeconds: rules.LockSeconds, Restricted: rules.Unmanaged != core.UnmanagedAllow,
 	}, nil
 }
 

@@ -26,6 +26,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/control/supervisor"
 	"github.com/sotto-edge/sotto/internal/datadir"
 	"github.com/sotto-edge/sotto/internal/dpop"
+	"github.com/sotto-edge/sotto/internal/feature/identity/managedconfig"
 	"github.com/sotto-edge/sotto/internal/feature/identity/samlpost"
 	"github.com/sotto-edge/sotto/internal/issuer"
 	"github.com/sotto-edge/sotto/internal/run"
@@ -217,6 +218,7 @@ func (l *Link) writeTrustRoots(w http.ResponseWriter, roots [][]byte, err error)
 func (l *Link) Mount(mux *http.ServeMux) {
 	mux.Handle("POST "+samlpost.Path, samlpost.Handler())
 	mux.HandleFunc("GET /api/v1/identity", l.serveTrustRoots)
+	mux.HandleFunc("GET "+managedconfig.Path, managedconfig.ServeDocument)
 	mux.Handle(l.Relay.Pattern(), l.Relay)
 }
 

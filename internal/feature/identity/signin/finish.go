@@ -2,8 +2,10 @@ package signin
 
 import (
 	"errors"
+	"net/http"
 
 	"github.com/sotto-edge/sotto/control/identity/wire"
+	"github.com/sotto-edge/sotto/control/problem"
 	"github.com/sotto-edge/sotto/internal/feature/identity/core"
 	"github.com/sotto-edge/sotto/internal/feature/identity/devices"
 	"github.com/sotto-edge/sotto/internal/feature/identity/factors"
@@ -23,6 +25,10 @@ func NewFinisher(core *core.Core, sessions *devices.Sessions, challenges *factor
 	return &Finisher{core: core, sessions: sessions, challenges: challenges}
 }
 
+func errUnmanaged() *problem.Problem {
+	return problem.Coded(http.StatusForbidden, "device_unmanaged", "the organization admits only managed devices", "sign in on a device that has its enrollment token")
+}
+
 // Finish signs the device in, or begins the second-factor step if the account needs one. It refuses
 // a deleted or disabled account and writes the audit record. Every sign-in of a person ends here.
 func (f *Finisher) Finish(tx *store.Tx, proof factors.Authentication) (wire.SignInStep, error) {
@@ -36,6 +42,9 @@ func (f *Finisher) Finish(tx *store.Tx, proof factors.Authentication) (wire.Sign
 		return wire.SignInStep{}, err
 	case a.State != core.Active:
 		return wire.SignInStep{}, core.Refuse(e, core.CauseDisabled, errSignInFailed())
+	}
+	if err := core.EnforceDevicePolicy(tx, a, core.Device{Thumbprint: proof.Thumbprint}, e, errUnmanaged); err != nil {
+		return wire.SignInStep{}, err
 	}
 	if !proof.MultiFactor {
 		if step, err := f.challenges.Begin(tx, proof); err != nil || step != nil {
