@@ -109,7 +109,7 @@ func (s *Schedule) Find(ctx context.Context, room string) (wire.Schedule, error)
 	return s.describeAll(ctx, e)
 }
 
-// Cancel deletes a meeting of the calling account and closes its room to further joins.
+// Cancel cancels a meeting of the calling account and closes its room to further joins.
 func (s *Schedule) Cancel(ctx context.Context, room string) error {
 	account, err := s.requireAccount(ctx)
 	if err != nil {
@@ -160,7 +160,7 @@ func (s *Schedule) Calendar(ctx context.Context, room, origin string) ([]byte, e
 	if err != nil {
 		return nil, s.svc.public(err, "read the schedule")
 	}
-	series, err := recurrence.Expand(e.ScheduleRequest)
+	event, err := e.buildEvent()
 	if err != nil {
 		return nil, s.svc.public(err, "read the schedule")
 	}
@@ -173,11 +173,20 @@ func (s *Schedule) Calendar(ctx context.Context, room, origin string) ([]byte, e
 	if u, err := url.Parse(origin); err == nil {
 		dialIn = FindDialIn(ctx, s.svc, u.Hostname())
 	}
-	return ical.Append(nil, ical.Event{
-		UID: e.uid, Stamp: time.Now(), Start: series.Starts[0], End: series.Starts[0].Add(e.length()),
-		Summary: e.Title, Description: link + "\n" + e.code + DescribeDialIn(dialIn, e.code, policy), URL: link,
+	event.Description, event.URL = link+"\n"+e.code+DescribeDialIn(dialIn, e.code, policy), link
+	return ical.Append(nil, event), nil
+}
+
+// buildEvent returns the calendar event without the ways to join.
+func (e scheduleEntry) buildEvent() (ical.Event, error) {
+	series, err := recurrence.Expand(e.ScheduleRequest)
+	if err != nil {
+		return ical.Event{}, err
+	}
+	return ical.Event{
+		UID: e.uid, Sequence: e.revision, Stamp: time.Now(), Start: series.Starts[0], End: series.Starts[0].Add(e.length()), Summary: e.Title,
 		Recurrence: ical.Recurrence{Rule: series.Rule, Zone: series.Zone, FirstLocal: series.FirstLocal, Last: series.Last()},
-	}), nil
+	}, nil
 }
 
 func (s *Schedule) requireAccount(ctx context.Context) (string, error) {

@@ -18,7 +18,7 @@ const (
 )
 
 const (
-	scheduleColumns = `room, account, uid, code, title, local_start, time_zone, minutes, repeat_rule, repeat_until, ends`
+	scheduleColumns = `room, account, uid, code, title, local_start, time_zone, minutes, repeat_rule, repeat_until, ends, revision`
 	roomIsOpen      = `NOT EXISTS (SELECT 1 FROM closed_room WHERE closed_room.room = scheduled_meeting.room)`
 )
 
@@ -26,8 +26,9 @@ var (
 	selectScheduledRoom    = Domain.Query(`SELECT ` + scheduleColumns + ` FROM scheduled_meeting WHERE room = ? AND ends > ?`)
 	selectScheduledAccount = Domain.Query(`SELECT ` + scheduleColumns + ` FROM scheduled_meeting WHERE account = ? AND ends > ? AND ` + roomIsOpen)
 	countScheduled         = Domain.Query(`SELECT COUNT(*) FROM scheduled_meeting WHERE account = ?`)
-	insertScheduled        = Domain.Query(`INSERT INTO scheduled_meeting (` + scheduleColumns + `) VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)`)
-	deleteScheduledRoom    = Domain.Query(`DELETE FROM scheduled_meeting WHERE room = ?`)
+	insertScheduled        = Domain.Query(`INSERT INTO scheduled_meeting (` + scheduleColumns + `) VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, 0)`)
+	deleteScheduledRoom    = Domain.Query(`DELETE FROM scheduled_meeting WHERE room = ? AND NOT EXISTS (SELECT 1 FROM scheduled_invitee i WHERE i.room = scheduled_meeting.room)`)
+	advanceRevision        = Domain.Query(`UPDATE scheduled_meeting SET revision = revision + 1 WHERE room = ?`)
 	deleteScheduledExpired = Domain.Query(`DELETE FROM scheduled_meeting WHERE ends <= ?`)
 	deleteScheduledPast    = Domain.Query(`DELETE FROM scheduled_meeting WHERE account = ? AND (ends <= ? OR NOT (` + roomIsOpen + `))`)
 )
@@ -39,6 +40,7 @@ type scheduleEntry struct {
 	wire.ScheduleRequest
 	room, account, uid, code string
 	ends                     time.Time
+	revision                 int64
 }
 
 func (e scheduleEntry) length() time.Duration { return time.Duration(e.Minutes) * time.Minute }
@@ -85,10 +87,13 @@ func (s scheduleStore) insert(ctx context.Context, e scheduleEntry) error {
 	})
 }
 
-// cancel deletes a scheduled meeting and closes its room.
+// cancel closes the room of a scheduled meeting. It deletes the meeting unless invitees have to be told.
 func (s scheduleStore) cancel(ctx context.Context, room string) error {
 	return s.rooms.db.Update(ctx, func(tx *store.Tx) error {
 		if _, err := tx.Exec(deleteScheduledRoom, room); err != nil {
+			return err
+		}
+		if _, err := tx.Exec(advanceRevision, room); err != nil {
 			return err
 		}
 		_, err := tx.Exec(closeRoom, room, store.Micros(time.Now()))
@@ -121,10 +126,13 @@ func (s scheduleStore) query(ctx context.Context, q store.Query, key string, end
 	return entries, err
 }
 
-func scanScheduleEntry(row store.Row) (e scheduleEntry, err error) {
+func scanScheduleEntry(row store.Row) (scheduleEntry, error) { return scanScheduleColumns(row) }
+
+// scanScheduleColumns reads scheduleColumns, and any further columns into more.
+func scanScheduleColumns(row store.Row, more ...any) (e scheduleEntry, err error) {
 	var minutes, ends int64
 	var repeat string
-	err = row.Scan(&e.room, &e.account, &e.uid, &e.code, &e.Title, &e.Start, &e.TimeZone, &minutes, &repeat, &e.RepeatUntil, &ends)
+	err = row.Scan(append([]any{&e.room, &e.account, &e.uid, &e.code, &e.Title, &e.Start, &e.TimeZone, &minutes, &repeat, &e.RepeatUntil, &ends, &e.revision}, more...)...)
 	e.Minutes, e.Repeat, e.ends = int(minutes), wire.Recurrence(repeat), store.Time(ends)
 	return e, err
 }

@@ -103,7 +103,7 @@ func New(svc *signaling.Service, cfg Config, log *slog.Logger) *Handler {
 
 // Patterns are the paths to mount the Handler at.
 func Patterns() []string {
-	return []string{"/ws", "/api/v1/meetings", "/api/v1/meetings/", "/api/v1/codes", "/api/v1/schedule", "/api/v1/address", "/api/v1/dial-in", "/api/v1/access"}
+	return []string{"/ws", "/api/v1/meetings", "/api/v1/meetings/", "/api/v1/codes", "/api/v1/schedule", "/api/v1/schedule/invitations", "/api/v1/address", "/api/v1/dial-in", "/api/v1/access"}
 }
 
 // ServeHTTP implements http.Handler.

@@ -3,6 +3,7 @@ package ical
 
 import (
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 	"unicode/utf8"
@@ -17,6 +18,8 @@ type Event struct {
 	Description string
 	URL         string // where it takes place
 	Recurrence  Recurrence
+	Sequence    int64 // the revision (RFC 5545 §3.8.7.4)
+	Cancelled   bool
 }
 
 // Append appends the calendar with the event to dst. It has no METHOD: those of RFC 5546 want an organizer with an address.
@@ -31,6 +34,24 @@ func Append(dst []byte, e Event) []byte {
 		{"DTSTAMP", utc(e.Stamp)},
 	}, describeTimes(e), [][2]string{
 		{"SUMMARY", escape(e.Summary)},
+	}, describeDetails(e), [][2]string{
+		{"END", "VEVENT"},
+		{"END", "VCALENDAR"},
+	}) {
+		dst = fold(dst, l[0]+":"+l[1])
+	}
+	return dst
+}
+
+// describeDetails returns the revision, followed by the cancellation or by the location and a reminder.
+func describeDetails(e Event) (lines [][2]string) {
+	if e.Sequence > 0 {
+		lines = append(lines, [2]string{"SEQUENCE", strconv.FormatInt(e.Sequence, 10)})
+	}
+	if e.Cancelled {
+		return append(lines, [2]string{"STATUS", "CANCELLED"})
+	}
+	return append(lines, [][2]string{
 		{"DESCRIPTION", escape(e.Description)},
 		{"LOCATION", escape(e.URL)},
 		{"URL", strings.Map(printable, e.URL)},
@@ -39,12 +60,7 @@ func Append(dst []byte, e Event) []byte {
 		{"DESCRIPTION", escape(e.Summary)},
 		{"TRIGGER", "-PT5M"},
 		{"END", "VALARM"},
-		{"END", "VEVENT"},
-		{"END", "VCALENDAR"},
-	}) {
-		dst = fold(dst, l[0]+":"+l[1])
-	}
-	return dst
+	}...)
 }
 
 // utc is a time in the form that needs no time zone (RFC 5545 §3.3.5, form 2).

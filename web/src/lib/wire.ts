@@ -2018,6 +2018,38 @@ export interface ScheduledMeeting {
   hostToken?: string;
 }
 
+/** ScheduleSettings is what an organizer can edit, in GET and PUT /api/v1/meetings/{room}/schedule/settings. */
+export interface ScheduleSettings {
+  /** Without guarded and admitColleagues, which belong to the room. */
+  meeting: ScheduleRequest;
+  /** IDs of users of the organizer's organization. At most 100 items. */
+  invitees: string[];
+}
+
+/** Invitations is the response to GET /api/v1/schedule/invitations. */
+export interface Invitations {
+  invitations: Invitation[];
+}
+
+/** Invitation is a scheduled meeting as an invitee sees it. */
+export interface Invitation {
+  meeting: ScheduledMeeting;
+  /** ID of the organizer's account. */
+  organizer: string;
+  /** Increases when the meeting changes. */
+  revision: number;
+  /** "invited", "changed" or "cancelled". Omitted once the invitee has acknowledged it. */
+  notice?: string;
+}
+
+/** InvitationReply is the body of POST /api/v1/meetings/{room}/schedule/reply. */
+export interface InvitationReply {
+  /** The revision that the invitee has seen. */
+  revision: number;
+  /** Decline the invitation, or dismiss a cancelled one. */
+  remove?: boolean;
+}
+
 /** MeetingAccess is the response to GET /api/v1/access: what the caller may do without a bearer token. */
 export interface MeetingAccess {
   create: boolean;

@@ -1,5 +1,5 @@
 import type { When } from '../route';
-import type { Recurrence } from '../wire';
+import type { Invitation, Recurrence } from '../wire';
 
 /** A meeting that was scheduled. */
 export interface Plan extends When {
@@ -8,4 +8,5 @@ export interface Plan extends When {
   code: string;
   stored?: boolean; // by the server, for an account; otherwise by this browser
   series?: { repeat: Recurrence; lastAt: number };
+  invitation?: Omit<Invitation, 'meeting'>; // another account is the organizer
 }

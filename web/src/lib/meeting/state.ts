@@ -147,7 +147,7 @@ export type Action =
   | { type: 'planned'; plan: Plan }
   | { type: 'schedule'; room: string; plan: Plan | null } // also announces a new list of the account's meetings
   | { type: 'hostTokens' } // the host tokens of this browser may have changed
-  | { type: 'shareOrigin' } // the origin of shared links may have changed
+  | { type: 'shareOrigin' | 'invitations' } // the origin of shared links may have changed
   | { type: 'over'; over: Over; code?: string }
   | { type: 'devices'; devices: Devices }
   | { type: 'own'; source: OwnSource; set: Partial<Own> }
@@ -241,6 +241,7 @@ export function reduce(s: State, a: Action): State {
       return a.room === s.room ? { ...s, scheduled: a.plan, code: a.plan?.code ?? s.code } : s;
     case 'hostTokens':
     case 'shareOrigin':
+    case 'invitations':
       return { ...s };
     case 'planned':
       return { ...s, planned: a.plan };

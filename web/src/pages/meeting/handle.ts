@@ -38,7 +38,7 @@ export function testHandle(app: App) {
     get stats() { return room.stats; },
 
     goTo: (link: string) => app.meetings.goTo(link),
-    schedule: (...what: Parameters<App['meetings']['schedule']>) => app.meetings.schedule(...what),
+    schedule: (...what: Parameters<App['meetings']['schedule']>) => app.meetings.schedule(...what).then((plan) => plan && app.store.dispatch({ type: 'planned', plan })),
     newMeeting: (ownerToken?: string) => app.meetings.start(ownerToken),
     setName: (name: string) => app.setName(name),
     join: () => app.join(),

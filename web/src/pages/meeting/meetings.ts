@@ -13,6 +13,7 @@ import { calendarOf, codeOf, fingerprintOfLink, hostLinkOf, linkOf, pinOfLink, r
 import type { When } from '../../lib/route';
 import { AccountSchedule, cleanTitle } from './schedule/accountschedule';
 import type { Repetition } from './schedule/accountschedule';
+import type { InvitationList } from './schedule/invitations';
 import { eraseHostTokens, hostToken, rememberHost, replaceHost } from '../../lib/hosttokens';
 import { forgetPlan, plans, rememberPlan } from '../../lib/settings';
 import { refreshShareOrigin, shareOrigin } from '../../lib/sharing';
@@ -30,6 +31,8 @@ interface MeetingsContext extends ControllerContext {
 }
 
 export class Meetings {
+  /** Loaded for a signed-in user. */
+  invitations: InvitationList | undefined;
   private readonly app: MeetingsContext;
   private readonly accountSchedule: AccountSchedule;
   private account = '';
@@ -57,6 +60,7 @@ export class Meetings {
   /** Loads what the start page or the preview shows from the server. */
   refresh(): void {
     void this.accountSchedule.refresh();
+    void this.invitations?.refresh();
     void refreshDialIn(this.app.store);
     void refreshShareOrigin().then(() => this.app.store.dispatch({ type: 'shareOrigin' }));
   }
@@ -67,11 +71,19 @@ export class Meetings {
     if (email === '') void eraseHostTokens();
     this.account = email;
     this.accountSchedule.setSignedIn(email !== '');
+    this.invitations?.close();
+    this.invitations = undefined;
+    if (email) this.followInvitations().catch((e: unknown) => trace('invitations not loaded', String(e)));
+  }
+
+  private async followInvitations(): Promise<void> {
+    const module = await import('./schedule/invitations');
+    if (this.account) this.invitations ??= new module.InvitationList(this.app);
   }
 
   /** The upcoming meetings of the account and of this browser, the next one first. */
   listUpcoming(): Plan[] {
-    return [...this.accountSchedule.upcoming, ...plans()].sort((a, b) => a.at - b.at);
+    return [...this.accountSchedule.upcoming, ...this.invitations?.plans ?? [], ...plans()].sort((a, b) => a.at - b.at);
   }
 
   /**
@@ -85,7 +97,6 @@ export class Meetings {
       : await this.scheduleInBrowser(name, at, minutes, ownerToken);
     if (!plan) return null;
     this.free();
-    this.app.store.dispatch({ type: 'planned', plan });
     return plan;
   }
 

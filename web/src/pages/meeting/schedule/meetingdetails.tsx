@@ -7,30 +7,42 @@ import { linkOf } from '../../../lib/route';
 import { Button } from '../../../ui/components/button';
 import { Icon } from '../../../ui/components/icon';
 import { describeSeries, period } from '../../../ui/i18n';
+import { t as scheduleText } from '../../../ui/text/schedule';
 import { t } from '../../../ui/text/start';
+import { useInitialLoad } from '../../account/initialload';
 import { askToResetLinks } from '../links/asktoreset';
 import { timeInLink } from '../meetings';
 import { describeDialIn } from '../telephone/dialing';
 import type { ViewProps } from '../viewprops';
 import { OrganizerActions } from './organizeractions';
+import { loadSettings } from './settings';
+import type { MeetingSettings } from './settings';
 
-export function MeetingDetails({ app, state, meeting }: ViewProps & { meeting: Plan }): VNode {
-  const { room, title, series, code, stored } = meeting;
+export function MeetingCard({ state, meeting }: Pick<ViewProps, 'state'> & { meeting: Plan }): VNode {
+  const { room, title, series, code, invitation } = meeting;
+  const waysToJoin = [linkOf(room, timeInLink(meeting)), code && t('people.code', { code }), ...describeDialIn(state.dialIn, code)];
+  return (
+    <div class="plan-card">
+      <Icon name="calendar" />
+      <div>
+        <h3>{title}</h3>
+        <p>{period(meeting)}</p>
+        {series && <p class="series">{describeSeries(series)}</p>}
+        {invitation?.notice !== 'cancelled' && waysToJoin.filter(Boolean).map((line) => <p key={line} class="code">{line}</p>)}
+      </div>
+    </div>
+  );
+}
+
+export function MeetingDetails({ app, state, meeting, onEdit }: ViewProps & { meeting: Plan; onEdit: (settings: MeetingSettings) => void }): VNode {
+  const { room, stored } = meeting;
+  const names = useInitialLoad(async () => (stored ? loadSettings(app.account, room) : null)).data?.invitees.map(({ name }) => name).join(', ');
   const copyButton = useRef<HTMLButtonElement>(null);
   useLayoutEffect(() => copyButton.current?.focus(), []); // autofocus has no effect in a dialog that is already open
   return (
     <div class="stack planned">
-      <div class="plan-card">
-        <Icon name="calendar" />
-        <div>
-          <h3>{title}</h3>
-          <p>{period(meeting)}</p>
-          {series && <p class="series">{describeSeries(series)}</p>}
-          <p class="code">{linkOf(room, timeInLink(meeting))}</p>
-          {code && <p class="code">{t('people.code', { code })}</p>}
-          {describeDialIn(state.dialIn, code).map((line) => <p key={line} class="code">{line}</p>)}
-        </div>
-      </div>
+      <MeetingCard state={state} meeting={meeting} />
+      {names && <p class="help plan-invitees">{scheduleText('invitees.list', { names })}</p>}
       <div class="pair">
         <Button ref={copyButton} autofocus variant="primary" icon="link" action="copy-invitation" onClick={() => void app.meetings.copyInvitation(meeting)}>{t('plan.copy')}</Button>
         <a class="button" href={app.meetings.calendar(meeting)} download="" data-action="calendar"><Icon name="calendar" /><span>{t('plan.calendar')}</span></a>
@@ -40,7 +52,7 @@ export function MeetingDetails({ app, state, meeting }: ViewProps & { meeting: P
         <Button small action="copy-host-link" onClick={() => void app.meetings.copyHostLink(room)}>{t('people.hostLink')}</Button>
         <Button small action="reset-links" onClick={() => askToResetLinks(app, room)}>{t('links.reset')}</Button>
       </div>
-      {stored && <OrganizerActions key={room} app={app} meeting={meeting} />}
+      {stored && <OrganizerActions key={room} app={app} meeting={meeting} onEdit={() => loadSettings(app.account, room).then(onEdit)} />}
     </div>
   );
 }

@@ -1,4 +1,4 @@
-// Transfers a scheduled meeting to a colleague, or cancels it.
+// Edits a scheduled meeting, transfers it to a colleague, or cancels it.
 
 import type { VNode } from 'preact';
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
@@ -8,19 +8,21 @@ import type { Plan } from '../../../lib/meeting/state';
 import { Button } from '../../../ui/components/button';
 import { TextField } from '../../../ui/components/fields';
 import { Form, useForm } from '../../../ui/components/form';
+import { t as scheduleText } from '../../../ui/text/schedule';
 import { t } from '../../../ui/text/start';
 import { TranslatedError } from '../../../ui/translatederror';
 import type { App } from '../app';
 
 interface OrganizerProps { readonly app: App; readonly meeting: Plan }
 
-export function OrganizerActions(props: OrganizerProps): VNode {
+export function OrganizerActions({ onEdit, ...props }: OrganizerProps & { onEdit: () => Promise<void> }): VNode {
   const [action, setAction] = useState<'transfer' | 'cancel' | null>(null);
   if (action === 'transfer') return <TransferForm {...props} />;
   if (action === 'cancel') return <CancelConfirmation {...props} />;
   return (
     <div class="host-link">
       <div class="row">
+        {props.app.account.allows('meetings') && <Button small action="edit-meeting" onClick={onEdit}>{scheduleText('edit.title')}</Button>}
         <Button small action="transfer" onClick={() => setAction('transfer')}>{t('plan.transfer')}</Button>
         <Button small action="cancel" onClick={() => setAction('cancel')}>{t('plan.cancel')}</Button>
       </div>

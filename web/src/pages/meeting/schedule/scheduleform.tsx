@@ -1,15 +1,22 @@
-// The form that schedules a meeting. The result appears in `state.planned`.
+// The form that schedules a meeting, or edits the one in `state.planned`.
 
 import type { VNode } from 'preact';
-import { useState } from 'preact/hooks';
+import { useLayoutEffect, useState } from 'preact/hooks';
+import { failureOf } from '../../../lib/api';
+import type { Plan } from '../../../lib/meeting/plan';
 import { ErrorNotice, Notice } from '../../../ui/components/feedback';
 import { Checkbox, SelectField, TextField } from '../../../ui/components/fields';
 import { Form, useForm } from '../../../ui/components/form';
 import { useStore } from '../../../ui/hooks';
 import { span } from '../../../ui/i18n';
+import { t as scheduleText } from '../../../ui/text/schedule';
 import { t } from '../../../ui/text/start';
+import { TranslatedError } from '../../../ui/translatederror';
 import { OwnerTokenField } from '../start/fields';
 import type { ViewProps } from '../viewprops';
+import { InviteeField } from './inviteefield';
+import { saveSettings } from './settings';
+import type { MeetingSettings } from './settings';
 import { findLastDay, parseStart, suggestSeriesEnd, suggestTiming, validateTiming } from './timing';
 import type { Timing, TimingError } from './timing';
 
@@ -19,33 +26,51 @@ const recurrences = ['', 'daily', 'weekdays', 'weekly', 'biweekly', 'monthly'] a
 /** What the server's general error codes mean in this form. */
 const specificErrors: Record<string, string> = { conflict: 'schedule_full', bad_request: 'schedule_invalid' };
 
-export function ScheduleForm({ app, state }: ViewProps): VNode {
+function explainRefusal(e: unknown): never {
+  throw failureOf(e).code === 'bad_request' ? new TranslatedError(scheduleText('edit.invalid')) : e;
+}
+
+export function ScheduleForm({ app, state, initial, onSaved }: ViewProps & { initial?: MeetingSettings; onSaved: (plan: Plan) => void }): VNode {
   const { user, service } = useStore(app.account.store);
-  const form = useForm({ ...suggestTiming(), title: '', minutes: '60', admitColleagues: true, ownerToken: '' });
+  const { timeZone } = new Intl.DateTimeFormat().resolvedOptions();
+  const settings: MeetingSettings = initial ?? { ...suggestTiming(), title: '', minutes: '60', timeZone, invitees: [] };
+  const form = useForm({ ...settings, admitColleagues: true, ownerToken: '' });
   const [invalid, setInvalid] = useState<TimingError | null>(null);
-  const scheduleMeeting = (): void => {
-    const { title, minutes, repeat, until, admitColleagues, ownerToken } = form.values;
-    const error = validateTiming(form.values, user !== null);
+  const [existing, setExisting] = useState(state.planned);
+  useLayoutEffect(() => initial && document.getElementById('plan-title')?.focus(), []);
+  const scheduleMeeting = async (): Promise<void> => {
+    const { title, minutes, repeat, until, admitColleagues, ownerToken, invitees } = form.values;
+    const error = validateTiming(form.values, user !== null, existing !== null);
     setInvalid(error);
     if (error) return document.getElementById(`plan-${error.field}`)?.focus();
     const repetition = user && repeat ? { repeat, repeatUntil: until } : null;
-    void app.meetings.schedule(title, parseStart(form.values), Number(minutes), user ? '' : ownerToken.trim(), repetition, admitColleagues);
+    const plan = existing ?? await app.meetings.schedule(title, parseStart(form.values), Number(minutes), user ? '' : ownerToken.trim(), repetition, admitColleagues);
+    if (!plan) return;
+    if (!existing && invitees.length === 0) return onSaved(plan);
+    onSaved(await saveSettings(plan, form.values).catch((e: unknown) => {
+      setExisting(plan); // another attempt must not create a second meeting
+      return explainRefusal(e);
+    }));
+    app.meetings.refresh();
   };
+  const durations = [...new Set([...durationsInMinutes, Number(settings.minutes)])].sort((a, b) => a - b);
   const invalidStart = (invalid !== null && invalid.field !== 'until') || undefined;
   const hasKeyboard = matchMedia('(hover: hover)').matches; // an on-screen keyboard would cover half of the form
   return (
     <Form
-      noValidate onSubmit={scheduleMeeting} submitLabel={t(state.busy ? 'start.creating' : 'plan.do')} submit={{ action: 'plan', disabled: state.busy !== '' }}
-      footer={<><p class="help">{t('plan.help')}</p>{!user && service === 'there' && <p class="help">{t('plan.help.account')}</p>}</>}
+      noValidate onSubmit={scheduleMeeting} submitLabel={t(existing ? 'account.save' : state.busy ? 'start.creating' : 'plan.do')} submit={{ action: 'plan', disabled: state.busy !== '' }}
+      footer={<><p class="help">{existing ? scheduleText('edit.help') : t('plan.help')}</p>{!user && service === 'there' && <p class="help">{t('plan.help.account')}</p>}</>}
     >
       <TextField id="plan-title" label={t('plan.title')} placeholder={t('plan.title.placeholder')} maxLength={100} autofocus={hasKeyboard} {...form.bind('title')} />
       <div class="when-row">
         <TextField id="plan-day" type="date" label={t('plan.day')} aria-invalid={invalidStart} {...form.bind('day')} />
         <TextField id="plan-time" type="time" label={t('plan.time')} aria-invalid={invalidStart} {...form.bind('time')} />
-        <SelectField id="plan-length" label={t('plan.length')} options={durationsInMinutes.map((minutes) => [String(minutes), span(minutes)])} {...form.bind('minutes')} />
+        <SelectField id="plan-length" label={t('plan.length')} options={durations.map((minutes) => [String(minutes), span(minutes)])} {...form.bind('minutes')} />
       </div>
+      {settings.timeZone !== timeZone && <p class="help">{scheduleText('edit.zone', { zone: settings.timeZone })}</p>}
       {user && <RecurrenceFields timing={form.values} invalid={invalid?.field === 'until'} onChange={form.set} />}
-      {user && <Checkbox class="check-row" id="plan-colleagues" label={t('door.colleagues')} {...form.bind('admitColleagues')} />}
+      {user && <InviteeField account={app.account} {...form.bind('invitees')} />}
+      {user && !existing && <Checkbox class="check-row" id="plan-colleagues" label={t('door.colleagues')} {...form.bind('admitColleagues')} />}
       {state.needsOwner && <OwnerTokenField id="plan-owner" {...form.bind('ownerToken')} />}
       {invalid ? <Notice tone="danger" title={t(invalid.message)} /> : <ErrorNotice error={specificErrors[state.problem] ?? state.problem} />}
     </Form>

@@ -30,13 +30,13 @@ export function suggestSeriesEnd(day: string): string {
   return end < findLastDay() ? end : findLastDay();
 }
 
-/** Only a meeting that is `stored` on the server can repeat, and has a latest date. */
-export function validateTiming(timing: Timing, stored: boolean): TimingError | null {
+/** Only a meeting that is `stored` on the server can repeat, and has a latest date. A series that is edited may have begun. */
+export function validateTiming(timing: Timing, stored: boolean, mayHaveBegun = false): TimingError | null {
   const { day, repeat, until } = timing;
   const start = parseStart(timing);
   const field = day ? 'time' : 'day';
   if (Number.isNaN(start)) return { field, message: 'plan.when.missing' };
-  if (start < Date.now()) return { field, message: 'plan.when.past' };
+  if (start < Date.now() && !mayHaveBegun) return { field, message: 'plan.when.past' };
   if (!stored) return null;
   if (day > findLastDay()) return { field: 'day', message: 'plan.when.far' };
   if (repeat && until <= day) return { field: 'until', message: 'plan.until.early' };

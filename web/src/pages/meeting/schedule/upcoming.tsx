@@ -5,10 +5,12 @@ import type { Plan } from '../../../lib/meeting/state';
 import { pathOf } from '../../../lib/route';
 import { IconButton } from '../../../ui/components/button';
 import { describeSeries, period } from '../../../ui/i18n';
+import { t as scheduleText } from '../../../ui/text/schedule';
 import { t } from '../../../ui/text/start';
 import { Link } from '../../account/link';
 import type { App } from '../app';
 import { timeInLink } from '../meetings';
+import './schedule.css';
 
 export function UpcomingMeetings({ app, meetings }: { app: App; meetings: readonly Plan[] }): VNode {
   return (
@@ -20,18 +22,23 @@ export function UpcomingMeetings({ app, meetings }: { app: App; meetings: readon
 }
 
 function MeetingRow({ app, meeting }: { app: App; meeting: Plan }): VNode {
-  const { room, title, series, stored } = meeting;
+  const { room, title, series, stored, invitation } = meeting;
+  const notice = `invitation.${invitation?.notice}`;
   const showDetails = (): void => {
     app.dialog('schedule');
     app.store.dispatch({ type: 'planned', plan: meeting });
   };
+  const summary = (
+    <>
+      {scheduleText.has(notice) && <span class="plan-notice">{scheduleText(notice)}</span>}
+      <strong>{title}</strong>
+      <span>{period(meeting)}</span>
+      {series && <span>{describeSeries(series)}</span>}
+    </>
+  );
   return (
-    <li data-room={room}>
-      <Link app={app} href={pathOf(room, timeInLink(meeting))} class="plan">
-        <strong>{title}</strong>
-        <span>{period(meeting)}</span>
-        {series && <span>{describeSeries(series)}</span>}
-      </Link>
+    <li data-room={room} data-notice={invitation?.notice}>
+      {invitation?.notice === 'cancelled' ? <div class="plan">{summary}</div> : <Link app={app} href={pathOf(room, timeInLink(meeting))} class="plan">{summary}</Link>}
       {stored
         ? <IconButton icon="more" label={t('plan.details', { title })} action="details" onClick={showDetails} />
         : <IconButton icon="close" label={t('plan.forget', { title })} action="forget" onClick={() => app.meetings.forget(room)} />}

@@ -1,0 +1,80 @@
+package signaling
+
+import (
+	"context"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	require "github.com/sotto-edge/sotto/internal/lab/must"
+	"github.com/sotto-edge/sotto/internal/lab/storetest"
+	"github.com/sotto-edge/sotto/signaling/wire"
+)
+
+func (contextAccounts) CheckInvitees(_ context.Context, _ string, invitees []string) error {
+	if slices.Contains(invitees, "outsider") {
+		return refuse(wire.BadRequest, "not a colleague", "")
+	}
+	return nil
+}
+
+// C10: invitees learn of each change, on every node.
+func TestInviteesFollowEdits(t *testing.T) {
+	storetest.Each(t, func(t *testing.T, e storetest.Engine) {
+		database := e.Fresh(t)
+		one, other := openSchedule(t, database), openSchedule(t, database)
+		ada, bo, cy, local := signIn(t, "ada"), signIn(t, "bo"), signIn(t, "cy"), Caller{Loopback: true}
+		created := require.Get(one.Create(ada, local, requestInDays(2)))(t)
+		room := created.Room
+		original := string(require.Get(other.Calendar(bo, room, "https://meet.example"))(t))
+		edit := func(ctx context.Context, c Caller, days int, invitees ...string) error {
+			_, err := one.Edit(ctx, c, room, wire.ScheduleSettings{Meeting: requestInDays(days), Invitees: invitees})
+			return err
+		}
+		expect := func(ctx context.Context, notice string) wire.InvitationReply {
+			t.Helper()
+			got := require.Get(other.Invitations(ctx))(t).Invitations
+			if len(got) != 1 || got[0].Notice != notice || got[0].Meeting.HostToken != "" || got[0].Meeting.Code != created.Code {
+				t.Fatalf("%+v, want the notice %q", got, notice)
+			}
+			return wire.InvitationReply{Revision: got[0].Revision}
+		}
+
+		require.Succeed(t, edit(ada, local, 2, "bo", "bo"))
+		first := expect(bo, "invited")
+		require.Succeed(t, other.Reply(bo, room, first))
+		require.Succeed(t, edit(ada, local, 2, "bo", "cy"))
+		_, readByInvitee := other.Settings(bo, room)
+		refusals := []wire.Code{code(readByInvitee), code(edit(bo, local, 3)), code(edit(ada, Caller{}, 3)), code(edit(ada, local, -3)), code(edit(ada, local, 3, "outsider"))}
+		if want := []wire.Code{wire.Forbidden, wire.Forbidden, wire.Unauthorized, wire.BadRequest, wire.BadRequest}; !slices.Equal(refusals, want) {
+			t.Errorf("refusals %v, want %v", refusals, want)
+		}
+		expect(bo, "")
+
+		require.Succeed(t, edit(ada, local, 90, "bo"))
+		require.Succeed(t, other.Reply(bo, room, first))
+		expect(bo, "changed")
+		expect(cy, "cancelled")
+		if got := require.Get(other.Settings(ada, room))(t); got.Meeting != requestInDays(90) || !slices.Equal(got.Invitees, []string{"bo"}) {
+			t.Errorf("settings: %+v", got)
+		}
+		require.Succeed(t, edit(ada, local, 90, "bo", "cy"))
+		expect(bo, "changed")
+		expect(cy, "invited")
+
+		require.Succeed(t, one.Cancel(ada, room))
+		expect(bo, "cancelled")
+		file := string(require.Get(other.Cancellation(bo, room))(t))
+		for _, want := range []string{regexp.MustCompile(`UID:.*`).FindString(original), "SEQUENCE:5\r\n", "STATUS:CANCELLED"} {
+			if !strings.Contains(file, want) {
+				t.Errorf("the cancellation lacks %q:\n%s", want, file)
+			}
+		}
+		require.Succeed(t, other.Reply(bo, room, wire.InvitationReply{Remove: true}))
+		if invited, own := require.Get(one.Invitations(bo))(t), require.Get(one.List(ada))(t); len(invited.Invitations)+len(own.Meetings) != 0 {
+			t.Errorf("still listed: %+v, %+v", invited, own)
+		}
+		expect(cy, "cancelled")
+	})
+}

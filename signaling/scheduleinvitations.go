@@ -1,0 +1,117 @@
+package signaling
+
+import (
+	"context"
+	"time"
+
+	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/signaling/internal/ical"
+	"github.com/sotto-edge/sotto/signaling/wire"
+)
+
+const maxListedInvitations = 200
+
+var (
+	selectInvitations = Domain.Query(`SELECT ` + scheduleColumns + `, seen, removed OR NOT (` + roomIsOpen + `)
+		FROM scheduled_invitee JOIN scheduled_meeting USING (room)
+		WHERE invitee = ? AND account <> invitee AND ends > ? ORDER BY local_start, room LIMIT ?`)
+	acknowledgeInvitation = Domain.Query(`UPDATE scheduled_invitee SET seen = ? WHERE room = ? AND invitee = ?
+		AND ? = (SELECT revision FROM scheduled_meeting WHERE scheduled_meeting.room = scheduled_invitee.room)`)
+	deleteInvitation = Domain.Query(`DELETE FROM scheduled_invitee WHERE room = ? AND invitee = ?`)
+)
+
+type invitationRow struct {
+	meeting scheduleEntry
+	notice  string
+}
+
+func scanInvitation(row store.Row) (r invitationRow, err error) {
+	var seen int64
+	var cancelled bool
+	r.meeting, err = scanScheduleColumns(row, &seen, &cancelled)
+	switch {
+	case cancelled:
+		r.notice = "cancelled"
+	case seen < 0:
+		r.notice = "invited"
+	case seen < r.meeting.revision:
+		r.notice = "changed"
+	}
+	return r, err
+}
+
+// Invitations returns the first 200 meetings that the calling account is invited to and that are
+// not over. A cancelled one stays until the account removes it.
+func (s *Schedule) Invitations(ctx context.Context) (wire.Invitations, error) {
+	account, err := s.requireAccount(ctx)
+	if err != nil {
+		return wire.Invitations{}, err
+	}
+	var rows []invitationRow
+	if err := s.store.rooms.db.View(ctx, func(tx *store.Tx) (err error) {
+		rows, err = store.All(tx, selectInvitations, []any{account, store.Micros(time.Now()), int64(maxListedInvitations)}, scanInvitation)
+		return err
+	}); err != nil {
+		return wire.Invitations{}, s.svc.public(err, "read the invitations")
+	}
+	list := make([]wire.Invitation, len(rows))
+	for i, r := range rows {
+		list[i] = wire.Invitation{Organizer: r.meeting.account, Revision: r.meeting.revision, Notice: r.notice}
+		if list[i].Meeting, err = s.describe(ctx, r.meeting); err != nil {
+			return wire.Invitations{}, err
+		}
+	}
+	return wire.Invitations{Invitations: list}, nil
+}
+
+// Reply acknowledges or removes an invitation of the calling account. Acknowledging an outdated
+// revision has no effect.
+func (s *Schedule) Reply(ctx context.Context, room string, q wire.InvitationReply) error {
+	account, err := s.requireAccount(ctx)
+	if err != nil {
+		return err
+	}
+	e, err := s.lookupEvenIfClosed(ctx, room)
+	if err != nil {
+		return err
+	}
+	if err := s.store.rooms.db.Update(ctx, func(tx *store.Tx) (err error) {
+		if q.Remove {
+			_, err = tx.Exec(deleteInvitation, e.room, account)
+		} else {
+			_, err = tx.Exec(acknowledgeInvitation, q.Revision, e.room, account, q.Revision)
+		}
+		return err
+	}); err != nil {
+		return s.svc.public(err, "reply to the invitation")
+	}
+	return nil
+}
+
+// Cancellation returns the iCalendar file that marks the event of Calendar as cancelled.
+func (s *Schedule) Cancellation(ctx context.Context, room string) ([]byte, error) {
+	e, err := s.lookupEvenIfClosed(ctx, room)
+	if err != nil {
+		return nil, err
+	}
+	event, err := e.buildEvent()
+	if err != nil {
+		return nil, s.svc.public(err, "read the schedule")
+	}
+	event.Cancelled = true
+	return ical.Append(nil, event), nil
+}
+
+func (s *Schedule) lookupEvenIfClosed(ctx context.Context, room string) (scheduleEntry, error) {
+	canonical, ok := s.store.rooms.ids.Parse(room)
+	if !ok {
+		return scheduleEntry{}, errUnscheduled
+	}
+	e, err := s.store.findRoom(ctx, canonical)
+	if isUnscheduled(err) {
+		return e, errUnscheduled
+	} else if err != nil {
+		return e, s.svc.public(err, "read the schedule")
+	}
+	return e, nil
+}

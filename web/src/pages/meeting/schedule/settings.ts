@@ -1,0 +1,28 @@
+// Loads and saves the parts of a scheduled meeting that its organizer can edit.
+
+import type { Account } from '../../../lib/account/account';
+import type { DirectoryEntry } from '../../../lib/account/identity';
+import { call } from '../../../lib/api';
+import type { Plan } from '../../../lib/meeting/plan';
+import type { ScheduleSettings, ScheduledMeeting } from '../../../lib/wire';
+import { acceptMeeting, cleanTitle } from './accountschedule';
+import type { Timing } from './timing';
+
+/** The values of the form. The timing is that of the first occurrence, in `timeZone`. */
+export interface MeetingSettings extends Timing { title: string; minutes: string; timeZone: string; invitees: readonly DirectoryEntry[] }
+
+const pathOf = (room: string): string => `/api/v1/meetings/${room}/schedule/settings`;
+
+/** Invitees who are no longer in the directory are omitted. */
+export async function loadSettings(account: Account, room: string): Promise<MeetingSettings> {
+  const { meeting: { title, start, timeZone, minutes, repeat, repeatUntil }, invitees } = await call<ScheduleSettings>('GET', pathOf(room));
+  return {
+    title, timeZone, day: start.slice(0, 10), time: start.slice(11), minutes: String(minutes), repeat: repeat ?? '', until: repeatUntil ?? '',
+    invitees: invitees.length > 0 ? await account.do.lookUpPeople(invitees) : [],
+  };
+}
+
+export async function saveSettings(plan: Plan, { title, day, time, timeZone, minutes, repeat, until, invitees }: MeetingSettings): Promise<Plan> {
+  const meeting = { title: cleanTitle(title) || plan.title, start: `${day}T${time}`, timeZone, minutes: Number(minutes), ...(repeat && { repeat, repeatUntil: until }) };
+  return acceptMeeting(await call<ScheduledMeeting>('PUT', pathOf(plan.room), { meeting, invitees: invitees.map(({ id }) => id) } satisfies ScheduleSettings));
+}
