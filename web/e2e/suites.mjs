@@ -43,10 +43,13 @@ export const suites = {
   ],
   browsers: ['whip.test.mjs', 'meeting.test.mjs', 'hosting.test.mjs', 'relay.test.mjs', 'handover.test.mjs', 'recording.test.mjs', 'speaker.test.mjs', 'localclient.test.mjs'],
   client: [
+    'applock.test.mjs',
     'breakouts.test.mjs',
     'callarchive.test.mjs',
     'calls.test.mjs',
     'devices.test.mjs',
+    'invitees.test.mjs',
+    'managed.test.mjs',
     'openspaces.test.mjs',
     'sidebar.test.mjs',
     'spaces.test.mjs',

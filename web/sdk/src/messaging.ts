@@ -36,6 +36,8 @@ export interface MessagingOptions {
    * the appliance names, so an appliance that is hostile at that moment can learn the password.
    */
   identityFingerprint?: string;
+  /** The organization's enrollment token, if it admits only managed devices. */
+  enrollmentToken?: string;
 }
 
 /** The options of {@link confirmSignIn}. */
@@ -50,7 +52,7 @@ const confirmationPollMs = 3000;
 const confirmers = new Map<string, ConfirmationService>(); // by origin
 
 /** Loads the session that this browser has stored for an appliance. */
-async function openAccount(origin: string, identityFingerprint?: string) {
+async function openAccount(origin: string, identityFingerprint?: string, enrollmentToken?: string) {
   const name = `sotto ${origin}`;
   const lock = (purpose: string): Lock => (work) => navigator.locks.request(`${name} ${purpose}`, work) as ReturnType<typeof work>;
   const fetchFromServer: typeof fetch = (path, init) => fetch(origin + String(path), init);
@@ -61,6 +63,7 @@ async function openAccount(origin: string, identityFingerprint?: string) {
   const agent = new Agent({
     origin, vault, deviceName: deviceName(navigator.userAgent), fetch: fetchFromServer, alone: lock('account'), tell: () => tabs.postMessage(''),
     eraseSiteData: async () => eraseUploadLog(), // the rest of the origin's storage is the application's
+    readEnrollmentToken: async () => enrollmentToken,
     changed(state) {
       session.state = state;
       if (state.device !== session.device) session.client?.close();
@@ -72,9 +75,9 @@ async function openAccount(origin: string, identityFingerprint?: string) {
 }
 
 /** Signs in if necessary, and resolves to a connected client. It closes when the device is signed out. */
-export async function connectMessaging({ server, credentials, secondFactorCode, showConfirmationCode, identityFingerprint }: MessagingOptions): Promise<MessagingClient> {
+export async function connectMessaging({ server, credentials, secondFactorCode, showConfirmationCode, identityFingerprint, enrollmentToken }: MessagingOptions): Promise<MessagingClient> {
   const { origin } = new URL(server);
-  const { agent, vault, lock, session } = await openAccount(origin, identityFingerprint);
+  const { agent, vault, lock, session } = await openAccount(origin, identityFingerprint, enrollmentToken);
   await agent.check(); // a stored session may have been revoked
   if (!session.state.user) {
     const { email, password } = await credentials();

@@ -5,6 +5,7 @@ import type { FunctionComponent, VNode } from 'preact';
 import { useLayoutEffect } from 'preact/hooks';
 import { isUserKnown } from '../lib/account/account';
 import type { AccountState } from '../lib/account/agent';
+import { isCovered } from '../lib/account/applock';
 import type { State } from '../lib/meeting/state';
 import type { Route } from '../lib/route';
 import { ErrorBoundary } from '../ui/components/boundary';
@@ -23,11 +24,15 @@ import type { ViewProps } from './meeting/viewprops';
 
 const StartScreen = lazy(() => import('./meeting/start/startscreen').then((module) => module.StartScreen));
 const AccountScreen = lazy(() => import('./account/screen').then((module) => module.AccountScreen));
+const LockScreen = lazy(() => import('./account/lock/screen').then((module) => module.LockScreen));
 const Shell = lazy(() => import('./shell/shell').then((module) => module.Shell), ShellLoadError);
 const FloatingControls = lazy(() => import('./shell/shell').then((module) => module.FloatingControls));
 
 const meetingScreens: Partial<Record<State['screen'], FunctionComponent<ViewProps>>> = { preview: PreviewScreen, over: EndedScreen };
 const layers = [MeetingLayer, CurrentDialog, RecordingsOverlay, ConsentDialog];
+
+/** A locked application shows nothing but a running meeting. */
+const lockedLayers = [MeetingLayer, CurrentDialog, null, ConsentDialog];
 
 /** The layers are mounted again when this key changes. */
 function getScreenKey({ screen, language, over, room }: State): string {
@@ -38,7 +43,9 @@ export function Root({ app }: { app: App }): VNode {
   const state = useStore(app.store);
   const route = useStore(app.navigation.route);
   const account = useStore(app.account.store);
-  const hasShell = account.user !== null && !route.framed;
+  const covered = isCovered(account.lock);
+  const inMeeting = state.screen === 'meeting';
+  const hasShell = account.user !== null && !covered && !route.framed;
   useLayoutEffect(() => {
     document.documentElement.lang = state.language;
   }, [state.language]);
@@ -46,12 +53,16 @@ export function Root({ app }: { app: App }): VNode {
   useLayoutEffect(() => {
     if (hasShell) for (const part of [FloatingControls, AccountScreen]) void part.preload(); // before an upgrade replaces the files
   }, [hasShell]);
+  useLayoutEffect(() => {
+    if (account.lockSeconds) for (const part of [LockScreen, Shell]) void part.preload();
+  }, [account.lockSeconds]);
   return (
     <>
       <ErrorBoundary>{hasShell && <Shell key={account.device} app={app} state={state} />}</ErrorBoundary>
-      <ErrorBoundary><PublicPage key={state.language} app={app} state={state} route={route} account={account} /></ErrorBoundary>
+      <ErrorBoundary>{covered && !(inMeeting && route.framed) && <LockScreen account={app.account} inMeeting={inMeeting} />}</ErrorBoundary>
+      <ErrorBoundary>{!covered && <PublicPage key={state.language} app={app} state={state} route={route} account={account} />}</ErrorBoundary>
       <Fragment key={getScreenKey(state)}>
-        {layers.map((Layer) => <ErrorBoundary><Layer app={app} state={state} /></ErrorBoundary>)}
+        {(!covered || inMeeting) && (covered ? lockedLayers : layers).map((Layer) => Layer && <ErrorBoundary><Layer app={app} state={state} /></ErrorBoundary>)}
       </Fragment>
       <ErrorBoundary><DialogHost /></ErrorBoundary>
       <ToastHost>{state.notices.map(({ id, tone, text }) => <div key={id} class={`notice ${tone}`} data-id={id}>{text}</div>)}</ToastHost>

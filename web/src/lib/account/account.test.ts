@@ -13,6 +13,7 @@ class FakeWorker {
 afterEach(() => vi.unstubAllGlobals());
 
 test('without its worker everybody is a guest, and nobody waits for it', async () => {
+  vi.stubGlobal('navigator', {});
   vi.stubGlobal('Worker', FakeWorker);
   vi.stubGlobal('document', { addEventListener() {}, querySelector: () => null });
   vi.stubGlobal('addEventListener', () => {});

@@ -7,6 +7,7 @@ import { createStore } from '../store';
 import type { Store } from '../store';
 import { nobody } from './agent';
 import type { AccountState, Agent } from './agent';
+import { followEnrollmentToken } from './enrollment';
 import type { Feature } from './identity';
 import { activityIntervalMs, onUserActivity } from './idle';
 import type { Kms } from './kms';
@@ -40,6 +41,7 @@ export class Account {
     this.worker.onerror = () => { if (this.state.service === 'unknown') this.miss(); };
     document.addEventListener('visibilitychange', () => { if (document.visibilityState === 'visible') this.do.check().catch(() => undefined); });
     onUserActivity(() => this.active());
+    followEnrollmentToken((token) => this.worker.postMessage(token));
   }
 
   get state(): AccountState {

@@ -5,12 +5,14 @@
 import { Failure, failureOf } from '../api';
 import type { Refused } from '../api';
 import type { Identity as IdentityApi } from '../schema';
+import type { LockStatus } from './applock';
 import { proveLeaf } from './attestation';
 import type { LeafBinding, LeafProof } from './attestation';
 import { base64url, fromBase64, sha256 } from './bytes';
 import type { ConfirmationHost } from './confirmationservice';
 import { newDevice, proof } from './device';
 import type { Device } from './device';
+import { Enrollment } from './enrollment';
 import { Identity, isBot } from './identity';
 import type { DirectoryEntry, Feature, Grant, Organisation, Request, SignedIn, User } from './identity';
 import { warningLeadMs } from './idle';
@@ -39,6 +41,10 @@ export interface AccountState {
   /** Why nobody is signed in any more: signed out elsewhere, or unused for too long. */
   readonly ended: '' | 'revoked' | 'idle';
   readonly disabledFeatures?: readonly Feature[];
+  /** The timeout of the application lock; 0 if the organization requires none. */
+  readonly lockSeconds?: number;
+  /** A page that starts locked learns nothing else until it is unlocked. */
+  readonly lock?: LockStatus;
   /** Copying and downloads are turned off on this device. */
   readonly restricted?: boolean;
   /** The idle timeout is about to end the session. */
@@ -66,6 +72,7 @@ export interface Surroundings {
   changed(state: AccountState): void;
   connect?: Way['connect'];
   eraseCache?(): Promise<void>;
+  readEnrollmentToken?(): Promise<string | undefined>;
   /** For a remote wipe: erases what the site has stored outside the vault. */
   eraseSiteData?(): Promise<void>;
   /** A remote wipe has been confirmed. */
@@ -94,6 +101,7 @@ export class Agent {
   private checked = 0;
   private lastActivity = 0; // ahead of Kept.seen until it is stored
   private readonly wipe: RemoteWipe;
+  private readonly enrollment = new Enrollment();
   private learning: Promise<Known> | null = null;
 
   constructor(surroundings: Surroundings) {
@@ -277,6 +285,17 @@ export class Agent {
     await this.authorized('GET', '/v1/me').catch(() => {});
   }
 
+  /** Enrolls the key of a session that may have begun before the device had its enrollment token. */
+  async enroll(): Promise<void> {
+    if (!this.kept) return;
+    await this.enrollKey(this.kept.device);
+    if (this.kept?.grant.restricted) await this.fresh(this.kept.grant.cloudToken);
+  }
+
+  private async enrollKey(device: Device): Promise<void> {
+    await this.enrollment.enrollKey(this.confirmationHost, device, await this.with.readEnrollmentToken?.());
+  }
+
   /** Records user activity for the idle timeout. */
   async active(): Promise<void> {
     const now = Date.now();
@@ -347,7 +366,7 @@ export class Agent {
       this.show({ service: 'none' });
       throw new Failure('no_accounts');
     }
-    if (!this.known) this.trust(now);
+    if (!this.known) this.trust(await this.with.vault.get('trust') ?? now); // the lock screen does not wait for start()
     const known = this.known!;
     if (!same(known, now)) await this.doubt(await inWords(known), now);
     this.show({ service: 'there' });
@@ -368,6 +387,7 @@ export class Agent {
   }
 
   private async request<T>(method: string, path: string, request: Request = {}): Promise<T> {
+    if (method === 'POST' && request.device && !request.token) await this.enrollKey(request.device); // a sign-in, a refresh or a PIN
     const known = await this.learn();
     if (this.state.changed) throw new Failure('identity_changed');
     this.identity ??= new Identity(known, this.with.origin, this.with.connect);
@@ -433,6 +453,7 @@ export class Agent {
   private async begin(grant: Grant, device: Device): Promise<void> {
     await this.with.vault.put('trust', this.known!); // it has the password now: from here on no other one will do
     await this.loadFingerprint();
+    await this.with.vault.delete('lock');
     await this.keep(keeping(grant, device, Date.now()));
   }
 
@@ -449,6 +470,7 @@ export class Agent {
     await this.with.vault.delete('session');
     await this.with.vault.delete('outbox');
     await this.with.eraseCache?.();
+    await this.with.vault.delete('lock');
     this.take(null, why);
     this.with.tell();
   }
@@ -459,6 +481,7 @@ export class Agent {
       this.kms = null;
     }
     this.kept = kept;
+    this.state = { ...this.state, lockSeconds: kept ? kept.grant.lockSeconds ?? 0 : undefined, restricted: kept?.grant.restricted };
     this.show({ user: kept?.grant.user ?? null, device: kept?.grant.device.id ?? '', ended, disabledFeatures: (kept?.grant.disabledFeatures ?? []) as readonly Feature[] });
     this.plan();
   }

@@ -1,7 +1,7 @@
 // The local store of an account. It is in IndexedDB, the only storage that holds non-extractable keys.
 
 import { encryptVault } from './encryptedvault';
-import type { RecordStore } from './encryptedvault';
+import type { FindLockKey, RecordStore } from './encryptedvault';
 import type { Contents, Vault } from './vaultrecords';
 
 export type { Vault };
@@ -9,11 +9,11 @@ export type { Vault };
 const store = 'account';
 
 /** The vault of this origin. Without IndexedDB, as in some private windows, it lasts as long as the page. */
-export async function openVault(database = 'sotto'): Promise<Vault> {
+export async function openVault(database = 'sotto', findLockKey?: FindLockKey): Promise<Vault> {
   try {
     const request = indexedDB.open(database, 1); // an open tab of an earlier release would block a higher version
     request.onupgradeneeded = () => request.result.createObjectStore(store);
-    return withMemoryFallback(encryptVault(openRecords(await settled(request))));
+    return withMemoryFallback(encryptVault(openRecords(await settled(request)), findLockKey));
   } catch {
     return memory();
   }

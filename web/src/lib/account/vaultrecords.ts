@@ -17,11 +17,24 @@ export interface Kept {
 export interface RetiredKey { readonly user: string; readonly device: Device }
 
 /** `device` is the sign-in that wrote the record. */
-export interface StoredOutbox { device: string; key: CryptoKey; iv: Bytes; data: ArrayBuffer }
+export interface StoredOutbox { device: string; key: CryptoKey; iv: Bytes; data: ArrayBuffer | Bytes }
 
 export type HostEntry = readonly [room: string, token: string];
 
+/** The application lock. It holds nothing against which a PIN could be tested. */
+export interface LockRecord extends RetiredKey {
+  readonly session: string; // the ID of the device's sign-in
+  readonly salt: Bytes;
+  readonly passkey?: Bytes; // a credential ID; absent with a PIN
+  readonly check: string; // a hash of the secret
+  readonly key?: CryptoKey; // only while the organization no longer requires a lock
+}
+
+/** The records that are encrypted under the key of the application lock, if there is one. */
+export const protectedRecords: readonly (keyof Contents)[] = ['session', 'outbox', 'cache'];
+
 export interface Contents {
+  lock: LockRecord;
   device: Device;
   trust: Known;
   session: Kept;

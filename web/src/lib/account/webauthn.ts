@@ -30,6 +30,7 @@ async function createCredential(options: PublicKeyCredentialCreationOptionsJSON)
   const publicKey = {
     ...options, challenge: fromBase64(options.challenge), user: { ...options.user, id: fromBase64(options.user.id) },
     excludeCredentials: decodeDescriptors(options.excludeCredentials),
+    extensions: { ...options.extensions, prf: {} }, // so that it can also open the application lock
   } as PublicKeyCredentialCreationOptions;
   const credential = await navigator.credentials.create({ publicKey }) as PublicKeyCredential;
   const response = credential.response as AuthenticatorAttestationResponse;

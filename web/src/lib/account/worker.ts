@@ -8,8 +8,10 @@ import { OutboxStore } from '../messaging/outboxstore';
 import { Agent, nobody } from './agent';
 import type { AccountState } from './agent';
 import type { CacheStore } from './cachestore';
+import { AppLock } from './applock';
 import { ConfirmationService } from './confirmationservice';
 import type { Kms } from './kms';
+import { LockService } from './lockservice';
 import { deviceName } from './name';
 import { SignInService } from './signinservice';
 import { SsoService } from './ssoservice';
@@ -20,7 +22,7 @@ type Method<T> = { [K in keyof T]: T[K] extends (...args: never[]) => Promise<un
 export type AgentCall = Exclude<Method<Agent>, 'start' | 'reload' | 'keys'>;
 export type KmsCall = Exclude<Method<Kms>, 'derivationKey'>;
 
-export interface Question { id: number; of: 'agent' | 'kms' | 'keyring' | 'outbox' | 'cache' | 'signIn' | 'sso' | 'confirmation'; method: string; args: readonly unknown[] }
+export interface Question { id: number; of: 'agent' | 'lock' | 'kms' | 'keyring' | 'outbox' | 'cache' | 'signIn' | 'sso' | 'confirmation'; method: string; args: readonly unknown[] }
 export type Said =
   | { id: number; result: unknown }
   | { id: number; failure: { code: string; message: string; retryAfterMs: number } }
@@ -56,17 +58,40 @@ const eraseSiteData = (): Promise<void> => new Promise((resolve, reject) => {
   postMessage({ erase: port2 } satisfies Said, { transfer: [port2] });
 });
 
-const started = (async () => {
-  const vault = await openVault();
+/** The page sends it at its start, and after each change. */
+let enrollmentToken = '';
+let noteEnrollmentToken: () => void;
+const hasEnrollmentToken = new Promise<void>((resolve) => { noteEnrollmentToken = resolve; });
+
+const opened = (async () => {
+  const vault = await openVault(undefined, () => lock.findKey());
+  let state = nobody;
+  // Until the stored session has been read, a missing user does not mean that nobody is signed in.
+  const report = (): void => say({ state: { ...(state.restored ? state : nobody), lock: lock.status } });
+  const lock: AppLock = new AppLock(vault, report);
+  const tell = (): void => tabs.postMessage('');
+  tabs.addEventListener('message', () => void lock.reload());
   const agent = new Agent({
     origin: location.origin, appliance: applianceOrigin(), deviceName: deviceName(navigator.userAgent), vault,
     fetch: (...args) => fetch(...args),
     alone: (work) => navigator.locks.request('sotto-account', work) as ReturnType<typeof work>,
-    tell: () => tabs.postMessage(''),
-    changed: (state) => say({ state }),
     eraseCache: () => eraseCache(vault), eraseSiteData, wiped: () => say({ wiped: true }),
+    tell, readEnrollmentToken: () => hasEnrollmentToken.then(() => enrollmentToken),
+    changed(now) {
+      state = now;
+      lock.applyPolicy(now.lockSeconds);
+      report();
+    },
   });
-  await agent.start();
+  const ready = agent.start();
+  const lockService = new LockService(lock, { ...agent.confirmationHost, tell, signOut: () => void ready.then(() => agent.signOut()) });
+  return { vault, agent, lock, lockService, ready };
+})();
+
+/** If the page starts locked, this waits until it is unlocked. */
+const started = (async () => {
+  const { vault, agent, ready } = await opened;
+  await ready;
   tabs.onmessage = () => void agent.reload();
   const outbox = new OutboxStore(vault, lockStores);
   if (await vault.get('cache') && !await vault.get('session')) await eraseCache(vault); // a page of an earlier release signed out
@@ -75,12 +100,26 @@ const started = (async () => {
 })();
 started.catch(() => say({ state: { ...nobody, restored: true } })); // meetings work without the vault
 
-onmessage = async ({ data }: MessageEvent<Question>) => {
-  const { id, of, method, args } = data;
+async function findService({ of, method }: Question): Promise<unknown> {
+  const { lock, lockService } = await opened;
+  if (of === 'lock') return lockService;
+  const services = await started;
+  if (of === 'kms') return services.agent.keys();
+  if (of !== 'agent') await lock.waitUntilOpen(); // a running meeting needs only the agent and the KMS
+  else if (method === 'active' && lock.status === 'unlocked') lock.announce('active');
+  return of === 'cache' ? openCache(services.vault) : services[of];
+}
+
+onmessage = async ({ data }: MessageEvent<Question | string>) => {
+  if (typeof data === 'string') {
+    enrollmentToken = data;
+    noteEnrollmentToken();
+    return void (data && started.then(({ agent }) => agent.enroll()).catch(() => undefined)); // a refresh tries again
+  }
+  const { id, method, args } = data;
   try {
-    const services = await started;
     if (method === 'derivationKey') throw new Failure('forbidden', 'keys of spaces stay in the worker');
-    const owner = (of === 'kms' ? await services.agent.keys() : of === 'cache' ? await openCache(services.vault) : services[of]) as unknown as Record<string, (...a: readonly unknown[]) => Promise<unknown>>;
+    const owner = await findService(data) as Record<string, (...a: readonly unknown[]) => Promise<unknown>>;
     say({ id, result: await owner[method]!(...args) });
   } catch (e) {
     const { code, message, retryAfterMs } = failureOf(e);

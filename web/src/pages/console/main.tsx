@@ -9,13 +9,15 @@ import { preference } from '../../lib/settings';
 import { pickLanguage, setLanguage } from '../../ui/language';
 import { loadAllClientText } from '../../ui/text/client';
 import { showTheme } from '../../ui/theme';
-import { startSession } from './session';
+import { enforceDevicePolicy } from '../account/enforcement';
+import { account, startSession } from './session';
 import { App } from './shell/app';
 import { ErrorDescriber, describeError } from './ui';
 
 setLanguage(pickLanguage(preference('language'), navigator.languages));
 showTheme();
+enforceDevicePolicy(account);
+startSession(); // before the account worker's first report
 void loadAllClientText().then(() => {
-  startSession();
   render(<ErrorDescriber.Provider value={describeError}><App /></ErrorDescriber.Provider>, document.body);
 });

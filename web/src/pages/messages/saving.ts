@@ -1,5 +1,6 @@
 // Hands a decrypted file to the browser as a download, never as a document.
 
+import { requireExport } from '../../lib/account/restriction';
 import { Failure } from '../../lib/api';
 
 /** A larger file is collected in the origin private file system instead of in memory. */
@@ -47,6 +48,7 @@ async function createSpoolFile(): Promise<Sink> {
 
 /** Saves nothing unless the whole content has been authenticated. */
 export async function saveFile({ name, size }: { name: string; size: number }, content: Content, signal: AbortSignal): Promise<void> {
+  requireExport();
   const sink = size > maxBufferedBytes ? await createSpoolFile().catch(createBuffer) : createBuffer();
   let url: string;
   try {

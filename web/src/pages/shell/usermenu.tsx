@@ -1,4 +1,5 @@
 import type { VNode } from 'preact';
+import type { LockService } from '../../lib/account/lockservice';
 import { Menu } from '../../ui/components/menu';
 import type { MenuEntry } from '../../ui/components/menu';
 import { language, languages } from '../../ui/i18n';
@@ -14,10 +15,12 @@ import { accountEntries, avatarMarks } from './slots';
 export function UserMenu({ app, messaging }: { app: App; messaging: Messaging | null }): VNode {
   const { id = '', name = '', email } = app.account.state.user ?? {};
   const label = t('account.of', { name });
+  const lock = (): void => void app.account.remote<LockService, 'lock'>('lock').lock();
   const listEntries = (): MenuEntry[] => {
     const sections: MenuEntry[][] = [
       [{ label: t('shell.account'), note: email, action: 'account', glyph: 'settings', run: () => app.visit('/account') }, ...listInstallEntries()],
       ...messaging ? accountEntries.map((list) => list(messaging)) : [],
+      app.account.state.lock === 'unlocked' ? [{ label: t('shell.lock'), action: 'lock', glyph: 'lock', run: lock }] : [],
       (Object.keys(languages) as Language[]).filter((tag) => tag !== language()).map((tag) => (
         { label: languages[tag], action: `language-${tag}`, glyph: 'globe', run: () => void app.setLanguage(tag) }
       )),

@@ -5,6 +5,7 @@ import type { Section, Translate } from './translate';
 
 interface Sections {
   'accounts/audit': typeof import('./en/console/accounts/audit');
+  'accounts/devicepolicy': typeof import('./en/console/accounts/devicepolicy');
   'accounts/devices': typeof import('./en/console/accounts/devices');
   'accounts/features': typeof import('./en/console/accounts/features');
   'accounts/groups': typeof import('./en/console/accounts/groups');

@@ -20,7 +20,7 @@ function SignedIn(): VNode {
     <PagedTable label={t('signedIn')} load={loadDevices} searchLabel={shared('searchUsers')} rowKey={(row) => row.id} empty={t('empty')}
       columns={[
         { header: shared('user'), cell: (row) => <NameCell name={row.userName} detail={row.email} href={pageLink('users', row.user)} /> },
-        { header: shared('device'), cell: (row) => row.name || row.id },
+        { header: shared('device'), cell: (row) => <>{row.name || row.id} {row.managed && <Badge tone="good">{t('managed')}</Badge>}</> },
         { header: t('signedInAt'), kind: 'nowrap', cell: (row) => formatDateTime(row.created) },
         { header: shared('lastActive'), kind: 'nowrap', cell: (row) => formatDateTime(row.seen) },
       ]}

@@ -1,6 +1,7 @@
 // The typed client of every API in docs/*-openapi.json. The path selects the transport: `/v1/...` goes to the identity service
 // inside the secure channel, everything else over HTTPS.
 
+import { requireExport } from '../../../lib/account/restriction';
 import { Failure } from '../../../lib/api';
 import type { Refused } from '../../../lib/api';
 import { account, adminToken, tokenRefusals } from './credentials';
@@ -92,6 +93,7 @@ export const api = { get: bindMethod('get'), post: bindMethod('post'), put: bind
 
 /** Offers data to the user as a file. */
 export function saveFile(name: string, data: Blob): void {
+  requireExport();
   const link = Object.assign(document.createElement('a'), { href: URL.createObjectURL(data), download: name });
   link.click();
   setTimeout(() => URL.revokeObjectURL(link.href), 60_000);

@@ -2,13 +2,15 @@
 
 import type { VNode } from 'preact';
 import { useEffect, useErrorBoundary, useLayoutEffect, useRef, useState } from 'preact/hooks';
+import { isCovered } from '../../../lib/account/applock';
+import { LockScreen } from '../../account/lock/screen';
 import { consoleText } from '../../../ui/text/console';
 import { useLanguage } from '../../../ui/language';
 import { WriteAccess } from '../../../ui/components/access';
 import { sections } from '../page';
 import type { Page, PageProps } from '../page';
 import { pageLink, route } from '../router';
-import { accountState, principal, signOut, tokenIdleWarning } from '../session';
+import { account, accountState, principal, signOut, tokenIdleWarning } from '../session';
 import type { Principal } from '../session';
 import { useStore } from '../../../ui/hooks';
 import { SignInPage } from '../signin/signin';
@@ -25,6 +27,7 @@ export function App(): VNode {
     document.documentElement.lang = currentLanguage;
   }, [currentLanguage]);
   useEffect(closeDialog, [!user]);
+  if (useStore(account.store, ({ lock }) => isCovered(lock))) return <><LockScreen account={account} /><DialogHost /><ToastHost /></>;
   return <>{user ? <Workspace user={user} /> : user === null ? <SignInPage /> : <Loading />}<ToastHost /></>;
 }
 

@@ -1,5 +1,6 @@
 // The HTTP calls that list recordings, and those for the recordings that have no file key.
 
+import { requireExport } from '../../../lib/account/restriction';
 import { Failure, post } from '../../../lib/api';
 import { allHostTokens, hostToken } from '../../../lib/hosttokens';
 import type { SealedDetails } from '../../../lib/recordings/details';
@@ -78,6 +79,7 @@ export function prepareVideo({ id, room }: Recording): Promise<Recording> {
  * for a self-signed certificate.
  */
 export async function saveFile(url: string): Promise<void> {
+  requireExport();
   const response = await fetch(url, { method: 'HEAD' }).catch(() => null);
   if (!response?.ok) throw new Failure(response ? 'unavailable' : 'network');
   Object.assign(document.createElement('a'), { href: url, download: '' }).click();

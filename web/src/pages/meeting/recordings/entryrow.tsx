@@ -1,6 +1,7 @@
 // The row of an encrypted recording.
 
 import type { VNode } from 'preact';
+import { mayExport } from '../../../lib/account/restriction';
 import { Button } from '../../../ui/components/button';
 import { openDialog } from '../../../ui/components/dialog';
 import { ErrorNotice } from '../../../ui/components/feedback';
@@ -46,12 +47,12 @@ function VideoActions({ item, title }: EntryProps): VNode {
     <>
       {playable && <Button small variant="primary" icon="play" action="play" onClick={() => openDialog(<PlayerDialog item={item} title={title} />)}>{t('library.play')}</Button>}
       {details && owned && stuck && reason !== 'files_missing' && <Button small action="retry-video" onClick={() => item.retryVideo()}>{t('over.retry')}</Button>}
-      {playable && (
+      {playable && mayExport() && (
         <Button small action="download-video" onClick={() => void item.toggleDownload(title)}>
           {download ? t('library.downloading', { percent: download.percent }) : t('library.download')}
         </Button>
       )}
-      {stuck && archiveUrl?.startsWith('/api/') && <Button small action="download-tracks" onClick={() => void item.downloadTracks()}>{t('recordings.tracks')}</Button>}
+      {mayExport() && stuck && archiveUrl?.startsWith('/api/') && <Button small action="download-tracks" onClick={() => void item.downloadTracks()}>{t('recordings.tracks')}</Button>}
     </>
   );
 }

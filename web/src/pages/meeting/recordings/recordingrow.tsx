@@ -1,6 +1,7 @@
 // The row of a recording that has no file key.
 
 import type { VNode } from 'preact';
+import { mayExport } from '../../../lib/account/restriction';
 import { Button } from '../../../ui/components/button';
 import { t } from '../../../ui/text/recordinglist';
 import { deleteRecording } from './library';
@@ -19,13 +20,13 @@ export function RecordingRow({ list, recording }: { list: ListModel; recording: 
       <div><strong>{title}</strong><span class="help">{formatExtent(recording.seconds, video.bytes ?? recording.bytes)}</span></div>
       <p class="help" role="status" hidden={!note}>{note}</p>
       <div class="row">
-        {video.state !== 'unavailable' && (
+        {mayExport() && video.state !== 'unavailable' && (
           <Button small variant="primary" action="download-video" disabled={preparing} onClick={() => void list.requestVideo(recording)}>
             {preparing && <span class="spinner" />}
             {t(preparing ? 'recordings.preparing' : video.state === 'failed' ? 'over.retry' : 'recordings.video')}
           </Button>
         )}
-        {!running && <Button small action="download-tracks" onClick={() => list.downloadFile(recording.archiveUrl)}>{t('recordings.tracks')}</Button>}
+        {mayExport() && !running && <Button small action="download-tracks" onClick={() => list.downloadFile(recording.archiveUrl)}>{t('recordings.tracks')}</Button>}
         {!running && owned && (
           <>
             <DialogButton action="transfer" label={t('library.transfer')}>

@@ -2,6 +2,7 @@
 
 import type { VNode } from 'preact';
 import { useLayoutEffect, useState } from 'preact/hooks';
+import { mayExport } from '../../../lib/account/restriction';
 import { FormDialog } from '../../../ui/components/dialog';
 import { MenuButton } from '../../../ui/components/menu';
 import type { MenuEntry } from '../../../ui/components/menu';
@@ -12,13 +13,14 @@ import { showDialog } from '../dialogs';
 import { saveFile } from '../saving';
 import { disablePush, enablePush, isSubscribed, supportsPush } from '../pushsetup';
 
-export function OptionsMenu(): VNode {
+export function OptionsMenu(): VNode | null {
   const messaging = useMessaging();
+  const exportEntry: MenuEntry = { label: m('export'), action: 'export', glyph: 'download', run: () => showDialog(messaging, <ExportDialog />) };
   const listEntries = (): MenuEntry[] => [
     ...supportsPush() ? [createPushEntry(messaging)] : [],
-    { label: m('export'), action: 'export', glyph: 'download', run: () => showDialog(messaging, <ExportDialog />) },
+    ...mayExport() ? [exportEntry] : [],
   ];
-  return <MenuButton label={m('options')} action="options" entries={listEntries} />;
+  return supportsPush() || mayExport() ? <MenuButton label={m('options')} action="options" entries={listEntries} /> : null;
 }
 
 function createPushEntry(messaging: Messaging): MenuEntry {

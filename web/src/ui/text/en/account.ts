@@ -119,6 +119,8 @@ export default {
   'hint.passkey_refused': 'It may have been removed from your account. Use another method.',
   'error.passkey_cancelled': 'No passkey was used.',
   'hint.passkey_cancelled': 'The request was canceled or timed out. Try again, or use another method.',
+  'error.device_unmanaged': 'Your organization admits only managed devices',
+  'hint.device_unmanaged': 'Use your work browser profile, not a private window, or ask your administrator to enroll this device.',
   'error.passkey_exists': 'This device already has a passkey for your account.',
   'hint.passkey_exists': 'Use another device or security key.',
   'error.passkey_origin': 'Passkeys do not work at this address.',

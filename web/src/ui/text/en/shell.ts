@@ -6,6 +6,7 @@ export default {
   'shell.calls': 'Calls',
   'shell.home': 'Meetings',
   'shell.recordings': 'Recordings',
+  'shell.lock': 'Lock now',
   'shell.account': 'Account settings',
   'shell.unread': '{count} unread',
   'shell.home.host': 'Host a meeting',

@@ -8,6 +8,7 @@ export default {
   'shell.calls': '通話',
   'shell.home': '会議',
   'shell.recordings': '録画',
+  'shell.lock': '今すぐロック',
   'shell.account': 'アカウント設定',
   'shell.unread': '未読 {count} 件',
   'shell.home.host': '会議を開く',

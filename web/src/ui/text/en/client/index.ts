@@ -489,6 +489,8 @@ export default {
   'account.password.hide': 'Hide password',
   'account.ended.revoked': 'You were signed out. Sign in again to continue.',
   'policy.idleWarning': 'You will soon be signed out due to inactivity. Click or press a key to stay signed in.',
+  'error.device_restricted': 'Copying and downloads are turned off on this device',
+  'hint.device_restricted': 'Use a device that your organization manages.',
   'policy.wiped': 'Your organization has erased its data from this browser.',
   'account.ended.idle': 'You were signed out due to inactivity.',
   'account.as': 'Joining as {name}',

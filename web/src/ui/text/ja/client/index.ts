@@ -490,6 +490,8 @@ export default {
   'account.password.hide': 'パスワードを非表示',
   'account.ended.revoked': 'サインアウトされました。続けるには、もう一度サインインしてください。',
   'policy.idleWarning': '操作がないため、まもなくサインアウトします。続けるには、クリックするかキーを押してください。',
+  'error.device_restricted': 'このデバイスではコピーとダウンロードが禁止されています',
+  'hint.device_restricted': '組織が管理するデバイスを使用してください。',
   'policy.wiped': '組織の管理者により、このブラウザーに保存されていたデータが消去されました。',
   'account.ended.idle': 'しばらく操作がなかったため、サインアウトしました。',
   'account.as': '{name} として参加します',

@@ -4,6 +4,7 @@ export default {
   signedIn: 'Signed in',
   signedInAt: 'Signed in',
   empty: 'No signed-in devices',
+  managed: 'Managed',
   thisDevice: 'This browser',
   signOut: 'Sign out',
   signOutAll: 'Sign out all',

@@ -6,6 +6,7 @@ export default {
   signedIn: 'サインイン中',
   signedInAt: 'サインイン日時',
   empty: 'サインイン中のデバイスはありません',
+  managed: '管理対象',
   thisDevice: 'このブラウザー',
   signOut: 'サインアウト',
   signOutAll: 'すべてサインアウト',

@@ -1,0 +1,108 @@
+import type { VNode } from 'preact';
+import { failureOf } from '../../../lib/api';
+import { language } from '../../../ui/language';
+import { consoleText } from '../../../ui/text/console';
+import type { Identity } from '../api/schema';
+import {
+  Button, Card, CopyValue, DataTable, Dialog, Form, FormDialog, Loaded, Notice, PageHeader, SelectField, TextField, api, common, confirmAction,
+  definePage, formatDate, openDialog, useForm, useQuery,
+} from '../ui';
+import { readClientOrigin } from './names';
+import { administrators, announceSaved } from './parts';
+
+const t = consoleText('accounts/devicepolicy');
+
+const lockTimeouts = [0, 60, 300, 900, 1800, 3600, 14_400];
+
+function explainLockout(error: unknown): never {
+  throw failureOf(error).code === 'would_lock_out' ? new Error(t('lockout')) : error;
+}
+
+function describeTimeout(seconds: number): string {
+  const time = (seconds / 60).toLocaleString(language(), { style: 'unit', unit: 'minute', unitDisplay: 'long' });
+  return seconds === 0 ? t('lock.off') : t('lock.after', { time });
+}
+
+function PolicyForm({ lockSeconds, unmanaged }: Identity['DevicePolicy']): VNode {
+  const form = useForm({ lockSeconds: String(lockSeconds), unmanaged });
+  const body = { ...form.values, lockSeconds: Number(form.values.lockSeconds) };
+  const savePolicy = (signOut: boolean): Promise<void> => announceSaved(api.put('/v1/device-policy', { query: { signOut }, body })).catch(explainLockout);
+  const submit = (): Promise<void> => savePolicy(false).catch(async (error: unknown) => {
+    if (failureOf(error).code !== 'would_sign_out') throw error;
+    const { unmanaged: count } = await api.get('/v1/enrollment-tokens');
+    confirmAction({ title: t('blockTitle'), message: t('blockMessage', { count }), label: t('unmanaged.block'), run: () => savePolicy(true) });
+  });
+  const timeouts = [...new Set([...lockTimeouts, lockSeconds])].sort((a, b) => a - b);
+  return (
+    <Form write onSubmit={submit}>
+      <SelectField label={t('lock')} help={t('lockHelp')} options={timeouts.map((seconds) => [String(seconds), describeTimeout(seconds)])} {...form.bind('lockSeconds')} />
+      <SelectField label={t('unmanaged')} help={t('unmanagedHelp')}
+        options={(['allow', 'restrict', 'block'] as const).map((access) => [access, t(`unmanaged.${access}`)])} {...form.bind('unmanaged')} />
+    </Form>
+  );
+}
+
+/** The browser fetches the configuration again only when its hash changes. */
+function formatBrowserPolicy({ id, token }: Identity['EnrollmentToken'], clientOrigin: string): string {
+  const source = { managed_configuration_url: `${clientOrigin}/api/v1/managed-configuration?token=${token}`, managed_configuration_hash: id };
+  return JSON.stringify({ ManagedConfigurationPerOrigin: [...new Set([clientOrigin, location.origin])].map((origin) => ({ origin, ...source })) });
+}
+
+function CreateDialog(): VNode {
+  const form = useForm({ name: '' });
+  const createToken = async (): Promise<void> => {
+    const origin = await readClientOrigin();
+    const created = await api.post('/v1/enrollment-tokens', { body: form.values });
+    openDialog(
+      <Dialog wide lightDismiss={false} title={created.name}>
+        <p>{t('browserPolicy')}</p>
+        <CopyValue value={formatBrowserPolicy(created, origin)} />
+        <p>{t('link')}</p>
+        <CopyValue value={`${origin}/#enroll=${created.token}`} />
+        <Notice tone="warning">{common('secretOnce')}</Notice>
+      </Dialog>,
+    );
+  };
+  return (
+    <FormDialog title={t('create')} submitLabel={common('create')} onSubmit={createToken}>
+      <TextField label={common('name')} help={t('nameHelp')} required maxLength={64} {...form.bind('name')} />
+    </FormDialog>
+  );
+}
+
+function revokeToken({ id, name, devices }: Identity['EnrollmentToken']): void {
+  confirmAction({
+    title: t('revokeTitle', { name }), message: t('revokeMessage', { count: devices }), label: t('revoke'),
+    run: () => api.delete('/v1/enrollment-tokens/{id}', { path: { id }, query: { signOut: true } }).catch(explainLockout),
+  });
+}
+
+function TokenList({ tokens, unmanaged }: Identity['EnrollmentTokens']): VNode {
+  return (
+    <>
+      <DataTable label={t('tokens')} rows={tokens} rowKey={({ id }) => id} empty={t('empty')}
+        columns={[
+          { header: common('name'), cell: ({ name }) => <strong>{name}</strong> },
+          { header: t('created'), kind: 'nowrap', cell: ({ created }) => formatDate(created) },
+          { header: t('devices'), cell: ({ devices }) => String(devices) },
+        ]}
+        actions={(token) => <Button small write variant="danger" action="revoke" onClick={() => revokeToken(token)}>{t('revoke')}</Button>} />
+      <p class="help">{t('unmanagedCount', { count: unmanaged })}</p>
+      <div><Button write action="create" onClick={() => openDialog(<CreateDialog />)}>{t('create')}</Button></div>
+    </>
+  );
+}
+
+function DevicePolicy(): VNode {
+  const policy = useQuery(() => api.get('/v1/device-policy'));
+  const tokens = useQuery(() => api.get('/v1/enrollment-tokens'));
+  return (
+    <>
+      <PageHeader title={t('title')} description={t('description')} />
+      <Card title={t('rules')}><Loaded query={policy}>{(current) => <PolicyForm {...current} />}</Loaded></Card>
+      <Card title={t('tokens')} description={t('tokensHelp')}><Loaded query={tokens}>{(list) => <TokenList {...list} />}</Loaded></Card>
+    </>
+  );
+}
+
+export default definePage({ id: 'device-policy', section: 'accounts', order: 35, title: () => t('title'), access: administrators, component: DevicePolicy });
