@@ -1,3 +1,4 @@
+import { readFileSync } from 'node:fs';
 import { defineConfig } from 'vitest/config';
 import { resultsReporter } from './vite.reporter.ts';
 import { buildServiceWorker } from './vite.serviceworker.ts';
@@ -23,6 +24,8 @@ export default defineConfig({
       output: {
         // One file for the first load, which compresses better than the pieces that lazy chunks share.
         codeSplitting: { groups: [{ name: 'index', tags: ['$initial'] }] },
+        // RNNoise's package ships its WebAssembly without the notices.
+        postBanner: ({ name }) => (name === 'suppressor' ? `/*!\n${readFileSync('src/lib/noise/rnnoise-license.txt', 'utf8')}*/` : ''),
         entryFileNames: 'assets/[name]-[hash].js',
         chunkFileNames: ({ facadeModuleId }) => `assets/${facadeModuleId?.endsWith('/client/index.ts') ? 'language' : '[name]'}-[hash].js`,
         assetFileNames: 'assets/[name]-[hash][extname]',

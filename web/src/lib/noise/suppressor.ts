@@ -1,6 +1,5 @@
 // Noise suppression with RNNoise, in an AudioWorklet.
 
-import './rnnoise-license.txt?url'; // ships the notices with the build
 import { RnnoiseWorkletNode } from '@sapphi-red/web-noise-suppressor';
 import wasmUrl from '@sapphi-red/web-noise-suppressor/rnnoise_simd.wasm?url';
 import workletUrl from '@sapphi-red/web-noise-suppressor/rnnoiseWorklet.js?url';
