@@ -19,6 +19,7 @@ const readScriptName = async () => (await page.getAttribute('script[src]', 'src'
 before(async () => {
   // A private window cannot install applications, so this browser has a profile.
   const options = { executablePath: '/usr/bin/chromium', args: [...chromiumFlags, '--ignore-certificate-errors'], locale: 'en-US', timeout: patience }
+  options.env = { ...process.env, HOME: directory } // for the application's desktop entry
   ;[context, link] = await Promise.all([chromium.launchPersistentContext(join(directory, 'profile'), options), startLink(server), server.start()])
   context.setDefaultTimeout(60_000)
   ;[page] = context.pages()
@@ -54,8 +55,26 @@ test('Chromium reports the application as installable', { timeout }, async () =>
   await page.keyboard.press('Escape')
 })
 
-test('the copy of the page has its policies, and no other path has a copy', { timeout }, async () => {
+test('the icon of the installed application counts the unread conversations', { timeout }, async () => {
+  const devtools = await context.newCDPSession(page)
+  const manifestId = `${link.url}/`
+  await devtools.send('PWA.install', { manifestId })
+  const awaitBadge = (count) => until(`the badge is ${count}`, async () => (await devtools.send('PWA.getOsAppState', { manifestId })).badgeCount === count)
+  const bob = Object.assign(new Device(), { name: 'Bob Ito', email: emailOf('Bob'), page: await context.newPage() })
+  await bob.page.goto(server.url) // another origin, with its own storage
+  await bob.signUp(await alice.invite(bob.email))
+  await bob.page.click('a[href="/messages"]')
+  await bob.createGroup('News', ['Alice'])
+  await bob.send('Hello')
+  await bob.row('Hello')
+  await bob.page.close()
+  await awaitBadge(1)
   await page.click('a[href="/messages"]')
+  await alice.openSpace('News')
+  await awaitBadge(0)
+})
+
+test('the copy of the page has its policies, and no other path has a copy', { timeout }, async () => {
   await alice.createGroup('Plans', [])
   await awaitCached(alice, ['Plans'])
   const readPolicies = (response) => Object.entries(response.headers()).filter(([name]) => name.endsWith('-policy')).sort()

@@ -63,6 +63,7 @@ test('a meeting through sotto-client runs none of the altered script', { timeout
   await host.page.click('[data-action=new]')
   await host.page.click('[data-action=join]')
   await until('the meeting has begun', () => host.do(() => window.sotto.state.media === 'connected'))
+  assert.deepEqual(await host.do(() => navigator.serviceWorker.getRegistrations()), [], 'no service worker stands between the page and the binary')
   await host.page.locator('[data-action=invite]:visible').first().click()
   const link = await until('a link', () => host.do(() => window.copied))
   assert.match(link, /^https:\/\/localhost:8443\/m\/[\w-]+#id=/)

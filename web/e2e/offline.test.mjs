@@ -1,4 +1,4 @@
-// Row C17: the application opens from its encrypted cache, and the cache follows the appliance.
+// Rows C17, DV8 and DV9: the application opens from its encrypted cache, and the cache follows the appliance.
 import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
 import { join } from 'node:path'

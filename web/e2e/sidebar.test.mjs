@@ -1,7 +1,8 @@
-// The sidebar with many spaces. The timing suite has 1000, and measures how long it takes to render.
+// The sidebar with many spaces. The timing suite has 1000, and measures how long it takes to render and to start.
 import assert from 'node:assert/strict'
 import { after, before, test } from 'node:test'
-import { chromium, Server, until } from './lab.mjs'
+import { Server, until } from './lab.mjs'
+import { awaitCached, awaitServiceWorker, startTrustingChromium } from './offline.mjs'
 import { openDevice } from './spaces.mjs'
 import { selected, unless } from './suites.mjs'
 
@@ -12,7 +13,7 @@ let browser
 let alice
 
 before(async () => {
-  ;[browser] = await Promise.all([chromium({ devices: 1 }), server.start()])
+  ;[browser] = await Promise.all([startTrustingChromium(), server.start()])
   alice = await openDevice(browser, server, 'Alice Moreau')
   await alice.page.evaluate(async (total) => {
     const { account } = window.sotto
@@ -68,4 +69,30 @@ test('the sidebar renders within 100 ms', { ...options, skip: unless('timing') }
   const median = times.sort((a, b) => a - b)[4]
   t.diagnostic(`render and layout with ${count} spaces: median ${median.toFixed(1)} ms`)
   assert.ok(median < 100)
+})
+
+// From the start of a reload to the frame with the spaces, a message and the composer.
+test('the shell is usable within 1 s from its cache', { ...options, skip: unless('timing') }, async (t) => {
+  await alice.openSpace(`Space ${count}.`)
+  await alice.send('From the cache')
+  await Promise.all([awaitCached(alice, ['From the cache', 'Space 1.', `Space ${count}.`]), awaitServiceWorker(alice)])
+  await alice.page.addInitScript(() => {
+    window.usableAt = (async () => {
+      while (!['.msg-space', '.msg-row', '.msg-main textarea'].every((selector) => document.querySelector(selector))) await new Promise(requestAnimationFrame)
+      await new Promise((resolve) => setTimeout(resolve)) // the frame is painted
+      return performance.now()
+    })()
+  })
+  const medians = []
+  for (const state of ['online', 'offline']) {
+    if (state === 'offline') await server.kill()
+    const times = []
+    for (let i = 0; i < 5; i++) {
+      await alice.page.reload()
+      times.push(Math.round(await alice.page.evaluate(() => window.usableAt)))
+    }
+    medians.push(times.sort((a, b) => a - b)[2])
+    t.diagnostic(`usable with ${count} spaces, ${state}: median ${times[2]} ms (${times[0]}-${times[4]})`)
+  }
+  assert.ok(Math.max(...medians) < 1000)
 })
