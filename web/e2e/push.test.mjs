@@ -32,7 +32,8 @@ let browser
 
 /** Chromium subscribes only with its vendor's service, so this returns a subscription of the mock. */
 function replacePushService(subscription) {
-  PushManager.prototype.subscribe = async ({ applicationServerKey }) => {
+  PushManager.prototype.subscribe = async function ({ applicationServerKey }) {
+    window.subscribedScope = (await navigator.serviceWorker.getRegistrations()).find(({ pushManager }) => pushManager === this).scope
     window.applicationServerKey = [...applicationServerKey]
     return { toJSON: () => subscription }
   }
@@ -45,6 +46,8 @@ async function subscribe(device, path) {
   await Promise.all([device.page.waitForResponse((r) => r.url().endsWith('/push/subscription') && r.ok()), device.click('push-on')])
   return Buffer.from(await device.page.evaluate(() => window.applicationServerKey))
 }
+
+const leaveApplication = ({ page }) => page.goto(`${server.url}/icons/icon-192.png`)
 
 /** Waits for the next request, verifies it, and returns its path and plaintext. */
 async function receive(serverKey, ttl = '86400') {
@@ -82,18 +85,19 @@ test('a message reaches the service worker of a user who is away, until the devi
   await alice.createGroup('Plans', ['Bob'])
   const space = new URL(alice.page.url()).pathname.split('/')[2]
   const serverKey = await subscribe(bob, '/first')
+  assert.equal(await bob.page.evaluate(() => window.subscribedScope), `${server.url}/`)
 
   // Bob gets no push while he is active: the next one is for Alice, of a later message.
   await subscribe(alice, '/alice')
   await alice.openSpace('Quiet')
   await alice.send('Bob is active')
   await bob.see('.msg-badge', '1')
-  await alice.page.goto(`${server.url}/account`)
+  await leaveApplication(alice)
   await bob.openSpace('Plans')
   await bob.send('Alice is away')
   assert.equal((await receive(serverKey)).path, '/alice')
 
-  await bob.page.goto(`${server.url}/account`)
+  await leaveApplication(bob)
   await alice.page.addInitScript(replacePushService, { endpoint: `${serviceOrigin}/alice`, keys })
   await alice.page.goto(`${server.url}/messages/${space}`)
   await alice.send('The secret plan')
@@ -125,10 +129,14 @@ test('a message reaches the service worker of a user who is away, until the devi
   const phone = await Device.open(browser, server, 'Bob Ito', '/messages')
   await phone.signIn()
   await phone.see('.msg-space', 'Plans')
+  // A subscription belongs to its registration, so a browser keeps the scope of an earlier release.
+  await phone.page.evaluate(() => navigator.serviceWorker.register('/service-worker.js?earlier', { scope: '/assets/push/' }))
   await subscribe(phone, '/second')
+  assert.equal(await phone.page.evaluate(() => window.subscribedScope), `${server.url}/assets/push/`)
   await phone.page.goto(`${server.url}/account`)
   await phone.click('sign-out-device')
   await until('the device is signed out', async () => await phone.page.locator('.devices li').count() === 1)
+  await leaveApplication(phone)
   await alice.send('After the sign-out')
   assert.equal((await receive(serverKey)).path, '/second')
   await until('the queue is empty', async () => await server.metric('sotto_messaging_push_queued') === 0 && await server.metric('sotto_messaging_push_sent_total') >= 3)

@@ -271,10 +271,11 @@ export class Space {
     const skipsChanges = offline.isRestored && state.version !== before.version;
     if (state.epoch !== before.epoch) this.members.restored = null;
     if (offline.isRestored) {
-      if (state.sequence > before.sequence) offline.generation++; // a view opens at the first unread message
+      const position = this.reads.getPosition(0);
       this.state = state;
       this.reads.noteState(state);
       offline.isRestored = false;
+      if (state.sequence > before.sequence || position !== this.reads.getPosition(0)) offline.generation++; // a view opens at the first unread message
     }
     if (!verified || (skipsChanges && offline.hasFetched)) this.rewind(state);
     else this.mergeMessages(verified);

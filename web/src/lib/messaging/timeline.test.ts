@@ -17,3 +17,12 @@ test('expired messages are discarded, and only a deleted thread root returns', a
   timeline.merge(createMessage(2, { version: 5, replies: 1, deleted: true }));
   expect(timeline.messages.map((m) => m.sequence)).toEqual([2, 4]);
 });
+
+test('a reload loads the latest page, although an older one was being loaded', async () => {
+  const timeline = new Timeline(async (before) => ({ messages: [{ sequence: before ? before - 1 : 9, version: 1 } as Message], more: true }), () => {});
+  await timeline.loadOlder();
+  const older = timeline.loadOlder();
+  timeline.reload();
+  await older;
+  expect(timeline.messages.map(({ sequence }) => sequence)).toEqual([9]);
+});

@@ -30,6 +30,7 @@ export class Timeline {
   /** All messages from this sequence number on are loaded. */
   private floor = Infinity;
   private expired = 0;
+  private reloads = 0;
   private sorted: readonly Message[] | null = null;
   private loading: Promise<void> | null = null;
 
@@ -100,7 +101,9 @@ export class Timeline {
   }
 
   private async loadPage(): Promise<void> {
+    const { reloads } = this;
     const { messages, more } = await this.fetchPage(this.loaded ? this.floor : 0);
+    if (reloads !== this.reloads) return this.loadPage(); // the page preceded messages that were discarded meanwhile
     for (const message of messages) this.merge(message);
     this.floor = more ? messages[0]?.sequence ?? 0 : 0;
     this.sorted = null;

@@ -22,6 +22,7 @@ const worker = self as unknown as {
   addEventListener<K extends keyof Events>(type: K, listener: (event: Events[K]) => void): void;
 };
 
+const shellPath = /^\/(|account|activity|calls|recordings|messages|m)(\/|$)/;
 const { lang, texts } = findPushText(new URLSearchParams(location.search).get('lang') ?? 'en');
 
 function parseMessage(data: Events['push']['data']): Record<string, unknown> {
@@ -53,9 +54,9 @@ async function updateBadge(): Promise<void> {
   if (pages.length === 0) await navigator.setAppBadge((await worker.registration.getNotifications()).length);
 }
 
-/** Uses an open messages page. Any other page may be in a meeting. */
+/** Uses the last focused page that has the shell. A meeting there continues in its floating window. */
 async function openPath(path: string): Promise<void> {
-  const page = (await worker.clients.matchAll({ type: 'window', includeUncontrolled: true })).find(({ url }) => new URL(url).pathname.startsWith('/messages'));
+  const page = (await worker.clients.matchAll({ type: 'window', includeUncontrolled: true })).find(({ url }) => shellPath.test(new URL(url).pathname));
   page?.postMessage({ visit: path });
   await (page ? page.focus() : worker.clients.openWindow(path));
 }

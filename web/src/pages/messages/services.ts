@@ -1,6 +1,7 @@
 // The tasks that run for as long as the messaging client does, on every page.
 
 import type { MessagingClient } from '../../lib/messaging/client';
+import { refreshScheduleOnConnect } from '../offline/reconnection';
 import { startCalls } from './calls/alerts';
 import { notifyOfMessage } from './notifications';
 import { reportPresence } from './presence/reporter';
@@ -13,6 +14,7 @@ export type Service = (app: Shell, client: MessagingClient, signal: AbortSignal)
 export const services: readonly Service[] = [
   startCalls,
   followPush,
+  refreshScheduleOnConnect,
   reportPresence,
   (app, client) => client.on('message', (space, message, isNew) => { if (isNew) void notifyOfMessage(app, client, space, message); }),
 ];
