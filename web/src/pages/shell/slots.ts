@@ -7,6 +7,8 @@ import type { MenuEntry } from '../../ui/components/menu';
 import { listSoundEntries } from '../messages/calls/alerts';
 import { CallProgress, IncomingCall } from '../messages/calls/overlay';
 import { CallsView, countMissedCalls } from '../messages/calls/view';
+import { countActivity } from '../messages/activity/entries';
+import { ActivityView } from '../messages/activity/view';
 import type { Messaging } from '../messages/context';
 import { OwnPresenceDot } from '../messages/presence/labels';
 import { listStatusEntries } from '../messages/presence/statusdialog';
@@ -21,6 +23,7 @@ export interface ViewSlot {
 
 export const views: Partial<Record<'activity' | 'calls', ViewSlot>> = {
   calls: { View: CallsView, countBadge: countMissedCalls },
+  activity: { View: ActivityView, countBadge: countActivity },
 };
 
 /** Mounted on every page, and during meetings. */

@@ -15,6 +15,7 @@ import { listEmojiEntries } from '../emoji';
 import { AttachButton, UploadList } from '../files/uploads';
 import { hasTouchKeyboard, isComposing } from '../keyboard';
 import { findMentionQuery } from '../mentions';
+import { addGroupSuggestions } from '../people/mentionable';
 import { matchesQuery, nameOf } from '../people/names';
 import { SuggestionList, useSuggestions } from '../people/suggestions';
 import type { Editor } from './editor';
@@ -113,7 +114,7 @@ function useAutoHeight(input: ComposerProps['input'], text: string): void {
 function useMentionCompletion(space: Space, text: string, complete: (person: Person, start?: number) => void) {
   const [caret, setCaret] = useState<{ text: string; offset: number } | null>(null);
   const typed = caret?.text === text ? findMentionQuery(text, caret.offset) : null;
-  const people = useSelector((client) => (typed ? findMembers(client, space, typed.query) : []));
+  const people = useSelector((client) => (typed ? addGroupSuggestions(space, typed.query, findMembers(client, space, typed.query)) : []));
   const onDismiss = (): void => setCaret(null);
   const onChoose = (person: Person): void => {
     complete(person, typed?.start);

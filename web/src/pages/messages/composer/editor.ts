@@ -7,6 +7,7 @@ import { m } from '../../../ui/text/messaging';
 import { runAction } from '../context';
 import type { Messaging } from '../context';
 import { Mentions } from '../mentions';
+import { listMentionable } from '../people/mentionable';
 import { nameOf } from '../people/names';
 import { openDraft } from './drafts';
 import type { Draft, DraftText } from './drafts';
@@ -101,7 +102,7 @@ export class Editor {
 
   private async saveEdit(edit: Edit): Promise<void> {
     const { message, mentions, text } = edit;
-    const content = mentions.encode(text.trim());
+    const content = mentions.encode(text.trim(), listMentionable(this.messaging.client, this.space));
     this.setEdit(null);
     if (content.text === message.content?.text) return;
     if (await runAction(this.messaging, this.space.edit(message, { ...message.content, ...content })) || this.edit.get()) return;
@@ -114,7 +115,8 @@ export class Editor {
     const { text, mentions, uploads } = this.draft.get();
     this.updateDraft({ text: '', uploads: [] });
     const files = await Promise.all(uploads.map((upload) => upload.finish()));
-    const sent = await runAction(messaging, messaging.client.send(space, { ...mentions.encode(text.trim()), ...(files.length > 0 ? { files } : {}), thread }));
+    const content = mentions.encode(text.trim(), listMentionable(messaging.client, space));
+    const sent = await runAction(messaging, messaging.client.send(space, { ...content, ...(files.length > 0 ? { files } : {}), thread }));
     const next = this.draft.get();
     if (!sent) this.updateDraft({ text: text + next.text, uploads: [...uploads, ...next.uploads] });
     else if (next.text === '') this.updateDraft({ mentions: new Mentions() });

@@ -19,10 +19,10 @@ import { pathOfSpace } from '../route';
 import { FavoriteButton } from '../sidebar/favorites';
 import { Details } from './details';
 import { ConversationHeader } from './header';
-import { Announcer, ExternalBanner, UnreadThreadsBanner } from './notices';
+import { Announcer, ExternalBanner } from './notices';
 import { Pane } from './pane';
-import { ReadState } from './readstate';
 import { useLoadRecovery } from './recovery';
+import { UnreadThreadsBanner } from './unread';
 
 const membersRetryMs = 5000;
 
@@ -38,8 +38,7 @@ export function Conversation({ space, thread, target }: ConversationProps): VNod
   const { app } = useMessaging();
   const readOnly = useSelector(() => isReadOnly(space));
   const viewport = useViewport(space, 0);
-  const unread = useUnreadThreads(space, thread, viewport);
-  const threads = useMemo(() => ({ unread, open: (root: number) => app.visit(pathOfSpace(space.id, root)) }), [space, unread]);
+  const threads = useMemo(() => ({ open: (root: number) => app.visit(pathOfSpace(space.id, root)) }), [space]);
   const [wantsDetails, setWantsDetails] = useState(false);
   const showsDetails = wantsDetails && !thread;
   const input = useRef<HTMLTextAreaElement>(null);
@@ -75,7 +74,7 @@ export function Conversation({ space, thread, target }: ConversationProps): VNod
         <ErrorBoundary><AccessBanner space={space} /></ErrorBoundary>
         <PinsBar space={space} />
         <ExternalBanner space={space} />
-        <UnreadThreadsBanner threads={threads} />
+        <UnreadThreadsBanner space={space} openThread={thread} />
         <ErrorBoundary><Pane viewport={viewport} threads={threads} target={target && (thread || target)} input={input} /></ErrorBoundary>
       </div>
       <Announcer space={space} />
@@ -116,16 +115,6 @@ function useViewport(space: Space, thread: number): Viewport {
   }), [space, thread, generation]);
   useLoadRecovery(viewport.loader);
   return viewport;
-}
-
-/** Advances the read position, and returns the live set of threads with unread replies. */
-function useUnreadThreads(space: Space, openThread: number, viewport: Viewport): ReadonlySet<number> {
-  const { client, changes } = useMessaging();
-  const readState = useMemo(() => new ReadState(space, changes.notify), [space]);
-  useLayoutEffect(() => readState.followReplies(client), [readState]);
-  useLayoutEffect(() => readState.setOpenThread(openThread), [readState, openThread]);
-  useChangeEffect(() => readState.update(viewport.showsEnd), [readState, viewport]);
-  return readState.threads;
 }
 
 /** Loads the members, and their names for mention completion. */

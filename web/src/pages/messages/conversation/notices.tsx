@@ -7,7 +7,6 @@ import { Icon } from '../../../ui/components/icon';
 import { m } from '../../../ui/text/messaging';
 import { useMessaging, useSelector } from '../context';
 import { toPlainText } from '../history/body';
-import type { Threads } from '../history/message';
 import { nameOf } from '../people/names';
 import { isReadOnly } from '../permissions';
 
@@ -17,16 +16,6 @@ export function ExternalBanner({ space }: { space: Space }): VNode | null {
   const { external, host, unreachable } = useSelector(() => space.info);
   if (!external) return null;
   return <p class="msg-banner"><Icon name="globe" /><span>{host ? m(unreachable ? 'hostUnreachable' : 'hostedNotice', { domain: host }) : m('externalNotice')}</span></p>;
-}
-
-export function UnreadThreadsBanner({ threads }: { threads: Threads }): VNode | null {
-  const roots = useSelector(() => [...threads.unread]);
-  if (roots.length === 0) return null;
-  return (
-    <button class="msg-banner replies" type="button" data-action="unread-threads" onClick={() => threads.open(Math.min(...roots))}>
-      {m('unreadThreads', { count: roots.length })}
-    </button>
-  );
 }
 
 /** Replaces the composer of a space in which nothing can be sent. */

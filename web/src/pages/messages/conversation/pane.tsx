@@ -13,6 +13,8 @@ import type { Threads } from '../history/message';
 import type { Viewport } from '../history/viewport';
 import { isReadOnly } from '../permissions';
 import { ReadOnlyNotice } from './notices';
+import { useReadTracking } from './readstate';
+import { SkippedBanner } from './unread';
 
 interface PaneProps {
   readonly viewport: Viewport;
@@ -33,8 +35,10 @@ export function Pane({ viewport, threads, target, input }: PaneProps): VNode {
   const isEditing = useStore(editor.edit, Boolean); // an edit cannot change the files of a message
   const canAttach = allowsFiles && !readOnly && !isEditing;
   const { isDragging, handlers } = useFileDrop((files) => canAttach && editor.attachFiles(files));
+  useReadTracking(viewport);
   return (
     <div class={joinClasses('msg-pane', isDragging && canAttach && 'dropping')} data-drop={m('dropFiles')} {...handlers}>
+      <SkippedBanner viewport={viewport} />
       <MessageList viewport={viewport} host={host} target={target} />
       <Composer editor={editor} input={input} canAttach={canAttach} onSent={() => viewport.scrollToEnd()} />
       <ReadOnlyNotice space={space} />

@@ -1,71 +1,49 @@
-// Advances the read position of an open space. A space has one position for all its threads, so
-// this also remembers the threads whose new replies the user has not opened.
+// Advances the read state of an open space or thread over the messages that the user has seen.
 
-import type { MessagingClient } from '../../../lib/messaging/client';
+import { useLayoutEffect } from 'preact/hooks';
+import type { Message } from '../../../lib/messaging/message';
 import type { Space } from '../../../lib/messaging/space';
+import type { MenuEntry } from '../../../ui/components/menu';
+import { activityText } from '../../../ui/text/activity';
+import { runAction, useChangeEffect, useMessaging } from '../context';
+import type { Messaging } from '../context';
+import type { Viewport } from '../history/viewport';
 
-const markIntervalMs = 500;
-const maxUnreadLookups = 20;
-
-const unreadThreads = new WeakMap<Space, Set<number>>();
-
-export class ReadState {
-  /** The sequence numbers of the threads' first messages. */
-  readonly threads: Set<number>;
-  private readonly space: Space;
-  private readonly onChange: () => void;
-  private openThread = 0;
-  private scanned = false;
-  private marking = false;
-  private readonly opened: { read: number; sequence: number };
-
-  constructor(space: Space, onChange: () => void) {
-    this.space = space;
-    this.onChange = onChange;
-    this.opened = space.info;
-    this.threads = unreadThreads.get(space) ?? new Set();
-    unreadThreads.set(space, this.threads);
-  }
-
-  /** Records new replies until the returned function is called. */
-  followReplies(client: MessagingClient): () => void {
-    return client.on('message', (space, { thread, sender }, isNew) => {
-      if (space === this.space && isNew && sender !== client.account) this.addThread(thread);
+/** A thread that is marked as unread stays so until it is opened again, or the user writes in it. */
+export function useReadTracking(viewport: Viewport): void {
+  const { client, changes } = useMessaging();
+  const { space, thread } = viewport.loader;
+  useLayoutEffect(() => {
+    space.reads.held.delete(thread);
+    return client.on('message', (source, message, isNew) => {
+      if (isNew && source === space && message.thread === thread && message.sender === client.account) space.reads.held.delete(thread);
     });
-  }
+  }, [space, thread]);
+  useLayoutEffect(() => {
+    const unmounted = new AbortController();
+    for (const type of ['focus', 'visibilitychange']) addEventListener(type, () => changes.notify(), { signal: unmounted.signal });
+    return () => unmounted.abort();
+  }, [changes]);
+  useChangeEffect(() => markShown(viewport), [viewport]);
+}
 
-  setOpenThread(thread: number): void {
-    this.openThread = thread;
-    if (this.threads.delete(thread)) this.onChange();
+function markShown(viewport: Viewport): void {
+  const { space, space: { reads }, thread } = viewport.loader;
+  const unread = reads.findThread(thread);
+  if (!unread || reads.held.has(thread) || document.hidden || !document.hasFocus()) return;
+  const { firstShown, lastShown } = viewport;
+  if (firstShown <= unread.first) {
+    // With one position for the space, the end of the history also covers the replies after it.
+    const read = !reads.isPerThread && lastShown === space.timeline(thread).messages.at(-1)?.sequence ? unread.last : lastShown;
+    if (read >= unread.first) reads.markRead(thread, read);
+  } else if (reads.isPerThread) {
+    const shown = reads.snapshot.mentions.filter((entry) => entry.thread === thread && entry.sequence >= firstShown && entry.sequence <= lastShown);
+    if (shown.length > 0) reads.markRead(thread, 0, shown.map(({ sequence }) => sequence));
   }
+}
 
-  /** Call it after every change, with whether the user can see the latest message. */
-  update(showsEnd: boolean): void {
-    const { space } = this;
-    if (!this.scanned && space.timeline().loaded) this.findUnreadReplies();
-    if (!showsEnd || document.hidden || this.marking || space.info.unread === 0) return;
-    this.marking = true;
-    void space.markRead().catch(() => undefined).then(() => setTimeout(() => {
-      this.marking = false;
-      this.onChange();
-    }, markIntervalMs));
-  }
-
-  private addThread(thread: number): void {
-    if (!thread || thread === this.openThread) return;
-    this.threads.add(thread);
-    this.onChange();
-  }
-
-  // The unread sequence numbers that the main timeline lacks are replies.
-  private findUnreadReplies(): void {
-    this.scanned = true;
-    const timeline = this.space.timeline();
-    const floor = Math.max(this.opened.read, timeline.more ? timeline.messages[0]?.sequence ?? 0 : 0);
-    for (let { sequence } = this.opened, lookups = 0; sequence > floor && lookups < maxUnreadLookups; sequence--) {
-      if (timeline.find(sequence)) continue;
-      lookups++;
-      this.space.fetchMessage(sequence).then(({ thread }) => this.addThread(thread), () => undefined);
-    }
-  }
+/** The entries of a message's menu. Own messages are never unread. */
+export function listReadActions(messaging: Messaging, { reads }: Space, { sender, thread, sequence }: Message): MenuEntry[] {
+  if (sender === messaging.client.account || !reads.isPerThread) return [];
+  return [{ label: activityText('markUnread'), action: 'mark-unread', glyph: 'eyeOff', run: () => void runAction(messaging, reads.markUnread(thread, sequence)) }];
 }

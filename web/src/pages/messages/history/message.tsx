@@ -15,8 +15,11 @@ import { describeError, m } from '../../../ui/text/messaging';
 import { CallMessageBody } from '../calls/cards';
 import { runAction, useMessaging, useSelector } from '../context';
 import type { Messaging } from '../context';
+import { listReadActions } from '../conversation/readstate';
+import { MentionMark } from '../conversation/unread';
 import { confirmRemoval } from '../dialogs';
 import { listEmojiEntries } from '../emoji';
+import { isMentioned } from '../mentions';
 import { BotTag, ExternalTag } from '../people/labels';
 import { isExternal, nameOf } from '../people/names';
 import { AccountAvatar } from '../people/photo';
@@ -26,8 +29,6 @@ import { MessageBody, toPlainText } from './body';
 import { Reactions, useReactionToggle } from './reactions';
 
 export interface Threads {
-  /** The first messages of the threads with unread replies. The set is mutable, so read it in a selector. */
-  readonly unread: ReadonlySet<number>;
   open(root: number): void;
 }
 
@@ -47,7 +48,7 @@ export function MessageRow({ host, message, continued, highlighted }: { host: Ro
   const { space, threads } = host;
   const { sequence, content, deleted, unreadable } = message;
   const toggleReaction = useReactionToggle(space, message);
-  const mentioned = content?.mentions?.includes(messaging.client.account);
+  const mentioned = isMentioned(message, messaging.client.account);
   return (
     <article class={joinClasses('msg-row', continued && 'continued', deleted && 'deleted', mentioned && 'mentioned', highlighted && 'found')}
       tabIndex={-1} data-sequence={sequence} onPointerEnter={() => setHasToolbar(true)} onFocusIn={() => setHasToolbar(true)}>
@@ -59,7 +60,7 @@ export function MessageRow({ host, message, continued, highlighted }: { host: Ro
       )}
       <PinMark space={space} sequence={sequence} />
       {message.reactions.size > 0 && <Reactions reactions={message.reactions} onToggle={toggleReaction} />}
-      {threads && message.replies > 0 && <RepliesButton threads={threads} message={message} />}
+      {threads && message.replies > 0 && <RepliesButton space={space} threads={threads} message={message} />}
       {hasToolbar && (
         <div class="msg-toolbar">
           <MenuButton icon="smile" label={m('react')} action="react" entries={() => listEmojiEntries(toggleReaction)} />
@@ -104,11 +105,11 @@ function MessageHeader({ sender, created }: { sender: string; created?: Date }):
   );
 }
 
-function RepliesButton({ threads, message: { sequence, replies } }: { threads: Threads; message: Message }): VNode {
-  const unread = useSelector(() => threads.unread.has(sequence));
+function RepliesButton({ space, threads, message: { sequence, replies } }: { space: Space; threads: Threads; message: Message }): VNode {
+  const unread = useSelector(() => space.reads.countUnread(sequence) > 0);
   return (
     <button class={joinClasses('msg-replies', unread && 'unread')} type="button" data-action="open-thread" onClick={() => threads.open(sequence)}>
-      <Icon name="chat" />{describeReplies(replies)}
+      <Icon name="chat" />{describeReplies(replies)}<MentionMark space={space} thread={sequence} />
     </button>
   );
 }
@@ -120,7 +121,7 @@ function listActions(messaging: Messaging, { space, edit }: RowHost, message: Me
   const text = content ? content.meeting ?? toPlainText(client, content) : m('unreadable');
   const confirmDelete = (): void => confirmRemoval(messaging, { title: m('deleteTitle'), message: m('deleteText'), label: m('delete'), run: () => space.delete(message) });
   const entries: MenuEntry[] = [{ label: m('copy'), action: 'copy', glyph: 'link', run: () => void app.copy(text, m('copied')) }];
-  entries.push(...listPinActions(messaging, space, message));
+  entries.push(...listReadActions(messaging, space, message), ...listPinActions(messaging, space, message));
   if (own && !isReadOnly(space) && !content?.call && (content?.text || content?.files)) entries.push({ label: m('edit'), action: 'edit', glyph: 'edit', run: () => edit(message) });
   if ((own || space.info.moderator) && !space.info.archived) entries.push({ label: m('delete'), action: 'delete', glyph: 'close', danger: true, run: confirmDelete });
   return entries;

@@ -48,11 +48,6 @@ export class Viewport {
     return this.shown?.last ?? 0;
   }
 
-  /** Whether the user can see the latest message. */
-  get showsEnd(): boolean {
-    return this.pinned && !this.destination && Boolean(this.scroller?.offsetParent);
-  }
-
   /** Controls a scrolling element until the returned function is called. */
   attach(scroller: HTMLElement): () => void {
     this.scroller = scroller;
