@@ -57,7 +57,7 @@ func (s Spaces) MarkThread(ctx context.Context, actor, id string, in wire.ReadMa
 		return wire.Errorf(wire.CodeBadRequest, "unread cannot be combined with read or mentions")
 	}
 	return s.cfg.update(ctx, actor, id, func(t *transaction) error {
-		w, before := readWriter{t}, t.space.Read
+		w, before := readWriter{t.Tx, &t.space, actor}, t.space.Read
 		if err := w.moveThread(in); err != nil {
 			return err
 		}
@@ -76,33 +76,36 @@ func (s Spaces) MarkThread(ctx context.Context, actor, id string, in wire.ReadMa
 		if err != nil {
 			return err
 		}
-		return w.finishChange(before)
+		return t.finishReadChange(before)
 	})
 }
 
-// readWriter changes the read state of a transaction's actor.
-type readWriter struct{ t *transaction }
+// readWriter changes the read state of one member.
+type readWriter struct {
+	tx      *store.Tx
+	space   *wire.Space
+	account string
+}
 
 func (w readWriter) moveThread(in wire.ReadMark) error {
-	t := w.t
 	if in.Thread != 0 {
-		if _, err := ReadMessage(t.Tx, t.space.ID, in.Thread); err != nil {
+		if _, err := ReadMessage(w.tx, w.space.ID, in.Thread); err != nil {
 			return err
 		}
 	}
-	before, err := readPosition(t.Tx, t.space, t.actor, in.Thread)
+	before, err := readPosition(w.tx, *w.space, w.account, in.Thread)
 	if err != nil {
 		return err
 	}
-	position := max(before, min(in.Read, t.space.Sequence))
+	position := max(before, min(in.Read, w.space.Sequence))
 	after, through := before, position // the range whose mentions follow the position again
 	if in.Unread > 0 {
-		position, after, through = min(before, in.Unread-1), in.Unread-1, t.space.Sequence
+		position, after, through = min(before, in.Unread-1), in.Unread-1, w.space.Sequence
 	}
-	if _, err := t.Exec(deleteReadMentions, t.space.ID, t.actor, after, through, in.Thread); err != nil {
+	if _, err := w.tx.Exec(deleteReadMentions, w.space.ID, w.account, after, through, in.Thread); err != nil {
 		return err
 	}
-	if _, err := t.Exec(setPosition, t.space.ID, t.actor, in.Thread, position); err != nil || in.Thread != 0 {
+	if _, err := w.tx.Exec(setPosition, w.space.ID, w.account, in.Thread, position); err != nil || in.Thread != 0 {
 		return err
 	}
 	return w.advanceSpace(position)
@@ -111,7 +114,7 @@ func (w readWriter) moveThread(in wire.ReadMark) error {
 func (w readWriter) markMentions(unread []wire.UnreadMention, read []int64) error {
 	for _, m := range unread {
 		if slices.Contains(read, m.Sequence) {
-			if _, err := w.t.Exec(insertReadMention, w.t.space.ID, w.t.actor, m.Sequence); err != nil {
+			if _, err := w.tx.Exec(insertReadMention, w.space.ID, w.account, m.Sequence); err != nil {
 				return err
 			}
 		}
@@ -122,8 +125,8 @@ func (w readWriter) markMentions(unread []wire.UnreadMention, read []int64) erro
 // forgetThreads bounds the rows of a member who never opens threads.
 func (w readWriter) forgetThreads(threads []wire.UnreadThread) error {
 	for _, thread := range threads {
-		if thread.Last <= w.t.space.Read {
-			if _, err := w.t.Exec(deletePosition, w.t.space.ID, w.t.actor, thread.Thread); err != nil {
+		if thread.Last <= w.space.Read {
+			if _, err := w.tx.Exec(deletePosition, w.space.ID, w.account, thread.Thread); err != nil {
 				return err
 			}
 		}
@@ -133,35 +136,31 @@ func (w readWriter) forgetThreads(threads []wire.UnreadThread) error {
 
 // advanceSpace advances the position of the space. The messages that it passes stay unread.
 func (w readWriter) advanceSpace(position int64) error {
-	t := w.t
-	if position <= t.space.Read {
+	if position <= w.space.Read {
 		return nil
 	}
-	if _, err := t.Exec(keepPositions, t.space.ID, t.actor, position); err != nil {
+	if _, err := w.tx.Exec(keepPositions, w.space.ID, w.account, position); err != nil {
 		return err
 	}
-	t.space.Read = position
-	_, err := t.Exec(setRead, position, t.space.ID, t.actor)
+	w.space.Read = position
+	_, err := w.tx.Exec(setRead, position, w.space.ID, w.account)
 	return err
 }
 
 // markSpace marks all threads as read up to a sequence number.
-func (w readWriter) markSpace(position int64) error {
-	t, before := w.t, w.t.space.Read
-	position = min(position, t.space.Sequence)
-	if moved, err := t.Exec(advancePositions, position, t.space.ID, t.actor, position); err != nil || moved == 0 && position <= before {
-		return err
+func (w readWriter) markSpace(position int64) (changed bool, err error) {
+	position = min(position, w.space.Sequence)
+	if moved, err := w.tx.Exec(advancePositions, position, w.space.ID, w.account, position); err != nil || position <= w.space.Read {
+		return moved > 0, err
 	}
-	t.space.Read = max(before, position)
-	if _, err := t.Exec(setRead, t.space.Read, t.space.ID, t.actor); err != nil {
-		return err
-	}
-	return w.finishChange(before)
+	w.space.Read = position
+	_, err = w.tx.Exec(setRead, position, w.space.ID, w.account)
+	return true, err
 }
 
-// finishChange tells the actor's devices, and the other members if the position of the space has moved.
-func (w readWriter) finishChange(before int64) error {
-	t := w.t
+// finishReadChange deletes the positions that no longer differ from that of the space. It tells the
+// actor's devices, and the other members if the position of the space has moved.
+func (t *transaction) finishReadChange(before int64) error {
 	if _, err := t.Exec(deleteRedundantPositions, t.space.ID, t.actor, t.space.Read, t.space.Read); err != nil {
 		return err
 	}

@@ -185,6 +185,10 @@ func (s Spaces) Configure(ctx context.Context, actor, id string, in wire.Setting
 				return err
 			}
 		}
-		return readWriter{t}.markSpace(in.Read)
+		w, before := readWriter{t.Tx, &t.space, actor}, t.space.Read
+		if changed, err := w.markSpace(in.Read); err != nil || !changed {
+			return err
+		}
+		return t.finishReadChange(before)
 	})
 }
