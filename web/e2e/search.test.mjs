@@ -70,7 +70,7 @@ test('filters and pages select the results', { timeout }, async () => {
   await enableService(server, 'search', alice)
   await alice.send('It ships today.')
   await alice.search('ship', ['ships', 'Shipping', 'shipped'])
-  assert.equal(await alice.page.textContent('.msg-search-note'), '')
+  await alice.page.locator('.msg-search-note:empty').waitFor({ state: 'attached' }) // the index is complete
   await alice.page.selectOption('#msg-search-sender', { label: 'Bob Ito' })
   assert.deepEqual(await alice.readMarks(), ['Shipping', 'shipped'])
   await alice.page.selectOption('#msg-search-space', { label: 'Logistics' })

@@ -28,7 +28,7 @@ export const HitLink = memoByContent(({ hit, path, isCurrent }: { hit: SearchHit
     <Link app={app} href={path} class="msg-hit" aria-current={isCurrent}>
       <span class="msg-head"><strong>{name}</strong><time>{created.toLocaleString(language(), { dateStyle: 'medium', timeStyle: 'short' })}</time></span>
       <span class="msg-tagged help"><span>{title}</span>{thread > 0 && <span class="msg-tag">{m('thread')}</span>}</span>
-      <span class="msg-snippet" dir="auto"><Snippet text={text} matches={matches} /></span>
+      <span class="msg-snippet" dir="auto"><Snippet text={text || (content?.meeting ? m('meetingStarted') : '')} matches={matches} /></span>
       {content?.files?.map((file) => <span class="msg-snippet file"><Icon name="file" /><bdi><Snippet text={file.name} matches={matches} /></bdi></span>)}
     </Link>
   );
