@@ -21,7 +21,7 @@ async function callDriver(method, path, body) {
 export async function openWebKitPage(t) {
   const home = mkdtempSync(join(tmpdir(), 'sotto-webkit-'))
   const children = []
-  let session
+  let session = ''
   t.after(async () => {
     if (session) await callDriver('DELETE', session).catch(() => {})
     for (const child of children.reverse()) if (child.kill()) await once(child, 'exit')

@@ -93,6 +93,7 @@ export class Timeline {
 
   /** @internal Discards all messages, and loads the latest page. */
   reload(): void {
+    this.reloads++;
     this.known = [];
     this.floor = Infinity;
     this.expired = 0;
