@@ -10,7 +10,8 @@ const (
 	idleShare   = 0.25 // of the target; a lower send rate suggests that all video is paused
 
 	minLongProbe   = 500 * millisecond
-	maxLongProbe   = 3 * second
+	maxFirstProbe  = 3 * second         // until a long probe is refuted too
+	maxLongProbe   = 2 * longProbeRetry // a bucket of any size refills only between two probes
 	longProbeRetry = 6 * second
 	longProbeDrain = 300 * millisecond // for the queue of an aborted probe
 	shaperMemory   = 120 * second
@@ -41,7 +42,7 @@ func (s *shaperDetector) isSuspected() bool { return s.length > 0 && s.proven ==
 
 // isOnProbation reports whether the target rests on a recent probe.
 func (s *shaperDetector) isOnProbation(now int64) bool {
-	return s.proven > 0 && now-s.provenAt < probation
+	return s.proven > 0 && now-s.provenAt < probation+s.length
 }
 
 // isContradicted reports whether target is far below the bitrate of a recent probe.
@@ -62,9 +63,9 @@ func (s *shaperDetector) checkOverload(e *Estimator, now int64) {
 	}
 	// Pausing the only video keeps the queue shallow, however far that video exceeds the link.
 	if e.ctl.held && s.fromIdle && s.isContradicted(now, e.target) && s.pausedProbeAt != s.provenAt {
-		if s.pausedProbeAt != 0 && s.provenAt-s.pausedProbeAt < pauseMemory {
+		if s.length > 0 || s.pausedProbeAt != 0 && s.provenAt-s.pausedProbeAt < pauseMemory {
 			s.reviewProbe(now, e.target)
-			s.length = maxLongProbe // the bucket had little time to refill, so its size is unknown
+			s.length = max(s.length, maxFirstProbe) // the bucket had little time to refill, so its size is unknown
 		}
 		s.pausedProbeAt = s.provenAt
 	}
@@ -74,7 +75,11 @@ func (s *shaperDetector) checkOverload(e *Estimator, now int64) {
 func (s *shaperDetector) reviewProbe(now int64, target float64) {
 	if s.isContradicted(now, target) {
 		s.proven, s.refuted, s.refutedAt = 0, s.proven, now
-		s.length = min(max(2*s.length, 2*(now-s.provenAt), minLongProbe), maxLongProbe)
+		limit := maxLongProbe
+		if s.length == 0 {
+			limit = maxFirstProbe
+		}
+		s.length = min(max(2*s.length, s.length+2*(now-s.provenAt), minLongProbe), limit)
 	}
 }
 

@@ -122,3 +122,28 @@ func TestOnlyVideoResumesAfterCongestion(t *testing.T) {
 		}
 	}
 }
+
+// Probes grow until they outlast what a large bucket gains between two of them.
+func TestOversizedVideoStaysPausedBehindLargeBucket(t *testing.T) {
+	for _, burst := range []int64{256 << 10, 512 << 10, 1 << 20} {
+		for _, camera := range []int{0, 30e3, 200e3} {
+			for phase := range int64(3) {
+				t.Run(fmt.Sprint(burst>>10, " KiB ", camera, " ", phase), func(t *testing.T) {
+					k := newShapedCall(t, camera)
+					if k.p.delay = phase * 7 * ms; camera == 0 {
+						k.voice, k.m.s = nil, nil
+					}
+					k.play(4*sec + phase*200*ms)
+					shapedLink{burst: burst, queue: 200 * ms}.applyTo(k.p)
+					k.play(60 * sec)
+					limited := k.play(60 * sec)
+					k.p.rate = 20e6
+					k.play(20 * sec)
+					if lifted := k.play(5 * sec); limited > 0 || lifted < 4*sec {
+						t.Errorf("forwarded for %d ms of 60 s under the limit, and %d ms of 5 s afterwards", limited/ms, lifted/ms)
+					}
+				})
+			}
+		}
+	}
+}
