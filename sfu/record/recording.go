@@ -247,7 +247,8 @@ func (r *Recording) end(reason Reason) {
 	r.recorder.mu.Lock()
 	delete(r.recorder.active, r)
 	r.recorder.mu.Unlock()
-	r.log.Info("record: ended", slog.String("reason", string(reason)), slog.Int("tracks", len(r.tracks)), slog.Int64("bytes", r.counted))
+	r.log.Info("record: ended", slog.String("reason", string(reason)), slog.Int("tracks", len(r.tracks)), slog.Int64("bytes", r.counted),
+		slog.Uint64("lost", r.Info().Lost))
 }
 
 // save writes the manifest. One that cannot be written leaves the last one in its place.

@@ -290,7 +290,7 @@ func (c chain) describe() admin.StoredRecording {
 		if p.InBucket {
 			part.Node, part.InBucket = "", true
 		}
-		r.Bytes, r.Parts = r.Bytes+p.Bytes, append(r.Parts, part)
+		r.Bytes, r.Lost, r.Parts = r.Bytes+p.Bytes, r.Lost+p.Lost, append(r.Parts, part)
 	}
 	return r
 }

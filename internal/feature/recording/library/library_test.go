@@ -27,7 +27,7 @@ func formatID(n int) string { return fmt.Sprintf("20300101T0000%02dZ-aaaaaaaaaaa
 
 func writePart(t *testing.T, root string, n int, m record.Manifest, opaque bool) string {
 	m.ID, m.StartedAt, m.Encrypted = formatID(n), time.Unix(1.9e9+int64(n), 0), opaque
-	m.UpdatedAt, m.Tracks = m.StartedAt.Add(time.Second), []*record.TrackEntry{{Files: []*record.FileEntry{{Name: "track", Opaque: opaque}}}}
+	m.UpdatedAt, m.Tracks = m.StartedAt.Add(time.Second), []*record.TrackEntry{{Lost: 1, Overflow: 10, NotWritten: 100, Files: []*record.FileEntry{{Name: "track", Opaque: opaque}}}}
 	text, _ := json.Marshal(m)
 	dir := filepath.Join(root, m.ID)
 	for _, err := range []error{
@@ -58,6 +58,9 @@ func TestHostAPI(t *testing.T) {
 		Log: slog.New(slog.DiscardHandler), Metrics: obs.NewMetrics(""), Audit: func(e Event) { audited = append(audited, e) },
 	})
 	defer l.Close()
+	if r, err := l.FindRecording(t.Context(), formatID(1)); err != nil || r.Lost != 222 {
+		t.Errorf("two parts have lost %d packets, want 222: %v", r.Lost, err)
+	}
 	l.MountHostAPI(mux, signer, nil, func(h http.Handler) http.Handler { return h })
 	call := func(method, path, body string, want int) []byte {
 		t.Helper()

@@ -32,9 +32,10 @@ type Part struct {
 	Playable       bool // it has a file that ffmpeg can decode
 	Encrypted      bool
 	Bytes          int64
-	NoFFmpeg       bool // on its node
-	InBucket       bool // Node reads it from the bucket
-	Journaled      bool `json:",omitempty"` // in the catalog: its journal is current; with InBucket: it is read from that
+	Lost           uint64 `json:",omitempty"` // packets
+	NoFFmpeg       bool   // on its node
+	InBucket       bool   // Node reads it from the bucket
+	Journaled      bool   `json:",omitempty"` // in the catalog: its journal is current; with InBucket: it is read from that
 	// Videos are those of the recording that ends with this part, by their number of parts, which
 	// grows when an unreachable node returns.
 	Videos map[int]Video
@@ -103,6 +104,7 @@ func readPart(dir string) (Part, error) {
 		if t == nil {
 			continue
 		}
+		p.Lost += t.Lost + t.Overflow + t.NotWritten
 		for _, f := range t.Files {
 			if f != nil {
 				p.Bytes, p.Playable = p.Bytes+f.Bytes, p.Playable || !f.Opaque
