@@ -53,6 +53,22 @@ func isTentative(a netip.Addr) bool {
 	return errors.Is(err, syscall.EADDRNOTAVAIL)
 }
 
+// CheckNotBroadcast fails for the broadcast address of a local IPv4 subnet. A socket can be bound to
+// that address, but clients cannot reach it there.
+func CheckNotBroadcast(a netip.Addr) error {
+	if a = a.Unmap(); !a.Is4() {
+		return nil
+	}
+	local, _ := ListAssigned() // without the list, the address is accepted
+	for _, p := range local {
+		// A /31 has no broadcast address (RFC 3021 §2.1).
+		if p.Bits() < 31 && p.Contains(a) && !p.Contains(a.Next()) && !Contains(local, a) {
+			return fmt.Errorf("%s is the broadcast address of %s; use an address of this machine, such as %s", a, p.Masked(), p.Addr())
+		}
+	}
+	return nil
+}
+
 // Contains reports whether an address is one of the local ones.
 func Contains(local []netip.Prefix, a netip.Addr) bool {
 	return slices.ContainsFunc(local, func(p netip.Prefix) bool { return p.Addr() == a })

@@ -12,6 +12,7 @@ import (
 
 	"github.com/sotto-edge/sotto/control/doctor"
 	"github.com/sotto-edge/sotto/internal/control/upgrade"
+	"github.com/sotto-edge/sotto/internal/hostaddr"
 	"github.com/sotto-edge/sotto/internal/obs"
 	"github.com/sotto-edge/sotto/internal/tcpmux"
 	"github.com/sotto-edge/sotto/internal/udp"
@@ -87,6 +88,9 @@ func newNodeConfig(cfg Config) (sfu.Config, error) {
 		Relay:         turn.Enabled && turn.SharedPorts && turn.Serves("udp"),
 		Shards:        media.Shards,
 		ReceiveBuffer: media.ReceiveBuffer, SendBuffer: media.SendBuffer,
+	}
+	if err := hostaddr.CheckNotBroadcast(node.Listen.Addr()); err != nil {
+		return node, fmt.Errorf("media.bind_address: %w", err)
 	}
 	if media.TCP {
 		node.StreamPort = cfg.PublicHTTPSPort

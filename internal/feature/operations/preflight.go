@@ -24,6 +24,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/control/supervisor"
 	"github.com/sotto-edge/sotto/internal/datadir"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/pki"
+	"github.com/sotto-edge/sotto/internal/hostaddr"
 	"github.com/sotto-edge/sotto/internal/oneline"
 )
 
@@ -200,7 +201,9 @@ func (l listenAddress) tryBind(port string) (err error) {
 }
 
 func (p preflight) checkListeners() {
-	if bound, _ := netip.ParseAddr(p.cfg.Media.BindAddress); bound.IsLoopback() {
+	bound, _ := netip.ParseAddr(p.cfg.Media.BindAddress)
+	p.check(func() error { return hostaddr.CheckNotBroadcast(bound) }, "media.bind_address")
+	if bound.IsLoopback() {
 		p.warn("media.bind_address", "only clients on this machine can reach %s", bound)
 	}
 	_, running := supervisor.ReadInstance(p.dir)
