@@ -133,6 +133,9 @@ func (r *result) listSummary() []string {
 		kind = "Encrypted"
 	}
 	lines := []string{kind + " meetings of ten on " + r.Target + ".", "The run ended because " + r.Reason + "."}
+	if r.Participants == 0 && len(r.Steps) > 0 {
+		lines = append(lines, "The first step was already too large, so the capacity is unknown. Lower --start.")
+	}
 	if r.Limit == limitGenerator {
 		lines = append(lines, "The load generator was the limit, not the server: run it on a larger or less busy machine.")
 	}
