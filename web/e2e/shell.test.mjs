@@ -29,7 +29,6 @@ async function review(device, name) {
 before(async () => {
   [browser] = await Promise.all([chromium({ devices: 1 }), server.start()])
   ;[alice, bob, guest] = await Promise.all(['Alice Moreau', 'Bob Ito', 'Gus'].map((name) => Device.open(browser, server, name, '/?camera=off')))
-  for (const { page } of [alice, bob, guest]) page.setDefaultTimeout(20_000)
   await alice.claim(server)
   await bob.signUp(await alice.invite(bob.email))
 }, options)
@@ -206,7 +205,6 @@ test('a floating meeting warns and asks when encryption ends, and hanging up kee
 
   await bob.page.goto(`${meetingUrl}?camera=off`)
   await bob.click('join')
-  await alice.page.getByRole('button', { name: 'Admit' }).click()
   await awaitCount(bob, 2)
   await navigate(bob, '/recordings')
   await bob.see('.floating .lock[data-protection=encrypted]')

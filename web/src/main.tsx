@@ -13,7 +13,7 @@ import './ui/style/keyholders.css';
 import './ui/style/telephone.css';
 import './ui/style/embedded.css';
 import { render } from 'preact';
-import { captureProviderResponse } from './lib/account/sso';
+import { captureProviderResponse } from './lib/account/ssocapture';
 import { App } from './pages/meeting/app';
 import { Surroundings } from './pages/meeting/embedded';
 import type { Entry } from './lib/meeting/entry';

@@ -5,7 +5,11 @@ import { Failure, failureOf } from '../api';
 import type { Identity } from '../schema';
 import type { Account } from './account';
 import { fromBase64 } from './bytes';
+import { saveFlow, takeProviderResponse } from './ssocapture';
+import type { Purpose } from './ssocapture';
 import type { ProviderChoice, SsoFlow, SsoResponse, SsoService } from './ssoservice';
+
+export { hasProviderResponse, readProviderResponse } from './ssocapture';
 
 export type SignInProvider = Identity['SignInProvider'];
 export type Link = Identity['Link'];
@@ -14,43 +18,13 @@ export type ProviderCheck = Identity['ProviderCheck'];
 export type ProviderReport = Identity['ProviderReport'];
 export type SsoResult = Omit<Identity['SSOResult'], 'session'>;
 
-/** `restart` is a sign-in that the provider initiated. */
-type Purpose = 'signIn' | 'restart' | 'link' | 'test';
-
-/** What the page remembers while the browser is at the provider. The flow is useless without the device key. */
-interface SavedFlow { readonly flow: string; readonly state: string; readonly purpose: Purpose; readonly returnTo: string }
-
-const storageKey = 'sotto.sso';
 const partLength = 48_000; // a request of the secure channel holds 64 KiB
 const maxParts = 12;
-
-let captured: { readonly response: URLSearchParams; readonly saved: SavedFlow | null } | null = null;
-
-/** Returns the parameters of a provider's response or of a provider-initiated sign-in, if the URL has them. */
-export function readProviderResponse({ hash, search }: Pick<URL, 'hash' | 'search'>): URLSearchParams | null {
-  const candidates = [hash.slice(1), search].map((text) => new URLSearchParams(text));
-  return candidates.find((p) => p.has('SAMLResponse') || p.has('iss') || (p.has('state') && (p.has('code') || p.has('error')))) ?? null;
-}
 
 export function splitResponse(flow: string, text: string): SsoResponse[] {
   const count = Math.ceil(text.length / partLength);
   if (count > maxParts) throw new Failure('sso_refused', 'the response is too large');
   return Array.from({ length: count }, (_, part) => ({ flow, part, response: text.slice(part * partLength, (part + 1) * partLength) }));
-}
-
-/** Removes a provider's response from the URL and the history, and restores the URL at which the flow began. `fallback` is the URL to show otherwise. */
-export function captureProviderResponse(fallback?: string): void {
-  const response = readProviderResponse(location);
-  if (!response) return history.replaceState(null, '', fallback);
-  const saved = JSON.parse(localStorage.getItem(storageKey) ?? 'null') as SavedFlow | null;
-  localStorage.removeItem(storageKey);
-  captured = { response, saved };
-  history.replaceState(null, '', saved?.returnTo ?? fallback ?? location.pathname);
-}
-
-/** Reports whether `resume` has something to do. */
-export function hasProviderResponse(): boolean {
-  return captured !== null;
 }
 
 /** Returns a SAML metadata file as `saml.metadata`. It is compressed, because that of AD FS exceeds one request. */
@@ -114,9 +88,9 @@ export class SingleSignOn {
 
   /** Finishes the flow whose response was captured. Resolves to null if there is none, or if the page is leaving for the provider. */
   async resume(): Promise<SsoResult | null> {
+    const captured = takeProviderResponse();
     if (!captured) return null;
     const { response, saved } = captured;
-    captured = null;
     // An unsolicited assertion is bound to no device, so it only starts a new flow, and only once.
     const initiator = !saved || saved.purpose === 'signIn' ? await findInitiator(response) : '';
     if (initiator) {
@@ -145,7 +119,6 @@ export class SingleSignOn {
 }
 
 function visitProvider({ flow, state, url }: SsoFlow, purpose: Purpose): void {
-  const saved: SavedFlow = { flow, state, purpose, returnTo: location.pathname + location.search + location.hash };
-  localStorage.setItem(storageKey, JSON.stringify(saved));
+  saveFlow({ flow, state, purpose, returnTo: location.pathname + location.search + location.hash });
   location.assign(url);
 }

@@ -34,7 +34,7 @@ function usePreloadedDialogs({ app, state: { screen, room, role } }: ViewProps):
   const mayManageRoom = isInRoom && Boolean(role === 'host' || app.account.state.user || hostToken(room));
   useLayoutEffect(() => {
     if (isInRoom) for (const dialog of Object.values(secondaryDialogs)) void dialog.preload();
-    if (mayManageRoom) void Promise.allSettled([import('./recordings/recordingsdialog'), import('./links/resetdialog')]);
+    if (mayManageRoom) void Promise.allSettled([import('./recordings/recordingsdialog'), import('./recordings/register'), import('./links/resetdialog')]);
   }, [isInRoom, mayManageRoom]);
 }
 

@@ -9,7 +9,6 @@ import type { ControllerContext } from '../context';
 import { isRecorder } from '../../../lib/e2ee/status';
 import { t } from '../../../ui/i18n';
 import type { Key } from '../../../ui/i18n';
-import { registerRecording } from './register';
 import { hostToken } from '../../../lib/hosttokens';
 import type { State } from '../../../lib/meeting/state';
 import { trace } from '../../../lib/trace';
@@ -111,7 +110,8 @@ export class Recorder {
     const { app } = this;
     const isCurrent = () => this.own === own && this.leaves === leaf;
     try {
-      own.entry ??= registerRecording(app.account, app.state.room).catch((e: unknown) => {
+      const { room } = app.state;
+      own.entry ??= import('./register').then(({ registerRecording }) => registerRecording(app.account, room)).catch((e: unknown) => {
         own.entry = undefined;
         throw e;
       });

@@ -1,0 +1,43 @@
+// The part of single sign-on that runs before a page reads its URL, and so is in the first load.
+
+/** `restart` is a sign-in that the provider initiated. */
+export type Purpose = 'signIn' | 'restart' | 'link' | 'test';
+
+/** What the page remembers while the browser is at the provider. The flow is useless without the device key. */
+interface SavedFlow { readonly flow: string; readonly state: string; readonly purpose: Purpose; readonly returnTo: string }
+
+const storageKey = 'sotto.sso';
+
+let captured: { readonly response: URLSearchParams; readonly saved: SavedFlow | null } | null = null;
+
+/** Returns the parameters of a provider's response or of a provider-initiated sign-in, if the URL has them. */
+export function readProviderResponse({ hash, search }: Pick<URL, 'hash' | 'search'>): URLSearchParams | null {
+  const candidates = [hash.slice(1), search].map((text) => new URLSearchParams(text));
+  return candidates.find((p) => p.has('SAMLResponse') || p.has('iss') || (p.has('state') && (p.has('code') || p.has('error')))) ?? null;
+}
+
+/** Removes a provider's response from the URL and the history, and restores the URL at which the flow began. `fallback` is the URL to show otherwise. */
+export function captureProviderResponse(fallback?: string): void {
+  const response = readProviderResponse(location);
+  if (!response) return history.replaceState(null, '', fallback);
+  const saved = JSON.parse(localStorage.getItem(storageKey) ?? 'null') as SavedFlow | null;
+  localStorage.removeItem(storageKey);
+  captured = { response, saved };
+  history.replaceState(null, '', saved?.returnTo ?? fallback ?? location.pathname);
+}
+
+/** Reports whether `resume` has something to do. */
+export function hasProviderResponse(): boolean {
+  return captured !== null;
+}
+
+/** Returns the captured response, once. */
+export function takeProviderResponse(): typeof captured {
+  const taken = captured;
+  captured = null;
+  return taken;
+}
+
+export function saveFlow(flow: SavedFlow): void {
+  localStorage.setItem(storageKey, JSON.stringify(flow));
+}
