@@ -30,8 +30,8 @@ export function NavigationBar({ app, state, connection: { messaging, isOff } }: 
     <nav class={isCompact ? 'shell-nav compact' : 'shell-nav'} aria-label={t('shell.navigation')} data-navigation>
       <Logo />
       {!isOff && renderLink('messages', 'chat', countUnreadSpaces)}
-      {!isOff && views.activity && renderLink('activity', 'at', views.activity.countBadge)}
-      {!isOff && views.calls && renderLink('calls', 'telephone', views.calls.countBadge)}
+      {!isOff && renderLink('activity', 'at', views.activity.countBadge)}
+      {!isOff && renderLink('calls', 'telephone', views.calls.countBadge)}
       {renderLink('home', 'calendar')}
       {renderLink('recordings', 'record')}
       <UserMenu app={app} messaging={messaging} />

@@ -48,11 +48,11 @@ function CurrentView({ app, state, connection, recordings }: ViewProps & { conne
   const route = app.navigation.route.get();
   const { view } = route;
   if (view === 'meeting' || view === 'account') return null; // shared with guests, and rendered by the root
-  const frame = (content: VNode | undefined): VNode => <ViewFrame name={view} title={t(`shell.${view}`)}>{content}</ViewFrame>;
+  const frame = (content: VNode): VNode => <ViewFrame name={view} title={t(`shell.${view}`)}>{content}</ViewFrame>;
   if (view === 'home') return frame(<Home app={app} state={state} />);
   if (view === 'recordings') return frame(<RecordingList model={recordings} />);
   if (!connection.messaging) return frame(<ConnectionStatus connection={connection} />);
   if (view === 'messages') return <MessagesPage route={route} account={app.account.state} />;
-  const slot = views[view];
-  return frame(slot && <slot.View />);
+  const { View } = views[view];
+  return frame(<View />);
 }

@@ -21,7 +21,7 @@ export interface ViewSlot {
   countBadge?(client: MessagingClient): number;
 }
 
-export const views: Partial<Record<'activity' | 'calls', ViewSlot>> = {
+export const views: Record<'activity' | 'calls', ViewSlot> = {
   calls: { View: CallsView, countBadge: countMissedCalls },
   activity: { View: ActivityView, countBadge: countActivity },
 };
