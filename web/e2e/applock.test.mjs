@@ -126,6 +126,9 @@ test('a meeting continues while the application is locked', { timeout }, async (
   assert.deepEqual(await readMeeting(), joined)
   await alice.click('leave')
   await awaitLock(alice)
+  assert.equal(await alice.page.evaluate(() => window.sotto.state.own.microphone.on), false)
+  await submitPin(alice, pin)
+  await alice.page.waitForFunction(() => window.sotto.state.own.microphone.on)
 })
 
 test('five wrong PINs end the session, also across a reload', { timeout }, async () => {

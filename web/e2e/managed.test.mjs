@@ -138,7 +138,7 @@ test('only browsers with the managed configuration or the link sign in', { timeo
 
 test('the lock that the console sets also covers the console', { timeout }, async () => {
   await ui.fill({ lockSeconds: '300' })
-  await ui.action('submit').click()
+  await submitAccess('allow')
   await until('the policy is saved', async () => (await runCtl(server, 'devices', 'policy')).lockSeconds === 300)
   await ui.action('sign-out').click()
   await ui.enterPassword(administrator)

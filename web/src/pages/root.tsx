@@ -56,6 +56,10 @@ export function Root({ app }: { app: App }): VNode {
   useLayoutEffect(() => {
     if (account.lockSeconds) for (const part of [LockScreen, Shell]) void part.preload();
   }, [account.lockSeconds]);
+  useLayoutEffect(() => {
+    // The lock's setup replaces the sign-in page before that can continue.
+    if (account.lock === 'setup' && ['sign-in', 'sign-up', 'reset'].includes(route.account || '')) app.signedIn();
+  }, [account.lock]);
   return (
     <>
       <ErrorBoundary>{hasShell && <Shell key={account.device} app={app} state={state} />}</ErrorBoundary>

@@ -7,6 +7,7 @@ import { createStore } from '../store';
 import type { Store } from '../store';
 import { nobody } from './agent';
 import type { AccountState, Agent } from './agent';
+import { isCovered } from './applock';
 import { followEnrollmentToken } from './enrollment';
 import type { Feature } from './identity';
 import { activityIntervalMs, onUserActivity } from './idle';
@@ -50,12 +51,21 @@ export class Account {
 
   /** Once it is known who is signed in, if anybody. */
   settled(): Promise<AccountState> {
+    return this.waitFor(({ service, user }) => service !== 'unknown' || user !== null);
+  }
+
+  /** Resolves once it is known that the application is not locked. */
+  unlocked(): Promise<AccountState> {
+    return this.waitFor((state) => isUserKnown(state) && !isCovered(state.lock));
+  }
+
+  private waitFor(isMet: (state: AccountState) => boolean): Promise<AccountState> {
     return new Promise((resolve) => {
-      if (this.state.service !== 'unknown' || this.state.user) return resolve(this.state);
-      const stop = this.store.subscribe((s) => {
-        if (s.service === 'unknown' && !s.user) return;
+      if (isMet(this.state)) return resolve(this.state);
+      const stop = this.store.subscribe((state) => {
+        if (!isMet(state)) return;
         stop();
-        resolve(s);
+        resolve(state);
       });
     });
   }

@@ -171,7 +171,7 @@ export class App {
       if (hostTokens(room).length === 0) return;
       roomCode(room).then((code) => this.state.room === room && this.store.dispatch({ type: 'code', code }), (e: unknown) => trace('no code', failureOf(e).code));
     });
-    const token = await this.entry.previewToken?.(room);
+    const [token] = await Promise.all([this.entry.previewToken?.(room), this.account.unlocked()]); // no camera behind the lock screen
     if (this.state.linkedRoom !== room || this.state.screen === 'over') return;
     if (token) this.publishing.applyToken(token);
     else if (token === '') void this.refuseApplicationRoom(room);
