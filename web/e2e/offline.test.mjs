@@ -166,6 +166,17 @@ test('expired messages leave the cache', { timeout, skip }, async () => {
   await awaitCached(bob, ['"retentionDays":30'])
 })
 
+test('a restricted device keeps only its drafts', { timeout }, async () => {
+  await bob.openSpace('Budget')
+  await bob.composer().fill('Too much')
+  runCtl('devices', 'policy', '--unmanaged', 'restrict')
+  await bob.account('rename', bob.name) // refreshes the tokens, which carry the policy
+  await awaitCached(bob, ['Too much'], ['Fifty thousand', 'Budget', 'Alice'])
+  await bob.page.reload()
+  await bob.row('Fifty thousand')
+  await awaitDraft(bob.page, 'Too much')
+})
+
 test('signing out and a wipe erase the cache and the service worker', { timeout }, async () => {
   assert.deepEqual([alice.errors, bob.errors], [[], []])
   for (const device of [alice, bob]) assert.match((await listStorage(device)).join(), /^\/,sotto,sotto-cache,sotto-client-\w+$/)
