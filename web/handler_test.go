@@ -141,8 +141,9 @@ func TestFilesWithFixedNamesAreRevalidated(t *testing.T) {
 }
 
 func TestAssetsAreCachedForEverAndThePageIsNot(t *testing.T) {
-	hashed := regexp.MustCompile(`^/assets/[\w-]+-[\w-]{8}\.(js|css|svg|wasm|tflite)$`)
+	hashed := regexp.MustCompile(`^/assets/[\w.-]+-[\w-]{8}\.(m?js|css|svg|wasm|tflite|bcmap|pfb)$`)
 	types := map[string]string{".js": "text/javascript; charset=utf-8", ".css": "text/css; charset=utf-8", ".svg": "image/svg+xml", ".wasm": "application/wasm", ".tflite": "application/octet-stream"}
+	types[".mjs"], types[".bcmap"], types[".pfb"] = types[".js"], types[".tflite"], types[".tflite"]
 	_, page := do(t, "GET", "/")
 	named := page // or by a script that it loads
 	for name, a := range mustHandler(t).assets {

@@ -1,13 +1,21 @@
 import { readFileSync } from 'node:fs';
 import { defineConfig } from 'vitest/config';
+import { provideEmoji } from './vite.emoji.ts';
 import { resultsReporter } from './vite.reporter.ts';
 import { buildServiceWorker } from './vite.serviceworker.ts';
 import { fixTsMls } from './vite.ts-mls.ts';
 
+/** The license notices that chunks start with, by the chunk's name. */
+const notices: Record<string, string> = {
+  suppressor: 'src/lib/noise/rnnoise-license.txt',
+  catalog: 'src/pages/messages/emoji/emojibase-license.txt',
+  pdf: 'src/pages/messages/viewer/pdfjs-license.txt',
+};
+
 // The build is committed and compared byte for byte by `make test`, so nothing
 // in it may depend on the clock, the host or the folder it is built in.
 export default defineConfig({
-  plugins: [fixTsMls(), buildServiceWorker()],
+  plugins: [fixTsMls(), provideEmoji(), buildServiceWorker()],
   base: '/',
   appType: 'spa',
   build: {
@@ -25,7 +33,7 @@ export default defineConfig({
         // One file for the first load, which compresses better than the pieces that lazy chunks share.
         codeSplitting: { groups: [{ name: 'index', tags: ['$initial'] }] },
         // RNNoise's package ships its WebAssembly without the notices.
-        postBanner: ({ name }) => (name === 'suppressor' ? `/*!\n${readFileSync('src/lib/noise/rnnoise-license.txt', 'utf8')}*/` : ''),
+        postBanner: ({ name }) => (notices[name] ? `/*!\n${readFileSync(notices[name], 'utf8')}*/` : ''),
         entryFileNames: 'assets/[name]-[hash].js',
         chunkFileNames: ({ facadeModuleId }) => `assets/${facadeModuleId?.endsWith('/client/index.ts') ? 'language' : '[name]'}-[hash].js`,
         assetFileNames: 'assets/[name]-[hash][extname]',

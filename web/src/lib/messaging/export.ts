@@ -134,7 +134,8 @@ export class Exporter {
     });
     return {
       sequence, kind, sender, created, thread: thread || undefined, revision: revision || undefined, deleted: deleted || undefined,
-      text: content?.text || undefined, meeting: content?.meeting, accounts: unlessEmpty(accounts), changedBy: changedBy && Object.fromEntries(changedBy),
+      text: content?.text || undefined, meeting: content?.meeting, quote: content?.quote?.sequence,
+      accounts: unlessEmpty(accounts), changedBy: changedBy && Object.fromEntries(changedBy),
       reactions: reactions.size > 0 ? Object.fromEntries(reactions) : undefined, files: unlessEmpty(attached), error: message.unreadable ? unreadable : undefined,
     };
   }

@@ -8,6 +8,8 @@ import type { CallContent } from './callcontent';
 import { measureSealed } from './envelope';
 import type { Context, Plaintext } from './envelope';
 import type { Keyring } from './keyring';
+import { parseQuote } from './quote';
+import type { Quote } from './quote';
 import { maxMentions, maxMessageBytes } from './wire';
 import type * as wire from './wire';
 
@@ -21,6 +23,8 @@ export interface Content {
   readonly meeting?: string;
   /** @internal */
   readonly call?: CallContent;
+  /** @internal The message that this one quotes. */
+  readonly quote?: Quote;
   /** At most ten files, each from an `Upload` to this space. */
   readonly files?: readonly Attachment[];
 }
@@ -68,7 +72,11 @@ function parseContent(plaintext: Plaintext | null): Content | null {
   if (!plaintext || typeof text !== 'string') return null;
   const call = parseCallContent(plaintext['call']);
   const files = parseAttachments(plaintext['files']);
-  return { text, mentions: listStrings(mentions), ...(call && { call }), ...(files.length > 0 ? { files } : {}), ...(typeof meeting === 'string' && meeting ? { meeting } : {}) };
+  const quote = parseQuote(plaintext['quote']);
+  return {
+    text, mentions: listStrings(mentions), ...(call && { call }), ...(quote && { quote }),
+    ...(files.length > 0 ? { files } : {}), ...(typeof meeting === 'string' && meeting ? { meeting } : {}),
+  };
 }
 
 /** Fails with `too_large` if the appliance would refuse the content. */

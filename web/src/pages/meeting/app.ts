@@ -39,6 +39,7 @@ import { initialState, reduce } from '../../lib/meeting/state';
 import type { Action, Dialog, Look, Notice, OwnSource, Panel, State } from '../../lib/meeting/state';
 import { createStore } from '../../lib/store';
 import type { Store } from '../../lib/store';
+import { trimMessage } from '../../lib/typedtext';
 import { StreamController } from './streaming/controller';
 import { trace } from '../../lib/trace';
 import { warnOfEndedLink, warnOfRemovedMember, watchViewerLinkEnd } from './viewerlink';
@@ -312,12 +313,12 @@ export class App {
 
   /** Sends a line, or puts it in place of the one that is being edited. */
   async sendChat(text: string): Promise<void> {
-    const line = text.trim();
+    const line = trimMessage(text);
     const { editing } = this.state;
     if (!line) return;
     try {
       await (editing ? this.room.editLine(editing, line) : this.room.chat(line));
-      if (this.state.draft.trim() === line) this.store.dispatch({ type: 'draft', text: '' });
+      if (trimMessage(this.state.draft) === line) this.store.dispatch({ type: 'draft', text: '' });
       if (editing) this.editLine('');
     } catch (e) {
       this.problem(failureOf(e).code);

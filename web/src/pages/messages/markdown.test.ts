@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { maxMarkdownLength, parseMarkdown } from './markdown';
+import { parseMarkdown } from './markdown';
 import type { MarkdownNode } from './markdown';
 import { Mentions, findMentionQuery } from './mentions';
 
@@ -11,7 +11,7 @@ function outline(node: MarkdownNode): string {
 test.each([
   ['**a** _b_ ~~c~~ `<d> &amp;`', 'p{strong{a} em{b} del{c} code{<d> &amp;}}'],
   ['a\nb', 'p{abr{}b}'],
-  ['> a\n\n- b\n- c', 'blockquote{p{a}}ul{li{b}li{c}}'],
+  ['> a\n\n- b\n- c', 'blockquote{p{a}}p{- bbr{}- c}'],
   ['```js\n<@u_1@x.org> *a*\n```', 'pre{<@u_1@x.org> *a*}'],
   ['**会議**は<@u_1@x.org>と', 'p{strong{会議}は@{u_1@x.org}と}'],
   ['<script>alert(1)</script> &lt; &#65; <!-- a -->', 'p{<script>alert(1)</script> &lt; &#65; <!-- a -->}'],
@@ -20,19 +20,53 @@ test.each([
   ['[a](javascript:alert(1)) [b](data:text/html,x) [c](/account)', 'p{[a](javascript:alert(1)) [b](data:text/html,x) [c](/account)}'],
   ['![a](https://x.org/a.png)', 'p{a=https://x.org/a.png{a}}'],
   ['[bank.example](https://x.org)', 'p{a=https://x.org/{bank.example} (x.org)}'],
-  ['- [x] a', 'ul{li{[x] a}}'],
+  ['**重要：**明日、**「A」**を、API**必須**です', 'p{strong{重要：}明日、strong{「A」}を、APIstrong{必須}です}'],
+  ['これは*重要*です。~~中止~~になり`a`を', 'p{これはem{重要}です。del{中止}になりcode{a}を}'],
+  ['***a*** **b *c*** _**d**_ __e f__', 'p{em{strong{a}} strong{b em{c}} em{strong{d}} strong{e f}}'],
+  ['**https://x.org/** _https://x.org/a_', 'p{strong{a=https://x.org/{https://x.org/}} em{a=https://x.org/a{https://x.org/a}}}'],
+  ['<https://x.org/aとは>', 'p{a=https://x.org/a%E3%81%A8%E3%81%AF{https://x.org/aとは}}'],
+  ['<https://аpple.example>', 'p{a=https://xn--pple-43d.example/{https://аpple.example} (xn--pple-43d.example)}'],
+  ['## Build\n| a | b |\n|---|--:|\n| **c** | d | e |', 'h4{Build}table{tr{th{a}th{b}}tr{td{strong{c}}td{d}td{e}}}'],
+  ['```SELECT *\nFROM t```\nz', 'pre{SELECT *\nFROM t}p{z}'],
+  ['> a\nb', 'blockquote{p{a}}p{b}'],
 ])('Markdown: %j', (text, expected) => {
   expect(parseMarkdown(text).map(outline).join('')).toBe(expected);
 });
 
-test('extreme nesting and length stay text', () => {
-  for (const unit of ['>', '- ', '*a ', '[', '**_', '`a``', '<@', '|a', '~~a ', 'http://']) {
-    const drawn = parseMarkdown(`${unit.repeat(maxMarkdownLength / unit.length - 1)}z`).map(outline).join('');
-    expect(drawn, unit).toContain('z');
-    expect(drawn, unit).not.toMatch(/\}{40}/);
+test.each([
+  '\\\\files01\\projects\\_drafts\\plan_\\*.xlsx', '12*4*365', '2 * 3 * 4', '2**3**4', '(a+b)*c*(d+e)', '単価*数量*日数', '議事録_最終_版.docx', 'snake_case_name',
+  '__init__.py and __name__', '_a_b_', 'rm *.js *.css', 'ls *a*.txt', '**/node_modules/**', 'src/**/a/**/*.ts', 'f(*args, **kwargs)', 'int *a, *b', '*/5 * * * *',
+  '/* a */', '/** a **/', 'count(*), sum(*)', '~/a ~/b 1~2~3', '(^_^) (^_^)', 'm(_ _)m', '(*^_^*)', '¯\\_(ツ)_/¯', '(´・ω・`) (´・ω・`)', 'don`t and won`t', '>_<', '> 5 items',
+  '>>> x', '- 5 degrees', '+ a\n- b\n* c', '1. a\n3. b', '# comment\n  a:\n\n\n\tb', '---', '****', 'a\n===', '~~~~~~\na', 'a | b', 'a[0](b)', ':tada:',
+])('%j arrives as typed', (text) => {
+  expect(parseMarkdown(text).map(outline).join('')).toBe(`p{${text.replaceAll('\n', 'br{}')}}`);
+});
+
+const fragments = [
+  '>', '> ', ' ', '\n', '*', '**', ' *Q', '_', ' _Q', '~~', '~~~q\n', '`', ' ``', '```', '[', '](', '[Q](http://', '(', ')', '<@', '<http://', '|', '|-', '\\', '# ', '.', 'Q', 'を', 'http://', 'http://x.y/',
+];
+
+// At 16 times the largest message, quadratic time would exceed the test's timeout.
+test.each(['', 'http://', 'http://x.y/'])('hostile input after %j takes linear time and gives a bounded tree', (prefix) => {
+  for (const unit of prefix ? ['a', 'a.', '.', '(', 'を', 'aを/', '日.'] : fragments) {
+    const drawn = parseMarkdown(`${prefix}${unit.repeat(2 ** 20 / unit.length)}Z`).map(outline).join('');
+    expect(drawn.includes('Z') && drawn.split('{').length < 5002, unit).toBe(true);
   }
-  const long = '*a* '.repeat(maxMarkdownLength);
-  expect(parseMarkdown(long)).toEqual([{ tag: 'p', children: [long] }]);
+});
+
+test('fuzzing: every link is valid, and no letter is lost', () => {
+  let seed = 1;
+  const pickFragment = (): string => fragments[(seed = seed * 48_271 % 0x7fffffff) % fragments.length]!;
+  const readText = (node: MarkdownNode): string => {
+    if (typeof node === 'string' || 'mention' in node) return outline(node);
+    if (node.href) expect(new URL(node.href).protocol).toBe('http:');
+    return node.children.map(readText).join('');
+  };
+  for (let i = 0; i < 20_000; i++) {
+    const text = Array.from({ length: 1 + i % 24 }, pickFragment).join('');
+    const shown = parseMarkdown(text).map(readText).join('');
+    if (!text.includes('](http')) expect(shown.replace(/[^Qを]/g, ''), text).toBe(text.replace(/[^Qを]/g, ''));
+  }
 });
 
 test('a mention is completed after a space or Japanese text, but not inside an address', () => {
@@ -50,10 +84,10 @@ test('mentions survive an edit, also for equal names', () => {
   expect(mentions.encode('`@A (b)`')).toEqual({ text: '`@A (b)`', mentions: [] });
 });
 
-test('a table with too many cells stays text', () => {
-  const table = (columns: number, rows: number, prefix = ''): string => ['a|'.repeat(columns), '-|'.repeat(columns), ...Array<string>(rows).fill('b')].map((line) => prefix + line).join('\n');
+test('the rows of a table are not padded', () => {
+  const table = (columns: number, rows: number, prefix = ''): string => ['a|'.repeat(columns), '-|'.repeat(columns), ...Array<string>(rows).fill('b|')].map((line) => prefix + line).join('\n');
   expect(parseMarkdown(table(10, 200))).toMatchObject([{ tag: 'table' }]);
-  for (const text of [table(990, 1990), table(500, 1000, '>'), table(500, 1000).replaceAll('\n', '\r')]) {
-    expect(JSON.stringify(parseMarkdown(text)).length).toBeLessThan(2 * text.length);
+  for (const text of [table(990, 1990), table(500, 1000, '> '), table(500, 1000).replaceAll('\n', '\r')]) {
+    expect(JSON.stringify(parseMarkdown(text)).length).toBeLessThan(30 * text.length);
   }
 });

@@ -1,100 +1,100 @@
-// Parses a message's Markdown into a tree of a few safe elements. HTML is never interpreted, images
-// are never loaded, and links are http, https or mailto.
+// Parses a message into a tree of a few safe elements, in linear time. The syntax is the part of Markdown
+// that ordinary text does not contain by accident (docs/messaging.md#formatting). HTML is never
+// interpreted, images are never loaded, and links are http, https or mailto.
 
-import { Marked } from 'marked';
-import type { MarkedToken, Token, Tokens } from 'marked';
-import { pieces } from '../../lib/links';
+import { parseInline } from './format/inline';
+import type { MarkdownNode, Tag } from './format/nodes';
 
-/** Longer messages are shown as plain text, because some input takes the parser quadratic time. */
-export const maxMarkdownLength = 8000;
-const maxDepth = 16;
-/** The parser pads each row to the width of the header, so a short text can have millions of cells. */
-const maxTableCells = 10_000;
+export { mentionSyntax } from './format/nodes';
+export type { MarkdownNode } from './format/nodes';
 
-type Tag = 'p' | 'h4' | 'strong' | 'em' | 'del' | 'code' | 'pre' | 'blockquote' | 'ul' | 'ol' | 'li' | 'br' | 'hr' | 'table' | 'tr' | 'th' | 'td' | 'a';
+/** A message with more elements is shown as plain text, which bounds the cost of rendering it. */
+const maxElements = 5000;
+const maxQuoteDepth = 4;
 
-export type MarkdownNode =
-  | string
-  | { readonly mention: string }
-  | { readonly tag: Tag; readonly children: readonly MarkdownNode[]; readonly href?: string; readonly start?: number };
-
-type Extension = { type: 'mention'; raw: string; account: string } | { type: 'address'; raw: string };
-
-export const mentionSyntax = /<@([\w.:-]+@[a-z0-9.-]+)>/g;
-const leadingMention = new RegExp(`^${mentionSyntax.source}`);
-const disabled = (): undefined => undefined;
-const findIndex = (pattern: RegExp) => (source: string): number | undefined => pattern.exec(source)?.index;
-
-const parser = new Marked({
-  breaks: true,
-  // Definitions would hide text. The built-in URL rule would swallow Japanese text after an address.
-  tokenizer: { html: disabled, tag: disabled, def: disabled, lheading: disabled, code: disabled, url: disabled },
-  extensions: [
-    {
-      name: 'mention', level: 'inline', start: findIndex(/<@/),
-      tokenizer(source) {
-        const match = leadingMention.exec(source);
-        return match ? { type: 'mention', raw: match[0], account: match[1] } : undefined;
-      },
-    },
-    {
-      name: 'address', level: 'inline', start: findIndex(/https?:\/\//i),
-      tokenizer(source) {
-        const first = /^https?:\/\//i.test(source) ? pieces(/^\S+/.exec(source)?.[0] ?? '')[0] : undefined;
-        return first?.href ? { type: 'address', raw: first.href } : undefined;
-      },
-    },
-  ],
-});
+interface Block {
+  readonly node: MarkdownNode;
+  /** The index of the line after it. */
+  readonly end: number;
+}
 
 export function parseMarkdown(text: string): MarkdownNode[] {
-  try {
-    if (text.length <= maxMarkdownLength && boundTableCells(text) <= maxTableCells) return convertAll(parser.lexer(text), 0);
-  } catch {
-    // Nesting beyond the stack.
+  const nodes = parseBlocks(text.split(/\r\n?|\n/), 0);
+  return countElements(nodes) > maxElements ? [{ tag: 'p', children: [text] }] : nodes;
+}
+
+function countElements(nodes: readonly MarkdownNode[]): number {
+  return nodes.reduce((sum: number, node) => (typeof node === 'string' ? sum : sum + 1 + ('tag' in node ? countElements(node.children) : 0)), 0);
+}
+
+function parseBlocks(lines: readonly string[], depth: number): MarkdownNode[] {
+  const nodes: MarkdownNode[] = [];
+  let textStart = 0;
+  for (let at = 0; at < lines.length;) {
+    const block = readCode(lines, at) ?? readQuote(lines, at, depth) ?? readHeading(lines, at) ?? readTable(lines, at);
+    if (block) {
+      nodes.push(...createParagraph(lines.slice(textStart, at)), block.node);
+      at = textStart = block.end;
+    } else at++;
   }
-  return [{ tag: 'p', children: [text] }];
+  return [...nodes, ...createParagraph(lines.slice(textStart))];
 }
 
-/** The widest line that can be a table's delimiter row, times the number of lines. */
-function boundTableCells(text: string): number {
-  const lines = text.split(/[\r\n]/);
-  return lines.length * Math.max(...lines.map((line) => line.match(/-[:\s]*\|/g)?.length ?? 0));
+const hasText = (line = ''): boolean => /\S/.test(line);
+
+/** Returns the index of the first matching line from `start` on, or the number of lines. */
+function findLine(lines: readonly string[], start: number, matches: (line: string) => boolean): number {
+  let at = start;
+  while (at < lines.length && !matches(lines[at]!)) at++;
+  return at;
 }
 
-function convertAll(tokens: readonly Token[], depth: number): MarkdownNode[] {
-  return tokens.flatMap((token) => (depth > maxDepth ? token.raw : convert(token as MarkedToken | Extension, depth)));
+/** Indentation, list markers and the empty lines inside stay as typed. */
+function createParagraph(lines: readonly string[]): MarkdownNode[] {
+  const kept = lines.slice(lines.findIndex(hasText), lines.findLastIndex(hasText) + 1);
+  const children = kept.flatMap((line): MarkdownNode[] => [{ tag: 'br', children: [] }, ...parseInline(line)]).slice(1);
+  return children.length > 0 ? [{ tag: 'p', children }] : [];
 }
 
-function convert(token: MarkedToken | Extension, depth: number): MarkdownNode | MarkdownNode[] {
-  const wrap = (tag: Tag, tokens: readonly Token[]): MarkdownNode => ({ tag, children: convertAll(tokens, depth + 1) });
-  switch (token.type) {
-    case 'space': return [];
-    case 'paragraph': return wrap('p', token.tokens);
-    case 'heading': return wrap('h4', token.tokens);
-    case 'strong': case 'em': case 'del': case 'blockquote': return wrap(token.type, token.tokens);
-    case 'br': case 'hr': return { tag: token.type, children: [] };
-    case 'codespan': return { tag: 'code', children: [token.text] };
-    case 'code': return { tag: 'pre', children: [token.text] };
-    case 'escape': return token.text;
-    case 'text': return token.tokens ? convertAll(token.tokens, depth + 1) : token.raw;
-    case 'list': return { tag: token.ordered ? 'ol' : 'ul', start: token.start === '' ? 1 : token.start, children: token.items.map((item) => wrap('li', item.tokens)) };
-    case 'table': {
-      const row = (tag: Tag, cells: Tokens.TableCell[]): MarkdownNode => ({ tag: 'tr', children: cells.map((cell) => wrap(tag, cell.tokens)) });
-      return { tag: 'table', children: [row('th', token.header), ...token.rows.map((cells) => row('td', cells))] };
-    }
-    case 'mention': return { mention: token.account };
-    case 'address': return { tag: 'a', href: token.raw, children: [token.raw] };
-    case 'link': case 'image': return convertLink(token);
-    default: return token.raw;
-  }
+/** Code may share a line with its fences. Backticks that are never closed extend to the end. */
+function readCode(lines: readonly string[], start: number): Block | null {
+  const [, fence, rest = ''] = /^ *(`{3,}(?=[^`]*$)|~~~(?=[a-z]*$))(.*)/s.exec(lines[start]!) ?? [];
+  if (!fence || start === lines.length - 1) return null;
+  const isTilde = fence === '~~~';
+  const last = findLine(lines, start + 1, (line) => (isTilde ? line.includes(fence) : line.trimEnd().endsWith(fence)));
+  if (isTilde && lines[last]?.trim() !== fence) return null;
+  const tail = lines[last]?.trimEnd().slice(0, -fence.length) ?? '';
+  const code = [...lines.slice(start + 1, last), ...[tail].filter(hasText)];
+  const namesLanguage = /^[a-z][a-z\d+#-]{0,15}$/.test(rest.trim()) && code.length > 0 && !hasText(tail);
+  if (hasText(rest) && !namesLanguage) code.unshift(rest);
+  return { node: { tag: 'pre', children: [code.join('\n')] }, end: last + 1 };
 }
 
-function convertLink({ href, text, raw }: Tokens.Link | Tokens.Image): MarkdownNode | MarkdownNode[] {
-  if (!/^(https?:\/\/|mailto:)/i.test(href) || !URL.canParse(href)) return raw;
-  const url = new URL(href);
-  const link: MarkdownNode = { tag: 'a', href: url.href, children: [text || url.href] };
-  // A label that looks like another address is followed by the real host.
-  const misleading = url.host !== '' && text !== href && /\w\.\p{L}{2}/u.test(text) && text !== url.host;
-  return misleading ? [link, ` (${url.host})`] : link;
+/** Before a number, the sign means "greater than". */
+function readQuote(lines: readonly string[], start: number, depth: number): Block | null {
+  if (depth >= maxQuoteDepth || !/^> +[^\s\d]/.test(lines[start]!)) return null;
+  const end = findLine(lines, start, (line) => !/^>( |$)/.test(line));
+  return { node: { tag: 'blockquote', children: parseBlocks(lines.slice(start, end).map((line) => line.slice(2)), depth + 1) }, end };
+}
+
+/** A single number sign may start a comment or mean "number", so it stays visible. */
+function readHeading(lines: readonly string[], start: number): Block | null {
+  const line = lines[start]!;
+  if (!/^#{1,6} [^\sa-z]/.test(line) || line.endsWith('#') || (line.startsWith('# ') && lines[start + 1] !== '')) return null;
+  return { node: { tag: 'h4', children: parseInline(line.replace(/^##+ /, '')) }, end: start + 1 };
+}
+
+function splitCells(line: string): string[] {
+  return line.trim().replace(/^\||(?<!\\)\|$/g, '').split(/(?<!\\)\|/).map((cell) => cell.trim().replaceAll('\\|', '|'));
+}
+
+/** Rows are neither padded nor cut to the width of the header. */
+function readTable(lines: readonly string[], start: number): Block | null {
+  const [header = '', rule = ''] = lines.slice(start, start + 2);
+  if (!header.includes('|') || !rule.includes('|')) return null;
+  const columns = splitCells(rule);
+  if (!columns.every((cell) => /^:?-+:?$/.test(cell)) || columns.length !== splitCells(header).length) return null;
+  const createRow = (tag: Tag, line: string): MarkdownNode => ({ tag: 'tr', children: splitCells(line).map((cell) => ({ tag, children: parseInline(cell) })) });
+  const end = findLine(lines, start + 2, (line) => !line.includes('|'));
+  return { node: { tag: 'table', children: [createRow('th', header), ...lines.slice(start + 2, end).map((line) => createRow('td', line))] }, end };
 }

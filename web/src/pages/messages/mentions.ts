@@ -2,13 +2,14 @@
 
 import type { Content, Message } from '../../lib/messaging/message';
 import { maxMentions, mentionAll } from '../../lib/messaging/wire';
+import { codeSpanSyntax } from './format/inline';
 import { mentionSyntax } from './markdown';
 import { NameMatcher, isGroupMention } from './typedmentions';
 import type { Mentionable, TypedMention } from './typedmentions';
 
-const codeSyntax = /^ *(`{3,}|~{3,})[^]*?(?:\1|(?![^]))|```[^]*?```|(?<!`)(`+)[^`\n].*?(?<!`)\2(?!`)/u;
+const fenceSyntax = /^ *(`{3,})[^`\n]*\n[^]*?(?:\1 *$|(?![^]))|^ *~~~[a-z]*\n[^]*?~~~/u;
 /** An at sign that does not continue an email address, or text in which at signs mean nothing. */
-const candidateSyntax = new RegExp(`${codeSyntax.source}|https?://[^\\s\\u3001\\u3002]+|${mentionSyntax.source}|(?<![\\p{sc=Latin}\\d])[@\\uff20]`, 'gmu');
+const candidateSyntax = new RegExp(`${fenceSyntax.source}|${codeSpanSyntax.source}|https?://[^\\s\\u3001\\u3002]+|${mentionSyntax.source}|(?<![\\p{sc=Latin}\\d])[@\\uff20]`, 'gmu');
 
 /** The encrypted content names an account or a group, and the appliance resolves the group. */
 export function isMentioned({ content, accounts }: Message, account: string): boolean {

@@ -36,7 +36,7 @@ const viewportMargin = 12;
 const triggerGap = 8;
 
 /** Places the menu on the side of its trigger that has more room. On phones, the style sheet overrides this. */
-function positionMenu(menu: HTMLElement): void {
+export function positionMenu(menu: HTMLElement): void {
   const trigger = menu.parentElement?.querySelector(`[popovertarget="${menu.id}"]`);
   if (!trigger) return;
   const { left, right, top, bottom } = trigger.getBoundingClientRect();

@@ -13,10 +13,10 @@ export function describeError(code: string): Text {
   return m.has(key) ? m(key) : errorText(code).message;
 }
 
-/** The emoji of the picker, in rows. */
-export const emojiRows: readonly (readonly string[])[] = [
-  ['👍', '❤️', '😄', '🎉', '👀', '✅'],
-  ['🙏', '👏', '🙇', '👌', '💪', '👋'],
-  ['😂', '😊', '🤔', '😮', '😢', '😅'],
-  ['🔥', '🚀', '💡', '💯', '❓', '👎'],
+/** The emoji that the picker offers first. */
+export const commonEmoji: readonly string[] = [
+  '👍', '❤️', '😄', '🎉', '👀', '✅',
+  '🙏', '👏', '🙇', '👌', '💪', '👋',
+  '😂', '😊', '🤔', '😮', '😢', '😅',
+  '🔥', '🚀', '💡', '💯', '❓', '👎',
 ];

@@ -3,6 +3,7 @@ import { useLayoutEffect, useRef } from 'preact/hooks';
 import { isAllowed } from '../../../lib/meeting/permissions';
 import { findParticipant } from '../../../lib/meeting/rows';
 import { limits } from '../../../lib/wire';
+import { trimMessage } from '../../../lib/typedtext';
 import { Button, IconButton } from '../../../ui/components/button';
 import { useEventListener } from '../../../ui/hooks';
 import { t } from '../../../ui/i18n';
@@ -14,7 +15,7 @@ const encoder = new TextEncoder();
 /** Writes or edits a chat message. The draft is in the store, so it survives closing the panel. */
 export function Composer({ app, state }: ViewProps): VNode {
   const { draft, editing } = state;
-  const isTooLong = encoder.encode(draft.trim()).length > limits.chatBytes;
+  const isTooLong = encoder.encode(trimMessage(draft)).length > limits.chatBytes;
   const isDisabled = !isAllowed(state, 'chat') || !!findParticipant(state.people, state.me)?.quiet;
 
   const input = useRef<HTMLTextAreaElement>(null);

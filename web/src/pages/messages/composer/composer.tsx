@@ -1,5 +1,6 @@
 // The field in which a message is written or edited.
 
+import './composer.css';
 import type { RefObject, VNode } from 'preact';
 import { useLayoutEffect, useState } from 'preact/hooks';
 import type { MessagingClient } from '../../../lib/messaging/client';
@@ -7,18 +8,22 @@ import type { Person } from '../../../lib/messaging/directory';
 import type { Space } from '../../../lib/messaging/space';
 import { Button, IconButton } from '../../../ui/components/button';
 import { Icon } from '../../../ui/components/icon';
-import { MenuButton } from '../../../ui/components/menu';
 import { useStore } from '../../../ui/hooks';
+import { historyText } from '../../../ui/text/history';
 import { m } from '../../../ui/text/messaging';
 import { useSelector } from '../context';
-import { listEmojiEntries } from '../emoji';
+import { EmojiButton } from '../emoji/button';
+import { renderEmojiOption, useEmojiCompletion } from '../emoji/completion';
 import { AttachButton, UploadList } from '../files/uploads';
+import { QuotedMessage } from '../history/quote';
 import { hasTouchKeyboard, isComposing } from '../keyboard';
 import { findMentionQuery } from '../mentions';
 import { addGroupSuggestions } from '../people/mentionable';
+import { OptionList } from '../options';
 import { matchesQuery, nameOf } from '../people/names';
 import { SuggestionList, useSuggestions } from '../people/suggestions';
 import type { Editor } from './editor';
+import { DraftPreview } from './preview';
 
 const maxSuggestions = 6;
 
@@ -45,19 +50,23 @@ export function Composer({ editor, input, canAttach, onSent }: ComposerProps): V
     editor.setText(field.value);
   };
   const { suggestions, suggestAtCaret } = useMentionCompletion(space, text, ({ account, name }, start) => insertText(`${mentions.label(account, name)} `, start));
+  const emoji = useEmojiCompletion(text, (completed) => editor.setText(completed));
+  const offered = emoji.options.selected ? emoji.options : suggestions;
   const handleSubmit = (e: Event): void => {
     e.preventDefault();
     void editor.submit().then((sent) => sent && onSent());
   };
   // The editor has the new text before any render. Preact then never assigns the value, which would end an IME composition.
-  const handleInput = (field: HTMLTextAreaElement): void => {
+  const handleInput = (field: HTMLTextAreaElement, { inputType }: InputEvent): void => {
     editor.setText(field.value);
     suggestAtCaret(field);
+    if (inputType === 'insertText' || (inputType === 'deleteContentBackward' && emoji.options.selected)) void emoji.completeAtCaret(field);
   };
   const handleKey = (e: KeyboardEvent): void => {
-    if (isComposing(e) || e.altKey || suggestions.handleKey(e)) return;
+    if (isComposing(e) || e.altKey || offered.handleKey(e)) return;
     if (e.key === 'Enter' && !e.shiftKey && (e.ctrlKey || e.metaKey || !hasTouchKeyboard())) handleSubmit(e);
     else if (e.key === 'Escape' && edit) editor.cancelEdit();
+    else if (e.key === 'Escape' && draft.quote) editor.setQuote(null);
     else if (e.key === 'ArrowUp' && text === '' && !edit) editor.editLastMessage();
     else return;
     e.preventDefault();
@@ -69,6 +78,13 @@ export function Composer({ editor, input, canAttach, onSent }: ComposerProps): V
     <form class="msg-composer" onSubmit={handleSubmit}>
       <TypingIndicator space={space} thread={thread} />
       <SuggestionList label={m('mentionChoices')} suggestions={suggestions} />
+      {emoji.options.selected && <OptionList label={historyText('emoji.suggestions')} options={emoji.options} renderItem={renderEmojiOption} />}
+      {!edit && draft.quote && (
+        <div class="msg-quoting">
+          <QuotedMessage space={space} quote={draft.quote} />
+          <IconButton icon="close" label={historyText('quote.remove')} action="remove-quote" onClick={() => editor.setQuote(null)} />
+        </div>
+      )}
       {edit && (
         <div class="msg-editing">
           <Icon name="edit" /><span>{m('editing')}</span>
@@ -76,11 +92,13 @@ export function Composer({ editor, input, canAttach, onSent }: ComposerProps): V
         </div>
       )}
       {canAttach && <UploadList uploads={draft.uploads} onRemove={(upload) => editor.removeUpload(upload)} />}
+      <DraftPreview text={text} />
       <div class="msg-input">
-        <textarea ref={input} rows={1} aria-label={label} placeholder={label} {...suggestions.inputAttributes} value={text}
-          onInput={(e) => handleInput(e.currentTarget)} onKeyDown={handleKey} onClick={(e) => suggestAtCaret(e.currentTarget)} onBlur={suggestions.onDismiss} />
+        <textarea ref={input} rows={1} aria-label={label} placeholder={label} {...offered.inputAttributes} value={text}
+          onInput={(e) => handleInput(e.currentTarget, e)} onCompositionEnd={(e) => void emoji.completeAtCaret(e.currentTarget)}
+          onKeyDown={handleKey} onClick={(e) => suggestAtCaret(e.currentTarget)} onBlur={offered.onDismiss} />
         {canAttach && <AttachButton onAttach={(files) => editor.attachFiles(files)} />}
-        <MenuButton icon="smile" label={m('insertEmoji')} action="insert-emoji" entries={() => listEmojiEntries(insertText)} />
+        <EmojiButton label={m('insertEmoji')} action="insert-emoji" onChoose={insertText} />
         <IconButton class="round primary" type="submit" icon="send" label={m(edit ? 'save' : 'send')} action="send" disabled={!canSubmit} onMouseDown={keepKeyboardOpen} />
       </div>
       {thread === 0 && <p class="msg-hint">{m('composeHelp')}</p>}

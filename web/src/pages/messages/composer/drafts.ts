@@ -1,6 +1,7 @@
 // Drafts by space and thread. Their text is stored; their uploads last as long as the page.
 
 import type { MessagingClient } from '../../../lib/messaging/client';
+import type { Quote } from '../../../lib/messaging/quote';
 import type { Space } from '../../../lib/messaging/space';
 import type { Upload } from '../../../lib/messaging/upload';
 import { Signal } from '../../../ui/signal';
@@ -14,6 +15,7 @@ export interface DraftText {
 }
 
 export interface Draft extends DraftText {
+  readonly quote?: Quote;
   /** They continue while another space is open. */
   readonly uploads: readonly Upload[];
 }
@@ -40,12 +42,12 @@ export function openDraft(space: Space, thread: number): Signal<Draft> {
 }
 
 function createDraft(source: DraftStore | undefined, name: string): Signal<Draft> {
-  const readText = (): DraftText => {
-    const { text = '', mentions = [] } = source?.get(name) ?? {};
-    return { text, mentions: new Mentions(mentions) };
+  const readText = (): Omit<Draft, 'uploads'> => {
+    const { text = '', mentions = [], quote } = source?.get(name) ?? {};
+    return { text, quote, mentions: new Mentions(mentions) };
   };
   const draft = new Signal<Draft>({ ...readText(), uploads: [] });
   source?.watch(name, () => draft.set({ ...draft.get(), ...readText() }));
-  draft.subscribe(() => source?.set(name, { text: draft.get().text, mentions: draft.get().mentions.listLabels() }));
+  draft.subscribe(() => source?.set(name, { text: draft.get().text, quote: draft.get().quote, mentions: draft.get().mentions.listLabels() }));
   return draft;
 }

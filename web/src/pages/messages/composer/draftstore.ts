@@ -1,10 +1,12 @@
 // Keeps the text of drafts in the offline cache, and equal in all tabs.
 
+import type { Quote } from '../../../lib/messaging/quote';
 import type { Records } from '../../../lib/offline/records';
 
 /** Browsers hold it across releases, so a change must read the earlier form. */
 export interface StoredDraft {
   readonly text: string;
+  readonly quote?: Quote;
   readonly mentions: readonly (readonly [label: string, account: string])[];
 }
 

@@ -1,7 +1,9 @@
 import { maxFiles } from '../../../lib/messaging/attachment';
 import type { Message } from '../../../lib/messaging/message';
+import { parseQuote } from '../../../lib/messaging/quote';
 import type { Space } from '../../../lib/messaging/space';
 import type { Upload } from '../../../lib/messaging/upload';
+import { trimMessage } from '../../../lib/typedtext';
 import { Signal } from '../../../ui/signal';
 import { m } from '../../../ui/text/messaging';
 import { runAction } from '../context';
@@ -47,6 +49,12 @@ export class Editor {
     if (edit) return this.edit.set({ ...edit, text });
     this.updateDraft({ text });
     if (text) this.messaging.client.activity.announceTyping(this.space.id, this.thread);
+  }
+
+  /** Sets or removes the quote of the draft. */
+  setQuote(message: Message | null): void {
+    this.updateDraft({ quote: parseQuote(message) });
+    this.focusInput();
   }
 
   startEdit(message: Message): void {
@@ -102,7 +110,7 @@ export class Editor {
 
   private async saveEdit(edit: Edit): Promise<void> {
     const { message, mentions, text } = edit;
-    const content = mentions.encode(text.trim(), listMentionable(this.messaging.client, this.space));
+    const content = mentions.encode(trimMessage(text), listMentionable(this.messaging.client, this.space));
     this.setEdit(null);
     if (content.text === message.content?.text) return;
     if (await runAction(this.messaging, this.space.edit(message, { ...message.content, ...content })) || this.edit.get()) return;
@@ -112,13 +120,13 @@ export class Editor {
 
   private async sendDraft(): Promise<boolean> {
     const { messaging, space, thread } = this;
-    const { text, mentions, uploads } = this.draft.get();
-    this.updateDraft({ text: '', uploads: [] });
+    const { text, mentions, uploads, quote } = this.draft.get();
+    this.updateDraft({ text: '', uploads: [], quote: undefined });
     const files = await Promise.all(uploads.map((upload) => upload.finish()));
-    const content = mentions.encode(text.trim(), listMentionable(messaging.client, space));
-    const sent = await runAction(messaging, messaging.client.send(space, { ...content, ...(files.length > 0 ? { files } : {}), thread }));
+    const content = mentions.encode(trimMessage(text), listMentionable(messaging.client, space));
+    const sent = await runAction(messaging, messaging.client.send(space, { ...content, ...(files.length > 0 ? { files } : {}), quote, thread }));
     const next = this.draft.get();
-    if (!sent) this.updateDraft({ text: text + next.text, uploads: [...uploads, ...next.uploads] });
+    if (!sent) this.updateDraft({ text: text + next.text, quote: next.quote ?? quote, uploads: [...uploads, ...next.uploads] });
     else if (next.text === '') this.updateDraft({ mentions: new Mentions() });
     return sent;
   }

@@ -29,7 +29,9 @@ export function Pane({ viewport, threads, target, input }: PaneProps): VNode {
   const { account } = messaging.app;
   const { space, thread } = viewport.loader;
   const editor = useMemo(() => new Editor(messaging, space, thread, () => input.current?.focus()), [space, thread]);
-  const host = useMemo(() => ({ space, threads, edit: (message: Message) => editor.startEdit(message) }), [editor, threads]);
+  const host = useMemo(() => ({
+    space, threads, edit: (message: Message) => editor.startEdit(message), quote: (message: Message) => editor.setQuote(message),
+  }), [editor, threads]);
   const allowsFiles = useStore(account.store, () => account.allows('files'));
   const readOnly = useSelector(() => isReadOnly(space));
   const isEditing = useStore(editor.edit, Boolean); // an edit cannot change the files of a message

@@ -3,15 +3,24 @@
 import './files.css';
 import type { RefObject, VNode } from 'preact';
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
+import { mayExport } from '../../../lib/account/restriction';
 import type { Attachment } from '../../../lib/messaging/attachment';
 import { isDocument } from '../../../lib/messaging/documentpreview';
 import type { Space } from '../../../lib/messaging/space';
+import { IconButton } from '../../../ui/components/button';
+import { Dialog } from '../../../ui/components/dialog';
 import { Icon } from '../../../ui/components/icon';
+import { LoadError, lazy } from '../../../ui/components/lazy';
 import { amount } from '../../../ui/i18n';
+import { historyText } from '../../../ui/text/history';
 import { m } from '../../../ui/text/messaging';
-import { runAction, useMessaging, useSelector } from '../context';
+import { useMessaging, useSelector } from '../context';
+import { showDialog } from '../dialogs';
+import { findFormat } from '../viewer/formats';
+import { useDownload } from './download';
 import { DocumentPreview, ImagePreview } from './previews';
-import { saveFile } from '../saving';
+
+const FileViewer = lazy(async () => (await import('../viewer/viewer')).FileViewer, ({ initial }) => <Dialog title={initial.name}><LoadError /></Dialog>);
 
 export function formatSize(bytes: number): string {
   const power = [1e3, 1e6, 1e9].filter((limit) => bytes >= limit * 0.9995).length;
@@ -30,52 +39,47 @@ interface FileCardProps {
   /** Null if the account is not a member. */
   readonly space: Space | null;
   readonly file: Attachment;
+  /** All files of the message, which the viewer steps through. */
+  readonly files?: readonly Attachment[];
   /** The files of a message that is not stored yet cannot be downloaded. */
   readonly stored: boolean;
 }
 
-export function FileCard({ space, file, stored }: FileCardProps): VNode {
+/** A click opens the viewer, or downloads a file that the viewer does not show. */
+export function FileCard({ space, file, files = [file], stored }: FileCardProps): VNode {
+  const messaging = useMessaging();
   const card = useRef<HTMLDivElement>(null);
   const wasVisible = useWasVisible(card);
   const { received, toggleDownload } = useDownload(space, file);
+  const canDownload = useSelector(mayExport);
   const isIdle = received === null;
   const size = formatSize(file.size);
+  const format = findFormat(file);
+  const download = { icon: isIdle ? 'download' : 'close', label: m(isIdle ? 'download' : 'cancelDownload') } as const;
+  const action = format ? 'view' : canDownload ? 'download' : undefined;
+  const handleClick = (): void => {
+    if (format && space) showDialog(messaging, <FileViewer space={space} files={files.filter(findFormat)} initial={file} />);
+    else void toggleDownload();
+  };
   return (
     <div ref={card} class="msg-file" data-file={file.id}>
-      <button type="button" disabled={!stored} data-action="download" onClick={() => void toggleDownload()}>
-        {space && file.preview && <ImagePreview key={file.preview.id} space={space} preview={file.preview} load={wasVisible} />}
-        <span class="msg-file-line">
-          <Icon name="file" />
-          <span class="msg-file-text"><FileName name={file.name} /><span class="help">{isIdle ? size : m('fileProgress', { done: formatSize(received), size })}</span></span>
-          <span class="msg-file-action"><Icon name={isIdle ? 'download' : 'close'} /><span class="said">{m(isIdle ? 'download' : 'cancelDownload')}</span></span>
-        </span>
-      </button>
+      <div class="msg-file-card">
+        <button type="button" disabled={!stored || !action} data-action={action} onClick={handleClick}>
+          {space && file.preview && <ImagePreview key={file.preview.id} space={space} preview={file.preview} load={wasVisible} />}
+          <span class="msg-file-line">
+            <Icon name={format?.kind === 'video' ? 'play' : 'file'} />
+            <span class="msg-file-text"><FileName name={file.name} /><span class="help">{isIdle ? size : m('fileProgress', { done: formatSize(received), size })}</span></span>
+            <span class="msg-file-action">
+              {action === 'download' && <Icon name={download.icon} />}
+              {action && <span class="said">{format ? historyText('viewer.open') : download.label}</span>}
+            </span>
+          </span>
+        </button>
+        {format && canDownload && <IconButton {...download} action="download" disabled={!stored} onClick={() => void toggleDownload()} />}
+      </div>
       {space && stored && wasVisible && isDocument(file) && <DocumentPreview space={space} file={file} />}
     </div>
   );
-}
-
-/** `received` counts bytes, and is null without a download. A download continues when its card is unmounted. */
-function useDownload(space: Space | null, file: Attachment): { received: number | null; toggleDownload(): Promise<void> } {
-  const messaging = useMessaging();
-  const download = useRef<{ abort: AbortController; received: number } | null>(null);
-  const toggleDownload = async (): Promise<void> => {
-    if (download.current || !space) return download.current?.abort.abort();
-    const progress = download.current = { abort: new AbortController(), received: 0 };
-    const { signal } = progress.abort;
-    messaging.changes.notify();
-    const content = space.files.open(file).pipeThrough(new TransformStream<Uint8Array<ArrayBuffer>, Uint8Array<ArrayBuffer>>({
-      transform(chunk, controller) {
-        progress.received += chunk.length;
-        messaging.changes.notify();
-        controller.enqueue(chunk);
-      },
-    }));
-    await runAction(messaging, saveFile(file, content, signal).catch((e: unknown) => { if (!signal.aborted) throw e; }));
-    download.current = null;
-    messaging.changes.notify();
-  };
-  return { received: useSelector(() => download.current?.received ?? null), toggleDownload };
 }
 
 function useWasVisible(element: RefObject<Element | null>): boolean {

@@ -52,7 +52,7 @@ interface BlobImageProps {
 }
 
 /** The URL is revoked once the image has loaded, so that it cannot be opened as a document. */
-function BlobImage({ blob, ...native }: BlobImageProps): VNode {
+export function BlobImage({ blob, ...native }: BlobImageProps): VNode {
   const url = useMemo(() => blob && URL.createObjectURL(blob), [blob]);
   const revokeUrl = (): void => {
     if (url) URL.revokeObjectURL(url);

@@ -30,6 +30,7 @@ export const MessageList = memoByContent(({ viewport, host, target }: MessageLis
   const { account, outbox } = useMessaging().client;
   const { loader, loader: { space, thread } } = viewport;
   const scroller = useRef<HTMLDivElement>(null);
+  const previous = useRef(viewport);
   const state = useSelector(() => loader.state);
   const pending = useSelector(() => outbox.entries.filter((entry) => entry.space === space.id && entry.thread === thread));
   const { pinned, highlighted } = useSelector(() => ({ pinned: viewport.pinned, highlighted: viewport.highlighted }));
@@ -38,7 +39,9 @@ export const MessageList = memoByContent(({ viewport, host, target }: MessageLis
   viewport.prepareRender(); // Preact changes the DOM right after this function returns
   useLayoutEffect(() => (scroller.current ? viewport.attach(scroller.current) : undefined), [viewport]);
   useLayoutEffect(() => {
-    if (target) viewport.revealMessage(target);
+    const sequence = target || (previous.current === viewport ? 0 : previous.current.highlighted); // a link outlasts a reload of the history
+    previous.current = viewport;
+    if (sequence) viewport.revealMessage(sequence);
   }, [viewport, target]);
   useLayoutEffect(() => viewport.handleRender(state));
 

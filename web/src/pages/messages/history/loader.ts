@@ -58,8 +58,7 @@ export class HistoryLoader {
     const first = this.unread.after + 1;
     this.range = { first, last: first };
     const isRecent = space.info.sequence - first < timelinePageSize;
-    // The offline cache has only the latest messages.
-    if (!isRecent && !this.hasLoaded(first) && navigator.onLine) this.source = new Excerpt(space, thread, first);
+    if (!isRecent && !this.hasLoaded(first)) this.source = new Excerpt(space, thread, first);
   }
 
   get state(): HistoryState {

@@ -2,15 +2,18 @@
 
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
+import { mayExport } from '../../../lib/account/restriction';
 import type { Message } from '../../../lib/messaging/message';
 import type { OutboxEntry } from '../../../lib/messaging/outboxstore';
 import type { Space } from '../../../lib/messaging/space';
+import { shareOrigin } from '../../../lib/sharing';
 import { joinClasses } from '../../../ui/classes';
 import { Button, IconButton } from '../../../ui/components/button';
 import { Icon } from '../../../ui/components/icon';
 import { MenuButton } from '../../../ui/components/menu';
 import type { MenuEntry } from '../../../ui/components/menu';
 import { clock, language } from '../../../ui/i18n';
+import { historyText } from '../../../ui/text/history';
 import { describeError, m } from '../../../ui/text/messaging';
 import { CallMessageBody } from '../calls/cards';
 import { runAction, useMessaging, useSelector } from '../context';
@@ -18,14 +21,16 @@ import type { Messaging } from '../context';
 import { listReadActions } from '../conversation/readstate';
 import { MentionMark } from '../conversation/unread';
 import { confirmRemoval } from '../dialogs';
-import { listEmojiEntries } from '../emoji';
 import { isMentioned } from '../mentions';
+import { EmojiButton } from '../emoji/button';
 import { BotTag, ExternalTag } from '../people/labels';
 import { isExternal, nameOf } from '../people/names';
 import { AccountAvatar } from '../people/photo';
 import { isReadOnly } from '../permissions';
 import { PinMark, listPinActions } from '../pins/actions';
-import { MessageBody, toPlainText } from './body';
+import { pathOfSpace } from '../route';
+import { MessageBody, toTypedText } from './body';
+import { QuotedMessage } from './quote';
 import { Reactions, useReactionToggle } from './reactions';
 
 export interface Threads {
@@ -38,6 +43,7 @@ export interface RowHost {
   /** Null inside a thread. */
   readonly threads: Threads | null;
   edit(message: Message): void;
+  quote(message: Message): void;
 }
 
 export const describeReplies = (count: number): string => m(count === 1 ? 'replyCountOne' : 'replyCount', { count });
@@ -53,6 +59,7 @@ export function MessageRow({ host, message, continued, highlighted }: { host: Ro
     <article class={joinClasses('msg-row', continued && 'continued', deleted && 'deleted', mentioned && 'mentioned', highlighted && 'found')}
       tabIndex={-1} data-sequence={sequence} onPointerEnter={() => setHasToolbar(true)} onFocusIn={() => setHasToolbar(true)}>
       <MessageHeader sender={message.sender} created={message.created} />
+      {content?.quote && <QuotedMessage space={space} quote={content.quote} />}
       {content?.call ? <CallMessageBody space={space} message={message} /> : content ? <MessageBody space={space} content={content} edited={message.revision > 0} stored /> : (
         <div class="msg-body">
           <p class={joinClasses('msg-absent', unreadable && 'unreadable')}>{unreadable && <Icon name="warning" />}{m(deleted ? 'deleted' : 'unreadable')}</p>
@@ -63,7 +70,7 @@ export function MessageRow({ host, message, continued, highlighted }: { host: Ro
       {threads && message.replies > 0 && <RepliesButton space={space} threads={threads} message={message} />}
       {hasToolbar && (
         <div class="msg-toolbar">
-          <MenuButton icon="smile" label={m('react')} action="react" entries={() => listEmojiEntries(toggleReaction)} />
+          <EmojiButton label={m('react')} action="react" onChoose={toggleReaction} />
           {threads && <IconButton icon="chat" label={m('reply')} action="reply" onClick={() => threads.open(sequence)} />}
           <MenuButton label={m('more')} action="message-menu" entries={() => listActions(messaging, host, message)} />
         </div>
@@ -80,6 +87,7 @@ export function PendingRow({ space, entry: { id, content, error }, continued }: 
   return (
     <article class={joinClasses('msg-row pending', continued && 'continued')} tabIndex={-1}>
       <MessageHeader sender={account} />
+      {space && content.quote && <QuotedMessage space={space} quote={content.quote} />}
       <MessageBody space={space} content={content} edited={false} stored={false} />
       <div class="msg-status" data-state={error ? 'failed' : progress}>
         {error ? <span role="alert">{m('notSent', { reason: describeError(error) })}</span> : <><Icon name="clock" />{m(progress)}</>}
@@ -114,13 +122,17 @@ function RepliesButton({ space, threads, message: { sequence, replies } }: { spa
   );
 }
 
-function listActions(messaging: Messaging, { space, edit }: RowHost, message: Message): MenuEntry[] {
+function listActions(messaging: Messaging, { space, edit, quote }: RowHost, message: Message): MenuEntry[] {
   const { app, client } = messaging;
   const { content } = message;
   const own = message.sender === client.account;
-  const text = content ? content.meeting ?? toPlainText(client, content) : m('unreadable');
+  const text = content ? content.meeting ?? toTypedText(client, content) : m('unreadable');
   const confirmDelete = (): void => confirmRemoval(messaging, { title: m('deleteTitle'), message: m('deleteText'), label: m('delete'), run: () => space.delete(message) });
-  const entries: MenuEntry[] = [{ label: m('copy'), action: 'copy', glyph: 'link', run: () => void app.copy(text, m('copied')) }];
+  const link = shareOrigin() + pathOfSpace(space.id, message.thread, message.sequence);
+  const entries: MenuEntry[] = [];
+  if (content && !isReadOnly(space)) entries.push({ label: historyText('quote.add'), action: 'quote', glyph: 'quote', run: () => quote(message) });
+  if (mayExport()) entries.push({ label: m('copy'), action: 'copy', glyph: 'copy', run: () => void app.copy(text, m('copied')) });
+  entries.push({ label: historyText('link.copy'), action: 'copy-link', glyph: 'link', run: () => void app.copy(link, historyText('link.copied')) });
   entries.push(...listReadActions(messaging, space, message), ...listPinActions(messaging, space, message));
   if (own && !isReadOnly(space) && !content?.call && (content?.text || content?.files)) entries.push({ label: m('edit'), action: 'edit', glyph: 'edit', run: () => edit(message) });
   if ((own || space.info.moderator) && !space.info.archived) entries.push({ label: m('delete'), action: 'delete', glyph: 'close', danger: true, run: confirmDelete });

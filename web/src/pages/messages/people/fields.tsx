@@ -40,7 +40,7 @@ export function PersonField({ input, excluded, children, onChoose }: PersonField
       <label for="msg-people">{m('people')}</label>
       {children}
       <input ref={input} class="input" id="msg-people" type="text" role="combobox" autocomplete="off" placeholder={m('peoplePlaceholder')} maxLength={100}
-        aria-expanded={suggestions.people.length > 0} {...suggestions.inputAttributes}
+        aria-expanded={suggestions.items.length > 0} {...suggestions.inputAttributes}
         value={query} onInput={(e) => setState({ query: e.currentTarget.value, dismissed: false })} onKeyDown={handleKey} />
       <SuggestionList label={m('people')} suggestions={suggestions} />
       <p class="help" role="status">{status}</p>

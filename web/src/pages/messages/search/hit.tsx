@@ -2,7 +2,6 @@
 
 import type { VNode } from 'preact';
 import { useMemo } from 'preact/hooks';
-import type { MessagingClient } from '../../../lib/messaging/client';
 import { locateMatches } from '../../../lib/messaging/matches';
 import type { SearchHit } from '../../../lib/messaging/search';
 import { Icon } from '../../../ui/components/icon';
@@ -10,20 +9,19 @@ import { language } from '../../../ui/i18n';
 import { m } from '../../../ui/text/messaging';
 import { Link } from '../../account/link';
 import { useMessaging, useSelector } from '../context';
+import { flattenNodes } from '../format/nodes';
 import { parseMarkdown } from '../markdown';
-import type { MarkdownNode } from '../markdown';
 import { memoByContent } from '../memo';
 import { nameOf, titleOf } from '../people/names';
 
 const leadLength = 30;
 const snippetLength = 160;
-const inlineTags = new Set(['a', 'code', 'del', 'em', 'strong']);
 
 export const HitLink = memoByContent(({ hit, path, isCurrent }: { hit: SearchHit; path: string; isCurrent: boolean }) => {
   const { app } = useMessaging();
   const { space, matches, message: { thread, sender, created, content } } = hit;
   const nodes = useMemo(() => parseMarkdown(content?.text ?? ''), [content?.text]);
-  const { name, title, text } = useSelector((client) => ({ name: nameOf(client, sender), title: titleOf(client, space), text: flattenMarkdown(client, nodes) }));
+  const { name, title, text } = useSelector((client) => ({ name: nameOf(client, sender), title: titleOf(client, space), text: flattenNodes(nodes, (account) => nameOf(client, account)) }));
   return (
     <Link app={app} href={path} class="msg-hit" aria-current={isCurrent}>
       <span class="msg-head"><strong>{name}</strong><time>{created.toLocaleString(language(), { dateStyle: 'medium', timeStyle: 'short' })}</time></span>
@@ -33,17 +31,6 @@ export const HitLink = memoByContent(({ hit, path, isCurrent }: { hit: SearchHit
     </Link>
   );
 });
-
-/** Returns the text on one line, without its markup. */
-function flattenMarkdown(client: MessagingClient, nodes: readonly MarkdownNode[]): string {
-  const flattenNode = (node: MarkdownNode): string => {
-    if (typeof node === 'string') return node;
-    if ('mention' in node) return `@${nameOf(client, node.mention)}`;
-    const text = node.children.map(flattenNode).join('');
-    return inlineTags.has(node.tag) ? text : ` ${text} `;
-  };
-  return nodes.map(flattenNode).join('').replace(/\s+/g, ' ').trim();
-}
 
 /** Cuts a long text around its first match. */
 function Snippet({ text, matches }: { text: string; matches: readonly string[] }): VNode {

@@ -1,0 +1,45 @@
+// Completes `:codes:` in the composer. They are replaced while typing, never on sending, so that the
+// user sees what is sent.
+
+import type { VNode } from 'preact';
+import { useState } from 'preact/hooks';
+import { useOptions } from '../options';
+import { findTypedCode } from './codes';
+
+const maxSuggestions = 5;
+
+interface EmojiOption {
+  readonly text: string;
+  readonly name: string;
+  readonly code: string | undefined;
+  insert(): void;
+}
+
+export function useEmojiCompletion(text: string, setText: (text: string) => void) {
+  const [found, setFound] = useState<{ text: string; items: EmojiOption[] } | null>(null);
+  const onDismiss = (): void => setFound(null);
+  const completeAtCaret = async (field: HTMLTextAreaElement): Promise<void> => {
+    const { value, selectionStart: end } = field;
+    const typed = findTypedCode(value, end);
+    const catalog = typed && await import('./catalog').catch(() => null);
+    if (!typed || !catalog || !field.value.startsWith(value.slice(0, end))) return onDismiss();
+    const replaceCode = (emoji: string): void => {
+      field.setRangeText(emoji, typed.start, end, field.selectionStart === end ? 'end' : 'preserve');
+      setText(field.value);
+    };
+    if (typed.isClosed) {
+      const emoji = catalog.findByCode(typed.query);
+      return emoji && replaceCode(catalog.chooseEmoji(emoji));
+    }
+    const items = catalog.searchEmoji(typed.query).slice(0, maxSuggestions).map((emoji) => ({
+      text: catalog.applyTone(emoji), name: catalog.describeEmoji(emoji), code: emoji.codes[0], insert: () => replaceCode(catalog.chooseEmoji(emoji)),
+    }));
+    setFound({ text: value, items });
+  };
+  const items = found?.text === text ? found.items : [];
+  return { completeAtCaret, options: useOptions({ items, keyOf: (item) => item.text, acceptsTab: true, onChoose: (item) => item.insert(), onDismiss }) };
+}
+
+export function renderEmojiOption({ text, name, code }: EmojiOption): VNode {
+  return <><span class="emoji-glyph" aria-hidden="true">{text}</span><span class="msg-lines"><span>{name}</span>{code && <span class="help">:{code}:</span>}</span></>;
+}

@@ -1,0 +1,37 @@
+// Decides from the neighboring characters whether a marker starts or ends emphasis. In doubt it does
+// not: a visible asterisk is harmless, and a missing one changes a sum, a path or a name.
+
+import { cjk } from '../../../lib/links';
+import type { Tag } from './nodes';
+
+export const emphasisTags: ReadonlyMap<string, readonly Tag[]> = new Map<string, Tag[]>([
+  ['*', ['em']], ['_', ['em']], ['**', ['strong']], ['__', ['strong']], ['***', ['strong', 'em']], ['~~', ['del']],
+]);
+
+const wide = String.raw`[${cjk}\u3001-\u303f\u30fb\uff01-\uff9f]`;
+const endsWide = new RegExp(`${wide}$`, 'u');
+const startsWide = new RegExp(`^${wide}`, 'u');
+/** White space, Japanese punctuation, or a particle: wa, ga, o, ni, no, de, to, mo. */
+const wordStart = /(?:^|[\s\u3001\u3002\u300c\uff01\uff1a\uff1f\u306f\u304c\u3092\u306b\u306e\u3067\u3068\u3082])$/;
+/** The same, "da" or "na", or punctuation that no extension or operand follows. */
+const wordEnd = /^[*_~]*[.,;:!?)"']*(?:$|[\s\u3001\u3002\u300d\uff01\uff09\uff1a\uff1f\u306f\u304c\u3092\u306b\u306e\u3067\u3068\u3082\u3060\u306a])/;
+
+/** These also occur between Japanese nouns, in products and file names, so they must enclose whole words. */
+const isAmbiguous = (marker: string): boolean => marker === '*' || marker.startsWith('_');
+
+export function canOpen(marker: string, before: string, after: string): boolean {
+  if (isAmbiguous(marker)) return wordStart.test(before) && /^(?:\*\*|~~|_)?[\p{L}\p{N}"`<[@\u201c\u300c]/u.test(after);
+  if (!/^[^\s),]/.test(after) || /[\\/]$/.test(before)) return false;
+  return !/[\p{L}\p{N})\]]$/u.test(before) || endsWide.test(before) || startsWide.test(after);
+}
+
+export function canClose(marker: string, before: string, after: string): boolean {
+  if (/[\s\\/([]$/.test(before)) return false;
+  if (isAmbiguous(marker)) return wordEnd.test(after);
+  return !/^[\p{L}\p{N}]/u.test(after) || before.endsWith(':') || endsWide.test(before) || startsWide.test(after);
+}
+
+/** Reports whether underscores are part of a name, as in `__init__` and `_a_b_`. */
+export function isIdentifier(marker: string, content: string): boolean {
+  return marker.startsWith('_') && (content.includes('_') || (marker === '__' && /^[!-~]+$/.test(content)));
+}
