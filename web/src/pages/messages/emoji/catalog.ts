@@ -1,6 +1,5 @@
 // All emoji, their search, and the user's skin tone and recent choices. Import it on first use.
 
-import './emojibase-license.txt?url'; // ships the notice with the build
 import all from 'virtual:emoji';
 import type { Emoji } from 'virtual:emoji';
 import { preference, remember } from '../../../lib/settings';

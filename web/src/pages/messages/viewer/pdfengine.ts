@@ -1,6 +1,5 @@
 // PDF.js, without its scripting, forms and links. It parses in a worker, and draws on a canvas.
 
-import './pdfjs-license.txt?url'; // ships the notices with the build
 import type * as PdfJs from 'pdfjs-dist';
 import libraryUrl from 'pdfjs-dist/legacy/build/pdf.min.mjs?url';
 import workerUrl from 'pdfjs-dist/legacy/build/pdf.worker.min.mjs?url';
