@@ -59,7 +59,6 @@ test('a guest is told that the chat is saved, and the members post it once', opt
   await answerCall(bob)
   await press(alice, 'more', 'lobby')
   const heard = await listenForSounds(alice)
-  heard.notes = 0
   guest = await Device.open(browser, server, 'Gus', `/m/${(await readState(alice)).room}?name=Gus&camera=off&microphone=off`, { viewport: phone })
   await guest.click('join')
   await until('the knock has a sound', () => heard.notes > 0)
@@ -69,11 +68,11 @@ test('a guest is told that the chat is saved, and the members post it once', opt
 
   await press(alice, 'more', 'record')
   await guest.see(mark, 'Chat and recording are saved')
-  await checkScreen(guest, 'call-guest')
   await until('there are two seconds of it', async () => Date.now() - (await readState(alice)).recording.since > 2000)
   await press(alice, 'more', 'record')
   await writeInCall(guest, '12*4*365 yen <b>')
   await guest.see('.chat-archived', 'saved to the space')
+  await checkScreen(guest, 'call-guest')
   await writeInCall(alice, 'Sent by mistake')
   await (await alice.see('.line.own')).hover()
   await press(alice, 'line', 'delete')
@@ -82,9 +81,10 @@ test('a guest is told that the chat is saved, and the members post it once', opt
   await guest.page.close()
   await Promise.all([hangUp(alice), hangUp(bob)])
 
-  await openCallChat(bob, '了解です')
   await playCallRecording(bob)
   await bob.click('close')
+  await bob.page.setViewportSize({ width: 1400, height: 700 })
+  await openCallChat(bob, '了解です')
   assert.deepEqual(await bob.page.locator('.call-chat li > *').allTextContents(), ['Gus', '12*4*365 yen <b>', 'Bob Ito', '了解です'])
   assert.deepEqual(await bob.page.locator('.msg-main [data-action=open-thread]').allTextContents(), ['1 reply'])
   assert.equal(await bob.page.locator('[data-recording]').count(), 1)

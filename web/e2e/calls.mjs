@@ -46,7 +46,7 @@ export async function openCallChat(device, text) {
 
 /** Plays the recording in the open conversation, once its video has been made. */
 export async function playCallRecording(device) {
-  await device.page.click('[data-action=play-recording]', { timeout: 180_000 })
+  await device.page.click('[data-action=play-recording]', { timeout: 90_000 })
   await until('the recording plays', () => device.page.$eval('[data-dialog=recording-player] video', (video) => video.currentTime > 0.3 && video.videoWidth > 0))
 }
 
@@ -60,6 +60,8 @@ export async function listenForSounds({ page }) {
     heard.playing.add(node.contextId)
   })
   devtools.on('WebAudio.contextChanged', ({ context }) => context.contextState === 'closed' && heard.playing.delete(context.contextId))
-  await devtools.send('WebAudio.enable')
+  await devtools.send('WebAudio.enable') // reports the nodes of earlier sounds too
+  heard.notes = 0
+  heard.playing.clear()
   return heard
 }

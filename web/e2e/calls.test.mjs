@@ -43,7 +43,7 @@ test('a call rings on all devices, and answering on one stops the others', optio
   await startCall(alice)
   await Promise.all([bob.see(prompt, 'Alice Moreau'), phone.see(prompt, '着信中'), alice.see('.call-progress', 'Calling Bob Ito')])
   await until('both sides hear the call', () => ring.notes > 2 && ringback.notes > 0)
-  await bob.page.keyboard.press('Enter') // as if he were typing
+  await bob.page.keyboard.press('Enter') // typing must not answer
   await Promise.all([checkScreen(phone, 'call-incoming-phone'), checkScreen(alice, 'call-outgoing')])
   assert.ok(await bob.page.isVisible(prompt))
   await answerCall(phone)
@@ -53,20 +53,45 @@ test('a call rings on all devices, and answering on one stops the others', optio
   await bob.openSpace('Alice Moreau')
   await bob.see('[data-call=active]', 'Alice Moreau and Bob Ito')
 
+  await phone.page.reload()
+  await alice.see('.call-progress', 'Waiting for Bob Ito')
+  await phone.click('join')
+  await inCall(phone, 2)
   await hangUp(phone)
+  await phone.page.goto(`${server.url}/messages?camera=off`)
   await outOfCall(alice)
   await Promise.all([alice, bob].map((device) => device.see('[data-call=ended]', /\d+ s · Alice Moreau and Bob Ito/)))
+})
+
+test('of two tabs, one plays the ringtone', options, async () => {
+  const tab = { page: await bob.page.context().newPage() }
+  await tab.page.goto(`${server.url}/calls`)
+  await tab.page.waitForSelector('.calls li')
+  const [first, second] = await Promise.all([bob, tab].map(listenForSounds))
+  await startCall(alice)
+  await Promise.all([bob, tab].map(({ page }) => page.waitForSelector(prompt)))
+  let [together, samples] = [0, 0]
+  const before = first.notes + second.notes
+  await until('the ringtone has repeated', () => {
+    samples++
+    if (first.playing.size > 0 && second.playing.size > 0) together++
+    return first.notes + second.notes >= before + 12
+  })
+  assert.ok(together < samples / 2, 'the tabs overlap only while one closes its output')
+  await tab.page.click('[data-action=decline-call]')
+  await Promise.all([stopsRinging(bob), outOfCall(alice)])
+  await tab.page.close()
 })
 
 test('the caller learns that a call was declined, and sounds can be turned off', options, async () => {
   await bob.click('account-menu')
   await bob.click('sounds')
   const heard = await listenForSounds(bob)
-  heard.notes = 0
   await startCall(alice)
   await phone.see(prompt)
   await bob.click('decline-call')
-  await Promise.all([stopsRinging(phone), alice.see('.notice', 'Bob Ito declined'), alice.see('[data-call=declined]')])
+  await Promise.all([stopsRinging(phone), alice.see('.notice', 'Bob Ito declined'), outOfCall(alice)])
+  await alice.page.locator('[data-call=declined]').nth(1).waitFor()
   assert.equal(heard.notes, 0)
 })
 
@@ -79,7 +104,7 @@ test('a cancelled call is missed, and can be returned from the list of calls', o
   await checkScreen(bob, 'call-cards')
   await visit(phone, '/calls')
   await bob.page.locator(badge).waitFor({ state: 'hidden' })
-  assert.deepEqual(await phone.page.$$eval('.calls li', (rows) => rows.map((row) => row.dataset.call)), ['missed', 'declined', 'ended'])
+  assert.deepEqual(await phone.page.$$eval('.calls li', (rows) => rows.map((row) => row.dataset.call)), ['missed', 'declined', 'declined', 'ended'])
   await checkScreen(phone, 'calls-phone')
   await phone.click('call-back')
   await alice.see(prompt, 'Bob Ito')

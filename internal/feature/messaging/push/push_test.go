@@ -23,6 +23,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/sotto-edge/sotto/internal/egress"
+	"github.com/sotto-edge/sotto/internal/feature/messaging/calls"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/spaces"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/status"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/wire"
@@ -116,7 +117,7 @@ func each(t *testing.T, test func(f *fixture)) {
 		f.mock.Config.ConnState = func(net.Conn, http.ConnState) { f.connections.Add(1) }
 		f.mock.StartTLS()
 		t.Cleanup(f.mock.Close)
-		db := storetest.Open(t, e.Fresh(t), spaces.Domain, status.Domain, Domain)
+		db := storetest.Open(t, e.Fresh(t), spaces.Domain, status.Domain, Domain, calls.Domain)
 		guard := egress.Guard{Networks: []netip.Prefix{netip.MustParsePrefix("127.0.0.1/32")}, Roots: f.mock.Client().Transport.(*http.Transport).TLSClientConfig.RootCAs}
 		var err error
 		f.Service, err = New(Config{
@@ -320,4 +321,28 @@ func TestQueuesAreBounded(t *testing.T) {
 	if dropped := s.Stats().Dropped; dropped != 3 {
 		t.Errorf("dropped %d notices, want 3", dropped)
 	}
+}
+
+func TestRingRecipients(t *testing.T) {
+	each(t, func(f *fixture) {
+		f.active = true
+		f.subscribe(alice, "caller")
+		f.subscribe(bob, "phone")
+		ringer := NewRinger(f.Service)
+		service := calls.New(calls.Config{Database: f.cfg.Database, Messages: f.spaces.Messages, OnRing: ringer.Ring})
+		card := wire.NewMessage{ID: rand.Text(), Epoch: must.Get(f.spaces.Spaces.Get(f.Context(), alice, spaceID))(f).Epoch, Content: *f.send().Content}
+		call := must.Get(service.Start(f.Context(), alice, spaceID, card))(f)
+		expectDevices := func(notify string, want int) {
+			f.Helper()
+			must.Succeed(f, f.spaces.Spaces.Configure(f.Context(), bob, spaceID, wire.Settings{Notify: notify}))
+			if got := must.Get(ringer.selectDevices(f.Context(), call))(f); len(got) != want {
+				f.Errorf("with notify = %s, %d devices ring, want %d", notify, len(got), want)
+			}
+		}
+		expectDevices(wire.NotifyMentions, 1)
+		expectDevices(wire.NotifyNone, 0)
+		statuses := status.Service{Database: f.cfg.Database, Publish: func(wire.AccountStatus) {}}
+		must.Get(statuses.Set(f.Context(), bob, wire.Status{SilencedUntil: f.now.Add(time.Hour)}))(f)
+		expectDevices(wire.NotifyAll, 0)
+	})
 }

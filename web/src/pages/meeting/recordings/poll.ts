@@ -1,7 +1,5 @@
 import { failureOf } from '../../../lib/api';
 
-const intervalMs = 2000;
-
 /** Repeats a request, and keeps its latest result. */
 export class Poll<T> {
   result: T | null = null;
@@ -9,11 +7,13 @@ export class Poll<T> {
   error = '';
   private timer: ReturnType<typeof setTimeout> | undefined;
   private generation = 0; // of the latest request; older responses are ignored
+  private readonly intervalMs: number;
   private readonly request: () => Promise<T>;
   private readonly onResponse: () => boolean;
 
   /** `onResponse` reports whether to continue. */
-  constructor(request: () => Promise<T>, onResponse: () => boolean) {
+  constructor(request: () => Promise<T>, onResponse: () => boolean, intervalMs = 2000) {
+    this.intervalMs = intervalMs;
     this.request = request;
     this.onResponse = onResponse;
   }
@@ -24,7 +24,7 @@ export class Poll<T> {
     const outcome = await this.request().then((result) => ({ result, error: '' }), (e: unknown) => ({ error: failureOf(e).code }));
     if (generation !== this.generation) return;
     Object.assign(this, outcome);
-    if (this.onResponse()) this.timer = setTimeout(() => void this.refresh(), intervalMs);
+    if (this.onResponse()) this.timer = setTimeout(() => void this.refresh(), this.intervalMs);
   }
 
   stop(): void {

@@ -26,7 +26,7 @@ export interface StagePlan {
   readonly featured: Tile | undefined;
 }
 
-export function planStage(s: State, stage: Stage, previousOrder: readonly string[]): StagePlan {
+export function planStage(s: State, stage: Stage, previousOrder: readonly string[], invites = true): StagePlan {
   const { look } = s;
   const all = tiles(s);
   const large = largeTiles(s, all);
@@ -45,7 +45,7 @@ export function planStage(s: State, stage: Stage, previousOrder: readonly string
   const order = settled(previousOrder, small.filter((tile) => !tile.self).map((tile) => tile.key));
   const grid = order.map((key) => byKey.get(key)!);
   if (self && !floats && (isAlone || look.self !== 'hidden')) grid.unshift(self);
-  const { places, more, hidden, note } = arrange(large, grid, stage, { alone, thumbnails, note: isAlone && !s.application });
+  const { places, more, hidden, note } = arrange(large, grid, stage, { alone, thumbnails, note: invites && isAlone && !s.application });
 
   const placements = places.map((place): Placement => ({
     tile: byKey.get(place.key)!, area: place, isLarge: place.large, isFloating: false,

@@ -4,7 +4,9 @@ import type { RefObject, VNode } from 'preact';
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { linkOf, withFingerprint } from '../../../lib/route';
 import { Button } from '../../../ui/components/button';
+import { useStore } from '../../../ui/hooks';
 import { t } from '../../../ui/i18n';
+import { callProgress } from '../screen/call';
 import type { ViewProps } from '../viewprops';
 import type { Area, Stage as StageSize } from './layout';
 import type { PictureInPicture } from './pictureinpicture';
@@ -17,7 +19,8 @@ export function Stage({ app, state, compact, pictureInPicture }: ViewProps & { c
   const element = useRef<HTMLElement>(null);
   const size = useStageSize(element);
   const previous = useRef({ look: state.look, order: [] as readonly string[] });
-  const fullPlan = size && planStage(state, size, previous.current.look === state.look ? previous.current.order : []);
+  const isCalling = useStore(callProgress, Boolean);
+  const fullPlan = size && planStage(state, size, previous.current.look === state.look ? previous.current.order : [], !isCalling);
   const plan = compact && size && fullPlan ? reduceToFeatured(fullPlan, size) : fullPlan;
 
   const tiles = useRef<TileSet>(null);

@@ -17,6 +17,9 @@ import type { Call } from './call';
 import { Phone } from './phone';
 import { tagCall } from './pushnotification';
 
+/** How long a hidden tab waits for another tab or device to mark a message as read. */
+const readElsewhereMs = 1500;
+
 export function startCalls(app: Shell, client: MessagingClient, signal: AbortSignal): void {
   const phone = new Phone(app, client, signal);
   const setSound = runWhileSet<Sound>(signal, repeatSound);
@@ -32,7 +35,8 @@ export function startCalls(app: Shell, client: MessagingClient, signal: AbortSig
   client.on('change', update);
   signal.addEventListener('abort', app.store.subscribe(update));
   client.on('message', (space, message, isNew) => {
-    if (isNew && app.state.screen !== 'meeting' && shouldNotify(app, client, space, message)) void playSound('message');
+    const isWanted = (): boolean => app.state.screen !== 'meeting' && shouldNotify(app, client, space, message);
+    if (isNew && isWanted()) setTimeout(() => isWanted() && void playSound('message'), document.hidden ? readElsewhereMs : 0);
   });
 }
 

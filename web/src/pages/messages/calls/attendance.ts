@@ -87,7 +87,6 @@ export class Attendance {
     this.call.change('renew', this.hasCompany).catch(() => undefined).finally(() => { this.renewing = false; });
   }
 
-  // An answer lengthens the interval before this tab has the longer lease, so the timer is never postponed.
   private scheduleRenewal(): void {
     clearTimeout(this.renewal);
     this.renewal = setTimeout(() => this.renew(), clampDelay(this.call.state?.renewInMs));

@@ -39,7 +39,7 @@ function CallCard({ space, message }: Props): VNode {
     return call.watch();
   }, [call]);
   const { kind, names, length, active, failed, isHere, link } = useSelector((client) => ({
-    ...summarizeCall(client, call), failed: call.failed, isHere: phone.attendance?.call === call, link: parseLink(message),
+    ...summarizeCall(client, call), failed: call.failed && client.connected, isHere: phone.attendance?.call === call, link: parseLink(message),
   }));
   return (
     <div class="call-card" data-call={kind}>

@@ -12,6 +12,8 @@ import { formatLength } from './summary';
 
 type Status = Entry['state'] | 'loading' | 'gone' | 'unreachable';
 
+const pollMs = 8000;
+
 /** Polls until the video has been made. */
 function useStatus(id: string): { status: Status; seconds: number } {
   const [known, setKnown] = useState({ status: 'loading' as Status, seconds: 0 });
@@ -20,7 +22,7 @@ function useStatus(id: string): { status: Status; seconds: number } {
       const status = poll.error === 'not_found' ? 'gone' : poll.result?.state ?? 'unreachable';
       setKnown({ status, seconds: poll.result?.seconds ?? 0 });
       return ['recording', 'preparing', 'unreachable'].includes(status);
-    });
+    }, pollMs);
     void poll.refresh();
     return () => poll.stop();
   }, [id]);
