@@ -25,43 +25,43 @@ func (h *Handler) mountSchedule() {
 		}
 	})
 	h.mux.HandleFunc("/api/v1/meetings/{room}/schedule/transfer", wrongMethod("POST"))
-	h.mountInvitations(h.cfg.Schedule)
+	mountInvitations(h.mux, h.cfg.Schedule, h.body)
 }
 
 // mountInvitations adds the routes that edit a scheduled meeting, and those of its invitees.
-func (h *Handler) mountInvitations(schedule *signaling.Schedule) {
-	h.mux.HandleFunc("GET /api/v1/meetings/{room}/schedule/settings", func(w http.ResponseWriter, r *http.Request) {
+func mountInvitations(mux *http.ServeMux, schedule *signaling.Schedule, readBody func(http.ResponseWriter, *http.Request, any) bool) {
+	mux.HandleFunc("GET /api/v1/meetings/{room}/schedule/settings", func(w http.ResponseWriter, r *http.Request) {
 		settings, err := schedule.Settings(r.Context(), r.PathValue("room"))
 		respondOrRefuse(w, http.StatusOK, settings, err)
 	})
-	h.mux.HandleFunc("PUT /api/v1/meetings/{room}/schedule/settings", func(w http.ResponseWriter, r *http.Request) {
+	mux.HandleFunc("PUT /api/v1/meetings/{room}/schedule/settings", func(w http.ResponseWriter, r *http.Request) {
 		var body wire.ScheduleSettings
-		if h.body(w, r, &body) {
+		if readBody(w, r, &body) {
 			m, err := schedule.Edit(r.Context(), signaling.Caller{Remote: r.RemoteAddr}, r.PathValue("room"), body)
 			respondOrRefuse(w, http.StatusOK, m, err)
 		}
 	})
-	h.mux.HandleFunc("/api/v1/meetings/{room}/schedule/settings", wrongMethod("GET, PUT"))
-	h.mux.HandleFunc("GET /api/v1/schedule/invitations", func(w http.ResponseWriter, r *http.Request) {
+	mux.HandleFunc("/api/v1/meetings/{room}/schedule/settings", wrongMethod("GET, PUT"))
+	mux.HandleFunc("GET /api/v1/schedule/invitations", func(w http.ResponseWriter, r *http.Request) {
 		list, err := schedule.Invitations(r.Context())
 		respondOrRefuse(w, http.StatusOK, list, err)
 	})
-	h.mux.HandleFunc("/api/v1/schedule/invitations", wrongMethod("GET"))
-	h.mux.HandleFunc("POST /api/v1/meetings/{room}/schedule/reply", func(w http.ResponseWriter, r *http.Request) {
+	mux.HandleFunc("/api/v1/schedule/invitations", wrongMethod("GET"))
+	mux.HandleFunc("POST /api/v1/meetings/{room}/schedule/reply", func(w http.ResponseWriter, r *http.Request) {
 		var body wire.InvitationReply
-		if h.body(w, r, &body) {
+		if readBody(w, r, &body) {
 			respondOrRefuse(w, http.StatusOK, struct{}{}, schedule.Reply(r.Context(), r.PathValue("room"), body))
 		}
 	})
-	h.mux.HandleFunc("/api/v1/meetings/{room}/schedule/reply", wrongMethod("POST"))
-	h.mux.HandleFunc("GET /api/v1/meetings/{room}/cancellation.ics", func(w http.ResponseWriter, r *http.Request) {
+	mux.HandleFunc("/api/v1/meetings/{room}/schedule/reply", wrongMethod("POST"))
+	mux.HandleFunc("GET /api/v1/meetings/{room}/cancellation.ics", func(w http.ResponseWriter, r *http.Request) {
 		if file, err := schedule.Cancellation(r.Context(), r.PathValue("room")); err != nil {
 			refuse(w, frontend.Status(err), err)
 		} else {
 			writeCalendar(w, file)
 		}
 	})
-	h.mux.HandleFunc("/api/v1/meetings/{room}/cancellation.ics", wrongMethod("GET"))
+	mux.HandleFunc("/api/v1/meetings/{room}/cancellation.ics", wrongMethod("GET"))
 }
 
 func (h *Handler) scheduleMeeting(w http.ResponseWriter, r *http.Request) {
