@@ -1,4 +1,4 @@
-// Row C17: signing in and messaging in Firefox and in WebKitGTK, with a colleague in Chromium.
+// Signing in and messaging in Firefox and in WebKitGTK, with a colleague in Chromium.
 import assert from 'node:assert/strict'
 import { mkdirSync } from 'node:fs'
 import { join } from 'node:path'
@@ -82,12 +82,14 @@ async function converse(page, engine) {
   await until('only the vault remains', async () => (await listStorage({ page })).join() === 'sotto')
 }
 
+// Row C17.
 test('Firefox signs in and converses, also offline', { timeout }, async (t) => {
   const other = await firefox()
   t.after(() => other.close())
   await converse(await other.newPage(), 'Firefox')
 })
 
+// Row C17.
 test('WebKitGTK signs in and converses, also offline', { timeout, skip: needsTool('WebKitWebDriver') || needsTool('Xvfb') }, async (t) => {
   await converse(await openWebKitPage(t), 'WebKit')
 })

@@ -1,4 +1,4 @@
-// Rows C17, DV8 and DV9: the application opens from its encrypted cache, and the cache follows the appliance.
+// The application opens from its encrypted cache, and the cache follows the appliance.
 import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
 import { join } from 'node:path'
@@ -59,6 +59,7 @@ test('a network that hangs delays neither a space that was never opened nor a re
   await bob.see('.shell-banner', 'Offline')
 })
 
+// Row C17.
 test('the application opens offline, queues a message and catches up', { timeout }, async () => {
   await reloadOffline()
   await bob.openSpace('Plans')
@@ -111,6 +112,7 @@ test('a draft survives a reload with its mention, and is the same in every tab',
   await tab.close()
 })
 
+// Row DV8.
 test('nothing is stored as plaintext', { timeout }, async () => {
   await bob.composer().fill('Unfinished thought')
   await awaitCached(bob, ['Unfinished thought'])
@@ -177,6 +179,7 @@ test('a restricted device keeps only its drafts', { timeout }, async () => {
   await awaitDraft(bob.page, 'Too much')
 })
 
+// Row DV9.
 test('signing out and a wipe erase the cache and the service worker', { timeout }, async () => {
   assert.deepEqual([alice.errors, bob.errors], [[], []])
   for (const device of [alice, bob]) assert.match((await listStorage(device)).join(), /^\/,sotto,sotto-cache,sotto-client-\w+$/)

@@ -52,6 +52,7 @@ export class OfflineCache implements HistorySource {
   /** Saves the client's state as it changes, until the signal aborts. */
   follow(client: MessagingClient, signal: AbortSignal): void {
     this.client = client;
+    this.saved.spaces = client.spaces.length;
     client.on('message', (space, message) => this.copies.get(space.id)?.noteChange(message));
     client.on('change', () => this.scheduleSave());
     const interval = setInterval(() => this.scheduleSave(), checkIntervalMs);
