@@ -6,6 +6,7 @@ export const suites = {
   // make test
   gate: [
     'meeting.test.mjs',
+    'workday.test.mjs',
     'cluster.test.mjs',
     'e2ee.test.mjs',
     'e2ee-go.test.mjs',
