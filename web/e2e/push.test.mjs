@@ -108,10 +108,20 @@ test('a message reaches the service worker of a user who is away, until the devi
   const devtools = await bob.page.context().newCDPSession(bob.page)
   const [{ registrationId }] = await Promise.all([
     new Promise((resolve) => devtools.on('ServiceWorker.workerRegistrationUpdated', (event) => event.registrations.length > 0 && resolve(event.registrations[0]))), devtools.send('ServiceWorker.enable')])
+  // Chromium can drop a notification from its list if the list is read while it is being shown.
+  let displayed = 0
+  devtools.on('BackgroundService.backgroundServiceEventReceived', ({ backgroundServiceEvent }) => /displayed/i.test(backgroundServiceEvent.eventName) && displayed++)
+  await devtools.send('BackgroundService.setRecording', { service: 'notifications', shouldRecord: true })
+  await devtools.send('BackgroundService.startObserving', { service: 'notifications' })
+  const deliver = async (data) => {
+    const earlier = displayed
+    await devtools.send('ServiceWorker.deliverPushMessage', { origin: server.url, registrationId, data })
+    await until('a notification is displayed', () => displayed > earlier)
+  }
   const listNotifications = () => bob.page.evaluate(async () =>
     (await (await navigator.serviceWorker.getRegistration('/assets/push/')).getNotifications()).map(({ title, body, data }) => ({ title, body, path: data.path })))
   for (const [data, title, target] of [[plaintext, '新しいメッセージがあります', `/messages/${space}?message=${sequence}`], ['not JSON', '新しいメッセージがあります', '/messages']]) {
-    await devtools.send('ServiceWorker.deliverPushMessage', { origin: server.url, registrationId, data })
+    await deliver(data)
     assert.deepEqual(await until('the notification', async () => (await listNotifications()).find((shown) => shown.path === target)), { title, body: '', path: target })
   }
 
@@ -120,7 +130,7 @@ test('a message reaches the service worker of a user who is away, until the devi
     await alice.click(action)
     const { plaintext: data } = await receive(serverKey, ttl)
     assert.deepEqual(JSON.parse(data), { space, sequence: sequence + 1, call })
-    await devtools.send('ServiceWorker.deliverPushMessage', { origin: server.url, registrationId, data })
+    await deliver(data)
     const listTitles = async () => (await listNotifications()).filter((shown) => shown.path.endsWith(`=${sequence + 1}`)).map((shown) => shown.title)
     await until(`the call is shown as ${call}`, async () => String(await listTitles()) === title)
   }

@@ -63,16 +63,20 @@ async function notifyOfCall(client: MessagingClient, call: Call, ended: AbortSig
   if (!caller || document.hasFocus() || !('Notification' in window) || Notification.permission !== 'granted') return;
   const over = new Promise((resolve) => ended.addEventListener('abort', resolve));
   if (!client.directory.get(caller)) await client.directory.lookUp(caller);
-  const ringing = await showNotification(call, c('callFrom', { name: nameOf(client, caller) }), { requireInteraction: true });
+  const close = await showNotification(call, c('callFrom', { name: nameOf(client, caller) }), { requireInteraction: true });
   await over;
   if (call.ownState === 'missed') await showNotification(call, c('missed'), { silent: true });
-  else ringing?.close();
+  else await close();
 }
 
-async function showNotification({ spaceId, sequence }: Call, title: string, manner: NotificationOptions): Promise<Notification | undefined> {
+/** Resolves to a function that closes the notification. */
+async function showNotification({ spaceId, sequence }: Call, title: string, manner: NotificationOptions): Promise<() => Promise<void>> {
   const options = { ...manner, tag: tagCall(spaceId), data: { path: pathOfSpace(spaceId, 0, sequence), sequence } };
   const registration = await findRegistration();
-  if (!registration?.active) return Object.assign(new Notification(title, options), { onclick: () => focus() });
+  if (!registration?.active) {
+    const shown = Object.assign(new Notification(title, options), { onclick: () => focus() });
+    return async () => shown.close();
+  }
   await registration.showNotification(title, options);
-  return (await registration.getNotifications(options))[0];
+  return async () => (await registration.getNotifications(options))[0]?.close();
 }
