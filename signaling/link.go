@@ -83,12 +83,11 @@ func (s *Service) Connect(remote string) (*Link, error) {
 	switch {
 	case s.stopping:
 		return nil, &wire.Error{Code: wire.TooMany, Message: "the server is shutting down", Hint: "try again later", RetryAfterMs: s.retryAfterMs}
-	case len(s.links) >= s.cfg.Links || s.waiting >= s.cfg.WaitingLinks || s.waitingFrom.OverShare(l.from, s.cfg.WaitingLinks-s.waiting):
+	case len(s.links) >= s.cfg.Links || !s.pending.hasRoom(l, s.cfg.WaitingLinks):
 		return nil, &wire.Error{Code: wire.TooMany, Message: "the server has too many connections", Hint: "try again later", RetryAfterMs: 5000}
 	}
 	s.links[l] = struct{}{}
-	s.waiting++
-	s.waitingFrom.Acquire(l.from)
+	s.pending.addLink(l)
 	l.deadline = time.AfterFunc(s.cfg.JoinTimeout, l.late)
 	return l, nil
 }

@@ -11,7 +11,6 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/grant"
-	"github.com/sotto-edge/sotto/internal/ratelimit"
 	"github.com/sotto-edge/sotto/internal/signaling/apptoken"
 	"github.com/sotto-edge/sotto/internal/signaling/credential"
 	"github.com/sotto-edge/sotto/internal/token"
@@ -38,8 +37,7 @@ type Service struct {
 	sessions     map[string]*Session
 	links        map[*Link]struct{}
 	transfers    transfers
-	waiting      int // of links, those not joined
-	waitingFrom  ratelimit.Shares
+	pending      pendingLinks
 	stopping     bool
 	retryAfterMs int
 	idle         chan struct{} // closed when stopping and the last link is gone
@@ -174,7 +172,7 @@ func (s *Service) disconnected(l *Link) {
 		return
 	}
 	delete(s.links, l)
-	s.know(l)
+	s.pending.removeLink(l)
 	if s.stopping && len(s.links) == 0 {
 		close(s.idle)
 	}
@@ -184,16 +182,7 @@ func (s *Service) disconnected(l *Link) {
 func (s *Service) joined(l *Link) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.know(l)
-}
-
-// know is joined with the lock held.
-func (s *Service) know(l *Link) {
-	if !l.known {
-		l.known = true
-		s.waiting--
-		s.waitingFrom.Release(l.from)
-	}
+	s.pending.removeLink(l)
 }
 
 // enter returns a room with one more reference, and creates it if need be.
