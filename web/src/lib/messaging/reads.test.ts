@@ -7,7 +7,7 @@ import type * as wire from './wire';
 const account = 'u_bob@example.org';
 const allRead = { id: 's', sequence: 4, version: 4, read: 4, mentioned: 0, unread: { threads: [], mentions: [] } as wire.Unread } as wire.Space;
 const withReply = { ...allRead, unread: { threads: [{ thread: 1, first: 2, last: 2, count: 1 }], mentions: [{ thread: 1, sequence: 2 }] } };
-const mention = { sequence: 5, version: 5, thread: 1, kind: 'text', sender: 'u_alice@example.org', accounts: [account] } as wire.Message;
+const mention: wire.Message = { id: 'm', created: '', sequence: 5, version: 5, thread: 1, kind: 'text', sender: 'u_alice@example.org', accounts: [account] };
 
 function createReads(initial: wire.Space, fetched = allRead) {
   const call = vi.fn((..._request: unknown[]) => Promise.resolve(fetched));
@@ -29,15 +29,13 @@ test('a message that overtakes a state counts once, and its deletion removes the
   expect([reads.countUnread(), reads.hasMention()]).toEqual([1, false]);
 });
 
-test('a mark made offline is sent with the next state, and an outdated state does not undo it', async () => {
+test('a failed mark is sent again, and an outdated state does not undo it', async () => {
   const { reads, call } = createReads(withReply);
   call.mockRejectedValueOnce(new Failure('network'));
   reads.markRead(1, 2);
-  for (let i = 0; i < 2; i++) {
-    await vi.runAllTimersAsync();
-    reads.noteState(withReply);
-    expect(reads.countUnread()).toBe(0);
-  }
+  await vi.runAllTimersAsync();
+  reads.noteState(withReply);
+  expect(reads.countUnread()).toBe(0);
   expect(call).toHaveBeenNthCalledWith(2, 'PATCH', '/spaces/s/settings/read', { thread: 1, read: 2, mentions: [] });
 });
 

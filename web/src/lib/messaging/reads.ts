@@ -1,15 +1,16 @@
 // The account's read state in the threads of one space. Thread 0 has the messages that are not replies.
 
 import type { Services } from './services';
-import { hasCode } from './transport';
+import { hasCode, isTransient } from './transport';
 import { computeUnread, readSummary } from './unread';
 import type { Arrival, Mark } from './unread';
 import type * as wire from './wire';
 
 const syncIntervalMs = 300;
+const retryMs = 30_000;
 const maxMarkedMentions = 200;
 
-/** Marks apply at once. After a failure they are sent again with the next state of the space. */
+/** Marks apply at once. After a failure they are sent again later, or with the next state of the space. */
 export class Reads {
   /** The threads that a device has marked as unread. A view that is already open must leave them so. */
   readonly held = new Set<number>();
@@ -20,6 +21,7 @@ export class Reads {
   private state: wire.Space;
   private computed: wire.Unread | null = null;
   private queue: Promise<unknown> = Promise.resolve();
+  private retryTimer: ReturnType<typeof setTimeout> | undefined;
   private isSyncQueued = false;
   private hasFetched = false;
 
@@ -84,7 +86,10 @@ export class Reads {
     this.isSyncQueued = true;
     this.queue = this.queue.then(async () => {
       this.isSyncQueued = false;
-      await this.synchronize().catch(() => undefined);
+      clearTimeout(this.retryTimer);
+      await this.synchronize().catch((e: unknown) => {
+        if (isTransient(e)) this.retryTimer = setTimeout(() => this.scheduleSync(), retryMs);
+      });
       await new Promise((resolve) => setTimeout(resolve, syncIntervalMs));
     });
   }
