@@ -282,12 +282,20 @@ test('the SDK converses from another origin, and the page scrolls back through i
   })
   await alice.see('.msg-badge', '70')
   await alice.openSpace('田中 美緒')
+  await (await alice.row('line 1')).hover()
+  await until('scrolling reads all messages', async () => {
+    await alice.page.mouse.wheel(0, 300)
+    return await alice.page.locator('.msg-space[aria-current=page] .count').count() === 0
+  })
   await alice.row('line 70')
-  await until('older messages load', () => alice.page.evaluate(() => {
-    document.querySelector('.msg-scroller').scrollTop = 0
-    return document.querySelectorAll('.msg-row').length === 70
-  }))
-  await alice.shows(Array.from({ length: 70 }, (_, i) => `line ${i + 1}`))
+  let lines = [] // only the rows near the screen are in the DOM
+  await until('scrolling back shows all messages in order', async () => {
+    const rendered = await alice.page.locator('.msg-main .msg-row .msg-body').allTextContents()
+    lines = [...rendered.filter((line) => !lines.includes(line)), ...lines]
+    await alice.page.mouse.wheel(0, -300)
+    assert.deepEqual(lines, Array.from({ length: 70 }, (_, i) => `line ${i + 1}`))
+    return true
+  })
   await alice.send('From the page')
   assert.equal(await page.evaluate(() => window.answer), 'From the page')
 })
