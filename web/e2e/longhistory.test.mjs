@@ -107,6 +107,8 @@ test('a new message costs under 16 ms after scrolling through 10 000', { ...opti
   const devtools = await alice.page.context().newCDPSession(alice.page)
   await devtools.send('Performance.enable', { timeDomain: 'threadTicks' })
   const readTaskMs = async () => 1000 * (await devtools.send('Performance.getMetrics')).metrics.find(({ name }) => name === 'TaskDuration').value
+  if (await alice.page.isVisible('[data-action=mark-read]')) await alice.click('mark-read')
+  await alice.page.locator('.msg-space .msg-badge').waitFor({ state: 'detached' })
   await alice.page.mouse.move(0, 0)
   const times = []
   for (let i = 0; i < 21; i++) {
@@ -116,6 +118,9 @@ test('a new message costs under 16 ms after scrolling through 10 000', { ...opti
     times.push(await readTaskMs() - start)
     assert.equal(await alice.page.locator('.msg-text').last().textContent(), `Sample ${i}.`)
   }
+  const idleStart = await readTaskMs()
+  await new Promise((resolve) => setTimeout(resolve, 5000))
+  t.diagnostic(`main-thread time of an idle second, included below: ${((await readTaskMs() - idleStart) / 5).toFixed(1)} ms`)
   times.sort((a, b) => a - b)
   t.diagnostic(`main-thread time of a new message: median ${times[10].toFixed(1)} ms, maximum ${times[20].toFixed(1)} ms`)
   assert.ok(times[10] < 16)

@@ -14,9 +14,10 @@ const terminator = /[\s\p{C}<>"`\xab\xbb\u201c-\u201e\u2026\u3001\u3002\uff01\uf
 /**
  * Where a Japanese sentence resumes: at a particle after ASCII, or at "desu", "ni arimasu", "ni narimasu",
  * or "o" and a verb of looking. More of a path or a file's extension after it shows that it does not.
+ * "To wa", "ni yoru" and "ni okeru" are typical of page titles.
  */
 const japaneseProse = new RegExp(`(?:${[
-  /(?<=[!-~])\u3092|(?<=[a-zA-Z\d])(?:[\u3067\u306b\u306f\u304c\u3068\u3078\u3082]|\u304b\u3089)/,
+  /(?<=[!-~])\u3092|(?<=[a-zA-Z\d])(?!\u3068\u306f|\u306b\u3088\u308b|\u306b\u304a\u3051\u308b)(?:[\u3067\u306b\u306f\u304c\u3068\u3078\u3082]|\u304b\u3089)/,
   /\u3067\u3059|\u306b[\u3042\u306a]\u308a\u307e\u3059|\u3092(?:[\u3054\u304a]|[\u898b\u307f]\u3066|\u78ba\u8a8d|\u53c2\u7167|\u958b\u3044)/,
 ].map(({ source }) => source).join('|')})(?![^\\s:\\u3001\\u3002]{0,60}(?:/|\\.[a-z]))`, 'y');
 

@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { flattenNodes } from './format/nodes';
 import { parseMarkdown } from './markdown';
 import type { MarkdownNode } from './markdown';
 import { Mentions, findMentionQuery } from './mentions';
@@ -40,6 +41,10 @@ test.each([
   '>>> x', '- 5 degrees', '+ a\n- b\n* c', '1. a\n3. b', '# comment\n  a:\n\n\n\tb', '---', '****', 'a\n===', '~~~~~~\na', 'a | b', 'a[0](b)', ':tada:',
 ])('%j arrives as typed', (text) => {
   expect(parseMarkdown(text).map(outline).join('')).toBe(`p{${text.replaceAll('\n', 'br{}')}}`);
+});
+
+test('an excerpt keeps sums, and marks struck text', () => {
+  expect(flattenNodes(parseMarkdown('**a**\n~~40~~ 2*3*4'), String)).toBe('a ~~40~~ 2*3*4');
 });
 
 const fragments = [

@@ -1,6 +1,6 @@
 // Advances the read state of an open space or thread over the messages that the user has seen.
 
-import { useLayoutEffect } from 'preact/hooks';
+import { useLayoutEffect, useRef } from 'preact/hooks';
 import type { Message } from '../../../lib/messaging/message';
 import type { Space } from '../../../lib/messaging/space';
 import type { MenuEntry } from '../../../ui/components/menu';
@@ -13,10 +13,14 @@ import type { Viewport } from '../history/viewport';
 export function useReadTracking(viewport: Viewport): void {
   const { client, changes } = useMessaging();
   const { space, thread } = viewport.loader;
+  const latest = useRef(viewport);
+  latest.current = viewport;
   useLayoutEffect(() => {
     space.reads.held.delete(thread);
     return client.on('message', (source, message, isNew) => {
-      if (isNew && source === space && message.thread === thread && message.sender === client.account) space.reads.held.delete(thread);
+      if (!isNew || source !== space || message.thread !== thread) return;
+      if (message.sender === client.account) space.reads.held.delete(thread);
+      else markArrival(latest.current, message);
     });
   }, [space, thread]);
   useLayoutEffect(() => {
@@ -27,11 +31,17 @@ export function useReadTracking(viewport: Viewport): void {
   useChangeEffect(() => markShown(viewport), [viewport]);
 }
 
-function markShown(viewport: Viewport): void {
+/** The next frame shows a single message that follows the visible end. Waiting for it would make the badges and the title flash. */
+function markArrival(viewport: Viewport, { sequence }: Message): void {
+  const [previous, last] = viewport.loader.state.messages.slice(-2);
+  if (viewport.pinned && previous?.sequence === viewport.lastShown && last?.sequence === sequence) markShown(viewport, sequence);
+}
+
+function markShown(viewport: Viewport, lastShown = viewport.lastShown): void {
   const { space, space: { reads }, thread } = viewport.loader;
   const unread = reads.findThread(thread);
   if (!unread || reads.held.has(thread) || document.hidden || !document.hasFocus()) return;
-  const { firstShown, lastShown } = viewport;
+  const { firstShown } = viewport;
   if (firstShown <= unread.first) {
     // With one position for the space, the end of the history also covers the replies after it.
     const read = !reads.isPerThread && lastShown === space.timeline(thread).messages.at(-1)?.sequence ? unread.last : lastShown;

@@ -7,7 +7,7 @@ export type MarkdownNode =
 
 export const mentionSyntax = /<@([\w.:-]+@[a-z0-9.-]+)>/g;
 
-const inlineTags = new Set<Tag>(['a', 'code', 'del', 'em', 'strong']);
+const inlineTags = new Set<Tag>(['a', 'code', 'em', 'strong']);
 
 /** Returns the text on one line, without its markup. */
 export function flattenNodes(nodes: readonly MarkdownNode[], nameOf: (account: string) => string): string {
@@ -15,6 +15,7 @@ export function flattenNodes(nodes: readonly MarkdownNode[], nameOf: (account: s
     if (typeof node === 'string') return node;
     if ('mention' in node) return `@${nameOf(node.mention)}`;
     const text = node.children.map(flattenNode).join('');
+    if (node.tag === 'del') return `~~${text}~~`; // without a mark, withdrawn words would read as valid
     return inlineTags.has(node.tag) ? text : ` ${text} `;
   };
   return nodes.map(flattenNode).join('').replace(/\s+/g, ' ').trim();

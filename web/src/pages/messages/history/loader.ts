@@ -7,6 +7,8 @@ import type { Timeline } from '../../../lib/messaging/timeline';
 
 /** The number of messages that are rendered on each side of the range. */
 const marginMessages = 40;
+/** Rows leave the top in batches, because removing one moves all others. */
+const trimBatch = 20;
 const minRowPixels = 20;
 const timelinePageSize = 50;
 
@@ -66,7 +68,8 @@ export class HistoryLoader {
     const { source, source: { messages, loaded }, range, root, unread, error } = this;
     const end = Math.min(messages.length, countBefore(messages, range.last + 1) + marginMessages);
     const screenful = Math.ceil(innerHeight / minRowPixels);
-    const start = Math.max(0, Math.min(countBefore(messages, range.first), end - screenful) - marginMessages);
+    const needed = Math.max(0, Math.min(countBefore(messages, range.first), end - screenful) - marginMessages);
+    const start = needed - needed % trimBatch;
     return {
       source, range, root, unread, error, loaded, messages: messages.slice(start, end),
       hasOlder: start > 0 || source.more, hasNewer: end < messages.length || this.hasNewer,
