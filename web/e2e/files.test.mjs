@@ -38,7 +38,7 @@ function writeRandomFile(name, size) {
 /** Fails the uploads of chunks from an index on, and returns the paths of those that pass. */
 async function failChunksFrom({ page }, first) {
   const passed = []
-  await page.unrouteAll()
+  // The latest route takes precedence. Removing the earlier one first would let a retry slip through.
   await page.route('**/chunks/*', (route) => {
     const request = route.request()
     if (request.method() !== 'PUT') return route.continue()

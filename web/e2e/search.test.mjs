@@ -91,11 +91,16 @@ test('a result opens far back in the history without loading all of it', { timeo
   assert.ok(await isInView(await alice.see('.msg-row.found', 'filler 60')))
   assert.equal(await alice.page.locator('.msg-row', { hasText: 'filler 140' }).count(), 0)
   await screenshot(alice, 'search-old')
+  const rendered = new Set()
   await until('scrolling down reaches the end', async () => {
-    await alice.page.locator('.msg-scroller').evaluate((e) => { e.scrollTop = e.scrollHeight })
-    return alice.page.locator('.msg-row', { hasText: `filler ${fillers}` }).count()
+    const texts = await alice.page.locator('.msg-scroller').evaluate((e) => {
+      e.scrollTop = e.scrollHeight
+      return [...e.querySelectorAll('.msg-body')].map(({ textContent }) => textContent)
+    })
+    for (const text of texts) rendered.add(text)
+    return rendered.has(`filler ${fillers}`)
   })
-  assert.deepEqual((await alice.page.locator('.msg-body').allTextContents()).slice(-150), Array.from({ length: 150 }, (_, i) => `filler ${fillers - 149 + i}`))
+  assert.deepEqual([...rendered].slice(-150), Array.from({ length: 150 }, (_, i) => `filler ${fillers - 149 + i}`))
 
   await alice.search('crate', ['crates'])
   await alice.page.click('.msg-hit')
