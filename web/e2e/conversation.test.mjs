@@ -129,7 +129,7 @@ test('reactions, threads, edits and deletion reach the other members', { timeout
 test('the keyboard reaches a message and its actions', { timeout }, async () => {
   await alice.page.locator('.msg-main .msg-scroller').focus()
   for (const key of ['ArrowUp', 'ArrowUp', 'ArrowUp', 'Tab', 'Enter']) await alice.page.keyboard.press(key)
-  await alice.see('.menu [role=menuitem]:focus')
+  await alice.see('.emoji-search input:focus')
   await alice.page.keyboard.press('Enter')
   await (await bob.row('Staging is ready')).locator('.msg-chip').waitFor()
 })

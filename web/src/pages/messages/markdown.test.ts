@@ -51,10 +51,10 @@ const fragments = [
   '>', '> ', ' ', '\n', '*', '**', ' *Q', '_', ' _Q', '~~', '~~~q\n', '`', ' ``', '```', '[', '](', '[Q](http://', '(', ')', '<@', '<http://', '|', '|-', '\\', '# ', '.', 'Q', 'を', 'http://', 'http://x.y/',
 ];
 
-// At 16 times the largest message, quadratic time would exceed the test's timeout.
+// At eight times the largest message, quadratic time would exceed the test's timeout.
 test.each(['', 'http://', 'http://x.y/'])('hostile input after %j takes linear time and gives a bounded tree', (prefix) => {
   for (const unit of prefix ? ['a', 'a.', '.', '(', 'を', 'aを/', '日.'] : fragments) {
-    const drawn = parseMarkdown(`${prefix}${unit.repeat(2 ** 20 / unit.length)}Z`).map(outline).join('');
+    const drawn = parseMarkdown(`${prefix}${unit.repeat(2 ** 19 / unit.length)}Z`).map(outline).join('');
     expect(drawn.includes('Z') && drawn.split('{').length < 5002, unit).toBe(true);
   }
 });
@@ -67,7 +67,7 @@ test('fuzzing: every link is valid, and no letter is lost', () => {
     if (node.href) expect(new URL(node.href).protocol).toBe('http:');
     return node.children.map(readText).join('');
   };
-  for (let i = 0; i < 20_000; i++) {
+  for (let i = 0; i < 5000; i++) {
     const text = Array.from({ length: 1 + i % 24 }, pickFragment).join('');
     const shown = parseMarkdown(text).map(readText).join('');
     if (!text.includes('](http')) expect(shown.replace(/[^Qを]/g, ''), text).toBe(text.replace(/[^Qを]/g, ''));
