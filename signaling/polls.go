@@ -2,6 +2,7 @@ package signaling
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"math"
 	"slices"
@@ -15,6 +16,13 @@ import (
 
 // pollsExtension, followed by an index, is a piece of the encoded polls in a checkpoint.
 const pollsExtension = "polls/"
+
+// Limits of a text after JSON escaping, which can make it six times as long. They keep the reply to
+// poll.list within the send queue of a connection.
+const (
+	maxEscapedPollBytes = 8192
+	maxEscapedVoteBytes = 128
+)
 
 // roomPolls handles the poll requests of one room. The room's lock guards its state.
 type roomPolls struct {
@@ -35,7 +43,7 @@ func (p Principal) identifyVoter() string {
 
 func (rp *roomPolls) createPoll(sess *Session, q *wire.PollCreate) (wire.Reply, *wire.Error) {
 	r := rp.room
-	if refusal := rp.validateEntry(sess, q.Text, q.Sealed); refusal != nil {
+	if refusal := rp.validateEntry(sess, q.Text, q.Sealed, maxEscapedPollBytes); refusal != nil {
 		return nil, refusal
 	}
 	r.mu.Lock()
@@ -55,7 +63,7 @@ func (rp *roomPolls) createPoll(sess *Session, q *wire.PollCreate) (wire.Reply, 
 }
 
 func (rp *roomPolls) castVote(sess *Session, q *wire.PollVote) (wire.Reply, *wire.Error) {
-	if refusal := rp.validateEntry(sess, q.Text, q.Sealed); refusal != nil {
+	if refusal := rp.validateEntry(sess, q.Text, q.Sealed, maxEscapedVoteBytes); refusal != nil {
 		return nil, refusal
 	}
 	rp.room.mu.Lock()
@@ -110,7 +118,10 @@ func (rp *roomPolls) listPolls(sess *Session) (wire.Reply, *wire.Error) {
 	return reply, nil
 }
 
-func (rp *roomPolls) validateEntry(sess *Session, text, sealed string) *wire.Error {
+func (rp *roomPolls) validateEntry(sess *Session, text, sealed string, maxEscapedBytes int) *wire.Error {
+	if quoted, err := json.Marshal(text); err != nil || len(quoted)-len(`""`) > maxEscapedBytes {
+		return refuse(wire.BadRequest, "field text: want at most "+strconv.Itoa(maxEscapedBytes)+" bytes after JSON escaping", "")
+	}
 	if refusal := rp.room.encryption.validateMessage(sess, text, sealed); refusal != nil {
 		return refusal
 	}

@@ -84,12 +84,22 @@ func TestPollsStayInTheirBreakout(t *testing.T) {
 	}
 }
 
+func TestPollLimitsCountEscapes(t *testing.T) {
+	const escapeBytes = len(`\u003c`)
+	a := newWorld(t, nil).member("Ada", false)
+	question, vote := strings.Repeat("<", maxEscapedPollBytes/escapeBytes), strings.Repeat("<", maxEscapedVoteBytes/escapeBytes)
+	a.refused(wire.BadRequest, &wire.PollCreate{Text: question + "<"})
+	id := a.createPoll(question)
+	a.refused(wire.BadRequest, &wire.PollVote{Poll: id, Text: vote + "<"})
+	must[*wire.PollVoteOK](a, &wire.PollVote{Poll: id, Text: vote})
+}
+
 func TestPollsAtTheirLimitsSurviveAMove(t *testing.T) {
 	inBubble(t, nil, func(t *testing.T, p *nodePair) {
 		a := p.member("Ada", false)
 		var ids []string
 		for range poll.MaxPolls {
-			ids = append(ids, a.createPoll(strings.Repeat("x", 4096)))
+			ids = append(ids, a.createPoll(strings.Repeat(`"`, maxEscapedPollBytes/2)))
 			advanceClock(time.Second / roomEventsPerSecond)
 		}
 		a.refused(wire.TooMany, &wire.PollCreate{Text: "question"})
