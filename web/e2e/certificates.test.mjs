@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict'
 import { execFileSync, spawn } from 'node:child_process'
 import { mkdirSync } from 'node:fs'
+import { request } from 'node:http'
 import { join } from 'node:path'
 import { after, afterEach, before, test } from 'node:test'
 import { approveConnector } from './approval.mjs'
@@ -16,12 +17,19 @@ const cleanups = []
 let cr
 let gatewayToken
 
+/** Resolves to the status of the response. */
+const setMailDomains = (mailDomains) => new Promise((resolve, reject) => {
+  const options = { socketPath: join(server.data, 'identity/admin.sock'), method: 'PUT', path: '/v1/organisations/localhost', headers: { 'content-type': 'application/json' } }
+  request(options, (response) => resolve(response.resume().statusCode)).on('error', reject).end(JSON.stringify({ name: 'localhost', mailDomains }))
+})
+
 before(async () => {
   mkdirSync(pictures, { recursive: true })
   execFileSync('go', ['build', '-ldflags=-s -w', '-o', binary, './web/e2e/testdata/rogueconnector'], { cwd: root })
   await server.start()
   cr = await chromium()
   await approveConnector(server, 'telephone', keyFile)
+  assert.equal(await setMailDomains(['mail.example']), 200) // the Go connector and the browsers must still find the KMS
   gatewayToken = (await server.get('/admin/v1/sip/token')).token
 }, { timeout: 600_000 })
 

@@ -64,8 +64,10 @@ func (s Source) Fetch(ctx context.Context) (_ Trust, err error) {
 		}
 		defer service.Close()
 	}
+	// The address of a bot names its organization, whose domain need not be one of its mail domains.
+	address := "connector@" + service.Domain + ".bot.invalid"
 	var bootstrap wire.Bootstrap
-	if err := getJSON(ctx, service, "http://"+service.Domain+"/v1/bootstrap?email="+url.QueryEscape("connector@"+service.Domain), &bootstrap); err != nil {
+	if err := getJSON(ctx, service, "http://"+service.Domain+"/v1/bootstrap?email="+url.QueryEscape(address), &bootstrap); err != nil {
 		return Trust{}, err
 	}
 	if bootstrap.KMS == nil {

@@ -22,7 +22,9 @@ export interface KmsTrust extends Known {
 /** Without `withChain` it works while the KMS is down. */
 export async function fetchKmsTrust(source: IssuerSource, withChain: boolean): Promise<KmsTrust> {
   const trust = await askIdentityService(source, async (client, { service, clockOffsetMs }) => {
-    const { kms } = await client.request<{ kms?: unknown }>('GET', `/v1/bootstrap?email=${encodeURIComponent(`connector@${service.domain}`)}`);
+    // The address of a bot names its organization, whose domain need not be one of its mail domains.
+    const address = `connector@${service.domain}.bot.invalid`;
+    const { kms } = await client.request<{ kms?: unknown }>('GET', `/v1/bootstrap?email=${encodeURIComponent(address)}`);
     if (!kms) throw new Failure('no_keys');
     return { ...readKnown(kms), service, clockOffsetMs, chain: [] };
   });
