@@ -404,6 +404,7 @@ export async function firefox({ profile, prefs = {} } = {}) {
     browser: 'firefox', executablePath: process.env.SOTTO_FIREFOX ?? '/usr/bin/firefox-esr', headless: true, acceptInsecureCerts: true, userDataDir: profile,
     extraPrefsFirefox: {
       'media.cubeb.force_mock_context': true, // without a sound card an AudioContext never starts
+      'dom.disable_beforeunload': true, // unlike Playwright, Puppeteer leaves the question before unloading a meeting open
       'media.navigator.streams.fake': true, 'media.navigator.permission.disabled': true, 'media.autoplay.default': 0,
       'media.autoplay.blocking_policy': 0, 'media.peerconnection.ice.obfuscate_host_addresses': false, 'media.gmp-manager.url': '',
       'network.captive-portal-service.enabled': false, 'network.connectivity-service.enabled': false, 'app.update.enabled': false,

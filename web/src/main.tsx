@@ -22,6 +22,7 @@ import type { TestHandle, WatchHandle } from './pages/meeting/handle';
 import { pickLanguage, setLanguage } from './ui/i18n';
 import { parseRoute } from './lib/route';
 import { preference } from './lib/settings';
+import { forceReload } from './lib/unload';
 import { loadAllClientText, loadClientText } from './ui/text/client';
 import { showTheme } from './ui/theme';
 import { PageLoadError } from './ui/components/lazy';
@@ -81,4 +82,4 @@ function loadViewer(): void {
     .then(({ startViewer }) => startViewer(room, audioContainer), () => render(<PageLoadError />, document.body));
 }
 
-addEventListener('pageshow', (e) => e.persisted && location.reload()); // pagehide ended the session
+addEventListener('pageshow', (e) => e.persisted && forceReload()); // pagehide ended the session

@@ -1,5 +1,7 @@
 // Erases what the page stores outside the vault, for a remote wipe. A worker cannot reach it.
 
+import { forceReload } from '../unload';
+
 /** Settings of the machine rather than of its user. */
 const preserved = ['sotto.kiosk', 'sotto.language'];
 const noticeKey = 'sotto.wiped';
@@ -42,7 +44,7 @@ function reloadTab(): void {
     sessionStorage.setItem(noticeKey, '1');
   } catch { /* no notice is shown */ }
   history.replaceState(null, '', location.pathname);
-  location.reload();
+  forceReload();
 }
 
 /** Reloads this tab after a wipe in another one. Returns the function that reloads all tabs. */

@@ -1,31 +1,25 @@
-// Keeps the Back button from unloading the document during a meeting. A permanent `beforeunload`
-// listener would not do: iOS ignores it, and it would let the user cancel the reload of a wipe.
+// Keeps the document from being unloaded by accident during a meeting. `beforeunload` covers
+// reloading and closing. Back also needs a history entry, because iOS ignores that event.
+
+import { confirmUnload } from '../../lib/unload';
 
 const marker = 'before-meeting';
 
 export class BackGuard {
-  private prompt: AbortController | null = null;
-
-  /** Inserts a history entry with this URL before the current one. */
+  /** Inserts a history entry with this URL before the current one. The browser then asks before unloading, until `release`. */
   insert(url: string): void {
     const { href } = location;
     history.replaceState(marker, '', url);
     history.pushState(null, '', href);
+    addEventListener('beforeunload', confirmUnload);
   }
 
   /** Reports whether the user has gone back to that entry. The caller must then push another. */
   intercept({ state }: PopStateEvent): boolean {
-    if (state !== marker) return false;
-    // Until the next user gesture, browsers skip the entry. Their own prompt covers that time.
-    this.release();
-    this.prompt = new AbortController();
-    const options = { signal: this.prompt.signal, capture: true };
-    addEventListener('beforeunload', (event) => event.preventDefault(), options);
-    addEventListener('click', () => this.release(), options);
-    return true;
+    return state === marker;
   }
 
   release(): void {
-    this.prompt?.abort();
+    removeEventListener('beforeunload', confirmUnload);
   }
 }

@@ -69,7 +69,7 @@ function DialInDetails({ app, state: { dialIn, code, encryption } }: ViewProps):
         {numbers.length > 0 && (
           <>
             <dt>{t('phone.number')}</dt>
-            {numbers.map((number, i) => <dd key={i}><a href={telLinkOf(number, code)}>{labelNumber(number)}</a></dd>)}
+            {numbers.map((number, i) => <dd key={i}><a href={telLinkOf(number, code)} target="_blank" rel="noopener noreferrer">{labelNumber(number)}</a></dd>)}
             <dt>{t('phone.code')}</dt>
             <dd>{code}</dd>
           </>

@@ -2,6 +2,7 @@
 
 import type { Quote } from '../../../lib/messaging/quote';
 import type { Records } from '../../../lib/offline/records';
+import { confirmUnload } from '../../../lib/unload';
 
 /** Browsers hold it across releases, so a change must read the earlier form. */
 export interface StoredDraft {
@@ -27,7 +28,7 @@ export class DraftStore {
     this.records = records;
     this.tabs.onmessage = ({ data }: MessageEvent<string>) => void this.loadDraft(data);
     signal.addEventListener('abort', () => this.tabs.close());
-    addEventListener('beforeunload', (e) => { if (this.failed.size > 0) e.preventDefault(); }, { signal });
+    addEventListener('beforeunload', (e) => { if (this.failed.size > 0) confirmUnload(e); }, { signal });
   }
 
   async load(): Promise<void> {
