@@ -64,6 +64,8 @@ export const suites = {
     'shell.test.mjs',
     'sidebar.test.mjs',
     'spaces.test.mjs',
+    'unencrypted.test.mjs',
+    'unload.test.mjs',
     'unread.test.mjs',
   ],
   cluster: ['caddy.test.mjs', 'cluster.test.mjs', 'failover.test.mjs', 'upgrade.test.mjs'],

@@ -1,10 +1,10 @@
 // Package catalog keeps the database tables of stored recordings: where their directories are, and
-// who may play their encrypted videos. Its functions run in the caller's transaction.
+// who may play their videos. Its functions run in the caller's transaction.
 //
 // A recording is identified by its first part. One that has a file key also has an [Entry].
 //
 // Guarantees:
-//   - Titles and keys are stored only as ciphertext.
+//   - The title and the key of an entry are stored only as ciphertext.
 //   - An account that has no access to an entry cannot tell it from a missing one.
 //   - A directory that appears after its recording was deleted is deleted too.
 package catalog

@@ -198,10 +198,12 @@ func SetDescription(tx *store.Tx, id, description string) error {
 	return requireRow(tx.Exec(setDescription, description, id))
 }
 
-// DeleteRecording removes the entry of a recording, and marks its directories for removal.
+// DeleteRecording removes the entry, title and shares of a recording, and marks its directories for removal.
 func DeleteRecording(tx *store.Tx, id string) error {
-	if _, err := tx.Exec(markDeleted, id); err != nil {
-		return err
+	for _, q := range []store.Query{markDeleted, removeKeyless, removeShares} {
+		if _, err := tx.Exec(q, id); err != nil {
+			return err
+		}
 	}
 	e, err := FindEntry(tx, id)
 	if err != nil {

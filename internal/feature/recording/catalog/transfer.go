@@ -35,6 +35,9 @@ func TransferRecordings(tx *store.Tx, to string, recordings ...string) error {
 		if _, err := tx.Exec(insertFormerOwner, recording); err != nil {
 			return err
 		}
+		if err := RemoveShare(tx, recording, to); err != nil { // of a keyless recording
+			return err
+		}
 		for _, q := range []store.Query{replaceOwner, replaceEntryOwner, removeOwnerShare} {
 			if _, err := tx.Exec(q, to, recording); err != nil {
 				return err

@@ -31,6 +31,9 @@ const (
 var (
 	validEntryID = lazyregexp.New(`^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$`)
 	validName    = lazyregexp.New(`^[A-Za-z0-9_-]{1,64}$`) // of an account or a room
+
+	errNoVideo  = fmt.Errorf("%w: the video has not been made", admin.ErrRefused)
+	errReplaced = fmt.Errorf("%w: the video has been replaced by a more complete one", admin.ErrRefused)
 )
 
 // accountAPI serves the entries of the catalog to signed-in users (docs/reference/recording-format.md).
@@ -75,11 +78,19 @@ func serveAccount[In any](a accountAPI, serve func(call, In) (any, error)) http.
 func newBadRequest(message string) error { return &wire.Error{Code: wire.BadRequest, Message: message} }
 
 func getOwned(tx *store.Tx, c call) (catalog.Entry, error) {
-	e, err := catalog.GetAccessible(tx, c.id, c.account)
+	e, err := getAccessible(tx, c)
 	if err == nil && e.Owner != c.account {
 		return catalog.Entry{}, admin.ErrNotFound
 	}
 	return e, err
+}
+
+// getOwnedWithKey is getOwned for the calls that need a file key.
+func getOwnedWithKey(tx *store.Tx, c call) (catalog.Entry, error) {
+	if c.isKeyless() {
+		return catalog.Entry{}, admin.ErrNotFound
+	}
+	return getOwned(tx, c)
 }
 
 // findEntry looks an entry up in a transaction of its own.
@@ -107,6 +118,9 @@ func (a accountAPI) change(c call, event, detail string, get func(*store.Tx, cal
 }
 
 func getAccessible(tx *store.Tx, c call) (catalog.Entry, error) {
+	if c.isKeyless() {
+		return getKeylessAsEntry(tx, c)
+	}
 	return catalog.GetAccessible(tx, c.id, c.account)
 }
 
@@ -212,10 +226,14 @@ func (a accountAPI) create(c call, in createRequest) (any, error) {
 }
 
 type renameRequest struct {
+	Title   string        `json:"title"` // of a keyless recording
 	Details sealedDetails `json:"details"`
 }
 
 func (a accountAPI) rename(c call, in renameRequest) (any, error) {
+	if c.isKeyless() {
+		return keylessAPI{a}.setTitle(c, in.Title)
+	}
 	if err := in.Details.validate(); err != nil {
 		return nil, err
 	}
@@ -287,7 +305,7 @@ func (a accountAPI) unshare(c call, in shareRequest) (any, error) {
 }
 
 func (a accountAPI) offerKey(c call, _ struct{}) (any, error) {
-	e, err := a.findEntry(c, getOwned)
+	e, err := a.findEntry(c, getOwnedWithKey)
 	if err != nil {
 		return nil, err
 	}
@@ -314,7 +332,7 @@ type retryRequest struct {
 }
 
 func (a accountAPI) retry(c call, in retryRequest) (any, error) {
-	e, err := a.findEntry(c, getOwned)
+	e, err := a.findEntry(c, getOwnedWithKey)
 	if err != nil {
 		return nil, err
 	}
@@ -375,25 +393,37 @@ type openResponse struct {
 }
 
 func (a accountAPI) open(c call, in openRequest) (any, error) {
+	if c.isKeyless() {
+		return keylessAPI{a}.openVideo(c, in)
+	}
 	e, err := a.findEntry(c, a.getPlayable)
 	if err != nil {
 		return nil, err
 	}
 	if e.State != catalog.StateReady {
-		return nil, fmt.Errorf("%w: the video has not been made", admin.ErrRefused)
+		return nil, errNoVideo
 	}
+	return a.issueTicket(c, in, e, playbackTicketLife), nil
+}
+
+// issueTicket also reports the playback or the download.
+func (a accountAPI) issueTicket(c call, in openRequest, e catalog.Entry, life time.Duration) openResponse {
 	event := Event{Name: "recording.played", Room: e.Room, Recording: e.Recording, Actor: c.account, Remote: c.RemoteAddr}
 	if in.Download {
 		event.Name, event.Detail = "recording.downloaded", admin.RecordingVideo
 	}
 	a.cfg.Audit(event)
 	a.counters.playbacks.Add(1)
-	text, _ := json.Marshal(playbackTicket{e.ID, c.account, e.Video, time.Now().Add(playbackTicketLife).Unix(), getSignIn(c.Context())}) // cannot fail
-	return openResponse{a.signer.SignDocument(playbackTicketKind, text), e.Bytes}, nil
+	text, _ := json.Marshal(playbackTicket{c.id, c.account, e.Video, time.Now().Add(life).Unix(), getSignIn(c.Context())}) // cannot fail
+	return openResponse{a.signer.SignDocument(playbackTicketKind, text), e.Bytes}
 }
 
 func (a accountAPI) serveRange(w http.ResponseWriter, r *http.Request) {
-	d, err := a.locateVideo(r)
+	locate := a.locateVideo
+	if validID().MatchString(r.PathValue("id")) {
+		locate = keylessAPI{a}.locateFile
+	}
+	serve, err := locate(r)
 	if err != nil {
 		a.counters.refusals.Add(1)
 		hostapi.WriteError(w, a.cfg.Log, err)
@@ -401,32 +431,39 @@ func (a accountAPI) serveRange(w http.ResponseWriter, r *http.Request) {
 	}
 	w.Header().Set("Cache-Control", "no-store")
 	w.Header().Set("X-Content-Type-Options", "nosniff")
-	if w = (goneWriter{w}); a.readsLocally(d) {
-		a.storage.serveFile(w, r, d.ID, encryptedVideoName, binaryType)
-	} else {
-		a.peers.proxyVideo(w, r, Part{ID: d.ID, Node: d.Node}, "encrypted")
-	}
+	serve(goneWriter{w}, r)
 }
 
-func (a accountAPI) locateVideo(r *http.Request) (d catalog.Directory, err error) {
-	var t playbackTicket
-	text, err := a.signer.Verifier().VerifyDocument(playbackTicketKind, strings.TrimPrefix(r.Header.Get("Authorization"), "Bearer "))
+func (a accountAPI) verifyTicket(r *http.Request, signed string) (t playbackTicket, err error) {
+	text, err := a.signer.Verifier().VerifyDocument(playbackTicketKind, signed)
 	if err != nil || json.Unmarshal(text, &t) != nil || t.Entry != r.PathValue("id") || time.Now().Unix() > t.Expires {
-		return d, &wire.Error{Code: wire.Unauthorized, Message: "the ticket is invalid or has expired", Hint: "open the recording again"}
+		return t, &wire.Error{Code: wire.Unauthorized, Message: "the ticket is invalid or has expired", Hint: "open the recording again"}
 	}
-	if err := a.cfg.Credentials.Check(r.Context(), "", t.Credential); err != nil {
-		return d, err
+	return t, a.cfg.Credentials.Check(r.Context(), "", t.Credential)
+}
+
+func (a accountAPI) locateVideo(r *http.Request) (http.HandlerFunc, error) {
+	t, err := a.verifyTicket(r, strings.TrimPrefix(r.Header.Get("Authorization"), "Bearer "))
+	if err != nil {
+		return nil, err
 	}
+	var d catalog.Directory
 	err = a.view(r.Context(), func(tx *store.Tx) error {
 		e, err := a.getPlayable(tx, call{r, t.Account, t.Entry})
 		if err != nil {
 			return err
 		}
 		if e.Video != t.Video {
-			return fmt.Errorf("%w: the video has been replaced by a more complete one", admin.ErrRefused)
+			return errReplaced
 		}
 		d, err = catalog.GetDirectory(tx, e.Video)
 		return err
 	})
-	return d, err
+	return func(w http.ResponseWriter, r *http.Request) {
+		if a.readsLocally(d) {
+			a.storage.serveFile(w, r, d.ID, encryptedVideoName, binaryType)
+		} else {
+			a.peers.proxyVideo(w, r, Part{ID: d.ID, Node: d.Node}, "encrypted")
+		}
+	}, err
 }

@@ -52,7 +52,7 @@ func (l *Library) openDownload(ctx context.Context, rooms []string, d Event) (ht
 	case c.last().Running:
 		return nil, fmt.Errorf("%w: the recording is still running", admin.ErrRefused)
 	case d.Detail == admin.RecordingVideo && c.video().State != videoReady:
-		return nil, fmt.Errorf("%w: the video has not been made", admin.ErrRefused)
+		return nil, errNoVideo
 	case d.Detail == admin.RecordingVideo:
 		serve, extension = download{l, c}.serveVideo, ".mp4"
 	}

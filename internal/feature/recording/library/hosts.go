@@ -40,6 +40,11 @@ type hostRecording struct {
 	VideoURL   string `json:"videoUrl"`
 	ArchiveURL string `json:"archiveUrl"`
 	Owned      bool   `json:"owned,omitempty"` // by the caller's account
+
+	Title      string   `json:"title,omitempty"`      // not for a host token alone
+	SharedBy   string   `json:"sharedBy,omitempty"`   // the owner, if it is shared with the caller
+	SharedWith []string `json:"sharedWith,omitempty"` // only for the owner
+	Posted     bool     `json:"posted,omitempty"`     // only for the owner
 }
 
 type listRequest struct {
@@ -47,6 +52,8 @@ type listRequest struct {
 	// Owned adds the recordings of the caller's account, in Room or else in all rooms.
 	Owned bool   `json:"owned"`
 	Room  string `json:"room"`
+	// Shared, with Owned, also adds those that are shared with the account.
+	Shared bool `json:"shared"`
 }
 
 type listResponse struct {
@@ -99,10 +106,14 @@ func (h hostAPI) getAccount(r *http.Request) string {
 	return h.callers.Account(r.Context())
 }
 
-func (h hostAPI) listOwnedRooms(r *http.Request) (rooms []string, err error) {
+func (h hostAPI) listAccountRooms(r *http.Request, withShared bool) (rooms []string, err error) {
 	if account := h.getAccount(r); account != "" {
 		err = h.view(r.Context(), func(tx *store.Tx) (err error) {
-			rooms, err = catalog.ListOwnedRooms(tx, account)
+			if rooms, err = catalog.ListOwnedRooms(tx, account); err != nil || !withShared {
+				return err
+			}
+			shared, err := catalog.ListSharedRooms(tx, account)
+			rooms = append(rooms, shared...)
 			return err
 		})
 	}
@@ -116,7 +127,7 @@ func (h hostAPI) list(r *http.Request, in listRequest) (_ any, err error) {
 	}
 	var rooms []string
 	if in.Owned {
-		if rooms, err = h.listOwnedRooms(r); err != nil {
+		if rooms, err = h.listAccountRooms(r, in.Shared); err != nil {
 			return nil, err
 		}
 		rooms = slices.DeleteFunc(rooms, func(room string) bool { return in.Room != "" && room != in.Room })
@@ -133,12 +144,25 @@ func (h hostAPI) list(r *http.Request, in listRequest) (_ any, err error) {
 	}
 	chains, err := h.listChains(r.Context(), rooms)
 	if partial := (*admin.PartialError)(nil); errors.As(err, &partial) {
-		out.Partial, err = true, nil
+		out.Partial = true
+	} else if err != nil {
+		return nil, err
 	}
+	accessible, err := h.findAccessibleKeyless(r.Context(), h.getAccount(r), chains)
 	for _, c := range chains {
-		if view, ok := h.authorize(r, c, hosts); ok {
-			out.Recordings = append(out.Recordings, view)
+		k, isAccessible := accessible[c[0].ID]
+		view, ok := h.authorize(r, c, hosts)
+		if !ok && isAccessible && in.Shared {
+			view = describeShared(c)
+		} else if !ok {
+			continue
 		}
+		if view.Title = k.Title; view.Owned {
+			view.SharedWith, view.Posted = k.SharedWith, k.Post.Space != ""
+		} else {
+			view.SharedBy = k.Owner
+		}
+		out.Recordings = append(out.Recordings, view)
 	}
 	return out, err
 }
@@ -170,7 +194,7 @@ func (h hostAPI) formatLink(room, recording, format, actor string, from credenti
 }
 
 func (h hostAPI) prepare(r *http.Request, in prepareRequest) (any, error) {
-	rooms, err := h.listOwnedRooms(r)
+	rooms, err := h.listAccountRooms(r, false)
 	if err != nil {
 		return nil, err
 	}

@@ -19,15 +19,26 @@ func (a accountAPI) postEntry(c call, in postRequest) (any, error) {
 		return nil, newBadRequest("space and message must be the IDs of a space and of a message")
 	}
 	return a.change(c, "recording.shared", "space "+in.Space, getOwned, func(tx *store.Tx, e catalog.Entry) error {
+		if c.isKeyless() {
+			return catalog.SetKeylessPost(tx, e.ID, catalog.Post(in))
+		}
 		return catalog.PutPost(tx, e.ID, catalog.Post(in))
 	})
 }
 
 func (a accountAPI) unpostEntry(c call, _ struct{}) (any, error) {
-	return a.change(c, "recording.unshared", "space", getOwned, func(tx *store.Tx, e catalog.Entry) error { return catalog.RemovePost(tx, e.ID) })
+	return a.change(c, "recording.unshared", "space", getOwned, func(tx *store.Tx, e catalog.Entry) error {
+		if c.isKeyless() {
+			return catalog.SetKeylessPost(tx, e.ID, catalog.Post{})
+		}
+		return catalog.RemovePost(tx, e.ID)
+	})
 }
 
 func (a accountAPI) describePlayable(c call, _ struct{}) (any, error) {
+	if c.isKeyless() {
+		return keylessAPI{a}.describeVideo(c)
+	}
 	var v entryView
 	err := a.view(c.Context(), func(tx *store.Tx) error {
 		e, err := a.getPlayable(tx, c)

@@ -24,6 +24,12 @@ export interface Recording {
   archiveUrl: string;
   /** The signed-in user has started it. */
   owned?: boolean;
+  title?: string;
+  /** The owner, if it is shared with the user. Without a host token, the room and the URLs are then empty. */
+  sharedBy?: string;
+  sharedWith?: readonly string[];
+  /** The members of a space can play it. */
+  posted?: boolean;
 }
 
 export interface RecordingList {
@@ -62,10 +68,10 @@ export async function listEntries(room: string, limit: number, signedIn: boolean
   return signedIn ? post<EntryList>(libraryPath, { room, limit }) : { entries: [] };
 }
 
-/** Lists the other recordings that this browser hosts or the user owns, in one room or in all if room is empty. */
+/** Lists the other recordings that this browser hosts or the user owns or shares, in one room or in all if room is empty. */
 export async function listRecordings(room: string, signedIn: boolean): Promise<RecordingList> {
   const hostTokens = room ? [hostToken(room) ?? ''].filter(Boolean) : allHostTokens().slice(0, maxHostTokens);
-  return signedIn || hostTokens.length > 0 ? post<RecordingList>('/api/v1/recordings', { hostTokens, owned: signedIn, room }) : { recordings: [] };
+  return signedIn || hostTokens.length > 0 ? post<RecordingList>('/api/v1/recordings', { hostTokens, owned: signedIn, shared: signedIn, room }) : { recordings: [] };
 }
 
 /** Asks the server to make the video. */
@@ -78,9 +84,9 @@ export function prepareVideo({ id, room }: Recording): Promise<Recording> {
  * It also opens the connection for the download, which by itself would not get the page's exception
  * for a self-signed certificate.
  */
-export async function saveFile(url: string): Promise<void> {
+export async function saveFile(url: string, name = ''): Promise<void> {
   requireExport();
   const response = await fetch(url, { method: 'HEAD' }).catch(() => null);
   if (!response?.ok) throw new Failure(response ? 'unavailable' : 'network');
-  Object.assign(document.createElement('a'), { href: url, download: '' }).click();
+  Object.assign(document.createElement('a'), { href: url, download: name }).click();
 }

@@ -13,7 +13,7 @@ import type { EntryModel, ListContext } from './entrymodel';
 
 export interface EntryProps { readonly item: EntryModel; readonly title: string }
 
-interface RecordingProps { readonly list: ListContext; readonly title: string }
+export interface RecordingProps { readonly list: ListContext; readonly title: string }
 
 /** A button that opens its child over the list. */
 export function DialogButton({ action, label, children }: { action: string; label: string; children: VNode }): VNode {
@@ -40,13 +40,12 @@ function ChangeDialog({ list, onSubmit, ...dialog }: ChangeDialogProps): VNode {
   return <FormDialog {...dialog} class="recording-form" submit={{ action: 'confirm' }} onSubmit={() => onSubmit().finally(() => list.refresh())} />;
 }
 
-export function RenameDialog({ item, title }: EntryProps): VNode {
-  const { list } = item;
+export function RenameDialog({ list, title, onRename }: RecordingProps & { onRename: (title: string) => Promise<void> }): VNode {
   const form = useForm({ title });
   const input = useRef<HTMLInputElement>(null);
   useLayoutEffect(() => input.current?.select(), []);
   return (
-    <ChangeDialog list={list} name="recording-rename" title={t('library.rename')} submitLabel={t('library.save')} onSubmit={() => list.library.rename(item.entry, form.values.title)}>
+    <ChangeDialog list={list} name="recording-rename" title={t('library.rename')} submitLabel={t('library.save')} onSubmit={() => onRename(form.values.title)}>
       <TextField ref={input} id="recording-title" label={t('library.rename.label')} maxLength={maxTitleLength} autofocus {...form.bind('title')} />
     </ChangeDialog>
   );
@@ -72,10 +71,9 @@ export function DeleteDialog({ list, title, onDelete }: RecordingProps & { onDel
 }
 
 /** Removes a recording that another account has shared from the user's list. */
-export function RemoveSharedDialog({ item, title }: EntryProps): VNode {
-  const { list } = item;
+export function RemoveSharedDialog({ list, title, id }: RecordingProps & { id: string }): VNode {
   return (
-    <ChangeDialog list={list} name="recording-delete" title={t('library.leave')} submitLabel={t('library.leave')} danger onSubmit={() => list.library.leave(item.entry)}>
+    <ChangeDialog list={list} name="recording-delete" title={t('library.leave')} submitLabel={t('library.leave')} danger onSubmit={() => list.library.leave(id)}>
       <strong>{title}</strong>
       <p class="help">{t('library.leave.help')}</p>
     </ChangeDialog>

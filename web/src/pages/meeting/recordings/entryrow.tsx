@@ -15,6 +15,7 @@ import type { EntryDetails, EntryModel } from './entrymodel';
 import { formatDate, formatExtent } from './format';
 import { PlayerDialog } from './playerdialog';
 import { ShareDialog } from './sharedialog';
+import type { Sharing } from './sharedialog';
 
 const knownReasons = ['waiting', 'part_unreachable', 'no_connector_key', 'empty', 'no_ffmpeg', 'no_space', 'key', 'video_missing', 'files_missing'] as const;
 
@@ -33,7 +34,7 @@ export function EntryRow({ item }: { item: EntryModel }): VNode {
         <VideoActions item={item} title={title} />
         {owned
           ? <OwnerActions item={item} title={title} />
-          : <DialogButton action="leave-recording" label={t('library.leave')}><RemoveSharedDialog item={item} title={title} /></DialogButton>}
+          : <DialogButton action="leave-recording" label={t('library.leave')}><RemoveSharedDialog list={item.list} id={entry.id} title={title} /></DialogButton>}
       </div>
     </li>
   );
@@ -42,10 +43,11 @@ export function EntryRow({ item }: { item: EntryModel }): VNode {
 function VideoActions({ item, title }: EntryProps): VNode {
   const { entry: { state, reason, archiveUrl }, details, owned, download } = item;
   const playable = details && state === 'ready';
+  const play = (): void => void openDialog(<PlayerDialog list={item.list} title={title} source={(signal) => item.list.library.openVideo(item.entry, false, signal)} />);
   const stuck = state === 'failed' || reason === 'no_connector_key' || reason === 'part_unreachable';
   return (
     <>
-      {playable && <Button small variant="primary" icon="play" action="play" onClick={() => openDialog(<PlayerDialog item={item} title={title} />)}>{t('library.play')}</Button>}
+      {playable && <Button small variant="primary" icon="play" action="play" onClick={play}>{t('library.play')}</Button>}
       {details && owned && stuck && reason !== 'files_missing' && <Button small action="retry-video" onClick={() => item.retryVideo()}>{t('over.retry')}</Button>}
       {playable && mayExport() && (
         <Button small action="download-video" onClick={() => void item.toggleDownload(title)}>
@@ -60,10 +62,18 @@ function VideoActions({ item, title }: EntryProps): VNode {
 function OwnerActions({ item, title }: EntryProps): VNode {
   const { list, details } = item;
   const finished = item.entry.state !== 'recording';
+  const rename = (text: string): Promise<void> => list.library.rename(item.entry, text);
+  const sharing: Sharing = {
+    id: item.entry.id,
+    isPosted: () => item.entry.posted ?? false,
+    listReaders: () => list.library.listReaders(item.entry),
+    share: (email) => list.library.share(item.entry, email),
+    unshare: (account) => list.library.unshare(item.entry, account),
+  };
   return (
     <>
-      {details && <DialogButton action="share" label={t('library.share')}><ShareDialog item={item} title={title} /></DialogButton>}
-      {details && <DialogButton action="rename" label={t('library.rename')}><RenameDialog item={item} title={title} /></DialogButton>}
+      {details && <DialogButton action="share" label={t('library.share')}><ShareDialog list={list} sharing={sharing} title={title} /></DialogButton>}
+      {details && <DialogButton action="rename" label={t('library.rename')}><RenameDialog list={list} onRename={rename} title={title} /></DialogButton>}
       {details && finished && (
         <DialogButton action="transfer" label={t('library.transfer')}>
           <TransferDialog list={list} title={title} onTransfer={(email) => list.library.transfer(item.entry, email)} />

@@ -20,7 +20,7 @@ import type { VideoSource } from '../../../lib/recordings/video';
 
 const rangeTimeoutMs = 120_000;
 
-const callEntry = <T = unknown>(id: string, action: string, body: object = {}): Promise<T> => post<T>(`${libraryPath}/${encodeURIComponent(id)}/${action}`, body);
+export const callEntry = <T = unknown>(id: string, action: string, body: object = {}): Promise<T> => post<T>(`${libraryPath}/${encodeURIComponent(id)}/${action}`, body);
 
 /** Deletes an entry, or a recording without one that the user owns. */
 export async function deleteRecording(id: string): Promise<void> {
@@ -29,7 +29,7 @@ export async function deleteRecording(id: string): Promise<void> {
   });
 }
 
-const explainRefusal = (e: unknown): never => { throw hasCode(e, 'forbidden') || hasCode(e, 'not_found') ? new Failure('recording_gone', failureOf(e).message) : e; };
+export const explainRefusal = (e: unknown): never => { throw hasCode(e, 'forbidden') || hasCode(e, 'not_found') ? new Failure('recording_gone', failureOf(e).message) : e; };
 
 function explainTransferRefusal(e: unknown): never {
   if (hasCode(e, 'bad_request') || hasCode(e, 'conflict')) throw new Failure('recording_transfer', failureOf(e).message);
@@ -158,13 +158,13 @@ export class Library {
   }
 
   /** Ends the access of the space in which a recording was posted. */
-  async unpost(entry: Entry): Promise<void> {
-    await callEntry(entry.id, 'unpost').catch(explainRefusal);
+  async unpost(id: string): Promise<void> {
+    await callEntry(id, 'unpost').catch(explainRefusal);
   }
 
   /** Takes a recording that another account has shared off the user's list. */
-  async leave(entry: Entry): Promise<void> {
-    await callEntry(entry.id, 'unshare', { account: this.user }).catch(explainRefusal);
+  async leave(id: string): Promise<void> {
+    await callEntry(id, 'unshare', { account: this.user }).catch(explainRefusal);
   }
 
   /** Also revokes the key for the other accounts, so that a copy in a backup is of no use to them. */
@@ -181,7 +181,7 @@ export class Library {
     this.missing.delete(entry.id);
   }
 
-  private async findRecipient(address: string): Promise<DirectoryEntry> {
+  async findRecipient(address: string): Promise<DirectoryEntry> {
     const person = await findColleague(this.account, address);
     if (!person) throw new Failure('recording_no_account');
     if (person.id === this.user) throw new Failure('recording_own');

@@ -1,6 +1,7 @@
 // The state of one user's list of recordings. It outlives its view, so that downloads continue.
 
 import { failureOf } from '../../../lib/api';
+import { sanitizeName } from '../../../lib/messaging/attachment';
 import { Signal } from '../../../ui/signal';
 import { removeStaleCopies } from '../../messages/saving';
 import type { ControllerContext } from '../context';
@@ -8,6 +9,7 @@ import { listEntries, listRecordings, prepareVideo, saveFile } from './api';
 import type { EntryList, Recording, RecordingList } from './api';
 import { EntryModel } from './entrymodel';
 import type { ListContext } from './entrymodel';
+import { openKeyless } from './keyless';
 import { Library } from './library';
 import { Poll } from './poll';
 
@@ -86,6 +88,15 @@ export class ListModel implements ListContext {
       this.pendingDownloads.delete(recording.id);
       this.requestError = failureOf(e).code;
       this.notifyChange();
+    }
+  }
+
+  /** Downloads the video of a recording that the user owns or shares, under its title. */
+  async downloadTitled(id: string, title: string): Promise<void> {
+    try {
+      await saveFile(await openKeyless(id, true, this.signal, () => void this.stored.refresh()), sanitizeName(`${title}.mp4`));
+    } catch (e) {
+      if (!this.signal.aborted) this.app.problem(failureOf(e).code);
     }
   }
 

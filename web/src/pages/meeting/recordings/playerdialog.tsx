@@ -5,26 +5,32 @@ import { playVideo } from '../../../lib/recordings/playback';
 import type { EncryptedVideo } from '../../../lib/recordings/video';
 import { Dialog } from '../../../ui/components/dialog';
 import { ErrorNotice } from '../../../ui/components/feedback';
+import { t } from '../../../ui/text/recordinglist';
 import { useCloseWithList } from './editdialogs';
-import type { EntryProps } from './editdialogs';
+import type { RecordingProps } from './editdialogs';
+import { playKeyless } from './keyless';
 
-export function PlayerDialog({ item, title }: EntryProps): VNode {
-  useCloseWithList(item.list);
-  const openVideo = (signal: AbortSignal): Promise<EncryptedVideo> => item.list.library.openVideo(item.entry, false, signal);
-  return <Dialog name="recording-player" title={title}><RecordingPlayer openVideo={openVideo} title={title} /></Dialog>;
+/** The ID of a recording without a file key, or a function that opens an encrypted one. */
+type Source = string | ((signal: AbortSignal) => Promise<EncryptedVideo>);
+
+export function PlayerDialog({ list, title, source }: RecordingProps & { source: Source }): VNode {
+  useCloseWithList(list);
+  return <Dialog name="recording-player" title={title}><RecordingPlayer source={source} title={title} /></Dialog>;
 }
 
-/** Decrypts and plays a recording. A retry continues at the same position. */
-export function RecordingPlayer({ openVideo, title }: { openVideo: (signal: AbortSignal) => Promise<EncryptedVideo>; title: string }): VNode {
+/** Plays a recording. A retry continues at the same position. */
+export function RecordingPlayer({ source, title }: { source: Source; title: string }): VNode {
   const ref = useRef<HTMLVideoElement>(null);
   const [{ attempt, error }, setPlayback] = useState({ attempt: 0, error: '' });
+  const [waiting, setWaiting] = useState(false);
   useLayoutEffect(() => {
     const video = ref.current!;
     const controller = new AbortController();
     const { signal } = controller;
-    openVideo(signal)
-      .then((source) => playVideo(video, source, video.currentTime, signal))
-      .catch((e: unknown) => signal.aborted || setPlayback({ attempt, error: failureOf(e).code }));
+    const playback = typeof source === 'string'
+      ? playKeyless(source, video, signal, setWaiting)
+      : source(signal).then((opened) => playVideo(video, opened, video.currentTime, signal));
+    playback.catch((e: unknown) => signal.aborted || setPlayback({ attempt, error: failureOf(e).code }));
     return () => controller.abort();
   }, [attempt]);
   useLayoutEffect(() => {
@@ -37,7 +43,8 @@ export function RecordingPlayer({ openVideo, title }: { openVideo: (signal: Abor
   return (
     <>
       <ErrorNotice error={error} onRetry={() => setPlayback({ attempt: attempt + 1, error: '' })} />
-      {/* The browser cannot save a MediaSource. */}
+      <p class="help" role="status" hidden={!waiting}>{waiting && t('recordings.wait')}</p>
+      {/* The browser cannot save a MediaSource, and the device policy decides on other downloads. */}
       <video ref={ref} aria-label={title} controls controlslist="nodownload" autoplay playsInline />
     </>
   );

@@ -1,12 +1,12 @@
 import './recordings.css';
-import type { Bytes } from '../../../lib/account/bytes';
+import { fromBase64 } from '../../../lib/account/bytes';
 import { EncryptedVideo } from '../../../lib/recordings/video';
 import { Dialog, openDialog } from '../../../ui/components/dialog';
 import { openSource } from './library';
 import { RecordingPlayer } from './playerdialog';
 
-/** Plays a recording with the file key from a message of a space. */
-export function playPostedRecording(title: string, id: string, fileKey: Bytes, seconds: number): void {
-  const openVideo = async (signal: AbortSignal): Promise<EncryptedVideo> => EncryptedVideo.open(await openSource(id, false), fileKey, seconds, signal);
-  openDialog(<Dialog name="recording-player" title={title}><RecordingPlayer openVideo={openVideo} title={title} /></Dialog>);
+/** Plays a recording from a message of a space. `fileKey` is in base64url, and empty for an unencrypted one. */
+export function playPostedRecording(title: string, id: string, fileKey: string, seconds: number): void {
+  const openVideo = async (signal: AbortSignal): Promise<EncryptedVideo> => EncryptedVideo.open(await openSource(id, false), fromBase64(fileKey), seconds, signal);
+  openDialog(<Dialog name="recording-player" title={title}><RecordingPlayer source={fileKey ? openVideo : id} title={title} /></Dialog>);
 }

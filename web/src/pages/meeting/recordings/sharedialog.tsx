@@ -10,16 +10,24 @@ import { Field } from '../../../ui/components/fields';
 import { reloadQueries, useAction, useQuery } from '../../../ui/components/query';
 import { t } from '../../../ui/text/recordinglist';
 import { useCloseWithList } from './editdialogs';
-import type { EntryProps } from './editdialogs';
-import type { EntryModel } from './entrymodel';
+import type { RecordingProps } from './editdialogs';
+import type { Library } from './library';
 
 /** A deleted account has no directory entry. */
 interface Reader { readonly id: string; readonly person: DirectoryEntry | undefined }
 
-export function ShareDialog({ item, title }: EntryProps): VNode {
-  const { list } = item;
+/** Reads and changes who has access to one recording. */
+export interface Sharing {
+  readonly id: string;
+  isPosted(): boolean;
+  listReaders(): Promise<readonly string[]>;
+  share(email: string): Promise<void>;
+  unshare(account: string): Promise<void>;
+}
+
+export function ShareDialog({ list, title, sharing }: RecordingProps & { sharing: Sharing }): VNode {
   useCloseWithList(list);
-  const readers = useQuery(() => loadReaders(item));
+  const readers = useQuery(() => loadReaders(list.library, sharing));
   const action = useAction();
   const changeReaders = async (change: () => Promise<void>): Promise<boolean> => {
     const succeeded = await action.run(() => change().finally(() => list.refresh()));
@@ -28,26 +36,26 @@ export function ShareDialog({ item, title }: EntryProps): VNode {
   };
   return (
     <Dialog name="recording-share" title={t('library.share')}>
-      <ShareForm title={title} busy={action.busy} onShare={(email) => changeReaders(() => list.library.share(item.entry, email))} />
+      <ShareForm title={title} busy={action.busy} onShare={(email) => changeReaders(() => sharing.share(email))} />
       <ErrorNotice error={action.error ?? readers.error} />
       <section>
         <h3>{t('library.share.readers')}</h3>
-        {item.entry.posted && (
+        {sharing.isPosted() && (
           <ul class="recording-readers">
             <li>
               <div><strong>{t('library.share.space')}</strong></div>
-              <Button small action="unpost" disabled={action.busy} onClick={() => void changeReaders(() => list.library.unpost(item.entry))}>{t('library.share.remove')}</Button>
+              <Button small action="unpost" disabled={action.busy} onClick={() => void changeReaders(() => list.library.unpost(sharing.id))}>{t('library.share.remove')}</Button>
             </li>
           </ul>
         )}
-        {readers.data && (readers.data.length > 0 || !item.entry.posted) && <ReaderList readers={readers.data} busy={action.busy} onRemove={(id) => void changeReaders(() => list.library.unshare(item.entry, id))} />}
+        {readers.data && (readers.data.length > 0 || !sharing.isPosted()) && <ReaderList readers={readers.data} busy={action.busy} onRemove={(id) => void changeReaders(() => sharing.unshare(id))} />}
       </section>
     </Dialog>
   );
 }
 
-async function loadReaders({ entry, list: { library } }: EntryModel): Promise<Reader[]> {
-  const ids = await library.listReaders(entry);
+async function loadReaders(library: Library, sharing: Sharing): Promise<Reader[]> {
+  const ids = await sharing.listReaders();
   return Promise.all(ids.map(async (id) => ({ id, person: await library.findPerson(id) })));
 }
 

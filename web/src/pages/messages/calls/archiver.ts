@@ -7,14 +7,28 @@ import type { ChatLine, State } from '../../../lib/meeting/state';
 import type { MessagingClient } from '../../../lib/messaging/client';
 import { hasCode, isTransient, retry, retryDelayMs } from '../../../lib/messaging/transport';
 import { random } from '../../../lib/account/device';
+import { confirmUnload } from '../../../lib/unload';
 import { c } from '../../../ui/text/calls';
-import { libraryPath } from '../../meeting/recordings/api';
+import { libraryPath, listRecordings } from '../../meeting/recordings/api';
 import { ownRecording } from '../../meeting/recordings/recorder';
 import type { Shell } from '../shell';
 import type { Call } from './call';
 import { identifyLine, postChatCopy } from './chatcopy';
 
 const announceRetryMs = 5000;
+const lookupRetryMs = 1000;
+const maxLookups = 30;
+
+/** Returns the ID of the user's recording that started at a time. The server takes some seconds to learn its owner. */
+async function findKeylessRecording(room: string, since: number): Promise<string> {
+  for (let lookups = 0; lookups < maxLookups; lookups++) {
+    const { recordings } = await retry(() => listRecordings(room, true));
+    const found = recordings.find(({ owned, started }) => owned && Math.abs(Date.parse(started) - since) <= 1);
+    if (found) return found.id;
+    await new Promise((resolve) => setTimeout(resolve, lookupRetryMs));
+  }
+  throw new Failure('not_found');
+}
 
 export class Archiver {
   private readonly app: Shell;
@@ -29,7 +43,8 @@ export class Archiver {
   private wasInBreakout = false;
   /** Whether another member in the meeting would post the chat if this page were closed. */
   private hasStandIn = false;
-  private recording = '';
+  /** The latest posted recording: the ID of its entry, or its start time if it has none. */
+  private recording: string | number = '';
 
   constructor(app: Shell, client: MessagingClient, call: Call, signedOut: AbortSignal) {
     this.app = app;
@@ -50,7 +65,7 @@ export class Archiver {
       const isAnnounced = !this.wasInBreakout && archivers.some((p) => p.id === state.me);
       if (!isAnnounced) void this.announce();
       this.collectLines(state.chat, isAnnounced ? Math.min(...archivers.map((p) => p.archivesSince ?? Infinity)) : Infinity);
-      if (isAnnounced && state.recording.active) this.postRecording().catch(() => this.app.notice(c('recordingNotPosted'), 'warn'));
+      if (isAnnounced && state.recording.active) this.postRecording(state).catch(() => this.app.notice(c('recordingNotPosted'), 'warn'));
       const hadStandIn = this.hasStandIn;
       this.hasStandIn = archivers.some((p) => p.id !== state.me);
       if (hadStandIn && !this.hasStandIn) void this.postChat();
@@ -109,20 +124,22 @@ export class Archiver {
   }
 
   /** Posts when the recording starts, so that the post does not depend on how this page ends. */
-  private async postRecording(): Promise<void> {
+  private async postRecording({ me, room, recording: { by, since }, encryption: { mode } }: State): Promise<void> {
     const [own, { space }] = [ownRecording.get(), this.call];
-    if (!own || own.id === this.recording || !space) return;
-    this.recording = own.id;
+    const isOwnUnencrypted = by === me && (mode === 'fallback' || mode === 'unsupported');
+    if (!(own || isOwnUnencrypted) || (own?.id ?? since) === this.recording || !space) return;
+    this.recording = own?.id ?? since;
     if (space.info.host) throw new Failure('forbidden'); // the library cannot check the members of another installation's space
     const id = random();
-    const content = { text: c('recordingTitle'), call: { kind: 'recording', id: own.id, key: base64url(own.fileKey) } } as const;
-    await retry(() => post(`${libraryPath}/${own.id}/post`, { space: space.id, message: id }).catch((e: unknown) => {
+    const recording = own ? { id: own.id, key: base64url(own.fileKey) } : { id: await findKeylessRecording(room, since), key: '' };
+    const content = { text: c('recordingTitle'), call: { kind: 'recording', ...recording } } as const;
+    await retry(() => post(`${libraryPath}/${recording.id}/post`, { space: space.id, message: id }).catch((e: unknown) => {
       throw hasCode(e, 'not_found') ? new Failure('unavailable') : e; // the entry appears shortly after the start
     }));
     await this.client.outbox.add({ id, space: space.id, thread: 0, content, error: '' });
   }
 
-  private readonly confirmUnload = (event: Event): void => event.preventDefault();
+  private readonly confirmUnload = (event: Event): void => confirmUnload(event);
 
   private guardUnload(): void {
     if (this.unposted.size > 0 && !this.hasStandIn) addEventListener('beforeunload', this.confirmUnload, { signal: this.signedOut });

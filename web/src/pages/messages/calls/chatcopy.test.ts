@@ -44,6 +44,6 @@ test('a deleted copy is not posted again', async () => {
 });
 
 test('malformed call content is ignored', () => {
-  const values = [null, 1, 'card', [], { kind: 'other' }, { kind: 'chat', lines: 'a' }, { kind: 'recording', id: '../delete', key: 'A'.repeat(43) }];
+  const values = [null, 1, 'card', [], { kind: 'other' }, { kind: 'chat', lines: 'a' }, ...['', 'A'.repeat(43)].map((key) => ({ kind: 'recording', id: '../delete', key }))];
   expect(values.map(parseCallContent).filter(Boolean)).toEqual([]);
 });

@@ -1,6 +1,5 @@
 import type { VNode } from 'preact';
 import { useLayoutEffect, useState } from 'preact/hooks';
-import { fromBase64 } from '../../../lib/account/bytes';
 import { post } from '../../../lib/api';
 import { Button } from '../../../ui/components/button';
 import { Icon } from '../../../ui/components/icon';
@@ -33,7 +32,7 @@ export function RecordingCard({ id, fileKey }: { id: string; fileKey: string }):
   const { status, seconds } = useStatus(id);
   const play = async (): Promise<void> => {
     const { playPostedRecording } = await import('../../meeting/recordings/postedplayer');
-    playPostedRecording(c('recordingTitle'), id, fromBase64(fileKey), seconds);
+    playPostedRecording(c('recordingTitle'), id, fileKey, seconds);
   };
   return (
     <div class="call-card" data-recording={status}>
