@@ -36,7 +36,7 @@ test('an invitee is told of an invitation, a change and a cancellation, and the 
   await alice.click('schedule')
   await alice.page.fill('#plan-title', 'Budget')
   await alice.page.selectOption('#plan-repeat', 'weekly')
-  await alice.page.fill('#plan-invitees', 'bob')
+  await alice.page.fill('#plan-invitees', 'bobito') // spaces in names are ignored
   await alice.see('[data-action=add-invitee]', bob.name)
   await review(alice, 'schedule-form')
   await alice.page.keyboard.press('Enter')

@@ -21,7 +21,12 @@ import (
 )
 
 var searchDirectory = core.Domain.Query(`SELECT ` + core.AccountColumns + ` FROM id_account WHERE organisation = ? AND state = 'active'
-	AND (email LIKE ? ESCAPE '\' OR lower(name) LIKE ? ESCAPE '\') ORDER BY email LIMIT ?`)
+	AND (email LIKE ? ESCAPE '\' OR replace(replace(lower(name), ' ', ''), '` + ideographicSpace + `', '') LIKE ? ESCAPE '\') ORDER BY email LIMIT ?`)
+
+const ideographicSpace = "\u3000"
+
+// Names are compared without spaces, because Japanese names are written with and without one.
+var spaceRemover = strings.NewReplacer(" ", "", ideographicSpace, "")
 
 // Service lets the members of an organisation find each other, and the accounts of peers.
 type Service struct {
@@ -70,9 +75,10 @@ func (d *Service) search(ctx context.Context, organisation, text string, limit i
 		}
 		pattern := search.EscapeLike.Replace(strings.ToLower(strings.TrimSpace(text)))
 		if rules.SignUp == policy.Open { // anyone can become a member, so members cannot list each other
-			return store.All(tx, searchDirectory, []any{organisation, pattern, "", limit}, core.ScanAccount)
+			const matchNoName = " "
+			return store.All(tx, searchDirectory, []any{organisation, pattern, matchNoName, limit}, core.ScanAccount)
 		}
-		return store.All(tx, searchDirectory, []any{organisation, "%" + pattern + "%", "%" + pattern + "%", limit}, core.ScanAccount)
+		return store.All(tx, searchDirectory, []any{organisation, "%" + pattern + "%", "%" + spaceRemover.Replace(pattern) + "%", limit}, core.ScanAccount)
 	})
 }
 
