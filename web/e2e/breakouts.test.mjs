@@ -58,5 +58,6 @@ test('a host assigns breakout rooms and moves participants while they are open (
   await awaitRoom(chie, 'Room 1')
   await awaitRoom(ben, 'Main room')
   await press(host, 'end-now')
+  await host.page.waitForSelector('[data-dialog=breakouts]', { state: 'hidden' })
   await awaitRoom(chie, 'Main room')
 })

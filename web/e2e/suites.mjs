@@ -47,6 +47,7 @@ export const suites = {
     'applock.test.mjs',
     'breakouts.test.mjs',
     'callarchive.test.mjs',
+    'callcontrols.test.mjs',
     'calls.test.mjs',
     'devices.test.mjs',
     'effects.test.mjs',

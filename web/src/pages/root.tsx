@@ -19,6 +19,7 @@ import { ConsentDialog } from './meeting/encryption/consentdialog';
 import { EndedScreen } from './meeting/ended/endedscreen';
 import { PreviewScreen } from './meeting/preview/previewscreen';
 import { RecordingsOverlay } from './meeting/recordings/recordingsoverlay';
+import { isArchived } from './meeting/screen/call';
 import { MeetingScreen } from './meeting/screen/screen';
 import type { ViewProps } from './meeting/viewprops';
 
@@ -63,7 +64,7 @@ export function Root({ app }: { app: App }): VNode {
   return (
     <>
       <ErrorBoundary>{hasShell && <Shell key={account.device} app={app} state={state} />}</ErrorBoundary>
-      <ErrorBoundary>{covered && !(inMeeting && route.framed) && <LockScreen account={app.account} inMeeting={inMeeting} />}</ErrorBoundary>
+      <ErrorBoundary>{covered && !(inMeeting && route.framed) && <LockScreen account={app.account} inMeeting={inMeeting} savesChat={isArchived(state)} />}</ErrorBoundary>
       <ErrorBoundary>{!covered && <PublicPage key={state.language} app={app} state={state} route={route} account={account} />}</ErrorBoundary>
       <Fragment key={getScreenKey(state)}>
         {(!covered || inMeeting) && (covered ? lockedLayers : layers).map((Layer) => Layer && <ErrorBoundary><Layer app={app} state={state} /></ErrorBoundary>)}

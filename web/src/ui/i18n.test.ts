@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { Failure } from '../lib/api';
-import { errorText, pickLanguage, setLanguage, t } from './i18n';
+import { describeSeries, errorText, pickLanguage, setLanguage, t } from './i18n';
 import { grantText } from './text/grants';
 import { m as messagingText } from './text/messaging';
 
@@ -67,4 +67,11 @@ test('an unknown server value is kept', () => {
   expect([grantText.value('kind', 'device'), grantText.value('kind', 'constructor')]).toEqual(['デバイス', 'constructor']);
   expect(grantText.has('constructor')).toBe(false);
   setLanguage('en');
+});
+
+test('a weekday series names the time zone of an organizer who is elsewhere', () => {
+  const series = { repeat: 'weekdays', lastAt: 0 } as const;
+  const { timeZone } = new Intl.DateTimeFormat().resolvedOptions();
+  expect(describeSeries({ ...series, timeZone: 'Antarctica/Troll' })).toContain('(Antarctica/Troll)');
+  expect(describeSeries({ ...series, timeZone })).not.toContain(timeZone);
 });

@@ -57,9 +57,10 @@ export function period({ at, minutes }: When): Text {
   return t('when', { day, from: clock(new Date(at)), to: clock(new Date(at + minutes * 60_000)) });
 }
 
-/** How a meeting repeats, and until when. */
-export function describeSeries({ repeat, lastAt }: NonNullable<Plan['series']>): Text {
-  return t('plan.series', { repeat: t(`plan.repeat.${repeat}`), day: new Date(lastAt).toLocaleDateString(language(), { dateStyle: 'long' }) });
+/** How a meeting repeats, and until when. Weekdays are those of the organizer's time zone. */
+export function describeSeries({ repeat, lastAt, timeZone }: NonNullable<Plan['series']>): Text {
+  const suffix = repeat === 'weekdays' && timeZone && timeZone !== new Intl.DateTimeFormat().resolvedOptions().timeZone ? ` (${timeZone})` : '';
+  return t('plan.series', { repeat: t(`plan.repeat.${repeat}`) + suffix, day: new Date(lastAt).toLocaleDateString(language(), { dateStyle: 'long' }) });
 }
 
 /** What the clock here is called on a day, for readers elsewhere. */

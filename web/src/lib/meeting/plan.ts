@@ -7,6 +7,6 @@ export interface Plan extends When {
   title: string;
   code: string;
   stored?: boolean; // by the server, for an account; otherwise by this browser
-  series?: { repeat: Recurrence; lastAt: number };
+  series?: { repeat: Recurrence; lastAt: number; timeZone?: string };
   invitation?: Omit<Invitation, 'meeting'>; // another account is the organizer
 }

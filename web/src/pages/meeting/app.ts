@@ -178,7 +178,7 @@ export class App {
     else if (token === '') void this.refuseApplicationRoom(room);
     void this.publishing.set('screen', false); // nothing on this page shows or ends it
     const wasOn = (source: 'microphone' | 'camera'): boolean => this.before[source] && !wasInputOff(room, source);
-    await Promise.all([this.publishing.set('microphone', wasOn('microphone')), this.publishing.set('camera', options.camera ?? wasOn('camera'))]);
+    await Promise.all([this.publishing.set('microphone', options.microphone ?? wasOn('microphone')), this.publishing.set('camera', options.camera ?? wasOn('camera'))]);
     await this.refreshDevices();
   }
 

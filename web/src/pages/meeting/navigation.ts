@@ -15,7 +15,7 @@ import { confirmLeaving } from './leave/confirmleaving';
 import { isOpenInOtherTab } from './othertabs';
 
 /** Overrides the user's last choice of sources. */
-export interface JoinOptions { readonly camera?: boolean }
+export interface JoinOptions { readonly camera?: boolean; readonly microphone?: boolean }
 
 interface NavigationContext extends ControllerContext {
   readonly media: LocalMedia;

@@ -112,14 +112,21 @@ function LockCard({ account, children }: { account: Account; children?: Componen
   );
 }
 
-/** In a meeting, it takes only the place of the navigation, and opens a dialog. */
-export function LockScreen({ account, inMeeting = false }: { account: Account; inMeeting?: boolean }): VNode | null {
+/** In a meeting, it is a banner and a button in place of the navigation. Both open a dialog. */
+export function LockScreen({ account, inMeeting = false, savesChat = false }: { account: Account; inMeeting?: boolean; savesChat?: boolean }): VNode | null {
   const { lock, user } = useStore(account.store);
   const title = t(lock === 'setup' ? 'lock.setup.title' : 'lock.title');
   useLayoutEffect(() => closeDialog, []);
   if (inMeeting) {
     const showCard = (): void => openDialog(<Dialog name="lock" title={title} initialFocus={['input']}><LockCard account={account} /></Dialog>);
-    return <nav class="shell-nav compact lock-rail" aria-label={title}><IconButton icon="lock" label={title} action="unlock" onClick={showCard} /></nav>;
+    return (
+      <>
+        <nav class="shell-nav compact lock-rail" aria-label={title}><IconButton icon="lock" label={title} action="unlock" onClick={showCard} /></nav>
+        <div class="lock-banner" role="status">
+          <button type="button" onClick={showCard}><strong>{title}</strong> {savesChat && t('lock.unsavedChat')}</button>
+        </div>
+      </>
+    );
   }
   return <LockPage account={account} title={title} isReloading={lock === 'locked' && user !== null} />;
 }

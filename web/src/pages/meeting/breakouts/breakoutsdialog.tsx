@@ -30,6 +30,10 @@ function OpenRooms({ app, state }: ViewProps): VNode {
   const placements = new Map<string, Placement>(state.people.filter(isPerson).map(({ id, name }) => [id, { id, name, room: state.breakout }]));
   for (const room of rooms) for (const { participant: id, name } of room.members) placements.set(id, { id, name, room: room.id });
   placements.delete(state.me);
+  const closeRooms = (): void => {
+    app.dialog('');
+    void app.closeBreakouts();
+  };
   return (
     <div class="stack">
       <ul class="breakouts">
@@ -50,7 +54,7 @@ function OpenRooms({ app, state }: ViewProps): VNode {
       <AnnouncementForm app={app} />
       <div class="row">
         <Button action="end-soon" onClick={() => void app.closeBreakouts(warningSeconds)}>{t('breakout.end.soon')}</Button>
-        <Button variant="danger" action="end-now" onClick={() => void app.closeBreakouts()}>{t('breakout.end')}</Button>
+        <Button variant="danger" action="end-now" onClick={closeRooms}>{t('breakout.end')}</Button>
       </div>
     </div>
   );

@@ -72,7 +72,7 @@ export class AccountSchedule {
   }
 }
 
-export function acceptMeeting({ room, title, code, at, minutes, repeat, lastAt, hostToken }: ScheduledMeeting): Plan {
+export function acceptMeeting({ room, title, code, at, minutes, repeat, lastAt, timeZone, hostToken }: ScheduledMeeting): Plan {
   if (hostToken) rememberOrganizerToken(room, hostToken);
-  return { room, title, code, at, minutes, stored: true, ...(repeat && { series: { repeat, lastAt } }) };
+  return { room, title, code, at, minutes, stored: true, ...(repeat && { series: { repeat, lastAt, timeZone } }) };
 }

@@ -54,7 +54,7 @@ export class Attendance {
   async join(link: string, camera?: boolean): Promise<void> {
     this.joining = true;
     this.scheduleRenewal();
-    await this.app.navigation.joinCall(link, { camera }).finally(() => { this.joining = false; });
+    await this.app.navigation.joinCall(link, { camera, microphone: true }).finally(() => { this.joining = false; });
     this.update();
   }
 

@@ -1,20 +1,23 @@
 import type { VNode } from 'preact';
 import type { Space } from '../../../lib/messaging/space';
-import { Button } from '../../../ui/components/button';
+import { Button, IconButton } from '../../../ui/components/button';
 import { c } from '../../../ui/text/calls';
 import { useMessaging, useSelector } from '../context';
 import { isReadOnly } from '../permissions';
 import { getPhone } from './phone';
 
-/** The button in the header of a conversation. */
+/** The buttons in the header of a conversation. */
 export function CallButton({ space }: { space: Space }): VNode | null {
   const phone = getPhone(useMessaging().client);
   const isActive = useSelector(() => phone.log.selectCalls((call) => call.spaceId === space.id && call.ownState && call.state?.active).length > 0);
   if (useSelector(() => isReadOnly(space))) return null;
   const label = c(isActive ? 'joinCall' : 'call');
   return (
-    <Button small class="msg-meet" variant={isActive ? 'primary' : undefined} icon="camera" action="start-meeting" aria-label={label} onClick={() => phone.start(space)}>
-      {label}
-    </Button>
+    <>
+      {!isActive && <IconButton icon="telephone" label={c('audioCall')} action="start-audio-call" onClick={() => void phone.start(space, false)} />}
+      <Button small class="msg-meet" variant={isActive ? 'primary' : undefined} icon="camera" action="start-meeting" aria-label={label} onClick={() => phone.start(space)}>
+        {label}
+      </Button>
+    </>
   );
 }

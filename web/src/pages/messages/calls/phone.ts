@@ -59,18 +59,18 @@ export class Phone {
   }
 
   /** Calls a space, or joins its active call. */
-  start(space: Space): Promise<void> {
+  start(space: Space, camera?: boolean): Promise<void> {
     if (this.attendance?.isInMeeting && this.attendance.call.spaceId === space.id) return this.join(this.attendance.call);
     return this.dial(space.id, false, async () => {
       const [{ room, link }] = await Promise.all([this.app.meetings.createShared(), retry(() => space.writer.fetchSendingKey())]);
       const state = await this.postCard(space, link);
       if (!state) {
         await this.client.send(space, { text: '', meeting: link });
-        return void this.app.navigation.joinCall(link);
+        return void this.app.navigation.joinCall(link, { camera, microphone: true });
       }
       const call = this.log.getCall(space.id, Number(state.sequence));
       call.offerState(state);
-      await this.enter(call, parseLink(await call.loadCard())?.room === room);
+      await this.enter(call, parseLink(await call.loadCard())?.room === room, camera);
     });
   }
 

@@ -1,5 +1,6 @@
 export default {
   call: 'Call',
+  audioCall: 'Audio call',
   joinCall: 'Join call',
   join: 'Join',
   return: 'Return',

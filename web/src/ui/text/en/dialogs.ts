@@ -1,4 +1,6 @@
 export default {
+  'device.blur.camera': 'Your background could not be hidden, so your camera is off.',
+  'device.blur.hint': 'Choose another background, or none, to use your camera.',
   'background.none': 'None',
   'background.blur': 'Blur',
   'background.office': 'Office',

@@ -14,5 +14,7 @@ export default {
   'shell.home.join.help': 'Use the link or the ten-digit code from your invitation.',
   'shell.home.empty': 'Scheduled meetings appear here.',
   'shell.return': 'Return to the meeting',
+  'shell.minimize': 'Minimize to a bar',
+  'shell.showVideo': 'Show video',
   'shell.move': 'Move to the next corner',
 };

@@ -2,6 +2,7 @@ import type english from '../en/calls';
 
 export default {
   call: '通話',
+  audioCall: '音声通話',
   joinCall: '通話に参加',
   join: '参加',
   return: '戻る',

@@ -1,6 +1,8 @@
 import type english from '../en/dialogs';
 
 export default {
+  'device.blur.camera': '背景を隠せなかったため、カメラを停止しました。',
+  'device.blur.hint': 'カメラを使うには、別の背景か「なし」を選んでください。',
   'background.none': 'なし',
   'background.blur': 'ぼかし',
   'background.office': 'オフィス',

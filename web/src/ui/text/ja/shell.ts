@@ -16,5 +16,7 @@ export default {
   'shell.home.join.help': '招待に記載されたリンクか 10 桁のコードを入力してください。',
   'shell.home.empty': '予約した会議がここに表示されます。',
   'shell.return': '会議に戻る',
+  'shell.minimize': 'バーに最小化',
+  'shell.showVideo': '映像を表示',
   'shell.move': '次の隅に移動',
 } satisfies typeof english;

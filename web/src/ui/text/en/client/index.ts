@@ -85,8 +85,6 @@ export default {
   'device.busy.camera': 'The camera is in use by another app.',
   'device.busy.screen': 'The screen could not be captured.',
   'device.busy.hint': 'Close the other app, then try again.',
-  'device.blur.camera': 'Your background could not be hidden, so your camera is off.',
-  'device.blur.hint': 'Choose another background, or none, to use your camera.',
   'device.fallback.microphone': 'The selected microphone could not be opened. Using another microphone.',
   'device.fallback.camera': 'The selected camera could not be opened. Using another camera.',
   'device.kept.microphone': 'The selected microphone could not be opened. Still using the current microphone.',
