@@ -172,10 +172,10 @@ var ne = class extends Error {
 	opened = /* @__PURE__ */ new Map();
 	opening = /* @__PURE__ */ new Map();
 	ended;
-	slow;
+	effects;
 	closings = 0;
-	constructor(e, t = () => {}) {
-		this.ended = e, this.slow = t;
+	constructor(e, t) {
+		this.ended = e, this.effects = t;
 	}
 	track(e) {
 		return this.opened.get(e)?.track ?? null;
@@ -193,11 +193,12 @@ var ne = class extends Error {
 	async open(e, t = !1) {
 		let n = this.begin(e), { device: r, problem: i } = await this.acquireDevice(e, t, n);
 		e === "camera" && await de(r);
-		let a = e === "camera" && ae() ? await this.blur(r, n) : {
+		let a = e === "microphone" && this.effects && await this.effects.processMicrophone(r, n), o = e === "camera" && ae() ? await this.blur(r, n) : {
 			track: r,
-			device: r
+			device: r,
+			...a
 		};
-		return e === "camera" && (a.track.contentHint = "motion"), this.keep(e, a, n), n.aborted ? "" : i;
+		return e === "camera" && (o.track.contentHint = "motion"), this.keep(e, o, n), n.aborted ? "" : i;
 	}
 	async openScreen() {
 		let e = this.begin("screen"), t = await se(() => navigator.mediaDevices.getDisplayMedia({
@@ -273,14 +274,14 @@ var ne = class extends Error {
 			device: e
 		};
 		if (t.aborted) return n;
-		let r = import("../../src/lib/blur/blur").then(async ({ blur: n }) => ({
+		let r = () => this.effects?.handleSlowBackground(), i = import("../../src/lib/blur/blur").then(async ({ blur: n }) => ({
 			device: e,
-			...await n(e, this.slow, t)
-		})), i = new Promise((r) => t.addEventListener("abort", () => {
+			...await n(e, r, t)
+		})), a = new Promise((r) => t.addEventListener("abort", () => {
 			e.stop(), r(n);
 		}));
 		try {
-			return await Promise.race([r, i]);
+			return await Promise.race([i, a]);
 		} catch (t) {
 			throw e.stop(), new ne("blur", t);
 		}
@@ -483,67 +484,76 @@ var w = () => new i("sealed", "malformed message"), xe = class {
 	end() {
 		if (this.left > 0) throw w();
 	}
-}, Se = (e) => e === "trust" || e === "outbox", Ce = (e) => `encrypted ${e}`;
-async function we(e, t) {
-	let n = [], r = JSON.stringify(t, (e, t) => t instanceof CryptoKey ? { $key: n.push(t) - 1 } : t instanceof Uint8Array ? { $bytes: S(new Uint8Array(t)) } : t), i = await crypto.subtle.generateKey({
+}, Se = [
+	"session",
+	"outbox",
+	"cache"
+], Ce = (e) => e === "trust" || e === "lock" || e === "outbox", we = (e) => `encrypted ${e}`;
+async function Te(e, t, n) {
+	let r = [], i = JSON.stringify(t, (e, t) => t instanceof CryptoKey ? { $key: r.push(t) - 1 } : t instanceof Uint8Array || t instanceof ArrayBuffer ? { $bytes: S(new Uint8Array(t)) } : t), a = n ?? await crypto.subtle.generateKey({
 		name: "AES-GCM",
 		length: 256
-	}, !1, ["encrypt", "decrypt"]), a = crypto.getRandomValues(/* @__PURE__ */ new Uint8Array(12));
+	}, !1, ["encrypt", "decrypt"]), o = crypto.getRandomValues(/* @__PURE__ */ new Uint8Array(12));
 	return {
-		key: i,
-		iv: a,
-		keys: n,
+		key: n ? void 0 : a,
+		iv: o,
+		keys: r,
 		data: await crypto.subtle.encrypt({
 			name: "AES-GCM",
-			iv: a,
+			iv: o,
 			additionalData: v(e)
-		}, i, v(r))
+		}, a, v(i))
 	};
 }
-async function Te(e, { key: t, iv: n, data: r, keys: i }) {
+async function Ee(e, { iv: t, data: n, keys: r }, i) {
+	if (!i) return;
 	let a = new TextDecoder().decode(await crypto.subtle.decrypt({
 		name: "AES-GCM",
-		iv: n,
+		iv: t,
 		additionalData: v(e)
-	}, t, r));
-	return JSON.parse(a, (e, t) => typeof t?.$key == "number" ? i[t.$key] : typeof t?.$bytes == "string" ? C(t.$bytes) : t);
+	}, i, n));
+	return JSON.parse(a, (e, t) => typeof t?.$key == "number" ? r[t.$key] : typeof t?.$bytes == "string" ? C(t.$bytes) : t);
 }
-function Ee(e) {
-	async function t(t) {
-		let n = await e.get(t);
-		if (Se(t)) return n;
-		n !== void 0 && await e.move(t, Ce(t), await we(t, n)).catch(() => void 0);
-		let r = await e.get(Ce(t));
-		return r ? Te(t, r).catch(() => void 0) : n && e.get(t);
+function De(e, t) {
+	let n = async (e) => Se.includes(e) ? t?.() : void 0;
+	async function r(t) {
+		let r = await n(t), i = await e.get(t);
+		if (Ce(t) && !r) return i;
+		i !== void 0 && await e.move(t, we(t), await Te(t, i, r)).catch(() => void 0);
+		let a = await e.get(we(t));
+		return a ? Ee(t, a, a.key ?? r ?? await n(t)).catch(() => void 0) : i && e.get(t);
 	}
 	return {
-		get: (e) => t(e),
-		put: async (t, n) => Se(t) ? e.write(t, n, []) : e.write(Ce(t), await we(t, n), [t]),
-		delete: (t) => e.write(t, void 0, [t, Ce(t)])
+		get: (e) => r(e),
+		put: async (t, r) => {
+			let i = await n(t);
+			return Ce(t) && !i ? e.write(t, r, [we(t)]) : e.write(we(t), await Te(t, r, i), [t]);
+		},
+		delete: (t) => e.write(t, void 0, [t, we(t)])
 	};
 }
 // src/lib/account/vault.ts
-var De = "account";
-async function Oe(e = "sotto") {
+var Oe = "account";
+async function ke(e = "sotto", t) {
 	try {
-		let t = indexedDB.open(e, 1);
-		return t.onupgradeneeded = () => t.result.createObjectStore(De), je(Ee(Ae(await ke(t))));
+		let n = indexedDB.open(e, 1);
+		return n.onupgradeneeded = () => n.result.createObjectStore(Oe), Me(De(je(await Ae(n)), t));
 	} catch {
-		return Me();
+		return Ne();
 	}
 }
-function ke(e) {
+function Ae(e) {
 	return new Promise((t, n) => {
 		e.onsuccess = () => t(e.result), e.onerror = () => n(e.error);
 	});
 }
-function Ae(e) {
+function je(e) {
 	let t = (t) => new Promise((n, r) => {
-		let i = e.transaction(De, "readwrite", { durability: "strict" });
-		t(i.objectStore(De)), i.oncomplete = () => n(), i.onabort = () => r(i.error);
+		let i = e.transaction(Oe, "readwrite", { durability: "strict" });
+		t(i.objectStore(Oe)), i.oncomplete = () => n(), i.onabort = () => r(i.error);
 	});
 	return {
-		get: (t) => ke(e.transaction(De).objectStore(De).get(t)),
+		get: (t) => Ae(e.transaction(Oe).objectStore(Oe).get(t)),
 		write: (e, n, r) => t((t) => {
 			n !== void 0 && t.put(n, e);
 			for (let e of r) t.delete(e);
@@ -556,8 +566,8 @@ function Ae(e) {
 		})
 	};
 }
-function je(e) {
-	let t = Me();
+function Me(e) {
+	let t = Ne();
 	return {
 		get: async (n) => await t.get(n) ?? e.get(n),
 		put: (n, r) => e.put(n, r).then(() => t.delete(n), () => t.put(n, r)),
@@ -566,7 +576,7 @@ function je(e) {
 		}
 	};
 }
-function Me() {
+function Ne() {
 	let e = {};
 	return {
 		get: async (t) => e[t],
@@ -580,12 +590,12 @@ function Me() {
 }
 Promise.resolve();
 // src/lib/meeting/entry.ts
-function Ne(e) {
+function Pe(e) {
 	let t = new URL("/ws", e);
 	return t.protocol = t.protocol.replace("http", "ws"), t.href;
 }
 // src/lib/meeting/permissions.ts
-var Pe = {
+var Fe = {
 	publish: [
 		"microphone",
 		"camera",
@@ -597,11 +607,11 @@ var Pe = {
 	readChat: !0,
 	data: !0
 };
-function Fe(e) {
+function Ie(e) {
 	try {
 		let t = atob((e.split(".")[1] ?? "").replace(/-/g, "+").replace(/_/g, "/")), { iss: n, room: r, name: i, permissions: a } = JSON.parse(new TextDecoder().decode(Uint8Array.from(t, (e) => e.charCodeAt(0))));
 		if (typeof n != "string" || !n.startsWith("ak_") || typeof r != "string") return null;
-		let o = a ?? Pe;
+		let o = a ?? Fe;
 		return {
 			room: r,
 			name: typeof i == "string" ? i : "",
@@ -615,13 +625,13 @@ function Fe(e) {
 		return null;
 	}
 }
-function Ie({ application: e }, t) {
+function Le({ application: e }, t) {
 	if (!e) return !0;
 	let { permissions: n } = e;
 	return !!(t === "subscribe" || t === "chat" || t === "readChat" ? n[t] : n.publish?.includes(t));
 }
 // src/lib/meeting/publishing.ts
-var Le = 5e3, Re = class {
+var Re = 5e3, ze = class {
 	store;
 	media;
 	failed;
@@ -647,10 +657,10 @@ var Le = 5e3, Re = class {
 			...this.video("camera"),
 			muted: !e.camera.on
 		}];
-		return this.media.track("screen") && t.push(this.video("screen")), this.media.track("screen-audio") && t.push({ source: "screen-audio" }), t.filter(({ source: e }) => Ie(this.store.get(), e));
+		return this.media.track("screen") && t.push(this.video("screen")), this.media.track("screen-audio") && t.push({ source: "screen-audio" }), t.filter(({ source: e }) => Le(this.store.get(), e));
 	}
 	applyToken(e) {
-		let t = Fe(e);
+		let t = Ie(e);
 		(t || this.store.get().application) && this.store.dispatch({
 			type: "application",
 			claims: t
@@ -659,7 +669,7 @@ var Le = 5e3, Re = class {
 			"microphone",
 			"camera",
 			"screen"
-		]) Ie(this.store.get(), e) || (this.set(e, !1), this.after(e, async () => this.media.close(e)));
+		]) Le(this.store.get(), e) || (this.set(e, !1), this.after(e, async () => this.media.close(e)));
 	}
 	attach(e, t, n) {
 		this.session = e, this.ids.clear(), this.told.clear();
@@ -681,7 +691,7 @@ var Le = 5e3, Re = class {
 		return e === "camera" ? this.mode : "";
 	}
 	set(e, t) {
-		return t && !Ie(this.store.get(), e) ? Promise.resolve() : (this.own(e, t ? {
+		return t && !Le(this.store.get(), e) ? Promise.resolve() : (this.own(e, t ? {
 			on: t,
 			problem: ""
 		} : { on: t }), this.obey(e), e === "camera" && !t && this.media.giveUp(e), this.settle(e));
@@ -703,7 +713,7 @@ var Le = 5e3, Re = class {
 			this.ids.delete(e), t && this.session?.unpublish([t]).catch(() => void 0);
 			return;
 		}
-		let t = e === "microphone" && this.store.get().own.microphone.on && performance.now() - this.microphoneReplacedAt > Le;
+		let t = e === "microphone" && this.store.get().own.microphone.on && performance.now() - this.microphoneReplacedAt > Re;
 		t && (this.microphoneReplacedAt = performance.now()), await this.set(e, t);
 	}
 	mutedByOther(e) {
@@ -737,7 +747,7 @@ var Le = 5e3, Re = class {
 	async startScreen() {
 		if (!this.media.track("screen") && !await this.open("screen") || !this.session || this.ids.has("screen")) return;
 		let e = [this.video("screen")];
-		this.media.track("screen-audio") && Ie(this.store.get(), "screen-audio") && e.push({ source: "screen-audio" }), await this.publish(e), this.ids.has("screen") || (this.own("screen", { on: !1 }), await this.stopScreen());
+		this.media.track("screen-audio") && Le(this.store.get(), "screen-audio") && e.push({ source: "screen-audio" }), await this.publish(e), this.ids.has("screen") || (this.own("screen", { on: !1 }), await this.stopScreen());
 	}
 	async stopScreen() {
 		this.media.close("screen"), this.media.close("screen-audio");
@@ -810,17 +820,75 @@ var Le = 5e3, Re = class {
 		let { closings: n } = this.media, r = (this.chains.get(e) ?? Promise.resolve()).then(() => n === this.media.closings ? t() : void 0).catch((t) => _(e, String(t)));
 		return this.chains.set(e, r), r;
 	}
-}, ze = v("sotto1"), Be = {
+}, Be = 3e4, Ve = 12e4, He = class {
+	self;
+	kind;
+	requestedUntil = -Infinity;
+	admitted = null;
+	constructor(e, t) {
+		this.self = e, this.kind = t;
+	}
+	get isClaimed() {
+		return this.admitted !== null;
+	}
+	grant(e, t = Be) {
+		this.requestedUntil = e + t;
+	}
+	cancel() {
+		this.requestedUntil = -Infinity;
+	}
+	noteLeft(e, t = !1) {
+		this.admitted?.participant === e && (this.admitted = null, t && this.grant(performance.now(), Ve));
+	}
+	admit(e, t) {
+		return e.connector?.admittedBy !== this.self || e.connector.kind !== this.kind ? !1 : this.admitted?.participant === e.participant ? this.admitted.connector?.key === e.connector.key : t > this.requestedUntil ? !1 : (this.cancel(), this.admitted = e, !0);
+	}
+}, Ue = {
+	admit: 6e4,
+	dial: 18e4
+}, We = class {
+	self;
+	consents = /* @__PURE__ */ new Map();
+	resumableUntil = /* @__PURE__ */ new Map();
+	constructor(e) {
+		this.self = e;
+	}
+	grant(e, t, n, r = "telephone") {
+		if (this.consents.has(e)) return;
+		let i = new He(this.self, r);
+		i.grant(t, n), this.consents.set(e, i);
+	}
+	cancel(e) {
+		this.consents.get(e)?.isClaimed === !1 && this.consents.delete(e);
+	}
+	noteLeft(e) {
+		for (let t of this.consents.values()) t.noteLeft(e);
+	}
+	noteEpoch(e, t) {
+		for (let [e, n] of this.resumableUntil) this.resumableUntil.set(e, Math.min(n, t + Ue.admit));
+		for (let { connector: t } of e) t?.kind === "telephone" && t.admittedBy === this.self && this.resumableUntil.set(t.key, Infinity);
+	}
+	admit(e, t) {
+		let { connector: n } = e;
+		return this.consents.get(n?.admission ?? "")?.admit(e, t) ? !0 : n?.kind === "telephone" && n.admittedBy === this.self && t <= (this.resumableUntil.get(n.key) ?? -Infinity);
+	}
+};
+// src/lib/meeting/admissions.ts
+function Ge(e, t) {
+	return e.type === "dial" ? [[[e.call, "telephone"]], Ue.dial] : e.type !== "admit" || !e.connectors || e.refuse ? [[], 0] : [t.filter((t) => (t.telephone || t.connector) && e.knocks?.includes(t.knock)).map((e) => [e.knock, e.telephone ? "telephone" : "streaming"]), Ue.admit];
+}
+// src/lib/e2ee/format.ts
+var Ke = v("sotto1"), qe = {
 	"": 0,
 	required: 1,
 	"zero-trust": 3
-}, Ve = 4096, He = 64, Ue = 320, We = ["viewers"];
-function Ge({ room: e, pin: t, epochOffset: n }) {
-	return y(ze, b(Be[t], 1), b(n, 4), crypto.getRandomValues(/* @__PURE__ */ new Uint8Array(16)), v(e));
+}, Je = 4096, Ye = 64, Xe = 320, Ze = ["viewers"];
+function Qe({ room: e, pin: t, epochOffset: n }) {
+	return y(Ke, b(qe[t], 1), b(n, 4), crypto.getRandomValues(/* @__PURE__ */ new Uint8Array(16)), v(e));
 }
-function Ke(e) {
-	let t = new xe(e), n = t.take(ze.length), r = t.integer(1), i = Object.keys(Be).find((e) => Be[e] === r);
-	if (!x(n, ze) || i === void 0) throw Error("e2ee: unknown kind of group");
+function $e(e) {
+	let t = new xe(e), n = t.take(Ke.length), r = t.integer(1), i = Object.keys(qe).find((e) => qe[e] === r);
+	if (!x(n, Ke) || i === void 0) throw Error("e2ee: unknown kind of group");
 	let a = t.integer(4);
 	return t.take(16), {
 		pin: i,
@@ -828,45 +896,45 @@ function Ke(e) {
 		room: new TextDecoder().decode(t.take(t.left))
 	};
 }
-function qe(e) {
+function et(e) {
 	let t = JSON.parse(new TextDecoder("utf-8", { fatal: !0 }).decode(e));
 	if (typeof t != "object" || !t) throw Error("e2ee: not a JSON object");
 	return t;
 }
-function Je(e) {
+function tt(e) {
 	return e.replace(/[^\P{Cc}\n\t]|[\u202a-\u202e\u2066-\u2069]/gu, "").replace(/(\p{M}{8})\p{M}+/gu, "$1");
 }
-var Ye = (e) => [...Je(e).replace(/[\n\t]/g, " ")].slice(0, He).join("");
-function Xe({ participant: e, name: t }, n = null) {
+var nt = (e) => [...tt(e).replace(/[\n\t]/g, " ")].slice(0, Ye).join("");
+function rt({ participant: e, name: t }, n = null) {
 	let r = v(JSON.stringify({
 		participant: e,
 		name: t,
-		features: We,
+		features: Ze,
 		...n && { identity: n }
 	}));
-	return n && r.length > Ve ? Xe({
+	return n && r.length > Je ? rt({
 		participant: e,
 		name: t
 	}) : r;
 }
-function Ze(e) {
-	if (e.length > Ve) throw Error("e2ee: the credential is too large");
-	let { participant: t, name: n } = qe(e);
+function it(e) {
+	if (e.length > Je) throw Error("e2ee: the credential is too large");
+	let { participant: t, name: n } = et(e);
 	if (typeof t != "string" || t === "" || typeof n != "string") throw Error("e2ee: malformed credential");
 	return {
 		participant: t,
-		name: Ye(n)
+		name: nt(n)
 	};
 }
-function Qe({ credential: e }, t) {
-	let { features: n } = qe(e);
+function at({ credential: e }, t) {
+	let { features: n } = et(e);
 	return Array.isArray(n) && n.includes(t);
 }
-function $e({ credential: e, signatureKey: t }) {
-	let n = Ze(e), { connector: r, admittedBy: i, admission: a, destination: o } = qe(e);
+function ot({ credential: e, signatureKey: t }) {
+	let n = it(e), { connector: r, admittedBy: i, admission: a, destination: o } = et(e);
 	if (r === void 0) return n;
 	if (typeof r != "string" || r === "" || typeof i != "string" || i === "") throw Error("e2ee: malformed credential");
-	let s = (r === "telephone" || r === "streaming" && o === void 0) && { admission: typeof a == "string" ? a : "" }, c = r === "streaming" && typeof o == "string" && { destination: Je(o).slice(0, Ue) };
+	let s = (r === "telephone" || r === "streaming" && o === void 0) && { admission: typeof a == "string" ? a : "" }, c = r === "streaming" && typeof o == "string" && { destination: tt(o).slice(0, Xe) };
 	return {
 		...n,
 		connector: {
@@ -878,22 +946,27 @@ function $e({ credential: e, signatureKey: t }) {
 		}
 	};
 }
-function et(e) {
+function st(e) {
 	let t = new xe(e);
 	return Array.from({ length: 6 }, () => String(t.integer(5) % 1e5).padStart(5, "0")).join(" ");
 }
 // src/lib/e2ee/plainsession.ts
-var tt = [
+var ct = [
 	"microphone",
 	"camera",
 	"screen",
 	"screen-audio"
 ];
-function nt(e) {
+function lt(e) {
 	let t = { ...e };
 	return delete t.sealed, t;
 }
-var rt = class {
+var ut = class {
+	cipher = {
+		sealObject: () => this.maySend ? Promise.resolve("") : Promise.reject(new i("e2ee_consent")),
+		openObject: async () => null,
+		acceptsPlaintext: async () => !0
+	};
 	consent;
 	send;
 	constructor(e, t) {
@@ -907,31 +980,37 @@ var rt = class {
 		this.consent.onChange(() => {
 			if (n !== this.maySend) {
 				n = this.maySend;
-				for (let e of tt) t(e).catch((t) => _(e, String(t)));
+				for (let e of ct) t(e).catch((t) => _(e, String(t)));
 			}
 		}), this.consent.requirePlaintext([e]), this.consent.require("uncertified", []);
 	}
 	async request(e, t) {
-		if ((e === "chat" || e === "chat.edit" || e === "caption") && !this.maySend) throw new i("e2ee_consent");
+		if ([
+			"chat",
+			"chat.edit",
+			"caption",
+			"poll.create",
+			"poll.vote"
+		].includes(e) && !this.maySend) throw new i("e2ee_consent");
 		let n = await this.send(e, t);
 		return e === "history" ? {
 			...n,
-			lines: n.lines.map(nt)
+			lines: n.lines.map(lt)
 		} : n;
 	}
 	receive(e, t) {
-		t(e.type === "chat" || e.type === "chatEdited" || e.type === "caption" ? nt(e) : e);
+		t(e.type === "chat" || e.type === "chatEdited" || e.type === "caption" ? lt(e) : e);
 	}
-}, it = {
+}, dt = {
 	pending: [],
 	declined: !1,
 	confirming: "",
 	adding: null
-}, at = 3e4, ot = {
+}, ft = 3e4, pt = {
 	topic: "plaintext",
 	id: "",
 	name: ""
-}, st = ({ topic: e, id: t }) => `${e} ${t}`, ct = class {
+}, mt = ({ topic: e, id: t }) => `${e} ${t}`, ht = class {
 	store;
 	asksUser;
 	reasons = [];
@@ -948,7 +1027,7 @@ var rt = class {
 		return this.listPending().length > 0;
 	}
 	get allowsPlaintext() {
-		return this.agreed.has(st(ot)) && !this.holds;
+		return this.agreed.has(mt(pt)) && !this.holds;
 	}
 	onChange(e) {
 		this.listener = e;
@@ -957,9 +1036,9 @@ var rt = class {
 		this.replaceReasons(e, t), this.publish();
 	}
 	requirePlaintext(e) {
-		this.replaceReasons("plaintext", e ? [ot] : []);
+		this.replaceReasons("plaintext", e ? [pt] : []);
 		let t = e?.filter((e) => performance.now() < (this.expected.get(e) ?? 0)) ?? [];
-		e && (this.agreedAtJoin || t.length > 0) && this.agreed.add(st(ot));
+		e && (this.agreedAtJoin || t.length > 0) && this.agreed.add(mt(pt));
 		for (let e of t) this.expected.delete(e);
 		this.agreedAtJoin = !1, this.publish();
 	}
@@ -967,12 +1046,12 @@ var rt = class {
 		this.agreedAtJoin = e;
 	}
 	agree(e) {
-		let { adding: t } = this.store.get().consent, n = new Set([...this.reasons, ...t ? [t] : []].map(st));
-		for (let t of e.map(st)) n.has(t) && this.agreed.add(t);
+		let { adding: t } = this.store.get().consent, n = new Set([...this.reasons, ...t ? [t] : []].map(mt));
+		for (let t of e.map(mt)) n.has(t) && this.agreed.add(t);
 		t && this.hasAgreed(t) && this.endAsking(), this.publish();
 	}
 	hasAgreed(e) {
-		return !this.asksUser || this.agreed.has(st(e));
+		return !this.asksUser || this.agreed.has(mt(e));
 	}
 	askToAdd(e, t) {
 		this.onDecline = t, this.store.get().consent.adding || this.store.dispatch({
@@ -995,14 +1074,14 @@ var rt = class {
 			set: { declined: e && this.holds }
 		});
 	}
-	expectFallback(e, t = at) {
+	expectFallback(e, t = ft) {
 		this.expected.set(e, performance.now() + t);
 	}
 	cancelFallback(e) {
 		this.expected.delete(e);
 	}
-	async confirmFallback(e, t = at, n = "") {
-		return this.answerConfirmation(!1), !this.asksUser || this.agreed.has(st(ot)) ? !0 : (this.store.dispatch({
+	async confirmFallback(e, t = ft, n = "") {
+		return this.answerConfirmation(!1), !this.asksUser || this.agreed.has(mt(pt)) ? !0 : (this.store.dispatch({
 			type: "consent",
 			set: {
 				confirming: e,
@@ -1010,7 +1089,7 @@ var rt = class {
 			}
 		}), await new Promise((e) => {
 			this.answer = e;
-		}) ? (this.agree([ot]), this.expectFallback(e, t), !0) : !1);
+		}) ? (this.agree([pt]), this.expectFallback(e, t), !0) : !1);
 	}
 	answerConfirmation(e) {
 		this.answer && (this.answer(e), this.answer = null, this.store.dispatch({
@@ -1027,14 +1106,14 @@ var rt = class {
 			id: t,
 			name: n
 		}))];
-		let n = new Set(this.reasons.map(st));
-		if (n.has(st(ot)) || this.agreed.delete(st(ot)), !this.asksUser) for (let e of n) this.agreed.add(e);
+		let n = new Set(this.reasons.map(mt));
+		if (n.has(mt(pt)) || this.agreed.delete(mt(pt)), !this.asksUser) for (let e of n) this.agreed.add(e);
 	}
 	listPending() {
-		return this.reasons.filter((e) => !this.agreed.has(st(e)));
+		return this.reasons.filter((e) => !this.agreed.has(mt(e)));
 	}
 	publish() {
-		let { consent: e } = this.store.get(), t = new Set(e.pending.map(st)), n = this.listPending(), r = n.some((e) => !t.has(st(e)));
+		let { consent: e } = this.store.get(), t = new Set(e.pending.map(mt)), n = this.listPending(), r = n.some((e) => !t.has(mt(e)));
 		(r || n.length !== t.size) && this.store.dispatch({
 			type: "consent",
 			set: {
@@ -1043,30 +1122,30 @@ var rt = class {
 			}
 		}), this.listener();
 	}
-}, lt = ({ state: e }) => e === "dialing" || e === "ringing";
-function ut(e, t, n) {
-	return [...e.filter((e) => lt(e) || e.number !== n), {
+}, gt = ({ state: e }) => e === "dialing" || e === "ringing";
+function _t(e, t, n) {
+	return [...e.filter((e) => gt(e) || e.number !== n), {
 		call: t,
 		number: n,
 		state: "dialing"
 	}];
 }
-function dt(e, { call: t, state: n }) {
-	return e.flatMap((e) => e.call !== t || !lt(e) ? [e] : n === "answered" || n === "canceled" ? [] : [{
+function vt(e, { call: t, state: n }) {
+	return e.flatMap((e) => e.call !== t || !gt(e) ? [e] : n === "answered" || n === "canceled" ? [] : [{
 		...e,
 		state: n
 	}]);
 }
 // src/lib/e2ee/status.ts
-var ft = [
+var yt = [
 	"",
 	"required",
 	"zero-trust"
-], pt = (e, t) => ft.indexOf(e) < ft.indexOf(t), mt = (e, t) => pt(e, t) ? t : e;
-function ht({ policy: e, zeroTrust: t }) {
+], bt = (e, t) => yt.indexOf(e) < yt.indexOf(t), xt = (e, t) => bt(e, t) ? t : e;
+function St({ policy: e, zeroTrust: t }) {
 	return e === "required" ? t ? "zero-trust" : "required" : "";
 }
-var gt = {
+var Ct = {
 	mode: "starting",
 	policy: "preferred",
 	pin: "",
@@ -1080,20 +1159,20 @@ var gt = {
 	alarms: [],
 	alarmCounts: {},
 	keyHolders: []
-}, _t = ({ connector: e }) => e?.admission !== void 0 && e.kind !== "streaming", vt = [
+}, wt = ({ connector: e }) => e?.admission !== void 0 && e.kind !== "streaming", Tt = [
 	"recorder",
 	"telephone",
 	"streaming",
 	"viewers"
-], yt = (e) => vt.find((t) => t === e) ?? "unknown", bt = ({ connector: e }) => e ? yt(e.kind) : null;
-function xt(e, t) {
+], Et = (e) => Tt.find((t) => t === e) ?? "unknown", Dt = ({ connector: e }) => e ? Et(e.kind) : null;
+function Ot(e, t) {
 	return e?.identity?.state === "verified" ? e.identity.name : t;
 }
-function St(e, t) {
+function kt(e, t) {
 	if ("set" in t) return {
 		...e,
 		...t.set,
-		pin: mt(e.pin, t.set.pin ?? "")
+		pin: xt(e.pin, t.set.pin ?? "")
 	};
 	if ("log" in t) return {
 		...e,
@@ -1109,7 +1188,7 @@ function St(e, t) {
 		}
 	};
 }
-function Ct(e) {
+function At(e) {
 	return { set: e ? {
 		mode: "unsupported",
 		policy: e.policy
@@ -1120,65 +1199,65 @@ function Ct(e) {
 	} };
 }
 // src/lib/meeting/rows.ts
-function wt(e) {
+function jt(e) {
 	return typeof e?.id == "string" && typeof e.name == "string" && Array.isArray(e.tracks) && e.tracks.every((e) => typeof e?.id == "string");
 }
-var Tt = (e) => Array.isArray(e) ? e.filter(wt) : [], Et = (e) => e.replace(/[\p{Default_Ignorable_Code_Point}\p{Z}\p{C}\p{M}\u2800]/gu, ""), Dt = (...e) => e.map(Ye).find((e) => Et(e) !== "")?.trim() ?? "";
-function Ot(e, t, n) {
+var Mt = (e) => Array.isArray(e) ? e.filter(jt) : [], Nt = (e) => e.replace(/[\p{Default_Ignorable_Code_Point}\p{Z}\p{C}\p{M}\u2800]/gu, ""), Pt = (...e) => e.map(nt).find((e) => Nt(e) !== "")?.trim() ?? "";
+function Ft(e, t, n) {
 	let { participant: r, name: i, connector: a, presence: o } = e;
 	return {
 		id: r,
-		name: Dt(xt(n === "encrypted" ? e : void 0, t?.name ?? ""), i),
-		kind: a ? yt(a.kind) : "person",
+		name: Pt(Ot(n === "encrypted" ? e : void 0, t?.name ?? ""), i),
+		kind: a ? Et(a.kind) : "person",
 		presence: o,
 		keyHolder: e,
 		...t && { entry: t }
 	};
 }
-function kt(e) {
+function It(e) {
 	let t = e.broadcast ? "viewers" : e.connector || e.telephone && "telephone";
 	return {
 		id: e.id,
-		name: Dt(e.name),
-		kind: t ? yt(t) : "person",
+		name: Pt(e.name),
+		kind: t ? Et(t) : "person",
 		presence: "here",
 		entry: e
 	};
 }
-var At = /* @__PURE__ */ new WeakMap();
-function jt({ people: e, encryption: { keyHolders: t, mode: n } }) {
-	let r = At.get(e);
+var Lt = /* @__PURE__ */ new WeakMap();
+function Rt({ people: e, encryption: { keyHolders: t, mode: n } }) {
+	let r = Lt.get(e);
 	if (r?.keyHolders === t && r.mode === n) return r.rows;
-	let i = new Map(e.map((e) => [e.id, kt(e)]));
-	for (let e of t) i.set(e.participant, Ot(e, i.get(e.participant)?.entry, n));
+	let i = new Map(e.map((e) => [e.id, It(e)]));
+	for (let e of t) i.set(e.participant, Ft(e, i.get(e.participant)?.entry, n));
 	let a = [...i.values()];
-	return At.set(e, {
+	return Lt.set(e, {
 		keyHolders: t,
 		mode: n,
 		rows: a
 	}), a;
 }
-var Mt = ({ kind: e }) => e === "person" || e === "telephone", Nt = 4, Pt = {
+var zt = ({ kind: e }) => e === "person" || e === "telephone", Bt = 4, Vt = {
 	on: !1,
 	busy: !1,
 	problem: "",
 	track: ""
-}, Ft = {
+}, Ht = {
 	unrecorded: [],
 	recorderLost: !1,
 	recordingLacksKey: !1
-}, It = {
+}, Ut = {
 	active: !1,
 	since: 0,
 	by: ""
-}, Lt = {
+}, Wt = {
 	lobby: !1,
 	locked: !1
-}, Rt = {
+}, Gt = {
 	rooms: [],
 	endsAt: 0
 };
-function zt(e, t, n = u) {
+function Kt(e, t, n = u) {
 	return {
 		screen: "start",
 		page: "mine",
@@ -1207,29 +1286,29 @@ function zt(e, t, n = u) {
 		slots: [],
 		speaker: "",
 		spoke: "",
-		encryption: gt,
-		consent: it,
+		encryption: Ct,
+		consent: dt,
 		application: null,
-		recording: It,
-		...Ft,
+		recording: Ut,
+		...Ht,
 		canRecord: !1,
 		recordingBusy: !1,
-		door: Lt,
+		door: Wt,
 		guard: null,
 		knocks: [],
 		dialIn: {},
 		calls: [],
 		own: {
-			microphone: Pt,
-			camera: Pt,
-			screen: Pt
+			microphone: Vt,
+			camera: Vt,
+			screen: Vt
 		},
 		link: "joining",
 		media: "connecting",
 		receivers: 0,
 		soundBlocked: !1,
 		interruptedStream: "",
-		breakouts: Rt,
+		breakouts: Gt,
 		breakout: "",
 		reactions: [],
 		captionsIn: "",
@@ -1251,15 +1330,15 @@ function zt(e, t, n = u) {
 		language: t
 	};
 }
-function Bt(e, t) {
+function qt(e, t) {
 	switch (t.type) {
 		case "start": return {
-			...zt(e.name, e.language, e.look),
+			...Kt(e.name, e.language, e.look),
 			needsOwner: e.needsOwner,
 			devices: e.devices
 		};
 		case "preview": return {
-			...zt(e.name, e.language, e.look),
+			...Kt(e.name, e.language, e.look),
 			screen: "preview",
 			room: t.room,
 			linkedRoom: t.room,
@@ -1267,10 +1346,10 @@ function Bt(e, t) {
 			devices: e.devices,
 			own: {
 				...e.own,
-				screen: Pt
+				screen: Vt
 			},
 			encryption: {
-				...gt,
+				...Ct,
 				pin: t.pin ?? ""
 			}
 		};
@@ -1289,20 +1368,20 @@ function Bt(e, t) {
 		};
 		case "dialing": return {
 			...e,
-			calls: ut(e.calls, t.call, t.number)
+			calls: _t(e.calls, t.call, t.number)
 		};
 		case "callDismissed": return {
 			...e,
 			calls: e.calls.filter((e) => e.call !== t.call)
 		};
 		case "messages": return {
-			...zt(e.name, e.language, e.look),
+			...Kt(e.name, e.language, e.look),
 			screen: "messages",
 			devices: e.devices,
 			notices: e.notices
 		};
 		case "account": return {
-			...zt(e.name, e.language),
+			...Kt(e.name, e.language),
 			screen: "account",
 			page: t.page,
 			devices: e.devices
@@ -1334,13 +1413,14 @@ function Bt(e, t) {
 			code: t.plan?.code ?? e.code
 		} : e;
 		case "hostTokens":
-		case "shareOrigin": return { ...e };
+		case "shareOrigin":
+		case "invitations": return { ...e };
 		case "planned": return {
 			...e,
 			planned: t.plan
 		};
 		case "over": return {
-			...zt(e.name, e.language, e.look),
+			...Kt(e.name, e.language, e.look),
 			screen: "over",
 			over: t.over,
 			problem: t.code ?? "",
@@ -1349,11 +1429,11 @@ function Bt(e, t) {
 			devices: e.devices,
 			own: {
 				...e.own,
-				screen: Pt
+				screen: Vt
 			},
 			needsOwner: e.needsOwner,
 			encryption: {
-				...gt,
+				...Ct,
 				pin: e.encryption.pin
 			}
 		};
@@ -1371,12 +1451,12 @@ function Bt(e, t) {
 				}
 			}
 		};
-		case "joined": return Wt(e, t.reply);
-		case "event": return Gt(e, t.event);
+		case "joined": return Zt(e, t.reply);
+		case "event": return Qt(e, t.event);
 		case "encryption": {
-			let n = St(e.encryption, t.update);
+			let n = kt(e.encryption, t.update);
 			return n.mode === "encrypted" && e.encryption.mode !== "encrypted" ? {
-				...Ut(e),
+				...Xt(e),
 				encryption: n
 			} : n === e.encryption ? e : {
 				...e,
@@ -1438,7 +1518,7 @@ function Bt(e, t) {
 				...t.set
 			}
 		};
-		case "panel": return t.panel === "chat" && !Ie(e, "readChat") ? e : t.panel === "chat" ? {
+		case "panel": return t.panel === "chat" && !Le(e, "readChat") ? e : t.panel === "chat" ? {
 			...e,
 			panel: t.panel,
 			confirming: "",
@@ -1452,7 +1532,7 @@ function Bt(e, t) {
 		};
 		case "history": return {
 			...e,
-			chat: qt(e.chat, t.lines)
+			chat: en(e.chat, t.lines)
 		};
 		case "edit": return {
 			...e,
@@ -1484,7 +1564,7 @@ function Bt(e, t) {
 		};
 		case "notice": return {
 			...e,
-			notices: Vt(e.notices, t.notice)
+			notices: Jt(e.notices, t.notice)
 		};
 		case "noticeGone": return {
 			...e,
@@ -1496,20 +1576,20 @@ function Bt(e, t) {
 		};
 	}
 }
-function Vt(e, t) {
+function Jt(e, t) {
 	if (e.some((e) => e.id === t.id)) return e.map((e) => e.id === t.id ? t : e);
-	let n = e.length < Nt ? void 0 : e.find((e) => e.tone !== "member") ?? (t.tone === "member" ? e[0] : void 0);
+	let n = e.length < Bt ? void 0 : e.find((e) => e.tone !== "member") ?? (t.tone === "member" ? e[0] : void 0);
 	return [...e.filter((e) => e !== n), t];
 }
-var Ht = (e) => Array.isArray(e?.rooms) ? e : Rt;
-function Ut(e) {
+var Yt = (e) => Array.isArray(e?.rooms) ? e : Gt;
+function Xt(e) {
 	return {
 		...e,
 		captions: e.captions.filter((e) => e.sealed),
 		notices: e.notices.filter((e) => e.tone !== "chat")
 	};
 }
-function Wt(e, t) {
+function Zt(e, t) {
 	let n = (e) => t.tracks.find((t) => t.source === e)?.track ?? "", r = {
 		microphone: {
 			...e.own.microphone,
@@ -1534,27 +1614,27 @@ function Wt(e, t) {
 		room: t.room,
 		me: t.participant,
 		role: t.role,
-		people: Tt(t.roster),
+		people: Mt(t.roster),
 		slots: [],
 		speaker: "",
 		spoke: "",
 		quality: {},
 		own: r,
-		recording: t.recording ?? It,
-		...Ft,
+		recording: t.recording ?? Ut,
+		...Ht,
 		canRecord: t.canRecord ?? !1,
 		recordingBusy: !1,
-		door: t.door ?? Lt,
+		door: t.door ?? Wt,
 		guard: t.guard ?? null,
 		knocks: t.knocks ?? [],
-		breakouts: Ht(t.breakouts),
+		breakouts: Yt(t.breakouts),
 		breakout: "",
 		calls: [],
 		reactions: [],
 		captions: [],
 		mine: [...e.mine, t.participant],
 		encryption: {
-			...gt,
+			...Ct,
 			pin: e.encryption.pin,
 			log: e.encryption.log,
 			alarms: e.encryption.alarms,
@@ -1562,18 +1642,18 @@ function Wt(e, t) {
 		}
 	};
 }
-function Gt(e, t) {
+function Qt(e, t) {
 	switch (t.type) {
-		case "joined": return wt(t.participant) ? Yt({
+		case "joined": return jt(t.participant) ? nn({
 			...e,
 			people: [...e.people.filter((e) => e.id !== t.participant.id), t.participant]
 		}, t.resumed ? void 0 : t.participant, !0) : e;
-		case "updated": return wt(t.participant) ? {
+		case "updated": return jt(t.participant) ? {
 			...e,
 			people: e.people.map((e) => e.id === t.participant.id ? t.participant : e)
 		} : e;
 		case "left": return {
-			...Yt(e, t.resuming ? void 0 : e.people.find((e) => e.id === t.participant), !1),
+			...nn(e, t.resuming ? void 0 : e.people.find((e) => e.id === t.participant), !1),
 			people: e.people.filter((e) => e.id !== t.participant),
 			slots: e.slots.map((e) => e.participant === t.participant ? {
 				...e,
@@ -1584,20 +1664,20 @@ function Gt(e, t) {
 			spoke: e.spoke === t.participant ? "" : e.spoke,
 			confirming: e.confirming === t.participant ? "" : e.confirming
 		};
-		case "trackAdded": return typeof t.track?.id == "string" ? Xt(e, t.participant, (e) => [...e.filter((e) => e.id !== t.track.id), t.track]) : e;
+		case "trackAdded": return typeof t.track?.id == "string" ? rn(e, t.participant, (e) => [...e.filter((e) => e.id !== t.track.id), t.track]) : e;
 		case "trackRemoved": return {
-			...Xt(e, t.participant, (e) => e.filter((e) => e.id !== t.track)),
+			...rn(e, t.participant, (e) => e.filter((e) => e.id !== t.track)),
 			slots: e.slots.map((e) => e.track === t.track ? {
 				...e,
 				track: "",
 				participant: ""
 			} : e)
 		};
-		case "trackMuted": return Xt(e, t.participant, (e) => e.map((e) => e.id === t.track ? {
+		case "trackMuted": return rn(e, t.participant, (e) => e.map((e) => e.id === t.track ? {
 			...e,
 			muted: t.muted
 		} : e));
-		case "trackLive": return Xt(e, t.participant, (e) => e.map((e) => e.id === t.track ? {
+		case "trackLive": return rn(e, t.participant, (e) => e.map((e) => e.id === t.track ? {
 			...e,
 			live: !0
 		} : e));
@@ -1639,7 +1719,7 @@ function Gt(e, t) {
 		};
 		case "call": return {
 			...e,
-			calls: dt(e.calls, t)
+			calls: vt(e.calls, t)
 		};
 		case "knocked": return {
 			...e,
@@ -1651,7 +1731,7 @@ function Gt(e, t) {
 		};
 		case "chat": {
 			if (e.chat.some((e) => e.id === t.id)) return e;
-			let { type: n, ...r } = t, i = qt(e.chat, [r]);
+			let { type: n, ...r } = t, i = en(e.chat, [r]);
 			return e.panel === "chat" || t.from === e.me ? {
 				...e,
 				chat: i
@@ -1674,7 +1754,7 @@ function Gt(e, t) {
 		case "chatDeleted": {
 			let n = e.chat[e.chat.findIndex((e) => e.id === t.id) + 1]?.id ?? "";
 			return {
-				...e.editing === t.id ? Kt(e) : e,
+				...e.editing === t.id ? $t(e) : e,
 				chat: e.chat.filter((e) => e.id !== t.id),
 				unreadFrom: e.unreadFrom === t.id ? n : e.unreadFrom
 			};
@@ -1692,12 +1772,12 @@ function Gt(e, t) {
 		}
 		case "breakouts": return {
 			...e,
-			breakouts: Ht(t.breakouts)
+			breakouts: Yt(t.breakouts)
 		};
 		case "moved": return {
-			...Kt(e),
+			...$t(e),
 			breakout: t.room,
-			people: Tt(t.roster),
+			people: Mt(t.roster),
 			speaker: "",
 			quality: {},
 			pinned: "",
@@ -1726,19 +1806,19 @@ function Gt(e, t) {
 		default: return e;
 	}
 }
-function Kt(e) {
+function $t(e) {
 	return e.editing ? {
 		...e,
 		editing: "",
 		draft: ""
 	} : e;
 }
-function qt(e, t) {
-	return [...new Map([...e, ...t].map((e) => [e.id, e])).values()].sort((e, t) => Jt(e.id) - Jt(t.id)).slice(-500);
+function en(e, t) {
+	return [...new Map([...e, ...t].map((e) => [e.id, e])).values()].sort((e, t) => tn(e.id) - tn(t.id)).slice(-500);
 }
-var Jt = (e) => Number(e.slice(1));
-function Yt(e, t, n) {
-	if (!t || !Zt(t)) return e;
+var tn = (e) => Number(e.slice(1));
+function nn(e, t, n) {
+	if (!t || !an(t)) return e;
 	let r = {
 		id: t.id,
 		name: t.name,
@@ -1750,7 +1830,7 @@ function Yt(e, t, n) {
 		passages: [...e.passages, r].slice(-100)
 	};
 }
-function Xt(e, t, n) {
+function rn(e, t, n) {
 	return {
 		...e,
 		people: e.people.map((e) => e.id === t ? {
@@ -1759,20 +1839,20 @@ function Xt(e, t, n) {
 		} : e)
 	};
 }
-var Zt = (e) => !e.broadcast && (!e.connector || e.connector === "telephone");
-function Qt(e) {
-	return e.people.filter(Zt);
+var an = (e) => !e.broadcast && (!e.connector || e.connector === "telephone");
+function on(e) {
+	return e.people.filter(an);
 }
-function $t(e) {
-	return Ie(e, "subscribe") ? e.people.filter((t) => t.id !== e.me).flatMap((e) => e.tracks.map((e) => e.id)) : [];
+function sn(e) {
+	return Le(e, "subscribe") ? e.people.filter((t) => t.id !== e.me).flatMap((e) => e.tracks.map((e) => e.id)) : [];
 }
-function en(e, ...t) {
+function cn(e, ...t) {
 	let n = t.map((t) => e.quality[t?.id ?? ""]);
 	return n.find((e) => e === "poor") ?? n.find((e) => e === "fair") ?? "good";
 }
-function tn(e) {
+function ln(e) {
 	let t = (t) => e.slots.find((e) => e.track === t)?.mid ?? "", n = [], r = [];
-	for (let i of jt(e).filter(({ kind: e, presence: t }) => e !== "viewers" && t !== "elsewhere")) {
+	for (let i of Rt(e).filter(({ kind: e, presence: t }) => e !== "viewers" && t !== "elsewhere")) {
 		let a = i.entry ?? {
 			id: i.id,
 			name: i.name,
@@ -1786,7 +1866,7 @@ function tn(e) {
 			host: a.role === "host",
 			connected: a.connected || o,
 			hand: !!a.hand,
-			...i.kind !== "person" && !Mt(i) && { connector: i.kind },
+			...i.kind !== "person" && !zt(i) && { connector: i.kind },
 			...i.kind === "telephone" && { telephone: !0 }
 		};
 		l && !l.muted && !o && n.push({
@@ -1800,7 +1880,7 @@ function tn(e) {
 			spoke: !1,
 			pinned: e.pinned === `${a.id}/screen`,
 			spotlight: !1,
-			quality: d ? "good" : en(e, l)
+			quality: d ? "good" : cn(e, l)
 		});
 		let p = o ? e.own.camera.on && !e.own.camera.busy : c !== void 0 && !c.muted, m = o ? !e.own.microphone.on : u?.muted ?? !0, h = {
 			...f,
@@ -1813,29 +1893,29 @@ function tn(e) {
 			spoke: e.spoke === a.id,
 			pinned: !o && e.pinned === a.id,
 			spotlight: a.spotlight ?? !1,
-			quality: d ? "good" : en(e, u, c)
+			quality: d ? "good" : cn(e, u, c)
 		};
 		o ? r.unshift(h) : r.push(h);
 	}
 	return [...n, ...r];
 }
 // src/lib/e2ee/alarms.ts
-var nn = 3e4, rn = class {
+var un = 3e4, dn = class {
 	request;
 	reportedAt = /* @__PURE__ */ new Map();
 	constructor(e) {
 		this.request = e;
 	}
 	report(e, t) {
-		t - (this.reportedAt.get(e) ?? -Infinity) < nn || (this.reportedAt.set(e, t), this.request("e2ee.alarm", { alarm: e }).catch(() => void 0));
+		t - (this.reportedAt.get(e) ?? -Infinity) < un || (this.reportedAt.set(e, t), this.request("e2ee.alarm", { alarm: e }).catch(() => void 0));
 	}
-}, an = class extends Error {
+}, fn = class extends Error {
 	constructor(e) {
 		let t;
 		t = e instanceof Error ? e.message : typeof e == "string" ? e : "", super(t), this.name = this.constructor.name;
 	}
-}, on = class extends an {}, sn = class extends an {}, cn = class extends an {}, ln = class extends an {}, un = class extends an {}, dn = class extends an {}, fn = class extends an {}, pn = class extends an {}, mn = class extends an {}, hn = class extends an {}, gn = class extends an {}, _n = vn(globalThis, {});
-function vn(e, t) {
+}, pn = class extends fn {}, mn = class extends fn {}, hn = class extends fn {}, gn = class extends fn {}, _n = class extends fn {}, vn = class extends fn {}, yn = class extends fn {}, bn = class extends fn {}, xn = class extends fn {}, Sn = class extends fn {}, Cn = class extends fn {}, wn = Tn(globalThis, {});
+function Tn(e, t) {
 	return new Proxy(e, {
 		get(n, r, i) {
 			return r in t ? t[r] : e[r];
@@ -1863,16 +1943,16 @@ function vn(e, t) {
 	});
 }
 // node_modules/@hpke/common/esm/src/algorithm.js
-async function yn() {
-	if (_n !== void 0 && globalThis.crypto !== void 0) return globalThis.crypto.subtle;
+async function En() {
+	if (wn !== void 0 && globalThis.crypto !== void 0) return globalThis.crypto.subtle;
 	try {
 		let { webcrypto: e } = await import("crypto");
 		return e.subtle;
 	} catch (e) {
-		throw new gn(e);
+		throw new Cn(e);
 	}
 }
-var bn = class {
+var Dn = class {
 	constructor() {
 		Object.defineProperty(this, "_api", {
 			enumerable: !0,
@@ -1882,14 +1962,14 @@ var bn = class {
 		});
 	}
 	async _setup() {
-		this._api === void 0 && (this._api = await yn());
+		this._api === void 0 && (this._api = await En());
 	}
-}, xn = {
+}, On = {
 	Base: 0,
 	Psk: 1,
 	Auth: 2,
 	AuthPsk: 3
-}, Sn = {
+}, kn = {
 	NotAssigned: 0,
 	DhkemP256HkdfSha256: 16,
 	DhkemP384HkdfSha384: 17,
@@ -1902,45 +1982,45 @@ var bn = class {
 	MlKem768: 65,
 	MlKem1024: 66,
 	XWing: 25722
-}, Cn = {
+}, An = {
 	Aes128Gcm: 1,
 	Aes256Gcm: 2,
 	Chacha20Poly1305: 3,
 	ExportOnly: 65535
-}, T = /* @__PURE__ */ new Uint8Array(), wn = /* @__PURE__ */ new Uint8Array([
+}, T = /* @__PURE__ */ new Uint8Array(), jn = /* @__PURE__ */ new Uint8Array([
 	75,
 	69,
 	77,
 	0,
 	0
-]), Tn = (e) => typeof e == "object" && !!e && typeof e.privateKey == "object" && typeof e.publicKey == "object";
-function En(e, t) {
+]), Mn = (e) => typeof e == "object" && !!e && typeof e.privateKey == "object" && typeof e.publicKey == "object";
+function Nn(e, t) {
 	if (t <= 0) throw Error("i2Osp: too small size");
 	if (e >= 256 ** t) throw Error("i2Osp: too large integer");
 	let n = new Uint8Array(t);
 	for (let r = 0; r < t && e; r++) n[t - (r + 1)] = e % 256, e = Math.floor(e / 256);
 	return n;
 }
-function Dn(...e) {
+function Pn(...e) {
 	let t = 0;
 	for (let n of e) t += n.length;
 	let n = new Uint8Array(t), r = 0;
 	for (let t of e) n.set(t, r), r += t.length;
 	return n;
 }
-function On(e) {
+function Fn(e) {
 	let t = e.replace(/-/g, "+").replace(/_/g, "/"), n = atob(t), r = new Uint8Array(n.length);
 	for (let e = 0; e < n.length; e++) r[e] = n.charCodeAt(e);
 	return r;
 }
-function kn(e, t) {
+function In(e, t) {
 	if (e.byteLength !== t.byteLength) throw Error("xor: different length inputs");
 	let n = new Uint8Array(e.byteLength);
 	for (let r = 0; r < e.byteLength; r++) n[r] = e[r] ^ t[r];
 	return n;
 }
 // node_modules/@hpke/common/esm/src/kdfs/hkdf.js
-var An = /* @__PURE__ */ new Uint8Array([
+var Ln = /* @__PURE__ */ new Uint8Array([
 	72,
 	80,
 	75,
@@ -1949,13 +2029,13 @@ var An = /* @__PURE__ */ new Uint8Array([
 	118,
 	49
 ]);
-function jn(e) {
+function Rn(e) {
 	return new Uint8Array(E(e));
 }
 function E(e) {
 	return e instanceof ArrayBuffer ? e : ArrayBuffer.isView(e) ? new Uint8Array(e.buffer, e.byteOffset, e.byteLength).slice().buffer : new Uint8Array(e).slice().buffer;
 }
-var Mn = class extends bn {
+var zn = class extends Dn {
 	constructor(e) {
 		super(), Object.defineProperty(this, "id", {
 			enumerable: !0,
@@ -1992,10 +2072,10 @@ var Mn = class extends bn {
 		this._suiteId = e;
 	}
 	buildLabeledIkm(e, t) {
-		return this._checkInit(), Dn(An, this._suiteId, e, t);
+		return this._checkInit(), Pn(Ln, this._suiteId, e, t);
 	}
 	buildLabeledInfo(e, t, n) {
-		return this._checkInit(), Dn(new Uint8Array([n >> 8, n]), An, this._suiteId, e, t);
+		return this._checkInit(), Pn(new Uint8Array([n >> 8, n]), Ln, this._suiteId, e, t);
 	}
 	async extract(e, t) {
 		await this._setup();
@@ -2009,7 +2089,7 @@ var Mn = class extends bn {
 	}
 	async expand(e, t, n) {
 		if (await this._setup(), n > 255 * this.hashSize) throw Error("Entropy limit reached");
-		let r = E(e), i = await this._api.importKey("raw", r, this.algHash, !1, ["sign"]), a = new Uint8Array(n), o = T, s = jn(t);
+		let r = E(e), i = await this._api.importKey("raw", r, this.algHash, !1, ["sign"]), a = new Uint8Array(n), o = T, s = Rn(t);
 		for (let e = 1, t = 0; t < a.length; e++) {
 			let n = new Uint8Array(o.length + s.length + 1);
 			n.set(o), n.set(s, o.length), n[n.length - 1] = e, o = new Uint8Array(await this._api.sign("HMAC", i, n));
@@ -2037,7 +2117,7 @@ var Mn = class extends bn {
 	_checkInit() {
 		if (this._suiteId === T) throw Error("Not initialized. Call init()");
 	}
-}, Nn = class extends Mn {
+}, Bn = class extends zn {
 	constructor() {
 		super(...arguments), Object.defineProperty(this, "id", {
 			enumerable: !0,
@@ -2060,7 +2140,7 @@ var Mn = class extends bn {
 			}
 		});
 	}
-}, Pn = /* @__PURE__ */ new Uint8Array([
+}, Vn = /* @__PURE__ */ new Uint8Array([
 	101,
 	97,
 	101,
@@ -2068,7 +2148,7 @@ var Mn = class extends bn {
 	112,
 	114,
 	107
-]), Fn = /* @__PURE__ */ new Uint8Array([
+]), Hn = /* @__PURE__ */ new Uint8Array([
 	115,
 	104,
 	97,
@@ -2082,7 +2162,7 @@ var Mn = class extends bn {
 	114,
 	101,
 	116
-]), In = class {
+]), Un = class {
 	constructor(e, t, n) {
 		Object.defineProperty(this, "id", {
 			enumerable: !0,
@@ -2120,8 +2200,8 @@ var Mn = class extends bn {
 			writable: !0,
 			value: void 0
 		}), this.id = e, this._prim = t, this._kdf = n;
-		let r = new Uint8Array(wn);
-		r.set(En(this.id, 2), 3), this._kdf.init(r);
+		let r = new Uint8Array(jn);
+		r.set(Nn(this.id, 2), 3), this._kdf.init(r);
 	}
 	async serializePublicKey(e) {
 		return await this._prim.serializePublicKey(e);
@@ -2143,57 +2223,57 @@ var Mn = class extends bn {
 	}
 	async deriveKeyPair(e) {
 		let t = E(e);
-		if (t.byteLength > 8192) throw new on("Too long ikm");
+		if (t.byteLength > 8192) throw new pn("Too long ikm");
 		return await this._prim.deriveKeyPair(t);
 	}
 	async encap(e) {
 		let t;
-		t = e.ekm === void 0 ? await this.generateKeyPair() : Tn(e.ekm) ? e.ekm : await this.deriveKeyPair(e.ekm);
+		t = e.ekm === void 0 ? await this.generateKeyPair() : Mn(e.ekm) ? e.ekm : await this.deriveKeyPair(e.ekm);
 		let n = await this._prim.serializePublicKey(t.publicKey), r = await this._prim.serializePublicKey(e.recipientPublicKey), i = T, a = T, o = T;
 		try {
 			a = new Uint8Array(await this._prim.dh(t.privateKey, e.recipientPublicKey)), i = a;
 			let s = T;
 			if (e.senderKey !== void 0) {
-				let t = Tn(e.senderKey) ? e.senderKey.privateKey : e.senderKey;
-				o = new Uint8Array(await this._prim.dh(t, e.recipientPublicKey)), i = Dn(a, o), a.fill(0), o.fill(0);
-				let n = Tn(e.senderKey) ? e.senderKey.publicKey : await this._prim.derivePublicKey(e.senderKey);
+				let t = Mn(e.senderKey) ? e.senderKey.privateKey : e.senderKey;
+				o = new Uint8Array(await this._prim.dh(t, e.recipientPublicKey)), i = Pn(a, o), a.fill(0), o.fill(0);
+				let n = Mn(e.senderKey) ? e.senderKey.publicKey : await this._prim.derivePublicKey(e.senderKey);
 				s = new Uint8Array(await this._prim.serializePublicKey(n));
 			}
-			let c = Dn(new Uint8Array(n), new Uint8Array(r), s);
+			let c = Pn(new Uint8Array(n), new Uint8Array(r), s);
 			return {
 				enc: n,
 				sharedSecret: await this._generateSharedSecret(i, c)
 			};
 		} catch (e) {
-			throw new ln(e);
+			throw new gn(e);
 		} finally {
 			i.fill(0), a.fill(0), o.fill(0);
 		}
 	}
 	async decap(e) {
-		let t = E(e.enc), n = await this._prim.deserializePublicKey(t), r = Tn(e.recipientKey) ? e.recipientKey.privateKey : e.recipientKey, i = Tn(e.recipientKey) ? e.recipientKey.publicKey : await this._prim.derivePublicKey(e.recipientKey), a = await this._prim.serializePublicKey(i), o = T, s = T, c = T;
+		let t = E(e.enc), n = await this._prim.deserializePublicKey(t), r = Mn(e.recipientKey) ? e.recipientKey.privateKey : e.recipientKey, i = Mn(e.recipientKey) ? e.recipientKey.publicKey : await this._prim.derivePublicKey(e.recipientKey), a = await this._prim.serializePublicKey(i), o = T, s = T, c = T;
 		try {
 			s = new Uint8Array(await this._prim.dh(r, n)), o = s;
 			let i = T;
-			e.senderPublicKey !== void 0 && (c = new Uint8Array(await this._prim.dh(r, e.senderPublicKey)), o = Dn(s, c), s.fill(0), c.fill(0), i = new Uint8Array(await this._prim.serializePublicKey(e.senderPublicKey)));
-			let l = Dn(new Uint8Array(t), new Uint8Array(a), i);
+			e.senderPublicKey !== void 0 && (c = new Uint8Array(await this._prim.dh(r, e.senderPublicKey)), o = Pn(s, c), s.fill(0), c.fill(0), i = new Uint8Array(await this._prim.serializePublicKey(e.senderPublicKey)));
+			let l = Pn(new Uint8Array(t), new Uint8Array(a), i);
 			return await this._generateSharedSecret(o, l);
 		} catch (e) {
-			throw new un(e);
+			throw new _n(e);
 		} finally {
 			o.fill(0), s.fill(0), c.fill(0);
 		}
 	}
 	async _generateSharedSecret(e, t) {
-		let n = this._kdf.buildLabeledIkm(Pn, e);
+		let n = this._kdf.buildLabeledIkm(Vn, e);
 		try {
-			let e = this._kdf.buildLabeledInfo(Fn, t, this.secretSize);
+			let e = this._kdf.buildLabeledInfo(Hn, t, this.secretSize);
 			return await this._kdf.extractAndExpand(T, n, e, this.secretSize);
 		} finally {
 			n.fill(0);
 		}
 	}
-}, Ln = ["deriveBits"], Rn = /* @__PURE__ */ new Uint8Array([
+}, Wn = ["deriveBits"], Gn = /* @__PURE__ */ new Uint8Array([
 	100,
 	107,
 	112,
@@ -2201,7 +2281,7 @@ var Mn = class extends bn {
 	112,
 	114,
 	107
-]), zn = /* @__PURE__ */ new Uint8Array([115, 107]), Bn = /* @__PURE__ */ new Uint8Array([
+]), Kn = /* @__PURE__ */ new Uint8Array([115, 107]), qn = /* @__PURE__ */ new Uint8Array([
 	99,
 	97,
 	110,
@@ -2211,7 +2291,7 @@ var Mn = class extends bn {
 	97,
 	116,
 	101
-]), Vn = {
+]), Jn = {
 	namedCurve: "P-256",
 	size: 32,
 	bitmask: 255,
@@ -2253,7 +2333,7 @@ var Mn = class extends bn {
 		32
 	]),
 	n: 115792089210356248762697446949407573529996955224135760342422259061068512044369n
-}, Hn = {
+}, Yn = {
 	namedCurve: "P-384",
 	size: 48,
 	bitmask: 255,
@@ -2292,7 +2372,7 @@ var Mn = class extends bn {
 		48
 	]),
 	n: 39402006196394479212279040100143613805079739270465446667946905279627659399113263569398956308152294913554433653942643n
-}, Un = {
+}, Xn = {
 	namedCurve: "P-521",
 	size: 66,
 	bitmask: 1,
@@ -2332,22 +2412,22 @@ var Mn = class extends bn {
 	]),
 	n: 6864797660130609714981900799081393217269435300143305409394463459185543183397655394245057746333217197532963996371363321113864768612440380340372808892707005449n
 };
-function Wn(e, t) {
+function Zn(e, t) {
 	let n = new Uint8Array(t), r = e;
 	for (let e = t - 1; e >= 0; e--) n[e] = Number(r & 255n), r >>= 8n;
 	if (r !== 0n) throw Error("Invalid coordinate length");
 	return n;
 }
-function Gn(e, t) {
+function Qn(e, t) {
 	for (let n = 0; n < e.length; n++) if (e[n] !== t[n]) return e[n] < t[n];
 	return !1;
 }
-function Kn(e) {
+function $n(e) {
 	let t = 0;
 	for (let n = 0; n < e.length; n++) t |= e[n];
 	return t === 0;
 }
-var qn = class extends bn {
+var er = class extends Dn {
 	constructor(e, t) {
 		super(), Object.defineProperty(this, "_hkdf", {
 			enumerable: !0,
@@ -2384,7 +2464,7 @@ var qn = class extends bn {
 		try {
 			return await this._api.exportKey("raw", e);
 		} catch (e) {
-			throw new sn(e);
+			throw new mn(e);
 		}
 	}
 	async deserializePublicKey(e) {
@@ -2392,7 +2472,7 @@ var qn = class extends bn {
 		try {
 			return await this._importRawKey(E(e), !0);
 		} catch (e) {
-			throw new cn(e);
+			throw new hn(e);
 		}
 	}
 	async serializePrivateKey(e) {
@@ -2400,9 +2480,9 @@ var qn = class extends bn {
 		try {
 			let t = await this._api.exportKey("jwk", e);
 			if (!("d" in t)) throw Error("Not private key");
-			return On(t.d).buffer;
+			return Fn(t.d).buffer;
 		} catch (e) {
-			throw new sn(e);
+			throw new mn(e);
 		}
 	}
 	async deserializePrivateKey(e) {
@@ -2410,7 +2490,7 @@ var qn = class extends bn {
 		try {
 			return await this._importRawKey(E(e), !1);
 		} catch (e) {
-			throw new cn(e);
+			throw new hn(e);
 		}
 	}
 	async importKey(e, t, n) {
@@ -2420,32 +2500,32 @@ var qn = class extends bn {
 			if (t instanceof ArrayBuffer) throw Error("Invalid jwk key format");
 			return await this._importJWK(t, n);
 		} catch (e) {
-			throw new cn(e);
+			throw new hn(e);
 		}
 	}
 	async generateKeyPair() {
 		await this._setup();
 		try {
-			return await this._api.generateKey(this._alg, !0, Ln);
+			return await this._api.generateKey(this._alg, !0, Wn);
 		} catch (e) {
-			throw new gn(e);
+			throw new Cn(e);
 		}
 	}
 	async deriveKeyPair(e) {
 		await this._setup();
 		try {
-			let t = E(e), n = await this._hkdf.labeledExtract(T, Rn, new Uint8Array(t)), r = Wn(this._curve.n, this._nSk), i;
+			let t = E(e), n = await this._hkdf.labeledExtract(T, Gn, new Uint8Array(t)), r = Zn(this._curve.n, this._nSk), i;
 			for (let e = 0; i === void 0; e++) {
 				if (e > 255) throw Error("Faild to derive a key pair");
-				let t = new Uint8Array(await this._hkdf.labeledExpand(n, Bn, En(e, 1), this._nSk));
-				t[0] &= this._curve.bitmask, !Kn(t) && Gn(t, r) && (i = await this._deserializePkcs8Key(t)), t.fill(0);
+				let t = new Uint8Array(await this._hkdf.labeledExpand(n, qn, Nn(e, 1), this._nSk));
+				t[0] &= this._curve.bitmask, !$n(t) && Qn(t, r) && (i = await this._deserializePkcs8Key(t)), t.fill(0);
 			}
 			return {
 				privateKey: i,
 				publicKey: await this.derivePublicKey(i)
 			};
 		} catch (e) {
-			throw new hn(e);
+			throw new Sn(e);
 		}
 	}
 	async derivePublicKey(e) {
@@ -2456,11 +2536,11 @@ var qn = class extends bn {
 			try {
 				n = await t.exportKey("jwk", e);
 			} catch {
-				n = await t.exportKey("jwk", await t.importKey("pkcs8", await t.exportKey("pkcs8", e), this._alg, !0, Ln));
+				n = await t.exportKey("jwk", await t.importKey("pkcs8", await t.exportKey("pkcs8", e), this._alg, !0, Wn));
 			}
 			return delete n.d, delete n.key_ops, await t.importKey("jwk", n, this._alg, !0, []);
 		} catch (e) {
-			throw new cn(e);
+			throw new hn(e);
 		}
 	}
 	async dh(e, t) {
@@ -2470,7 +2550,7 @@ var qn = class extends bn {
 				public: t
 			}, e, this._nSk * 8);
 		} catch (e) {
-			throw new sn(e);
+			throw new mn(e);
 		}
 	}
 	async _importRawKey(e, t) {
@@ -2485,32 +2565,32 @@ var qn = class extends bn {
 			return await this._api.importKey("jwk", e, this._alg, !0, []);
 		}
 		if (e.d === void 0) throw Error("Invalid key: `d` not found");
-		return await this._api.importKey("jwk", e, this._alg, !0, Ln);
+		return await this._api.importKey("jwk", e, this._alg, !0, Wn);
 	}
 	async _deserializePkcs8Key(e) {
 		let t = this._curve.pkcs8AlgId, n = new Uint8Array(t.length + e.length);
 		n.set(t, 0), n.set(e, t.length);
 		try {
-			return await this._api.importKey("pkcs8", n, this._alg, !0, Ln);
+			return await this._api.importKey("pkcs8", n, this._alg, !0, Wn);
 		} finally {
 			n.fill(0);
 		}
 	}
 };
 // node_modules/@hpke/common/esm/src/kems/dhkemPrimitives/ec.js
-function Jn(e) {
+function tr(e) {
 	switch (e) {
-		case Sn.DhkemP256HkdfSha256: return Vn;
-		case Sn.DhkemP384HkdfSha384: return Hn;
-		case Sn.DhkemP521HkdfSha512: return Un;
-		default: throw new gn(`Unsupported KEM ID for Ec: ${e}`);
+		case kn.DhkemP256HkdfSha256: return Jn;
+		case kn.DhkemP384HkdfSha384: return Yn;
+		case kn.DhkemP521HkdfSha512: return Xn;
+		default: throw new Cn(`Unsupported KEM ID for Ec: ${e}`);
 	}
 }
-var Yn = class extends qn {
+var nr = class extends er {
 	constructor(e, t) {
-		super(Jn(e), t);
+		super(tr(e), t);
 	}
-}, Xn = ["encrypt", "decrypt"], Zn = class extends bn {
+}, rr = ["encrypt", "decrypt"], ir = class extends Dn {
 	constructor(e) {
 		super(), Object.defineProperty(this, "_rawKey", {
 			enumerable: !0,
@@ -2549,15 +2629,15 @@ var Yn = class extends qn {
 		new Uint8Array(this._rawKey).fill(0), this._key = e;
 	}
 	async _importKey(e) {
-		return await this._api.importKey("raw", e, { name: "AES-GCM" }, !0, Xn);
+		return await this._api.importKey("raw", e, { name: "AES-GCM" }, !0, rr);
 	}
-}, Qn = class {
+}, ar = class {
 	constructor() {
 		Object.defineProperty(this, "id", {
 			enumerable: !0,
 			configurable: !0,
 			writable: !0,
-			value: Cn.Aes128Gcm
+			value: An.Aes128Gcm
 		}), Object.defineProperty(this, "keySize", {
 			enumerable: !0,
 			configurable: !0,
@@ -2576,15 +2656,15 @@ var Yn = class extends qn {
 		});
 	}
 	createEncryptionContext(e) {
-		return new Zn(e);
+		return new ir(e);
 	}
-}, $n = class extends Qn {
+}, or = class extends ar {
 	constructor() {
 		super(...arguments), Object.defineProperty(this, "id", {
 			enumerable: !0,
 			configurable: !0,
 			writable: !0,
-			value: Cn.Aes256Gcm
+			value: An.Aes256Gcm
 		}), Object.defineProperty(this, "keySize", {
 			enumerable: !0,
 			configurable: !0,
@@ -2602,13 +2682,13 @@ var Yn = class extends qn {
 			value: 16
 		});
 	}
-}, er = class {
+}, sr = class {
 	constructor() {
 		Object.defineProperty(this, "id", {
 			enumerable: !0,
 			configurable: !0,
 			writable: !0,
-			value: Cn.ExportOnly
+			value: An.ExportOnly
 		}), Object.defineProperty(this, "keySize", {
 			enumerable: !0,
 			configurable: !0,
@@ -2627,21 +2707,21 @@ var Yn = class extends qn {
 		});
 	}
 	createEncryptionContext(e) {
-		throw new gn("Export only");
+		throw new Cn("Export only");
 	}
 };
 // node_modules/@hpke/core/esm/src/utils/emitNotSupported.js
-function tr() {
+function cr() {
 	return new Promise((e, t) => {
-		t(new gn("Not supported"));
+		t(new Cn("Not supported"));
 	});
 }
 // node_modules/@hpke/core/esm/src/exporterContext.js
-var nr = new Uint8Array([
+var lr = new Uint8Array([
 	115,
 	101,
 	99
-]), rr = class {
+]), ur = class {
 	constructor(e, t, n) {
 		Object.defineProperty(this, "_api", {
 			enumerable: !0,
@@ -2661,21 +2741,21 @@ var nr = new Uint8Array([
 		}), this._api = e, this._kdf = t, this.exporterSecret = n;
 	}
 	async seal(e, t) {
-		return await tr();
+		return await cr();
 	}
 	async open(e, t) {
-		return await tr();
+		return await cr();
 	}
 	async export(e, t) {
 		let n = E(e);
-		if (n.byteLength > 8192) throw new on("Too long exporter context");
+		if (n.byteLength > 8192) throw new pn("Too long exporter context");
 		try {
-			return await this._kdf.labeledExpand(this.exporterSecret, nr, new Uint8Array(n), t);
+			return await this._kdf.labeledExpand(this.exporterSecret, lr, new Uint8Array(n), t);
 		} catch (e) {
-			throw new dn(e);
+			throw new vn(e);
 		}
 	}
-}, ir = class extends rr {}, ar = class extends rr {
+}, dr = class extends ur {}, fr = class extends ur {
 	constructor(e, t, n, r) {
 		super(e, t, n), Object.defineProperty(this, "enc", {
 			enumerable: !0,
@@ -2684,7 +2764,7 @@ var nr = new Uint8Array([
 			value: void 0
 		}), this.enc = r;
 	}
-}, or = class extends rr {
+}, pr = class extends ur {
 	constructor(e, t, n) {
 		if (super(e, t, n.exporterSecret), Object.defineProperty(this, "_aead", {
 			enumerable: !0,
@@ -2721,97 +2801,97 @@ var nr = new Uint8Array([
 		};
 	}
 	computeNonce(e) {
-		let t = En(e.seq, e.baseNonce.byteLength);
-		return kn(e.baseNonce, t).buffer;
+		let t = Nn(e.seq, e.baseNonce.byteLength);
+		return In(e.baseNonce, t).buffer;
 	}
 	incrementSeq(e) {
-		if (e.seq > 2 ** 53 - 1) throw new mn("Message limit reached");
+		if (e.seq > 2 ** 53 - 1) throw new xn("Message limit reached");
 		e.seq += 1;
 	}
-}, sr = function(e, t, n, r) {
+}, mr = function(e, t, n, r) {
 	if (n === "a" && !r) throw TypeError("Private accessor was defined without a getter");
 	if (typeof t == "function" ? e !== t || !r : !t.has(e)) throw TypeError("Cannot read private member from an object whose class did not declare it");
 	return n === "m" ? r : n === "a" ? r.call(e) : r ? r.value : t.get(e);
-}, cr = function(e, t, n, r, i) {
+}, hr = function(e, t, n, r, i) {
 	if (r === "m") throw TypeError("Private method is not writable");
 	if (r === "a" && !i) throw TypeError("Private accessor was defined without a setter");
 	if (typeof t == "function" ? e !== t || !i : !t.has(e)) throw TypeError("Cannot write private member to an object whose class did not declare it");
 	return r === "a" ? i.call(e, n) : i ? i.value = n : t.set(e, n), n;
-}, lr, ur = class {
+}, gr, _r = class {
 	constructor() {
-		lr.set(this, Promise.resolve());
+		gr.set(this, Promise.resolve());
 	}
 	async lock() {
 		let e, t = new Promise((t) => {
 			e = t;
-		}), n = sr(this, lr, "f");
-		return cr(this, lr, t, "f"), await n, e;
+		}), n = mr(this, gr, "f");
+		return hr(this, gr, t, "f"), await n, e;
 	}
 };
-lr = /* @__PURE__ */ new WeakMap();
+gr = /* @__PURE__ */ new WeakMap();
 // node_modules/@hpke/core/esm/src/recipientContext.js
-var dr = function(e, t, n, r) {
+var vr = function(e, t, n, r) {
 	if (n === "a" && !r) throw TypeError("Private accessor was defined without a getter");
 	if (typeof t == "function" ? e !== t || !r : !t.has(e)) throw TypeError("Cannot read private member from an object whose class did not declare it");
 	return n === "m" ? r : n === "a" ? r.call(e) : r ? r.value : t.get(e);
-}, fr = function(e, t, n, r, i) {
+}, yr = function(e, t, n, r, i) {
 	if (r === "m") throw TypeError("Private method is not writable");
 	if (r === "a" && !i) throw TypeError("Private accessor was defined without a setter");
 	if (typeof t == "function" ? e !== t || !i : !t.has(e)) throw TypeError("Cannot write private member to an object whose class did not declare it");
 	return r === "a" ? i.call(e, n) : i ? i.value = n : t.set(e, n), n;
-}, pr, mr = class extends or {
+}, br, xr = class extends pr {
 	constructor() {
-		super(...arguments), pr.set(this, void 0);
+		super(...arguments), br.set(this, void 0);
 	}
 	async open(e, t = T.buffer) {
-		fr(this, pr, dr(this, pr, "f") ?? new ur(), "f");
-		let n = await dr(this, pr, "f").lock(), r;
+		yr(this, br, vr(this, br, "f") ?? new _r(), "f");
+		let n = await vr(this, br, "f").lock(), r;
 		try {
 			r = await this._ctx.key.open(this.computeNonce(this._ctx), E(e), E(t));
 		} catch (e) {
-			throw new pn(e);
+			throw new bn(e);
 		} finally {
 			n();
 		}
 		return this.incrementSeq(this._ctx), r;
 	}
 };
-pr = /* @__PURE__ */ new WeakMap();
+br = /* @__PURE__ */ new WeakMap();
 // node_modules/@hpke/core/esm/src/senderContext.js
-var hr = function(e, t, n, r) {
+var Sr = function(e, t, n, r) {
 	if (n === "a" && !r) throw TypeError("Private accessor was defined without a getter");
 	if (typeof t == "function" ? e !== t || !r : !t.has(e)) throw TypeError("Cannot read private member from an object whose class did not declare it");
 	return n === "m" ? r : n === "a" ? r.call(e) : r ? r.value : t.get(e);
-}, gr = function(e, t, n, r, i) {
+}, Cr = function(e, t, n, r, i) {
 	if (r === "m") throw TypeError("Private method is not writable");
 	if (r === "a" && !i) throw TypeError("Private accessor was defined without a setter");
 	if (typeof t == "function" ? e !== t || !i : !t.has(e)) throw TypeError("Cannot write private member to an object whose class did not declare it");
 	return r === "a" ? i.call(e, n) : i ? i.value = n : t.set(e, n), n;
-}, _r, vr = class extends or {
+}, wr, Tr = class extends pr {
 	constructor(e, t, n, r) {
 		super(e, t, n), Object.defineProperty(this, "enc", {
 			enumerable: !0,
 			configurable: !0,
 			writable: !0,
 			value: void 0
-		}), _r.set(this, void 0), this.enc = r;
+		}), wr.set(this, void 0), this.enc = r;
 	}
 	async seal(e, t = T.buffer) {
-		gr(this, _r, hr(this, _r, "f") ?? new ur(), "f");
-		let n = await hr(this, _r, "f").lock(), r;
+		Cr(this, wr, Sr(this, wr, "f") ?? new _r(), "f");
+		let n = await Sr(this, wr, "f").lock(), r;
 		try {
 			r = await this._ctx.key.seal(this.computeNonce(this._ctx), E(e), E(t));
 		} catch (e) {
-			throw new fn(e);
+			throw new yn(e);
 		} finally {
 			n();
 		}
 		return this.incrementSeq(this._ctx), r;
 	}
 };
-_r = /* @__PURE__ */ new WeakMap();
+wr = /* @__PURE__ */ new WeakMap();
 // node_modules/@hpke/core/esm/src/cipherSuiteNative.js
-var yr = new Uint8Array([
+var Er = new Uint8Array([
 	98,
 	97,
 	115,
@@ -2822,11 +2902,11 @@ var yr = new Uint8Array([
 	110,
 	99,
 	101
-]), br = new Uint8Array([
+]), Dr = new Uint8Array([
 	101,
 	120,
 	112
-]), xr = new Uint8Array([
+]), Or = new Uint8Array([
 	105,
 	110,
 	102,
@@ -2836,11 +2916,11 @@ var yr = new Uint8Array([
 	97,
 	115,
 	104
-]), Sr = new Uint8Array([
+]), kr = new Uint8Array([
 	107,
 	101,
 	121
-]), Cr = new Uint8Array([
+]), Ar = new Uint8Array([
 	112,
 	115,
 	107,
@@ -2852,14 +2932,14 @@ var yr = new Uint8Array([
 	97,
 	115,
 	104
-]), wr = new Uint8Array([
+]), jr = new Uint8Array([
 	115,
 	101,
 	99,
 	114,
 	101,
 	116
-]), Tr = new Uint8Array([
+]), Mr = new Uint8Array([
 	72,
 	80,
 	75,
@@ -2870,7 +2950,7 @@ var yr = new Uint8Array([
 	0,
 	0,
 	0
-]), Er = class extends bn {
+]), Nr = class extends Dn {
 	constructor(e) {
 		if (super(), Object.defineProperty(this, "_kem", {
 			enumerable: !0,
@@ -2892,10 +2972,10 @@ var yr = new Uint8Array([
 			configurable: !0,
 			writable: !0,
 			value: void 0
-		}), typeof e.kem == "number") throw new on("KemId cannot be used");
-		if (this._kem = e.kem, typeof e.kdf == "number") throw new on("KdfId cannot be used");
-		if (this._kdf = e.kdf, typeof e.aead == "number") throw new on("AeadId cannot be used");
-		this._aead = e.aead, this._suiteId = new Uint8Array(Tr), this._suiteId.set(En(this._kem.id, 2), 4), this._suiteId.set(En(this._kdf.id, 2), 6), this._suiteId.set(En(this._aead.id, 2), 8), this._kdf.init(this._suiteId);
+		}), typeof e.kem == "number") throw new pn("KemId cannot be used");
+		if (this._kem = e.kem, typeof e.kdf == "number") throw new pn("KdfId cannot be used");
+		if (this._kdf = e.kdf, typeof e.aead == "number") throw new pn("AeadId cannot be used");
+		this._aead = e.aead, this._suiteId = new Uint8Array(Mr), this._suiteId.set(Nn(this._kem.id, 2), 4), this._suiteId.set(Nn(this._kdf.id, 2), 6), this._suiteId.set(Nn(this._aead.id, 2), 8), this._kdf.init(this._suiteId);
 	}
 	get kem() {
 		return this._kem;
@@ -2909,12 +2989,12 @@ var yr = new Uint8Array([
 	async createSenderContext(e) {
 		this._validateInputLength(e), await this._setup();
 		let t = await this._kem.encap(e), n;
-		return n = e.psk === void 0 ? e.senderKey === void 0 ? xn.Base : xn.Auth : e.senderKey === void 0 ? xn.Psk : xn.AuthPsk, await this._keyScheduleS(n, t.sharedSecret, t.enc, e);
+		return n = e.psk === void 0 ? e.senderKey === void 0 ? On.Base : On.Auth : e.senderKey === void 0 ? On.Psk : On.AuthPsk, await this._keyScheduleS(n, t.sharedSecret, t.enc, e);
 	}
 	async createRecipientContext(e) {
 		this._validateInputLength(e), await this._setup();
 		let t = await this._kem.decap(e), n;
-		return n = e.psk === void 0 ? e.senderPublicKey === void 0 ? xn.Base : xn.Auth : e.senderPublicKey === void 0 ? xn.Psk : xn.AuthPsk, await this._keyScheduleR(n, t, e);
+		return n = e.psk === void 0 ? e.senderPublicKey === void 0 ? On.Base : On.Auth : e.senderPublicKey === void 0 ? On.Psk : On.AuthPsk, await this._keyScheduleR(n, t, e);
 	}
 	async seal(e, t, n = T.buffer) {
 		let r = await this.createSenderContext(e);
@@ -2927,14 +3007,14 @@ var yr = new Uint8Array([
 		return await (await this.createRecipientContext(e)).open(t, n);
 	}
 	async _keySchedule(e, t, n) {
-		let r = n.psk === void 0 ? T : jn(n.psk.id), i = await this._kdf.labeledExtract(T, Cr, r), a = n.info === void 0 ? T : jn(n.info), o = await this._kdf.labeledExtract(T, xr, a), s = new Uint8Array(1 + i.byteLength + o.byteLength);
+		let r = n.psk === void 0 ? T : Rn(n.psk.id), i = await this._kdf.labeledExtract(T, Ar, r), a = n.info === void 0 ? T : Rn(n.info), o = await this._kdf.labeledExtract(T, Or, a), s = new Uint8Array(1 + i.byteLength + o.byteLength);
 		s.set(new Uint8Array([e]), 0), s.set(new Uint8Array(i), 1), s.set(new Uint8Array(o), 1 + i.byteLength);
-		let c = n.psk === void 0 ? T : jn(n.psk.key), l = this._kdf.buildLabeledIkm(wr, c), u = this._kdf.buildLabeledInfo(br, s, this._kdf.hashSize), d = await this._kdf.extractAndExpand(t, l, u, this._kdf.hashSize);
-		if (this._aead.id === Cn.ExportOnly) return {
+		let c = n.psk === void 0 ? T : Rn(n.psk.key), l = this._kdf.buildLabeledIkm(jr, c), u = this._kdf.buildLabeledInfo(Dr, s, this._kdf.hashSize), d = await this._kdf.extractAndExpand(t, l, u, this._kdf.hashSize);
+		if (this._aead.id === An.ExportOnly) return {
 			aead: this._aead,
 			exporterSecret: d
 		};
-		let f = this._kdf.buildLabeledInfo(Sr, s, this._aead.keySize), p = await this._kdf.extractAndExpand(t, l, f, this._aead.keySize), m = this._kdf.buildLabeledInfo(yr, s, this._aead.nonceSize), h = await this._kdf.extractAndExpand(t, l, m, this._aead.nonceSize);
+		let f = this._kdf.buildLabeledInfo(kr, s, this._aead.keySize), p = await this._kdf.extractAndExpand(t, l, f, this._aead.keySize), m = this._kdf.buildLabeledInfo(Er, s, this._aead.nonceSize), h = await this._kdf.extractAndExpand(t, l, m, this._aead.nonceSize);
 		return {
 			aead: this._aead,
 			exporterSecret: d,
@@ -2945,28 +3025,28 @@ var yr = new Uint8Array([
 	}
 	async _keyScheduleS(e, t, n, r) {
 		let i = await this._keySchedule(e, t, r);
-		return i.key === void 0 ? new ar(this._api, this._kdf, i.exporterSecret, n) : new vr(this._api, this._kdf, i, n);
+		return i.key === void 0 ? new fr(this._api, this._kdf, i.exporterSecret, n) : new Tr(this._api, this._kdf, i, n);
 	}
 	async _keyScheduleR(e, t, n) {
 		let r = await this._keySchedule(e, t, n);
-		return r.key === void 0 ? new ir(this._api, this._kdf, r.exporterSecret) : new mr(this._api, this._kdf, r);
+		return r.key === void 0 ? new dr(this._api, this._kdf, r.exporterSecret) : new xr(this._api, this._kdf, r);
 	}
 	_validateInputLength(e) {
-		if (e.info !== void 0 && e.info.byteLength > 268435456) throw new on("Too long info");
+		if (e.info !== void 0 && e.info.byteLength > 268435456) throw new pn("Too long info");
 		if (e.psk !== void 0) {
-			if (e.psk.key.byteLength < 32) throw new on("PSK must have at least 32 bytes");
-			if (e.psk.key.byteLength > 8192) throw new on("Too long psk.key");
-			if (e.psk.id.byteLength > 8192) throw new on("Too long psk.id");
+			if (e.psk.key.byteLength < 32) throw new pn("PSK must have at least 32 bytes");
+			if (e.psk.key.byteLength > 8192) throw new pn("Too long psk.key");
+			if (e.psk.id.byteLength > 8192) throw new pn("Too long psk.id");
 		}
 	}
-}, Dr = class extends In {
+}, Pr = class extends Un {
 	constructor() {
-		let e = new Nn(), t = new Yn(Sn.DhkemP256HkdfSha256, e);
-		super(Sn.DhkemP256HkdfSha256, t, e), Object.defineProperty(this, "id", {
+		let e = new Bn(), t = new nr(kn.DhkemP256HkdfSha256, e);
+		super(kn.DhkemP256HkdfSha256, t, e), Object.defineProperty(this, "id", {
 			enumerable: !0,
 			configurable: !0,
 			writable: !0,
-			value: Sn.DhkemP256HkdfSha256
+			value: kn.DhkemP256HkdfSha256
 		}), Object.defineProperty(this, "secretSize", {
 			enumerable: !0,
 			configurable: !0,
@@ -2989,7 +3069,7 @@ var yr = new Uint8Array([
 			value: 32
 		});
 	}
-}, Or = class extends Er {}, kr = class extends Dr {}, Ar = class extends Nn {}, jr = "X25519", Mr = new Uint8Array([
+}, Fr = class extends Nr {}, Ir = class extends Pr {}, Lr = class extends Bn {}, Rr = "X25519", zr = new Uint8Array([
 	48,
 	46,
 	2,
@@ -3006,10 +3086,10 @@ var yr = new Uint8Array([
 	34,
 	4,
 	32
-]), Nr = /* @__PURE__ */ (() => {
+]), Br = /* @__PURE__ */ (() => {
 	let e = /* @__PURE__ */ new Uint8Array(32);
 	return e[0] = 9, e;
-})(), Pr = class extends bn {
+})(), Vr = class extends Dn {
 	constructor(e) {
 		super(), Object.defineProperty(this, "_hkdf", {
 			enumerable: !0,
@@ -3041,14 +3121,14 @@ var yr = new Uint8Array([
 			configurable: !0,
 			writable: !0,
 			value: void 0
-		}), this._alg = { name: jr }, this._hkdf = e, this._nPk = 32, this._nSk = 32, this._nDh = 32, this._pkcs8AlgId = Mr;
+		}), this._alg = { name: Rr }, this._hkdf = e, this._nPk = 32, this._nSk = 32, this._nDh = 32, this._pkcs8AlgId = zr;
 	}
 	async serializePublicKey(e) {
 		await this._setup();
 		try {
 			return await this._api.exportKey("raw", e);
 		} catch (e) {
-			throw new sn(e);
+			throw new mn(e);
 		}
 	}
 	async deserializePublicKey(e) {
@@ -3056,7 +3136,7 @@ var yr = new Uint8Array([
 		try {
 			return await this._importRawKey(E(e), !0);
 		} catch (e) {
-			throw new cn(e);
+			throw new hn(e);
 		}
 	}
 	async serializePrivateKey(e) {
@@ -3064,9 +3144,9 @@ var yr = new Uint8Array([
 		try {
 			let t = await this._api.exportKey("jwk", e);
 			if (!("d" in t)) throw Error("Not private key");
-			return On(t.d).buffer;
+			return Fn(t.d).buffer;
 		} catch (e) {
-			throw new sn(e);
+			throw new mn(e);
 		}
 	}
 	async deserializePrivateKey(e) {
@@ -3074,7 +3154,7 @@ var yr = new Uint8Array([
 		try {
 			return await this._importRawKey(E(e), !1);
 		} catch (e) {
-			throw new cn(e);
+			throw new hn(e);
 		}
 	}
 	async importKey(e, t, n) {
@@ -3084,27 +3164,27 @@ var yr = new Uint8Array([
 			if (t instanceof ArrayBuffer) throw Error("Invalid jwk key format");
 			return await this._importJWK(t, n);
 		} catch (e) {
-			throw new cn(e);
+			throw new hn(e);
 		}
 	}
 	async generateKeyPair() {
 		await this._setup();
 		try {
-			return await this._api.generateKey(jr, !0, Ln);
+			return await this._api.generateKey(Rr, !0, Wn);
 		} catch (e) {
-			throw new gn(e);
+			throw new Cn(e);
 		}
 	}
 	async deriveKeyPair(e) {
 		await this._setup();
 		try {
-			let t = E(e), n = await this._hkdf.labeledExtract(T, Rn, new Uint8Array(t)), r = await this._hkdf.labeledExpand(n, zn, T, this._nSk), i = new Uint8Array(r), a = await this._deserializePkcs8Key(i);
+			let t = E(e), n = await this._hkdf.labeledExtract(T, Gn, new Uint8Array(t)), r = await this._hkdf.labeledExpand(n, Kn, T, this._nSk), i = new Uint8Array(r), a = await this._deserializePkcs8Key(i);
 			return i.fill(0), {
 				privateKey: a,
 				publicKey: await this.derivePublicKey(a)
 			};
 		} catch (e) {
-			throw new hn(e);
+			throw new Sn(e);
 		}
 	}
 	async derivePublicKey(e) {
@@ -3114,13 +3194,13 @@ var yr = new Uint8Array([
 			return delete t.d, delete t.key_ops, await this._api.importKey("jwk", t, this._alg, !0, []);
 		} catch {
 			try {
-				let t = await this._api.importKey("raw", Nr.buffer, this._alg, !0, []), n = await this._api.deriveBits({
-					name: jr,
+				let t = await this._api.importKey("raw", Br.buffer, this._alg, !0, []), n = await this._api.deriveBits({
+					name: Rr,
 					public: t
 				}, e, this._nPk * 8);
 				return await this._api.importKey("raw", n, this._alg, !0, []);
 			} catch (e) {
-				throw new cn(e);
+				throw new hn(e);
 			}
 		}
 	}
@@ -3128,11 +3208,11 @@ var yr = new Uint8Array([
 		await this._setup();
 		try {
 			return await this._api.deriveBits({
-				name: jr,
+				name: Rr,
 				public: t
 			}, e, this._nDh * 8);
 		} catch (e) {
-			throw new sn(e);
+			throw new mn(e);
 		}
 	}
 	async _importRawKey(e, t) {
@@ -3142,26 +3222,26 @@ var yr = new Uint8Array([
 	}
 	async _importJWK(e, t) {
 		if (e.kty === void 0 || e.kty !== "OKP") throw Error(`Invalid kty: ${e.crv}`);
-		if (e.crv === void 0 || e.crv !== jr) throw Error(`Invalid crv: ${e.crv}`);
+		if (e.crv === void 0 || e.crv !== Rr) throw Error(`Invalid crv: ${e.crv}`);
 		if (t) {
 			if (e.d !== void 0) throw Error("Invalid key: `d` should not be set");
 			return await this._api.importKey("jwk", e, this._alg, !0, []);
 		}
 		if (e.d === void 0) throw Error("Invalid key: `d` not found");
-		return await this._api.importKey("jwk", e, this._alg, !0, Ln);
+		return await this._api.importKey("jwk", e, this._alg, !0, Wn);
 	}
 	async _deserializePkcs8Key(e) {
 		let t = new Uint8Array(this._pkcs8AlgId.length + e.length);
-		return t.set(this._pkcs8AlgId, 0), t.set(e, this._pkcs8AlgId.length), await this._api.importKey("pkcs8", t, this._alg, !0, Ln);
+		return t.set(this._pkcs8AlgId, 0), t.set(e, this._pkcs8AlgId.length), await this._api.importKey("pkcs8", t, this._alg, !0, Wn);
 	}
-}, Fr = class extends In {
+}, Hr = class extends Un {
 	constructor() {
-		let e = new Nn();
-		super(Sn.DhkemX25519HkdfSha256, new Pr(e), e), Object.defineProperty(this, "id", {
+		let e = new Bn();
+		super(kn.DhkemX25519HkdfSha256, new Vr(e), e), Object.defineProperty(this, "id", {
 			enumerable: !0,
 			configurable: !0,
 			writable: !0,
-			value: Sn.DhkemX25519HkdfSha256
+			value: kn.DhkemX25519HkdfSha256
 		}), Object.defineProperty(this, "secretSize", {
 			enumerable: !0,
 			configurable: !0,
@@ -3193,19 +3273,19 @@ function D(e) {
 		return new Uint8Array(t).set(e, 0), t;
 	}
 }
-function Ir(e) {
+function Ur(e) {
 	if (e.buffer instanceof ArrayBuffer) return e;
 	let t = new ArrayBuffer(e.byteLength);
 	return new Uint8Array(t).set(e, 0), t;
 }
-function Lr(e) {
+function Wr(e) {
 	if (typeof Buffer < "u") return Buffer.from(e).toString("base64");
 	{
 		let t = "";
 		return e.forEach((e) => t += String.fromCharCode(e)), globalThis.btoa(t);
 	}
 }
-function Rr(e) {
+function Gr(e) {
 	if (typeof Buffer < "u") return Uint8Array.from(Buffer.from(e, "base64"));
 	{
 		let t = globalThis.atob(e), n = new Uint8Array(t.length);
@@ -3213,38 +3293,38 @@ function Rr(e) {
 		return n;
 	}
 }
-function zr(e, t) {
+function Kr(e, t) {
 	let n = new Uint8Array(e.length + t.length);
 	return n.set(e, 0), n.set(t, e.length), n;
 }
-function Br(e) {
+function qr(e) {
 	crypto.getRandomValues(e);
 	for (let t = 0; t < e.length; t++) e[t] ^= e[t];
 }
 // node_modules/ts-mls/dist/src/crypto/implementation/default/makeHashImpl.js
-function Vr(e, t) {
+function Jr(e, t) {
 	return {
 		async digest(n) {
-			let r = await e.digest(t, Ir(n));
+			let r = await e.digest(t, Ur(n));
 			return new Uint8Array(r);
 		},
 		async mac(n, r) {
-			let i = await e.sign("HMAC", await Hr(n, t), Ir(r));
+			let i = await e.sign("HMAC", await Yr(n, t), Ur(r));
 			return new Uint8Array(i);
 		},
 		async verifyMac(n, r, i) {
-			return e.verify("HMAC", await Hr(n, t), Ir(r), Ir(i));
+			return e.verify("HMAC", await Yr(n, t), Ur(r), Ur(i));
 		}
 	};
 }
-function Hr(e, t) {
-	return crypto.subtle.importKey("raw", Ir(e), {
+function Yr(e, t) {
+	return crypto.subtle.importKey("raw", Ur(e), {
 		name: "HMAC",
 		hash: { name: t }
 	}, !1, ["sign", "verify"]);
 }
 // node_modules/ts-mls/dist/src/crypto/implementation/default/makeKdfImpl.js
-function Ur(e) {
+function Xr(e) {
 	return {
 		async extract(t, n) {
 			let r = await e.extract(D(t), D(n));
@@ -3258,39 +3338,39 @@ function Ur(e) {
 	};
 }
 // node_modules/ts-mls/dist/src/crypto/implementation/default/rng.js
-var Wr = { randomBytes(e) {
+var Zr = { randomBytes(e) {
 	return crypto.getRandomValues(new Uint8Array(e));
-} }, Gr = class extends Error {
+} }, Qr = class extends Error {
 	constructor(e) {
 		super(e), this.name = "MlsError";
 	}
-}, O = class extends Gr {
+}, O = class extends Qr {
 	constructor(e) {
 		super(e), this.name = "ValidationError";
 	}
-}, Kr = class extends Gr {
+}, $r = class extends Qr {
 	constructor(e) {
 		super(e), this.name = "CodecError";
 	}
-}, qr = class extends Gr {
+}, ei = class extends Qr {
 	constructor(e) {
 		super(e), this.name = "UsageError";
 	}
-}, Jr = class extends Gr {
+}, ti = class extends Qr {
 	constructor(e) {
 		super(e), this.name = "CryptoVerificationError";
 	}
-}, Yr = class extends Gr {
+}, ni = class extends Qr {
 	constructor(e) {
 		super(e), this.name = "CryptoError";
 	}
-}, k = class extends Gr {
+}, k = class extends Qr {
 	constructor(e) {
 		super(`This error should never occur, if you see this please submit a bug report. Message: ${e}`), this.name = "InternalError";
 	}
 };
 // node_modules/ts-mls/dist/src/crypto/implementation/hpke.js
-async function Xr(e, t, n) {
+async function ri(e, t, n) {
 	return {
 		async open(e, t, r, i, a) {
 			try {
@@ -3301,7 +3381,7 @@ async function Xr(e, t, n) {
 				}, D(r), a ? D(a) : /* @__PURE__ */ new ArrayBuffer());
 				return new Uint8Array(o);
 			} catch (e) {
-				throw new Yr(`${e}`);
+				throw new ni(`${e}`);
 			}
 		},
 		async seal(e, t, r, i) {
@@ -3333,22 +3413,22 @@ async function Xr(e, t, n) {
 				});
 				return new Uint8Array(await o.export(D(t), i));
 			} catch (e) {
-				throw new Yr(`${e}`);
+				throw new ni(`${e}`);
 			}
 		},
 		async importPrivateKey(t) {
 			try {
-				let r = e.kem === "DHKEM-P521-HKDF-SHA512" ? Zr(t) : t;
+				let r = e.kem === "DHKEM-P521-HKDF-SHA512" ? ii(t) : t;
 				return await n.kem.deserializePrivateKey(D(r));
 			} catch (e) {
-				throw new Yr(`${e}`);
+				throw new ni(`${e}`);
 			}
 		},
 		async importPublicKey(e) {
 			try {
 				return await n.kem.deserializePublicKey(D(e));
 			} catch (e) {
-				throw new Yr(`${e}`);
+				throw new ni(`${e}`);
 			}
 		},
 		async exportPublicKey(e) {
@@ -3364,7 +3444,7 @@ async function Xr(e, t, n) {
 			try {
 				return await t.decrypt(e, n, r || /* @__PURE__ */ new Uint8Array(), i);
 			} catch (e) {
-				throw new Yr(`${e}`);
+				throw new ni(`${e}`);
 			}
 		},
 		async deriveKeyPair(e) {
@@ -3385,12 +3465,12 @@ async function Xr(e, t, n) {
 		nonceLength: n.aead.nonceSize
 	};
 }
-function Zr(e) {
+function ii(e) {
 	let t = 66 - e.byteLength;
-	return zr(new Uint8Array(t), e);
+	return Kr(new Uint8Array(t), e);
 }
 // src/lib/e2ee/suite.ts
-var Qr = "MLS_128_DHKEMX25519_AES128GCM_SHA256_Ed25519", $r = (e) => e, ei = {
+var ai = "MLS_128_DHKEMX25519_AES128GCM_SHA256_Ed25519", oi = (e) => e, si = {
 	async keygen() {
 		let { publicKey: e, privateKey: t } = await crypto.subtle.generateKey("Ed25519", !0, ["sign", "verify"]);
 		return {
@@ -3399,44 +3479,44 @@ var Qr = "MLS_128_DHKEMX25519_AES128GCM_SHA256_Ed25519", $r = (e) => e, ei = {
 		};
 	},
 	async sign(e, t) {
-		let n = await crypto.subtle.importKey("pkcs8", $r(e), "Ed25519", !1, ["sign"]);
-		return new Uint8Array(await crypto.subtle.sign("Ed25519", n, $r(t)));
+		let n = await crypto.subtle.importKey("pkcs8", oi(e), "Ed25519", !1, ["sign"]);
+		return new Uint8Array(await crypto.subtle.sign("Ed25519", n, oi(t)));
 	},
 	async verify(e, t, n) {
-		let r = await crypto.subtle.importKey("raw", $r(e), "Ed25519", !1, ["verify"]);
-		return crypto.subtle.verify("Ed25519", r, $r(n), $r(t));
+		let r = await crypto.subtle.importKey("raw", oi(e), "Ed25519", !1, ["verify"]);
+		return crypto.subtle.verify("Ed25519", r, oi(n), oi(t));
 	}
-}, ti = (e) => async (t, n, r, i) => {
-	let a = await crypto.subtle.importKey("raw", $r(t), "AES-GCM", !1, [e]), o = {
+}, ci = (e) => async (t, n, r, i) => {
+	let a = await crypto.subtle.importKey("raw", oi(t), "AES-GCM", !1, [e]), o = {
 		name: "AES-GCM",
-		iv: $r(n),
-		additionalData: $r(r)
+		iv: oi(n),
+		additionalData: oi(r)
 	};
-	return new Uint8Array(await crypto.subtle[e](o, a, $r(i)));
-}, ni = {
-	encrypt: ti("encrypt"),
-	decrypt: ti("decrypt")
+	return new Uint8Array(await crypto.subtle[e](o, a, oi(i)));
+}, li = {
+	encrypt: ci("encrypt"),
+	decrypt: ci("decrypt")
 };
-async function ri() {
-	let e = new Or({
-		kem: new Fr(),
-		kdf: new Ar(),
-		aead: new Qn()
+async function ui() {
+	let e = new Fr({
+		kem: new Hr(),
+		kdf: new Lr(),
+		aead: new ar()
 	});
 	return {
-		name: Qr,
-		kdf: Ur(new Ar()),
-		hash: Vr(crypto.subtle, "SHA-256"),
-		hpke: await Xr({
+		name: ai,
+		kdf: Xr(new Lr()),
+		hash: Jr(crypto.subtle, "SHA-256"),
+		hpke: await ri({
 			kem: "DHKEM-X25519-HKDF-SHA256",
 			kdf: "HKDF-SHA256",
 			aead: "AES128GCM"
-		}, ni, e),
-		signature: ei,
-		rng: Wr
+		}, li, e),
+		signature: si,
+		rng: Zr
 	};
 }
-async function ii({ hpke: e }, t) {
+async function di({ hpke: e }, t) {
 	let n = await e.importPublicKey(Uint8Array.from({ length: 32 }, (e, t) => t === 0 ? 9 : 0));
 	return new Uint8Array(await crypto.subtle.deriveBits({
 		name: "X25519",
@@ -3444,26 +3524,26 @@ async function ii({ hpke: e }, t) {
 	}, await e.importPrivateKey(t), 256));
 }
 // src/lib/e2ee/chatkeys.ts
-var ai = 16, oi = 12, si = 1024, ci = /* @__PURE__ */ new Uint8Array();
-async function li(e, t, n) {
-	let r = crypto.getRandomValues(new Uint8Array(oi));
-	return y(r, await ni.encrypt(e, r, t, n));
+var fi = 16, pi = 12, mi = 1024, hi = /* @__PURE__ */ new Uint8Array();
+async function gi(e, t, n) {
+	let r = crypto.getRandomValues(new Uint8Array(pi));
+	return y(r, await li.encrypt(e, r, t, n));
 }
-var ui = class {
+var _i = class {
 	keys = /* @__PURE__ */ new Map();
 	add(e, t) {
-		if (this.keys.has(e) || this.keys.set(e, t), this.keys.size <= si) return;
+		if (this.keys.has(e) || this.keys.set(e, t), this.keys.size <= mi) return;
 		let n = Math.min(...this.keys.keys());
 		this.keys.get(n)?.fill(0), this.keys.delete(n);
 	}
 	async wrap(e) {
-		let t = y(...[...this.keys].flatMap(([e, t]) => [b(e, 4), t])), n = await li(e, ci, t);
+		let t = y(...[...this.keys].flatMap(([e, t]) => [b(e, 4), t])), n = await gi(e, hi, t);
 		return t.fill(0), S(n);
 	}
 	async unwrap(e, t, n) {
-		let r = new xe(C(t)), i = await ni.decrypt(e, r.take(oi), ci, r.take(r.left));
+		let r = new xe(C(t)), i = await li.decrypt(e, r.take(pi), hi, r.take(r.left));
 		for (let e = new xe(i); e.left > 0;) {
-			let [t, r] = [e.integer(4), e.take(ai)];
+			let [t, r] = [e.integer(4), e.take(fi)];
 			t < n && this.add(t, r);
 		}
 		i.fill(0);
@@ -3472,12 +3552,12 @@ var ui = class {
 		let r = this.keys.get(e);
 		if (!r) throw Error("e2ee: no chat key");
 		let i = b(e, 4);
-		return S(y(i, await li(r, y(i, v(t)), v(JSON.stringify(n)))));
+		return S(y(i, await gi(r, y(i, v(t)), v(JSON.stringify(n)))));
 	}
 	async open(e, t) {
-		let n = new xe(C(t)), r = n.integer(4), i = n.take(oi), a = this.keys.get(r);
+		let n = new xe(C(t)), r = n.integer(4), i = n.take(pi), a = this.keys.get(r);
 		return a ? {
-			fields: qe(await ni.decrypt(a, i, y(b(r, 4), v(e)), n.take(n.left))),
+			fields: et(await li.decrypt(a, i, y(b(r, 4), v(e)), n.take(n.left))),
 			nonce: ye(i)
 		} : null;
 	}
@@ -3503,7 +3583,7 @@ var ui = class {
 	permitted: 160,
 	excluded: 161
 };
-function di(e) {
+function vi(e) {
 	let t = [];
 	for (let n = 0; n < e.length;) {
 		let r = n, i = e[n++], a = e[n++] ?? 128;
@@ -3522,67 +3602,67 @@ function di(e) {
 	return t;
 }
 function j(e, t) {
-	return di(M(e, t));
+	return vi(M(e, t));
 }
 function M(e, t) {
 	if (e?.tag !== t) throw w();
 	return e.content;
 }
-function fi(e) {
+function yi(e) {
 	let t = [], n = 0;
 	for (let r of M(e, A.oid)) n = n * 128 + (r & 127), r < 128 && (t.length === 0 ? t.push(Math.min(2, Math.floor(n / 40)), n - 40 * Math.min(2, Math.floor(n / 40))) : t.push(n), n = 0);
 	return t.join(".");
 }
-var pi = (e) => String.fromCharCode(...e);
-function mi(e) {
-	let t = pi(M(e, e?.tag === A.time ? A.time : A.utcTime)), n = e?.tag === A.time ? t : (Number(t.slice(0, 2)) < 50 ? "20" : "19") + t, r = /^(\d{4})(\d\d)(\d\d)(\d\d)(\d\d)(\d\d)Z$/.exec(n)?.slice(1).map(Number);
+var bi = (e) => String.fromCharCode(...e);
+function xi(e) {
+	let t = bi(M(e, e?.tag === A.time ? A.time : A.utcTime)), n = e?.tag === A.time ? t : (Number(t.slice(0, 2)) < 50 ? "20" : "19") + t, r = /^(\d{4})(\d\d)(\d\d)(\d\d)(\d\d)(\d\d)Z$/.exec(n)?.slice(1).map(Number);
 	if (!r) throw w();
 	let [i = 0, a = 0, o, s, c, l] = r;
 	return Date.UTC(i, a - 1, o, s, c, l);
 }
-function hi(e) {
+function Si(e) {
 	if (e.length === 0 || e[0] >= 128) throw w();
 	return e.reduce((e, t) => e * 256 + t, 0);
 }
 // src/lib/account/constraints.ts
-var gi = [
+var Ci = [
 	A.email,
 	A.dns,
 	A.uri,
 	A.address
 ];
-function _i(e, t) {
+function wi(e, t) {
 	let n = e.filter((e) => e.base.tag === t.tag);
 	if (n.length === 0) return !0;
 	let r = n.filter((e) => e.permitted);
-	return t.tag !== A.address && !vi(t) ? !1 : (r.length === 0 || r.some((e) => yi(t, e))) && !n.some((e) => !e.permitted && yi(t, e));
+	return t.tag !== A.address && !Ti(t) ? !1 : (r.length === 0 || r.some((e) => Ei(t, e))) && !n.some((e) => !e.permitted && Ei(t, e));
 }
-function vi(e) {
-	let t = pi(e.content).toLowerCase(), n = e.tag === A.uri ? /^[a-z][a-z0-9+.-]*:\/\/(?:[^/?#]*@)?([\w.-]+)(?::\d*)?(?:[/?#]|$)/.exec(t)?.[1] : e.tag === A.email ? /^.+@([^@]+)$/.exec(t)?.[1] : t, r = e.tag === A.uri && /^[\d.]+$/.test(n ?? "");
+function Ti(e) {
+	let t = bi(e.content).toLowerCase(), n = e.tag === A.uri ? /^[a-z][a-z0-9+.-]*:\/\/(?:[^/?#]*@)?([\w.-]+)(?::\d*)?(?:[/?#]|$)/.exec(t)?.[1] : e.tag === A.email ? /^.+@([^@]+)$/.exec(t)?.[1] : t, r = e.tag === A.uri && /^[\d.]+$/.test(n ?? "");
 	return n?.split(".").every((e) => /^[!-~]+$/.test(e)) && !r ? n : "";
 }
-function yi(e, { permitted: t, base: n }) {
+function Ei(e, { permitted: t, base: n }) {
 	if (e.tag === A.address) {
 		let { length: t } = e.content;
 		return n.content.length === 2 * t && e.content.every((e, r) => ((e ^ n.content[r]) & n.content[t + r]) === 0);
 	}
-	let r = vi(e), i = pi(n.content), a = i.lastIndexOf("@"), o = i.slice(e.tag === A.email ? a + 1 : 0).toLowerCase();
-	if (e.tag === A.email && a >= 0) return r === o && pi(e.content).slice(0, -r.length) === i.slice(0, a + 1);
+	let r = Ti(e), i = bi(n.content), a = i.lastIndexOf("@"), o = i.slice(e.tag === A.email ? a + 1 : 0).toLowerCase();
+	if (e.tag === A.email && a >= 0) return r === o && bi(e.content).slice(0, -r.length) === i.slice(0, a + 1);
 	let s = (e) => e.replace(/^[^.]*/, "");
 	return !t && r.startsWith("*") && s(r) !== "" && s(r) === s(o) ? !0 : o === "" || r === o || r.endsWith(o.startsWith(".") ? o : `.${o}`);
 }
-var bi = "2.5.29.32.0";
-function xi(e) {
+var Di = "2.5.29.32.0";
+function Oi(e) {
 	let [t, n, r] = [
 		Infinity,
 		Infinity,
 		Infinity
-	], i = [bi];
+	], i = [Di];
 	for (let a = e.length - 1; a >= 0; a--) {
-		let { policies: o, selfIssued: s } = e[a], c = o.asserted.filter((e) => e !== bi && (i.includes(e) || i.includes(bi)));
-		if (o.asserted.includes(bi) && (r > 0 || a > 0 && s) && c.push(...i), a === 0) return c.length > 0 || t > 1 && o.requireExplicit > 0;
-		if (t <= 0 && c.length === 0 || o.mappings.some((e) => e.issuer === bi || e.subject === bi)) return !1;
-		let l = o.mappings.filter((e) => n > 0 && (c.includes(e.issuer) || c.includes(bi)));
+		let { policies: o, selfIssued: s } = e[a], c = o.asserted.filter((e) => e !== Di && (i.includes(e) || i.includes(Di)));
+		if (o.asserted.includes(Di) && (r > 0 || a > 0 && s) && c.push(...i), a === 0) return c.length > 0 || t > 1 && o.requireExplicit > 0;
+		if (t <= 0 && c.length === 0 || o.mappings.some((e) => e.issuer === Di || e.subject === Di)) return !1;
+		let l = o.mappings.filter((e) => n > 0 && (c.includes(e.issuer) || c.includes(Di)));
 		i = [.../* @__PURE__ */ new Set([...c.filter((e) => !o.mappings.some((t) => t.issuer === e)), ...l.map((e) => e.subject)])];
 		let u = +!s;
 		t = Math.min(t - u, o.requireExplicit), n = Math.min(n - u, o.inhibitMapping), r = Math.min(r - u, o.inhibitAny);
@@ -3590,23 +3670,23 @@ function xi(e) {
 	return !0;
 }
 // src/lib/account/signature.ts
-var { subtle: Si } = crypto, Ci = 1024, wi = {
+var { subtle: ki } = crypto, Ai = 1024, ji = {
 	"1.2.840.10045.3.1.7": "P-256",
 	"1.3.132.0.34": "P-384",
 	"1.3.132.0.35": "P-521"
-}, Ti = {
+}, Mi = {
 	"P-256": 32,
 	"P-384": 48,
 	"P-521": 66
-}, Ei = {
+}, Ni = {
 	"2.16.840.1.101.3.4.2.1": "SHA-256",
 	"2.16.840.1.101.3.4.2.2": "SHA-384",
 	"2.16.840.1.101.3.4.2.3": "SHA-512"
-}, Di = {
+}, Pi = {
 	"SHA-256": 32,
 	"SHA-384": 48,
 	"SHA-512": 64
-}, Oi = {
+}, Fi = {
 	"1.2.840.10045.4.3.2": {
 		name: "ECDSA",
 		hash: "SHA-256"
@@ -3633,19 +3713,19 @@ var { subtle: Si } = crypto, Ci = 1024, wi = {
 	},
 	"1.3.101.112": { name: "Ed25519" }
 };
-function ki(e) {
+function Ii(e) {
 	if (!e) throw w();
 	let [t, n] = j(e, A.sequence), [r, i] = j(t, A.sequence), a;
-	switch (fi(r)) {
+	switch (yi(r)) {
 		case "1.2.840.10045.2.1":
-			a = wi[fi(i)];
+			a = ji[yi(i)];
 			break;
 		case "1.3.101.112":
 			a = "Ed25519";
 			break;
 		case "1.2.840.113549.1.1.1": {
-			let [e] = j(di(M(n, A.bits).slice(1))[0], A.sequence);
-			Ai(M(e, A.integer)) >= Ci && (a = "RSA");
+			let [e] = j(vi(M(n, A.bits).slice(1))[0], A.sequence);
+			Li(M(e, A.integer)) >= Ai && (a = "RSA");
 		}
 	}
 	return a ? {
@@ -3653,15 +3733,15 @@ function ki(e) {
 		kind: a
 	} : null;
 }
-function Ai(e) {
+function Li(e) {
 	let t = e.findIndex((e) => e !== 0);
 	return t < 0 ? 0 : (e.length - t - 1) * 8 + 32 - Math.clz32(e[t]);
 }
-function ji(e) {
+function Ri(e) {
 	let [t, n] = j(e, A.sequence);
-	return fi(t) === "1.2.840.113549.1.1.10" ? Mi(n) : Oi[fi(t)] ?? null;
+	return yi(t) === "1.2.840.113549.1.1.10" ? zi(n) : Fi[yi(t)] ?? null;
 }
-function Mi(e) {
+function zi(e) {
 	let [t, n, r, i] = [
 		160,
 		161,
@@ -3669,51 +3749,51 @@ function Mi(e) {
 		163
 	].map((t) => {
 		let n = j(e, A.sequence).find((e) => e.tag === t);
-		return n && di(n.content)[0];
+		return n && vi(n.content)[0];
 	});
 	if (!t || !n || !r || i) return null;
-	let a = (e) => Ei[fi(j(e, A.sequence)[0])], [o, s] = j(n, A.sequence), c = a(t);
-	return !c || fi(o) !== "1.2.840.113549.1.1.8" || a(s) !== c ? null : hi(M(r, A.integer)) === Di[c] ? {
+	let a = (e) => Ni[yi(j(e, A.sequence)[0])], [o, s] = j(n, A.sequence), c = a(t);
+	return !c || yi(o) !== "1.2.840.113549.1.1.8" || a(s) !== c ? null : Si(M(r, A.integer)) === Pi[c] ? {
 		name: "RSA-PSS",
 		hash: c
 	} : null;
 }
-function Ni(e, t) {
+function Bi(e, t) {
 	let n = new Uint8Array(2 * t);
-	return j(di(e)[0], A.sequence).forEach((e, r) => {
+	return j(vi(e)[0], A.sequence).forEach((e, r) => {
 		let i = M(e, A.integer), a = i.slice(+(i[0] === 0));
 		if (r > 1 || a.length > t) throw w();
 		n.set(a, (r + 1) * t - a.length);
 	}), n;
 }
-async function Pi({ spki: e, kind: t }, n, r, i) {
-	let a = (t) => Si.importKey("spki", e, t, !1, ["verify"]);
+async function Vi({ spki: e, kind: t }, n, r, i) {
+	let a = (t) => ki.importKey("spki", e, t, !1, ["verify"]);
 	switch (n.name) {
-		case "Ed25519": return t === "Ed25519" && Si.verify(t, await a(t), i, r);
-		case "ECDSA": return t !== "Ed25519" && t !== "RSA" && Si.verify(n, await a({
+		case "Ed25519": return t === "Ed25519" && ki.verify(t, await a(t), i, r);
+		case "ECDSA": return t !== "Ed25519" && t !== "RSA" && ki.verify(n, await a({
 			name: "ECDSA",
 			namedCurve: t
-		}), Ni(i, Ti[t]), r);
-		default: return t === "RSA" && Si.verify({
+		}), Bi(i, Mi[t]), r);
+		default: return t === "RSA" && ki.verify({
 			name: n.name,
-			saltLength: Di[n.hash]
+			saltLength: Pi[n.hash]
 		}, await a(n), i, r);
 	}
 }
 // src/lib/account/certificate.ts
-var Fi = 100;
-function Ii(e, t, n) {
+var Hi = 100;
+function Ui(e, t, n) {
 	switch (e) {
 		case "2.5.29.15": {
 			let e = M(t, A.bits).slice(1);
 			return n.signsCertificates = e.every((e) => e === 0) || !!(e[0] & 4), !0;
 		}
-		case "2.5.29.17": return n.altNames = j(t, A.sequence).filter((e) => gi.includes(e.tag)), n.altNames.length > 0;
+		case "2.5.29.17": return n.altNames = j(t, A.sequence).filter((e) => Ci.includes(e.tag)), n.altNames.length > 0;
 		case "2.5.29.19":
-			for (let e of j(t, A.sequence)) e.tag === A.boolean ? n.isCA = e.content[0] !== 0 : n.maxPathLength = hi(M(e, A.integer));
+			for (let e of j(t, A.sequence)) e.tag === A.boolean ? n.isCA = e.content[0] !== 0 : n.maxPathLength = Si(M(e, A.integer));
 			return !0;
 		case "2.5.29.30": {
-			let e = j(t, A.sequence).flatMap((e) => di(e.content).map((t) => {
+			let e = j(t, A.sequence).flatMap((e) => vi(e.content).map((t) => {
 				let [n] = j(t, A.sequence);
 				if (!n || e.tag !== A.permitted && e.tag !== A.excluded) throw w();
 				return {
@@ -3721,26 +3801,26 @@ function Ii(e, t, n) {
 					base: n
 				};
 			}));
-			return n.subtrees = e, e.every((e) => gi.includes(e.base.tag));
+			return n.subtrees = e, e.every((e) => Ci.includes(e.base.tag));
 		}
 		case "2.5.29.31": return !0;
-		case "2.5.29.32": return n.policies.asserted = j(t, A.sequence).map((e) => fi(j(e, A.sequence)[0])), !0;
+		case "2.5.29.32": return n.policies.asserted = j(t, A.sequence).map((e) => yi(j(e, A.sequence)[0])), !0;
 		case "2.5.29.33": return n.policies.mappings = j(t, A.sequence).map((e) => {
 			let [t, n] = j(e, A.sequence);
 			return {
-				issuer: fi(t),
-				subject: fi(n)
+				issuer: yi(t),
+				subject: yi(n)
 			};
 		}), !0;
 		case "2.5.29.36":
-			for (let e of j(t, A.sequence)) n.policies[e.tag === 128 ? "requireExplicit" : "inhibitMapping"] = hi(e.content);
+			for (let e of j(t, A.sequence)) n.policies[e.tag === 128 ? "requireExplicit" : "inhibitMapping"] = Si(e.content);
 			return !0;
-		case "2.5.29.37": return n.allowsServerAuth = j(t, A.sequence).some((e) => ["1.3.6.1.5.5.7.3.1", "2.5.29.37.0"].includes(fi(e))), !0;
-		case "2.5.29.54": return n.policies.inhibitAny = hi(M(t, A.integer)), !0;
+		case "2.5.29.37": return n.allowsServerAuth = j(t, A.sequence).some((e) => ["1.3.6.1.5.5.7.3.1", "2.5.29.37.0"].includes(yi(e))), !0;
+		case "2.5.29.54": return n.policies.inhibitAny = Si(M(t, A.integer)), !0;
 		default: return !1;
 	}
 }
-function Li(e) {
+function Wi(e) {
 	let t = {
 		altNames: [],
 		subtrees: [],
@@ -3758,36 +3838,36 @@ function Li(e) {
 		}
 	}, n = /* @__PURE__ */ new Set();
 	for (let r of e ? j(j(e, A.extensions)[0], A.sequence) : []) {
-		let [e, ...i] = j(r, A.sequence), a = fi(e);
+		let [e, ...i] = j(r, A.sequence), a = yi(e);
 		if (n.has(a)) throw w();
 		n.add(a);
-		let o = i[0]?.tag === A.boolean && i[0].content[0] !== 0, s = M(i.at(-1), A.octets), c = a.startsWith("2.5.29.") && Ii(a, di(s)[0], t);
+		let o = i[0]?.tag === A.boolean && i[0].content[0] !== 0, s = M(i.at(-1), A.octets), c = a.startsWith("2.5.29.") && Ui(a, vi(s)[0], t);
 		o && !c && (t.understood = !1);
 	}
 	return t;
 }
-function Ri(e) {
-	let t = di(e), [n, r, i] = j(t[0], A.sequence), a = j(n, A.sequence), o = a[0]?.tag === A.version ? hi(M(j(a.shift(), A.version)[0], A.integer)) + 1 : 1, [s, c, l, u, d, f, ...p] = a;
+function Gi(e) {
+	let t = vi(e), [n, r, i] = j(t[0], A.sequence), a = j(n, A.sequence), o = a[0]?.tag === A.version ? Si(M(j(a.shift(), A.version)[0], A.integer)) + 1 : 1, [s, c, l, u, d, f, ...p] = a;
 	if (t.length !== 1 || !n || o > 3 || !l || !d || !x(M(r, A.sequence), M(c, A.sequence))) throw w();
-	hi(M(s, A.integer));
-	let [m, h] = j(u, A.sequence), g = Li(o === 3 ? p.find((e) => e.tag === A.extensions) : void 0);
+	Si(M(s, A.integer));
+	let [m, h] = j(u, A.sequence), g = Wi(o === 3 ? p.find((e) => e.tag === A.extensions) : void 0);
 	return {
 		...g,
 		der: e,
 		version: o,
-		names: g.altNames.filter((e) => e.tag === A.dns).map((e) => pi(e.content)),
-		from: mi(m),
-		until: mi(h),
-		publicKey: ki(f),
+		names: g.altNames.filter((e) => e.tag === A.dns).map((e) => bi(e.content)),
+		from: xi(m),
+		until: xi(h),
+		publicKey: Ii(f),
 		issuer: l.whole,
 		subject: d.whole,
 		selfIssued: x(l.whole, d.whole),
 		signed: n.whole,
-		scheme: ji(r),
+		scheme: Ri(r),
 		signature: M(i, A.bits).slice(1)
 	};
 }
-var zi = {
+var Ki = {
 	"P-256": {
 		name: "ECDSA",
 		hash: "SHA-256"
@@ -3802,59 +3882,59 @@ var zi = {
 		hash: "SHA-256"
 	}
 };
-async function Bi({ publicKey: e }, t, n) {
-	let r = e && zi[e.kind];
-	return e && r ? Pi(e, r, t, n) : !1;
+async function qi({ publicKey: e }, t, n) {
+	let r = e && Ki[e.kind];
+	return e && r ? Vi(e, r, t, n) : !1;
 }
-function Vi(e, t) {
+function Ji(e, t) {
 	return e.understood && e.allowsServerAuth && t >= e.from && t <= e.until;
 }
-function Hi(e, t, n) {
-	return (t.isCA || n && t.version < 3) && t.signsCertificates && t.maxPathLength >= e.length - 1 && !e.some((e) => x(e.der, t.der)) && e.every((e) => e.altNames.every((e) => _i(t.subtrees, e))) && (!n || xi(e));
+function Yi(e, t, n) {
+	return (t.isCA || n && t.version < 3) && t.signsCertificates && t.maxPathLength >= e.length - 1 && !e.some((e) => x(e.der, t.der)) && e.every((e) => e.altNames.every((e) => wi(t.subtrees, e))) && (!n || Oi(e));
 }
-async function Ui(e, t, n) {
-	let [r, ...i] = e.map(Ri);
-	if (!r || !Vi(r, n)) return null;
+async function Xi(e, t, n) {
+	let [r, ...i] = e.map(Gi);
+	if (!r || !Ji(r, n)) return null;
 	if (t.some((e) => x(e, r.der))) return r;
 	let a = t.flatMap((e) => {
 		try {
-			return [Ri(e)];
+			return [Gi(e)];
 		} catch {
 			return [];
 		}
-	}), o = [...a, ...i].filter((e) => Vi(e, n)), s = 0, c = async (e) => {
+	}), o = [...a, ...i].filter((e) => Ji(e, n)), s = 0, c = async (e) => {
 		let { issuer: t, scheme: n, signed: r, signature: i } = e.at(-1);
 		for (let l of o) {
 			let o = a.includes(l);
-			if (!(!n || !l.publicKey || !x(l.subject, t) || ++s > Fi || !Hi(e, l, o)) && await Pi(l.publicKey, n, r, i).catch(() => !1) && (o || await c([...e, l]))) return !0;
+			if (!(!n || !l.publicKey || !x(l.subject, t) || ++s > Hi || !Yi(e, l, o)) && await Vi(l.publicKey, n, r, i).catch(() => !1) && (o || await c([...e, l]))) return !0;
 		}
 		return !1;
 	};
 	return await c([r]) ? r : null;
 }
 // src/lib/account/hpke.ts
-var Wi = new $n(), Gi = new er();
-async function Ki(e, t, n, r) {
-	let { enc: i, secret: a } = await e.encapsulate(n), o = await Yi(e, t, a, i).createSenderContext({
-		recipientPublicKey: Ji,
+var Zi = new or(), Qi = new sr();
+async function $i(e, t, n, r) {
+	let { enc: i, secret: a } = await e.encapsulate(n), o = await na(e, t, a, i).createSenderContext({
+		recipientPublicKey: ta,
 		info: r
 	});
 	return a.fill(0), {
 		enc: i,
-		context: Xi(o)
+		context: ra(o)
 	};
 }
-async function qi(e, t, n, r, i) {
-	let a = await n.decapsulate(r), o = await Yi(e, t, a, r).createRecipientContext({
-		recipientKey: Ji,
+async function ea(e, t, n, r, i) {
+	let a = await n.decapsulate(r), o = await na(e, t, a, r).createRecipientContext({
+		recipientKey: ta,
 		enc: r,
 		info: i
 	});
-	return a.fill(0), Xi(o);
+	return a.fill(0), ra(o);
 }
-var Ji = {};
-function Yi({ id: e }, t, n, r) {
-	return new Or({
+var ta = {};
+function na({ id: e }, t, n, r) {
+	return new Fr({
 		kem: {
 			id: e,
 			encap: async () => ({
@@ -3863,11 +3943,11 @@ function Yi({ id: e }, t, n, r) {
 			}),
 			decap: async () => n.buffer
 		},
-		kdf: new Ar(),
+		kdf: new Lr(),
 		aead: t
 	});
 }
-function Xi(e) {
+function ra(e) {
 	return {
 		seal: async (t) => new Uint8Array(await e.seal(t)),
 		open: async (t) => new Uint8Array(await e.open(t)),
@@ -3875,82 +3955,82 @@ function Xi(e) {
 	};
 }
 // node_modules/@noble/hashes/_u64.js
-var Zi = /* @__PURE__ */ BigInt(2 ** 32 - 1), Qi = /* @__PURE__ */ BigInt(32);
-function $i(e, t = !1) {
+var ia = /* @__PURE__ */ BigInt(2 ** 32 - 1), aa = /* @__PURE__ */ BigInt(32);
+function oa(e, t = !1) {
 	return t ? {
-		h: Number(e & Zi),
-		l: Number(e >> Qi & Zi)
+		h: Number(e & ia),
+		l: Number(e >> aa & ia)
 	} : {
-		h: Number(e >> Qi & Zi) | 0,
-		l: Number(e & Zi) | 0
+		h: Number(e >> aa & ia) | 0,
+		l: Number(e & ia) | 0
 	};
 }
-function ea(e, t = !1) {
+function sa(e, t = !1) {
 	let n = e.length, r = new Uint32Array(n), i = new Uint32Array(n);
 	for (let a = 0; a < n; a++) {
-		let { h: n, l: o } = $i(e[a], t);
+		let { h: n, l: o } = oa(e[a], t);
 		[r[a], i[a]] = [n, o];
 	}
 	return [r, i];
 }
-var ta = (e, t, n) => e << n | t >>> 32 - n, na = (e, t, n) => t << n | e >>> 32 - n, ra = (e, t, n) => t << n - 32 | e >>> 64 - n, ia = (e, t, n) => e << n - 32 | t >>> 64 - n;
+var ca = (e, t, n) => e << n | t >>> 32 - n, la = (e, t, n) => t << n | e >>> 32 - n, ua = (e, t, n) => t << n - 32 | e >>> 64 - n, da = (e, t, n) => e << n - 32 | t >>> 64 - n;
 // node_modules/@noble/hashes/utils.js
-function aa(e) {
+function fa(e) {
 	return e instanceof Uint8Array || ArrayBuffer.isView(e) && e.constructor.name === "Uint8Array";
 }
-function oa(e, t = "") {
+function pa(e, t = "") {
 	if (!Number.isSafeInteger(e) || e < 0) {
 		let n = t && `"${t}" `;
 		throw Error(`${n}expected integer >= 0, got ${e}`);
 	}
 }
-function sa(e, t, n = "") {
-	let r = aa(e), i = e?.length, a = t !== void 0;
+function ma(e, t, n = "") {
+	let r = fa(e), i = e?.length, a = t !== void 0;
 	if (!r || a && i !== t) {
 		let o = n && `"${n}" `, s = a ? ` of length ${t}` : "", c = r ? `length=${i}` : `type=${typeof e}`;
 		throw Error(o + "expected Uint8Array" + s + ", got " + c);
 	}
 	return e;
 }
-function ca(e) {
+function ha(e) {
 	if (typeof e != "function" || typeof e.create != "function") throw Error("Hash must wrapped by utils.createHasher");
-	oa(e.outputLen), oa(e.blockLen);
+	pa(e.outputLen), pa(e.blockLen);
 }
-function la(e, t = !0) {
+function ga(e, t = !0) {
 	if (e.destroyed) throw Error("Hash instance has been destroyed");
 	if (t && e.finished) throw Error("Hash#digest() has already been called");
 }
-function ua(e, t) {
-	sa(e, void 0, "digestInto() output");
+function _a(e, t) {
+	ma(e, void 0, "digestInto() output");
 	let n = t.outputLen;
 	if (e.length < n) throw Error("\"digestInto() output\" expected to be of length >=" + n);
 }
-function da(e) {
+function va(e) {
 	return new Uint32Array(e.buffer, e.byteOffset, Math.floor(e.byteLength / 4));
 }
-function fa(...e) {
+function ya(...e) {
 	for (let t = 0; t < e.length; t++) e[t].fill(0);
 }
-function pa(e) {
+function ba(e) {
 	return new DataView(e.buffer, e.byteOffset, e.byteLength);
 }
-function ma(e, t) {
+function xa(e, t) {
 	return e << 32 - t | e >>> t;
 }
-var ha = new Uint8Array(new Uint32Array([287454020]).buffer)[0] === 68;
-function ga(e) {
+var Sa = new Uint8Array(new Uint32Array([287454020]).buffer)[0] === 68;
+function Ca(e) {
 	return e << 24 & 4278190080 | e << 8 & 16711680 | e >>> 8 & 65280 | e >>> 24 & 255;
 }
-function _a(e) {
-	for (let t = 0; t < e.length; t++) e[t] = ga(e[t]);
+function wa(e) {
+	for (let t = 0; t < e.length; t++) e[t] = Ca(e[t]);
 	return e;
 }
-var va = ha ? (e) => e : _a;
-function ya(e, t = {}) {
+var Ta = Sa ? (e) => e : wa;
+function Ea(e, t = {}) {
 	let n = (t, n) => e(n).update(t).digest(), r = e(void 0);
 	return n.outputLen = r.outputLen, n.blockLen = r.blockLen, n.create = (t) => e(t), Object.assign(n, t), Object.freeze(n);
 }
-var ba = (e) => ({ oid: Uint8Array.from([
+var Da = (e) => ({ oid: Uint8Array.from([
 	6,
 	9,
 	96,
@@ -3962,36 +4042,36 @@ var ba = (e) => ({ oid: Uint8Array.from([
 	4,
 	2,
 	e
-]) }), xa = BigInt(0), Sa = BigInt(1), Ca = BigInt(2), wa = BigInt(7), Ta = BigInt(256), Ea = BigInt(113), Da = [], Oa = [], ka = [];
-for (let e = 0, t = Sa, n = 1, r = 0; e < 24; e++) {
-	[n, r] = [r, (2 * n + 3 * r) % 5], Da.push(2 * (5 * r + n)), Oa.push((e + 1) * (e + 2) / 2 % 64);
-	let i = xa;
-	for (let e = 0; e < 7; e++) t = (t << Sa ^ (t >> wa) * Ea) % Ta, t & Ca && (i ^= Sa << (Sa << BigInt(e)) - Sa);
-	ka.push(i);
+]) }), Oa = BigInt(0), ka = BigInt(1), Aa = BigInt(2), ja = BigInt(7), Ma = BigInt(256), Na = BigInt(113), Pa = [], Fa = [], Ia = [];
+for (let e = 0, t = ka, n = 1, r = 0; e < 24; e++) {
+	[n, r] = [r, (2 * n + 3 * r) % 5], Pa.push(2 * (5 * r + n)), Fa.push((e + 1) * (e + 2) / 2 % 64);
+	let i = Oa;
+	for (let e = 0; e < 7; e++) t = (t << ka ^ (t >> ja) * Na) % Ma, t & Aa && (i ^= ka << (ka << BigInt(e)) - ka);
+	Ia.push(i);
 }
-var Aa = ea(ka, !0), ja = Aa[0], Ma = Aa[1], Na = (e, t, n) => n > 32 ? ra(e, t, n) : ta(e, t, n), Pa = (e, t, n) => n > 32 ? ia(e, t, n) : na(e, t, n);
-function Fa(e, t = 24) {
+var La = sa(Ia, !0), Ra = La[0], za = La[1], Ba = (e, t, n) => n > 32 ? ua(e, t, n) : ca(e, t, n), Va = (e, t, n) => n > 32 ? da(e, t, n) : la(e, t, n);
+function Ha(e, t = 24) {
 	let n = /* @__PURE__ */ new Uint32Array(10);
 	for (let r = 24 - t; r < 24; r++) {
 		for (let t = 0; t < 10; t++) n[t] = e[t] ^ e[t + 10] ^ e[t + 20] ^ e[t + 30] ^ e[t + 40];
 		for (let t = 0; t < 10; t += 2) {
-			let r = (t + 8) % 10, i = (t + 2) % 10, a = n[i], o = n[i + 1], s = Na(a, o, 1) ^ n[r], c = Pa(a, o, 1) ^ n[r + 1];
+			let r = (t + 8) % 10, i = (t + 2) % 10, a = n[i], o = n[i + 1], s = Ba(a, o, 1) ^ n[r], c = Va(a, o, 1) ^ n[r + 1];
 			for (let n = 0; n < 50; n += 10) e[t + n] ^= s, e[t + n + 1] ^= c;
 		}
 		let t = e[2], i = e[3];
 		for (let n = 0; n < 24; n++) {
-			let r = Oa[n], a = Na(t, i, r), o = Pa(t, i, r), s = Da[n];
+			let r = Fa[n], a = Ba(t, i, r), o = Va(t, i, r), s = Pa[n];
 			t = e[s], i = e[s + 1], e[s] = a, e[s + 1] = o;
 		}
 		for (let t = 0; t < 50; t += 10) {
 			for (let r = 0; r < 10; r++) n[r] = e[t + r];
 			for (let r = 0; r < 10; r++) e[t + r] ^= ~n[(r + 2) % 10] & n[(r + 4) % 10];
 		}
-		e[0] ^= ja[r], e[1] ^= Ma[r];
+		e[0] ^= Ra[r], e[1] ^= za[r];
 	}
-	fa(n);
+	ya(n);
 }
-var Ia = class e {
+var Ua = class e {
 	state;
 	pos = 0;
 	posOut = 0;
@@ -4004,17 +4084,17 @@ var Ia = class e {
 	enableXOF = !1;
 	rounds;
 	constructor(e, t, n, r = !1, i = 24) {
-		if (this.blockLen = e, this.suffix = t, this.outputLen = n, this.enableXOF = r, this.rounds = i, oa(n, "outputLen"), !(0 < e && e < 200)) throw Error("only keccak-f1600 function is supported");
-		this.state = /* @__PURE__ */ new Uint8Array(200), this.state32 = da(this.state);
+		if (this.blockLen = e, this.suffix = t, this.outputLen = n, this.enableXOF = r, this.rounds = i, pa(n, "outputLen"), !(0 < e && e < 200)) throw Error("only keccak-f1600 function is supported");
+		this.state = /* @__PURE__ */ new Uint8Array(200), this.state32 = va(this.state);
 	}
 	clone() {
 		return this._cloneInto();
 	}
 	keccak() {
-		va(this.state32), Fa(this.state32, this.rounds), va(this.state32), this.posOut = 0, this.pos = 0;
+		Ta(this.state32), Ha(this.state32, this.rounds), Ta(this.state32), this.posOut = 0, this.pos = 0;
 	}
 	update(e) {
-		la(this), sa(e);
+		ga(this), ma(e);
 		let { blockLen: t, state: n } = this, r = e.length;
 		for (let i = 0; i < r;) {
 			let a = Math.min(t - this.pos, r - i);
@@ -4030,7 +4110,7 @@ var Ia = class e {
 		e[n] ^= t, t & 128 && n === r - 1 && this.keccak(), e[r - 1] ^= 128, this.keccak();
 	}
 	writeInto(e) {
-		la(this, !1), sa(e), this.finish();
+		ga(this, !1), ma(e), this.finish();
 		let t = this.state, { blockLen: n } = this;
 		for (let r = 0, i = e.length; r < i;) {
 			this.posOut >= n && this.keccak();
@@ -4044,51 +4124,51 @@ var Ia = class e {
 		return this.writeInto(e);
 	}
 	xof(e) {
-		return oa(e), this.xofInto(new Uint8Array(e));
+		return pa(e), this.xofInto(new Uint8Array(e));
 	}
 	digestInto(e) {
-		if (ua(e, this), this.finished) throw Error("digest() was already called");
+		if (_a(e, this), this.finished) throw Error("digest() was already called");
 		return this.writeInto(e), this.destroy(), e;
 	}
 	digest() {
 		return this.digestInto(new Uint8Array(this.outputLen));
 	}
 	destroy() {
-		this.destroyed = !0, fa(this.state);
+		this.destroyed = !0, ya(this.state);
 	}
 	_cloneInto(t) {
 		let { blockLen: n, suffix: r, outputLen: i, rounds: a, enableXOF: o } = this;
 		return t ||= new e(n, r, i, o, a), t.state32.set(this.state32), t.pos = this.pos, t.posOut = this.posOut, t.finished = this.finished, t.rounds = a, t.suffix = r, t.outputLen = i, t.enableXOF = o, t.destroyed = this.destroyed, t;
 	}
-}, La = /* @__PURE__ */ ((e, t, n, r = {}) => ya(() => new Ia(t, e, n), r))(6, 136, 32, /* @__PURE__ */ ba(8)), { subtle: Ra } = crypto, za = Ra, Ba = { name: "ML-KEM-768" }, Va = "raw-public", Ha = async (e, t) => new Uint8Array(await Ra.deriveBits({
+}, Wa = /* @__PURE__ */ ((e, t, n, r = {}) => Ea(() => new Ua(t, e, n), r))(6, 136, 32, /* @__PURE__ */ Da(8)), { subtle: Ga } = crypto, Ka = Ga, qa = { name: "ML-KEM-768" }, Ja = "raw-public", Ya = async (e, t) => new Uint8Array(await Ga.deriveBits({
 	name: "X25519",
 	public: t
-}, e, 256)), Ua = async (e, t = "raw") => new Uint8Array(await Ra.exportKey(t, e)), Wa = new kr(), Ga = {
-	id: Wa.id,
+}, e, 256)), Xa = async (e, t = "raw") => new Uint8Array(await Ga.exportKey(t, e)), Za = new Ir(), Qa = {
+	id: Za.id,
 	async generate() {
-		let e = await Ra.generateKey({
+		let e = await Ga.generateKey({
 			name: "ECDH",
 			namedCurve: "P-256"
 		}, !1, ["deriveBits"]);
-		return Ka(e.privateKey, await Ua(e.publicKey));
+		return $a(e.privateKey, await Xa(e.publicKey));
 	},
 	async encapsulate(e) {
-		let { enc: t, sharedSecret: n } = await Wa.encap({ recipientPublicKey: await qa(e) });
+		let { enc: t, sharedSecret: n } = await Za.encap({ recipientPublicKey: await eo(e) });
 		return {
 			enc: new Uint8Array(t),
 			secret: new Uint8Array(n)
 		};
 	}
 };
-function Ka(e, t) {
+function $a(e, t) {
 	return {
 		publicKey: t,
 		async decapsulate(n) {
 			let r = {
 				privateKey: e,
-				publicKey: await qa(t)
+				publicKey: await eo(t)
 			};
-			return new Uint8Array(await Wa.decap({
+			return new Uint8Array(await Za.decap({
 				enc: n,
 				recipientKey: r
 			}).catch(() => {
@@ -4097,41 +4177,41 @@ function Ka(e, t) {
 		}
 	};
 }
-var qa = (e) => Wa.deserializePublicKey(e).catch(() => {
+var eo = (e) => Za.deserializePublicKey(e).catch(() => {
 	throw w();
-}), Ja = 1184, Ya = 1088, Xa = {
+}), to = 1184, no = 1088, ro = {
 	id: 25722,
 	async generate() {
-		let [e, t] = await Promise.all([Ra.generateKey(Ba, !1, ["encapsulateBits", "decapsulateBits"]), Ra.generateKey("X25519", !1, ["deriveBits"])]);
-		return Za(async (t) => new Uint8Array(await za.decapsulateBits("ML-KEM-768", e.privateKey, t)), t.privateKey, y(await Ua(e.publicKey, Va), await Ua(t.publicKey)));
+		let [e, t] = await Promise.all([Ga.generateKey(qa, !1, ["encapsulateBits", "decapsulateBits"]), Ga.generateKey("X25519", !1, ["deriveBits"])]);
+		return io(async (t) => new Uint8Array(await Ka.decapsulateBits("ML-KEM-768", e.privateKey, t)), t.privateKey, y(await Xa(e.publicKey, Ja), await Xa(t.publicKey)));
 	},
 	async encapsulate(e) {
 		if (e.length !== 1216) throw w();
-		let t = e.slice(Ja), [n, r, i] = await Promise.all([
-			Ra.importKey(Va, e.slice(0, Ja), Ba, !0, ["encapsulateBits"]).catch(() => {
+		let t = e.slice(to), [n, r, i] = await Promise.all([
+			Ga.importKey(Ja, e.slice(0, to), qa, !0, ["encapsulateBits"]).catch(() => {
 				throw w();
 			}),
-			Ra.importKey("raw", t, "X25519", !0, []),
-			Ra.generateKey("X25519", !1, ["deriveBits"])
-		]), { sharedKey: a, ciphertext: o } = await za.encapsulateBits("ML-KEM-768", n), s = await Ua(i.publicKey), c = Qa(new Uint8Array(a), await Ha(i.privateKey, r), s, t);
+			Ga.importKey("raw", t, "X25519", !0, []),
+			Ga.generateKey("X25519", !1, ["deriveBits"])
+		]), { sharedKey: a, ciphertext: o } = await Ka.encapsulateBits("ML-KEM-768", n), s = await Xa(i.publicKey), c = ao(new Uint8Array(a), await Ya(i.privateKey, r), s, t);
 		return {
 			enc: y(new Uint8Array(o), s),
 			secret: c
 		};
 	}
 };
-function Za(e, t, n) {
+function io(e, t, n) {
 	return {
 		publicKey: n,
 		async decapsulate(r) {
 			if (r.length !== 1120) throw w();
-			let i = r.slice(Ya), a = await Ra.importKey("raw", i, "X25519", !0, []);
-			return Qa(await e(r.slice(0, Ya)), await Ha(t, a), i, n.slice(Ja));
+			let i = r.slice(no), a = await Ga.importKey("raw", i, "X25519", !0, []);
+			return ao(await e(r.slice(0, no)), await Ya(t, a), i, n.slice(to));
 		}
 	};
 }
-function Qa(e, t, n, r) {
-	let i = y(e, t, n, r, v("\\.//^\\")), a = La(i);
+function ao(e, t, n, r) {
+	let i = y(e, t, n, r, v("\\.//^\\")), a = Wa(i);
 	for (let n of [
 		e,
 		t,
@@ -4139,17 +4219,17 @@ function Qa(e, t, n, r) {
 	]) n.fill(0);
 	return a;
 }
-var $a;
-function eo() {
-	return $a ??= Xa.generate().then(() => !0, () => !1), $a;
+var oo;
+function so() {
+	return oo ??= ro.generate().then(() => !0, () => !1), oo;
 }
 // src/lib/e2ee/connectorcert.ts
-var to = 2400, no = 5, ro = 2 ** 40, io = 8192, ao = 3e5, oo = 864e5, so = [
+var co = 2400, lo = 5, uo = 2 ** 40, fo = 8192, po = 3e5, mo = 864e5, ho = [
 	"recorder",
 	"telephone",
 	"streaming"
-], co = (e, ...t) => y(v(`${e}\0`), ...t.map(ve));
-function lo(e) {
+], go = (e, ...t) => y(v(`${e}\0`), ...t.map(ve));
+function _o(e) {
 	let t = new xe(e), [n, r] = [t.bytes16(), t.bytes16()], i = Array.from({ length: t.integer(1) }, () => t.bytes16());
 	t.end();
 	let a = new xe(n), o = a.integer(1), s = () => String.fromCharCode(...a.take(a.integer(1) + 1)), [c, l, u] = [
@@ -4162,8 +4242,8 @@ function lo(e) {
 		a.integer(8)
 	];
 	a.end();
-	let m = f < p && p < ro && (p - f) * 1e3 <= oo;
-	if (o !== 1 || !m || i.length > no || e.length > to) throw Error("e2ee: malformed connector certificate");
+	let m = f < p && p < uo && (p - f) * 1e3 <= mo;
+	if (o !== 1 || !m || i.length > lo || e.length > co) throw Error("e2ee: malformed connector certificate");
 	return {
 		domain: c,
 		type: l,
@@ -4176,19 +4256,19 @@ function lo(e) {
 		signature: r
 	};
 }
-async function uo(e, t) {
+async function vo(e, t) {
 	try {
 		let n = C(e), r = new xe(n), [i, a, o] = [
-			lo(r.bytes16()),
+			_o(r.bytes16()),
 			r.bytes16(),
 			r.take(64)
 		];
-		if (r.end(), S(n) !== e || i.type !== t.kind || !so.includes(t.kind) || a.length !== 65) return null;
+		if (r.end(), S(n) !== e || i.type !== t.kind || !ho.includes(t.kind) || a.length !== 65) return null;
 		await crypto.subtle.importKey("raw", a, {
 			name: "ECDH",
 			namedCurve: "P-256"
 		}, !1, []);
-		let s = co("sotto connector 1 leaf", v(t.room), v(t.participant), t.signatureKey, a), c = await crypto.subtle.importKey("raw", i.key, "Ed25519", !1, ["verify"]);
+		let s = go("sotto connector 1 leaf", v(t.room), v(t.participant), t.signatureKey, a), c = await crypto.subtle.importKey("raw", i.key, "Ed25519", !1, ["verify"]);
 		return await crypto.subtle.verify("Ed25519", c, o, s) ? {
 			subject: t,
 			encryptionKey: a,
@@ -4198,30 +4278,30 @@ async function uo(e, t) {
 		return null;
 	}
 }
-async function fo({ statement: e, signature: t, from: n }, r, { domain: i, roots: a }) {
+async function yo({ statement: e, signature: t, from: n }, r, { domain: i, roots: a }) {
 	try {
-		let o = await Ui(r, a, n);
-		return o !== null && o.names.includes(i) && await Bi(o, y(v("sotto kms 1 connector\0"), e), t);
+		let o = await Xi(r, a, n);
+		return o !== null && o.names.includes(i) && await qi(o, y(v("sotto kms 1 connector\0"), e), t);
 	} catch {
 		return !1;
 	}
 }
-async function po({ certificate: e }, t, n, r) {
+async function bo({ certificate: e }, t, n, r) {
 	let i = e.chain.length > 0;
-	return e.domain === t.domain ? await fo(e, i ? e.chain : t.chain, t) ? !(n >= e.from - ao) || !r && n > e.until + ao ? "invalid" : n > e.until + oo ? "uncertified" : "certified" : i ? "invalid" : "uncertified" : "invalid";
+	return e.domain === t.domain ? await yo(e, i ? e.chain : t.chain, t) ? !(n >= e.from - po) || !r && n > e.until + po ? "invalid" : n > e.until + mo ? "uncertified" : "certified" : i ? "invalid" : "uncertified" : "invalid";
 }
-async function mo({ subject: e, encryptionKey: t }, n, r, a) {
-	if (r.length > io) throw new i("too_large");
-	let o = co(`sotto connector 1 ${a ? "" : "unsigned "}secret`, v(e.room), v(e.participant), v(n), t), s = y(o, r), c = a ? y(await a(s), r) : y(r);
+async function xo({ subject: e, encryptionKey: t }, n, r, a) {
+	if (r.length > fo) throw new i("too_large");
+	let o = go(`sotto connector 1 ${a ? "" : "unsigned "}secret`, v(e.room), v(e.participant), v(n), t), s = y(o, r), c = a ? y(await a(s), r) : y(r);
 	try {
-		let { enc: e, context: n } = await Ki(Ga, Wi, t, o);
+		let { enc: e, context: n } = await $i(Qa, Zi, t, o);
 		return y(e, await n.seal(c));
 	} finally {
 		for (let e of [s, c]) e.fill(0);
 	}
 }
 // src/lib/e2ee/certifications.ts
-var ho = 5e3, go = 6e4, _o = 6e4, vo = 1e3, yo = 15e3, bo = 3e4, xo = 3e3, So = ({ connector: e }) => e !== void 0 && e.kind !== "viewers", Co = ({ participant: e, connector: t }) => JSON.stringify([e, t?.key]), wo = class {
+var So = 5e3, Co = 6e4, wo = 6e4, To = 1e3, Eo = 15e3, Do = 3e4, Oo = 3e3, ko = ({ connector: e }) => e !== void 0 && e.kind !== "viewers", Ao = ({ participant: e, connector: t }) => JSON.stringify([e, t?.key]), jo = class {
 	provider;
 	room;
 	changed;
@@ -4234,39 +4314,39 @@ var ho = 5e3, go = 6e4, _o = 6e4, vo = 1e3, yo = 15e3, bo = 3e4, xo = 3e3, So = 
 		this.provider = e, this.room = t, this.changed = n;
 	}
 	prefetch() {
-		this.fetchTrust(performance.now() - bo, !1);
+		this.fetchTrust(performance.now() - Do, !1);
 	}
 	async verify(e, t) {
 		await Promise.all(e.map((e) => this.startCheck(e, t)));
 	}
 	describe(e) {
-		return !e.connector || !So(e) ? e : {
+		return !e.connector || !ko(e) ? e : {
 			...e,
 			connector: {
 				...e.connector,
-				certification: this.checks.get(Co(e))?.result ?? { state: "checking" }
+				certification: this.checks.get(Ao(e))?.result ?? { state: "checking" }
 			}
 		};
 	}
 	findProof(e) {
-		let t = this.checks.get(Co(e));
+		let t = this.checks.get(Ao(e));
 		return t?.result.state === "certified" ? t.proof : null;
 	}
 	isUnverified(e) {
-		let t = this.checks.get(Co(e));
+		let t = this.checks.get(Ao(e));
 		return t?.result.state === "uncertified" && t.proof !== null;
 	}
 	retain(e) {
-		let t = new Set(e.filter(So).map(Co));
+		let t = new Set(e.filter(ko).map(Ao));
 		for (let e of this.checks.keys()) t.has(e) || this.checks.delete(e);
 	}
 	close() {
 		this.closed = !0, clearTimeout(this.retryTimer);
 	}
 	startCheck(e, t) {
-		let n = $e(e);
-		if (!n.connector || !So(n)) return null;
-		let r = this.checks.get(Co(n));
+		let n = ot(e);
+		if (!n.connector || !ko(n)) return null;
+		let r = this.checks.get(Ao(n));
 		if (r && (r.result.state === "invalid" || x(r.credential, e.credential))) return r.done;
 		let i = {
 			credential: e.credential,
@@ -4276,9 +4356,9 @@ var ho = 5e3, go = 6e4, _o = 6e4, vo = 1e3, yo = 15e3, bo = 3e4, xo = 3e3, So = 
 			result: { state: "uncertified" },
 			done: Promise.resolve()
 		};
-		this.checks.set(Co(n), i);
-		let { kind: a } = n.connector, { certificate: o } = qe(e.credential);
-		return typeof o != "string" || o === "" || !so.includes(a) ? null : (i.result = r?.result ?? { state: "checking" }, i.done = uo(o, {
+		this.checks.set(Ao(n), i);
+		let { kind: a } = n.connector, { certificate: o } = et(e.credential);
+		return typeof o != "string" || o === "" || !ho.includes(a) ? null : (i.result = r?.result ?? { state: "checking" }, i.done = vo(o, {
 			kind: a,
 			room: this.room,
 			participant: n.participant,
@@ -4293,7 +4373,7 @@ var ho = 5e3, go = 6e4, _o = 6e4, vo = 1e3, yo = 15e3, bo = 3e4, xo = 3e3, So = 
 		}
 		let a = S(t.certificate.key), o = async (e) => {
 			if (!e) return null;
-			let i = await po(t, e, e.clockAtZero + n, r);
+			let i = await bo(t, e, e.clockAtZero + n, r);
 			i === "certified" && this.trustByServiceKey.set(a, e);
 			let { basis: o, fingerprint: s } = e.service;
 			return i === "certified" ? {
@@ -4304,9 +4384,9 @@ var ho = 5e3, go = 6e4, _o = 6e4, vo = 1e3, yo = 15e3, bo = 3e4, xo = 3e3, So = 
 				fingerprint: s
 			} : { state: i };
 		}, s = async (e) => o(await this.fetchTrust(e, t.certificate.chain.length === 0)), c = await o(this.trustByServiceKey.get(a));
-		if (c?.state !== "certified" && (c = await s(n - _o)), c?.state !== "certified" && (c = await s(c ? n : n - yo) ?? c), !c && e.result !== i) return;
+		if (c?.state !== "certified" && (c = await s(n - wo)), c?.state !== "certified" && (c = await s(c ? n : n - Eo) ?? c), !c && e.result !== i) return;
 		e.result = c ?? { state: "uncertified" };
-		let l = !c && performance.now() - n < bo ? xo : bo;
+		let l = !c && performance.now() - n < Do ? Oo : Do;
 		e.result.state === "uncertified" && !this.closed && (this.retryTimer ??= setTimeout(() => void this.retry(), l));
 	}
 	async retry() {
@@ -4320,19 +4400,19 @@ var ho = 5e3, go = 6e4, _o = 6e4, vo = 1e3, yo = 15e3, bo = 3e4, xo = 3e3, So = 
 		let n = performance.now(), r = new Promise((e) => {
 			let i = !1, o = setTimeout(() => {
 				i = !0, e(null);
-			}, ho);
+			}, So);
 			Promise.resolve(this.provider.fetchKmsTrust?.(t)).then((r) => {
 				let a = r ? {
 					...r,
 					clockAtZero: Date.now() + r.clockOffsetMs - performance.now()
 				} : null;
-				e(a), !a || !i || this.closed || performance.now() - n > go || (this.request = {
+				e(a), !a || !i || this.closed || performance.now() - n > Co || (this.request = {
 					at: n,
 					withChain: t,
 					trust: Promise.resolve(a)
 				}, this.settleUnverified());
 			}).catch((t) => {
-				_("KMS roots unavailable", a(t).code), this.request?.trust === r && performance.now() - n < vo && (this.request = null), e(null);
+				_("KMS roots unavailable", a(t).code), this.request?.trust === r && performance.now() - n < To && (this.request = null), e(null);
 			}).finally(() => clearTimeout(o));
 		});
 		return this.request = {
@@ -4341,11 +4421,11 @@ var ho = 5e3, go = 6e4, _o = 6e4, vo = 1e3, yo = 15e3, bo = 3e4, xo = 3e3, So = 
 			trust: r
 		}, r;
 	}
-}, To = 6e4, Eo = 2e4, Do = (e) => e.connector?.certification?.state, Oo = (e) => ({
+}, Mo = 6e4, No = 2e4, Po = (e) => e.connector?.certification?.state, Fo = (e) => ({
 	topic: "uncertified",
-	id: bt(e) ?? "",
+	id: Dt(e) ?? "",
 	name: e.name
-}), ko = class {
+}), Io = class {
 	certifications;
 	self;
 	hooks;
@@ -4355,21 +4435,21 @@ var ho = 5e3, go = 6e4, _o = 6e4, vo = 1e3, yo = 15e3, bo = 3e4, xo = 3e3, So = 
 	forged = /* @__PURE__ */ new Set();
 	requiredKinds = null;
 	constructor(e, t, n) {
-		this.self = t, this.hooks = n, this.certifications = new wo(n.identity, e, n.changed);
+		this.self = t, this.hooks = n, this.certifications = new jo(n.identity, e, n.changed);
 	}
 	async mayAdd(e, t) {
 		await this.certifications.verify([t], !1);
-		let { participant: n, name: r } = e, i = Do(this.certifications.describe(e));
+		let { participant: n, name: r } = e, i = Po(this.certifications.describe(e));
 		if (i === "invalid" && this.hooks.alarm({
 			kind: "certificate",
 			name: r
 		}), i === "invalid" || this.declined.has(n)) return this.stopWaiting(n), !1;
-		if (i !== "uncertified" || this.hooks.sendConsent.hasAgreed(Oo(e))) return this.stopWaiting(n), !0;
+		if (i !== "uncertified" || this.hooks.sendConsent.hasAgreed(Fo(e))) return this.stopWaiting(n), !0;
 		if (this.certifications.isUnverified(e)) {
 			let e = this.unverifiedSince.get(n) ?? performance.now();
-			if (this.unverifiedSince.set(n, e), performance.now() - e < Eo) return !1;
+			if (this.unverifiedSince.set(n, e), performance.now() - e < No) return !1;
 		}
-		return this.waiting.has(n) || this.waiting.set(n, setTimeout(() => this.decline(n), To)), this.hooks.sendConsent.askToAdd(Oo(e), () => [...this.waiting.keys()].forEach((e) => this.decline(e))), !1;
+		return this.waiting.has(n) || this.waiting.set(n, setTimeout(() => this.decline(n), Mo)), this.hooks.sendConsent.askToAdd(Fo(e), () => [...this.waiting.keys()].forEach((e) => this.decline(e))), !1;
 	}
 	isDeferred(e) {
 		return this.waiting.has(e) || this.unverifiedSince.has(e);
@@ -4378,20 +4458,20 @@ var ho = 5e3, go = 6e4, _o = 6e4, vo = 1e3, yo = 15e3, bo = 3e4, xo = 3e3, So = 
 		this.unverifiedSince.delete(e), clearTimeout(this.waiting.get(e)), this.waiting.delete(e) && this.waiting.size === 0 && this.hooks.sendConsent.endAsking();
 	}
 	review(e) {
-		let t = e.filter((e) => Do(e) === "invalid"), n = this.forged;
+		let t = e.filter((e) => Po(e) === "invalid"), n = this.forged;
 		this.forged = new Set(t.map((e) => e.participant));
 		for (let { participant: e, name: r } of t) n.has(e) || this.hooks.alarm({
 			kind: "certificate",
 			name: r
 		});
-		let r = new Map(e.filter((e) => Do(e) === "uncertified").map(Oo).map((e) => [e.id, e])), i = [...r.keys()].join();
+		let r = new Map(e.filter((e) => Po(e) === "uncertified").map(Fo).map((e) => [e.id, e])), i = [...r.keys()].join();
 		return i !== this.requiredKinds && (this.requiredKinds = i, this.hooks.sendConsent.require("uncertified", [...r.values()])), t.length > 0;
 	}
 	seal(e, t, n) {
 		return this.hooks.withEpoch(async ({ members: r, mls: a }) => {
 			let o = [...r.values()].find((t) => t.participant === e && t.connector?.admittedBy === this.self), s = o && this.certifications.findProof(o);
 			if (!s) throw new i("connector_uncertified");
-			return mo(s, t, n, (e) => a.sign(e));
+			return xo(s, t, n, (e) => a.sign(e));
 		});
 	}
 	close() {
@@ -4401,30 +4481,7 @@ var ho = 5e3, go = 6e4, _o = 6e4, vo = 1e3, yo = 15e3, bo = 3e4, xo = 3e3, So = 
 	decline(e) {
 		this.stopWaiting(e), this.declined.add(e), this.hooks.remove(e);
 	}
-}, Ao = 3e4, jo = 12e4, Mo = class {
-	self;
-	kind;
-	requestedUntil = -Infinity;
-	admitted = null;
-	constructor(e, t) {
-		this.self = e, this.kind = t;
-	}
-	get isClaimed() {
-		return this.admitted !== null;
-	}
-	grant(e, t = Ao) {
-		this.requestedUntil = e + t;
-	}
-	cancel() {
-		this.requestedUntil = -Infinity;
-	}
-	noteLeft(e, t = !1) {
-		this.admitted?.participant === e && (this.admitted = null, t && this.grant(performance.now(), jo));
-	}
-	admit(e, t) {
-		return e.connector?.admittedBy !== this.self || e.connector.kind !== this.kind ? !1 : this.admitted?.participant === e.participant ? this.admitted.connector?.key === e.connector.key : t > this.requestedUntil ? !1 : (this.cancel(), this.admitted = e, !0);
-	}
-}, No = 3, Po = 10, Fo = 3, Io = 30, Lo = class {
+}, Lo = 3, Ro = 10, zo = 3, Bo = 30, Vo = class {
 	history = [];
 	observe(e, t) {
 		let n = e.flatMap((e) => t(e.mid).map((t) => ({
@@ -4434,10 +4491,10 @@ var ho = 5e3, go = 6e4, _o = 6e4, vo = 1e3, yo = 15e3, bo = 3e4, xo = 3e3, So = 
 		return this.history = [...this.history, n].slice(-30), n.flatMap((e) => {
 			let { participant: t, source: n } = e.owner, r = this.history.map((r) => r.find((r) => r.report.mid === e.report.mid && r.owner.participant === t && r.owner.source === n)), i = (e) => r.slice(-10).reduce((t, n) => t + (n?.report[e] ?? 0), 0), a = (e, t) => r.length >= e && r.slice(-e).every((e) => e !== void 0 && t(e));
 			return [
-				["tampered", e.report.forged > 0 && i("forged") >= No],
-				["replayed", e.report.replayed > 0 && i("replayed") >= Po],
-				["swapped", a(Fo, (t) => Ro(t) && t.report.origin?.participant === e.report.origin?.participant)],
-				["undecryptable", a(Io, ({ report: e, owner: t }) => t.connected && e.undecryptable > 0 && e.decrypted + e.plaintext === 0)]
+				["tampered", e.report.forged > 0 && i("forged") >= Lo],
+				["replayed", e.report.replayed > 0 && i("replayed") >= Ro],
+				["swapped", a(zo, (t) => Ho(t) && t.report.origin?.participant === e.report.origin?.participant)],
+				["undecryptable", a(Bo, ({ report: e, owner: t }) => t.connected && e.undecryptable > 0 && e.decrypted + e.plaintext === 0)]
 			].filter(([, e]) => e).map(([e]) => ({
 				kind: e,
 				participant: t
@@ -4445,23 +4502,23 @@ var ho = 5e3, go = 6e4, _o = 6e4, vo = 1e3, yo = 15e3, bo = 3e4, xo = 3e3, So = 
 		});
 	}
 };
-function Ro({ report: { origin: e }, owner: t }) {
+function Ho({ report: { origin: e }, owner: t }) {
 	return e !== null && (e.participant !== t.participant || e.source !== t.source);
 }
 // src/lib/account/device.ts
-var { subtle: zo } = crypto;
-async function Bo() {
+var { subtle: Uo } = crypto;
+async function Wo() {
 	try {
-		return await Vo(await zo.generateKey("Ed25519", !1, ["sign", "verify"]));
+		return await Go(await Uo.generateKey("Ed25519", !1, ["sign", "verify"]));
 	} catch {
-		return Vo(await zo.generateKey({
+		return Go(await Uo.generateKey({
 			name: "ECDSA",
 			namedCurve: "P-256"
 		}, !1, ["sign", "verify"]));
 	}
 }
-async function Vo({ privateKey: e, publicKey: t }) {
-	let { x: n = "", y: r = "" } = await zo.exportKey("jwk", t);
+async function Go({ privateKey: e, publicKey: t }) {
+	let { x: n = "", y: r = "" } = await Uo.exportKey("jwk", t);
 	return {
 		key: e,
 		jwk: r ? {
@@ -4476,18 +4533,18 @@ async function Vo({ privateKey: e, publicKey: t }) {
 		}
 	};
 }
-async function Ho({ key: e }, t) {
-	return new Uint8Array(await zo.sign(e.algorithm.name === "ECDSA" ? {
+async function Ko({ key: e }, t) {
+	return new Uint8Array(await Uo.sign(e.algorithm.name === "ECDSA" ? {
 		name: "ECDSA",
 		hash: "SHA-256"
 	} : "Ed25519", e, t));
 }
-function Uo(e, t) {
-	return Ho(e, y(v("sotto kms 1 client"), b(0, 1), t));
+function qo(e, t) {
+	return Ko(e, y(v("sotto kms 1 client"), b(0, 1), t));
 }
-async function Wo(e, { method: t, url: n, token: r, nonce: i }, a = Date.now()) {
+async function Jo(e, { method: t, url: n, token: r, nonce: i }, a = Date.now()) {
 	let o = {
-		jti: Go(),
+		jti: Yo(),
 		htm: t,
 		htu: n.replace(/[?#].*$/, ""),
 		iat: Math.floor(a / 1e3)
@@ -4498,56 +4555,56 @@ async function Wo(e, { method: t, url: n, token: r, nonce: i }, a = Date.now()) 
 		alg: e.jwk.kty === "EC" ? "ES256" : "EdDSA",
 		jwk: e.jwk
 	}, o].map((e) => S(v(JSON.stringify(e)))).join(".");
-	return `${s}.${S(await Ho(e, v(s)))}`;
+	return `${s}.${S(await Ko(e, v(s)))}`;
 }
-function Go() {
+function Yo() {
 	return S(crypto.getRandomValues(/* @__PURE__ */ new Uint8Array(18)));
 }
-async function Ko(e) {
+async function Xo(e) {
 	let t = /-----BEGIN PRIVATE KEY-----([\s\w+/=]+)-----END/.exec(e)?.[1];
 	if (!t) throw TypeError("the key must be in PKCS #8 and PEM");
-	let n = Uint8Array.from(atob(t), (e) => e.charCodeAt(0)), r = await zo.importKey("pkcs8", n, "Ed25519", !0, ["sign"]).catch(() => zo.importKey("pkcs8", n, {
+	let n = Uint8Array.from(atob(t), (e) => e.charCodeAt(0)), r = await Uo.importKey("pkcs8", n, "Ed25519", !0, ["sign"]).catch(() => Uo.importKey("pkcs8", n, {
 		name: "ECDSA",
 		namedCurve: "P-256"
 	}, !0, ["sign"]));
-	return Vo({
-		privateKey: await zo.importKey("pkcs8", n, r.algorithm, !1, ["sign"]),
+	return Go({
+		privateKey: await Uo.importKey("pkcs8", n, r.algorithm, !1, ["sign"]),
 		publicKey: r
 	});
 }
 // src/lib/account/attestation.ts
-var { subtle: qo } = crypto, Jo = ({ room: e, participant: t, signatureKey: n }) => y(v("sotto e2ee 1 leaf"), b(0, 1), ve(v(e)), ve(v(t)), ve(n));
-async function Yo(e, t, n) {
+var { subtle: Zo } = crypto, Qo = ({ room: e, participant: t, signatureKey: n }) => y(v("sotto e2ee 1 leaf"), b(0, 1), ve(v(e)), ve(v(t)), ve(n));
+async function $o(e, t, n) {
 	return {
 		attestation: t,
 		key: e.jwk,
-		signature: S(await Ho(e, Jo(n)))
+		signature: S(await Ko(e, Qo(n)))
 	};
 }
-async function Xo(e, t, n) {
+async function es(e, t, n) {
 	try {
-		let { attestation: r, key: i, signature: a } = e, o = await Zo(r, n), s = Qo(i);
+		let { attestation: r, key: i, signature: a } = e, o = await ts(r, n), s = ns(i);
 		if (!o || o.jkt !== S(await be(v(JSON.stringify(s))))) return null;
 		let c = s.kty === "EC" ? {
 			name: "ECDSA",
 			namedCurve: "P-256",
 			hash: "SHA-256"
-		} : { name: "Ed25519" }, l = await qo.importKey("jwk", s, c, !1, ["verify"]);
-		return await qo.verify(c, l, C(a), Jo(t)) ? o : null;
+		} : { name: "Ed25519" }, l = await Zo.importKey("jwk", s, c, !1, ["verify"]);
+		return await Zo.verify(c, l, C(a), Qo(t)) ? o : null;
 	} catch {
 		return null;
 	}
 }
-async function Zo(e, t) {
+async function ts(e, t) {
 	let [n, r = "", i = "", ...a] = e.split(".");
 	if (n !== "sa1" || a.length > 0) return null;
 	for (let e of t) {
-		let t = await qo.importKey("raw", e, "Ed25519", !1, ["verify"]);
-		if (await qo.verify("Ed25519", t, C(i), v(`${n}.${r}`))) return JSON.parse(new TextDecoder().decode(C(r)));
+		let t = await Zo.importKey("raw", e, "Ed25519", !1, ["verify"]);
+		if (await Zo.verify("Ed25519", t, C(i), v(`${n}.${r}`))) return JSON.parse(new TextDecoder().decode(C(r)));
 	}
 	return null;
 }
-function Qo(e) {
+function ns(e) {
 	return e.kty === "EC" ? {
 		crv: "P-256",
 		kty: "EC",
@@ -4560,7 +4617,7 @@ function Qo(e) {
 	};
 }
 // src/lib/e2ee/identities.ts
-var $o = 6e4, es = 2e3, ts = 6e4, ns = 864e5, rs = class {
+var rs = 6e4, is = 2e3, as = 6e4, os = 864e5, ss = class {
 	service = null;
 	provider;
 	room;
@@ -4571,7 +4628,7 @@ var $o = 6e4, es = 2e3, ts = 6e4, ns = 864e5, rs = class {
 	pending = /* @__PURE__ */ new Set();
 	issuer = null;
 	running = !1;
-	retryMs = es;
+	retryMs = is;
 	retryTimer;
 	constructor(e, t, n) {
 		this.provider = e, this.room = t, this.changed = n;
@@ -4582,13 +4639,13 @@ var $o = 6e4, es = 2e3, ts = 6e4, ns = 864e5, rs = class {
 	noteLeaves(e) {
 		let t = e.map((e) => ({
 			...e,
-			participant: Ze(e.credential).participant
+			participant: it(e.credential).participant
 		}));
 		this.noteJoins("group", t.map((e) => e.participant));
 		let n = this.checks;
 		this.checks = /* @__PURE__ */ new Map();
 		for (let { participant: e, credential: r, signatureKey: i } of t) {
-			let t = qe(r).identity;
+			let t = et(r).identity;
 			if (t === void 0) continue;
 			let a = n.get(e);
 			a && x(a.leaf.signatureKey, i) && x(a.credential, r) || (a = {
@@ -4617,7 +4674,7 @@ var $o = 6e4, es = 2e3, ts = 6e4, ns = 864e5, rs = class {
 		clearTimeout(this.retryTimer), this.pending.clear();
 	}
 	noteJoins(e, t) {
-		let n = Date.now() - (this.sources.has(e) ? 0 : ns);
+		let n = Date.now() - (this.sources.has(e) ? 0 : os);
 		this.sources.add(e);
 		for (let e of t) this.joinTimes.has(e) || this.joinTimes.set(e, n);
 	}
@@ -4626,7 +4683,7 @@ var $o = 6e4, es = 2e3, ts = 6e4, ns = 864e5, rs = class {
 			this.running = !0;
 			try {
 				for (let e of this.pending) e.result = await this.verify(e), this.pending.delete(e);
-				this.retryMs = es;
+				this.retryMs = is;
 			} catch (e) {
 				let { code: t } = a(e);
 				_("identity service unavailable", t), this.service = t === "identity_changed" || t === "untrusted" ? "mismatch" : "unreachable", this.markPendingUnverified(), this.pending.size > 0 && this.scheduleRetry();
@@ -4637,18 +4694,18 @@ var $o = 6e4, es = 2e3, ts = 6e4, ns = 864e5, rs = class {
 	scheduleRetry() {
 		this.retryTimer = setTimeout(() => {
 			this.retryTimer = void 0, this.run();
-		}, this.retryMs), this.retryMs = Math.min(2 * this.retryMs, ts);
+		}, this.retryMs), this.retryMs = Math.min(2 * this.retryMs, as);
 	}
 	markPendingUnverified() {
 		for (let e of this.pending) e.result = { state: "unverified" };
 	}
 	async verify({ leaf: e, proof: t, seenAt: n }) {
-		let r = await this.issuerSince(n - $o), i = await Xo(t, e, r.keys);
-		i ||= (r = await this.issuerSince(n), await Xo(t, e, r.keys));
+		let r = await this.issuerSince(n - rs), i = await es(t, e, r.keys);
+		i ||= (r = await this.issuerSince(n), await es(t, e, r.keys));
 		let a = (this.joinTimes.get(e.participant) ?? n) + r.clockOffsetMs;
 		return !i || !(a < i.exp * 1e3) ? { state: "unverified" } : {
 			state: "verified",
-			name: Ye(i.name),
+			name: nt(i.name),
 			email: i.email,
 			organization: i.org
 		};
@@ -4663,7 +4720,7 @@ var $o = 6e4, es = 2e3, ts = 6e4, ns = 864e5, rs = class {
 		}
 		return this.issuer;
 	}
-}, is = class {
+}, cs = class {
 	epochs = [];
 	beforeOff = /* @__PURE__ */ new Set();
 	enter(e, t) {
@@ -4672,8 +4729,8 @@ var $o = 6e4, es = 2e3, ts = 6e4, ns = 864e5, rs = class {
 			number: e,
 			members: r
 		}), {
-			added: as(r, n),
-			removed: as(n, r)
+			added: ls(r, n),
+			removed: ls(n, r)
 		};
 	}
 	invite(e) {
@@ -4693,9 +4750,9 @@ var $o = 6e4, es = 2e3, ts = 6e4, ns = 864e5, rs = class {
 		let t = this.list();
 		return e && t.every(({ participant: e }) => this.beforeOff.has(e)) ? [] : (this.beforeOff = new Set(e ? [] : t.map(({ participant: e }) => e)), t);
 	}
-}, as = (e, t) => [...e.values()].filter((e) => !t.has(e.participant));
-function os(e, t, n = !1) {
-	let r = t.connector && !_t(t) && {
+}, ls = (e, t) => [...e.values()].filter((e) => !t.has(e.participant));
+function us(e, t, n = !1) {
+	let r = t.connector && !wt(t) && {
 		connector: !0,
 		connectorKind: t.connector.kind
 	};
@@ -4708,23 +4765,23 @@ function os(e, t, n = !1) {
 	};
 }
 // src/lib/e2ee/viewersecret.ts
-var ss = 32, cs = 16, ls = 12, us = 16384, ds = (e) => /^vl_[\w-]{43}$/.test(e), fs = (e) => crypto.subtle.importKey("raw", e, "AES-GCM", !1, ["encrypt", "decrypt"]).finally(() => e.fill(0));
-async function ps(e, t, n) {
-	let r = crypto.getRandomValues(new Uint8Array(ls));
+var ds = 32, fs = 16, ps = 12, ms = 16384, hs = (e) => /^vl_[\w-]{43}$/.test(e), gs = (e) => crypto.subtle.importKey("raw", e, "AES-GCM", !1, ["encrypt", "decrypt"]).finally(() => e.fill(0));
+async function _s(e, t, n) {
+	let r = crypto.getRandomValues(new Uint8Array(ps));
 	return y(r, new Uint8Array(await crypto.subtle.encrypt({
 		name: "AES-GCM",
 		iv: r,
 		additionalData: t
 	}, e, n)));
 }
-async function ms(e, t, n) {
+async function vs(e, t, n) {
 	return new Uint8Array(await crypto.subtle.decrypt({
 		name: "AES-GCM",
-		iv: n.slice(0, ls),
+		iv: n.slice(0, ps),
 		additionalData: t
-	}, e, n.slice(ls)));
+	}, e, n.slice(ps)));
 }
-var hs = class e {
+var ys = class e {
 	text;
 	token;
 	id;
@@ -4734,27 +4791,27 @@ var hs = class e {
 		this.room = e, this.text = t, this.token = n, this.id = r, this.wrappingKey = i;
 	}
 	static generate(t) {
-		return e.parse(t, S(crypto.getRandomValues(new Uint8Array(ss))));
+		return e.parse(t, S(crypto.getRandomValues(new Uint8Array(ds))));
 	}
 	static async parse(t, n) {
 		let r = C(n);
-		if (r.length !== ss || S(r) !== n) throw Error("e2ee: the secret of the viewer link is incomplete");
+		if (r.length !== ds || S(r) !== n) throw Error("e2ee: the secret of the viewer link is incomplete");
 		let i = await crypto.subtle.importKey("raw", r, "HKDF", !1, ["deriveBits"]), a = async (e, n) => new Uint8Array(await crypto.subtle.deriveBits({
 			name: "HKDF",
 			hash: "SHA-256",
 			salt: v(t),
 			info: v(e)
 		}, i, 8 * n)), o = `vl1.${S(await a("sotto viewer link 1 token", 32))}`, s = `vl_${S(new Uint8Array(await crypto.subtle.digest("SHA-256", v(o))))}`;
-		return new e(t, n, o, s, await fs(await a("sotto viewer link 1 key", cs)));
+		return new e(t, n, o, s, await gs(await a("sotto viewer link 1 key", fs)));
 	}
 	static async open(t, n, r) {
-		return e.parse(t, S(await ms(await fs(n), /* @__PURE__ */ new Uint8Array(), C(r))));
+		return e.parse(t, S(await vs(await gs(n), /* @__PURE__ */ new Uint8Array(), C(r))));
 	}
 	async seal(e) {
-		return S(await ps(await fs(e), /* @__PURE__ */ new Uint8Array(), C(this.text)));
+		return S(await _s(await gs(e), /* @__PURE__ */ new Uint8Array(), C(this.text)));
 	}
 	async wrap({ epoch: e, baseKey: t, senders: n }) {
-		let r = us, i = y(t, ...[...n].sort(([e], [t]) => e - t).flatMap(([e, t]) => {
+		let r = ms, i = y(t, ...[...n].sort(([e], [t]) => e - t).flatMap(([e, t]) => {
 			r -= v(t).length;
 			let n = v(r < 0 ? "" : t);
 			return [
@@ -4764,12 +4821,12 @@ var hs = class e {
 			];
 		}));
 		t.fill(0);
-		let a = await ps(this.wrappingKey, this.bindEpoch(e), i);
+		let a = await _s(this.wrappingKey, this.bindEpoch(e), i);
 		return i.fill(0), S(y(b(e, 4), a));
 	}
 	async unwrap(e) {
-		let t = gs(e), n = await ms(this.wrappingKey, this.bindEpoch(t), C(e).slice(4)), r = new xe(n), i = r.take(cs), a = /* @__PURE__ */ new Map();
-		for (; r.left > 0;) a.set(r.integer(2), Ye(new TextDecoder().decode(r.bytes16())));
+		let t = bs(e), n = await vs(this.wrappingKey, this.bindEpoch(t), C(e).slice(4)), r = new xe(n), i = r.take(fs), a = /* @__PURE__ */ new Map();
+		for (; r.left > 0;) a.set(r.integer(2), nt(new TextDecoder().decode(r.bytes16())));
 		return n.fill(0), {
 			epoch: t,
 			baseKey: i,
@@ -4779,14 +4836,14 @@ var hs = class e {
 	bindEpoch(e) {
 		return y(b(e, 4), v(this.id), v(this.room));
 	}
-}, gs = (e) => new xe(C(e)).integer(4), _s = ({ participant: e, connector: t }) => t?.kind === "viewers" || ds(e), vs = (e) => Qe(e, "viewers") || ["recorder", "viewers"].includes($e(e).connector?.kind ?? "");
-async function ys(e, t, n, r, i) {
+}, bs = (e) => new xe(C(e)).integer(4), xs = ({ participant: e, connector: t }) => t?.kind === "viewers" || hs(e), Ss = (e) => at(e, "viewers") || ["recorder", "viewers"].includes(ot(e).connector?.kind ?? "");
+async function Cs(e, t, n, r, i) {
 	if (!i || n.link !== i) return { active: !1 };
 	let a = t.leaves.map((e) => ({
 		...e,
-		member: $e(e)
+		member: ot(e)
 	})), o = a.filter(({ index: e, member: r }) => e === t.ownLeaf || n.keep.includes(r.participant));
-	if (!o.every(vs)) return { active: !1 };
+	if (!o.every(Ss)) return { active: !1 };
 	let s = a.find(({ member: e }) => e.participant === i && o.some((t) => t.member.participant === e.connector?.admittedBy));
 	if (s) return {
 		active: !0,
@@ -4802,22 +4859,22 @@ async function ys(e, t, n, r, i) {
 		active: !0,
 		added: {
 			keyPackage: c.keyPackage,
-			member: $e(await e.inspect(c.keyPackage))
+			member: ot(await e.inspect(c.keyPackage))
 		}
 	};
 }
-function bs(e) {
-	let t = e.filter(_s);
-	return t.length <= 1 && t.every(({ participant: t, connector: n }) => ds(t) && n?.kind === "viewers" && e.some((e) => e.participant === n.admittedBy && !e.connector));
+function ws(e) {
+	let t = e.filter(xs);
+	return t.length <= 1 && t.every(({ participant: t, connector: n }) => hs(t) && n?.kind === "viewers" && e.some((e) => e.participant === n.admittedBy && !e.connector));
 }
 // src/lib/e2ee/membership.ts
-var xs = 4096, N = class extends Error {
+var Ts = 4096, N = class extends Error {
 	kind;
 	member;
 	constructor(e, t, n = "") {
 		super(t), this.member = n, this.kind = e;
 	}
-}, Ss = class {
+}, Es = class {
 	mls;
 	room;
 	self;
@@ -4836,19 +4893,19 @@ var xs = 4096, N = class extends Error {
 		return this.entered;
 	}
 	async apply() {
-		return this.leave(), this.applicant = this.lastApplicant = await (this.lastApplicant?.renew() ?? this.mls.newApplicant(async (e) => Xe(this.self, await this.hooks.prove(e)))), S(this.applicant.keyPackage);
+		return this.leave(), this.applicant = this.lastApplicant = await (this.lastApplicant?.renew() ?? this.mls.newApplicant(async (e) => rt(this.self, await this.hooks.prove(e)))), S(this.applicant.keyPackage);
 	}
 	async commit(e, t = "") {
 		this.checkOrder(e.epoch);
-		let n = e.create ? await this.applicant?.createGroup(Ge({
+		let n = e.create ? await this.applicant?.createGroup(Qe({
 			room: this.room,
 			pin: this.hooks.pin(),
 			epochOffset: e.epoch - 1
 		})) : this.entered?.mls;
 		if (!n || !e.create && e.epoch !== this.lastEpoch + 1) throw new N("handshake", "the task does not fit the group");
-		let r = ws(n), i = await ys(this.mls, n, e, this.self.participant, t);
+		let r = Os(n), i = await Cs(this.mls, n, e, this.self.participant, t);
 		i.added && this.sponsored.set(t, i.added.member.connector?.key ?? "");
-		let a = new Set(e.keep), o = (e, t) => _s(t) ? e === i.keptLeaf : e === n.ownLeaf || a.has(t.participant), s = [...r].filter(([e, t]) => !o(e, t)).map(([e]) => e), c = new Set([...r].filter(([e]) => !s.includes(e)).map(([, e]) => e.participant)), l = (e) => n.commit(s, [...i.added ? [i.added.keyPackage] : [], ...e.map((e) => C(e.keyPackage))]), u = [];
+		let a = new Set(e.keep), o = (e, t) => xs(t) ? e === i.keptLeaf : e === n.ownLeaf || a.has(t.participant), s = [...r].filter(([e, t]) => !o(e, t)).map(([e]) => e), c = new Set([...r].filter(([e]) => !s.includes(e)).map(([, e]) => e.participant)), l = (e) => n.commit(s, [...i.added ? [i.added.keyPackage] : [], ...e.map((e) => C(e.keyPackage))]), u = [];
 		for (let t of e.add) !c.has(t.participant) && await this.isAcceptable(t, i.active) && (u.push(t), c.add(t.participant));
 		let d = await l(u).catch(async () => {
 			let e = u;
@@ -4860,10 +4917,10 @@ var xs = 4096, N = class extends Error {
 		}).finally(() => e.create && n.erase());
 		this.pending?.next.erase(), this.pending = d;
 		let f = d.next.leaves.filter(({ index: e }) => !r.has(e) || s.includes(e));
-		for (let e of f) this.signatureKeys.set(Ze(e.credential).participant, e.signatureKey);
+		for (let e of f) this.signatureKeys.set(it(e.credential).participant, e.signatureKey);
 		return {
 			...d,
-			invited: f.map($e),
+			invited: f.map(ot),
 			refused: e.add.filter((e) => !u.includes(e)).map((e) => e.participant)
 		};
 	}
@@ -4886,15 +4943,15 @@ var xs = 4096, N = class extends Error {
 	}
 	async isAcceptable({ participant: e, keyPackage: t }, n) {
 		try {
-			let r = await this.mls.inspect(C(t)), i = $e(r);
-			return _s(i) || n && !vs(r) || (this.isImpostor(r) && this.hooks.refusedImpostor(i), i.participant !== e || this.isImpostor(r) || !await this.hooks.mayAdd(i, r)) ? !1 : (i.connector && this.sponsored.set(e, i.connector.key), !0);
+			let r = await this.mls.inspect(C(t)), i = ot(r);
+			return xs(i) || n && !Ss(r) || (this.isImpostor(r) && this.hooks.refusedImpostor(i), i.participant !== e || this.isImpostor(r) || !await this.hooks.mayAdd(i, r)) ? !1 : (i.connector && this.sponsored.set(e, i.connector.key), !0);
 		} catch {
 			return !1;
 		}
 	}
 	isImpostor({ credential: e, signatureKey: t }) {
-		let { participant: n } = Ze(e), r = this.signatureKeys.get(n);
-		return r !== void 0 && !ds(n) && !x(r, t);
+		let { participant: n } = it(e), r = this.signatureKeys.get(n);
+		return r !== void 0 && !hs(n) && !x(r, t);
 	}
 	enter(e, t) {
 		try {
@@ -4904,23 +4961,23 @@ var xs = 4096, N = class extends Error {
 		}
 	}
 	checkAndEnter(e, t) {
-		let { room: n, pin: r, epochOffset: i } = Ke(t.groupId);
-		if (pt(r, this.hooks.pin())) throw new N("downgrade", "the group is weaker than the meeting requires");
+		let { room: n, pin: r, epochOffset: i } = $e(t.groupId);
+		if (bt(r, this.hooks.pin())) throw new N("downgrade", "the group is weaker than the meeting requires");
 		if (this.checkOrder(i + t.epoch), n !== this.room || r !== this.hooks.pin() || e !== i + t.epoch) throw new N("handshake", "the group is of another room, policy or epoch");
 		let a = t.leaves.find((e) => this.isImpostor(e));
-		if (a) throw new N("impostor", "a participant has another signature key", Ze(a.credential).name);
+		if (a) throw new N("impostor", "a participant has another signature key", it(a.credential).name);
 		let o = {
 			number: e,
 			mls: t,
-			members: ws(t)
+			members: Os(t)
 		};
-		if (Cs(this.entered, o, r), !bs([...o.members.values()])) throw new N("connector", "the leaf of a viewer link is invalid");
+		if (Ds(this.entered, o, r), !ws([...o.members.values()])) throw new N("connector", "the leaf of a viewer link is invalid");
 		for (let { participant: e, connector: t } of o.members.values()) if (t?.admittedBy === this.self.participant && this.sponsored.get(e) !== t.key) throw new N("connector", "a connector names this client, which did not add it");
-		for (let e of t.leaves) this.signatureKeys.set(Ze(e.credential).participant, e.signatureKey);
+		for (let e of t.leaves) this.signatureKeys.set(it(e.credential).participant, e.signatureKey);
 		return this.leave(), this.entered = o, this.lastEpoch = e, o;
 	}
 };
-function Cs(e, { mls: t, members: n }, r) {
+function Ds(e, { mls: t, members: n }, r) {
 	let i = t.committer === null ? void 0 : n.get(t.committer);
 	for (let [t, { participant: a, connector: o }] of n) {
 		if (!o) continue;
@@ -4929,21 +4986,21 @@ function Cs(e, { mls: t, members: n }, r) {
 		if (i && (i.connector || s && i.participant !== o.admittedBy)) throw new N("connector", "a connector commits, or was added by another member than its host");
 	}
 }
-function ws({ leaves: e }) {
-	let t = new Map(e.map((e) => [e.index, $e(e)]));
+function Os({ leaves: e }) {
+	let t = new Map(e.map((e) => [e.index, ot(e)]));
 	if (new Set([...t.values()].map((e) => e.participant)).size < t.size) throw new N("hidden", "two leaves name one participant");
-	if (e.some((e) => e.index >= xs)) throw new N("handshake", "the group is too large");
+	if (e.some((e) => e.index >= Ts)) throw new N("handshake", "the group is too large");
 	return t;
 }
 // src/lib/wire.ts
-var Ts = "sotto.v1", Es = {
+var ks = "sotto.v1", As = {
 	frameBytes: 65536,
 	chatBytes: 2048,
 	nameChars: 64,
 	publications: 8,
 	tracksPerRequest: 64,
 	viewPixels: 16384
-}, Ds = {
+}, js = {
 	normal: 1e3,
 	goingAway: 1001,
 	violation: 1008,
@@ -4953,7 +5010,7 @@ var Ts = "sotto.v1", Es = {
 	removed: 4003,
 	expired: 4004,
 	moved: 4005
-}, Os = 4096, ks = class {
+}, Ms = 4096, Ns = class {
 	keys;
 	hooks;
 	nonces = /* @__PURE__ */ new Map();
@@ -4980,7 +5037,7 @@ var Ts = "sotto.v1", Es = {
 		return n && {
 			...e,
 			text: n.text,
-			name: Ye(String(n.name ?? ""))
+			name: nt(String(n.name ?? ""))
 		};
 	}
 	async openEdit(e, t) {
@@ -5007,11 +5064,24 @@ var Ts = "sotto.v1", Es = {
 			text: a.text
 		};
 	}
+	async sealObject(e, t) {
+		let n = await this.hooks.sendEpoch();
+		return n === null ? "" : this.keys.seal(n, e, t);
+	}
+	async openObject(e, t) {
+		return await this.hooks.keysSettled(), this.keys.open(e, t);
+	}
+	async requireFallback() {
+		if (await this.hooks.sendEpoch() !== null) throw new i("forbidden", "the meeting is encrypted, and the request has plaintext");
+	}
+	acceptsPlaintext(e) {
+		return this.hooks.plaintextAllowed(e);
+	}
 	async seal(e, t, n) {
 		let r = await this.hooks.sendEpoch();
 		if (r === null) return { text: t };
-		if (v(t).length > Es.chatBytes) throw new i("too_large");
-		if (Je(t) !== t || t.trim() === "") throw new i("bad_request", "the text is empty or has control characters");
+		if (v(t).length > As.chatBytes) throw new i("too_large");
+		if (tt(t) !== t || t.trim() === "") throw new i("bad_request", "the text is empty or has control characters");
 		return {
 			text: "",
 			sealed: await this.keys.seal(r, e, {
@@ -5021,8 +5091,7 @@ var Ts = "sotto.v1", Es = {
 		};
 	}
 	async open(e, t, n, r, i) {
-		await this.hooks.keysSettled();
-		let a = await this.keys.open(e, t).catch(() => "forged");
+		let a = await this.openObject(e, t).catch(() => "forged");
 		if (a === null) return null;
 		let o = a !== "forged" && a.fields.text;
 		return a === "forged" || typeof o != "string" || Object.entries(i).some(([e, t]) => a.fields[e] !== t) ? (this.hooks.alarm({
@@ -5031,12 +5100,12 @@ var Ts = "sotto.v1", Es = {
 		}), null) : this.nonces.has(a.nonce) && this.nonces.get(a.nonce) !== n ? (this.hooks.alarm({
 			kind: "replayed",
 			name: r
-		}), null) : (this.nonces.set(a.nonce, n ?? ""), this.nonces.size > Os && this.nonces.delete(this.nonces.keys().next().value ?? ""), {
+		}), null) : (this.nonces.set(a.nonce, n ?? ""), this.nonces.size > Ms && this.nonces.delete(this.nonces.keys().next().value ?? ""), {
 			...a.fields,
-			text: Je(o.slice(0, Es.chatBytes))
+			text: tt(o.slice(0, As.chatBytes))
 		});
 	}
-}, As = 15e3, js = 2e3, Ms = .25, Ns = ({ connector: e }) => e?.kind !== "viewers", Ps = class {
+}, Ps = 15e3, Fs = 2e3, Is = .25, Ls = ({ connector: e }) => e?.kind !== "viewers", Rs = class {
 	listed = /* @__PURE__ */ new Set();
 	accounts = /* @__PURE__ */ new Map();
 	services = /* @__PURE__ */ new Set();
@@ -5071,57 +5140,28 @@ var Ts = "sotto.v1", Es = {
 	}
 	locate(e, t) {
 		let { participant: n, connector: r } = e;
-		if (!Ns(e)) return "here";
+		if (!Ls(e)) return "here";
 		if (!r && this.services.has(n)) return "unlisted";
 		if (this.listed.has(n)) return "here";
 		this.chargeGrace(t), this.accounts.has(n) || this.accounts.set(n, {
 			departed: !1,
-			graceUsedMs: t - this.breakoutsSeenAt <= As ? 0 : Infinity
+			graceUsedMs: t - this.breakoutsSeenAt <= Ps ? 0 : Infinity
 		});
 		let { departed: i, graceUsedMs: a } = this.accounts.get(n);
-		return a > As ? "unlisted" : i ? "leaving" : "elsewhere";
+		return a > Ps ? "unlisted" : i ? "leaving" : "elsewhere";
 	}
 	isExcused({ participant: e, connector: t }) {
 		let n = this.accounts.get(e);
-		return !n?.departed || !t && this.services.has(e) ? !1 : n.graceUsedMs - (n.stalledMs ?? 0) <= As;
+		return !n?.departed || !t && this.services.has(e) ? !1 : n.graceUsedMs - (n.stalledMs ?? 0) <= Ps;
 	}
 	chargeGrace(e) {
 		let t = e - this.chargedAt;
 		if (this.breakoutsOpen && (this.breakoutsSeenAt = e), !(t <= 0)) {
 			this.chargedAt = e;
-			for (let [e, n] of this.accounts) this.listed.has(e) ? n.graceUsedMs = Math.max(0, Math.min(n.graceUsedMs, As) - t) : this.sendsNoCiphertext || !n.departed && this.breakoutsOpen || (n.graceUsedMs += t, n.stalledMs = (n.stalledMs ?? 0) + t - Math.min(t, js) * (this.isBusy ? Ms : 1));
+			for (let [e, n] of this.accounts) this.listed.has(e) ? n.graceUsedMs = Math.max(0, Math.min(n.graceUsedMs, Ps) - t) : this.sendsNoCiphertext || !n.departed && this.breakoutsOpen || (n.graceUsedMs += t, n.stalledMs = (n.stalledMs ?? 0) + t - Math.min(t, Fs) * (this.isBusy ? Is : 1));
 		}
 	}
-}, Fs = {
-	admit: 6e4,
-	dial: 18e4
-}, Is = class {
-	self;
-	consents = /* @__PURE__ */ new Map();
-	resumableUntil = /* @__PURE__ */ new Map();
-	constructor(e) {
-		this.self = e;
-	}
-	grant(e, t, n, r = "telephone") {
-		if (this.consents.has(e)) return;
-		let i = new Mo(this.self, r);
-		i.grant(t, n), this.consents.set(e, i);
-	}
-	cancel(e) {
-		this.consents.get(e)?.isClaimed === !1 && this.consents.delete(e);
-	}
-	noteLeft(e) {
-		for (let t of this.consents.values()) t.noteLeft(e);
-	}
-	noteEpoch(e, t) {
-		for (let [e, n] of this.resumableUntil) this.resumableUntil.set(e, Math.min(n, t + Fs.admit));
-		for (let { connector: t } of e) t?.kind === "telephone" && t.admittedBy === this.self && this.resumableUntil.set(t.key, Infinity);
-	}
-	admit(e, t) {
-		let { connector: n } = e;
-		return this.consents.get(n?.admission ?? "")?.admit(e, t) ? !0 : n?.kind === "telephone" && n.admittedBy === this.self && t <= (this.resumableUntil.get(n.key) ?? -Infinity);
-	}
-}, Ls = class {
+}, zs = class {
 	messages;
 	send;
 	state;
@@ -5132,7 +5172,7 @@ var Ts = "sotto.v1", Es = {
 	}
 	async request(e, t) {
 		if (e === "history") return await this.openHistory(await this.send("history", {}));
-		if (e !== "chat" && e !== "chat.edit" && e !== "caption" && e !== "chat.delete") return this.send(e, t);
+		if ((e === "poll.create" || e === "poll.vote") && "text" in t && t.text && await this.messages.requireFallback(), e !== "chat" && e !== "chat.edit" && e !== "caption" && e !== "chat.delete") return this.send(e, t);
 		let n = this.outbox.then(async () => ({ reply: this.send(e, {
 			...t,
 			...await this.seal({
@@ -5187,7 +5227,7 @@ var Ts = "sotto.v1", Es = {
 			lines: r.filter((e) => e !== null)
 		};
 	}
-}, Rs = 5e3, zs = 1e3, Bs = class {
+}, Bs = 5e3, Vs = 1e3, Hs = class {
 	frames;
 	consent;
 	changed;
@@ -5212,7 +5252,7 @@ var Ts = "sotto.v1", Es = {
 	async follow({ phase: e, epoch: t, fallback: n }) {
 		if (this.closed) return;
 		let r = n.length > 0;
-		r && (clearTimeout(this.drainTimer), this.drainTimer = void 0, this.acceptsPlaintext = !0, this.consent.requirePlaintext(n.map((e) => e.kind)), await this.frames.acceptPlaintext(!0)), this.sendsPlaintext && (this.sendEpoch = Math.max(this.sendEpoch, t)), e === "execute" && (this.sendsPlaintext = r, this.sendEpoch = Math.max(this.sendEpoch, t), !r && this.acceptsPlaintext && (this.drainTimer ??= setTimeout(() => void this.endPlaintext().then(this.changed), zs))), !r && !this.sendsPlaintext && this.consent.requirePlaintext(null), await this.applySendMode();
+		r && (clearTimeout(this.drainTimer), this.drainTimer = void 0, this.acceptsPlaintext = !0, this.consent.requirePlaintext(n.map((e) => e.kind)), await this.frames.acceptPlaintext(!0)), this.sendsPlaintext && (this.sendEpoch = Math.max(this.sendEpoch, t)), e === "execute" && (this.sendsPlaintext = r, this.sendEpoch = Math.max(this.sendEpoch, t), !r && this.acceptsPlaintext && (this.drainTimer ??= setTimeout(() => void this.endPlaintext().then(this.changed), Vs))), !r && !this.sendsPlaintext && this.consent.requirePlaintext(null), await this.applySendMode();
 	}
 	async endPlaintext() {
 		clearTimeout(this.drainTimer), this.drainTimer = void 0, this.acceptsPlaintext = this.sendsPlaintext = !1, this.consent.requirePlaintext(null), await Promise.all([this.frames.acceptPlaintext(!1), this.applySendMode()]);
@@ -5221,7 +5261,7 @@ var Ts = "sotto.v1", Es = {
 		(e !== this.lastEpoch + 1 || this.firstEpoch === Infinity) && (this.firstEpoch = e), this.lastEpoch = e;
 		let t = setTimeout(() => {
 			this.switchTimers.delete(t), this.sendEpoch >= e || (this.sendEpoch = e, this.mode === "encrypted" && this.consent.requirePlaintext(null), this.applySendMode().then(this.changed));
-		}, Rs);
+		}, Bs);
 		return this.switchTimers.add(t), this.applySendMode();
 	}
 	pause(e) {
@@ -5240,7 +5280,7 @@ var Ts = "sotto.v1", Es = {
 	get sendMode() {
 		return this.sendsPlaintext ? this.consent.allowsPlaintext ? "plaintext" : "nothing" : this.hasSendKey && !this.paused && !this.consent.holds ? this.sendEpoch : "nothing";
 	}
-}, Vs = 75e3, Hs = /* @__PURE__ */ new Uint8Array(), Us = (e) => e.exportSecret("sotto viewer link 1", Hs, 16), Ws = (e) => [...e?.members.values() ?? []].find(_s)?.participant, Gs = class {
+}, Us = 75e3, Ws = /* @__PURE__ */ new Uint8Array(), Gs = (e) => e.exportSecret("sotto viewer link 1", Ws, 16), Ks = (e) => [...e?.members.values() ?? []].find(xs)?.participant, qs = class {
 	room;
 	hooks;
 	revoked = /* @__PURE__ */ new Set();
@@ -5259,39 +5299,39 @@ var Ts = "sotto.v1", Es = {
 	obtainSecret() {
 		return this.creating ??= this.findOrCreate().finally(() => this.creating = null);
 	}
-	async revoke(e = Ws(this.hooks.currentEpoch()) ?? this.heldId) {
+	async revoke(e = Ks(this.hooks.currentEpoch()) ?? this.heldId) {
 		if (!e) return;
 		await this.hooks.request("viewerLink", {
 			link: e,
 			revoke: !0
 		}), this.revoked.add(e), this.secret?.id === e && (this.secret = null);
-		let t = () => this.hooks.currentEpoch() !== null && Ws(this.hooks.currentEpoch()) !== e;
+		let t = () => this.hooks.currentEpoch() !== null && Ks(this.hooks.currentEpoch()) !== e;
 		if (await this.hooks.waitFor(t), !t()) throw new i("viewer_link_stays");
 	}
 	hasRevoked(e) {
 		return this.revoked.has(e);
 	}
 	handle(e) {
-		e.type === "left" && ds(e.participant) && (this.endedId = e.participant), e.type === "closing" && (this.isInterrupted = this.keepUntil === Infinity && this.heldId !== this.endedId);
+		e.type === "left" && hs(e.participant) && (this.endedId = e.participant), e.type === "closing" && (this.isInterrupted = this.keepUntil === Infinity && this.heldId !== this.endedId);
 	}
 	async wrapKeys(e, t) {
-		let { secret: n } = this, r = t.leaves.map((e) => [e.index, $e(e)]);
+		let { secret: n } = this, r = t.leaves.map((e) => [e.index, ot(e)]);
 		if (!n || !r.some(([, e]) => e.participant === n.id)) return {};
-		let i = new Map(r.filter(([, e]) => !_s(e)).map(([e, { name: t }]) => [e, t]));
+		let i = new Map(r.filter(([, e]) => !xs(e)).map(([e, { name: t }]) => [e, t]));
 		return {
 			viewerKey: await n.wrap({
 				epoch: e,
-				baseKey: await t.exportSecret("SFrame 1.0 Base Key", Hs, 16),
+				baseKey: await t.exportSecret("SFrame 1.0 Base Key", Ws, 16),
 				senders: i
 			}),
-			linkSecret: await n.seal(await Us(t))
+			linkSecret: await n.seal(await Gs(t))
 		};
 	}
 	async enter(e, t, n = "") {
-		let r = Ws(e);
+		let r = Ks(e);
 		if (r === void 0 || r !== this.secret?.id) {
-			if (this.keepUntil === Infinity && (this.keepUntil = t ? 0 : Date.now() + Vs), r === void 0 || this.revoked.has(r)) return;
-			let i = await hs.open(this.room, await Us(e.mls), n).catch(() => null);
+			if (this.keepUntil === Infinity && (this.keepUntil = t ? 0 : Date.now() + Us), r === void 0 || this.revoked.has(r)) return;
+			let i = await ys.open(this.room, await Gs(e.mls), n).catch(() => null);
 			if (i?.id !== r) return this.hooks.alarm({
 				kind: "key",
 				name: ""
@@ -5303,28 +5343,28 @@ var Ts = "sotto.v1", Es = {
 	async restore(e) {
 		try {
 			let [t = "", n, r] = sessionStorage.getItem(this.storageKey)?.split(" ") ?? [];
-			if (sessionStorage.removeItem(this.storageKey), !t || (this.secret = await hs.parse(this.room, t), this.keepUntil = Number(n) || 0, this.isResumed = e && r === "true" && this.heldId !== "", !this.isResumed)) return;
-			this.keepUntil = Date.now() + Vs, this.hooks.request("viewerLink", { link: this.heldId }).catch(() => this.isResumed = !1);
+			if (sessionStorage.removeItem(this.storageKey), !t || (this.secret = await ys.parse(this.room, t), this.keepUntil = Number(n) || 0, this.isResumed = e && r === "true" && this.heldId !== "", !this.isResumed)) return;
+			this.keepUntil = Date.now() + Us, this.hooks.request("viewerLink", { link: this.heldId }).catch(() => this.isResumed = !1);
 		} catch {}
 	}
 	close() {
 		let { heldId: e, secret: t, storageKey: n } = this;
 		if (this.secret = null, e && t) try {
-			let e = `${t.text} ${Math.min(this.keepUntil, Date.now() + Vs)} ${this.isInterrupted}`;
-			sessionStorage.setItem(n, e), setTimeout(() => sessionStorage.getItem(n) === e && sessionStorage.removeItem(n), Vs);
+			let e = `${t.text} ${Math.min(this.keepUntil, Date.now() + Us)} ${this.isInterrupted}`;
+			sessionStorage.setItem(n, e), setTimeout(() => sessionStorage.getItem(n) === e && sessionStorage.removeItem(n), Us);
 		} catch {}
 	}
 	get storageKey() {
 		return `sotto.viewerLink.${this.room}`;
 	}
 	async findOrCreate() {
-		let { hooks: e } = this, t = () => this.heldId !== "" && Ws(e.currentEpoch()) === this.heldId;
-		if (await e.waitFor(() => e.status().mode === "fallback" || e.currentEpoch() !== null), await e.waitFor(() => !this.isResumed || this.heldId === ""), Ws(e.currentEpoch()) === void 0 && (this.checkGroup(), await this.requestLink(), await e.waitFor(() => t() || e.currentEpoch()?.mls.leaves.every(vs) === !1)), t() && this.secret) return this.secret.text;
+		let { hooks: e } = this, t = () => this.heldId !== "" && Ks(e.currentEpoch()) === this.heldId;
+		if (await e.waitFor(() => e.status().mode === "fallback" || e.currentEpoch() !== null), await e.waitFor(() => !this.isResumed || this.heldId === ""), Ks(e.currentEpoch()) === void 0 && (this.checkGroup(), await this.requestLink(), await e.waitFor(() => t() || e.currentEpoch()?.mls.leaves.every(Ss) === !1)), t() && this.secret) return this.secret.text;
 		throw this.heldId && await this.revoke(this.heldId).catch(() => void 0), this.checkGroup(), new i("viewer_link_pending");
 	}
 	async requestLink() {
-		let e = await hs.generate(this.room);
-		Ws(this.hooks.currentEpoch()) === void 0 && (this.secret = e, this.keepUntil = Date.now() + Vs, await this.hooks.request("viewerLink", { link: e.id }).catch((t) => {
+		let e = await ys.generate(this.room);
+		Ks(this.hooks.currentEpoch()) === void 0 && (this.secret = e, this.keepUntil = Date.now() + Us, await this.hooks.request("viewerLink", { link: e.id }).catch((t) => {
 			if (a(t).code !== "conflict" || this.hooks.status().mode === "fallback") throw this.secret === e && (this.secret = null), t;
 		}));
 	}
@@ -5333,16 +5373,16 @@ var Ts = "sotto.v1", Es = {
 		if (e === "zero-trust") throw new i("viewer_link_zero_trust");
 		if (t === "fallback") throw new i("viewer_link_unencrypted");
 		if (!n) throw new i("viewer_link_pending");
-		if (!n.mls.leaves.every(vs)) throw new i("viewer_link_outdated");
+		if (!n.mls.leaves.every(Ss)) throw new i("viewer_link_outdated");
 	}
-}, Ks = 6e4, qs = 15e3, Js = 5e3, Ys = 1e3, Xs = [
+}, Js = 6e4, Ys = 15e3, Xs = 5e3, Zs = 1e3, Qs = [
 	"policy",
 	"client",
 	"whip",
 	"whep",
 	"recording",
 	"telephone"
-], Zs = /* @__PURE__ */ new Uint8Array(), Qs = (e) => e.exportSecret("sotto chat history 1", Zs, 16), $s = class {
+], $s = /* @__PURE__ */ new Uint8Array(), ec = (e) => e.exportSecret("sotto chat history 1", $s, 16), tc = class {
 	frames;
 	text;
 	consent;
@@ -5356,13 +5396,13 @@ var Ts = "sotto.v1", Es = {
 	transitions;
 	identities;
 	alarmReporter;
-	chatKeys = new ui();
-	rosterWatch = new Ps();
-	keyHolders = new is();
+	chatKeys = new _i();
+	rosterWatch = new Rs();
+	keyHolders = new cs();
 	shownHolders = "[]";
 	withholdsCiphertext = !1;
 	isCatchingUp = !1;
-	frameWatch = new Lo();
+	frameWatch = new Vo();
 	rosterTimer;
 	queue = Promise.resolve();
 	state = null;
@@ -5371,10 +5411,10 @@ var Ts = "sotto.v1", Es = {
 	hasStarted = !1;
 	closed = !1;
 	constructor(e, t, { room: n, participant: r, roster: i }, a) {
-		this.store = t, this.hooks = a, this.alarmReporter = new rn(a.request), this.consent = new Mo(r, "recorder"), this.streaming = new Mo(r, "streaming"), this.telephones = new Is(r), this.frames = e.createFrames({
+		this.store = t, this.hooks = a, this.alarmReporter = new dn(a.request), this.consent = new He(r, "recorder"), this.streaming = new He(r, "streaming"), this.telephones = new We(r), this.frames = e.createFrames({
 			report: (e) => this.checkFrames(e),
 			failed: a.failed
-		}), this.transitions = new Bs(this.frames, a.sendConsent, () => this.publish()), a.sendConsent.onChange(() => void this.transitions.applySendMode()), this.identities = new rs(a.identity, n, () => this.enqueue(async () => {})), this.connectors = new ko(n, r, {
+		}), this.transitions = new Hs(this.frames, a.sendConsent, () => this.publish()), a.sendConsent.onChange(() => void this.transitions.applySendMode()), this.identities = new ss(a.identity, n, () => this.enqueue(async () => {})), this.connectors = new Io(n, r, {
 			identity: a.identity,
 			sendConsent: a.sendConsent,
 			alarm: (e) => this.alarm(e),
@@ -5384,7 +5424,7 @@ var Ts = "sotto.v1", Es = {
 				participant: e
 			})),
 			withEpoch: (e) => this.withEpoch(e)
-		}), this.membership = new Ss(e.mls, n, {
+		}), this.membership = new Es(e.mls, n, {
 			participant: r,
 			name: i.find((e) => e.id === r)?.name ?? ""
 		}, {
@@ -5399,25 +5439,25 @@ var Ts = "sotto.v1", Es = {
 				kind: "impostor",
 				name: e
 			})
-		}), this.viewerLinks = new Gs(n, {
+		}), this.viewerLinks = new qs(n, {
 			request: a.request,
 			currentEpoch: () => this.membership.current,
 			status: () => t.get().encryption,
 			waitFor: (e) => this.waitFor(e),
 			alarm: (e) => this.alarm(e)
 		});
-		let o = new ks(this.chatKeys, {
+		let o = new Ns(this.chatKeys, {
 			sendEpoch: () => this.chatEpoch(),
 			keysSettled: () => this.waitFor(() => this.membership.current !== null),
 			plaintextAllowed: async (e) => (await this.queue, this.pin === "" && (!e || this.transitions.mode === "fallback")),
 			alarm: (e) => this.alarm(e)
 		});
-		this.text = new Ls(o, a.request, () => t.get());
+		this.text = new zs(o, a.request, () => t.get());
 	}
 	start(e) {
-		this.rosterTimer = setInterval(() => this.checkRoster(), Ys), this.noteRoster(), this.enqueue(() => this.follow(e));
+		this.rosterTimer = setInterval(() => this.checkRoster(), Zs), this.noteRoster(), this.enqueue(() => this.follow(e));
 		let { role: t, me: n, people: r } = this.store.get();
-		this.enqueue(() => this.viewerLinks.restore(t === "host" && !r.some((e) => e.broadcast || e.role === "host" && e.id !== n && Zt(e)))), this.enqueue(() => this.offerKeyPackage());
+		this.enqueue(() => this.viewerLinks.restore(t === "host" && !r.some((e) => e.broadcast || e.role === "host" && e.id !== n && an(e)))), this.enqueue(() => this.offerKeyPackage());
 	}
 	get started() {
 		return this.hasStarted;
@@ -5447,7 +5487,7 @@ var Ts = "sotto.v1", Es = {
 				this.alarm({
 					kind: "refused",
 					name: ""
-				}), setTimeout(() => this.enqueue(() => this.offerKeyPackage()), Js);
+				}), setTimeout(() => this.enqueue(() => this.offerKeyPackage()), Xs);
 				return;
 		}
 	}
@@ -5501,13 +5541,13 @@ var Ts = "sotto.v1", Es = {
 		e.catch((e) => _("e2ee request refused", a(e).code));
 	}
 	async follow(e) {
-		if (await this.raisePin(ht(e)), e.epoch < (this.state?.epoch ?? 0)) throw new N("rollback", `the state names epoch ${e.epoch}`);
-		(pt(ht(e), this.pin) || this.pin !== "" && e.fallback.length > 0) && this.alarm({
+		if (await this.raisePin(St(e)), e.epoch < (this.state?.epoch ?? 0)) throw new N("rollback", `the state names epoch ${e.epoch}`);
+		(bt(St(e), this.pin) || this.pin !== "" && e.fallback.length > 0) && this.alarm({
 			kind: "downgrade",
 			name: ""
 		}), this.state = this.pin === "" ? {
 			...e,
-			fallback: ec(e)
+			fallback: nc(e)
 		} : {
 			...e,
 			policy: "required",
@@ -5521,7 +5561,7 @@ var Ts = "sotto.v1", Es = {
 		this.checkRoster(), await t;
 	}
 	async raisePin(e) {
-		pt(this.pin, e) && (this.update({ set: { pin: e } }), await this.transitions.endPlaintext());
+		bt(this.pin, e) && (this.update({ set: { pin: e } }), await this.transitions.endPlaintext());
 	}
 	async mayAdd(e, t) {
 		let n = performance.now(), r = null;
@@ -5543,10 +5583,10 @@ var Ts = "sotto.v1", Es = {
 		let o = i.filter((e) => this.connectors.isDeferred(e)), s = {
 			commit: S(t),
 			welcome: n ? S(n) : "",
-			chatKeys: n ? await this.chatKeys.wrap(await Qs(r)) : ""
+			chatKeys: n ? await this.chatKeys.wrap(await ec(r)) : ""
 		}, c = await this.viewerLinks.wrapKeys(e.epoch, r);
 		for (let t = !0; t;) {
-			let n = { ...s }, r = Ks - (c.viewerKey?.length ?? 0);
+			let n = { ...s }, r = Js - (c.viewerKey?.length ?? 0);
 			for (let e of [
 				"commit",
 				"welcome",
@@ -5574,19 +5614,19 @@ var Ts = "sotto.v1", Es = {
 			name: ""
 		}] });
 		let { added: l, removed: u } = this.keyHolders.enter(e, s.values());
-		this.telephones.noteEpoch(s.values(), performance.now()), this.lastEpoch = e, this.logChanges(l, u), await c, this.connectors.certifications.retain(this.keyHolders.list()), this.checkRoster(), this.chatKeys.add(e, await o.exportSecret("sotto chat 1", Zs, 16)), n && await this.chatKeys.unwrap(await Qs(o), n, e).catch(() => this.alarm({
+		this.telephones.noteEpoch(s.values(), performance.now()), this.lastEpoch = e, this.logChanges(l, u), await c, this.connectors.certifications.retain(this.keyHolders.list()), this.checkRoster(), this.chatKeys.add(e, await o.exportSecret("sotto chat 1", $s, 16)), n && await this.chatKeys.unwrap(await ec(o), n, e).catch(() => this.alarm({
 			kind: "message",
 			name: ""
 		})), await this.viewerLinks.enter(a, i, r), await this.frames.addEpoch({
 			epoch: e,
 			ownLeaf: o.ownLeaf,
-			baseKey: await o.exportSecret("SFrame 1.0 Base Key", Zs, 16),
+			baseKey: await o.exportSecret("SFrame 1.0 Base Key", $s, 16),
 			senders: new Map([...s].map(([e, t]) => [e, t.participant]))
 		}), _("e2ee epoch", e), await this.transitions.entered(e);
 	}
 	logChanges(e, t) {
 		let n = (e) => ["elsewhere", "unlisted"].includes(this.rosterWatch.locate(e, performance.now()));
-		this.update({ log: [...t.map((e) => os("removed", e)), ...e.map((e) => os("added", e, n(e)))] }), this.checkRoster();
+		this.update({ log: [...t.map((e) => us("removed", e)), ...e.map((e) => us("added", e, n(e)))] }), this.checkRoster();
 	}
 	async chatEpoch() {
 		await this.waitFor(() => this.inFallback || this.membership.current !== null);
@@ -5599,7 +5639,7 @@ var Ts = "sotto.v1", Es = {
 		return n.number;
 	}
 	async waitFor(e) {
-		let t = performance.now() + qs;
+		let t = performance.now() + Ys;
 		for (await this.queue; !e() && !this.closed && performance.now() < t; await this.queue) await new Promise((e) => {
 			this.waiting.push(e), setTimeout(e, t - performance.now());
 		});
@@ -5656,7 +5696,7 @@ var Ts = "sotto.v1", Es = {
 			policy: this.state?.policy ?? "preferred",
 			epoch: this.lastEpoch,
 			...t !== "fallback" && { causes: [] },
-			code: e ? et(e.mls.authenticator) : "",
+			code: e ? st(e.mls.authenticator) : "",
 			members: [...e?.members.values() ?? []].map((e) => this.describe(e)),
 			identityService: this.identities.service
 		} });
@@ -5673,49 +5713,49 @@ var Ts = "sotto.v1", Es = {
 		});
 	}
 };
-function ec({ fallback: e }) {
+function nc({ fallback: e }) {
 	return Array.from(e.slice(0, 16), (e) => ({
-		kind: Xs.find((t) => t === e?.kind) ?? "policy",
+		kind: Qs.find((t) => t === e?.kind) ?? "policy",
 		name: typeof e?.name == "string" ? e.name : ""
 	}));
 }
 // src/lib/e2ee/sframe/worker.ts?worker&inline
-var tc = "(function(){function e(e){let t=new Uint8Array(e.reduce((e,t)=>e+t.length,0)),n=0;for(let r of e)t.set(r,n),n+=r.length;return t}function t(e,t){let n=new Uint8Array(t);for(let r=t-1;e>0&&r>=0;r--,e=Math.floor(e/256))n[r]=e%256;return n}function n(e){return Uint8Array.from(e.match(/../g)??[],e=>parseInt(e,16))}function r(n,r){let a=i(n),o=i(r);return e([[(a?7+a:n)<<4|(o?7+o:r)],t(n,a),t(r,o)])}function i(e){if(e<8)return 0;let t=1;for(;e>=256**t;)t++;return t}function a(e){let t=e[0];if(t===void 0)return null;let n=1,r=t=>{if(t<8)return t;let r=0;for(let i=7;i<t;i++)r=r*256+(e[n++]??NaN);return r},i=r(t>>4),a=r(t&15);return Number.isSafeInteger(i)&&Number.isSafeInteger(a)?{kid:i,counter:a,length:n}:null}function o(e){let t=crypto.subtle.importKey(`raw`,e,`HKDF`,!1,[`deriveKey`,`deriveBits`]);return e.fill(0),t}var s=class n{kid;key;salt;constructor(e,t,n){this.kid=e,this.key=t,this.salt=n}static async derive(r,i){let a=n=>({name:`HKDF`,hash:`SHA-256`,salt:/* @__PURE__ */ new Uint8Array,info:e([new TextEncoder().encode(n),t(i,8),t(4,2)])}),[o,s]=await Promise.all([crypto.subtle.deriveKey(a(`SFrame 1.0 Secret key `),r,{name:`AES-GCM`,length:128},!1,[`encrypt`,`decrypt`]),crypto.subtle.deriveBits(a(`SFrame 1.0 Secret salt `),r,96)]);return new n(i,o,new Uint8Array(s))}async encrypt(t,n,i){let a=r(this.kid,t),o=await crypto.subtle.encrypt(this.buildParameters(t,a,n),this.key,i);return e([a,new Uint8Array(o)])}async decrypt(e,t,n){let r=this.buildParameters(e.counter,n.subarray(0,e.length),t);try{return new Uint8Array(await crypto.subtle.decrypt(r,this.key,n.subarray(e.length)))}catch{return null}}buildParameters(n,r,i){let a=t(n,12);for(let e=0;e<12;e++)a[e]^=this.salt[e];return{name:`AES-GCM`,iv:a,additionalData:e([r,i])}}};let c=4096;var l=class{highest=-1;seen=new Uint8Array(c);arrivals=[];isFresh(e){return e>this.highest||e>this.highest-4096&&!this.seen[e%4096]}accept(e,t){if(!this.isFresh(e))return!1;for(let t=Math.max(this.highest+1,e-c);t<e;t++)this.seen[t%c]=0;return this.highest=Math.max(this.highest,e),this.seen[e%c]=1,e>this.highest-512&&(this.arrivals[e%512]=t),!0}findArrival(e){return e>this.highest-512?this.arrivals[e%512]:void 0}};let u=[`microphone`,`camera`,`screen`,`screen-audio`],d=4095;var f=class{sendMode=`nothing`;acceptsPlaintext=!1;epochs=/* @__PURE__ */ new Map;counters=/* @__PURE__ */ new Map;latest=-1;nextEpoch=null;addEpoch({epoch:e,baseKey:t,ownLeaf:n,senders:r}){e<=this.latest?t.fill(0):(this.latest=e,this.nextEpoch?.notify(),this.nextEpoch=null,this.epochs.set(e%256,{epoch:e,ownLeaf:n,senders:r,baseKey:o(t),contexts:/* @__PURE__ */ new Map}),setTimeout(()=>{for(let[t,n]of this.epochs)n.epoch<e&&this.epochs.delete(t)},1e4))}findContext(e){let t=this.epochs.get(e%256);if(!t)return null;let n=t.contexts.get(e);if(!n){let r=u[Math.floor(e/2**20)],i=t.senders.get(e>>8&d);if(r===void 0||i===void 0)return null;let a=t.baseKey.then(t=>s.derive(t,e));n={origin:{participant:i,source:r},key:a,window:new l},t.contexts.set(e,n)}return n}async awaitContext(e){let t=e-this.latest&255;if(this.epochs.get(this.latest%256)?.ownLeaf!==-1||t===0||t>8)return null;if(!this.nextEpoch){let e;this.nextEpoch={added:new Promise(t=>{e=t}),notify:e},setTimeout(e,2e3)}return await this.nextEpoch.added,this.findContext(e)}async encrypt(e,t,n){let r=typeof this.sendMode==`number`?this.epochs.get(this.sendMode%256):void 0;if(!r||r.epoch!==this.sendMode||r.ownLeaf>d)return null;let i=u.indexOf(e)<<20|r.ownLeaf<<8|r.epoch%256,a=this.findContext(i);if(!a)return null;let o=this.counters.get(i)??0;return this.counters.set(i,o+1),(await a.key).encrypt(o,t,n)}};function p(e){let t=[];for(let n=0;n<e.length;){let r=e[n++],i=e.subarray(n,r&4?++n:n),a=e.length-n;if(r&2){a=0;for(let t=0,r=!0;r;t++){let i=e[n++];if(i===void 0||t===4)return[];a|=(i&127)<<7*t,r=i>127}}if(a<0||n+a>e.length)return[];t.push({type:r>>3&15,extension:i,payload:e.subarray(n,n+a)}),n+=a}return t}function m({type:e,extension:t,payload:n}){let r=[e<<3|(t.length?4:0)|2,...t],i=n.length;for(;i>127;i>>=7)r.push(i&127|128);return r.push(i),[r,n]}let h={id:5,split(t){let n=p(t),r=n.at(-1);if(!r)return null;let i=n.find(e=>e.type===1);return{plaintext:t,wrap:t=>e([...i?m(i):[],...m({type:6,extension:r.extension,payload:t})])}},extract:e=>p(e).filter(e=>e.type===6).map(e=>({ciphertext:e.payload}))},g=[0,0,0,1];function _(e,t){for(let n=e.indexOf(1,t+2);n>=0;n=e.indexOf(1,n+1))if(e[n-1]===0&&e[n-2]===0)return n+1;return-1}function v(e){let t=[];for(let n=_(e,0);n>=0;){let r=_(e,n),i=r<0?e.length:r-3;for(;i>n&&e[i-1]===0;)i--;let a=e.subarray(n,i),o=(a[0]??0)&31;if(o===1||o===5)return{parameterSets:t,slice:a};(o===7||o===8)&&t.push(a),n=r}return null}function y(e){let t=0;for(let n=1;n<=4;n++)t=t<<8|(e[n]??0);let n=0;for(let e=0;e<3;e++){if(n>=32)return 0;n+=2*Math.clz32(t<<n)+1}let r=1+Math.ceil(n/8);return n>32||r>e.length?0:r}function b(e){let t=[],n=0;for(let r=e.indexOf(0);r>=0;r=e.indexOf(0,r+1))e[r+1]!==0||(e[r+2]??4)>3||(t.push(e.subarray(n,r+2),Uint8Array.of(3)),n=++r+1);return t.push(e.subarray(n)),t}function x(t){let n=[],r=0;for(let e=t.indexOf(3,2);e>=0;e=t.indexOf(3,e+1))t[e-1]===0&&t[e-2]===0&&(n.push(t.subarray(r,e)),r=e+1);return r===0?t:e([...n,t.subarray(r)])}let S={id:4,split(t){let n=v(t),r=n?y(n.slice):0;return!n||r===0?null:{plaintext:t,wrap:t=>e([...n.parameterSets.flatMap(e=>[g,e]),g,...b(e([n.slice.subarray(0,r),t,[128]]))])}},extract(e){let t=v(e);if(!t)return[];let n=x(t.slice),r=y(n);return r>0&&n.at(-1)===128?[{ciphertext:n.subarray(r,-1)}]:[]}};function C(e){return{id:e,split:e=>({plaintext:e,wrap:e=>e}),extract:e=>[{ciphertext:e}]}}function w(e){let t=(e[0]??0)&1?1:10;return e.length<t?null:e.subarray(0,t)}let T={opus:C(1),vp8:{id:2,split(t){let n=w(t);return n&&{prefix:n,plaintext:t.subarray(n.length),wrap:t=>e([n,t])}},extract(e){let t=w(e);return t?[{prefix:t,ciphertext:e.subarray(t.length)}]:[]}},vp9:C(3),h264:S,av1:h};function E(t,n){return e([[t.id],n??[]])}let D=/* @__PURE__ */ new Map([[`audio/opus`,`opus`],[`audio/red`,`red`],[`video/vp8`,`vp8`],[`video/vp9`,`vp9`],[`video/h264`,`h264`],[`video/av1`,`av1`]]);function O(e,t){let n=D.get(e?.toLowerCase()??``)??null;return n===`opus`&&t===63?`red`:n}var k=class{request;interrupted=!1;requestedAt=-1/0;constructor(e){this.request=e}noteDropped(e){e.type!==`audio`&&(this.interrupted=!0)}checkDecodable(e){if(e.type!==`delta`&&(this.interrupted=!1),!this.interrupted)return!0;let t=performance.now();return t-this.requestedAt>=500&&(this.requestedAt=t,this.request()),!1}};let A=1023;function j(e){let t=0;for(;e[4*t]===239;)t++;if(e[4*t]!==111||t>32)return null;let n=[],r=4*t+1;for(let i=0;i<t;i++){let t=e[4*i+1]<<16|e[4*i+2]<<8|e[4*i+3],a=r+(t&A);if(a>e.length)return null;n.push({offset:t>>10,data:e.subarray(r,a)}),r=a}return{redundant:n,primary:e.subarray(r)}}function M({redundant:t,primary:n}){let r=t.filter(({data:e})=>e.length<=A);return e([r.flatMap(({offset:e,data:t})=>{let n=e<<10|t.length;return[239,n>>16,n>>8&255,n&255]}),[111],...r.map(({data:e})=>e),n])}let N={kind:`forged`},P={kind:`undecryptable`},F=()=>({decrypted:0,plaintext:0,forged:0,replayed:0,undecryptable:0}),I=(e,t)=>e.participant===t.participant&&e.source===t.source,L=0;var R=class{ring;mid;slot=L++;recovery;counts=F();origin=null;keyFrameRepeatedAt=-1/0;constructor(e,t,n){this.ring=e,this.mid=t,this.recovery=new k(n)}async process(e){if(e.data.length===0)return null;let t={slot:this.slot,rtpTimestamp:e.rtpTimestamp,time:performance.now()},n=await this.decryptFrame(e,t);if(n.kind===`repeat`)return this.classifyRepeat(e,t,n.first),null;let r=e.data;if(n.kind===`decrypted`)this.counts.decrypted++,this.origin=n.origin,r=n.data;else if(this.ring.acceptsPlaintext)this.counts.plaintext++;else return this.counts[n.kind]++,this.recovery.noteDropped(e),null;return this.recovery.checkDecodable(e)?r:null}takeReport(){if(Object.values(this.counts).every(e=>e===0))return null;let e={mid:this.mid,origin:this.origin,...this.counts};return this.counts=F(),this.origin=null,e}classifyRepeat(e,t,n){if(n?.slot===t.slot&&n.rtpTimestamp===t.rtpTimestamp)return;this.recovery.noteDropped(e);let r=n!==void 0&&t.time-n.time<=2e3;r&&e.type===`key`&&(this.keyFrameRepeatedAt=t.time);let i=t.time-this.keyFrameRepeatedAt<=2e3;(!r||n.slot===t.slot&&!i)&&this.counts.replayed++}async decryptFrame({codec:t,data:n},r){if(t===null)return P;if(t===`red`)return this.decryptRED(n,r);let i=T[t],a=P;for(let t of i.extract(n)){let n=await this.decryptUnit(i,t,r);if(n.kind!==`decrypted`)return n;if(a.kind!==`decrypted`)a=n;else if(I(a.origin,n.origin))a={...n,data:e([a.data,n.data])};else return N}return a}async decryptRED(e,t){let n=j(e);if(!n)return P;let r=await this.decryptUnit(T.opus,{ciphertext:n.primary},t);if(r.kind!==`decrypted`)return r;let i=[];for(let{offset:e,data:o}of n.redundant){let n=a(o),s=n&&this.ring.findContext(n.kid);if(!s||!I(s.origin,r.origin)||!s.window.isFresh(n.counter))continue;let c=await this.decryptUnit(T.opus,{ciphertext:o},{...t,rtpTimestamp:t.rtpTimestamp-e>>>0});c.kind===`decrypted`?i.push({offset:e,data:c.data}):c.kind===`forged`&&this.counts.forged++}return{...r,data:M({redundant:i,primary:r.data})}}async decryptUnit(t,{ciphertext:n,prefix:r},i){let o=a(n),s=o&&(this.ring.findContext(o.kid)??await this.ring.awaitContext(o.kid));if(!s)return P;let c=await(await s.key).decrypt(o,E(t,r),n);return c?s.window.accept(o.counter,i)?{kind:`decrypted`,origin:s.origin,data:r?e([r,c]):c}:{kind:`repeat`,first:s.window.findArrival(o.counter)}:N}};async function z(){let e=new TextEncoder().encode(`IETF SFrame WG`),t=new TextEncoder().encode(`draft-ietf-sframe-enc`),r=n(`9901234567b7412c2513a1b66dbb48841bbaf17f598751176ad847681a69c6d0b091c07018ce4adb34eb`),i=await s.derive(await o(n(`000102030405060708090a0b0c0d0e0f`)),291),c=a(r);return c!==null&&(await i.encrypt(17767,e,t)).join()===r.join()&&(await i.decrypt(c,e,r))?.join()===t.join()&&await i.decrypt(c,t,r)===null}var B=class{ring;recovery;sentBlocks=[];sentCiphertext=!1;paused=!1;resumedAt=null;constructor(e,t){this.ring=e,this.recovery=new k(t)}async process(e,t){if(e.data.length===0)return null;let n=this.ring.sendMode===`plaintext`;if(n&&this.awaitsKeyFrame(e))return null;this.paused=this.ring.sendMode===`nothing`,this.resumedAt=null,n&&this.sentCiphertext&&this.recovery.noteDropped(e),this.sentCiphertext=!n;let r=n?e.data:await this.encryptFrame(e,t);return r?this.recovery.checkDecodable(e):this.recovery.noteDropped(e),r}awaitsKeyFrame(e){return!this.paused||this.recovery.checkDecodable(e)?!1:(this.resumedAt??=performance.now(),performance.now()-this.resumedAt<2e3)}async encryptFrame(e,t){return e.codec===null?null:e.codec===`red`?this.encryptRED(e,t):this.encryptWithLayout(T[e.codec],e.data,t)}async encryptWithLayout(e,t,n){let r=e.split(t);if(!r)return null;let i=await this.ring.encrypt(n,E(e,r.prefix),r.plaintext);return i&&r.wrap(i)}async encryptRED({data:e,rtpTimestamp:t},n){let r=j(e);if(!r?.primary.length)return null;let i=await this.encryptWithLayout(T.opus,r.primary,n);if(!i)return null;let a=r.redundant.flatMap(({offset:e})=>{let n=this.sentBlocks.findLast(n=>n.rtpTimestamp===t-e>>>0);return n?[{offset:e,data:n.data}]:[]});return this.sentBlocks.push({rtpTimestamp:t,data:i})>16&&this.sentBlocks.shift(),M({redundant:a,primary:i})}};let V=self,H=new f,U=/* @__PURE__ */ new Set,W=/* @__PURE__ */ new Map;function G(e){let{mimeType:t,payloadType:n,rtpTimestamp:r}=e.getMetadata();return{data:new Uint8Array(e.data),codec:O(t,n),type:`type`in e?e.type===`key`?`key`:`delta`:`audio`,rtpTimestamp:r??e.timestamp}}async function K({readable:e,writable:t},n){let r=e.getReader(),i=t.getWriter();for(;;){let e=(await r.read().catch(()=>null))?.value;if(!e)return;let t=await n(G(e));t&&(e.data=t.buffer,i.write(e).catch(()=>void 0))}}async function q(e){let{options:t}=e;if(`mid`in t){let n=new R(H,t.mid,()=>void e.sendKeyFrameRequest?.().catch(()=>void 0));U.add(n),await K(e,e=>n.process(e)),U.delete(n);return}let n=new B(H,()=>{let n=()=>V.postMessage({type:`keyFrameNeeded`,sender:t.sender});e.generateKeyFrame?e.generateKeyFrame().catch(n):n()});await K(e,e=>n.process(e,W.get(t.sender)??t.source))}V.onrtctransform=({transformer:e})=>{q(e).catch(e=>V.postMessage({type:`failed`,reason:String(e)}))},V.onmessage=({data:e})=>{switch(e.type){case`addEpoch`:H.addEpoch(e.keys);break;case`setSendMode`:H.sendMode=e.mode;break;case`acceptPlaintext`:H.acceptsPlaintext=e.accept;break;case`setSource`:W.set(e.sender,e.source);break;case`selfTest`:z().catch(()=>!1).then(e=>V.postMessage({type:`selfTested`,passed:e}))}V.postMessage({type:`done`})},setInterval(()=>{V.postMessage({type:`report`,slots:[...U].flatMap(e=>e.takeReport()??[])})},1e3)})();", nc = typeof self < "u" && self.Blob && new Blob(["(self.URL || self.webkitURL).revokeObjectURL(self.location.href);", tc], { type: "text/javascript;charset=utf-8" });
-function rc(e) {
+var rc = "(function(){function e(e){let t=new Uint8Array(e.reduce((e,t)=>e+t.length,0)),n=0;for(let r of e)t.set(r,n),n+=r.length;return t}function t(e,t){let n=new Uint8Array(t);for(let r=t-1;e>0&&r>=0;r--,e=Math.floor(e/256))n[r]=e%256;return n}function n(e){return Uint8Array.from(e.match(/../g)??[],e=>parseInt(e,16))}function r(n,r){let a=i(n),o=i(r);return e([[(a?7+a:n)<<4|(o?7+o:r)],t(n,a),t(r,o)])}function i(e){if(e<8)return 0;let t=1;for(;e>=256**t;)t++;return t}function a(e){let t=e[0];if(t===void 0)return null;let n=1,r=t=>{if(t<8)return t;let r=0;for(let i=7;i<t;i++)r=r*256+(e[n++]??NaN);return r},i=r(t>>4),a=r(t&15);return Number.isSafeInteger(i)&&Number.isSafeInteger(a)?{kid:i,counter:a,length:n}:null}function o(e){let t=crypto.subtle.importKey(`raw`,e,`HKDF`,!1,[`deriveKey`,`deriveBits`]);return e.fill(0),t}var s=class n{kid;key;salt;constructor(e,t,n){this.kid=e,this.key=t,this.salt=n}static async derive(r,i){let a=n=>({name:`HKDF`,hash:`SHA-256`,salt:/* @__PURE__ */ new Uint8Array,info:e([new TextEncoder().encode(n),t(i,8),t(4,2)])}),[o,s]=await Promise.all([crypto.subtle.deriveKey(a(`SFrame 1.0 Secret key `),r,{name:`AES-GCM`,length:128},!1,[`encrypt`,`decrypt`]),crypto.subtle.deriveBits(a(`SFrame 1.0 Secret salt `),r,96)]);return new n(i,o,new Uint8Array(s))}async encrypt(t,n,i){let a=r(this.kid,t),o=await crypto.subtle.encrypt(this.buildParameters(t,a,n),this.key,i);return e([a,new Uint8Array(o)])}async decrypt(e,t,n){let r=this.buildParameters(e.counter,n.subarray(0,e.length),t);try{return new Uint8Array(await crypto.subtle.decrypt(r,this.key,n.subarray(e.length)))}catch{return null}}buildParameters(n,r,i){let a=t(n,12);for(let e=0;e<12;e++)a[e]^=this.salt[e];return{name:`AES-GCM`,iv:a,additionalData:e([r,i])}}};let c=4096;var l=class{highest=-1;seen=new Uint8Array(c);arrivals=[];isFresh(e){return e>this.highest||e>this.highest-4096&&!this.seen[e%4096]}accept(e,t){if(!this.isFresh(e))return!1;for(let t=Math.max(this.highest+1,e-c);t<e;t++)this.seen[t%c]=0;return this.highest=Math.max(this.highest,e),this.seen[e%c]=1,e>this.highest-512&&(this.arrivals[e%512]=t),!0}findArrival(e){return e>this.highest-512?this.arrivals[e%512]:void 0}};let u=[`microphone`,`camera`,`screen`,`screen-audio`],d=4095;var f=class{sendMode=`nothing`;acceptsPlaintext=!1;epochs=/* @__PURE__ */ new Map;counters=/* @__PURE__ */ new Map;latest=-1;nextEpoch=null;addEpoch({epoch:e,baseKey:t,ownLeaf:n,senders:r}){e<=this.latest?t.fill(0):(this.latest=e,this.nextEpoch?.notify(),this.nextEpoch=null,this.epochs.set(e%256,{epoch:e,ownLeaf:n,senders:r,baseKey:o(t),contexts:/* @__PURE__ */ new Map}),setTimeout(()=>{for(let[t,n]of this.epochs)n.epoch<e&&this.epochs.delete(t)},1e4))}findContext(e){let t=this.epochs.get(e%256);if(!t)return null;let n=t.contexts.get(e);if(!n){let r=u[Math.floor(e/2**20)],i=t.senders.get(e>>8&d);if(r===void 0||i===void 0)return null;let a=t.baseKey.then(t=>s.derive(t,e));n={origin:{participant:i,source:r},key:a,window:new l},t.contexts.set(e,n)}return n}async awaitContext(e){let t=e-this.latest&255;if(this.epochs.get(this.latest%256)?.ownLeaf!==-1||t===0||t>8)return null;if(!this.nextEpoch){let e;this.nextEpoch={added:new Promise(t=>{e=t}),notify:e},setTimeout(e,2e3)}return await this.nextEpoch.added,this.findContext(e)}async encrypt(e,t,n){let r=typeof this.sendMode==`number`?this.epochs.get(this.sendMode%256):void 0;if(!r||r.epoch!==this.sendMode||r.ownLeaf>d)return null;let i=u.indexOf(e)<<20|r.ownLeaf<<8|r.epoch%256,a=this.findContext(i);if(!a)return null;let o=this.counters.get(i)??0;return this.counters.set(i,o+1),(await a.key).encrypt(o,t,n)}};function p(e){let t=[];for(let n=0;n<e.length;){let r=e[n++],i=e.subarray(n,r&4?++n:n),a=e.length-n;if(r&2){a=0;for(let t=0,r=!0;r;t++){let i=e[n++];if(i===void 0||t===4)return[];a|=(i&127)<<7*t,r=i>127}}if(a<0||n+a>e.length)return[];t.push({type:r>>3&15,extension:i,payload:e.subarray(n,n+a)}),n+=a}return t}function m({type:e,extension:t,payload:n}){let r=[e<<3|(t.length?4:0)|2,...t],i=n.length;for(;i>127;i>>=7)r.push(i&127|128);return r.push(i),[r,n]}let h={id:5,split(t){let n=p(t),r=n.at(-1);if(!r)return null;let i=n.find(e=>e.type===1);return{plaintext:t,wrap:t=>e([...i?m(i):[],...m({type:6,extension:r.extension,payload:t})])}},extract:e=>p(e).filter(e=>e.type===6).map(e=>({ciphertext:e.payload}))},g=[0,0,0,1];function _(e,t){for(let n=e.indexOf(1,t+2);n>=0;n=e.indexOf(1,n+1))if(e[n-1]===0&&e[n-2]===0)return n+1;return-1}function v(e){let t=[];for(let n=_(e,0);n>=0;){let r=_(e,n),i=r<0?e.length:r-3;for(;i>n&&e[i-1]===0;)i--;let a=e.subarray(n,i),o=(a[0]??0)&31;if(o===1||o===5)return{parameterSets:t,slice:a};(o===7||o===8)&&t.push(a),n=r}return null}function y(e){let t=0;for(let n=1;n<=4;n++)t=t<<8|(e[n]??0);let n=0;for(let e=0;e<3;e++){if(n>=32)return 0;n+=2*Math.clz32(t<<n)+1}let r=1+Math.ceil(n/8);return n>32||r>e.length?0:r}function b(e){let t=[],n=0;for(let r=e.indexOf(0);r>=0;r=e.indexOf(0,r+1))e[r+1]!==0||(e[r+2]??4)>3||(t.push(e.subarray(n,r+2),Uint8Array.of(3)),n=++r+1);return t.push(e.subarray(n)),t}function x(t){let n=[],r=0;for(let e=t.indexOf(3,2);e>=0;e=t.indexOf(3,e+1))t[e-1]===0&&t[e-2]===0&&(n.push(t.subarray(r,e)),r=e+1);return r===0?t:e([...n,t.subarray(r)])}let S={id:4,split(t){let n=v(t),r=n?y(n.slice):0;return!n||r===0?null:{plaintext:t,wrap:t=>e([...n.parameterSets.flatMap(e=>[g,e]),g,...b(e([n.slice.subarray(0,r),t,[128]]))])}},extract(e){let t=v(e);if(!t)return[];let n=x(t.slice),r=y(n);return r>0&&n.at(-1)===128?[{ciphertext:n.subarray(r,-1)}]:[]}};function C(e){return{id:e,split:e=>({plaintext:e,wrap:e=>e}),extract:e=>[{ciphertext:e}]}}function w(e){let t=(e[0]??0)&1?1:10;return e.length<t?null:e.subarray(0,t)}let T={opus:C(1),vp8:{id:2,split(t){let n=w(t);return n&&{prefix:n,plaintext:t.subarray(n.length),wrap:t=>e([n,t])}},extract(e){let t=w(e);return t?[{prefix:t,ciphertext:e.subarray(t.length)}]:[]}},vp9:C(3),h264:S,av1:h};function E(t,n){return e([[t.id],n??[]])}let D=/* @__PURE__ */ new Map([[`audio/opus`,`opus`],[`audio/red`,`red`],[`video/vp8`,`vp8`],[`video/vp9`,`vp9`],[`video/h264`,`h264`],[`video/av1`,`av1`]]);function O(e,t){let n=D.get(e?.toLowerCase()??``)??null;return n===`opus`&&t===63?`red`:n}var k=class{request;interrupted=!1;requestedAt=-1/0;constructor(e){this.request=e}noteDropped(e){e.type!==`audio`&&(this.interrupted=!0)}checkDecodable(e){if(e.type!==`delta`&&(this.interrupted=!1),!this.interrupted)return!0;let t=performance.now();return t-this.requestedAt>=500&&(this.requestedAt=t,this.request()),!1}};let A=1023;function j(e){let t=0;for(;e[4*t]===239;)t++;if(e[4*t]!==111||t>32)return null;let n=[],r=4*t+1;for(let i=0;i<t;i++){let t=e[4*i+1]<<16|e[4*i+2]<<8|e[4*i+3],a=r+(t&A);if(a>e.length)return null;n.push({offset:t>>10,data:e.subarray(r,a)}),r=a}return{redundant:n,primary:e.subarray(r)}}function M({redundant:t,primary:n}){let r=t.filter(({data:e})=>e.length<=A);return e([r.flatMap(({offset:e,data:t})=>{let n=e<<10|t.length;return[239,n>>16,n>>8&255,n&255]}),[111],...r.map(({data:e})=>e),n])}let N={kind:`forged`},P={kind:`undecryptable`},F=()=>({decrypted:0,plaintext:0,forged:0,replayed:0,undecryptable:0}),I=(e,t)=>e.participant===t.participant&&e.source===t.source,L=0;var R=class{ring;mid;slot=L++;recovery;counts=F();origin=null;keyFrameRepeatedAt=-1/0;constructor(e,t,n){this.ring=e,this.mid=t,this.recovery=new k(n)}async process(e){if(e.data.length===0)return null;let t={slot:this.slot,rtpTimestamp:e.rtpTimestamp,time:performance.now()},n=await this.decryptFrame(e,t);if(n.kind===`repeat`)return this.classifyRepeat(e,t,n.first),null;let r=e.data;if(n.kind===`decrypted`)this.counts.decrypted++,this.origin=n.origin,r=n.data;else if(this.ring.acceptsPlaintext)this.counts.plaintext++;else return this.counts[n.kind]++,this.recovery.noteDropped(e),null;return this.recovery.checkDecodable(e)?r:null}takeReport(){if(Object.values(this.counts).every(e=>e===0))return null;let e={mid:this.mid,origin:this.origin,...this.counts};return this.counts=F(),this.origin=null,e}classifyRepeat(e,t,n){if(n?.slot===t.slot&&n.rtpTimestamp===t.rtpTimestamp)return;this.recovery.noteDropped(e);let r=n!==void 0&&t.time-n.time<=2e3;r&&e.type===`key`&&(this.keyFrameRepeatedAt=t.time);let i=t.time-this.keyFrameRepeatedAt<=2e3;(!r||n.slot===t.slot&&!i)&&this.counts.replayed++}async decryptFrame({codec:t,data:n},r){if(t===null)return P;if(t===`red`)return this.decryptRED(n,r);let i=T[t],a=P;for(let t of i.extract(n)){let n=await this.decryptUnit(i,t,r);if(n.kind!==`decrypted`)return n;if(a.kind!==`decrypted`)a=n;else if(I(a.origin,n.origin))a={...n,data:e([a.data,n.data])};else return N}return a}async decryptRED(e,t){let n=j(e);if(!n)return P;let r=await this.decryptUnit(T.opus,{ciphertext:n.primary},t);if(r.kind!==`decrypted`)return r;let i=[];for(let{offset:e,data:o}of n.redundant){let n=a(o),s=n&&this.ring.findContext(n.kid);if(!s||!I(s.origin,r.origin)||!s.window.isFresh(n.counter))continue;let c=await this.decryptUnit(T.opus,{ciphertext:o},{...t,rtpTimestamp:t.rtpTimestamp-e>>>0});c.kind===`decrypted`?i.push({offset:e,data:c.data}):c.kind===`forged`&&this.counts.forged++}return{...r,data:M({redundant:i,primary:r.data})}}async decryptUnit(t,{ciphertext:n,prefix:r},i){let o=a(n),s=o&&(this.ring.findContext(o.kid)??await this.ring.awaitContext(o.kid));if(!s)return P;let c=await(await s.key).decrypt(o,E(t,r),n);return c?s.window.accept(o.counter,i)?{kind:`decrypted`,origin:s.origin,data:r?e([r,c]):c}:{kind:`repeat`,first:s.window.findArrival(o.counter)}:N}};async function z(){let e=new TextEncoder().encode(`IETF SFrame WG`),t=new TextEncoder().encode(`draft-ietf-sframe-enc`),r=n(`9901234567b7412c2513a1b66dbb48841bbaf17f598751176ad847681a69c6d0b091c07018ce4adb34eb`),i=await s.derive(await o(n(`000102030405060708090a0b0c0d0e0f`)),291),c=a(r);return c!==null&&(await i.encrypt(17767,e,t)).join()===r.join()&&(await i.decrypt(c,e,r))?.join()===t.join()&&await i.decrypt(c,t,r)===null}var B=class{ring;recovery;sentBlocks=[];sentCiphertext=!1;paused=!1;resumedAt=null;constructor(e,t){this.ring=e,this.recovery=new k(t)}async process(e,t){if(e.data.length===0)return null;let n=this.ring.sendMode===`plaintext`;if(n&&this.awaitsKeyFrame(e))return null;this.paused=this.ring.sendMode===`nothing`,this.resumedAt=null,n&&this.sentCiphertext&&this.recovery.noteDropped(e),this.sentCiphertext=!n;let r=n?e.data:await this.encryptFrame(e,t);return r?this.recovery.checkDecodable(e):this.recovery.noteDropped(e),r}awaitsKeyFrame(e){return!this.paused||this.recovery.checkDecodable(e)?!1:(this.resumedAt??=performance.now(),performance.now()-this.resumedAt<2e3)}async encryptFrame(e,t){return e.codec===null?null:e.codec===`red`?this.encryptRED(e,t):this.encryptWithLayout(T[e.codec],e.data,t)}async encryptWithLayout(e,t,n){let r=e.split(t);if(!r)return null;let i=await this.ring.encrypt(n,E(e,r.prefix),r.plaintext);return i&&r.wrap(i)}async encryptRED({data:e,rtpTimestamp:t},n){let r=j(e);if(!r?.primary.length)return null;let i=await this.encryptWithLayout(T.opus,r.primary,n);if(!i)return null;let a=r.redundant.flatMap(({offset:e})=>{let n=this.sentBlocks.findLast(n=>n.rtpTimestamp===t-e>>>0);return n?[{offset:e,data:n.data}]:[]});return this.sentBlocks.push({rtpTimestamp:t,data:i})>16&&this.sentBlocks.shift(),M({redundant:a,primary:i})}};let V=self,H=new f,U=/* @__PURE__ */ new Set,W=/* @__PURE__ */ new Map;function G(e){let{mimeType:t,payloadType:n,rtpTimestamp:r}=e.getMetadata();return{data:new Uint8Array(e.data),codec:O(t,n),type:`type`in e?e.type===`key`?`key`:`delta`:`audio`,rtpTimestamp:r??e.timestamp}}async function K({readable:e,writable:t},n){let r=e.getReader(),i=t.getWriter();for(;;){let e=(await r.read().catch(()=>null))?.value;if(!e)return;let t=await n(G(e));t&&(e.data=t.buffer,i.write(e).catch(()=>void 0))}}async function q(e){let{options:t}=e;if(`mid`in t){let n=new R(H,t.mid,()=>void e.sendKeyFrameRequest?.().catch(()=>void 0));U.add(n),await K(e,e=>n.process(e)),U.delete(n);return}let n=new B(H,()=>{let n=()=>V.postMessage({type:`keyFrameNeeded`,sender:t.sender});e.generateKeyFrame?e.generateKeyFrame().catch(n):n()});await K(e,e=>n.process(e,W.get(t.sender)??t.source))}V.onrtctransform=({transformer:e})=>{q(e).catch(e=>V.postMessage({type:`failed`,reason:String(e)}))},V.onmessage=({data:e})=>{switch(e.type){case`addEpoch`:H.addEpoch(e.keys);break;case`setSendMode`:H.sendMode=e.mode;break;case`acceptPlaintext`:H.acceptsPlaintext=e.accept;break;case`setSource`:W.set(e.sender,e.source);break;case`selfTest`:z().catch(()=>!1).then(e=>V.postMessage({type:`selfTested`,passed:e}))}V.postMessage({type:`done`})},setInterval(()=>{V.postMessage({type:`report`,slots:[...U].flatMap(e=>e.takeReport()??[])})},1e3)})();", ic = typeof self < "u" && self.Blob && new Blob(["(self.URL || self.webkitURL).revokeObjectURL(self.location.href);", rc], { type: "text/javascript;charset=utf-8" });
+function ac(e) {
 	let t;
 	try {
-		if (t = nc && (self.URL || self.webkitURL).createObjectURL(nc), !t) throw "";
+		if (t = ic && (self.URL || self.webkitURL).createObjectURL(ic), !t) throw "";
 		let n = new Worker(t, { name: e?.name });
 		return n.addEventListener("error", () => {
 			(self.URL || self.webkitURL).revokeObjectURL(t);
 		}), n;
 	} catch {
-		return new Worker("data:text/javascript;charset=utf-8," + encodeURIComponent(tc), { name: e?.name });
+		return new Worker("data:text/javascript;charset=utf-8," + encodeURIComponent(rc), { name: e?.name });
 	}
 }
 // src/lib/e2ee/transform.ts
-var ic = 1e4, ac = { encodedInsertableStreams: !0 };
-function oc(e) {
-	return new cc(e);
+var oc = 1e4, sc = { encodedInsertableStreams: !0 };
+function cc(e) {
+	return new uc(e);
 }
-async function sc() {
+async function lc() {
 	if (typeof RTCRtpScriptTransform != "function") return !1;
 	let e;
 	try {
-		e = new rc();
+		e = new ac();
 	} catch {
 		return !1;
 	}
 	let t, n = await new Promise((n) => {
-		t = setTimeout(() => n(!0), ic), e.onerror = () => n(!1), e.onmessage = ({ data: e }) => {
+		t = setTimeout(() => n(!0), oc), e.onerror = () => n(!1), e.onmessage = ({ data: e }) => {
 			e.type === "selfTested" && n(e.passed);
 		}, e.postMessage({ type: "selfTest" });
 	});
 	return clearTimeout(t), e.terminate(), n;
 }
-var cc = class {
+var uc = class {
 	hooks;
-	worker = new rc();
+	worker = new ac();
 	senders = [];
 	receivers = /* @__PURE__ */ new WeakSet();
 	pending = [];
@@ -5774,13 +5814,13 @@ var cc = class {
 		});
 	}
 	handleEvent(e) {
-		this.closed || (e.type === "done" ? this.pending.shift()?.() : e.type === "report" ? this.hooks.report(e.slots) : e.type === "failed" ? this.fail(e.reason) : e.type === "keyFrameNeeded" && lc(this.senders[e.sender]).catch(() => void 0));
+		this.closed || (e.type === "done" ? this.pending.shift()?.() : e.type === "report" ? this.hooks.report(e.slots) : e.type === "failed" ? this.fail(e.reason) : e.type === "keyFrameNeeded" && dc(this.senders[e.sender]).catch(() => void 0));
 	}
 	fail(e) {
 		this.closed || (this.close(), this.hooks.failed(e));
 	}
 };
-async function lc(e) {
+async function dc(e) {
 	let t = e.getParameters();
 	await e.setParameters(t, { encodingOptions: t.encodings.map(() => ({ keyFrame: !0 })) });
 }
@@ -5824,12 +5864,12 @@ function I(e, t) {
 	};
 }
 function L(e, t) {
-	return dc(e, t, (e, t) => t);
+	return pc(e, t, (e, t) => t);
 }
-function uc(e, t) {
+function fc(e, t) {
 	return (n, r) => e(n, r) || t(n, r);
 }
-function dc(e, t, n) {
+function pc(e, t, n) {
 	return (r, i) => {
 		let a = e(r, i);
 		if (a !== void 0) {
@@ -5841,10 +5881,10 @@ function dc(e, t, n) {
 		}
 	};
 }
-function fc(e) {
+function mc(e) {
 	return () => [e, 0];
 }
-function pc() {
+function hc() {
 	return () => void 0;
 }
 // node_modules/ts-mls/dist/src/codec/tlsEncoder.js
@@ -5869,17 +5909,17 @@ function B(e, t) {
 		return [i, a];
 	};
 }
-function mc(e) {
+function gc(e) {
 	return (t) => B(e, (e) => e)(t);
 }
-var hc = [0, () => {}], gc = (e) => [1, (t, n) => {
+var _c = [0, () => {}], vc = (e) => [1, (t, n) => {
 	new DataView(n).setUint8(t, e);
-}], _c = (e, t) => {
+}], yc = (e, t) => {
 	let n = e.at(t);
 	return n === void 0 ? void 0 : [n, 1];
-}, vc = (e) => [2, (t, n) => {
+}, bc = (e) => [2, (t, n) => {
 	new DataView(n).setUint16(t, e);
-}], yc = (e, t) => {
+}], xc = (e, t) => {
 	let n = new DataView(e.buffer, e.byteOffset, e.byteLength);
 	try {
 		return [n.getUint16(t), 2];
@@ -5888,16 +5928,16 @@ var hc = [0, () => {}], gc = (e) => [1, (t, n) => {
 	}
 }, V = (e) => [4, (t, n) => {
 	new DataView(n).setUint32(t, e);
-}], bc = (e, t) => {
+}], Sc = (e, t) => {
 	let n = new DataView(e.buffer, e.byteOffset, e.byteLength);
 	try {
 		return [n.getUint32(t), 4];
 	} catch {
 		return;
 	}
-}, xc = (e) => [8, (t, n) => {
+}, Cc = (e) => [8, (t, n) => {
 	new DataView(n).setBigUint64(t, e);
-}], Sc = (e, t) => {
+}], wc = (e, t) => {
 	let n = new DataView(e.buffer, e.byteOffset, e.byteLength);
 	try {
 		return [n.getBigUint64(t), 8];
@@ -5905,12 +5945,12 @@ var hc = [0, () => {}], gc = (e) => [1, (t, n) => {
 		return;
 	}
 }, H = (e) => {
-	let [t, n] = Cc(e.length);
+	let [t, n] = Tc(e.length);
 	return [t + e.length, (r, i) => {
 		n(r, i), new Uint8Array(i).set(e, r + t);
 	}];
 };
-function Cc(e) {
+function Tc(e) {
 	if (e < 64) return [1, (t, n) => {
 		new DataView(n).setUint8(t, e & 63);
 	}];
@@ -5922,35 +5962,35 @@ function Cc(e) {
 		let r = new DataView(n);
 		r.setUint8(t, e >> 24 & 63 | 128), r.setUint8(t + 1, e >> 16 & 255), r.setUint8(t + 2, e >> 8 & 255), r.setUint8(t + 3, e & 255);
 	}];
-	throw new Kr("Length too large to encode (max is 2^30 - 1)");
+	throw new $r("Length too large to encode (max is 2^30 - 1)");
 }
-function wc(e, t = 0) {
-	if (t >= e.length) throw new Kr("Offset beyond buffer");
+function Ec(e, t = 0) {
+	if (t >= e.length) throw new $r("Offset beyond buffer");
 	let n = e[t], r = n >> 6;
 	if (r === 0) return {
 		length: n & 63,
 		lengthFieldSize: 1
 	};
 	if (r === 1) {
-		if (t + 2 > e.length) throw new Kr("Incomplete 2-byte length");
+		if (t + 2 > e.length) throw new $r("Incomplete 2-byte length");
 		return {
 			length: (n & 63) << 8 | e[t + 1],
 			lengthFieldSize: 2
 		};
 	}
 	if (r === 2) {
-		if (t + 4 > e.length) throw new Kr("Incomplete 4-byte length");
+		if (t + 4 > e.length) throw new $r("Incomplete 4-byte length");
 		return {
 			length: (n & 63) << 24 | e[t + 1] << 16 | e[t + 2] << 8 | e[t + 3],
 			lengthFieldSize: 4
 		};
 	}
-	throw new Kr("8-byte length not supported in this implementation");
+	throw new $r("8-byte length not supported in this implementation");
 }
 var U = (e, t) => {
-	if (t >= e.length) throw new Kr("Offset beyond buffer");
-	let { length: n, lengthFieldSize: r } = wc(e, t), i = r + n;
-	if (t + i > e.length) throw new Kr("Data length exceeds buffer");
+	if (t >= e.length) throw new $r("Offset beyond buffer");
+	let { length: n, lengthFieldSize: r } = Ec(e, t), i = r + n;
+	if (t + i > e.length) throw new $r("Data length exceeds buffer");
 	return [e.subarray(t + r, t + i), i];
 };
 function W(e) {
@@ -5962,7 +6002,7 @@ function W(e) {
 				s(e, t), o(e + c, t);
 			}, n += a;
 		}
-		let [i, a] = Cc(n);
+		let [i, a] = Tc(n);
 		return [i + n, (e, t) => {
 			a(e, t), r(e + i, t);
 		}];
@@ -5982,42 +6022,42 @@ function G(e) {
 		return [s, a];
 	};
 }
-function Tc(e) {
-	return B([W(B([z(H, Rr), e], ([e, t]) => [e, t]))], (e) => [Object.entries(e)]);
+function Dc(e) {
+	return B([W(B([z(H, Gr), e], ([e, t]) => [e, t]))], (e) => [Object.entries(e)]);
 }
-function Ec(e) {
-	return P(G(F([P(U, Lr), e], (e, t) => [e, t])), (e) => {
+function Oc(e) {
+	return P(G(F([P(U, Wr), e], (e, t) => [e, t])), (e) => {
 		let t = {};
 		for (let [n, r] of e) t[n] = r;
 		return t;
 	});
 }
-function Dc(e, t) {
+function kc(e, t) {
 	return z(W(B([e, t], ([e, t]) => [e, t])), (e) => Object.entries(e).map(([e, t]) => [Number(e), t]));
 }
-function Oc(e, t) {
+function Ac(e, t) {
 	return P(G(F([e, t], (e, t) => [e, t])), (e) => {
 		let t = {};
 		for (let [n, r] of e) t[n] = r;
 		return t;
 	});
 }
-function kc(e) {
-	return z(W(B([xc, e], ([e, t]) => [e, t])), (e) => Array.from(e.entries()));
+function jc(e) {
+	return z(W(B([Cc, e], ([e, t]) => [e, t])), (e) => Array.from(e.entries()));
 }
-function Ac(e) {
-	return P(G(F([Sc, e], (e, t) => [e, t])), (e) => new Map(e));
+function Mc(e) {
+	return P(G(F([wc, e], (e, t) => [e, t])), (e) => new Map(e));
 }
 // node_modules/ts-mls/dist/src/crypto/hash.js
-function jc(e, t, n) {
-	return n.digest(Mc(e, t));
+function Nc(e, t, n) {
+	return n.digest(Pc(e, t));
 }
-function Mc(e, t) {
+function Pc(e, t) {
 	let n = new TextEncoder().encode(e);
-	return R(mc([H, H]))([n, t]);
+	return R(gc([H, H]))([n, t]);
 }
 // node_modules/ts-mls/dist/src/codec/optional.js
-function Nc(e) {
+function Fc(e) {
 	return (t) => {
 		if (t) {
 			let [n, r] = e(t);
@@ -6030,9 +6070,9 @@ function Nc(e) {
 		}];
 	};
 }
-function Pc(e) {
+function Ic(e) {
 	return (t, n) => {
-		if (_c(t, n)?.[0] == 1) {
+		if (yc(t, n)?.[0] == 1) {
 			let r = e(t, n + 1);
 			return r === void 0 ? void 0 : [r[0], r[1] + 1];
 		}
@@ -6040,29 +6080,29 @@ function Pc(e) {
 	};
 }
 // node_modules/ts-mls/dist/src/util/enumHelpers.js
-function Fc(e) {
-	return (t) => Object.values(e).includes(t) ? Ic(e)[t] : void 0;
+function Lc(e) {
+	return (t) => Object.values(e).includes(t) ? Rc(e)[t] : void 0;
 }
-function Ic(e) {
+function Rc(e) {
 	return Object.entries(e).reduce((e, [t, n]) => ({
 		...e,
 		[n]: t
 	}), {});
 }
-function Lc(e) {
+function zc(e) {
 	return (t) => {
-		let n = Fc(e)(t);
+		let n = Lc(e)(t);
 		return n === void 0 ? t.toString() : n;
 	};
 }
-function Rc(e) {
+function Bc(e) {
 	return (t) => {
 		let n = e[t];
 		return n === void 0 ? Number(t) : n;
 	};
 }
 // node_modules/ts-mls/dist/src/crypto/ciphersuite.js
-var zc = {
+var Vc = {
 	MLS_128_DHKEMX25519_AES128GCM_SHA256_Ed25519: 1,
 	MLS_128_DHKEMP256_AES128GCM_SHA256_P256: 2,
 	MLS_128_DHKEMX25519_CHACHA20POLY1305_SHA256_Ed25519: 3,
@@ -6082,13 +6122,13 @@ var zc = {
 	MLS_256_MLKEM1024_CHACHA20POLY1305_SHA512_MLDSA87: 86,
 	MLS_256_XWING_AES256GCM_SHA512_MLDSA87: 87,
 	MLS_256_XWING_CHACHA20POLY1305_SHA512_MLDSA87: 88
-}, Bc = z(vc, Rc(zc)), Vc = I(yc, Lc(zc)), Hc = {
+}, Hc = z(bc, Bc(Vc)), Uc = I(xc, zc(Vc)), Wc = {
 	application_id: 1,
 	ratchet_tree: 2,
 	required_capabilities: 3,
 	external_pub: 4,
 	external_senders: 5
-}, Uc = z(vc, (e) => Hc[e]), Wc = I(yc, Fc(Hc));
+}, Gc = z(bc, (e) => Wc[e]), Kc = I(xc, Lc(Wc));
 // node_modules/ts-mls/dist/src/util/constantTimeCompare.js
 function K(e, t) {
 	if (e.length !== t.length) return !1;
@@ -6097,210 +6137,210 @@ function K(e, t) {
 	return n === 0;
 }
 // node_modules/ts-mls/dist/src/extension.js
-var Gc = (e) => typeof e == "number" ? vc(e) : Uc(e), Kc = uc(Wc, yc), qc = B([Gc, H], (e) => [e.extensionType, e.extensionData]), Jc = F([Kc, U], (e, t) => ({
+var qc = (e) => typeof e == "number" ? bc(e) : Gc(e), Jc = fc(Kc, xc), Yc = B([qc, H], (e) => [e.extensionType, e.extensionData]), Xc = F([Jc, U], (e, t) => ({
 	extensionType: e,
 	extensionData: t
 }));
-function Yc(e, t) {
+function Zc(e, t) {
 	return e.extensionType === t.extensionType && K(e.extensionData, t.extensionData);
 }
-function Xc(e, t) {
-	return e.length === t.length && e.every((e, n) => Yc(e, t[n]));
+function Qc(e, t) {
+	return e.length === t.length && e.every((e, n) => Zc(e, t[n]));
 }
-function Zc(e, t) {
-	return e.filter((e) => !Qc(e.extensionType)).every((e) => t.extensions.includes($c(e.extensionType)));
+function $c(e, t) {
+	return e.filter((e) => !el(e.extensionType)).every((e) => t.extensions.includes(tl(e.extensionType)));
 }
-function Qc(e) {
+function el(e) {
 	return typeof e != "number";
 }
-function $c(e) {
-	return typeof e == "number" ? e : Hc[e];
+function tl(e) {
+	return typeof e == "number" ? e : Wc[e];
 }
 // node_modules/ts-mls/dist/src/crypto/signature.js
-async function el(e, t, n, r) {
-	return r.sign(e, R(mc([H, H]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]));
+async function nl(e, t, n, r) {
+	return r.sign(e, R(gc([H, H]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]));
 }
-async function tl(e, t, n, r, i) {
-	return i.verify(e, R(mc([H, H]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]), r);
+async function rl(e, t, n, r, i) {
+	return i.verify(e, R(gc([H, H]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]), r);
 }
 // node_modules/ts-mls/dist/src/protocolVersion.js
-var nl = { mls10: 1 }, rl = z(vc, (e) => nl[e]), il = I(yc, Fc(nl)), al = {
+var il = { mls10: 1 }, al = z(bc, (e) => il[e]), ol = I(xc, Lc(il)), sl = {
 	basic: 1,
 	x509: 2
-}, ol = z(vc, Rc(al)), sl = I(yc, Lc(al)), cl = B([
-	W(rl),
-	W(Bc),
-	W(vc),
-	W(vc),
-	W(ol)
+}, cl = z(bc, Bc(sl)), ll = I(xc, zc(sl)), ul = B([
+	W(al),
+	W(Hc),
+	W(bc),
+	W(bc),
+	W(cl)
 ], (e) => [
 	e.versions,
 	e.ciphersuites,
 	e.extensions,
 	e.proposals,
 	e.credentials
-]), ll = F([
-	G(il),
-	G(Vc),
-	G(yc),
-	G(yc),
-	G(sl)
+]), dl = F([
+	G(ol),
+	G(Uc),
+	G(xc),
+	G(xc),
+	G(ll)
 ], (e, t, n, r, i) => ({
 	versions: e,
 	ciphersuites: t,
 	extensions: n,
 	proposals: r,
 	credentials: i
-})), ul = B([ol, H], (e) => [e.credentialType, e.identity]), dl = B([ol, W(H)], (e) => [e.credentialType, e.certificates]), fl = B([ol, H], (e) => [e.credentialType, e.data]), pl = (e) => {
+})), fl = B([cl, H], (e) => [e.credentialType, e.identity]), pl = B([cl, W(H)], (e) => [e.credentialType, e.certificates]), ml = B([cl, H], (e) => [e.credentialType, e.data]), hl = (e) => {
 	switch (e.credentialType) {
-		case "basic": return ul(e);
-		case "x509": return dl(e);
-		default: return fl(e);
+		case "basic": return fl(e);
+		case "x509": return pl(e);
+		default: return ml(e);
 	}
-}, ml = P(U, (e) => ({
+}, gl = P(U, (e) => ({
 	credentialType: "basic",
 	identity: e
-})), hl = P(G(U), (e) => ({
+})), _l = P(G(U), (e) => ({
 	credentialType: "x509",
 	certificates: e
-})), gl = L(sl, (e) => {
+})), vl = L(ll, (e) => {
 	switch (e) {
-		case "basic": return ml;
-		case "x509": return hl;
+		case "basic": return gl;
+		case "x509": return _l;
 	}
-}), _l = {
+}), yl = {
 	key_package: 1,
 	update: 2,
 	commit: 3
-}, vl = z(gc, (e) => _l[e]), yl = I(_c, Fc(_l)), bl = B([xc, xc], (e) => [e.notBefore, e.notAfter]), xl = F([Sc, Sc], (e, t) => ({
+}, bl = z(vc, (e) => yl[e]), xl = I(yc, Lc(yl)), Sl = B([Cc, Cc], (e) => [e.notBefore, e.notAfter]), Cl = F([wc, wc], (e, t) => ({
 	notBefore: e,
 	notAfter: t
-})), Sl = {
+})), wl = {
 	notBefore: 0n,
 	notAfter: 9223372036854775807n
-}, Cl = B([
+}, Tl = B([
 	H,
 	H,
-	pl,
-	cl
+	hl,
+	ul
 ], (e) => [
 	e.hpkePublicKey,
 	e.signaturePublicKey,
 	e.credential,
 	e.capabilities
-]), wl = F([
+]), El = F([
 	U,
 	U,
-	gl,
-	ll
+	vl,
+	dl
 ], (e, t, n, r) => ({
 	hpkePublicKey: e,
 	signaturePublicKey: t,
 	credential: n,
 	capabilities: r
-})), Tl = B([
-	vl,
+})), Dl = B([
 	bl,
-	W(qc)
+	Sl,
+	W(Yc)
 ], (e) => [
 	"key_package",
 	e.lifetime,
 	e.extensions
-]), El = B([vl, W(qc)], (e) => [e.leafNodeSource, e.extensions]), Dl = B([
-	vl,
+]), Ol = B([bl, W(Yc)], (e) => [e.leafNodeSource, e.extensions]), kl = B([
+	bl,
 	H,
-	W(qc)
+	W(Yc)
 ], (e) => [
 	e.leafNodeSource,
 	e.parentHash,
 	e.extensions
-]), Ol = (e) => {
+]), Al = (e) => {
 	switch (e.leafNodeSource) {
-		case "key_package": return Tl(e);
-		case "update": return El(e);
-		case "commit": return Dl(e);
+		case "key_package": return Dl(e);
+		case "update": return Ol(e);
+		case "commit": return kl(e);
 	}
-}, kl = F([xl, G(Jc)], (e, t) => ({
+}, jl = F([Cl, G(Xc)], (e, t) => ({
 	leafNodeSource: "key_package",
 	lifetime: e,
 	extensions: t
-})), Al = P(G(Jc), (e) => ({
+})), Ml = P(G(Xc), (e) => ({
 	leafNodeSource: "update",
 	extensions: e
-})), jl = F([U, G(Jc)], (e, t) => ({
+})), Nl = F([U, G(Xc)], (e, t) => ({
 	leafNodeSource: "commit",
 	parentHash: e,
 	extensions: t
-})), Ml = L(yl, (e) => {
+})), Pl = L(xl, (e) => {
 	switch (e) {
-		case "key_package": return kl;
-		case "update": return Al;
-		case "commit": return jl;
+		case "key_package": return jl;
+		case "update": return Ml;
+		case "commit": return Nl;
 	}
-}), Nl = B([
-	El,
+}), Fl = B([
+	Ol,
 	H,
 	V
 ], (e) => [
 	e,
 	e.groupId,
 	e.leafIndex
-]), Pl = B([
-	Dl,
+]), Il = B([
+	kl,
 	H,
 	V
 ], (e) => [
 	e,
 	e.groupId,
 	e.leafIndex
-]), Fl = (e) => {
+]), Ll = (e) => {
 	switch (e.leafNodeSource) {
-		case "key_package": return Tl(e);
-		case "update": return Nl(e);
-		case "commit": return Pl(e);
+		case "key_package": return Dl(e);
+		case "update": return Fl(e);
+		case "commit": return Il(e);
 	}
-}, Il = F([
-	Al,
+}, Rl = F([
+	Ml,
 	U,
-	bc
+	Sc
 ], (e, t, n) => ({
 	...e,
 	groupId: t,
 	leafIndex: n
-})), Ll = F([
-	jl,
+})), zl = F([
+	Nl,
 	U,
-	bc
+	Sc
 ], (e, t, n) => ({
 	...e,
 	groupId: t,
 	leafIndex: n
 }));
-L(yl, (e) => {
+L(xl, (e) => {
 	switch (e) {
-		case "key_package": return kl;
-		case "update": return Il;
-		case "commit": return Ll;
+		case "key_package": return jl;
+		case "update": return Rl;
+		case "commit": return zl;
 	}
 });
-var Rl = B([Cl, Fl], (e) => [e, e]), zl = B([
-	Cl,
-	Ol,
+var Bl = B([Tl, Ll], (e) => [e, e]), Vl = B([
+	Tl,
+	Al,
 	H
 ], (e) => [
 	e,
 	e,
 	e.signature
-]), Bl = F([
-	wl,
-	Ml,
+]), Hl = F([
+	El,
+	Pl,
 	U
 ], (e, t, n) => ({
 	...e,
 	...t,
 	signature: n
-})), Vl = I(Bl, (e) => e.leafNodeSource === "key_package" ? e : void 0), Hl = I(Bl, (e) => e.leafNodeSource === "commit" ? e : void 0), Ul = I(Bl, (e) => e.leafNodeSource === "update" ? e : void 0);
-function Wl(e, t, n) {
+})), Ul = I(Hl, (e) => e.leafNodeSource === "key_package" ? e : void 0), Wl = I(Hl, (e) => e.leafNodeSource === "commit" ? e : void 0), Gl = I(Hl, (e) => e.leafNodeSource === "update" ? e : void 0);
+function Kl(e, t, n) {
 	switch (e.leafNodeSource) {
 		case "key_package": return {
 			...e,
@@ -6320,66 +6360,66 @@ function Wl(e, t, n) {
 		};
 	}
 }
-async function Gl(e, t, n) {
+async function ql(e, t, n) {
 	return {
 		...e,
-		signature: await el(t, "LeafNodeTBS", R(Rl)(e), n)
+		signature: await nl(t, "LeafNodeTBS", R(Bl)(e), n)
 	};
 }
-async function Kl(e, t, n) {
+async function Jl(e, t, n) {
 	return {
 		...e,
-		signature: await el(t, "LeafNodeTBS", R(Rl)(e), n)
+		signature: await nl(t, "LeafNodeTBS", R(Bl)(e), n)
 	};
 }
-function ql(e, t, n, r) {
-	return tl(e.signaturePublicKey, "LeafNodeTBS", R(Rl)(Wl(e, t, n)), e.signature, r);
+function Yl(e, t, n, r) {
+	return rl(e.signaturePublicKey, "LeafNodeTBS", R(Bl)(Kl(e, t, n)), e.signature, r);
 }
-function Jl(e, t) {
-	return tl(e.signaturePublicKey, "LeafNodeTBS", R(Rl)(e), e.signature, t);
+function Xl(e, t) {
+	return rl(e.signaturePublicKey, "LeafNodeTBS", R(Bl)(e), e.signature, t);
 }
 // node_modules/ts-mls/dist/src/keyPackage.js
-var Yl = B([
-	rl,
-	Bc,
+var Zl = B([
+	al,
+	Hc,
 	H,
-	zl,
-	W(qc)
+	Vl,
+	W(Yc)
 ], (e) => [
 	e.version,
 	e.cipherSuite,
 	e.initKey,
 	e.leafNode,
 	e.extensions
-]), Xl = F([
-	il,
-	Vc,
+]), Ql = F([
+	ol,
+	Uc,
 	U,
-	Vl,
-	G(Jc)
+	Ul,
+	G(Xc)
 ], (e, t, n, r, i) => ({
 	version: e,
 	cipherSuite: t,
 	initKey: n,
 	leafNode: r,
 	extensions: i
-})), Zl = B([Yl, H], (e) => [e, e.signature]), Ql = F([Xl, U], (e, t) => ({
+})), $l = B([Zl, H], (e) => [e, e.signature]), eu = F([Ql, U], (e, t) => ({
 	...e,
 	signature: t
 }));
-async function $l(e, t, n) {
+async function tu(e, t, n) {
 	return {
 		...e,
-		signature: await el(t, "KeyPackageTBS", R(Yl)(e), n)
+		signature: await nl(t, "KeyPackageTBS", R(Zl)(e), n)
 	};
 }
-async function eu(e, t) {
-	return tl(e.leafNode.signaturePublicKey, "KeyPackageTBS", R(Yl)(e), e.signature, t);
+async function nu(e, t) {
+	return rl(e.leafNode.signaturePublicKey, "KeyPackageTBS", R(Zl)(e), e.signature, t);
 }
-function tu(e, t) {
-	return jc("MLS 1.0 KeyPackage Reference", R(Zl)(e), t);
+function ru(e, t) {
+	return Nc("MLS 1.0 KeyPackage Reference", R($l)(e), t);
 }
-async function nu(e, t, n, r, i, a, o) {
+async function iu(e, t, n, r, i, a, o) {
 	let s = await a.hpke.generateKeyPair(), c = await a.hpke.generateKeyPair(), l = {
 		initPrivateKey: await a.hpke.exportPrivateKey(s.privateKey),
 		hpkePrivateKey: await a.hpke.exportPrivateKey(c.privateKey),
@@ -6394,20 +6434,20 @@ async function nu(e, t, n, r, i, a, o) {
 		lifetime: n
 	};
 	return {
-		publicPackage: await $l({
+		publicPackage: await tu({
 			version: "mls10",
 			cipherSuite: a.name,
 			initKey: await a.hpke.exportPublicKey(s.publicKey),
-			leafNode: await Kl(u, i.signKey, a.signature),
+			leafNode: await Jl(u, i.signKey, a.signature),
 			extensions: r
 		}, i.signKey, a.signature),
 		privatePackage: l
 	};
 }
 // node_modules/ts-mls/dist/src/crypto/kdf.js
-function ru(e, t, n, r, i) {
-	return i.expand(e, R(mc([
-		vc,
+function au(e, t, n, r, i) {
+	return i.expand(e, R(gc([
+		bc,
 		H,
 		H
 	]))([
@@ -6417,75 +6457,75 @@ function ru(e, t, n, r, i) {
 	]), r);
 }
 async function q(e, t, n) {
-	return ru(e, t, /* @__PURE__ */ new Uint8Array(), n.size, n);
+	return au(e, t, /* @__PURE__ */ new Uint8Array(), n.size, n);
 }
-async function iu(e, t, n, r, i) {
-	return ru(e, t, R(V)(n), r, i);
+async function ou(e, t, n, r, i) {
+	return au(e, t, R(V)(n), r, i);
 }
 // node_modules/ts-mls/dist/src/presharedkey.js
-var au = {
+var su = {
 	external: 1,
 	resumption: 2
-}, ou = z(gc, (e) => au[e]), su = I(_c, Fc(au)), cu = {
+}, cu = z(vc, (e) => su[e]), lu = I(yc, Lc(su)), uu = {
 	application: 1,
 	reinit: 2,
 	branch: 3
-}, lu = z(gc, (e) => cu[e]), uu = I(_c, Fc(cu)), du = B([ou, H], (e) => [e.psktype, e.pskId]), fu = B([
-	ou,
-	lu,
+}, du = z(vc, (e) => uu[e]), fu = I(yc, Lc(uu)), pu = B([cu, H], (e) => [e.psktype, e.pskId]), mu = B([
+	cu,
+	du,
 	H,
-	xc
+	Cc
 ], (e) => [
 	e.psktype,
 	e.usage,
 	e.pskGroupId,
 	e.pskEpoch
-]), pu = F([
-	uu,
+]), hu = F([
+	fu,
 	U,
-	Sc
+	wc
 ], (e, t, n) => ({
 	usage: e,
 	pskGroupId: t,
 	pskEpoch: n
-})), mu = (e) => {
+})), gu = (e) => {
 	switch (e.psktype) {
-		case "external": return du(e);
-		case "resumption": return fu(e);
+		case "external": return pu(e);
+		case "resumption": return mu(e);
 	}
-}, hu = L(su, (e) => {
+}, _u = L(lu, (e) => {
 	switch (e) {
 		case "external": return P(U, (t) => ({
 			psktype: e,
 			pskId: t
 		}));
-		case "resumption": return P(pu, (t) => ({
+		case "resumption": return P(hu, (t) => ({
 			psktype: e,
 			...t
 		}));
 	}
-}), gu = B([mu, H], (e) => [e, e.pskNonce]), _u = F([hu, U], (e, t) => ({
+}), vu = B([gu, H], (e) => [e, e.pskNonce]), yu = F([_u, U], (e, t) => ({
 	...e,
 	pskNonce: t
-})), vu = B([
-	gu,
-	vc,
-	vc
+})), bu = B([
+	vu,
+	bc,
+	bc
 ], (e) => [
 	e.id,
 	e.index,
 	e.count
 ]);
-async function yu(e, t, n, r, i, a) {
+async function xu(e, t, n, r, i, a) {
 	let o = new Uint8Array(a.kdf.size);
-	return a.kdf.extract(await ru(await a.kdf.extract(o, n), "derived psk", R(vu)({
+	return a.kdf.extract(await au(await a.kdf.extract(o, n), "derived psk", R(bu)({
 		id: t,
 		index: r,
 		count: i
 	}), a.kdf.size, a.kdf), e);
 }
 // node_modules/ts-mls/dist/src/defaultProposalType.js
-var bu = {
+var Su = {
 	add: 1,
 	update: 2,
 	remove: 3,
@@ -6493,86 +6533,86 @@ var bu = {
 	reinit: 5,
 	external_init: 6,
 	group_context_extensions: 7
-}, xu = z(vc, (e) => bu[e]), Su = I(yc, Fc(bu)), Cu = z(Zl, (e) => e.keyPackage), wu = P(Ql, (e) => ({ keyPackage: e })), Tu = z(zl, (e) => e.leafNode), Eu = P(Ul, (e) => ({ leafNode: e })), Du = z(V, (e) => e.removed), Ou = P(bc, (e) => ({ removed: e })), ku = z(gu, (e) => e.preSharedKeyId), Au = P(_u, (e) => ({ preSharedKeyId: e })), ju = B([
+}, Cu = z(bc, (e) => Su[e]), wu = I(xc, Lc(Su)), Tu = z($l, (e) => e.keyPackage), Eu = P(eu, (e) => ({ keyPackage: e })), Du = z(Vl, (e) => e.leafNode), Ou = P(Gl, (e) => ({ leafNode: e })), ku = z(V, (e) => e.removed), Au = P(Sc, (e) => ({ removed: e })), ju = z(vu, (e) => e.preSharedKeyId), Mu = P(yu, (e) => ({ preSharedKeyId: e })), Nu = B([
 	H,
-	rl,
-	Bc,
-	W(qc)
+	al,
+	Hc,
+	W(Yc)
 ], (e) => [
 	e.groupId,
 	e.version,
 	e.cipherSuite,
 	e.extensions
-]), Mu = F([
+]), Pu = F([
 	U,
-	il,
-	Vc,
-	G(Jc)
+	ol,
+	Uc,
+	G(Xc)
 ], (e, t, n, r) => ({
 	groupId: e,
 	version: t,
 	cipherSuite: n,
 	extensions: r
-})), Nu = z(H, (e) => e.kemOutput), Pu = P(U, (e) => ({ kemOutput: e })), Fu = z(W(qc), (e) => e.extensions), Iu = P(G(Jc), (e) => ({ extensions: e })), Lu = B([xu, Cu], (e) => [e.proposalType, e.add]), Ru = B([xu, Tu], (e) => [e.proposalType, e.update]), zu = B([xu, Du], (e) => [e.proposalType, e.remove]), Bu = B([xu, ku], (e) => [e.proposalType, e.psk]), Vu = B([xu, ju], (e) => [e.proposalType, e.reinit]), Hu = B([xu, Nu], (e) => [e.proposalType, e.externalInit]), Uu = B([xu, Fu], (e) => [e.proposalType, e.groupContextExtensions]), Wu = B([vc, H], (e) => [e.proposalType, e.proposalData]), Gu = (e) => {
+})), Fu = z(H, (e) => e.kemOutput), Iu = P(U, (e) => ({ kemOutput: e })), Lu = z(W(Yc), (e) => e.extensions), Ru = P(G(Xc), (e) => ({ extensions: e })), zu = B([Cu, Tu], (e) => [e.proposalType, e.add]), Bu = B([Cu, Du], (e) => [e.proposalType, e.update]), Vu = B([Cu, ku], (e) => [e.proposalType, e.remove]), Hu = B([Cu, ju], (e) => [e.proposalType, e.psk]), Uu = B([Cu, Nu], (e) => [e.proposalType, e.reinit]), Wu = B([Cu, Fu], (e) => [e.proposalType, e.externalInit]), Gu = B([Cu, Lu], (e) => [e.proposalType, e.groupContextExtensions]), Ku = B([bc, H], (e) => [e.proposalType, e.proposalData]), qu = (e) => {
 	switch (e.proposalType) {
-		case "add": return Lu(e);
-		case "update": return Ru(e);
-		case "remove": return zu(e);
-		case "psk": return Bu(e);
-		case "reinit": return Vu(e);
-		case "external_init": return Hu(e);
-		case "group_context_extensions": return Uu(e);
-		default: return Wu(e);
+		case "add": return zu(e);
+		case "update": return Bu(e);
+		case "remove": return Vu(e);
+		case "psk": return Hu(e);
+		case "reinit": return Uu(e);
+		case "external_init": return Wu(e);
+		case "group_context_extensions": return Gu(e);
+		default: return Ku(e);
 	}
-}, Ku = P(wu, (e) => ({
+}, Ju = P(Eu, (e) => ({
 	proposalType: "add",
 	add: e
-})), qu = P(Eu, (e) => ({
+})), Yu = P(Ou, (e) => ({
 	proposalType: "update",
 	update: e
-})), Ju = P(Ou, (e) => ({
+})), Xu = P(Au, (e) => ({
 	proposalType: "remove",
 	remove: e
-})), Yu = P(Au, (e) => ({
+})), Zu = P(Mu, (e) => ({
 	proposalType: "psk",
 	psk: e
-})), Xu = P(Mu, (e) => ({
+})), Qu = P(Pu, (e) => ({
 	proposalType: "reinit",
 	reinit: e
-})), Zu = P(Pu, (e) => ({
+})), $u = P(Iu, (e) => ({
 	proposalType: "external_init",
 	externalInit: e
-})), Qu = P(Iu, (e) => ({
+})), ed = P(Ru, (e) => ({
 	proposalType: "group_context_extensions",
 	groupContextExtensions: e
 }));
-function $u(e) {
+function td(e) {
 	return P(U, (t) => ({
 		proposalType: e,
 		proposalData: t
 	}));
 }
-var ed = uc(L(Su, (e) => {
+var nd = fc(L(wu, (e) => {
 	switch (e) {
-		case "add": return Ku;
-		case "update": return qu;
-		case "remove": return Ju;
-		case "psk": return Yu;
-		case "reinit": return Xu;
-		case "external_init": return Zu;
-		case "group_context_extensions": return Qu;
+		case "add": return Ju;
+		case "update": return Yu;
+		case "remove": return Xu;
+		case "psk": return Zu;
+		case "reinit": return Qu;
+		case "external_init": return $u;
+		case "group_context_extensions": return ed;
 	}
-}), L(yc, (e) => $u(e))), td = {
+}), L(xc, (e) => td(e))), rd = {
 	proposal: 1,
 	reference: 2
-}, nd = z(gc, (e) => td[e]), rd = I(_c, Fc(td)), id = B([nd, Gu], (e) => [e.proposalOrRefType, e.proposal]), ad = B([nd, H], (e) => [e.proposalOrRefType, e.reference]), od = (e) => {
+}, id = z(vc, (e) => rd[e]), ad = I(yc, Lc(rd)), od = B([id, qu], (e) => [e.proposalOrRefType, e.proposal]), sd = B([id, H], (e) => [e.proposalOrRefType, e.reference]), cd = (e) => {
 	switch (e.proposalOrRefType) {
-		case "proposal": return id(e);
-		case "reference": return ad(e);
+		case "proposal": return od(e);
+		case "reference": return sd(e);
 	}
-}, sd = L(rd, (e) => {
+}, ld = L(ad, (e) => {
 	switch (e) {
-		case "proposal": return P(ed, (t) => ({
+		case "proposal": return P(nd, (t) => ({
 			proposalOrRefType: e,
 			proposal: t
 		}));
@@ -6583,21 +6623,21 @@ var ed = uc(L(Su, (e) => {
 	}
 });
 // node_modules/ts-mls/dist/src/crypto/hpke.js
-function cd(e, t, n, r, i) {
-	return i.seal(e, r, R(mc([H, H]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]), /* @__PURE__ */ new Uint8Array());
+function ud(e, t, n, r, i) {
+	return i.seal(e, r, R(gc([H, H]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]), /* @__PURE__ */ new Uint8Array());
 }
-function ld(e, t, n, r, i, a) {
-	return a.open(e, r, i, R(mc([H, H]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]));
+function dd(e, t, n, r, i, a) {
+	return a.open(e, r, i, R(gc([H, H]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]));
 }
 // node_modules/ts-mls/dist/src/groupContext.js
-var ud = B([
-	rl,
-	Bc,
+var fd = B([
+	al,
+	Hc,
 	H,
-	xc,
+	Cc,
 	H,
 	H,
-	W(qc)
+	W(Yc)
 ], (e) => [
 	e.version,
 	e.cipherSuite,
@@ -6606,14 +6646,14 @@ var ud = B([
 	e.treeHash,
 	e.confirmedTranscriptHash,
 	e.extensions
-]), dd = F([
-	il,
-	Vc,
+]), pd = F([
+	ol,
+	Uc,
 	U,
-	Sc,
+	wc,
 	U,
 	U,
-	G(Jc)
+	G(Xc)
 ], (e, t, n, r, i, a, o) => ({
 	version: e,
 	cipherSuite: t,
@@ -6623,18 +6663,18 @@ var ud = B([
 	confirmedTranscriptHash: a,
 	extensions: o
 }));
-async function fd(e, t, n, r) {
+async function md(e, t, n, r) {
 	let i = r === void 0 ? new Uint8Array(n.size) : r;
-	return ru(await n.extract(t, i), "epoch", R(ud)(e), n.size, n);
+	return au(await n.extract(t, i), "epoch", R(fd)(e), n.size, n);
 }
-async function pd(e, t, n, r) {
-	return ru(await r.extract(t, n), "joiner", R(ud)(e), r.size, r);
+async function hd(e, t, n, r) {
+	return au(await r.extract(t, n), "joiner", R(fd)(e), r.size, r);
 }
 // node_modules/ts-mls/dist/src/nodeType.js
-var md = {
+var gd = {
 	leaf: 1,
 	parent: 2
-}, hd = z(gc, (e) => md[e]), gd = I(_c, Fc(md)), _d = B([
+}, _d = z(vc, (e) => gd[e]), vd = I(yc, Lc(gd)), yd = B([
 	H,
 	H,
 	W(V)
@@ -6642,10 +6682,10 @@ var md = {
 	e.hpkePublicKey,
 	e.parentHash,
 	e.unmergedLeaves
-]), vd = F([
+]), bd = F([
 	U,
 	U,
-	G(bc)
+	G(Sc)
 ], (e, t, n) => ({
 	hpkePublicKey: e,
 	parentHash: t,
@@ -6658,123 +6698,123 @@ function J(e) {
 function Y(e) {
 	return e;
 }
-function yd(e) {
+function xd(e) {
 	if (e === 0) return 0;
 	let t = 0;
 	for (; e >> t > 0;) t++;
 	return t - 1;
 }
-function bd(e) {
+function Sd(e) {
 	if (!(e & 1)) return 0;
 	let t = 0;
 	for (; (e >> t & 1) == 1;) t++;
 	return t;
 }
-function xd(e) {
+function Cd(e) {
 	return e % 2 == 0;
 }
 function X(e) {
 	return J(e * 2);
 }
-function Sd(e) {
+function wd(e) {
 	return Y(e / 2);
 }
 function Z(e) {
 	return e == 0 ? 0 : (e - 1) / 2 + 1;
 }
-function Cd(e) {
+function Td(e) {
 	return e === 0 ? 0 : 2 * (e - 1) + 1;
 }
-function wd(e) {
-	return J((1 << yd(e)) - 1);
-}
-function Td(e) {
-	return wd(Cd(e));
-}
 function Ed(e) {
-	let t = bd(e);
+	return J((1 << xd(e)) - 1);
+}
+function Dd(e) {
+	return Ed(Td(e));
+}
+function Od(e) {
+	let t = Sd(e);
 	if (t === 0) throw new k("leaf node has no children");
 	return J(e ^ 1 << t - 1);
 }
-function Dd(e) {
-	let t = bd(e);
+function kd(e) {
+	let t = Sd(e);
 	if (t === 0) throw new k("leaf node has no children");
 	return J(e ^ 3 << t - 1);
 }
-function Od(e, t) {
-	if (e === Td(t)) throw new k("root node has no parent");
-	let n = bd(e), r = e >> n + 1 & 1;
+function Ad(e, t) {
+	if (e === Dd(t)) throw new k("root node has no parent");
+	let n = Sd(e), r = e >> n + 1 & 1;
 	return J((e | 1 << n) ^ r << n + 1);
 }
-function kd(e, t) {
-	let n = Od(e, t);
-	return e < n ? Dd(n) : Ed(n);
+function jd(e, t) {
+	let n = Ad(e, t);
+	return e < n ? kd(n) : Od(n);
 }
-function Ad(e, t) {
-	let n = Td(t);
+function Md(e, t) {
+	let n = Dd(t);
 	if (e === n) return [];
 	let r = [];
-	for (; e !== n;) e = Od(e, t), r.push(e);
+	for (; e !== n;) e = Ad(e, t), r.push(e);
 	return r;
 }
-function jd(e, t) {
-	if (e === Td(t)) return [];
-	let n = Ad(e, t);
-	return n.unshift(e), n.pop(), n.map((e) => kd(e, t));
+function Nd(e, t) {
+	if (e === Dd(t)) return [];
+	let n = Md(e, t);
+	return n.unshift(e), n.pop(), n.map((e) => jd(e, t));
 }
-function Md(e, t, n) {
-	return Ad(e, Z(n)).includes(t);
+function Pd(e, t, n) {
+	return Md(e, Z(n)).includes(t);
 }
 // node_modules/ts-mls/dist/src/ratchetTree.js
-var Nd = (e) => {
+var Fd = (e) => {
 	switch (e.nodeType) {
-		case "parent": return B([hd, _d], (e) => [e.nodeType, e.parent])(e);
-		case "leaf": return B([hd, zl], (e) => [e.nodeType, e.leaf])(e);
+		case "parent": return B([_d, yd], (e) => [e.nodeType, e.parent])(e);
+		case "leaf": return B([_d, Vl], (e) => [e.nodeType, e.leaf])(e);
 	}
-}, Pd = L(gd, (e) => {
+}, Id = L(vd, (e) => {
 	switch (e) {
-		case "parent": return P(vd, (t) => ({
+		case "parent": return P(bd, (t) => ({
 			nodeType: e,
 			parent: t
 		}));
-		case "leaf": return P(Bl, (t) => ({
+		case "leaf": return P(Hl, (t) => ({
 			nodeType: e,
 			leaf: t
 		}));
 	}
 });
-function Fd(e) {
+function Ld(e) {
 	switch (e.nodeType) {
 		case "parent": return e.parent.hpkePublicKey;
 		case "leaf": return e.leaf.hpkePublicKey;
 	}
 }
-function Id(e) {
+function Rd(e) {
 	if (e[e.length - 1] === void 0) throw new k("The last node in the ratchet tree must be non-blank.");
-	let t = Ld(e.length), n = e.slice();
+	let t = zd(e.length), n = e.slice();
 	for (; n.length < t;) n.push(void 0);
 	return n;
 }
-function Ld(e) {
+function zd(e) {
 	let t = 0;
 	for (; (1 << t + 1) - 1 < e;) t++;
 	return (1 << t + 1) - 1;
 }
-function Rd(e) {
+function Bd(e) {
 	let t = e.length - 1;
 	for (; t >= 0 && e[t] === void 0;) t--;
 	return e.slice(0, t + 1);
 }
-var zd = z(W(Nc(Nd)), Rd), Bd = P(G(Pc(Pd)), Id);
-function Vd(e) {
-	let t = e.findIndex((e, t) => e === void 0 && xd(J(t)));
+var Vd = z(W(Fc(Fd)), Bd), Hd = P(G(Ic(Id)), Rd);
+function Ud(e) {
+	let t = e.findIndex((e, t) => e === void 0 && Cd(J(t)));
 	if (!(t < 0)) return J(t);
 }
-function Hd(e) {
-	let t = Vd(e);
+function Wd(e) {
+	let t = Ud(e);
 	return t === void 0 ? J(e.length + 1) : t;
 }
-function Ud(e, t) {
+function Gd(e, t) {
 	let n = J(e.length + 1);
 	return [[
 		...e,
@@ -6786,10 +6826,10 @@ function Ud(e, t) {
 		...Array(e.length - 1)
 	], n];
 }
-function Wd(e, t) {
-	let n = Vd(e);
-	if (n === void 0) return Ud(e, t);
-	let r = Sd(n), i = Ad(n, Z(e.length)), a = e.slice();
+function Kd(e, t) {
+	let n = Ud(e);
+	if (n === void 0) return Gd(e, t);
+	let r = wd(n), i = Md(n, Z(e.length)), a = e.slice();
 	for (let t of i) {
 		let n = e[t];
 		if (n !== void 0) {
@@ -6808,53 +6848,53 @@ function Wd(e, t) {
 		leaf: t
 	}, [a, n];
 }
-function Gd(e, t, n) {
-	let r = X(n), i = Ad(r, Z(e.length)), a = e.slice();
+function qd(e, t, n) {
+	let r = X(n), i = Md(r, Z(e.length)), a = e.slice();
 	for (let t of i) e[t] !== void 0 && (a[t] = void 0);
 	return a[r] = {
 		nodeType: "leaf",
 		leaf: t
 	}, a;
 }
-function Kd(e, t) {
-	let n = X(t), r = Ad(n, Z(e.length)), i = e.slice();
-	for (let t of r) e[t] !== void 0 && (i[t] = void 0);
-	return i[n] = void 0, qd(i);
-}
-function qd(e) {
-	return Id(Rd(e));
-}
 function Jd(e, t) {
-	let n = e[t];
-	if (n === void 0) {
-		if (xd(t)) return [];
-		let n = Ed(t), r = Dd(t), i = Jd(e, n), a = Jd(e, r);
-		return [...i, ...a];
-	}
-	return xd(t) ? [t] : [t, ...(n.nodeType === "parent" ? n.parent.unmergedLeaves : []).map((e) => X(Y(e)))];
+	let n = X(t), r = Md(n, Z(e.length)), i = e.slice();
+	for (let t of r) e[t] !== void 0 && (i[t] = void 0);
+	return i[n] = void 0, Yd(i);
 }
-function Yd(e, t) {
-	let n = X(e), r = Sd(J(t.length)), i = jd(n, r);
-	return Ad(n, r).filter((e, n) => Jd(t, i[n]).length !== 0);
+function Yd(e) {
+	return Rd(Bd(e));
 }
 function Xd(e, t) {
-	let n = X(e), r = Z(t.length), i = jd(n, r);
-	return Ad(n, r).reduce((e, n, r) => {
-		let a = Jd(t, i[r]);
+	let n = e[t];
+	if (n === void 0) {
+		if (Cd(t)) return [];
+		let n = Od(t), r = kd(t), i = Xd(e, n), a = Xd(e, r);
+		return [...i, ...a];
+	}
+	return Cd(t) ? [t] : [t, ...(n.nodeType === "parent" ? n.parent.unmergedLeaves : []).map((e) => X(Y(e)))];
+}
+function Zd(e, t) {
+	let n = X(e), r = wd(J(t.length)), i = Nd(n, r);
+	return Md(n, r).filter((e, n) => Xd(t, i[n]).length !== 0);
+}
+function Qd(e, t) {
+	let n = X(e), r = Z(t.length), i = Nd(n, r);
+	return Md(n, r).reduce((e, n, r) => {
+		let a = Xd(t, i[r]);
 		return a.length === 0 ? e : [...e, {
 			nodeIndex: n,
 			resolution: a
 		}];
 	}, []);
 }
-function Zd(e, t) {
+function $d(e, t) {
 	let n = e.slice();
 	function r(e) {
 		return t.find((t) => e === t) !== void 0;
 	}
 	for (let [t, i] of e.entries()) if (i !== void 0) {
 		let e = J(t);
-		xd(e) && r(Sd(e)) ? n[t] = void 0 : i.nodeType === "parent" && (n[t] = {
+		Cd(e) && r(wd(e)) ? n[t] = void 0 : i.nodeType === "parent" && (n[t] = {
 			...i,
 			parent: {
 				...i.parent,
@@ -6862,12 +6902,12 @@ function Zd(e, t) {
 			}
 		});
 	}
-	return qd(n);
+	return Yd(n);
 }
-function Qd(e, t, n) {
-	let r = Td(Z(e.length)), i = X(t);
+function ef(e, t, n) {
+	let r = Dd(Z(e.length)), i = X(t);
 	for (; i != r;) {
-		i = Od(i, Z(e.length));
+		i = Ad(i, Z(e.length));
 		let t = e[i];
 		if (t !== void 0) {
 			if (t.nodeType === "leaf") throw new k("Expected parent node");
@@ -6876,40 +6916,40 @@ function Qd(e, t, n) {
 		}
 	}
 }
-function $d(e, t) {
-	return Qd(e, Sd(t), (e, t) => e)?.[0] ?? Td(Z(e.length));
+function tf(e, t) {
+	return ef(e, wd(t), (e, t) => e)?.[0] ?? Dd(Z(e.length));
 }
-function ef(e, t) {
+function nf(e, t) {
 	let n = e.findIndex((e, n) => {
-		if (xd(J(n)) && e !== void 0) {
+		if (Cd(J(n)) && e !== void 0) {
 			if (e.nodeType === "parent") throw new k("Found parent node in leaf node position");
-			return K(R(zl)(e.leaf), R(zl)(t));
+			return K(R(Vl)(e.leaf), R(Vl)(t));
 		}
 		return !1;
 	});
-	return n === -1 ? void 0 : Sd(J(n));
+	return n === -1 ? void 0 : wd(J(n));
 }
-function tf(e, t) {
+function rf(e, t) {
 	let n = e[X(t)];
 	if (n === void 0 || n.nodeType === "parent") throw new O("Unable to find leafnode for leafIndex");
 	return n.leaf.signaturePublicKey;
 }
 // node_modules/ts-mls/dist/src/treeHash.js
-var nf = B([
-	hd,
+var af = B([
+	_d,
 	V,
-	Nc(zl)
+	Fc(Vl)
 ], (e) => [
 	e.nodeType,
 	e.leafIndex,
 	e.leafNode
-]), rf = F([bc, Pc(Bl)], (e, t) => ({
+]), of = F([Sc, Ic(Hl)], (e, t) => ({
 	nodeType: "leaf",
 	leafIndex: e,
 	leafNode: t
-})), af = B([
-	hd,
-	Nc(_d),
+})), sf = B([
+	_d,
+	Fc(yd),
 	H,
 	H
 ], (e) => [
@@ -6917,8 +6957,8 @@ var nf = B([
 	e.parentNode,
 	e.leftHash,
 	e.rightHash
-]), of = F([
-	Pc(vd),
+]), cf = F([
+	Ic(bd),
 	U,
 	U
 ], (e, t, n) => ({
@@ -6927,40 +6967,40 @@ var nf = B([
 	leftHash: t,
 	rightHash: n
 }));
-L(gd, (e) => {
+L(vd, (e) => {
 	switch (e) {
-		case "leaf": return rf;
-		case "parent": return of;
+		case "leaf": return of;
+		case "parent": return cf;
 	}
 });
-async function sf(e, t) {
-	return uf(e, wd(e.length), t);
+async function lf(e, t) {
+	return ff(e, Ed(e.length), t);
 }
-var cf = [];
-async function lf(e, t, n, r) {
-	let i = [r, ...Object.values(n)], a = cf[e];
+var uf = [];
+async function df(e, t, n, r) {
+	let i = [r, ...Object.values(n)], a = uf[e];
 	if (a?.inputs.every((e, t) => e === i[t])) return a.hash;
 	let o = await r.digest(R(t)(n));
-	return cf[e] = {
+	return uf[e] = {
 		inputs: i,
 		hash: o
 	}, o;
 }
-async function uf(e, t, n) {
-	if (xd(t)) {
+async function ff(e, t, n) {
+	if (Cd(t)) {
 		let r = e[t];
 		if (r?.nodeType === "parent") throw new k("Somehow found parent node in leaf position");
-		return await lf(t, nf, {
+		return await df(t, af, {
 			nodeType: "leaf",
-			leafIndex: Sd(t),
+			leafIndex: wd(t),
 			leafNode: r?.leaf
 		}, n);
 	}
 	{
 		let r = e[t];
 		if (r?.nodeType === "leaf") throw new k("Somehow found leaf node in parent position");
-		let i = await uf(e, Ed(t), n), a = await uf(e, Dd(t), n);
-		return await lf(t, af, {
+		let i = await ff(e, Od(t), n), a = await ff(e, kd(t), n);
+		return await df(t, sf, {
 			nodeType: "parent",
 			parentNode: r?.parent,
 			leftHash: i,
@@ -6969,7 +7009,7 @@ async function uf(e, t, n) {
 	}
 }
 // node_modules/ts-mls/dist/src/parentHash.js
-var df = B([
+var pf = B([
 	H,
 	H,
 	H
@@ -6978,25 +7018,25 @@ var df = B([
 	e.parentHash,
 	e.originalSiblingTreeHash
 ]);
-function ff(e, t) {
+function mf(e, t) {
 	for (let n of e) if ((t[n] ?? 0) !== 1) return !1;
 	return !0;
 }
-async function pf(e, t) {
+async function hf(e, t) {
 	let n = e.reduce((e, t, n) => t !== void 0 && t.nodeType === "parent" ? [...e, n] : e, []);
-	return n.length === 0 || ff(n, await mf(e, t));
+	return n.length === 0 || mf(n, await gf(e, t));
 }
-function mf(e, t) {
+function gf(e, t) {
 	return e.reduce(async (n, r, i) => {
 		let a = J(i);
-		if (!xd(a) || r === void 0 || hf(r) === void 0) return n;
-		let o = { ...await n }, s = Td(Z(e.length));
+		if (!Cd(a) || r === void 0 || _f(r) === void 0) return n;
+		let o = { ...await n }, s = Dd(Z(e.length));
 		for (; a !== s;) {
 			let n = e[a];
 			if (n === void 0) continue;
-			let [r, i] = await gf(e, a, t);
+			let [r, i] = await vf(e, a, t);
 			if (i === void 0) throw new k("Reached root before completing parent hash coeverage");
-			let s = hf(n);
+			let s = _f(n);
 			if (s !== void 0 && K(r, s)) {
 				let e = (o[i] ?? 0) + 1;
 				o = {
@@ -7009,41 +7049,41 @@ function mf(e, t) {
 		return o;
 	}, Promise.resolve({}));
 }
-function hf(e) {
+function _f(e) {
 	if (e.nodeType === "parent") return e.parent.parentHash;
 	if (e.leaf.leafNodeSource === "commit") return e.leaf.parentHash;
 }
-async function gf(e, t, n) {
-	let r = Td(Z(e.length));
+async function vf(e, t, n) {
+	let r = Dd(Z(e.length));
 	if (t === r) return [/* @__PURE__ */ new Uint8Array(), void 0];
-	let i = $d(e, t), a = e[i];
+	let i = tf(e, t), a = e[i];
 	if (i === r && a === void 0) return [/* @__PURE__ */ new Uint8Array(), i];
-	let o = t < i ? Dd(i) : Ed(i);
+	let o = t < i ? kd(i) : Od(i);
 	if (a === void 0 || a.nodeType === "leaf") throw new k("Expected non-blank parent Node");
-	let s = await uf(a.parent.unmergedLeaves.length === 0 ? e : Zd(e, a.parent.unmergedLeaves), o, n), c = {
+	let s = await ff(a.parent.unmergedLeaves.length === 0 ? e : $d(e, a.parent.unmergedLeaves), o, n), c = {
 		encryptionKey: a.parent.hpkePublicKey,
 		parentHash: a.parent.parentHash,
 		originalSiblingTreeHash: s
 	};
-	return [await n.digest(R(df)(c)), i];
+	return [await n.digest(R(pf)(c)), i];
 }
 // node_modules/ts-mls/dist/src/hpkeCiphertext.js
-var _f = B([H, H], (e) => [e.kemOutput, e.ciphertext]), vf = F([U, U], (e, t) => ({
+var yf = B([H, H], (e) => [e.kemOutput, e.ciphertext]), bf = F([U, U], (e, t) => ({
 	kemOutput: e,
 	ciphertext: t
-})), yf = B([H, W(_f)], (e) => [e.hpkePublicKey, e.encryptedPathSecret]), bf = F([U, G(vf)], (e, t) => ({
+})), xf = B([H, W(yf)], (e) => [e.hpkePublicKey, e.encryptedPathSecret]), Sf = F([U, G(bf)], (e, t) => ({
 	hpkePublicKey: e,
 	encryptedPathSecret: t
-})), xf = B([zl, W(yf)], (e) => [e.leafNode, e.nodes]), Sf = F([Hl, G(bf)], (e, t) => ({
+})), Cf = B([Vl, W(xf)], (e) => [e.leafNode, e.nodes]), wf = F([Wl, G(Sf)], (e, t) => ({
 	leafNode: e,
 	nodes: t
 }));
-async function Cf(e, t, n, r, i, a = []) {
+async function Tf(e, t, n, r, i, a = []) {
 	let o = e[X(t)];
 	if (o === void 0 || o.nodeType === "parent") throw new k("Expected non-blank leaf node");
-	let s = i.rng.randomBytes(i.kdf.size), c = await q(s, "node", i.kdf), l = await i.hpke.deriveKeyPair(c), u = Xd(t, e), d = e.slice();
-	Df(d, t);
-	let [f, p] = await Ef(u, s, t, d, i, new Set(a)), m = await Tf(u, p, i), h = await gf(m, X(t), i.hash), g = await Gl({
+	let s = i.rng.randomBytes(i.kdf.size), c = await q(s, "node", i.kdf), l = await i.hpke.deriveKeyPair(c), u = Qd(t, e), d = e.slice();
+	kf(d, t);
+	let [f, p] = await Of(u, s, t, d, i, new Set(a)), m = await Df(u, p, i), h = await vf(m, X(t), i.hash), g = await ql({
 		leafNodeSource: "commit",
 		hpkePublicKey: await i.hpke.exportPublicKey(l.publicKey),
 		extensions: o.leaf.extensions,
@@ -7058,7 +7098,7 @@ async function Cf(e, t, n, r, i, a = []) {
 		nodeType: "leaf",
 		leaf: g
 	};
-	let ee = await sf(m, i.hash), te = {
+	let ee = await lf(m, i.hash), te = {
 		...n,
 		treeHash: ee,
 		epoch: n.epoch + 1n
@@ -7067,17 +7107,17 @@ async function Cf(e, t, n, r, i, a = []) {
 		m,
 		{
 			leafNode: g,
-			nodes: await Promise.all(_.map(wf(e, m, te, i)))
+			nodes: await Promise.all(_.map(Ef(e, m, te, i)))
 		},
 		_,
 		l.privateKey
 	];
 }
-function wf(e, t, n, r) {
+function Ef(e, t, n, r) {
 	return async (i) => ({
-		hpkePublicKey: Fd(t[i.nodeIndex]),
+		hpkePublicKey: Ld(t[i.nodeIndex]),
 		encryptedPathSecret: await Promise.all(i.sendTo.map(async (t) => {
-			let { ct: a, enc: o } = await cd(await r.hpke.importPublicKey(Fd(e[t])), "UpdatePathNode", R(ud)(n), i.secret, r.hpke);
+			let { ct: a, enc: o } = await ud(await r.hpke.importPublicKey(Ld(e[t])), "UpdatePathNode", R(fd)(n), i.secret, r.hpke);
 			return {
 				ciphertext: a,
 				kemOutput: o
@@ -7085,9 +7125,9 @@ function wf(e, t, n, r) {
 		}))
 	});
 }
-async function Tf(e, t, n) {
+async function Df(e, t, n) {
 	for (let r = e.length - 1; r >= 0; r--) {
-		let { nodeIndex: i } = e[r], a = await gf(t, i, n.hash), o = t[i];
+		let { nodeIndex: i } = e[r], a = await vf(t, i, n.hash), o = t[i];
 		if (o === void 0 || o.nodeType === "leaf") throw new k("Expected non-blank parent node");
 		t[i] = {
 			nodeType: "parent",
@@ -7099,7 +7139,7 @@ async function Tf(e, t, n) {
 	}
 	return t;
 }
-async function Ef(e, t, n, r, i, a = /* @__PURE__ */ new Set()) {
+async function Of(e, t, n, r, i, a = /* @__PURE__ */ new Set()) {
 	return await e.reduce(async (e, { nodeIndex: t, resolution: n }) => {
 		let [r, o] = await e, s = r[0], c = await q(s.secret, "path", i.kdf), l = await q(c, "node", i.kdf), { publicKey: u } = await i.hpke.deriveKeyPair(l);
 		return o[t] = {
@@ -7120,10 +7160,10 @@ async function Ef(e, t, n, r, i, a = /* @__PURE__ */ new Set()) {
 		sendTo: []
 	}], r]));
 }
-function Df(e, t) {
-	for (let n of Ad(X(t), Z(e.length))) e[n] = void 0;
+function kf(e, t) {
+	for (let n of Md(X(t), Z(e.length))) e[n] = void 0;
 }
-async function Of(e, t, n, r, i = !1) {
+async function Af(e, t, n, r, i = !1) {
 	if (!i) {
 		let r = e[X(t)];
 		if (r === void 0 || r.nodeType === "parent") throw new k("Leaf node not defined or is parent");
@@ -7135,12 +7175,12 @@ async function Of(e, t, n, r, i = !1) {
 		nodeType: "leaf",
 		leaf: n.leafNode
 	};
-	let o = Yd(t, e).reverse();
-	Df(a, t);
+	let o = Zd(t, e).reverse();
+	kf(a, t);
 	let s = n.nodes.slice().reverse();
 	if (s.length !== o.length) throw new O("Invalid length of UpdatePath");
 	for (let [e, t] of o.entries()) {
-		let n = await gf(a, t, r);
+		let n = await vf(a, t, r);
 		a[t] = {
 			nodeType: "parent",
 			parent: {
@@ -7150,17 +7190,17 @@ async function Of(e, t, n, r, i = !1) {
 			}
 		};
 	}
-	if (!K((await gf(a, X(t), r))[0], n.leafNode.parentHash)) throw new O("Parent hash did not match the UpdatePath");
+	if (!K((await vf(a, X(t), r))[0], n.leafNode.parentHash)) throw new O("Parent hash did not match the UpdatePath");
 	return a;
 }
-function kf(e, t, n) {
-	let r = Xd(n, e);
-	for (let { nodeIndex: n } of r) if (Md(X(t), n, e.length)) return n;
+function jf(e, t, n) {
+	let r = Qd(n, e);
+	for (let { nodeIndex: n } of r) if (Pd(X(t), n, e.length)) return n;
 	throw new O("Could not find common ancestor");
 }
-function Af(e, t, n, r) {
-	let i = Xd(n, e);
-	for (let [n, { nodeIndex: a, resolution: o }] of i.entries()) if (Md(X(t), a, e.length)) return {
+function Mf(e, t, n, r) {
+	let i = Qd(n, e);
+	for (let [n, { nodeIndex: a, resolution: o }] of i.entries()) if (Pd(X(t), a, e.length)) return {
 		nodeIndex: a,
 		resolution: o,
 		updateNode: r.nodes[n]
@@ -7168,38 +7208,38 @@ function Af(e, t, n, r) {
 	throw new O("Could not find common ancestor");
 }
 // node_modules/ts-mls/dist/src/commit.js
-var jf = B([W(od), Nc(xf)], (e) => [e.proposals, e.path]), Mf = F([G(sd), Pc(Sf)], (e, t) => ({
+var Nf = B([W(cd), Fc(Cf)], (e) => [e.proposals, e.path]), Pf = F([G(ld), Ic(wf)], (e, t) => ({
 	proposals: e,
 	path: t
-})), Nf = {
+})), Ff = {
 	application: 1,
 	proposal: 2,
 	commit: 3
-}, Pf = z(gc, (e) => Nf[e]), Ff = I(_c, Fc(Nf)), If = {
+}, If = z(vc, (e) => Ff[e]), Lf = I(yc, Lc(Ff)), Rf = {
 	mls_public_message: 1,
 	mls_private_message: 2,
 	mls_welcome: 3,
 	mls_group_info: 4,
 	mls_key_package: 5
-}, Lf = (e) => z(vc, (e) => If[e])(e), Rf = I(yc, Fc(If)), zf = {
+}, zf = (e) => z(bc, (e) => Rf[e])(e), Bf = I(xc, Lc(Rf)), Vf = {
 	member: 1,
 	external: 2,
 	new_member_proposal: 3,
 	new_member_commit: 4
-}, Bf = z(gc, (e) => zf[e]), Vf = I(_c, Fc(zf)), Hf = (e) => {
+}, Hf = z(vc, (e) => Vf[e]), Uf = I(yc, Lc(Vf)), Wf = (e) => {
 	switch (e.senderType) {
-		case "member": return B([Bf, V], (e) => [e.senderType, e.leafIndex])(e);
-		case "external": return B([Bf, V], (e) => [e.senderType, e.senderIndex])(e);
+		case "member": return B([Hf, V], (e) => [e.senderType, e.leafIndex])(e);
+		case "external": return B([Hf, V], (e) => [e.senderType, e.senderIndex])(e);
 		case "new_member_proposal":
-		case "new_member_commit": return Bf(e.senderType);
+		case "new_member_commit": return Hf(e.senderType);
 	}
-}, Uf = L(Vf, (e) => {
+}, Gf = L(Uf, (e) => {
 	switch (e) {
-		case "member": return P(bc, (t) => ({
+		case "member": return P(Sc, (t) => ({
 			senderType: e,
 			leafIndex: t
 		}));
-		case "external": return P(bc, (t) => ({
+		case "external": return P(Sc, (t) => ({
 			senderType: e,
 			senderIndex: t
 		}));
@@ -7207,10 +7247,10 @@ var jf = B([W(od), Nc(xf)], (e) => [e.proposals, e.path]), Mf = F([G(sd), Pc(Sf)
 		case "new_member_commit": return P(() => [void 0, 0], () => ({ senderType: e }));
 	}
 });
-function Wf(e) {
+function Kf(e) {
 	return e.senderType === "member" ? e.leafIndex : void 0;
 }
-var Gf = B([
+var qf = B([
 	V,
 	V,
 	(e) => [4, (t, n) => {
@@ -7220,50 +7260,50 @@ var Gf = B([
 	e.leafIndex,
 	e.generation,
 	e.reuseGuard
-]), Kf = B([
+]), Jf = B([
 	H,
-	xc,
-	Pf
+	Cc,
+	If
 ], (e) => [
 	e.groupId,
 	e.epoch,
 	e.contentType
 ]);
-function qf(e, t) {
+function Yf(e, t) {
 	return t.length < e.kdf.size ? t : t.subarray(0, e.kdf.size);
 }
-async function Jf(e, t, n) {
-	let r = qf(e, n), i = e.hpke.keyLength;
-	return await ru(t, "key", r, i, e.kdf);
+async function Xf(e, t, n) {
+	let r = Yf(e, n), i = e.hpke.keyLength;
+	return await au(t, "key", r, i, e.kdf);
 }
-async function Yf(e, t, n) {
-	let r = qf(e, n), i = e.hpke.nonceLength;
-	return await ru(t, "nonce", r, i, e.kdf);
+async function Zf(e, t, n) {
+	let r = Yf(e, n), i = e.hpke.nonceLength;
+	return await au(t, "nonce", r, i, e.kdf);
 }
 // node_modules/ts-mls/dist/src/framedContent.js
-var Xf = B([Pf, H], (e) => [e.contentType, e.applicationData]), Zf = B([Pf, Gu], (e) => [e.contentType, e.proposal]), Qf = B([Pf, jf], (e) => [e.contentType, e.commit]), $f = (e) => {
+var Qf = B([If, H], (e) => [e.contentType, e.applicationData]), $f = B([If, qu], (e) => [e.contentType, e.proposal]), ep = B([If, Nf], (e) => [e.contentType, e.commit]), tp = (e) => {
 	switch (e.contentType) {
-		case "application": return Xf(e);
-		case "proposal": return Zf(e);
-		case "commit": return Qf(e);
+		case "application": return Qf(e);
+		case "proposal": return $f(e);
+		case "commit": return ep(e);
 	}
-}, ep = P(U, (e) => ({
+}, np = P(U, (e) => ({
 	contentType: "application",
 	applicationData: e
-})), tp = P(ed, (e) => ({
+})), rp = P(nd, (e) => ({
 	contentType: "proposal",
 	proposal: e
-})), np = P(Mf, (e) => ({
+})), ip = P(Pf, (e) => ({
 	contentType: "commit",
 	commit: e
-})), rp = L(Ff, (e) => {
+})), ap = L(Lf, (e) => {
 	switch (e) {
-		case "application": return ep;
-		case "proposal": return tp;
-		case "commit": return np;
+		case "application": return np;
+		case "proposal": return rp;
+		case "commit": return ip;
 	}
 });
-function ip(e, t, n) {
+function op(e, t, n) {
 	return {
 		protocolVersion: n.version,
 		wireformat: t,
@@ -7272,40 +7312,40 @@ function ip(e, t, n) {
 		context: n
 	};
 }
-var ap = B([
+var sp = B([
 	H,
-	xc,
-	Hf,
+	Cc,
+	Wf,
 	H,
-	$f
+	tp
 ], (e) => [
 	e.groupId,
 	e.epoch,
 	e.sender,
 	e.authenticatedData,
 	e
-]), op = F([
+]), cp = F([
 	U,
-	Sc,
-	Uf,
+	wc,
+	Gf,
 	U,
-	rp
+	ap
 ], (e, t, n, r, i) => ({
 	groupId: e,
 	epoch: t,
 	sender: n,
 	authenticatedData: r,
 	...i
-})), sp = B([
-	rl,
-	Lf,
-	ap,
+})), lp = B([
+	al,
+	zf,
+	sp,
 	(e) => {
 		switch (e.senderType) {
 			case "member":
-			case "new_member_commit": return ud(e.context);
+			case "new_member_commit": return fd(e.context);
 			case "external":
-			case "new_member_proposal": return hc;
+			case "new_member_proposal": return _c;
 		}
 	}
 ], (e) => [
@@ -7313,19 +7353,19 @@ var ap = B([
 	e.wireformat,
 	e.content,
 	e
-]), cp = (e) => {
+]), up = (e) => {
 	switch (e.contentType) {
-		case "commit": return lp(e);
+		case "commit": return dp(e);
 		case "application":
-		case "proposal": return hc;
+		case "proposal": return _c;
 	}
-}, lp = z(H, (e) => e.confirmationTag), up = B([H, cp], (e) => [e.signature, e]), dp = P(U, (e) => ({
+}, dp = z(H, (e) => e.confirmationTag), fp = B([H, up], (e) => [e.signature, e]), pp = P(U, (e) => ({
 	contentType: "commit",
 	confirmationTag: e
 }));
-function fp(e) {
+function mp(e) {
 	switch (e) {
-		case "commit": return F([U, dp], (e, t) => ({
+		case "commit": return F([U, pp], (e, t) => ({
 			signature: e,
 			...t
 		}));
@@ -7336,19 +7376,19 @@ function fp(e) {
 		}));
 	}
 }
-async function pp(e, t, n, r, i, a) {
-	return tl(e, "FramedContentTBS", R(sp)(ip(n, t, i)), r.signature, a);
+async function hp(e, t, n, r, i, a) {
+	return rl(e, "FramedContentTBS", R(lp)(op(n, t, i)), r.signature, a);
 }
-function mp(e, t, n) {
-	return el(e, "FramedContentTBS", R(sp)(t), n);
+function gp(e, t, n) {
+	return nl(e, "FramedContentTBS", R(lp)(t), n);
 }
-function hp(e, t, n) {
+function _p(e, t, n) {
 	return n.mac(e, t);
 }
-function gp(e, t, n, r) {
+function vp(e, t, n, r) {
 	return r.verifyMac(e, t, n);
 }
-async function _p(e, t, n, r, i, a, o) {
+async function yp(e, t, n, r, i, a, o) {
 	let s = {
 		protocolVersion: e.version,
 		wireformat: t,
@@ -7362,40 +7402,40 @@ async function _p(e, t, n, r, i, a, o) {
 		},
 		senderType: "member",
 		context: e
-	}, c = await mp(a, s, o);
+	}, c = await gp(a, s, o);
 	return {
 		framedContent: s.content,
 		signature: c
 	};
 }
 // node_modules/ts-mls/dist/src/authenticatedContent.js
-var vp = B([
-	Lf,
-	ap,
-	up
+var bp = B([
+	zf,
+	sp,
+	fp
 ], (e) => [
 	e.wireformat,
 	e.content,
 	e.auth
 ]);
-L(op, (e) => P(fp(e.contentType), (t) => ({
+L(cp, (e) => P(mp(e.contentType), (t) => ({
 	content: e,
 	auth: t
 })));
-var yp = B([sp, up], (e) => [e.contentTbs, e.auth]);
-function bp(e, t, n) {
-	return n.mac(e, R(yp)(t));
+var xp = B([lp, fp], (e) => [e.contentTbs, e.auth]);
+function Sp(e, t, n) {
+	return n.mac(e, R(xp)(t));
 }
-function xp(e, t, n, r) {
-	return r.verifyMac(e, n, R(yp)(t));
+function Cp(e, t, n, r) {
+	return r.verifyMac(e, n, R(xp)(t));
 }
-function Sp(e, t) {
-	return jc("MLS 1.0 Proposal Reference", R(vp)(e), t);
+function wp(e, t) {
+	return Nc("MLS 1.0 Proposal Reference", R(bp)(e), t);
 }
 // node_modules/ts-mls/dist/src/groupInfo.js
-var Cp = B([
-	ud,
-	W(qc),
+var Tp = B([
+	fd,
+	W(Yc),
 	H,
 	V
 ], (e) => [
@@ -7403,53 +7443,53 @@ var Cp = B([
 	e.extensions,
 	e.confirmationTag,
 	e.signer
-]), wp = F([
-	dd,
-	G(Jc),
+]), Ep = F([
+	pd,
+	G(Xc),
 	U,
-	bc
+	Sc
 ], (e, t, n, r) => ({
 	groupContext: e,
 	extensions: t,
 	confirmationTag: n,
 	signer: r
-})), Tp = B([Cp, H], (e) => [e, e.signature]), Ep = F([wp, U], (e, t) => ({
+})), Dp = B([Tp, H], (e) => [e, e.signature]), Op = F([Ep, U], (e, t) => ({
 	...e,
 	signature: t
 }));
-function Dp(e) {
+function kp(e) {
 	let t = e.extensions.find((e) => e.extensionType === "ratchet_tree");
 	if (t !== void 0) {
-		let e = Bd(t.extensionData, 0);
-		if (e === void 0) throw new Kr("Could not decode RatchetTree");
+		let e = Hd(t.extensionData, 0);
+		if (e === void 0) throw new $r("Could not decode RatchetTree");
 		return e[0];
 	}
 }
-async function Op(e, t, n) {
-	let r = await el(t, "GroupInfoTBS", R(Cp)(e), n);
+async function Ap(e, t, n) {
+	let r = await nl(t, "GroupInfoTBS", R(Tp)(e), n);
 	return {
 		...e,
 		signature: r
 	};
 }
-function kp(e, t, n) {
-	return tl(t, "GroupInfoTBS", R(Cp)(e), e.signature, n);
+function jp(e, t, n) {
+	return rl(t, "GroupInfoTBS", R(Tp)(e), e.signature, n);
 }
-async function Ap(e, t, n, r) {
-	let i = await q(await fd(e.groupContext, t, r.kdf, n), "confirm", r.kdf);
+async function Mp(e, t, n, r) {
+	let i = await q(await md(e.groupContext, t, r.kdf, n), "confirm", r.kdf);
 	return r.hash.verifyMac(i, e.confirmationTag, e.groupContext.confirmedTranscriptHash);
 }
-async function jp(e, t, n) {
+async function Np(e, t, n) {
 	return q(await n.extract(e, t), "welcome", n);
 }
-async function Mp(e, t, n, r, i) {
-	return ru(await q(e, t, i.kdf), "exported", await i.hash.digest(n), r, i.kdf);
+async function Pp(e, t, n, r, i) {
+	return au(await q(e, t, i.kdf), "exported", await i.hash.digest(n), r, i.kdf);
 }
-async function Np(e, t, n, r) {
-	let i = await fd(n, e, r, t), a = await q(i, "encryption", r);
-	return [await Pp(i, r), a];
+async function Fp(e, t, n, r) {
+	let i = await md(n, e, r, t), a = await q(i, "encryption", r);
+	return [await Ip(i, r), a];
 }
-async function Pp(e, t) {
+async function Ip(e, t) {
 	return {
 		initSecret: await q(e, "init", t),
 		senderDataSecret: await q(e, "sender data", t),
@@ -7461,8 +7501,8 @@ async function Pp(e, t) {
 		epochAuthenticator: await q(e, "authentication", t)
 	};
 }
-async function Fp(e, t, n, r, i) {
-	let a = await pd(n, e, t, i), o = await jp(a, r, i), [s, c] = await Np(a, r, n, i);
+async function Lp(e, t, n, r, i) {
+	let a = await hd(n, e, t, i), o = await Np(a, r, i), [s, c] = await Fp(a, r, n, i);
 	return {
 		welcomeSecret: o,
 		joinerSecret: a,
@@ -7471,27 +7511,27 @@ async function Fp(e, t, n, r, i) {
 	};
 }
 // node_modules/ts-mls/dist/src/secretTree.js
-var Ip = B([
+var Rp = B([
 	H,
 	V,
-	Dc(V, H)
+	kc(V, H)
 ], (e) => [
 	e.secret,
 	e.generation,
 	e.unusedGenerations
-]), Lp = F([
+]), zp = F([
 	U,
-	bc,
-	Oc(bc, U)
+	Sc,
+	Ac(Sc, U)
 ], (e, t, n) => ({
 	secret: e,
 	generation: t,
 	unusedGenerations: n
-})), Rp = B([Ip, Ip], (e) => [e.handshake, e.application]), zp = F([Lp, Lp], (e, t) => ({
+})), Bp = B([Rp, Rp], (e) => [e.handshake, e.application]), Vp = F([zp, zp], (e, t) => ({
 	handshake: e,
 	application: t
-})), Bp = W(Rp), Vp = G(zp);
-function Hp(e) {
+})), Hp = W(Bp), Up = G(Vp);
+function Wp(e) {
 	let t = Array(e.length * 2);
 	for (let n of e) {
 		t.push(n.application.secret), t.push(n.handshake.secret);
@@ -7500,42 +7540,42 @@ function Hp(e) {
 	}
 	return t;
 }
-async function Up(e, t, n) {
+async function Gp(e, t, n) {
 	return await Promise.all([].map(async (e) => {
-		let t = await Qp(e, "application", n);
+		let t = await em(e, "application", n);
 		return {
-			handshake: await Qp(e, "handshake", n),
+			handshake: await em(e, "handshake", n),
 			application: t
 		};
 	}));
 }
-async function Wp(e, t, n) {
-	return await iu(e, "nonce", t, n.hpke.nonceLength, n.kdf);
+async function Kp(e, t, n) {
+	return await ou(e, "nonce", t, n.hpke.nonceLength, n.kdf);
 }
-async function Gp(e, t, n) {
-	return await iu(e, "key", t, n.hpke.keyLength, n.kdf);
+async function qp(e, t, n) {
+	return await ou(e, "key", t, n.hpke.keyLength, n.kdf);
 }
-async function Kp(e, t, n, r) {
-	let i = await Wp(e, t, r);
+async function Jp(e, t, n, r) {
+	let i = await Kp(e, t, r);
 	if (i.length >= 4 && n.length >= 4) for (let e = 0; e < 4; e++) i[e] ^= n[e];
 	else throw new O("Reuse guard or nonce incorrect length");
 	return i;
 }
-async function qp(e, t, n, r) {
+async function Yp(e, t, n, r) {
 	let i = e[t];
 	if (i === void 0) throw new k("Bad node index for secret tree");
-	return Jp(i, t, Zp(i, n), r.rng.randomBytes(4), e, n, [], r);
+	return Xp(i, t, $p(i, n), r.rng.randomBytes(4), e, n, [], r);
 }
-async function Jp(e, t, n, r, i, a, o, s) {
-	let c = await iu(n.secret, "secret", n.generation, s.kdf.size, s.kdf), l = {
+async function Xp(e, t, n, r, i, a, o, s) {
+	let c = await ou(n.secret, "secret", n.generation, s.kdf.size, s.kdf), l = {
 		...n,
 		secret: c,
 		generation: n.generation + 1
 	};
-	return await Yp(e, t, n.secret, n.generation, r, i, a, o, s, l);
+	return await Zp(e, t, n.secret, n.generation, r, i, a, o, s, l);
 }
-async function Yp(e, t, n, r, i, a, o, s, c, l) {
-	let { nonce: u, key: d } = await Xp(n, r, i, c), f = o === "application" ? {
+async function Zp(e, t, n, r, i, a, o, s, c, l) {
+	let { nonce: u, key: d } = await Qp(n, r, i, c), f = o === "application" ? {
 		...e,
 		application: l
 	} : {
@@ -7555,126 +7595,126 @@ async function Yp(e, t, n, r, i, a, o, s, c, l) {
 		]
 	};
 }
-async function Xp(e, t, n, r) {
-	let i = await Gp(e, t, r);
+async function Qp(e, t, n, r) {
+	let i = await qp(e, t, r);
 	return {
-		nonce: await Kp(e, t, n, r),
+		nonce: await Jp(e, t, n, r),
 		key: i
 	};
 }
-function Zp(e, t) {
+function $p(e, t) {
 	switch (t) {
 		case "application": return e.application;
 		case "proposal": return e.handshake;
 		case "commit": return e.handshake;
 	}
 }
-async function Qp(e, t, n) {
+async function em(e, t, n) {
 	return {
-		secret: await ru(e, t, /* @__PURE__ */ new Uint8Array(), n.size, n),
+		secret: await au(e, t, /* @__PURE__ */ new Uint8Array(), n.size, n),
 		generation: 0,
 		unusedGenerations: {}
 	};
 }
 // node_modules/ts-mls/dist/src/transcriptHash.js
-var $p = B([
-	Lf,
-	ap,
+var tm = B([
+	zf,
+	sp,
 	H
 ], (e) => [
 	e.wireformat,
 	e.content,
 	e.signature
 ]);
-function em(e, t, n) {
-	let [r, i] = $p(t), a = new ArrayBuffer(e.byteLength + r), o = new Uint8Array(a);
+function nm(e, t, n) {
+	let [r, i] = tm(t), a = new ArrayBuffer(e.byteLength + r), o = new Uint8Array(a);
 	return o.set(e, 0), i(e.byteLength, a), n.digest(o);
 }
-function tm(e, t, n) {
+function rm(e, t, n) {
 	let [r, i] = H(t), a = new ArrayBuffer(e.byteLength + r), o = new Uint8Array(a);
 	return o.set(e, 0), i(e.byteLength, a), n.digest(o);
 }
 // node_modules/ts-mls/dist/src/groupSecrets.js
-var nm = B([
+var im = B([
 	H,
-	Nc(H),
-	W(gu)
+	Fc(H),
+	W(vu)
 ], (e) => [
 	e.joinerSecret,
 	e.pathSecret,
 	e.psks
-]), rm = F([
+]), am = F([
 	U,
-	Pc(U),
-	G(_u)
+	Ic(U),
+	G(yu)
 ], (e, t, n) => ({
 	joinerSecret: e,
 	pathSecret: t,
 	psks: n
-})), im = B([H, _f], (e) => [e.newMember, e.encryptedGroupSecrets]), am = F([U, vf], (e, t) => ({
+})), om = B([H, yf], (e) => [e.newMember, e.encryptedGroupSecrets]), sm = F([U, bf], (e, t) => ({
 	newMember: e,
 	encryptedGroupSecrets: t
-})), om = B([
-	Bc,
-	W(im),
+})), cm = B([
+	Hc,
+	W(om),
 	H
 ], (e) => [
 	e.cipherSuite,
 	e.secrets,
 	e.encryptedGroupInfo
-]), sm = F([
-	Vc,
-	G(am),
+]), lm = F([
+	Uc,
+	G(sm),
 	U
 ], (e, t, n) => ({
 	cipherSuite: e,
 	secrets: t,
 	encryptedGroupInfo: n
 }));
-function cm(e, t) {
-	return ru(e, "nonce", /* @__PURE__ */ new Uint8Array(), t.hpke.nonceLength, t.kdf);
+function um(e, t) {
+	return au(e, "nonce", /* @__PURE__ */ new Uint8Array(), t.hpke.nonceLength, t.kdf);
 }
-function lm(e, t) {
-	return ru(e, "key", /* @__PURE__ */ new Uint8Array(), t.hpke.keyLength, t.kdf);
+function dm(e, t) {
+	return au(e, "key", /* @__PURE__ */ new Uint8Array(), t.hpke.keyLength, t.kdf);
 }
-async function um(e, t, n) {
-	let r = await lm(t, n), i = await cm(t, n);
-	return await n.hpke.encryptAead(r, i, void 0, R(Tp)(e));
-}
-async function dm(e, t, n, r) {
-	let i = await jp(t, n, r.kdf), a = await lm(i, r), o = await cm(i, r);
-	return Ep(await r.hpke.decryptAead(a, o, void 0, e.encryptedGroupInfo), 0)?.[0];
-}
-function fm(e, t, n, r) {
-	return cd(e, "Welcome", t, R(nm)(n), r);
+async function fm(e, t, n) {
+	let r = await dm(t, n), i = await um(t, n);
+	return await n.hpke.encryptAead(r, i, void 0, R(Dp)(e));
 }
 async function pm(e, t, n, r) {
+	let i = await Np(t, n, r.kdf), a = await dm(i, r), o = await um(i, r);
+	return Op(await r.hpke.decryptAead(a, o, void 0, e.encryptedGroupInfo), 0)?.[0];
+}
+function mm(e, t, n, r) {
+	return ud(e, "Welcome", t, R(im)(n), r);
+}
+async function hm(e, t, n, r) {
 	let i = n.secrets.find((e) => K(e.newMember, t));
 	if (i === void 0) throw new O("No matching secret found");
-	return rm(await ld(e, "Welcome", n.encryptedGroupInfo, i.encryptedGroupSecrets.kemOutput, i.encryptedGroupSecrets.ciphertext, r), 0)?.[0];
+	return am(await dd(e, "Welcome", n.encryptedGroupInfo, i.encryptedGroupSecrets.kemOutput, i.encryptedGroupSecrets.ciphertext, r), 0)?.[0];
 }
 // node_modules/ts-mls/dist/src/pathSecrets.js
-function mm(e) {
+function gm(e) {
 	return e.reduce((e, t) => ({
 		...e,
 		[t.nodeIndex]: t.secret
 	}), {});
 }
-async function hm(e, t, n, r) {
-	let i = Td(Z(e.length)), a = (await gm(e, t, n, r))[i];
+async function _m(e, t, n, r) {
+	let i = Dd(Z(e.length)), a = (await vm(e, t, n, r))[i];
 	if (a === void 0) throw new k("Could not find secret for root");
 	return q(a, "path", r);
 }
-async function gm(e, t, n, r) {
-	let i = Td(Z(e.length)), a = t, o = { [t]: n };
+async function vm(e, t, n, r) {
+	let i = Dd(Z(e.length)), a = t, o = { [t]: n };
 	for (; a != i;) {
-		let t = $d(e, a);
+		let t = tf(e, a);
 		o[t] = e[t] === void 0 ? o[a] : await q(o[a], "path", r), a = t;
 	}
 	return o;
 }
-Dc(V, H), Oc(bc, U);
-function _m(e, t) {
+kc(V, H), Ac(Sc, U);
+function ym(e, t) {
 	return {
 		...e,
 		privateKeys: {
@@ -7683,7 +7723,7 @@ function _m(e, t) {
 		}
 	};
 }
-function vm(e, t) {
+function bm(e, t) {
 	return {
 		...e,
 		privateKeys: {
@@ -7692,7 +7732,7 @@ function vm(e, t) {
 		}
 	};
 }
-async function ym(e, t, n) {
+async function xm(e, t, n) {
 	let r = await Promise.all(Object.entries(e).map(async ([e, t]) => {
 		let r = await q(t, "node", n.kdf), { privateKey: i } = await n.hpke.deriveKeyPair(r);
 		return [Number(e), await n.hpke.exportPrivateKey(i)];
@@ -7703,13 +7743,13 @@ async function ym(e, t, n) {
 	};
 }
 // node_modules/ts-mls/dist/src/unappliedProposals.js
-var bm = B([Gu, Nc(V)], (e) => [e.proposal, e.senderLeafIndex]), xm = F([ed, Pc(bc)], (e, t) => ({
+var Sm = B([qu, Fc(V)], (e) => [e.proposal, e.senderLeafIndex]), Cm = F([nd, Ic(Sc)], (e, t) => ({
 	proposal: e,
 	senderLeafIndex: t
 }));
-Tc(bm), Ec(xm);
-function Sm(e, t, n, r) {
-	let i = Lr(e);
+Dc(Sm), Oc(Cm);
+function wm(e, t, n, r) {
+	let i = Wr(e);
 	return {
 		...t,
 		[i]: {
@@ -7719,90 +7759,90 @@ function Sm(e, t, n, r) {
 	};
 }
 // node_modules/ts-mls/dist/src/pskIndex.js
-var Cm = { findPsk(e) {} };
-async function wm(e, t, n, r) {
+var Tm = { findPsk(e) {} };
+async function Em(e, t, n, r) {
 	return e.reduce(async (r, i, a) => {
 		let [o, s] = await r, c = t.findPsk(i);
 		if (c === void 0) throw new O("Could not find pskId referenced in proposal");
-		return [await yu(o, i, c, a, e.length, n), [...s, i]];
+		return [await xu(o, i, c, a, e.length, n), [...s, i]];
 	}, Promise.resolve([r, []]));
 }
 // node_modules/ts-mls/dist/src/util/addToMap.js
-function Tm(e, t, n) {
+function Dm(e, t, n) {
 	let r = new Map(e);
 	return r.set(t, n), r;
 }
-var Em = F([
-	G(yc),
-	G(yc),
-	G(sl)
+var Om = F([
+	G(xc),
+	G(xc),
+	G(ll)
 ], (e, t, n) => ({
 	extensionTypes: e,
 	proposalTypes: t,
 	credentialTypes: n
-})), Dm = { async validateCredential(e, t) {
+})), km = { async validateCredential(e, t) {
 	return !0;
-} }, Om = {
+} }, Am = {
 	compareKeyPackages(e, t) {
 		return K(e.leafNode.signaturePublicKey, t.leafNode.signaturePublicKey);
 	},
 	compareKeyPackageToLeafNode(e, t) {
 		return K(e.leafNode.signaturePublicKey, t.signaturePublicKey);
 	}
-}, km = {
+}, jm = {
 	retainKeysForGenerations: 10,
 	retainKeysForEpochs: 4,
 	maximumForwardRatchetSteps: 200
-}, Am = {
+}, Mm = {
 	maximumTotalLifetime: 2628000n,
 	validateLifetimeOnReceive: !1
-}, jm = {
+}, Nm = {
 	kind: "padUntilLength",
 	padUntilLength: 256
 };
-function Mm(e, t) {
+function Pm(e, t) {
 	return t.kind === "alwaysPad" ? t.paddingLength : e >= t.padUntilLength ? 0 : t.padUntilLength - e;
 }
 // node_modules/ts-mls/dist/src/clientConfig.js
-var Nm = {
-	keyRetentionConfig: km,
-	lifetimeConfig: Am,
-	keyPackageEqualityConfig: Om,
-	paddingConfig: jm,
-	authService: Dm
-}, Pm = F([U, gl], (e, t) => ({
+var Fm = {
+	keyRetentionConfig: jm,
+	lifetimeConfig: Mm,
+	keyPackageEqualityConfig: Am,
+	paddingConfig: Nm,
+	authService: km
+}, Im = F([U, vl], (e, t) => ({
 	signaturePublicKey: e,
 	credential: t
 }));
 L(P(U, (e) => new TextDecoder().decode(e)), (e) => {
 	switch (e) {
-		case "active": return fc({ kind: "active" });
-		case "suspendedPendingReinit": return P(Mu, (e) => ({
+		case "active": return mc({ kind: "active" });
+		case "suspendedPendingReinit": return P(Pu, (e) => ({
 			kind: "suspendedPendingReinit",
 			reinit: e
 		}));
-		case "removedFromGroup": return fc({ kind: "removedFromGroup" });
-		default: return pc();
+		case "removedFromGroup": return mc({ kind: "removedFromGroup" });
+		default: return hc();
 	}
 });
-var Fm = B([
+var Lm = B([
 	H,
-	Bp,
-	zd,
+	Hp,
+	Vd,
 	H,
-	ud
+	fd
 ], (e) => [
 	e.resumptionPsk,
 	e.secretTree,
 	e.ratchetTree,
 	e.senderDataSecret,
 	e.groupContext
-]), Im = F([
+]), Rm = F([
 	U,
-	Vp,
-	Bd,
+	Up,
+	Hd,
 	U,
-	dd
+	pd
 ], (e, t, n, r, i) => ({
 	resumptionPsk: e,
 	secretTree: t,
@@ -7810,12 +7850,12 @@ var Fm = B([
 	senderDataSecret: r,
 	groupContext: i
 }));
-kc(Fm), Ac(Im), kc(Fm);
-function Lm(e) {
-	if (e.groupActiveState.kind === "suspendedPendingReinit") throw new qr("Cannot send messages while Group is suspended pending reinit");
-	if (e.groupActiveState.kind === "removedFromGroup") throw new qr("Cannot send messages after being removed from group");
+jc(Lm), Mc(Rm), jc(Lm);
+function zm(e) {
+	if (e.groupActiveState.kind === "suspendedPendingReinit") throw new ei("Cannot send messages while Group is suspended pending reinit");
+	if (e.groupActiveState.kind === "removedFromGroup") throw new ei("Cannot send messages after being removed from group");
 }
-var Rm = {
+var Bm = {
 	add: [],
 	update: [],
 	remove: [],
@@ -7824,59 +7864,59 @@ var Rm = {
 	external_init: [],
 	group_context_extensions: []
 };
-function zm(e) {
+function Vm(e) {
 	return e.reduce((e, { proposal: t }) => [...e, ...t.groupContextExtensions.extensions], []);
 }
-async function Bm(e, t, n, r, i, a) {
+async function Hm(e, t, n, r, i, a) {
 	if (e.update.some((e) => e.senderLeafIndex !== void 0 && e.senderLeafIndex === t)) return new O("Commit cannot contain an update proposal sent by committer");
 	if (e.remove.some((e) => e.proposal.remove.removed === t)) return new O("Commit cannot contain a remove proposal removing committer");
 	if (e.update.some(({ senderLeafIndex: t }, n) => e.update.some(({ senderLeafIndex: e }, r) => t === e && n !== r) || e.remove.some((e) => e.proposal.remove.removed === t)) || e.remove.some((t, n) => e.remove.some((e, r) => e.proposal.remove.removed === t.proposal.remove.removed && n !== r) || e.update.some(({ senderLeafIndex: e }) => t.proposal.remove.removed === e))) return new O("Commit cannot contain multiple update and/or remove proposals that apply to the same leaf");
 	if (e.add.some(({ proposal: t }, n) => e.add.some(({ proposal: e }, i) => r.compareKeyPackages(t.add.keyPackage, e.add.keyPackage) && n !== i))) return new O("Commit cannot contain multiple Add proposals that contain KeyPackages that represent the same client");
-	if (e.add.some(({ proposal: t }) => a.some((n, i) => n !== void 0 && n.nodeType === "leaf" && r.compareKeyPackageToLeafNode(t.add.keyPackage, n.leaf) && e.remove.every((e) => e.proposal.remove.removed !== Sd(J(i)))))) return new O("Commit cannot contain an Add proposal for someone already in the group");
-	if (!e.add.every(({ proposal: e }) => Zc(n.extensions, e.add.keyPackage.leafNode.capabilities))) return new O("Added leaf node that doesn't support extension in GroupContext");
-	if (e.psk.some((t, n) => e.psk.some((e, r) => K(R(gu)(t.proposal.psk.preSharedKeyId), R(gu)(e.proposal.psk.preSharedKeyId)) && n !== r))) return new O("Commit cannot contain PreSharedKey proposals that reference the same PreSharedKeyID");
+	if (e.add.some(({ proposal: t }) => a.some((n, i) => n !== void 0 && n.nodeType === "leaf" && r.compareKeyPackageToLeafNode(t.add.keyPackage, n.leaf) && e.remove.every((e) => e.proposal.remove.removed !== wd(J(i)))))) return new O("Commit cannot contain an Add proposal for someone already in the group");
+	if (!e.add.every(({ proposal: e }) => $c(n.extensions, e.add.keyPackage.leafNode.capabilities))) return new O("Added leaf node that doesn't support extension in GroupContext");
+	if (e.psk.some((t, n) => e.psk.some((e, r) => K(R(vu)(t.proposal.psk.preSharedKeyId), R(vu)(e.proposal.psk.preSharedKeyId)) && n !== r))) return new O("Commit cannot contain PreSharedKey proposals that reference the same PreSharedKeyID");
 	if (e.group_context_extensions.length > 1) return new O("Commit cannot contain multiple GroupContextExtensions proposals");
-	let o = zm(e.group_context_extensions), s = o.find((e) => e.extensionType === "required_capabilities");
+	let o = Vm(e.group_context_extensions), s = o.find((e) => e.extensionType === "required_capabilities");
 	if (s !== void 0) {
-		let t = Em(s.extensionData, 0);
-		if (t === void 0) return new Kr("Could not decode required_capabilities");
-		if (!a.filter((e) => e !== void 0 && e.nodeType === "leaf").every((e) => Hm(t[0], e.leaf.capabilities))) return new O("Not all members support required capabilities");
-		if (!e.add.every((e) => Hm(t[0], e.proposal.add.keyPackage.leafNode.capabilities))) return new O("Commit contains add proposals of member without required capabilities");
+		let t = Om(s.extensionData, 0);
+		if (t === void 0) return new $r("Could not decode required_capabilities");
+		if (!a.filter((e) => e !== void 0 && e.nodeType === "leaf").every((e) => Wm(t[0], e.leaf.capabilities))) return new O("Not all members support required capabilities");
+		if (!e.add.every((e) => Wm(t[0], e.proposal.add.keyPackage.leafNode.capabilities))) return new O("Commit contains add proposals of member without required capabilities");
 	}
-	return await Vm(o, i);
+	return await Um(o, i);
 }
-async function Vm(e, t) {
+async function Um(e, t) {
 	let n = e.filter((e) => e.extensionType === "external_senders");
 	for (let e of n) {
-		let n = Pm(e.extensionData, 0);
-		if (n === void 0) return new Kr("Could not decode external_senders");
+		let n = Im(e.extensionData, 0);
+		if (n === void 0) return new $r("Could not decode external_senders");
 		if (!await t.validateCredential(n[0].credential, n[0].signaturePublicKey)) return new O("Could not validate external credential");
 	}
 }
-function Hm(e, t) {
+function Wm(e, t) {
 	return e.credentialTypes.every((e) => t.credentials.includes(e)) && e.extensionTypes.every((e) => t.extensions.includes(e)) && e.proposalTypes.every((e) => t.proposals.includes(e));
 }
-async function Um(e, t, n, r, i, a) {
+async function Gm(e, t, n, r, i, a) {
 	let o = /* @__PURE__ */ new Set(), s = /* @__PURE__ */ new Set(), c = /* @__PURE__ */ new Set();
 	for (let [i, l] of e.entries()) {
 		let u = J(i);
 		if (l?.nodeType === "leaf") {
-			if (!xd(u)) return new O("Received Ratchet Tree is not structurally sound");
-			let e = Lr(l.leaf.hpkePublicKey);
+			if (!Cd(u)) return new O("Received Ratchet Tree is not structurally sound");
+			let e = Wr(l.leaf.hpkePublicKey);
 			if (o.has(e)) return new O("hpke keys not unique");
 			o.add(e);
-			let i = Lr(l.leaf.signaturePublicKey);
+			let i = Wr(l.leaf.signaturePublicKey);
 			if (s.has(i)) return new O("signature keys not unique");
 			s.add(i), c.add(l.leaf.credential.credentialType);
-			let d = l.leaf.leafNodeSource === "key_package" ? await qm(l.leaf, t, !1, n, r, a.signature) : await Wm(l.leaf, Sd(u), t, r, a.signature);
+			let d = l.leaf.leafNodeSource === "key_package" ? await Ym(l.leaf, t, !1, n, r, a.signature) : await Km(l.leaf, wd(u), t, r, a.signature);
 			if (d !== void 0) return d;
 		} else if (l?.nodeType === "parent") {
-			if (xd(u)) return new O("Received Ratchet Tree is not structurally sound");
-			let t = Lr(l.parent.hpkePublicKey);
+			if (Cd(u)) return new O("Received Ratchet Tree is not structurally sound");
+			let t = Wr(l.parent.hpkePublicKey);
 			if (o.has(t)) return new O("hpke keys not unique");
 			o.add(t);
 			for (let t of l.parent.unmergedLeaves) {
-				let n = Y(t), r = Ad(X(n), Z(e.length));
+				let n = Y(t), r = Md(X(n), Z(e.length));
 				if (e[X(n)]?.nodeType !== "leaf" || !r.includes(J(i))) return new O("Unmerged leaf did not represent a non-blank descendant leaf node");
 				for (let n of r.slice(0, r.indexOf(J(i)))) {
 					let r = e[n];
@@ -7891,81 +7931,81 @@ async function Um(e, t, n, r, i, a) {
 	for (let t of e) if (t?.nodeType === "leaf") {
 		for (let e of c) if (!t.leaf.capabilities.credentials.includes(e)) return new O("LeafNode has credential that is not supported by member of the group");
 	}
-	if (!await pf(e, a.hash)) return new Jr("Unable to verify parent hash");
-	if (!K(i, await sf(e, a.hash))) return new O("Unable to verify tree hash");
+	if (!await hf(e, a.hash)) return new ti("Unable to verify parent hash");
+	if (!K(i, await lf(e, a.hash))) return new O("Unable to verify tree hash");
 }
-async function Wm(e, t, n, r, i) {
-	if (!await ql(e, n.groupId, t, i)) return new Jr("Could not verify leaf node signature");
-	let a = await Km(e, n, r);
+async function Km(e, t, n, r, i) {
+	if (!await Yl(e, n.groupId, t, i)) return new ti("Could not verify leaf node signature");
+	let a = await Jm(e, n, r);
 	if (a !== void 0) return a;
 }
-function Gm(e) {
+function qm(e) {
 	if (e !== void 0) throw e;
 }
-async function Km(e, t, n) {
+async function Jm(e, t, n) {
 	if (!await n.validateCredential(e.credential, e.signaturePublicKey)) return new O("Could not validate credential");
 	let r = t.extensions.find((e) => e.extensionType === "required_capabilities");
 	if (r !== void 0) {
-		let t = Em(r.extensionData, 0);
-		if (t === void 0) return new Kr("Could not decode required_capabilities");
-		if (!Hm(t[0], e.capabilities)) return new O("LeafNode does not support required capabilities");
+		let t = Om(r.extensionData, 0);
+		if (t === void 0) return new $r("Could not decode required_capabilities");
+		if (!Wm(t[0], e.capabilities)) return new O("LeafNode does not support required capabilities");
 	}
-	if (!Zc(e.extensions, e.capabilities)) return new O("LeafNode contains extension not listed in capabilities");
+	if (!$c(e.extensions, e.capabilities)) return new O("LeafNode contains extension not listed in capabilities");
 }
-async function qm(e, t, n, r, i, a) {
-	if (!await Jl(e, a)) return new Jr("Could not verify leaf node signature");
+async function Ym(e, t, n, r, i, a) {
+	if (!await Xl(e, a)) return new ti("Could not verify leaf node signature");
 	if ((n || r.validateLifetimeOnReceive) && e.leafNodeSource === "key_package") {
 		let t = BigInt(Math.floor(Date.now() / 1e3));
 		if (e.lifetime.notBefore > t || e.lifetime.notAfter < t) return new O("Current time not within Lifetime");
 	}
-	let o = await Km(e, t, i);
+	let o = await Jm(e, t, i);
 	if (o !== void 0) return o;
 }
-async function Jm(e, t, n) {
+async function Xm(e, t, n) {
 	let r = /* @__PURE__ */ new Set(), i = /* @__PURE__ */ new Set();
 	for (let [a, o] of e.entries()) if (o?.nodeType === "leaf") {
 		if (!o.leaf.capabilities.credentials.includes(t.credential.credentialType)) return new O("LeafNode has credential that is not supported by member of the group");
-		let e = Lr(o.leaf.hpkePublicKey);
+		let e = Wr(o.leaf.hpkePublicKey);
 		if (r.has(e)) return new O("hpke keys not unique");
 		r.add(e);
-		let s = Lr(o.leaf.signaturePublicKey);
-		if (i.has(s) && n !== Sd(J(a))) return new O("signature keys not unique");
+		let s = Wr(o.leaf.signaturePublicKey);
+		if (i.has(s) && n !== wd(J(a))) return new O("signature keys not unique");
 		i.add(s);
 	} else if (o?.nodeType === "parent") {
-		let e = Lr(o.parent.hpkePublicKey);
+		let e = Wr(o.parent.hpkePublicKey);
 		if (r.has(e)) return new O("hpke keys not unique");
 		r.add(e);
 	}
 }
-async function Ym(e, t, n, r, i, a, o) {
+async function Zm(e, t, n, r, i, a, o) {
 	if (e.cipherSuite !== t.cipherSuite) return new O("Invalid CipherSuite");
 	if (e.version !== t.version) return new O("Invalid mls version");
-	let s = await Jm(n, e.leafNode);
+	let s = await Xm(n, e.leafNode);
 	if (s !== void 0) return s;
-	let c = await qm(e.leafNode, t, r, i, a, o);
+	let c = await Ym(e.leafNode, t, r, i, a, o);
 	if (c !== void 0) return c;
-	if (!await eu(e, o)) return new Jr("Invalid keypackage signature");
+	if (!await nu(e, o)) return new ti("Invalid keypackage signature");
 	if (K(e.initKey, e.leafNode.hpkePublicKey)) return new O("Cannot have identicial init and encryption keys");
 }
-function Xm(e, t, n) {
+function Qm(e, t, n) {
 	if (e.length !== 1) return new O("Reinit proposal needs to be commited by itself");
-	if (nl[t.version] < nl[n.version]) return new O("A ReInit proposal cannot use a version less than the version for the current group");
+	if (il[t.version] < il[n.version]) return new O("A ReInit proposal cannot use a version less than the version for the current group");
 }
-function Zm(e) {
+function $m(e) {
 	if (e.external_init.length > 1) return new O("Cannot contain more than one external_init proposal");
 	if (e.remove.length > 1) return new O("Cannot contain more than one remove proposal");
 	if (e.add.length > 0 || e.group_context_extensions.length > 0 || e.reinit.length > 0 || e.update.length > 0) return new O("Invalid proposals");
 }
-function Qm(e, t) {
+function eh(e, t) {
 	if (t[X(Y(e.removed))] === void 0) return new O("Tried to remove empty leaf node");
 }
-async function $m(e, t, n, r, i, a) {
+async function th(e, t, n, r, i, a) {
 	let o = t.reduce((t, r) => {
 		if (r.proposalOrRefType === "proposal") return [...t, {
 			proposal: r.proposal,
 			senderLeafIndex: n
 		}];
-		let i = e.unappliedProposals[Lr(r.reference)];
+		let i = e.unappliedProposals[Wr(r.reference)];
 		if (i === void 0) throw new O("Could not find proposal with supplied reference");
 		return [...t, i];
 	}, []), s = o.reduce((e, t) => {
@@ -7975,10 +8015,10 @@ async function $m(e, t, n, r, i, a) {
 			...e,
 			[t.proposal.proposalType]: [...n, t]
 		};
-	}, Rm), c = new Uint8Array(a.kdf.size);
+	}, Bm), c = new Uint8Array(a.kdf.size);
 	if (s.external_init.length > 0) {
-		Gm(Zm(s));
-		let t = s.remove.reduce((e, { proposal: t }) => Kd(e, Y(t.remove.removed)), e.ratchetTree), n = new Uint8Array(a.kdf.size), [i, c] = await wm(s.psk.map((e) => e.proposal.psk.preSharedKeyId), r, a, n), l = s.external_init.at(0), u = await a.hpke.deriveKeyPair(e.keySchedule.externalSecret);
+		qm($m(s));
+		let t = s.remove.reduce((e, { proposal: t }) => Jd(e, Y(t.remove.removed)), e.ratchetTree), n = new Uint8Array(a.kdf.size), [i, c] = await Em(s.psk.map((e) => e.proposal.psk.preSharedKeyId), r, a, n), l = s.external_init.at(0), u = await a.hpke.deriveKeyPair(e.keySchedule.externalSecret);
 		return {
 			needsUpdatePath: !0,
 			tree: t,
@@ -7986,8 +8026,8 @@ async function $m(e, t, n, r, i, a) {
 			pskIds: c,
 			additionalResult: {
 				kind: "externalCommit",
-				externalInitSecret: await ah(await a.hpke.exportPrivateKey(u.privateKey), l.proposal.externalInit.kemOutput, a),
-				newMemberLeafIndex: Sd(Hd(t))
+				externalInitSecret: await sh(await a.hpke.exportPrivateKey(u.privateKey), l.proposal.externalInit.kemOutput, a),
+				newMemberLeafIndex: wd(Wd(t))
 			},
 			selfRemoved: !1,
 			allProposals: o
@@ -7996,7 +8036,7 @@ async function $m(e, t, n, r, i, a) {
 	{
 		if (s.reinit.length > 0) {
 			let t = s.reinit.at(0).proposal.reinit;
-			return Gm(Xm(o, t, e.groupContext)), {
+			return qm(Qm(o, t, e.groupContext)), {
 				tree: e.ratchetTree,
 				pskSecret: c,
 				pskIds: [],
@@ -8009,8 +8049,8 @@ async function $m(e, t, n, r, i, a) {
 				allProposals: o
 			};
 		}
-		Gm(await Bm(s, n, e.groupContext, e.clientConfig.keyPackageEqualityConfig, e.clientConfig.authService, e.ratchetTree));
-		let t = zm(s.group_context_extensions), [l, u] = await oh(e.ratchetTree, s, e.groupContext, i, e.clientConfig.authService, e.clientConfig.lifetimeConfig, a.signature), [d, f] = await wm(s.psk.map((e) => e.proposal.psk.preSharedKeyId), r, a, c), p = l[X(Y(e.privatePath.leafIndex))] === void 0, m = o.length === 0 || Object.values(s.update).length > 0 || Object.values(s.remove).length > 0;
+		qm(await Hm(s, n, e.groupContext, e.clientConfig.keyPackageEqualityConfig, e.clientConfig.authService, e.ratchetTree));
+		let t = Vm(s.group_context_extensions), [l, u] = await ch(e.ratchetTree, s, e.groupContext, i, e.clientConfig.authService, e.clientConfig.lifetimeConfig, a.signature), [d, f] = await Em(s.psk.map((e) => e.proposal.psk.preSharedKeyId), r, a, c), p = l[X(Y(e.privatePath.leafIndex))] === void 0, m = o.length === 0 || Object.values(s.update).length > 0 || Object.values(s.remove).length > 0;
 		return {
 			tree: l,
 			pskSecret: d,
@@ -8026,14 +8066,14 @@ async function $m(e, t, n, r, i, a) {
 		};
 	}
 }
-function eh(e, t) {
+function nh(e, t) {
 	return { findPsk(n) {
-		if (n.psktype === "external") return t[Lr(n.pskId)];
+		if (n.psktype === "external") return t[Wr(n.pskId)];
 		if (e !== void 0 && K(n.pskGroupId, e.groupContext.groupId)) return n.pskEpoch === e.groupContext.epoch ? e.keySchedule.resumptionPsk : e.historicalReceiverData.get(n.pskEpoch)?.resumptionPsk;
 	} };
 }
-async function th(e, t, n, r, i, a, o) {
-	let s = await em(await tm(e.confirmedTranscriptHash, a, o), {
+async function rh(e, t, n, r, i, a, o) {
+	let s = await nm(await rm(e.confirmedTranscriptHash, a, o), {
 		wireformat: t,
 		content: n,
 		signature: r
@@ -8045,14 +8085,14 @@ async function th(e, t, n, r, i, a, o) {
 		confirmedTranscriptHash: s
 	};
 }
-async function nh(e, t, n, r, i, a, o, s = Nm) {
-	return (await rh(e, t, n, r, i, a, o, s))[0];
+async function ih(e, t, n, r, i, a, o, s = Fm) {
+	return (await ah(e, t, n, r, i, a, o, s))[0];
 }
-async function rh(e, t, n, r, i, a, o, s = Nm) {
-	let c = await tu(t, i.hash), l = await pm(await i.hpke.importPrivateKey(n.initPrivateKey), c, e, i.hpke);
-	if (l === void 0) throw new Kr("Could not decode group secrets");
-	let u = new Uint8Array(i.kdf.size), [d, f] = await wm(l.psks, r, i, u), p = await dm(e, l.joinerSecret, d, i);
-	if (p === void 0) throw new Kr("Could not decode group info");
+async function ah(e, t, n, r, i, a, o, s = Fm) {
+	let c = await ru(t, i.hash), l = await hm(await i.hpke.importPrivateKey(n.initPrivateKey), c, e, i.hpke);
+	if (l === void 0) throw new $r("Could not decode group secrets");
+	let u = new Uint8Array(i.kdf.size), [d, f] = await Em(l.psks, r, i, u), p = await pm(e, l.joinerSecret, d, i);
+	if (p === void 0) throw new $r("Could not decode group info");
 	let m = f.find((e) => e.psktype === "resumption");
 	if (m !== void 0) {
 		if (o === void 0) throw new O("No prior state passed for resumption");
@@ -8064,28 +8104,28 @@ async function rh(e, t, n, r, i, a, o, s = Nm) {
 			if (!K(o.groupActiveState.reinit.groupId, p.groupContext.groupId)) throw new O("new groupId mismatch");
 			if (o.groupActiveState.reinit.version !== p.groupContext.version) throw new O("Version mismatch");
 			if (o.groupActiveState.reinit.cipherSuite !== p.groupContext.cipherSuite) throw new O("Ciphersuite mismatch");
-			if (!Xc(o.groupActiveState.reinit.extensions, p.groupContext.extensions)) throw new O("Extensions mismatch");
+			if (!Qc(o.groupActiveState.reinit.extensions, p.groupContext.extensions)) throw new O("Extensions mismatch");
 		}
 	}
-	if (!Zc(p.groupContext.extensions, t.leafNode.capabilities)) throw new qr("client does not support every extension in the GroupContext");
-	let h = Dp(p) ?? a;
-	if (h === void 0) throw new qr("No RatchetTree passed and no ratchet_tree extension");
+	if (!$c(p.groupContext.extensions, t.leafNode.capabilities)) throw new ei("client does not support every extension in the GroupContext");
+	let h = kp(p) ?? a;
+	if (h === void 0) throw new ei("No RatchetTree passed and no ratchet_tree extension");
 	let g = h[X(Y(p.signer))];
 	if (g === void 0) throw new O("Could not find signer leafNode");
 	if (g.nodeType === "parent") throw new O("Expected non blank leaf node");
 	if (!await s.authService.validateCredential(g.leaf.credential, g.leaf.signaturePublicKey)) throw new O("Could not validate credential");
-	if (!await kp(p, g.leaf.signaturePublicKey, i.signature)) throw new Jr("Could not verify groupInfo signature");
+	if (!await jp(p, g.leaf.signaturePublicKey, i.signature)) throw new ti("Could not verify groupInfo signature");
 	if (p.groupContext.cipherSuite !== t.cipherSuite) throw new O("cipher suite in the GroupInfo does not match the cipher_suite in the KeyPackage");
-	Gm(await Um(h, p.groupContext, s.lifetimeConfig, s.authService, p.groupContext.treeHash, i));
-	let ee = ef(h, t.leafNode);
+	qm(await Gm(h, p.groupContext, s.lifetimeConfig, s.authService, p.groupContext.treeHash, i));
+	let ee = nf(h, t.leafNode);
 	if (ee === void 0) throw new O("Could not find own leaf when processing welcome");
 	let te = {
 		leafIndex: ee,
 		privateKeys: { [X(ee)]: n.hpkePrivateKey }
-	}, _ = kf(h, ee, Y(p.signer)), ne = l.pathSecret === void 0 ? te : _m(await ym(await gm(h, _, l.pathSecret, i.kdf), ee, i), te), [re, ie] = await Np(l.joinerSecret, d, p.groupContext, i.kdf);
-	if (!await Ap(p, l.joinerSecret, d, i)) throw new Jr("Could not verify confirmation tag");
-	let ae = await Up(Z(h.length), ie, i.kdf);
-	return Br(ie), Br(l.joinerSecret), [{
+	}, _ = jf(h, ee, Y(p.signer)), ne = l.pathSecret === void 0 ? te : ym(await xm(await vm(h, _, l.pathSecret, i.kdf), ee, i), te), [re, ie] = await Fp(l.joinerSecret, d, p.groupContext, i.kdf);
+	if (!await Mp(p, l.joinerSecret, d, i)) throw new ti("Could not verify confirmation tag");
+	let ae = await Gp(Z(h.length), ie, i.kdf);
+	return qr(ie), qr(l.joinerSecret), [{
 		groupContext: p.groupContext,
 		ratchetTree: h,
 		privatePath: ne,
@@ -8099,7 +8139,7 @@ async function rh(e, t, n, r, i, a, o, s = Nm) {
 		clientConfig: s
 	}, p.extensions];
 }
-async function ih(e, t, n, r, i, a = Nm) {
+async function oh(e, t, n, r, i, a = Fm) {
 	let o = [{
 		nodeType: "leaf",
 		leaf: t.leafNode
@@ -8110,14 +8150,14 @@ async function ih(e, t, n, r, i, a = Nm) {
 		version: "mls10",
 		cipherSuite: i.name,
 		epoch: 0n,
-		treeHash: await sf(o, i.hash),
+		treeHash: await lf(o, i.hash),
 		groupId: e,
 		extensions: r,
 		confirmedTranscriptHash: c
 	};
-	Gm(await Vm(r, a.authService));
-	let u = i.rng.randomBytes(i.kdf.size), d = await Pp(u, i.kdf), f = await hp(d.confirmationKey, c, i.hash), p = await Up(1, await q(u, "encryption", i.kdf), i.kdf);
-	return Br(u), {
+	qm(await Um(r, a.authService));
+	let u = i.rng.randomBytes(i.kdf.size), d = await Ip(u, i.kdf), f = await _p(d.confirmationKey, c, i.hash), p = await Gp(1, await q(u, "encryption", i.kdf), i.kdf);
+	return qr(u), {
 		ratchetTree: o,
 		keySchedule: d,
 		secretTree: p,
@@ -8131,50 +8171,50 @@ async function ih(e, t, n, r, i, a = Nm) {
 		clientConfig: a
 	};
 }
-async function ah(e, t, n) {
+async function sh(e, t, n) {
 	return n.hpke.importSecret(await n.hpke.importPrivateKey(e), new TextEncoder().encode("MLS 1.0 external init secret"), t, n.kdf.size, /* @__PURE__ */ new Uint8Array());
 }
-async function oh(e, t, n, r, i, a, o) {
+async function ch(e, t, n, r, i, a, o) {
 	let s = await t.update.reduce(async (t, { senderLeafIndex: r, proposal: a }) => {
 		if (r === void 0) throw new k("No sender index found for update proposal");
-		return Gm(await Wm(a.update.leafNode, r, n, i, o)), Gm(await Jm(e, a.update.leafNode, r)), Gd(await t, a.update.leafNode, Y(r));
-	}, Promise.resolve(e)), c = t.remove.reduce((t, { proposal: n }) => (Gm(Qm(n.remove, e)), Kd(t, Y(n.remove.removed))), s), [l, u] = await t.add.reduce(async (t, { proposal: s }) => {
-		Gm(await Ym(s.add.keyPackage, n, e, r, a, i, o));
-		let [c, l] = await t, [u, d] = Wd(c, s.add.keyPackage.leafNode);
-		return [u, [...l, [Sd(d), s.add.keyPackage]]];
+		return qm(await Km(a.update.leafNode, r, n, i, o)), qm(await Xm(e, a.update.leafNode, r)), qd(await t, a.update.leafNode, Y(r));
+	}, Promise.resolve(e)), c = t.remove.reduce((t, { proposal: n }) => (qm(eh(n.remove, e)), Jd(t, Y(n.remove.removed))), s), [l, u] = await t.add.reduce(async (t, { proposal: s }) => {
+		qm(await Zm(s.add.keyPackage, n, e, r, a, i, o));
+		let [c, l] = await t, [u, d] = Kd(c, s.add.keyPackage.leafNode);
+		return [u, [...l, [wd(d), s.add.keyPackage]]];
 	}, Promise.resolve([c, []]));
 	return [l, u];
 }
-async function sh(e, t, n, r) {
-	let i = await Sp(t, r);
+async function lh(e, t, n, r) {
+	let i = await wp(t, r);
 	return {
 		...e,
-		unappliedProposals: Sm(i, e.unappliedProposals, n, Wf(t.content.sender))
+		unappliedProposals: wm(i, e.unappliedProposals, n, Kf(t.content.sender))
 	};
 }
-function ch(e) {
-	let t = Tm(e.historicalReceiverData, e.groupContext.epoch, {
+function uh(e) {
+	let t = Dm(e.historicalReceiverData, e.groupContext.epoch, {
 		secretTree: e.secretTree,
 		ratchetTree: e.ratchetTree,
 		senderDataSecret: e.keySchedule.senderDataSecret,
 		groupContext: e.groupContext,
 		resumptionPsk: e.keySchedule.resumptionPsk
 	});
-	return [...t.keys()].length >= e.clientConfig.keyRetentionConfig.retainKeysForEpochs ? lh(t, e.clientConfig.keyRetentionConfig.retainKeysForEpochs) : [t, []];
+	return [...t.keys()].length >= e.clientConfig.keyRetentionConfig.retainKeysForEpochs ? dh(t, e.clientConfig.keyRetentionConfig.retainKeysForEpochs) : [t, []];
 }
-function lh(e, t) {
+function dh(e, t) {
 	let n = [...e.keys()].sort((e, t) => e < t ? -1 : 1), r = n.length - t, i = [], a = /* @__PURE__ */ new Map();
 	for (let [t, o] of n.entries()) {
 		let n = e.get(o);
-		t < r ? i.push(...Hp(n.secretTree)) : a.set(o, n);
+		t < r ? i.push(...Wp(n.secretTree)) : a.set(o, n);
 	}
 	return [new Map(n.slice(-t).map((t) => [t, e.get(t)])), []];
 }
 // node_modules/ts-mls/dist/src/privateMessage.js
-var uh = B([
+var fh = B([
 	H,
-	xc,
-	Pf,
+	Cc,
+	If,
 	H,
 	H,
 	H
@@ -8185,10 +8225,10 @@ var uh = B([
 	e.authenticatedData,
 	e.encryptedSenderData,
 	e.ciphertext
-]), dh = F([
+]), ph = F([
 	U,
-	Sc,
-	Ff,
+	wc,
+	Lf,
 	U,
 	U,
 	U
@@ -8199,10 +8239,10 @@ var uh = B([
 	authenticatedData: r,
 	encryptedSenderData: i,
 	ciphertext: a
-})), fh = B([
+})), mh = B([
 	H,
-	xc,
-	Pf,
+	Cc,
+	If,
 	H
 ], (e) => [
 	e.groupId,
@@ -8210,39 +8250,39 @@ var uh = B([
 	e.contentType,
 	e.authenticatedData
 ]);
-function ph(e) {
+function hh(e) {
 	return (t) => {
 		switch (t.contentType) {
-			case "application": return gh(B([H, up], (e) => [e.applicationData, e.auth]), e)(t);
-			case "proposal": return gh(B([Gu, up], (e) => [e.proposal, e.auth]), e)(t);
-			case "commit": return gh(B([jf, up], (e) => [e.commit, e.auth]), e)(t);
+			case "application": return vh(B([H, fp], (e) => [e.applicationData, e.auth]), e)(t);
+			case "proposal": return vh(B([qu, fp], (e) => [e.proposal, e.auth]), e)(t);
+			case "commit": return vh(B([Nf, fp], (e) => [e.commit, e.auth]), e)(t);
 		}
 	};
 }
-function mh(e) {
-	return R(ph(e));
+function gh(e) {
+	return R(hh(e));
 }
-async function hh(e, t, n, r, i) {
-	let a = await Jf(i, e, r), o = await Yf(i, e, r);
-	return await i.hpke.encryptAead(a, o, R(Kf)(n), R(Gf)(t));
+async function _h(e, t, n, r, i) {
+	let a = await Xf(i, e, r), o = await Zf(i, e, r);
+	return await i.hpke.encryptAead(a, o, R(Jf)(n), R(qf)(t));
 }
-function gh(e, t) {
+function vh(e, t) {
 	return (n) => {
 		let [r, i] = e(n);
-		return [r + Mm(r, t), (e, t) => {
+		return [r + Pm(r, t), (e, t) => {
 			i(e, t);
 		}];
 	};
 }
 // node_modules/ts-mls/dist/src/messageProtection.js
-async function _h(e, t, n, r, i, a, o, s) {
+async function yh(e, t, n, r, i, a, o, s) {
 	if (r[X(Y(a))] === void 0) throw new k("Bad node index for secret tree");
-	let { newTree: c, generation: l, reuseGuard: u, nonce: d, key: f, consumed: p } = await qp(r, X(Y(a)), i.contentType, s), m = {
+	let { newTree: c, generation: l, reuseGuard: u, nonce: d, key: f, consumed: p } = await Yp(r, X(Y(a)), i.contentType, s), m = {
 		groupId: n.groupId,
 		epoch: n.epoch,
 		contentType: i.contentType,
 		authenticatedData: t
-	}, h = await s.hpke.encryptAead(f, d, R(fh)(m), mh(o)(i)), g = await hh(e, {
+	}, h = await s.hpke.encryptAead(f, d, R(mh)(m), gh(o)(i)), g = await _h(e, {
 		leafIndex: a,
 		generation: l,
 		reuseGuard: u
@@ -8265,15 +8305,15 @@ async function _h(e, t, n, r, i, a, o, s) {
 	};
 }
 // node_modules/ts-mls/dist/src/publicMessage.js
-var vh = (e) => {
+var bh = (e) => {
 	switch (e.senderType) {
 		case "member": return H(e.membershipTag);
 		case "external":
 		case "new_member_proposal":
-		case "new_member_commit": return hc;
+		case "new_member_commit": return _c;
 	}
 };
-function yh(e) {
+function xh(e) {
 	switch (e) {
 		case "member": return P(U, (t) => ({
 			senderType: e,
@@ -8281,27 +8321,27 @@ function yh(e) {
 		}));
 		case "external":
 		case "new_member_proposal":
-		case "new_member_commit": return fc({ senderType: e });
+		case "new_member_commit": return mc({ senderType: e });
 	}
 }
-var bh = B([
-	ap,
-	up,
-	vh
+var Sh = B([
+	sp,
+	fp,
+	bh
 ], (e) => [
 	e.content,
 	e.auth,
 	e
-]), xh = L(op, (e) => F([fp(e.contentType), yh(e.sender.senderType)], (t, n) => ({
+]), Ch = L(cp, (e) => F([mp(e.contentType), xh(e.sender.senderType)], (t, n) => ({
 	...n,
 	content: e,
 	auth: t
 })));
-function Sh(e, t, n) {
+function wh(e, t, n) {
 	switch (n.sender.senderType) {
-		case "member": return tf(e, Y(n.sender.leafIndex));
+		case "member": return rf(e, Y(n.sender.leafIndex));
 		case "external": {
-			let e = Ch(t.extensions, n.sender.senderIndex);
+			let e = Th(t.extensions, n.sender.senderIndex);
 			if (e === void 0) throw new O("Received external but no external_sender extension");
 			return e.signaturePublicKey;
 		}
@@ -8315,20 +8355,20 @@ function Sh(e, t, n) {
 			return n.commit.path.leafNode.signaturePublicKey;
 	}
 }
-function Ch(e, t) {
+function Th(e, t) {
 	let n = e.filter((e) => e.extensionType === "external_senders")[t];
 	if (n !== void 0) {
-		let e = Pm(n.extensionData, 0);
-		if (e === void 0) throw new Kr("Could not decode ExternalSender");
+		let e = Im(n.extensionData, 0);
+		if (e === void 0) throw new $r("Could not decode ExternalSender");
 		return e[0];
 	}
 }
 // node_modules/ts-mls/dist/src/messageProtectionPublic.js
-async function wh(e, t, n, r) {
-	if (n.content.contentType === "application") throw new qr("Can't make an application message public");
+async function Eh(e, t, n, r) {
+	if (n.content.contentType === "application") throw new ei("Can't make an application message public");
 	if (n.content.sender.senderType == "member") {
-		let i = await bp(e, {
-			contentTbs: ip(n.content, "mls_public_message", t),
+		let i = await Sp(e, {
+			contentTbs: op(n.content, "mls_public_message", t),
 			auth: n.auth
 		}, r.hash);
 		return {
@@ -8344,13 +8384,13 @@ async function wh(e, t, n, r) {
 		senderType: n.content.sender.senderType
 	};
 }
-async function Th(e, t, n, r, i, a) {
-	if (r.content.contentType === "application") throw new qr("Can't make an application message public");
-	if (r.senderType === "member" && !await xp(e, {
-		contentTbs: ip(r.content, "mls_public_message", t),
+async function Dh(e, t, n, r, i, a) {
+	if (r.content.contentType === "application") throw new ei("Can't make an application message public");
+	if (r.senderType === "member" && !await Cp(e, {
+		contentTbs: op(r.content, "mls_public_message", t),
 		auth: r.auth
-	}, r.membershipTag, i.hash)) throw new Jr("Could not verify membership");
-	if (!await pp(a === void 0 ? Sh(n, t, r.content) : a, "mls_public_message", r.content, r.auth, t, i.signature)) throw new Jr("Signature invalid");
+	}, r.membershipTag, i.hash)) throw new ti("Could not verify membership");
+	if (!await hp(a === void 0 ? wh(n, t, r.content) : a, "mls_public_message", r.content, r.auth, t, i.signature)) throw new ti("Signature invalid");
 	return {
 		wireformat: "mls_public_message",
 		content: r.content,
@@ -8358,12 +8398,12 @@ async function Th(e, t, n, r, i, a) {
 	};
 }
 // node_modules/ts-mls/dist/src/createCommit.js
-async function Eh(e, t) {
-	let { state: n, pskIndex: r = eh(n, {}), cipherSuite: i } = e, { wireAsPublicMessage: a = !1, extraProposals: o = [], ratchetTreeExtension: s = !1, authenticatedData: c = /* @__PURE__ */ new Uint8Array(), groupInfoExtensions: l = [] } = t ?? {};
-	Lm(n);
-	let u = a ? "mls_public_message" : "mls_private_message", d = Dh(n, o), f = await $m(n, d, Y(n.privatePath.leafIndex), r, !0, i);
-	if (f.additionalResult.kind === "externalCommit") throw new qr("Cannot create externalCommit as a member");
-	let p = f.additionalResult.kind === "reinit" ? f.additionalResult.reinit : void 0, m = f.additionalResult.kind === "memberCommit" ? f.additionalResult.addedLeafNodes.map(([e]) => X(e)) : [], [h, g, ee, te] = f.needsUpdatePath ? await Cf(f.tree, Y(n.privatePath.leafIndex), n.groupContext, n.signaturePrivateKey, i, m) : [
+async function Oh(e, t) {
+	let { state: n, pskIndex: r = nh(n, {}), cipherSuite: i } = e, { wireAsPublicMessage: a = !1, extraProposals: o = [], ratchetTreeExtension: s = !1, authenticatedData: c = /* @__PURE__ */ new Uint8Array(), groupInfoExtensions: l = [] } = t ?? {};
+	zm(n);
+	let u = a ? "mls_public_message" : "mls_private_message", d = kh(n, o), f = await th(n, d, Y(n.privatePath.leafIndex), r, !0, i);
+	if (f.additionalResult.kind === "externalCommit") throw new ei("Cannot create externalCommit as a member");
+	let p = f.additionalResult.kind === "reinit" ? f.additionalResult.reinit : void 0, m = f.additionalResult.kind === "memberCommit" ? f.additionalResult.addedLeafNodes.map(([e]) => X(e)) : [], [h, g, ee, te] = f.needsUpdatePath ? await Tf(f.tree, Y(n.privatePath.leafIndex), n.groupContext, n.signaturePrivateKey, i, m) : [
 		f.tree,
 		void 0,
 		[],
@@ -8371,23 +8411,23 @@ async function Eh(e, t) {
 	], _ = f.additionalResult.kind === "memberCommit" && f.additionalResult.extensions.length > 0 ? f.additionalResult.extensions : n.groupContext.extensions, ne = {
 		...n.groupContext,
 		extensions: _
-	}, re = _m(te === void 0 ? n.privatePath : vm(n.privatePath, await i.hpke.exportPrivateKey(te)), await ym(mm(ee), n.privatePath.leafIndex, i)), ie = ee.at(-1), ae = ie === void 0 ? g ? i.rng.randomBytes(i.kdf.size) : new Uint8Array(i.kdf.size) : await hm(h, J(ie.nodeIndex), ie.secret, i.kdf), { signature: oe, framedContent: se } = await _p(n.groupContext, u, {
+	}, re = ym(te === void 0 ? n.privatePath : bm(n.privatePath, await i.hpke.exportPrivateKey(te)), await xm(gm(ee), n.privatePath.leafIndex, i)), ie = ee.at(-1), ae = ie === void 0 ? g ? i.rng.randomBytes(i.kdf.size) : new Uint8Array(i.kdf.size) : await _m(h, J(ie.nodeIndex), ie.secret, i.kdf), { signature: oe, framedContent: se } = await yp(n.groupContext, u, {
 		proposals: d,
 		path: g
 	}, {
 		senderType: "member",
 		leafIndex: n.privatePath.leafIndex
-	}, c, n.signaturePrivateKey, i.signature), ce = await th(ne, u, se, oe, await sf(h, i.hash), n.confirmationTag, i.hash), le = await Fp(n.keySchedule.initSecret, ae, ce, f.pskSecret, i.kdf), ue = await hp(le.keySchedule.confirmationKey, ce.confirmedTranscriptHash, i.hash), [de, fe, pe] = await Mh(a, n, c, se, {
+	}, c, n.signaturePrivateKey, i.signature), ce = await rh(ne, u, se, oe, await lf(h, i.hash), n.confirmationTag, i.hash), le = await Lp(n.keySchedule.initSecret, ae, ce, f.pskSecret, i.kdf), ue = await _p(le.keySchedule.confirmationKey, ce.confirmedTranscriptHash, i.hash), [de, fe, pe] = await Ph(a, n, c, se, {
 		contentType: se.contentType,
 		signature: oe,
 		confirmationTag: ue
-	}, i), me = await Oh(s, ce, ue, n, h, i, le, f, ee, l), he = f.selfRemoved ? { kind: "removedFromGroup" } : p === void 0 ? { kind: "active" } : {
+	}, i), me = await Ah(s, ce, ue, n, h, i, le, f, ee, l), he = f.selfRemoved ? { kind: "removedFromGroup" } : p === void 0 ? { kind: "active" } : {
 		kind: "suspendedPendingReinit",
 		reinit: p
-	}, [ge, _e] = ch(n), v = {
+	}, [ge, _e] = uh(n), v = {
 		groupContext: ce,
 		ratchetTree: h,
-		secretTree: await Up(Z(h.length), le.encryptionSecret, i.kdf),
+		secretTree: await Gp(Z(h.length), le.encryptionSecret, i.kdf),
 		keySchedule: le.keySchedule,
 		privatePath: re,
 		unappliedProposals: {},
@@ -8397,7 +8437,7 @@ async function Eh(e, t) {
 		groupActiveState: he,
 		clientConfig: n.clientConfig
 	};
-	return Br(ae), Br(le.encryptionSecret), Br(le.joinerSecret), {
+	return qr(ae), qr(le.encryptionSecret), qr(le.joinerSecret), {
 		newState: v,
 		welcome: me,
 		commit: de,
@@ -8408,54 +8448,54 @@ async function Eh(e, t) {
 		]
 	};
 }
-function Dh(e, t) {
+function kh(e, t) {
 	let n = Object.keys(e.unappliedProposals).map((e) => ({
 		proposalOrRefType: "reference",
-		reference: Rr(e)
+		reference: Gr(e)
 	})), r = t.map((e) => ({
 		proposalOrRefType: "proposal",
 		proposal: e
 	}));
 	return [...n, ...r];
 }
-async function Oh(e, t, n, r, i, a, o, s, c, l) {
-	let u = await um(e ? await jh(t, n, r, i, l, a) : await Ah(t, n, r, l, a), o.welcomeSecret, a), d = s.additionalResult.kind === "memberCommit" ? await Promise.all(s.additionalResult.addedLeafNodes.map(([e, t]) => kh(i, e, r, c, a, t, u, o, s))) : [];
+async function Ah(e, t, n, r, i, a, o, s, c, l) {
+	let u = await fm(e ? await Nh(t, n, r, i, l, a) : await Mh(t, n, r, l, a), o.welcomeSecret, a), d = s.additionalResult.kind === "memberCommit" ? await Promise.all(s.additionalResult.addedLeafNodes.map(([e, t]) => jh(i, e, r, c, a, t, u, o, s))) : [];
 	return d.length > 0 ? {
 		cipherSuite: t.cipherSuite,
 		secrets: d,
 		encryptedGroupInfo: u
 	} : void 0;
 }
-async function kh(e, t, n, r, i, a, o, s, c) {
-	let l = kf(e, t, Y(n.privatePath.leafIndex)), u = r.find((e) => e.nodeIndex === l), d = await fm(await i.hpke.importPublicKey(a.initKey), o, {
+async function jh(e, t, n, r, i, a, o, s, c) {
+	let l = jf(e, t, Y(n.privatePath.leafIndex)), u = r.find((e) => e.nodeIndex === l), d = await mm(await i.hpke.importPublicKey(a.initKey), o, {
 		joinerSecret: s.joinerSecret,
 		pathSecret: u?.secret,
 		psks: c.pskIds
 	}, i.hpke);
 	return {
-		newMember: await tu(a, i.hash),
+		newMember: await ru(a, i.hash),
 		encryptedGroupSecrets: {
 			kemOutput: d.enc,
 			ciphertext: d.ct
 		}
 	};
 }
-async function Ah(e, t, n, r, i) {
-	return Op({
+async function Mh(e, t, n, r, i) {
+	return Ap({
 		groupContext: e,
 		extensions: r,
 		confirmationTag: t,
 		signer: n.privatePath.leafIndex
 	}, n.signaturePrivateKey, i.signature);
 }
-async function jh(e, t, n, r, i, a) {
-	let o = R(zd)(r);
-	return await Ah(e, t, n, [...i, {
+async function Nh(e, t, n, r, i, a) {
+	let o = R(Vd)(r);
+	return await Mh(e, t, n, [...i, {
 		extensionType: "ratchet_tree",
 		extensionData: o
 	}], a);
 }
-async function Mh(e, t, n, r, i, a) {
+async function Ph(e, t, n, r, i, a) {
 	let o = {
 		wireformat: e ? "mls_public_message" : "mls_private_message",
 		content: r,
@@ -8465,13 +8505,13 @@ async function Mh(e, t, n, r, i, a) {
 		{
 			version: "mls10",
 			wireformat: "mls_public_message",
-			publicMessage: await wh(t.keySchedule.membershipKey, t.groupContext, o, a)
+			publicMessage: await Eh(t.keySchedule.membershipKey, t.groupContext, o, a)
 		},
 		t.secretTree,
 		[]
 	];
 	{
-		let e = await _h(t.keySchedule.senderDataSecret, n, t.groupContext, t.secretTree, {
+		let e = await yh(t.keySchedule.senderDataSecret, n, t.groupContext, t.secretTree, {
 			...r,
 			auth: i
 		}, t.privatePath.leafIndex, t.clientConfig.paddingConfig, a);
@@ -8486,67 +8526,67 @@ async function Mh(e, t, n, r, i, a) {
 		];
 	}
 }
-async function Nh(e, t, n, r, i, a, o) {
-	let { nodeIndex: s, resolution: c, updateNode: l } = Af(e, Y(t.leafIndex), n, i);
-	for (let [e, n] of Ph(c, a).entries()) if (t.privateKeys[n] !== void 0) {
+async function Fh(e, t, n, r, i, a, o) {
+	let { nodeIndex: s, resolution: c, updateNode: l } = Mf(e, Y(t.leafIndex), n, i);
+	for (let [e, n] of Ih(c, a).entries()) if (t.privateKeys[n] !== void 0) {
 		let i = await o.hpke.importPrivateKey(t.privateKeys[n]), a = l.encryptedPathSecret[e];
 		return {
 			nodeIndex: s,
-			pathSecret: await ld(i, "UpdatePathNode", R(ud)(r), a.kemOutput, a.ciphertext, o.hpke)
+			pathSecret: await dd(i, "UpdatePathNode", R(fd)(r), a.kemOutput, a.ciphertext, o.hpke)
 		};
 	}
 	throw new k("No overlap between provided private keys and update path");
 }
-function Ph(e, t) {
+function Ih(e, t) {
 	let n = new Set(t);
 	return e.filter((e) => !n.has(e));
 }
 // node_modules/ts-mls/dist/src/message.js
-var Fh = B([Lf, bh], (e) => [e.wireformat, e.publicMessage]), Ih = B([Lf, om], (e) => [e.wireformat, e.welcome]), Lh = B([Lf, uh], (e) => [e.wireformat, e.privateMessage]), Rh = B([Lf, Tp], (e) => [e.wireformat, e.groupInfo]), zh = B([Lf, Zl], (e) => [e.wireformat, e.keyPackage]), Bh = (e) => {
+var Lh = B([zf, Sh], (e) => [e.wireformat, e.publicMessage]), Rh = B([zf, cm], (e) => [e.wireformat, e.welcome]), zh = B([zf, fh], (e) => [e.wireformat, e.privateMessage]), Bh = B([zf, Dp], (e) => [e.wireformat, e.groupInfo]), Vh = B([zf, $l], (e) => [e.wireformat, e.keyPackage]), Hh = (e) => {
 	switch (e.wireformat) {
-		case "mls_public_message": return Fh(e);
-		case "mls_welcome": return Ih(e);
-		case "mls_private_message": return Lh(e);
-		case "mls_group_info": return Rh(e);
-		case "mls_key_package": return zh(e);
+		case "mls_public_message": return Lh(e);
+		case "mls_welcome": return Rh(e);
+		case "mls_private_message": return zh(e);
+		case "mls_group_info": return Bh(e);
+		case "mls_key_package": return Vh(e);
 	}
-}, Vh = L(Rf, (e) => {
+}, Uh = L(Bf, (e) => {
 	switch (e) {
-		case "mls_public_message": return P(xh, (t) => ({
+		case "mls_public_message": return P(Ch, (t) => ({
 			wireformat: e,
 			publicMessage: t
 		}));
-		case "mls_welcome": return P(sm, (t) => ({
+		case "mls_welcome": return P(lm, (t) => ({
 			wireformat: e,
 			welcome: t
 		}));
-		case "mls_private_message": return P(dh, (t) => ({
+		case "mls_private_message": return P(ph, (t) => ({
 			wireformat: e,
 			privateMessage: t
 		}));
-		case "mls_group_info": return P(Ep, (t) => ({
+		case "mls_group_info": return P(Op, (t) => ({
 			wireformat: e,
 			groupInfo: t
 		}));
-		case "mls_key_package": return P(Ql, (t) => ({
+		case "mls_key_package": return P(eu, (t) => ({
 			wireformat: e,
 			keyPackage: t
 		}));
 	}
-}), Hh = R(B([rl, Bh], (e) => [e.version, e])), Uh = F([il, Vh], (e, t) => ({
+}), Wh = R(B([al, Hh], (e) => [e.version, e])), Gh = F([ol, Uh], (e, t) => ({
 	...t,
 	version: e
-})), Wh = () => "accept";
+})), Kh = () => "accept";
 // node_modules/ts-mls/dist/src/processMessages.js
-async function Gh(e, t, n, r, i = Wh) {
+async function qh(e, t, n, r, i = Kh) {
 	if (t.content.epoch < e.groupContext.epoch) throw new O("Cannot process message, epoch too old");
-	let a = await Th(e.keySchedule.membershipKey, e.groupContext, e.ratchetTree, t, r);
+	let a = await Dh(e.keySchedule.membershipKey, e.groupContext, e.ratchetTree, t, r);
 	if (a.content.contentType === "proposal") {
 		let t = i({
 			kind: "proposal",
 			proposal: {
 				proposal: a.content.proposal,
-				senderLeafIndex: Wf(a.content.sender)
+				senderLeafIndex: Kf(a.content.sender)
 			}
 		});
 		return t === "reject" ? {
@@ -8554,16 +8594,16 @@ async function Gh(e, t, n, r, i = Wh) {
 			actionTaken: t,
 			consumed: []
 		} : {
-			newState: await sh(e, a, a.content.proposal, r.hash),
+			newState: await lh(e, a, a.content.proposal, r.hash),
 			actionTaken: t,
 			consumed: []
 		};
 	}
-	return Kh(e, a, "mls_public_message", n, i, r);
+	return Jh(e, a, "mls_public_message", n, i, r);
 }
-async function Kh(e, t, n, r, i, a) {
+async function Jh(e, t, n, r, i, a) {
 	if (t.content.epoch !== e.groupContext.epoch) throw new O("Could not validate epoch");
-	let o = t.content.sender.senderType === "member" ? Y(t.content.sender.leafIndex) : void 0, s = await $m(e, t.content.commit.proposals, o, r, !1, a), c = i({
+	let o = t.content.sender.senderType === "member" ? Y(t.content.sender.leafIndex) : void 0, s = await th(e, t.content.commit.proposals, o, r, !1, a), c = i({
 		kind: "commit",
 		senderLeafIndex: o,
 		proposals: s.allProposals
@@ -8576,7 +8616,7 @@ async function Kh(e, t, n, r, i, a) {
 	if (t.content.commit.path !== void 0) {
 		let n = o ?? (s.additionalResult.kind === "externalCommit" ? s.additionalResult.newMemberLeafIndex : void 0);
 		if (n === void 0) throw new O("Cannot verify commit leaf node because no commiter leaf index found");
-		Gm(await Wm(t.content.commit.path.leafNode, n, e.groupContext, e.clientConfig.authService, a.signature)), Gm(await Jm(s.tree, t.content.commit.path.leafNode, n));
+		qm(await Km(t.content.commit.path.leafNode, n, e.groupContext, e.clientConfig.authService, a.signature)), qm(await Xm(s.tree, t.content.commit.path.leafNode, n));
 	}
 	if (s.needsUpdatePath && t.content.commit.path === void 0) throw new O("Update path is required");
 	if (s.selfRemoved) return {
@@ -8592,15 +8632,15 @@ async function Kh(e, t, n, r, i, a) {
 	let l = s.additionalResult.kind === "memberCommit" && s.additionalResult.extensions.length > 0 ? {
 		...e.groupContext,
 		extensions: s.additionalResult.extensions
-	} : e.groupContext, [u, d, f] = await qh(t.content.commit.path, t.content.sender, s.tree, a, e, l, s.additionalResult.kind === "memberCommit" ? s.additionalResult.addedLeafNodes.map((e) => X(Y(e[0]))) : [Vd(s.tree) ?? J(s.tree.length + 1)], a.kdf), p = await sf(f, a.hash);
+	} : e.groupContext, [u, d, f] = await Yh(t.content.commit.path, t.content.sender, s.tree, a, e, l, s.additionalResult.kind === "memberCommit" ? s.additionalResult.addedLeafNodes.map((e) => X(Y(e[0]))) : [Ud(s.tree) ?? J(s.tree.length + 1)], a.kdf), p = await lf(f, a.hash);
 	if (t.auth.contentType !== "commit") throw new O("Received content as commit, but not auth");
-	let m = await th(l, n, t.content, t.auth.signature, p, e.confirmationTag, a.hash), h = s.additionalResult.kind === "externalCommit" ? s.additionalResult.externalInitSecret : e.keySchedule.initSecret, g = await Fp(h, d, m, s.pskSecret, a.kdf);
-	if (!await gp(g.keySchedule.confirmationKey, t.auth.confirmationTag, m.confirmedTranscriptHash, a.hash)) throw new Jr("Could not verify confirmation tag");
-	let ee = await Up(Z(f.length), g.encryptionSecret, a.kdf), te = s.additionalResult.kind === "reinit" ? s.additionalResult.reinit : void 0, _ = s.selfRemoved ? { kind: "removedFromGroup" } : te === void 0 ? { kind: "active" } : {
+	let m = await rh(l, n, t.content, t.auth.signature, p, e.confirmationTag, a.hash), h = s.additionalResult.kind === "externalCommit" ? s.additionalResult.externalInitSecret : e.keySchedule.initSecret, g = await Lp(h, d, m, s.pskSecret, a.kdf);
+	if (!await vp(g.keySchedule.confirmationKey, t.auth.confirmationTag, m.confirmedTranscriptHash, a.hash)) throw new ti("Could not verify confirmation tag");
+	let ee = await Gp(Z(f.length), g.encryptionSecret, a.kdf), te = s.additionalResult.kind === "reinit" ? s.additionalResult.reinit : void 0, _ = s.selfRemoved ? { kind: "removedFromGroup" } : te === void 0 ? { kind: "active" } : {
 		kind: "suspendedPendingReinit",
 		reinit: te
-	}, [ne, re] = ch(e);
-	Br(d), Br(g.joinerSecret), Br(g.encryptionSecret);
+	}, [ne, re] = uh(e);
+	qr(d), qr(g.joinerSecret), qr(g.encryptionSecret);
 	let ie = [...re, h];
 	return {
 		newState: {
@@ -8619,16 +8659,16 @@ async function Kh(e, t, n, r, i, a) {
 		consumed: ie
 	};
 }
-async function qh(e, t, n, r, i, a, o, s) {
+async function Yh(e, t, n, r, i, a, o, s) {
 	if (e === void 0) return [
 		i.privatePath,
 		new Uint8Array(s.size),
 		n
 	];
 	if (t.senderType === "member") {
-		let s = await Of(n, Y(t.leafIndex), e, r.hash), [c, l] = await Jh(s, i, Y(t.leafIndex), {
+		let s = await Af(n, Y(t.leafIndex), e, r.hash), [c, l] = await Xh(s, i, Y(t.leafIndex), {
 			...a,
-			treeHash: await sf(s, r.hash),
+			treeHash: await lf(s, r.hash),
 			epoch: a.epoch + 1n
 		}, e, o, r);
 		return [
@@ -8638,9 +8678,9 @@ async function qh(e, t, n, r, i, a, o, s) {
 		];
 	}
 	{
-		let [t, s] = Wd(n, e.leafNode), c = Sd(s), l = await Of(t, c, e, r.hash, !0), [u, d] = await Jh(l, i, c, {
+		let [t, s] = Kd(n, e.leafNode), c = wd(s), l = await Af(t, c, e, r.hash, !0), [u, d] = await Xh(l, i, c, {
 			...a,
-			treeHash: await sf(l, r.hash),
+			treeHash: await lf(l, r.hash),
 			epoch: a.epoch + 1n
 		}, e, o, r);
 		return [
@@ -8650,37 +8690,37 @@ async function qh(e, t, n, r, i, a, o, s) {
 		];
 	}
 }
-async function Jh(e, t, n, r, i, a, o) {
-	let s = await Nh(e, t.privatePath, n, r, i, a, o), c = await gm(e, J(s.nodeIndex), s.pathSecret, o.kdf), l = _m(t.privatePath, await ym(c, t.privatePath.leafIndex, o)), u = c[Td(Z(e.length))];
+async function Xh(e, t, n, r, i, a, o) {
+	let s = await Fh(e, t.privatePath, n, r, i, a, o), c = await vm(e, J(s.nodeIndex), s.pathSecret, o.kdf), l = ym(t.privatePath, await xm(c, t.privatePath.leafIndex, o)), u = c[Dd(Z(e.length))];
 	if (u === void 0) throw new k("Could not find secret for root");
 	return [l, await q(u, "path", o.kdf)];
 }
 // src/lib/e2ee/tsmls.ts
-var Yh = (e) => new Uint8Array(Hh(e));
-function Xh(e, t) {
-	let [n, r] = Uh(e, 0) ?? [];
+var Zh = (e) => new Uint8Array(Wh(e));
+function Qh(e, t) {
+	let [n, r] = Gh(e, 0) ?? [];
 	if (n?.wireformat !== t || r !== e.length) throw Error(`mls: malformed ${t}`);
 	return n;
 }
-function Zh({ credential: e, capabilities: t, signaturePublicKey: n }) {
+function $h({ credential: e, capabilities: t, signaturePublicKey: n }) {
 	if (e.credentialType !== "basic" || !t.credentials.includes("basic")) throw Error("mls: the credential is not basic");
 	return {
 		credential: e.identity,
 		signatureKey: n
 	};
 }
-function Qh(e) {
-	e instanceof Uint8Array ? e.fill(0) : typeof e == "object" && e && Object.values(e).forEach(Qh);
+function eg(e) {
+	e instanceof Uint8Array ? e.fill(0) : typeof e == "object" && e && Object.values(e).forEach(eg);
 }
-var $h = (e) => (e?.nodeType === "leaf" ? e.leaf : e?.parent)?.hpkePublicKey;
-async function eg(e, t, n, r = null) {
+var tg = (e) => (e?.nodeType === "leaf" ? e.leaf : e?.parent)?.hpkePublicKey;
+async function ng(e, t, n, r = null) {
 	let i = Object.entries(e.privatePath.privateKeys), a = Object.fromEntries(i.filter(([t]) => e.ratchetTree[Number(t)]).map(([e, t]) => [e, t.slice()])), o = i.filter(([, e]) => !n.includes(e));
 	try {
 		for (let [n, r] of o) {
-			let i = $h(e.ratchetTree[Number(n)]);
-			if (i && !x(await ii(t, r), i)) throw Error("mls: a path secret does not match the public key of its node");
+			let i = tg(e.ratchetTree[Number(n)]);
+			if (i && !x(await di(t, r), i)) throw Error("mls: a path secret does not match the public key of its node");
 		}
-		return new tg({
+		return new rg({
 			...e,
 			privatePath: {
 				...e.privatePath,
@@ -8689,16 +8729,16 @@ async function eg(e, t, n, r = null) {
 			historicalReceiverData: /* @__PURE__ */ new Map()
 		}, t, r);
 	} catch (t) {
-		throw Qh([
+		throw eg([
 			e.keySchedule,
 			e.secretTree,
 			a
 		]), t;
 	} finally {
-		Qh(o);
+		eg(o);
 	}
 }
-var tg = class {
+var rg = class {
 	groupId;
 	epoch;
 	ownLeaf;
@@ -8710,14 +8750,14 @@ var tg = class {
 	constructor(e, t, n) {
 		this.state = e, this.suite = t, this.committer = n, this.groupId = e.groupContext.groupId, this.epoch = Number(e.groupContext.epoch), this.ownLeaf = e.privatePath.leafIndex, this.leaves = e.ratchetTree.flatMap((e, t) => e?.nodeType === "leaf" ? [{
 			index: t / 2,
-			...Zh(e.leaf)
+			...$h(e.leaf)
 		}] : []);
 		let r = e.ratchetTree.flatMap((e) => e ? [ye((e.nodeType === "leaf" ? e.leaf : e.parent).hpkePublicKey)] : []);
 		if (new Set(r).size < r.length) throw Error("mls: two nodes have one encryption key");
 		this.authenticator = e.keySchedule.epochAuthenticator.slice();
 	}
 	async exportSecret(e, t, n) {
-		return await Mp(this.state.keySchedule.exporterSecret, e, t, n, this.suite);
+		return await Pp(this.state.keySchedule.exporterSecret, e, t, n, this.suite);
 	}
 	sign(e) {
 		return this.suite.signature.sign(this.state.signaturePrivateKey, e);
@@ -8728,8 +8768,8 @@ var tg = class {
 			remove: { removed: e }
 		})), ...t.map((e) => ({
 			proposalType: "add",
-			add: { keyPackage: Xh(e, "mls_key_package").keyPackage }
-		}))], { commit: r, welcome: i, newState: a } = await Eh({
+			add: { keyPackage: Qh(e, "mls_key_package").keyPackage }
+		}))], { commit: r, welcome: i, newState: a } = await Oh({
 			state: this.state,
 			cipherSuite: this.suite
 		}, {
@@ -8738,28 +8778,28 @@ var tg = class {
 			ratchetTreeExtension: !0
 		});
 		return {
-			commit: Yh(r),
-			welcome: i ? Yh({
+			commit: Zh(r),
+			welcome: i ? Zh({
 				version: "mls10",
 				wireformat: "mls_welcome",
 				welcome: i
 			}) : null,
-			next: await eg(a, this.suite, this.privateKeys)
+			next: await ng(a, this.suite, this.privateKeys)
 		};
 	}
 	async process(e) {
-		let { publicMessage: t } = Xh(e, "mls_public_message"), { content: n } = t;
+		let { publicMessage: t } = Qh(e, "mls_public_message"), { content: n } = t;
 		if (n.contentType !== "commit" || n.sender.senderType !== "member") throw Error("mls: not a commit of a member");
 		if (Number(n.epoch) !== this.epoch || !x(n.groupId, this.groupId)) throw Error("mls: the commit is for another epoch");
 		if (!n.commit.proposals.every((e) => e.proposalOrRefType === "proposal" && ["add", "remove"].includes(String(e.proposal.proposalType)))) throw Error("mls: the commit has a proposal other than Add and Remove");
-		let { newState: r } = await Gh(this.state, t, Cm, this.suite);
+		let { newState: r } = await qh(this.state, t, Tm, this.suite);
 		if (r.groupActiveState.kind !== "active") throw Error("mls: the commit removes this member");
-		let { leafIndex: i } = n.sender, a = await eg(r, this.suite, this.privateKeys, i), [o, s] = [this, a].map((e) => e.leaves.find((e) => e.index === i));
+		let { leafIndex: i } = n.sender, a = await ng(r, this.suite, this.privateKeys, i), [o, s] = [this, a].map((e) => e.leaves.find((e) => e.index === i));
 		if (!o || !s || !x(o.credential, s.credential) || !x(o.signatureKey, s.signatureKey)) throw a.erase(), Error("mls: the committer changes its identity");
 		return a;
 	}
 	erase() {
-		Qh([
+		eg([
 			this.state.keySchedule,
 			this.state.secretTree,
 			this.privateKeys
@@ -8769,59 +8809,59 @@ var tg = class {
 		return Object.values(this.state.privatePath.privateKeys);
 	}
 };
-async function ng(e, t) {
-	if (e.cipherSuite !== "MLS_128_DHKEMX25519_AES128GCM_SHA256_Ed25519" || !await eu(e, t.signature)) throw Error("mls: invalid KeyPackage");
+async function ig(e, t) {
+	if (e.cipherSuite !== "MLS_128_DHKEMX25519_AES128GCM_SHA256_Ed25519" || !await nu(e, t.signature)) throw Error("mls: invalid KeyPackage");
 	let n = /* @__PURE__ */ new Uint8Array();
-	return await t.hpke.seal(await t.hpke.importPublicKey(e.leafNode.hpkePublicKey), n, n), Zh(e.leafNode);
+	return await t.hpke.seal(await t.hpke.importPublicKey(e.leafNode.hpkePublicKey), n, n), $h(e.leafNode);
 }
-async function rg(e, t, n) {
-	let { publicPackage: r, privatePackage: i } = await nu({
+async function ag(e, t, n) {
+	let { publicPackage: r, privatePackage: i } = await iu({
 		credentialType: "basic",
 		identity: await n(t.publicKey)
 	}, {
 		versions: ["mls10"],
-		ciphersuites: [Qr],
+		ciphersuites: [ai],
 		extensions: [],
 		proposals: [],
 		credentials: ["basic"]
-	}, Sl, [], t, e), a = [i.initPrivateKey, i.hpkePrivateKey];
+	}, wl, [], t, e), a = [i.initPrivateKey, i.hpkePrivateKey];
 	return {
-		keyPackage: Yh({
+		keyPackage: Zh({
 			version: "mls10",
 			wireformat: "mls_key_package",
 			keyPackage: r
 		}),
-		createGroup: async (t) => eg(await ih(t, r, i, [], e), e, a),
-		join: async (t) => eg(await nh(Xh(t, "mls_welcome").welcome, r, i, Cm, e), e, a),
-		erase: () => Qh(a),
-		renew: () => rg(e, t, n)
+		createGroup: async (t) => ng(await oh(t, r, i, [], e), e, a),
+		join: async (t) => ng(await ih(Qh(t, "mls_welcome").welcome, r, i, Tm, e), e, a),
+		erase: () => eg(a),
+		renew: () => ag(e, t, n)
 	};
 }
-async function ig() {
-	let e = await ri();
+async function og() {
+	let e = await ui();
 	return {
-		newApplicant: async (t) => rg(e, await e.signature.keygen(), t),
-		inspect: async (t) => ng(Xh(t, "mls_key_package").keyPackage, e)
+		newApplicant: async (t) => ag(e, await e.signature.keygen(), t),
+		inspect: async (t) => ig(Qh(t, "mls_key_package").keyPackage, e)
 	};
 }
 // src/lib/e2ee/support.ts
-var ag;
-function og() {
-	return ag ??= sg().catch((e) => (_("e2ee unsupported", String(e)), ag = void 0, null)), ag;
+var sg;
+function cg() {
+	return sg ??= lg().catch((e) => (_("e2ee unsupported", String(e)), sg = void 0, null)), sg;
 }
-async function sg() {
+async function lg() {
 	let [e, t] = await Promise.all([(async () => {
-		let e = await ig();
+		let e = await og();
 		return await e.inspect((await e.newApplicant(async () => v("self-test"))).keyPackage), e;
-	})(), sc()]);
+	})(), lc()]);
 	if (!t) throw Error("no encoded transforms");
 	return {
 		mls: e,
-		createFrames: oc
+		createFrames: cc
 	};
 }
 // src/lib/e2ee/withholding.ts
-function cg(e, t) {
+function ug(e, t) {
 	let n = !1, r, i = () => {
 		let o = e.get().consent.pending.length > 0;
 		o !== n && (n = o, t("withhold", { withheld: o }).catch((e) => {
@@ -8834,12 +8874,12 @@ function cg(e, t) {
 	};
 }
 // src/lib/filekey.ts
-var lg = (e) => `recording file key ${e}`, ug = 200, dg = 6, fg = 2e4, pg = [
+var dg = (e) => `recording file key ${e}`, fg = 200, pg = 6, mg = 2e4, hg = [
 	150,
 	300,
 	1500,
 	3500
-], mg = 6e3, hg = class {
+], gg = 6e3, _g = class {
 	seen = !1;
 	intervalMs = 0;
 	hooks;
@@ -8855,20 +8895,20 @@ var lg = (e) => `recording file key ${e}`, ug = 200, dg = 6, fg = 2e4, pg = [
 		this.openMs = Math.min(Math.max(0, e), this.openMs);
 	}
 	getOpenTimeout(e) {
-		return Math.min((pg[e] ?? Infinity) + 2 * this.openMs, mg);
+		return Math.min((hg[e] ?? Infinity) + 2 * this.openMs, gg);
 	}
 	restart(e) {
-		this.stop(), this.intervalMs <= 0 || (this.seen = !0, this.doublings > 0 && Date.now() - this.changedAt > fg && this.adjustTolerance(-1), this.timer = setTimeout(() => {
+		this.stop(), this.intervalMs <= 0 || (this.seen = !0, this.doublings > 0 && Date.now() - this.changedAt > mg && this.adjustTolerance(-1), this.timer = setTimeout(() => {
 			this.timer = setTimeout(() => {
 				_("keepalive overdue"), this.adjustTolerance(1), this.openSpare(0);
-			}, ug * 2 ** this.doublings - ug / 2 + e);
-		}, this.intervalMs + ug / 2));
+			}, fg * 2 ** this.doublings - fg / 2 + e);
+		}, this.intervalMs + fg / 2));
 	}
 	stop() {
 		clearTimeout(this.timer), this.spare?.close(1e3), this.spare = null;
 	}
 	adjustTolerance(e) {
-		this.doublings = Math.min(this.doublings + e, dg), this.changedAt = Date.now();
+		this.doublings = Math.min(this.doublings + e, pg), this.changedAt = Date.now();
 	}
 	openSpare(e) {
 		this.stop();
@@ -8877,36 +8917,36 @@ var lg = (e) => `recording file key ${e}`, ug = 200, dg = 6, fg = 2e4, pg = [
 			this.spare === t && (this.spare = null, this.stop(), this.hooks.replace(t));
 		});
 	}
-}, gg = /* @__PURE__ */ new Map([
-	[Ds.takenOver, "replaced"],
-	[Ds.violation, "refused"],
-	[Ds.removed, "removed"],
-	[Ds.expired, "expired"],
-	[Ds.goingAway, "expired"]
-]), _g = [Ts, "sotto.keepalive"], vg = 6e3, yg = [1500, 3500], bg = 3e3, xg = 2e3, Sg = 2e3, Cg = 1e3, wg = [0, 100], Tg = 5e3, Eg = 64, Dg = [
+}, vg = /* @__PURE__ */ new Map([
+	[js.takenOver, "replaced"],
+	[js.violation, "refused"],
+	[js.removed, "removed"],
+	[js.expired, "expired"],
+	[js.goingAway, "expired"]
+]), yg = [ks, "sotto.keepalive"], bg = 6e3, xg = [1500, 3500], Sg = 3e3, Cg = 2e3, wg = 2e3, Tg = 1e3, Eg = [0, 100], Dg = 5e3, Og = 64, kg = [
 	300,
 	1e3,
 	2e3,
 	4e3
-], Og = /* @__PURE__ */ new Set([
+], Ag = /* @__PURE__ */ new Set([
 	"network",
 	"internal",
 	"rate_limited",
 	"too_many",
 	"unavailable"
-]), kg = [1012, Ds.moved];
-function Ag(e, t) {
-	let n = Dg[Math.min(e, Dg.length - 1)] ?? 0;
+]), jg = [1012, js.moved];
+function Mg(e, t) {
+	let n = kg[Math.min(e, kg.length - 1)] ?? 0;
 	return Math.round(n * (.8 + .4 * t()));
 }
-function jg(e, t) {
-	let n = wg[e];
-	return n === void 0 ? Ag(e - wg.length, t) : Math.round(n * (.5 + t()));
+function Ng(e, t) {
+	let n = Eg[e];
+	return n === void 0 ? Mg(e - Eg.length, t) : Math.round(n * (.5 + t()));
 }
-function Mg(e) {
-	return e.retryAfterMs > 0 || Og.has(e.code);
+function Pg(e) {
+	return e.retryAfterMs > 0 || Ag.has(e.code);
 }
-var Ng = class {
+var Fg = class {
 	url;
 	handler;
 	random;
@@ -8930,8 +8970,8 @@ var Ng = class {
 	retryTimer;
 	attemptTimer;
 	heartbeatTimer;
-	keepalive = new hg({
-		open: () => new WebSocket(this.url, _g),
+	keepalive = new _g({
+		open: () => new WebSocket(this.url, yg),
 		replace: (e) => this.dropped(0, e)
 	});
 	constructor(e, t, n = Math.random) {
@@ -8962,7 +9002,7 @@ var Ng = class {
 			};
 			this.pending.set(a, o), this.connect({
 				opened: () => this.send(a, o),
-				failed: (e) => r(new i("network", "", kg.includes(e) ? 100 : 0))
+				failed: (e) => r(new i("network", "", jg.includes(e) ? 100 : 0))
 			});
 		});
 	}
@@ -8972,7 +9012,7 @@ var Ng = class {
 				r(new i("session_gone"));
 				return;
 			}
-			if (this.pending.size >= Eg) {
+			if (this.pending.size >= Og) {
 				r(new i("rate_limited"));
 				return;
 			}
@@ -8989,7 +9029,7 @@ var Ng = class {
 	}
 	nudge() {
 		if (this.awaitingTurn) return this.hurry();
-		this.state === "resuming" ? (clearTimeout(this.retryTimer), this.resume()) : this.probe(bg);
+		this.state === "resuming" ? (clearTimeout(this.retryTimer), this.resume()) : this.probe(Sg);
 	}
 	probe(e) {
 		this.ping(Math.min(e * 2 ** this.failedProbes, this.heartbeatMs));
@@ -9016,7 +9056,7 @@ var Ng = class {
 		t || this.detach(1e3);
 		let n;
 		try {
-			n = t ?? new WebSocket(this.url, _g);
+			n = t ?? new WebSocket(this.url, yg);
 		} catch {
 			e.failed(0);
 			return;
@@ -9029,11 +9069,11 @@ var Ng = class {
 				this.timeouts++, r("timeout", 0);
 			}, e);
 		}, a = () => {
-			i(vg), e.opened(n);
+			i(bg), e.opened(n);
 		};
 		if (n.onmessage = (e) => {
 			let t = this.receive(String(e.data));
-			t === "" ? this.socket === n && this.state === "open" && this.keepalive.restart(Math.min(this.spreadMs, Tg) * this.random()) : r(t, 0);
+			t === "" ? this.socket === n && this.state === "open" && this.keepalive.restart(Math.min(this.spreadMs, Dg) * this.random()) : r(t, 0);
 		}, n.onclose = (e) => r("closed", e.code), t) return a();
 		let o = Date.now();
 		n.onopen = () => {
@@ -9041,7 +9081,7 @@ var Ng = class {
 		}, i(this.getOpenTimeout());
 	}
 	getOpenTimeout() {
-		return this.state === "resuming" ? this.keepalive.seen ? this.keepalive.getOpenTimeout(this.timeouts) : yg[this.timeouts] ?? vg : vg;
+		return this.state === "resuming" ? this.keepalive.seen ? this.keepalive.getOpenTimeout(this.timeouts) : xg[this.timeouts] ?? bg : bg;
 	}
 	closeReplaced() {
 		this.replaced?.close(1e3), this.replaced = null;
@@ -9059,11 +9099,11 @@ var Ng = class {
 	}
 	dropped(e, t) {
 		this.detach(1e3, !!t);
-		let n = gg.get(e);
+		let n = vg.get(e);
 		if (n) return this.end(n);
-		if (this.state = "resuming", this.droppedAt = Date.now(), this.timeouts = 0, this.droppedAt - this.resumedAt > Cg && (this.attempt = 0), t) return this.handler.status("resuming"), this.resume(t);
+		if (this.state = "resuming", this.droppedAt = Date.now(), this.timeouts = 0, this.droppedAt - this.resumedAt > Tg && (this.attempt = 0), t) return this.handler.status("resuming"), this.resume(t);
 		if (this.awaitingTurn = !0, this.spreadMs <= 0 || this.pending.size > 0) return this.hurry();
-		this.retryTimer = setTimeout(() => this.hurry(), Math.min(this.spreadMs, Tg) * (1 + 7 * this.random()) / 8);
+		this.retryTimer = setTimeout(() => this.hurry(), Math.min(this.spreadMs, Dg) * (1 + 7 * this.random()) / 8);
 	}
 	hurry() {
 		this.awaitingTurn && this.state === "resuming" && (this.awaitingTurn = !1, this.handler.status("resuming"), this.retryLater());
@@ -9071,7 +9111,7 @@ var Ng = class {
 	retryLater(e = 0) {
 		let t = this.seat;
 		if (!t || this.state !== "resuming") return;
-		let n = Math.max(e, jg(this.attempt++, this.random));
+		let n = Math.max(e, Ng(this.attempt++, this.random));
 		if (Date.now() + n - this.droppedAt > t.resumeWindowMs) return this.end("expired");
 		clearTimeout(this.retryTimer), n === 0 ? this.resume() : this.retryTimer = setTimeout(() => this.resume(), n);
 	}
@@ -9088,7 +9128,7 @@ var Ng = class {
 						this.handler.status("open");
 					},
 					reject: (e) => {
-						_("resume refused", e.code), this.detach(1e3), e.code === "unavailable" && e.retryAfterMs > 0 && e.retryAfterMs < 1e3 && (this.attempt = Math.min(this.attempt, wg.length)), Mg(e) ? this.retryLater(e.retryAfterMs) : this.end("expired");
+						_("resume refused", e.code), this.detach(1e3), e.code === "unavailable" && e.retryAfterMs > 0 && e.retryAfterMs < 1e3 && (this.attempt = Math.min(this.attempt, Eg.length)), Pg(e) ? this.retryLater(e.retryAfterMs) : this.end("expired");
 					}
 				}), e.send(JSON.stringify({
 					id: n,
@@ -9100,7 +9140,7 @@ var Ng = class {
 				}));
 			},
 			failed: (e) => {
-				let t = gg.get(e);
+				let t = vg.get(e);
 				t ? this.end(t) : this.retryLater();
 			}
 		}, e);
@@ -9139,8 +9179,8 @@ var Ng = class {
 		if (this.overdueTimer !== void 0) return;
 		let e = [...this.pending].filter(([, e]) => e.body !== null).map(([e]) => e);
 		e.length !== 0 && (this.overdueTimer = setTimeout(() => {
-			this.overdueTimer = void 0, e.some((e) => this.pending.has(e)) && this.probe(Sg), this.watchRequests();
-		}, xg));
+			this.overdueTimer = void 0, e.some((e) => this.pending.has(e)) && this.probe(wg), this.watchRequests();
+		}, Cg));
 	}
 	ping(e) {
 		let t = this.socket;
@@ -9168,7 +9208,7 @@ var Ng = class {
 		};
 		i();
 	}
-}, Pg = 1e4, Fg = 4e3, Ig = 100, Lg = class {
+}, Ig = 1e4, Lg = 4e3, Rg = 100, zg = class {
 	url;
 	name;
 	hooks;
@@ -9210,7 +9250,7 @@ var Ng = class {
 			return this.again(a(e));
 		}
 		if (this.ended) return;
-		let t = new WebSocket(this.url, Ts);
+		let t = new WebSocket(this.url, ks);
 		this.socket = t, t.onopen = () => {
 			clearTimeout(this.openTimer), t.send(JSON.stringify({
 				id: 1,
@@ -9221,7 +9261,7 @@ var Ng = class {
 				resumeToken: this.resumeToken,
 				e2ee: this.hooks.e2ee
 			}));
-		}, t.onmessage = (e) => this.receive(JSON.parse(String(e.data))), t.onclose = () => this.again(new i("network")), this.openTimer = setTimeout(() => this.again(new i("network")), Fg), this.heard = !0, this.beat(t, 2);
+		}, t.onmessage = (e) => this.receive(JSON.parse(String(e.data))), t.onclose = () => this.again(new i("network")), this.openTimer = setTimeout(() => this.again(new i("network")), Lg), this.heard = !0, this.beat(t, 2);
 	}
 	beat(e, t) {
 		clearTimeout(this.timer), this.timer = setTimeout(() => {
@@ -9230,7 +9270,7 @@ var Ng = class {
 				id: t,
 				type: "ping"
 			})), this.beat(e, t + 1);
-		}, Pg);
+		}, Ig);
 	}
 	receive(e) {
 		if (this.heard = !0, e.type === "error") return this.again(new i(e.error.code, e.error.message, e.error.retryAfterMs));
@@ -9239,8 +9279,8 @@ var Ng = class {
 	again(e) {
 		if (!this.ended) {
 			if (this.drop(), e.code === "conflict") return this.end("");
-			if (!Mg(e) || this.tries >= Ig) return this.end(e);
-			this.timer = setTimeout(() => void this.knock(), Math.max(e.retryAfterMs, jg(this.tries++, Math.random)));
+			if (!Pg(e) || this.tries >= Rg) return this.end(e);
+			this.timer = setTimeout(() => void this.knock(), Math.max(e.retryAfterMs, Ng(this.tries++, Math.random)));
 		}
 	}
 	end(e) {
@@ -9251,21 +9291,21 @@ var Ng = class {
 		let e = this.socket;
 		this.socket = null, e && (e.onopen = e.onmessage = e.onclose = null, e.close(1e3));
 	}
-}, Rg = {
+}, Bg = {
 	width: 1280,
 	height: 720
-}, zg = [
+}, Vg = [
 	[518400, 3],
 	[129600, 2],
 	[0, 1]
 ];
-function Bg(e) {
+function Hg(e) {
 	return e <= 150 ? 8e4 : e <= 200 ? 13e4 : e <= 300 ? 35e4 : e <= 400 ? 5e5 : e <= 600 ? 1e6 : e <= 800 ? 17e5 : 25e5;
 }
-function Vg(e, t, n, r = t) {
-	let { width: i, height: a } = n.width > 0 && n.height > 0 ? n : Rg, o = Math.min(t, zg.find(([e]) => i * a >= e)[1]), s = Math.min(i, a);
+function Ug(e, t, n, r = t) {
+	let { width: i, height: a } = n.width > 0 && n.height > 0 ? n : Bg, o = Math.min(t, Vg.find(([e]) => i * a >= e)[1]), s = Math.min(i, a);
 	return Array.from({ length: t }, (t, n) => {
-		let i = 2 ** Math.max(0, o - 1 - n), a = Bg(s / i);
+		let i = 2 ** Math.max(0, o - 1 - n), a = Hg(s / i);
 		return {
 			active: n < Math.min(o, Math.max(r, 1)),
 			scaleResolutionDownBy: i,
@@ -9275,7 +9315,7 @@ function Vg(e, t, n, r = t) {
 	});
 }
 // src/lib/serveraddress.ts
-var Hg = 1e3, Ug = class {
+var Wg = 1e3, Gg = class {
 	pc;
 	moved;
 	stopped = new AbortController();
@@ -9304,7 +9344,7 @@ var Hg = 1e3, Ug = class {
 			let e = await this.pc.getStats().catch(() => null), t = /* @__PURE__ */ new Map();
 			e?.forEach((e, n) => t.set(n, e));
 			let n = [...t.values()].find((e) => e.type === "candidate-pair" && e.selected);
-			this.update(t.get(n?.remoteCandidateId ?? "")), await new Promise((e) => setTimeout(e, Hg));
+			this.update(t.get(n?.remoteCandidateId ?? "")), await new Promise((e) => setTimeout(e, Wg));
 		}
 	}
 	update(e) {
@@ -9312,7 +9352,7 @@ var Hg = 1e3, Ug = class {
 		let t = this.current;
 		this.current = `${e.address ?? ""}:${e.port ?? 0}`, t !== "" && t !== this.current && (_("server address changed", this.current), this.moved());
 	}
-}, Wg = class {
+}, Kg = class {
 	pc;
 	hooks;
 	stream = new MediaStream();
@@ -9329,8 +9369,8 @@ var Hg = 1e3, Ug = class {
 			iceServers: e,
 			bundlePolicy: "max-bundle",
 			rtcpMuxPolicy: "require",
-			...t.frames && ac
-		}), this.serverAddress = new Ug(this.pc, () => t.serverMoved()), this.pc.oniceconnectionstatechange = () => {
+			...t.frames && sc
+		}), this.serverAddress = new Gg(this.pc, () => t.serverMoved()), this.pc.oniceconnectionstatechange = () => {
 			this.pc.iceConnectionState === "connected" && this.serverAddress.start(), _("ice", this.pc.iceConnectionState), t.iceState(this.pc.iceConnectionState);
 		}, this.pc.ontrack = ({ receiver: e, transceiver: n }) => t.frames?.attachReceiver(e, n.mid ?? ""), this.pc.onconnectionstatechange = () => {
 			_("connection", this.pc.connectionState), this.pc.getReceivers()[0]?.transport?.state === "failed" && t.failed();
@@ -9401,7 +9441,7 @@ var Hg = 1e3, Ug = class {
 		if (!t || e === "microphone" || e === "screen-audio") return;
 		let n = t.getParameters(), r = n.encodings ?? [];
 		if (r.length === 0) return;
-		let { width: i = 0, height: a = 0 } = t.track?.getSettings() ?? {}, o = this.wanted.get(this.sections.get(e)?.track ?? ""), s = Vg(e, r.length, {
+		let { width: i = 0, height: a = 0 } = t.track?.getSettings() ?? {}, o = this.wanted.get(this.sections.get(e)?.track ?? ""), s = Ug(e, r.length, {
 			width: i,
 			height: a
 		}, o);
@@ -9418,7 +9458,7 @@ var Hg = 1e3, Ug = class {
 		let t = this.chain.then(e);
 		return this.chain = t.catch(() => void 0), Promise.race([t, this.ended]);
 	}
-}, Gg = 12e3, Kg = 5e3, qg = 6, Jg = class {
+}, qg = 12e3, Jg = 5e3, Yg = 6, Xg = class {
 	hooks;
 	connected = !1;
 	wasConnected = !1;
@@ -9432,7 +9472,7 @@ var Hg = 1e3, Ug = class {
 	ice(e) {
 		if (!this.stopped) switch (e) {
 			case "checking":
-				this.wasConnected || this.later(Gg);
+				this.wasConnected || this.later(qg);
 				break;
 			case "connected":
 			case "completed":
@@ -9456,25 +9496,25 @@ var Hg = 1e3, Ug = class {
 	}
 	ask() {
 		this.asking || this.stopped || (this.asking = !0, _("ask for ICE restart"), this.hooks.restart().catch(() => void 0).finally(() => {
-			this.asking = !1, this.connected || this.later(Kg);
+			this.asking = !1, this.connected || this.later(Jg);
 		}));
 	}
 	later(e) {
 		clearTimeout(this.timer), this.stopped || (this.timer = setTimeout(() => {
-			this.connected || this.stopped || (++this.asks > qg ? (this.stop(), this.hooks.rejoin()) : this.lost());
+			this.connected || this.stopped || (++this.asks > Yg ? (this.stop(), this.hooks.rejoin()) : this.lost());
 		}, e));
 	}
-}, Yg = {
+}, Zg = {
 	width: 0,
 	height: 0,
 	pinned: !1
-}, Xg = 200, Zg = 1e3, Qg = 16;
-function $g(e, t) {
+}, Qg = 200, $g = 1e3, e_ = 16;
+function t_(e, t) {
 	let n = /* @__PURE__ */ new Map();
-	for (let r of e.people) if (r.id !== e.me) for (let e of r.tracks) e.kind === "video" && n.set(e.id, t.get(e.source === "screen" ? `${r.id}/screen` : r.id) ?? Yg);
+	for (let r of e.people) if (r.id !== e.me) for (let e of r.tracks) e.kind === "video" && n.set(e.id, t.get(e.source === "screen" ? `${r.id}/screen` : r.id) ?? Zg);
 	return n;
 }
-var e_ = class {
+var n_ = class {
 	send;
 	wanted = /* @__PURE__ */ new Map();
 	told = /* @__PURE__ */ new Map();
@@ -9490,7 +9530,7 @@ var e_ = class {
 		let t = this.changes();
 		if (t.length === 0) return;
 		let n = t.some((e) => e.width > 0 && this.told.get(e.track)?.width === 0);
-		this.schedule(n ? this.sentAt + Xg - performance.now() : Xg);
+		this.schedule(n ? this.sentAt + Qg - performance.now() : Qg);
 	}
 	close() {
 		clearTimeout(this.timer), this.wanted = /* @__PURE__ */ new Map();
@@ -9498,7 +9538,7 @@ var e_ = class {
 	changes() {
 		let e = [];
 		for (let [t, n] of this.wanted) {
-			let r = t_(t, n), i = this.told.get(t);
+			let r = r_(t, n), i = this.told.get(t);
 			(i?.width !== r.width || i.height !== r.height || i.pinned !== r.pinned) && e.push(r);
 		}
 		return e;
@@ -9510,8 +9550,8 @@ var e_ = class {
 	flush() {
 		this.due = Infinity, this.sentAt = performance.now();
 		let e = this.changes();
-		for (let t = 0; t < e.length; t += Es.tracksPerRequest) {
-			let n = e.slice(t, t + Es.tracksPerRequest);
+		for (let t = 0; t < e.length; t += As.tracksPerRequest) {
+			let n = e.slice(t, t + As.tracksPerRequest);
 			for (let e of n) this.told.set(e.track, e);
 			this.send(n).catch((e) => this.failed(n, a(e)));
 		}
@@ -9519,12 +9559,12 @@ var e_ = class {
 	failed(e, t) {
 		if (_("view failed", t.code), t.code !== "session_gone") {
 			for (let t of e) this.told.get(t.track) === t && this.told.delete(t.track);
-			this.schedule(t.retryAfterMs || Zg);
+			this.schedule(t.retryAfterMs || $g);
 		}
 	}
 };
-function t_(e, { width: t, height: n, pinned: r }) {
-	let i = (e) => Math.min(Math.ceil(e / Qg) * Qg, Es.viewPixels), a = {
+function r_(e, { width: t, height: n, pinned: r }) {
+	let i = (e) => Math.min(Math.ceil(e / e_) * e_, As.viewPixels), a = {
 		track: e,
 		width: i(t),
 		height: i(n)
@@ -9532,7 +9572,7 @@ function t_(e, { width: t, height: n, pinned: r }) {
 	return r && (a.pinned = !0), a;
 }
 // src/lib/meeting/room.ts
-var n_ = {
+var i_ = {
 	came() {},
 	went() {},
 	mutedByHost() {},
@@ -9541,7 +9581,7 @@ var n_ = {
 	recordingOver() {},
 	raised() {},
 	role() {}
-}, r_ = 1, i_ = 4e3, a_ = 3e5, o_ = 3, s_ = /* @__PURE__ */ new Set([
+}, a_ = 1, o_ = 4e3, s_ = 3e5, c_ = 3, l_ = /* @__PURE__ */ new Set([
 	"bad_request",
 	"unsupported_version",
 	"unauthorized",
@@ -9555,12 +9595,13 @@ var n_ = {
 	"misdirected",
 	"e2ee_unsupported",
 	"e2ee_downgrade"
-]), c_ = 6, l_ = 1500, u_ = 500, d_ = (e) => new Promise((t) => setTimeout(t, e)), f_ = ({ code: e, retryAfterMs: t }) => t > 0 && t < 1e3 && e !== "rate_limited", p_ = ({ code: e, retryAfterMs: t }) => t >= 1e3 && [
+]), u_ = 6, d_ = 1500, f_ = 500, p_ = (e) => new Promise((t) => setTimeout(t, e)), m_ = ({ code: e, retryAfterMs: t }) => t > 0 && t < 1e3 && e !== "rate_limited", h_ = ({ code: e, retryAfterMs: t }) => t >= 1e3 && [
 	"unavailable",
 	"too_many",
 	"network"
-].includes(e), m_ = class {
+].includes(e), g_ = class {
 	sendConsent;
+	eventListeners = /* @__PURE__ */ new Set();
 	store;
 	publishing;
 	sinks;
@@ -9587,7 +9628,7 @@ var n_ = {
 	resumeGrace;
 	stay = 0;
 	constructor(e, t, n, r, i) {
-		this.store = e, this.publishing = t, this.sinks = n, this.entry = r, this.hooks = i, this.sendConsent = new ct(e, r.asksConsent);
+		this.store = e, this.publishing = t, this.sinks = n, this.entry = r, this.hooks = i, this.sendConsent = new ht(e, r.asksConsent);
 	}
 	get peer() {
 		return this.peerNow;
@@ -9604,8 +9645,8 @@ var n_ = {
 				if (t !== this.stay) throw new i("interrupted");
 				let s = a(n);
 				if (s.code === "lobby") r = await this.knock();
-				else if (f_(s) && o++ < c_) await d_(Math.max(s.retryAfterMs, jg(o, Math.random)));
-				else if (e && p_(s)) await this.countDown(s.retryAfterMs);
+				else if (m_(s) && o++ < u_) await p_(Math.max(s.retryAfterMs, Ng(o, Math.random)));
+				else if (e && h_(s)) await this.countDown(s.retryAfterMs);
 				else throw n;
 			}
 			if (t !== this.stay) throw new i("interrupted");
@@ -9616,16 +9657,16 @@ var n_ = {
 		for (let e = n - Date.now(); e > 0 && t === this.stay; e = n - Date.now()) this.store.dispatch({
 			type: "retryIn",
 			seconds: Math.ceil(e / 1e3)
-		}), await d_(e % 1e3 || 1e3);
+		}), await p_(e % 1e3 || 1e3);
 		t === this.stay && this.store.dispatch({
 			type: "retryIn",
 			seconds: 0
 		});
 	}
 	async knock() {
-		let { room: e, name: t } = this.store.get(), n = new Lg(this.entry.socket, t, {
+		let { room: e, name: t } = this.store.get(), n = new zg(this.entry.socket, t, {
 			token: () => this.entry.token(e, t),
-			e2ee: this.encrypts ? r_ : void 0,
+			e2ee: this.encrypts ? a_ : void 0,
 			waiting: (e, t) => this.lobby === n && this.store.dispatch({
 				type: "lobby",
 				lobby: e ? "hosted" : "waiting",
@@ -9648,10 +9689,10 @@ var n_ = {
 	async sit(e) {
 		let t = this.stay, { room: n, name: r } = this.store.get(), o = await this.entry.token(n, r);
 		t === this.stay && this.publishing.applyToken(o);
-		let [s, c] = await Promise.all([this.publishing.publications(), og()]);
+		let [s, c] = await Promise.all([this.publishing.publications(), cg()]);
 		if (t !== this.stay) throw new i("interrupted");
 		if (!c && this.store.get().encryption.pin) throw new i("e2ee_unsupported");
-		let l = (e) => this.signaling === u && this.event(e), u = new Ng(this.entry.socket, {
+		let l = (e) => this.signaling === u && this.event(e), u = new Fg(this.entry.socket, {
 			joined: (e) => this.joined(u, e, s, c),
 			event: (e) => this.signaling === u && (this.encryption?.text ?? this.plain)?.receive(e, l),
 			status: (e) => this.signaling === u && this.status(e),
@@ -9665,8 +9706,8 @@ var n_ = {
 			client: this.entry.client,
 			...e && { pass: e },
 			...c && {
-				e2ee: r_,
-				features: [...We, "call-resumption"]
+				e2ee: a_,
+				features: [...Ze, "call-resumption"]
 			}
 		}).catch((e) => {
 			throw a(e).problem === "e2ee_required" ? new i("e2ee_unsupported", a(e).message) : e;
@@ -9681,10 +9722,10 @@ var n_ = {
 	async ask(e, t) {
 		let n = this.encryption?.text ?? this.plain;
 		if (!n) throw new i("session_gone");
-		let r = this.encryption?.telephones, [a, o] = this.findAdmissions({
+		let r = this.encryption?.telephones, [a, o] = Ge({
 			type: e,
 			...t
-		});
+		}, this.store.get().knocks);
 		for (let [e, t] of a) r?.grant(e, performance.now(), o, t);
 		try {
 			return await n.request(e, t);
@@ -9693,8 +9734,8 @@ var n_ = {
 			throw e;
 		}
 	}
-	findAdmissions(e) {
-		return e.type === "dial" ? [[[e.call, "telephone"]], Fs.dial] : e.type !== "admit" || !e.connectors || e.refuse ? [[], 0] : [this.store.get().knocks.filter((t) => (t.telephone || t.connector) && e.knocks?.includes(t.knock)).map((e) => [e.knock, e.telephone ? "telephone" : "streaming"]), Fs.admit];
+	get cipher() {
+		return this.encryption?.text.messages ?? this.plain?.cipher;
 	}
 	consentToStreaming(e) {
 		e ? this.encryption?.streaming.grant(performance.now()) : this.encryption?.streaming.cancel();
@@ -9715,11 +9756,11 @@ var n_ = {
 		let n = this.store.get().knocks, r = !t && n.some((e) => e.telephone || e.connector), i = r && e.length === 0 ? n.map((e) => e.knock) : e, a = 0;
 		do
 			await this.ask("admit", {
-				knocks: i.slice(a, a + Es.tracksPerRequest),
+				knocks: i.slice(a, a + As.tracksPerRequest),
 				refuse: t,
 				...r && { connectors: r }
 			});
-		while ((a += Es.tracksPerRequest) < i.length);
+		while ((a += As.tracksPerRequest) < i.length);
 	}
 	async setDoor(e) {
 		await this.need().request("door", { door: e });
@@ -9783,7 +9824,7 @@ var n_ = {
 	}
 	async sendFileKey(e, t, n) {
 		if (!this.encryption) throw new i("e2ee_no_key");
-		let r = await this.encryption.connectors.seal(e, lg(t), n);
+		let r = await this.encryption.connectors.seal(e, dg(t), n);
 		await this.need().request("record.key", {
 			connector: e,
 			recording: t,
@@ -9812,12 +9853,12 @@ var n_ = {
 	joined(e, t, n, r) {
 		if (this.signaling !== e) return;
 		let a = t.encryption;
-		if (pt(a ? ht(a) : "", this.store.get().encryption.pin)) throw new i("e2ee_downgrade");
-		_("joined", t.participant), this.subscribed = /* @__PURE__ */ new Set(), this.views = new e_((t) => e.request("view", { views: t })), this.inVain++;
-		let o = new Jg({
+		if (bt(a ? St(a) : "", this.store.get().encryption.pin)) throw new i("e2ee_downgrade");
+		_("joined", t.participant), this.subscribed = /* @__PURE__ */ new Set(), this.views = new n_((t) => e.request("view", { views: t })), this.inVain++;
+		let o = new Xg({
 			restart: () => e.request("restart", {}),
 			rejoin: () => {
-				this.signaling === e && (this.inVain < o_ ? this.rejoin(0) : this.over("failed", "media"));
+				this.signaling === e && (this.inVain < c_ ? this.rejoin(0) : this.over("failed", "media"));
 			},
 			media: (e) => {
 				e === "connected" && (this.inVain = 0), this.store.dispatch({
@@ -9827,23 +9868,23 @@ var n_ = {
 			}
 		});
 		this.encryption = r && a ? this.encrypt(e, r, t) : null;
-		let s = this.encryption ? null : new rt(this.sendConsent, (t, n) => e.request(t, n)), c = (e) => !s || s.maySend ? e : null, l = new Wg(t.iceServers, {
+		let s = this.encryption ? null : new ut(this.sendConsent, (t, n) => e.request(t, n)), c = (e) => !s || s.maySend ? e : null, l = new Kg(t.iceServers, {
 			frames: this.encryption?.frames,
 			trackFor: (e) => c(this.publishing.trackFor(e)),
 			modeFor: (e) => this.publishing.modeFor(e),
 			changed: () => this.receiversChanged(l),
 			iceState: (e) => this.peerNow === l && o.ice(e),
-			serverMoved: () => e.probe(u_),
+			serverMoved: () => e.probe(f_),
 			failed: () => o.server("failed")
 		});
-		this.recovery = o, this.peerNow = l, this.plain = s, this.stopReporting = cg(this.store, (t, n) => e.request(t, n));
+		this.recovery = o, this.peerNow = l, this.plain = s, this.stopReporting = ug(this.store, (t, n) => e.request(t, n));
 		for (let e of [this.store.get().room, t.room]) this.entry.keep(e, t.pass);
 		this.store.dispatch({
 			type: "joined",
 			reply: t
 		}), this.encryption && a ? this.encryption.start(a) : this.store.dispatch({
 			type: "encryption",
-			update: Ct(a)
+			update: At(a)
 		}), s?.start(a ? "client" : "policy", (e) => l.setTrack(e, c(this.publishing.trackFor(e)))), this.publishing.attach({
 			setTrack: (e, t) => l.setTrack(e, c(t)),
 			mute: (t, n) => e.request("mute", {
@@ -9857,7 +9898,7 @@ var n_ = {
 		u && e.request("captions", { language: u }).catch(() => void 0);
 	}
 	encrypt(e, t, n) {
-		return new $s(t, this.store, n, {
+		return new tc(t, this.store, n, {
 			request: (t, n) => e.request(t, n),
 			identity: this.entry.identity,
 			sendConsent: this.sendConsent,
@@ -9869,10 +9910,12 @@ var n_ = {
 	}
 	event(e) {
 		let t = this.store.get();
-		switch (this.store.dispatch({
+		this.store.dispatch({
 			type: "event",
 			event: e
-		}), this.encryption?.handle(e), e.type) {
+		}), this.encryption?.handle(e);
+		for (let t of this.eventListeners) t(e);
+		switch (e.type) {
 			case "offer":
 				this.counts.offers++, this.answer(e);
 				return;
@@ -9886,14 +9929,14 @@ var n_ = {
 				_("demand", `${e.track} ${e.layers}`), this.peerNow?.demand(e.track, e.layers);
 				return;
 			case "joined":
-				Zt(e.participant) && !e.resumed && this.hooks.came(e.participant.name);
+				an(e.participant) && !e.resumed && this.hooks.came(e.participant.name);
 				break;
 			case "updated":
 				e.participant.hand && e.participant.id !== t.me && !t.people.find((t) => t.id === e.participant.id)?.hand && this.hooks.raised(e.participant.name);
 				break;
 			case "left": {
 				let n = t.people.find((t) => t.id === e.participant);
-				n && Zt(n) && e.reason !== "moved" && !e.resuming && this.hooks.went(n.name, e.reason === "removed"), this.playSound();
+				n && an(n) && e.reason !== "moved" && !e.resuming && this.hooks.went(n.name, e.reason === "removed"), this.playSound();
 				break;
 			}
 			case "trackMuted":
@@ -9907,7 +9950,7 @@ var n_ = {
 				setTimeout(() => this.store.dispatch({
 					type: "reactionGone",
 					id: e
-				}), i_);
+				}), o_);
 				return;
 			}
 			case "moved":
@@ -9935,7 +9978,7 @@ var n_ = {
 		this.subscribe();
 	}
 	readHistory(e) {
-		Ie(this.store.get(), "readChat") && this.ask("history", {}).then(({ lines: t }) => this.signaling === e && this.store.dispatch({
+		Le(this.store.get(), "readChat") && this.ask("history", {}).then(({ lines: t }) => this.signaling === e && this.store.dispatch({
 			type: "history",
 			lines: t
 		}), (e) => _("no history", a(e).code));
@@ -9963,17 +10006,17 @@ var n_ = {
 		}
 	}
 	show() {
-		this.views?.show($g(this.store.get(), this.sizes));
+		this.views?.show(t_(this.store.get(), this.sizes));
 	}
 	subscribe() {
 		this.show(), queueMicrotask(() => {
 			let e = this.signaling;
 			if (!e || this.encryption?.started === !1) return;
-			let t = new Set($t(this.store.get()));
+			let t = new Set(sn(this.store.get()));
 			for (let e of this.subscribed) t.has(e) || this.subscribed.delete(e);
 			let n = [...t].filter((e) => !this.subscribed.has(e));
-			for (let t = 0; t < n.length; t += Es.tracksPerRequest) {
-				let r = n.slice(t, t + Es.tracksPerRequest);
+			for (let t = 0; t < n.length; t += As.tracksPerRequest) {
+				let r = n.slice(t, t + As.tracksPerRequest);
 				for (let e of r) this.subscribed.add(e);
 				e.request("subscribe", { tracks: r }).catch((t) => {
 					if (_("subscribe failed", a(t).code), this.signaling !== e) return;
@@ -9999,7 +10042,7 @@ var n_ = {
 		clearTimeout(this.resumeGrace), e === "resuming" ? this.resumeGrace = setTimeout(() => this.store.dispatch({
 			type: "link",
 			link: "resuming"
-		}), l_) : (this.counts.resumes++, this.store.get().link === "resuming" && (this.store.dispatch({
+		}), d_) : (this.counts.resumes++, this.store.get().link === "resuming" && (this.store.dispatch({
 			type: "link",
 			link: "open"
 		}), this.hooks.back()));
@@ -10027,8 +10070,8 @@ var n_ = {
 			type: "media",
 			media: "connecting"
 		});
-		let i = Date.now() + a_;
-		await d_(e);
+		let i = Date.now() + s_;
+		await p_(e);
 		for (let e = 0;; e++) {
 			if (t !== this.stay) return;
 			try {
@@ -10038,8 +10081,8 @@ var n_ = {
 				if (t !== this.stay) return;
 				let o = a(r);
 				if (_("rejoin failed", o.code), o.code === "room_closed") return this.over("ended");
-				if (s_.has(o.code) || o.problem === "application_token" || Date.now() > i) return this.over("failed", o.problem);
-				p_(o) && n !== "closing" ? await this.countDown(o.retryAfterMs) : await d_(Math.max(o.retryAfterMs, Ag(e, Math.random)));
+				if (l_.has(o.code) || o.problem === "application_token" || Date.now() > i) return this.over("failed", o.problem);
+				h_(o) && n !== "closing" ? await this.countDown(o.retryAfterMs) : await p_(Math.max(o.retryAfterMs, Mg(e, Math.random)));
 			}
 		}
 	}
@@ -10061,24 +10104,24 @@ var n_ = {
 	}
 };
 // src/lib/appliance.ts
-function h_() {
+function __() {
 	return typeof document > "u" ? globalThis.name ?? "" : document.querySelector("meta[name=\"sotto-appliance\"]")?.content ?? "";
 }
-var g_ = () => h_() || location.origin, __ = "";
-function v_() {
-	return __ || g_();
+var v_ = () => __() || location.origin, y_ = "";
+function b_() {
+	return y_ || v_();
 }
 // src/lib/route.ts
-function y_(e, t, n = v_()) {
+function x_(e, t, n = b_()) {
 	return `${n}/watch/${e}#key=${t}`;
 }
 // src/lib/meeting/scalability.ts
-var b_ = {
+var S_ = {
 	vp9: ["L3T3_KEY", "L1T3"],
 	av1: ["L3T3_KEY", "L1T3"]
 };
-async function x_(e, t) {
-	for (let n of (t && b_[e]) ?? []) {
+async function C_(e, t) {
+	for (let n of (t && S_[e]) ?? []) {
 		let r = {
 			contentType: `video/${e.toUpperCase()}`,
 			width: 1280,
@@ -10099,7 +10142,7 @@ async function x_(e, t) {
 	return "";
 }
 // src/lib/store.ts
-function S_(e, t) {
+function w_(e, t) {
 	let n = e, r = e, i = !1, a = /* @__PURE__ */ new Set(), o = () => {
 		if (i = !1, n !== r) {
 			r = n;
@@ -10121,7 +10164,7 @@ function S_(e, t) {
 	};
 }
 // src/lib/meeting/picture.ts
-var C_ = class {
+var T_ = class {
 	video;
 	live;
 	shown = "";
@@ -10130,20 +10173,20 @@ var C_ = class {
 	}
 	show(e, t) {
 		let n = e && t ? `${e} ${t.id}` : "";
-		if (n === this.shown || (this.shown = n, this.live(!1), T_(this.video, null), !n)) return;
-		T_(this.video, t);
+		if (n === this.shown || (this.shown = n, this.live(!1), D_(this.video, null), !n)) return;
+		D_(this.video, t);
 		let r = () => this.shown === n && this.live(!0);
 		"requestVideoFrameCallback" in this.video ? this.video.requestVideoFrameCallback(r) : this.video.addEventListener("playing", r, { once: !0 });
 	}
 };
-function w_(e, { mode: t }) {
+function E_(e, { mode: t }) {
 	return e && (t === "fallback" || t === "unsupported") ? `${e} plaintext` : e;
 }
-function T_(e, t) {
+function D_(e, t) {
 	(e.srcObject instanceof MediaStream ? e.srcObject.getVideoTracks()[0] ?? null : null) !== t && (e.srcObject = t ? new MediaStream([t]) : null, t && e.play().catch(() => void 0));
 }
 // src/lib/meeting/sizes.ts
-var E_ = class {
+var O_ = class {
 	changed;
 	tiles = /* @__PURE__ */ new Map();
 	keys = /* @__PURE__ */ new Map();
@@ -10221,7 +10264,7 @@ var E_ = class {
 	tell() {
 		let e = /* @__PURE__ */ new Map();
 		for (let [t, n] of this.tiles) {
-			let { video: r, inside: i, pinned: a } = n, { width: o, height: s } = D_(n), c = document.pictureInPictureElement === r || i && !this.covered && document.visibilityState === "visible", l = this.other.key === t ? this.other : {
+			let { video: r, inside: i, pinned: a } = n, { width: o, height: s } = k_(n), c = document.pictureInPictureElement === r || i && !this.covered && document.visibilityState === "visible", l = this.other.key === t ? this.other : {
 				width: 0,
 				height: 0
 			};
@@ -10234,7 +10277,7 @@ var E_ = class {
 		this.changed(e);
 	}
 };
-function D_({ video: e, width: t, height: n }) {
+function k_({ video: e, width: t, height: n }) {
 	let { videoWidth: r, videoHeight: i } = e;
 	return !r || !i || getComputedStyle(e).objectFit !== "cover" ? {
 		width: t,
@@ -10245,18 +10288,18 @@ function D_({ video: e, width: t, height: n }) {
 	};
 }
 // src/lib/meeting/wake.ts
-var O_ = !1, k_ = null, A_ = !1;
-function j_(e) {
-	O_ !== e && (O_ = e, M_());
+var A_ = !1, j_ = null, M_ = !1;
+function N_(e) {
+	A_ !== e && (A_ = e, P_());
 }
-async function M_() {
-	A_ || (O_ ? k_ || document.hidden || !("wakeLock" in navigator) || (A_ = !0, k_ = await navigator.wakeLock.request("screen").catch(() => null), A_ = !1, k_?.addEventListener("release", () => {
-		k_ = null;
-	}), O_ || await M_()) : (await k_?.release().catch(() => void 0), k_ = null));
+async function P_() {
+	M_ || (A_ ? j_ || document.hidden || !("wakeLock" in navigator) || (M_ = !0, j_ = await navigator.wakeLock.request("screen").catch(() => null), M_ = !1, j_?.addEventListener("release", () => {
+		j_ = null;
+	}), A_ || await P_()) : (await j_?.release().catch(() => void 0), j_ = null));
 }
-document.addEventListener("visibilitychange", () => void M_());
+document.addEventListener("visibilitychange", () => void P_());
 // node_modules/@noble/hashes/hmac.js
-var N_ = class {
+var F_ = class {
 	oHash;
 	iHash;
 	blockLen;
@@ -10264,20 +10307,20 @@ var N_ = class {
 	finished = !1;
 	destroyed = !1;
 	constructor(e, t) {
-		if (ca(e), sa(t, void 0, "key"), this.iHash = e.create(), typeof this.iHash.update != "function") throw Error("Expected instance of class which extends utils.Hash");
+		if (ha(e), ma(t, void 0, "key"), this.iHash = e.create(), typeof this.iHash.update != "function") throw Error("Expected instance of class which extends utils.Hash");
 		this.blockLen = this.iHash.blockLen, this.outputLen = this.iHash.outputLen;
 		let n = this.blockLen, r = new Uint8Array(n);
 		r.set(t.length > n ? e.create().update(t).digest() : t);
 		for (let e = 0; e < r.length; e++) r[e] ^= 54;
 		this.iHash.update(r), this.oHash = e.create();
 		for (let e = 0; e < r.length; e++) r[e] ^= 106;
-		this.oHash.update(r), fa(r);
+		this.oHash.update(r), ya(r);
 	}
 	update(e) {
-		return la(this), this.iHash.update(e), this;
+		return ga(this), this.iHash.update(e), this;
 	}
 	digestInto(e) {
-		la(this), sa(e, this.outputLen, "output"), this.finished = !0, this.iHash.digestInto(e), this.oHash.update(e), this.oHash.digestInto(e), this.destroy();
+		ga(this), ma(e, this.outputLen, "output"), this.finished = !0, this.iHash.digestInto(e), this.oHash.update(e), this.oHash.digestInto(e), this.destroy();
 	}
 	digest() {
 		let e = new Uint8Array(this.oHash.outputLen);
@@ -10294,31 +10337,31 @@ var N_ = class {
 	destroy() {
 		this.destroyed = !0, this.oHash.destroy(), this.iHash.destroy();
 	}
-}, P_ = (e, t, n) => new N_(e, t).update(n).digest();
-P_.create = (e, t) => new N_(e, t);
+}, I_ = (e, t, n) => new F_(e, t).update(n).digest();
+I_.create = (e, t) => new F_(e, t);
 // node_modules/@noble/hashes/hkdf.js
-function F_(e, t, n) {
-	return ca(e), n === void 0 && (n = new Uint8Array(e.outputLen)), P_(e, n, t);
+function L_(e, t, n) {
+	return ha(e), n === void 0 && (n = new Uint8Array(e.outputLen)), I_(e, n, t);
 }
-var I_ = /* @__PURE__ */ Uint8Array.of(0), L_ = /* @__PURE__ */ Uint8Array.of();
-function R_(e, t, n, r = 32) {
-	ca(e), oa(r, "length");
+var R_ = /* @__PURE__ */ Uint8Array.of(0), z_ = /* @__PURE__ */ Uint8Array.of();
+function B_(e, t, n, r = 32) {
+	ha(e), pa(r, "length");
 	let i = e.outputLen;
 	if (r > 255 * i) throw Error("Length must be <= 255*HashLen");
 	let a = Math.ceil(r / i);
-	n === void 0 ? n = L_ : sa(n, void 0, "info");
-	let o = new Uint8Array(a * i), s = P_.create(e, t), c = s._cloneInto(), l = new Uint8Array(s.outputLen);
-	for (let e = 0; e < a; e++) I_[0] = e + 1, c.update(e === 0 ? L_ : l).update(n).update(I_).digestInto(l), o.set(l, i * e), s._cloneInto(c);
-	return s.destroy(), c.destroy(), fa(l, I_), o.slice(0, r);
+	n === void 0 ? n = z_ : ma(n, void 0, "info");
+	let o = new Uint8Array(a * i), s = I_.create(e, t), c = s._cloneInto(), l = new Uint8Array(s.outputLen);
+	for (let e = 0; e < a; e++) R_[0] = e + 1, c.update(e === 0 ? z_ : l).update(n).update(R_).digestInto(l), o.set(l, i * e), s._cloneInto(c);
+	return s.destroy(), c.destroy(), ya(l, R_), o.slice(0, r);
 }
 // node_modules/@noble/hashes/_md.js
-function z_(e, t, n) {
+function V_(e, t, n) {
 	return e & t ^ ~e & n;
 }
-function B_(e, t, n) {
+function H_(e, t, n) {
 	return e & t ^ e & n ^ t & n;
 }
-var V_ = class {
+var U_ = class {
 	blockLen;
 	outputLen;
 	padOffset;
@@ -10330,27 +10373,27 @@ var V_ = class {
 	pos = 0;
 	destroyed = !1;
 	constructor(e, t, n, r) {
-		this.blockLen = e, this.outputLen = t, this.padOffset = n, this.isLE = r, this.buffer = new Uint8Array(e), this.view = pa(this.buffer);
+		this.blockLen = e, this.outputLen = t, this.padOffset = n, this.isLE = r, this.buffer = new Uint8Array(e), this.view = ba(this.buffer);
 	}
 	update(e) {
-		la(this), sa(e);
+		ga(this), ma(e);
 		let { view: t, buffer: n, blockLen: r } = this, i = e.length;
 		for (let a = 0; a < i;) {
 			let o = Math.min(r - this.pos, i - a);
 			if (o === r) {
-				let t = pa(e);
+				let t = ba(e);
 				for (; r <= i - a; a += r) this.process(t, a);
 			} else n.set(e.subarray(a, a + o), this.pos), this.pos += o, a += o, this.pos === r && (this.process(t, 0), this.pos = 0);
 		}
 		return this.length += e.length, this.roundClean(), this;
 	}
 	digestInto(e) {
-		la(this), ua(e, this), this.finished = !0;
+		ga(this), _a(e, this), this.finished = !0;
 		let { buffer: t, view: n, blockLen: r, isLE: i } = this, { pos: a } = this;
-		t[a++] = 128, fa(this.buffer.subarray(a)), this.padOffset > r - a && (this.process(n, 0), a = 0);
+		t[a++] = 128, ya(this.buffer.subarray(a)), this.padOffset > r - a && (this.process(n, 0), a = 0);
 		for (let e = a; e < r; e++) t[e] = 0;
 		n.setBigUint64(r - 8, BigInt(this.length * 8), i), this.process(n, 0);
-		let o = pa(e), s = this.outputLen;
+		let o = ba(e), s = this.outputLen;
 		if (s % 4) throw Error("_sha2: outputLen must be aligned to 32bit");
 		let c = s / 4, l = this.get();
 		if (c > l.length) throw Error("_sha2: outputLen bigger than state");
@@ -10370,7 +10413,7 @@ var V_ = class {
 	clone() {
 		return this._cloneInto();
 	}
-}, H_ = /* @__PURE__ */ Uint32Array.from([
+}, W_ = /* @__PURE__ */ Uint32Array.from([
 	1779033703,
 	3144134277,
 	1013904242,
@@ -10379,7 +10422,7 @@ var V_ = class {
 	2600822924,
 	528734635,
 	1541459225
-]), U_ = /* @__PURE__ */ Uint32Array.from([
+]), G_ = /* @__PURE__ */ Uint32Array.from([
 	1116352408,
 	1899447441,
 	3049323471,
@@ -10444,7 +10487,7 @@ var V_ = class {
 	2756734187,
 	3204031479,
 	3329325298
-]), W_ = /* @__PURE__ */ new Uint32Array(64), G_ = class extends V_ {
+]), K_ = /* @__PURE__ */ new Uint32Array(64), q_ = class extends U_ {
 	constructor(e) {
 		super(64, e, 8, !1);
 	}
@@ -10465,63 +10508,63 @@ var V_ = class {
 		this.A = e | 0, this.B = t | 0, this.C = n | 0, this.D = r | 0, this.E = i | 0, this.F = a | 0, this.G = o | 0, this.H = s | 0;
 	}
 	process(e, t) {
-		for (let n = 0; n < 16; n++, t += 4) W_[n] = e.getUint32(t, !1);
+		for (let n = 0; n < 16; n++, t += 4) K_[n] = e.getUint32(t, !1);
 		for (let e = 16; e < 64; e++) {
-			let t = W_[e - 15], n = W_[e - 2], r = ma(t, 7) ^ ma(t, 18) ^ t >>> 3, i = ma(n, 17) ^ ma(n, 19) ^ n >>> 10;
-			W_[e] = i + W_[e - 7] + r + W_[e - 16] | 0;
+			let t = K_[e - 15], n = K_[e - 2], r = xa(t, 7) ^ xa(t, 18) ^ t >>> 3, i = xa(n, 17) ^ xa(n, 19) ^ n >>> 10;
+			K_[e] = i + K_[e - 7] + r + K_[e - 16] | 0;
 		}
 		let { A: n, B: r, C: i, D: a, E: o, F: s, G: c, H: l } = this;
 		for (let e = 0; e < 64; e++) {
-			let t = ma(o, 6) ^ ma(o, 11) ^ ma(o, 25), u = l + t + z_(o, s, c) + U_[e] + W_[e] | 0, d = (ma(n, 2) ^ ma(n, 13) ^ ma(n, 22)) + B_(n, r, i) | 0;
+			let t = xa(o, 6) ^ xa(o, 11) ^ xa(o, 25), u = l + t + V_(o, s, c) + G_[e] + K_[e] | 0, d = (xa(n, 2) ^ xa(n, 13) ^ xa(n, 22)) + H_(n, r, i) | 0;
 			l = c, c = s, s = o, o = a + u | 0, a = i, i = r, r = n, n = u + d | 0;
 		}
 		n = n + this.A | 0, r = r + this.B | 0, i = i + this.C | 0, a = a + this.D | 0, o = o + this.E | 0, s = s + this.F | 0, c = c + this.G | 0, l = l + this.H | 0, this.set(n, r, i, a, o, s, c, l);
 	}
 	roundClean() {
-		fa(W_);
+		ya(K_);
 	}
 	destroy() {
-		this.set(0, 0, 0, 0, 0, 0, 0, 0), fa(this.buffer);
+		this.set(0, 0, 0, 0, 0, 0, 0, 0), ya(this.buffer);
 	}
-}, K_ = class extends G_ {
-	A = H_[0] | 0;
-	B = H_[1] | 0;
-	C = H_[2] | 0;
-	D = H_[3] | 0;
-	E = H_[4] | 0;
-	F = H_[5] | 0;
-	G = H_[6] | 0;
-	H = H_[7] | 0;
+}, J_ = class extends q_ {
+	A = W_[0] | 0;
+	B = W_[1] | 0;
+	C = W_[2] | 0;
+	D = W_[3] | 0;
+	E = W_[4] | 0;
+	F = W_[5] | 0;
+	G = W_[6] | 0;
+	H = W_[7] | 0;
 	constructor() {
 		super(32);
 	}
-}, q_ = /* @__PURE__ */ ya(() => new K_(), /* @__PURE__ */ ba(1)), { subtle: J_ } = crypto, Y_ = {
+}, Y_ = /* @__PURE__ */ Ea(() => new J_(), /* @__PURE__ */ Da(1)), { subtle: X_ } = crypto, Z_ = {
 	identify: 1,
 	identity: 2,
 	open: 3,
 	accept: 4,
 	data: 5,
 	reset: 6
-}, X_ = {
+}, Q_ = {
 	unknown: 1,
 	identity: 2,
 	version: 3,
 	refused: 4,
 	expired: 5,
 	busy: 6
-}, Z_ = 1, Q_ = 204800, $_ = 7948800, ev = 16, tv = 25, nv = 16, rv = (e, t) => v(`sotto ${e} 1 ${t}`), iv = b(0, 1);
-async function av(e, t, n) {
+}, $_ = 1, ev = 204800, tv = 7948800, nv = 16, rv = 25, iv = 16, av = (e, t) => v(`sotto ${e} 1 ${t}`), ov = b(0, 1);
+async function sv(e, t, n) {
 	let r = new xe(t);
-	if (r.integer(1) !== Y_.identity) throw w();
+	if (r.integer(1) !== Z_.identity) throw w();
 	let a = r.bytes16(), o = r.integer(1);
 	if (o < 1 || o > 5) throw w();
 	let s = Array.from({ length: o }, () => r.bytes16()), c = r.bytes16();
 	r.end();
-	let l = await Ui(s, e.roots, n);
+	let l = await Xi(s, e.roots, n);
 	if (!l?.names.includes(e.domain)) throw new i("untrusted", "certificate not trusted for the domain");
-	if (!await Bi(l, y(rv(e.service, "identity"), iv, a), c)) throw new i("untrusted", "invalid identity signature");
+	if (!await qi(l, y(av(e.service, "identity"), ov, a), c)) throw new i("untrusted", "invalid identity signature");
 	let u = new xe(a);
-	if (u.integer(1) !== Z_) throw w();
+	if (u.integer(1) !== $_) throw w();
 	let d = String.fromCharCode(...u.take(u.integer(1) + 1)), [f, p] = [u.integer(8), u.integer(8)], m = /* @__PURE__ */ new Map();
 	for (let e = u.integer(1); e > 0; e--) {
 		let e = u.integer(2);
@@ -10529,7 +10572,7 @@ async function av(e, t, n) {
 		m.set(e, u.bytes16());
 	}
 	if (u.end(), d !== e.domain) throw new i("untrusted", "identity is for a different domain");
-	if (n < f * 1e3 || n >= p * 1e3 || p - f > $_) throw new i("stale", "identity out of date");
+	if (n < f * 1e3 || n >= p * 1e3 || p - f > tv) throw new i("stale", "identity out of date");
 	return {
 		service: e.service,
 		domain: d,
@@ -10539,38 +10582,38 @@ async function av(e, t, n) {
 		chain: s
 	};
 }
-async function ov(e) {
-	if (e.keys.has(1) && await eo()) return {
+async function cv(e) {
+	if (e.keys.has(1) && await so()) return {
 		suite: 1,
-		kem: Xa
+		kem: ro
 	};
 	if (e.keys.has(2)) return {
 		suite: 2,
-		kem: Ga
+		kem: Qa
 	};
 	throw new i("untrusted", "no common cipher suite");
 }
-async function sv(e, t, n) {
-	let r = await n.generate(), i = y(b(Y_.open, 1), b(Z_, 1), b(t, 2), e.hash), { enc: a, context: o } = await Ki(n, Wi, e.keys.get(t), y(rv(e.service, "open"), iv, i)), s = y(i, ve(a), ve(await o.seal(r.publicKey))), c = await o.export(`sotto ${e.service} 1 static`, 32);
+async function lv(e, t, n) {
+	let r = await n.generate(), i = y(b(Z_.open, 1), b($_, 1), b(t, 2), e.hash), { enc: a, context: o } = await $i(n, Zi, e.keys.get(t), y(av(e.service, "open"), ov, i)), s = y(i, ve(a), ve(await o.seal(r.publicKey))), c = await o.export(`sotto ${e.service} 1 static`, 32);
 	return {
 		frame: s,
-		finish: (t) => cv(e.service, n, r, c, s, t)
+		finish: (t) => uv(e.service, n, r, c, s, t)
 	};
 }
-async function cv(e, t, n, r, a, o) {
+async function uv(e, t, n, r, a, o) {
 	let s = new xe(o);
-	if (s.integer(1) !== Y_.accept) throw w();
-	let c = s.take(ev), l = s.bytes16(), u = s.take(32);
+	if (s.integer(1) !== Z_.accept) throw w();
+	let c = s.take(nv), l = s.bytes16(), u = s.take(32);
 	s.end();
-	let d = await lv(e, r, await (await qi(t, Gi, n, l, y(rv(e, "accept"), iv, await be(a), c))).export(`sotto ${e} 1 ephemeral`, 32), a, o.slice(0, -32));
+	let d = await dv(e, r, await (await ea(t, Qi, n, l, y(av(e, "accept"), ov, await be(a), c))).export(`sotto ${e} 1 ephemeral`, 32), a, o.slice(0, -32));
 	if (!x(u, d.confirm)) throw new i("untrusted", "key confirmation failed");
-	return new uv(e, c, d.binding, d.toService, d.toClient);
+	return new fv(e, c, d.binding, d.toService, d.toClient);
 }
-async function lv(e, t, n, r, i) {
-	let a = [r, i].flatMap((e) => [b(e.length, 4), e]), o = await be(y(rv(e, "transcript"), iv, ...a)), s = F_(q_, n, t);
+async function dv(e, t, n, r, i) {
+	let a = [r, i].flatMap((e) => [b(e.length, 4), e]), o = await be(y(av(e, "transcript"), ov, ...a)), s = L_(Y_, n, t);
 	for (let e of [t, n]) e.fill(0);
-	let c = (t, n) => R_(q_, s, y(rv(e, t), iv, o), n), l = async (e) => {
-		let t = c(`${e} key`, 32), n = await J_.importKey("raw", t, "AES-GCM", !1, ["encrypt", "decrypt"]);
+	let c = (t, n) => B_(Y_, s, y(av(e, t), ov, o), n), l = async (e) => {
+		let t = c(`${e} key`, 32), n = await X_.importKey("raw", t, "AES-GCM", !1, ["encrypt", "decrypt"]);
 		return t.fill(0), {
 			key: n,
 			iv: c(`${e} iv`, 12)
@@ -10583,7 +10626,7 @@ async function lv(e, t, n, r, i) {
 	};
 	return s.fill(0), u;
 }
-var uv = class {
+var fv = class {
 	id;
 	binding;
 	service;
@@ -10595,15 +10638,15 @@ var uv = class {
 		this.service = e, this.id = t, this.binding = n, this.out = r, this.in = i;
 	}
 	async seal(e) {
-		let t = y(b(Y_.data, 1), this.id, b(this.sent++, 8));
-		if (t.length + e.length + nv > Q_) throw new i("too_large");
-		return y(t, new Uint8Array(await J_.encrypt(this.parameters(1, this.out, t), this.out.key, e)));
+		let t = y(b(Z_.data, 1), this.id, b(this.sent++, 8));
+		if (t.length + e.length + iv > ev) throw new i("too_large");
+		return y(t, new Uint8Array(await X_.encrypt(this.parameters(1, this.out, t), this.out.key, e)));
 	}
 	async open(e) {
-		let t = e.slice(0, tv);
-		if (!x(t, y(b(Y_.data, 1), this.id, b(this.came++, 8)))) throw w();
+		let t = e.slice(0, rv);
+		if (!x(t, y(b(Z_.data, 1), this.id, b(this.came++, 8)))) throw w();
 		try {
-			return new Uint8Array(await J_.decrypt(this.parameters(2, this.in, t), this.in.key, e.slice(tv)));
+			return new Uint8Array(await X_.decrypt(this.parameters(2, this.in, t), this.in.key, e.slice(rv)));
 		} catch {
 			throw w();
 		}
@@ -10615,21 +10658,21 @@ var uv = class {
 		}), {
 			name: "AES-GCM",
 			iv: r,
-			additionalData: y(rv(this.service, "frame"), iv, b(e, 1), n)
+			additionalData: y(av(this.service, "frame"), ov, b(e, 1), n)
 		};
 	}
 };
-function dv(e) {
+function pv(e) {
 	let t = v(e), n = new Uint8Array(Math.ceil(t.length / 256) * 256).fill(32);
 	return n.set(t), n;
 }
 // src/lib/account/line.ts
-var fv = 2e4, pv = 6e4, mv = 33e5, hv = class extends i {
+var mv = 2e4, hv = 6e4, gv = 33e5, _v = class extends i {
 	reason;
 	constructor(e) {
-		super(e === X_.busy ? "busy" : e === X_.version ? "unsupported_version" : "interrupted", `reset ${e}`), this.reason = e;
+		super(e === Q_.busy ? "busy" : e === Q_.version ? "unsupported_version" : "interrupted", `reset ${e}`), this.reason = e;
 	}
-}, gv = class {
+}, vv = class {
 	socket;
 	queue = [];
 	wake = () => {};
@@ -10657,7 +10700,7 @@ var fv = 2e4, pv = 6e4, mv = 33e5, hv = class extends i {
 	}
 	async expect(e) {
 		let t = await this.receive();
-		if (t[0] === Y_.reset) throw new hv(t[t.length - 1] ?? 0);
+		if (t[0] === Z_.reset) throw new _v(t[t.length - 1] ?? 0);
 		if (t[0] !== e) throw new i("sealed", "unexpected frame type");
 		return t;
 	}
@@ -10668,7 +10711,7 @@ var fv = 2e4, pv = 6e4, mv = 33e5, hv = class extends i {
 	close() {
 		this.socket.close();
 	}
-}, _v = class {
+}, yv = class {
 	session;
 	since = Date.now();
 	received = 0;
@@ -10682,7 +10725,7 @@ var fv = 2e4, pv = 6e4, mv = 33e5, hv = class extends i {
 		this.frames = e, this.session = t, this.id = n, this.read();
 	}
 	get usable() {
-		return !this.over && Date.now() - this.since < mv;
+		return !this.over && Date.now() - this.since < gv;
 	}
 	ask(e) {
 		return new Promise((t, n) => {
@@ -10690,7 +10733,7 @@ var fv = 2e4, pv = 6e4, mv = 33e5, hv = class extends i {
 			this.waiting.set(String(e[this.id]), {
 				resolve: t,
 				reject: n
-			}), clearTimeout(this.idle), this.sending = this.sending.then(async () => this.frames.send(await this.session.seal(dv(JSON.stringify(e))))).catch((e) => this.end(e instanceof i ? e : new i("interrupted", String(e))));
+			}), clearTimeout(this.idle), this.sending = this.sending.then(async () => this.frames.send(await this.session.seal(pv(JSON.stringify(e))))).catch((e) => this.end(e instanceof i ? e : new i("interrupted", String(e))));
 		});
 	}
 	end(e) {
@@ -10701,14 +10744,14 @@ var fv = 2e4, pv = 6e4, mv = 33e5, hv = class extends i {
 	async read() {
 		try {
 			for (;;) {
-				let e = await this.session.open(await this.frames.expect(Y_.data)), t = JSON.parse(new TextDecoder().decode(e)), n = String(t[this.id]);
-				this.received++, this.waiting.get(n)?.resolve(t), this.waiting.delete(n), this.waiting.size > 0 || (clearTimeout(this.idle), this.idle = setTimeout(() => this.end(new i("interrupted", "idle")), pv));
+				let e = await this.session.open(await this.frames.expect(Z_.data)), t = JSON.parse(new TextDecoder().decode(e)), n = String(t[this.id]);
+				this.received++, this.waiting.get(n)?.resolve(t), this.waiting.delete(n), this.waiting.size > 0 || (clearTimeout(this.idle), this.idle = setTimeout(() => this.end(new i("interrupted", "idle")), hv));
 			}
 		} catch (e) {
 			this.end(e instanceof i ? e : new i("sealed", String(e)));
 		}
 	}
-}, vv = class {
+}, bv = class {
 	way;
 	peer = null;
 	line = null;
@@ -10716,11 +10759,11 @@ var fv = 2e4, pv = 6e4, mv = 33e5, hv = class extends i {
 		this.way = e;
 	}
 	async ask(e, t) {
-		let n = Date.now() + fv;
+		let n = Date.now() + mv;
 		for (let r = 0;; r++) {
-			let a = await bv(n, this.open()), o = a.received;
+			let a = await Sv(n, this.open()), o = a.received;
 			try {
-				return await bv(n, a.ask(typeof e == "function" ? await e() : e));
+				return await Sv(n, a.ask(typeof e == "function" ? await e() : e));
 			} catch (e) {
 				if (e instanceof i && e.code === "network" && a.received === o && a.end(new i("interrupted", "no response")), !t || r > 0 || !(e instanceof i) || e.code !== "interrupted") throw e;
 			}
@@ -10737,33 +10780,33 @@ var fv = 2e4, pv = 6e4, mv = 33e5, hv = class extends i {
 		for (let e = 0;; e++) try {
 			return await this.handshake();
 		} catch (t) {
-			if (!(t instanceof hv) || t.reason !== X_.identity || e > 0) throw t;
+			if (!(t instanceof _v) || t.reason !== Q_.identity || e > 0) throw t;
 			this.peer = null;
 		}
 	}
 	async handshake() {
 		let { url: e, protocol: t, trust: n, greet: r, id: i, connect: a = (e, t) => new WebSocket(e, t) } = this.way, o = a(e, t);
 		try {
-			let e = new gv(o);
-			await bv(Date.now() + fv, e.opened()), (!this.peer || Date.now() >= this.peer.until) && (e.send(new Uint8Array([Y_.identify])), this.peer = await av(n, await e.expect(Y_.identity), Date.now()));
-			let { suite: t, kem: a } = await ov(this.peer), s = await sv(this.peer, t, a);
+			let e = new vv(o);
+			await Sv(Date.now() + mv, e.opened()), (!this.peer || Date.now() >= this.peer.until) && (e.send(new Uint8Array([Z_.identify])), this.peer = await sv(n, await e.expect(Z_.identity), Date.now()));
+			let { suite: t, kem: a } = await cv(this.peer), s = await lv(this.peer, t, a);
 			e.send(s.frame);
-			let c = new _v(e, await s.finish(await e.expect(Y_.accept)), i);
+			let c = new yv(e, await s.finish(await e.expect(Z_.accept)), i);
 			return await r?.(c), c;
 		} catch (e) {
 			throw o.close(), e;
 		}
 	}
 };
-async function yv(e, t, n = (e, t) => new WebSocket(e, t)) {
-	let r = new gv(n(e, t));
+async function xv(e, t, n = (e, t) => new WebSocket(e, t)) {
+	let r = new vv(n(e, t));
 	try {
-		return await bv(Date.now() + fv, r.opened().then(() => (r.send(new Uint8Array([Y_.identify])), r.expect(Y_.identity))));
+		return await Sv(Date.now() + mv, r.opened().then(() => (r.send(new Uint8Array([Z_.identify])), r.expect(Z_.identity))));
 	} finally {
 		r.close();
 	}
 }
-async function bv(e, t) {
+async function Sv(e, t) {
 	let n, r = new Promise((t, r) => {
 		n = setTimeout(() => r(new i("network", "request timed out")), Math.max(0, e - Date.now()));
 	});
@@ -10774,15 +10817,15 @@ async function bv(e, t) {
 	}
 }
 // src/lib/account/identity.ts
-function xv(e) {
+function Cv(e) {
 	return e.startsWith("b_");
 }
-var Sv = class {
+var wv = class {
 	domain;
 	asking;
 	nonce = "";
 	constructor(e, t, n) {
-		this.domain = e.domain, this.asking = new vv({
+		this.domain = e.domain, this.asking = new bv({
 			url: `${t.replace(/^http/, "ws")}/identity/${e.domain}`,
 			protocol: "sotto.identity.v1",
 			id: "id",
@@ -10800,9 +10843,9 @@ var Sv = class {
 		if (s === "use_dpop_nonce" && o && n.device) {
 			let r = await this.send(e, t, n);
 			if (r.status < 400) return r.body;
-			throw Cv(r);
+			throw Tv(r);
 		}
-		throw Cv({
+		throw Tv({
 			status: r,
 			headers: i,
 			body: a
@@ -10813,16 +10856,16 @@ var Sv = class {
 	}
 	async send(e, t, { body: n, device: r, token: i, once: a = !1 }) {
 		let o = {};
-		i && (o.authorization = `DPoP ${i}`), i && e === "POST" && (o["idempotency-key"] = Go());
+		i && (o.authorization = `DPoP ${i}`), i && e === "POST" && (o["idempotency-key"] = Yo());
 		let s = await this.asking.ask(async () => {
-			let a = r && await Wo(r, {
+			let a = r && await Jo(r, {
 				method: e,
 				url: `identity://${this.domain}${t}`,
 				...i ? { token: i } : {},
 				...this.nonce ? { nonce: this.nonce } : {}
 			});
 			return {
-				id: Go(),
+				id: Yo(),
 				method: e,
 				path: t,
 				headers: {
@@ -10839,26 +10882,26 @@ var Sv = class {
 		};
 	}
 };
-function Cv({ headers: e, body: t }) {
+function Tv({ headers: e, body: t }) {
 	let { type: n, code: r = "internal", detail: a = "" } = t ?? {};
 	return new i(n === "/problems/sso-address-subject" ? "sso_address_subject" : r, a, 1e3 * (Number(e["retry-after"]) || 0));
 }
 // src/lib/account/issuer.ts
-var wv = 16, Tv = ({ domain: e, roots: t }) => Promise.all(t.map(async (t) => S((await be(y(v(e), b(0, 1), t))).subarray(0, wv))));
-async function Ev(e) {
-	return (await Tv(e)).join(".");
+var Ev = 16, Dv = ({ domain: e, roots: t }) => Promise.all(t.map(async (t) => S((await be(y(v(e), b(0, 1), t))).subarray(0, Ev))));
+async function Ov(e) {
+	return (await Dv(e)).join(".");
 }
-function Dv(e) {
-	return Ov(e, async (e, t) => t);
+function kv(e) {
+	return Av(e, async (e, t) => t);
 }
-async function Ov({ known: e, pinned: t, expected: n, origin: r, connect: i }, a) {
-	let o = t ? "account" : n ? "fingerprint" : "server", s = o === "fingerprint" ? await kv(e, n) : e, c = new Sv(s, r, i);
+async function Av({ known: e, pinned: t, expected: n, origin: r, connect: i }, a) {
+	let o = t ? "account" : n ? "fingerprint" : "server", s = o === "fingerprint" ? await jv(e, n) : e, c = new wv(s, r, i);
 	try {
 		let [, e = ""] = (await c.request("GET", "/v1/issuer")).split("."), { at: t, keys: n } = JSON.parse(new TextDecoder().decode(C(e))), r = Date.parse(t) - Date.now();
 		return await a(c, {
 			service: {
 				domain: s.domain,
-				fingerprint: await Ev(s),
+				fingerprint: await Ov(s),
 				basis: o
 			},
 			keys: n.map(C),
@@ -10868,8 +10911,8 @@ async function Ov({ known: e, pinned: t, expected: n, origin: r, connect: i }, a
 		c.close();
 	}
 }
-async function kv(e, t) {
-	let n = await Tv(e), r = e.roots.filter((e, r) => t.split(".").includes(n[r]));
+async function jv(e, t) {
+	let n = await Dv(e), r = e.roots.filter((e, r) => t.split(".").includes(n[r]));
 	if (r.length === 0) throw new i("identity_changed", "the identity service does not have the expected fingerprint");
 	return {
 		domain: e.domain,
@@ -10877,7 +10920,7 @@ async function kv(e, t) {
 	};
 }
 // src/lib/account/trust.ts
-async function Av(e) {
+async function Mv(e) {
 	let t;
 	try {
 		t = await e("/api/v1/identity", {
@@ -10890,9 +10933,9 @@ async function Av(e) {
 	}
 	if (t.status === 404) return null;
 	if (!t.ok) throw new i("network", `status ${t.status}`);
-	return jv(await t.json().catch(() => null));
+	return Nv(await t.json().catch(() => null));
 }
-function jv(e) {
+function Nv(e) {
 	let { domain: t, roots: n } = e ?? {};
 	if (typeof t != "string" || !Array.isArray(n) || n.length === 0) throw new i("internal", "no identity");
 	return {
@@ -10900,22 +10943,22 @@ function jv(e) {
 		roots: n.map((e) => C(String(e)))
 	};
 }
-function Mv(e, t) {
+function Pv(e, t) {
 	return e.domain === t.domain && e.roots.some((e) => t.roots.some((t) => x(e, t)));
 }
-async function Nv({ domain: e, roots: t }) {
-	return [e, ...await Promise.all(t.map(async (e) => Pv(await be(e))))];
+async function Fv({ domain: e, roots: t }) {
+	return [e, ...await Promise.all(t.map(async (e) => Iv(await be(e))))];
 }
-function Pv(e) {
+function Iv(e) {
 	return ye(e).toUpperCase().replace(/..(?=.)/g, "$&:");
 }
 // src/lib/account/kmstrust.ts
-async function Fv(e, t) {
-	let n = await Ov(e, async (e, { service: t, clockOffsetMs: n }) => {
-		let { kms: r } = await e.request("GET", `/v1/bootstrap?email=${encodeURIComponent(`connector@${t.domain}`)}`);
-		if (!r) throw new i("no_keys");
+async function Lv(e, t) {
+	let n = await Av(e, async (e, { service: t, clockOffsetMs: n }) => {
+		let r = `connector@${t.domain}.bot.invalid`, { kms: a } = await e.request("GET", `/v1/bootstrap?email=${encodeURIComponent(r)}`);
+		if (!a) throw new i("no_keys");
 		return {
-			...jv(r),
+			...Nv(a),
 			service: t,
 			clockOffsetMs: n,
 			chain: []
@@ -10923,10 +10966,10 @@ async function Fv(e, t) {
 	});
 	if (!t) return n;
 	try {
-		let t = await yv(`${e.origin.replace(/^http/, "ws")}/kms/${n.domain}`, "sotto.kms.v1", e.connect);
+		let t = await xv(`${e.origin.replace(/^http/, "ws")}/kms/${n.domain}`, "sotto.kms.v1", e.connect);
 		return {
 			...n,
-			chain: (await av({
+			chain: (await sv({
 				service: "kms",
 				domain: n.domain,
 				roots: n.roots
@@ -10937,9 +10980,9 @@ async function Fv(e, t) {
 	}
 }
 // sdk/src/identity.ts
-function Iv(e, t) {
+function Rv(e, t) {
 	let { origin: n } = new URL(e), r = async () => {
-		let e = await Av((e, t) => fetch(n + String(e), t));
+		let e = await Mv((e, t) => fetch(n + String(e), t));
 		if (!e) throw new i("no_accounts");
 		return {
 			known: e,
@@ -10950,16 +10993,16 @@ function Iv(e, t) {
 	};
 	return {
 		prove: async () => null,
-		fetchIssuer: async () => Dv(await r()),
-		fetchKmsTrust: async (e) => Fv(await r(), e)
+		fetchIssuer: async () => kv(await r()),
+		fetchKmsTrust: async (e) => Lv(await r(), e)
 	};
 }
 // sdk/src/meeting.ts
-async function Lv(e) {
-	let t = new Rv(e);
+async function zv(e) {
+	let t = new Bv(e);
 	return await t.join(), t;
 }
-var Rv = class {
+var Bv = class {
 	store;
 	media;
 	publishing;
@@ -10979,7 +11022,7 @@ var Rv = class {
 			microphone: r,
 			camera: i
 		}, this.server = e;
-		let { get: l, subscribe: u, dispatch: d } = S_(zt(n, "en"), Bt);
+		let { get: l, subscribe: u, dispatch: d } = w_(Kt(n, "en"), qt);
 		this.store = {
 			get: l,
 			subscribe: u,
@@ -10989,9 +11032,9 @@ var Rv = class {
 			update: { set: { pin: o ?? "" } }
 		}), this.media = new re((e) => void this.publishing.ended(e));
 		let f = navigator.mediaCapabilities;
-		this.publishing = new Re(this.store, this.media, {
+		this.publishing = new ze(this.store, this.media, {
 			codec: a,
-			scalability: x_(a, f?.encodingInfo.bind(f)),
+			scalability: C_(a, f?.encodingInfo.bind(f)),
 			failed: (e, t) => this.emit("problem", {
 				source: e,
 				problem: t
@@ -11004,25 +11047,25 @@ var Rv = class {
 		}), this.speakers.hidden = !0, this.sinks = new me(this.speakers, (e) => this.store.dispatch({
 			type: "sound",
 			blocked: e
-		})), this.stay = new m_(this.store, this.publishing, this.sinks, {
-			socket: Ne(e),
+		})), this.stay = new g_(this.store, this.publishing, this.sinks, {
+			socket: Pe(e),
 			client: "sdk/1",
 			asksConsent: s,
-			identity: Iv(e, c),
+			identity: Rv(e, c),
 			token: async () => typeof t == "function" ? t() : t,
 			pass: () => this.pass,
 			keep: (e, t) => {
 				this.pass = t;
 			}
-		}, n_), u((e) => {
-			this.draw(e), j_(e.screen === "meeting"), this.emit("change", this);
+		}, i_), u((e) => {
+			this.draw(e), N_(e.screen === "meeting"), this.emit("change", this);
 		});
 	}
 	join() {
 		return this.joining ??= this.enter();
 	}
 	async enter() {
-		this.sizes = new E_((e) => this.stay.showing(e)), this.life = new AbortController();
+		this.sizes = new O_((e) => this.stay.showing(e)), this.life = new AbortController();
 		let { signal: e } = this.life;
 		addEventListener("online", () => this.stay.networkChanged(), { signal: e }), addEventListener("pagehide", () => this.leave(), { signal: e }), navigator.mediaDevices?.addEventListener("devicechange", () => void this.sinks.updateSpeaker(), { signal: e }), document.body.append(this.speakers), this.publishing.applyToken("");
 		for (let e of ["microphone", "camera"]) this.wished[e] && this.set(e, !0);
@@ -11065,10 +11108,10 @@ var Rv = class {
 		return this.store.get().role;
 	}
 	get participants() {
-		return jt(this.store.get());
+		return Rt(this.store.get());
 	}
 	get people() {
-		return Qt(this.store.get());
+		return on(this.store.get());
 	}
 	get speaker() {
 		return this.store.get().speaker;
@@ -11080,7 +11123,7 @@ var Rv = class {
 		return this.stay.stats;
 	}
 	get connection() {
-		return Bv(this.store.get());
+		return Hv(this.store.get());
 	}
 	get encryption() {
 		return this.store.get().encryption;
@@ -11093,7 +11136,7 @@ var Rv = class {
 		return this.store.get().own;
 	}
 	set(e, t) {
-		return t && !Ie(this.store.get(), e) ? Promise.reject(new i("forbidden", `the token does not allow the source ${e}`)) : this.publishing.set(e, t);
+		return t && !Le(this.store.get(), e) ? Promise.reject(new i("forbidden", `the token does not allow the source ${e}`)) : this.publishing.set(e, t);
 	}
 	devices() {
 		return le();
@@ -11102,7 +11145,7 @@ var Rv = class {
 		e === "speaker" ? await this.sinks.selectSpeaker(t).catch((e) => reportError(e)) : await this.publishing.selectDevice(e, t);
 	}
 	show(e, t, n = "camera") {
-		let r = zv(t, n), i = new C_(e, (t) => {
+		let r = Vv(t, n), i = new T_(e, (t) => {
 			e.style.visibility = t ? "" : "hidden";
 		});
 		return e.style.visibility = "hidden", this.pictures.get(r)?.show("", null), this.pictures.set(r, i), t !== this.me && this.sizes?.watch(r, e, e, !1), this.draw(this.store.get()), () => {
@@ -11110,7 +11153,7 @@ var Rv = class {
 		};
 	}
 	track(e, t = "camera") {
-		return this.find(tn(this.store.get()), zv(e, t))?.track ?? null;
+		return this.find(ln(this.store.get()), Vv(e, t))?.track ?? null;
 	}
 	agree(e) {
 		this.stay.sendConsent.agree(e);
@@ -11128,7 +11171,7 @@ var Rv = class {
 		return this.stay.exportKey(e);
 	}
 	async viewerLink() {
-		return y_(this.room, await this.stay.viewerLinks.obtainSecret(), new URL(this.server, location.href).origin);
+		return x_(this.room, await this.stay.viewerLinks.obtainSecret(), new URL(this.server, location.href).origin);
 	}
 	async revokeViewerLink() {
 		await this.stay.viewerLinks.revoke();
@@ -11137,7 +11180,7 @@ var Rv = class {
 		let n = this.store.get();
 		t(e);
 		let r = this.store.get();
-		e.type === "event" && e.event.type !== "lobby" && this.emit(e.event.type, e.event), n.lobby !== r.lobby && this.emit("lobby", r.lobby), (n.link !== r.link || n.media !== r.media) && this.emit("connection", Bv(r)), n.soundBlocked !== r.soundBlocked && this.emit("soundBlocked", r.soundBlocked), n.encryption.mode !== r.encryption.mode && r.screen === "meeting" && this.emit("encryptionMode", r.encryption);
+		e.type === "event" && e.event.type !== "lobby" && this.emit(e.event.type, e.event), n.lobby !== r.lobby && this.emit("lobby", r.lobby), (n.link !== r.link || n.media !== r.media) && this.emit("connection", Hv(r)), n.soundBlocked !== r.soundBlocked && this.emit("soundBlocked", r.soundBlocked), n.encryption.mode !== r.encryption.mode && r.screen === "meeting" && this.emit("encryptionMode", r.encryption);
 		for (let e of r.encryption.alarms) n.encryption.alarms.includes(e) || this.emit("encryptionAlarm", e);
 		if (e.type === "consent" && (n.consent.pending !== r.consent.pending || n.consent.adding !== r.consent.adding) && this.emit("consent", this.pendingConsent), n.encryption.keyHolders !== r.encryption.keyHolders) {
 			let e = new Set(n.encryption.keyHolders.map((e) => e.participant));
@@ -11157,10 +11200,10 @@ var Rv = class {
 		for (let n of this.listeners.get(e) ?? []) queueMicrotask(() => n(t));
 	}
 	draw(e) {
-		let t = tn(e);
+		let t = ln(e);
 		for (let [n, r] of this.pictures) {
 			let i = this.find(t, n);
-			r.show(w_(i?.of ?? "", e.encryption), i?.track ?? null);
+			r.show(E_(i?.of ?? "", e.encryption), i?.track ?? null);
 		}
 	}
 	find(e, t) {
@@ -11172,17 +11215,38 @@ var Rv = class {
 			track: r
 		};
 	}
-}, zv = (e, t) => t === "screen" ? `${e}/screen` : e, Bv = ({ link: e, media: t }) => ({
+}, Vv = (e, t) => t === "screen" ? `${e}/screen` : e, Hv = ({ link: e, media: t }) => ({
 	signaling: e,
 	media: t
 });
 // sdk/src/links.ts
-async function Vv({ server: e, room: t, hostToken: n }) {
+async function Uv({ server: e, room: t, hostToken: n }) {
 	return (await c(new URL(`/api/v1/meetings/${encodeURIComponent(t)}/reset-links`, e).href, { hostToken: n })).hostToken;
 }
-// src/lib/account/idle.ts
-var Hv = (e) => Math.min(6e4, 1e3 * e / 3);
-function Uv(e, t, n = globalThis) {
+// src/lib/account/enrollment.ts
+var Wv = 18e5, Gv = class {
+	last = {
+		subject: "",
+		at: 0
+	};
+	async enrollKey(e, t, n = "") {
+		let r = n + t.jwk.x;
+		!n || r === this.last.subject && Date.now() - this.last.at < Wv || (await e.request("PUT", "/v1/session/enrollment", {
+			body: { token: n },
+			device: t
+		}).catch((e) => {
+			if ([
+				"network",
+				"interrupted",
+				"busy"
+			].includes(a(e).code)) throw e;
+		}), this.last = {
+			subject: r,
+			at: Date.now()
+		});
+	}
+}, Kv = (e) => Math.min(6e4, 1e3 * e / 3);
+function qv(e, t, n = globalThis) {
 	for (let r of [
 		"pointerdown",
 		"keydown",
@@ -11194,7 +11258,7 @@ function Uv(e, t, n = globalThis) {
 	});
 }
 // src/lib/account/kms.ts
-var Wv = {
+var Jv = {
 	400: "bad_request",
 	401: "unauthorized",
 	403: "forbidden",
@@ -11203,13 +11267,13 @@ var Wv = {
 	429: "busy",
 	499: "interrupted",
 	503: "busy"
-}, Gv = class {
+}, Yv = class {
 	caller;
 	asking;
 	shown = "";
 	refused = "";
 	constructor(e, t, n, r) {
-		this.caller = n, this.asking = new vv({
+		this.caller = n, this.asking = new bv({
 			url: `${t.replace(/^http/, "ws")}/kms/${e.domain}`,
 			protocol: "sotto.kms.v1",
 			id: "requestId",
@@ -11222,13 +11286,13 @@ var Wv = {
 		});
 	}
 	async createKeys(e, t) {
-		return Xv(await this.ask("create", "/keys", {
+		return ey(await this.ask("create", "/keys", {
 			count: e,
 			...t ? { resourceUri: t } : {}
 		}));
 	}
 	async key(e) {
-		return Zv((await this.ask("retrieve", e)).key);
+		return ty((await this.ask("retrieve", e)).key);
 	}
 	async derivationKey(e) {
 		let { jwk: t, resourceUri: n = "" } = (await this.ask("retrieve", e)).key, r = C(t.k ?? ""), i = await crypto.subtle.importKey("raw", r, "HKDF", !1, ["deriveKey"]);
@@ -11238,12 +11302,12 @@ var Wv = {
 		};
 	}
 	async bindKey(e, t) {
-		return Zv((await this.ask("update", e, { resourceUri: t })).key);
+		return ty((await this.ask("update", e, { resourceUri: t })).key);
 	}
 	async createResource(e) {
 		let t = await this.ask("create", "/resources", { ...e });
 		return this.whole(t).catch(() => ({
-			...qv(t),
+			...Zv(t),
 			more: !0
 		}));
 	}
@@ -11251,7 +11315,7 @@ var Wv = {
 		return this.whole(await this.ask("retrieve", e));
 	}
 	async resourceKeys(e, t = {}) {
-		return Xv(await this.ask("retrieve", `${e}/keys`, t));
+		return ey(await this.ask("retrieve", `${e}/keys`, t));
 	}
 	async authorize(e, t, n) {
 		return (await this.ask("create", "/authorizations", {
@@ -11266,28 +11330,37 @@ var Wv = {
 	async markResource(e, t) {
 		await this.ask("update", e, { mark: t });
 	}
+	async readTitle(e, t) {
+		return String((await this.ask("retrieve", `${e}/title`, { title: t })).title ?? "");
+	}
+	async joinResource(e, t, n) {
+		return String((await this.ask("create", `${e}/tickets`, {
+			title: t,
+			challenge: n
+		})).ticket);
+	}
 	async listChanges(e, t) {
 		return (await this.ask("retrieve", `${e}/changes`, t > 0 ? { after: t } : {})).changes ?? [];
 	}
 	async runCommand(e) {
 		await this.ask("update", "/ping");
 		let t = await this.asking.ask({
-			requestId: Go(),
+			requestId: Yo(),
 			method: "create",
 			uri: "/commands",
 			command: e
 		}, !1), [, n, r] = /^([a-z_]+): (.*)$/s.exec(String(t.reason ?? "")) ?? [];
 		if (n) throw new i(n, r);
-		return String(Kv(t).output);
+		return String(Xv(t).output);
 	}
 	close() {
 		this.asking.close();
 	}
 	async whole(e) {
-		let t = qv(e), n = [...t.authorizations];
+		let t = Zv(e), n = [...t.authorizations];
 		for (let { more: r } = e; r && n.length > 0;) {
-			let e = await this.ask("retrieve", t.uri, { afterUri: n.at(-1).uri }), a = qv(e).authorizations;
-			if (n.push(...a), n.length > Jv) throw new i("internal", `more than ${Jv} users`);
+			let e = await this.ask("retrieve", t.uri, { afterUri: n.at(-1).uri }), a = Zv(e).authorizations;
+			if (n.push(...a), n.length > Qv) throw new i("internal", `more than ${Qv} users`);
 			r = e.more && a.length > 0;
 		}
 		return {
@@ -11312,10 +11385,10 @@ var Wv = {
 	}
 	async send(e) {
 		let t = {
-			requestId: Go(),
+			requestId: Yo(),
 			...e
 		}, n = await this.reach(t);
-		return n.status === 499 ? (this.asking.close(), Kv(await this.reach(t))) : Kv(n);
+		return n.status === 499 ? (this.asking.close(), Xv(await this.reach(t))) : Xv(n);
 	}
 	async reach(e) {
 		let { refused: t } = this;
@@ -11327,8 +11400,8 @@ var Wv = {
 		}
 	}
 	async greet(e) {
-		let { id: t, device: n, token: r } = this.caller, i = await r(this.refused), a = S(await Uo(n, e.session.binding)), o = await e.ask({
-			requestId: Go(),
+		let { id: t, device: n, token: r } = this.caller, i = await r(this.refused), a = S(await qo(n, e.session.binding)), o = await e.ask({
+			requestId: Yo(),
 			method: "create",
 			uri: "/session",
 			client: {
@@ -11340,23 +11413,23 @@ var Wv = {
 				}
 			}
 		});
-		this.refused = o.status === 401 ? i : "", Kv(o), this.shown = i;
+		this.refused = o.status === 401 ? i : "", Xv(o), this.shown = i;
 	}
 };
-function Kv(e) {
+function Xv(e) {
 	let t = Number(e.status);
 	if (t < 400) return e;
 	let n = String(e.reason ?? ""), [r = "", a] = /^(daily_limit|unknown_account|account_gone): /.exec(n) ?? [];
-	throw new i(a ?? Wv[t] ?? "internal", n.slice(r.length));
+	throw new i(a ?? Jv[t] ?? "internal", n.slice(r.length));
 }
-var qv = (e) => ({
-	...Yv,
+var Zv = (e) => ({
+	...$v,
 	...e.resource
-}), Jv = 5e4, Yv = {
+}), Qv = 5e4, $v = {
 	keyUris: [],
 	authorizations: []
-}, Xv = (e) => Promise.all((e.keys ?? []).map(Zv));
-async function Zv(e) {
+}, ey = (e) => Promise.all((e.keys ?? []).map(ty));
+async function ty(e) {
 	let { jwk: t, ...n } = e;
 	return {
 		...n,
@@ -11364,7 +11437,7 @@ async function Zv(e) {
 	};
 }
 // src/lib/account/pending.ts
-var Qv = class {
+var ny = class {
 	host;
 	device = null;
 	reserved = null;
@@ -11376,10 +11449,10 @@ var Qv = class {
 		return this.host.deviceName;
 	}
 	async reserveKey() {
-		return this.reserved ??= await Bo(), this.reserved;
+		return this.reserved ??= await Wo(), this.reserved;
 	}
 	async start() {
-		this.withheld = null, this.device = this.reserved ?? await Bo(), await this.host.vault.put("signIn", this.device);
+		this.withheld = null, this.device = this.reserved ?? await Wo(), await this.host.vault.put("signIn", this.device);
 	}
 	async post(e, t, n = !1) {
 		if (this.device ??= await this.host.vault.get("signIn") ?? null, !this.device) throw new i("flow_expired");
@@ -11397,7 +11470,7 @@ var Qv = class {
 		let { withheld: e, device: t } = this;
 		e && t && (this.withheld = this.device = this.reserved = null, await this.host.vault.delete("signIn"), await this.host.openSession(e, t));
 	}
-}, $v = "/v1/session/wipe", ey = class {
+}, ry = "/v1/session/wipe", iy = class {
 	host;
 	running = Promise.resolve();
 	constructor(e) {
@@ -11422,27 +11495,27 @@ var Qv = class {
 	}
 	async isPending() {
 		let e = new Map((await this.listRetiredKeys()).map(({ user: e, device: t }) => [e, t])), t = [(await this.host.vault.get("session"))?.device, ...[...e.values()].slice(-5)];
-		for (let e of t) if (e && (await this.host.request("GET", $v, { device: e })).pending) return !0;
+		for (let e of t) if (e && (await this.host.request("GET", ry, { device: e })).pending) return !0;
 		return !1;
 	}
 	async wipe() {
 		let { vault: e } = this.host;
 		await this.host.erase(), await e.delete("signIn"), await e.delete("hosts");
-		for (let { device: e } of await this.listRetiredKeys()) await this.host.request("PUT", $v, { device: e });
+		for (let { device: e } of await this.listRetiredKeys()) await this.host.request("PUT", ry, { device: e });
 		await e.delete("retiredKeys"), this.host.finish();
 	}
-}, ty = {
+}, ay = {
 	service: "unknown",
 	user: null,
 	device: "",
 	fingerprint: "",
 	ended: "",
 	changed: null
-}, ny = 1e4, ry = 2e3, iy = 6e5, ay = class {
+}, oy = 1e4, sy = 2e3, cy = 6e5, ly = class {
 	pendingSignIn;
 	confirmationHost;
 	with;
-	state = ty;
+	state = ay;
 	known = null;
 	doubted = null;
 	chosen = null;
@@ -11453,9 +11526,10 @@ var Qv = class {
 	checked = 0;
 	lastActivity = 0;
 	wipe;
+	enrollment = new Gv();
 	learning = null;
 	constructor(e) {
-		this.with = e, this.wipe = new ey({
+		this.with = e, this.wipe = new iy({
 			vault: e.vault,
 			request: (e, t, n) => this.request(e, t, n),
 			erase: async () => {
@@ -11467,7 +11541,7 @@ var Qv = class {
 			request: (e, t, n) => this.request(e, t, n),
 			keys: () => this.keys(),
 			connectKms: (e, t) => this.connectKms(e, t)
-		}, this.pendingSignIn = new Qv({
+		}, this.pendingSignIn = new ny({
 			vault: e.vault,
 			deviceName: e.deviceName,
 			request: (e, t, n) => this.request(e, t, n),
@@ -11475,7 +11549,7 @@ var Qv = class {
 		});
 	}
 	async start() {
-		this.known = await this.with.vault.get("trust") ?? null, await this.reload(), this.look(1e3), this.wipe.check();
+		this.known = await this.with.vault.get("trust") ?? null, await this.reload(), this.show({ restored: !0 }), this.look(1e3), this.wipe.check();
 	}
 	async reload() {
 		await this.loadFingerprint(), this.take(await this.with.vault.get("session") ?? null);
@@ -11484,7 +11558,7 @@ var Qv = class {
 		return this.request("GET", `/v1/bootstrap?email=${encodeURIComponent(e)}`);
 	}
 	async signIn(e, t) {
-		let n = await Bo(), r = {
+		let n = await Wo(), r = {
 			email: e,
 			password: t,
 			deviceName: this.with.deviceName
@@ -11501,7 +11575,7 @@ var Qv = class {
 		}), t);
 	}
 	async signUp({ code: e, ...t }) {
-		let n = await Bo(), r = {
+		let n = await Wo(), r = {
 			...t,
 			...e ? { code: e } : {},
 			deviceName: this.with.deviceName
@@ -11568,7 +11642,7 @@ var Qv = class {
 		let { code: n } = await this.authorized("POST", "/v1/invitations", {
 			email: e,
 			...t.length > 0 ? { roles: t } : {}
-		}), { domain: r, roots: i } = await this.learn(), a = (await oy(i)).join(".");
+		}), { domain: r, roots: i } = await this.learn(), a = (await uy(i)).join(".");
 		return `/sign-up#${new URLSearchParams({
 			email: e,
 			code: n,
@@ -11579,8 +11653,8 @@ var Qv = class {
 	async invited(e, t) {
 		let n = await this.learn();
 		if (this.state.changed || n === this.chosen) return;
-		let r = e.split("."), i = await oy(n.roots), a = n.roots.filter((e, t) => r.includes(i[t]));
-		a.length === 0 || t && t !== n.domain ? await this.doubt([...t ? [t] : [], ...r.map((e) => Pv(C(e)))], n) : a.length < n.roots.length && this.trust({
+		let r = e.split("."), i = await uy(n.roots), a = n.roots.filter((e, t) => r.includes(i[t]));
+		a.length === 0 || t && t !== n.domain ? await this.doubt([...t ? [t] : [], ...r.map((e) => Iv(C(e)))], n) : a.length < n.roots.length && this.trust({
 			domain: n.domain,
 			roots: a
 		});
@@ -11590,7 +11664,7 @@ var Qv = class {
 		let { grant: r, device: i } = await this.fresh(n && !n.nonce ? n.authorization.replace("DPoP ", "") : ""), a = (this.with.appliance ?? this.with.origin) + t;
 		return {
 			authorization: `DPoP ${r.cloudToken}`,
-			dpop: await Wo(i, {
+			dpop: await Jo(i, {
 				method: e,
 				url: a,
 				token: r.cloudToken,
@@ -11600,13 +11674,13 @@ var Qv = class {
 	}
 	async proveLeaf(e) {
 		let { kept: t } = this;
-		return !t?.grant.attestation || Date.now() > t.renewAt + iy ? null : Yo(t.device, t.grant.attestation, e);
+		return !t?.grant.attestation || Date.now() > t.renewAt + cy ? null : $o(t.device, t.grant.attestation, e);
 	}
 	async fetchIssuer(e) {
-		return Dv(await this.describeIssuerSource(e));
+		return kv(await this.describeIssuerSource(e));
 	}
 	async fetchKmsTrust(e, t = !0) {
-		return Fv(await this.describeIssuerSource(e), t);
+		return Lv(await this.describeIssuerSource(e), t);
 	}
 	async describeIssuerSource(e) {
 		let t = await this.with.vault.get("trust"), { origin: n, connect: r } = this.with;
@@ -11619,14 +11693,20 @@ var Qv = class {
 		};
 	}
 	async check() {
-		if (!(Date.now() - this.checked < ny)) {
+		if (!(Date.now() - this.checked < oy)) {
 			if (!this.kept) return this.wipe.check();
 			this.checked = Date.now(), await this.authorized("GET", "/v1/me").catch(() => {});
 		}
 	}
+	async enroll() {
+		this.kept && (await this.enrollKey(this.kept.device), this.kept?.grant.restricted && await this.fresh(this.kept.grant.cloudToken));
+	}
+	async enrollKey(e) {
+		await this.enrollment.enrollKey(this.confirmationHost, e, await this.with.readEnrollmentToken?.());
+	}
 	async active() {
 		let e = Date.now();
-		if (!(!this.kept?.grant.idleSeconds || e - this.lastActivity < ry)) {
+		if (!(!this.kept?.grant.idleSeconds || e - this.lastActivity < sy)) {
 			if (e >= this.findIdleDeadline(this.kept)) return this.leave("idle");
 			this.lastActivity = e, this.plan(), await this.with.alone(async () => {
 				let t = await this.with.vault.get("session");
@@ -11660,7 +11740,7 @@ var Qv = class {
 	async connectKms(e, t) {
 		let { kms: n } = await this.organisation(e);
 		if (!n) throw new i("no_keys");
-		return new Gv(jv(n), this.with.origin, t, this.with.connect);
+		return new Yv(Nv(n), this.with.origin, t, this.with.connect);
 	}
 	look(e) {
 		this.learn().catch((t) => {
@@ -11673,16 +11753,16 @@ var Qv = class {
 		}), this.learning);
 	}
 	async ask() {
-		let e = await Av(this.with.fetch);
+		let e = await Mv(this.with.fetch);
 		if (!e) throw this.show({ service: "none" }), new i("no_accounts");
-		this.known || this.trust(e);
+		this.known || this.trust(await this.with.vault.get("trust") ?? e);
 		let t = this.known;
-		return Mv(t, e) || await this.doubt(await Nv(t), e), this.show({ service: "there" }), t;
+		return Pv(t, e) || await this.doubt(await Fv(t), e), this.show({ service: "there" }), t;
 	}
 	async doubt(e, t) {
 		let n = {
 			known: e,
-			offered: await Nv(t)
+			offered: await Fv(t)
 		};
 		this.doubted = t, this.show({ changed: n });
 	}
@@ -11690,9 +11770,10 @@ var Qv = class {
 		this.known = e, this.identity?.close(), this.identity = null;
 	}
 	async request(e, t, n = {}) {
+		e === "POST" && n.device && !n.token && await this.enrollKey(n.device);
 		let r = await this.learn();
 		if (this.state.changed) throw new i("identity_changed");
-		return this.identity ??= new Sv(r, this.with.origin, this.with.connect), this.identity.request(e, t, n);
+		return this.identity ??= new wv(r, this.with.origin, this.with.connect), this.identity.request(e, t, n);
 	}
 	async authorized(e, t, n) {
 		let r = ({ grant: r, device: i }) => this.request(e, t, {
@@ -11732,27 +11813,31 @@ var Qv = class {
 		}).catch(() => {});
 	}
 	async renewed({ grant: e, device: t, seen: n }) {
-		if (xv(e.user.id)) return sy(await this.request("POST", "/v1/session/key", {
+		if (Cv(e.user.id)) return dy(await this.request("POST", "/v1/session/key", {
 			body: { id: e.user.id },
 			device: t
 		}), t, n);
 		let r = e.idleSeconds ? Math.max(n, this.lastActivity) : Date.now(), i = Math.floor((Date.now() - r) / 1e3), a = `/v1/session/refresh${i > 0 ? `?idleSeconds=${i}` : ""}`;
-		return sy(await this.request("POST", a, {
+		return dy(await this.request("POST", a, {
 			body: { refreshToken: e.refreshToken },
 			device: t
 		}), t, r);
 	}
 	async begin(e, t) {
-		await this.with.vault.put("trust", this.known), await this.loadFingerprint(), await this.keep(sy(e, t, Date.now()));
+		await this.with.vault.put("trust", this.known), await this.loadFingerprint(), await this.with.vault.delete("lock"), await this.keep(dy(e, t, Date.now()));
 	}
 	async keep(e) {
 		return await this.with.vault.put("session", e), this.take(e), this.with.tell(), e;
 	}
 	async end(e) {
-		await this.wipe.retireKey(), await this.with.vault.get("session") && await this.with.vault.delete("hosts"), await this.with.vault.delete("session"), await this.with.vault.delete("outbox"), this.take(null, e), this.with.tell();
+		await this.wipe.retireKey(), await this.with.vault.get("session") && await this.with.vault.delete("hosts"), await this.with.vault.delete("session"), await this.with.vault.delete("outbox"), await this.with.eraseCache?.(), await this.with.vault.delete("lock"), this.take(null, e), this.with.tell();
 	}
 	take(e, t = "") {
-		e?.grant.device.id !== this.kept?.grant.device.id && (this.kms?.then((e) => e.close(), () => {}), this.kms = null), this.kept = e, this.show({
+		e?.grant.device.id !== this.kept?.grant.device.id && (this.kms?.then((e) => e.close(), () => {}), this.kms = null), this.kept = e, this.state = {
+			...this.state,
+			lockSeconds: e ? e.grant.lockSeconds ?? 0 : void 0,
+			restricted: e?.grant.restricted
+		}, this.show({
 			user: e?.grant.user ?? null,
 			device: e?.grant.device.id ?? "",
 			ended: t,
@@ -11764,18 +11849,18 @@ var Qv = class {
 	}
 	plan() {
 		clearTimeout(this.timer);
-		let { kept: e } = this, t = e ? this.findIdleDeadline(e) : Infinity, n = t - Hv(e?.grant.idleSeconds ?? 0), r = Date.now() >= n;
+		let { kept: e } = this, t = e ? this.findIdleDeadline(e) : Infinity, n = t - Kv(e?.grant.idleSeconds ?? 0), r = Date.now() >= n;
 		r !== (this.state.idleWarning ?? !1) && this.show({ idleWarning: r }), e && (this.timer = setTimeout(() => {
 			if (Date.now() >= t) return void this.leave("idle");
 			if (Date.now() < e.renewAt) return this.plan();
-			this.timer = setTimeout(() => this.plan(), ny), this.fresh().catch(() => void 0);
+			this.timer = setTimeout(() => this.plan(), oy), this.fresh().catch(() => void 0);
 		}, Math.max(0, Math.min(e.renewAt, r ? t : n) - Date.now())));
 	}
 	async loadFingerprint() {
 		let e = await this.with.vault.get("trust");
 		this.state = {
 			...this.state,
-			fingerprint: e ? await Ev(e) : ""
+			fingerprint: e ? await Ov(e) : ""
 		};
 	}
 	show(e) {
@@ -11784,8 +11869,8 @@ var Qv = class {
 			...e
 		}, this.with.changed(this.state);
 	}
-}, oy = (e) => Promise.all(e.map(async (e) => S(await be(e))));
-function sy(e, t, n) {
+}, uy = (e) => Promise.all(e.map(async (e) => S(await be(e))));
+function dy(e, t, n) {
 	return {
 		grant: e,
 		device: t,
@@ -11794,17 +11879,17 @@ function sy(e, t, n) {
 	};
 }
 // src/lib/account/confirmationservice.ts
-async function cy(e, t, n = {}) {
+async function fy(e, t, n = {}) {
 	return JSON.parse(await e.runCommand({
 		name: t,
 		bearer: "-",
 		input: JSON.stringify(n)
 	}));
 }
-function ly(e) {
+function py(e) {
 	return new TextDecoder().decode(C(e.split(".")[1] ?? "")).includes("\"unc\":");
 }
-var uy = class {
+var my = class {
 	host;
 	triedCode = "";
 	constructor(e) {
@@ -11812,8 +11897,8 @@ var uy = class {
 	}
 	async readOwn() {
 		let e = await this.host.vault.get("session");
-		if (!e || !ly(e.grant.kmsToken)) return null;
-		let { code: t, cause: n = "", address: r = "" } = await cy(await this.host.keys(), "get-sign-in");
+		if (!e || !py(e.grant.kmsToken)) return null;
+		let { code: t, cause: n = "", address: r = "" } = await fy(await this.host.keys(), "get-sign-in");
 		if (!t) return null;
 		if (t !== this.triedCode) {
 			let e = await this.confirm(t).then(() => "", (e) => a(e).code);
@@ -11831,7 +11916,7 @@ var uy = class {
 	}
 	async confirm(e) {
 		let t = e.normalize("NFKC").replace(/[^a-z0-9]/gi, "");
-		if (!await this.useConfirmer((e) => cy(e, "confirm-own-sign-in", { code: t }))) throw new i("wrong_code");
+		if (!await this.useConfirmer((e) => fy(e, "confirm-own-sign-in", { code: t }))) throw new i("wrong_code");
 	}
 	async useConfirmer(e) {
 		for (let t of await this.listDevices()) {
@@ -11845,7 +11930,7 @@ var uy = class {
 				token: () => Promise.resolve(n.kmsToken)
 			});
 			try {
-				if ((await cy(r, "get-sign-in")).waiting === 0) continue;
+				if ((await fy(r, "get-sign-in")).waiting === 0) continue;
 				return await e(r), n.email;
 			} finally {
 				r.close();
@@ -11857,13 +11942,13 @@ var uy = class {
 		let e = await this.host.vault.get("session");
 		return [...(await this.host.vault.get("retiredKeys") ?? []).filter(({ user: t }) => !e || t === e.grant.user.id), ...e ? [e] : []].slice(-3).reverse().map(({ device: e }) => e);
 	}
-}, dy = [
+}, hy = [
 	[/Edg(A|iOS)?\//, "Edge"],
 	[/OPR\//, "Opera"],
 	[/Firefox\/|FxiOS\//, "Firefox"],
 	[/Chrom(e|ium)\/|CriOS\//, "Chrome"],
 	[/Safari\//, "Safari"]
-], fy = [
+], gy = [
 	[/iPhone/, "iPhone"],
 	[/iPad/, "iPad"],
 	[/Android/, "Android"],
@@ -11872,12 +11957,12 @@ var uy = class {
 	[/Mac OS X/, "macOS"],
 	[/Linux/, "Linux"]
 ];
-function py(e) {
+function _y(e) {
 	let t = (t) => t.find(([t]) => t.test(e))?.[1] ?? "";
-	return [t(dy), t(fy)].filter(Boolean).join(" · ");
+	return [t(hy), t(gy)].filter(Boolean).join(" · ");
 }
 // src/lib/account/signinservice.ts
-var my = class {
+var vy = class {
 	pending;
 	constructor(e) {
 		this.pending = e;
@@ -11918,7 +12003,7 @@ var my = class {
 	finish() {
 		return this.pending.finish();
 	}
-}, hy = "/api/v1/messaging", gy = 65536, _y = (e) => /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/.test(e), vy = (e) => e.slice(e.lastIndexOf("@") + 1), yy = ({ domain: e, id: t }) => `kms://${e}/resources/${t}`, by = 3e3, xy = 5e3, Sy = (e, t) => `${e}/${t}`, Cy = class {
+}, yy = "/api/v1/messaging", by = 65536, xy = (e) => /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/.test(e), Sy = (e) => e.slice(e.lastIndexOf("@") + 1), Cy = ({ domain: e, id: t }) => `kms://${e}/resources/${t}`, wy = 3e3, Ty = 5e3, Ey = (e, t) => `${e}/${t}`, Dy = class {
 	socket;
 	changed;
 	states = /* @__PURE__ */ new Map();
@@ -11927,22 +12012,27 @@ var my = class {
 		key: "",
 		at: 0
 	};
+	watch = {
+		type: "watch",
+		accounts: [],
+		details: !1
+	};
 	constructor(e, t) {
 		this.socket = e, this.changed = t, this.setAway(!1);
 	}
 	announceTyping(e, t = 0) {
 		let n = {
-			key: Sy(e, t),
+			key: Ey(e, t),
 			at: Date.now()
 		};
-		n.key === this.announced.key && n.at - this.announced.at < by || (this.announced = n, this.socket.send({
+		n.key === this.announced.key && n.at - this.announced.at < wy || (this.announced = n, this.socket.send({
 			type: "typing",
 			space: e,
 			thread: t
 		}));
 	}
 	listTyping(e, t = 0) {
-		return [...this.typists.get(Sy(e, t))?.keys() ?? []];
+		return [...this.typists.get(Ey(e, t))?.keys() ?? []];
 	}
 	setAway(e) {
 		this.socket.sendStanding({
@@ -11953,25 +12043,47 @@ var my = class {
 	followPresence(e) {
 		let t = new Set([...new Set(e)].slice(0, 200));
 		for (let e of this.states.keys()) t.has(e) || this.states.delete(e);
-		this.socket.sendStanding({
-			type: "watch",
+		this.watch = {
+			...this.watch,
 			accounts: [...t].sort()
-		});
+		}, this.socket.sendStanding(this.watch);
 	}
 	getPresence(e) {
-		return this.states.get(e);
+		return this.states.get(e)?.state;
 	}
-	notePresence(e, t) {
-		this.states.set(e, t), this.changed();
+	setPresence(e, t) {
+		this.socket.sendStanding({
+			type: "presence",
+			state: e ? "away" : "active",
+			activity: t
+		});
+	}
+	followDetails() {
+		this.watch = {
+			...this.watch,
+			details: !0
+		}, this.socket.sendStanding(this.watch);
+	}
+	refreshDetails() {
+		this.watch.details && this.socket.send(this.watch);
+	}
+	isInMeeting(e) {
+		return this.states.get(e)?.activity === "meeting";
+	}
+	notePresence(e, t, n = "") {
+		this.states.set(e, {
+			state: t,
+			activity: n
+		}), this.changed();
 	}
 	noteTyping(e, t, n, r) {
-		let i = Sy(e, t), a = this.typists.get(i) ?? /* @__PURE__ */ new Map();
-		clearTimeout(a.get(n)), r ? a.set(n, setTimeout(() => this.noteTyping(e, t, n, !1), xy)) : a.delete(n), a.size > 0 ? this.typists.set(i, a) : this.typists.delete(i), this.changed();
+		let i = Ey(e, t), a = this.typists.get(i) ?? /* @__PURE__ */ new Map();
+		clearTimeout(a.get(n)), r ? a.set(n, setTimeout(() => this.noteTyping(e, t, n, !1), Ty)) : a.delete(n), a.size > 0 ? this.typists.set(i, a) : this.typists.delete(i), this.changed();
 	}
 	reset() {
 		this.states.clear();
 	}
-}, wy = 3e4, Ty = 4e3, Ey = 6, Dy = /* @__PURE__ */ new Set([
+}, Oy = 3e4, ky = 4e3, Ay = 6, jy = /* @__PURE__ */ new Set([
 	"network",
 	"interrupted",
 	"busy",
@@ -11980,19 +12092,19 @@ var my = class {
 	"internal",
 	"stale_epoch",
 	"use_dpop_nonce"
-]), Oy = (e, t) => a(e).code === t, ky = (e) => Dy.has(a(e).code);
-function Ay(e) {
-	return Math.min(200 * 2 ** e, Ty) * (.5 + Math.random() / 2);
+]), My = (e, t) => a(e).code === t, Ny = (e) => jy.has(a(e).code);
+function Py(e) {
+	return Math.min(200 * 2 ** e, ky) * (.5 + Math.random() / 2);
 }
 async function Q(e) {
 	for (let t = 0;; t++) try {
 		return await e();
 	} catch (e) {
-		if (!ky(e) || t + 1 === Ey) throw e;
-		await new Promise((e) => setTimeout(e, Ay(t)));
+		if (!Ny(e) || t + 1 === Ay) throw e;
+		await new Promise((e) => setTimeout(e, Py(t)));
 	}
 }
-var jy = class {
+var Fy = class {
 	backend;
 	nonce = "";
 	constructor(e) {
@@ -12013,8 +12125,8 @@ var jy = class {
 		}
 	}
 	async fetch(e, t, n, r = null) {
-		let a = await this.authorize(e, t, r), o = await fetch(this.backend.origin + hy + t, {
-			signal: AbortSignal.timeout(wy),
+		let a = await this.authorize(e, t, r), o = await fetch(this.backend.origin + yy + t, {
+			signal: AbortSignal.timeout(Oy),
 			...n,
 			method: e,
 			credentials: "omit",
@@ -12036,7 +12148,7 @@ var jy = class {
 	}
 	async authorize(e, t, n) {
 		n && (this.nonce = n.nonce);
-		let r = await this.backend.agent.authorization(e, hy + t, n ?? (this.nonce ? {
+		let r = await this.backend.agent.authorization(e, yy + t, n ?? (this.nonce ? {
 			authorization: "",
 			nonce: this.nonce
 		} : null));
@@ -12046,31 +12158,35 @@ var jy = class {
 			dpop: r.dpop ?? ""
 		};
 	}
-}, My = 200, Ny = 320, Py = 16, Fy = 5e3, Iy = class {
+}, Iy = 200, Ly = 320, Ry = 16, zy = 5e3, By = class {
 	services;
 	suffix;
 	cache = /* @__PURE__ */ new Map();
+	restored = /* @__PURE__ */ new Map();
 	requested = /* @__PURE__ */ new Set();
 	batch = [];
 	constructor(e) {
-		this.services = e, this.suffix = `@${vy(e.backend.account)}`;
+		this.services = e, this.suffix = `@${Sy(e.backend.account)}`;
 	}
 	async find(e) {
 		return this.remember(await Q(() => this.services.backend.agent.findPeople(e)));
 	}
 	async lookUp(...e) {
-		let t = e.filter((e) => e.length <= Ny).map((e) => e.endsWith(this.suffix) ? e.slice(0, -this.suffix.length) : e), n = [];
-		for (let e = 0; e < t.length; e += My) n.push(...this.remember(await Q(() => this.services.backend.agent.lookUpPeople(t.slice(e, e + My)))));
+		let t = e.filter((e) => e.length <= Ly).map((e) => e.endsWith(this.suffix) ? e.slice(0, -this.suffix.length) : e), n = [];
+		for (let e = 0; e < t.length; e += Iy) n.push(...this.remember(await Q(() => this.services.backend.agent.lookUpPeople(t.slice(e, e + Iy)))));
 		for (let t of e) this.cache.has(t) || this.cache.set(t, null);
 		return this.services.changed(), n;
 	}
 	get(e) {
-		return !this.cache.has(e) && !this.requested.has(e) && (this.requested.add(e), this.batch.push(e) === 1 && queueMicrotask(() => this.lookUpBatch())), this.cache.get(e);
+		return !this.cache.has(e) && !this.requested.has(e) && (this.requested.add(e), this.batch.push(e) === 1 && queueMicrotask(() => this.lookUpBatch())), (this.cache.has(e) ? this.cache : this.restored).get(e);
+	}
+	restore(e) {
+		this.restored = new Map(e.map((e) => [e.account, e]));
 	}
 	async findRemoved(e) {
 		let t = e.filter((e) => e.endsWith(this.suffix)).map((e) => e.slice(0, -this.suffix.length)), n = new Set(t);
-		for (let e = 0; e < t.length; e += My) {
-			let r = await Q(() => this.services.backend.agent.lookUpPeople(t.slice(e, e + My)));
+		for (let e = 0; e < t.length; e += Iy) {
+			let r = await Q(() => this.services.backend.agent.lookUpPeople(t.slice(e, e + Iy)));
 			for (let e of r) e.removed || n.delete(e.id);
 		}
 		return [...n].map((e) => e + this.suffix);
@@ -12078,13 +12194,13 @@ var jy = class {
 	lookUpBatch() {
 		let { batch: e } = this;
 		this.batch = [];
-		let t = [.../* @__PURE__ */ new Set([this.suffix.slice(1), ...e.map(vy)])].slice(0, Py), n = (e) => t.indexOf(vy(e));
+		let t = [.../* @__PURE__ */ new Set([this.suffix.slice(1), ...e.map(Sy)])].slice(0, Ry), n = (e) => t.indexOf(Sy(e));
 		for (let t of new Set(e.map(n))) {
 			let r = e.filter((e) => n(e) === t);
 			this.lookUp(...r).catch(() => setTimeout(() => {
 				for (let e of r) this.requested.delete(e);
 				this.services.changed();
-			}, Fy));
+			}, zy));
 		}
 	}
 	remember(e) {
@@ -12101,9 +12217,9 @@ var jy = class {
 		for (let e of t) this.cache.set(e.account, e);
 		return t;
 	}
-}, Ly = 65535, Ry = 4294967295, zy = 20, By = 45, Vy = 8, Hy = 2056, Uy;
-function Wy(e, t) {
-	let n = Uy ??= Int32Array.from({ length: 256 }, (e, t) => {
+}, Vy = 65535, Hy = 4294967295, Uy = 20, Wy = 45, Gy = 8, Ky = 2056, qy;
+function Jy(e, t) {
+	let n = qy ??= Int32Array.from({ length: 256 }, (e, t) => {
 		for (let e = 0; e < 8; e++) t = t >>> 1 ^ (t & 1 ? 3988292384 : 0);
 		return t;
 	}), r = ~e;
@@ -12111,7 +12227,7 @@ function Wy(e, t) {
 	return ~r >>> 0;
 }
 var $ = (e, ...t) => Uint8Array.from(t.flatMap((t) => Array.from({ length: e }, (e, n) => Math.floor(t / 256 ** n) % 256)));
-function Gy(e) {
+function Yy(e) {
 	let t = e[Symbol.asyncIterator]();
 	return new ReadableStream({
 		async pull(e) {
@@ -12121,7 +12237,7 @@ function Gy(e) {
 		cancel: () => void t.return?.().catch(() => void 0)
 	}, { highWaterMark: 0 });
 }
-async function* Ky(e) {
+async function* Xy(e) {
 	let t = e.getReader();
 	try {
 		for (let e = await t.read(); !e.done; e = await t.read()) yield e.value;
@@ -12129,41 +12245,41 @@ async function* Ky(e) {
 		t.cancel().catch(() => void 0);
 	}
 }
-async function* qy(e, t) {
-	let n = $(2, Hy, Vy, t.getHours() << 11 | t.getMinutes() << 5 | t.getSeconds() >> 1, Math.max(0, t.getFullYear() - 1980) << 9 | t.getMonth() + 1 << 5 | t.getDate()), r = [], a = 0;
+async function* Zy(e, t) {
+	let n = $(2, Ky, Gy, t.getHours() << 11 | t.getMinutes() << 5 | t.getSeconds() >> 1, Math.max(0, t.getFullYear() - 1980) << 9 | t.getMonth() + 1 << 5 | t.getDate()), r = [], a = 0;
 	for await (let t of e) {
-		let e = v(t.name), o = y($(4, 67324752), $(2, zy), n, $(4, 0, 0, 0), $(2, e.length, 0), e);
+		let e = v(t.name), o = y($(4, 67324752), $(2, Uy), n, $(4, 0, 0, 0), $(2, e.length, 0), e);
 		yield o;
 		let [s, c, l] = [
 			0,
 			0,
 			0
 		], u = async function* () {
-			for await (let e of t.content) s = Wy(s, e), c += e.length, e.length > 0 && (yield e);
+			for await (let e of t.content) s = Jy(s, e), c += e.length, e.length > 0 && (yield e);
 		};
-		for await (let e of Ky(Gy(u()).pipeThrough(new CompressionStream("deflate-raw")))) l += e.length, yield e;
-		if (Math.max(c, l) >= Ry) throw new i("too_large", "an entry of the archive exceeds 4 GiB");
+		for await (let e of Xy(Yy(u()).pipeThrough(new CompressionStream("deflate-raw")))) l += e.length, yield e;
+		if (Math.max(c, l) >= Hy) throw new i("too_large", "an entry of the archive exceeds 4 GiB");
 		let d = $(4, 134695760, s, l, c);
 		yield d;
-		let f = a >= Ry ? y($(2, 1, 8), $(8, a)) : /* @__PURE__ */ new Uint8Array(), p = f.length > 0 ? By : zy;
-		r.push(y($(4, 33639248), $(2, p, p), n, $(4, s, l, c), $(2, e.length, f.length, 0, 0, 0), $(4, 0, Math.min(a, Ry)), e, f)), a += o.length + l + d.length;
+		let f = a >= Hy ? y($(2, 1, 8), $(8, a)) : /* @__PURE__ */ new Uint8Array(), p = f.length > 0 ? Wy : Uy;
+		r.push(y($(4, 33639248), $(2, p, p), n, $(4, s, l, c), $(2, e.length, f.length, 0, 0, 0), $(4, 0, Math.min(a, Hy)), e, f)), a += o.length + l + d.length;
 	}
-	yield* r, yield Jy(r.length, r.reduce((e, t) => e + t.length, 0), a);
+	yield* r, yield Qy(r.length, r.reduce((e, t) => e + t.length, 0), a);
 }
-function Jy(e, t, n) {
-	let r = Math.min(e, Ly), i = y($(4, 101010256), $(2, 0, 0, r, r), $(4, Math.min(t, Ry), Math.min(n, Ry)), $(2, 0));
-	return e < Ly && t < Ry && n < Ry ? i : y($(4, 101075792), $(8, 44), $(2, By, By), $(4, 0, 0), $(8, e, e, t, n), $(4, 117853008, 0), $(8, n + t), $(4, 1), i);
+function Qy(e, t, n) {
+	let r = Math.min(e, Vy), i = y($(4, 101010256), $(2, 0, 0, r, r), $(4, Math.min(t, Hy), Math.min(n, Hy)), $(2, 0));
+	return e < Vy && t < Hy && n < Hy ? i : y($(4, 101075792), $(8, 44), $(2, Wy, Wy), $(4, 0, 0), $(8, e, e, t, n), $(4, 117853008, 0), $(8, n + t), $(4, 1), i);
 }
 // src/lib/messaging/export.ts
-var Yy = 1, Xy = "the content cannot be decrypted";
-function Zy(e) {
+var $y = 1, eb = "the content cannot be decrypted";
+function tb(e) {
 	return [...e.replaceAll("..", "_")].slice(-50).join("").replace(/[^\p{L}\p{N}\p{M}.-]/gu, "_").replace(/\.+$/, "");
 }
-var Qy = (e) => e.length > 0 ? e : void 0;
-async function* $y(e, t = []) {
+var nb = (e) => e.length > 0 ? e : void 0;
+async function* rb(e, t = []) {
 	e.done || (yield e.value), yield* t;
 }
-var eb = class {
+var ib = class {
 	services;
 	directory;
 	started = /* @__PURE__ */ new Date(Math.floor(Date.now() / 1e3) * 1e3);
@@ -12173,7 +12289,7 @@ var eb = class {
 		this.services = e, this.directory = t;
 	}
 	write(e, t) {
-		return Gy(qy(this.listEntries(e, t), this.started));
+		return Yy(Zy(this.listEntries(e, t), this.started));
 	}
 	async *listEntries(e, t) {
 		let { account: n } = this.services.backend, r = (await e()).sort((e, t) => e.id < t.id ? -1 : 1), i = [], a = () => t?.({
@@ -12201,7 +12317,7 @@ var eb = class {
 				}), a = await n.next();
 				t.failedFiles?.[r] || (yield {
 					name: r,
-					content: $y(a, n)
+					content: rb(a, n)
 				});
 			}
 			t.error && this.gaps++, i.push(t);
@@ -12211,7 +12327,7 @@ var eb = class {
 			name: e.name,
 			email: e.email
 		})), s = {
-			format: Yy,
+			format: $y,
 			account: n,
 			exported: this.started.toJSON().replace(".000", ""),
 			spaces: i,
@@ -12219,7 +12335,7 @@ var eb = class {
 		};
 		yield {
 			name: "export.json",
-			content: $y({ value: v(`${JSON.stringify(s, null, 2)}\n`) })
+			content: rb({ value: v(`${JSON.stringify(s, null, 2)}\n`) })
 		}, a();
 	}
 	async *readSpace(e, t, n) {
@@ -12230,7 +12346,7 @@ var eb = class {
 			Object.assign(t, {
 				title: i || void 0,
 				peer: s || void 0,
-				error: o ? Xy : void 0
+				error: o ? eb : void 0
 			}), t.members = (await e.members.list().catch((e) => {
 				if (s && a(e).code === "forbidden") return [];
 				throw e;
@@ -12247,10 +12363,10 @@ var eb = class {
 	}
 	async *readFile(e, t, n) {
 		try {
-			yield* Ky(e.files.open(t));
+			yield* Xy(e.files.open(t));
 		} catch (e) {
 			let { code: t, message: r } = a(e);
-			if (ky(e) || t === "unauthorized") throw e;
+			if (Ny(e) || t === "unauthorized") throw e;
 			this.gaps++, n(r);
 		}
 	}
@@ -12260,7 +12376,7 @@ var eb = class {
 		for (let e of [o, ...p ?? []].flat()) e && this.accounts.add(e);
 		t.unreadable && this.gaps++;
 		let h = (d?.files ?? []).map((t, i) => {
-			let a = `spaces/${e.id}/files/${r}-${i + 1}-${Zy(t.name)}`;
+			let a = `spaces/${e.id}/files/${r}-${i + 1}-${tb(t.name)}`;
 			return n.set(a, t), {
 				name: t.name,
 				type: t.type || void 0,
@@ -12278,14 +12394,15 @@ var eb = class {
 			deleted: u || void 0,
 			text: d?.text || void 0,
 			meeting: d?.meeting,
-			accounts: Qy(f),
+			quote: d?.quote?.sequence,
+			accounts: nb(f),
 			changedBy: p && Object.fromEntries(p),
 			reactions: m.size > 0 ? Object.fromEntries(m) : void 0,
-			files: Qy(h),
-			error: t.unreadable ? Xy : void 0
+			files: nb(h),
+			error: t.unreadable ? eb : void 0
 		};
 	}
-}, tb = class {
+}, ab = class {
 	space;
 	transport;
 	report;
@@ -12294,19 +12411,27 @@ var eb = class {
 	constructor(e, t, n, r) {
 		this.space = e, this.position = t, this.transport = n, this.report = r;
 	}
+	get version() {
+		return this.position.version;
+	}
 	refresh(e) {
-		return this.enqueue(async () => {
-			let t = e && (e.unreachable || e.version >= this.position.version) ? e : await this.transport.call("GET", `/spaces/${this.space.id}`);
-			t.version < this.position.version && !t.unreachable && (this.position = {
-				version: t.version,
-				sequence: t.sequence
-			}, this.space.rewind(t)), await this.space.update(t), t.version > this.position.version && !t.unreachable && await this.catchUp();
-		});
+		return this.enqueue(() => this.adoptState(e));
 	}
 	receive(e) {
 		return this.enqueue(async () => {
-			e.version === this.position.version + 1 ? await this.apply([e], e.version) : e.version > this.position.version && await this.catchUp();
+			this.space.offline.isRestored ? await this.adoptState() : e.version === this.position.version + 1 ? await this.apply([e], e.version) : e.version > this.position.version && await this.catchUp();
 		});
+	}
+	async adoptState(e) {
+		let t = e && (e.unreachable || e.version >= this.position.version) ? e : await this.transport.call("GET", `/spaces/${this.space.id}`);
+		if (t.unreachable) return this.space.update(t);
+		let { version: n, sequence: r } = t, { isRestored: i } = this.space.offline;
+		await this.space.reconcile(t);
+		let a = n < this.position.version;
+		(a || i) && (this.position = {
+			version: n,
+			sequence: r
+		}), a && this.space.rewind(t), await this.space.update(t), n > this.position.version && await this.catchUp();
 	}
 	enqueue(e) {
 		let t = this.queue.then(e);
@@ -12338,17 +12463,17 @@ var eb = class {
 	}
 };
 // src/lib/messaging/marks.ts
-async function nb({ kms: e }, t, n) {
+async function ob({ kms: e }, t, n) {
 	try {
 		return await e.markResource(t, n), !0;
 	} catch (e) {
-		if (Oy(e, "bad_request")) return !1;
-		throw n === "direct" && Oy(e, "conflict") ? new i("foreign_member", "a third account could be given access to this direct space") : e;
+		if (My(e, "bad_request")) return !1;
+		throw n === "direct" && My(e, "conflict") ? new i("foreign_member", "a third account could be given access to this direct space") : e;
 	}
 }
 // src/lib/messaging/attachment.ts
-var rb = 2 ** 31, ib = 4 << 20, ab = 12, ob = 255, sb = (e) => Math.max(1, Math.ceil(e / ib));
-function cb(e) {
+var sb = 2 ** 31, cb = 4 << 20, lb = 12, ub = 255, db = (e) => Math.max(1, Math.ceil(e / cb));
+function fb(e) {
 	let [t, n] = [16, 32].map((e) => crypto.getRandomValues(new Uint8Array(e)));
 	return {
 		id: ye(t),
@@ -12356,71 +12481,83 @@ function cb(e) {
 		size: e
 	};
 }
-function lb(e = []) {
+function pb(e = []) {
 	return e.flatMap(({ id: e, preview: t }) => t ? [e, t.id] : [e]);
 }
-function ub(e) {
-	let t = [...e.replace(/[\p{Cc}\p{Cs}\p{Zl}\p{Zp}\p{Bidi_Control}/\\]/gu, "_").trim()], n = t.length > ob ? [
+function mb(e) {
+	let t = [...e.replace(/[\p{Cc}\p{Cs}\p{Zl}\p{Zp}\p{Bidi_Control}/\\]/gu, "_").trim()], n = t.length > ub ? [
 		...t.slice(0, 234),
 		"…",
 		...t.slice(-20)
 	] : t;
 	return n.every((e) => e === ".") ? "file" : n.join("");
 }
-var db = (e) => typeof e == "object" && e ? e : {}, fb = (e, t, n) => typeof e == "number" && Number.isInteger(e) && e >= t && e <= n;
-function pb(e) {
-	let { id: t, key: n, size: r } = db(e);
-	return typeof t == "string" && /^[0-9a-f]{32}$/.test(t) && typeof n == "string" && /^[A-Za-z0-9+/]{43}=$/.test(n) && fb(r, 0, rb) ? {
+var hb = (e) => typeof e == "object" && e ? e : {}, gb = (e, t, n) => typeof e == "number" && Number.isInteger(e) && e >= t && e <= n;
+function _b(e) {
+	let { id: t, key: n, size: r } = hb(e);
+	return typeof t == "string" && /^[0-9a-f]{32}$/.test(t) && typeof n == "string" && /^[A-Za-z0-9+/]{43}=$/.test(n) && gb(r, 0, sb) ? {
 		id: t,
 		key: n,
 		size: r
 	} : null;
 }
-function mb(e) {
-	let [t, { width: n, height: r }] = [pb(e), db(e)];
-	return t && t.size <= 524288 && fb(n, 1, 1024) && fb(r, 1, 1024) ? {
+function vb(e) {
+	let [t, { width: n, height: r }] = [_b(e), hb(e)];
+	return t && t.size <= 524288 && gb(n, 1, 1024) && gb(r, 1, 1024) ? {
 		...t,
 		width: n,
 		height: r
 	} : null;
 }
-function hb(e) {
+function yb(e) {
 	return (Array.isArray(e) ? e : []).slice(0, 10).flatMap((e) => {
-		let { name: t, type: n, preview: r } = db(e), [i, a] = [pb(e), mb(r)];
+		let { name: t, type: n, preview: r } = hb(e), [i, a] = [_b(e), vb(r)];
 		return !i || typeof t != "string" ? [] : [{
 			...i,
-			name: ub(t),
+			name: mb(t),
 			...typeof n == "string" && n ? { type: n } : {},
 			...a ? { preview: a } : {}
 		}];
 	});
 }
-function gb({ id: e, size: t }, n) {
+function bb({ id: e, size: t }, n) {
 	return y(...["sotto messaging 1 file", e].map(v).flatMap((e) => [b(e.length, 4), e]), b(t, 8), b(n, 8));
 }
-var _b = ({ key: e }, t) => crypto.subtle.importKey("raw", C(e), "AES-GCM", !1, [t]);
-async function vb(e, t, n) {
-	let r = crypto.getRandomValues(new Uint8Array(ab));
+var xb = ({ key: e }, t) => crypto.subtle.importKey("raw", C(e), "AES-GCM", !1, [t]);
+async function Sb(e, t, n) {
+	let r = crypto.getRandomValues(new Uint8Array(lb));
 	return y(r, new Uint8Array(await crypto.subtle.encrypt({
 		name: "AES-GCM",
 		iv: r,
-		additionalData: gb(e, t)
-	}, await _b(e, "encrypt"), n)));
+		additionalData: bb(e, t)
+	}, await xb(e, "encrypt"), n)));
 }
-async function yb(e, t, n) {
+async function Cb(e, t, n) {
 	let r = {
 		name: "AES-GCM",
-		iv: n.subarray(0, ab),
-		additionalData: gb(e, t)
-	}, a = await crypto.subtle.decrypt(r, await _b(e, "decrypt"), n.subarray(ab)).catch(() => null);
+		iv: n.subarray(0, lb),
+		additionalData: bb(e, t)
+	}, a = await crypto.subtle.decrypt(r, await xb(e, "decrypt"), n.subarray(lb)).catch(() => null);
 	if (a?.byteLength !== Math.min(4194304, e.size - t * 4194304)) throw new i("file_damaged", `chunk ${t} fails authentication`);
 	return new Uint8Array(a);
 }
+// src/lib/messaging/callcontent.ts
+function wb(e) {
+	let { kind: t, lines: n, id: r, key: i } = e ?? {};
+	return t === "card" ? { kind: t } : t === "chat" && Array.isArray(n) ? {
+		kind: t,
+		lines: n.filter((e) => typeof e == "string")
+	} : t !== "recording" || typeof r != "string" || typeof i != "string" ? null : (i === "" ? /^\d{8}T\d{6}Z-[a-z2-7]{16}$/.test(r) : xy(r) && /^[\w-]{43}$/.test(i)) ? {
+		kind: t,
+		id: r,
+		key: i
+	} : null;
+}
 // src/lib/messaging/envelope.ts
-var bb = "sotto messaging 1", xb = 128, Sb = 12, Cb = 16, wb = 64;
-function Tb({ purpose: e, resource: t, key: n, sender: r, message: i = "", thread: a = 0, revision: o = 0 }) {
+var Tb = "sotto messaging 1", Eb = 128, Db = 12, Ob = 16, kb = 64;
+function Ab({ purpose: e, resource: t, key: n, sender: r, message: i = "", thread: a = 0, revision: o = 0 }) {
 	return y(...[
-		bb,
+		Tb,
 		e,
 		t,
 		n,
@@ -12428,34 +12565,34 @@ function Tb({ purpose: e, resource: t, key: n, sender: r, message: i = "", threa
 		i
 	].map(v).flatMap((e) => [b(e.length, 4), e]), b(a, 8), b(o, 8));
 }
-function Eb(e) {
+function jb(e) {
 	let t = {
 		name: "HKDF",
 		hash: "SHA-256",
 		salt: /* @__PURE__ */ new Uint8Array(),
-		info: v(`${bb} content`)
+		info: v(`${Tb} content`)
 	};
 	return crypto.subtle.deriveKey(t, e, {
 		name: "AES-GCM",
 		length: 256
 	}, !1, ["encrypt", "decrypt"]);
 }
-function Db(e) {
-	let t = v(JSON.stringify(e)), n = new Uint8Array(Math.ceil(t.length / xb) * xb).fill(32);
+function Mb(e) {
+	let t = v(JSON.stringify(e)), n = new Uint8Array(Math.ceil(t.length / Eb) * Eb).fill(32);
 	return n.set(t), n;
 }
-function Ob(e) {
-	return Sb + Db(e).length + Cb;
+function Nb(e) {
+	return Db + Mb(e).length + Ob;
 }
-async function kb(e, t, n) {
-	let r = crypto.getRandomValues(new Uint8Array(Sb)), i = await crypto.subtle.encrypt({
+async function Pb(e, t, n) {
+	let r = crypto.getRandomValues(new Uint8Array(Db)), i = await crypto.subtle.encrypt({
 		name: "AES-GCM",
 		iv: r,
-		additionalData: Tb(t)
-	}, e, Db(n));
+		additionalData: Ab(t)
+	}, e, Mb(n));
 	return btoa(Array.from(y(r, new Uint8Array(i)), (e) => String.fromCharCode(e)).join(""));
 }
-function Ab(e) {
+function Fb(e) {
 	let t = new TextDecoder("utf-8", { ignoreBOM: !0 }).decode(e), n;
 	try {
 		n = JSON.parse(t);
@@ -12464,48 +12601,61 @@ function Ab(e) {
 	}
 	let r = 0;
 	for (let e of t.replace(/"(?:[^"\\]|\\.)*"/g, "")) {
-		if ("[{".includes(e) && ++r > wb) return null;
+		if ("[{".includes(e) && ++r > kb) return null;
 		"]}".includes(e) && r--;
 	}
 	return typeof n == "object" && !Array.isArray(n) ? n : null;
 }
-async function jb(e, t, n) {
+async function Ib(e, t, n) {
 	try {
 		let r = C(n), i = {
 			name: "AES-GCM",
-			iv: r.subarray(0, Sb),
-			additionalData: Tb(t)
+			iv: r.subarray(0, Db),
+			additionalData: Ab(t)
 		};
-		return Ab(await crypto.subtle.decrypt(i, e, r.subarray(Sb)));
+		return Fb(await crypto.subtle.decrypt(i, e, r.subarray(Db)));
 	} catch {
 		return null;
 	}
 }
+// src/lib/messaging/quote.ts
+var Lb = (e) => Number.isSafeInteger(e) && Number(e) >= 0;
+function Rb(e) {
+	let { sequence: t, thread: n = 0, sender: r, id: i } = e ?? {};
+	return Lb(t) && Lb(n) && n < t && typeof r == "string" && typeof i == "string" ? {
+		sequence: t,
+		thread: n,
+		sender: r,
+		id: i
+	} : void 0;
+}
 // src/lib/messaging/message.ts
-var Mb = 32, Nb = (e) => Array.isArray(e) ? e.filter((e) => typeof e == "string") : [];
-function Pb(e) {
+var zb = 32, Bb = (e) => Array.isArray(e) ? e.filter((e) => typeof e == "string") : [];
+function Vb(e) {
 	let { text: t = "", mentions: n, meeting: r } = e ?? {};
 	if (!e || typeof t != "string") return null;
-	let i = hb(e.files);
+	let i = wb(e.call), a = yb(e.files), o = Rb(e.quote);
 	return {
 		text: t,
-		mentions: Nb(n),
-		...i.length > 0 ? { files: i } : {},
+		mentions: Bb(n),
+		...i && { call: i },
+		...o && { quote: o },
+		...a.length > 0 ? { files: a } : {},
 		...typeof r == "string" && r ? { meeting: r } : {}
 	};
 }
-function Fb(e) {
-	if (Ob(e) > 65536) throw new i("too_large", `a message has at most ${gy} bytes of ciphertext`);
+function Hb(e) {
+	if (Nb(e) > 65536) throw new i("too_large", `a message has at most ${by} bytes of ciphertext`);
 	if ((e.files?.length ?? 0) > 10) throw new i("too_large", "a message has at most 10 files");
 	if ((e.mentions?.length ?? 0) > 100) throw new i("too_large", "a message has at most 100 mentions");
 }
-function Ib(e) {
+function Ub(e) {
 	return {
 		purpose: "reactions",
 		message: `${e.sender}/${e.id}`
 	};
 }
-async function Lb(e, t, n) {
+async function Wb(e, t, n) {
 	let { sequence: r, version: i, id: a, kind: o, sender: s, thread: c = 0, replies: l = 0, revision: u = 0 } = n, [d, f] = await Promise.all([n.content ? e.open({
 		purpose: "message",
 		resource: t,
@@ -12515,14 +12665,14 @@ async function Lb(e, t, n) {
 		revision: u
 	}, n.content) : null, Promise.all((n.reactions ?? []).map(async (r) => ({
 		account: r.sender,
-		emoji: Nb((await e.open({
-			...Ib(n),
+		emoji: Bb((await e.open({
+			...Ub(n),
 			resource: t,
 			sender: r.sender
 		}, r.content))?.emoji)
 	})))]), p = /* @__PURE__ */ new Map();
-	for (let { account: e, emoji: t } of f) for (let n of new Set(t)) n && n.length <= Mb && p.set(n, [...p.get(n) ?? [], e]);
-	let m = Pb(d), h = !!n.deletedBy;
+	for (let { account: e, emoji: t } of f) for (let n of new Set(t)) n && n.length <= zb && p.set(n, [...p.get(n) ?? [], e]);
+	let m = Vb(d), h = !!n.deletedBy;
 	return {
 		sequence: r,
 		version: i,
@@ -12541,12 +12691,12 @@ async function Lb(e, t, n) {
 	};
 }
 // src/lib/messaging/outbox.ts
-var Rb = /* @__PURE__ */ new Set([
+var Gb = /* @__PURE__ */ new Set([
 	"unauthorized",
 	"identity_changed",
 	"sealed",
 	"no_messaging"
-]), zb = class {
+]), Kb = class {
 	store;
 	submit;
 	changed;
@@ -12592,7 +12742,7 @@ var Rb = /* @__PURE__ */ new Set([
 		try {
 			r = await this.submit(e).then(() => this.store.remove(t), (e) => {
 				let { code: n } = a(e);
-				if (ky(e) || Rb.has(n)) throw e;
+				if (Ny(e) || Gb.has(n)) throw e;
 				return this.store.setError(t, n);
 			}), this.backoffs.delete(n);
 		} catch {
@@ -12608,16 +12758,16 @@ var Rb = /* @__PURE__ */ new Set([
 		};
 		this.backoffs.set(e, t), t.timer = setTimeout(() => {
 			t.timer = null, this.store.list().then((e) => this.adopt(e), () => this.backOff(e));
-		}, Ay(t.failures++));
+		}, Py(t.failures++));
 	}
-}, Bb = class {
+}, qb = class {
 	transport;
 	constructor(e) {
 		this.transport = e;
 	}
 	async subscribe({ pushManager: e }) {
 		let { key: t } = await this.transport.call("GET", "/push").catch((e) => {
-			throw Oy(e, "not_found") ? new i("no_push") : e;
+			throw My(e, "not_found") ? new i("no_push") : e;
 		}), n = C(t), r;
 		try {
 			let t = await e.getSubscription(), i = new Uint8Array(t?.options.applicationServerKey ?? /* @__PURE__ */ new ArrayBuffer(0));
@@ -12636,15 +12786,15 @@ var Rb = /* @__PURE__ */ new Set([
 	}
 	async unsubscribe() {
 		await this.transport.call("DELETE", "/push/subscription").catch((e) => {
-			if (!Oy(e, "not_found")) throw e;
+			if (!My(e, "not_found")) throw e;
 		});
 	}
-}, Vb = "[\\p{Script=Latin}\\p{Nd}]", Hb = RegExp(`^${Vb}`, "u"), Ub = RegExp(`${Vb}$`, "u"), Wb = /[^][\p{M}\uff9e\uff9f]*/gu, Gb = (e) => e.normalize("NFKC").toLowerCase().replaceAll("ς", "σ"), Kb = (e) => e.replace(/[\\^$.*+?()[\]{}|]/g, "\\$&");
-function qb(e, t) {
-	let n = t.map(Gb).filter(Boolean).sort((e, t) => t.length - e.length).map((e) => (Hb.test(e) ? `(?<!${Vb})` : "") + Kb(e) + (Ub.test(e) ? `(?!${Vb})` : ""));
+}, Jb = "[\\p{Script=Latin}\\p{Nd}]", Yb = RegExp(`^${Jb}`, "u"), Xb = RegExp(`${Jb}$`, "u"), Zb = /[^][\p{M}\uff9e\uff9f]*/gu, Qb = (e) => e.normalize("NFKC").toLowerCase().replaceAll("ς", "σ"), $b = (e) => e.replace(/[\\^$.*+?()[\]{}|]/g, "\\$&");
+function ex(e, t) {
+	let n = t.map(Qb).filter(Boolean).sort((e, t) => t.length - e.length).map((e) => (Yb.test(e) ? `(?<!${Jb})` : "") + $b(e) + (Xb.test(e) ? `(?!${Jb})` : ""));
 	if (n.length === 0) return [];
 	let r = "", i = [];
-	for (let { 0: t, index: n } of e.matchAll(Wb)) for (r += Gb(t); i.length < r.length;) i.push({
+	for (let { 0: t, index: n } of e.matchAll(Zb)) for (r += Qb(t); i.length < r.length;) i.push({
 		start: n,
 		end: n + t.length
 	});
@@ -12658,32 +12808,32 @@ function qb(e, t) {
 	}
 	return a;
 }
-function Jb(e, t) {
-	let n = Gb(e), r = Gb(t).split(/\s+/).filter(Boolean).map((e) => {
-		let t = (Hb.test(e) ? `(?<!${Vb})` : "") + Kb(e) + (Ub.test(e) ? `${Vb}*` : "");
+function tx(e, t) {
+	let n = Qb(e), r = Qb(t).split(/\s+/).filter(Boolean).map((e) => {
+		let t = (Yb.test(e) ? `(?<!${Jb})` : "") + $b(e) + (Xb.test(e) ? `${Jb}*` : "");
 		return n.match(new RegExp(t, "gu")) ?? [];
 	});
 	return r.length > 0 && r.every((e) => e.length > 0) ? [...new Set(r.flat())] : null;
 }
 // src/lib/messaging/search.ts
-var Yb = 1024, Xb = 50;
-async function Zb(e, t, n) {
+var nx = 1024, rx = 50;
+async function ix(e, t, n) {
 	let { text: r, limit: a = 20 } = n;
-	if (new TextEncoder().encode(r).length > Yb) throw new i("too_large", `a query has at most ${Yb} bytes`);
-	if (!Number.isInteger(a) || a < 1 || a > Xb) throw new i("bad_request", `limit must be 1 to ${Xb}`);
+	if (new TextEncoder().encode(r).length > nx) throw new i("too_large", `a query has at most ${nx} bytes`);
+	if (!Number.isInteger(a) || a < 1 || a > rx) throw new i("bad_request", `limit must be 1 to ${rx}`);
 	if (n.before && Number.isNaN(new Date(n.before).getTime())) throw new i("bad_request", "before is not a valid time");
-	if (t.some(({ id: e, info: t }) => e === n.space && t.host)) return $b(t, n, a);
+	if (t.some(({ id: e, info: t }) => e === n.space && t.host)) return ox(t, n, a);
 	try {
-		if ((await e.list()).includes("search")) return await Qb(e, t, {
+		if ((await e.list()).includes("search")) return await ax(e, t, {
 			...n,
 			limit: a
 		});
 	} catch (e) {
-		if (!Oy(e, "no_consent")) throw e;
+		if (!My(e, "no_consent")) throw e;
 	}
-	return $b(t, n, a);
+	return ox(t, n, a);
 }
-async function Qb(e, t, { text: n, space: r, sender: i, before: a, limit: o }) {
+async function ax(e, t, { text: n, space: r, sender: i, before: a, limit: o }) {
 	let s = await e.call("search", "query", {
 		text: n,
 		space: r,
@@ -12702,15 +12852,16 @@ async function Qb(e, t, { text: n, space: r, sender: i, before: a, limit: o }) {
 		}))).flat(),
 		next: s.next ?? "",
 		incomplete: s.incomplete ?? !1,
-		scope: "all"
+		scope: "all",
+		...s.indexing && { indexing: !0 }
 	};
 }
-function $b(e, t, n) {
+function ox(e, t, n) {
 	let r = t.before ? new Date(t.before).getTime() : Infinity, i = [];
 	for (let n of e.filter(({ id: e }) => !t.space || e === t.space)) for (let e of n.listLoaded()) {
 		let { content: a, sender: o, created: s } = e;
 		if (!a || s.getTime() >= r || t.sender && o !== t.sender) continue;
-		let c = (a.files ?? []).map(({ name: e }) => e), l = Jb([a.text.replace(/<@[^\s<>]+>/g, " "), ...c].join("\n"), t.text);
+		let c = (a.files ?? []).map(({ name: e }) => e), l = tx([a.text.replace(/<@[^\s<>]+>/g, " "), ...c].join("\n"), t.text);
 		l && i.push({
 			space: n,
 			message: e,
@@ -12727,7 +12878,7 @@ function $b(e, t, n) {
 	};
 }
 // src/lib/messaging/servicechannel.ts
-var ex = 429e5, tx = class {
+var sx = 429e5, cx = class {
 	services;
 	channel = null;
 	constructor(e) {
@@ -12738,7 +12889,7 @@ var ex = 429e5, tx = class {
 	}
 	call(e, t, n) {
 		let r = () => this.attempt(e, t, n);
-		return Q(() => r().catch((e) => Oy(e, "stale_channel") ? r() : Promise.reject(e)));
+		return Q(() => r().catch((e) => My(e, "stale_channel") ? r() : Promise.reject(e)));
 	}
 	async attempt(e, t, n) {
 		let { transport: r, backend: { keyring: a, account: o } } = this.services, s = this.channel ??= this.createChannel(), c = () => {
@@ -12748,8 +12899,8 @@ var ex = 429e5, tx = class {
 		});
 		try {
 			let s = Date.now() - d;
-			if (s < 0 || s > ex) throw new i("stale_channel");
-			let c = Go(), f = {
+			if (s < 0 || s > sx) throw new i("stale_channel");
+			let c = Yo(), f = {
 				resource: l,
 				key: u,
 				sender: o,
@@ -12775,7 +12926,7 @@ var ex = 429e5, tx = class {
 			if (h.error) throw new i(h.error.code ?? "internal", h.error.detail);
 			return h.output;
 		} catch (e) {
-			throw Oy(e, "stale_channel") && c(), e;
+			throw My(e, "stale_channel") && c(), e;
 		}
 	}
 	async createChannel() {
@@ -12789,7 +12940,7 @@ var ex = 429e5, tx = class {
 			createdAt: Date.now()
 		};
 	}
-}, nx = "/events", rx = 2e4, ix = 3e4, ax = class {
+}, lx = "/events", ux = 2e4, dx = 3e4, fx = class {
 	url;
 	transport;
 	listener;
@@ -12800,7 +12951,7 @@ var ex = 429e5, tx = class {
 	failures = 0;
 	ready = !1;
 	constructor(e, t, n) {
-		this.url = e.replace(/^http/, "ws") + hy + nx, this.transport = t, this.listener = n;
+		this.url = e.replace(/^http/, "ws") + yy + lx, this.transport = t, this.listener = n;
 	}
 	get connected() {
 		return this.ready;
@@ -12808,7 +12959,7 @@ var ex = 429e5, tx = class {
 	connect() {
 		this.close();
 		let e = new WebSocket(this.url, "sotto.messaging.v1");
-		this.socket = e, e.onopen = () => void this.authenticate(null), e.onclose = () => this.reconnectLater(), e.onmessage = ({ data: e }) => this.handleEvent(JSON.parse(e)), this.schedule(rx, () => this.reconnectLater());
+		this.socket = e, e.onopen = () => void this.authenticate(null), e.onclose = () => this.reconnectLater(), e.onmessage = ({ data: e }) => this.handleEvent(JSON.parse(e)), this.schedule(ux, () => this.reconnectLater());
 	}
 	send(e) {
 		this.ready && this.socket?.send(JSON.stringify(e));
@@ -12825,12 +12976,12 @@ var ex = 429e5, tx = class {
 		clearTimeout(this.timer), this.timer = setTimeout(t, e);
 	}
 	reconnectLater() {
-		this.close(), this.schedule(Ay(this.failures++), () => this.connect()), this.listener.disconnected();
+		this.close(), this.schedule(Py(this.failures++), () => this.connect()), this.listener.disconnected();
 	}
 	async authenticate(e) {
 		let { socket: t } = this;
-		this.schedule(rx, () => this.reconnectLater());
-		let n = await this.transport.authorize("GET", nx, e).catch(() => null);
+		this.schedule(ux, () => this.reconnectLater());
+		let n = await this.transport.authorize("GET", lx, e).catch(() => null);
 		if (t === this.socket) {
 			if (!n) return this.reconnectLater();
 			this.authorization = n.authorization, t?.send(JSON.stringify({
@@ -12841,43 +12992,98 @@ var ex = 429e5, tx = class {
 		}
 	}
 	handleEvent(e) {
-		if (e.type === "refused") return e.error.code !== "unauthorized" && e.error.code !== "use_dpop_nonce" ? this.reconnectLater() : this.schedule(Ay(this.failures++), () => void this.authenticate({
+		if (e.type === "refused") return e.error.code !== "unauthorized" && e.error.code !== "use_dpop_nonce" ? this.reconnectLater() : this.schedule(Py(this.failures++), () => void this.authenticate({
 			authorization: this.authorization,
 			nonce: e.nonce ?? ""
 		}));
 		if (e.type !== "ready") return this.listener.received(e);
-		if (this.failures = 0, this.schedule(ix, () => void this.authenticate(null)), !this.ready) {
+		if (this.failures = 0, this.schedule(dx, () => void this.authenticate(null)), !this.ready) {
 			this.ready = !0;
 			for (let e of this.standing.values()) this.send(e);
 			this.listener.connected();
 		}
 	}
-}, ox = 6e5;
-async function sx({ signal: e, waiting: t }, n) {
+}, px = 2e3;
+function mx({ floor: e, expired: t, messages: n }, { thread: r, before: i, after: a, limit: o }) {
+	let s = n.filter((e) => e.thread === r && e.sequence > a && (!i || e.sequence < i)), c = e <= Math.max(r && t, r, a);
+	return a ? c ? {
+		messages: s.slice(0, o),
+		more: s.length > o
+	} : void 0 : c || s.length > 0 ? {
+		messages: s.slice(-o),
+		more: !c || s.length > o
+	} : void 0;
+}
+function hx(e, t) {
+	let n = e.messages.filter((e) => e.sequence === t);
+	return n.length > 0 ? {
+		messages: n,
+		more: !1
+	} : void 0;
+}
+function gx(e, t) {
+	let n = (e) => JSON.stringify([
+		e.content,
+		e.deleted,
+		e.replies,
+		[...e.reactions]
+	]);
+	return t?.id === e.id ? t.version > e.version || t.version === e.version && n(t) === n(e) : !1;
+}
+var _x = class {
+	isRestored = !1;
+	hasFetched = !1;
+	generation = 0;
+	space;
+	source;
+	unverified = /* @__PURE__ */ new Map();
+	floor = Infinity;
+	constructor(e, t) {
+		this.space = e, this.source = t;
+	}
+	async load(e, t) {
+		return this.source ? (this.isRestored || !this.source.isConnected ? await this.readPage(t) : void 0) || (this.hasFetched = !0, new Promise((n, r) => {
+			let i = setTimeout(() => void this.readPage(t).then((e) => e && n(e)), px);
+			e().then(n, r).finally(() => clearTimeout(i));
+		})) : e();
+	}
+	async verify(e) {
+		if (this.floor === Infinity) return [];
+		let { messages: t, more: n } = await e(this.floor), r = new Map(t.map((e) => [e.sequence, e])), i = !n && [...this.unverified.values()].every((e) => gx(e, r.get(e.sequence)));
+		return this.unverified.clear(), this.floor = Infinity, i ? t : null;
+	}
+	async readPage(e) {
+		let t = await this.source?.readHistory(this.space), n = t ? e(t) : void 0;
+		t && n && (this.floor = Math.min(this.floor, t.floor));
+		for (let e of n?.messages ?? []) this.unverified.set(e.sequence, e);
+		return n;
+	}
+}, vx = 6e5;
+async function yx({ signal: e, waiting: t }, n) {
 	for (let r = 0; !e.aborted; r++) try {
-		let r = await n(AbortSignal.any([e, AbortSignal.timeout(ox)]));
+		let r = await n(AbortSignal.any([e, AbortSignal.timeout(vx)]));
 		return t?.(!1), r;
 	} catch (n) {
 		if (e.aborted) break;
-		if (!ky(n)) throw n;
-		t?.(!0), await new Promise((e) => setTimeout(e, Ay(r)));
+		if (!Ny(n)) throw n;
+		t?.(!0), await new Promise((e) => setTimeout(e, Py(r)));
 	}
 	throw new i("cancelled");
 }
-var cx = class {
+var bx = class {
 	transport;
 	path;
 	constructor(e, t) {
 		this.transport = e, this.path = `/spaces/${t}/files`;
 	}
 	async store(e, t, n, r) {
-		let a = `${this.path}/${e.id}`, { received: o } = await sx(n, () => this.transport.attempt("PUT", a, { size: e.size }));
+		let a = `${this.path}/${e.id}`, { received: o } = await yx(n, () => this.transport.attempt("PUT", a, { size: e.size }));
 		for (let s = o;; s++) {
-			if (r?.(Math.min(e.size, s * ib)), s >= sb(e.size)) return;
-			let o = await t.slice(s * ib, (s + 1) * ib).arrayBuffer().catch((e) => {
+			if (r?.(Math.min(e.size, s * cb)), s >= db(e.size)) return;
+			let o = await t.slice(s * cb, (s + 1) * cb).arrayBuffer().catch((e) => {
 				throw new i("file_unreadable", String(e));
-			}), c = await vb(e, s, o);
-			await sx(n, (e) => this.transport.fetch("PUT", `${a}/chunks/${s}`, {
+			}), c = await Sb(e, s, o);
+			await yx(n, (e) => this.transport.fetch("PUT", `${a}/chunks/${s}`, {
 				body: c,
 				signal: e,
 				headers: { "content-type": "application/octet-stream" }
@@ -12885,27 +13091,27 @@ var cx = class {
 		}
 	}
 	async fetch(e, t, n) {
-		let r = await sx(n, async (n) => (await this.transport.fetch("GET", `${this.path}/${e.id}/chunks/${t}`, { signal: n })).arrayBuffer().catch((e) => {
+		let r = await yx(n, async (n) => (await this.transport.fetch("GET", `${this.path}/${e.id}/chunks/${t}`, { signal: n })).arrayBuffer().catch((e) => {
 			throw new i("network", String(e));
 		}));
-		return yb(e, t, new Uint8Array(r));
+		return Cb(e, t, new Uint8Array(r));
 	}
 	async discard(e) {
 		await this.transport.call("DELETE", `${this.path}/${e.id}`).catch(() => {});
 	}
-}, lx = "image/jpeg", ux = 640, dx = .8, fx = 50 << 20;
-async function px(e) {
-	if (!/^image\/(jpeg|png|gif|webp|avif|bmp|heic)$/.test(e.type) || e.size > fx) return null;
+}, xx = "image/jpeg", Sx = 640, Cx = .8, wx = 50 << 20;
+async function Tx(e) {
+	if (!/^image\/(jpeg|png|gif|webp|avif|bmp|heic)$/.test(e.type) || e.size > wx) return null;
 	let t;
 	try {
 		t = await createImageBitmap(e);
-		let n = Math.min(1, ux / Math.max(t.width, t.height)), [r, i] = [Math.max(1, Math.round(t.width * n)), Math.max(1, Math.round(t.height * n))], a = new OffscreenCanvas(r, i), o = a.getContext("2d");
+		let n = Math.min(1, Sx / Math.max(t.width, t.height)), [r, i] = [Math.max(1, Math.round(t.width * n)), Math.max(1, Math.round(t.height * n))], a = new OffscreenCanvas(r, i), o = a.getContext("2d");
 		return o.fillStyle = "#fff", o.fillRect(0, 0, r, i), o.imageSmoothingQuality = "high", o.drawImage(t, 0, 0, r, i), {
 			width: r,
 			height: i,
 			image: await a.convertToBlob({
-				type: lx,
-				quality: dx
+				type: xx,
+				quality: Cx
 			})
 		};
 	} catch {
@@ -12914,7 +13120,7 @@ async function px(e) {
 		t?.close();
 	}
 }
-function mx(e) {
+function Ex(e) {
 	let t = new DataView(e.buffer, e.byteOffset, e.byteLength);
 	if (e.length < 2 || t.getUint16(0) !== 65496) return null;
 	for (let n = 2; n + 9 <= e.length; n += 2 + t.getUint16(n + 2)) {
@@ -12933,7 +13139,7 @@ function mx(e) {
 	return null;
 }
 // src/lib/messaging/documentpreview.ts
-var hx = 3, gx = 20, _x = class extends EventTarget {
+var Dx = 3, Ox = 20, kx = class extends EventTarget {
 	transport;
 	space;
 	cache = /* @__PURE__ */ new Map();
@@ -12946,25 +13152,25 @@ var hx = 3, gx = 20, _x = class extends EventTarget {
 	async fetchPages(e) {
 		let t = this.cache.get(e.id);
 		if (t) return t;
-		let n = await Eb(await crypto.subtle.importKey("raw", C(e.key), "HKDF", !1, ["deriveKey"])), r = [];
-		for (let t = 1; r.length < Math.min(t, hx);) {
+		let n = await jb(await crypto.subtle.importKey("raw", C(e.key), "HKDF", !1, ["deriveKey"])), r = [];
+		for (let t = 1; r.length < Math.min(t, Dx);) {
 			let { data: a } = await this.transport.call("GET", `/spaces/${this.space}/files/${e.id}/previews/${r.length}`);
 			if (!a) return [];
-			let o = await jb(n, {
+			let o = await Ib(n, {
 				purpose: "preview",
 				resource: "",
 				key: "",
 				sender: "",
 				message: e.id,
 				thread: r.length
-			}, a), s = C(typeof o?.image == "string" ? o.image : ""), c = mx(s);
+			}, a), s = C(typeof o?.image == "string" ? o.image : ""), c = Ex(s);
 			if (!c || Math.max(c.width, c.height) > 1024) throw new i("file_damaged", "the preview is not a small JPEG image");
-			r.push(new Blob([s], { type: lx })), t = Number(o?.pages);
+			r.push(new Blob([s], { type: xx })), t = Number(o?.pages);
 		}
 		let [a] = this.cache.set(e.id, r).keys();
-		return a && this.cache.size > gx && this.cache.delete(a), r;
+		return a && this.cache.size > Ox && this.cache.delete(a), r;
 	}
-}, vx = class {
+}, Ax = class {
 	name;
 	size;
 	host;
@@ -12979,7 +13185,7 @@ var hx = 3, gx = 20, _x = class extends EventTarget {
 	preview = null;
 	result;
 	constructor(e, t) {
-		this.host = e, this.source = t, this.name = ub(t.name), this.size = t.size, this.result = this.start();
+		this.host = e, this.source = t, this.name = mb(t.name), this.size = t.size, this.result = this.start();
 	}
 	get state() {
 		return this.status.state;
@@ -13019,10 +13225,10 @@ var hx = 3, gx = 20, _x = class extends EventTarget {
 	}
 	async run(e) {
 		let { name: t, source: { type: n } } = this;
-		if (this.size > rb) throw new i("file_too_large", `a file has at most ${rb} bytes`);
-		let r = await this.storeFile(e), a = await px(this.source);
+		if (this.size > sb) throw new i("file_too_large", `a file has at most ${sb} bytes`);
+		let r = await this.storeFile(e), a = await Tx(this.source);
 		return a && a.image.size <= 524288 && (this.preview && await this.host.chunks.discard(this.preview), this.preview = {
-			...cb(a.image.size),
+			...fb(a.image.size),
 			width: a.width,
 			height: a.height
 		}, await this.host.chunks.store(this.preview, a.image, e), this.host.cachePreview(this.preview.id, a.image)), {
@@ -13037,22 +13243,22 @@ var hx = 3, gx = 20, _x = class extends EventTarget {
 		if (this.file ??= await r.take(t), this.file) try {
 			return await i(this.file);
 		} catch (e) {
-			if (!Oy(e, "upload_missing")) throw e;
+			if (!My(e, "upload_missing")) throw e;
 			r.remove(this.file);
 		}
-		return this.file = cb(this.size), await r.add(this.file, t), i(this.file);
+		return this.file = fb(this.size), await r.add(this.file, t), i(this.file);
 	}
-}, yx = "sotto.upload ", bx = 1728e5, xx = ({ name: e, size: t, lastModified: n }) => JSON.stringify([
+}, jx = "sotto.upload ", Mx = 1728e5, Nx = ({ name: e, size: t, lastModified: n }) => JSON.stringify([
 	e,
 	t,
 	n
 ]);
-function Sx() {
+function Px() {
 	try {
-		for (let e of Object.keys(localStorage)) e.startsWith(yx) && localStorage.removeItem(e);
+		for (let e of Object.keys(localStorage)) e.startsWith(jx) && localStorage.removeItem(e);
 	} catch {}
 }
-var Cx = class {
+var Fx = class {
 	backend;
 	writer;
 	resource;
@@ -13063,15 +13269,15 @@ var Cx = class {
 	async take(e) {
 		let { resource: t, backend: { keyring: n, account: r } } = this;
 		try {
-			for (let i of Object.keys(localStorage).filter((e) => e.startsWith(yx))) {
+			for (let i of Object.keys(localStorage).filter((e) => e.startsWith(jx))) {
 				let a = JSON.parse(localStorage.getItem(i) ?? "{}");
-				if (!(Date.now() - a.created < bx)) localStorage.removeItem(i);
+				if (!(Date.now() - a.created < Mx)) localStorage.removeItem(i);
 				else if (a.resource === t) {
 					let i = await n.open({
 						purpose: "upload",
 						resource: t,
 						sender: r
-					}, a.sealed), o = i?.source === xx(e) ? pb(i) : null;
+					}, a.sealed), o = i?.source === Nx(e) ? _b(i) : null;
 					if (!o || this.active.has(o.id)) continue;
 					return this.active.add(o.id), o;
 				}
@@ -13085,9 +13291,9 @@ var Cx = class {
 			try {
 				let n = await this.writer.prepare({ purpose: "upload" }, {
 					...e,
-					source: xx(t)
+					source: Nx(t)
 				}, async (e) => e)();
-				this.active.has(e.id) && localStorage.setItem(yx + e.id, JSON.stringify({
+				this.active.has(e.id) && localStorage.setItem(jx + e.id, JSON.stringify({
 					created: Date.now(),
 					resource: this.resource,
 					sealed: n
@@ -13098,29 +13304,29 @@ var Cx = class {
 	remove({ id: e }) {
 		this.active.delete(e);
 		try {
-			localStorage.removeItem(yx + e);
+			localStorage.removeItem(jx + e);
 		} catch {}
 	}
-}, wx = 50, Tx = 3e5, Ex = class {
+}, Ix = 50, Lx = 3e5, Rx = class {
 	documents;
 	host;
 	previews = /* @__PURE__ */ new Map();
 	constructor({ backend: e, transport: t, changed: n }, r, i) {
-		this.documents = new _x(t, r.id), this.host = {
+		this.documents = new kx(t, r.id), this.host = {
 			changed: n,
-			chunks: new cx(t, r.id),
-			log: new Cx(e, i, yy(r)),
+			chunks: new bx(t, r.id),
+			log: new Fx(e, i, Cy(r)),
 			cachePreview: (e, t) => this.cachePreview(e, t)
 		};
 	}
 	upload(e) {
-		return new vx(this.host, e);
+		return new Ax(this.host, e);
 	}
 	open(e) {
 		let t = new AbortController(), n = 0;
 		return new ReadableStream({
 			pull: async (r) => {
-				r.enqueue(await this.host.chunks.fetch(e, n, t)), ++n === sb(e.size) && r.close();
+				r.enqueue(await this.host.chunks.fetch(e, n, t)), ++n === db(e.size) && r.close();
 			},
 			cancel: () => t.abort()
 		}, { highWaterMark: 0 });
@@ -13128,9 +13334,9 @@ var Cx = class {
 	async fetchPreview(e) {
 		let t = this.previews.get(e.id);
 		if (t) return t;
-		let n = await this.host.chunks.fetch(e, 0, { signal: AbortSignal.timeout(Tx) }), r = mx(n);
+		let n = await this.host.chunks.fetch(e, 0, { signal: AbortSignal.timeout(Lx) }), r = Ex(n);
 		if (!r || Math.max(r.width, r.height) > 1024) throw new i("file_damaged", "the preview is not a small JPEG image");
-		let a = new Blob([n], { type: lx });
+		let a = new Blob([n], { type: xx });
 		return this.cachePreview(e.id, a), a;
 	}
 	fetchDocumentPreview(e) {
@@ -13141,9 +13347,9 @@ var Cx = class {
 	}
 	cachePreview(e, t) {
 		let [n] = this.previews.set(e, t).keys();
-		n && this.previews.size > wx && this.previews.delete(n);
+		n && this.previews.size > Ix && this.previews.delete(n);
 	}
-}, Dx = 64, Ox = 1e6, kx = 6e4, Ax = ({ kind: e }) => e === "joined" || e === "left", jx = class e {
+}, zx = 64, Bx = 1e6, Vx = 6e4, Hx = ({ kind: e }) => e === "joined" || e === "left", Ux = class e {
 	kms;
 	resource;
 	byAccount = /* @__PURE__ */ new Map();
@@ -13163,7 +13369,7 @@ var Cx = class {
 					let t = this.byAccount.get(e.authId) ?? [];
 					this.byAccount.set(e.authId, t), t.push(e), this.suspensions.delete(e.authId), e.suspendedUri && this.suspensions.set(e.authId, this.count), this.count++;
 				}
-				e = n.length === Dx && t < Ox;
+				e = n.length === zx && t < Bx;
 			}
 		}
 	}
@@ -13188,8 +13394,8 @@ var Cx = class {
 		return this.byAccount.get(e)?.findLast(({ removed: t, actorId: n }) => !t && n && n !== e)?.actorId ?? "";
 	}
 	async attributeNotices(e) {
-		return e.some(Ax) && await this.refresh(), e.map((e) => {
-			if (!Ax(e)) return e;
+		return e.some(Hx) && await this.refresh(), e.map((e) => {
+			if (!Hx(e)) return e;
 			let t = new Map(e.accounts.map((t) => [t, this.findActor(t, e)])), [n = e.sender, r] = new Set(t.values());
 			return {
 				...e,
@@ -13200,27 +13406,44 @@ var Cx = class {
 	}
 	fetchPage(e) {
 		return Q(() => this.kms.listChanges(this.resource, e)).catch((e) => {
-			if (Oy(e, "bad_request") || Oy(e, "forbidden")) return [];
+			if (My(e, "bad_request") || My(e, "forbidden")) return [];
 			throw e;
 		});
 	}
 	findActor(e, { kind: t, created: n, sender: r }) {
 		if (e === r && t === "left") return r;
-		let i = this.byAccount.get(e) ?? [], a = ({ date: e }) => Date.parse(e) - n.getTime(), o = i.findLastIndex((e) => a(e) <= 0), s = i.slice(Math.max(o, 0), o + 2).findLast((e) => !!e.removed == (t === "left") && a(e) <= kx);
+		let i = this.byAccount.get(e) ?? [], a = ({ date: e }) => Date.parse(e) - n.getTime(), o = i.findLastIndex((e) => a(e) <= 0), s = i.slice(Math.max(o, 0), o + 2).findLast((e) => !!e.removed == (t === "left") && a(e) <= Vx);
 		return s ? s.actorId ?? e : r.startsWith("unknown@") ? e : r;
 	}
-}, Mx = 1e4;
-function Nx({ authId: e }, t) {
+}, Wx = class {
+	current = null;
+	services;
+	uri;
+	requested = 0;
+	applied = 0;
+	constructor(e, t) {
+		this.services = e, this.uri = t;
+	}
+	async fetchResource() {
+		let e = ++this.requested, t = await this.services.backend.kms.resource(this.uri);
+		return e > this.applied && (this.applied = e, this.current = {
+			open: t.open === !0,
+			services: t.services ?? []
+		}, this.services.changed()), t;
+	}
+}, Gx = 1e4;
+function Kx({ authId: e }, t) {
 	return e.includes("@") ? e : `${e}@${t.domain}`;
 }
-var Px = class {
+var qx = class {
+	access;
 	services;
 	space;
 	repairMembers;
 	current = null;
 	marked = !1;
 	constructor(e, t, n) {
-		this.repairMembers = n, this.services = e, this.space = t;
+		this.repairMembers = n, this.services = e, this.space = t, this.access = new Wx(e, Cy(t));
 	}
 	prepare(e, t, n) {
 		let { keyring: r, account: i } = this.services.backend, a;
@@ -13228,40 +13451,41 @@ var Px = class {
 			let { uri: o, epoch: s } = await this.fetchSendingKey();
 			a?.key !== o && (a = await r.seal({
 				...e,
-				resource: yy(this.space),
+				resource: Cy(this.space),
 				key: o,
 				sender: i
 			}, t));
 			try {
 				return await n(a, s);
 			} catch (e) {
-				throw Oy(e, "stale_epoch") && this.forgetKey(), e;
+				throw My(e, "stale_epoch") && this.forgetKey(), e;
 			}
 		};
 	}
 	async markDirect() {
-		this.space.peer && !this.marked && (this.marked = await nb(this.services.backend, yy(this.space), "direct"));
+		this.space.peer && !this.marked && (this.marked = await ob(this.services.backend, Cy(this.space), "direct"));
 	}
 	forgetKey() {
 		this.current = null;
 	}
 	async fetchSendingKey() {
 		let e = Date.now();
-		if (this.current && Math.abs(e - this.current.fetchedAt) < Mx) return this.current;
+		if (this.current && Math.abs(e - this.current.fetchedAt) < Gx) return this.current;
 		let { space: t, services: { transport: n, backend: r } } = this;
-		if (t.peer && ![t.peer, r.account].map(vy).includes(t.domain)) throw new i("foreign_member", "the KMS of a third organization holds the keys of this direct space");
-		let { epoch: a, members: o } = await n.attempt("GET", `/spaces/${t.id}`), s = await r.kms.resource(yy(t)), c = t.domain === vy(r.account);
-		!t.peer && c && s.authorizations.length > o && (await this.repairMembers(), s = await r.kms.resource(yy(t)));
+		if (t.peer && ![t.peer, r.account].map(Sy).includes(t.domain)) throw new i("foreign_member", "the KMS of a third organization holds the keys of this direct space");
+		let { epoch: a, members: o } = await n.attempt("GET", `/spaces/${t.id}`), s = await this.access.fetchResource(), c = t.domain === Sy(r.account);
+		!t.peer && c && s.authorizations.length > o && (await this.repairMembers(), s = await this.access.fetchResource());
 		let { authorizations: l, currentKeyUri: u = "" } = s;
-		if (t.peer && l.some((e) => ![t.peer, r.account].includes(Nx(e, t)))) throw new i("foreign_member", "a third account has access to this direct space");
+		if (t.peer && l.some((e) => ![t.peer, r.account].includes(Kx(e, t)))) throw new i("foreign_member", "a third account has access to this direct space");
 		return await this.markDirect(), this.current = {
 			uri: u,
 			epoch: a,
 			fetchedAt: e
 		}, this.current;
 	}
-}, Fx = class {
+}, Jx = class {
 	changes;
+	restored = null;
 	services;
 	space;
 	writer;
@@ -13271,26 +13495,29 @@ var Px = class {
 	absent = [];
 	requests = 0;
 	constructor(e, t, n) {
-		this.services = e, this.space = t, this.writer = n, this.changes = new jx(e.backend.kms, yy(t)), this.path = `/spaces/${t.id}/members`;
+		this.services = e, this.space = t, this.writer = n, this.changes = new Ux(e.backend.kms, Cy(t)), this.path = `/spaces/${t.id}/members`;
 	}
 	get current() {
 		return this.listed?.map((e) => ({
 			...e,
 			read: this.positions.get(e.account) ?? 0
-		})) ?? null;
+		})) ?? this.restored;
+	}
+	get isListed() {
+		return this.listed !== null;
 	}
 	get suspended() {
 		return this.absent;
 	}
 	get hasExternal() {
-		let e = vy(this.services.backend.account);
-		return this.listed?.some(({ account: t }) => vy(t) !== e) ?? !1;
+		let e = Sy(this.services.backend.account);
+		return this.listed?.some(({ account: t }) => Sy(t) !== e) ?? !1;
 	}
 	async list() {
 		let e = ++this.requests, t = await this.services.transport.call("GET", this.path), n = await this.confirmDepartures(t.departed ?? []), r = await this.completeDepartures(n), i = (await this.fetchAuthorizations()).toSorted((e, t) => Date.parse(e.createDate) - Date.parse(t.createDate));
 		await this.changes.refresh();
 		let a = this.space.peer ? [] : await this.changes.listSuspended(), o = i.map((e) => ({
-			account: Nx(e, this.space),
+			account: Kx(e, this.space),
 			role: e.role
 		}));
 		for (let { account: e, read: n = 0 } of t.members) this.noteRead(e, n);
@@ -13316,7 +13543,7 @@ var Px = class {
 	async remove(e) {
 		this.checkGroup();
 		let t = e === this.services.backend.account, n = (e) => (n) => {
-			if (!t || !Oy(n, e)) throw n;
+			if (!t || !My(n, e)) throw n;
 		};
 		t || this.checkHost(), this.isGuest || (t && await this.appointSuccessor().catch(n("forbidden")), await this.deauthorize(e).catch(n("forbidden"))), await this.change({ remove: [e] }).catch(n("not_found"));
 	}
@@ -13324,13 +13551,13 @@ var Px = class {
 		this.positions.set(e, Math.max(t, this.positions.get(e) ?? 0));
 	}
 	get isGuest() {
-		return this.space.domain !== vy(this.services.backend.account);
+		return this.space.domain !== Sy(this.services.backend.account);
 	}
 	checkHost() {
 		if (this.isGuest) throw new i("forbidden", `only accounts of ${this.space.domain} can change the members of this space`);
 	}
 	async confirmDepartures(e) {
-		let t = (e) => vy(e) === this.space.domain;
+		let t = (e) => Sy(e) === this.space.domain;
 		return e.some(t) && await this.changes.refresh(), e.filter((e) => !t(e) || !this.space.peer && e !== this.services.backend.account && this.changes.isLeaver(e));
 	}
 	async completeDepartures(e) {
@@ -13342,11 +13569,11 @@ var Px = class {
 		if (this.space.peer) throw new i("bad_request", "the members of a direct space cannot change");
 	}
 	async fetchAuthorizations() {
-		return (await Q(() => this.services.backend.kms.resource(yy(this.space)))).authorizations;
+		return (await Q(() => this.writer.access.fetchResource())).authorizations;
 	}
 	async prepareChange() {
-		let { uri: e, fixed: t, authorizations: n } = await this.services.backend.kms.resource(yy(this.space));
-		return t && await nb(this.services.backend, e, "group"), n;
+		let { uri: e, fixed: t, authorizations: n } = await this.services.backend.kms.resource(Cy(this.space));
+		return t && await ob(this.services.backend, e, "group"), n;
 	}
 	async repair({ epoch: e, members: t, departed: n }, r, i) {
 		let a = new Map(t.map((e) => [e.account, e.role])), o = new Set(r.map((e) => e.account)), s = [...a.keys()].filter((e) => !o.has(e)).concat(i), c = r.filter(({ account: e, role: t }) => a.has(e) ? t === "moderator" && a.get(e) !== t : !n?.includes(e)), l = (e) => this.services.transport.attempt("PATCH", this.path, e).catch(() => void 0);
@@ -13360,20 +13587,20 @@ var Px = class {
 	}
 	async authorize(e, t) {
 		this.checkGroup(), this.checkHost();
-		let n = new Set((await Q(() => this.prepareChange())).map((e) => Nx(e, this.space)));
-		await Q(() => this.services.backend.kms.authorize(yy(this.space), t, e));
+		let n = new Set((await Q(() => this.prepareChange())).map((e) => Kx(e, this.space)));
+		await Q(() => this.services.backend.kms.authorize(Cy(this.space), t, e));
 		try {
 			await this.change({ add: t.map((t) => ({
 				account: t,
 				role: e
 			})) });
 		} catch (e) {
-			if (!ky(e)) for (let e of t) n.has(e) || await this.deauthorize(e);
+			if (!Ny(e)) for (let e of t) n.has(e) || await this.deauthorize(e);
 			throw e;
 		}
 	}
 	async deauthorize(e) {
-		let { kms: t } = this.services.backend, n = async () => (await this.prepareChange()).find((t) => Nx(t, this.space) === e)?.uri;
+		let { kms: t } = this.services.backend, n = async () => (await this.prepareChange()).find((t) => Kx(t, this.space) === e)?.uri;
 		await Q(async () => {
 			let r = await n() ?? await this.changes.findSuspended(e) ?? await n();
 			r && await t.deauthorize(r);
@@ -13383,22 +13610,195 @@ var Px = class {
 		return this.writer.forgetKey(), this.services.transport.call("PATCH", this.path, e);
 	}
 	async appointSuccessor() {
-		let e = await this.list(), { account: t } = this.services.backend, n = e.filter((e) => e.account !== t && !xv(e.account) && vy(e.account) === this.space.domain);
+		let e = await this.list(), { account: t } = this.services.backend, n = e.filter((e) => e.account !== t && !Cv(e.account) && Sy(e.account) === this.space.domain);
 		n[0] && e.some((e) => e.moderator && e.account === t) && !n.some((e) => e.moderator) && await this.promote(n[0].account);
 	}
-}, Ix = class {
+};
+// src/lib/messaging/unread.ts
+function Yx({ unread: e, read: t, sequence: n, mentioned: r }) {
+	return e ?? {
+		threads: n > t ? [{
+			thread: 0,
+			first: t + 1,
+			last: n,
+			count: n - t
+		}] : [],
+		mentions: r > t ? [{
+			thread: 0,
+			sequence: r
+		}] : []
+	};
+}
+function Xx(e, t, n) {
+	let r = Yx(e), i = new Map(r.threads.map((e) => [e.thread, e])), a = new Map(r.mentions.map((e) => [e.sequence, e]));
+	for (let [e, { read: t }] of n) {
+		let n = i.get(e);
+		n && t < n.last ? i.set(e, {
+			...n,
+			first: Math.max(n.first, t + 1)
+		}) : i.delete(e);
+	}
+	for (let { sequence: r, thread: o, mention: s } of t) {
+		if (s || a.delete(r), r <= Math.max(e.sequence, n.get(o)?.read ?? 0)) continue;
+		let { first: t = r, last: c = r, count: l = 0 } = i.get(o) ?? {};
+		i.set(o, {
+			thread: o,
+			first: Math.min(t, r),
+			last: Math.max(c, r),
+			count: l + 1
+		}), s && a.set(r, {
+			thread: o,
+			sequence: r
+		});
+	}
+	let o = ({ thread: e, sequence: t }) => {
+		let r = n.get(e);
+		return !r || t > r.read && !r.mentions.includes(t);
+	};
+	return {
+		threads: [...i.values()].sort((e, t) => t.last - e.last),
+		mentions: [...a.values()].filter(o).sort((e, t) => t.sequence - e.sequence)
+	};
+}
+// src/lib/messaging/reads.ts
+var Zx = 300, Qx = 3e4, $x = class {
+	held = /* @__PURE__ */ new Set();
+	services;
+	path;
+	arrivals = /* @__PURE__ */ new Map();
+	marks = /* @__PURE__ */ new Map();
+	state;
+	computed = null;
+	queue = Promise.resolve();
+	retryTimer;
+	isSyncQueued = !1;
+	hasFetched = !1;
+	constructor(e, t) {
+		this.services = e, this.state = t, this.path = `/spaces/${t.id}`;
+	}
+	get snapshot() {
+		return this.computed ??= Xx(this.state, this.arrivals.values(), this.marks), this.computed;
+	}
+	get isPerThread() {
+		return this.state.unread !== void 0;
+	}
+	findThread(e) {
+		return this.snapshot.threads.find((t) => t.thread === e);
+	}
+	getPosition(e) {
+		let t = this.findThread(e);
+		return t ? t.first - 1 : [...this.arrivals.keys()].reduce((e, t) => Math.max(e, t), this.state.sequence);
+	}
+	countUnread(e) {
+		return this.snapshot.threads.reduce((t, n) => t + (n.thread === (e ?? n.thread) ? n.count : 0), 0);
+	}
+	hasMention(e) {
+		return this.snapshot.mentions.some((t) => t.thread === (e ?? t.thread));
+	}
+	markRead(e, t, n = []) {
+		let r = this.marks.get(e) ?? {
+			read: 0,
+			mentions: []
+		};
+		this.marks.set(e, {
+			read: Math.max(t, r.read),
+			mentions: [...r.mentions, ...n].slice(-200)
+		}), this.invalidate(), this.scheduleSync();
+	}
+	markUnread(e, t) {
+		return this.held.add(e), this.enqueueWrite(() => this.services.transport.call("PATCH", `${this.path}/settings/read`, {
+			thread: e,
+			unread: t
+		}));
+	}
+	markAllRead() {
+		let e = this.snapshot.threads[0]?.last ?? 0;
+		return this.enqueueWrite(() => this.markSpace(e)).then(() => this.held.clear());
+	}
+	scheduleSync() {
+		!this.isSyncQueued && this.services.backend.tracksThreads && (this.isSyncQueued = !0, this.queue = this.queue.then(async () => {
+			this.isSyncQueued = !1, clearTimeout(this.retryTimer), await this.synchronize().catch((e) => {
+				Ny(e) && (this.retryTimer = setTimeout(() => this.scheduleSync(), Qx));
+			}), await new Promise((e) => setTimeout(e, Zx));
+		}));
+	}
+	noteMessage({ sequence: e, version: t, thread: n = 0, kind: r, sender: i, accounts: a, revision: o }) {
+		let { account: s } = this.services.backend;
+		if (!this.services.backend.tracksThreads || t <= (this.arrivals.get(e)?.version ?? this.state.version) || i === s) return;
+		let c = r === "text" && a?.includes(s) === !0;
+		this.arrivals.set(e, {
+			sequence: e,
+			version: t,
+			thread: n,
+			mention: c
+		}), c && o && e <= this.state.sequence && this.findThread(n) && this.scheduleSync(), this.invalidate();
+	}
+	noteState(e) {
+		!this.hasFetched && e.version >= this.state.version && this.adoptState(e), (this.hasFetched && JSON.stringify(Yx(e)) !== JSON.stringify(Yx(this.state)) || this.marks.size > 0 || this.hasFetched && this.arrivals.size > 0) && this.scheduleSync();
+	}
+	rewind(e) {
+		this.arrivals.clear(), this.marks.clear(), this.adoptState(e);
+	}
+	enqueueWrite(e) {
+		let t = this.queue.then(() => this.synchronize(e));
+		return this.queue = t.catch(() => void 0), t;
+	}
+	async synchronize(e) {
+		let t = [...this.marks];
+		for (let [e, n] of t) await this.sendMark(e, n);
+		await e?.();
+		let n = await this.services.transport.call("GET", this.path);
+		for (let [e, n] of t) this.marks.get(e) === n && this.marks.delete(e);
+		this.holdRewoundThreads(n), this.hasFetched = !0, this.adoptState(n);
+	}
+	async sendMark(e, t) {
+		if (!this.isPerThread) return this.markSpace(t.read);
+		await this.services.transport.call("PATCH", `${this.path}/settings/read`, {
+			thread: e,
+			...t
+		}).catch((e) => {
+			if (!My(e, "not_found")) throw e;
+		});
+	}
+	markSpace(e) {
+		return this.services.transport.call("PATCH", `${this.path}/settings`, { read: e });
+	}
+	holdRewoundThreads({ unread: e }) {
+		let t = this.state.unread?.threads;
+		if (t && e) for (let { thread: n, first: r } of e.threads) r < (t.find((e) => e.thread === n)?.first ?? this.state.sequence + 1) && this.held.add(n);
+	}
+	adoptState(e) {
+		this.state = e;
+		for (let { sequence: t, version: n } of this.arrivals.values()) n <= e.version && this.arrivals.delete(t);
+		this.invalidate();
+	}
+	invalidate() {
+		this.computed = null, this.services.changed();
+	}
+};
+// src/lib/messaging/timeline.ts
+function eS(e, t) {
+	let n = 0;
+	for (let r = e.length; n < r;) {
+		let i = n + r >> 1;
+		e[i].sequence < t ? n = i + 1 : r = i;
+	}
+	return n;
+}
+var tS = class {
 	fetchPage;
 	changed;
-	bySequence = /* @__PURE__ */ new Map();
+	known = [];
 	floor = Infinity;
 	expired = 0;
+	reloads = 0;
 	sorted = null;
 	loading = null;
 	constructor(e, t) {
 		this.fetchPage = e, this.changed = t;
 	}
 	get messages() {
-		return this.sorted ??= this.listKnown().filter((e) => e.sequence >= this.floor), this.sorted;
+		return this.sorted ??= this.listKnown(this.floor), this.sorted;
 	}
 	get loaded() {
 		return this.floor !== Infinity;
@@ -13412,35 +13812,40 @@ var Px = class {
 		}), this.loading) : Promise.resolve();
 	}
 	find(e) {
-		return this.bySequence.get(e);
+		let t = this.known[eS(this.known, e)];
+		return t?.sequence === e ? t : void 0;
 	}
-	listKnown() {
-		return [...this.bySequence.values()].sort((e, t) => e.sequence - t.sequence);
+	listKnown(e = 0, t = Infinity) {
+		return this.known.slice(eS(this.known, e), eS(this.known, t + 1));
 	}
 	merge(e) {
-		e.sequence <= this.expired && !e.deleted || (this.bySequence.get(e.sequence)?.version ?? 0) >= e.version || (this.bySequence.set(e.sequence, e), this.sorted = null);
+		if (e.sequence <= this.expired && !e.deleted) return;
+		let t = this.find(e.sequence);
+		(t?.version ?? 0) >= e.version || (this.known.splice(eS(this.known, e.sequence), +!!t, e), this.sorted = null);
 	}
 	expire(e) {
 		this.expired = Math.max(this.expired, e);
-		let t = [...this.bySequence.values()].filter((t) => t.sequence <= e);
-		for (let { sequence: e } of t) this.bySequence.delete(e);
+		let t = this.known.splice(0, eS(this.known, e + 1));
 		return this.sorted = null, t.filter((e) => e.replies > 0);
 	}
 	reload() {
-		this.bySequence.clear(), this.floor = Infinity, this.expired = 0, this.sorted = null, this.loadOlder().catch(() => void 0);
+		this.reloads++, this.known = [], this.floor = Infinity, this.expired = 0, this.sorted = null, this.loadOlder().catch(() => void 0);
 	}
 	async loadPage() {
-		let { messages: e, more: t } = await this.fetchPage(this.loaded ? this.floor : 0);
-		for (let t of e) this.merge(t);
-		this.floor = t ? e[0]?.sequence ?? 0 : 0, this.sorted = null, this.changed();
+		let { reloads: e } = this, { messages: t, more: n } = await this.fetchPage(this.loaded ? this.floor : 0);
+		if (e !== this.reloads) return this.loadPage();
+		for (let e of t) this.merge(e);
+		this.floor = n ? t[0]?.sequence ?? 0 : 0, this.sorted = null, this.changed();
 	}
-}, Lx = class {
+}, nS = class {
 	id;
 	resource;
 	members;
 	files;
-	services;
+	reads;
+	offline;
 	writer;
+	services;
 	path;
 	peer;
 	domain;
@@ -13451,10 +13856,10 @@ var Px = class {
 		text: ""
 	};
 	constructor(e, t) {
-		this.services = e, this.state = t, this.id = t.id, this.peer = t.peer ?? "", this.domain = t.domain, this.resource = yy(t), this.path = `/spaces/${t.id}`, this.writer = new Px(e, t, () => this.members.list()), this.members = new Fx(e, t, this.writer), this.files = new Ex(e, t, this.writer);
+		this.services = e, this.state = t, this.id = t.id, this.peer = t.peer ?? "", this.domain = t.domain, this.resource = Cy(t), this.path = `/spaces/${t.id}`, this.reads = new $x(e, t), this.offline = new _x(t.id, e.backend.cache), this.writer = new qx(e, t, () => this.members.list()), this.members = new Jx(e, t, this.writer), this.files = new Rx(e, t, this.writer);
 	}
 	get info() {
-		let { peer: e, title: { text: t }, state: { moderated: n, role: r, external: i, members: a, sequence: o, expired: s, read: c, mentioned: l, notify: u, updated: d } } = this, f = this.domain === vy(this.services.backend.account) ? "" : this.domain;
+		let { peer: e, title: { text: t }, state: { moderated: n, role: r, external: i, members: a, sequence: o, expired: s, read: c, mentioned: l, notify: u, updated: d } } = this, f = this.domain === Sy(this.services.backend.account) ? "" : this.domain;
 		return {
 			host: f,
 			unreachable: this.state.unreachable === !0,
@@ -13477,28 +13882,32 @@ var Px = class {
 		};
 	}
 	timeline(e = 0) {
-		let t = this.timelines.get(e) ?? new Ix((t) => this.history({
+		let t = this.timelines.get(e) ?? new tS((t) => this.history({
 			thread: e,
 			before: t
 		}), this.services.changed);
 		return this.timelines.set(e, t), t;
 	}
 	async history({ thread: e = 0, before: t = 0, after: n = 0, limit: r = 50 } = {}) {
-		let i = await this.services.transport.call("GET", `${this.path}/messages?thread=${e}&before=${t}&after=${n}&limit=${r}`);
-		return {
-			messages: await this.absorb(i.messages),
-			more: i.more
-		};
+		return this.loadPage(() => this.services.transport.call("GET", `${this.path}/messages?thread=${e}&before=${t}&after=${n}&limit=${r}`), (i) => mx(i, {
+			thread: e,
+			before: t,
+			after: n,
+			limit: r
+		}));
 	}
 	async fetchMessage(e) {
-		return this.absorbOne(await this.services.transport.call("GET", `${this.path}/messages/${e}`));
+		return (await this.loadPage(async () => ({
+			messages: [await this.services.transport.call("GET", `${this.path}/messages/${e}`)],
+			more: !1
+		}), (t) => hx(t, e))).messages[0];
 	}
 	async edit(e, t) {
 		let n = {
 			...t,
 			files: e.content?.files ?? []
 		};
-		Fb(n);
+		Hb(n);
 		let r = e.revision + 1;
 		return this.absorbOne(await Q(this.writer.prepare({
 			purpose: "message",
@@ -13520,7 +13929,7 @@ var Px = class {
 			epoch: n,
 			content: t
 		});
-		return this.absorbOne(await Q(t.length === 0 ? n : this.writer.prepare(Ib(e), { emoji: t }, n)));
+		return this.absorbOne(await Q(t.length === 0 ? n : this.writer.prepare(Ub(e), { emoji: t }, n)));
 	}
 	setTitle(e) {
 		return Q(this.writer.prepare({ purpose: "title" }, { text: e }, (e, t) => this.services.transport.attempt("PUT", `${this.path}/title`, {
@@ -13537,6 +13946,21 @@ var Px = class {
 			notify: e
 		}, this.services.changed();
 	}
+	get access() {
+		return this.writer.access;
+	}
+	get favorite() {
+		return this.state.favorite === !0;
+	}
+	get pinned() {
+		return this.state.pinned ?? [];
+	}
+	setFavorite(e) {
+		return this.services.transport.call(e ? "PUT" : "DELETE", `${this.path}/settings/favorite`);
+	}
+	setPinned(e, t) {
+		return this.services.transport.call(t ? "PUT" : "DELETE", `${this.path}/messages/${e}/pin`);
+	}
 	listLoaded() {
 		return [...this.timelines.values()].flatMap((e) => e.listKnown());
 	}
@@ -13551,7 +13975,7 @@ var Px = class {
 			thread: t,
 			content: r,
 			mentions: n.mentions,
-			files: lb(n.files)
+			files: pb(n.files)
 		}))());
 	}
 	async update(e) {
@@ -13566,7 +13990,7 @@ var Px = class {
 			sequence: Math.max(e.sequence, t.sequence),
 			read: Math.max(e.read, t.read),
 			mentioned: Math.max(e.mentioned, t.mentioned)
-		}, e.epoch !== t.epoch && this.writer.forgetKey(), e.expired > t.expired && this.discardExpired(e.expired);
+		}, this.reads.noteState(e), e.epoch !== t.epoch && this.writer.forgetKey(), e.expired > t.expired && this.discardExpired(e.expired);
 		let { title: n } = e;
 		if (!n) this.title = {
 			data: "",
@@ -13585,13 +14009,46 @@ var Px = class {
 		}
 		this.services.changed();
 	}
+	takeSnapshot(e) {
+		return {
+			state: {
+				...this.state,
+				version: e,
+				external: this.info.external,
+				unread: this.state.unread && this.reads.snapshot
+			},
+			title: this.title,
+			access: this.access.current
+		};
+	}
+	restore({ title: e, access: t, members: n = null }) {
+		this.title = e.text === null ? {
+			data: "",
+			text: null
+		} : e, this.access.current = t, this.members.restored = n, this.offline.isRestored = !0;
+	}
+	async reconcile(e) {
+		let { offline: t, state: n } = this, r = await t.verify((e) => this.fetchAfter(e)), i = t.isRestored && e.version !== n.version;
+		if (e.epoch !== n.epoch && (this.members.restored = null), t.isRestored) {
+			let r = this.reads.getPosition(0);
+			this.state = e, this.reads.noteState(e), t.isRestored = !1, (e.sequence > n.sequence || r !== this.reads.getPosition(0)) && t.generation++;
+		}
+		!r || i && t.hasFetched ? this.rewind(e) : this.mergeMessages(r), this.services.changed();
+	}
+	async fetchAfter(e) {
+		let t = await this.services.transport.call("GET", `${this.path}/history?limit=200&after=${e}`);
+		return {
+			messages: await this.decryptMessages(t.messages),
+			more: t.more
+		};
+	}
 	rewind(e) {
-		this.state = e, this.writer.forgetKey(), this.members.changes.discardCopy();
+		this.state = e, this.writer.forgetKey(), this.reads.rewind(e), this.members.changes.discardCopy(), this.offline.generation++;
 		for (let e of this.timelines.values()) e.reload();
 	}
 	async decryptMessages(e) {
 		let { keyring: t } = this.services.backend;
-		return this.members.changes.attributeNotices(await Promise.all(e.map((e) => Q(() => Lb(t, this.resource, e)))));
+		return this.members.changes.attributeNotices(await Promise.all(e.map((e) => Q(() => Wb(t, this.resource, e)))));
 	}
 	async absorb(e) {
 		let { account: t } = this.services.backend, n = await this.decryptMessages(e);
@@ -13606,6 +14063,7 @@ var Px = class {
 				mentioned: Math.max(this.state.mentioned, n)
 			});
 		}
+		for (let t of e) this.reads.noteMessage(t);
 		for (let { sender: t, sequence: n } of e) this.noteRead(t, n);
 		return n;
 	}
@@ -13619,19 +14077,79 @@ var Px = class {
 		let t = [...this.timelines.values()].flatMap((t) => t.expire(e));
 		for (let { sequence: e } of t) this.fetchMessage(e).catch(() => void 0);
 	}
+	async loadPage(e, t) {
+		let n = await this.offline.load(async () => {
+			let { messages: t, more: n } = await e();
+			return {
+				messages: await this.absorb(t),
+				more: n
+			};
+		}, t);
+		return this.mergeMessages(n.messages), n;
+	}
+	mergeMessages(e) {
+		for (let t of e) this.timelines.get(t.thread)?.merge(t);
+	}
 	async absorbOne(e) {
 		return (await this.absorb([e]))[0];
 	}
-}, Rx = (e) => e.map((e) => ({
+}, rS = 6e4, iS = class {
+	services;
+	known = /* @__PURE__ */ new Map();
+	timer;
+	constructor(e) {
+		this.services = e;
+	}
+	get(e = this.services.backend.account) {
+		let { text: t = "", silencedUntil: n = 0 } = this.known.get(e) ?? {};
+		return {
+			text: t,
+			silencedUntil: n > Date.now() ? n : 0
+		};
+	}
+	isSilenced(e) {
+		return this.get(e).silencedUntil > 0;
+	}
+	async update(e) {
+		let { text: t, silencedUntil: n } = {
+			...this.get(),
+			...e
+		}, r = {
+			text: t,
+			silencedUntil: n ? new Date(n) : void 0
+		};
+		this.noteStatuses([await this.services.transport.call("PUT", "/status", r)]);
+	}
+	noteStatuses(e) {
+		for (let { account: t, revision: n, text: r = "", silencedUntil: i } of e) n === 0 ? this.known.delete(t) : n > (this.known.get(t)?.revision ?? 0) && this.known.set(t, {
+			revision: n,
+			text: r,
+			silencedUntil: Date.parse(i ?? "") || 0
+		});
+		this.reportChange();
+	}
+	close() {
+		clearTimeout(this.timer);
+	}
+	reportChange() {
+		clearTimeout(this.timer);
+		let e = [...this.known.values()].map(({ silencedUntil: e }) => e - Date.now()).filter((e) => e > 0);
+		e.length > 0 && (this.timer = setTimeout(() => this.reportChange(), Math.min(rS, ...e))), this.services.changed();
+	}
+}, aS = (e) => e.map((e) => ({
 	account: e,
 	role: "participant"
-})), zx = class e {
+})), oS = class e {
 	account;
 	directory;
 	outbox;
 	activity;
+	statuses;
 	push;
 	services;
+	retentionDays = 0;
+	isListed = !1;
+	eventListeners = /* @__PURE__ */ new Set();
 	socket;
 	channel;
 	followers = /* @__PURE__ */ new Map();
@@ -13643,27 +14161,33 @@ var Px = class {
 	resyncTimer;
 	resyncFailures = 0;
 	changePending = !1;
-	started = !1;
 	closed = !1;
 	constructor(e) {
 		let t = () => this.scheduleChange();
 		this.account = e.account, this.services = {
 			backend: e,
-			transport: new jy(e),
+			transport: new Fy(e),
 			changed: t
-		}, this.channel = new tx(this.services), this.push = new Bb(this.services.transport), this.directory = new Iy(this.services), this.outbox = new zb(e.outbox, async (e) => (await this.fetchSpace(e.space)).submit(e), t), this.socket = new ax(e.origin, this.services.transport, {
+		}, this.channel = new cx(this.services), this.statuses = new iS(this.services), this.push = new qb(this.services.transport), this.directory = new By(this.services), this.outbox = new Kb(e.outbox, async (e) => (await this.fetchSpace(e.space)).submit(e), t), this.socket = new fx(e.origin, this.services.transport, {
 			connected: () => this.resync(),
 			disconnected: () => {
 				this.activity.reset(), t();
 			},
 			received: (e) => this.handleEvent(e)
-		}), this.activity = new Cy(this.socket, t);
+		}), this.activity = new Dy(this.socket, t);
 	}
 	static async start(t) {
 		let n = new e(t);
-		return await n.listSpaces().catch((e) => {
-			throw Oy(e, "not_found") ? new i("no_messaging") : e;
-		}), n.started = !0, await n.outbox.flush(), n.socket.connect(), n;
+		return await n.listSpaces(), await n.outbox.flush(), n.socket.connect(), n;
+	}
+	static restore(t, { spaces: n, people: r, retentionDays: i }) {
+		let a = new e(t);
+		a.retentionDays = i, a.directory.restore(r);
+		for (let e of n) a.follow(e.state).space.restore(e);
+		return a.socket.connect(), {
+			client: a,
+			listed: Promise.all([a.listSpaces(), a.outbox.flush()])
+		};
 	}
 	get spaces() {
 		return [...this.followers.values()].map(({ space: e }) => ({
@@ -13680,13 +14204,16 @@ var Px = class {
 	getSpace(e) {
 		return this.followers.get(e)?.space;
 	}
+	getVersion(e) {
+		return this.followers.get(e)?.version ?? 0;
+	}
 	async createGroup({ title: e, members: t, moderated: n = !1 }) {
 		let { kms: r, keyring: i } = this.services.backend, { uri: a, currentKeyUri: o = "" } = await Q(() => r.createResource({
 			authIds: t,
 			moderated: n,
 			count: 1
 		}));
-		n && t.length === 1 && await Q(() => nb(this.services.backend, a, "group"));
+		n && t.length === 1 && await Q(() => ob(this.services.backend, a, "group"));
 		let s = await Q(() => i.seal({
 			purpose: "title",
 			resource: a,
@@ -13698,7 +14225,7 @@ var Px = class {
 			kind: "group",
 			moderated: n,
 			title: s,
-			members: Rx(t)
+			members: aS(t)
 		});
 	}
 	async openDirect(e) {
@@ -13709,15 +14236,15 @@ var Px = class {
 			moderated: !0,
 			count: 1
 		}));
-		return await Q(() => nb(this.services.backend, n, "direct")), this.register({
+		return await Q(() => ob(this.services.backend, n, "direct")), this.register({
 			id: n.slice(-36),
 			kind: "direct",
-			members: Rx([e])
+			members: aS([e])
 		});
 	}
 	async send(e, { thread: t = 0, ...n }) {
-		Fb(n);
-		let r = Go();
+		Hb(n);
+		let r = Yo();
 		return await this.outbox.add({
 			id: r,
 			space: e.id,
@@ -13727,16 +14254,16 @@ var Px = class {
 		}), e.files.noteQueued(n.files), r;
 	}
 	search(e) {
-		return Zb(this.channel, this.spaces, e);
+		return ix(this.channel, this.spaces, e);
 	}
 	export(e) {
-		return new eb(this.services, this.directory).write(() => this.listSpaces().then(() => this.spaces), e);
+		return new ib(this.services, this.directory).write(() => this.listSpaces().then(() => this.spaces), e);
 	}
 	reconnect() {
 		this.closed || (this.socket.connect(), this.activity.reset(), this.scheduleChange());
 	}
 	close() {
-		this.closed = !0, clearTimeout(this.resyncTimer), this.socket.close(), this.outbox.close();
+		this.closed = !0, clearTimeout(this.resyncTimer), this.socket.close(), this.statuses.close(), this.outbox.close();
 	}
 	async signOut() {
 		this.close(), await this.services.backend.agent.signOut();
@@ -13771,8 +14298,8 @@ var Px = class {
 	follow(e) {
 		let t = this.followers.get(e.id);
 		if (t) return t;
-		if (!_y(e.id)) throw new i("sealed", "malformed space ID");
-		let n = new Lx(this.services, e), r = new tb(n, this.started ? {
+		if (!xy(e.id)) throw new i("sealed", "malformed space ID");
+		let n = new nS(this.services, e), r = new ab(n, this.isListed ? {
 			version: e.joinedVersion,
 			sequence: e.joinedSequence
 		} : {
@@ -13790,18 +14317,22 @@ var Px = class {
 	async listSpaces() {
 		let e = new Set(this.followers.keys()), t = [];
 		for (let e = !0; e;) {
-			let n = await this.services.transport.call("GET", `/spaces?limit=200&after=${t.at(-1)?.id ?? ""}`);
-			t.push(...n.spaces), e = n.more && n.spaces.length > 0;
+			let n = await this.services.transport.call("GET", `/spaces?limit=200&after=${t.at(-1)?.id ?? ""}`).catch((e) => {
+				throw My(e, "not_found") ? new i("no_messaging") : e;
+			});
+			this.retentionDays = n.retentionDays ?? 0, t.push(...n.spaces), e = n.more && n.spaces.length > 0;
 		}
 		for (let { id: n } of t) e.delete(n);
 		for (let t of e) this.drop(t);
-		t.some((e) => e.unreachable) && this.resyncLater(), await Promise.all(t.map((e) => {
+		t.some((e) => e.unreachable) && this.resyncLater();
+		let n = t.map((e) => {
 			let t = this.follow(e), n = this.guard(e.id, this.refreshSpace(t, e));
 			return t.space.info.host ? void 0 : n;
-		}));
+		});
+		this.isListed = !0, this.scheduleChange(), await Promise.all(n);
 	}
 	async refreshSpace(e, t) {
-		await e.refresh(t), e.space.members.current && !t?.unreachable && await e.space.members.list();
+		await e.refresh(t), e.space.members.isListed && !t?.unreachable && await e.space.members.list();
 	}
 	resync() {
 		clearTimeout(this.resyncTimer), this.resyncTimer = void 0, this.scheduleChange(), Promise.all([this.listSpaces(), this.outbox.flush()]).then(() => {
@@ -13809,20 +14340,22 @@ var Px = class {
 		}, () => this.resyncLater());
 	}
 	resyncLater() {
-		!this.closed && this.socket.connected && (this.resyncTimer ??= setTimeout(() => this.resync(), Ay(this.resyncFailures++)));
+		!this.closed && this.socket.connected && (this.resyncTimer ??= setTimeout(() => this.resync(), Py(this.resyncFailures++)));
 	}
 	guard(e, t) {
 		return t.catch((t) => {
-			Oy(t, "not_found") ? this.drop(e) : a(t).code !== "forbidden" && this.resyncLater();
+			My(t, "not_found") ? this.drop(e) : a(t).code !== "forbidden" && this.resyncLater();
 		});
 	}
 	handleEvent(e) {
+		for (let t of this.eventListeners) t(e);
 		switch (e.type) {
-			case "resync": return this.resync();
-			case "presence": return this.activity.notePresence(e.account, e.state);
+			case "resync": return this.activity.refreshDetails(), this.resync();
+			case "presence": return this.activity.notePresence(e.account, e.state, e.activity);
+			case "status": return this.statuses.noteStatuses(e.statuses ?? []);
 			case "typing": return this.activity.noteTyping(e.space, e.thread ?? 0, e.account, !0);
 			case "preview": return this.getSpace(e.space)?.files.documents.noteRendered();
-			case "read": return this.getSpace(e.space)?.noteRead(e.account, e.sequence);
+			case "read": return e.account === this.account && this.getSpace(e.space)?.reads.scheduleSync(), this.getSpace(e.space)?.noteRead(e.account, e.sequence);
 			case "space":
 			case "message": {
 				let t = this.followers.get(e.space), n = t ? e.type === "message" ? t.receive(e.message) : this.refreshSpace(t) : this.fetchSpace(e.space);
@@ -13830,7 +14363,7 @@ var Px = class {
 			}
 		}
 	}
-}, Bx = 4096, Vx = class {
+}, sS = 4096, cS = class {
 	connect;
 	caches = /* @__PURE__ */ new WeakMap();
 	constructor(e) {
@@ -13841,7 +14374,7 @@ var Px = class {
 		if (!n) throw new i("forbidden", "the KMS does not release the key for this space");
 		return {
 			key: e.key,
-			data: await kb(n, e, t)
+			data: await Pb(n, e, t)
 		};
 	}
 	async open(e, t) {
@@ -13849,7 +14382,7 @@ var Px = class {
 			...e,
 			key: t.key
 		}, r = await this.findKey(n);
-		return r && jb(r, n, t.data);
+		return r && Ib(r, n, t.data);
 	}
 	async findKey({ key: e, resource: t }) {
 		let n = /^(kms:\/\/[a-z0-9.-]+\/)keys\/[0-9a-f-]{36}$/.exec(e)?.[1];
@@ -13857,9 +14390,9 @@ var Px = class {
 		let r = await this.connect(), i = this.caches.get(r) ?? /* @__PURE__ */ new Map();
 		this.caches.set(r, i);
 		let o = i.get(e);
-		o || (i.size >= Bx && i.clear(), o = r.derivationKey(e).then(async ({ resourceUri: e, key: t }) => ({
+		o || (i.size >= sS && i.clear(), o = r.derivationKey(e).then(async ({ resourceUri: e, key: t }) => ({
 			resource: e,
-			key: await Eb(t)
+			key: await jb(t)
 		})), i.set(e, o));
 		try {
 			let e = await o;
@@ -13869,7 +14402,7 @@ var Px = class {
 			throw t;
 		}
 	}
-}, Hx = class {
+}, lS = class {
 	vault;
 	lock;
 	constructor(e, t) {
@@ -13927,70 +14460,71 @@ var Px = class {
 			}), n;
 		});
 	}
-}, Ux = 3e3, Wx = /* @__PURE__ */ new Map();
-async function Gx(e, t) {
-	let n = `sotto ${e}`, r = (e) => (t) => navigator.locks.request(`${n} ${e}`, t), i = (t, n) => fetch(e + String(t), n), a = await Oe(n);
-	t && await Yx(a, i, t);
-	let o = new BroadcastChannel(n), s = {
-		state: ty,
+}, uS = 3e3, dS = /* @__PURE__ */ new Map();
+async function fS(e, t, n) {
+	let r = `sotto ${e}`, i = (e) => (t) => navigator.locks.request(`${r} ${e}`, t), a = (t, n) => fetch(e + String(t), n), o = await ke(r);
+	t && await gS(o, a, t);
+	let s = new BroadcastChannel(r), c = {
+		state: ay,
 		device: "",
 		client: null
-	}, c = new ay({
+	}, l = new ly({
 		origin: e,
-		vault: a,
-		deviceName: py(navigator.userAgent),
-		fetch: i,
-		alone: r("account"),
-		tell: () => o.postMessage(""),
-		eraseSiteData: async () => Sx(),
+		vault: o,
+		deviceName: _y(navigator.userAgent),
+		fetch: a,
+		alone: i("account"),
+		tell: () => s.postMessage(""),
+		eraseSiteData: async () => Px(),
+		readEnrollmentToken: async () => n,
 		changed(e) {
-			s.state = e, e.device !== s.device && s.client?.close();
+			c.state = e, e.device !== c.device && c.client?.close();
 		}
 	});
-	return await c.start(), o.onmessage = () => void c.reload(), {
-		agent: c,
-		vault: a,
-		lock: r,
-		session: s
+	return await l.start(), s.onmessage = () => void l.reload(), {
+		agent: l,
+		vault: o,
+		lock: i,
+		session: c
 	};
 }
-async function Kx({ server: e, credentials: t, secondFactorCode: n, showConfirmationCode: r, identityFingerprint: i }) {
-	let { origin: a } = new URL(e), { agent: o, vault: s, lock: c, session: l } = await Gx(a, i);
-	if (await o.check(), !l.state.user) {
+async function pS({ server: e, credentials: t, secondFactorCode: n, showConfirmationCode: r, identityFingerprint: i, enrollmentToken: a }) {
+	let { origin: o } = new URL(e), { agent: s, vault: c, lock: l, session: u } = await fS(o, i, a);
+	if (await s.check(), !u.state.user) {
 		let { email: e, password: r } = await t();
-		await (n ? new my(o.pendingSignIn).signInWithCode(e, r, n) : o.signIn(e, r));
+		await (n ? new vy(s.pendingSignIn).signInWithCode(e, r, n) : s.signIn(e, r));
 	}
-	await qx(o, r), l.device = l.state.device;
-	let u = await Xx(a, o, s, c("outbox"));
-	return l.client = u, addEventListener("online", () => u.reconnect()), Uv(() => void o.active()), u;
+	await mS(s, r), u.device = u.state.device;
+	let d = await _S(o, s, c, l("outbox"));
+	return u.client = d, addEventListener("online", () => d.reconnect()), qv(() => void s.active()), d;
 }
-async function qx(e, t) {
-	let n = new uy(e.confirmationHost);
+async function mS(e, t) {
+	let n = new my(e.confirmationHost);
 	if (!t) return void await n.readOwn().catch(() => null);
 	let r = await n.readOwn();
 	if (r) {
 		t(r.code);
 		do
-			await new Promise((e) => setTimeout(e, Ux));
+			await new Promise((e) => setTimeout(e, uS));
 		while (await n.readOwn().catch(() => r));
 	}
 }
-async function Jx({ server: e, code: t }) {
-	let { origin: n } = new URL(e), r = Wx.get(n) ?? new uy((await Gx(n)).agent.confirmationHost);
-	Wx.set(n, r), await r.confirm(t);
+async function hS({ server: e, code: t }) {
+	let { origin: n } = new URL(e), r = dS.get(n) ?? new my((await fS(n)).agent.confirmationHost);
+	dS.set(n, r), await r.confirm(t);
 }
-async function Yx(e, t, n) {
-	let r = await e.get("trust") ?? await Av(t);
+async function gS(e, t, n) {
+	let r = await e.get("trust") ?? await Mv(t);
 	if (!r) throw new i("no_accounts");
-	await e.put("trust", await kv(r, n));
+	await e.put("trust", await jv(r, n));
 }
-async function Xx(e, t, n, r) {
-	return zx.start({
+async function _S(e, t, n, r) {
+	return oS.start({
 		origin: e,
 		agent: t,
 		account: await t.accountName(),
-		keyring: new Vx(() => t.keys()),
-		outbox: new Hx(n, r),
+		keyring: new cS(() => t.keys()),
+		outbox: new lS(n, r),
 		kms: {
 			resource: async (e) => (await t.keys()).resource(e),
 			createResource: async (e) => (await t.keys()).createResource(e),
@@ -14002,37 +14536,37 @@ async function Xx(e, t, n, r) {
 	});
 }
 // sdk/src/bot.ts
-function Zx() {
+function vS() {
 	let e = Promise.resolve();
 	return (t) => {
 		let n = e.then(t);
 		return e = n.catch(() => void 0), n;
 	};
 }
-async function Qx({ server: e, id: t, key: n, identityFingerprint: r }) {
-	return $x(e, r, async (e) => e.signInWithKey(t, await Ko(n)));
+async function yS({ server: e, id: t, key: n, identityFingerprint: r }) {
+	return bS(e, r, async (e) => e.signInWithKey(t, await Xo(n)));
 }
-async function $x(e, t, n) {
-	let { origin: r } = new URL(e), i = (e, t) => fetch(r + String(e), t), a = Me();
-	t && await Yx(a, i, t);
-	let o = null, s = new ay({
+async function bS(e, t, n) {
+	let { origin: r } = new URL(e), i = (e, t) => fetch(r + String(e), t), a = Ne();
+	t && await gS(a, i, t);
+	let o = null, s = new ly({
 		origin: r,
 		vault: a,
 		deviceName: "",
 		fetch: i,
-		alone: Zx(),
+		alone: vS(),
 		tell: () => void 0,
 		changed({ user: e }) {
 			e || o?.close();
 		}
 	});
-	return await s.start(), await n(s), o = await Xx(r, s, a, Zx()), o;
+	return await s.start(), await n(s), o = await _S(r, s, a, vS()), o;
 }
 // sdk/src/signed.ts
-function eS({ server: e, assertion: t, identityFingerprint: n }) {
-	return $x(e, n, async (e) => {
+function xS({ server: e, assertion: t, identityFingerprint: n }) {
+	return bS(e, n, async (e) => {
 		await e.pendingSignIn.start(), await e.pendingSignIn.step("/v1/session/signed", { assertion: t });
 		for (let t of ["pointerdown", "keydown"]) addEventListener(t, () => void e.active(), { passive: !0 });
 	});
 }
-export { i as Failure, Rv as Meeting, r as SottoRoom, Jx as confirmSignIn, Qx as connectBot, Kx as connectMessaging, eS as connectSignedUser, xv as isBot, Lv as join, qb as locateMatches, Vv as resetLinks };
+export { i as Failure, Bv as Meeting, r as SottoRoom, hS as confirmSignIn, yS as connectBot, pS as connectMessaging, xS as connectSignedUser, Cv as isBot, zv as join, ex as locateMatches, Uv as resetLinks };
