@@ -34,7 +34,7 @@ const operator = (path) => new Promise((resolve, reject) => {
   }).on('error', reject).end()
 })
 
-const open = (browser, name, path) => browser.person(name, `${server.url}${path}${path.includes('?') ? '&' : '?'}lang=en`, { tone: 440, hue: 200, kiosk: false })
+const open = (browser, name, path) => browser.person(name, `${server.url}${path}${path.includes('?') ? '&' : '?'}lang=en`, { tone: 440, hue: 200, kiosk: false, width: 320, height: 180 })
 
 /** Fills a form in as a person does, and sends it. */
 async function fill(p, values) {
@@ -208,7 +208,7 @@ test('a meeting is joined under the name of the account, and by a guest with the
   await alice.do(() => document.querySelector('[data-action=join]').click())
   await until('Alice is in', async () => (await alice.state()).media === 'connected')
   room = new URL(alice.page.url()).pathname.split('/').pop()
-  const guest = await cr.person('Guest', link(server, room, 'Guest'), { tone: 784, hue: 30 })
+  const guest = await cr.person('Guest', link(server, room, 'Guest'), small)
   await until('both are in', async () => (await alice.names()).length === 2)
   await until('the guest knows both', async () => (await guest.names()).join() === 'Alice Moreau,Guest')
   await guest.do(() => window.sotto.leave())

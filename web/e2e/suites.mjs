@@ -85,8 +85,8 @@ export const suites = {
   timing: ['longhistory.test.mjs', 'calls.test.mjs', 'sidebar.test.mjs', 'player.test.mjs', 'hold.test.mjs', 'impairment.test.mjs', 'svc.test.mjs', 'layers.test.mjs', 'recording.test.mjs', 'prompt.test.mjs', 'data.test.mjs', 'cpu.test.mjs'],
 }
 
-/** Files that run with no other file beside them, because browsers reduce their video resolution when they lack CPU time. */
-export const exclusive = ['meeting.test.mjs', 'layers.test.mjs', 'svc.test.mjs', 'handover.test.mjs', 'together.test.mjs']
+/** Files that run with no other file beside them, because without CPU time browsers reduce their video resolution, and calls ring out. */
+export const exclusive = ['meeting.test.mjs', 'layers.test.mjs', 'svc.test.mjs', 'handover.test.mjs', 'together.test.mjs', 'workday.test.mjs']
 
 /** The suites of this run: the comma-separated list in SOTTO_SUITE, or the gate. */
 export const selection = (process.env.SOTTO_SUITE || 'gate').split(',')
