@@ -25,7 +25,7 @@ let alice
 /** Returns a copy of the binary in which a statement of the web client's script is replaced. */
 function alterBinary(original) {
   const bytes = readFileSync(original)
-  const statement = /addEventListener\(.pageshow.,\w+=>\w+\.persisted&&location\.reload\(\)\)/.exec(bytes.toString('latin1'))
+  const statement = /addEventListener\(.pageshow.,\w+=>\w+\.persisted&&[\w$]+\(\)\)/.exec(bytes.toString('latin1'))
   bytes.write('Reflect.set(window,"altered",true)'.padEnd(statement[0].length), statement.index, 'latin1')
   writeFileSync(join(dir, 'sotto'), bytes, { mode: 0o755 })
   return join(dir, 'sotto')
