@@ -81,6 +81,7 @@ func overShards(t *testing.T, steering func([]*udp.Socket) sfu.Steering, steered
 		before = m.stats()
 		failed := broken(streams, packets)
 		after = m.stats()
+		failed = errors.Join(failed, checkBalance(before, after))
 		late := beat.late()
 		beat.stop()
 		// Receivers that do not get their turn report so late that the server takes their links for full, and leaves pictures out.
@@ -93,20 +94,14 @@ func overShards(t *testing.T, steering func([]*udp.Socket) sfu.Steering, steered
 		}
 		break
 	}
-	var out, mirrored, drops uint64
-	least, most := ^uint64(0), uint64(0)
+	var mirrored, drops uint64
 	for i, s := range after.Shards {
 		was := before.Shards[i]
 		n := s.PacketsOut - was.PacketsOut
-		out += n
-		least, most = min(least, n), max(most, n)
 		mirrored += s.PacketsMirrored - was.PacketsMirrored
 		crossed += s.DatagramsForOthers - was.DatagramsForOthers
 		drops += s.LinkDrops - was.LinkDrops
 		t.Logf("shard %d: %d sessions, %d packets out, %d mirrored", i, s.Sessions, n, s.PacketsMirrored-was.PacketsMirrored)
-	}
-	if mean := float64(out) / float64(len(after.Shards)); float64(most-least) > mean/5 {
-		t.Errorf("shards sent from %d to %d packets", least, most)
 	}
 	if few := uint64(receivers); mirrored == 0 || drops != 0 || (crossed < few) != steered {
 		t.Errorf("%d packets mirrored, %d datagrams handed on, %d dropped", mirrored, crossed, drops)
@@ -115,6 +110,19 @@ func overShards(t *testing.T, steering func([]*udp.Socket) sfu.Steering, steered
 		t.Errorf("%+v", after.Forward)
 	}
 	return crossed
+}
+
+// checkBalance fails unless the shards have sent about as many packets each.
+func checkBalance(before, after sfu.Stats) error {
+	total, least, most := uint64(0), ^uint64(0), uint64(0)
+	for i, s := range after.Shards {
+		n := s.PacketsOut - before.Shards[i].PacketsOut
+		total, least, most = total+n, min(least, n), max(most, n)
+	}
+	if mean := float64(total) / float64(len(after.Shards)); float64(most-least) > mean/5 {
+		return fmt.Errorf("shards sent from %d to %d packets", least, most)
+	}
+	return nil
 }
 
 // broken reads all streams at the same time, and says which of them were not unbroken.
