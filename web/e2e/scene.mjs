@@ -201,8 +201,8 @@ function play({ people = [], me = {}, refuse = {}, account, ...joined }) {
       }
       say(data) { setTimeout(() => this.onmessage?.({ data })) }
       postMessage({ id, method }) {
-        const code = refused[method]
-        this.say(code ? { id, failure: { code, message: '', retryAfterMs: 0 } } : { id, result: answers[method] ?? null })
+        const code = method === 'accountName' ? 'no_messaging' : refused[method] // scenes simulate no messaging
+        this.say(code ? { id, failure: { code, message: '', retryAfterMs: 0 } } : { id, result: { listNames: [], ...answers }[method] ?? null })
       }
     }
   }
@@ -218,11 +218,11 @@ export async function theatre({ executable = process.env.SOTTO_CHROMIUM_SHELL ??
   return {
     /** Opens a path of the page. What is on the stage: see play. */
     async page(path, { viewport = { width: 1440, height: 900 }, scheme = 'light', locale = 'en-US', touch = false, motion = 'reduce', fps = 4, kiosk, ...scene } = {}) {
-      const context = await browser.newContext({ viewport, colorScheme: scheme, locale, hasTouch: touch, isMobile: touch, reducedMotion: motion, permissions: ['clipboard-write'] })
+      const context = await browser.newContext({ viewport, colorScheme: scheme, locale, hasTouch: touch, isMobile: touch, reducedMotion: motion, serviceWorkers: 'block', permissions: ['clipboard-write'] })
       context.setDefaultNavigationTimeout(patience)
       const page = await context.newPage()
       page.errors = []
-      page.on('pageerror', (e) => page.errors.push(String(e)))
+      page.on('pageerror', (e) => page.errors.push(e.stack ?? String(e)))
       page.on('console', (m) => m.type() === 'error' && page.errors.push(m.text()))
       await context.route('**/*', (route) => {
         const { pathname } = new URL(route.request().url())

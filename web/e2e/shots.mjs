@@ -238,7 +238,7 @@ export async function open(stage, name, { size = 'wide', language = 'en', scheme
   } else if (path.startsWith(room) && !scene.denied) {
     await page.waitForFunction(() => document.querySelector('video')?.videoWidth > 0)
   }
-  await page.waitForSelector('.page, .meeting', { state: 'attached' }) // some pages load lazily
+  await page.waitForSelector('.page, .meeting, .shell-view', { state: 'attached' }) // some pages load lazily
   await act?.(page)
   return page
 }
