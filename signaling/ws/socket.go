@@ -207,22 +207,18 @@ func (w *thrifty) Hijack() (net.Conn, *bufio.ReadWriter, error) {
 // bundleSize is about what goes into one record of TLS (RFC 8446 §5.1).
 const bundleSize = 16 << 10
 
-// bundleBuffers are shared, because each join sends a bundle to every participant. As garbage, those
-// would scatter the long-lived objects of new sessions over many pages.
-var bundleBuffers = sync.Pool{New: func() any { return new(bytes.Buffer) }}
-
 // bundle is a connection that can hold back what is written, so that many small frames are one record and one system call.
 type bundle struct {
 	net.Conn
 
-	mu   sync.Mutex
-	held *bytes.Buffer // nil while nothing is held: most connections are idle
+	mu      sync.Mutex
+	holding bool
+	held    []byte // nil while nothing is held: most connections are idle
 }
 
 func (b *bundle) hold() {
 	b.mu.Lock()
-	b.held = bundleBuffers.Get().(*bytes.Buffer)
-	b.held.Reset()
+	b.holding = true
 	b.mu.Unlock()
 }
 
@@ -231,15 +227,14 @@ func (b *bundle) release(until time.Time) error {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	held := b.held
-	b.held = nil
-	defer bundleBuffers.Put(held)
-	if held.Len() == 0 {
+	b.holding, b.held = false, nil
+	if len(held) == 0 {
 		return nil
 	}
 	if err := b.SetWriteDeadline(until); err != nil {
 		return err
 	}
-	if _, err := b.Conn.Write(held.Bytes()); err != nil {
+	if _, err := b.Conn.Write(held); err != nil {
 		return err
 	}
 	return b.SetWriteDeadline(time.Time{})
@@ -249,13 +244,14 @@ func (b *bundle) release(until time.Time) error {
 func (b *bundle) Write(p []byte) (int, error) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if b.held == nil {
+	if !b.holding {
 		return b.Conn.Write(p)
 	}
-	b.held.Write(p)
-	if b.held.Len() < bundleSize {
+	b.held = append(b.held, p...)
+	if len(b.held) < bundleSize {
 		return len(p), nil
 	}
-	_, err := b.held.WriteTo(b.Conn)
+	_, err := b.Conn.Write(b.held)
+	b.held = b.held[:0]
 	return len(p), err
 }
