@@ -178,8 +178,9 @@ type relayed struct {
 	free         chan struct{} // closed when the library has forgotten it
 }
 
-// close ends what hangs on the relayed address.
-func (r *relayed) close() {
+// close ends the allocation. The address stays registered until disposeSocket has returned, so that
+// Server.Close finds it and waits.
+func (r *relayed) close(disposeSocket func()) {
 	r.once.Do(func() {
 		s := r.server
 		if a := r.alloc.Load(); a != nil {
@@ -187,8 +188,9 @@ func (r *relayed) close() {
 			s.counters.deleted.Add(1)
 			s.log.Debug("TURN allocation ended", "client", a.at().client, "relayed", a.relayed, "user", a.user.name)
 		}
-		s.network.relays.remove(r)
 		s.table.leave(r.user)
+		disposeSocket()
+		s.network.relays.remove(r)
 	})
 }
 
@@ -197,7 +199,7 @@ func (r *relayed) shut() {
 	if a := r.alloc.Load(); a != nil {
 		r.server.keeper.withdraw(a, calmDown)
 	}
-	r.close()
+	r.close(func() {})
 	_ = r.under.Close()
 }
 
@@ -206,12 +208,13 @@ func (r *relayed) release() {
 	if r.released.Swap(true) {
 		return
 	}
-	r.close()
-	if r.tcp || r.alloc.Load() == nil {
-		_ = r.under.Close()
-	} else {
-		r.server.keeper.tell(wish{socket: r.under}) // behind its flows
-	}
+	r.close(func() {
+		if r.tcp || r.alloc.Load() == nil {
+			_ = r.under.Close()
+		} else {
+			r.server.keeper.tell(wish{socket: r.under}) // behind its flows
+		}
+	})
 	close(r.free)
 }
 
