@@ -21,7 +21,8 @@ type shardCounters struct {
 	at, busy  int64
 	drops     uint64
 	packets   uint64
-	packetsAt int64 // packets is not read while the node is quiet
+	behind    int64
+	packetsAt int64 // packets and behind are not read while the node is quiet
 }
 
 // StartLoadShedding turns on overload protection: the node moves sessions off a busy shard, reduces
@@ -68,8 +69,10 @@ func (m *loadMonitor) sampleShards() []loadSample {
 		s.finish(func(now int64) {
 			last, c := &m.last[i], &s.router.Counters
 			packets := c.PacketsIn + c.Mirrored + c.PacketsOut
-			samples[i].packetRate = float64(packets-last.packets) / max(time.Duration(now-last.packetsAt), governorInterval).Seconds()
-			last.packets, last.packetsAt = packets, now
+			elapsed, behind := max(time.Duration(now-last.packetsAt), governorInterval), s.backlog.measure(now)
+			samples[i].packetRate = float64(packets-last.packets) / elapsed.Seconds()
+			samples[i].backlog = float64(behind-last.behind) / float64(elapsed)
+			last.packets, last.behind, last.packetsAt = packets, behind, now
 		})
 	}
 	return samples

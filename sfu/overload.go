@@ -32,9 +32,9 @@ func (o Overload) String() string {
 const (
 	governorInterval = 200 * time.Millisecond
 
-	saturated = 0.93 // utilization from which video is reduced
-	relaxed   = 0.75 // utilization below which it is restored
-	reopened  = 0.7  // utilization below which new meetings are accepted again
+	saturated  = 0.93 // utilization from which video is reduced, quickly if the shard also falls behind
+	maxBacklog = 0.5  // share of the time for which a saturated shard may be behind
+	relaxed    = 0.75 // utilization below which video is restored and new meetings are accepted again
 
 	// A shard that handles fewer packets a second, about a tenth of a core's capacity, looks busy only
 	// because it is scheduled late, and shedding would not help it. Shedding lowers the rate, so the
@@ -48,14 +48,21 @@ const (
 	acceptJoinsReduction = 24
 
 	restoreDebt   = 5  // delays the first restoring step by 1.3 s on an idle shard, and longer on a busy one
-	reopenSamples = 15 // below reopened, before new meetings are accepted
+	easeSamples   = 25 // saturated, before a shard that keeps up is reduced by one step
+	reopenSamples = 15 // below relaxed, before new meetings are accepted
 )
 
 // loadSample describes a shard during one governorInterval.
 type loadSample struct {
 	utilization float64
 	packetRate  float64 // media packets received and sent, per second
+	backlog     float64 // share of the time for which the shard was behind its input
 	overflowed  bool    // the socket's receive buffer
+}
+
+// needsShedding reports whether the shard delays or loses packets for lack of CPU time.
+func (s loadSample) needsShedding() bool {
+	return s.utilization >= saturated && s.backlog > maxBacklog || s.overflowed && s.utilization >= cool
 }
 
 // governor derives a shard's stage of overload from its samples.
@@ -65,8 +72,8 @@ type governor struct {
 	utilization float64 // smoothed over about a second
 	packetRate  float64 // the same
 
-	saturatedSamples, calmSamples int     // consecutive
-	headroom                      float64 // accumulated toward the next restoring step
+	saturatedSamples, busySamples, calmSamples int     // consecutive
+	headroom                                   float64 // accumulated toward the next restoring step
 }
 
 func (g *governor) addSample(s loadSample) {
@@ -76,7 +83,8 @@ func (g *governor) addSample(s loadSample) {
 	}
 	g.utilization += (s.utilization - g.utilization) / 4
 	g.adjustReduction(s)
-	if g.calmSamples++; g.reduction > 0 || g.utilization >= reopened {
+	g.reserveHeadroom()
+	if g.calmSamples++; g.reduction > 0 || g.utilization >= relaxed {
 		g.calmSamples = 0
 	}
 	switch {
@@ -91,10 +99,20 @@ func (g *governor) addSample(s loadSample) {
 	}
 }
 
+// reserveHeadroom slowly relieves a shard that keeps up but leaves no time for signaling.
+func (g *governor) reserveHeadroom() {
+	if g.busySamples++; g.utilization < saturated {
+		g.busySamples = 0
+	}
+	if g.busySamples == easeSamples {
+		g.reduction, g.busySamples = min(maxReduction, g.reduction+1), 0
+	}
+}
+
 // adjustReduction sheds in growing steps, because the receive buffer fills within a second, and
 // restores in single steps at a rate proportional to the headroom.
 func (g *governor) adjustReduction(s loadSample) {
-	if s.utilization < saturated && (!s.overflowed || s.utilization < cool) {
+	if !s.needsShedding() {
 		g.saturatedSamples = 0
 		if g.headroom += max(0, relaxed-max(s.utilization, g.utilization)); g.headroom >= 1 {
 			g.reduction, g.headroom = max(0, g.reduction-1), 0

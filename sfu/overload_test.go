@@ -1,8 +1,10 @@
 package sfu
 
 import (
+	"math"
 	"slices"
 	"testing"
+	"time"
 )
 
 // MoveShare moves a share of one shard's load to another, and returns the number of moved sessions.
@@ -10,10 +12,11 @@ func MoveShare(n *Node, from, to int, share float64) int {
 	return migration{n.shards[from], n.shards[to]}.moveShare(share)
 }
 
-// feed adds a sample repeatedly and returns the stages that the governor passes.
+// feed adds a sample repeatedly and returns the stages that the governor passes. A shard
+// with a utilization of 1 is behind.
 func (g *governor) feed(samples int, utilization, packetRate float64) (stages []Overload) {
 	for range samples {
-		g.addSample(loadSample{utilization: utilization, packetRate: packetRate})
+		g.addSample(loadSample{utilization: utilization, backlog: math.Floor(utilization), packetRate: packetRate})
 		stages = append(stages, g.stage)
 	}
 	return slices.Compact(stages)
@@ -32,7 +35,8 @@ func TestGovernorStages(t *testing.T) {
 		{"one stall", 2, 1, 50_000, []Overload{0}},
 		{"below the limit", 50, 0.75, 75_000, []Overload{0}},
 		{"near the limit", 50, 0.85, 85_000, []Overload{0, 1}},
-		{"hysteresis", 300, 0.75, 75_000, []Overload{1}},
+		{"never asleep for 4 s, but keeping up", 20, 0.97, 90_000, []Overload{1}},
+		{"hysteresis", 300, 0.77, 75_000, []Overload{1}},
 		{"saturated", 7, 1, 100_000, []Overload{2, 3}},
 		{"without headroom", 300, 0.8, 5000, []Overload{3}},
 		{"emptied, and scheduled late", 150, 1, 0, []Overload{3, 2, 1, 0}},
@@ -40,6 +44,21 @@ func TestGovernorStages(t *testing.T) {
 		if got := g.feed(step.samples, step.utilization, step.rate); !slices.Equal(got, step.want) {
 			t.Fatalf("%s: stages %d, want %d", step.name, got, step.want)
 		}
+	}
+}
+
+func TestBacklogExcludesSleepAndShortRounds(t *testing.T) {
+	const ms = int64(time.Millisecond)
+	var b backlogMeter
+	b.recordPause(15*ms, 1000*ms)
+	b.recordPause(1015*ms, 1015*ms)
+	if got := b.measure(1030 * ms); got != 0 {
+		t.Errorf("behind for %d ns while keeping up", got)
+	}
+	during := b.measure(1165 * ms)
+	b.recordPause(1265*ms, 2000*ms)
+	if after := b.measure(2001 * ms); during != 100*ms || after != 200*ms {
+		t.Errorf("behind for %d ns, then for %d ns", during, after)
 	}
 }
 

@@ -44,6 +44,7 @@ type shard struct {
 	heard  []level // since the last time control was told
 	tellAt int64   // when it is told again
 
+	backlog   backlogMeter
 	coalescer udp.Coalescer
 	polledAt  int64 // when the socket was read last
 
@@ -115,7 +116,7 @@ func (s *shard) run() {
 	defer s.node.threads.Done()
 	batch := make([]udp.Datagram, batchSize)
 	slept := int64(0) // when, if it did since the last round
-	readable := true
+	readable, drained := true, true
 	for {
 		n := 0
 		if readable {
@@ -129,6 +130,9 @@ func (s *shard) run() {
 			}
 			s.asleep.Store(0)
 			s.waited.Add(now - slept)
+			if drained {
+				s.backlog.recordPause(slept, now)
+			}
 			slept = 0
 		}
 		if n > 0 {
@@ -158,6 +162,7 @@ func (s *shard) run() {
 			break
 		}
 		if readable = true; n < batchSize {
+			drained = !udp.HasBacklog(s.sock)
 			slept, readable = s.wait()
 		}
 	}
