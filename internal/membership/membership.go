@@ -16,6 +16,7 @@ var (
 	ErrBot       = errors.New("a bot can change the members only of a space that it created")
 	ErrModerated = errors.New("only a moderator can change the members of this space")
 	ErrActing    = errors.New("an acting moderator cannot remove a disabled or deleted moderator")
+	ErrRemoval   = errors.New("only a moderator can remove a moderator of an open space")
 	ErrPromotion = errors.New("only a moderator can appoint a moderator")
 
 	// ErrActingPromotion keeps a temporary role from creating a permanent one.
@@ -33,16 +34,21 @@ type Change int
 
 // The kinds of changes.
 const (
-	Leave   Change = iota // remove the actor
-	Manage                // add a participant, or remove another member
-	Promote               // appoint a moderator
+	Leave           Change = iota // remove the actor
+	Manage                        // add a participant, or remove another member
+	Promote                       // appoint a moderator
+	RemoveModerator               // remove another member who is a moderator
 )
 
 // Space holds the properties of a space on which the rules depend.
 type Space struct {
-	Domain, Creator  string
-	Moderated, Fixed bool
+	Domain, Creator        string
+	Moderated, Fixed, Open bool
 }
+
+// NeedsModerator reports whether the space must keep a moderator. No other member could change the
+// members of a moderated space, or close an open one.
+func (s Space) NeedsModerator() bool { return s.Moderated || s.Open }
 
 // Member is an account in a space.
 type Member struct {
@@ -63,12 +69,14 @@ func (s Space) CheckChange(actor Member, change Change) error {
 		return ErrPromotion
 	case s.Moderated && !actor.Moderator:
 		return ErrModerated
+	case change == RemoveModerator && s.Open && !actor.Moderator: // or anyone could join and become the successor
+		return ErrRemoval
 	}
 	return nil
 }
 
 // FindSuccessor returns the member to promote after a removal, or "" if there is no need. A moderated
-// space keeps a moderator who can change its members, if it has such a member.
+// or open space keeps a moderator who can change its members, if it has such a member.
 func (s Space) FindSuccessor(bySeniority []Member) string {
 	candidates := slices.DeleteFunc(slices.Clone(bySeniority), func(m Member) bool {
 		return s.isInvitedBot(m) || !strings.HasSuffix(m.Account, "@"+s.Domain)
@@ -76,7 +84,7 @@ func (s Space) FindSuccessor(bySeniority []Member) string {
 	if len(candidates) == 0 {
 		candidates = bySeniority
 	}
-	if !s.Moderated || len(candidates) == 0 || slices.ContainsFunc(candidates, func(m Member) bool { return m.Moderator }) {
+	if !s.NeedsModerator() || len(candidates) == 0 || slices.ContainsFunc(candidates, func(m Member) bool { return m.Moderator }) {
 		return ""
 	}
 	return candidates[0].Account

@@ -7,7 +7,7 @@ import (
 )
 
 var (
-	getElection = Domain.Query(`SELECT r.creator, r.moderated, r.incumbency,
+	getElection = Domain.Query(`SELECT r.creator, r.moderated, r.is_open, r.incumbency,
 		EXISTS (SELECT 1 FROM kr_leaver l WHERE l.resource = r.id AND l.role = 'moderator') FROM kr_resource r WHERE r.id = ?`)
 	checkActing   = Domain.Query(`SELECT EXISTS (SELECT 1 FROM kr_member WHERE resource = ? AND acting)`)
 	setIncumbency = Domain.Query(`UPDATE kr_resource SET incumbency = ? WHERE id = ?`)
@@ -15,7 +15,7 @@ var (
 
 func (o Roster) readElection(tx *store.Tx, resource string) (e membership.Election, err error) {
 	e.Space.Domain = o.Keyring.cfg.Host
-	if err := tx.One(getElection, []any{resource}, &e.Space.Creator, &e.Space.Moderated, &e.Incumbency, &e.Vacant); err != nil {
+	if err := tx.One(getElection, []any{resource}, &e.Space.Creator, &e.Space.Moderated, &e.Space.Open, &e.Incumbency, &e.Vacant); err != nil {
 		return e, err
 	}
 	entries, err := readRoster(tx, resource)

@@ -10,16 +10,20 @@ import (
 	"github.com/sotto-edge/sotto/kms/wire"
 )
 
+func newOpenResources(k *keyring.Keyring) keyring.OpenResources {
+	return keyring.OpenResources{
+		Keyring:      k,
+		DecryptTitle: func(wire.Key, wire.EncryptedTitle) (string, error) { return "Design", nil },
+		IssueTicket:  func(_, account, _ string) ([]byte, error) { return []byte(account), nil },
+	}
+}
+
 func TestOpenResourceAdmitsOnlyPeopleOfTheOrganization(t *testing.T) {
 	storetest.Each(t, func(t *testing.T, e storetest.Engine) {
 		r, ctx, alice, bob := start(t, e.Fresh(t), nil), t.Context(), user("alice"), user("bob")
 		r.consent(keyring.Index)
 		space, other := r.space(alice, wire.NewResource{Moderated: true}), r.space(alice, wire.NewResource{})
-		open := keyring.OpenResources{
-			Keyring:      r.Keyring,
-			DecryptTitle: func(wire.Key, wire.EncryptedTitle) (string, error) { return "Design", nil },
-			IssueTicket:  func(_, account, _ string) ([]byte, error) { return []byte(account), nil },
-		}
+		open := newOpenResources(r.Keyring)
 		title := wire.EncryptedTitle{Key: space.Current}
 		expectRefusal := func(cause string, caller wire.Caller) {
 			t.Helper()
@@ -108,5 +112,37 @@ func TestResourceNamesTheServicesThatFetchKeys(t *testing.T) {
 		if got := r.space(user("alice"), wire.NewResource{}).Services; len(got) != 1 || got[0] != "index" {
 			t.Errorf("services: %v", got)
 		}
+	})
+}
+
+func TestOpenResourceKeepsAModerator(t *testing.T) {
+	storetest.Each(t, func(t *testing.T, e storetest.Engine) {
+		r, ctx, alice, bob := start(t, e.Fresh(t), nil), t.Context(), user("alice"), user("bob")
+		roster, space := keyring.Roster{Keyring: r.Keyring, Actor: "identity"}, r.space(alice, wire.NewResource{AuthIDs: []string{"bob"}})
+		must.Succeed(t, r.Memberships.MarkResource(ctx, alice, space.URI, wire.MarkOpen))
+		moderator := must.Get(r.Authorize(ctx, alice, space.URI, []string{"alice"}, wire.Moderator))(t)[0].URI
+		expectRefusal := func(role string) {
+			t.Helper()
+			if _, _, err := r.Deauthorize(ctx, bob, moderator); status(t, err) != wire.StatusForbidden {
+				t.Fatalf("removal by %s: %v", role, err)
+			}
+		}
+		expectRefusal("a participant")
+		must.Succeed(t, roster.SuspendAccount(ctx, "alice@"+host))
+		expectRefusal("an acting moderator")
+		must.Succeed(t, roster.ResumeAccount(ctx, "alice@"+host))
+		expectRefusal("a former acting moderator")
+		_, _, err := r.Deauthorize(ctx, alice, moderator)
+		must.Succeed(t, err)
+		for _, mark := range []wire.Mark{wire.MarkClosed, wire.MarkOpen} { // opening needs a permanent moderator
+			must.Succeed(t, r.Memberships.MarkResource(ctx, bob, space.URI, mark))
+		}
+
+		// Only a bot stays, so the next person to join moderates.
+		present := must.Get(r.Authorize(ctx, bob, space.URI, []string{"bob", "b_echo"}, wire.Participant))(t)
+		_, _, err = r.Deauthorize(ctx, bob, present[0].URI)
+		must.Succeed(t, err)
+		must.Get(newOpenResources(r.Keyring).JoinResource(ctx, alice, space.URI, wire.EncryptedTitle{Key: space.Current}, "c"))(t)
+		must.Succeed(t, r.Memberships.MarkResource(ctx, alice, space.URI, wire.MarkClosed))
 	})
 }

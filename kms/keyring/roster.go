@@ -153,7 +153,7 @@ func (o Roster) suspendMember(tx *store.Tx, r resourceRow, m member) error {
 	if r.fixed {
 		return k.renew(tx, caller, &r)
 	}
-	r.moderated = false // putOut would appoint a permanent successor
+	r.moderated, r.open = false, false // putOut would appoint a permanent successor
 	if err := k.putOut(tx, caller, &r, m, o.newEntry("member.remove", r.id, m.Subject, "account not active")); err != nil {
 		return err
 	}

@@ -384,7 +384,7 @@ func (k *Keyring) Resource(ctx context.Context, who wire.Caller, uri, beyond wir
 }
 
 func (r resourceRow) toSpace(domain string) membership.Space {
-	return membership.Space{Domain: domain, Creator: r.creator, Moderated: r.moderated, Fixed: r.fixed}
+	return membership.Space{Domain: domain, Creator: r.creator, Moderated: r.moderated, Fixed: r.fixed, Open: r.open}
 }
 
 // checkChange refuses a member change that the caller may not make.
@@ -489,6 +489,8 @@ func (k *Keyring) Deauthorize(ctx context.Context, who wire.Caller, uri wire.URI
 		change := membership.Manage
 		if r.caller == m.ID {
 			change = membership.Leave
+		} else if m.Role == wire.Moderator {
+			change = membership.RemoveModerator
 		}
 		if err := r.checkChange(who, change, e); err != nil {
 			return out, err
@@ -539,7 +541,7 @@ func (k *Keyring) putOut(tx *store.Tx, who wire.Caller, r *resourceRow, m member
 	}
 	if recording, err := isRecording(tx, r.id); err != nil {
 		return err
-	} else if r.moderated && !recording && !hasActing {
+	} else if r.toSpace(k.cfg.Host).NeedsModerator() && !recording && !hasActing {
 		members, err := store.All(tx, bySeniority, []any{r.id}, func(row store.Row) (m membership.Member, err error) {
 			err = row.Scan(&m.Account, &m.Moderator)
 			return m, err

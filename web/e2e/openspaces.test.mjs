@@ -1,7 +1,7 @@
 // Open spaces: the KMS decides who joins, with no member online.
 import assert from 'node:assert/strict'
 import { after, before, test } from 'node:test'
-import { chromium, Server } from './lab.mjs'
+import { chromium, Server, until } from './lab.mjs'
 import { callApi, inspectScreen, openDevice, phone, readSpaceId, runCtl } from './spaces.mjs'
 
 const server = new Server()
@@ -112,6 +112,26 @@ test('neither a removed member nor a listing at the appliance alone gets past th
     assert.equal(await callKms('joinResource', id, toKmsTitle(listing.title), listing.challenge), 'forbidden')
     assert.equal((await callApi(bob, 'POST', `/open-spaces/${id}/members`, { challenge: listing.challenge, ticket })).code, 'forbidden')
   }
+})
+
+test('a joiner cannot remove the moderator, and succeeds one who leaves', options, async () => {
+  await alice.createGroup('Lunch', [])
+  const lunch = readSpaceId(alice)
+  for (const action of ['details', 'open-space', 'confirm']) await alice.click(action)
+  await alice.see('[data-access=open]')
+  assert.deepEqual(await browseSpaces(), ['Lunch'])
+  await bob.click('join-space')
+  await bob.see('[data-access=open]')
+  await bob.click('details')
+  await bob.click('member-menu', await bob.see('.msg-members li', 'Alice Moreau'))
+  await bob.see('[data-action=direct]')
+  assert.equal(await bob.page.locator('[data-action=remove]').count(), 0)
+  await bob.page.keyboard.press('Escape')
+  assert.equal((await callApi(bob, 'PATCH', `/spaces/${lunch}/members`, { remove: [await alice.account('accountName')] })).code, 'forbidden')
+  await alice.click('leave-space')
+  await alice.click('confirm')
+  await bob.click('close-space')
+  await until('the space is private', async () => (await callApi(alice, 'GET', `/open-spaces/${lunch}`)).code === 'not_found')
 })
 
 test('a contact rule hides an open space and refuses the join', options, async () => {

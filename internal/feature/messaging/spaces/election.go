@@ -10,7 +10,7 @@ import (
 
 var (
 	// Without a stored creator, a moderator among the first members is taken for it, as in readRules.
-	getElection = Domain.Query(`SELECT s.domain, s.moderated, s.incumbency,
+	getElection = Domain.Query(`SELECT s.domain, s.moderated, ` + isListed + `, s.incumbency,
 		coalesce(nullif(s.creator, ''), (SELECT min(m.account) FROM msg_member m WHERE m.space = s.id AND m.role = 'moderator' AND NOT m.acting AND m.joined_version = 0), ''),
 		EXISTS (SELECT 1 FROM msg_leaver l WHERE l.space = s.id AND l.role = 'moderator') FROM msg_space s WHERE s.id = ?`)
 	listActing    = Domain.Query(`SELECT account FROM msg_member WHERE space = ? AND acting`)
@@ -18,7 +18,7 @@ var (
 )
 
 func readElection(tx *store.Tx, space string) (e membership.Election, err error) {
-	if err := tx.One(getElection, []any{space}, &e.Space.Domain, &e.Space.Moderated, &e.Incumbency, &e.Space.Creator, &e.Vacant); err != nil {
+	if err := tx.One(getElection, []any{space}, &e.Space.Domain, &e.Space.Moderated, &e.Space.Open, &e.Incumbency, &e.Space.Creator, &e.Vacant); err != nil {
 		return e, err
 	}
 	members, err := readAssignments(tx, space)

@@ -220,15 +220,15 @@ func (t *transaction) appendNoticeFrom(sender, kind string, accounts []string) e
 	return t.appendNotice(kind, accounts)
 }
 
-var checkActingFor = Domain.Query(`SELECT EXISTS (SELECT 1 FROM msg_leaver l JOIN msg_member m ON m.space = l.space
-	WHERE l.space = ? AND l.account = ? AND l.role = 'moderator' AND m.account = ? AND m.acting)`)
+var checkActingFor = Domain.Query(`SELECT EXISTS (SELECT 1 FROM msg_leaver l JOIN msg_member m ON m.space = l.space JOIN msg_space s ON s.id = l.space
+	WHERE l.space = ? AND l.account = ? AND l.role = 'moderator' AND m.account = ? AND m.acting AND (s.moderated OR ` + isListed + `))`)
 
 // removeSuspended makes an account's suspension final, if it has one.
 func (r *roster) removeSuspended(account string) error {
 	t, acting := r.t, false
 	if err := t.One(checkActingFor, []any{t.space.ID, account, t.actor}, &acting); err != nil {
 		return err
-	} else if acting && t.space.Moderated {
+	} else if acting {
 		return wire.Errorf(wire.CodeForbidden, "%v", membership.ErrActing)
 	}
 	if found, err := t.Exec(deleteLeaver, t.space.ID, account); err != nil || found == 0 {

@@ -12,6 +12,9 @@ import (
 const selectListings = `SELECT s.id, s.members, s.external, s.title_sender, s.title_key, s.title, l.challenge
 	FROM msg_listing l JOIN msg_space s ON s.id = l.space WHERE s.domain = ? AND s.members > 0 AND NOT s.archived AND s.title_sender <> '' AND `
 
+// isListed is the appliance's knowledge that the space s is open.
+const isListed = `EXISTS (SELECT 1 FROM msg_listing o WHERE o.space = s.id)`
+
 var (
 	getListing    = Domain.Query(selectListings + `l.space = ?`)
 	listListings  = Domain.Query(selectListings + `l.space > ? ORDER BY l.space LIMIT ?`)

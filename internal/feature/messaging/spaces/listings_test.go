@@ -31,6 +31,31 @@ func TestRemovalRevokesTickets(t *testing.T) {
 	})
 }
 
+func TestOpenSpaceKeepsAModerator(t *testing.T) {
+	each(t, func(f fixture) {
+		ctx, id, listings, leavers := f.Context(), "1a"+group[2:], spaces.Listings{Spaces: f.Spaces}, spaces.Leavers{Spaces: f.Spaces}
+		must.Get(f.Spaces.Create(ctx, alice, wire.NewSpace{ID: id, Kind: wire.Group, Title: &content, Members: participants("b_echo@example.org", bob, carol)}))(f)
+		remove := func(actor, account string) error {
+			return f.Members.Change(ctx, actor, id, wire.MemberChange{Remove: []string{account}})
+		}
+		f.expect(listings.SetListed(ctx, alice, id, true), "")
+		f.expect(remove(bob, alice), wire.CodeForbidden)
+		f.expect(leavers.SuspendAccount(ctx, alice), "")
+		f.expect(remove(bob, alice), wire.CodeForbidden) // by the acting moderator
+		f.expect(remove(carol, alice), wire.CodeForbidden)
+		f.expect(remove(carol, bob), wire.CodeForbidden)
+		f.expect(leavers.ResumeAccount(ctx, alice), "")
+		f.expect(remove(bob, carol), "")
+		f.expect(remove(alice, alice), "")
+		f.expect(listings.SetListed(ctx, bob, id, true), "")
+
+		// Only a bot stays, so the next person to join moderates.
+		f.expect(remove(bob, bob), "")
+		f.expect(listings.Join(ctx, alice, id, must.Get(listings.Get(ctx, alice, id))(f).Challenge), "")
+		f.expect(listings.SetListed(ctx, alice, id, false), "")
+	})
+}
+
 func TestListingPages(t *testing.T) {
 	each(t, func(f fixture) {
 		ctx, listings := f.Context(), spaces.Listings{Spaces: f.Spaces}

@@ -16,8 +16,11 @@ var (
 	insertMember = Domain.Query(`INSERT INTO msg_member (space, account, role, joined_version, joined_sequence, last_read, mentioned, notify, seniority) VALUES (?, ?, ?, ?, ?, ?, 0, 'all', ?)`)
 	setRole      = Domain.Query(`UPDATE msg_member SET role = ? WHERE space = ? AND account = ?`)
 	deleteMember = Domain.Query(`DELETE FROM msg_member WHERE space = ? AND account = ?`)
-	getCreator   = Domain.Query(`SELECT creator FROM msg_space WHERE id = ?`)
+	getRules     = Domain.Query(`SELECT s.creator, ` + isListed + ` FROM msg_space s WHERE s.id = ?`)
 	setEpoch     = Domain.Query(`UPDATE msg_space SET epoch = ?, members = ?, external = ? WHERE id = ?`)
+
+	listAllModerators = Domain.Query(`SELECT account FROM msg_member WHERE space = ? AND role = 'moderator'
+		UNION SELECT account FROM msg_leaver WHERE space = ? AND role = 'moderator'`)
 )
 
 // Members lists and changes the members of spaces.
@@ -139,7 +142,7 @@ func checkMembers(members []wire.Member) error {
 
 func (t *transaction) readRules() (membership.Space, error) {
 	rules := membership.Space{Domain: t.space.Domain, Moderated: t.space.Moderated, Fixed: t.space.Kind == wire.Direct}
-	err := t.One(getCreator, []any{t.space.ID}, &rules.Creator)
+	err := t.One(getRules, []any{t.space.ID}, &rules.Creator, &rules.Open)
 	// Without a stored creator, any moderator among the first members may be it. The KMS knows which.
 	if rules.Creator == "" && t.space.Role == wire.Moderator && t.space.JoinedVersion == 0 {
 		rules.Creator = t.actor
@@ -157,6 +160,14 @@ func (t *transaction) checkMemberChange(in wire.MemberChange) error {
 		change = membership.Leave
 	} else if slices.ContainsFunc(in.Add, func(m wire.Member) bool { return m.Role == wire.Moderator }) {
 		change = membership.Promote
+	} else if len(in.Remove) > 0 {
+		moderators, err := store.All(t.Tx, listAllModerators, []any{t.space.ID, t.space.ID}, scanText)
+		if err != nil {
+			return err
+		}
+		if slices.ContainsFunc(in.Remove, func(account string) bool { return slices.Contains(moderators, account) }) {
+			change = membership.RemoveModerator
+		}
 	}
 	switch err := rules.CheckChange(membership.Member{Account: t.actor, Moderator: t.space.Role == wire.Moderator}, change); {
 	case rules.Fixed:
@@ -240,7 +251,7 @@ func (r *roster) remove(accounts []string) error {
 	return nil
 }
 
-// keepModerator appoints a successor if a removal has left a moderated space in need of one. An
+// keepModerator appoints a successor if a removal has left the space in need of one. An
 // acting moderator is replaced by an election instead.
 func (r *roster) keepModerator(bySeniority []wire.Member) error {
 	if len(r.left) == 0 || len(r.acting) > 0 {

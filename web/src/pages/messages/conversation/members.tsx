@@ -80,6 +80,7 @@ function listActions(messaging: Messaging, { space, account, moderator, inactive
   const entries: MenuEntry[] = [];
   if (!inactive) entries.push({ label: m('sendDirect'), action: 'direct', glyph: 'chat', run: () => void runAction(messaging, visitDirect(messaging, account)) });
   if (space.info.moderator && !space.info.host && !moderator && !inactive) entries.push({ label: m('promote'), action: 'promote', glyph: 'crown', run: promoteMember });
-  if (canManageMembers(space)) entries.push({ label: m('remove'), action: 'remove', glyph: 'remove', danger: true, run: removeMember });
+  const needsModerator = moderator && space.access.current?.open;
+  if (canManageMembers(space) && (space.info.moderator || !needsModerator)) entries.push({ label: m('remove'), action: 'remove', glyph: 'remove', danger: true, run: removeMember });
   return entries;
 }
