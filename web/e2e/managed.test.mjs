@@ -8,7 +8,7 @@ import { chromium } from 'playwright-core'
 import { ConsolePage, administrator } from './console.mjs'
 import { Server, until } from './lab.mjs'
 import { Device } from './messaging.mjs'
-import { refreshTokens, review, runCtl } from './policylab.mjs'
+import { phone, review, runCtl } from './policylab.mjs'
 
 const server = new Server()
 const directory = mkdtempSync(join(tmpdir(), 'sotto-managed-'))
@@ -77,7 +77,7 @@ test('an unmanaged device reads, but cannot copy, download or export', { timeout
   await submitAccess('restrict')
   await ui.see('.notice', 'Saved')
   await ui.review('device-policy')
-  await Promise.all([alice, bob].map(refreshTokens))
+  await Promise.all([alice, bob].map(({ page }) => page.reload()))
   await alice.createGroup('Finance', [bob.name])
   await alice.attach({ name: 'plan.txt', mimeType: 'text/plain', buffer: Buffer.from('figures') }, { name: 'chart.png', mimeType: 'image/png', buffer: await ui.action('create').screenshot() })
   await alice.sendFiles(2, 'Confidential')
@@ -119,7 +119,8 @@ test('only browsers with the managed configuration or the link sign in', { timeo
   await submitAccess('block')
   await ui.see('dialog', 'lose access: 1.')
   await ui.confirm()
-  await assert.rejects(refreshTokens(bob))
+  await bob.page.reload()
+  await bob.see('main', 'signed out because your organization admits only managed devices')
   await bob.page.goto(`${server.url}/sign-in`)
   await bob.signIn()
   await bob.see('[role=alert]', 'admits only managed devices')
@@ -140,8 +141,7 @@ test('the lock that the console sets also covers the console', { timeout }, asyn
   await ui.fill({ lockSeconds: '300' })
   await submitAccess('allow')
   await until('the policy is saved', async () => (await runCtl(server, 'devices', 'policy')).lockSeconds === 300)
-  await ui.action('sign-out').click()
-  await ui.enterPassword(administrator)
+  await ui.page.reload()
   await ui.fill({ pin: '493817', repeated: '493817' })
   await ui.press('submit')
   await ui.see('.workspace')
@@ -150,4 +150,25 @@ test('the lock that the console sets also covers the console', { timeout }, asyn
   await review(Object.assign(new Device(), { page: ui.page }), 'console-locked')
   await ui.press('submit')
   await ui.see('.workspace')
+})
+
+test('a new lock applies at a reload, and a blocked device is told why after its PIN', { timeout }, async () => {
+  await runCtl(server, 'devices', 'policy', '--lock', '0')
+  const device = await openDevice(await profile.browser().newContext({ viewport: phone.viewport, locale: phone.locale, colorScheme: phone.scheme }), bob.name)
+  const submitPin = async (...fields) => {
+    for (const field of fields) await device.page.fill(field, '493817')
+    await device.page.keyboard.press('Enter')
+  }
+  await device.signIn()
+  await device.see('.msg-space', 'Finance')
+  await runCtl(server, 'devices', 'policy', '--lock', '5m')
+  await device.page.reload()
+  await submitPin('#pin', '#repeated')
+  await device.see('.msg-space', 'Finance')
+
+  await runCtl(server, 'devices', 'policy', '--unmanaged', 'block', '--sign-out')
+  await device.page.reload()
+  await submitPin('#pin')
+  await device.see('main', '組織が管理するデバイスでのみ利用できる')
+  await review(device, 'blocked')
 })

@@ -68,3 +68,10 @@ func EnforceDevicePolicy(tx *store.Tx, a Account, d Device, e Entry, response fu
 	}
 	return Refuse(e, CauseUnmanaged, response())
 }
+
+// errUnmanagedSession keeps the code on which clients end a session, and has the cause in its type.
+func errUnmanagedSession() *problem.Problem {
+	p := Unauthorized()
+	p.Type, p.Detail, p.Hint = "/problems/device-unmanaged", "the organization admits only managed devices", "sign in on a device that has its enrollment token"
+	return p
+}

@@ -85,7 +85,7 @@ func VerifySession(tx *store.Tx, device string, e *Entry) (d Device, a Account, 
 		err = EnforceFactorPolicy(tx, a, d, *e)
 	}
 	if err == nil {
-		err = EnforceDevicePolicy(tx, a, d, *e, Unauthorized)
+		err = EnforceDevicePolicy(tx, a, d, *e, errUnmanagedSession)
 	}
 	return d, a, p, err
 }

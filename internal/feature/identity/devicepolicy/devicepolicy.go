@@ -54,6 +54,15 @@ func (s *Settings) Register(api huma.API) {
 	read, write := route.Needs{Level: route.SignedInOrOperator}, route.Needs{Level: route.SignedInOrOperator, Right: policy.Settings}
 	huma.Register(api, route.Describe("get-device-policy", http.MethodGet, "/v1/device-policy", "Get the device policy", read, 200, 404), s.readPolicy)
 	huma.Register(api, route.Describe("change-device-policy", http.MethodPut, "/v1/device-policy", "Set the device policy", write, 200, 400, 404, 409), s.changePolicy)
+	huma.Register(api, route.Describe("get-my-device-policy", http.MethodGet, "/v1/me/device-policy", "Get the device policy as it applies to this device",
+		route.Needs{Level: route.SignedIn}, 200), s.readOwnPolicy)
+}
+
+func (s *Settings) readOwnPolicy(ctx context.Context, _ *route.Empty) (*route.Body[core.DevicePolicy], error) {
+	c := core.CallerOf(ctx)
+	return route.Respond(core.Read(ctx, s.core, func(tx *store.Tx) (core.DevicePolicy, error) {
+		return core.ResolveDevicePolicy(tx, c.Account, c.Device)
+	}))
 }
 
 func (s *Settings) readPolicy(ctx context.Context, in *route.OrganisationQuery) (*route.Body[core.DevicePolicy], error) {

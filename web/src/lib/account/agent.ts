@@ -13,7 +13,7 @@ import type { ConfirmationHost } from './confirmationservice';
 import { newDevice, proof } from './device';
 import type { Device } from './device';
 import { Enrollment } from './enrollment';
-import { Identity, isBot } from './identity';
+import { Identity, UnmanagedFailure, isBot } from './identity';
 import type { DirectoryEntry, Feature, Grant, Organisation, Request, SignedIn, User } from './identity';
 import { warningLeadMs } from './idle';
 import { fetchIssuer, fingerprintOf } from './issuer';
@@ -38,8 +38,8 @@ export interface AccountState {
   readonly device: string; // id of this browser's sign-in
   /** Of the identity service that this browser has pinned; empty if it has none. */
   readonly fingerprint: string;
-  /** Why nobody is signed in any more: signed out elsewhere, or unused for too long. */
-  readonly ended: '' | 'revoked' | 'idle';
+  /** Why nobody is signed in any more: signed out elsewhere, unused for too long, or blocked by the device policy. */
+  readonly ended: '' | 'revoked' | 'idle' | 'unmanaged';
   readonly disabledFeatures?: readonly Feature[];
   /** The timeout of the application lock; 0 if the organization requires none. */
   readonly lockSeconds?: number;
@@ -172,6 +172,11 @@ export class Agent {
     await this.leave('');
   }
 
+  /** Erases a session that the identity service has refused to an unmanaged device. */
+  async endUnmanagedSession(): Promise<void> {
+    await this.end('unmanaged');
+  }
+
   /** Signs all devices out. */
   async signOutEverywhere(): Promise<void> {
     await this.authorized('DELETE', '/v1/devices').catch((e: unknown) => {
@@ -277,12 +282,22 @@ export class Agent {
     return { known: pin ?? await this.learn(), pinned: pin !== undefined, expected, origin, connect };
   }
 
-  /** The page is looked at again: sees whether the sign-in still counts. */
+  /** Checks the session and the device policy when the page becomes visible. */
   async check(): Promise<void> {
     if (Date.now() - this.checked < checkMs) return;
     if (!this.kept) return this.wipe.check();
     this.checked = Date.now();
-    await this.authorized('GET', '/v1/me').catch(() => {});
+    await this.checkDevicePolicy().catch(() => this.authorized('GET', '/v1/me')).catch(() => {}); // an earlier service has no device policy
+  }
+
+  /**
+   * Refreshes the tokens if the device policy that came with them is outdated. Refreshing at every
+   * load would risk the session, which ends if a closed page has lost the new refresh token.
+   */
+  async checkDevicePolicy(): Promise<void> {
+    if (!this.kept) return;
+    const { lockSeconds, unmanaged } = await this.authorized<IdentityApi['DevicePolicy']>('GET', '/v1/me/device-policy');
+    if (lockSeconds !== this.state.lockSeconds || (unmanaged !== 'allow') !== Boolean(this.state.restricted)) await this.fresh(this.kept?.grant.cloudToken);
   }
 
   /** Enrolls the key of a session that may have begun before the device had its enrollment token. */
@@ -425,7 +440,7 @@ export class Agent {
         return await this.keep(await this.renewed(kept));
       } catch (e) {
         if (failureOf(e).code === 'unauthorized') {
-          await this.end(Date.now() >= this.findIdleDeadline(kept) ? 'idle' : 'revoked');
+          await this.end(e instanceof UnmanagedFailure ? 'unmanaged' : Date.now() >= this.findIdleDeadline(kept) ? 'idle' : 'revoked');
           void this.wipe.check();
         }
         throw e;
@@ -475,7 +490,7 @@ export class Agent {
     this.with.tell();
   }
 
-  private take(kept: Kept | null, ended: AccountState['ended'] = ''): void {
+  private take(kept: Kept | null, ended: AccountState['ended'] = kept ? '' : this.state.ended): void {
     if (kept?.grant.device.id !== this.kept?.grant.device.id) {
       void this.kms?.then((kms) => kms.close(), () => {});
       this.kms = null;

@@ -42,6 +42,9 @@ export interface Request {
 
 type Problem = Partial<IdentityApi['ErrorModel']>;
 
+/** An `unauthorized` whose cause is that the organization admits only managed devices. */
+export class UnmanagedFailure extends Failure {}
+
 export class Identity {
   private readonly domain: string;
   private readonly asking: Asking;
@@ -91,5 +94,6 @@ export class Identity {
 
 function refusal({ headers, body }: { status: number; headers: Record<string, string>; body: unknown }): Failure {
   const { type, code = 'internal', detail = '' } = (body ?? {}) as Problem;
+  if (type === '/problems/device-unmanaged') return new UnmanagedFailure(code, detail);
   return new Failure(type === '/problems/sso-address-subject' ? 'sso_address_subject' : code, detail, 1000 * (Number(headers['retry-after']) || 0));
 }

@@ -6,6 +6,7 @@ import type { Identity } from '../schema';
 import type { AppLock } from './applock';
 import { base64url, concat, fromBase64, sha256, utf8 } from './bytes';
 import type { Bytes } from './bytes';
+import { UnmanagedFailure } from './identity';
 import type { Request } from './identity';
 import { protectedRecords } from './vaultrecords';
 import type { LockRecord, Vault } from './vaultrecords';
@@ -16,7 +17,7 @@ export interface LockHost {
   /** Tells the other tabs that the vault has changed. */
   tell(): void;
   /** Erases what remains of the session. */
-  signOut(): void;
+  signOut(isUnmanaged: boolean): void;
 }
 
 /** A credential ID, and the input and output of its pseudorandom function. */
@@ -64,8 +65,9 @@ export class LockService {
   /** Returns null on success, and otherwise the attempts that are left. At 0, the session has ended. */
   async unlockWithPin(pin: string): Promise<number | null> {
     const { secret, attemptsLeft } = await this.sendPin('POST', await this.readRecord(), pin).catch(async (e: unknown) => {
-      if (failureOf(e).code === 'unauthorized') await this.eraseSession();
-      throw e;
+      const isUnmanaged = e instanceof UnmanagedFailure;
+      if (failureOf(e).code === 'unauthorized') await this.eraseSession(isUnmanaged);
+      throw isUnmanaged ? new Failure('device_unmanaged') : e;
     });
     if (secret) await this.unlockWithSecret(fromBase64(secret));
     else if (attemptsLeft === 0) await this.eraseSession();
@@ -121,12 +123,12 @@ export class LockService {
     this.host.tell();
   }
 
-  private async eraseSession(): Promise<void> {
+  private async eraseSession(isUnmanaged = false): Promise<void> {
     const { vault } = this.host;
     const { user, device } = await this.readRecord();
     await vault.put('retiredKeys', [...await vault.get('retiredKeys') ?? [], { user, device }]);
     for (const name of [...protectedRecords, 'hosts', 'lock'] as const) await vault.delete(name);
     await this.state.reload();
-    this.host.signOut();
+    this.host.signOut(isUnmanaged);
   }
 }

@@ -84,7 +84,8 @@ const opened = (async () => {
     },
   });
   const ready = agent.start();
-  const lockService = new LockService(lock, { ...agent.confirmationHost, tell, signOut: () => void ready.then(() => agent.signOut()) });
+  const signOut = (isUnmanaged: boolean): void => void ready.then(() => (isUnmanaged ? agent.endUnmanagedSession() : agent.signOut()));
+  const lockService = new LockService(lock, { ...agent.confirmationHost, tell, signOut });
   return { vault, agent, lock, lockService, ready };
 })();
 
@@ -93,6 +94,7 @@ const started = (async () => {
   const { vault, agent, ready } = await opened;
   await ready;
   tabs.onmessage = () => void agent.reload();
+  agent.checkDevicePolicy().catch(() => undefined); // offline, the stored policy applies
   const outbox = new OutboxStore(vault, lockStores);
   if (await vault.get('cache') && !await vault.get('session')) await eraseCache(vault); // a page of an earlier release signed out
   const confirmation = new ConfirmationService(agent.confirmationHost);

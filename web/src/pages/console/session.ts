@@ -20,7 +20,7 @@ export interface Principal {
 }
 
 export interface SessionEnd {
-  readonly reason?: 'idle' | 'revoked' | 'wiped';
+  readonly reason?: 'idle' | 'revoked' | 'unmanaged' | 'wiped';
   /** The session could not be loaded. */
   readonly error?: unknown;
 }

@@ -31,6 +31,7 @@ const wipeCheckMs = 4 * 60_000;
 function explainFailure(e: unknown): never {
   const { code } = failureOf(e);
   if (code === 'unauthorized') showToast(t('lock.ended'), 'danger'); // the screen is gone by now
+  if (code === 'device_unmanaged') showToast(t('lock.unmanaged'), 'danger');
   const key = `lock.error.${code}`;
   throw t.has(key) ? new TranslatedError(t(key)) : e;
 }

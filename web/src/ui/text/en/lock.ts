@@ -22,6 +22,7 @@ export default {
   'lock.signOut': 'Sign out',
   'lock.signOut.title': 'Sign out of this device?',
   'lock.signOut.text': 'Drafts and unsent messages on this device are erased. When you sign in again, you choose a new PIN or passkey.',
+  'lock.unmanaged': 'You were signed out because your organization admits only managed devices.',
   'lock.ended': 'Your session has ended. Sign in again.',
   'lock.error.network': 'The PIN needs a connection to the server. Check your network.',
   'lock.error.lock_cancelled': 'The passkey was not confirmed. Try again.',

@@ -24,6 +24,7 @@ export default {
   'lock.signOut': 'サインアウト',
   'lock.signOut.title': 'このデバイスからサインアウトしますか？',
   'lock.signOut.text': 'このデバイスの下書きと未送信のメッセージは消去されます。次回のサインイン時に、PIN またはパスキーを設定し直せます。',
+  'lock.unmanaged': '組織が管理するデバイスでのみ利用できるため、サインアウトしました。',
   'lock.ended': 'セッションが終了しました。もう一度サインインしてください。',
   'lock.error.network': 'PIN の確認にはサーバーへの接続が必要です。ネットワークを確認してください。',
   'lock.error.lock_cancelled': 'パスキーを確認できませんでした。もう一度お試しください。',

@@ -490,6 +490,7 @@ export default {
   'error.device_restricted': 'Copying and downloads are turned off on this device',
   'hint.device_restricted': 'Use a device that your organization manages.',
   'policy.wiped': 'Your organization has erased its data from this browser.',
+  'account.ended.unmanaged': 'You were signed out because your organization admits only managed devices.',
   'account.ended.idle': 'You were signed out due to inactivity.',
   'account.as': 'Joining as {name}',
 

@@ -3,6 +3,7 @@ export default {
   useToken: 'Use an admin token',
   token: 'Admin token',
   tokenHelp: 'A named token, or the contents of admin/token in the data directory. A token does not open accounts or keys.',
+  'ended.unmanaged': 'You were signed out because your organization admits only managed devices.',
   'ended.idle': 'You were signed out after a period of inactivity.',
   'ended.wiped': 'An administrator has erased the data that this browser had stored.',
   'ended.revoked': 'Your session has expired or was revoked.',

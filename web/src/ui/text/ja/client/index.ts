@@ -491,6 +491,7 @@ export default {
   'error.device_restricted': 'このデバイスではコピーとダウンロードが禁止されています',
   'hint.device_restricted': '組織が管理するデバイスを使用してください。',
   'policy.wiped': '組織の管理者により、このブラウザーに保存されていたデータが消去されました。',
+  'account.ended.unmanaged': '組織が管理するデバイスでのみ利用できるため、サインアウトしました。',
   'account.ended.idle': 'しばらく操作がなかったため、サインアウトしました。',
   'account.as': '{name} として参加します',
 
