@@ -127,6 +127,7 @@ func (s *Schedule) Cancel(ctx context.Context, room string) error {
 	if err != nil {
 		return s.svc.public(err, "cancel the meeting")
 	}
+	s.notifyInvitees(ctx, e.room)
 	return nil
 }
 

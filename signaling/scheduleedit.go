@@ -56,6 +56,9 @@ func (s *Schedule) Edit(ctx context.Context, c Caller, room string, q wire.Sched
 		if err := accounts.CheckInvitees(ctx, e.account, added); err != nil {
 			return wire.ScheduledMeeting{}, s.svc.public(err, "check the invitees")
 		}
+		if err := checkContacts(ctx, s.svc.cfg.Accounts, added...); err != nil {
+			return wire.ScheduledMeeting{}, s.svc.public(err, "check the contact rules")
+		}
 	}
 	if e.code, _, err = s.svc.cfg.Addresses.Code(ctx, e.room, e.ends.Add(CodeLife)); err != nil {
 		return wire.ScheduledMeeting{}, s.svc.public(err, "extend the meeting code")
@@ -63,6 +66,7 @@ func (s *Schedule) Edit(ctx context.Context, c Caller, room string, q wire.Sched
 	if err := s.store.rooms.db.Update(ctx, func(tx *store.Tx) error { return storeEdit(tx, old, e, q.Invitees) }); err != nil {
 		return wire.ScheduledMeeting{}, s.svc.public(err, "edit the meeting")
 	}
+	s.notifyInvitees(ctx, e.room)
 	return s.describe(ctx, e)
 }
 
@@ -90,10 +94,12 @@ func (s *Schedule) loadForEditing(ctx context.Context, room string) (e scheduleE
 
 // readInvitees omits an invitee who has become the organizer.
 func readInvitees(tx *store.Tx, e scheduleEntry) ([]string, error) {
-	return store.All(tx, selectInvitees, []any{e.room, e.account}, func(row store.Row) (invitee string, err error) {
-		err = row.Scan(&invitee)
-		return invitee, err
-	})
+	return store.All(tx, selectInvitees, []any{e.room, e.account}, scanInvitee)
+}
+
+func scanInvitee(row store.Row) (invitee string, err error) {
+	err = row.Scan(&invitee)
+	return invitee, err
 }
 
 func subtractAccounts(from, others []string) []string {

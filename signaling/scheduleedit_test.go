@@ -65,6 +65,11 @@ func TestInviteesFollowEdits(t *testing.T) {
 
 		require.Succeed(t, one.Cancel(ada, room))
 		expect(bo, "cancelled")
+		for ctx, want := range map[context.Context]wire.Code{t.Context(): wire.Unauthorized, signIn(t, "di"): wire.NotFound} {
+			if file, err := other.Cancellation(ctx, room); code(err) != want {
+				t.Errorf("cancellation without an invitation: %q, %v, want %s", file, err, want)
+			}
+		}
 		file := string(require.Get(other.Cancellation(bo, room))(t))
 		for _, want := range []string{regexp.MustCompile(`UID:.*`).FindString(original), "SEQUENCE:5\r\n", "STATUS:CANCELLED"} {
 			if !strings.Contains(file, want) {

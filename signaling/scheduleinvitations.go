@@ -2,6 +2,7 @@ package signaling
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/store"
@@ -40,19 +41,35 @@ func scanInvitation(row store.Row) (r invitationRow, err error) {
 	return r, err
 }
 
-// Invitations returns the first 200 meetings that the calling account is invited to and that are
-// not over. A cancelled one stays until the account removes it.
-func (s *Schedule) Invitations(ctx context.Context) (wire.Invitations, error) {
+// readInvitations omits the meetings of organizers that a contact rule separates from the caller.
+func (s *Schedule) readInvitations(ctx context.Context) (rows []invitationRow, err error) {
 	account, err := s.requireAccount(ctx)
 	if err != nil {
-		return wire.Invitations{}, err
+		return nil, err
 	}
-	var rows []invitationRow
 	if err := s.store.rooms.db.View(ctx, func(tx *store.Tx) (err error) {
 		rows, err = store.All(tx, selectInvitations, []any{account, store.Micros(time.Now()), int64(maxListedInvitations)}, scanInvitation)
 		return err
 	}); err != nil {
-		return wire.Invitations{}, s.svc.public(err, "read the invitations")
+		return nil, s.svc.public(err, "read the invitations")
+	}
+	var organizers []string
+	for _, r := range rows {
+		organizers = append(organizers, r.meeting.account)
+	}
+	separated, err := listSeparated(ctx, s.svc.cfg.Accounts, organizers...)
+	if err != nil {
+		return nil, s.svc.public(err, "check the contact rules")
+	}
+	return slices.DeleteFunc(rows, func(r invitationRow) bool { return slices.Contains(separated, r.meeting.account) }), nil
+}
+
+// Invitations returns the first 200 meetings that the calling account is invited to and that are
+// not over. A cancelled one stays until the account removes it.
+func (s *Schedule) Invitations(ctx context.Context) (wire.Invitations, error) {
+	rows, err := s.readInvitations(ctx)
+	if err != nil {
+		return wire.Invitations{}, err
 	}
 	list := make([]wire.Invitation, len(rows))
 	for i, r := range rows {
@@ -88,13 +105,19 @@ func (s *Schedule) Reply(ctx context.Context, room string, q wire.InvitationRepl
 	return nil
 }
 
-// Cancellation returns the iCalendar file that marks the event of Calendar as cancelled.
+// Cancellation returns the iCalendar file that marks the event of Calendar as canceled. It is only
+// for an account whose Invitations list the meeting as canceled.
 func (s *Schedule) Cancellation(ctx context.Context, room string) ([]byte, error) {
-	e, err := s.lookupEvenIfClosed(ctx, room)
+	rows, err := s.readInvitations(ctx)
 	if err != nil {
 		return nil, err
 	}
-	event, err := e.buildEvent()
+	canonical, _ := s.store.rooms.ids.Parse(room)
+	i := slices.IndexFunc(rows, func(r invitationRow) bool { return r.meeting.room == canonical && r.notice == "cancelled" })
+	if i < 0 {
+		return nil, refuse(wire.NotFound, "you have no canceled invitation to this room", "")
+	}
+	event, err := rows[i].meeting.buildEvent()
 	if err != nil {
 		return nil, s.svc.public(err, "read the schedule")
 	}

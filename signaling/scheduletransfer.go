@@ -40,6 +40,9 @@ func (s *Schedule) Transfer(ctx context.Context, room, to string) error {
 	case err == nil:
 		err = accounts.CheckTransfer(ctx, account, to)
 	}
+	if err == nil {
+		err = checkContacts(ctx, s.svc.cfg.Accounts, to)
+	}
 	if err != nil {
 		return s.svc.public(err, "transfer the meeting")
 	}
@@ -84,6 +87,7 @@ func (s *Schedule) replaceOrganizer(ctx context.Context, to string, entries ...s
 		if _, failure := (roomTokens{s.svc, e.room}).reset(ctx, ""); failure != nil {
 			err = s.svc.public(failure, "reset the links of the transferred meeting")
 		}
+		s.notifyInvitees(ctx, e.room)
 	}
 	return err
 }

@@ -347,11 +347,12 @@ func (s *Service) CloseRoom(ctx context.Context, room string) error {
 		return err
 	}
 	s.log.Info("signaling: room closed", slog.String("room", proper))
-	r := s.room(proper)
-	if r == nil {
-		return nil
+	if r := s.room(proper); r != nil {
+		r.close(ctx)
 	}
-	r.close(ctx)
+	if rooms, ok := s.cfg.Directory.(*Rooms); ok && rooms.db != nil {
+		(&Schedule{s, scheduleStore{rooms}}).notifyInvitees(ctx, proper)
+	}
 	return nil
 }
 

@@ -10,6 +10,7 @@ import (
 
 	"github.com/sotto-edge/sotto/control/identity/wire"
 	"github.com/sotto-edge/sotto/internal/feature/identity/photos"
+	"github.com/sotto-edge/sotto/internal/issuer"
 	"github.com/sotto-edge/sotto/internal/lab/must"
 	"github.com/sotto-edge/sotto/internal/store"
 )
@@ -31,6 +32,11 @@ func TestPhotos(t *testing.T) {
 		}
 		tagged := photos.Photo{Image: slices.Concat(valid[:2], []byte("\xff\xe1\x00\x0eExif\x00\x00secret"), valid[2:], []byte("secret"))}
 		r.do(bob, http.MethodPut, "/v1/me/photo", tagged, nil)
+		r.refused(admin.Do(ctx, http.MethodGet, path+"?version=WRONG", nil, nil), 404, "not_found")
+		r.refused(admin.Do(ctx, http.MethodGet, issuer.PhotosPath+"?domain="+session.Domain+"&ids="+session.User.ID, nil, nil), 403, "forbidden")
+		var own issuer.PhotoVersions
+		r.do(bob, http.MethodGet, "/v1/me/photo", nil, &own)
+		path += "?version=" + own.Versions[session.User.ID]
 		var got photos.Photo
 		r.do(admin, http.MethodGet, path, nil, &got)
 		if must.Get(jpeg.Decode(bytes.NewReader(got.Image)))(r); bytes.Contains(got.Image, []byte("secret")) {

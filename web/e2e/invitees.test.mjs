@@ -2,20 +2,22 @@
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { after, before, test } from 'node:test'
-import { Server } from './lab.mjs'
+import { Server, until } from './lab.mjs'
 import { Device } from './messaging.mjs'
 import { launchBrowser, phone, review } from './policylab.mjs'
 
 const server = new Server()
+const announcements = { invited: '招待', changed: '変更', cancelled: 'キャンセル' }
 let browser
 
 before(async () => { [browser] = await Promise.all([launchBrowser(), server.start()]) })
 after(() => Promise.all([browser?.close(), server.stop()]))
 
-/** Opens the invitee's home page and the meeting's details, and returns the properties of its calendar event. */
+const findNextMonday = () => new Date(Date.now() + (8 - new Date().getUTCDay()) * 86_400_000).toISOString().slice(0, 10)
+
+/** Opens the announced meeting's details, and returns the properties of its calendar event. */
 async function readNotice(invitee, notice, title) {
-  await invitee.page.reload()
-  await invitee.see('.notice', title)
+  await invitee.see('.notice', new RegExp(`${title}.*${announcements[notice]}`))
   const row = await invitee.see(`.plans [data-notice=${notice}]`, title)
   await review(invitee, `invitation-list-${notice}`)
   await invitee.click('details', row)
@@ -30,20 +32,28 @@ async function readNotice(invitee, notice, title) {
 test('an invitee is told of an invitation, a change and a cancellation, and the link stays', { timeout: 240_000 }, async () => {
   const alice = await Device.open(browser, server, 'Alice Moreau')
   await alice.claim(server)
-  const bob = await Device.open(browser, server, 'Bob Ito', '/', phone)
+  const bob = await Device.open(browser, server, '伊藤 誠', '/', phone)
+  bob.email = alice.email.replace(/^[^@]+/, 'ito')
+  const events = []
+  bob.page.on('websocket', (socket) => socket.on('framereceived', ({ payload }) => events.push(String(payload))))
+  await (await bob.page.context().newCDPSession(bob.page)).send('Emulation.setTimezoneOverride', { timezoneId: 'Asia/Tokyo' })
   await bob.signUp(await alice.invite(bob.email))
+  await until('the event socket is open', () => events.some((event) => event.includes('"ready"')))
 
   await alice.click('schedule')
   await alice.page.fill('#plan-title', 'Budget')
-  await alice.page.selectOption('#plan-repeat', 'weekly')
-  await alice.page.fill('#plan-invitees', 'bobito') // spaces in names are ignored
+  await alice.page.fill('#plan-day', findNextMonday())
+  await alice.page.selectOption('#plan-repeat', 'weekdays')
+  await alice.page.fill('#plan-invitees', '伊藤誠') // spaces in names are ignored
   await alice.see('[data-action=add-invitee]', bob.name)
   await review(alice, 'schedule-form')
   await alice.page.keyboard.press('Enter')
   await alice.click('plan')
   await alice.see('.plan-invitees', bob.name)
   const invited = await readNotice(bob, 'invited', 'Budget')
+  await bob.see('dialog', `毎週月〜金 (${new Intl.DateTimeFormat().resolvedOptions().timeZone})`)
   await bob.see('.plans li:not([data-notice])', 'Budget')
+  await bob.page.keyboard.press('Escape')
 
   await alice.click('edit-meeting')
   await alice.see('[data-action=remove-invitee]', bob.name)
@@ -56,6 +66,7 @@ test('an invitee is told of an invitation, a change and a cancellation, and the 
   const changed = await readNotice(bob, 'changed', 'part 2')
   assert.deepEqual([changed.UID, changed.URL, changed.RRULE, changed.SUMMARY], [invited.UID, invited.URL, invited.RRULE, 'Budget\\, part 2'])
   assert.match(changed.DTSTART, /T164500/)
+  await bob.page.keyboard.press('Escape')
 
   await alice.click('cancel')
   await alice.click('cancel-confirm')
@@ -63,6 +74,9 @@ test('an invitee is told of an invitation, a change and a cancellation, and the 
   const cancelled = await readNotice(bob, 'cancelled', 'part 2')
   assert.deepEqual([cancelled.UID, cancelled.STATUS], [invited.UID, 'CANCELLED'])
   assert.deepEqual([invited, changed, cancelled].map((event) => event.SEQUENCE), ['1', '2', '3'])
+  assert.equal(events.filter((event) => event.includes('"invitations"')).length, 3)
+  const path = `/api/v1/meetings/${new URL(invited.URL).pathname.split('/')[2]}/cancellation.ics`
+  assert.equal(await bob.page.evaluate(async (url) => (await fetch(url)).status, path), 401)
   await bob.click('remove-invitation')
   await bob.page.locator('.plans li').waitFor({ state: 'detached' })
 })

@@ -112,7 +112,7 @@ test('a profile photo is optional, upright and without metadata, and can be remo
   assert.ok(!Buffer.from(src.split(',')[1], 'base64').includes('Exif'))
 
   const [id] = (await alice.account('accountName')).split('@')
-  const lookUpPhoto = () => bob.account('callIdentity', 'POST', '/v1/directory/photos', { ids: [id] })
+  const lookUpPhoto = () => callApi(bob, 'GET', `/photos?ids=${id}`)
   await alice.click('remove-photo')
   await alice.see('.mine-head span.avatar', 'AM')
   assert.deepEqual((await lookUpPhoto()).versions, {})

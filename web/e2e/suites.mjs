@@ -49,6 +49,7 @@ export const suites = {
     'callarchive.test.mjs',
     'callcontrols.test.mjs',
     'calls.test.mjs',
+    'contactrules.test.mjs',
     'devices.test.mjs',
     'effects.test.mjs',
     'engines.test.mjs',

@@ -177,6 +177,7 @@ func (a *appliance) openMessaging(context.Context) (err error) {
 	}); err != nil {
 		return err
 	}
+	a.identity.Accounts.Colleagues = a.messaging.Colleagues
 	a.add(a.messaging.Parts)
 	return nil
 }

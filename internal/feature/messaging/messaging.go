@@ -68,6 +68,8 @@ type Messaging struct {
 	component.Parts
 	// Admin serves this feature's part of the admin API.
 	Admin http.Handler
+	// Colleagues serves scheduled meetings.
+	Colleagues Colleagues
 
 	cfg      Config
 	hub      *hub.Hub
@@ -85,7 +87,7 @@ func Open(cfg Config) (_ *Messaging, err error) {
 	service.Quotas = spaces.NewQuotas(cfg.Settings.Messaging.SpacesPerDay, cfg.Settings.Messaging.InvitationsPerDay)
 	service.IsPresent = m.hub.IsPresent
 	m.policy = newPolicy(m, &service)
-	m.Admin = m.policy.admin
+	m.Admin, m.Colleagues = m.policy.admin, Colleagues{m.policy.groups, m.hub}
 	if m.content, err = openContentLink(m, &service); err != nil {
 		return nil, err
 	}
@@ -123,6 +125,7 @@ func Open(cfg Config) (_ *Messaging, err error) {
 	m.content.Register(m.server)
 	hooks.Register(m.server)
 	statuses.Register(m.server)
+	m.Colleagues.registerPhotos(m.server, cfg.Accounts)
 	registerBots(m, operations.Members)
 	registerOpenSpaces(m, operations.Spaces)
 	m.policy.start(m, operations, m.server)

@@ -30,6 +30,9 @@ type Accounts struct {
 	*signaling.Tokens
 	signaling.OpenHouse
 
+	// Colleagues may be set before the first request. It is nil without messaging.
+	Colleagues Colleagues
+
 	domain   string // of the organisation that owns this appliance
 	issuer   *issuer.Follower
 	visitors issuer.Visitors

@@ -4,6 +4,7 @@ import (
 	"context"
 	"log/slog"
 
+	"github.com/sotto-edge/sotto/internal/token"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
@@ -20,4 +21,34 @@ func (a *Accounts) CheckInvitees(ctx context.Context, organizer string, invitees
 		}
 	}
 	return nil
+}
+
+// Colleagues applies an organization's contact rules, and reaches the clients of its accounts.
+type Colleagues interface {
+	FilterContacts(ctx context.Context, caller token.Claims, ids []string) ([]string, error)
+	NotifyInvitees(domain string, ids []string)
+}
+
+// FilterContacts returns the accounts that the caller may have contact with.
+func (a *Accounts) FilterContacts(ctx context.Context, ids []string) ([]string, error) {
+	if v, _ := callerFrom(ctx); v.account != nil && a.Colleagues != nil {
+		return a.Colleagues.FilterContacts(ctx, *v.account, ids)
+	}
+	return ids, nil
+}
+
+// NotifyInvitees announces a change of a meeting to the connected clients of its invitees.
+func (a *Accounts) NotifyInvitees(ctx context.Context, invitees []string) error {
+	if a.Colleagues == nil || len(invitees) == 0 {
+		return nil
+	}
+	if v, _ := callerFrom(ctx); v.account != nil {
+		a.Colleagues.NotifyInvitees(v.account.Domain, invitees)
+		return nil
+	}
+	found, err := a.issuer.Statuses().LookUp(ctx, invitees...) // an administrator has made the change
+	for id, invitee := range found {
+		a.Colleagues.NotifyInvitees(invitee.Organization, []string{id})
+	}
+	return err
 }

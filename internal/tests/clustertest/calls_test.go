@@ -58,7 +58,7 @@ func (d *callDevice) sendRequest(method, path string, in, out any) {
 	r.Header.Set("Content-Type", "application/json")
 	response := must.Get(d.api.RoundTrip(r))(d.t)
 	defer response.Body.Close()
-	if response.StatusCode != http.StatusOK {
+	if response.StatusCode >= http.StatusMultipleChoices {
 		d.t.Fatalf("%s %s: %s", method, path, response.Status)
 	}
 	must.Succeed(d.t, json.NewDecoder(response.Body).Decode(out))

@@ -93,4 +93,5 @@ func TestMessagingAcrossNodes(t *testing.T) {
 	expectText(his, "while his node is down")
 	expectPresence("active")
 	checkCallAcrossNodes(t, connectCallDevice(t, cluster, alice, n1), connectCallDevice(t, cluster, bob, n3), space.ID())
+	checkInvitationAcrossNodes(t, cluster, alice, bob, n1, n3)
 }

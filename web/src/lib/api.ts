@@ -74,6 +74,7 @@ export async function call<T>(method: string, path: string, body?: object, beare
   } catch {
     // A proxy's page instead of JSON: the status has to do.
   }
+  if (text.startsWith('BEGIN:VCALENDAR')) parsed = text;
   if (response.ok && parsed !== null) return parsed as T;
   if (response.status === 401 && !bearer && who && !refused) {
     // The clocks differ; or one was signed out, and goes on as a guest.

@@ -3,6 +3,8 @@
 // Guarantees:
 //   - A stored photo has been encoded here, so it has no metadata and bounded dimensions.
 //   - Only accounts of the same organization get it, and only while its owner is active.
+//   - Fetching it needs its random version. Colleagues get that from the appliance, which applies the
+//     contact rules and cannot fetch the photo itself.
 //   - It is deleted with its account.
 package photos
 
@@ -14,11 +16,13 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
-	"github.com/sotto-edge/sotto/control/identity/wire"
 	"github.com/sotto-edge/sotto/control/policy"
+	"github.com/sotto-edge/sotto/control/problem"
 	"github.com/sotto-edge/sotto/internal/feature/identity/core"
 	"github.com/sotto-edge/sotto/internal/feature/identity/input"
 	"github.com/sotto-edge/sotto/internal/feature/identity/route"
+	"github.com/sotto-edge/sotto/internal/feature/identity/tokens"
+	"github.com/sotto-edge/sotto/internal/issuer"
 	"github.com/sotto-edge/sotto/internal/store"
 )
 
@@ -26,7 +30,7 @@ const fromVisible = ` FROM id_photo p JOIN id_account a ON a.id = p.account WHER
 
 var (
 	getVersion  = core.Domain.Query(`SELECT p.version` + fromVisible)
-	getImage    = core.Domain.Query(`SELECT p.image` + fromVisible)
+	getImage    = core.Domain.Query(`SELECT p.image` + fromVisible + ` AND p.version = ?`)
 	deletePhoto = core.Domain.Query(`DELETE FROM id_photo WHERE account = ?`)
 	putPhoto    = core.Domain.Query(`INSERT INTO id_photo (account, version, image) VALUES (?, ?, ?)
 		ON CONFLICT (account) DO UPDATE SET version = excluded.version, image = excluded.image`)
@@ -37,9 +41,14 @@ type Photo struct {
 	Image []byte `json:"image" doc:"A JPEG image of at most 192 pixels on a side."`
 }
 
-// PhotoVersions tells which accounts have a photo.
-type PhotoVersions struct {
-	Versions map[string]string `json:"versions" doc:"By account ID. A version changes with the photo."`
+type versionsIn struct {
+	Domain string   `query:"domain" required:"true" maxLength:"253"`
+	IDs    []string `query:"ids" required:"true" maxItems:"25"`
+}
+
+type photoIn struct {
+	route.IDPath
+	Version string `query:"version" required:"true" pattern:"^[A-Z2-7]{1,64}$"`
 }
 
 // Service serves the operations on photos.
@@ -63,13 +72,21 @@ func (s *Service) Register(api huma.API) {
 		func(ctx context.Context, in *route.UserPath) (*route.Empty, error) {
 			return nil, s.removePhoto(ctx, policy.Accounts, in.User)
 		})
-	huma.Register(api, route.Describe("look-up-photos", http.MethodPost, "/v1/directory/photos", "Find the accounts that have a profile photo", member, 200),
-		func(ctx context.Context, in *route.Body[wire.DirectoryLookup]) (*route.Body[PhotoVersions], error) {
-			return route.Respond(s.lookUpVersions(ctx, in.Body.IDs))
+	huma.Register(api, route.Describe("look-up-my-photo", http.MethodGet, "/v1/me/photo", "Get the version of your profile photo", member, 200),
+		func(ctx context.Context, _ *route.Empty) (*route.Body[issuer.PhotoVersions], error) {
+			own := core.CallerOf(ctx).Account
+			return route.Respond(s.lookUpVersions(ctx, own.Organisation, own.ID))
+		})
+	huma.Register(api, route.Describe("look-up-photos", http.MethodGet, issuer.PhotosPath, "Get the versions of profile photos (the appliance)", route.Needs{}, 200, 403),
+		func(ctx context.Context, in *versionsIn) (*route.Body[issuer.PhotoVersions], error) {
+			if !tokens.IsAppliance(ctx) {
+				return nil, problem.New(http.StatusForbidden, "only the appliance looks up photos", "")
+			}
+			return route.Respond(s.lookUpVersions(ctx, in.Domain, in.IDs...))
 		})
 	huma.Register(api, route.Describe("get-photo", http.MethodGet, "/v1/directory/photos/{id}", "Get the profile photo of an account", member, 200, 404),
-		func(ctx context.Context, in *route.IDPath) (*route.Body[Photo], error) {
-			return route.Respond(s.readPhoto(ctx, in.ID))
+		func(ctx context.Context, in *photoIn) (*route.Body[Photo], error) {
+			return route.Respond(s.readPhoto(ctx, in.ID, in.Version))
 		})
 }
 
@@ -94,15 +111,15 @@ func (s *Service) removePhoto(ctx context.Context, right policy.Right, account s
 	})
 }
 
-func (s *Service) lookUpVersions(ctx context.Context, ids []string) (PhotoVersions, error) {
-	return core.Read(ctx, s.core, func(tx *store.Tx) (PhotoVersions, error) {
-		found := PhotoVersions{map[string]string{}}
+func (s *Service) lookUpVersions(ctx context.Context, domain string, ids ...string) (issuer.PhotoVersions, error) {
+	return core.Read(ctx, s.core, func(tx *store.Tx) (issuer.PhotoVersions, error) {
+		found := issuer.PhotoVersions{Versions: map[string]string{}}
 		for _, id := range ids {
-			if !input.IsStorable(id) {
+			if !input.IsStorable(id) || !input.IsStorable(domain) {
 				continue
 			}
 			var version string
-			if err := tx.One(getVersion, []any{id, core.CallerOf(ctx).Account.Organisation}, &version); err == nil {
+			if err := tx.One(getVersion, []any{id, domain}, &version); err == nil {
 				found.Versions[id] = version
 			} else if !errors.Is(err, store.ErrNone) {
 				return found, err
@@ -112,9 +129,9 @@ func (s *Service) lookUpVersions(ctx context.Context, ids []string) (PhotoVersio
 	})
 }
 
-func (s *Service) readPhoto(ctx context.Context, id string) (Photo, error) {
+func (s *Service) readPhoto(ctx context.Context, id, version string) (Photo, error) {
 	return core.Read(ctx, s.core, func(tx *store.Tx) (photo Photo, err error) {
-		if err = tx.One(getImage, []any{id, core.CallerOf(ctx).Account.Organisation}, &photo.Image); errors.Is(err, store.ErrNone) {
+		if err = tx.One(getImage, []any{id, core.CallerOf(ctx).Account.Organisation, version}, &photo.Image); errors.Is(err, store.ErrNone) {
 			err = core.NotFound("photo")
 		}
 		return photo, err

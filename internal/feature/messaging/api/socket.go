@@ -135,7 +135,9 @@ func (k *socket) serve(ctx context.Context, commands <-chan []byte) (websocket.S
 			case k.server.cfg.Authenticator.SignedOut(k.caller.Claims):
 				return statusUnauthorized, "signed out"
 			}
-			err = k.write(ctx, frames...)
+			if err = k.write(ctx, frames...); err == nil {
+				err = k.reportStatusChanges(ctx)
+			}
 		case <-pings.C:
 			go k.ping(ctx) // the pong needs the reader, which may be waiting for this loop
 		case <-k.expiry.C:
@@ -248,6 +250,20 @@ func (k *socket) watchAccounts(ctx context.Context, command wire.Command) (wire.
 	}
 	statuses, err := listStatuses(ctx, k.caller.Account, command.Accounts)
 	return wire.Event{Type: wire.TypeStatus, Statuses: statuses}, err
+}
+
+// reportStatusChanges fails if the statuses cannot be read. The client then reconnects and watches again.
+func (k *socket) reportStatusChanges(ctx context.Context) error {
+	accounts := k.subscription.TakeStatusChanges()
+	if len(accounts) == 0 {
+		return nil
+	}
+	statuses, err := k.server.cfg.ListStatuses(ctx, k.caller.Account, accounts)
+	if err != nil {
+		return k.server.toProblem(err)
+	}
+	frame, err := json.Marshal(wire.Event{Type: wire.TypeStatus, Statuses: statuses})
+	return errors.Join(err, k.write(ctx, frame))
 }
 
 func (k *socket) execute(ctx context.Context, command wire.Command) error {

@@ -118,6 +118,7 @@ type Subscription struct {
 	presence   presence
 	detailed   bool
 	watched    []string
+	changed    []string // watched accounts that have a new status
 }
 
 // Subscribe returns a subscription in the state away, which the caller must close.

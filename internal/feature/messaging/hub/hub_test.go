@@ -116,7 +116,10 @@ func TestTwoNodes(t *testing.T) {
 		}
 		nodes["b"].Hub.PublishStatus(wire.AccountStatus{Account: bob})
 		synctest.Wait()
-		expect(t, detailed, "presence active", "presence active meeting", "status")
+		expect(t, detailed, "presence active", "presence active meeting")
+		if got := detailed.TakeStatusChanges(); len(got) != 1 || got[0] != bob || hers.TakeStatusChanges() != nil {
+			t.Errorf("status changes: %v, want Bob's for the detailed watcher only", got)
+		}
 		expect(t, hers)
 
 		cut.Store(true)

@@ -1,6 +1,8 @@
 package hub
 
 import (
+	"slices"
+
 	"github.com/sotto-edge/sotto/internal/feature/messaging/wire"
 )
 
@@ -113,8 +115,8 @@ func (h *Hub) updateRemote(node string, b batch) {
 	}
 }
 
-// PublishStatus sends a status to the sockets of its account and of its watchers that have asked for
-// details, on all nodes. It does not block.
+// PublishStatus sends a status to the sockets of its account that have asked for details, on all nodes.
+// Watchers learn of it from TakeStatusChanges. It does not block.
 func (h *Hub) PublishStatus(status wire.AccountStatus) {
 	h.publishDelivery(delivery{StatusOf: status.Account, Frame: encode(wire.Event{Type: wire.TypeStatus, Statuses: []wire.AccountStatus{status}})})
 }
@@ -126,10 +128,20 @@ func (h *Hub) deliverStatus(account string, frame []byte) {
 		}
 	}
 	for s := range h.watchers[account] {
-		if s.detailed && s.account != account {
-			s.enqueue(frame)
+		if s.detailed && s.account != account && !slices.Contains(s.changed, account) {
+			s.changed = append(s.changed, account)
+			signal(s.ready)
 		}
 	}
+}
+
+// TakeStatusChanges returns the watched accounts that have a new status. Call it with Take. The
+// subscriber reads the statuses itself, because the hub does not know who may see them.
+func (s *Subscription) TakeStatusChanges() (accounts []string) {
+	s.hub.mu.Lock()
+	defer s.hub.mu.Unlock()
+	accounts, s.changed = s.changed, nil
+	return accounts
 }
 
 // SetPresence sets the state of this socket to active or away, and its activity, which may be empty.
@@ -148,7 +160,7 @@ func (s *Subscription) Watch(accounts []string, detailed bool) {
 	for _, account := range s.watched {
 		removeFrom(h.watchers, account, s)
 	}
-	s.watched, s.detailed = nil, detailed
+	s.watched, s.changed, s.detailed = nil, nil, detailed
 	for _, account := range accounts {
 		if wire.DomainOf(account) == wire.DomainOf(s.account) {
 			addTo(h.watchers, account, s)

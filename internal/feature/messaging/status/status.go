@@ -12,6 +12,7 @@ import (
 	"unicode"
 
 	"github.com/sotto-edge/sotto/internal/feature/messaging/api"
+	"github.com/sotto-edge/sotto/internal/feature/messaging/contacts"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/spaces"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/wire"
 	"github.com/sotto-edge/sotto/internal/store"
@@ -63,11 +64,20 @@ func Forget(tx *store.Tx, account string) error {
 }
 
 // List returns the statuses of the actor and of those accounts that belong to the same organization.
+// An account that a contact rule separates from the actor appears to have none.
 func (s Service) List(ctx context.Context, actor string, accounts []string) (out []wire.AccountStatus, err error) {
 	err = s.Database.View(ctx, func(tx *store.Tx) error {
+		separated, err := contacts.FindSeparated(tx, actor, accounts)
+		if err != nil {
+			return err
+		}
 		out = nil
 		for _, account := range append([]string{actor}, accounts...) {
 			if !wire.IsAccount(account) || wire.DomainOf(account) != wire.DomainOf(actor) {
+				continue
+			}
+			if separated[account] {
+				out = append(out, wire.AccountStatus{Account: account})
 				continue
 			}
 			status, err := readStatus(tx, account)

@@ -7,6 +7,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/sotto-edge/sotto/internal/feature/messaging/settings"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/status"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/wire"
 	"github.com/sotto-edge/sotto/internal/lab/must"
@@ -23,7 +24,7 @@ func TestStatus(t *testing.T) {
 	storetest.Each(t, func(t *testing.T, e storetest.Engine) {
 		var published wire.AccountStatus
 		ctx := t.Context()
-		s := status.Service{Database: storetest.Open(t, e.Fresh(t), status.Domain), Publish: func(a wire.AccountStatus) { published = a }}
+		s := status.Service{Database: storetest.Open(t, e.Fresh(t), status.Domain, settings.Domain), Publish: func(a wire.AccountStatus) { published = a }}
 		expectVisible := func(actor string, want ...wire.AccountStatus) {
 			t.Helper()
 			got := must.Get(s.List(ctx, actor, []string{alice, "\x00@example.org"}))(t)

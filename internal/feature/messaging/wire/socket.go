@@ -21,6 +21,7 @@ const (
 	TypeSpace        = "space"
 	TypeRead         = "read"
 	TypeResync       = "resync"
+	TypeInvitations  = "invitations"
 )
 
 // Presence states.

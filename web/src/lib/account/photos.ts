@@ -1,5 +1,8 @@
 // Profile photos. They come from the identity service through the secure channel, and stay in memory.
+// A colleague's photo needs its version from the appliance, which applies the contact rules.
 
+import { Transport } from '../messaging/transport';
+import type { Backend } from '../messaging/backend';
 import type { Identity } from '../schema';
 import type { Agent } from './agent';
 import { toBase64 } from './bytes';
@@ -7,7 +10,7 @@ import { toBase64 } from './bytes';
 export const maxFileMegabytes = 50;
 const photoPixels = 192;
 const maxUploadBytes = 44 << 10; // a request has 64 KiB, and the image is in base64
-const maxLookup = 200;
+const maxLookup = 100;
 const concurrentDownloads = 4;
 const maxAgeMs = 60_000;
 
@@ -35,12 +38,16 @@ export async function encodePhoto(file: Blob): Promise<Uint8Array | null> {
 /** The photos of the organization's users, by user ID. */
 export class Photos {
   private readonly agent: Pick<Agent, 'callIdentity'>;
+  private readonly messaging: Transport;
+  private readonly ownId: string;
   private readonly entries = new Map<string, Entry>();
   private readonly pending: string[] = [];
   private queue = Promise.resolve();
 
-  constructor(agent: Pick<Agent, 'callIdentity'>) {
+  constructor(agent: Pick<Agent, 'callIdentity'> & Backend['agent'], ownId: string) {
     this.agent = agent;
+    this.messaging = new Transport({ origin: '', agent });
+    this.ownId = ownId;
   }
 
   /** Returns a data URL, or '' if no photo is known. */
@@ -79,15 +86,21 @@ export class Photos {
   private async checkPending(): Promise<void> {
     const ids = this.pending.splice(0, maxLookup);
     if (ids.length === 0) return;
-    const { versions } = await this.agent.callIdentity('POST', '/v1/directory/photos', { ids }) as Identity['PhotoVersions'];
+    const { versions } = await this.fetchVersions(ids);
     const changed = ids.filter((user) => (versions[user] ?? '') !== this.ensureEntry(user).version);
     while (changed.length > 0) {
       await Promise.allSettled(changed.splice(0, concurrentDownloads).map((user) => this.loadVersion(user, versions[user] ?? '')));
     }
   }
 
+  private fetchVersions(ids: readonly string[]): Promise<Identity['PhotoVersions']> {
+    if (ids.some((id) => id !== this.ownId)) return this.messaging.call('GET', `/photos?ids=${ids.map(encodeURIComponent).join()}`);
+    return this.agent.callIdentity('GET', '/v1/me/photo') as Promise<Identity['PhotoVersions']>; // messaging may be turned off
+  }
+
   private async loadVersion(user: string, version: string): Promise<void> {
-    const photo = version ? await this.agent.callIdentity('GET', `/v1/directory/photos/${encodeURIComponent(user)}`) as Identity['Photo'] : null;
+    const path = `/v1/directory/photos/${encodeURIComponent(user)}?version=${encodeURIComponent(version)}`;
+    const photo = version ? await this.agent.callIdentity('GET', path) as Identity['Photo'] : null;
     const entry = Object.assign(this.ensureEntry(user), { version, url: photo ? `data:image/jpeg;base64,${photo.image}` : '' });
     for (const listener of entry.listeners) listener();
   }

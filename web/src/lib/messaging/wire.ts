@@ -53,6 +53,7 @@ export type Event =
   | { type: 'refused'; error: Problem; nonce?: string }
   | { type: 'message'; space: string; message: Message }
   | { type: 'space'; space: string }
+  | { type: 'invitations' }
   | { type: 'call'; space: string; sequence: number }
   | { type: 'preview'; space: string; sequence: number }
   | { type: 'read'; space: string; account: string; sequence: number }

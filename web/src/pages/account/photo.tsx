@@ -10,13 +10,13 @@ let current: Photos | null = null;
 /** Returns the photos of this sign-in. */
 export function getPhotos(account: Account): Photos {
   if (current) return current;
-  const { device } = account.state;
+  const { device, user } = account.state;
   const unsubscribe = account.store.subscribe(() => {
     if (account.state.device === device) return;
     unsubscribe();
     current = null;
   });
-  return current = new Photos(account.do);
+  return current = new Photos(account.do, user?.id ?? '');
 }
 
 /** Returns the URL of a user's photo, or ''. */

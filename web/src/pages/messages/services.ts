@@ -3,6 +3,7 @@
 import type { MessagingClient } from '../../lib/messaging/client';
 import { refreshScheduleOnConnect } from '../offline/reconnection';
 import { startCalls } from './calls/alerts';
+import { followInvitations } from './invitations';
 import { notifyOfMessage } from './notifications';
 import { reportPresence } from './presence/reporter';
 import { followPush } from './pushsetup';
@@ -13,6 +14,7 @@ export type Service = (app: Shell, client: MessagingClient, signal: AbortSignal)
 
 export const services: readonly Service[] = [
   startCalls,
+  followInvitations,
   followPush,
   refreshScheduleOnConnect,
   reportPresence,

@@ -1,4 +1,4 @@
-// Polls the meetings that the account is invited to, and announces invitations, changes and cancellations.
+// Lists the meetings that the account is invited to, and announces invitations, changes and cancellations.
 
 import { isCovered } from '../../../lib/account/applock';
 import { call, failureOf } from '../../../lib/api';
@@ -9,7 +9,7 @@ import type { ControllerContext } from '../context';
 import { acceptMeeting } from './accountschedule';
 import type { Plan } from '../../../lib/meeting/plan';
 
-const pollMs = 60_000;
+const pollMs = 60_000; // without messaging there are no events, and none reports that a meeting is over
 
 const identifyNotice = ({ meeting: { room, title, lastAt, minutes }, notice }: Invitation): string => [room, notice, title, lastAt, minutes].join();
 

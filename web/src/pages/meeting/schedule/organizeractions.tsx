@@ -12,6 +12,7 @@ import { t as scheduleText } from '../../../ui/text/schedule';
 import { t } from '../../../ui/text/start';
 import { TranslatedError } from '../../../ui/translatederror';
 import type { App } from '../app';
+import { explainSeparation } from './settings';
 
 interface OrganizerProps { readonly app: App; readonly meeting: Plan }
 
@@ -52,7 +53,7 @@ function TransferForm({ app, meeting }: OrganizerProps): VNode {
   const transferMeeting = async (): Promise<void> => {
     const colleague = await findColleague(app.account, form.values.email);
     if (!colleague) throw new Failure('bad_request');
-    await app.meetings.transfer(meeting.room, colleague.id);
+    await app.meetings.transfer(meeting.room, colleague.id).catch((e: unknown) => explainSeparation(e, [colleague]));
   };
   return (
     <Form onSubmit={() => transferMeeting().catch(explainRefusal)} submitLabel={t('plan.transfer')} submit={{ action: 'transfer-confirm' }}>
@@ -65,5 +66,5 @@ function explainRefusal(e: unknown): never {
   const failure = failureOf(e);
   if (failure.code === 'bad_request') throw new TranslatedError(t('plan.transfer.unknown'));
   if (failure.code === 'conflict') throw new TranslatedError(t('plan.transfer.full'));
-  throw failure;
+  throw e;
 }

@@ -2,9 +2,12 @@
 
 import type { Account } from '../../../lib/account/account';
 import type { DirectoryEntry } from '../../../lib/account/identity';
-import { call } from '../../../lib/api';
+import { call, failureOf } from '../../../lib/api';
 import type { Plan } from '../../../lib/meeting/plan';
 import type { ScheduleSettings, ScheduledMeeting } from '../../../lib/wire';
+import { language } from '../../../ui/i18n';
+import { t } from '../../../ui/text/schedule';
+import { TranslatedError } from '../../../ui/translatederror';
 import { acceptMeeting, cleanTitle } from './accountschedule';
 import type { Timing } from './timing';
 
@@ -22,7 +25,15 @@ export async function loadSettings(account: Account, room: string): Promise<Meet
   };
 }
 
+/** Rethrows an error. A refusal by the contact rules has account IDs, which it replaces with names. */
+export function explainSeparation(e: unknown, people: readonly DirectoryEntry[]): never {
+  const { code, message } = failureOf(e);
+  const names = people.filter(({ id }) => code === 'forbidden' && message.includes(id)).map(({ name }) => name);
+  throw names.length > 0 ? new TranslatedError(t('invitees.separated', { names: new Intl.ListFormat(language()).format(names) })) : e;
+}
+
 export async function saveSettings(plan: Plan, { title, day, time, timeZone, minutes, repeat, until, invitees }: MeetingSettings): Promise<Plan> {
   const meeting = { title: cleanTitle(title) || plan.title, start: `${day}T${time}`, timeZone, minutes: Number(minutes), ...(repeat && { repeat, repeatUntil: until }) };
-  return acceptMeeting(await call<ScheduledMeeting>('PUT', pathOf(plan.room), { meeting, invitees: invitees.map(({ id }) => id) } satisfies ScheduleSettings));
+  const settings: ScheduleSettings = { meeting, invitees: invitees.map(({ id }) => id) };
+  return acceptMeeting(await call<ScheduledMeeting>('PUT', pathOf(plan.room), settings).catch((e: unknown) => explainSeparation(e, invitees)));
 }

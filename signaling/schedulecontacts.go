@@ -1,0 +1,66 @@
+package signaling
+
+import (
+	"context"
+	"log/slog"
+	"strings"
+	"time"
+
+	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/signaling/wire"
+)
+
+const notifyInviteesTimeout = 2 * time.Second
+
+var selectAllInvitees = Domain.Query(`SELECT invitee FROM scheduled_invitee WHERE room = ?`)
+
+// contactFilter is an Accounts that knows which accounts the caller may have contact with.
+type contactFilter interface {
+	FilterContacts(ctx context.Context, accounts []string) ([]string, error)
+}
+
+// inviteeNotifier is an Accounts that reaches the connected clients of accounts.
+type inviteeNotifier interface {
+	NotifyInvitees(ctx context.Context, invitees []string) error
+}
+
+// listSeparated returns the accounts that a contact rule separates from the caller.
+func listSeparated(ctx context.Context, accounts Accounts, others ...string) ([]string, error) {
+	filter, ok := accounts.(contactFilter)
+	if !ok {
+		return nil, nil
+	}
+	allowed, err := filter.FilterContacts(ctx, others)
+	return subtractAccounts(others, allowed), err
+}
+
+// checkContacts names the separated accounts in its refusal, where the web client looks for them.
+func checkContacts(ctx context.Context, accounts Accounts, others ...string) error {
+	separated, err := listSeparated(ctx, accounts, others...)
+	if err == nil && len(separated) > 0 {
+		return refuse(wire.Forbidden, "the contact rules do not allow contact with "+strings.Join(separated, ", "), "")
+	}
+	return err
+}
+
+// notifyInvitees follows a stored change of a meeting, and includes the removed invitees. Clients
+// also poll, so a failure only delays them.
+func (s *Schedule) notifyInvitees(ctx context.Context, room string) {
+	notifier, ok := s.svc.cfg.Accounts.(inviteeNotifier)
+	if !ok {
+		return
+	}
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), notifyInviteesTimeout)
+	defer cancel()
+	var invitees []string
+	err := s.store.rooms.db.View(ctx, func(tx *store.Tx) (err error) {
+		invitees, err = store.All(tx, selectAllInvitees, []any{room}, scanInvitee)
+		return err
+	})
+	if err == nil {
+		err = notifier.NotifyInvitees(ctx, invitees)
+	}
+	if err != nil {
+		s.svc.log.Warn("signaling: notifying invitees failed", slog.String("room", room), slog.Any("cause", err))
+	}
+}
