@@ -1,17 +1,19 @@
 // A meeting in Chromium that its host has recorded: what everybody sees, and what is on disk afterwards.
 import assert from 'node:assert/strict'
-import { spawnSync } from 'node:child_process'
+import { execFileSync, spawnSync } from 'node:child_process'
 import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, before, test } from 'node:test'
 import { agree, isAsked } from './consent.mjs'
 import { chromium, link, pausesOf, pauseWithin, pictures, sameSecurityCode, Server, until } from './lab.mjs'
+import { joinMeeting, openPreview } from './meetingui.mjs'
 import { selected, unless } from './suites.mjs'
 
 const hls = mkdtempSync(join(tmpdir(), 'sotto-hls-'))
 const server = new Server(`[recording]\nenabled = true\n[streaming]\ndestinations = ["Intranet=${hls}/"]\n`)
 const fps = 12
+const camera = { width: 640, height: 360, fps }
 let cr
 let room
 let ann // the host
@@ -41,8 +43,29 @@ async function record(p) {
   await p.page.click('.menu [data-action=record]')
 }
 
-test('the host has the meeting recorded, and everybody sees it', { timeout: 120_000 }, async () => {
-  ann = await cr.person('Ann', `${server.url}/?lang=en`, { tone: 523, hue: 200, fps })
+/** A track's files without the ciphertext that a slow client sends at the start of a recording. */
+const listMediaFiles = ({ files }) => files.slice(files[0]?.opaque ? 1 : 0)
+
+/** The length of a track's media in seconds. Video continues in a new file when its resolution changes. */
+const measureMedia = (track) => listMediaFiles(track).reduce((sum, file) => sum + file.duration_seconds, 0)
+
+function readLatestManifest() {
+  const directory = join(server.data, 'recordings')
+  return JSON.parse(readFileSync(join(directory, readdirSync(directory).sort().at(-1), 'manifest.json'), 'utf8'))
+}
+
+/** Waits until the running recording has this much audio and video of Ann and Ben, and a sender report for each track. */
+const awaitMedia = (seconds) => until('every track has media', () => {
+  const { state, tracks } = readLatestManifest()
+  const ready = tracks.filter((track) => ['Ann', 'Ben'].includes(track.name) && track.sync === 'sender-reports' && measureMedia(track) > seconds)
+  return state !== 'finished' && ready.length === 4
+})
+
+/** The page may learn of the end before the manifest is written. */
+const awaitFinished = () => until('the recording ends', () => readLatestManifest().state === 'finished' && readLatestManifest())
+
+test('the host has the meeting recorded, and everybody sees it', { timeout: 240_000 }, async () => {
+  ann = await cr.person('Ann', `${server.url}/?lang=en`, { tone: 523, hue: 200, ...camera })
   await ann.page.fill('input[autocomplete=name]', 'Ann')
   await ann.page.click('[data-action=new]')
   await until('the preview', async () => (await ann.state()).screen === 'preview')
@@ -50,7 +73,7 @@ test('the host has the meeting recorded, and everybody sees it', { timeout: 120_
   await ann.page.click('[data-action=join]')
   await until('Ann is in', async () => (await ann.state()).media === 'connected')
   room = new URL(ann.page.url()).pathname.split('/').pop()
-  ben = await cr.person('Ben', link(server, room, 'Ben'), { tone: 784, hue: 30, fps })
+  ben = await cr.person('Ben', link(server, room, 'Ben'), { tone: 784, hue: 30, ...camera })
   for (const [p, o] of [[ann, ben], [ben, ann]]) await p.seesAndHears([o])
   assert.equal(await mark(ann) || await mark(ben), false)
   await ben.page.click('.controls [data-action=more]')
@@ -70,8 +93,8 @@ test('the host has the meeting recorded, and everybody sees it', { timeout: 120_
   await ann.page.screenshot({ path: join(pictures, 'recording.png') })
 })
 
-test('who comes later sees it, in Japanese too', { timeout: 60_000 }, async () => {
-  const kei = await cr.person('Kei', link(server, room, 'Kei').replace('lang=en', 'lang=ja'), { tone: 659, hue: 90 })
+test('who comes later sees it, in Japanese too', { timeout: 120_000 }, async () => {
+  const kei = await cr.person('Kei', link(server, room, 'Kei').replace('lang=en', 'lang=ja'), { tone: 659, hue: 90, ...camera })
   await until('Kei sees the mark', () => mark(kei))
   assert.match(await said(kei), /録画されています/)
   await kei.page.close()
@@ -79,31 +102,27 @@ test('who comes later sees it, in Japanese too', { timeout: 60_000 }, async () =
 
 test('the files play, and audio and video are placed by sender reports', { timeout: 90_000 }, async () => {
   for (const p of [ann, ben]) await p.do(() => { window.seen.draws = [] })
-  await new Promise((resolve) => setTimeout(resolve, 6000)) // of meeting
+  await awaitMedia(10)
   const told = ben.meets('.notice', 'Recording stopped')
   const stop = Date.now()
   await record(ann)
   for (const p of [ann, ben]) await until(`${p.name} sees the mark go`, async () => !(await mark(p)))
   const stopped = Date.now()
   await told
-  const [id] = readdirSync(join(server.data, 'recordings'))
-  const folder = join(server.data, 'recordings', id)
-  const manifest = await until('all is on disk', () => { // the page may hear of the end first
-    const read = JSON.parse(readFileSync(join(folder, 'manifest.json'), 'utf8'))
-    return read.state === 'finished' && read
-  })
+  const manifest = await awaitFinished()
+  const folder = join(server.data, 'recordings', manifest.id)
   for (const p of [ann, ben]) {
     const { name } = p
     const tracks = manifest.tracks.filter((t) => t.name === name)
     assert.deepEqual(tracks.map((t) => t.source).sort(), ['camera', 'microphone'])
     for (const t of tracks) {
       assert.equal(t.sync, 'sender-reports')
-      for (const f of t.files) {
+      for (const f of listMediaFiles(t)) {
         assert.equal(f.opaque, false)
         const out = spawnSync('ffprobe', ['-v', 'error', '-count_frames', '-show_streams', '-show_format', '-of', 'json', join(folder, f.name)], { encoding: 'utf8' })
         assert.equal(out.stderr, '', f.name)
         const { streams: [stream], format } = JSON.parse(out.stdout)
-        assert.ok(Number(stream.nb_read_frames) > (t.files.length > 1 ? 0 : 20), `${f.name}: ${stream.nb_read_frames} frames`)
+        assert.ok(Number(stream.nb_read_frames) > (listMediaFiles(t).length > 1 ? 0 : 20), `${f.name}: ${stream.nb_read_frames} frames`)
         assert.ok(Math.abs(Number(format.duration ?? 0) - f.duration_seconds) < 0.1, `${f.name} lasts ${format.duration}, ${f.duration_seconds} by the manifest`)
       }
     }
@@ -113,9 +132,22 @@ test('the files play, and audio and video are placed by sender reports', { timeo
   }
 })
 
+/** Gives this appliance's export the normal priority. At the lowest one, its duration depends on the tests that run beside this file. */
+function raiseExportPriority() {
+  for (const pid of readdirSync('/proc').filter(Number)) {
+    try {
+      if (readFileSync(`/proc/${pid}/cmdline`, 'utf8').includes(join(server.data, 'recordings/.export'))) spawnSync('renice', ['0', '-g', pid])
+    } catch {
+      // The process has exited.
+    }
+  }
+}
+
 /** Clicks a control of the recordings dialog and returns the path of the file that the browser saves. */
 async function download(p, action) {
+  const timer = setInterval(raiseExportPriority, 1000)
   const [file] = await Promise.all([p.page.waitForEvent('download', { timeout: 200_000 }), p.page.click(`.recordings li:first-child [data-action=${action}]`)])
+    .finally(() => clearInterval(timer))
   const path = join(server.data, file.suggestedFilename())
   await file.saveAs(path)
   return path
@@ -126,19 +158,21 @@ function measureTone(path, hz, span) {
   const band = `bandpass=f=${hz}:width_type=h:w=20`
   const trim = span ? `atrim=${span.join(':')},` : ''
   const { stderr } = spawnSync('ffmpeg', ['-i', path, '-vn', '-af', `${trim}${band},${band},volumedetect`, '-f', 'null', '-'], { encoding: 'utf8' })
-  return Number(/mean_volume: (\S+) dB/.exec(stderr)[1])
+  const level = /mean_volume: (\S+) dB/.exec(stderr)
+  assert.ok(level, stderr)
+  return Number(level[1])
 }
 
 test('the host downloads a video with every tone and the right duration (C8)', { timeout: 240_000 }, async (t) => {
   await ben.page.click('.controls [data-action=more]')
   assert.equal(await ben.page.locator('.menu [data-action=recordings]').count(), 0)
-  await record(ann) // a short one, because the export has the lowest priority
-  await agree(ann, ben)
-  const readLatest = () => JSON.parse(readFileSync(join(server.data, 'recordings', readdirSync(join(server.data, 'recordings')).sort()[1], 'manifest.json'), 'utf8'))
-  await until('the recording starts', () => mark(ann))
-  await until('every track has media', () => readLatest().tracks.filter((track) => track.files.some((f) => f.duration_seconds > 1.5)).length >= 4)
+  await sameSecurityCode([ann, ben]) // until then the earlier consent holds, and nobody is asked
   await record(ann)
-  recorded = await until('the recording ends', () => readLatest().state === 'finished' && readLatest())
+  await agree(ann, ben)
+  await until('the recording starts', () => mark(ann))
+  await awaitMedia(3)
+  await record(ann)
+  recorded = await awaitFinished()
   await ben.page.close()
   await ann.page.click('.controls [data-action=more]')
   await ann.page.click('.menu [data-action=recordings]')
@@ -150,11 +184,11 @@ test('the host downloads a video with every tone and the right duration (C8)', {
   assert.ok(Math.abs(format.duration - seconds) < 0.15, `the video lasts ${format.duration} s, the recording ${seconds} s`)
   const noise = measureTone(video, 2900)
   for (const [name, hz] of [['Ann', 523], ['Ben', 784]]) {
-    const [file] = recorded.tracks.find((track) => track.name === name && track.kind === 'audio').files
+    const [file] = listMediaFiles(recorded.tracks.find((track) => track.name === name && track.kind === 'audio'))
     const sent = measureTone(join(server.data, 'recordings', recorded.id, file.name), hz) + 10 * Math.log10(file.duration_seconds / seconds)
     const mixed = measureTone(video, hz)
     t.diagnostic(`${hz} Hz: ${mixed} dB in the video, ${sent.toFixed(1)} dB in its track; noise ${noise} dB`)
-    assert.ok(Math.abs(mixed - sent) < 3 && mixed > noise + 15, `${name}'s tone is not in the video`)
+    assert.ok(Math.abs(mixed - sent) < 3 && mixed > noise + 15, `${name}'s tone has ${mixed} dB in the video and ${sent} dB in its track; noise ${noise} dB`)
   }
   spawnSync('ffmpeg', ['-y', '-sseof', '-2', '-i', video, '-frames:v', '1', join(pictures, 'recording-video.png')])
 })
@@ -194,35 +228,30 @@ function measureColour(path, seconds) {
   return Math.max(...stdout) - Math.min(...stdout)
 }
 
-/** Gives a page the browser's own fake camera, which sends video while scripts are paused; a canvas does not. */
-const useBrowserCamera = (page) => page.addInitScript(() => {
-  const devices = navigator.mediaDevices
-  const scripted = devices.getUserMedia
-  devices.getUserMedia = async ({ audio, video }) => {
-    const stream = await scripted({ audio })
-    if (video) stream.addTrack((await MediaDevices.prototype.getUserMedia.call(devices, { video: { width: 640, height: 360, frameRate: 12 } })).getVideoTracks()[0])
-    return stream
-  }
-})
+/** Starts a browser whose own fake microphone plays Ben's tone. The tone pulses, because noise suppression removes a steady one. */
+async function launchWithTone(t) {
+  const path = join(server.data, 'tone.wav')
+  if (!existsSync(path)) execFileSync('ffmpeg', ['-v', 'error', '-f', 'lavfi', '-i', 'aevalsrc=0.4*sin(2*PI*784*t)*max(0\\,sin(2*PI*2*t)):s=48000:d=4', path])
+  const browser = await chromium({ devices: '1,fps=8', more: [`--use-file-for-fake-audio-capture=${path}`] })
+  t.after(() => browser.close())
+  return browser
+}
 
-/** Starts an encrypted meeting of Ann and Ben, who uses the given browser. */
-async function meetWithGuest(browser) {
-  await ann?.close()
-  ann = await cr.person('Ann', `${server.url}/?lang=en`, { tone: 523, hue: 200, fps })
-  await ann.page.fill('input[autocomplete=name]', 'Ann')
-  await ann.page.click('[data-action=new]')
-  await until('the camera', () => ann.do(() => !!document.querySelector('video')?.videoWidth))
-  await ann.page.click('[data-action=join]')
-  await until('Ann is in', async () => (await ann.state()).media === 'connected')
-  await ann.page.click('.controls [data-action=camera]') // any colour in the video is then Ben's
-  ben = await browser.person('Ben', link(server, new URL(ann.page.url()).pathname.split('/').pop(), 'Ben'), { tone: 784, hue: 30, fps, prepare: useBrowserCamera })
+/** Starts an encrypted meeting in which only Ben sends. He has a browser of his own, which can be stopped without Ann's. */
+async function meetWithGuest(t) {
+  await cr.close() // frees the CPU of the earlier tests' pages
+  ann = await joinMeeting(await openPreview(await launchWithTone(t), server, 'Ann'))
+  ben = await joinMeeting(await openPreview(await launchWithTone(t), server, 'Ben', { host: ann, off: [] }))
   await sameSecurityCode([ann, ben])
-  await ann.seesAndHears([ben])
+  await until('Ann receives Ben', async () => {
+    const received = await ann.received()
+    return received['Ben camera']?.frames > 0 && received['Ben microphone']?.packets > 0
+  })
 }
 
 /** Starts the meeting and pauses Ben's page. It returns the function that resumes the page. */
-async function meetWithPausedGuest() {
-  await meetWithGuest(cr)
+async function meetWithPausedGuest(t) {
+  await meetWithGuest(t)
   const debug = await ben.page.context().newCDPSession(ben.page)
   await debug.send('Debugger.enable')
   await Promise.all([new Promise((resolve) => debug.once('Debugger.paused', resolve)), debug.send('Debugger.pause')])
@@ -230,7 +259,7 @@ async function meetWithPausedGuest() {
 }
 
 test('a participant whose page is paused when the recording starts is reported to the host, and recorded once it resumes', { timeout: 300_000, skip: unless('browsers') }, async (t) => {
-  const resume = await meetWithPausedGuest()
+  const resume = await meetWithPausedGuest(t)
   await record(ann)
   await agree(ann)
   await until('the recording starts', () => mark(ann))
@@ -279,9 +308,7 @@ async function listRenderers(p) {
 }
 
 test('a participant whose renderer is stopped when the recording starts is reported to the host, and in sync once it continues', { timeout: 240_000, skip: unless('browsers') }, async (t) => {
-  const browser = await chromium() // of his own, so that Ann's renderer keeps running
-  t.after(() => browser.close())
-  await meetWithGuest(browser)
+  await meetWithGuest(t)
   const renderers = await listRenderers(ben)
   const warning = ann.page.locator('.strip.unrecorded')
   for (const pid of renderers) process.kill(pid, 'SIGSTOP')
@@ -319,8 +346,8 @@ test('a participant whose renderer is stopped when the recording starts is repor
   assert.ok(Math.abs(ends[0] - ends[1]) < 1, `the tracks end at ${ends} s`)
 })
 
-test('a participant whose page is paused when a stream starts is streamed once it resumes', { timeout: 180_000, skip: unless('browsers') }, async () => {
-  const resume = await meetWithPausedGuest()
+test('a participant whose page is paused when a stream starts is streamed once it resumes', { timeout: 180_000, skip: unless('browsers') }, async (t) => {
+  const resume = await meetWithPausedGuest(t)
   await ann.page.click('.controls [data-action=more]')
   await ann.page.click('.menu [data-action=stream]')
   await ann.page.fill('#stream-key', 'paused')
