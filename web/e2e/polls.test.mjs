@@ -1,7 +1,7 @@
 // Polls among three guests. The tests share one meeting.
 import assert from 'node:assert/strict'
 import { after, before, test } from 'node:test'
-import { chromium, Server } from './lab.mjs'
+import { chromium, Person, Server } from './lab.mjs'
 import { checkScreen, joinMeeting, openPreview, phone, press } from './meetingui.mjs'
 import { createPoll, expectVotes, findPoll, openPolls, vote } from './polls.mjs'
 
@@ -74,4 +74,20 @@ test('a host ends and deletes the poll of another participant', options, async (
   await poll.locator('[data-action=delete-poll]').click()
   await press(ann, 'submit')
   await findPoll(chie.page, 'Coffee').waitFor({ state: 'detached' })
+})
+
+test('a guest has one vote in all tabs of the browser', options, async () => {
+  const tab = new Person('The second tab', await chie.page.context().newPage())
+  await tab.page.goto(`${server.url}${new URL(chie.page.url()).pathname}?name=Chie&microphone=off&camera=off`)
+  await joinMeeting(tab)
+  await expectVotes(tab.page, question, [1, 0, 2])
+  assert.equal(await tab.page.locator('[data-action=vote]').count(), 0)
+
+  await createPoll(ann.page, 'Dessert?', ['Yes', 'No'])
+  await chie.page.waitForSelector('[data-action=vote]')
+  await vote(tab.page, 'Dessert?', 'No')
+  await expectVotes(chie.page, 'Dessert?', [0, 1])
+  assert.equal(await findPoll(chie.page, 'Dessert?').locator('bdi:has(small)').evaluate((option) => option.firstChild.data), 'No')
+  assert.equal(await chie.page.locator('[data-action=vote]').count(), 0)
+  await vote(ann.page, 'Dessert?', 'Yes')
 })

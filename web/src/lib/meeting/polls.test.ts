@@ -49,6 +49,26 @@ test('a plaintext vote counts only where plaintext chat would, and marks the pol
   expect(count()).toMatchObject({ total: 2, hasPlaintext: true });
 });
 
+test('a vote of another tab is the user’s, whether it arrives before or after its ID', async () => {
+  const { session, stored, sealVote } = await createSession();
+  const [other, vote] = [await sealVote(0), await sealVote(1)];
+  const listOwnership = () => session.store.get().polls[0]?.votes.map(({ isOwn }) => isOwn);
+  stored.votes = [other, { ...vote, own: true }];
+  await session.loadPolls();
+  const ids = session.listOwnVotes();
+
+  stored.votes = [other, vote];
+  await session.loadPolls();
+  expect(listOwnership()).toEqual([false, false]);
+  await session.adoptVotes(ids);
+  expect(listOwnership()).toEqual([false, true]);
+
+  stored.votes = [other];
+  await session.loadPolls();
+  await session.handleEvent({ type: 'pollVoted', poll: 'q1', index: 1, vote });
+  expect(listOwnership()).toEqual([false, true]);
+});
+
 test('content of any shape is refused or cleaned', () => {
   const values = [undefined, null, 1, '', ' ', 'a\u202e', 'x'.repeat(201), { toString: 1 }, [], ['a'], Array(11).fill('a')];
   const lists = [...values, ...values.map((value) => ['b', value])];

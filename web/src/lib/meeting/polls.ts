@@ -68,11 +68,14 @@ function dropReplays(polls: readonly Poll[]): Poll[] {
   return polls.filter((poll) => !poll.nonce || polls.find(({ nonce }) => nonce === poll.nonce) === poll);
 }
 
+const identifyVote = (poll: Poll, vote: OpenedVote, index: number): string => `${poll.id}/${vote.nonce || index}`;
+
 export class PollSession {
   readonly store = createStore<PollState, Partial<PollState>>({ polls: [], error: '' }, (state, change) => ({ ...state, ...change }));
   private readonly cipher: ObjectCipher;
   private readonly request: Signaling['request'];
   private queue = Promise.resolve();
+  private adopted: ReadonlySet<string> = new Set();
 
   constructor(cipher: ObjectCipher, request: Signaling['request']) {
     this.cipher = cipher;
@@ -82,7 +85,7 @@ export class PollSession {
   loadPolls(): Promise<void> {
     return this.enqueue(async () => {
       const { polls } = await this.request('poll.list', {});
-      this.store.dispatch({ polls: dropReplays(await Promise.all(polls.map((poll) => this.openPoll(poll, false)))), error: '' });
+      this.store.dispatch({ polls: this.markAdopted(dropReplays(await Promise.all(polls.map((poll) => this.openPoll(poll, false))))), error: '' });
     });
   }
 
@@ -101,7 +104,7 @@ export class PollSession {
       } else if (e.type === 'pollVoted' && e.index >= poll.votes.length) {
         polls[index] = { ...poll, votes: [...poll.votes, await this.openVote(poll, e.vote, true)] };
       }
-      this.store.dispatch({ polls: dropReplays(polls) });
+      this.store.dispatch({ polls: this.markAdopted(dropReplays(polls)) });
     });
   }
 
@@ -121,6 +124,24 @@ export class PollSession {
 
   async deletePoll({ id }: Poll): Promise<void> {
     await this.request('poll.end', { poll: id, delete: true });
+  }
+
+  /** Returns the IDs of the user's votes. They do not reveal the choices. */
+  listOwnVotes(): string[] {
+    return this.store.get().polls.flatMap((poll) => poll.votes.flatMap((vote, i) => (vote.isOwn ? identifyVote(poll, vote, i) : [])));
+  }
+
+  /** Treats votes of other sessions as the user's, including those that have yet to arrive. */
+  adoptVotes(ids: readonly string[]): Promise<void> {
+    this.adopted = new Set(ids);
+    return this.enqueue(async () => this.store.dispatch({ polls: this.markAdopted(this.store.get().polls) }));
+  }
+
+  private markAdopted(polls: readonly Poll[]): Poll[] {
+    return polls.map((poll) => {
+      const own = poll.votes.find((vote, i) => vote.isOwn || this.adopted.has(identifyVote(poll, vote, i)));
+      return !own || own.isOwn ? poll : { ...poll, votes: poll.votes.map((vote) => (vote === own ? { ...vote, isOwn: true } : vote)) };
+    });
   }
 
   private enqueue(work: () => Promise<void>): Promise<void> {

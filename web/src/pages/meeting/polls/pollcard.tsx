@@ -8,6 +8,7 @@ import type { State } from '../../../lib/meeting/state';
 import { Button } from '../../../ui/components/button';
 import { confirmAction } from '../../../ui/components/dialog';
 import { t } from '../../../ui/text/polls';
+import { voteExclusively } from './guestvotes';
 import { canVote } from './session';
 
 export function PollCard({ state, session, poll }: { state: State; session: PollSession; poll: Poll }): VNode {
@@ -21,6 +22,7 @@ export function PollCard({ state, session, poll }: { state: State; session: Poll
 
   const card = useRef<HTMLLIElement>(null);
   const focusCard = (): void => card.current?.focus(); // the pressed button disappears
+  const castVote = (): Promise<void> => voteExclusively(id, () => session.castVote(poll, selected)).then(focusCard);
   const confirmDeletion = (): void => confirmAction({
     title: t('poll.delete.title'), message: t('poll.delete.text'), label: t('poll.delete'), run: () => session.deletePoll(poll),
   });
@@ -50,7 +52,7 @@ export function PollCard({ state, session, poll }: { state: State; session: Poll
       {isVoting && <p class="help">{t('poll.final')}</p>}
       <div class="row">
         {isVoting && (
-          <Button small variant="primary" action="vote" disabled={selected < 0} onClick={() => session.castVote(poll, selected).then(focusCard)}>{t('poll.vote')}</Button>
+          <Button small variant="primary" action="vote" disabled={selected < 0} onClick={castVote}>{t('poll.vote')}</Button>
         )}
         {canManage && !hasEnded && <Button small action="end-poll" onClick={() => session.endPoll(poll).then(focusCard)}>{t('poll.end')}</Button>}
         {canManage && <Button small action="delete-poll" onClick={confirmDeletion}>{t('poll.delete')}</Button>}

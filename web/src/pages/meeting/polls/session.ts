@@ -9,6 +9,7 @@ import type { State } from '../../../lib/meeting/state';
 import type { ServerEvent } from '../../../lib/wire';
 import { Signal } from '../../../ui/signal';
 import type { ViewProps } from '../viewprops';
+import { shareVotes } from './guestvotes';
 
 export const currentSession = new Signal<PollSession | null>(null);
 
@@ -25,7 +26,7 @@ function explainRefusal(request: string, error: unknown): never {
 }
 
 /** Loads the polls after each join and move, and when the first keys arrive. */
-export function usePollSession({ app: { room }, state }: ViewProps): void {
+export function usePollSession({ app: { room, account }, state }: ViewProps): void {
   const { cipher } = room;
   const hasKeys = state.encryption.epoch > 0;
   const canRead = isAllowed(state, 'readChat') && (hasKeys || state.encryption.mode !== 'starting');
@@ -34,10 +35,12 @@ export function usePollSession({ app: { room }, state }: ViewProps): void {
     const session = new PollSession(cipher, (type, fields) => room.ask(type, fields).catch((e: unknown) => explainRefusal(type, e)));
     const handleEvent = (e: ServerEvent): void => void session.handleEvent(e);
     room.eventListeners.add(handleEvent);
+    const stopSharing = account.state.user || state.application ? null : shareVotes(session);
     void session.loadPolls();
     currentSession.set(session);
     return () => {
       room.eventListeners.delete(handleEvent);
+      stopSharing?.();
       currentSession.set(null);
     };
   }, [room, cipher, canRead, hasKeys, state.breakout]);
