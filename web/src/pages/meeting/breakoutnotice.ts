@@ -2,6 +2,7 @@
 
 import { t } from '../../ui/i18n';
 import type { Text } from '../../ui/i18n';
+import { translateRoomName } from '../../ui/text/roomname';
 import type { State } from '../../lib/meeting/state';
 
 /**
@@ -15,6 +16,6 @@ export function breakoutAnnouncer(announce: (text: Text) => void): (s: Pick<Stat
     const name = breakouts.rooms.find((room) => room.id === breakout)?.name;
     if (breakout === announced.breakout || (breakout !== '' && name === undefined)) return;
     announced = { me, breakout };
-    announce(name === undefined ? t('notice.breakout.back') : t('notice.breakout.in', { name }));
+    announce(name === undefined ? t('notice.breakout.back') : t('notice.breakout.in', { name: translateRoomName(name) }));
   };
 }

@@ -7,6 +7,7 @@ import { Button } from '../../../ui/components/button';
 import { Dialog } from '../../../ui/components/dialog';
 import type { Options } from '../../../ui/components/fields';
 import { t } from '../../../ui/text/dialogs';
+import { translateRoomName } from '../../../ui/text/roomname';
 import type { App } from '../app';
 import type { ViewProps } from '../viewprops';
 import { PlacementList } from './placementlist';
@@ -24,7 +25,7 @@ export function BreakoutsDialog({ app, state }: ViewProps): VNode {
 }
 
 function OpenRooms({ app, state }: ViewProps): VNode {
-  const { rooms } = state.breakouts;
+  const rooms = state.breakouts.rooms.map((room) => ({ ...room, name: translateRoomName(room.name) }));
   const choices: Options<string> = [['', t('breakout.main')], ...rooms.map(({ id, name }) => [id, name] as const)];
   // The roster covers only the host's own room.
   const placements = new Map<string, Placement>(state.people.filter(isPerson).map(({ id, name }) => [id, { id, name, room: state.breakout }]));

@@ -6,6 +6,7 @@ import { Button } from '../../../ui/components/button';
 import { Icon } from '../../../ui/components/icon';
 import { useInterval } from '../../../ui/hooks';
 import { duration, t } from '../../../ui/i18n';
+import { translateRoomName } from '../../../ui/text/roomname';
 import type { ViewProps } from '../viewprops';
 
 export function BreakoutStrip({ app, state: { breakout, breakouts: { rooms, endsAt }, role } }: ViewProps): VNode | null {
@@ -14,7 +15,7 @@ export function BreakoutStrip({ app, state: { breakout, breakouts: { rooms, ends
   return (
     <div class="strip">
       <Icon name="tiles" />
-      <span>{current ? current.name : t('breakout.open', { count: rooms.length })}</span>
+      <span>{current ? translateRoomName(current.name) : t('breakout.open', { count: rooms.length })}</span>
       {endsAt > 0 && <Countdown key={endsAt} endsAt={endsAt} />}
       {current && <Button small action="back" onClick={() => void app.move('')}>{t('breakout.back')}</Button>}
       {role === 'host' && <Button small action="breakouts" onClick={() => app.dialog('breakouts')}>{t('breakout.title')}</Button>}

@@ -9,6 +9,7 @@ import { NumberField, SelectField } from '../../../ui/components/fields';
 import { Form, useForm } from '../../../ui/components/form';
 import { span } from '../../../ui/i18n';
 import { t } from '../../../ui/text/dialogs';
+import { formatRoomName } from '../../../ui/text/roomname';
 import type { ViewProps } from '../viewprops';
 import { PlacementList } from './placementlist';
 
@@ -26,7 +27,7 @@ export function PlanForm({ app, state }: ViewProps): VNode {
   const ids = others.map(({ id }) => id);
   const { bind, values } = useForm({ count: Math.min(maxRooms, Math.max(2, Math.ceil(ids.length / defaultRoomSize))), minutes: '10' });
   const count = Math.min(maxRooms, Math.max(1, Math.floor(values.count || 1)));
-  const rooms = Array.from({ length: count }, (_, i) => [String(i + 1), t('breakout.name', { number: i + 1 })] as const);
+  const rooms = Array.from({ length: count }, (_, i) => [String(i + 1), formatRoomName(i + 1)] as const);
 
   // Participants fill the rooms in this order, which keeps those who leave so that no other placement changes.
   const [order, setOrder] = useState(() => shuffleIds(ids));

@@ -24,7 +24,6 @@ export default {
   'breakout.length': 'Duration',
   'breakout.forever': 'No time limit',
   'breakout.start': 'Open rooms',
-  'breakout.name': 'Room {number}',
   'breakout.empty': 'No participants',
   'breakout.join': 'Join',
   'breakout.announce': 'Message all rooms',

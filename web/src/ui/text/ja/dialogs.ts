@@ -26,7 +26,6 @@ export default {
   'breakout.length': '制限時間',
   'breakout.forever': '制限なし',
   'breakout.start': 'ルームを開始',
-  'breakout.name': 'ルーム {number}',
   'breakout.empty': '参加者なし',
   'breakout.join': '参加',
   'breakout.announce': '全ルームへのメッセージ',

@@ -1,0 +1,3 @@
+export default {
+  'breakout.name': 'Room {number}',
+};
