@@ -203,6 +203,6 @@ test('a member in a meeting is shown so', { timeout }, async () => {
   await alice.click('new')
   await alice.click('join')
   await mio.see('.msg-who', 'In a meeting')
-  await alice.page.evaluate(() => window.sotto.leave())
+  await alice.click('leave')
   await mio.see('.msg-who', 'Active')
 })
