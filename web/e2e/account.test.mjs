@@ -289,7 +289,7 @@ test('the SDK verifies members from another origin', { timeout: 300_000, skip: u
   await app.close()
 })
 
-test('no badge is shown without end-to-end encryption', { timeout: 300_000, skip: unless('identity') }, async () => {
+test('no badge is shown under the policy off, which stops the verification of new participants', { timeout: 300_000, skip: unless('identity') }, async () => {
   const ownBadge = () => alice.do(() => document.querySelector('.tile.self .identity').checkVisibility())
   assert.equal(await ownBadge(), true)
   await alice.page.click('[data-action=encryption]')

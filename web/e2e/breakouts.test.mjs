@@ -31,7 +31,7 @@ test('a host assigns breakout rooms and moves participants while they are open (
   const place = (person, label) => findSelect(person).selectOption({ label })
   await host.page.fill('#breakout-count', '3')
   await place(ben, 'Room 3')
-  const chie = await joinMeeting(await openPreview(browser, server, 'Chie', { host }))
+  const chie = await joinMeeting(await openPreview(browser, server, 'Chie', { host, lang: 'ja' }))
   assert.equal(await findSelect(chie).inputValue(), '2')
   await place(chie, 'Main room')
   await checkScreen(host, 'breakouts-plan')
@@ -40,6 +40,7 @@ test('a host assigns breakout rooms and moves participants while they are open (
   await awaitRoom(ben, 'Room 3')
   await awaitRoom(chie, 'Main room')
 
+  const announced = chie.meets('.notice', '「ルーム 1」')
   for (const person of [ben, chie]) {
     await findSelect(person).focus()
     await place(person, 'Room 1')
@@ -48,6 +49,11 @@ test('a host assigns breakout rooms and moves participants while they are open (
   await host.page.getByText('Ben, Chie').waitFor()
   assert.ok(await findSelect(chie).evaluate((select) => select === document.activeElement))
   await checkScreen(host, 'breakouts-open')
+  await ben.page.waitForSelector('.strip:has-text("Room 1")')
+  await chie.page.waitForSelector('.strip:has-text("ルーム 1")')
+  await announced
+  await press(ben, 'chat')
+  await ben.page.getByText('visible to everyone in this room').waitFor()
 
   await place(ben, 'Main room')
   await awaitRoom(ben, 'Main room')

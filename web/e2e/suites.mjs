@@ -45,6 +45,7 @@ export const suites = {
   browsers: ['whip.test.mjs', 'meeting.test.mjs', 'hosting.test.mjs', 'relay.test.mjs', 'handover.test.mjs', 'recording.test.mjs', 'speaker.test.mjs', 'localclient.test.mjs'],
   client: [
     'applock.test.mjs',
+    'badges.test.mjs',
     'breakouts.test.mjs',
     'callarchive.test.mjs',
     'callcontrols.test.mjs',

@@ -170,9 +170,12 @@ export const parseConnectorKind = (kind: string): ConnectorKind => connectorKind
 /** Null for a person. */
 export const connectorKind = ({ connector }: GroupMember): ConnectorKind | null => (connector ? parseConnectorKind(connector.kind) : null);
 
-/** A participant's entry in the group, while the meeting is end-to-end encrypted. */
-export function memberOf({ mode, members }: EncryptionStatus, participant: string): GroupMember | undefined {
-  return mode === 'encrypted' ? members.find((m) => m.participant === participant) : undefined;
+/** Reports whether the group follows joins and departures. It does during a fallback, except under the policy `off`. */
+export const hasCurrentGroup = ({ mode, policy }: EncryptionStatus): boolean => mode === 'encrypted' || (mode === 'fallback' && policy !== 'off');
+
+/** A participant's entry in the group, while that is current. */
+export function memberOf(status: EncryptionStatus, participant: string): GroupMember | undefined {
+  return hasCurrentGroup(status) ? status.members.find((m) => m.participant === participant) : undefined;
 }
 
 /** The attested name of a verified member, which takes precedence over the participant list's. */

@@ -2,8 +2,8 @@
 // For a key holder the roster only decorates the row.
 
 import { sanitizeName } from '../e2ee/format';
-import { displayName, parseConnectorKind } from '../e2ee/status';
-import type { ConnectorKind, EncryptionMode, EncryptionStatus, KeyHolder, Presence } from '../e2ee/status';
+import { displayName, hasCurrentGroup, parseConnectorKind } from '../e2ee/status';
+import type { ConnectorKind, EncryptionStatus, KeyHolder, Presence } from '../e2ee/status';
 import type { Participant } from '../wire';
 
 /** An entry of the participant list. */
@@ -50,11 +50,11 @@ export const looksAlike = (a: string, b: string): boolean => stripInvisible(a.no
 /** The first of the names that can be seen; empty if there is none. */
 export const chooseName = (...names: string[]): string => names.map(sanitizeName).find((name) => stripInvisible(name) !== '')?.trim() ?? '';
 
-// Outside an encrypted meeting nothing ties the media to a verified name.
-function describeHolder(keyHolder: KeyHolder, entry: Participant | undefined, mode: EncryptionMode): ParticipantRow {
+// A badge must stand beside the name that it attests.
+function describeHolder(keyHolder: KeyHolder, entry: Participant | undefined, hasBadges: boolean): ParticipantRow {
   const { participant: id, name, connector, presence } = keyHolder;
   return {
-    id, name: chooseName(displayName(mode === 'encrypted' ? keyHolder : undefined, entry?.name ?? ''), name),
+    id, name: chooseName(displayName(hasBadges ? keyHolder : undefined, entry?.name ?? ''), name),
     kind: connector ? parseConnectorKind(connector.kind) : 'person', presence, keyHolder, ...(entry && { entry }),
   };
 }
@@ -65,16 +65,18 @@ function describeEntry(entry: Participant): ParticipantRow {
 }
 
 // Several views ask for the rows of each state.
-const cache = new WeakMap<Source['people'], { keyHolders: readonly KeyHolder[]; mode: EncryptionMode; rows: readonly ParticipantRow[] }>();
+const cache = new WeakMap<Source['people'], { keyHolders: readonly KeyHolder[]; hasBadges: boolean; rows: readonly ParticipantRow[] }>();
 
 /** The rows in the roster's order, followed by the key holders that it omits. */
-export function participantRows({ people, encryption: { keyHolders, mode } }: Source): readonly ParticipantRow[] {
+export function participantRows({ people, encryption }: Source): readonly ParticipantRow[] {
+  const { keyHolders } = encryption;
+  const hasBadges = hasCurrentGroup(encryption);
   const cached = cache.get(people);
-  if (cached?.keyHolders === keyHolders && cached.mode === mode) return cached.rows;
+  if (cached?.keyHolders === keyHolders && cached.hasBadges === hasBadges) return cached.rows;
   const byId = new Map(people.map((entry) => [entry.id, describeEntry(entry)]));
-  for (const holder of keyHolders) byId.set(holder.participant, describeHolder(holder, byId.get(holder.participant)?.entry, mode));
+  for (const holder of keyHolders) byId.set(holder.participant, describeHolder(holder, byId.get(holder.participant)?.entry, hasBadges));
   const rows = [...byId.values()];
-  cache.set(people, { keyHolders, mode, rows });
+  cache.set(people, { keyHolders, hasBadges, rows });
   return rows;
 }
 

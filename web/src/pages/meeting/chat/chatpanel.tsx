@@ -23,7 +23,7 @@ const isMessage = (entry: ChatLine | Passage | undefined): entry is ChatLine => 
 export function ChatPanel({ app, state }: ViewProps): VNode {
   return (
     <SidePanel app={app} name="chat" label={t('chat.title')}>
-      {state.chat.length === 0 && <div class="empty"><Icon name="chat" /><strong>{t('chat.empty.title')}</strong>{!isArchived(state) && !state.breakout && <p>{t('chat.empty.text')}</p>}</div>}
+      {state.chat.length === 0 && <div class="empty"><Icon name="chat" /><strong>{t('chat.empty.title')}</strong>{!isArchived(state) && <p>{t(state.breakout ? 'chat.empty.breakout' : 'chat.empty.text')}</p>}</div>}
       <ErrorBoundary><ChatLog app={app} state={state} /></ErrorBoundary>
       {isArchived(state) && <p class="help chat-archived">{t('archive.said')}</p>}
       <Composer app={app} state={state} />

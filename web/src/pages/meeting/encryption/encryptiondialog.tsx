@@ -9,6 +9,7 @@ import { Icon } from '../../../ui/components/icon';
 import { t } from '../../../ui/i18n';
 import { isGuarding } from '../guard';
 import type { ViewProps } from '../viewprops';
+import { IdentityServiceNote } from './identity';
 import { KeyHolders, MembershipLog } from './keyholders';
 import { PolicyForm, StreamPermissions } from './policy';
 import { describeAlarms, describeCauses, explainProtection, summarizeProtection } from './protection';
@@ -32,6 +33,7 @@ export function EncryptionDialog({ app, state }: ViewProps): VNode {
         <ErrorBoundary><KeyHolders encryption={encryption} people={people} me={me} /></ErrorBoundary>
         <ErrorBoundary><MembershipLog log={encryption.log} /></ErrorBoundary>
       </div>
+      {encryption.mode === 'fallback' && <ErrorBoundary><IdentityServiceNote encryption={encryption} /></ErrorBoundary>}
       {role === 'host' && (
         <ErrorBoundary>
           <PolicyForm app={app} state={state} />

@@ -1,9 +1,9 @@
-// Shows whether a participant of an encrypted meeting is verified, a guest, or unverified.
+// Shows whether a participant is verified, a guest, or unverified.
 
 import type { VNode } from 'preact';
 import { sanitizeName } from '../../../lib/e2ee/format';
-import { memberOf } from '../../../lib/e2ee/status';
-import type { EncryptionStatus, GroupMember } from '../../../lib/e2ee/status';
+import { hasCurrentGroup, memberOf } from '../../../lib/e2ee/status';
+import type { EncryptionMode, EncryptionStatus, GroupMember } from '../../../lib/e2ee/status';
 import { findParticipant } from '../../../lib/meeting/rows';
 import type { State } from '../../../lib/meeting/state';
 import { Icon } from '../../../ui/components/icon';
@@ -24,11 +24,11 @@ export interface IdentityLabel {
 }
 
 export function findIdentity({ encryption, people }: Pick<State, 'encryption' | 'people'>, participant: string): IdentityLabel | null {
-  return describeIdentity(memberOf(encryption, participant), findParticipant(people, participant)?.name);
+  return describeIdentity(memberOf(encryption, participant), findParticipant(people, participant)?.name, encryption.mode);
 }
 
-/** Null if there is nothing to show: no encryption, no leaf yet, a connector, or a check in progress. */
-export function describeIdentity(member: GroupMember | undefined, rosterName: string | undefined): IdentityLabel | null {
+/** Null if there is nothing to show: no group, no leaf yet, a connector, or a check in progress. */
+export function describeIdentity(member: GroupMember | undefined, rosterName: string | undefined, mode: EncryptionMode): IdentityLabel | null {
   if (!member || member.connector) return null;
   const { identity } = member;
   const listedName = rosterName ?? member.name;
@@ -38,17 +38,23 @@ export function describeIdentity(member: GroupMember | undefined, rosterName: st
     return { state, summary: t(`identity.${state}`), detail: t(`identity.${state}.detail`), email: '', organization: '', mismatch: raw('') };
   }
   const { name, email, organization } = identity;
+  const attested = t('identity.verified.detail', { name, email, organization });
   return {
-    state: 'verified', summary: t('identity.verified'), detail: t('identity.verified.detail', { name, email, organization }), email, organization,
+    state: 'verified', summary: t('identity.verified'), email, organization,
+    detail: mode === 'encrypted' ? attested : raw(`${attested} ${t('identity.fallback')}`),
     mismatch: sanitizeName(listedName) === name ? raw('') : t('identity.mismatch', { name: listedName }),
   };
 }
 
-/** Says what the badges rest on; empty if no member has presented a proof. */
-export function describeService({ identityService: service }: EncryptionStatus): Text[] {
-  if (!service) return [];
-  if (typeof service === 'string') return [t(`identity.service.${service}`)];
-  return [t(`identity.service.${service.basis}`, { domain: service.domain }), t('identity.service.compare', { fingerprint: service.fingerprint })];
+/** Says what the badges rest on, once a member has presented a proof. */
+export function IdentityServiceNote({ encryption }: { encryption: EncryptionStatus }): VNode | null {
+  const { identityService: service, mode } = encryption;
+  if (!service || !hasCurrentGroup(encryption)) return null;
+  const sentences = typeof service === 'string' ? [t(`identity.service.${service}`)] : [
+    ...(mode === 'encrypted' ? [] : [t('identity.fallback')]),
+    t(`identity.service.${service.basis}`, { domain: service.domain }), t('identity.service.compare', { fingerprint: service.fingerprint }),
+  ];
+  return <p class="help identity-service">{sentences.map((sentence) => <span>{sentence}</span>)}</p>;
 }
 
 /** A check mark for a verified participant and a word for the others, so that a name cannot imitate it. */

@@ -10,22 +10,22 @@ import { clock, t } from '../../../ui/i18n';
 import type { Text } from '../../../ui/i18n';
 import { titleOfMember, titleOfRow } from '../participants/kinds';
 import { CertificationNote } from './certification';
-import { IdentityBadge, describeService, findIdentity } from './identity';
+import { IdentityBadge, IdentityServiceNote, findIdentity } from './identity';
 
 type Group = Pick<State, 'encryption' | 'people' | 'me'>;
 interface RowProps { readonly group: Group; readonly holder: KeyHolder }
 
 export const KeyHolders = memo((group: Group) => {
-  const service = describeService(group.encryption);
+  const { encryption } = group;
   return (
     <section>
       <h3>{t('e2ee.members')}</h3>
       <ul class="key-holders">
-        {group.encryption.keyHolders.map((holder) => (
+        {encryption.keyHolders.map((holder) => (
           holder.connector ? <ConnectorRow group={group} holder={holder} connector={holder.connector} /> : <MemberRow group={group} holder={holder} />
         ))}
       </ul>
-      {service.length > 0 && <p class="help identity-service">{service.map((sentence) => <span>{sentence}</span>)}</p>}
+      {encryption.mode === 'encrypted' && <IdentityServiceNote encryption={encryption} />}
     </section>
   );
 });

@@ -2,7 +2,7 @@
 // boundary, so that a malformed roster entry cannot remove a key holder's row.
 
 import type { ComponentChildren, VNode } from 'preact';
-import type { ConnectorKind, GroupMember } from '../../../lib/e2ee/status';
+import type { ConnectorKind, EncryptionMode, GroupMember } from '../../../lib/e2ee/status';
 import { isViewerLinkId } from '../../../lib/e2ee/viewersecret';
 import { chooseName, destinationOf, looksAlike } from '../../../lib/meeting/rows';
 import type { ParticipantRow } from '../../../lib/meeting/rows';
@@ -26,6 +26,7 @@ import { PhoneAvatar } from './phoneavatar';
 export interface ListedParticipant extends ParticipantRow {
   readonly member: GroupMember | undefined;
   readonly rosterName: string | undefined;
+  readonly encryptionMode: EncryptionMode;
   /** The user's name, which the participant may imitate. */
   readonly ownName: string;
   readonly isSelf: boolean;
@@ -55,7 +56,7 @@ function Person(props: ItemProps): VNode {
   const { app, participant, canModerate, isSpeaker, isConfirming } = props;
   const { id, kind, entry, isSelf, isMuted } = participant;
   const name = titleOfRow(participant);
-  const identity = describeIdentity(participant.member, participant.rosterName);
+  const identity = describeIdentity(participant.member, participant.rosterName, participant.encryptionMode);
   return (
     <>
       <div class={isSpeaker && !isMuted ? 'person speaking' : 'person'}>

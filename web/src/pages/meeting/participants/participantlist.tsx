@@ -58,13 +58,13 @@ function useListedParticipants(s: State): readonly ListedParticipant[] {
       // A row that is about to go keeps its appearance.
       const next = row.presence === 'leaving' && previous?.kind === row.kind ? { ...previous, presence: row.presence } : {
         ...row, isSelf, ownName, member: memberOf(s.encryption, id), rosterName: findParticipant(s.people, id)?.name,
-        isExternal: !!entry && isOutside(s, entry),
+        encryptionMode: s.encryption.mode, isExternal: !!entry && isOutside(s, entry),
         isMuted: isSelf ? !s.own.microphone.on : !!(entry?.tracks.find((track) => track.source === 'microphone')?.muted ?? true),
       };
       if (!previous || !isShallowEqual(previous, next)) known.set(id, next);
     }
     return [...known.values()].sort((a, b) => rankParticipant(a) - rankParticipant(b) || readHand(a) - readHand(b));
-  }, [rows, s.encryption.members, s.me, s.name, s.own.microphone.on]);
+  }, [rows, s.encryption.members, s.encryption.mode, s.me, s.name, s.own.microphone.on]);
 }
 
 const readHand = ({ entry }: ListedParticipant): number => (typeof entry?.hand === 'number' ? entry.hand : 0);

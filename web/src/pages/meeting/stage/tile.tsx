@@ -77,7 +77,7 @@ export class TileView {
     // The server binds no slot to a track whose codec the browser has not accepted.
     const unsupported = !tile.self && !tile.mid && lacksDecoder(entry?.tracks.find(({ id }) => id === tile.video)?.codec);
     const canFlip = tile.self && own.camera.on && devices.camera.length > 1;
-    this.props = { ...fields, app: this.app, tileKey: key, withheld, weakLink, unsupported, canFlip, member, rosterName: entry?.name };
+    this.props = { ...fields, app: this.app, tileKey: key, withheld, weakLink, unsupported, canFlip, member, rosterName: entry?.name, encryptionMode: encryption.mode };
     this.renderOverlay();
   }
 

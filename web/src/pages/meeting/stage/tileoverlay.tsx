@@ -1,7 +1,7 @@
 // Everything on a tile except its video.
 
 import type { VNode } from 'preact';
-import type { GroupMember } from '../../../lib/e2ee/status';
+import type { EncryptionMode, GroupMember } from '../../../lib/e2ee/status';
 import type { Blame, Tile } from '../../../lib/meeting/state';
 import { Avatar } from '../../../ui/components/avatar';
 import { IconButton } from '../../../ui/components/button';
@@ -33,6 +33,7 @@ export interface TileOverlayProps extends TileFields {
   readonly weakLink: Blame | null;
   readonly member: GroupMember | undefined;
   readonly rosterName: string | undefined;
+  readonly encryptionMode: EncryptionMode;
 }
 
 export function formatTileTitle(tile: TileFields): string {
@@ -50,7 +51,7 @@ function explainMissingMedia({ connected, withheld, self, unsupported, paused }:
 }
 
 export const TileOverlay = memo((tile: TileOverlayProps) => {
-  const { app, tileKey, withheld, quality, weakLink, member, rosterName } = tile;
+  const { app, tileKey, withheld, quality, weakLink, member, rosterName, encryptionMode } = tile;
   const name = formatTileTitle(tile);
   const note = explainMissingMedia(tile);
   const isPerson = tile.kind === 'person';
@@ -73,7 +74,7 @@ export const TileOverlay = memo((tile: TileOverlayProps) => {
       <div class="plate">
         {isPerson && !tile.connector && (tile.muted || withheld) && <StatusIcon class="plate-muted" icon="micOff" label={t('meeting.muted')} />}
         <bdi class="plate-name" title={name}>{name}</bdi>
-        <IdentityBadge identity={describeIdentity(member, rosterName)} showMismatch />
+        <IdentityBadge identity={describeIdentity(member, rosterName, encryptionMode)} showMismatch />
         {quality !== 'good' && weakLink && (
           <StatusIcon class="plate-quality" data-grade={quality} icon={quality === 'fair' ? 'signalFair' : 'signalPoor'} label={t(`quality.${quality}.${weakLink}`)} />
         )}
