@@ -115,6 +115,9 @@ async function upgradeProfile(t, release) {
   await page.click('.msg-space:has-text("Plans")')
   await send('sent before')
   await alice.row('sent before')
+  await alice.act('sent before', 'message-menu', 'quote')
+  await alice.send('quoted')
+  await page.waitForSelector('.msg-row:has-text("quoted") blockquote:has-text("Bob Ito") a[href*="?message="]')
   await page.route('**/spaces/*/messages', (route) => route.abort())
   await send('left in the outbox')
   await page.reload()
@@ -126,10 +129,10 @@ async function upgradeProfile(t, release) {
 
   await page.goto('about:blank')
   await Promise.all([page.unrouteAll(), page.context().unrouteAll()])
-  await alice.shows(['sent before'])
+  await alice.shows(['sent before', 'quoted'])
   await page.goto(space)
   assert.equal(await readDevice(), device)
-  for (const user of [alice, bob]) await user.shows(['sent before', 'left in the outbox'])
+  for (const user of [alice, bob]) await user.shows(['sent before', 'quoted', 'left in the outbox'])
   await bob.account('rename', 'Robert Ito') // uses the device key and the refresh token
   await bob.send('sent after')
   await alice.row('sent after')

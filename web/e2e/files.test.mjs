@@ -134,9 +134,12 @@ test('an upload resumes after failed requests and after a reload, and a large do
 
   await alice.page.reload()
   await alice.page.unrouteAll()
+  await alice.see('.msg-tray [role=alert]', 'Attach it again') // too large for a copy
   const resumed = alice.page.waitForRequest((r) => r.method() === 'PUT' && r.url().includes('/chunks/'))
   await alice.attach(file.path)
   assert.equal((await resumed).url().split('/files/')[1], `${passed[0].split('/')[0]}/chunks/3`)
+  await alice.see('.msg-tray [data-state=complete]')
+  await alice.page.reload() // a finished upload needs no copy
   await alice.sendFiles(1)
   assert.equal(digest((await bob.download(file.name)).content), file.digest)
   assert.ok(!await alice.page.evaluate(() => JSON.stringify(localStorage).includes('sotto.upload')))

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict'
 import { after, before, test } from 'node:test'
 import { startCall, writeInCall } from './calls.mjs'
 import { chromium, Server, until } from './lab.mjs'
+import { password } from './messaging.mjs'
 import { connectSender } from './sender.mjs'
 import { inspectScreen, openDevice, phone } from './spaces.mjs'
 
@@ -87,6 +88,26 @@ test('a quote cannot put words in the name of another member', options, async ()
   await alice.row(/not available.*other sender/)
   assert.equal(await (await alice.row('malformed')).locator('.msg-quote').count(), 0)
   assert.doesNotMatch(await alice.page.textContent('.msg-scroller'), /resign/)
+})
+
+test('a client that does not show quotes gets a link to the original, also after an edit', options, async () => {
+  const { page } = await browser.person('SDK', server.url, { tone: 440, hue: 200 })
+  await page.evaluate(async (credentials) => {
+    const { connectMessaging } = await import('/sdk/v1/sotto.js')
+    window.client = await connectMessaging({ server: location.origin, credentials: async () => credentials })
+  }, { email: bob.email, password })
+  const readReply = () => page.evaluate(async () =>
+    (await window.client.spaces[0].history()).messages.find(({ content }) => content?.text.startsWith('Agreed')).content.text)
+  const sent = await readReply()
+  const [, sender, link] = /^Agreed\n\n> ↩ <@(\S+)> (\S+)$/.exec(sent)
+  assert.equal(sender, await page.evaluate(() => window.client.account))
+  assert.equal(link.slice(link.indexOf('/messages')), `${new URL(alice.page.url()).pathname}?message=${await alice.page.getAttribute('.msg-row.deleted', 'data-sequence')}`)
+  await alice.act('Agreed', 'message-menu', 'edit')
+  await expectDraft('Agreed')
+  await alice.send('Agreed!')
+  assert.equal(await (await bob.row('Agreed!')).locator('.msg-text').textContent(), 'Agreed!')
+  assert.equal(await readReply(), sent.replace('Agreed', 'Agreed!'))
+  await page.close()
 })
 
 test('a link to a reply opens it, from a message and from the address bar', options, async () => {

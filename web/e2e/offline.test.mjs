@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { after, before, test } from 'node:test'
 import { pictures, Server, until } from './lab.mjs'
 import { Device } from './messaging.mjs'
-import { awaitCached, awaitServiceWorker, listStorage, startLink, startTrustingChromium } from './offline.mjs'
+import { awaitCached, awaitServiceWorker, dumpCache, listStorage, startLink, startTrustingChromium } from './offline.mjs'
 import { needsTool } from './require.mjs'
 
 const server = new Server()
@@ -16,6 +16,8 @@ let browser, link, alice, bob
 const runCtl = (...args) => execFileSync(server.binary, ['ctl', '-data', server.data, ...args], { encoding: 'utf8' })
 const runSql = (statement) => execFileSync('sqlite3', ['-cmd', '.timeout 60000', join(server.data, 'core.db'), statement])
 const awaitDraft = (page, text) => until(`the draft is "${text}"`, async () => await page.inputValue('.msg-main textarea') === text)
+const createFile = (name, content) => ({ name, mimeType: 'text/plain', buffer: Buffer.from(content) })
+const awaitNoRecords = (prefix) => until(`the cache has no ${prefix}`, async () => !Object.keys(await bob.page.evaluate(dumpCache)).join().includes(prefix))
 
 async function post(...texts) {
   for (const text of texts) await alice.send(text)
@@ -112,10 +114,57 @@ test('a draft survives a reload with its mention, and is the same in every tab',
   await tab.close()
 })
 
+test('what was read offline stays read after a reload, and reaches the appliance', { timeout }, async () => {
+  await bob.openSpace('Budget')
+  await post('Read in the tunnel')
+  await awaitCached(bob, ['Read in the tunnel', '"count":1'])
+  await reloadOffline()
+  await bob.see('.msg-space.unread', 'Plans')
+  await bob.openSpace('Plans')
+  await awaitCached(bob, ['"latest"'])
+  await bob.openSpace('Budget')
+  await bob.page.reload()
+  await bob.see('.msg-space:not(.unread)', 'Plans')
+  assert.equal(await alice.page.textContent('.msg-receipts'), '')
+  link.setMode('up')
+  await alice.see('.msg-receipts', 'Bob')
+  await awaitNoRecords('marks/')
+  await bob.openSpace('Plans')
+})
+
+test('the files of a draft survive a reload, uploaded or not, and two tabs upload them once', { timeout }, async () => {
+  const chunks = []
+  bob.page.context().on('response', (response) => response.url().includes('/chunks/') && response.ok() && chunks.push(response.url()))
+  await bob.attach(createFile('agenda.txt', 'Uploaded at once'))
+  await bob.see('.msg-tray [data-state=complete]')
+  link.setMode('down')
+  await bob.attach(createFile('議事録.txt', 'Attached offline'), createFile('wrong.txt', 'A mistake'))
+  await awaitCached(bob, ['議事録.txt', 'Attached offline', 'A mistake'])
+  await bob.page.reload()
+  await bob.see('.msg-tray [data-state=complete]', 'agenda')
+  await bob.see('.msg-tray [data-state=waiting]', '議事録')
+  await bob.audit()
+  await bob.page.screenshot({ path: join(pictures, 'offline-files.png') })
+  const tab = await bob.page.context().newPage()
+  await tab.goto(bob.page.url())
+  await tab.click('.msg-tray li:has-text("wrong") [data-action=cancel-upload]')
+  await bob.page.locator('.msg-tray li', { hasText: 'wrong' }).waitFor({ state: 'detached' })
+  link.setMode('up')
+  await tab.locator('.msg-tray [data-state=complete]').nth(1).waitFor()
+  await tab.press('.msg-main textarea', 'Enter')
+  assert.equal(String((await alice.download('agenda.txt')).content), 'Uploaded at once')
+  assert.equal(String((await alice.download('議事録.txt')).content), 'Attached offline')
+  assert.equal(chunks.length, 2)
+  await bob.page.locator('.msg-tray').waitFor({ state: 'detached' })
+  await awaitNoRecords('draftfile/')
+  await tab.close()
+})
+
 // Row DV8.
 test('nothing is stored as plaintext', { timeout }, async () => {
   await bob.composer().fill('Unfinished thought')
-  await awaitCached(bob, ['Unfinished thought'])
+  await bob.attach(createFile('Unfinished.txt', 'Unfinished file'))
+  await awaitCached(bob, ['Unfinished thought', 'Unfinished file'])
   const stored = await bob.page.evaluate(async () => {
     const settle = (request) => new Promise((resolve) => { request.onsuccess = () => resolve(request.result) })
     const database = await settle(indexedDB.open('sotto-cache'))
@@ -153,7 +202,7 @@ test('a removal erases the space and its draft', { timeout }, async () => {
   await alice.see('.msg-notice', 'removed')
   link.setMode('up')
   await bob.see('.msg-placeholder')
-  await awaitCached(bob, ['Budget'], ['Plans', 'Kickoff', 'Unfinished thought'])
+  await awaitCached(bob, ['Budget'], ['Plans', 'Kickoff', 'Unfinished'])
 })
 
 test('expired messages leave the cache', { timeout, skip }, async () => {

@@ -29,28 +29,36 @@ export class CacheStore {
   }
 
   /** Returns '' for a missing or damaged record. */
-  read(device: string, name: string): Promise<string> {
-    return this.useKey(device, async (key) => {
-      const record = await this.transact<StoredRecord | undefined>('readonly', (store) => store.get(name));
-      if (!record) return '';
-      return crypto.subtle.decrypt({ name: 'AES-GCM', iv: record.iv, additionalData: encoder.encode(name) }, key, record.data)
-        .then((plaintext) => new TextDecoder().decode(plaintext), () => '');
-    });
+  async read(device: string, name: string): Promise<string> {
+    return new TextDecoder().decode(await this.decryptRecord(device, name));
+  }
+
+  async readBlob(device: string, name: string): Promise<Blob | null> {
+    const plaintext = await this.decryptRecord(device, name);
+    return plaintext ? new Blob([plaintext]) : null;
   }
 
   /** An empty text deletes the record. So does a failure, as on a full disk: the record is outdated. */
-  write(device: string, name: string, text: string): Promise<void> {
+  async write(device: string, name: string, content: string | Blob): Promise<void> {
+    const plaintext = typeof content === 'string' ? encoder.encode(content) : await content.arrayBuffer();
     return this.useKey(device, async (key) => {
       const deleteRecord = (): Promise<void> => this.transact('readwrite', (store) => store.delete(name));
-      if (!text) return deleteRecord();
+      if (!content) return deleteRecord();
       const iv = crypto.getRandomValues(new Uint8Array(12));
-      const data = await crypto.subtle.encrypt({ name: 'AES-GCM', iv, additionalData: encoder.encode(name) }, key, encoder.encode(text));
+      const data = await crypto.subtle.encrypt({ name: 'AES-GCM', iv, additionalData: encoder.encode(name) }, key, plaintext);
       try {
         await this.transact('readwrite', (store) => store.put({ iv, data } satisfies StoredRecord, name));
       } catch (e) {
         await deleteRecord();
         throw e;
       }
+    });
+  }
+
+  private decryptRecord(device: string, name: string): Promise<ArrayBuffer | undefined> {
+    return this.useKey(device, async (key) => {
+      const record = await this.transact<StoredRecord | undefined>('readonly', (store) => store.get(name));
+      return record && crypto.subtle.decrypt({ name: 'AES-GCM', iv: record.iv, additionalData: encoder.encode(name) }, key, record.data).catch(() => undefined);
     });
   }
 

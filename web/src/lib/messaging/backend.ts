@@ -6,12 +6,16 @@ import type { Kms } from '../account/kms';
 import type { HistorySource } from './fallback';
 import type { Keyring } from './keyring';
 import type { OutboxStore } from './outboxstore';
+import type { PendingMarks } from './unread';
 
 export interface Backend {
   /** Keeps `Space.reads` up to date, which costs requests and memory that the SDK does not need. */
   readonly tracksThreads?: boolean;
+  /** Removes the text that stands for a quote. Programs that use the SDK need it. */
+  readonly showsQuotes?: boolean;
   /** The offline cache. The SDK has none. */
   readonly cache?: HistorySource;
+  readonly marks?: PendingMarks;
   /** The origin of the appliance. */
   readonly origin: string;
   /** The signed-in account, as USER@DOMAIN. */

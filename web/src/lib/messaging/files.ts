@@ -72,6 +72,11 @@ export class Files {
     for (const file of files) this.host.log.remove(file);
   }
 
+  /** @internal Removes a finished upload, unless a message has claimed it. */
+  async discard(file: Attachment): Promise<void> {
+    for (const part of [file, file.preview]) if (part) await this.host.chunks.discard(part);
+  }
+
   private cachePreview(id: string, image: Blob): void {
     const [oldest] = this.previews.set(id, image).keys();
     if (oldest && this.previews.size > maxCachedPreviews) this.previews.delete(oldest);

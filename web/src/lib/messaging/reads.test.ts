@@ -36,7 +36,31 @@ test('a failed mark is sent again, and an outdated state does not undo it', asyn
   await vi.runAllTimersAsync();
   reads.noteState(withReply);
   expect(reads.countUnread()).toBe(0);
-  expect(call).toHaveBeenNthCalledWith(2, 'PATCH', '/spaces/s/settings/read', { thread: 1, read: 2, mentions: [] });
+  expect(call).toHaveBeenNthCalledWith(3, 'PATCH', '/spaces/s/settings/read', { thread: 1, read: 2, mentions: [] });
+});
+
+test.each([
+  ['is sent if its messages still exist', '2026-01-01T10:00:00Z', 1],
+  ['is dropped if a restored appliance has reused their numbers', '2026-01-01T11:00:00Z', 0],
+])('after a rewind, a mark %s', async (_, created, count) => {
+  const { reads, call } = createReads({ ...withReply, updated: '2026-01-01T10:00:00Z' });
+  call.mockResolvedValueOnce({ ...allRead, created } as wire.Space);
+  reads.markRead(1, 2);
+  reads.rewind(withReply);
+  await vi.runAllTimersAsync();
+  expect(call).toHaveBeenNthCalledWith(1, 'GET', '/spaces/s/messages/4');
+  expect(call.mock.calls.filter(([method]) => method === 'PATCH')).toHaveLength(count);
+});
+
+test.each([[1, ['PATCH', 'GET']], [2, ['PATCH', 'GET', 'GET']]])('a read event during request %i leads to %j', async (during, methods) => {
+  const { reads, call } = createReads(withReply);
+  call.mockImplementation(async () => {
+    if (call.mock.calls.length === during) reads.scheduleSync();
+    return allRead;
+  });
+  reads.markRead(1, 2);
+  await vi.runAllTimersAsync();
+  expect(call.mock.calls.map(([method]) => method)).toEqual(methods);
 });
 
 test('an appliance of an earlier release gets the position of the space', async () => {

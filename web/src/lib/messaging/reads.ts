@@ -2,33 +2,41 @@
 
 import type { Services } from './services';
 import { hasCode, isTransient } from './transport';
-import { computeUnread, readSummary } from './unread';
+import { computeUnread, mergeMarks, readSummary } from './unread';
 import type { Arrival, Mark } from './unread';
 import type * as wire from './wire';
 
 const syncIntervalMs = 300;
 const retryMs = 30_000;
-const maxMarkedMentions = 200;
 
-/** Marks apply at once. After a failure they are sent again later, or with the next state of the space. */
+const readLatest = ({ sequence, updated }: wire.Space): Mark['latest'] => ({ sequence, createdAt: Date.parse(updated) });
+
+/** Marks apply at once. After a failure or a reload they are sent again later, or with the next state of the space. */
 export class Reads {
   /** The threads that a device has marked as unread. A view that is already open must leave them so. */
   readonly held = new Set<number>();
   private readonly services: Services;
   private readonly path: string;
   private readonly arrivals = new Map<number, Arrival>();
-  private readonly marks = new Map<number, Mark>();
+  private readonly marks: Map<number, Mark>;
+  /** The marks that have waited so long that the appliance may have been restored from a backup. */
+  private unverified: Map<number, Mark>;
+  private latest: Mark['latest'];
   private state: wire.Space;
   private computed: wire.Unread | null = null;
   private queue: Promise<unknown> = Promise.resolve();
   private retryTimer: ReturnType<typeof setTimeout> | undefined;
   private isSyncQueued = false;
+  private needsFetch = false;
   private hasFetched = false;
 
   constructor(services: Services, state: wire.Space) {
     this.services = services;
     this.state = state;
     this.path = `/spaces/${state.id}`;
+    this.latest = readLatest(state);
+    this.marks = new Map(services.backend.marks?.get(state.id));
+    this.unverified = new Map(this.marks);
   }
 
   /** The unread threads and mentions, the latest first. */
@@ -63,8 +71,8 @@ export class Reads {
 
   /** Marks a thread as read up to a sequence number, and single mentions beyond it. */
   markRead(thread: number, read: number, mentions: readonly number[] = []): void {
-    const earlier = this.marks.get(thread) ?? { read: 0, mentions: [] };
-    this.marks.set(thread, { read: Math.max(read, earlier.read), mentions: [...earlier.mentions, ...mentions].slice(-maxMarkedMentions) });
+    this.marks.set(thread, mergeMarks(this.marks.get(thread), { read, mentions, latest: this.latest }));
+    this.saveMarks();
     this.invalidate();
     this.scheduleSync();
   }
@@ -75,28 +83,35 @@ export class Reads {
     return this.enqueueWrite(() => this.services.transport.call('PATCH', `${this.path}/settings/read`, { thread, unread: sequence }));
   }
 
-  markAllRead(): Promise<void> {
-    const read = this.snapshot.threads[0]?.last ?? 0;
-    return this.enqueueWrite(() => this.markSpace(read)).then(() => this.held.clear());
+  async markAllRead(): Promise<void> {
+    const { threads } = this.snapshot;
+    if (this.services.backend.cache?.isConnected === false) for (const { thread, last } of threads) this.markRead(thread, last);
+    else await this.enqueueWrite(() => this.markSpace(threads[0]?.last ?? 0));
+    this.held.clear();
   }
 
   /** Sends the marks and fetches the state. */
   scheduleSync(): void {
+    this.needsFetch = true;
     if (this.isSyncQueued || !this.services.backend.tracksThreads) return;
     this.isSyncQueued = true;
     this.queue = this.queue.then(async () => {
       this.isSyncQueued = false;
+      if (!this.needsFetch && this.marks.size === 0) return; // the last fetch began after the call, as with the event of an own mark
       clearTimeout(this.retryTimer);
       await this.synchronize().catch((e: unknown) => {
+        this.needsFetch = true;
+        this.unverified = new Map([...this.marks, ...this.unverified]);
         if (isTransient(e)) this.retryTimer = setTimeout(() => this.scheduleSync(), retryMs);
       });
       await new Promise((resolve) => setTimeout(resolve, syncIntervalMs));
     });
   }
 
-  noteMessage({ sequence, version, thread = 0, kind, sender, accounts, revision }: wire.Message): void {
+  noteMessage({ sequence, version, thread = 0, kind, sender, accounts, revision, created }: wire.Message): void {
     const { account } = this.services.backend;
     if (!this.services.backend.tracksThreads) return;
+    if (sequence > this.latest.sequence) this.latest = { sequence, createdAt: Date.parse(created) };
     if (version <= (this.arrivals.get(sequence)?.version ?? this.state.version) || sender === account) return;
     const mention = kind === 'text' && accounts?.includes(account) === true;
     this.arrivals.set(sequence, { sequence, version, thread, mention });
@@ -111,11 +126,13 @@ export class Reads {
     if (differs || this.marks.size > 0 || (this.hasFetched && this.arrivals.size > 0)) this.scheduleSync();
   }
 
-  /** Discards all that is known beyond an earlier state. */
+  /** Discards all that is known beyond an earlier state. Marks stay if their messages still exist. */
   rewind(state: wire.Space): void {
     this.arrivals.clear();
-    this.marks.clear();
+    this.unverified = new Map([...this.marks, ...this.unverified]);
+    this.latest = readLatest(state);
     this.adoptState(state);
+    if (this.marks.size > 0) this.scheduleSync();
   }
 
   private enqueueWrite(write: () => Promise<void>): Promise<void> {
@@ -125,19 +142,37 @@ export class Reads {
   }
 
   private async synchronize(write?: () => Promise<void>): Promise<void> {
+    await this.dropLostMarks();
     const sent = [...this.marks];
     for (const [thread, mark] of sent) await this.sendMark(thread, mark);
     await write?.();
+    this.needsFetch = false;
     const state = await this.services.transport.call<wire.Space>('GET', this.path);
     for (const [thread, mark] of sent) if (this.marks.get(thread) === mark) this.marks.delete(thread);
+    this.saveMarks();
     this.holdRewoundThreads(state);
     this.hasFetched = true;
     this.adoptState(state);
   }
 
-  private async sendMark(thread: number, mark: Mark): Promise<void> {
-    if (!this.isPerThread) return this.markSpace(mark.read);
-    await this.services.transport.call('PATCH', `${this.path}/settings/read`, { thread, ...mark }).catch((e: unknown) => {
+  /** A mark of messages that the appliance has lost would hide the new ones with the same sequence numbers. */
+  private async dropLostMarks(): Promise<void> {
+    for (const [thread, { latest }] of this.unverified) {
+      const message = await this.services.transport.call<wire.Message>('GET', `${this.path}/messages/${latest.sequence}`).catch((e: unknown) => {
+        if (!hasCode(e, 'not_found')) throw e;
+      });
+      if (!message || Date.parse(message.created) > latest.createdAt) this.marks.delete(thread);
+      this.unverified.delete(thread);
+    }
+  }
+
+  private saveMarks(): void {
+    this.services.backend.marks?.set(this.state.id, this.marks);
+  }
+
+  private async sendMark(thread: number, { read, mentions }: Mark): Promise<void> {
+    if (!this.isPerThread) return this.markSpace(read);
+    await this.services.transport.call('PATCH', `${this.path}/settings/read`, { thread, read, mentions }).catch((e: unknown) => {
       if (!hasCode(e, 'not_found')) throw e; // the thread has expired, or the node is of an earlier release: the next state tells
     });
   }
@@ -155,9 +190,12 @@ export class Reads {
   }
 
   private adoptState(state: wire.Space): void {
+    const before = this.computed && JSON.stringify([this.computed, this.isPerThread]);
     this.state = state;
+    if (state.sequence >= this.latest.sequence) this.latest = readLatest(state);
     for (const { sequence, version } of this.arrivals.values()) if (version <= state.version) this.arrivals.delete(sequence);
-    this.invalidate();
+    this.computed = null;
+    if (!before || before !== JSON.stringify([this.snapshot, this.isPerThread])) this.services.changed();
   }
 
   private invalidate(): void {

@@ -10,6 +10,7 @@ import type { Member } from './members';
 import { checkContent, decryptMessage, reactionsContext } from './message';
 import type { Content, Message } from './message';
 import type { OutboxEntry } from './outboxstore';
+import { removeQuoteFallback } from './quote';
 import { Reads } from './reads';
 import type { Services } from './services';
 import { Timeline } from './timeline';
@@ -300,8 +301,10 @@ export class Space {
 
   /** @internal */
   async decryptMessages(stored: readonly wire.Message[]): Promise<Message[]> {
-    const { keyring } = this.services.backend;
-    return this.members.changes.attributeNotices(await Promise.all(stored.map((m) => retry(() => decryptMessage(keyring, this.resource, m)))));
+    const { keyring, showsQuotes } = this.services.backend;
+    const messages = await Promise.all(stored.map((m) => retry(() => decryptMessage(keyring, this.resource, m))));
+    const shown = messages.map((m) => (showsQuotes && m.content?.quote ? { ...m, content: removeQuoteFallback(m.content, this.id) } : m));
+    return this.members.changes.attributeNotices(shown);
   }
 
   /** @internal Decrypts messages, and merges them into the timelines and the unread state. */

@@ -14,6 +14,27 @@ export interface Arrival {
 export interface Mark {
   readonly read: number;
   readonly mentions: readonly number[];
+  /** The space's last message at that moment. A restored appliance reuses sequence numbers, but not times. */
+  readonly latest: { readonly sequence: number; readonly createdAt: number };
+}
+
+/** By thread. */
+export type Marks = ReadonlyMap<number, Mark>;
+
+/** Keeps the unconfirmed marks of each space across reloads. */
+export interface PendingMarks {
+  get(space: string): Marks;
+  set(space: string, marks: Marks): void;
+}
+
+const maxMarkedMentions = 200;
+
+export function mergeMarks(earlier: Mark | undefined, mark: Mark): Mark {
+  return {
+    read: Math.max(mark.read, earlier?.read ?? 0),
+    mentions: [...new Set([...earlier?.mentions ?? [], ...mark.mentions])].slice(-maxMarkedMentions),
+    latest: earlier && earlier.latest.sequence >= mark.latest.sequence ? earlier.latest : mark.latest,
+  };
 }
 
 /** An appliance of an earlier release has one position, so all its unread messages count as thread 0. */
@@ -25,7 +46,7 @@ export function readSummary({ unread, read, sequence, mentioned }: wire.Space): 
 }
 
 /** Applies later messages, and the marks that the appliance has not confirmed, to a state's summary. */
-export function computeUnread(state: wire.Space, arrivals: Iterable<Arrival>, marks: ReadonlyMap<number, Mark>): wire.Unread {
+export function computeUnread(state: wire.Space, arrivals: Iterable<Arrival>, marks: Marks): wire.Unread {
   const summary = readSummary(state);
   const threads = new Map(summary.threads.map((entry) => [entry.thread, entry]));
   const mentions = new Map(summary.mentions.map((entry) => [entry.sequence, entry]));

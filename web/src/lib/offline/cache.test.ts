@@ -6,6 +6,7 @@ import type { Message } from '../messaging/message';
 import type { Space } from '../messaging/space';
 import { OfflineCache } from './cache';
 import { HistoryCopy } from './historycopy';
+import { MarkStore } from './markstore';
 import { dayMs, decodeHistory, encodeHistory, encodeRecord, trimHistory } from './records';
 import type { HistoryRecord, Records } from './records';
 
@@ -40,6 +41,23 @@ test('a history is stored whole, and within its bounds', () => {
   expect(decodeHistory('{"format":0,"value":{}}')).toBeNull();
   const trim = (text: string) => trimHistory(createHistory(Array.from({ length: 130 }, (_, i) => createMessage(i + 1, { content: { text } }))), 0);
   expect([trim('').floor, trim('').messages.length, trim('x'.repeat(60_000)).floor]).toEqual([30, 100, 126]);
+});
+
+test('the marks of two tabs are merged, and only unconfirmed ones are stored', async () => {
+  vi.useFakeTimers();
+  const stored = new Map<string, string>();
+  const openStore = (isConnected: boolean) => new MarkStore(createRecords(stored), () => isConnected);
+  const createMarks = (read: number, ...mentions: number[]) => new Map([[0, { read, mentions, latest: { sequence: 9, createdAt: 1 } }]]);
+  const [offline, hanging, reloaded] = [openStore(false), openStore(true), openStore(true)];
+  for (const read of [4, 5, 6]) offline.set('s', createMarks(read));
+  hanging.set('s', createMarks(2, 8));
+  await vi.advanceTimersByTimeAsync(0);
+  expect(stored.size).toBe(1);
+  await vi.runAllTimersAsync();
+  await reloaded.load();
+  expect(reloaded.get('s')).toEqual(createMarks(6, 8));
+  reloaded.set('s', new Map());
+  expect(stored.size).toBe(0);
 });
 
 test('a page is answered only where the cache has no gap', () => {

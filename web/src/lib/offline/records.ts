@@ -11,6 +11,8 @@ export const maxMessages = 100;
 export const maxHistoryLength = 256_000;
 export const maxMembers = 200;
 export const maxPeople = 5000;
+export const maxDraftFileBytes = 25 << 20;
+export const maxTotalDraftFileBytes = 100 << 20;
 
 /** Increase it with an incompatible change. Records of another format are fetched again. */
 const format = 1;
@@ -20,6 +22,11 @@ export interface Records {
   listNames(prefix: string): Promise<string[]>;
   read(name: string): Promise<string>;
   write(name: string, text: string): Promise<void>;
+}
+
+export interface BlobRecords extends Records {
+  readBlob(name: string): Promise<Blob | null>;
+  writeBlob(name: string, content: Blob): Promise<void>;
 }
 
 export interface IndexRecord extends ClientSnapshot { readonly savedAt: number }

@@ -3,6 +3,7 @@
 import type { Backend } from '../../lib/messaging/backend';
 import { MessagingClient } from '../../lib/messaging/client';
 import { hasCode } from '../../lib/messaging/transport';
+import { MarkStore } from '../../lib/offline/markstore';
 import { openCache, openRecords } from '../offline/records';
 import { keepDrafts } from './composer/drafts';
 import { DraftStore } from './composer/draftstore';
@@ -27,16 +28,26 @@ export function connectClient(app: Shell): Promise<Session> {
   return session.started;
 }
 
+function discardLeftSpaces(client: MessagingClient, store: DraftStore | MarkStore): void {
+  client.on('left', (space) => store.discard((id) => id === space.id));
+  const unsubscribe = client.on('change', () => {
+    if (!client.isListed) return;
+    unsubscribe();
+    store.discard((id) => !client.getSpace(id));
+  });
+}
+
 async function startClient(app: Shell, device: string): Promise<Session> {
   const { account } = app;
   const cache = openCache(account);
+  const marks = new MarkStore(openRecords(account), () => cache.isConnected);
+  const [name, index] = await Promise.all([account.do.accountName(), cache.readIndex(), marks.load()]);
   const backend: Backend = {
-    origin: location.origin, account: await account.do.accountName(), agent: account.do, kms: account.keys,
+    origin: location.origin, account: name, agent: account.do, kms: account.keys,
     keyring: account.remote<Backend['keyring'], keyof Backend['keyring']>('keyring'),
-    tracksThreads: true, cache,
+    tracksThreads: true, showsQuotes: true, cache, marks,
     outbox: account.remote<Backend['outbox'], keyof Backend['outbox']>('outbox'),
   };
-  const index = await cache.readIndex();
   const { client, listed } = index ? MessagingClient.restore(backend, index) : { client: await MessagingClient.start(backend), listed: Promise.resolve() };
   const isRefused = listed.then(() => false, (e: unknown) => hasCode(e, 'no_messaging'));
   const ended = new AbortController();
@@ -48,6 +59,7 @@ async function startClient(app: Shell, device: string): Promise<Session> {
   const drafts = new DraftStore(openRecords(account), signal);
   await drafts.load();
   keepDrafts(client, drafts);
+  for (const store of [drafts, marks]) discardLeftSpaces(client, store);
   const close = (): void => {
     unsubscribe();
     ended.abort();

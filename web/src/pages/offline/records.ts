@@ -1,16 +1,18 @@
 import type { Account } from '../../lib/account/account';
 import type { CacheStore } from '../../lib/account/cachestore';
 import { OfflineCache, indexName } from '../../lib/offline/cache';
-import type { Records } from '../../lib/offline/records';
+import type { BlobRecords } from '../../lib/offline/records';
 
 /** Returns the cached records of the current sign-in. */
-export function openRecords(account: Account): Records {
+export function openRecords(account: Account): BlobRecords {
   const store = account.remote<CacheStore, keyof CacheStore>('cache');
   const { device } = account.state;
   return {
     listNames: (prefix) => store.listNames(device, prefix),
     read: (name) => store.read(device, name),
     write: (name, text) => store.write(device, name, text),
+    readBlob: (name) => store.readBlob(device, name),
+    writeBlob: (name, content) => store.write(device, name, content),
   };
 }
 

@@ -176,7 +176,7 @@ func analyzeMessage(m envelope.Message) (words []terms.Word) {
 	for _, file := range m.Files {
 		words = append(words, terms.Analyze(file.Name)...)
 	}
-	return append(words, terms.Analyze(m.Text)...)
+	return append(words, terms.Analyze(removeQuoteFallback(m.Text))...)
 }
 
 func hashTerms(words []terms.Word) (ids []termID) {

@@ -91,7 +91,7 @@ export function Composer({ editor, input, canAttach, onSent }: ComposerProps): V
           <Button small action="cancel-edit" onClick={() => editor.cancelEdit()}>{m('cancel')}</Button>
         </div>
       )}
-      {canAttach && <UploadList uploads={draft.uploads} onRemove={(upload) => editor.removeUpload(upload)} />}
+      {!edit && <UploadList uploads={draft.uploads} onRemove={(upload) => editor.removeUpload(upload)} />}
       <DraftPreview text={text} />
       <div class="msg-input">
         <textarea ref={input} rows={1} aria-label={label} placeholder={label} {...offered.inputAttributes} value={text}

@@ -1,11 +1,12 @@
-// Drafts by space and thread. Their text is stored; their uploads last as long as the page.
+// Drafts by space and thread.
 
 import type { MessagingClient } from '../../../lib/messaging/client';
 import type { Quote } from '../../../lib/messaging/quote';
 import type { Space } from '../../../lib/messaging/space';
-import type { Upload } from '../../../lib/messaging/upload';
 import { Signal } from '../../../ui/signal';
 import { Mentions } from '../mentions';
+import { DraftFile } from './draftfile';
+import type { FileHost } from './draftfile';
 import { nameDraft } from './draftstore';
 import type { DraftStore } from './draftstore';
 
@@ -17,37 +18,45 @@ export interface DraftText {
 export interface Draft extends DraftText {
   readonly quote?: Quote;
   /** They continue while another space is open. */
-  readonly uploads: readonly Upload[];
+  readonly uploads: readonly DraftFile[];
 }
 
 const drafts = new WeakMap<Space, Map<number, Signal<Draft>>>();
-let store: DraftStore | undefined;
+const stores = new WeakMap<MessagingClient, DraftStore>();
 
-/** Uses a store for the client's drafts, and deletes those of the spaces that the account has left. */
-export function keepDrafts(client: MessagingClient, opened: DraftStore): void {
-  store = opened;
-  client.on('left', (space) => opened.discard((id) => id === space.id));
-  const unsubscribe = client.on('change', () => {
-    if (!client.isListed) return;
-    unsubscribe();
-    opened.discard((id) => !client.getSpace(id));
-  });
+export function keepDrafts(client: MessagingClient, store: DraftStore): void {
+  stores.set(client, store);
 }
 
-export function openDraft(space: Space, thread: number): Signal<Draft> {
+export function openDraft(client: MessagingClient, space: Space, thread: number): Signal<Draft> {
   const byThread = drafts.get(space) ?? new Map<number, Signal<Draft>>();
-  const draft = byThread.get(thread) ?? createDraft(store, nameDraft(space.id, thread));
+  const draft = byThread.get(thread) ?? createDraft(getStore(client), createFileHost(client, space), nameDraft(space.id, thread));
   drafts.set(space, byThread.set(thread, draft));
   return draft;
 }
 
-function createDraft(source: DraftStore | undefined, name: string): Signal<Draft> {
-  const readText = (): Omit<Draft, 'uploads'> => {
-    const { text = '', mentions = [], quote } = source?.get(name) ?? {};
-    return { text, quote, mentions: new Mentions(mentions) };
+export function createFileHost(client: MessagingClient, { files }: Space): FileHost {
+  return { files, store: getStore(client).files, changed: client.services.changed };
+}
+
+function getStore(client: MessagingClient): DraftStore {
+  const store = stores.get(client);
+  if (!store) throw new Error('messages: the client has no draft store');
+  return store;
+}
+
+function createDraft(store: DraftStore, host: FileHost, name: string): Signal<Draft> {
+  const readDraft = (known: readonly DraftFile[]): Draft => {
+    const { text, mentions, quote, files = [] } = store.get(name);
+    const uploads = files.map((entry) => known.find((file) => file.entry.id === entry.id) ?? new DraftFile(host, entry));
+    for (const file of known) if (!uploads.includes(file)) file.stopUpload();
+    return { text, quote, uploads, mentions: new Mentions(mentions) };
   };
-  const draft = new Signal<Draft>({ ...readText(), uploads: [] });
-  source?.watch(name, () => draft.set({ ...draft.get(), ...readText() }));
-  draft.subscribe(() => source?.set(name, { text: draft.get().text, quote: draft.get().quote, mentions: draft.get().mentions.listLabels() }));
+  const draft = new Signal(readDraft([]));
+  store.watch(name, () => draft.set(readDraft(draft.get().uploads)));
+  draft.subscribe(() => {
+    const { text, quote, mentions, uploads } = draft.get();
+    store.set(name, { text, quote, mentions: mentions.listLabels(), files: uploads.map(({ entry }) => entry) });
+  });
   return draft;
 }

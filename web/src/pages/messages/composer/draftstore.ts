@@ -1,13 +1,16 @@
-// Keeps the text of drafts in the offline cache, and equal in all tabs.
+// Keeps drafts in the offline cache, and equal in all tabs.
 
 import type { Quote } from '../../../lib/messaging/quote';
-import type { Records } from '../../../lib/offline/records';
+import type { BlobRecords } from '../../../lib/offline/records';
 import { confirmUnload } from '../../../lib/unload';
+import { FileStore } from './filestore';
+import type { FileEntry } from './filestore';
 
 /** Browsers hold it across releases, so a change must read the earlier form. */
 export interface StoredDraft {
   readonly text: string;
   readonly quote?: Quote;
+  readonly files?: readonly FileEntry[];
   readonly mentions: readonly (readonly [label: string, account: string])[];
 }
 
@@ -17,22 +20,29 @@ const emptyDraft: StoredDraft = { text: '', mentions: [] };
 export const nameDraft = (space: string, thread: number): string => `${prefix}${space}/${thread}`;
 
 export class DraftStore {
-  private readonly records: Records;
+  readonly files: FileStore;
+  private readonly records: BlobRecords;
   private readonly tabs = new BroadcastChannel('sotto-drafts');
   private readonly encoded = new Map<string, string>();
   private readonly listeners = new Map<string, () => void>();
   private readonly writing = new Set<string>();
   private readonly failed = new Set<string>();
 
-  constructor(records: Records, signal: AbortSignal) {
+  constructor(records: BlobRecords, signal: AbortSignal) {
     this.records = records;
+    this.files = new FileStore(records);
     this.tabs.onmessage = ({ data }: MessageEvent<string>) => void this.loadDraft(data);
     signal.addEventListener('abort', () => this.tabs.close());
     addEventListener('beforeunload', (e) => { if (this.failed.size > 0) confirmUnload(e); }, { signal });
   }
 
+  /** Also deletes the files that a closing page has left without a draft. */
   async load(): Promise<void> {
-    await Promise.all((await this.records.listNames(prefix).catch(() => [])).map((name) => this.loadDraft(name)));
+    const [ids, names] = await Promise.all([this.files.listIds(), this.records.listNames(prefix).catch(() => null)]);
+    await Promise.all((names ?? []).map((name) => this.loadDraft(name)));
+    if (!names?.every((name) => this.encoded.has(name))) return;
+    const used = names.flatMap((name) => this.get(name).files ?? []);
+    for (const id of ids) if (!used.some((file) => file.id === id)) void this.files.deleteFile(id);
   }
 
   get(name: string): StoredDraft {
@@ -41,7 +51,7 @@ export class DraftStore {
   }
 
   set(name: string, draft: StoredDraft): void {
-    const encoded = draft.text && JSON.stringify(draft);
+    const encoded = draft.text || draft.quote || draft.files?.length ? JSON.stringify(draft) : '';
     if (encoded === (this.encoded.get(name) ?? '')) return;
     this.encoded.set(name, encoded);
     if (!this.writing.has(name)) void this.writeDraft(name);
@@ -54,7 +64,11 @@ export class DraftStore {
 
   /** Deletes the drafts of the spaces that match. */
   discard(matches: (space: string) => boolean): void {
-    for (const name of this.encoded.keys()) if (matches(name.split('/')[1] ?? '')) this.set(name, emptyDraft);
+    for (const name of this.encoded.keys()) {
+      if (!matches(name.split('/')[1] ?? '')) continue;
+      for (const { id } of this.get(name).files ?? []) void this.files.deleteFile(id);
+      this.set(name, emptyDraft);
+    }
   }
 
   private async loadDraft(name: string): Promise<void> {

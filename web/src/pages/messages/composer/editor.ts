@@ -1,8 +1,8 @@
 import { maxFiles } from '../../../lib/messaging/attachment';
 import type { Message } from '../../../lib/messaging/message';
-import { parseQuote } from '../../../lib/messaging/quote';
+import { addQuoteFallback, parseQuote } from '../../../lib/messaging/quote';
 import type { Space } from '../../../lib/messaging/space';
-import type { Upload } from '../../../lib/messaging/upload';
+import { shareOrigin } from '../../../lib/sharing';
 import { trimMessage } from '../../../lib/typedtext';
 import { Signal } from '../../../ui/signal';
 import { m } from '../../../ui/text/messaging';
@@ -11,7 +11,8 @@ import type { Messaging } from '../context';
 import { Mentions } from '../mentions';
 import { listMentionable } from '../people/mentionable';
 import { nameOf } from '../people/names';
-import { openDraft } from './drafts';
+import { DraftFile } from './draftfile';
+import { createFileHost, openDraft } from './drafts';
 import type { Draft, DraftText } from './drafts';
 
 interface Edit extends DraftText { readonly message: Message }
@@ -30,7 +31,7 @@ export class Editor {
     this.space = space;
     this.thread = thread;
     this.focusInput = focusInput;
-    this.draft = openDraft(space, thread);
+    this.draft = openDraft(messaging.client, space, thread);
   }
 
   /** The text in the field. */
@@ -72,22 +73,26 @@ export class Editor {
   }
 
   attachFiles(files: readonly File[]): void {
-    const { uploads } = this.draft.get();
+    const replaced = this.draft.get().uploads.filter(({ isLost, entry }) => isLost && files.some(({ name }) => name === entry.name));
+    const uploads = this.draft.get().uploads.filter((upload) => !replaced.includes(upload));
+    for (const upload of replaced) upload.release();
+    const host = createFileHost(this.messaging.client, this.space);
     const capacity = Math.max(0, maxFiles - uploads.length);
     if (files.length > capacity) this.messaging.app.notice(m('tooManyFiles', { count: maxFiles }), 'warn');
-    this.updateDraft({ uploads: [...uploads, ...files.slice(0, capacity).map((file) => this.space.files.upload(file))] });
+    this.updateDraft({ uploads: [...uploads, ...files.slice(0, capacity).map((file) => DraftFile.attach(host, file))] });
     this.focusInput();
   }
 
-  removeUpload(upload: Upload): void {
+  removeUpload(upload: DraftFile): void {
     this.updateDraft({ uploads: this.draft.get().uploads.filter((other) => other !== upload) });
-    void upload.cancel();
+    upload.discard();
     this.focusInput();
   }
 
   /** Saves the edit or sends the draft, and restores it after a failure. Reports whether it has queued a new message. */
   async submit(): Promise<boolean> {
     const edit = this.edit.get();
+    for (const upload of this.draft.get().uploads) upload.renewExpiredUpload();
     if (!edit && this.hasIncompleteUploads) this.messaging.app.notice(m('uploadsIncomplete'), 'warn');
     if (!this.canSubmit) return false;
     if (!edit) return this.sendDraft();
@@ -113,7 +118,8 @@ export class Editor {
     const content = mentions.encode(trimMessage(text), listMentionable(this.messaging.client, this.space));
     this.setEdit(null);
     if (content.text === message.content?.text) return;
-    if (await runAction(this.messaging, this.space.edit(message, { ...message.content, ...content })) || this.edit.get()) return;
+    const edited = addQuoteFallback({ ...message.content, ...content }, this.space.id, shareOrigin());
+    if (await runAction(this.messaging, this.space.edit(message, edited)) || this.edit.get()) return;
     // After a conflict, saving again replaces the newer revision.
     this.setEdit({ ...edit, message: this.space.timeline(message.thread).find(message.sequence) ?? message });
   }
@@ -122,9 +128,11 @@ export class Editor {
     const { messaging, space, thread } = this;
     const { text, mentions, uploads, quote } = this.draft.get();
     this.updateDraft({ text: '', uploads: [], quote: undefined });
-    const files = await Promise.all(uploads.map((upload) => upload.finish()));
-    const content = mentions.encode(trimMessage(text), listMentionable(messaging.client, space));
-    const sent = await runAction(messaging, messaging.client.send(space, { ...content, ...(files.length > 0 ? { files } : {}), quote, thread }));
+    const files = uploads.flatMap(({ attachment }) => attachment ?? []);
+    const typed = mentions.encode(trimMessage(text), listMentionable(messaging.client, space));
+    const content = addQuoteFallback({ ...typed, quote }, space.id, shareOrigin());
+    const sent = await runAction(messaging, messaging.client.send(space, { ...content, ...(files.length > 0 ? { files } : {}), thread }));
+    if (sent) for (const upload of uploads) upload.release();
     const next = this.draft.get();
     if (!sent) this.updateDraft({ text: text + next.text, quote: next.quote ?? quote, uploads: [...uploads, ...next.uploads] });
     else if (next.text === '') this.updateDraft({ mentions: new Mentions() });

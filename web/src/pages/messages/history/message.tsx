@@ -5,6 +5,7 @@ import { useState } from 'preact/hooks';
 import { mayExport } from '../../../lib/account/restriction';
 import type { Message } from '../../../lib/messaging/message';
 import type { OutboxEntry } from '../../../lib/messaging/outboxstore';
+import { removeQuoteFallback } from '../../../lib/messaging/quote';
 import type { Space } from '../../../lib/messaging/space';
 import { shareOrigin } from '../../../lib/sharing';
 import { joinClasses } from '../../../ui/classes';
@@ -80,7 +81,7 @@ export function MessageRow({ host, message, continued, highlighted }: { host: Ro
 }
 
 /** `space` is null if the account is not a member. */
-export function PendingRow({ space, entry: { id, content, error }, continued }: { space: Space | null; entry: OutboxEntry; continued: boolean }): VNode {
+export function PendingRow({ space, entry: { id, space: spaceId, content, error }, continued }: { space: Space | null; entry: OutboxEntry; continued: boolean }): VNode {
   const messaging = useMessaging();
   const { account, outbox } = messaging.client;
   const progress = useSelector((client) => (client.connected ? 'sending' : 'waiting'));
@@ -88,7 +89,7 @@ export function PendingRow({ space, entry: { id, content, error }, continued }: 
     <article class={joinClasses('msg-row pending', continued && 'continued')} tabIndex={-1}>
       <MessageHeader sender={account} />
       {space && content.quote && <QuotedMessage space={space} quote={content.quote} />}
-      <MessageBody space={space} content={content} edited={false} stored={false} />
+      <MessageBody space={space} content={removeQuoteFallback(content, spaceId)} edited={false} stored={false} />
       <div class="msg-status" data-state={error ? 'failed' : progress}>
         {error ? <span role="alert">{m('notSent', { reason: describeError(error) })}</span> : <><Icon name="clock" />{m(progress)}</>}
         {error !== '' && <Button small action="retry" onClick={() => void runAction(messaging, outbox.retry(id))}>{m('retry')}</Button>}

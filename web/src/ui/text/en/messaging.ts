@@ -135,6 +135,7 @@ export default {
   error_quota_exceeded: 'There is not enough storage. Delete messages with files, or ask your administrator.',
   error_no_file_storage: 'This server has no file storage. Ask your administrator.',
   error_upload_missing: 'The upload has expired. Attach the file again.',
+  error_file_not_kept: 'This device has no copy of the file. Attach it again.',
   error_file_unreadable: 'The file cannot be read. It may be a folder, or may have changed.',
   error_file_damaged: 'The file is damaged or has been tampered with, and was not saved.',
   error_file_not_saved: 'The file could not be saved. Check the free space on this device.',

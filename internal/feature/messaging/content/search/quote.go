@@ -1,0 +1,9 @@
+package search
+
+import "regexp"
+
+// quoteFallback is the paragraph that stands for a quote in clients that do not show quotes. If it
+// were indexed, every reply with a quote would match "message" and the appliance's host name.
+var quoteFallback = regexp.MustCompile(`(?:^|\n)> ↩ <@[^<>\s]+> https?://[^/\s]+/messages/[0-9a-f-]{36}\?(?:thread=\d+&)?message=\d+$`)
+
+func removeQuoteFallback(text string) string { return quoteFallback.ReplaceAllString(text, "") }

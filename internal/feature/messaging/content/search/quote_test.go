@@ -1,0 +1,17 @@
+package search
+
+import (
+	"testing"
+
+	"github.com/sotto-edge/sotto/internal/feature/messaging/envelope"
+)
+
+func TestQuoteFallbackIsNotIndexed(t *testing.T) {
+	const text = "Agreed\n\n> ↩ <@u_bob@example.org> https://example.org/messages/0b0e7c52-6a3f-4d1c-9f55-2c1d7e8a9b10?thread=2&message=7"
+	if words := analyzeMessage(envelope.Message{Text: text}); len(words) != 1 || words[0].Surface != "Agreed" {
+		t.Errorf("got %v, want the reply alone", words)
+	}
+	if words := analyzeMessage(envelope.Message{Text: text + " merger"}); words[len(words)-1].Surface != "merger" {
+		t.Errorf("got %v, want the words of a paragraph that is no fallback", words)
+	}
+}
