@@ -96,12 +96,13 @@ test('a row keeps its position, selection and focus while the rows around it cha
   await bob.send('Below')
   await alice.row('Below')
   await assertUnchanged()
+  await bob.page.press('.msg-scroller', 'Home')
   for (const text of ['line 3.', 'line 15.']) {
     await bob.act(text, 'react', 'emoji-👍')
     await (await alice.row(text)).locator('.msg-chip').waitFor()
     await assertUnchanged()
   }
-  await alice.click('latest')
+  await Promise.all([alice, bob].map((device) => device.click('latest')))
   assert.ok(await measureDistanceToEnd(alice) <= 1)
 })
 

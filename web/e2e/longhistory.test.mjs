@@ -121,7 +121,8 @@ test('a new message costs under 16 ms after scrolling through 10 000', { ...opti
   const idleStart = await readTaskMs()
   await new Promise((resolve) => setTimeout(resolve, 5000))
   t.diagnostic(`main-thread time of an idle second, included below: ${((await readTaskMs() - idleStart) / 5).toFixed(1)} ms`)
+  const mean = times.reduce((sum, time) => sum + time) / times.length
   times.sort((a, b) => a - b)
-  t.diagnostic(`main-thread time of a new message: median ${times[10].toFixed(1)} ms, maximum ${times[20].toFixed(1)} ms`)
+  t.diagnostic(`main-thread time of a new message: median ${times[10].toFixed(1)} ms, mean ${mean.toFixed(1)} ms, maximum ${times[20].toFixed(1)} ms`)
   assert.ok(times[10] < 16)
 })

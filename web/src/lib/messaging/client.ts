@@ -135,7 +135,7 @@ export class MessagingClient {
 
   /** The account's spaces, the most recently active first. */
   get spaces(): Space[] {
-    return [...this.followers.values()].map(({ space }) => ({ space, at: space.info.updated.getTime() })).sort((a, b) => b.at - a.at).map(({ space }) => space);
+    return [...this.followers.values()].map(({ space }) => ({ space, at: space.updatedAt })).sort((a, b) => b.at - a.at).map(({ space }) => space);
   }
 
   /** Whether the event socket is connected. */
@@ -352,7 +352,7 @@ export class MessagingClient {
       case 'preview':
         return this.getSpace(event.space)?.files.documents.noteRendered();
       case 'read':
-        if (event.account === this.account) this.getSpace(event.space)?.reads.scheduleSync();
+        if (event.account === this.account) return this.getSpace(event.space)?.noteOwnRead(event.sequence);
         return this.getSpace(event.space)?.noteRead(event.account, event.sequence);
       case 'space':
       case 'message': {

@@ -63,6 +63,28 @@ test.each([[1, ['PATCH', 'GET']], [2, ['PATCH', 'GET', 'GET']]])('a read event d
   expect(call.mock.calls.map(([method]) => method)).toEqual(methods);
 });
 
+test('reading an arrival takes one request, and another device can still mark it as unread', async () => {
+  const marked = { ...allRead, sequence: 5, version: 5, unread: { threads: [{ thread: 1, first: 5, last: 5, count: 1 }], mentions: [] } };
+  const { reads, call } = createReads(allRead, marked);
+  reads.noteMessage(mention);
+  reads.markRead(1, 5);
+  await vi.runAllTimersAsync();
+  reads.noteEvent();
+  await vi.runAllTimersAsync();
+  expect([call.mock.calls.length, reads.countUnread()]).toEqual([1, 0]);
+  reads.noteEvent();
+  await vi.runAllTimersAsync();
+  expect([reads.countUnread(), reads.held.has(1)]).toEqual([1, true]);
+});
+
+test('the state is fetched if a message is missing before the one that was read', async () => {
+  const { reads, call } = createReads(allRead);
+  reads.noteMessage({ ...mention, sequence: 6, version: 6 });
+  reads.markRead(1, 6);
+  await vi.runAllTimersAsync();
+  expect(call).toHaveBeenLastCalledWith('GET', '/spaces/s');
+});
+
 test('an appliance of an earlier release gets the position of the space', async () => {
   const { reads, call } = createReads({ id: 's', sequence: 4, version: 4, read: 1, mentioned: 3 } as wire.Space);
   expect([reads.countUnread(0), reads.hasMention()]).toEqual([3, true]);

@@ -2,12 +2,14 @@
 
 import type { Services } from './services';
 import { hasCode, isTransient } from './transport';
-import { computeUnread, mergeMarks, readSummary } from './unread';
+import { computeUnread, mergeMarks, predictState, readSummary } from './unread';
 import type { Arrival, Mark } from './unread';
 import type * as wire from './wire';
 
 const syncIntervalMs = 300;
 const retryMs = 30_000;
+/** The event of a mark that takes longer counts as lost. */
+const eventTimeoutMs = 2000;
 
 const readLatest = ({ sequence, updated }: wire.Space): Mark['latest'] => ({ sequence, createdAt: Date.parse(updated) });
 
@@ -26,6 +28,8 @@ export class Reads {
   private computed: wire.Unread | null = null;
   private queue: Promise<unknown> = Promise.resolve();
   private retryTimer: ReturnType<typeof setTimeout> | undefined;
+  /** When each mark was sent whose `read` event is still due. */
+  private awaitedEvents: number[] = [];
   private isSyncQueued = false;
   private needsFetch = false;
   private hasFetched = false;
@@ -74,7 +78,7 @@ export class Reads {
     this.marks.set(thread, mergeMarks(this.marks.get(thread), { read, mentions, latest: this.latest }));
     this.saveMarks();
     this.invalidate();
-    this.scheduleSync();
+    this.enqueueSync();
   }
 
   /** Marks a message and the later ones of its thread as unread. */
@@ -93,11 +97,23 @@ export class Reads {
   /** Sends the marks and fetches the state. */
   scheduleSync(): void {
     this.needsFetch = true;
+    this.enqueueSync();
+  }
+
+  /** Takes a `read` event of the account, and reports whether it is news. Each own mark causes one that is not. */
+  noteEvent(): boolean {
+    this.awaitedEvents = this.awaitedEvents.filter((sentAt) => Date.now() - sentAt < eventTimeoutMs);
+    if (this.awaitedEvents.shift()) return false;
+    this.scheduleSync();
+    return true;
+  }
+
+  private enqueueSync(): void {
     if (this.isSyncQueued || !this.services.backend.tracksThreads) return;
     this.isSyncQueued = true;
     this.queue = this.queue.then(async () => {
       this.isSyncQueued = false;
-      if (!this.needsFetch && this.marks.size === 0) return; // the last fetch began after the call, as with the event of an own mark
+      if (!this.needsFetch && this.marks.size === 0) return; // the last fetch began after the call
       clearTimeout(this.retryTimer);
       await this.synchronize().catch((e: unknown) => {
         this.needsFetch = true;
@@ -121,6 +137,7 @@ export class Reads {
 
   /** Takes a state that was fetched elsewhere. One that differs may predate an own write, so it is fetched again. */
   noteState(state: wire.Space): void {
+    if (state.sequence === this.latest.sequence) this.latest = readLatest(state); // it may be another message than in the cache
     if (!this.hasFetched && state.version >= this.state.version) this.adoptState(state);
     const differs = this.hasFetched && JSON.stringify(readSummary(state)) !== JSON.stringify(readSummary(this.state));
     if (differs || this.marks.size > 0 || (this.hasFetched && this.arrivals.size > 0)) this.scheduleSync();
@@ -146,8 +163,9 @@ export class Reads {
     const sent = [...this.marks];
     for (const [thread, mark] of sent) await this.sendMark(thread, mark);
     await write?.();
+    const predicted = write || this.needsFetch ? null : predictState(this.state, [...this.arrivals.values()], new Map(sent));
     this.needsFetch = false;
-    const state = await this.services.transport.call<wire.Space>('GET', this.path);
+    const state = predicted ?? await this.services.transport.call<wire.Space>('GET', this.path);
     for (const [thread, mark] of sent) if (this.marks.get(thread) === mark) this.marks.delete(thread);
     this.saveMarks();
     this.holdRewoundThreads(state);
@@ -172,7 +190,10 @@ export class Reads {
 
   private async sendMark(thread: number, { read, mentions }: Mark): Promise<void> {
     if (!this.isPerThread) return this.markSpace(read);
+    this.awaitedEvents.push(Date.now());
     await this.services.transport.call('PATCH', `${this.path}/settings/read`, { thread, read, mentions }).catch((e: unknown) => {
+      this.awaitedEvents = [];
+      this.needsFetch = true;
       if (!hasCode(e, 'not_found')) throw e; // the thread has expired, or the node is of an earlier release: the next state tells
     });
   }
@@ -192,7 +213,7 @@ export class Reads {
   private adoptState(state: wire.Space): void {
     const before = this.computed && JSON.stringify([this.computed, this.isPerThread]);
     this.state = state;
-    if (state.sequence >= this.latest.sequence) this.latest = readLatest(state);
+    if (state.sequence > this.latest.sequence) this.latest = readLatest(state);
     for (const { sequence, version } of this.arrivals.values()) if (version <= state.version) this.arrivals.delete(sequence);
     this.computed = null;
     if (!before || before !== JSON.stringify([this.snapshot, this.isPerThread])) this.services.changed();

@@ -104,6 +104,7 @@ export class Space {
   private state: wire.Space;
   /** `data` is the ciphertext that `text` came from; a null text is unreadable. */
   private title: { data: string; text: string | null } = { data: '', text: '' };
+  private updated = { text: '', at: 0 };
 
   /** @internal */
   constructor(services: Services, state: wire.Space) {
@@ -123,12 +124,12 @@ export class Space {
 
   /** The current state. */
   get info(): SpaceInfo {
-    const { peer, title: { text }, state: { moderated, role, external, members, sequence, expired, read, mentioned, notify, updated } } = this;
+    const { peer, title: { text }, state: { moderated, role, external, members, sequence, expired, read, mentioned, notify } } = this;
     const host = this.domain === domainOf(this.services.backend.account) ? '' : this.domain;
     return {
       host, unreachable: this.state.unreachable === true, title: text ?? '', titleUnreadable: text === null, peer, moderated, moderator: role === 'moderator' && !peer, members,
       external: external || host !== '' || this.members.hasExternal, archived: this.state.archived === true, peerGone: this.state.peerGone === true,
-      sequence, expired, read, unread: Math.max(0, sequence - read), mentioned: mentioned > read, notify, updated: new Date(updated),
+      sequence, expired, read, unread: Math.max(0, sequence - read), mentioned: mentioned > read, notify, updated: new Date(this.updatedAt),
     };
   }
 
@@ -194,6 +195,13 @@ export class Space {
   /** @internal */
   get access(): Access {
     return this.writer.access;
+  }
+
+  /** @internal It is parsed once, because every change sorts all spaces by it. */
+  get updatedAt(): number {
+    const text = this.state.updated;
+    if (text !== this.updated.text) this.updated = { text, at: Date.parse(text) };
+    return this.updated.at;
   }
 
   /** @internal */
@@ -324,9 +332,19 @@ export class Space {
 
   /** @internal */
   noteRead(account: string, sequence: number): void {
+    this.advanceRead(account, sequence);
+    this.services.changed();
+  }
+
+  /** @internal The page already shows a mark that it has made itself. */
+  noteOwnRead(sequence: number): void {
+    this.advanceRead(this.services.backend.account, sequence);
+    if (this.reads.noteEvent()) this.services.changed();
+  }
+
+  private advanceRead(account: string, sequence: number): void {
     this.members.noteRead(account, sequence);
     if (account === this.services.backend.account && sequence > this.state.read) this.state = { ...this.state, read: sequence };
-    this.services.changed();
   }
 
   /** The first message of a thread with later replies still exists, as a deleted message. */

@@ -45,6 +45,18 @@ export function readSummary({ unread, read, sequence, mentioned }: wire.Space): 
   };
 }
 
+/**
+ * Returns the state after marks that have read exactly the messages since `state`, as in a space that
+ * the user is watching. Returns null if only the appliance can tell.
+ */
+export function predictState(state: wire.Space, arrivals: readonly Arrival[], marks: Marks): wire.Space | null {
+  const isNextAndRead = ({ sequence, version, thread }: Arrival, i: number): boolean =>
+    sequence === state.sequence + i + 1 && version === state.version + i + 1 && sequence <= (marks.get(thread)?.read ?? 0);
+  const last = arrivals.at(-1);
+  if (!last || !state.unread || state.unread.threads.some(({ thread }) => marks.has(thread)) || !arrivals.every(isNextAndRead)) return null;
+  return { ...state, sequence: last.sequence, version: last.version };
+}
+
 /** Applies later messages, and the marks that the appliance has not confirmed, to a state's summary. */
 export function computeUnread(state: wire.Space, arrivals: Iterable<Arrival>, marks: Marks): wire.Unread {
   const summary = readSummary(state);

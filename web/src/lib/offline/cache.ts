@@ -11,6 +11,8 @@ export const indexName = 'index';
 
 const saveDelayMs = 300;
 const saveDelayPerSpaceMs = 3; // a save takes time in proportion to the spaces
+/** A busy conversation is saved in batches. A lost connection or a hidden page saves at once. */
+const saveIntervalMs = 3000;
 const checkIntervalMs = 60_000;
 
 export class OfflineCache implements HistorySource {
@@ -23,6 +25,7 @@ export class OfflineCache implements HistorySource {
   private saved = { index: '', selection: '', spaces: 0 };
   /** A disconnected tab must not replace what another has saved. */
   private hasNews = false;
+  private lastSaveAt = -Infinity;
   private isFetching = false;
 
   /** The cache stays empty while `isAllowed` returns false. */
@@ -66,6 +69,7 @@ export class OfflineCache implements HistorySource {
   save(): Promise<void> {
     clearTimeout(this.timer);
     this.timer = undefined;
+    this.lastSaveAt = performance.now();
     return this.enqueue(async () => {
       const { client, hasNews } = this;
       this.hasNews = false;
@@ -89,7 +93,9 @@ export class OfflineCache implements HistorySource {
 
   private scheduleSave(): void {
     this.hasNews ||= this.isConnected;
-    this.timer ??= setTimeout(() => void this.save(), saveDelayMs + saveDelayPerSpaceMs * this.saved.spaces);
+    if (this.hasNews && !this.isConnected) return void this.save();
+    const delayMs = Math.max(saveDelayMs + saveDelayPerSpaceMs * this.saved.spaces, this.lastSaveAt + saveIntervalMs - performance.now());
+    this.timer ??= setTimeout(() => void this.save(), delayMs);
   }
 
   private async deleteRecords(): Promise<void> {

@@ -68,7 +68,7 @@ export class HistoryLoader {
     const { source, source: { messages, loaded }, range, root, unread, error } = this;
     const end = Math.min(messages.length, countBefore(messages, range.last + 1) + marginMessages);
     const screenful = Math.ceil(innerHeight / minRowPixels);
-    const needed = Math.max(0, Math.min(countBefore(messages, range.first), end - screenful) - marginMessages);
+    const needed = Math.max(0, Math.min(countBefore(messages, range.first) - marginMessages, end - screenful));
     const start = needed - needed % trimBatch;
     return {
       source, range, root, unread, error, loaded, messages: messages.slice(start, end),

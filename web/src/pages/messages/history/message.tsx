@@ -13,7 +13,6 @@ import { Button, IconButton } from '../../../ui/components/button';
 import { Icon } from '../../../ui/components/icon';
 import { MenuButton } from '../../../ui/components/menu';
 import type { MenuEntry } from '../../../ui/components/menu';
-import { clock, language } from '../../../ui/i18n';
 import { historyText } from '../../../ui/text/history';
 import { describeError, m } from '../../../ui/text/messaging';
 import { CallMessageBody } from '../calls/cards';
@@ -33,6 +32,7 @@ import { pathOfSpace } from '../route';
 import { MessageBody, toTypedText } from './body';
 import { QuotedMessage } from './quote';
 import { Reactions, useReactionToggle } from './reactions';
+import { formatMessageTime } from './time';
 
 export interface Threads {
   open(root: number): void;
@@ -103,13 +103,14 @@ function MessageHeader({ sender, created }: { sender: string; created?: Date }):
   const { client } = useMessaging();
   const person = useSelector(() => client.directory.get(sender));
   const name = nameOf(client, sender);
+  const time = created && formatMessageTime(created);
   return (
     <div class="msg-head">
       <AccountAvatar name={name} account={sender} />
       <strong title={person?.email}>{name}</strong>
       <BotTag account={sender} />
       {isExternal(client, sender) && <ExternalTag account={sender} />}
-      {created && <time title={created.toLocaleString(language(), { dateStyle: 'full', timeStyle: 'short' })}>{clock(created)}</time>}
+      {time && <time title={time.full}>{time.short}</time>}
     </div>
   );
 }

@@ -1,4 +1,4 @@
-import { listSelectedRows, listVisibleRows, readRange } from './geometry';
+import { describeGeometry, listSelectedRows, listVisibleRows, readRange } from './geometry';
 import type { HistoryLoader, HistoryState, SequenceRange } from './loader';
 
 const bottomSlackPixels = 40;
@@ -31,6 +31,8 @@ export class Viewport {
   private hadFocus = false;
   private anchor: { row: HTMLElement; offsetTop: number; scrollTop: number } | null = null;
   private pinnedScrollTop = 0;
+  /** The geometry when the position was last read. The events that follow an own change find it unchanged. */
+  private geometry = '';
 
   constructor(loader: HistoryLoader, events: ViewportEvents) {
     this.loader = loader;
@@ -51,7 +53,7 @@ export class Viewport {
   /** Controls a scrolling element until the returned function is called. */
   attach(scroller: HTMLElement): () => void {
     this.scroller = scroller;
-    const observer = new ResizeObserver(() => this.applyPosition());
+    const observer = new ResizeObserver(() => this.hasMoved && this.applyPosition());
     for (const element of [scroller, ...scroller.children]) observer.observe(element);
     this.loader.loadFirstPage();
     return () => {
@@ -91,8 +93,17 @@ export class Viewport {
   }
 
   handleScroll(): void {
+    if (this.hasMoved) this.readPosition();
+  }
+
+  private get hasMoved(): boolean {
+    return !this.pinned || !this.shown || !this.scroller || describeGeometry(this.scroller) !== this.geometry;
+  }
+
+  private readPosition(): void {
     const { scroller, loadedState: state } = this;
     if (!scroller?.offsetParent || this.destination) return this.setShown(null);
+    this.geometry = describeGeometry(scroller);
     const rows = listVisibleRows(scroller);
     const visible = readRange(rows);
     this.saveAnchor(scroller, rows);
@@ -161,7 +172,7 @@ export class Viewport {
       scroller.scrollTop = anchor.scrollTop + anchor.row.offsetTop - anchor.offsetTop;
     }
     if (this.destination && this.loadedState) this.scrollToDestination(scroller);
-    this.handleScroll();
+    this.readPosition();
   }
 
   private scrollToDestination(scroller: HTMLElement): void {

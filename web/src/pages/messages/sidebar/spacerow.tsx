@@ -13,11 +13,13 @@ import { pathOfSpace } from '../route';
 
 export const SpaceRow = memoByContent(({ space, isSelected }: { space: Space; isSelected: boolean }) => {
   const { app } = useMessaging();
-  const { title, info } = useSelector((client) => ({ title: titleOf(client, space), info: space.info }));
+  const { title, peer, external, notify } = useSelector((client) => {
+    const { info } = space;
+    return { title: titleOf(client, space), peer: info.peer, external: info.external, notify: info.notify };
+  });
   const { unread, mentioned } = useSelector(() => ({ unread: space.reads.countUnread(), mentioned: space.reads.hasMention() }));
-  const { peer, external } = info;
   const count = unread > 99 ? '99+' : unread;
-  const muted = info.notify === 'none';
+  const muted = notify === 'none';
   return (
     <li>
       <Link app={app} href={pathOfSpace(space.id)} class={joinClasses('msg-space', unread > 0 && !muted && 'unread')} aria-current={isSelected ? 'page' : 'false'}>
