@@ -44,14 +44,18 @@ type shard struct {
 	heard  []level // since the last time control was told
 	tellAt int64   // when it is told again
 
+	media   uint64 // packets that have come in
+	mediaAt int64  // when the last did, or what is for another shard crossed
+	receiveState
+	asideState
+	seeking bool // a session is about to find its way, and Node.unsettled has it
+}
+
+// receiveState is what a shard knows of its main receive queue.
+type receiveState struct {
 	backlog   backlogMeter
 	coalescer udp.Coalescer
 	polledAt  int64 // when the socket was read last
-
-	media   uint64 // packets that have come in
-	mediaAt int64  // when the last did, or what is for another shard crossed
-	asideState
-	seeking bool // a session is about to find its way, and Node.unsettled has it
 }
 
 // asideState is what a shard knows of its low-priority queue.
@@ -135,6 +139,7 @@ func (s *shard) run() {
 			}
 			slept = 0
 		}
+		drained = n == 0 || !batch[n-1].More
 		if n > 0 {
 			s.mux.Receive(batch[:n], now)
 		}
@@ -162,7 +167,6 @@ func (s *shard) run() {
 			break
 		}
 		if readable = true; n < batchSize {
-			drained = !udp.HasBacklog(s.sock)
 			slept, readable = s.wait()
 		}
 	}

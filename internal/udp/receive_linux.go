@@ -141,6 +141,9 @@ func (s *Socket) receive(r *receiver, dst []Datagram) int {
 			r.next++
 		}
 	}
+	if n > 0 {
+		dst[n-1].More = r.next < r.got || r.full
+	}
 	s.counters.receivedDatagrams.Add(uint64(n))
 	s.counters.receivedBytes.Add(bytes)
 	if joined > 0 {

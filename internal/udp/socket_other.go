@@ -27,8 +27,5 @@ func ListenGroup(cfg Config, _ int) ([]*Socket, error) {
 // Mute changes nothing: every datagram ends a Wait.
 func Mute(*Socket, bool) {}
 
-// HasBacklog reports false: a Receive that does not fill its argument has emptied the socket.
-func HasBacklog(*Socket) bool { return false }
-
 // SetAtomicDatagrams changes nothing.
 func SetAtomicDatagrams([]*Socket, bool) {}

@@ -56,6 +56,9 @@ type Datagram struct {
 	Path Path
 	// Waited is how long it has been here, in nanoseconds, where it was let wait (ReceiveAside); else 0.
 	Waited int64
+	// More marks the last datagram of a Receive that probably left others in the socket. With GRO,
+	// that happens before the argument of Receive is full.
+	More bool
 }
 
 // Config says how to listen. The zero value is any port on every address.

@@ -123,10 +123,6 @@ func Mute(s *Socket, on bool) {
 	w.muted = on
 }
 
-// HasBacklog reports whether the last Receive probably left datagrams in the socket. With GRO, it can
-// do so without filling its argument.
-func HasBacklog(s *Socket) bool { return s.rx.next < s.rx.got || s.rx.full }
-
 // Wait sleeps until there is something to receive, but for what is aside (see Heed), somebody calls Wake, or the timeout has passed; a
 // negative timeout never passes. It tells whether a Receive is worthwhile, and after a wake-up alone it is not.
 func (s *Socket) Wait(timeout time.Duration) (ready bool) {
@@ -134,7 +130,7 @@ func (s *Socket) Wait(timeout time.Duration) (ready bool) {
 	if w.followPause(s); w.paused {
 		s.rx.full, s.late.full = false, false
 	}
-	if HasBacklog(s) || w.heeds && (s.late.next < s.late.got || s.late.full) {
+	if s.rx.next < s.rx.got || s.rx.full || w.heeds && (s.late.next < s.late.got || s.late.full) {
 		// Something is known to be there, or likely: asking the kernel costs as much as
 		// trying. A wake-up is not lost by this, only found at the next sleep; who is
 		// woken looks at its work after every Wait.

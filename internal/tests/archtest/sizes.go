@@ -50,7 +50,6 @@ var Oversized = Exceptions{
 		"bench/sfu.Result":              59,
 		"sfu.Node":                      31,
 		"sfu.endpoint":                  36,
-		"sfu.shard":                     26,
 		"sfu/bwe.control":               30,
 		"sfu/bwe.prober":                31,
 		"sfu/forward.Layer":             27,
