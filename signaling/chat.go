@@ -1,6 +1,7 @@
 package signaling
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"maps"
@@ -12,6 +13,9 @@ import (
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
+// callMemberExtension is followed by a participant ID.
+const callMemberExtension = "call-member/"
+
 // roomChat handles the chat requests of one room. The room's lock guards its state.
 type roomChat struct {
 	room         *room
@@ -19,6 +23,17 @@ type roomChat struct {
 	restrictions chat.Restrictions
 	polls        roomPolls
 	archivers    map[*Session]int64 // see wire.Participant.ArchivesSince
+}
+
+// capture adds the state that earlier releases lack to the extensions of a checkpoint.
+func (c *roomChat) capture(extensions map[string]string) {
+	c.polls.capture(extensions)
+	c.log.CaptureArchivable(extensions)
+	for _, sess := range c.room.seated {
+		if member := sess.principal.callMember; member != "" {
+			extensions[callMemberExtension+string(sess.participant)] = member
+		}
+	}
 }
 
 func (c *roomChat) announceArchiving(sess *Session) (wire.Reply, *wire.Error) {
@@ -53,10 +68,11 @@ func (c *roomChat) sendMessage(ctx context.Context, sess *Session, q *wire.Chat)
 	if refusal := c.checkSender(sess); refusal != nil {
 		return nil, refusal
 	}
-	m := c.log.Append(chat.Message{
-		ChatLine: wire.ChatLine{From: string(sess.participant), Name: sess.name, Text: q.Text, Sealed: q.Sealed, Everywhere: q.Everywhere},
-		Author:   sess.principal.Person(), Breakout: sess.breakoutID,
-	}, time.Now())
+	line := wire.ChatLine{From: string(sess.participant), Name: sess.name, Text: q.Text, Sealed: q.Sealed, Everywhere: q.Everywhere}
+	if q.Archivable {
+		line.Archivable, line.User = true, cmp.Or(sess.principal.Account, sess.principal.callMember)
+	}
+	m := c.log.Append(chat.Message{ChatLine: line, Author: sess.principal.Person(), Breakout: sess.breakoutID}, time.Now())
 	c.sendToReaders(m, &m.ChatLine)
 	return &wire.ChatOK{ID: m.ID, At: m.At}, nil
 }

@@ -170,7 +170,7 @@ func captureRoom(r *room, logBytes int) (*roomState, int) {
 	r.admission.captureApplication(st.extensions)
 	r.admission.access.capture(st.extensions)
 	r.admission.getColleagueRules().capture(st.extensions)
-	r.chat.polls.capture(st.extensions)
+	r.chat.capture(st.extensions)
 	r.broadcast.link.capture(st.extensions)
 	r.encryption.fallback.save(st.extensions)
 	for participant, sess := range r.encryption.capable {

@@ -22,7 +22,7 @@ var checkpointFields = map[string]string{
 	"signaling.eventLog":            "last kept bytes events step stepSeq |",
 	"signaling.replyCache":          "frames order bytes forgotten |",
 	"signaling.replied":             "id after |",
-	"signaling.Principal":           "Room Role Name ID Account Domain Metadata admitted pass telephone application credential resumption | rejoined",
+	"signaling.Principal":           "Room Role Name ID Account Domain Metadata admitted pass telephone application credential resumption callMember | rejoined",
 	"signaling.callResumption":      "supported | predecessor replacing",
 	"signaling.telephone":           "is sponsor admission |",
 	"signaling.Pass":                "Room Role Holder ID |",
@@ -87,7 +87,7 @@ var checkpointFields = map[string]string{
 	"wire.RecordingState": "Active Since By Ended |",
 	"wire.Door":           "Lobby Locked Colleagues |",
 	"wire.Knocker":        "Knock Name Since Telephone Unencrypted Connector Domain Colleague |",
-	"wire.ChatLine":       "ID From Name Text At Edited Everywhere Sealed |",
+	"wire.ChatLine":       "ID From Name Text At Edited Everywhere Sealed Archivable User |",
 	"wire.Breakout":       "ID Name | Members", // never stored
 	"wire.FallbackCause":  "Kind Name |",
 	"wire.E2EETask":       "Task Epoch Create Remove Keep Add Link |",

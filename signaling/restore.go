@@ -50,6 +50,7 @@ func newRestoration(s *Service, id string, st *roomState, endpoints map[sfu.Part
 	r.admission.guard.restore(st.extensions)
 	r.admission.getColleagueRules().restore(st.extensions)
 	r.chat.log, r.chat.restrictions = st.chat, st.restrictions
+	r.chat.log.RestoreArchivable(st.extensions)
 	r.chat.polls.restore(st.extensions)
 	r.reactions.board, r.breakouts.set, r.broadcast.state = st.reactions, st.breakouts, st.broadcast
 	for i := range st.sessions {
@@ -89,6 +90,7 @@ func (x *restoration) restoreSession(s *sessionState) {
 	sess.id, sess.participant, sess.resume, sess.since = s.id, s.participant, s.resume, s.since
 	sess.direct, sess.breakoutID, sess.languages, sess.reads, sess.seated = s.direct, s.breakoutID, s.languages, s.reads, true
 	sess.principal.application = apptoken.DecodeSession(x.state.extensions[applicationSessionExtension+string(s.participant)])
+	sess.principal.callMember = x.state.extensions[callMemberExtension+string(s.participant)]
 	sess.principal.resumption.restore(x.state.extensions, string(s.participant))
 	m := &sess.media
 	m.dataAllowed, m.data, m.offer, m.offerSeq, m.answered = s.dataAllowed, s.data, s.offer, s.offerSeq, s.answered

@@ -108,6 +108,7 @@ func (s *Service) join(ctx context.Context, l *Link, reqID int64, r *wire.Join) 
 		s.exit(room)
 		return refusal
 	}
+	p.callMember = r.CallMember
 	p.resumeAdmission(room, r)
 	if p.telephone.is || p.rejoined {
 		p.resumption.replacing = endPreviousSessions(room, p)
@@ -534,7 +535,7 @@ func (sess *Session) describe() wire.Participant {
 		Hand: signals.HandRaisedAt, Spotlight: signals.Spotlight, Quiet: sess.room.chat.disabledFor(sess), Captions: slices.Clone(sess.languages),
 		Domain: sess.principal.Domain, Metadata: sess.principal.Metadata, Telephone: sess.principal.telephone.is,
 		Withheld: sess.room.encryption.fallback.withheld[sess], Subject: sess.principal.getSubject(), ArchivesSince: sess.room.chat.archivers[sess],
-		Colleague: sess.room.admission.getColleagueRules().includes(sess.principal.Account, sess.principal.Domain),
+		Colleague: sess.room.admission.getColleagueRules().includes(sess.principal.Account, sess.principal.Domain), CallMember: sess.principal.callMember,
 	}
 	if sess.principal.telephone.sponsor != "" {
 		p.Connector = wire.ConnectorTelephone

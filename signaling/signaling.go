@@ -79,6 +79,7 @@ type Principal struct {
 	telephone telephone
 
 	resumption callResumption
+	callMember string // see wire.Join.CallMember
 
 	application *apptoken.Session // nil unless an application signed the token; never changes
 

@@ -8,6 +8,8 @@ type Chat struct {
 	Everywhere bool `json:"everywhere,omitempty"`
 	// The end-to-end encrypted message, in base64url; text is then empty.
 	Sealed string `json:"sealed,omitempty" limit:"8192 bytes"`
+	// The client shows its user that the chat is saved to a space. Only such messages are saved.
+	Archivable bool `json:"archivable,omitempty"`
 }
 
 // ChatOK confirms that the message was sent. The sender also receives the chat event, with the same
@@ -70,6 +72,10 @@ type ChatLine struct {
 	Everywhere bool `json:"everywhere,omitempty"`
 	// The end-to-end encrypted message, in base64url; text is then empty.
 	Sealed string `json:"sealed,omitempty"`
+	// Whether the sender was shown that the chat is saved to a space.
+	Archivable bool `json:"archivable,omitempty"`
+	// With archivable: the user ID of the sender's account, or else its callMember.
+	User string `json:"user,omitempty"`
 }
 
 // ChatEdited reports that a message was edited.

@@ -234,6 +234,8 @@ type Participant struct {
 	Withheld bool `json:"withheld,omitempty"`
 	// Time since which the participant saves the chat to a space, in Unix milliseconds.
 	ArchivesSince int64 `json:"archivesSince,omitempty"`
+	// The callMember of the join request. It is not verified.
+	CallMember string `json:"callMember,omitempty"`
 	// Languages of the captions that the participant sends.
 	Captions []string `json:"captions,omitempty"`
 	// Email domain of the participant's account; omitted for guests.

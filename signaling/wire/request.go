@@ -29,6 +29,8 @@ type Join struct {
 	Features []string `json:"features,omitempty" limit:"16 items"`
 	// URI of the KMS resource that keys a PERC meeting (RFC 8723), for native clients. Excludes e2ee.
 	PERC string `json:"perc,omitempty" limit:"400 bytes"`
+	// The user's ID at another installation, if the user joins the call of a space from there.
+	CallMember string `json:"callMember,omitempty" limit:"64 bytes"`
 }
 
 // Resume continues a session on a new connection, within resumeWindowMs of the disconnect. If the

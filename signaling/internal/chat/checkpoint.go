@@ -28,3 +28,23 @@ func (l *Log) Code(c *plain.Coder) {
 
 // Code writes the restrictions to a checkpoint, or reads them.
 func (r *Restrictions) Code(c *plain.Coder) { coding.Map(c, &r.disabled, (*plain.Coder).Bool) }
+
+// archivableExtension is followed by a message ID. Its value is the message's user.
+const archivableExtension = "archivable/"
+
+// CaptureArchivable adds the archivable messages to the extensions of a checkpoint.
+func (l *Log) CaptureArchivable(extensions map[string]string) {
+	for _, m := range l.messages {
+		if m.Archivable {
+			extensions[archivableExtension+m.ID] = m.User
+		}
+	}
+}
+
+// RestoreArchivable is the inverse of CaptureArchivable.
+func (l *Log) RestoreArchivable(extensions map[string]string) {
+	for i := range l.messages {
+		m := &l.messages[i]
+		m.User, m.Archivable = extensions[archivableExtension+m.ID]
+	}
+}

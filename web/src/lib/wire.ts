@@ -75,6 +75,8 @@ export interface JoinRequest {
    * URI of the KMS resource that keys a PERC meeting (RFC 8723), for native clients. Excludes e2ee. At most 400 bytes.
    */
   perc?: string;
+  /** The user's ID at another installation, if the user joins the call of a space from there. At most 64 bytes. */
+  callMember?: string;
 }
 
 /** Publication is one track that a client wants to send. */
@@ -403,6 +405,8 @@ export interface ChatRequest {
   everywhere?: boolean;
   /** The end-to-end encrypted message, in base64url; text is then empty. At most 8192 bytes. */
   sealed?: string;
+  /** The client shows its user that the chat is saved to a space. Only such messages are saved. */
+  archivable?: boolean;
 }
 
 /** ChatEditRequest replaces the text of one of the client's own messages. */
@@ -765,6 +769,8 @@ export interface Participant {
   withheld?: boolean;
   /** Time since which the participant saves the chat to a space, in Unix milliseconds. */
   archivesSince?: number;
+  /** The callMember of the join request. It is not verified. */
+  callMember?: string;
   /** Languages of the captions that the participant sends. */
   captions?: string[];
   /** Email domain of the participant's account; omitted for guests. */
@@ -1124,6 +1130,10 @@ export interface ChatLine {
   everywhere?: boolean;
   /** The end-to-end encrypted message, in base64url; text is then empty. */
   sealed?: string;
+  /** Whether the sender was shown that the chat is saved to a space. */
+  archivable?: boolean;
+  /** With archivable: the user ID of the sender's account, or else its callMember. */
+  user?: string;
 }
 
 /** HandOK confirms the request. */
@@ -1563,6 +1573,10 @@ export interface ChatLineEvent {
   everywhere?: boolean;
   /** The end-to-end encrypted message, in base64url; text is then empty. */
   sealed?: string;
+  /** Whether the sender was shown that the chat is saved to a space. */
+  archivable?: boolean;
+  /** With archivable: the user ID of the sender's account, or else its callMember. */
+  user?: string;
 }
 
 /** RemovedEvent reports that the client was removed from the meeting. The WebSocket then closes with code 4003. */
