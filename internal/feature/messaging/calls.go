@@ -2,21 +2,32 @@ package messaging
 
 import (
 	"github.com/sotto-edge/sotto/internal/feature/messaging/calls"
+	"github.com/sotto-edge/sotto/internal/feature/messaging/federation"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/push"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/spaces"
 	"github.com/sotto-edge/sotto/internal/obs"
 )
 
-// registerCalls serves the calls of spaces. notifications is nil if Web Push is disabled.
-func registerCalls(m *Messaging, messages spaces.Messages, publishers []spaces.Publisher, notifications *push.Service) {
-	cfg := calls.Config{Database: m.cfg.Database, Messages: messages, Publishers: publishers}
+// registerCalls serves the calls of spaces. notifications is nil without Web Push, and peers without federation.
+func registerCalls(m *Messaging, operations *spaces.Service, publishers []spaces.Publisher, notifications *push.Service, peers *federation.Service) {
+	cfg := calls.Config{
+		Database: m.cfg.Database, Spaces: operations.Spaces, Messages: operations.Messages, Publishers: publishers,
+		CheckContact: m.policy.contacts.CheckWrite,
+	}
+	if peers != nil {
+		cfg.OnRing = append(cfg.OnRing, peers.Ring)
+	}
 	if notifications != nil {
 		ringer := push.NewRinger(notifications)
-		cfg.OnRing = ringer.Ring
+		cfg.OnRing, cfg.OnChatCopy = append(cfg.OnRing, ringer.Ring), notifications.DropNotice
+		if peers != nil {
+			peers.OnRing = func(account, space string, sequence int64) { ringer.RingGuest(peers, account, space, sequence) }
+		}
 		m.AddTask("call push", ringer.Run)
 	}
 	s := calls.New(cfg)
 	s.Register(m.server)
+	m.policy.eraser.ListCopies = calls.ListCopies
 	m.policy.eraser.Hooks = append(m.policy.eraser.Hooks, calls.Forget)
 	m.policy.preserver.Removers = append(m.policy.preserver.Removers, calls.Remove)
 	obs.Expose(m.cfg.Metrics, "sotto_messaging_calls", func() (calls.Stats, error) { return s.Stats(), nil })

@@ -133,7 +133,7 @@ func Open(cfg Config) (_ *Messaging, err error) {
 	if notifications != nil {
 		notifications.Register(m.server)
 	}
-	registerCalls(m, operations.Messages, service.Publishers, notifications)
+	registerCalls(m, operations, service.Publishers, notifications, peers)
 	registerCompliance(m, operations.Spaces, journal)
 	m.AddRoute(m.server, wire.BasePath+"/")
 	if peers != nil {

@@ -71,6 +71,19 @@ func (c *call) describe(account string, now int64) wire.CallState {
 	return out
 }
 
+// selectSubject returns the account whose part a change affects. A member of another installation is
+// in the meeting without its account, so the members who see it there act for it.
+func (c *call) selectSubject(actor string, in wire.CallChange, now int64) (string, error) {
+	if in.Account == "" {
+		return actor, nil
+	}
+	present := slices.ContainsFunc(c.parties, func(p party) bool { return p.account == actor && p.is(wire.PartyJoined, now) })
+	if !present || wire.DomainOf(in.Account) == wire.DomainOf(actor) || in.Action != wire.CallRenew && in.Action != wire.CallLeave {
+		return "", wire.Errorf(wire.CodeForbidden, "only a member in the call can renew or leave for a member of another organization")
+	}
+	return in.Account, nil
+}
+
 // applyChange returns the account's new part. An action that another device has overtaken, such as
 // declining an answered call, has no effect.
 func (c *call) applyChange(account string, in wire.CallChange, now int64) (party, error) {

@@ -36,10 +36,16 @@ const (
 // Config configures a Service.
 type Config struct {
 	Database   spaces.Database
+	Spaces     spaces.Spaces
 	Messages   spaces.Messages
 	Publishers []spaces.Publisher
-	// OnRing is called on the node that has started a ringing call. It may be nil, and must not block.
-	OnRing func(wire.CallState)
+	// CheckContact refuses a member that may not have contact with all the others. Such a member is
+	// not rung and cannot join. It may be nil.
+	CheckContact func(tx *store.Tx, space wire.Space, account string) error
+	// OnChatCopy is called after a copy of a chat has been stored. It may be nil, and must not block.
+	OnChatCopy func(space string, sequence int64)
+	// OnRing functions are called on the node that has started a ringing call. They must not block.
+	OnRing []func(wire.CallState)
 	Now    func() time.Time // default: time.Now
 }
 
@@ -62,6 +68,9 @@ type Service struct {
 func New(cfg Config) *Service {
 	if cfg.Now == nil {
 		cfg.Now = time.Now
+	}
+	if cfg.CheckContact == nil {
+		cfg.CheckContact = func(*store.Tx, wire.Space, string) error { return nil }
 	}
 	starts := ratelimit.NewBuckets[string](maxLimitedAccounts, rate.Every(startInterval), startBurst)
 	starts.CanEvict = func(*rate.Limiter) bool { return true }
@@ -95,7 +104,7 @@ func (s *Service) Start(ctx context.Context, actor, space string, card wire.NewM
 			return err
 		}
 		if people, err = readPeople(tx, space); err == nil {
-			c, err = createCall(tx, space, change.Message, people)
+			c, err = s.createCall(tx, change.Space, change.Message, people)
 		}
 		return err
 	}).Send(ctx, actor, space, card)
@@ -111,8 +120,10 @@ func (s *Service) Start(ctx context.Context, actor, space string, card wire.NewM
 	out := c.describe(actor, now)
 	s.started.Add(1)
 	s.publishChange(people, out)
-	if s.cfg.OnRing != nil && c.hasParty(wire.PartyRinging, now) {
-		s.cfg.OnRing(out)
+	if c.hasParty(wire.PartyRinging, now) {
+		for _, ring := range s.cfg.OnRing {
+			ring(out)
+		}
 	}
 	return out, nil
 }
@@ -127,16 +138,21 @@ func (s *Service) checkRate(account string) error {
 	return wire.Errorf(wire.CodeRateLimited, "too many calls; an account can start %d, and then one every %v", startBurst, startInterval)
 }
 
-func createCall(tx *store.Tx, space string, card wire.Message, people []string) (*call, error) {
+func (s *Service) createCall(tx *store.Tx, space wire.Space, card wire.Message, people []string) (*call, error) {
 	now := card.Created.UnixMicro()
-	c := &call{space: space, sequence: card.Sequence, caller: card.Sender, started: now}
+	c := &call{space: space.ID, sequence: card.Sequence, caller: card.Sender, started: now}
 	for _, account := range people {
-		if account != c.caller && len(people) <= maxRingingPeople {
+		if account == c.caller || len(people) > maxRingingPeople {
+			continue
+		}
+		if err := s.cfg.CheckContact(tx, space, account); err == nil {
 			c.parties = append(c.parties, party{account: account, state: wire.PartyRinging, expires: now + RingTime.Microseconds()})
+		} else if _, refused := errors.AsType[*wire.Problem](err); !refused {
+			return nil, err
 		}
 	}
 	c.parties = append(c.parties, party{account: c.caller, state: wire.PartyJoined, expires: now + c.selectLease(now).Microseconds(), attended: now})
-	if _, err := tx.Exec(insertCall, space, c.sequence); err != nil {
+	if _, err := tx.Exec(insertCall, space.ID, c.sequence); err != nil {
 		return nil, err
 	}
 	return c, c.saveParties(tx, c.parties...)
@@ -148,12 +164,19 @@ func (s *Service) Change(ctx context.Context, actor, space string, sequence int6
 	err = s.cfg.Database.Update(ctx, func(tx *store.Tx) error {
 		recipients = nil
 		c, err := readAsMember(tx, actor, space, sequence)
+		if err == nil && in.Action == wire.CallJoin {
+			err = s.checkJoin(tx, actor, space)
+		}
 		if err != nil {
 			return err
 		}
 		now := s.cfg.Now().UnixMicro()
 		before := c.describe(actor, now)
-		changed, err := c.applyChange(actor, in, now)
+		subject, err := c.selectSubject(actor, in, now)
+		if err != nil {
+			return err
+		}
+		changed, err := c.applyChange(subject, in, now)
 		if err != nil {
 			return err
 		}
@@ -174,7 +197,18 @@ func (s *Service) Change(ctx context.Context, actor, space string, sequence int6
 	if err == nil && len(recipients) > 0 {
 		s.publishChange(recipients, out)
 	}
+	if err == nil && in.Action == wire.CallJoin {
+		s.markSeen(ctx, actor, space, 0, sequence)
+	}
 	return out, err
+}
+
+func (s *Service) checkJoin(tx *store.Tx, actor, space string) error {
+	state, err := spaces.ReadSpace(tx, actor, space)
+	if err != nil {
+		return err
+	}
+	return s.cfg.CheckContact(tx, state, actor)
 }
 
 // Get returns the call of a card.

@@ -39,8 +39,8 @@ func each(t *testing.T, test func(f *fixture)) {
 	storetest.Each(t, func(t *testing.T, e storetest.Engine) {
 		f := &fixture{T: t, now: time.Now()}
 		db, now := storetest.Open(t, e.Fresh(t), spaces.Domain, Domain), func() time.Time { return f.now }
-		f.spaces = spaces.New(spaces.Config{Database: db, Now: now})
-		f.Service = New(Config{Database: db, Messages: f.spaces.Messages, Publishers: []spaces.Publisher{f}, Now: now})
+		f.spaces = spaces.New(spaces.Config{Database: db, Now: now, CheckMember: func(*store.Tx, wire.Space, string, string) error { return nil }})
+		f.Service = New(Config{Database: db, Spaces: f.spaces.Spaces, Messages: f.spaces.Messages, Publishers: []spaces.Publisher{f}, Now: now})
 		members := []wire.Member{{Account: bob, Role: wire.Participant}, {Account: carol, Role: wire.Participant}}
 		must.Get(f.spaces.Spaces.Create(t.Context(), alice, wire.NewSpace{ID: spaceID, Kind: wire.Group, Members: members}))(t)
 		test(f)
@@ -193,5 +193,79 @@ func TestCallsFollowMembersAndCards(t *testing.T) {
 			}
 			return err
 		}))
+	})
+}
+
+func TestSeparatedMemberIsNotRung(t *testing.T) {
+	each(t, func(f *fixture) {
+		f.cfg.CheckContact = func(_ *store.Tx, _ wire.Space, account string) error {
+			if account == carol {
+				return wire.Errorf(wire.CodeForbidden, "separated")
+			}
+			return nil
+		}
+		c := f.expectStates(f.startCall(), "joined ringing")
+		f.expectCode(f.tryAction(c, carol, wire.CallJoin), wire.CodeForbidden)
+		f.expectCode(f.tryAction(c, carol, wire.CallRenew), wire.CodeConflict)
+	})
+}
+
+func TestMembersRenewForAnotherInstallation(t *testing.T) {
+	each(t, func(f *fixture) {
+		const dan = "u_dan@example.net"
+		must.Succeed(f, f.spaces.Members.Change(f.Context(), alice, spaceID, wire.MemberChange{Add: []wire.Member{{Account: dan, Role: wire.Participant}}}))
+		c := f.startCall()
+		actFor := func(actor, account, action string) error {
+			_, err := f.Change(f.Context(), actor, spaceID, c.Sequence, wire.CallChange{Action: action, Account: account})
+			return err
+		}
+		f.expectCode(actFor(alice, dan, wire.CallJoin), wire.CodeForbidden)
+		f.expectCode(actFor(alice, dan, wire.CallRenew), wire.CodeConflict)
+		must.Succeed(f, errors.Join(f.tryAction(c, dan, wire.CallJoin), f.tryAction(c, bob, wire.CallJoin)))
+		f.expectCode(actFor(alice, bob, wire.CallLeave), wire.CodeForbidden)
+		f.expectCode(actFor(carol, dan, wire.CallLeave), wire.CodeForbidden)
+		for range 3 {
+			must.Succeed(f, errors.Join(f.tryAction(c, alice, wire.CallRenew), actFor(alice, dan, wire.CallRenew)))
+			f.now = f.now.Add(lease / 2)
+		}
+		f.expectStates(c, "joined left missed joined")
+		must.Succeed(f, actFor(alice, dan, wire.CallLeave))
+		f.expectStates(c, "joined left missed left")
+	})
+}
+
+func TestChatCopyIsUnreadOnlyIfUnseen(t *testing.T) {
+	each(t, func(f *fixture) {
+		c := f.startCall()
+		postCopy := func(author string) error {
+			m := f.newCard()
+			_, err := f.PostChat(f.Context(), alice, spaceID, c.Sequence,
+				wire.ChatCopy{ID: m.ID, Epoch: m.Epoch, Content: m.Content, Authors: []string{author}, Until: f.now.UnixMilli()})
+			return err
+		}
+		expectUnread := func(account string, want int64) {
+			f.Helper()
+			var got int64
+			for _, thread := range must.Get(f.spaces.Spaces.Get(f.Context(), account, spaceID))(f).Unread.Threads {
+				if thread.Thread == c.Sequence {
+					got = int64(thread.Count)
+				}
+			}
+			if got != want {
+				f.Errorf("%s has %d unread replies, want %d", account, got, want)
+			}
+		}
+		must.Succeed(f, errors.Join(f.tryAction(c, bob, wire.CallJoin), f.tryAction(c, carol, wire.CallJoin), f.tryAction(c, carol, wire.CallLeave)))
+		f.now = f.now.Add(time.Second)
+		f.expectCode(postCopy(bob), wire.CodeBadRequest)
+		must.Succeed(f, postCopy("u_bob"))
+		expectUnread(bob, 0)
+		expectUnread(carol, 1)
+
+		reply := f.newCard()
+		reply.Thread = c.Sequence
+		must.Get(f.spaces.Messages.Send(f.Context(), alice, spaceID, reply))(f)
+		must.Succeed(f, postCopy("u_alice"))
+		expectUnread(bob, 2)
 	})
 }

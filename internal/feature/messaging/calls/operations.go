@@ -25,6 +25,11 @@ type changeInput struct {
 	Body wire.CallChange
 }
 
+type chatInput struct {
+	api.InMessage
+	Body wire.ChatCopy
+}
+
 // Register adds the operations on calls to the API. They are closed to bots and OAuth clients.
 func (s *Service) Register(server *api.Server) {
 	const collection, item = "/spaces/{space}/calls", "/spaces/{space}/calls/{sequence}"
@@ -47,6 +52,10 @@ func (s *Service) Register(server *api.Server) {
 	registerForPeople(server, api.Operation("change-call", http.MethodPatch, item, "Change your part in a call"),
 		func(ctx context.Context, actor string, in *changeInput) (wire.CallState, error) {
 			return s.Change(ctx, actor, in.Space, in.Sequence, in.Body)
+		})
+	registerForPeople(server, api.Operation("post-call-chat", http.MethodPost, item+"/chat", "Post a copy of a call's chat"),
+		func(ctx context.Context, actor string, in *chatInput) (wire.Message, error) {
+			return s.PostChat(ctx, actor, in.Space, in.Sequence, in.Body)
 		})
 }
 

@@ -82,9 +82,12 @@ func (c *call) saveParties(tx *store.Tx, parties ...party) error {
 	return nil
 }
 
-// Remove deletes the calls of deleted or expired messages.
+// Remove deletes the calls and the authors of deleted or expired messages.
 func Remove(tx *store.Tx, space string, sequences ...int64) error {
 	for _, sequence := range sequences {
+		if _, err := tx.Exec(deleteAuthors, space, sequence); err != nil {
+			return err
+		}
 		if _, err := tx.Exec(deleteCall, space, sequence); err != nil {
 			return err
 		}
@@ -94,6 +97,9 @@ func Remove(tx *store.Tx, space string, sequences ...int64) error {
 
 // Forget removes an erased account from all calls.
 func Forget(tx *store.Tx, account string) error {
+	if _, err := tx.Exec(deleteAuthor, trimDomain(account)); err != nil {
+		return err
+	}
 	_, err := tx.Exec(deleteAccount, account)
 	return err
 }

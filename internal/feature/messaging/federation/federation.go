@@ -65,6 +65,10 @@ type Stats struct {
 
 // Service connects an appliance to its peers. It is safe for concurrent use.
 type Service struct {
+	// OnRing is called on one node when a peer rings a local account. It must not block. Set it, if at
+	// all, before the handler serves.
+	OnRing func(account, space string, sequence int64)
+
 	cfg    Config
 	peers  map[string]*peer
 	routes routes

@@ -295,3 +295,18 @@ func FuzzParseCredentials(f *testing.F) {
 		}
 	})
 }
+
+func TestOnlyTheHomeRings(t *testing.T) {
+	each(t, func(f *fixture) {
+		var rung []string
+		f.service.OnRing = func(account, space string, _ int64) { rung = append(rung, account+space) }
+		f.deliver(partner, wire.Event{Type: wire.TypeSpace, Space: spaceID(1)}, alice)
+		rings := batch{Rings: []ring{{membership{alice, spaceID(1)}, 1}, {membership{alice, spaceID(2)}, 1}, {membership{bob, spaceID(1)}, 1}}}
+		for _, from := range []string{partner, third} {
+			f.callAsPeer(signAs(from), "", http.MethodPost, "/events", rings)
+		}
+		if len(rung) != 1 || rung[0] != alice+spaceID(1) || f.service.Stats().RefusedEvents != 5 {
+			f.Errorf("rang %v; %+v", rung, f.service.Stats())
+		}
+	})
+}

@@ -9,14 +9,14 @@ import (
 	"github.com/sotto-edge/sotto/internal/store"
 )
 
-// maxBatchItems bounds the recipients, memberships and typing events of one batch.
+// maxBatchItems bounds the recipients, memberships, rings and typing events of one batch.
 const maxBatchItems = maxBacklogBytes / itemBytes
 
 var relayedTypes = []string{wire.TypeMessage, wire.TypeSpace, wire.TypeRead, wire.TypeTyping, wire.TypeCall}
 
 // receiveBatch records the announced memberships, and passes the events on to the local clients.
 func (s *Service) receiveBatch(ctx context.Context, p *peer, b batch) error {
-	items := len(b.Resync) + len(b.Typing)
+	items := len(b.Resync) + len(b.Typing) + len(b.Rings)
 	announced := slices.Clone(b.Resync)
 	for _, d := range b.Deliveries {
 		if items += 1 + len(d.Recipients); items > maxBatchItems {
@@ -55,7 +55,7 @@ func (s *Service) receiveBatch(ctx context.Context, p *peer, b batch) error {
 	if behind = slices.Compact(behind); len(behind) > 0 {
 		s.cfg.Clients.Publish(behind, wire.Event{Type: wire.TypeResync})
 	}
-	return nil
+	return s.receiveRings(ctx, p, b.Rings)
 }
 
 func (s *Service) isLocal(m membership) bool {

@@ -26,6 +26,8 @@ type batch struct {
 	Deliveries []delivery `json:"deliveries,omitempty"`
 	// Typing holds typing events of the sender's accounts in spaces of the receiver.
 	Typing []wire.Event `json:"typing,omitempty"`
+	// Rings names the accounts of the receiver that new calls in the sender's spaces ring.
+	Rings []ring `json:"rings,omitempty"`
 	// Resync lists memberships in the sender's spaces whose events may have been lost.
 	Resync []membership `json:"resync,omitempty"`
 	// AccountsChanged asks the receiver to fetch the state of the sender's accounts in its spaces.

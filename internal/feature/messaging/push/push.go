@@ -123,7 +123,8 @@ func (s *Service) Publish(_ []string, event wire.Event) {
 	s.signal()
 }
 
-func (s *Service) dropNotice(space string, sequence int64) {
+// DropNotice cancels the notification of a message that has just been sent.
+func (s *Service) DropNotice(space string, sequence int64) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if i := slices.IndexFunc(s.notices[space], func(n notice) bool { return n.sequence == sequence }); i >= 0 {

@@ -329,7 +329,7 @@ func TestRingRecipients(t *testing.T) {
 		f.subscribe(alice, "caller")
 		f.subscribe(bob, "phone")
 		ringer := NewRinger(f.Service)
-		service := calls.New(calls.Config{Database: f.cfg.Database, Messages: f.spaces.Messages, OnRing: ringer.Ring})
+		service := calls.New(calls.Config{Database: f.cfg.Database, Messages: f.spaces.Messages, OnRing: []func(wire.CallState){ringer.Ring}})
 		card := wire.NewMessage{ID: rand.Text(), Epoch: must.Get(f.spaces.Spaces.Get(f.Context(), alice, spaceID))(f).Epoch, Content: *f.send().Content}
 		call := must.Get(service.Start(f.Context(), alice, spaceID, card))(f)
 		expectDevices := func(notify string, want int) {

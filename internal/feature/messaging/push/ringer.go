@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 	"sync"
+	"sync/atomic"
 
 	"github.com/sotto-edge/sotto/internal/feature/messaging/calls"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/status"
@@ -21,19 +22,20 @@ const maxPendingRings = 256
 type Ringer struct {
 	service *Service
 	queue   *queue // apart from that of messages, whose retries would delay a call
-	pending chan wire.CallState
+	pending chan func(context.Context) error
+	guests  atomic.Int64 // rings of other installations in progress
 }
 
 // NewRinger returns a Ringer for the subscriptions of a Service.
 func NewRinger(s *Service) *Ringer {
-	return &Ringer{service: s, queue: newQueue(s.attemptDelivery), pending: make(chan wire.CallState, maxPendingRings)}
+	return &Ringer{service: s, queue: newQueue(s.attemptDelivery), pending: make(chan func(context.Context) error, maxPendingRings)}
 }
 
 // Ring announces a new call, in place of its card. It does not block.
 func (r *Ringer) Ring(call wire.CallState) {
 	select {
-	case r.pending <- call:
-		r.service.dropNotice(call.Space, call.Sequence)
+	case r.pending <- func(ctx context.Context) error { return r.ringMembers(ctx, call) }:
+		r.service.DropNotice(call.Space, call.Sequence)
 	default:
 		r.service.dropped.Add(1)
 	}
@@ -46,11 +48,11 @@ func (r *Ringer) Run(ctx context.Context) error {
 	defer followers.Wait()
 	for {
 		select {
-		case call := <-r.pending:
+		case ring := <-r.pending:
 			followers.Go(func() {
-				if err := r.followCall(ctx, call); err != nil && ctx.Err() == nil {
+				if err := ring(ctx); err != nil && ctx.Err() == nil {
 					r.service.dropped.Add(1)
-					r.service.warn("push notifications cannot use the database", "err", err)
+					r.service.warn("push notification of a call failed", "err", err)
 				}
 			})
 		case <-ctx.Done():
@@ -59,20 +61,27 @@ func (r *Ringer) Run(ctx context.Context) error {
 	}
 }
 
-func (r *Ringer) followCall(ctx context.Context, call wire.CallState) error {
+func (r *Ringer) ringMembers(ctx context.Context, call wire.CallState) error {
 	cfg := &r.service.cfg
 	ringing, err := r.selectDevices(ctx, call)
 	if err != nil {
 		return err
 	}
+	return r.followCall(ctx, call, ringing, func() (parties []wire.CallParty, err error) {
+		err = cfg.Database.View(ctx, func(tx *store.Tx) (err error) {
+			parties, err = calls.ReadParties(tx, call.Space, call.Sequence, cfg.Now())
+			return err
+		})
+		return parties, err
+	})
+}
+
+func (r *Ringer) followCall(ctx context.Context, call wire.CallState, ringing []subscription, readParties func() ([]wire.CallParty, error)) (err error) {
 	for _, to := range ringing {
 		r.enqueueState(ctx, to, call)
 	}
-	for len(ringing) > 0 && run.Sleep(ctx, cfg.Delay) {
-		if err := cfg.Database.View(ctx, func(tx *store.Tx) (err error) {
-			call.Parties, err = calls.ReadParties(tx, call.Space, call.Sequence, cfg.Now())
-			return err
-		}); err != nil {
+	for len(ringing) > 0 && run.Sleep(ctx, r.service.cfg.Delay) {
+		if call.Parties, err = readParties(); err != nil {
 			return err
 		}
 		var remaining []subscription

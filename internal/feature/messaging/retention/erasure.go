@@ -23,6 +23,9 @@ type Erasure struct {
 type Eraser struct {
 	Database spaces.Database
 	Spaces   spaces.Spaces
+	// ListCopies returns, by space, the messages in which others have copied an account's content.
+	// They are deleted whole, because only members could rewrite them. It may be nil.
+	ListCopies func(tx *store.Tx, account string) (map[string][]int64, error)
 	// Hooks delete what other features store about an account.
 	Hooks []func(tx *store.Tx, account string) error
 }
@@ -56,6 +59,9 @@ func (r *Eraser) Erase(ctx context.Context, account string) (result Erasure, err
 			after = sequences[len(sequences)-1]
 		}
 	})
+	if err == nil && r.ListCopies != nil {
+		err = r.eraseCopies(ctx, account, &result)
+	}
 	if err != nil {
 		return result, err
 	}
@@ -67,6 +73,36 @@ func (r *Eraser) Erase(ctx context.Context, account string) (result Erasure, err
 		}
 		return nil
 	})
+}
+
+func (r *Eraser) eraseCopies(ctx context.Context, account string, result *Erasure) error {
+	var copies map[string][]int64
+	if err := r.Database.View(ctx, func(tx *store.Tx) (err error) {
+		copies, err = r.ListCopies(tx, account)
+		return err
+	}); err != nil {
+		return err
+	}
+	for space, sequences := range copies {
+		for _, sequence := range sequences {
+			var deleted bool
+			if err := r.Spaces.Maintain(ctx, space, func(e spaces.Editor) error {
+				m, err := spaces.ReadMessage(e.Tx(), space, sequence)
+				if deleted = err == nil && m.DeletedBy == ""; deleted {
+					return e.Delete(m, wire.DeletedByPolicy)
+				} else if _, expired := errors.AsType[*wire.Problem](err); expired {
+					return nil
+				}
+				return err
+			}); err != nil {
+				return err
+			}
+			if deleted {
+				result.Messages++
+			}
+		}
+	}
+	return nil
 }
 
 func eraseBatch(e spaces.Editor, account string, sequences []int64) (result Erasure, _ error) {

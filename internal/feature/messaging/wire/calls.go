@@ -54,4 +54,14 @@ type CallStates struct {
 type CallChange struct {
 	Action   string `json:"action" enum:"join,renew,leave,decline,acknowledge"`
 	Answered bool   `json:"answered,omitempty" doc:"With renew: the meeting has another participant, such as a guest."`
+	Account  string `json:"account,omitempty" maxLength:"320" doc:"With renew or leave: acts for this member of another organization, who has joined the meeting as a guest."`
+}
+
+// ChatCopy is a reply to a card with a copy of the meeting's chat.
+type ChatCopy struct {
+	ID      string   `json:"id" pattern:"^[A-Za-z0-9_-]{16,64}$"`
+	Epoch   int64    `json:"epoch"`
+	Content Sealed   `json:"content"`
+	Authors []string `json:"authors,omitempty" maxItems:"1000" doc:"User IDs of the authors. Erasing one of their accounts deletes the copy."`
+	Until   int64    `json:"until" minimum:"0" doc:"Time of the last chat message in Unix milliseconds. The copy is not unread for members who stayed until then."`
 }
