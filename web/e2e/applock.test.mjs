@@ -1,6 +1,7 @@
 // The application lock, with a PIN and with a passkey.
 import assert from 'node:assert/strict'
 import { after, before, test } from 'node:test'
+import { answerCall, inCall, openCallChat, writeInCall } from './calls.mjs'
 import { Server, until } from './lab.mjs'
 import { Device } from './messaging.mjs'
 import { launchBrowser, phone, refreshTokens, review, runCtl } from './policylab.mjs'
@@ -129,6 +130,40 @@ test('a meeting continues while the application is locked', { timeout }, async (
   assert.equal(await alice.page.evaluate(() => window.sotto.state.own.microphone.on), false)
   await submitPin(alice, pin)
   await alice.page.waitForFunction(() => window.sotto.state.own.microphone.on)
+})
+
+test('a call that everyone leaves while locked ends at once, and its chat is posted after unlocking', { timeout }, async () => {
+  const carol = await Device.open(browser, server, 'Carol Diaz', '/messages')
+  await carol.signUp(await alice.invite(carol.email))
+  await submitPin(carol, pin, '#repeated')
+  await alice.page.click('.shell-nav a[href="/messages"]')
+  await carol.click('new-conversation')
+  await carol.click('new-direct', carol.page.locator('.menu'))
+  await carol.pickPerson('Alice', 'Alice')
+  await carol.click('start-audio-call')
+  await inCall(carol)
+  await answerCall(alice)
+  await alice.see('[data-mark=archive]')
+  await writeInCall(alice, 'Before the lock')
+  const prompts = []
+  for (const device of [alice, carol]) {
+    device.page.on('dialog', (dialog) => { prompts.push(dialog.type()); void dialog.accept() })
+    await lockNow(device)
+    await device.see('.lock-banner')
+  }
+  await writeInCall(alice, 'While locked')
+  await carol.see('[data-action=chat]', '2')
+  await alice.click('leave')
+  await carol.page.locator('.meeting').waitFor({ state: 'detached', timeout: 20_000 }) // Alice's lease lasts at least 30 s
+  for (const device of [alice, carol]) {
+    await awaitLock(device)
+    assert.deepEqual((await listReadableRecords(device)).filter((name) => name !== 'hosts'), [])
+  }
+  assert.deepEqual(prompts, [])
+  await submitPin(carol, pin)
+  await openCallChat(carol, 'While locked')
+  assert.deepEqual(await carol.page.locator('.call-chat li p').allTextContents(), ['Before the lock', 'While locked'])
+  await carol.page.close()
 })
 
 test('five wrong PINs end the session, also across a reload', { timeout }, async () => {

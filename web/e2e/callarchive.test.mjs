@@ -11,11 +11,12 @@ import { chromium, Server, until } from './lab.mjs'
 import { call } from './library.mjs'
 import { checkScreen, laptop, phone, press } from './meetingui.mjs'
 import { Device } from './messaging.mjs'
+import { runCtl } from './policylab.mjs'
 
 const server = new Server('[recording]\nenabled = true\n')
 const options = { timeout: 280_000 }
 const mark = '[data-mark=archive]'
-let browser, alice, bob, guest
+let browser, alice, bob, carol, guest
 
 const readState = ({ page }) => page.evaluate(() => window.sotto.state)
 
@@ -81,6 +82,10 @@ test('a guest is told that the chat is saved, and the members post it once', opt
   await guest.page.close()
   await Promise.all([hangUp(alice), hangUp(bob)])
 
+  for (const device of [alice, bob]) {
+    await device.see('.msg-main [data-action=open-thread]', '1 reply')
+    await device.page.locator('.shell-nav a[href="/activity"] .shell-badge').waitFor({ state: 'hidden' })
+  }
   await playCallRecording(bob)
   await bob.click('close')
   await bob.page.setViewportSize({ width: 1400, height: 700 })
@@ -95,7 +100,7 @@ test('a guest is told that the chat is saved, and the members post it once', opt
 test('the recording plays for the current members, until its owner ends that', options, async () => {
   const [{ id }] = (await call(alice.page, 'POST', '/api/v1/library', {})).entries
   const open = async ({ page }) => (await call(page, 'POST', `/api/v1/library/${id}/open`, {})).status
-  const carol = await Device.open(browser, server, 'Carol Diaz', '/', { viewport: laptop })
+  carol = await Device.open(browser, server, 'Carol Diaz', '/', { viewport: laptop })
   await carol.signUp(await alice.invite(carol.email))
   assert.equal(await open(carol), 404)
   await press(alice, 'details', 'add-members')
@@ -113,4 +118,47 @@ test('the recording plays for the current members, until its owner ends that', o
   await bob.page.reload()
   await bob.see('[data-recording=gone]')
   assert.equal(await open(carol), 404)
+})
+
+test('a client that does not show that the chat is saved is left out of the copy', options, async () => {
+  await alice.page.keyboard.press('Escape')
+  await alice.page.click('.shell-nav a[href="/messages"]')
+  await alice.openSpace('Launch')
+  await startCall(alice)
+  await carol.click('decline-call')
+  await answerCall(bob)
+  // Its requests are those of the SDK and of earlier releases.
+  const prepare = (page) => page.routeWebSocket(/\/ws/, (socket) => {
+    const upstream = socket.connectToServer()
+    socket.onMessage((frame) => upstream.send(JSON.stringify({ ...JSON.parse(frame), archivable: undefined })))
+  })
+  guest = await Device.open(browser, server, 'Olga', `/m/${(await readState(alice)).room}?name=Olga&camera=off&microphone=off`, { viewport: laptop, prepare })
+  await guest.click('join')
+  await inCall(guest, 3)
+  await writeInCall(guest, 'Nobody told me')
+  await writeInCall(bob, 'A line of Bob')
+  await writeInCall(alice, 'A line of Alice')
+  await alice.see('.line', 'Nobody told me')
+  await bob.page.close() // so that Alice posts the copy
+  await guest.page.close()
+  await hangUp(alice)
+  await alice.page.locator('.msg-main [data-action=open-thread]').nth(1).waitFor()
+  await openCallChat(alice, 'A line of Bob')
+  assert.deepEqual(await alice.page.locator('.call-chat li p').allTextContents(), ['A line of Bob', 'A line of Alice'])
+})
+
+test('erasing an account deletes the copies of its lines that others posted', options, async () => {
+  assert.equal((await runCtl(server, 'messaging', 'erase', '--yes', carol.email)).messages, 0)
+  assert.equal((await runCtl(server, 'messaging', 'erase', '--yes', bob.email)).messages, 2)
+  await alice.page.locator('.call-chat').waitFor({ state: 'detached' })
+})
+
+test('members whom a contact rule separates are not rung, and cannot join', options, async () => {
+  await runCtl(server, 'messaging', 'rules', 'add', 'deny', `account:${bob.email}`, `account:${carol.email}`)
+  await alice.page.goto(`${server.url}/messages?camera=off`)
+  await alice.openSpace('Launch')
+  await startCall(alice)
+  await carol.click('join-call')
+  await carol.see('.notice.warn')
+  assert.equal(await carol.page.locator('[data-dialog=incoming-call], .meeting').count(), 0)
 })

@@ -60,10 +60,10 @@ test('muting does not carry over to the next call', options, async () => {
   await connectAudioCall()
 })
 
-test('the lock explains itself during a call, and warns about the chat', options, async () => {
+test('the lock explains itself during a call, and says when the chat is posted', options, async () => {
   await runCtl(server, 'devices', 'policy', '--lock', '5m')
   await refreshTokens(phone)
-  const banner = await phone.see('.lock-banner', /Set up the lock.*chat may not be saved/)
+  const banner = await phone.see('.lock-banner', /Set up the lock.*chat is posted to the space after you unlock/)
   await checkScreen(phone, 'call-locked-phone')
   await banner.click()
   await phone.see('[data-dialog=lock]')

@@ -5,8 +5,10 @@ import { execFileSync } from 'node:child_process'
 import { appendFileSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { after, before, test } from 'node:test'
+import { hangUp, inCall } from './calls.mjs'
 import { chromium, pictures, root, Server, until } from './lab.mjs'
 import { Device } from './messaging.mjs'
+import { pushSettings, receive, subscribe } from './pushservice.mjs'
 
 function createInstallation(domain, port) {
   const config = `[server]\nlisten = "127.0.0.1:${port}"\nadmin_listen = "127.0.0.1:0"\n[media]\nport = 0\n[identity]\ndomain = "${domain}"\n[kms]\ndomain = "${domain}"\n`
@@ -23,12 +25,13 @@ const screenshot = ({ page }, name, directory = output) => page.screenshot({ pat
 // The steps of docs/federation.md.
 before(async () => {
   mkdirSync(output, { recursive: true });
-  [browser] = await Promise.all([chromium(), ...servers.map((server) => server.start())])
+  // Push needs the full Chromium, and a certificate without errors.
+  [browser] = await Promise.all([chromium({ devices: 1, executable: '/usr/bin/chromium', more: ['--ignore-certificate-errors', '--use-fake-ui-for-media-stream'] }), ...servers.map((server) => server.start())])
   const readCertificates = ({ data }) => ['kms/certificate.pem', 'identity/certificate.pem', 'tls/cert.pem'].map((file) => readFileSync(join(data, file), 'utf8')).join('')
   for (const [server, peer] of [[home, other], [other, home]]) {
     const roots = join(server.data, 'peers.pem')
     writeFileSync(roots, await until('the certificates exist', () => readCertificates(peer)), { mode: 0o644 })
-    appendFileSync(server.config, `peers = ["${peer.domain}=${peer.url.replace('https', 'wss')}"]\npeer_roots_file = "${roots}"\n[messaging]\nfederation = true\n`)
+    appendFileSync(server.config, `peers = ["${peer.domain}=${peer.url.replace('https', 'wss')}"]\npeer_roots_file = "${roots}"\n[messaging]\nfederation = true\n${pushSettings}`)
     execFileSync(server.binary, ['ctl', '-data', server.data, 'messaging', 'settings', 'set', 'contacts', `external=${peer.domain}`])
   }
   for (const server of servers) {
@@ -105,6 +108,25 @@ test('a user of another installation reads, writes and leaves, and is marked as 
   await bob.see('.call-progress', '応答辞退：Alice Moreau')
   await bob.click('leave')
   await Promise.all([alice, bob].map((device) => device.see('[data-call=declined]')))
+
+  // Bob's installation pushes a call of the home. He joins as a guest, and Alice keeps him on the card.
+  const pushKey = await subscribe(bob, '/bob')
+  const receiveState = async () => JSON.parse((await receive(pushKey, '45')).plaintext).call
+  await alice.click('start-audio-call')
+  assert.equal(await receiveState(), 'ringing')
+  const [page] = await Promise.all([bob.page.context().waitForEvent('page'), bob.click('answer-call')])
+  assert.equal(await receiveState(), 'joined')
+  const tab = Object.assign(new Device(), { name: bob.name, page })
+  await page.fill('#name', bob.name)
+  await tab.click('camera')
+  const awaitReport = (action) => alice.page.waitForResponse((r) => r.ok() && r.request().postData()?.startsWith(`{"action":"${action}","account"`))
+  await Promise.all([awaitReport('renew'), tab.click('join')])
+  await Promise.all([awaitReport('renew'), inCall(tab, 2)])
+  await bob.see('[data-call=active] .help', /Alice Moreau.*Bob Ito/)
+  await Promise.all([awaitReport('leave'), hangUp(tab)])
+  await page.close()
+  await bob.see('[data-call=active] .help', /^Alice Moreau ·/)
+  await hangUp(alice)
 
   // The marker follows the KMS's list, so it goes only when Alice's client has removed Bob there.
   await bob.click('details')

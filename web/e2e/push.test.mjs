@@ -1,68 +1,14 @@
-// Web Push from a message to the notification. A mock on loopback is the push service. It verifies the VAPID token with
-// Node's crypto and decrypts with http_ece, and the DevTools protocol hands the plaintext to Chromium's service worker.
+// Web Push from a message to the notification. The DevTools protocol hands the plaintext to Chromium's service worker.
 import assert from 'node:assert/strict'
-import { execFileSync } from 'node:child_process'
-import { createECDH, randomBytes, verify } from 'node:crypto'
-import { once } from 'node:events'
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
-import { createServer } from 'node:https'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
 import { after, before, test } from 'node:test'
-import ece from 'http_ece'
 import { chromium, Server, until } from './lab.mjs'
 import { Device } from './messaging.mjs'
+import { keys, pushSettings, receive, replacePushService, requests, serviceOrigin, subscribe } from './pushservice.mjs'
 
-const directory = mkdtempSync(join(tmpdir(), 'sotto-push-'))
-const [keyFile, certificateFile] = ['key.pem', 'certificate.pem'].map((name) => join(directory, name))
-execFileSync('openssl', ['req', '-x509', '-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:P-256', '-nodes', '-subj', '/CN=push', '-addext', 'subjectAltName=IP:127.0.0.1',
-  '-keyout', keyFile, '-out', certificateFile], { stdio: 'ignore' })
-
-const requests = []
-const service = createServer({ key: readFileSync(keyFile), cert: readFileSync(certificateFile) }, async (request, response) => {
-  requests.push({ path: request.url, headers: request.headers, body: Buffer.concat(await request.toArray()) })
-  response.writeHead(201).end()
-}).listen(0, '127.0.0.1').unref()
-await once(service, 'listening')
-const serviceOrigin = `https://127.0.0.1:${service.address().port}`
-const server = new Server(`[messaging]\negress_networks = ["127.0.0.1"]\negress_roots_file = "${certificateFile}"\npush_contact = "mailto:ops@example.org"\n`)
-const userAgentKey = createECDH('prime256v1')
-const keys = { p256dh: userAgentKey.generateKeys('base64url'), auth: randomBytes(16).toString('base64url') }
+const server = new Server(`[messaging]\n${pushSettings}`)
 let browser
 
-/** Chromium subscribes only with its vendor's service, so this returns a subscription of the mock. */
-function replacePushService(subscription) {
-  PushManager.prototype.subscribe = async function ({ applicationServerKey }) {
-    window.subscribedScope = (await navigator.serviceWorker.getRegistrations()).find(({ pushManager }) => pushManager === this).scope
-    window.applicationServerKey = [...applicationServerKey]
-    return { toJSON: () => subscription }
-  }
-}
-
-async function subscribe(device, path) {
-  await device.page.evaluate(replacePushService, { endpoint: serviceOrigin + path, keys })
-  await device.page.context().grantPermissions(['notifications'])
-  await device.click('options')
-  await Promise.all([device.page.waitForResponse((r) => r.url().endsWith('/push/subscription') && r.ok()), device.click('push-on')])
-  return Buffer.from(await device.page.evaluate(() => window.applicationServerKey))
-}
-
 const leaveApplication = ({ page }) => page.goto(`${server.url}/icons/icon-192.png`)
-
-/** Waits for the next request, verifies it, and returns its path and plaintext. */
-async function receive(serverKey, ttl = '86400') {
-  const { path, headers, body } = await until('a push message', () => requests.shift())
-  const [, signed, claims, signature, key] = /^vapid t=([\w-]+\.([\w-]+))\.([\w-]+), k=([\w-]+)$/.exec(headers.authorization)
-  assert.equal(key, serverKey.toString('base64url'))
-  const jwk = { kty: 'EC', crv: 'P-256', x: serverKey.subarray(1, 33).toString('base64url'), y: serverKey.subarray(33).toString('base64url') }
-  assert.ok(verify('sha256', Buffer.from(signed), { key: jwk, format: 'jwk', dsaEncoding: 'ieee-p1363' }, Buffer.from(signature, 'base64url')))
-  const { aud, sub, exp } = JSON.parse(Buffer.from(claims, 'base64url'))
-  assert.deepEqual([aud, sub, headers['content-encoding'], headers.ttl], [serviceOrigin, 'mailto:ops@example.org', 'aes128gcm', ttl])
-  assert.ok(exp > Date.now() / 1000 && exp < Date.now() / 1000 + 86400)
-  assert.equal(headers.urgency, 'high')
-  assert.match(headers.topic, /^[\w-]{32}$/)
-  return { path, plaintext: String(ece.decrypt(body, { version: 'aes128gcm', privateKey: userAgentKey, authSecret: keys.auth })) }
-}
 
 before(async () => {
   // The headless shell has no notifications, and a service worker needs a certificate without errors.
@@ -72,7 +18,6 @@ before(async () => {
 after(async () => {
   await browser?.close()
   await server.stop()
-  rmSync(directory, { recursive: true })
 })
 
 // Rows C17 and DV6.

@@ -19,7 +19,7 @@ import { ConsentDialog } from './meeting/encryption/consentdialog';
 import { EndedScreen } from './meeting/ended/endedscreen';
 import { PreviewScreen } from './meeting/preview/previewscreen';
 import { RecordingsOverlay } from './meeting/recordings/recordingsoverlay';
-import { isArchived } from './meeting/screen/call';
+import { isArchived } from '../lib/meeting/archive';
 import { MeetingScreen } from './meeting/screen/screen';
 import type { ViewProps } from './meeting/viewprops';
 

@@ -483,7 +483,7 @@ export class Agent {
     await this.wipe.retireKey();
     if (await this.with.vault.get('session')) await this.with.vault.delete('hosts');
     await this.with.vault.delete('session');
-    await this.with.vault.delete('outbox');
+    for (const name of ['outbox', 'callChats'] as const) await this.with.vault.delete(name);
     await this.with.eraseCache?.();
     await this.with.vault.delete('lock');
     this.take(null, why);

@@ -1,5 +1,6 @@
 // The records of the vault. Browsers hold them across releases, so a change must read the earlier form.
 
+import type { ChatLine } from '../wire';
 import type { Bytes } from './bytes';
 import type { Device } from './device';
 import type { Grant } from './identity';
@@ -19,6 +20,9 @@ export interface RetiredKey { readonly user: string; readonly device: Device }
 /** `device` is the sign-in that wrote the record. */
 export interface StoredOutbox { device: string; key: CryptoKey; iv: Bytes; data: ArrayBuffer | Bytes }
 
+/** Chat messages of a call that are yet to be posted under its card. */
+export interface PendingChat { readonly id: string; readonly space: string; readonly card: number; readonly lines: readonly ChatLine[] }
+
 export type HostEntry = readonly [room: string, token: string];
 
 /** The application lock. It holds nothing against which a PIN could be tested. */
@@ -31,7 +35,7 @@ export interface LockRecord extends RetiredKey {
 }
 
 /** The records that are encrypted under the key of the application lock, if there is one. */
-export const protectedRecords: readonly (keyof Contents)[] = ['session', 'outbox', 'cache'];
+export const protectedRecords: readonly (keyof Contents)[] = ['session', 'outbox', 'cache', 'callChats'];
 
 export interface Contents {
   lock: LockRecord;
@@ -41,6 +45,7 @@ export interface Contents {
   signIn: Device; // the key of an unfinished sign-in
   outbox: StoredOutbox;
   cache: { device: string; key: Bytes }; // the key of the offline cache, and its sign-in
+  callChats: { device: string; chats: readonly PendingChat[] };
   hosts: readonly HostEntry[];
   retiredKeys: readonly RetiredKey[];
 }

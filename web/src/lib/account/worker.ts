@@ -22,7 +22,7 @@ type Method<T> = { [K in keyof T]: T[K] extends (...args: never[]) => Promise<un
 export type AgentCall = Exclude<Method<Agent>, 'start' | 'reload' | 'keys'>;
 export type KmsCall = Exclude<Method<Kms>, 'derivationKey'>;
 
-export interface Question { id: number; of: 'agent' | 'lock' | 'kms' | 'keyring' | 'outbox' | 'cache' | 'signIn' | 'sso' | 'confirmation'; method: string; args: readonly unknown[] }
+export interface Question { id: number; of: 'agent' | 'lock' | 'kms' | 'keyring' | 'outbox' | 'cache' | 'callChats' | 'signIn' | 'sso' | 'confirmation'; method: string; args: readonly unknown[] }
 export type Said =
   | { id: number; result: unknown }
   | { id: number; failure: { code: string; message: string; retryAfterMs: number } }
@@ -36,7 +36,7 @@ const tabs = new BroadcastChannel('sotto-account');
 const cacheDatabase = 'sotto-cache';
 let cache: Promise<CacheStore> | undefined;
 
-/** Guards the outbox and the offline cache. */
+/** Guards the outbox, the chats of calls and the offline cache. */
 const lockStores = <T>(work: () => Promise<T>): Promise<T> => navigator.locks.request('sotto-outbox', work) as Promise<T>;
 
 /** Without the key the records are unreadable, so nothing waits for a suspended tab that delays their deletion. */
@@ -107,6 +107,7 @@ async function findService({ of, method }: Question): Promise<unknown> {
   if (of === 'lock') return lockService;
   const services = await started;
   if (of === 'kms') return services.agent.keys();
+  if (of === 'callChats') return (await import('./callchatstore')).openCallChatStore(services.vault, lock, lockStores);
   if (of !== 'agent') await lock.waitUntilOpen(); // a running meeting needs only the agent and the KMS
   else if (method === 'active' && lock.status === 'unlocked') lock.announce('active');
   return of === 'cache' ? openCache(services.vault) : services[of];

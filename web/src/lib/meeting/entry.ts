@@ -14,6 +14,8 @@ export interface Entry {
   previewToken?(room: string): string | Promise<string | undefined>;
   /** Reports whether another application supplied the last token, and with it the user's name. */
   foreignToken?(): boolean;
+  /** Returns the user's ID at another installation, which the link of an answered call carries. */
+  findCallMember?(): string | undefined;
   /** What lets one back in past the door; '' if nothing does. */
   pass(room: string): string;
   keep(room: string, pass: string): void;
@@ -26,9 +28,11 @@ export function socketOf(address: string): string {
   return url.href;
 }
 
+const findCallMember = (): string | undefined => /[?&]member=([\w.-]{1,64})/.exec(location.search)?.[1];
+
 /** By the link, as everybody who has it. */
 export function pageEntry(): Entry {
-  return { socket: socketOf(location.href), client: 'web/1', token: requestJoinToken, pass: passOf, keep: rememberPass };
+  return { socket: socketOf(location.href), client: 'web/1', token: requestJoinToken, pass: passOf, keep: rememberPass, findCallMember };
 }
 
 /**

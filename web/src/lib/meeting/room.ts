@@ -5,6 +5,7 @@
 import { base64url } from '../account/bytes';
 import { Failure, failureOf } from '../api';
 import { findAdmissions } from './admissions';
+import { isArchived } from './archive';
 import type { AudioSinks } from './audio';
 import type { ObjectCipher } from '../e2ee/chatkeys';
 import { clientFeatures } from '../e2ee/format';
@@ -200,7 +201,7 @@ export class Room {
     });
     this.signaling = signaling;
     this.encrypts = !!capability;
-    await signaling.join({ token, name, publish, ...(this.acceptsFallback && { unencrypted: true }), client: this.entry.client, ...(pass && { pass }), ...(capability && { e2ee: e2eeVersion, features: [...clientFeatures, 'call-resumption'] }) }).catch((e: unknown) => {
+    await signaling.join({ token, name, publish, ...(this.acceptsFallback && { unencrypted: true }), client: this.entry.client, callMember: this.entry.findCallMember?.(), ...(pass && { pass }), ...(capability && { e2ee: e2eeVersion, features: [...clientFeatures, 'call-resumption'] }) }).catch((e: unknown) => {
       throw failureOf(e).problem === 'e2ee_required' ? new Failure('e2ee_unsupported', failureOf(e).message) : e;
     });
   }
@@ -296,7 +297,7 @@ export class Room {
 
   /** Everywhere: a host writes to all breakout rooms. */
   async chat(text: string, everywhere = false): Promise<void> {
-    await this.ask('chat', { text, everywhere });
+    await this.ask('chat', { text, everywhere, archivable: isArchived(this.store.get()) });
   }
 
   async editLine(line: string, text: string): Promise<void> {

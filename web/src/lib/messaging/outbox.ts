@@ -9,6 +9,9 @@ import { isTransient, retryDelayMs } from './transport';
 /** Errors of the session rather than of the message. */
 const sessionCodes = new Set(['unauthorized', 'identity_changed', 'sealed', 'no_messaging']);
 
+/** Reports whether a message that failed with this error may be accepted later. */
+export const shouldResend = (error: unknown): boolean => isTransient(error) || sessionCodes.has(failureOf(error).code);
+
 /** The messages that the appliance has not acknowledged. They survive a reload, but not a sign-out. */
 export class Outbox {
   private readonly store: Backend['outbox'];
@@ -82,9 +85,8 @@ export class Outbox {
     let entries: readonly OutboxEntry[] | null = null;
     try {
       entries = await this.submit(entry).then(() => this.store.remove(id), (e: unknown) => {
-        const { code } = failureOf(e);
-        if (isTransient(e) || sessionCodes.has(code)) throw e;
-        return this.store.setError(id, code);
+        if (shouldResend(e)) throw e;
+        return this.store.setError(id, failureOf(e).code);
       });
       this.backoffs.delete(space);
     } catch {

@@ -3,7 +3,7 @@
 import type { Account } from '../../lib/account/account';
 import { isCovered } from '../../lib/account/applock';
 import { mayExport, setRestricted } from '../../lib/account/restriction';
-import { forceReload } from '../../lib/unload';
+import { awaitFinalWork, forceReload } from '../../lib/unload';
 import { closeDialog } from '../../ui/components/dialog';
 import { showToast } from '../../ui/components/toast';
 import { t } from '../../ui/i18n';
@@ -42,7 +42,7 @@ export function enforceDevicePolicy(account: Account, isInMeeting = (): boolean 
     covered ??= closeNotifications().catch(() => undefined);
     if (lock !== 'locked' || reloading || isInMeeting()) return;
     reloading = true;
-    void covered.then(forceReload);
+    void covered.then(awaitFinalWork).then(forceReload);
   };
   account.store.subscribe(enforce);
   return enforce;

@@ -7,7 +7,7 @@ import type { ChatLine, Passage } from '../../../lib/meeting/state';
 import { ErrorBoundary } from '../../../ui/components/boundary';
 import { Icon } from '../../../ui/components/icon';
 import { t } from '../../../ui/i18n';
-import { isArchived } from '../screen/call';
+import { isArchived } from '../../../lib/meeting/archive';
 import { SidePanel } from '../screen/sidepanel';
 import type { ViewProps } from '../viewprops';
 import { Composer } from './composer';

@@ -1,7 +1,7 @@
 // What a meeting shows if it is the call of a space.
 
 import type { VNode } from 'preact';
-import type { State } from '../../../lib/meeting/state';
+import { isArchived } from '../../../lib/meeting/archive';
 import { Icon } from '../../../ui/components/icon';
 import { useStore } from '../../../ui/hooks';
 import { t } from '../../../ui/i18n';
@@ -10,8 +10,6 @@ import type { ViewProps } from '../viewprops';
 
 /** Names the members that are being rung, have declined or have not answered. */
 export const callProgress = new Signal('');
-
-export const isArchived = (s: State): boolean => s.encryption.pin !== 'zero-trust' && !s.breakout && s.people.some((p) => p.archivesSince);
 
 export function CallStrip(): VNode {
   const text = useStore(callProgress);

@@ -8,7 +8,7 @@ import { Icon } from '../../../ui/components/icon';
 import { t } from '../../../ui/i18n';
 import { hasViewerLink } from '../viewerlink';
 import type { ViewProps } from '../viewprops';
-import { isArchived } from './call';
+import { isArchived } from '../../../lib/meeting/archive';
 
 const hasViewers = (s: State): boolean => participantRows(s).some((row) => row.kind === 'viewers');
 const countExternal = (s: State): number => s.people.filter((p) => isOutside(s, p)).length;

@@ -5,15 +5,16 @@ import { Failure, post } from '../../../lib/api';
 import { chatKept } from '../../../lib/meeting/state';
 import type { ChatLine, State } from '../../../lib/meeting/state';
 import type { MessagingClient } from '../../../lib/messaging/client';
-import { hasCode, isTransient, retry, retryDelayMs } from '../../../lib/messaging/transport';
+import { hasCode, retry } from '../../../lib/messaging/transport';
 import { random } from '../../../lib/account/device';
-import { confirmUnload } from '../../../lib/unload';
+import { addFinalWork, confirmUnload } from '../../../lib/unload';
 import { c } from '../../../ui/text/calls';
 import { libraryPath, listRecordings } from '../../meeting/recordings/api';
 import { ownRecording } from '../../meeting/recordings/recorder';
 import type { Shell } from '../shell';
 import type { Call } from './call';
-import { identifyLine, postChatCopy } from './chatcopy';
+import { identifyLine } from './chatcopy';
+import type { ChatQueue } from './chatqueue';
 
 const announceRetryMs = 5000;
 const lookupRetryMs = 1000;
@@ -34,6 +35,7 @@ export class Archiver {
   private readonly app: Shell;
   private readonly client: MessagingClient;
   private readonly call: Call;
+  private readonly chats: ChatQueue;
   private readonly signedOut: AbortSignal;
   private readonly unposted = new Map<string, ChatLine>();
   private readonly posted = new Set<string>();
@@ -46,10 +48,11 @@ export class Archiver {
   /** The latest posted recording: the ID of its entry, or its start time if it has none. */
   private recording: string | number = '';
 
-  constructor(app: Shell, client: MessagingClient, call: Call, signedOut: AbortSignal) {
+  constructor(app: Shell, client: MessagingClient, call: Call, chats: ChatQueue, signedOut: AbortSignal) {
     this.app = app;
     this.client = client;
     this.call = call;
+    this.chats = chats;
     this.signedOut = signedOut;
   }
 
@@ -77,7 +80,7 @@ export class Archiver {
   finish(): void {
     this.shown = [];
     this.hasStandIn = false;
-    void this.postChat();
+    addFinalWork(this.postChat());
   }
 
   private async announce(): Promise<void> {
@@ -98,24 +101,17 @@ export class Archiver {
     for (const line of this.shown) if (line.at > trimmedUntil && !present.has(identifyLine(line))) this.unposted.delete(identifyLine(line));
     for (const line of chat) {
       const key = identifyLine(line);
-      if (this.unposted.has(key) || (line.at >= since && !this.posted.has(key))) this.unposted.set(key, line);
+      if (this.unposted.has(key) || (line.archivable && line.at >= since && !this.posted.has(key))) this.unposted.set(key, line);
     }
     this.shown = chat;
     this.since = since;
   }
 
-  /** Outlasts a loss of the connection. */
-  private async postChat(failures = 0): Promise<void> {
+  private async postChat(): Promise<void> {
     this.guardUnload();
     const lines = [...this.unposted.values()].sort((a, b) => a.at - b.at);
     if (lines.length === 0 || this.signedOut.aborted) return;
-    try {
-      const { space } = this.call;
-      if (space) await postChatCopy(space, await this.call.loadCard(), lines);
-    } catch (e) {
-      if (isTransient(e)) return void setTimeout(() => void this.postChat(failures + 1), retryDelayMs(failures));
-      this.app.notice(c('chatNotPosted'), 'warn');
-    }
+    await this.chats.add(this.call, lines);
     for (const key of lines.map(identifyLine)) {
       this.unposted.delete(key);
       this.posted.add(key);

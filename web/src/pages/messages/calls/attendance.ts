@@ -2,12 +2,15 @@
 
 import { isPerson } from '../../../lib/meeting/state';
 import type { MessagingClient } from '../../../lib/messaging/client';
+import { addFinalWork } from '../../../lib/unload';
 import { c } from '../../../ui/text/calls';
 import { nameOf } from '../people/names';
 import type { Shell } from '../shell';
 import { Archiver } from './archiver';
 import { clampDelay } from './call';
 import type { Call } from './call';
+import type { ChatQueue } from './chatqueue';
+import { ForeignMembers } from './foreignmembers';
 
 /** How long a direct call waits after the other person has left, who may be moving to another device. */
 const hangUpDelayMs = 1500;
@@ -18,6 +21,7 @@ export class Attendance {
   private readonly app: Shell;
   private readonly client: MessagingClient;
   private readonly archiver: Archiver;
+  private readonly foreignMembers: ForeignMembers;
   private readonly signedOut: AbortSignal;
   private joining = false;
   private wasInMeeting = false;
@@ -27,13 +31,14 @@ export class Attendance {
   private renewedAt = -Infinity;
   private hangUp: ReturnType<typeof setTimeout> | undefined;
 
-  constructor(app: Shell, client: MessagingClient, call: Call, room: string, signedOut: AbortSignal) {
+  constructor(app: Shell, client: MessagingClient, call: Call, room: string, chats: ChatQueue, signedOut: AbortSignal) {
     this.app = app;
     this.client = client;
     this.call = call;
     this.room = room;
     this.signedOut = signedOut;
-    this.archiver = new Archiver(app, client, call, signedOut);
+    this.archiver = new Archiver(app, client, call, chats, signedOut);
+    this.foreignMembers = new ForeignMembers(call);
   }
 
   get isOver(): boolean {
@@ -61,8 +66,10 @@ export class Attendance {
   /** Takes each change of the meeting or of the call. */
   update(): void {
     const { call, isInMeeting } = this;
-    if (isInMeeting) this.archiver.update(this.app.state);
-    else if (this.wasInMeeting) this.archiver.finish();
+    for (const follower of [this.archiver, this.foreignMembers]) {
+      if (isInMeeting) follower.update(this.app.state);
+      else if (this.wasInMeeting) follower.finish();
+    }
     this.wasInMeeting = isInMeeting;
     if (isInMeeting || (this.joining && !this.isOver)) {
       const isOutdated = call.state && (call.ownState !== 'joined' || (this.hasCompany && !call.state.answered));
@@ -70,7 +77,7 @@ export class Attendance {
     } else if (this.renewal !== undefined) {
       clearTimeout(this.renewal);
       this.renewal = undefined;
-      call.change('leave').catch(() => undefined); // the lease expires
+      addFinalWork(call.change('leave')); // if it fails, the lease expires
     }
     this.followPeer();
   }
@@ -84,7 +91,8 @@ export class Attendance {
     if (this.renewing) return;
     this.renewing = true;
     this.renewedAt = performance.now();
-    this.call.change('renew', this.hasCompany).catch(() => undefined).finally(() => { this.renewing = false; });
+    this.call.change('renew', { answered: this.hasCompany }).catch(() => undefined).finally(() => { this.renewing = false; });
+    this.foreignMembers.renew();
   }
 
   private scheduleRenewal(): void {

@@ -75,8 +75,8 @@ export class Call {
     });
   }
 
-  change(action: Messaging['CallChange']['action'], answered = false): Promise<void> {
-    return this.enqueue(() => this.client.services.transport.call('PATCH', this.path, { action, answered }));
+  change(action: Messaging['CallChange']['action'], details?: Omit<Messaging['CallChange'], 'action'>): Promise<void> {
+    return this.enqueue(() => this.client.services.transport.call('PATCH', this.path, { action, ...details }));
   }
 
   /** Takes a state from another response, which may be older than the known one. */

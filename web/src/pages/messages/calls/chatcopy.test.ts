@@ -12,9 +12,8 @@ const toLines = (texts: string[]): ChatLine[] => texts.map((text, i) => ({ id: `
 function createThread() {
   const replies: Message[] = [];
   const space: Parameters<typeof postChatCopy>[0] = {
-    id: 'space',
     history: async () => ({ messages: [...replies], more: false }),
-    async submit({ id, content }) {
+    async submitPart({ id, content }) {
       checkContent(content);
       if (replies.some((reply) => reply.id === id)) throw new Failure('conflict');
       replies.push({ id, content } as Message);

@@ -24,11 +24,21 @@ export function parseCopy(copy: string): { name: string; text: string }[] {
   });
 }
 
-/** Returns a message with as many of the first lines as fit. */
-function composePart(lines: readonly ChatLine[]): Content {
+/** One message of a copy, with what the appliance needs for erasure and for the read state. */
+export interface Part { readonly id: string; readonly content: Content; readonly authors: string[]; readonly until: number }
+
+export interface CopyTarget extends Pick<Space, 'history'> { submitPart(part: Part): Promise<Message> }
+
+/** Returns a part with as many of the first lines as fit. */
+function composePart(id: string, lines: readonly ChatLine[]): Part {
   let bytes = 0;
   const part = lines.filter((line, i) => (bytes += utf8(JSON.stringify([formatLine(line), identifyLine(line)])).length) <= maxPartBytes || i === 0);
-  return { text: part.map(formatLine).join('\n'), call: { kind: 'chat', lines: part.map(identifyLine) } };
+  return {
+    id,
+    content: { text: part.map(formatLine).join('\n'), call: { kind: 'chat', lines: part.map(identifyLine) } },
+    authors: [...new Set(part.map(({ user = '' }) => user))].filter((user) => /^[\w.:-]+$/.test(user)), // a guest can claim any text
+    until: part.at(-1)!.at,
+  };
 }
 
 async function derivePartId(card: Pick<Message, 'id'>, part: number): Promise<string> {
@@ -49,12 +59,12 @@ async function readReplies(space: Pick<Space, 'history'>, thread: number): Promi
  * Posts the lines that no member has posted. All members derive the same ID for the next part, and
  * the appliance stores an ID once. Nothing follows a deleted part, whose lines would reappear.
  */
-export async function postChatCopy(space: Pick<Space, 'history' | 'submit' | 'id'>, card: Pick<Message, 'id' | 'sequence'>, lines: readonly ChatLine[]): Promise<void> {
+export async function postChatCopy(space: CopyTarget, card: Pick<Message, 'id' | 'sequence'>, lines: readonly ChatLine[]): Promise<void> {
   const thread = card.sequence;
   const replies = await readReplies(space, thread);
   for (let part = 0, missing = lines; missing.length > 0; part++) {
     const id = await derivePartId(card, part);
-    const stored = replies.get(id) ?? await space.submit({ id, space: space.id, thread, content: composePart(missing), error: '' }).catch(async (e: unknown) => {
+    const stored = replies.get(id) ?? await space.submitPart(composePart(id, missing)).catch(async (e: unknown) => {
       if (!hasCode(e, 'conflict')) throw e;
       return (await readReplies(space, thread)).get(id);
     });

@@ -19,3 +19,10 @@ export function parseLink(card: Message | null): MeetingLink | null {
   if (!room || !url.pathname.startsWith('/m/')) return null;
   return { href: url.href, room, foreignHost: [location.origin, shareOrigin()].includes(url.origin) ? '' : url.host };
 }
+
+/** Returns a link with which the other members recognize an account that joins as a guest. */
+export function addMember({ href }: MeetingLink, account: string): string {
+  const url = new URL(href);
+  url.searchParams.set('member', account.split('@')[0]!);
+  return url.href;
+}

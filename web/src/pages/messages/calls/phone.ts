@@ -14,7 +14,8 @@ import { ownRecording } from '../../meeting/recordings/recorder';
 import type { Shell } from '../shell';
 import { Attendance } from './attendance';
 import type { Call, CallState } from './call';
-import { parseLink } from './link';
+import { ChatQueue } from './chatqueue';
+import { addMember, parseLink } from './link';
 import { CallLog } from './log';
 
 /** Names the tab's call in sessionStorage, so that the user is in it again after a reload. */
@@ -35,6 +36,7 @@ export class Phone {
   private readonly app: Shell;
   private readonly client: MessagingClient;
   private readonly signal: AbortSignal;
+  private readonly chats: ChatQueue;
   private readonly dismissed = new WeakSet<Call>();
   /** The space in which a call is being started or joined. */
   private dialing = '';
@@ -44,6 +46,7 @@ export class Phone {
     this.client = client;
     this.signal = signal;
     this.log = new CallLog(client, signal);
+    this.chats = new ChatQueue(app, client, signal);
     phones.set(client, this);
     void refreshShareOrigin().then(client.services.changed);
     const [space, sequence, room] = readTab(storageKey).split(' ');
@@ -124,7 +127,7 @@ export class Phone {
   private async enter(call: Call, isCaller: boolean, camera?: boolean): Promise<void> {
     const link = parseLink(call.card ?? await call.loadCard());
     if (!link) throw new Failure('conflict');
-    if (link.foreignHost) open(link.href, '_blank', 'noopener,noreferrer'); // while the click still allows it
+    if (link.foreignHost) open(addMember(link, this.client.account), '_blank', 'noopener,noreferrer'); // while the click still allows it
     if (!isCaller) await call.change('join');
     this.log.acknowledgeMissed(call.spaceId);
     if (this.app.state.screen === 'meeting' && this.app.state.linkedRoom !== link.room) {
@@ -139,7 +142,7 @@ export class Phone {
     if (previous?.call === call) return previous;
     queueMicrotask(() => previous?.update());
     writeTab(storageKey, `${call.spaceId} ${call.sequence} ${room}`);
-    return this.attendance = new Attendance(this.app, this.client, call, room, this.signal);
+    return this.attendance = new Attendance(this.app, this.client, call, room, this.chats, this.signal);
   }
 
   private updateAttendance(): void {

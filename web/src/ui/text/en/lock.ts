@@ -1,7 +1,7 @@
 export default {
   'lock.title': 'Sotto is locked',
   'lock.unlock': 'Unlock',
-  'lock.unsavedChat': 'Unlock before the call ends, or its chat may not be saved.',
+  'lock.unsavedChat': 'The chat is posted to the space after you unlock.',
   'lock.setup.title': 'Set up the lock',
   'lock.setup.text': 'Your organization requires a PIN or a passkey to open Sotto on this device.',
   'lock.pin': 'PIN',

@@ -3,7 +3,7 @@ import type english from '../en/lock';
 export default {
   'lock.title': 'Sotto はロックされています',
   'lock.unlock': 'ロックを解除',
-  'lock.unsavedChat': '通話の終了前に解除しないと、チャットが保存されない場合があります。',
+  'lock.unsavedChat': 'チャットはロック解除後にスペースへ投稿されます。',
   'lock.setup.title': 'ロックの設定',
   'lock.setup.text': '組織のポリシーにより、このデバイスで Sotto を開くには PIN またはパスキーが必要です。',
   'lock.pin': 'PIN',
