@@ -55,6 +55,8 @@ test('badges stay during an unencrypted recording, cover late joiners, and say w
   }
   const everyone = ['Alice: verified', 'Bob: verified', 'Gus: guest', 'Kei: guest']
   for (const person of [alice, gus, bob, kei]) await expectBadges(person, '.tile', everyone)
+  const [warning, notices] = await Promise.all(['.strip.encryption', '.notices'].map((selector) => gus.page.locator(selector).boundingBox()))
+  assert.ok(notices.y > warning.y + warning.height, 'notices cover the warning')
   await checkScreen(gus, 'badges-recording')
   await press(kei, 'encryption')
   await kei.page.waitForSelector('.identity-service:has-text("サーバーの情報に基づきます")')
