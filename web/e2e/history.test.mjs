@@ -36,13 +36,13 @@ after(async () => {
 
 test('typing renders no row, and a new message renders only its own', { timeout }, async () => {
   await alice.page.mouse.move(0, 0)
-  // A row formats its time whenever it renders.
+  // Whenever a row renders, it checks the time zone once to format its time.
   await alice.page.evaluate(() => {
-    const { toLocaleString } = Date.prototype
+    const { getTimezoneOffset } = Date.prototype
     window.renders = 0
-    Date.prototype.toLocaleString = function (...args) {
+    Date.prototype.getTimezoneOffset = function (...args) {
       window.renders++
-      return toLocaleString.apply(this, args)
+      return getTimezoneOffset.apply(this, args)
     }
   })
   await alice.composer().pressSequentially('abc')
