@@ -109,6 +109,7 @@ test('the recording plays for the current members, until its owner ends that', o
   await carol.page.click('.shell-nav a[href="/messages"]')
   await carol.openSpace('Launch')
   await playCallRecording(carol)
+  await carol.click('close')
   assert.equal((await call(carol.page, 'POST', `/api/v1/library/${id}/unpost`, {})).status, 404)
 
   await alice.page.click('.shell-nav a[href="/recordings"]')
@@ -159,6 +160,6 @@ test('members whom a contact rule separates are not rung, and cannot join', opti
   await alice.openSpace('Launch')
   await startCall(alice)
   await carol.click('join-call')
-  await carol.see('.notice.warn')
+  await carol.see('.notice', /permission|not allowed/)
   assert.equal(await carol.page.locator('[data-dialog=incoming-call], .meeting').count(), 0)
 })
