@@ -283,8 +283,11 @@ test('the SDK converses from another origin, and the page scrolls back through i
   await alice.see('.msg-badge', '70')
   await alice.openSpace('田中 美緒')
   await (await alice.row('line 1')).hover()
+  assert.equal(await alice.page.locator('[data-action=first-unread]').count(), 0)
   await until('scrolling reads all messages', async () => {
     await alice.page.mouse.wheel(0, 300)
+    // Steps within one frame would skip messages, which then stay unread.
+    await alice.page.evaluate(() => new Promise((resolve) => requestAnimationFrame(() => requestAnimationFrame(resolve))))
     return await alice.page.locator('.msg-space[aria-current=page] .count').count() === 0
   })
   await alice.row('line 70')
