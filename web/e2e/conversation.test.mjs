@@ -149,7 +149,8 @@ test('on a touch screen, a tap shows the actions and Enter starts a new line', {
   assert.equal(await (await alice.row('一行目')).locator('.msg-text').innerHTML(), '<p>一行目<br>二行目</p>')
 })
 
-test('the notification setting selects the messages that notify, without their text', { timeout }, async () => {
+test('the notification setting selects the messages that notify, without their text', { timeout }, async (t) => {
+  t.after(() => alice.page.evaluate(() => delete document.hasFocus)) // a window without the focus marks nothing as read
   await alice.page.evaluate(() => {
     window.notified = []
     window.Notification = class {
