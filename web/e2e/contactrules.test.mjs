@@ -37,6 +37,19 @@ before(async () => {
 
 after(() => Promise.all([browser?.close(), server.stop()]))
 
+test('the text of a message whose upload is gone returns to the field', options, async () => {
+  const uploaded = alice.page.waitForResponse((response) => response.ok() && /\/files\/[^/]+\/./.test(response.url()))
+  await alice.attach({ name: 'plan.txt', mimeType: 'text/plain', buffer: Buffer.from('figures') })
+  await callApi(alice, 'DELETE', /\/spaces\/[^/]+\/files\/[^/]+/.exec((await uploaded).url())[0])
+  await alice.composer().fill('For @Bob Ito')
+  await alice.click('send')
+  const refused = await alice.see('.msg-row.pending', 'The upload has expired')
+  await alice.composer().fill('Thanks')
+  await alice.click('edit-unsent')
+  await refused.waitFor({ state: 'detached' })
+  assert.equal(await alice.composer().inputValue(), 'For @Bob Ito\nThanks')
+})
+
 test('a rule hides the status and the photo', options, async () => {
   await alice.click('account-menu')
   await alice.click('account')
@@ -65,6 +78,18 @@ test('a rule hides the status and the photo', options, async () => {
   await bob.see('.msg-members span.avatar', 'AM')
 })
 
+test('a rule hides typing, and is the stated reason of a refusal', options, async () => {
+  let received = ''
+  alice.page.on('websocket', (socket) => socket.on('framereceived', ({ payload }) => { received += payload }))
+  await Promise.all([alice, bob].map(({ page }) => page.reload()))
+  await until('Alice is connected', () => received !== '')
+  await bob.send('Sell')
+  await bob.see('.msg-status', '組織のルールにより')
+  await bob.page.reload()
+  await bob.see('.msg-status', '組織のルールにより')
+  assert.doesNotMatch(received, /"type":"typing"/)
+})
+
 test('a rule hides an earlier invitation, and refuses a new one and a change of organizer', options, async () => {
   const listed = alice.page.waitForResponse('**/schedule/invitations')
   await alice.page.click('.shell-nav a[href="/"]')
@@ -73,9 +98,15 @@ test('a rule hides an earlier invitation, and refuses a new one and a change of 
   const refusal = 'Alice Moreau とのやり取りは制限されています'
   await inviteAlice('Tip')
   await bob.see('dialog [role=alert]', refusal)
+  await bob.see('dialog [role=status]', '会議は作成されました')
   await review(bob, 'invitee-separated')
   for (const action of ['remove-invitee', 'plan', 'transfer']) await bob.click(action)
   await bob.page.fill('#plan-organizer', alice.email)
   await bob.click('transfer-confirm')
   await bob.see('dialog [role=alert]', refusal)
+})
+
+test('a browser forgets an unknown enrollment token', options, async () => {
+  await alice.page.goto(`${server.url}/messages#enroll=se1.${'a'.repeat(26)}`)
+  await until('the token is read and forgotten', () => alice.page.evaluate(() => !location.hash && !localStorage.getItem('sotto.enrollment')))
 })

@@ -129,7 +129,7 @@ func (c check) checkPair(a, b party) error {
 	}
 	for _, owner := range owners {
 		switch c.policies[owner].matchDenial(owner, a, b) {
-		case always:
+		case always: // the web client recognizes the start of this message
 			return wire.Errorf(wire.CodeForbidden, "a contact rule of %s separates %s and %s", owner, a.account, b.account)
 		case possibly:
 			unknown := a

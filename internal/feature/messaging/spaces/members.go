@@ -2,6 +2,7 @@ package spaces
 
 import (
 	"context"
+	"errors"
 	"maps"
 	"slices"
 
@@ -53,13 +54,21 @@ func (m Members) List(ctx context.Context, actor, id string) (out wire.Members, 
 	return out, err
 }
 
-// AnnounceTyping tells the other members that the actor is typing. Nothing is stored.
+// AnnounceTyping tells the other members that the actor is typing, unless CheckWrite would refuse
+// the message. Nothing is stored.
 func (m Members) AnnounceTyping(ctx context.Context, actor, id string, thread int64) error {
 	var accounts []string
-	if err := m.cfg.view(ctx, actor, id, func(tx *store.Tx, _ wire.Space) (err error) {
-		accounts, err = readAccounts(tx, id)
+	if err := m.cfg.view(ctx, actor, id, func(tx *store.Tx, space wire.Space) (err error) {
+		if m.cfg.CheckWrite != nil {
+			err = m.cfg.CheckWrite(tx, space, actor)
+		}
+		if err == nil {
+			accounts, err = readAccounts(tx, id)
+		} else if _, refused := errors.AsType[*wire.Problem](err); refused {
+			return nil
+		}
 		return err
-	}); err != nil {
+	}); err != nil || len(accounts) == 0 {
 		return err
 	}
 	accounts = slices.DeleteFunc(accounts, func(a string) bool { return a == actor })

@@ -8,7 +8,7 @@ import type { Store } from '../store';
 import { nobody } from './agent';
 import type { AccountState, Agent } from './agent';
 import { isCovered } from './applock';
-import { followEnrollmentToken } from './enrollment';
+import { followEnrollmentToken, forgetLinkToken } from './enrollment';
 import type { Feature } from './identity';
 import { activityIntervalMs, onUserActivity } from './idle';
 import type { Kms } from './kms';
@@ -106,6 +106,7 @@ export class Account {
   }
 
   private heard(said: Said): void {
+    if ('refused' in said) return forgetLinkToken(said.refused);
     if ('state' in said) return this.store.dispatch(said.state);
     if ('erase' in said) return void eraseSiteData().then(() => true, () => false).then((erased) => said.erase.postMessage(erased));
     if ('wiped' in said) return this.reloadTabs();

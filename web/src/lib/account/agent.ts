@@ -73,6 +73,8 @@ export interface Surroundings {
   connect?: Way['connect'];
   eraseCache?(): Promise<void>;
   readEnrollmentToken?(): Promise<string | undefined>;
+  /** Receives an enrollment token that is unknown or revoked. */
+  forgetToken?: (token: string) => void;
   /** For a remote wipe: erases what the site has stored outside the vault. */
   eraseSiteData?(): Promise<void>;
   /** A remote wipe has been confirmed. */
@@ -308,7 +310,7 @@ export class Agent {
   }
 
   private async enrollKey(device: Device): Promise<void> {
-    await this.enrollment.enrollKey(this.confirmationHost, device, await this.with.readEnrollmentToken?.());
+    await this.enrollment.enrollKey(this.confirmationHost, device, await this.with.readEnrollmentToken?.(), this.with.forgetToken);
   }
 
   /** Records user activity for the idle timeout. */

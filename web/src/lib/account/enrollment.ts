@@ -39,15 +39,21 @@ export function followEnrollmentToken(listener: (token: string) => void): void {
   void readToken();
 }
 
+/** Forgets the token of an enrollment link, so that later page loads do not present it. */
+export function forgetLinkToken(token: string): void {
+  if (readLinkToken() === token) localStorage.removeItem(storageKey);
+}
+
 export class Enrollment {
   private last = { subject: '', at: 0 };
 
   /** Rejects only if the service is unavailable. A refused token leaves the device as it is. */
-  async enrollKey(identity: Pick<Identity, 'request'>, device: Device, token = ''): Promise<void> {
+  async enrollKey(identity: Pick<Identity, 'request'>, device: Device, token = '', onRefused?: (token: string) => void): Promise<void> {
     const subject = token + device.jwk.x;
     if (!token || (subject === this.last.subject && Date.now() - this.last.at < repeatMs)) return;
     await identity.request('PUT', '/v1/session/enrollment', { body: { token }, device }).catch((e: unknown) => {
       if (['network', 'interrupted', 'busy'].includes(failureOf(e).code)) throw e;
+      if (failureOf(e).code === 'forbidden') onRefused?.(token);
     });
     this.last = { subject, at: Date.now() };
   }

@@ -28,6 +28,7 @@ export type Said =
   | { id: number; failure: { code: string; message: string; retryAfterMs: number } }
   | { state: AccountState }
   | { erase: MessagePort } // the page erases its site data, and replies whether that succeeded
+  | { refused: string } // an enrollment token
   | { wiped: true };
 
 const say = (said: Said) => postMessage(said);
@@ -77,6 +78,7 @@ const opened = (async () => {
     alone: (work) => navigator.locks.request('sotto-account', work) as ReturnType<typeof work>,
     eraseCache: () => eraseCache(vault), eraseSiteData, wiped: () => say({ wiped: true }),
     tell, readEnrollmentToken: () => hasEnrollmentToken.then(() => enrollmentToken),
+    forgetToken: (refused) => say({ refused }),
     changed(now) {
       state = now;
       lock.applyPolicy(now.lockSeconds);

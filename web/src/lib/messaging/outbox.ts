@@ -4,6 +4,7 @@
 import { failureOf } from '../api';
 import type { Backend } from './backend';
 import type { OutboxEntry } from './outboxstore';
+import { findRefusalReason } from './refusal';
 import { isTransient, retryDelayMs } from './transport';
 
 /** Errors of the session rather than of the message. */
@@ -86,7 +87,7 @@ export class Outbox {
     try {
       entries = await this.submit(entry).then(() => this.store.remove(id), (e: unknown) => {
         if (shouldResend(e)) throw e;
-        return this.store.setError(id, failureOf(e).code);
+        return this.store.setError(id, failureOf(e).code, findRefusalReason(e));
       });
       this.backoffs.delete(space);
     } catch {

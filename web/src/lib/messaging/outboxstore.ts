@@ -20,6 +20,8 @@ export interface OutboxEntry {
   readonly content: Content;
   /** The error code of a refusal. Such a message waits for `retry` or `discard`. */
   readonly error: string;
+  /** @internal A more specific code than `error`. */
+  readonly reason?: string;
 }
 
 /** Runs work while no other tab runs any under the same lock. */
@@ -47,8 +49,8 @@ export class OutboxStore {
     });
   }
 
-  setError(id: string, error: string): Promise<OutboxEntry[]> {
-    return this.modify((entries) => entries.map((entry) => (entry.id === id ? { ...entry, error } : entry)));
+  setError(id: string, error: string, reason?: string): Promise<OutboxEntry[]> {
+    return this.modify((entries) => entries.map((entry) => (entry.id === id ? { ...entry, error, reason } : entry)));
   }
 
   remove(id: string): Promise<OutboxEntry[]> {

@@ -72,6 +72,7 @@ export function ScheduleForm({ app, state, initial, onSaved }: ViewProps & { ini
       {user && <InviteeField account={app.account} {...form.bind('invitees')} />}
       {user && !existing && <Checkbox class="check-row" id="plan-colleagues" label={t('door.colleagues')} {...form.bind('admitColleagues')} />}
       {state.needsOwner && <OwnerTokenField id="plan-owner" {...form.bind('ownerToken')} />}
+      {existing && !initial && <div role="status"><Notice title={scheduleText('invitees.unsent')} /></div>}
       {invalid ? <Notice tone="danger" title={t(invalid.message)} /> : <ErrorNotice error={specificErrors[state.problem] ?? state.problem} />}
     </Form>
   );

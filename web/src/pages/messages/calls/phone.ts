@@ -3,6 +3,7 @@
 import { random } from '../../../lib/account/device';
 import { Failure, failureOf } from '../../../lib/api';
 import type { MessagingClient } from '../../../lib/messaging/client';
+import { findRefusalReason } from '../../../lib/messaging/refusal';
 import type { Space } from '../../../lib/messaging/space';
 import { hasCode, retry } from '../../../lib/messaging/transport';
 import { readTab, writeTab } from '../../../lib/settings';
@@ -154,7 +155,7 @@ export class Phone {
   }
 
   private reportFailure(error: unknown): void {
-    const { code } = failureOf(error);
+    const code = findRefusalReason(error) ?? failureOf(error).code;
     const key = `error_${code}`;
     this.app.notice(c.has(key) ? c(key) : describeError(code), 'warn');
   }

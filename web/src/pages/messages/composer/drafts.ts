@@ -1,10 +1,13 @@
 // Drafts by space and thread.
 
 import type { MessagingClient } from '../../../lib/messaging/client';
+import type { OutboxEntry } from '../../../lib/messaging/outboxstore';
+import { removeQuoteFallback } from '../../../lib/messaging/quote';
 import type { Quote } from '../../../lib/messaging/quote';
 import type { Space } from '../../../lib/messaging/space';
 import { Signal } from '../../../ui/signal';
 import { Mentions } from '../mentions';
+import { nameOf } from '../people/names';
 import { DraftFile } from './draftfile';
 import type { FileHost } from './draftfile';
 import { nameDraft } from './draftstore';
@@ -33,6 +36,15 @@ export function openDraft(client: MessagingClient, space: Space, thread: number)
   const draft = byThread.get(thread) ?? createDraft(getStore(client), createFileHost(client, space), nameDraft(space.id, thread));
   drafts.set(space, byThread.set(thread, draft));
   return draft;
+}
+
+/** Moves the text and the quote of a refused message to the start of its draft, without the files. */
+export async function returnToDraft(client: MessagingClient, space: Space, { id, thread, content }: OutboxEntry): Promise<void> {
+  const draft = openDraft(client, space, thread);
+  const current = draft.get();
+  const text = current.mentions.decode(removeQuoteFallback(content, space.id).text, (account) => nameOf(client, account));
+  draft.set({ ...current, text: [text, current.text].filter(Boolean).join('\n'), quote: current.quote ?? content.quote });
+  await client.outbox.discard(id);
 }
 
 export function createFileHost(client: MessagingClient, { files }: Space): FileHost {

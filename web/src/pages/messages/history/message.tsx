@@ -16,6 +16,7 @@ import type { MenuEntry } from '../../../ui/components/menu';
 import { historyText } from '../../../ui/text/history';
 import { describeError, m } from '../../../ui/text/messaging';
 import { CallMessageBody } from '../calls/cards';
+import { returnToDraft } from '../composer/drafts';
 import { runAction, useMessaging, useSelector } from '../context';
 import type { Messaging } from '../context';
 import { listReadActions } from '../conversation/readstate';
@@ -81,8 +82,9 @@ export function MessageRow({ host, message, continued, highlighted }: { host: Ro
 }
 
 /** `space` is null if the account is not a member. */
-export function PendingRow({ space, entry: { id, space: spaceId, content, error }, continued }: { space: Space | null; entry: OutboxEntry; continued: boolean }): VNode {
+export function PendingRow({ space, entry, continued }: { space: Space | null; entry: OutboxEntry; continued: boolean }): VNode {
   const messaging = useMessaging();
+  const { id, space: spaceId, content, error, reason } = entry;
   const { account, outbox } = messaging.client;
   const progress = useSelector((client) => (client.connected ? 'sending' : 'waiting'));
   return (
@@ -91,8 +93,10 @@ export function PendingRow({ space, entry: { id, space: spaceId, content, error 
       {space && content.quote && <QuotedMessage space={space} quote={content.quote} />}
       <MessageBody space={space} content={removeQuoteFallback(content, spaceId)} edited={false} stored={false} />
       <div class="msg-status" data-state={error ? 'failed' : progress}>
-        {error ? <span role="alert">{m('notSent', { reason: describeError(error) })}</span> : <><Icon name="clock" />{m(progress)}</>}
-        {error !== '' && <Button small action="retry" onClick={() => void runAction(messaging, outbox.retry(id))}>{m('retry')}</Button>}
+        {error ? <span role="alert">{m('notSent', { reason: describeError(reason ?? error) })}</span> : <><Icon name="clock" />{m(progress)}</>}
+        {space && error === 'upload_missing' && content.text
+          ? <Button small action="edit-unsent" onClick={() => void runAction(messaging, returnToDraft(messaging.client, space, entry))}>{m('edit')}</Button>
+          : error !== '' && <Button small action="retry" onClick={() => void runAction(messaging, outbox.retry(id))}>{m('retry')}</Button>}
         <Button small action="discard" onClick={() => void runAction(messaging, outbox.discard(id))}>{m('discard')}</Button>
       </div>
     </article>

@@ -181,6 +181,7 @@ export default {
   error_outbox_full: 'Too many messages are waiting to be sent.',
   error_daily_limit: 'You and your bots have reached the daily limit on new spaces and invitations. Try again tomorrow.',
   error_foreign_member: 'A third account has or could get access to this direct conversation.',
+  error_contact_rule: 'An organization’s rules do not allow contact between some of these members.',
   error_archived: 'An administrator has archived this conversation. It is read-only.',
   error_account_gone: 'This account has been disabled or deleted.',
   error_unknown_account: 'This account does not exist.',

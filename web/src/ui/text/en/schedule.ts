@@ -8,6 +8,7 @@ export default {
   'invitees.placeholder': 'Name or email address',
   'invitees.full': 'At most {count} invitees',
   'invitees.none': 'No colleague matches.',
+  'invitees.unsent': 'The meeting is scheduled, but nobody has been invited yet.',
   'invitees.separated': 'Your organization’s rules do not allow contact with {names}.',
   'invitees.remove': 'Remove {name}',
   'invitees.list': 'Invitees: {names}',

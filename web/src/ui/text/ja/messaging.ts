@@ -183,6 +183,7 @@ export default {
   error_outbox_full: '送信待ちのメッセージが多すぎます。',
   error_daily_limit: 'スペースの作成や招待が 1 日の上限（所有するボットの分を含む）に達しました。明日もう一度お試しください。',
   error_foreign_member: 'このダイレクトメッセージに第三者のアカウントがアクセスできる状態です。',
+  error_contact_rule: '組織のルールにより、一部のメンバー間のやり取りが制限されています。',
   error_archived: 'この会話は管理者によってアーカイブされたため、閲覧のみ可能です。',
   error_account_gone: 'このアカウントは無効化または削除されています。',
   error_unknown_account: 'このアカウントは存在しません。',

@@ -10,6 +10,7 @@ export default {
   'invitees.placeholder': '名前またはメールアドレス',
   'invitees.full': '招待できるのは {count} 人までです',
   'invitees.none': '該当するユーザーが見つかりません。',
+  'invitees.unsent': '会議は作成されましたが、招待はまだ送信されていません。',
   'invitees.separated': '組織のルールにより、{names} とのやり取りは制限されています。',
   'invitees.remove': '{name} を削除',
   'invitees.list': '招待した人: {names}',
