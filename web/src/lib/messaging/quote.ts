@@ -22,7 +22,7 @@ interface QuotingText { readonly text: string; readonly quote?: Quote }
 
 /** It has none of the original's words, because those would outlast its deletion and expiry. */
 function formatFallback({ sender, thread, sequence }: Quote, space: string, origin: string): string {
-  return `> ↩ <@${sender}> ${origin}/messages/${space}?${thread ? `thread=${thread}&` : ''}message=${sequence}`;
+  return `> \u21a9 <@${sender}> ${origin}/messages/${space}?${thread ? `thread=${thread}&` : ''}message=${sequence}`;
 }
 
 /** Adds a paragraph for readers that ignore `quote`. It comes last, so that a command to a bot stays first. */
@@ -36,7 +36,7 @@ export function removeQuoteFallback<T extends QuotingText>(content: T, space: st
   const { text, quote } = content;
   if (!quote) return content;
   const paragraph = text.slice(text.lastIndexOf('\n') + 1);
-  const origin = /^> ↩ <@[\w.:-]+@[a-z0-9.-]+> (https?:\/\/[\w.:[\]-]{1,260})\//.exec(paragraph)?.[1];
+  const origin = /^> \u21a9 <@[\w.:-]+@[a-z0-9.-]+> (https?:\/\/[\w.:[\]-]{1,260})\//.exec(paragraph)?.[1];
   if (!origin || paragraph !== formatFallback(quote, space, origin)) return content;
   return { ...content, text: text.slice(0, -paragraph.length).replace(/\n\n$/, '') };
 }
