@@ -21,6 +21,7 @@ import (
 	"github.com/sotto-edge/sotto/control/identity/wire"
 	"github.com/sotto-edge/sotto/internal/dpop"
 	"github.com/sotto-edge/sotto/internal/issuer"
+	"github.com/sotto-edge/sotto/internal/lab/must"
 	"github.com/sotto-edge/sotto/internal/lab/storetest"
 	"github.com/sotto-edge/sotto/internal/token"
 )
@@ -381,6 +382,24 @@ func TestRefresh(t *testing.T) {
 			r.Errorf("after that: audit has %q", got)
 		}
 	})
+}
+
+func TestRefreshTokenAheadOfRestoredDatabase(t *testing.T) {
+	r := start(t, newDatabase(t, storetest.SQLite))
+	alice := r.first()
+	refresh := func(s wire.Session) wire.Session { return must.Get(r.with(alice.key).Resume(t.Context(), s))(t) }
+	spent := refresh(refresh(must.Get(alice.Session(t.Context()))(t)))
+	latest := refresh(spent)
+	r.execute(`UPDATE id_device SET generation = 1`)
+
+	_, err := r.device().Resume(t.Context(), latest)
+	r.refused(err, 401, wire.CodeStrange)
+	refresh(latest)
+	_, err = r.with(alice.key).Resume(t.Context(), spent)
+	r.refused(err, 401, wire.CodeStrange)
+	if got := r.last().Reason; got != string(identity.CauseSpent) {
+		t.Errorf("a spent token: audit has %q", got)
+	}
 }
 
 // A session ends by age, and by not being used (row DV3).

@@ -61,8 +61,8 @@ func (s *Sessions) Refresh(ctx context.Context, key token.ProofKey, text string,
 			}
 			e.Reason, denied = core.CauseIdle, core.Unauthorized()
 			return s.core.Record(tx, e)
-		case generation == d.Generation:
-			d.Generation, d.Seen = d.Generation+1, findLastActivity(d, now, reportedIdle)
+		case generation >= d.Generation: // a token is ahead of a database that was restored
+			d.Generation, d.Seen = generation+1, findLastActivity(d, now, reportedIdle)
 			if _, err := tx.Exec(rotateDevice, d.Generation, store.Micros(now), d.Seen, d.ID); err != nil {
 				return err
 			}
