@@ -96,7 +96,7 @@ export function PendingRow({ space, entry, continued }: { space: Space | null; e
         {error ? <span role="alert">{m('notSent', { reason: describeError(reason ?? error) })}</span> : <><Icon name="clock" />{m(progress)}</>}
         {space && error === 'upload_missing' && content.text
           ? <Button small action="edit-unsent" onClick={() => void runAction(messaging, returnToDraft(messaging.client, space, entry))}>{m('edit')}</Button>
-          : error !== '' && <Button small action="retry" onClick={() => void runAction(messaging, outbox.retry(id))}>{m('retry')}</Button>}
+          : error !== '' && error !== 'upload_missing' && <Button small action="retry" onClick={() => void runAction(messaging, outbox.retry(id))}>{m('retry')}</Button>}
         <Button small action="discard" onClick={() => void runAction(messaging, outbox.discard(id))}>{m('discard')}</Button>
       </div>
     </article>
