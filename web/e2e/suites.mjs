@@ -49,6 +49,7 @@ export const suites = {
     'breakouts.test.mjs',
     'callarchive.test.mjs',
     'callcontrols.test.mjs',
+    'callrestore.test.mjs',
     'calls.test.mjs',
     'contactrules.test.mjs',
     'devices.test.mjs',

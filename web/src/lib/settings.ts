@@ -40,9 +40,19 @@ export function readTab(key: string): string {
 
 export function writeTab(key: string, value: string): void {
   try {
-    sessionStorage.setItem(prefix + key, value);
+    if (value === '') sessionStorage.removeItem(prefix + key);
+    else sessionStorage.setItem(prefix + key, value);
   } catch {
     // As above.
+  }
+}
+
+/** Erases this tab's meeting tokens and per-room settings, at a sign-out. */
+export function eraseTabRooms(): void {
+  try {
+    for (const key of Object.keys(sessionStorage)) if (/^sotto\.(pass|off|token|call|stream|viewerLink)\b/.test(key)) sessionStorage.removeItem(key);
+  } catch {
+    // Storage is unavailable.
   }
 }
 

@@ -21,7 +21,7 @@ export interface RetiredKey { readonly user: string; readonly device: Device }
 export interface StoredOutbox { device: string; key: CryptoKey; iv: Bytes; data: ArrayBuffer | Bytes }
 
 /** Chat messages of a call that are yet to be posted under its card. */
-export interface PendingChat { readonly id: string; readonly space: string; readonly card: number; readonly lines: readonly ChatLine[] }
+export interface PendingChat { readonly id: string; readonly space: string; readonly card: number; readonly room?: string; readonly lines: readonly ChatLine[] }
 
 export type HostEntry = readonly [room: string, token: string];
 

@@ -15,7 +15,7 @@ import { AccountSchedule, cleanTitle } from './schedule/accountschedule';
 import type { Repetition } from './schedule/accountschedule';
 import type { InvitationList } from './schedule/invitations';
 import { eraseHostTokens, hostToken, rememberHost, replaceHost } from '../../lib/hosttokens';
-import { forgetPlan, plans, rememberPlan } from '../../lib/settings';
+import { eraseTabRooms, forgetPlan, plans, rememberPlan } from '../../lib/settings';
 import { refreshShareOrigin, shareOrigin } from '../../lib/sharing';
 import type { Dialog, Notice, Plan } from '../../lib/meeting/state';
 import { describeDialIn, refreshDialIn } from './telephone/dialing';
@@ -68,7 +68,10 @@ export class Meetings {
   /** Notes the address of the signed-in user, or '' for a guest. */
   setAccount(email: string): void {
     if (email === this.account) return;
-    if (email === '') void eraseHostTokens();
+    if (email === '') {
+      void eraseHostTokens();
+      eraseTabRooms();
+    }
     this.account = email;
     this.accountSchedule.setSignedIn(email !== '');
     this.invitations?.close();

@@ -11,6 +11,9 @@ import type { ViewProps } from '../viewprops';
 /** Names the members that are being rung, have declined or have not answered. */
 export const callProgress = new Signal('');
 
+/** Empty outside a direct call. It names nobody, because browsers keep titles in their history. */
+export const directCallTitle = new Signal('');
+
 export function CallStrip(): VNode {
   const text = useStore(callProgress);
   return <div class="strip call-progress" role="status" hidden={!text}><Icon name="telephone" /><span>{text}</span></div>;

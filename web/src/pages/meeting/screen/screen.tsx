@@ -5,6 +5,7 @@ import type { ComponentType, VNode } from 'preact';
 import { useLayoutEffect, useState } from 'preact/hooks';
 import { joinClasses } from '../../../ui/classes';
 import { ErrorBoundary } from '../../../ui/components/boundary';
+import { useStore } from '../../../ui/hooks';
 import { useScreen } from '../../../ui/screen';
 import { BreakoutStrip } from '../breakouts/breakoutstrip';
 import { ChatPanel } from '../chat/chatpanel';
@@ -18,7 +19,7 @@ import { Stage } from '../stage/stage';
 import { nameMeeting } from '../title';
 import type { ViewProps } from '../viewprops';
 import { WaitingStrip } from '../waitingroom/waitingstrip';
-import { ArchiveMark, CallStrip } from './call';
+import { ArchiveMark, CallStrip, directCallTitle } from './call';
 import { BroadcastMark, ExternalMark, KeyHolderMarks, MarkAnnouncement, RecordingMark } from './marks';
 import { BlockedAudioStrip, ConnectionBanner, SharingStrip } from './strips';
 import { UnrecordedStrip } from './unrecorded';
@@ -30,7 +31,7 @@ const panels = { chat: ChatPanel, people: ParticipantPanel, polls: PollPanel };
 /** With `floatingControls`, it is a small window above another page. */
 export function MeetingScreen({ floatingControls, ...props }: ViewProps & { floatingControls: VNode | null }): VNode {
   const isFloating = floatingControls !== null;
-  const title = nameMeeting(props.state);
+  const title = useStore(directCallTitle) || nameMeeting(props.state);
   useScreen(isFloating ? null : title);
   const [pictureInPicture] = useState(() => new PictureInPicture());
   useLayoutEffect(() => () => pictureInPicture.close(), [pictureInPicture]);

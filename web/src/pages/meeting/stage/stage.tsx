@@ -6,7 +6,7 @@ import { linkOf, withFingerprint } from '../../../lib/route';
 import { Button } from '../../../ui/components/button';
 import { useStore } from '../../../ui/hooks';
 import { t } from '../../../ui/i18n';
-import { callProgress } from '../screen/call';
+import { callProgress, directCallTitle } from '../screen/call';
 import type { ViewProps } from '../viewprops';
 import type { Area, Stage as StageSize } from './layout';
 import type { PictureInPicture } from './pictureinpicture';
@@ -20,7 +20,8 @@ export function Stage({ app, state, compact, pictureInPicture }: ViewProps & { c
   const size = useStageSize(element);
   const previous = useRef({ look: state.look, order: [] as readonly string[] });
   const isCalling = useStore(callProgress, Boolean);
-  const fullPlan = size && planStage(state, size, previous.current.look === state.look ? previous.current.order : [], !isCalling);
+  const isDirectCall = useStore(directCallTitle, Boolean);
+  const fullPlan = size && planStage(state, size, previous.current.look === state.look ? previous.current.order : [], !isCalling && !isDirectCall);
   const plan = compact && size && fullPlan ? reduceToFeatured(fullPlan, size) : fullPlan;
 
   const tiles = useRef<TileSet>(null);

@@ -40,6 +40,7 @@ export class Archiver {
   private readonly unposted = new Map<string, ChatLine>();
   private readonly posted = new Set<string>();
   private shown: readonly ChatLine[] = [];
+  private room = '';
   private since = Infinity;
   private announcing = false;
   private wasInBreakout = false;
@@ -58,6 +59,7 @@ export class Archiver {
 
   /** Takes each state of the meeting. */
   update(state: State): void {
+    this.room = state.linkedRoom;
     if (state.encryption.pin === 'zero-trust' || this.call.card?.deleted) {
       this.unposted.clear();
     } else if (state.breakout) {
@@ -111,7 +113,7 @@ export class Archiver {
     this.guardUnload();
     const lines = [...this.unposted.values()].sort((a, b) => a.at - b.at);
     if (lines.length === 0 || this.signedOut.aborted) return;
-    await this.chats.add(this.call, lines);
+    await this.chats.add(this.call, this.room, lines);
     for (const key of lines.map(identifyLine)) {
       this.unposted.delete(key);
       this.posted.add(key);

@@ -23,6 +23,7 @@ export class Attendance {
   private readonly archiver: Archiver;
   private readonly foreignMembers: ForeignMembers;
   private readonly signedOut: AbortSignal;
+  private started = '';
   private joining = false;
   private wasInMeeting = false;
   /** Set while the appliance is told that the user is in the call. */
@@ -42,7 +43,7 @@ export class Attendance {
   }
 
   get isOver(): boolean {
-    return this.signedOut.aborted || this.app.state.linkedRoom !== this.room;
+    return this.signedOut.aborted || this.isReplaced || this.app.state.linkedRoom !== this.room;
   }
 
   get isInMeeting(): boolean {
@@ -65,6 +66,7 @@ export class Attendance {
 
   /** Takes each change of the meeting or of the call. */
   update(): void {
+    this.started ||= this.call.started;
     const { call, isInMeeting } = this;
     for (const follower of [this.archiver, this.foreignMembers]) {
       if (isInMeeting) follower.update(this.app.state);
@@ -77,9 +79,14 @@ export class Attendance {
     } else if (this.renewal !== undefined) {
       clearTimeout(this.renewal);
       this.renewal = undefined;
-      addFinalWork(call.change('leave')); // if it fails, the lease expires
+      if (!this.isReplaced) addFinalWork(call.change('leave')); // if it fails, the lease expires
     }
     this.followPeer();
+  }
+
+  /** Whether a restore has lost the call, and another one has its sequence number. */
+  private get isReplaced(): boolean {
+    return this.started !== '' && this.started !== this.call.started;
   }
 
   private get hasCompany(): boolean {

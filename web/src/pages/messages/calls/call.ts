@@ -19,13 +19,18 @@ export function listParties(state: CallState | null, ...states: PartyState[]): s
   return state?.parties.filter((party) => states.includes(party.state)).map((party) => party.account) ?? [];
 }
 
-/** Its requests run one at a time, so the latest response is the latest state. */
+/**
+ * Its requests run one at a time, so the latest response is the latest state. An appliance that is
+ * restored from a backup reuses sequence numbers, so another call can replace this one.
+ */
 export class Call {
   readonly spaceId: string;
   readonly sequence: number;
   /** Null until it is loaded, and if the appliance has no such call. */
   state: CallState | null = null;
   card: Message | null = null;
+  /** The start time in the last known state. It distinguishes calls with the same sequence number. */
+  started = '';
   /** Whether the last attempt to read the state has failed. */
   failed = false;
   private readonly client: MessagingClient;
@@ -81,7 +86,7 @@ export class Call {
 
   /** Takes a state from another response, which may be older than the known one. */
   offerState(state: CallState): void {
-    if (!this.state) this.adoptState(state);
+    if (!this.state || state.started !== this.started) this.adoptState(state);
     else if (state.active || JSON.stringify(state) !== JSON.stringify(this.state)) this.watchOnce();
   }
 
@@ -97,7 +102,8 @@ export class Call {
     return `/spaces/${this.spaceId}/calls/${this.sequence}`;
   }
 
-  private watchOnce(): void {
+  /** Reads the state again, even if the user is no party. */
+  watchOnce(): void {
     this.stale = true;
     this.watch()();
   }
@@ -111,6 +117,8 @@ export class Call {
   private adoptState(state: CallState): void {
     const accounts = [state.caller, ...state.parties.map((party) => party.account)];
     if (accounts.some((account) => typeof account !== 'string') || Number.isNaN(Date.parse(state.started))) throw new Failure('sealed', 'malformed call');
+    if (this.started && this.started !== state.started) this.card = null;
+    this.started = state.started;
     this.state = state;
     this.stale = this.failed = false;
     clearTimeout(this.timer);

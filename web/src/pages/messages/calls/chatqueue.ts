@@ -16,6 +16,7 @@ import type { Shell } from '../shell';
 import type { Call } from './call';
 import { postChatCopy } from './chatcopy';
 import type { Part } from './chatcopy';
+import { parseLink } from './link';
 
 export class ChatQueue {
   private readonly app: Shell;
@@ -34,8 +35,8 @@ export class ChatQueue {
   }
 
   /** Resolves once the page may be closed. */
-  async add({ spaceId, sequence }: Call, lines: readonly ChatLine[]): Promise<void> {
-    const chat = { id: random(), space: spaceId, card: sequence, lines: lines.map(({ sealed: _, ...line }) => line) };
+  async add({ spaceId, sequence }: Call, room: string, lines: readonly ChatLine[]): Promise<void> {
+    const chat = { id: random(), space: spaceId, card: sequence, room, lines: lines.map(({ sealed: _, ...line }) => line) };
     await this.store.add(chat).then(() => this.flush(), () => retry(() => this.postChat(chat))) // the disk may be full
       .catch(() => this.app.notice(c('chatNotPosted'), 'warn'));
   }
@@ -67,6 +68,7 @@ export class ChatQueue {
     if (!space) throw new Failure('unavailable'); // not listed yet
     const card = await space.fetchMessage(chat.card);
     if (card.deleted) return;
+    if (chat.room && card.content && parseLink(card)?.room !== chat.room) throw new Failure('not_found'); // a restore has lost the card
     await postChatCopy({ history: (range) => space.history(range), submitPart: (part) => this.submitPart(space, chat.card, part) }, card, chat.lines);
   }
 

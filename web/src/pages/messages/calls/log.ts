@@ -28,6 +28,7 @@ export class CallLog {
     client.on('message', (space, message) => {
       if (message.content?.call?.kind !== 'card' && !this.calls.has(`${space.id}/${message.sequence}`)) return;
       const call = this.getCall(space.id, message.sequence);
+      if (call.state && !call.ownState && call.card?.id !== message.id) call.watchOnce(); // it may have been replaced
       call.card = message;
       if (message.deleted) call.refresh();
       client.services.changed();
@@ -82,6 +83,16 @@ export class CallLog {
     const { calls } = await this.client.services.transport.call<{ calls: CallState[] }>('GET', `${space && `/spaces/${space}`}/calls?limit=${maxRecent}`);
     for (const state of calls.slice(0, maxRecent)) {
       if (isSpaceId(state.space) && Number.isSafeInteger(state.sequence)) this.getCall(space || state.space, state.sequence).offerState(state);
+    }
+    this.refreshUnlisted(space, calls);
+  }
+
+  /** Checks the known calls that a list should include but does not. A restore may have lost them. */
+  private refreshUnlisted(space: string, listed: readonly CallState[]): void {
+    const since = listed.length < maxRecent ? 0 : Date.parse(listed.at(-1)!.started);
+    for (const call of this.selectCalls(({ ownState, started }) => ownState && Date.parse(started) > since)) {
+      const isCovered = space ? call.spaceId === space : !call.space?.info.host;
+      if (isCovered && !listed.some(({ started }) => started === call.started)) call.refresh();
     }
   }
 }

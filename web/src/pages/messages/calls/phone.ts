@@ -12,6 +12,7 @@ import { c } from '../../../ui/text/calls';
 import { describeError } from '../../../ui/text/messaging';
 import { confirmLeaving } from '../../meeting/leave/confirmleaving';
 import { ownRecording } from '../../meeting/recordings/recorder';
+import { directCallTitle } from '../../meeting/screen/call';
 import type { Shell } from '../shell';
 import { Attendance } from './attendance';
 import type { Call, CallState } from './call';
@@ -38,7 +39,8 @@ export class Phone {
   private readonly client: MessagingClient;
   private readonly signal: AbortSignal;
   private readonly chats: ChatQueue;
-  private readonly dismissed = new WeakSet<Call>();
+  /** The start times of the dismissed calls. */
+  private readonly dismissed = new WeakMap<Call, string>();
   /** The space in which a call is being started or joined. */
   private dialing = '';
 
@@ -95,13 +97,14 @@ export class Phone {
 
   /** Stops the ringing in this tab, and does not tell the caller. */
   dismiss(call: Call): void {
-    this.dismissed.add(call);
+    this.dismissed.set(call, call.started);
     this.client.services.changed();
   }
 
   private shouldRing(call: Call): boolean {
     const [link, { screen, linkedRoom }] = [parseLink(call.card), this.app.state];
-    if (!link || call.failed || this.dismissed.has(call) || call.spaceId === this.dialing || (screen === 'meeting' && linkedRoom === link.room)) return false;
+    if (this.dismissed.get(call) === call.started) return false;
+    if (!link || call.failed || call.spaceId === this.dialing || (screen === 'meeting' && linkedRoom === link.room)) return false;
     return call.space?.info.notify !== 'none' && !this.client.statuses.isSilenced();
   }
 
@@ -140,7 +143,7 @@ export class Phone {
 
   private attend(call: Call, room: string): Attendance {
     const previous = this.attendance;
-    if (previous?.call === call) return previous;
+    if (previous?.call === call && previous.room === room) return previous;
     queueMicrotask(() => previous?.update());
     writeTab(storageKey, `${call.spaceId} ${call.sequence} ${room}`);
     return this.attendance = new Attendance(this.app, this.client, call, room, this.chats, this.signal);
@@ -148,6 +151,8 @@ export class Phone {
 
   private updateAttendance(): void {
     this.attendance?.update();
+    const title = this.attendance?.isInMeeting && this.attendance.call.space?.info.peer ? c('call') : '';
+    if (title !== directCallTitle.get()) directCallTitle.set(title);
     if (!this.attendance?.isOver) return;
     this.attendance = null;
     writeTab(storageKey, '');

@@ -18,8 +18,10 @@ export async function showCallNotification(registration: ServiceWorkerRegistrati
     const title = state === 'missed' ? texts.callMissed : state === 'declined' ? texts.callDeclined : texts.callAnswered;
     return registration.showNotification(title, { ...options, silent: true });
   }
-  // An open page may have announced the call, with the caller's name.
-  const announced = (await registration.getNotifications(options)).find((shown) => (shown.data as CallPush['data'] | null)?.sequence === data.sequence);
+  // An open page may have announced the call, with the caller's name. A silent notification is
+  // the outcome of an earlier call, whose sequence number a restored appliance may reuse.
+  const announced = (await registration.getNotifications(options))
+    .find((shown) => !shown.silent && (shown.data as CallPush['data'] | null)?.sequence === data.sequence);
   const ringing = { ...options, requireInteraction: true, renotify: !announced, vibrate: [600, 300, 600, 300, 600] };
   await registration.showNotification(announced?.title ?? texts.call, ringing);
 }
