@@ -124,7 +124,7 @@ async function l(e, t, n, r, a = null) {
 	try {
 		p = JSON.parse(f);
 	} catch {}
-	if (d.ok && p !== null) return p;
+	if (f.startsWith("BEGIN:VCALENDAR") && (p = f), d.ok && p !== null) return p;
 	if (d.status === 401 && !r && c && !a) return l(e, t, n, r, {
 		authorization: c.authorization ?? "",
 		nonce: d.headers.get("dpop-nonce") ?? ""
@@ -487,7 +487,8 @@ var w = () => new i("sealed", "malformed message"), xe = class {
 }, Se = [
 	"session",
 	"outbox",
-	"cache"
+	"cache",
+	"callChats"
 ], Ce = (e) => e === "trust" || e === "lock" || e === "outbox", we = (e) => `encrypted ${e}`;
 async function Te(e, t, n) {
 	let r = [], i = JSON.stringify(t, (e, t) => t instanceof CryptoKey ? { $key: r.push(t) - 1 } : t instanceof Uint8Array || t instanceof ArrayBuffer ? { $bytes: S(new Uint8Array(t)) } : t), a = n ?? await crypto.subtle.generateKey({
@@ -877,18 +878,18 @@ var Re = 5e3, ze = class {
 function Ge(e, t) {
 	return e.type === "dial" ? [[[e.call, "telephone"]], Ue.dial] : e.type !== "admit" || !e.connectors || e.refuse ? [[], 0] : [t.filter((t) => (t.telephone || t.connector) && e.knocks?.includes(t.knock)).map((e) => [e.knock, e.telephone ? "telephone" : "streaming"]), Ue.admit];
 }
-// src/lib/e2ee/format.ts
-var Ke = v("sotto1"), qe = {
+// src/lib/meeting/archive.ts
+var Ke = (e) => e.encryption.pin !== "zero-trust" && !e.breakout && e.people.some((e) => e.archivesSince), qe = v("sotto1"), Je = {
 	"": 0,
 	required: 1,
 	"zero-trust": 3
-}, Je = 4096, Ye = 64, Xe = 320, Ze = ["viewers"];
-function Qe({ room: e, pin: t, epochOffset: n }) {
-	return y(Ke, b(qe[t], 1), b(n, 4), crypto.getRandomValues(/* @__PURE__ */ new Uint8Array(16)), v(e));
+}, Ye = 4096, Xe = 64, Ze = 320, Qe = ["viewers"];
+function $e({ room: e, pin: t, epochOffset: n }) {
+	return y(qe, b(Je[t], 1), b(n, 4), crypto.getRandomValues(/* @__PURE__ */ new Uint8Array(16)), v(e));
 }
-function $e(e) {
-	let t = new xe(e), n = t.take(Ke.length), r = t.integer(1), i = Object.keys(qe).find((e) => qe[e] === r);
-	if (!x(n, Ke) || i === void 0) throw Error("e2ee: unknown kind of group");
+function et(e) {
+	let t = new xe(e), n = t.take(qe.length), r = t.integer(1), i = Object.keys(Je).find((e) => Je[e] === r);
+	if (!x(n, qe) || i === void 0) throw Error("e2ee: unknown kind of group");
 	let a = t.integer(4);
 	return t.take(16), {
 		pin: i,
@@ -896,45 +897,45 @@ function $e(e) {
 		room: new TextDecoder().decode(t.take(t.left))
 	};
 }
-function et(e) {
+function tt(e) {
 	let t = JSON.parse(new TextDecoder("utf-8", { fatal: !0 }).decode(e));
 	if (typeof t != "object" || !t) throw Error("e2ee: not a JSON object");
 	return t;
 }
-function tt(e) {
+function nt(e) {
 	return e.replace(/[^\P{Cc}\n\t]|[\u202a-\u202e\u2066-\u2069]/gu, "").replace(/(\p{M}{8})\p{M}+/gu, "$1");
 }
-var nt = (e) => [...tt(e).replace(/[\n\t]/g, " ")].slice(0, Ye).join("");
-function rt({ participant: e, name: t }, n = null) {
+var rt = (e) => [...nt(e).replace(/[\n\t]/g, " ")].slice(0, Xe).join("");
+function it({ participant: e, name: t }, n = null) {
 	let r = v(JSON.stringify({
 		participant: e,
 		name: t,
-		features: Ze,
+		features: Qe,
 		...n && { identity: n }
 	}));
-	return n && r.length > Je ? rt({
+	return n && r.length > Ye ? it({
 		participant: e,
 		name: t
 	}) : r;
 }
-function it(e) {
-	if (e.length > Je) throw Error("e2ee: the credential is too large");
-	let { participant: t, name: n } = et(e);
+function at(e) {
+	if (e.length > Ye) throw Error("e2ee: the credential is too large");
+	let { participant: t, name: n } = tt(e);
 	if (typeof t != "string" || t === "" || typeof n != "string") throw Error("e2ee: malformed credential");
 	return {
 		participant: t,
-		name: nt(n)
+		name: rt(n)
 	};
 }
-function at({ credential: e }, t) {
-	let { features: n } = et(e);
+function ot({ credential: e }, t) {
+	let { features: n } = tt(e);
 	return Array.isArray(n) && n.includes(t);
 }
-function ot({ credential: e, signatureKey: t }) {
-	let n = it(e), { connector: r, admittedBy: i, admission: a, destination: o } = et(e);
+function st({ credential: e, signatureKey: t }) {
+	let n = at(e), { connector: r, admittedBy: i, admission: a, destination: o } = tt(e);
 	if (r === void 0) return n;
 	if (typeof r != "string" || r === "" || typeof i != "string" || i === "") throw Error("e2ee: malformed credential");
-	let s = (r === "telephone" || r === "streaming" && o === void 0) && { admission: typeof a == "string" ? a : "" }, c = r === "streaming" && typeof o == "string" && { destination: tt(o).slice(0, Xe) };
+	let s = (r === "telephone" || r === "streaming" && o === void 0) && { admission: typeof a == "string" ? a : "" }, c = r === "streaming" && typeof o == "string" && { destination: nt(o).slice(0, Ze) };
 	return {
 		...n,
 		connector: {
@@ -946,22 +947,22 @@ function ot({ credential: e, signatureKey: t }) {
 		}
 	};
 }
-function st(e) {
+function ct(e) {
 	let t = new xe(e);
 	return Array.from({ length: 6 }, () => String(t.integer(5) % 1e5).padStart(5, "0")).join(" ");
 }
 // src/lib/e2ee/plainsession.ts
-var ct = [
+var lt = [
 	"microphone",
 	"camera",
 	"screen",
 	"screen-audio"
 ];
-function lt(e) {
+function ut(e) {
 	let t = { ...e };
 	return delete t.sealed, t;
 }
-var ut = class {
+var dt = class {
 	cipher = {
 		sealObject: () => this.maySend ? Promise.resolve("") : Promise.reject(new i("e2ee_consent")),
 		openObject: async () => null,
@@ -980,7 +981,7 @@ var ut = class {
 		this.consent.onChange(() => {
 			if (n !== this.maySend) {
 				n = this.maySend;
-				for (let e of ct) t(e).catch((t) => _(e, String(t)));
+				for (let e of lt) t(e).catch((t) => _(e, String(t)));
 			}
 		}), this.consent.requirePlaintext([e]), this.consent.require("uncertified", []);
 	}
@@ -995,22 +996,22 @@ var ut = class {
 		let n = await this.send(e, t);
 		return e === "history" ? {
 			...n,
-			lines: n.lines.map(lt)
+			lines: n.lines.map(ut)
 		} : n;
 	}
 	receive(e, t) {
-		t(e.type === "chat" || e.type === "chatEdited" || e.type === "caption" ? lt(e) : e);
+		t(e.type === "chat" || e.type === "chatEdited" || e.type === "caption" ? ut(e) : e);
 	}
-}, dt = {
+}, ft = {
 	pending: [],
 	declined: !1,
 	confirming: "",
 	adding: null
-}, ft = 3e4, pt = {
+}, pt = 3e4, mt = {
 	topic: "plaintext",
 	id: "",
 	name: ""
-}, mt = ({ topic: e, id: t }) => `${e} ${t}`, ht = class {
+}, ht = ({ topic: e, id: t }) => `${e} ${t}`, gt = class {
 	store;
 	asksUser;
 	reasons = [];
@@ -1027,7 +1028,7 @@ var ut = class {
 		return this.listPending().length > 0;
 	}
 	get allowsPlaintext() {
-		return this.agreed.has(mt(pt)) && !this.holds;
+		return this.agreed.has(ht(mt)) && !this.holds;
 	}
 	onChange(e) {
 		this.listener = e;
@@ -1036,9 +1037,9 @@ var ut = class {
 		this.replaceReasons(e, t), this.publish();
 	}
 	requirePlaintext(e) {
-		this.replaceReasons("plaintext", e ? [pt] : []);
+		this.replaceReasons("plaintext", e ? [mt] : []);
 		let t = e?.filter((e) => performance.now() < (this.expected.get(e) ?? 0)) ?? [];
-		e && (this.agreedAtJoin || t.length > 0) && this.agreed.add(mt(pt));
+		e && (this.agreedAtJoin || t.length > 0) && this.agreed.add(ht(mt));
 		for (let e of t) this.expected.delete(e);
 		this.agreedAtJoin = !1, this.publish();
 	}
@@ -1046,12 +1047,12 @@ var ut = class {
 		this.agreedAtJoin = e;
 	}
 	agree(e) {
-		let { adding: t } = this.store.get().consent, n = new Set([...this.reasons, ...t ? [t] : []].map(mt));
-		for (let t of e.map(mt)) n.has(t) && this.agreed.add(t);
+		let { adding: t } = this.store.get().consent, n = new Set([...this.reasons, ...t ? [t] : []].map(ht));
+		for (let t of e.map(ht)) n.has(t) && this.agreed.add(t);
 		t && this.hasAgreed(t) && this.endAsking(), this.publish();
 	}
 	hasAgreed(e) {
-		return !this.asksUser || this.agreed.has(mt(e));
+		return !this.asksUser || this.agreed.has(ht(e));
 	}
 	askToAdd(e, t) {
 		this.onDecline = t, this.store.get().consent.adding || this.store.dispatch({
@@ -1074,14 +1075,14 @@ var ut = class {
 			set: { declined: e && this.holds }
 		});
 	}
-	expectFallback(e, t = ft) {
+	expectFallback(e, t = pt) {
 		this.expected.set(e, performance.now() + t);
 	}
 	cancelFallback(e) {
 		this.expected.delete(e);
 	}
-	async confirmFallback(e, t = ft, n = "") {
-		return this.answerConfirmation(!1), !this.asksUser || this.agreed.has(mt(pt)) ? !0 : (this.store.dispatch({
+	async confirmFallback(e, t = pt, n = "") {
+		return this.answerConfirmation(!1), !this.asksUser || this.agreed.has(ht(mt)) ? !0 : (this.store.dispatch({
 			type: "consent",
 			set: {
 				confirming: e,
@@ -1089,7 +1090,7 @@ var ut = class {
 			}
 		}), await new Promise((e) => {
 			this.answer = e;
-		}) ? (this.agree([pt]), this.expectFallback(e, t), !0) : !1);
+		}) ? (this.agree([mt]), this.expectFallback(e, t), !0) : !1);
 	}
 	answerConfirmation(e) {
 		this.answer && (this.answer(e), this.answer = null, this.store.dispatch({
@@ -1106,14 +1107,14 @@ var ut = class {
 			id: t,
 			name: n
 		}))];
-		let n = new Set(this.reasons.map(mt));
-		if (n.has(mt(pt)) || this.agreed.delete(mt(pt)), !this.asksUser) for (let e of n) this.agreed.add(e);
+		let n = new Set(this.reasons.map(ht));
+		if (n.has(ht(mt)) || this.agreed.delete(ht(mt)), !this.asksUser) for (let e of n) this.agreed.add(e);
 	}
 	listPending() {
-		return this.reasons.filter((e) => !this.agreed.has(mt(e)));
+		return this.reasons.filter((e) => !this.agreed.has(ht(e)));
 	}
 	publish() {
-		let { consent: e } = this.store.get(), t = new Set(e.pending.map(mt)), n = this.listPending(), r = n.some((e) => !t.has(mt(e)));
+		let { consent: e } = this.store.get(), t = new Set(e.pending.map(ht)), n = this.listPending(), r = n.some((e) => !t.has(ht(e)));
 		(r || n.length !== t.size) && this.store.dispatch({
 			type: "consent",
 			set: {
@@ -1122,30 +1123,30 @@ var ut = class {
 			}
 		}), this.listener();
 	}
-}, gt = ({ state: e }) => e === "dialing" || e === "ringing";
-function _t(e, t, n) {
-	return [...e.filter((e) => gt(e) || e.number !== n), {
+}, _t = ({ state: e }) => e === "dialing" || e === "ringing";
+function vt(e, t, n) {
+	return [...e.filter((e) => _t(e) || e.number !== n), {
 		call: t,
 		number: n,
 		state: "dialing"
 	}];
 }
-function vt(e, { call: t, state: n }) {
-	return e.flatMap((e) => e.call !== t || !gt(e) ? [e] : n === "answered" || n === "canceled" ? [] : [{
+function yt(e, { call: t, state: n }) {
+	return e.flatMap((e) => e.call !== t || !_t(e) ? [e] : n === "answered" || n === "canceled" ? [] : [{
 		...e,
 		state: n
 	}]);
 }
 // src/lib/e2ee/status.ts
-var yt = [
+var bt = [
 	"",
 	"required",
 	"zero-trust"
-], bt = (e, t) => yt.indexOf(e) < yt.indexOf(t), xt = (e, t) => bt(e, t) ? t : e;
-function St({ policy: e, zeroTrust: t }) {
+], xt = (e, t) => bt.indexOf(e) < bt.indexOf(t), St = (e, t) => xt(e, t) ? t : e;
+function Ct({ policy: e, zeroTrust: t }) {
 	return e === "required" ? t ? "zero-trust" : "required" : "";
 }
-var Ct = {
+var wt = {
 	mode: "starting",
 	policy: "preferred",
 	pin: "",
@@ -1159,20 +1160,20 @@ var Ct = {
 	alarms: [],
 	alarmCounts: {},
 	keyHolders: []
-}, wt = ({ connector: e }) => e?.admission !== void 0 && e.kind !== "streaming", Tt = [
+}, Tt = ({ connector: e }) => e?.admission !== void 0 && e.kind !== "streaming", Et = [
 	"recorder",
 	"telephone",
 	"streaming",
 	"viewers"
-], Et = (e) => Tt.find((t) => t === e) ?? "unknown", Dt = ({ connector: e }) => e ? Et(e.kind) : null;
-function Ot(e, t) {
+], Dt = (e) => Et.find((t) => t === e) ?? "unknown", Ot = ({ connector: e }) => e ? Dt(e.kind) : null, kt = ({ mode: e, policy: t }) => e === "encrypted" || e === "fallback" && t !== "off";
+function At(e, t) {
 	return e?.identity?.state === "verified" ? e.identity.name : t;
 }
-function kt(e, t) {
+function jt(e, t) {
 	if ("set" in t) return {
 		...e,
 		...t.set,
-		pin: xt(e.pin, t.set.pin ?? "")
+		pin: St(e.pin, t.set.pin ?? "")
 	};
 	if ("log" in t) return {
 		...e,
@@ -1188,7 +1189,7 @@ function kt(e, t) {
 		}
 	};
 }
-function At(e) {
+function Mt(e) {
 	return { set: e ? {
 		mode: "unsupported",
 		policy: e.policy
@@ -1199,65 +1200,65 @@ function At(e) {
 	} };
 }
 // src/lib/meeting/rows.ts
-function jt(e) {
+function Nt(e) {
 	return typeof e?.id == "string" && typeof e.name == "string" && Array.isArray(e.tracks) && e.tracks.every((e) => typeof e?.id == "string");
 }
-var Mt = (e) => Array.isArray(e) ? e.filter(jt) : [], Nt = (e) => e.replace(/[\p{Default_Ignorable_Code_Point}\p{Z}\p{C}\p{M}\u2800]/gu, ""), Pt = (...e) => e.map(nt).find((e) => Nt(e) !== "")?.trim() ?? "";
-function Ft(e, t, n) {
+var Pt = (e) => Array.isArray(e) ? e.filter(Nt) : [], Ft = (e) => e.replace(/[\p{Default_Ignorable_Code_Point}\p{Z}\p{C}\p{M}\u2800]/gu, ""), It = (...e) => e.map(rt).find((e) => Ft(e) !== "")?.trim() ?? "";
+function Lt(e, t, n) {
 	let { participant: r, name: i, connector: a, presence: o } = e;
 	return {
 		id: r,
-		name: Pt(Ot(n === "encrypted" ? e : void 0, t?.name ?? ""), i),
-		kind: a ? Et(a.kind) : "person",
+		name: It(At(n ? e : void 0, t?.name ?? ""), i),
+		kind: a ? Dt(a.kind) : "person",
 		presence: o,
 		keyHolder: e,
 		...t && { entry: t }
 	};
 }
-function It(e) {
+function Rt(e) {
 	let t = e.broadcast ? "viewers" : e.connector || e.telephone && "telephone";
 	return {
 		id: e.id,
-		name: Pt(e.name),
-		kind: t ? Et(t) : "person",
+		name: It(e.name),
+		kind: t ? Dt(t) : "person",
 		presence: "here",
 		entry: e
 	};
 }
-var Lt = /* @__PURE__ */ new WeakMap();
-function Rt({ people: e, encryption: { keyHolders: t, mode: n } }) {
-	let r = Lt.get(e);
-	if (r?.keyHolders === t && r.mode === n) return r.rows;
-	let i = new Map(e.map((e) => [e.id, It(e)]));
-	for (let e of t) i.set(e.participant, Ft(e, i.get(e.participant)?.entry, n));
-	let a = [...i.values()];
-	return Lt.set(e, {
-		keyHolders: t,
-		mode: n,
-		rows: a
-	}), a;
+var zt = /* @__PURE__ */ new WeakMap();
+function Bt({ people: e, encryption: t }) {
+	let { keyHolders: n } = t, r = kt(t), i = zt.get(e);
+	if (i?.keyHolders === n && i.hasBadges === r) return i.rows;
+	let a = new Map(e.map((e) => [e.id, Rt(e)]));
+	for (let e of n) a.set(e.participant, Lt(e, a.get(e.participant)?.entry, r));
+	let o = [...a.values()];
+	return zt.set(e, {
+		keyHolders: n,
+		hasBadges: r,
+		rows: o
+	}), o;
 }
-var zt = ({ kind: e }) => e === "person" || e === "telephone", Bt = 4, Vt = {
+var Vt = ({ kind: e }) => e === "person" || e === "telephone", Ht = 4, Ut = {
 	on: !1,
 	busy: !1,
 	problem: "",
 	track: ""
-}, Ht = {
+}, Wt = {
 	unrecorded: [],
 	recorderLost: !1,
 	recordingLacksKey: !1
-}, Ut = {
+}, Gt = {
 	active: !1,
 	since: 0,
 	by: ""
-}, Wt = {
+}, Kt = {
 	lobby: !1,
 	locked: !1
-}, Gt = {
+}, qt = {
 	rooms: [],
 	endsAt: 0
 };
-function Kt(e, t, n = u) {
+function Jt(e, t, n = u) {
 	return {
 		screen: "start",
 		page: "mine",
@@ -1286,29 +1287,29 @@ function Kt(e, t, n = u) {
 		slots: [],
 		speaker: "",
 		spoke: "",
-		encryption: Ct,
-		consent: dt,
+		encryption: wt,
+		consent: ft,
 		application: null,
-		recording: Ut,
-		...Ht,
+		recording: Gt,
+		...Wt,
 		canRecord: !1,
 		recordingBusy: !1,
-		door: Wt,
+		door: Kt,
 		guard: null,
 		knocks: [],
 		dialIn: {},
 		calls: [],
 		own: {
-			microphone: Vt,
-			camera: Vt,
-			screen: Vt
+			microphone: Ut,
+			camera: Ut,
+			screen: Ut
 		},
 		link: "joining",
 		media: "connecting",
 		receivers: 0,
 		soundBlocked: !1,
 		interruptedStream: "",
-		breakouts: Gt,
+		breakouts: qt,
 		breakout: "",
 		reactions: [],
 		captionsIn: "",
@@ -1330,15 +1331,15 @@ function Kt(e, t, n = u) {
 		language: t
 	};
 }
-function qt(e, t) {
+function Yt(e, t) {
 	switch (t.type) {
 		case "start": return {
-			...Kt(e.name, e.language, e.look),
+			...Jt(e.name, e.language, e.look),
 			needsOwner: e.needsOwner,
 			devices: e.devices
 		};
 		case "preview": return {
-			...Kt(e.name, e.language, e.look),
+			...Jt(e.name, e.language, e.look),
 			screen: "preview",
 			room: t.room,
 			linkedRoom: t.room,
@@ -1346,10 +1347,10 @@ function qt(e, t) {
 			devices: e.devices,
 			own: {
 				...e.own,
-				screen: Vt
+				screen: Ut
 			},
 			encryption: {
-				...Ct,
+				...wt,
 				pin: t.pin ?? ""
 			}
 		};
@@ -1368,20 +1369,20 @@ function qt(e, t) {
 		};
 		case "dialing": return {
 			...e,
-			calls: _t(e.calls, t.call, t.number)
+			calls: vt(e.calls, t.call, t.number)
 		};
 		case "callDismissed": return {
 			...e,
 			calls: e.calls.filter((e) => e.call !== t.call)
 		};
 		case "messages": return {
-			...Kt(e.name, e.language, e.look),
+			...Jt(e.name, e.language, e.look),
 			screen: "messages",
 			devices: e.devices,
 			notices: e.notices
 		};
 		case "account": return {
-			...Kt(e.name, e.language),
+			...Jt(e.name, e.language),
 			screen: "account",
 			page: t.page,
 			devices: e.devices
@@ -1420,7 +1421,7 @@ function qt(e, t) {
 			planned: t.plan
 		};
 		case "over": return {
-			...Kt(e.name, e.language, e.look),
+			...Jt(e.name, e.language, e.look),
 			screen: "over",
 			over: t.over,
 			problem: t.code ?? "",
@@ -1429,11 +1430,11 @@ function qt(e, t) {
 			devices: e.devices,
 			own: {
 				...e.own,
-				screen: Vt
+				screen: Ut
 			},
 			needsOwner: e.needsOwner,
 			encryption: {
-				...Ct,
+				...wt,
 				pin: e.encryption.pin
 			}
 		};
@@ -1451,12 +1452,12 @@ function qt(e, t) {
 				}
 			}
 		};
-		case "joined": return Zt(e, t.reply);
-		case "event": return Qt(e, t.event);
+		case "joined": return $t(e, t.reply);
+		case "event": return en(e, t.event);
 		case "encryption": {
-			let n = kt(e.encryption, t.update);
+			let n = jt(e.encryption, t.update);
 			return n.mode === "encrypted" && e.encryption.mode !== "encrypted" ? {
-				...Xt(e),
+				...Qt(e),
 				encryption: n
 			} : n === e.encryption ? e : {
 				...e,
@@ -1532,7 +1533,7 @@ function qt(e, t) {
 		};
 		case "history": return {
 			...e,
-			chat: en(e.chat, t.lines)
+			chat: nn(e.chat, t.lines)
 		};
 		case "edit": return {
 			...e,
@@ -1564,7 +1565,7 @@ function qt(e, t) {
 		};
 		case "notice": return {
 			...e,
-			notices: Jt(e.notices, t.notice)
+			notices: Xt(e.notices, t.notice)
 		};
 		case "noticeGone": return {
 			...e,
@@ -1576,20 +1577,20 @@ function qt(e, t) {
 		};
 	}
 }
-function Jt(e, t) {
+function Xt(e, t) {
 	if (e.some((e) => e.id === t.id)) return e.map((e) => e.id === t.id ? t : e);
-	let n = e.length < Bt ? void 0 : e.find((e) => e.tone !== "member") ?? (t.tone === "member" ? e[0] : void 0);
+	let n = e.length < Ht ? void 0 : e.find((e) => e.tone !== "member") ?? (t.tone === "member" ? e[0] : void 0);
 	return [...e.filter((e) => e !== n), t];
 }
-var Yt = (e) => Array.isArray(e?.rooms) ? e : Gt;
-function Xt(e) {
+var Zt = (e) => Array.isArray(e?.rooms) ? e : qt;
+function Qt(e) {
 	return {
 		...e,
 		captions: e.captions.filter((e) => e.sealed),
 		notices: e.notices.filter((e) => e.tone !== "chat")
 	};
 }
-function Zt(e, t) {
+function $t(e, t) {
 	let n = (e) => t.tracks.find((t) => t.source === e)?.track ?? "", r = {
 		microphone: {
 			...e.own.microphone,
@@ -1614,27 +1615,27 @@ function Zt(e, t) {
 		room: t.room,
 		me: t.participant,
 		role: t.role,
-		people: Mt(t.roster),
+		people: Pt(t.roster),
 		slots: [],
 		speaker: "",
 		spoke: "",
 		quality: {},
 		own: r,
-		recording: t.recording ?? Ut,
-		...Ht,
+		recording: t.recording ?? Gt,
+		...Wt,
 		canRecord: t.canRecord ?? !1,
 		recordingBusy: !1,
-		door: t.door ?? Wt,
+		door: t.door ?? Kt,
 		guard: t.guard ?? null,
 		knocks: t.knocks ?? [],
-		breakouts: Yt(t.breakouts),
+		breakouts: Zt(t.breakouts),
 		breakout: "",
 		calls: [],
 		reactions: [],
 		captions: [],
 		mine: [...e.mine, t.participant],
 		encryption: {
-			...Ct,
+			...wt,
 			pin: e.encryption.pin,
 			log: e.encryption.log,
 			alarms: e.encryption.alarms,
@@ -1642,18 +1643,18 @@ function Zt(e, t) {
 		}
 	};
 }
-function Qt(e, t) {
+function en(e, t) {
 	switch (t.type) {
-		case "joined": return jt(t.participant) ? nn({
+		case "joined": return Nt(t.participant) ? an({
 			...e,
 			people: [...e.people.filter((e) => e.id !== t.participant.id), t.participant]
 		}, t.resumed ? void 0 : t.participant, !0) : e;
-		case "updated": return jt(t.participant) ? {
+		case "updated": return Nt(t.participant) ? {
 			...e,
 			people: e.people.map((e) => e.id === t.participant.id ? t.participant : e)
 		} : e;
 		case "left": return {
-			...nn(e, t.resuming ? void 0 : e.people.find((e) => e.id === t.participant), !1),
+			...an(e, t.resuming ? void 0 : e.people.find((e) => e.id === t.participant), !1),
 			people: e.people.filter((e) => e.id !== t.participant),
 			slots: e.slots.map((e) => e.participant === t.participant ? {
 				...e,
@@ -1664,20 +1665,20 @@ function Qt(e, t) {
 			spoke: e.spoke === t.participant ? "" : e.spoke,
 			confirming: e.confirming === t.participant ? "" : e.confirming
 		};
-		case "trackAdded": return typeof t.track?.id == "string" ? rn(e, t.participant, (e) => [...e.filter((e) => e.id !== t.track.id), t.track]) : e;
+		case "trackAdded": return typeof t.track?.id == "string" ? on(e, t.participant, (e) => [...e.filter((e) => e.id !== t.track.id), t.track]) : e;
 		case "trackRemoved": return {
-			...rn(e, t.participant, (e) => e.filter((e) => e.id !== t.track)),
+			...on(e, t.participant, (e) => e.filter((e) => e.id !== t.track)),
 			slots: e.slots.map((e) => e.track === t.track ? {
 				...e,
 				track: "",
 				participant: ""
 			} : e)
 		};
-		case "trackMuted": return rn(e, t.participant, (e) => e.map((e) => e.id === t.track ? {
+		case "trackMuted": return on(e, t.participant, (e) => e.map((e) => e.id === t.track ? {
 			...e,
 			muted: t.muted
 		} : e));
-		case "trackLive": return rn(e, t.participant, (e) => e.map((e) => e.id === t.track ? {
+		case "trackLive": return on(e, t.participant, (e) => e.map((e) => e.id === t.track ? {
 			...e,
 			live: !0
 		} : e));
@@ -1719,7 +1720,7 @@ function Qt(e, t) {
 		};
 		case "call": return {
 			...e,
-			calls: vt(e.calls, t)
+			calls: yt(e.calls, t)
 		};
 		case "knocked": return {
 			...e,
@@ -1731,7 +1732,7 @@ function Qt(e, t) {
 		};
 		case "chat": {
 			if (e.chat.some((e) => e.id === t.id)) return e;
-			let { type: n, ...r } = t, i = en(e.chat, [r]);
+			let { type: n, ...r } = t, i = nn(e.chat, [r]);
 			return e.panel === "chat" || t.from === e.me ? {
 				...e,
 				chat: i
@@ -1754,7 +1755,7 @@ function Qt(e, t) {
 		case "chatDeleted": {
 			let n = e.chat[e.chat.findIndex((e) => e.id === t.id) + 1]?.id ?? "";
 			return {
-				...e.editing === t.id ? $t(e) : e,
+				...e.editing === t.id ? tn(e) : e,
 				chat: e.chat.filter((e) => e.id !== t.id),
 				unreadFrom: e.unreadFrom === t.id ? n : e.unreadFrom
 			};
@@ -1772,12 +1773,12 @@ function Qt(e, t) {
 		}
 		case "breakouts": return {
 			...e,
-			breakouts: Yt(t.breakouts)
+			breakouts: Zt(t.breakouts)
 		};
 		case "moved": return {
-			...$t(e),
+			...tn(e),
 			breakout: t.room,
-			people: Mt(t.roster),
+			people: Pt(t.roster),
 			speaker: "",
 			quality: {},
 			pinned: "",
@@ -1806,19 +1807,19 @@ function Qt(e, t) {
 		default: return e;
 	}
 }
-function $t(e) {
+function tn(e) {
 	return e.editing ? {
 		...e,
 		editing: "",
 		draft: ""
 	} : e;
 }
-function en(e, t) {
-	return [...new Map([...e, ...t].map((e) => [e.id, e])).values()].sort((e, t) => tn(e.id) - tn(t.id)).slice(-500);
+function nn(e, t) {
+	return [...new Map([...e, ...t].map((e) => [e.id, e])).values()].sort((e, t) => rn(e.id) - rn(t.id)).slice(-500);
 }
-var tn = (e) => Number(e.slice(1));
-function nn(e, t, n) {
-	if (!t || !an(t)) return e;
+var rn = (e) => Number(e.slice(1));
+function an(e, t, n) {
+	if (!t || !sn(t)) return e;
 	let r = {
 		id: t.id,
 		name: t.name,
@@ -1830,7 +1831,7 @@ function nn(e, t, n) {
 		passages: [...e.passages, r].slice(-100)
 	};
 }
-function rn(e, t, n) {
+function on(e, t, n) {
 	return {
 		...e,
 		people: e.people.map((e) => e.id === t ? {
@@ -1839,20 +1840,20 @@ function rn(e, t, n) {
 		} : e)
 	};
 }
-var an = (e) => !e.broadcast && (!e.connector || e.connector === "telephone");
-function on(e) {
-	return e.people.filter(an);
+var sn = (e) => !e.broadcast && (!e.connector || e.connector === "telephone");
+function cn(e) {
+	return e.people.filter(sn);
 }
-function sn(e) {
+function ln(e) {
 	return Le(e, "subscribe") ? e.people.filter((t) => t.id !== e.me).flatMap((e) => e.tracks.map((e) => e.id)) : [];
 }
-function cn(e, ...t) {
+function un(e, ...t) {
 	let n = t.map((t) => e.quality[t?.id ?? ""]);
 	return n.find((e) => e === "poor") ?? n.find((e) => e === "fair") ?? "good";
 }
-function ln(e) {
+function dn(e) {
 	let t = (t) => e.slots.find((e) => e.track === t)?.mid ?? "", n = [], r = [];
-	for (let i of Rt(e).filter(({ kind: e, presence: t }) => e !== "viewers" && t !== "elsewhere")) {
+	for (let i of Bt(e).filter(({ kind: e, presence: t }) => e !== "viewers" && t !== "elsewhere")) {
 		let a = i.entry ?? {
 			id: i.id,
 			name: i.name,
@@ -1866,7 +1867,7 @@ function ln(e) {
 			host: a.role === "host",
 			connected: a.connected || o,
 			hand: !!a.hand,
-			...i.kind !== "person" && !zt(i) && { connector: i.kind },
+			...i.kind !== "person" && !Vt(i) && { connector: i.kind },
 			...i.kind === "telephone" && { telephone: !0 }
 		};
 		l && !l.muted && !o && n.push({
@@ -1880,7 +1881,7 @@ function ln(e) {
 			spoke: !1,
 			pinned: e.pinned === `${a.id}/screen`,
 			spotlight: !1,
-			quality: d ? "good" : cn(e, l)
+			quality: d ? "good" : un(e, l)
 		});
 		let p = o ? e.own.camera.on && !e.own.camera.busy : c !== void 0 && !c.muted, m = o ? !e.own.microphone.on : u?.muted ?? !0, h = {
 			...f,
@@ -1893,29 +1894,29 @@ function ln(e) {
 			spoke: e.spoke === a.id,
 			pinned: !o && e.pinned === a.id,
 			spotlight: a.spotlight ?? !1,
-			quality: d ? "good" : cn(e, u, c)
+			quality: d ? "good" : un(e, u, c)
 		};
 		o ? r.unshift(h) : r.push(h);
 	}
 	return [...n, ...r];
 }
 // src/lib/e2ee/alarms.ts
-var un = 3e4, dn = class {
+var fn = 3e4, pn = class {
 	request;
 	reportedAt = /* @__PURE__ */ new Map();
 	constructor(e) {
 		this.request = e;
 	}
 	report(e, t) {
-		t - (this.reportedAt.get(e) ?? -Infinity) < un || (this.reportedAt.set(e, t), this.request("e2ee.alarm", { alarm: e }).catch(() => void 0));
+		t - (this.reportedAt.get(e) ?? -Infinity) < fn || (this.reportedAt.set(e, t), this.request("e2ee.alarm", { alarm: e }).catch(() => void 0));
 	}
-}, fn = class extends Error {
+}, mn = class extends Error {
 	constructor(e) {
 		let t;
 		t = e instanceof Error ? e.message : typeof e == "string" ? e : "", super(t), this.name = this.constructor.name;
 	}
-}, pn = class extends fn {}, mn = class extends fn {}, hn = class extends fn {}, gn = class extends fn {}, _n = class extends fn {}, vn = class extends fn {}, yn = class extends fn {}, bn = class extends fn {}, xn = class extends fn {}, Sn = class extends fn {}, Cn = class extends fn {}, wn = Tn(globalThis, {});
-function Tn(e, t) {
+}, hn = class extends mn {}, gn = class extends mn {}, _n = class extends mn {}, vn = class extends mn {}, yn = class extends mn {}, bn = class extends mn {}, xn = class extends mn {}, Sn = class extends mn {}, Cn = class extends mn {}, wn = class extends mn {}, Tn = class extends mn {}, En = Dn(globalThis, {});
+function Dn(e, t) {
 	return new Proxy(e, {
 		get(n, r, i) {
 			return r in t ? t[r] : e[r];
@@ -1943,16 +1944,16 @@ function Tn(e, t) {
 	});
 }
 // node_modules/@hpke/common/esm/src/algorithm.js
-async function En() {
-	if (wn !== void 0 && globalThis.crypto !== void 0) return globalThis.crypto.subtle;
+async function On() {
+	if (En !== void 0 && globalThis.crypto !== void 0) return globalThis.crypto.subtle;
 	try {
 		let { webcrypto: e } = await import("crypto");
 		return e.subtle;
 	} catch (e) {
-		throw new Cn(e);
+		throw new Tn(e);
 	}
 }
-var Dn = class {
+var kn = class {
 	constructor() {
 		Object.defineProperty(this, "_api", {
 			enumerable: !0,
@@ -1962,14 +1963,14 @@ var Dn = class {
 		});
 	}
 	async _setup() {
-		this._api === void 0 && (this._api = await En());
+		this._api === void 0 && (this._api = await On());
 	}
-}, On = {
+}, An = {
 	Base: 0,
 	Psk: 1,
 	Auth: 2,
 	AuthPsk: 3
-}, kn = {
+}, jn = {
 	NotAssigned: 0,
 	DhkemP256HkdfSha256: 16,
 	DhkemP384HkdfSha384: 17,
@@ -1982,45 +1983,45 @@ var Dn = class {
 	MlKem768: 65,
 	MlKem1024: 66,
 	XWing: 25722
-}, An = {
+}, Mn = {
 	Aes128Gcm: 1,
 	Aes256Gcm: 2,
 	Chacha20Poly1305: 3,
 	ExportOnly: 65535
-}, T = /* @__PURE__ */ new Uint8Array(), jn = /* @__PURE__ */ new Uint8Array([
+}, T = /* @__PURE__ */ new Uint8Array(), Nn = /* @__PURE__ */ new Uint8Array([
 	75,
 	69,
 	77,
 	0,
 	0
-]), Mn = (e) => typeof e == "object" && !!e && typeof e.privateKey == "object" && typeof e.publicKey == "object";
-function Nn(e, t) {
+]), Pn = (e) => typeof e == "object" && !!e && typeof e.privateKey == "object" && typeof e.publicKey == "object";
+function Fn(e, t) {
 	if (t <= 0) throw Error("i2Osp: too small size");
 	if (e >= 256 ** t) throw Error("i2Osp: too large integer");
 	let n = new Uint8Array(t);
 	for (let r = 0; r < t && e; r++) n[t - (r + 1)] = e % 256, e = Math.floor(e / 256);
 	return n;
 }
-function Pn(...e) {
+function In(...e) {
 	let t = 0;
 	for (let n of e) t += n.length;
 	let n = new Uint8Array(t), r = 0;
 	for (let t of e) n.set(t, r), r += t.length;
 	return n;
 }
-function Fn(e) {
+function Ln(e) {
 	let t = e.replace(/-/g, "+").replace(/_/g, "/"), n = atob(t), r = new Uint8Array(n.length);
 	for (let e = 0; e < n.length; e++) r[e] = n.charCodeAt(e);
 	return r;
 }
-function In(e, t) {
+function Rn(e, t) {
 	if (e.byteLength !== t.byteLength) throw Error("xor: different length inputs");
 	let n = new Uint8Array(e.byteLength);
 	for (let r = 0; r < e.byteLength; r++) n[r] = e[r] ^ t[r];
 	return n;
 }
 // node_modules/@hpke/common/esm/src/kdfs/hkdf.js
-var Ln = /* @__PURE__ */ new Uint8Array([
+var zn = /* @__PURE__ */ new Uint8Array([
 	72,
 	80,
 	75,
@@ -2029,13 +2030,13 @@ var Ln = /* @__PURE__ */ new Uint8Array([
 	118,
 	49
 ]);
-function Rn(e) {
+function Bn(e) {
 	return new Uint8Array(E(e));
 }
 function E(e) {
 	return e instanceof ArrayBuffer ? e : ArrayBuffer.isView(e) ? new Uint8Array(e.buffer, e.byteOffset, e.byteLength).slice().buffer : new Uint8Array(e).slice().buffer;
 }
-var zn = class extends Dn {
+var Vn = class extends kn {
 	constructor(e) {
 		super(), Object.defineProperty(this, "id", {
 			enumerable: !0,
@@ -2072,10 +2073,10 @@ var zn = class extends Dn {
 		this._suiteId = e;
 	}
 	buildLabeledIkm(e, t) {
-		return this._checkInit(), Pn(Ln, this._suiteId, e, t);
+		return this._checkInit(), In(zn, this._suiteId, e, t);
 	}
 	buildLabeledInfo(e, t, n) {
-		return this._checkInit(), Pn(new Uint8Array([n >> 8, n]), Ln, this._suiteId, e, t);
+		return this._checkInit(), In(new Uint8Array([n >> 8, n]), zn, this._suiteId, e, t);
 	}
 	async extract(e, t) {
 		await this._setup();
@@ -2089,7 +2090,7 @@ var zn = class extends Dn {
 	}
 	async expand(e, t, n) {
 		if (await this._setup(), n > 255 * this.hashSize) throw Error("Entropy limit reached");
-		let r = E(e), i = await this._api.importKey("raw", r, this.algHash, !1, ["sign"]), a = new Uint8Array(n), o = T, s = Rn(t);
+		let r = E(e), i = await this._api.importKey("raw", r, this.algHash, !1, ["sign"]), a = new Uint8Array(n), o = T, s = Bn(t);
 		for (let e = 1, t = 0; t < a.length; e++) {
 			let n = new Uint8Array(o.length + s.length + 1);
 			n.set(o), n.set(s, o.length), n[n.length - 1] = e, o = new Uint8Array(await this._api.sign("HMAC", i, n));
@@ -2117,7 +2118,7 @@ var zn = class extends Dn {
 	_checkInit() {
 		if (this._suiteId === T) throw Error("Not initialized. Call init()");
 	}
-}, Bn = class extends zn {
+}, Hn = class extends Vn {
 	constructor() {
 		super(...arguments), Object.defineProperty(this, "id", {
 			enumerable: !0,
@@ -2140,7 +2141,7 @@ var zn = class extends Dn {
 			}
 		});
 	}
-}, Vn = /* @__PURE__ */ new Uint8Array([
+}, Un = /* @__PURE__ */ new Uint8Array([
 	101,
 	97,
 	101,
@@ -2148,7 +2149,7 @@ var zn = class extends Dn {
 	112,
 	114,
 	107
-]), Hn = /* @__PURE__ */ new Uint8Array([
+]), Wn = /* @__PURE__ */ new Uint8Array([
 	115,
 	104,
 	97,
@@ -2162,7 +2163,7 @@ var zn = class extends Dn {
 	114,
 	101,
 	116
-]), Un = class {
+]), Gn = class {
 	constructor(e, t, n) {
 		Object.defineProperty(this, "id", {
 			enumerable: !0,
@@ -2200,8 +2201,8 @@ var zn = class extends Dn {
 			writable: !0,
 			value: void 0
 		}), this.id = e, this._prim = t, this._kdf = n;
-		let r = new Uint8Array(jn);
-		r.set(Nn(this.id, 2), 3), this._kdf.init(r);
+		let r = new Uint8Array(Nn);
+		r.set(Fn(this.id, 2), 3), this._kdf.init(r);
 	}
 	async serializePublicKey(e) {
 		return await this._prim.serializePublicKey(e);
@@ -2223,57 +2224,57 @@ var zn = class extends Dn {
 	}
 	async deriveKeyPair(e) {
 		let t = E(e);
-		if (t.byteLength > 8192) throw new pn("Too long ikm");
+		if (t.byteLength > 8192) throw new hn("Too long ikm");
 		return await this._prim.deriveKeyPair(t);
 	}
 	async encap(e) {
 		let t;
-		t = e.ekm === void 0 ? await this.generateKeyPair() : Mn(e.ekm) ? e.ekm : await this.deriveKeyPair(e.ekm);
+		t = e.ekm === void 0 ? await this.generateKeyPair() : Pn(e.ekm) ? e.ekm : await this.deriveKeyPair(e.ekm);
 		let n = await this._prim.serializePublicKey(t.publicKey), r = await this._prim.serializePublicKey(e.recipientPublicKey), i = T, a = T, o = T;
 		try {
 			a = new Uint8Array(await this._prim.dh(t.privateKey, e.recipientPublicKey)), i = a;
 			let s = T;
 			if (e.senderKey !== void 0) {
-				let t = Mn(e.senderKey) ? e.senderKey.privateKey : e.senderKey;
-				o = new Uint8Array(await this._prim.dh(t, e.recipientPublicKey)), i = Pn(a, o), a.fill(0), o.fill(0);
-				let n = Mn(e.senderKey) ? e.senderKey.publicKey : await this._prim.derivePublicKey(e.senderKey);
+				let t = Pn(e.senderKey) ? e.senderKey.privateKey : e.senderKey;
+				o = new Uint8Array(await this._prim.dh(t, e.recipientPublicKey)), i = In(a, o), a.fill(0), o.fill(0);
+				let n = Pn(e.senderKey) ? e.senderKey.publicKey : await this._prim.derivePublicKey(e.senderKey);
 				s = new Uint8Array(await this._prim.serializePublicKey(n));
 			}
-			let c = Pn(new Uint8Array(n), new Uint8Array(r), s);
+			let c = In(new Uint8Array(n), new Uint8Array(r), s);
 			return {
 				enc: n,
 				sharedSecret: await this._generateSharedSecret(i, c)
 			};
 		} catch (e) {
-			throw new gn(e);
+			throw new vn(e);
 		} finally {
 			i.fill(0), a.fill(0), o.fill(0);
 		}
 	}
 	async decap(e) {
-		let t = E(e.enc), n = await this._prim.deserializePublicKey(t), r = Mn(e.recipientKey) ? e.recipientKey.privateKey : e.recipientKey, i = Mn(e.recipientKey) ? e.recipientKey.publicKey : await this._prim.derivePublicKey(e.recipientKey), a = await this._prim.serializePublicKey(i), o = T, s = T, c = T;
+		let t = E(e.enc), n = await this._prim.deserializePublicKey(t), r = Pn(e.recipientKey) ? e.recipientKey.privateKey : e.recipientKey, i = Pn(e.recipientKey) ? e.recipientKey.publicKey : await this._prim.derivePublicKey(e.recipientKey), a = await this._prim.serializePublicKey(i), o = T, s = T, c = T;
 		try {
 			s = new Uint8Array(await this._prim.dh(r, n)), o = s;
 			let i = T;
-			e.senderPublicKey !== void 0 && (c = new Uint8Array(await this._prim.dh(r, e.senderPublicKey)), o = Pn(s, c), s.fill(0), c.fill(0), i = new Uint8Array(await this._prim.serializePublicKey(e.senderPublicKey)));
-			let l = Pn(new Uint8Array(t), new Uint8Array(a), i);
+			e.senderPublicKey !== void 0 && (c = new Uint8Array(await this._prim.dh(r, e.senderPublicKey)), o = In(s, c), s.fill(0), c.fill(0), i = new Uint8Array(await this._prim.serializePublicKey(e.senderPublicKey)));
+			let l = In(new Uint8Array(t), new Uint8Array(a), i);
 			return await this._generateSharedSecret(o, l);
 		} catch (e) {
-			throw new _n(e);
+			throw new yn(e);
 		} finally {
 			o.fill(0), s.fill(0), c.fill(0);
 		}
 	}
 	async _generateSharedSecret(e, t) {
-		let n = this._kdf.buildLabeledIkm(Vn, e);
+		let n = this._kdf.buildLabeledIkm(Un, e);
 		try {
-			let e = this._kdf.buildLabeledInfo(Hn, t, this.secretSize);
+			let e = this._kdf.buildLabeledInfo(Wn, t, this.secretSize);
 			return await this._kdf.extractAndExpand(T, n, e, this.secretSize);
 		} finally {
 			n.fill(0);
 		}
 	}
-}, Wn = ["deriveBits"], Gn = /* @__PURE__ */ new Uint8Array([
+}, Kn = ["deriveBits"], qn = /* @__PURE__ */ new Uint8Array([
 	100,
 	107,
 	112,
@@ -2281,7 +2282,7 @@ var zn = class extends Dn {
 	112,
 	114,
 	107
-]), Kn = /* @__PURE__ */ new Uint8Array([115, 107]), qn = /* @__PURE__ */ new Uint8Array([
+]), Jn = /* @__PURE__ */ new Uint8Array([115, 107]), Yn = /* @__PURE__ */ new Uint8Array([
 	99,
 	97,
 	110,
@@ -2291,7 +2292,7 @@ var zn = class extends Dn {
 	97,
 	116,
 	101
-]), Jn = {
+]), Xn = {
 	namedCurve: "P-256",
 	size: 32,
 	bitmask: 255,
@@ -2333,7 +2334,7 @@ var zn = class extends Dn {
 		32
 	]),
 	n: 115792089210356248762697446949407573529996955224135760342422259061068512044369n
-}, Yn = {
+}, Zn = {
 	namedCurve: "P-384",
 	size: 48,
 	bitmask: 255,
@@ -2372,7 +2373,7 @@ var zn = class extends Dn {
 		48
 	]),
 	n: 39402006196394479212279040100143613805079739270465446667946905279627659399113263569398956308152294913554433653942643n
-}, Xn = {
+}, Qn = {
 	namedCurve: "P-521",
 	size: 66,
 	bitmask: 1,
@@ -2412,22 +2413,22 @@ var zn = class extends Dn {
 	]),
 	n: 6864797660130609714981900799081393217269435300143305409394463459185543183397655394245057746333217197532963996371363321113864768612440380340372808892707005449n
 };
-function Zn(e, t) {
+function $n(e, t) {
 	let n = new Uint8Array(t), r = e;
 	for (let e = t - 1; e >= 0; e--) n[e] = Number(r & 255n), r >>= 8n;
 	if (r !== 0n) throw Error("Invalid coordinate length");
 	return n;
 }
-function Qn(e, t) {
+function er(e, t) {
 	for (let n = 0; n < e.length; n++) if (e[n] !== t[n]) return e[n] < t[n];
 	return !1;
 }
-function $n(e) {
+function tr(e) {
 	let t = 0;
 	for (let n = 0; n < e.length; n++) t |= e[n];
 	return t === 0;
 }
-var er = class extends Dn {
+var nr = class extends kn {
 	constructor(e, t) {
 		super(), Object.defineProperty(this, "_hkdf", {
 			enumerable: !0,
@@ -2464,7 +2465,7 @@ var er = class extends Dn {
 		try {
 			return await this._api.exportKey("raw", e);
 		} catch (e) {
-			throw new mn(e);
+			throw new gn(e);
 		}
 	}
 	async deserializePublicKey(e) {
@@ -2472,7 +2473,7 @@ var er = class extends Dn {
 		try {
 			return await this._importRawKey(E(e), !0);
 		} catch (e) {
-			throw new hn(e);
+			throw new _n(e);
 		}
 	}
 	async serializePrivateKey(e) {
@@ -2480,9 +2481,9 @@ var er = class extends Dn {
 		try {
 			let t = await this._api.exportKey("jwk", e);
 			if (!("d" in t)) throw Error("Not private key");
-			return Fn(t.d).buffer;
+			return Ln(t.d).buffer;
 		} catch (e) {
-			throw new mn(e);
+			throw new gn(e);
 		}
 	}
 	async deserializePrivateKey(e) {
@@ -2490,7 +2491,7 @@ var er = class extends Dn {
 		try {
 			return await this._importRawKey(E(e), !1);
 		} catch (e) {
-			throw new hn(e);
+			throw new _n(e);
 		}
 	}
 	async importKey(e, t, n) {
@@ -2500,32 +2501,32 @@ var er = class extends Dn {
 			if (t instanceof ArrayBuffer) throw Error("Invalid jwk key format");
 			return await this._importJWK(t, n);
 		} catch (e) {
-			throw new hn(e);
+			throw new _n(e);
 		}
 	}
 	async generateKeyPair() {
 		await this._setup();
 		try {
-			return await this._api.generateKey(this._alg, !0, Wn);
+			return await this._api.generateKey(this._alg, !0, Kn);
 		} catch (e) {
-			throw new Cn(e);
+			throw new Tn(e);
 		}
 	}
 	async deriveKeyPair(e) {
 		await this._setup();
 		try {
-			let t = E(e), n = await this._hkdf.labeledExtract(T, Gn, new Uint8Array(t)), r = Zn(this._curve.n, this._nSk), i;
+			let t = E(e), n = await this._hkdf.labeledExtract(T, qn, new Uint8Array(t)), r = $n(this._curve.n, this._nSk), i;
 			for (let e = 0; i === void 0; e++) {
 				if (e > 255) throw Error("Faild to derive a key pair");
-				let t = new Uint8Array(await this._hkdf.labeledExpand(n, qn, Nn(e, 1), this._nSk));
-				t[0] &= this._curve.bitmask, !$n(t) && Qn(t, r) && (i = await this._deserializePkcs8Key(t)), t.fill(0);
+				let t = new Uint8Array(await this._hkdf.labeledExpand(n, Yn, Fn(e, 1), this._nSk));
+				t[0] &= this._curve.bitmask, !tr(t) && er(t, r) && (i = await this._deserializePkcs8Key(t)), t.fill(0);
 			}
 			return {
 				privateKey: i,
 				publicKey: await this.derivePublicKey(i)
 			};
 		} catch (e) {
-			throw new Sn(e);
+			throw new wn(e);
 		}
 	}
 	async derivePublicKey(e) {
@@ -2536,11 +2537,11 @@ var er = class extends Dn {
 			try {
 				n = await t.exportKey("jwk", e);
 			} catch {
-				n = await t.exportKey("jwk", await t.importKey("pkcs8", await t.exportKey("pkcs8", e), this._alg, !0, Wn));
+				n = await t.exportKey("jwk", await t.importKey("pkcs8", await t.exportKey("pkcs8", e), this._alg, !0, Kn));
 			}
 			return delete n.d, delete n.key_ops, await t.importKey("jwk", n, this._alg, !0, []);
 		} catch (e) {
-			throw new hn(e);
+			throw new _n(e);
 		}
 	}
 	async dh(e, t) {
@@ -2550,7 +2551,7 @@ var er = class extends Dn {
 				public: t
 			}, e, this._nSk * 8);
 		} catch (e) {
-			throw new mn(e);
+			throw new gn(e);
 		}
 	}
 	async _importRawKey(e, t) {
@@ -2565,32 +2566,32 @@ var er = class extends Dn {
 			return await this._api.importKey("jwk", e, this._alg, !0, []);
 		}
 		if (e.d === void 0) throw Error("Invalid key: `d` not found");
-		return await this._api.importKey("jwk", e, this._alg, !0, Wn);
+		return await this._api.importKey("jwk", e, this._alg, !0, Kn);
 	}
 	async _deserializePkcs8Key(e) {
 		let t = this._curve.pkcs8AlgId, n = new Uint8Array(t.length + e.length);
 		n.set(t, 0), n.set(e, t.length);
 		try {
-			return await this._api.importKey("pkcs8", n, this._alg, !0, Wn);
+			return await this._api.importKey("pkcs8", n, this._alg, !0, Kn);
 		} finally {
 			n.fill(0);
 		}
 	}
 };
 // node_modules/@hpke/common/esm/src/kems/dhkemPrimitives/ec.js
-function tr(e) {
+function rr(e) {
 	switch (e) {
-		case kn.DhkemP256HkdfSha256: return Jn;
-		case kn.DhkemP384HkdfSha384: return Yn;
-		case kn.DhkemP521HkdfSha512: return Xn;
-		default: throw new Cn(`Unsupported KEM ID for Ec: ${e}`);
+		case jn.DhkemP256HkdfSha256: return Xn;
+		case jn.DhkemP384HkdfSha384: return Zn;
+		case jn.DhkemP521HkdfSha512: return Qn;
+		default: throw new Tn(`Unsupported KEM ID for Ec: ${e}`);
 	}
 }
-var nr = class extends er {
+var ir = class extends nr {
 	constructor(e, t) {
-		super(tr(e), t);
+		super(rr(e), t);
 	}
-}, rr = ["encrypt", "decrypt"], ir = class extends Dn {
+}, ar = ["encrypt", "decrypt"], or = class extends kn {
 	constructor(e) {
 		super(), Object.defineProperty(this, "_rawKey", {
 			enumerable: !0,
@@ -2629,15 +2630,15 @@ var nr = class extends er {
 		new Uint8Array(this._rawKey).fill(0), this._key = e;
 	}
 	async _importKey(e) {
-		return await this._api.importKey("raw", e, { name: "AES-GCM" }, !0, rr);
+		return await this._api.importKey("raw", e, { name: "AES-GCM" }, !0, ar);
 	}
-}, ar = class {
+}, sr = class {
 	constructor() {
 		Object.defineProperty(this, "id", {
 			enumerable: !0,
 			configurable: !0,
 			writable: !0,
-			value: An.Aes128Gcm
+			value: Mn.Aes128Gcm
 		}), Object.defineProperty(this, "keySize", {
 			enumerable: !0,
 			configurable: !0,
@@ -2656,15 +2657,15 @@ var nr = class extends er {
 		});
 	}
 	createEncryptionContext(e) {
-		return new ir(e);
+		return new or(e);
 	}
-}, or = class extends ar {
+}, cr = class extends sr {
 	constructor() {
 		super(...arguments), Object.defineProperty(this, "id", {
 			enumerable: !0,
 			configurable: !0,
 			writable: !0,
-			value: An.Aes256Gcm
+			value: Mn.Aes256Gcm
 		}), Object.defineProperty(this, "keySize", {
 			enumerable: !0,
 			configurable: !0,
@@ -2682,13 +2683,13 @@ var nr = class extends er {
 			value: 16
 		});
 	}
-}, sr = class {
+}, lr = class {
 	constructor() {
 		Object.defineProperty(this, "id", {
 			enumerable: !0,
 			configurable: !0,
 			writable: !0,
-			value: An.ExportOnly
+			value: Mn.ExportOnly
 		}), Object.defineProperty(this, "keySize", {
 			enumerable: !0,
 			configurable: !0,
@@ -2707,21 +2708,21 @@ var nr = class extends er {
 		});
 	}
 	createEncryptionContext(e) {
-		throw new Cn("Export only");
+		throw new Tn("Export only");
 	}
 };
 // node_modules/@hpke/core/esm/src/utils/emitNotSupported.js
-function cr() {
+function ur() {
 	return new Promise((e, t) => {
-		t(new Cn("Not supported"));
+		t(new Tn("Not supported"));
 	});
 }
 // node_modules/@hpke/core/esm/src/exporterContext.js
-var lr = new Uint8Array([
+var dr = new Uint8Array([
 	115,
 	101,
 	99
-]), ur = class {
+]), fr = class {
 	constructor(e, t, n) {
 		Object.defineProperty(this, "_api", {
 			enumerable: !0,
@@ -2741,21 +2742,21 @@ var lr = new Uint8Array([
 		}), this._api = e, this._kdf = t, this.exporterSecret = n;
 	}
 	async seal(e, t) {
-		return await cr();
+		return await ur();
 	}
 	async open(e, t) {
-		return await cr();
+		return await ur();
 	}
 	async export(e, t) {
 		let n = E(e);
-		if (n.byteLength > 8192) throw new pn("Too long exporter context");
+		if (n.byteLength > 8192) throw new hn("Too long exporter context");
 		try {
-			return await this._kdf.labeledExpand(this.exporterSecret, lr, new Uint8Array(n), t);
+			return await this._kdf.labeledExpand(this.exporterSecret, dr, new Uint8Array(n), t);
 		} catch (e) {
-			throw new vn(e);
+			throw new bn(e);
 		}
 	}
-}, dr = class extends ur {}, fr = class extends ur {
+}, pr = class extends fr {}, mr = class extends fr {
 	constructor(e, t, n, r) {
 		super(e, t, n), Object.defineProperty(this, "enc", {
 			enumerable: !0,
@@ -2764,7 +2765,7 @@ var lr = new Uint8Array([
 			value: void 0
 		}), this.enc = r;
 	}
-}, pr = class extends ur {
+}, hr = class extends fr {
 	constructor(e, t, n) {
 		if (super(e, t, n.exporterSecret), Object.defineProperty(this, "_aead", {
 			enumerable: !0,
@@ -2801,97 +2802,97 @@ var lr = new Uint8Array([
 		};
 	}
 	computeNonce(e) {
-		let t = Nn(e.seq, e.baseNonce.byteLength);
-		return In(e.baseNonce, t).buffer;
+		let t = Fn(e.seq, e.baseNonce.byteLength);
+		return Rn(e.baseNonce, t).buffer;
 	}
 	incrementSeq(e) {
-		if (e.seq > 2 ** 53 - 1) throw new xn("Message limit reached");
+		if (e.seq > 2 ** 53 - 1) throw new Cn("Message limit reached");
 		e.seq += 1;
 	}
-}, mr = function(e, t, n, r) {
+}, gr = function(e, t, n, r) {
 	if (n === "a" && !r) throw TypeError("Private accessor was defined without a getter");
 	if (typeof t == "function" ? e !== t || !r : !t.has(e)) throw TypeError("Cannot read private member from an object whose class did not declare it");
 	return n === "m" ? r : n === "a" ? r.call(e) : r ? r.value : t.get(e);
-}, hr = function(e, t, n, r, i) {
+}, _r = function(e, t, n, r, i) {
 	if (r === "m") throw TypeError("Private method is not writable");
 	if (r === "a" && !i) throw TypeError("Private accessor was defined without a setter");
 	if (typeof t == "function" ? e !== t || !i : !t.has(e)) throw TypeError("Cannot write private member to an object whose class did not declare it");
 	return r === "a" ? i.call(e, n) : i ? i.value = n : t.set(e, n), n;
-}, gr, _r = class {
+}, vr, yr = class {
 	constructor() {
-		gr.set(this, Promise.resolve());
+		vr.set(this, Promise.resolve());
 	}
 	async lock() {
 		let e, t = new Promise((t) => {
 			e = t;
-		}), n = mr(this, gr, "f");
-		return hr(this, gr, t, "f"), await n, e;
+		}), n = gr(this, vr, "f");
+		return _r(this, vr, t, "f"), await n, e;
 	}
 };
-gr = /* @__PURE__ */ new WeakMap();
+vr = /* @__PURE__ */ new WeakMap();
 // node_modules/@hpke/core/esm/src/recipientContext.js
-var vr = function(e, t, n, r) {
+var br = function(e, t, n, r) {
 	if (n === "a" && !r) throw TypeError("Private accessor was defined without a getter");
 	if (typeof t == "function" ? e !== t || !r : !t.has(e)) throw TypeError("Cannot read private member from an object whose class did not declare it");
 	return n === "m" ? r : n === "a" ? r.call(e) : r ? r.value : t.get(e);
-}, yr = function(e, t, n, r, i) {
+}, xr = function(e, t, n, r, i) {
 	if (r === "m") throw TypeError("Private method is not writable");
 	if (r === "a" && !i) throw TypeError("Private accessor was defined without a setter");
 	if (typeof t == "function" ? e !== t || !i : !t.has(e)) throw TypeError("Cannot write private member to an object whose class did not declare it");
 	return r === "a" ? i.call(e, n) : i ? i.value = n : t.set(e, n), n;
-}, br, xr = class extends pr {
+}, Sr, Cr = class extends hr {
 	constructor() {
-		super(...arguments), br.set(this, void 0);
+		super(...arguments), Sr.set(this, void 0);
 	}
 	async open(e, t = T.buffer) {
-		yr(this, br, vr(this, br, "f") ?? new _r(), "f");
-		let n = await vr(this, br, "f").lock(), r;
+		xr(this, Sr, br(this, Sr, "f") ?? new yr(), "f");
+		let n = await br(this, Sr, "f").lock(), r;
 		try {
 			r = await this._ctx.key.open(this.computeNonce(this._ctx), E(e), E(t));
 		} catch (e) {
-			throw new bn(e);
+			throw new Sn(e);
 		} finally {
 			n();
 		}
 		return this.incrementSeq(this._ctx), r;
 	}
 };
-br = /* @__PURE__ */ new WeakMap();
+Sr = /* @__PURE__ */ new WeakMap();
 // node_modules/@hpke/core/esm/src/senderContext.js
-var Sr = function(e, t, n, r) {
+var wr = function(e, t, n, r) {
 	if (n === "a" && !r) throw TypeError("Private accessor was defined without a getter");
 	if (typeof t == "function" ? e !== t || !r : !t.has(e)) throw TypeError("Cannot read private member from an object whose class did not declare it");
 	return n === "m" ? r : n === "a" ? r.call(e) : r ? r.value : t.get(e);
-}, Cr = function(e, t, n, r, i) {
+}, Tr = function(e, t, n, r, i) {
 	if (r === "m") throw TypeError("Private method is not writable");
 	if (r === "a" && !i) throw TypeError("Private accessor was defined without a setter");
 	if (typeof t == "function" ? e !== t || !i : !t.has(e)) throw TypeError("Cannot write private member to an object whose class did not declare it");
 	return r === "a" ? i.call(e, n) : i ? i.value = n : t.set(e, n), n;
-}, wr, Tr = class extends pr {
+}, Er, Dr = class extends hr {
 	constructor(e, t, n, r) {
 		super(e, t, n), Object.defineProperty(this, "enc", {
 			enumerable: !0,
 			configurable: !0,
 			writable: !0,
 			value: void 0
-		}), wr.set(this, void 0), this.enc = r;
+		}), Er.set(this, void 0), this.enc = r;
 	}
 	async seal(e, t = T.buffer) {
-		Cr(this, wr, Sr(this, wr, "f") ?? new _r(), "f");
-		let n = await Sr(this, wr, "f").lock(), r;
+		Tr(this, Er, wr(this, Er, "f") ?? new yr(), "f");
+		let n = await wr(this, Er, "f").lock(), r;
 		try {
 			r = await this._ctx.key.seal(this.computeNonce(this._ctx), E(e), E(t));
 		} catch (e) {
-			throw new yn(e);
+			throw new xn(e);
 		} finally {
 			n();
 		}
 		return this.incrementSeq(this._ctx), r;
 	}
 };
-wr = /* @__PURE__ */ new WeakMap();
+Er = /* @__PURE__ */ new WeakMap();
 // node_modules/@hpke/core/esm/src/cipherSuiteNative.js
-var Er = new Uint8Array([
+var Or = new Uint8Array([
 	98,
 	97,
 	115,
@@ -2902,11 +2903,11 @@ var Er = new Uint8Array([
 	110,
 	99,
 	101
-]), Dr = new Uint8Array([
+]), kr = new Uint8Array([
 	101,
 	120,
 	112
-]), Or = new Uint8Array([
+]), Ar = new Uint8Array([
 	105,
 	110,
 	102,
@@ -2916,11 +2917,11 @@ var Er = new Uint8Array([
 	97,
 	115,
 	104
-]), kr = new Uint8Array([
+]), jr = new Uint8Array([
 	107,
 	101,
 	121
-]), Ar = new Uint8Array([
+]), Mr = new Uint8Array([
 	112,
 	115,
 	107,
@@ -2932,14 +2933,14 @@ var Er = new Uint8Array([
 	97,
 	115,
 	104
-]), jr = new Uint8Array([
+]), Nr = new Uint8Array([
 	115,
 	101,
 	99,
 	114,
 	101,
 	116
-]), Mr = new Uint8Array([
+]), Pr = new Uint8Array([
 	72,
 	80,
 	75,
@@ -2950,7 +2951,7 @@ var Er = new Uint8Array([
 	0,
 	0,
 	0
-]), Nr = class extends Dn {
+]), Fr = class extends kn {
 	constructor(e) {
 		if (super(), Object.defineProperty(this, "_kem", {
 			enumerable: !0,
@@ -2972,10 +2973,10 @@ var Er = new Uint8Array([
 			configurable: !0,
 			writable: !0,
 			value: void 0
-		}), typeof e.kem == "number") throw new pn("KemId cannot be used");
-		if (this._kem = e.kem, typeof e.kdf == "number") throw new pn("KdfId cannot be used");
-		if (this._kdf = e.kdf, typeof e.aead == "number") throw new pn("AeadId cannot be used");
-		this._aead = e.aead, this._suiteId = new Uint8Array(Mr), this._suiteId.set(Nn(this._kem.id, 2), 4), this._suiteId.set(Nn(this._kdf.id, 2), 6), this._suiteId.set(Nn(this._aead.id, 2), 8), this._kdf.init(this._suiteId);
+		}), typeof e.kem == "number") throw new hn("KemId cannot be used");
+		if (this._kem = e.kem, typeof e.kdf == "number") throw new hn("KdfId cannot be used");
+		if (this._kdf = e.kdf, typeof e.aead == "number") throw new hn("AeadId cannot be used");
+		this._aead = e.aead, this._suiteId = new Uint8Array(Pr), this._suiteId.set(Fn(this._kem.id, 2), 4), this._suiteId.set(Fn(this._kdf.id, 2), 6), this._suiteId.set(Fn(this._aead.id, 2), 8), this._kdf.init(this._suiteId);
 	}
 	get kem() {
 		return this._kem;
@@ -2989,12 +2990,12 @@ var Er = new Uint8Array([
 	async createSenderContext(e) {
 		this._validateInputLength(e), await this._setup();
 		let t = await this._kem.encap(e), n;
-		return n = e.psk === void 0 ? e.senderKey === void 0 ? On.Base : On.Auth : e.senderKey === void 0 ? On.Psk : On.AuthPsk, await this._keyScheduleS(n, t.sharedSecret, t.enc, e);
+		return n = e.psk === void 0 ? e.senderKey === void 0 ? An.Base : An.Auth : e.senderKey === void 0 ? An.Psk : An.AuthPsk, await this._keyScheduleS(n, t.sharedSecret, t.enc, e);
 	}
 	async createRecipientContext(e) {
 		this._validateInputLength(e), await this._setup();
 		let t = await this._kem.decap(e), n;
-		return n = e.psk === void 0 ? e.senderPublicKey === void 0 ? On.Base : On.Auth : e.senderPublicKey === void 0 ? On.Psk : On.AuthPsk, await this._keyScheduleR(n, t, e);
+		return n = e.psk === void 0 ? e.senderPublicKey === void 0 ? An.Base : An.Auth : e.senderPublicKey === void 0 ? An.Psk : An.AuthPsk, await this._keyScheduleR(n, t, e);
 	}
 	async seal(e, t, n = T.buffer) {
 		let r = await this.createSenderContext(e);
@@ -3007,14 +3008,14 @@ var Er = new Uint8Array([
 		return await (await this.createRecipientContext(e)).open(t, n);
 	}
 	async _keySchedule(e, t, n) {
-		let r = n.psk === void 0 ? T : Rn(n.psk.id), i = await this._kdf.labeledExtract(T, Ar, r), a = n.info === void 0 ? T : Rn(n.info), o = await this._kdf.labeledExtract(T, Or, a), s = new Uint8Array(1 + i.byteLength + o.byteLength);
+		let r = n.psk === void 0 ? T : Bn(n.psk.id), i = await this._kdf.labeledExtract(T, Mr, r), a = n.info === void 0 ? T : Bn(n.info), o = await this._kdf.labeledExtract(T, Ar, a), s = new Uint8Array(1 + i.byteLength + o.byteLength);
 		s.set(new Uint8Array([e]), 0), s.set(new Uint8Array(i), 1), s.set(new Uint8Array(o), 1 + i.byteLength);
-		let c = n.psk === void 0 ? T : Rn(n.psk.key), l = this._kdf.buildLabeledIkm(jr, c), u = this._kdf.buildLabeledInfo(Dr, s, this._kdf.hashSize), d = await this._kdf.extractAndExpand(t, l, u, this._kdf.hashSize);
-		if (this._aead.id === An.ExportOnly) return {
+		let c = n.psk === void 0 ? T : Bn(n.psk.key), l = this._kdf.buildLabeledIkm(Nr, c), u = this._kdf.buildLabeledInfo(kr, s, this._kdf.hashSize), d = await this._kdf.extractAndExpand(t, l, u, this._kdf.hashSize);
+		if (this._aead.id === Mn.ExportOnly) return {
 			aead: this._aead,
 			exporterSecret: d
 		};
-		let f = this._kdf.buildLabeledInfo(kr, s, this._aead.keySize), p = await this._kdf.extractAndExpand(t, l, f, this._aead.keySize), m = this._kdf.buildLabeledInfo(Er, s, this._aead.nonceSize), h = await this._kdf.extractAndExpand(t, l, m, this._aead.nonceSize);
+		let f = this._kdf.buildLabeledInfo(jr, s, this._aead.keySize), p = await this._kdf.extractAndExpand(t, l, f, this._aead.keySize), m = this._kdf.buildLabeledInfo(Or, s, this._aead.nonceSize), h = await this._kdf.extractAndExpand(t, l, m, this._aead.nonceSize);
 		return {
 			aead: this._aead,
 			exporterSecret: d,
@@ -3025,28 +3026,28 @@ var Er = new Uint8Array([
 	}
 	async _keyScheduleS(e, t, n, r) {
 		let i = await this._keySchedule(e, t, r);
-		return i.key === void 0 ? new fr(this._api, this._kdf, i.exporterSecret, n) : new Tr(this._api, this._kdf, i, n);
+		return i.key === void 0 ? new mr(this._api, this._kdf, i.exporterSecret, n) : new Dr(this._api, this._kdf, i, n);
 	}
 	async _keyScheduleR(e, t, n) {
 		let r = await this._keySchedule(e, t, n);
-		return r.key === void 0 ? new dr(this._api, this._kdf, r.exporterSecret) : new xr(this._api, this._kdf, r);
+		return r.key === void 0 ? new pr(this._api, this._kdf, r.exporterSecret) : new Cr(this._api, this._kdf, r);
 	}
 	_validateInputLength(e) {
-		if (e.info !== void 0 && e.info.byteLength > 268435456) throw new pn("Too long info");
+		if (e.info !== void 0 && e.info.byteLength > 268435456) throw new hn("Too long info");
 		if (e.psk !== void 0) {
-			if (e.psk.key.byteLength < 32) throw new pn("PSK must have at least 32 bytes");
-			if (e.psk.key.byteLength > 8192) throw new pn("Too long psk.key");
-			if (e.psk.id.byteLength > 8192) throw new pn("Too long psk.id");
+			if (e.psk.key.byteLength < 32) throw new hn("PSK must have at least 32 bytes");
+			if (e.psk.key.byteLength > 8192) throw new hn("Too long psk.key");
+			if (e.psk.id.byteLength > 8192) throw new hn("Too long psk.id");
 		}
 	}
-}, Pr = class extends Un {
+}, Ir = class extends Gn {
 	constructor() {
-		let e = new Bn(), t = new nr(kn.DhkemP256HkdfSha256, e);
-		super(kn.DhkemP256HkdfSha256, t, e), Object.defineProperty(this, "id", {
+		let e = new Hn(), t = new ir(jn.DhkemP256HkdfSha256, e);
+		super(jn.DhkemP256HkdfSha256, t, e), Object.defineProperty(this, "id", {
 			enumerable: !0,
 			configurable: !0,
 			writable: !0,
-			value: kn.DhkemP256HkdfSha256
+			value: jn.DhkemP256HkdfSha256
 		}), Object.defineProperty(this, "secretSize", {
 			enumerable: !0,
 			configurable: !0,
@@ -3069,7 +3070,7 @@ var Er = new Uint8Array([
 			value: 32
 		});
 	}
-}, Fr = class extends Nr {}, Ir = class extends Pr {}, Lr = class extends Bn {}, Rr = "X25519", zr = new Uint8Array([
+}, Lr = class extends Fr {}, Rr = class extends Ir {}, zr = class extends Hn {}, Br = "X25519", Vr = new Uint8Array([
 	48,
 	46,
 	2,
@@ -3086,10 +3087,10 @@ var Er = new Uint8Array([
 	34,
 	4,
 	32
-]), Br = /* @__PURE__ */ (() => {
+]), Hr = /* @__PURE__ */ (() => {
 	let e = /* @__PURE__ */ new Uint8Array(32);
 	return e[0] = 9, e;
-})(), Vr = class extends Dn {
+})(), Ur = class extends kn {
 	constructor(e) {
 		super(), Object.defineProperty(this, "_hkdf", {
 			enumerable: !0,
@@ -3121,14 +3122,14 @@ var Er = new Uint8Array([
 			configurable: !0,
 			writable: !0,
 			value: void 0
-		}), this._alg = { name: Rr }, this._hkdf = e, this._nPk = 32, this._nSk = 32, this._nDh = 32, this._pkcs8AlgId = zr;
+		}), this._alg = { name: Br }, this._hkdf = e, this._nPk = 32, this._nSk = 32, this._nDh = 32, this._pkcs8AlgId = Vr;
 	}
 	async serializePublicKey(e) {
 		await this._setup();
 		try {
 			return await this._api.exportKey("raw", e);
 		} catch (e) {
-			throw new mn(e);
+			throw new gn(e);
 		}
 	}
 	async deserializePublicKey(e) {
@@ -3136,7 +3137,7 @@ var Er = new Uint8Array([
 		try {
 			return await this._importRawKey(E(e), !0);
 		} catch (e) {
-			throw new hn(e);
+			throw new _n(e);
 		}
 	}
 	async serializePrivateKey(e) {
@@ -3144,9 +3145,9 @@ var Er = new Uint8Array([
 		try {
 			let t = await this._api.exportKey("jwk", e);
 			if (!("d" in t)) throw Error("Not private key");
-			return Fn(t.d).buffer;
+			return Ln(t.d).buffer;
 		} catch (e) {
-			throw new mn(e);
+			throw new gn(e);
 		}
 	}
 	async deserializePrivateKey(e) {
@@ -3154,7 +3155,7 @@ var Er = new Uint8Array([
 		try {
 			return await this._importRawKey(E(e), !1);
 		} catch (e) {
-			throw new hn(e);
+			throw new _n(e);
 		}
 	}
 	async importKey(e, t, n) {
@@ -3164,27 +3165,27 @@ var Er = new Uint8Array([
 			if (t instanceof ArrayBuffer) throw Error("Invalid jwk key format");
 			return await this._importJWK(t, n);
 		} catch (e) {
-			throw new hn(e);
+			throw new _n(e);
 		}
 	}
 	async generateKeyPair() {
 		await this._setup();
 		try {
-			return await this._api.generateKey(Rr, !0, Wn);
+			return await this._api.generateKey(Br, !0, Kn);
 		} catch (e) {
-			throw new Cn(e);
+			throw new Tn(e);
 		}
 	}
 	async deriveKeyPair(e) {
 		await this._setup();
 		try {
-			let t = E(e), n = await this._hkdf.labeledExtract(T, Gn, new Uint8Array(t)), r = await this._hkdf.labeledExpand(n, Kn, T, this._nSk), i = new Uint8Array(r), a = await this._deserializePkcs8Key(i);
+			let t = E(e), n = await this._hkdf.labeledExtract(T, qn, new Uint8Array(t)), r = await this._hkdf.labeledExpand(n, Jn, T, this._nSk), i = new Uint8Array(r), a = await this._deserializePkcs8Key(i);
 			return i.fill(0), {
 				privateKey: a,
 				publicKey: await this.derivePublicKey(a)
 			};
 		} catch (e) {
-			throw new Sn(e);
+			throw new wn(e);
 		}
 	}
 	async derivePublicKey(e) {
@@ -3194,13 +3195,13 @@ var Er = new Uint8Array([
 			return delete t.d, delete t.key_ops, await this._api.importKey("jwk", t, this._alg, !0, []);
 		} catch {
 			try {
-				let t = await this._api.importKey("raw", Br.buffer, this._alg, !0, []), n = await this._api.deriveBits({
-					name: Rr,
+				let t = await this._api.importKey("raw", Hr.buffer, this._alg, !0, []), n = await this._api.deriveBits({
+					name: Br,
 					public: t
 				}, e, this._nPk * 8);
 				return await this._api.importKey("raw", n, this._alg, !0, []);
 			} catch (e) {
-				throw new hn(e);
+				throw new _n(e);
 			}
 		}
 	}
@@ -3208,11 +3209,11 @@ var Er = new Uint8Array([
 		await this._setup();
 		try {
 			return await this._api.deriveBits({
-				name: Rr,
+				name: Br,
 				public: t
 			}, e, this._nDh * 8);
 		} catch (e) {
-			throw new mn(e);
+			throw new gn(e);
 		}
 	}
 	async _importRawKey(e, t) {
@@ -3222,26 +3223,26 @@ var Er = new Uint8Array([
 	}
 	async _importJWK(e, t) {
 		if (e.kty === void 0 || e.kty !== "OKP") throw Error(`Invalid kty: ${e.crv}`);
-		if (e.crv === void 0 || e.crv !== Rr) throw Error(`Invalid crv: ${e.crv}`);
+		if (e.crv === void 0 || e.crv !== Br) throw Error(`Invalid crv: ${e.crv}`);
 		if (t) {
 			if (e.d !== void 0) throw Error("Invalid key: `d` should not be set");
 			return await this._api.importKey("jwk", e, this._alg, !0, []);
 		}
 		if (e.d === void 0) throw Error("Invalid key: `d` not found");
-		return await this._api.importKey("jwk", e, this._alg, !0, Wn);
+		return await this._api.importKey("jwk", e, this._alg, !0, Kn);
 	}
 	async _deserializePkcs8Key(e) {
 		let t = new Uint8Array(this._pkcs8AlgId.length + e.length);
-		return t.set(this._pkcs8AlgId, 0), t.set(e, this._pkcs8AlgId.length), await this._api.importKey("pkcs8", t, this._alg, !0, Wn);
+		return t.set(this._pkcs8AlgId, 0), t.set(e, this._pkcs8AlgId.length), await this._api.importKey("pkcs8", t, this._alg, !0, Kn);
 	}
-}, Hr = class extends Un {
+}, Wr = class extends Gn {
 	constructor() {
-		let e = new Bn();
-		super(kn.DhkemX25519HkdfSha256, new Vr(e), e), Object.defineProperty(this, "id", {
+		let e = new Hn();
+		super(jn.DhkemX25519HkdfSha256, new Ur(e), e), Object.defineProperty(this, "id", {
 			enumerable: !0,
 			configurable: !0,
 			writable: !0,
-			value: kn.DhkemX25519HkdfSha256
+			value: jn.DhkemX25519HkdfSha256
 		}), Object.defineProperty(this, "secretSize", {
 			enumerable: !0,
 			configurable: !0,
@@ -3273,19 +3274,19 @@ function D(e) {
 		return new Uint8Array(t).set(e, 0), t;
 	}
 }
-function Ur(e) {
+function Gr(e) {
 	if (e.buffer instanceof ArrayBuffer) return e;
 	let t = new ArrayBuffer(e.byteLength);
 	return new Uint8Array(t).set(e, 0), t;
 }
-function Wr(e) {
+function Kr(e) {
 	if (typeof Buffer < "u") return Buffer.from(e).toString("base64");
 	{
 		let t = "";
 		return e.forEach((e) => t += String.fromCharCode(e)), globalThis.btoa(t);
 	}
 }
-function Gr(e) {
+function qr(e) {
 	if (typeof Buffer < "u") return Uint8Array.from(Buffer.from(e, "base64"));
 	{
 		let t = globalThis.atob(e), n = new Uint8Array(t.length);
@@ -3293,38 +3294,38 @@ function Gr(e) {
 		return n;
 	}
 }
-function Kr(e, t) {
+function Jr(e, t) {
 	let n = new Uint8Array(e.length + t.length);
 	return n.set(e, 0), n.set(t, e.length), n;
 }
-function qr(e) {
+function Yr(e) {
 	crypto.getRandomValues(e);
 	for (let t = 0; t < e.length; t++) e[t] ^= e[t];
 }
 // node_modules/ts-mls/dist/src/crypto/implementation/default/makeHashImpl.js
-function Jr(e, t) {
+function Xr(e, t) {
 	return {
 		async digest(n) {
-			let r = await e.digest(t, Ur(n));
+			let r = await e.digest(t, Gr(n));
 			return new Uint8Array(r);
 		},
 		async mac(n, r) {
-			let i = await e.sign("HMAC", await Yr(n, t), Ur(r));
+			let i = await e.sign("HMAC", await Zr(n, t), Gr(r));
 			return new Uint8Array(i);
 		},
 		async verifyMac(n, r, i) {
-			return e.verify("HMAC", await Yr(n, t), Ur(r), Ur(i));
+			return e.verify("HMAC", await Zr(n, t), Gr(r), Gr(i));
 		}
 	};
 }
-function Yr(e, t) {
-	return crypto.subtle.importKey("raw", Ur(e), {
+function Zr(e, t) {
+	return crypto.subtle.importKey("raw", Gr(e), {
 		name: "HMAC",
 		hash: { name: t }
 	}, !1, ["sign", "verify"]);
 }
 // node_modules/ts-mls/dist/src/crypto/implementation/default/makeKdfImpl.js
-function Xr(e) {
+function Qr(e) {
 	return {
 		async extract(t, n) {
 			let r = await e.extract(D(t), D(n));
@@ -3338,39 +3339,39 @@ function Xr(e) {
 	};
 }
 // node_modules/ts-mls/dist/src/crypto/implementation/default/rng.js
-var Zr = { randomBytes(e) {
+var $r = { randomBytes(e) {
 	return crypto.getRandomValues(new Uint8Array(e));
-} }, Qr = class extends Error {
+} }, ei = class extends Error {
 	constructor(e) {
 		super(e), this.name = "MlsError";
 	}
-}, O = class extends Qr {
+}, O = class extends ei {
 	constructor(e) {
 		super(e), this.name = "ValidationError";
 	}
-}, $r = class extends Qr {
+}, ti = class extends ei {
 	constructor(e) {
 		super(e), this.name = "CodecError";
 	}
-}, ei = class extends Qr {
+}, ni = class extends ei {
 	constructor(e) {
 		super(e), this.name = "UsageError";
 	}
-}, ti = class extends Qr {
+}, ri = class extends ei {
 	constructor(e) {
 		super(e), this.name = "CryptoVerificationError";
 	}
-}, ni = class extends Qr {
+}, ii = class extends ei {
 	constructor(e) {
 		super(e), this.name = "CryptoError";
 	}
-}, k = class extends Qr {
+}, k = class extends ei {
 	constructor(e) {
 		super(`This error should never occur, if you see this please submit a bug report. Message: ${e}`), this.name = "InternalError";
 	}
 };
 // node_modules/ts-mls/dist/src/crypto/implementation/hpke.js
-async function ri(e, t, n) {
+async function ai(e, t, n) {
 	return {
 		async open(e, t, r, i, a) {
 			try {
@@ -3381,7 +3382,7 @@ async function ri(e, t, n) {
 				}, D(r), a ? D(a) : /* @__PURE__ */ new ArrayBuffer());
 				return new Uint8Array(o);
 			} catch (e) {
-				throw new ni(`${e}`);
+				throw new ii(`${e}`);
 			}
 		},
 		async seal(e, t, r, i) {
@@ -3413,22 +3414,22 @@ async function ri(e, t, n) {
 				});
 				return new Uint8Array(await o.export(D(t), i));
 			} catch (e) {
-				throw new ni(`${e}`);
+				throw new ii(`${e}`);
 			}
 		},
 		async importPrivateKey(t) {
 			try {
-				let r = e.kem === "DHKEM-P521-HKDF-SHA512" ? ii(t) : t;
+				let r = e.kem === "DHKEM-P521-HKDF-SHA512" ? oi(t) : t;
 				return await n.kem.deserializePrivateKey(D(r));
 			} catch (e) {
-				throw new ni(`${e}`);
+				throw new ii(`${e}`);
 			}
 		},
 		async importPublicKey(e) {
 			try {
 				return await n.kem.deserializePublicKey(D(e));
 			} catch (e) {
-				throw new ni(`${e}`);
+				throw new ii(`${e}`);
 			}
 		},
 		async exportPublicKey(e) {
@@ -3444,7 +3445,7 @@ async function ri(e, t, n) {
 			try {
 				return await t.decrypt(e, n, r || /* @__PURE__ */ new Uint8Array(), i);
 			} catch (e) {
-				throw new ni(`${e}`);
+				throw new ii(`${e}`);
 			}
 		},
 		async deriveKeyPair(e) {
@@ -3465,12 +3466,12 @@ async function ri(e, t, n) {
 		nonceLength: n.aead.nonceSize
 	};
 }
-function ii(e) {
+function oi(e) {
 	let t = 66 - e.byteLength;
-	return Kr(new Uint8Array(t), e);
+	return Jr(new Uint8Array(t), e);
 }
 // src/lib/e2ee/suite.ts
-var ai = "MLS_128_DHKEMX25519_AES128GCM_SHA256_Ed25519", oi = (e) => e, si = {
+var si = "MLS_128_DHKEMX25519_AES128GCM_SHA256_Ed25519", ci = (e) => e, li = {
 	async keygen() {
 		let { publicKey: e, privateKey: t } = await crypto.subtle.generateKey("Ed25519", !0, ["sign", "verify"]);
 		return {
@@ -3479,44 +3480,44 @@ var ai = "MLS_128_DHKEMX25519_AES128GCM_SHA256_Ed25519", oi = (e) => e, si = {
 		};
 	},
 	async sign(e, t) {
-		let n = await crypto.subtle.importKey("pkcs8", oi(e), "Ed25519", !1, ["sign"]);
-		return new Uint8Array(await crypto.subtle.sign("Ed25519", n, oi(t)));
+		let n = await crypto.subtle.importKey("pkcs8", ci(e), "Ed25519", !1, ["sign"]);
+		return new Uint8Array(await crypto.subtle.sign("Ed25519", n, ci(t)));
 	},
 	async verify(e, t, n) {
-		let r = await crypto.subtle.importKey("raw", oi(e), "Ed25519", !1, ["verify"]);
-		return crypto.subtle.verify("Ed25519", r, oi(n), oi(t));
+		let r = await crypto.subtle.importKey("raw", ci(e), "Ed25519", !1, ["verify"]);
+		return crypto.subtle.verify("Ed25519", r, ci(n), ci(t));
 	}
-}, ci = (e) => async (t, n, r, i) => {
-	let a = await crypto.subtle.importKey("raw", oi(t), "AES-GCM", !1, [e]), o = {
+}, ui = (e) => async (t, n, r, i) => {
+	let a = await crypto.subtle.importKey("raw", ci(t), "AES-GCM", !1, [e]), o = {
 		name: "AES-GCM",
-		iv: oi(n),
-		additionalData: oi(r)
+		iv: ci(n),
+		additionalData: ci(r)
 	};
-	return new Uint8Array(await crypto.subtle[e](o, a, oi(i)));
-}, li = {
-	encrypt: ci("encrypt"),
-	decrypt: ci("decrypt")
+	return new Uint8Array(await crypto.subtle[e](o, a, ci(i)));
+}, di = {
+	encrypt: ui("encrypt"),
+	decrypt: ui("decrypt")
 };
-async function ui() {
-	let e = new Fr({
-		kem: new Hr(),
-		kdf: new Lr(),
-		aead: new ar()
+async function fi() {
+	let e = new Lr({
+		kem: new Wr(),
+		kdf: new zr(),
+		aead: new sr()
 	});
 	return {
-		name: ai,
-		kdf: Xr(new Lr()),
-		hash: Jr(crypto.subtle, "SHA-256"),
-		hpke: await ri({
+		name: si,
+		kdf: Qr(new zr()),
+		hash: Xr(crypto.subtle, "SHA-256"),
+		hpke: await ai({
 			kem: "DHKEM-X25519-HKDF-SHA256",
 			kdf: "HKDF-SHA256",
 			aead: "AES128GCM"
-		}, li, e),
-		signature: si,
-		rng: Zr
+		}, di, e),
+		signature: li,
+		rng: $r
 	};
 }
-async function di({ hpke: e }, t) {
+async function pi({ hpke: e }, t) {
 	let n = await e.importPublicKey(Uint8Array.from({ length: 32 }, (e, t) => t === 0 ? 9 : 0));
 	return new Uint8Array(await crypto.subtle.deriveBits({
 		name: "X25519",
@@ -3524,26 +3525,26 @@ async function di({ hpke: e }, t) {
 	}, await e.importPrivateKey(t), 256));
 }
 // src/lib/e2ee/chatkeys.ts
-var fi = 16, pi = 12, mi = 1024, hi = /* @__PURE__ */ new Uint8Array();
-async function gi(e, t, n) {
-	let r = crypto.getRandomValues(new Uint8Array(pi));
-	return y(r, await li.encrypt(e, r, t, n));
+var mi = 16, hi = 12, gi = 1024, _i = /* @__PURE__ */ new Uint8Array();
+async function vi(e, t, n) {
+	let r = crypto.getRandomValues(new Uint8Array(hi));
+	return y(r, await di.encrypt(e, r, t, n));
 }
-var _i = class {
+var yi = class {
 	keys = /* @__PURE__ */ new Map();
 	add(e, t) {
-		if (this.keys.has(e) || this.keys.set(e, t), this.keys.size <= mi) return;
+		if (this.keys.has(e) || this.keys.set(e, t), this.keys.size <= gi) return;
 		let n = Math.min(...this.keys.keys());
 		this.keys.get(n)?.fill(0), this.keys.delete(n);
 	}
 	async wrap(e) {
-		let t = y(...[...this.keys].flatMap(([e, t]) => [b(e, 4), t])), n = await gi(e, hi, t);
+		let t = y(...[...this.keys].flatMap(([e, t]) => [b(e, 4), t])), n = await vi(e, _i, t);
 		return t.fill(0), S(n);
 	}
 	async unwrap(e, t, n) {
-		let r = new xe(C(t)), i = await li.decrypt(e, r.take(pi), hi, r.take(r.left));
+		let r = new xe(C(t)), i = await di.decrypt(e, r.take(hi), _i, r.take(r.left));
 		for (let e = new xe(i); e.left > 0;) {
-			let [t, r] = [e.integer(4), e.take(fi)];
+			let [t, r] = [e.integer(4), e.take(mi)];
 			t < n && this.add(t, r);
 		}
 		i.fill(0);
@@ -3552,12 +3553,12 @@ var _i = class {
 		let r = this.keys.get(e);
 		if (!r) throw Error("e2ee: no chat key");
 		let i = b(e, 4);
-		return S(y(i, await gi(r, y(i, v(t)), v(JSON.stringify(n)))));
+		return S(y(i, await vi(r, y(i, v(t)), v(JSON.stringify(n)))));
 	}
 	async open(e, t) {
-		let n = new xe(C(t)), r = n.integer(4), i = n.take(pi), a = this.keys.get(r);
+		let n = new xe(C(t)), r = n.integer(4), i = n.take(hi), a = this.keys.get(r);
 		return a ? {
-			fields: et(await li.decrypt(a, i, y(b(r, 4), v(e)), n.take(n.left))),
+			fields: tt(await di.decrypt(a, i, y(b(r, 4), v(e)), n.take(n.left))),
 			nonce: ye(i)
 		} : null;
 	}
@@ -3583,7 +3584,7 @@ var _i = class {
 	permitted: 160,
 	excluded: 161
 };
-function vi(e) {
+function bi(e) {
 	let t = [];
 	for (let n = 0; n < e.length;) {
 		let r = n, i = e[n++], a = e[n++] ?? 128;
@@ -3602,67 +3603,67 @@ function vi(e) {
 	return t;
 }
 function j(e, t) {
-	return vi(M(e, t));
+	return bi(M(e, t));
 }
 function M(e, t) {
 	if (e?.tag !== t) throw w();
 	return e.content;
 }
-function yi(e) {
+function xi(e) {
 	let t = [], n = 0;
 	for (let r of M(e, A.oid)) n = n * 128 + (r & 127), r < 128 && (t.length === 0 ? t.push(Math.min(2, Math.floor(n / 40)), n - 40 * Math.min(2, Math.floor(n / 40))) : t.push(n), n = 0);
 	return t.join(".");
 }
-var bi = (e) => String.fromCharCode(...e);
-function xi(e) {
-	let t = bi(M(e, e?.tag === A.time ? A.time : A.utcTime)), n = e?.tag === A.time ? t : (Number(t.slice(0, 2)) < 50 ? "20" : "19") + t, r = /^(\d{4})(\d\d)(\d\d)(\d\d)(\d\d)(\d\d)Z$/.exec(n)?.slice(1).map(Number);
+var Si = (e) => String.fromCharCode(...e);
+function Ci(e) {
+	let t = Si(M(e, e?.tag === A.time ? A.time : A.utcTime)), n = e?.tag === A.time ? t : (Number(t.slice(0, 2)) < 50 ? "20" : "19") + t, r = /^(\d{4})(\d\d)(\d\d)(\d\d)(\d\d)(\d\d)Z$/.exec(n)?.slice(1).map(Number);
 	if (!r) throw w();
 	let [i = 0, a = 0, o, s, c, l] = r;
 	return Date.UTC(i, a - 1, o, s, c, l);
 }
-function Si(e) {
+function wi(e) {
 	if (e.length === 0 || e[0] >= 128) throw w();
 	return e.reduce((e, t) => e * 256 + t, 0);
 }
 // src/lib/account/constraints.ts
-var Ci = [
+var Ti = [
 	A.email,
 	A.dns,
 	A.uri,
 	A.address
 ];
-function wi(e, t) {
+function Ei(e, t) {
 	let n = e.filter((e) => e.base.tag === t.tag);
 	if (n.length === 0) return !0;
 	let r = n.filter((e) => e.permitted);
-	return t.tag !== A.address && !Ti(t) ? !1 : (r.length === 0 || r.some((e) => Ei(t, e))) && !n.some((e) => !e.permitted && Ei(t, e));
+	return t.tag !== A.address && !Di(t) ? !1 : (r.length === 0 || r.some((e) => Oi(t, e))) && !n.some((e) => !e.permitted && Oi(t, e));
 }
-function Ti(e) {
-	let t = bi(e.content).toLowerCase(), n = e.tag === A.uri ? /^[a-z][a-z0-9+.-]*:\/\/(?:[^/?#]*@)?([\w.-]+)(?::\d*)?(?:[/?#]|$)/.exec(t)?.[1] : e.tag === A.email ? /^.+@([^@]+)$/.exec(t)?.[1] : t, r = e.tag === A.uri && /^[\d.]+$/.test(n ?? "");
+function Di(e) {
+	let t = Si(e.content).toLowerCase(), n = e.tag === A.uri ? /^[a-z][a-z0-9+.-]*:\/\/(?:[^/?#]*@)?([\w.-]+)(?::\d*)?(?:[/?#]|$)/.exec(t)?.[1] : e.tag === A.email ? /^.+@([^@]+)$/.exec(t)?.[1] : t, r = e.tag === A.uri && /^[\d.]+$/.test(n ?? "");
 	return n?.split(".").every((e) => /^[!-~]+$/.test(e)) && !r ? n : "";
 }
-function Ei(e, { permitted: t, base: n }) {
+function Oi(e, { permitted: t, base: n }) {
 	if (e.tag === A.address) {
 		let { length: t } = e.content;
 		return n.content.length === 2 * t && e.content.every((e, r) => ((e ^ n.content[r]) & n.content[t + r]) === 0);
 	}
-	let r = Ti(e), i = bi(n.content), a = i.lastIndexOf("@"), o = i.slice(e.tag === A.email ? a + 1 : 0).toLowerCase();
-	if (e.tag === A.email && a >= 0) return r === o && bi(e.content).slice(0, -r.length) === i.slice(0, a + 1);
+	let r = Di(e), i = Si(n.content), a = i.lastIndexOf("@"), o = i.slice(e.tag === A.email ? a + 1 : 0).toLowerCase();
+	if (e.tag === A.email && a >= 0) return r === o && Si(e.content).slice(0, -r.length) === i.slice(0, a + 1);
 	let s = (e) => e.replace(/^[^.]*/, "");
 	return !t && r.startsWith("*") && s(r) !== "" && s(r) === s(o) ? !0 : o === "" || r === o || r.endsWith(o.startsWith(".") ? o : `.${o}`);
 }
-var Di = "2.5.29.32.0";
-function Oi(e) {
+var ki = "2.5.29.32.0";
+function Ai(e) {
 	let [t, n, r] = [
 		Infinity,
 		Infinity,
 		Infinity
-	], i = [Di];
+	], i = [ki];
 	for (let a = e.length - 1; a >= 0; a--) {
-		let { policies: o, selfIssued: s } = e[a], c = o.asserted.filter((e) => e !== Di && (i.includes(e) || i.includes(Di)));
-		if (o.asserted.includes(Di) && (r > 0 || a > 0 && s) && c.push(...i), a === 0) return c.length > 0 || t > 1 && o.requireExplicit > 0;
-		if (t <= 0 && c.length === 0 || o.mappings.some((e) => e.issuer === Di || e.subject === Di)) return !1;
-		let l = o.mappings.filter((e) => n > 0 && (c.includes(e.issuer) || c.includes(Di)));
+		let { policies: o, selfIssued: s } = e[a], c = o.asserted.filter((e) => e !== ki && (i.includes(e) || i.includes(ki)));
+		if (o.asserted.includes(ki) && (r > 0 || a > 0 && s) && c.push(...i), a === 0) return c.length > 0 || t > 1 && o.requireExplicit > 0;
+		if (t <= 0 && c.length === 0 || o.mappings.some((e) => e.issuer === ki || e.subject === ki)) return !1;
+		let l = o.mappings.filter((e) => n > 0 && (c.includes(e.issuer) || c.includes(ki)));
 		i = [.../* @__PURE__ */ new Set([...c.filter((e) => !o.mappings.some((t) => t.issuer === e)), ...l.map((e) => e.subject)])];
 		let u = +!s;
 		t = Math.min(t - u, o.requireExplicit), n = Math.min(n - u, o.inhibitMapping), r = Math.min(r - u, o.inhibitAny);
@@ -3670,23 +3671,23 @@ function Oi(e) {
 	return !0;
 }
 // src/lib/account/signature.ts
-var { subtle: ki } = crypto, Ai = 1024, ji = {
+var { subtle: ji } = crypto, Mi = 1024, Ni = {
 	"1.2.840.10045.3.1.7": "P-256",
 	"1.3.132.0.34": "P-384",
 	"1.3.132.0.35": "P-521"
-}, Mi = {
+}, Pi = {
 	"P-256": 32,
 	"P-384": 48,
 	"P-521": 66
-}, Ni = {
+}, Fi = {
 	"2.16.840.1.101.3.4.2.1": "SHA-256",
 	"2.16.840.1.101.3.4.2.2": "SHA-384",
 	"2.16.840.1.101.3.4.2.3": "SHA-512"
-}, Pi = {
+}, Ii = {
 	"SHA-256": 32,
 	"SHA-384": 48,
 	"SHA-512": 64
-}, Fi = {
+}, Li = {
 	"1.2.840.10045.4.3.2": {
 		name: "ECDSA",
 		hash: "SHA-256"
@@ -3713,19 +3714,19 @@ var { subtle: ki } = crypto, Ai = 1024, ji = {
 	},
 	"1.3.101.112": { name: "Ed25519" }
 };
-function Ii(e) {
+function Ri(e) {
 	if (!e) throw w();
 	let [t, n] = j(e, A.sequence), [r, i] = j(t, A.sequence), a;
-	switch (yi(r)) {
+	switch (xi(r)) {
 		case "1.2.840.10045.2.1":
-			a = ji[yi(i)];
+			a = Ni[xi(i)];
 			break;
 		case "1.3.101.112":
 			a = "Ed25519";
 			break;
 		case "1.2.840.113549.1.1.1": {
-			let [e] = j(vi(M(n, A.bits).slice(1))[0], A.sequence);
-			Li(M(e, A.integer)) >= Ai && (a = "RSA");
+			let [e] = j(bi(M(n, A.bits).slice(1))[0], A.sequence);
+			zi(M(e, A.integer)) >= Mi && (a = "RSA");
 		}
 	}
 	return a ? {
@@ -3733,15 +3734,15 @@ function Ii(e) {
 		kind: a
 	} : null;
 }
-function Li(e) {
+function zi(e) {
 	let t = e.findIndex((e) => e !== 0);
 	return t < 0 ? 0 : (e.length - t - 1) * 8 + 32 - Math.clz32(e[t]);
 }
-function Ri(e) {
+function Bi(e) {
 	let [t, n] = j(e, A.sequence);
-	return yi(t) === "1.2.840.113549.1.1.10" ? zi(n) : Fi[yi(t)] ?? null;
+	return xi(t) === "1.2.840.113549.1.1.10" ? Vi(n) : Li[xi(t)] ?? null;
 }
-function zi(e) {
+function Vi(e) {
 	let [t, n, r, i] = [
 		160,
 		161,
@@ -3749,51 +3750,51 @@ function zi(e) {
 		163
 	].map((t) => {
 		let n = j(e, A.sequence).find((e) => e.tag === t);
-		return n && vi(n.content)[0];
+		return n && bi(n.content)[0];
 	});
 	if (!t || !n || !r || i) return null;
-	let a = (e) => Ni[yi(j(e, A.sequence)[0])], [o, s] = j(n, A.sequence), c = a(t);
-	return !c || yi(o) !== "1.2.840.113549.1.1.8" || a(s) !== c ? null : Si(M(r, A.integer)) === Pi[c] ? {
+	let a = (e) => Fi[xi(j(e, A.sequence)[0])], [o, s] = j(n, A.sequence), c = a(t);
+	return !c || xi(o) !== "1.2.840.113549.1.1.8" || a(s) !== c ? null : wi(M(r, A.integer)) === Ii[c] ? {
 		name: "RSA-PSS",
 		hash: c
 	} : null;
 }
-function Bi(e, t) {
+function Hi(e, t) {
 	let n = new Uint8Array(2 * t);
-	return j(vi(e)[0], A.sequence).forEach((e, r) => {
+	return j(bi(e)[0], A.sequence).forEach((e, r) => {
 		let i = M(e, A.integer), a = i.slice(+(i[0] === 0));
 		if (r > 1 || a.length > t) throw w();
 		n.set(a, (r + 1) * t - a.length);
 	}), n;
 }
-async function Vi({ spki: e, kind: t }, n, r, i) {
-	let a = (t) => ki.importKey("spki", e, t, !1, ["verify"]);
+async function Ui({ spki: e, kind: t }, n, r, i) {
+	let a = (t) => ji.importKey("spki", e, t, !1, ["verify"]);
 	switch (n.name) {
-		case "Ed25519": return t === "Ed25519" && ki.verify(t, await a(t), i, r);
-		case "ECDSA": return t !== "Ed25519" && t !== "RSA" && ki.verify(n, await a({
+		case "Ed25519": return t === "Ed25519" && ji.verify(t, await a(t), i, r);
+		case "ECDSA": return t !== "Ed25519" && t !== "RSA" && ji.verify(n, await a({
 			name: "ECDSA",
 			namedCurve: t
-		}), Bi(i, Mi[t]), r);
-		default: return t === "RSA" && ki.verify({
+		}), Hi(i, Pi[t]), r);
+		default: return t === "RSA" && ji.verify({
 			name: n.name,
-			saltLength: Pi[n.hash]
+			saltLength: Ii[n.hash]
 		}, await a(n), i, r);
 	}
 }
 // src/lib/account/certificate.ts
-var Hi = 100;
-function Ui(e, t, n) {
+var Wi = 100;
+function Gi(e, t, n) {
 	switch (e) {
 		case "2.5.29.15": {
 			let e = M(t, A.bits).slice(1);
 			return n.signsCertificates = e.every((e) => e === 0) || !!(e[0] & 4), !0;
 		}
-		case "2.5.29.17": return n.altNames = j(t, A.sequence).filter((e) => Ci.includes(e.tag)), n.altNames.length > 0;
+		case "2.5.29.17": return n.altNames = j(t, A.sequence).filter((e) => Ti.includes(e.tag)), n.altNames.length > 0;
 		case "2.5.29.19":
-			for (let e of j(t, A.sequence)) e.tag === A.boolean ? n.isCA = e.content[0] !== 0 : n.maxPathLength = Si(M(e, A.integer));
+			for (let e of j(t, A.sequence)) e.tag === A.boolean ? n.isCA = e.content[0] !== 0 : n.maxPathLength = wi(M(e, A.integer));
 			return !0;
 		case "2.5.29.30": {
-			let e = j(t, A.sequence).flatMap((e) => vi(e.content).map((t) => {
+			let e = j(t, A.sequence).flatMap((e) => bi(e.content).map((t) => {
 				let [n] = j(t, A.sequence);
 				if (!n || e.tag !== A.permitted && e.tag !== A.excluded) throw w();
 				return {
@@ -3801,26 +3802,26 @@ function Ui(e, t, n) {
 					base: n
 				};
 			}));
-			return n.subtrees = e, e.every((e) => Ci.includes(e.base.tag));
+			return n.subtrees = e, e.every((e) => Ti.includes(e.base.tag));
 		}
 		case "2.5.29.31": return !0;
-		case "2.5.29.32": return n.policies.asserted = j(t, A.sequence).map((e) => yi(j(e, A.sequence)[0])), !0;
+		case "2.5.29.32": return n.policies.asserted = j(t, A.sequence).map((e) => xi(j(e, A.sequence)[0])), !0;
 		case "2.5.29.33": return n.policies.mappings = j(t, A.sequence).map((e) => {
 			let [t, n] = j(e, A.sequence);
 			return {
-				issuer: yi(t),
-				subject: yi(n)
+				issuer: xi(t),
+				subject: xi(n)
 			};
 		}), !0;
 		case "2.5.29.36":
-			for (let e of j(t, A.sequence)) n.policies[e.tag === 128 ? "requireExplicit" : "inhibitMapping"] = Si(e.content);
+			for (let e of j(t, A.sequence)) n.policies[e.tag === 128 ? "requireExplicit" : "inhibitMapping"] = wi(e.content);
 			return !0;
-		case "2.5.29.37": return n.allowsServerAuth = j(t, A.sequence).some((e) => ["1.3.6.1.5.5.7.3.1", "2.5.29.37.0"].includes(yi(e))), !0;
-		case "2.5.29.54": return n.policies.inhibitAny = Si(M(t, A.integer)), !0;
+		case "2.5.29.37": return n.allowsServerAuth = j(t, A.sequence).some((e) => ["1.3.6.1.5.5.7.3.1", "2.5.29.37.0"].includes(xi(e))), !0;
+		case "2.5.29.54": return n.policies.inhibitAny = wi(M(t, A.integer)), !0;
 		default: return !1;
 	}
 }
-function Wi(e) {
+function Ki(e) {
 	let t = {
 		altNames: [],
 		subtrees: [],
@@ -3838,36 +3839,36 @@ function Wi(e) {
 		}
 	}, n = /* @__PURE__ */ new Set();
 	for (let r of e ? j(j(e, A.extensions)[0], A.sequence) : []) {
-		let [e, ...i] = j(r, A.sequence), a = yi(e);
+		let [e, ...i] = j(r, A.sequence), a = xi(e);
 		if (n.has(a)) throw w();
 		n.add(a);
-		let o = i[0]?.tag === A.boolean && i[0].content[0] !== 0, s = M(i.at(-1), A.octets), c = a.startsWith("2.5.29.") && Ui(a, vi(s)[0], t);
+		let o = i[0]?.tag === A.boolean && i[0].content[0] !== 0, s = M(i.at(-1), A.octets), c = a.startsWith("2.5.29.") && Gi(a, bi(s)[0], t);
 		o && !c && (t.understood = !1);
 	}
 	return t;
 }
-function Gi(e) {
-	let t = vi(e), [n, r, i] = j(t[0], A.sequence), a = j(n, A.sequence), o = a[0]?.tag === A.version ? Si(M(j(a.shift(), A.version)[0], A.integer)) + 1 : 1, [s, c, l, u, d, f, ...p] = a;
+function qi(e) {
+	let t = bi(e), [n, r, i] = j(t[0], A.sequence), a = j(n, A.sequence), o = a[0]?.tag === A.version ? wi(M(j(a.shift(), A.version)[0], A.integer)) + 1 : 1, [s, c, l, u, d, f, ...p] = a;
 	if (t.length !== 1 || !n || o > 3 || !l || !d || !x(M(r, A.sequence), M(c, A.sequence))) throw w();
-	Si(M(s, A.integer));
-	let [m, h] = j(u, A.sequence), g = Wi(o === 3 ? p.find((e) => e.tag === A.extensions) : void 0);
+	wi(M(s, A.integer));
+	let [m, h] = j(u, A.sequence), g = Ki(o === 3 ? p.find((e) => e.tag === A.extensions) : void 0);
 	return {
 		...g,
 		der: e,
 		version: o,
-		names: g.altNames.filter((e) => e.tag === A.dns).map((e) => bi(e.content)),
-		from: xi(m),
-		until: xi(h),
-		publicKey: Ii(f),
+		names: g.altNames.filter((e) => e.tag === A.dns).map((e) => Si(e.content)),
+		from: Ci(m),
+		until: Ci(h),
+		publicKey: Ri(f),
 		issuer: l.whole,
 		subject: d.whole,
 		selfIssued: x(l.whole, d.whole),
 		signed: n.whole,
-		scheme: Ri(r),
+		scheme: Bi(r),
 		signature: M(i, A.bits).slice(1)
 	};
 }
-var Ki = {
+var Ji = {
 	"P-256": {
 		name: "ECDSA",
 		hash: "SHA-256"
@@ -3882,59 +3883,59 @@ var Ki = {
 		hash: "SHA-256"
 	}
 };
-async function qi({ publicKey: e }, t, n) {
-	let r = e && Ki[e.kind];
-	return e && r ? Vi(e, r, t, n) : !1;
+async function Yi({ publicKey: e }, t, n) {
+	let r = e && Ji[e.kind];
+	return e && r ? Ui(e, r, t, n) : !1;
 }
-function Ji(e, t) {
+function Xi(e, t) {
 	return e.understood && e.allowsServerAuth && t >= e.from && t <= e.until;
 }
-function Yi(e, t, n) {
-	return (t.isCA || n && t.version < 3) && t.signsCertificates && t.maxPathLength >= e.length - 1 && !e.some((e) => x(e.der, t.der)) && e.every((e) => e.altNames.every((e) => wi(t.subtrees, e))) && (!n || Oi(e));
+function Zi(e, t, n) {
+	return (t.isCA || n && t.version < 3) && t.signsCertificates && t.maxPathLength >= e.length - 1 && !e.some((e) => x(e.der, t.der)) && e.every((e) => e.altNames.every((e) => Ei(t.subtrees, e))) && (!n || Ai(e));
 }
-async function Xi(e, t, n) {
-	let [r, ...i] = e.map(Gi);
-	if (!r || !Ji(r, n)) return null;
+async function Qi(e, t, n) {
+	let [r, ...i] = e.map(qi);
+	if (!r || !Xi(r, n)) return null;
 	if (t.some((e) => x(e, r.der))) return r;
 	let a = t.flatMap((e) => {
 		try {
-			return [Gi(e)];
+			return [qi(e)];
 		} catch {
 			return [];
 		}
-	}), o = [...a, ...i].filter((e) => Ji(e, n)), s = 0, c = async (e) => {
+	}), o = [...a, ...i].filter((e) => Xi(e, n)), s = 0, c = async (e) => {
 		let { issuer: t, scheme: n, signed: r, signature: i } = e.at(-1);
 		for (let l of o) {
 			let o = a.includes(l);
-			if (!(!n || !l.publicKey || !x(l.subject, t) || ++s > Hi || !Yi(e, l, o)) && await Vi(l.publicKey, n, r, i).catch(() => !1) && (o || await c([...e, l]))) return !0;
+			if (!(!n || !l.publicKey || !x(l.subject, t) || ++s > Wi || !Zi(e, l, o)) && await Ui(l.publicKey, n, r, i).catch(() => !1) && (o || await c([...e, l]))) return !0;
 		}
 		return !1;
 	};
 	return await c([r]) ? r : null;
 }
 // src/lib/account/hpke.ts
-var Zi = new or(), Qi = new sr();
-async function $i(e, t, n, r) {
-	let { enc: i, secret: a } = await e.encapsulate(n), o = await na(e, t, a, i).createSenderContext({
-		recipientPublicKey: ta,
+var $i = new cr(), ea = new lr();
+async function ta(e, t, n, r) {
+	let { enc: i, secret: a } = await e.encapsulate(n), o = await ia(e, t, a, i).createSenderContext({
+		recipientPublicKey: ra,
 		info: r
 	});
 	return a.fill(0), {
 		enc: i,
-		context: ra(o)
+		context: aa(o)
 	};
 }
-async function ea(e, t, n, r, i) {
-	let a = await n.decapsulate(r), o = await na(e, t, a, r).createRecipientContext({
-		recipientKey: ta,
+async function na(e, t, n, r, i) {
+	let a = await n.decapsulate(r), o = await ia(e, t, a, r).createRecipientContext({
+		recipientKey: ra,
 		enc: r,
 		info: i
 	});
-	return a.fill(0), ra(o);
+	return a.fill(0), aa(o);
 }
-var ta = {};
-function na({ id: e }, t, n, r) {
-	return new Fr({
+var ra = {};
+function ia({ id: e }, t, n, r) {
+	return new Lr({
 		kem: {
 			id: e,
 			encap: async () => ({
@@ -3943,11 +3944,11 @@ function na({ id: e }, t, n, r) {
 			}),
 			decap: async () => n.buffer
 		},
-		kdf: new Lr(),
+		kdf: new zr(),
 		aead: t
 	});
 }
-function ra(e) {
+function aa(e) {
 	return {
 		seal: async (t) => new Uint8Array(await e.seal(t)),
 		open: async (t) => new Uint8Array(await e.open(t)),
@@ -3955,82 +3956,82 @@ function ra(e) {
 	};
 }
 // node_modules/@noble/hashes/_u64.js
-var ia = /* @__PURE__ */ BigInt(2 ** 32 - 1), aa = /* @__PURE__ */ BigInt(32);
-function oa(e, t = !1) {
+var oa = /* @__PURE__ */ BigInt(2 ** 32 - 1), sa = /* @__PURE__ */ BigInt(32);
+function ca(e, t = !1) {
 	return t ? {
-		h: Number(e & ia),
-		l: Number(e >> aa & ia)
+		h: Number(e & oa),
+		l: Number(e >> sa & oa)
 	} : {
-		h: Number(e >> aa & ia) | 0,
-		l: Number(e & ia) | 0
+		h: Number(e >> sa & oa) | 0,
+		l: Number(e & oa) | 0
 	};
 }
-function sa(e, t = !1) {
+function la(e, t = !1) {
 	let n = e.length, r = new Uint32Array(n), i = new Uint32Array(n);
 	for (let a = 0; a < n; a++) {
-		let { h: n, l: o } = oa(e[a], t);
+		let { h: n, l: o } = ca(e[a], t);
 		[r[a], i[a]] = [n, o];
 	}
 	return [r, i];
 }
-var ca = (e, t, n) => e << n | t >>> 32 - n, la = (e, t, n) => t << n | e >>> 32 - n, ua = (e, t, n) => t << n - 32 | e >>> 64 - n, da = (e, t, n) => e << n - 32 | t >>> 64 - n;
+var ua = (e, t, n) => e << n | t >>> 32 - n, da = (e, t, n) => t << n | e >>> 32 - n, fa = (e, t, n) => t << n - 32 | e >>> 64 - n, pa = (e, t, n) => e << n - 32 | t >>> 64 - n;
 // node_modules/@noble/hashes/utils.js
-function fa(e) {
+function ma(e) {
 	return e instanceof Uint8Array || ArrayBuffer.isView(e) && e.constructor.name === "Uint8Array";
 }
-function pa(e, t = "") {
+function ha(e, t = "") {
 	if (!Number.isSafeInteger(e) || e < 0) {
 		let n = t && `"${t}" `;
 		throw Error(`${n}expected integer >= 0, got ${e}`);
 	}
 }
-function ma(e, t, n = "") {
-	let r = fa(e), i = e?.length, a = t !== void 0;
+function ga(e, t, n = "") {
+	let r = ma(e), i = e?.length, a = t !== void 0;
 	if (!r || a && i !== t) {
 		let o = n && `"${n}" `, s = a ? ` of length ${t}` : "", c = r ? `length=${i}` : `type=${typeof e}`;
 		throw Error(o + "expected Uint8Array" + s + ", got " + c);
 	}
 	return e;
 }
-function ha(e) {
+function _a(e) {
 	if (typeof e != "function" || typeof e.create != "function") throw Error("Hash must wrapped by utils.createHasher");
-	pa(e.outputLen), pa(e.blockLen);
+	ha(e.outputLen), ha(e.blockLen);
 }
-function ga(e, t = !0) {
+function va(e, t = !0) {
 	if (e.destroyed) throw Error("Hash instance has been destroyed");
 	if (t && e.finished) throw Error("Hash#digest() has already been called");
 }
-function _a(e, t) {
-	ma(e, void 0, "digestInto() output");
+function ya(e, t) {
+	ga(e, void 0, "digestInto() output");
 	let n = t.outputLen;
 	if (e.length < n) throw Error("\"digestInto() output\" expected to be of length >=" + n);
 }
-function va(e) {
+function ba(e) {
 	return new Uint32Array(e.buffer, e.byteOffset, Math.floor(e.byteLength / 4));
 }
-function ya(...e) {
+function xa(...e) {
 	for (let t = 0; t < e.length; t++) e[t].fill(0);
 }
-function ba(e) {
+function Sa(e) {
 	return new DataView(e.buffer, e.byteOffset, e.byteLength);
 }
-function xa(e, t) {
+function Ca(e, t) {
 	return e << 32 - t | e >>> t;
 }
-var Sa = new Uint8Array(new Uint32Array([287454020]).buffer)[0] === 68;
-function Ca(e) {
+var wa = new Uint8Array(new Uint32Array([287454020]).buffer)[0] === 68;
+function Ta(e) {
 	return e << 24 & 4278190080 | e << 8 & 16711680 | e >>> 8 & 65280 | e >>> 24 & 255;
 }
-function wa(e) {
-	for (let t = 0; t < e.length; t++) e[t] = Ca(e[t]);
+function Ea(e) {
+	for (let t = 0; t < e.length; t++) e[t] = Ta(e[t]);
 	return e;
 }
-var Ta = Sa ? (e) => e : wa;
-function Ea(e, t = {}) {
+var Da = wa ? (e) => e : Ea;
+function Oa(e, t = {}) {
 	let n = (t, n) => e(n).update(t).digest(), r = e(void 0);
 	return n.outputLen = r.outputLen, n.blockLen = r.blockLen, n.create = (t) => e(t), Object.assign(n, t), Object.freeze(n);
 }
-var Da = (e) => ({ oid: Uint8Array.from([
+var ka = (e) => ({ oid: Uint8Array.from([
 	6,
 	9,
 	96,
@@ -4042,36 +4043,36 @@ var Da = (e) => ({ oid: Uint8Array.from([
 	4,
 	2,
 	e
-]) }), Oa = BigInt(0), ka = BigInt(1), Aa = BigInt(2), ja = BigInt(7), Ma = BigInt(256), Na = BigInt(113), Pa = [], Fa = [], Ia = [];
-for (let e = 0, t = ka, n = 1, r = 0; e < 24; e++) {
-	[n, r] = [r, (2 * n + 3 * r) % 5], Pa.push(2 * (5 * r + n)), Fa.push((e + 1) * (e + 2) / 2 % 64);
-	let i = Oa;
-	for (let e = 0; e < 7; e++) t = (t << ka ^ (t >> ja) * Na) % Ma, t & Aa && (i ^= ka << (ka << BigInt(e)) - ka);
-	Ia.push(i);
+]) }), Aa = BigInt(0), ja = BigInt(1), Ma = BigInt(2), Na = BigInt(7), Pa = BigInt(256), Fa = BigInt(113), Ia = [], La = [], Ra = [];
+for (let e = 0, t = ja, n = 1, r = 0; e < 24; e++) {
+	[n, r] = [r, (2 * n + 3 * r) % 5], Ia.push(2 * (5 * r + n)), La.push((e + 1) * (e + 2) / 2 % 64);
+	let i = Aa;
+	for (let e = 0; e < 7; e++) t = (t << ja ^ (t >> Na) * Fa) % Pa, t & Ma && (i ^= ja << (ja << BigInt(e)) - ja);
+	Ra.push(i);
 }
-var La = sa(Ia, !0), Ra = La[0], za = La[1], Ba = (e, t, n) => n > 32 ? ua(e, t, n) : ca(e, t, n), Va = (e, t, n) => n > 32 ? da(e, t, n) : la(e, t, n);
-function Ha(e, t = 24) {
+var za = la(Ra, !0), Ba = za[0], Va = za[1], Ha = (e, t, n) => n > 32 ? fa(e, t, n) : ua(e, t, n), Ua = (e, t, n) => n > 32 ? pa(e, t, n) : da(e, t, n);
+function Wa(e, t = 24) {
 	let n = /* @__PURE__ */ new Uint32Array(10);
 	for (let r = 24 - t; r < 24; r++) {
 		for (let t = 0; t < 10; t++) n[t] = e[t] ^ e[t + 10] ^ e[t + 20] ^ e[t + 30] ^ e[t + 40];
 		for (let t = 0; t < 10; t += 2) {
-			let r = (t + 8) % 10, i = (t + 2) % 10, a = n[i], o = n[i + 1], s = Ba(a, o, 1) ^ n[r], c = Va(a, o, 1) ^ n[r + 1];
+			let r = (t + 8) % 10, i = (t + 2) % 10, a = n[i], o = n[i + 1], s = Ha(a, o, 1) ^ n[r], c = Ua(a, o, 1) ^ n[r + 1];
 			for (let n = 0; n < 50; n += 10) e[t + n] ^= s, e[t + n + 1] ^= c;
 		}
 		let t = e[2], i = e[3];
 		for (let n = 0; n < 24; n++) {
-			let r = Fa[n], a = Ba(t, i, r), o = Va(t, i, r), s = Pa[n];
+			let r = La[n], a = Ha(t, i, r), o = Ua(t, i, r), s = Ia[n];
 			t = e[s], i = e[s + 1], e[s] = a, e[s + 1] = o;
 		}
 		for (let t = 0; t < 50; t += 10) {
 			for (let r = 0; r < 10; r++) n[r] = e[t + r];
 			for (let r = 0; r < 10; r++) e[t + r] ^= ~n[(r + 2) % 10] & n[(r + 4) % 10];
 		}
-		e[0] ^= Ra[r], e[1] ^= za[r];
+		e[0] ^= Ba[r], e[1] ^= Va[r];
 	}
-	ya(n);
+	xa(n);
 }
-var Ua = class e {
+var Ga = class e {
 	state;
 	pos = 0;
 	posOut = 0;
@@ -4084,17 +4085,17 @@ var Ua = class e {
 	enableXOF = !1;
 	rounds;
 	constructor(e, t, n, r = !1, i = 24) {
-		if (this.blockLen = e, this.suffix = t, this.outputLen = n, this.enableXOF = r, this.rounds = i, pa(n, "outputLen"), !(0 < e && e < 200)) throw Error("only keccak-f1600 function is supported");
-		this.state = /* @__PURE__ */ new Uint8Array(200), this.state32 = va(this.state);
+		if (this.blockLen = e, this.suffix = t, this.outputLen = n, this.enableXOF = r, this.rounds = i, ha(n, "outputLen"), !(0 < e && e < 200)) throw Error("only keccak-f1600 function is supported");
+		this.state = /* @__PURE__ */ new Uint8Array(200), this.state32 = ba(this.state);
 	}
 	clone() {
 		return this._cloneInto();
 	}
 	keccak() {
-		Ta(this.state32), Ha(this.state32, this.rounds), Ta(this.state32), this.posOut = 0, this.pos = 0;
+		Da(this.state32), Wa(this.state32, this.rounds), Da(this.state32), this.posOut = 0, this.pos = 0;
 	}
 	update(e) {
-		ga(this), ma(e);
+		va(this), ga(e);
 		let { blockLen: t, state: n } = this, r = e.length;
 		for (let i = 0; i < r;) {
 			let a = Math.min(t - this.pos, r - i);
@@ -4110,7 +4111,7 @@ var Ua = class e {
 		e[n] ^= t, t & 128 && n === r - 1 && this.keccak(), e[r - 1] ^= 128, this.keccak();
 	}
 	writeInto(e) {
-		ga(this, !1), ma(e), this.finish();
+		va(this, !1), ga(e), this.finish();
 		let t = this.state, { blockLen: n } = this;
 		for (let r = 0, i = e.length; r < i;) {
 			this.posOut >= n && this.keccak();
@@ -4124,51 +4125,51 @@ var Ua = class e {
 		return this.writeInto(e);
 	}
 	xof(e) {
-		return pa(e), this.xofInto(new Uint8Array(e));
+		return ha(e), this.xofInto(new Uint8Array(e));
 	}
 	digestInto(e) {
-		if (_a(e, this), this.finished) throw Error("digest() was already called");
+		if (ya(e, this), this.finished) throw Error("digest() was already called");
 		return this.writeInto(e), this.destroy(), e;
 	}
 	digest() {
 		return this.digestInto(new Uint8Array(this.outputLen));
 	}
 	destroy() {
-		this.destroyed = !0, ya(this.state);
+		this.destroyed = !0, xa(this.state);
 	}
 	_cloneInto(t) {
 		let { blockLen: n, suffix: r, outputLen: i, rounds: a, enableXOF: o } = this;
 		return t ||= new e(n, r, i, o, a), t.state32.set(this.state32), t.pos = this.pos, t.posOut = this.posOut, t.finished = this.finished, t.rounds = a, t.suffix = r, t.outputLen = i, t.enableXOF = o, t.destroyed = this.destroyed, t;
 	}
-}, Wa = /* @__PURE__ */ ((e, t, n, r = {}) => Ea(() => new Ua(t, e, n), r))(6, 136, 32, /* @__PURE__ */ Da(8)), { subtle: Ga } = crypto, Ka = Ga, qa = { name: "ML-KEM-768" }, Ja = "raw-public", Ya = async (e, t) => new Uint8Array(await Ga.deriveBits({
+}, Ka = /* @__PURE__ */ ((e, t, n, r = {}) => Oa(() => new Ga(t, e, n), r))(6, 136, 32, /* @__PURE__ */ ka(8)), { subtle: qa } = crypto, Ja = qa, Ya = { name: "ML-KEM-768" }, Xa = "raw-public", Za = async (e, t) => new Uint8Array(await qa.deriveBits({
 	name: "X25519",
 	public: t
-}, e, 256)), Xa = async (e, t = "raw") => new Uint8Array(await Ga.exportKey(t, e)), Za = new Ir(), Qa = {
-	id: Za.id,
+}, e, 256)), Qa = async (e, t = "raw") => new Uint8Array(await qa.exportKey(t, e)), $a = new Rr(), eo = {
+	id: $a.id,
 	async generate() {
-		let e = await Ga.generateKey({
+		let e = await qa.generateKey({
 			name: "ECDH",
 			namedCurve: "P-256"
 		}, !1, ["deriveBits"]);
-		return $a(e.privateKey, await Xa(e.publicKey));
+		return to(e.privateKey, await Qa(e.publicKey));
 	},
 	async encapsulate(e) {
-		let { enc: t, sharedSecret: n } = await Za.encap({ recipientPublicKey: await eo(e) });
+		let { enc: t, sharedSecret: n } = await $a.encap({ recipientPublicKey: await no(e) });
 		return {
 			enc: new Uint8Array(t),
 			secret: new Uint8Array(n)
 		};
 	}
 };
-function $a(e, t) {
+function to(e, t) {
 	return {
 		publicKey: t,
 		async decapsulate(n) {
 			let r = {
 				privateKey: e,
-				publicKey: await eo(t)
+				publicKey: await no(t)
 			};
-			return new Uint8Array(await Za.decap({
+			return new Uint8Array(await $a.decap({
 				enc: n,
 				recipientKey: r
 			}).catch(() => {
@@ -4177,41 +4178,41 @@ function $a(e, t) {
 		}
 	};
 }
-var eo = (e) => Za.deserializePublicKey(e).catch(() => {
+var no = (e) => $a.deserializePublicKey(e).catch(() => {
 	throw w();
-}), to = 1184, no = 1088, ro = {
+}), ro = 1184, io = 1088, ao = {
 	id: 25722,
 	async generate() {
-		let [e, t] = await Promise.all([Ga.generateKey(qa, !1, ["encapsulateBits", "decapsulateBits"]), Ga.generateKey("X25519", !1, ["deriveBits"])]);
-		return io(async (t) => new Uint8Array(await Ka.decapsulateBits("ML-KEM-768", e.privateKey, t)), t.privateKey, y(await Xa(e.publicKey, Ja), await Xa(t.publicKey)));
+		let [e, t] = await Promise.all([qa.generateKey(Ya, !1, ["encapsulateBits", "decapsulateBits"]), qa.generateKey("X25519", !1, ["deriveBits"])]);
+		return oo(async (t) => new Uint8Array(await Ja.decapsulateBits("ML-KEM-768", e.privateKey, t)), t.privateKey, y(await Qa(e.publicKey, Xa), await Qa(t.publicKey)));
 	},
 	async encapsulate(e) {
 		if (e.length !== 1216) throw w();
-		let t = e.slice(to), [n, r, i] = await Promise.all([
-			Ga.importKey(Ja, e.slice(0, to), qa, !0, ["encapsulateBits"]).catch(() => {
+		let t = e.slice(ro), [n, r, i] = await Promise.all([
+			qa.importKey(Xa, e.slice(0, ro), Ya, !0, ["encapsulateBits"]).catch(() => {
 				throw w();
 			}),
-			Ga.importKey("raw", t, "X25519", !0, []),
-			Ga.generateKey("X25519", !1, ["deriveBits"])
-		]), { sharedKey: a, ciphertext: o } = await Ka.encapsulateBits("ML-KEM-768", n), s = await Xa(i.publicKey), c = ao(new Uint8Array(a), await Ya(i.privateKey, r), s, t);
+			qa.importKey("raw", t, "X25519", !0, []),
+			qa.generateKey("X25519", !1, ["deriveBits"])
+		]), { sharedKey: a, ciphertext: o } = await Ja.encapsulateBits("ML-KEM-768", n), s = await Qa(i.publicKey), c = so(new Uint8Array(a), await Za(i.privateKey, r), s, t);
 		return {
 			enc: y(new Uint8Array(o), s),
 			secret: c
 		};
 	}
 };
-function io(e, t, n) {
+function oo(e, t, n) {
 	return {
 		publicKey: n,
 		async decapsulate(r) {
 			if (r.length !== 1120) throw w();
-			let i = r.slice(no), a = await Ga.importKey("raw", i, "X25519", !0, []);
-			return ao(await e(r.slice(0, no)), await Ya(t, a), i, n.slice(to));
+			let i = r.slice(io), a = await qa.importKey("raw", i, "X25519", !0, []);
+			return so(await e(r.slice(0, io)), await Za(t, a), i, n.slice(ro));
 		}
 	};
 }
-function ao(e, t, n, r) {
-	let i = y(e, t, n, r, v("\\.//^\\")), a = Wa(i);
+function so(e, t, n, r) {
+	let i = y(e, t, n, r, v("\\.//^\\")), a = Ka(i);
 	for (let n of [
 		e,
 		t,
@@ -4219,17 +4220,17 @@ function ao(e, t, n, r) {
 	]) n.fill(0);
 	return a;
 }
-var oo;
-function so() {
-	return oo ??= ro.generate().then(() => !0, () => !1), oo;
+var co;
+function lo() {
+	return co ??= ao.generate().then(() => !0, () => !1), co;
 }
 // src/lib/e2ee/connectorcert.ts
-var co = 2400, lo = 5, uo = 2 ** 40, fo = 8192, po = 3e5, mo = 864e5, ho = [
+var uo = 2400, fo = 5, po = 2 ** 40, mo = 8192, ho = 3e5, go = 864e5, _o = [
 	"recorder",
 	"telephone",
 	"streaming"
-], go = (e, ...t) => y(v(`${e}\0`), ...t.map(ve));
-function _o(e) {
+], vo = (e, ...t) => y(v(`${e}\0`), ...t.map(ve));
+function yo(e) {
 	let t = new xe(e), [n, r] = [t.bytes16(), t.bytes16()], i = Array.from({ length: t.integer(1) }, () => t.bytes16());
 	t.end();
 	let a = new xe(n), o = a.integer(1), s = () => String.fromCharCode(...a.take(a.integer(1) + 1)), [c, l, u] = [
@@ -4242,8 +4243,8 @@ function _o(e) {
 		a.integer(8)
 	];
 	a.end();
-	let m = f < p && p < uo && (p - f) * 1e3 <= mo;
-	if (o !== 1 || !m || i.length > lo || e.length > co) throw Error("e2ee: malformed connector certificate");
+	let m = f < p && p < po && (p - f) * 1e3 <= go;
+	if (o !== 1 || !m || i.length > fo || e.length > uo) throw Error("e2ee: malformed connector certificate");
 	return {
 		domain: c,
 		type: l,
@@ -4256,19 +4257,19 @@ function _o(e) {
 		signature: r
 	};
 }
-async function vo(e, t) {
+async function bo(e, t) {
 	try {
 		let n = C(e), r = new xe(n), [i, a, o] = [
-			_o(r.bytes16()),
+			yo(r.bytes16()),
 			r.bytes16(),
 			r.take(64)
 		];
-		if (r.end(), S(n) !== e || i.type !== t.kind || !ho.includes(t.kind) || a.length !== 65) return null;
+		if (r.end(), S(n) !== e || i.type !== t.kind || !_o.includes(t.kind) || a.length !== 65) return null;
 		await crypto.subtle.importKey("raw", a, {
 			name: "ECDH",
 			namedCurve: "P-256"
 		}, !1, []);
-		let s = go("sotto connector 1 leaf", v(t.room), v(t.participant), t.signatureKey, a), c = await crypto.subtle.importKey("raw", i.key, "Ed25519", !1, ["verify"]);
+		let s = vo("sotto connector 1 leaf", v(t.room), v(t.participant), t.signatureKey, a), c = await crypto.subtle.importKey("raw", i.key, "Ed25519", !1, ["verify"]);
 		return await crypto.subtle.verify("Ed25519", c, o, s) ? {
 			subject: t,
 			encryptionKey: a,
@@ -4278,30 +4279,30 @@ async function vo(e, t) {
 		return null;
 	}
 }
-async function yo({ statement: e, signature: t, from: n }, r, { domain: i, roots: a }) {
+async function xo({ statement: e, signature: t, from: n }, r, { domain: i, roots: a }) {
 	try {
-		let o = await Xi(r, a, n);
-		return o !== null && o.names.includes(i) && await qi(o, y(v("sotto kms 1 connector\0"), e), t);
+		let o = await Qi(r, a, n);
+		return o !== null && o.names.includes(i) && await Yi(o, y(v("sotto kms 1 connector\0"), e), t);
 	} catch {
 		return !1;
 	}
 }
-async function bo({ certificate: e }, t, n, r) {
+async function So({ certificate: e }, t, n, r) {
 	let i = e.chain.length > 0;
-	return e.domain === t.domain ? await yo(e, i ? e.chain : t.chain, t) ? !(n >= e.from - po) || !r && n > e.until + po ? "invalid" : n > e.until + mo ? "uncertified" : "certified" : i ? "invalid" : "uncertified" : "invalid";
+	return e.domain === t.domain ? await xo(e, i ? e.chain : t.chain, t) ? !(n >= e.from - ho) || !r && n > e.until + ho ? "invalid" : n > e.until + go ? "uncertified" : "certified" : i ? "invalid" : "uncertified" : "invalid";
 }
-async function xo({ subject: e, encryptionKey: t }, n, r, a) {
-	if (r.length > fo) throw new i("too_large");
-	let o = go(`sotto connector 1 ${a ? "" : "unsigned "}secret`, v(e.room), v(e.participant), v(n), t), s = y(o, r), c = a ? y(await a(s), r) : y(r);
+async function Co({ subject: e, encryptionKey: t }, n, r, a) {
+	if (r.length > mo) throw new i("too_large");
+	let o = vo(`sotto connector 1 ${a ? "" : "unsigned "}secret`, v(e.room), v(e.participant), v(n), t), s = y(o, r), c = a ? y(await a(s), r) : y(r);
 	try {
-		let { enc: e, context: n } = await $i(Qa, Zi, t, o);
+		let { enc: e, context: n } = await ta(eo, $i, t, o);
 		return y(e, await n.seal(c));
 	} finally {
 		for (let e of [s, c]) e.fill(0);
 	}
 }
 // src/lib/e2ee/certifications.ts
-var So = 5e3, Co = 6e4, wo = 6e4, To = 1e3, Eo = 15e3, Do = 3e4, Oo = 3e3, ko = ({ connector: e }) => e !== void 0 && e.kind !== "viewers", Ao = ({ participant: e, connector: t }) => JSON.stringify([e, t?.key]), jo = class {
+var wo = 5e3, To = 6e4, Eo = 6e4, Do = 1e3, Oo = 15e3, ko = 3e4, Ao = 3e3, jo = ({ connector: e }) => e !== void 0 && e.kind !== "viewers", Mo = ({ participant: e, connector: t }) => JSON.stringify([e, t?.key]), No = class {
 	provider;
 	room;
 	changed;
@@ -4314,39 +4315,39 @@ var So = 5e3, Co = 6e4, wo = 6e4, To = 1e3, Eo = 15e3, Do = 3e4, Oo = 3e3, ko = 
 		this.provider = e, this.room = t, this.changed = n;
 	}
 	prefetch() {
-		this.fetchTrust(performance.now() - Do, !1);
+		this.fetchTrust(performance.now() - ko, !1);
 	}
 	async verify(e, t) {
 		await Promise.all(e.map((e) => this.startCheck(e, t)));
 	}
 	describe(e) {
-		return !e.connector || !ko(e) ? e : {
+		return !e.connector || !jo(e) ? e : {
 			...e,
 			connector: {
 				...e.connector,
-				certification: this.checks.get(Ao(e))?.result ?? { state: "checking" }
+				certification: this.checks.get(Mo(e))?.result ?? { state: "checking" }
 			}
 		};
 	}
 	findProof(e) {
-		let t = this.checks.get(Ao(e));
+		let t = this.checks.get(Mo(e));
 		return t?.result.state === "certified" ? t.proof : null;
 	}
 	isUnverified(e) {
-		let t = this.checks.get(Ao(e));
+		let t = this.checks.get(Mo(e));
 		return t?.result.state === "uncertified" && t.proof !== null;
 	}
 	retain(e) {
-		let t = new Set(e.filter(ko).map(Ao));
+		let t = new Set(e.filter(jo).map(Mo));
 		for (let e of this.checks.keys()) t.has(e) || this.checks.delete(e);
 	}
 	close() {
 		this.closed = !0, clearTimeout(this.retryTimer);
 	}
 	startCheck(e, t) {
-		let n = ot(e);
-		if (!n.connector || !ko(n)) return null;
-		let r = this.checks.get(Ao(n));
+		let n = st(e);
+		if (!n.connector || !jo(n)) return null;
+		let r = this.checks.get(Mo(n));
 		if (r && (r.result.state === "invalid" || x(r.credential, e.credential))) return r.done;
 		let i = {
 			credential: e.credential,
@@ -4356,9 +4357,9 @@ var So = 5e3, Co = 6e4, wo = 6e4, To = 1e3, Eo = 15e3, Do = 3e4, Oo = 3e3, ko = 
 			result: { state: "uncertified" },
 			done: Promise.resolve()
 		};
-		this.checks.set(Ao(n), i);
-		let { kind: a } = n.connector, { certificate: o } = et(e.credential);
-		return typeof o != "string" || o === "" || !ho.includes(a) ? null : (i.result = r?.result ?? { state: "checking" }, i.done = vo(o, {
+		this.checks.set(Mo(n), i);
+		let { kind: a } = n.connector, { certificate: o } = tt(e.credential);
+		return typeof o != "string" || o === "" || !_o.includes(a) ? null : (i.result = r?.result ?? { state: "checking" }, i.done = bo(o, {
 			kind: a,
 			room: this.room,
 			participant: n.participant,
@@ -4373,7 +4374,7 @@ var So = 5e3, Co = 6e4, wo = 6e4, To = 1e3, Eo = 15e3, Do = 3e4, Oo = 3e3, ko = 
 		}
 		let a = S(t.certificate.key), o = async (e) => {
 			if (!e) return null;
-			let i = await bo(t, e, e.clockAtZero + n, r);
+			let i = await So(t, e, e.clockAtZero + n, r);
 			i === "certified" && this.trustByServiceKey.set(a, e);
 			let { basis: o, fingerprint: s } = e.service;
 			return i === "certified" ? {
@@ -4384,9 +4385,9 @@ var So = 5e3, Co = 6e4, wo = 6e4, To = 1e3, Eo = 15e3, Do = 3e4, Oo = 3e3, ko = 
 				fingerprint: s
 			} : { state: i };
 		}, s = async (e) => o(await this.fetchTrust(e, t.certificate.chain.length === 0)), c = await o(this.trustByServiceKey.get(a));
-		if (c?.state !== "certified" && (c = await s(n - wo)), c?.state !== "certified" && (c = await s(c ? n : n - Eo) ?? c), !c && e.result !== i) return;
+		if (c?.state !== "certified" && (c = await s(n - Eo)), c?.state !== "certified" && (c = await s(c ? n : n - Oo) ?? c), !c && e.result !== i) return;
 		e.result = c ?? { state: "uncertified" };
-		let l = !c && performance.now() - n < Do ? Oo : Do;
+		let l = !c && performance.now() - n < ko ? Ao : ko;
 		e.result.state === "uncertified" && !this.closed && (this.retryTimer ??= setTimeout(() => void this.retry(), l));
 	}
 	async retry() {
@@ -4400,19 +4401,19 @@ var So = 5e3, Co = 6e4, wo = 6e4, To = 1e3, Eo = 15e3, Do = 3e4, Oo = 3e3, ko = 
 		let n = performance.now(), r = new Promise((e) => {
 			let i = !1, o = setTimeout(() => {
 				i = !0, e(null);
-			}, So);
+			}, wo);
 			Promise.resolve(this.provider.fetchKmsTrust?.(t)).then((r) => {
 				let a = r ? {
 					...r,
 					clockAtZero: Date.now() + r.clockOffsetMs - performance.now()
 				} : null;
-				e(a), !a || !i || this.closed || performance.now() - n > Co || (this.request = {
+				e(a), !a || !i || this.closed || performance.now() - n > To || (this.request = {
 					at: n,
 					withChain: t,
 					trust: Promise.resolve(a)
 				}, this.settleUnverified());
 			}).catch((t) => {
-				_("KMS roots unavailable", a(t).code), this.request?.trust === r && performance.now() - n < To && (this.request = null), e(null);
+				_("KMS roots unavailable", a(t).code), this.request?.trust === r && performance.now() - n < Do && (this.request = null), e(null);
 			}).finally(() => clearTimeout(o));
 		});
 		return this.request = {
@@ -4421,11 +4422,11 @@ var So = 5e3, Co = 6e4, wo = 6e4, To = 1e3, Eo = 15e3, Do = 3e4, Oo = 3e3, ko = 
 			trust: r
 		}, r;
 	}
-}, Mo = 6e4, No = 2e4, Po = (e) => e.connector?.certification?.state, Fo = (e) => ({
+}, Po = 6e4, Fo = 2e4, Io = (e) => e.connector?.certification?.state, Lo = (e) => ({
 	topic: "uncertified",
-	id: Dt(e) ?? "",
+	id: Ot(e) ?? "",
 	name: e.name
-}), Io = class {
+}), Ro = class {
 	certifications;
 	self;
 	hooks;
@@ -4435,21 +4436,21 @@ var So = 5e3, Co = 6e4, wo = 6e4, To = 1e3, Eo = 15e3, Do = 3e4, Oo = 3e3, ko = 
 	forged = /* @__PURE__ */ new Set();
 	requiredKinds = null;
 	constructor(e, t, n) {
-		this.self = t, this.hooks = n, this.certifications = new jo(n.identity, e, n.changed);
+		this.self = t, this.hooks = n, this.certifications = new No(n.identity, e, n.changed);
 	}
 	async mayAdd(e, t) {
 		await this.certifications.verify([t], !1);
-		let { participant: n, name: r } = e, i = Po(this.certifications.describe(e));
+		let { participant: n, name: r } = e, i = Io(this.certifications.describe(e));
 		if (i === "invalid" && this.hooks.alarm({
 			kind: "certificate",
 			name: r
 		}), i === "invalid" || this.declined.has(n)) return this.stopWaiting(n), !1;
-		if (i !== "uncertified" || this.hooks.sendConsent.hasAgreed(Fo(e))) return this.stopWaiting(n), !0;
+		if (i !== "uncertified" || this.hooks.sendConsent.hasAgreed(Lo(e))) return this.stopWaiting(n), !0;
 		if (this.certifications.isUnverified(e)) {
 			let e = this.unverifiedSince.get(n) ?? performance.now();
-			if (this.unverifiedSince.set(n, e), performance.now() - e < No) return !1;
+			if (this.unverifiedSince.set(n, e), performance.now() - e < Fo) return !1;
 		}
-		return this.waiting.has(n) || this.waiting.set(n, setTimeout(() => this.decline(n), Mo)), this.hooks.sendConsent.askToAdd(Fo(e), () => [...this.waiting.keys()].forEach((e) => this.decline(e))), !1;
+		return this.waiting.has(n) || this.waiting.set(n, setTimeout(() => this.decline(n), Po)), this.hooks.sendConsent.askToAdd(Lo(e), () => [...this.waiting.keys()].forEach((e) => this.decline(e))), !1;
 	}
 	isDeferred(e) {
 		return this.waiting.has(e) || this.unverifiedSince.has(e);
@@ -4458,20 +4459,20 @@ var So = 5e3, Co = 6e4, wo = 6e4, To = 1e3, Eo = 15e3, Do = 3e4, Oo = 3e3, ko = 
 		this.unverifiedSince.delete(e), clearTimeout(this.waiting.get(e)), this.waiting.delete(e) && this.waiting.size === 0 && this.hooks.sendConsent.endAsking();
 	}
 	review(e) {
-		let t = e.filter((e) => Po(e) === "invalid"), n = this.forged;
+		let t = e.filter((e) => Io(e) === "invalid"), n = this.forged;
 		this.forged = new Set(t.map((e) => e.participant));
 		for (let { participant: e, name: r } of t) n.has(e) || this.hooks.alarm({
 			kind: "certificate",
 			name: r
 		});
-		let r = new Map(e.filter((e) => Po(e) === "uncertified").map(Fo).map((e) => [e.id, e])), i = [...r.keys()].join();
+		let r = new Map(e.filter((e) => Io(e) === "uncertified").map(Lo).map((e) => [e.id, e])), i = [...r.keys()].join();
 		return i !== this.requiredKinds && (this.requiredKinds = i, this.hooks.sendConsent.require("uncertified", [...r.values()])), t.length > 0;
 	}
 	seal(e, t, n) {
 		return this.hooks.withEpoch(async ({ members: r, mls: a }) => {
 			let o = [...r.values()].find((t) => t.participant === e && t.connector?.admittedBy === this.self), s = o && this.certifications.findProof(o);
 			if (!s) throw new i("connector_uncertified");
-			return xo(s, t, n, (e) => a.sign(e));
+			return Co(s, t, n, (e) => a.sign(e));
 		});
 	}
 	close() {
@@ -4481,7 +4482,7 @@ var So = 5e3, Co = 6e4, wo = 6e4, To = 1e3, Eo = 15e3, Do = 3e4, Oo = 3e3, ko = 
 	decline(e) {
 		this.stopWaiting(e), this.declined.add(e), this.hooks.remove(e);
 	}
-}, Lo = 3, Ro = 10, zo = 3, Bo = 30, Vo = class {
+}, zo = 3, Bo = 10, Vo = 3, Ho = 30, Uo = class {
 	history = [];
 	observe(e, t) {
 		let n = e.flatMap((e) => t(e.mid).map((t) => ({
@@ -4491,10 +4492,10 @@ var So = 5e3, Co = 6e4, wo = 6e4, To = 1e3, Eo = 15e3, Do = 3e4, Oo = 3e3, ko = 
 		return this.history = [...this.history, n].slice(-30), n.flatMap((e) => {
 			let { participant: t, source: n } = e.owner, r = this.history.map((r) => r.find((r) => r.report.mid === e.report.mid && r.owner.participant === t && r.owner.source === n)), i = (e) => r.slice(-10).reduce((t, n) => t + (n?.report[e] ?? 0), 0), a = (e, t) => r.length >= e && r.slice(-e).every((e) => e !== void 0 && t(e));
 			return [
-				["tampered", e.report.forged > 0 && i("forged") >= Lo],
-				["replayed", e.report.replayed > 0 && i("replayed") >= Ro],
-				["swapped", a(zo, (t) => Ho(t) && t.report.origin?.participant === e.report.origin?.participant)],
-				["undecryptable", a(Bo, ({ report: e, owner: t }) => t.connected && e.undecryptable > 0 && e.decrypted + e.plaintext === 0)]
+				["tampered", e.report.forged > 0 && i("forged") >= zo],
+				["replayed", e.report.replayed > 0 && i("replayed") >= Bo],
+				["swapped", a(Vo, (t) => Wo(t) && t.report.origin?.participant === e.report.origin?.participant)],
+				["undecryptable", a(Ho, ({ report: e, owner: t }) => t.connected && e.undecryptable > 0 && e.decrypted + e.plaintext === 0)]
 			].filter(([, e]) => e).map(([e]) => ({
 				kind: e,
 				participant: t
@@ -4502,23 +4503,23 @@ var So = 5e3, Co = 6e4, wo = 6e4, To = 1e3, Eo = 15e3, Do = 3e4, Oo = 3e3, ko = 
 		});
 	}
 };
-function Ho({ report: { origin: e }, owner: t }) {
+function Wo({ report: { origin: e }, owner: t }) {
 	return e !== null && (e.participant !== t.participant || e.source !== t.source);
 }
 // src/lib/account/device.ts
-var { subtle: Uo } = crypto;
-async function Wo() {
+var { subtle: Go } = crypto;
+async function Ko() {
 	try {
-		return await Go(await Uo.generateKey("Ed25519", !1, ["sign", "verify"]));
+		return await qo(await Go.generateKey("Ed25519", !1, ["sign", "verify"]));
 	} catch {
-		return Go(await Uo.generateKey({
+		return qo(await Go.generateKey({
 			name: "ECDSA",
 			namedCurve: "P-256"
 		}, !1, ["sign", "verify"]));
 	}
 }
-async function Go({ privateKey: e, publicKey: t }) {
-	let { x: n = "", y: r = "" } = await Uo.exportKey("jwk", t);
+async function qo({ privateKey: e, publicKey: t }) {
+	let { x: n = "", y: r = "" } = await Go.exportKey("jwk", t);
 	return {
 		key: e,
 		jwk: r ? {
@@ -4533,18 +4534,18 @@ async function Go({ privateKey: e, publicKey: t }) {
 		}
 	};
 }
-async function Ko({ key: e }, t) {
-	return new Uint8Array(await Uo.sign(e.algorithm.name === "ECDSA" ? {
+async function Jo({ key: e }, t) {
+	return new Uint8Array(await Go.sign(e.algorithm.name === "ECDSA" ? {
 		name: "ECDSA",
 		hash: "SHA-256"
 	} : "Ed25519", e, t));
 }
-function qo(e, t) {
-	return Ko(e, y(v("sotto kms 1 client"), b(0, 1), t));
+function Yo(e, t) {
+	return Jo(e, y(v("sotto kms 1 client"), b(0, 1), t));
 }
-async function Jo(e, { method: t, url: n, token: r, nonce: i }, a = Date.now()) {
+async function Xo(e, { method: t, url: n, token: r, nonce: i }, a = Date.now()) {
 	let o = {
-		jti: Yo(),
+		jti: Zo(),
 		htm: t,
 		htu: n.replace(/[?#].*$/, ""),
 		iat: Math.floor(a / 1e3)
@@ -4555,56 +4556,56 @@ async function Jo(e, { method: t, url: n, token: r, nonce: i }, a = Date.now()) 
 		alg: e.jwk.kty === "EC" ? "ES256" : "EdDSA",
 		jwk: e.jwk
 	}, o].map((e) => S(v(JSON.stringify(e)))).join(".");
-	return `${s}.${S(await Ko(e, v(s)))}`;
+	return `${s}.${S(await Jo(e, v(s)))}`;
 }
-function Yo() {
+function Zo() {
 	return S(crypto.getRandomValues(/* @__PURE__ */ new Uint8Array(18)));
 }
-async function Xo(e) {
+async function Qo(e) {
 	let t = /-----BEGIN PRIVATE KEY-----([\s\w+/=]+)-----END/.exec(e)?.[1];
 	if (!t) throw TypeError("the key must be in PKCS #8 and PEM");
-	let n = Uint8Array.from(atob(t), (e) => e.charCodeAt(0)), r = await Uo.importKey("pkcs8", n, "Ed25519", !0, ["sign"]).catch(() => Uo.importKey("pkcs8", n, {
+	let n = Uint8Array.from(atob(t), (e) => e.charCodeAt(0)), r = await Go.importKey("pkcs8", n, "Ed25519", !0, ["sign"]).catch(() => Go.importKey("pkcs8", n, {
 		name: "ECDSA",
 		namedCurve: "P-256"
 	}, !0, ["sign"]));
-	return Go({
-		privateKey: await Uo.importKey("pkcs8", n, r.algorithm, !1, ["sign"]),
+	return qo({
+		privateKey: await Go.importKey("pkcs8", n, r.algorithm, !1, ["sign"]),
 		publicKey: r
 	});
 }
 // src/lib/account/attestation.ts
-var { subtle: Zo } = crypto, Qo = ({ room: e, participant: t, signatureKey: n }) => y(v("sotto e2ee 1 leaf"), b(0, 1), ve(v(e)), ve(v(t)), ve(n));
-async function $o(e, t, n) {
+var { subtle: $o } = crypto, es = ({ room: e, participant: t, signatureKey: n }) => y(v("sotto e2ee 1 leaf"), b(0, 1), ve(v(e)), ve(v(t)), ve(n));
+async function ts(e, t, n) {
 	return {
 		attestation: t,
 		key: e.jwk,
-		signature: S(await Ko(e, Qo(n)))
+		signature: S(await Jo(e, es(n)))
 	};
 }
-async function es(e, t, n) {
+async function ns(e, t, n) {
 	try {
-		let { attestation: r, key: i, signature: a } = e, o = await ts(r, n), s = ns(i);
+		let { attestation: r, key: i, signature: a } = e, o = await rs(r, n), s = is(i);
 		if (!o || o.jkt !== S(await be(v(JSON.stringify(s))))) return null;
 		let c = s.kty === "EC" ? {
 			name: "ECDSA",
 			namedCurve: "P-256",
 			hash: "SHA-256"
-		} : { name: "Ed25519" }, l = await Zo.importKey("jwk", s, c, !1, ["verify"]);
-		return await Zo.verify(c, l, C(a), Qo(t)) ? o : null;
+		} : { name: "Ed25519" }, l = await $o.importKey("jwk", s, c, !1, ["verify"]);
+		return await $o.verify(c, l, C(a), es(t)) ? o : null;
 	} catch {
 		return null;
 	}
 }
-async function ts(e, t) {
+async function rs(e, t) {
 	let [n, r = "", i = "", ...a] = e.split(".");
 	if (n !== "sa1" || a.length > 0) return null;
 	for (let e of t) {
-		let t = await Zo.importKey("raw", e, "Ed25519", !1, ["verify"]);
-		if (await Zo.verify("Ed25519", t, C(i), v(`${n}.${r}`))) return JSON.parse(new TextDecoder().decode(C(r)));
+		let t = await $o.importKey("raw", e, "Ed25519", !1, ["verify"]);
+		if (await $o.verify("Ed25519", t, C(i), v(`${n}.${r}`))) return JSON.parse(new TextDecoder().decode(C(r)));
 	}
 	return null;
 }
-function ns(e) {
+function is(e) {
 	return e.kty === "EC" ? {
 		crv: "P-256",
 		kty: "EC",
@@ -4617,7 +4618,7 @@ function ns(e) {
 	};
 }
 // src/lib/e2ee/identities.ts
-var rs = 6e4, is = 2e3, as = 6e4, os = 864e5, ss = class {
+var as = 6e4, os = 2e3, ss = 6e4, cs = 864e5, ls = class {
 	service = null;
 	provider;
 	room;
@@ -4628,7 +4629,7 @@ var rs = 6e4, is = 2e3, as = 6e4, os = 864e5, ss = class {
 	pending = /* @__PURE__ */ new Set();
 	issuer = null;
 	running = !1;
-	retryMs = is;
+	retryMs = os;
 	retryTimer;
 	constructor(e, t, n) {
 		this.provider = e, this.room = t, this.changed = n;
@@ -4639,13 +4640,13 @@ var rs = 6e4, is = 2e3, as = 6e4, os = 864e5, ss = class {
 	noteLeaves(e) {
 		let t = e.map((e) => ({
 			...e,
-			participant: it(e.credential).participant
+			participant: at(e.credential).participant
 		}));
 		this.noteJoins("group", t.map((e) => e.participant));
 		let n = this.checks;
 		this.checks = /* @__PURE__ */ new Map();
 		for (let { participant: e, credential: r, signatureKey: i } of t) {
-			let t = et(r).identity;
+			let t = tt(r).identity;
 			if (t === void 0) continue;
 			let a = n.get(e);
 			a && x(a.leaf.signatureKey, i) && x(a.credential, r) || (a = {
@@ -4674,7 +4675,7 @@ var rs = 6e4, is = 2e3, as = 6e4, os = 864e5, ss = class {
 		clearTimeout(this.retryTimer), this.pending.clear();
 	}
 	noteJoins(e, t) {
-		let n = Date.now() - (this.sources.has(e) ? 0 : os);
+		let n = Date.now() - (this.sources.has(e) ? 0 : cs);
 		this.sources.add(e);
 		for (let e of t) this.joinTimes.has(e) || this.joinTimes.set(e, n);
 	}
@@ -4683,7 +4684,7 @@ var rs = 6e4, is = 2e3, as = 6e4, os = 864e5, ss = class {
 			this.running = !0;
 			try {
 				for (let e of this.pending) e.result = await this.verify(e), this.pending.delete(e);
-				this.retryMs = is;
+				this.retryMs = os;
 			} catch (e) {
 				let { code: t } = a(e);
 				_("identity service unavailable", t), this.service = t === "identity_changed" || t === "untrusted" ? "mismatch" : "unreachable", this.markPendingUnverified(), this.pending.size > 0 && this.scheduleRetry();
@@ -4694,18 +4695,18 @@ var rs = 6e4, is = 2e3, as = 6e4, os = 864e5, ss = class {
 	scheduleRetry() {
 		this.retryTimer = setTimeout(() => {
 			this.retryTimer = void 0, this.run();
-		}, this.retryMs), this.retryMs = Math.min(2 * this.retryMs, as);
+		}, this.retryMs), this.retryMs = Math.min(2 * this.retryMs, ss);
 	}
 	markPendingUnverified() {
 		for (let e of this.pending) e.result = { state: "unverified" };
 	}
 	async verify({ leaf: e, proof: t, seenAt: n }) {
-		let r = await this.issuerSince(n - rs), i = await es(t, e, r.keys);
-		i ||= (r = await this.issuerSince(n), await es(t, e, r.keys));
+		let r = await this.issuerSince(n - as), i = await ns(t, e, r.keys);
+		i ||= (r = await this.issuerSince(n), await ns(t, e, r.keys));
 		let a = (this.joinTimes.get(e.participant) ?? n) + r.clockOffsetMs;
 		return !i || !(a < i.exp * 1e3) ? { state: "unverified" } : {
 			state: "verified",
-			name: nt(i.name),
+			name: rt(i.name),
 			email: i.email,
 			organization: i.org
 		};
@@ -4720,7 +4721,7 @@ var rs = 6e4, is = 2e3, as = 6e4, os = 864e5, ss = class {
 		}
 		return this.issuer;
 	}
-}, cs = class {
+}, us = class {
 	epochs = [];
 	beforeOff = /* @__PURE__ */ new Set();
 	enter(e, t) {
@@ -4729,8 +4730,8 @@ var rs = 6e4, is = 2e3, as = 6e4, os = 864e5, ss = class {
 			number: e,
 			members: r
 		}), {
-			added: ls(r, n),
-			removed: ls(n, r)
+			added: ds(r, n),
+			removed: ds(n, r)
 		};
 	}
 	invite(e) {
@@ -4750,9 +4751,9 @@ var rs = 6e4, is = 2e3, as = 6e4, os = 864e5, ss = class {
 		let t = this.list();
 		return e && t.every(({ participant: e }) => this.beforeOff.has(e)) ? [] : (this.beforeOff = new Set(e ? [] : t.map(({ participant: e }) => e)), t);
 	}
-}, ls = (e, t) => [...e.values()].filter((e) => !t.has(e.participant));
-function us(e, t, n = !1) {
-	let r = t.connector && !wt(t) && {
+}, ds = (e, t) => [...e.values()].filter((e) => !t.has(e.participant));
+function fs(e, t, n = !1) {
+	let r = t.connector && !Tt(t) && {
 		connector: !0,
 		connectorKind: t.connector.kind
 	};
@@ -4765,23 +4766,23 @@ function us(e, t, n = !1) {
 	};
 }
 // src/lib/e2ee/viewersecret.ts
-var ds = 32, fs = 16, ps = 12, ms = 16384, hs = (e) => /^vl_[\w-]{43}$/.test(e), gs = (e) => crypto.subtle.importKey("raw", e, "AES-GCM", !1, ["encrypt", "decrypt"]).finally(() => e.fill(0));
-async function _s(e, t, n) {
-	let r = crypto.getRandomValues(new Uint8Array(ps));
+var ps = 32, ms = 16, hs = 12, gs = 16384, _s = (e) => /^vl_[\w-]{43}$/.test(e), vs = (e) => crypto.subtle.importKey("raw", e, "AES-GCM", !1, ["encrypt", "decrypt"]).finally(() => e.fill(0));
+async function ys(e, t, n) {
+	let r = crypto.getRandomValues(new Uint8Array(hs));
 	return y(r, new Uint8Array(await crypto.subtle.encrypt({
 		name: "AES-GCM",
 		iv: r,
 		additionalData: t
 	}, e, n)));
 }
-async function vs(e, t, n) {
+async function bs(e, t, n) {
 	return new Uint8Array(await crypto.subtle.decrypt({
 		name: "AES-GCM",
-		iv: n.slice(0, ps),
+		iv: n.slice(0, hs),
 		additionalData: t
-	}, e, n.slice(ps)));
+	}, e, n.slice(hs)));
 }
-var ys = class e {
+var xs = class e {
 	text;
 	token;
 	id;
@@ -4791,27 +4792,27 @@ var ys = class e {
 		this.room = e, this.text = t, this.token = n, this.id = r, this.wrappingKey = i;
 	}
 	static generate(t) {
-		return e.parse(t, S(crypto.getRandomValues(new Uint8Array(ds))));
+		return e.parse(t, S(crypto.getRandomValues(new Uint8Array(ps))));
 	}
 	static async parse(t, n) {
 		let r = C(n);
-		if (r.length !== ds || S(r) !== n) throw Error("e2ee: the secret of the viewer link is incomplete");
+		if (r.length !== ps || S(r) !== n) throw Error("e2ee: the secret of the viewer link is incomplete");
 		let i = await crypto.subtle.importKey("raw", r, "HKDF", !1, ["deriveBits"]), a = async (e, n) => new Uint8Array(await crypto.subtle.deriveBits({
 			name: "HKDF",
 			hash: "SHA-256",
 			salt: v(t),
 			info: v(e)
 		}, i, 8 * n)), o = `vl1.${S(await a("sotto viewer link 1 token", 32))}`, s = `vl_${S(new Uint8Array(await crypto.subtle.digest("SHA-256", v(o))))}`;
-		return new e(t, n, o, s, await gs(await a("sotto viewer link 1 key", fs)));
+		return new e(t, n, o, s, await vs(await a("sotto viewer link 1 key", ms)));
 	}
 	static async open(t, n, r) {
-		return e.parse(t, S(await vs(await gs(n), /* @__PURE__ */ new Uint8Array(), C(r))));
+		return e.parse(t, S(await bs(await vs(n), /* @__PURE__ */ new Uint8Array(), C(r))));
 	}
 	async seal(e) {
-		return S(await _s(await gs(e), /* @__PURE__ */ new Uint8Array(), C(this.text)));
+		return S(await ys(await vs(e), /* @__PURE__ */ new Uint8Array(), C(this.text)));
 	}
 	async wrap({ epoch: e, baseKey: t, senders: n }) {
-		let r = ms, i = y(t, ...[...n].sort(([e], [t]) => e - t).flatMap(([e, t]) => {
+		let r = gs, i = y(t, ...[...n].sort(([e], [t]) => e - t).flatMap(([e, t]) => {
 			r -= v(t).length;
 			let n = v(r < 0 ? "" : t);
 			return [
@@ -4821,12 +4822,12 @@ var ys = class e {
 			];
 		}));
 		t.fill(0);
-		let a = await _s(this.wrappingKey, this.bindEpoch(e), i);
+		let a = await ys(this.wrappingKey, this.bindEpoch(e), i);
 		return i.fill(0), S(y(b(e, 4), a));
 	}
 	async unwrap(e) {
-		let t = bs(e), n = await vs(this.wrappingKey, this.bindEpoch(t), C(e).slice(4)), r = new xe(n), i = r.take(fs), a = /* @__PURE__ */ new Map();
-		for (; r.left > 0;) a.set(r.integer(2), nt(new TextDecoder().decode(r.bytes16())));
+		let t = Ss(e), n = await bs(this.wrappingKey, this.bindEpoch(t), C(e).slice(4)), r = new xe(n), i = r.take(ms), a = /* @__PURE__ */ new Map();
+		for (; r.left > 0;) a.set(r.integer(2), rt(new TextDecoder().decode(r.bytes16())));
 		return n.fill(0), {
 			epoch: t,
 			baseKey: i,
@@ -4836,14 +4837,14 @@ var ys = class e {
 	bindEpoch(e) {
 		return y(b(e, 4), v(this.id), v(this.room));
 	}
-}, bs = (e) => new xe(C(e)).integer(4), xs = ({ participant: e, connector: t }) => t?.kind === "viewers" || hs(e), Ss = (e) => at(e, "viewers") || ["recorder", "viewers"].includes(ot(e).connector?.kind ?? "");
-async function Cs(e, t, n, r, i) {
+}, Ss = (e) => new xe(C(e)).integer(4), Cs = ({ participant: e, connector: t }) => t?.kind === "viewers" || _s(e), ws = (e) => ot(e, "viewers") || ["recorder", "viewers"].includes(st(e).connector?.kind ?? "");
+async function Ts(e, t, n, r, i) {
 	if (!i || n.link !== i) return { active: !1 };
 	let a = t.leaves.map((e) => ({
 		...e,
-		member: ot(e)
+		member: st(e)
 	})), o = a.filter(({ index: e, member: r }) => e === t.ownLeaf || n.keep.includes(r.participant));
-	if (!o.every(Ss)) return { active: !1 };
+	if (!o.every(ws)) return { active: !1 };
 	let s = a.find(({ member: e }) => e.participant === i && o.some((t) => t.member.participant === e.connector?.admittedBy));
 	if (s) return {
 		active: !0,
@@ -4859,22 +4860,22 @@ async function Cs(e, t, n, r, i) {
 		active: !0,
 		added: {
 			keyPackage: c.keyPackage,
-			member: ot(await e.inspect(c.keyPackage))
+			member: st(await e.inspect(c.keyPackage))
 		}
 	};
 }
-function ws(e) {
-	let t = e.filter(xs);
-	return t.length <= 1 && t.every(({ participant: t, connector: n }) => hs(t) && n?.kind === "viewers" && e.some((e) => e.participant === n.admittedBy && !e.connector));
+function Es(e) {
+	let t = e.filter(Cs);
+	return t.length <= 1 && t.every(({ participant: t, connector: n }) => _s(t) && n?.kind === "viewers" && e.some((e) => e.participant === n.admittedBy && !e.connector));
 }
 // src/lib/e2ee/membership.ts
-var Ts = 4096, N = class extends Error {
+var Ds = 4096, N = class extends Error {
 	kind;
 	member;
 	constructor(e, t, n = "") {
 		super(t), this.member = n, this.kind = e;
 	}
-}, Es = class {
+}, Os = class {
 	mls;
 	room;
 	self;
@@ -4893,19 +4894,19 @@ var Ts = 4096, N = class extends Error {
 		return this.entered;
 	}
 	async apply() {
-		return this.leave(), this.applicant = this.lastApplicant = await (this.lastApplicant?.renew() ?? this.mls.newApplicant(async (e) => rt(this.self, await this.hooks.prove(e)))), S(this.applicant.keyPackage);
+		return this.leave(), this.applicant = this.lastApplicant = await (this.lastApplicant?.renew() ?? this.mls.newApplicant(async (e) => it(this.self, await this.hooks.prove(e)))), S(this.applicant.keyPackage);
 	}
 	async commit(e, t = "") {
 		this.checkOrder(e.epoch);
-		let n = e.create ? await this.applicant?.createGroup(Qe({
+		let n = e.create ? await this.applicant?.createGroup($e({
 			room: this.room,
 			pin: this.hooks.pin(),
 			epochOffset: e.epoch - 1
 		})) : this.entered?.mls;
 		if (!n || !e.create && e.epoch !== this.lastEpoch + 1) throw new N("handshake", "the task does not fit the group");
-		let r = Os(n), i = await Cs(this.mls, n, e, this.self.participant, t);
+		let r = As(n), i = await Ts(this.mls, n, e, this.self.participant, t);
 		i.added && this.sponsored.set(t, i.added.member.connector?.key ?? "");
-		let a = new Set(e.keep), o = (e, t) => xs(t) ? e === i.keptLeaf : e === n.ownLeaf || a.has(t.participant), s = [...r].filter(([e, t]) => !o(e, t)).map(([e]) => e), c = new Set([...r].filter(([e]) => !s.includes(e)).map(([, e]) => e.participant)), l = (e) => n.commit(s, [...i.added ? [i.added.keyPackage] : [], ...e.map((e) => C(e.keyPackage))]), u = [];
+		let a = new Set(e.keep), o = (e, t) => Cs(t) ? e === i.keptLeaf : e === n.ownLeaf || a.has(t.participant), s = [...r].filter(([e, t]) => !o(e, t)).map(([e]) => e), c = new Set([...r].filter(([e]) => !s.includes(e)).map(([, e]) => e.participant)), l = (e) => n.commit(s, [...i.added ? [i.added.keyPackage] : [], ...e.map((e) => C(e.keyPackage))]), u = [];
 		for (let t of e.add) !c.has(t.participant) && await this.isAcceptable(t, i.active) && (u.push(t), c.add(t.participant));
 		let d = await l(u).catch(async () => {
 			let e = u;
@@ -4917,10 +4918,10 @@ var Ts = 4096, N = class extends Error {
 		}).finally(() => e.create && n.erase());
 		this.pending?.next.erase(), this.pending = d;
 		let f = d.next.leaves.filter(({ index: e }) => !r.has(e) || s.includes(e));
-		for (let e of f) this.signatureKeys.set(it(e.credential).participant, e.signatureKey);
+		for (let e of f) this.signatureKeys.set(at(e.credential).participant, e.signatureKey);
 		return {
 			...d,
-			invited: f.map(ot),
+			invited: f.map(st),
 			refused: e.add.filter((e) => !u.includes(e)).map((e) => e.participant)
 		};
 	}
@@ -4943,15 +4944,15 @@ var Ts = 4096, N = class extends Error {
 	}
 	async isAcceptable({ participant: e, keyPackage: t }, n) {
 		try {
-			let r = await this.mls.inspect(C(t)), i = ot(r);
-			return xs(i) || n && !Ss(r) || (this.isImpostor(r) && this.hooks.refusedImpostor(i), i.participant !== e || this.isImpostor(r) || !await this.hooks.mayAdd(i, r)) ? !1 : (i.connector && this.sponsored.set(e, i.connector.key), !0);
+			let r = await this.mls.inspect(C(t)), i = st(r);
+			return Cs(i) || n && !ws(r) || (this.isImpostor(r) && this.hooks.refusedImpostor(i), i.participant !== e || this.isImpostor(r) || !await this.hooks.mayAdd(i, r)) ? !1 : (i.connector && this.sponsored.set(e, i.connector.key), !0);
 		} catch {
 			return !1;
 		}
 	}
 	isImpostor({ credential: e, signatureKey: t }) {
-		let { participant: n } = it(e), r = this.signatureKeys.get(n);
-		return r !== void 0 && !hs(n) && !x(r, t);
+		let { participant: n } = at(e), r = this.signatureKeys.get(n);
+		return r !== void 0 && !_s(n) && !x(r, t);
 	}
 	enter(e, t) {
 		try {
@@ -4961,23 +4962,23 @@ var Ts = 4096, N = class extends Error {
 		}
 	}
 	checkAndEnter(e, t) {
-		let { room: n, pin: r, epochOffset: i } = $e(t.groupId);
-		if (bt(r, this.hooks.pin())) throw new N("downgrade", "the group is weaker than the meeting requires");
+		let { room: n, pin: r, epochOffset: i } = et(t.groupId);
+		if (xt(r, this.hooks.pin())) throw new N("downgrade", "the group is weaker than the meeting requires");
 		if (this.checkOrder(i + t.epoch), n !== this.room || r !== this.hooks.pin() || e !== i + t.epoch) throw new N("handshake", "the group is of another room, policy or epoch");
 		let a = t.leaves.find((e) => this.isImpostor(e));
-		if (a) throw new N("impostor", "a participant has another signature key", it(a.credential).name);
+		if (a) throw new N("impostor", "a participant has another signature key", at(a.credential).name);
 		let o = {
 			number: e,
 			mls: t,
-			members: Os(t)
+			members: As(t)
 		};
-		if (Ds(this.entered, o, r), !ws([...o.members.values()])) throw new N("connector", "the leaf of a viewer link is invalid");
+		if (ks(this.entered, o, r), !Es([...o.members.values()])) throw new N("connector", "the leaf of a viewer link is invalid");
 		for (let { participant: e, connector: t } of o.members.values()) if (t?.admittedBy === this.self.participant && this.sponsored.get(e) !== t.key) throw new N("connector", "a connector names this client, which did not add it");
-		for (let e of t.leaves) this.signatureKeys.set(it(e.credential).participant, e.signatureKey);
+		for (let e of t.leaves) this.signatureKeys.set(at(e.credential).participant, e.signatureKey);
 		return this.leave(), this.entered = o, this.lastEpoch = e, o;
 	}
 };
-function Ds(e, { mls: t, members: n }, r) {
+function ks(e, { mls: t, members: n }, r) {
 	let i = t.committer === null ? void 0 : n.get(t.committer);
 	for (let [t, { participant: a, connector: o }] of n) {
 		if (!o) continue;
@@ -4986,21 +4987,21 @@ function Ds(e, { mls: t, members: n }, r) {
 		if (i && (i.connector || s && i.participant !== o.admittedBy)) throw new N("connector", "a connector commits, or was added by another member than its host");
 	}
 }
-function Os({ leaves: e }) {
-	let t = new Map(e.map((e) => [e.index, ot(e)]));
+function As({ leaves: e }) {
+	let t = new Map(e.map((e) => [e.index, st(e)]));
 	if (new Set([...t.values()].map((e) => e.participant)).size < t.size) throw new N("hidden", "two leaves name one participant");
-	if (e.some((e) => e.index >= Ts)) throw new N("handshake", "the group is too large");
+	if (e.some((e) => e.index >= Ds)) throw new N("handshake", "the group is too large");
 	return t;
 }
 // src/lib/wire.ts
-var ks = "sotto.v1", As = {
+var js = "sotto.v1", Ms = {
 	frameBytes: 65536,
 	chatBytes: 2048,
 	nameChars: 64,
 	publications: 8,
 	tracksPerRequest: 64,
 	viewPixels: 16384
-}, js = {
+}, Ns = {
 	normal: 1e3,
 	goingAway: 1001,
 	violation: 1008,
@@ -5010,7 +5011,7 @@ var ks = "sotto.v1", As = {
 	removed: 4003,
 	expired: 4004,
 	moved: 4005
-}, Ms = 4096, Ns = class {
+}, Ps = 4096, Fs = class {
 	keys;
 	hooks;
 	nonces = /* @__PURE__ */ new Map();
@@ -5037,7 +5038,7 @@ var ks = "sotto.v1", As = {
 		return n && {
 			...e,
 			text: n.text,
-			name: nt(String(n.name ?? ""))
+			name: rt(String(n.name ?? ""))
 		};
 	}
 	async openEdit(e, t) {
@@ -5080,8 +5081,8 @@ var ks = "sotto.v1", As = {
 	async seal(e, t, n) {
 		let r = await this.hooks.sendEpoch();
 		if (r === null) return { text: t };
-		if (v(t).length > As.chatBytes) throw new i("too_large");
-		if (tt(t) !== t || t.trim() === "") throw new i("bad_request", "the text is empty or has control characters");
+		if (v(t).length > Ms.chatBytes) throw new i("too_large");
+		if (nt(t) !== t || t.trim() === "") throw new i("bad_request", "the text is empty or has control characters");
 		return {
 			text: "",
 			sealed: await this.keys.seal(r, e, {
@@ -5100,12 +5101,12 @@ var ks = "sotto.v1", As = {
 		}), null) : this.nonces.has(a.nonce) && this.nonces.get(a.nonce) !== n ? (this.hooks.alarm({
 			kind: "replayed",
 			name: r
-		}), null) : (this.nonces.set(a.nonce, n ?? ""), this.nonces.size > Ms && this.nonces.delete(this.nonces.keys().next().value ?? ""), {
+		}), null) : (this.nonces.set(a.nonce, n ?? ""), this.nonces.size > Ps && this.nonces.delete(this.nonces.keys().next().value ?? ""), {
 			...a.fields,
-			text: tt(o.slice(0, As.chatBytes))
+			text: nt(o.slice(0, Ms.chatBytes))
 		});
 	}
-}, Ps = 15e3, Fs = 2e3, Is = .25, Ls = ({ connector: e }) => e?.kind !== "viewers", Rs = class {
+}, Is = 15e3, Ls = 2e3, Rs = .25, zs = ({ connector: e }) => e?.kind !== "viewers", Bs = class {
 	listed = /* @__PURE__ */ new Set();
 	accounts = /* @__PURE__ */ new Map();
 	services = /* @__PURE__ */ new Set();
@@ -5140,28 +5141,28 @@ var ks = "sotto.v1", As = {
 	}
 	locate(e, t) {
 		let { participant: n, connector: r } = e;
-		if (!Ls(e)) return "here";
+		if (!zs(e)) return "here";
 		if (!r && this.services.has(n)) return "unlisted";
 		if (this.listed.has(n)) return "here";
 		this.chargeGrace(t), this.accounts.has(n) || this.accounts.set(n, {
 			departed: !1,
-			graceUsedMs: t - this.breakoutsSeenAt <= Ps ? 0 : Infinity
+			graceUsedMs: t - this.breakoutsSeenAt <= Is ? 0 : Infinity
 		});
 		let { departed: i, graceUsedMs: a } = this.accounts.get(n);
-		return a > Ps ? "unlisted" : i ? "leaving" : "elsewhere";
+		return a > Is ? "unlisted" : i ? "leaving" : "elsewhere";
 	}
 	isExcused({ participant: e, connector: t }) {
 		let n = this.accounts.get(e);
-		return !n?.departed || !t && this.services.has(e) ? !1 : n.graceUsedMs - (n.stalledMs ?? 0) <= Ps;
+		return !n?.departed || !t && this.services.has(e) ? !1 : n.graceUsedMs - (n.stalledMs ?? 0) <= Is;
 	}
 	chargeGrace(e) {
 		let t = e - this.chargedAt;
 		if (this.breakoutsOpen && (this.breakoutsSeenAt = e), !(t <= 0)) {
 			this.chargedAt = e;
-			for (let [e, n] of this.accounts) this.listed.has(e) ? n.graceUsedMs = Math.max(0, Math.min(n.graceUsedMs, Ps) - t) : this.sendsNoCiphertext || !n.departed && this.breakoutsOpen || (n.graceUsedMs += t, n.stalledMs = (n.stalledMs ?? 0) + t - Math.min(t, Fs) * (this.isBusy ? Is : 1));
+			for (let [e, n] of this.accounts) this.listed.has(e) ? n.graceUsedMs = Math.max(0, Math.min(n.graceUsedMs, Is) - t) : this.sendsNoCiphertext || !n.departed && this.breakoutsOpen || (n.graceUsedMs += t, n.stalledMs = (n.stalledMs ?? 0) + t - Math.min(t, Ls) * (this.isBusy ? Rs : 1));
 		}
 	}
-}, zs = class {
+}, Vs = class {
 	messages;
 	send;
 	state;
@@ -5227,7 +5228,7 @@ var ks = "sotto.v1", As = {
 			lines: r.filter((e) => e !== null)
 		};
 	}
-}, Bs = 5e3, Vs = 1e3, Hs = class {
+}, Hs = 5e3, Us = 1e3, Ws = class {
 	frames;
 	consent;
 	changed;
@@ -5252,7 +5253,7 @@ var ks = "sotto.v1", As = {
 	async follow({ phase: e, epoch: t, fallback: n }) {
 		if (this.closed) return;
 		let r = n.length > 0;
-		r && (clearTimeout(this.drainTimer), this.drainTimer = void 0, this.acceptsPlaintext = !0, this.consent.requirePlaintext(n.map((e) => e.kind)), await this.frames.acceptPlaintext(!0)), this.sendsPlaintext && (this.sendEpoch = Math.max(this.sendEpoch, t)), e === "execute" && (this.sendsPlaintext = r, this.sendEpoch = Math.max(this.sendEpoch, t), !r && this.acceptsPlaintext && (this.drainTimer ??= setTimeout(() => void this.endPlaintext().then(this.changed), Vs))), !r && !this.sendsPlaintext && this.consent.requirePlaintext(null), await this.applySendMode();
+		r && (clearTimeout(this.drainTimer), this.drainTimer = void 0, this.acceptsPlaintext = !0, this.consent.requirePlaintext(n.map((e) => e.kind)), await this.frames.acceptPlaintext(!0)), this.sendsPlaintext && (this.sendEpoch = Math.max(this.sendEpoch, t)), e === "execute" && (this.sendsPlaintext = r, this.sendEpoch = Math.max(this.sendEpoch, t), !r && this.acceptsPlaintext && (this.drainTimer ??= setTimeout(() => void this.endPlaintext().then(this.changed), Us))), !r && !this.sendsPlaintext && this.consent.requirePlaintext(null), await this.applySendMode();
 	}
 	async endPlaintext() {
 		clearTimeout(this.drainTimer), this.drainTimer = void 0, this.acceptsPlaintext = this.sendsPlaintext = !1, this.consent.requirePlaintext(null), await Promise.all([this.frames.acceptPlaintext(!1), this.applySendMode()]);
@@ -5261,7 +5262,7 @@ var ks = "sotto.v1", As = {
 		(e !== this.lastEpoch + 1 || this.firstEpoch === Infinity) && (this.firstEpoch = e), this.lastEpoch = e;
 		let t = setTimeout(() => {
 			this.switchTimers.delete(t), this.sendEpoch >= e || (this.sendEpoch = e, this.mode === "encrypted" && this.consent.requirePlaintext(null), this.applySendMode().then(this.changed));
-		}, Bs);
+		}, Hs);
 		return this.switchTimers.add(t), this.applySendMode();
 	}
 	pause(e) {
@@ -5280,7 +5281,7 @@ var ks = "sotto.v1", As = {
 	get sendMode() {
 		return this.sendsPlaintext ? this.consent.allowsPlaintext ? "plaintext" : "nothing" : this.hasSendKey && !this.paused && !this.consent.holds ? this.sendEpoch : "nothing";
 	}
-}, Us = 75e3, Ws = /* @__PURE__ */ new Uint8Array(), Gs = (e) => e.exportSecret("sotto viewer link 1", Ws, 16), Ks = (e) => [...e?.members.values() ?? []].find(xs)?.participant, qs = class {
+}, Gs = 75e3, Ks = /* @__PURE__ */ new Uint8Array(), qs = (e) => e.exportSecret("sotto viewer link 1", Ks, 16), Js = (e) => [...e?.members.values() ?? []].find(Cs)?.participant, Ys = class {
 	room;
 	hooks;
 	revoked = /* @__PURE__ */ new Set();
@@ -5299,39 +5300,39 @@ var ks = "sotto.v1", As = {
 	obtainSecret() {
 		return this.creating ??= this.findOrCreate().finally(() => this.creating = null);
 	}
-	async revoke(e = Ks(this.hooks.currentEpoch()) ?? this.heldId) {
+	async revoke(e = Js(this.hooks.currentEpoch()) ?? this.heldId) {
 		if (!e) return;
 		await this.hooks.request("viewerLink", {
 			link: e,
 			revoke: !0
 		}), this.revoked.add(e), this.secret?.id === e && (this.secret = null);
-		let t = () => this.hooks.currentEpoch() !== null && Ks(this.hooks.currentEpoch()) !== e;
+		let t = () => this.hooks.currentEpoch() !== null && Js(this.hooks.currentEpoch()) !== e;
 		if (await this.hooks.waitFor(t), !t()) throw new i("viewer_link_stays");
 	}
 	hasRevoked(e) {
 		return this.revoked.has(e);
 	}
 	handle(e) {
-		e.type === "left" && hs(e.participant) && (this.endedId = e.participant), e.type === "closing" && (this.isInterrupted = this.keepUntil === Infinity && this.heldId !== this.endedId);
+		e.type === "left" && _s(e.participant) && (this.endedId = e.participant), e.type === "closing" && (this.isInterrupted = this.keepUntil === Infinity && this.heldId !== this.endedId);
 	}
 	async wrapKeys(e, t) {
-		let { secret: n } = this, r = t.leaves.map((e) => [e.index, ot(e)]);
+		let { secret: n } = this, r = t.leaves.map((e) => [e.index, st(e)]);
 		if (!n || !r.some(([, e]) => e.participant === n.id)) return {};
-		let i = new Map(r.filter(([, e]) => !xs(e)).map(([e, { name: t }]) => [e, t]));
+		let i = new Map(r.filter(([, e]) => !Cs(e)).map(([e, { name: t }]) => [e, t]));
 		return {
 			viewerKey: await n.wrap({
 				epoch: e,
-				baseKey: await t.exportSecret("SFrame 1.0 Base Key", Ws, 16),
+				baseKey: await t.exportSecret("SFrame 1.0 Base Key", Ks, 16),
 				senders: i
 			}),
-			linkSecret: await n.seal(await Gs(t))
+			linkSecret: await n.seal(await qs(t))
 		};
 	}
 	async enter(e, t, n = "") {
-		let r = Ks(e);
+		let r = Js(e);
 		if (r === void 0 || r !== this.secret?.id) {
-			if (this.keepUntil === Infinity && (this.keepUntil = t ? 0 : Date.now() + Us), r === void 0 || this.revoked.has(r)) return;
-			let i = await ys.open(this.room, await Gs(e.mls), n).catch(() => null);
+			if (this.keepUntil === Infinity && (this.keepUntil = t ? 0 : Date.now() + Gs), r === void 0 || this.revoked.has(r)) return;
+			let i = await xs.open(this.room, await qs(e.mls), n).catch(() => null);
 			if (i?.id !== r) return this.hooks.alarm({
 				kind: "key",
 				name: ""
@@ -5343,28 +5344,28 @@ var ks = "sotto.v1", As = {
 	async restore(e) {
 		try {
 			let [t = "", n, r] = sessionStorage.getItem(this.storageKey)?.split(" ") ?? [];
-			if (sessionStorage.removeItem(this.storageKey), !t || (this.secret = await ys.parse(this.room, t), this.keepUntil = Number(n) || 0, this.isResumed = e && r === "true" && this.heldId !== "", !this.isResumed)) return;
-			this.keepUntil = Date.now() + Us, this.hooks.request("viewerLink", { link: this.heldId }).catch(() => this.isResumed = !1);
+			if (sessionStorage.removeItem(this.storageKey), !t || (this.secret = await xs.parse(this.room, t), this.keepUntil = Number(n) || 0, this.isResumed = e && r === "true" && this.heldId !== "", !this.isResumed)) return;
+			this.keepUntil = Date.now() + Gs, this.hooks.request("viewerLink", { link: this.heldId }).catch(() => this.isResumed = !1);
 		} catch {}
 	}
 	close() {
 		let { heldId: e, secret: t, storageKey: n } = this;
 		if (this.secret = null, e && t) try {
-			let e = `${t.text} ${Math.min(this.keepUntil, Date.now() + Us)} ${this.isInterrupted}`;
-			sessionStorage.setItem(n, e), setTimeout(() => sessionStorage.getItem(n) === e && sessionStorage.removeItem(n), Us);
+			let e = `${t.text} ${Math.min(this.keepUntil, Date.now() + Gs)} ${this.isInterrupted}`;
+			sessionStorage.setItem(n, e), setTimeout(() => sessionStorage.getItem(n) === e && sessionStorage.removeItem(n), Gs);
 		} catch {}
 	}
 	get storageKey() {
 		return `sotto.viewerLink.${this.room}`;
 	}
 	async findOrCreate() {
-		let { hooks: e } = this, t = () => this.heldId !== "" && Ks(e.currentEpoch()) === this.heldId;
-		if (await e.waitFor(() => e.status().mode === "fallback" || e.currentEpoch() !== null), await e.waitFor(() => !this.isResumed || this.heldId === ""), Ks(e.currentEpoch()) === void 0 && (this.checkGroup(), await this.requestLink(), await e.waitFor(() => t() || e.currentEpoch()?.mls.leaves.every(Ss) === !1)), t() && this.secret) return this.secret.text;
+		let { hooks: e } = this, t = () => this.heldId !== "" && Js(e.currentEpoch()) === this.heldId;
+		if (await e.waitFor(() => e.status().mode === "fallback" || e.currentEpoch() !== null), await e.waitFor(() => !this.isResumed || this.heldId === ""), Js(e.currentEpoch()) === void 0 && (this.checkGroup(), await this.requestLink(), await e.waitFor(() => t() || e.currentEpoch()?.mls.leaves.every(ws) === !1)), t() && this.secret) return this.secret.text;
 		throw this.heldId && await this.revoke(this.heldId).catch(() => void 0), this.checkGroup(), new i("viewer_link_pending");
 	}
 	async requestLink() {
-		let e = await ys.generate(this.room);
-		Ks(this.hooks.currentEpoch()) === void 0 && (this.secret = e, this.keepUntil = Date.now() + Us, await this.hooks.request("viewerLink", { link: e.id }).catch((t) => {
+		let e = await xs.generate(this.room);
+		Js(this.hooks.currentEpoch()) === void 0 && (this.secret = e, this.keepUntil = Date.now() + Gs, await this.hooks.request("viewerLink", { link: e.id }).catch((t) => {
 			if (a(t).code !== "conflict" || this.hooks.status().mode === "fallback") throw this.secret === e && (this.secret = null), t;
 		}));
 	}
@@ -5373,16 +5374,16 @@ var ks = "sotto.v1", As = {
 		if (e === "zero-trust") throw new i("viewer_link_zero_trust");
 		if (t === "fallback") throw new i("viewer_link_unencrypted");
 		if (!n) throw new i("viewer_link_pending");
-		if (!n.mls.leaves.every(Ss)) throw new i("viewer_link_outdated");
+		if (!n.mls.leaves.every(ws)) throw new i("viewer_link_outdated");
 	}
-}, Js = 6e4, Ys = 15e3, Xs = 5e3, Zs = 1e3, Qs = [
+}, Xs = 6e4, Zs = 15e3, Qs = 5e3, $s = 1e3, ec = [
 	"policy",
 	"client",
 	"whip",
 	"whep",
 	"recording",
 	"telephone"
-], $s = /* @__PURE__ */ new Uint8Array(), ec = (e) => e.exportSecret("sotto chat history 1", $s, 16), tc = class {
+], tc = /* @__PURE__ */ new Uint8Array(), nc = (e) => e.exportSecret("sotto chat history 1", tc, 16), rc = class {
 	frames;
 	text;
 	consent;
@@ -5396,13 +5397,13 @@ var ks = "sotto.v1", As = {
 	transitions;
 	identities;
 	alarmReporter;
-	chatKeys = new _i();
-	rosterWatch = new Rs();
-	keyHolders = new cs();
+	chatKeys = new yi();
+	rosterWatch = new Bs();
+	keyHolders = new us();
 	shownHolders = "[]";
 	withholdsCiphertext = !1;
 	isCatchingUp = !1;
-	frameWatch = new Vo();
+	frameWatch = new Uo();
 	rosterTimer;
 	queue = Promise.resolve();
 	state = null;
@@ -5411,10 +5412,10 @@ var ks = "sotto.v1", As = {
 	hasStarted = !1;
 	closed = !1;
 	constructor(e, t, { room: n, participant: r, roster: i }, a) {
-		this.store = t, this.hooks = a, this.alarmReporter = new dn(a.request), this.consent = new He(r, "recorder"), this.streaming = new He(r, "streaming"), this.telephones = new We(r), this.frames = e.createFrames({
+		this.store = t, this.hooks = a, this.alarmReporter = new pn(a.request), this.consent = new He(r, "recorder"), this.streaming = new He(r, "streaming"), this.telephones = new We(r), this.frames = e.createFrames({
 			report: (e) => this.checkFrames(e),
 			failed: a.failed
-		}), this.transitions = new Hs(this.frames, a.sendConsent, () => this.publish()), a.sendConsent.onChange(() => void this.transitions.applySendMode()), this.identities = new ss(a.identity, n, () => this.enqueue(async () => {})), this.connectors = new Io(n, r, {
+		}), this.transitions = new Ws(this.frames, a.sendConsent, () => this.publish()), a.sendConsent.onChange(() => void this.transitions.applySendMode()), this.identities = new ls(a.identity, n, () => this.enqueue(async () => {})), this.connectors = new Ro(n, r, {
 			identity: a.identity,
 			sendConsent: a.sendConsent,
 			alarm: (e) => this.alarm(e),
@@ -5424,7 +5425,7 @@ var ks = "sotto.v1", As = {
 				participant: e
 			})),
 			withEpoch: (e) => this.withEpoch(e)
-		}), this.membership = new Es(e.mls, n, {
+		}), this.membership = new Os(e.mls, n, {
 			participant: r,
 			name: i.find((e) => e.id === r)?.name ?? ""
 		}, {
@@ -5439,25 +5440,25 @@ var ks = "sotto.v1", As = {
 				kind: "impostor",
 				name: e
 			})
-		}), this.viewerLinks = new qs(n, {
+		}), this.viewerLinks = new Ys(n, {
 			request: a.request,
 			currentEpoch: () => this.membership.current,
 			status: () => t.get().encryption,
 			waitFor: (e) => this.waitFor(e),
 			alarm: (e) => this.alarm(e)
 		});
-		let o = new Ns(this.chatKeys, {
+		let o = new Fs(this.chatKeys, {
 			sendEpoch: () => this.chatEpoch(),
 			keysSettled: () => this.waitFor(() => this.membership.current !== null),
 			plaintextAllowed: async (e) => (await this.queue, this.pin === "" && (!e || this.transitions.mode === "fallback")),
 			alarm: (e) => this.alarm(e)
 		});
-		this.text = new zs(o, a.request, () => t.get());
+		this.text = new Vs(o, a.request, () => t.get());
 	}
 	start(e) {
-		this.rosterTimer = setInterval(() => this.checkRoster(), Zs), this.noteRoster(), this.enqueue(() => this.follow(e));
+		this.rosterTimer = setInterval(() => this.checkRoster(), $s), this.noteRoster(), this.enqueue(() => this.follow(e));
 		let { role: t, me: n, people: r } = this.store.get();
-		this.enqueue(() => this.viewerLinks.restore(t === "host" && !r.some((e) => e.broadcast || e.role === "host" && e.id !== n && an(e)))), this.enqueue(() => this.offerKeyPackage());
+		this.enqueue(() => this.viewerLinks.restore(t === "host" && !r.some((e) => e.broadcast || e.role === "host" && e.id !== n && sn(e)))), this.enqueue(() => this.offerKeyPackage());
 	}
 	get started() {
 		return this.hasStarted;
@@ -5487,7 +5488,7 @@ var ks = "sotto.v1", As = {
 				this.alarm({
 					kind: "refused",
 					name: ""
-				}), setTimeout(() => this.enqueue(() => this.offerKeyPackage()), Xs);
+				}), setTimeout(() => this.enqueue(() => this.offerKeyPackage()), Qs);
 				return;
 		}
 	}
@@ -5541,13 +5542,13 @@ var ks = "sotto.v1", As = {
 		e.catch((e) => _("e2ee request refused", a(e).code));
 	}
 	async follow(e) {
-		if (await this.raisePin(St(e)), e.epoch < (this.state?.epoch ?? 0)) throw new N("rollback", `the state names epoch ${e.epoch}`);
-		(bt(St(e), this.pin) || this.pin !== "" && e.fallback.length > 0) && this.alarm({
+		if (await this.raisePin(Ct(e)), e.epoch < (this.state?.epoch ?? 0)) throw new N("rollback", `the state names epoch ${e.epoch}`);
+		(xt(Ct(e), this.pin) || this.pin !== "" && e.fallback.length > 0) && this.alarm({
 			kind: "downgrade",
 			name: ""
 		}), this.state = this.pin === "" ? {
 			...e,
-			fallback: nc(e)
+			fallback: ic(e)
 		} : {
 			...e,
 			policy: "required",
@@ -5561,7 +5562,7 @@ var ks = "sotto.v1", As = {
 		this.checkRoster(), await t;
 	}
 	async raisePin(e) {
-		bt(this.pin, e) && (this.update({ set: { pin: e } }), await this.transitions.endPlaintext());
+		xt(this.pin, e) && (this.update({ set: { pin: e } }), await this.transitions.endPlaintext());
 	}
 	async mayAdd(e, t) {
 		let n = performance.now(), r = null;
@@ -5583,10 +5584,10 @@ var ks = "sotto.v1", As = {
 		let o = i.filter((e) => this.connectors.isDeferred(e)), s = {
 			commit: S(t),
 			welcome: n ? S(n) : "",
-			chatKeys: n ? await this.chatKeys.wrap(await ec(r)) : ""
+			chatKeys: n ? await this.chatKeys.wrap(await nc(r)) : ""
 		}, c = await this.viewerLinks.wrapKeys(e.epoch, r);
 		for (let t = !0; t;) {
-			let n = { ...s }, r = Js - (c.viewerKey?.length ?? 0);
+			let n = { ...s }, r = Xs - (c.viewerKey?.length ?? 0);
 			for (let e of [
 				"commit",
 				"welcome",
@@ -5614,19 +5615,19 @@ var ks = "sotto.v1", As = {
 			name: ""
 		}] });
 		let { added: l, removed: u } = this.keyHolders.enter(e, s.values());
-		this.telephones.noteEpoch(s.values(), performance.now()), this.lastEpoch = e, this.logChanges(l, u), await c, this.connectors.certifications.retain(this.keyHolders.list()), this.checkRoster(), this.chatKeys.add(e, await o.exportSecret("sotto chat 1", $s, 16)), n && await this.chatKeys.unwrap(await ec(o), n, e).catch(() => this.alarm({
+		this.telephones.noteEpoch(s.values(), performance.now()), this.lastEpoch = e, this.logChanges(l, u), await c, this.connectors.certifications.retain(this.keyHolders.list()), this.checkRoster(), this.chatKeys.add(e, await o.exportSecret("sotto chat 1", tc, 16)), n && await this.chatKeys.unwrap(await nc(o), n, e).catch(() => this.alarm({
 			kind: "message",
 			name: ""
 		})), await this.viewerLinks.enter(a, i, r), await this.frames.addEpoch({
 			epoch: e,
 			ownLeaf: o.ownLeaf,
-			baseKey: await o.exportSecret("SFrame 1.0 Base Key", $s, 16),
+			baseKey: await o.exportSecret("SFrame 1.0 Base Key", tc, 16),
 			senders: new Map([...s].map(([e, t]) => [e, t.participant]))
 		}), _("e2ee epoch", e), await this.transitions.entered(e);
 	}
 	logChanges(e, t) {
 		let n = (e) => ["elsewhere", "unlisted"].includes(this.rosterWatch.locate(e, performance.now()));
-		this.update({ log: [...t.map((e) => us("removed", e)), ...e.map((e) => us("added", e, n(e)))] }), this.checkRoster();
+		this.update({ log: [...t.map((e) => fs("removed", e)), ...e.map((e) => fs("added", e, n(e)))] }), this.checkRoster();
 	}
 	async chatEpoch() {
 		await this.waitFor(() => this.inFallback || this.membership.current !== null);
@@ -5639,7 +5640,7 @@ var ks = "sotto.v1", As = {
 		return n.number;
 	}
 	async waitFor(e) {
-		let t = performance.now() + Ys;
+		let t = performance.now() + Zs;
 		for (await this.queue; !e() && !this.closed && performance.now() < t; await this.queue) await new Promise((e) => {
 			this.waiting.push(e), setTimeout(e, t - performance.now());
 		});
@@ -5696,7 +5697,7 @@ var ks = "sotto.v1", As = {
 			policy: this.state?.policy ?? "preferred",
 			epoch: this.lastEpoch,
 			...t !== "fallback" && { causes: [] },
-			code: e ? st(e.mls.authenticator) : "",
+			code: e ? ct(e.mls.authenticator) : "",
 			members: [...e?.members.values() ?? []].map((e) => this.describe(e)),
 			identityService: this.identities.service
 		} });
@@ -5713,49 +5714,49 @@ var ks = "sotto.v1", As = {
 		});
 	}
 };
-function nc({ fallback: e }) {
+function ic({ fallback: e }) {
 	return Array.from(e.slice(0, 16), (e) => ({
-		kind: Qs.find((t) => t === e?.kind) ?? "policy",
+		kind: ec.find((t) => t === e?.kind) ?? "policy",
 		name: typeof e?.name == "string" ? e.name : ""
 	}));
 }
 // src/lib/e2ee/sframe/worker.ts?worker&inline
-var rc = "(function(){function e(e){let t=new Uint8Array(e.reduce((e,t)=>e+t.length,0)),n=0;for(let r of e)t.set(r,n),n+=r.length;return t}function t(e,t){let n=new Uint8Array(t);for(let r=t-1;e>0&&r>=0;r--,e=Math.floor(e/256))n[r]=e%256;return n}function n(e){return Uint8Array.from(e.match(/../g)??[],e=>parseInt(e,16))}function r(n,r){let a=i(n),o=i(r);return e([[(a?7+a:n)<<4|(o?7+o:r)],t(n,a),t(r,o)])}function i(e){if(e<8)return 0;let t=1;for(;e>=256**t;)t++;return t}function a(e){let t=e[0];if(t===void 0)return null;let n=1,r=t=>{if(t<8)return t;let r=0;for(let i=7;i<t;i++)r=r*256+(e[n++]??NaN);return r},i=r(t>>4),a=r(t&15);return Number.isSafeInteger(i)&&Number.isSafeInteger(a)?{kid:i,counter:a,length:n}:null}function o(e){let t=crypto.subtle.importKey(`raw`,e,`HKDF`,!1,[`deriveKey`,`deriveBits`]);return e.fill(0),t}var s=class n{kid;key;salt;constructor(e,t,n){this.kid=e,this.key=t,this.salt=n}static async derive(r,i){let a=n=>({name:`HKDF`,hash:`SHA-256`,salt:/* @__PURE__ */ new Uint8Array,info:e([new TextEncoder().encode(n),t(i,8),t(4,2)])}),[o,s]=await Promise.all([crypto.subtle.deriveKey(a(`SFrame 1.0 Secret key `),r,{name:`AES-GCM`,length:128},!1,[`encrypt`,`decrypt`]),crypto.subtle.deriveBits(a(`SFrame 1.0 Secret salt `),r,96)]);return new n(i,o,new Uint8Array(s))}async encrypt(t,n,i){let a=r(this.kid,t),o=await crypto.subtle.encrypt(this.buildParameters(t,a,n),this.key,i);return e([a,new Uint8Array(o)])}async decrypt(e,t,n){let r=this.buildParameters(e.counter,n.subarray(0,e.length),t);try{return new Uint8Array(await crypto.subtle.decrypt(r,this.key,n.subarray(e.length)))}catch{return null}}buildParameters(n,r,i){let a=t(n,12);for(let e=0;e<12;e++)a[e]^=this.salt[e];return{name:`AES-GCM`,iv:a,additionalData:e([r,i])}}};let c=4096;var l=class{highest=-1;seen=new Uint8Array(c);arrivals=[];isFresh(e){return e>this.highest||e>this.highest-4096&&!this.seen[e%4096]}accept(e,t){if(!this.isFresh(e))return!1;for(let t=Math.max(this.highest+1,e-c);t<e;t++)this.seen[t%c]=0;return this.highest=Math.max(this.highest,e),this.seen[e%c]=1,e>this.highest-512&&(this.arrivals[e%512]=t),!0}findArrival(e){return e>this.highest-512?this.arrivals[e%512]:void 0}};let u=[`microphone`,`camera`,`screen`,`screen-audio`],d=4095;var f=class{sendMode=`nothing`;acceptsPlaintext=!1;epochs=/* @__PURE__ */ new Map;counters=/* @__PURE__ */ new Map;latest=-1;nextEpoch=null;addEpoch({epoch:e,baseKey:t,ownLeaf:n,senders:r}){e<=this.latest?t.fill(0):(this.latest=e,this.nextEpoch?.notify(),this.nextEpoch=null,this.epochs.set(e%256,{epoch:e,ownLeaf:n,senders:r,baseKey:o(t),contexts:/* @__PURE__ */ new Map}),setTimeout(()=>{for(let[t,n]of this.epochs)n.epoch<e&&this.epochs.delete(t)},1e4))}findContext(e){let t=this.epochs.get(e%256);if(!t)return null;let n=t.contexts.get(e);if(!n){let r=u[Math.floor(e/2**20)],i=t.senders.get(e>>8&d);if(r===void 0||i===void 0)return null;let a=t.baseKey.then(t=>s.derive(t,e));n={origin:{participant:i,source:r},key:a,window:new l},t.contexts.set(e,n)}return n}async awaitContext(e){let t=e-this.latest&255;if(this.epochs.get(this.latest%256)?.ownLeaf!==-1||t===0||t>8)return null;if(!this.nextEpoch){let e;this.nextEpoch={added:new Promise(t=>{e=t}),notify:e},setTimeout(e,2e3)}return await this.nextEpoch.added,this.findContext(e)}async encrypt(e,t,n){let r=typeof this.sendMode==`number`?this.epochs.get(this.sendMode%256):void 0;if(!r||r.epoch!==this.sendMode||r.ownLeaf>d)return null;let i=u.indexOf(e)<<20|r.ownLeaf<<8|r.epoch%256,a=this.findContext(i);if(!a)return null;let o=this.counters.get(i)??0;return this.counters.set(i,o+1),(await a.key).encrypt(o,t,n)}};function p(e){let t=[];for(let n=0;n<e.length;){let r=e[n++],i=e.subarray(n,r&4?++n:n),a=e.length-n;if(r&2){a=0;for(let t=0,r=!0;r;t++){let i=e[n++];if(i===void 0||t===4)return[];a|=(i&127)<<7*t,r=i>127}}if(a<0||n+a>e.length)return[];t.push({type:r>>3&15,extension:i,payload:e.subarray(n,n+a)}),n+=a}return t}function m({type:e,extension:t,payload:n}){let r=[e<<3|(t.length?4:0)|2,...t],i=n.length;for(;i>127;i>>=7)r.push(i&127|128);return r.push(i),[r,n]}let h={id:5,split(t){let n=p(t),r=n.at(-1);if(!r)return null;let i=n.find(e=>e.type===1);return{plaintext:t,wrap:t=>e([...i?m(i):[],...m({type:6,extension:r.extension,payload:t})])}},extract:e=>p(e).filter(e=>e.type===6).map(e=>({ciphertext:e.payload}))},g=[0,0,0,1];function _(e,t){for(let n=e.indexOf(1,t+2);n>=0;n=e.indexOf(1,n+1))if(e[n-1]===0&&e[n-2]===0)return n+1;return-1}function v(e){let t=[];for(let n=_(e,0);n>=0;){let r=_(e,n),i=r<0?e.length:r-3;for(;i>n&&e[i-1]===0;)i--;let a=e.subarray(n,i),o=(a[0]??0)&31;if(o===1||o===5)return{parameterSets:t,slice:a};(o===7||o===8)&&t.push(a),n=r}return null}function y(e){let t=0;for(let n=1;n<=4;n++)t=t<<8|(e[n]??0);let n=0;for(let e=0;e<3;e++){if(n>=32)return 0;n+=2*Math.clz32(t<<n)+1}let r=1+Math.ceil(n/8);return n>32||r>e.length?0:r}function b(e){let t=[],n=0;for(let r=e.indexOf(0);r>=0;r=e.indexOf(0,r+1))e[r+1]!==0||(e[r+2]??4)>3||(t.push(e.subarray(n,r+2),Uint8Array.of(3)),n=++r+1);return t.push(e.subarray(n)),t}function x(t){let n=[],r=0;for(let e=t.indexOf(3,2);e>=0;e=t.indexOf(3,e+1))t[e-1]===0&&t[e-2]===0&&(n.push(t.subarray(r,e)),r=e+1);return r===0?t:e([...n,t.subarray(r)])}let S={id:4,split(t){let n=v(t),r=n?y(n.slice):0;return!n||r===0?null:{plaintext:t,wrap:t=>e([...n.parameterSets.flatMap(e=>[g,e]),g,...b(e([n.slice.subarray(0,r),t,[128]]))])}},extract(e){let t=v(e);if(!t)return[];let n=x(t.slice),r=y(n);return r>0&&n.at(-1)===128?[{ciphertext:n.subarray(r,-1)}]:[]}};function C(e){return{id:e,split:e=>({plaintext:e,wrap:e=>e}),extract:e=>[{ciphertext:e}]}}function w(e){let t=(e[0]??0)&1?1:10;return e.length<t?null:e.subarray(0,t)}let T={opus:C(1),vp8:{id:2,split(t){let n=w(t);return n&&{prefix:n,plaintext:t.subarray(n.length),wrap:t=>e([n,t])}},extract(e){let t=w(e);return t?[{prefix:t,ciphertext:e.subarray(t.length)}]:[]}},vp9:C(3),h264:S,av1:h};function E(t,n){return e([[t.id],n??[]])}let D=/* @__PURE__ */ new Map([[`audio/opus`,`opus`],[`audio/red`,`red`],[`video/vp8`,`vp8`],[`video/vp9`,`vp9`],[`video/h264`,`h264`],[`video/av1`,`av1`]]);function O(e,t){let n=D.get(e?.toLowerCase()??``)??null;return n===`opus`&&t===63?`red`:n}var k=class{request;interrupted=!1;requestedAt=-1/0;constructor(e){this.request=e}noteDropped(e){e.type!==`audio`&&(this.interrupted=!0)}checkDecodable(e){if(e.type!==`delta`&&(this.interrupted=!1),!this.interrupted)return!0;let t=performance.now();return t-this.requestedAt>=500&&(this.requestedAt=t,this.request()),!1}};let A=1023;function j(e){let t=0;for(;e[4*t]===239;)t++;if(e[4*t]!==111||t>32)return null;let n=[],r=4*t+1;for(let i=0;i<t;i++){let t=e[4*i+1]<<16|e[4*i+2]<<8|e[4*i+3],a=r+(t&A);if(a>e.length)return null;n.push({offset:t>>10,data:e.subarray(r,a)}),r=a}return{redundant:n,primary:e.subarray(r)}}function M({redundant:t,primary:n}){let r=t.filter(({data:e})=>e.length<=A);return e([r.flatMap(({offset:e,data:t})=>{let n=e<<10|t.length;return[239,n>>16,n>>8&255,n&255]}),[111],...r.map(({data:e})=>e),n])}let N={kind:`forged`},P={kind:`undecryptable`},F=()=>({decrypted:0,plaintext:0,forged:0,replayed:0,undecryptable:0}),I=(e,t)=>e.participant===t.participant&&e.source===t.source,L=0;var R=class{ring;mid;slot=L++;recovery;counts=F();origin=null;keyFrameRepeatedAt=-1/0;constructor(e,t,n){this.ring=e,this.mid=t,this.recovery=new k(n)}async process(e){if(e.data.length===0)return null;let t={slot:this.slot,rtpTimestamp:e.rtpTimestamp,time:performance.now()},n=await this.decryptFrame(e,t);if(n.kind===`repeat`)return this.classifyRepeat(e,t,n.first),null;let r=e.data;if(n.kind===`decrypted`)this.counts.decrypted++,this.origin=n.origin,r=n.data;else if(this.ring.acceptsPlaintext)this.counts.plaintext++;else return this.counts[n.kind]++,this.recovery.noteDropped(e),null;return this.recovery.checkDecodable(e)?r:null}takeReport(){if(Object.values(this.counts).every(e=>e===0))return null;let e={mid:this.mid,origin:this.origin,...this.counts};return this.counts=F(),this.origin=null,e}classifyRepeat(e,t,n){if(n?.slot===t.slot&&n.rtpTimestamp===t.rtpTimestamp)return;this.recovery.noteDropped(e);let r=n!==void 0&&t.time-n.time<=2e3;r&&e.type===`key`&&(this.keyFrameRepeatedAt=t.time);let i=t.time-this.keyFrameRepeatedAt<=2e3;(!r||n.slot===t.slot&&!i)&&this.counts.replayed++}async decryptFrame({codec:t,data:n},r){if(t===null)return P;if(t===`red`)return this.decryptRED(n,r);let i=T[t],a=P;for(let t of i.extract(n)){let n=await this.decryptUnit(i,t,r);if(n.kind!==`decrypted`)return n;if(a.kind!==`decrypted`)a=n;else if(I(a.origin,n.origin))a={...n,data:e([a.data,n.data])};else return N}return a}async decryptRED(e,t){let n=j(e);if(!n)return P;let r=await this.decryptUnit(T.opus,{ciphertext:n.primary},t);if(r.kind!==`decrypted`)return r;let i=[];for(let{offset:e,data:o}of n.redundant){let n=a(o),s=n&&this.ring.findContext(n.kid);if(!s||!I(s.origin,r.origin)||!s.window.isFresh(n.counter))continue;let c=await this.decryptUnit(T.opus,{ciphertext:o},{...t,rtpTimestamp:t.rtpTimestamp-e>>>0});c.kind===`decrypted`?i.push({offset:e,data:c.data}):c.kind===`forged`&&this.counts.forged++}return{...r,data:M({redundant:i,primary:r.data})}}async decryptUnit(t,{ciphertext:n,prefix:r},i){let o=a(n),s=o&&(this.ring.findContext(o.kid)??await this.ring.awaitContext(o.kid));if(!s)return P;let c=await(await s.key).decrypt(o,E(t,r),n);return c?s.window.accept(o.counter,i)?{kind:`decrypted`,origin:s.origin,data:r?e([r,c]):c}:{kind:`repeat`,first:s.window.findArrival(o.counter)}:N}};async function z(){let e=new TextEncoder().encode(`IETF SFrame WG`),t=new TextEncoder().encode(`draft-ietf-sframe-enc`),r=n(`9901234567b7412c2513a1b66dbb48841bbaf17f598751176ad847681a69c6d0b091c07018ce4adb34eb`),i=await s.derive(await o(n(`000102030405060708090a0b0c0d0e0f`)),291),c=a(r);return c!==null&&(await i.encrypt(17767,e,t)).join()===r.join()&&(await i.decrypt(c,e,r))?.join()===t.join()&&await i.decrypt(c,t,r)===null}var B=class{ring;recovery;sentBlocks=[];sentCiphertext=!1;paused=!1;resumedAt=null;constructor(e,t){this.ring=e,this.recovery=new k(t)}async process(e,t){if(e.data.length===0)return null;let n=this.ring.sendMode===`plaintext`;if(n&&this.awaitsKeyFrame(e))return null;this.paused=this.ring.sendMode===`nothing`,this.resumedAt=null,n&&this.sentCiphertext&&this.recovery.noteDropped(e),this.sentCiphertext=!n;let r=n?e.data:await this.encryptFrame(e,t);return r?this.recovery.checkDecodable(e):this.recovery.noteDropped(e),r}awaitsKeyFrame(e){return!this.paused||this.recovery.checkDecodable(e)?!1:(this.resumedAt??=performance.now(),performance.now()-this.resumedAt<2e3)}async encryptFrame(e,t){return e.codec===null?null:e.codec===`red`?this.encryptRED(e,t):this.encryptWithLayout(T[e.codec],e.data,t)}async encryptWithLayout(e,t,n){let r=e.split(t);if(!r)return null;let i=await this.ring.encrypt(n,E(e,r.prefix),r.plaintext);return i&&r.wrap(i)}async encryptRED({data:e,rtpTimestamp:t},n){let r=j(e);if(!r?.primary.length)return null;let i=await this.encryptWithLayout(T.opus,r.primary,n);if(!i)return null;let a=r.redundant.flatMap(({offset:e})=>{let n=this.sentBlocks.findLast(n=>n.rtpTimestamp===t-e>>>0);return n?[{offset:e,data:n.data}]:[]});return this.sentBlocks.push({rtpTimestamp:t,data:i})>16&&this.sentBlocks.shift(),M({redundant:a,primary:i})}};let V=self,H=new f,U=/* @__PURE__ */ new Set,W=/* @__PURE__ */ new Map;function G(e){let{mimeType:t,payloadType:n,rtpTimestamp:r}=e.getMetadata();return{data:new Uint8Array(e.data),codec:O(t,n),type:`type`in e?e.type===`key`?`key`:`delta`:`audio`,rtpTimestamp:r??e.timestamp}}async function K({readable:e,writable:t},n){let r=e.getReader(),i=t.getWriter();for(;;){let e=(await r.read().catch(()=>null))?.value;if(!e)return;let t=await n(G(e));t&&(e.data=t.buffer,i.write(e).catch(()=>void 0))}}async function q(e){let{options:t}=e;if(`mid`in t){let n=new R(H,t.mid,()=>void e.sendKeyFrameRequest?.().catch(()=>void 0));U.add(n),await K(e,e=>n.process(e)),U.delete(n);return}let n=new B(H,()=>{let n=()=>V.postMessage({type:`keyFrameNeeded`,sender:t.sender});e.generateKeyFrame?e.generateKeyFrame().catch(n):n()});await K(e,e=>n.process(e,W.get(t.sender)??t.source))}V.onrtctransform=({transformer:e})=>{q(e).catch(e=>V.postMessage({type:`failed`,reason:String(e)}))},V.onmessage=({data:e})=>{switch(e.type){case`addEpoch`:H.addEpoch(e.keys);break;case`setSendMode`:H.sendMode=e.mode;break;case`acceptPlaintext`:H.acceptsPlaintext=e.accept;break;case`setSource`:W.set(e.sender,e.source);break;case`selfTest`:z().catch(()=>!1).then(e=>V.postMessage({type:`selfTested`,passed:e}))}V.postMessage({type:`done`})},setInterval(()=>{V.postMessage({type:`report`,slots:[...U].flatMap(e=>e.takeReport()??[])})},1e3)})();", ic = typeof self < "u" && self.Blob && new Blob(["(self.URL || self.webkitURL).revokeObjectURL(self.location.href);", rc], { type: "text/javascript;charset=utf-8" });
-function ac(e) {
+var ac = "(function(){function e(e){let t=new Uint8Array(e.reduce((e,t)=>e+t.length,0)),n=0;for(let r of e)t.set(r,n),n+=r.length;return t}function t(e,t){let n=new Uint8Array(t);for(let r=t-1;e>0&&r>=0;r--,e=Math.floor(e/256))n[r]=e%256;return n}function n(e){return Uint8Array.from(e.match(/../g)??[],e=>parseInt(e,16))}function r(n,r){let a=i(n),o=i(r);return e([[(a?7+a:n)<<4|(o?7+o:r)],t(n,a),t(r,o)])}function i(e){if(e<8)return 0;let t=1;for(;e>=256**t;)t++;return t}function a(e){let t=e[0];if(t===void 0)return null;let n=1,r=t=>{if(t<8)return t;let r=0;for(let i=7;i<t;i++)r=r*256+(e[n++]??NaN);return r},i=r(t>>4),a=r(t&15);return Number.isSafeInteger(i)&&Number.isSafeInteger(a)?{kid:i,counter:a,length:n}:null}function o(e){let t=crypto.subtle.importKey(`raw`,e,`HKDF`,!1,[`deriveKey`,`deriveBits`]);return e.fill(0),t}var s=class n{kid;key;salt;constructor(e,t,n){this.kid=e,this.key=t,this.salt=n}static async derive(r,i){let a=n=>({name:`HKDF`,hash:`SHA-256`,salt:/* @__PURE__ */ new Uint8Array,info:e([new TextEncoder().encode(n),t(i,8),t(4,2)])}),[o,s]=await Promise.all([crypto.subtle.deriveKey(a(`SFrame 1.0 Secret key `),r,{name:`AES-GCM`,length:128},!1,[`encrypt`,`decrypt`]),crypto.subtle.deriveBits(a(`SFrame 1.0 Secret salt `),r,96)]);return new n(i,o,new Uint8Array(s))}async encrypt(t,n,i){let a=r(this.kid,t),o=await crypto.subtle.encrypt(this.buildParameters(t,a,n),this.key,i);return e([a,new Uint8Array(o)])}async decrypt(e,t,n){let r=this.buildParameters(e.counter,n.subarray(0,e.length),t);try{return new Uint8Array(await crypto.subtle.decrypt(r,this.key,n.subarray(e.length)))}catch{return null}}buildParameters(n,r,i){let a=t(n,12);for(let e=0;e<12;e++)a[e]^=this.salt[e];return{name:`AES-GCM`,iv:a,additionalData:e([r,i])}}};let c=4096;var l=class{highest=-1;seen=new Uint8Array(c);arrivals=[];isFresh(e){return e>this.highest||e>this.highest-4096&&!this.seen[e%4096]}accept(e,t){if(!this.isFresh(e))return!1;for(let t=Math.max(this.highest+1,e-c);t<e;t++)this.seen[t%c]=0;return this.highest=Math.max(this.highest,e),this.seen[e%c]=1,e>this.highest-512&&(this.arrivals[e%512]=t),!0}findArrival(e){return e>this.highest-512?this.arrivals[e%512]:void 0}};let u=[`microphone`,`camera`,`screen`,`screen-audio`],d=4095;var f=class{sendMode=`nothing`;acceptsPlaintext=!1;epochs=/* @__PURE__ */ new Map;counters=/* @__PURE__ */ new Map;latest=-1;nextEpoch=null;addEpoch({epoch:e,baseKey:t,ownLeaf:n,senders:r}){e<=this.latest?t.fill(0):(this.latest=e,this.nextEpoch?.notify(),this.nextEpoch=null,this.epochs.set(e%256,{epoch:e,ownLeaf:n,senders:r,baseKey:o(t),contexts:/* @__PURE__ */ new Map}),setTimeout(()=>{for(let[t,n]of this.epochs)n.epoch<e&&this.epochs.delete(t)},1e4))}findContext(e){let t=this.epochs.get(e%256);if(!t)return null;let n=t.contexts.get(e);if(!n){let r=u[Math.floor(e/2**20)],i=t.senders.get(e>>8&d);if(r===void 0||i===void 0)return null;let a=t.baseKey.then(t=>s.derive(t,e));n={origin:{participant:i,source:r},key:a,window:new l},t.contexts.set(e,n)}return n}async awaitContext(e){let t=e-this.latest&255;if(this.epochs.get(this.latest%256)?.ownLeaf!==-1||t===0||t>8)return null;if(!this.nextEpoch){let e;this.nextEpoch={added:new Promise(t=>{e=t}),notify:e},setTimeout(e,2e3)}return await this.nextEpoch.added,this.findContext(e)}async encrypt(e,t,n){let r=typeof this.sendMode==`number`?this.epochs.get(this.sendMode%256):void 0;if(!r||r.epoch!==this.sendMode||r.ownLeaf>d)return null;let i=u.indexOf(e)<<20|r.ownLeaf<<8|r.epoch%256,a=this.findContext(i);if(!a)return null;let o=this.counters.get(i)??0;return this.counters.set(i,o+1),(await a.key).encrypt(o,t,n)}};function p(e){let t=[];for(let n=0;n<e.length;){let r=e[n++],i=e.subarray(n,r&4?++n:n),a=e.length-n;if(r&2){a=0;for(let t=0,r=!0;r;t++){let i=e[n++];if(i===void 0||t===4)return[];a|=(i&127)<<7*t,r=i>127}}if(a<0||n+a>e.length)return[];t.push({type:r>>3&15,extension:i,payload:e.subarray(n,n+a)}),n+=a}return t}function m({type:e,extension:t,payload:n}){let r=[e<<3|(t.length?4:0)|2,...t],i=n.length;for(;i>127;i>>=7)r.push(i&127|128);return r.push(i),[r,n]}let h={id:5,split(t){let n=p(t),r=n.at(-1);if(!r)return null;let i=n.find(e=>e.type===1);return{plaintext:t,wrap:t=>e([...i?m(i):[],...m({type:6,extension:r.extension,payload:t})])}},extract:e=>p(e).filter(e=>e.type===6).map(e=>({ciphertext:e.payload}))},g=[0,0,0,1];function _(e,t){for(let n=e.indexOf(1,t+2);n>=0;n=e.indexOf(1,n+1))if(e[n-1]===0&&e[n-2]===0)return n+1;return-1}function v(e){let t=[];for(let n=_(e,0);n>=0;){let r=_(e,n),i=r<0?e.length:r-3;for(;i>n&&e[i-1]===0;)i--;let a=e.subarray(n,i),o=(a[0]??0)&31;if(o===1||o===5)return{parameterSets:t,slice:a};(o===7||o===8)&&t.push(a),n=r}return null}function y(e){let t=0;for(let n=1;n<=4;n++)t=t<<8|(e[n]??0);let n=0;for(let e=0;e<3;e++){if(n>=32)return 0;n+=2*Math.clz32(t<<n)+1}let r=1+Math.ceil(n/8);return n>32||r>e.length?0:r}function b(e){let t=[],n=0;for(let r=e.indexOf(0);r>=0;r=e.indexOf(0,r+1))e[r+1]!==0||(e[r+2]??4)>3||(t.push(e.subarray(n,r+2),Uint8Array.of(3)),n=++r+1);return t.push(e.subarray(n)),t}function x(t){let n=[],r=0;for(let e=t.indexOf(3,2);e>=0;e=t.indexOf(3,e+1))t[e-1]===0&&t[e-2]===0&&(n.push(t.subarray(r,e)),r=e+1);return r===0?t:e([...n,t.subarray(r)])}let S={id:4,split(t){let n=v(t),r=n?y(n.slice):0;return!n||r===0?null:{plaintext:t,wrap:t=>e([...n.parameterSets.flatMap(e=>[g,e]),g,...b(e([n.slice.subarray(0,r),t,[128]]))])}},extract(e){let t=v(e);if(!t)return[];let n=x(t.slice),r=y(n);return r>0&&n.at(-1)===128?[{ciphertext:n.subarray(r,-1)}]:[]}};function C(e){return{id:e,split:e=>({plaintext:e,wrap:e=>e}),extract:e=>[{ciphertext:e}]}}function w(e){let t=(e[0]??0)&1?1:10;return e.length<t?null:e.subarray(0,t)}let T={opus:C(1),vp8:{id:2,split(t){let n=w(t);return n&&{prefix:n,plaintext:t.subarray(n.length),wrap:t=>e([n,t])}},extract(e){let t=w(e);return t?[{prefix:t,ciphertext:e.subarray(t.length)}]:[]}},vp9:C(3),h264:S,av1:h};function E(t,n){return e([[t.id],n??[]])}let D=/* @__PURE__ */ new Map([[`audio/opus`,`opus`],[`audio/red`,`red`],[`video/vp8`,`vp8`],[`video/vp9`,`vp9`],[`video/h264`,`h264`],[`video/av1`,`av1`]]);function O(e,t){let n=D.get(e?.toLowerCase()??``)??null;return n===`opus`&&t===63?`red`:n}var k=class{request;interrupted=!1;requestedAt=-1/0;constructor(e){this.request=e}noteDropped(e){e.type!==`audio`&&(this.interrupted=!0)}checkDecodable(e){if(e.type!==`delta`&&(this.interrupted=!1),!this.interrupted)return!0;let t=performance.now();return t-this.requestedAt>=500&&(this.requestedAt=t,this.request()),!1}};let A=1023;function j(e){let t=0;for(;e[4*t]===239;)t++;if(e[4*t]!==111||t>32)return null;let n=[],r=4*t+1;for(let i=0;i<t;i++){let t=e[4*i+1]<<16|e[4*i+2]<<8|e[4*i+3],a=r+(t&A);if(a>e.length)return null;n.push({offset:t>>10,data:e.subarray(r,a)}),r=a}return{redundant:n,primary:e.subarray(r)}}function M({redundant:t,primary:n}){let r=t.filter(({data:e})=>e.length<=A);return e([r.flatMap(({offset:e,data:t})=>{let n=e<<10|t.length;return[239,n>>16,n>>8&255,n&255]}),[111],...r.map(({data:e})=>e),n])}let N={kind:`forged`},P={kind:`undecryptable`},F=()=>({decrypted:0,plaintext:0,forged:0,replayed:0,undecryptable:0}),I=(e,t)=>e.participant===t.participant&&e.source===t.source,L=0;var R=class{ring;mid;slot=L++;recovery;counts=F();origin=null;keyFrameRepeatedAt=-1/0;constructor(e,t,n){this.ring=e,this.mid=t,this.recovery=new k(n)}async process(e){if(e.data.length===0)return null;let t={slot:this.slot,rtpTimestamp:e.rtpTimestamp,time:performance.now()},n=await this.decryptFrame(e,t);if(n.kind===`repeat`)return this.classifyRepeat(e,t,n.first),null;let r=e.data;if(n.kind===`decrypted`)this.counts.decrypted++,this.origin=n.origin,r=n.data;else if(this.ring.acceptsPlaintext)this.counts.plaintext++;else return this.counts[n.kind]++,this.recovery.noteDropped(e),null;return this.recovery.checkDecodable(e)?r:null}takeReport(){if(Object.values(this.counts).every(e=>e===0))return null;let e={mid:this.mid,origin:this.origin,...this.counts};return this.counts=F(),this.origin=null,e}classifyRepeat(e,t,n){if(n?.slot===t.slot&&n.rtpTimestamp===t.rtpTimestamp)return;this.recovery.noteDropped(e);let r=n!==void 0&&t.time-n.time<=2e3;r&&e.type===`key`&&(this.keyFrameRepeatedAt=t.time);let i=t.time-this.keyFrameRepeatedAt<=2e3;(!r||n.slot===t.slot&&!i)&&this.counts.replayed++}async decryptFrame({codec:t,data:n},r){if(t===null)return P;if(t===`red`)return this.decryptRED(n,r);let i=T[t],a=P;for(let t of i.extract(n)){let n=await this.decryptUnit(i,t,r);if(n.kind!==`decrypted`)return n;if(a.kind!==`decrypted`)a=n;else if(I(a.origin,n.origin))a={...n,data:e([a.data,n.data])};else return N}return a}async decryptRED(e,t){let n=j(e);if(!n)return P;let r=await this.decryptUnit(T.opus,{ciphertext:n.primary},t);if(r.kind!==`decrypted`)return r;let i=[];for(let{offset:e,data:o}of n.redundant){let n=a(o),s=n&&this.ring.findContext(n.kid);if(!s||!I(s.origin,r.origin)||!s.window.isFresh(n.counter))continue;let c=await this.decryptUnit(T.opus,{ciphertext:o},{...t,rtpTimestamp:t.rtpTimestamp-e>>>0});c.kind===`decrypted`?i.push({offset:e,data:c.data}):c.kind===`forged`&&this.counts.forged++}return{...r,data:M({redundant:i,primary:r.data})}}async decryptUnit(t,{ciphertext:n,prefix:r},i){let o=a(n),s=o&&(this.ring.findContext(o.kid)??await this.ring.awaitContext(o.kid));if(!s)return P;let c=await(await s.key).decrypt(o,E(t,r),n);return c?s.window.accept(o.counter,i)?{kind:`decrypted`,origin:s.origin,data:r?e([r,c]):c}:{kind:`repeat`,first:s.window.findArrival(o.counter)}:N}};async function z(){let e=new TextEncoder().encode(`IETF SFrame WG`),t=new TextEncoder().encode(`draft-ietf-sframe-enc`),r=n(`9901234567b7412c2513a1b66dbb48841bbaf17f598751176ad847681a69c6d0b091c07018ce4adb34eb`),i=await s.derive(await o(n(`000102030405060708090a0b0c0d0e0f`)),291),c=a(r);return c!==null&&(await i.encrypt(17767,e,t)).join()===r.join()&&(await i.decrypt(c,e,r))?.join()===t.join()&&await i.decrypt(c,t,r)===null}var B=class{ring;recovery;sentBlocks=[];sentCiphertext=!1;paused=!1;resumedAt=null;constructor(e,t){this.ring=e,this.recovery=new k(t)}async process(e,t){if(e.data.length===0)return null;let n=this.ring.sendMode===`plaintext`;if(n&&this.awaitsKeyFrame(e))return null;this.paused=this.ring.sendMode===`nothing`,this.resumedAt=null,n&&this.sentCiphertext&&this.recovery.noteDropped(e),this.sentCiphertext=!n;let r=n?e.data:await this.encryptFrame(e,t);return r?this.recovery.checkDecodable(e):this.recovery.noteDropped(e),r}awaitsKeyFrame(e){return!this.paused||this.recovery.checkDecodable(e)?!1:(this.resumedAt??=performance.now(),performance.now()-this.resumedAt<2e3)}async encryptFrame(e,t){return e.codec===null?null:e.codec===`red`?this.encryptRED(e,t):this.encryptWithLayout(T[e.codec],e.data,t)}async encryptWithLayout(e,t,n){let r=e.split(t);if(!r)return null;let i=await this.ring.encrypt(n,E(e,r.prefix),r.plaintext);return i&&r.wrap(i)}async encryptRED({data:e,rtpTimestamp:t},n){let r=j(e);if(!r?.primary.length)return null;let i=await this.encryptWithLayout(T.opus,r.primary,n);if(!i)return null;let a=r.redundant.flatMap(({offset:e})=>{let n=this.sentBlocks.findLast(n=>n.rtpTimestamp===t-e>>>0);return n?[{offset:e,data:n.data}]:[]});return this.sentBlocks.push({rtpTimestamp:t,data:i})>16&&this.sentBlocks.shift(),M({redundant:a,primary:i})}};let V=self,H=new f,U=/* @__PURE__ */ new Set,W=/* @__PURE__ */ new Map;function G(e){let{mimeType:t,payloadType:n,rtpTimestamp:r}=e.getMetadata();return{data:new Uint8Array(e.data),codec:O(t,n),type:`type`in e?e.type===`key`?`key`:`delta`:`audio`,rtpTimestamp:r??e.timestamp}}async function K({readable:e,writable:t},n){let r=e.getReader(),i=t.getWriter();for(;;){let e=(await r.read().catch(()=>null))?.value;if(!e)return;let t=await n(G(e));t&&(e.data=t.buffer,i.write(e).catch(()=>void 0))}}async function q(e){let{options:t}=e;if(`mid`in t){let n=new R(H,t.mid,()=>void e.sendKeyFrameRequest?.().catch(()=>void 0));U.add(n),await K(e,e=>n.process(e)),U.delete(n);return}let n=new B(H,()=>{let n=()=>V.postMessage({type:`keyFrameNeeded`,sender:t.sender});e.generateKeyFrame?e.generateKeyFrame().catch(n):n()});await K(e,e=>n.process(e,W.get(t.sender)??t.source))}V.onrtctransform=({transformer:e})=>{q(e).catch(e=>V.postMessage({type:`failed`,reason:String(e)}))},V.onmessage=({data:e})=>{switch(e.type){case`addEpoch`:H.addEpoch(e.keys);break;case`setSendMode`:H.sendMode=e.mode;break;case`acceptPlaintext`:H.acceptsPlaintext=e.accept;break;case`setSource`:W.set(e.sender,e.source);break;case`selfTest`:z().catch(()=>!1).then(e=>V.postMessage({type:`selfTested`,passed:e}))}V.postMessage({type:`done`})},setInterval(()=>{V.postMessage({type:`report`,slots:[...U].flatMap(e=>e.takeReport()??[])})},1e3)})();", oc = typeof self < "u" && self.Blob && new Blob(["(self.URL || self.webkitURL).revokeObjectURL(self.location.href);", ac], { type: "text/javascript;charset=utf-8" });
+function sc(e) {
 	let t;
 	try {
-		if (t = ic && (self.URL || self.webkitURL).createObjectURL(ic), !t) throw "";
+		if (t = oc && (self.URL || self.webkitURL).createObjectURL(oc), !t) throw "";
 		let n = new Worker(t, { name: e?.name });
 		return n.addEventListener("error", () => {
 			(self.URL || self.webkitURL).revokeObjectURL(t);
 		}), n;
 	} catch {
-		return new Worker("data:text/javascript;charset=utf-8," + encodeURIComponent(rc), { name: e?.name });
+		return new Worker("data:text/javascript;charset=utf-8," + encodeURIComponent(ac), { name: e?.name });
 	}
 }
 // src/lib/e2ee/transform.ts
-var oc = 1e4, sc = { encodedInsertableStreams: !0 };
-function cc(e) {
-	return new uc(e);
+var cc = 1e4, lc = { encodedInsertableStreams: !0 };
+function uc(e) {
+	return new fc(e);
 }
-async function lc() {
+async function dc() {
 	if (typeof RTCRtpScriptTransform != "function") return !1;
 	let e;
 	try {
-		e = new ac();
+		e = new sc();
 	} catch {
 		return !1;
 	}
 	let t, n = await new Promise((n) => {
-		t = setTimeout(() => n(!0), oc), e.onerror = () => n(!1), e.onmessage = ({ data: e }) => {
+		t = setTimeout(() => n(!0), cc), e.onerror = () => n(!1), e.onmessage = ({ data: e }) => {
 			e.type === "selfTested" && n(e.passed);
 		}, e.postMessage({ type: "selfTest" });
 	});
 	return clearTimeout(t), e.terminate(), n;
 }
-var uc = class {
+var fc = class {
 	hooks;
-	worker = new ac();
+	worker = new sc();
 	senders = [];
 	receivers = /* @__PURE__ */ new WeakSet();
 	pending = [];
@@ -5814,13 +5815,13 @@ var uc = class {
 		});
 	}
 	handleEvent(e) {
-		this.closed || (e.type === "done" ? this.pending.shift()?.() : e.type === "report" ? this.hooks.report(e.slots) : e.type === "failed" ? this.fail(e.reason) : e.type === "keyFrameNeeded" && dc(this.senders[e.sender]).catch(() => void 0));
+		this.closed || (e.type === "done" ? this.pending.shift()?.() : e.type === "report" ? this.hooks.report(e.slots) : e.type === "failed" ? this.fail(e.reason) : e.type === "keyFrameNeeded" && pc(this.senders[e.sender]).catch(() => void 0));
 	}
 	fail(e) {
 		this.closed || (this.close(), this.hooks.failed(e));
 	}
 };
-async function dc(e) {
+async function pc(e) {
 	let t = e.getParameters();
 	await e.setParameters(t, { encodingOptions: t.encodings.map(() => ({ keyFrame: !0 })) });
 }
@@ -5864,12 +5865,12 @@ function I(e, t) {
 	};
 }
 function L(e, t) {
-	return pc(e, t, (e, t) => t);
+	return hc(e, t, (e, t) => t);
 }
-function fc(e, t) {
+function mc(e, t) {
 	return (n, r) => e(n, r) || t(n, r);
 }
-function pc(e, t, n) {
+function hc(e, t, n) {
 	return (r, i) => {
 		let a = e(r, i);
 		if (a !== void 0) {
@@ -5881,10 +5882,10 @@ function pc(e, t, n) {
 		}
 	};
 }
-function mc(e) {
+function gc(e) {
 	return () => [e, 0];
 }
-function hc() {
+function _c() {
 	return () => void 0;
 }
 // node_modules/ts-mls/dist/src/codec/tlsEncoder.js
@@ -5909,17 +5910,17 @@ function B(e, t) {
 		return [i, a];
 	};
 }
-function gc(e) {
+function vc(e) {
 	return (t) => B(e, (e) => e)(t);
 }
-var _c = [0, () => {}], vc = (e) => [1, (t, n) => {
+var yc = [0, () => {}], bc = (e) => [1, (t, n) => {
 	new DataView(n).setUint8(t, e);
-}], yc = (e, t) => {
+}], xc = (e, t) => {
 	let n = e.at(t);
 	return n === void 0 ? void 0 : [n, 1];
-}, bc = (e) => [2, (t, n) => {
+}, Sc = (e) => [2, (t, n) => {
 	new DataView(n).setUint16(t, e);
-}], xc = (e, t) => {
+}], Cc = (e, t) => {
 	let n = new DataView(e.buffer, e.byteOffset, e.byteLength);
 	try {
 		return [n.getUint16(t), 2];
@@ -5928,16 +5929,16 @@ var _c = [0, () => {}], vc = (e) => [1, (t, n) => {
 	}
 }, V = (e) => [4, (t, n) => {
 	new DataView(n).setUint32(t, e);
-}], Sc = (e, t) => {
+}], wc = (e, t) => {
 	let n = new DataView(e.buffer, e.byteOffset, e.byteLength);
 	try {
 		return [n.getUint32(t), 4];
 	} catch {
 		return;
 	}
-}, Cc = (e) => [8, (t, n) => {
+}, Tc = (e) => [8, (t, n) => {
 	new DataView(n).setBigUint64(t, e);
-}], wc = (e, t) => {
+}], Ec = (e, t) => {
 	let n = new DataView(e.buffer, e.byteOffset, e.byteLength);
 	try {
 		return [n.getBigUint64(t), 8];
@@ -5945,12 +5946,12 @@ var _c = [0, () => {}], vc = (e) => [1, (t, n) => {
 		return;
 	}
 }, H = (e) => {
-	let [t, n] = Tc(e.length);
+	let [t, n] = Dc(e.length);
 	return [t + e.length, (r, i) => {
 		n(r, i), new Uint8Array(i).set(e, r + t);
 	}];
 };
-function Tc(e) {
+function Dc(e) {
 	if (e < 64) return [1, (t, n) => {
 		new DataView(n).setUint8(t, e & 63);
 	}];
@@ -5962,35 +5963,35 @@ function Tc(e) {
 		let r = new DataView(n);
 		r.setUint8(t, e >> 24 & 63 | 128), r.setUint8(t + 1, e >> 16 & 255), r.setUint8(t + 2, e >> 8 & 255), r.setUint8(t + 3, e & 255);
 	}];
-	throw new $r("Length too large to encode (max is 2^30 - 1)");
+	throw new ti("Length too large to encode (max is 2^30 - 1)");
 }
-function Ec(e, t = 0) {
-	if (t >= e.length) throw new $r("Offset beyond buffer");
+function Oc(e, t = 0) {
+	if (t >= e.length) throw new ti("Offset beyond buffer");
 	let n = e[t], r = n >> 6;
 	if (r === 0) return {
 		length: n & 63,
 		lengthFieldSize: 1
 	};
 	if (r === 1) {
-		if (t + 2 > e.length) throw new $r("Incomplete 2-byte length");
+		if (t + 2 > e.length) throw new ti("Incomplete 2-byte length");
 		return {
 			length: (n & 63) << 8 | e[t + 1],
 			lengthFieldSize: 2
 		};
 	}
 	if (r === 2) {
-		if (t + 4 > e.length) throw new $r("Incomplete 4-byte length");
+		if (t + 4 > e.length) throw new ti("Incomplete 4-byte length");
 		return {
 			length: (n & 63) << 24 | e[t + 1] << 16 | e[t + 2] << 8 | e[t + 3],
 			lengthFieldSize: 4
 		};
 	}
-	throw new $r("8-byte length not supported in this implementation");
+	throw new ti("8-byte length not supported in this implementation");
 }
 var U = (e, t) => {
-	if (t >= e.length) throw new $r("Offset beyond buffer");
-	let { length: n, lengthFieldSize: r } = Ec(e, t), i = r + n;
-	if (t + i > e.length) throw new $r("Data length exceeds buffer");
+	if (t >= e.length) throw new ti("Offset beyond buffer");
+	let { length: n, lengthFieldSize: r } = Oc(e, t), i = r + n;
+	if (t + i > e.length) throw new ti("Data length exceeds buffer");
 	return [e.subarray(t + r, t + i), i];
 };
 function W(e) {
@@ -6002,7 +6003,7 @@ function W(e) {
 				s(e, t), o(e + c, t);
 			}, n += a;
 		}
-		let [i, a] = Tc(n);
+		let [i, a] = Dc(n);
 		return [i + n, (e, t) => {
 			a(e, t), r(e + i, t);
 		}];
@@ -6022,42 +6023,42 @@ function G(e) {
 		return [s, a];
 	};
 }
-function Dc(e) {
-	return B([W(B([z(H, Gr), e], ([e, t]) => [e, t]))], (e) => [Object.entries(e)]);
+function kc(e) {
+	return B([W(B([z(H, qr), e], ([e, t]) => [e, t]))], (e) => [Object.entries(e)]);
 }
-function Oc(e) {
-	return P(G(F([P(U, Wr), e], (e, t) => [e, t])), (e) => {
+function Ac(e) {
+	return P(G(F([P(U, Kr), e], (e, t) => [e, t])), (e) => {
 		let t = {};
 		for (let [n, r] of e) t[n] = r;
 		return t;
 	});
 }
-function kc(e, t) {
+function jc(e, t) {
 	return z(W(B([e, t], ([e, t]) => [e, t])), (e) => Object.entries(e).map(([e, t]) => [Number(e), t]));
 }
-function Ac(e, t) {
+function Mc(e, t) {
 	return P(G(F([e, t], (e, t) => [e, t])), (e) => {
 		let t = {};
 		for (let [n, r] of e) t[n] = r;
 		return t;
 	});
 }
-function jc(e) {
-	return z(W(B([Cc, e], ([e, t]) => [e, t])), (e) => Array.from(e.entries()));
+function Nc(e) {
+	return z(W(B([Tc, e], ([e, t]) => [e, t])), (e) => Array.from(e.entries()));
 }
-function Mc(e) {
-	return P(G(F([wc, e], (e, t) => [e, t])), (e) => new Map(e));
+function Pc(e) {
+	return P(G(F([Ec, e], (e, t) => [e, t])), (e) => new Map(e));
 }
 // node_modules/ts-mls/dist/src/crypto/hash.js
-function Nc(e, t, n) {
-	return n.digest(Pc(e, t));
+function Fc(e, t, n) {
+	return n.digest(Ic(e, t));
 }
-function Pc(e, t) {
+function Ic(e, t) {
 	let n = new TextEncoder().encode(e);
-	return R(gc([H, H]))([n, t]);
+	return R(vc([H, H]))([n, t]);
 }
 // node_modules/ts-mls/dist/src/codec/optional.js
-function Fc(e) {
+function Lc(e) {
 	return (t) => {
 		if (t) {
 			let [n, r] = e(t);
@@ -6070,9 +6071,9 @@ function Fc(e) {
 		}];
 	};
 }
-function Ic(e) {
+function Rc(e) {
 	return (t, n) => {
-		if (yc(t, n)?.[0] == 1) {
+		if (xc(t, n)?.[0] == 1) {
 			let r = e(t, n + 1);
 			return r === void 0 ? void 0 : [r[0], r[1] + 1];
 		}
@@ -6080,29 +6081,29 @@ function Ic(e) {
 	};
 }
 // node_modules/ts-mls/dist/src/util/enumHelpers.js
-function Lc(e) {
-	return (t) => Object.values(e).includes(t) ? Rc(e)[t] : void 0;
+function zc(e) {
+	return (t) => Object.values(e).includes(t) ? Bc(e)[t] : void 0;
 }
-function Rc(e) {
+function Bc(e) {
 	return Object.entries(e).reduce((e, [t, n]) => ({
 		...e,
 		[n]: t
 	}), {});
 }
-function zc(e) {
+function Vc(e) {
 	return (t) => {
-		let n = Lc(e)(t);
+		let n = zc(e)(t);
 		return n === void 0 ? t.toString() : n;
 	};
 }
-function Bc(e) {
+function Hc(e) {
 	return (t) => {
 		let n = e[t];
 		return n === void 0 ? Number(t) : n;
 	};
 }
 // node_modules/ts-mls/dist/src/crypto/ciphersuite.js
-var Vc = {
+var Uc = {
 	MLS_128_DHKEMX25519_AES128GCM_SHA256_Ed25519: 1,
 	MLS_128_DHKEMP256_AES128GCM_SHA256_P256: 2,
 	MLS_128_DHKEMX25519_CHACHA20POLY1305_SHA256_Ed25519: 3,
@@ -6122,225 +6123,225 @@ var Vc = {
 	MLS_256_MLKEM1024_CHACHA20POLY1305_SHA512_MLDSA87: 86,
 	MLS_256_XWING_AES256GCM_SHA512_MLDSA87: 87,
 	MLS_256_XWING_CHACHA20POLY1305_SHA512_MLDSA87: 88
-}, Hc = z(bc, Bc(Vc)), Uc = I(xc, zc(Vc)), Wc = {
+}, Wc = z(Sc, Hc(Uc)), Gc = I(Cc, Vc(Uc)), Kc = {
 	application_id: 1,
 	ratchet_tree: 2,
 	required_capabilities: 3,
 	external_pub: 4,
 	external_senders: 5
-}, Gc = z(bc, (e) => Wc[e]), Kc = I(xc, Lc(Wc));
+}, qc = z(Sc, (e) => Kc[e]), Jc = I(Cc, zc(Kc));
 // node_modules/ts-mls/dist/src/util/constantTimeCompare.js
-function K(e, t) {
+function Yc(e, t) {
 	if (e.length !== t.length) return !1;
 	let n = 0;
 	for (let r = 0; r < e.length; r++) n |= e[r] ^ t[r];
 	return n === 0;
 }
 // node_modules/ts-mls/dist/src/extension.js
-var qc = (e) => typeof e == "number" ? bc(e) : Gc(e), Jc = fc(Kc, xc), Yc = B([qc, H], (e) => [e.extensionType, e.extensionData]), Xc = F([Jc, U], (e, t) => ({
+var Xc = (e) => typeof e == "number" ? Sc(e) : qc(e), Zc = mc(Jc, Cc), Qc = B([Xc, H], (e) => [e.extensionType, e.extensionData]), $c = F([Zc, U], (e, t) => ({
 	extensionType: e,
 	extensionData: t
 }));
-function Zc(e, t) {
-	return e.extensionType === t.extensionType && K(e.extensionData, t.extensionData);
+function el(e, t) {
+	return e.extensionType === t.extensionType && Yc(e.extensionData, t.extensionData);
 }
-function Qc(e, t) {
-	return e.length === t.length && e.every((e, n) => Zc(e, t[n]));
+function tl(e, t) {
+	return e.length === t.length && e.every((e, n) => el(e, t[n]));
 }
-function $c(e, t) {
-	return e.filter((e) => !el(e.extensionType)).every((e) => t.extensions.includes(tl(e.extensionType)));
+function nl(e, t) {
+	return e.filter((e) => !rl(e.extensionType)).every((e) => t.extensions.includes(il(e.extensionType)));
 }
-function el(e) {
+function rl(e) {
 	return typeof e != "number";
 }
-function tl(e) {
-	return typeof e == "number" ? e : Wc[e];
+function il(e) {
+	return typeof e == "number" ? e : Kc[e];
 }
 // node_modules/ts-mls/dist/src/crypto/signature.js
-async function nl(e, t, n, r) {
-	return r.sign(e, R(gc([H, H]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]));
+async function al(e, t, n, r) {
+	return r.sign(e, R(vc([H, H]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]));
 }
-async function rl(e, t, n, r, i) {
-	return i.verify(e, R(gc([H, H]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]), r);
+async function ol(e, t, n, r, i) {
+	return i.verify(e, R(vc([H, H]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]), r);
 }
 // node_modules/ts-mls/dist/src/protocolVersion.js
-var il = { mls10: 1 }, al = z(bc, (e) => il[e]), ol = I(xc, Lc(il)), sl = {
+var sl = { mls10: 1 }, cl = z(Sc, (e) => sl[e]), ll = I(Cc, zc(sl)), ul = {
 	basic: 1,
 	x509: 2
-}, cl = z(bc, Bc(sl)), ll = I(xc, zc(sl)), ul = B([
-	W(al),
-	W(Hc),
-	W(bc),
-	W(bc),
-	W(cl)
+}, dl = z(Sc, Hc(ul)), fl = I(Cc, Vc(ul)), pl = B([
+	W(cl),
+	W(Wc),
+	W(Sc),
+	W(Sc),
+	W(dl)
 ], (e) => [
 	e.versions,
 	e.ciphersuites,
 	e.extensions,
 	e.proposals,
 	e.credentials
-]), dl = F([
-	G(ol),
-	G(Uc),
-	G(xc),
-	G(xc),
-	G(ll)
+]), ml = F([
+	G(ll),
+	G(Gc),
+	G(Cc),
+	G(Cc),
+	G(fl)
 ], (e, t, n, r, i) => ({
 	versions: e,
 	ciphersuites: t,
 	extensions: n,
 	proposals: r,
 	credentials: i
-})), fl = B([cl, H], (e) => [e.credentialType, e.identity]), pl = B([cl, W(H)], (e) => [e.credentialType, e.certificates]), ml = B([cl, H], (e) => [e.credentialType, e.data]), hl = (e) => {
+})), hl = B([dl, H], (e) => [e.credentialType, e.identity]), gl = B([dl, W(H)], (e) => [e.credentialType, e.certificates]), _l = B([dl, H], (e) => [e.credentialType, e.data]), vl = (e) => {
 	switch (e.credentialType) {
-		case "basic": return fl(e);
-		case "x509": return pl(e);
-		default: return ml(e);
+		case "basic": return hl(e);
+		case "x509": return gl(e);
+		default: return _l(e);
 	}
-}, gl = P(U, (e) => ({
+}, yl = P(U, (e) => ({
 	credentialType: "basic",
 	identity: e
-})), _l = P(G(U), (e) => ({
+})), bl = P(G(U), (e) => ({
 	credentialType: "x509",
 	certificates: e
-})), vl = L(ll, (e) => {
+})), xl = L(fl, (e) => {
 	switch (e) {
-		case "basic": return gl;
-		case "x509": return _l;
+		case "basic": return yl;
+		case "x509": return bl;
 	}
-}), yl = {
+}), Sl = {
 	key_package: 1,
 	update: 2,
 	commit: 3
-}, bl = z(vc, (e) => yl[e]), xl = I(yc, Lc(yl)), Sl = B([Cc, Cc], (e) => [e.notBefore, e.notAfter]), Cl = F([wc, wc], (e, t) => ({
+}, Cl = z(bc, (e) => Sl[e]), wl = I(xc, zc(Sl)), Tl = B([Tc, Tc], (e) => [e.notBefore, e.notAfter]), El = F([Ec, Ec], (e, t) => ({
 	notBefore: e,
 	notAfter: t
-})), wl = {
+})), Dl = {
 	notBefore: 0n,
 	notAfter: 9223372036854775807n
-}, Tl = B([
+}, Ol = B([
 	H,
 	H,
-	hl,
-	ul
+	vl,
+	pl
 ], (e) => [
 	e.hpkePublicKey,
 	e.signaturePublicKey,
 	e.credential,
 	e.capabilities
-]), El = F([
+]), kl = F([
 	U,
 	U,
-	vl,
-	dl
+	xl,
+	ml
 ], (e, t, n, r) => ({
 	hpkePublicKey: e,
 	signaturePublicKey: t,
 	credential: n,
 	capabilities: r
-})), Dl = B([
-	bl,
-	Sl,
-	W(Yc)
+})), Al = B([
+	Cl,
+	Tl,
+	W(Qc)
 ], (e) => [
 	"key_package",
 	e.lifetime,
 	e.extensions
-]), Ol = B([bl, W(Yc)], (e) => [e.leafNodeSource, e.extensions]), kl = B([
-	bl,
+]), jl = B([Cl, W(Qc)], (e) => [e.leafNodeSource, e.extensions]), Ml = B([
+	Cl,
 	H,
-	W(Yc)
+	W(Qc)
 ], (e) => [
 	e.leafNodeSource,
 	e.parentHash,
 	e.extensions
-]), Al = (e) => {
+]), Nl = (e) => {
 	switch (e.leafNodeSource) {
-		case "key_package": return Dl(e);
-		case "update": return Ol(e);
-		case "commit": return kl(e);
+		case "key_package": return Al(e);
+		case "update": return jl(e);
+		case "commit": return Ml(e);
 	}
-}, jl = F([Cl, G(Xc)], (e, t) => ({
+}, Pl = F([El, G($c)], (e, t) => ({
 	leafNodeSource: "key_package",
 	lifetime: e,
 	extensions: t
-})), Ml = P(G(Xc), (e) => ({
+})), Fl = P(G($c), (e) => ({
 	leafNodeSource: "update",
 	extensions: e
-})), Nl = F([U, G(Xc)], (e, t) => ({
+})), Il = F([U, G($c)], (e, t) => ({
 	leafNodeSource: "commit",
 	parentHash: e,
 	extensions: t
-})), Pl = L(xl, (e) => {
+})), Ll = L(wl, (e) => {
 	switch (e) {
-		case "key_package": return jl;
-		case "update": return Ml;
-		case "commit": return Nl;
+		case "key_package": return Pl;
+		case "update": return Fl;
+		case "commit": return Il;
 	}
-}), Fl = B([
-	Ol,
+}), Rl = B([
+	jl,
 	H,
 	V
 ], (e) => [
 	e,
 	e.groupId,
 	e.leafIndex
-]), Il = B([
-	kl,
-	H,
-	V
-], (e) => [
-	e,
-	e.groupId,
-	e.leafIndex
-]), Ll = (e) => {
-	switch (e.leafNodeSource) {
-		case "key_package": return Dl(e);
-		case "update": return Fl(e);
-		case "commit": return Il(e);
-	}
-}, Rl = F([
+]), zl = B([
 	Ml,
+	H,
+	V
+], (e) => [
+	e,
+	e.groupId,
+	e.leafIndex
+]), Bl = (e) => {
+	switch (e.leafNodeSource) {
+		case "key_package": return Al(e);
+		case "update": return Rl(e);
+		case "commit": return zl(e);
+	}
+}, Vl = F([
+	Fl,
 	U,
-	Sc
+	wc
 ], (e, t, n) => ({
 	...e,
 	groupId: t,
 	leafIndex: n
-})), zl = F([
-	Nl,
+})), Hl = F([
+	Il,
 	U,
-	Sc
+	wc
 ], (e, t, n) => ({
 	...e,
 	groupId: t,
 	leafIndex: n
 }));
-L(xl, (e) => {
+L(wl, (e) => {
 	switch (e) {
-		case "key_package": return jl;
-		case "update": return Rl;
-		case "commit": return zl;
+		case "key_package": return Pl;
+		case "update": return Vl;
+		case "commit": return Hl;
 	}
 });
-var Bl = B([Tl, Ll], (e) => [e, e]), Vl = B([
-	Tl,
-	Al,
+var Ul = B([Ol, Bl], (e) => [e, e]), Wl = B([
+	Ol,
+	Nl,
 	H
 ], (e) => [
 	e,
 	e,
 	e.signature
-]), Hl = F([
-	El,
-	Pl,
+]), Gl = F([
+	kl,
+	Ll,
 	U
 ], (e, t, n) => ({
 	...e,
 	...t,
 	signature: n
-})), Ul = I(Hl, (e) => e.leafNodeSource === "key_package" ? e : void 0), Wl = I(Hl, (e) => e.leafNodeSource === "commit" ? e : void 0), Gl = I(Hl, (e) => e.leafNodeSource === "update" ? e : void 0);
-function Kl(e, t, n) {
+})), Kl = I(Gl, (e) => e.leafNodeSource === "key_package" ? e : void 0), ql = I(Gl, (e) => e.leafNodeSource === "commit" ? e : void 0), Jl = I(Gl, (e) => e.leafNodeSource === "update" ? e : void 0);
+function Yl(e, t, n) {
 	switch (e.leafNodeSource) {
 		case "key_package": return {
 			...e,
@@ -6360,66 +6361,66 @@ function Kl(e, t, n) {
 		};
 	}
 }
-async function ql(e, t, n) {
+async function Xl(e, t, n) {
 	return {
 		...e,
-		signature: await nl(t, "LeafNodeTBS", R(Bl)(e), n)
+		signature: await al(t, "LeafNodeTBS", R(Ul)(e), n)
 	};
 }
-async function Jl(e, t, n) {
+async function Zl(e, t, n) {
 	return {
 		...e,
-		signature: await nl(t, "LeafNodeTBS", R(Bl)(e), n)
+		signature: await al(t, "LeafNodeTBS", R(Ul)(e), n)
 	};
 }
-function Yl(e, t, n, r) {
-	return rl(e.signaturePublicKey, "LeafNodeTBS", R(Bl)(Kl(e, t, n)), e.signature, r);
+function Ql(e, t, n, r) {
+	return ol(e.signaturePublicKey, "LeafNodeTBS", R(Ul)(Yl(e, t, n)), e.signature, r);
 }
-function Xl(e, t) {
-	return rl(e.signaturePublicKey, "LeafNodeTBS", R(Bl)(e), e.signature, t);
+function $l(e, t) {
+	return ol(e.signaturePublicKey, "LeafNodeTBS", R(Ul)(e), e.signature, t);
 }
 // node_modules/ts-mls/dist/src/keyPackage.js
-var Zl = B([
-	al,
-	Hc,
+var eu = B([
+	cl,
+	Wc,
 	H,
-	Vl,
-	W(Yc)
+	Wl,
+	W(Qc)
 ], (e) => [
 	e.version,
 	e.cipherSuite,
 	e.initKey,
 	e.leafNode,
 	e.extensions
-]), Ql = F([
-	ol,
-	Uc,
+]), tu = F([
+	ll,
+	Gc,
 	U,
-	Ul,
-	G(Xc)
+	Kl,
+	G($c)
 ], (e, t, n, r, i) => ({
 	version: e,
 	cipherSuite: t,
 	initKey: n,
 	leafNode: r,
 	extensions: i
-})), $l = B([Zl, H], (e) => [e, e.signature]), eu = F([Ql, U], (e, t) => ({
+})), nu = B([eu, H], (e) => [e, e.signature]), ru = F([tu, U], (e, t) => ({
 	...e,
 	signature: t
 }));
-async function tu(e, t, n) {
+async function iu(e, t, n) {
 	return {
 		...e,
-		signature: await nl(t, "KeyPackageTBS", R(Zl)(e), n)
+		signature: await al(t, "KeyPackageTBS", R(eu)(e), n)
 	};
 }
-async function nu(e, t) {
-	return rl(e.leafNode.signaturePublicKey, "KeyPackageTBS", R(Zl)(e), e.signature, t);
+async function au(e, t) {
+	return ol(e.leafNode.signaturePublicKey, "KeyPackageTBS", R(eu)(e), e.signature, t);
 }
-function ru(e, t) {
-	return Nc("MLS 1.0 KeyPackage Reference", R($l)(e), t);
+function ou(e, t) {
+	return Fc("MLS 1.0 KeyPackage Reference", R(nu)(e), t);
 }
-async function iu(e, t, n, r, i, a, o) {
+async function su(e, t, n, r, i, a, o) {
 	let s = await a.hpke.generateKeyPair(), c = await a.hpke.generateKeyPair(), l = {
 		initPrivateKey: await a.hpke.exportPrivateKey(s.privateKey),
 		hpkePrivateKey: await a.hpke.exportPrivateKey(c.privateKey),
@@ -6434,20 +6435,20 @@ async function iu(e, t, n, r, i, a, o) {
 		lifetime: n
 	};
 	return {
-		publicPackage: await tu({
+		publicPackage: await iu({
 			version: "mls10",
 			cipherSuite: a.name,
 			initKey: await a.hpke.exportPublicKey(s.publicKey),
-			leafNode: await Jl(u, i.signKey, a.signature),
+			leafNode: await Zl(u, i.signKey, a.signature),
 			extensions: r
 		}, i.signKey, a.signature),
 		privatePackage: l
 	};
 }
 // node_modules/ts-mls/dist/src/crypto/kdf.js
-function au(e, t, n, r, i) {
-	return i.expand(e, R(gc([
-		bc,
+function cu(e, t, n, r, i) {
+	return i.expand(e, R(vc([
+		Sc,
 		H,
 		H
 	]))([
@@ -6456,76 +6457,76 @@ function au(e, t, n, r, i) {
 		n
 	]), r);
 }
-async function q(e, t, n) {
-	return au(e, t, /* @__PURE__ */ new Uint8Array(), n.size, n);
+async function K(e, t, n) {
+	return cu(e, t, /* @__PURE__ */ new Uint8Array(), n.size, n);
 }
-async function ou(e, t, n, r, i) {
-	return au(e, t, R(V)(n), r, i);
+async function lu(e, t, n, r, i) {
+	return cu(e, t, R(V)(n), r, i);
 }
 // node_modules/ts-mls/dist/src/presharedkey.js
-var su = {
+var uu = {
 	external: 1,
 	resumption: 2
-}, cu = z(vc, (e) => su[e]), lu = I(yc, Lc(su)), uu = {
+}, du = z(bc, (e) => uu[e]), fu = I(xc, zc(uu)), pu = {
 	application: 1,
 	reinit: 2,
 	branch: 3
-}, du = z(vc, (e) => uu[e]), fu = I(yc, Lc(uu)), pu = B([cu, H], (e) => [e.psktype, e.pskId]), mu = B([
-	cu,
+}, mu = z(bc, (e) => pu[e]), hu = I(xc, zc(pu)), gu = B([du, H], (e) => [e.psktype, e.pskId]), _u = B([
 	du,
+	mu,
 	H,
-	Cc
+	Tc
 ], (e) => [
 	e.psktype,
 	e.usage,
 	e.pskGroupId,
 	e.pskEpoch
-]), hu = F([
-	fu,
+]), vu = F([
+	hu,
 	U,
-	wc
+	Ec
 ], (e, t, n) => ({
 	usage: e,
 	pskGroupId: t,
 	pskEpoch: n
-})), gu = (e) => {
+})), yu = (e) => {
 	switch (e.psktype) {
-		case "external": return pu(e);
-		case "resumption": return mu(e);
+		case "external": return gu(e);
+		case "resumption": return _u(e);
 	}
-}, _u = L(lu, (e) => {
+}, bu = L(fu, (e) => {
 	switch (e) {
 		case "external": return P(U, (t) => ({
 			psktype: e,
 			pskId: t
 		}));
-		case "resumption": return P(hu, (t) => ({
+		case "resumption": return P(vu, (t) => ({
 			psktype: e,
 			...t
 		}));
 	}
-}), vu = B([gu, H], (e) => [e, e.pskNonce]), yu = F([_u, U], (e, t) => ({
+}), xu = B([yu, H], (e) => [e, e.pskNonce]), Su = F([bu, U], (e, t) => ({
 	...e,
 	pskNonce: t
-})), bu = B([
-	vu,
-	bc,
-	bc
+})), Cu = B([
+	xu,
+	Sc,
+	Sc
 ], (e) => [
 	e.id,
 	e.index,
 	e.count
 ]);
-async function xu(e, t, n, r, i, a) {
+async function wu(e, t, n, r, i, a) {
 	let o = new Uint8Array(a.kdf.size);
-	return a.kdf.extract(await au(await a.kdf.extract(o, n), "derived psk", R(bu)({
+	return a.kdf.extract(await cu(await a.kdf.extract(o, n), "derived psk", R(Cu)({
 		id: t,
 		index: r,
 		count: i
 	}), a.kdf.size, a.kdf), e);
 }
 // node_modules/ts-mls/dist/src/defaultProposalType.js
-var Su = {
+var Tu = {
 	add: 1,
 	update: 2,
 	remove: 3,
@@ -6533,86 +6534,86 @@ var Su = {
 	reinit: 5,
 	external_init: 6,
 	group_context_extensions: 7
-}, Cu = z(bc, (e) => Su[e]), wu = I(xc, Lc(Su)), Tu = z($l, (e) => e.keyPackage), Eu = P(eu, (e) => ({ keyPackage: e })), Du = z(Vl, (e) => e.leafNode), Ou = P(Gl, (e) => ({ leafNode: e })), ku = z(V, (e) => e.removed), Au = P(Sc, (e) => ({ removed: e })), ju = z(vu, (e) => e.preSharedKeyId), Mu = P(yu, (e) => ({ preSharedKeyId: e })), Nu = B([
+}, Eu = z(Sc, (e) => Tu[e]), Du = I(Cc, zc(Tu)), Ou = z(nu, (e) => e.keyPackage), ku = P(ru, (e) => ({ keyPackage: e })), Au = z(Wl, (e) => e.leafNode), ju = P(Jl, (e) => ({ leafNode: e })), Mu = z(V, (e) => e.removed), Nu = P(wc, (e) => ({ removed: e })), Pu = z(xu, (e) => e.preSharedKeyId), Fu = P(Su, (e) => ({ preSharedKeyId: e })), Iu = B([
 	H,
-	al,
-	Hc,
-	W(Yc)
+	cl,
+	Wc,
+	W(Qc)
 ], (e) => [
 	e.groupId,
 	e.version,
 	e.cipherSuite,
 	e.extensions
-]), Pu = F([
+]), Lu = F([
 	U,
-	ol,
-	Uc,
-	G(Xc)
+	ll,
+	Gc,
+	G($c)
 ], (e, t, n, r) => ({
 	groupId: e,
 	version: t,
 	cipherSuite: n,
 	extensions: r
-})), Fu = z(H, (e) => e.kemOutput), Iu = P(U, (e) => ({ kemOutput: e })), Lu = z(W(Yc), (e) => e.extensions), Ru = P(G(Xc), (e) => ({ extensions: e })), zu = B([Cu, Tu], (e) => [e.proposalType, e.add]), Bu = B([Cu, Du], (e) => [e.proposalType, e.update]), Vu = B([Cu, ku], (e) => [e.proposalType, e.remove]), Hu = B([Cu, ju], (e) => [e.proposalType, e.psk]), Uu = B([Cu, Nu], (e) => [e.proposalType, e.reinit]), Wu = B([Cu, Fu], (e) => [e.proposalType, e.externalInit]), Gu = B([Cu, Lu], (e) => [e.proposalType, e.groupContextExtensions]), Ku = B([bc, H], (e) => [e.proposalType, e.proposalData]), qu = (e) => {
+})), Ru = z(H, (e) => e.kemOutput), zu = P(U, (e) => ({ kemOutput: e })), Bu = z(W(Qc), (e) => e.extensions), Vu = P(G($c), (e) => ({ extensions: e })), Hu = B([Eu, Ou], (e) => [e.proposalType, e.add]), Uu = B([Eu, Au], (e) => [e.proposalType, e.update]), Wu = B([Eu, Mu], (e) => [e.proposalType, e.remove]), Gu = B([Eu, Pu], (e) => [e.proposalType, e.psk]), Ku = B([Eu, Iu], (e) => [e.proposalType, e.reinit]), qu = B([Eu, Ru], (e) => [e.proposalType, e.externalInit]), Ju = B([Eu, Bu], (e) => [e.proposalType, e.groupContextExtensions]), Yu = B([Sc, H], (e) => [e.proposalType, e.proposalData]), Xu = (e) => {
 	switch (e.proposalType) {
-		case "add": return zu(e);
-		case "update": return Bu(e);
-		case "remove": return Vu(e);
-		case "psk": return Hu(e);
-		case "reinit": return Uu(e);
-		case "external_init": return Wu(e);
-		case "group_context_extensions": return Gu(e);
-		default: return Ku(e);
+		case "add": return Hu(e);
+		case "update": return Uu(e);
+		case "remove": return Wu(e);
+		case "psk": return Gu(e);
+		case "reinit": return Ku(e);
+		case "external_init": return qu(e);
+		case "group_context_extensions": return Ju(e);
+		default: return Yu(e);
 	}
-}, Ju = P(Eu, (e) => ({
+}, Zu = P(ku, (e) => ({
 	proposalType: "add",
 	add: e
-})), Yu = P(Ou, (e) => ({
+})), Qu = P(ju, (e) => ({
 	proposalType: "update",
 	update: e
-})), Xu = P(Au, (e) => ({
+})), $u = P(Nu, (e) => ({
 	proposalType: "remove",
 	remove: e
-})), Zu = P(Mu, (e) => ({
+})), ed = P(Fu, (e) => ({
 	proposalType: "psk",
 	psk: e
-})), Qu = P(Pu, (e) => ({
+})), td = P(Lu, (e) => ({
 	proposalType: "reinit",
 	reinit: e
-})), $u = P(Iu, (e) => ({
+})), nd = P(zu, (e) => ({
 	proposalType: "external_init",
 	externalInit: e
-})), ed = P(Ru, (e) => ({
+})), rd = P(Vu, (e) => ({
 	proposalType: "group_context_extensions",
 	groupContextExtensions: e
 }));
-function td(e) {
+function id(e) {
 	return P(U, (t) => ({
 		proposalType: e,
 		proposalData: t
 	}));
 }
-var nd = fc(L(wu, (e) => {
+var ad = mc(L(Du, (e) => {
 	switch (e) {
-		case "add": return Ju;
-		case "update": return Yu;
-		case "remove": return Xu;
-		case "psk": return Zu;
-		case "reinit": return Qu;
-		case "external_init": return $u;
-		case "group_context_extensions": return ed;
+		case "add": return Zu;
+		case "update": return Qu;
+		case "remove": return $u;
+		case "psk": return ed;
+		case "reinit": return td;
+		case "external_init": return nd;
+		case "group_context_extensions": return rd;
 	}
-}), L(xc, (e) => td(e))), rd = {
+}), L(Cc, (e) => id(e))), od = {
 	proposal: 1,
 	reference: 2
-}, id = z(vc, (e) => rd[e]), ad = I(yc, Lc(rd)), od = B([id, qu], (e) => [e.proposalOrRefType, e.proposal]), sd = B([id, H], (e) => [e.proposalOrRefType, e.reference]), cd = (e) => {
+}, sd = z(bc, (e) => od[e]), cd = I(xc, zc(od)), ld = B([sd, Xu], (e) => [e.proposalOrRefType, e.proposal]), ud = B([sd, H], (e) => [e.proposalOrRefType, e.reference]), dd = (e) => {
 	switch (e.proposalOrRefType) {
-		case "proposal": return od(e);
-		case "reference": return sd(e);
+		case "proposal": return ld(e);
+		case "reference": return ud(e);
 	}
-}, ld = L(ad, (e) => {
+}, fd = L(cd, (e) => {
 	switch (e) {
-		case "proposal": return P(nd, (t) => ({
+		case "proposal": return P(ad, (t) => ({
 			proposalOrRefType: e,
 			proposal: t
 		}));
@@ -6623,21 +6624,21 @@ var nd = fc(L(wu, (e) => {
 	}
 });
 // node_modules/ts-mls/dist/src/crypto/hpke.js
-function ud(e, t, n, r, i) {
-	return i.seal(e, r, R(gc([H, H]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]), /* @__PURE__ */ new Uint8Array());
+function pd(e, t, n, r, i) {
+	return i.seal(e, r, R(vc([H, H]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]), /* @__PURE__ */ new Uint8Array());
 }
-function dd(e, t, n, r, i, a) {
-	return a.open(e, r, i, R(gc([H, H]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]));
+function md(e, t, n, r, i, a) {
+	return a.open(e, r, i, R(vc([H, H]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]));
 }
 // node_modules/ts-mls/dist/src/groupContext.js
-var fd = B([
-	al,
-	Hc,
+var hd = B([
+	cl,
+	Wc,
 	H,
-	Cc,
+	Tc,
 	H,
 	H,
-	W(Yc)
+	W(Qc)
 ], (e) => [
 	e.version,
 	e.cipherSuite,
@@ -6646,14 +6647,14 @@ var fd = B([
 	e.treeHash,
 	e.confirmedTranscriptHash,
 	e.extensions
-]), pd = F([
-	ol,
-	Uc,
+]), gd = F([
+	ll,
+	Gc,
 	U,
-	wc,
+	Ec,
 	U,
 	U,
-	G(Xc)
+	G($c)
 ], (e, t, n, r, i, a, o) => ({
 	version: e,
 	cipherSuite: t,
@@ -6663,18 +6664,18 @@ var fd = B([
 	confirmedTranscriptHash: a,
 	extensions: o
 }));
-async function md(e, t, n, r) {
+async function _d(e, t, n, r) {
 	let i = r === void 0 ? new Uint8Array(n.size) : r;
-	return au(await n.extract(t, i), "epoch", R(fd)(e), n.size, n);
+	return cu(await n.extract(t, i), "epoch", R(hd)(e), n.size, n);
 }
-async function hd(e, t, n, r) {
-	return au(await r.extract(t, n), "joiner", R(fd)(e), r.size, r);
+async function vd(e, t, n, r) {
+	return cu(await r.extract(t, n), "joiner", R(hd)(e), r.size, r);
 }
 // node_modules/ts-mls/dist/src/nodeType.js
-var gd = {
+var yd = {
 	leaf: 1,
 	parent: 2
-}, _d = z(vc, (e) => gd[e]), vd = I(yc, Lc(gd)), yd = B([
+}, bd = z(bc, (e) => yd[e]), xd = I(xc, zc(yd)), Sd = B([
 	H,
 	H,
 	W(V)
@@ -6682,140 +6683,140 @@ var gd = {
 	e.hpkePublicKey,
 	e.parentHash,
 	e.unmergedLeaves
-]), bd = F([
+]), Cd = F([
 	U,
 	U,
-	G(Sc)
+	G(wc)
 ], (e, t, n) => ({
 	hpkePublicKey: e,
 	parentHash: t,
 	unmergedLeaves: n
 }));
 // node_modules/ts-mls/dist/src/treemath.js
+function q(e) {
+	return e;
+}
 function J(e) {
 	return e;
 }
-function Y(e) {
-	return e;
-}
-function xd(e) {
+function wd(e) {
 	if (e === 0) return 0;
 	let t = 0;
 	for (; e >> t > 0;) t++;
 	return t - 1;
 }
-function Sd(e) {
+function Td(e) {
 	if (!(e & 1)) return 0;
 	let t = 0;
 	for (; (e >> t & 1) == 1;) t++;
 	return t;
 }
-function Cd(e) {
+function Ed(e) {
 	return e % 2 == 0;
 }
-function X(e) {
-	return J(e * 2);
-}
-function wd(e) {
-	return Y(e / 2);
-}
-function Z(e) {
-	return e == 0 ? 0 : (e - 1) / 2 + 1;
-}
-function Td(e) {
-	return e === 0 ? 0 : 2 * (e - 1) + 1;
-}
-function Ed(e) {
-	return J((1 << xd(e)) - 1);
+function Y(e) {
+	return q(e * 2);
 }
 function Dd(e) {
-	return Ed(Td(e));
+	return J(e / 2);
+}
+function X(e) {
+	return e == 0 ? 0 : (e - 1) / 2 + 1;
 }
 function Od(e) {
-	let t = Sd(e);
-	if (t === 0) throw new k("leaf node has no children");
-	return J(e ^ 1 << t - 1);
+	return e === 0 ? 0 : 2 * (e - 1) + 1;
 }
 function kd(e) {
-	let t = Sd(e);
+	return q((1 << wd(e)) - 1);
+}
+function Ad(e) {
+	return kd(Od(e));
+}
+function jd(e) {
+	let t = Td(e);
 	if (t === 0) throw new k("leaf node has no children");
-	return J(e ^ 3 << t - 1);
+	return q(e ^ 1 << t - 1);
 }
-function Ad(e, t) {
-	if (e === Dd(t)) throw new k("root node has no parent");
-	let n = Sd(e), r = e >> n + 1 & 1;
-	return J((e | 1 << n) ^ r << n + 1);
-}
-function jd(e, t) {
-	let n = Ad(e, t);
-	return e < n ? kd(n) : Od(n);
-}
-function Md(e, t) {
-	let n = Dd(t);
-	if (e === n) return [];
-	let r = [];
-	for (; e !== n;) e = Ad(e, t), r.push(e);
-	return r;
+function Md(e) {
+	let t = Td(e);
+	if (t === 0) throw new k("leaf node has no children");
+	return q(e ^ 3 << t - 1);
 }
 function Nd(e, t) {
-	if (e === Dd(t)) return [];
-	let n = Md(e, t);
-	return n.unshift(e), n.pop(), n.map((e) => jd(e, t));
+	if (e === Ad(t)) throw new k("root node has no parent");
+	let n = Td(e), r = e >> n + 1 & 1;
+	return q((e | 1 << n) ^ r << n + 1);
 }
-function Pd(e, t, n) {
-	return Md(e, Z(n)).includes(t);
+function Pd(e, t) {
+	let n = Nd(e, t);
+	return e < n ? Md(n) : jd(n);
+}
+function Fd(e, t) {
+	let n = Ad(t);
+	if (e === n) return [];
+	let r = [];
+	for (; e !== n;) e = Nd(e, t), r.push(e);
+	return r;
+}
+function Id(e, t) {
+	if (e === Ad(t)) return [];
+	let n = Fd(e, t);
+	return n.unshift(e), n.pop(), n.map((e) => Pd(e, t));
+}
+function Ld(e, t, n) {
+	return Fd(e, X(n)).includes(t);
 }
 // node_modules/ts-mls/dist/src/ratchetTree.js
-var Fd = (e) => {
+var Rd = (e) => {
 	switch (e.nodeType) {
-		case "parent": return B([_d, yd], (e) => [e.nodeType, e.parent])(e);
-		case "leaf": return B([_d, Vl], (e) => [e.nodeType, e.leaf])(e);
+		case "parent": return B([bd, Sd], (e) => [e.nodeType, e.parent])(e);
+		case "leaf": return B([bd, Wl], (e) => [e.nodeType, e.leaf])(e);
 	}
-}, Id = L(vd, (e) => {
+}, zd = L(xd, (e) => {
 	switch (e) {
-		case "parent": return P(bd, (t) => ({
+		case "parent": return P(Cd, (t) => ({
 			nodeType: e,
 			parent: t
 		}));
-		case "leaf": return P(Hl, (t) => ({
+		case "leaf": return P(Gl, (t) => ({
 			nodeType: e,
 			leaf: t
 		}));
 	}
 });
-function Ld(e) {
+function Bd(e) {
 	switch (e.nodeType) {
 		case "parent": return e.parent.hpkePublicKey;
 		case "leaf": return e.leaf.hpkePublicKey;
 	}
 }
-function Rd(e) {
+function Vd(e) {
 	if (e[e.length - 1] === void 0) throw new k("The last node in the ratchet tree must be non-blank.");
-	let t = zd(e.length), n = e.slice();
+	let t = Hd(e.length), n = e.slice();
 	for (; n.length < t;) n.push(void 0);
 	return n;
 }
-function zd(e) {
+function Hd(e) {
 	let t = 0;
 	for (; (1 << t + 1) - 1 < e;) t++;
 	return (1 << t + 1) - 1;
 }
-function Bd(e) {
+function Ud(e) {
 	let t = e.length - 1;
 	for (; t >= 0 && e[t] === void 0;) t--;
 	return e.slice(0, t + 1);
 }
-var Vd = z(W(Fc(Fd)), Bd), Hd = P(G(Ic(Id)), Rd);
-function Ud(e) {
-	let t = e.findIndex((e, t) => e === void 0 && Cd(J(t)));
-	if (!(t < 0)) return J(t);
+var Wd = z(W(Lc(Rd)), Ud), Gd = P(G(Rc(zd)), Vd);
+function Kd(e) {
+	let t = e.findIndex((e, t) => e === void 0 && Ed(q(t)));
+	if (!(t < 0)) return q(t);
 }
-function Wd(e) {
-	let t = Ud(e);
-	return t === void 0 ? J(e.length + 1) : t;
+function qd(e) {
+	let t = Kd(e);
+	return t === void 0 ? q(e.length + 1) : t;
 }
-function Gd(e, t) {
-	let n = J(e.length + 1);
+function Jd(e, t) {
+	let n = q(e.length + 1);
 	return [[
 		...e,
 		void 0,
@@ -6826,10 +6827,10 @@ function Gd(e, t) {
 		...Array(e.length - 1)
 	], n];
 }
-function Kd(e, t) {
-	let n = Ud(e);
-	if (n === void 0) return Gd(e, t);
-	let r = wd(n), i = Md(n, Z(e.length)), a = e.slice();
+function Yd(e, t) {
+	let n = Kd(e);
+	if (n === void 0) return Jd(e, t);
+	let r = Dd(n), i = Fd(n, X(e.length)), a = e.slice();
 	for (let t of i) {
 		let n = e[t];
 		if (n !== void 0) {
@@ -6848,53 +6849,53 @@ function Kd(e, t) {
 		leaf: t
 	}, [a, n];
 }
-function qd(e, t, n) {
-	let r = X(n), i = Md(r, Z(e.length)), a = e.slice();
+function Xd(e, t, n) {
+	let r = Y(n), i = Fd(r, X(e.length)), a = e.slice();
 	for (let t of i) e[t] !== void 0 && (a[t] = void 0);
 	return a[r] = {
 		nodeType: "leaf",
 		leaf: t
 	}, a;
 }
-function Jd(e, t) {
-	let n = X(t), r = Md(n, Z(e.length)), i = e.slice();
+function Zd(e, t) {
+	let n = Y(t), r = Fd(n, X(e.length)), i = e.slice();
 	for (let t of r) e[t] !== void 0 && (i[t] = void 0);
-	return i[n] = void 0, Yd(i);
+	return i[n] = void 0, Qd(i);
 }
-function Yd(e) {
-	return Rd(Bd(e));
+function Qd(e) {
+	return Vd(Ud(e));
 }
-function Xd(e, t) {
+function $d(e, t) {
 	let n = e[t];
 	if (n === void 0) {
-		if (Cd(t)) return [];
-		let n = Od(t), r = kd(t), i = Xd(e, n), a = Xd(e, r);
+		if (Ed(t)) return [];
+		let n = jd(t), r = Md(t), i = $d(e, n), a = $d(e, r);
 		return [...i, ...a];
 	}
-	return Cd(t) ? [t] : [t, ...(n.nodeType === "parent" ? n.parent.unmergedLeaves : []).map((e) => X(Y(e)))];
+	return Ed(t) ? [t] : [t, ...(n.nodeType === "parent" ? n.parent.unmergedLeaves : []).map((e) => Y(J(e)))];
 }
-function Zd(e, t) {
-	let n = X(e), r = wd(J(t.length)), i = Nd(n, r);
-	return Md(n, r).filter((e, n) => Xd(t, i[n]).length !== 0);
+function ef(e, t) {
+	let n = Y(e), r = Dd(q(t.length)), i = Id(n, r);
+	return Fd(n, r).filter((e, n) => $d(t, i[n]).length !== 0);
 }
-function Qd(e, t) {
-	let n = X(e), r = Z(t.length), i = Nd(n, r);
-	return Md(n, r).reduce((e, n, r) => {
-		let a = Xd(t, i[r]);
+function tf(e, t) {
+	let n = Y(e), r = X(t.length), i = Id(n, r);
+	return Fd(n, r).reduce((e, n, r) => {
+		let a = $d(t, i[r]);
 		return a.length === 0 ? e : [...e, {
 			nodeIndex: n,
 			resolution: a
 		}];
 	}, []);
 }
-function $d(e, t) {
+function nf(e, t) {
 	let n = e.slice();
 	function r(e) {
 		return t.find((t) => e === t) !== void 0;
 	}
 	for (let [t, i] of e.entries()) if (i !== void 0) {
-		let e = J(t);
-		Cd(e) && r(wd(e)) ? n[t] = void 0 : i.nodeType === "parent" && (n[t] = {
+		let e = q(t);
+		Ed(e) && r(Dd(e)) ? n[t] = void 0 : i.nodeType === "parent" && (n[t] = {
 			...i,
 			parent: {
 				...i.parent,
@@ -6902,12 +6903,12 @@ function $d(e, t) {
 			}
 		});
 	}
-	return Yd(n);
+	return Qd(n);
 }
-function ef(e, t, n) {
-	let r = Dd(Z(e.length)), i = X(t);
+function rf(e, t, n) {
+	let r = Ad(X(e.length)), i = Y(t);
 	for (; i != r;) {
-		i = Ad(i, Z(e.length));
+		i = Nd(i, X(e.length));
 		let t = e[i];
 		if (t !== void 0) {
 			if (t.nodeType === "leaf") throw new k("Expected parent node");
@@ -6916,40 +6917,40 @@ function ef(e, t, n) {
 		}
 	}
 }
-function tf(e, t) {
-	return ef(e, wd(t), (e, t) => e)?.[0] ?? Dd(Z(e.length));
+function af(e, t) {
+	return rf(e, Dd(t), (e, t) => e)?.[0] ?? Ad(X(e.length));
 }
-function nf(e, t) {
+function of(e, t) {
 	let n = e.findIndex((e, n) => {
-		if (Cd(J(n)) && e !== void 0) {
+		if (Ed(q(n)) && e !== void 0) {
 			if (e.nodeType === "parent") throw new k("Found parent node in leaf node position");
-			return K(R(Vl)(e.leaf), R(Vl)(t));
+			return Yc(R(Wl)(e.leaf), R(Wl)(t));
 		}
 		return !1;
 	});
-	return n === -1 ? void 0 : wd(J(n));
+	return n === -1 ? void 0 : Dd(q(n));
 }
-function rf(e, t) {
-	let n = e[X(t)];
+function sf(e, t) {
+	let n = e[Y(t)];
 	if (n === void 0 || n.nodeType === "parent") throw new O("Unable to find leafnode for leafIndex");
 	return n.leaf.signaturePublicKey;
 }
 // node_modules/ts-mls/dist/src/treeHash.js
-var af = B([
-	_d,
+var cf = B([
+	bd,
 	V,
-	Fc(Vl)
+	Lc(Wl)
 ], (e) => [
 	e.nodeType,
 	e.leafIndex,
 	e.leafNode
-]), of = F([Sc, Ic(Hl)], (e, t) => ({
+]), lf = F([wc, Rc(Gl)], (e, t) => ({
 	nodeType: "leaf",
 	leafIndex: e,
 	leafNode: t
-})), sf = B([
-	_d,
-	Fc(yd),
+})), uf = B([
+	bd,
+	Lc(Sd),
 	H,
 	H
 ], (e) => [
@@ -6957,8 +6958,8 @@ var af = B([
 	e.parentNode,
 	e.leftHash,
 	e.rightHash
-]), cf = F([
-	Ic(bd),
+]), df = F([
+	Rc(Cd),
 	U,
 	U
 ], (e, t, n) => ({
@@ -6967,40 +6968,40 @@ var af = B([
 	leftHash: t,
 	rightHash: n
 }));
-L(vd, (e) => {
+L(xd, (e) => {
 	switch (e) {
-		case "leaf": return of;
-		case "parent": return cf;
+		case "leaf": return lf;
+		case "parent": return df;
 	}
 });
-async function lf(e, t) {
-	return ff(e, Ed(e.length), t);
+async function ff(e, t) {
+	return hf(e, kd(e.length), t);
 }
-var uf = [];
-async function df(e, t, n, r) {
-	let i = [r, ...Object.values(n)], a = uf[e];
+var pf = [];
+async function mf(e, t, n, r) {
+	let i = [r, ...Object.values(n)], a = pf[e];
 	if (a?.inputs.every((e, t) => e === i[t])) return a.hash;
 	let o = await r.digest(R(t)(n));
-	return uf[e] = {
+	return pf[e] = {
 		inputs: i,
 		hash: o
 	}, o;
 }
-async function ff(e, t, n) {
-	if (Cd(t)) {
+async function hf(e, t, n) {
+	if (Ed(t)) {
 		let r = e[t];
 		if (r?.nodeType === "parent") throw new k("Somehow found parent node in leaf position");
-		return await df(t, af, {
+		return await mf(t, cf, {
 			nodeType: "leaf",
-			leafIndex: wd(t),
+			leafIndex: Dd(t),
 			leafNode: r?.leaf
 		}, n);
 	}
 	{
 		let r = e[t];
 		if (r?.nodeType === "leaf") throw new k("Somehow found leaf node in parent position");
-		let i = await ff(e, Od(t), n), a = await ff(e, kd(t), n);
-		return await df(t, sf, {
+		let i = await hf(e, jd(t), n), a = await hf(e, Md(t), n);
+		return await mf(t, uf, {
 			nodeType: "parent",
 			parentNode: r?.parent,
 			leftHash: i,
@@ -7009,7 +7010,7 @@ async function ff(e, t, n) {
 	}
 }
 // node_modules/ts-mls/dist/src/parentHash.js
-var pf = B([
+var gf = B([
 	H,
 	H,
 	H
@@ -7018,26 +7019,26 @@ var pf = B([
 	e.parentHash,
 	e.originalSiblingTreeHash
 ]);
-function mf(e, t) {
+function _f(e, t) {
 	for (let n of e) if ((t[n] ?? 0) !== 1) return !1;
 	return !0;
 }
-async function hf(e, t) {
+async function vf(e, t) {
 	let n = e.reduce((e, t, n) => t !== void 0 && t.nodeType === "parent" ? [...e, n] : e, []);
-	return n.length === 0 || mf(n, await gf(e, t));
+	return n.length === 0 || _f(n, await yf(e, t));
 }
-function gf(e, t) {
+function yf(e, t) {
 	return e.reduce(async (n, r, i) => {
-		let a = J(i);
-		if (!Cd(a) || r === void 0 || _f(r) === void 0) return n;
-		let o = { ...await n }, s = Dd(Z(e.length));
+		let a = q(i);
+		if (!Ed(a) || r === void 0 || bf(r) === void 0) return n;
+		let o = { ...await n }, s = Ad(X(e.length));
 		for (; a !== s;) {
 			let n = e[a];
 			if (n === void 0) continue;
-			let [r, i] = await vf(e, a, t);
+			let [r, i] = await xf(e, a, t);
 			if (i === void 0) throw new k("Reached root before completing parent hash coeverage");
-			let s = _f(n);
-			if (s !== void 0 && K(r, s)) {
+			let s = bf(n);
+			if (s !== void 0 && Yc(r, s)) {
 				let e = (o[i] ?? 0) + 1;
 				o = {
 					...o,
@@ -7049,41 +7050,41 @@ function gf(e, t) {
 		return o;
 	}, Promise.resolve({}));
 }
-function _f(e) {
+function bf(e) {
 	if (e.nodeType === "parent") return e.parent.parentHash;
 	if (e.leaf.leafNodeSource === "commit") return e.leaf.parentHash;
 }
-async function vf(e, t, n) {
-	let r = Dd(Z(e.length));
+async function xf(e, t, n) {
+	let r = Ad(X(e.length));
 	if (t === r) return [/* @__PURE__ */ new Uint8Array(), void 0];
-	let i = tf(e, t), a = e[i];
+	let i = af(e, t), a = e[i];
 	if (i === r && a === void 0) return [/* @__PURE__ */ new Uint8Array(), i];
-	let o = t < i ? kd(i) : Od(i);
+	let o = t < i ? Md(i) : jd(i);
 	if (a === void 0 || a.nodeType === "leaf") throw new k("Expected non-blank parent Node");
-	let s = await ff(a.parent.unmergedLeaves.length === 0 ? e : $d(e, a.parent.unmergedLeaves), o, n), c = {
+	let s = await hf(a.parent.unmergedLeaves.length === 0 ? e : nf(e, a.parent.unmergedLeaves), o, n), c = {
 		encryptionKey: a.parent.hpkePublicKey,
 		parentHash: a.parent.parentHash,
 		originalSiblingTreeHash: s
 	};
-	return [await n.digest(R(pf)(c)), i];
+	return [await n.digest(R(gf)(c)), i];
 }
 // node_modules/ts-mls/dist/src/hpkeCiphertext.js
-var yf = B([H, H], (e) => [e.kemOutput, e.ciphertext]), bf = F([U, U], (e, t) => ({
+var Sf = B([H, H], (e) => [e.kemOutput, e.ciphertext]), Cf = F([U, U], (e, t) => ({
 	kemOutput: e,
 	ciphertext: t
-})), xf = B([H, W(yf)], (e) => [e.hpkePublicKey, e.encryptedPathSecret]), Sf = F([U, G(bf)], (e, t) => ({
+})), wf = B([H, W(Sf)], (e) => [e.hpkePublicKey, e.encryptedPathSecret]), Tf = F([U, G(Cf)], (e, t) => ({
 	hpkePublicKey: e,
 	encryptedPathSecret: t
-})), Cf = B([Vl, W(xf)], (e) => [e.leafNode, e.nodes]), wf = F([Wl, G(Sf)], (e, t) => ({
+})), Ef = B([Wl, W(wf)], (e) => [e.leafNode, e.nodes]), Df = F([ql, G(Tf)], (e, t) => ({
 	leafNode: e,
 	nodes: t
 }));
-async function Tf(e, t, n, r, i, a = []) {
-	let o = e[X(t)];
+async function Of(e, t, n, r, i, a = []) {
+	let o = e[Y(t)];
 	if (o === void 0 || o.nodeType === "parent") throw new k("Expected non-blank leaf node");
-	let s = i.rng.randomBytes(i.kdf.size), c = await q(s, "node", i.kdf), l = await i.hpke.deriveKeyPair(c), u = Qd(t, e), d = e.slice();
-	kf(d, t);
-	let [f, p] = await Of(u, s, t, d, i, new Set(a)), m = await Df(u, p, i), h = await vf(m, X(t), i.hash), g = await ql({
+	let s = i.rng.randomBytes(i.kdf.size), c = await K(s, "node", i.kdf), l = await i.hpke.deriveKeyPair(c), u = tf(t, e), d = e.slice();
+	Mf(d, t);
+	let [f, p] = await jf(u, s, t, d, i, new Set(a)), m = await Af(u, p, i), h = await xf(m, Y(t), i.hash), g = await Xl({
 		leafNodeSource: "commit",
 		hpkePublicKey: await i.hpke.exportPublicKey(l.publicKey),
 		extensions: o.leaf.extensions,
@@ -7094,11 +7095,11 @@ async function Tf(e, t, n, r, i, a = []) {
 		groupId: n.groupId,
 		leafIndex: t
 	}, r, i.signature);
-	m[X(t)] = {
+	m[Y(t)] = {
 		nodeType: "leaf",
 		leaf: g
 	};
-	let ee = await lf(m, i.hash), te = {
+	let ee = await ff(m, i.hash), te = {
 		...n,
 		treeHash: ee,
 		epoch: n.epoch + 1n
@@ -7107,17 +7108,17 @@ async function Tf(e, t, n, r, i, a = []) {
 		m,
 		{
 			leafNode: g,
-			nodes: await Promise.all(_.map(Ef(e, m, te, i)))
+			nodes: await Promise.all(_.map(kf(e, m, te, i)))
 		},
 		_,
 		l.privateKey
 	];
 }
-function Ef(e, t, n, r) {
+function kf(e, t, n, r) {
 	return async (i) => ({
-		hpkePublicKey: Ld(t[i.nodeIndex]),
+		hpkePublicKey: Bd(t[i.nodeIndex]),
 		encryptedPathSecret: await Promise.all(i.sendTo.map(async (t) => {
-			let { ct: a, enc: o } = await ud(await r.hpke.importPublicKey(Ld(e[t])), "UpdatePathNode", R(fd)(n), i.secret, r.hpke);
+			let { ct: a, enc: o } = await pd(await r.hpke.importPublicKey(Bd(e[t])), "UpdatePathNode", R(hd)(n), i.secret, r.hpke);
 			return {
 				ciphertext: a,
 				kemOutput: o
@@ -7125,9 +7126,9 @@ function Ef(e, t, n, r) {
 		}))
 	});
 }
-async function Df(e, t, n) {
+async function Af(e, t, n) {
 	for (let r = e.length - 1; r >= 0; r--) {
-		let { nodeIndex: i } = e[r], a = await vf(t, i, n.hash), o = t[i];
+		let { nodeIndex: i } = e[r], a = await xf(t, i, n.hash), o = t[i];
 		if (o === void 0 || o.nodeType === "leaf") throw new k("Expected non-blank parent node");
 		t[i] = {
 			nodeType: "parent",
@@ -7139,9 +7140,9 @@ async function Df(e, t, n) {
 	}
 	return t;
 }
-async function Of(e, t, n, r, i, a = /* @__PURE__ */ new Set()) {
+async function jf(e, t, n, r, i, a = /* @__PURE__ */ new Set()) {
 	return await e.reduce(async (e, { nodeIndex: t, resolution: n }) => {
-		let [r, o] = await e, s = r[0], c = await q(s.secret, "path", i.kdf), l = await q(c, "node", i.kdf), { publicKey: u } = await i.hpke.deriveKeyPair(l);
+		let [r, o] = await e, s = r[0], c = await K(s.secret, "path", i.kdf), l = await K(c, "node", i.kdf), { publicKey: u } = await i.hpke.deriveKeyPair(l);
 		return o[t] = {
 			nodeType: "parent",
 			parent: {
@@ -7156,31 +7157,31 @@ async function Of(e, t, n, r, i, a = /* @__PURE__ */ new Set()) {
 		}, ...r], o];
 	}, Promise.resolve([[{
 		secret: t,
-		nodeIndex: X(n),
+		nodeIndex: Y(n),
 		sendTo: []
 	}], r]));
 }
-function kf(e, t) {
-	for (let n of Md(X(t), Z(e.length))) e[n] = void 0;
+function Mf(e, t) {
+	for (let n of Fd(Y(t), X(e.length))) e[n] = void 0;
 }
-async function Af(e, t, n, r, i = !1) {
+async function Nf(e, t, n, r, i = !1) {
 	if (!i) {
-		let r = e[X(t)];
+		let r = e[Y(t)];
 		if (r === void 0 || r.nodeType === "parent") throw new k("Leaf node not defined or is parent");
-		if (K(r.leaf.hpkePublicKey, n.leafNode.hpkePublicKey)) throw new O("Public key in the LeafNode is the same as the committer's current leaf node");
+		if (Yc(r.leaf.hpkePublicKey, n.leafNode.hpkePublicKey)) throw new O("Public key in the LeafNode is the same as the committer's current leaf node");
 	}
-	if (n.nodes.some((t) => e.some((e) => e?.nodeType === "parent" && K(e.parent.hpkePublicKey, t.hpkePublicKey)))) throw new O("Public keys in the UpdatePath may not appear in a node of the new ratchet tree");
+	if (n.nodes.some((t) => e.some((e) => e?.nodeType === "parent" && Yc(e.parent.hpkePublicKey, t.hpkePublicKey)))) throw new O("Public keys in the UpdatePath may not appear in a node of the new ratchet tree");
 	let a = e.slice();
-	a[X(t)] = {
+	a[Y(t)] = {
 		nodeType: "leaf",
 		leaf: n.leafNode
 	};
-	let o = Zd(t, e).reverse();
-	kf(a, t);
+	let o = ef(t, e).reverse();
+	Mf(a, t);
 	let s = n.nodes.slice().reverse();
 	if (s.length !== o.length) throw new O("Invalid length of UpdatePath");
 	for (let [e, t] of o.entries()) {
-		let n = await vf(a, t, r);
+		let n = await xf(a, t, r);
 		a[t] = {
 			nodeType: "parent",
 			parent: {
@@ -7190,17 +7191,17 @@ async function Af(e, t, n, r, i = !1) {
 			}
 		};
 	}
-	if (!K((await vf(a, X(t), r))[0], n.leafNode.parentHash)) throw new O("Parent hash did not match the UpdatePath");
+	if (!Yc((await xf(a, Y(t), r))[0], n.leafNode.parentHash)) throw new O("Parent hash did not match the UpdatePath");
 	return a;
 }
-function jf(e, t, n) {
-	let r = Qd(n, e);
-	for (let { nodeIndex: n } of r) if (Pd(X(t), n, e.length)) return n;
+function Pf(e, t, n) {
+	let r = tf(n, e);
+	for (let { nodeIndex: n } of r) if (Ld(Y(t), n, e.length)) return n;
 	throw new O("Could not find common ancestor");
 }
-function Mf(e, t, n, r) {
-	let i = Qd(n, e);
-	for (let [n, { nodeIndex: a, resolution: o }] of i.entries()) if (Pd(X(t), a, e.length)) return {
+function Ff(e, t, n, r) {
+	let i = tf(n, e);
+	for (let [n, { nodeIndex: a, resolution: o }] of i.entries()) if (Ld(Y(t), a, e.length)) return {
 		nodeIndex: a,
 		resolution: o,
 		updateNode: r.nodes[n]
@@ -7208,38 +7209,38 @@ function Mf(e, t, n, r) {
 	throw new O("Could not find common ancestor");
 }
 // node_modules/ts-mls/dist/src/commit.js
-var Nf = B([W(cd), Fc(Cf)], (e) => [e.proposals, e.path]), Pf = F([G(ld), Ic(wf)], (e, t) => ({
+var If = B([W(dd), Lc(Ef)], (e) => [e.proposals, e.path]), Lf = F([G(fd), Rc(Df)], (e, t) => ({
 	proposals: e,
 	path: t
-})), Ff = {
+})), Rf = {
 	application: 1,
 	proposal: 2,
 	commit: 3
-}, If = z(vc, (e) => Ff[e]), Lf = I(yc, Lc(Ff)), Rf = {
+}, zf = z(bc, (e) => Rf[e]), Bf = I(xc, zc(Rf)), Vf = {
 	mls_public_message: 1,
 	mls_private_message: 2,
 	mls_welcome: 3,
 	mls_group_info: 4,
 	mls_key_package: 5
-}, zf = (e) => z(bc, (e) => Rf[e])(e), Bf = I(xc, Lc(Rf)), Vf = {
+}, Hf = (e) => z(Sc, (e) => Vf[e])(e), Uf = I(Cc, zc(Vf)), Wf = {
 	member: 1,
 	external: 2,
 	new_member_proposal: 3,
 	new_member_commit: 4
-}, Hf = z(vc, (e) => Vf[e]), Uf = I(yc, Lc(Vf)), Wf = (e) => {
+}, Gf = z(bc, (e) => Wf[e]), Kf = I(xc, zc(Wf)), qf = (e) => {
 	switch (e.senderType) {
-		case "member": return B([Hf, V], (e) => [e.senderType, e.leafIndex])(e);
-		case "external": return B([Hf, V], (e) => [e.senderType, e.senderIndex])(e);
+		case "member": return B([Gf, V], (e) => [e.senderType, e.leafIndex])(e);
+		case "external": return B([Gf, V], (e) => [e.senderType, e.senderIndex])(e);
 		case "new_member_proposal":
-		case "new_member_commit": return Hf(e.senderType);
+		case "new_member_commit": return Gf(e.senderType);
 	}
-}, Gf = L(Uf, (e) => {
+}, Jf = L(Kf, (e) => {
 	switch (e) {
-		case "member": return P(Sc, (t) => ({
+		case "member": return P(wc, (t) => ({
 			senderType: e,
 			leafIndex: t
 		}));
-		case "external": return P(Sc, (t) => ({
+		case "external": return P(wc, (t) => ({
 			senderType: e,
 			senderIndex: t
 		}));
@@ -7247,10 +7248,10 @@ var Nf = B([W(cd), Fc(Cf)], (e) => [e.proposals, e.path]), Pf = F([G(ld), Ic(wf)
 		case "new_member_commit": return P(() => [void 0, 0], () => ({ senderType: e }));
 	}
 });
-function Kf(e) {
+function Yf(e) {
 	return e.senderType === "member" ? e.leafIndex : void 0;
 }
-var qf = B([
+var Xf = B([
 	V,
 	V,
 	(e) => [4, (t, n) => {
@@ -7260,50 +7261,50 @@ var qf = B([
 	e.leafIndex,
 	e.generation,
 	e.reuseGuard
-]), Jf = B([
+]), Zf = B([
 	H,
-	Cc,
-	If
+	Tc,
+	zf
 ], (e) => [
 	e.groupId,
 	e.epoch,
 	e.contentType
 ]);
-function Yf(e, t) {
+function Qf(e, t) {
 	return t.length < e.kdf.size ? t : t.subarray(0, e.kdf.size);
 }
-async function Xf(e, t, n) {
-	let r = Yf(e, n), i = e.hpke.keyLength;
-	return await au(t, "key", r, i, e.kdf);
+async function $f(e, t, n) {
+	let r = Qf(e, n), i = e.hpke.keyLength;
+	return await cu(t, "key", r, i, e.kdf);
 }
-async function Zf(e, t, n) {
-	let r = Yf(e, n), i = e.hpke.nonceLength;
-	return await au(t, "nonce", r, i, e.kdf);
+async function ep(e, t, n) {
+	let r = Qf(e, n), i = e.hpke.nonceLength;
+	return await cu(t, "nonce", r, i, e.kdf);
 }
 // node_modules/ts-mls/dist/src/framedContent.js
-var Qf = B([If, H], (e) => [e.contentType, e.applicationData]), $f = B([If, qu], (e) => [e.contentType, e.proposal]), ep = B([If, Nf], (e) => [e.contentType, e.commit]), tp = (e) => {
+var tp = B([zf, H], (e) => [e.contentType, e.applicationData]), np = B([zf, Xu], (e) => [e.contentType, e.proposal]), rp = B([zf, If], (e) => [e.contentType, e.commit]), ip = (e) => {
 	switch (e.contentType) {
-		case "application": return Qf(e);
-		case "proposal": return $f(e);
-		case "commit": return ep(e);
+		case "application": return tp(e);
+		case "proposal": return np(e);
+		case "commit": return rp(e);
 	}
-}, np = P(U, (e) => ({
+}, ap = P(U, (e) => ({
 	contentType: "application",
 	applicationData: e
-})), rp = P(nd, (e) => ({
+})), op = P(ad, (e) => ({
 	contentType: "proposal",
 	proposal: e
-})), ip = P(Pf, (e) => ({
+})), sp = P(Lf, (e) => ({
 	contentType: "commit",
 	commit: e
-})), ap = L(Lf, (e) => {
+})), cp = L(Bf, (e) => {
 	switch (e) {
-		case "application": return np;
-		case "proposal": return rp;
-		case "commit": return ip;
+		case "application": return ap;
+		case "proposal": return op;
+		case "commit": return sp;
 	}
 });
-function op(e, t, n) {
+function lp(e, t, n) {
 	return {
 		protocolVersion: n.version,
 		wireformat: t,
@@ -7312,40 +7313,40 @@ function op(e, t, n) {
 		context: n
 	};
 }
-var sp = B([
+var up = B([
 	H,
-	Cc,
-	Wf,
+	Tc,
+	qf,
 	H,
-	tp
+	ip
 ], (e) => [
 	e.groupId,
 	e.epoch,
 	e.sender,
 	e.authenticatedData,
 	e
-]), cp = F([
+]), dp = F([
 	U,
-	wc,
-	Gf,
+	Ec,
+	Jf,
 	U,
-	ap
+	cp
 ], (e, t, n, r, i) => ({
 	groupId: e,
 	epoch: t,
 	sender: n,
 	authenticatedData: r,
 	...i
-})), lp = B([
-	al,
-	zf,
-	sp,
+})), fp = B([
+	cl,
+	Hf,
+	up,
 	(e) => {
 		switch (e.senderType) {
 			case "member":
-			case "new_member_commit": return fd(e.context);
+			case "new_member_commit": return hd(e.context);
 			case "external":
-			case "new_member_proposal": return _c;
+			case "new_member_proposal": return yc;
 		}
 	}
 ], (e) => [
@@ -7353,19 +7354,19 @@ var sp = B([
 	e.wireformat,
 	e.content,
 	e
-]), up = (e) => {
+]), pp = (e) => {
 	switch (e.contentType) {
-		case "commit": return dp(e);
+		case "commit": return mp(e);
 		case "application":
-		case "proposal": return _c;
+		case "proposal": return yc;
 	}
-}, dp = z(H, (e) => e.confirmationTag), fp = B([H, up], (e) => [e.signature, e]), pp = P(U, (e) => ({
+}, mp = z(H, (e) => e.confirmationTag), hp = B([H, pp], (e) => [e.signature, e]), gp = P(U, (e) => ({
 	contentType: "commit",
 	confirmationTag: e
 }));
-function mp(e) {
+function _p(e) {
 	switch (e) {
-		case "commit": return F([U, pp], (e, t) => ({
+		case "commit": return F([U, gp], (e, t) => ({
 			signature: e,
 			...t
 		}));
@@ -7376,19 +7377,19 @@ function mp(e) {
 		}));
 	}
 }
-async function hp(e, t, n, r, i, a) {
-	return rl(e, "FramedContentTBS", R(lp)(op(n, t, i)), r.signature, a);
+async function vp(e, t, n, r, i, a) {
+	return ol(e, "FramedContentTBS", R(fp)(lp(n, t, i)), r.signature, a);
 }
-function gp(e, t, n) {
-	return nl(e, "FramedContentTBS", R(lp)(t), n);
+function yp(e, t, n) {
+	return al(e, "FramedContentTBS", R(fp)(t), n);
 }
-function _p(e, t, n) {
+function bp(e, t, n) {
 	return n.mac(e, t);
 }
-function vp(e, t, n, r) {
+function xp(e, t, n, r) {
 	return r.verifyMac(e, t, n);
 }
-async function yp(e, t, n, r, i, a, o) {
+async function Sp(e, t, n, r, i, a, o) {
 	let s = {
 		protocolVersion: e.version,
 		wireformat: t,
@@ -7402,40 +7403,40 @@ async function yp(e, t, n, r, i, a, o) {
 		},
 		senderType: "member",
 		context: e
-	}, c = await gp(a, s, o);
+	}, c = await yp(a, s, o);
 	return {
 		framedContent: s.content,
 		signature: c
 	};
 }
 // node_modules/ts-mls/dist/src/authenticatedContent.js
-var bp = B([
-	zf,
-	sp,
-	fp
+var Cp = B([
+	Hf,
+	up,
+	hp
 ], (e) => [
 	e.wireformat,
 	e.content,
 	e.auth
 ]);
-L(cp, (e) => P(mp(e.contentType), (t) => ({
+L(dp, (e) => P(_p(e.contentType), (t) => ({
 	content: e,
 	auth: t
 })));
-var xp = B([lp, fp], (e) => [e.contentTbs, e.auth]);
-function Sp(e, t, n) {
-	return n.mac(e, R(xp)(t));
+var wp = B([fp, hp], (e) => [e.contentTbs, e.auth]);
+function Tp(e, t, n) {
+	return n.mac(e, R(wp)(t));
 }
-function Cp(e, t, n, r) {
-	return r.verifyMac(e, n, R(xp)(t));
+function Ep(e, t, n, r) {
+	return r.verifyMac(e, n, R(wp)(t));
 }
-function wp(e, t) {
-	return Nc("MLS 1.0 Proposal Reference", R(bp)(e), t);
+function Dp(e, t) {
+	return Fc("MLS 1.0 Proposal Reference", R(Cp)(e), t);
 }
 // node_modules/ts-mls/dist/src/groupInfo.js
-var Tp = B([
-	fd,
-	W(Yc),
+var Op = B([
+	hd,
+	W(Qc),
 	H,
 	V
 ], (e) => [
@@ -7443,66 +7444,66 @@ var Tp = B([
 	e.extensions,
 	e.confirmationTag,
 	e.signer
-]), Ep = F([
-	pd,
-	G(Xc),
+]), kp = F([
+	gd,
+	G($c),
 	U,
-	Sc
+	wc
 ], (e, t, n, r) => ({
 	groupContext: e,
 	extensions: t,
 	confirmationTag: n,
 	signer: r
-})), Dp = B([Tp, H], (e) => [e, e.signature]), Op = F([Ep, U], (e, t) => ({
+})), Ap = B([Op, H], (e) => [e, e.signature]), jp = F([kp, U], (e, t) => ({
 	...e,
 	signature: t
 }));
-function kp(e) {
+function Mp(e) {
 	let t = e.extensions.find((e) => e.extensionType === "ratchet_tree");
 	if (t !== void 0) {
-		let e = Hd(t.extensionData, 0);
-		if (e === void 0) throw new $r("Could not decode RatchetTree");
+		let e = Gd(t.extensionData, 0);
+		if (e === void 0) throw new ti("Could not decode RatchetTree");
 		return e[0];
 	}
 }
-async function Ap(e, t, n) {
-	let r = await nl(t, "GroupInfoTBS", R(Tp)(e), n);
+async function Np(e, t, n) {
+	let r = await al(t, "GroupInfoTBS", R(Op)(e), n);
 	return {
 		...e,
 		signature: r
 	};
 }
-function jp(e, t, n) {
-	return rl(t, "GroupInfoTBS", R(Tp)(e), e.signature, n);
-}
-async function Mp(e, t, n, r) {
-	let i = await q(await md(e.groupContext, t, r.kdf, n), "confirm", r.kdf);
-	return r.hash.verifyMac(i, e.confirmationTag, e.groupContext.confirmedTranscriptHash);
-}
-async function Np(e, t, n) {
-	return q(await n.extract(e, t), "welcome", n);
-}
-async function Pp(e, t, n, r, i) {
-	return au(await q(e, t, i.kdf), "exported", await i.hash.digest(n), r, i.kdf);
+function Pp(e, t, n) {
+	return ol(t, "GroupInfoTBS", R(Op)(e), e.signature, n);
 }
 async function Fp(e, t, n, r) {
-	let i = await md(n, e, r, t), a = await q(i, "encryption", r);
-	return [await Ip(i, r), a];
+	let i = await K(await _d(e.groupContext, t, r.kdf, n), "confirm", r.kdf);
+	return r.hash.verifyMac(i, e.confirmationTag, e.groupContext.confirmedTranscriptHash);
 }
-async function Ip(e, t) {
-	return {
-		initSecret: await q(e, "init", t),
-		senderDataSecret: await q(e, "sender data", t),
-		exporterSecret: await q(e, "exporter", t),
-		externalSecret: await q(e, "external", t),
-		confirmationKey: await q(e, "confirm", t),
-		membershipKey: await q(e, "membership", t),
-		resumptionPsk: await q(e, "resumption", t),
-		epochAuthenticator: await q(e, "authentication", t)
-	};
+async function Ip(e, t, n) {
+	return K(await n.extract(e, t), "welcome", n);
 }
 async function Lp(e, t, n, r, i) {
-	let a = await hd(n, e, t, i), o = await Np(a, r, i), [s, c] = await Fp(a, r, n, i);
+	return cu(await K(e, t, i.kdf), "exported", await i.hash.digest(n), r, i.kdf);
+}
+async function Rp(e, t, n, r) {
+	let i = await _d(n, e, r, t), a = await K(i, "encryption", r);
+	return [await zp(i, r), a];
+}
+async function zp(e, t) {
+	return {
+		initSecret: await K(e, "init", t),
+		senderDataSecret: await K(e, "sender data", t),
+		exporterSecret: await K(e, "exporter", t),
+		externalSecret: await K(e, "external", t),
+		confirmationKey: await K(e, "confirm", t),
+		membershipKey: await K(e, "membership", t),
+		resumptionPsk: await K(e, "resumption", t),
+		epochAuthenticator: await K(e, "authentication", t)
+	};
+}
+async function Bp(e, t, n, r, i) {
+	let a = await vd(n, e, t, i), o = await Ip(a, r, i), [s, c] = await Rp(a, r, n, i);
 	return {
 		welcomeSecret: o,
 		joinerSecret: a,
@@ -7511,27 +7512,27 @@ async function Lp(e, t, n, r, i) {
 	};
 }
 // node_modules/ts-mls/dist/src/secretTree.js
-var Rp = B([
+var Vp = B([
 	H,
 	V,
-	kc(V, H)
+	jc(V, H)
 ], (e) => [
 	e.secret,
 	e.generation,
 	e.unusedGenerations
-]), zp = F([
+]), Hp = F([
 	U,
-	Sc,
-	Ac(Sc, U)
+	wc,
+	Mc(wc, U)
 ], (e, t, n) => ({
 	secret: e,
 	generation: t,
 	unusedGenerations: n
-})), Bp = B([Rp, Rp], (e) => [e.handshake, e.application]), Vp = F([zp, zp], (e, t) => ({
+})), Up = B([Vp, Vp], (e) => [e.handshake, e.application]), Wp = F([Hp, Hp], (e, t) => ({
 	handshake: e,
 	application: t
-})), Hp = W(Bp), Up = G(Vp);
-function Wp(e) {
+})), Gp = W(Up), Kp = G(Wp);
+function qp(e) {
 	let t = Array(e.length * 2);
 	for (let n of e) {
 		t.push(n.application.secret), t.push(n.handshake.secret);
@@ -7540,42 +7541,42 @@ function Wp(e) {
 	}
 	return t;
 }
-async function Gp(e, t, n) {
+async function Jp(e, t, n) {
 	return await Promise.all([].map(async (e) => {
-		let t = await em(e, "application", n);
+		let t = await rm(e, "application", n);
 		return {
-			handshake: await em(e, "handshake", n),
+			handshake: await rm(e, "handshake", n),
 			application: t
 		};
 	}));
 }
-async function Kp(e, t, n) {
-	return await ou(e, "nonce", t, n.hpke.nonceLength, n.kdf);
+async function Yp(e, t, n) {
+	return await lu(e, "nonce", t, n.hpke.nonceLength, n.kdf);
 }
-async function qp(e, t, n) {
-	return await ou(e, "key", t, n.hpke.keyLength, n.kdf);
+async function Xp(e, t, n) {
+	return await lu(e, "key", t, n.hpke.keyLength, n.kdf);
 }
-async function Jp(e, t, n, r) {
-	let i = await Kp(e, t, r);
+async function Zp(e, t, n, r) {
+	let i = await Yp(e, t, r);
 	if (i.length >= 4 && n.length >= 4) for (let e = 0; e < 4; e++) i[e] ^= n[e];
 	else throw new O("Reuse guard or nonce incorrect length");
 	return i;
 }
-async function Yp(e, t, n, r) {
+async function Qp(e, t, n, r) {
 	let i = e[t];
 	if (i === void 0) throw new k("Bad node index for secret tree");
-	return Xp(i, t, $p(i, n), r.rng.randomBytes(4), e, n, [], r);
+	return $p(i, t, nm(i, n), r.rng.randomBytes(4), e, n, [], r);
 }
-async function Xp(e, t, n, r, i, a, o, s) {
-	let c = await ou(n.secret, "secret", n.generation, s.kdf.size, s.kdf), l = {
+async function $p(e, t, n, r, i, a, o, s) {
+	let c = await lu(n.secret, "secret", n.generation, s.kdf.size, s.kdf), l = {
 		...n,
 		secret: c,
 		generation: n.generation + 1
 	};
-	return await Zp(e, t, n.secret, n.generation, r, i, a, o, s, l);
+	return await em(e, t, n.secret, n.generation, r, i, a, o, s, l);
 }
-async function Zp(e, t, n, r, i, a, o, s, c, l) {
-	let { nonce: u, key: d } = await Qp(n, r, i, c), f = o === "application" ? {
+async function em(e, t, n, r, i, a, o, s, c, l) {
+	let { nonce: u, key: d } = await tm(n, r, i, c), f = o === "application" ? {
 		...e,
 		application: l
 	} : {
@@ -7595,126 +7596,126 @@ async function Zp(e, t, n, r, i, a, o, s, c, l) {
 		]
 	};
 }
-async function Qp(e, t, n, r) {
-	let i = await qp(e, t, r);
+async function tm(e, t, n, r) {
+	let i = await Xp(e, t, r);
 	return {
-		nonce: await Jp(e, t, n, r),
+		nonce: await Zp(e, t, n, r),
 		key: i
 	};
 }
-function $p(e, t) {
+function nm(e, t) {
 	switch (t) {
 		case "application": return e.application;
 		case "proposal": return e.handshake;
 		case "commit": return e.handshake;
 	}
 }
-async function em(e, t, n) {
+async function rm(e, t, n) {
 	return {
-		secret: await au(e, t, /* @__PURE__ */ new Uint8Array(), n.size, n),
+		secret: await cu(e, t, /* @__PURE__ */ new Uint8Array(), n.size, n),
 		generation: 0,
 		unusedGenerations: {}
 	};
 }
 // node_modules/ts-mls/dist/src/transcriptHash.js
-var tm = B([
-	zf,
-	sp,
+var im = B([
+	Hf,
+	up,
 	H
 ], (e) => [
 	e.wireformat,
 	e.content,
 	e.signature
 ]);
-function nm(e, t, n) {
-	let [r, i] = tm(t), a = new ArrayBuffer(e.byteLength + r), o = new Uint8Array(a);
+function am(e, t, n) {
+	let [r, i] = im(t), a = new ArrayBuffer(e.byteLength + r), o = new Uint8Array(a);
 	return o.set(e, 0), i(e.byteLength, a), n.digest(o);
 }
-function rm(e, t, n) {
+function om(e, t, n) {
 	let [r, i] = H(t), a = new ArrayBuffer(e.byteLength + r), o = new Uint8Array(a);
 	return o.set(e, 0), i(e.byteLength, a), n.digest(o);
 }
 // node_modules/ts-mls/dist/src/groupSecrets.js
-var im = B([
+var sm = B([
 	H,
-	Fc(H),
-	W(vu)
+	Lc(H),
+	W(xu)
 ], (e) => [
 	e.joinerSecret,
 	e.pathSecret,
 	e.psks
-]), am = F([
+]), cm = F([
 	U,
-	Ic(U),
-	G(yu)
+	Rc(U),
+	G(Su)
 ], (e, t, n) => ({
 	joinerSecret: e,
 	pathSecret: t,
 	psks: n
-})), om = B([H, yf], (e) => [e.newMember, e.encryptedGroupSecrets]), sm = F([U, bf], (e, t) => ({
+})), lm = B([H, Sf], (e) => [e.newMember, e.encryptedGroupSecrets]), um = F([U, Cf], (e, t) => ({
 	newMember: e,
 	encryptedGroupSecrets: t
-})), cm = B([
-	Hc,
-	W(om),
+})), dm = B([
+	Wc,
+	W(lm),
 	H
 ], (e) => [
 	e.cipherSuite,
 	e.secrets,
 	e.encryptedGroupInfo
-]), lm = F([
-	Uc,
-	G(sm),
+]), fm = F([
+	Gc,
+	G(um),
 	U
 ], (e, t, n) => ({
 	cipherSuite: e,
 	secrets: t,
 	encryptedGroupInfo: n
 }));
-function um(e, t) {
-	return au(e, "nonce", /* @__PURE__ */ new Uint8Array(), t.hpke.nonceLength, t.kdf);
+function pm(e, t) {
+	return cu(e, "nonce", /* @__PURE__ */ new Uint8Array(), t.hpke.nonceLength, t.kdf);
 }
-function dm(e, t) {
-	return au(e, "key", /* @__PURE__ */ new Uint8Array(), t.hpke.keyLength, t.kdf);
+function mm(e, t) {
+	return cu(e, "key", /* @__PURE__ */ new Uint8Array(), t.hpke.keyLength, t.kdf);
 }
-async function fm(e, t, n) {
-	let r = await dm(t, n), i = await um(t, n);
-	return await n.hpke.encryptAead(r, i, void 0, R(Dp)(e));
+async function hm(e, t, n) {
+	let r = await mm(t, n), i = await pm(t, n);
+	return await n.hpke.encryptAead(r, i, void 0, R(Ap)(e));
 }
-async function pm(e, t, n, r) {
-	let i = await Np(t, n, r.kdf), a = await dm(i, r), o = await um(i, r);
-	return Op(await r.hpke.decryptAead(a, o, void 0, e.encryptedGroupInfo), 0)?.[0];
+async function gm(e, t, n, r) {
+	let i = await Ip(t, n, r.kdf), a = await mm(i, r), o = await pm(i, r);
+	return jp(await r.hpke.decryptAead(a, o, void 0, e.encryptedGroupInfo), 0)?.[0];
 }
-function mm(e, t, n, r) {
-	return ud(e, "Welcome", t, R(im)(n), r);
+function _m(e, t, n, r) {
+	return pd(e, "Welcome", t, R(sm)(n), r);
 }
-async function hm(e, t, n, r) {
-	let i = n.secrets.find((e) => K(e.newMember, t));
+async function vm(e, t, n, r) {
+	let i = n.secrets.find((e) => Yc(e.newMember, t));
 	if (i === void 0) throw new O("No matching secret found");
-	return am(await dd(e, "Welcome", n.encryptedGroupInfo, i.encryptedGroupSecrets.kemOutput, i.encryptedGroupSecrets.ciphertext, r), 0)?.[0];
+	return cm(await md(e, "Welcome", n.encryptedGroupInfo, i.encryptedGroupSecrets.kemOutput, i.encryptedGroupSecrets.ciphertext, r), 0)?.[0];
 }
 // node_modules/ts-mls/dist/src/pathSecrets.js
-function gm(e) {
+function ym(e) {
 	return e.reduce((e, t) => ({
 		...e,
 		[t.nodeIndex]: t.secret
 	}), {});
 }
-async function _m(e, t, n, r) {
-	let i = Dd(Z(e.length)), a = (await vm(e, t, n, r))[i];
+async function bm(e, t, n, r) {
+	let i = Ad(X(e.length)), a = (await xm(e, t, n, r))[i];
 	if (a === void 0) throw new k("Could not find secret for root");
-	return q(a, "path", r);
+	return K(a, "path", r);
 }
-async function vm(e, t, n, r) {
-	let i = Dd(Z(e.length)), a = t, o = { [t]: n };
+async function xm(e, t, n, r) {
+	let i = Ad(X(e.length)), a = t, o = { [t]: n };
 	for (; a != i;) {
-		let t = tf(e, a);
-		o[t] = e[t] === void 0 ? o[a] : await q(o[a], "path", r), a = t;
+		let t = af(e, a);
+		o[t] = e[t] === void 0 ? o[a] : await K(o[a], "path", r), a = t;
 	}
 	return o;
 }
-kc(V, H), Ac(Sc, U);
-function ym(e, t) {
+jc(V, H), Mc(wc, U);
+function Sm(e, t) {
 	return {
 		...e,
 		privateKeys: {
@@ -7723,18 +7724,18 @@ function ym(e, t) {
 		}
 	};
 }
-function bm(e, t) {
+function Cm(e, t) {
 	return {
 		...e,
 		privateKeys: {
 			...e.privateKeys,
-			[X(Y(e.leafIndex))]: t
+			[Y(J(e.leafIndex))]: t
 		}
 	};
 }
-async function xm(e, t, n) {
+async function wm(e, t, n) {
 	let r = await Promise.all(Object.entries(e).map(async ([e, t]) => {
-		let r = await q(t, "node", n.kdf), { privateKey: i } = await n.hpke.deriveKeyPair(r);
+		let r = await K(t, "node", n.kdf), { privateKey: i } = await n.hpke.deriveKeyPair(r);
 		return [Number(e), await n.hpke.exportPrivateKey(i)];
 	}));
 	return {
@@ -7743,13 +7744,13 @@ async function xm(e, t, n) {
 	};
 }
 // node_modules/ts-mls/dist/src/unappliedProposals.js
-var Sm = B([qu, Fc(V)], (e) => [e.proposal, e.senderLeafIndex]), Cm = F([nd, Ic(Sc)], (e, t) => ({
+var Tm = B([Xu, Lc(V)], (e) => [e.proposal, e.senderLeafIndex]), Em = F([ad, Rc(wc)], (e, t) => ({
 	proposal: e,
 	senderLeafIndex: t
 }));
-Dc(Sm), Oc(Cm);
-function wm(e, t, n, r) {
-	let i = Wr(e);
+kc(Tm), Ac(Em);
+function Dm(e, t, n, r) {
+	let i = Kr(e);
 	return {
 		...t,
 		[i]: {
@@ -7759,90 +7760,90 @@ function wm(e, t, n, r) {
 	};
 }
 // node_modules/ts-mls/dist/src/pskIndex.js
-var Tm = { findPsk(e) {} };
-async function Em(e, t, n, r) {
+var Om = { findPsk(e) {} };
+async function km(e, t, n, r) {
 	return e.reduce(async (r, i, a) => {
 		let [o, s] = await r, c = t.findPsk(i);
 		if (c === void 0) throw new O("Could not find pskId referenced in proposal");
-		return [await xu(o, i, c, a, e.length, n), [...s, i]];
+		return [await wu(o, i, c, a, e.length, n), [...s, i]];
 	}, Promise.resolve([r, []]));
 }
 // node_modules/ts-mls/dist/src/util/addToMap.js
-function Dm(e, t, n) {
+function Am(e, t, n) {
 	let r = new Map(e);
 	return r.set(t, n), r;
 }
-var Om = F([
-	G(xc),
-	G(xc),
-	G(ll)
+var jm = F([
+	G(Cc),
+	G(Cc),
+	G(fl)
 ], (e, t, n) => ({
 	extensionTypes: e,
 	proposalTypes: t,
 	credentialTypes: n
-})), km = { async validateCredential(e, t) {
+})), Mm = { async validateCredential(e, t) {
 	return !0;
-} }, Am = {
+} }, Nm = {
 	compareKeyPackages(e, t) {
-		return K(e.leafNode.signaturePublicKey, t.leafNode.signaturePublicKey);
+		return Yc(e.leafNode.signaturePublicKey, t.leafNode.signaturePublicKey);
 	},
 	compareKeyPackageToLeafNode(e, t) {
-		return K(e.leafNode.signaturePublicKey, t.signaturePublicKey);
+		return Yc(e.leafNode.signaturePublicKey, t.signaturePublicKey);
 	}
-}, jm = {
+}, Pm = {
 	retainKeysForGenerations: 10,
 	retainKeysForEpochs: 4,
 	maximumForwardRatchetSteps: 200
-}, Mm = {
+}, Fm = {
 	maximumTotalLifetime: 2628000n,
 	validateLifetimeOnReceive: !1
-}, Nm = {
+}, Im = {
 	kind: "padUntilLength",
 	padUntilLength: 256
 };
-function Pm(e, t) {
+function Lm(e, t) {
 	return t.kind === "alwaysPad" ? t.paddingLength : e >= t.padUntilLength ? 0 : t.padUntilLength - e;
 }
 // node_modules/ts-mls/dist/src/clientConfig.js
-var Fm = {
-	keyRetentionConfig: jm,
-	lifetimeConfig: Mm,
-	keyPackageEqualityConfig: Am,
-	paddingConfig: Nm,
-	authService: km
-}, Im = F([U, vl], (e, t) => ({
+var Rm = {
+	keyRetentionConfig: Pm,
+	lifetimeConfig: Fm,
+	keyPackageEqualityConfig: Nm,
+	paddingConfig: Im,
+	authService: Mm
+}, zm = F([U, xl], (e, t) => ({
 	signaturePublicKey: e,
 	credential: t
 }));
 L(P(U, (e) => new TextDecoder().decode(e)), (e) => {
 	switch (e) {
-		case "active": return mc({ kind: "active" });
-		case "suspendedPendingReinit": return P(Pu, (e) => ({
+		case "active": return gc({ kind: "active" });
+		case "suspendedPendingReinit": return P(Lu, (e) => ({
 			kind: "suspendedPendingReinit",
 			reinit: e
 		}));
-		case "removedFromGroup": return mc({ kind: "removedFromGroup" });
-		default: return hc();
+		case "removedFromGroup": return gc({ kind: "removedFromGroup" });
+		default: return _c();
 	}
 });
-var Lm = B([
+var Bm = B([
 	H,
-	Hp,
-	Vd,
+	Gp,
+	Wd,
 	H,
-	fd
+	hd
 ], (e) => [
 	e.resumptionPsk,
 	e.secretTree,
 	e.ratchetTree,
 	e.senderDataSecret,
 	e.groupContext
-]), Rm = F([
+]), Vm = F([
 	U,
-	Up,
-	Hd,
+	Kp,
+	Gd,
 	U,
-	pd
+	gd
 ], (e, t, n, r, i) => ({
 	resumptionPsk: e,
 	secretTree: t,
@@ -7850,12 +7851,12 @@ var Lm = B([
 	senderDataSecret: r,
 	groupContext: i
 }));
-jc(Lm), Mc(Rm), jc(Lm);
-function zm(e) {
-	if (e.groupActiveState.kind === "suspendedPendingReinit") throw new ei("Cannot send messages while Group is suspended pending reinit");
-	if (e.groupActiveState.kind === "removedFromGroup") throw new ei("Cannot send messages after being removed from group");
+Nc(Bm), Pc(Vm), Nc(Bm);
+function Hm(e) {
+	if (e.groupActiveState.kind === "suspendedPendingReinit") throw new ni("Cannot send messages while Group is suspended pending reinit");
+	if (e.groupActiveState.kind === "removedFromGroup") throw new ni("Cannot send messages after being removed from group");
 }
-var Bm = {
+var Um = {
 	add: [],
 	update: [],
 	remove: [],
@@ -7864,61 +7865,61 @@ var Bm = {
 	external_init: [],
 	group_context_extensions: []
 };
-function Vm(e) {
+function Wm(e) {
 	return e.reduce((e, { proposal: t }) => [...e, ...t.groupContextExtensions.extensions], []);
 }
-async function Hm(e, t, n, r, i, a) {
+async function Gm(e, t, n, r, i, a) {
 	if (e.update.some((e) => e.senderLeafIndex !== void 0 && e.senderLeafIndex === t)) return new O("Commit cannot contain an update proposal sent by committer");
 	if (e.remove.some((e) => e.proposal.remove.removed === t)) return new O("Commit cannot contain a remove proposal removing committer");
 	if (e.update.some(({ senderLeafIndex: t }, n) => e.update.some(({ senderLeafIndex: e }, r) => t === e && n !== r) || e.remove.some((e) => e.proposal.remove.removed === t)) || e.remove.some((t, n) => e.remove.some((e, r) => e.proposal.remove.removed === t.proposal.remove.removed && n !== r) || e.update.some(({ senderLeafIndex: e }) => t.proposal.remove.removed === e))) return new O("Commit cannot contain multiple update and/or remove proposals that apply to the same leaf");
 	if (e.add.some(({ proposal: t }, n) => e.add.some(({ proposal: e }, i) => r.compareKeyPackages(t.add.keyPackage, e.add.keyPackage) && n !== i))) return new O("Commit cannot contain multiple Add proposals that contain KeyPackages that represent the same client");
-	if (e.add.some(({ proposal: t }) => a.some((n, i) => n !== void 0 && n.nodeType === "leaf" && r.compareKeyPackageToLeafNode(t.add.keyPackage, n.leaf) && e.remove.every((e) => e.proposal.remove.removed !== wd(J(i)))))) return new O("Commit cannot contain an Add proposal for someone already in the group");
-	if (!e.add.every(({ proposal: e }) => $c(n.extensions, e.add.keyPackage.leafNode.capabilities))) return new O("Added leaf node that doesn't support extension in GroupContext");
-	if (e.psk.some((t, n) => e.psk.some((e, r) => K(R(vu)(t.proposal.psk.preSharedKeyId), R(vu)(e.proposal.psk.preSharedKeyId)) && n !== r))) return new O("Commit cannot contain PreSharedKey proposals that reference the same PreSharedKeyID");
+	if (e.add.some(({ proposal: t }) => a.some((n, i) => n !== void 0 && n.nodeType === "leaf" && r.compareKeyPackageToLeafNode(t.add.keyPackage, n.leaf) && e.remove.every((e) => e.proposal.remove.removed !== Dd(q(i)))))) return new O("Commit cannot contain an Add proposal for someone already in the group");
+	if (!e.add.every(({ proposal: e }) => nl(n.extensions, e.add.keyPackage.leafNode.capabilities))) return new O("Added leaf node that doesn't support extension in GroupContext");
+	if (e.psk.some((t, n) => e.psk.some((e, r) => Yc(R(xu)(t.proposal.psk.preSharedKeyId), R(xu)(e.proposal.psk.preSharedKeyId)) && n !== r))) return new O("Commit cannot contain PreSharedKey proposals that reference the same PreSharedKeyID");
 	if (e.group_context_extensions.length > 1) return new O("Commit cannot contain multiple GroupContextExtensions proposals");
-	let o = Vm(e.group_context_extensions), s = o.find((e) => e.extensionType === "required_capabilities");
+	let o = Wm(e.group_context_extensions), s = o.find((e) => e.extensionType === "required_capabilities");
 	if (s !== void 0) {
-		let t = Om(s.extensionData, 0);
-		if (t === void 0) return new $r("Could not decode required_capabilities");
-		if (!a.filter((e) => e !== void 0 && e.nodeType === "leaf").every((e) => Wm(t[0], e.leaf.capabilities))) return new O("Not all members support required capabilities");
-		if (!e.add.every((e) => Wm(t[0], e.proposal.add.keyPackage.leafNode.capabilities))) return new O("Commit contains add proposals of member without required capabilities");
+		let t = jm(s.extensionData, 0);
+		if (t === void 0) return new ti("Could not decode required_capabilities");
+		if (!a.filter((e) => e !== void 0 && e.nodeType === "leaf").every((e) => qm(t[0], e.leaf.capabilities))) return new O("Not all members support required capabilities");
+		if (!e.add.every((e) => qm(t[0], e.proposal.add.keyPackage.leafNode.capabilities))) return new O("Commit contains add proposals of member without required capabilities");
 	}
-	return await Um(o, i);
+	return await Km(o, i);
 }
-async function Um(e, t) {
+async function Km(e, t) {
 	let n = e.filter((e) => e.extensionType === "external_senders");
 	for (let e of n) {
-		let n = Im(e.extensionData, 0);
-		if (n === void 0) return new $r("Could not decode external_senders");
+		let n = zm(e.extensionData, 0);
+		if (n === void 0) return new ti("Could not decode external_senders");
 		if (!await t.validateCredential(n[0].credential, n[0].signaturePublicKey)) return new O("Could not validate external credential");
 	}
 }
-function Wm(e, t) {
+function qm(e, t) {
 	return e.credentialTypes.every((e) => t.credentials.includes(e)) && e.extensionTypes.every((e) => t.extensions.includes(e)) && e.proposalTypes.every((e) => t.proposals.includes(e));
 }
-async function Gm(e, t, n, r, i, a) {
+async function Jm(e, t, n, r, i, a) {
 	let o = /* @__PURE__ */ new Set(), s = /* @__PURE__ */ new Set(), c = /* @__PURE__ */ new Set();
 	for (let [i, l] of e.entries()) {
-		let u = J(i);
+		let u = q(i);
 		if (l?.nodeType === "leaf") {
-			if (!Cd(u)) return new O("Received Ratchet Tree is not structurally sound");
-			let e = Wr(l.leaf.hpkePublicKey);
+			if (!Ed(u)) return new O("Received Ratchet Tree is not structurally sound");
+			let e = Kr(l.leaf.hpkePublicKey);
 			if (o.has(e)) return new O("hpke keys not unique");
 			o.add(e);
-			let i = Wr(l.leaf.signaturePublicKey);
+			let i = Kr(l.leaf.signaturePublicKey);
 			if (s.has(i)) return new O("signature keys not unique");
 			s.add(i), c.add(l.leaf.credential.credentialType);
-			let d = l.leaf.leafNodeSource === "key_package" ? await Ym(l.leaf, t, !1, n, r, a.signature) : await Km(l.leaf, wd(u), t, r, a.signature);
+			let d = l.leaf.leafNodeSource === "key_package" ? await Qm(l.leaf, t, !1, n, r, a.signature) : await Ym(l.leaf, Dd(u), t, r, a.signature);
 			if (d !== void 0) return d;
 		} else if (l?.nodeType === "parent") {
-			if (Cd(u)) return new O("Received Ratchet Tree is not structurally sound");
-			let t = Wr(l.parent.hpkePublicKey);
+			if (Ed(u)) return new O("Received Ratchet Tree is not structurally sound");
+			let t = Kr(l.parent.hpkePublicKey);
 			if (o.has(t)) return new O("hpke keys not unique");
 			o.add(t);
 			for (let t of l.parent.unmergedLeaves) {
-				let n = Y(t), r = Md(X(n), Z(e.length));
-				if (e[X(n)]?.nodeType !== "leaf" || !r.includes(J(i))) return new O("Unmerged leaf did not represent a non-blank descendant leaf node");
-				for (let n of r.slice(0, r.indexOf(J(i)))) {
+				let n = J(t), r = Fd(Y(n), X(e.length));
+				if (e[Y(n)]?.nodeType !== "leaf" || !r.includes(q(i))) return new O("Unmerged leaf did not represent a non-blank descendant leaf node");
+				for (let n of r.slice(0, r.indexOf(q(i)))) {
 					let r = e[n];
 					if (r !== void 0) {
 						if (r.nodeType !== "parent") return new k("Expected parent node");
@@ -7931,81 +7932,81 @@ async function Gm(e, t, n, r, i, a) {
 	for (let t of e) if (t?.nodeType === "leaf") {
 		for (let e of c) if (!t.leaf.capabilities.credentials.includes(e)) return new O("LeafNode has credential that is not supported by member of the group");
 	}
-	if (!await hf(e, a.hash)) return new ti("Unable to verify parent hash");
-	if (!K(i, await lf(e, a.hash))) return new O("Unable to verify tree hash");
+	if (!await vf(e, a.hash)) return new ri("Unable to verify parent hash");
+	if (!Yc(i, await ff(e, a.hash))) return new O("Unable to verify tree hash");
 }
-async function Km(e, t, n, r, i) {
-	if (!await Yl(e, n.groupId, t, i)) return new ti("Could not verify leaf node signature");
-	let a = await Jm(e, n, r);
+async function Ym(e, t, n, r, i) {
+	if (!await Ql(e, n.groupId, t, i)) return new ri("Could not verify leaf node signature");
+	let a = await Zm(e, n, r);
 	if (a !== void 0) return a;
 }
-function qm(e) {
+function Xm(e) {
 	if (e !== void 0) throw e;
 }
-async function Jm(e, t, n) {
+async function Zm(e, t, n) {
 	if (!await n.validateCredential(e.credential, e.signaturePublicKey)) return new O("Could not validate credential");
 	let r = t.extensions.find((e) => e.extensionType === "required_capabilities");
 	if (r !== void 0) {
-		let t = Om(r.extensionData, 0);
-		if (t === void 0) return new $r("Could not decode required_capabilities");
-		if (!Wm(t[0], e.capabilities)) return new O("LeafNode does not support required capabilities");
+		let t = jm(r.extensionData, 0);
+		if (t === void 0) return new ti("Could not decode required_capabilities");
+		if (!qm(t[0], e.capabilities)) return new O("LeafNode does not support required capabilities");
 	}
-	if (!$c(e.extensions, e.capabilities)) return new O("LeafNode contains extension not listed in capabilities");
+	if (!nl(e.extensions, e.capabilities)) return new O("LeafNode contains extension not listed in capabilities");
 }
-async function Ym(e, t, n, r, i, a) {
-	if (!await Xl(e, a)) return new ti("Could not verify leaf node signature");
+async function Qm(e, t, n, r, i, a) {
+	if (!await $l(e, a)) return new ri("Could not verify leaf node signature");
 	if ((n || r.validateLifetimeOnReceive) && e.leafNodeSource === "key_package") {
 		let t = BigInt(Math.floor(Date.now() / 1e3));
 		if (e.lifetime.notBefore > t || e.lifetime.notAfter < t) return new O("Current time not within Lifetime");
 	}
-	let o = await Jm(e, t, i);
+	let o = await Zm(e, t, i);
 	if (o !== void 0) return o;
 }
-async function Xm(e, t, n) {
+async function $m(e, t, n) {
 	let r = /* @__PURE__ */ new Set(), i = /* @__PURE__ */ new Set();
 	for (let [a, o] of e.entries()) if (o?.nodeType === "leaf") {
 		if (!o.leaf.capabilities.credentials.includes(t.credential.credentialType)) return new O("LeafNode has credential that is not supported by member of the group");
-		let e = Wr(o.leaf.hpkePublicKey);
+		let e = Kr(o.leaf.hpkePublicKey);
 		if (r.has(e)) return new O("hpke keys not unique");
 		r.add(e);
-		let s = Wr(o.leaf.signaturePublicKey);
-		if (i.has(s) && n !== wd(J(a))) return new O("signature keys not unique");
+		let s = Kr(o.leaf.signaturePublicKey);
+		if (i.has(s) && n !== Dd(q(a))) return new O("signature keys not unique");
 		i.add(s);
 	} else if (o?.nodeType === "parent") {
-		let e = Wr(o.parent.hpkePublicKey);
+		let e = Kr(o.parent.hpkePublicKey);
 		if (r.has(e)) return new O("hpke keys not unique");
 		r.add(e);
 	}
 }
-async function Zm(e, t, n, r, i, a, o) {
+async function eh(e, t, n, r, i, a, o) {
 	if (e.cipherSuite !== t.cipherSuite) return new O("Invalid CipherSuite");
 	if (e.version !== t.version) return new O("Invalid mls version");
-	let s = await Xm(n, e.leafNode);
+	let s = await $m(n, e.leafNode);
 	if (s !== void 0) return s;
-	let c = await Ym(e.leafNode, t, r, i, a, o);
+	let c = await Qm(e.leafNode, t, r, i, a, o);
 	if (c !== void 0) return c;
-	if (!await nu(e, o)) return new ti("Invalid keypackage signature");
-	if (K(e.initKey, e.leafNode.hpkePublicKey)) return new O("Cannot have identicial init and encryption keys");
+	if (!await au(e, o)) return new ri("Invalid keypackage signature");
+	if (Yc(e.initKey, e.leafNode.hpkePublicKey)) return new O("Cannot have identicial init and encryption keys");
 }
-function Qm(e, t, n) {
+function th(e, t, n) {
 	if (e.length !== 1) return new O("Reinit proposal needs to be commited by itself");
-	if (il[t.version] < il[n.version]) return new O("A ReInit proposal cannot use a version less than the version for the current group");
+	if (sl[t.version] < sl[n.version]) return new O("A ReInit proposal cannot use a version less than the version for the current group");
 }
-function $m(e) {
+function nh(e) {
 	if (e.external_init.length > 1) return new O("Cannot contain more than one external_init proposal");
 	if (e.remove.length > 1) return new O("Cannot contain more than one remove proposal");
 	if (e.add.length > 0 || e.group_context_extensions.length > 0 || e.reinit.length > 0 || e.update.length > 0) return new O("Invalid proposals");
 }
-function eh(e, t) {
-	if (t[X(Y(e.removed))] === void 0) return new O("Tried to remove empty leaf node");
+function rh(e, t) {
+	if (t[Y(J(e.removed))] === void 0) return new O("Tried to remove empty leaf node");
 }
-async function th(e, t, n, r, i, a) {
+async function ih(e, t, n, r, i, a) {
 	let o = t.reduce((t, r) => {
 		if (r.proposalOrRefType === "proposal") return [...t, {
 			proposal: r.proposal,
 			senderLeafIndex: n
 		}];
-		let i = e.unappliedProposals[Wr(r.reference)];
+		let i = e.unappliedProposals[Kr(r.reference)];
 		if (i === void 0) throw new O("Could not find proposal with supplied reference");
 		return [...t, i];
 	}, []), s = o.reduce((e, t) => {
@@ -8015,10 +8016,10 @@ async function th(e, t, n, r, i, a) {
 			...e,
 			[t.proposal.proposalType]: [...n, t]
 		};
-	}, Bm), c = new Uint8Array(a.kdf.size);
+	}, Um), c = new Uint8Array(a.kdf.size);
 	if (s.external_init.length > 0) {
-		qm($m(s));
-		let t = s.remove.reduce((e, { proposal: t }) => Jd(e, Y(t.remove.removed)), e.ratchetTree), n = new Uint8Array(a.kdf.size), [i, c] = await Em(s.psk.map((e) => e.proposal.psk.preSharedKeyId), r, a, n), l = s.external_init.at(0), u = await a.hpke.deriveKeyPair(e.keySchedule.externalSecret);
+		Xm(nh(s));
+		let t = s.remove.reduce((e, { proposal: t }) => Zd(e, J(t.remove.removed)), e.ratchetTree), n = new Uint8Array(a.kdf.size), [i, c] = await km(s.psk.map((e) => e.proposal.psk.preSharedKeyId), r, a, n), l = s.external_init.at(0), u = await a.hpke.deriveKeyPair(e.keySchedule.externalSecret);
 		return {
 			needsUpdatePath: !0,
 			tree: t,
@@ -8026,8 +8027,8 @@ async function th(e, t, n, r, i, a) {
 			pskIds: c,
 			additionalResult: {
 				kind: "externalCommit",
-				externalInitSecret: await sh(await a.hpke.exportPrivateKey(u.privateKey), l.proposal.externalInit.kemOutput, a),
-				newMemberLeafIndex: wd(Wd(t))
+				externalInitSecret: await uh(await a.hpke.exportPrivateKey(u.privateKey), l.proposal.externalInit.kemOutput, a),
+				newMemberLeafIndex: Dd(qd(t))
 			},
 			selfRemoved: !1,
 			allProposals: o
@@ -8036,7 +8037,7 @@ async function th(e, t, n, r, i, a) {
 	{
 		if (s.reinit.length > 0) {
 			let t = s.reinit.at(0).proposal.reinit;
-			return qm(Qm(o, t, e.groupContext)), {
+			return Xm(th(o, t, e.groupContext)), {
 				tree: e.ratchetTree,
 				pskSecret: c,
 				pskIds: [],
@@ -8049,8 +8050,8 @@ async function th(e, t, n, r, i, a) {
 				allProposals: o
 			};
 		}
-		qm(await Hm(s, n, e.groupContext, e.clientConfig.keyPackageEqualityConfig, e.clientConfig.authService, e.ratchetTree));
-		let t = Vm(s.group_context_extensions), [l, u] = await ch(e.ratchetTree, s, e.groupContext, i, e.clientConfig.authService, e.clientConfig.lifetimeConfig, a.signature), [d, f] = await Em(s.psk.map((e) => e.proposal.psk.preSharedKeyId), r, a, c), p = l[X(Y(e.privatePath.leafIndex))] === void 0, m = o.length === 0 || Object.values(s.update).length > 0 || Object.values(s.remove).length > 0;
+		Xm(await Gm(s, n, e.groupContext, e.clientConfig.keyPackageEqualityConfig, e.clientConfig.authService, e.ratchetTree));
+		let t = Wm(s.group_context_extensions), [l, u] = await dh(e.ratchetTree, s, e.groupContext, i, e.clientConfig.authService, e.clientConfig.lifetimeConfig, a.signature), [d, f] = await km(s.psk.map((e) => e.proposal.psk.preSharedKeyId), r, a, c), p = l[Y(J(e.privatePath.leafIndex))] === void 0, m = o.length === 0 || Object.values(s.update).length > 0 || Object.values(s.remove).length > 0;
 		return {
 			tree: l,
 			pskSecret: d,
@@ -8066,14 +8067,14 @@ async function th(e, t, n, r, i, a) {
 		};
 	}
 }
-function nh(e, t) {
+function ah(e, t) {
 	return { findPsk(n) {
-		if (n.psktype === "external") return t[Wr(n.pskId)];
-		if (e !== void 0 && K(n.pskGroupId, e.groupContext.groupId)) return n.pskEpoch === e.groupContext.epoch ? e.keySchedule.resumptionPsk : e.historicalReceiverData.get(n.pskEpoch)?.resumptionPsk;
+		if (n.psktype === "external") return t[Kr(n.pskId)];
+		if (e !== void 0 && Yc(n.pskGroupId, e.groupContext.groupId)) return n.pskEpoch === e.groupContext.epoch ? e.keySchedule.resumptionPsk : e.historicalReceiverData.get(n.pskEpoch)?.resumptionPsk;
 	} };
 }
-async function rh(e, t, n, r, i, a, o) {
-	let s = await nm(await rm(e.confirmedTranscriptHash, a, o), {
+async function oh(e, t, n, r, i, a, o) {
+	let s = await am(await om(e.confirmedTranscriptHash, a, o), {
 		wireformat: t,
 		content: n,
 		signature: r
@@ -8085,47 +8086,47 @@ async function rh(e, t, n, r, i, a, o) {
 		confirmedTranscriptHash: s
 	};
 }
-async function ih(e, t, n, r, i, a, o, s = Fm) {
-	return (await ah(e, t, n, r, i, a, o, s))[0];
+async function sh(e, t, n, r, i, a, o, s = Rm) {
+	return (await ch(e, t, n, r, i, a, o, s))[0];
 }
-async function ah(e, t, n, r, i, a, o, s = Fm) {
-	let c = await ru(t, i.hash), l = await hm(await i.hpke.importPrivateKey(n.initPrivateKey), c, e, i.hpke);
-	if (l === void 0) throw new $r("Could not decode group secrets");
-	let u = new Uint8Array(i.kdf.size), [d, f] = await Em(l.psks, r, i, u), p = await pm(e, l.joinerSecret, d, i);
-	if (p === void 0) throw new $r("Could not decode group info");
+async function ch(e, t, n, r, i, a, o, s = Rm) {
+	let c = await ou(t, i.hash), l = await vm(await i.hpke.importPrivateKey(n.initPrivateKey), c, e, i.hpke);
+	if (l === void 0) throw new ti("Could not decode group secrets");
+	let u = new Uint8Array(i.kdf.size), [d, f] = await km(l.psks, r, i, u), p = await gm(e, l.joinerSecret, d, i);
+	if (p === void 0) throw new ti("Could not decode group info");
 	let m = f.find((e) => e.psktype === "resumption");
 	if (m !== void 0) {
 		if (o === void 0) throw new O("No prior state passed for resumption");
 		if (m.pskEpoch !== o.groupContext.epoch) throw new O("Epoch mismatch");
-		if (!K(m.pskGroupId, o.groupContext.groupId)) throw new O("old groupId mismatch");
+		if (!Yc(m.pskGroupId, o.groupContext.groupId)) throw new O("old groupId mismatch");
 		if (p.groupContext.epoch !== 1n) throw new O("Resumption must be started at epoch 1");
 		if (m.usage === "reinit") {
 			if (o.groupActiveState.kind !== "suspendedPendingReinit") throw new O("Found reinit psk but no old suspended clientState");
-			if (!K(o.groupActiveState.reinit.groupId, p.groupContext.groupId)) throw new O("new groupId mismatch");
+			if (!Yc(o.groupActiveState.reinit.groupId, p.groupContext.groupId)) throw new O("new groupId mismatch");
 			if (o.groupActiveState.reinit.version !== p.groupContext.version) throw new O("Version mismatch");
 			if (o.groupActiveState.reinit.cipherSuite !== p.groupContext.cipherSuite) throw new O("Ciphersuite mismatch");
-			if (!Qc(o.groupActiveState.reinit.extensions, p.groupContext.extensions)) throw new O("Extensions mismatch");
+			if (!tl(o.groupActiveState.reinit.extensions, p.groupContext.extensions)) throw new O("Extensions mismatch");
 		}
 	}
-	if (!$c(p.groupContext.extensions, t.leafNode.capabilities)) throw new ei("client does not support every extension in the GroupContext");
-	let h = kp(p) ?? a;
-	if (h === void 0) throw new ei("No RatchetTree passed and no ratchet_tree extension");
-	let g = h[X(Y(p.signer))];
+	if (!nl(p.groupContext.extensions, t.leafNode.capabilities)) throw new ni("client does not support every extension in the GroupContext");
+	let h = Mp(p) ?? a;
+	if (h === void 0) throw new ni("No RatchetTree passed and no ratchet_tree extension");
+	let g = h[Y(J(p.signer))];
 	if (g === void 0) throw new O("Could not find signer leafNode");
 	if (g.nodeType === "parent") throw new O("Expected non blank leaf node");
 	if (!await s.authService.validateCredential(g.leaf.credential, g.leaf.signaturePublicKey)) throw new O("Could not validate credential");
-	if (!await jp(p, g.leaf.signaturePublicKey, i.signature)) throw new ti("Could not verify groupInfo signature");
+	if (!await Pp(p, g.leaf.signaturePublicKey, i.signature)) throw new ri("Could not verify groupInfo signature");
 	if (p.groupContext.cipherSuite !== t.cipherSuite) throw new O("cipher suite in the GroupInfo does not match the cipher_suite in the KeyPackage");
-	qm(await Gm(h, p.groupContext, s.lifetimeConfig, s.authService, p.groupContext.treeHash, i));
-	let ee = nf(h, t.leafNode);
+	Xm(await Jm(h, p.groupContext, s.lifetimeConfig, s.authService, p.groupContext.treeHash, i));
+	let ee = of(h, t.leafNode);
 	if (ee === void 0) throw new O("Could not find own leaf when processing welcome");
 	let te = {
 		leafIndex: ee,
-		privateKeys: { [X(ee)]: n.hpkePrivateKey }
-	}, _ = jf(h, ee, Y(p.signer)), ne = l.pathSecret === void 0 ? te : ym(await xm(await vm(h, _, l.pathSecret, i.kdf), ee, i), te), [re, ie] = await Fp(l.joinerSecret, d, p.groupContext, i.kdf);
-	if (!await Mp(p, l.joinerSecret, d, i)) throw new ti("Could not verify confirmation tag");
-	let ae = await Gp(Z(h.length), ie, i.kdf);
-	return qr(ie), qr(l.joinerSecret), [{
+		privateKeys: { [Y(ee)]: n.hpkePrivateKey }
+	}, _ = Pf(h, ee, J(p.signer)), ne = l.pathSecret === void 0 ? te : Sm(await wm(await xm(h, _, l.pathSecret, i.kdf), ee, i), te), [re, ie] = await Rp(l.joinerSecret, d, p.groupContext, i.kdf);
+	if (!await Fp(p, l.joinerSecret, d, i)) throw new ri("Could not verify confirmation tag");
+	let ae = await Jp(X(h.length), ie, i.kdf);
+	return Yr(ie), Yr(l.joinerSecret), [{
 		groupContext: p.groupContext,
 		ratchetTree: h,
 		privatePath: ne,
@@ -8139,7 +8140,7 @@ async function ah(e, t, n, r, i, a, o, s = Fm) {
 		clientConfig: s
 	}, p.extensions];
 }
-async function oh(e, t, n, r, i, a = Fm) {
+async function lh(e, t, n, r, i, a = Rm) {
 	let o = [{
 		nodeType: "leaf",
 		leaf: t.leafNode
@@ -8150,14 +8151,14 @@ async function oh(e, t, n, r, i, a = Fm) {
 		version: "mls10",
 		cipherSuite: i.name,
 		epoch: 0n,
-		treeHash: await lf(o, i.hash),
+		treeHash: await ff(o, i.hash),
 		groupId: e,
 		extensions: r,
 		confirmedTranscriptHash: c
 	};
-	qm(await Um(r, a.authService));
-	let u = i.rng.randomBytes(i.kdf.size), d = await Ip(u, i.kdf), f = await _p(d.confirmationKey, c, i.hash), p = await Gp(1, await q(u, "encryption", i.kdf), i.kdf);
-	return qr(u), {
+	Xm(await Km(r, a.authService));
+	let u = i.rng.randomBytes(i.kdf.size), d = await zp(u, i.kdf), f = await bp(d.confirmationKey, c, i.hash), p = await Jp(1, await K(u, "encryption", i.kdf), i.kdf);
+	return Yr(u), {
 		ratchetTree: o,
 		keySchedule: d,
 		secretTree: p,
@@ -8171,50 +8172,50 @@ async function oh(e, t, n, r, i, a = Fm) {
 		clientConfig: a
 	};
 }
-async function sh(e, t, n) {
+async function uh(e, t, n) {
 	return n.hpke.importSecret(await n.hpke.importPrivateKey(e), new TextEncoder().encode("MLS 1.0 external init secret"), t, n.kdf.size, /* @__PURE__ */ new Uint8Array());
 }
-async function ch(e, t, n, r, i, a, o) {
+async function dh(e, t, n, r, i, a, o) {
 	let s = await t.update.reduce(async (t, { senderLeafIndex: r, proposal: a }) => {
 		if (r === void 0) throw new k("No sender index found for update proposal");
-		return qm(await Km(a.update.leafNode, r, n, i, o)), qm(await Xm(e, a.update.leafNode, r)), qd(await t, a.update.leafNode, Y(r));
-	}, Promise.resolve(e)), c = t.remove.reduce((t, { proposal: n }) => (qm(eh(n.remove, e)), Jd(t, Y(n.remove.removed))), s), [l, u] = await t.add.reduce(async (t, { proposal: s }) => {
-		qm(await Zm(s.add.keyPackage, n, e, r, a, i, o));
-		let [c, l] = await t, [u, d] = Kd(c, s.add.keyPackage.leafNode);
-		return [u, [...l, [wd(d), s.add.keyPackage]]];
+		return Xm(await Ym(a.update.leafNode, r, n, i, o)), Xm(await $m(e, a.update.leafNode, r)), Xd(await t, a.update.leafNode, J(r));
+	}, Promise.resolve(e)), c = t.remove.reduce((t, { proposal: n }) => (Xm(rh(n.remove, e)), Zd(t, J(n.remove.removed))), s), [l, u] = await t.add.reduce(async (t, { proposal: s }) => {
+		Xm(await eh(s.add.keyPackage, n, e, r, a, i, o));
+		let [c, l] = await t, [u, d] = Yd(c, s.add.keyPackage.leafNode);
+		return [u, [...l, [Dd(d), s.add.keyPackage]]];
 	}, Promise.resolve([c, []]));
 	return [l, u];
 }
-async function lh(e, t, n, r) {
-	let i = await wp(t, r);
+async function fh(e, t, n, r) {
+	let i = await Dp(t, r);
 	return {
 		...e,
-		unappliedProposals: wm(i, e.unappliedProposals, n, Kf(t.content.sender))
+		unappliedProposals: Dm(i, e.unappliedProposals, n, Yf(t.content.sender))
 	};
 }
-function uh(e) {
-	let t = Dm(e.historicalReceiverData, e.groupContext.epoch, {
+function ph(e) {
+	let t = Am(e.historicalReceiverData, e.groupContext.epoch, {
 		secretTree: e.secretTree,
 		ratchetTree: e.ratchetTree,
 		senderDataSecret: e.keySchedule.senderDataSecret,
 		groupContext: e.groupContext,
 		resumptionPsk: e.keySchedule.resumptionPsk
 	});
-	return [...t.keys()].length >= e.clientConfig.keyRetentionConfig.retainKeysForEpochs ? dh(t, e.clientConfig.keyRetentionConfig.retainKeysForEpochs) : [t, []];
+	return [...t.keys()].length >= e.clientConfig.keyRetentionConfig.retainKeysForEpochs ? mh(t, e.clientConfig.keyRetentionConfig.retainKeysForEpochs) : [t, []];
 }
-function dh(e, t) {
+function mh(e, t) {
 	let n = [...e.keys()].sort((e, t) => e < t ? -1 : 1), r = n.length - t, i = [], a = /* @__PURE__ */ new Map();
 	for (let [t, o] of n.entries()) {
 		let n = e.get(o);
-		t < r ? i.push(...Wp(n.secretTree)) : a.set(o, n);
+		t < r ? i.push(...qp(n.secretTree)) : a.set(o, n);
 	}
 	return [new Map(n.slice(-t).map((t) => [t, e.get(t)])), []];
 }
 // node_modules/ts-mls/dist/src/privateMessage.js
-var fh = B([
+var hh = B([
 	H,
-	Cc,
-	If,
+	Tc,
+	zf,
 	H,
 	H,
 	H
@@ -8225,10 +8226,10 @@ var fh = B([
 	e.authenticatedData,
 	e.encryptedSenderData,
 	e.ciphertext
-]), ph = F([
+]), gh = F([
 	U,
-	wc,
-	Lf,
+	Ec,
+	Bf,
 	U,
 	U,
 	U
@@ -8239,10 +8240,10 @@ var fh = B([
 	authenticatedData: r,
 	encryptedSenderData: i,
 	ciphertext: a
-})), mh = B([
+})), _h = B([
 	H,
-	Cc,
-	If,
+	Tc,
+	zf,
 	H
 ], (e) => [
 	e.groupId,
@@ -8250,39 +8251,39 @@ var fh = B([
 	e.contentType,
 	e.authenticatedData
 ]);
-function hh(e) {
+function vh(e) {
 	return (t) => {
 		switch (t.contentType) {
-			case "application": return vh(B([H, fp], (e) => [e.applicationData, e.auth]), e)(t);
-			case "proposal": return vh(B([qu, fp], (e) => [e.proposal, e.auth]), e)(t);
-			case "commit": return vh(B([Nf, fp], (e) => [e.commit, e.auth]), e)(t);
+			case "application": return xh(B([H, hp], (e) => [e.applicationData, e.auth]), e)(t);
+			case "proposal": return xh(B([Xu, hp], (e) => [e.proposal, e.auth]), e)(t);
+			case "commit": return xh(B([If, hp], (e) => [e.commit, e.auth]), e)(t);
 		}
 	};
 }
-function gh(e) {
-	return R(hh(e));
+function yh(e) {
+	return R(vh(e));
 }
-async function _h(e, t, n, r, i) {
-	let a = await Xf(i, e, r), o = await Zf(i, e, r);
-	return await i.hpke.encryptAead(a, o, R(Jf)(n), R(qf)(t));
+async function bh(e, t, n, r, i) {
+	let a = await $f(i, e, r), o = await ep(i, e, r);
+	return await i.hpke.encryptAead(a, o, R(Zf)(n), R(Xf)(t));
 }
-function vh(e, t) {
+function xh(e, t) {
 	return (n) => {
 		let [r, i] = e(n);
-		return [r + Pm(r, t), (e, t) => {
+		return [r + Lm(r, t), (e, t) => {
 			i(e, t);
 		}];
 	};
 }
 // node_modules/ts-mls/dist/src/messageProtection.js
-async function yh(e, t, n, r, i, a, o, s) {
-	if (r[X(Y(a))] === void 0) throw new k("Bad node index for secret tree");
-	let { newTree: c, generation: l, reuseGuard: u, nonce: d, key: f, consumed: p } = await Yp(r, X(Y(a)), i.contentType, s), m = {
+async function Sh(e, t, n, r, i, a, o, s) {
+	if (r[Y(J(a))] === void 0) throw new k("Bad node index for secret tree");
+	let { newTree: c, generation: l, reuseGuard: u, nonce: d, key: f, consumed: p } = await Qp(r, Y(J(a)), i.contentType, s), m = {
 		groupId: n.groupId,
 		epoch: n.epoch,
 		contentType: i.contentType,
 		authenticatedData: t
-	}, h = await s.hpke.encryptAead(f, d, R(mh)(m), gh(o)(i)), g = await _h(e, {
+	}, h = await s.hpke.encryptAead(f, d, R(_h)(m), yh(o)(i)), g = await bh(e, {
 		leafIndex: a,
 		generation: l,
 		reuseGuard: u
@@ -8305,15 +8306,15 @@ async function yh(e, t, n, r, i, a, o, s) {
 	};
 }
 // node_modules/ts-mls/dist/src/publicMessage.js
-var bh = (e) => {
+var Ch = (e) => {
 	switch (e.senderType) {
 		case "member": return H(e.membershipTag);
 		case "external":
 		case "new_member_proposal":
-		case "new_member_commit": return _c;
+		case "new_member_commit": return yc;
 	}
 };
-function xh(e) {
+function wh(e) {
 	switch (e) {
 		case "member": return P(U, (t) => ({
 			senderType: e,
@@ -8321,27 +8322,27 @@ function xh(e) {
 		}));
 		case "external":
 		case "new_member_proposal":
-		case "new_member_commit": return mc({ senderType: e });
+		case "new_member_commit": return gc({ senderType: e });
 	}
 }
-var Sh = B([
-	sp,
-	fp,
-	bh
+var Th = B([
+	up,
+	hp,
+	Ch
 ], (e) => [
 	e.content,
 	e.auth,
 	e
-]), Ch = L(cp, (e) => F([mp(e.contentType), xh(e.sender.senderType)], (t, n) => ({
+]), Eh = L(dp, (e) => F([_p(e.contentType), wh(e.sender.senderType)], (t, n) => ({
 	...n,
 	content: e,
 	auth: t
 })));
-function wh(e, t, n) {
+function Dh(e, t, n) {
 	switch (n.sender.senderType) {
-		case "member": return rf(e, Y(n.sender.leafIndex));
+		case "member": return sf(e, J(n.sender.leafIndex));
 		case "external": {
-			let e = Th(t.extensions, n.sender.senderIndex);
+			let e = Oh(t.extensions, n.sender.senderIndex);
 			if (e === void 0) throw new O("Received external but no external_sender extension");
 			return e.signaturePublicKey;
 		}
@@ -8355,20 +8356,20 @@ function wh(e, t, n) {
 			return n.commit.path.leafNode.signaturePublicKey;
 	}
 }
-function Th(e, t) {
+function Oh(e, t) {
 	let n = e.filter((e) => e.extensionType === "external_senders")[t];
 	if (n !== void 0) {
-		let e = Im(n.extensionData, 0);
-		if (e === void 0) throw new $r("Could not decode ExternalSender");
+		let e = zm(n.extensionData, 0);
+		if (e === void 0) throw new ti("Could not decode ExternalSender");
 		return e[0];
 	}
 }
 // node_modules/ts-mls/dist/src/messageProtectionPublic.js
-async function Eh(e, t, n, r) {
-	if (n.content.contentType === "application") throw new ei("Can't make an application message public");
+async function kh(e, t, n, r) {
+	if (n.content.contentType === "application") throw new ni("Can't make an application message public");
 	if (n.content.sender.senderType == "member") {
-		let i = await Sp(e, {
-			contentTbs: op(n.content, "mls_public_message", t),
+		let i = await Tp(e, {
+			contentTbs: lp(n.content, "mls_public_message", t),
 			auth: n.auth
 		}, r.hash);
 		return {
@@ -8384,13 +8385,13 @@ async function Eh(e, t, n, r) {
 		senderType: n.content.sender.senderType
 	};
 }
-async function Dh(e, t, n, r, i, a) {
-	if (r.content.contentType === "application") throw new ei("Can't make an application message public");
-	if (r.senderType === "member" && !await Cp(e, {
-		contentTbs: op(r.content, "mls_public_message", t),
+async function Ah(e, t, n, r, i, a) {
+	if (r.content.contentType === "application") throw new ni("Can't make an application message public");
+	if (r.senderType === "member" && !await Ep(e, {
+		contentTbs: lp(r.content, "mls_public_message", t),
 		auth: r.auth
-	}, r.membershipTag, i.hash)) throw new ti("Could not verify membership");
-	if (!await hp(a === void 0 ? wh(n, t, r.content) : a, "mls_public_message", r.content, r.auth, t, i.signature)) throw new ti("Signature invalid");
+	}, r.membershipTag, i.hash)) throw new ri("Could not verify membership");
+	if (!await vp(a === void 0 ? Dh(n, t, r.content) : a, "mls_public_message", r.content, r.auth, t, i.signature)) throw new ri("Signature invalid");
 	return {
 		wireformat: "mls_public_message",
 		content: r.content,
@@ -8398,12 +8399,12 @@ async function Dh(e, t, n, r, i, a) {
 	};
 }
 // node_modules/ts-mls/dist/src/createCommit.js
-async function Oh(e, t) {
-	let { state: n, pskIndex: r = nh(n, {}), cipherSuite: i } = e, { wireAsPublicMessage: a = !1, extraProposals: o = [], ratchetTreeExtension: s = !1, authenticatedData: c = /* @__PURE__ */ new Uint8Array(), groupInfoExtensions: l = [] } = t ?? {};
-	zm(n);
-	let u = a ? "mls_public_message" : "mls_private_message", d = kh(n, o), f = await th(n, d, Y(n.privatePath.leafIndex), r, !0, i);
-	if (f.additionalResult.kind === "externalCommit") throw new ei("Cannot create externalCommit as a member");
-	let p = f.additionalResult.kind === "reinit" ? f.additionalResult.reinit : void 0, m = f.additionalResult.kind === "memberCommit" ? f.additionalResult.addedLeafNodes.map(([e]) => X(e)) : [], [h, g, ee, te] = f.needsUpdatePath ? await Tf(f.tree, Y(n.privatePath.leafIndex), n.groupContext, n.signaturePrivateKey, i, m) : [
+async function jh(e, t) {
+	let { state: n, pskIndex: r = ah(n, {}), cipherSuite: i } = e, { wireAsPublicMessage: a = !1, extraProposals: o = [], ratchetTreeExtension: s = !1, authenticatedData: c = /* @__PURE__ */ new Uint8Array(), groupInfoExtensions: l = [] } = t ?? {};
+	Hm(n);
+	let u = a ? "mls_public_message" : "mls_private_message", d = Mh(n, o), f = await ih(n, d, J(n.privatePath.leafIndex), r, !0, i);
+	if (f.additionalResult.kind === "externalCommit") throw new ni("Cannot create externalCommit as a member");
+	let p = f.additionalResult.kind === "reinit" ? f.additionalResult.reinit : void 0, m = f.additionalResult.kind === "memberCommit" ? f.additionalResult.addedLeafNodes.map(([e]) => Y(e)) : [], [h, g, ee, te] = f.needsUpdatePath ? await Of(f.tree, J(n.privatePath.leafIndex), n.groupContext, n.signaturePrivateKey, i, m) : [
 		f.tree,
 		void 0,
 		[],
@@ -8411,23 +8412,23 @@ async function Oh(e, t) {
 	], _ = f.additionalResult.kind === "memberCommit" && f.additionalResult.extensions.length > 0 ? f.additionalResult.extensions : n.groupContext.extensions, ne = {
 		...n.groupContext,
 		extensions: _
-	}, re = ym(te === void 0 ? n.privatePath : bm(n.privatePath, await i.hpke.exportPrivateKey(te)), await xm(gm(ee), n.privatePath.leafIndex, i)), ie = ee.at(-1), ae = ie === void 0 ? g ? i.rng.randomBytes(i.kdf.size) : new Uint8Array(i.kdf.size) : await _m(h, J(ie.nodeIndex), ie.secret, i.kdf), { signature: oe, framedContent: se } = await yp(n.groupContext, u, {
+	}, re = Sm(te === void 0 ? n.privatePath : Cm(n.privatePath, await i.hpke.exportPrivateKey(te)), await wm(ym(ee), n.privatePath.leafIndex, i)), ie = ee.at(-1), ae = ie === void 0 ? g ? i.rng.randomBytes(i.kdf.size) : new Uint8Array(i.kdf.size) : await bm(h, q(ie.nodeIndex), ie.secret, i.kdf), { signature: oe, framedContent: se } = await Sp(n.groupContext, u, {
 		proposals: d,
 		path: g
 	}, {
 		senderType: "member",
 		leafIndex: n.privatePath.leafIndex
-	}, c, n.signaturePrivateKey, i.signature), ce = await rh(ne, u, se, oe, await lf(h, i.hash), n.confirmationTag, i.hash), le = await Lp(n.keySchedule.initSecret, ae, ce, f.pskSecret, i.kdf), ue = await _p(le.keySchedule.confirmationKey, ce.confirmedTranscriptHash, i.hash), [de, fe, pe] = await Ph(a, n, c, se, {
+	}, c, n.signaturePrivateKey, i.signature), ce = await oh(ne, u, se, oe, await ff(h, i.hash), n.confirmationTag, i.hash), le = await Bp(n.keySchedule.initSecret, ae, ce, f.pskSecret, i.kdf), ue = await bp(le.keySchedule.confirmationKey, ce.confirmedTranscriptHash, i.hash), [de, fe, pe] = await Lh(a, n, c, se, {
 		contentType: se.contentType,
 		signature: oe,
 		confirmationTag: ue
-	}, i), me = await Ah(s, ce, ue, n, h, i, le, f, ee, l), he = f.selfRemoved ? { kind: "removedFromGroup" } : p === void 0 ? { kind: "active" } : {
+	}, i), me = await Nh(s, ce, ue, n, h, i, le, f, ee, l), he = f.selfRemoved ? { kind: "removedFromGroup" } : p === void 0 ? { kind: "active" } : {
 		kind: "suspendedPendingReinit",
 		reinit: p
-	}, [ge, _e] = uh(n), v = {
+	}, [ge, _e] = ph(n), v = {
 		groupContext: ce,
 		ratchetTree: h,
-		secretTree: await Gp(Z(h.length), le.encryptionSecret, i.kdf),
+		secretTree: await Jp(X(h.length), le.encryptionSecret, i.kdf),
 		keySchedule: le.keySchedule,
 		privatePath: re,
 		unappliedProposals: {},
@@ -8437,7 +8438,7 @@ async function Oh(e, t) {
 		groupActiveState: he,
 		clientConfig: n.clientConfig
 	};
-	return qr(ae), qr(le.encryptionSecret), qr(le.joinerSecret), {
+	return Yr(ae), Yr(le.encryptionSecret), Yr(le.joinerSecret), {
 		newState: v,
 		welcome: me,
 		commit: de,
@@ -8448,54 +8449,54 @@ async function Oh(e, t) {
 		]
 	};
 }
-function kh(e, t) {
+function Mh(e, t) {
 	let n = Object.keys(e.unappliedProposals).map((e) => ({
 		proposalOrRefType: "reference",
-		reference: Gr(e)
+		reference: qr(e)
 	})), r = t.map((e) => ({
 		proposalOrRefType: "proposal",
 		proposal: e
 	}));
 	return [...n, ...r];
 }
-async function Ah(e, t, n, r, i, a, o, s, c, l) {
-	let u = await fm(e ? await Nh(t, n, r, i, l, a) : await Mh(t, n, r, l, a), o.welcomeSecret, a), d = s.additionalResult.kind === "memberCommit" ? await Promise.all(s.additionalResult.addedLeafNodes.map(([e, t]) => jh(i, e, r, c, a, t, u, o, s))) : [];
+async function Nh(e, t, n, r, i, a, o, s, c, l) {
+	let u = await hm(e ? await Ih(t, n, r, i, l, a) : await Fh(t, n, r, l, a), o.welcomeSecret, a), d = s.additionalResult.kind === "memberCommit" ? await Promise.all(s.additionalResult.addedLeafNodes.map(([e, t]) => Ph(i, e, r, c, a, t, u, o, s))) : [];
 	return d.length > 0 ? {
 		cipherSuite: t.cipherSuite,
 		secrets: d,
 		encryptedGroupInfo: u
 	} : void 0;
 }
-async function jh(e, t, n, r, i, a, o, s, c) {
-	let l = jf(e, t, Y(n.privatePath.leafIndex)), u = r.find((e) => e.nodeIndex === l), d = await mm(await i.hpke.importPublicKey(a.initKey), o, {
+async function Ph(e, t, n, r, i, a, o, s, c) {
+	let l = Pf(e, t, J(n.privatePath.leafIndex)), u = r.find((e) => e.nodeIndex === l), d = await _m(await i.hpke.importPublicKey(a.initKey), o, {
 		joinerSecret: s.joinerSecret,
 		pathSecret: u?.secret,
 		psks: c.pskIds
 	}, i.hpke);
 	return {
-		newMember: await ru(a, i.hash),
+		newMember: await ou(a, i.hash),
 		encryptedGroupSecrets: {
 			kemOutput: d.enc,
 			ciphertext: d.ct
 		}
 	};
 }
-async function Mh(e, t, n, r, i) {
-	return Ap({
+async function Fh(e, t, n, r, i) {
+	return Np({
 		groupContext: e,
 		extensions: r,
 		confirmationTag: t,
 		signer: n.privatePath.leafIndex
 	}, n.signaturePrivateKey, i.signature);
 }
-async function Nh(e, t, n, r, i, a) {
-	let o = R(Vd)(r);
-	return await Mh(e, t, n, [...i, {
+async function Ih(e, t, n, r, i, a) {
+	let o = R(Wd)(r);
+	return await Fh(e, t, n, [...i, {
 		extensionType: "ratchet_tree",
 		extensionData: o
 	}], a);
 }
-async function Ph(e, t, n, r, i, a) {
+async function Lh(e, t, n, r, i, a) {
 	let o = {
 		wireformat: e ? "mls_public_message" : "mls_private_message",
 		content: r,
@@ -8505,13 +8506,13 @@ async function Ph(e, t, n, r, i, a) {
 		{
 			version: "mls10",
 			wireformat: "mls_public_message",
-			publicMessage: await Eh(t.keySchedule.membershipKey, t.groupContext, o, a)
+			publicMessage: await kh(t.keySchedule.membershipKey, t.groupContext, o, a)
 		},
 		t.secretTree,
 		[]
 	];
 	{
-		let e = await yh(t.keySchedule.senderDataSecret, n, t.groupContext, t.secretTree, {
+		let e = await Sh(t.keySchedule.senderDataSecret, n, t.groupContext, t.secretTree, {
 			...r,
 			auth: i
 		}, t.privatePath.leafIndex, t.clientConfig.paddingConfig, a);
@@ -8526,67 +8527,67 @@ async function Ph(e, t, n, r, i, a) {
 		];
 	}
 }
-async function Fh(e, t, n, r, i, a, o) {
-	let { nodeIndex: s, resolution: c, updateNode: l } = Mf(e, Y(t.leafIndex), n, i);
-	for (let [e, n] of Ih(c, a).entries()) if (t.privateKeys[n] !== void 0) {
+async function Rh(e, t, n, r, i, a, o) {
+	let { nodeIndex: s, resolution: c, updateNode: l } = Ff(e, J(t.leafIndex), n, i);
+	for (let [e, n] of zh(c, a).entries()) if (t.privateKeys[n] !== void 0) {
 		let i = await o.hpke.importPrivateKey(t.privateKeys[n]), a = l.encryptedPathSecret[e];
 		return {
 			nodeIndex: s,
-			pathSecret: await dd(i, "UpdatePathNode", R(fd)(r), a.kemOutput, a.ciphertext, o.hpke)
+			pathSecret: await md(i, "UpdatePathNode", R(hd)(r), a.kemOutput, a.ciphertext, o.hpke)
 		};
 	}
 	throw new k("No overlap between provided private keys and update path");
 }
-function Ih(e, t) {
+function zh(e, t) {
 	let n = new Set(t);
 	return e.filter((e) => !n.has(e));
 }
 // node_modules/ts-mls/dist/src/message.js
-var Lh = B([zf, Sh], (e) => [e.wireformat, e.publicMessage]), Rh = B([zf, cm], (e) => [e.wireformat, e.welcome]), zh = B([zf, fh], (e) => [e.wireformat, e.privateMessage]), Bh = B([zf, Dp], (e) => [e.wireformat, e.groupInfo]), Vh = B([zf, $l], (e) => [e.wireformat, e.keyPackage]), Hh = (e) => {
+var Bh = B([Hf, Th], (e) => [e.wireformat, e.publicMessage]), Vh = B([Hf, dm], (e) => [e.wireformat, e.welcome]), Hh = B([Hf, hh], (e) => [e.wireformat, e.privateMessage]), Uh = B([Hf, Ap], (e) => [e.wireformat, e.groupInfo]), Wh = B([Hf, nu], (e) => [e.wireformat, e.keyPackage]), Gh = (e) => {
 	switch (e.wireformat) {
-		case "mls_public_message": return Lh(e);
-		case "mls_welcome": return Rh(e);
-		case "mls_private_message": return zh(e);
-		case "mls_group_info": return Bh(e);
-		case "mls_key_package": return Vh(e);
+		case "mls_public_message": return Bh(e);
+		case "mls_welcome": return Vh(e);
+		case "mls_private_message": return Hh(e);
+		case "mls_group_info": return Uh(e);
+		case "mls_key_package": return Wh(e);
 	}
-}, Uh = L(Bf, (e) => {
+}, Kh = L(Uf, (e) => {
 	switch (e) {
-		case "mls_public_message": return P(Ch, (t) => ({
+		case "mls_public_message": return P(Eh, (t) => ({
 			wireformat: e,
 			publicMessage: t
 		}));
-		case "mls_welcome": return P(lm, (t) => ({
+		case "mls_welcome": return P(fm, (t) => ({
 			wireformat: e,
 			welcome: t
 		}));
-		case "mls_private_message": return P(ph, (t) => ({
+		case "mls_private_message": return P(gh, (t) => ({
 			wireformat: e,
 			privateMessage: t
 		}));
-		case "mls_group_info": return P(Op, (t) => ({
+		case "mls_group_info": return P(jp, (t) => ({
 			wireformat: e,
 			groupInfo: t
 		}));
-		case "mls_key_package": return P(eu, (t) => ({
+		case "mls_key_package": return P(ru, (t) => ({
 			wireformat: e,
 			keyPackage: t
 		}));
 	}
-}), Wh = R(B([al, Hh], (e) => [e.version, e])), Gh = F([ol, Uh], (e, t) => ({
+}), qh = R(B([cl, Gh], (e) => [e.version, e])), Jh = F([ll, Kh], (e, t) => ({
 	...t,
 	version: e
-})), Kh = () => "accept";
+})), Yh = () => "accept";
 // node_modules/ts-mls/dist/src/processMessages.js
-async function qh(e, t, n, r, i = Kh) {
+async function Xh(e, t, n, r, i = Yh) {
 	if (t.content.epoch < e.groupContext.epoch) throw new O("Cannot process message, epoch too old");
-	let a = await Dh(e.keySchedule.membershipKey, e.groupContext, e.ratchetTree, t, r);
+	let a = await Ah(e.keySchedule.membershipKey, e.groupContext, e.ratchetTree, t, r);
 	if (a.content.contentType === "proposal") {
 		let t = i({
 			kind: "proposal",
 			proposal: {
 				proposal: a.content.proposal,
-				senderLeafIndex: Kf(a.content.sender)
+				senderLeafIndex: Yf(a.content.sender)
 			}
 		});
 		return t === "reject" ? {
@@ -8594,16 +8595,16 @@ async function qh(e, t, n, r, i = Kh) {
 			actionTaken: t,
 			consumed: []
 		} : {
-			newState: await lh(e, a, a.content.proposal, r.hash),
+			newState: await fh(e, a, a.content.proposal, r.hash),
 			actionTaken: t,
 			consumed: []
 		};
 	}
-	return Jh(e, a, "mls_public_message", n, i, r);
+	return Zh(e, a, "mls_public_message", n, i, r);
 }
-async function Jh(e, t, n, r, i, a) {
+async function Zh(e, t, n, r, i, a) {
 	if (t.content.epoch !== e.groupContext.epoch) throw new O("Could not validate epoch");
-	let o = t.content.sender.senderType === "member" ? Y(t.content.sender.leafIndex) : void 0, s = await th(e, t.content.commit.proposals, o, r, !1, a), c = i({
+	let o = t.content.sender.senderType === "member" ? J(t.content.sender.leafIndex) : void 0, s = await ih(e, t.content.commit.proposals, o, r, !1, a), c = i({
 		kind: "commit",
 		senderLeafIndex: o,
 		proposals: s.allProposals
@@ -8616,7 +8617,7 @@ async function Jh(e, t, n, r, i, a) {
 	if (t.content.commit.path !== void 0) {
 		let n = o ?? (s.additionalResult.kind === "externalCommit" ? s.additionalResult.newMemberLeafIndex : void 0);
 		if (n === void 0) throw new O("Cannot verify commit leaf node because no commiter leaf index found");
-		qm(await Km(t.content.commit.path.leafNode, n, e.groupContext, e.clientConfig.authService, a.signature)), qm(await Xm(s.tree, t.content.commit.path.leafNode, n));
+		Xm(await Ym(t.content.commit.path.leafNode, n, e.groupContext, e.clientConfig.authService, a.signature)), Xm(await $m(s.tree, t.content.commit.path.leafNode, n));
 	}
 	if (s.needsUpdatePath && t.content.commit.path === void 0) throw new O("Update path is required");
 	if (s.selfRemoved) return {
@@ -8632,15 +8633,15 @@ async function Jh(e, t, n, r, i, a) {
 	let l = s.additionalResult.kind === "memberCommit" && s.additionalResult.extensions.length > 0 ? {
 		...e.groupContext,
 		extensions: s.additionalResult.extensions
-	} : e.groupContext, [u, d, f] = await Yh(t.content.commit.path, t.content.sender, s.tree, a, e, l, s.additionalResult.kind === "memberCommit" ? s.additionalResult.addedLeafNodes.map((e) => X(Y(e[0]))) : [Ud(s.tree) ?? J(s.tree.length + 1)], a.kdf), p = await lf(f, a.hash);
+	} : e.groupContext, [u, d, f] = await Qh(t.content.commit.path, t.content.sender, s.tree, a, e, l, s.additionalResult.kind === "memberCommit" ? s.additionalResult.addedLeafNodes.map((e) => Y(J(e[0]))) : [Kd(s.tree) ?? q(s.tree.length + 1)], a.kdf), p = await ff(f, a.hash);
 	if (t.auth.contentType !== "commit") throw new O("Received content as commit, but not auth");
-	let m = await rh(l, n, t.content, t.auth.signature, p, e.confirmationTag, a.hash), h = s.additionalResult.kind === "externalCommit" ? s.additionalResult.externalInitSecret : e.keySchedule.initSecret, g = await Lp(h, d, m, s.pskSecret, a.kdf);
-	if (!await vp(g.keySchedule.confirmationKey, t.auth.confirmationTag, m.confirmedTranscriptHash, a.hash)) throw new ti("Could not verify confirmation tag");
-	let ee = await Gp(Z(f.length), g.encryptionSecret, a.kdf), te = s.additionalResult.kind === "reinit" ? s.additionalResult.reinit : void 0, _ = s.selfRemoved ? { kind: "removedFromGroup" } : te === void 0 ? { kind: "active" } : {
+	let m = await oh(l, n, t.content, t.auth.signature, p, e.confirmationTag, a.hash), h = s.additionalResult.kind === "externalCommit" ? s.additionalResult.externalInitSecret : e.keySchedule.initSecret, g = await Bp(h, d, m, s.pskSecret, a.kdf);
+	if (!await xp(g.keySchedule.confirmationKey, t.auth.confirmationTag, m.confirmedTranscriptHash, a.hash)) throw new ri("Could not verify confirmation tag");
+	let ee = await Jp(X(f.length), g.encryptionSecret, a.kdf), te = s.additionalResult.kind === "reinit" ? s.additionalResult.reinit : void 0, _ = s.selfRemoved ? { kind: "removedFromGroup" } : te === void 0 ? { kind: "active" } : {
 		kind: "suspendedPendingReinit",
 		reinit: te
-	}, [ne, re] = uh(e);
-	qr(d), qr(g.joinerSecret), qr(g.encryptionSecret);
+	}, [ne, re] = ph(e);
+	Yr(d), Yr(g.joinerSecret), Yr(g.encryptionSecret);
 	let ie = [...re, h];
 	return {
 		newState: {
@@ -8659,16 +8660,16 @@ async function Jh(e, t, n, r, i, a) {
 		consumed: ie
 	};
 }
-async function Yh(e, t, n, r, i, a, o, s) {
+async function Qh(e, t, n, r, i, a, o, s) {
 	if (e === void 0) return [
 		i.privatePath,
 		new Uint8Array(s.size),
 		n
 	];
 	if (t.senderType === "member") {
-		let s = await Af(n, Y(t.leafIndex), e, r.hash), [c, l] = await Xh(s, i, Y(t.leafIndex), {
+		let s = await Nf(n, J(t.leafIndex), e, r.hash), [c, l] = await $h(s, i, J(t.leafIndex), {
 			...a,
-			treeHash: await lf(s, r.hash),
+			treeHash: await ff(s, r.hash),
 			epoch: a.epoch + 1n
 		}, e, o, r);
 		return [
@@ -8678,9 +8679,9 @@ async function Yh(e, t, n, r, i, a, o, s) {
 		];
 	}
 	{
-		let [t, s] = Kd(n, e.leafNode), c = wd(s), l = await Af(t, c, e, r.hash, !0), [u, d] = await Xh(l, i, c, {
+		let [t, s] = Yd(n, e.leafNode), c = Dd(s), l = await Nf(t, c, e, r.hash, !0), [u, d] = await $h(l, i, c, {
 			...a,
-			treeHash: await lf(l, r.hash),
+			treeHash: await ff(l, r.hash),
 			epoch: a.epoch + 1n
 		}, e, o, r);
 		return [
@@ -8690,37 +8691,37 @@ async function Yh(e, t, n, r, i, a, o, s) {
 		];
 	}
 }
-async function Xh(e, t, n, r, i, a, o) {
-	let s = await Fh(e, t.privatePath, n, r, i, a, o), c = await vm(e, J(s.nodeIndex), s.pathSecret, o.kdf), l = ym(t.privatePath, await xm(c, t.privatePath.leafIndex, o)), u = c[Dd(Z(e.length))];
+async function $h(e, t, n, r, i, a, o) {
+	let s = await Rh(e, t.privatePath, n, r, i, a, o), c = await xm(e, q(s.nodeIndex), s.pathSecret, o.kdf), l = Sm(t.privatePath, await wm(c, t.privatePath.leafIndex, o)), u = c[Ad(X(e.length))];
 	if (u === void 0) throw new k("Could not find secret for root");
-	return [l, await q(u, "path", o.kdf)];
+	return [l, await K(u, "path", o.kdf)];
 }
 // src/lib/e2ee/tsmls.ts
-var Zh = (e) => new Uint8Array(Wh(e));
-function Qh(e, t) {
-	let [n, r] = Gh(e, 0) ?? [];
+var eg = (e) => new Uint8Array(qh(e));
+function tg(e, t) {
+	let [n, r] = Jh(e, 0) ?? [];
 	if (n?.wireformat !== t || r !== e.length) throw Error(`mls: malformed ${t}`);
 	return n;
 }
-function $h({ credential: e, capabilities: t, signaturePublicKey: n }) {
+function ng({ credential: e, capabilities: t, signaturePublicKey: n }) {
 	if (e.credentialType !== "basic" || !t.credentials.includes("basic")) throw Error("mls: the credential is not basic");
 	return {
 		credential: e.identity,
 		signatureKey: n
 	};
 }
-function eg(e) {
-	e instanceof Uint8Array ? e.fill(0) : typeof e == "object" && e && Object.values(e).forEach(eg);
+function rg(e) {
+	e instanceof Uint8Array ? e.fill(0) : typeof e == "object" && e && Object.values(e).forEach(rg);
 }
-var tg = (e) => (e?.nodeType === "leaf" ? e.leaf : e?.parent)?.hpkePublicKey;
-async function ng(e, t, n, r = null) {
+var ig = (e) => (e?.nodeType === "leaf" ? e.leaf : e?.parent)?.hpkePublicKey;
+async function ag(e, t, n, r = null) {
 	let i = Object.entries(e.privatePath.privateKeys), a = Object.fromEntries(i.filter(([t]) => e.ratchetTree[Number(t)]).map(([e, t]) => [e, t.slice()])), o = i.filter(([, e]) => !n.includes(e));
 	try {
 		for (let [n, r] of o) {
-			let i = tg(e.ratchetTree[Number(n)]);
-			if (i && !x(await di(t, r), i)) throw Error("mls: a path secret does not match the public key of its node");
+			let i = ig(e.ratchetTree[Number(n)]);
+			if (i && !x(await pi(t, r), i)) throw Error("mls: a path secret does not match the public key of its node");
 		}
-		return new rg({
+		return new og({
 			...e,
 			privatePath: {
 				...e.privatePath,
@@ -8729,16 +8730,16 @@ async function ng(e, t, n, r = null) {
 			historicalReceiverData: /* @__PURE__ */ new Map()
 		}, t, r);
 	} catch (t) {
-		throw eg([
+		throw rg([
 			e.keySchedule,
 			e.secretTree,
 			a
 		]), t;
 	} finally {
-		eg(o);
+		rg(o);
 	}
 }
-var rg = class {
+var og = class {
 	groupId;
 	epoch;
 	ownLeaf;
@@ -8750,14 +8751,14 @@ var rg = class {
 	constructor(e, t, n) {
 		this.state = e, this.suite = t, this.committer = n, this.groupId = e.groupContext.groupId, this.epoch = Number(e.groupContext.epoch), this.ownLeaf = e.privatePath.leafIndex, this.leaves = e.ratchetTree.flatMap((e, t) => e?.nodeType === "leaf" ? [{
 			index: t / 2,
-			...$h(e.leaf)
+			...ng(e.leaf)
 		}] : []);
 		let r = e.ratchetTree.flatMap((e) => e ? [ye((e.nodeType === "leaf" ? e.leaf : e.parent).hpkePublicKey)] : []);
 		if (new Set(r).size < r.length) throw Error("mls: two nodes have one encryption key");
 		this.authenticator = e.keySchedule.epochAuthenticator.slice();
 	}
 	async exportSecret(e, t, n) {
-		return await Pp(this.state.keySchedule.exporterSecret, e, t, n, this.suite);
+		return await Lp(this.state.keySchedule.exporterSecret, e, t, n, this.suite);
 	}
 	sign(e) {
 		return this.suite.signature.sign(this.state.signaturePrivateKey, e);
@@ -8768,8 +8769,8 @@ var rg = class {
 			remove: { removed: e }
 		})), ...t.map((e) => ({
 			proposalType: "add",
-			add: { keyPackage: Qh(e, "mls_key_package").keyPackage }
-		}))], { commit: r, welcome: i, newState: a } = await Oh({
+			add: { keyPackage: tg(e, "mls_key_package").keyPackage }
+		}))], { commit: r, welcome: i, newState: a } = await jh({
 			state: this.state,
 			cipherSuite: this.suite
 		}, {
@@ -8778,28 +8779,28 @@ var rg = class {
 			ratchetTreeExtension: !0
 		});
 		return {
-			commit: Zh(r),
-			welcome: i ? Zh({
+			commit: eg(r),
+			welcome: i ? eg({
 				version: "mls10",
 				wireformat: "mls_welcome",
 				welcome: i
 			}) : null,
-			next: await ng(a, this.suite, this.privateKeys)
+			next: await ag(a, this.suite, this.privateKeys)
 		};
 	}
 	async process(e) {
-		let { publicMessage: t } = Qh(e, "mls_public_message"), { content: n } = t;
+		let { publicMessage: t } = tg(e, "mls_public_message"), { content: n } = t;
 		if (n.contentType !== "commit" || n.sender.senderType !== "member") throw Error("mls: not a commit of a member");
 		if (Number(n.epoch) !== this.epoch || !x(n.groupId, this.groupId)) throw Error("mls: the commit is for another epoch");
 		if (!n.commit.proposals.every((e) => e.proposalOrRefType === "proposal" && ["add", "remove"].includes(String(e.proposal.proposalType)))) throw Error("mls: the commit has a proposal other than Add and Remove");
-		let { newState: r } = await qh(this.state, t, Tm, this.suite);
+		let { newState: r } = await Xh(this.state, t, Om, this.suite);
 		if (r.groupActiveState.kind !== "active") throw Error("mls: the commit removes this member");
-		let { leafIndex: i } = n.sender, a = await ng(r, this.suite, this.privateKeys, i), [o, s] = [this, a].map((e) => e.leaves.find((e) => e.index === i));
+		let { leafIndex: i } = n.sender, a = await ag(r, this.suite, this.privateKeys, i), [o, s] = [this, a].map((e) => e.leaves.find((e) => e.index === i));
 		if (!o || !s || !x(o.credential, s.credential) || !x(o.signatureKey, s.signatureKey)) throw a.erase(), Error("mls: the committer changes its identity");
 		return a;
 	}
 	erase() {
-		eg([
+		rg([
 			this.state.keySchedule,
 			this.state.secretTree,
 			this.privateKeys
@@ -8809,59 +8810,59 @@ var rg = class {
 		return Object.values(this.state.privatePath.privateKeys);
 	}
 };
-async function ig(e, t) {
-	if (e.cipherSuite !== "MLS_128_DHKEMX25519_AES128GCM_SHA256_Ed25519" || !await nu(e, t.signature)) throw Error("mls: invalid KeyPackage");
+async function sg(e, t) {
+	if (e.cipherSuite !== "MLS_128_DHKEMX25519_AES128GCM_SHA256_Ed25519" || !await au(e, t.signature)) throw Error("mls: invalid KeyPackage");
 	let n = /* @__PURE__ */ new Uint8Array();
-	return await t.hpke.seal(await t.hpke.importPublicKey(e.leafNode.hpkePublicKey), n, n), $h(e.leafNode);
+	return await t.hpke.seal(await t.hpke.importPublicKey(e.leafNode.hpkePublicKey), n, n), ng(e.leafNode);
 }
-async function ag(e, t, n) {
-	let { publicPackage: r, privatePackage: i } = await iu({
+async function cg(e, t, n) {
+	let { publicPackage: r, privatePackage: i } = await su({
 		credentialType: "basic",
 		identity: await n(t.publicKey)
 	}, {
 		versions: ["mls10"],
-		ciphersuites: [ai],
+		ciphersuites: [si],
 		extensions: [],
 		proposals: [],
 		credentials: ["basic"]
-	}, wl, [], t, e), a = [i.initPrivateKey, i.hpkePrivateKey];
+	}, Dl, [], t, e), a = [i.initPrivateKey, i.hpkePrivateKey];
 	return {
-		keyPackage: Zh({
+		keyPackage: eg({
 			version: "mls10",
 			wireformat: "mls_key_package",
 			keyPackage: r
 		}),
-		createGroup: async (t) => ng(await oh(t, r, i, [], e), e, a),
-		join: async (t) => ng(await ih(Qh(t, "mls_welcome").welcome, r, i, Tm, e), e, a),
-		erase: () => eg(a),
-		renew: () => ag(e, t, n)
+		createGroup: async (t) => ag(await lh(t, r, i, [], e), e, a),
+		join: async (t) => ag(await sh(tg(t, "mls_welcome").welcome, r, i, Om, e), e, a),
+		erase: () => rg(a),
+		renew: () => cg(e, t, n)
 	};
 }
-async function og() {
-	let e = await ui();
+async function lg() {
+	let e = await fi();
 	return {
-		newApplicant: async (t) => ag(e, await e.signature.keygen(), t),
-		inspect: async (t) => ig(Qh(t, "mls_key_package").keyPackage, e)
+		newApplicant: async (t) => cg(e, await e.signature.keygen(), t),
+		inspect: async (t) => sg(tg(t, "mls_key_package").keyPackage, e)
 	};
 }
 // src/lib/e2ee/support.ts
-var sg;
-function cg() {
-	return sg ??= lg().catch((e) => (_("e2ee unsupported", String(e)), sg = void 0, null)), sg;
+var ug;
+function dg() {
+	return ug ??= fg().catch((e) => (_("e2ee unsupported", String(e)), ug = void 0, null)), ug;
 }
-async function lg() {
+async function fg() {
 	let [e, t] = await Promise.all([(async () => {
-		let e = await og();
+		let e = await lg();
 		return await e.inspect((await e.newApplicant(async () => v("self-test"))).keyPackage), e;
-	})(), lc()]);
+	})(), dc()]);
 	if (!t) throw Error("no encoded transforms");
 	return {
 		mls: e,
-		createFrames: cc
+		createFrames: uc
 	};
 }
 // src/lib/e2ee/withholding.ts
-function ug(e, t) {
+function pg(e, t) {
 	let n = !1, r, i = () => {
 		let o = e.get().consent.pending.length > 0;
 		o !== n && (n = o, t("withhold", { withheld: o }).catch((e) => {
@@ -8874,12 +8875,12 @@ function ug(e, t) {
 	};
 }
 // src/lib/filekey.ts
-var dg = (e) => `recording file key ${e}`, fg = 200, pg = 6, mg = 2e4, hg = [
+var mg = (e) => `recording file key ${e}`, hg = 200, gg = 6, _g = 2e4, vg = [
 	150,
 	300,
 	1500,
 	3500
-], gg = 6e3, _g = class {
+], yg = 6e3, bg = class {
 	seen = !1;
 	intervalMs = 0;
 	hooks;
@@ -8895,20 +8896,20 @@ var dg = (e) => `recording file key ${e}`, fg = 200, pg = 6, mg = 2e4, hg = [
 		this.openMs = Math.min(Math.max(0, e), this.openMs);
 	}
 	getOpenTimeout(e) {
-		return Math.min((hg[e] ?? Infinity) + 2 * this.openMs, gg);
+		return Math.min((vg[e] ?? Infinity) + 2 * this.openMs, yg);
 	}
 	restart(e) {
-		this.stop(), this.intervalMs <= 0 || (this.seen = !0, this.doublings > 0 && Date.now() - this.changedAt > mg && this.adjustTolerance(-1), this.timer = setTimeout(() => {
+		this.stop(), this.intervalMs <= 0 || (this.seen = !0, this.doublings > 0 && Date.now() - this.changedAt > _g && this.adjustTolerance(-1), this.timer = setTimeout(() => {
 			this.timer = setTimeout(() => {
 				_("keepalive overdue"), this.adjustTolerance(1), this.openSpare(0);
-			}, fg * 2 ** this.doublings - fg / 2 + e);
-		}, this.intervalMs + fg / 2));
+			}, hg * 2 ** this.doublings - hg / 2 + e);
+		}, this.intervalMs + hg / 2));
 	}
 	stop() {
 		clearTimeout(this.timer), this.spare?.close(1e3), this.spare = null;
 	}
 	adjustTolerance(e) {
-		this.doublings = Math.min(this.doublings + e, pg), this.changedAt = Date.now();
+		this.doublings = Math.min(this.doublings + e, gg), this.changedAt = Date.now();
 	}
 	openSpare(e) {
 		this.stop();
@@ -8917,36 +8918,36 @@ var dg = (e) => `recording file key ${e}`, fg = 200, pg = 6, mg = 2e4, hg = [
 			this.spare === t && (this.spare = null, this.stop(), this.hooks.replace(t));
 		});
 	}
-}, vg = /* @__PURE__ */ new Map([
-	[js.takenOver, "replaced"],
-	[js.violation, "refused"],
-	[js.removed, "removed"],
-	[js.expired, "expired"],
-	[js.goingAway, "expired"]
-]), yg = [ks, "sotto.keepalive"], bg = 6e3, xg = [1500, 3500], Sg = 3e3, Cg = 2e3, wg = 2e3, Tg = 1e3, Eg = [0, 100], Dg = 5e3, Og = 64, kg = [
+}, xg = /* @__PURE__ */ new Map([
+	[Ns.takenOver, "replaced"],
+	[Ns.violation, "refused"],
+	[Ns.removed, "removed"],
+	[Ns.expired, "expired"],
+	[Ns.goingAway, "expired"]
+]), Sg = [js, "sotto.keepalive"], Cg = 6e3, wg = [1500, 3500], Tg = 3e3, Eg = 2e3, Dg = 2e3, Og = 1e3, kg = [0, 100], Ag = 5e3, jg = 64, Mg = [
 	300,
 	1e3,
 	2e3,
 	4e3
-], Ag = /* @__PURE__ */ new Set([
+], Ng = /* @__PURE__ */ new Set([
 	"network",
 	"internal",
 	"rate_limited",
 	"too_many",
 	"unavailable"
-]), jg = [1012, js.moved];
-function Mg(e, t) {
-	let n = kg[Math.min(e, kg.length - 1)] ?? 0;
+]), Pg = [1012, Ns.moved];
+function Fg(e, t) {
+	let n = Mg[Math.min(e, Mg.length - 1)] ?? 0;
 	return Math.round(n * (.8 + .4 * t()));
 }
-function Ng(e, t) {
-	let n = Eg[e];
-	return n === void 0 ? Mg(e - Eg.length, t) : Math.round(n * (.5 + t()));
+function Ig(e, t) {
+	let n = kg[e];
+	return n === void 0 ? Fg(e - kg.length, t) : Math.round(n * (.5 + t()));
 }
-function Pg(e) {
-	return e.retryAfterMs > 0 || Ag.has(e.code);
+function Lg(e) {
+	return e.retryAfterMs > 0 || Ng.has(e.code);
 }
-var Fg = class {
+var Rg = class {
 	url;
 	handler;
 	random;
@@ -8970,8 +8971,8 @@ var Fg = class {
 	retryTimer;
 	attemptTimer;
 	heartbeatTimer;
-	keepalive = new _g({
-		open: () => new WebSocket(this.url, yg),
+	keepalive = new bg({
+		open: () => new WebSocket(this.url, Sg),
 		replace: (e) => this.dropped(0, e)
 	});
 	constructor(e, t, n = Math.random) {
@@ -9002,7 +9003,7 @@ var Fg = class {
 			};
 			this.pending.set(a, o), this.connect({
 				opened: () => this.send(a, o),
-				failed: (e) => r(new i("network", "", jg.includes(e) ? 100 : 0))
+				failed: (e) => r(new i("network", "", Pg.includes(e) ? 100 : 0))
 			});
 		});
 	}
@@ -9012,7 +9013,7 @@ var Fg = class {
 				r(new i("session_gone"));
 				return;
 			}
-			if (this.pending.size >= Og) {
+			if (this.pending.size >= jg) {
 				r(new i("rate_limited"));
 				return;
 			}
@@ -9029,7 +9030,7 @@ var Fg = class {
 	}
 	nudge() {
 		if (this.awaitingTurn) return this.hurry();
-		this.state === "resuming" ? (clearTimeout(this.retryTimer), this.resume()) : this.probe(Sg);
+		this.state === "resuming" ? (clearTimeout(this.retryTimer), this.resume()) : this.probe(Tg);
 	}
 	probe(e) {
 		this.ping(Math.min(e * 2 ** this.failedProbes, this.heartbeatMs));
@@ -9056,7 +9057,7 @@ var Fg = class {
 		t || this.detach(1e3);
 		let n;
 		try {
-			n = t ?? new WebSocket(this.url, yg);
+			n = t ?? new WebSocket(this.url, Sg);
 		} catch {
 			e.failed(0);
 			return;
@@ -9069,11 +9070,11 @@ var Fg = class {
 				this.timeouts++, r("timeout", 0);
 			}, e);
 		}, a = () => {
-			i(bg), e.opened(n);
+			i(Cg), e.opened(n);
 		};
 		if (n.onmessage = (e) => {
 			let t = this.receive(String(e.data));
-			t === "" ? this.socket === n && this.state === "open" && this.keepalive.restart(Math.min(this.spreadMs, Dg) * this.random()) : r(t, 0);
+			t === "" ? this.socket === n && this.state === "open" && this.keepalive.restart(Math.min(this.spreadMs, Ag) * this.random()) : r(t, 0);
 		}, n.onclose = (e) => r("closed", e.code), t) return a();
 		let o = Date.now();
 		n.onopen = () => {
@@ -9081,7 +9082,7 @@ var Fg = class {
 		}, i(this.getOpenTimeout());
 	}
 	getOpenTimeout() {
-		return this.state === "resuming" ? this.keepalive.seen ? this.keepalive.getOpenTimeout(this.timeouts) : xg[this.timeouts] ?? bg : bg;
+		return this.state === "resuming" ? this.keepalive.seen ? this.keepalive.getOpenTimeout(this.timeouts) : wg[this.timeouts] ?? Cg : Cg;
 	}
 	closeReplaced() {
 		this.replaced?.close(1e3), this.replaced = null;
@@ -9099,11 +9100,11 @@ var Fg = class {
 	}
 	dropped(e, t) {
 		this.detach(1e3, !!t);
-		let n = vg.get(e);
+		let n = xg.get(e);
 		if (n) return this.end(n);
-		if (this.state = "resuming", this.droppedAt = Date.now(), this.timeouts = 0, this.droppedAt - this.resumedAt > Tg && (this.attempt = 0), t) return this.handler.status("resuming"), this.resume(t);
+		if (this.state = "resuming", this.droppedAt = Date.now(), this.timeouts = 0, this.droppedAt - this.resumedAt > Og && (this.attempt = 0), t) return this.handler.status("resuming"), this.resume(t);
 		if (this.awaitingTurn = !0, this.spreadMs <= 0 || this.pending.size > 0) return this.hurry();
-		this.retryTimer = setTimeout(() => this.hurry(), Math.min(this.spreadMs, Dg) * (1 + 7 * this.random()) / 8);
+		this.retryTimer = setTimeout(() => this.hurry(), Math.min(this.spreadMs, Ag) * (1 + 7 * this.random()) / 8);
 	}
 	hurry() {
 		this.awaitingTurn && this.state === "resuming" && (this.awaitingTurn = !1, this.handler.status("resuming"), this.retryLater());
@@ -9111,7 +9112,7 @@ var Fg = class {
 	retryLater(e = 0) {
 		let t = this.seat;
 		if (!t || this.state !== "resuming") return;
-		let n = Math.max(e, Ng(this.attempt++, this.random));
+		let n = Math.max(e, Ig(this.attempt++, this.random));
 		if (Date.now() + n - this.droppedAt > t.resumeWindowMs) return this.end("expired");
 		clearTimeout(this.retryTimer), n === 0 ? this.resume() : this.retryTimer = setTimeout(() => this.resume(), n);
 	}
@@ -9128,7 +9129,7 @@ var Fg = class {
 						this.handler.status("open");
 					},
 					reject: (e) => {
-						_("resume refused", e.code), this.detach(1e3), e.code === "unavailable" && e.retryAfterMs > 0 && e.retryAfterMs < 1e3 && (this.attempt = Math.min(this.attempt, Eg.length)), Pg(e) ? this.retryLater(e.retryAfterMs) : this.end("expired");
+						_("resume refused", e.code), this.detach(1e3), e.code === "unavailable" && e.retryAfterMs > 0 && e.retryAfterMs < 1e3 && (this.attempt = Math.min(this.attempt, kg.length)), Lg(e) ? this.retryLater(e.retryAfterMs) : this.end("expired");
 					}
 				}), e.send(JSON.stringify({
 					id: n,
@@ -9140,7 +9141,7 @@ var Fg = class {
 				}));
 			},
 			failed: (e) => {
-				let t = vg.get(e);
+				let t = xg.get(e);
 				t ? this.end(t) : this.retryLater();
 			}
 		}, e);
@@ -9179,8 +9180,8 @@ var Fg = class {
 		if (this.overdueTimer !== void 0) return;
 		let e = [...this.pending].filter(([, e]) => e.body !== null).map(([e]) => e);
 		e.length !== 0 && (this.overdueTimer = setTimeout(() => {
-			this.overdueTimer = void 0, e.some((e) => this.pending.has(e)) && this.probe(wg), this.watchRequests();
-		}, Cg));
+			this.overdueTimer = void 0, e.some((e) => this.pending.has(e)) && this.probe(Dg), this.watchRequests();
+		}, Eg));
 	}
 	ping(e) {
 		let t = this.socket;
@@ -9208,7 +9209,7 @@ var Fg = class {
 		};
 		i();
 	}
-}, Ig = 1e4, Lg = 4e3, Rg = 100, zg = class {
+}, zg = 1e4, Bg = 4e3, Vg = 100, Hg = class {
 	url;
 	name;
 	hooks;
@@ -9250,7 +9251,7 @@ var Fg = class {
 			return this.again(a(e));
 		}
 		if (this.ended) return;
-		let t = new WebSocket(this.url, ks);
+		let t = new WebSocket(this.url, js);
 		this.socket = t, t.onopen = () => {
 			clearTimeout(this.openTimer), t.send(JSON.stringify({
 				id: 1,
@@ -9261,7 +9262,7 @@ var Fg = class {
 				resumeToken: this.resumeToken,
 				e2ee: this.hooks.e2ee
 			}));
-		}, t.onmessage = (e) => this.receive(JSON.parse(String(e.data))), t.onclose = () => this.again(new i("network")), this.openTimer = setTimeout(() => this.again(new i("network")), Lg), this.heard = !0, this.beat(t, 2);
+		}, t.onmessage = (e) => this.receive(JSON.parse(String(e.data))), t.onclose = () => this.again(new i("network")), this.openTimer = setTimeout(() => this.again(new i("network")), Bg), this.heard = !0, this.beat(t, 2);
 	}
 	beat(e, t) {
 		clearTimeout(this.timer), this.timer = setTimeout(() => {
@@ -9270,7 +9271,7 @@ var Fg = class {
 				id: t,
 				type: "ping"
 			})), this.beat(e, t + 1);
-		}, Ig);
+		}, zg);
 	}
 	receive(e) {
 		if (this.heard = !0, e.type === "error") return this.again(new i(e.error.code, e.error.message, e.error.retryAfterMs));
@@ -9279,8 +9280,8 @@ var Fg = class {
 	again(e) {
 		if (!this.ended) {
 			if (this.drop(), e.code === "conflict") return this.end("");
-			if (!Pg(e) || this.tries >= Rg) return this.end(e);
-			this.timer = setTimeout(() => void this.knock(), Math.max(e.retryAfterMs, Ng(this.tries++, Math.random)));
+			if (!Lg(e) || this.tries >= Vg) return this.end(e);
+			this.timer = setTimeout(() => void this.knock(), Math.max(e.retryAfterMs, Ig(this.tries++, Math.random)));
 		}
 	}
 	end(e) {
@@ -9291,21 +9292,21 @@ var Fg = class {
 		let e = this.socket;
 		this.socket = null, e && (e.onopen = e.onmessage = e.onclose = null, e.close(1e3));
 	}
-}, Bg = {
+}, Ug = {
 	width: 1280,
 	height: 720
-}, Vg = [
+}, Wg = [
 	[518400, 3],
 	[129600, 2],
 	[0, 1]
 ];
-function Hg(e) {
+function Gg(e) {
 	return e <= 150 ? 8e4 : e <= 200 ? 13e4 : e <= 300 ? 35e4 : e <= 400 ? 5e5 : e <= 600 ? 1e6 : e <= 800 ? 17e5 : 25e5;
 }
-function Ug(e, t, n, r = t) {
-	let { width: i, height: a } = n.width > 0 && n.height > 0 ? n : Bg, o = Math.min(t, Vg.find(([e]) => i * a >= e)[1]), s = Math.min(i, a);
+function Kg(e, t, n, r = t) {
+	let { width: i, height: a } = n.width > 0 && n.height > 0 ? n : Ug, o = Math.min(t, Wg.find(([e]) => i * a >= e)[1]), s = Math.min(i, a);
 	return Array.from({ length: t }, (t, n) => {
-		let i = 2 ** Math.max(0, o - 1 - n), a = Hg(s / i);
+		let i = 2 ** Math.max(0, o - 1 - n), a = Gg(s / i);
 		return {
 			active: n < Math.min(o, Math.max(r, 1)),
 			scaleResolutionDownBy: i,
@@ -9315,7 +9316,7 @@ function Ug(e, t, n, r = t) {
 	});
 }
 // src/lib/serveraddress.ts
-var Wg = 1e3, Gg = class {
+var qg = 1e3, Jg = class {
 	pc;
 	moved;
 	stopped = new AbortController();
@@ -9344,7 +9345,7 @@ var Wg = 1e3, Gg = class {
 			let e = await this.pc.getStats().catch(() => null), t = /* @__PURE__ */ new Map();
 			e?.forEach((e, n) => t.set(n, e));
 			let n = [...t.values()].find((e) => e.type === "candidate-pair" && e.selected);
-			this.update(t.get(n?.remoteCandidateId ?? "")), await new Promise((e) => setTimeout(e, Wg));
+			this.update(t.get(n?.remoteCandidateId ?? "")), await new Promise((e) => setTimeout(e, qg));
 		}
 	}
 	update(e) {
@@ -9352,7 +9353,7 @@ var Wg = 1e3, Gg = class {
 		let t = this.current;
 		this.current = `${e.address ?? ""}:${e.port ?? 0}`, t !== "" && t !== this.current && (_("server address changed", this.current), this.moved());
 	}
-}, Kg = class {
+}, Yg = class {
 	pc;
 	hooks;
 	stream = new MediaStream();
@@ -9369,8 +9370,8 @@ var Wg = 1e3, Gg = class {
 			iceServers: e,
 			bundlePolicy: "max-bundle",
 			rtcpMuxPolicy: "require",
-			...t.frames && sc
-		}), this.serverAddress = new Gg(this.pc, () => t.serverMoved()), this.pc.oniceconnectionstatechange = () => {
+			...t.frames && lc
+		}), this.serverAddress = new Jg(this.pc, () => t.serverMoved()), this.pc.oniceconnectionstatechange = () => {
 			this.pc.iceConnectionState === "connected" && this.serverAddress.start(), _("ice", this.pc.iceConnectionState), t.iceState(this.pc.iceConnectionState);
 		}, this.pc.ontrack = ({ receiver: e, transceiver: n }) => t.frames?.attachReceiver(e, n.mid ?? ""), this.pc.onconnectionstatechange = () => {
 			_("connection", this.pc.connectionState), this.pc.getReceivers()[0]?.transport?.state === "failed" && t.failed();
@@ -9441,7 +9442,7 @@ var Wg = 1e3, Gg = class {
 		if (!t || e === "microphone" || e === "screen-audio") return;
 		let n = t.getParameters(), r = n.encodings ?? [];
 		if (r.length === 0) return;
-		let { width: i = 0, height: a = 0 } = t.track?.getSettings() ?? {}, o = this.wanted.get(this.sections.get(e)?.track ?? ""), s = Ug(e, r.length, {
+		let { width: i = 0, height: a = 0 } = t.track?.getSettings() ?? {}, o = this.wanted.get(this.sections.get(e)?.track ?? ""), s = Kg(e, r.length, {
 			width: i,
 			height: a
 		}, o);
@@ -9458,7 +9459,7 @@ var Wg = 1e3, Gg = class {
 		let t = this.chain.then(e);
 		return this.chain = t.catch(() => void 0), Promise.race([t, this.ended]);
 	}
-}, qg = 12e3, Jg = 5e3, Yg = 6, Xg = class {
+}, Xg = 12e3, Zg = 5e3, Qg = 6, $g = class {
 	hooks;
 	connected = !1;
 	wasConnected = !1;
@@ -9472,7 +9473,7 @@ var Wg = 1e3, Gg = class {
 	ice(e) {
 		if (!this.stopped) switch (e) {
 			case "checking":
-				this.wasConnected || this.later(qg);
+				this.wasConnected || this.later(Xg);
 				break;
 			case "connected":
 			case "completed":
@@ -9496,25 +9497,25 @@ var Wg = 1e3, Gg = class {
 	}
 	ask() {
 		this.asking || this.stopped || (this.asking = !0, _("ask for ICE restart"), this.hooks.restart().catch(() => void 0).finally(() => {
-			this.asking = !1, this.connected || this.later(Jg);
+			this.asking = !1, this.connected || this.later(Zg);
 		}));
 	}
 	later(e) {
 		clearTimeout(this.timer), this.stopped || (this.timer = setTimeout(() => {
-			this.connected || this.stopped || (++this.asks > Yg ? (this.stop(), this.hooks.rejoin()) : this.lost());
+			this.connected || this.stopped || (++this.asks > Qg ? (this.stop(), this.hooks.rejoin()) : this.lost());
 		}, e));
 	}
-}, Zg = {
+}, e_ = {
 	width: 0,
 	height: 0,
 	pinned: !1
-}, Qg = 200, $g = 1e3, e_ = 16;
-function t_(e, t) {
+}, t_ = 200, n_ = 1e3, r_ = 16;
+function i_(e, t) {
 	let n = /* @__PURE__ */ new Map();
-	for (let r of e.people) if (r.id !== e.me) for (let e of r.tracks) e.kind === "video" && n.set(e.id, t.get(e.source === "screen" ? `${r.id}/screen` : r.id) ?? Zg);
+	for (let r of e.people) if (r.id !== e.me) for (let e of r.tracks) e.kind === "video" && n.set(e.id, t.get(e.source === "screen" ? `${r.id}/screen` : r.id) ?? e_);
 	return n;
 }
-var n_ = class {
+var a_ = class {
 	send;
 	wanted = /* @__PURE__ */ new Map();
 	told = /* @__PURE__ */ new Map();
@@ -9530,7 +9531,7 @@ var n_ = class {
 		let t = this.changes();
 		if (t.length === 0) return;
 		let n = t.some((e) => e.width > 0 && this.told.get(e.track)?.width === 0);
-		this.schedule(n ? this.sentAt + Qg - performance.now() : Qg);
+		this.schedule(n ? this.sentAt + t_ - performance.now() : t_);
 	}
 	close() {
 		clearTimeout(this.timer), this.wanted = /* @__PURE__ */ new Map();
@@ -9538,7 +9539,7 @@ var n_ = class {
 	changes() {
 		let e = [];
 		for (let [t, n] of this.wanted) {
-			let r = r_(t, n), i = this.told.get(t);
+			let r = o_(t, n), i = this.told.get(t);
 			(i?.width !== r.width || i.height !== r.height || i.pinned !== r.pinned) && e.push(r);
 		}
 		return e;
@@ -9550,8 +9551,8 @@ var n_ = class {
 	flush() {
 		this.due = Infinity, this.sentAt = performance.now();
 		let e = this.changes();
-		for (let t = 0; t < e.length; t += As.tracksPerRequest) {
-			let n = e.slice(t, t + As.tracksPerRequest);
+		for (let t = 0; t < e.length; t += Ms.tracksPerRequest) {
+			let n = e.slice(t, t + Ms.tracksPerRequest);
 			for (let e of n) this.told.set(e.track, e);
 			this.send(n).catch((e) => this.failed(n, a(e)));
 		}
@@ -9559,12 +9560,12 @@ var n_ = class {
 	failed(e, t) {
 		if (_("view failed", t.code), t.code !== "session_gone") {
 			for (let t of e) this.told.get(t.track) === t && this.told.delete(t.track);
-			this.schedule(t.retryAfterMs || $g);
+			this.schedule(t.retryAfterMs || n_);
 		}
 	}
 };
-function r_(e, { width: t, height: n, pinned: r }) {
-	let i = (e) => Math.min(Math.ceil(e / e_) * e_, As.viewPixels), a = {
+function o_(e, { width: t, height: n, pinned: r }) {
+	let i = (e) => Math.min(Math.ceil(e / r_) * r_, Ms.viewPixels), a = {
 		track: e,
 		width: i(t),
 		height: i(n)
@@ -9572,7 +9573,7 @@ function r_(e, { width: t, height: n, pinned: r }) {
 	return r && (a.pinned = !0), a;
 }
 // src/lib/meeting/room.ts
-var i_ = {
+var s_ = {
 	came() {},
 	went() {},
 	mutedByHost() {},
@@ -9581,7 +9582,7 @@ var i_ = {
 	recordingOver() {},
 	raised() {},
 	role() {}
-}, a_ = 1, o_ = 4e3, s_ = 3e5, c_ = 3, l_ = /* @__PURE__ */ new Set([
+}, c_ = 1, l_ = 4e3, u_ = 3e5, d_ = 3, f_ = /* @__PURE__ */ new Set([
 	"bad_request",
 	"unsupported_version",
 	"unauthorized",
@@ -9595,11 +9596,11 @@ var i_ = {
 	"misdirected",
 	"e2ee_unsupported",
 	"e2ee_downgrade"
-]), u_ = 6, d_ = 1500, f_ = 500, p_ = (e) => new Promise((t) => setTimeout(t, e)), m_ = ({ code: e, retryAfterMs: t }) => t > 0 && t < 1e3 && e !== "rate_limited", h_ = ({ code: e, retryAfterMs: t }) => t >= 1e3 && [
+]), p_ = 6, m_ = 1500, h_ = 500, g_ = (e) => new Promise((t) => setTimeout(t, e)), __ = ({ code: e, retryAfterMs: t }) => t > 0 && t < 1e3 && e !== "rate_limited", v_ = ({ code: e, retryAfterMs: t }) => t >= 1e3 && [
 	"unavailable",
 	"too_many",
 	"network"
-].includes(e), g_ = class {
+].includes(e), y_ = class {
 	sendConsent;
 	eventListeners = /* @__PURE__ */ new Set();
 	store;
@@ -9628,7 +9629,7 @@ var i_ = {
 	resumeGrace;
 	stay = 0;
 	constructor(e, t, n, r, i) {
-		this.store = e, this.publishing = t, this.sinks = n, this.entry = r, this.hooks = i, this.sendConsent = new ht(e, r.asksConsent);
+		this.store = e, this.publishing = t, this.sinks = n, this.entry = r, this.hooks = i, this.sendConsent = new gt(e, r.asksConsent);
 	}
 	get peer() {
 		return this.peerNow;
@@ -9645,8 +9646,8 @@ var i_ = {
 				if (t !== this.stay) throw new i("interrupted");
 				let s = a(n);
 				if (s.code === "lobby") r = await this.knock();
-				else if (m_(s) && o++ < u_) await p_(Math.max(s.retryAfterMs, Ng(o, Math.random)));
-				else if (e && h_(s)) await this.countDown(s.retryAfterMs);
+				else if (__(s) && o++ < p_) await g_(Math.max(s.retryAfterMs, Ig(o, Math.random)));
+				else if (e && v_(s)) await this.countDown(s.retryAfterMs);
 				else throw n;
 			}
 			if (t !== this.stay) throw new i("interrupted");
@@ -9657,16 +9658,16 @@ var i_ = {
 		for (let e = n - Date.now(); e > 0 && t === this.stay; e = n - Date.now()) this.store.dispatch({
 			type: "retryIn",
 			seconds: Math.ceil(e / 1e3)
-		}), await p_(e % 1e3 || 1e3);
+		}), await g_(e % 1e3 || 1e3);
 		t === this.stay && this.store.dispatch({
 			type: "retryIn",
 			seconds: 0
 		});
 	}
 	async knock() {
-		let { room: e, name: t } = this.store.get(), n = new zg(this.entry.socket, t, {
+		let { room: e, name: t } = this.store.get(), n = new Hg(this.entry.socket, t, {
 			token: () => this.entry.token(e, t),
-			e2ee: this.encrypts ? a_ : void 0,
+			e2ee: this.encrypts ? c_ : void 0,
 			waiting: (e, t) => this.lobby === n && this.store.dispatch({
 				type: "lobby",
 				lobby: e ? "hosted" : "waiting",
@@ -9689,10 +9690,10 @@ var i_ = {
 	async sit(e) {
 		let t = this.stay, { room: n, name: r } = this.store.get(), o = await this.entry.token(n, r);
 		t === this.stay && this.publishing.applyToken(o);
-		let [s, c] = await Promise.all([this.publishing.publications(), cg()]);
+		let [s, c] = await Promise.all([this.publishing.publications(), dg()]);
 		if (t !== this.stay) throw new i("interrupted");
 		if (!c && this.store.get().encryption.pin) throw new i("e2ee_unsupported");
-		let l = (e) => this.signaling === u && this.event(e), u = new Fg(this.entry.socket, {
+		let l = (e) => this.signaling === u && this.event(e), u = new Rg(this.entry.socket, {
 			joined: (e) => this.joined(u, e, s, c),
 			event: (e) => this.signaling === u && (this.encryption?.text ?? this.plain)?.receive(e, l),
 			status: (e) => this.signaling === u && this.status(e),
@@ -9704,10 +9705,11 @@ var i_ = {
 			publish: s,
 			...this.acceptsFallback && { unencrypted: !0 },
 			client: this.entry.client,
+			callMember: this.entry.findCallMember?.(),
 			...e && { pass: e },
 			...c && {
-				e2ee: a_,
-				features: [...Ze, "call-resumption"]
+				e2ee: c_,
+				features: [...Qe, "call-resumption"]
 			}
 		}).catch((e) => {
 			throw a(e).problem === "e2ee_required" ? new i("e2ee_unsupported", a(e).message) : e;
@@ -9756,11 +9758,11 @@ var i_ = {
 		let n = this.store.get().knocks, r = !t && n.some((e) => e.telephone || e.connector), i = r && e.length === 0 ? n.map((e) => e.knock) : e, a = 0;
 		do
 			await this.ask("admit", {
-				knocks: i.slice(a, a + As.tracksPerRequest),
+				knocks: i.slice(a, a + Ms.tracksPerRequest),
 				refuse: t,
 				...r && { connectors: r }
 			});
-		while ((a += As.tracksPerRequest) < i.length);
+		while ((a += Ms.tracksPerRequest) < i.length);
 	}
 	async setDoor(e) {
 		await this.need().request("door", { door: e });
@@ -9783,7 +9785,8 @@ var i_ = {
 	async chat(e, t = !1) {
 		await this.ask("chat", {
 			text: e,
-			everywhere: t
+			everywhere: t,
+			archivable: Ke(this.store.get())
 		});
 	}
 	async editLine(e, t) {
@@ -9824,7 +9827,7 @@ var i_ = {
 	}
 	async sendFileKey(e, t, n) {
 		if (!this.encryption) throw new i("e2ee_no_key");
-		let r = await this.encryption.connectors.seal(e, dg(t), n);
+		let r = await this.encryption.connectors.seal(e, mg(t), n);
 		await this.need().request("record.key", {
 			connector: e,
 			recording: t,
@@ -9853,12 +9856,12 @@ var i_ = {
 	joined(e, t, n, r) {
 		if (this.signaling !== e) return;
 		let a = t.encryption;
-		if (bt(a ? St(a) : "", this.store.get().encryption.pin)) throw new i("e2ee_downgrade");
-		_("joined", t.participant), this.subscribed = /* @__PURE__ */ new Set(), this.views = new n_((t) => e.request("view", { views: t })), this.inVain++;
-		let o = new Xg({
+		if (xt(a ? Ct(a) : "", this.store.get().encryption.pin)) throw new i("e2ee_downgrade");
+		_("joined", t.participant), this.subscribed = /* @__PURE__ */ new Set(), this.views = new a_((t) => e.request("view", { views: t })), this.inVain++;
+		let o = new $g({
 			restart: () => e.request("restart", {}),
 			rejoin: () => {
-				this.signaling === e && (this.inVain < c_ ? this.rejoin(0) : this.over("failed", "media"));
+				this.signaling === e && (this.inVain < d_ ? this.rejoin(0) : this.over("failed", "media"));
 			},
 			media: (e) => {
 				e === "connected" && (this.inVain = 0), this.store.dispatch({
@@ -9868,23 +9871,23 @@ var i_ = {
 			}
 		});
 		this.encryption = r && a ? this.encrypt(e, r, t) : null;
-		let s = this.encryption ? null : new ut(this.sendConsent, (t, n) => e.request(t, n)), c = (e) => !s || s.maySend ? e : null, l = new Kg(t.iceServers, {
+		let s = this.encryption ? null : new dt(this.sendConsent, (t, n) => e.request(t, n)), c = (e) => !s || s.maySend ? e : null, l = new Yg(t.iceServers, {
 			frames: this.encryption?.frames,
 			trackFor: (e) => c(this.publishing.trackFor(e)),
 			modeFor: (e) => this.publishing.modeFor(e),
 			changed: () => this.receiversChanged(l),
 			iceState: (e) => this.peerNow === l && o.ice(e),
-			serverMoved: () => e.probe(f_),
+			serverMoved: () => e.probe(h_),
 			failed: () => o.server("failed")
 		});
-		this.recovery = o, this.peerNow = l, this.plain = s, this.stopReporting = ug(this.store, (t, n) => e.request(t, n));
+		this.recovery = o, this.peerNow = l, this.plain = s, this.stopReporting = pg(this.store, (t, n) => e.request(t, n));
 		for (let e of [this.store.get().room, t.room]) this.entry.keep(e, t.pass);
 		this.store.dispatch({
 			type: "joined",
 			reply: t
 		}), this.encryption && a ? this.encryption.start(a) : this.store.dispatch({
 			type: "encryption",
-			update: At(a)
+			update: Mt(a)
 		}), s?.start(a ? "client" : "policy", (e) => l.setTrack(e, c(this.publishing.trackFor(e)))), this.publishing.attach({
 			setTrack: (e, t) => l.setTrack(e, c(t)),
 			mute: (t, n) => e.request("mute", {
@@ -9898,7 +9901,7 @@ var i_ = {
 		u && e.request("captions", { language: u }).catch(() => void 0);
 	}
 	encrypt(e, t, n) {
-		return new tc(t, this.store, n, {
+		return new rc(t, this.store, n, {
 			request: (t, n) => e.request(t, n),
 			identity: this.entry.identity,
 			sendConsent: this.sendConsent,
@@ -9929,14 +9932,14 @@ var i_ = {
 				_("demand", `${e.track} ${e.layers}`), this.peerNow?.demand(e.track, e.layers);
 				return;
 			case "joined":
-				an(e.participant) && !e.resumed && this.hooks.came(e.participant.name);
+				sn(e.participant) && !e.resumed && this.hooks.came(e.participant.name);
 				break;
 			case "updated":
 				e.participant.hand && e.participant.id !== t.me && !t.people.find((t) => t.id === e.participant.id)?.hand && this.hooks.raised(e.participant.name);
 				break;
 			case "left": {
 				let n = t.people.find((t) => t.id === e.participant);
-				n && an(n) && e.reason !== "moved" && !e.resuming && this.hooks.went(n.name, e.reason === "removed"), this.playSound();
+				n && sn(n) && e.reason !== "moved" && !e.resuming && this.hooks.went(n.name, e.reason === "removed"), this.playSound();
 				break;
 			}
 			case "trackMuted":
@@ -9950,7 +9953,7 @@ var i_ = {
 				setTimeout(() => this.store.dispatch({
 					type: "reactionGone",
 					id: e
-				}), o_);
+				}), l_);
 				return;
 			}
 			case "moved":
@@ -10006,17 +10009,17 @@ var i_ = {
 		}
 	}
 	show() {
-		this.views?.show(t_(this.store.get(), this.sizes));
+		this.views?.show(i_(this.store.get(), this.sizes));
 	}
 	subscribe() {
 		this.show(), queueMicrotask(() => {
 			let e = this.signaling;
 			if (!e || this.encryption?.started === !1) return;
-			let t = new Set(sn(this.store.get()));
+			let t = new Set(ln(this.store.get()));
 			for (let e of this.subscribed) t.has(e) || this.subscribed.delete(e);
 			let n = [...t].filter((e) => !this.subscribed.has(e));
-			for (let t = 0; t < n.length; t += As.tracksPerRequest) {
-				let r = n.slice(t, t + As.tracksPerRequest);
+			for (let t = 0; t < n.length; t += Ms.tracksPerRequest) {
+				let r = n.slice(t, t + Ms.tracksPerRequest);
 				for (let e of r) this.subscribed.add(e);
 				e.request("subscribe", { tracks: r }).catch((t) => {
 					if (_("subscribe failed", a(t).code), this.signaling !== e) return;
@@ -10042,7 +10045,7 @@ var i_ = {
 		clearTimeout(this.resumeGrace), e === "resuming" ? this.resumeGrace = setTimeout(() => this.store.dispatch({
 			type: "link",
 			link: "resuming"
-		}), d_) : (this.counts.resumes++, this.store.get().link === "resuming" && (this.store.dispatch({
+		}), m_) : (this.counts.resumes++, this.store.get().link === "resuming" && (this.store.dispatch({
 			type: "link",
 			link: "open"
 		}), this.hooks.back()));
@@ -10070,8 +10073,8 @@ var i_ = {
 			type: "media",
 			media: "connecting"
 		});
-		let i = Date.now() + s_;
-		await p_(e);
+		let i = Date.now() + u_;
+		await g_(e);
 		for (let e = 0;; e++) {
 			if (t !== this.stay) return;
 			try {
@@ -10081,8 +10084,8 @@ var i_ = {
 				if (t !== this.stay) return;
 				let o = a(r);
 				if (_("rejoin failed", o.code), o.code === "room_closed") return this.over("ended");
-				if (l_.has(o.code) || o.problem === "application_token" || Date.now() > i) return this.over("failed", o.problem);
-				h_(o) && n !== "closing" ? await this.countDown(o.retryAfterMs) : await p_(Math.max(o.retryAfterMs, Mg(e, Math.random)));
+				if (f_.has(o.code) || o.problem === "application_token" || Date.now() > i) return this.over("failed", o.problem);
+				v_(o) && n !== "closing" ? await this.countDown(o.retryAfterMs) : await g_(Math.max(o.retryAfterMs, Fg(e, Math.random)));
 			}
 		}
 	}
@@ -10104,24 +10107,24 @@ var i_ = {
 	}
 };
 // src/lib/appliance.ts
-function __() {
+function b_() {
 	return typeof document > "u" ? globalThis.name ?? "" : document.querySelector("meta[name=\"sotto-appliance\"]")?.content ?? "";
 }
-var v_ = () => __() || location.origin, y_ = "";
-function b_() {
-	return y_ || v_();
+var x_ = () => b_() || location.origin, S_ = "";
+function C_() {
+	return S_ || x_();
 }
 // src/lib/route.ts
-function x_(e, t, n = b_()) {
+function w_(e, t, n = C_()) {
 	return `${n}/watch/${e}#key=${t}`;
 }
 // src/lib/meeting/scalability.ts
-var S_ = {
+var T_ = {
 	vp9: ["L3T3_KEY", "L1T3"],
 	av1: ["L3T3_KEY", "L1T3"]
 };
-async function C_(e, t) {
-	for (let n of (t && S_[e]) ?? []) {
+async function E_(e, t) {
+	for (let n of (t && T_[e]) ?? []) {
 		let r = {
 			contentType: `video/${e.toUpperCase()}`,
 			width: 1280,
@@ -10142,7 +10145,7 @@ async function C_(e, t) {
 	return "";
 }
 // src/lib/store.ts
-function w_(e, t) {
+function D_(e, t) {
 	let n = e, r = e, i = !1, a = /* @__PURE__ */ new Set(), o = () => {
 		if (i = !1, n !== r) {
 			r = n;
@@ -10164,7 +10167,7 @@ function w_(e, t) {
 	};
 }
 // src/lib/meeting/picture.ts
-var T_ = class {
+var O_ = class {
 	video;
 	live;
 	shown = "";
@@ -10173,20 +10176,20 @@ var T_ = class {
 	}
 	show(e, t) {
 		let n = e && t ? `${e} ${t.id}` : "";
-		if (n === this.shown || (this.shown = n, this.live(!1), D_(this.video, null), !n)) return;
-		D_(this.video, t);
+		if (n === this.shown || (this.shown = n, this.live(!1), A_(this.video, null), !n)) return;
+		A_(this.video, t);
 		let r = () => this.shown === n && this.live(!0);
 		"requestVideoFrameCallback" in this.video ? this.video.requestVideoFrameCallback(r) : this.video.addEventListener("playing", r, { once: !0 });
 	}
 };
-function E_(e, { mode: t }) {
+function k_(e, { mode: t }) {
 	return e && (t === "fallback" || t === "unsupported") ? `${e} plaintext` : e;
 }
-function D_(e, t) {
+function A_(e, t) {
 	(e.srcObject instanceof MediaStream ? e.srcObject.getVideoTracks()[0] ?? null : null) !== t && (e.srcObject = t ? new MediaStream([t]) : null, t && e.play().catch(() => void 0));
 }
 // src/lib/meeting/sizes.ts
-var O_ = class {
+var j_ = class {
 	changed;
 	tiles = /* @__PURE__ */ new Map();
 	keys = /* @__PURE__ */ new Map();
@@ -10264,7 +10267,7 @@ var O_ = class {
 	tell() {
 		let e = /* @__PURE__ */ new Map();
 		for (let [t, n] of this.tiles) {
-			let { video: r, inside: i, pinned: a } = n, { width: o, height: s } = k_(n), c = document.pictureInPictureElement === r || i && !this.covered && document.visibilityState === "visible", l = this.other.key === t ? this.other : {
+			let { video: r, inside: i, pinned: a } = n, { width: o, height: s } = M_(n), c = document.pictureInPictureElement === r || i && !this.covered && document.visibilityState === "visible", l = this.other.key === t ? this.other : {
 				width: 0,
 				height: 0
 			};
@@ -10277,7 +10280,7 @@ var O_ = class {
 		this.changed(e);
 	}
 };
-function k_({ video: e, width: t, height: n }) {
+function M_({ video: e, width: t, height: n }) {
 	let { videoWidth: r, videoHeight: i } = e;
 	return !r || !i || getComputedStyle(e).objectFit !== "cover" ? {
 		width: t,
@@ -10288,18 +10291,18 @@ function k_({ video: e, width: t, height: n }) {
 	};
 }
 // src/lib/meeting/wake.ts
-var A_ = !1, j_ = null, M_ = !1;
-function N_(e) {
-	A_ !== e && (A_ = e, P_());
+var N_ = !1, P_ = null, F_ = !1;
+function I_(e) {
+	N_ !== e && (N_ = e, L_());
 }
-async function P_() {
-	M_ || (A_ ? j_ || document.hidden || !("wakeLock" in navigator) || (M_ = !0, j_ = await navigator.wakeLock.request("screen").catch(() => null), M_ = !1, j_?.addEventListener("release", () => {
-		j_ = null;
-	}), A_ || await P_()) : (await j_?.release().catch(() => void 0), j_ = null));
+async function L_() {
+	F_ || (N_ ? P_ || document.hidden || !("wakeLock" in navigator) || (F_ = !0, P_ = await navigator.wakeLock.request("screen").catch(() => null), F_ = !1, P_?.addEventListener("release", () => {
+		P_ = null;
+	}), N_ || await L_()) : (await P_?.release().catch(() => void 0), P_ = null));
 }
-document.addEventListener("visibilitychange", () => void P_());
+document.addEventListener("visibilitychange", () => void L_());
 // node_modules/@noble/hashes/hmac.js
-var F_ = class {
+var R_ = class {
 	oHash;
 	iHash;
 	blockLen;
@@ -10307,20 +10310,20 @@ var F_ = class {
 	finished = !1;
 	destroyed = !1;
 	constructor(e, t) {
-		if (ha(e), ma(t, void 0, "key"), this.iHash = e.create(), typeof this.iHash.update != "function") throw Error("Expected instance of class which extends utils.Hash");
+		if (_a(e), ga(t, void 0, "key"), this.iHash = e.create(), typeof this.iHash.update != "function") throw Error("Expected instance of class which extends utils.Hash");
 		this.blockLen = this.iHash.blockLen, this.outputLen = this.iHash.outputLen;
 		let n = this.blockLen, r = new Uint8Array(n);
 		r.set(t.length > n ? e.create().update(t).digest() : t);
 		for (let e = 0; e < r.length; e++) r[e] ^= 54;
 		this.iHash.update(r), this.oHash = e.create();
 		for (let e = 0; e < r.length; e++) r[e] ^= 106;
-		this.oHash.update(r), ya(r);
+		this.oHash.update(r), xa(r);
 	}
 	update(e) {
-		return ga(this), this.iHash.update(e), this;
+		return va(this), this.iHash.update(e), this;
 	}
 	digestInto(e) {
-		ga(this), ma(e, this.outputLen, "output"), this.finished = !0, this.iHash.digestInto(e), this.oHash.update(e), this.oHash.digestInto(e), this.destroy();
+		va(this), ga(e, this.outputLen, "output"), this.finished = !0, this.iHash.digestInto(e), this.oHash.update(e), this.oHash.digestInto(e), this.destroy();
 	}
 	digest() {
 		let e = new Uint8Array(this.oHash.outputLen);
@@ -10337,31 +10340,31 @@ var F_ = class {
 	destroy() {
 		this.destroyed = !0, this.oHash.destroy(), this.iHash.destroy();
 	}
-}, I_ = (e, t, n) => new F_(e, t).update(n).digest();
-I_.create = (e, t) => new F_(e, t);
+}, z_ = (e, t, n) => new R_(e, t).update(n).digest();
+z_.create = (e, t) => new R_(e, t);
 // node_modules/@noble/hashes/hkdf.js
-function L_(e, t, n) {
-	return ha(e), n === void 0 && (n = new Uint8Array(e.outputLen)), I_(e, n, t);
+function B_(e, t, n) {
+	return _a(e), n === void 0 && (n = new Uint8Array(e.outputLen)), z_(e, n, t);
 }
-var R_ = /* @__PURE__ */ Uint8Array.of(0), z_ = /* @__PURE__ */ Uint8Array.of();
-function B_(e, t, n, r = 32) {
-	ha(e), pa(r, "length");
+var V_ = /* @__PURE__ */ Uint8Array.of(0), H_ = /* @__PURE__ */ Uint8Array.of();
+function U_(e, t, n, r = 32) {
+	_a(e), ha(r, "length");
 	let i = e.outputLen;
 	if (r > 255 * i) throw Error("Length must be <= 255*HashLen");
 	let a = Math.ceil(r / i);
-	n === void 0 ? n = z_ : ma(n, void 0, "info");
-	let o = new Uint8Array(a * i), s = I_.create(e, t), c = s._cloneInto(), l = new Uint8Array(s.outputLen);
-	for (let e = 0; e < a; e++) R_[0] = e + 1, c.update(e === 0 ? z_ : l).update(n).update(R_).digestInto(l), o.set(l, i * e), s._cloneInto(c);
-	return s.destroy(), c.destroy(), ya(l, R_), o.slice(0, r);
+	n === void 0 ? n = H_ : ga(n, void 0, "info");
+	let o = new Uint8Array(a * i), s = z_.create(e, t), c = s._cloneInto(), l = new Uint8Array(s.outputLen);
+	for (let e = 0; e < a; e++) V_[0] = e + 1, c.update(e === 0 ? H_ : l).update(n).update(V_).digestInto(l), o.set(l, i * e), s._cloneInto(c);
+	return s.destroy(), c.destroy(), xa(l, V_), o.slice(0, r);
 }
 // node_modules/@noble/hashes/_md.js
-function V_(e, t, n) {
+function W_(e, t, n) {
 	return e & t ^ ~e & n;
 }
-function H_(e, t, n) {
+function G_(e, t, n) {
 	return e & t ^ e & n ^ t & n;
 }
-var U_ = class {
+var K_ = class {
 	blockLen;
 	outputLen;
 	padOffset;
@@ -10373,27 +10376,27 @@ var U_ = class {
 	pos = 0;
 	destroyed = !1;
 	constructor(e, t, n, r) {
-		this.blockLen = e, this.outputLen = t, this.padOffset = n, this.isLE = r, this.buffer = new Uint8Array(e), this.view = ba(this.buffer);
+		this.blockLen = e, this.outputLen = t, this.padOffset = n, this.isLE = r, this.buffer = new Uint8Array(e), this.view = Sa(this.buffer);
 	}
 	update(e) {
-		ga(this), ma(e);
+		va(this), ga(e);
 		let { view: t, buffer: n, blockLen: r } = this, i = e.length;
 		for (let a = 0; a < i;) {
 			let o = Math.min(r - this.pos, i - a);
 			if (o === r) {
-				let t = ba(e);
+				let t = Sa(e);
 				for (; r <= i - a; a += r) this.process(t, a);
 			} else n.set(e.subarray(a, a + o), this.pos), this.pos += o, a += o, this.pos === r && (this.process(t, 0), this.pos = 0);
 		}
 		return this.length += e.length, this.roundClean(), this;
 	}
 	digestInto(e) {
-		ga(this), _a(e, this), this.finished = !0;
+		va(this), ya(e, this), this.finished = !0;
 		let { buffer: t, view: n, blockLen: r, isLE: i } = this, { pos: a } = this;
-		t[a++] = 128, ya(this.buffer.subarray(a)), this.padOffset > r - a && (this.process(n, 0), a = 0);
+		t[a++] = 128, xa(this.buffer.subarray(a)), this.padOffset > r - a && (this.process(n, 0), a = 0);
 		for (let e = a; e < r; e++) t[e] = 0;
 		n.setBigUint64(r - 8, BigInt(this.length * 8), i), this.process(n, 0);
-		let o = ba(e), s = this.outputLen;
+		let o = Sa(e), s = this.outputLen;
 		if (s % 4) throw Error("_sha2: outputLen must be aligned to 32bit");
 		let c = s / 4, l = this.get();
 		if (c > l.length) throw Error("_sha2: outputLen bigger than state");
@@ -10413,7 +10416,7 @@ var U_ = class {
 	clone() {
 		return this._cloneInto();
 	}
-}, W_ = /* @__PURE__ */ Uint32Array.from([
+}, q_ = /* @__PURE__ */ Uint32Array.from([
 	1779033703,
 	3144134277,
 	1013904242,
@@ -10422,7 +10425,7 @@ var U_ = class {
 	2600822924,
 	528734635,
 	1541459225
-]), G_ = /* @__PURE__ */ Uint32Array.from([
+]), J_ = /* @__PURE__ */ Uint32Array.from([
 	1116352408,
 	1899447441,
 	3049323471,
@@ -10487,7 +10490,7 @@ var U_ = class {
 	2756734187,
 	3204031479,
 	3329325298
-]), K_ = /* @__PURE__ */ new Uint32Array(64), q_ = class extends U_ {
+]), Y_ = /* @__PURE__ */ new Uint32Array(64), X_ = class extends K_ {
 	constructor(e) {
 		super(64, e, 8, !1);
 	}
@@ -10508,63 +10511,63 @@ var U_ = class {
 		this.A = e | 0, this.B = t | 0, this.C = n | 0, this.D = r | 0, this.E = i | 0, this.F = a | 0, this.G = o | 0, this.H = s | 0;
 	}
 	process(e, t) {
-		for (let n = 0; n < 16; n++, t += 4) K_[n] = e.getUint32(t, !1);
+		for (let n = 0; n < 16; n++, t += 4) Y_[n] = e.getUint32(t, !1);
 		for (let e = 16; e < 64; e++) {
-			let t = K_[e - 15], n = K_[e - 2], r = xa(t, 7) ^ xa(t, 18) ^ t >>> 3, i = xa(n, 17) ^ xa(n, 19) ^ n >>> 10;
-			K_[e] = i + K_[e - 7] + r + K_[e - 16] | 0;
+			let t = Y_[e - 15], n = Y_[e - 2], r = Ca(t, 7) ^ Ca(t, 18) ^ t >>> 3, i = Ca(n, 17) ^ Ca(n, 19) ^ n >>> 10;
+			Y_[e] = i + Y_[e - 7] + r + Y_[e - 16] | 0;
 		}
 		let { A: n, B: r, C: i, D: a, E: o, F: s, G: c, H: l } = this;
 		for (let e = 0; e < 64; e++) {
-			let t = xa(o, 6) ^ xa(o, 11) ^ xa(o, 25), u = l + t + V_(o, s, c) + G_[e] + K_[e] | 0, d = (xa(n, 2) ^ xa(n, 13) ^ xa(n, 22)) + H_(n, r, i) | 0;
+			let t = Ca(o, 6) ^ Ca(o, 11) ^ Ca(o, 25), u = l + t + W_(o, s, c) + J_[e] + Y_[e] | 0, d = (Ca(n, 2) ^ Ca(n, 13) ^ Ca(n, 22)) + G_(n, r, i) | 0;
 			l = c, c = s, s = o, o = a + u | 0, a = i, i = r, r = n, n = u + d | 0;
 		}
 		n = n + this.A | 0, r = r + this.B | 0, i = i + this.C | 0, a = a + this.D | 0, o = o + this.E | 0, s = s + this.F | 0, c = c + this.G | 0, l = l + this.H | 0, this.set(n, r, i, a, o, s, c, l);
 	}
 	roundClean() {
-		ya(K_);
+		xa(Y_);
 	}
 	destroy() {
-		this.set(0, 0, 0, 0, 0, 0, 0, 0), ya(this.buffer);
+		this.set(0, 0, 0, 0, 0, 0, 0, 0), xa(this.buffer);
 	}
-}, J_ = class extends q_ {
-	A = W_[0] | 0;
-	B = W_[1] | 0;
-	C = W_[2] | 0;
-	D = W_[3] | 0;
-	E = W_[4] | 0;
-	F = W_[5] | 0;
-	G = W_[6] | 0;
-	H = W_[7] | 0;
+}, Z_ = class extends X_ {
+	A = q_[0] | 0;
+	B = q_[1] | 0;
+	C = q_[2] | 0;
+	D = q_[3] | 0;
+	E = q_[4] | 0;
+	F = q_[5] | 0;
+	G = q_[6] | 0;
+	H = q_[7] | 0;
 	constructor() {
 		super(32);
 	}
-}, Y_ = /* @__PURE__ */ Ea(() => new J_(), /* @__PURE__ */ Da(1)), { subtle: X_ } = crypto, Z_ = {
+}, Q_ = /* @__PURE__ */ Oa(() => new Z_(), /* @__PURE__ */ ka(1)), { subtle: $_ } = crypto, ev = {
 	identify: 1,
 	identity: 2,
 	open: 3,
 	accept: 4,
 	data: 5,
 	reset: 6
-}, Q_ = {
+}, tv = {
 	unknown: 1,
 	identity: 2,
 	version: 3,
 	refused: 4,
 	expired: 5,
 	busy: 6
-}, $_ = 1, ev = 204800, tv = 7948800, nv = 16, rv = 25, iv = 16, av = (e, t) => v(`sotto ${e} 1 ${t}`), ov = b(0, 1);
-async function sv(e, t, n) {
+}, nv = 1, rv = 204800, iv = 7948800, av = 16, ov = 25, sv = 16, cv = (e, t) => v(`sotto ${e} 1 ${t}`), lv = b(0, 1);
+async function uv(e, t, n) {
 	let r = new xe(t);
-	if (r.integer(1) !== Z_.identity) throw w();
+	if (r.integer(1) !== ev.identity) throw w();
 	let a = r.bytes16(), o = r.integer(1);
 	if (o < 1 || o > 5) throw w();
 	let s = Array.from({ length: o }, () => r.bytes16()), c = r.bytes16();
 	r.end();
-	let l = await Xi(s, e.roots, n);
+	let l = await Qi(s, e.roots, n);
 	if (!l?.names.includes(e.domain)) throw new i("untrusted", "certificate not trusted for the domain");
-	if (!await qi(l, y(av(e.service, "identity"), ov, a), c)) throw new i("untrusted", "invalid identity signature");
+	if (!await Yi(l, y(cv(e.service, "identity"), lv, a), c)) throw new i("untrusted", "invalid identity signature");
 	let u = new xe(a);
-	if (u.integer(1) !== $_) throw w();
+	if (u.integer(1) !== nv) throw w();
 	let d = String.fromCharCode(...u.take(u.integer(1) + 1)), [f, p] = [u.integer(8), u.integer(8)], m = /* @__PURE__ */ new Map();
 	for (let e = u.integer(1); e > 0; e--) {
 		let e = u.integer(2);
@@ -10572,7 +10575,7 @@ async function sv(e, t, n) {
 		m.set(e, u.bytes16());
 	}
 	if (u.end(), d !== e.domain) throw new i("untrusted", "identity is for a different domain");
-	if (n < f * 1e3 || n >= p * 1e3 || p - f > tv) throw new i("stale", "identity out of date");
+	if (n < f * 1e3 || n >= p * 1e3 || p - f > iv) throw new i("stale", "identity out of date");
 	return {
 		service: e.service,
 		domain: d,
@@ -10582,38 +10585,38 @@ async function sv(e, t, n) {
 		chain: s
 	};
 }
-async function cv(e) {
-	if (e.keys.has(1) && await so()) return {
+async function dv(e) {
+	if (e.keys.has(1) && await lo()) return {
 		suite: 1,
-		kem: ro
+		kem: ao
 	};
 	if (e.keys.has(2)) return {
 		suite: 2,
-		kem: Qa
+		kem: eo
 	};
 	throw new i("untrusted", "no common cipher suite");
 }
-async function lv(e, t, n) {
-	let r = await n.generate(), i = y(b(Z_.open, 1), b($_, 1), b(t, 2), e.hash), { enc: a, context: o } = await $i(n, Zi, e.keys.get(t), y(av(e.service, "open"), ov, i)), s = y(i, ve(a), ve(await o.seal(r.publicKey))), c = await o.export(`sotto ${e.service} 1 static`, 32);
+async function fv(e, t, n) {
+	let r = await n.generate(), i = y(b(ev.open, 1), b(nv, 1), b(t, 2), e.hash), { enc: a, context: o } = await ta(n, $i, e.keys.get(t), y(cv(e.service, "open"), lv, i)), s = y(i, ve(a), ve(await o.seal(r.publicKey))), c = await o.export(`sotto ${e.service} 1 static`, 32);
 	return {
 		frame: s,
-		finish: (t) => uv(e.service, n, r, c, s, t)
+		finish: (t) => pv(e.service, n, r, c, s, t)
 	};
 }
-async function uv(e, t, n, r, a, o) {
+async function pv(e, t, n, r, a, o) {
 	let s = new xe(o);
-	if (s.integer(1) !== Z_.accept) throw w();
-	let c = s.take(nv), l = s.bytes16(), u = s.take(32);
+	if (s.integer(1) !== ev.accept) throw w();
+	let c = s.take(av), l = s.bytes16(), u = s.take(32);
 	s.end();
-	let d = await dv(e, r, await (await ea(t, Qi, n, l, y(av(e, "accept"), ov, await be(a), c))).export(`sotto ${e} 1 ephemeral`, 32), a, o.slice(0, -32));
+	let d = await mv(e, r, await (await na(t, ea, n, l, y(cv(e, "accept"), lv, await be(a), c))).export(`sotto ${e} 1 ephemeral`, 32), a, o.slice(0, -32));
 	if (!x(u, d.confirm)) throw new i("untrusted", "key confirmation failed");
-	return new fv(e, c, d.binding, d.toService, d.toClient);
+	return new hv(e, c, d.binding, d.toService, d.toClient);
 }
-async function dv(e, t, n, r, i) {
-	let a = [r, i].flatMap((e) => [b(e.length, 4), e]), o = await be(y(av(e, "transcript"), ov, ...a)), s = L_(Y_, n, t);
+async function mv(e, t, n, r, i) {
+	let a = [r, i].flatMap((e) => [b(e.length, 4), e]), o = await be(y(cv(e, "transcript"), lv, ...a)), s = B_(Q_, n, t);
 	for (let e of [t, n]) e.fill(0);
-	let c = (t, n) => B_(Y_, s, y(av(e, t), ov, o), n), l = async (e) => {
-		let t = c(`${e} key`, 32), n = await X_.importKey("raw", t, "AES-GCM", !1, ["encrypt", "decrypt"]);
+	let c = (t, n) => U_(Q_, s, y(cv(e, t), lv, o), n), l = async (e) => {
+		let t = c(`${e} key`, 32), n = await $_.importKey("raw", t, "AES-GCM", !1, ["encrypt", "decrypt"]);
 		return t.fill(0), {
 			key: n,
 			iv: c(`${e} iv`, 12)
@@ -10626,7 +10629,7 @@ async function dv(e, t, n, r, i) {
 	};
 	return s.fill(0), u;
 }
-var fv = class {
+var hv = class {
 	id;
 	binding;
 	service;
@@ -10638,15 +10641,15 @@ var fv = class {
 		this.service = e, this.id = t, this.binding = n, this.out = r, this.in = i;
 	}
 	async seal(e) {
-		let t = y(b(Z_.data, 1), this.id, b(this.sent++, 8));
-		if (t.length + e.length + iv > ev) throw new i("too_large");
-		return y(t, new Uint8Array(await X_.encrypt(this.parameters(1, this.out, t), this.out.key, e)));
+		let t = y(b(ev.data, 1), this.id, b(this.sent++, 8));
+		if (t.length + e.length + sv > rv) throw new i("too_large");
+		return y(t, new Uint8Array(await $_.encrypt(this.parameters(1, this.out, t), this.out.key, e)));
 	}
 	async open(e) {
-		let t = e.slice(0, rv);
-		if (!x(t, y(b(Z_.data, 1), this.id, b(this.came++, 8)))) throw w();
+		let t = e.slice(0, ov);
+		if (!x(t, y(b(ev.data, 1), this.id, b(this.came++, 8)))) throw w();
 		try {
-			return new Uint8Array(await X_.decrypt(this.parameters(2, this.in, t), this.in.key, e.slice(rv)));
+			return new Uint8Array(await $_.decrypt(this.parameters(2, this.in, t), this.in.key, e.slice(ov)));
 		} catch {
 			throw w();
 		}
@@ -10658,21 +10661,21 @@ var fv = class {
 		}), {
 			name: "AES-GCM",
 			iv: r,
-			additionalData: y(av(this.service, "frame"), ov, b(e, 1), n)
+			additionalData: y(cv(this.service, "frame"), lv, b(e, 1), n)
 		};
 	}
 };
-function pv(e) {
+function gv(e) {
 	let t = v(e), n = new Uint8Array(Math.ceil(t.length / 256) * 256).fill(32);
 	return n.set(t), n;
 }
 // src/lib/account/line.ts
-var mv = 2e4, hv = 6e4, gv = 33e5, _v = class extends i {
+var _v = 2e4, vv = 6e4, yv = 33e5, bv = class extends i {
 	reason;
 	constructor(e) {
-		super(e === Q_.busy ? "busy" : e === Q_.version ? "unsupported_version" : "interrupted", `reset ${e}`), this.reason = e;
+		super(e === tv.busy ? "busy" : e === tv.version ? "unsupported_version" : "interrupted", `reset ${e}`), this.reason = e;
 	}
-}, vv = class {
+}, xv = class {
 	socket;
 	queue = [];
 	wake = () => {};
@@ -10700,7 +10703,7 @@ var mv = 2e4, hv = 6e4, gv = 33e5, _v = class extends i {
 	}
 	async expect(e) {
 		let t = await this.receive();
-		if (t[0] === Z_.reset) throw new _v(t[t.length - 1] ?? 0);
+		if (t[0] === ev.reset) throw new bv(t[t.length - 1] ?? 0);
 		if (t[0] !== e) throw new i("sealed", "unexpected frame type");
 		return t;
 	}
@@ -10711,7 +10714,7 @@ var mv = 2e4, hv = 6e4, gv = 33e5, _v = class extends i {
 	close() {
 		this.socket.close();
 	}
-}, yv = class {
+}, Sv = class {
 	session;
 	since = Date.now();
 	received = 0;
@@ -10725,7 +10728,7 @@ var mv = 2e4, hv = 6e4, gv = 33e5, _v = class extends i {
 		this.frames = e, this.session = t, this.id = n, this.read();
 	}
 	get usable() {
-		return !this.over && Date.now() - this.since < gv;
+		return !this.over && Date.now() - this.since < yv;
 	}
 	ask(e) {
 		return new Promise((t, n) => {
@@ -10733,7 +10736,7 @@ var mv = 2e4, hv = 6e4, gv = 33e5, _v = class extends i {
 			this.waiting.set(String(e[this.id]), {
 				resolve: t,
 				reject: n
-			}), clearTimeout(this.idle), this.sending = this.sending.then(async () => this.frames.send(await this.session.seal(pv(JSON.stringify(e))))).catch((e) => this.end(e instanceof i ? e : new i("interrupted", String(e))));
+			}), clearTimeout(this.idle), this.sending = this.sending.then(async () => this.frames.send(await this.session.seal(gv(JSON.stringify(e))))).catch((e) => this.end(e instanceof i ? e : new i("interrupted", String(e))));
 		});
 	}
 	end(e) {
@@ -10744,14 +10747,14 @@ var mv = 2e4, hv = 6e4, gv = 33e5, _v = class extends i {
 	async read() {
 		try {
 			for (;;) {
-				let e = await this.session.open(await this.frames.expect(Z_.data)), t = JSON.parse(new TextDecoder().decode(e)), n = String(t[this.id]);
-				this.received++, this.waiting.get(n)?.resolve(t), this.waiting.delete(n), this.waiting.size > 0 || (clearTimeout(this.idle), this.idle = setTimeout(() => this.end(new i("interrupted", "idle")), hv));
+				let e = await this.session.open(await this.frames.expect(ev.data)), t = JSON.parse(new TextDecoder().decode(e)), n = String(t[this.id]);
+				this.received++, this.waiting.get(n)?.resolve(t), this.waiting.delete(n), this.waiting.size > 0 || (clearTimeout(this.idle), this.idle = setTimeout(() => this.end(new i("interrupted", "idle")), vv));
 			}
 		} catch (e) {
 			this.end(e instanceof i ? e : new i("sealed", String(e)));
 		}
 	}
-}, bv = class {
+}, Cv = class {
 	way;
 	peer = null;
 	line = null;
@@ -10759,11 +10762,11 @@ var mv = 2e4, hv = 6e4, gv = 33e5, _v = class extends i {
 		this.way = e;
 	}
 	async ask(e, t) {
-		let n = Date.now() + mv;
+		let n = Date.now() + _v;
 		for (let r = 0;; r++) {
-			let a = await Sv(n, this.open()), o = a.received;
+			let a = await Tv(n, this.open()), o = a.received;
 			try {
-				return await Sv(n, a.ask(typeof e == "function" ? await e() : e));
+				return await Tv(n, a.ask(typeof e == "function" ? await e() : e));
 			} catch (e) {
 				if (e instanceof i && e.code === "network" && a.received === o && a.end(new i("interrupted", "no response")), !t || r > 0 || !(e instanceof i) || e.code !== "interrupted") throw e;
 			}
@@ -10780,33 +10783,33 @@ var mv = 2e4, hv = 6e4, gv = 33e5, _v = class extends i {
 		for (let e = 0;; e++) try {
 			return await this.handshake();
 		} catch (t) {
-			if (!(t instanceof _v) || t.reason !== Q_.identity || e > 0) throw t;
+			if (!(t instanceof bv) || t.reason !== tv.identity || e > 0) throw t;
 			this.peer = null;
 		}
 	}
 	async handshake() {
 		let { url: e, protocol: t, trust: n, greet: r, id: i, connect: a = (e, t) => new WebSocket(e, t) } = this.way, o = a(e, t);
 		try {
-			let e = new vv(o);
-			await Sv(Date.now() + mv, e.opened()), (!this.peer || Date.now() >= this.peer.until) && (e.send(new Uint8Array([Z_.identify])), this.peer = await sv(n, await e.expect(Z_.identity), Date.now()));
-			let { suite: t, kem: a } = await cv(this.peer), s = await lv(this.peer, t, a);
+			let e = new xv(o);
+			await Tv(Date.now() + _v, e.opened()), (!this.peer || Date.now() >= this.peer.until) && (e.send(new Uint8Array([ev.identify])), this.peer = await uv(n, await e.expect(ev.identity), Date.now()));
+			let { suite: t, kem: a } = await dv(this.peer), s = await fv(this.peer, t, a);
 			e.send(s.frame);
-			let c = new yv(e, await s.finish(await e.expect(Z_.accept)), i);
+			let c = new Sv(e, await s.finish(await e.expect(ev.accept)), i);
 			return await r?.(c), c;
 		} catch (e) {
 			throw o.close(), e;
 		}
 	}
 };
-async function xv(e, t, n = (e, t) => new WebSocket(e, t)) {
-	let r = new vv(n(e, t));
+async function wv(e, t, n = (e, t) => new WebSocket(e, t)) {
+	let r = new xv(n(e, t));
 	try {
-		return await Sv(Date.now() + mv, r.opened().then(() => (r.send(new Uint8Array([Z_.identify])), r.expect(Z_.identity))));
+		return await Tv(Date.now() + _v, r.opened().then(() => (r.send(new Uint8Array([ev.identify])), r.expect(ev.identity))));
 	} finally {
 		r.close();
 	}
 }
-async function Sv(e, t) {
+async function Tv(e, t) {
 	let n, r = new Promise((t, r) => {
 		n = setTimeout(() => r(new i("network", "request timed out")), Math.max(0, e - Date.now()));
 	});
@@ -10817,15 +10820,15 @@ async function Sv(e, t) {
 	}
 }
 // src/lib/account/identity.ts
-function Cv(e) {
+function Ev(e) {
 	return e.startsWith("b_");
 }
-var wv = class {
+var Dv = class extends i {}, Ov = class {
 	domain;
 	asking;
 	nonce = "";
 	constructor(e, t, n) {
-		this.domain = e.domain, this.asking = new bv({
+		this.domain = e.domain, this.asking = new Cv({
 			url: `${t.replace(/^http/, "ws")}/identity/${e.domain}`,
 			protocol: "sotto.identity.v1",
 			id: "id",
@@ -10843,9 +10846,9 @@ var wv = class {
 		if (s === "use_dpop_nonce" && o && n.device) {
 			let r = await this.send(e, t, n);
 			if (r.status < 400) return r.body;
-			throw Tv(r);
+			throw kv(r);
 		}
-		throw Tv({
+		throw kv({
 			status: r,
 			headers: i,
 			body: a
@@ -10856,16 +10859,16 @@ var wv = class {
 	}
 	async send(e, t, { body: n, device: r, token: i, once: a = !1 }) {
 		let o = {};
-		i && (o.authorization = `DPoP ${i}`), i && e === "POST" && (o["idempotency-key"] = Yo());
+		i && (o.authorization = `DPoP ${i}`), i && e === "POST" && (o["idempotency-key"] = Zo());
 		let s = await this.asking.ask(async () => {
-			let a = r && await Jo(r, {
+			let a = r && await Xo(r, {
 				method: e,
 				url: `identity://${this.domain}${t}`,
 				...i ? { token: i } : {},
 				...this.nonce ? { nonce: this.nonce } : {}
 			});
 			return {
-				id: Yo(),
+				id: Zo(),
 				method: e,
 				path: t,
 				headers: {
@@ -10882,26 +10885,26 @@ var wv = class {
 		};
 	}
 };
-function Tv({ headers: e, body: t }) {
+function kv({ headers: e, body: t }) {
 	let { type: n, code: r = "internal", detail: a = "" } = t ?? {};
-	return new i(n === "/problems/sso-address-subject" ? "sso_address_subject" : r, a, 1e3 * (Number(e["retry-after"]) || 0));
+	return n === "/problems/device-unmanaged" ? new Dv(r, a) : new i(n === "/problems/sso-address-subject" ? "sso_address_subject" : r, a, 1e3 * (Number(e["retry-after"]) || 0));
 }
 // src/lib/account/issuer.ts
-var Ev = 16, Dv = ({ domain: e, roots: t }) => Promise.all(t.map(async (t) => S((await be(y(v(e), b(0, 1), t))).subarray(0, Ev))));
-async function Ov(e) {
-	return (await Dv(e)).join(".");
+var Av = 16, jv = ({ domain: e, roots: t }) => Promise.all(t.map(async (t) => S((await be(y(v(e), b(0, 1), t))).subarray(0, Av))));
+async function Mv(e) {
+	return (await jv(e)).join(".");
 }
-function kv(e) {
-	return Av(e, async (e, t) => t);
+function Nv(e) {
+	return Pv(e, async (e, t) => t);
 }
-async function Av({ known: e, pinned: t, expected: n, origin: r, connect: i }, a) {
-	let o = t ? "account" : n ? "fingerprint" : "server", s = o === "fingerprint" ? await jv(e, n) : e, c = new wv(s, r, i);
+async function Pv({ known: e, pinned: t, expected: n, origin: r, connect: i }, a) {
+	let o = t ? "account" : n ? "fingerprint" : "server", s = o === "fingerprint" ? await Fv(e, n) : e, c = new Ov(s, r, i);
 	try {
 		let [, e = ""] = (await c.request("GET", "/v1/issuer")).split("."), { at: t, keys: n } = JSON.parse(new TextDecoder().decode(C(e))), r = Date.parse(t) - Date.now();
 		return await a(c, {
 			service: {
 				domain: s.domain,
-				fingerprint: await Ov(s),
+				fingerprint: await Mv(s),
 				basis: o
 			},
 			keys: n.map(C),
@@ -10911,8 +10914,8 @@ async function Av({ known: e, pinned: t, expected: n, origin: r, connect: i }, a
 		c.close();
 	}
 }
-async function jv(e, t) {
-	let n = await Dv(e), r = e.roots.filter((e, r) => t.split(".").includes(n[r]));
+async function Fv(e, t) {
+	let n = await jv(e), r = e.roots.filter((e, r) => t.split(".").includes(n[r]));
 	if (r.length === 0) throw new i("identity_changed", "the identity service does not have the expected fingerprint");
 	return {
 		domain: e.domain,
@@ -10920,7 +10923,7 @@ async function jv(e, t) {
 	};
 }
 // src/lib/account/trust.ts
-async function Mv(e) {
+async function Iv(e) {
 	let t;
 	try {
 		t = await e("/api/v1/identity", {
@@ -10933,9 +10936,9 @@ async function Mv(e) {
 	}
 	if (t.status === 404) return null;
 	if (!t.ok) throw new i("network", `status ${t.status}`);
-	return Nv(await t.json().catch(() => null));
+	return Lv(await t.json().catch(() => null));
 }
-function Nv(e) {
+function Lv(e) {
 	let { domain: t, roots: n } = e ?? {};
 	if (typeof t != "string" || !Array.isArray(n) || n.length === 0) throw new i("internal", "no identity");
 	return {
@@ -10943,22 +10946,22 @@ function Nv(e) {
 		roots: n.map((e) => C(String(e)))
 	};
 }
-function Pv(e, t) {
+function Rv(e, t) {
 	return e.domain === t.domain && e.roots.some((e) => t.roots.some((t) => x(e, t)));
 }
-async function Fv({ domain: e, roots: t }) {
-	return [e, ...await Promise.all(t.map(async (e) => Iv(await be(e))))];
+async function zv({ domain: e, roots: t }) {
+	return [e, ...await Promise.all(t.map(async (e) => Bv(await be(e))))];
 }
-function Iv(e) {
+function Bv(e) {
 	return ye(e).toUpperCase().replace(/..(?=.)/g, "$&:");
 }
 // src/lib/account/kmstrust.ts
-async function Lv(e, t) {
-	let n = await Av(e, async (e, { service: t, clockOffsetMs: n }) => {
+async function Vv(e, t) {
+	let n = await Pv(e, async (e, { service: t, clockOffsetMs: n }) => {
 		let r = `connector@${t.domain}.bot.invalid`, { kms: a } = await e.request("GET", `/v1/bootstrap?email=${encodeURIComponent(r)}`);
 		if (!a) throw new i("no_keys");
 		return {
-			...Nv(a),
+			...Lv(a),
 			service: t,
 			clockOffsetMs: n,
 			chain: []
@@ -10966,10 +10969,10 @@ async function Lv(e, t) {
 	});
 	if (!t) return n;
 	try {
-		let t = await xv(`${e.origin.replace(/^http/, "ws")}/kms/${n.domain}`, "sotto.kms.v1", e.connect);
+		let t = await wv(`${e.origin.replace(/^http/, "ws")}/kms/${n.domain}`, "sotto.kms.v1", e.connect);
 		return {
 			...n,
-			chain: (await sv({
+			chain: (await uv({
 				service: "kms",
 				domain: n.domain,
 				roots: n.roots
@@ -10980,9 +10983,9 @@ async function Lv(e, t) {
 	}
 }
 // sdk/src/identity.ts
-function Rv(e, t) {
+function Hv(e, t) {
 	let { origin: n } = new URL(e), r = async () => {
-		let e = await Mv((e, t) => fetch(n + String(e), t));
+		let e = await Iv((e, t) => fetch(n + String(e), t));
 		if (!e) throw new i("no_accounts");
 		return {
 			known: e,
@@ -10993,16 +10996,16 @@ function Rv(e, t) {
 	};
 	return {
 		prove: async () => null,
-		fetchIssuer: async () => kv(await r()),
-		fetchKmsTrust: async (e) => Lv(await r(), e)
+		fetchIssuer: async () => Nv(await r()),
+		fetchKmsTrust: async (e) => Vv(await r(), e)
 	};
 }
 // sdk/src/meeting.ts
-async function zv(e) {
-	let t = new Bv(e);
+async function Uv(e) {
+	let t = new Wv(e);
 	return await t.join(), t;
 }
-var Bv = class {
+var Wv = class {
 	store;
 	media;
 	publishing;
@@ -11022,7 +11025,7 @@ var Bv = class {
 			microphone: r,
 			camera: i
 		}, this.server = e;
-		let { get: l, subscribe: u, dispatch: d } = w_(Kt(n, "en"), qt);
+		let { get: l, subscribe: u, dispatch: d } = D_(Jt(n, "en"), Yt);
 		this.store = {
 			get: l,
 			subscribe: u,
@@ -11034,7 +11037,7 @@ var Bv = class {
 		let f = navigator.mediaCapabilities;
 		this.publishing = new ze(this.store, this.media, {
 			codec: a,
-			scalability: C_(a, f?.encodingInfo.bind(f)),
+			scalability: E_(a, f?.encodingInfo.bind(f)),
 			failed: (e, t) => this.emit("problem", {
 				source: e,
 				problem: t
@@ -11047,25 +11050,25 @@ var Bv = class {
 		}), this.speakers.hidden = !0, this.sinks = new me(this.speakers, (e) => this.store.dispatch({
 			type: "sound",
 			blocked: e
-		})), this.stay = new g_(this.store, this.publishing, this.sinks, {
+		})), this.stay = new y_(this.store, this.publishing, this.sinks, {
 			socket: Pe(e),
 			client: "sdk/1",
 			asksConsent: s,
-			identity: Rv(e, c),
+			identity: Hv(e, c),
 			token: async () => typeof t == "function" ? t() : t,
 			pass: () => this.pass,
 			keep: (e, t) => {
 				this.pass = t;
 			}
-		}, i_), u((e) => {
-			this.draw(e), N_(e.screen === "meeting"), this.emit("change", this);
+		}, s_), u((e) => {
+			this.draw(e), I_(e.screen === "meeting"), this.emit("change", this);
 		});
 	}
 	join() {
 		return this.joining ??= this.enter();
 	}
 	async enter() {
-		this.sizes = new O_((e) => this.stay.showing(e)), this.life = new AbortController();
+		this.sizes = new j_((e) => this.stay.showing(e)), this.life = new AbortController();
 		let { signal: e } = this.life;
 		addEventListener("online", () => this.stay.networkChanged(), { signal: e }), addEventListener("pagehide", () => this.leave(), { signal: e }), navigator.mediaDevices?.addEventListener("devicechange", () => void this.sinks.updateSpeaker(), { signal: e }), document.body.append(this.speakers), this.publishing.applyToken("");
 		for (let e of ["microphone", "camera"]) this.wished[e] && this.set(e, !0);
@@ -11108,10 +11111,10 @@ var Bv = class {
 		return this.store.get().role;
 	}
 	get participants() {
-		return Rt(this.store.get());
+		return Bt(this.store.get());
 	}
 	get people() {
-		return on(this.store.get());
+		return cn(this.store.get());
 	}
 	get speaker() {
 		return this.store.get().speaker;
@@ -11123,7 +11126,7 @@ var Bv = class {
 		return this.stay.stats;
 	}
 	get connection() {
-		return Hv(this.store.get());
+		return Kv(this.store.get());
 	}
 	get encryption() {
 		return this.store.get().encryption;
@@ -11145,7 +11148,7 @@ var Bv = class {
 		e === "speaker" ? await this.sinks.selectSpeaker(t).catch((e) => reportError(e)) : await this.publishing.selectDevice(e, t);
 	}
 	show(e, t, n = "camera") {
-		let r = Vv(t, n), i = new T_(e, (t) => {
+		let r = Gv(t, n), i = new O_(e, (t) => {
 			e.style.visibility = t ? "" : "hidden";
 		});
 		return e.style.visibility = "hidden", this.pictures.get(r)?.show("", null), this.pictures.set(r, i), t !== this.me && this.sizes?.watch(r, e, e, !1), this.draw(this.store.get()), () => {
@@ -11153,7 +11156,7 @@ var Bv = class {
 		};
 	}
 	track(e, t = "camera") {
-		return this.find(ln(this.store.get()), Vv(e, t))?.track ?? null;
+		return this.find(dn(this.store.get()), Gv(e, t))?.track ?? null;
 	}
 	agree(e) {
 		this.stay.sendConsent.agree(e);
@@ -11171,7 +11174,7 @@ var Bv = class {
 		return this.stay.exportKey(e);
 	}
 	async viewerLink() {
-		return x_(this.room, await this.stay.viewerLinks.obtainSecret(), new URL(this.server, location.href).origin);
+		return w_(this.room, await this.stay.viewerLinks.obtainSecret(), new URL(this.server, location.href).origin);
 	}
 	async revokeViewerLink() {
 		await this.stay.viewerLinks.revoke();
@@ -11180,7 +11183,7 @@ var Bv = class {
 		let n = this.store.get();
 		t(e);
 		let r = this.store.get();
-		e.type === "event" && e.event.type !== "lobby" && this.emit(e.event.type, e.event), n.lobby !== r.lobby && this.emit("lobby", r.lobby), (n.link !== r.link || n.media !== r.media) && this.emit("connection", Hv(r)), n.soundBlocked !== r.soundBlocked && this.emit("soundBlocked", r.soundBlocked), n.encryption.mode !== r.encryption.mode && r.screen === "meeting" && this.emit("encryptionMode", r.encryption);
+		e.type === "event" && e.event.type !== "lobby" && this.emit(e.event.type, e.event), n.lobby !== r.lobby && this.emit("lobby", r.lobby), (n.link !== r.link || n.media !== r.media) && this.emit("connection", Kv(r)), n.soundBlocked !== r.soundBlocked && this.emit("soundBlocked", r.soundBlocked), n.encryption.mode !== r.encryption.mode && r.screen === "meeting" && this.emit("encryptionMode", r.encryption);
 		for (let e of r.encryption.alarms) n.encryption.alarms.includes(e) || this.emit("encryptionAlarm", e);
 		if (e.type === "consent" && (n.consent.pending !== r.consent.pending || n.consent.adding !== r.consent.adding) && this.emit("consent", this.pendingConsent), n.encryption.keyHolders !== r.encryption.keyHolders) {
 			let e = new Set(n.encryption.keyHolders.map((e) => e.participant));
@@ -11200,10 +11203,10 @@ var Bv = class {
 		for (let n of this.listeners.get(e) ?? []) queueMicrotask(() => n(t));
 	}
 	draw(e) {
-		let t = ln(e);
+		let t = dn(e);
 		for (let [n, r] of this.pictures) {
 			let i = this.find(t, n);
-			r.show(E_(i?.of ?? "", e.encryption), i?.track ?? null);
+			r.show(k_(i?.of ?? "", e.encryption), i?.track ?? null);
 		}
 	}
 	find(e, t) {
@@ -11215,23 +11218,23 @@ var Bv = class {
 			track: r
 		};
 	}
-}, Vv = (e, t) => t === "screen" ? `${e}/screen` : e, Hv = ({ link: e, media: t }) => ({
+}, Gv = (e, t) => t === "screen" ? `${e}/screen` : e, Kv = ({ link: e, media: t }) => ({
 	signaling: e,
 	media: t
 });
 // sdk/src/links.ts
-async function Uv({ server: e, room: t, hostToken: n }) {
+async function qv({ server: e, room: t, hostToken: n }) {
 	return (await c(new URL(`/api/v1/meetings/${encodeURIComponent(t)}/reset-links`, e).href, { hostToken: n })).hostToken;
 }
 // src/lib/account/enrollment.ts
-var Wv = 18e5, Gv = class {
+var Jv = 18e5, Yv = class {
 	last = {
 		subject: "",
 		at: 0
 	};
-	async enrollKey(e, t, n = "") {
-		let r = n + t.jwk.x;
-		!n || r === this.last.subject && Date.now() - this.last.at < Wv || (await e.request("PUT", "/v1/session/enrollment", {
+	async enrollKey(e, t, n = "", r) {
+		let i = n + t.jwk.x;
+		!n || i === this.last.subject && Date.now() - this.last.at < Jv || (await e.request("PUT", "/v1/session/enrollment", {
 			body: { token: n },
 			device: t
 		}).catch((e) => {
@@ -11240,13 +11243,14 @@ var Wv = 18e5, Gv = class {
 				"interrupted",
 				"busy"
 			].includes(a(e).code)) throw e;
+			a(e).code === "forbidden" && r?.(n);
 		}), this.last = {
-			subject: r,
+			subject: i,
 			at: Date.now()
 		});
 	}
-}, Kv = (e) => Math.min(6e4, 1e3 * e / 3);
-function qv(e, t, n = globalThis) {
+}, Xv = (e) => Math.min(6e4, 1e3 * e / 3);
+function Zv(e, t, n = globalThis) {
 	for (let r of [
 		"pointerdown",
 		"keydown",
@@ -11258,7 +11262,7 @@ function qv(e, t, n = globalThis) {
 	});
 }
 // src/lib/account/kms.ts
-var Jv = {
+var Qv = {
 	400: "bad_request",
 	401: "unauthorized",
 	403: "forbidden",
@@ -11267,13 +11271,13 @@ var Jv = {
 	429: "busy",
 	499: "interrupted",
 	503: "busy"
-}, Yv = class {
+}, $v = class {
 	caller;
 	asking;
 	shown = "";
 	refused = "";
 	constructor(e, t, n, r) {
-		this.caller = n, this.asking = new bv({
+		this.caller = n, this.asking = new Cv({
 			url: `${t.replace(/^http/, "ws")}/kms/${e.domain}`,
 			protocol: "sotto.kms.v1",
 			id: "requestId",
@@ -11286,13 +11290,13 @@ var Jv = {
 		});
 	}
 	async createKeys(e, t) {
-		return ey(await this.ask("create", "/keys", {
+		return iy(await this.ask("create", "/keys", {
 			count: e,
 			...t ? { resourceUri: t } : {}
 		}));
 	}
 	async key(e) {
-		return ty((await this.ask("retrieve", e)).key);
+		return ay((await this.ask("retrieve", e)).key);
 	}
 	async derivationKey(e) {
 		let { jwk: t, resourceUri: n = "" } = (await this.ask("retrieve", e)).key, r = C(t.k ?? ""), i = await crypto.subtle.importKey("raw", r, "HKDF", !1, ["deriveKey"]);
@@ -11302,12 +11306,12 @@ var Jv = {
 		};
 	}
 	async bindKey(e, t) {
-		return ty((await this.ask("update", e, { resourceUri: t })).key);
+		return ay((await this.ask("update", e, { resourceUri: t })).key);
 	}
 	async createResource(e) {
 		let t = await this.ask("create", "/resources", { ...e });
 		return this.whole(t).catch(() => ({
-			...Zv(t),
+			...ty(t),
 			more: !0
 		}));
 	}
@@ -11315,7 +11319,7 @@ var Jv = {
 		return this.whole(await this.ask("retrieve", e));
 	}
 	async resourceKeys(e, t = {}) {
-		return ey(await this.ask("retrieve", `${e}/keys`, t));
+		return iy(await this.ask("retrieve", `${e}/keys`, t));
 	}
 	async authorize(e, t, n) {
 		return (await this.ask("create", "/authorizations", {
@@ -11345,22 +11349,22 @@ var Jv = {
 	async runCommand(e) {
 		await this.ask("update", "/ping");
 		let t = await this.asking.ask({
-			requestId: Yo(),
+			requestId: Zo(),
 			method: "create",
 			uri: "/commands",
 			command: e
 		}, !1), [, n, r] = /^([a-z_]+): (.*)$/s.exec(String(t.reason ?? "")) ?? [];
 		if (n) throw new i(n, r);
-		return String(Xv(t).output);
+		return String(ey(t).output);
 	}
 	close() {
 		this.asking.close();
 	}
 	async whole(e) {
-		let t = Zv(e), n = [...t.authorizations];
+		let t = ty(e), n = [...t.authorizations];
 		for (let { more: r } = e; r && n.length > 0;) {
-			let e = await this.ask("retrieve", t.uri, { afterUri: n.at(-1).uri }), a = Zv(e).authorizations;
-			if (n.push(...a), n.length > Qv) throw new i("internal", `more than ${Qv} users`);
+			let e = await this.ask("retrieve", t.uri, { afterUri: n.at(-1).uri }), a = ty(e).authorizations;
+			if (n.push(...a), n.length > ny) throw new i("internal", `more than ${ny} users`);
 			r = e.more && a.length > 0;
 		}
 		return {
@@ -11385,10 +11389,10 @@ var Jv = {
 	}
 	async send(e) {
 		let t = {
-			requestId: Yo(),
+			requestId: Zo(),
 			...e
 		}, n = await this.reach(t);
-		return n.status === 499 ? (this.asking.close(), Xv(await this.reach(t))) : Xv(n);
+		return n.status === 499 ? (this.asking.close(), ey(await this.reach(t))) : ey(n);
 	}
 	async reach(e) {
 		let { refused: t } = this;
@@ -11400,8 +11404,8 @@ var Jv = {
 		}
 	}
 	async greet(e) {
-		let { id: t, device: n, token: r } = this.caller, i = await r(this.refused), a = S(await qo(n, e.session.binding)), o = await e.ask({
-			requestId: Yo(),
+		let { id: t, device: n, token: r } = this.caller, i = await r(this.refused), a = S(await Yo(n, e.session.binding)), o = await e.ask({
+			requestId: Zo(),
 			method: "create",
 			uri: "/session",
 			client: {
@@ -11413,23 +11417,23 @@ var Jv = {
 				}
 			}
 		});
-		this.refused = o.status === 401 ? i : "", Xv(o), this.shown = i;
+		this.refused = o.status === 401 ? i : "", ey(o), this.shown = i;
 	}
 };
-function Xv(e) {
+function ey(e) {
 	let t = Number(e.status);
 	if (t < 400) return e;
 	let n = String(e.reason ?? ""), [r = "", a] = /^(daily_limit|unknown_account|account_gone): /.exec(n) ?? [];
-	throw new i(a ?? Jv[t] ?? "internal", n.slice(r.length));
+	throw new i(a ?? Qv[t] ?? "internal", n.slice(r.length));
 }
-var Zv = (e) => ({
-	...$v,
+var ty = (e) => ({
+	...ry,
 	...e.resource
-}), Qv = 5e4, $v = {
+}), ny = 5e4, ry = {
 	keyUris: [],
 	authorizations: []
-}, ey = (e) => Promise.all((e.keys ?? []).map(ty));
-async function ty(e) {
+}, iy = (e) => Promise.all((e.keys ?? []).map(ay));
+async function ay(e) {
 	let { jwk: t, ...n } = e;
 	return {
 		...n,
@@ -11437,7 +11441,7 @@ async function ty(e) {
 	};
 }
 // src/lib/account/pending.ts
-var ny = class {
+var oy = class {
 	host;
 	device = null;
 	reserved = null;
@@ -11449,10 +11453,10 @@ var ny = class {
 		return this.host.deviceName;
 	}
 	async reserveKey() {
-		return this.reserved ??= await Wo(), this.reserved;
+		return this.reserved ??= await Ko(), this.reserved;
 	}
 	async start() {
-		this.withheld = null, this.device = this.reserved ?? await Wo(), await this.host.vault.put("signIn", this.device);
+		this.withheld = null, this.device = this.reserved ?? await Ko(), await this.host.vault.put("signIn", this.device);
 	}
 	async post(e, t, n = !1) {
 		if (this.device ??= await this.host.vault.get("signIn") ?? null, !this.device) throw new i("flow_expired");
@@ -11470,7 +11474,7 @@ var ny = class {
 		let { withheld: e, device: t } = this;
 		e && t && (this.withheld = this.device = this.reserved = null, await this.host.vault.delete("signIn"), await this.host.openSession(e, t));
 	}
-}, ry = "/v1/session/wipe", iy = class {
+}, sy = "/v1/session/wipe", cy = class {
 	host;
 	running = Promise.resolve();
 	constructor(e) {
@@ -11495,27 +11499,27 @@ var ny = class {
 	}
 	async isPending() {
 		let e = new Map((await this.listRetiredKeys()).map(({ user: e, device: t }) => [e, t])), t = [(await this.host.vault.get("session"))?.device, ...[...e.values()].slice(-5)];
-		for (let e of t) if (e && (await this.host.request("GET", ry, { device: e })).pending) return !0;
+		for (let e of t) if (e && (await this.host.request("GET", sy, { device: e })).pending) return !0;
 		return !1;
 	}
 	async wipe() {
 		let { vault: e } = this.host;
 		await this.host.erase(), await e.delete("signIn"), await e.delete("hosts");
-		for (let { device: e } of await this.listRetiredKeys()) await this.host.request("PUT", ry, { device: e });
+		for (let { device: e } of await this.listRetiredKeys()) await this.host.request("PUT", sy, { device: e });
 		await e.delete("retiredKeys"), this.host.finish();
 	}
-}, ay = {
+}, ly = {
 	service: "unknown",
 	user: null,
 	device: "",
 	fingerprint: "",
 	ended: "",
 	changed: null
-}, oy = 1e4, sy = 2e3, cy = 6e5, ly = class {
+}, uy = 1e4, dy = 2e3, fy = 6e5, py = class {
 	pendingSignIn;
 	confirmationHost;
 	with;
-	state = ay;
+	state = ly;
 	known = null;
 	doubted = null;
 	chosen = null;
@@ -11526,10 +11530,10 @@ var ny = class {
 	checked = 0;
 	lastActivity = 0;
 	wipe;
-	enrollment = new Gv();
+	enrollment = new Yv();
 	learning = null;
 	constructor(e) {
-		this.with = e, this.wipe = new iy({
+		this.with = e, this.wipe = new cy({
 			vault: e.vault,
 			request: (e, t, n) => this.request(e, t, n),
 			erase: async () => {
@@ -11541,7 +11545,7 @@ var ny = class {
 			request: (e, t, n) => this.request(e, t, n),
 			keys: () => this.keys(),
 			connectKms: (e, t) => this.connectKms(e, t)
-		}, this.pendingSignIn = new ny({
+		}, this.pendingSignIn = new oy({
 			vault: e.vault,
 			deviceName: e.deviceName,
 			request: (e, t, n) => this.request(e, t, n),
@@ -11558,7 +11562,7 @@ var ny = class {
 		return this.request("GET", `/v1/bootstrap?email=${encodeURIComponent(e)}`);
 	}
 	async signIn(e, t) {
-		let n = await Wo(), r = {
+		let n = await Ko(), r = {
 			email: e,
 			password: t,
 			deviceName: this.with.deviceName
@@ -11575,7 +11579,7 @@ var ny = class {
 		}), t);
 	}
 	async signUp({ code: e, ...t }) {
-		let n = await Wo(), r = {
+		let n = await Ko(), r = {
 			...t,
 			...e ? { code: e } : {},
 			deviceName: this.with.deviceName
@@ -11593,6 +11597,9 @@ var ny = class {
 	}
 	async signOut() {
 		await this.leave("");
+	}
+	async endUnmanagedSession() {
+		await this.end("unmanaged");
 	}
 	async signOutEverywhere() {
 		await this.authorized("DELETE", "/v1/devices").catch((e) => {
@@ -11642,7 +11649,7 @@ var ny = class {
 		let { code: n } = await this.authorized("POST", "/v1/invitations", {
 			email: e,
 			...t.length > 0 ? { roles: t } : {}
-		}), { domain: r, roots: i } = await this.learn(), a = (await uy(i)).join(".");
+		}), { domain: r, roots: i } = await this.learn(), a = (await my(i)).join(".");
 		return `/sign-up#${new URLSearchParams({
 			email: e,
 			code: n,
@@ -11653,8 +11660,8 @@ var ny = class {
 	async invited(e, t) {
 		let n = await this.learn();
 		if (this.state.changed || n === this.chosen) return;
-		let r = e.split("."), i = await uy(n.roots), a = n.roots.filter((e, t) => r.includes(i[t]));
-		a.length === 0 || t && t !== n.domain ? await this.doubt([...t ? [t] : [], ...r.map((e) => Iv(C(e)))], n) : a.length < n.roots.length && this.trust({
+		let r = e.split("."), i = await my(n.roots), a = n.roots.filter((e, t) => r.includes(i[t]));
+		a.length === 0 || t && t !== n.domain ? await this.doubt([...t ? [t] : [], ...r.map((e) => Bv(C(e)))], n) : a.length < n.roots.length && this.trust({
 			domain: n.domain,
 			roots: a
 		});
@@ -11664,7 +11671,7 @@ var ny = class {
 		let { grant: r, device: i } = await this.fresh(n && !n.nonce ? n.authorization.replace("DPoP ", "") : ""), a = (this.with.appliance ?? this.with.origin) + t;
 		return {
 			authorization: `DPoP ${r.cloudToken}`,
-			dpop: await Jo(i, {
+			dpop: await Xo(i, {
 				method: e,
 				url: a,
 				token: r.cloudToken,
@@ -11674,13 +11681,13 @@ var ny = class {
 	}
 	async proveLeaf(e) {
 		let { kept: t } = this;
-		return !t?.grant.attestation || Date.now() > t.renewAt + cy ? null : $o(t.device, t.grant.attestation, e);
+		return !t?.grant.attestation || Date.now() > t.renewAt + fy ? null : ts(t.device, t.grant.attestation, e);
 	}
 	async fetchIssuer(e) {
-		return kv(await this.describeIssuerSource(e));
+		return Nv(await this.describeIssuerSource(e));
 	}
 	async fetchKmsTrust(e, t = !0) {
-		return Lv(await this.describeIssuerSource(e), t);
+		return Vv(await this.describeIssuerSource(e), t);
 	}
 	async describeIssuerSource(e) {
 		let t = await this.with.vault.get("trust"), { origin: n, connect: r } = this.with;
@@ -11693,20 +11700,25 @@ var ny = class {
 		};
 	}
 	async check() {
-		if (!(Date.now() - this.checked < oy)) {
+		if (!(Date.now() - this.checked < uy)) {
 			if (!this.kept) return this.wipe.check();
-			this.checked = Date.now(), await this.authorized("GET", "/v1/me").catch(() => {});
+			this.checked = Date.now(), await this.checkDevicePolicy().catch(() => this.authorized("GET", "/v1/me")).catch(() => {});
 		}
+	}
+	async checkDevicePolicy() {
+		if (!this.kept) return;
+		let { lockSeconds: e, unmanaged: t } = await this.authorized("GET", "/v1/me/device-policy");
+		(e !== this.state.lockSeconds || t !== "allow" != !!this.state.restricted) && await this.fresh(this.kept?.grant.cloudToken);
 	}
 	async enroll() {
 		this.kept && (await this.enrollKey(this.kept.device), this.kept?.grant.restricted && await this.fresh(this.kept.grant.cloudToken));
 	}
 	async enrollKey(e) {
-		await this.enrollment.enrollKey(this.confirmationHost, e, await this.with.readEnrollmentToken?.());
+		await this.enrollment.enrollKey(this.confirmationHost, e, await this.with.readEnrollmentToken?.(), this.with.forgetToken);
 	}
 	async active() {
 		let e = Date.now();
-		if (!(!this.kept?.grant.idleSeconds || e - this.lastActivity < sy)) {
+		if (!(!this.kept?.grant.idleSeconds || e - this.lastActivity < dy)) {
 			if (e >= this.findIdleDeadline(this.kept)) return this.leave("idle");
 			this.lastActivity = e, this.plan(), await this.with.alone(async () => {
 				let t = await this.with.vault.get("session");
@@ -11740,7 +11752,7 @@ var ny = class {
 	async connectKms(e, t) {
 		let { kms: n } = await this.organisation(e);
 		if (!n) throw new i("no_keys");
-		return new Yv(Nv(n), this.with.origin, t, this.with.connect);
+		return new $v(Lv(n), this.with.origin, t, this.with.connect);
 	}
 	look(e) {
 		this.learn().catch((t) => {
@@ -11753,16 +11765,16 @@ var ny = class {
 		}), this.learning);
 	}
 	async ask() {
-		let e = await Mv(this.with.fetch);
+		let e = await Iv(this.with.fetch);
 		if (!e) throw this.show({ service: "none" }), new i("no_accounts");
 		this.known || this.trust(await this.with.vault.get("trust") ?? e);
 		let t = this.known;
-		return Pv(t, e) || await this.doubt(await Fv(t), e), this.show({ service: "there" }), t;
+		return Rv(t, e) || await this.doubt(await zv(t), e), this.show({ service: "there" }), t;
 	}
 	async doubt(e, t) {
 		let n = {
 			known: e,
-			offered: await Fv(t)
+			offered: await zv(t)
 		};
 		this.doubted = t, this.show({ changed: n });
 	}
@@ -11773,7 +11785,7 @@ var ny = class {
 		e === "POST" && n.device && !n.token && await this.enrollKey(n.device);
 		let r = await this.learn();
 		if (this.state.changed) throw new i("identity_changed");
-		return this.identity ??= new wv(r, this.with.origin, this.with.connect), this.identity.request(e, t, n);
+		return this.identity ??= new Ov(r, this.with.origin, this.with.connect), this.identity.request(e, t, n);
 	}
 	async authorized(e, t, n) {
 		let r = ({ grant: r, device: i }) => this.request(e, t, {
@@ -11797,7 +11809,7 @@ var ny = class {
 			try {
 				return await this.keep(await this.renewed(e));
 			} catch (t) {
-				throw a(t).code === "unauthorized" && (await this.end(Date.now() >= this.findIdleDeadline(e) ? "idle" : "revoked"), this.wipe.check()), t;
+				throw a(t).code === "unauthorized" && (await this.end(t instanceof Dv ? "unmanaged" : Date.now() >= this.findIdleDeadline(e) ? "idle" : "revoked"), this.wipe.check()), t;
 			}
 		});
 	}
@@ -11813,26 +11825,28 @@ var ny = class {
 		}).catch(() => {});
 	}
 	async renewed({ grant: e, device: t, seen: n }) {
-		if (Cv(e.user.id)) return dy(await this.request("POST", "/v1/session/key", {
+		if (Ev(e.user.id)) return hy(await this.request("POST", "/v1/session/key", {
 			body: { id: e.user.id },
 			device: t
 		}), t, n);
 		let r = e.idleSeconds ? Math.max(n, this.lastActivity) : Date.now(), i = Math.floor((Date.now() - r) / 1e3), a = `/v1/session/refresh${i > 0 ? `?idleSeconds=${i}` : ""}`;
-		return dy(await this.request("POST", a, {
+		return hy(await this.request("POST", a, {
 			body: { refreshToken: e.refreshToken },
 			device: t
 		}), t, r);
 	}
 	async begin(e, t) {
-		await this.with.vault.put("trust", this.known), await this.loadFingerprint(), await this.with.vault.delete("lock"), await this.keep(dy(e, t, Date.now()));
+		await this.with.vault.put("trust", this.known), await this.loadFingerprint(), await this.with.vault.delete("lock"), await this.keep(hy(e, t, Date.now()));
 	}
 	async keep(e) {
 		return await this.with.vault.put("session", e), this.take(e), this.with.tell(), e;
 	}
 	async end(e) {
-		await this.wipe.retireKey(), await this.with.vault.get("session") && await this.with.vault.delete("hosts"), await this.with.vault.delete("session"), await this.with.vault.delete("outbox"), await this.with.eraseCache?.(), await this.with.vault.delete("lock"), this.take(null, e), this.with.tell();
+		await this.wipe.retireKey(), await this.with.vault.get("session") && await this.with.vault.delete("hosts"), await this.with.vault.delete("session");
+		for (let e of ["outbox", "callChats"]) await this.with.vault.delete(e);
+		await this.with.eraseCache?.(), await this.with.vault.delete("lock"), this.take(null, e), this.with.tell();
 	}
-	take(e, t = "") {
+	take(e, t = e ? "" : this.state.ended) {
 		e?.grant.device.id !== this.kept?.grant.device.id && (this.kms?.then((e) => e.close(), () => {}), this.kms = null), this.kept = e, this.state = {
 			...this.state,
 			lockSeconds: e ? e.grant.lockSeconds ?? 0 : void 0,
@@ -11849,18 +11863,18 @@ var ny = class {
 	}
 	plan() {
 		clearTimeout(this.timer);
-		let { kept: e } = this, t = e ? this.findIdleDeadline(e) : Infinity, n = t - Kv(e?.grant.idleSeconds ?? 0), r = Date.now() >= n;
+		let { kept: e } = this, t = e ? this.findIdleDeadline(e) : Infinity, n = t - Xv(e?.grant.idleSeconds ?? 0), r = Date.now() >= n;
 		r !== (this.state.idleWarning ?? !1) && this.show({ idleWarning: r }), e && (this.timer = setTimeout(() => {
 			if (Date.now() >= t) return void this.leave("idle");
 			if (Date.now() < e.renewAt) return this.plan();
-			this.timer = setTimeout(() => this.plan(), oy), this.fresh().catch(() => void 0);
+			this.timer = setTimeout(() => this.plan(), uy), this.fresh().catch(() => void 0);
 		}, Math.max(0, Math.min(e.renewAt, r ? t : n) - Date.now())));
 	}
 	async loadFingerprint() {
 		let e = await this.with.vault.get("trust");
 		this.state = {
 			...this.state,
-			fingerprint: e ? await Ov(e) : ""
+			fingerprint: e ? await Mv(e) : ""
 		};
 	}
 	show(e) {
@@ -11869,8 +11883,8 @@ var ny = class {
 			...e
 		}, this.with.changed(this.state);
 	}
-}, uy = (e) => Promise.all(e.map(async (e) => S(await be(e))));
-function dy(e, t, n) {
+}, my = (e) => Promise.all(e.map(async (e) => S(await be(e))));
+function hy(e, t, n) {
 	return {
 		grant: e,
 		device: t,
@@ -11879,17 +11893,17 @@ function dy(e, t, n) {
 	};
 }
 // src/lib/account/confirmationservice.ts
-async function fy(e, t, n = {}) {
+async function gy(e, t, n = {}) {
 	return JSON.parse(await e.runCommand({
 		name: t,
 		bearer: "-",
 		input: JSON.stringify(n)
 	}));
 }
-function py(e) {
+function _y(e) {
 	return new TextDecoder().decode(C(e.split(".")[1] ?? "")).includes("\"unc\":");
 }
-var my = class {
+var vy = class {
 	host;
 	triedCode = "";
 	constructor(e) {
@@ -11897,8 +11911,8 @@ var my = class {
 	}
 	async readOwn() {
 		let e = await this.host.vault.get("session");
-		if (!e || !py(e.grant.kmsToken)) return null;
-		let { code: t, cause: n = "", address: r = "" } = await fy(await this.host.keys(), "get-sign-in");
+		if (!e || !_y(e.grant.kmsToken)) return null;
+		let { code: t, cause: n = "", address: r = "" } = await gy(await this.host.keys(), "get-sign-in");
 		if (!t) return null;
 		if (t !== this.triedCode) {
 			let e = await this.confirm(t).then(() => "", (e) => a(e).code);
@@ -11916,7 +11930,7 @@ var my = class {
 	}
 	async confirm(e) {
 		let t = e.normalize("NFKC").replace(/[^a-z0-9]/gi, "");
-		if (!await this.useConfirmer((e) => fy(e, "confirm-own-sign-in", { code: t }))) throw new i("wrong_code");
+		if (!await this.useConfirmer((e) => gy(e, "confirm-own-sign-in", { code: t }))) throw new i("wrong_code");
 	}
 	async useConfirmer(e) {
 		for (let t of await this.listDevices()) {
@@ -11930,7 +11944,7 @@ var my = class {
 				token: () => Promise.resolve(n.kmsToken)
 			});
 			try {
-				if ((await fy(r, "get-sign-in")).waiting === 0) continue;
+				if ((await gy(r, "get-sign-in")).waiting === 0) continue;
 				return await e(r), n.email;
 			} finally {
 				r.close();
@@ -11942,13 +11956,13 @@ var my = class {
 		let e = await this.host.vault.get("session");
 		return [...(await this.host.vault.get("retiredKeys") ?? []).filter(({ user: t }) => !e || t === e.grant.user.id), ...e ? [e] : []].slice(-3).reverse().map(({ device: e }) => e);
 	}
-}, hy = [
+}, yy = [
 	[/Edg(A|iOS)?\//, "Edge"],
 	[/OPR\//, "Opera"],
 	[/Firefox\/|FxiOS\//, "Firefox"],
 	[/Chrom(e|ium)\/|CriOS\//, "Chrome"],
 	[/Safari\//, "Safari"]
-], gy = [
+], by = [
 	[/iPhone/, "iPhone"],
 	[/iPad/, "iPad"],
 	[/Android/, "Android"],
@@ -11957,12 +11971,12 @@ var my = class {
 	[/Mac OS X/, "macOS"],
 	[/Linux/, "Linux"]
 ];
-function _y(e) {
+function xy(e) {
 	let t = (t) => t.find(([t]) => t.test(e))?.[1] ?? "";
-	return [t(hy), t(gy)].filter(Boolean).join(" · ");
+	return [t(yy), t(by)].filter(Boolean).join(" · ");
 }
 // src/lib/account/signinservice.ts
-var vy = class {
+var Sy = class {
 	pending;
 	constructor(e) {
 		this.pending = e;
@@ -12003,7 +12017,7 @@ var vy = class {
 	finish() {
 		return this.pending.finish();
 	}
-}, yy = "/api/v1/messaging", by = 65536, xy = (e) => /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/.test(e), Sy = (e) => e.slice(e.lastIndexOf("@") + 1), Cy = ({ domain: e, id: t }) => `kms://${e}/resources/${t}`, wy = 3e3, Ty = 5e3, Ey = (e, t) => `${e}/${t}`, Dy = class {
+}, Cy = "/api/v1/messaging", wy = 65536, Ty = (e) => /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/.test(e), Ey = (e) => e.slice(e.lastIndexOf("@") + 1), Dy = ({ domain: e, id: t }) => `kms://${e}/resources/${t}`, Oy = 3e3, ky = 5e3, Ay = (e, t) => `${e}/${t}`, jy = class {
 	socket;
 	changed;
 	states = /* @__PURE__ */ new Map();
@@ -12022,17 +12036,17 @@ var vy = class {
 	}
 	announceTyping(e, t = 0) {
 		let n = {
-			key: Ey(e, t),
+			key: Ay(e, t),
 			at: Date.now()
 		};
-		n.key === this.announced.key && n.at - this.announced.at < wy || (this.announced = n, this.socket.send({
+		n.key === this.announced.key && n.at - this.announced.at < Oy || (this.announced = n, this.socket.send({
 			type: "typing",
 			space: e,
 			thread: t
 		}));
 	}
 	listTyping(e, t = 0) {
-		return [...this.typists.get(Ey(e, t))?.keys() ?? []];
+		return [...this.typists.get(Ay(e, t))?.keys() ?? []];
 	}
 	setAway(e) {
 		this.socket.sendStanding({
@@ -12077,13 +12091,13 @@ var vy = class {
 		}), this.changed();
 	}
 	noteTyping(e, t, n, r) {
-		let i = Ey(e, t), a = this.typists.get(i) ?? /* @__PURE__ */ new Map();
-		clearTimeout(a.get(n)), r ? a.set(n, setTimeout(() => this.noteTyping(e, t, n, !1), Ty)) : a.delete(n), a.size > 0 ? this.typists.set(i, a) : this.typists.delete(i), this.changed();
+		let i = Ay(e, t), a = this.typists.get(i) ?? /* @__PURE__ */ new Map();
+		clearTimeout(a.get(n)), r ? a.set(n, setTimeout(() => this.noteTyping(e, t, n, !1), ky)) : a.delete(n), a.size > 0 ? this.typists.set(i, a) : this.typists.delete(i), this.changed();
 	}
 	reset() {
 		this.states.clear();
 	}
-}, Oy = 3e4, ky = 4e3, Ay = 6, jy = /* @__PURE__ */ new Set([
+}, My = 3e4, Ny = 4e3, Py = 6, Fy = /* @__PURE__ */ new Set([
 	"network",
 	"interrupted",
 	"busy",
@@ -12092,19 +12106,19 @@ var vy = class {
 	"internal",
 	"stale_epoch",
 	"use_dpop_nonce"
-]), My = (e, t) => a(e).code === t, Ny = (e) => jy.has(a(e).code);
-function Py(e) {
-	return Math.min(200 * 2 ** e, ky) * (.5 + Math.random() / 2);
+]), Z = (e, t) => a(e).code === t, Iy = (e) => Fy.has(a(e).code);
+function Ly(e) {
+	return Math.min(200 * 2 ** e, Ny) * (.5 + Math.random() / 2);
 }
 async function Q(e) {
 	for (let t = 0;; t++) try {
 		return await e();
 	} catch (e) {
-		if (!Ny(e) || t + 1 === Ay) throw e;
-		await new Promise((e) => setTimeout(e, Py(t)));
+		if (!Iy(e) || t + 1 === Py) throw e;
+		await new Promise((e) => setTimeout(e, Ly(t)));
 	}
 }
-var Fy = class {
+var Ry = class {
 	backend;
 	nonce = "";
 	constructor(e) {
@@ -12125,8 +12139,8 @@ var Fy = class {
 		}
 	}
 	async fetch(e, t, n, r = null) {
-		let a = await this.authorize(e, t, r), o = await fetch(this.backend.origin + yy + t, {
-			signal: AbortSignal.timeout(Oy),
+		let a = await this.authorize(e, t, r), o = await fetch(this.backend.origin + Cy + t, {
+			signal: AbortSignal.timeout(My),
 			...n,
 			method: e,
 			credentials: "omit",
@@ -12148,7 +12162,7 @@ var Fy = class {
 	}
 	async authorize(e, t, n) {
 		n && (this.nonce = n.nonce);
-		let r = await this.backend.agent.authorization(e, yy + t, n ?? (this.nonce ? {
+		let r = await this.backend.agent.authorization(e, Cy + t, n ?? (this.nonce ? {
 			authorization: "",
 			nonce: this.nonce
 		} : null));
@@ -12158,7 +12172,7 @@ var Fy = class {
 			dpop: r.dpop ?? ""
 		};
 	}
-}, Iy = 200, Ly = 320, Ry = 16, zy = 5e3, By = class {
+}, zy = 200, By = 320, Vy = 16, Hy = 5e3, Uy = class {
 	services;
 	suffix;
 	cache = /* @__PURE__ */ new Map();
@@ -12166,14 +12180,14 @@ var Fy = class {
 	requested = /* @__PURE__ */ new Set();
 	batch = [];
 	constructor(e) {
-		this.services = e, this.suffix = `@${Sy(e.backend.account)}`;
+		this.services = e, this.suffix = `@${Ey(e.backend.account)}`;
 	}
 	async find(e) {
 		return this.remember(await Q(() => this.services.backend.agent.findPeople(e)));
 	}
 	async lookUp(...e) {
-		let t = e.filter((e) => e.length <= Ly).map((e) => e.endsWith(this.suffix) ? e.slice(0, -this.suffix.length) : e), n = [];
-		for (let e = 0; e < t.length; e += Iy) n.push(...this.remember(await Q(() => this.services.backend.agent.lookUpPeople(t.slice(e, e + Iy)))));
+		let t = e.filter((e) => e.length <= By).map((e) => e.endsWith(this.suffix) ? e.slice(0, -this.suffix.length) : e), n = [];
+		for (let e = 0; e < t.length; e += zy) n.push(...this.remember(await Q(() => this.services.backend.agent.lookUpPeople(t.slice(e, e + zy)))));
 		for (let t of e) this.cache.has(t) || this.cache.set(t, null);
 		return this.services.changed(), n;
 	}
@@ -12185,8 +12199,8 @@ var Fy = class {
 	}
 	async findRemoved(e) {
 		let t = e.filter((e) => e.endsWith(this.suffix)).map((e) => e.slice(0, -this.suffix.length)), n = new Set(t);
-		for (let e = 0; e < t.length; e += Iy) {
-			let r = await Q(() => this.services.backend.agent.lookUpPeople(t.slice(e, e + Iy)));
+		for (let e = 0; e < t.length; e += zy) {
+			let r = await Q(() => this.services.backend.agent.lookUpPeople(t.slice(e, e + zy)));
 			for (let e of r) e.removed || n.delete(e.id);
 		}
 		return [...n].map((e) => e + this.suffix);
@@ -12194,13 +12208,13 @@ var Fy = class {
 	lookUpBatch() {
 		let { batch: e } = this;
 		this.batch = [];
-		let t = [.../* @__PURE__ */ new Set([this.suffix.slice(1), ...e.map(Sy)])].slice(0, Ry), n = (e) => t.indexOf(Sy(e));
+		let t = [.../* @__PURE__ */ new Set([this.suffix.slice(1), ...e.map(Ey)])].slice(0, Vy), n = (e) => t.indexOf(Ey(e));
 		for (let t of new Set(e.map(n))) {
 			let r = e.filter((e) => n(e) === t);
 			this.lookUp(...r).catch(() => setTimeout(() => {
 				for (let e of r) this.requested.delete(e);
 				this.services.changed();
-			}, zy));
+			}, Hy));
 		}
 	}
 	remember(e) {
@@ -12217,9 +12231,9 @@ var Fy = class {
 		for (let e of t) this.cache.set(e.account, e);
 		return t;
 	}
-}, Vy = 65535, Hy = 4294967295, Uy = 20, Wy = 45, Gy = 8, Ky = 2056, qy;
-function Jy(e, t) {
-	let n = qy ??= Int32Array.from({ length: 256 }, (e, t) => {
+}, Wy = 65535, Gy = 4294967295, Ky = 20, qy = 45, Jy = 8, Yy = 2056, Xy;
+function Zy(e, t) {
+	let n = Xy ??= Int32Array.from({ length: 256 }, (e, t) => {
 		for (let e = 0; e < 8; e++) t = t >>> 1 ^ (t & 1 ? 3988292384 : 0);
 		return t;
 	}), r = ~e;
@@ -12227,7 +12241,7 @@ function Jy(e, t) {
 	return ~r >>> 0;
 }
 var $ = (e, ...t) => Uint8Array.from(t.flatMap((t) => Array.from({ length: e }, (e, n) => Math.floor(t / 256 ** n) % 256)));
-function Yy(e) {
+function Qy(e) {
 	let t = e[Symbol.asyncIterator]();
 	return new ReadableStream({
 		async pull(e) {
@@ -12237,7 +12251,7 @@ function Yy(e) {
 		cancel: () => void t.return?.().catch(() => void 0)
 	}, { highWaterMark: 0 });
 }
-async function* Xy(e) {
+async function* $y(e) {
 	let t = e.getReader();
 	try {
 		for (let e = await t.read(); !e.done; e = await t.read()) yield e.value;
@@ -12245,41 +12259,41 @@ async function* Xy(e) {
 		t.cancel().catch(() => void 0);
 	}
 }
-async function* Zy(e, t) {
-	let n = $(2, Ky, Gy, t.getHours() << 11 | t.getMinutes() << 5 | t.getSeconds() >> 1, Math.max(0, t.getFullYear() - 1980) << 9 | t.getMonth() + 1 << 5 | t.getDate()), r = [], a = 0;
+async function* eb(e, t) {
+	let n = $(2, Yy, Jy, t.getHours() << 11 | t.getMinutes() << 5 | t.getSeconds() >> 1, Math.max(0, t.getFullYear() - 1980) << 9 | t.getMonth() + 1 << 5 | t.getDate()), r = [], a = 0;
 	for await (let t of e) {
-		let e = v(t.name), o = y($(4, 67324752), $(2, Uy), n, $(4, 0, 0, 0), $(2, e.length, 0), e);
+		let e = v(t.name), o = y($(4, 67324752), $(2, Ky), n, $(4, 0, 0, 0), $(2, e.length, 0), e);
 		yield o;
 		let [s, c, l] = [
 			0,
 			0,
 			0
 		], u = async function* () {
-			for await (let e of t.content) s = Jy(s, e), c += e.length, e.length > 0 && (yield e);
+			for await (let e of t.content) s = Zy(s, e), c += e.length, e.length > 0 && (yield e);
 		};
-		for await (let e of Xy(Yy(u()).pipeThrough(new CompressionStream("deflate-raw")))) l += e.length, yield e;
-		if (Math.max(c, l) >= Hy) throw new i("too_large", "an entry of the archive exceeds 4 GiB");
+		for await (let e of $y(Qy(u()).pipeThrough(new CompressionStream("deflate-raw")))) l += e.length, yield e;
+		if (Math.max(c, l) >= Gy) throw new i("too_large", "an entry of the archive exceeds 4 GiB");
 		let d = $(4, 134695760, s, l, c);
 		yield d;
-		let f = a >= Hy ? y($(2, 1, 8), $(8, a)) : /* @__PURE__ */ new Uint8Array(), p = f.length > 0 ? Wy : Uy;
-		r.push(y($(4, 33639248), $(2, p, p), n, $(4, s, l, c), $(2, e.length, f.length, 0, 0, 0), $(4, 0, Math.min(a, Hy)), e, f)), a += o.length + l + d.length;
+		let f = a >= Gy ? y($(2, 1, 8), $(8, a)) : /* @__PURE__ */ new Uint8Array(), p = f.length > 0 ? qy : Ky;
+		r.push(y($(4, 33639248), $(2, p, p), n, $(4, s, l, c), $(2, e.length, f.length, 0, 0, 0), $(4, 0, Math.min(a, Gy)), e, f)), a += o.length + l + d.length;
 	}
-	yield* r, yield Qy(r.length, r.reduce((e, t) => e + t.length, 0), a);
+	yield* r, yield tb(r.length, r.reduce((e, t) => e + t.length, 0), a);
 }
-function Qy(e, t, n) {
-	let r = Math.min(e, Vy), i = y($(4, 101010256), $(2, 0, 0, r, r), $(4, Math.min(t, Hy), Math.min(n, Hy)), $(2, 0));
-	return e < Vy && t < Hy && n < Hy ? i : y($(4, 101075792), $(8, 44), $(2, Wy, Wy), $(4, 0, 0), $(8, e, e, t, n), $(4, 117853008, 0), $(8, n + t), $(4, 1), i);
+function tb(e, t, n) {
+	let r = Math.min(e, Wy), i = y($(4, 101010256), $(2, 0, 0, r, r), $(4, Math.min(t, Gy), Math.min(n, Gy)), $(2, 0));
+	return e < Wy && t < Gy && n < Gy ? i : y($(4, 101075792), $(8, 44), $(2, qy, qy), $(4, 0, 0), $(8, e, e, t, n), $(4, 117853008, 0), $(8, n + t), $(4, 1), i);
 }
 // src/lib/messaging/export.ts
-var $y = 1, eb = "the content cannot be decrypted";
-function tb(e) {
+var nb = 1, rb = "the content cannot be decrypted";
+function ib(e) {
 	return [...e.replaceAll("..", "_")].slice(-50).join("").replace(/[^\p{L}\p{N}\p{M}.-]/gu, "_").replace(/\.+$/, "");
 }
-var nb = (e) => e.length > 0 ? e : void 0;
-async function* rb(e, t = []) {
+var ab = (e) => e.length > 0 ? e : void 0;
+async function* ob(e, t = []) {
 	e.done || (yield e.value), yield* t;
 }
-var ib = class {
+var sb = class {
 	services;
 	directory;
 	started = /* @__PURE__ */ new Date(Math.floor(Date.now() / 1e3) * 1e3);
@@ -12289,7 +12303,7 @@ var ib = class {
 		this.services = e, this.directory = t;
 	}
 	write(e, t) {
-		return Yy(Zy(this.listEntries(e, t), this.started));
+		return Qy(eb(this.listEntries(e, t), this.started));
 	}
 	async *listEntries(e, t) {
 		let { account: n } = this.services.backend, r = (await e()).sort((e, t) => e.id < t.id ? -1 : 1), i = [], a = () => t?.({
@@ -12317,7 +12331,7 @@ var ib = class {
 				}), a = await n.next();
 				t.failedFiles?.[r] || (yield {
 					name: r,
-					content: rb(a, n)
+					content: ob(a, n)
 				});
 			}
 			t.error && this.gaps++, i.push(t);
@@ -12327,7 +12341,7 @@ var ib = class {
 			name: e.name,
 			email: e.email
 		})), s = {
-			format: $y,
+			format: nb,
 			account: n,
 			exported: this.started.toJSON().replace(".000", ""),
 			spaces: i,
@@ -12335,7 +12349,7 @@ var ib = class {
 		};
 		yield {
 			name: "export.json",
-			content: rb({ value: v(`${JSON.stringify(s, null, 2)}\n`) })
+			content: ob({ value: v(`${JSON.stringify(s, null, 2)}\n`) })
 		}, a();
 	}
 	async *readSpace(e, t, n) {
@@ -12346,7 +12360,7 @@ var ib = class {
 			Object.assign(t, {
 				title: i || void 0,
 				peer: s || void 0,
-				error: o ? eb : void 0
+				error: o ? rb : void 0
 			}), t.members = (await e.members.list().catch((e) => {
 				if (s && a(e).code === "forbidden") return [];
 				throw e;
@@ -12363,10 +12377,10 @@ var ib = class {
 	}
 	async *readFile(e, t, n) {
 		try {
-			yield* Xy(e.files.open(t));
+			yield* $y(e.files.open(t));
 		} catch (e) {
 			let { code: t, message: r } = a(e);
-			if (Ny(e) || t === "unauthorized") throw e;
+			if (Iy(e) || t === "unauthorized") throw e;
 			this.gaps++, n(r);
 		}
 	}
@@ -12376,7 +12390,7 @@ var ib = class {
 		for (let e of [o, ...p ?? []].flat()) e && this.accounts.add(e);
 		t.unreadable && this.gaps++;
 		let h = (d?.files ?? []).map((t, i) => {
-			let a = `spaces/${e.id}/files/${r}-${i + 1}-${tb(t.name)}`;
+			let a = `spaces/${e.id}/files/${r}-${i + 1}-${ib(t.name)}`;
 			return n.set(a, t), {
 				name: t.name,
 				type: t.type || void 0,
@@ -12395,14 +12409,14 @@ var ib = class {
 			text: d?.text || void 0,
 			meeting: d?.meeting,
 			quote: d?.quote?.sequence,
-			accounts: nb(f),
+			accounts: ab(f),
 			changedBy: p && Object.fromEntries(p),
 			reactions: m.size > 0 ? Object.fromEntries(m) : void 0,
-			files: nb(h),
-			error: t.unreadable ? eb : void 0
+			files: ab(h),
+			error: t.unreadable ? rb : void 0
 		};
 	}
-}, ab = class {
+}, cb = class {
 	space;
 	transport;
 	report;
@@ -12463,17 +12477,17 @@ var ib = class {
 	}
 };
 // src/lib/messaging/marks.ts
-async function ob({ kms: e }, t, n) {
+async function lb({ kms: e }, t, n) {
 	try {
 		return await e.markResource(t, n), !0;
 	} catch (e) {
-		if (My(e, "bad_request")) return !1;
-		throw n === "direct" && My(e, "conflict") ? new i("foreign_member", "a third account could be given access to this direct space") : e;
+		if (Z(e, "bad_request")) return !1;
+		throw n === "direct" && Z(e, "conflict") ? new i("foreign_member", "a third account could be given access to this direct space") : e;
 	}
 }
 // src/lib/messaging/attachment.ts
-var sb = 2 ** 31, cb = 4 << 20, lb = 12, ub = 255, db = (e) => Math.max(1, Math.ceil(e / cb));
-function fb(e) {
+var ub = 2 ** 31, db = 4 << 20, fb = 12, pb = 255, mb = (e) => Math.max(1, Math.ceil(e / db));
+function hb(e) {
 	let [t, n] = [16, 32].map((e) => crypto.getRandomValues(new Uint8Array(e)));
 	return {
 		id: ye(t),
@@ -12481,83 +12495,83 @@ function fb(e) {
 		size: e
 	};
 }
-function pb(e = []) {
+function gb(e = []) {
 	return e.flatMap(({ id: e, preview: t }) => t ? [e, t.id] : [e]);
 }
-function mb(e) {
-	let t = [...e.replace(/[\p{Cc}\p{Cs}\p{Zl}\p{Zp}\p{Bidi_Control}/\\]/gu, "_").trim()], n = t.length > ub ? [
+function _b(e) {
+	let t = [...e.replace(/[\p{Cc}\p{Cs}\p{Zl}\p{Zp}\p{Bidi_Control}/\\]/gu, "_").trim()], n = t.length > pb ? [
 		...t.slice(0, 234),
 		"…",
 		...t.slice(-20)
 	] : t;
 	return n.every((e) => e === ".") ? "file" : n.join("");
 }
-var hb = (e) => typeof e == "object" && e ? e : {}, gb = (e, t, n) => typeof e == "number" && Number.isInteger(e) && e >= t && e <= n;
-function _b(e) {
-	let { id: t, key: n, size: r } = hb(e);
-	return typeof t == "string" && /^[0-9a-f]{32}$/.test(t) && typeof n == "string" && /^[A-Za-z0-9+/]{43}=$/.test(n) && gb(r, 0, sb) ? {
+var vb = (e) => typeof e == "object" && e ? e : {}, yb = (e, t, n) => typeof e == "number" && Number.isInteger(e) && e >= t && e <= n;
+function bb(e) {
+	let { id: t, key: n, size: r } = vb(e);
+	return typeof t == "string" && /^[0-9a-f]{32}$/.test(t) && typeof n == "string" && /^[A-Za-z0-9+/]{43}=$/.test(n) && yb(r, 0, ub) ? {
 		id: t,
 		key: n,
 		size: r
 	} : null;
 }
-function vb(e) {
-	let [t, { width: n, height: r }] = [_b(e), hb(e)];
-	return t && t.size <= 524288 && gb(n, 1, 1024) && gb(r, 1, 1024) ? {
+function xb(e) {
+	let [t, { width: n, height: r }] = [bb(e), vb(e)];
+	return t && t.size <= 524288 && yb(n, 1, 1024) && yb(r, 1, 1024) ? {
 		...t,
 		width: n,
 		height: r
 	} : null;
 }
-function yb(e) {
+function Sb(e) {
 	return (Array.isArray(e) ? e : []).slice(0, 10).flatMap((e) => {
-		let { name: t, type: n, preview: r } = hb(e), [i, a] = [_b(e), vb(r)];
+		let { name: t, type: n, preview: r } = vb(e), [i, a] = [bb(e), xb(r)];
 		return !i || typeof t != "string" ? [] : [{
 			...i,
-			name: mb(t),
+			name: _b(t),
 			...typeof n == "string" && n ? { type: n } : {},
 			...a ? { preview: a } : {}
 		}];
 	});
 }
-function bb({ id: e, size: t }, n) {
+function Cb({ id: e, size: t }, n) {
 	return y(...["sotto messaging 1 file", e].map(v).flatMap((e) => [b(e.length, 4), e]), b(t, 8), b(n, 8));
 }
-var xb = ({ key: e }, t) => crypto.subtle.importKey("raw", C(e), "AES-GCM", !1, [t]);
-async function Sb(e, t, n) {
-	let r = crypto.getRandomValues(new Uint8Array(lb));
+var wb = ({ key: e }, t) => crypto.subtle.importKey("raw", C(e), "AES-GCM", !1, [t]);
+async function Tb(e, t, n) {
+	let r = crypto.getRandomValues(new Uint8Array(fb));
 	return y(r, new Uint8Array(await crypto.subtle.encrypt({
 		name: "AES-GCM",
 		iv: r,
-		additionalData: bb(e, t)
-	}, await xb(e, "encrypt"), n)));
+		additionalData: Cb(e, t)
+	}, await wb(e, "encrypt"), n)));
 }
-async function Cb(e, t, n) {
+async function Eb(e, t, n) {
 	let r = {
 		name: "AES-GCM",
-		iv: n.subarray(0, lb),
-		additionalData: bb(e, t)
-	}, a = await crypto.subtle.decrypt(r, await xb(e, "decrypt"), n.subarray(lb)).catch(() => null);
+		iv: n.subarray(0, fb),
+		additionalData: Cb(e, t)
+	}, a = await crypto.subtle.decrypt(r, await wb(e, "decrypt"), n.subarray(fb)).catch(() => null);
 	if (a?.byteLength !== Math.min(4194304, e.size - t * 4194304)) throw new i("file_damaged", `chunk ${t} fails authentication`);
 	return new Uint8Array(a);
 }
 // src/lib/messaging/callcontent.ts
-function wb(e) {
+function Db(e) {
 	let { kind: t, lines: n, id: r, key: i } = e ?? {};
 	return t === "card" ? { kind: t } : t === "chat" && Array.isArray(n) ? {
 		kind: t,
 		lines: n.filter((e) => typeof e == "string")
-	} : t !== "recording" || typeof r != "string" || typeof i != "string" ? null : (i === "" ? /^\d{8}T\d{6}Z-[a-z2-7]{16}$/.test(r) : xy(r) && /^[\w-]{43}$/.test(i)) ? {
+	} : t !== "recording" || typeof r != "string" || typeof i != "string" ? null : (i === "" ? /^\d{8}T\d{6}Z-[a-z2-7]{16}$/.test(r) : Ty(r) && /^[\w-]{43}$/.test(i)) ? {
 		kind: t,
 		id: r,
 		key: i
 	} : null;
 }
 // src/lib/messaging/envelope.ts
-var Tb = "sotto messaging 1", Eb = 128, Db = 12, Ob = 16, kb = 64;
-function Ab({ purpose: e, resource: t, key: n, sender: r, message: i = "", thread: a = 0, revision: o = 0 }) {
+var Ob = "sotto messaging 1", kb = 128, Ab = 12, jb = 16, Mb = 64;
+function Nb({ purpose: e, resource: t, key: n, sender: r, message: i = "", thread: a = 0, revision: o = 0 }) {
 	return y(...[
-		Tb,
+		Ob,
 		e,
 		t,
 		n,
@@ -12565,34 +12579,34 @@ function Ab({ purpose: e, resource: t, key: n, sender: r, message: i = "", threa
 		i
 	].map(v).flatMap((e) => [b(e.length, 4), e]), b(a, 8), b(o, 8));
 }
-function jb(e) {
+function Pb(e) {
 	let t = {
 		name: "HKDF",
 		hash: "SHA-256",
 		salt: /* @__PURE__ */ new Uint8Array(),
-		info: v(`${Tb} content`)
+		info: v(`${Ob} content`)
 	};
 	return crypto.subtle.deriveKey(t, e, {
 		name: "AES-GCM",
 		length: 256
 	}, !1, ["encrypt", "decrypt"]);
 }
-function Mb(e) {
-	let t = v(JSON.stringify(e)), n = new Uint8Array(Math.ceil(t.length / Eb) * Eb).fill(32);
+function Fb(e) {
+	let t = v(JSON.stringify(e)), n = new Uint8Array(Math.ceil(t.length / kb) * kb).fill(32);
 	return n.set(t), n;
 }
-function Nb(e) {
-	return Db + Mb(e).length + Ob;
+function Ib(e) {
+	return Ab + Fb(e).length + jb;
 }
-async function Pb(e, t, n) {
-	let r = crypto.getRandomValues(new Uint8Array(Db)), i = await crypto.subtle.encrypt({
+async function Lb(e, t, n) {
+	let r = crypto.getRandomValues(new Uint8Array(Ab)), i = await crypto.subtle.encrypt({
 		name: "AES-GCM",
 		iv: r,
-		additionalData: Ab(t)
-	}, e, Mb(n));
+		additionalData: Nb(t)
+	}, e, Fb(n));
 	return btoa(Array.from(y(r, new Uint8Array(i)), (e) => String.fromCharCode(e)).join(""));
 }
-function Fb(e) {
+function Rb(e) {
 	let t = new TextDecoder("utf-8", { ignoreBOM: !0 }).decode(e), n;
 	try {
 		n = JSON.parse(t);
@@ -12601,61 +12615,73 @@ function Fb(e) {
 	}
 	let r = 0;
 	for (let e of t.replace(/"(?:[^"\\]|\\.)*"/g, "")) {
-		if ("[{".includes(e) && ++r > kb) return null;
+		if ("[{".includes(e) && ++r > Mb) return null;
 		"]}".includes(e) && r--;
 	}
 	return typeof n == "object" && !Array.isArray(n) ? n : null;
 }
-async function Ib(e, t, n) {
+async function zb(e, t, n) {
 	try {
 		let r = C(n), i = {
 			name: "AES-GCM",
-			iv: r.subarray(0, Db),
-			additionalData: Ab(t)
+			iv: r.subarray(0, Ab),
+			additionalData: Nb(t)
 		};
-		return Fb(await crypto.subtle.decrypt(i, e, r.subarray(Db)));
+		return Rb(await crypto.subtle.decrypt(i, e, r.subarray(Ab)));
 	} catch {
 		return null;
 	}
 }
 // src/lib/messaging/quote.ts
-var Lb = (e) => Number.isSafeInteger(e) && Number(e) >= 0;
-function Rb(e) {
+var Bb = (e) => Number.isSafeInteger(e) && Number(e) >= 0;
+function Vb(e) {
 	let { sequence: t, thread: n = 0, sender: r, id: i } = e ?? {};
-	return Lb(t) && Lb(n) && n < t && typeof r == "string" && typeof i == "string" ? {
+	return Bb(t) && Bb(n) && n < t && typeof r == "string" && typeof i == "string" ? {
 		sequence: t,
 		thread: n,
 		sender: r,
 		id: i
 	} : void 0;
 }
+function Hb({ sender: e, thread: t, sequence: n }, r, i) {
+	return `> \u21a9 <@${e}> ${i}/messages/${r}?${t ? `thread=${t}&` : ""}message=${n}`;
+}
+function Ub(e, t) {
+	let { text: n, quote: r } = e;
+	if (!r) return e;
+	let i = n.slice(n.lastIndexOf("\n") + 1), a = /^> \u21a9 <@[\w.:-]+@[a-z0-9.-]+> (https?:\/\/[\w.:[\]-]{1,260})\//.exec(i)?.[1];
+	return !a || i !== Hb(r, t, a) ? e : {
+		...e,
+		text: n.slice(0, -i.length).replace(/\n\n$/, "")
+	};
+}
 // src/lib/messaging/message.ts
-var zb = 32, Bb = (e) => Array.isArray(e) ? e.filter((e) => typeof e == "string") : [];
-function Vb(e) {
+var Wb = 32, Gb = (e) => Array.isArray(e) ? e.filter((e) => typeof e == "string") : [];
+function Kb(e) {
 	let { text: t = "", mentions: n, meeting: r } = e ?? {};
 	if (!e || typeof t != "string") return null;
-	let i = wb(e.call), a = yb(e.files), o = Rb(e.quote);
+	let i = Db(e.call), a = Sb(e.files), o = Vb(e.quote);
 	return {
 		text: t,
-		mentions: Bb(n),
+		mentions: Gb(n),
 		...i && { call: i },
 		...o && { quote: o },
 		...a.length > 0 ? { files: a } : {},
 		...typeof r == "string" && r ? { meeting: r } : {}
 	};
 }
-function Hb(e) {
-	if (Nb(e) > 65536) throw new i("too_large", `a message has at most ${by} bytes of ciphertext`);
+function qb(e) {
+	if (Ib(e) > 65536) throw new i("too_large", `a message has at most ${wy} bytes of ciphertext`);
 	if ((e.files?.length ?? 0) > 10) throw new i("too_large", "a message has at most 10 files");
 	if ((e.mentions?.length ?? 0) > 100) throw new i("too_large", "a message has at most 100 mentions");
 }
-function Ub(e) {
+function Jb(e) {
 	return {
 		purpose: "reactions",
 		message: `${e.sender}/${e.id}`
 	};
 }
-async function Wb(e, t, n) {
+async function Yb(e, t, n) {
 	let { sequence: r, version: i, id: a, kind: o, sender: s, thread: c = 0, replies: l = 0, revision: u = 0 } = n, [d, f] = await Promise.all([n.content ? e.open({
 		purpose: "message",
 		resource: t,
@@ -12665,14 +12691,14 @@ async function Wb(e, t, n) {
 		revision: u
 	}, n.content) : null, Promise.all((n.reactions ?? []).map(async (r) => ({
 		account: r.sender,
-		emoji: Bb((await e.open({
-			...Ub(n),
+		emoji: Gb((await e.open({
+			...Jb(n),
 			resource: t,
 			sender: r.sender
 		}, r.content))?.emoji)
 	})))]), p = /* @__PURE__ */ new Map();
-	for (let { account: e, emoji: t } of f) for (let n of new Set(t)) n && n.length <= zb && p.set(n, [...p.get(n) ?? [], e]);
-	let m = Vb(d), h = !!n.deletedBy;
+	for (let { account: e, emoji: t } of f) for (let n of new Set(t)) n && n.length <= Wb && p.set(n, [...p.get(n) ?? [], e]);
+	let m = Kb(d), h = !!n.deletedBy;
 	return {
 		sequence: r,
 		version: i,
@@ -12690,13 +12716,18 @@ async function Wb(e, t, n) {
 		unreadable: o === "text" && !h && !m
 	};
 }
+// src/lib/messaging/refusal.ts
+function Xb(e) {
+	let { code: t, message: n } = a(e);
+	return t === "forbidden" && n.includes("a contact rule of ") ? "contact_rule" : void 0;
+}
 // src/lib/messaging/outbox.ts
-var Gb = /* @__PURE__ */ new Set([
+var Zb = /* @__PURE__ */ new Set([
 	"unauthorized",
 	"identity_changed",
 	"sealed",
 	"no_messaging"
-]), Kb = class {
+]), Qb = (e) => Iy(e) || Zb.has(a(e).code), $b = class {
 	store;
 	submit;
 	changed;
@@ -12741,9 +12772,8 @@ var Gb = /* @__PURE__ */ new Set([
 		let r = null;
 		try {
 			r = await this.submit(e).then(() => this.store.remove(t), (e) => {
-				let { code: n } = a(e);
-				if (Ny(e) || Gb.has(n)) throw e;
-				return this.store.setError(t, n);
+				if (Qb(e)) throw e;
+				return this.store.setError(t, a(e).code, Xb(e));
 			}), this.backoffs.delete(n);
 		} catch {
 			this.backOff(n);
@@ -12758,16 +12788,16 @@ var Gb = /* @__PURE__ */ new Set([
 		};
 		this.backoffs.set(e, t), t.timer = setTimeout(() => {
 			t.timer = null, this.store.list().then((e) => this.adopt(e), () => this.backOff(e));
-		}, Py(t.failures++));
+		}, Ly(t.failures++));
 	}
-}, qb = class {
+}, ex = class {
 	transport;
 	constructor(e) {
 		this.transport = e;
 	}
 	async subscribe({ pushManager: e }) {
 		let { key: t } = await this.transport.call("GET", "/push").catch((e) => {
-			throw My(e, "not_found") ? new i("no_push") : e;
+			throw Z(e, "not_found") ? new i("no_push") : e;
 		}), n = C(t), r;
 		try {
 			let t = await e.getSubscription(), i = new Uint8Array(t?.options.applicationServerKey ?? /* @__PURE__ */ new ArrayBuffer(0));
@@ -12786,15 +12816,15 @@ var Gb = /* @__PURE__ */ new Set([
 	}
 	async unsubscribe() {
 		await this.transport.call("DELETE", "/push/subscription").catch((e) => {
-			if (!My(e, "not_found")) throw e;
+			if (!Z(e, "not_found")) throw e;
 		});
 	}
-}, Jb = "[\\p{Script=Latin}\\p{Nd}]", Yb = RegExp(`^${Jb}`, "u"), Xb = RegExp(`${Jb}$`, "u"), Zb = /[^][\p{M}\uff9e\uff9f]*/gu, Qb = (e) => e.normalize("NFKC").toLowerCase().replaceAll("ς", "σ"), $b = (e) => e.replace(/[\\^$.*+?()[\]{}|]/g, "\\$&");
-function ex(e, t) {
-	let n = t.map(Qb).filter(Boolean).sort((e, t) => t.length - e.length).map((e) => (Yb.test(e) ? `(?<!${Jb})` : "") + $b(e) + (Xb.test(e) ? `(?!${Jb})` : ""));
+}, tx = "[\\p{Script=Latin}\\p{Nd}]", nx = RegExp(`^${tx}`, "u"), rx = RegExp(`${tx}$`, "u"), ix = /[^][\p{M}\uff9e\uff9f]*/gu, ax = (e) => e.normalize("NFKC").toLowerCase().replaceAll("ς", "σ"), ox = (e) => e.replace(/[\\^$.*+?()[\]{}|]/g, "\\$&");
+function sx(e, t) {
+	let n = t.map(ax).filter(Boolean).sort((e, t) => t.length - e.length).map((e) => (nx.test(e) ? `(?<!${tx})` : "") + ox(e) + (rx.test(e) ? `(?!${tx})` : ""));
 	if (n.length === 0) return [];
 	let r = "", i = [];
-	for (let { 0: t, index: n } of e.matchAll(Zb)) for (r += Qb(t); i.length < r.length;) i.push({
+	for (let { 0: t, index: n } of e.matchAll(ix)) for (r += ax(t); i.length < r.length;) i.push({
 		start: n,
 		end: n + t.length
 	});
@@ -12808,32 +12838,32 @@ function ex(e, t) {
 	}
 	return a;
 }
-function tx(e, t) {
-	let n = Qb(e), r = Qb(t).split(/\s+/).filter(Boolean).map((e) => {
-		let t = (Yb.test(e) ? `(?<!${Jb})` : "") + $b(e) + (Xb.test(e) ? `${Jb}*` : "");
+function cx(e, t) {
+	let n = ax(e), r = ax(t).split(/\s+/).filter(Boolean).map((e) => {
+		let t = (nx.test(e) ? `(?<!${tx})` : "") + ox(e) + (rx.test(e) ? `${tx}*` : "");
 		return n.match(new RegExp(t, "gu")) ?? [];
 	});
 	return r.length > 0 && r.every((e) => e.length > 0) ? [...new Set(r.flat())] : null;
 }
 // src/lib/messaging/search.ts
-var nx = 1024, rx = 50;
-async function ix(e, t, n) {
+var lx = 1024, ux = 50;
+async function dx(e, t, n) {
 	let { text: r, limit: a = 20 } = n;
-	if (new TextEncoder().encode(r).length > nx) throw new i("too_large", `a query has at most ${nx} bytes`);
-	if (!Number.isInteger(a) || a < 1 || a > rx) throw new i("bad_request", `limit must be 1 to ${rx}`);
+	if (new TextEncoder().encode(r).length > lx) throw new i("too_large", `a query has at most ${lx} bytes`);
+	if (!Number.isInteger(a) || a < 1 || a > ux) throw new i("bad_request", `limit must be 1 to ${ux}`);
 	if (n.before && Number.isNaN(new Date(n.before).getTime())) throw new i("bad_request", "before is not a valid time");
-	if (t.some(({ id: e, info: t }) => e === n.space && t.host)) return ox(t, n, a);
+	if (t.some(({ id: e, info: t }) => e === n.space && t.host)) return px(t, n, a);
 	try {
-		if ((await e.list()).includes("search")) return await ax(e, t, {
+		if ((await e.list()).includes("search")) return await fx(e, t, {
 			...n,
 			limit: a
 		});
 	} catch (e) {
-		if (!My(e, "no_consent")) throw e;
+		if (!Z(e, "no_consent")) throw e;
 	}
-	return ox(t, n, a);
+	return px(t, n, a);
 }
-async function ax(e, t, { text: n, space: r, sender: i, before: a, limit: o }) {
+async function fx(e, t, { text: n, space: r, sender: i, before: a, limit: o }) {
 	let s = await e.call("search", "query", {
 		text: n,
 		space: r,
@@ -12856,12 +12886,12 @@ async function ax(e, t, { text: n, space: r, sender: i, before: a, limit: o }) {
 		...s.indexing && { indexing: !0 }
 	};
 }
-function ox(e, t, n) {
+function px(e, t, n) {
 	let r = t.before ? new Date(t.before).getTime() : Infinity, i = [];
 	for (let n of e.filter(({ id: e }) => !t.space || e === t.space)) for (let e of n.listLoaded()) {
 		let { content: a, sender: o, created: s } = e;
 		if (!a || s.getTime() >= r || t.sender && o !== t.sender) continue;
-		let c = (a.files ?? []).map(({ name: e }) => e), l = tx([a.text.replace(/<@[^\s<>]+>/g, " "), ...c].join("\n"), t.text);
+		let c = (a.files ?? []).map(({ name: e }) => e), l = cx([a.text.replace(/<@[^\s<>]+>/g, " "), ...c].join("\n"), t.text);
 		l && i.push({
 			space: n,
 			message: e,
@@ -12878,7 +12908,7 @@ function ox(e, t, n) {
 	};
 }
 // src/lib/messaging/servicechannel.ts
-var sx = 429e5, cx = class {
+var mx = 429e5, hx = class {
 	services;
 	channel = null;
 	constructor(e) {
@@ -12889,7 +12919,7 @@ var sx = 429e5, cx = class {
 	}
 	call(e, t, n) {
 		let r = () => this.attempt(e, t, n);
-		return Q(() => r().catch((e) => My(e, "stale_channel") ? r() : Promise.reject(e)));
+		return Q(() => r().catch((e) => Z(e, "stale_channel") ? r() : Promise.reject(e)));
 	}
 	async attempt(e, t, n) {
 		let { transport: r, backend: { keyring: a, account: o } } = this.services, s = this.channel ??= this.createChannel(), c = () => {
@@ -12899,8 +12929,8 @@ var sx = 429e5, cx = class {
 		});
 		try {
 			let s = Date.now() - d;
-			if (s < 0 || s > sx) throw new i("stale_channel");
-			let c = Yo(), f = {
+			if (s < 0 || s > mx) throw new i("stale_channel");
+			let c = Zo(), f = {
 				resource: l,
 				key: u,
 				sender: o,
@@ -12926,7 +12956,7 @@ var sx = 429e5, cx = class {
 			if (h.error) throw new i(h.error.code ?? "internal", h.error.detail);
 			return h.output;
 		} catch (e) {
-			throw My(e, "stale_channel") && c(), e;
+			throw Z(e, "stale_channel") && c(), e;
 		}
 	}
 	async createChannel() {
@@ -12940,7 +12970,7 @@ var sx = 429e5, cx = class {
 			createdAt: Date.now()
 		};
 	}
-}, lx = "/events", ux = 2e4, dx = 3e4, fx = class {
+}, gx = "/events", _x = 2e4, vx = 3e4, yx = class {
 	url;
 	transport;
 	listener;
@@ -12951,7 +12981,7 @@ var sx = 429e5, cx = class {
 	failures = 0;
 	ready = !1;
 	constructor(e, t, n) {
-		this.url = e.replace(/^http/, "ws") + yy + lx, this.transport = t, this.listener = n;
+		this.url = e.replace(/^http/, "ws") + Cy + gx, this.transport = t, this.listener = n;
 	}
 	get connected() {
 		return this.ready;
@@ -12959,7 +12989,7 @@ var sx = 429e5, cx = class {
 	connect() {
 		this.close();
 		let e = new WebSocket(this.url, "sotto.messaging.v1");
-		this.socket = e, e.onopen = () => void this.authenticate(null), e.onclose = () => this.reconnectLater(), e.onmessage = ({ data: e }) => this.handleEvent(JSON.parse(e)), this.schedule(ux, () => this.reconnectLater());
+		this.socket = e, e.onopen = () => void this.authenticate(null), e.onclose = () => this.reconnectLater(), e.onmessage = ({ data: e }) => this.handleEvent(JSON.parse(e)), this.schedule(_x, () => this.reconnectLater());
 	}
 	send(e) {
 		this.ready && this.socket?.send(JSON.stringify(e));
@@ -12976,12 +13006,12 @@ var sx = 429e5, cx = class {
 		clearTimeout(this.timer), this.timer = setTimeout(t, e);
 	}
 	reconnectLater() {
-		this.close(), this.schedule(Py(this.failures++), () => this.connect()), this.listener.disconnected();
+		this.close(), this.schedule(Ly(this.failures++), () => this.connect()), this.listener.disconnected();
 	}
 	async authenticate(e) {
 		let { socket: t } = this;
-		this.schedule(ux, () => this.reconnectLater());
-		let n = await this.transport.authorize("GET", lx, e).catch(() => null);
+		this.schedule(_x, () => this.reconnectLater());
+		let n = await this.transport.authorize("GET", gx, e).catch(() => null);
 		if (t === this.socket) {
 			if (!n) return this.reconnectLater();
 			this.authorization = n.authorization, t?.send(JSON.stringify({
@@ -12992,19 +13022,19 @@ var sx = 429e5, cx = class {
 		}
 	}
 	handleEvent(e) {
-		if (e.type === "refused") return e.error.code !== "unauthorized" && e.error.code !== "use_dpop_nonce" ? this.reconnectLater() : this.schedule(Py(this.failures++), () => void this.authenticate({
+		if (e.type === "refused") return e.error.code !== "unauthorized" && e.error.code !== "use_dpop_nonce" ? this.reconnectLater() : this.schedule(Ly(this.failures++), () => void this.authenticate({
 			authorization: this.authorization,
 			nonce: e.nonce ?? ""
 		}));
 		if (e.type !== "ready") return this.listener.received(e);
-		if (this.failures = 0, this.schedule(dx, () => void this.authenticate(null)), !this.ready) {
+		if (this.failures = 0, this.schedule(vx, () => void this.authenticate(null)), !this.ready) {
 			this.ready = !0;
 			for (let e of this.standing.values()) this.send(e);
 			this.listener.connected();
 		}
 	}
-}, px = 2e3;
-function mx({ floor: e, expired: t, messages: n }, { thread: r, before: i, after: a, limit: o }) {
+}, bx = 2e3;
+function xx({ floor: e, expired: t, messages: n }, { thread: r, before: i, after: a, limit: o }) {
 	let s = n.filter((e) => e.thread === r && e.sequence > a && (!i || e.sequence < i)), c = e <= Math.max(r && t, r, a);
 	return a ? c ? {
 		messages: s.slice(0, o),
@@ -13014,14 +13044,14 @@ function mx({ floor: e, expired: t, messages: n }, { thread: r, before: i, after
 		more: !c || s.length > o
 	} : void 0;
 }
-function hx(e, t) {
+function Sx(e, t) {
 	let n = e.messages.filter((e) => e.sequence === t);
 	return n.length > 0 ? {
 		messages: n,
 		more: !1
 	} : void 0;
 }
-function gx(e, t) {
+function Cx(e, t) {
 	let n = (e) => JSON.stringify([
 		e.content,
 		e.deleted,
@@ -13030,7 +13060,7 @@ function gx(e, t) {
 	]);
 	return t?.id === e.id ? t.version > e.version || t.version === e.version && n(t) === n(e) : !1;
 }
-var _x = class {
+var wx = class {
 	isRestored = !1;
 	hasFetched = !1;
 	generation = 0;
@@ -13043,13 +13073,13 @@ var _x = class {
 	}
 	async load(e, t) {
 		return this.source ? (this.isRestored || !this.source.isConnected ? await this.readPage(t) : void 0) || (this.hasFetched = !0, new Promise((n, r) => {
-			let i = setTimeout(() => void this.readPage(t).then((e) => e && n(e)), px);
+			let i = setTimeout(() => void this.readPage(t).then((e) => e && n(e)), bx);
 			e().then(n, r).finally(() => clearTimeout(i));
 		})) : e();
 	}
 	async verify(e) {
 		if (this.floor === Infinity) return [];
-		let { messages: t, more: n } = await e(this.floor), r = new Map(t.map((e) => [e.sequence, e])), i = !n && [...this.unverified.values()].every((e) => gx(e, r.get(e.sequence)));
+		let { messages: t, more: n } = await e(this.floor), r = new Map(t.map((e) => [e.sequence, e])), i = !n && [...this.unverified.values()].every((e) => Cx(e, r.get(e.sequence)));
 		return this.unverified.clear(), this.floor = Infinity, i ? t : null;
 	}
 	async readPage(e) {
@@ -13058,32 +13088,32 @@ var _x = class {
 		for (let e of n?.messages ?? []) this.unverified.set(e.sequence, e);
 		return n;
 	}
-}, vx = 6e5;
-async function yx({ signal: e, waiting: t }, n) {
+}, Tx = 6e5;
+async function Ex({ signal: e, waiting: t }, n) {
 	for (let r = 0; !e.aborted; r++) try {
-		let r = await n(AbortSignal.any([e, AbortSignal.timeout(vx)]));
+		let r = await n(AbortSignal.any([e, AbortSignal.timeout(Tx)]));
 		return t?.(!1), r;
 	} catch (n) {
 		if (e.aborted) break;
-		if (!Ny(n)) throw n;
-		t?.(!0), await new Promise((e) => setTimeout(e, Py(r)));
+		if (!Iy(n)) throw n;
+		t?.(!0), await new Promise((e) => setTimeout(e, Ly(r)));
 	}
 	throw new i("cancelled");
 }
-var bx = class {
+var Dx = class {
 	transport;
 	path;
 	constructor(e, t) {
 		this.transport = e, this.path = `/spaces/${t}/files`;
 	}
 	async store(e, t, n, r) {
-		let a = `${this.path}/${e.id}`, { received: o } = await yx(n, () => this.transport.attempt("PUT", a, { size: e.size }));
+		let a = `${this.path}/${e.id}`, { received: o } = await Ex(n, () => this.transport.attempt("PUT", a, { size: e.size }));
 		for (let s = o;; s++) {
-			if (r?.(Math.min(e.size, s * cb)), s >= db(e.size)) return;
-			let o = await t.slice(s * cb, (s + 1) * cb).arrayBuffer().catch((e) => {
+			if (r?.(Math.min(e.size, s * db)), s >= mb(e.size)) return;
+			let o = await t.slice(s * db, (s + 1) * db).arrayBuffer().catch((e) => {
 				throw new i("file_unreadable", String(e));
-			}), c = await Sb(e, s, o);
-			await yx(n, (e) => this.transport.fetch("PUT", `${a}/chunks/${s}`, {
+			}), c = await Tb(e, s, o);
+			await Ex(n, (e) => this.transport.fetch("PUT", `${a}/chunks/${s}`, {
 				body: c,
 				signal: e,
 				headers: { "content-type": "application/octet-stream" }
@@ -13091,27 +13121,27 @@ var bx = class {
 		}
 	}
 	async fetch(e, t, n) {
-		let r = await yx(n, async (n) => (await this.transport.fetch("GET", `${this.path}/${e.id}/chunks/${t}`, { signal: n })).arrayBuffer().catch((e) => {
+		let r = await Ex(n, async (n) => (await this.transport.fetch("GET", `${this.path}/${e.id}/chunks/${t}`, { signal: n })).arrayBuffer().catch((e) => {
 			throw new i("network", String(e));
 		}));
-		return Cb(e, t, new Uint8Array(r));
+		return Eb(e, t, new Uint8Array(r));
 	}
 	async discard(e) {
 		await this.transport.call("DELETE", `${this.path}/${e.id}`).catch(() => {});
 	}
-}, xx = "image/jpeg", Sx = 640, Cx = .8, wx = 50 << 20;
-async function Tx(e) {
-	if (!/^image\/(jpeg|png|gif|webp|avif|bmp|heic)$/.test(e.type) || e.size > wx) return null;
+}, Ox = "image/jpeg", kx = 640, Ax = .8, jx = 50 << 20;
+async function Mx(e) {
+	if (!/^image\/(jpeg|png|gif|webp|avif|bmp|heic)$/.test(e.type) || e.size > jx) return null;
 	let t;
 	try {
 		t = await createImageBitmap(e);
-		let n = Math.min(1, Sx / Math.max(t.width, t.height)), [r, i] = [Math.max(1, Math.round(t.width * n)), Math.max(1, Math.round(t.height * n))], a = new OffscreenCanvas(r, i), o = a.getContext("2d");
+		let n = Math.min(1, kx / Math.max(t.width, t.height)), [r, i] = [Math.max(1, Math.round(t.width * n)), Math.max(1, Math.round(t.height * n))], a = new OffscreenCanvas(r, i), o = a.getContext("2d");
 		return o.fillStyle = "#fff", o.fillRect(0, 0, r, i), o.imageSmoothingQuality = "high", o.drawImage(t, 0, 0, r, i), {
 			width: r,
 			height: i,
 			image: await a.convertToBlob({
-				type: xx,
-				quality: Cx
+				type: Ox,
+				quality: Ax
 			})
 		};
 	} catch {
@@ -13120,7 +13150,7 @@ async function Tx(e) {
 		t?.close();
 	}
 }
-function Ex(e) {
+function Nx(e) {
 	let t = new DataView(e.buffer, e.byteOffset, e.byteLength);
 	if (e.length < 2 || t.getUint16(0) !== 65496) return null;
 	for (let n = 2; n + 9 <= e.length; n += 2 + t.getUint16(n + 2)) {
@@ -13139,7 +13169,7 @@ function Ex(e) {
 	return null;
 }
 // src/lib/messaging/documentpreview.ts
-var Dx = 3, Ox = 20, kx = class extends EventTarget {
+var Px = 3, Fx = 20, Ix = class extends EventTarget {
 	transport;
 	space;
 	cache = /* @__PURE__ */ new Map();
@@ -13152,25 +13182,25 @@ var Dx = 3, Ox = 20, kx = class extends EventTarget {
 	async fetchPages(e) {
 		let t = this.cache.get(e.id);
 		if (t) return t;
-		let n = await jb(await crypto.subtle.importKey("raw", C(e.key), "HKDF", !1, ["deriveKey"])), r = [];
-		for (let t = 1; r.length < Math.min(t, Dx);) {
+		let n = await Pb(await crypto.subtle.importKey("raw", C(e.key), "HKDF", !1, ["deriveKey"])), r = [];
+		for (let t = 1; r.length < Math.min(t, Px);) {
 			let { data: a } = await this.transport.call("GET", `/spaces/${this.space}/files/${e.id}/previews/${r.length}`);
 			if (!a) return [];
-			let o = await Ib(n, {
+			let o = await zb(n, {
 				purpose: "preview",
 				resource: "",
 				key: "",
 				sender: "",
 				message: e.id,
 				thread: r.length
-			}, a), s = C(typeof o?.image == "string" ? o.image : ""), c = Ex(s);
+			}, a), s = C(typeof o?.image == "string" ? o.image : ""), c = Nx(s);
 			if (!c || Math.max(c.width, c.height) > 1024) throw new i("file_damaged", "the preview is not a small JPEG image");
-			r.push(new Blob([s], { type: xx })), t = Number(o?.pages);
+			r.push(new Blob([s], { type: Ox })), t = Number(o?.pages);
 		}
 		let [a] = this.cache.set(e.id, r).keys();
-		return a && this.cache.size > Ox && this.cache.delete(a), r;
+		return a && this.cache.size > Fx && this.cache.delete(a), r;
 	}
-}, Ax = class {
+}, Lx = class {
 	name;
 	size;
 	host;
@@ -13185,7 +13215,7 @@ var Dx = 3, Ox = 20, kx = class extends EventTarget {
 	preview = null;
 	result;
 	constructor(e, t) {
-		this.host = e, this.source = t, this.name = mb(t.name), this.size = t.size, this.result = this.start();
+		this.host = e, this.source = t, this.name = _b(t.name), this.size = t.size, this.result = this.start();
 	}
 	get state() {
 		return this.status.state;
@@ -13225,10 +13255,10 @@ var Dx = 3, Ox = 20, kx = class extends EventTarget {
 	}
 	async run(e) {
 		let { name: t, source: { type: n } } = this;
-		if (this.size > sb) throw new i("file_too_large", `a file has at most ${sb} bytes`);
-		let r = await this.storeFile(e), a = await Tx(this.source);
+		if (this.size > ub) throw new i("file_too_large", `a file has at most ${ub} bytes`);
+		let r = await this.storeFile(e), a = await Mx(this.source);
 		return a && a.image.size <= 524288 && (this.preview && await this.host.chunks.discard(this.preview), this.preview = {
-			...fb(a.image.size),
+			...hb(a.image.size),
 			width: a.width,
 			height: a.height
 		}, await this.host.chunks.store(this.preview, a.image, e), this.host.cachePreview(this.preview.id, a.image)), {
@@ -13243,22 +13273,22 @@ var Dx = 3, Ox = 20, kx = class extends EventTarget {
 		if (this.file ??= await r.take(t), this.file) try {
 			return await i(this.file);
 		} catch (e) {
-			if (!My(e, "upload_missing")) throw e;
+			if (!Z(e, "upload_missing")) throw e;
 			r.remove(this.file);
 		}
-		return this.file = fb(this.size), await r.add(this.file, t), i(this.file);
+		return this.file = hb(this.size), await r.add(this.file, t), i(this.file);
 	}
-}, jx = "sotto.upload ", Mx = 1728e5, Nx = ({ name: e, size: t, lastModified: n }) => JSON.stringify([
+}, Rx = "sotto.upload ", zx = 1728e5, Bx = ({ name: e, size: t, lastModified: n }) => JSON.stringify([
 	e,
 	t,
 	n
 ]);
-function Px() {
+function Vx() {
 	try {
-		for (let e of Object.keys(localStorage)) e.startsWith(jx) && localStorage.removeItem(e);
+		for (let e of Object.keys(localStorage)) e.startsWith(Rx) && localStorage.removeItem(e);
 	} catch {}
 }
-var Fx = class {
+var Hx = class {
 	backend;
 	writer;
 	resource;
@@ -13269,15 +13299,15 @@ var Fx = class {
 	async take(e) {
 		let { resource: t, backend: { keyring: n, account: r } } = this;
 		try {
-			for (let i of Object.keys(localStorage).filter((e) => e.startsWith(jx))) {
+			for (let i of Object.keys(localStorage).filter((e) => e.startsWith(Rx))) {
 				let a = JSON.parse(localStorage.getItem(i) ?? "{}");
-				if (!(Date.now() - a.created < Mx)) localStorage.removeItem(i);
+				if (!(Date.now() - a.created < zx)) localStorage.removeItem(i);
 				else if (a.resource === t) {
 					let i = await n.open({
 						purpose: "upload",
 						resource: t,
 						sender: r
-					}, a.sealed), o = i?.source === Nx(e) ? _b(i) : null;
+					}, a.sealed), o = i?.source === Bx(e) ? bb(i) : null;
 					if (!o || this.active.has(o.id)) continue;
 					return this.active.add(o.id), o;
 				}
@@ -13291,9 +13321,9 @@ var Fx = class {
 			try {
 				let n = await this.writer.prepare({ purpose: "upload" }, {
 					...e,
-					source: Nx(t)
+					source: Bx(t)
 				}, async (e) => e)();
-				this.active.has(e.id) && localStorage.setItem(jx + e.id, JSON.stringify({
+				this.active.has(e.id) && localStorage.setItem(Rx + e.id, JSON.stringify({
 					created: Date.now(),
 					resource: this.resource,
 					sealed: n
@@ -13304,29 +13334,29 @@ var Fx = class {
 	remove({ id: e }) {
 		this.active.delete(e);
 		try {
-			localStorage.removeItem(jx + e);
+			localStorage.removeItem(Rx + e);
 		} catch {}
 	}
-}, Ix = 50, Lx = 3e5, Rx = class {
+}, Ux = 50, Wx = 3e5, Gx = class {
 	documents;
 	host;
 	previews = /* @__PURE__ */ new Map();
 	constructor({ backend: e, transport: t, changed: n }, r, i) {
-		this.documents = new kx(t, r.id), this.host = {
+		this.documents = new Ix(t, r.id), this.host = {
 			changed: n,
-			chunks: new bx(t, r.id),
-			log: new Fx(e, i, Cy(r)),
+			chunks: new Dx(t, r.id),
+			log: new Hx(e, i, Dy(r)),
 			cachePreview: (e, t) => this.cachePreview(e, t)
 		};
 	}
 	upload(e) {
-		return new Ax(this.host, e);
+		return new Lx(this.host, e);
 	}
 	open(e) {
 		let t = new AbortController(), n = 0;
 		return new ReadableStream({
 			pull: async (r) => {
-				r.enqueue(await this.host.chunks.fetch(e, n, t)), ++n === db(e.size) && r.close();
+				r.enqueue(await this.host.chunks.fetch(e, n, t)), ++n === mb(e.size) && r.close();
 			},
 			cancel: () => t.abort()
 		}, { highWaterMark: 0 });
@@ -13334,9 +13364,9 @@ var Fx = class {
 	async fetchPreview(e) {
 		let t = this.previews.get(e.id);
 		if (t) return t;
-		let n = await this.host.chunks.fetch(e, 0, { signal: AbortSignal.timeout(Lx) }), r = Ex(n);
+		let n = await this.host.chunks.fetch(e, 0, { signal: AbortSignal.timeout(Wx) }), r = Nx(n);
 		if (!r || Math.max(r.width, r.height) > 1024) throw new i("file_damaged", "the preview is not a small JPEG image");
-		let a = new Blob([n], { type: xx });
+		let a = new Blob([n], { type: Ox });
 		return this.cachePreview(e.id, a), a;
 	}
 	fetchDocumentPreview(e) {
@@ -13345,11 +13375,14 @@ var Fx = class {
 	noteQueued(e = []) {
 		for (let t of e) this.host.log.remove(t);
 	}
+	async discard(e) {
+		for (let t of [e, e.preview]) t && await this.host.chunks.discard(t);
+	}
 	cachePreview(e, t) {
 		let [n] = this.previews.set(e, t).keys();
-		n && this.previews.size > Ix && this.previews.delete(n);
+		n && this.previews.size > Ux && this.previews.delete(n);
 	}
-}, zx = 64, Bx = 1e6, Vx = 6e4, Hx = ({ kind: e }) => e === "joined" || e === "left", Ux = class e {
+}, Kx = 64, qx = 1e6, Jx = 6e4, Yx = ({ kind: e }) => e === "joined" || e === "left", Xx = class e {
 	kms;
 	resource;
 	byAccount = /* @__PURE__ */ new Map();
@@ -13369,7 +13402,7 @@ var Fx = class {
 					let t = this.byAccount.get(e.authId) ?? [];
 					this.byAccount.set(e.authId, t), t.push(e), this.suspensions.delete(e.authId), e.suspendedUri && this.suspensions.set(e.authId, this.count), this.count++;
 				}
-				e = n.length === zx && t < Bx;
+				e = n.length === Kx && t < qx;
 			}
 		}
 	}
@@ -13394,8 +13427,8 @@ var Fx = class {
 		return this.byAccount.get(e)?.findLast(({ removed: t, actorId: n }) => !t && n && n !== e)?.actorId ?? "";
 	}
 	async attributeNotices(e) {
-		return e.some(Hx) && await this.refresh(), e.map((e) => {
-			if (!Hx(e)) return e;
+		return e.some(Yx) && await this.refresh(), e.map((e) => {
+			if (!Yx(e)) return e;
 			let t = new Map(e.accounts.map((t) => [t, this.findActor(t, e)])), [n = e.sender, r] = new Set(t.values());
 			return {
 				...e,
@@ -13406,16 +13439,16 @@ var Fx = class {
 	}
 	fetchPage(e) {
 		return Q(() => this.kms.listChanges(this.resource, e)).catch((e) => {
-			if (My(e, "bad_request") || My(e, "forbidden")) return [];
+			if (Z(e, "bad_request") || Z(e, "forbidden")) return [];
 			throw e;
 		});
 	}
 	findActor(e, { kind: t, created: n, sender: r }) {
 		if (e === r && t === "left") return r;
-		let i = this.byAccount.get(e) ?? [], a = ({ date: e }) => Date.parse(e) - n.getTime(), o = i.findLastIndex((e) => a(e) <= 0), s = i.slice(Math.max(o, 0), o + 2).findLast((e) => !!e.removed == (t === "left") && a(e) <= Vx);
+		let i = this.byAccount.get(e) ?? [], a = ({ date: e }) => Date.parse(e) - n.getTime(), o = i.findLastIndex((e) => a(e) <= 0), s = i.slice(Math.max(o, 0), o + 2).findLast((e) => !!e.removed == (t === "left") && a(e) <= Jx);
 		return s ? s.actorId ?? e : r.startsWith("unknown@") ? e : r;
 	}
-}, Wx = class {
+}, Zx = class {
 	current = null;
 	services;
 	uri;
@@ -13431,11 +13464,11 @@ var Fx = class {
 			services: t.services ?? []
 		}, this.services.changed()), t;
 	}
-}, Gx = 1e4;
-function Kx({ authId: e }, t) {
+}, Qx = 1e4;
+function $x({ authId: e }, t) {
 	return e.includes("@") ? e : `${e}@${t.domain}`;
 }
-var qx = class {
+var eS = class {
 	access;
 	services;
 	space;
@@ -13443,7 +13476,7 @@ var qx = class {
 	current = null;
 	marked = !1;
 	constructor(e, t, n) {
-		this.repairMembers = n, this.services = e, this.space = t, this.access = new Wx(e, Cy(t));
+		this.repairMembers = n, this.services = e, this.space = t, this.access = new Zx(e, Dy(t));
 	}
 	prepare(e, t, n) {
 		let { keyring: r, account: i } = this.services.backend, a;
@@ -13451,39 +13484,39 @@ var qx = class {
 			let { uri: o, epoch: s } = await this.fetchSendingKey();
 			a?.key !== o && (a = await r.seal({
 				...e,
-				resource: Cy(this.space),
+				resource: Dy(this.space),
 				key: o,
 				sender: i
 			}, t));
 			try {
 				return await n(a, s);
 			} catch (e) {
-				throw My(e, "stale_epoch") && this.forgetKey(), e;
+				throw Z(e, "stale_epoch") && this.forgetKey(), e;
 			}
 		};
 	}
 	async markDirect() {
-		this.space.peer && !this.marked && (this.marked = await ob(this.services.backend, Cy(this.space), "direct"));
+		this.space.peer && !this.marked && (this.marked = await lb(this.services.backend, Dy(this.space), "direct"));
 	}
 	forgetKey() {
 		this.current = null;
 	}
 	async fetchSendingKey() {
 		let e = Date.now();
-		if (this.current && Math.abs(e - this.current.fetchedAt) < Gx) return this.current;
+		if (this.current && Math.abs(e - this.current.fetchedAt) < Qx) return this.current;
 		let { space: t, services: { transport: n, backend: r } } = this;
-		if (t.peer && ![t.peer, r.account].map(Sy).includes(t.domain)) throw new i("foreign_member", "the KMS of a third organization holds the keys of this direct space");
-		let { epoch: a, members: o } = await n.attempt("GET", `/spaces/${t.id}`), s = await this.access.fetchResource(), c = t.domain === Sy(r.account);
+		if (t.peer && ![t.peer, r.account].map(Ey).includes(t.domain)) throw new i("foreign_member", "the KMS of a third organization holds the keys of this direct space");
+		let { epoch: a, members: o } = await n.attempt("GET", `/spaces/${t.id}`), s = await this.access.fetchResource(), c = t.domain === Ey(r.account);
 		!t.peer && c && s.authorizations.length > o && (await this.repairMembers(), s = await this.access.fetchResource());
 		let { authorizations: l, currentKeyUri: u = "" } = s;
-		if (t.peer && l.some((e) => ![t.peer, r.account].includes(Kx(e, t)))) throw new i("foreign_member", "a third account has access to this direct space");
+		if (t.peer && l.some((e) => ![t.peer, r.account].includes($x(e, t)))) throw new i("foreign_member", "a third account has access to this direct space");
 		return await this.markDirect(), this.current = {
 			uri: u,
 			epoch: a,
 			fetchedAt: e
 		}, this.current;
 	}
-}, Jx = class {
+}, tS = class {
 	changes;
 	restored = null;
 	services;
@@ -13495,7 +13528,7 @@ var qx = class {
 	absent = [];
 	requests = 0;
 	constructor(e, t, n) {
-		this.services = e, this.space = t, this.writer = n, this.changes = new Ux(e.backend.kms, Cy(t)), this.path = `/spaces/${t.id}/members`;
+		this.services = e, this.space = t, this.writer = n, this.changes = new Xx(e.backend.kms, Dy(t)), this.path = `/spaces/${t.id}/members`;
 	}
 	get current() {
 		return this.listed?.map((e) => ({
@@ -13510,14 +13543,14 @@ var qx = class {
 		return this.absent;
 	}
 	get hasExternal() {
-		let e = Sy(this.services.backend.account);
-		return this.listed?.some(({ account: t }) => Sy(t) !== e) ?? !1;
+		let e = Ey(this.services.backend.account);
+		return this.listed?.some(({ account: t }) => Ey(t) !== e) ?? !1;
 	}
 	async list() {
 		let e = ++this.requests, t = await this.services.transport.call("GET", this.path), n = await this.confirmDepartures(t.departed ?? []), r = await this.completeDepartures(n), i = (await this.fetchAuthorizations()).toSorted((e, t) => Date.parse(e.createDate) - Date.parse(t.createDate));
 		await this.changes.refresh();
 		let a = this.space.peer ? [] : await this.changes.listSuspended(), o = i.map((e) => ({
-			account: Kx(e, this.space),
+			account: $x(e, this.space),
 			role: e.role
 		}));
 		for (let { account: e, read: n = 0 } of t.members) this.noteRead(e, n);
@@ -13543,7 +13576,7 @@ var qx = class {
 	async remove(e) {
 		this.checkGroup();
 		let t = e === this.services.backend.account, n = (e) => (n) => {
-			if (!t || !My(n, e)) throw n;
+			if (!t || !Z(n, e)) throw n;
 		};
 		t || this.checkHost(), this.isGuest || (t && await this.appointSuccessor().catch(n("forbidden")), await this.deauthorize(e).catch(n("forbidden"))), await this.change({ remove: [e] }).catch(n("not_found"));
 	}
@@ -13551,13 +13584,13 @@ var qx = class {
 		this.positions.set(e, Math.max(t, this.positions.get(e) ?? 0));
 	}
 	get isGuest() {
-		return this.space.domain !== Sy(this.services.backend.account);
+		return this.space.domain !== Ey(this.services.backend.account);
 	}
 	checkHost() {
 		if (this.isGuest) throw new i("forbidden", `only accounts of ${this.space.domain} can change the members of this space`);
 	}
 	async confirmDepartures(e) {
-		let t = (e) => Sy(e) === this.space.domain;
+		let t = (e) => Ey(e) === this.space.domain;
 		return e.some(t) && await this.changes.refresh(), e.filter((e) => !t(e) || !this.space.peer && e !== this.services.backend.account && this.changes.isLeaver(e));
 	}
 	async completeDepartures(e) {
@@ -13572,8 +13605,8 @@ var qx = class {
 		return (await Q(() => this.writer.access.fetchResource())).authorizations;
 	}
 	async prepareChange() {
-		let { uri: e, fixed: t, authorizations: n } = await this.services.backend.kms.resource(Cy(this.space));
-		return t && await ob(this.services.backend, e, "group"), n;
+		let { uri: e, fixed: t, authorizations: n } = await this.services.backend.kms.resource(Dy(this.space));
+		return t && await lb(this.services.backend, e, "group"), n;
 	}
 	async repair({ epoch: e, members: t, departed: n }, r, i) {
 		let a = new Map(t.map((e) => [e.account, e.role])), o = new Set(r.map((e) => e.account)), s = [...a.keys()].filter((e) => !o.has(e)).concat(i), c = r.filter(({ account: e, role: t }) => a.has(e) ? t === "moderator" && a.get(e) !== t : !n?.includes(e)), l = (e) => this.services.transport.attempt("PATCH", this.path, e).catch(() => void 0);
@@ -13587,20 +13620,20 @@ var qx = class {
 	}
 	async authorize(e, t) {
 		this.checkGroup(), this.checkHost();
-		let n = new Set((await Q(() => this.prepareChange())).map((e) => Kx(e, this.space)));
-		await Q(() => this.services.backend.kms.authorize(Cy(this.space), t, e));
+		let n = new Set((await Q(() => this.prepareChange())).map((e) => $x(e, this.space)));
+		await Q(() => this.services.backend.kms.authorize(Dy(this.space), t, e));
 		try {
 			await this.change({ add: t.map((t) => ({
 				account: t,
 				role: e
 			})) });
 		} catch (e) {
-			if (!Ny(e)) for (let e of t) n.has(e) || await this.deauthorize(e);
+			if (!Iy(e)) for (let e of t) n.has(e) || await this.deauthorize(e);
 			throw e;
 		}
 	}
 	async deauthorize(e) {
-		let { kms: t } = this.services.backend, n = async () => (await this.prepareChange()).find((t) => Kx(t, this.space) === e)?.uri;
+		let { kms: t } = this.services.backend, n = async () => (await this.prepareChange()).find((t) => $x(t, this.space) === e)?.uri;
 		await Q(async () => {
 			let r = await n() ?? await this.changes.findSuspended(e) ?? await n();
 			r && await t.deauthorize(r);
@@ -13610,12 +13643,19 @@ var qx = class {
 		return this.writer.forgetKey(), this.services.transport.call("PATCH", this.path, e);
 	}
 	async appointSuccessor() {
-		let e = await this.list(), { account: t } = this.services.backend, n = e.filter((e) => e.account !== t && !Cv(e.account) && Sy(e.account) === this.space.domain);
+		let e = await this.list(), { account: t } = this.services.backend, n = e.filter((e) => e.account !== t && !Ev(e.account) && Ey(e.account) === this.space.domain);
 		n[0] && e.some((e) => e.moderator && e.account === t) && !n.some((e) => e.moderator) && await this.promote(n[0].account);
 	}
 };
 // src/lib/messaging/unread.ts
-function Yx({ unread: e, read: t, sequence: n, mentioned: r }) {
+function nS(e, t) {
+	return {
+		read: Math.max(t.read, e?.read ?? 0),
+		mentions: [.../* @__PURE__ */ new Set([...e?.mentions ?? [], ...t.mentions])].slice(-200),
+		latest: e && e.latest.sequence >= t.latest.sequence ? e.latest : t.latest
+	};
+}
+function rS({ unread: e, read: t, sequence: n, mentioned: r }) {
 	return e ?? {
 		threads: n > t ? [{
 			thread: 0,
@@ -13629,8 +13669,16 @@ function Yx({ unread: e, read: t, sequence: n, mentioned: r }) {
 		}] : []
 	};
 }
-function Xx(e, t, n) {
-	let r = Yx(e), i = new Map(r.threads.map((e) => [e.thread, e])), a = new Map(r.mentions.map((e) => [e.sequence, e]));
+function iS(e, t, n) {
+	let r = ({ sequence: t, version: r, thread: i }, a) => t === e.sequence + a + 1 && r === e.version + a + 1 && t <= (n.get(i)?.read ?? 0), i = t.at(-1);
+	return !i || !e.unread || e.unread.threads.some(({ thread: e }) => n.has(e)) || !t.every(r) ? null : {
+		...e,
+		sequence: i.sequence,
+		version: i.version
+	};
+}
+function aS(e, t, n) {
+	let r = rS(e), i = new Map(r.threads.map((e) => [e.thread, e])), a = new Map(r.mentions.map((e) => [e.sequence, e]));
 	for (let [e, { read: t }] of n) {
 		let n = i.get(e);
 		n && t < n.last ? i.set(e, {
@@ -13661,23 +13709,30 @@ function Xx(e, t, n) {
 	};
 }
 // src/lib/messaging/reads.ts
-var Zx = 300, Qx = 3e4, $x = class {
+var oS = 300, sS = 3e4, cS = 2e3, lS = ({ sequence: e, updated: t }) => ({
+	sequence: e,
+	createdAt: Date.parse(t)
+}), uS = class {
 	held = /* @__PURE__ */ new Set();
 	services;
 	path;
 	arrivals = /* @__PURE__ */ new Map();
-	marks = /* @__PURE__ */ new Map();
+	marks;
+	unverified;
+	latest;
 	state;
 	computed = null;
 	queue = Promise.resolve();
 	retryTimer;
+	awaitedEvents = [];
 	isSyncQueued = !1;
+	needsFetch = !1;
 	hasFetched = !1;
 	constructor(e, t) {
-		this.services = e, this.state = t, this.path = `/spaces/${t.id}`;
+		this.services = e, this.state = t, this.path = `/spaces/${t.id}`, this.latest = lS(t), this.marks = new Map(e.backend.marks?.get(t.id)), this.unverified = new Map(this.marks);
 	}
 	get snapshot() {
-		return this.computed ??= Xx(this.state, this.arrivals.values(), this.marks), this.computed;
+		return this.computed ??= aS(this.state, this.arrivals.values(), this.marks), this.computed;
 	}
 	get isPerThread() {
 		return this.state.unread !== void 0;
@@ -13696,14 +13751,11 @@ var Zx = 300, Qx = 3e4, $x = class {
 		return this.snapshot.mentions.some((t) => t.thread === (e ?? t.thread));
 	}
 	markRead(e, t, n = []) {
-		let r = this.marks.get(e) ?? {
-			read: 0,
-			mentions: []
-		};
-		this.marks.set(e, {
-			read: Math.max(t, r.read),
-			mentions: [...r.mentions, ...n].slice(-200)
-		}), this.invalidate(), this.scheduleSync();
+		this.marks.set(e, nS(this.marks.get(e), {
+			read: t,
+			mentions: n,
+			latest: this.latest
+		})), this.saveMarks(), this.invalidate(), this.enqueueSync();
 	}
 	markUnread(e, t) {
 		return this.held.add(e), this.enqueueWrite(() => this.services.transport.call("PATCH", `${this.path}/settings/read`, {
@@ -13711,53 +13763,79 @@ var Zx = 300, Qx = 3e4, $x = class {
 			unread: t
 		}));
 	}
-	markAllRead() {
-		let e = this.snapshot.threads[0]?.last ?? 0;
-		return this.enqueueWrite(() => this.markSpace(e)).then(() => this.held.clear());
+	async markAllRead() {
+		let { threads: e } = this.snapshot;
+		if (this.services.backend.cache?.isConnected === !1) for (let { thread: t, last: n } of e) this.markRead(t, n);
+		else await this.enqueueWrite(() => this.markSpace(e[0]?.last ?? 0));
+		this.held.clear();
 	}
 	scheduleSync() {
+		this.needsFetch = !0, this.enqueueSync();
+	}
+	noteEvent() {
+		return this.awaitedEvents = this.awaitedEvents.filter((e) => Date.now() - e < cS), !this.awaitedEvents.shift() && (this.scheduleSync(), !0);
+	}
+	enqueueSync() {
 		!this.isSyncQueued && this.services.backend.tracksThreads && (this.isSyncQueued = !0, this.queue = this.queue.then(async () => {
-			this.isSyncQueued = !1, clearTimeout(this.retryTimer), await this.synchronize().catch((e) => {
-				Ny(e) && (this.retryTimer = setTimeout(() => this.scheduleSync(), Qx));
-			}), await new Promise((e) => setTimeout(e, Zx));
+			this.isSyncQueued = !1, (this.needsFetch || this.marks.size !== 0) && (clearTimeout(this.retryTimer), await this.synchronize().catch((e) => {
+				this.needsFetch = !0, this.unverified = new Map([...this.marks, ...this.unverified]), Iy(e) && (this.retryTimer = setTimeout(() => this.scheduleSync(), sS));
+			}), await new Promise((e) => setTimeout(e, oS)));
 		}));
 	}
-	noteMessage({ sequence: e, version: t, thread: n = 0, kind: r, sender: i, accounts: a, revision: o }) {
-		let { account: s } = this.services.backend;
-		if (!this.services.backend.tracksThreads || t <= (this.arrivals.get(e)?.version ?? this.state.version) || i === s) return;
-		let c = r === "text" && a?.includes(s) === !0;
+	noteMessage({ sequence: e, version: t, thread: n = 0, kind: r, sender: i, accounts: a, revision: o, created: s }) {
+		let { account: c } = this.services.backend;
+		if (!this.services.backend.tracksThreads || (e > this.latest.sequence && (this.latest = {
+			sequence: e,
+			createdAt: Date.parse(s)
+		}), t <= (this.arrivals.get(e)?.version ?? this.state.version) || i === c)) return;
+		let l = r === "text" && a?.includes(c) === !0;
 		this.arrivals.set(e, {
 			sequence: e,
 			version: t,
 			thread: n,
-			mention: c
-		}), c && o && e <= this.state.sequence && this.findThread(n) && this.scheduleSync(), this.invalidate();
+			mention: l
+		}), l && o && e <= this.state.sequence && this.findThread(n) && this.scheduleSync(), this.invalidate();
 	}
 	noteState(e) {
-		!this.hasFetched && e.version >= this.state.version && this.adoptState(e), (this.hasFetched && JSON.stringify(Yx(e)) !== JSON.stringify(Yx(this.state)) || this.marks.size > 0 || this.hasFetched && this.arrivals.size > 0) && this.scheduleSync();
+		e.sequence === this.latest.sequence && (this.latest = lS(e)), !this.hasFetched && e.version >= this.state.version && this.adoptState(e), (this.hasFetched && JSON.stringify(rS(e)) !== JSON.stringify(rS(this.state)) || this.marks.size > 0 || this.hasFetched && this.arrivals.size > 0) && this.scheduleSync();
 	}
 	rewind(e) {
-		this.arrivals.clear(), this.marks.clear(), this.adoptState(e);
+		this.arrivals.clear(), this.unverified = new Map([...this.marks, ...this.unverified]), this.latest = lS(e), this.adoptState(e), this.marks.size > 0 && this.scheduleSync();
 	}
 	enqueueWrite(e) {
 		let t = this.queue.then(() => this.synchronize(e));
 		return this.queue = t.catch(() => void 0), t;
 	}
 	async synchronize(e) {
+		await this.dropLostMarks();
 		let t = [...this.marks];
 		for (let [e, n] of t) await this.sendMark(e, n);
 		await e?.();
-		let n = await this.services.transport.call("GET", this.path);
+		let n = e || this.needsFetch ? null : iS(this.state, [...this.arrivals.values()], new Map(t));
+		this.needsFetch = !1;
+		let r = n ?? await this.services.transport.call("GET", this.path);
 		for (let [e, n] of t) this.marks.get(e) === n && this.marks.delete(e);
-		this.holdRewoundThreads(n), this.hasFetched = !0, this.adoptState(n);
+		this.saveMarks(), this.holdRewoundThreads(r), this.hasFetched = !0, this.adoptState(r);
 	}
-	async sendMark(e, t) {
-		if (!this.isPerThread) return this.markSpace(t.read);
-		await this.services.transport.call("PATCH", `${this.path}/settings/read`, {
+	async dropLostMarks() {
+		for (let [e, { latest: t }] of this.unverified) {
+			let n = await this.services.transport.call("GET", `${this.path}/messages/${t.sequence}`).catch((e) => {
+				if (!Z(e, "not_found")) throw e;
+			});
+			(!n || Date.parse(n.created) > t.createdAt) && this.marks.delete(e), this.unverified.delete(e);
+		}
+	}
+	saveMarks() {
+		this.services.backend.marks?.set(this.state.id, this.marks);
+	}
+	async sendMark(e, { read: t, mentions: n }) {
+		if (!this.isPerThread) return this.markSpace(t);
+		this.awaitedEvents.push(Date.now()), await this.services.transport.call("PATCH", `${this.path}/settings/read`, {
 			thread: e,
-			...t
+			read: t,
+			mentions: n
 		}).catch((e) => {
-			if (!My(e, "not_found")) throw e;
+			if (this.awaitedEvents = [], this.needsFetch = !0, !Z(e, "not_found")) throw e;
 		});
 	}
 	markSpace(e) {
@@ -13768,16 +13846,17 @@ var Zx = 300, Qx = 3e4, $x = class {
 		if (t && e) for (let { thread: n, first: r } of e.threads) r < (t.find((e) => e.thread === n)?.first ?? this.state.sequence + 1) && this.held.add(n);
 	}
 	adoptState(e) {
-		this.state = e;
+		let t = this.computed && JSON.stringify([this.computed, this.isPerThread]);
+		this.state = e, e.sequence > this.latest.sequence && (this.latest = lS(e));
 		for (let { sequence: t, version: n } of this.arrivals.values()) n <= e.version && this.arrivals.delete(t);
-		this.invalidate();
+		this.computed = null, t && t === JSON.stringify([this.snapshot, this.isPerThread]) || this.services.changed();
 	}
 	invalidate() {
 		this.computed = null, this.services.changed();
 	}
 };
 // src/lib/messaging/timeline.ts
-function eS(e, t) {
+function dS(e, t) {
 	let n = 0;
 	for (let r = e.length; n < r;) {
 		let i = n + r >> 1;
@@ -13785,7 +13864,7 @@ function eS(e, t) {
 	}
 	return n;
 }
-var tS = class {
+var fS = class {
 	fetchPage;
 	changed;
 	known = [];
@@ -13812,20 +13891,20 @@ var tS = class {
 		}), this.loading) : Promise.resolve();
 	}
 	find(e) {
-		let t = this.known[eS(this.known, e)];
+		let t = this.known[dS(this.known, e)];
 		return t?.sequence === e ? t : void 0;
 	}
 	listKnown(e = 0, t = Infinity) {
-		return this.known.slice(eS(this.known, e), eS(this.known, t + 1));
+		return this.known.slice(dS(this.known, e), dS(this.known, t + 1));
 	}
 	merge(e) {
 		if (e.sequence <= this.expired && !e.deleted) return;
 		let t = this.find(e.sequence);
-		(t?.version ?? 0) >= e.version || (this.known.splice(eS(this.known, e.sequence), +!!t, e), this.sorted = null);
+		(t?.version ?? 0) >= e.version || (this.known.splice(dS(this.known, e.sequence), +!!t, e), this.sorted = null);
 	}
 	expire(e) {
 		this.expired = Math.max(this.expired, e);
-		let t = this.known.splice(0, eS(this.known, e + 1));
+		let t = this.known.splice(0, dS(this.known, e + 1));
 		return this.sorted = null, t.filter((e) => e.replies > 0);
 	}
 	reload() {
@@ -13837,7 +13916,7 @@ var tS = class {
 		for (let e of t) this.merge(e);
 		this.floor = n ? t[0]?.sequence ?? 0 : 0, this.sorted = null, this.changed();
 	}
-}, nS = class {
+}, pS = class {
 	id;
 	resource;
 	members;
@@ -13855,13 +13934,17 @@ var tS = class {
 		data: "",
 		text: ""
 	};
+	updated = {
+		text: "",
+		at: 0
+	};
 	constructor(e, t) {
-		this.services = e, this.state = t, this.id = t.id, this.peer = t.peer ?? "", this.domain = t.domain, this.resource = Cy(t), this.path = `/spaces/${t.id}`, this.reads = new $x(e, t), this.offline = new _x(t.id, e.backend.cache), this.writer = new qx(e, t, () => this.members.list()), this.members = new Jx(e, t, this.writer), this.files = new Rx(e, t, this.writer);
+		this.services = e, this.state = t, this.id = t.id, this.peer = t.peer ?? "", this.domain = t.domain, this.resource = Dy(t), this.path = `/spaces/${t.id}`, this.reads = new uS(e, t), this.offline = new wx(t.id, e.backend.cache), this.writer = new eS(e, t, () => this.members.list()), this.members = new tS(e, t, this.writer), this.files = new Gx(e, t, this.writer);
 	}
 	get info() {
-		let { peer: e, title: { text: t }, state: { moderated: n, role: r, external: i, members: a, sequence: o, expired: s, read: c, mentioned: l, notify: u, updated: d } } = this, f = this.domain === Sy(this.services.backend.account) ? "" : this.domain;
+		let { peer: e, title: { text: t }, state: { moderated: n, role: r, external: i, members: a, sequence: o, expired: s, read: c, mentioned: l, notify: u } } = this, d = this.domain === Ey(this.services.backend.account) ? "" : this.domain;
 		return {
-			host: f,
+			host: d,
 			unreachable: this.state.unreachable === !0,
 			title: t ?? "",
 			titleUnreadable: t === null,
@@ -13869,7 +13952,7 @@ var tS = class {
 			moderated: n,
 			moderator: r === "moderator" && !e,
 			members: a,
-			external: i || f !== "" || this.members.hasExternal,
+			external: i || d !== "" || this.members.hasExternal,
 			archived: this.state.archived === !0,
 			peerGone: this.state.peerGone === !0,
 			sequence: o,
@@ -13878,18 +13961,18 @@ var tS = class {
 			unread: Math.max(0, o - c),
 			mentioned: l > c,
 			notify: u,
-			updated: new Date(d)
+			updated: new Date(this.updatedAt)
 		};
 	}
 	timeline(e = 0) {
-		let t = this.timelines.get(e) ?? new tS((t) => this.history({
+		let t = this.timelines.get(e) ?? new fS((t) => this.history({
 			thread: e,
 			before: t
 		}), this.services.changed);
 		return this.timelines.set(e, t), t;
 	}
 	async history({ thread: e = 0, before: t = 0, after: n = 0, limit: r = 50 } = {}) {
-		return this.loadPage(() => this.services.transport.call("GET", `${this.path}/messages?thread=${e}&before=${t}&after=${n}&limit=${r}`), (i) => mx(i, {
+		return this.loadPage(() => this.services.transport.call("GET", `${this.path}/messages?thread=${e}&before=${t}&after=${n}&limit=${r}`), (i) => xx(i, {
 			thread: e,
 			before: t,
 			after: n,
@@ -13900,14 +13983,14 @@ var tS = class {
 		return (await this.loadPage(async () => ({
 			messages: [await this.services.transport.call("GET", `${this.path}/messages/${e}`)],
 			more: !1
-		}), (t) => hx(t, e))).messages[0];
+		}), (t) => Sx(t, e))).messages[0];
 	}
 	async edit(e, t) {
 		let n = {
 			...t,
 			files: e.content?.files ?? []
 		};
-		Hb(n);
+		qb(n);
 		let r = e.revision + 1;
 		return this.absorbOne(await Q(this.writer.prepare({
 			purpose: "message",
@@ -13929,7 +14012,7 @@ var tS = class {
 			epoch: n,
 			content: t
 		});
-		return this.absorbOne(await Q(t.length === 0 ? n : this.writer.prepare(Ub(e), { emoji: t }, n)));
+		return this.absorbOne(await Q(t.length === 0 ? n : this.writer.prepare(Jb(e), { emoji: t }, n)));
 	}
 	setTitle(e) {
 		return Q(this.writer.prepare({ purpose: "title" }, { text: e }, (e, t) => this.services.transport.attempt("PUT", `${this.path}/title`, {
@@ -13948,6 +14031,13 @@ var tS = class {
 	}
 	get access() {
 		return this.writer.access;
+	}
+	get updatedAt() {
+		let e = this.state.updated;
+		return e !== this.updated.text && (this.updated = {
+			text: e,
+			at: Date.parse(e)
+		}), this.updated.at;
 	}
 	get favorite() {
 		return this.state.favorite === !0;
@@ -13975,7 +14065,7 @@ var tS = class {
 			thread: t,
 			content: r,
 			mentions: n.mentions,
-			files: pb(n.files)
+			files: gb(n.files)
 		}))());
 	}
 	async update(e) {
@@ -14047,8 +14137,11 @@ var tS = class {
 		for (let e of this.timelines.values()) e.reload();
 	}
 	async decryptMessages(e) {
-		let { keyring: t } = this.services.backend;
-		return this.members.changes.attributeNotices(await Promise.all(e.map((e) => Q(() => Wb(t, this.resource, e)))));
+		let { keyring: t, showsQuotes: n } = this.services.backend, r = (await Promise.all(e.map((e) => Q(() => Yb(t, this.resource, e))))).map((e) => n && e.content?.quote ? {
+			...e,
+			content: Ub(e.content, this.id)
+		} : e);
+		return this.members.changes.attributeNotices(r);
 	}
 	async absorb(e) {
 		let { account: t } = this.services.backend, n = await this.decryptMessages(e);
@@ -14068,10 +14161,16 @@ var tS = class {
 		return n;
 	}
 	noteRead(e, t) {
+		this.advanceRead(e, t), this.services.changed();
+	}
+	noteOwnRead(e) {
+		this.advanceRead(this.services.backend.account, e), this.reads.noteEvent() && this.services.changed();
+	}
+	advanceRead(e, t) {
 		this.members.noteRead(e, t), e === this.services.backend.account && t > this.state.read && (this.state = {
 			...this.state,
 			read: t
-		}), this.services.changed();
+		});
 	}
 	discardExpired(e) {
 		let t = [...this.timelines.values()].flatMap((t) => t.expire(e));
@@ -14093,7 +14192,7 @@ var tS = class {
 	async absorbOne(e) {
 		return (await this.absorb([e]))[0];
 	}
-}, rS = 6e4, iS = class {
+}, mS = 6e4, hS = class {
 	services;
 	known = /* @__PURE__ */ new Map();
 	timer;
@@ -14134,12 +14233,12 @@ var tS = class {
 	reportChange() {
 		clearTimeout(this.timer);
 		let e = [...this.known.values()].map(({ silencedUntil: e }) => e - Date.now()).filter((e) => e > 0);
-		e.length > 0 && (this.timer = setTimeout(() => this.reportChange(), Math.min(rS, ...e))), this.services.changed();
+		e.length > 0 && (this.timer = setTimeout(() => this.reportChange(), Math.min(mS, ...e))), this.services.changed();
 	}
-}, aS = (e) => e.map((e) => ({
+}, gS = (e) => e.map((e) => ({
 	account: e,
 	role: "participant"
-})), oS = class e {
+})), _S = class e {
 	account;
 	directory;
 	outbox;
@@ -14166,15 +14265,15 @@ var tS = class {
 		let t = () => this.scheduleChange();
 		this.account = e.account, this.services = {
 			backend: e,
-			transport: new Fy(e),
+			transport: new Ry(e),
 			changed: t
-		}, this.channel = new cx(this.services), this.statuses = new iS(this.services), this.push = new qb(this.services.transport), this.directory = new By(this.services), this.outbox = new Kb(e.outbox, async (e) => (await this.fetchSpace(e.space)).submit(e), t), this.socket = new fx(e.origin, this.services.transport, {
+		}, this.channel = new hx(this.services), this.statuses = new hS(this.services), this.push = new ex(this.services.transport), this.directory = new Uy(this.services), this.outbox = new $b(e.outbox, async (e) => (await this.fetchSpace(e.space)).submit(e), t), this.socket = new yx(e.origin, this.services.transport, {
 			connected: () => this.resync(),
 			disconnected: () => {
 				this.activity.reset(), t();
 			},
 			received: (e) => this.handleEvent(e)
-		}), this.activity = new Dy(this.socket, t);
+		}), this.activity = new jy(this.socket, t);
 	}
 	static async start(t) {
 		let n = new e(t);
@@ -14192,7 +14291,7 @@ var tS = class {
 	get spaces() {
 		return [...this.followers.values()].map(({ space: e }) => ({
 			space: e,
-			at: e.info.updated.getTime()
+			at: e.updatedAt
 		})).sort((e, t) => t.at - e.at).map(({ space: e }) => e);
 	}
 	get connected() {
@@ -14213,7 +14312,7 @@ var tS = class {
 			moderated: n,
 			count: 1
 		}));
-		n && t.length === 1 && await Q(() => ob(this.services.backend, a, "group"));
+		n && t.length === 1 && await Q(() => lb(this.services.backend, a, "group"));
 		let s = await Q(() => i.seal({
 			purpose: "title",
 			resource: a,
@@ -14225,7 +14324,7 @@ var tS = class {
 			kind: "group",
 			moderated: n,
 			title: s,
-			members: aS(t)
+			members: gS(t)
 		});
 	}
 	async openDirect(e) {
@@ -14236,15 +14335,15 @@ var tS = class {
 			moderated: !0,
 			count: 1
 		}));
-		return await Q(() => ob(this.services.backend, n, "direct")), this.register({
+		return await Q(() => lb(this.services.backend, n, "direct")), this.register({
 			id: n.slice(-36),
 			kind: "direct",
-			members: aS([e])
+			members: gS([e])
 		});
 	}
 	async send(e, { thread: t = 0, ...n }) {
-		Hb(n);
-		let r = Yo();
+		qb(n);
+		let r = Zo();
 		return await this.outbox.add({
 			id: r,
 			space: e.id,
@@ -14254,10 +14353,10 @@ var tS = class {
 		}), e.files.noteQueued(n.files), r;
 	}
 	search(e) {
-		return ix(this.channel, this.spaces, e);
+		return dx(this.channel, this.spaces, e);
 	}
 	export(e) {
-		return new ib(this.services, this.directory).write(() => this.listSpaces().then(() => this.spaces), e);
+		return new sb(this.services, this.directory).write(() => this.listSpaces().then(() => this.spaces), e);
 	}
 	reconnect() {
 		this.closed || (this.socket.connect(), this.activity.reset(), this.scheduleChange());
@@ -14298,8 +14397,8 @@ var tS = class {
 	follow(e) {
 		let t = this.followers.get(e.id);
 		if (t) return t;
-		if (!xy(e.id)) throw new i("sealed", "malformed space ID");
-		let n = new nS(this.services, e), r = new ab(n, this.isListed ? {
+		if (!Ty(e.id)) throw new i("sealed", "malformed space ID");
+		let n = new pS(this.services, e), r = new cb(n, this.isListed ? {
 			version: e.joinedVersion,
 			sequence: e.joinedSequence
 		} : {
@@ -14318,7 +14417,7 @@ var tS = class {
 		let e = new Set(this.followers.keys()), t = [];
 		for (let e = !0; e;) {
 			let n = await this.services.transport.call("GET", `/spaces?limit=200&after=${t.at(-1)?.id ?? ""}`).catch((e) => {
-				throw My(e, "not_found") ? new i("no_messaging") : e;
+				throw Z(e, "not_found") ? new i("no_messaging") : e;
 			});
 			this.retentionDays = n.retentionDays ?? 0, t.push(...n.spaces), e = n.more && n.spaces.length > 0;
 		}
@@ -14340,11 +14439,11 @@ var tS = class {
 		}, () => this.resyncLater());
 	}
 	resyncLater() {
-		!this.closed && this.socket.connected && (this.resyncTimer ??= setTimeout(() => this.resync(), Py(this.resyncFailures++)));
+		!this.closed && this.socket.connected && (this.resyncTimer ??= setTimeout(() => this.resync(), Ly(this.resyncFailures++)));
 	}
 	guard(e, t) {
 		return t.catch((t) => {
-			My(t, "not_found") ? this.drop(e) : a(t).code !== "forbidden" && this.resyncLater();
+			Z(t, "not_found") ? this.drop(e) : a(t).code !== "forbidden" && this.resyncLater();
 		});
 	}
 	handleEvent(e) {
@@ -14355,7 +14454,7 @@ var tS = class {
 			case "status": return this.statuses.noteStatuses(e.statuses ?? []);
 			case "typing": return this.activity.noteTyping(e.space, e.thread ?? 0, e.account, !0);
 			case "preview": return this.getSpace(e.space)?.files.documents.noteRendered();
-			case "read": return e.account === this.account && this.getSpace(e.space)?.reads.scheduleSync(), this.getSpace(e.space)?.noteRead(e.account, e.sequence);
+			case "read": return e.account === this.account ? this.getSpace(e.space)?.noteOwnRead(e.sequence) : this.getSpace(e.space)?.noteRead(e.account, e.sequence);
 			case "space":
 			case "message": {
 				let t = this.followers.get(e.space), n = t ? e.type === "message" ? t.receive(e.message) : this.refreshSpace(t) : this.fetchSpace(e.space);
@@ -14363,7 +14462,7 @@ var tS = class {
 			}
 		}
 	}
-}, sS = 4096, cS = class {
+}, vS = 4096, yS = class {
 	connect;
 	caches = /* @__PURE__ */ new WeakMap();
 	constructor(e) {
@@ -14374,7 +14473,7 @@ var tS = class {
 		if (!n) throw new i("forbidden", "the KMS does not release the key for this space");
 		return {
 			key: e.key,
-			data: await Pb(n, e, t)
+			data: await Lb(n, e, t)
 		};
 	}
 	async open(e, t) {
@@ -14382,7 +14481,7 @@ var tS = class {
 			...e,
 			key: t.key
 		}, r = await this.findKey(n);
-		return r && Ib(r, n, t.data);
+		return r && zb(r, n, t.data);
 	}
 	async findKey({ key: e, resource: t }) {
 		let n = /^(kms:\/\/[a-z0-9.-]+\/)keys\/[0-9a-f-]{36}$/.exec(e)?.[1];
@@ -14390,9 +14489,9 @@ var tS = class {
 		let r = await this.connect(), i = this.caches.get(r) ?? /* @__PURE__ */ new Map();
 		this.caches.set(r, i);
 		let o = i.get(e);
-		o || (i.size >= sS && i.clear(), o = r.derivationKey(e).then(async ({ resourceUri: e, key: t }) => ({
+		o || (i.size >= vS && i.clear(), o = r.derivationKey(e).then(async ({ resourceUri: e, key: t }) => ({
 			resource: e,
-			key: await jb(t)
+			key: await Pb(t)
 		})), i.set(e, o));
 		try {
 			let e = await o;
@@ -14402,7 +14501,7 @@ var tS = class {
 			throw t;
 		}
 	}
-}, lS = class {
+}, bS = class {
 	vault;
 	lock;
 	constructor(e, t) {
@@ -14418,11 +14517,12 @@ var tS = class {
 			return [...t, e];
 		});
 	}
-	setError(e, t) {
-		return this.modify((n) => n.map((n) => n.id === e ? {
-			...n,
-			error: t
-		} : n));
+	setError(e, t, n) {
+		return this.modify((r) => r.map((r) => r.id === e ? {
+			...r,
+			error: t,
+			reason: n
+		} : r));
 	}
 	remove(e) {
 		return this.modify((t) => t.filter((t) => t.id !== e));
@@ -14460,22 +14560,22 @@ var tS = class {
 			}), n;
 		});
 	}
-}, uS = 3e3, dS = /* @__PURE__ */ new Map();
-async function fS(e, t, n) {
+}, xS = 3e3, SS = /* @__PURE__ */ new Map();
+async function CS(e, t, n) {
 	let r = `sotto ${e}`, i = (e) => (t) => navigator.locks.request(`${r} ${e}`, t), a = (t, n) => fetch(e + String(t), n), o = await ke(r);
-	t && await gS(o, a, t);
+	t && await DS(o, a, t);
 	let s = new BroadcastChannel(r), c = {
-		state: ay,
+		state: ly,
 		device: "",
 		client: null
-	}, l = new ly({
+	}, l = new py({
 		origin: e,
 		vault: o,
-		deviceName: _y(navigator.userAgent),
+		deviceName: xy(navigator.userAgent),
 		fetch: a,
 		alone: i("account"),
 		tell: () => s.postMessage(""),
-		eraseSiteData: async () => Px(),
+		eraseSiteData: async () => Vx(),
 		readEnrollmentToken: async () => n,
 		changed(e) {
 			c.state = e, e.device !== c.device && c.client?.close();
@@ -14488,43 +14588,43 @@ async function fS(e, t, n) {
 		session: c
 	};
 }
-async function pS({ server: e, credentials: t, secondFactorCode: n, showConfirmationCode: r, identityFingerprint: i, enrollmentToken: a }) {
-	let { origin: o } = new URL(e), { agent: s, vault: c, lock: l, session: u } = await fS(o, i, a);
+async function wS({ server: e, credentials: t, secondFactorCode: n, showConfirmationCode: r, identityFingerprint: i, enrollmentToken: a }) {
+	let { origin: o } = new URL(e), { agent: s, vault: c, lock: l, session: u } = await CS(o, i, a);
 	if (await s.check(), !u.state.user) {
 		let { email: e, password: r } = await t();
-		await (n ? new vy(s.pendingSignIn).signInWithCode(e, r, n) : s.signIn(e, r));
+		await (n ? new Sy(s.pendingSignIn).signInWithCode(e, r, n) : s.signIn(e, r));
 	}
-	await mS(s, r), u.device = u.state.device;
-	let d = await _S(o, s, c, l("outbox"));
-	return u.client = d, addEventListener("online", () => d.reconnect()), qv(() => void s.active()), d;
+	await TS(s, r), u.device = u.state.device;
+	let d = await OS(o, s, c, l("outbox"));
+	return u.client = d, addEventListener("online", () => d.reconnect()), Zv(() => void s.active()), d;
 }
-async function mS(e, t) {
-	let n = new my(e.confirmationHost);
+async function TS(e, t) {
+	let n = new vy(e.confirmationHost);
 	if (!t) return void await n.readOwn().catch(() => null);
 	let r = await n.readOwn();
 	if (r) {
 		t(r.code);
 		do
-			await new Promise((e) => setTimeout(e, uS));
+			await new Promise((e) => setTimeout(e, xS));
 		while (await n.readOwn().catch(() => r));
 	}
 }
-async function hS({ server: e, code: t }) {
-	let { origin: n } = new URL(e), r = dS.get(n) ?? new my((await fS(n)).agent.confirmationHost);
-	dS.set(n, r), await r.confirm(t);
+async function ES({ server: e, code: t }) {
+	let { origin: n } = new URL(e), r = SS.get(n) ?? new vy((await CS(n)).agent.confirmationHost);
+	SS.set(n, r), await r.confirm(t);
 }
-async function gS(e, t, n) {
-	let r = await e.get("trust") ?? await Mv(t);
+async function DS(e, t, n) {
+	let r = await e.get("trust") ?? await Iv(t);
 	if (!r) throw new i("no_accounts");
-	await e.put("trust", await jv(r, n));
+	await e.put("trust", await Fv(r, n));
 }
-async function _S(e, t, n, r) {
-	return oS.start({
+async function OS(e, t, n, r) {
+	return _S.start({
 		origin: e,
 		agent: t,
 		account: await t.accountName(),
-		keyring: new cS(() => t.keys()),
-		outbox: new lS(n, r),
+		keyring: new yS(() => t.keys()),
+		outbox: new bS(n, r),
 		kms: {
 			resource: async (e) => (await t.keys()).resource(e),
 			createResource: async (e) => (await t.keys()).createResource(e),
@@ -14536,37 +14636,37 @@ async function _S(e, t, n, r) {
 	});
 }
 // sdk/src/bot.ts
-function vS() {
+function kS() {
 	let e = Promise.resolve();
 	return (t) => {
 		let n = e.then(t);
 		return e = n.catch(() => void 0), n;
 	};
 }
-async function yS({ server: e, id: t, key: n, identityFingerprint: r }) {
-	return bS(e, r, async (e) => e.signInWithKey(t, await Xo(n)));
+async function AS({ server: e, id: t, key: n, identityFingerprint: r }) {
+	return jS(e, r, async (e) => e.signInWithKey(t, await Qo(n)));
 }
-async function bS(e, t, n) {
+async function jS(e, t, n) {
 	let { origin: r } = new URL(e), i = (e, t) => fetch(r + String(e), t), a = Ne();
-	t && await gS(a, i, t);
-	let o = null, s = new ly({
+	t && await DS(a, i, t);
+	let o = null, s = new py({
 		origin: r,
 		vault: a,
 		deviceName: "",
 		fetch: i,
-		alone: vS(),
+		alone: kS(),
 		tell: () => void 0,
 		changed({ user: e }) {
 			e || o?.close();
 		}
 	});
-	return await s.start(), await n(s), o = await _S(r, s, a, vS()), o;
+	return await s.start(), await n(s), o = await OS(r, s, a, kS()), o;
 }
 // sdk/src/signed.ts
-function xS({ server: e, assertion: t, identityFingerprint: n }) {
-	return bS(e, n, async (e) => {
+function MS({ server: e, assertion: t, identityFingerprint: n }) {
+	return jS(e, n, async (e) => {
 		await e.pendingSignIn.start(), await e.pendingSignIn.step("/v1/session/signed", { assertion: t });
 		for (let t of ["pointerdown", "keydown"]) addEventListener(t, () => void e.active(), { passive: !0 });
 	});
 }
-export { i as Failure, Bv as Meeting, r as SottoRoom, hS as confirmSignIn, yS as connectBot, pS as connectMessaging, xS as connectSignedUser, Cv as isBot, zv as join, ex as locateMatches, Uv as resetLinks };
+export { i as Failure, Wv as Meeting, r as SottoRoom, ES as confirmSignIn, AS as connectBot, wS as connectMessaging, MS as connectSignedUser, Ev as isBot, Uv as join, sx as locateMatches, qv as resetLinks };

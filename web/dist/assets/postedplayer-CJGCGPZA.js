@@ -1,2 +1,0 @@
-
-import{g as e,n as t,v as n}from"./playerdialog-sVpby1ov.js";import{Bt as r,Wt as i,Zn as a,sn as o}from"./index-CxofzmN5.js";function s(s,c,l,u){i(o(r,{name:`recording-player`,title:s,children:o(t,{source:l?async t=>n.open(await e(c,!1),a(l),u,t):c,title:s})}))}export{s as playPostedRecording};

@@ -1,2 +1,0 @@
-
-import"./playerdialog-sVpby1ov.js";import{Bt as e,Sn as t,sn as n}from"./index-CxofzmN5.js";import{n as r,t as i}from"./recordinglist-CKVyr_hn.js";function a({app:a,state:o}){let s=r(a,o.room);return o.dialog===`recordings`?n(e,{name:`recordings`,title:t(`recordings.title`),onClose:()=>a.dialog(``),children:n(i,{model:s})}):null}export{a as RecordingsDialog};

@@ -1,0 +1,2 @@
+
+export{r as StartScreen}from"./startscreen-BhkY4Xa9.js";
