@@ -160,6 +160,6 @@ test('members whom a contact rule separates are not rung, and cannot join', opti
   await alice.openSpace('Launch')
   await startCall(alice)
   await carol.click('join-call')
-  await carol.see('.notice', /permission|not allowed/)
+  await carol.see('.notice', 'rules do not allow contact')
   assert.equal(await carol.page.locator('[data-dialog=incoming-call], .meeting').count(), 0)
 })
