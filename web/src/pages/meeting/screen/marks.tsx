@@ -5,7 +5,7 @@ import { countParticipants, destinationOf, participantRows } from '../../../lib/
 import { isOutside } from '../../../lib/meeting/state';
 import type { State } from '../../../lib/meeting/state';
 import { Icon } from '../../../ui/components/icon';
-import { language, t } from '../../../ui/i18n';
+import { t } from '../../../ui/i18n';
 import { hasViewerLink } from '../viewerlink';
 import type { ViewProps } from '../viewprops';
 import { isArchived } from '../../../lib/meeting/archive';
@@ -62,5 +62,5 @@ export function MarkAnnouncement({ state }: ViewProps): VNode {
     isArchived(state) && t('archive.said'),
     countExternal(state) > 0 && t('meeting.outside.said'),
   ];
-  return <span class="said">{sentences.filter(Boolean).join(language() === 'ja' ? '。' : '. ')}</span>;
+  return <span class="said">{sentences.filter(Boolean).join(t('meeting.sentenceSeparator'))}</span>;
 }

@@ -157,6 +157,7 @@ export default {
   'meeting.sound.on': 'Turn on audio',
   'meeting.outside': 'External: {count}',
   'meeting.outside.said': 'People outside your organisation are in this meeting',
+  'meeting.sentenceSeparator': '. ',
   'meeting.recording': 'Recording',
   'unrecorded': 'Not being recorded: {list}. Recording resumes when usable media arrives from them. If this continues, ask them to rejoin.',
   'unrecorded.both': '{name} (audio and video)',

@@ -158,6 +158,7 @@ export default {
   'meeting.sound.on': '音声をオンにする',
   'meeting.outside': '外部 {count} 人',
   'meeting.outside.said': '組織外のユーザーが参加しています',
+  'meeting.sentenceSeparator': '。',
   'meeting.recording': '録画中',
   'unrecorded': '録画されていない参加者がいます：{list}。音声や映像が正常に届くようになると、自動的に録画されます。解消しない場合は、参加し直すよう伝えてください。',
   'unrecorded.both': '{name}（音声と映像）',

@@ -1,0 +1,2 @@
+
+export{n as playSound}from"./sounds-Dp6hlDbp.js";

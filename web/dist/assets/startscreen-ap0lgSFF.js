@@ -1,2 +1,0 @@
-
-export{r as StartScreen}from"./startscreen-BhkY4Xa9.js";
