@@ -4,9 +4,11 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"os"
 
 	"github.com/sotto-edge/sotto/cmd/internal/appliance"
 	"github.com/sotto-edge/sotto/control/config"
+	"github.com/sotto-edge/sotto/internal/systemd"
 )
 
 type configCommand struct {
@@ -24,7 +26,7 @@ func (configPrint) Run(env environment) error {
 }
 
 type configCheck struct {
-	File      string `arg:"" optional:"" help:"Configuration file (default: the variable SOTTO_CONFIG, or only the environment)."`
+	File      string `arg:"" optional:"" help:"Configuration file (default: the variable SOTTO_CONFIG, /etc/sotto/sotto.toml if it exists, or only the environment)."`
 	Data      string `help:"Data directory; overrides server.data_dir." placeholder:"DIR"`
 	Effective bool   `help:"Print every value with its source, and with secrets masked."`
 	Offline   bool   `help:"Do not check certificates, directories and addresses: the configuration is for another machine."`
@@ -33,6 +35,9 @@ type configCheck struct {
 // Run validates the file and the environment as serve would read them.
 func (c configCheck) Run(env environment) error {
 	c.File = cmp.Or(c.File, env.getenv(configVariable))
+	if _, err := os.Stat(systemd.ConfigFile); err == nil && c.File == "" && c.Data == "" {
+		c.File = systemd.ConfigFile
+	}
 	report, err := config.Read(c.File, env.environ)
 	if err != nil {
 		return err

@@ -58,7 +58,7 @@ func (c identityServe) Run(env environment) error {
 }
 
 type identityStorageFlags struct {
-	Config   string `help:"Configuration file of the appliance that runs the service. It supplies the defaults of --data and --database. Without --data, the default is the variable SOTTO_CONFIG." placeholder:"FILE"`
+	Config   string `help:"Configuration file of the appliance that runs the service. It supplies the defaults of --data and --database. Without --data, the default is the variable SOTTO_CONFIG or /etc/sotto/sotto.toml." placeholder:"FILE"`
 	Data     string `help:"Data directory of the service (default: identity in the appliance's data directory)." placeholder:"DIR"`
 	Database string `help:"SQLite file or PostgreSQL connection string (default: <data>/identity.db)." placeholder:"DATABASE"`
 }

@@ -8,7 +8,7 @@ import (
 )
 
 type kmsStorageFlags struct {
-	Config   string `help:"Configuration file of the appliance that runs the service. It supplies the defaults of --data and --database. Without --data, the default is the variable SOTTO_CONFIG." placeholder:"FILE"`
+	Config   string `help:"Configuration file of the appliance that runs the service. It supplies the defaults of --data and --database. Without --data, the default is the variable SOTTO_CONFIG or /etc/sotto/sotto.toml." placeholder:"FILE"`
 	Data     string `help:"Data directory of the KMS (default: kms in the appliance's data directory)." placeholder:"DIR"`
 	Database string `help:"SQLite file or PostgreSQL connection string (default: <data>/kms.db)." placeholder:"DATABASE"`
 }

@@ -41,7 +41,7 @@ func (c kmsInit) Run(env environment) error {
 
 type kmsReshare struct {
 	kmsLocationFlags
-	SealKey string `help:"Key file that currently unseals the root key." placeholder:"FILE"`
+	SealKey string `help:"Key file that currently unseals the root key (default: <data>-seal/key, or its systemd credential)." placeholder:"FILE"`
 	unsealFlags
 	newSealFlags
 }

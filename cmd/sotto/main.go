@@ -111,6 +111,7 @@ func execute(args []string, env environment) (code int) {
 		}
 		return 2
 	}
+	selectInstalledConfig(command, env)
 	if err = resolveServiceDatabase(command, env.getenv); err == nil {
 		releaseOtherCommands(command)
 		err = command.Run()
@@ -171,7 +172,7 @@ const configVariable = "SOTTO_CONFIG"
 
 // location selects the configuration file and the data directory.
 type location struct {
-	Config string `env:"SOTTO_CONFIG" help:"Configuration file (optional)." placeholder:"FILE"`
+	Config string `env:"SOTTO_CONFIG" help:"Configuration file (default without --data: /etc/sotto/sotto.toml, if it is set up)." placeholder:"FILE"`
 	Data   string `help:"Data directory; overrides server.data_dir." placeholder:"DIR"`
 }
 

@@ -14,7 +14,7 @@ import (
 
 // instanceFlags locate this node's instance of a service.
 type instanceFlags struct {
-	Config   string `help:"Configuration file of the appliance that runs the service. It supplies the defaults of the other flags. Without --data, the default is the variable SOTTO_CONFIG." placeholder:"FILE"`
+	Config   string `help:"Configuration file of the appliance that runs the service. It supplies the defaults of the other flags. Without --data, the default is the variable SOTTO_CONFIG or /etc/sotto/sotto.toml." placeholder:"FILE"`
 	Data     string `help:"Data directory of the service (default: kms or identity in the appliance's data directory)." placeholder:"DIR"`
 	Database string `help:"PostgreSQL connection string of the service." placeholder:"DATABASE"`
 	Domain   string `help:"Email domain of the service (default: localhost)." placeholder:"DOMAIN"`

@@ -51,6 +51,8 @@ type Instance struct {
 	Role                Role
 	Supervised          bool // an appliance runs the instance
 	ExternalCertificate bool // the operator supplies the certificate
+
+	protectedKey []byte // the seal key, if a systemd credential replaces its file
 }
 
 // Inherit returns the instance with the settings that an appliance has passed to this process.

@@ -15,6 +15,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/control/supervisor"
 	"github.com/sotto-edge/sotto/internal/datadir"
 	"github.com/sotto-edge/sotto/internal/id"
+	"github.com/sotto-edge/sotto/internal/kms/sealkey"
 	"github.com/sotto-edge/sotto/internal/sharedstate"
 	"github.com/sotto-edge/sotto/internal/store"
 	"github.com/sotto-edge/sotto/kms/seal"
@@ -59,6 +60,9 @@ func (in Instance) Invite(ctx context.Context, lifetime time.Duration, out io.Wr
 	if lifetime <= 0 || lifetime > 24*time.Hour {
 		return errors.New("-lifetime must be positive and at most 24h")
 	}
+	if err := in.loadProtectedKey(); err != nil {
+		return err
+	}
 	return supervisor.AsOwner(in.Dir, func() (err error) {
 		db, err := in.openRegistered(ctx)
 		if err != nil {
@@ -102,6 +106,9 @@ func (in Instance) readSecrets(ctx context.Context, db *store.Store) (map[string
 				return nil, err
 			} else if !needed {
 				continue
+			} else if in.protectedKey != nil {
+				files[name] = in.protectedKey
+				continue
 			}
 		}
 		switch content, err := os.ReadFile(in.pathOf(name)); {
@@ -126,10 +133,25 @@ func (in Instance) verifySealKey(ctx context.Context, db *store.Store) (needed b
 	}); err != nil || !strings.HasPrefix(root.Keeper, "file ") {
 		return false, err
 	}
-	keeper, err := seal.OpenFile(in.SealKey, in.Dir)
+	keeper, err := in.openSealKey()
 	if err != nil {
 		return true, fmt.Errorf("%w (pass the key file with -seal-key)", err)
 	}
 	barrier := seal.New(time.Now)
 	return true, errors.Join(barrier.Unseal(ctx, db, keeper), barrier.Seal(), keeper.Close())
+}
+
+// loadProtectedKey needs root, so it precedes the switch to the service's user.
+func (in *Instance) loadProtectedKey() (err error) {
+	if in.Service == datadir.KindKMS && sealkey.IsProtected(in.SealKey) {
+		in.protectedKey, err = sealkey.Read(in.SealKey)
+	}
+	return err
+}
+
+func (in Instance) openSealKey() (seal.Keeper, error) {
+	if in.protectedKey != nil {
+		return seal.ParseKeyFile(in.protectedKey)
+	}
+	return seal.OpenFile(in.SealKey, in.Dir)
 }

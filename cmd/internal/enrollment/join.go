@@ -168,6 +168,9 @@ func (in Instance) ReplaceSecrets(ctx context.Context, out io.Writer) error {
 
 // HasJoined reports whether the instance has the current secrets of a cluster's service.
 func (in Instance) HasJoined(ctx context.Context) (joined bool) {
+	if in.loadProtectedKey() != nil {
+		return false
+	}
 	err := supervisor.AsOwner(in.Dir, func() error {
 		db, err := in.openRegistered(ctx)
 		if err != nil {

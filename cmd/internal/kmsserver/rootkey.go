@@ -1,6 +1,7 @@
 package kmsserver
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -10,6 +11,7 @@ import (
 
 	"github.com/sotto-edge/sotto/cmd/internal/service"
 	"github.com/sotto-edge/sotto/internal/control/supervisor"
+	"github.com/sotto-edge/sotto/internal/datadir"
 	"github.com/sotto-edge/sotto/internal/store"
 	"github.com/sotto-edge/sotto/kms/keyring"
 	"github.com/sotto-edge/sotto/kms/seal"
@@ -97,6 +99,7 @@ func Reshare(ctx context.Context, c Location, from UnsealConfig, to NewSeal, out
 		return err
 	}
 	defer func() { err = errors.Join(err, s.Close()) }()
+	from.KeyFile = cmp.Or(from.KeyFile, datadir.KMSSealKey(c.Data))
 	current, err := from.openWrapper(c.Data)
 	if err != nil {
 		return err

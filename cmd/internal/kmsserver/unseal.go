@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/atomicfile"
+	"github.com/sotto-edge/sotto/internal/kms/sealkey"
 	"github.com/sotto-edge/sotto/internal/store"
 	"github.com/sotto-edge/sotto/kms/seal"
 )
@@ -72,7 +73,7 @@ func (c UnsealConfig) openWrapper(dataDir string) (seal.Keeper, error) {
 	case c.Module != "":
 		return startModule(c.Module)
 	}
-	return seal.OpenFile(c.KeyFile, dataDir)
+	return sealkey.Open(c.KeyFile, dataDir)
 }
 
 func startModule(command string) (seal.Keeper, error) {

@@ -13,6 +13,7 @@ import (
 
 	"github.com/sotto-edge/sotto/cmd/internal/service"
 	"github.com/sotto-edge/sotto/internal/datadir"
+	"github.com/sotto-edge/sotto/internal/kms/sealkey"
 	"github.com/sotto-edge/sotto/internal/store"
 	"github.com/sotto-edge/sotto/kms/audit"
 	"github.com/sotto-edge/sotto/kms/seal"
@@ -40,7 +41,7 @@ func VerifyAudit(ctx context.Context, c VerifyConfig, out io.Writer) (problems i
 	barrier := seal.New(time.Now)
 	defer func() { err = errors.Join(err, barrier.Seal()) }()
 	file := cmp.Or(c.SealKey, datadir.KMSSealKey(c.Data))
-	switch wrapper, err := seal.OpenFile(file, c.Data); {
+	switch wrapper, err := sealkey.Open(file, c.Data); {
 	case err == nil:
 		if err := barrier.Unseal(ctx, s, wrapper); err != nil {
 			return 0, errors.Join(err, wrapper.Close())

@@ -21,6 +21,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/control/supervisor"
 	"github.com/sotto-edge/sotto/internal/datadir"
 	"github.com/sotto-edge/sotto/internal/run"
+	"github.com/sotto-edge/sotto/internal/systemd"
 )
 
 // Config configures Prepare.
@@ -57,6 +58,9 @@ func Prepare(cfg Config) error {
 	if err != nil {
 		return err
 	}
+	if err := systemd.CreatePublicDir(filepath.Dir(cfg.DataDir)); err != nil {
+		return err
+	}
 	if err := separate(cfg.DataDir, cfg.Log); err != nil {
 		return err
 	}
@@ -82,7 +86,7 @@ func Prepare(cfg Config) error {
 	for _, file := range stale {
 		err = errors.Join(err, os.Remove(file))
 	}
-	return err
+	return errors.Join(err, cfg.applyOverrides(specs))
 }
 
 func (cfg Config) prepareService(spec Spec, file string, core account) error {

@@ -1,0 +1,30 @@
+package units
+
+import (
+	"context"
+	"slices"
+
+	"github.com/sotto-edge/sotto/cmd/internal/backups"
+	"github.com/sotto-edge/sotto/internal/datadir"
+	"github.com/sotto-edge/sotto/internal/kms/sealkey"
+	"github.com/sotto-edge/sotto/internal/systemd"
+)
+
+// applyOverrides opens each unit's sandbox to the configured directories, and passes the seal key's
+// credential to the KMS.
+func (cfg Config) applyOverrides(specs []Spec) error {
+	if cfg.SpecDir != "/run/sotto" || !systemd.IsBooted() { // the specs are not those of the units
+		return nil
+	}
+	shared := append(backups.ScheduleOf(cfg.Appliance.Backup).ListDirectories(), datadir.SeparatedRoot(cfg.DataDir))
+	own := []string{cfg.DataDir, datadir.Recordings(cfg.DataDir, cfg.Appliance.Recording.Directory)}
+	overrides := map[string]systemd.Override{"sotto.service": {Writable: slices.Concat(shared, own)}}
+	for _, spec := range specs {
+		override := systemd.Override{Writable: slices.Concat(shared, spec.Outputs)}
+		if file := datadir.KMSSealKey(spec.Dirs[0]); spec.Name == "kms" && sealkey.IsProtected(file) {
+			override.Credentials = []systemd.Credential{sealkey.LocateCredential(file)}
+		}
+		overrides["sotto@"+spec.Name+".service"] = override
+	}
+	return systemd.ApplyOverrides(context.Background(), overrides)
+}

@@ -1,0 +1,155 @@
+// Package sealkey keeps the seal key of a KMS in a file or in a systemd credential. Start with [Open].
+//
+// Every function takes the path of the key file. The credential is next to that file's directory,
+// where only root can write, and is used only while the file is absent. No function destroys the
+// only copy of a key.
+package sealkey
+
+import (
+	"bytes"
+	"context"
+	"crypto/rand"
+	"encoding/base32"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"time"
+
+	"github.com/sotto-edge/sotto/internal/atomicfile"
+	"github.com/sotto-edge/sotto/internal/systemd"
+	"github.com/sotto-edge/sotto/kms/seal"
+)
+
+const maxKeyBytes = 200
+
+// Generate returns the text of a new key file.
+func Generate() []byte {
+	key := make([]byte, 32)
+	defer clear(key)
+	_, _ = rand.Read(key) // it never fails
+	encoding := base32.NewEncoding("abcdefghijklmnopqrstuvwxyz234567").WithPadding(base32.NoPadding)
+	return append(encoding.AppendEncode([]byte("sotto-seal-key-1 "), key), '\n')
+}
+
+// LocateCredential returns the credential that can replace a key file.
+func LocateCredential(file string) systemd.Credential {
+	return systemd.Credential{Name: "sotto-seal-key", File: filepath.Dir(file) + ".cred"}
+}
+
+// HasCredential reports whether the credential exists. Any user can call it.
+func HasCredential(file string) bool {
+	_, err := os.Lstat(LocateCredential(file).File)
+	return err == nil
+}
+
+// IsProtected reports whether the credential is in use. Only root and the KMS can tell.
+func IsProtected(file string) bool {
+	_, err := os.Lstat(file)
+	return errors.Is(err, fs.ErrNotExist) && HasCredential(file)
+}
+
+// Open is seal.OpenFile for a key that may be in the credential.
+func Open(file, dataDir string) (seal.Keeper, error) {
+	if !IsProtected(file) {
+		return seal.OpenFile(file, dataDir)
+	}
+	key, err := readCredential(file)
+	if err != nil {
+		return nil, err
+	}
+	defer clear(key)
+	return seal.ParseKeyFile(key)
+}
+
+// Read returns the text of the key. The error wraps fs.ErrNotExist only if there is neither a file
+// nor a credential.
+func Read(file string) ([]byte, error) {
+	if IsProtected(file) {
+		return readCredential(file)
+	}
+	f, err := os.Open(file)
+	if err != nil {
+		return nil, err
+	}
+	defer f.Close()
+	key, err := io.ReadAll(io.LimitReader(f, maxKeyBytes))
+	if err = errors.Join(err, checkFormat(key)); err != nil {
+		return nil, fmt.Errorf("%s: %w", file, err)
+	}
+	return key, nil
+}
+
+func checkFormat(key []byte) error {
+	keeper, err := seal.ParseKeyFile(key)
+	if err != nil {
+		return err
+	}
+	return keeper.Close()
+}
+
+func readCredential(file string) ([]byte, error) {
+	credential := LocateCredential(file)
+	if key, ok := credential.ReadDelivered(); ok {
+		return key, nil
+	}
+	key, err := credential.Decrypt(context.Background())
+	if err != nil { // not wrapped: a missing program must not look like a missing key
+		return nil, fmt.Errorf("the seal key is in a systemd credential, which only root can decrypt, on the machine that made it: %s", err.Error())
+	}
+	return key, nil
+}
+
+// Store writes the credential, once systemd has shown that it can pass it to the KMS. A credential
+// with another key is renamed.
+func Store(file string, key []byte) error {
+	if err := checkFormat(key); err != nil {
+		return err
+	}
+	ctx, credential := context.Background(), LocateCredential(file)
+	encrypted, err := credential.Encrypt(ctx, key)
+	if err != nil {
+		return err
+	}
+	staged := systemd.Credential{Name: credential.Name, File: credential.File + ".staged"}
+	if err := atomicfile.Put(staged.File, encrypted, 0o600); err != nil {
+		return err
+	}
+	defer os.Remove(staged.File)
+	if !holdsKey(staged, key) {
+		return errors.New("systemd-creds cannot decrypt what it has encrypted")
+	}
+	if err := staged.CheckDelivery(ctx, "sotto-kms"); err != nil {
+		return err
+	}
+	if HasCredential(file) && !holdsKey(credential, key) {
+		if err := os.Rename(credential.File, credential.File+".replaced-"+time.Now().UTC().Format("20060102T150405.000Z")); err != nil {
+			return err
+		}
+	}
+	return errors.Join(os.Rename(staged.File, credential.File), atomicfile.Sync(filepath.Dir(credential.File)))
+}
+
+func holdsKey(credential systemd.Credential, key []byte) bool {
+	stored, err := credential.Decrypt(context.Background())
+	defer clear(stored)
+	return err == nil && bytes.Equal(stored, key)
+}
+
+// Protect moves the key from the file into the credential. The KMS may be running.
+func Protect(file string) error {
+	if IsProtected(file) {
+		return nil
+	}
+	key, err := atomicfile.Read(file, maxKeyBytes)
+	if err != nil {
+		return err
+	}
+	defer clear(key)
+	if err := Store(file, key); err != nil {
+		return err
+	}
+	return errors.Join(os.Remove(file), atomicfile.Sync(filepath.Dir(file)))
+}
