@@ -31,6 +31,7 @@ type Static struct {
 	Store      Store      `toml:"store" doc:"The database for persistent state."`
 	Cluster    Cluster    `toml:"cluster" doc:"This node in a cluster. All nodes need the same store.database. These settings take effect after sotto ctl cluster init or join."`
 	TURN       TURN       `toml:"turn" doc:"The TURN relay (RFC 8656), for clients that cannot reach the media port directly."`
+	Console    Console    `toml:"console" doc:"The admin console, and the limits of the settings that it stores. This file and the environment override those settings."`
 	Activity   Activity   `toml:"activity" doc:"The activity log: administrative actions, joins and leaves, denied requests and failures. It holds IDs, never the content of meetings."`
 	Recording  Recording  `toml:"recording" doc:"Recording of meetings to disk at the request of a host. All participants see that a meeting is being recorded."`
 	Streaming  Streaming  `toml:"streaming" doc:"Live streams of meetings to RTMP and HLS destinations, which need ffmpeg. All participants see that a meeting is being broadcast."`
@@ -46,23 +47,23 @@ type Static struct {
 // TURN configures the relay. It is off by default, because it opens more ports and sends traffic
 // to other hosts.
 type TURN struct {
-	Enabled         bool     `toml:"enabled" doc:"Run a TURN server. Participants receive credentials for it when they join a meeting."`
-	Listen          string   `toml:"listen" doc:"Listen address for TURN over UDP and TCP. An empty host means every address of the machine, including those added later."`
-	TLSListen       string   `toml:"tls_listen" doc:"Listen address for TURN over TLS and DTLS, which use the HTTPS certificate. Empty disables it."`
-	SharedPorts     bool     `toml:"shared_ports" doc:"Also serve TURN over UDP on media.port, and over TCP and TLS on server.listen."`
-	Realm           string   `toml:"realm" doc:"Authentication realm of users and secrets."`
-	Users           []string `toml:"users" secret:"true" doc:"Static credentials, each as \"name:password\", or as \"name:0xKEY\" with the hexadecimal MD5 of name:realm:password. Reloaded on SIGHUP."`
-	Secrets         []string `toml:"secrets" secret:"true" doc:"Shared secrets for time-limited credentials (coturn's static-auth-secret), at least 16 characters each. All of them are accepted, so a secret can be rotated. Reloaded on SIGHUP."`
+	Enabled         bool     `toml:"enabled" console:"true" doc:"Run a TURN server. Participants receive credentials for it when they join a meeting."`
+	Listen          string   `toml:"listen" console:"true" doc:"Listen address for TURN over UDP and TCP. An empty host means every address of the machine, including those added later."`
+	TLSListen       string   `toml:"tls_listen" console:"true" doc:"Listen address for TURN over TLS and DTLS, which use the HTTPS certificate. Empty disables it."`
+	SharedPorts     bool     `toml:"shared_ports" console:"true" doc:"Also serve TURN over UDP on media.port, and over TCP and TLS on server.listen."`
+	Realm           string   `toml:"realm" console:"true" doc:"Authentication realm of users and secrets."`
+	Users           []string `toml:"users" console:"true" secret:"true" doc:"Static credentials, each as \"name:password\", or as \"name:0xKEY\" with the hexadecimal MD5 of name:realm:password. Reloaded on SIGHUP."`
+	Secrets         []string `toml:"secrets" console:"true" secret:"true" doc:"Shared secrets for time-limited credentials (coturn's static-auth-secret), at least 16 characters each. All of them are accepted, so a secret can be rotated. Reloaded on SIGHUP."`
 	RelayAddresses  []string `toml:"relay_addresses" doc:"Local addresses to relay from, one per address family. Empty selects the machine's first address of each family."`
-	FirstPort       int      `toml:"first_port" doc:"Lowest UDP or TCP port of relayed addresses; at least 1024."`
-	LastPort        int      `toml:"last_port" doc:"Highest port of relayed addresses."`
+	FirstPort       int      `toml:"first_port" console:"true" doc:"Lowest UDP or TCP port of relayed addresses; at least 1024."`
+	LastPort        int      `toml:"last_port" console:"true" doc:"Highest port of relayed addresses."`
 	AllowPeers      []string `toml:"allow_peers" doc:"Peer networks, such as \"10.1.0.0/16\", to relay to even though they are private or local to this machine."`
 	DenyPeers       []string `toml:"deny_peers" doc:"Peer networks not to relay to."`
-	Allocations     int      `toml:"allocations" doc:"Maximum number of concurrent allocations."`
-	UserAllocations int      `toml:"user_allocations" doc:"Maximum number of concurrent allocations per user."`
+	Allocations     int      `toml:"allocations" console:"true" doc:"Maximum number of concurrent allocations."`
+	UserAllocations int      `toml:"user_allocations" console:"true" doc:"Maximum number of concurrent allocations per user."`
 	Alternates      []string `toml:"alternate_servers" doc:"Servers, each as \"address:port\", to redirect clients to when all allocations are in use. Unlike coturn's alternate-server, this does not redirect while there is capacity."`
-	UserBytes       int      `toml:"user_bytes_per_second" doc:"Bandwidth limit per user, for both directions together. 0 means no limit."`
-	TotalBytes      int      `toml:"total_bytes_per_second" doc:"Bandwidth limit for all users together. 0 means no limit."`
+	UserBytes       int      `toml:"user_bytes_per_second" console:"true" doc:"Bandwidth limit per user, for both directions together. 0 means no limit."`
+	TotalBytes      int      `toml:"total_bytes_per_second" console:"true" doc:"Bandwidth limit for all users together. 0 means no limit."`
 	Engine          string   `toml:"engine" doc:"Engine that relays channels bound over UDP. \"auto\": eBPF in the kernel where it is permitted and the interface supports it, otherwise \"batch\". \"tcx\": eBPF in the kernel; startup fails if it is unavailable. \"xdp\": like \"tcx\", but in the network driver where supported, which costs less CPU; some drivers are known to fail with XDP, so test yours. \"batch\": batched relaying in user space. \"off\": no offload; the TURN server relays each packet. The doctor command reports the engine in use."`
 	Guard           bool     `toml:"guard" doc:"Filter UDP traffic to turn.listen with eBPF. From sources without an allocation, packets other than STUN are dropped and STUN is limited to 100 packets/s per address. Clients with an allocation are never filtered. Takes effect only while the kernel relays."`
 	AllowSources    []string `toml:"allow_sources" doc:"Source networks that are exempt from the rate limits of the guard and the server."`
@@ -158,13 +159,13 @@ type Activity struct {
 // Recording configures meeting recording. It is off by default, because the operator then stores
 // the content of meetings and may need consent for that.
 type Recording struct {
-	Enabled   bool   `toml:"enabled" doc:"Allow hosts to record meetings. If false, no meeting is written to disk."`
+	Enabled   bool   `toml:"enabled" console:"true" doc:"Allow hosts to record meetings. If false, no meeting is written to disk."`
 	Directory string `toml:"directory" doc:"Directory for recordings, with one subdirectory each. A relative path starts at server.data_dir; empty selects \"recordings\" there."`
-	MaxBytes  int    `toml:"max_bytes" doc:"Maximum total size of all recordings. At the limit, running recordings stop and new ones are refused. 0 means no limit. In any case, 512 MiB of the disk stay free."`
-	KeepDays  int    `toml:"keep_days" doc:"Days after its end at which a recording is deleted, unless a legal hold covers its owner. It applies to existing recordings too. 0 keeps them."`
+	MaxBytes  int    `toml:"max_bytes" console:"true" doc:"Maximum total size of all recordings. At the limit, running recordings stop and new ones are refused. 0 means no limit. In any case, 512 MiB of the disk stay free."`
+	KeepDays  int    `toml:"keep_days" console:"true" doc:"Days after its end at which a recording is deleted, unless a legal hold covers its owner. It applies to existing recordings too. 0 keeps them."`
 
-	Bucket            string `toml:"bucket" doc:"https://host/bucket/prefix of an S3-compatible store, with ?region=REGION if the store does not report it. Finished recordings, including existing and unencrypted ones, move there from the directory. Empty: they stay on their node."`
-	BucketCredentials string `toml:"bucket_credentials" secret:"true" doc:"ID:SECRET of an access key that may read, write, list and delete in the bucket."`
+	Bucket            string `toml:"bucket" console:"true" doc:"https://host/bucket/prefix of an S3-compatible store, with ?region=REGION if the store does not report it. Finished recordings, including existing and unencrypted ones, move there from the directory. Empty: they stay on their node."`
+	BucketCredentials string `toml:"bucket_credentials" console:"true" secret:"true" doc:"ID:SECRET of an access key that may read, write, list and delete in the bucket."`
 
 	Connector          bool   `toml:"connector" doc:"Record end-to-end encrypted meetings as ciphertext, through a connector that escrows their keys under a KMS key and makes their videos. It is used once two officers have approved it (sotto kms approve). Until then, or if false, a recording pauses end-to-end encryption or is refused. Remove this key or set it to true when you enable recording: if it is omitted, it is true wherever recording is enabled and there is a KMS."`
 	ConnectorSocket    string `toml:"connector_socket" doc:"Unix socket of a connector that is run separately on this machine (sotto recording serve). If this and connector_token_file are empty, the server runs the connector as a child process."`
@@ -174,11 +175,13 @@ type Recording struct {
 // Backup configures scheduled backups, which need both Keys and To.
 type Backup struct {
 	Keys            []string `toml:"keys" doc:"Public age keys (\"age1…\", from age-keygen) to encrypt backups to. Keep the private keys on another machine: a backup cannot be restored without one. Empty disables scheduled backups."`
-	To              []string `toml:"to" doc:"Destinations, each of which receives every backup. A destination is the absolute path of an existing directory, such as one on a mounted share, or a URL in an S3-compatible store, \"https://host/bucket/prefix\". Append ?region=NAME if the store does not report its region."`
+	To              []string `toml:"to" console:"true" doc:"Destinations, each of which receives every backup. A destination is the absolute path of an existing directory, such as one on a mounted share, or a URL in an S3-compatible store, \"https://host/bucket/prefix\". Append ?region=NAME if the store does not report its region."`
 	CredentialsFile string   `toml:"credentials_file" file:"read" doc:"File with the S3 credentials as ID:SECRET. They need permission to read, write, list and delete objects."`
-	EveryHours      int      `toml:"every_hours" doc:"Hours between backups. Those that are not full backups are incremental: they hold the changes since the last full one."`
-	FullHours       int      `toml:"full_hours" doc:"Hours between full backups."`
-	KeepDays        int      `toml:"keep_days" doc:"Days to keep backups. The three newest full backups, and any that a kept incremental backup needs, are kept longer. Only this installation's backups are removed."`
+	EveryHours      int      `toml:"every_hours" console:"true" doc:"Hours between backups. Those that are not full backups are incremental: they hold the changes since the last full one."`
+	FullHours       int      `toml:"full_hours" console:"true" doc:"Hours between full backups."`
+	KeepDays        int      `toml:"keep_days" console:"true" doc:"Days to keep backups. The three newest full backups, and any that a kept incremental backup needs, are kept longer. Only this installation's backups are removed."`
+
+	BucketCredentials string `toml:"bucket_credentials" console:"true" secret:"true" doc:"The S3 credentials as ID:SECRET, if credentials_file is empty."`
 }
 
 // Webhooks lists the receivers of meeting events.
@@ -260,6 +263,7 @@ func Default() Config {
 			},
 			Encryption: Encryption{Default: "preferred", Guard: true},
 			Cluster:    defaultCluster(),
+			Console:    defaultConsole(),
 			Activity:   Activity{KeepDays: 365},
 			Recording:  Recording{MaxBytes: 50 << 30},
 			Tracing:    defaultTracing(),

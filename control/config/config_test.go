@@ -193,7 +193,7 @@ func TestRefusedFiles(t *testing.T) {
 		},
 		{
 			"backups without a place", "[backup]\nkeys = [\"age1wrong\"]\nkeep_days = 0\n",
-			[]string{`f.toml:2: backup.keys: set both backup.keys`, `f.toml:2: backup.keys: want public keys`, `f.toml:3: backup.keep_days: 0: want 1 to`},
+			[]string{`f.toml:2: backup.keys: want public keys`, `f.toml:3: backup.keep_days: 0: want 1 to`},
 		},
 		{
 			"backups to nowhere", "[backup]\nkeys = [\"age1ql3z7hjy54pw3hyww5ayyfg7zqgvc7w3j2elw8zmrj2kg5sfn9aqmcac8p\"]\nto = [\"/mnt\", \"share\", \"https://u:secret@s3.example/b\", \"https://s3.example\", \"https://s3.example/b\"]\n",

@@ -24,6 +24,9 @@ func Document(c Config) string {
 			if isSecret(e.tag) {
 				e.doc += " To read it from a file, set " + key + "_file instead."
 			}
+			if e.tag.Get("console") != "" {
+				e.doc += " If it is omitted, the console can set it."
+			}
 			comment(&b, e.doc)
 			b.WriteString(key + " = " + literal(e.value, e.tag, false) + "\n")
 		}
@@ -41,6 +44,8 @@ func (r *Report) Effective() string {
 			from, source := r.origins[e.key], "default"
 			if from.variable != "" {
 				source = from.variable
+			} else if from.stored {
+				source = "console"
 			} else if from.line > 0 {
 				source = fmt.Sprintf("%s:%d", r.File, from.line)
 			}

@@ -60,6 +60,7 @@ type origin struct {
 	line       int    // in the file; 0 for a variable
 	variable   string // the environment variable
 	secretFile string // the file that the line or the variable names
+	stored     bool   // set in the console
 }
 
 // Read reads and validates a file, which may be unnamed, and the SOTTO_ variables of environ, which

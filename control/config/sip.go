@@ -9,25 +9,25 @@ import (
 
 // SIP configures the telephone gateway. Trunks, routes and the dial-out policy are in its database.
 type SIP struct {
-	Enabled       bool     `toml:"enabled" doc:"Make sotto serve run a gateway as a child process. A gateway that is run separately (sotto sip) does not need this."`
+	Enabled       bool     `toml:"enabled" console:"true" doc:"Make sotto serve run a gateway as a child process. A gateway that is run separately (sotto sip) does not need this."`
 	Name          string   `toml:"name" doc:"Name of this gateway in CDRs and the admin API. Empty selects the host name."`
-	Listen        string   `toml:"listen" doc:"Listen address for SIP over UDP and TCP. Empty disables it."`
-	TLSListen     string   `toml:"tls_listen" doc:"Listen address for SIP over TLS. Empty disables it."`
+	Listen        string   `toml:"listen" console:"true" doc:"Listen address for SIP over UDP and TCP. Empty disables it."`
+	TLSListen     string   `toml:"tls_listen" console:"true" doc:"Listen address for SIP over TLS. Empty disables it."`
 	CertFile      string   `toml:"cert_file" file:"read" doc:"Certificate chain (PEM) for SIP over TLS. If empty, a child gateway uses the HTTPS certificate and a separate one a self-signed certificate."`
 	KeyFile       string   `toml:"key_file" file:"read" doc:"Private key (PEM) of cert_file."`
-	PublicAddress string   `toml:"public_address" doc:"IP address to advertise in SIP and SDP when the gateway is behind NAT. Empty advertises the local address that faces each peer."`
-	FirstPort     int      `toml:"first_port" doc:"Lowest UDP port for RTP. If this and last_port are 0, the range is 20000 to 29999."`
-	LastPort      int      `toml:"last_port" doc:"Highest UDP port for RTP. A call needs two ports."`
-	Domain        string   `toml:"domain" doc:"Host name in the SIP addresses that meeting pages show, and the digest realm. Empty selects the host name of the server."`
-	DirectDial    bool     `toml:"direct_dial" doc:"Accept calls to sip:CODE@host with a valid meeting code from any address. If false, only trunks and accounts can call."`
+	PublicAddress string   `toml:"public_address" console:"true" doc:"IP address to advertise in SIP and SDP when the gateway is behind NAT. Empty advertises the local address that faces each peer."`
+	FirstPort     int      `toml:"first_port" console:"true" doc:"Lowest UDP port for RTP. If this and last_port are 0, the range is 20000 to 29999."`
+	LastPort      int      `toml:"last_port" console:"true" doc:"Highest UDP port for RTP. A call needs two ports."`
+	Domain        string   `toml:"domain" console:"true" doc:"Host name in the SIP addresses that meeting pages show, and the digest realm. Empty selects the host name of the server."`
+	DirectDial    bool     `toml:"direct_dial" console:"true" doc:"Accept calls to sip:CODE@host with a valid meeting code from any address. If false, only trunks and accounts can call."`
 	Codecs        []string `toml:"codecs" doc:"Accepted codecs in order of preference: PCMU, PCMA, G722 and opus. Empty accepts all."`
-	Language      string   `toml:"language" doc:"Default language of the spoken prompts: en or ja."`
+	Language      string   `toml:"language" console:"true" doc:"Default language of the spoken prompts: en or ja."`
 	PromptDir     string   `toml:"prompt_dir" doc:"Directory of WAV files that replace the built-in prompts, as LANGUAGE/NAME.wav. The gateway's user must be able to read it."`
-	MaxCalls      int      `toml:"max_calls" doc:"Maximum number of concurrent calls on this gateway."`
+	MaxCalls      int      `toml:"max_calls" console:"true" doc:"Maximum number of concurrent calls on this gateway."`
 	MediaTimeout  int      `toml:"media_timeout_seconds" doc:"A call that is not on hold ends after this long without RTP."`
 	Database      string   `toml:"database" secret:"true" doc:"PostgreSQL URL, in the form of store.database, of a database that several gateways share. It needs its own role and database, and secret_key. Empty selects the SQLite file sip/sip.db in server.data_dir."`
 	SecretKey     string   `toml:"secret_key" secret:"true" doc:"Random text of at least 32 characters, from which the key that encrypts passwords in the database is derived. Empty selects the file sip/secret-key in server.data_dir, which is generated at first start."`
-	KeepDays      int      `toml:"cdr_keep_days" doc:"Retention period of call detail records. 0 keeps them forever."`
+	KeepDays      int      `toml:"cdr_keep_days" console:"true" doc:"Retention period of call detail records. 0 keeps them forever."`
 	MetricsListen string   `toml:"metrics_listen" doc:"Listen address for the gateway's /livez, /readyz and /metrics, over plain HTTP. Empty disables it. The server's /metrics includes those of its child gateway."`
 	ServerURL     string   `toml:"server_url" doc:"For a gateway that is run separately: URL of the server or of any node of its cluster, such as \"https://meet.example.org\"."`
 	ServerToken   string   `toml:"server_token" secret:"true" doc:"For a gateway that is run separately: the token that sotto ctl sip token prints."`

@@ -10,13 +10,13 @@ import (
 
 // Streaming configures live streams to RTMP and HLS.
 type Streaming struct {
-	Destinations []string `toml:"destinations" secret:"true" doc:"Where this machine's streaming connector may stream a meeting, each as NAME=TARGET. A target is an rtmp:// or rtmps:// URL, or the absolute path of a directory for HLS. If it ends in a slash, the host adds a stream key, which for HLS names a subdirectory. Setting one starts the connector."`
-	MaxStreams   int      `toml:"max_streams" doc:"Maximum number of concurrent streams of this machine's connector. Each encodes 720p video."`
+	Destinations []string `toml:"destinations" console:"true" secret:"true" doc:"Where this machine's streaming connector may stream a meeting, each as NAME=TARGET. A target is an rtmp:// or rtmps:// URL, or the absolute path of a directory for HLS. If it ends in a slash, the host adds a stream key, which for HLS names a subdirectory. Setting one starts the connector."`
+	MaxStreams   int      `toml:"max_streams" console:"true" doc:"Maximum number of concurrent streams of this machine's connector. Each encodes 720p video."`
 
-	IngestListen   string `toml:"ingest_listen" doc:"Address at which this machine's streaming connector accepts encoders, such as \":1935\": RTMP on the TCP port, and the media of WHIP on the UDP port. Setting it starts the connector. Empty accepts none."`
+	IngestListen   string `toml:"ingest_listen" console:"true" doc:"Address at which this machine's streaming connector accepts encoders, such as \":1935\": RTMP on the TCP port, and the media of WHIP on the UDP port. Setting it starts the connector. Empty accepts none."`
 	IngestCertFile string `toml:"ingest_cert_file" doc:"Certificate chain (PEM) with which that TCP port also accepts RTMPS. The connector's user must be able to read it."`
 	IngestKeyFile  string `toml:"ingest_key_file" doc:"Private key (PEM) of ingest_cert_file."`
-	MaxEncoders    int    `toml:"max_encoders" doc:"Maximum number of concurrent encoders at this machine's connector. Each RTMP encoder is transcoded."`
+	MaxEncoders    int    `toml:"max_encoders" console:"true" doc:"Maximum number of concurrent encoders at this machine's connector. Each RTMP encoder is transcoded."`
 
 	ServerURL    string `toml:"server_url" doc:"For a connector that is run separately: URL of the server or of its cluster, such as \"https://meet.example.org\"."`
 	ServerToken  string `toml:"server_token" secret:"true" doc:"For a connector that is run separately: the token that sotto ctl stream token prints."`

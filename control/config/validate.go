@@ -86,6 +86,7 @@ func (c Config) validate() []Problem {
 		}
 	}
 	c.validateEdge(wrong)
+	c.validateConsole(wrong)
 	c.Cluster.validate(wrong)
 	c.TURN.validate(wrong)
 	c.TURN.validateNetwork(wrong)
@@ -159,12 +160,11 @@ func (c Config) validate() []Problem {
 }
 
 func (b Backup) validate(wrong func(key, format string, args ...any)) {
-	if (len(b.Keys) == 0) != (len(b.To) == 0) {
-		given := "backup.keys"
-		if len(b.Keys) == 0 {
-			given = "backup.to"
-		}
-		wrong(given, "set both backup.keys (the encryption keys) and backup.to (the destinations), or neither")
+	if len(b.Keys) == 0 && len(b.To) > 0 {
+		wrong("backup.to", "needs backup.keys (the encryption keys) in the configuration file")
+	}
+	if id, secret, _ := strings.Cut(b.BucketCredentials, ":"); b.BucketCredentials != "" && (id == "" || secret == "") {
+		wrong("backup.bucket_credentials", "want the ID:SECRET of an access key")
 	}
 	if keys, err := age.ParseRecipients(strings.NewReader(strings.Join(b.Keys, "\n"))); len(b.Keys) > 0 {
 		if err == nil {
@@ -180,8 +180,8 @@ func (b Backup) validate(wrong func(key, format string, args ...any)) {
 		case filepath.IsAbs(to):
 		case err != nil || u.Scheme != "https" && !(u.Scheme == "http" && isHere(u.Hostname())) || u.Host == "" || u.User != nil || strings.Trim(u.Path, "/") == "":
 			wrong("backup.to", "want an absolute directory path or https://host/bucket/prefix") // it may hold a password: not repeated
-		case b.CredentialsFile == "":
-			wrong("backup.to", "an S3 destination needs backup.credentials_file")
+		case b.CredentialsFile == "" && b.BucketCredentials == "":
+			wrong("backup.to", "an S3 destination needs backup.credentials_file or backup.bucket_credentials")
 		}
 	}
 	for key, n := range map[string]int{"backup.every_hours": b.EveryHours, "backup.full_hours": b.FullHours, "backup.keep_days": b.KeepDays} {

@@ -26,6 +26,7 @@ type Permission string
 const (
 	StatusRead         Permission = "status:read"
 	ConfigRead         Permission = "config:read"
+	ConfigWrite        Permission = "config:write"
 	MeetingsRead       Permission = "meetings:read"
 	MeetingsWrite      Permission = "meetings:write"
 	MeetingsCreate     Permission = "meetings:create"
@@ -64,7 +65,7 @@ func ListRoles() []Role {
 	viewer := []Permission{StatusRead, MeetingsRead, TURNRead, SIPRead, ReportsRead}
 	integration := []Permission{MeetingsRead, MeetingsWrite, MeetingsCreate, RecordingsRead, RecordingsWrite, RecordingsDownload}
 	admin := mergePermissions(viewer, integration, []Permission{
-		ConfigRead, RecordingsDelete, TURNWrite, SIPWrite, CDRsRead, MessagingRead, MessagingWrite, NodesWrite, BackupsWrite, TokensRead, TokensCreate, TokensRevoke,
+		ConfigRead, ConfigWrite, RecordingsDelete, TURNWrite, SIPWrite, CDRsRead, MessagingRead, MessagingWrite, NodesWrite, BackupsWrite, TokensRead, TokensCreate, TokensRevoke,
 	})
 	return []Role{
 		// A cluster join token yields the installation's secrets, and so every other permission.
