@@ -88,7 +88,7 @@ func withTLSState(h http.Handler) http.Handler {
 // OnListener returns a server for a TCP port of its own.
 func OnListener(l net.Listener, cert Certificate, h http.Handler, timeouts *Timeouts, log *slog.Logger) *Server {
 	s := newServer(cert, h, timeouts, log)
-	s.listener = l
+	s.listener = RefusePlainHTTP(l)
 	return s
 }
 

@@ -54,7 +54,7 @@ func (c Config) serveHTTPS(group *run.Group, handler http.Handler, log *slog.Log
 	}
 	tlsConfig := certificate.TLSConfig()
 	tlsConfig.NextProtos = []string{"h2", "http/1.1"}
-	l = tls.NewListener(httpserver.NewLimiter(c.MaxConnectionsPerSource, log).Wrap(l), tlsConfig)
+	l = tls.NewListener(httpserver.RefusePlainHTTP(httpserver.NewLimiter(c.MaxConnectionsPerSource, log).Wrap(l)), tlsConfig)
 	group.Go("https certificate", certificate.Watch)
 	group.Go("https", httpserver.Service(l, handler, log))
 	return nil

@@ -28,7 +28,7 @@ import (
 )
 
 // Row A2: the appliance serves the web client with a self-signed certificate. Rows TR1 and BT9:
-// every listener uses TLS, and refuses plain HTTP.
+// every listener uses TLS, and refuses plain HTTP with the remedy (operations fault "plain HTTP").
 func TestServe(t *testing.T) {
 	t.Parallel()
 	bannerFile := filepath.Join(t.TempDir(), "stdout")
@@ -42,8 +42,8 @@ func TestServe(t *testing.T) {
 		t.Errorf("page: %s %.100s", response.Status, page)
 	}
 	for _, plain := range []string{strings.Replace(r.URL, "https:", "http:", 1) + "/", strings.Replace(r.AdminURL, "https:", "http:", 1) + "/livez"} {
-		if status, _ := r.Send(t, "GET", plain, ""); status != http.StatusBadRequest {
-			t.Errorf("%s is answered: %d", plain, status)
+		if status, body := r.Send(t, "GET", plain, ""); status != http.StatusBadRequest || !strings.Contains(body, "proxy_pass https://") {
+			t.Errorf("%s is answered without the remedy: %d %s", plain, status, body)
 		}
 	}
 	for path, want := range map[string]string{

@@ -63,7 +63,7 @@ func NewDefinition(cfg Config) content.Definition {
 			return content.Service{}, fmt.Errorf("gateway: %w", err)
 		}
 		env.Log.Info("listening", "address", listener.Addr())
-		listener = tls.NewListener(httpserver.NewLimiter(connectionsPerSource, env.Log).Wrap(listener), certificate.TLSConfig())
+		listener = tls.NewListener(httpserver.RefusePlainHTTP(httpserver.NewLimiter(connectionsPerSource, env.Log).Wrap(listener)), certificate.TLSConfig())
 		pool := newSessionPool(env, cfg.IdentityRootsFile)
 		return content.Service{
 			Operations: map[string]content.Operation{wire.PrepareOperation: content.NewOperation(tokens{env}.prepare)},
