@@ -63,10 +63,16 @@ func candidates(cfg *Config, local netip.AddrPort) ([]transport.Candidate, error
 		if cfg.StreamPort == 0 {
 			break
 		}
-		out = append(out, transport.Candidate{
-			Addr: netip.AddrPortFrom(a.Addr(), cfg.StreamPort), TCP: true, Foundation: fmt.Sprint(len(out) + 1),
-			Priority: passivePriority(-i),
-		})
+		ports := []uint16{cfg.StreamPort}
+		if cfg.StreamPort == local.Port() && a.Port() != local.Port() { // a NAT may map both protocols alike, as a ranking assumes
+			ports = append(ports, a.Port())
+		}
+		for j, port := range ports {
+			out = append(out, transport.Candidate{
+				Addr: netip.AddrPortFrom(a.Addr(), port), TCP: true, Foundation: fmt.Sprint(len(out) + 1),
+				Priority: passivePriority(-i - j*len(own)),
+			})
+		}
 	}
 	if len(own) == 0 {
 		return nil, errors.New("sfu: no usable address for ICE candidates: set a public address")

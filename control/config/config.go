@@ -124,7 +124,7 @@ type Server struct {
 type Media struct {
 	Port            int      `toml:"port" doc:"UDP port for all media. By default it has the same number as the HTTPS port, to simplify firewall rules. 0 selects a free port."`
 	BindAddress     string   `toml:"bind_address" doc:"Local IP address to which the media port is bound. Empty selects all addresses. One address makes sending on sockets cheaper, but all clients and cluster nodes must be able to reach it."`
-	PublicAddresses []string `toml:"public_addresses" doc:"IP addresses or host names at which clients reach this machine but that are not on its interfaces (NAT, floating addresses). Names are looked up every 15 seconds. Interface addresses are detected automatically."`
+	PublicAddresses []string `toml:"public_addresses" doc:"IP addresses or host names at which clients reach this machine but that are not on its interfaces (NAT, floating addresses). Add a port, as in 203.0.113.10:30443, if the outer media port differs from media.port. Names are looked up every 15 seconds. Interface addresses are detected automatically."`
 	MaxSessions     int      `toml:"max_sessions" doc:"Maximum number of concurrent media sessions. Each may hold about 1 MiB of packets for retransmission."`
 	ShedLoad        bool     `toml:"shed_load" doc:"Protect running meetings when the media threads near their CPU limit: refuse new meetings, then reduce video, then refuse joins. If false, only max_sessions limits the load."`
 	KernelFanOut    bool     `toml:"kernel_fan_out" doc:"Send media through an eBPF program, which saves CPU time. Needs Linux 6.6 and CAP_BPF, CAP_NET_ADMIN and CAP_PERFMON; otherwise sockets are used. Set it to false if the host's firewall must count or limit every outgoing packet."`

@@ -125,14 +125,14 @@ func TestRefusedFiles(t *testing.T) {
 			[]string{"f.toml:3"},
 		},
 		{
-			"values", "[server]\nlisten = \"https\"\nadmin_listen = \"meet.example.org:1\"\nurl = \"http://x\"\n\n[media]\nport = 70000\nmax_sessions = 0\npublic_addresses = [\n  \"198.51.100.7\",\n  \"198.51.100.7:8443\",\n  \"0.0.0.0\",\n]\n[log]\nformat = \"xml\"\nlevel = \"loud\"\n",
+			"values", "[server]\nlisten = \"https\"\nadmin_listen = \"meet.example.org:1\"\nurl = \"http://x\"\n\n[media]\nport = 70000\nmax_sessions = 0\npublic_addresses = [\n  \"198.51.100.7\",\n  \"198.51.100.7:84430\",\n  \"0.0.0.0\",\n]\n[log]\nformat = \"xml\"\nlevel = \"loud\"\n",
 			[]string{
 				`f.toml:2: server.listen: "https": want host:port`,
 				`f.toml:3: server.admin_listen: "meet.example.org:1": host must be a local IP address`,
 				`f.toml:4: server.url: "http://x": want https://`,
 				`f.toml:7: media.port: 70000: want a port from 0 to 65535`,
 				`f.toml:8: media.max_sessions: 0: want more than 0`,
-				`f.toml:9: media.public_addresses: "198.51.100.7:8443": want an IPv4 or IPv6 address`,
+				`f.toml:9: media.public_addresses: "198.51.100.7:84430": want an IPv4 or IPv6 address`,
 				`f.toml:9: media.public_addresses: "0.0.0.0": want a unicast address`,
 				`f.toml:15: log.format: "xml": want text or json`,
 				`f.toml:16: log.level: "loud": want debug`,

@@ -9,7 +9,11 @@ func TestNetworkKeys(t *testing.T) {
 	for line, valid := range map[string]bool{
 		`media.public_addresses = ["turn.example.org", "TURN.example.org.", "gateway"]`: true,
 		`media.public_addresses = ["198.51.100.256"]`:                                   false,
-		`media.public_addresses = ["turn.example.org:3478"]`:                            false,
+		`media.public_addresses = ["turn.example.org:30443", "[2001:db8::1]:443"]`:      true,
+		`media.public_addresses = ["turn.example.org:0"]`:                               false,
+		`media.public_addresses = ["198.51.100.7:"]`:                                    false,
+		`media.public_addresses = ["0.0.0.0:443"]`:                                      false,
+		`media.public_addresses = [":443"]`:                                             false,
 		`media.public_addresses = [""]`:                                                 false,
 		`turn.additional_listen = [":80", "[::1]:3478"]`:                                true,
 		`turn.additional_listen = [":0"]`:                                               false,

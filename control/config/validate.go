@@ -15,6 +15,8 @@ import (
 	"strings"
 
 	"filippo.io/age"
+
+	"github.com/sotto-edge/sotto/internal/hostaddr"
 )
 
 // validate returns what is wrong with values that have the right type. Lines
@@ -49,11 +51,12 @@ func (c Config) validate() []Problem {
 		wrong("media.bind_address", "%q: %v", c.Media.BindAddress, err)
 	}
 	for _, a := range c.Media.PublicAddresses {
-		addr, err := netip.ParseAddr(a)
+		host, _ := hostaddr.SplitEntry(a)
+		addr, err := netip.ParseAddr(host)
 		switch {
-		case err != nil && isHostName(a):
+		case err != nil && isHostName(host):
 		case err != nil:
-			wrong("media.public_addresses", "%q: want an IPv4 or IPv6 address or a host name, without a port", a)
+			wrong("media.public_addresses", "%q: want an IPv4 or IPv6 address or a host name, optionally with a port from 1 to 65535", a)
 		case addr.IsUnspecified() || addr.IsMulticast() || addr.Zone() != "":
 			wrong("media.public_addresses", "%q: want a unicast address without a zone", a)
 		}

@@ -28,6 +28,7 @@ type Public struct {
 
 type publicHost struct {
 	name    string // empty for an IP address
+	port    uint16 // of media at this host; 0: the local one
 	addrs   []netip.Addr
 	failing bool
 }
@@ -39,11 +40,12 @@ func TrackPublic(entries []string, log *slog.Logger) *Public {
 	p := &Public{log: log, cancel: cancel}
 	var first sync.WaitGroup
 	for _, entry := range entries {
-		if addr, err := netip.ParseAddr(entry); err == nil {
-			p.hosts = append(p.hosts, &publicHost{addrs: []netip.Addr{addr.Unmap()}})
+		name, port := SplitEntry(entry)
+		if addr, err := netip.ParseAddr(name); err == nil {
+			p.hosts = append(p.hosts, &publicHost{port: port, addrs: []netip.Addr{addr.Unmap()}})
 			continue
 		}
-		host := &publicHost{name: entry}
+		host := &publicHost{name: name, port: port}
 		p.hosts = append(p.hosts, host)
 		first.Add(1)
 		p.running.Go(func() {
@@ -114,10 +116,31 @@ func (p *Public) List() (addrs []netip.Addr) {
 
 // ListForMedia is List for the SFU, to which port 0 stands for the media port.
 func (p *Public) ListForMedia() (out []netip.AddrPort) {
-	for _, a := range p.List() {
-		out = append(out, netip.AddrPortFrom(a, 0))
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	for _, host := range p.hosts {
+		for _, a := range host.addrs {
+			out = append(out, netip.AddrPortFrom(a, host.port))
+		}
 	}
 	return out
+}
+
+// FindMediaPort returns the port that the configuration gives for an address, or 0. It takes no lock
+// unless an entry has a port.
+func (p *Public) FindMediaPort(addr netip.Addr) uint16 {
+	for _, host := range p.hosts {
+		if host.port == 0 {
+			continue
+		}
+		p.mu.Lock()
+		found := slices.Contains(host.addrs, addr)
+		p.mu.Unlock()
+		if found {
+			return host.port
+		}
+	}
+	return 0
 }
 
 // Close stops the lookups.

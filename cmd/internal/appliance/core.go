@@ -8,7 +8,6 @@ import (
 	"net/netip"
 	"net/url"
 	"os"
-	"slices"
 	"strconv"
 
 	"github.com/sotto-edge/sotto/cmd/internal/service"
@@ -17,6 +16,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/feature/cluster/member"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/residency"
 	"github.com/sotto-edge/sotto/internal/feature/operations"
+	"github.com/sotto-edge/sotto/internal/hostaddr"
 	"github.com/sotto-edge/sotto/internal/httpserver"
 	"github.com/sotto-edge/sotto/internal/id"
 	"github.com/sotto-edge/sotto/internal/obs"
@@ -107,7 +107,7 @@ func openHTTPSPort(h *host, in *ingress, cluster *member.Member) (p httpsPort, e
 	if err := in.decideACME(h.cfg, h.dir); err != nil {
 		return p, err
 	}
-	names, public := slices.Clone(h.cfg.Media.PublicAddresses), new(url.URL)
+	names, public := hostaddr.ListHosts(h.cfg.Media.PublicAddresses), new(url.URL)
 	if u, err := url.Parse(h.cfg.Server.URL); err == nil && u.Hostname() != "" {
 		names, public = append(names, u.Hostname()), u
 	}
@@ -122,7 +122,7 @@ func openHTTPSPort(h *host, in *ingress, cluster *member.Member) (p httpsPort, e
 	if cluster != nil {
 		cluster.Tickets.Configure(secure)
 	}
-	p.mux = tcpmux.New(in.limiter.Wrap(l), tcpmux.Config{TLS: secure, TURN: h.cfg.TURN.Enabled && h.cfg.TURN.SharedPorts, ICE: h.cfg.Media.TCP})
+	p.mux = tcpmux.New(httpserver.RefusePlainHTTP(in.limiter.Wrap(l)), tcpmux.Config{TLS: secure, TURN: h.cfg.TURN.Enabled && h.cfg.TURN.SharedPorts, ICE: h.cfg.Media.TCP})
 	h.closers.Add(p.mux.Close)
 	obs.Expose(h.metrics, "sotto_port", func() (tcpmux.Stats, error) { return p.mux.Stats(), nil })
 	p.url, p.publicPort = cmp.Or(h.cfg.Server.URL, "https://"+localHostPort(p.mux.Addr())), p.getAddress().Port()

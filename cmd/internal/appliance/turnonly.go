@@ -71,7 +71,7 @@ func (p *turnProcess) start(public *hostaddr.Public, withAdmin bool) error {
 	if p.relay, err = turnserver.Open(turnserver.Config{Settings: cfg, Seed: seed, Public: public, Sockets: new(upgrade.Sockets), Log: p.log, Metrics: metrics}); err != nil {
 		return err
 	}
-	if p.cert, err = tlscert.New(tlscert.Config{Files: certFiles(cfg.TLS), Dir: datadir.TLS(dir), Names: cfg.Media.PublicAddresses}, p.log.With("for", "turn")); err != nil {
+	if p.cert, err = tlscert.New(tlscert.Config{Files: certFiles(cfg.TLS), Dir: datadir.TLS(dir), Names: hostaddr.ListHosts(cfg.Media.PublicAddresses)}, p.log.With("for", "turn")); err != nil {
 		return err
 	}
 	if err := p.relay.Start(turnserver.Attachment{Certificate: p.cert}); err != nil {

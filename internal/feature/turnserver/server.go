@@ -3,6 +3,7 @@
 package turnserver
 
 import (
+	"cmp"
 	"errors"
 	"log/slog"
 	"net"
@@ -133,7 +134,7 @@ func (s *Server) Start(at Attachment) error {
 	s.ports = listeners.ports
 	s.server.Store(server)
 	if node != nil {
-		node.Carry(udp.Inside, mediaCarrier{server, node.LocalAddr().Port()})
+		node.Carry(udp.Inside, mediaCarrier{server, s.public, node.LocalAddr().Port()})
 	}
 	obs.Expose(metrics, "sotto_turn", func() (turn.Stats, error) { return server.Stats(), nil })
 	metrics.CounterFunc("sotto_turn_proxy_refused_total", "Connections from trusted proxies that had no valid PROXY protocol header.",
@@ -227,12 +228,14 @@ func (m mediaPort) Deliver(from, to netip.AddrPort, b []byte) bool {
 // mediaCarrier delivers the SFU's packets to the TURN server within the process.
 type mediaCarrier struct {
 	server *turn.Server
+	public *hostaddr.Public
 	port   uint16
 }
 
 // Send implements sfu.Carrier.
 func (c mediaCarrier) Send(p udp.Path, b []byte) {
-	c.server.FromMedia(p.Remote, netip.AddrPortFrom(p.Local, c.port), b)
+	port := cmp.Or(c.public.FindMediaPort(p.Local), c.port) // the client expects that of the candidate
+	c.server.FromMedia(p.Remote, netip.AddrPortFrom(p.Local, port), b)
 }
 
 // clientPorts are the ports at which clients reach the TURN server. secure is 0 without TLS, and

@@ -1,0 +1,26 @@
+package hostaddr
+
+import (
+	"net"
+	"strconv"
+)
+
+// SplitEntry splits an entry of media.public_addresses into its host and the media port at that host.
+// An entry without a valid port is returned whole, with port 0.
+func SplitEntry(entry string) (host string, port uint16) {
+	host, text, _ := net.SplitHostPort(entry)
+	n, err := strconv.ParseUint(text, 10, 16)
+	if err != nil || n == 0 {
+		return entry, 0
+	}
+	return host, uint16(n)
+}
+
+// ListHosts returns the entries of media.public_addresses without their ports.
+func ListHosts(entries []string) []string {
+	hosts := make([]string, len(entries))
+	for i, entry := range entries {
+		hosts[i], _ = SplitEntry(entry)
+	}
+	return hosts
+}
