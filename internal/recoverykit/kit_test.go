@@ -1,0 +1,55 @@
+package recoverykit
+
+import (
+	"regexp"
+	"strings"
+	"testing"
+)
+
+var example = Kit{
+	URL: "https://meet.example.org", Destination: "/mnt/共有 disk/a;b%", Credentials: "id:se/c+ret",
+	BackupKey: "AGE-SECRET-KEY-1ABC", SealKey: "sotto-seal-key-1 abc", OfficerKey: "officer",
+}
+
+func TestKitSurvivesCopyAndPaste(t *testing.T) {
+	text := string(example.Encode())
+	for name, variant := range map[string]string{
+		"unchanged":       text,
+		"CRLF and BOM":    "\ufeff" + strings.ReplaceAll(text, "\n", "\r\n"),
+		"one line":        strings.ReplaceAll(text, "\n", ""),
+		"wrapped":         regexp.MustCompile(`.{17}`).ReplaceAllString(text, "$0\n\t"),
+		"no-break spaces": strings.ReplaceAll(text, " ", "\u00a0\u200b"),
+		"in a transcript": "# sotto setup\n" + text + "# exit\n",
+		"UTF-16":          "\xff\xfe" + strings.Join(strings.Split(text, ""), "\x00") + "\x00",
+	} {
+		if got, err := Parse([]byte(variant)); err != nil || got != example {
+			t.Errorf("%s: %+v, %v", name, got, err)
+		}
+	}
+}
+
+func TestDamagedKitIsRefused(t *testing.T) {
+	text := string(example.Encode())
+	for want, variant := range map[string]string{
+		"not a recovery kit": example.BackupKey,
+		"incomplete":         text[:len(text)-40],
+		"checksum":           strings.Replace(text, "1ABC", "1A8C", 1),
+		"more than one":      text + text,
+		"newer version":      beginMarker + "version:2;checksum:" + computeChecksum("version:2;") + ";" + endMarker,
+	} {
+		if _, err := Parse([]byte(variant)); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("got %v, want %q", err, want)
+		}
+	}
+}
+
+func FuzzParse(f *testing.F) {
+	f.Add(string(example.Encode()))
+	f.Fuzz(func(t *testing.T, text string) {
+		_, _ = Parse([]byte(text))
+		want := Kit{Destination: strings.TrimSpace(text)}
+		if got, err := Parse(want.Encode()); err != nil || got != want {
+			t.Errorf("%+v, %v", got, err)
+		}
+	})
+}
