@@ -180,6 +180,7 @@ type Backup struct {
 	EveryHours      int      `toml:"every_hours" console:"true" doc:"Hours between backups. Those that are not full backups are incremental: they hold the changes since the last full one."`
 	FullHours       int      `toml:"full_hours" console:"true" doc:"Hours between full backups."`
 	KeepDays        int      `toml:"keep_days" console:"true" doc:"Days to keep backups. The three newest full backups, and any that a kept incremental backup needs, are kept longer. Only this installation's backups are removed."`
+	Recordings      bool     `toml:"recordings" console:"true" doc:"Also back up the finished recordings on this node's disk. Each is encrypted and copied once. Those in recording.bucket are not copied."`
 
 	BucketCredentials string `toml:"bucket_credentials" console:"true" secret:"true" doc:"The S3 credentials as ID:SECRET, if credentials_file is empty."`
 }
