@@ -4,7 +4,8 @@ import (
 	"context"
 	"time"
 
-	"github.com/sotto-edge/sotto/cmd/internal/backups"
+	"github.com/sotto-edge/sotto/cmd/internal/service"
+	"github.com/sotto-edge/sotto/internal/feature/backups"
 	"github.com/sotto-edge/sotto/internal/run"
 )
 
@@ -37,7 +38,7 @@ func (c backupCommand) Run(env environment) error {
 	if err != nil {
 		return err
 	}
-	return c.write(env, backups.Core(cfg, dir))
+	return c.write(env, service.CoreTarget(cfg, dir))
 }
 
 // scheduleFlags converts to backups.Schedule.

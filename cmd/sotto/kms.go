@@ -3,9 +3,9 @@ package main
 import (
 	"context"
 
-	"github.com/sotto-edge/sotto/cmd/internal/backups"
 	"github.com/sotto-edge/sotto/cmd/internal/kmsserver"
 	"github.com/sotto-edge/sotto/cmd/internal/service"
+	"github.com/sotto-edge/sotto/internal/feature/backups"
 	"github.com/sotto-edge/sotto/kms/keyring"
 )
 

@@ -5,7 +5,8 @@ import (
 	"context"
 	"time"
 
-	"github.com/sotto-edge/sotto/cmd/internal/backups"
+	"github.com/sotto-edge/sotto/cmd/internal/service"
+	"github.com/sotto-edge/sotto/internal/feature/backups"
 	"github.com/sotto-edge/sotto/internal/run"
 )
 
@@ -60,10 +61,10 @@ func (c restoreCommand) Run(env environment) error {
 	if c.FilesOnly {
 		ctx, stop := run.UntilSignal(context.Background())
 		defer stop()
-		return backups.RestoreBlobs(ctx, restore, backups.Core(cfg, dir), env.out)
+		return backups.RestoreBlobs(ctx, restore, service.CoreTarget(cfg, dir), env.out)
 	}
 	if !restore.FromDestination() {
-		return runRestore(env, restore, backups.Core(cfg, dir))
+		return runRestore(env, restore, service.CoreTarget(cfg, dir))
 	}
-	return runRestore(env, restore, backups.ListTargets(cfg, dir)...)
+	return runRestore(env, restore, service.ListBackupTargets(cfg, dir)...)
 }

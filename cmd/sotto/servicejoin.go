@@ -6,8 +6,8 @@ import (
 	"os"
 	"time"
 
-	"github.com/sotto-edge/sotto/cmd/internal/backups"
 	"github.com/sotto-edge/sotto/cmd/internal/enrollment"
+	"github.com/sotto-edge/sotto/cmd/internal/service"
 	"github.com/sotto-edge/sotto/internal/datadir"
 	"github.com/sotto-edge/sotto/internal/run"
 )
@@ -136,5 +136,5 @@ func (c migrateCommand) Run(env environment) error {
 	if err != nil {
 		return err
 	}
-	return backups.Migrate(ctx, cfg, dir, version, env.out)
+	return service.Migrate(ctx, cfg, dir, version, env.out)
 }

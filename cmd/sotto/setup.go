@@ -12,7 +12,6 @@ import (
 
 	"golang.org/x/term"
 
-	"github.com/sotto-edge/sotto/cmd/internal/backups"
 	"github.com/sotto-edge/sotto/cmd/internal/enrollment"
 	"github.com/sotto-edge/sotto/cmd/internal/service"
 	"github.com/sotto-edge/sotto/control/admin"
@@ -65,7 +64,7 @@ type setupDatabases struct{ postgresFlags }
 func (c setupDatabases) Run(env environment, node provision.Node) error {
 	return c.withServer(env, func(ctx context.Context, server *provision.Server) error {
 		return node.PrepareDatabases(ctx, server, func(l provision.Layout) error {
-			return backups.Migrate(ctx, l.Config, l.DataDir, version, node.Out)
+			return service.Migrate(ctx, l.Config, l.DataDir, version, node.Out)
 		})
 	})
 }

@@ -6,11 +6,11 @@ import (
 	"log/slog"
 
 	"github.com/sotto-edge/sotto/cmd/internal/appliance"
-	"github.com/sotto-edge/sotto/cmd/internal/backups"
 	"github.com/sotto-edge/sotto/cmd/internal/service"
 	"github.com/sotto-edge/sotto/cmd/internal/sipserver"
 	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/internal/datadir"
+	"github.com/sotto-edge/sotto/internal/feature/backups"
 )
 
 type sipCommand struct {

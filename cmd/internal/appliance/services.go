@@ -4,11 +4,11 @@ import (
 	"fmt"
 	"net"
 
-	"github.com/sotto-edge/sotto/cmd/internal/backups"
 	"github.com/sotto-edge/sotto/cmd/internal/service"
 	"github.com/sotto-edge/sotto/control/tlscert"
 	"github.com/sotto-edge/sotto/internal/control/supervisor"
 	"github.com/sotto-edge/sotto/internal/datadir"
+	"github.com/sotto-edge/sotto/internal/feature/backups"
 	"github.com/sotto-edge/sotto/internal/feature/sip/attach"
 )
 
@@ -37,7 +37,7 @@ func (a *appliance) startServicesAndBackups() error {
 	for _, process := range a.services.Descriptors().ListBackupStates(a.dir) {
 		schedule.Expose(a.metrics, process)
 	}
-	return schedule.Start(a.exclusive, backups.Core(a.cfg, a.dir), a.opts.Version, a.log)
+	return schedule.Start(a.exclusive, service.CoreTarget(a.cfg, a.dir), a.opts.Version, a.log)
 }
 
 // attachSIPGateway supplies the child gateway, if there is one, with its settings and certificates.

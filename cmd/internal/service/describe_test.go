@@ -20,13 +20,13 @@ import (
 
 	"github.com/sotto-edge/sotto/cmd/internal/apiclient"
 	"github.com/sotto-edge/sotto/cmd/internal/appliance"
-	"github.com/sotto-edge/sotto/cmd/internal/backups"
 	"github.com/sotto-edge/sotto/cmd/internal/service"
 	"github.com/sotto-edge/sotto/cmd/internal/units"
 	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/control/tlscert"
 	"github.com/sotto-edge/sotto/internal/control/supervisor"
 	"github.com/sotto-edge/sotto/internal/datadir"
+	"github.com/sotto-edge/sotto/internal/feature/backups"
 	"github.com/sotto-edge/sotto/internal/lab/must"
 	"github.com/sotto-edge/sotto/internal/obs"
 	"github.com/sotto-edge/sotto/internal/run"
@@ -156,7 +156,7 @@ func TestDescriptorReachesServeUnitsBackupsHealthAndDoctor(t *testing.T) {
 	restored, keyFile := filepath.Join(root, "restored"), filepath.Join(root, "key")
 	must.Succeed(t, os.WriteFile(keyFile, []byte(key.String()+"\n"), 0o600))
 	restore := backups.RestoreConfig{Secret: backups.Secret{KeyFile: keyFile}, From: destination}
-	must.Succeed(t, backups.Restore(t.Context(), restore, backups.ListTargets(cfg, restored), io.Discard))
+	must.Succeed(t, backups.Restore(t.Context(), restore, service.ListBackupTargets(cfg, restored), io.Discard))
 	if secret, err := os.ReadFile(filepath.Join(restored, "example", "secret")); string(secret) != "key" {
 		t.Errorf("restored secret: %q, %v", secret, err)
 	}

@@ -23,12 +23,12 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/sotto-edge/sotto/cmd/internal/backups"
 	"github.com/sotto-edge/sotto/cmd/internal/service"
 	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/control/tlscert"
 	"github.com/sotto-edge/sotto/internal/certfile"
 	"github.com/sotto-edge/sotto/internal/datadir"
+	"github.com/sotto-edge/sotto/internal/feature/backups"
 	sipapi "github.com/sotto-edge/sotto/internal/feature/sip/admin"
 	"github.com/sotto-edge/sotto/internal/feature/sip/fraud"
 	"github.com/sotto-edge/sotto/internal/feature/sip/gateway"

@@ -61,8 +61,14 @@ type Data struct {
 	Optional bool
 }
 
-// Store describes the database.
-func (d Data) Store() store.Config {
+// HasDatabase reports whether the service has a database, and not only files.
+func (d *Data) HasDatabase() bool { return d != nil && len(d.Domains) > 0 }
+
+// Store describes the database. It is zero for a service without one.
+func (d *Data) Store() store.Config {
+	if !d.HasDatabase() {
+		return store.Config{}
+	}
 	return store.Config{Database: cmp.Or(d.Database, filepath.Join(d.Dir, d.Name+".db")), Domains: d.Domains}
 }
 

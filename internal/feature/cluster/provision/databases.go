@@ -23,7 +23,7 @@ type database struct{ service, key, url, sqliteFile string }
 func (l Layout) listDatabases() []database {
 	all := []database{{supervisor.Core, "store.database", l.Config.Store.Database, datadir.CoreDatabase(l.DataDir)}}
 	for _, d := range l.Services.Enabled() {
-		if d.Data != nil {
+		if d.Data.HasDatabase() {
 			local := *d.Data
 			local.Database = ""
 			all = append(all, database{d.Name, d.Name + ".database", d.Data.Database, local.Store().Database})

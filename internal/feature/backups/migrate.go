@@ -13,9 +13,7 @@ import (
 
 	"filippo.io/age"
 
-	"github.com/sotto-edge/sotto/cmd/internal/service"
 	"github.com/sotto-edge/sotto/control/backup"
-	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/internal/atomicfile"
 	"github.com/sotto-edge/sotto/internal/control/supervisor"
 	"github.com/sotto-edge/sotto/internal/datadir"
@@ -32,10 +30,11 @@ type migration struct {
 // Migrate moves the SQLite databases of a stopped appliance and its child services to the PostgreSQL
 // databases that the configuration names. It checks all destinations first, compares every row, and
 // renames each file afterwards, so it can be repeated after a failure.
-func Migrate(ctx context.Context, cfg config.Config, dir, version string, out io.Writer) (err error) {
-	all := []migration{{Core(config.Config{}, dir), "store.database", cfg.Store.Database}}
-	for _, d := range service.Describe(cfg, dir) {
-		if d.Data != nil && (d.Configured || !d.Data.Optional || d.Data.Database != "") {
+func Migrate(ctx context.Context, core Target, database string, services supervisor.Descriptors, version string, out io.Writer) (err error) {
+	dir := core.Dir
+	all := []migration{{core, "store.database", database}}
+	for _, d := range services {
+		if d.Data.HasDatabase() && (d.Configured || !d.Data.Optional || d.Data.Database != "") {
 			sqlite := *d.Data
 			sqlite.Database = ""
 			all = append(all, migration{TargetOf(&sqlite), d.Name + ".database", d.Data.Database})

@@ -10,7 +10,6 @@ import (
 	"path/filepath"
 	"time"
 
-	"github.com/sotto-edge/sotto/cmd/internal/service"
 	"github.com/sotto-edge/sotto/control/backup"
 	"github.com/sotto-edge/sotto/internal/atomicfile"
 	"github.com/sotto-edge/sotto/internal/control/supervisor"
@@ -33,7 +32,7 @@ func readSealKey(name string) ([]byte, error) {
 }
 
 // checkSealKey unseals a temporary copy of a KMS backup, which it makes in dir.
-func checkSealKey(ctx context.Context, staged *backup.Opened, key []byte, dir string) (err error) {
+func checkSealKey(ctx context.Context, staged *backup.Opened, domains []*store.Domain, key []byte, dir string) (err error) {
 	wrapper, err := seal.ParseKeyFile(key)
 	if err != nil {
 		return err
@@ -43,7 +42,7 @@ func checkSealKey(ctx context.Context, staged *backup.Opened, key []byte, dir st
 		return err
 	}
 	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
-	cfg := service.KMSData(dir, "").Store()
+	cfg := store.Config{Database: filepath.Join(dir, "kms.db"), Domains: domains}
 	if err := staged.Load(ctx, cfg); err != nil {
 		return err
 	}

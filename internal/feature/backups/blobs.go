@@ -15,9 +15,6 @@ import (
 
 	"github.com/sotto-edge/sotto/control/backup"
 	"github.com/sotto-edge/sotto/internal/control/destination"
-	"github.com/sotto-edge/sotto/internal/feature/messaging/blobs"
-	"github.com/sotto-edge/sotto/internal/feature/messaging/files"
-	"github.com/sotto-edge/sotto/internal/feature/messaging/wire"
 	"github.com/sotto-edge/sotto/internal/store"
 )
 
@@ -27,25 +24,34 @@ const (
 	// deletionsName is the file in the mirror that maps the names of deleted blobs to the time of the
 	// last backup that may need them.
 	deletionsName = "deleted.json"
-	maxBlobBytes  = wire.ChunkBytes + wire.ChunkOverhead
 )
+
+// BlobStore is the live storage of the files in messages.
+type BlobStore interface {
+	// Walk visits the blobs that a database with the given schema versions refers to.
+	Walk(ctx context.Context, db *store.Store, versions map[string]int64, visit func(name string, size int64) error) error
+	// Get returns a blob and its size, or an error that wraps fs.ErrNotExist.
+	Get(ctx context.Context, name string) (io.ReadCloser, int64, error)
+	Put(ctx context.Context, name string, content io.Reader, size int64) error
+	IsBlobName(name string) bool
+}
 
 // blobMirror copies blobs between the live store and a backup destination. Blobs never change and are
 // ciphertext already, so each is copied once and as it is.
 type blobMirror struct {
 	target Target
-	live   blobs.Store
+	live   BlobStore
 	place  destination.Place
 	spool  string // directory for a temporary file; empty: TMPDIR
 }
 
 func openMirror(target Target, place destination.Place, spool string) (blobMirror, error) {
-	live, err := target.openBlobs()
+	live, err := target.OpenBlobs()
 	return blobMirror{target, live, destination.WithDeadlines(place, destination.DefaultTimeout), spool}, err
 }
 
 // walkBlobs visits the blobs that the target's database refers to.
-func (m blobMirror) walkBlobs(ctx context.Context, visit func(name blobs.Name, size int64) error) (err error) {
+func (m blobMirror) walkBlobs(ctx context.Context, visit func(name string, size int64) error) (err error) {
 	var db *store.Store
 	var versions map[string]int64
 	if err := m.target.asOwner(func() (err error) { // SQLite creates files next to the database
@@ -59,10 +65,7 @@ func (m blobMirror) walkBlobs(ctx context.Context, visit func(name blobs.Name, s
 		return err
 	}
 	defer func() { err = errors.Join(err, db.Close()) }()
-	if versions[files.Domain.Name()] == 0 {
-		return nil
-	}
-	return files.WalkBlobs(ctx, db, visit)
+	return m.live.Walk(ctx, db, versions, visit)
 }
 
 func (m blobMirror) listCopies(ctx context.Context) (map[string]bool, error) {
@@ -86,10 +89,10 @@ func (m blobMirror) update(ctx context.Context, deadline time.Time) (t transfer,
 	if unused, err = m.listCopies(ctx); err != nil {
 		return t, nil, err
 	}
-	err = m.walkBlobs(ctx, func(name blobs.Name, size int64) error {
+	err = m.walkBlobs(ctx, func(name string, size int64) error {
 		t.total++
-		if unused[string(name)] {
-			delete(unused, string(name))
+		if unused[name] {
+			delete(unused, name)
 			return nil
 		}
 		if !deadline.IsZero() && time.Now().After(deadline) {
@@ -108,12 +111,12 @@ func (m blobMirror) update(ctx context.Context, deadline time.Time) (t transfer,
 			return err
 		}
 		t.copied++
-		return m.put(ctx, string(name), data)
+		return m.put(ctx, name, data)
 	})
 	return t, unused, err
 }
 
-func (m blobMirror) readLive(ctx context.Context, name blobs.Name, size int64) ([]byte, error) {
+func (m blobMirror) readLive(ctx context.Context, name string, size int64) ([]byte, error) {
 	ctx, cancel := context.WithTimeout(ctx, destination.DefaultTimeout)
 	defer cancel()
 	content, _, err := m.live.Get(ctx, name)
@@ -126,7 +129,7 @@ func (m blobMirror) readLive(ctx context.Context, name blobs.Name, size int64) (
 // readBlob reads and closes a blob. One of the wrong size counts as missing.
 func readBlob(content io.ReadCloser, size int64) ([]byte, error) {
 	defer content.Close()
-	data, err := io.ReadAll(io.LimitReader(content, maxBlobBytes+1))
+	data, err := io.ReadAll(io.LimitReader(content, size+1))
 	if err == nil && int64(len(data)) != size {
 		err = fs.ErrNotExist
 	}
@@ -169,7 +172,7 @@ func (m blobMirror) prune(ctx context.Context, unused map[string]bool, oldest, n
 	}
 	for name := range unused {
 		switch lastNeeded, known := before[name]; {
-		case !blobs.Name(name).Valid():
+		case !m.live.IsBlobName(name):
 		case !known:
 			after[name] = newest
 		case !oldest.After(lastNeeded):
@@ -229,7 +232,7 @@ func (m blobMirror) follow(ctx context.Context, backups destination.Place, budge
 // restore copies the blobs that the database refers to and the live store lacks.
 func (m blobMirror) restore(ctx context.Context) (t transfer, err error) {
 	var copies map[string]bool
-	err = m.walkBlobs(ctx, func(name blobs.Name, size int64) (err error) {
+	err = m.walkBlobs(ctx, func(name string, size int64) (err error) {
 		t.total++
 		var present bool
 		if err := m.target.asOwner(func() error {
@@ -260,11 +263,11 @@ func (m blobMirror) restore(ctx context.Context) (t transfer, err error) {
 	return t, err
 }
 
-func (m blobMirror) readCopy(ctx context.Context, copies map[string]bool, name blobs.Name, size int64) ([]byte, error) {
-	if !copies[string(name)] {
+func (m blobMirror) readCopy(ctx context.Context, copies map[string]bool, name string, size int64) ([]byte, error) {
+	if !copies[name] {
 		return nil, fs.ErrNotExist
 	}
-	content, err := m.place.Get(ctx, string(name))
+	content, err := m.place.Get(ctx, name)
 	if err != nil {
 		return nil, err
 	}

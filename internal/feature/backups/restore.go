@@ -243,7 +243,7 @@ func (j *restoreJob) stage(ctx context.Context, identities []age.Identity) (err 
 			return err
 		}
 		if j.sealKey != nil {
-			if err := checkSealKey(ctx, j.staged, j.sealKey, cmp.Or(dir, os.TempDir())); err != nil {
+			if err := checkSealKey(ctx, j.staged, j.target.Store.Domains, j.sealKey, cmp.Or(dir, os.TempDir())); err != nil {
 				return fmt.Errorf("restore: %s does not unseal %s: %w", j.cfg.SealKey, j.name, err)
 			}
 		}
@@ -300,7 +300,7 @@ func (j *restoreJob) apply(ctx context.Context, out io.Writer) error {
 		return err
 	}
 	fmt.Fprintf(out, "%s: restored %s\n", j.target.Dir, summary)
-	if markers := j.target.markers; markers != nil {
+	if markers := j.target.Markers; markers != nil {
 		if err := j.asOwner(markers.ClearLoss); err != nil {
 			return fmt.Errorf("restore: %w", err)
 		}

@@ -8,12 +8,15 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/control/backup/place"
-	"github.com/sotto-edge/sotto/internal/feature/messaging/blobs"
 )
 
+type prefixedBlobs struct{ BlobStore }
+
+func (prefixedBlobs) IsBlobName(name string) bool { return strings.HasPrefix(name, "blob-") }
+
 func TestBlobCopyOutlivesTheBackupsThatNeedIt(t *testing.T) {
-	m := blobMirror{place: place.Folder{In: t.TempDir(), Name: mirrorName}}
-	deleted, restored := string(blobs.NewName(strings.Repeat("a", 32))), string(blobs.NewName(strings.Repeat("b", 32)))
+	m := blobMirror{live: prefixedBlobs{}, place: place.Folder{In: t.TempDir(), Name: mirrorName}}
+	deleted, restored := "blob-a", "blob-b"
 	for _, name := range []string{deleted, restored, "notes.txt"} {
 		if err := m.put(t.Context(), name, []byte("data")); err != nil {
 			t.Fatal(err)

@@ -18,7 +18,7 @@ import (
 
 // scheduleBlobs makes each scheduled backup of a target with blobs update their mirror.
 func scheduleBlobs(cfg *regular.Config, target Target, credentials string, log *slog.Logger) error {
-	if target.openBlobs == nil {
+	if target.OpenBlobs == nil {
 		return nil
 	}
 	to, err := openDestination(cfg.Where, target.Name+"/"+mirrorName, credentials)
@@ -33,7 +33,7 @@ func scheduleBlobs(cfg *regular.Config, target Target, credentials string, log *
 
 // writeBlobs updates the mirror next to a manual backup.
 func writeBlobs(ctx context.Context, target Target, output string, out io.Writer) error {
-	if target.openBlobs == nil {
+	if target.OpenBlobs == nil {
 		return nil
 	}
 	dir := filepath.Dir(output)
@@ -72,7 +72,7 @@ func (c RestoreConfig) locateMirror(target Target) (destination.Place, error) {
 // RestoreBlobs copies the blobs that the database of a target refers to and its file storage lacks.
 // The appliance may be running.
 func RestoreBlobs(ctx context.Context, c RestoreConfig, target Target, out io.Writer) error {
-	if target.openBlobs == nil {
+	if target.OpenBlobs == nil {
 		return nil
 	}
 	if c.Verify {

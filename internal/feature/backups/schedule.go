@@ -109,7 +109,7 @@ func (s Schedule) Start(group *run.Group, target Target, version string, log *sl
 // awaitDatabase waits while the database is the empty replacement of a lost one, whose backups would
 // supersede and prune the good ones. It returns false if the context ends first.
 func (t Target) awaitDatabase(ctx context.Context) bool {
-	for t.markers != nil && t.markers.IsLost() {
+	for t.Markers != nil && t.Markers.IsLost() {
 		select {
 		case <-time.After(time.Second):
 		case <-ctx.Done():

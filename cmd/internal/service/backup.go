@@ -1,0 +1,76 @@
+package service
+
+import (
+	"context"
+	"io"
+
+	"github.com/sotto-edge/sotto/control/config"
+	"github.com/sotto-edge/sotto/internal/control/supervisor"
+	"github.com/sotto-edge/sotto/internal/datadir"
+	"github.com/sotto-edge/sotto/internal/feature/backups"
+	"github.com/sotto-edge/sotto/internal/feature/cluster/pki"
+	"github.com/sotto-edge/sotto/internal/feature/cluster/roster"
+	"github.com/sotto-edge/sotto/internal/feature/messaging/blobs"
+	"github.com/sotto-edge/sotto/internal/feature/messaging/files"
+	"github.com/sotto-edge/sotto/internal/feature/operations"
+	"github.com/sotto-edge/sotto/internal/store"
+)
+
+// CoreTarget describes the data of the appliance itself.
+func CoreTarget(cfg config.Config, dir string) backups.Target {
+	return backups.Target{
+		Name: supervisor.Core, Dir: dir, Store: CoreStore(dir, cfg),
+		Markers: &operations.DatabaseMarkers{Store: cfg.Store, DataDir: dir},
+		OpenBlobs: func() (backups.BlobStore, error) {
+			live, err := blobs.Open(datadir.Files(dir), cfg.Messaging.FilesBucket, cfg.Messaging.FilesCredentials)
+			return blobStore{live}, err
+		},
+		Files: []string{
+			"seed", "owner-token", "webhook-secret", "admin", "tls", "settings.json",
+			// Not the join tokens: a restore would make used ones valid again.
+			"cluster/" + pki.AuthorityFile, "cluster/" + roster.FileName, "cluster/" + pki.NodeFile,
+		},
+	}
+}
+
+// ListBackupTargets returns the targets of an appliance and of the services that it runs itself.
+func ListBackupTargets(cfg config.Config, dir string) []backups.Target {
+	targets := []backups.Target{CoreTarget(cfg, dir)}
+	for _, d := range Describe(cfg, dir) {
+		// The PostgreSQL database of a service that is turned off is that of a separate instance.
+		if d.Data != nil && (d.Configured || d.Data.Optional && d.Data.Database == "") {
+			target := backups.TargetOf(d.Data)
+			target.Optional = d.Data.Optional
+			targets = append(targets, target)
+		}
+	}
+	return targets
+}
+
+// Migrate moves the SQLite databases of an appliance to the PostgreSQL databases of its configuration.
+func Migrate(ctx context.Context, cfg config.Config, dir, version string, out io.Writer) error {
+	return backups.Migrate(ctx, CoreTarget(config.Config{}, dir), cfg.Store.Database, Describe(cfg, dir), version, out)
+}
+
+type blobStore struct{ live blobs.Store }
+
+// Walk implements backups.BlobStore.
+func (blobStore) Walk(ctx context.Context, db *store.Store, versions map[string]int64, visit func(string, int64) error) error {
+	if versions[files.Domain.Name()] == 0 {
+		return nil
+	}
+	return files.WalkBlobs(ctx, db, func(name blobs.Name, size int64) error { return visit(string(name), size) })
+}
+
+// Get implements backups.BlobStore.
+func (s blobStore) Get(ctx context.Context, name string) (io.ReadCloser, int64, error) {
+	return s.live.Get(ctx, blobs.Name(name))
+}
+
+// Put implements backups.BlobStore.
+func (s blobStore) Put(ctx context.Context, name string, content io.Reader, size int64) error {
+	return s.live.Put(ctx, blobs.Name(name), content, size)
+}
+
+// IsBlobName implements backups.BlobStore.
+func (blobStore) IsBlobName(name string) bool { return blobs.Name(name).Valid() }
