@@ -38,7 +38,7 @@ func (c configCheck) Run(env environment) error {
 	if _, err := os.Stat(systemd.ConfigFile); err == nil && c.File == "" && c.Data == "" {
 		c.File = systemd.ConfigFile
 	}
-	report, err := config.Read(c.File, env.environ)
+	report, err := config.Read(c.File, systemd.AddEnvironment(c.File, env.environ))
 	if err != nil {
 		return err
 	}

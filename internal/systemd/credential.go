@@ -6,9 +6,7 @@ import (
 	"path/filepath"
 )
 
-// allowTPM lets systemd before version 254 decrypt a credential for a unit with PrivateDevices=. The
-// unit's own /dev has no such device.
-const allowTPM = "DeviceAllow=/dev/tpmrm0 rw"
+const tpmDevice = "/dev/tpmrm0"
 
 // Credential is a secret that systemd-creds(1) has encrypted with the machine's host key and, if
 // there is one, its TPM. Only root can encrypt and decrypt it.
@@ -38,10 +36,22 @@ func (c Credential) Decrypt(ctx context.Context) ([]byte, error) {
 // CheckDelivery fails unless systemd can pass the credential to a sandboxed unit of a user. In some
 // containers it cannot.
 func (c Credential) CheckDelivery(ctx context.Context, user string) error {
-	_, err := runTool(ctx, nil, "systemd-run", "--quiet", "--collect", "--service-type=oneshot", "--uid="+user,
-		"--property=LoadCredentialEncrypted="+c.Name+":"+c.File, "--property=PrivateDevices=yes", "--property="+allowTPM,
-		"test", "-s", "${CREDENTIALS_DIRECTORY}/"+c.Name)
+	args := []string{"--quiet", "--collect", "--service-type=oneshot", "--uid=" + user, "--property=PrivateDevices=yes"}
+	for _, setting := range c.listSettings() {
+		args = append(args, "--property="+setting)
+	}
+	_, err := runTool(ctx, nil, "systemd-run", append(args, "test", "-s", "${CREDENTIALS_DIRECTORY}/"+c.Name)...)
 	return err
+}
+
+// listSettings returns the settings of a unit that receives the credential.
+func (c Credential) listSettings() []string {
+	settings := []string{"LoadCredentialEncrypted=" + c.Name + ":" + c.File}
+	// systemd decrypts under the unit's device policy. The unit's private /dev still lacks the device.
+	if _, err := os.Stat(tpmDevice); err == nil {
+		settings = append(settings, "DeviceAllow="+tpmDevice+" rw")
+	}
+	return settings
 }
 
 // ReadDelivered returns the secret if systemd has passed it to this process.

@@ -62,7 +62,7 @@ func (o Override) format() string {
 		}
 	}
 	for _, c := range o.Credentials {
-		lines = append(lines, "LoadCredentialEncrypted="+c.Name+":"+strings.ReplaceAll(c.File, "%", "%%"), allowTPM)
+		lines = append(lines, strings.ReplaceAll(strings.Join(c.listSettings(), "\n"), "%", "%%"))
 	}
 	if lines == nil {
 		return ""
