@@ -33,6 +33,7 @@ type Static struct {
 	TURN       TURN       `toml:"turn" doc:"The TURN relay (RFC 8656), for clients that cannot reach the media port directly."`
 	Console    Console    `toml:"console" doc:"The admin console, and the limits of the settings that it stores. This file and the environment override those settings."`
 	Activity   Activity   `toml:"activity" doc:"The activity log: administrative actions, joins and leaves, denied requests and failures. It holds IDs, never the content of meetings."`
+	History    History    `toml:"history" doc:"The history of meetings, with the name and the network quality of each participant."`
 	Recording  Recording  `toml:"recording" doc:"Recording of meetings to disk at the request of a host. All participants see that a meeting is being recorded."`
 	Streaming  Streaming  `toml:"streaming" doc:"Live streams of meetings to RTMP and HLS destinations, which need ffmpeg. All participants see that a meeting is being broadcast."`
 	Messaging  Messaging  `toml:"messaging" doc:"Persistent, end-to-end encrypted spaces. Their ciphertext is kept in store.database."`
@@ -266,6 +267,7 @@ func Default() Config {
 			Cluster:    defaultCluster(),
 			Console:    defaultConsole(),
 			Activity:   Activity{KeepDays: 365},
+			History:    History{KeepDays: 30},
 			Recording:  Recording{MaxBytes: 50 << 30},
 			Tracing:    defaultTracing(),
 			Messaging:  defaultMessaging(),

@@ -110,6 +110,7 @@ func (c Config) validate() []Problem {
 	c.validateFederation(wrong)
 	c.Backup.validate(wrong)
 	c.Webhooks.validate(wrong)
+	c.History.validate(wrong)
 	c.Tracing.validate(wrong)
 	c.KMS.validateSyslog(wrong)
 	c.KMS.validateLimits(wrong)
