@@ -10,7 +10,6 @@ import (
 	"io"
 	"net/http"
 	"path/filepath"
-	"slices"
 	"strings"
 	"time"
 
@@ -21,11 +20,10 @@ import (
 	"github.com/sotto-edge/sotto/internal/feature/messaging/content/gateway"
 	"github.com/sotto-edge/sotto/internal/unixsock"
 	"github.com/sotto-edge/sotto/kms/keyring"
-	"github.com/sotto-edge/sotto/kms/ops"
 )
 
 type contentCommand struct {
-	Enable contentEnable `cmd:"" help:"Consent to a plaintext service, such as search, and create its KMS account. Two officers must each run this."`
+	Enable contentEnable `cmd:"" help:"Consent to a plaintext service, such as search, and create its KMS account. Two officers each run this, or the single administrator."`
 	Key    contentKey    `cmd:"" help:"Print the public key of a service's account, for 'enable --key' on the KMS's machine. It creates the key if there is none."`
 	Status contentStatus `cmd:"" help:"Show the state of each service of a running content process."`
 	Serve  contentServe  `cmd:"" help:"Run the content process apart from the appliance. It can decrypt every message of the organization."`
@@ -96,8 +94,7 @@ func (c contentEnable) Run(env environment) error {
 	if c.OfficerFile == "" {
 		return errors.New("content: -officer-file is required; `sotto kms officers add NAME` creates an officer's credential")
 	}
-	var accounts []keyring.Account
-	if err := c.call(env, "services", nil, &accounts); err != nil {
+	if err := c.call(env, "state", nil, &empty{}); err != nil { // before a key is created
 		return err
 	}
 	dir, data, err := findContentDir(env, c.location, c.Dir)
@@ -109,21 +106,12 @@ func (c contentEnable) Run(env environment) error {
 		return err
 	}
 	account := keyring.Account{Name: content.AccountName(c.Service, key), Type: definition.Type, Key: key}
-	requested := slices.ContainsFunc(accounts, func(a keyring.Account) bool { return a.Name == account.Name })
-	if requested {
-		err = c.call(env, "services/agree", account, &empty{})
-	} else {
-		err = c.call(env, "services", account, &empty{})
-	}
-	consent := ops.Consent{Type: definition.Type, Allowed: true}
-	if err == nil {
-		err = c.call(env, "consents", consent, &consent)
-	}
+	approved, err := c.approveService(env, account)
 	if err != nil {
 		return err
 	}
 	fmt.Fprintf(env.out, "account %s of type %s, public key %s\n", account.Name, account.Type, formatPublicKey(key))
-	if !requested || !consent.Allowed {
+	if !approved {
 		fmt.Fprintf(env.out, "requested; %s starts when another officer runs the same command\n", c.Service)
 		return nil
 	}

@@ -4,7 +4,10 @@ import (
 	"cmp"
 	"crypto/ed25519"
 	"encoding/base64"
+	"errors"
 	"fmt"
+	"os"
+	"path/filepath"
 	"text/tabwriter"
 	"time"
 
@@ -52,9 +55,10 @@ type (
 	kmsServicesList struct{ kmsOpsFlags }
 	kmsServicesAdd  struct {
 		kmsOpsFlags
-		Name    string `arg:"" help:"Name of the service in the audit log."`
-		Type    string `required:"" help:"Service type: media, documents, api, index, ediscovery, calendar, interop, assistant, archive or dlp; or a connector, which fetches no keys: recorder, telephone or streaming."`
-		KeyFile string `required:"" placeholder:"FILE" help:"File with the service's private key; created if it does not exist. Give it only to the service."`
+		Name      string `arg:"" help:"Name of the service in the audit log."`
+		Type      string `required:"" help:"Service type: media, documents, api, index, ediscovery, calendar, interop, assistant, archive or dlp; or a connector, which fetches no keys: recorder, telephone or streaming."`
+		KeyFile   string `required:"" placeholder:"FILE" help:"File with the service's private key; give it only to the service. A connector's must exist. For other types it is created in an existing directory."`
+		CreateKey bool   `help:"Create the key file and its directory if necessary, also for a connector."`
 	}
 	kmsServicesAgree struct {
 		kmsOpsFlags
@@ -79,6 +83,12 @@ func formatPublicKey(key ed25519.PublicKey) string { return base64.StdEncoding.E
 
 // Run requests an account. Only the public key is sent to the KMS.
 func (c kmsServicesAdd) Run(env environment) error {
+	if _, err := os.Stat(c.KeyFile); errors.Is(err, os.ErrNotExist) {
+		if _, err := os.Stat(filepath.Dir(c.KeyFile)); !c.CreateKey && (err != nil || connectorcert.IsType(c.Type)) {
+			return fmt.Errorf("kms: %s does not exist; the package keeps the services' keys under /var/lib/sotto-services, and --create-key makes a new one", c.KeyFile)
+		}
+		fmt.Fprintf(env.err, "creating a new key in %s\n", c.KeyFile)
+	}
 	seed, err := token.LoadSeed(c.KeyFile)
 	if err != nil {
 		return err
@@ -86,6 +96,12 @@ func (c kmsServicesAdd) Run(env environment) error {
 	key := token.NewSigner(seed).Public()
 	if err := c.call(env, "services", keyring.Account{Name: c.Name, Type: keyring.Service(c.Type), Key: key}, &empty{}); err != nil {
 		return err
+	}
+	if stored, err := c.findAccount(env, c.Name); err != nil {
+		return err
+	} else if stored.Agreed != "" {
+		fmt.Fprintf(env.out, "%s is approved with the key %s\n", c.Name, formatPublicKey(key))
+		return nil
 	}
 	fmt.Fprintf(env.out, "requested; another officer must approve the account with:\n  sotto kms services agree %s %s -officer-file FILE\n", c.Name, formatPublicKey(key))
 	return nil
@@ -110,6 +126,8 @@ type kmsOfficers struct {
 	List   kmsOfficersList   `cmd:"" default:"withargs" help:"List officers."`
 	Add    kmsOfficersAdd    `cmd:"" help:"Add an officer and print the credential, which is shown only once. After the first two, adding one requires an officer's credential."`
 	Remove kmsOfficersRemove `cmd:"" help:"Remove an officer."`
+
+	RequireTwo kmsRequireTwo `cmd:"" help:"End single-administrator mode permanently: add an independent officer and print the credential. Requires an officer."`
 }
 
 type (
@@ -117,6 +135,12 @@ type (
 	kmsOfficersAdd  struct {
 		kmsOpsFlags
 		Name string `arg:"" help:"Name of the officer in the audit log."`
+
+		SingleAdministrator bool `help:"Let one officer make every decision that otherwise needs two. Only with the first officer."`
+	}
+	kmsRequireTwo struct {
+		kmsOpsFlags
+		Name string `arg:"" help:"Name of the second officer in the audit log."`
 	}
 	kmsOfficersRemove struct {
 		kmsOpsFlags
@@ -133,8 +157,25 @@ func (c kmsOfficersList) Run(env environment) error {
 
 // Run adds an officer.
 func (c kmsOfficersAdd) Run(env environment) error {
+	if !c.SingleAdministrator {
+		return c.appointOfficer(env, "officers", c.Name)
+	}
+	err := c.appointOfficer(env, "officers/single", c.Name)
+	if err == nil {
+		fmt.Fprintln(env.err, "Single-administrator mode: whoever has this credential can, alone, let a service read every message\n"+
+			"and recording, and delete keys. `sotto kms officers require-two NAME` ends the mode.")
+	}
+	return err
+}
+
+// Run ends single-administrator mode.
+func (c kmsRequireTwo) Run(env environment) error {
+	return c.appointOfficer(env, "officers/require-two", c.Name)
+}
+
+func (f kmsOpsFlags) appointOfficer(env environment, path, name string) error {
 	var added ops.Named
-	if err := c.call(env, "officers", ops.Named{Name: c.Name}, &added); err != nil {
+	if err := f.call(env, path, ops.Named{Name: name}, &added); err != nil {
 		return err
 	}
 	fmt.Fprintln(env.out, added.Credential)

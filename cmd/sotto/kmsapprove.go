@@ -26,30 +26,45 @@ func (c kmsApprove) Run(env environment) error {
 		return fmt.Errorf("kms: invalid public key %q; copy the command from the connector's log or from `sotto doctor`", c.Key)
 	}
 	account := keyring.Account{Name: cmp.Or(c.Name, connectorauth.DefaultName(c.Type, key)), Type: keyring.Service(c.Type), Key: key}
-	var accounts []keyring.Account
-	if err := c.call(env, "services", nil, &accounts); err != nil {
-		return err
+	approved, err := c.approveService(env, account)
+	if approved {
+		fmt.Fprintf(env.out, "%s is approved as a %s connector\n", account.Name, c.Type)
+	} else if err == nil {
+		fmt.Fprintf(env.out, "requested; %s is approved when another officer runs the same command\n", account.Name)
 	}
-	i := slices.IndexFunc(accounts, func(a keyring.Account) bool { return a.Name == account.Name })
+	return err
+}
+
+// findAccount returns the zero Account if there is none of that name.
+func (f kmsOpsFlags) findAccount(env environment, name string) (keyring.Account, error) {
+	var accounts []keyring.Account
+	err := f.call(env, "services", nil, &accounts)
+	if i := slices.IndexFunc(accounts, func(a keyring.Account) bool { return a.Name == name }); i >= 0 {
+		return accounts[i], err
+	}
+	return keyring.Account{}, err
+}
+
+// approveService adds one officer's approval to an account and to the consent to its type, and reports
+// whether both are complete.
+func (f kmsOpsFlags) approveService(env environment, account keyring.Account) (bool, error) {
+	stored, err := f.findAccount(env, account.Name)
 	switch {
-	case i < 0:
-		err = c.call(env, "services", account, &empty{})
-	case accounts[i].Type != account.Type || !accounts[i].Key.Equal(account.Key):
+	case err != nil:
+	case stored.Name == "":
+		err = f.call(env, "services", account, &empty{})
+	case stored.Type != account.Type || !stored.Key.Equal(account.Key):
 		err = fmt.Errorf("kms: the account %[1]s has another type or key; remove it first with `sotto kms services remove %[1]s`", account.Name)
 	default:
-		err = c.call(env, "services/agree", keyring.Account{Name: account.Name, Key: key}, &empty{})
+		err = f.call(env, "services/agree", account, &empty{})
 	}
 	if err != nil {
-		return err
+		return false, err
 	}
-	var consent ops.Consent
-	if err := c.call(env, "consents", ops.Consent{Type: account.Type, Allowed: true}, &consent); err != nil {
-		return err
+	consent := ops.Consent{Type: account.Type, Allowed: true}
+	if err := f.call(env, "consents", consent, &consent); err != nil {
+		return false, err
 	}
-	if i < 0 || !consent.Allowed {
-		fmt.Fprintf(env.out, "requested; %s is approved when another officer runs the same command\n", account.Name)
-	} else {
-		fmt.Fprintf(env.out, "%s is approved as a %s connector\n", account.Name, c.Type)
-	}
-	return nil
+	stored, err = f.findAccount(env, account.Name)
+	return stored.Agreed != "" && consent.Allowed, err
 }

@@ -16,7 +16,7 @@ import (
 type kmsOpsFlags struct {
 	location
 	Ops         string `name:"ops-socket" help:"Operator socket of the KMS (default: <data>/kms/ops.sock)." placeholder:"PATH"`
-	OfficerFile string `type:"existingfile" help:"File with an officer's credential, or - for standard input, for operations that need approval. Revoking a service's access needs none." placeholder:"FILE"`
+	OfficerFile string `type:"existingfile" help:"File with an officer's credential or a recovery kit, or - for standard input, for operations that need approval. Revoking a service's access needs none." placeholder:"FILE"`
 }
 
 // call sends a request to the KMS: a POST of in, or a GET if in is nil.
@@ -84,7 +84,7 @@ func (c kmsRotate) Run(env environment) error {
 }
 
 type kmsDeletion struct {
-	Ask    kmsDeletionAsk    `cmd:"" help:"Request the deletion of a resource's keys. A second officer must approve it."`
+	Ask    kmsDeletionAsk    `cmd:"" help:"Request the deletion of a resource's keys. A second officer, or the single administrator, must approve it."`
 	Agree  kmsDeletionAgree  `cmd:"" help:"Approve a deletion. The keys are disabled immediately and destroyed after the waiting period."`
 	Cancel kmsDeletionCancel `cmd:"" help:"Cancel a deletion before the keys are destroyed."`
 }
@@ -104,7 +104,11 @@ type (
 
 // Run requests the deletion.
 func (c kmsDeletionAsk) Run(env environment) error {
-	return c.call(env, "deletions", ops.Deletion{Resource: c.Resource, Days: c.Days}, &empty{})
+	err := c.call(env, "deletions", ops.Deletion{Resource: c.Resource, Days: c.Days}, &empty{})
+	if err == nil {
+		fmt.Fprintln(env.err, "requested; nothing changes until `sotto kms deletion agree` approves it")
+	}
+	return err
 }
 
 // Run approves the deletion.

@@ -204,8 +204,11 @@ type KMS struct {
 	RootsFile      string   `toml:"roots_file" doc:"CA certificates (PEM) of a KMS that is run separately. The identity service passes them on to clients."`
 	RelayTokenFile string   `toml:"relay_token_file" file:"read" doc:"File with a token of at least 16 characters that authenticates a remote KMS when it connects to this server. The token gives no access to keys. If empty, no remote KMS may connect."`
 
+	RotationDays int `toml:"rotation_days" doc:"Days after which the child KMS replaces its master keys: the root key and the key-encryption keys. The seal key and the recovery kit stay valid. 0: no schedule."`
+
 	KMSSyslog
 	KMSLimits
+	KMSPilot
 }
 
 // Identity selects the identity service whose accounts the server accepts.
@@ -275,7 +278,7 @@ func Default() Config {
 			SIP:        defaultSIP(),
 			Backup:     Backup{Keys: []string{}, To: []string{}, EveryHours: 1, FullHours: 24, KeepDays: 21},
 			Webhooks:   Webhooks{URLs: []string{}, Endpoints: []WebhookEndpoint{}},
-			KMS:        KMS{Domain: "localhost", Peers: []string{}, KMSLimits: defaultKMSLimits()},
+			KMS:        KMS{Domain: "localhost", Peers: []string{}, RotationDays: defaultRotationDays, KMSLimits: defaultKMSLimits(), KMSPilot: KMSPilot{PilotUsers: []string{}}},
 			Identity:   Identity{Domain: "localhost"},
 		},
 		Live: Live{

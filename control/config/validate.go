@@ -114,6 +114,7 @@ func (c Config) validate() []Problem {
 	c.Tracing.validate(wrong)
 	c.KMS.validateSyslog(wrong)
 	c.KMS.validateLimits(wrong)
+	c.KMS.validateLifecycle(wrong)
 	c.validateIdentityListener(wrong)
 	switch i := c.Identity; {
 	case i.Domain == "" && i.RelayTokenFile != "":

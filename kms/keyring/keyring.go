@@ -16,6 +16,7 @@
 //     one person.
 //   - Deleting keys takes two officers, and the keys are disabled for days before they are
 //     destroyed.
+//   - In single-administrator mode (see [Quorum]), one officer takes the place of two.
 package keyring
 
 import (

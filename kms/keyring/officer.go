@@ -66,7 +66,8 @@ func (k *Keyring) official(officer, event, object, reason string) audit.Entry {
 	return audit.Entry{Org: k.cfg.Host, Event: event, Outcome: audit.Done, Actor: officer, Object: object, Reason: reason}
 }
 
-// GiveConsent is an officer's word that a type of service may see plaintext. It may when a second person has said so, too: until then given is false.
+// GiveConsent adds an officer's consent to a type of plaintext service. given is false while a second
+// officer must still agree.
 func (k *Keyring) GiveConsent(ctx context.Context, officer string, service Service) (given bool, err error) {
 	if !slices.Contains(Services(), service) {
 		return false, ErrService
@@ -79,6 +80,14 @@ func (k *Keyring) GiveConsent(ctx context.Context, officer string, service Servi
 		}
 		if given {
 			return nil
+		}
+		if single, err := hasSingleAdministrator(tx, k.cfg.Host); err != nil {
+			return err
+		} else if single {
+			if _, err := k.log.Append(tx, k.official(officer, "consent.ask", string(service), "")); err != nil {
+				return err
+			}
+			asked = officer
 		}
 		e := k.official(officer, "consent.ask", string(service), "")
 		if asked == "" {

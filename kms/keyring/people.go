@@ -1,6 +1,7 @@
 package keyring
 
 import (
+	"cmp"
 	"context"
 	"crypto/ed25519"
 	"crypto/sha256"
@@ -39,7 +40,7 @@ var (
 // Officer decides for the organisation: which services see plaintext, what is deleted.
 type Officer struct {
 	Name  string    `json:"name"`
-	Added string    `json:"added,omitempty"` // by whom; empty: by who runs the KMS
+	Added string    `json:"added,omitempty"` // the appointing officer; empty: independent of all earlier ones
 	At    time.Time `json:"at"`
 
 	credential []byte // SHA-256; empty: he is none any more
@@ -128,37 +129,47 @@ func (k *Keyring) Officer(ctx context.Context, credential string) (string, error
 	return name, nil
 }
 
-// AddOfficer lets somebody decide, whom the credential, a random one, proves. Who runs the KMS names the first two, without a name of
-// his own (by is empty then), and another one when only one of them and those whom he has named have been left for 30 days; otherwise
-// officers do. Where two have to agree an officer and all who owe it to him are one person. A name is never used again.
+// AddOfficer appoints an officer with a random credential. The operator (by is empty) appoints the
+// first two, and another once no two independent officers have remained for 30 days, but none in
+// single-administrator mode. Officers appoint all others. A name is never reused.
 func (k *Keyring) AddOfficer(ctx context.Context, by, name, credential string) error {
 	if !validName(name) {
 		return ErrName
 	}
 	return k.update(ctx, func(tx *store.Tx) error {
-		all, err := k.officers(tx)
-		if err == nil && by == "" {
-			err = all.mayBegin(k.now())
+		if by == "" {
+			if single, err := hasSingleAdministrator(tx, k.cfg.Host); err != nil || single {
+				return cmp.Or(err, ErrOfficer)
+			}
+			all, err := k.officers(tx)
+			if err := cmp.Or(err, all.mayBegin(k.now())); err != nil {
+				return err
+			}
 		}
-		switch {
-		case err != nil:
-			return err
-		case len(all.present()) >= most:
-			return ErrMany
-		case slices.ContainsFunc(all, func(o Officer) bool { return o.Name == name }):
-			return ErrName
-		}
-		sum := sha256.Sum256([]byte(credential))
-		if _, err := tx.Exec(addOfficer, k.cfg.Host, name, sum[:], by, store.Micros(k.now())); err != nil {
-			return err
-		}
-		_, err = k.log.Append(tx, k.official(by, "officer.add", name, ""))
-		return err
+		return k.insertOfficer(tx, by, Officer{Name: name, Added: by}, credential)
 	})
 }
 
-// RemoveOfficer takes that back, from anybody: a credential that was lost has to end, also when it is that of the only one who could agree. Two
-// officers stay. What he had asked for, of services, and nobody has agreed to, is taken back with him.
+func (k *Keyring) insertOfficer(tx *store.Tx, actor string, officer Officer, credential string) error {
+	all, err := k.officers(tx)
+	switch {
+	case err != nil:
+		return err
+	case len(all.present()) >= most:
+		return ErrMany
+	case !validName(officer.Name) || slices.ContainsFunc(all, func(o Officer) bool { return o.Name == officer.Name }):
+		return ErrName
+	}
+	sum := sha256.Sum256([]byte(credential))
+	if _, err := tx.Exec(addOfficer, k.cfg.Host, officer.Name, sum[:], officer.Added, store.Micros(k.now())); err != nil {
+		return err
+	}
+	_, err = k.log.Append(tx, k.official(actor, "officer.add", officer.Name, ""))
+	return err
+}
+
+// RemoveOfficer removes any officer, so that a lost credential can always be revoked, and cancels
+// that officer's pending requests for services. As many officers as a decision needs must remain.
 func (k *Keyring) RemoveOfficer(ctx context.Context, by, name string) error {
 	return k.update(ctx, func(tx *store.Tx) error {
 		all, err := k.officers(tx)
@@ -169,7 +180,12 @@ func (k *Keyring) RemoveOfficer(ctx context.Context, by, name string) error {
 		if i < 0 {
 			return ErrNobody
 		}
-		if len(all.present()) <= 2 {
+		switch single, err := hasSingleAdministrator(tx, k.cfg.Host); {
+		case err != nil:
+			return err
+		case single && len(all.present()) == 1:
+			return ErrLastOfficer
+		case !single && len(all.present()) <= 2:
 			return ErrStay
 		}
 		if _, err := tx.Exec(dropOfficer, []byte{}, store.Micros(k.now()), k.cfg.Host, name); err != nil {
@@ -185,8 +201,11 @@ func (k *Keyring) RemoveOfficer(ctx context.Context, by, name string) error {
 	})
 }
 
-// twoPersons says whether two officers are: nobody makes the second one himself, nor has him made, nor removes him in between.
+// twoPersons refuses two officers who are not independent, except in single-administrator mode.
 func (k *Keyring) twoPersons(tx *store.Tx, a, b string) error {
+	if single, err := hasSingleAdministrator(tx, k.cfg.Host); err != nil || single {
+		return err
+	}
 	all, err := k.officers(tx)
 	if err == nil && all.first(a) == all.first(b) {
 		err = ErrSame
@@ -204,7 +223,17 @@ type Account struct {
 	At      time.Time         `json:"at"`
 }
 
-// AddAccount asks for a service to be let in. Nothing happens until another officer agrees.
+// accountExistsError is the ErrName of a service account whose name is in use.
+type accountExistsError struct{ name string }
+
+func (e accountExistsError) Error() string {
+	return "keyring: the service account " + e.name + " exists; to replace its key, first run `sotto kms services remove " + e.name + "`"
+}
+
+func (accountExistsError) Unwrap() error { return ErrName }
+
+// AddAccount requests a service account. Another officer must agree, except in single-administrator
+// mode.
 func (k *Keyring) AddAccount(ctx context.Context, a Account) error {
 	switch {
 	case !slices.Contains(Services(), a.Type):
@@ -220,12 +249,21 @@ func (k *Keyring) AddAccount(ctx context.Context, a Account) error {
 		case len(all) >= most:
 			return ErrMany
 		case slices.ContainsFunc(all, func(o Account) bool { return o.Name == a.Name }):
-			return ErrName
+			return accountExistsError{a.Name}
 		}
 		if _, err := tx.Exec(addService, k.cfg.Host, a.Name, string(a.Type), []byte(a.Key), a.Officer, store.Micros(k.now())); err != nil {
 			return err
 		}
-		_, err = k.log.Append(tx, k.official(a.Officer, "service.ask", a.Name, string(a.Type)))
+		if _, err := k.log.Append(tx, k.official(a.Officer, "service.ask", a.Name, string(a.Type))); err != nil {
+			return err
+		}
+		if single, err := hasSingleAdministrator(tx, k.cfg.Host); err != nil || !single {
+			return err
+		}
+		if _, err := tx.Exec(letService, a.Officer, k.cfg.Host, a.Name); err != nil {
+			return err
+		}
+		_, err = k.log.Append(tx, k.official(a.Officer, "service.add", a.Name, string(a.Type)+", asked by "+a.Officer))
 		return err
 	})
 }

@@ -2,6 +2,7 @@ package keyring
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"time"
 
@@ -13,6 +14,7 @@ import (
 const metadataColumns = `id, state, moderated, created, current, bound, (SELECT count(*) FROM kr_member WHERE resource = kr_resource.id)`
 
 var (
+	selectRotation = Domain.Query(`SELECT since, days FROM kr_rotation WHERE org = ? AND days > 0`)
 	countKeys      = Domain.Query(`SELECT count(*) FROM kr_key WHERE org = ? AND kek <> ''`)
 	countResources = Domain.Query(`SELECT count(*) FROM kr_resource WHERE org = ? AND state = ?`)
 	allDeletions   = Domain.Query(`SELECT resource, asked, days, agreed, due FROM kr_deletion WHERE org = ? ORDER BY due, resource LIMIT 1000`)
@@ -33,6 +35,9 @@ type State struct {
 	Consents   []Service          `json:"consents"`
 	Asked      map[Service]string `json:"asked,omitempty"` // consents that wait for a second person, and who has asked
 	Deletions  []Deletion         `json:"deletions"`
+
+	SingleAdministrator bool      `json:"singleAdministrator"`   // one officer decides alone
+	NextRotation        time.Time `json:"nextRotation,omitzero"` // of Root and KEK; zero: none is scheduled
 }
 
 // State returns what there is.
@@ -45,6 +50,15 @@ func (k *Keyring) State(ctx context.Context) (State, error) {
 	}
 	return s, k.cfg.Store.View(ctx, func(tx *store.Tx) (err error) {
 		if s.Root, s.KEK, err = seal.Generations(tx, k.cfg.Host); err != nil {
+			return err
+		}
+		if s.SingleAdministrator, err = hasSingleAdministrator(tx, k.cfg.Host); err != nil {
+			return err
+		}
+		var since, period int64
+		if err := tx.One(selectRotation, []any{k.cfg.Host}, &since, &period); err == nil {
+			s.NextRotation = store.Time(since).Add(time.Duration(period) * 24 * time.Hour)
+		} else if !errors.Is(err, store.ErrNone) {
 			return err
 		}
 		if err := tx.One(countKeys, []any{k.cfg.Host}, &s.Keys); err != nil {

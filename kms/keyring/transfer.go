@@ -172,6 +172,12 @@ func (t Transfers) collectApprovals(tx *store.Tx, resource, to string, isOfficer
 	if err != nil || len(officers) == 0 {
 		return 0, err
 	}
+	switch single, err := hasSingleAdministrator(tx, k.cfg.Host); {
+	case err != nil || single && isOfficer:
+		return 0, err
+	case single:
+		return 1, nil
+	}
 	var first string
 	if err := tx.One(getTransfer, []any{resource, to, store.Micros(k.now().Add(-transferApprovalLife))}, &first); err != nil && !errors.Is(err, store.ErrNone) {
 		return 0, err

@@ -361,6 +361,9 @@ func (k *Keyring) Resource(ctx context.Context, who wire.Caller, uri, beyond wir
 			return err
 		}
 		out = wire.Resource{URI: uri, Moderated: r.moderated, Fixed: r.fixed, Open: r.open, Current: k.uri(wire.Keys, r.current)}
+		if out.SingleAdministrator, err = hasSingleAdministrator(tx, k.cfg.Host); err != nil {
+			return err
+		}
 		if out.Services, err = listReadingServices(tx, k.cfg.Host); err != nil {
 			return err
 		}

@@ -85,6 +85,7 @@ var statuses = map[error]int{
 	keyring.ErrOfficer: http.StatusForbidden, keyring.ErrSame: http.StatusForbidden, keyring.ErrDays: http.StatusBadRequest, keyring.ErrService: http.StatusBadRequest,
 	keyring.ErrName: http.StatusBadRequest, keyring.ErrDeletion: http.StatusConflict, keyring.ErrNobody: http.StatusNotFound, keyring.ErrMany: http.StatusConflict,
 	keyring.ErrStay: http.StatusConflict, keyring.ErrAlone: http.StatusConflict, keyring.ErrKey: http.StatusConflict,
+	keyring.ErrHasOfficers: http.StatusConflict, keyring.ErrNotSingle: http.StatusConflict, keyring.ErrLastOfficer: http.StatusConflict,
 }
 
 // New returns the handler.
@@ -189,15 +190,26 @@ func (a *api) register() {
 		if who == Operator {
 			who = ""
 		}
-		if n.Name == Operator { // the audit could not tell them apart
-			return Named{}, keyring.ErrName
-		}
-		n.Credential = "ko_" + id.Secret()
-		return n, k.AddOfficer(ctx, who, n.Name, n.Credential)
+		return issueCredential(n.Name, func(credential string) error { return k.AddOfficer(ctx, who, n.Name, credential) })
+	})
+	quorum := keyring.Quorum{Keyring: k}
+	handle(a, "POST /v1/officers/single", anybody, func(ctx context.Context, _ string, n Named) (Named, error) {
+		return issueCredential(n.Name, func(credential string) error { return quorum.AppointSingleAdministrator(ctx, n.Name, credential) })
+	})
+	handle(a, "POST /v1/officers/require-two", officers, func(ctx context.Context, who string, n Named) (Named, error) {
+		return issueCredential(n.Name, func(credential string) error { return quorum.RequireTwoOfficers(ctx, who, n.Name, credential) })
 	})
 	handle(a, "POST /v1/officers/remove", officers, func(ctx context.Context, who string, n Named) (struct{}, error) {
 		return struct{}{}, k.RemoveOfficer(ctx, who, n.Name)
 	})
+}
+
+func issueCredential(name string, appoint func(credential string) error) (Named, error) {
+	if name == Operator { // reserved in the audit log
+		return Named{}, keyring.ErrName
+	}
+	officer := Named{Name: name, Credential: "ko_" + id.Secret()}
+	return officer, appoint(officer.Credential)
 }
 
 func (a *api) rotate(ctx context.Context, who string, r Rotation) (out Rotated, err error) {

@@ -51,21 +51,34 @@ func (b *Barrier) Reshare(ctx context.Context, s *store.Store, k Keeper) error {
 	return nil
 }
 
-// RotateRoot makes a new root key, wraps every KEK by it and drops the older ones, while everything is in use. It returns how many
-// KEKs it has wrapped. Broken off, it is finished by ResumeRoot or by the next RotateRoot.
+// RotateRoot creates a root key, rewraps every KEK and drops the older root keys, while all are in use.
+// It returns the number of KEKs. ResumeRoot or the next RotateRoot finishes an interrupted rotation.
 func (b *Barrier) RotateRoot(ctx context.Context, s *store.Store) (int, error) {
+	insert, err := b.PrepareRoot()
+	if err != nil {
+		return 0, err
+	}
+	if err := s.Update(ctx, insert); err != nil && !errors.Is(err, store.ErrUnknown) { // ResumeRoot handles either outcome
+		return 0, err
+	}
+	return b.ResumeRoot(ctx, s)
+}
+
+// PrepareRoot generates a root key under the current seal, and returns the function that stores it as
+// the newest. Call ResumeRoot after the commit.
+func (b *Barrier) PrepareRoot() (insert func(*store.Tx) error, _ error) {
 	b.mu.RLock()
 	k := b.keeper
 	b.mu.RUnlock()
 	if k == nil {
-		return 0, ErrSealed
+		return nil, ErrSealed
 	}
 	id, m, box, _, err := freshRoot(k)
 	if err != nil {
-		return 0, err
+		return nil, err
 	}
-	m.wipe() // read again from its row: what was not committed is not used
-	err = s.Update(ctx, func(tx *store.Tx) error {
+	m.wipe() // it is read from its row, so that an uncommitted key is never used
+	return func(tx *store.Tx) error {
 		var r rootRow
 		if err := tx.One(newestRoot, nil, &r.id, &r.version, &r.keeper, &r.wrapped); err != nil {
 			return err
@@ -75,11 +88,7 @@ func (b *Barrier) RotateRoot(ctx context.Context, s *store.Store) (int, error) {
 		}
 		_, err := tx.Exec(addRoot, id, r.version+1, k.ID(), box, store.Micros(b.now()))
 		return err
-	})
-	if err != nil && !errors.Is(err, store.ErrUnknown) { // not known: the next step sees what is there
-		return 0, err
-	}
-	return b.ResumeRoot(ctx, s)
+	}, nil
 }
 
 // ResumeRoot finishes a RotateRoot that was broken off. It is for after each Unseal, and does nothing when there is nothing to do.

@@ -168,6 +168,8 @@ type Resource struct {
 
 	Open     bool     // any person of the organization can join
 	Services []string // types of the plaintext services that have consent to fetch its keys
+	// SingleAdministrator reports that one officer of the organization can consent to a service.
+	SingleAdministrator bool
 }
 
 // longest bounds an authorization, and what stands behind a list of them.
@@ -187,6 +189,10 @@ func (r *Resource) append(w *writer, end int) bool {
 	}
 	if r.Open {
 		w.name("open")
+		w.raw("true")
+	}
+	if r.SingleAdministrator {
+		w.name("singleAdministrator")
 		w.raw("true")
 	}
 	w.texts("services", r.Services)
@@ -241,6 +247,8 @@ func (c *cursor) resource(r *Resource) {
 			r.Moderated = c.boolean(name)
 		case "open":
 			r.Open = c.boolean(name)
+		case "singleAdministrator":
+			r.SingleAdministrator = c.boolean(name)
 		case "services":
 			r.Services = list(c, name, maxServices, func() string { return c.text(name, MaxID) })
 		case "fixed":

@@ -14,6 +14,7 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/sotto-edge/sotto/internal/recoverykit"
 	"github.com/sotto-edge/sotto/internal/unixsock"
 )
 
@@ -23,7 +24,7 @@ var protocolPrefix = regexp.MustCompile(`^wire: \d+ ([a-z]+_[a-z_]+: )?`)
 // KMS calls the operator socket of a running KMS.
 type KMS struct {
 	Socket      string
-	OfficerFile string // file with an officer's credential; -: standard input; empty: none
+	OfficerFile string // file with an officer's credential, or a recovery kit; -: standard input; empty: none
 }
 
 // Call posts in as JSON, or sends a GET request if in is nil, and decodes the response into out.
@@ -41,11 +42,11 @@ func (k KMS) Call(path string, in, out any) error {
 		return err
 	}
 	if k.OfficerFile != "" {
-		text, err := k.readOfficerFile()
+		credential, err := k.readCredential()
 		if err != nil {
 			return err
 		}
-		request.Header.Set("Authorization", "Bearer "+strings.TrimSpace(string(text)))
+		request.Header.Set("Authorization", "Bearer "+credential)
 	}
 	transport := unixsock.Transport(k.Socket)
 	defer transport.CloseIdleConnections()
@@ -68,11 +69,31 @@ func (k KMS) Call(path string, in, out any) error {
 }
 
 // readStdin keeps its result, because a command may make several calls.
-var readStdin = sync.OnceValues(func() ([]byte, error) { return io.ReadAll(io.LimitReader(os.Stdin, 4<<10)) })
+var readStdin = sync.OnceValues(func() ([]byte, error) { return io.ReadAll(io.LimitReader(os.Stdin, 64<<10)) })
 
 func (k KMS) readOfficerFile() ([]byte, error) {
 	if k.OfficerFile == "-" {
 		return readStdin()
 	}
 	return os.ReadFile(k.OfficerFile)
+}
+
+func (k KMS) readCredential() (string, error) {
+	text, err := k.readOfficerFile()
+	if err != nil {
+		return "", err
+	}
+	kit, err := recoverykit.Parse(text)
+	switch {
+	case errors.Is(err, recoverykit.ErrNotKit):
+		if words := strings.Fields(string(text)); len(words) == 1 {
+			return words[0], nil
+		}
+		return "", fmt.Errorf("kms: %s contains neither an officer's credential nor a recovery kit", k.OfficerFile)
+	case err != nil:
+		return "", err
+	case kit.OfficerKey == "":
+		return "", errors.New("kms: the recovery kit has no officer key; use the file of an officer")
+	}
+	return kit.OfficerKey, nil
 }

@@ -51,11 +51,19 @@ func confirmSignIn(ctx context.Context, c call, in ops.Confirmation) (ops.Confir
 }
 
 func addOfficer(ctx context.Context, c call, in nameInput) (ops.Named, error) {
+	return issueCredential(ctx, c, in, c.Keyring.AddOfficer)
+}
+
+func requireTwoOfficers(ctx context.Context, c call, in nameInput) (ops.Named, error) {
+	return issueCredential(ctx, c, in, keyring.Quorum{Keyring: c.Keyring}.RequireTwoOfficers)
+}
+
+func issueCredential(ctx context.Context, c call, in nameInput, appoint func(ctx context.Context, by, name, credential string) error) (ops.Named, error) {
 	if in.Name == ops.Operator { // reserved in the audit log
 		return ops.Named{}, keyring.ErrName
 	}
 	officer := ops.Named{Name: in.Name, Credential: "ko_" + id.Secret()}
-	return officer, c.Keyring.AddOfficer(ctx, c.actor, officer.Name, officer.Credential)
+	return officer, appoint(ctx, c.actor, officer.Name, officer.Credential)
 }
 
 func removeOfficer(ctx context.Context, c call, in nameInput) (none, error) {

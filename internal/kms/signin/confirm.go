@@ -21,6 +21,7 @@ var (
 	// The request of an officer who has since been removed does not count.
 	selectRequest = keyring.Domain.Query(`SELECT actor, confirmed FROM kr_confirmation c WHERE org = ? AND code = ?
 		AND (confirmed OR EXISTS (SELECT 1 FROM kr_officer o WHERE o.org = c.org AND o.name = c.actor AND o.removed = 0))`)
+	countSingle     = keyring.Domain.Query(`SELECT count(*) FROM kr_single WHERE org = ?`)
 	selectAppointer = keyring.Domain.Query(`SELECT added FROM kr_officer WHERE org = ? AND name = ?`)
 )
 
@@ -101,9 +102,15 @@ func (s *Service) confirmChange(ctx context.Context, officer, code string) (conf
 	}
 	err = s.updateAudited(ctx, func(tx *store.Tx) (audit.Entry, error) {
 		e := audit.Entry{Event: "signin.change.confirm", Outcome: audit.Done, Actor: officer, Object: confirmation.FormatCode(code)}
+		var single int
+		if err := tx.One(countSingle, []any{s.cfg.Host}, &single); err != nil {
+			return e, err
+		}
 		var requester string
 		err := tx.One(selectRequest, []any{s.cfg.Host, code}, &requester, &confirmed)
 		switch {
+		case errors.Is(err, store.ErrNone) && single > 0:
+			confirmed, err = true, nil
 		case errors.Is(err, store.ErrNone):
 			e.Event, confirmed, err = "signin.change.ask", false, nil
 		case err == nil && !confirmed:

@@ -18,7 +18,7 @@ type usersTransfer struct {
 	From        string   `arg:"" help:"ID or email address of a disabled account, or ID of a deleted one."`
 	To          string   `arg:"" help:"ID or email address of the new owner."`
 	Only        []string `enum:"meetings,recordings,bots,grants" default:"meetings,recordings,bots,grants" help:"What to transfer: meetings, recordings, bots or grants. Repeatable."`
-	OfficerFile string   `type:"existingfile" help:"File with a KMS officer's credential, to approve the transfer of the keys of recordings." placeholder:"FILE"`
+	OfficerFile string   `type:"existingfile" help:"File with a KMS officer's credential or a recovery kit, to approve the transfer of the keys of recordings." placeholder:"FILE"`
 	OpsSocket   string   `help:"Operator socket of the KMS (default: <data>/kms/ops.sock)." placeholder:"PATH"`
 }
 
