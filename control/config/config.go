@@ -43,6 +43,7 @@ type Static struct {
 	Webhooks   Webhooks   `toml:"webhooks" doc:"Notifications of meeting events to external services. They never include the content of meetings."`
 	KMS        KMS        `toml:"kms" doc:"The organization's key service (KMS). The server relays clients' encrypted connections to it and cannot read them."`
 	Identity   Identity   `toml:"identity" doc:"The organization's identity service, which holds the accounts. The server relays clients' encrypted connections to it and cannot read them."`
+	Mail       Mail       `toml:"mail" doc:"Outgoing mail: invitations, password resets and alerts. The identity service sends it. It never includes the content of messages."`
 }
 
 // TURN configures the relay. It is off by default, because it opens more ports and sends traffic
@@ -273,6 +274,7 @@ func Default() Config {
 			History:    History{KeepDays: 30},
 			Recording:  Recording{MaxBytes: 50 << 30},
 			Tracing:    defaultTracing(),
+			Mail:       defaultMail(),
 			Messaging:  defaultMessaging(),
 			Streaming:  Streaming{Destinations: []string{}, MaxStreams: 2, MaxEncoders: 4},
 			SIP:        defaultSIP(),

@@ -112,6 +112,7 @@ func (c Config) validate() []Problem {
 	c.Webhooks.validate(wrong)
 	c.History.validate(wrong)
 	c.Tracing.validate(wrong)
+	c.Mail.validate(c, wrong)
 	c.KMS.validateSyslog(wrong)
 	c.KMS.validateLimits(wrong)
 	c.KMS.validateLifecycle(wrong)
