@@ -42,11 +42,14 @@ COMPARE_FLAGS   ?=
 # `make cluster`: further flags (`-port 9443 -nodes 5 -restart 1m`).
 CLUSTER_FLAGS ?=
 
-# `make dist`: the architectures, a release's version (`1.2.3`), and the SSH
-# key that signs the checksums (default: a development key in .tools).
+# `make dist`: the architectures, a version number other than the source's, the
+# SSH and OpenPGP signing keys (default: development keys in .tools), and the
+# lifetime of the update feed.
 ARCHS       ?= amd64 arm64
 VERSION     ?=
 SIGNING_KEY ?=
+APT_KEY     ?=
+FEED_DAYS   ?= 90
 
 # Tests that start the appliance use the binary from `make build`.
 WITH_BINARY = SOTTO_BIN=$(CURDIR)/$(BIN)
@@ -75,9 +78,10 @@ cluster: build
 build:
 	$(GO) build -o $(BIN) ./cmd/sotto
 
-## dist: build packages, tarballs, an OCI image, SBOMs and signed checksums in dist/
+## dist: build packages, tarballs, an OCI image, SBOMs, an apt repository and an update feed in dist/
 dist:
-	$(GO) run -C deploy/dist . -arch '$(ARCHS)' -version '$(VERSION)' -key '$(abspath $(SIGNING_KEY))'
+	$(GO) run -C deploy/dist . -arch '$(ARCHS)' -version '$(VERSION)' -key '$(abspath $(SIGNING_KEY))' \
+	  -apt-key '$(abspath $(APT_KEY))' -feed-days $(FEED_DAYS)
 
 ## check: build, vet, lint and run the short Go tests (needs only Go)
 check:

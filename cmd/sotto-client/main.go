@@ -19,13 +19,8 @@ import (
 	"github.com/alecthomas/kong"
 
 	"github.com/sotto-edge/sotto/internal/feature/localclient"
+	"github.com/sotto-edge/sotto/internal/version"
 	"github.com/sotto-edge/sotto/web"
-)
-
-// A release build sets these with -ldflags.
-var (
-	version = "0.1.0-dev"
-	commit  = "source"
 )
 
 type options struct {
@@ -76,6 +71,6 @@ func printVersion() error {
 		err = errors.Join(err, failure)
 		fmt.Fprintf(digest, "%x  ./%s\n", sha256.Sum256(content), name)
 	}
-	fmt.Printf("sotto-client %s %s %s/%s %s\nweb client %x\n", version, runtime.Version(), runtime.GOOS, runtime.GOARCH, commit, digest.Sum(nil))
+	fmt.Printf("sotto-client %s %s %s/%s %s\nweb client %x\n", version.String(), runtime.Version(), runtime.GOOS, runtime.GOARCH, version.Revision(), digest.Sum(nil))
 	return err
 }

@@ -3,7 +3,6 @@ package main
 import (
 	"os/exec"
 	"regexp"
-	"runtime/debug"
 	"strings"
 	"testing"
 
@@ -62,35 +61,10 @@ func TestManPage(t *testing.T) {
 	}
 }
 
-func TestVersionNamesRevision(t *testing.T) {
+func TestVersionFlag(t *testing.T) {
 	for _, flag := range []string{"--version", "-version"} {
 		if got, want := captureOutput(t, flag), captureOutput(t, "version"); got != want {
 			t.Errorf("%s: got %q, want %q", flag, got, want)
-		}
-	}
-	checkout := []debug.BuildSetting{{Key: "vcs.revision", Value: "0123456789abcdef"}, {Key: "vcs.modified", Value: "true"}}
-	for want, info := range map[string]*debug.BuildInfo{
-		"0123456789ab+": {Settings: checkout},
-		"":              {Main: debug.Module{Version: "(devel)"}},
-		"v0.2.0":        {Main: debug.Module{Version: "v0.2.0"}},
-		"abcdef012345":  {Main: debug.Module{Version: "v0.0.0-20260102030405-abcdef012345"}},
-		"fedcba012345":  {Main: debug.Module{Version: "v0.2.1-0.20260102030405-fedcba012345"}},
-	} {
-		if got := findRevision(info); got != want {
-			t.Errorf("got %q, want %q", got, want)
-		}
-	}
-}
-
-func TestDevelopmentVersionsDifferByRevision(t *testing.T) {
-	for _, tt := range []struct{ version, revision, want string }{
-		{"0.1.0-dev", "0123456789ab", "0.1.0-dev+0123456789ab"},
-		{"0.1.0-dev", "0123456789abcdef+", "0.1.0-dev+0123456789ab.dirty"},
-		{"0.1.0-dev", "", "0.1.0-dev"},
-		{"1.2.3", "0123456789ab", "1.2.3"},
-	} {
-		if got := qualifyVersion(tt.version, tt.revision); got != tt.want {
-			t.Errorf("got %q, want %q", got, tt.want)
 		}
 	}
 }

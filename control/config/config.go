@@ -40,6 +40,7 @@ type Static struct {
 	SIP        SIP        `toml:"sip" doc:"The SIP gateway, through which telephones join meetings. Trunks, routes and the dial-out policy are managed with sotto ctl sip."`
 	Backup     Backup     `toml:"backup" doc:"Scheduled backups of the server and of the KMS and identity service that it runs. Backups are encrypted, so their destinations need not be trusted."`
 	Tracing    Tracing    `toml:"tracing" doc:"OpenTelemetry traces of API requests, signaling and database transactions. Media packets are never traced."`
+	Update     Update     `toml:"update" doc:"New versions from a signed feed, and automatic upgrades."`
 	Webhooks   Webhooks   `toml:"webhooks" doc:"Notifications of meeting events to external services. They never include the content of meetings."`
 	KMS        KMS        `toml:"kms" doc:"The organization's key service (KMS). The server relays clients' encrypted connections to it and cannot read them."`
 	Identity   Identity   `toml:"identity" doc:"The organization's identity service, which holds the accounts. The server relays clients' encrypted connections to it and cannot read them."`
@@ -275,6 +276,7 @@ func Default() Config {
 			Recording:  Recording{MaxBytes: 50 << 30},
 			Tracing:    defaultTracing(),
 			Mail:       defaultMail(),
+			Update:     Update{Keys: []string{}},
 			Messaging:  defaultMessaging(),
 			Streaming:  Streaming{Destinations: []string{}, MaxStreams: 2, MaxEncoders: 4},
 			SIP:        defaultSIP(),

@@ -113,6 +113,7 @@ func (c Config) validate() []Problem {
 	c.History.validate(wrong)
 	c.Tracing.validate(wrong)
 	c.Mail.validate(c, wrong)
+	c.Update.validate(wrong)
 	c.KMS.validateSyslog(wrong)
 	c.KMS.validateLimits(wrong)
 	c.KMS.validateLifecycle(wrong)

@@ -68,7 +68,7 @@ func (r *release) writeTarball(t target, generated map[string][]byte) error {
 		newFile("completions/sotto.fish", generated["fish"]),
 	}, append(manual, units...)...)
 	name := "linux_" + t.arch
-	archive, err := r.createTar("sotto_"+r.version+"_"+name, entries)
+	archive, err := r.createTar(r.nameArtifact(name), entries)
 	if err != nil {
 		return err
 	}

@@ -2,6 +2,7 @@ package main
 
 import (
 	"bytes"
+	"errors"
 	"os"
 	"path/filepath"
 	"strings"
@@ -11,14 +12,8 @@ import (
 	"github.com/goreleaser/nfpm/v2/files"
 )
 
-// debVersion sorts a pre-release before its release, and snapshots by the time of their commits.
-func (r *release) debVersion() string {
-	version := strings.Replace(r.version, "-", "~", 1)
-	if r.snapshot {
-		version += "+" + r.time.Format("20060102150405") + "." + r.commit[:12]
-	}
-	return version
-}
+// debVersion sorts a pre-release before its release.
+func (r *release) debVersion() string { return strings.Replace(r.version, "-", "~", 1) }
 
 func (r *release) writeDeb(t target, generated map[string][]byte) error {
 	entries, err := r.readManual(t)
@@ -52,8 +47,14 @@ func (r *release) writeDeb(t target, generated map[string][]byte) error {
 		add(staged, "/"+e.path, files.TypeFile, e.mode)
 	}
 	source := func(name string) string { return filepath.Join(r.root, "deploy", name) }
-	for _, unit := range []string{"sotto.service", "sotto@.service", "sotto-prepare.service"} {
-		add(source("systemd/"+unit), "/usr/lib/systemd/system/"+unit, files.TypeFile, 0o644)
+	units, err := os.ReadDir(source("systemd"))
+	if err != nil {
+		return err
+	}
+	for _, unit := range units {
+		if name := unit.Name(); strings.HasPrefix(name, "sotto") {
+			add(source("systemd/"+name), "/usr/lib/systemd/system/"+name, files.TypeFile, 0o644)
+		}
 	}
 	add(source("systemd/sysusers.conf"), "/usr/lib/sysusers.d/sotto.conf", files.TypeFile, 0o644)
 	add(source("systemd/sysctl.conf"), "/usr/lib/sysctl.d/09-sotto.conf", files.TypeFile, 0o644)
@@ -72,7 +73,7 @@ func (r *release) writeDeb(t target, generated map[string][]byte) error {
 		Description: "video meeting server with end-to-end encryption\n" +
 			"One binary contains a WebRTC SFU, a web client, a TURN relay, accounts and a\nkey service.",
 		Overridables: nfpm.Overridables{
-			Depends: []string{"ca-certificates", "systemd"}, Suggests: []string{"ffmpeg (>= 7:5.1)"}, Contents: contents,
+			Depends: []string{"ca-certificates", "systemd"}, Recommends: []string{"ffmpeg (>= 7:5.1)"}, Contents: contents,
 			Scripts: nfpm.Scripts{PostInstall: source("debian/postinst"), PreRemove: source("debian/prerm"), PostRemove: source("debian/postrm")},
 		},
 	})
@@ -80,5 +81,6 @@ func (r *release) writeDeb(t target, generated map[string][]byte) error {
 	if err := deb.Default.Package(info, &archive); err != nil {
 		return err
 	}
-	return r.writeArtifact(t.arch+".deb", archive.Bytes())
+	suffix := t.arch + ".deb"
+	return errors.Join(r.writeArtifact(suffix, archive.Bytes()), r.indexPackage(r.nameArtifact(suffix), archive.Bytes()))
 }

@@ -8,6 +8,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"strings"
 	"time"
 
 	v1 "github.com/google/go-containerregistry/pkg/v1"
@@ -39,8 +40,9 @@ func (r *release) writeImage(targets []target) error {
 	if err != nil {
 		return err
 	}
+	tag, _, _ := strings.Cut(r.version, "+") // the chart's default
 	if err := path.AppendIndex(index, layout.WithAnnotations(map[string]string{
-		"org.opencontainers.image.ref.name": r.version, "io.containerd.image.name": "localhost/sotto:" + r.version,
+		"org.opencontainers.image.ref.name": tag, "io.containerd.image.name": "localhost/sotto:" + tag,
 	})); err != nil {
 		return err
 	}

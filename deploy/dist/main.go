@@ -1,8 +1,9 @@
 // Command dist builds the files of a release: Debian packages, tarballs, an OCI image, SBOMs,
-// sotto-client and signed checksums. It is a module of its own, so that its dependencies are not the appliance's.
+// sotto-client, and the signed checksums, apt index, update feed and manifest of the web client.
+// It is a module of its own, so that its dependencies are not the appliance's.
 //
 // The same commit and Go toolchain give the same bytes. All timestamps are the commit's, or
-// SOURCE_DATE_EPOCH.
+// SOURCE_DATE_EPOCH, except in the feed and the OpenPGP signature.
 package main
 
 import (
@@ -25,21 +26,30 @@ const homepage = "https://github.com/sotto-edge/sotto"
 // release describes what is being built.
 type release struct {
 	root, out, work string // the checkout, the output and a temporary directory
+	number          string // replaces the source's version number
+	binary          string // is packaged instead of a new build
+	key, aptKey     string
+	feedDays        int
+
 	version, commit string
-	snapshot        bool // no version was given
-	time            time.Time
+	time            time.Time // of the files
+	versionTime     time.Time // orders the builds of one version number
+	packages        []byte    // the index of the apt repository
 }
 
 func main() {
 	var r release
 	flag.StringVar(&r.root, "root", "../..", "the checkout")
 	flag.StringVar(&r.out, "out", "../../dist", "output directory; the files of an earlier release in it are removed")
-	flag.StringVar(&r.version, "version", "", "semantic version (default: the development version of the source)")
+	flag.StringVar(&r.number, "version", "", "semantic version (default: internal/version/VERSION)")
+	flag.StringVar(&r.binary, "binary", "", "for tests: package this native binary, and write no image or sotto-client")
+	flag.StringVar(&r.aptKey, "apt-key", "", "OpenPGP secret key that signs the apt repository (default without -key: a development key)")
+	flag.IntVar(&r.feedDays, "feed-days", 90, "days until the update feed expires")
 	archs := flag.String("arch", "amd64 arm64", "architectures, separated by spaces or commas")
 	clients := flag.String("client-os", "linux darwin windows", "systems for which sotto-client is built, separated by spaces")
-	key := flag.String("key", "", "SSH key that signs the checksums (default: a development key, .tools/release-key)")
+	flag.StringVar(&r.key, "key", "", "SSH key that signs the checksums, the feed and the manifest (default: a development key, .tools/release-key)")
 	flag.Parse()
-	if err := r.build(strings.Fields(strings.ReplaceAll(*archs, ",", " ")), strings.Fields(*clients), *key); err != nil {
+	if err := r.build(strings.Fields(strings.ReplaceAll(*archs, ",", " ")), strings.Fields(*clients)); err != nil {
 		fmt.Fprintln(os.Stderr, "dist:", err)
 		os.Exit(1)
 	}
@@ -47,9 +57,15 @@ func main() {
 
 var semanticVersion = regexp.MustCompile(`^\d+\.\d+\.\d+(-[0-9A-Za-z.]+)?$`)
 
-func (r *release) build(archs, clientSystems []string, key string) (err error) {
-	if r.snapshot = r.version == ""; !r.snapshot && !semanticVersion.MatchString(r.version) {
-		return fmt.Errorf("version %q: want one such as 1.2.3 or 1.2.3-rc.1", r.version)
+func (r *release) build(archs, clientSystems []string) (err error) {
+	if r.number != "" && !semanticVersion.MatchString(r.number) {
+		return fmt.Errorf("version %q: want one such as 1.2.3 or 1.2.3-rc.1", r.number)
+	}
+	if r.feedDays < 1 {
+		return errors.New("the feed must be valid for at least one day")
+	}
+	if r.binary != "" {
+		archs, clientSystems = []string{runtime.GOARCH}, nil
 	}
 	if len(archs) == 0 {
 		return errors.New("no architecture was given")
@@ -62,7 +78,7 @@ func (r *release) build(archs, clientSystems []string, key string) (err error) {
 	if r.root, err = filepath.Abs(r.root); err != nil {
 		return err
 	}
-	if err := r.readCommit(); err != nil {
+	if err := errors.Join(r.readCommit(), r.readVersionTime(), r.ensureDevelopmentKeys()); err != nil {
 		return err
 	}
 	if r.work, err = os.MkdirTemp("", "sotto-dist-"); err != nil {
@@ -89,10 +105,12 @@ func (r *release) build(archs, clientSystems []string, key string) (err error) {
 			}
 		}
 	}
-	if err := r.writeImage(targets); err != nil {
-		return fmt.Errorf("image: %w", err)
+	if r.binary == "" {
+		if err := r.writeImage(targets); err != nil {
+			return fmt.Errorf("image: %w", err)
+		}
 	}
-	return r.writeSignedChecksums(key)
+	return errors.Join(r.writePublicKey(), r.writeChecksums(), r.writeManifest(), r.writeFeed(archs), r.writeRepository(archs))
 }
 
 // target is the binary of one architecture.
@@ -142,16 +160,33 @@ func (r *release) readCommit() error {
 	return nil
 }
 
+// readVersionTime finds the commit's time, raised so that every commit is at least a second after its
+// parent. A rebase gives several commits the same time, and their versions must still ascend.
+func (r *release) readVersionTime() error {
+	history, err := r.run(nil, "git", "log", "--first-parent", "--reverse", "--format=%ct")
+	var last int64
+	for field := range strings.FieldsSeq(history) {
+		seconds, err := strconv.ParseInt(field, 10, 64)
+		if err != nil {
+			return err
+		}
+		last = max(seconds, last+1)
+	}
+	r.versionTime = time.Unix(last, 0).UTC()
+	return err
+}
+
 // compile returns the path of a command's binary for a platform, and builds it at the first call.
 func (r *release) compile(command, system, arch string) (string, error) {
+	if r.binary != "" {
+		return filepath.Abs(r.binary)
+	}
 	path := filepath.Join(r.work, command+"-"+system+"-"+arch)
 	if _, err := os.Stat(path); err == nil {
 		return path, nil
 	}
-	ldflags := "-s -w -X main.commit=" + r.commit
-	if !r.snapshot {
-		ldflags += " -X main.version=" + r.version
-	}
+	ldflags := fmt.Sprintf("-s -w -X %s.number=%s -X %[1]s.commit=%[3]s -X %[1]s.commitTime=%[4]s",
+		"github.com/sotto-edge/sotto/internal/version", r.number, r.commit, r.versionTime.Format("20060102150405"))
 	_, err := r.run([]string{"CGO_ENABLED=0", "GOOS=" + system, "GOARCH=" + arch, "GOAMD64=v1", "GOARM64=v8.0"},
 		goCommand(), "build", "-trimpath", "-buildvcs=false", "-ldflags="+ldflags, "-o", path, "./cmd/"+command)
 	return path, err
@@ -185,8 +220,8 @@ func (r *release) clearOutput() error {
 		return err
 	}
 	names, err := r.listArtifacts()
-	for _, name := range append(names, checksumsFile, checksumsFile+".sig", signersFile) {
-		err = errors.Join(err, os.RemoveAll(filepath.Join(r.out, name)))
+	for _, name := range append(names, checksumsFile, signersFile, publicKeyFile, feedFile, manifestFile, keyringFile, "InRelease", "Packages") {
+		err = errors.Join(err, os.RemoveAll(filepath.Join(r.out, name)), os.RemoveAll(filepath.Join(r.out, name+".sig")))
 	}
 	return err
 }
@@ -202,9 +237,17 @@ func (r *release) listArtifacts() (names []string, err error) {
 	return names, err
 }
 
-// writeArtifact writes sotto_VERSION_suffix.
+// nameArtifact returns sotto_VERSION_suffix. It avoids "+", which some web servers read as a space.
+func (r *release) nameArtifact(suffix string) string {
+	return "sotto_" + cmp.Or(r.number, strings.Replace(r.version, "+", "-", 1)) + "_" + suffix
+}
+
 func (r *release) writeArtifact(suffix string, content []byte) error {
-	path := filepath.Join(r.out, "sotto_"+r.version+"_"+suffix)
+	return r.writeFile(r.nameArtifact(suffix), content)
+}
+
+func (r *release) writeFile(name string, content []byte) error {
+	path := filepath.Join(r.out, name)
 	fmt.Println(path)
 	return os.WriteFile(path, content, 0o644)
 }

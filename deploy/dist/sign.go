@@ -12,12 +12,14 @@ import (
 const (
 	checksumsFile = "SHA256SUMS"
 	signersFile   = "allowed_signers"
-	// signer is the principal and the namespace of the signature; see ssh-keygen(1).
-	signer = "sotto-release"
+	publicKeyFile = "release-key.pub"
+	// signer is the principal of all signatures, and the namespace of the checksums'; see ssh-keygen(1).
+	signer            = "sotto-release"
+	feedNamespace     = "sotto-update"
+	manifestNamespace = "sotto-web"
 )
 
-// writeSignedChecksums writes the checksums, their SSH signature and the key that verifies it.
-func (r *release) writeSignedChecksums(key string) error {
+func (r *release) writeChecksums() error {
 	names, err := r.listArtifacts()
 	if err != nil {
 		return err
@@ -30,39 +32,48 @@ func (r *release) writeSignedChecksums(key string) error {
 		}
 		sums = fmt.Appendf(sums, "%x  %s\n", sha256.Sum256(content), name)
 	}
-	file, err := filepath.Abs(filepath.Join(r.out, checksumsFile))
-	if err != nil {
+	return r.writeSigned(checksumsFile, signer, sums)
+}
+
+// writeSigned writes a file and its SSH signature.
+func (r *release) writeSigned(name, namespace string, content []byte) error {
+	file, err := filepath.Abs(filepath.Join(r.out, name))
+	if err := errors.Join(err, r.writeFile(name, content)); err != nil {
 		return err
 	}
-	if err := os.WriteFile(file, sums, 0o644); err != nil {
+	_, err = r.run(nil, "ssh-keygen", "-q", "-Y", "sign", "-n", namespace, "-f", r.key, file)
+	return err
+}
+
+// writePublicKey writes the key in the formats of ssh-keygen and of the configuration.
+func (r *release) writePublicKey() error {
+	public, err := os.ReadFile(strings.TrimSuffix(r.key, ".pub") + ".pub")
+	fields := strings.Fields(string(public))
+	if err != nil || len(fields) < 2 {
+		return errors.Join(fmt.Errorf("the signing key %s needs its public key in a .pub file", r.key), err)
+	}
+	key, namespaces := fields[0]+" "+fields[1]+"\n", signer+","+feedNamespace+","+manifestNamespace
+	return errors.Join(r.writeFile(publicKeyFile, []byte(key)), r.writeFile(signersFile, fmt.Appendf(nil, "%s namespaces=%q %s", signer, namespaces, key)))
+}
+
+// ensureDevelopmentKeys selects the keys in .tools unless a signing key was given.
+func (r *release) ensureDevelopmentKeys() error {
+	if r.key != "" {
+		return nil
+	}
+	r.key = filepath.Join(r.root, ".tools", "release-key")
+	fmt.Fprintf(os.Stderr, "dist: signing with the development key %s; set SIGNING_KEY for a release\n", r.key)
+	if err := os.MkdirAll(filepath.Dir(r.key), 0o755); err != nil {
 		return err
 	}
-	if key == "" {
-		if key, err = r.ensureDevelopmentKey(); err != nil {
+	if _, err := os.Stat(r.key); err != nil {
+		if _, err := r.run(nil, "ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-C", signer, "-f", r.key); err != nil {
 			return err
 		}
 	}
-	public, err := os.ReadFile(strings.TrimSuffix(key, ".pub") + ".pub")
-	fields := strings.Fields(string(public))
-	if err != nil || len(fields) < 2 {
-		return errors.Join(fmt.Errorf("the signing key %s needs its public key in a .pub file", key), err)
+	if r.aptKey != "" {
+		return nil
 	}
-	if _, err := r.run(nil, "ssh-keygen", "-q", "-Y", "sign", "-n", signer, "-f", key, file); err != nil {
-		return err
-	}
-	fmt.Println(file)
-	return os.WriteFile(filepath.Join(r.out, signersFile), fmt.Appendf(nil, "%s namespaces=%[1]q %s %s\n", signer, fields[0], fields[1]), 0o644)
-}
-
-func (r *release) ensureDevelopmentKey() (string, error) {
-	key := filepath.Join(r.root, ".tools", "release-key")
-	fmt.Fprintf(os.Stderr, "dist: signing with the development key %s; set SIGNING_KEY for a release\n", key)
-	if _, err := os.Stat(key); err == nil {
-		return key, nil
-	}
-	if err := os.MkdirAll(filepath.Dir(key), 0o755); err != nil {
-		return "", err
-	}
-	_, err := r.run(nil, "ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-C", signer, "-f", key)
-	return key, err
+	r.aptKey = r.key + ".asc"
+	return ensureRepositoryKey(r.aptKey)
 }
