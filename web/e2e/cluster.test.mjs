@@ -132,20 +132,24 @@ const selectedPair = (person) => person.do(async () => {
 
 const findOwner = (cluster, room) => until('the meeting has an owner', () => cluster.call('owner', { room }))
 
-/** Lets everyone send numbered chat messages, four per second, from before an action until after it. Returns what each has sent. */
+/**
+ * Lets everyone send numbered chat messages, up to four per second, from before an action until after it. Returns what each has sent.
+ * The slowest sets the pace: a page draws its test camera on the main thread, which a backlog of messages would occupy.
+ */
 async function chatDuring(people, prefix, action) {
   let over = false
   const sent = people.map(() => [])
-  const senders = Promise.all(people.map(async (p, i) => {
+  const sendRounds = async () => {
     for (let last = false; !last;) {
       last = over
-      const text = `${prefix} ${sent[i].length}`
-      await Promise.all([p.say(text), pause(250)])
-      sent[i].push(`${p.name}: ${text}`)
+      const text = `${prefix} ${sent[0].length}`
+      await Promise.all(people.map((p) => p.say(text)))
+      people.forEach((p, i) => sent[i].push(`${p.name}: ${text}`))
+      await pause(250)
     }
-  }))
+  }
   const acted = until('everyone chats', () => sent.every((lines) => lines.length >= 2)).then(action).finally(() => { over = true })
-  await Promise.all([senders, acted])
+  await Promise.all([sendRounds(), acted])
   return sent
 }
 
