@@ -8,6 +8,7 @@ import (
 
 	"github.com/sotto-edge/sotto/cmd/internal/appliance"
 	"github.com/sotto-edge/sotto/control/config"
+	"github.com/sotto-edge/sotto/internal/control/settings"
 	"github.com/sotto-edge/sotto/internal/systemd"
 )
 
@@ -45,6 +46,7 @@ func (c configCheck) Run(env environment) error {
 	if !c.Offline {
 		// Without a home directory there is no default; serve is then given -data.
 		dir, _ := config.ResolveDataDir(cmp.Or(c.Data, report.Config.Server.DataDir), env.getenv, env.uid)
+		report = settings.Load(report, dir)
 		appliance.Preflight(context.Background(), report, dir)
 	}
 	if err = report.Err(); err != nil {

@@ -3,6 +3,7 @@
 package main
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -20,6 +21,7 @@ import (
 	"github.com/sotto-edge/sotto/cmd/internal/ctl/identityctl"
 	"github.com/sotto-edge/sotto/cmd/internal/ctl/messagingctl"
 	"github.com/sotto-edge/sotto/control/config"
+	"github.com/sotto-edge/sotto/internal/control/settings"
 	"github.com/sotto-edge/sotto/internal/idlememory"
 	"github.com/sotto-edge/sotto/internal/store/pgconfig"
 )
@@ -182,7 +184,13 @@ func (l location) load(env environment) (config.Config, string, error) {
 	if err != nil {
 		return config.Config{}, "", err
 	}
-	return l.resolve(env, report)
+	return l.resolve(env, l.addStored(env, report))
+}
+
+// addStored returns a report with the settings that the console has stored.
+func (l location) addStored(env environment, base *config.Report) *config.Report {
+	dir, _ := config.ResolveDataDir(cmp.Or(l.Data, base.Config.Server.DataDir), env.getenv, env.uid) // resolve reports the error
+	return settings.Load(base, dir)
 }
 
 // resolve returns the configuration of a valid report, and the data directory.

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"log/slog"
 	"strings"
+	"sync"
+	"sync/atomic"
 
 	"github.com/sotto-edge/sotto/cmd/internal/appliance"
 	"github.com/sotto-edge/sotto/cmd/internal/service"
@@ -24,11 +26,19 @@ func (l location) runServer(env environment, serve func(appliance.Options) error
 	log, control := obs.NewLogger(env.err)
 	slog.SetDefault(log)
 	var format string
+	var base atomic.Pointer[config.Report]
+	var loading sync.Mutex
 	load := func() (config.Config, string, error) {
+		loading.Lock()
+		defer loading.Unlock()
 		report, err := config.Read(l.Config, env.environ)
 		if err != nil {
 			return config.Config{}, "", err
 		}
+		if report.Err() == nil {
+			base.Store(report)
+		}
+		report = l.addStored(env, report)
 		if report.Err() == nil || format == "" { // a refused reload changes nothing
 			format = report.Config.Log.Format
 			if control.Set(format, report.Config.Log.Level) != nil {
@@ -43,7 +53,7 @@ func (l location) runServer(env environment, serve func(appliance.Options) error
 	cfg, dir, err := load()
 	if err == nil {
 		err = serve(appliance.Options{
-			Config: cfg, ConfigFile: l.Config, DataDir: dir, Version: describeBuild(), Stdout: env.out, Stderr: env.err,
+			Config: cfg, Base: base.Load, ConfigFile: l.Config, DataDir: dir, Version: describeBuild(), Stdout: env.out, Stderr: env.err,
 			Reload: func() (config.Config, error) {
 				cfg, _, err := load()
 				return cfg, err

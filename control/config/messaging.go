@@ -8,7 +8,7 @@ type Messaging struct {
 	SpacesPerDay      int `toml:"spaces_per_day" doc:"Spaces that one account and its bots may create in a UTC day. kms.resources_per_day applies too. 0: no limit."`
 	InvitationsPerDay int `toml:"invitations_per_day" doc:"Members that one account and its bots may add to spaces in a UTC day. kms.invitations_per_day applies too. 0: no limit."`
 
-	Search bool `toml:"search" console:"true" doc:"Run the content process with a key for search, which works once the officers consent in the console. sotto content enable search does not need this."`
+	ContentServices bool `toml:"content_services" console:"true" doc:"Run the content process, so that the officers can consent to search and the other content services in the console. After sotto content enable, it runs regardless."`
 
 	ContentTokenFile string `toml:"content_token_file" file:"read" doc:"File with the token that a content process on another machine connects with (sotto content serve --server). It lets its holder read and delay ciphertext, but decrypt nothing. Empty: none may connect."`
 

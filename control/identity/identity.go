@@ -167,7 +167,7 @@ func connectParts(cfg Config, c *core.Core, tasks *run.Group) *Service {
 	botAccounts := bots.New(c, sessions)
 	factorStore := factors.NewStore(c, wrapper, sessions)
 	challenges := factors.NewChallenges(c, flows, factorStore, providers.SignInPolicy{}.CheckLocalSignIn)
-	finisher := signin.NewFinisher(c, sessions, challenges)
+	finisher := signin.NewFinisher(sessions, challenges)
 	s := &Service{
 		tasks:         tasks,
 		housekeeping:  &housekeeping{core: c, store: cfg.Store, retention: cfg.Store.NewRetentionClock(cfg.Now(), cfg.Log), users: users, sessions: sessions},

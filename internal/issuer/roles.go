@@ -1,6 +1,9 @@
 package issuer
 
-import "strings"
+import (
+	"slices"
+	"strings"
+)
 
 // RolePrefix marks the words in a cloud token's role that name an account role. The admin API derives
 // its permissions from them.
@@ -15,3 +18,10 @@ func ListAccountRoles(role string) (roles []string) {
 	}
 	return roles
 }
+
+// MultiFactor is a word in the role of an administrator's cloud token if the session has proved a
+// second factor (RFC 8176 §2).
+const MultiFactor = "amr:mfa"
+
+// IsMultiFactor reports whether a cloud token's role has the word MultiFactor.
+func IsMultiFactor(role string) bool { return slices.Contains(strings.Fields(role), MultiFactor) }

@@ -24,6 +24,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/feature/meetings"
 	"github.com/sotto-edge/sotto/internal/feature/messaging"
 	"github.com/sotto-edge/sotto/internal/feature/operations"
+	"github.com/sotto-edge/sotto/internal/feature/operations/reconfigure"
 	inplace "github.com/sotto-edge/sotto/internal/feature/operations/upgrade"
 	"github.com/sotto-edge/sotto/internal/feature/recording/library"
 	"github.com/sotto-edge/sotto/internal/feature/sip/attach"
@@ -47,12 +48,16 @@ type Options struct {
 	ConfigFile string
 	// Reload reads the configuration again after SIGHUP.
 	Reload func() (config.Config, error)
+	// Base returns the last valid configuration that was read, without the settings of the console.
+	Base func() *config.Report
 	// CPUProfile is the file for CPU profiles, which SIGUSR2 starts and stops; empty: none.
 	CPUProfile string
 	// Process enables in-place upgrades; nil: they are refused.
 	Process *upgrade.Process
 	// Stdout receives the start-up banner, Stderr the log.
 	Stdout, Stderr io.Writer
+
+	recovering bool // see reconfigure.Config
 }
 
 // Run serves until the context ends or a component fails.
@@ -63,6 +68,7 @@ func Run(ctx context.Context, opts Options) error {
 	for {
 		switch err := runOnce(ctx, opts); {
 		case errors.Is(err, member.ErrRestart) && ctx.Err() == nil:
+			opts.recovering = errors.Is(err, reconfigure.ErrSuspended)
 			if opts.Config, err = opts.Reload(); err != nil {
 				return err
 			}
@@ -103,6 +109,8 @@ func runOnce(ctx context.Context, opts Options) (err error) {
 
 	if err = a.open(ctx); err == nil {
 		err = a.serve()
+	} else {
+		err = a.settings.Recover(err)
 	}
 	if err != nil {
 		return errors.Join(err, a.stop())
@@ -149,6 +157,7 @@ type appliance struct {
 	renderer  library.Renderer // nil without a recording connector
 	library   *library.Library
 
+	settings *reconfigure.Manager
 	reloaded atomic.Pointer[config.Config] // nil until the first reload
 }
 
@@ -161,7 +170,8 @@ func (a *appliance) open(ctx context.Context) error {
 	if a.cfg.Cluster.WitnessOnly {
 		steps = append(steps, a.openWitness)
 	} else {
-		steps = append(steps, a.openCore, a.openServiceLinks, a.openAccess, a.openMeetings, a.openMessaging, a.openListeners)
+		steps = append(steps, a.openCore, a.openServiceLinks, func(ctx context.Context) error { return openSettings(ctx, a) })
+		steps = append(steps, a.openAccess, a.openMeetings, a.openMessaging, a.openListeners)
 	}
 	for _, step := range steps {
 		if err := step(ctx); err != nil {

@@ -9,6 +9,7 @@ import (
 	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/control/doctor"
 	"github.com/sotto-edge/sotto/control/tlscert"
+	"github.com/sotto-edge/sotto/internal/control/settings"
 	"github.com/sotto-edge/sotto/internal/control/supervisor"
 	"github.com/sotto-edge/sotto/internal/datadir"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/member"
@@ -28,6 +29,7 @@ func Examine(cfg config.Config, dir, version string) []doctor.Line {
 func examineWith(cfg config.Config, dir, version string, engine *doctor.Engine, steering doctor.Steering, fanOut doctor.Line) []doctor.Line {
 	lines := operations.Examine(cfg, dir, service.Describe(cfg, dir), engine, steering)
 	lines = append(lines, fanOut)
+	lines = append(lines, settings.Examine(dir)...)
 	lines = append(lines, examineRecorder(cfg, dir)...)
 	lines = append(lines, examineRecordingFiles(cfg.Recording, dir)...)
 	if pki.Exists(datadir.Cluster(dir)) && service.ServesMessaging(cfg) && cfg.Messaging.FilesBucket == "" {

@@ -44,6 +44,8 @@ func (a *appliance) openListeners(context.Context) error {
 		Relay: a.turn, Upgrader: a.upgrader, SIP: a.phones.Admin, Keys: a.kmsAdmin,
 		Sources: adminops.Sources{Grants: a.access, Quality: a.meetings.Admin.SampleQuality},
 	}
+	api.Sources.Settings = a.settings
+	a.add(a.settings.Attach(a.upgrader, a.routing))
 	api.Sources.Applications = meetings.ApplicationKeys{Grants: a.access, Signer: a.core.tokens.Signer}
 	a.mux.Handle("/", web.Handler(web.Config{Embedders: a.cfg.Server.Embedders}))
 	public := httpserver.OnMux(a.https.mux, a.https.cert, a.ingress.newPublicHandler(a.cfg.Server, a.https.cert, a.mux), a.ingress.timeouts, a.log)

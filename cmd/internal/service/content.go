@@ -28,6 +28,10 @@ func describeContent(cfg config.Config, data string) supervisor.Descriptor {
 			args = append(args, "--gateway-cert="+m.GatewayCertFile, "--gateway-key="+m.GatewayKeyFile)
 		}
 	}
+	enableFile := filepath.Join(dir, datadir.ContentEnabled)
+	if cfg.Messaging.ContentServices {
+		enableFile = ""
+	}
 	return supervisor.Descriptor{
 		Service: supervisor.Service{
 			Name: "content", FallbackUID: 60905, Args: args, Dirs: []string{dir},
@@ -35,6 +39,6 @@ func describeContent(cfg config.Config, data string) supervisor.Descriptor {
 		},
 		JoinFiles:  []string{"*.key", "dlp.json", datadir.ContentEnabled},
 		Configured: ServesMessaging(cfg),
-		EnableFile: filepath.Join(dir, datadir.ContentEnabled),
+		EnableFile: enableFile,
 	}
 }

@@ -103,7 +103,7 @@ func runExample(args []string) error {
 func startAppliance(t *testing.T, cfg config.Config, dir string) (get func(path string) string, stop func()) {
 	group := run.NewGroup(t.Context())
 	group.Go("appliance", func(ctx context.Context) error {
-		return appliance.Run(ctx, appliance.Options{Config: cfg, DataDir: dir, Version: "test", Stdout: io.Discard, Stderr: t.Output()})
+		return appliance.Run(ctx, appliance.Options{Config: cfg, Base: func() *config.Report { return &config.Report{Config: cfg} }, DataDir: dir, Version: "test", Stdout: io.Discard, Stderr: t.Output()})
 	})
 	stop = func() { must.Succeed(t, group.Stop()) }
 	t.Cleanup(stop)
@@ -170,14 +170,16 @@ func TestDescriptorReachesServeUnitsBackupsHealthAndDoctor(t *testing.T) {
 // systemd's own files cannot be derived from the descriptors at run time, so they must list each.
 func TestDescriptorsMatchSystemdFiles(t *testing.T) {
 	users := string(must.Get(os.ReadFile("../../../deploy/systemd/sysusers.conf"))(t))
-	unit := strings.Fields(strings.ReplaceAll(string(must.Get(os.ReadFile("../../../deploy/systemd/sotto.service"))(t)), "Wants=", ""))
 	owners := map[int]string{}
 	for _, d := range service.Describe(config.Default(), "/data") {
 		if !strings.Contains(users, "u sotto-"+d.Name+" ") {
 			t.Errorf("sysusers.conf lacks the user sotto-%s", d.Name)
 		}
-		if !slices.Contains(unit, "sotto@"+d.Name+".service") {
-			t.Errorf("sotto.service does not want sotto@%s.service", d.Name)
+		for _, name := range []string{"sotto.service", "sotto-apply@.service"} {
+			unit := strings.Fields(strings.ReplaceAll(string(must.Get(os.ReadFile("../../../deploy/systemd/"+name))(t)), "Wants=", ""))
+			if !slices.Contains(unit, "sotto@"+d.Name+".service") {
+				t.Errorf("%s does not want sotto@%s.service", name, d.Name)
+			}
 		}
 		if other, taken := owners[d.FallbackUID]; taken || d.FallbackUID == 0 {
 			t.Errorf("%s needs a FallbackUID of its own: %d is that of %s", d.Name, d.FallbackUID, cmp.Or(other, "root"))

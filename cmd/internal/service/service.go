@@ -6,7 +6,8 @@
 // To add a service:
 //   - write its descriptor, and list it in descriptors;
 //   - add the command that the descriptor's arguments name, which calls Run with its main function;
-//   - add its user to deploy/systemd/sysusers.conf and its unit to sotto.service; a test checks both.
+//   - add its user to deploy/systemd/sysusers.conf and its unit to sotto.service and
+//     sotto-apply@.service; a test checks them.
 package service
 
 import "errors"

@@ -20,6 +20,7 @@ import (
 
 	"github.com/sotto-edge/sotto/cmd/internal/enrollment"
 	"github.com/sotto-edge/sotto/internal/atomicfile"
+	"github.com/sotto-edge/sotto/internal/control/settings"
 	"github.com/sotto-edge/sotto/internal/control/supervisor"
 	"github.com/sotto-edge/sotto/internal/datadir"
 )
@@ -38,16 +39,19 @@ type Spec struct {
 type announcement struct {
 	PID  int             `json:"pid"`
 	Role enrollment.Role `json:"role"`
+	// Settings is the revision of the console's settings, which a restart within one process changes.
+	Settings int64 `json:"settings,omitempty"`
 }
 
 func announcementFile(data string) string {
 	return filepath.Join(datadir.Published(data, "core"), "appliance.json")
 }
 
-// Announce tells the services the appliance's role in its cluster. They restart if the role or the
-// calling process has changed.
+// Announce tells the services the appliance's role in its cluster. They restart if the role, the
+// stored settings or the calling process have changed.
 func Announce(data string, role enrollment.Role) error {
-	text, err := json.Marshal(announcement{os.Getpid(), role})
+	stored, _ := settings.Read(data) // an unreadable copy counts as empty
+	text, err := json.Marshal(announcement{os.Getpid(), role, stored.Revision})
 	if err == nil {
 		err = putPublic(announcementFile(data), text)
 	}

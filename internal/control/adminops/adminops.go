@@ -29,6 +29,7 @@ type Sources struct {
 	Applications ApplicationKeys
 	Diagnostics  Diagnostics
 	Backups      Backups
+	Settings     Settings
 	Usage        UsageReader
 	Quality      func(ctx context.Context, room string) (Quality, error)
 }
@@ -53,6 +54,7 @@ func Register(api huma.API, sources Sources, log *slog.Logger) {
 	h.registerDiagnostics()
 	h.registerApplications()
 	h.registerBackups()
+	h.registerSettings()
 	h.registerTransfers()
 	h.registerUsage()
 	register(h, h.Quality != nil, describe(adminaccess.MeetingsRead, "get-quality", http.MethodGet, "/conferences/{room}/quality", "Get the current media quality of each participant"),

@@ -18,13 +18,14 @@ import (
 type adminAccounts struct {
 	visitors issuer.Visitors
 	domain   string // of the organization that owns the appliance
+	public   bool   // on the HTTPS port
 }
 
 // newAdminAccounts has its own memory of proofs, so that a polling console cannot keep its user from
 // joining a meeting.
 func newAdminAccounts(l *Identity) adminAccounts {
 	proofs := dpop.NewVerifier(dpop.Config{PerAccount: 6000, Shared: l.Replays})
-	return adminAccounts{issuer.Visitors{Tokens: l.Follower, Proofs: proofs, SignedOut: l.Follower.SignedOut}, l.Domain}
+	return adminAccounts{issuer.Visitors{Tokens: l.Follower, Proofs: proofs, SignedOut: l.Follower.SignedOut}, l.Domain, false}
 }
 
 func (a adminAccounts) authenticate(r *http.Request) (adminaccess.Principal, error) {
@@ -55,5 +56,8 @@ func (a adminAccounts) authenticate(r *http.Request) (adminaccess.Principal, err
 	})
 	principal := adminaccess.NewAccountPrincipal(claims.Subject, claims.Name, roles, claims.Expires)
 	principal.Lineage = grant.NewAccountCaller(claims, time.Now()).Lineage
+	if a.public {
+		return principal, checkPublicAccess(principal, claims)
+	}
 	return principal, nil
 }

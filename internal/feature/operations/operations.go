@@ -124,6 +124,7 @@ func Open(cfg Config) (*Operations, error) {
 		mux.Handle(pattern, cfg.Console)
 	}
 	o := &Operations{Handler: adminaccess.WithOrigin(cfg.Settings.Server.AdminURL, gate.Wrap(adminaccess.ProtectRooms(cfg.RoomIDs, mux), adminaccess.ListRoutes(operations)))}
+	addPublicConsole(&o.Parts, &cfg, *gate, operations)
 	exposeDatabase(cfg.Database, cfg.Metrics)
 	reconcile := &periodic.Job{
 		Name: "admin_token_grants", Interval: time.Minute, FirstDelay: time.Millisecond, Do: gate.Tokens.Reconcile,

@@ -28,6 +28,8 @@ type Commands struct {
 	} `cmd:"" help:"Show and start scheduled backups."`
 	ApplicationKeys applicationKeys `cmd:"" help:"Manage the API keys with which applications create rooms and sign join tokens."`
 
+	Settings settingsCommands `cmd:"" help:"Show and change the settings that the console stores."`
+
 	Usage usageReport `cmd:"" help:"Show usage and engagement by day."`
 }
 

@@ -6,6 +6,7 @@ import (
 	"github.com/sotto-edge/sotto/control/policy"
 	"github.com/sotto-edge/sotto/internal/feature/identity/core"
 	"github.com/sotto-edge/sotto/internal/issuer"
+	"github.com/sotto-edge/sotto/internal/store"
 	"github.com/sotto-edge/sotto/internal/token"
 )
 
@@ -43,4 +44,16 @@ func signForDevice(signer *token.Signer, claims token.Claims, a core.Account, d 
 	}
 	claims.Audience = token.Application
 	return signer.Sign(claims)
+}
+
+// addAssurance marks the role claim of an administrator whose session has proved a second factor.
+func addAssurance(tx *store.Tx, role string, d core.Device) (string, error) {
+	if !strings.Contains(role, issuer.RolePrefix) {
+		return role, nil
+	}
+	proved, err := core.ReadAssurance(tx, d)
+	if proved.MultiFactor {
+		role += " " + issuer.MultiFactor
+	}
+	return role, err
 }

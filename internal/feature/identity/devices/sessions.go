@@ -53,7 +53,7 @@ func NewSessions(core *core.Core, seed token.Seed, keys *tokens.Keys, grants Gra
 
 // Open signs in the device whose key has a thumbprint, and closes its previous session. It checks
 // nothing: sign-ins go through signin.Finisher.
-func (s *Sessions) Open(tx *store.Tx, a core.Account, thumbprint, name string, basis confirmation.Basis, e core.Entry) (*wire.Session, error) {
+func (s *Sessions) Open(tx *store.Tx, a core.Account, thumbprint, name string, basis confirmation.Basis, multiFactor bool, e core.Entry) (*wire.Session, error) {
 	o, err := core.FindOrganisation(tx, a.Organisation)
 	if err != nil {
 		return nil, err
@@ -86,6 +86,11 @@ func (s *Sessions) Open(tx *store.Tx, a core.Account, thumbprint, name string, b
 	}
 	if err := provenance.RecordDevice(tx, d, basis); err != nil {
 		return nil, err
+	}
+	if multiFactor {
+		if err := StoreAssurance(tx, d.ID, core.Assurance{MultiFactor: true, Confirmed: d.Created}); err != nil {
+			return nil, err
+		}
 	}
 	e.Device, e.Object = d.ID, name
 	if err := s.core.Record(tx, e); err != nil {
@@ -138,6 +143,9 @@ func (s *Sessions) IssueTokens(tx *store.Tx, a core.Account, d core.Device, p po
 	claims.Audience, claims.ID, claims.Name, claims.Role = token.Cloud, id.New("t_"), a.Name, tokens.FormatRoleClaim(a.Roles)
 	if d.IsIntegration() {
 		claims.Role = ""
+	}
+	if claims.Role, err = addAssurance(tx, claims.Role, d); err != nil {
+		return nil, err
 	}
 	claims.DisabledFeatures = strings.Join(disabledFeatures, " ")
 	if claims.Groups, err = groups.ReadClaim(tx, a.ID); err != nil {

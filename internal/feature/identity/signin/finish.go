@@ -15,14 +15,13 @@ import (
 // Finisher turns a proof of ownership of an account into a session, whatever the method of the
 // proof.
 type Finisher struct {
-	core       *core.Core
 	sessions   *devices.Sessions
 	challenges *factors.Challenges
 }
 
 // NewFinisher returns a Finisher.
-func NewFinisher(core *core.Core, sessions *devices.Sessions, challenges *factors.Challenges) *Finisher {
-	return &Finisher{core: core, sessions: sessions, challenges: challenges}
+func NewFinisher(sessions *devices.Sessions, challenges *factors.Challenges) *Finisher {
+	return &Finisher{sessions: sessions, challenges: challenges}
 }
 
 func errUnmanaged() *problem.Problem {
@@ -51,9 +50,6 @@ func (f *Finisher) Finish(tx *store.Tx, proof factors.Authentication) (wire.Sign
 			return wire.SignInStep{SecondFactor: step}, err
 		}
 	}
-	session, err := f.sessions.Open(tx, a, proof.Thumbprint, proof.DeviceName, proof.Basis, e)
-	if err == nil && proof.MultiFactor {
-		err = devices.StoreAssurance(tx, session.Device.ID, core.Assurance{MultiFactor: true, Confirmed: store.Micros(f.core.Now())})
-	}
+	session, err := f.sessions.Open(tx, a, proof.Thumbprint, proof.DeviceName, proof.Basis, proof.MultiFactor, e)
 	return wire.SignInStep{Session: session}, err
 }

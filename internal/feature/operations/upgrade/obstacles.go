@@ -1,0 +1,19 @@
+package upgrade
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/sotto-edge/sotto/control/config"
+)
+
+// ListObstacles returns the reasons why an upgrade to another configuration would be refused.
+func (u *Upgrader) ListObstacles(next config.Config) (reasons []string) {
+	running, wanted := listFixedSettings(u.cfg.Settings), listFixedSettings(next)
+	for _, key := range slices.Sorted(maps.Keys(wanted)) {
+		if running[key] != wanted[key] {
+			reasons = append(reasons, key+" changes only with a restart")
+		}
+	}
+	return append(reasons, (&handover{cfg: &u.cfg}).listLosses()...)
+}
