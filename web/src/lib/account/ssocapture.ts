@@ -21,6 +21,8 @@ export function captureProviderResponse(fallback?: string): void {
   const response = readProviderResponse(location);
   if (!response) return history.replaceState(null, '', fallback);
   const saved = JSON.parse(localStorage.getItem(storageKey) ?? 'null') as SavedFlow | null;
+  // At the public name, the console shares the web client's redirect URI.
+  if (fallback && saved?.returnTo.startsWith('/console/')) return location.replace(`/console/${location.search}${location.hash}`);
   localStorage.removeItem(storageKey);
   captured = { response, saved };
   history.replaceState(null, '', saved?.returnTo ?? fallback ?? location.pathname);

@@ -4,7 +4,7 @@ import type { FunctionComponent } from 'preact';
 import type { Principal } from './session';
 
 /** The sections of the navigation, in their order. */
-export const sections = ['overview', 'media', 'telephony', 'accounts', 'authentication', 'messaging', 'keys', 'system'] as const;
+export const sections = ['overview', 'media', 'telephony', 'accounts', 'authentication', 'messaging', 'keys', 'settings', 'system'] as const;
 
 export type Access = 'none' | 'read' | 'write';
 

@@ -75,7 +75,7 @@ async function openSession(): Promise<void> {
 }
 
 /** Opens the session of stored credentials. If the server is unreachable, they are kept for a reload. */
-function resumeSession(): void {
+export function resumeSession(): void {
   openSession().catch((error: unknown) => {
     if (principal.get() || (!adminToken() && !account.state.user)) return;
     sessionEnd.set({ error });

@@ -48,6 +48,8 @@ interface Sections {
   'messaging/policy': typeof import('./en/console/messaging/policy');
   'messaging/retention': typeof import('./en/console/messaging/retention');
   'messaging/spaces': typeof import('./en/console/messaging/spaces');
+  'settings/card': typeof import('./en/console/settings/card');
+  'settings/features': typeof import('./en/console/settings/features');
   'shell': typeof import('./en/console/shell');
   'signin': typeof import('./en/console/signin');
   'telephony/calls': typeof import('./en/console/telephony/calls');

@@ -19,12 +19,14 @@ interface UntypedRequest extends UrlParameters { readonly body?: object }
 export class ApiError extends Failure {
   readonly status: number;
   readonly hint: string;
+  readonly fields: NonNullable<Problem['errors']>;
 
   constructor(status: number, { code = 'internal', detail = '', hint = '', errors }: Problem) {
     const fields = (errors ?? []).map(({ location, message }) => [location?.replace(/^(body|query|path)\.?/, ''), message].filter(Boolean).join(': '));
     super(code, [detail, ...fields].filter(Boolean).join('\n') || `HTTP ${status}`);
     this.status = status;
     this.hint = hint;
+    this.fields = errors ?? [];
   }
 }
 

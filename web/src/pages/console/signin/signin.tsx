@@ -6,15 +6,18 @@ import type { SignInProgress } from '../../../lib/account/pending';
 import { hasProviderResponse } from '../../../lib/account/sso';
 import { useStore } from '../../../ui/hooks';
 import { t as accountText } from '../../../ui/text/account';
+import { consoleText } from '../../../ui/text/console';
 import { Fingerprints } from '../../account/signin/fingerprints';
 import type { ServiceChange } from '../../account/signin/fingerprints';
 import { SecondStep } from '../../account/signin/secondstep';
 import { SignInForm } from '../../account/signin/signinform';
-import { account, accountState, sessionEnd, signInWithToken } from '../session';
+import { account, accountState, sessionEnd, signInWithToken, signOut } from '../session';
 import { Standalone } from '../shell/chrome';
-import { Button, ErrorNotice, Form, Loading, Notice, TextField, useForm, useQuery } from '../ui';
+import { ApiError, Button, ErrorNotice, Form, Loading, Notice, TextField, useForm, useQuery } from '../ui';
 import { FirstRun, findUnclaimedDomain } from './firstrun';
 import { t } from './text';
+
+const shellText = consoleText('shell');
 
 function ChangedService({ change }: { change: ServiceChange }): VNode {
   return (
@@ -35,6 +38,18 @@ function TokenForm(): VNode {
   );
 }
 
+/** Explains why a signed-in account cannot use the console at the public name. */
+function RefusedAccount({ code }: { code: string }): VNode {
+  return (
+    <Standalone title={shellText('console')} view="refused">
+      <h1>{shellText('console')}</h1>
+      <Notice tone="warning">{t(code === 'role_required' ? 'refused.role_required' : 'refused.second_factor_required')}</Notice>
+      <a class="button primary" href="/account">{t('accountPage')}</a>
+      <Button variant="link" action="sign-out" onClick={signOut}>{shellText('signOut')}</Button>
+    </Standalone>
+  );
+}
+
 export function SignInPage(): VNode {
   const { service, changed } = useStore(accountState);
   const end = useStore(sessionEnd);
@@ -45,6 +60,7 @@ export function SignInPage(): VNode {
   const unclaimed = useQuery(async () => (hasAccounts && !changed && !returnsFromProvider ? findUnclaimedDomain() : ''), [hasAccounts, !changed]);
   useLayoutEffect(() => setProgress({}), [end]);
 
+  if (end?.error instanceof ApiError && t.has(`refused.${end.error.code}`)) return <RefusedAccount code={end.error.code} />;
   if (secondFactor) return <Standalone title={accountText('factor.title')} view="second-step"><SecondStep account={account} step={secondFactor} onRestart={() => setProgress({})} /></Standalone>;
   if (unclaimed.data === undefined && !unclaimed.error) return <Loading />;
 

@@ -19,6 +19,7 @@ export default {
   'section.authentication': 'Authentication',
   'section.messaging': 'Messaging',
   'section.keys': 'Keys and compliance',
+  'section.settings': 'Settings',
   'section.system': 'System',
   idleWarning: 'You will soon be signed out for inactivity. Press any key to stay signed in.',
 };

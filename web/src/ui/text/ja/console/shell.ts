@@ -21,6 +21,7 @@ export default {
   'section.authentication': '認証',
   'section.messaging': 'メッセージ',
   'section.keys': '鍵とコンプライアンス',
+  'section.settings': '設定',
   'section.system': 'システム',
   idleWarning: '操作がないため、まもなくサインアウトします。続けるには、いずれかのキーを押してください。',
 } satisfies typeof english;

@@ -1,6 +1,9 @@
 import type english from '../../en/console/signin';
 
 export default {
+  'refused.second_factor_required': 'このアドレスでコンソールを使うには 2 段階認証が必要です。アカウントページで設定してから、もう一度開いてください。',
+  'refused.role_required': 'このアカウントには管理用のロールがありません。',
+  accountPage: 'アカウントページを開く',
   useAccount: 'アカウントでサインイン',
   useToken: '管理トークンを使う',
   token: '管理トークン',

@@ -2,7 +2,7 @@ export default {
   title: 'Backups',
   description: 'Scheduled backups of this node. To restore one, run “sotto restore” on the host.',
   empty: 'Backups are not configured',
-  emptyHint: 'Set backup.to in the configuration file. Without a backup, losing the disk loses all keys and accounts.',
+  emptyHint: 'Choose a destination under Settings, Backup schedule. Without a backup, losing the disk loses all keys and accounts.',
   backUp: 'Back up now',
   requested: 'Backup started',
   service: 'Service',

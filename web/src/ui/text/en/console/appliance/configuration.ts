@@ -1,8 +1,8 @@
 export default {
   title: 'Configuration',
-  description: 'The configuration file is the only source of these settings. Edit it on the host, then reload or restart Sotto.',
+  description: 'Features are configured under Settings. For other keys, edit the file on the host, then reload or restart Sotto.',
   current: 'Values in effect',
-  file: 'From {file} and the defaults. Secrets are masked.',
+  file: 'From {file}, the environment, the console and the defaults. Secrets are masked.',
   noFile: 'This node runs without a configuration file. Secrets are masked.',
   validateTitle: 'Validate a file',
   validateHint: 'Checks a configuration without applying it or opening the files that it names.',

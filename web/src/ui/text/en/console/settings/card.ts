@@ -1,0 +1,17 @@
+export default {
+  save: 'Save and apply',
+  applying: 'Applying the settings…',
+  applied: 'Settings applied',
+  stored: 'The settings are saved, but not every node has applied them',
+  invalid: 'Nothing was saved. Correct the settings and try again.',
+  failed: '{node} is running without some of the saved settings',
+  applyAgain: 'Apply again',
+  unreachable: 'These nodes will apply the settings when they are back: {nodes}',
+  secret: 'A saved secret is not shown again. Leave its asterisks to keep it.',
+  'source.file': '{file} sets {key} and overrides this page. Remove the key there to change it here.',
+  'source.environment': 'The environment variable {variable} overrides this page.',
+  'restart.title': 'Restart to apply this change?',
+  'restart.single': 'Meetings are interrupted. Browsers rejoin automatically, but meeting chat is lost and recordings end.',
+  'restart.cluster': 'The nodes restart one at a time. Each first moves its meetings to the others.',
+  'restart.confirm': 'Save and restart',
+};
