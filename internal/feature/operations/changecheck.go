@@ -61,6 +61,13 @@ func checkNewListener(l listenAddress, open, wanted []listenAddress, dir string)
 }
 
 func checkNewBackupDirectory(to, dataDir string) error {
+	if _, err := os.Stat(to); err == nil && (os.Geteuid() == 0 || datadir.IsSeparated(dataDir)) {
+		for dir := to; dir != "/"; dir = filepath.Dir(dir) {
+			if info, err := os.Stat(dir); err == nil && info.Mode()&0o001 == 0 {
+				return fmt.Errorf("the users of the services cannot enter %s; run `chmod o+x %[1]s`", dir)
+			}
+		}
+	}
 	var mount unix.Statfs_t
 	switch err := unix.Statfs(to+"/", &mount); {
 	case err != nil:

@@ -65,12 +65,17 @@ func TestStoredSettings(t *testing.T) {
 	}
 	requireText(t, readFromNode(t, a.Node, "/admin/v1/settings"), `"revision":0`)
 
-	must.Succeed(t, os.Mkdir(backups, 0o755))
+	must.Succeed(t, os.Mkdir(backups, 0o700))
+	if os.Geteuid() == 0 {
+		a.ExpectCtl(t, 1, "cannot enter", "settings", "set", "backup.to="+backups)
+	}
+	must.Succeed(t, os.Chmod(backups, 0o711), os.Chmod(filepath.Dir(backups), 0o711))
 	a.CreateAndJoin(t, a.URL, a.ReadOwnerToken(t))
 	a.ExpectCtl(t, 0, ": applied", "settings", "set", "sip.enabled=true", "sip.listen=127.0.0.1:0", "backup.to="+backups, "turn.secrets="+secret)
-	requireText(t, a.Log(), "upgrade complete", "meetings=1")
+	a.AwaitLog(t, "upgrade complete")
+	requireText(t, a.Log(), "meetings=1")
 	requireText(t, readFromNode(t, a.Node, "/readyz"), "sip: ready")
-	must.WaitFor(t, "a backup", func() bool { return len(must.Get(filepath.Glob(backups+"/core/*.age"))(t)) > 0 })
+	must.WaitFor(t, "a backup", func() bool { return len(must.Get(filepath.Glob(backups+"/sip/*.age"))(t)) > 0 })
 
 	effective := must.Get(lab.RunCombined(t, "config", "check", "--effective", a.ConfigFile))(t)
 	requireText(t, effective, "enabled = true # console")
