@@ -14,9 +14,17 @@ type Commands interface {
 	RunCommand(ctx context.Context, caller wire.Caller, permissions string, command wire.Command) (string, error)
 }
 
+// serviceCommands is implemented by Commands that also answer service accounts.
+type serviceCommands interface {
+	RunServiceCommand(ctx context.Context, caller wire.Caller, command wire.Command) (string, error)
+}
+
 // runCommand requires the cloud token to be that of the session's own device. The appliance sees
 // cloud tokens, so a token alone must authorize nothing.
 func (s *Server) runCommand(ctx context.Context, caller wire.Caller, command wire.Command) (string, error) {
+	if commands, ok := s.parts.Commands.(serviceCommands); ok && caller.Service != "" {
+		return commands.RunServiceCommand(ctx, caller, command)
+	}
 	if s.parts.Commands == nil || caller.Service != "" {
 		return "", wire.Refuse(wire.StatusForbidden, "forbidden: this session cannot run commands")
 	}

@@ -9,7 +9,7 @@ import (
 )
 
 type contentDLP struct {
-	List   dlpList   `cmd:"" help:"List the DLP providers."`
+	List   dlpList   `cmd:"" help:"List the DLP providers, except those that were added in the console."`
 	Set    dlpSet    `cmd:"" help:"Add a DLP provider or replace its settings, and print its signing secret."`
 	Remove dlpRemove `cmd:"" help:"Remove a DLP provider. Its pending checks are discarded."`
 }

@@ -11,6 +11,7 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
+	"net/http"
 	"path/filepath"
 	"sync/atomic"
 
@@ -20,15 +21,19 @@ import (
 	"github.com/sotto-edge/sotto/internal/control/servicelink"
 	"github.com/sotto-edge/sotto/internal/datadir"
 	"github.com/sotto-edge/sotto/internal/feature/backups"
+	"github.com/sotto-edge/sotto/internal/feature/messaging/content/dlp"
 	"github.com/sotto-edge/sotto/internal/idlememory"
 	"github.com/sotto-edge/sotto/internal/issuer"
 	"github.com/sotto-edge/sotto/internal/kms/access"
+	"github.com/sotto-edge/sotto/internal/kms/candidate"
 	"github.com/sotto-edge/sotto/internal/kms/commands"
+	"github.com/sotto-edge/sotto/internal/kms/decision"
+	"github.com/sotto-edge/sotto/internal/kms/dlpregistry"
+	"github.com/sotto-edge/sotto/internal/kms/rotation"
 	"github.com/sotto-edge/sotto/internal/kms/signin"
 	"github.com/sotto-edge/sotto/internal/leaver"
 	"github.com/sotto-edge/sotto/internal/obs"
 	"github.com/sotto-edge/sotto/internal/run"
-	"github.com/sotto-edge/sotto/internal/sharedstate"
 	"github.com/sotto-edge/sotto/internal/store"
 	"github.com/sotto-edge/sotto/kms"
 	"github.com/sotto-edge/sotto/kms/door"
@@ -48,6 +53,8 @@ type Config struct {
 	IdentityTokenFile      string            // has the verifier token of Identity
 	PeerRoots              string            // PEM file
 	Peers                  map[string]string // appliance URL by domain
+	ServiceKeys            map[string]string // candidate.Registry.Files
+	RotationDays           int
 
 	Socket, OpsSocket, AccountsSocket string
 
@@ -67,6 +74,9 @@ func (c *Config) applyDefaults() error {
 	}
 	if min(c.Limits.ResourcesPerDay, c.Limits.KeysPerDay, c.Limits.InvitationsPerDay) < 0 {
 		return errors.New("kms: a daily limit cannot be negative")
+	}
+	if c.RotationDays < 0 || c.RotationDays > rotation.MaxDays {
+		return fmt.Errorf("kms: --rotation-days must be 0 to %d", rotation.MaxDays)
 	}
 	c.Unseal.KeyFile = cmp.Or(c.Unseal.KeyFile, datadir.KMSSealKey(c.Data))
 	c.Issuers = cmp.Or(c.Issuers, filepath.Join(c.Data, "issuers.pem"))
@@ -163,6 +173,8 @@ func (c Config) start(ctx context.Context, p *service.Process, instance enrollme
 	if members != nil {
 		resources, transfers = members, members.NewTransfers()
 	}
+	ledger := decision.Ledger{Host: c.Domain, Keyring: keys, Store: database, Sink: sink}
+	candidates := candidate.Registry{Ledger: ledger, Files: c.ServiceKeys}
 	signIns := signin.New(signin.Config{Host: c.Domain, Keyring: keys, Store: database, Sink: sink, Log: log})
 	server, err = kms.New(kms.Config{Host: c.Domain}, kms.Parts{
 		Keys: keys, Resources: resources, Tokens: access.WithServices(users, keys), Gate: users, Consents: keyring.ConsentReader{Keyring: keys},
@@ -174,6 +186,7 @@ func (c Config) start(ctx context.Context, p *service.Process, instance enrollme
 		Commands: &commands.Runner{
 			Host: c.Domain, Keyring: keys, Store: database, Barrier: barrier, Lifetime: ctx, Refused: auditLog.AdminRefused,
 			ServiceRemoved: hooks.endSessions, SignIns: signIns, Transfers: transfers,
+			Candidates: candidates, Providers: dlpregistry.Registry{Ledger: ledger, Prepare: dlp.PrepareProvider},
 		},
 	}, identity)
 	if err != nil {
@@ -190,11 +203,7 @@ func (c Config) start(ctx context.Context, p *service.Process, instance enrollme
 		group.Go("leavers", members.Reconciler.Run)
 		obs.Expose(metrics, "sotto_kms_leavers", func() (leaver.Stats, error) { return members.Reconciler.Stats(), nil })
 	}
-	if store.Remote(c.Database) {
-		purge := sharedstate.NewPurgeJob(database, log)
-		metrics.ExposeJob(purge)
-		group.Go("shared state", purge.Run)
-	}
+	c.startJobs(p, metrics, rotation.Schedule{Ledger: ledger, Barrier: barrier, Days: c.RotationDays}, candidates)
 	if err := p.ServeStatus(ready, commands.WithMemberCommands(keys, ops.New(ops.Config{
 		Keyring: keys, Ready: ready, Metrics: metrics.Handler(), Log: log,
 		Forget: func(account string) { server.Forget(account, "") }, Sealed: peers.forget, SignIns: signIns, Transfers: transfers,
@@ -205,12 +214,15 @@ func (c Config) start(ctx context.Context, p *service.Process, instance enrollme
 	if err != nil {
 		return err
 	}
-	if err := p.ServeSocket(c.AccountsSocket, ops.Administration{
+	accounts := http.NewServeMux()
+	accounts.HandleFunc("GET "+candidate.ApprovedPath, candidates.ServeApproved)
+	accounts.Handle("/", ops.Administration{
 		Host: c.Domain, Keyring: keys, Refused: auditLog.AdminRefused, Log: log, Visitors: issuer.Visitors{
 			Tokens: users, Proofs: proofs,
 			SignedOut: func(device string) bool { return users.Admit(ctx, wire.Caller{Device: device}) != nil },
 		},
-	}.Handler()); err != nil {
+	}.Handler())
+	if err := p.ServeSocket(c.AccountsSocket, accounts); err != nil {
 		return err
 	}
 	if err := c.Backups.Start(group, backups.TargetOf(service.KMSData(c.Data, c.Database)), c.Version, log); err != nil {

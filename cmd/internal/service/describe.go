@@ -8,6 +8,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/control/supervisor"
 	"github.com/sotto-edge/sotto/internal/datadir"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/site"
+	"github.com/sotto-edge/sotto/internal/servicekey"
 	"github.com/sotto-edge/sotto/internal/store/pgconfig"
 )
 
@@ -30,6 +31,9 @@ func Describe(cfg config.Config, data string) (all supervisor.Descriptors) {
 	applianceEnv := pgconfig.FormatApplianceEnv(cfg.Store.Database)
 	for _, describe := range descriptors {
 		d := describe(cfg, data)
+		if keySources[d.Name] != "" {
+			d.PublicKeys = supervisor.FileCopy{From: servicekey.Locate(d.Dirs[0]), To: locatePublicKeys(data, d.Name)}
+		}
 		d.Env = append(d.Env, LogFormatVariable+"="+cfg.Log.Format, LogLevelVariable+"="+cfg.Log.Level)
 		d.Env = append(d.Env, applianceEnv...)
 		if fence.Promotion > 0 {

@@ -2,11 +2,14 @@ package service
 
 import (
 	"fmt"
+	"maps"
 	"path/filepath"
+	"slices"
 
 	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/internal/control/supervisor"
 	"github.com/sotto-edge/sotto/internal/datadir"
+	"github.com/sotto-edge/sotto/internal/servicekey"
 	"github.com/sotto-edge/sotto/internal/sharedstate"
 	"github.com/sotto-edge/sotto/kms/keyring"
 	"github.com/sotto-edge/sotto/kms/known"
@@ -49,6 +52,12 @@ func describeKMS(all config.Config, data string) supervisor.Descriptor {
 		d.Args = append(d.Args, fmt.Sprint("--resources-per-day=", cfg.ResourcesPerDay), fmt.Sprint("--keys-per-day=", cfg.KeysPerDay),
 			fmt.Sprint("--invitations-per-day=", cfg.InvitationsPerDay))
 	}
+	if cfg.RotationDays != config.Default().KMS.RotationDays {
+		d.Args = append(d.Args, fmt.Sprint("--rotation-days=", cfg.RotationDays))
+	}
+	for _, name := range slices.Sorted(maps.Keys(keySources)) {
+		d.Args = append(d.Args, "--service-keys="+keySources[name]+"="+locatePublicKeys(data, name))
+	}
 	for _, peer := range cfg.Peers {
 		d.Args = append(d.Args, "--peer="+peer)
 	}
@@ -56,4 +65,15 @@ func describeKMS(all config.Config, data string) supervisor.Descriptor {
 		d.Certificate = supervisor.FileCopy{From: known.CertificateFile(dir), To: datadir.KMSCertificate(data)}
 	}
 	return d
+}
+
+// keySources maps the services that have KMS accounts to their names in --service-keys.
+var keySources = map[string]string{"content": "content", "recorder": "recorder", "sip": "telephone", "streaming": "streaming"}
+
+// locatePublicKeys returns the copy of a service's public keys that the KMS can read.
+func locatePublicKeys(data, name string) string {
+	if datadir.IsSeparated(data) {
+		return servicekey.Locate(datadir.Published(data, name))
+	}
+	return filepath.Join(data, name+"-public-keys.json")
 }

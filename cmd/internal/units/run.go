@@ -23,6 +23,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/obs"
 	"github.com/sotto-edge/sotto/internal/run"
 	"github.com/sotto-edge/sotto/internal/sdnotify"
+	"github.com/sotto-edge/sotto/internal/servicekey"
 	"github.com/sotto-edge/sotto/internal/unixsock"
 	"github.com/sotto-edge/sotto/kms/door"
 	"github.com/sotto-edge/sotto/kms/known"
@@ -143,6 +144,9 @@ func (p *publisher) publish() (err error) {
 	private, public := p.spec.Dirs[0], datadir.Published(p.spec.DataDir, p.spec.Name)
 	for _, socket := range p.spec.SharedSockets {
 		err = errors.Join(err, setMode(socket, 0o666))
+	}
+	if keys, readErr := os.ReadFile(servicekey.Locate(private)); readErr == nil {
+		err = errors.Join(err, putPublic(servicekey.Locate(public), keys))
 	}
 	if certificate, readErr := os.ReadFile(known.CertificateFile(private)); readErr == nil {
 		err = errors.Join(err, putPublic(known.CertificateFile(public), certificate))

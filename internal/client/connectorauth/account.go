@@ -19,6 +19,7 @@ import (
 	"fmt"
 	"log/slog"
 	"net/http"
+	"path/filepath"
 	"strings"
 	"sync"
 	"time"
@@ -28,6 +29,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/client/kmstrust"
 	"github.com/sotto-edge/sotto/internal/connectorcert"
 	"github.com/sotto-edge/sotto/internal/run"
+	"github.com/sotto-edge/sotto/internal/servicekey"
 	"github.com/sotto-edge/sotto/internal/token"
 	"github.com/sotto-edge/sotto/kms/link"
 	"github.com/sotto-edge/sotto/kms/wire"
@@ -100,6 +102,8 @@ func Open(cfg Config) (*Account, error) {
 	a := &Account{seed: seed, key: ed25519.NewKeyFromSeed(secret[:])}
 	if cfg.Name == "" {
 		cfg.Name = DefaultName(cfg.Type, a.publicKey())
+		// The directory may be a read-only mount; officers then approve the key on the command line.
+		_ = servicekey.Write(filepath.Dir(cfg.KeyFile), servicekey.Key{Name: cfg.Name, Type: cfg.Type, Key: a.publicKey()})
 	}
 	if cfg.Roots == nil {
 		cfg.Roots = func() (*x509.CertPool, error) { return certfile.LoadPool(cfg.RootsFile) }

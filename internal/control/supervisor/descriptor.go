@@ -44,6 +44,8 @@ type Descriptor struct {
 	// Certificate is copied for other services, which cannot enter this one's directory; zero: none.
 	// A systemd unit publishes its certificate itself.
 	Certificate FileCopy
+	// PublicKeys is copied for the KMS in the same way (see package servicekey).
+	PublicKeys FileCopy
 }
 
 // FileCopy names a private file and its world-readable copy.

@@ -15,6 +15,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/datadir"
 	"github.com/sotto-edge/sotto/internal/obs"
 	"github.com/sotto-edge/sotto/internal/run"
+	"github.com/sotto-edge/sotto/internal/servicekey"
 )
 
 // Config configures a Set.
@@ -157,6 +158,11 @@ func (s *Set) startMember(group *run.Group, m *member) (err error) {
 		group.Go(d.Name, child.Watch)
 	} else {
 		group.Go(d.Name, child.Run)
+		if d.PublicKeys.To != "" {
+			group.Go(d.Name+" public keys", func(ctx context.Context) error {
+				return servicekey.KeepCopying(ctx, d.PublicKeys.From, d.PublicKeys.To, log)
+			})
+		}
 		if d.Certificate.To != "" {
 			group.Go(d.Name+" certificate", func(ctx context.Context) error { return publishCertificate(ctx, d.Certificate, child, log) })
 		}

@@ -4,8 +4,8 @@
 // Guarantees:
 //   - Every command needs an account with a role. A decision of the organization also needs an
 //     officer's credential, and the audit log names both.
-//   - No command appoints an officer without a credential, or creates a service account. Those need
-//     the KMS's own socket, so accounts alone cannot obtain plaintext access.
+//   - No command appoints an officer without a credential, or creates a service account for a key
+//     that the caller chooses. Those need the KMS's own socket.
 //   - No output contains a key.
 package commands
 
@@ -17,6 +17,8 @@ import (
 	"strings"
 
 	"github.com/sotto-edge/sotto/internal/issuer"
+	"github.com/sotto-edge/sotto/internal/kms/candidate"
+	"github.com/sotto-edge/sotto/internal/kms/dlpregistry"
 	"github.com/sotto-edge/sotto/internal/store"
 	"github.com/sotto-edge/sotto/kms/audit"
 	"github.com/sotto-edge/sotto/kms/keyring"
@@ -40,6 +42,9 @@ type Runner struct {
 	ServiceRemoved func(account string)
 	// Transfers is zero if there is no identity service.
 	Transfers keyring.Transfers
+
+	Candidates candidate.Registry
+	Providers  dlpregistry.Registry
 }
 
 // call is an authorized command.
@@ -77,6 +82,11 @@ func findDefinition(name string) definition {
 		"approve-transfer": {viewers, true, withInput(approveTransfer)},
 		"give-consent":     {viewers, true, withInput(giveConsent)},
 		"approve-service":  {viewers, true, withInput(approveService)},
+		"enable-service":   {viewers, true, withInput(enableService)},
+		"list-providers":   {viewers, false, withInput(listProviders)},
+		"add-provider":     {viewers, true, withInput(addProvider)},
+		"approve-provider": {viewers, true, withInput(approveProvider)},
+		"remove-provider":  {changers, false, withInput(removeProvider)},
 		"add-officer":      {viewers, true, withInput(addOfficer)},
 		"require-two":      {viewers, true, withInput(requireTwoOfficers)},
 		"remove-officer":   {viewers, true, withInput(removeOfficer)},

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/issuer"
+	"github.com/sotto-edge/sotto/internal/kms/decision"
 	"github.com/sotto-edge/sotto/internal/lab/must"
 	"github.com/sotto-edge/sotto/internal/store"
 	"github.com/sotto-edge/sotto/kms/audit"
@@ -34,6 +35,14 @@ type fixture struct {
 
 // newFixture has the officers olga and otto, whose credentials are their names.
 func newFixture(t *testing.T) *fixture {
+	f := newEmptyFixture(t)
+	for _, name := range []string{"olga", "otto"} {
+		must.Succeed(t, f.Keyring.AddOfficer(t.Context(), "", name, name))
+	}
+	return f
+}
+
+func newEmptyFixture(t *testing.T) *fixture {
 	ctx := t.Context()
 	s, err := store.Open(ctx, store.Config{Database: filepath.Join(t.TempDir(), "kms.db"), Domains: keyring.Domains()})
 	must.Succeed(t, err)
@@ -49,9 +58,8 @@ func newFixture(t *testing.T) *fixture {
 	}
 	f := &fixture{t: t, Runner: &Runner{Host: host, Keyring: ring, Store: s, Barrier: barrier, Lifetime: ctx, ServiceRemoved: func(string) {}}}
 	f.Refused = func(_ wire.Caller, reason string) { f.refusals = append(f.refusals, reason) }
-	for _, name := range []string{"olga", "otto"} {
-		must.Succeed(t, ring.AddOfficer(ctx, "", name, name))
-	}
+	ledger := decision.Ledger{Host: host, Keyring: ring, Store: s}
+	f.Candidates.Ledger, f.Providers.Ledger = ledger, ledger
 	return f
 }
 
@@ -74,9 +82,9 @@ func TestRoles(t *testing.T) {
 	f := newFixture(t)
 	all := []string{admin, security, compliance}
 	for names, allowed := range map[string][]string{
-		"get-state list-resources get-resource":                      all,
-		"rotate-kek rotate-resource withdraw-consent remove-service": {security},
-		"list-audit verify-audit":                                    {security, compliance},
+		"get-state list-providers list-resources get-resource":                       all,
+		"rotate-kek rotate-resource withdraw-consent remove-service remove-provider": {security},
+		"list-audit verify-audit":                                                    {security, compliance},
 	} {
 		for name := range strings.FieldsSeq(names) {
 			for _, permissions := range append([]string{"", issuer.Moderator}, all...) {

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 
+	"github.com/sotto-edge/sotto/internal/servicekey"
 	"github.com/sotto-edge/sotto/kms/keyring"
 	"github.com/sotto-edge/sotto/kms/ops"
 	"github.com/sotto-edge/sotto/kms/wire"
@@ -29,6 +30,8 @@ type state struct {
 	Types    []keyring.Service `json:"types"`
 	Officers []keyring.Officer `json:"officers"`
 	Services []keyring.Account `json:"services"`
+
+	Candidates []servicekey.Key `json:"candidates"`
 }
 
 func getState(ctx context.Context, c call, _ none) (s state, err error) {
@@ -37,6 +40,9 @@ func getState(ctx context.Context, c call, _ none) (s state, err error) {
 	}
 	s.Types, s.Deletions = keyring.Services(), s.Deletions[:min(len(s.Deletions), maxItems)]
 	if s.Officers, err = c.Keyring.Officers(ctx); err != nil {
+		return s, err
+	}
+	if s.Candidates, err = c.Candidates.List(ctx); err != nil {
 		return s, err
 	}
 	s.Services, err = c.Keyring.Accounts(ctx)

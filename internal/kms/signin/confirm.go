@@ -21,8 +21,6 @@ var (
 	// The request of an officer who has since been removed does not count.
 	selectRequest = keyring.Domain.Query(`SELECT actor, confirmed FROM kr_confirmation c WHERE org = ? AND code = ?
 		AND (confirmed OR EXISTS (SELECT 1 FROM kr_officer o WHERE o.org = c.org AND o.name = c.actor AND o.removed = 0))`)
-	countSingle     = keyring.Domain.Query(`SELECT count(*) FROM kr_single WHERE org = ?`)
-	selectAppointer = keyring.Domain.Query(`SELECT added FROM kr_officer WHERE org = ? AND name = ?`)
 )
 
 // RunSignInCommand implements kms.SignIns.
@@ -72,7 +70,7 @@ func (s *Service) confirmSignIn(ctx context.Context, account, typed string, e au
 		return wrongCode
 	}
 	e.Event = "signin.confirm"
-	err := s.updateAudited(ctx, func(tx *store.Tx) (audit.Entry, error) {
+	err := s.ledger.Update(ctx, func(tx *store.Tx) (audit.Entry, error) {
 		found, err := store.All(tx, selectWaiting, []any{s.cfg.Host, code}, scanWaiting)
 		if err != nil || len(found) == 0 || !slices.Contains([]string{found[0].Account, found[0].Address}, account) {
 			e.Outcome, e.Reason = audit.Refused, "wrong code"
@@ -100,21 +98,21 @@ func (s *Service) confirmChange(ctx context.Context, officer, code string) (conf
 	if !confirmation.IsSharedCode(code) {
 		return false, wire.Refuse(wire.StatusBadRequest, "wrong_code: the code of a provider or a client secret has 15 letters and digits")
 	}
-	err = s.updateAudited(ctx, func(tx *store.Tx) (audit.Entry, error) {
+	err = s.ledger.Update(ctx, func(tx *store.Tx) (audit.Entry, error) {
 		e := audit.Entry{Event: "signin.change.confirm", Outcome: audit.Done, Actor: officer, Object: confirmation.FormatCode(code)}
-		var single int
-		if err := tx.One(countSingle, []any{s.cfg.Host}, &single); err != nil {
+		single, err := s.ledger.HasSingleAdministrator(tx)
+		if err != nil {
 			return e, err
 		}
 		var requester string
-		err := tx.One(selectRequest, []any{s.cfg.Host, code}, &requester, &confirmed)
+		err = tx.One(selectRequest, []any{s.cfg.Host, code}, &requester, &confirmed)
 		switch {
-		case errors.Is(err, store.ErrNone) && single > 0:
+		case errors.Is(err, store.ErrNone) && single:
 			confirmed, err = true, nil
 		case errors.Is(err, store.ErrNone):
 			e.Event, confirmed, err = "signin.change.ask", false, nil
 		case err == nil && !confirmed:
-			e.Reason, confirmed, err = "asked by "+requester, true, s.checkIndependence(tx, requester, officer)
+			e.Reason, confirmed, err = "asked by "+requester, true, s.ledger.CheckIndependence(tx, requester, officer)
 		}
 		if err == nil {
 			_, err = tx.Exec(upsertConfirmation, s.cfg.Host, code, officer, confirmed)
@@ -122,20 +120,4 @@ func (s *Service) confirmChange(ctx context.Context, officer, code string) (conf
 		return e, err
 	})
 	return confirmed && err == nil, err
-}
-
-// checkIndependence refuses two officers whose appointments lead back to the same one.
-func (s *Service) checkIndependence(tx *store.Tx, a, b string) error {
-	for _, name := range []*string{&a, &b} {
-		for appointer := *name; appointer != ""; {
-			*name = appointer
-			if err := tx.One(selectAppointer, []any{s.cfg.Host, *name}, &appointer); err != nil {
-				return err
-			}
-		}
-	}
-	if a == b {
-		return keyring.ErrSame
-	}
-	return nil
 }

@@ -6,7 +6,8 @@
 // Guarantees:
 //   - Nothing awaits confirmation in an organization without officers.
 //   - A confirmation is audited in its transaction, and takes effect on all nodes at once.
-//   - A change that concerns many accounts takes two independent officers.
+//   - A change that concerns many accounts takes two independent officers, or the single
+//     administrator.
 package signin
 
 import (
@@ -17,6 +18,7 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/confirmation"
+	"github.com/sotto-edge/sotto/internal/kms/decision"
 	"github.com/sotto-edge/sotto/internal/store"
 	"github.com/sotto-edge/sotto/kms/audit"
 	"github.com/sotto-edge/sotto/kms/keyring"
@@ -56,7 +58,8 @@ type Config struct {
 
 // Service implements kms.SignIns and ops.SignIns. It is safe for concurrent use.
 type Service struct {
-	cfg Config
+	cfg    Config
+	ledger decision.Ledger
 
 	mu sync.Mutex
 	// admitted holds the bases that need no further confirmation. That never changes back, so their
@@ -65,7 +68,10 @@ type Service struct {
 }
 
 // New returns a Service.
-func New(cfg Config) *Service { return &Service{cfg: cfg, admitted: map[string]bool{}} }
+func New(cfg Config) *Service {
+	ledger := decision.Ledger{Host: cfg.Host, Keyring: cfg.Keyring, Store: cfg.Store, Sink: cfg.Sink}
+	return &Service{cfg: cfg, ledger: ledger, admitted: map[string]bool{}}
+}
 
 // CheckSignIn implements kms.SignIns.
 func (s *Service) CheckSignIn(ctx context.Context, caller wire.Caller, basis string) error {
@@ -136,28 +142,13 @@ func (s *Service) findUnconfirmed(tx *store.Tx, b confirmation.Basis) (cause str
 
 func (s *Service) addWaiting(ctx context.Context, caller wire.Caller, b confirmation.Basis, cause string) error {
 	org, now := s.cfg.Host, time.Now()
-	return s.updateAudited(ctx, func(tx *store.Tx) (audit.Entry, error) {
+	return s.ledger.Update(ctx, func(tx *store.Tx) (audit.Entry, error) {
 		_, err := tx.Exec(trimWaiting, org, store.Micros(now.Add(-waitingRetention)), caller.User, org, caller.User, maxWaitingPerAccount-1)
 		if err == nil {
 			_, err = tx.Exec(insertWaiting, org, b.Code, caller.User, caller.Device, b.Encode(), store.Micros(now))
 		}
 		return audit.Entry{Event: "signin.wait", Outcome: audit.Refused, Actor: caller.User + "@" + org, Client: caller.Device, Reason: cause}, err
 	})
-}
-
-// updateAudited runs a change and appends its audit entry in one transaction.
-func (s *Service) updateAudited(ctx context.Context, change func(*store.Tx) (audit.Entry, error)) error {
-	err := s.cfg.Store.Update(ctx, func(tx *store.Tx) error {
-		e, err := change(tx)
-		if e.Org = s.cfg.Host; err == nil {
-			_, err = s.cfg.Keyring.Audit().Append(tx, e)
-		}
-		return err
-	})
-	if err == nil && s.cfg.Sink != nil {
-		s.cfg.Sink.Wake()
-	}
-	return err
 }
 
 func (s *Service) describeError(err error) error {

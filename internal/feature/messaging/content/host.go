@@ -67,6 +67,9 @@ func Start(group *run.Group, cfg Config) (status http.Handler, _ error) {
 		}
 		group.Go(path, func(ctx context.Context) error { return h.acceptAppliance(ctx, path, listener) })
 	}
+	if cfg.ServerURL == "" {
+		h.offerServices(group)
+	}
 	for _, r := range h.runners {
 		group.Go(r.Name, r.run)
 	}

@@ -24,6 +24,9 @@ func AsOwner(dir string, work func() error) error {
 // LoadPublicKey returns the public key of a service's account, and creates the key if there is none.
 func LoadPublicKey(dir, service string) (key ed25519.PublicKey, err error) {
 	err = AsOwner(dir, func() error {
+		if err := promoteCandidate(dir, service); err != nil {
+			return err
+		}
 		seed, err := token.LoadSeed(KeyFile(dir, service))
 		if err == nil {
 			key = token.NewSigner(seed).Public()
@@ -37,9 +40,14 @@ func LoadPublicKey(dir, service string) (key ed25519.PublicKey, err error) {
 // it also enables the process, which the appliance then starts.
 func AnnounceConsent(dir, service string, child bool) error {
 	return AsOwner(dir, func() error {
-		if err := os.Chtimes(KeyFile(dir, service), time.Time{}, time.Now()); err != nil || !child {
+		if err := touchKey(dir, service); err != nil || !child {
 			return err
 		}
 		return atomicfile.Put(filepath.Join(dir, datadir.ContentEnabled), nil, 0o600)
 	})
+}
+
+// touchKey ends the service's waitForChange.
+func touchKey(dir, service string) error {
+	return os.Chtimes(KeyFile(dir, service), time.Time{}, time.Now())
 }

@@ -39,6 +39,7 @@ export interface Resource {
   fixed?: boolean; // marked as a direct space
   open?: boolean; // any person of the organization can join
   services?: readonly string[]; // types of the plaintext services that have consent
+  singleAdministrator?: boolean; // one officer can give that consent
   currentKeyUri?: string;
   keyUris: readonly string[];
   authorizations: readonly Authorization[];

@@ -8,6 +8,8 @@ export interface AccessState {
   readonly open: boolean;
   /** The types of that organization's plaintext services that have consent. */
   readonly services: readonly string[];
+  /** Present if one officer of that organization can give consent alone. */
+  readonly singleAdministrator?: true;
 }
 
 export class Access {
@@ -29,7 +31,7 @@ export class Access {
     const resource = await this.services.backend.kms.resource(this.uri);
     if (request > this.applied) {
       this.applied = request;
-      this.current = { open: resource.open === true, services: resource.services ?? [] };
+      this.current = { open: resource.open === true, services: resource.services ?? [], ...(resource.singleAdministrator && { singleAdministrator: true }) };
       this.services.changed();
     }
     return resource;

@@ -40,6 +40,7 @@ interface Sections {
   'keys/consent': typeof import('./en/console/keys/consent');
   'keys/keys': typeof import('./en/console/keys/keys');
   'keys/officers': typeof import('./en/console/keys/officers');
+  'keys/providers': typeof import('./en/console/keys/providers');
   'keys/signins': typeof import('./en/console/keys/signins');
   'messaging/bots': typeof import('./en/console/messaging/bots');
   'messaging/discovery': typeof import('./en/console/messaging/discovery');

@@ -16,6 +16,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/atomicfile"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/content"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/wire"
+	"github.com/sotto-edge/sotto/internal/kms/dlpregistry"
 	"github.com/sotto-edge/sotto/internal/token"
 )
 
@@ -26,18 +27,7 @@ const (
 )
 
 // Provider is the configuration of one DLP provider.
-type Provider struct {
-	Name   string `json:"name"`
-	URL    string `json:"url"`
-	Secret string `json:"secret"`          // signs the requests
-	Roots  string `json:"roots,omitempty"` // PEM; empty: the system's
-	// MayDelete lets a verdict delete a message. Otherwise such a verdict flags it.
-	MayDelete bool `json:"mayDelete"`
-	// History makes a new provider check the existing messages too.
-	History bool `json:"history"`
-	// FileBytes is the total size of the file contents that one request includes.
-	FileBytes int64 `json:"fileBytes"`
-}
+type Provider = dlpregistry.Provider
 
 // ConfigFile returns the file that lists the providers. It is in the directory of the content
 // process, so that the appliance cannot choose where plaintext goes.

@@ -1,7 +1,8 @@
 // Package dlp implements the plaintext service that has the organization's data loss prevention
 // providers check each message (docs/compliance.md#data-loss-prevention).
 //
-// List [Definition] in the content process, and configure providers with [SetProvider].
+// List [Definition] in the content process, and configure providers with [SetProvider] or in the
+// console.
 //
 // Guarantees:
 //   - Each provider has its own cursors, so its outage delays no other.
@@ -27,15 +28,20 @@ const (
 )
 
 // Definition is the DLP service.
-var Definition = content.Definition{Name: wire.DLPService, Type: keyring.DLP, ListTasks: describeProviders, New: func(env content.Env) (content.Service, error) {
-	s := &service{env: env}
-	// Subscribing here leaves no gap between the report that the service runs and its first check.
-	_, err := s.reload(context.Background())
-	return content.Service{Run: s.run}, err
-}}
+var Definition = newDefinition()
 
-func describeProviders(dir string) (names []string) {
-	providers, _ := LoadProviders(dir) // the service logs the error
+func newDefinition() content.Definition {
+	approved := new(approvedProviders)
+	return content.Definition{Name: wire.DLPService, Type: keyring.DLP, ListTasks: approved.describeProviders, New: func(env content.Env) (content.Service, error) {
+		s := &service{env: env, approved: approved}
+		// Subscribing here leaves no gap between the report that the service runs and its first check.
+		_, err := s.reload(context.Background())
+		return content.Service{Run: s.run}, err
+	}}
+}
+
+func (a *approvedProviders) describeProviders(dir string) (names []string) {
+	providers, _ := a.mergeWithFile(dir) // the service logs the error
 	for _, p := range providers {
 		names = append(names, fmt.Sprintf("the DLP provider %q", p.Name))
 	}
@@ -46,6 +52,7 @@ func describeProviders(dir string) (names []string) {
 type service struct {
 	env       content.Env
 	providers []Provider
+	approved  *approvedProviders
 	renewed   time.Time
 }
 
@@ -56,7 +63,10 @@ func (s *service) newSubscription(p Provider) compliance.Subscription {
 // reload reads the configuration and updates the subscriptions. After an error, the previous
 // providers remain.
 func (s *service) reload(ctx context.Context) (changed bool, err error) {
-	providers, err := LoadProviders(s.env.Dir)
+	if err := s.approved.fetchProviders(ctx, s.env.Keys); err != nil {
+		return false, err
+	}
+	providers, err := s.approved.mergeWithFile(s.env.Dir)
 	if changed = !slices.Equal(providers, s.providers); err != nil || !changed && time.Since(s.renewed) < renewalInterval {
 		return false, err
 	}

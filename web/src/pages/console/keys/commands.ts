@@ -8,6 +8,11 @@ export interface Officer { name: string; added?: string; at: string }
 export interface ServiceAccount { name: string; type: string; key: string; officer: string; agreed: string; at: string }
 export interface Deletion { resource: string; asked: string; agreed?: string; days: number; due: string }
 
+/** A key that a service beside the KMS has published. */
+export interface Candidate { name: string; type: string; key: string }
+export interface ProviderSettings { name: string; url: string; roots?: string; mayDelete: boolean; history: boolean; fileBytes: number }
+export interface Provider extends ProviderSettings { id: string; asked: string; agreed: string; secret: string }
+
 export interface KmsState {
   domain: string;
   sealed: boolean;
@@ -22,6 +27,9 @@ export interface KmsState {
   deletions: Deletion[] | null;
   officers: Officer[] | null;
   services: ServiceAccount[] | null;
+  candidates?: Candidate[] | null;
+  singleAdministrator?: boolean;
+  nextRotation?: string;
 }
 
 export interface KeyMetadata { uri: string; creator: string; created: string; bound: string; kek: string }
@@ -76,6 +84,12 @@ interface Commands {
   'approve-transfer': [KeyTransfer, { approvalsNeeded: number }];
   'give-consent': [{ type: string }, { allowed: boolean }];
   'approve-service': [{ name: string; key: string }, Nothing];
+  'enable-service': [{ type: string; keys: string[] }, { allowed: boolean }];
+  'list-providers': [Nothing, Provider[]];
+  'add-provider': [ProviderSettings, Provider];
+  'approve-provider': [{ id: string }, Nothing];
+  'remove-provider': [{ id: string }, Nothing];
+  'require-two': [{ name: string }, { name: string; credential: string }];
   'add-officer': [{ name: string }, { name: string; credential: string }];
   'remove-officer': [{ name: string }, Nothing];
   'request-deletion': [{ resource: string; days: number }, Nothing];

@@ -101,7 +101,11 @@ function Overview({ state }: { state: KmsState }): VNode {
         { label: t('consents'), value: formatNumber(state.consents?.length ?? 0), href: pageLink('consent') },
       ]} />
       <Card title={t('hierarchy')} description={t('hierarchyDescription')} actions={canChangeKeys() && <Button action="rotate-kek" onClick={rotateKek}>{t('rotateKek')}</Button>}>
-        <Details items={[[t('domain'), state.domain], [t('rootKey'), describeGeneration(state.root)], [t('kek'), describeGeneration(state.kek)]]} />
+        <Details items={[
+          [t('domain'), state.domain], [t('rootKey'), describeGeneration(state.root)], [t('kek'), describeGeneration(state.kek)],
+          [t('nextRotation'), state.nextRotation ? formatDateTime(state.nextRotation) : t('noRotation')],
+          [t('quorum'), t(state.singleAdministrator ? 'singleTitle' : 'twoOfficers')],
+        ]} />
       </Card>
       <Deletions deletions={state.deletions ?? []} />
       <Resources domain={state.domain} />

@@ -5,10 +5,11 @@ import { consoleText } from '../../../ui/text/console';
 import { failureOf } from '../../../lib/api';
 import { hasRole } from '../accounts/names';
 import { account } from '../session';
-import { FormDialog, TextField, accountRoles, useForm, useQuery } from '../ui';
+import { FormDialog, Notice, TextField, accountRoles, pageLink, useForm, useQuery } from '../ui';
 import type { Query } from '../ui';
 import { runCommand } from './commands';
 import type { KmsState } from './commands';
+import { extractCredential } from './credential';
 import type { Page } from '../page';
 
 const t = consoleText('keys/keys');
@@ -19,8 +20,18 @@ export const keyAccess: Page['access'] = (principal) => (principal.features.incl
 
 export const canChangeKeys = (): boolean => hasRole('security', 'operator');
 
-export function useKmsState(): Query<KmsState> {
-  return useQuery(() => runCommand(account, 'get-state', {}), [], 15_000);
+export function useKmsState(pollMs = 15_000): Query<KmsState> {
+  return useQuery(() => runCommand(account, 'get-state', {}), [], pollMs);
+}
+
+export const countRequiredOfficers = (state: KmsState): number => (state.singleAdministrator ? 1 : 2);
+
+export const hasOfficers = (state: KmsState): boolean => (state.officers?.length ?? 0) >= countRequiredOfficers(state);
+
+/** Says that one officer decides alone, or that too few are appointed. */
+export function QuorumNotice({ state }: { state: KmsState }): VNode | null {
+  if (state.singleAdministrator) return <Notice title={t('singleTitle')}>{t('singleMessage')}</Notice>;
+  return hasOfficers(state) ? null : <Notice tone="warning"><a href={pageLink('officers')}>{t('needsOfficers')}</a></Notice>;
 }
 
 interface OfficerDialogProps {
@@ -34,7 +45,7 @@ interface OfficerDialogProps {
 /** Asks for the credential each time, so that the browser never stores it. */
 export function OfficerDialog({ onSubmit, children, ...dialog }: OfficerDialogProps): VNode {
   const form = useForm({ credential: '' });
-  const submit = (): Promise<unknown> => onSubmit(form.values.credential.trim()).catch((error: unknown) => {
+  const submit = (): Promise<unknown> => onSubmit(extractCredential(form.values.credential) ?? '').catch((error: unknown) => {
     const { code } = failureOf(error);
     const translated = t.value('error', code);
     throw translated === code ? error : new Error(translated);

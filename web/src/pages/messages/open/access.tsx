@@ -36,7 +36,7 @@ export function AccessBanner({ space }: { space: Space }): VNode {
   return (
     <div class="msg-access" role="status">
       {access?.open && <p data-access="open"><Icon name="unlock" />{s('access.open', { domain })}</p>}
-      {services.length > 0 && <p data-access="services"><Icon name="eye" />{s('services', { domain, services: joinNames(services) })}</p>}
+      {services.length > 0 && <p data-access="services"><Icon name="eye" />{s(access?.singleAdministrator ? 'services.single' : 'services', { domain, services: joinNames(services) })}</p>}
     </div>
   );
 }

@@ -2,7 +2,7 @@ export default {
   title: 'eDiscovery',
   description: 'Search and export messages and files. Queries and results are encrypted between this browser and the eDiscovery service, and each query is recorded in the key audit log.',
   unavailable: 'The eDiscovery service is not running',
-  unavailableHint: 'Two officers of the key service must enable it.',
+  unavailableHint: 'The officers of the key service must approve it.',
   showConsent: 'Show consent',
   words: 'Keywords',
   wordsHelp: 'All must occur in the text or file names.',
