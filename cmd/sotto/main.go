@@ -21,6 +21,7 @@ import (
 	"github.com/sotto-edge/sotto/cmd/internal/ctl/identityctl"
 	"github.com/sotto-edge/sotto/cmd/internal/ctl/messagingctl"
 	"github.com/sotto-edge/sotto/control/config"
+	"github.com/sotto-edge/sotto/internal/control/kmsdomain"
 	"github.com/sotto-edge/sotto/internal/control/settings"
 	"github.com/sotto-edge/sotto/internal/idlememory"
 	"github.com/sotto-edge/sotto/internal/store/pgconfig"
@@ -180,7 +181,7 @@ type location struct {
 
 // load reads the configuration from the file and the environment, and resolves the data directory.
 func (l location) load(env environment) (config.Config, string, error) {
-	report, err := config.Read(l.Config, env.environ)
+	report, err := l.readReport(env)
 	if err != nil {
 		return config.Config{}, "", err
 	}
@@ -191,6 +192,16 @@ func (l location) load(env environment) (config.Config, string, error) {
 func (l location) addStored(env environment, base *config.Report) *config.Report {
 	dir, _ := config.ResolveDataDir(cmp.Or(l.Data, base.Config.Server.DataDir), env.getenv, env.uid) // resolve reports the error
 	return settings.Load(base, dir)
+}
+
+// readReport reads the file and the environment, and fills in the default that depends on the stored data.
+func (l location) readReport(env environment) (*config.Report, error) {
+	report, err := config.Read(l.Config, env.environ)
+	if err == nil {
+		dir, _ := config.ResolveDataDir(cmp.Or(l.Data, report.Config.Server.DataDir), env.getenv, env.uid) // resolve reports it
+		kmsdomain.Inherit(report, dir)
+	}
+	return report, err
 }
 
 // resolve returns the configuration of a valid report, and the data directory.

@@ -31,7 +31,7 @@ func (l location) runServer(env environment, serve func(appliance.Options) error
 	load := func() (config.Config, string, error) {
 		loading.Lock()
 		defer loading.Unlock()
-		report, err := config.Read(l.Config, env.environ)
+		report, err := l.readReport(env)
 		if err != nil {
 			return config.Config{}, "", err
 		}

@@ -7,7 +7,8 @@ import (
 )
 
 // serveReadiness answers GET /readyz. A fault that leaves meetings running does not change the
-// status, because a load balancer would cut off their participants; ?strict asks for a 503 anyway.
+// status, because a load balancer would cut off their participants; ?strict asks for a 503 anyway,
+// and for the advice.
 func serveReadiness(w http.ResponseWriter, r *http.Request, cfg Config) {
 	var faults []string
 	var unready bool
@@ -25,8 +26,13 @@ func serveReadiness(w http.ResponseWriter, r *http.Request, cfg Config) {
 	if unready {
 		verdict = "not ready"
 	}
-	if unready || len(faults) > 0 && r.URL.Query().Has("strict") {
+	strict := r.URL.Query().Has("strict")
+	var advice []string
+	if strict && cfg.Sources.ListAdvice != nil {
+		advice = cfg.Sources.ListAdvice()
+	}
+	if unready || len(faults) > 0 && strict {
 		status = http.StatusServiceUnavailable
 	}
-	text(w, status, strings.Join(slices.Concat([]string{verdict}, cfg.Services(), faults), "\n"))
+	text(w, status, strings.Join(slices.Concat([]string{verdict}, cfg.Services(), faults, advice), "\n"))
 }

@@ -158,6 +158,12 @@ func (r *Report) Err() error {
 	return &Invalid{File: r.File, Problems: r.Problems}
 }
 
+// IsSet reports whether a key, such as "kms.domain", was given a value instead of its default.
+func (r *Report) IsSet(key string) bool {
+	_, set := r.origins[key]
+	return set
+}
+
 // Refuse adds problems, and locates those without a line by their key.
 func (r *Report) Refuse(problems ...Problem) { r.Problems = r.locate(r.Problems, problems) }
 

@@ -44,6 +44,9 @@ func Preview(document []byte, running Config) *Report {
 			}
 		}
 	}
+	if !r.IsSet("kms.domain") && running.KMS.Domain != "" && running.KMS.Domain == running.Identity.Domain {
+		r.Config.KMS.Domain = running.KMS.Domain // a start inherits it from identity.domain
+	}
 	r.validateValues()
 	runningEntries = slices.Collect(entries(running))
 	for i, e := range newEntries {

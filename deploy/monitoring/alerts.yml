@@ -226,3 +226,47 @@ groups:
         annotations:
           summary: "This node has taken over meetings from a failed node."
           description: "Find out why that node failed."
+  - name: sotto-findings
+    rules:
+      - alert: SottoFeatureBroken
+        expr: sotto_fault{fault=~"connector_not_approved|service_missing|dlp_without_provider|kms_domain_wrong"} == 1
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "A feature that is turned on does not work: {{ $labels.fault }}."
+          description: "/readyz and sotto doctor name the service and the remedy."
+      - alert: SottoBackupMissing
+        expr: sotto_fault{fault="backup_missing"} == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "A service has missed three backups in a row."
+          description: "Run sotto backup, and correct the error that it reports."
+      - alert: SottoMailFailing
+        expr: sotto_fault{fault="mail_failing"} == 1
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "Mail is not delivered."
+          description: "/readyz and sotto doctor quote the error."
+      - alert: SottoBackupNotConfigured
+        expr: sotto_advice{advice="backup_not_configured"} == 1
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "No backups are scheduled."
+          description: "Set backup.keys and backup.to, and keep a copy of the seal key elsewhere."
+      - alert: SottoNeedsAttention
+        expr: sotto_advice{advice=~"certificate_warning|domains_differ|port_collision|seal_key_beside_data|upgrade_failed"} == 1
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "The node needs attention: {{ $labels.advice }}."
+          description: "/readyz?strict and sotto doctor name the remedy."
+      - alert: SottoUpdateAvailable
+        expr: sotto_advice{advice="update_available"} == 1
+        for: 15m
+        labels: {severity: info}
+        annotations:
+          summary: "A new version is available."
+          description: "sotto doctor names it. Read the changelog, and upgrade."

@@ -551,3 +551,126 @@ tests:
     alert_rule_test:
       - alertname: SottoMeetingsTakenOver
         eval_time: 30m
+  - name: SottoFeatureBroken
+    interval: 1m
+    input_series:
+      - {series: 'sotto_fault{fault="connector_not_approved"}', values: '1x40'}
+      - {series: 'sotto_fault{fault="service_missing"}', values: '1x40'}
+      - {series: 'sotto_fault{fault="dlp_without_provider"}', values: '1x40'}
+      - {series: 'sotto_fault{fault="kms_domain_wrong"}', values: '1x40'}
+    alert_rule_test:
+      - alertname: SottoFeatureBroken
+        eval_time: 30m
+        exp_alerts:
+          - exp_labels: {severity: critical, fault: "connector_not_approved"}
+            exp_annotations: {summary: "A feature that is turned on does not work: connector_not_approved.", description: "/readyz and sotto doctor name the service and the remedy."}
+          - exp_labels: {severity: critical, fault: "service_missing"}
+            exp_annotations: {summary: "A feature that is turned on does not work: service_missing.", description: "/readyz and sotto doctor name the service and the remedy."}
+          - exp_labels: {severity: critical, fault: "dlp_without_provider"}
+            exp_annotations: {summary: "A feature that is turned on does not work: dlp_without_provider.", description: "/readyz and sotto doctor name the service and the remedy."}
+          - exp_labels: {severity: critical, fault: "kms_domain_wrong"}
+            exp_annotations: {summary: "A feature that is turned on does not work: kms_domain_wrong.", description: "/readyz and sotto doctor name the service and the remedy."}
+  - name: SottoFeatureBroken is quiet
+    interval: 1m
+    input_series:
+      - {series: 'sotto_fault{fault="connector_not_approved"}', values: '0x28 1 1 0x10'}
+    alert_rule_test:
+      - alertname: SottoFeatureBroken
+        eval_time: 30m
+  - name: SottoBackupMissing
+    interval: 1m
+    input_series:
+      - {series: 'sotto_fault{fault="backup_missing"}', values: '1x40'}
+    alert_rule_test:
+      - alertname: SottoBackupMissing
+        eval_time: 30m
+        exp_alerts:
+          - exp_labels: {severity: warning, fault: "backup_missing"}
+            exp_annotations: {summary: "A service has missed three backups in a row.", description: "Run sotto backup, and correct the error that it reports."}
+  - name: SottoBackupMissing is quiet
+    interval: 1m
+    input_series:
+      - {series: 'sotto_fault{fault="backup_missing"}', values: '0x28 1 1 0x10'}
+    alert_rule_test:
+      - alertname: SottoBackupMissing
+        eval_time: 30m
+  - name: SottoMailFailing
+    interval: 1m
+    input_series:
+      - {series: 'sotto_fault{fault="mail_failing"}', values: '1x40'}
+    alert_rule_test:
+      - alertname: SottoMailFailing
+        eval_time: 30m
+        exp_alerts:
+          - exp_labels: {severity: warning, fault: "mail_failing"}
+            exp_annotations: {summary: "Mail is not delivered.", description: "/readyz and sotto doctor quote the error."}
+  - name: SottoMailFailing is quiet
+    interval: 1m
+    input_series:
+      - {series: 'sotto_fault{fault="mail_failing"}', values: '0x28 1 1 0x10'}
+    alert_rule_test:
+      - alertname: SottoMailFailing
+        eval_time: 30m
+  - name: SottoBackupNotConfigured
+    interval: 1m
+    input_series:
+      - {series: 'sotto_advice{advice="backup_not_configured"}', values: '1x40'}
+    alert_rule_test:
+      - alertname: SottoBackupNotConfigured
+        eval_time: 30m
+        exp_alerts:
+          - exp_labels: {severity: warning, advice: "backup_not_configured"}
+            exp_annotations: {summary: "No backups are scheduled.", description: "Set backup.keys and backup.to, and keep a copy of the seal key elsewhere."}
+  - name: SottoBackupNotConfigured is quiet
+    interval: 1m
+    input_series:
+      - {series: 'sotto_advice{advice="backup_not_configured"}', values: '0x28 1 1 0x10'}
+    alert_rule_test:
+      - alertname: SottoBackupNotConfigured
+        eval_time: 30m
+  - name: SottoNeedsAttention
+    interval: 1m
+    input_series:
+      - {series: 'sotto_advice{advice="certificate_warning"}', values: '1x40'}
+      - {series: 'sotto_advice{advice="domains_differ"}', values: '1x40'}
+      - {series: 'sotto_advice{advice="port_collision"}', values: '1x40'}
+      - {series: 'sotto_advice{advice="seal_key_beside_data"}', values: '1x40'}
+      - {series: 'sotto_advice{advice="upgrade_failed"}', values: '1x40'}
+    alert_rule_test:
+      - alertname: SottoNeedsAttention
+        eval_time: 30m
+        exp_alerts:
+          - exp_labels: {severity: warning, advice: "certificate_warning"}
+            exp_annotations: {summary: "The node needs attention: certificate_warning.", description: "/readyz?strict and sotto doctor name the remedy."}
+          - exp_labels: {severity: warning, advice: "domains_differ"}
+            exp_annotations: {summary: "The node needs attention: domains_differ.", description: "/readyz?strict and sotto doctor name the remedy."}
+          - exp_labels: {severity: warning, advice: "port_collision"}
+            exp_annotations: {summary: "The node needs attention: port_collision.", description: "/readyz?strict and sotto doctor name the remedy."}
+          - exp_labels: {severity: warning, advice: "seal_key_beside_data"}
+            exp_annotations: {summary: "The node needs attention: seal_key_beside_data.", description: "/readyz?strict and sotto doctor name the remedy."}
+          - exp_labels: {severity: warning, advice: "upgrade_failed"}
+            exp_annotations: {summary: "The node needs attention: upgrade_failed.", description: "/readyz?strict and sotto doctor name the remedy."}
+  - name: SottoNeedsAttention is quiet
+    interval: 1m
+    input_series:
+      - {series: 'sotto_advice{advice="certificate_warning"}', values: '0x28 1 1 0x10'}
+    alert_rule_test:
+      - alertname: SottoNeedsAttention
+        eval_time: 30m
+  - name: SottoUpdateAvailable
+    interval: 1m
+    input_series:
+      - {series: 'sotto_advice{advice="update_available"}', values: '1x40'}
+    alert_rule_test:
+      - alertname: SottoUpdateAvailable
+        eval_time: 30m
+        exp_alerts:
+          - exp_labels: {severity: info, advice: "update_available"}
+            exp_annotations: {summary: "A new version is available.", description: "sotto doctor names it. Read the changelog, and upgrade."}
+  - name: SottoUpdateAvailable is quiet
+    interval: 1m
+    input_series:
+      - {series: 'sotto_advice{advice="update_available"}', values: '0x28 1 1 0x10'}
+    alert_rule_test:
+      - alertname: SottoUpdateAvailable
+        eval_time: 30m

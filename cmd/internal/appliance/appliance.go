@@ -15,6 +15,7 @@ import (
 	"github.com/sotto-edge/sotto/control/activity"
 	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/control/tlscert"
+	"github.com/sotto-edge/sotto/internal/control/health"
 	"github.com/sotto-edge/sotto/internal/control/supervisor"
 	"github.com/sotto-edge/sotto/internal/control/upgrade"
 	"github.com/sotto-edge/sotto/internal/datadir"
@@ -92,6 +93,7 @@ func runOnce(ctx context.Context, opts Options) (err error) {
 	if err != nil {
 		return err
 	}
+	health.AdjustReserve(opts.DataDir)
 	ctx, exit := context.WithCancel(ctx)
 	defer exit()
 	a := &appliance{host: newHost(ctx, opts, log, logs), lock: lock, exit: exit}
@@ -194,7 +196,7 @@ func (a *appliance) serve() error {
 	if a.cluster != nil {
 		a.cluster.Start()
 	}
-	if err := a.announce(); err != nil {
+	if err := a.writeWhenPossible(a.announce); err != nil {
 		return err
 	}
 	a.newBanner().print()

@@ -9,6 +9,8 @@ import (
 	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/control/doctor"
 	"github.com/sotto-edge/sotto/control/tlscert"
+	"github.com/sotto-edge/sotto/internal/control/health"
+	"github.com/sotto-edge/sotto/internal/control/kmsdomain"
 	"github.com/sotto-edge/sotto/internal/control/settings"
 	"github.com/sotto-edge/sotto/internal/control/supervisor"
 	"github.com/sotto-edge/sotto/internal/datadir"
@@ -16,6 +18,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/feature/cluster/pki"
 	"github.com/sotto-edge/sotto/internal/feature/meetings"
 	"github.com/sotto-edge/sotto/internal/feature/operations"
+	"github.com/sotto-edge/sotto/internal/feature/recording"
 	"github.com/sotto-edge/sotto/internal/feature/turnserver"
 )
 
@@ -27,10 +30,15 @@ func Examine(cfg config.Config, dir, version string) []doctor.Line {
 
 // examineWith runs the checks, given the state of the eBPF programs.
 func examineWith(cfg config.Config, dir, version string, engine *doctor.Engine, steering doctor.Steering, fanOut doctor.Line) []doctor.Line {
-	lines := operations.Examine(cfg, dir, service.Describe(cfg, dir), engine, steering)
+	var recorders []health.Connector
+	if cfg.Recording.Enabled && cfg.Recording.Connector {
+		hub := recording.NewHub(recording.HubConfig{Socket: locateConnector(cfg.Recording, dir)})
+		defer hub.Close()
+		recorders = hub.ListProbes(context.Background(), dialLocalKMS(cfg.KMS, dir))
+	}
+	lines := operations.Examine(cfg, dir, service.Describe(cfg, dir), recorders, engine, steering)
 	lines = append(lines, fanOut)
 	lines = append(lines, settings.Examine(dir)...)
-	lines = append(lines, examineRecorder(cfg, dir)...)
 	lines = append(lines, examineRecordingFiles(cfg.Recording, dir)...)
 	if pki.Exists(datadir.Cluster(dir)) && service.ServesMessaging(cfg) && cfg.Messaging.FilesBucket == "" {
 		lines = append(lines, doctor.Line{
@@ -51,6 +59,7 @@ func examineWith(cfg config.Config, dir, version string, engine *doctor.Engine, 
 // Preflight adds to a report what Run would refuse on this machine. It is safe while the appliance
 // runs. It switches the user of the process, so call it only from a command that does nothing else.
 func Preflight(ctx context.Context, report *config.Report, dir string) {
+	kmsdomain.Inherit(report, dir)
 	cfg, domains := report.Config, map[string]func() error{}
 	services := service.Describe(cfg, dir)
 	for _, in := range []enrollment.Instance{

@@ -1,16 +1,22 @@
 package appliance
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"log/slog"
 	"net/http"
+	"path/filepath"
 	"sync/atomic"
+	"syscall"
 	"time"
 
 	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/internal/control/component"
+	"github.com/sotto-edge/sotto/internal/control/health"
+	"github.com/sotto-edge/sotto/internal/datadir"
 	"github.com/sotto-edge/sotto/internal/httpserver"
+	"github.com/sotto-edge/sotto/internal/kms/approvals"
 	"github.com/sotto-edge/sotto/internal/obs"
 	"github.com/sotto-edge/sotto/internal/run"
 )
@@ -28,6 +34,9 @@ type host struct {
 	log     *slog.Logger
 	logs    *obs.LogControl
 	metrics *obs.Metrics
+
+	health    *health.Monitor
+	approvals *approvals.Reader // of the KMS on this machine
 
 	mux   *http.ServeMux // of the HTTPS port
 	group *run.Group
@@ -50,6 +59,9 @@ func newHost(ctx context.Context, opts Options, log *slog.Logger, logs *obs.LogC
 		<-h.exclusive.Context().Done()
 		return h.exclusive.Wait()
 	})
+	kmsDir := filepath.Dir(cmp.Or(h.cfg.KMS.Socket, datadir.KMSSocket(datadir.KMS(h.dir))))
+	h.health, h.approvals = health.NewMonitor(log), approvals.NewReader(datadir.KMSAccountsSocket(kmsDir))
+	h.closers.AddFunc(h.approvals.Close)
 	h.closers.Add(h.group.Stop)
 	return h
 }
@@ -69,9 +81,28 @@ func (h *host) add(p component.Parts) {
 	if p.Ready != nil {
 		h.checks = append(h.checks, p.Ready)
 	}
+	if p.Findings != nil {
+		h.health.AddCheck(health.Interval, p.Findings)
+	}
 	if p.Close != nil {
 		h.closers.Add(p.Close)
 	}
+}
+
+// writeWhenPossible calls write. If the disk is full, it keeps trying in the background instead of failing.
+func (h *host) writeWhenPossible(write func() error) error {
+	err := write()
+	if !errors.Is(err, syscall.ENOSPC) && !errors.Is(err, syscall.EDQUOT) {
+		return err
+	}
+	h.log.Warn("a file is written once the disk has space", "err", err)
+	h.exclusive.Go("delayed write", func(ctx context.Context) error {
+		for err != nil && run.Sleep(ctx, time.Second) {
+			err = write()
+		}
+		return nil
+	})
+	return nil
 }
 
 // isSuccessor reports whether this process is the new one of an in-place upgrade.

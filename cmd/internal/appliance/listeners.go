@@ -115,7 +115,7 @@ func (a *appliance) openOperations(api admin.Config) (*operations.Operations, er
 		ListBackups: backups.ScheduleOf(a.cfg.Backup).ListBackups,
 		API:         api, Public: a.mux, Console: web.ConsoleHandler(), RoomIDs: a.core.roomIDs,
 		Certificate: a.https.cert, Database: a.core.database, Events: a.core.events, Meetings: a.meetings.Service, Services: a.services,
-		Media: a.meetings.Node, Identity: identity, Routing: a.routing, Log: a.log, Metrics: a.metrics,
+		Health: a.health, Media: a.meetings.Node, Identity: identity, Routing: a.routing, Log: a.log, Metrics: a.metrics,
 	})
 }
 

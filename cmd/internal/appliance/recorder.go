@@ -5,7 +5,7 @@ import (
 	"net/http"
 
 	"github.com/sotto-edge/sotto/control/config"
-	"github.com/sotto-edge/sotto/control/doctor"
+	"github.com/sotto-edge/sotto/internal/control/health"
 	"github.com/sotto-edge/sotto/internal/control/servicelink"
 	"github.com/sotto-edge/sotto/internal/datadir"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/member"
@@ -48,6 +48,13 @@ func openRecordingConnector(a *appliance, node recording.Node) (signaling.Connec
 			a.cluster.Redundancy.AddCheck(recording.NewRedundancyCheck(hub, node.DialKMS))
 		}
 	}
+	if settings.Enabled {
+		list := func(ctx context.Context) []health.Connector { return hub.ListProbes(ctx, node.DialKMS) }
+		a.health.AddCheck(health.Interval, health.NewConnectorCheck(list, a.approvals.ReadRevision))
+		if !a.services.Descriptors().Runs("recorder") {
+			a.health.AddCheck(health.Interval, hub.CheckPresence)
+		}
+	}
 	obs.Expose(a.metrics, "sotto_recording_connector", func() (recording.Stats, error) { return hub.Stats(), nil })
 	a.renderer = recording.Renderer{Hub: hub, DialKMS: node.DialKMS}
 	return recording.Client{Hub: hub, Node: node, Catalog: func() recording.Catalog { return a.library.Intake }}, nil
@@ -59,20 +66,4 @@ func locateConnector(settings config.Recording, dir string) string {
 		return settings.ConnectorSocket
 	}
 	return datadir.RecorderSocket(datadir.Recorder(dir))
-}
-
-// examineRecorder reports whether the connector on this machine is approved. It returns no line if
-// the connector or the KMS does not answer, which other checks report.
-func examineRecorder(cfg config.Config, dir string) []doctor.Line {
-	if !cfg.Recording.Enabled || !cfg.Recording.Connector {
-		return nil
-	}
-	line := doctor.Line{Status: doctor.OK, Check: "recorder approval", Found: "the KMS certifies the recording connector"}
-	remedy, err := recording.CheckApproval(context.Background(), locateConnector(cfg.Recording, dir), dialLocalKMS(cfg.KMS, dir))
-	if err != nil {
-		return nil
-	} else if remedy != "" {
-		line.Status, line.Found, line.Do = doctor.Warn, "the recording connector is not approved, so recordings end end-to-end encryption", remedy
-	}
-	return []doctor.Line{line}
 }

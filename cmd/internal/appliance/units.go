@@ -18,7 +18,7 @@ func (a *appliance) announceToUnits() error {
 	}
 	a.log.Info("services run in their own systemd units", "directory", datadir.SeparatedRoot(a.dir))
 	if a.opts.Process.Predecessor() == nil {
-		return units.Announce(a.dir, a.role)
+		return a.writeWhenPossible(func() error { return units.Announce(a.dir, a.role) })
 	}
 	a.exclusive.Go("units", func(ctx context.Context) error {
 		if err := units.Announce(a.dir, a.role); err != nil {

@@ -25,6 +25,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/idlememory"
 	"github.com/sotto-edge/sotto/internal/issuer"
 	"github.com/sotto-edge/sotto/internal/kms/access"
+	"github.com/sotto-edge/sotto/internal/kms/approvals"
 	"github.com/sotto-edge/sotto/internal/kms/candidate"
 	"github.com/sotto-edge/sotto/internal/kms/commands"
 	"github.com/sotto-edge/sotto/internal/kms/decision"
@@ -222,7 +223,7 @@ func (c Config) start(ctx context.Context, p *service.Process, instance enrollme
 			SignedOut: func(device string) bool { return users.Admit(ctx, wire.Caller{Device: device}) != nil },
 		},
 	}.Handler())
-	if err := p.ServeSocket(c.AccountsSocket, accounts); err != nil {
+	if err := p.ServeSocket(c.AccountsSocket, approvals.WithSummary(keys, accounts)); err != nil {
 		return err
 	}
 	if err := c.Backups.Start(group, backups.TargetOf(service.KMSData(c.Data, c.Database)), c.Version, log); err != nil {

@@ -30,6 +30,6 @@ func describeSIP(cfg config.Config, data string) supervisor.Descriptor {
 		JoinFiles:     []string{datadir.SIPServiceKey},
 		Configured:    cfg.SIP.Enabled,
 		Data:          SIPData(dir, cfg.SIP.Database),
-		MetricsPrefix: "sotto_sip_",
+		MetricsPrefix: "sotto_sip_", ReportsApproval: true,
 	}
 }

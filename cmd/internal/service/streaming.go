@@ -27,7 +27,7 @@ func describeStreaming(cfg config.Config, data string) supervisor.Descriptor {
 		},
 		JoinFiles:     []string{datadir.StreamingKey},
 		Configured:    len(cfg.Streaming.Destinations) > 0 || cfg.Streaming.IngestListen != "",
-		MetricsPrefix: "sotto_streaming_",
+		MetricsPrefix: "sotto_streaming_", ReportsApproval: true,
 	}
 	if cfg.KMS.Domain != "" {
 		d.Args = append(d.Args, "--domain="+cfg.KMS.Domain, "--kms-roots="+LocateKMSRoots(cfg, data))

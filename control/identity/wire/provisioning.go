@@ -118,6 +118,7 @@ type ProvisioningReport struct {
 type ProvisioningChange struct {
 	Action  string `json:"action" enum:"create,adopt,update,disable,enable,createGroup,updateGroup"`
 	Subject string `json:"subject" doc:"Email address or group name."`
+	Roles   string `json:"roles,omitempty" doc:"The roles of a new account, or the new roles of an existing one, separated by spaces."`
 }
 
 // ProvisioningProblem is an entry or a row that cannot be applied.

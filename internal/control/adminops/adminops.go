@@ -28,6 +28,7 @@ type Sources struct {
 	Grants       Grants
 	Applications ApplicationKeys
 	Diagnostics  Diagnostics
+	ListAdvice   func() []string // the lines of /readyz?strict
 	Backups      Backups
 	Settings     Settings
 	Usage        UsageReader

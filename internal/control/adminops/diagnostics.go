@@ -46,7 +46,7 @@ type ServiceHealth struct {
 
 // Alert is a current condition that needs an operator.
 type Alert struct {
-	Kind     string `json:"kind" doc:"A label of the metric sotto_fault, certificate_warning or backup_failed."`
+	Kind     string `json:"kind" doc:"A label of the metric sotto_fault or sotto_advice."`
 	Severity string `json:"severity" enum:"critical,warning"`
 	Subject  string `json:"subject"`
 	Message  string `json:"message"`

@@ -7,6 +7,8 @@ import (
 	"errors"
 	"net/http"
 	"slices"
+
+	"github.com/sotto-edge/sotto/internal/control/health"
 )
 
 // Parts is what an opened feature contributes to the process. Every field may be empty.
@@ -16,6 +18,8 @@ type Parts struct {
 	Tasks  []Task
 	// Ready returns the reason why a load balancer should skip this node.
 	Ready func() error
+	// Findings returns the feature's faults and advice. It is called every [health.Interval].
+	Findings health.Check
 	// Close is called once, after the Close of every feature that was opened later.
 	Close func() error
 }

@@ -39,6 +39,8 @@ type Descriptor struct {
 	// MetricsPrefix selects the metrics on ReadySocket that the appliance includes in its own; empty:
 	// none. ReadySocket must then be among SharedSockets.
 	MetricsPrefix string
+	// ReportsApproval means that ReadySocket serves the status of a connector's KMS account.
+	ReportsApproval bool
 	// Remedy is the first advice when the service is not ready, if there is better than its log.
 	Remedy string
 	// Certificate is copied for other services, which cannot enter this one's directory; zero: none.

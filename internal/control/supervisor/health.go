@@ -11,9 +11,6 @@ import (
 	"github.com/sotto-edge/sotto/internal/run"
 )
 
-// startupGrace is how long a service may be not ready before that is a fault.
-const startupGrace = 15 * time.Second
-
 // WaitingPrefix begins the readiness error of a service that cannot start until the operator has
 // followed the instruction in the rest of the error.
 const WaitingPrefix = "waiting for the operator: "
@@ -47,12 +44,26 @@ func (s *Set) States() (states []run.ChildState) {
 	return states
 }
 
-// StatusLines returns States as the lines of /readyz.
-func (s *Set) StatusLines() (lines []string) {
+// StatusLines returns States as the lines of /readyz. The line of a running service names its fault.
+func (s *Set) StatusLines(faults []health.Fault) (lines []string) {
 	for _, state := range s.States() {
-		lines = append(lines, state.Name+": "+describeReadiness(state))
+		line := state.Name + ": " + describeReadiness(state)
+		if limit := DescribeLimitation(state.Name, faults); state.Why == nil && limit != "" {
+			line += ", but " + limit
+		}
+		lines = append(lines, line)
 	}
 	return lines
+}
+
+// DescribeLimitation returns why a service cannot do its work although it runs, or "".
+func DescribeLimitation(service string, faults []health.Fault) string {
+	for _, f := range faults {
+		if f.Subject == service && (f.Kind == health.ConnectorNotApproved || f.Kind == health.DLPWithoutProvider) {
+			return f.Found
+		}
+	}
+	return ""
 }
 
 func describeReadiness(state run.ChildState) string {
@@ -88,7 +99,7 @@ func (s *Set) ListFaults(now time.Time) (faults []health.Fault) {
 				Kind: health.CrashLoop, Subject: m.Name, Found: fmt.Sprintf("exited %d times in a row: %s", state.Crashes.Count, state.Crashes.Cause),
 				Remedy: "correct that error, and the service restarts automatically; " + logHint,
 			})
-		case state.Why != nil && now.Sub(m.unreadySince) >= startupGrace:
+		case state.Why != nil && now.Sub(m.unreadySince) >= health.StartupGrace:
 			faults = append(faults, health.Fault{
 				Kind: health.ServiceNotReady, Subject: m.Name, Found: describeReadiness(state), Remedy: m.suggestRemedy(state.Why, logHint),
 			})

@@ -52,6 +52,7 @@ func openContentLink(m *Messaging, service *spaces.Config) (*contentlink.Hub, er
 	index.Register(&hub.Core, service.Database)
 	contentlink.HandleTunnel(&hub.Core, contentlink.KMSTunnel, m.relayKMS)
 	service.Publishers, service.Observers = append(service.Publishers, hub), append(service.Observers, index.Observe)
+	m.Findings = hub.NewHealthCheck(m.cfg.Approvals.Read)
 	m.AddRoute(hub, contentlink.Pattern)
 	obs.Expose(m.cfg.Metrics, "sotto_messaging_content", func() (contentlink.Stats, error) { return hub.Stats(), nil })
 	m.cfg.Services.Attach("content", m.cfg.Pins.ConfineTask(m.cfg.Settings.KMS.Domain, hub.DialChild(datadir.Content(m.cfg.DataDir))))

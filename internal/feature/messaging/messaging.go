@@ -27,6 +27,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/feature/messaging/status"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/wire"
 	"github.com/sotto-edge/sotto/internal/issuer"
+	"github.com/sotto-edge/sotto/internal/kms/approvals"
 	"github.com/sotto-edge/sotto/internal/obs"
 	"github.com/sotto-edge/sotto/internal/store"
 	"github.com/sotto-edge/sotto/internal/token"
@@ -49,6 +50,7 @@ type Config struct {
 	// OnSignOut registers a function that is called for each device that signs out.
 	OnSignOut func(func(device string))
 	KMS       *relay.Relay
+	Approvals *approvals.Reader
 	Pins      *residency.Pins
 	// Services runs the content process.
 	Services *supervisor.Set

@@ -2,39 +2,70 @@ package operations
 
 import (
 	"context"
+	"errors"
 	"net/http"
+	"os"
+	"strings"
 
+	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/control/doctor"
 	"github.com/sotto-edge/sotto/internal/client/connectorauth"
+	"github.com/sotto-edge/sotto/internal/control/health"
 	"github.com/sotto-edge/sotto/internal/control/supervisor"
 	"github.com/sotto-edge/sotto/internal/rpc"
 	"github.com/sotto-edge/sotto/internal/unixsock"
 )
 
-// examineConnectors reports whether the KMS certifies the connectors that run on this machine. It
-// leaves out the services that are not connectors, and those that do not answer.
-func examineConnectors(services supervisor.Descriptors) (lines []doctor.Line) {
+// certificationError is the reason why a connector could not ask the KMS.
+type certificationError struct{ error }
+
+// WatchConnectors checks the approvals of the services that report theirs.
+func WatchConnectors(monitor *health.Monitor, cfg config.Config, services supervisor.Descriptors, readRevision func(context.Context) string) {
+	if cfg.KMS.Domain != "" && cfg.Identity.Domain != "" {
+		list := func(context.Context) []health.Connector { return listConnectors(services) }
+		monitor.AddCheck(health.Interval, health.NewConnectorCheck(list, readRevision))
+	}
+}
+
+func listConnectors(services supervisor.Descriptors) (connectors []health.Connector) {
 	for _, service := range services {
-		if !service.Configured || service.ReadySocket == "" {
+		if !service.Configured || !service.ReportsApproval {
 			continue
 		}
-		transport := unixsock.Transport(service.ReadySocket)
-		client := rpc.Client{Send: transport.RoundTrip, MaxResponseBytes: 1 << 16, Timeout: databaseProbeTimeout}
-		var status connectorauth.Status
-		err := client.Call(context.Background(), http.MethodGet, "http://service"+connectorauth.StatusPath, nil, &status)
-		transport.CloseIdleConnections()
-		if err != nil || status.Account == "" {
-			continue
+		if socket, err := os.Stat(service.ReadySocket); err == nil { // each start creates it
+			connectors = append(connectors, health.Connector{
+				Service: service.Name, Instance: socket.ModTime().String(),
+				CheckApproval: func(ctx context.Context) (health.Approval, error) { return fetchApproval(ctx, service.ReadySocket) },
+			})
 		}
-		line := doctor.Line{Status: doctor.Warn, Check: service.Name + " approval"}
-		switch {
-		case status.Command != "":
-			line.Found = "the KMS does not certify the connector " + status.Account
-			line.Do = "two officers each run `" + status.Command + "`; `sotto kms officers add NAME > FILE` appoints each of the first two"
-		case status.Error != "":
-			line.Found, line.Do = status.Error, "a connector is certified only with a running, unsealed KMS and an identity service"
-		default:
-			line.Status, line.Found = doctor.OK, "the KMS certifies the connector "+status.Account
+	}
+	return connectors
+}
+
+func fetchApproval(ctx context.Context, socket string) (health.Approval, error) {
+	transport := unixsock.Transport(socket)
+	defer transport.CloseIdleConnections()
+	client := rpc.Client{Send: transport.RoundTrip, MaxResponseBytes: 1 << 16, Timeout: databaseProbeTimeout}
+	var status connectorauth.Status
+	err := client.Call(ctx, http.MethodGet, "http://service"+connectorauth.StatusPath, nil, &status)
+	if status.Error != "" {
+		err = certificationError{errors.New(status.Error)}
+	}
+	return health.Approval{Account: status.Account, Command: status.Command}, err
+}
+
+// examineConnectors has each connector ask the KMS now. It leaves out those that do not answer.
+func examineConnectors(connectors []health.Connector) (lines []doctor.Line) {
+	for _, c := range connectors {
+		approval, err := c.CheckApproval(context.Background())
+		line := formatFault(c.DescribeRefusal(approval))
+		switch _, answered := errors.AsType[certificationError](err); {
+		case answered:
+			line.Found, line.Do = err.Error(), "a connector is certified only with a running, unsealed KMS and an identity service"
+		case err != nil:
+			continue
+		case approval.Command == "":
+			line.Status, line.Found, line.Do = doctor.OK, strings.TrimSpace("the KMS certifies the connector "+approval.Account), ""
 		}
 		lines = append(lines, line)
 	}

@@ -1,7 +1,6 @@
 package operations
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -12,6 +11,7 @@ import (
 	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/internal/control/adminops"
 	"github.com/sotto-edge/sotto/internal/control/health"
+	"github.com/sotto-edge/sotto/internal/control/supervisor"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/member"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/proxy"
 	"github.com/sotto-edge/sotto/internal/oneline"
@@ -61,7 +61,7 @@ func (d *diagnostics) describeNode() adminops.NodeHealth {
 		node.Reason = oneline.Format(err)
 	}
 	for _, state := range cfg.Services.States() {
-		service := adminops.ServiceHealth{Name: state.Name, Ready: state.Why == nil}
+		service := adminops.ServiceHealth{Name: state.Name, Ready: state.Why == nil, Detail: supervisor.DescribeLimitation(state.Name, d.faults.Faults())}
 		if state.Why != nil {
 			service.Detail = oneline.Format(state.Why)
 		}
@@ -76,13 +76,8 @@ func (d *diagnostics) describeNode() adminops.NodeHealth {
 			node.Reason = fault.Found
 		}
 	}
-	if problem := certificate.Check(time.Now()); problem != nil && !problem.Fatal {
-		addAlert("certificate_warning", "warning", "certificate", problem.Found, problem.Remedy)
-	}
-	for _, backup := range (&backupAdmin{cfg: cfg}).ListStatus() {
-		if failure := cmp.Or(backup.Error, backup.VerifyError); failure != "" {
-			addAlert("backup_failed", "warning", backup.Service, backup.Destination+": "+failure, "correct that error; the backup is retried automatically")
-		}
+	for _, advice := range d.faults.Advice() {
+		addAlert(string(advice.Kind), "warning", advice.Subject, advice.Found, advice.Remedy)
 	}
 	node.Ready = node.Reason == ""
 	return node

@@ -31,15 +31,20 @@ const (
 	databaseProbeTimeout = 5 * time.Second
 )
 
-// Examine runs the checks of `sotto doctor`, given the services and the state of the eBPF programs.
-func Examine(cfg config.Config, dir string, services supervisor.Descriptors, engine *doctor.Engine, steering doctor.Steering) []doctor.Line {
+// Examine runs the checks of `sotto doctor`, given the services, the recording connectors and the
+// state of the eBPF programs.
+func Examine(cfg config.Config, dir string, services supervisor.Descriptors, recorders []health.Connector, engine *doctor.Engine, steering doctor.Steering) []doctor.Line {
 	examined := doctor.Config{Config: cfg, DataDir: dir, Machine: doctor.Here{}, Engine: engine, Steering: steering}
 	if running, ok := supervisor.ReadInstance(dir); ok {
 		examined.RunningPID = running.PID
 		examined.Services = services.Examine(dir)
 	}
 	examined.Backups = examineBackups(cfg.Backup, services.ListBackupStates(dir))
-	return append(withFaultChecks(withACMECheck(doctor.Examine(examined), cfg, dir), cfg, dir), examineConnectors(services)...)
+	lines := append(withACMECheck(doctor.Examine(examined), cfg, dir), examineConnectors(append(listConnectors(services), recorders...))...)
+	for _, finding := range listSetupFindings(cfg, dir, services) {
+		lines = append(lines, formatFault(finding))
+	}
+	return withFaultChecks(lines, cfg, dir)
 }
 
 // examineBackups returns the backup status of each process, except those that this user cannot read.
@@ -116,13 +121,24 @@ func withFaultChecks(lines []doctor.Line, cfg config.Config, dir string) []docto
 			Status: doctor.Warn, Check: "readiness", Found: "not tested: " + oneline.Format(err), Do: "run doctor as root or as the appliance's user, and allow this host in server.admin_allow",
 		})
 	}
-	for _, fault := range faults {
-		i := slices.IndexFunc(lines, func(l doctor.Line) bool { return l.Check == fault.Subject })
+	return mergeFindings(lines, faults)
+}
+
+// mergeFindings adds the appliance's findings to doctor's own lines. A fault replaces a milder line
+// about the same subject. For advice and approvals, doctor's line is the more recent one.
+func mergeFindings(lines []doctor.Line, findings []health.Fault) []doctor.Line {
+	own := slices.Clone(lines)
+	for _, finding := range findings {
+		line := formatFault(finding)
+		i := slices.IndexFunc(own, func(l doctor.Line) bool { return l.Check == line.Check })
 		switch {
 		case i < 0:
-			lines = append(lines, formatFault(fault))
-		case lines[i].Status != doctor.Fail:
-			lines[i] = formatFault(fault)
+			lines = append(lines, line)
+		case own[i].Status == doctor.Fail || finding.Kind.IsAdvice() || finding.Kind == health.ConnectorNotApproved:
+		case lines[i] != own[i]: // another fault has replaced it
+			lines = append(lines, line)
+		default:
+			lines[i] = line
 		}
 	}
 	return lines
@@ -130,8 +146,16 @@ func withFaultChecks(lines []doctor.Line, cfg config.Config, dir string) []docto
 
 func formatFault(fault health.Fault) doctor.Line {
 	line := doctor.Line{Status: doctor.Fail, Check: fault.Subject, Found: fault.Found, Do: fault.Remedy}
-	if fault.Kind == health.ServiceNotReady { // for example sealed, which is intended
+	if fault.Kind.IsAdvice() && fault.Kind != health.PortCollision { // `config check` refuses a collision
 		line.Status = doctor.Warn
+	}
+	switch fault.Kind {
+	case health.ServiceNotReady: // for example sealed, which is intended
+		line.Status = doctor.Warn
+	case health.ConnectorNotApproved: // doctor is where officers find the command
+		line.Status, line.Check = doctor.Warn, fault.Subject+" approval"
+	case health.BackupFailed, health.BackupMissing:
+		line.Check = "backup of " + fault.Subject
 	}
 	return line
 }
@@ -155,7 +179,7 @@ func fetchFaults(running supervisor.Instance, dir string) ([]health.Fault, error
 	// The admin certificate always names localhost, whatever address the listener has.
 	transport := egress.NewDirectTransport(&tls.Config{RootCAs: roots, ServerName: "localhost"})
 	transport.DisableKeepAlives = true
-	resp, err := (&http.Client{Transport: transport, Timeout: databaseProbeTimeout}).Get(running.Admin + "/readyz")
+	resp, err := (&http.Client{Transport: transport, Timeout: databaseProbeTimeout}).Get(running.Admin + "/readyz?strict")
 	if err != nil {
 		return nil, err
 	}

@@ -1,6 +1,7 @@
 package operations
 
 import (
+	"context"
 	"slices"
 	"time"
 
@@ -14,13 +15,23 @@ import (
 
 const databaseRemedy = "check that PostgreSQL runs, has a primary and accepts connections from this host; no restart is needed"
 
-// newFaultMonitor returns a monitor that must not run before the services are set up.
-func newFaultMonitor(cfg *Config) *health.Monitor {
+// addHealthChecks adds the checks of the node itself. They must not run before the services are set up.
+func addHealthChecks(cfg *Config) {
 	cfg.Metrics.GaugeFunc("sotto_disk_free_bytes", "Free space in the file system of the data directory.", func() float64 {
 		free, _, _ := health.CheckDisk(cfg.DataDir) // 0 if the directory is gone
 		return float64(free)
 	})
-	return health.NewMonitor(func(now time.Time) []health.Fault { return listFaults(cfg, now) }, cfg.Log, cfg.Metrics)
+	cfg.Health.ExposeMetrics(cfg.Metrics)
+	cfg.Health.AddCheck(time.Second, func(context.Context) []health.Fault { return listFaults(cfg, time.Now()) })
+	cfg.Health.AddCheck(health.Interval, func(context.Context) []health.Fault {
+		backups := listBackupFindings((&backupAdmin{cfg: cfg}).ListStatus(), cfg.Settings.Backup, time.Now())
+		return append(listSetupFindings(cfg.Settings, cfg.DataDir, cfg.Services.Descriptors()), backups...)
+	})
+	cfg.Health.Subscribe(func(f health.Fault, active bool) {
+		if f.Kind == health.DiskFull && !active {
+			health.AdjustReserve(cfg.DataDir)
+		}
+	})
 }
 
 func listFaults(cfg *Config, now time.Time) []health.Fault {
@@ -48,6 +59,8 @@ func listFaults(cfg *Config, now time.Time) []health.Fault {
 			// An ACME challenge must still reach this node, and a proxy shows clients its own certificate.
 			Unready: status.Origin == tlscert.OriginFile && len(cfg.Settings.Server.TrustedProxies) == 0,
 		})
+	} else if problem != nil {
+		faults = append(faults, health.Fault{Kind: health.CertificateWarning, Subject: "certificate", Found: problem.Found, Remedy: problem.Remedy})
 	}
 	return append(faults, listOverloadFaults(cfg.Media.Load())...)
 }
@@ -83,9 +96,9 @@ func checkDataDisks(dir string) (least int64, _ *health.Fault) {
 	return least, nil
 }
 
-// describeFaults returns the fault lines of /readyz, and whether one of them makes the node unready.
-func describeFaults(monitor *health.Monitor) (lines []string, unready bool) {
-	for _, fault := range monitor.Faults() {
+// describeFindings returns the lines of /readyz, and whether one of them makes the node unready.
+func describeFindings(findings []health.Fault) (lines []string, unready bool) {
+	for _, fault := range findings {
 		lines, unready = append(lines, fault.String()), unready || fault.Unready
 	}
 	return lines, unready

@@ -62,6 +62,7 @@ type Config struct {
 	Certificate *tlscert.Source // of the HTTPS port
 	Database    *store.Monitor
 	Events      *Events
+	Health      *health.Monitor
 	Meetings    *signaling.Service
 	Media       *sfu.Node
 	RoomIDs     *id.Rooms
@@ -100,7 +101,8 @@ func Open(cfg Config) (*Operations, error) {
 	if cfg.Identity != nil {
 		gate.AuthenticateAccount = newAdminAccounts(cfg.Identity).authenticate
 	}
-	faults := newFaultMonitor(&cfg)
+	faults := cfg.Health
+	addHealthChecks(&cfg)
 	api := completeAPI(&cfg, faults)
 	api.Authorized, api.Sources.Tokens = bearer.Matches, gate.Tokens
 
@@ -132,6 +134,7 @@ func Open(cfg Config) (*Operations, error) {
 	}
 	cfg.Metrics.ExposeJob(reconcile)
 	o.AddTask("admin token grants", reconcile.Run)
+	o.AddRoute(http.RedirectHandler(locateConsole(cfg.Settings), http.StatusSeeOther), "GET /admin-console")
 	o.AddTask("fault monitor", faults.Run)
 	return o, nil
 }
@@ -148,8 +151,14 @@ func (cfg *Config) recordAdminRequest(r adminaccess.Record) {
 func completeAPI(cfg *Config, faults *health.Monitor) admin.Config {
 	api, events := cfg.API, cfg.Events
 	api.Ready = cfg.Ready
-	api.Faults = func() ([]string, bool) { return describeFaults(faults) }
-	api.Services = func() []string { return slices.Concat(cfg.Services.StatusLines(), describeDatabase(cfg.Database)) }
+	api.Faults = func() ([]string, bool) { return describeFindings(faults.Faults()) }
+	api.Sources.ListAdvice = func() []string {
+		lines, _ := describeFindings(faults.Advice())
+		return lines
+	}
+	api.Services = func() []string {
+		return slices.Concat(cfg.Services.StatusLines(faults.Faults()), describeDatabase(cfg.Database))
+	}
 	api.Metrics = cfg.Services.IncludeMetrics(cfg.Metrics.Handler())
 	api.Activity = monitoredActivity{events.log, cfg.Database}
 	api.Sources.Installation = func() adminops.Installation {

@@ -20,6 +20,7 @@ import (
 	"github.com/sotto-edge/sotto/control/backup/place"
 	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/internal/certfile"
+	"github.com/sotto-edge/sotto/internal/control/kmsdomain"
 	"github.com/sotto-edge/sotto/internal/control/servicelink"
 	"github.com/sotto-edge/sotto/internal/control/supervisor"
 	"github.com/sotto-edge/sotto/internal/datadir"
@@ -36,6 +37,9 @@ func Preflight(report *config.Report, dir string, domains map[string]func() erro
 	p := preflight{report: report, cfg: report.Config, dir: dir}
 	p.checkCredentials()
 	p.checkListeners()
+	for _, finding := range kmsdomain.ListFindings(p.cfg, "") {
+		p.warn("kms.domain", "%s; %s", finding.Found, finding.Remedy)
+	}
 	if dir != "" {
 		p.checkDirectories()
 		for _, service := range slices.Sorted(maps.Keys(domains)) {
@@ -179,6 +183,18 @@ func (p preflight) listListeners() (all []listenAddress) {
 	return all
 }
 
+// FindPortCollisions returns a problem for each key whose port another key has. It opens no socket.
+func FindPortCollisions(cfg config.Config, dir string) (problems []config.Problem) {
+	all := preflight{cfg: cfg, dir: dir}.listListeners()
+	for i, l := range all {
+		j := slices.IndexFunc(all[:i], func(other listenAddress) bool { return other.key != l.key && l.overlaps(other) })
+		if j >= 0 && !slices.ContainsFunc(problems, func(p config.Problem) bool { return p.Key == l.key }) {
+			problems = append(problems, config.Problem{Key: l.key, What: fmt.Sprintf("%s port %s is also that of %s", strings.ToUpper(l.network), l.port, all[j].key)})
+		}
+	}
+	return problems
+}
+
 func (p preflight) isMember() bool { return p.dir != "" && pki.Exists(datadir.Cluster(p.dir)) }
 
 func (l listenAddress) overlaps(other listenAddress) bool {
@@ -207,12 +223,11 @@ func (p preflight) checkListeners() {
 		p.warn("media.bind_address", "only clients on this machine can reach %s", bound)
 	}
 	_, running := supervisor.ReadInstance(p.dir)
-	all := p.listListeners()
-	for i, l := range all {
+	for _, collision := range FindPortCollisions(p.cfg, p.dir) {
+		p.check(func() error { return errors.New(collision.What + "; change one of them") }, collision.Key)
+	}
+	for _, l := range p.listListeners() {
 		p.check(func() error {
-			if j := slices.IndexFunc(all[:i], func(other listenAddress) bool { return other.key != l.key && l.overlaps(other) }); j >= 0 {
-				return fmt.Errorf("%s port %s is also that of %s; change one of them", strings.ToUpper(l.network), l.port, all[j].key)
-			}
 			if host, port, _ := net.SplitHostPort(p.cfg.Cluster.Listen); !p.isMember() && l.overlaps(listenAddress{"", l.network, host, port}) {
 				p.warn(l.key, "%s port %s is also that of cluster.listen; change one of them before this node joins a cluster", strings.ToUpper(l.network), port)
 			}

@@ -103,25 +103,6 @@ func (c Client) openSession(ctx context.Context, a signaling.ConnectorAssignment
 	return nil, &wire.Error{Code: wire.Forbidden, Message: failures[0].Error()}
 }
 
-// CheckApproval has the connector at a socket ask the KMS for a certificate. If the KMS refuses, it
-// returns what the officers must do.
-func CheckApproval(ctx context.Context, socket string, dialKMS connectorauth.Dialer) (remedy string, _ error) {
-	ctx, cancel := context.WithTimeout(ctx, callTimeout)
-	defer cancel()
-	hub := NewHub(HubConfig{Socket: socket})
-	defer hub.Close()
-	own := hub.listOwn(ctx)
-	if len(own) == 0 {
-		return "", errNoConnector
-	}
-	err := own[0].requestCertificate(ctx, dialKMS)
-	if errors.Is(err, errNotApproved) {
-		_, remedy, _ = strings.Cut(err.Error(), "; ")
-		return remedy, nil
-	}
-	return "", err
-}
-
 // requestCertificate returns nil if the KMS certifies the connector.
 func (e *endpoint) requestCertificate(ctx context.Context, dialKMS connectorauth.Dialer) error {
 	c := caller{endpoint: e, dialKMS: dialKMS}

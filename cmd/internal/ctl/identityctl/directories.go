@@ -226,6 +226,9 @@ func showProvisioningReport(w io.Writer, r wire.ProvisioningReport) {
 	fmt.Fprintf(w, "users\t%d read, %d created, %d updated, %d disabled, %d enabled\n", r.Users, r.Created, r.Updated, r.Disabled, r.Enabled)
 	fmt.Fprintf(w, "groups\t%d created, %d updated, %d members added, %d removed\n", r.GroupsCreated, r.GroupsUpdated, r.MembershipsAdded, r.MembershipsRemoved)
 	for _, change := range r.Changes {
+		if change.Roles != "" {
+			change.Subject += " (roles: " + change.Roles + ")"
+		}
 		fmt.Fprintf(w, "%s\t%s\n", change.Action, change.Subject)
 	}
 	if more := r.Created + r.Updated + r.Disabled + r.Enabled + r.GroupsCreated + r.GroupsUpdated - len(r.Changes); more > 0 {

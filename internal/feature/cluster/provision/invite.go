@@ -81,6 +81,12 @@ func (n Node) Invite(ctx context.Context, l Layout) (in Invitation, err error) {
 	if in.Config, err = l.readFile(n.ConfigFile); err != nil {
 		return in, err
 	}
+	if domain := l.Config.KMS.Domain; doc.Get("kms.domain") == nil && doc.Get("identity.domain") != nil {
+		if err := doc.Set("kms.domain", domain); err != nil { // its default depends on this node's data
+			return in, err
+		}
+		in.Config.Content = doc.Bytes()
+	}
 	for _, path := range listFiles(doc, func(path string) []byte {
 		f, _ := l.readFile(path) // reported below
 		return f.Content

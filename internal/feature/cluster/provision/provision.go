@@ -24,6 +24,7 @@ import (
 	"syscall"
 
 	"github.com/sotto-edge/sotto/control/config"
+	"github.com/sotto-edge/sotto/internal/control/kmsdomain"
 	"github.com/sotto-edge/sotto/internal/control/supervisor"
 	"github.com/sotto-edge/sotto/internal/datadir"
 	"github.com/sotto-edge/sotto/internal/tomledit"
@@ -46,15 +47,19 @@ type Layout struct {
 
 // Load reads the configuration file. It ignores the SOTTO_ variables, which are not copied.
 func (n Node) Load() (Layout, error) {
-	text, err := os.ReadFile(n.ConfigFile)
+	report, err := config.Read(n.ConfigFile, nil)
+	if err == nil {
+		err = report.Err()
+	}
 	if err != nil {
 		return Layout{}, err
 	}
-	cfg, err := config.Load(n.ConfigFile, text)
+	l, err := n.resolveLayout(report.Config)
 	if err != nil {
-		return Layout{}, err
+		return l, err
 	}
-	return n.resolveLayout(cfg)
+	kmsdomain.Inherit(report, l.DataDir)
+	return n.resolveLayout(report.Config)
 }
 
 func (n Node) resolveLayout(cfg config.Config) (Layout, error) {

@@ -3,6 +3,7 @@ package input
 
 import (
 	"errors"
+	"fmt"
 	"strings"
 	"unicode"
 	"unicode/utf8"
@@ -45,12 +46,21 @@ func ParseName(text string) (string, error) {
 	if n := utf8.RuneCountInString(text); n < 1 || n > 64 || !utf8.ValidString(text) {
 		return "", errName
 	}
-	for _, r := range text {
-		if !unicode.IsPrint(r) {
-			return "", errName
+	runes := []rune(text)
+	for i, r := range runes {
+		if !unicode.IsPrint(r) && !isJoinerInContext(runes, i) {
+			return "", fmt.Errorf("%w; character %d is %U", errName, i+1, r)
 		}
 	}
 	return text, nil
+}
+
+// isJoinerInContext reports whether a rune is a zero-width joiner or non-joiner where it affects the
+// rendering: in an emoji sequence, after a virama or another mark, or in the Arabic script. Elsewhere
+// it would only make two names look the same.
+func isJoinerInContext(runes []rune, i int) bool {
+	return i > 0 && unicode.Is(unicode.Join_Control, runes[i]) && runes[i-1] > unicode.MaxLatin1 &&
+		unicode.In(runes[i-1], unicode.So, unicode.Sk, unicode.M, unicode.Arabic)
 }
 
 // ParseDeviceName is ParseName, with a default for an empty name.

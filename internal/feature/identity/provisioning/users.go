@@ -127,9 +127,9 @@ func (p *provisioner) audit(tx *store.Tx, event, object string) error {
 	return p.core.Record(tx, e)
 }
 
-func (p *provisioner) noteChange(counter *int, action, subject string) {
+func (p *provisioner) noteChange(counter *int, action, subject string, roles ...string) {
 	if *counter++; len(p.report.Changes) < maxReportedChanges {
-		p.report.Changes = append(p.report.Changes, wire.ProvisioningChange{Action: action, Subject: subject})
+		p.report.Changes = append(p.report.Changes, wire.ProvisioningChange{Action: action, Subject: subject, Roles: strings.Join(roles, " ")})
 	}
 }
 
@@ -357,8 +357,12 @@ func (p *provisioner) saveRecord(tx *store.Tx, was provisionedUser, u *provision
 // saveAccount creates an account if was is zero, and otherwise stores its changes.
 func (p *provisioner) saveAccount(tx *store.Tx, was, a core.Account) error {
 	now := store.Micros(p.core.Now())
+	var newRoles []string
+	if was.ID == "" || !slices.Equal(was.Roles, a.Roles) {
+		newRoles = a.Roles.Names()
+	}
 	if was.ID == "" {
-		p.noteChange(&p.report.Created, "create", a.Email)
+		p.noteChange(&p.report.Created, "create", a.Email, newRoles...)
 		a.Created, a.Seen = now, now
 		if err := p.write(func() error { return accounts.Insert(tx, a) }); err != nil {
 			return err
@@ -374,12 +378,12 @@ func (p *provisioner) saveAccount(tx *store.Tx, was, a core.Account) error {
 	switch {
 	case a.State != was.State && a.State == core.Disabled:
 		event = "account.disable"
-		p.noteChange(&p.report.Disabled, "disable", a.Email)
+		p.noteChange(&p.report.Disabled, "disable", a.Email, newRoles...)
 	case a.State != was.State:
 		event = "account.enable"
-		p.noteChange(&p.report.Enabled, "enable", a.Email)
+		p.noteChange(&p.report.Enabled, "enable", a.Email, newRoles...)
 	case a.Email != was.Email || a.Name != was.Name || rolesChanged:
-		p.noteChange(&p.report.Updated, "update", a.Email)
+		p.noteChange(&p.report.Updated, "update", a.Email, newRoles...)
 	default:
 		return nil
 	}

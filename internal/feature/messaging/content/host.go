@@ -175,6 +175,9 @@ func (h *host) serveStatus(w http.ResponseWriter, _ *http.Request) {
 	for _, r := range h.runners {
 		state := r.readState()
 		ready = ready && state != stateStarting && state != stateFailed
+		if state == stateRunning && r.ListTasks != nil && len(r.ListTasks(h.cfg.Dir)) == 0 {
+			state += ", but it has no provider"
+		}
 		fmt.Fprintf(&lines, "%s: %s\n", r.Name, state)
 	}
 	if !ready {

@@ -182,6 +182,7 @@ func (h *Hub) PeerHandler() http.Handler {
 	Forward.Handle(router, func(ctx context.Context, in ForwardedRequest) (wire.ServiceResponse, error) {
 		return h.newRoute(false).forward(ctx, in)
 	})
+	listNodeTasks.Handle(router, func(ctx context.Context, _ struct{}) ([]string, error) { return h.newRoute(false).listTasks(ctx) })
 	return router
 }
 

@@ -17,6 +17,7 @@ import (
 
 	"github.com/sotto-edge/sotto/internal/feature/messaging/compliance"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/content"
+	"github.com/sotto-edge/sotto/internal/feature/messaging/contentlink"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/wire"
 	"github.com/sotto-edge/sotto/internal/run"
 	"github.com/sotto-edge/sotto/kms/keyring"
@@ -43,7 +44,7 @@ func newDefinition() content.Definition {
 func (a *approvedProviders) describeProviders(dir string) (names []string) {
 	providers, _ := a.mergeWithFile(dir) // the service logs the error
 	for _, p := range providers {
-		names = append(names, fmt.Sprintf("the DLP provider %q", p.Name))
+		names = append(names, fmt.Sprintf("%s%q", contentlink.DLPTaskPrefix, p.Name))
 	}
 	return names
 }

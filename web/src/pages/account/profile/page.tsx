@@ -31,6 +31,11 @@ export function ProfilePage({ app, user }: HostProps<'account' | 'notice' | 'cop
         <div><h1>{user.name}</h1><p class="help">{user.email}</p></div>
         <Button action="sign-out" onClick={() => void signOut()}>{t('account.signOut')}</Button>
       </header>
+      {user.roles.some((role) => role !== 'member' && role !== 'moderator') && (
+        <Section title={t('account.console.title')} help={t('account.console.help')}>
+          <div><a class="button" href="/admin-console" target="_blank" rel="noopener" data-action="open-console">{t('account.console.open')}</a></div>
+        </Section>
+      )}
       <PhotoSection app={app} user={user} />
       {link && <SingleSignOnSection account={account} link={link} />}
       <ErrorBoundary><DevicesSection app={app} /></ErrorBoundary>

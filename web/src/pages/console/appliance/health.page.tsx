@@ -5,6 +5,8 @@ import { hasPermission } from '../session';
 import {
   Badge, Card, Details, Loaded, Notice, PageHeader, Stats, adminPermissions, api, definePage, formatBytes, formatDateTime, formatNumber, missing, pageLink, useQuery,
 } from '../ui';
+import { translateFinding } from './findings';
+import { FindingText } from './findingtext';
 import { UnreachableNodes } from './unreachable';
 
 const t = consoleText('appliance/health');
@@ -15,6 +17,11 @@ type NodeHealth = Admin['NodeHealth'];
 function ReadinessBadge({ node }: { node: NodeHealth }): VNode {
   if (!node.ready) return <Badge tone="danger">{t('notReady')}</Badge>;
   return node.alerts.some(({ severity }) => severity === 'critical') ? <Badge tone="warning">{t('degraded')}</Badge> : <Badge tone="good">{t('ready')}</Badge>;
+}
+
+function ServiceBadge({ ready, limited }: { ready: boolean; limited: boolean }): VNode {
+  if (!ready) return <Badge tone="danger">{t('serviceDown')}</Badge>;
+  return <Badge tone={limited ? 'warning' : 'good'}>{t(limited ? 'degraded' : 'ready')}</Badge>;
 }
 
 function NodeCard({ node }: { node: NodeHealth }): VNode {
@@ -29,7 +36,7 @@ function NodeCard({ node }: { node: NodeHealth }): VNode {
         [t('certificate'), formatDateTime(node.certificateExpiresAt)],
         ...node.services.map(({ name, ready, detail }) => [
           t.value('service', name),
-          <><Badge tone={ready ? 'good' : 'danger'}>{t(ready ? 'ready' : 'serviceDown')}</Badge> {!ready && <span lang="en">{detail}</span>}</>,
+          <><ServiceBadge ready={ready} limited={Boolean(detail)} /> <FindingText text={detail} /></>,
         ] as const),
       ]} />
     </Card>
@@ -55,9 +62,10 @@ function Overview({ health: { nodes, unreachable } }: { health: Admin['Health'] 
       <Card title={t('alerts')}>
         {alerts.length === 0 && <Notice tone="good">{t('noAlerts')}</Notice>}
         {alerts.map(({ node, kind, severity, subject, message, remedy }) => (
-          <Notice key={`${node} ${kind} ${subject}`} tone={alertTone(severity)} title={[t(`severity.${severity}`), t.value('kind', kind), total > 1 && node, subject].filter(Boolean).join(' · ')}>
-            <p class="multiline" lang="en">{message}</p>
-            <p class="multiline muted" lang="en">{remedy}</p>
+          <Notice key={`${node} ${kind} ${subject} ${message}`} tone={alertTone(severity)}
+            title={[t(`severity.${severity}`), t.value('kind', kind), total > 1 && node, t.value('service', translateFinding(subject))].filter(Boolean).join(' · ')}>
+            <p class="multiline"><FindingText text={message} /></p>
+            <p class="multiline muted"><FindingText text={remedy} /></p>
           </Notice>
         ))}
       </Card>

@@ -6,6 +6,8 @@ import type { Admin } from '../api/schema';
 import { account, hasFeature, principal } from '../session';
 import { findUnclaimedDomain } from '../signin/firstrun';
 import { Badge, Button, Card, Details, ErrorNotice, Loaded, Notice, PageHeader, adminPermissions, api, definePage, reloadQueries, useQuery } from '../ui';
+import { translateFinding } from './findings';
+import { FindingText } from './findingtext';
 
 const t = consoleText('appliance/setup');
 
@@ -37,9 +39,9 @@ function Findings({ findings }: Admin['FindingList']): VNode {
   return (
     <>
       {open.map(({ status, check, found, remedy }) => (
-        <Notice key={`${check} ${found}`} tone={status === 'fail' ? 'danger' : 'warning'} title={`${t.value('status', status)} · ${check}`}>
-          <p class="multiline" lang="en">{found}</p>
-          <p class="multiline muted" lang="en">{remedy}</p>
+        <Notice key={`${check} ${found}`} tone={status === 'fail' ? 'danger' : 'warning'} title={`${t.value('status', status)} · ${translateFinding(check)}`}>
+          <p class="multiline"><FindingText text={found} /></p>
+          <p class="multiline muted"><FindingText text={remedy} /></p>
         </Notice>
       ))}
       <details>

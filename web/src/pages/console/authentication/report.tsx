@@ -6,6 +6,7 @@ import type { Identity } from '../api/schema';
 import { Badge, DataTable, Stats, formatNumber } from '../ui';
 
 const t = consoleText('authentication/report');
+const shared = consoleText('accounts/shared');
 
 const counters = ['created', 'updated', 'disabled', 'enabled', 'groupsCreated', 'groupsUpdated', 'membershipsAdded', 'membershipsRemoved'] as const;
 
@@ -34,6 +35,7 @@ export function ProvisioningReport({ report }: { report: Report }): VNode {
           columns={[
             { header: t('entry'), cell: (row) => row.subject },
             { header: t('change'), cell: (row) => <Badge tone={row.action === 'disable' ? 'warning' : 'neutral'}>{t.value('action', row.action)}</Badge> },
+            { header: shared('roles'), cell: (row) => row.roles?.split(' ').map((role) => shared.value('role', role)).join(', ') },
           ]} />
       )}
       {(changes.length >= 100 || problems.length < report.problemCount) && <p class="help">{t('truncated')}</p>}

@@ -1,7 +1,34 @@
-// The findings of GET /admin/v1/cluster. Each text is the server's own, and is also its key.
+// The findings of the cluster status and the health checks. Each text is the server's own, and is also its key.
 // translateFinding takes the first match.
 
 const findings = [
+  // Health checks
+  'backups',
+  'seal key',
+  'domains',
+  'no backups are scheduled',
+  'set backup.keys and backup.to',
+  'set backup.keys and backup.to, and keep a copy of the seal key elsewhere: no backup contains it, and no message can be read without it',
+  '{name} has no backup of this service from the last {hours} hours',
+  'run `sotto backup`, and correct the error that it reports',
+  'correct that error; the backup is retried automatically',
+  '{name} is on the same file system as the data of the KMS, so a copy of that disk reveals every key',
+  'mount another file system, such as a secret volume, at its directory, or use key shares (docs/kms.md)',
+  'keep a copy elsewhere, and run `sotto setup seal-key protect`',
+  '{protocol} port {port} is also that of {key}',
+  'choose a free port for {key}, and restart',
+  'the KMS serves {kms}, so the accounts of {identity} cannot create spaces',
+  'give kms.domain and identity.domain the same value, and restart',
+  'the connector\'s key is not approved, so it cannot prove its identity in encrypted meetings',
+  'have two officers, or the single administrator, run `{name}`',
+  'no recording connector is connected',
+  'start `sotto recording serve` on its machine, and read its log',
+  'the organization has consented to this service, but it is not running',
+  'see `sotto content status`; if its key is lost, restore it or repeat `sotto content enable {service}`; if it is not wanted, run `sotto kms consent {type} off`',
+  'messaging.content_token_file is set, but no content service is running',
+  'run `sotto content status` on the machine of the content process',
+  'DLP has no provider, so messages are not checked',
+  'add one with `sotto content dlp set NAME URL`, or run `sotto kms consent dlp off`',
   // Nodes and meetings
   'fewer than two nodes can take meetings: there is no standby, and a failure interrupts all meetings until a node is back',
   'only two nodes are running, and {phrase}',

@@ -1,6 +1,33 @@
 import type english from '../../../en/console/appliance/findings';
 
 export default {
+  // Health checks
+  'backups': 'バックアップ',
+  'seal key': 'シール鍵',
+  'domains': 'ドメイン',
+  'no backups are scheduled': '定期バックアップが設定されていません',
+  'set backup.keys and backup.to': 'backup.keys と backup.to を設定してください',
+  'set backup.keys and backup.to, and keep a copy of the seal key elsewhere: no backup contains it, and no message can be read without it': 'backup.keys と backup.to を設定し、シール鍵のコピーを別の場所に保管してください。シール鍵はバックアップに含まれず、失うとすべてのメッセージが読めなくなります',
+  '{name} has no backup of this service from the last {hours} hours': '{name} に、このサービスの直近 {hours} 時間のバックアップがありません',
+  'run `sotto backup`, and correct the error that it reports': '`sotto backup` を実行し、表示されたエラーを解消してください',
+  'correct that error; the backup is retried automatically': 'このエラーを解消してください。バックアップは自動的に再試行されます',
+  '{name} is on the same file system as the data of the KMS, so a copy of that disk reveals every key': '{name} が KMS のデータと同じファイルシステムにあります。ディスクをコピーされると、すべての鍵が漏えいします',
+  'mount another file system, such as a secret volume, at its directory, or use key shares (docs/kms.md)': 'このディレクトリにシークレット用ボリュームなど別のファイルシステムをマウントするか、鍵の分散保管を利用してください（docs/kms.md）',
+  'keep a copy elsewhere, and run `sotto setup seal-key protect`': 'コピーを別の場所に保管してから、`sotto setup seal-key protect` を実行してください',
+  '{protocol} port {port} is also that of {key}': '{protocol} ポート {port} が {key} と重複しています',
+  'choose a free port for {key}, and restart': '{key} に空いているポートを指定して再起動してください',
+  'the KMS serves {kms}, so the accounts of {identity} cannot create spaces': 'KMS のドメインが {kms} のため、{identity} のアカウントはスペースを作成できません',
+  'give kms.domain and identity.domain the same value, and restart': 'kms.domain と identity.domain を同じ値にして再起動してください',
+  'the connector\'s key is not approved, so it cannot prove its identity in encrypted meetings': 'コネクターの鍵が承認されていないため、暗号化された会議で正当性を証明できません',
+  'have two officers, or the single administrator, run `{name}`': 'オフィサー 2 名（単独管理者モードでは管理者）が `{name}` を実行してください',
+  'no recording connector is connected': '録画コネクターが接続されていません',
+  'start `sotto recording serve` on its machine, and read its log': 'コネクターのマシンで `sotto recording serve` を起動し、ログを確認してください',
+  'the organization has consented to this service, but it is not running': '組織はこのサービスに同意していますが、サービスが動作していません',
+  'see `sotto content status`; if its key is lost, restore it or repeat `sotto content enable {service}`; if it is not wanted, run `sotto kms consent {type} off`': '`sotto content status` を確認してください。鍵が失われた場合は、復元するか `sotto content enable {service}` を再実行します。不要な場合は `sotto kms consent {type} off` を実行します',
+  'messaging.content_token_file is set, but no content service is running': 'messaging.content_token_file が設定されていますが、動作中のコンテンツサービスがありません',
+  'run `sotto content status` on the machine of the content process': 'コンテンツプロセスのマシンで `sotto content status` を実行してください',
+  'DLP has no provider, so messages are not checked': 'DLP プロバイダーが設定されていないため、メッセージは検査されていません',
+  'add one with `sotto content dlp set NAME URL`, or run `sotto kms consent dlp off`': '`sotto content dlp set NAME URL` で追加するか、`sotto kms consent dlp off` を実行してください',
   // Nodes and meetings
   'fewer than two nodes can take meetings: there is no standby, and a failure interrupts all meetings until a node is back': '会議を受け付けられるノードが 2 台未満です。スタンバイがないため、障害が起きるとノードが復旧するまですべての会議が中断します',
   'only two nodes are running, and {phrase}': '稼働中のノードは 2 台のみです。{phrase}',

@@ -1,0 +1,50 @@
+package health
+
+import "slices"
+
+// Kind classifies a finding. It is the label of the metric sotto_fault or sotto_advice. Each kind needs
+// an alert rule, a row in docs/monitoring.md and a title in the console; a test checks all three.
+type Kind string
+
+// The kinds of faults: something that is turned on does not work.
+const (
+	CrashLoop            Kind = "crash_loop"
+	ServiceNotReady      Kind = "service_not_ready"
+	DatabaseUnavailable  Kind = "database_unavailable"
+	DatabaseLost         Kind = "database_lost"
+	DiskFull             Kind = "disk_full"
+	CertificateInvalid   Kind = "certificate_invalid"
+	Overloaded           Kind = "overloaded"
+	BackupMissing        Kind = "backup_missing"
+	ConnectorNotApproved Kind = "connector_not_approved"
+	ServiceMissing       Kind = "service_missing"
+	DLPWithoutProvider   Kind = "dlp_without_provider"
+	KMSDomainWrong       Kind = "kms_domain_wrong"
+	MailFailing          Kind = "mail_failing"
+)
+
+// The kinds of advice, which never changes the status of /readyz.
+const (
+	BackupNotConfigured Kind = "backup_not_configured"
+	BackupFailed        Kind = "backup_failed"
+	CertificateWarning  Kind = "certificate_warning"
+	DomainsDiffer       Kind = "domains_differ"
+	PortCollision       Kind = "port_collision"
+	SealKeyBesideData   Kind = "seal_key_beside_data"
+	UpdateAvailable     Kind = "update_available"
+	UpgradeFailed       Kind = "upgrade_failed"
+)
+
+var (
+	faultKinds = []Kind{
+		CrashLoop, ServiceNotReady, DatabaseUnavailable, DatabaseLost, DiskFull, CertificateInvalid, Overloaded,
+		BackupMissing, ConnectorNotApproved, ServiceMissing, DLPWithoutProvider, KMSDomainWrong, MailFailing,
+	}
+	adviceKinds = []Kind{
+		BackupNotConfigured, BackupFailed, CertificateWarning, DomainsDiffer, PortCollision, SealKeyBesideData,
+		UpdateAvailable, UpgradeFailed,
+	}
+)
+
+// IsAdvice reports whether findings of this kind leave every feature working.
+func (k Kind) IsAdvice() bool { return slices.Contains(adviceKinds, k) }

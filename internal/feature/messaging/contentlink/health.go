@@ -1,0 +1,109 @@
+package contentlink
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"net/http"
+	"slices"
+	"strings"
+
+	"github.com/sotto-edge/sotto/internal/control/health"
+	"github.com/sotto-edge/sotto/internal/feature/messaging/wire"
+	"github.com/sotto-edge/sotto/internal/kms/approvals"
+	"github.com/sotto-edge/sotto/kms/keyring"
+)
+
+// listNodeTasks is ListTasks for all processes of another node.
+const listNodeTasks Procedure[struct{}, []string] = "client/tasks"
+
+// DLPTaskPrefix begins the name of each DLP provider in ListTasks.
+const DLPTaskPrefix = "the DLP provider "
+
+// ListConsentTypes returns the type of consent of each service that the health check covers.
+func ListConsentTypes() map[string]keyring.Service {
+	return map[string]keyring.Service{
+		wire.SearchService: keyring.Index, wire.DiscoveryService: keyring.Discovery, wire.ArchiveService: keyring.Archive,
+		wire.DLPService: keyring.DLP, wire.PreviewService: keyring.Documents, wire.GatewayService: keyring.API,
+	}
+}
+
+// listConsented returns the services that should run. A consent whose accounts all belong to other
+// programs is not meant for the content process.
+func listConsented(summary approvals.Summary) (services []string) {
+	types := ListConsentTypes()
+	for _, name := range slices.Sorted(maps.Keys(types)) {
+		accounts, consented := summary.Consents[types[name]]
+		isOwn := func(account string) bool { return strings.HasPrefix(account, "content-") }
+		if consented && (len(accounts) == 0 || slices.ContainsFunc(accounts, isOwn)) {
+			services = append(services, name)
+		}
+	}
+	return services
+}
+
+// NewHealthCheck returns a check that each consented service runs on some node, and that DLP has a provider.
+func (h *Hub) NewHealthCheck(readApprovals func(context.Context) (approvals.Summary, error)) health.Check {
+	var consented []string
+	return func(ctx context.Context) (faults []health.Fault) {
+		summary, err := readApprovals(ctx)
+		if err == nil { // otherwise the last answer stands
+			consented = listConsented(summary)
+		}
+		r := h.newRoute(true)
+		if len(consented) == 0 && len(r.processes) == 0 && !r.missing {
+			return nil
+		}
+		var running []string
+		r.visitTargets(ctx, func(_ http.RoundTripper, services []string) bool {
+			running = append(running, services...)
+			return true
+		})
+		for _, name := range consented {
+			if !slices.Contains(running, name) {
+				faults = append(faults, health.Fault{
+					Kind: health.ServiceMissing, Subject: name, Grace: health.StartupGrace,
+					Found: "the organization has consented to this service, but it is not running",
+					Remedy: fmt.Sprintf("see `sotto content status`; if its key is lost, restore it or repeat `sotto content enable %s`; "+
+						"if it is not wanted, run `sotto kms consent %s off`", name, ListConsentTypes()[name]),
+				})
+			}
+		}
+		// The consents of a remote KMS are unknown, but a process that dials in is there for some service.
+		if err != nil && len(consented) == 0 && len(running) == 0 && h.cfg.Authorized != nil {
+			faults = append(faults, health.Fault{
+				Kind: health.ServiceMissing, Subject: "content", Grace: health.StartupGrace,
+				Found:  "messaging.content_token_file is set, but no content service is running",
+				Remedy: "run `sotto content status` on the machine of the content process",
+			})
+		}
+		if slices.Contains(running, wire.DLPService) && r.lacksDLPProvider(ctx) {
+			faults = append(faults, health.Fault{
+				Kind: health.DLPWithoutProvider, Subject: "content", Found: "DLP has no provider, so messages are not checked",
+				Remedy: "add one with `sotto content dlp set NAME URL`, or run `sotto kms consent dlp off`",
+			})
+		}
+		return faults
+	}
+}
+
+// lacksDLPProvider is false if a process or a node does not answer, as one of an earlier release does.
+func (r route) lacksDLPProvider(ctx context.Context) bool {
+	tasks, err := r.listTasks(ctx)
+	return err == nil && !slices.ContainsFunc(tasks, func(task string) bool { return strings.HasPrefix(task, DLPTaskPrefix) })
+}
+
+func (r route) listTasks(ctx context.Context) (all []string, failure error) {
+	ctx, cancel := context.WithTimeout(ctx, 2*listTimeout)
+	defer cancel()
+	for _, p := range r.processes {
+		tasks, err := ListTasks.Call(ctx, p, struct{}{})
+		all, failure = append(all, tasks...), errors.Join(failure, err)
+	}
+	for _, peer := range r.peers {
+		tasks, err := listNodeTasks.Call(ctx, peer, struct{}{})
+		all, failure = append(all, tasks...), errors.Join(failure, err)
+	}
+	return all, failure
+}

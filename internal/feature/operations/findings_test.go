@@ -1,0 +1,29 @@
+package operations
+
+import (
+	"testing"
+	"time"
+
+	"github.com/sotto-edge/sotto/control/config"
+	"github.com/sotto-edge/sotto/control/doctor"
+	"github.com/sotto-edge/sotto/internal/control/adminops"
+	"github.com/sotto-edge/sotto/internal/control/health"
+)
+
+func TestMissingBackupFailsDoctor(t *testing.T) {
+	now := time.Now()
+	findings := listBackupFindings([]adminops.BackupStatus{
+		{Service: "core", LastBackupAt: now.Add(-5 * time.Hour)},
+		{Service: "kms", LastBackupAt: now.Add(-7 * time.Hour)},
+		{Service: "sip", LastBackupAt: now, Error: "denied"},
+		{Service: "content"},
+	}, config.Backup{EveryHours: 2}, now)
+	own := []doctor.Line{{Status: doctor.OK, Check: "kms"}, {Status: doctor.Warn, Check: "backup of kms"}, {Status: doctor.OK, Check: "sip approval"}}
+	var got string
+	for _, line := range mergeFindings(own, append(findings, health.Fault{Kind: health.ConnectorNotApproved, Subject: "sip"})) {
+		got += string(line.Status) + " " + line.Check + "; "
+	}
+	if want := "ok kms; fail backup of kms; ok sip approval; warn backup of sip; fail backup of content; "; got != want {
+		t.Errorf("got %s\nwant %s", got, want)
+	}
+}

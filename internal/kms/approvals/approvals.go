@@ -1,0 +1,82 @@
+// Package approvals lets the appliance's health checks read which services a local KMS has approved.
+//
+// The KMS serves [WithSummary] on its accounts socket, and the appliance uses a [Reader]. A summary has
+// no key and no officer's name, and reading it makes no audit record.
+package approvals
+
+import (
+	"context"
+	"crypto/sha256"
+	"encoding/hex"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net/http"
+	"time"
+
+	"github.com/sotto-edge/sotto/internal/rpc"
+	"github.com/sotto-edge/sotto/internal/unixsock"
+	"github.com/sotto-edge/sotto/kms/keyring"
+)
+
+const path = "/health/approvals"
+
+// Summary describes the approvals of a KMS.
+type Summary struct {
+	// Consents has the types with consent, and the names of their approved accounts.
+	Consents map[keyring.Service][]string `json:"consents"`
+	// Revision changes with the consents and the keys of those accounts.
+	Revision string `json:"revision"`
+}
+
+// WithSummary returns a handler that answers a Reader, and passes other requests on.
+func WithSummary(keys *keyring.Keyring, other http.Handler) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.URL.Path != path {
+			other.ServeHTTP(w, r)
+		} else if summary, err := summarize(r.Context(), keys); err != nil {
+			http.Error(w, "the database is unavailable", http.StatusServiceUnavailable)
+		} else {
+			_ = json.NewEncoder(w).Encode(summary) // the appliance asks again
+		}
+	})
+}
+
+func summarize(ctx context.Context, keys *keyring.Keyring) (Summary, error) {
+	consents, _, consentsErr := keys.Consents(ctx)
+	accounts, err := keys.Accounts(ctx)
+	summary, digest := Summary{Consents: map[keyring.Service][]string{}}, sha256.New()
+	for _, kind := range consents {
+		summary.Consents[kind] = nil
+		for _, a := range accounts {
+			if a.Type == kind && a.Agreed != "" {
+				summary.Consents[kind] = append(summary.Consents[kind], a.Name)
+				fmt.Fprintln(digest, kind, a.Name, a.Key)
+			}
+		}
+	}
+	summary.Revision = hex.EncodeToString(digest.Sum(nil))
+	return summary, errors.Join(consentsErr, err)
+}
+
+// Reader reads summaries over one connection. It is safe for concurrent use.
+type Reader struct{ transport *http.Transport }
+
+// NewReader returns a Reader of the KMS with an accounts socket.
+func NewReader(socket string) *Reader { return &Reader{unixsock.Transport(socket)} }
+
+// Read fails unless the KMS runs on this machine.
+func (r *Reader) Read(ctx context.Context) (summary Summary, err error) {
+	client := rpc.Client{Send: r.transport.RoundTrip, MaxResponseBytes: 1 << 20, Timeout: 5 * time.Second}
+	err = client.Call(ctx, http.MethodGet, "http://kms"+path, nil, &summary)
+	return summary, err
+}
+
+// ReadRevision returns the current revision, or "" if it cannot be read.
+func (r *Reader) ReadRevision(ctx context.Context) string {
+	summary, _ := r.Read(ctx)
+	return summary.Revision
+}
+
+// Close closes the connection.
+func (r *Reader) Close() { r.transport.CloseIdleConnections() }
