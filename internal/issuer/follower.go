@@ -165,7 +165,7 @@ func (f *Follower) Verify(text string, audience token.Audience, now time.Time) (
 	if e, ok := f.roles[claims.Subject]; ok && !claims.Expires.After(e.Until) {
 		// An integration loses a permission with its user, but never gains one.
 		if !claims.IsIntegration() {
-			claims.Role = e.Role
+			claims.Role = replaceRole(claims.Role, e.Role)
 		} else if !May(e.Role, claims.Role) {
 			claims.Role = ""
 		}

@@ -25,3 +25,11 @@ const MultiFactor = "amr:mfa"
 
 // IsMultiFactor reports whether a cloud token's role has the word MultiFactor.
 func IsMultiFactor(role string) bool { return slices.Contains(strings.Fields(role), MultiFactor) }
+
+// replaceRole keeps MultiFactor, which belongs to the session and not to the account.
+func replaceRole(issued, current string) string {
+	if IsMultiFactor(issued) && strings.Contains(current, RolePrefix) {
+		return current + " " + MultiFactor
+	}
+	return current
+}

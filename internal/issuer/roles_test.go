@@ -17,6 +17,7 @@ func TestIntegrationGainsNoRole(t *testing.T) {
 			device, issued, changed, want string
 		}{
 			{token.Cloud, "d_1", "", Compliance, Compliance},
+			{token.Cloud, "d_1", "role:admin amr:mfa", "role:security", "role:security amr:mfa"},
 			{token.Cloud, "di_1", "", Compliance, ""},
 			{token.Application, "di_2", Moderator, Moderator + " " + Compliance, Moderator},
 			{token.Application, "di_2", Moderator, "", ""},
