@@ -1,10 +1,10 @@
 // The console's first-run guide, its sign-in methods, roles and the idle timeout.
 import assert from 'node:assert/strict'
-import { createHmac } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 import { after, before, test } from 'node:test'
 import { ConsoleLab, administrator } from './console.mjs'
 import { startOidcProvider } from './providers.mjs'
+import { readTotpKey, totp } from './totp.mjs'
 
 const options = { timeout: 240_000 }
 let lab
@@ -16,17 +16,6 @@ before(async () => {
 }, options)
 
 after(() => lab?.stop())
-
-/** RFC 6238, for the time step that is `offset` steps from now. */
-function totp(secret, offset = 0) {
-  const bits = [...secret].map((letter) => 'ABCDEFGHIJKLMNOPQRSTUVWXYZ234567'.indexOf(letter).toString(2).padStart(5, '0')).join('')
-  const counter = Buffer.alloc(8)
-  counter.writeBigUInt64BE(BigInt(Math.floor(Date.now() / 30_000) + offset))
-  const mac = createHmac('sha1', Buffer.from(bits.match(/.{8}/g).map((byte) => parseInt(byte, 2)))).update(counter).digest()
-  return String((mac.readUInt32BE(mac[19] & 15) & 0x7fffffff) % 1e6).padStart(6, '0')
-}
-
-const readTotpKey = async (page) => (await (await page.see('.factor-key code')).innerText()).replaceAll(' ', '')
 
 async function submit(page, values) {
   await page.fill(values)

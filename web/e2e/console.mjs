@@ -32,10 +32,10 @@ function sendJson(request, target, options, body) {
 export class ConsoleLab {
   errors = []
 
-  /** Without `claim`, the installation has no account yet. */
-  static async start({ config = '', claim = true, server = new Server(config) } = {}) {
+  /** Without `claim`, the installation has no account yet. `devices` is that of `chromium`. */
+  static async start({ config = '', claim = true, devices = 0, server = new Server(config) } = {}) {
     const lab = Object.assign(new ConsoleLab(), { server })
-    lab.browser = await chromium({ more: ['--ignore-certificate-errors'] })
+    lab.browser = await chromium({ devices, more: ['--ignore-certificate-errors'] })
     try {
       await server.start()
       if (claim) await lab.signUp(administrator, await lab.claimCode())
@@ -204,6 +204,15 @@ export class ConsolePage {
     await this.press(this.action('submit', this.page.locator('dialog[open]')))
     const outcome = await until('the dialog closes', () => dialog.evaluate((element) => !element.isConnected || element.querySelector('[role=alert]')?.innerText))
     assert.equal(outcome, true)
+  }
+
+  /** Fills in the page's settings, saves them, and waits until they are applied. */
+  async saveSettings(values) {
+    const form = await this.see('[data-form=settings]')
+    await this.fill(values)
+    await this.press(this.action('submit', form))
+    await form.locator('.spinner').waitFor({ state: 'detached' })
+    await this.see('.notices', 'Settings applied')
   }
 
   /** Checks the current view with axe in English (light) and Japanese (dark), and saves both screenshots if SOTTO_PICTURES is set. */

@@ -9,7 +9,7 @@ import { axisMaximum } from './ui/scale';
 test('page IDs are unique', () => {
   const root = new URL('./', import.meta.url);
   const ids = readdirSync(root, { recursive: true, encoding: 'utf8' }).filter((file) => file.endsWith('.page.tsx'))
-    .map((file) => /definePage\(\{\s*id: '([\w-]+)'/.exec(readFileSync(new URL(file, root), 'utf8'))?.[1]);
+    .map((file) => /define(?:Feature)?Page\(\{\s*id: '([\w-]+)'/.exec(readFileSync(new URL(file, root), 'utf8'))?.[1]);
   expect(ids).not.toContain(undefined);
   expect(ids).toEqual([...new Set(ids)]);
 });

@@ -19,9 +19,9 @@ function Destinations({ name, label, help, value, choices, onChange }: ListProps
 }
 
 export default defineFeaturePage({
-  name: 'backups', order: 50,
+  id: 'settings-backups', name: 'backups', order: 50,
   listFields: () => [
-    defineField('backup.to', { list: Destinations }), defineField('backup.bucket_credentials'),
+    defineField('backup.to', { list: Destinations }), defineField('backup.bucket_credentials'), defineField('backup.recordings'),
     defineField('backup.every_hours'), defineField('backup.full_hours'), defineField('backup.keep_days'),
   ],
   above: ({ hasBackupKeys }) => !hasBackupKeys && <Notice tone="warning" title={t('noKeys')}>{t('noKeysHint')}</Notice>,

@@ -50,7 +50,8 @@ export function SettingsCard({ title, description, fields, above }: Props): VNod
     setErrors([]);
     try {
       showToast(t(await changeSettings(list, values, restart) ? 'applied' : 'stored'));
-      if (Object.keys(values).length > 0) setEdits({});
+      // What was typed in the meantime stays.
+      if (Object.keys(values).length > 0) setEdits((now) => Object.fromEntries(Object.entries(now).filter(([key, value]) => value !== edits[key])));
     } catch (error) {
       if (!(error instanceof ApiError)) throw error;
       if (error.code === 'restart_required') {

@@ -19,13 +19,14 @@ export function defineField(key: LabeledKey<Parameters<typeof t>[0]>, more: Part
 }
 
 interface Feature {
+  readonly id: string;
   readonly name: 'search' | 'recording' | 'sip' | 'turn' | 'streaming' | 'backups';
   readonly order: number;
   readonly listFields: () => readonly SettingField[];
   readonly above?: (list: SettingList) => ComponentChildren;
 }
 
-export function defineFeaturePage({ name, order, listFields, above }: Feature): Page {
+export function defineFeaturePage({ id, name, order, listFields, above }: Feature): Page {
   const title = (): string => t(`title.${name}`);
   const component = (): VNode => (
     <>
@@ -33,5 +34,5 @@ export function defineFeaturePage({ name, order, listFields, above }: Feature): 
       <SettingsCard title={t('settings')} description={t('effect')} fields={listFields()} above={above} />
     </>
   );
-  return definePage({ id: `settings-${name}`, section: 'settings', order, title, component, access: settingsAccess });
+  return definePage({ id, section: 'settings', order, title, component, access: settingsAccess });
 }

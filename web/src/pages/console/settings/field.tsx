@@ -41,7 +41,7 @@ interface Props {
 
 function Control({ field, setting: { key: name, secret, choices }, value, error, onChange }: Props): VNode {
   const { label, hint, unit = 1, options } = field;
-  const common = { name, label, help: hint, onChange, 'aria-invalid': Boolean(error) };
+  const common = { name, label, help: hint, onChange, 'aria-invalid': error ? true : undefined };
   if (typeof value === 'boolean') return <Checkbox {...common} value={value} />;
   if (typeof value === 'number') {
     return <NumberField {...common} required step={unit > 1 ? 'any' : 1} value={value / unit} onChange={(number) => onChange(Math.round(number * unit))} />;

@@ -1,9 +1,12 @@
+import { ServiceApproval } from '../keys/approval';
 import { defineFeaturePage, defineField } from './feature';
+import { isOn } from './store';
 
 export default defineFeaturePage({
-  name: 'recording', order: 10,
+  id: 'settings-recording', name: 'recording', order: 10,
   listFields: () => [
     defineField('recording.enabled'), defineField('recording.max_bytes', { unit: 2 ** 30 }), defineField('recording.keep_days'),
     defineField('recording.bucket'), defineField('recording.bucket_credentials'),
   ],
+  above: (list) => isOn(list, 'recording.enabled') && <ServiceApproval service="recorder" />,
 });

@@ -1,6 +1,8 @@
+import { ServiceApproval } from '../keys/approval';
 import { defineFeaturePage, defineField } from './feature';
 
 export default defineFeaturePage({
-  name: 'search', order: 5,
+  id: 'settings-search', name: 'search', order: 5,
   listFields: () => [defineField('messaging.content_services')],
+  above: () => <ServiceApproval service="search" />,
 });

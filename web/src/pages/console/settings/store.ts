@@ -17,8 +17,9 @@ export function loadSettings(): Promise<SettingList> {
   return api.get('/admin/v1/settings');
 }
 
-export function findValue(list: SettingList, key: string): unknown {
-  return list.settings.find((setting) => setting.key === key)?.value;
+/** Reports whether one of the keys is true or not empty. */
+export function isOn({ settings }: SettingList, ...keys: string[]): boolean {
+  return settings.some(({ key, value }) => keys.includes(key) && (Array.isArray(value) ? value.length > 0 : Boolean(value)));
 }
 
 /** Stores values and waits for the nodes. Returns whether they have all applied them. */

@@ -1,7 +1,9 @@
 import type { VNode } from 'preact';
+import { ServiceApproval } from '../keys/approval';
 import { Button, SelectField, TextField } from '../ui';
 import { defineFeaturePage, defineField, t } from './feature';
 import type { ListProps } from './field';
+import { isOn } from './store';
 
 const mask = '********';
 
@@ -35,9 +37,10 @@ function Destinations({ label, help, value, choices, onChange }: ListProps): VNo
 }
 
 export default defineFeaturePage({
-  name: 'streaming', order: 40,
+  id: 'settings-streaming', name: 'streaming', order: 40,
   listFields: () => [
     defineField('streaming.destinations', { list: Destinations }), defineField('streaming.ingest_listen'),
     defineField('streaming.max_streams'), defineField('streaming.max_encoders'),
   ],
+  above: (list) => isOn(list, 'streaming.destinations', 'streaming.ingest_listen') && <ServiceApproval service="streaming" />,
 });

@@ -22,6 +22,7 @@ export default {
   'kind.service_missing': 'Service not running',
   'kind.dlp_without_provider': 'DLP has no provider',
   'kind.kms_domain_wrong': 'Wrong KMS domain',
+  'kind.settings_not_applied': 'Settings not applied',
   'kind.mail_failing': 'Mail not delivered',
   'kind.backup_not_configured': 'Backups are off',
   'kind.domains_differ': 'Domains differ',

@@ -77,6 +77,8 @@ export default {
   buckets: 'S3 buckets',
   bucketsHint: 'One https://host/bucket/prefix per line. Restoring from a bucket needs its URL and access key, so keep them with the recovery kit.',
   'label.backup.bucket_credentials': 'S3 access key (ID:SECRET)',
+  'label.backup.recordings': 'Also back up recordings',
+  'hint.backup.recordings': 'Recordings that are kept in a bucket are not copied.',
   'label.backup.every_hours': 'Hours between backups',
   'label.backup.full_hours': 'Hours between full backups',
   'label.backup.keep_days': 'Retention (days)',

@@ -24,6 +24,7 @@ export default {
   'kind.service_missing': 'サービスが停止中',
   'kind.dlp_without_provider': 'DLP プロバイダーが未設定',
   'kind.kms_domain_wrong': 'KMS のドメインの誤り',
+  'kind.settings_not_applied': '未適用の設定',
   'kind.mail_failing': 'メールの送信失敗',
   'kind.backup_not_configured': 'バックアップが未設定',
   'kind.domains_differ': 'ドメインの不一致',

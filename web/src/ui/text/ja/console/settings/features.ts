@@ -79,6 +79,8 @@ export default {
   buckets: 'S3 バケット',
   bucketsHint: 'https://host/bucket/prefix の形式で、1 行に 1 件ずつ入力します。復元には URL とアクセスキーが必要なため、リカバリーキットと一緒に保管してください。',
   'label.backup.bucket_credentials': 'S3 アクセスキー（ID:SECRET）',
+  'label.backup.recordings': '録画もバックアップする',
+  'hint.backup.recordings': 'バケットに保存されている録画は対象外です。',
   'label.backup.every_hours': 'バックアップの間隔（時間）',
   'label.backup.full_hours': 'フルバックアップの間隔（時間）',
   'label.backup.keep_days': '保持期間（日）',
