@@ -11,7 +11,6 @@ import (
 	"github.com/sotto-edge/sotto/control/tlscert"
 	"github.com/sotto-edge/sotto/internal/control/health"
 	"github.com/sotto-edge/sotto/internal/control/kmsdomain"
-	"github.com/sotto-edge/sotto/internal/control/settings"
 	"github.com/sotto-edge/sotto/internal/control/supervisor"
 	"github.com/sotto-edge/sotto/internal/datadir"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/member"
@@ -38,7 +37,6 @@ func examineWith(cfg config.Config, dir, version string, engine *doctor.Engine, 
 	}
 	lines := operations.Examine(cfg, dir, service.Describe(cfg, dir), recorders, engine, steering)
 	lines = append(lines, fanOut)
-	lines = append(lines, settings.Examine(dir)...)
 	lines = append(lines, examineRecordingFiles(cfg.Recording, dir)...)
 	if pki.Exists(datadir.Cluster(dir)) && service.ServesMessaging(cfg) && cfg.Messaging.FilesBucket == "" {
 		lines = append(lines, doctor.Line{

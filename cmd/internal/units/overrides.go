@@ -17,6 +17,7 @@ func (cfg Config) applyOverrides(specs []Spec) error {
 		return nil
 	}
 	shared := append(backups.ScheduleOf(cfg.Appliance.Backup).ListDirectories(), datadir.SeparatedRoot(cfg.DataDir))
+	shared = append(shared, cfg.Appliance.Console.BackupDirectories...) // a running unit's sandbox cannot change
 	own := []string{cfg.DataDir, datadir.Recordings(cfg.DataDir, cfg.Appliance.Recording.Directory)}
 	overrides := map[string]systemd.Override{"sotto.service": {Writable: slices.Concat(shared, own)}}
 	for _, spec := range specs {

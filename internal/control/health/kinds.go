@@ -21,6 +21,7 @@ const (
 	DLPWithoutProvider   Kind = "dlp_without_provider"
 	KMSDomainWrong       Kind = "kms_domain_wrong"
 	MailFailing          Kind = "mail_failing"
+	SettingsNotApplied   Kind = "settings_not_applied"
 )
 
 // The kinds of advice, which never changes the status of /readyz.
@@ -38,7 +39,7 @@ const (
 var (
 	faultKinds = []Kind{
 		CrashLoop, ServiceNotReady, DatabaseUnavailable, DatabaseLost, DiskFull, CertificateInvalid, Overloaded,
-		BackupMissing, ConnectorNotApproved, ServiceMissing, DLPWithoutProvider, KMSDomainWrong, MailFailing,
+		BackupMissing, ConnectorNotApproved, ServiceMissing, DLPWithoutProvider, KMSDomainWrong, MailFailing, SettingsNotApplied,
 	}
 	adviceKinds = []Kind{
 		BackupNotConfigured, BackupFailed, CertificateWarning, DomainsDiffer, PortCollision, SealKeyBesideData,

@@ -19,7 +19,6 @@ import (
 	"strings"
 
 	"github.com/sotto-edge/sotto/control/config"
-	"github.com/sotto-edge/sotto/control/doctor"
 	"github.com/sotto-edge/sotto/internal/atomicfile"
 )
 
@@ -40,8 +39,6 @@ type State struct {
 
 	// Suspended maps the sections without which this node had to start to the error of the failed start.
 	Suspended map[string]string `json:"suspended,omitempty"`
-	// Problems tells doctor what this node has not applied.
-	Problems []string `json:"problems,omitempty"`
 }
 
 // Read returns the copy in a data directory, or the zero value if there is none.
@@ -134,16 +131,4 @@ func (s State) Apply(base *config.Report) (_ *config.Report, ignored []config.Pr
 func GetSection(key string) string {
 	section, _, _ := strings.Cut(key, ".")
 	return section
-}
-
-// Examine returns a warning for each stored setting that the node has not applied.
-func Examine(dataDir string) (lines []doctor.Line) {
-	state, _ := Read(dataDir) // the server replaces a damaged copy
-	for _, problem := range state.Problems {
-		lines = append(lines, doctor.Line{
-			Status: doctor.Warn, Check: "console settings", Found: fmt.Sprintf("not applied: %q", problem),
-			Do: "remove the cause and run `sotto ctl settings apply`, or change the setting in the console",
-		})
-	}
-	return lines
 }

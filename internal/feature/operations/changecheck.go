@@ -31,6 +31,9 @@ func NewChangeCheck(running config.Config, dir string) reconfigure.MachineCheck 
 		if next.Recording.Enabled && !running.Recording.Enabled {
 			p.check(func() error { return checkWritable(datadir.Recordings(dir, next.Recording.Directory)) }, "recording.enabled")
 		}
+		if next.SIP.Enabled && !running.SIP.Enabled && next.SIP.Database == "" && p.isMember() {
+			p.report.Refuse(config.Problem{Key: "sip.enabled", What: "the gateways of a cluster must share their trunks: set sip.database in the configuration file"})
+		}
 		for _, to := range next.Backup.To {
 			if filepath.IsAbs(to) && !slices.Contains(running.Backup.To, to) {
 				p.check(func() error { return checkNewBackupDirectory(to, dir) }, "backup.to")
@@ -75,7 +78,7 @@ func checkNewBackupDirectory(to, dataDir string) error {
 	case !datadir.IsSeparated(dataDir):
 		return checkWritable(to)
 	case mount.Flags&unix.ST_RDONLY != 0: // otherwise root creates the subdirectories
-		return fmt.Errorf("%s is read-only for the systemd units; use a directory in /var/backups, /srv or /mnt", to)
+		return fmt.Errorf("%s is read-only for the appliance; if it is new, run `systemctl restart sotto` first", to)
 	}
 	return nil
 }

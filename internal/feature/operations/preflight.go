@@ -92,7 +92,7 @@ func (p preflight) checkCredentials() {
 		}
 	}
 	for _, to := range p.cfg.Backup.To {
-		if strings.Contains(to, "://") {
+		if strings.Contains(to, "://") && p.cfg.Backup.CredentialsFile != "" {
 			p.check(func() error {
 				credentials, err := os.ReadFile(p.cfg.Backup.CredentialsFile)
 				if err == nil {

@@ -16,6 +16,7 @@ import (
 func TestRefusedSetupJoinWritesNothing(t *testing.T) {
 	suite.Require(t, suite.Cluster)
 	n1 := startLoopbackCluster(t, lab.Config{Nodes: 1, Services: true}).Nodes[0]
+	must.Get(n1.Ctl(must.Context(t), "settings", "set", "recording.enabled=true"))(t)
 	invite := func() string {
 		return must.Get(n1.Run(must.Context(t), "setup", "--config", n1.ConfigFile, "invite"))(t)
 	}
@@ -47,6 +48,7 @@ func TestRefusedSetupJoinWritesNothing(t *testing.T) {
 	join(invitation, refused, "n2", "already has a node named n2")
 	must.Succeed(t, os.Remove(obstacle))
 	join(invitation, admitted, "n2", "Node n2 joined")
+	must.Get(os.Stat(filepath.Join(admitted, "data", "recorder", "service.key")))(t) // the console has turned the recorder on
 	if files := must.Get(os.ReadDir(refused))(t); len(files) > 0 {
 		t.Errorf("the refused joins wrote %v", files)
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/lab"
 	"github.com/sotto-edge/sotto/internal/lab/appliancelab"
 	"github.com/sotto-edge/sotto/internal/lab/must"
+	"github.com/sotto-edge/sotto/internal/lab/s3test"
 	"github.com/sotto-edge/sotto/internal/lab/suite"
 )
 
@@ -108,7 +109,7 @@ func TestUnusableStoredSettingDoesNotStopTheServer(t *testing.T) {
 	other := occupyPort(t, net.JoinHostPort(a.Addr.String(), fmt.Sprint(a.Ports.TURN)))
 	must.Succeed(t, a.Start(must.Context(t)))
 	expectFeatures(`["recording"]`)
-	must.WaitFor(t, "the failure", func() bool { return strings.Contains(readFromNode(t, a.Node, "/admin/v1/settings"), `"failed"`) })
+	must.WaitFor(t, "the failure", func() bool { return strings.Contains(readFromNode(t, a.Node, "/readyz"), "settings_not_applied") })
 	_, findings, _ := lab.Run(t, "doctor", "-config", a.ConfigFile)
 	requireText(t, findings, "console settings", "address already in use")
 	a.ExpectCtl(t, 1, "address already in use", "settings", "apply", "--restart")
@@ -133,6 +134,8 @@ func TestStoredSettingsReachEveryNode(t *testing.T) {
 	other := occupyPort(t, net.JoinHostPort(second.Addr.String(), fmt.Sprint(second.Ports.TURN)))
 	_, err := first.Ctl(must.Context(t), "settings", "set", "--restart", "turn.enabled=true")
 	requireText(t, fmt.Sprint(err), "address already in use (on node n2)")
+	_, err = first.Ctl(must.Context(t), "settings", "set", "sip.enabled=true")
+	requireText(t, fmt.Sprint(err), "set sip.database")
 	must.Succeed(t, other.Close())
 	must.Get(first.Ctl(must.Context(t), "settings", "set", "--restart", "turn.enabled=true"))(t)
 
@@ -143,4 +146,16 @@ func TestStoredSettingsReachEveryNode(t *testing.T) {
 	for _, n := range l.Nodes {
 		requireText(t, readFromNode(t, n, "/admin/v1/session"), `"recording","turn"`)
 	}
+}
+
+func TestStoredBucketReceivesBackups(t *testing.T) {
+	suite.Require(t, suite.Operations)
+	t.Parallel()
+	key, _ := appliancelab.NewBackupKey(t)
+	to := "backup.to=" + s3test.Start(t).URL
+	a := appliancelab.Start(t, lab.Config{TOML: fmt.Sprintf("backup.keys = [%q]", key.Recipient())})
+	a.ExpectCtl(t, 1, "cannot list", "settings", "set", to, "backup.bucket_credentials=wrong:key")
+	a.ExpectCtl(t, 0, ": applied", "settings", "set", to, "backup.bucket_credentials=@"+lab.WriteFile(t, "key", s3test.Credentials))
+	must.WaitFor(t, "a backup", func() bool { return strings.Contains(readFromNode(t, a.Node, "/admin/v1/backups/files"), ".age") })
+	must.Get(lab.RunCombined(t, "config", "check", a.ConfigFile))(t)
 }

@@ -16,6 +16,7 @@ import (
 	"golang.org/x/text/transform"
 
 	"github.com/sotto-edge/sotto/control/doctor"
+	"github.com/sotto-edge/sotto/internal/control/settings"
 	"github.com/sotto-edge/sotto/internal/control/supervisor"
 	"github.com/sotto-edge/sotto/internal/datadir"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/join"
@@ -41,6 +42,8 @@ type Invitation struct {
 	Bundles map[string]string `json:"bundles"` // of the KMS and the identity service, by service
 	// Keys has the files of supervisor.Descriptor.JoinFiles, by service and name.
 	Keys map[string]map[string][]byte `json:"keys"`
+	// Settings are those of the console, which say what services the new node will run.
+	Settings settings.Values `json:"settings,omitempty"`
 }
 
 // ReadInvitation parses the output of `sotto setup invite`. It accepts a byte order mark, and skips
@@ -78,6 +81,8 @@ func (n Node) Invite(ctx context.Context, l Layout) (in Invitation, err error) {
 		return in, err
 	}
 	in = Invitation{Format: invitationFormat, Bundles: map[string]string{}, Keys: map[string]map[string][]byte{}}
+	stored, _ := settings.Read(l.DataDir) // Load has ignored it too
+	in.Settings = stored.Values
 	if in.Config, err = l.readFile(n.ConfigFile); err != nil {
 		return in, err
 	}

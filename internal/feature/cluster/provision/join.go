@@ -14,6 +14,7 @@ import (
 
 	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/internal/atomicfile"
+	"github.com/sotto-edge/sotto/internal/control/settings"
 	"github.com/sotto-edge/sotto/internal/control/supervisor"
 	"github.com/sotto-edge/sotto/internal/datadir"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/join"
@@ -61,7 +62,7 @@ func (n Node) Join(ctx context.Context, in Invitation, cfg JoinConfig) error {
 	if err := n.installConfiguration(l, in, doc, cfg.Force); err != nil {
 		return err
 	}
-	if l, err = n.Load(); err != nil {
+	if l, err = n.loadWith(in.addSettings); err != nil {
 		return err
 	}
 	for _, db := range l.listDatabases() {
@@ -126,6 +127,12 @@ func (l Layout) checkCandidate(text string, force bool) (isMember bool, _ error)
 		return false, fmt.Errorf("this node has data of its own in %s, which a join does not merge: --force keeps it on disk, unused", l.DataDir)
 	}
 	return false, nil
+}
+
+// addSettings stands in for the node's own copy of the settings, which it writes when it starts.
+func (in Invitation) addSettings(base *config.Report, _ string) *config.Report {
+	report, _ := settings.State{Values: in.Settings}.Apply(base) // the node reports what it ignores
+	return report
 }
 
 // selectFiles returns the invitation's files that a configuration names.

@@ -25,6 +25,7 @@ import (
 
 	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/internal/control/kmsdomain"
+	"github.com/sotto-edge/sotto/internal/control/settings"
 	"github.com/sotto-edge/sotto/internal/control/supervisor"
 	"github.com/sotto-edge/sotto/internal/datadir"
 	"github.com/sotto-edge/sotto/internal/tomledit"
@@ -45,8 +46,11 @@ type Layout struct {
 	Services supervisor.Descriptors
 }
 
-// Load reads the configuration file. It ignores the SOTTO_ variables, which are not copied.
-func (n Node) Load() (Layout, error) {
+// Load reads the configuration file and the console's settings. It ignores the SOTTO_ variables, which
+// are not copied.
+func (n Node) Load() (Layout, error) { return n.loadWith(settings.Load) }
+
+func (n Node) loadWith(addStored func(base *config.Report, dataDir string) *config.Report) (Layout, error) {
 	report, err := config.Read(n.ConfigFile, nil)
 	if err == nil {
 		err = report.Err()
@@ -59,7 +63,7 @@ func (n Node) Load() (Layout, error) {
 		return l, err
 	}
 	kmsdomain.Inherit(report, l.DataDir)
-	return n.resolveLayout(report.Config)
+	return n.resolveLayout(addStored(report, l.DataDir).Config)
 }
 
 func (n Node) resolveLayout(cfg config.Config) (Layout, error) {

@@ -3,13 +3,13 @@ package reconfigure
 import (
 	"context"
 	"errors"
-	"reflect"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/internal/control/adminops"
+	"github.com/sotto-edge/sotto/internal/control/health"
 	"github.com/sotto-edge/sotto/internal/control/settings"
 	"github.com/sotto-edge/sotto/internal/datadir"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/member"
@@ -30,8 +30,10 @@ const (
 // followChanges applies each new revision, until the context ends or the process is replaced.
 func (m *Manager) followChanges(ctx context.Context) {
 	_, ignored := m.applied.Apply(m.cfg.Base())
-	if m.applied.Revision != 0 || m.cfg.Successor {
+	if m.applied.Revision != 0 {
 		ignored = append(ignored, m.awaitServices(ctx)...)
+	} else if m.cfg.Successor { // the file may have enabled a service
+		m.prepareUnits(ctx)
 	}
 	m.recordOutcome(ctx, m.applied.Revision, ignored)
 	for run.Sleep(ctx, applyDelay) {
@@ -73,6 +75,13 @@ func (m *Manager) awaitServices(ctx context.Context) (problems []config.Problem)
 	return problems
 }
 
+// prepareUnits has root act on the node's copy before the next start needs its directories and specs.
+func (m *Manager) prepareUnits(ctx context.Context) {
+	if datadir.IsSeparated(m.cfg.DataDir) {
+		_ = settings.StartUnits(ctx) // awaitServices or the health check of the service reports a failure
+	}
+}
+
 func (m *Manager) takeTurn(ctx context.Context) bool {
 	if m.routing == nil {
 		return true
@@ -96,6 +105,9 @@ func (m *Manager) applyState(ctx context.Context, state settings.State) (replace
 		return false, describeFailure(err)
 	}
 	m.cfg.Log.Info("applying settings from the console", "revision", state.Revision)
+	if !slices.Equal(report.Config.Backup.To, m.cfg.Running.Backup.To) {
+		m.prepareUnits(ctx)
+	}
 	switch {
 	case !m.needsNewProcess(report):
 		m.applied = state
@@ -137,13 +149,8 @@ func (m *Manager) recordOutcome(ctx context.Context, revision int64, problems []
 	if revision == 0 || ctx.Err() != nil || m.upgrader.HandedOver() {
 		return
 	}
-	m.applied.Problems = nil
-	for _, p := range problems {
-		m.cfg.Log.Error("a setting from the console is not applied", "key", p.Key, "err", p.What)
-		m.applied.Problems = append(m.applied.Problems, formatProblem(p))
-	}
 	onDisk, err := settings.Read(m.cfg.DataDir)
-	if !reflect.DeepEqual(onDisk, m.applied) {
+	if onDisk.Revision != m.applied.Revision {
 		err = m.applied.Write(m.cfg.DataDir)
 	}
 	if m.routing != nil {
@@ -155,6 +162,21 @@ func (m *Manager) recordOutcome(ctx context.Context, revision int64, problems []
 }
 
 func formatProblem(p config.Problem) string { return strings.TrimPrefix(p.Key+": "+p.What, ": ") }
+
+func (m *Manager) listFaults(context.Context) []health.Fault {
+	o := m.outcome.Load()
+	if o == nil || len(o.problems) == 0 {
+		return nil
+	}
+	var found []string
+	for _, p := range o.problems {
+		found = append(found, formatProblem(p))
+	}
+	return []health.Fault{{
+		Kind: health.SettingsNotApplied, Subject: "console settings", Found: "not applied: " + strings.Join(found, "; "),
+		Remedy: "remove the cause and run `sotto ctl settings apply`, or change the setting in the console",
+	}}
+}
 
 // describeNode also wakes a node that is behind, so that nobody watches it wait for its next poll.
 func (m *Manager) describeNode(revision int64) adminops.NodeSettings {

@@ -114,6 +114,7 @@ func Open(ctx context.Context, cfg Config) (m *Manager, err error) {
 	case stored.Revision != m.applied.Revision || len(m.applied.Suspended) > 0:
 		if err = stored.Write(cfg.DataDir); err == nil {
 			cfg.Log.Info("starting again with the settings in the database")
+			m.prepareUnits(ctx)
 			return nil, member.ErrRestart
 		}
 	}
@@ -135,12 +136,7 @@ func (m *Manager) Attach(upgrader *upgrade.Upgrader, routing *member.Routing) (p
 		})
 	}
 	obs.Expose(m.cfg.Metrics, "sotto_settings", func() (stats, error) { return stats{m.refused.Load()}, nil })
-	m.cfg.Metrics.GaugeFunc("sotto_settings_problems", "Reasons why this node runs without some of the stored settings.", func() float64 {
-		if o := m.outcome.Load(); o != nil {
-			return float64(len(o.problems))
-		}
-		return 0
-	})
+	parts.Findings = m.listFaults
 	// An upgrade waits for the exclusive tasks, so the task that starts one cannot be among them.
 	serving := make(chan struct{})
 	parts.AddExclusiveTask("settings start", func(context.Context) error { close(serving); return nil })
