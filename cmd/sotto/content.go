@@ -44,6 +44,8 @@ type contentServe struct {
 	IdentityRoots string `and:"gateway" help:"CA certificates (PEM) that the gateway trusts for the identity service." placeholder:"FILE"`
 	GatewayCert   string `and:"certificate" help:"Certificate chain (PEM) of the gateway (default: a self-signed one in DIR/gateway)." placeholder:"FILE"`
 	GatewayKey    string `and:"certificate" help:"Private key (PEM) of that certificate." placeholder:"FILE"`
+
+	Backups scheduleFlags `embed:"" prefix:"backup-"`
 }
 
 // Run serves until SIGINT or SIGTERM.
@@ -63,7 +65,7 @@ func (c contentServe) Run(env environment) error {
 		if err != nil {
 			return err
 		}
-		return p.ServeStatus(nil, status)
+		return errors.Join(c.Backups.start(p, service.ContentData(c.Dir)), p.ServeStatus(nil, status))
 	})
 }
 

@@ -58,8 +58,8 @@ type commands struct {
 	Content   contentCommand   `cmd:"" help:"Enable and run the plaintext services of messaging, such as search."`
 	Recording recordingCommand `cmd:"" help:"Decrypt the recording of an end-to-end encrypted meeting, or run the recording connector."`
 	Streaming streamingCommand `cmd:"" help:"Run a streaming connector, apart from the appliance."`
-	Backup    backupCommand    `cmd:"" help:"Write the appliance's secrets and database to an encrypted file. The appliance may be running."`
-	Restore   restoreCommand   `cmd:"" help:"Restore a backup of the appliance, or verify it (--verify)."`
+	Backup    backupCommand    `cmd:"" help:"Back up the appliance, its services and its configuration to backup.to, or to a directory."`
+	Restore   restoreCommand   `cmd:"" help:"Restore the appliance and its services from a backup set, or verify one (--verify)."`
 	Setup     setupCommand     `cmd:"" help:"Prepare the databases of a cluster, and join nodes with all their services."`
 	Migrate   migrateCommand   `cmd:"" help:"Move the databases of a stopped appliance and its services from SQLite to the PostgreSQL databases in its configuration."`
 	Doctor    doctorCommand    `cmd:"" help:"Check this machine's ports, buffers, clock, certificate and addresses, and suggest fixes."`
@@ -67,7 +67,8 @@ type commands struct {
 	Config    configCommand    `cmd:"" help:"Print the annotated default configuration, validate a file, or convert coturn's."`
 	Version   versionCommand   `cmd:"" help:"Print the version and the revision. The same as --version."`
 
-	Compliance messagingctl.Compliance `cmd:"" help:"Search, export and archive messages, and list DLP alerts, as a compliance officer."`
+	RecoveryKit recoveryKitCommand      `cmd:"" help:"Print a current recovery kit, with the secrets that a restore needs."`
+	Compliance  messagingctl.Compliance `cmd:"" help:"Search, export and archive messages, and list DLP alerts, as a compliance officer."`
 
 	Unit          unitCommand          `cmd:"" help:"Run the appliance's services as systemd units, each as its own user. The Debian package uses this."`
 	Kube          kubeCommand          `cmd:"" help:"Prepare the secrets and the pods of the Helm chart."`

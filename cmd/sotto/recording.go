@@ -33,6 +33,8 @@ type recordingServe struct {
 	Server      []string `and:"server" help:"URL of an appliance to connect to. For a cluster, list several nodes (default: an appliance on this machine connects to the socket)." placeholder:"URL"`
 	TokenFile   string   `and:"server" type:"existingfile" help:"Copy of the appliance's recording.connector_token_file." placeholder:"FILE"`
 	ServerRoots string   `type:"existingfile" help:"CA certificates (PEM) trusted for the appliance (default: the system's)." placeholder:"FILE"`
+
+	Backups scheduleFlags `embed:"" prefix:"backup-"`
 }
 
 // Run serves until SIGINT or SIGTERM.
@@ -48,6 +50,9 @@ func (c recordingServe) Run(env environment) error {
 			return err
 		}
 		p.OnClose(server.Close)
+		if err := c.Backups.start(p, service.RecorderData(c.Data)); err != nil {
+			return err
+		}
 		for _, url := range c.Server {
 			p.Group.Go("link", func(ctx context.Context) error {
 				server.DialIn(ctx, url, bearer, transport)

@@ -3,17 +3,21 @@ package main
 import (
 	"cmp"
 	"context"
+	"fmt"
+	"os"
 	"time"
 
 	"github.com/sotto-edge/sotto/cmd/internal/service"
+	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/internal/feature/backups"
 	"github.com/sotto-edge/sotto/internal/run"
+	"github.com/sotto-edge/sotto/internal/systemd"
 )
 
 // restoreFlags are common to the restore commands.
 type restoreFlags struct {
 	secretFlags
-	From            string    `required:"" placeholder:"SOURCE" help:"A backup file; a directory or https://host/bucket/prefix with scheduled backups; or a directory with the files core.age, kms.age, identity.age and sip.age."`
+	From            string    `placeholder:"SOURCE" help:"A backup file; a directory or https://host/bucket/prefix with scheduled backups; or a directory with files such as core.age and kms.age. Required, unless --kit names it."`
 	Full            string    `type:"existingfile" placeholder:"FILE" help:"Full backup that an incremental backup is based on (default: its original name, in the same directory)."`
 	At              time.Time `placeholder:"TIME" help:"Select the newest scheduled backups made at or before this time, such as 2026-03-01T12:00:00Z (default: now)."`
 	CredentialsFile string    `type:"existingfile" placeholder:"FILE" help:"File with the ID:SECRET of an access key that may list and read in the bucket."`
@@ -23,7 +27,7 @@ type restoreFlags struct {
 
 // restoreSealFlag is common to the commands that restore a KMS.
 type restoreSealFlag struct {
-	SealKey string `type:"existingfile" placeholder:"FILE" help:"Copy of the seal key of the KMS. It is checked against the backup, and installed."`
+	SealKey string `type:"existingfile" placeholder:"FILE" help:"Copy of the seal key of the KMS, or the recovery kit. It is checked against the backup, and installed."`
 }
 
 func (f restoreFlags) config(sealKey string) backups.RestoreConfig {
@@ -38,6 +42,10 @@ func (f restoreFlags) restore(env environment, target backups.Target) error {
 }
 
 func runRestore(env environment, cfg backups.RestoreConfig, targets ...backups.Target) error {
+	if cfg.From == "" {
+		fmt.Fprintln(env.err, "sotto: missing flags: --from=SOURCE")
+		return failed{2}
+	}
 	ctx, stop := run.UntilSignal(context.Background())
 	defer stop()
 	return backups.Restore(ctx, cfg, targets, env.out)
@@ -47,24 +55,38 @@ type restoreCommand struct {
 	location
 	restoreFlags
 	restoreSealFlag
-	FilesOnly bool `help:"Restore only the files of messages that the file storage lacks. The appliance may be running."`
+	Kit           string `xor:"secret" required:"" type:"existingfile" placeholder:"FILE" help:"The recovery kit, or - for standard input. The configuration is restored too, and the systemd units are started."`
+	NoStart       bool   `help:"With --kit, do not enable and start the units."`
+	FilesOnly     bool   `xor:"scope" help:"Restore only missing files of messages and recordings. The appliance may be running."`
+	Node          string `xor:"scope" placeholder:"NAME" help:"Restore only the service keys and recordings of this cluster node."`
+	ExtractConfig string `xor:"scope" placeholder:"DIR" help:"Only write the configuration of the set into this new directory."`
 }
 
 // Run restores or verifies the appliance and its services, or the core alone from one file.
 func (c restoreCommand) Run(env environment) error {
-	cfg, dir, err := c.load(env)
+	ctx, stop := run.UntilSignal(context.Background())
+	defer stop()
+	r := backups.RecoverConfig{RestoreConfig: c.config(c.SealKey), NoStart: c.NoStart, Default: service.DescribeNode(config.Default(), "", os.TempDir(), version)}
+	r.FilesOnly, r.Node = c.FilesOnly, c.Node
+	switch err := r.ReadKit(c.Kit, env.in); {
+	case err != nil:
+		return err
+	case c.ExtractConfig != "":
+		return backups.ExtractConfiguration(ctx, r, c.ExtractConfig, env.out)
+	case c.Kit != "" && !c.FilesOnly && c.Node == "":
+		if _, err := os.Stat(systemd.ConfigFile); err == nil && c.location == (location{}) {
+			c.Config = systemd.ConfigFile // the package's placeholder
+		}
+		r.ConfigFile, r.Load = c.Config, func() (backups.Node, error) {
+			env.environ = systemd.AddEnvironment(c.Config, os.Environ())
+			return c.loadNode(env)
+		}
+		return backups.Recover(ctx, r, env.out)
+	}
+	node, err := c.loadNode(env)
 	if err != nil {
 		return err
 	}
-	restore := c.config(c.SealKey)
-	restore.Credentials = cmp.Or(restore.Credentials, cfg.Backup.CredentialsFile)
-	if c.FilesOnly {
-		ctx, stop := run.UntilSignal(context.Background())
-		defer stop()
-		return backups.RestoreBlobs(ctx, restore, service.CoreTarget(cfg, dir), env.out)
-	}
-	if !restore.FromDestination() {
-		return runRestore(env, restore, service.CoreTarget(cfg, dir))
-	}
-	return runRestore(env, restore, service.ListBackupTargets(cfg, dir)...)
+	r.Credentials, r.AccessKey = cmp.Or(r.Credentials, node.Config.Backup.CredentialsFile), node.Config.Backup.BucketCredentials
+	return runRestore(env, r.RestoreConfig, node.ListTargets()...)
 }

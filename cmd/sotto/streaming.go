@@ -11,6 +11,7 @@ import (
 	"github.com/sotto-edge/sotto/cmd/internal/streamserver"
 	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/internal/datadir"
+	"github.com/sotto-edge/sotto/internal/feature/backups"
 )
 
 type streamingCommand struct {
@@ -45,11 +46,13 @@ type streamingChild struct {
 	IngestKey    string   `help:"Private key (PEM) for RTMPS." placeholder:"FILE"`
 	MaxEncoders  int      `help:"Maximum number of concurrent encoders." placeholder:"N"`
 	Public       []string `help:"Public addresses of this machine." placeholder:"ADDRESS"`
+
+	Backups scheduleFlags `embed:"" prefix:"backup-"`
 }
 
 // Run serves until the parent exits, or SIGINT or SIGTERM.
 func (c streamingChild) Run(env environment) error {
-	cfg := streamserver.Config{Dir: c.Data, Domain: c.Domain, RootsFile: c.KMSRoots, Version: describeBuild(), Stderr: env.err}
+	cfg := streamserver.Config{Dir: c.Data, Domain: c.Domain, RootsFile: c.KMSRoots, Version: describeBuild(), Stderr: env.err, Backups: backups.Schedule(c.Backups)}
 	cfg.PublicAddresses, cfg.Settings = c.Public, config.Streaming{
 		MaxStreams: c.MaxStreams, IngestListen: c.IngestListen, IngestCertFile: c.IngestCert, IngestKeyFile: c.IngestKey, MaxEncoders: c.MaxEncoders,
 	}

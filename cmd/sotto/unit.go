@@ -27,7 +27,7 @@ func (c unitPrepare) Run(env environment) error {
 	if err := logs.Set(cfg.Log.Format, cfg.Log.Level); err != nil {
 		return err
 	}
-	return units.Prepare(units.Config{Appliance: cfg, DataDir: dir, SpecDir: c.Output, Log: log})
+	return units.Prepare(units.Config{Appliance: cfg, ConfigFile: c.Config, DataDir: dir, SpecDir: c.Output, Log: log})
 }
 
 type unitRun struct {

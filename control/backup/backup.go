@@ -11,7 +11,7 @@
 //   - Verify loads the backup into a temporary database and compares every row;
 //   - Restore overwrites nothing unless forced.
 //
-// Recordings are not included. Package regular schedules backups.
+// Package regular schedules backups.
 package backup
 
 import (
@@ -25,6 +25,7 @@ import (
 	"hash/crc32"
 	"io"
 	"io/fs"
+	"maps"
 	"os"
 	"path"
 	"path/filepath"
@@ -41,15 +42,17 @@ import (
 const (
 	formatFull        = 1
 	formatIncremental = 2
+	formatFiles       = 3 // without a database
 )
 
 const (
-	manifestName = "manifest.json"
-	rowsPrefix   = "rows/"
-	chunkBytes   = 256 << 10 // of rows in one entry, on average
-	chunkLimit   = 4 << 20
-	entryLimit   = 64 << 20
-	entries      = 1 << 20 // most of them
+	manifestName     = "manifest.json"
+	rowsPrefix       = "rows/"
+	attachmentPrefix = "attachments/"
+	chunkBytes       = 256 << 10 // of rows in one entry, on average
+	chunkLimit       = 4 << 20
+	entryLimit       = 64 << 20
+	entries          = 1 << 20 // most of them
 )
 
 // Manifest is the last entry: what there is, and what it must be.
@@ -90,43 +93,30 @@ func (m Manifest) Remember(name string) Full {
 
 // Source is what is backed up.
 type Source struct {
-	Dir     string   // the data folder
-	Files   []string // in it: files, and folders as a whole; those that are not there are left out
-	Store   store.Config
-	Program string // its version, for the manifest
+	Dir     string       // the data directory
+	Files   []string     // files and whole directories in Dir, or patterns with *; missing ones are skipped
+	Store   store.Config // zero: only files are backed up
+	Program string       // its version, for the manifest
 	Now     time.Time
-	Full    *Full // what need not be in it again; nil: it is a full backup
+	Full    *Full // the base of an incremental backup; nil: a full backup
+	// Attach, if set, returns named data for [Opened.ReadAttachment], which a restore does not install.
+	Attach func() (map[string][]byte, error)
 }
 
 // Write writes a backup for the recipients.
 func Write(ctx context.Context, w io.Writer, src Source, recipients ...age.Recipient) (m Manifest, err error) {
-	db, err := store.Inspect(ctx, src.Store)
-	if err != nil {
-		return m, fmt.Errorf("backup: %w", err)
-	}
-	defer func() { err = errors.Join(err, db.Close()) }()
 	sealed, err := age.Encrypt(w, recipients...)
 	if err != nil {
 		return m, fmt.Errorf("backup: encrypt: %w", err)
 	}
 	a := &archive{tar: tar.NewWriter(sealed), manifest: Manifest{Format: formatFull, Program: src.Program, Made: src.Now.UTC(), Tables: map[string]Digest{}}}
-	if src.Full != nil {
-		a.manifest.Format, a.manifest.Full, a.have = formatIncremental, src.Full.Name, map[string]bool{}
-		for _, sum := range src.Full.Rows {
-			a.have[sum] = true
-		}
-	}
-	// The versions before the rows: a migration in between makes the restore fail, and the check of the backup with it.
-	if a.manifest.Versions, err = db.Versions(ctx); err != nil {
+	if src.Store.Database == "" && len(src.Store.Domains) == 0 {
+		a.manifest.Format = formatFiles
+	} else if err := a.addDatabase(ctx, src); err != nil {
 		return m, fmt.Errorf("backup: %w", err)
 	}
-	if err := a.rows(ctx, db); err != nil {
+	if err := errors.Join(a.addFiles(src), a.addAttachments(src)); err != nil {
 		return m, fmt.Errorf("backup: %w", err)
-	}
-	for _, name := range src.Files {
-		if err := a.files(src.Dir, name); err != nil {
-			return m, fmt.Errorf("backup: %w", err)
-		}
 	}
 	text, err := json.MarshalIndent(a.manifest, "", "  ")
 	if err != nil {
@@ -157,7 +147,54 @@ func (a *archive) add(name string, mode fs.FileMode, content []byte) error {
 	return nil
 }
 
-func (a *archive) files(dir, name string) error {
+func (a *archive) addDatabase(ctx context.Context, src Source) (err error) {
+	db, err := store.Inspect(ctx, src.Store)
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, db.Close()) }()
+	if src.Full != nil {
+		a.manifest.Format, a.manifest.Full, a.have = formatIncremental, src.Full.Name, map[string]bool{}
+		for _, sum := range src.Full.Rows {
+			a.have[sum] = true
+		}
+	}
+	// The versions are read first, so that a migration during the backup fails its verification.
+	if a.manifest.Versions, err = db.Versions(ctx); err != nil {
+		return err
+	}
+	return a.rows(ctx, db)
+}
+
+func (a *archive) addAttachments(src Source) error {
+	if src.Attach == nil {
+		return nil
+	}
+	attachments, err := src.Attach()
+	for _, name := range slices.Sorted(maps.Keys(attachments)) {
+		err = errors.Join(err, a.add(attachmentPrefix+name, 0o600, attachments[name]))
+	}
+	return err
+}
+
+func (a *archive) addFiles(src Source) (err error) {
+	for _, pattern := range src.Files {
+		names := []string{pattern}
+		if strings.Contains(pattern, "*") {
+			if names, err = fs.Glob(os.DirFS(src.Dir), pattern); err != nil {
+				return err
+			}
+		}
+		for _, name := range names {
+			if err := a.addTree(src.Dir, name); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+func (a *archive) addTree(dir, name string) error {
 	return filepath.WalkDir(filepath.Join(dir, name), func(file string, d fs.DirEntry, err error) error {
 		if errors.Is(err, fs.ErrNotExist) {
 			return nil
@@ -268,8 +305,8 @@ func Open(r io.Reader, dir string, identities ...age.Identity) (_ *Opened, err e
 		return nil, fmt.Errorf("backup: damaged or truncated: %w", err)
 	}
 	m := o.Manifest
-	if m.Format != formatFull && m.Format != formatIncremental {
-		return nil, fmt.Errorf("backup: unsupported format %d: this version reads formats %d and %d", m.Format, formatFull, formatIncremental)
+	if m.Format < formatFull || m.Format > formatFiles {
+		return nil, fmt.Errorf("backup: unsupported format %d: this version reads formats %d to %d", m.Format, formatFull, formatFiles)
 	}
 	own := make([]Entry, 0, len(found))
 	for _, e := range m.Entries {
@@ -374,4 +411,9 @@ func (o *Opened) Files() (out []string) {
 		}
 	}
 	return out
+}
+
+// ReadAttachment returns data of [Source.Attach], or an error that wraps fs.ErrNotExist.
+func (o *Opened) ReadAttachment(name string) ([]byte, error) {
+	return fs.ReadFile(os.DirFS(o.dir), attachmentPrefix+name)
 }

@@ -106,6 +106,9 @@ func tagged(v map[string]any) (any, error) {
 
 // Load fills an empty database with the rows of the backup, and sees that they are all there.
 func (o *Opened) Load(ctx context.Context, cfg store.Config) error {
+	if o.Manifest.Format == formatFiles {
+		return errors.New("backup: this backup has only files, and no database")
+	}
 	if len(o.lacks) > 0 {
 		return fmt.Errorf("backup: this incremental backup also needs the full backup %s", o.Manifest.Full)
 	}
@@ -184,6 +187,9 @@ func (o *Opened) compare(ctx context.Context, cfg store.Config) (err error) {
 
 // Verify proves the backup: it is loaded into an SQLite database of its own, brought up to date, and removed.
 func (o *Opened) Verify(ctx context.Context, domains []*store.Domain) error {
+	if o.Manifest.Format == formatFiles && len(domains) == 0 {
+		return nil // Open has checked the files
+	}
 	cfg := store.Config{Database: filepath.Join(o.dir, "verify.db"), Domains: domains}
 	if err := o.Load(ctx, cfg); err != nil {
 		return err
@@ -206,11 +212,13 @@ func (o *Opened) Restore(ctx context.Context, dir string, cfg store.Config, forc
 			}
 		}
 	}
+	var err error
 	if store.Remote(cfg.Database) {
-		if err := o.Load(ctx, cfg); err != nil {
-			return err
-		}
-	} else if err := o.restoreFile(ctx, cfg, force); err != nil {
+		err = o.Load(ctx, cfg)
+	} else if o.Manifest.Format != formatFiles || cfg.Database != "" {
+		err = o.restoreFile(ctx, cfg, force)
+	}
+	if err != nil {
 		return err
 	}
 	for _, name := range o.Files() {

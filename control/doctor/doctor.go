@@ -451,6 +451,8 @@ func regularBackup(b Backup, now time.Time) Line {
 	switch {
 	case b.Doubt != "":
 		return Line{Status: Warn, Found: last + "; the test restore failed: " + b.Doubt, Do: "repair the destination or change backup.to; until a test restore succeeds, no old backups are removed"}
+	case strings.Contains(b.Why, "read-only file system"):
+		return Line{Status: Warn, Found: last + ": " + b.Why, Do: "make the destination writable; if it appeared after the start, restart Sotto, so that systemd allows writing there"}
 	case b.Why != "":
 		return Line{Status: Warn, Found: last + ": " + b.Why, Do: "make sure that the destination is reachable and writable; the backup is retried automatically"}
 	case now.Sub(b.Made) > 3*b.Every:

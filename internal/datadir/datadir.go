@@ -46,6 +46,14 @@ func Seed(data string) string { return filepath.Join(data, "seed") }
 // BackupState returns the directory in which a process keeps the state of its scheduled backups.
 func BackupState(data string) string { return filepath.Join(data, "backup") }
 
+// RecordingBackupState is like BackupState, for the appliance's backups of its recordings.
+func RecordingBackupState(data string) string { return filepath.Join(BackupState(data), "recordings") }
+
+// RecordingBackupMarker returns the file that exists while the appliance backs up its recordings.
+func RecordingBackupMarker(data string) string {
+	return filepath.Join(RecordingBackupState(data), "enabled")
+}
+
 // BackupRequest returns the file whose modification asks a process for a backup.
 func BackupRequest(data string) string { return filepath.Join(data, "backup-request") }
 

@@ -5,7 +5,7 @@ import "path/filepath"
 // File names in the data directory of a SIP gateway.
 const (
 	SIPSecretKey    = "secret-key"  // encrypts the passwords in the database
-	SIPServiceKey   = "service.key" // of the KMS service account; in no backup
+	SIPServiceKey   = "service.key" // of the KMS service account
 	SIPOpsSocket    = "ops.sock"    // HTTP: readiness and metrics
 	SIPAttachSocket = "attach.sock" // the appliance sends a child gateway its settings
 )

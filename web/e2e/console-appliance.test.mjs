@@ -115,7 +115,12 @@ test('a backup can be started, and its files listed', options, async () => {
     return backups.length > 0
   })
   const row = await ui.row(/Identity service.*OK/)
+  const set = await ui.row(/Complete(\d) \/ \1/)
   await ui.review('backups')
+  await ui.press(ui.action('contents', set))
+  await ui.see('dialog tbody tr:last-child', /Key service \(KMS\)Completekms-/)
+  await ui.review('backup-set')
+  await ui.page.keyboard.press('Escape')
   await ui.press(ui.action('files', row))
   const name = await (await ui.see('dialog code')).innerText()
   assert.ok(readFileSync(join(backupDirectory, 'identity', name)).length > 0)

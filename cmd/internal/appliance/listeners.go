@@ -11,13 +11,13 @@ import (
 	"path/filepath"
 	"slices"
 
+	"github.com/sotto-edge/sotto/cmd/internal/service"
 	"github.com/sotto-edge/sotto/control/admin"
 	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/control/doctor"
 	"github.com/sotto-edge/sotto/control/tlscert"
 	"github.com/sotto-edge/sotto/internal/control/adminops"
 	"github.com/sotto-edge/sotto/internal/datadir"
-	"github.com/sotto-edge/sotto/internal/feature/backups"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/member"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/redundancy"
 	"github.com/sotto-edge/sotto/internal/feature/identity/identitylink"
@@ -112,8 +112,8 @@ func (a *appliance) openOperations(api admin.Config) (*operations.Operations, er
 		Examine: func(cfg config.Config) []doctor.Line {
 			return examineWith(cfg, a.dir, a.opts.Version, a.turn.DescribeEngine(), a.meetings.Media.DescribeSteering(), a.meetings.Media.DescribeFanOut())
 		},
-		ListBackups: backups.ScheduleOf(a.cfg.Backup).ListBackups,
-		API:         api, Public: a.mux, Console: web.ConsoleHandler(), RoomIDs: a.core.roomIDs,
+		Backups: service.DescribeNode(a.cfg, a.opts.ConfigFile, a.dir, a.opts.Version),
+		API:     api, Public: a.mux, Console: web.ConsoleHandler(), RoomIDs: a.core.roomIDs,
 		Certificate: a.https.cert, Database: a.core.database, Events: a.core.events, Meetings: a.meetings.Service, Services: a.services,
 		Health: a.health, Media: a.meetings.Node, Identity: identity, Routing: a.routing, Log: a.log, Metrics: a.metrics,
 	})

@@ -6,6 +6,7 @@ import (
 
 	"github.com/sotto-edge/sotto/cmd/internal/service"
 	"github.com/sotto-edge/sotto/control/tlscert"
+	"github.com/sotto-edge/sotto/internal/control/settings"
 	"github.com/sotto-edge/sotto/internal/control/supervisor"
 	"github.com/sotto-edge/sotto/internal/datadir"
 	"github.com/sotto-edge/sotto/internal/feature/backups"
@@ -25,6 +26,7 @@ func newServices(a *appliance) *supervisor.Set {
 }
 
 func (a *appliance) startServicesAndBackups() error {
+	sets := backups.NewCoordinator(service.DescribeNode(a.cfg, a.opts.ConfigFile, a.dir, a.opts.Version), settings.StartUnits, a.log)
 	if err := a.announceToUnits(); err != nil {
 		return err
 	}
@@ -39,7 +41,7 @@ func (a *appliance) startServicesAndBackups() error {
 	for _, process := range a.services.Descriptors().ListBackupStates(a.dir) {
 		schedule.Expose(a.metrics, process)
 	}
-	return schedule.Start(a.exclusive, service.CoreTarget(a.cfg, a.dir), a.opts.Version, a.log)
+	return sets.Start(a.exclusive)
 }
 
 // attachSIPGateway supplies the child gateway, if there is one, with its settings and certificates.

@@ -5,6 +5,7 @@ import (
 	"io"
 
 	"github.com/sotto-edge/sotto/control/config"
+	"github.com/sotto-edge/sotto/internal/control/settings"
 	"github.com/sotto-edge/sotto/internal/control/supervisor"
 	"github.com/sotto-edge/sotto/internal/datadir"
 	"github.com/sotto-edge/sotto/internal/feature/backups"
@@ -26,25 +27,16 @@ func CoreTarget(cfg config.Config, dir string) backups.Target {
 			return blobStore{live}, err
 		},
 		Files: []string{
-			"seed", "owner-token", "webhook-secret", "admin", "tls", "settings.json",
+			"seed", "owner-token", "webhook-secret", "admin", "tls", settings.FileName,
 			// Not the join tokens: a restore would make used ones valid again.
 			"cluster/" + pki.AuthorityFile, "cluster/" + roster.FileName, "cluster/" + pki.NodeFile,
 		},
 	}
 }
 
-// ListBackupTargets returns the targets of an appliance and of the services that it runs itself.
-func ListBackupTargets(cfg config.Config, dir string) []backups.Target {
-	targets := []backups.Target{CoreTarget(cfg, dir)}
-	for _, d := range Describe(cfg, dir) {
-		// The PostgreSQL database of a service that is turned off is that of a separate instance.
-		if d.Data != nil && (d.Configured || d.Data.Optional && d.Data.Database == "") {
-			target := backups.TargetOf(d.Data)
-			target.Optional = d.Data.Optional
-			targets = append(targets, target)
-		}
-	}
-	return targets
+// DescribeNode describes an appliance and its services for backups. configFile may be empty.
+func DescribeNode(cfg config.Config, configFile, dir, version string) backups.Node {
+	return backups.Node{Config: cfg, ConfigFile: configFile, Core: CoreTarget(cfg, dir), Services: Describe(cfg, dir), Version: version}
 }
 
 // Migrate moves the SQLite databases of an appliance to the PostgreSQL databases of its configuration.

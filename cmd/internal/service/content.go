@@ -17,8 +17,14 @@ func ServesMessaging(cfg config.Config) bool {
 	return cfg.Messaging.Enabled && cfg.Identity.Domain != "" && cfg.KMS.Domain != ""
 }
 
+// ContentData describes the state of a content process: the keys of its services, the DLP providers
+// and the gateway's self-signed certificate.
+func ContentData(dir string) *supervisor.Data {
+	return &supervisor.Data{Name: "content", Dir: dir, Optional: true, Files: []string{"*.key", "*.json", "gateway", datadir.ContentEnabled}}
+}
+
 // describeContent describes the process of the content services, which `sotto content enable`
-// turns on. Their keys are in no backup.
+// turns on.
 func describeContent(cfg config.Config, data string) supervisor.Descriptor {
 	dir := datadir.Content(data)
 	args := []string{"content", "serve", "--dir=" + dir, "--domain=" + cfg.KMS.Domain, "--kms-roots=" + LocateKMSRoots(cfg, data)}
@@ -37,6 +43,7 @@ func describeContent(cfg config.Config, data string) supervisor.Descriptor {
 			Name: "content", FallbackUID: 60905, Args: args, Dirs: []string{dir},
 			ReadySocket: filepath.Join(dir, datadir.ContentOpsSocket), SharedSockets: slices.Sorted(maps.Values(contentlink.ListSockets(dir))),
 		},
+		Data:       ContentData(dir),
 		JoinFiles:  []string{"*.key", "dlp.json", datadir.ContentEnabled},
 		Configured: ServesMessaging(cfg),
 		EnableFile: enableFile,

@@ -156,7 +156,7 @@ func TestDescriptorReachesServeUnitsBackupsHealthAndDoctor(t *testing.T) {
 	restored, keyFile := filepath.Join(root, "restored"), filepath.Join(root, "key")
 	must.Succeed(t, os.WriteFile(keyFile, []byte(key.String()+"\n"), 0o600))
 	restore := backups.RestoreConfig{Secret: backups.Secret{KeyFile: keyFile}, From: destination}
-	must.Succeed(t, backups.Restore(t.Context(), restore, service.ListBackupTargets(cfg, restored), io.Discard))
+	must.Succeed(t, backups.Restore(t.Context(), restore, service.DescribeNode(cfg, "", restored, "test").ListTargets(), io.Discard))
 	if secret, err := os.ReadFile(filepath.Join(restored, "example", "secret")); string(secret) != "key" {
 		t.Errorf("restored secret: %q, %v", secret, err)
 	}

@@ -18,7 +18,7 @@ import (
 func IdentityData(dir, database string) *supervisor.Data {
 	return &supervisor.Data{
 		Name: "identity", Dir: dir, Database: database, Domains: []*store.Domain{identity.Domain, sharedstate.Domain},
-		Files: []string{"seed", "static-seed", "certificate.pem", "certificate-key.pem"},
+		Files: []string{"seed", "static-seed", "certificate.pem", "certificate-key.pem", "https"},
 	}
 }
 

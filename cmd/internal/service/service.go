@@ -5,7 +5,8 @@
 //
 // To add a service:
 //   - write its descriptor, and list it in descriptors;
-//   - add the command that the descriptor's arguments name, which calls Run with its main function;
+//   - add the command that the descriptor's arguments name, which calls Run with its main function
+//     and starts the backups of its Data;
 //   - add its user to deploy/systemd/sysusers.conf and its unit to sotto.service and
 //     sotto-apply@.service; a test checks them.
 package service

@@ -9,12 +9,12 @@ import (
 	sipstore "github.com/sotto-edge/sotto/internal/feature/sip/store"
 )
 
-// SIPData describes the state of a SIP gateway: its settings, its CDRs and the generated key of its
-// passwords.
+// SIPData describes the state of a SIP gateway: its settings, its CDRs, the generated key of its
+// passwords and the key of its KMS account.
 func SIPData(dir, database string) *supervisor.Data {
 	return &supervisor.Data{
 		Name: "sip", Dir: dir, Database: database, Domains: sipstore.Domains(), Optional: true,
-		Files: []string{datadir.SIPSecretKey, "tls"},
+		Files: []string{datadir.SIPSecretKey, "tls"}, NodeFiles: []string{datadir.SIPServiceKey},
 	}
 }
 

@@ -14,7 +14,12 @@ import (
 // DestinationsVariable passes streaming.destinations, which may have keys, to the child as JSON.
 const DestinationsVariable = "SOTTO_SERVICE_DESTINATIONS"
 
-// describeStreaming describes the streaming connector. Its key is in no backup.
+// StreamingData describes the state of a streaming connector: the key of its KMS account.
+func StreamingData(dir string) *supervisor.Data {
+	return &supervisor.Data{Name: "streaming", Dir: dir, Optional: true, Files: []string{datadir.StreamingKey}}
+}
+
+// describeStreaming describes the streaming connector.
 func describeStreaming(cfg config.Config, data string) supervisor.Descriptor {
 	dir := datadir.Streaming(data)
 	ops := filepath.Join(dir, datadir.StreamingOpsSocket)
@@ -25,6 +30,7 @@ func describeStreaming(cfg config.Config, data string) supervisor.Descriptor {
 			Args: []string{"streaming", "child", "--data=" + dir, "--max-streams=" + strconv.Itoa(cfg.Streaming.MaxStreams)},
 			Dirs: []string{dir}, ReadySocket: ops, SharedSockets: []string{ops, filepath.Join(dir, datadir.StreamingAttachSocket)},
 		},
+		Data:          StreamingData(dir),
 		JoinFiles:     []string{datadir.StreamingKey},
 		Configured:    len(cfg.Streaming.Destinations) > 0 || cfg.Streaming.IngestListen != "",
 		MetricsPrefix: "sotto_streaming_", ReportsApproval: true,

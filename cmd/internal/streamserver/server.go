@@ -22,6 +22,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/certfile"
 	"github.com/sotto-edge/sotto/internal/client/connectorauth"
 	"github.com/sotto-edge/sotto/internal/datadir"
+	"github.com/sotto-edge/sotto/internal/feature/backups"
 	"github.com/sotto-edge/sotto/internal/feature/recording/ingest"
 	"github.com/sotto-edge/sotto/internal/feature/recording/streamer"
 	"github.com/sotto-edge/sotto/internal/feature/recording/streamlink"
@@ -42,6 +43,7 @@ type Config struct {
 	PublicAddresses []string
 	// Domain and RootsFile identify the KMS. Without them the connector is never certified.
 	Domain, RootsFile string
+	Backups           backups.Schedule
 	Version           string
 	Stderr            io.Writer
 	Log               *slog.Logger // nil: as in service.Config
@@ -94,6 +96,9 @@ func runProcess(ctx context.Context, cfg Config, attach func(*service.Process, f
 	}
 	options := service.Config{Dir: cfg.Dir, ReadySocket: filepath.Join(cfg.Dir, datadir.StreamingOpsSocket), Stderr: cfg.Stderr, Log: cfg.Log}
 	return service.Run(ctx, options, func(ctx context.Context, p *service.Process) error {
+		if err := cfg.Backups.Start(p.Group, backups.TargetOf(service.StreamingData(cfg.Dir)), cfg.Version, p.Log); err != nil {
+			return err
+		}
 		var link atomic.Pointer[streamlink.Link]
 		metrics, status := obs.NewMetrics(cfg.Version), http.NewServeMux()
 		status.Handle("GET /metrics", metrics.Handler())

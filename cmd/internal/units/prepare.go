@@ -28,6 +28,8 @@ import (
 type Config struct {
 	Appliance config.Config
 	DataDir   string
+	// ConfigFile is the file from which Appliance was read, for backups; empty: none.
+	ConfigFile string
 	// SpecDir receives NAME.json for each enabled service. The files of other services are removed.
 	SpecDir string
 	Log     *slog.Logger
@@ -83,6 +85,7 @@ func Prepare(cfg Config) error {
 		}
 		stale = slices.DeleteFunc(stale, func(name string) bool { return name == file })
 	}
+	service.DescribeNode(cfg.Appliance, cfg.ConfigFile, cfg.DataDir, "").SealConfiguration(cfg.Log)
 	for _, file := range stale {
 		err = errors.Join(err, os.Remove(file))
 	}

@@ -101,10 +101,6 @@ func (p *publisher) followAppliance(ctx context.Context) {
 			lastErr = err.Error()
 			p.log.Error("cannot publish the service's certificate, sockets or backup status", "err", err)
 		}
-		if err := copyBackupRequest(p.spec); err != nil && !errors.Is(err, fs.ErrNotExist) && err.Error() != lastErr {
-			lastErr = err.Error()
-			p.log.Error("cannot pass a backup request to the service", "err", err)
-		}
 		if interval == startingInterval {
 			if conn, err := unixsock.Dial(ctx, p.spec.ReadySocket); err == nil {
 				_ = conn.Close()

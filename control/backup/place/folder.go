@@ -12,6 +12,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"strings"
 
 	"github.com/sotto-edge/sotto/internal/atomicfile"
 )
@@ -28,9 +29,12 @@ const part = ".part"
 
 // Put implements regular.Place.
 func (f Folder) Put(ctx context.Context, name string, from *os.File) error {
-	dir := filepath.Join(f.In, f.Name)
-	if err := os.Mkdir(dir, 0o700); err != nil && !errors.Is(err, fs.ErrExist) {
-		return fmt.Errorf("place: %w", err)
+	dir := f.In
+	for element := range strings.SplitSeq(f.Name, "/") {
+		dir = filepath.Join(dir, element)
+		if err := os.Mkdir(dir, 0o700); err != nil && !errors.Is(err, fs.ErrExist) {
+			return fmt.Errorf("place: %w", err)
+		}
 	}
 	aside := filepath.Join(dir, part)
 	to, err := os.OpenFile(aside, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)

@@ -25,7 +25,7 @@ func (k *Keeper) prune(ctx context.Context, now, retentionTime time.Time) error 
 		return err
 	}
 	cutoff := retentionTime.Truncate(time.Second).Add(-k.cfg.Keep)
-	needed := map[backup.Name]bool{{Of: k.cfg.Of, Made: k.known.Made}: true}
+	needed := map[backup.Name]bool{{Of: k.cfg.Of, Made: k.known.Made}: true, k.findRetained(slices.Concat(incremental, full)): true}
 	for i, kept := 0, 0; i < len(full) && kept < minFullBackups; i++ {
 		if full[i].Made.After(now) {
 			continue // made with a wrong clock, so it is not among the newest
@@ -65,6 +65,20 @@ func (k *Keeper) prune(ctx context.Context, now, retentionTime time.Time) error 
 	}
 	k.logForeign(foreign)
 	return errors.Join(errs...)
+}
+
+// findRetained returns the backup that Config.Retain selects, or the zero Name.
+func (k *Keeper) findRetained(names []backup.Name) (retained backup.Name) {
+	if k.cfg.Retain == nil {
+		return retained
+	}
+	limit := k.cfg.Retain()
+	for _, n := range names {
+		if !n.Made.After(limit) && n.Made.After(retained.Made) {
+			retained = n
+		}
+	}
+	return retained
 }
 
 // advanceClock returns the time by which backups expire.

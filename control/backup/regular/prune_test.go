@@ -149,3 +149,18 @@ func TestStartWithClockAhead(t *testing.T) {
 		t.Errorf("kept %v, want three full backups apart from those dated in the future", current)
 	}
 }
+
+// While the KMS's backups fail, the last one that can be restored with them outlives its retention.
+func TestPruneKeepsTheRetainedSet(t *testing.T) {
+	s := newSite(t, place.Folder{In: t.TempDir(), Name: "core"})
+	s.backUpDays(2)
+	retained := s.kept()[1]
+	s.cfg.Retain = func() time.Time { return retained.Made.Add(time.Minute) }
+	s.restart()
+	for range 5 {
+		s.pass(30 * day)
+	}
+	if kept := s.kept(); len(kept) != 5 || kept[0] != retained.Full() || kept[1] != retained {
+		t.Errorf("kept %v, want %v, its full backup and the three newest", kept, retained)
+	}
+}

@@ -73,9 +73,15 @@ type Config struct {
 	// Supplement, if set, runs after each backup and copies data that is kept outside the archive. Its
 	// error is reported and retried like a failed backup. It must bound its own duration.
 	Supplement func(context.Context) error
-	// RequestFile, if set, names a file whose modification makes Run start a backup ahead of schedule, at
-	// most once a minute. It need not exist or be readable.
+	// RequestFile, if set, names a file whose modification makes Run start a backup ahead of schedule: three
+	// in a row, and then one a minute. It need not exist or be readable.
 	RequestFile string
+	// Follow, if set, returns a time after which a backup must begin, or zero. It orders the backups of
+	// several processes, and need not be trusted, because the rate is limited. The Keeper's own schedule
+	// then runs a quarter of Every late, so that it takes over only if that time stops advancing.
+	Follow func() time.Time
+	// Retain, if set, returns a time. The newest backup that is not later is exempt from pruning.
+	Retain func() time.Time
 }
 
 // Keeper looks after the backups in one place. It is for one goroutine.
@@ -142,9 +148,21 @@ func (k *Keeper) Run(ctx context.Context) error {
 		defer tick.Stop()
 		poll = tick.C
 	}
-	requests := newRequestWatcher(k.cfg.RequestFile)
-	for due := time.After(0); ; {
+	var follow <-chan time.Time
+	var delay time.Duration
+	if k.cfg.Follow != nil {
+		follow, delay = time.Tick(followPollInterval), followStartDelay
+	}
+	requests, turns := newRequestWatcher(k.cfg.RequestFile), tokenBucket{burst: turnBurst}
+	if tried := k.status.Tried; !tried.IsZero() && requests.modified.Truncate(time.Second).After(tried) {
+		requests.modified = time.Time{} // it was made while no Keeper ran
+	}
+	for due := time.After(delay); ; {
 		select {
+		case <-follow:
+			if now := time.Now(); isTurnDue(k.cfg.Follow(), k.status.Tried, now) && turns.take(now) {
+				due = time.After(time.Until(k.runBackup(ctx, now)))
+			}
 		case <-due:
 			due = time.After(time.Until(k.Step(ctx, time.Now())))
 		case <-poll:
@@ -161,7 +179,7 @@ func (k *Keeper) Run(ctx context.Context) error {
 // Step does what is due at a time, and returns when something will be.
 func (k *Keeper) Step(ctx context.Context, now time.Time) (next time.Time) {
 	second := now.Truncate(time.Second)
-	if next := k.next(); second.Before(next) && !second.Before(k.status.Tried) { // a clock that was set back is no reason to wait
+	if next := k.next(); !k.status.Pending && second.Before(next) && !second.Before(k.status.Tried) { // a clock that was set back is no reason to wait
 		return next
 	}
 	return k.runBackup(ctx, now)
@@ -176,7 +194,11 @@ func (k *Keeper) runBackup(ctx context.Context, reading time.Time) time.Time {
 		return now // it is nobody's fault
 	}
 	k.tell("backup", err)
-	s.Tried = now
+	if err == nil { // the rest of the set need not wait for the remaining steps
+		s.Stored, s.Pending = time.Now().UTC(), true
+		k.tell("saving the backup status", s.write(k.cfg.Dir, k.cfg.Where))
+	}
+	s.Tried, s.Pending = now, false
 	if err != nil {
 		s.Failures, s.Why = s.Failures+1, err.Error()
 	} else {
@@ -208,6 +230,9 @@ func (k *Keeper) runSupplement(ctx context.Context, failures int) {
 func (k *Keeper) next() time.Time {
 	if s := k.status; s.Failures > 0 {
 		return s.Tried.Add(min(firstRetry<<min(s.Failures-1, 10), k.cfg.Every))
+	}
+	if k.cfg.Follow != nil {
+		return k.status.Made.Add(k.cfg.Every + k.cfg.Every/4)
 	}
 	return k.status.Made.Add(k.cfg.Every)
 }

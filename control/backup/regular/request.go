@@ -9,6 +9,7 @@ const (
 	requestPollInterval = 2 * time.Second
 	// minRequestInterval keeps the writer of the request file from filling the destination.
 	minRequestInterval = time.Minute
+	requestBurst       = 3
 )
 
 // requestWatcher detects changes of Config.RequestFile. It compares modification times only with
@@ -16,11 +17,11 @@ const (
 type requestWatcher struct {
 	file     string
 	modified time.Time
-	accepted time.Time
+	limit    tokenBucket
 }
 
 func newRequestWatcher(file string) *requestWatcher {
-	w := &requestWatcher{file: file}
+	w := &requestWatcher{file: file, limit: tokenBucket{burst: requestBurst}}
 	w.modified = w.readModified()
 	return w
 }
@@ -36,9 +37,26 @@ func (w *requestWatcher) readModified() time.Time {
 // takeRequest reports whether there is a new request. One that comes too early stays pending.
 func (w *requestWatcher) takeRequest(now time.Time) bool {
 	modified := w.readModified()
-	if modified.IsZero() || modified.Equal(w.modified) || now.Sub(w.accepted) < minRequestInterval {
+	if modified.IsZero() || modified.Equal(w.modified) || !w.limit.take(now) {
 		return false
 	}
-	w.modified, w.accepted = modified, now
+	w.modified = modified
+	return true
+}
+
+// tokenBucket gains a token every minRequestInterval.
+type tokenBucket struct {
+	burst  int
+	fullAt time.Time
+}
+
+func (b *tokenBucket) take(now time.Time) bool {
+	if b.fullAt.Before(now) {
+		b.fullAt = now
+	}
+	if b.fullAt.Sub(now) > time.Duration(b.burst-1)*minRequestInterval {
+		return false
+	}
+	b.fullAt = b.fullAt.Add(minRequestInterval)
 	return true
 }

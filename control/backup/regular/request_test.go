@@ -17,7 +17,7 @@ func TestRequestsAreLimitedButNotLost(t *testing.T) {
 		touch   bool
 		elapsed time.Duration
 		want    bool
-	}{{false, 0, false}, {true, 0, true}, {true, time.Second, false}, {false, time.Minute, true}, {false, time.Hour, false}} {
+	}{{false, 0, false}, {true, 0, true}, {true, 0, true}, {true, 0, true}, {true, time.Second, false}, {false, time.Minute, true}, {false, time.Hour, false}} {
 		if step.touch {
 			if err := os.Chtimes(file, time.Time{}, time.Unix(int64(i), 0)); err != nil {
 				t.Fatal(err)

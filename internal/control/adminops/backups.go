@@ -11,13 +11,14 @@ import (
 // Backups reports and triggers the scheduled backups.
 type Backups interface {
 	ListStatus() []BackupStatus
+	ListSets() []BackupSet
 	ListFiles(ctx context.Context, service, destination string) ([]BackupFile, error)
 	RequestBackup(ctx context.Context) (BackupRequest, error)
 }
 
 // BackupStatus is the state of one service's backups in one destination.
 type BackupStatus struct {
-	Service       string    `json:"service" doc:"core, kms, identity or sip."`
+	Service       string    `json:"service" doc:"core, recordings or the name of a service."`
 	Destination   string    `json:"destination" doc:"An element of backup.to."`
 	LastBackupAt  time.Time `json:"lastBackupAt,omitzero" required:"false"`
 	LastAttemptAt time.Time `json:"lastAttemptAt,omitzero" required:"false"`
@@ -32,6 +33,31 @@ type BackupStatus struct {
 // BackupStatusList is the response of list-backups.
 type BackupStatusList struct {
 	Backups []BackupStatus `json:"backups" nullable:"false" doc:"Empty if backup.to is not set."`
+	Sets    []BackupSet    `json:"sets" nullable:"false" doc:"Up to 100 recent sets that this node has observed, newest first."`
+}
+
+// The states of a BackupSet and of its parts.
+const (
+	BackupRunning    = "running"
+	BackupComplete   = "complete"
+	BackupIncomplete = "incomplete"
+)
+
+// BackupSet is one backup of every service in one destination.
+type BackupSet struct {
+	CreatedAt   time.Time    `json:"createdAt"`
+	Destination string       `json:"destination" doc:"An element of backup.to."`
+	State       string       `json:"state" enum:"running,complete,incomplete"`
+	Parts       []BackupPart `json:"parts" nullable:"false" doc:"The appliance is first, and the KMS last."`
+}
+
+// BackupPart is the backup of one service in a set.
+type BackupPart struct {
+	Service string `json:"service"`
+	State   string `json:"state" enum:"running,complete,incomplete"`
+	File    string `json:"file,omitempty"`
+	Bytes   int64  `json:"bytes"`
+	Error   string `json:"error,omitempty" doc:"Empty for an incomplete part if the service has reported nothing."`
 }
 
 // BackupFile is one backup in a destination.
@@ -55,11 +81,11 @@ func (h handlers) registerBackups() {
 	available := h.Backups != nil
 	register(h, available, describe(adminaccess.StatusRead, "list-backups", http.MethodGet, "/backups", "Get the backup status of each service and destination"),
 		func(context.Context, *noInput) (*body[BackupStatusList], error) {
-			return &body[BackupStatusList]{BackupStatusList{copyList(h.Backups.ListStatus())}}, nil
+			return &body[BackupStatusList]{BackupStatusList{copyList(h.Backups.ListStatus()), copyList(h.Backups.ListSets())}}, nil
 		})
 	register(h, available, describe(adminaccess.StatusRead, "list-backup-files", http.MethodGet, "/backups/files", "List a service's backups in a destination, newest first"),
 		func(ctx context.Context, in *struct {
-			Service     string `query:"service" enum:"core,kms,identity,sip" default:"core"`
+			Service     string `query:"service" enum:"core,kms,identity,sip,content,recorder,streaming,recordings" default:"core"`
 			Destination string `query:"destination" maxLength:"4096" doc:"An element of backup.to; by default the first."`
 		},
 		) (*body[BackupFileList], error) {

@@ -3,7 +3,6 @@ package supervisor
 import (
 	"cmp"
 	"context"
-	"errors"
 	"os"
 	"path/filepath"
 	"slices"
@@ -18,6 +17,9 @@ import (
 // Core is the name of the appliance itself, wherever it is listed with its services.
 const Core = "core"
 
+// Recordings is the name of the backups of recordings, wherever they are listed with those of services.
+const Recordings = "recordings"
+
 // examineTimeout limits the readiness check of one service by doctor.
 const examineTimeout = 2 * time.Second
 
@@ -31,8 +33,8 @@ type Descriptor struct {
 	// EnableFile, if set, must also exist. It may be created while the appliance runs, and a failure
 	// to start such a service does not stop the appliance.
 	EnableFile string
-	// Data is what backups contain; nil: the service has no backups. A service with Data must accept
-	// the --backup-* flags, and must run the schedule itself.
+	// Data is what backups contain. The service must accept the --backup-* flags, and must run the
+	// schedule itself.
 	Data *Data
 	// JoinFiles are patterns of the names in Dirs[0] that `sotto setup join` copies, in this order.
 	JoinFiles []string
@@ -55,11 +57,13 @@ type FileCopy struct{ From, To string }
 
 // Data describes the persistent state of a service.
 type Data struct {
-	Name     string // of the service
-	Dir      string
-	Files    []string // secrets and certificates, relative to Dir
-	Database string   // the value of NAME.database; empty: SQLite in Dir
-	Domains  []*store.Domain
+	Name  string // of the service
+	Dir   string
+	Files []string // secrets and certificates, relative to Dir; patterns with * are allowed
+	// NodeFiles are further files, which may differ between the nodes that share the database.
+	NodeFiles []string
+	Database  string // the value of NAME.database; empty: SQLite in Dir
+	Domains   []*store.Domain
 	// Optional means that the service may have been turned on or off since the last backup, so a
 	// restore looks for its backup in both cases and does not insist on one.
 	Optional bool
@@ -131,20 +135,13 @@ func (all Descriptors) ListBackupStates(dataDir string) []BackupState {
 			states = append(states, BackupState{d.Name, datadir.BackupState(datadir.Published(dataDir, d.Name))})
 		}
 	}
+	if _, err := os.Stat(datadir.RecordingBackupMarker(dataDir)); err == nil {
+		states = append(states, BackupState{Recordings, datadir.RecordingBackupState(dataDir)})
+	}
 	return states
 }
 
-// RequestBackups asks the appliance and each service for a backup. It does not wait for them.
-func (all Descriptors) RequestBackups(dataDir string) error {
-	stamp := []byte(time.Now().UTC().Format(time.RFC3339Nano) + "\n")
-	err := atomicfile.Put(datadir.BackupRequest(dataDir), stamp, 0o600)
-	if datadir.IsSeparated(dataDir) { // each unit copies the request into its own directory
-		return errors.Join(err, atomicfile.Put(datadir.BackupRequest(datadir.Published(dataDir, Core)), stamp, 0o644))
-	}
-	for _, d := range all.Enabled() {
-		if d.Data != nil {
-			err = errors.Join(err, atomicfile.Put(datadir.BackupRequest(d.Data.Dir), stamp, 0o600))
-		}
-	}
-	return err
+// RequestBackups asks the appliance to begin a backup set. It does not wait for it.
+func RequestBackups(dataDir string) error {
+	return atomicfile.Put(datadir.BackupRequest(dataDir), []byte(time.Now().UTC().Format(time.RFC3339Nano)+"\n"), 0o600)
 }

@@ -13,7 +13,6 @@ import (
 	"github.com/sotto-edge/sotto/control/backup/place"
 	"github.com/sotto-edge/sotto/control/backup/regular"
 	"github.com/sotto-edge/sotto/internal/control/destination"
-	"github.com/sotto-edge/sotto/internal/datadir"
 )
 
 // scheduleBlobs makes each scheduled backup of a target with blobs update their mirror.
@@ -69,16 +68,12 @@ func (c RestoreConfig) locateMirror(target Target) (destination.Place, error) {
 	return openDestination(c.From, target.Name+"/"+mirrorName, credentials)
 }
 
-// RestoreBlobs copies the blobs that the database of a target refers to and its file storage lacks.
+// restoreBlobs copies the blobs that the database of a target refers to and its file storage lacks.
 // The appliance may be running.
-func RestoreBlobs(ctx context.Context, c RestoreConfig, target Target, out io.Writer) error {
+func restoreBlobs(ctx context.Context, c RestoreConfig, target Target, out io.Writer) error {
 	if target.OpenBlobs == nil {
 		return nil
 	}
-	if c.Verify {
-		return errors.New("restore: -files-only cannot be combined with -verify")
-	}
-	target.ownUser = datadir.IsSeparated(target.Dir)
 	from, err := c.locateMirror(target)
 	var mirror blobMirror
 	if err == nil {
@@ -98,4 +93,41 @@ func RestoreBlobs(ctx context.Context, c RestoreConfig, target Target, out io.Wr
 		fmt.Fprintf(out, "warning: %d blobs are not in %s/ next to the backup, so their files cannot be downloaded; -files-only adds them from another copy\n", t.missing, mirrorName)
 	}
 	return nil
+}
+
+// verifyBlobs names the number of blobs that a backup refers to and its mirror lacks.
+func (r *restorer) verifyBlobs(ctx context.Context, j *restoreJob) error {
+	if j.target.OpenBlobs == nil {
+		return nil
+	}
+	dir, err := os.MkdirTemp("", ".sotto-verify-")
+	if err != nil {
+		return err
+	}
+	defer os.RemoveAll(dir)
+	target := j.target
+	target.Store.Database, target.ownUser = filepath.Join(dir, "core.db"), false
+	from, err := r.cfg.locateMirror(target)
+	if err := errors.Join(err, j.staged.Load(ctx, target.Store)); err != nil {
+		return err
+	}
+	m, err := openMirror(target, from, "")
+	if err != nil {
+		return err
+	}
+	copies, err := m.listCopies(ctx)
+	if err != nil {
+		return err
+	}
+	var missing int
+	err = m.walkBlobs(ctx, func(name string, _ int64) error {
+		if !copies[name] {
+			missing++
+		}
+		return nil
+	})
+	if missing > 0 { // not a defect, because files that were deleted during the backup count too
+		fmt.Fprintf(r.out, "warning: %d blobs of the files of messages are not in %s/ next to the backup\n", missing, mirrorName)
+	}
+	return err
 }

@@ -3,28 +3,19 @@ package backups
 import (
 	"bytes"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
 	"io/fs"
 	"log/slog"
-	"maps"
-	"os"
 	"time"
 
-	"github.com/sotto-edge/sotto/control/backup"
 	"github.com/sotto-edge/sotto/internal/control/destination"
 	"github.com/sotto-edge/sotto/internal/store"
 )
 
-const (
-	// mirrorName is the directory, next to the core's backups, with one copy of each blob.
-	mirrorName = "message-files"
-	// deletionsName is the file in the mirror that maps the names of deleted blobs to the time of the
-	// last backup that may need them.
-	deletionsName = "deleted.json"
-)
+// mirrorName is the directory, next to the core's backups, with one copy of each blob.
+const mirrorName = "message-files"
 
 // BlobStore is the live storage of the files in messages.
 type BlobStore interface {
@@ -39,15 +30,17 @@ type BlobStore interface {
 // blobMirror copies blobs between the live store and a backup destination. Blobs never change and are
 // ciphertext already, so each is copied once and as it is.
 type blobMirror struct {
+	mirror
 	target Target
 	live   BlobStore
-	place  destination.Place
-	spool  string // directory for a temporary file; empty: TMPDIR
 }
 
 func openMirror(target Target, place destination.Place, spool string) (blobMirror, error) {
 	live, err := target.OpenBlobs()
-	return blobMirror{target, live, destination.WithDeadlines(place, destination.DefaultTimeout), spool}, err
+	if err != nil {
+		return blobMirror{}, err
+	}
+	return blobMirror{newMirror(place, spool, live.IsBlobName), target, live}, nil
 }
 
 // walkBlobs visits the blobs that the target's database refers to.
@@ -66,18 +59,6 @@ func (m blobMirror) walkBlobs(ctx context.Context, visit func(name string, size 
 	}
 	defer func() { err = errors.Join(err, db.Close()) }()
 	return m.live.Walk(ctx, db, versions, visit)
-}
-
-func (m blobMirror) listCopies(ctx context.Context) (map[string]bool, error) {
-	names, err := m.place.List(ctx)
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return nil, err
-	}
-	copies := make(map[string]bool, len(names))
-	for _, name := range names {
-		copies[name] = true
-	}
-	return copies, nil
 }
 
 // transfer counts blobs.
@@ -136,63 +117,6 @@ func readBlob(content io.ReadCloser, size int64) ([]byte, error) {
 	return data, err
 }
 
-// put goes through a temporary file, which is what a Place uploads from.
-func (m blobMirror) put(ctx context.Context, name string, data []byte) error {
-	file, err := os.CreateTemp(m.spool, ".blob-*")
-	if err != nil {
-		return err
-	}
-	defer file.Close()
-	if err := os.Remove(file.Name()); err != nil {
-		return err
-	}
-	if _, err := file.WriteAt(data, 0); err != nil {
-		return err
-	}
-	return m.place.Put(ctx, name, file)
-}
-
-// prune removes each unused blob once all backups that may need it are gone. It compares only the
-// times in the names of backups, so it inherits their protection against a wrong clock and keeps the
-// blobs of another installation's backups.
-func (m blobMirror) prune(ctx context.Context, unused map[string]bool, oldest, newest time.Time) error {
-	before, after := map[string]time.Time{}, map[string]time.Time{}
-	if unused[deletionsName] {
-		content, err := m.place.Get(ctx, deletionsName)
-		if err != nil {
-			return err
-		}
-		text, err := io.ReadAll(content)
-		if err := errors.Join(err, content.Close()); err != nil {
-			return err
-		}
-		if json.Unmarshal(text, &before) != nil {
-			clear(before) // the blobs are kept for another period
-		}
-	}
-	for name := range unused {
-		switch lastNeeded, known := before[name]; {
-		case !m.live.IsBlobName(name):
-		case !known:
-			after[name] = newest
-		case !oldest.After(lastNeeded):
-			after[name] = lastNeeded
-		default:
-			if err := m.place.Remove(ctx, name); err != nil {
-				return err
-			}
-		}
-	}
-	if maps.EqualFunc(before, after, time.Time.Equal) {
-		return nil
-	}
-	text, err := json.Marshal(after)
-	if err != nil {
-		return err
-	}
-	return m.put(ctx, deletionsName, text)
-}
-
 // follow brings the mirror up to date after a scheduled backup to a destination. It copies for no
 // longer than the budget, so that a large first copy does not hold up the backups of the database.
 func (m blobMirror) follow(ctx context.Context, backups destination.Place, budget time.Duration, log *slog.Logger) error {
@@ -208,22 +132,7 @@ func (m blobMirror) follow(ctx context.Context, backups destination.Place, budge
 	case t.total == 0 && len(unused) == 0:
 		return nil
 	}
-	names, err := backups.List(ctx)
-	var oldest, newest time.Time
-	for _, file := range names {
-		if name, ok := backup.ParseName(file); ok && name.Of == m.target.Name {
-			if oldest.IsZero() || name.Made.Before(oldest) {
-				oldest = name.Made
-			}
-			if name.Made.After(newest) {
-				newest = name.Made
-			}
-		}
-	}
-	if err == nil && !newest.IsZero() {
-		err = m.prune(ctx, unused, oldest, newest)
-	}
-	if err != nil {
+	if err := m.expire(ctx, backups, m.target.Name, unused); err != nil {
 		return fmt.Errorf("prune the files of messages: %w", err)
 	}
 	return nil

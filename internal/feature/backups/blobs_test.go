@@ -10,12 +10,8 @@ import (
 	"github.com/sotto-edge/sotto/control/backup/place"
 )
 
-type prefixedBlobs struct{ BlobStore }
-
-func (prefixedBlobs) IsBlobName(name string) bool { return strings.HasPrefix(name, "blob-") }
-
 func TestBlobCopyOutlivesTheBackupsThatNeedIt(t *testing.T) {
-	m := blobMirror{live: prefixedBlobs{}, place: place.Folder{In: t.TempDir(), Name: mirrorName}}
+	m := newMirror(place.Folder{In: t.TempDir(), Name: mirrorName}, "", func(name string) bool { return strings.HasPrefix(name, "blob-") })
 	deleted, restored := "blob-a", "blob-b"
 	for _, name := range []string{deleted, restored, "notes.txt"} {
 		if err := m.put(t.Context(), name, []byte("data")); err != nil {

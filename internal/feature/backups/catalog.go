@@ -24,30 +24,35 @@ const (
 	comparedFullBackups = 7
 )
 
-var errNoBackup = errors.New("no backup")
+var (
+	errNoBackup = errors.New("no backup")
+	errTooLate  = errors.New("check the clock, or pass a later time with -at")
+)
 
 // catalog lists the backups of one service in a directory or a bucket.
 type catalog struct {
-	service string
-	place   destination.Place
-	names   []backup.Name // newest first
-	manual  string        // the file SERVICE.age, if there are no scheduled backups
+	dir    string // within the destination
+	place  destination.Place
+	names  []backup.Name // newest first
+	manual string        // the file SERVICE.age, if there are no scheduled backups
 }
 
-// openCatalog returns an error that wraps errNoBackup if the service has no backup.
-func openCatalog(ctx context.Context, from, service, credentials string) (*catalog, error) {
-	place, err := openDestination(from, service, credentials)
+// openCatalog lists the backups up to the time of the restore. If there are none, the error wraps
+// errNoBackup or errTooLate.
+func (r *restorer) openCatalog(ctx context.Context, service, dir string) (*catalog, error) {
+	from := r.cfg.From
+	place, err := openDestination(from, dir, r.credentials)
 	if err != nil {
 		return nil, err
 	}
-	c := &catalog{service: service, place: destination.WithDeadlines(place, destination.DefaultTimeout)}
+	c := &catalog{dir: dir, place: destination.WithDeadlines(place, destination.DefaultTimeout)}
 	if c.names, err = listNames(ctx, c.place, service); err != nil {
 		return nil, err
 	}
 	if len(c.names) > 0 {
-		return c, nil
+		return c, c.dropLater(r.cfg.At, r.out)
 	}
-	if isBucket(from) {
+	if isBucket(from) || r.cfg.Node != "" {
 		return nil, fmt.Errorf("%w under %s/ in %s", errNoBackup, service, from)
 	}
 	c.manual = filepath.Join(from, service+".age")
@@ -57,22 +62,22 @@ func openCatalog(ctx context.Context, from, service, credentials string) (*catal
 	return c, nil
 }
 
-// selectBackup returns the newest backup that is not later than at. If at is zero, it passes over
-// backups that a wrong clock has dated in the future, and says so.
-func (c *catalog) selectBackup(at time.Time, out io.Writer) (backup.Name, error) {
+// dropLater drops the backups that are later than at. If at is zero, it drops
+// those that a wrong clock has dated in the future, and says so.
+func (c *catalog) dropLater(at time.Time, out io.Writer) error {
 	limit := at
 	if at.IsZero() {
 		limit = time.Now().Add(clockSkew)
 	}
 	i := slices.IndexFunc(c.names, func(n backup.Name) bool { return !n.Made.After(limit) })
 	if i < 0 {
-		return backup.Name{}, fmt.Errorf("the oldest backup, %s, is later than %s: check the clock, or pass a later time with -at",
-			c.names[len(c.names)-1], limit.UTC().Format(time.RFC3339))
+		return fmt.Errorf("the oldest backup, %s, is later than %s: %w", c.names[len(c.names)-1], formatTime(limit), errTooLate)
 	}
 	if i > 0 && at.IsZero() {
 		fmt.Fprintf(out, "warning: ignoring %d backups dated in the future, up to %s; check the clock, or select one with -at\n", i, c.names[0])
 	}
-	return c.names[i], nil
+	c.names = c.names[i:]
+	return nil
 }
 
 // findTakeover returns the time at which the installation that made the selected backup began to
@@ -115,7 +120,7 @@ func (c *catalog) openFiles(ctx context.Context, name backup.Name) (a archive, e
 	if c.manual != "" {
 		return openArchive(c.manual, "")
 	}
-	a.name = c.service + "/" + name.String()
+	a.name = c.dir + "/" + name.String()
 	if a.file, err = c.place.Get(ctx, name.String()); err != nil || name.On.IsZero() {
 		return a, err
 	}

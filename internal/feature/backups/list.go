@@ -11,12 +11,18 @@ import (
 )
 
 // ListBackups returns the scheduled backups of a service in a destination, newest first.
-func (s Schedule) ListBackups(ctx context.Context, to, service string) (names []backup.Name, err error) {
-	credentials, err := s.readCredentials()
+func (n Node) ListBackups(ctx context.Context, to, service string) (names []backup.Name, err error) {
+	dir := service
+	for _, t := range n.ListTargets() {
+		if t.Name == service {
+			dir = t.locateBackups(readNodeName(n.Core.Dir))
+		}
+	}
+	credentials, err := ScheduleOf(n.Config.Backup).readCredentials()
 	if err != nil {
 		return nil, err
 	}
-	place, err := openDestination(to, service, credentials)
+	place, err := openDestination(to, dir, credentials)
 	if err != nil {
 		return nil, err
 	}

@@ -1,6 +1,7 @@
 package backups
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -32,7 +33,8 @@ const credentialsVariable = "SOTTO_BACKUP_CREDENTIALS"
 type Schedule struct {
 	Keys        []string
 	To          []string
-	Credentials string // file; empty: the environment variable
+	Credentials string // file; empty: AccessKey, or else the environment variable
+	AccessKey   string // ID:SECRET
 	Every       time.Duration
 	Full        time.Duration
 	Keep        time.Duration
@@ -41,7 +43,7 @@ type Schedule struct {
 // ScheduleOf returns the schedule of the [backup] section.
 func ScheduleOf(cfg config.Backup) Schedule {
 	return Schedule{
-		Keys: cfg.Keys, To: cfg.To, Credentials: cfg.CredentialsFile,
+		Keys: cfg.Keys, To: cfg.To, Credentials: cfg.CredentialsFile, AccessKey: cfg.BucketCredentials,
 		Every: time.Duration(cfg.EveryHours) * time.Hour, Full: time.Duration(cfg.FullHours) * time.Hour, Keep: time.Duration(cfg.KeepDays) * 24 * time.Hour,
 	}
 }
@@ -49,7 +51,7 @@ func ScheduleOf(cfg config.Backup) Schedule {
 // readCredentials returns the ID:SECRET for buckets.
 func (s Schedule) readCredentials() (string, error) {
 	if s.Credentials == "" {
-		return os.Getenv(credentialsVariable), nil
+		return cmp.Or(s.AccessKey, os.Getenv(credentialsVariable)), nil
 	}
 	text, err := os.ReadFile(s.Credentials)
 	if err != nil {
@@ -58,30 +60,58 @@ func (s Schedule) readCredentials() (string, error) {
 	return strings.TrimSpace(string(text)), nil
 }
 
-// Start runs scheduled backups of the target in the group, one Keeper for each destination. Of the
+func (s Schedule) parseKeys() ([]age.Recipient, error) {
+	keys, err := age.ParseRecipients(strings.NewReader(strings.Join(s.Keys, "\n")))
+	if err != nil {
+		return nil, fmt.Errorf("backup keys: %w", err)
+	}
+	return keys, nil
+}
+
+// Start runs scheduled backups of a service in the group, one Keeper for each destination. Of the
 // nodes that share a PostgreSQL database, one at a time runs it.
 func (s Schedule) Start(group *run.Group, target Target, version string, log *slog.Logger) error {
 	if len(s.To) == 0 {
 		return nil
 	}
+	turnsFile := os.Getenv(turnsVariable)
+	if len(target.nodeFiles) > 0 && readTurns(turnsFile).Node != "" {
+		if err := s.startKeepers(group, target.selectNodeFiles(), turnsFile, version, log); err != nil {
+			return err
+		}
+	}
+	return s.startKeepers(group, target, turnsFile, version, log)
+}
+
+func (s Schedule) startKeepers(group *run.Group, target Target, turnsFile, version string, log *slog.Logger) error {
 	credentials, err := s.readCredentials()
 	if err != nil {
 		return err
 	}
-	keys, err := age.ParseRecipients(strings.NewReader(strings.Join(s.Keys, "\n")))
+	keys, err := s.parseKeys()
 	if err != nil {
-		return fmt.Errorf("backup keys: %w", err)
+		return err
+	}
+	stateDir := cmp.Or(target.stateDir, datadir.BackupState(target.Dir))
+	if err := os.MkdirAll(stateDir, 0o700); err != nil {
+		return err
 	}
 	tasks := make([]func(context.Context) error, len(s.To))
 	for i, to := range s.To {
-		destination, err := openDestination(to, target.Name, credentials)
+		destination, err := openDestination(to, target.locateBackups(readTurns(turnsFile).Node), credentials)
 		if err != nil {
 			return err
 		}
 		cfg := regular.Config{
 			Of: target.Name, Source: target.source(version), Place: destination, Where: to, Keys: keys,
-			Dir: datadir.BackupState(target.Dir), Every: s.Every, Full: s.Full, Keep: s.Keep, Log: log,
-			RequestFile: datadir.BackupRequest(target.Dir),
+			Dir: stateDir, Every: s.Every, Full: s.Full, Keep: s.Keep, Log: log,
+		}
+		followTurns(&cfg, target, turnsFile)
+		if !target.hasDatabase() {
+			cfg.Full = 0 // files are in every backup
+		}
+		if target.recordings != "" {
+			scheduleRecordings(&cfg, target, version)
 		}
 		if err := scheduleBlobs(&cfg, target, credentials, log); err != nil {
 			return err
@@ -104,6 +134,24 @@ func (s Schedule) Start(group *run.Group, target Target, version string, log *sl
 		})
 	}
 	return nil
+}
+
+// followTurns makes a service's backups part of the appliance's sets.
+func followTurns(cfg *regular.Config, target Target, turnsFile string) {
+	key := formatTurnKey(target.Name, cfg.Where)
+	cfg.Retain = func() time.Time { return readTurns(turnsFile).Parts[key].Retain }
+	if turnsFile == "" || target.Name == supervisor.Core {
+		cfg.RequestFile = datadir.BackupRequest(target.Dir)
+	} else {
+		cfg.Follow = func() time.Time { return readTurns(turnsFile).Parts[key].After }
+	}
+}
+
+func scheduleRecordings(cfg *regular.Config, target Target, version string) {
+	m, budget := newRecordingMirror(target, cfg.Place, cfg.Dir, cfg.Keys), cfg.Every/2
+	target.fillInventory = m.fillInventory
+	cfg.Source = target.source(version)
+	cfg.Supplement = func(ctx context.Context) error { return m.follow(ctx, budget) }
 }
 
 // awaitDatabase waits while the database is the empty replacement of a lost one, whose backups would
@@ -141,11 +189,16 @@ func (s Schedule) ConfigureService(d *supervisor.Descriptor, dataDir string, log
 	if err != nil {
 		return err
 	}
-	d.Args = append(d.Args, s.args()...)
+	d.Args, d.Env = append(d.Args, s.args()...), append(d.Env, turnsVariable+"="+locateTurns(dataDir))
 	if credentials != "" {
 		d.Env = append(d.Env, credentialsVariable+"="+credentials)
 	}
-	if os.Geteuid() != 0 {
+	return s.grantService(*d, dataDir, log)
+}
+
+// grantService creates the backup directories of a child process that has a user of its own.
+func (s Schedule) grantService(d supervisor.Descriptor, dataDir string, log *slog.Logger) error {
+	if os.Geteuid() != 0 || datadir.IsSeparated(dataDir) {
 		return nil
 	}
 	uid, err := d.User(dataDir)
@@ -178,7 +231,7 @@ func grantDirectories(destinations []string, name string, uid int, log *slog.Log
 			err = supervisor.HandOver(dir, uid)
 		}
 		if err != nil {
-			log.Error("cannot create the backup directory of a service; create it for that user and restart", "process", name, "user", uid, "err", err)
+			log.Error("cannot create the backup directory of a service", "process", name, "user", uid, "err", err)
 		}
 	}
 }

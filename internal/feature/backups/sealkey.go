@@ -2,8 +2,10 @@ package backups
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"io/fs"
 	"os"
@@ -13,21 +15,29 @@ import (
 	"github.com/sotto-edge/sotto/control/backup"
 	"github.com/sotto-edge/sotto/internal/atomicfile"
 	"github.com/sotto-edge/sotto/internal/control/supervisor"
+	"github.com/sotto-edge/sotto/internal/kms/sealkey"
+	"github.com/sotto-edge/sotto/internal/recoverykit"
 	"github.com/sotto-edge/sotto/internal/store"
 	"github.com/sotto-edge/sotto/kms/seal"
 )
 
-const maxSealKeyBytes = 4 << 10
+func (c RestoreConfig) hasSealKey() bool { return c.SealKey != "" || c.kit.SealKey != "" }
+
+func (c RestoreConfig) describeSealKey() string {
+	return cmp.Or(c.SealKey, "the seal key of the recovery kit")
+}
+
+func (c RestoreConfig) readSealKey() ([]byte, error) {
+	if c.SealKey == "" {
+		return []byte(c.kit.SealKey + "\n"), nil
+	}
+	return readSealKey(c.SealKey)
+}
 
 // readSealKey returns the text of a seal key file, without the byte order mark and the white space
 // that an editor or a password manager may have added.
 func readSealKey(name string) ([]byte, error) {
-	file, err := os.Open(name)
-	if err != nil {
-		return nil, err
-	}
-	defer file.Close()
-	text, err := io.ReadAll(io.LimitReader(file, maxSealKeyBytes))
+	text, err := readOrExtract(name, func(kit recoverykit.Kit) string { return kit.SealKey })
 	return append(bytes.TrimSpace(bytes.TrimPrefix(text, []byte("\ufeff"))), '\n'), err
 }
 
@@ -65,16 +75,38 @@ func holdsOtherSealKey(file string, key []byte) bool {
 	return !errors.Is(err, fs.ErrNotExist) && !bytes.Equal(current, key)
 }
 
-// installSealKey writes the key as the owner of its directory. A different key is renamed and never
+// installSealKey prefers a systemd credential if protect is set, or if one is in use.
+func installSealKey(file string, key []byte, protect bool, out io.Writer) error {
+	if protect || sealkey.IsProtected(file) {
+		err := sealkey.Store(file, key)
+		if err == nil {
+			fmt.Fprintf(out, "%s: installed the seal key as a systemd credential\n", sealkey.LocateCredential(file).File)
+			return supervisor.AsOwner(filepath.Dir(file), func() error { // the file would take precedence
+				if holdsOtherSealKey(file, key) {
+					return os.Rename(file, formatReplacedName(file))
+				}
+				return os.RemoveAll(file)
+			})
+		}
+		fmt.Fprintf(out, "warning: cannot protect the seal key with a systemd credential: %v\n", err)
+	}
+	if err := writeSealKey(file, key); err != nil {
+		return err
+	}
+	fmt.Fprintf(out, "%s: installed the seal key\n", file)
+	return nil
+}
+
+// writeSealKey writes the key as the owner of its directory. A different key is renamed and never
 // overwritten, because other backups may need it.
-func installSealKey(file string, key []byte) error {
+func writeSealKey(file string, key []byte) error {
 	dir := filepath.Dir(file)
 	if err := atomicfile.Folder(dir); err != nil {
 		return err
 	}
 	return supervisor.AsOwner(dir, func() error {
 		if holdsOtherSealKey(file, key) {
-			if err := os.Rename(file, file+".replaced-"+time.Now().UTC().Format("20060102T150405.000Z")); err != nil {
+			if err := os.Rename(file, formatReplacedName(file)); err != nil {
 				return err
 			}
 		}

@@ -2,12 +2,18 @@ package backups
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
+	"io"
 	"os"
 	"strings"
 
 	"filippo.io/age"
+
+	"github.com/sotto-edge/sotto/internal/recoverykit"
 )
+
+const maxKeyFileBytes = 16 << 20
 
 // Secret names the file with the passphrase or the age keys of a backup. One of the two is set.
 type Secret struct {
@@ -28,6 +34,41 @@ func (s Secret) passphrase() (string, error) {
 	return line, nil
 }
 
+// readKeys returns the text of the key file, or the backup key if that file is a recovery kit.
+func (s Secret) readKeys() ([]byte, error) {
+	return readOrExtract(s.KeyFile, func(kit recoverykit.Kit) string { return kit.BackupKey })
+}
+
+// readOrExtract returns the content of a file or, if it is a recovery kit, one of its fields.
+func readOrExtract(name string, field func(recoverykit.Kit) string) ([]byte, error) {
+	file, err := os.Open(name)
+	if err != nil {
+		return nil, err
+	}
+	defer file.Close()
+	text, err := io.ReadAll(io.LimitReader(file, maxKeyFileBytes))
+	if err != nil {
+		return nil, err
+	}
+	kit, err := recoverykit.Parse(text)
+	if errors.Is(err, recoverykit.ErrNotKit) {
+		return text, nil
+	} else if err != nil {
+		return nil, fmt.Errorf("%s: %w", name, err)
+	}
+	return []byte(field(kit)), nil
+}
+
+func deriveRecipient(identity age.Identity) (age.Recipient, error) {
+	switch i := identity.(type) {
+	case *age.X25519Identity:
+		return i.Recipient(), nil
+	case *age.HybridIdentity:
+		return i.Recipient(), nil
+	}
+	return nil, fmt.Errorf("key type %T has no public key", identity)
+}
+
 func (s Secret) recipients() ([]age.Recipient, error) {
 	if s.KeyFile == "" {
 		text, err := s.passphrase()
@@ -37,7 +78,7 @@ func (s Secret) recipients() ([]age.Recipient, error) {
 		r, err := age.NewScryptRecipient(text)
 		return []age.Recipient{r}, err
 	}
-	text, err := os.ReadFile(s.KeyFile)
+	text, err := s.readKeys()
 	if err != nil {
 		return nil, err
 	}
@@ -50,14 +91,11 @@ func (s Secret) recipients() ([]age.Recipient, error) {
 	}
 	var out []age.Recipient
 	for _, i := range identities {
-		switch i := i.(type) {
-		case *age.X25519Identity:
-			out = append(out, i.Recipient())
-		case *age.HybridIdentity:
-			out = append(out, i.Recipient())
-		default:
-			return nil, fmt.Errorf("%s: key type %T has no public key", s.KeyFile, i)
+		recipient, err := deriveRecipient(i)
+		if err != nil {
+			return nil, fmt.Errorf("%s: %w", s.KeyFile, err)
 		}
+		out = append(out, recipient)
 	}
 	return out, nil
 }
@@ -71,7 +109,7 @@ func (s Secret) identities() ([]age.Identity, error) {
 		i, err := age.NewScryptIdentity(text)
 		return []age.Identity{i}, err
 	}
-	text, err := os.ReadFile(s.KeyFile)
+	text, err := s.readKeys()
 	if err != nil {
 		return nil, err
 	}

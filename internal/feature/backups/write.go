@@ -5,12 +5,17 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
+	"filippo.io/age"
+
 	"github.com/sotto-edge/sotto/control/backup"
+	"github.com/sotto-edge/sotto/control/backup/place"
 )
 
 // WriteConfig configures Write.
@@ -23,11 +28,82 @@ type WriteConfig struct {
 // Write writes a backup of the target and prints a summary to out. The output file appears only
 // once it is complete.
 func Write(ctx context.Context, c WriteConfig, target Target, out io.Writer) error {
-	if err := target.kind().CheckDirectory(target.Dir, "backup"); err != nil {
-		return fmt.Errorf("backup: %w", err)
-	}
 	recipients, err := c.recipients()
 	if err != nil {
+		return fmt.Errorf("backup: %w", err)
+	}
+	target.alone = true
+	return c.writePart(ctx, target, recipients, out)
+}
+
+// WriteSet writes a backup of each enabled service into a directory, as NAME.age. Without a secret it
+// uses backup.keys. A part that fails does not stop the others.
+func (n Node) WriteSet(ctx context.Context, secret Secret, dir string, out io.Writer) (err error) {
+	var recipients []age.Recipient
+	switch {
+	case secret != Secret{}:
+		recipients, err = secret.recipients()
+	case len(n.Config.Backup.Keys) > 0:
+		recipients, err = ScheduleOf(n.Config.Backup).parseKeys()
+	default:
+		err = errors.New("backup.keys is not set: pass --key-file or --passphrase-file")
+	}
+	if err != nil {
+		return fmt.Errorf("backup: %w", err)
+	}
+	sealed, omitted, err := encryptConfiguration(n.ConfigFile, recipients)
+	if err == nil {
+		err = createEmptyDirectory(dir)
+	}
+	if err != nil {
+		return fmt.Errorf("backup: %w", err)
+	}
+	for _, t := range moveToEnd(n.ListTargets(), Target.isKMS) {
+		if _, absent := os.Stat(t.Dir); !t.enabled && (absent != nil || t.hasDatabase() || t.recordings != "") {
+			continue // the keys of a service that is turned off are still approved, and are kept
+		}
+		if t.configuration = []byte{}; t.Name == n.selectCarrier() {
+			t.configuration = sealed
+		}
+		part := WriteConfig{Output: filepath.Join(dir, t.Name+".age"), Version: n.Version}
+		write := part.writePart
+		if t.recordings != "" {
+			write = part.writeRecordings
+		}
+		if failure := write(ctx, t, recipients, out); failure != nil {
+			err = errors.Join(err, fmt.Errorf("the set lacks %s: %w", t.Name, failure))
+		}
+	}
+	printOmitted(omitted, out)
+	return err
+}
+
+func createEmptyDirectory(dir string) error {
+	if entries, _ := os.ReadDir(dir); slices.ContainsFunc(entries, func(e fs.DirEntry) bool { return e.Name() != "lost+found" }) {
+		return fmt.Errorf("%s is not empty", dir)
+	}
+	if err := os.Mkdir(dir, 0o700); !errors.Is(err, fs.ErrExist) {
+		return err
+	}
+	return nil
+}
+
+func (c WriteConfig) writeRecordings(ctx context.Context, target Target, recipients []age.Recipient, out io.Writer) error {
+	dir := filepath.Dir(c.Output)
+	m := newRecordingMirror(target, place.Folder{In: dir, Name: target.Name}, dir, recipients)
+	target.fillInventory = m.fillInventory
+	if err := c.writePart(ctx, target, recipients, io.Discard); err != nil {
+		return err
+	}
+	if _, err := m.update(ctx, time.Time{}); err != nil {
+		return err
+	}
+	fmt.Fprintf(out, "%s: %d directories of recordings\n", c.Output, len(m.listed))
+	return nil
+}
+
+func (c WriteConfig) writePart(ctx context.Context, target Target, recipients []age.Recipient, out io.Writer) error {
+	if err := target.kind().CheckDirectory(target.Dir, "backup"); err != nil && target.recordings == "" {
 		return fmt.Errorf("backup: %w", err)
 	}
 	part, err := os.CreateTemp(filepath.Dir(c.Output), ".backup-*") // mode 0600
@@ -64,6 +140,9 @@ func summarize(m backup.Manifest) string {
 	}
 	for _, t := range m.Tables {
 		rows += t.Rows
+	}
+	if len(m.Versions) == 0 {
+		return fmt.Sprintf("%d files, written by sotto %s at %s", files, m.Program, formatTime(m.Made))
 	}
 	return fmt.Sprintf("%d files and %d rows of %d tables, written by sotto %s at %s", files, rows, len(m.Tables), m.Program, m.Made.Format(time.RFC3339))
 }

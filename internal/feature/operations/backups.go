@@ -8,13 +8,21 @@ import (
 	"slices"
 	"time"
 
+	"github.com/sotto-edge/sotto/control/backup"
 	"github.com/sotto-edge/sotto/control/backup/regular"
 	"github.com/sotto-edge/sotto/control/problem"
 	"github.com/sotto-edge/sotto/internal/control/adminops"
+	"github.com/sotto-edge/sotto/internal/control/supervisor"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/member"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/proxy"
 	"github.com/sotto-edge/sotto/internal/oneline"
 )
+
+// BackupCatalog lists the scheduled backups, newest first.
+type BackupCatalog interface {
+	ListBackups(ctx context.Context, destination, service string) ([]backup.Name, error)
+	ListSets() []adminops.BackupSet
+}
 
 // backupAdmin implements adminops.Backups. Each service makes its own backups; the appliance only
 // asks for them.
@@ -27,7 +35,7 @@ func newBackupAdmin(cfg *Config) *backupAdmin {
 	b := &backupAdmin{cfg: cfg}
 	if cfg.Routing != nil {
 		b.peerRequest = proxy.NewProcedure(cfg.Routing.Proxy, "request-backup", func(context.Context, struct{}) (struct{}, error) {
-			return struct{}{}, cfg.Services.Descriptors().RequestBackups(cfg.DataDir)
+			return struct{}{}, supervisor.RequestBackups(cfg.DataDir)
 		})
 	}
 	return b
@@ -50,6 +58,9 @@ func (b *backupAdmin) ListStatus() (list []adminops.BackupStatus) {
 	return list
 }
 
+// ListSets implements adminops.Backups.
+func (b *backupAdmin) ListSets() []adminops.BackupSet { return b.cfg.Backups.ListSets() }
+
 func (b *backupAdmin) checkConfigured() error {
 	if len(b.cfg.Settings.Backup.To) == 0 {
 		return problem.New(http.StatusConflict, "backups are not configured", "set backup.keys and backup.to, and restart")
@@ -67,7 +78,7 @@ func (b *backupAdmin) ListFiles(ctx context.Context, service, destination string
 	} else if !slices.Contains(b.cfg.Settings.Backup.To, destination) {
 		return nil, problem.New(http.StatusNotFound, "backup.to has no such destination", "GET /admin/v1/backups lists the destinations")
 	}
-	names, err := b.cfg.ListBackups(ctx, destination, service)
+	names, err := b.cfg.Backups.ListBackups(ctx, destination, service)
 	if errors.Is(err, fs.ErrPermission) {
 		return nil, problem.New(http.StatusConflict, "the directory of these backups belongs to the service's own user", "list it as root")
 	} else if err != nil {
@@ -90,5 +101,5 @@ func (b *backupAdmin) RequestBackup(ctx context.Context) (adminops.BackupRequest
 			b.cfg.Log.Warn("backup request did not reach every node", "err", err)
 		}
 	}
-	return request, b.cfg.Services.Descriptors().RequestBackups(b.cfg.DataDir)
+	return request, supervisor.RequestBackups(b.cfg.DataDir)
 }

@@ -5,14 +5,12 @@
 package operations
 
 import (
-	"context"
 	"log/slog"
 	"net/http"
 	"slices"
 	"time"
 
 	"github.com/sotto-edge/sotto/control/admin"
-	"github.com/sotto-edge/sotto/control/backup"
 	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/control/doctor"
 	"github.com/sotto-edge/sotto/control/tlscert"
@@ -50,8 +48,7 @@ type Config struct {
 	ListFeatures func() []string
 	// Examine runs doctor's checks with the eBPF programs that are in use, instead of loading new ones.
 	Examine func(config.Config) []doctor.Line
-	// ListBackups returns the backups of a service at a destination.
-	ListBackups func(ctx context.Context, destination, service string) ([]backup.Name, error)
+	Backups BackupCatalog
 
 	// API has the parts of the admin API that other features implement.
 	API admin.Config

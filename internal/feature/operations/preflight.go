@@ -111,7 +111,7 @@ func (p preflight) checkDirectories() {
 	}
 	for _, to := range p.cfg.Backup.To {
 		if _, err := os.Stat(to); err != nil && filepath.IsAbs(to) {
-			p.warn("backup.to", "%v; backups fail until this directory exists", err)
+			p.warn("backup.to", "%v; backups fail until this directory exists; under systemd, one outside /var/backups, /srv and /mnt then needs a restart", err)
 		}
 	}
 }

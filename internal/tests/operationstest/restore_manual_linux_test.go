@@ -90,7 +90,7 @@ func (m *lostMachine) followManual(t *testing.T, dir string, more ...string) (st
 	t.Helper()
 	manual, err := os.ReadFile("../../../docs/backup.md")
 	must.Succeed(t, err)
-	_, section, _ := strings.Cut(string(manual), "\n## Restoring\n")
+	_, section, _ := strings.Cut(string(manual), "\n### Restoring without a kit\n")
 	command := regexp.MustCompile(`(?m)^ *sotto (restore .*)$`).FindStringSubmatch(strings.ReplaceAll(section, "\\\n", ""))
 	if command == nil {
 		t.Fatal("the manual has no restore command")

@@ -3,12 +3,13 @@ import { consoleText } from '../../../ui/text/console';
 import type { Admin } from '../api/schema';
 import { hasFeature } from '../session';
 import {
-  Badge, Button, DataTable, Dialog, Loaded, PageHeader, adminPermissions, api, common, definePage, formatBytes, formatDateTime, missing, openDialog, showToast, useQuery,
+  Badge, Button, Card, DataTable, Dialog, Loaded, PageHeader, adminPermissions, api, common, definePage, formatBytes, formatDateTime, missing, openDialog, showToast, useQuery,
 } from '../ui';
 
 const t = consoleText('appliance/backups');
 
 type Backup = Admin['BackupStatus'];
+type BackupSet = Admin['BackupSet'];
 
 function BackupState({ backup: { error, verifyError, lastBackupAt } }: { backup: Backup }): VNode {
   if (error || verifyError) return <><Badge tone="danger">{t(error ? 'failed' : 'verifyFailed')}</Badge><p class="help multiline" lang="en">{error || verifyError}</p></>;
@@ -31,6 +32,54 @@ function FilesDialog({ backup: { service, destination } }: { backup: Backup }): 
   );
 }
 
+function SetState({ state }: Pick<BackupSet, 'state'>): VNode {
+  if (state === 'running') return <Badge>{t('running')}</Badge>;
+  return <Badge tone={state === 'complete' ? 'good' : 'danger'}>{t(state)}</Badge>;
+}
+
+function SetDialog({ set: { createdAt, destination, parts } }: { set: BackupSet }): VNode {
+  return (
+    <Dialog wide title={`${formatDateTime(createdAt)} · ${destination}`}>
+      <DataTable label={t('contents')} rows={parts} rowKey={({ service }) => service} empty={t('noFiles')}
+        columns={[
+          { header: t('service'), kind: 'nowrap', cell: ({ service }) => t.value('service', service) },
+          { header: common('status'), cell: ({ state, error }) => <><SetState state={state} />{error && <p class="help multiline" lang="en">{error}</p>}</> },
+          { header: common('name'), cell: ({ file }) => (file ? <code class="multiline">{file}</code> : missing) },
+          { header: t('size'), kind: 'number', cell: ({ bytes }) => (bytes > 0 ? formatBytes(bytes) : missing) },
+        ]} />
+    </Dialog>
+  );
+}
+
+function SetTable({ sets }: { sets: BackupSet[] }): VNode {
+  return (
+    <DataTable label={t('sets')} rows={sets} rowKey={({ createdAt, destination }) => `${createdAt} ${destination}`} empty={t('pending')} pageSize={5}
+      columns={[
+        { header: t('created'), kind: 'nowrap', cell: ({ createdAt }) => formatDateTime(createdAt) },
+        { header: t('destination'), cell: ({ destination }) => <code class="multiline">{destination}</code> },
+        { header: common('status'), cell: ({ state }) => <SetState state={state} /> },
+        { header: t('services'), kind: 'number', cell: ({ parts }) => `${parts.filter(({ state }) => state === 'complete').length} / ${parts.length}` },
+        { header: t('size'), kind: 'number', cell: ({ parts }) => formatBytes(parts.reduce((sum, { bytes }) => sum + bytes, 0)) },
+      ]}
+      actions={(set) => <Button small action="contents" onClick={() => openDialog(<SetDialog set={set} />)}>{t('contents')}</Button>} />
+  );
+}
+
+function ServiceTable({ backups }: { backups: Backup[] }): VNode {
+  return (
+    <DataTable label={t('services')} rows={backups} rowKey={({ service, destination }) => `${service} ${destination}`} empty={t('empty')} emptyHint={t('emptyHint')}
+      columns={[
+        { header: t('service'), kind: 'nowrap', cell: ({ service }) => t.value('service', service) },
+        { header: t('destination'), cell: ({ destination }) => <code class="multiline">{destination}</code> },
+        { header: common('status'), cell: (backup) => <BackupState backup={backup} /> },
+        { header: t('last'), kind: 'nowrap', cell: ({ lastBackupAt }) => formatDateTime(lastBackupAt) },
+        { header: t('size'), kind: 'number', cell: ({ bytes }) => (bytes > 0 ? formatBytes(bytes) : missing) },
+        { header: t('verified'), kind: 'nowrap', cell: ({ verifiedAt }) => formatDateTime(verifiedAt) },
+      ]}
+      actions={(backup) => <Button small action="files" onClick={() => openDialog(<FilesDialog backup={backup} />)}>{t('files')}</Button>} />
+  );
+}
+
 function Backups(): VNode {
   const query = useQuery(() => api.get('/admin/v1/backups'), [], 3000);
   const backUp = (): Promise<void> => api.post('/admin/v1/backups').then(() => showToast(t('requested')));
@@ -39,18 +88,12 @@ function Backups(): VNode {
       <PageHeader title={t('title')} description={t('description')}>
         {hasFeature('backups') && <Button write variant="primary" action="back-up" onClick={backUp}>{t('backUp')}</Button>}
       </PageHeader>
-      <Loaded query={query}>{({ backups }) => (
-        <DataTable label={t('title')} rows={backups} rowKey={({ service, destination }) => `${service} ${destination}`} empty={t('empty')} emptyHint={t('emptyHint')}
-          columns={[
-            { header: t('service'), kind: 'nowrap', cell: ({ service }) => t.value('service', service) },
-            { header: t('destination'), cell: ({ destination }) => <code class="multiline">{destination}</code> },
-            { header: common('status'), cell: (backup) => <BackupState backup={backup} /> },
-            { header: t('last'), kind: 'nowrap', cell: ({ lastBackupAt }) => formatDateTime(lastBackupAt) },
-            { header: t('size'), kind: 'number', cell: ({ bytes }) => (bytes > 0 ? formatBytes(bytes) : missing) },
-            { header: t('verified'), kind: 'nowrap', cell: ({ verifiedAt }) => formatDateTime(verifiedAt) },
-          ]}
-          actions={(backup) => <Button small action="files" onClick={() => openDialog(<FilesDialog backup={backup} />)}>{t('files')}</Button>} />
-      )}</Loaded>
+      <Loaded query={query}>{({ backups, sets }) => (backups.length === 0 ? <ServiceTable backups={backups} /> : (
+        <>
+          <Card title={t('sets')} description={t('setsHint')}><SetTable sets={sets} /></Card>
+          <Card title={t('services')}><ServiceTable backups={backups} /></Card>
+        </>
+      ))}</Loaded>
     </>
   );
 }

@@ -1,0 +1,114 @@
+package backups
+
+import (
+	"encoding/json"
+	"errors"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"github.com/sotto-edge/sotto/control/backup"
+	"github.com/sotto-edge/sotto/control/backup/regular"
+	"github.com/sotto-edge/sotto/internal/atomicfile"
+	"github.com/sotto-edge/sotto/internal/control/supervisor"
+	"github.com/sotto-edge/sotto/internal/datadir"
+)
+
+const inventoryName = "inventory.json"
+
+// inventory is the attachment that describes a backup. Backups of earlier releases have none.
+type inventory struct {
+	Service string `json:"service"`
+	// Alone means that the backup was made by itself, and not as part of a set.
+	Alone bool `json:"alone,omitempty"`
+	// Node and Parts are in the appliance's backup: its name in a cluster, and the other parts of its set.
+	Node  string   `json:"node,omitempty"`
+	Parts []string `json:"parts,omitzero"`
+	// Recordings is, in the appliance's backup, the number of recordings on disk that the set omits.
+	Recordings int `json:"recordings,omitempty"`
+	// Archives is, in a backup of the recordings, the names of their copies.
+	Archives []string `json:"archives,omitempty"`
+}
+
+func readInventory(staged *backup.Opened) (inv inventory, err error) {
+	text, err := staged.ReadAttachment(inventoryName)
+	if errors.Is(err, fs.ErrNotExist) {
+		return inv, nil
+	}
+	if err == nil {
+		err = json.Unmarshal(text, &inv)
+	}
+	return inv, errors.Join(err, checkNodeName(inv.Node))
+}
+
+// collectAttachments returns the inventory and, if the target carries it, the encrypted configuration.
+func (t Target) collectAttachments() (_ map[string][]byte, err error) {
+	inv, attachments := inventory{Service: t.Name, Alone: t.alone}, map[string][]byte{}
+	if t.fillInventory != nil {
+		if err := t.fillInventory(&inv); err != nil {
+			return nil, err
+		}
+	}
+	sealed := t.configuration
+	if sealed == nil && !t.alone && t.hasDatabase() {
+		if sealed, err = atomicfile.Read(filepath.Join(t.Dir, configurationName), maxConfigurationBytes); err != nil && !errors.Is(err, fs.ErrNotExist) {
+			return nil, err
+		}
+	}
+	if len(sealed) > 0 {
+		attachments[configurationName] = sealed
+	}
+	attachments[inventoryName], err = json.Marshal(inv)
+	return attachments, err
+}
+
+// describeCore returns the appliance's target, whose backups list the rest of their set.
+func (n Node) describeCore() Target {
+	t := n.Core
+	t.enabled = true
+	t.Files = append(slices.Clone(t.Files), filepath.Join(datadir.RecordingBackupState(""), regular.InstallationFile))
+	for _, d := range n.Services {
+		for _, dir := range d.Dirs {
+			t.serviceDirs = append(t.serviceDirs, filepath.Base(dir))
+		}
+	}
+	t.fillInventory = func(inv *inventory) error {
+		inv.Node, inv.Parts = readNodeName(t.Dir), []string{}
+		for _, d := range n.Services.Enabled() {
+			inv.Parts = append(inv.Parts, d.Name)
+		}
+		if n.Config.Backup.Recordings {
+			inv.Parts = append(inv.Parts, supervisor.Recordings)
+		} else {
+			manifests, _ := fs.Glob(os.DirFS(n.describeRecordings().recordings), "*/manifest.json") // the pattern is valid
+			inv.Recordings = len(manifests)
+		}
+		return nil
+	}
+	return t
+}
+
+func (n Node) describeRecordings() Target {
+	return Target{
+		Name: supervisor.Recordings, Dir: n.Core.Dir, optional: true, enabled: n.Config.Backup.Recordings,
+		recordings: datadir.Recordings(n.Core.Dir, n.Config.Recording.Directory), stateDir: datadir.RecordingBackupState(n.Core.Dir),
+	}
+}
+
+// ListTargets returns everything that a set of the node can contain, the appliance first.
+func (n Node) ListTargets() []Target {
+	targets := []Target{n.describeCore()}
+	for _, d := range n.Services {
+		if d.Data != nil && (d.Configured || d.Data.Optional) {
+			target := TargetOf(d.Data)
+			target.optional, target.enabled = d.Data.Optional, d.IsEnabled()
+			targets = append(targets, target)
+		}
+	}
+	targets = append(targets, n.describeRecordings())
+	for i := range targets { // the package runs the appliance as its own user
+		targets[i].ownUser = targets[i].ownUser || datadir.IsSeparated(n.Core.Dir)
+	}
+	return targets
+}

@@ -1,0 +1,117 @@
+package backups
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"io"
+	"io/fs"
+	"maps"
+	"os"
+	"time"
+
+	"github.com/sotto-edge/sotto/internal/control/destination"
+)
+
+// deletionsName is the file in a mirror that maps the name of each copy whose original is gone to the
+// time of the last backup that may need it.
+const deletionsName = "deleted.json"
+
+// mirror is a directory in a destination with copies that never change, and that many backups share.
+type mirror struct {
+	place  destination.Place
+	spool  string // directory for a temporary file; empty: TMPDIR
+	isCopy func(name string) bool
+}
+
+func newMirror(to destination.Place, spool string, isCopy func(string) bool) mirror {
+	return mirror{destination.WithDeadlines(to, destination.DefaultTimeout), spool, isCopy}
+}
+
+func (m mirror) listCopies(ctx context.Context) (map[string]bool, error) {
+	names, err := m.place.List(ctx)
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return nil, err
+	}
+	copies := make(map[string]bool, len(names))
+	for _, name := range names {
+		copies[name] = true
+	}
+	return copies, nil
+}
+
+func (m mirror) put(ctx context.Context, name string, data []byte) error {
+	return m.upload(ctx, name, func(w io.Writer) error {
+		_, err := w.Write(data)
+		return err
+	})
+}
+
+// upload goes through a temporary file, which is what a Place uploads from.
+func (m mirror) upload(ctx context.Context, name string, write func(io.Writer) error) error {
+	file, err := os.CreateTemp(m.spool, ".copy-*")
+	if err != nil {
+		return err
+	}
+	defer file.Close()
+	if err := os.Remove(file.Name()); err != nil {
+		return err
+	}
+	if err := write(file); err != nil {
+		return err
+	}
+	if _, err := file.Seek(0, io.SeekStart); err != nil {
+		return err
+	}
+	return m.place.Put(ctx, name, file)
+}
+
+// prune removes each unused copy once all backups that may need it are gone. It compares only the
+// times in the names of backups, so it inherits their protection against a wrong clock and keeps the
+// copies of another installation's backups.
+func (m mirror) prune(ctx context.Context, unused map[string]bool, oldest, newest time.Time) error {
+	before, after := map[string]time.Time{}, map[string]time.Time{}
+	if unused[deletionsName] {
+		content, err := m.place.Get(ctx, deletionsName)
+		if err != nil {
+			return err
+		}
+		text, err := io.ReadAll(content)
+		if err := errors.Join(err, content.Close()); err != nil {
+			return err
+		}
+		if json.Unmarshal(text, &before) != nil {
+			clear(before) // the copies are kept for another period
+		}
+	}
+	for name := range unused {
+		switch lastNeeded, known := before[name]; {
+		case !m.isCopy(name):
+		case !known:
+			after[name] = newest
+		case !oldest.After(lastNeeded):
+			after[name] = lastNeeded
+		default:
+			if err := m.place.Remove(ctx, name); err != nil {
+				return err
+			}
+		}
+	}
+	if maps.EqualFunc(before, after, time.Time.Equal) {
+		return nil
+	}
+	text, err := json.Marshal(after)
+	if err != nil {
+		return err
+	}
+	return m.put(ctx, deletionsName, text)
+}
+
+// expire prunes the mirror according to the backups of a service that remain.
+func (m mirror) expire(ctx context.Context, backups destination.Place, service string, unused map[string]bool) error {
+	names, err := listNames(ctx, backups, service)
+	if err != nil || len(names) == 0 {
+		return err
+	}
+	return m.prune(ctx, unused, names[len(names)-1].Made, names[0].Made)
+}

@@ -1,0 +1,103 @@
+package backups
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/sotto-edge/sotto/internal/control/supervisor"
+)
+
+// consequences says what an installation lacks without the backup of a part.
+var consequences = map[string]string{
+	"kms":                 "no message can be read",
+	"identity":            "all accounts are lost",
+	"sip":                 "trunks, routes, phone accounts and call records are lost",
+	"content":             "search, DLP and the other content services are off until they are enabled again, and the DLP providers are lost",
+	"recorder":            "recording ends a meeting's end-to-end encryption until the connector's new key is approved",
+	"streaming":           "streaming ends a meeting's end-to-end encryption until the connector's new key is approved",
+	supervisor.Recordings: "they are listed without their files",
+}
+
+// reportDefect prints a warning that also fails a verification.
+func (r *restorer) reportDefect(format string, args ...any) {
+	r.defects++
+	fmt.Fprintf(r.out, "warning: "+format+"\n", args...)
+}
+
+// reportMissing only warns of keys and recordings if the backups were not made as a set with them.
+// Scripts that back up each database with its own command then still verify.
+func (r *restorer) reportMissing(t Target) {
+	if t.hasDatabase() || !r.set.Alone && slices.Contains(r.set.Parts, t.Name) {
+		r.defects++
+	}
+	fmt.Fprintf(r.out, "warning: the set has no backup of %q: %s\n", t.Name, cmp.Or(consequences[t.Name], "its data is lost"))
+}
+
+func (r *restorer) findJob(service string) *restoreJob {
+	if i := slices.IndexFunc(r.jobs, func(j *restoreJob) bool { return j.target.Name == service }); i >= 0 {
+		return r.jobs[i]
+	}
+	return nil
+}
+
+// reportSet names what the set lacks, and what a restore of it undoes.
+func (r *restorer) reportSet(targets []Target) {
+	core := r.findJob(supervisor.Core)
+	if core == nil {
+		return
+	}
+	made := core.staged.Manifest.Made
+	if r.cfg.FromDestination() {
+		r.reportParts(targets, made)
+		r.reportConfiguration(cmp.Or(r.findJob(kmsName), core))
+	} else if len(r.set.Parts) > 0 {
+		fmt.Fprintf(r.out, "note: this file has only the appliance, and not %q\n", r.set.Parts)
+	}
+	if r.set.Recordings > 0 {
+		fmt.Fprintf(r.out, "warning: %d recordings are not in the backup, because backup.recordings was off\n", r.set.Recordings)
+	}
+	fmt.Fprintf(r.out, "warning: a restore loses all changes after %s. Members who were removed from a space since then are back and can read new messages: "+
+		"remove them again, and repeat later deactivations, revocations and legal holds\n", formatTime(made))
+}
+
+func (r *restorer) reportParts(targets []Target, made time.Time) {
+	expected := slices.Clone(r.set.Parts)
+	for _, t := range targets {
+		if t.enabled && !slices.Contains(expected, t.Name) {
+			expected = append(expected, t.Name)
+		}
+	}
+	for _, part := range expected {
+		i := slices.IndexFunc(targets, func(t Target) bool { return t.Name == part })
+		switch j := r.findJob(part); {
+		case part == supervisor.Recordings: // restoreRecordings reports them
+		case i < 0:
+			r.reportDefect("the appliance also ran %q, which is skipped because this configuration does not", part)
+		case j == nil:
+			r.reportMissing(targets[i])
+		case !j.staged.Manifest.Made.Before(made):
+		case part == kmsName:
+			fmt.Fprintf(r.out, "warning: the backup of the KMS is %v older than the appliance's: keys that were created in between are lost\n",
+				made.Sub(j.staged.Manifest.Made).Round(time.Millisecond))
+		default:
+			fmt.Fprintf(r.out, "warning: the backup of %q is older than the set: its changes after %s are lost\n", part, formatTime(j.staged.Manifest.Made))
+		}
+	}
+	if r.set.Parts == nil {
+		fmt.Fprintln(r.out, "warning: this backup does not list its services. Earlier releases did not back up the keys of content services and connectors, "+
+			"DLP providers or recordings; `sotto doctor` names what needs approval again")
+	}
+}
+
+func (r *restorer) reportConfiguration(carrier *restoreJob) {
+	switch c, err := readConfiguration(carrier.staged, r.identities); {
+	case err != nil:
+		r.reportDefect("%v", err)
+	case c == nil:
+		fmt.Fprintln(r.out, "note: the set has no configuration file")
+	default:
+		printOmitted(c.Omitted, r.out)
+	}
+}

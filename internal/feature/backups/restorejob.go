@@ -1,0 +1,237 @@
+package backups
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"filippo.io/age"
+
+	"github.com/sotto-edge/sotto/control/backup"
+	"github.com/sotto-edge/sotto/internal/control/supervisor"
+	"github.com/sotto-edge/sotto/internal/datadir"
+	"github.com/sotto-edge/sotto/internal/store"
+)
+
+// archive is an encrypted backup, with its full backup if it is incremental.
+type archive struct {
+	name       string
+	file, full io.ReadCloser // full may be nil
+}
+
+// openArchive opens a backup file. If full is empty, the full backup is looked up by its name.
+func openArchive(file, full string) (a archive, err error) {
+	a.name = file
+	if a.file, err = os.Open(file); err != nil {
+		return a, err
+	}
+	if name, ok := backup.ParseName(file); ok && full == "" && !name.On.IsZero() {
+		full = filepath.Join(filepath.Dir(file), name.Full().String())
+	}
+	if full == "" {
+		return a, nil
+	}
+	if a.full, err = os.Open(full); err != nil {
+		_ = a.file.Close()
+		return a, fmt.Errorf("an incremental backup also needs its full backup (-full FILE): %w", err)
+	}
+	return a, nil
+}
+
+func (a archive) close() {
+	for _, file := range []io.Closer{a.file, a.full} {
+		if file != nil {
+			_ = file.Close() // it was only read
+		}
+	}
+}
+
+// unpack decrypts the archive into a staging directory within dir.
+func (a archive) unpack(dir string, kind datadir.Kind, identities []age.Identity) (_ *backup.Opened, inv inventory, _ error) {
+	o, err := backup.Open(a.file, dir, identities...)
+	if err != nil {
+		return nil, inv, fmt.Errorf("%s: %w", a.name, err)
+	}
+	if err := kind.CheckBackup(a.name, slices.Sorted(maps.Keys(o.Manifest.Versions))); err != nil {
+		return nil, inv, errors.Join(fmt.Errorf("restore: %w", err), o.Close())
+	}
+	switch inv, err = readInventory(o); {
+	case err != nil:
+	case inv.Service != "" && inv.Service != string(kind):
+		err = fmt.Errorf("this is a backup of %q, not of %s", inv.Service, kind.Title())
+	case a.full != nil && o.Manifest.Full != "":
+		err = o.Complete(a.full, identities...)
+	}
+	if err != nil {
+		return nil, inv, errors.Join(fmt.Errorf("%s: %w", a.name, err), o.Close())
+	}
+	return o, inv, nil
+}
+
+// restoreJob is the restore or the verification of one target.
+type restoreJob struct {
+	cfg    RestoreConfig
+	target Target
+	open   func() (archive, error)
+
+	name      string // of the backup
+	lock      *supervisor.DirLock
+	staged    *backup.Opened
+	inventory inventory
+	sealKey   []byte // to install; nil: none
+}
+
+func newRestoreJob(c RestoreConfig, t Target, open func() (archive, error)) *restoreJob {
+	return &restoreJob{cfg: c, target: t, open: open}
+}
+
+func (j *restoreJob) asOwner(work func() error) error {
+	if j.cfg.Verify {
+		return work()
+	}
+	return j.target.asOwner(work)
+}
+
+// stage locks the target, unpacks the backup, and checks that it can be applied.
+func (j *restoreJob) stage(ctx context.Context, identities []age.Identity) (err error) {
+	// Files are opened before switching to a user who may not be able to.
+	if j.cfg.hasSealKey() && j.target.isKMS() {
+		if j.sealKey, err = j.cfg.readSealKey(); err != nil {
+			return fmt.Errorf("restore: %w", err)
+		}
+	}
+	from, err := j.open()
+	if err != nil {
+		return fmt.Errorf("restore: %w", err)
+	}
+	defer from.close()
+	j.name = from.name
+	return j.asOwner(func() (err error) {
+		var dir string // empty: TMPDIR
+		if !j.cfg.Verify {
+			dir = j.target.Dir // the same file system, so that files can be renamed
+			if err := checkDestination(ctx, j.target); err != nil {
+				return fmt.Errorf("restore: %w", err)
+			}
+			if j.lock, err = supervisor.Lock(dir); err != nil {
+				return err
+			}
+		}
+		if j.staged, j.inventory, err = from.unpack(dir, j.target.kind(), identities); err != nil {
+			if j.cfg.FromDestination() {
+				err = fmt.Errorf("%w; nothing was restored, and -at selects an earlier backup", err)
+			}
+			return err
+		}
+		for _, name := range j.staged.Files() { // the appliance must not be able to plant files for a service
+			if top, _, _ := strings.Cut(name, "/"); slices.Contains(j.target.serviceDirs, top) {
+				return fmt.Errorf("restore: %s has the file %q, which belongs to a service", j.name, name)
+			}
+		}
+		if j.sealKey != nil {
+			if err := checkSealKey(ctx, j.staged, j.target.Store.Domains, j.sealKey, cmp.Or(dir, os.TempDir())); err != nil {
+				return fmt.Errorf("restore: %s does not unseal %s: %w", j.cfg.describeSealKey(), j.name, err)
+			}
+		}
+		if j.cfg.Verify {
+			return nil
+		}
+		return j.checkVacant(ctx)
+	})
+}
+
+// checkVacant returns an error if the target has data that the restore may not replace.
+func (j *restoreJob) checkVacant(ctx context.Context) error {
+	var files []string
+	if database := j.target.Store.Database; store.Remote(database) {
+		if err := checkEmptyDatabase(ctx, j.target.Store); err != nil {
+			return fmt.Errorf("restore: %s: %w", j.target.kind().Title(), err)
+		}
+	} else if database != "" {
+		files = append(files, database)
+	}
+	if j.cfg.Force {
+		return nil
+	}
+	for _, name := range j.staged.Files() {
+		files = append(files, filepath.Join(j.target.Dir, filepath.FromSlash(name)))
+	}
+	if file := datadir.KMSSealKey(j.target.Dir); j.sealKey != nil && holdsOtherSealKey(file, j.sealKey) {
+		files = append(files, file)
+	}
+	for _, file := range files {
+		if _, err := os.Lstat(file); err == nil {
+			return fmt.Errorf("restore: %s: %w; %s", file, fs.ErrExist, forceHint)
+		}
+	}
+	return nil
+}
+
+// apply restores or verifies the staged backup.
+func (j *restoreJob) apply(ctx context.Context, out io.Writer) error {
+	summary := summarize(j.staged.Manifest)
+	if j.cfg.Verify {
+		if err := j.staged.Verify(ctx, j.target.Store.Domains); err != nil {
+			return fmt.Errorf("%s: %w", j.name, err)
+		}
+		fmt.Fprintf(out, "%s is valid: %s\n", j.name, summary)
+		if j.sealKey != nil {
+			fmt.Fprintf(out, "%s unseals it\n", j.cfg.describeSealKey())
+		}
+		return nil
+	}
+	err := j.asOwner(func() error { return j.staged.Restore(ctx, j.target.Dir, j.target.Store, j.cfg.Force) })
+	if errors.Is(err, fs.ErrExist) {
+		return fmt.Errorf("%w; %s", err, forceHint)
+	}
+	if err != nil {
+		return err
+	}
+	fmt.Fprintf(out, "%s: restored %s\n", j.target.Dir, summary)
+	if markers := j.target.Markers; markers != nil {
+		if err := j.asOwner(markers.ClearLoss); err != nil {
+			return fmt.Errorf("restore: %w", err)
+		}
+	}
+	if !j.target.isKMS() {
+		return nil
+	}
+	file := datadir.KMSSealKey(j.target.Dir)
+	if j.sealKey == nil {
+		fmt.Fprintf(out, "note: no backup contains the seal; unless shares or a hardware module unseal the KMS, %s must be the original key\n", file)
+		return nil
+	}
+	if err := installSealKey(file, j.sealKey, j.cfg.protectSealKey, out); err != nil {
+		return fmt.Errorf("restore: install the seal key: %w", err)
+	}
+	return nil
+}
+
+func (j *restoreJob) close() (err error) {
+	clear(j.sealKey)
+	if j.staged != nil {
+		err = j.staged.Close()
+	}
+	if j.lock != nil {
+		err = errors.Join(err, j.lock.Release())
+	}
+	return err
+}
+
+// checkDestination refuses a directory or an SQLite database of another service. A PostgreSQL
+// database needs no check, because only an empty one is accepted.
+func checkDestination(ctx context.Context, target Target) error {
+	if err := target.kind().CheckDirectory(target.Dir, "restore"); err != nil || !target.hasDatabase() || store.Remote(target.Store.Database) {
+		return err
+	}
+	domains, _ := store.SQLiteDomains(ctx, target.Store.Database) // A missing or damaged database may be replaced.
+	return target.kind().CheckDatabase(target.Store.Database, domains)
+}

@@ -1,0 +1,139 @@
+package backups
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/sotto-edge/sotto/control/backup"
+	"github.com/sotto-edge/sotto/internal/control/destination"
+	"github.com/sotto-edge/sotto/internal/control/supervisor"
+)
+
+// window is the span of a set: from the appliance's backup to that of the KMS.
+type window struct {
+	core, kms time.Time // zero: there is no such scheduled backup
+}
+
+// selectPart returns the backup of a service that fits the set best, among names that are sorted newest
+// first. That is the last one within the window, or else the first after it, or else the last before it.
+func (w window) selectPart(names []backup.Name) backup.Name {
+	switch i := slices.IndexFunc(names, func(n backup.Name) bool { return w.kms.IsZero() || !n.Made.After(w.kms) }); {
+	case len(names) == 0: // a manual backup
+		return backup.Name{}
+	case i < 0:
+		return names[len(names)-1]
+	case i > 0 && names[i].Made.Before(w.core):
+		return names[i-1]
+	default:
+		return names[i]
+	}
+}
+
+// planDatabases selects the backups of the targets that have a database.
+func (r *restorer) planDatabases(ctx context.Context, targets []Target) (jobs []*restoreJob, _ error) {
+	catalogs := map[string]*catalog{}
+	for i, t := range targets {
+		if !t.hasDatabase() {
+			continue
+		}
+		switch c, err := r.openCatalog(ctx, t.Name, t.Name); {
+		case err == nil:
+			catalogs[t.Name] = c
+		case t.optional && (errors.Is(err, errNoBackup) || errors.Is(err, errTooLate)):
+		case errors.Is(err, errNoBackup) && i > 0:
+			return nil, fmt.Errorf("%w; if the appliance did not run %s, pass its configuration with -config", err, t.kind().Title())
+		default:
+			return nil, err
+		}
+	}
+	if c := catalogs[kmsName]; c != nil {
+		r.window.kms = r.window.selectPart(c.names).Made
+	}
+	if c := catalogs[supervisor.Core]; c != nil && len(c.names) > 0 {
+		if r.window.core = r.window.selectPart(c.names).Made; r.window.core.Before(c.names[0].Made) {
+			fmt.Fprintf(r.out, "warning: ignoring the appliance's backups up to %s, because the KMS has none after %s and would lack their keys\n",
+				c.names[0], formatTime(r.window.kms))
+		}
+	}
+	var takeover time.Time
+	for _, t := range targets {
+		c := catalogs[t.Name]
+		if c == nil {
+			continue
+		}
+		if r.cfg.At.IsZero() {
+			began, err := c.findTakeover(ctx, r.window.selectPart(c.names))
+			if err != nil {
+				return nil, err
+			}
+			if !began.IsZero() && (takeover.IsZero() || began.Before(takeover)) {
+				takeover = began
+			}
+		}
+		jobs = append(jobs, r.planJob(ctx, t, c))
+	}
+	if !takeover.IsZero() {
+		return nil, fmt.Errorf("the newest backups are of another installation than those before them, perhaps of this machine before its restore: pass `-at %s` for the earlier installation, or `-at %s` for the later one",
+			formatTime(takeover.Add(-time.Second)), formatTime(time.Now()))
+	}
+	return jobs, nil
+}
+
+// planKeys selects the backups of the targets that have only files.
+func (r *restorer) planKeys(ctx context.Context, targets []Target) (jobs []*restoreJob, _ error) {
+	for _, t := range targets {
+		if r.cfg.Node != "" && len(t.nodeFiles) > 0 {
+			t = t.selectNodeFiles()
+		}
+		if t.hasDatabase() || t.recordings != "" {
+			continue
+		}
+		catalogs, err := r.openNodeCatalogs(ctx, t)
+		if err != nil {
+			return nil, err
+		}
+		if len(catalogs) > 0 {
+			jobs = append(jobs, r.planJob(ctx, t, catalogs[0]))
+		}
+	}
+	return jobs, nil
+}
+
+func (r *restorer) planJob(ctx context.Context, t Target, c *catalog) *restoreJob {
+	name := r.window.selectPart(c.names)
+	return newRestoreJob(r.cfg, t, func() (archive, error) { return c.openFiles(ctx, name) })
+}
+
+// openNodeCatalogs returns the catalogs of a target that each node backs up by itself, that of the
+// restored node first.
+func (r *restorer) openNodeCatalogs(ctx context.Context, t Target) (catalogs []*catalog, _ error) {
+	nodes := []string{r.set.Node}
+	if r.set.Node != "" && r.cfg.Node == "" {
+		parent, err := openDestination(r.cfg.From, t.locateBackups(""), r.credentials)
+		if err != nil {
+			return nil, err
+		}
+		entries, err := destination.WithDeadlines(parent, destination.DefaultTimeout).List(ctx)
+		if err != nil && !errors.Is(err, fs.ErrNotExist) {
+			return nil, err
+		}
+		for _, entry := range entries {
+			if name, ok := strings.CutPrefix(strings.TrimSuffix(entry, "/"), nodePrefix); ok && name != r.set.Node {
+				nodes = append(nodes, name)
+			}
+		}
+	}
+	for _, name := range nodes {
+		if c, err := r.openCatalog(ctx, t.Name, t.locateBackups(name)); err == nil {
+			catalogs = append(catalogs, c)
+		} else if !errors.Is(err, errNoBackup) && !errors.Is(err, errTooLate) {
+			return nil, err
+		}
+	}
+	return catalogs, nil
+}

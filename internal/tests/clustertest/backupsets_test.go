@@ -1,0 +1,57 @@
+package clustertest
+
+import (
+	"fmt"
+	"os"
+	"strings"
+	"testing"
+
+	"github.com/sotto-edge/sotto/internal/lab"
+	"github.com/sotto-edge/sotto/internal/lab/appliancelab"
+	"github.com/sotto-edge/sotto/internal/lab/must"
+	"github.com/sotto-edge/sotto/internal/lab/suite"
+)
+
+// A set spans the nodes that hold the leases and has every node's own keys. The kit restores it into
+// empty PostgreSQL databases.
+func TestBackupSetOfCluster(t *testing.T) {
+	suite.Require(t, suite.Cluster)
+	to := lab.TempDir(t)
+	must.Succeed(t, os.Chmod(to, 0o711))
+	key, keyFile := appliancelab.NewBackupKey(t)
+	cluster := startCluster(t, lab.Config{Nodes: 2, Services: true, TOML: fmt.Sprintf(
+		"backup = {keys = [%q], to = [%q]}\nrecording = {enabled = true, connector = true}", key.Recipient(), to)})
+	n1, n2 := cluster.Nodes[0], cluster.Nodes[1]
+	runOn := func(n *lab.Node, args ...string) string {
+		t.Helper()
+		return must.Get(n.Run(must.Context(t), append(args, "--config", n.ConfigFile)...))(t)
+	}
+	kit := lab.WriteFile(t, "kit", runOn(n2, "recovery-kit", "--key-file", keyFile))
+	t.Log(runOn(n2, "backup"))
+	keys := map[*lab.Node]string{}
+	for _, n := range cluster.Nodes {
+		keys[n] = readDataFile(t, n, "recorder/service.key")
+		must.Succeed(t, n.Kill())
+	}
+	if keys[n1] == keys[n2] {
+		t.Fatal("the nodes share a key")
+	}
+	holder, other := n1, n2
+	if strings.Contains(runOn(n1, "restore", "--verify", "--kit", kit), "recorder/node-n2/") {
+		holder, other = n2, n1
+	}
+	for _, database := range []string{must.Get(cluster.Database.Query(t.Context(), "SELECT current_database()"))(t), "sotto_kms", "sotto_identity"} {
+		must.Get(cluster.Database.QueryIn(t.Context(), strings.TrimSpace(database),
+			"DROP SCHEMA public CASCADE; CREATE SCHEMA public AUTHORIZATION pg_database_owner"))(t)
+	}
+	must.Succeed(t, os.RemoveAll(n1.DataDir), os.RemoveAll(n2.DataDir))
+
+	t.Log(runOn(holder, "restore", "--kit", kit))
+	runOn(other, "restore", "--kit", kit, "--node", other.Name)
+	for n, want := range keys {
+		if readDataFile(t, n, "recorder/service.key") != want {
+			t.Errorf("%s has another key", n)
+		}
+	}
+	must.Succeed(t, holder.Start(must.Context(t)), lab.WaitForServices(must.Context(t), holder))
+}

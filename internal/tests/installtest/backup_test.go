@@ -1,0 +1,48 @@
+package installtest
+
+import (
+	"fmt"
+	"testing"
+
+	"filippo.io/age"
+
+	"github.com/sotto-edge/sotto/internal/lab/must"
+)
+
+// TestBackupManual follows docs/backup.md under systemd. Operations fault B6: backups begin when their
+// directory appears. Operations fault A1: one command restores the configuration and every service.
+func TestBackupManual(t *testing.T) {
+	m, _ := installPackage(t)
+	key := must.Get(age.GenerateX25519Identity())(t)
+	m.run("cp " + configFile + " /root/placeholder; echo " + key.String() + " > /root/recovery-kit.txt")
+	m.run("umask 077; echo SOTTO_SIP_ENABLED=true > /etc/default/sotto")
+	m.configure(fmt.Sprintf("[acme]\nmode = 'off'\n[backup]\nkeys = [%q]\nto = ['/mnt/nas']\nrecordings = true\n"+
+		"[recording]\nenabled = true\nconnector = true\n", key.Recipient()))
+	m.run("systemctl enable --now sotto")
+	m.await("sotto ctl backups | grep ^kms", "no such file")
+	m.run("mkdir -m 755 /mnt/nas")
+	m.await("ls /mnt/nas/kms", ".age")
+
+	const recording = "/var/lib/sotto/recordings/20260301T120000Z-aaaaaaaaaaaaaaaa"
+	m.run("runuser -u sotto -- sh -c 'umask 077; mkdir -p " + recording + "; echo audio > " + recording + "/audio.ogg'")
+	m.run("echo '# edited while running' >> " + configFile)
+	t.Log(m.run(readBlock(t, "backup.md", "# to every destination")))
+	t.Log(m.run(readBlock(t, "backup.md", "sotto backup --directory")))
+	m.run("cd /root; {\n" + readBlock(t, "backup.md", "sotto recovery-kit") + "} > new; mv new recovery-kit.txt")
+	const describeFiles = "set -- " + configFile + " /etc/default/sotto /var/lib/sotto-services/*/service.key " + recording +
+		"/*; sha256sum $*; stat -c '%U:%G %a' $*"
+	before := m.run(describeFiles)
+
+	restore := readBlock(t, "backup.md", "sotto restore --kit")
+	for _, command := range []string{restore, "sotto restore --kit - --from sotto-backup < recovery-kit.txt"} {
+		m.run("systemctl disable sotto; systemctl stop sotto 'sotto@*'; rm -r /var/lib/sotto /var/lib/sotto-services /etc/default/sotto\n" +
+			"cat /root/placeholder > " + configFile)
+		m.run("cd /root; " + readBlock(t, "backup.md", "sotto restore --verify"))
+		t.Log(m.run("cd /root; " + command))
+		if after := m.run(describeFiles); after != before {
+			t.Errorf("the files were\n%s\nand are\n%s", before, after)
+		}
+		awaitAdmin(t, "/readyz", "kms: ready", "identity: ready", "sip: ")
+		m.run("systemctl is-enabled sotto; test ! -e /var/lib/sotto-services/kms-seal/key; sotto backup")
+	}
+}
