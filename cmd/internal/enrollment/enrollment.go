@@ -21,6 +21,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/jackc/pgx/v5/pgconn"
+
 	"github.com/sotto-edge/sotto/cmd/internal/service"
 	"github.com/sotto-edge/sotto/internal/atomicfile"
 	"github.com/sotto-edge/sotto/internal/datadir"
@@ -69,6 +71,7 @@ const (
 	seedFile        = "seed"
 	membershipFile  = "membership.json"
 	maxFileBytes    = 64 << 10
+	undefinedTable  = "42P01" // SQLSTATE
 )
 
 // record describes the service in its database.
@@ -175,6 +178,9 @@ func (in Instance) inspectDatabase(ctx context.Context) (_ database, err error) 
 			db.record, err = in.readRecord(tx)
 			return err
 		})
+	}
+	if failure, ok := errors.AsType[*pgconn.PgError](err); ok && failure.Code == undefinedTable {
+		err = nil // the first start was interrupted before the migration that creates it
 	}
 	return db, err
 }

@@ -17,6 +17,7 @@ import (
 	"github.com/sotto-edge/sotto/cmd/internal/enrollment"
 	"github.com/sotto-edge/sotto/cmd/internal/identityserver"
 	"github.com/sotto-edge/sotto/cmd/internal/kmsserver"
+	"github.com/sotto-edge/sotto/cmd/internal/service"
 	"github.com/sotto-edge/sotto/internal/datadir"
 	"github.com/sotto-edge/sotto/internal/lab/must"
 	"github.com/sotto-edge/sotto/internal/lab/storetest"
@@ -250,4 +251,11 @@ func TestJoinWithShares(t *testing.T) {
 	}
 	second.shares = first.shares
 	must.Succeed(t, second.serve())
+}
+
+func TestInterruptedFirstMigrationContinues(t *testing.T) {
+	n := newNode(t, datadir.KindIdentity, storetest.Postgres.Fresh(t))
+	db := must.Get(store.Inspect(t.Context(), service.IdentityData(n.Dir, n.Database).Store()))(t)
+	must.Get(db.Versions(t.Context()))(t) // creates only the tables of schema versions
+	must.Succeed(t, db.Close(), n.serve())
 }
