@@ -159,7 +159,6 @@ type appliance struct {
 	renderer  library.Renderer // nil without a recording connector
 	library   *library.Library
 
-	settings *reconfigure.Manager
 	reloaded atomic.Pointer[config.Config] // nil until the first reload
 }
 

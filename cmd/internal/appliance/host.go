@@ -15,6 +15,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/control/component"
 	"github.com/sotto-edge/sotto/internal/control/health"
 	"github.com/sotto-edge/sotto/internal/datadir"
+	"github.com/sotto-edge/sotto/internal/feature/operations/reconfigure"
 	"github.com/sotto-edge/sotto/internal/httpserver"
 	"github.com/sotto-edge/sotto/internal/kms/approvals"
 	"github.com/sotto-edge/sotto/internal/obs"
@@ -34,6 +35,8 @@ type host struct {
 	log     *slog.Logger
 	logs    *obs.LogControl
 	metrics *obs.Metrics
+
+	settings *reconfigure.Manager // nil until the database is open, and on a witness
 
 	health    *health.Monitor
 	approvals *approvals.Reader // of the KMS on this machine

@@ -148,14 +148,20 @@ func TestStoredSettingsReachEveryNode(t *testing.T) {
 	}
 }
 
-func TestStoredBucketReceivesBackups(t *testing.T) {
+func TestStoredSettingsReturnFromTheBucketThatTheyName(t *testing.T) {
 	suite.Require(t, suite.Operations)
 	t.Parallel()
-	key, _ := appliancelab.NewBackupKey(t)
-	to := "backup.to=" + s3test.Start(t).URL
+	key, keyFile := appliancelab.NewBackupKey(t)
+	bucket, credentials := s3test.Start(t).URL, lab.WriteFile(t, "key", s3test.Credentials)
+	to := "backup.to=" + bucket
 	a := appliancelab.Start(t, lab.Config{TOML: fmt.Sprintf("backup.keys = [%q]", key.Recipient())})
 	a.ExpectCtl(t, 1, "cannot list", "settings", "set", to, "backup.bucket_credentials=wrong:key")
-	a.ExpectCtl(t, 0, ": applied", "settings", "set", to, "backup.bucket_credentials=@"+lab.WriteFile(t, "key", s3test.Credentials))
-	must.WaitFor(t, "a backup", func() bool { return strings.Contains(readFromNode(t, a.Node, "/admin/v1/backups/files"), ".age") })
-	must.Get(lab.RunCombined(t, "config", "check", a.ConfigFile))(t)
+	a.ExpectCtl(t, 0, ": applied", "settings", "set", to, "backup.bucket_credentials=@"+credentials)
+	must.Get(a.Run(must.Context(t), "config", "check", a.ConfigFile))(t)
+	must.Get(a.Run(must.Context(t), "backup", "--config", a.ConfigFile))(t)
+
+	must.Succeed(t, a.Shutdown(), os.RemoveAll(a.DataDir))
+	must.Get(a.Run(must.Context(t), "restore", "--config", a.ConfigFile, "--from", bucket, "--key-file", keyFile, "--credentials-file", credentials))(t)
+	must.Succeed(t, a.Start(must.Context(t)))
+	requireText(t, readFromNode(t, a.Node, "/admin/v1/backups"), bucket)
 }
