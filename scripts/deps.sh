@@ -42,6 +42,10 @@ if [ ${#missing[@]} -gt 0 ]; then
     echo 'create_main_cluster = false' > "$quiet"
     made+=("$quiet")
   fi
+  # Without a configuration, the system's Postfix does not start at boot either.
+  if [[ " ${missing[*]} " == *" postfix "* ]]; then
+    debconf-set-selections <<<'postfix postfix/main_mailer_type select No configuration'
+  fi
   apt-get -o DPkg::Lock::Timeout=500 update -q
   # Keep packages such as coturn from starting their services (Debian policy §9.3.3.2).
   if [ ! -e /usr/sbin/policy-rc.d ]; then

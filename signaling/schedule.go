@@ -9,8 +9,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/sotto-edge/sotto/internal/ical"
 	"github.com/sotto-edge/sotto/internal/id"
-	"github.com/sotto-edge/sotto/signaling/internal/ical"
 	"github.com/sotto-edge/sotto/signaling/internal/recurrence"
 	"github.com/sotto-edge/sotto/signaling/internal/text"
 	"github.com/sotto-edge/sotto/signaling/wire"
@@ -128,6 +128,7 @@ func (s *Schedule) Cancel(ctx context.Context, room string) error {
 		return s.svc.public(err, "cancel the meeting")
 	}
 	s.notifyInvitees(ctx, e.room)
+	s.mailCancellation(ctx, e)
 	return nil
 }
 

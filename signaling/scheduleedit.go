@@ -67,6 +67,7 @@ func (s *Schedule) Edit(ctx context.Context, c Caller, room string, q wire.Sched
 		return wire.ScheduledMeeting{}, s.svc.public(err, "edit the meeting")
 	}
 	s.notifyInvitees(ctx, e.room)
+	s.mailEdit(ctx, old, e, invitees, q.Invitees)
 	return s.describe(ctx, e)
 }
 

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/sotto-edge/sotto/internal/ical"
 	"github.com/sotto-edge/sotto/internal/store"
-	"github.com/sotto-edge/sotto/signaling/internal/ical"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 

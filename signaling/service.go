@@ -351,7 +351,11 @@ func (s *Service) CloseRoom(ctx context.Context, room string) error {
 		r.close(ctx)
 	}
 	if rooms, ok := s.cfg.Directory.(*Rooms); ok && rooms.db != nil {
-		(&Schedule{s, scheduleStore{rooms}}).notifyInvitees(ctx, proper)
+		schedule := &Schedule{s, scheduleStore{rooms}}
+		schedule.notifyInvitees(ctx, proper)
+		if e, err := schedule.store.findRoom(ctx, proper); err == nil {
+			schedule.mailCancellation(ctx, e)
+		}
 	}
 	return nil
 }

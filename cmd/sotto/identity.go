@@ -37,6 +37,8 @@ type identityServe struct {
 	Peers       string            `type:"existingfile" help:"CA certificates (PEM) trusted for the identity services of --peer." placeholder:"FILE"`
 	Peer        map[string]string `name:"peer" help:"Federated installation, such as example.net=wss://meet.example.net. Its users and ours can look each other up by a whole email address. Repeatable." placeholder:"DOMAIN=URL"`
 	Backups     scheduleFlags     `embed:"" prefix:"backup-"`
+	MailLinkURL string            `name:"mail-link-url" help:"URL of the appliance, for the links in mail. Required by --mail-server." placeholder:"URL"`
+	Mail        service.MailFlags `embed:"" prefix:"mail-"`
 	endpointFlags
 	databaseFileFlag
 }
@@ -51,8 +53,8 @@ func (c identityServe) Run(env environment) error {
 		Data: dir, Domain: c.Domain, Database: c.Database, KMSRoots: c.KMSRoots, PeerRoots: c.Peers, Peers: c.Peer,
 		SocketDir: c.SocketDir, AdminSocket: c.AdminSocket, Listen: c.Listen, MaxConnectionsPerSource: c.PerSource,
 		ListenCert: c.ListenCert, ListenKey: c.ListenKey, SelfSigned: c.SelfSigned, URL: c.URL, ApplianceURL: c.Appliance,
-		VerifierTokenFile: c.TokenFile,
-		Endpoint:          service.Endpoint(c.endpointFlags), Backups: backups.Schedule(c.Backups),
+		VerifierTokenFile: c.TokenFile, Mail: c.Mail, MailLinkURL: c.MailLinkURL,
+		Endpoint: service.Endpoint(c.endpointFlags), Backups: backups.Schedule(c.Backups),
 		Version: describeBuild(), Stdout: env.out, Stderr: env.err,
 	})
 }

@@ -34,6 +34,8 @@ const (
 	providerBody = `{"name":"IdP","mailDomains":["example.org"],"enabled":false,"origins":["https://meet.example.org"],"privateNetwork":true,"oidc":{"issuer":"https://{server}/{n}","clientId":"sotto"}}`
 	clientBody   = `{"name":"App","confidential":true,"grantTypes":["authorization_code"],"redirectUris":["https://app.example/cb"],"scopes":["profile"]}`
 	transferBody = `{"to":"{admin}"}`
+	mailBody     = `{"server":{"address":"{server}","security":"none"},"from":"sotto@example.org","linkUrl":"https://meet.example.org","language":"en"}`
+	logoBody     = `{"image":"iVBORw0KGgoAAAANSUhEUgAAAAEAAAABCAYAAAAfFcSJAAAADUlEQVR42mNkYPhfDwAChwGA60e6kgAAAABJRU5ErkJggg=="}`
 	switchesBody = `{"switches":{"recording":true}}`
 )
 
@@ -110,6 +112,19 @@ var accessRules = map[string]accessRule{
 	"change-group-features": {path: "/v1/groups/{group}/features", body: switchesBody, roles: accountAdmins},
 	"get-user-features":     {path: "/v1/users/{user}/features", roles: accountOfficers},
 	"change-user-features":  {path: "/v1/users/{user}/features", body: switchesBody, roles: accountAdmins},
+
+	"list-feature-limits":  {path: "/v1/feature-limits", roles: accountOfficers},
+	"list-feature-users":   {path: "/v1/feature-limits/files/users", roles: accountOfficers},
+	"set-feature-limit":    {path: "/v1/feature-limits/files", body: `{"users":5}`, roles: accountAdmins},
+	"remove-feature-limit": {path: "/v1/feature-limits/files", roles: accountAdmins},
+
+	"get-mail":    {path: "/v1/mail", roles: accountAdmins},
+	"set-mail":    {path: "/v1/mail", body: mailBody, roles: accountAdmins},
+	"delete-mail": {path: "/v1/mail", roles: accountAdmins},
+	"test-mail":   {path: "/v1/mail/test", body: `{"to":"alice@example.org"}`, roles: accountAdmins, status: http.StatusConflict},
+	"mail-code":   {path: "/v1/mail/codes", body: `{"email":"invalid"}`, roles: accountAdmins, status: http.StatusBadRequest},
+	"set-logo":    {path: "/v1/branding/logo", body: logoBody, roles: accountAdmins},
+	"remove-logo": {path: "/v1/branding/logo", roles: accountAdmins},
 
 	"list-providers":     {path: "/v1/providers", roles: accountOfficers},
 	"create-provider":    {path: "/v1/providers", body: providerBody, roles: accountAdmins},

@@ -11,8 +11,10 @@ import (
 	"github.com/sotto-edge/sotto/internal/feature/identity/devices"
 	"github.com/sotto-edge/sotto/internal/feature/identity/flow"
 	"github.com/sotto-edge/sotto/internal/feature/identity/grants"
+	"github.com/sotto-edge/sotto/internal/feature/identity/mail"
 	"github.com/sotto-edge/sotto/internal/feature/identity/provisioning"
 	"github.com/sotto-edge/sotto/internal/feature/identity/status"
+	"github.com/sotto-edge/sotto/internal/feature/identity/switches"
 	"github.com/sotto-edge/sotto/internal/periodic"
 	"github.com/sotto-edge/sotto/internal/store"
 )
@@ -51,13 +53,13 @@ func (h *housekeeping) runOnce(ctx context.Context) error {
 		}
 		for _, deleteExpired := range []func(*store.Tx, time.Time) error{
 			core.DeleteExpiredChanges, accounts.DeleteExpiredCodes, flow.DeleteExpired, grants.DeleteExpired, provisioning.DeleteExpired, devices.DeleteExpired,
-			status.DeleteExpired, devicepolicy.DeleteExpired,
+			status.DeleteExpired, devicepolicy.DeleteExpired, mail.DeleteExpired,
 		} {
 			if err := deleteExpired(tx, now); err != nil {
 				return err
 			}
 		}
-		return nil
+		return switches.UpdateAllAssignments(tx)
 	})
 	_, forgetErr := h.store.Forget(ctx, now.Add(-idempotencyKeyRetention))
 	return errors.Join(err, forgetErr, h.users.DisableInactive(ctx, now), provisioning.WarnOfEndedTokens(ctx, h.core))

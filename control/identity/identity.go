@@ -23,6 +23,7 @@ import (
 	"bytes"
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"log/slog"
 	"net/http"
@@ -30,6 +31,7 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
+	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/control/identity/password"
 	"github.com/sotto-edge/sotto/control/identity/wire"
 	"github.com/sotto-edge/sotto/control/problem"
@@ -38,6 +40,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/feature/identity/auditlog"
 	"github.com/sotto-edge/sotto/internal/feature/identity/authn"
 	"github.com/sotto-edge/sotto/internal/feature/identity/bots"
+	"github.com/sotto-edge/sotto/internal/feature/identity/branding"
 	"github.com/sotto-edge/sotto/internal/feature/identity/core"
 	"github.com/sotto-edge/sotto/internal/feature/identity/credentials"
 	"github.com/sotto-edge/sotto/internal/feature/identity/devicepolicy"
@@ -49,6 +52,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/feature/identity/groups"
 	"github.com/sotto-edge/sotto/internal/feature/identity/input"
 	"github.com/sotto-edge/sotto/internal/feature/identity/lockout"
+	"github.com/sotto-edge/sotto/internal/feature/identity/mail"
 	"github.com/sotto-edge/sotto/internal/feature/identity/photos"
 	"github.com/sotto-edge/sotto/internal/feature/identity/providers"
 	"github.com/sotto-edge/sotto/internal/feature/identity/provisioning"
@@ -88,6 +92,12 @@ type Config struct {
 	// OAuthIssuer is the origin of the listener that serves WithOAuth, and ApplianceURL that of the
 	// consent and device pages. [no OAuth endpoints]
 	OAuthIssuer, ApplianceURL string
+	// Mail, if its Server is set, overrides the stored mail settings of all organizations.
+	Mail config.Mail
+	// MailLinkURL is the origin of the links in mail. Mail requires it. [the stored setting]
+	MailLinkURL string
+	// TrustRoot is the certificate (DER) with which clients verify this service. Mailed links name it. [none]
+	TrustRoot []byte
 	// Password sets the cost and concurrency of password hashing.
 	Password password.Config
 	// Now is the clock. [time.Now]
@@ -117,12 +127,16 @@ type Service struct {
 	passwords     *accounts.Passwords
 	provisioning  *provisioning.Service
 	grants        *grants.Service
+	mail          *mail.Service
 }
 
 // Open starts a service, and creates its first organisation if that does not exist.
 func Open(ctx context.Context, cfg Config) (*Service, error) {
 	if !input.IsDomain(cfg.Name) || cfg.Store == nil || cfg.Seed == (token.Seed{}) {
 		return nil, errors.New("identity: Config.Name (a lower-case domain name), Config.Store and Config.Seed are required")
+	}
+	if err := mail.ValidateFile(cfg.Mail, cfg.MailLinkURL); err != nil {
+		return nil, fmt.Errorf("identity: mail: %w", err)
 	}
 	if cfg.Now == nil {
 		cfg.Now = time.Now
@@ -140,6 +154,7 @@ func Open(ctx context.Context, cfg Config) (*Service, error) {
 	}
 	s.tasks.Go("identity housekeeping", s.housekeeping.run)
 	s.tasks.Go("directory scheduler", s.provisioning.RunScheduler)
+	s.mail.Start(s.tasks)
 	if cfg.Shared {
 		s.tasks.Go("identity change poller", c.PollChanges)
 	}
@@ -176,6 +191,10 @@ func connectParts(cfg Config, c *core.Core, tasks *run.Group) *Service {
 		provisioning: provisioning.New(provisioning.Config{
 			Core: c, Secrets: wrapper, Sessions: sessions, Wipes: wipes, Codes: codes, Tasks: tasks, Shared: cfg.Shared,
 		}),
+		mail: mail.New(mail.Config{
+			Core: c, Secrets: wrapper, Codes: codes, File: cfg.Mail, LinkURL: cfg.MailLinkURL, TrustRoot: cfg.TrustRoot,
+			CheckLocalSignIn: providers.SignInPolicy{}.CheckLocalSignIn,
+		}),
 		grants: grants.New(grants.Config{
 			Core: c, Secrets: wrapper, Lockouts: lockouts, Keys: keys, Flows: flows, Sessions: sessions, Bots: botAccounts,
 			Proofs: proofs, AnonymousProofs: anonymousProofs, IssuerURL: cfg.OAuthIssuer, ApplianceURL: cfg.ApplianceURL,
@@ -192,7 +211,7 @@ func connectParts(cfg Config, c *core.Core, tasks *run.Group) *Service {
 		s.organisations, users, passwords, accounts.NewInvitations(c, codes), accounts.NewSupport(c),
 		factors.NewSelfService(c, flows, passwords, factorStore), factors.NewAdmin(c, sessions, factorStore),
 		signin.New(c, lockouts, codes, passwords, challenges, finisher, providers.SignInPolicy{}, cfg.KeyService),
-		botAccounts, s.grants, credentials.New(c, sessions),
+		botAccounts, s.grants, credentials.New(c, sessions), s.mail, branding.New(c), switches.NewLimits(c),
 	} {
 		part.Register(api)
 	}

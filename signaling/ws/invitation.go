@@ -8,9 +8,9 @@ import (
 	"time"
 	"unicode/utf8"
 
+	"github.com/sotto-edge/sotto/internal/ical"
 	"github.com/sotto-edge/sotto/signaling"
 	"github.com/sotto-edge/sotto/signaling/internal/frontend"
-	"github.com/sotto-edge/sotto/signaling/internal/ical"
 	"github.com/sotto-edge/sotto/signaling/internal/text"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )

@@ -14,6 +14,7 @@ import (
 
 	"github.com/sotto-edge/sotto/cmd/internal/enrollment"
 	"github.com/sotto-edge/sotto/cmd/internal/service"
+	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/control/identity"
 	"github.com/sotto-edge/sotto/internal/certfile"
 	"github.com/sotto-edge/sotto/internal/control/servicelink"
@@ -45,6 +46,9 @@ type Config struct {
 	SelfSigned              bool   // Listen may do without either
 	VerifierTokenFile       string // empty: revocations, and on Listen the status list, need no credential
 	URL, ApplianceURL       string // the OAuth issuer and the origin of its pages; empty: no OAuth endpoints
+
+	Mail        service.MailFlags
+	MailLinkURL string
 
 	Endpoint service.Endpoint
 	Backups  backups.Schedule
@@ -110,9 +114,13 @@ func (c Config) start(ctx context.Context, p *service.Process, instance enrollme
 		return err
 	}
 	p.OnClose(closePeers)
+	trustRoot, err := loadOwnRoot(certs)
+	if err != nil {
+		return err
+	}
 	restoreGC := idlememory.CollectEagerly() // the API's schemas are most of the live heap
 	svc, err := identity.Open(ctx, identity.Config{
-		OAuthIssuer: c.URL, ApplianceURL: c.ApplianceURL,
+		OAuthIssuer: c.URL, ApplianceURL: c.ApplianceURL, Mail: config.Mail(c.Mail), MailLinkURL: c.MailLinkURL, TrustRoot: trustRoot,
 		Name: c.Domain, Store: database, Shared: store.Remote(storeCfg.Database), Seed: seed, KeyService: c.kmsRoots, Peers: peers, Log: log,
 	})
 	restoreGC()
@@ -159,6 +167,15 @@ func (c Config) start(ctx context.Context, p *service.Process, instance enrollme
 		return err
 	}
 	return c.acceptClients(p, svc, channelServer, claim, ready)
+}
+
+// loadOwnRoot returns the self-signed certificate, or nil if a CA has issued the service's certificate.
+func loadOwnRoot(certs known.Config) ([]byte, error) {
+	chain, _, err := known.Certificate(certs)
+	if err != nil || certs.CertFile != "" {
+		return nil, err
+	}
+	return chain[len(chain)-1], nil
 }
 
 // kmsRoots returns the trust roots of an organisation's KMS. It reads the file on every call,

@@ -40,6 +40,7 @@ func describeIdentity(cfg config.Config, data string) supervisor.Descriptor {
 		args = append(args, "--verifier-token-file="+file)
 	}
 	args = append(args, listDirectoryPeerFlags(cfg)...)
+	args = append(args, listMailFlags(cfg)...)
 	return supervisor.Descriptor{
 		Service: supervisor.Service{
 			Name: "identity", FallbackUID: 60902, Args: append(args, listIdentityListenerFlags(cfg)...),

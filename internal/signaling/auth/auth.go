@@ -32,6 +32,8 @@ type Accounts struct {
 
 	// Colleagues may be set before the first request. It is nil without messaging.
 	Colleagues Colleagues
+	// Mailer may be set before the first request.
+	Mailer Mailer
 
 	domain   string // of the organisation that owns this appliance
 	issuer   *issuer.Follower

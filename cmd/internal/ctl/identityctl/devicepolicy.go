@@ -14,8 +14,9 @@ import (
 )
 
 type featureCommands struct {
-	Get featuresGet `cmd:"" default:"withargs" help:"Show the feature switches and their effect."`
-	Set featuresSet `cmd:"" help:"Change feature switches. Those that are not named are kept."`
+	Get   featuresGet   `cmd:"" default:"withargs" help:"Show the feature switches and their effect."`
+	Set   featuresSet   `cmd:"" help:"Change feature switches. Those that are not named are kept."`
+	Limit featuresLimit `cmd:"" help:"Limit a feature to a number of users, or list the limits and their use."`
 }
 
 type (

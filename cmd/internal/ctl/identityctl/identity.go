@@ -39,6 +39,7 @@ type Commands struct {
 		Disable usersDisable `cmd:"" help:"Disable an account and sign out all its devices immediately."`
 		Enable  usersEnable  `cmd:"" help:"Enable a disabled account."`
 		Remove  usersRemove  `cmd:"" help:"Delete an account."`
+		Mail    usersMail    `cmd:"" help:"Mail the latest invitation or reset code of an address to it, as a link."`
 		Reset   usersReset   `cmd:"" help:"Issue a password reset code."`
 
 		RemovePhoto usersRemovePhoto `cmd:"" help:"Remove the profile photo of an account."`

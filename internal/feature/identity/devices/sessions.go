@@ -114,6 +114,9 @@ func (s *Sessions) IssueTokens(tx *store.Tx, a core.Account, d core.Device, p po
 			return nil, err
 		}
 	}
+	if err := switches.AssignAvailable(tx, a.ID); err != nil {
+		return nil, err
+	}
 	disabledFeatures, err := switches.ReadDisabled(tx, a)
 	if err != nil {
 		return nil, err

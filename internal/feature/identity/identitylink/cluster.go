@@ -5,6 +5,7 @@ import (
 
 	"github.com/sotto-edge/sotto/internal/control/supervisor"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/member"
+	"github.com/sotto-edge/sotto/internal/feature/identity/branding"
 	"github.com/sotto-edge/sotto/internal/issuer"
 )
 
@@ -20,7 +21,7 @@ func (l *Link) JoinCluster(peers *member.PeerServices, probe *supervisor.Probe) 
 	peers.ShareIdentityDocuments(own, map[string]http.Handler{
 		PeerRootsPath:    http.HandlerFunc(l.ServeLocalTrustRoots),
 		issuer.AboutPath: l.Admin, issuer.GroupsPath: l.Admin, issuer.NewsPath: l.Admin,
-		issuer.StatusPath: l.Admin, issuer.LookupPath: l.Admin, issuer.PhotosPath: l.Admin,
+		issuer.StatusPath: l.Admin, issuer.LookupPath: l.Admin, issuer.PhotosPath: l.Admin, branding.Path: l.Admin,
 	})
 	l.Admin, l.SCIM = peers.ShareHandler("identity", own, l.Admin), peers.ShareHandler("scim", own, l.SCIM)
 	l.Peers, l.Feed.Transport = peers, peers.AddFallback(own, l.Feed.Transport)

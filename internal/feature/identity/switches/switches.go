@@ -1,5 +1,5 @@
 // Package switches manages the feature switches of organisations, groups and accounts, and resolves
-// them for an account.
+// them for an account within the user limits of features.
 package switches
 
 import (
@@ -47,6 +47,7 @@ var (
 	listRestrictedFeatures = core.Domain.Query(`SELECT subject, feature FROM id_organisation_feature WHERE NOT enabled
 		UNION SELECT g.organisation, f.feature FROM id_group_feature f JOIN id_group g ON g.id = f.subject WHERE NOT f.enabled
 		UNION SELECT a.organisation, f.feature FROM id_account_feature f JOIN id_account a ON a.id = f.subject WHERE NOT f.enabled
+		UNION SELECT organisation, feature FROM id_feature_limit
 		ORDER BY 1, 2`)
 )
 
@@ -84,6 +85,9 @@ func resolveAccountFeatures(tx *store.Tx, a core.Account) (map[string]bool, erro
 	}
 	if err == nil {
 		err = applySwitches(tx, effective, accountSwitches.list, subject)
+	}
+	if err == nil {
+		err = applySwitches(tx, effective, listUnassigned, subject)
 	}
 	return effective, err
 }
@@ -247,6 +251,10 @@ func (f *Service) replace(ctx context.Context, find findSubject, switches map[st
 		if core.IsBot(subject.account.ID) {
 			return out, e, problem.New(http.StatusConflict, "a bot has the features of its owner", "")
 		}
+		before, err := subject.read(tx)
+		if err != nil {
+			return out, e, err
+		}
 		if _, err := tx.Exec(subject.table.clear, subject.id); err != nil {
 			return out, e, err
 		}
@@ -258,7 +266,12 @@ func (f *Service) replace(ctx context.Context, find findSubject, switches map[st
 		if err := f.core.PublishChange(tx, "", ""); err != nil {
 			return out, e, err
 		}
-		out, err = subject.read(tx)
+		if err := updateAssignments(tx, listLimits, subject.organisation); err != nil {
+			return out, e, err
+		}
+		if out, err = subject.read(tx); err == nil && subject.account.State == core.Active {
+			err = checkAssigned(before.Switches, out.Switches, out.Effective)
+		}
 		return out, e, err
 	})
 }

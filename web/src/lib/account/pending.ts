@@ -29,7 +29,7 @@ export interface SignInHost {
 }
 
 export class PendingSignIn {
-  private readonly host: SignInHost;
+  readonly host: SignInHost;
   private device: Device | null = null;
   private reserved: Device | null = null;
   private withheld: Grant | null = null; // until the user has saved the recovery codes

@@ -23,6 +23,11 @@ export class SignInService {
     return this.pending.step('/v1/sign-in/password', { email, password, deviceName: this.pending.deviceName }, false);
   }
 
+  /** Requests a password reset link or, without a body, asks whether that is offered. */
+  callResetRequests(body?: { email: string; language: string }): Promise<{ offered: boolean } | undefined> {
+    return this.pending.host.request(body ? 'POST' : 'GET', '/v1/password/requests', body ? { body } : {});
+  }
+
   /** Both steps in one call, for the SDK, which runs this service in the page. */
   async signInWithCode(email: string, password: string, readCode: () => Promise<string>): Promise<void> {
     const { secondFactor } = await this.submitPassword(email, password);

@@ -3,7 +3,8 @@
 import type { ComponentChildren, VNode } from 'preact';
 import type { MessagingClient } from '../../lib/messaging/client';
 import { viewPaths } from '../../lib/route';
-import { Icon, Logo } from '../../ui/components/icon';
+import { Brand } from '../../ui/components/brand';
+import { Icon } from '../../ui/components/icon';
 import type { IconName } from '../../ui/components/icon';
 import { t } from '../../ui/text/shell';
 import { Link } from '../account/link';
@@ -28,7 +29,7 @@ export function NavigationBar({ app, state, connection: { messaging, isOff } }: 
   const isCompact = state.screen === 'meeting' && current === 'meeting';
   return (
     <nav class={isCompact ? 'shell-nav compact' : 'shell-nav'} aria-label={t('shell.navigation')} data-navigation>
-      <Logo />
+      <div class="shell-brand"><Brand nameOptional /></div>
       {!isOff && renderLink('messages', 'chat', countUnreadSpaces)}
       {!isOff && renderLink('activity', 'at', views.activity.countBadge)}
       {!isOff && renderLink('calls', 'telephone', views.calls.countBadge)}

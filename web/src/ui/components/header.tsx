@@ -1,9 +1,9 @@
 import type { ComponentChildren, VNode } from 'preact';
 import { language, languages, t } from '../i18n';
 import type { Language } from '../i18n';
+import { Brand } from './brand';
 import { IconButton } from './button';
 import { Select } from './fields';
-import { Logo } from './icon';
 
 export function LanguageSelect({ onChange }: { onChange: (language: Language) => void }): VNode {
   const options = Object.entries(languages) as [Language, string][];
@@ -23,7 +23,7 @@ export function SiteHeader({ app, children }: { app: SiteActions; children?: Com
   };
   return (
     <header class="head">
-      <a class="brand" href="/" aria-label={t('app.name')} onClick={goHome}><Logo /><span class="brand-name">{t('app.name')}</span></a>
+      <a class="brand" href="/" onClick={goHome}><Brand /></a>
       <div class="head-end"><LanguageSelect onChange={(value) => app.setLanguage(value)} />{children}</div>
     </header>
   );

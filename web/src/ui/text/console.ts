@@ -7,6 +7,7 @@ interface Sections {
   'accounts/audit': typeof import('./en/console/accounts/audit');
   'accounts/devicepolicy': typeof import('./en/console/accounts/devicepolicy');
   'accounts/devices': typeof import('./en/console/accounts/devices');
+  'accounts/featurelimits': typeof import('./en/console/accounts/featurelimits');
   'accounts/features': typeof import('./en/console/accounts/features');
   'accounts/groups': typeof import('./en/console/accounts/groups');
   'accounts/policies': typeof import('./en/console/accounts/policies');
@@ -49,8 +50,10 @@ interface Sections {
   'messaging/policy': typeof import('./en/console/messaging/policy');
   'messaging/retention': typeof import('./en/console/messaging/retention');
   'messaging/spaces': typeof import('./en/console/messaging/spaces');
+  'settings/branding': typeof import('./en/console/settings/branding');
   'settings/card': typeof import('./en/console/settings/card');
   'settings/features': typeof import('./en/console/settings/features');
+  'settings/mail': typeof import('./en/console/settings/mail');
   'shell': typeof import('./en/console/shell');
   'signin': typeof import('./en/console/signin');
   'telephony/calls': typeof import('./en/console/telephony/calls');

@@ -4,12 +4,11 @@ import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
 import type { SecondFactorStep, SignInProgress } from '../../../lib/account/pending';
 import { preference, remember } from '../../../lib/settings';
-import { Icon } from '../../../ui/components/icon';
 import { t } from '../../../ui/text/account';
 import type { Key } from '../../../ui/text/account';
 import type { HostProps } from '../host';
 import { Link } from '../link';
-import { ResetForm } from './resetform';
+import { Note, ResetForm } from './resetform';
 import { SecondStep } from './secondstep';
 import { SignInForm } from './signinform';
 import { SignUpForm } from './signupform';
@@ -23,10 +22,6 @@ const layouts: Record<FormName, { title: Key; links: Record<string, Key> }> = {
 };
 
 const rememberEmail = (email: string): void => remember('email', email);
-
-function Note({ text }: { text: string }): VNode {
-  return <p class="enter-note"><Icon name="info" /><span>{text}</span></p>;
-}
 
 export function SignInPage({ app, form }: HostProps<'account' | 'state' | 'visit'> & { form: FormName }): VNode {
   const { account } = app;
@@ -44,7 +39,7 @@ export function SignInPage({ app, form }: HostProps<'account' | 'state' | 'visit
       {form === 'sign-in' && ended && <Note text={t(`account.ended.${ended}`)} />}
       {form === 'sign-in' && <SignInForm account={account} initialEmail={preference('email')} onEmailUsed={rememberEmail} onProgress={showProgress} />}
       {form === 'sign-up' && <SignUpForm account={account} initialName={app.state.name} onEmailUsed={rememberEmail} onProgress={showProgress} />}
-      {form === 'reset' && <><Note text={t('account.reset.text')} /><ResetForm account={account} initialEmail={preference('email')} onProgress={showProgress} /></>}
+      {form === 'reset' && <ResetForm account={account} initialEmail={preference('email')} onProgress={showProgress} />}
       <p class="enter-below">{Object.entries(links).map(([path, label]) => <Link key={path} app={app} href={path + location.search}>{t(label)}</Link>)}</p>
     </div>
   );

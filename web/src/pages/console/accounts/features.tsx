@@ -8,13 +8,14 @@ import { Card, Form, Loaded, SelectField, api, useForm, useQuery } from '../ui';
 import { isAdministrator } from './names';
 import { announceSaved } from './parts';
 
+const limits = consoleText('accounts/featurelimits');
 const t = consoleText('accounts/features');
 
 type Features = Identity['Features'];
 type Setting = 'inherit' | 'on' | 'off';
 interface Target { readonly scope: 'organization' | 'group' | 'user'; readonly id?: string }
 
-const order = ['meetings', 'recording', 'telephone', 'messaging', 'files', 'bots'];
+export const featureOrder = ['meetings', 'recording', 'telephone', 'messaging', 'files', 'bots'];
 
 function loadFeatures({ scope, id = '' }: Target): Promise<Features> {
   if (scope === 'user') return api.get('/v1/users/{user}/features', { path: { user: id } });
@@ -27,7 +28,7 @@ function saveFeatures({ scope, id = '' }: Target, body: Identity['FeatureChange'
 }
 
 function FeatureForm({ target, features: { switches, effective } }: { target: Target; features: Features }): VNode {
-  const names = [...new Set([...order, ...Object.keys(effective)])].filter((name) => name in effective);
+  const names = [...new Set([...featureOrder, ...Object.keys(effective)])].filter((name) => name in effective);
   const isRoot = target.scope === 'organization';
   const toSetting = (name: string): Setting => (switches[name] === undefined ? (isRoot ? 'on' : 'inherit') : switches[name] ? 'on' : 'off');
   const form = useForm<Record<string, Setting>>(Object.fromEntries(names.map((name) => [name, toSetting(name)])));
@@ -40,7 +41,8 @@ function FeatureForm({ target, features: { switches, effective } }: { target: Ta
     <Form write onSubmit={submit}>
       <div class="switches">
         {names.map((name) => (
-          <SelectField key={name} label={t.value('feature', name)} help={order.includes(name) ? t.value('help', name) : undefined} {...form.bind(name)}
+          <SelectField key={name} label={t.value('feature', name)} help={featureOrder.includes(name) ? t.value('help', name) : undefined} {...form.bind(name)}
+            error={switches[name] && !effective[name] ? limits('overLimit') : null}
             options={[...(isRoot ? [] : [['inherit', describeInherited(name)] as const]), ['on', t('on')], ['off', t('off')]]} />
         ))}
       </div>

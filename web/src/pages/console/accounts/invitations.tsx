@@ -3,10 +3,12 @@ import { consoleText } from '../../../ui/text/console';
 import type { Identity } from '../api/schema';
 import { account } from '../session';
 import { Button, DataTable, FormDialog, Loaded, TextField, api, confirmAction, formatDateTime, openDialog, showSecret, useForm, useQuery } from '../ui';
+import { MailCodeForm, isMailable, mailCode, useMailSettings } from './mailcode';
 import { readClientOrigin, useNames } from './names';
 import { RoleBadges } from './parts';
 import { RolesField } from './roles';
 
+const mail = consoleText('settings/mail');
 const shared = consoleText('accounts/shared');
 const t = consoleText('accounts/users');
 
@@ -15,7 +17,7 @@ function InviteDialog(): VNode {
   const submit = async (): Promise<void> => {
     const { email, roles } = form.values;
     const origin = await readClientOrigin();
-    showSecret(t('invitationLink'), origin + await account.do.invite(email.trim(), roles), t('invitationHelp', { email }));
+    showSecret(t('invitationLink'), origin + await account.do.invite(email.trim(), roles), t('invitationHelp', { email }), <MailCodeForm email={email.trim()} roles={roles} />);
   };
   return (
     <FormDialog title={t('invite')} submitLabel={t('createInvitation')} onSubmit={submit}>
@@ -38,6 +40,7 @@ function revoke({ id, email }: Identity['Invitation']): void {
 
 export function Invitations(): VNode {
   const query = useQuery(() => api.get('/v1/invitations'));
+  const canMail = useMailSettings() !== undefined;
   const nameOf = useNames(query.data?.invitations.map((row) => row.issuer) ?? []);
   return (
     <Loaded query={query}>{({ invitations }) => (
@@ -48,7 +51,12 @@ export function Invitations(): VNode {
           { header: t('invitedBy'), cell: (row) => (row.issuer ? nameOf(row.issuer) : '—') },
           { header: t('expires'), kind: 'nowrap', cell: (row) => formatDateTime(row.expires) },
         ]}
-        actions={(row) => <Button small variant="danger" action="revoke" onClick={() => revoke(row)}>{t('revoke')}</Button>} />
+        actions={(row) => (
+          <>
+            {canMail && isMailable(row.roles) && <Button small action="mail-invitation" onClick={() => mailCode(row.email)}>{mail('sendCode')}</Button>}
+            <Button small variant="danger" action="revoke" onClick={() => revoke(row)}>{t('revoke')}</Button>
+          </>
+        )} />
     )}</Loaded>
   );
 }

@@ -5,6 +5,7 @@ import {
   Card, Checkbox, Form, Loaded, Notice, NumberField, PageHeader, SelectField, TextArea, TextField, api, common, definePage, splitList, useForm, useQuery,
 } from '../ui';
 import type { FormState, PageProps } from '../ui';
+import { FeatureLimits } from './featurelimits';
 import { FeatureCard } from './features';
 import { readDomain } from './names';
 import { ViewTabs, administrators, announceSaved } from './parts';
@@ -108,7 +109,7 @@ function Policies({ parameters: [view = ''] }: PageProps): VNode {
     <>
       <PageHeader title={t('title')} description={t('description')} />
       <ViewTabs page="policies" label={t('title')} view={view} views={[['', t('general')], ['features', features('title')], ['devices', t('sessions')], ['support', t('support')]]} />
-      {view === 'features' ? <FeatureCard scope="organization" /> : (
+      {view === 'features' ? <><FeatureCard scope="organization" /><FeatureLimits /></> : (
         <Loaded query={query}>{(policy) => (view === 'devices' ? <Sessions policy={policy} /> : view === 'support' ? <Support policy={policy} /> : <General policy={policy} />)}</Loaded>
       )}
     </>

@@ -11,6 +11,7 @@ import {
 } from '../ui';
 import { DeviceActions, confirmWipe } from './deviceactions';
 import { FeatureCard } from './features';
+import { MailCodeForm } from './mailcode';
 import { groupChoices, isAdministrator, readClientOrigin, toPage } from './names';
 import { RoleBadges, StateBadge, announceSaved } from './parts';
 import { Picker } from './picker';
@@ -55,13 +56,13 @@ function deleteUser({ id, name }: User): void {
   });
 }
 
-function resetPassword({ id, name }: User): void {
+function resetPassword({ id, name, email, roles }: User): void {
   confirmAction({
     title: t('resetTitle', { name }), message: t('resetMessage'), label: t('createCode'), danger: false,
     async run() {
       const url = `${await readClientOrigin()}/reset-password`;
       const { code, expires } = await api.post('/v1/users/{user}/reset', { path: { user: id } });
-      showSecret(t('resetCode'), code, t('resetHelp', { url, expires: formatDateTime(expires) }));
+      showSecret(t('resetCode'), code, t('resetHelp', { url, expires: formatDateTime(expires) }), <MailCodeForm email={email} roles={roles} />);
     },
   });
 }

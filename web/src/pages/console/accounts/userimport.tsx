@@ -7,11 +7,13 @@ import type { Identity } from '../api/schema';
 import { ProvisioningReport } from '../authentication/report';
 import { formatCell } from '../messaging/discoveryexport';
 import { Button, Card, Checkbox, FileField, Form, Notice, SelectField, api, formatBytes, saveFile, useForm, useQuery } from '../ui';
+import { MailCodesButton } from './mailcode';
 
 const shared = consoleText('accounts/shared');
 const t = consoleText('accounts/userimport');
 
 type Request = Identity['UserImportRequest'];
+type CodeRow = [email: string, code: string, expires: string];
 type Encoding = NonNullable<Request['encoding']>;
 
 interface Upload { readonly id: string; readonly request: Request; readonly report: Identity['UserImportReport'] }
@@ -38,14 +40,18 @@ async function uploadFile(file: File): Promise<{ id: string; chunks: number }> {
   return { id, chunks };
 }
 
-async function saveCodes(id: string): Promise<void> {
-  const rows = [['email', 'code', 'expires']];
+async function listCodes(id: string): Promise<CodeRow[]> {
+  const rows: CodeRow[] = [];
   for (let after = '', more = true; more;) {
     const { codes } = await api.get('/v1/user-imports/{import}/codes', { path: { import: id }, query: { after } });
-    rows.push(...codes.map(({ email, code, expires }) => [email, code, expires]));
+    rows.push(...codes.map(({ email, code, expires }): CodeRow => [email, code, expires]));
     [after, more] = [codes.at(-1)?.email ?? '', codes.length > 0];
   }
-  saveCsv('password-codes.csv', rows);
+  return rows;
+}
+
+async function saveCodes(id: string): Promise<void> {
+  saveCsv('password-codes.csv', [['email', 'code', 'expires'], ...await listCodes(id)]);
 }
 
 function Result({ upload: { id, request, report }, onApply }: { upload: Upload; onApply: () => Promise<void> }): VNode {
@@ -54,7 +60,12 @@ function Result({ upload: { id, request, report }, onApply }: { upload: Upload; 
   return (
     <Card title={t(report.applied ? 'result' : 'dryRun')} description={encoding && t('readAs', { encoding })}
       actions={report.applied
-        ? request.passwordCodes && report.created > 0 && <Button variant="primary" action="codes" onClick={() => saveCodes(id)}>{t('saveCodes')}</Button>
+        ? request.passwordCodes && report.created > 0 && (
+          <>
+            <MailCodesButton listAddresses={async () => (await listCodes(id)).map(([email]) => email)} />
+            <Button variant="primary" action="codes" onClick={() => saveCodes(id)}>{t('saveCodes')}</Button>
+          </>
+        )
         : state === 'valid' && <Button variant="primary" action="apply" onClick={onApply}>{t('apply')}</Button>}>
       <Notice tone={state === 'invalid' ? 'danger' : state === 'applied' ? 'good' : 'neutral'} title={t(state)}>
         {report.applied && request.passwordCodes && report.created > 0 && <p>{t('codesHelp')}</p>}

@@ -1,9 +1,12 @@
 import { Failure } from '../../../lib/api';
 import type { ErrorDescription } from '../../../ui/components/feedback';
 import { common } from '../../../ui/text/common';
+import { consoleText } from '../../../ui/text/console';
 import { errorText } from '../../../ui/i18n';
 import { t } from '../../../ui/text/account';
 import { ApiError } from '../api/client';
+
+const shell = consoleText('shell');
 
 const codesByStatus: Readonly<Record<number, string>> = {
   400: 'bad_request', 401: 'unauthorized', 403: 'forbidden', 404: 'not_found', 409: 'conflict', 412: 'conflict', 422: 'bad_request', 429: 'busy',
@@ -17,7 +20,7 @@ export function describeError(error: unknown): ErrorDescription {
   if (!(error instanceof Failure)) return { summary: error instanceof Error ? error.message : String(error), detail: '' };
   const code = (error instanceof ApiError && codesByStatus[error.status]) || error.code;
   const accountText = accountCode.test(code) && t.has(`error.${code}`) ? errorText(code) : undefined;
-  const summary = accountText?.message ?? common.value('error', code);
+  const summary = accountText?.message ?? (shell.has(`error.${code}`) ? shell : common).value('error', code);
   const lines = code === 'network' ? [] : [error.message, error instanceof ApiError ? error.hint : ''];
   return { summary: summary === code ? common('error.other') : summary, hint: accountText?.hint, detail: lines.filter(Boolean).join('\n'), detailLanguage: 'en' };
 }

@@ -12,7 +12,7 @@ export function CopyValue({ value }: { value: string }): VNode {
   return <div class="copy"><code>{value}</code><Button small action="copy" onClick={copy}>{common(copied ? 'copied' : 'copy')}</Button></div>;
 }
 
-/** Shows a secret that the server returns only once. */
-export function showSecret(title: string, secret: string, explanation?: ComponentChildren): void {
-  openDialog(<Dialog lightDismiss={false} title={title}>{explanation && <div>{explanation}</div>}<CopyValue value={secret} /><Notice tone="warning">{common('secretOnce')}</Notice></Dialog>);
+/** Shows a secret that the server returns only once. `delivery` offers another way to pass it on. */
+export function showSecret(title: string, secret: string, explanation?: ComponentChildren, delivery?: ComponentChildren): void {
+  openDialog(<Dialog lightDismiss={false} title={title}>{explanation && <div>{explanation}</div>}<CopyValue value={secret} /><Notice tone="warning">{common('secretOnce')}</Notice>{delivery}</Dialog>);
 }

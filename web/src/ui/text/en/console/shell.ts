@@ -1,4 +1,7 @@
 export default {
+  'error.mail_failed': 'The message could not be sent.',
+  'error.mail_limit': 'Too much mail has been sent. Try again in an hour.',
+  'error.feature_limit': 'The feature has reached its user limit.',
   console: 'Admin console',
   navigation: 'Pages',
   menu: 'Menu',

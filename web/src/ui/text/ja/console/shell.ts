@@ -1,6 +1,9 @@
 import type english from '../../en/console/shell';
 
 export default {
+  'error.mail_failed': 'メールを送信できませんでした。',
+  'error.mail_limit': 'メールの送信数が上限に達しました。1 時間後にもう一度お試しください。',
+  'error.feature_limit': 'この機能は利用人数の上限に達しています。',
   console: '管理コンソール',
   navigation: 'ページ',
   menu: 'メニュー',

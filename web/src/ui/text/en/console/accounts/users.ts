@@ -10,7 +10,7 @@ export default {
   invite: 'Invite user',
   createInvitation: 'Create invitation',
   invitationLink: 'Invitation link',
-  invitationHelp: 'Send this link to {email}; Sotto sends no email. It works once, within seven days.',
+  invitationHelp: 'Send this link to {email}. It works once, within seven days.',
   invitedBy: 'Invited by',
   noInvitations: 'No pending invitations',
   expires: 'Expires',

@@ -12,7 +12,7 @@ export default {
   invite: 'ユーザーを招待',
   createInvitation: '招待を作成',
   invitationLink: '招待リンク',
-  invitationHelp: 'Sotto はメールを送信しません。このリンクを {email} に送ってください。7 日以内に 1 回だけ使用できます。',
+  invitationHelp: 'このリンクを {email} に送ってください。7 日以内に 1 回だけ使用できます。',
   invitedBy: '招待者',
   noInvitations: '保留中の招待はありません',
   expires: '有効期限',

@@ -20,21 +20,24 @@ type Event struct {
 	Recurrence  Recurrence
 	Sequence    int64 // the revision (RFC 5545 §3.8.7.4)
 	Cancelled   bool
+
+	// With an Organizer, the event is an iTIP message (RFC 5546) to the Attendee.
+	Organizer, Attendee Person
 }
 
-// Append appends the calendar with the event to dst. It has no METHOD: those of RFC 5546 want an organizer with an address.
+// Append appends the calendar with the event to dst.
 func Append(dst []byte, e Event) []byte {
 	for _, l := range slices.Concat([][2]string{
 		{"BEGIN", "VCALENDAR"},
 		{"VERSION", "2.0"},
 		{"PRODID", "-//Sotto//Meetings//EN"},
-	}, describeZone(e), [][2]string{
+	}, describeMethod(e), describeZone(e), [][2]string{
 		{"BEGIN", "VEVENT"},
 		{"UID", escape(e.UID)},
 		{"DTSTAMP", utc(e.Stamp)},
 	}, describeTimes(e), [][2]string{
 		{"SUMMARY", escape(e.Summary)},
-	}, describeDetails(e), [][2]string{
+	}, describePeople(e), describeDetails(e), [][2]string{
 		{"END", "VEVENT"},
 		{"END", "VCALENDAR"},
 	}) {

@@ -1,0 +1,17 @@
+export default {
+  title: 'User limits',
+  description: 'A limited feature is assigned to users for whom it is on, until the limit is reached. The others wait, and cannot use it.',
+  feature: 'Feature',
+  limit: 'Limit',
+  limitHelp: 'Present holders come first, then users with their own switch, then older accounts. A lower limit takes the feature from the last of them.',
+  limited: 'Limit the number of users',
+  unlimited: 'None',
+  assigned: 'Assigned',
+  available: 'Available',
+  waiting: 'Waiting',
+  state: 'State',
+  users: 'Users',
+  noUsers: 'The feature is on for no user.',
+  setLimit: 'Set limit',
+  overLimit: 'This user is waiting, because the feature has reached its user limit.',
+};
