@@ -87,6 +87,7 @@ func (e *endpoint) measure(now int64, scores *scores) {
 			score := s.Score()
 			p.fares.meter.Add(score)
 			p.fares.latest.setSample(s, score)
+			p.fares.latest.expected, p.fares.latest.received = h.Expected-p.fares.last.Expected, h.Received-p.fares.last.Received
 			scores.add(p.source.Kind(), ofPublication, score)
 		}
 		p.fares.last = h

@@ -12,6 +12,7 @@ type EndpointQuality struct {
 	Jitter                         time.Duration
 	UplinkLoss, DownlinkLoss       float64 // the highest fraction, after retransmission
 	UplinkBitrate, DownlinkBitrate int64   // bits per second
+	Path                           PathQuality
 }
 
 // measurement is the last interval of one track.
@@ -22,6 +23,9 @@ type measurement struct {
 	score   float64 // 0: the interval had no sample
 	loss    float64
 	jitter  time.Duration
+	limited bool // the resolution is lower than wanted
+
+	expected, received uint64 // packets of a publication, without retransmissions
 }
 
 // startInterval computes the bitrate since the previous call and discards the previous sample.
@@ -34,7 +38,7 @@ func (m *measurement) startInterval(now int64, bytes uint32) {
 }
 
 func (m *measurement) setSample(s quality.Sample, score float64) {
-	m.score, m.loss, m.jitter = score, min(1, max(0, s.Loss)), s.Jitter
+	m.score, m.loss, m.jitter, m.limited = score, min(1, max(0, s.Loss)), s.Jitter, s.Halvings > 0
 }
 
 // summarizeQuality runs on the endpoint's shard, with the conference's lock held.
@@ -48,6 +52,7 @@ func summarizeQuality(e *endpoint) (q EndpointQuality) {
 	if e.state != StateConnected { // it is not measured
 		return q
 	}
+	q.Path.measure(e)
 	for _, p := range e.own {
 		if p.fares != nil {
 			add(p.fares.latest, &q.UplinkLoss, &q.UplinkBitrate)

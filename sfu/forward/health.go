@@ -15,12 +15,19 @@ type LegHealth struct {
 	Sent        uint32 // pixels of the picture that is sent
 	Useful      uint32 // and of the one that should be: the smallest that comes in and is as large as it is shown
 	Slower      uint8  // temporal layers that are left out
+
+	// PathLoss is the fraction of all packets to the peer that congestion feedback reported lost in the
+	// last second. Unlike Lost, it excludes packets that never reached this node.
+	PathLoss float64
 }
 
 // Health returns the figures of the leg.
 func (l *Leg) Health(now int64) LegHealth {
 	h := LegHealth{
 		Packets: l.packets, Resent: l.resends, Lost: l.lost, Fraction: l.fraction, KeyRequests: l.keyRequests, RoundTrip: l.peer.RoundTrip(),
+	}
+	if est := l.peer.out.est; est != nil {
+		h.PathLoss = est.Loss()
 	}
 	if l.clock > 0 {
 		h.Jitter = int64(l.jitter) * second / l.clock

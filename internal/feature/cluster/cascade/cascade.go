@@ -271,7 +271,16 @@ func (m *Media) NodeOf(room string, id sfu.ParticipantID) node.ID {
 
 // Inspect describes the endpoints that this node's meetings have on edges, with one entry per
 // meeting and edge. For an edge that does not reply within a second, it has only their states.
-func (m *Media) Inspect(ctx context.Context) (infos []sfu.ConferenceInfo) {
+func (m *Media) Inspect(ctx context.Context) []sfu.ConferenceInfo {
+	return inspectEdges(ctx, m, opInspect)
+}
+
+// ReadQuality is Inspect without tracks and slots.
+func (m *Media) ReadQuality(ctx context.Context) []sfu.ConferenceInfo {
+	return inspectEdges(ctx, m, opQuality)
+}
+
+func inspectEdges(ctx context.Context, m *Media, op operation) (infos []sfu.ConferenceInfo) {
 	ctx, cancel := context.WithTimeout(ctx, confirmTimeout)
 	defer cancel()
 	m.mu.Lock()
@@ -279,7 +288,7 @@ func (m *Media) Inspect(ctx context.Context) (infos []sfu.ConferenceInfo) {
 	m.mu.Unlock()
 	var inspections []inspection
 	for _, mt := range meetings {
-		inspections = append(inspections, mt.startInspections()...)
+		inspections = append(inspections, mt.startInspections(op)...)
 	}
 	for _, i := range inspections {
 		if i.call != nil {

@@ -124,6 +124,9 @@ func (c *edgeConference) execute(ctx context.Context, cmd *command, r *report) e
 	case opEnd:
 		notify(c.ended)
 		return nil
+	case opQuality:
+		r.Endpoints = sfu.ReadQuality(c.id, c.media.NodeMedia.Node)
+		return nil
 	case opInspect:
 		var err error
 		r.Endpoints, err = c.bridge.Inspect()

@@ -193,7 +193,7 @@ type inspection struct {
 	call  *call              // nil if the edge is disconnected
 }
 
-func (mt *meeting) startInspections() (inspections []inspection) {
+func (mt *meeting) startInspections(op operation) (inspections []inspection) {
 	mt.mu.Lock()
 	defer mt.mu.Unlock()
 	for _, edge := range mt.edges {
@@ -202,7 +202,7 @@ func (mt *meeting) startInspections() (inspections []inspection) {
 			i.known.Endpoints = append(i.known.Endpoints, sfu.EndpointInfo{Participant: id, State: e.state})
 		}
 		if edge.disconnectedAt.IsZero() {
-			i.call = edge.startCall(command{Op: opInspect}, nil)
+			i.call = edge.startCall(command{Op: op}, nil)
 		}
 		inspections = append(inspections, i)
 	}
