@@ -255,7 +255,7 @@ func (r *room) info() RoomInfo {
 		info.Encryption = g.State()
 	}
 	for _, m := range r.seated {
-		info.Participants = append(info.Participants, ParticipantInfo{m.describe(), m.client, m.remote, m.since})
+		info.Participants = append(info.Participants, ParticipantInfo{m.describe(), m.client, m.remote, m.since, m.principal.Account})
 	}
 	return info
 }

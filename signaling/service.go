@@ -292,6 +292,8 @@ type ParticipantInfo struct {
 	Client string // software name, as reported by the client
 	Remote string // address of its latest connection
 	Joined time.Time
+	// Account is the opaque ID of the account; empty for a guest.
+	Account string
 }
 
 // Rooms describes every live room, in the order of their ids.

@@ -19,7 +19,7 @@ func TestKindUsesItsIndex(t *testing.T) {
 	defer db.Close()
 	var plan string
 	var ignored any
-	if err := db.QueryRow(`EXPLAIN QUERY PLAN `+selectKind, "admin", 0, 1, "", "admin", "admin", "", "", "", "", 100).Scan(&ignored, &ignored, &ignored, &plan); err != nil {
+	if err := db.QueryRow(`EXPLAIN QUERY PLAN `+selectKind, "admin", 0, 1, "", "admin", "admin", "", "", "", "", false, true, "", 100).Scan(&ignored, &ignored, &ignored, &plan); err != nil {
 		t.Fatal(err)
 	}
 	if !strings.Contains(plan, "USING INDEX activity_kind (kind=? AND at>?") {

@@ -15,7 +15,14 @@ import (
 const (
 	columns = `at, id, kind, event, outcome, reason, actor, source, room, object, times`
 	newest  = ` at >= ? AND (at, id) < (?, ?) AND (? = '' OR kind = ?)
-		AND ? IN ('', event) AND ? IN ('', outcome) AND ? IN ('', source) AND ? IN ('', object) ORDER BY at DESC, id DESC LIMIT ?`
+		AND ? IN ('', event) AND ? IN ('', outcome) AND ? IN ('', source) AND ? IN ('', object)
+		AND NOT (? AND ` + isRead + `) AND (? OR ` + containsText + `) ORDER BY at DESC, id DESC LIMIT ?`
+
+	isRead = `kind = 'admin' AND (event = 'run-doctor' OR event LIKE 'list-%' OR event LIKE 'get-%' AND event NOT LIKE '%-token')`
+	// containsText skips texts that may hold a room ID or a meeting code. A reader who sees those
+	// redacted could otherwise find them character by character.
+	containsText = `lower(event || ' ' || actor || ' ' || source || ' ' || CASE WHEN object || reason LIKE '%-_____-_____-_____-%'
+		OR object || reason LIKE '%___-___-____%' OR object || reason LIKE '%/%' THEN '' ELSE object || ' ' || reason END) LIKE lower(?) ESCAPE '\'`
 
 	selectKind = `SELECT ` + columns + ` FROM activity WHERE kind = ? AND` + newest
 )
@@ -38,6 +45,9 @@ type Query struct {
 
 	Outcome               Outcome
 	Event, Source, Object string
+
+	Search    string // substring of the event, actor, source, object or reason
+	HideReads bool   // leave out the list and get operations of the admin API, except those for a token
 }
 
 // ErrPlace is the error of a Query whose Before is no ID.
@@ -79,7 +89,8 @@ func (l *Log) Rows(ctx context.Context, q Query) ([]Row, error) {
 	case q.Kind != "":
 		which, args = rowsOf, []any{string(q.Kind)}
 	}
-	args = append(args, since, at, id, string(q.Kind), string(q.Kind), proper(q.Event), string(q.Outcome), proper(q.Source), proper(q.Object), q.Limit)
+	args = append(args, since, at, id, string(q.Kind), string(q.Kind), proper(q.Event), string(q.Outcome), proper(q.Source), proper(q.Object),
+		q.HideReads, q.Search == "", store.MatchSubstring(q.Search), q.Limit)
 	var out []Row
 	if err := l.cfg.Store.View(ctx, func(tx *store.Tx) (err error) {
 		out, err = store.All(tx, which, args, scan)

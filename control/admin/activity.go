@@ -26,6 +26,10 @@ type ActivityQuery struct {
 	Limit             int
 
 	Event, Outcome, Source, Object string
+
+	// Search and HideReads are as in [ActivityFilter].
+	Search    string
+	HideReads bool
 }
 
 // Deed is something that was done, refused, or failed.
@@ -113,12 +117,15 @@ type ActivityFilter struct {
 	Outcome string    `query:"outcome" enum:"done,refused,failed"`
 	Source  string    `query:"source" maxLength:"64" doc:"IP address or IPv6 prefix, as in the entries."`
 	Object  string    `query:"object" maxLength:"500"`
+
+	Search    string `query:"search" maxLength:"320" doc:"Substring of the event, actor, source, object or reason."`
+	HideReads bool   `query:"hideReads" doc:"Leave out the list and get operations that page views cause. Denied requests, exports, downloads and reads of tokens remain."`
 }
 
 func (f ActivityFilter) buildQuery(before string, limit int) ActivityQuery {
 	return ActivityQuery{
 		Kind: f.Kind, Actor: f.Actor, Room: f.Room, Since: f.Since, Until: f.Until, Before: before, Limit: limit,
-		Event: f.Event, Outcome: f.Outcome, Source: f.Source, Object: f.Object,
+		Event: f.Event, Outcome: f.Outcome, Source: f.Source, Object: f.Object, Search: f.Search, HideReads: f.HideReads,
 	}
 }
 

@@ -33,6 +33,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/feature/turnserver"
 	"github.com/sotto-edge/sotto/internal/httpserver"
 	"github.com/sotto-edge/sotto/internal/idlememory"
+	"github.com/sotto-edge/sotto/internal/logring"
 	"github.com/sotto-edge/sotto/internal/obs"
 	"github.com/sotto-edge/sotto/kms/relay"
 )
@@ -55,6 +56,8 @@ type Options struct {
 	CPUProfile string
 	// Process enables in-place upgrades; nil: they are refused.
 	Process *upgrade.Process
+	// recentLogs outlasts the restarts within one process.
+	recentLogs *logring.Ring
 	// Stdout receives the start-up banner, Stderr the log.
 	Stdout, Stderr io.Writer
 
@@ -63,6 +66,7 @@ type Options struct {
 
 // Run serves until the context ends or a component fails.
 func Run(ctx context.Context, opts Options) error {
+	opts.recentLogs = new(logring.Ring)
 	if opts.Process == nil {
 		opts.Process = new(upgrade.Process)
 	}
@@ -88,7 +92,7 @@ func runOnce(ctx context.Context, opts Options) (err error) {
 	if err := logs.Set(opts.Config.Log.Format, opts.Config.Log.Level); err != nil {
 		return err
 	}
-	log = slog.New(activity.NewFailures(log.Handler()))
+	log = slog.New(activity.NewFailures(opts.recentLogs.Attach(log, logring.Appliance).Handler()))
 	lock, err := inplace.LockDataDir(opts.Process, opts.Config, opts.DataDir)
 	if err != nil {
 		return err

@@ -46,6 +46,9 @@ func (a *appliance) openListeners(context.Context) error {
 	}
 	api.Sources.Settings = a.settings
 	a.add(a.settings.Attach(a.upgrader, a.routing))
+	if err := addInsight(&api.Sources, a); err != nil {
+		return err
+	}
 	api.Sources.Applications = meetings.ApplicationKeys{Grants: a.access, Signer: a.core.tokens.Signer}
 	a.mux.Handle("/", web.Handler(web.Config{Embedders: a.cfg.Server.Embedders}))
 	public := httpserver.OnMux(a.https.mux, a.https.cert, a.ingress.newPublicHandler(a.cfg.Server, a.https.cert, a.mux), a.ingress.timeouts, a.log)

@@ -20,6 +20,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/control/supervisor"
 	"github.com/sotto-edge/sotto/internal/datadir"
 	"github.com/sotto-edge/sotto/internal/httpserver"
+	"github.com/sotto-edge/sotto/internal/logring"
 	"github.com/sotto-edge/sotto/internal/obs"
 	"github.com/sotto-edge/sotto/internal/run"
 	"github.com/sotto-edge/sotto/internal/sdnotify"
@@ -49,6 +50,8 @@ func Run(file string, stderr io.Writer, serve func(args []string, stderr io.Writ
 	if err := logs.Set(spec.LogFormat, spec.LogLevel); err != nil {
 		return err
 	}
+	recent := new(logring.Ring)
+	log = recent.Attach(log, spec.Name)
 	syscall.Umask(0o077) // the appliance's user can traverse the directory of the shared sockets
 	p := &publisher{spec: spec, appliance: readAnnouncement(spec.DataDir), probe: supervisor.NewProbe(spec.Service), log: log}
 	defer p.probe.Close()
@@ -71,6 +74,9 @@ func Run(file string, stderr io.Writer, serve func(args []string, stderr io.Writ
 	group.Go("status", httpserver.Service(listener, p, log))
 	if err := os.Chmod(socket, 0o666); err != nil {
 		return errors.Join(err, group.Stop())
+	}
+	if err := serveLogs(group, spec, recent, log); err != nil {
+		log.Warn("cannot serve recent log records to the console", "err", err)
 	}
 	group.Go("publisher", func(ctx context.Context) error {
 		p.followAppliance(ctx)
@@ -155,4 +161,19 @@ func (p *publisher) publish() (err error) {
 		}
 	}
 	return err
+}
+
+// serveLogs serves the redacted records to the appliance's user, who cannot read the journal.
+func serveLogs(group *run.Group, spec Spec, recent *logring.Ring, log *slog.Logger) error {
+	core, err := lookupAccount("sotto")
+	if err != nil {
+		return err
+	}
+	socket := logring.LocateSocket(spec.DataDir, spec.Name)
+	listener, err := door.Unix(socket)
+	if err != nil {
+		return err
+	}
+	group.Go("logs", httpserver.Service(unixsock.Restrict(listener, core.uid), recent.NewHandler(), log))
+	return os.Chmod(socket, 0o666)
 }

@@ -45,6 +45,8 @@ const (
 	ClusterWrite       Permission = "cluster:write"
 	BackupsWrite       Permission = "backups:write"
 	AuditRead          Permission = "audit:read"
+	HistoryRead        Permission = "history:read"
+	LogsRead           Permission = "logs:read"
 	ReportsRead        Permission = "reports:read"
 	TokensRead         Permission = "tokens:read"
 	TokensCreate       Permission = "tokens:create"
@@ -66,13 +68,14 @@ func ListRoles() []Role {
 	integration := []Permission{MeetingsRead, MeetingsWrite, MeetingsCreate, RecordingsRead, RecordingsWrite, RecordingsDownload}
 	admin := mergePermissions(viewer, integration, []Permission{
 		ConfigRead, ConfigWrite, RecordingsDelete, TURNWrite, SIPWrite, CDRsRead, MessagingRead, MessagingWrite, NodesWrite, BackupsWrite, TokensRead, TokensCreate, TokensRevoke,
+		HistoryRead, LogsRead,
 	})
 	return []Role{
 		// A cluster join token yields the installation's secrets, and so every other permission.
 		{Operator, mergePermissions(admin, []Permission{ClusterWrite, AuditRead})},
 		{"admin", admin},
-		{"security", mergePermissions(viewer, []Permission{ConfigRead, TURNWrite, CDRsRead, MessagingRead, AuditRead, TokensRead, TokensRevoke})},
-		{"compliance", mergePermissions([]Permission{RecordingsRead, RecordingsDownload, CDRsRead, MessagingRead, AuditRead, ReportsRead})},
+		{"security", mergePermissions(viewer, []Permission{ConfigRead, TURNWrite, CDRsRead, MessagingRead, AuditRead, HistoryRead, LogsRead, TokensRead, TokensRevoke})},
+		{"compliance", mergePermissions([]Permission{RecordingsRead, RecordingsDownload, CDRsRead, MessagingRead, AuditRead, HistoryRead, ReportsRead})},
 		{"viewer", mergePermissions(viewer)},
 		{"integration", mergePermissions(integration)},
 	}

@@ -31,6 +31,8 @@ type Sources struct {
 	ListAdvice   func() []string // the lines of /readyz?strict
 	Backups      Backups
 	Settings     Settings
+	History      History
+	Insight      Insight
 	Usage        UsageReader
 	Quality      func(ctx context.Context, room string) (Quality, error)
 }
@@ -58,6 +60,8 @@ func Register(api huma.API, sources Sources, log *slog.Logger) {
 	h.registerSettings()
 	h.registerTransfers()
 	h.registerUsage()
+	h.registerHistory()
+	h.registerInsight()
 	register(h, h.Quality != nil, describe(adminaccess.MeetingsRead, "get-quality", http.MethodGet, "/conferences/{room}/quality", "Get the current media quality of each participant"),
 		func(ctx context.Context, in *struct {
 			Room string `path:"room" maxLength:"64"`

@@ -1,6 +1,7 @@
 package outbox
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -28,12 +29,15 @@ const (
 
 var (
 	listDue = Domain.Query(`SELECT e.endpoint, min(CASE WHEN e.attempts = 0 THEN 0 ELSE e.due END), coalesce(max(s.due), 0)
-		FROM webhook_event e LEFT JOIN webhook_endpoint s ON s.id = e.endpoint WHERE e.endpoint LIKE 'registered:%' GROUP BY e.endpoint ORDER BY 2`)
+		FROM webhook_event e LEFT JOIN webhook_endpoint s ON s.id = e.endpoint WHERE e.endpoint LIKE ? GROUP BY e.endpoint ORDER BY 2`)
 	deleteState = Domain.Query(`DELETE FROM webhook_endpoint WHERE id = ?`)
 )
 
 // DispatcherConfig configures a Dispatcher.
 type DispatcherConfig struct {
+	// Prefix separates the queues of dispatchers that share a database. It ends in a colon, and is
+	// "registered:" by default.
+	Prefix    string
 	Store     *store.Store // has Domain
 	Transport http.RoundTripper
 	// Resolve returns the URL and the secrets of an endpoint before each request. ErrNoEndpoint
@@ -52,6 +56,7 @@ type Dispatcher struct {
 
 // NewDispatcher returns a Dispatcher, which delivers while Run runs.
 func NewDispatcher(cfg DispatcherConfig) *Dispatcher {
+	cfg.Prefix = cmp.Or(cfg.Prefix, registeredPrefix)
 	shared := &Outbox{cfg: Config{Store: cfg.Store, Transport: cfg.Transport}, writeCtx: context.Background()}
 	return &Dispatcher{cfg, shared, make(chan struct{}, 1)}
 }
@@ -60,7 +65,7 @@ func NewDispatcher(cfg DispatcherConfig) *Dispatcher {
 // full. Call Wake after the commit.
 func (d *Dispatcher) Enqueue(tx *store.Tx, name, kind string, at time.Time, data any) error {
 	var queued int
-	if err := tx.One(countEvents, []any{registeredPrefix + name}, &queued); err != nil {
+	if err := tx.One(countEvents, []any{d.cfg.Prefix + name}, &queued); err != nil {
 		return err
 	}
 	if queued >= MaxQueued {
@@ -69,7 +74,7 @@ func (d *Dispatcher) Enqueue(tx *store.Tx, name, kind string, at time.Time, data
 	}
 	body, err := json.Marshal(payload{kind, at.UTC(), data})
 	if err == nil {
-		_, err = tx.Exec(insertEvent, registeredPrefix+name, id.New("msg_"), store.Micros(at), store.Micros(at), body)
+		_, err = tx.Exec(insertEvent, d.cfg.Prefix+name, id.New("msg_"), store.Micros(at), store.Micros(at), body)
 	}
 	return err
 }
@@ -79,15 +84,15 @@ func (d *Dispatcher) Wake() { signal(d.wake) }
 
 // Remove deletes the queue and the state of an endpoint.
 func (d *Dispatcher) Remove(tx *store.Tx, name string) (err error) {
-	if _, err = tx.Exec(deleteQueue, registeredPrefix+name); err == nil {
-		_, err = tx.Exec(deleteState, registeredPrefix+name)
+	if _, err = tx.Exec(deleteQueue, d.cfg.Prefix+name); err == nil {
+		_, err = tx.Exec(deleteState, d.cfg.Prefix+name)
 	}
 	return err
 }
 
 // ReadStatus returns the state of an endpoint.
 func (d *Dispatcher) ReadStatus(tx *store.Tx, name string) (Status, error) {
-	c := courier{Endpoint: Endpoint{Name: registeredPrefix + name}}
+	c := courier{Endpoint: Endpoint{Name: d.cfg.Prefix + name}}
 	s, err := c.readState(tx)
 	status := Status{ID: name, Disabled: s.gone != "", LastError: s.lastError}
 	return status, errors.Join(err, tx.One(countEvents, []any{c.id()}, &status.Queued))
@@ -146,7 +151,7 @@ func (d *Dispatcher) Run(ctx context.Context) error {
 
 func (d *Dispatcher) listQueues(ctx context.Context) (queues []dueQueue, err error) {
 	err = d.cfg.Store.View(ctx, func(tx *store.Tx) (err error) {
-		queues, err = store.All(tx, listDue, nil, func(row store.Row) (q dueQueue, err error) {
+		queues, err = store.All(tx, listDue, []any{d.cfg.Prefix + "%"}, func(row store.Row) (q dueQueue, err error) {
 			var event, endpoint int64
 			err = row.Scan(&q.endpoint, &event, &endpoint)
 			q.due = store.Time(max(event, endpoint))
@@ -159,7 +164,7 @@ func (d *Dispatcher) listQueues(ctx context.Context) (queues []dueQueue, err err
 
 // deliverDue returns when an endpoint has no event that is due.
 func (d *Dispatcher) deliverDue(ctx context.Context, queue string) {
-	name := queue[len(registeredPrefix):]
+	name := queue[len(d.cfg.Prefix):]
 	for wait := time.Duration(0); wait == 0 && ctx.Err() == nil; {
 		endpoint, err := d.cfg.Resolve(ctx, name)
 		if errors.Is(err, ErrNoEndpoint) {

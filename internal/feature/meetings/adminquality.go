@@ -9,6 +9,8 @@ import (
 	"github.com/sotto-edge/sotto/control/admin"
 	"github.com/sotto-edge/sotto/control/problem"
 	"github.com/sotto-edge/sotto/internal/control/adminops"
+	"github.com/sotto-edge/sotto/sfu"
+	"github.com/sotto-edge/sotto/signaling"
 )
 
 // SampleQuality returns the current media quality of the participants of a meeting on this node.
@@ -34,4 +36,31 @@ func (a *Admin) SampleQuality(ctx context.Context, room string) (adminops.Qualit
 		}
 	}
 	return sample, nil
+}
+
+// VisitParticipants calls visit for each participant of this node's meetings, except viewers
+// and outgoing streams. node carries the participant's media, and is empty outside a cluster.
+func (a *Admin) VisitParticipants(ctx context.Context, visit func(room, node string, p signaling.ParticipantInfo, e sfu.EndpointInfo)) {
+	onEdges := map[string][]sfu.EndpointInfo{}
+	if a.cascade != nil {
+		for _, c := range a.cascade.ReadQuality(ctx) {
+			onEdges[c.ID] = append(onEdges[c.ID], c.Endpoints...)
+		}
+	}
+	for _, room := range a.service.Rooms() {
+		endpoints := make(map[sfu.ParticipantID]sfu.EndpointInfo, len(room.Participants))
+		for _, e := range append(sfu.ReadQuality(room.ID, a.node), onEdges[room.ID]...) {
+			endpoints[e.Participant] = e
+		}
+		for _, p := range room.Participants {
+			if p.Broadcast || p.Destination != "" {
+				continue
+			}
+			id, node := sfu.ParticipantID(p.ID), ""
+			if a.cascade != nil {
+				node = string(a.cascade.NodeOf(room.ID, id))
+			}
+			visit(room.ID, node, p, endpoints[id])
+		}
+	}
 }

@@ -54,6 +54,7 @@ func (a *accounts) start(m *Messaging, service spaces.Spaces, peers *federation.
 	m.AddTask("held bots", job.Run)
 	admin.RegisterSpaces(m.policy.admin, spaces.Administration{Spaces: service})
 	admin.RegisterHoldStatus(m.policy.admin)
+	admin.RegisterMetadata(m.policy.admin)
 	contentlink.CheckSenders.Handle(&m.content.Core, func(ctx context.Context, names []string) (struct{}, error) {
 		return struct{}{}, a.checkExisting(ctx, names, false)
 	})

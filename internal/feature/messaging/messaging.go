@@ -168,3 +168,8 @@ func (u usageCounter) Publish(_ []string, event wire.Event) {
 		u.MarkActive(account, event.Message.Created)
 	}
 }
+
+// AddEraser adds a step to the erasure of an account. Call it before the node serves.
+func (m *Messaging) AddEraser(erase func(tx *store.Tx, account string) error) {
+	m.policy.eraser.Hooks = append(m.policy.eraser.Hooks, erase)
+}

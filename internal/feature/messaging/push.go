@@ -15,7 +15,7 @@ func openPush(m *Messaging, service *spaces.Config) (*push.Service, error) {
 	if !cfg.PushEnabled {
 		return nil, nil
 	}
-	guard, err := newEgressGuard(m.cfg.Settings)
+	guard, err := NewEgressGuard(m.cfg.Settings)
 	if err != nil {
 		return nil, err
 	}

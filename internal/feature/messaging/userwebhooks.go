@@ -34,7 +34,7 @@ type Grants interface {
 
 // openUserWebhooks starts the delivery of the webhooks that users and bots register.
 func openUserWebhooks(m *Messaging, service *spaces.Config) (*webhooks.Service, error) {
-	guard, err := newEgressGuard(m.cfg.Settings)
+	guard, err := NewEgressGuard(m.cfg.Settings)
 	if err != nil {
 		return nil, err
 	}
@@ -103,8 +103,8 @@ func fetchAccess(ctx context.Context, identity *http.Client, owner webhooks.Owne
 	return 0, fmt.Errorf("identity service: %s", response.Status)
 }
 
-// newEgressGuard returns the guard for URLs that users register.
-func newEgressGuard(cfg config.Config) (guard egress.Guard, err error) {
+// NewEgressGuard returns the guard for URLs that users register.
+func NewEgressGuard(cfg config.Config) (guard egress.Guard, err error) {
 	guard.Networks = cfg.Messaging.ParseEgressNetworks()
 	if file := cfg.Messaging.EgressRootsFile; file != "" {
 		if guard.Roots, err = certfile.LoadPool(file); err != nil {

@@ -111,7 +111,7 @@ func (d activityLog) recordAdminRequest(r adminaccess.Record) {
 func (d activityLog) Activity(ctx context.Context, q admin.ActivityQuery) ([]admin.Deed, error) {
 	rows, err := d.Rows(ctx, activity.Query{
 		Kind: activity.Kind(q.Kind), Actor: q.Actor, Room: q.Room, Since: q.Since, Until: q.Until, Before: q.Before, Limit: q.Limit,
-		Event: q.Event, Outcome: activity.Outcome(q.Outcome), Source: q.Source, Object: q.Object,
+		Event: q.Event, Outcome: activity.Outcome(q.Outcome), Source: q.Source, Object: q.Object, Search: q.Search, HideReads: q.HideReads,
 	})
 	out := make([]admin.Deed, len(rows))
 	for i, r := range rows {

@@ -41,6 +41,8 @@ type Events struct {
 	component.Parts
 	Activity *activity.Log
 	Usage    *usage.Recorder
+	// History, if set before the first meeting, also receives the events of meetings.
+	History signaling.Witness
 
 	log      activityLog
 	webhooks *outbox.Outbox // nil: no webhooks
@@ -76,6 +78,9 @@ func (e *Events) watchCluster(routing *member.Routing) {
 // Witness implements signaling.Witness.
 func (e *Events) Witness(event signaling.LifeEvent) {
 	e.log.Witness(event)
+	if e.History != nil {
+		e.History.Witness(event)
+	}
 	if e.webhooks != nil {
 		e.listener.Witness(event)
 	}

@@ -30,9 +30,25 @@ type auditQuery struct {
 	Event   string        `json:"event"` // prefix
 	Actor   string        `json:"actor"` // prefix
 	Outcome audit.Outcome `json:"outcome"`
+
+	Search string    `json:"search"` // substring of any text
+	Since  time.Time `json:"since"`
+	Until  time.Time `json:"until"`
+	// HideReads leaves out the records that viewing the console causes.
+	HideReads bool `json:"hideReads"`
 }
 
 func (q auditQuery) matches(r audit.Row) bool {
+	isRead := r.Outcome == audit.Done && (r.Event == "audit.read" || strings.HasPrefix(r.Event, "session."))
+	if q.HideReads && isRead || r.At.Before(q.Since) || !q.Until.IsZero() && !r.At.Before(q.Until) {
+		return false
+	}
+	if q.Search != "" {
+		text := strings.Join([]string{r.Event, r.Actor, r.Client, r.Service, r.Via, r.Object, r.Resource, r.Reason}, " ")
+		if !strings.Contains(strings.ToLower(text), strings.ToLower(q.Search)) {
+			return false
+		}
+	}
 	return strings.HasPrefix(r.Event, q.Event) && strings.HasPrefix(r.Actor, q.Actor) && (q.Outcome == "" || q.Outcome == r.Outcome)
 }
 
@@ -88,7 +104,7 @@ func scanAudit(tx *store.Tx, org string, q auditQuery) (auditPage, error) {
 			}
 			page.Next = r.Seq
 		}
-		if len(rows) < scanBatch {
+		if len(rows) < scanBatch || rows[0].At.Before(q.Since) {
 			page.Next = 0
 			break
 		}

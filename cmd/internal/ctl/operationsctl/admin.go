@@ -31,6 +31,13 @@ type Commands struct {
 	Settings settingsCommands `cmd:"" help:"Show and change the settings that the console stores."`
 
 	Usage usageReport `cmd:"" help:"Show usage and engagement by day."`
+
+	History struct {
+		List historyList `cmd:"" default:"withargs" help:"Search past and running meetings."`
+		Show historyShow `cmd:"" help:"Show the participants of a meeting, and the causes of bad quality."`
+	} `cmd:"" help:"Show the meeting history."`
+	Logs    recentLogs `cmd:"" help:"Show the recent log records of all nodes and their services."`
+	Storage storageUse `cmd:"" help:"Show the size of the database and the recordings, and the free disk space."`
 }
 
 type (

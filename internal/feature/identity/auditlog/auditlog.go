@@ -3,7 +3,9 @@ package auditlog
 
 import (
 	"context"
+	"math"
 	"net/http"
+	"time"
 
 	"github.com/danielgtaylor/huma/v2"
 
@@ -20,7 +22,7 @@ import (
 const auditWindow = 50_000
 
 const selectAudit = `SELECT number, at, event, outcome, reason, actor, device, object FROM id_audit
-		WHERE organisation = ? AND number > ? AND number < ? AND ? IN ('', actor) AND ? IN ('', outcome)
+		WHERE organisation = ? AND number > ? AND number < ? AND ? IN ('', actor) AND ? IN ('', outcome) AND at >= ? AND at < ?
 		AND (? = '%' OR event LIKE ? ESCAPE '\')
 		AND (? = '%%' OR lower(event || ' ' || reason || ' ' || actor || ' ' || device || ' ' || object) LIKE lower(?) ESCAPE '\') ORDER BY number`
 
@@ -39,6 +41,9 @@ type auditPage struct {
 	Outcome      string `query:"outcome" enum:"done,refused"`
 	Search       string `query:"search" maxLength:"254" doc:"Substring of the event, reason, actor, device or object."`
 	Limit        int    `query:"limit" minimum:"1" maximum:"1000" default:"100"`
+
+	Since time.Time `query:"since" doc:"Only records at or after this time."`
+	Until time.Time `query:"until" doc:"Only records before this time."`
 }
 
 // Log serves the audit log.
@@ -65,6 +70,10 @@ func (l *Log) listRecords(ctx context.Context, in *auditPage) (wire.Records, err
 		return wire.Records{}, err
 	}
 	event, pattern := search.EscapeLike.Replace(in.Event)+"%", search.ToSubstringPattern(in.Search)
+	since, until := store.Micros(in.Since), int64(math.MaxInt64)
+	if !in.Until.IsZero() {
+		until = store.Micros(in.Until)
+	}
 	return core.Read(ctx, l.core, func(tx *store.Tx) (out wire.Records, err error) {
 		newest, err := core.ReadCounter(tx, "audit")
 		if err != nil {
@@ -77,14 +86,14 @@ func (l *Log) listRecords(ctx context.Context, in *auditPage) (wire.Records, err
 		if in.Order == "newest" {
 			query = searchAuditNewestFirst
 		}
-		switch isFiltered := in.Event+in.Actor+in.Outcome+in.Search != ""; {
+		switch isFiltered := in.Event+in.Actor+in.Outcome+in.Search != "" || !in.Since.IsZero() || !in.Until.IsZero(); {
 		case !isFiltered || before-after <= auditWindow+1:
 		case in.Order == "newest":
 			after, out.Next = before-auditWindow-1, before-auditWindow
 		default:
 			before, out.Next = after+auditWindow+1, after+auditWindow
 		}
-		found, err := store.All(tx, query, []any{organisation, after, before, in.Actor, in.Outcome, event, event, pattern, pattern, in.Limit}, scanRecord)
+		found, err := store.All(tx, query, []any{organisation, after, before, in.Actor, in.Outcome, since, until, event, event, pattern, pattern, in.Limit}, scanRecord)
 		out.Rows = append([]wire.Record{}, found...)
 		if len(found) == in.Limit {
 			out.Next = found[len(found)-1].Number

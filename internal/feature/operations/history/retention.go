@@ -1,0 +1,90 @@
+package history
+
+import (
+	"context"
+	"errors"
+	"math"
+	"strings"
+	"time"
+
+	"github.com/sotto-edge/sotto/internal/issuer"
+	"github.com/sotto-edge/sotto/internal/store"
+)
+
+// maxStoredSegments bounds the history at about 1 GB.
+const maxStoredSegments = 250_000
+
+var (
+	countSegments  = Domain.Query(`SELECT count(*) FROM history_segment`)
+	findOldest     = Domain.Query(`SELECT id FROM history_meeting WHERE started < ? AND seen < ? ORDER BY started LIMIT 1`)
+	deleteSegments = Domain.Query(`DELETE FROM history_segment WHERE id IN (SELECT id FROM history_segment WHERE meeting = ? LIMIT 1000)`)
+	deleteMeeting  = Domain.Query(`DELETE FROM history_meeting WHERE id = ? AND NOT EXISTS (SELECT 1 FROM history_segment WHERE meeting = ?)`)
+	listAccounts   = Domain.Query(`SELECT account FROM history_segment WHERE account > '' UNION SELECT organizer FROM history_meeting WHERE organizer > ''`)
+	eraseNames     = Domain.Query(`UPDATE history_segment SET name = '', search = '', account = '' WHERE account = ?`)
+	eraseTitles    = Domain.Query(`UPDATE history_meeting SET title = '', search = '', organizer = '' WHERE organizer = ?`)
+)
+
+// EraseAccount removes the name, the ID and the meeting titles of USER or USER@DOMAIN from the history.
+func EraseAccount(tx *store.Tx, account string) (err error) {
+	user, _, _ := strings.Cut(account, "@")
+	if _, err = tx.Exec(eraseNames, user); err == nil {
+		_, err = tx.Exec(eraseTitles, user)
+	}
+	return err
+}
+
+// prune deletes the meetings that have expired or exceed the limit, and erases deleted accounts.
+func (h *History) prune(ctx context.Context, now time.Time, limit int64) error {
+	var stored int64
+	var trusted time.Time
+	var accounts []string
+	if err := h.cfg.Database.View(ctx, func(tx *store.Tx) (err error) {
+		if trusted, err = tx.RetentionTime(now); err != nil {
+			return err
+		}
+		if accounts, err = store.All(tx, listAccounts, nil, scanText); err != nil {
+			return err
+		}
+		return tx.One(countSegments, nil, &stored)
+	}); err != nil {
+		return err
+	}
+	for _, account := range accounts {
+		if h.cfg.Accounts != nil && h.cfg.Accounts.Account(account).State == issuer.AccountGone {
+			if err := h.cfg.Database.Update(ctx, func(tx *store.Tx) error { return EraseAccount(tx, account) }); err != nil {
+				return err
+			}
+		}
+	}
+	for days := h.cfg.Settings().KeepDays; ; {
+		before := store.Micros(trusted.AddDate(0, 0, -days))
+		if days == 0 || stored > limit {
+			before = math.MaxInt64
+		}
+		switch deleted, err := h.deleteOldest(ctx, before); {
+		case errors.Is(err, store.ErrNone):
+			return nil
+		case err != nil:
+			return err
+		case stored > limit && deleted == 0: // another node is pruning too
+			return nil
+		default:
+			stored -= deleted
+		}
+	}
+}
+
+// deleteOldest deletes a batch of the oldest meeting that ended before a time.
+func (h *History) deleteOldest(ctx context.Context, before int64) (segments int64, err error) {
+	var meeting string
+	if err := h.cfg.Database.View(ctx, func(tx *store.Tx) error { return tx.One(findOldest, []any{before, before}, &meeting) }); err != nil {
+		return 0, err
+	}
+	err = h.cfg.Database.Update(ctx, func(tx *store.Tx) (err error) {
+		if segments, err = tx.Exec(deleteSegments, meeting); err == nil {
+			_, err = tx.Exec(deleteMeeting, meeting, meeting)
+		}
+		return err
+	})
+	return segments, err
+}
