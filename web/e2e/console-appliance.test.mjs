@@ -174,7 +174,7 @@ test('the audit log is filtered, paged and exported', options, async () => {
   await ui.press('next-page')
   await ui.row('revoke-admin-token')
   await ui.review('audit')
-  await ui.fill({ event: 'create-admin-token' })
+  await ui.fill({ search: 'create-admin-token' })
   await ui.rowGone('revoke-admin-token')
   await ui.row('Alice Moreau')
   const { content } = await ui.download('export')

@@ -80,6 +80,7 @@ export const suites = {
     'console-appliance.test.mjs',
     'console-authentication.test.mjs',
     'console-features.test.mjs',
+    'console-insight.test.mjs',
     'console-mail.test.mjs',
     'console-messaging.test.mjs',
     'console-nodes.test.mjs',

@@ -37,6 +37,10 @@ interface Sections {
   'authentication/oauth': typeof import('./en/console/authentication/oauth');
   'authentication/providers': typeof import('./en/console/authentication/providers');
   'authentication/report': typeof import('./en/console/authentication/report');
+  'insight/history': typeof import('./en/console/insight/history');
+  'insight/logs': typeof import('./en/console/insight/logs');
+  'insight/sharing': typeof import('./en/console/insight/sharing');
+  'insight/storage': typeof import('./en/console/insight/storage');
   'keys/audit': typeof import('./en/console/keys/audit');
   'keys/consent': typeof import('./en/console/keys/consent');
   'keys/keys': typeof import('./en/console/keys/keys');

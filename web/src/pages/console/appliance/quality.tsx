@@ -1,4 +1,4 @@
-// The quality samples of a meeting. The server keeps only the latest, so the page collects the series.
+// The live quality samples of a meeting, which the page collects more often than the history does.
 
 import type { VNode } from 'preact';
 import { useRef } from 'preact/hooks';

@@ -46,6 +46,8 @@ export interface Resource {
 
 export interface ResourceMember { account: string; role: 'participant' | 'moderator'; acting?: boolean }
 
+interface AuditQuery { before: number; limit: number; event: string; actor: string; outcome: string; search?: string; since?: string; until?: string; hideReads?: boolean }
+
 export interface AuditRecord {
   row: number;
   time: string;
@@ -76,7 +78,7 @@ interface Commands {
   'rotate-resource': [{ resource: string }, { current: string }];
   'withdraw-consent': [{ type: string }, Nothing];
   'remove-service': [{ name: string }, Nothing];
-  'list-audit': [{ before: number; limit: number; event: string; actor: string; outcome: string }, { records: AuditRecord[]; next?: number }];
+  'list-audit': [AuditQuery, { records: AuditRecord[]; next?: number }];
   'verify-audit': [Nothing, { records: number; head: string; problems: string[] }];
   'list-sign-ins': [Nothing, WaitingSignIn[]];
   'confirm-sign-in': [{ account: string; code: string }, { confirmed: boolean }];

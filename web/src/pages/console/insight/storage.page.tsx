@@ -1,0 +1,72 @@
+import './insight.css';
+import type { VNode } from 'preact';
+import { consoleText } from '../../../ui/text/console';
+import { useNames } from '../accounts/names';
+import { NameCell } from '../accounts/parts';
+import { UnreachableNodes } from '../appliance/unreachable';
+import { hasFeature, hasPermission } from '../session';
+import {
+  Card, DataTable, Loaded, PageHeader, Stats, adminPermissions, api, definePage, formatBytes, formatDate, formatNumber, formatPercent, missing, useQuery,
+} from '../ui';
+
+const t = consoleText('insight/storage');
+const spaces = consoleText('messaging/spaces');
+
+function DiskMeter({ used }: { used: number }): VNode {
+  return <><meter class="insight-meter" aria-label={t('used')} value={used} low={0.8} high={0.9} optimum={0} />{formatPercent(used)}</>;
+}
+
+const fetchSpaces = () => api.get('/admin/v1/messaging/storage');
+
+function LargestSpaces({ storage }: { storage: Awaited<ReturnType<typeof fetchSpaces>> }): VNode {
+  const nameOf = useNames(storage.largest.map(({ creator }) => creator));
+  return (
+    <Card title={t('largest')} description={t('largestHint', { count: formatNumber(storage.spaces) })}>
+      <DataTable label={t('largest')} rows={storage.largest} pageSize={10} rowKey={({ id }) => id} empty={spaces('empty')}
+        columns={[
+          { header: spaces('space'), cell: (row) => <NameCell name={spaces(row.kind)} detail={row.id} /> },
+          { header: t('creator'), cell: (row) => (row.creator ? nameOf(row.creator) : missing) },
+          { header: spaces('members'), kind: 'number', cell: (row) => formatNumber(row.members) },
+          { header: t('messages'), kind: 'number', cell: (row) => formatNumber(row.messages) },
+          { header: t('files'), kind: 'number', cell: (row) => formatNumber(row.files) },
+          { header: t('size'), kind: 'number', cell: (row) => formatBytes(row.messageBytes + row.fileBytes) },
+          { header: spaces('updated'), kind: 'nowrap', cell: (row) => formatDate(row.updated) },
+        ]} />
+    </Card>
+  );
+}
+
+function Storage(): VNode {
+  const query = useQuery(() => api.get('/admin/v1/storage'));
+  const showsSpaces = hasFeature('messaging') && hasPermission('messaging:read');
+  const messaging = useQuery(async () => (showsSpaces ? fetchSpaces() : undefined));
+  const volume = messaging.data;
+  const describe = (what: 'messages' | 'files' | 'recordings', count: number, bytes: number) => ({ label: `${t(what)} (${formatNumber(count)})`, value: formatBytes(bytes) });
+  return (
+    <>
+      <PageHeader title={t('title')} description={t('description')} />
+      <Loaded query={query}>{({ databaseBytes, recordings, recordingBytes, disks, unreachable }) => (
+        <>
+          <UnreachableNodes nodes={unreachable} />
+          <Stats items={[
+            { label: t('database'), value: formatBytes(databaseBytes) },
+            describe('recordings', recordings, recordingBytes),
+            ...(volume ? [describe('messages', volume.messages, volume.messageBytes), describe('files', volume.files, volume.fileBytes)] : []),
+          ]} />
+          <Card title={t('disks')}>
+            <DataTable label={t('disks')} rows={disks} rowKey={({ node, holds }) => `${node} ${holds[0]}`} empty={missing}
+              columns={[
+                { header: t('node'), cell: (row) => <NameCell name={row.node} detail={row.holds.map((what) => t.value('holds', what)).join(' · ')} /> },
+                { header: t('used'), kind: 'nowrap', cell: (row) => <DiskMeter used={1 - row.freeBytes / Math.max(1, row.totalBytes)} /> },
+                { header: t('free'), kind: 'number', cell: (row) => formatBytes(row.freeBytes) },
+                { header: t('size'), kind: 'number', cell: (row) => formatBytes(row.totalBytes) },
+              ]} />
+          </Card>
+        </>
+      )}</Loaded>
+      {showsSpaces && <Loaded query={messaging}>{(storage) => storage && <LargestSpaces storage={storage} />}</Loaded>}
+    </>
+  );
+}
+
+export default definePage({ id: 'storage', section: 'overview', order: 25, title: () => t('title'), component: Storage, access: adminPermissions({ read: 'reports:read' }) });

@@ -1,0 +1,16 @@
+export default {
+  title: 'Logs',
+  description: 'Recent records of the appliance and its services since they started, with secrets removed.',
+  refresh: 'Refresh',
+  empty: 'No matching records',
+  unreachable: 'These did not respond, so their records are missing: {names}. The Health page shows why.',
+  time: 'Time',
+  level: 'Level',
+  'level.info': 'Info',
+  'level.warn': 'Warning',
+  'level.error': 'Error',
+  warnings: 'Warning and error',
+  process: 'Process',
+  node: 'Node',
+  message: 'Message',
+};

@@ -1,0 +1,25 @@
+import type english from '../../../en/console/insight/sharing';
+
+export default {
+  title: '品質データ',
+  description: '会議の履歴の保存期間と、サポート事業者などのパートナーに品質データを提供するかどうかを設定します。',
+  on: '品質データを {host} に提供しています。',
+  off: '品質データは外部に提供されていません。',
+  queued: '送信待ちのレポート: {count} 件',
+  failed: '送信に失敗しました:',
+  shared: 'パートナーに提供される内容',
+  sharedWhen: '提供がオンの間、参加者が退出するたびに 1 件のレコードを送信します。提供の状況は監査ログに記録されます。',
+  'shared.times': '参加と退出の日時、退出の理由',
+  'shared.quality': 'パケットロス、往復遅延、ジッター、ビットレート、スコアの平均値と、接続方式、診断結果',
+  'shared.ids': '会議とセッションのランダムな ID',
+  never: '名前、アカウント、IP アドレス、件名、会議リンク、会議の内容は送信されません。',
+  settings: '保存と提供',
+  keep_days: '履歴の保存日数',
+  'keep_days.hint': '0 にすると記録を停止し、既存の履歴も削除します。',
+  share_quality: '品質データをパートナーに提供する',
+  'share_quality.hint': 'オフにすると、未送信のレポートも破棄されます。',
+  partner_url: 'パートナーの Webhook URL',
+  'partner_url.hint': 'インターネットから到達できる HTTPS のアドレスです。',
+  partner_secret: '署名用シークレット',
+  'partner_secret.hint': 'パートナーから受け取った、whsec_ で始まる値です。',
+} satisfies typeof english;
