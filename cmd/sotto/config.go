@@ -48,6 +48,9 @@ func (c configCheck) Run(env environment) error {
 		dir, _ := config.ResolveDataDir(cmp.Or(c.Data, report.Config.Server.DataDir), env.getenv, env.uid)
 		report = settings.Load(report, dir)
 		appliance.Preflight(context.Background(), report, dir)
+		if err := systemd.CheckDirectory(dir); err != nil && systemd.Manages(c.File) {
+			report.Warn(config.Problem{Key: "server.data_dir", What: err.Error()})
+		}
 	}
 	if err = report.Err(); err != nil {
 		fmt.Fprintln(env.err, err)

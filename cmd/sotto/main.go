@@ -60,7 +60,7 @@ type commands struct {
 	Streaming streamingCommand `cmd:"" help:"Run a streaming connector, apart from the appliance."`
 	Backup    backupCommand    `cmd:"" help:"Back up the appliance, its services and its configuration to backup.to, or to a directory."`
 	Restore   restoreCommand   `cmd:"" help:"Restore the appliance and its services from a backup set, or verify one (--verify)."`
-	Setup     setupCommand     `cmd:"" help:"Prepare the databases of a cluster, and join nodes with all their services."`
+	Setup     setupCommand     `cmd:"" help:"Set up this machine with 'sotto setup you@example.org', or prepare and join a cluster."`
 	Migrate   migrateCommand   `cmd:"" help:"Move the databases of a stopped appliance and its services from SQLite to the PostgreSQL databases in its configuration."`
 	Doctor    doctorCommand    `cmd:"" help:"Check this machine's ports, buffers, clock, certificate and addresses, and suggest fixes."`
 	Ctl       ctlCommand       `cmd:"" help:"Manage a running appliance: meetings, TURN, accounts and logs."`

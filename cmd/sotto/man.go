@@ -36,7 +36,7 @@ A flag can be written with one dash or two. The flags of a command also apply to
 .SH FILES
 .TP
 .I /etc/sotto/sotto.toml
-The configuration file of the systemd units. \fBsotto config\fR prints every key.
+The configuration file of the systemd units, and the default of other commands. \fBsotto config\fR prints every key.
 .TP
 .I /var/lib/sotto
 The default data directory of root.

@@ -60,7 +60,8 @@ func (in Instance) Invite(ctx context.Context, lifetime time.Duration, out io.Wr
 	if lifetime <= 0 || lifetime > 24*time.Hour {
 		return errors.New("-lifetime must be positive and at most 24h")
 	}
-	if err := in.loadProtectedKey(); err != nil {
+	var err error
+	if in.protectedKey, err = readProtectedKey(in.SealKey); err != nil {
 		return err
 	}
 	return supervisor.AsOwner(in.Dir, func() (err error) {
@@ -133,7 +134,12 @@ func (in Instance) verifySealKey(ctx context.Context, db *store.Store) (needed b
 	}); err != nil || !strings.HasPrefix(root.Keeper, "file ") {
 		return false, err
 	}
-	keeper, err := in.openSealKey()
+	var keeper seal.Keeper
+	if in.protectedKey != nil {
+		keeper, err = seal.ParseKeyFile(in.protectedKey)
+	} else {
+		keeper, err = seal.OpenFile(in.SealKey, in.Dir)
+	}
 	if err != nil {
 		return true, fmt.Errorf("%w (pass the key file with -seal-key)", err)
 	}
@@ -141,17 +147,11 @@ func (in Instance) verifySealKey(ctx context.Context, db *store.Store) (needed b
 	return true, errors.Join(barrier.Unseal(ctx, db, keeper), barrier.Seal(), keeper.Close())
 }
 
-// loadProtectedKey needs root, so it precedes the switch to the service's user.
-func (in *Instance) loadProtectedKey() (err error) {
-	if in.Service == datadir.KindKMS && sealkey.IsProtected(in.SealKey) {
-		in.protectedKey, err = sealkey.Read(in.SealKey)
+// readProtectedKey returns nil unless a credential replaces the key file. It needs root, so it
+// precedes the switch to the service's user.
+func readProtectedKey(file string) ([]byte, error) {
+	if file == "" || !sealkey.IsProtected(file) {
+		return nil, nil
 	}
-	return err
-}
-
-func (in Instance) openSealKey() (seal.Keeper, error) {
-	if in.protectedKey != nil {
-		return seal.ParseKeyFile(in.protectedKey)
-	}
-	return seal.OpenFile(in.SealKey, in.Dir)
+	return sealkey.Read(file)
 }

@@ -168,10 +168,11 @@ func (in Instance) ReplaceSecrets(ctx context.Context, out io.Writer) error {
 
 // HasJoined reports whether the instance has the current secrets of a cluster's service.
 func (in Instance) HasJoined(ctx context.Context) (joined bool) {
-	if in.loadProtectedKey() != nil {
+	var err error
+	if in.protectedKey, err = readProtectedKey(in.SealKey); err != nil {
 		return false
 	}
-	err := supervisor.AsOwner(in.Dir, func() error {
+	err = supervisor.AsOwner(in.Dir, func() error {
 		db, err := in.openRegistered(ctx)
 		if err != nil {
 			return err

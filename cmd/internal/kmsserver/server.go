@@ -31,6 +31,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/kms/decision"
 	"github.com/sotto-edge/sotto/internal/kms/dlpregistry"
 	"github.com/sotto-edge/sotto/internal/kms/rotation"
+	"github.com/sotto-edge/sotto/internal/kms/sealkey"
 	"github.com/sotto-edge/sotto/internal/kms/signin"
 	"github.com/sotto-edge/sotto/internal/leaver"
 	"github.com/sotto-edge/sotto/internal/obs"
@@ -321,8 +322,11 @@ func (c Config) acceptClients(group *run.Group, server *kms.Server, log *slog.Lo
 		fmt.Fprintf(c.Stdout, "  Serving      %s\n", w)
 	}
 	fmt.Fprintf(c.Stdout, "  Data         %s\n", c.Data)
-	if !c.Unseal.withoutFile() {
-		fmt.Fprintf(c.Stdout, "  Seal key     %s (all keys are lost without it; keep a copy elsewhere)\n", c.Unseal.KeyFile)
+	if file := c.Unseal.KeyFile; !c.Unseal.withoutFile() {
+		if sealkey.IsProtected(file) {
+			file = sealkey.LocateCredential(file).File
+		}
+		fmt.Fprintf(c.Stdout, "  Seal key     %s (all keys are lost without it; keep a copy elsewhere)\n", file)
 	}
 	if c.Endpoint.Cert == "" {
 		fmt.Fprintf(c.Stdout, "  Certificate  %s (self-signed; give it to clients as their trust root)\n", known.CertificateFile(c.Data))

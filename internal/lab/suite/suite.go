@@ -33,6 +33,7 @@ const (
 	Chaos      Name = "chaos"      // ten minutes of faults in a whole installation under use
 	Cluster    Name = "cluster"    // several nodes: failover, partitions, drain, upgrade, cascade
 	Compat     Name = "compat"     // earlier releases, built from the git history
+	Drill      Name = "drill"      // setup, loss and restore of a machine with every feature
 	E2EE       Name = "e2ee"       // end-to-end encrypted meetings
 	Identity   Name = "identity"   // single sign-on, directories, second factors, OAuth
 	Keys       Name = "keys"       // key service, secure channel, accounts

@@ -60,6 +60,7 @@ func TestDebianCluster(t *testing.T) {
 	roots := loadRoots(t, shared+"/meet/ca.crt")
 	first.await("sotto ctl organisations list && sotto ctl sip trunks list && sotto kms state")
 	key := server{t, "198.18.1.10:443", roots}.createAccountAndKey(first.run("sotto ctl -json organisations list"))
+	first.run("sotto setup seal-key protect") // the invitation must still carry the key
 	first.run(`for o in first second; do sotto kms officers add $o > /root/$o; done
 		for o in first second; do sotto content enable search --officer-file /root/$o; done`)
 

@@ -30,7 +30,7 @@ func TestMain(m *testing.M) {
 			fmt.Fprintln(os.Stderr, err)
 			os.Exit(1)
 		}
-	} else if suite.Selected(suite.Operations) && netns.Possible() == nil {
+	} else if (suite.Selected(suite.Operations) || suite.Selected(suite.Drill)) && netns.Possible() == nil {
 		if err := buildAndRunInNamespace(); err != nil {
 			fmt.Fprintln(os.Stderr, err)
 			os.Exit(1)
@@ -62,17 +62,23 @@ func buildRelease(dir string) error {
 	return err
 }
 
-// findArtifact returns the file of the release whose name ends in suffix. It skips the test unless
-// the suite is selected and the programs are installed.
-func findArtifact(t *testing.T, suffix string, programs ...string) string {
+// requireRelease skips the test unless TestMain has built the release and the programs are installed.
+func requireRelease(t *testing.T, programs ...string) {
 	t.Helper()
-	suite.Require(t, suite.Operations)
 	if !netns.Inside() {
 		suite.Missing(t, "network namespaces", "run the tests as root")
 	}
 	for _, program := range programs {
 		suite.RequireTool(t, program)
 	}
+}
+
+// findArtifact returns the file of the release whose name ends in suffix. It skips the test unless
+// the suite is selected and the programs are installed.
+func findArtifact(t *testing.T, suffix string, programs ...string) string {
+	t.Helper()
+	suite.Require(t, suite.Operations)
+	requireRelease(t, programs...)
 	files := must.Get(filepath.Glob(filepath.Join(os.Getenv(distVariable), "*"+suffix)))(t)
 	if len(files) != 1 {
 		t.Fatalf("files that end in %s: %q", suffix, files)

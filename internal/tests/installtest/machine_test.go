@@ -23,8 +23,9 @@ import (
 // machine is a fresh Debian system whose systemd runs in a container. Its changes to the file system
 // end with the test.
 type machine struct {
-	t   *testing.T
-	pid string // of its systemd
+	t      *testing.T
+	pid    string // of its systemd
+	nspawn *lab.Process
 }
 
 // bootMachine boots the system that `scripts/deps.sh operations` has installed. The files in shared
@@ -50,7 +51,7 @@ func bootMachine(t *testing.T, shared string, network lab.Namespace) *machine {
 	cmd := exec.Command("sh", "-ec", script+"exec systemd-nspawn --machine="+name+" "+options+" systemd.show_status=no")
 	cmd.Dir, cmd.SysProcAttr = layers, &syscall.SysProcAttr{Unshareflags: syscall.CLONE_NEWNS}
 	nspawn := lab.StartProcess(t, network, cmd)
-	m := &machine{t: t}
+	m := &machine{t: t, nspawn: nspawn}
 	must.Eventually(t, func() error {
 		if nspawn.Exited() {
 			t.Fatalf("systemd-nspawn: %v", nspawn.AwaitExit(t))
@@ -64,12 +65,18 @@ func bootMachine(t *testing.T, shared string, network lab.Namespace) *machine {
 		return err
 	})
 	t.Cleanup(func() {
-		if t.Failed() {
+		if t.Failed() && !nspawn.Exited() {
 			journal, _ := m.try("journalctl --no-pager --no-hostname -n 50 -u 'sotto*'")
 			t.Logf("journal:\n%s", journal)
 		}
 	})
 	return m
+}
+
+// destroy kills all processes of the machine at once.
+func (m *machine) destroy() {
+	must.Succeed(m.t, syscall.Kill(must.Get(strconv.Atoi(m.pid))(m.t), syscall.SIGKILL))
+	must.WaitFor(m.t, "the end of the machine", m.nspawn.Exited)
 }
 
 // createCgroups creates a cgroup below this process's own in each hierarchy that systemd uses.

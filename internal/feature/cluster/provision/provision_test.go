@@ -49,7 +49,7 @@ func TestMergeKeepsNodeSettings(t *testing.T) {
 }
 
 func TestOverridesHaveTheTypeOfTheirKey(t *testing.T) {
-	got := fmt.Sprintf("%#v %#v %q", parseOverride("cluster.zone", "1"), parseOverride("media.shards", "1"), parseOverride("media.public_addresses", "['a', 'b']"))
+	got := fmt.Sprintf("%#v %#v %q", ParseOverride("cluster.zone", "1"), ParseOverride("media.shards", "1"), ParseOverride("media.public_addresses", "['a', 'b']"))
 	if got != `"1" 1 ["a" "b"]` {
 		t.Errorf("got %s", got)
 	}

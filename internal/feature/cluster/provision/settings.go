@@ -34,8 +34,8 @@ func bindsMachineAddress(key string, value any) bool {
 	return strings.HasSuffix(key, "listen") && err == nil && !listen.Addr().IsUnspecified() && !listen.Addr().IsLoopback()
 }
 
-// parseOverride returns the TOML value of a text if the key accepts that, and otherwise the text.
-func parseOverride(key, text string) any {
+// ParseOverride returns the TOML value of a text if the key accepts that, and otherwise the text.
+func ParseOverride(key, text string) any {
 	doc, err := tomledit.Parse([]byte(key + " = " + text))
 	defaults, defaultsErr := tomledit.Parse([]byte(config.FormatMasked(config.Default())))
 	if err != nil || defaultsErr != nil {
@@ -57,7 +57,7 @@ func mergeSettings(shared, own *tomledit.Document, overrides map[string]string) 
 		}
 	}
 	for key, value := range overrides {
-		values[key] = parseOverride(key, value)
+		values[key] = ParseOverride(key, value)
 	}
 	for key, value := range shared.All() {
 		switch {

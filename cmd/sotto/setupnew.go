@@ -1,0 +1,33 @@
+package main
+
+import (
+	"context"
+
+	"github.com/sotto-edge/sotto/control/identity/password"
+	"github.com/sotto-edge/sotto/internal/feature/setup"
+	"github.com/sotto-edge/sotto/internal/run"
+)
+
+type setupNew struct{ setup.Answers }
+
+// Run sets up a new installation.
+func (c setupNew) Run(env environment, parent *setupCommand) error {
+	ctx, stop := run.UntilSignal(context.Background())
+	defer stop()
+	return setup.Run(ctx, setup.Config{
+		Answers: c.Answers, ConfigFile: parent.Config, Stdin: env.in, Stdout: env.out, Stderr: env.err, CheckPassword: password.Check,
+	})
+}
+
+type setupSealKey struct {
+	Action string `arg:"" enum:"protect,unprotect,print" help:"protect moves the key into the credential, unprotect moves it back to its file, and print shows it."`
+}
+
+// Run moves or prints the seal key.
+func (c setupSealKey) Run(env environment, parent *setupCommand) error {
+	_, dir, err := location{Config: parent.Config}.load(env)
+	if err != nil {
+		return err
+	}
+	return setup.ManageSealKey(context.Background(), c.Action, parent.Config, dir, env.out)
+}

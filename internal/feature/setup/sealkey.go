@@ -1,0 +1,60 @@
+package setup
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+
+	"github.com/sotto-edge/sotto/internal/atomicfile"
+	"github.com/sotto-edge/sotto/internal/control/supervisor"
+	"github.com/sotto-edge/sotto/internal/datadir"
+	"github.com/sotto-edge/sotto/internal/kms/sealkey"
+	"github.com/sotto-edge/sotto/internal/systemd"
+)
+
+func describeProtection(ctx context.Context) string {
+	if systemd.HasTPM(ctx) {
+		return "in a systemd credential that needs this machine's TPM; root can still read it"
+	}
+	return "in a systemd credential. Without a TPM, that protects copies of the data directories,\n" +
+		"but not an image of the whole disk, and root can still read it"
+}
+
+// ManageSealKey runs `sotto setup seal-key`, whose actions are print, protect and unprotect.
+func ManageSealKey(ctx context.Context, action, configFile, dataDir string, out io.Writer) error {
+	file := datadir.KMSSealKey(datadir.KMS(dataDir))
+	key, err := sealkey.Read(file)
+	if err != nil {
+		return fmt.Errorf("read the seal key: %w", err)
+	}
+	defer clear(key)
+	switch {
+	case action == "print":
+		_, err = out.Write(key)
+		return err
+	case !systemd.Manages(configFile) || !datadir.IsSeparated(dataDir):
+		return errors.New("a systemd credential needs root, and an installation that runs under the package's units")
+	case action == "protect":
+		if err := sealkey.Protect(file); err != nil {
+			return err
+		}
+		fmt.Fprintf(out, "The seal key is %s.\nOnly this machine can decrypt it. If you have no copy, save `sotto setup seal-key print` elsewhere now.\n", describeProtection(ctx))
+		return systemd.Prepare(ctx)
+	case sealkey.IsProtected(file):
+		if err := supervisor.AsOwner(filepath.Dir(file), func() error { return atomicfile.Put(file, key, 0o400) }); err != nil {
+			return err
+		}
+		// The unit must stop loading the credential before it is removed.
+		if err := systemd.Prepare(ctx); err != nil {
+			return err
+		}
+		if err := os.Remove(sealkey.LocateCredential(file).File); err != nil {
+			return err
+		}
+	}
+	fmt.Fprintf(out, "The seal key is in the file %s.\n", file)
+	return nil
+}

@@ -1,0 +1,79 @@
+// Package setup turns a new machine into a working installation. Call [Run].
+//
+// Guarantees:
+//   - It refuses a machine that has data, unless an unfinished run created that data.
+//   - It writes nothing until the answers, DNS and the ports have been checked.
+//   - Every later step can be repeated. The secrets of the recovery kit stay in a private file until
+//     the kit has been delivered.
+//   - A choice that the console can change is stored as a console setting, because the configuration
+//     file would override the console.
+package setup
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"github.com/sotto-edge/sotto/control/config"
+	"github.com/sotto-edge/sotto/internal/systemd"
+)
+
+// Config configures Run.
+type Config struct {
+	Answers
+	ConfigFile string // absolute
+	// Stdin is asked for missing answers if it is a terminal.
+	Stdin io.Reader
+	// Stdout receives only the recovery kit, and Stderr everything else.
+	Stdout, Stderr io.Writer
+	// CheckPassword applies the identity service's rules, given the user's name and address.
+	CheckPassword func(password string, own ...string) error
+}
+
+// report prints the result of a step.
+func (c Config) report(label, format string, args ...any) {
+	for line := range strings.SplitSeq(fmt.Sprintf(format, args...), "\n") {
+		fmt.Fprintf(c.Stderr, "%-15s%s\n", label, line)
+		label = ""
+	}
+}
+
+// plan is a checked description of the installation.
+type plan struct {
+	Config
+	state    *state
+	managed  bool // by systemd
+	password string
+
+	text      []byte         // of the configuration file
+	stored    map[string]any // console settings
+	appliance config.Config  // the result of both
+	dataDir   string
+}
+
+// Run sets the installation up, or continues an unfinished run.
+func Run(ctx context.Context, cfg Config) error {
+	p, err := makePlan(ctx, cfg)
+	if err == nil {
+		err = systemd.CreatePublicDir(filepath.Dir(cfg.ConfigFile))
+	}
+	if err == nil {
+		err = p.state.acquire()
+	}
+	if errors.Is(err, fs.ErrPermission) && os.Geteuid() != 0 {
+		err = fmt.Errorf("%w; run as root, or name a configuration file of your own with --config", err)
+	}
+	if err != nil {
+		return fmt.Errorf("setup: %w", err)
+	}
+	defer p.state.release()
+	if err := (installer{p, newServer(p.ConfigFile, p.managed)}).install(ctx); err != nil {
+		return fmt.Errorf("setup: %w\nSetup is not finished. Fix the cause and run the command again to continue", err)
+	}
+	return nil
+}

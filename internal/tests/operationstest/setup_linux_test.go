@@ -1,0 +1,76 @@
+package operationstest
+
+import (
+	"context"
+	"crypto/sha256"
+	"encoding/base64"
+	"net/http"
+	"net/url"
+	"os"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/sotto-edge/sotto/client/identity"
+	"github.com/sotto-edge/sotto/client/messaging"
+	"github.com/sotto-edge/sotto/control/identity/wire"
+	"github.com/sotto-edge/sotto/internal/certfile"
+	"github.com/sotto-edge/sotto/internal/datadir"
+	"github.com/sotto-edge/sotto/internal/lab"
+	"github.com/sotto-edge/sotto/internal/lab/appliancelab"
+	"github.com/sotto-edge/sotto/internal/lab/must"
+)
+
+// Without systemd or a terminal, one command yields an organization with search, encrypted recording
+// and a backup that its one secret opens (row C18, operations fault D). It leads to the console
+// (operations fault C9).
+func TestSetupWithoutSystemd(t *testing.T) {
+	t.Parallel()
+	dir, host := lab.TempDir(t), lab.ReserveAddress(t)
+	must.Succeed(t, os.Chmod(dir, 0o755))
+	config := "--config=" + dir + "/sotto.toml"
+	setup := []string{
+		"setup", "ann@example.org", config, "--host", host, "--data", dir + "/data", "--backup-to", dir + "/backups", "--search",
+		"--set", "server.admin_listen=" + lab.ReserveAddress(t),
+	}
+	code, kit, report := lab.Run(t, setup...)
+	link := regexp.MustCompile(`/sign-up#(\S+)`).FindStringSubmatch(report)
+	if code != 0 || link == nil || !strings.Contains(report, "/console/") || !strings.Contains(report, "stay end-to-end encrypted") {
+		t.Fatalf("exit code %d:\n%s", code, report)
+	}
+	if out, err := lab.RunCombined(t, setup...); err == nil || !strings.Contains(out, "already holds an installation") {
+		t.Errorf("a second setup: %v\n%s", err, out)
+	}
+	lab.StartProcess(t, nil, lab.Command(t, "serve", config))
+	must.Get(lab.RunCombined(t, "restore", config, "--verify", "--kit", lab.WriteFile(t, "kit", kit)))(t)
+
+	invitation := must.Get(url.ParseQuery(link[1]))(t)
+	root := sha256.Sum256(must.Get(certfile.Load(datadir.Identity(dir+"/data") + "/certificate.pem"))(t)[0])
+	if invitation.Get("root") != base64.RawURLEncoding.EncodeToString(root[:]) {
+		t.Errorf("the link pins another certificate: %s", link[0])
+	}
+	cfg := messaging.Config{URL: "https://" + host, Transport: &http.Transport{TLSClientConfig: appliancelab.InsecureTLS()}}
+	cfg.SignIn = func(ctx context.Context, c *identity.Client) error {
+		_, err := c.SignUp(ctx, wire.SignUp{Email: invitation.Get("email"), Code: invitation.Get("code"), Name: "Ann", Password: "lamp violin thursday gravel"})
+		return err
+	}
+	var ann *messaging.Client
+	must.Eventually(t, func() (err error) {
+		ann, err = messaging.Connect(must.Context(t), cfg)
+		return err
+	})
+	defer ann.Close()
+	must.WaitFor(t, "search", func() bool {
+		services, _ := ann.Services().List(t.Context()) // the appliance may not know the token's key yet
+		return slices.Contains(services, "search")
+	})
+}
+
+// Operations fault C9.
+func TestInstallPageLeadsToConsole(t *testing.T) {
+	steps, _, _ := strings.Cut(string(must.Get(os.ReadFile("../../../docs/install.md"))(t)), "\n## Ports")
+	if !strings.Contains(steps, "(console.md") {
+		t.Error("the steps of docs/install.md do not link to the console")
+	}
+}
