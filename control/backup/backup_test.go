@@ -378,7 +378,7 @@ func TestOnlyWholeBackups(t *testing.T) {
 		"unnamed file": sealed(t, key, "files/seed", "x", "manifest.json", `{"format":1,"entries":[]}`),
 		"way out":      sealed(t, key, "../../seed", "x", "manifest.json", `{"format":1}`),
 		"twice":        sealed(t, key, "files/seed", "x", "files/seed", "y", "manifest.json", `{"format":1}`),
-		"later format": sealed(t, key, "manifest.json", `{"format":3}`),
+		"later format": sealed(t, key, "manifest.json", `{"format":4}`),
 		"full of none": sealed(t, key, "manifest.json", `{"format":1,"entries":[{"name":"rows/1","size":1,"sha256":"00","in_full":true}]}`),
 	} {
 		if open(content, key) == nil {

@@ -20,7 +20,7 @@ func ServesMessaging(cfg config.Config) bool {
 // ContentData describes the state of a content process: the keys of its services, the DLP providers
 // and the gateway's self-signed certificate.
 func ContentData(dir string) *supervisor.Data {
-	return &supervisor.Data{Name: "content", Dir: dir, Optional: true, Files: []string{"*.key", "*.json", "gateway", datadir.ContentEnabled}}
+	return &supervisor.Data{Name: "content", Dir: dir, Optional: true, Files: []string{"*.key", "dlp.json", "gateway", datadir.ContentEnabled}}
 }
 
 // describeContent describes the process of the content services, which `sotto content enable`

@@ -179,7 +179,7 @@ func (k *Keeper) Run(ctx context.Context) error {
 // Step does what is due at a time, and returns when something will be.
 func (k *Keeper) Step(ctx context.Context, now time.Time) (next time.Time) {
 	second := now.Truncate(time.Second)
-	if next := k.next(); !k.status.Pending && second.Before(next) && !second.Before(k.status.Tried) { // a clock that was set back is no reason to wait
+	if next := k.next(); k.status.Running.IsZero() && second.Before(next) && !second.Before(k.status.Tried) { // a clock that was set back is no reason to wait
 		return next
 	}
 	return k.runBackup(ctx, now)
@@ -189,16 +189,18 @@ func (k *Keeper) Step(ctx context.Context, now time.Time) (next time.Time) {
 func (k *Keeper) runBackup(ctx context.Context, reading time.Time) time.Time {
 	now, s := reading.UTC().Truncate(time.Second), &k.status // as in names; reading keeps its monotonic part
 	retentionTime := k.advanceClock(reading)
+	s.Running = now
+	k.tell("saving the backup status", s.write(k.cfg.Dir, k.cfg.Where))
 	name, size, err := k.backUp(ctx, now)
 	if ctx.Err() != nil {
 		return now // it is nobody's fault
 	}
 	k.tell("backup", err)
 	if err == nil { // the rest of the set need not wait for the remaining steps
-		s.Stored, s.Pending = time.Now().UTC(), true
+		s.Stored = time.Now().UTC()
 		k.tell("saving the backup status", s.write(k.cfg.Dir, k.cfg.Where))
 	}
-	s.Tried, s.Pending = now, false
+	s.Tried, s.Running = now, time.Time{}
 	if err != nil {
 		s.Failures, s.Why = s.Failures+1, err.Error()
 	} else {

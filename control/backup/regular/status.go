@@ -21,10 +21,10 @@ type Status struct {
 	Trials   int       `json:"trials"` // that went well
 	Proved   time.Time `json:"proved"` // when the last of them was
 	Doubt    string    `json:"doubt,omitempty"`
-	// Stored is when the last upload ended. Pending means that the steps after it have not, and that the
-	// other fields still describe the previous attempt.
+	// Running is when the attempt in progress began; zero: there is none. Stored is when the last upload
+	// ended. All other fields change only at the end of an attempt.
+	Running time.Time `json:"running,omitzero"`
 	Stored  time.Time `json:"stored,omitzero"`
-	Pending bool      `json:"pending,omitempty"`
 }
 
 // Read returns how the backups in a place are, by the folder and the place of a Config. The folder may be another user's.

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
+	"os/user"
+	"strconv"
 	"syscall"
 )
 
@@ -41,7 +43,7 @@ func AsOwner(dir string, work func() error) (err error) {
 	}()
 	for _, step := range []func() error{
 		func() error { return syscall.Setgroups([]int{int(s.Gid)}) },
-		func() error { return syscall.Setegid(int(s.Gid)) },
+		func() error { return syscall.Setegid(findPrimaryGroup(s)) },
 		func() error { return syscall.Seteuid(int(s.Uid)) },
 	} {
 		if err := step(); err != nil {
@@ -49,4 +51,15 @@ func AsOwner(dir string, work func() error) (err error) {
 		}
 	}
 	return work()
+}
+
+// findPrimaryGroup returns the group of a directory's owner. The directory's own group may be the
+// appliance's, and is used only for a user without an account.
+func findPrimaryGroup(dir *syscall.Stat_t) int {
+	if owner, err := user.LookupId(fmt.Sprint(dir.Uid)); err == nil {
+		if gid, err := strconv.Atoi(owner.Gid); err == nil {
+			return gid
+		}
+	}
+	return int(dir.Gid)
 }

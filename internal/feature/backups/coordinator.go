@@ -121,7 +121,7 @@ func (c *Coordinator) advanceSets(ctx context.Context, now time.Time) (active bo
 		for service, assigned := range parts.assignTurns(now) {
 			next.Parts[formatTurnKey(service, to)] = assigned
 		}
-		set := parts.describeSet(to, now)
+		set := parts.describeSet(to, next.Node != "", now)
 		active = active || set.State == adminops.BackupRunning && now.Sub(set.CreatedAt) < partWait
 		history = recordSet(history, set)
 	}

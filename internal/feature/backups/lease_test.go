@@ -9,11 +9,13 @@ import (
 
 	"filippo.io/age"
 
-	"github.com/sotto-edge/sotto/cmd/internal/service"
 	"github.com/sotto-edge/sotto/control/backup/place"
 	"github.com/sotto-edge/sotto/control/backup/regular"
+	"github.com/sotto-edge/sotto/internal/control/supervisor"
 	"github.com/sotto-edge/sotto/internal/datadir"
 	"github.com/sotto-edge/sotto/internal/lab/storetest"
+	"github.com/sotto-edge/sotto/internal/sharedstate"
+	"github.com/sotto-edge/sotto/internal/store"
 )
 
 func TestMain(m *testing.M) { storetest.Main(m) }
@@ -27,7 +29,7 @@ func TestLease(t *testing.T) {
 	}
 	var nodes []*sharedKeeper
 	for _, name := range []string{"a", "b", "c"} {
-		target := TargetOf(service.IdentityData(t.TempDir(), database))
+		target := TargetOf(&supervisor.Data{Name: "identity", Dir: t.TempDir(), Database: database, Domains: []*store.Domain{sharedstate.Domain}})
 		storetest.Open(t, database, target.Store.Domains...)
 		cfg := regular.Config{
 			Of: target.Name, Source: target.source("test"), Place: place.Folder{In: destination, Name: target.Name}, Where: destination, Keys: []age.Recipient{key.Recipient()},

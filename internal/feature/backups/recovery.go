@@ -9,6 +9,8 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
+	"syscall"
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/control/supervisor"
@@ -84,6 +86,9 @@ func Recover(ctx context.Context, c RecoverConfig, out io.Writer) error {
 		if err = systemd.Prepare(ctx); err == nil {
 			node, err = c.Load() // the services' directories have moved
 		}
+		if err == nil {
+			err = node.createRecordingsDirectory()
+		}
 	}
 	if err != nil {
 		printOmitted(omitted, out)
@@ -104,6 +109,21 @@ func Recover(ctx context.Context, c RecoverConfig, out io.Writer) error {
 		return fmt.Errorf("restore: the data is restored, but the start failed; correct that and run `systemctl restart sotto`: %w", err)
 	}
 	return nil
+}
+
+// createRecordingsDirectory creates a missing recording.directory outside the data directory, which the
+// appliance's user cannot. Only the configuration file can name it.
+func (n Node) createRecordingsDirectory() error {
+	dir := filepath.Clean(n.Config.Recording.Directory)
+	if _, err := os.Lstat(dir); err == nil || !filepath.IsAbs(dir) || strings.HasPrefix(dir, filepath.Clean(n.Core.Dir)+"/") {
+		return nil
+	}
+	data, err := os.Stat(n.Core.Dir)
+	if err := errors.Join(err, systemd.CreatePublicDir(filepath.Dir(dir)), os.Mkdir(dir, 0o700)); err != nil {
+		return err
+	}
+	owner := data.Sys().(*syscall.Stat_t)
+	return os.Lchown(dir, int(owner.Uid), int(owner.Gid))
 }
 
 // installConfiguration returns the files that the backup omits.
@@ -202,6 +222,11 @@ func (c RecoverConfig) startUnits(ctx context.Context, out io.Writer) error {
 	}
 	if err != nil {
 		return err
+	}
+	for _, to := range ScheduleOf(node.Config.Backup).ListDirectories() {
+		if _, err := os.Stat(to); err != nil {
+			fmt.Fprintf(out, "warning: create or mount %s, or backups to it fail\n", to)
+		}
 	}
 	for deadline := time.Now().Add(startTimeout); ; {
 		var waiting error

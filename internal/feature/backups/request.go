@@ -75,7 +75,7 @@ func printSets(sets []adminops.BackupSet, out io.Writer) (err error) {
 		for _, part := range set.Parts {
 			result := fmt.Sprintf("%s (%d bytes)", part.File, part.Bytes)
 			if part.State != adminops.BackupComplete {
-				result = "failed: " + cmp.Or(part.Error, "no result within "+setWait.String())
+				result = "failed: " + cmp.Or(part.Error, "it did not begin within "+setWait.String())
 				err = errors.New("backup: a set is incomplete; the failed services retry by themselves")
 			}
 			fmt.Fprintf(out, "  %-10s  %s\n", part.Service, result)

@@ -22,6 +22,9 @@ type partStatus struct {
 	regular.Status
 }
 
+// isFinishing reports whether an attempt has uploaded its backup, and is busy with the steps after that.
+func (p partStatus) isFinishing() bool { return !p.Running.IsZero() && p.Stored.After(p.Running) }
+
 // partStatuses has the appliance's status first.
 type partStatuses []partStatus
 
@@ -49,7 +52,7 @@ func (parts partStatuses) assignTurns(now time.Time) map[string]turn {
 		if stored := pickLater(p.Made, p.Stored); stored.Before(now.Add(partWait)) { // not one that a wrong clock has dated
 			last = pickLater(last, stored)
 		}
-		waiting = waiting || !p.Tried.After(start) && !(p.Pending && p.Stored.After(start))
+		waiting = waiting || !p.Tried.After(start) && (!p.Running.After(start) || !p.isFinishing())
 	}
 	if waiting && now.Sub(start) < partWait {
 		last = time.Time{}
@@ -64,13 +67,20 @@ func (parts partStatuses) assignTurns(now time.Time) map[string]turn {
 }
 
 // describeSet returns the current set, with the KMS last.
-func (parts partStatuses) describeSet(to string, now time.Time) adminops.BackupSet {
+func (parts partStatuses) describeSet(to string, clustered bool, now time.Time) adminops.BackupSet {
 	set := adminops.BackupSet{CreatedAt: parts.findStart(), Destination: to, State: adminops.BackupComplete}
 	assigned := parts.assignTurns(now)
+	if clustered { // the KMS may follow another node, which does not see this one's connectors
+		shared := slices.DeleteFunc(slices.Clone(parts), func(p partStatus) bool {
+			return p.service != supervisor.Core && p.service != kmsName && p.service != string(datadir.KindIdentity)
+		})
+		assigned[kmsName] = shared.assignTurns(now)[kmsName]
+	}
 	for i, p := range parts {
 		part, after := adminops.BackupPart{Service: p.service, State: adminops.BackupRunning}, assigned[p.service].After
 		switch attempted := i == 0 || !after.IsZero() && p.Tried.After(after); {
-		case p.Pending, !attempted && now.Sub(pickLater(set.CreatedAt, after)) < setWait:
+		case i == 0 && p.isFinishing(), i > 0 && !attempted && p.Running.After(pickLater(set.CreatedAt, after)):
+		case !attempted && now.Sub(pickLater(set.CreatedAt, after)) < setWait:
 		case !attempted:
 			part.State = adminops.BackupIncomplete
 		case p.Why != "" || p.Doubt != "":

@@ -38,6 +38,9 @@ func TestKMSTakesTheLastTurn(t *testing.T) {
 		"silent":       {madeAt("sip", 1, 2), 3, 140, atSecond(105), adminops.BackupRunning},
 		"still silent": {madeAt("sip", 1, 2), 140, 900, atSecond(105), adminops.BackupIncomplete},
 		"late":         {madeAt("sip", 106, 950), 140, 951, atSecond(950), adminops.BackupRunning},
+		"slow":         {partStatus{"sip", regular.Status{Running: atSecond(106)}}, 140, 900, atSecond(105), adminops.BackupRunning},
+		"finishing":    {partStatus{"sip", regular.Status{Running: atSecond(106), Stored: atSecond(107)}}, 3, 108, atSecond(107), adminops.BackupRunning},
+		"crashed":      {partStatus{"sip", regular.Status{Running: atSecond(1)}}, 140, 900, atSecond(105), adminops.BackupIncomplete},
 		"failed":       {partStatus{"sip", regular.Status{Tried: atSecond(106), Why: "full"}}, 107, 108, atSecond(105), adminops.BackupIncomplete},
 	} {
 		parts := partStatuses{madeAt("core", 100, 105), madeAt("kms", c.kms, c.kms), c.sip}
@@ -45,8 +48,17 @@ func TestKMSTakesTheLastTurn(t *testing.T) {
 		if got := parts.assignTurns(atSecond(c.now)); !maps.Equal(got, want) {
 			t.Errorf("%s: turns %v, want %v", name, got, want)
 		}
-		if set := parts.describeSet("to", atSecond(c.now)); set.State != c.state || set.Parts[2].Service != "kms" {
+		if set := parts.describeSet("to", false, atSecond(c.now)); set.State != c.state || set.Parts[2].Service != "kms" {
 			t.Errorf("%s: %+v", name, set)
+		}
+	}
+}
+
+func TestClusterSetDoesNotOrderLocalParts(t *testing.T) {
+	for late, want := range map[string]string{"recorder": adminops.BackupComplete, "identity": adminops.BackupRunning} {
+		parts := partStatuses{madeAt("core", 100, 101), madeAt("kms", 103, 104), madeAt(late, 108, 109)}
+		if set := parts.describeSet("to", true, atSecond(110)); set.State != want {
+			t.Errorf("%s after the KMS: %+v", late, set)
 		}
 	}
 }

@@ -19,9 +19,14 @@ func TestBackupSetOfCluster(t *testing.T) {
 	to := lab.TempDir(t)
 	must.Succeed(t, os.Chmod(to, 0o711))
 	key, keyFile := appliancelab.NewBackupKey(t)
-	cluster := startCluster(t, lab.Config{Nodes: 2, Services: true, TOML: fmt.Sprintf(
+	cluster := startCluster(t, lab.Config{Nodes: 2, Services: true, Manual: true, TOML: fmt.Sprintf(
 		"backup = {keys = [%q], to = [%q]}\nrecording = {enabled = true, connector = true}", key.Recipient(), to)})
 	n1, n2 := cluster.Nodes[0], cluster.Nodes[1]
+	sip := fmt.Sprintf("sip = {enabled = true, database = %q, secret_key = %q}", must.Get(cluster.Database.Create(t.Context(), "sip"))(t), strings.Repeat("k", 32))
+	must.Succeed(t, n1.Configure(sip), n2.Configure(sip), cluster.Form(must.Context(t)))
+	readKeys := func(n *lab.Node) string {
+		return readDataFile(t, n, "recorder/service.key") + readDataFile(t, n, "sip/service.key")
+	}
 	runOn := func(n *lab.Node, args ...string) string {
 		t.Helper()
 		return must.Get(n.Run(must.Context(t), append(args, "--config", n.ConfigFile)...))(t)
@@ -30,7 +35,7 @@ func TestBackupSetOfCluster(t *testing.T) {
 	t.Log(runOn(n2, "backup"))
 	keys := map[*lab.Node]string{}
 	for _, n := range cluster.Nodes {
-		keys[n] = readDataFile(t, n, "recorder/service.key")
+		keys[n] = readKeys(n)
 		must.Succeed(t, n.Kill())
 	}
 	if keys[n1] == keys[n2] {
@@ -40,16 +45,17 @@ func TestBackupSetOfCluster(t *testing.T) {
 	if strings.Contains(runOn(n1, "restore", "--verify", "--kit", kit), "recorder/node-n2/") {
 		holder, other = n2, n1
 	}
-	for _, database := range []string{must.Get(cluster.Database.Query(t.Context(), "SELECT current_database()"))(t), "sotto_kms", "sotto_identity"} {
+	for _, database := range []string{must.Get(cluster.Database.Query(t.Context(), "SELECT current_database()"))(t), "sotto_kms", "sotto_identity", "sip"} {
 		must.Get(cluster.Database.QueryIn(t.Context(), strings.TrimSpace(database),
 			"DROP SCHEMA public CASCADE; CREATE SCHEMA public AUTHORIZATION pg_database_owner"))(t)
 	}
 	must.Succeed(t, os.RemoveAll(n1.DataDir), os.RemoveAll(n2.DataDir))
 
 	t.Log(runOn(holder, "restore", "--kit", kit))
+	runOn(holder, "restore", "--kit", kit, "--node", holder.Name, "--force") // the other node may have backed up SIP
 	runOn(other, "restore", "--kit", kit, "--node", other.Name)
 	for n, want := range keys {
-		if readDataFile(t, n, "recorder/service.key") != want {
+		if readKeys(n) != want {
 			t.Errorf("%s has another key", n)
 		}
 	}

@@ -17,13 +17,13 @@ func TestBackupManual(t *testing.T) {
 	m.run("cp " + configFile + " /root/placeholder; echo " + key.String() + " > /root/recovery-kit.txt")
 	m.run("umask 077; echo SOTTO_SIP_ENABLED=true > /etc/default/sotto")
 	m.configure(fmt.Sprintf("[acme]\nmode = 'off'\n[backup]\nkeys = [%q]\nto = ['/mnt/nas']\nrecordings = true\n"+
-		"[recording]\nenabled = true\nconnector = true\n", key.Recipient()))
-	m.run("systemctl enable --now sotto")
+		"[recording]\nenabled = true\nconnector = true\ndirectory = '/srv/recordings'\n", key.Recipient()))
+	m.run("install -d -o sotto /srv/recordings; systemctl enable --now sotto")
 	m.await("sotto ctl backups | grep ^kms", "no such file")
 	m.run("mkdir -m 755 /mnt/nas")
 	m.await("ls /mnt/nas/kms", ".age")
 
-	const recording = "/var/lib/sotto/recordings/20260301T120000Z-aaaaaaaaaaaaaaaa"
+	const recording = "/srv/recordings/20260301T120000Z-aaaaaaaaaaaaaaaa"
 	m.run("runuser -u sotto -- sh -c 'umask 077; mkdir -p " + recording + "; echo audio > " + recording + "/audio.ogg'")
 	m.run("echo '# edited while running' >> " + configFile)
 	t.Log(m.run(readBlock(t, "backup.md", "# to every destination")))
@@ -35,7 +35,7 @@ func TestBackupManual(t *testing.T) {
 
 	restore := readBlock(t, "backup.md", "sotto restore --kit")
 	for _, command := range []string{restore, "sotto restore --kit - --from sotto-backup < recovery-kit.txt"} {
-		m.run("systemctl disable sotto; systemctl stop sotto 'sotto@*'; rm -r /var/lib/sotto /var/lib/sotto-services /etc/default/sotto\n" +
+		m.run("systemctl disable sotto; systemctl stop sotto 'sotto@*'; rm -r /srv/recordings /var/lib/sotto /var/lib/sotto-services /etc/default/sotto\n" +
 			"cat /root/placeholder > " + configFile)
 		m.run("cd /root; " + readBlock(t, "backup.md", "sotto restore --verify"))
 		t.Log(m.run("cd /root; " + command))

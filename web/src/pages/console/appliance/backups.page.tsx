@@ -51,7 +51,7 @@ function SetDialog({ set: { createdAt, destination, parts } }: { set: BackupSet 
   );
 }
 
-function SetTable({ sets }: { sets: BackupSet[] }): VNode {
+function SetTable({ sets }: { sets: readonly BackupSet[] }): VNode {
   return (
     <DataTable label={t('sets')} rows={sets} rowKey={({ createdAt, destination }) => `${createdAt} ${destination}`} empty={t('pending')} pageSize={5}
       columns={[
@@ -65,7 +65,7 @@ function SetTable({ sets }: { sets: BackupSet[] }): VNode {
   );
 }
 
-function ServiceTable({ backups }: { backups: Backup[] }): VNode {
+function ServiceTable({ backups }: { backups: readonly Backup[] }): VNode {
   return (
     <DataTable label={t('services')} rows={backups} rowKey={({ service, destination }) => `${service} ${destination}`} empty={t('empty')} emptyHint={t('emptyHint')}
       columns={[
