@@ -47,6 +47,8 @@ func (m Mail) validate(c Config, wrong func(key, format string, args ...any)) {
 		wrong("mail.server", "it applies to the child identity service; give a separate one --mail-server")
 	case c.Server.URL == "":
 		wrong("mail.server", "requires server.url, for the links in mail")
+	case m.Security == "none" && m.SelfServiceReset:
+		wrong("mail.self_service_reset", "requires mail.security starttls or tls, which authenticates the SMTP server")
 	case m.Security == "none" && (m.Username+m.AlertUsername != "" || host != "localhost" && !net.ParseIP(host).IsLoopback()):
 		wrong("mail.security", "none is only for a server on loopback, without authentication")
 	}

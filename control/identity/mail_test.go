@@ -43,7 +43,7 @@ func formatMailSettings(server string, selfService bool) json.RawMessage {
 }
 
 func (r mailRig) configure() {
-	r.do(r.admin, http.MethodPut, "/v1/mail", formatMailSettings(fmt.Sprintf(`"address":%q,"security":"none"`, r.sink.Address), true), nil)
+	r.do(r.admin, http.MethodPut, "/v1/mail", formatMailSettings(fmt.Sprintf(`"address":%q,"security":"none"`, r.sink.Address), false), nil)
 }
 
 func (r mailRig) post(handler http.Handler, path string, in, out any) error {
@@ -128,6 +128,13 @@ func TestMailIsDroppedWhenRefusedOrOld(t *testing.T) {
 
 func TestSelfServiceReset(t *testing.T) {
 	eachWithMail(t, func(r mailRig) {
+		r.sink = smtptest.StartTLSSink(r.T)
+		enable := func(security string) error {
+			server := fmt.Sprintf(`"address":%q,"security":%q,"roots":%q`, r.sink.Address, security, r.sink.Roots)
+			return r.admin.Do(r.Context(), http.MethodPut, "/v1/mail", formatMailSettings(server, true), nil)
+		}
+		r.refused(enable("none"), http.StatusBadRequest, "bad_request")
+		must.Succeed(r, enable("tls"))
 		r.join(r.admin, "bob")
 		_, carol := r.join(r.admin, "carol")
 		r.do(r.admin, http.MethodPut, "/v1/users/"+carol.User.ID, wire.UserChange{State: new("disabled")}, nil)

@@ -5,10 +5,13 @@ package smtptest
 import (
 	"bytes"
 	"crypto/rand"
+	"crypto/tls"
+	"encoding/pem"
 	"io"
 	"mime"
 	"mime/multipart"
 	"net"
+	"net/http/httptest"
 	"net/mail"
 	"net/textproto"
 	"os"
@@ -80,17 +83,30 @@ func (b *Mailbox) Take(t *testing.T, to, text string) (m Mail) {
 	return m
 }
 
-// Sink is an SMTP server on loopback, without TLS and authentication.
+// Sink is an SMTP server on loopback, without STARTTLS and authentication.
 type Sink struct {
 	*Mailbox
 	Address string
+	Roots   string // PEM; empty without TLS
 	// Refusal, if set, is the reply to RCPT.
 	Refusal atomic.Pointer[string]
 }
 
-// StartSink serves until the test ends.
+// StartSink serves plain text until the test ends.
 func StartSink(t *testing.T) *Sink {
-	listener := must.Get(net.Listen("tcp", "127.0.0.1:0"))(t)
+	return serveSink(t, must.Get(net.Listen("tcp", "127.0.0.1:0"))(t))
+}
+
+// StartTLSSink is StartSink with implicit TLS.
+func StartTLSSink(t *testing.T) *Sink {
+	https := httptest.NewTLSServer(nil) // only for its certificate
+	https.Close()
+	s := serveSink(t, must.Get(tls.Listen("tcp", "127.0.0.1:0", https.TLS))(t))
+	s.Roots = string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: https.Certificate().Raw}))
+	return s
+}
+
+func serveSink(t *testing.T, listener net.Listener) *Sink {
 	s := &Sink{Mailbox: &Mailbox{t.TempDir()}, Address: listener.Addr().String()}
 	var sessions sync.WaitGroup
 	sessions.Go(func() {

@@ -67,14 +67,14 @@ func (s *alertMailer) acceptReport(ctx context.Context, in alerts.HealthReport) 
 func (s *alertMailer) readReport(tx *store.Tx) (out alerts.MailReport, err error) {
 	q := s.queue
 	out.Stats = alerts.MailStats{Sent: q.sent.Load(), Failures: q.failures.Load(), Dropped: q.dropped.Load(), Limited: q.limited.Load()}
-	var stored int
+	enabled, enabledErr := q.settings.isEnabled(tx)
 	settings, err := q.settings.read(tx, s.core.Name)
 	status, statusErr := readStatus(tx, s.core.Name)
-	if err := cmp.Or(err, statusErr, tx.One(countSettings, nil, &stored), tx.One(countQueued, []any{""}, &out.Stats.Queued)); err != nil {
+	if err := cmp.Or(err, statusErr, enabledErr, tx.One(countQueued, []any{""}, &out.Stats.Queued)); err != nil {
 		return out, err
 	}
 	s.lastSettings.Store(settings)
-	out.Enabled, out.Pending, out.Route = settings != nil || stored > 0, out.Stats.Queued > 0, s.describeRoute(settings)
+	out.Enabled, out.Pending, out.Route = enabled, out.Stats.Queued > 0, s.describeRoute(settings)
 	if settings == nil {
 		return out, nil
 	}

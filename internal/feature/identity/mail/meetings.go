@@ -53,6 +53,9 @@ func (s *meetingMailer) register(api huma.API) {
 			if err != nil || in.Body.Last.Sub(in.Body.Start) > maxSeriesLength {
 				return nil, core.BadRequest(errors.New("the time zone is unknown, or the series is too long"))
 			}
+			if enabled, err := core.Read(ctx, s.core, s.queue.settings.isEnabled); !enabled {
+				return nil, err
+			}
 			defer s.queue.changed.Ring()
 			return nil, s.core.ReportError(ctx, s.core.Update(ctx, func(tx *store.Tx) error { return s.queueChange(tx, meeting{MeetingMail: in.Body, zone: zone}) }))
 		})

@@ -43,6 +43,8 @@ func (s mailSettings) validate() error {
 	switch u, err := url.Parse(s.LinkURL); {
 	case err != nil || u.Host == "" || s.LinkURL != "https://"+u.Host:
 		return errors.New("link URL: want https://HOST or https://HOST:PORT")
+	case s.SelfServiceReset && s.Server.Security == "none": // the appliance could listen on that port, and request links
+		return errors.New("self-service reset: requires STARTTLS or TLS, which authenticates the SMTP server")
 	case !message.IsAddress(s.From):
 		return errors.New("from: want an address such as sotto@example.org, without a name")
 	case slices.ContainsFunc(s.AlertsTo, func(to string) bool { return !message.IsAddress(to) }):
@@ -67,6 +69,13 @@ func ValidateFile(file config.Mail, linkURL string) error {
 }
 
 func (s *settingsStore) isFromFile() bool { return s.file.Server != "" }
+
+// isEnabled reports whether any organization sends mail.
+func (s *settingsStore) isEnabled(tx *store.Tx) (bool, error) {
+	var stored int
+	err := tx.One(countSettings, nil, &stored)
+	return s.isFromFile() || stored > 0, err
+}
 
 func (s *settingsStore) convertFile() *mailSettings {
 	f := s.file
