@@ -22,7 +22,8 @@ const (
 	// containsText skips texts that may hold a room ID or a meeting code. A reader who sees those
 	// redacted could otherwise find them character by character.
 	containsText = `lower(event || ' ' || actor || ' ' || source || ' ' || CASE WHEN object || reason LIKE '%-_____-_____-_____-%'
-		OR object || reason LIKE '%___-___-____%' OR object || reason LIKE '%/%' THEN '' ELSE object || ' ' || reason END) LIKE lower(?) ESCAPE '\'`
+		OR object || reason LIKE '%___-___-____%' OR (kind = 'failure' OR event = 'unlisted-route') AND object || reason LIKE '%/%'
+		THEN '' ELSE object || ' ' || reason END) LIKE lower(?) ESCAPE '\'`
 
 	selectKind = `SELECT ` + columns + ` FROM activity WHERE kind = ? AND` + newest
 )

@@ -70,7 +70,9 @@ func formatDetails(attrs []slog.Attr, ofService bool) string {
 		if strings.ContainsAny(value, " \"\n") {
 			value = strconv.Quote(value)
 		}
-		parts = append(parts, a.Key+"="+value)
+		if value != "" {
+			parts = append(parts, a.Key+"="+value)
+		}
 	}
 	return truncate(strings.Join(parts, " "), maxDetailBytes)
 }

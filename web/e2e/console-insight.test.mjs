@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { after, before, test } from 'node:test'
 import { ConsoleLab, administrator } from './console.mjs'
 import { submitForm } from './consolesteps.mjs'
-import { chromium, link, until } from './lab.mjs'
+import { chromium, until } from './lab.mjs'
 import { Device } from './messaging.mjs'
 
 const options = { timeout: 240_000 }
@@ -43,12 +43,14 @@ async function reviewOnBothScreens(name) {
 
 test('the history tells whose network made a call bad', options, async () => {
   const { room } = await lab.admin('POST', '/admin/v1/conferences')
+  const meetingUrl = `${lab.server.url}/m/${room}?lang=en&camera=off`
   const network = await bob.page.context().newCDPSession(bob.page)
   const losePackets = (packetLoss) => network.send('Network.emulateNetworkConditions', { offline: false, latency: 1, downloadThroughput: 1e7, uploadThroughput: 1e7, packetLoss })
   await network.send('Network.enable')
   await losePackets(0)
-  const ann = await lab.browser.person('Ann', link(lab.server, room, 'Ann', '&camera=off'), { viewport: { width: 480, height: 360 } })
-  await bob.page.goto(link(lab.server, room, 'Bob Tanaka', '&camera=off'))
+  const ann = await lab.browser.person('Ann', `${meetingUrl}&name=Ann`, { viewport: { width: 480, height: 360 } })
+  await bob.page.goto(meetingUrl)
+  for (const { page } of [ann, bob]) await page.click('[data-action=join]:visible')
   await until('both are connected', async () => Object.values(await lab.server.people(room)).filter(({ media }) => media.state === 'connected').length === 2)
   await losePackets(25)
   await until('the loss is recorded', async () => {
@@ -73,7 +75,7 @@ test('the history tells whose network made a call bad', options, async () => {
   await ui.see('.callout', 'trouble sending: Bob Tanaka')
   await ui.press(await ui.see('a.back'))
   await ui.press(await ui.see('tbody a', 'Bob Tanaka'))
-  await ui.see('.callout', /% of the packets from the participant were lost/)
+  await ui.see('.callout', /For \d+ seconds, [\d.]+% of the packets from the participant were lost/)
   await ui.see('.chart', /Packet loss.*Uplink/)
   await reviewOnBothScreens('history-participant')
 })

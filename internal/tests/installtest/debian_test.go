@@ -116,6 +116,7 @@ func TestDebianPackage(t *testing.T) {
 	s.expectKey(key)
 	m.run("systemctl reload sotto")
 	m.await("journalctl -u sotto", "configuration reloaded")
+	m.await("sotto ctl logs >/tmp/logs && ! grep 'no answer' /tmp/logs") // every unit serves its log to the appliance
 	held.leave()
 
 	// A seal key that root has copied back works, and a service that is turned off stays stopped.

@@ -29,9 +29,11 @@ const (
 
 var (
 	// Messages have no index by time. listEvents reads each space backward, as far as the period reaches.
-	listEvents = files.Domain.Query(`SELECT m.created, m.space, m.sequence, ` + eventName + `, m.sender, ` + changedMembers + `, m.revision, m.deleted_by
-		FROM msg_space s CROSS JOIN msg_message m WHERE s.domain = ? AND m.space = s.id
-		AND m.sequence > COALESCE((SELECT o.sequence FROM msg_message o WHERE o.space = s.id AND o.created < ? ORDER BY o.sequence DESC LIMIT 1), 0)
+	listEvents = files.Domain.Query(`WITH s AS MATERIALIZED (SELECT id,
+			COALESCE((SELECT o.sequence FROM msg_message o WHERE o.space = msg_space.id AND o.created < ? ORDER BY o.sequence DESC LIMIT 1), 0) AS older
+			FROM msg_space WHERE domain = ?)
+		SELECT m.created, m.space, m.sequence, ` + eventName + `, m.sender, ` + changedMembers + `, m.revision, m.deleted_by
+		FROM s CROSS JOIN msg_message m WHERE m.space = s.id AND m.sequence > s.older
 		AND m.created >= ? AND (m.created, m.space, m.sequence) < (?, ?, ?) AND (? = '' OR ? = ` + eventName + `)
 		AND (m.space || ' ' || m.sender || ' ' || m.deleted_by || ' ' || ` + changedMembers + ` LIKE ? ESCAPE '\' OR ` + eventName + ` LIKE ? ESCAPE '\'
 			OR EXISTS (SELECT 1 ` + filesOfMessage + ` AND f.id = ?))
@@ -106,7 +108,7 @@ func (r Reader) ListEvents(ctx context.Context, domain string, q EventQuery) (Sp
 		start := max(since, min(end.at, store.Micros(time.Now()))-period)
 		var found []SpaceEvent
 		if err := r.Database.View(ctx, func(tx *store.Tx) (err error) {
-			found, err = readEvents(tx, domain, start-clockSkew.Microseconds(), start, end.at, end.space, end.sequence,
+			found, err = readEvents(tx, start-clockSkew.Microseconds(), domain, start, end.at, end.space, end.sequence,
 				q.Event, q.Event, pattern, pattern, text, q.Limit-len(events))
 			return err
 		}); err != nil {

@@ -12,6 +12,7 @@ package history
 import (
 	"context"
 	"embed"
+	"errors"
 	"log/slog"
 	"time"
 
@@ -123,7 +124,7 @@ func (h *History) runSampler(ctx context.Context) error {
 func (h *History) runWriter(ctx context.Context) error {
 	failing := false
 	return repeat(ctx, func(now time.Time) {
-		err := h.write(ctx, now, h.tracker.listDue(now, false))
+		err := errors.Join(h.partner.discardWithdrawn(ctx), h.write(ctx, now, h.tracker.listDue(now, false)))
 		if err != nil && !failing && ctx.Err() == nil {
 			h.cfg.Log.Warn("meeting history write failed, buffering in memory", "err", err)
 		}

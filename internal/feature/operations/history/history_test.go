@@ -162,6 +162,7 @@ func TestSharingFollowsTheChoice(t *testing.T) {
 		if got := must.Get(h.GetSharing(t.Context()))(t); got.Queued != 1 {
 			t.Errorf("%+v", got)
 		}
+		must.Succeed(t, h.partner.discardWithdrawn(t.Context()))
 		queue, chosen := hashText(settings.PartnerURL), *settings
 		must.Get(h.partner.resolveEndpoint(t.Context(), queue))(t)
 		for _, change := range []func(){func() { settings.ShareQuality = false }, func() { settings.PartnerURL += "next" }} {
@@ -170,6 +171,10 @@ func TestSharingFollowsTheChoice(t *testing.T) {
 			if _, err := h.partner.resolveEndpoint(t.Context(), queue); err == nil {
 				t.Errorf("%+v: the queue is still delivered", settings)
 			}
+		}
+		must.Succeed(t, h.partner.discardWithdrawn(t.Context()))
+		if *settings = chosen; must.Get(h.GetSharing(t.Context()))(t).Queued != 0 {
+			t.Error("a withdrawn report returns with its partner")
 		}
 		meeting := must.Get(h.ListMeetings(t.Context(), adminops.HistoryQuery{Search: "foreign", Limit: 1}))(t).Meetings[0].ID
 		must.Succeed(t, h.cfg.Store.View(t.Context(), func(tx *store.Tx) error {

@@ -30,6 +30,8 @@ type sharedSession struct {
 type partner struct {
 	cfg   Config
 	queue *outbox.Dispatcher
+	// chosen is the name of the queue in use, or empty. Only discardWithdrawn uses it.
+	chosen string
 }
 
 func newPartner(cfg Config) *partner {
@@ -48,6 +50,21 @@ func (p *partner) resolveEndpoint(_ context.Context, name string) (outbox.Endpoi
 	}
 	secret, err := webhook.ParseSecret(settings.PartnerSecret)
 	return outbox.Endpoint{URL: settings.PartnerURL, Secrets: []webhook.Secret{secret}}, err
+}
+
+// discardWithdrawn deletes the queue of a partner that is no longer chosen, and its failure state.
+func (p *partner) discardWithdrawn(ctx context.Context) error {
+	current := ""
+	if settings := p.cfg.Settings(); settings.ShareQuality {
+		current = hashText(settings.PartnerURL)
+	}
+	if p.chosen != "" && p.chosen != current {
+		if err := p.cfg.Database.Update(ctx, func(tx *store.Tx) error { return p.queue.Remove(tx, p.chosen) }); err != nil {
+			return err
+		}
+	}
+	p.chosen = current
+	return nil
 }
 
 func hashText(text string) string {

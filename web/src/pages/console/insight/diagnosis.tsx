@@ -1,6 +1,7 @@
 // The answer to "why was my call bad?" for one participant.
 
 import type { VNode } from 'preact';
+import { language } from '../../../ui/language';
 import { consoleText } from '../../../ui/text/console';
 import type { Admin } from '../api/schema';
 import { Notice, formatDuration, formatMilliseconds, formatPercent } from '../ui';
@@ -14,6 +15,11 @@ const maxSenders = 5;
 
 export const formatPeriod = (from: string, to: string): string => formatDuration((Date.parse(to) - Date.parse(from)) / 1000);
 export const nameParticipant = ({ name }: Participant): string => name || t('erased');
+
+function spellDuration(seconds: number): string {
+  const [amount, unit] = seconds < 120 ? [seconds, 'second'] : [Math.round(seconds / 60), 'minute'];
+  return amount.toLocaleString(language(), { style: 'unit', unit, unitDisplay: 'long' });
+}
 
 /** Returns the others who were present at the same time and had trouble sending. */
 function listImpairedSenders(own: Participant, all: readonly Participant[]): Participant[] {
@@ -30,7 +36,7 @@ export function Diagnosis({ participant, all }: { participant: Participant; all:
       {rating === 'unknown' && <Notice title={t('unmeasured')} />}
       {findings.map(({ cause, seconds, value = 0 }) => (
         <Notice key={cause} tone={cause === 'others' ? 'neutral' : 'warning'} title={t(`cause.${cause}`)}>
-          <span>{t(`explain.${cause}`, { duration: formatDuration(seconds), value: cause.endsWith('Loss') ? formatPercent(value) : formatMilliseconds(value) })}</span>
+          <span>{t(`explain.${cause}`, { duration: spellDuration(seconds), value: cause.endsWith('Loss') ? formatPercent(value) : formatMilliseconds(value) })}</span>
         </Notice>
       ))}
       {senders.length > 0 && <Notice>{t('senders', { names: senders.join(', ') })}</Notice>}
