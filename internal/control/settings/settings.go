@@ -5,7 +5,8 @@
 //
 // Guarantees:
 //   - The copy is not trusted, so root may load it.
-//   - Loading never fails. A section with an invalid value is ignored as a whole, with a warning.
+//   - Loading never fails. A section with an invalid value is ignored with a warning, except for its
+//     retention period.
 package settings
 
 import (
@@ -106,26 +107,37 @@ func (s State) Apply(base *config.Report) (_ *config.Report, ignored []config.Pr
 			values[known.Key] = value
 		}
 	}
-	ignore := func(p config.Problem) {
-		ignored = append(ignored, p)
-		maps.DeleteFunc(values, func(key string, _ json.RawMessage) bool { return GetSection(key) == GetSection(p.Key) })
+	// discard reports whether it has removed a key.
+	discard := func(matches func(key string) bool) bool {
+		before := len(values)
+		maps.DeleteFunc(values, func(key string, _ json.RawMessage) bool { return matches(key) })
+		return len(values) < before
 	}
 	for _, section := range slices.Sorted(maps.Keys(s.Suspended)) {
-		ignore(config.Problem{Key: section, What: s.Suspended[section]})
+		ignored = append(ignored, config.Problem{Key: section, What: s.Suspended[section]})
+		discard(func(key string) bool { return GetSection(key) == section && !IsRetention(key) })
 	}
 	for {
-		report, before := base.WithStored(values), len(values)
-		if report.Err() == nil || before == 0 {
+		report := base.WithStored(values)
+		if report.Err() == nil || len(values) == 0 {
 			return report, ignored
 		}
-		for _, p := range report.Problems {
-			ignore(p)
+		ignored = append(ignored, report.Problems...)
+		isAffected := func(key string) bool {
+			return slices.ContainsFunc(report.Problems, func(p config.Problem) bool {
+				return key == p.Key || GetSection(key) == GetSection(p.Key) && !IsRetention(key)
+			})
 		}
-		if len(values) == before { // the problem is reported under another section than its cause
+		// A problem may be reported under another key than its cause.
+		if !discard(isAffected) && !discard(func(key string) bool { return !IsRetention(key) }) {
 			clear(values)
 		}
 	}
 }
+
+// IsRetention reports whether a key is a retention period. It applies even if the rest of its section
+// is ignored, because the default may be shorter and would delete data.
+func IsRetention(key string) bool { return strings.HasSuffix(key, "keep_days") }
 
 // GetSection returns the section of a key.
 func GetSection(key string) string {

@@ -29,3 +29,21 @@ func TestLoadTrustsNothing(t *testing.T) {
 		t.Errorf("a symbolic link was not ignored with a warning: %v, %v", report.Err(), report.Warnings)
 	}
 }
+
+func TestIgnoredSectionsKeepTheirRetention(t *testing.T) {
+	base := must.Get(config.Read("", nil))(t)
+	state := settings.State{Suspended: map[string]string{"history": "failed", "sip": "failed"}, Values: settings.Values{
+		"history.keep_days": []byte("365"), "sip.cdr_keep_days": []byte("0"), "sip.max_calls": []byte("7"),
+		"backup.keep_days": []byte("365"), "backup.every_hours": []byte("-1"),
+	}}
+	report, _ := state.Apply(base)
+	must.Succeed(t, report.Err())
+	if c := report.Config; c.History.KeepDays != 365 || c.SIP.KeepDays != 0 || c.Backup.KeepDays != 365 || c.SIP.MaxCalls == 7 {
+		t.Errorf("want only the retention periods: %+v, %+v, %+v", c.History, c.SIP, c.Backup)
+	}
+	state.Values["backup.keep_days"] = []byte("1")
+	report, _ = state.Apply(base)
+	if c := report.Config; c.Backup.KeepDays != base.Config.Backup.KeepDays || c.History.KeepDays != 365 {
+		t.Errorf("want only the invalid period ignored: %+v, %+v", c.Backup, c.History)
+	}
+}

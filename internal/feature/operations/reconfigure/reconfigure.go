@@ -164,7 +164,7 @@ func (m *Manager) Recover(cause error) error {
 	report, _ := state.Apply(m.cfg.Base())
 	var sections []string
 	for _, s := range report.ListSettings() {
-		if s.Source == "console" {
+		if s.Source == "console" && !settings.IsRetention(s.Key) {
 			sections = append(sections, settings.GetSection(s.Key))
 		}
 	}
