@@ -11,6 +11,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/jackc/pgx/v5/pgconn"
+
 	"github.com/sotto-edge/sotto/internal/datadir"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/join"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/member"
@@ -21,7 +23,8 @@ import (
 )
 
 const (
-	pinRecordName = "cluster/pin"
+	pinRecordName  = "cluster/pin"
+	undefinedTable = "42P01" // SQLSTATE
 	// databaseTimeout limits how long an outage of the database delays the start of a member.
 	databaseTimeout = 10 * time.Second
 )
@@ -77,8 +80,8 @@ func (j Joiner) storeConfig() store.Config {
 	return store.Config{Database: j.Config.Store.Database, Domains: []*store.Domain{sharedstate.Domain}, Connections: 4}
 }
 
-// tryJoin creates a cluster only on a database without tables. A founder that has lost its volume
-// thus never starts a second cluster, nor serves existing data with a new seed.
+// tryJoin creates a cluster only on a database without a pin or data. A founder that has lost its
+// volume thus never starts a second cluster, nor serves existing data with a new seed.
 func (j Joiner) tryJoin(ctx context.Context) error {
 	const manually = "run `sotto ctl cluster init` or `sotto ctl cluster join` in this container"
 	key, err := join.LoadSharedKey(j.KeyFile)
@@ -123,13 +126,19 @@ func (j Joiner) readPin(ctx context.Context) (record pinRecord, empty bool, err 
 	}
 	defer func() { err = errors.Join(err, db.Close()) }()
 	domains, err := db.PostgresDomains(ctx)
+	published := false
 	if slices.Contains(domains, sharedstate.Domain.Name()) {
-		err = db.View(ctx, func(tx *store.Tx) error {
-			_, err := sharedstate.Get(tx, pinRecordName, time.Time{}, &record)
+		err = db.View(ctx, func(tx *store.Tx) (err error) {
+			published, err = sharedstate.Get(tx, pinRecordName, time.Time{}, &record)
 			return err
 		})
 	}
-	return record, len(domains) == 0, err
+	if failure, ok := errors.AsType[*pgconn.PgError](err); ok && failure.Code == undefinedTable {
+		err = nil // the first migration was interrupted
+	}
+	// An interrupted admitOthers leaves only these two domains.
+	hasData := slices.ContainsFunc(domains, func(name string) bool { return name != "store" && name != sharedstate.Domain.Name() })
+	return record, !published && !hasData, err
 }
 
 // admitOthers makes this member accept the present join key, or none, and publishes the pin.
