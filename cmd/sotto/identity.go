@@ -33,6 +33,7 @@ type identityServe struct {
 	TokenFile   string            `name:"verifier-token-file" help:"File with a token of at least 16 characters that a KMS must present on --listen to read account status and revocations. If unset, they need no credential." placeholder:"FILE"`
 	URL         string            `help:"Public URL of --listen. It is the OAuth issuer, and enables the OAuth endpoints." placeholder:"URL"`
 	Appliance   string            `name:"appliance-url" help:"URL of the appliance, where users authorize applications. Required by --url." placeholder:"URL"`
+	Public      bool              `name:"public-console" help:"Set this if the appliance has console.public: administrators must then add a second factor within 24 hours."`
 	PerSource   int               `name:"max-connections-per-source" default:"4096" help:"Maximum open connections to --listen from one IPv4 address or IPv6 /64. Loopback is exempt; 0 means no limit." placeholder:"4096"`
 	Peers       string            `type:"existingfile" help:"CA certificates (PEM) trusted for the identity services of --peer." placeholder:"FILE"`
 	Peer        map[string]string `name:"peer" help:"Federated installation, such as example.net=wss://meet.example.net. Its users and ours can look each other up by a whole email address. Repeatable." placeholder:"DOMAIN=URL"`
@@ -50,7 +51,7 @@ func (c identityServe) Run(env environment) error {
 		return err
 	}
 	return identityserver.Run(context.Background(), identityserver.Config{
-		Data: dir, Domain: c.Domain, Database: c.Database, KMSRoots: c.KMSRoots, PeerRoots: c.Peers, Peers: c.Peer,
+		Data: dir, Domain: c.Domain, Database: c.Database, KMSRoots: c.KMSRoots, PeerRoots: c.Peers, Peers: c.Peer, PublicConsole: c.Public,
 		SocketDir: c.SocketDir, AdminSocket: c.AdminSocket, Listen: c.Listen, MaxConnectionsPerSource: c.PerSource,
 		ListenCert: c.ListenCert, ListenKey: c.ListenKey, SelfSigned: c.SelfSigned, URL: c.URL, ApplianceURL: c.Appliance,
 		VerifierTokenFile: c.TokenFile, Mail: c.Mail, MailLinkURL: c.MailLinkURL,

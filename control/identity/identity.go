@@ -100,6 +100,9 @@ type Config struct {
 	TrustRoot []byte
 	// Password sets the cost and concurrency of password hashing.
 	Password password.Config
+	// PublicConsole refuses the sign-in of an administrator who has no second factor, except for 24
+	// hours after the creation of the account or a reset of its factors.
+	PublicConsole bool
 	// Now is the clock. [time.Now]
 	Now func() time.Time
 	// Log receives internal errors and the results of background work. [discards]
@@ -180,7 +183,7 @@ func connectParts(cfg Config, c *core.Core, tasks *run.Group) *Service {
 	passwords := accounts.NewPasswords(c, lockouts, sessions, codes, cfg.Password)
 	users := accounts.NewUsers(c, sessions, wipes, provisioning.Records{})
 	botAccounts := bots.New(c, sessions)
-	factorStore := factors.NewStore(c, wrapper, sessions)
+	factorStore := factors.NewStore(c, wrapper, sessions, factors.Grace{Enforced: cfg.PublicConsole, Core: c, Flows: flows})
 	challenges := factors.NewChallenges(c, flows, factorStore, providers.SignInPolicy{}.CheckLocalSignIn)
 	finisher := signin.NewFinisher(sessions, challenges)
 	s := &Service{

@@ -46,6 +46,7 @@ type Config struct {
 	SelfSigned              bool   // Listen may do without either
 	VerifierTokenFile       string // empty: revocations, and on Listen the status list, need no credential
 	URL, ApplianceURL       string // the OAuth issuer and the origin of its pages; empty: no OAuth endpoints
+	PublicConsole           bool   // as in identity.Config
 
 	Mail        service.MailFlags
 	MailLinkURL string
@@ -120,7 +121,7 @@ func (c Config) start(ctx context.Context, p *service.Process, instance enrollme
 	}
 	restoreGC := idlememory.CollectEagerly() // the API's schemas are most of the live heap
 	svc, err := identity.Open(ctx, identity.Config{
-		OAuthIssuer: c.URL, ApplianceURL: c.ApplianceURL, Mail: config.Mail(c.Mail), MailLinkURL: c.MailLinkURL, TrustRoot: trustRoot,
+		OAuthIssuer: c.URL, ApplianceURL: c.ApplianceURL, PublicConsole: c.PublicConsole, Mail: config.Mail(c.Mail), MailLinkURL: c.MailLinkURL, TrustRoot: trustRoot,
 		Name: c.Domain, Store: database, Shared: store.Remote(storeCfg.Database), Seed: seed, KeyService: c.kmsRoots, Peers: peers, Log: log,
 	})
 	restoreGC()

@@ -33,6 +33,9 @@ func locateIdentitySockets(cfg config.Identity, data string) string {
 func describeIdentity(cfg config.Config, data string) supervisor.Descriptor {
 	dir := datadir.Identity(data)
 	args := []string{"identity", "serve", "--data=" + dir, "--domain=" + cfg.Identity.Domain}
+	if cfg.Console.Public {
+		args = append(args, "--public-console")
+	}
 	if cfg.KMS.Domain != "" {
 		args = append(args, "--kms-roots="+LocateKMSRoots(cfg, data))
 	}

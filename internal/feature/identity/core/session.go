@@ -115,8 +115,12 @@ func ReadFactorPolicy(tx *store.Tx, organisation string) (p wire.SecondFactorPol
 // IsFactorRequired reports whether the policy requires a second factor of an account.
 func IsFactorRequired(tx *store.Tx, a Account) (bool, error) {
 	p, err := ReadFactorPolicy(tx, a.Organisation)
-	privileged := slices.ContainsFunc(a.Roles, func(role policy.Role) bool { return role != policy.Member && role != policy.Moderator })
-	return p.Required == wire.RequiredForEveryone || p.Required == wire.RequiredForAdministrators && privileged, err
+	return p.Required == wire.RequiredForEveryone || p.Required == wire.RequiredForAdministrators && IsPrivileged(a), err
+}
+
+// IsPrivileged reports whether an account has an administrative role.
+func IsPrivileged(a Account) bool {
+	return slices.ContainsFunc(a.Roles, func(role policy.Role) bool { return role != policy.Member && role != policy.Moderator })
 }
 
 // EnforceFactorPolicy refuses a session that began without a second factor if the account now needs

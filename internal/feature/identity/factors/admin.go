@@ -123,6 +123,9 @@ func (f *Admin) resetFactors(tx *store.Tx, c *core.Caller, account string) error
 	if err := set.clear(); err != nil {
 		return err
 	}
+	if err := f.store.grace.restartPeriod(tx, account); err != nil {
+		return err
+	}
 	if err := devices.KeepConfirmers(tx, account, f.core.Now(), func() error { return f.sessions.SignOutAll(tx, account, "") }); err != nil {
 		return err
 	}

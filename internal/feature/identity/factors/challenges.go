@@ -76,6 +76,8 @@ func (f *Challenges) Begin(tx *store.Tx, proof Authentication) (*wire.SecondFact
 	}
 	if !step.Enroll {
 		step.Methods = append(step.Methods, wire.MethodRecovery)
+	} else if err := f.store.grace.checkSignIn(tx, set.account); err != nil {
+		return nil, err
 	} else if required, err := core.IsFactorRequired(tx, set.account); err != nil || !required {
 		return nil, err
 	}

@@ -112,11 +112,12 @@ type Store struct {
 	core     *core.Core
 	secrets  secrets.Wrapper
 	sessions *devices.Sessions
+	grace    Grace
 }
 
 // NewStore returns a Store.
-func NewStore(core *core.Core, secrets secrets.Wrapper, sessions *devices.Sessions) *Store {
-	return &Store{core: core, secrets: secrets, sessions: sessions}
+func NewStore(core *core.Core, secrets secrets.Wrapper, sessions *devices.Sessions, grace Grace) *Store {
+	return &Store{core: core, secrets: secrets, sessions: sessions, grace: grace}
 }
 
 func (f *Store) load(tx *store.Tx, account string) (set factorSet, err error) {

@@ -19,7 +19,7 @@ function Factors({ user: { id, name } }: { user: Identity['User'] }): VNode {
   });
   return (
     <Card title={t('factors')} description={hasFactors && t('recoveryCodes', { count: query.data?.recoveryCodes ?? 0 })}
-      actions={hasFactors && isAdministrator() && id !== account.state.user?.id && <Button small variant="danger" action="reset-factors" onClick={reset}>{t('resetFactors')}</Button>}>
+      actions={query.data && isAdministrator() && id !== account.state.user?.id && <Button small variant="danger" action="reset-factors" onClick={reset}>{t('resetFactors')}</Button>}>
       <Loaded query={query}>{({ factors, required }) => (
         <DataTable label={t('factors')} rows={factors} rowKey={(row) => row.id} empty={t('noFactors')} emptyHint={required && t('factorRequired')}
           columns={[

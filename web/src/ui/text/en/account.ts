@@ -126,6 +126,8 @@ export default {
   'hint.passkey_refused': 'It may have been removed from your account. Use another method.',
   'error.passkey_cancelled': 'No passkey was used.',
   'hint.passkey_cancelled': 'The request was canceled or timed out. Try again, or use another method.',
+  'error.enrollment_expired': 'Administrators need a second factor',
+  'hint.enrollment_expired': 'Add one on a device where you are signed in. Or ask an administrator to reset your second factors, and add one within 24 hours.',
   'error.device_unmanaged': 'Your organization admits only managed devices',
   'hint.device_unmanaged': 'Use your work browser profile, not a private window, or ask your administrator to enroll this device.',
   'error.passkey_exists': 'This device already has a passkey for your account.',

@@ -128,6 +128,8 @@ export default {
   'hint.passkey_refused': 'アカウントから削除された可能性があります。別の方法をお試しください。',
   'error.passkey_cancelled': 'パスキーの操作が完了しませんでした。',
   'hint.passkey_cancelled': 'キャンセルされたか、時間切れになりました。もう一度試すか、別の方法をお使いください。',
+  'error.enrollment_expired': '管理者には 2 段階認証が必要です',
+  'hint.enrollment_expired': 'サインイン済みのデバイスで設定してください。または、管理者に 2 段階認証のリセットを依頼し、24 時間以内に設定してください。',
   'error.device_unmanaged': '組織が管理するデバイスからのみサインインできます',
   'hint.device_unmanaged': 'プライベートウィンドウではなく仕事用のブラウザープロファイルを使用するか、管理者にデバイスの登録を依頼してください。',
   'error.passkey_exists': 'このデバイスのパスキーは登録済みです。',
