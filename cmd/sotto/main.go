@@ -20,6 +20,7 @@ import (
 	"github.com/sotto-edge/sotto/cmd/internal/ctl"
 	"github.com/sotto-edge/sotto/cmd/internal/ctl/identityctl"
 	"github.com/sotto-edge/sotto/cmd/internal/ctl/messagingctl"
+	"github.com/sotto-edge/sotto/cmd/internal/ctl/operationsctl"
 	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/internal/control/kmsdomain"
 	"github.com/sotto-edge/sotto/internal/control/settings"
@@ -67,8 +68,9 @@ type commands struct {
 	Config    configCommand    `cmd:"" help:"Print the annotated default configuration, validate a file, or convert coturn's."`
 	Version   versionCommand   `cmd:"" help:"Print the version and the revision. The same as --version."`
 
-	RecoveryKit recoveryKitCommand      `cmd:"" help:"Print a current recovery kit, with the secrets that a restore needs."`
-	Compliance  messagingctl.Compliance `cmd:"" help:"Search, export and archive messages, and list DLP alerts, as a compliance officer."`
+	RecoveryKit  recoveryKitCommand         `cmd:"" help:"Print a current recovery kit, with the secrets that a restore needs."`
+	VerifyClient operationsctl.VerifyClient `cmd:"" help:"Compare the web client that a server sends with the signed manifest of a release."`
+	Compliance   messagingctl.Compliance    `cmd:"" help:"Search, export and archive messages, and list DLP alerts, as a compliance officer."`
 
 	Unit          unitCommand          `cmd:"" help:"Run the appliance's services as systemd units, each as its own user. The Debian package uses this."`
 	Kube          kubeCommand          `cmd:"" help:"Prepare the secrets and the pods of the Helm chart."`

@@ -9,6 +9,7 @@ import (
 
 type unitCommand struct {
 	Prepare unitPrepare `cmd:"" help:"As root, give the appliance and each service their own directories, and write each service's settings."`
+	Upgrade unitUpgrade `cmd:"" help:"As root, install the version that update.feed offers when the appliance asks for it."`
 	Run     unitRun     `cmd:"" help:"Run one service with the settings that 'sotto unit prepare' wrote."`
 }
 

@@ -95,7 +95,7 @@ func (r *release) createImage(t target) (v1.Image, error) {
 		OS: "linux", Architecture: t.arch, Created: v1.Time{Time: r.time}, RootFS: v1.RootFS{Type: "layers"},
 		Config: v1.Config{
 			User: fmt.Sprintf("%d:%[1]d", imageUser), Entrypoint: []string{"/usr/bin/sotto"}, Cmd: []string{"serve"},
-			Env:          []string{"PATH=/usr/bin", "XDG_STATE_HOME=/var/lib"}, // the data directory is /var/lib/sotto
+			Env:          []string{"PATH=/usr/bin", "container=oci", "XDG_STATE_HOME=/var/lib"}, // the data directory is /var/lib/sotto
 			Volumes:      map[string]struct{}{"/var/lib/sotto": {}},
 			ExposedPorts: map[string]struct{}{"8443/tcp": {}, "8443/udp": {}},
 			Labels: map[string]string{

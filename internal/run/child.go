@@ -27,6 +27,7 @@ const parentFD = "SOTTO_PARENT_FD"
 var kept = []string{
 	"HTTPS_PROXY", "https_proxy", "HTTP_PROXY", "http_proxy", "NO_PROXY", "no_proxy",
 	"PATH", "TZ", "LANG", "SSL_CERT_FILE", "SSL_CERT_DIR", "GOCOVERDIR", "GORACE",
+	"SOTTO_SCHEMA_PERMIT", // see store.PermitNewerSchemas
 }
 
 // ChildConfig says what runs in a process of its own.

@@ -10,7 +10,8 @@ import (
 	"github.com/pressly/goose/v3/lock"
 )
 
-// migrate brings the tables of every domain up to date. None is touched when one of them is newer than this program.
+// migrate brings the tables of every domain up to date. None is touched when one of them is newer than
+// this program, except under [PermitNewerSchemas].
 func (s *Store) migrate(ctx context.Context) error {
 	providers := make([]*goose.Provider, len(s.cfg.Domains))
 	for i, d := range s.cfg.Domains {
@@ -18,16 +19,20 @@ func (s *Store) migrate(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		providers[i] = p
 		has, knows, err := p.GetVersions(ctx)
 		if err != nil {
 			return fmt.Errorf("store: read schema version of %s: %w", d.name, err)
 		}
-		if has > knows {
+		if has <= knows {
+			providers[i] = p
+		} else if !isNewerSchemaPermitted() {
 			return fmt.Errorf("%w: schema %s has version %d, this binary supports up to %d: run the version that wrote it, or restore a backup from before the upgrade", ErrNewer, d.name, has, knows)
 		}
 	}
 	for i, p := range providers {
+		if p == nil {
+			continue
+		}
 		if _, err := p.Up(ctx); err != nil {
 			return fmt.Errorf("store: migrate %s: %w", s.cfg.Domains[i].name, err)
 		}

@@ -10,7 +10,7 @@ import { fileURLToPath } from 'node:url'
 export const root = fileURLToPath(new URL('../..', import.meta.url))
 /** A run leaves the tree as it was; SOTTO_PICTURES names another directory for screenshots. */
 export const pictures = join(root, process.env.SOTTO_PICTURES ?? 'web/e2e/out')
-const binary = process.env.SOTTO_BIN ?? join(root, 'bin/sotto')
+export const binary = process.env.SOTTO_BIN ?? join(root, 'bin/sotto')
 
 /** How long a browser may take to start or to load a page: half a minute has happened on a busy machine. */
 export const patience = 120_000

@@ -87,6 +87,7 @@ export const suites = {
     'console-settings.test.mjs',
     'console-signin.test.mjs',
     'console-telephony.test.mjs',
+    'console-updates.test.mjs',
   ],
   e2ee: ['library.test.mjs', 'largegroup.test.mjs', 'player.test.mjs', 'consent.test.mjs', 'guard.test.mjs', 'e2ee-go.test.mjs', 'viewerlink.test.mjs', 'keyholders.test.mjs', 'hostile.test.mjs', 'certificates.test.mjs', 'secrecy.test.mjs', 'e2ee.test.mjs'],
   encoders: ['together.test.mjs', 'video.test.mjs', 'streaming.test.mjs', 'encoders.test.mjs', 'ingest.test.mjs'],

@@ -35,6 +35,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/idlememory"
 	"github.com/sotto-edge/sotto/internal/logring"
 	"github.com/sotto-edge/sotto/internal/obs"
+	"github.com/sotto-edge/sotto/internal/store"
 	"github.com/sotto-edge/sotto/kms/relay"
 )
 
@@ -70,6 +71,7 @@ func Run(ctx context.Context, opts Options) error {
 	if opts.Process == nil {
 		opts.Process = new(upgrade.Process)
 	}
+	store.PermitNewerSchemas(datadir.SchemaPermit(opts.DataDir))
 	for {
 		switch err := runOnce(ctx, opts); {
 		case errors.Is(err, member.ErrRestart) && ctx.Err() == nil:

@@ -24,6 +24,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/feature/meetings"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/retention"
 	"github.com/sotto-edge/sotto/internal/feature/operations"
+	"github.com/sotto-edge/sotto/internal/feature/operations/update"
 	"github.com/sotto-edge/sotto/internal/httpserver"
 	"github.com/sotto-edge/sotto/internal/obs"
 	"github.com/sotto-edge/sotto/internal/run"
@@ -96,6 +97,14 @@ func (a *appliance) openListeners(context.Context) error {
 func (a *appliance) openOperations(api admin.Config) (*operations.Operations, error) {
 	nodes := a.newClusterAdmin(&a.meetings.MediaPlane)
 	api.Cluster, api.Membership = nodes, nodes
+	updater := update.Open(update.Config{
+		Settings: func() config.Update { return a.settings.Current().Update },
+		DataDir:  a.dir, Executable: a.opts.Process.Executable(), Version: a.opts.Version, Node: string(member.GetNodeName(a.cluster, a.cfg.Cluster)),
+		Process: a.upgrader, Database: a.core.database, ListNodes: func() []admin.Node { return nodes.ClusterStatus().Nodes },
+		ListServices: a.services.States, Record: a.core.events.Activity.Add, Log: a.log, Metrics: a.metrics,
+	})
+	a.add(updater.Parts)
+	api.Sources.Updates = updater
 	if c := a.cluster; c != nil {
 		c.Redundancy.AddCheck(nodes.CheckMeetings)
 		c.Redundancy.AddCheck(redundancy.NewDatabaseCheck(a.core.database, c.Links.Self()))

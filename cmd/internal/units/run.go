@@ -25,6 +25,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/run"
 	"github.com/sotto-edge/sotto/internal/sdnotify"
 	"github.com/sotto-edge/sotto/internal/servicekey"
+	"github.com/sotto-edge/sotto/internal/store"
 	"github.com/sotto-edge/sotto/internal/unixsock"
 	"github.com/sotto-edge/sotto/kms/door"
 	"github.com/sotto-edge/sotto/kms/known"
@@ -61,6 +62,7 @@ func Run(file string, stderr io.Writer, serve func(args []string, stderr io.Writ
 			return err
 		}
 	}
+	store.PermitNewerSchemas(datadir.SchemaPermit(spec.DataDir))
 	forwarder, stop, err := run.SuperviseSelf(log)
 	if err != nil {
 		return err

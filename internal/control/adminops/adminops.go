@@ -31,6 +31,7 @@ type Sources struct {
 	ListAdvice   func() []string // the lines of /readyz?strict
 	Backups      Backups
 	Settings     Settings
+	Updates      Updates
 	History      History
 	Insight      Insight
 	Usage        UsageReader
@@ -57,6 +58,7 @@ func Register(api huma.API, sources Sources, log *slog.Logger) {
 	h.registerDiagnostics()
 	h.registerApplications()
 	h.registerBackups()
+	registerUpdates(h)
 	h.registerSettings()
 	h.registerTransfers()
 	h.registerUsage()

@@ -33,6 +33,7 @@ const (
 	PortCollision       Kind = "port_collision"
 	SealKeyBesideData   Kind = "seal_key_beside_data"
 	UpdateAvailable     Kind = "update_available"
+	UpdateCheckFailed   Kind = "update_check_failed"
 	UpgradeFailed       Kind = "upgrade_failed"
 )
 
@@ -43,7 +44,7 @@ var (
 	}
 	adviceKinds = []Kind{
 		BackupNotConfigured, BackupFailed, CertificateWarning, DomainsDiffer, PortCollision, SealKeyBesideData,
-		UpdateAvailable, UpgradeFailed,
+		UpdateAvailable, UpdateCheckFailed, UpgradeFailed,
 	}
 )
 

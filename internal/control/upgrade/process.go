@@ -63,6 +63,9 @@ func Main(ctx context.Context, serve func(context.Context, *Process) error) erro
 	serving, stop := context.WithCancel(ctx)
 	defer stop()
 	if text := takeVariable(predecessorVariable); text != "" {
+		if filepath.IsAbs(os.Args[0]) { // see Inheritance.Executable
+			p.executable = os.Args[0]
+		}
 		if err := p.inherit(text); err != nil {
 			return fmt.Errorf("upgrade: read from the previous process: %w", err)
 		}
@@ -98,6 +101,9 @@ func (p *Process) mustSupervise() bool { return p.successorPID.Load() != 0 && p.
 // Predecessor returns the process that this one is replacing, or nil if there is none or the
 // hand-over is complete.
 func (p *Process) Predecessor() *Predecessor { return p.predecessor.Load() }
+
+// Executable returns the path of the file that an upgrade runs, or "" if it is unknown.
+func (p *Process) Executable() string { return p.executable }
 
 // takeVariable returns an environment variable and hides it from child processes.
 func takeVariable(name string) string {

@@ -40,6 +40,8 @@ const exitGrace = time.Second
 
 // Inheritance is what a successor gets besides the listeners.
 type Inheritance struct {
+	// Executable is run instead of the file at this process's path, which stays the successor's path.
+	Executable string
 	// Descriptors are passed in order, and the successor gets them from Sockets.Take.
 	Descriptors map[string][]int
 	// Conns are passed in the same way.
@@ -72,7 +74,8 @@ func (p *Process) StartSuccessor(ctx context.Context, in Inheritance) (*Successo
 	if err != nil {
 		return nil, err
 	}
-	cmd := exec.Command(p.executable, os.Args[1:]...)
+	cmd := exec.Command(cmp.Or(in.Executable, p.executable), os.Args[1:]...)
+	cmd.Args[0] = p.executable
 	cmd.Stdout, cmd.Stderr = os.Stdout, os.Stderr
 	cmd.Env, cmd.ExtraFiles = append(os.Environ(), predecessorVariable+"=3"), []*os.File{theirs}
 	err = cmd.Start()

@@ -4,8 +4,10 @@ import (
 	"context"
 	"fmt"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -40,6 +42,21 @@ func TestRollingUpgrade(t *testing.T) {
 			})
 		})
 	})
+}
+
+// The first release has no in-place upgrade, and the command says what to do (operations fault C7).
+func TestUpgradeOfTheFirstReleaseNeedsARestart(t *testing.T) {
+	suite.Require(t, suite.Compat)
+	data, config := lab.TempDir(t), fmt.Sprintf("[server]\nlisten = %q\nadmin_listen = %q\n[media]\nport = 0\n", lab.ReserveAddress(t), lab.ReserveAddress(t))
+	lab.StartProcess(t, nil, exec.Command(releases[0].buildBinary(t), "serve", "-data", data, "-config", lab.WriteFile(t, "sotto.toml", config)))
+	must.Eventually(t, func() error {
+		_, err := os.Stat(filepath.Join(data, "node.json"))
+		return err
+	})
+	code, _, message := lab.RunCommand(t, nil, exec.Command(currentBinary(t), "ctl", "--data", data, "node", "upgrade"))
+	if code == 0 || !strings.Contains(message, "restart it") {
+		t.Errorf("exit code %d: %s", code, message)
+	}
 }
 
 // upgradeCluster calls upgrade for each node of a released cluster, after installing the current

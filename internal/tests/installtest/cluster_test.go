@@ -103,6 +103,8 @@ func TestDebianCluster(t *testing.T) {
 		m.await("sotto ctl sip status", m.run("hostname"))
 	}
 
+	checkClusterMaintenance(t, first, second)
+
 	// A join of a running member updates its configuration.
 	first.configure("[log]\nlevel = 'warn'")
 	must.Succeed(t, contains(third.run(overSSH()+"cat "+configFile), "already a member", "'warn'", "zone-c"))
@@ -117,6 +119,26 @@ func TestDebianCluster(t *testing.T) {
 	last := server{t, "198.18.1.12:443", roots}
 	last.expectKey(key)
 	last.holdMeeting(third.run("cat /var/lib/sotto/owner-token")).leave()
+}
+
+// checkClusterMaintenance runs the manual's commands that join the services and restart node2.
+func checkClusterMaintenance(t *testing.T, first, second *machine) {
+	const seeds = "/var/lib/sotto-services/{kms/static-seed,identity/seed}"
+	second.run("systemctl stop sotto 'sotto@*'; rm " + seeds)
+	for line := range strings.Lines(readBlock(t, "cluster.md", "kms invite")) {
+		remote, local, _ := strings.Cut(strings.TrimPrefix(line, "ssh node1 "), "|")
+		first.run(remote + "> /mnt/test/bundle")
+		second.run("cat /mnt/test/bundle |" + local)
+	}
+	second.run("systemctl start sotto")
+	second.await("sotto kms state; sotto ctl users list; sha256sum "+seeds, email, first.run("sha256sum "+seeds))
+	first.await("sotto ctl cluster status", "N+1 holds")
+
+	drain, status, _ := strings.Cut(readBlock(t, "cluster.md", "node drain"), "\n")
+	first.run(drain)
+	first.await(status, "draining")
+	second.run("systemctl restart sotto")
+	first.await(status+"test $(sotto ctl cluster status | grep -cw alive) = 3", "N+1 holds")
 }
 
 // checkInterruptedJoins joins a machine that has run on its own, with a failure at each stage.

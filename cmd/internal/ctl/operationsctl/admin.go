@@ -30,6 +30,8 @@ type Commands struct {
 
 	Settings settingsCommands `cmd:"" help:"Show and change the settings that the console stores."`
 
+	Update updateCommands `cmd:"" help:"Show and install the version that the update feed offers."`
+
 	Usage usageReport `cmd:"" help:"Show usage and engagement by day."`
 
 	History struct {

@@ -33,6 +33,7 @@ const (
 type handover struct {
 	cfg        *Config
 	handedOver *atomic.Bool
+	executable string // empty: the installed one
 	successor  *process.Successor
 	edges      edgeHandover
 
@@ -99,7 +100,9 @@ func (h *handover) listLosses() (losses []string) {
 func (h *handover) prepare(ctx context.Context) (err error) {
 	starting, cancel := context.WithTimeoutCause(ctx, successorStartTimeout, fmt.Errorf("not ready after %s", successorStartTimeout))
 	defer cancel()
-	if h.successor, err = h.cfg.Process.StartSuccessor(starting, describeInheritance(h.cfg)); err != nil {
+	inheritance := describeInheritance(h.cfg)
+	inheritance.Executable = h.executable
+	if h.successor, err = h.cfg.Process.StartSuccessor(starting, inheritance); err != nil {
 		return err
 	}
 	h.result.Version, h.result.PID = h.successor.Version, h.successor.PID()

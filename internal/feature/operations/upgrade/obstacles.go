@@ -15,5 +15,8 @@ func (u *Upgrader) ListObstacles(next config.Config) (reasons []string) {
 			reasons = append(reasons, key+" changes only with a restart")
 		}
 	}
-	return append(reasons, (&handover{cfg: &u.cfg}).listLosses()...)
+	return append(reasons, u.ListLosses()...)
 }
+
+// ListLosses returns what an upgrade would lose now, and is therefore refused for.
+func (u *Upgrader) ListLosses() []string { return (&handover{cfg: &u.cfg}).listLosses() }

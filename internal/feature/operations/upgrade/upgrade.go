@@ -85,6 +85,7 @@ type Upgrader struct {
 	cfg Config
 	// running is held during an upgrade, before Enable and after Disable.
 	running    sync.Mutex
+	enabled    atomic.Bool
 	handedOver atomic.Bool
 }
 
@@ -109,7 +110,13 @@ func (u *Upgrader) Succeed(ctx context.Context) error {
 }
 
 // Enable allows upgrades. Call it once the process serves.
-func (u *Upgrader) Enable() { u.running.Unlock() }
+func (u *Upgrader) Enable() {
+	u.running.Unlock()
+	u.enabled.Store(true)
+}
+
+// IsServing reports whether this process has started to serve, and has not handed over.
+func (u *Upgrader) IsServing() bool { return u.enabled.Load() && !u.HandedOver() }
 
 // Disable waits for a running upgrade, and refuses further ones.
 func (u *Upgrader) Disable() { u.running.Lock() }
@@ -145,7 +152,7 @@ func (u *Upgrader) UpgradeNode(ctx context.Context, name string, force bool) (ad
 // upgrade replaces this process. It continues if the operator disconnects. Unless respond is nil,
 // it gets the outcome before this process starts to stop.
 func (u *Upgrader) upgrade(force bool, respond func(admin.NodeUpgrade, error)) (admin.NodeUpgrade, error) {
-	result, err := u.tryUpgrade(force)
+	result, err := u.tryUpgrade("", force)
 	if respond != nil {
 		respond(result, err)
 	}
@@ -155,7 +162,16 @@ func (u *Upgrader) upgrade(force bool, respond func(admin.NodeUpgrade, error)) (
 	return result, err
 }
 
-func (u *Upgrader) tryUpgrade(force bool) (admin.NodeUpgrade, error) {
+// UpgradeTo replaces this process with an executable, which need not be installed yet.
+func (u *Upgrader) UpgradeTo(executable string) error {
+	_, err := u.tryUpgrade(executable, false)
+	if err == nil {
+		u.cfg.Exit()
+	}
+	return err
+}
+
+func (u *Upgrader) tryUpgrade(executable string, force bool) (admin.NodeUpgrade, error) {
 	if !u.running.TryLock() {
 		return admin.NodeUpgrade{}, errors.New("the server is already being upgraded, or is stopping")
 	}
@@ -164,7 +180,7 @@ func (u *Upgrader) tryUpgrade(force bool) (admin.NodeUpgrade, error) {
 		return admin.NodeUpgrade{}, errors.New("this process has just been replaced")
 	}
 	u.cfg.Log.Info("upgrade started")
-	h := &handover{cfg: &u.cfg, handedOver: &u.handedOver, result: admin.NodeUpgrade{Node: string(u.cfg.Node), PreviousVersion: u.cfg.Version}}
+	h := &handover{cfg: &u.cfg, handedOver: &u.handedOver, executable: executable, result: admin.NodeUpgrade{Node: string(u.cfg.Node), PreviousVersion: u.cfg.Version}}
 	if err := h.run(u.ctx, force); err != nil {
 		u.cfg.Log.Error("upgrade failed", "err", err)
 		return admin.NodeUpgrade{}, err

@@ -30,6 +30,7 @@ interface Sections {
   'appliance/tokens': typeof import('./en/console/appliance/tokens');
   'appliance/turn': typeof import('./en/console/appliance/turn');
   'appliance/unreachable': typeof import('./en/console/appliance/unreachable');
+  'appliance/updates': typeof import('./en/console/appliance/updates');
   'appliance/usage': typeof import('./en/console/appliance/usage');
   'authentication/directories': typeof import('./en/console/authentication/directories');
   'authentication/factors': typeof import('./en/console/authentication/factors');

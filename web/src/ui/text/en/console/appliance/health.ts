@@ -29,6 +29,7 @@ export default {
   'kind.port_collision': 'Port collision',
   'kind.seal_key_beside_data': 'Seal key not protected',
   'kind.update_available': 'New version available',
+  'kind.update_check_failed': 'Update feed unavailable',
   'kind.upgrade_failed': 'Upgrade failed',
   ready: 'Ready',
   degraded: 'Degraded',

@@ -31,6 +31,7 @@ export default {
   'kind.port_collision': 'ポートの重複',
   'kind.seal_key_beside_data': 'シール鍵が未保護',
   'kind.update_available': '新しいバージョンあり',
+  'kind.update_check_failed': '更新フィードの確認の失敗',
   'kind.upgrade_failed': 'アップグレードの失敗',
   ready: '稼働中',
   degraded: '機能低下',
