@@ -71,6 +71,8 @@ func detectByFiles(dir string) Kind {
 		return KindKMS
 	case has("identity.db"), has("static-seed") && has("seed"):
 		return KindIdentity
+	case has("static-seed") && filepath.Base(dir) == string(KindIdentity) && has("../identity-door"): // Its seed is lost.
+		return KindIdentity
 	case has("static-seed"): // With PostgreSQL there is no database file.
 		return KindKMS
 	}

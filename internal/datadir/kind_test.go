@@ -22,6 +22,7 @@ func TestDetect(t *testing.T) {
 		{"static-seed tls/key.pem", ".", KindKMS},
 		{"identity.db", ".", KindIdentity},
 		{"static-seed seed", ".", KindIdentity},
+		{"identity/static-seed identity-door/socket", "identity", KindIdentity},
 		{"core.db", "kms", KindKMS},
 		{"core.db", "identity", KindIdentity},
 		{"core.db", "other", KindUnknown},

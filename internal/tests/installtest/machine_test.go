@@ -39,6 +39,7 @@ func bootMachine(t *testing.T, shared string, network lab.Namespace) *machine {
 	}
 	script := fmt.Sprintf("mount -t overlay -o lowerdir=%s,upperdir=upper,workdir=work overlay root\n", base)
 	script += "echo 127.0.0.1 localhost > root/etc/hosts\n" // as the installer does
+	script += "truncate -s 0 root/etc/apt/sources.list\n"   // apt must not look for recommended packages
 	options := "--quiet --boot --register=no --console=read-only --link-journal=no --resolv-conf=off --directory=root --bind=" + shared + ":/mnt/test"
 	options += " --capability=CAP_IPC_LOCK,CAP_NET_ADMIN,CAP_BPF,CAP_PERFMON --system-call-filter='bpf memfd_secret'" // as on a real machine
 	name := "sotto-test-" + strconv.Itoa(os.Getpid()) + "-" + filepath.Base(layers)
@@ -113,7 +114,7 @@ func createCgroups(t *testing.T, name string) (groups []string) {
 // try runs a shell script as root, with a login's environment.
 func (m *machine) try(script string) (string, error) {
 	cmd := exec.Command("timeout", fmt.Sprint(must.Timeout.Seconds()), "nsenter", "--target", m.pid, "--mount", "--net", "--uts", "--ipc", "--pid", "--root", "--wd", "bash", "-eo", "pipefail", "-c", script)
-	cmd.Env = []string{"PATH=/usr/sbin:/usr/bin:/sbin:/bin", "HOME=/root", "DEBIAN_FRONTEND=noninteractive"}
+	cmd.Env = []string{"PATH=/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", "HOME=/root", "DEBIAN_FRONTEND=noninteractive"}
 	return tryRun(cmd)
 }
 

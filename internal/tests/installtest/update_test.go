@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"runtime"
 	"strings"
 	"testing"
 
@@ -99,4 +100,19 @@ func TestBinaryIsVerifiedAndUpgradedByHand(t *testing.T) {
 	writeFile(t, shared+"/sotto", modified, 0o755)
 	must.Succeed(t, contains(m.run("cd /mnt/test\n"+readBlock(t, "install.md", "/usr/local/bin/sotto")), " to "+next))
 	m.expectFailure(verify, "/sign-in")
+}
+
+// TestAptRepository installs from the repository as docs/install.md says, unless its index is forged (L3).
+func TestAptRepository(t *testing.T) {
+	index := findArtifact(t, "InRelease", "systemd-nspawn", "nsenter")
+	site := releasetest.Start(t, netns.Address.String())
+	run(t, "cp", findArtifact(t, "Packages"), findArtifact(t, "keyring.gpg"), findArtifact(t, runtime.GOARCH+".deb"), site.Dir)
+	m := bootMachine(t, site.Dir, nil)
+	install := "cd /mnt/test\n" + strings.Replace(readBlock(t, "install.md", "sources.list.d"),
+		"https://packages.example.org/sotto", strings.TrimSuffix(site.URL, "/feed.json"), 1)
+	site.WriteFile("InRelease", []byte(run(t, "sed", "s/Origin: Sotto/Origin: Other/", index)+"\n"))
+	m.expectFailure(install, "is not signed")
+	run(t, "cp", index, site.Dir)
+	m.run(install)
+	must.Succeed(t, contains(m.run("sotto version"), "sotto "+m.run("dpkg-query -W -f '${Version}' sotto")+" "))
 }

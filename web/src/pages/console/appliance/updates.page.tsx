@@ -61,7 +61,7 @@ function Updates(): VNode {
           <DataTable label={t('nodes')} rows={status.nodes} rowKey={({ name }) => name} empty={missing}
             columns={[
               { header: common('name'), cell: ({ name }) => name },
-              { header: t('version'), cell: ({ version }) => <code>{version}</code> },
+              { header: t('version'), cell: ({ version }) => <code class="multiline">{version}</code> },
               { header: common('status'), cell: (node) => <NodeState node={node} status={status} /> },
             ]} />
           {status.feed && (
