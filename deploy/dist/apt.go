@@ -32,8 +32,9 @@ func (r *release) writeRepository(archs []string) error {
 	if err != nil {
 		return fmt.Errorf("%s: %w", r.aptKey, err)
 	}
+	// apt ignores an index that is dated before the one it has, so the date is not the commit's.
 	index := fmt.Appendf(nil, "Origin: Sotto\nLabel: Sotto\nDate: %s\nArchitectures: %s\nSHA256:\n %x %d Packages\n",
-		r.time.Format(time.RFC1123), strings.Join(archs, " "), sha256.Sum256(r.packages), len(r.packages))
+		time.Now().UTC().Format(time.RFC1123), strings.Join(archs, " "), sha256.Sum256(r.packages), len(r.packages))
 	var signature, keyring bytes.Buffer
 	// A cleartext signature excludes the last line ending (RFC 9580 §7.1). It is assembled here, because
 	// package clearsign omits the armor checksum, which the gpgv of Debian 12 can need.

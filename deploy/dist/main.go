@@ -3,7 +3,7 @@
 // It is a module of its own, so that its dependencies are not the appliance's.
 //
 // The same commit and Go toolchain give the same bytes. All timestamps are the commit's, or
-// SOURCE_DATE_EPOCH, except in the feed and the OpenPGP signature.
+// SOURCE_DATE_EPOCH, except in the feed and the apt index.
 package main
 
 import (

@@ -111,6 +111,7 @@ func TestAptRepository(t *testing.T) {
 	install := "cd /mnt/test\n" + strings.Replace(readBlock(t, "install.md", "sources.list.d"),
 		"https://packages.example.org/sotto", strings.TrimSuffix(site.URL, "/feed.json"), 1)
 	site.WriteFile("InRelease", []byte(run(t, "sed", "s/Origin: Sotto/Origin: Other/", index)+"\n"))
+	run(t, "touch", "--date=yesterday", site.Dir+"/InRelease") // or apt would reuse its copy for the genuine index
 	m.expectFailure(install, "is not signed")
 	run(t, "cp", index, site.Dir)
 	m.run(install)

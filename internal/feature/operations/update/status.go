@@ -92,7 +92,7 @@ func (u *Updater) listFindings(context.Context) (findings []health.Fault) {
 	if f := u.failure.Load(); f != nil {
 		findings = append(findings, health.Fault{
 			Kind: health.UpgradeFailed, Subject: "upgrade", Found: fmt.Sprintf("node %s could not upgrade to %s: %s", f.Node, f.Version, f.Error),
-			Remedy: "correct the cause, and run `sotto ctl update install`",
+			Remedy: "correct the cause, and run `sotto ctl update install`; if the new version has migrated a database, its backups fail until then",
 		})
 	}
 	if last := u.checker.getLast(); last.failures > toleratedCheckFailures {

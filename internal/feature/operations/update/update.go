@@ -137,9 +137,9 @@ func (u *Updater) advanceRollout(ctx context.Context) error {
 	case r.Attempt != nil && time.Now().After(r.Attempt.Deadline):
 		return u.recordFailure(ctx, *r.Attempt, errors.New("the node did not report a result"))
 	case u.isResolved(r.Failure):
-		return changeRollout(ctx, u.cfg.Database, func(r *rollout) {
-			if u.isResolved(r.Failure) {
-				r.Failure = nil
+		return changeRollout(ctx, u.cfg.Database, func(current *rollout) {
+			if current.Failure != nil && current.Failure.At.Equal(r.Failure.At) {
+				current.Failure = nil
 			}
 		})
 	case u.mayStart(r) && u.checker.getLast().err == nil && u.installer.checkUsable() == nil && u.findObstacle() == "":
@@ -148,10 +148,10 @@ func (u *Updater) advanceRollout(ctx context.Context) error {
 	return nil
 }
 
-// isResolved reports whether a failure was this node's, and an operator has upgraded it since or the
-// feed has replaced that version.
+// isResolved reports whether a failure was that of this node or a removed one, and an operator has
+// upgraded this node since or the feed has replaced that version.
 func (u *Updater) isResolved(f *adminops.UpgradeFailure) bool {
-	if f == nil || f.Node != u.cfg.Node || u.rejected {
+	if f == nil || u.rejected || slices.ContainsFunc(u.cfg.ListNodes(), func(n admin.Node) bool { return n.Name == f.Node && !n.Self }) {
 		return false
 	}
 	offered := u.checker.getLast().feed.Version

@@ -2,6 +2,17 @@
 // translateFinding takes the first match.
 
 const findings = [
+  // Updates
+  'update',
+  'upgrade',
+  'update feed',
+  'version {version} is available',
+  'read its changelog, and run `sotto ctl update install` or wait for update.window',
+  'this node runs in a container; deploy the new image',
+  'node {node} could not upgrade to {version}: {name}',
+  'correct the cause, and run `sotto ctl update install`; if the new version has migrated a database, its backups fail until then',
+  'new versions cannot be found',
+  '`sotto ctl update check` shows the cause',
   // Health checks
   'backups',
   'seal key',

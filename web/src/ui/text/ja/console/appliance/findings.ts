@@ -1,6 +1,17 @@
 import type english from '../../../en/console/appliance/findings';
 
 export default {
+  // Updates
+  'update': 'アップデート',
+  'upgrade': 'アップグレード',
+  'update feed': '更新フィード',
+  'version {version} is available': 'バージョン {version} を利用できます',
+  'read its changelog, and run `sotto ctl update install` or wait for update.window': '変更履歴を確認し、`sotto ctl update install` を実行するか、メンテナンス時間帯（update.window）をお待ちください',
+  'this node runs in a container; deploy the new image': 'このノードはコンテナで動作しています。新しいイメージをデプロイしてください',
+  'node {node} could not upgrade to {version}: {name}': 'ノード {node} を {version} にアップグレードできませんでした：{name}',
+  'correct the cause, and run `sotto ctl update install`; if the new version has migrated a database, its backups fail until then': '原因を解消して `sotto ctl update install` を実行してください。新しいバージョンがデータベースを移行済みの場合、それまでバックアップは失敗します',
+  'new versions cannot be found': '新しいバージョンを確認できません',
+  '`sotto ctl update check` shows the cause': '`sotto ctl update check` で原因を確認してください',
   // Health checks
   'backups': 'バックアップ',
   'seal key': 'シール鍵',
