@@ -17,6 +17,7 @@ import (
 	"github.com/alecthomas/kong"
 
 	"github.com/sotto-edge/sotto/bench"
+	"github.com/sotto-edge/sotto/cmd/internal/clihelp"
 	"github.com/sotto-edge/sotto/cmd/internal/ctl"
 	"github.com/sotto-edge/sotto/cmd/internal/ctl/identityctl"
 	"github.com/sotto-edge/sotto/cmd/internal/ctl/messagingctl"
@@ -72,12 +73,17 @@ type commands struct {
 	VerifyClient operationsctl.VerifyClient `cmd:"" help:"Compare the web client that a server sends with the signed manifest of a release."`
 	Compliance   messagingctl.Compliance    `cmd:"" help:"Search, export and archive messages, and list DLP alerts, as a compliance officer."`
 
-	Unit          unitCommand          `cmd:"" help:"Run the appliance's services as systemd units, each as its own user. The Debian package uses this."`
-	Kube          kubeCommand          `cmd:"" help:"Prepare the secrets and the pods of the Helm chart."`
-	Completion    completionCommand    `cmd:"" help:"Print the completion script for a shell."`
-	CompleteWords completeWordsCommand `cmd:"" hidden:"" help:"Print the completions of a command line. The completion scripts use this."`
-	Man           manCommand           `cmd:"" help:"Print the manual page in roff format."`
+	Unit          unitCommand           `cmd:"" help:"Run the appliance's services as systemd units, each as its own user. The Debian package uses this."`
+	Kube          kubeCommand           `cmd:"" help:"Prepare the secrets and the pods of the Helm chart."`
+	Completion    clihelp.Completion    `cmd:"" help:"Print the completion script for a shell."`
+	CompleteWords clihelp.CompleteWords `cmd:"" hidden:"" help:"Print the completions of a command line. The completion scripts use this."`
+	Man           manCommand            `cmd:"" help:"Print the manual page in roff format."`
 }
+
+type manCommand struct{}
+
+// Run prints sotto(1).
+func (manCommand) Run(parsed *kong.Context) error { return clihelp.PrintManPage(parsed, version) }
 
 // failed is an error that has already been reported; it only sets the exit code.
 type failed struct{ code int }

@@ -1,4 +1,4 @@
-package main
+package clihelp
 
 import (
 	"fmt"
@@ -8,10 +8,8 @@ import (
 	"github.com/alecthomas/kong"
 )
 
-type manCommand struct{}
-
-// Run prints sotto(1), which is generated from the help of the commands.
-func (manCommand) Run(env environment, parsed *kong.Context) error {
+// PrintManPage prints sotto(1), which is generated from the help of the commands.
+func PrintManPage(parsed *kong.Context, version string) error {
 	var page strings.Builder
 	fmt.Fprintf(&page, `.TH SOTTO 1 "" "Sotto %s" "User Commands"
 .nh
@@ -46,7 +44,7 @@ The directories of the services that have their own systemd units.
 .SH SEE ALSO
 The manual in \fI/usr/share/doc/sotto/docs\fR, starting with \fIinstall.md\fR.
 `)
-	_, err := io.WriteString(env.out, page.String())
+	_, err := io.WriteString(parsed.Stdout, page.String())
 	return err
 }
 

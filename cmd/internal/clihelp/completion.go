@@ -1,4 +1,5 @@
-package main
+// Package clihelp derives shell completions and the manual page from the model of the command line.
+package clihelp
 
 import (
 	"fmt"
@@ -40,22 +41,24 @@ complete -c sotto -f -a '(__sotto_complete)'
 `,
 }
 
-type completionCommand struct {
+// Completion is the command that prints the script for a shell.
+type Completion struct {
 	Shell string `arg:"" enum:"bash,zsh,fish" help:"bash, zsh or fish."`
 }
 
 // Run prints the completion script.
-func (c completionCommand) Run(env environment) error {
-	_, err := io.WriteString(env.out, completionScripts[c.Shell])
+func (c Completion) Run(parsed *kong.Context) error {
+	_, err := io.WriteString(parsed.Stdout, completionScripts[c.Shell])
 	return err
 }
 
-type completeWordsCommand struct {
+// CompleteWords is the command that those scripts call.
+type CompleteWords struct {
 	Words []string `arg:"" optional:"" help:"The command line up to the cursor, without the program name."`
 }
 
 // Run prints the candidates for the last word, each with a tab and its description.
-func (c completeWordsCommand) Run(env environment, parsed *kong.Context) error {
+func (c CompleteWords) Run(parsed *kong.Context) error {
 	if len(c.Words) == 0 {
 		return nil
 	}
@@ -63,7 +66,7 @@ func (c completeWordsCommand) Run(env environment, parsed *kong.Context) error {
 	offer := func(word, help string) {
 		if strings.HasPrefix(word, current) {
 			summary, _, _ := strings.Cut(help, ". ")
-			fmt.Fprintf(env.out, "%s\t%s\n", word, strings.TrimSuffix(summary, "."))
+			fmt.Fprintf(parsed.Stdout, "%s\t%s\n", word, strings.TrimSuffix(summary, "."))
 		}
 	}
 	node, value, positional := walkCommandLine(parsed.Model.Node, c.Words[:len(c.Words)-1])
