@@ -38,7 +38,7 @@ type Static struct {
 	Streaming  Streaming  `toml:"streaming" doc:"Live streams of meetings to RTMP and HLS destinations, which need ffmpeg. All participants see that a meeting is being broadcast."`
 	Messaging  Messaging  `toml:"messaging" doc:"Persistent, end-to-end encrypted spaces. Their ciphertext is kept in store.database."`
 	SIP        SIP        `toml:"sip" doc:"The SIP gateway, through which telephones join meetings. Trunks, routes and the dial-out policy are managed with sotto ctl sip."`
-	Backup     Backup     `toml:"backup" doc:"Scheduled backups of the server and of the KMS and identity service that it runs. Backups are encrypted, so their destinations need not be trusted."`
+	Backup     Backup     `toml:"backup" doc:"Scheduled, encrypted backups of the server and the services that it runs."`
 	Tracing    Tracing    `toml:"tracing" doc:"OpenTelemetry traces of API requests, signaling and database transactions. Media packets are never traced."`
 	Update     Update     `toml:"update" doc:"New versions from a signed feed, and automatic upgrades."`
 	Webhooks   Webhooks   `toml:"webhooks" doc:"Notifications of meeting events to external services. They never include the content of meetings."`

@@ -175,6 +175,8 @@ func TestManualSetCoversEveryService(t *testing.T) {
 	l.addRecording(finishedRecording)
 	checkFiles := l.rememberFiles("recorder/service.key", "streaming/service.key", "sip/service.key", "sip/secret-key", "kms-seal/key",
 		finishedRecording+"/audio.ogg", must.Get(filepath.Rel(l.DataDir, token))(t))
+	l.expect(true, "kms rotate root") // the kit stays valid
+	l.expect(true, "kms rotate organisation")
 	l.expect(true, "backup --directory "+set)
 	l.expect(false, "backup --directory "+set, "not empty")
 	l.destroy()
