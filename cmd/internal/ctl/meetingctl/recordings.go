@@ -31,7 +31,7 @@ func (v recordingList) Run(c *ctl.Client) error {
 	}
 	query := url.Values{"room": {v.Room}, "limit": {strconv.Itoa(v.Limit)}}
 	return c.Call(http.MethodGet, "/recordings?"+query.Encode(), nil, &out, func(w io.Writer) {
-		fmt.Fprintln(w, "ID\tROOM\tSTARTED\tDURATION\tBYTES\tVIDEO\tLOST PACKETS")
+		fmt.Fprintln(w, "ID\tROOM\tSTARTED\tDURATION\tBYTES\tVIDEO\tLOST PACKETS\tOWNER\tTITLE")
 		for _, r := range out.Recordings {
 			video, reason := r.Video.State, r.Video.Reason
 			if e := r.EncryptedVideo; e.State != "" {
@@ -40,7 +40,8 @@ func (v recordingList) Run(c *ctl.Client) error {
 			if reason != "" {
 				video += " (" + reason + ")"
 			}
-			fmt.Fprintf(w, "%s\t%s\t%s\t%v\t%d\t%s\t%d\n", r.ID, r.Room, r.Started.Local().Format(time.DateTime), time.Duration(r.Seconds)*time.Second, r.Bytes, video, r.Lost)
+			fmt.Fprintf(w, "%s\t%s\t%s\t%v\t%d\t%s\t%d\t%s\t%s\n", r.ID, r.Room, r.Started.Local().Format(time.DateTime),
+				time.Duration(r.Seconds)*time.Second, r.Bytes, video, r.Lost, r.Owner, r.Title)
 		}
 		if len(out.Unreachable) > 0 {
 			fmt.Fprintf(c.Stderr, "warning: no answer from %s\n", strings.Join(out.Unreachable, ", "))

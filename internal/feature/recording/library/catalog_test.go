@@ -439,6 +439,20 @@ func TestRenderingWithoutSpace(t *testing.T) {
 	})
 }
 
+// Operations fault A3: the operator's list has the title and the owner.
+func TestListShowsTitleAndOwner(t *testing.T) {
+	storetest.Each(t, func(t *testing.T, e storetest.Engine) {
+		_, a, b := newTestCluster(t, e, nil)
+		a.record(2, time.Minute, record.Manifest{By: "p_ann"})
+		a.work()
+		must.Succeed(t, a.update(t.Context(), func(tx *store.Tx) error { return catalog.SetKeylessTitle(tx, formatID(2), "Budget") }))
+		if r := must.Get(b.ListRecordings(t.Context(), nil))(t)[0]; r.Title != "Budget" || r.Owner != "ann" {
+			t.Errorf("listed %+v", r)
+		}
+	})
+}
+
+// Operations fault A3: recordings expire and can be deleted.
 func TestRetentionAndHolds(t *testing.T) {
 	storetest.Each(t, func(t *testing.T, e storetest.Engine) {
 		c, a, b := newTestCluster(t, e, nil)

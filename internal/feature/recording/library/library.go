@@ -298,9 +298,19 @@ func (c chain) describe() admin.StoredRecording {
 // ListRecordings implements admin.RecordingLibrary.
 func (l *Library) ListRecordings(ctx context.Context, rooms []string) ([]admin.StoredRecording, error) {
 	chains, err := l.listChains(ctx, rooms)
+	var titles map[string]string
+	if slices.ContainsFunc(chains, func(c chain) bool { return c.describe().Owner != "" }) { // only an owner can set one
+		if err := l.view(ctx, func(tx *store.Tx) (err error) {
+			titles, err = catalog.ListKeylessTitles(tx)
+			return err
+		}); err != nil {
+			return nil, err
+		}
+	}
 	list := make([]admin.StoredRecording, len(chains))
 	for i, c := range chains {
 		list[i] = c.describe()
+		list[i].Title = titles[list[i].ID]
 	}
 	return list, err
 }

@@ -4,8 +4,9 @@ import type { Admin } from '../api/schema';
 import { hasPermission } from '../session';
 import {
   Badge, Button, DataTable, Loaded, Notice, PageHeader, TextField, adminPermissions, api, common, confirmAction, definePage, download, formatBytes, formatDateTime,
-  formatDuration, useDebounced, useForm, useQuery,
+  formatDuration, missing, useDebounced, useForm, useQuery,
 } from '../ui';
+import { lookUpActors } from './actors';
 import { UnreachableNodes } from './unreachable';
 
 const t = consoleText('appliance/recordings');
@@ -47,6 +48,8 @@ function Recordings(): VNode {
   const filter = useForm({ room: '' });
   const room = useDebounced(filter.values.room.trim());
   const query = useQuery(() => api.get('/admin/v1/recordings', { query: { room, limit } }), [room], 5000);
+  const owners = [...new Set(query.data?.recordings?.flatMap(({ owner }) => owner ?? []))];
+  const ownerNames = useQuery(() => lookUpActors(owners), [owners.join()]).data;
   return (
     <>
       <PageHeader title={t('title')} description={t('description')} />
@@ -57,6 +60,8 @@ function Recordings(): VNode {
         <DataTable label={t('title')} rows={recordings} rowKey={({ id }) => id} empty={t('empty')} emptyHint={t('emptyHint')}
           columns={[
             { header: t('started'), kind: 'nowrap', cell: ({ started }) => formatDateTime(started) },
+            { header: t('recordingTitle'), cell: ({ title }) => title ?? missing },
+            { header: t('owner'), cell: ({ owner }) => (owner ? ownerNames?.get(owner) ?? owner : missing) },
             { header: t('room'), kind: 'code', cell: (recording) => recording.room },
             { header: t('duration'), kind: 'number', cell: ({ seconds }) => formatDuration(seconds) },
             { header: t('size'), kind: 'number', cell: ({ bytes }) => formatBytes(bytes) },

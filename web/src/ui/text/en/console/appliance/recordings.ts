@@ -6,6 +6,8 @@ export default {
   truncated: 'Only the latest {count} recordings are listed. Enter a room ID to find older ones.',
   roomFilter: 'Room ID',
   started: 'Started',
+  recordingTitle: 'Title',
+  owner: 'Owner',
   room: 'Room',
   duration: 'Duration',
   size: 'Size',

@@ -8,6 +8,8 @@ export default {
   truncated: '最新の {count} 件のみ表示しています。それ以前の録画は、ルーム ID を入力して検索してください。',
   roomFilter: 'ルーム ID',
   started: '開始日時',
+  recordingTitle: 'タイトル',
+  owner: '所有者',
   room: 'ルーム',
   duration: '長さ',
   size: 'サイズ',
