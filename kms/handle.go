@@ -115,6 +115,8 @@ func (s *Server) do(ctx context.Context, who wire.Caller, r *wire.Request, out *
 		*out.Resource, err = resources.CreateResource(ctx, who, wire.NewResource{
 			AuthIDs: r.AuthIDs, ModeratorIDs: r.ModeratorIDs, Moderated: r.Moderated, KeyURIs: r.KeyURIs, Count: r.Count,
 		})
+	case wire.OpCheckLost, wire.OpRecreateResource:
+		err = s.handleLostResource(ctx, who, r, out)
 	case wire.OpResource:
 		out.Resource = &wire.Resource{}
 		*out.Resource, err = s.holder(r.Object).Resource(ctx, who, r.Object, r.Beyond)

@@ -197,8 +197,12 @@ func (c *Client) key(ctx context.Context, request *wire.Request) (wire.Key, erro
 // error, the resource was created but its list of authorizations is incomplete; call Resource to
 // fetch it.
 func (c *Client) CreateResource(ctx context.Context, with wire.NewResource) (wire.Resource, error) {
+	op := wire.OpCreateResource
+	if with.Lost != (wire.URI{}) {
+		op = wire.OpRecreateResource
+	}
 	return c.resource(ctx, &wire.Request{
-		Op: wire.OpCreateResource, AuthIDs: with.AuthIDs, ModeratorIDs: with.ModeratorIDs, Moderated: with.Moderated,
+		Op: op, Object: with.Lost, AuthIDs: with.AuthIDs, ModeratorIDs: with.ModeratorIDs, Moderated: with.Moderated,
 		KeyURIs: with.KeyURIs, Count: with.Count,
 	})
 }

@@ -22,3 +22,10 @@ func (c *Client) ListChanges(ctx context.Context, user string, resource wire.URI
 	}
 	return r.Changes, nil
 }
+
+// CheckLost returns nil if the KMS has no record of a resource, so that the caller could create it
+// again with wire.NewResource.Lost. The KMS answers 409 if it has one, or was not restored recently.
+func (c *Client) CheckLost(ctx context.Context, resource wire.URI) error {
+	_, err := c.do(ctx, &wire.Request{Op: wire.OpCheckLost, Object: resource})
+	return err
+}

@@ -24,6 +24,7 @@ type changeLog struct {
 	mu        sync.Mutex
 	count     int
 	byAccount map[string][]kmswire.MemberChange // oldest first
+	restored  time.Time                         // of the resource, when the copy was begun
 }
 
 // refresh fetches the new changes. It fails only if the KMS cannot be asked.
@@ -51,6 +52,25 @@ func (l *changeLog) discardCopy() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.count, l.byAccount = 0, nil
+}
+
+// noteRestore discards a copy from before a restore of the KMS.
+func (l *changeLog) noteRestore(restored time.Time) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if !restored.Equal(l.restored) {
+		l.count, l.byAccount, l.restored = 0, nil, restored
+	}
+}
+
+// findLastChange returns when an account was last added or removed, or the zero time.
+func (l *changeLog) findLastChange(account string) (last time.Time) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	for _, change := range l.byAccount[account] {
+		last = change.Time
+	}
+	return last
 }
 
 // mergePage skips the changes that a concurrent refresh has added.

@@ -56,7 +56,7 @@ func (m Members) List(ctx context.Context) ([]Member, error) {
 		}
 	}
 	// The KMS must confirm a local account as a leaver, or the appliance could have any member removed.
-	departed := slices.DeleteFunc(routed.Departed, func(account string) bool {
+	departed := slices.DeleteFunc(slices.Clone(routed.Departed), func(account string) bool {
 		return isLocal(account) && (m.space.peer != "" || account == m.space.client.account || !m.space.changes.isLeaver(account))
 	})
 	removed := m.completeDepartures(ctx, departed)
@@ -86,7 +86,12 @@ func (m Members) List(ctx context.Context) ([]Member, error) {
 	for account := range unmatched {
 		repair.Remove = append(repair.Remove, account)
 	}
-	m.repair(ctx, repair)
+	// After an error, nothing is repaired: the difference may be one that a member must confirm.
+	if added, dropped, err := m.findDisputes(ctx, resource, routed); err == nil {
+		repair.Add = slices.DeleteFunc(repair.Add, func(member wire.Member) bool { return slices.Contains(dropped, member.Account) })
+		repair.Remove = slices.DeleteFunc(repair.Remove, func(account string) bool { return slices.Contains(added, account) })
+		m.repair(ctx, repair)
+	}
 	return members, nil
 }
 

@@ -3,6 +3,7 @@ package messaging
 import (
 	"context"
 	"errors"
+	"fmt"
 	"net/http"
 	"sync"
 	"time"
@@ -143,6 +144,11 @@ func (s *Space) fetchResource(ctx context.Context) (resource kmswire.Resource, e
 		resource, err = s.client.keys.kms.Resource(ctx, uri)
 		return err
 	})
+	if isForbidden(err) && !s.client.isForeign(s.domain) && s.client.keys.kms.CheckLost(ctx, uri) == nil {
+		err = fmt.Errorf("%w: %w", ErrKeysLost, err)
+	} else if err == nil {
+		s.changes.noteRestore(resource.Recovery.Restored)
+	}
 	return resource, err
 }
 

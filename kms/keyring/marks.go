@@ -47,8 +47,11 @@ func (m *Memberships) MarkResource(ctx context.Context, who wire.Caller, uri wir
 	if mark == wire.MarkOpen || mark == wire.MarkClosed {
 		return m.markOpen(ctx, who, uri, mark)
 	}
+	if mark == wire.MarkConfirmed {
+		return m.markConfirmed(ctx, who, uri)
+	}
 	if mark != wire.MarkDirect && mark != wire.MarkGroup && mark != wire.MarkRecording {
-		return wire.Refuse(wire.StatusBadRequest, "mark: want direct, group, recording, open or closed")
+		return wire.Refuse(wire.StatusBadRequest, "mark: want direct, group, recording, open, closed or confirmed")
 	}
 	e := k.entry(who, "resource.mark", uri)
 	e.Resource, e.Reason = uri.String(), string(mark)

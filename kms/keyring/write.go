@@ -234,11 +234,17 @@ func (k *Keyring) bind(tx *store.Tx, who wire.Caller, r *resourceRow, key wire.U
 // CreateResource makes a resource with its keys and members, all or nothing. Who asks is a moderator of it. There is always a current key:
 // one is made if none is asked for.
 func (k *Keyring) CreateResource(ctx context.Context, who wire.Caller, with wire.NewResource) (wire.Resource, error) {
-	e := k.entry(who, "resource.create", wire.URI{})
+	e := k.entry(who, "resource.create", with.Lost)
 	if r := k.mayWrite(who, e); r != nil {
 		return wire.Resource{}, k.answer(ctx, r)
 	}
-	if len(with.KeyURIs)+with.Count > wire.MaxKeys || len(with.AuthIDs)+len(with.ModeratorIDs) >= wire.MaxAuthIDs {
+	isCaller := func(id string) bool { return k.named(id) == e.Actor }
+	staysParticipant := with.Lost != (wire.URI{}) && slices.ContainsFunc(with.AuthIDs, isCaller)
+	invited := len(with.AuthIDs) + len(with.ModeratorIDs)
+	if staysParticipant {
+		invited--
+	}
+	if len(with.KeyURIs)+with.Count > wire.MaxKeys || invited >= wire.MaxAuthIDs {
 		return wire.Resource{}, wire.Refuse(wire.StatusBadRequest, "too many keys or users")
 	}
 	uris := make([]string, len(with.KeyURIs))
@@ -246,21 +252,25 @@ func (k *Keyring) CreateResource(ctx context.Context, who wire.Caller, with wire
 		uris[i] = u.String()
 	}
 	request := []any{"create resource", with.AuthIDs, with.ModeratorIDs, with.Moderated, uris, with.Count}
+	if with.Lost != (wire.URI{}) {
+		e.Event, request = "resource.recreate", append(request, with.Lost.String())
+	}
 	out, _, err := k.once(ctx, who, request, func(tx *store.Tx) (result, error) {
 		count := with.Count
 		if count == 0 && len(with.KeyURIs) == 0 {
 			count = 1
 		}
-		if err := k.Quotas.charge(tx, who, usage{resources: 1, keys: count, invitations: len(with.AuthIDs) + len(with.ModeratorIDs)}, e); err != nil {
+		if err := k.Quotas.charge(tx, who, usage{resources: 1, keys: count, invitations: invited}, e); err != nil {
 			return result{}, err
 		}
-		r := resourceRow{id: wire.NewID().String()}
+		id, err := insertResource(tx, with, store.Micros(k.now()), e)
+		if err != nil {
+			return result{}, err
+		}
+		r := resourceRow{id: id}
 		e := e
 		e.Object = k.uri(wire.Resources, r.id).String()
 		e.Resource = e.Object
-		if _, err := tx.Exec(addResource, r.id, k.cfg.Host, k.subject(who.User, who.Domain), store.Micros(k.now()), with.Moderated); err != nil {
-			return result{}, err
-		}
 		if _, err := k.log.Append(tx, e); err != nil {
 			return result{}, err
 		}
@@ -268,7 +278,11 @@ func (k *Keyring) CreateResource(ctx context.Context, who wire.Caller, with wire
 		if k.named(who.User) == self {
 			self = who.User
 		}
-		if _, err := k.letIn(tx, who, r, append([]string{self}, with.ModeratorIDs...), wire.Moderator); err != nil {
+		moderators := append([]string{self}, with.ModeratorIDs...)
+		if staysParticipant {
+			moderators = with.ModeratorIDs
+		}
+		if _, err := k.letIn(tx, who, r, moderators, wire.Moderator); err != nil {
 			return result{}, err
 		}
 		if _, err := k.letIn(tx, who, r, with.AuthIDs, wire.Participant); err != nil {
@@ -362,6 +376,9 @@ func (k *Keyring) Resource(ctx context.Context, who wire.Caller, uri, beyond wir
 		}
 		out = wire.Resource{URI: uri, Moderated: r.moderated, Fixed: r.fixed, Open: r.open, Current: k.uri(wire.Keys, r.current)}
 		if out.SingleAdministrator, err = hasSingleAdministrator(tx, k.cfg.Host); err != nil {
+			return err
+		}
+		if out.Recovery, err = readRecovery(tx, r.id); err != nil {
 			return err
 		}
 		if out.Services, err = listReadingServices(tx, k.cfg.Host); err != nil {

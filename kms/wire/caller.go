@@ -24,6 +24,10 @@ type NewResource struct {
 	Moderated    bool
 	KeyURIs      []URI // unbound keys of the caller
 	Count        int   // fresh keys besides
+
+	// Lost, if set, is the URI that the new resource takes. The KMS answers 409 if it has, or has
+	// destroyed, such a resource. A caller that is among AuthIDs becomes a participant.
+	Lost URI
 }
 
 // Range picks keys of a resource.

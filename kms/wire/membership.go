@@ -18,13 +18,15 @@ const (
 
 	MarkOpen   Mark = "open"   // any person of the organization can join the group
 	MarkClosed Mark = "closed" // undoes MarkOpen
+
+	MarkConfirmed Mark = "confirmed" // the caller has confirmed the members after a restore
 )
 
 func (m *Mark) parse(c *cursor) {
 	switch *m = Mark(c.text("mark", 16)); *m {
-	case MarkDirect, MarkGroup, MarkRecording, MarkOpen, MarkClosed:
+	case MarkDirect, MarkGroup, MarkRecording, MarkOpen, MarkClosed, MarkConfirmed:
 	default:
-		c.fail("mark: want direct, group, recording, open or closed")
+		c.fail("mark: want direct, group, recording, open, closed or confirmed")
 	}
 }
 

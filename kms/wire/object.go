@@ -170,6 +170,8 @@ type Resource struct {
 	Services []string // types of the plaintext services that have consent to fetch its keys
 	// SingleAdministrator reports that one officer of the organization can consent to a service.
 	SingleAdministrator bool
+
+	Recovery Recovery
 }
 
 // longest bounds an authorization, and what stands behind a list of them.
@@ -191,6 +193,7 @@ func (r *Resource) append(w *writer, end int) bool {
 		w.name("open")
 		w.raw("true")
 	}
+	r.Recovery.append(w)
 	if r.SingleAdministrator {
 		w.name("singleAdministrator")
 		w.raw("true")
@@ -247,6 +250,8 @@ func (c *cursor) resource(r *Resource) {
 			r.Moderated = c.boolean(name)
 		case "open":
 			r.Open = c.boolean(name)
+		case "recovery":
+			r.Recovery.parse(c)
 		case "singleAdministrator":
 			r.SingleAdministrator = c.boolean(name)
 		case "services":

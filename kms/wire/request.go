@@ -33,6 +33,8 @@ const (
 	OpResourceChanges        // list who added and removed whom
 	OpResourceTitle          // decrypt the title of an open resource
 	OpJoinResource           // join an open resource
+	OpCheckLost              // ask whether a resource could be created again
+	OpRecreateResource       // create a lost resource again, with new keys
 )
 
 // op describes an operation: how it is written, and which members it has beyond method, uri and requestId.
@@ -66,6 +68,8 @@ var ops = [...]op{
 	OpResourceChanges:     {method: "retrieve", collection: "resources", object: true, part: "changes", allowed: []string{"after", "userId"}},
 	OpResourceTitle:       {method: "retrieve", collection: "resources", object: true, part: "title", required: []string{"title"}},
 	OpJoinResource:        {method: "create", collection: "resources", object: true, part: "tickets", required: []string{"title", "challenge"}},
+	OpCheckLost:           {method: "retrieve", collection: "resources", object: true, part: "recovery"},
+	OpRecreateResource:    {method: "create", collection: "resources", object: true, part: "recovery", allowed: []string{"authIds", "moderatorIds", "moderated"}},
 }
 
 // String returns the method and the shape of the uri.

@@ -30,6 +30,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/kms/commands"
 	"github.com/sotto-edge/sotto/internal/kms/decision"
 	"github.com/sotto-edge/sotto/internal/kms/dlpregistry"
+	"github.com/sotto-edge/sotto/internal/kms/restoremark"
 	"github.com/sotto-edge/sotto/internal/kms/rotation"
 	"github.com/sotto-edge/sotto/internal/kms/sealkey"
 	"github.com/sotto-edge/sotto/internal/kms/signin"
@@ -127,6 +128,9 @@ func (c Config) start(ctx context.Context, p *service.Process, instance enrollme
 	}
 	if sink != nil {
 		p.OnClose(sink.Close)
+	}
+	if err := restoremark.Apply(ctx, c.Data, c.Domain, database); err != nil {
+		return err
 	}
 	var hooks instanceHooks
 	keysCfg := keyring.Config{Host: c.Domain, Store: database, Barrier: barrier, Spool: filepath.Join(c.Data, "spool"), Sink: sink, Limits: c.Limits, Log: log}

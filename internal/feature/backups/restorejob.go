@@ -18,6 +18,7 @@ import (
 	"github.com/sotto-edge/sotto/control/backup"
 	"github.com/sotto-edge/sotto/internal/control/supervisor"
 	"github.com/sotto-edge/sotto/internal/datadir"
+	"github.com/sotto-edge/sotto/internal/kms/restoremark"
 	"github.com/sotto-edge/sotto/internal/store"
 )
 
@@ -203,6 +204,9 @@ func (j *restoreJob) apply(ctx context.Context, out io.Writer) error {
 	}
 	if !j.target.isKMS() {
 		return nil
+	}
+	if err := j.asOwner(func() error { return restoremark.Write(j.target.Dir) }); err != nil {
+		return fmt.Errorf("restore: %w", err)
 	}
 	file := datadir.KMSSealKey(j.target.Dir)
 	if j.sealKey == nil {

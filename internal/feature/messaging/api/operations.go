@@ -90,6 +90,14 @@ func (s *Server) registerSpaces() {
 		func(ctx context.Context, actor string, in *InSpace) (*Body[wire.Members], error) {
 			return Reply(service.Members.List(ctx, actor, in.Space))
 		})
+	Register(s, Operation("list-member-times", http.MethodGet, "/spaces/{space}/members/times", "List when accounts last joined or left"),
+		func(ctx context.Context, actor string, in *InSpace) (*Body[wire.MemberTimes], error) {
+			return Reply(service.Members.ListTimes(ctx, actor, in.Space))
+		})
+	Register(s, Operation("announce-confirmation", http.MethodPost, "/spaces/{space}/members/confirmation", "Announce that you have confirmed the members at the KMS"),
+		func(ctx context.Context, actor string, in *InSpace) (*struct{}, error) {
+			return nil, service.Members.AnnounceConfirmation(ctx, actor, in.Space)
+		})
 	Register(s, Operation("change-members", http.MethodPatch, "/spaces/{space}/members", "Add, promote or remove members"),
 		func(ctx context.Context, actor string, in *spaceWith[wire.MemberChange]) (*struct{}, error) {
 			if err := checkMemberScope(CallerOf(ctx), in.Body); err != nil {

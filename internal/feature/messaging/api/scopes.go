@@ -11,7 +11,7 @@ import (
 // is not listed is closed to OAuth clients.
 func listScopes(operationID string) []string {
 	switch operationID {
-	case "list-spaces", "get-space", "list-members": // a sender needs them to find the key
+	case "list-spaces", "get-space", "list-members", "list-member-times": // a sender needs them to find the key
 		return []string{token.ScopeMessagesRead, token.ScopeMessagesWrite, token.ScopeMembers}
 	case "change-members": // see checkMemberScope
 		return []string{token.ScopeMembers, token.ScopeMessagesWrite}

@@ -123,6 +123,8 @@ const (
 	// ListStale returns some stale segments of the spaces that follow the given one.
 	ListStale    contentlink.Procedure[string, []Segment] = "index/stale"
 	ReadCounters contentlink.Procedure[[]Ref, []Counters] = "index/counters"
+	// MarkStale has a segment rebuilt.
+	MarkStale contentlink.Procedure[Ref, struct{}] = "index/mark-stale"
 	// Write returns the new stamp.
 	Write  contentlink.Procedure[Update, int64]      = "index/write"
 	LookUp contentlink.Procedure[[]Probe, [][]Found] = "index/lookup"
@@ -136,6 +138,12 @@ func Register(router *contentlink.Router, db spaces.Database) {
 	}))
 	ReadCounters.Handle(router, contentlink.View(db, readCounters))
 	LookUp.Handle(router, contentlink.View(db, lookUpPostings))
+	MarkStale.Handle(router, func(ctx context.Context, r Ref) (struct{}, error) {
+		return struct{}{}, db.Update(ctx, func(tx *store.Tx) error {
+			_, err := tx.Exec(markStale, newStamp(), r.Space, r.Number)
+			return err
+		})
+	})
 	Write.Handle(router, func(ctx context.Context, u Update) (stamp int64, err error) {
 		err = db.Update(ctx, func(tx *store.Tx) (err error) {
 			stamp, err = writeSegment(tx, u)

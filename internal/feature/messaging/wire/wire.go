@@ -114,6 +114,11 @@ type Members struct {
 	Departed []string `json:"departed,omitempty" doc:"Accounts of other organizations that have left, or leavers that were removed, and that a member must still remove at the KMS."`
 }
 
+// MemberTimes says when accounts last joined or left a space.
+type MemberTimes struct {
+	Changed map[string]time.Time `json:"changed" doc:"By account, from the latest 1000 notices."`
+}
+
 // NewSpace registers a KMS resource as a space.
 type NewSpace struct {
 	ID        string   `json:"id" maxLength:"36" doc:"UUID of a resource at your organization's KMS."`

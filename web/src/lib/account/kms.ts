@@ -25,13 +25,16 @@ export interface Key {
 export interface Authorization { uri: string; resourceUri: string; authId: string; role: Role; createDate: string }
 
 /** A member's statement about the kind of space that a resource protects. */
-export type Mark = 'direct' | 'group' | 'recording' | 'open' | 'closed';
+export type Mark = 'direct' | 'group' | 'recording' | 'open' | 'closed' | 'confirmed';
 
 /** The record that a user was added or removed. `actorId` is absent if no member did it. */
 export interface MemberChange { authId: string; actorId?: string; removed?: boolean; suspendedUri?: string; date: string }
 
 /** The title of a space, with `data` in base64url. */
 export interface EncryptedTitle { keyUri: string; sender: string; data: string }
+
+/** When a resource was restored from a backup or created again, and who has confirmed its members since. */
+export interface Recovery { restoreDate: string; confirmedBy?: string; confirmDate?: string }
 
 export interface Resource {
   uri: string;
@@ -40,6 +43,7 @@ export interface Resource {
   open?: boolean; // any person of the organization can join
   services?: readonly string[]; // types of the plaintext services that have consent
   singleAdministrator?: boolean; // one officer can give that consent
+  recovery?: Recovery;
   currentKeyUri?: string;
   keyUris: readonly string[];
   authorizations: readonly Authorization[];
@@ -136,6 +140,16 @@ export class Kms {
   /** Joins an open resource, and returns the ticket for the appliance in base64url. */
   async joinResource(uri: string, title: EncryptedTitle, challenge: string): Promise<string> {
     return String((await this.ask('create', `${uri}/tickets`, { title, challenge }))['ticket']);
+  }
+
+  /** Succeeds if the user could create a resource again. Fails with `conflict` if the KMS knows it. */
+  async checkLost(uri: string): Promise<void> {
+    await this.ask('retrieve', `${uri}/recovery`);
+  }
+
+  /** Creates a lost resource again, with a new key. Fails with `conflict` if the KMS knows it. */
+  async recreateResource(uri: string, wanted: Pick<NewResource, 'authIds' | 'moderatorIds' | 'moderated'>): Promise<void> {
+    await this.ask('create', `${uri}/recovery`, wanted);
   }
 
   /** Returns a page of the member changes, oldest first, skipping the first `after`. */

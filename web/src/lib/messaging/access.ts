@@ -1,7 +1,8 @@
 // The readers of a space besides its members. Only the KMS reports them, so the appliance cannot conceal them.
 
-import type { Resource } from '../account/kms';
+import type { Recovery, Resource } from '../account/kms';
 import type { Services } from './services';
+import { hasCode } from './transport';
 
 export interface AccessState {
   /** Whether any person of the hosting organization can join. */
@@ -15,6 +16,10 @@ export interface AccessState {
 export class Access {
   /** Null until the KMS has answered. */
   current: AccessState | null = null;
+  /** Set if the KMS may lack earlier keys and member changes. */
+  recovery: Recovery | undefined;
+  /** Whether the KMS has refused the last request for the resource. */
+  isRefused = false;
   private readonly services: Services;
   private readonly uri: string;
   private requested = 0;
@@ -28,9 +33,17 @@ export class Access {
   /** Retrieves the space's resource, and updates `current`. */
   async fetchResource(): Promise<Resource> {
     const request = ++this.requested;
-    const resource = await this.services.backend.kms.resource(this.uri);
+    const resource = await this.services.backend.kms.resource(this.uri).catch((e: unknown) => {
+      if (hasCode(e, 'forbidden') && request > this.applied) {
+        this.isRefused = true;
+        this.services.changed();
+      }
+      throw e;
+    });
     if (request > this.applied) {
       this.applied = request;
+      this.recovery = resource.recovery;
+      this.isRefused = false;
       this.current = { open: resource.open === true, services: resource.services ?? [], ...(resource.singleAdministrator && { singleAdministrator: true }) };
       this.services.changed();
     }

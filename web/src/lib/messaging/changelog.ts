@@ -17,6 +17,7 @@ export class ChangeLog {
   private readonly byAccount = new Map<string, MemberChange[]>();
   private readonly suspensions = new Map<string, number>(); // position in the record, by account
   private count = 0;
+  private restoreDate: string | undefined;
 
   constructor(kms: Pick<Backend['kms'], 'listChanges'>, resource: string) {
     this.kms = kms;
@@ -28,6 +29,17 @@ export class ChangeLog {
     this.count = 0;
     this.byAccount.clear();
     this.suspensions.clear();
+  }
+
+  /** Discards a copy from before a restore of the KMS. */
+  noteRestore(date: string | undefined): void {
+    if (date !== this.restoreDate) this.discardCopy();
+    this.restoreDate = date;
+  }
+
+  /** Returns when an account was last added or removed, in milliseconds, or 0. */
+  findLastChange(account: string): number {
+    return Date.parse(this.byAccount.get(account)?.at(-1)?.date ?? '') || 0;
   }
 
   /** Fetches the new changes. Fails only if the KMS cannot be asked. */

@@ -312,7 +312,7 @@ export class MessagingClient {
 
   private async refreshSpace(follower: Follower, state?: wire.Space): Promise<void> {
     await follower.refresh(state);
-    if (follower.space.members.isListed && !state?.unreachable) await follower.space.members.list();
+    if ((follower.space.members.isListed || follower.space.access.isRefused) && !state?.unreachable) await follower.space.members.list();
   }
 
   private resync(): void {

@@ -4,6 +4,7 @@ import { isBot } from '../account/identity';
 import type { Authorization } from '../account/kms';
 import { Failure } from '../api';
 import { ChangeLog } from './changelog';
+import { findDisputes, noDisputes } from './disputes';
 import { markResource } from './marks';
 import type { Services } from './services';
 import { hasCode, isTransient, retry } from './transport';
@@ -30,6 +31,8 @@ export class Members {
   readonly changes: ChangeLog;
   /** @internal The list in the offline cache, which `current` returns until the first `list`. */
   restored: readonly Member[] | null = null;
+  /** @internal What `list` has left for a member to confirm. */
+  disputes = noDisputes;
   private readonly services: Services;
   private readonly space: wire.Space;
   private readonly writer: Writer;
@@ -77,6 +80,7 @@ export class Members {
     const departed = await this.confirmDepartures(routed.departed ?? []);
     const removed = await this.completeDepartures(departed);
     const authorizations = (await this.fetchAuthorizations()).toSorted((a, b) => Date.parse(a.createDate) - Date.parse(b.createDate));
+    this.changes.noteRestore(this.writer.access.recovery?.restoreDate);
     await this.changes.refresh();
     const suspended = this.space.peer ? [] : await this.changes.listSuspended();
     const members = authorizations.map((a) => ({ account: accountOf(a, this.space), role: a.role }));
@@ -167,8 +171,17 @@ export class Members {
   private async repair({ epoch, members: routed, departed }: wire.Members, members: wire.Member[], removed: string[]): Promise<void> {
     const roles = new Map(routed.map((m) => [m.account, m.role]));
     const accounts = new Set(members.map((m) => m.account));
-    const remove = [...roles.keys()].filter((account) => !accounts.has(account)).concat(removed);
-    const add = members.filter(({ account, role }) => (roles.has(account) ? role === 'moderator' && roles.get(account) !== role : !departed?.includes(account)));
+    const { recovery } = this.writer.access;
+    const disputes = !recovery ? noDisputes : await findDisputes(recovery, {
+      routed: { epoch, members: routed, departed }, authorized: [...accounts], changes: this.changes,
+      fetchTimes: () => this.services.transport.call('GET', `${this.path}/times`),
+    }).catch(() => null);
+    if (!disputes) return; // the difference may be one that a member must confirm
+    if (disputes !== this.disputes) this.services.changed();
+    this.disputes = disputes;
+    const withheld = [...departed ?? [], ...disputes.removed];
+    const remove = [...roles.keys()].filter((account) => !accounts.has(account) && !disputes.added.includes(account)).concat(removed);
+    const add = members.filter(({ account, role }) => (roles.has(account) ? role === 'moderator' && roles.get(account) !== role : !withheld.includes(account)));
     const submit = (change: wire.MemberChange) => this.services.transport.attempt('PATCH', this.path, change).catch(() => undefined);
     // Removals go alone, so that a refused addition cannot block them.
     if (remove.length > 0) await submit({ epoch, remove });

@@ -300,6 +300,7 @@ export class Space {
   /** @internal Discards all that is known beyond an earlier state. */
   rewind(state: wire.Space): void {
     this.state = state;
+    if (this.title.text === null) this.title = { data: '', text: null }; // the key may be available now
     this.writer.forgetKey();
     this.reads.rewind(state);
     this.members.changes.discardCopy();

@@ -120,6 +120,9 @@ func (q *query) loadCounters(ctx context.Context, s *Searcher, round []*segmentS
 	}
 	for i, scan := range starting {
 		if scan.counters = loaded[i].counters; scan.counters == nil {
+			if !scan.Stale { // a restore of the KMS may have lost its key, but not those of its messages
+				_, _ = index.MarkStale.Call(ctx, s.cache.env.Core, scan.Ref) // the next query repeats it
+			}
 			scan.remaining = 0
 			continue
 		}

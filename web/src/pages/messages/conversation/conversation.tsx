@@ -15,6 +15,7 @@ import { hasTouchKeyboard, isComposing } from '../keyboard';
 import { AccessBanner } from '../open/access';
 import { isReadOnly } from '../permissions';
 import { PinsBar } from '../pins/list';
+import { RepairBanner } from '../repair/banner';
 import { pathOfSpace } from '../route';
 import { FavoriteButton } from '../sidebar/favorites';
 import { Details } from './details';
@@ -72,6 +73,7 @@ export function Conversation({ space, thread, target }: ConversationProps): VNod
           </ConversationHeader>
         </ErrorBoundary>
         <ErrorBoundary><AccessBanner space={space} /></ErrorBoundary>
+        <ErrorBoundary><RepairBanner space={space} /></ErrorBoundary>
         <PinsBar space={space} />
         <ExternalBanner space={space} />
         <UnreadThreadsBanner space={space} openThread={thread} />

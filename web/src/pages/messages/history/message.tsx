@@ -30,6 +30,7 @@ import { AccountAvatar } from '../people/photo';
 import { isReadOnly } from '../permissions';
 import { PinMark, listPinActions } from '../pins/actions';
 import { pathOfSpace } from '../route';
+import { UnreadableText } from '../repair/banner';
 import { MessageBody, toTypedText } from './body';
 import { QuotedMessage } from './quote';
 import { Reactions, useReactionToggle } from './reactions';
@@ -64,7 +65,9 @@ export function MessageRow({ host, message, continued, highlighted }: { host: Ro
       {content?.quote && <QuotedMessage space={space} quote={content.quote} />}
       {content?.call ? <CallMessageBody space={space} message={message} /> : content ? <MessageBody space={space} content={content} edited={message.revision > 0} stored /> : (
         <div class="msg-body">
-          <p class={joinClasses('msg-absent', unreadable && 'unreadable')}>{unreadable && <Icon name="warning" />}{m(deleted ? 'deleted' : 'unreadable')}</p>
+          <p class={joinClasses('msg-absent', unreadable && 'unreadable')}>
+            {unreadable && <Icon name="warning" />}{deleted ? m('deleted') : <UnreadableText space={space} message={message} />}
+          </p>
         </div>
       )}
       <PinMark space={space} sequence={sequence} />

@@ -1,0 +1,45 @@
+// The findings of the health checks in the console, and the way there from the account page.
+import assert from 'node:assert/strict'
+import { after, before, test } from 'node:test'
+import { administrator, ConsoleLab } from './console.mjs'
+import { Device } from './messaging.mjs'
+import { inspectScreen, phone } from './spaces.mjs'
+
+const options = { timeout: 120_000 }
+let lab
+let ui
+
+before(async () => {
+  lab = await ConsoleLab.start({ config: '[recording]\nenabled = true\n' })
+  ui = await lab.signIn()
+}, options)
+
+after(() => lab?.stop())
+
+test('the Health page and the setup guide show the same findings (operations faults B3 and B4)', options, async () => {
+  for (const page of ['health', 'setup']) {
+    await ui.open(page)
+    await ui.see('.callout code', /^sotto kms approve recorder /)
+    await ui.see('.callout', /no backups are scheduled.*seal key/)
+    await ui.see('.callout', /same file system as the data of the KMS/)
+    await (page === 'health' ? ui.see('.details div', /Recording connectorDegraded.*not approved/) : ui.see('.card', /Check this node.*To do/))
+    await ui.review(`findings-${page}`)
+  }
+  await ui.open('health')
+  await ui.page.selectOption('.preferences [name=language]', 'ja')
+  for (const text of [/承認されていない.*オフィサー 2 名/, /定期バックアップ.*シール鍵のコピー/, /同じファイルシステム.*マウント/]) await ui.see('.callout', text)
+  await ui.page.setViewportSize(phone.viewport)
+  await ui.review('findings-phone')
+})
+
+test('the account page leads an administrator to the console (operations fault C9)', options, async () => {
+  const device = await Device.open(lab.browser, lab.server, 'Admin', '/account', phone)
+  await device.page.fill('#email', administrator.email)
+  await device.page.fill('#password', administrator.password)
+  await device.page.keyboard.press('Enter')
+  await device.see('h2', '管理コンソール')
+  await inspectScreen(device, 'console-link')
+  const [opened] = await Promise.all([device.page.context().waitForEvent('page'), device.click('open-console')])
+  await opened.locator('main h1').waitFor()
+  assert.match(opened.url(), /^https:\/\/localhost:8444\/console\//)
+})
