@@ -127,8 +127,8 @@ func (a *appliance) openOperations(api admin.Config) (*operations.Operations, er
 		Backups: service.DescribeNode(a.cfg, a.opts.ConfigFile, a.dir, a.opts.Version),
 		API:     api, Public: a.mux, Console: web.ConsoleHandler(), RoomIDs: a.core.roomIDs,
 		Certificate: a.https.cert, Database: a.core.database, Events: a.core.events, Meetings: a.meetings.Service, Services: a.services,
-		Health: a.health, Media: a.meetings.Node, Identity: identity, Routing: a.routing, Log: a.log, Metrics: a.metrics,
-	})
+		Media: a.meetings.Node, Identity: identity, Routing: a.routing, Log: a.log, Metrics: a.metrics,
+	}, a.health)
 }
 
 func (a *appliance) newClusterAdmin(plane *member.MediaPlane) *member.Admin {

@@ -16,18 +16,18 @@ import (
 const databaseRemedy = "check that PostgreSQL runs, has a primary and accepts connections from this host; no restart is needed"
 
 // addHealthChecks adds the checks of the node itself. They must not run before the services are set up.
-func addHealthChecks(cfg *Config) {
+func addHealthChecks(cfg *Config, monitor *health.Monitor) {
 	cfg.Metrics.GaugeFunc("sotto_disk_free_bytes", "Free space in the file system of the data directory.", func() float64 {
 		free, _, _ := health.CheckDisk(cfg.DataDir) // 0 if the directory is gone
 		return float64(free)
 	})
-	cfg.Health.ExposeMetrics(cfg.Metrics)
-	cfg.Health.AddCheck(time.Second, func(context.Context) []health.Fault { return listFaults(cfg, time.Now()) })
-	cfg.Health.AddCheck(health.Interval, func(context.Context) []health.Fault {
+	monitor.ExposeMetrics(cfg.Metrics)
+	monitor.AddCheck(time.Second, func(context.Context) []health.Fault { return listFaults(cfg, time.Now()) })
+	monitor.AddCheck(health.Interval, func(context.Context) []health.Fault {
 		backups := listBackupFindings((&backupAdmin{cfg: cfg}).ListStatus(), cfg.Settings.Backup, time.Now())
 		return append(listSetupFindings(cfg.Settings, cfg.DataDir, cfg.Services.Descriptors()), backups...)
 	})
-	cfg.Health.Subscribe(func(f health.Fault, active bool) {
+	monitor.Subscribe(func(f health.Fault, active bool) {
 		if f.Kind == health.DiskFull && !active {
 			health.AdjustReserve(cfg.DataDir)
 		}

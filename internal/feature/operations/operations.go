@@ -59,7 +59,6 @@ type Config struct {
 	Certificate *tlscert.Source // of the HTTPS port
 	Database    *store.Monitor
 	Events      *Events
-	Health      *health.Monitor
 	Meetings    *signaling.Service
 	Media       *sfu.Node
 	RoomIDs     *id.Rooms
@@ -85,8 +84,8 @@ type Operations struct {
 	Handler http.Handler
 }
 
-// Open builds the admin API and the console.
-func Open(cfg Config) (*Operations, error) {
+// Open builds the admin API and the console, and adds the checks of the node to the monitor.
+func Open(cfg Config, faults *health.Monitor) (*Operations, error) {
 	bearer, secret, err := token.LoadBearer(datadir.AdminToken(cfg.DataDir))
 	if err != nil {
 		return nil, err
@@ -98,8 +97,7 @@ func Open(cfg Config) (*Operations, error) {
 	if cfg.Identity != nil {
 		gate.AuthenticateAccount = newAdminAccounts(cfg.Identity).authenticate
 	}
-	faults := cfg.Health
-	addHealthChecks(&cfg)
+	addHealthChecks(&cfg, faults)
 	api := completeAPI(&cfg, faults)
 	api.Authorized, api.Sources.Tokens = bearer.Matches, gate.Tokens
 
