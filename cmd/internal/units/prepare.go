@@ -86,6 +86,9 @@ func Prepare(cfg Config) error {
 		stale = slices.DeleteFunc(stale, func(name string) bool { return name == file })
 	}
 	service.DescribeNode(cfg.Appliance, cfg.ConfigFile, cfg.DataDir, "").SealConfiguration(cfg.Log)
+	if i := slices.IndexFunc(specs, func(s Spec) bool { return s.Name == "kms" }); i >= 0 { // gives it that file
+		err = cfg.prepareService(specs[i], filepath.Join(cfg.SpecDir, "kms.json"), core)
+	}
 	for _, file := range stale {
 		err = errors.Join(err, os.Remove(file))
 	}
