@@ -15,6 +15,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/datadir"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/member"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/residency"
+	"github.com/sotto-edge/sotto/internal/feature/messaging/spaces"
 	"github.com/sotto-edge/sotto/internal/feature/operations"
 	"github.com/sotto-edge/sotto/internal/hostaddr"
 	"github.com/sotto-edge/sotto/internal/httpserver"
@@ -63,6 +64,10 @@ func (a *appliance) openCore(ctx context.Context) (err error) {
 	}
 	obs.Expose(a.metrics, "sotto_store", func() (store.Stats, error) { return c.store.Stats(), nil })
 	if err := a.claim.CheckAdmission(ctx, a.cluster, true); err != nil {
+		return err
+	}
+	// Clients may have seen versions and keys of spaces that are newer than the backup.
+	if err := markers.FinishRestore(func() error { return c.store.Update(ctx, spaces.SkipLostChanges) }); err != nil {
 		return err
 	}
 	c.database, c.rooms = store.NewMonitor(c.store), signaling.NewRooms(c.roomIDs, c.store)

@@ -198,7 +198,7 @@ func (j *restoreJob) apply(ctx context.Context, out io.Writer) error {
 	}
 	fmt.Fprintf(out, "%s: restored %s\n", j.target.Dir, summary)
 	if markers := j.target.Markers; markers != nil {
-		if err := j.asOwner(markers.ClearLoss); err != nil {
+		if err := j.asOwner(markers.RecordRestore); err != nil {
 			return fmt.Errorf("restore: %w", err)
 		}
 	}

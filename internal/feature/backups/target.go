@@ -39,10 +39,10 @@ type Target struct {
 	fillInventory func(*inventory) error // may be nil
 }
 
-// LossMarkers record that a database was lost and replaced by an empty one.
+// LossMarkers record that a database was lost and replaced by an empty one, or was restored.
 type LossMarkers interface {
 	IsLost() bool
-	ClearLoss() error
+	RecordRestore() error
 }
 
 // installationFile is in every backup, so that a restored installation can prune the backups of its

@@ -24,6 +24,10 @@ func (m DatabaseMarkers) getCreatedFile() string { return filepath.Join(m.DataDi
 
 func (m DatabaseMarkers) getLostFile() string { return filepath.Join(m.DataDir, "database-lost") }
 
+func (m DatabaseMarkers) getRestoredFile() string {
+	return filepath.Join(m.DataDir, "database-restored")
+}
+
 // RecordLoss records a missing database. Call it before an empty one is created in its place.
 func (m DatabaseMarkers) RecordLoss() error {
 	if !m.isMissing() {
@@ -46,8 +50,21 @@ func (m DatabaseMarkers) RecordOpen() error {
 // IsLost reports whether a recorded loss has been neither repaired nor acknowledged.
 func (m DatabaseMarkers) IsLost() bool { return exists(m.getLostFile()) }
 
-// ClearLoss ends the fault after a restore.
-func (m DatabaseMarkers) ClearLoss() error { return removeIfPresent(m.getLostFile()) }
+// RecordRestore ends the fault of a loss, and makes the next FinishRestore act.
+func (m DatabaseMarkers) RecordRestore() error {
+	return errors.Join(atomicfile.Put(m.getRestoredFile(), nil, 0o600), removeIfPresent(m.getLostFile()))
+}
+
+// FinishRestore calls repair at the first start after a restore, and again if that is interrupted.
+func (m DatabaseMarkers) FinishRestore(repair func() error) error {
+	if !exists(m.getRestoredFile()) {
+		return nil
+	}
+	if err := repair(); err != nil {
+		return err
+	}
+	return os.Remove(m.getRestoredFile())
+}
 
 func (m DatabaseMarkers) isMissing() bool {
 	if m.Store.Database != "" || !exists(m.getCreatedFile()) {

@@ -17,8 +17,8 @@ var (
 )
 
 // SkipLostChanges continues all spaces beyond any version and epoch that a client may have seen on a
-// lost primary. Otherwise it would ignore new messages, and encrypt with a key that the KMS has lost.
-// Sequence numbers are used again, because clients count unread messages by them.
+// lost primary, or since a backup. Otherwise it would ignore new messages, and encrypt with a key that
+// the KMS has lost. Sequence numbers are used again, because clients count unread messages by them.
 func SkipLostChanges(tx *store.Tx) error {
 	if _, err := tx.Exec(skipVersions, recoverySkip, recoverySkip); err != nil {
 		return err

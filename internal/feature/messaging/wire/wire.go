@@ -182,7 +182,7 @@ type Messages struct {
 	Version  int64     `json:"version" doc:"Pass it as after to list later changes."`
 	More     bool      `json:"more"`
 
-	ReusedFrom int64 `json:"reusedFrom,omitempty" doc:"Only in changes. The installation has moved to another site since the requested version: discard your copies, and treat messages from this sequence number on as new."`
+	ReusedFrom int64 `json:"reusedFrom,omitempty" doc:"Only in changes. The installation was restored or has moved to another site since the requested version: discard your copies, and treat messages from this sequence number on as new."`
 }
 
 // NewMessage is a message to send.
