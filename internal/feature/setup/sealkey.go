@@ -19,8 +19,8 @@ func describeProtection(ctx context.Context) string {
 	if systemd.HasTPM(ctx) {
 		return "in a systemd credential that needs this machine's TPM; root can still read it"
 	}
-	return "in a systemd credential. Without a TPM, that protects copies of the data directories,\n" +
-		"but not an image of the whole disk, and root can still read it"
+	return "in a systemd credential. Without a TPM, that keeps it out of copies of the data directories,\n" +
+		"but not out of an image of the whole disk, and root can still read it"
 }
 
 // ManageSealKey runs `sotto setup seal-key`, whose actions are print, protect and unprotect.

@@ -78,7 +78,7 @@ func (in installer) printNextSteps(signUpLink string) {
 		p.report("Sign up", "%s\nChoose your password there. The link works once.", signUpLink)
 	}
 	if p.appliance.Console.Public {
-		p.report("Console", "%s/console/", url)
+		p.report("Console", "%s/console/\nIt needs a second factor: add one on your account page today.", url)
 		return
 	}
 	_, port, _ := net.SplitHostPort(p.appliance.Server.AdminListen) // it has been validated

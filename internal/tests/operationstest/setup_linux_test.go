@@ -20,6 +20,8 @@ import (
 	"github.com/sotto-edge/sotto/internal/lab"
 	"github.com/sotto-edge/sotto/internal/lab/appliancelab"
 	"github.com/sotto-edge/sotto/internal/lab/must"
+	"github.com/sotto-edge/sotto/internal/lab/s3test"
+	"github.com/sotto-edge/sotto/internal/lab/suite"
 )
 
 // Without systemd or a terminal, one command yields an organization with search, encrypted recording
@@ -73,4 +75,20 @@ func TestInstallPageLeadsToConsole(t *testing.T) {
 	if !strings.Contains(steps, "(console.md") {
 		t.Error("the steps of docs/install.md do not link to the console")
 	}
+}
+
+// Wrong credentials for a bucket stop the setup. The kit of the repeated run has the right ones.
+func TestSetupWithBucket(t *testing.T) {
+	suite.Require(t, suite.Operations)
+	dir, bucket := lab.TempDir(t), s3test.Start(t)
+	setup := []string{"setup", "ann@example.org", "--config", dir + "/sotto.toml", "--backup-credentials-file"}
+	code, kit, report := lab.Run(t, append(setup, lab.WriteFile(t, "wrong", "wrong:credentials"), "--backup-to", bucket.URL,
+		"--host", lab.ReserveAddress(t), "--data", dir+"/data", "--set", "server.admin_listen="+lab.ReserveAddress(t))...)
+	if code == 0 || kit != "" || !strings.Contains(report, "make the first backup") {
+		t.Fatalf("with wrong credentials: exit code %d:\n%s", code, report)
+	}
+	if code, kit, report = lab.Run(t, append(setup, lab.WriteFile(t, "right", s3test.Credentials))...); code != 0 {
+		t.Fatalf("exit code %d:\n%s", code, report)
+	}
+	must.Get(lab.RunCombined(t, "restore", "--data", lab.TempDir(t), "--verify", "--kit", lab.WriteFile(t, "kit", kit)))(t)
 }
