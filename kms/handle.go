@@ -14,7 +14,7 @@ import (
 func (s *Server) handle(ctx context.Context, who wire.Caller, claims token.Claims, r *wire.Request) *wire.Response {
 	who.Request = r.ID
 	out := &wire.Response{ID: r.ID, Status: wire.StatusOK}
-	err := allowed(&who, r, s.cfg.Host)
+	err := s.resolveCaller(&who, r)
 	if err == nil {
 		err = s.admit(ctx, who)
 	}

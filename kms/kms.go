@@ -142,6 +142,11 @@ type Parts struct {
 	Certifier   Certifier   // nil: all are refused
 
 	OpenResources OpenResources // nil: all are refused
+
+	Router Router // nil: this is the only KMS of its domain
+	// Primary makes this a secondary KMS: it accepts only the KMS of its own domain that these roots
+	// certify, and trusts it to authenticate callers.
+	Primary *x509.CertPool
 }
 
 // Server is a KMS. All methods may be called from any goroutine.

@@ -1,6 +1,7 @@
 package kms
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"log/slog"
@@ -230,10 +231,14 @@ func (c *connection) identify(r *wire.Request) (who wire.Caller, until time.Time
 	who = c.who()
 	who.Client = r.Client.ID
 	now := c.server.cfg.Now()
+	primary := c.server.parts.Primary
+	if primary != nil && len(r.Client.Chain) == 0 { // it would bypass the primary's confirmation of sign-ins
+		return who, until, "", causeSecondary
+	}
 	if len(r.Client.Chain) > 0 {
 		who.Peer = r.Client.ID
-		trust := channel.Trust{Domain: r.Client.ID, Roots: c.server.parts.Peers}
-		if trust.Roots == nil || r.Client.ID == c.server.cfg.Host || trust.VerifyPeer(r.Client.Chain, c.binding, r.Client.Signature, now) != nil {
+		trust := channel.Trust{Domain: r.Client.ID, Roots: cmp.Or(primary, c.server.parts.Peers)}
+		if trust.Roots == nil || (r.Client.ID == c.server.cfg.Host) != (primary != nil) || trust.VerifyPeer(r.Client.Chain, c.binding, r.Client.Signature, now) != nil {
 			return who, until, "", CausePeer
 		}
 		return who, now.Add(c.server.cfg.Session), "", ""

@@ -39,5 +39,5 @@ func (s *Server) dispatchConfirmed(ctx context.Context, who wire.Caller, claims 
 			return err
 		}
 	}
-	return s.do(ctx, who, r, out)
+	return s.routeRequest(ctx, who, r, out)
 }

@@ -15,6 +15,7 @@ import (
 
 	"github.com/sotto-edge/sotto/cmd/internal/service"
 	"github.com/sotto-edge/sotto/control/tlscert"
+	"github.com/sotto-edge/sotto/internal/control/settings"
 	"github.com/sotto-edge/sotto/internal/datadir"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/content"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/content/gateway"
@@ -130,7 +131,9 @@ func (c contentEnable) startService(env environment, dir, data string) error {
 		return err
 	}
 	if datadir.IsSeparated(data) {
-		fmt.Fprintln(env.out, "start the content process, unless it is running:\n  systemctl start sotto@content")
+		if err := settings.StartUnits(context.Background()); err != nil {
+			fmt.Fprintf(env.out, "cannot start the content process (%v); unless it is running:\n  systemctl start sotto@content\n", err)
+		}
 	}
 	// The appliance also looks for the process at each health check and at the first request of a client.
 	if admin, err := (&ctlCommand{location: c.location}).ProvideClient(env).ConnectAdmin(); err == nil {

@@ -53,6 +53,7 @@ type kmsServe struct {
 
 	RotationDays int               `default:"90" help:"Days after which the root key and the key-encryption keys are replaced. 0: no schedule."`
 	ServiceKeys  map[string]string `mapsep:"none" help:"File in which a local service (content, recorder, telephone or streaming) lists its public keys, so that officers can approve them in the console. The appliance must not be able to write it. Repeatable." placeholder:"SERVICE=FILE"`
+	kmsserver.PilotFlags
 	endpointFlags
 	databaseFileFlag
 }
@@ -93,6 +94,6 @@ func (c kmsServe) Run(env environment) error {
 		Identity: c.Identity, IdentityTokenFile: c.Token, Issuers: c.Issuers, PeerRoots: c.Peers, Peers: c.Peer,
 		Socket: c.Socket, OpsSocket: c.Ops, AccountsSocket: c.Accounts, RotationDays: c.RotationDays, ServiceKeys: c.ServiceKeys,
 		Endpoint: service.Endpoint(c.endpointFlags), Syslog: kmsserver.Syslog(c.Audit), Backups: backups.Schedule(c.Backups),
-		Limits: keyring.Limits(c.Limits), Version: describeBuild(), Stdout: env.out, Stderr: env.err,
+		Pilot: c.PilotFlags, Limits: keyring.Limits(c.Limits), Version: describeBuild(), Stdout: env.out, Stderr: env.err,
 	})
 }

@@ -1,6 +1,7 @@
 package wire
 
-// Caller is whom a request is answered for, as the KMS has verified it. It is no part of a text.
+// Caller is whom a request is answered for, as the KMS has verified it. Its field names are
+// those of Request.OnBehalfOf.
 type Caller struct {
 	User    string // opaque id of a user or service account
 	Domain  string // the mail domain that it belongs to

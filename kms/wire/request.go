@@ -88,6 +88,8 @@ func (o Op) String() string {
 	return s
 }
 
+const maxOnBehalfOf = 8 << 10
+
 // Request is one request. Which fields it has is the Op's affair: AppendRequest writes those that are set, ParseRequest takes none
 // that do not belong to the Op.
 type Request struct {
@@ -115,6 +117,9 @@ type Request struct {
 	Mark       Mark
 	Title      *EncryptedTitle
 	Challenge  string // of the appliance, for a ticket
+
+	// OnBehalfOf is the Caller, as JSON text, of a request that a primary KMS forwards to its secondary.
+	OnBehalfOf string
 }
 
 // Client says who holds the channel: a user or service by a token and the key it is bound to, or another KMS by its certificate.
@@ -166,6 +171,7 @@ func AppendRequest(dst []byte, r *Request, host string) ([]byte, error) {
 	w.member("userId", r.User)
 	w.uri("afterUri", r.Beyond)
 	w.count("after", r.After)
+	w.member("onBehalfOf", r.OnBehalfOf)
 	w.member("mark", string(r.Mark))
 	w.member("challenge", r.Challenge)
 	if r.Title != nil {
@@ -243,6 +249,9 @@ func ParseRequest(text []byte, host string) (*Request, *Error) {
 			return
 		case "uri":
 			path = c.text(name, 400)
+			return
+		case "onBehalfOf":
+			r.OnBehalfOf = c.text(name, maxOnBehalfOf)
 			return
 		case "client":
 			r.Client = &Client{}

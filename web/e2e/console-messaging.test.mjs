@@ -1,4 +1,4 @@
-// The console's pages for keys, messaging and compliance.
+// The console's pages for keys, messaging and compliance, with eDiscovery on the customer's side (H2).
 import assert from 'node:assert/strict'
 import { execFileSync, spawn } from 'node:child_process'
 import { createHash, randomBytes } from 'node:crypto'

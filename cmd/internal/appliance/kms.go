@@ -2,6 +2,8 @@ package appliance
 
 import (
 	"cmp"
+	"context"
+	"errors"
 	"log/slog"
 	"net/http"
 	"path/filepath"
@@ -10,8 +12,10 @@ import (
 	"github.com/sotto-edge/sotto/internal/control/servicelink"
 	"github.com/sotto-edge/sotto/internal/datadir"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/residency"
+	"github.com/sotto-edge/sotto/internal/kms/pilotlink"
 	"github.com/sotto-edge/sotto/internal/unixsock"
 	"github.com/sotto-edge/sotto/kms/door"
+	"github.com/sotto-edge/sotto/kms/link"
 	"github.com/sotto-edge/sotto/kms/relay"
 )
 
@@ -21,21 +25,46 @@ func newKMSRelay(cfg config.KMS, dir string, pins *residency.Pins, log *slog.Log
 		return nil, nil
 	}
 	authorized, err := servicelink.LoadAuthorizer("kms.relay_token_file", cfg.RelayTokenFile, cfg.Domain)
+	switch cfg.PilotStage {
+	case pilotlink.StageGroup:
+		authorized, err = servicelink.LoadAuthorizer("kms.pilot_token_file", cfg.PilotTokenFile, pilotlink.NameSecondary(cfg.Domain))
+	case pilotlink.StageEveryone:
+		authorized, err = servicelink.LoadAuthorizer("kms.pilot_token_file", cfg.PilotTokenFile, cfg.Domain)
+	}
 	if err != nil {
 		return nil, err
 	}
 	r := relay.New(relay.Config{Authorized: authorized, Log: log})
 	r.Beside(cfg.Domain, pins.ConfineKMS(cfg.Domain, dialLocalKMS(cfg, dir)))
+	if cfg.PilotStage == pilotlink.StageEveryone {
+		r.Beside(pilotlink.NameSecondary(cfg.Domain), pins.ConfineKMS(cfg.Domain, door.Dial(datadir.KMSSocket(datadir.KMS(dir)))))
+	}
 	return r, nil
 }
 
+// attachPilotKMS connects the child KMS to the new KMS of a pilot group.
+func attachPilotKMS(a *appliance) {
+	if a.cfg.KMS.PilotStage != pilotlink.StageGroup {
+		return
+	}
+	reach := func(ctx context.Context) (link.Conn, error) {
+		return a.kms.Reach(ctx, pilotlink.NameSecondary(a.cfg.KMS.Domain))
+	}
+	a.services.Attach("kms", func(ctx context.Context) error {
+		return pilotlink.OfferConnections(ctx, pilotlink.LocateSocket(datadir.KMS(a.dir)), reach)
+	})
+}
+
 func dialLocalKMS(cfg config.KMS, dir string) relay.Dial {
+	if cfg.PilotStage == pilotlink.StageEveryone { // the child KMS is the secondary
+		return func(context.Context) (link.Conn, error) { return nil, errors.New("the new KMS is not connected") }
+	}
 	return door.Dial(cmp.Or(cfg.Socket, datadir.KMSSocket(datadir.KMS(dir))))
 }
 
 // kmsAdminProxy returns the admin API's proxy to the KMS, or nil if there is no local KMS.
 func kmsAdminProxy(cfg config.KMS, dir string) http.Handler {
-	if cfg.Domain == "" || cfg.RelayTokenFile != "" {
+	if cfg.Domain == "" || cfg.RelayTokenFile != "" || cfg.PilotStage == pilotlink.StageEveryone {
 		return nil
 	}
 	return servicelink.NewAdminProxy("key", unixsock.Transport(datadir.KMSAccountsSocket(filepath.Dir(cmp.Or(cfg.Socket, datadir.KMSSocket(datadir.KMS(dir)))))))

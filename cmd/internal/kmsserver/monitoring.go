@@ -9,6 +9,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/certfile"
 	"github.com/sotto-edge/sotto/internal/control/supervisor"
 	"github.com/sotto-edge/sotto/internal/datadir"
+	"github.com/sotto-edge/sotto/internal/kms/pilot"
 	"github.com/sotto-edge/sotto/internal/obs"
 	"github.com/sotto-edge/sotto/internal/store"
 	"github.com/sotto-edge/sotto/kms"
@@ -52,10 +53,13 @@ func (c Syslog) start(s *store.Store, log *slog.Logger) (*audit.Sink, error) {
 	return audit.StartSink(audit.SinkConfig{Store: s, Address: c.Syslog, TLS: cfg, Host: host, Log: log}), nil
 }
 
-func (c Config) newMetrics(server *kms.Server, quotas *keyring.Quotas, ready func() error) *obs.Metrics {
+func (c Config) newMetrics(server *kms.Server, quotas *keyring.Quotas, router kms.Router, ready func() error) *obs.Metrics {
 	m := obs.NewMetrics(c.Version)
 	obs.Expose(m, "sotto_kms", func() (kms.Counts, error) { return server.Counts(), nil })
 	obs.Expose(m, "sotto_kms_quota", func() (keyring.QuotaStats, error) { return quotas.Stats(), nil })
+	if primary, ok := router.(*pilot.Primary); ok {
+		obs.Expose(m, "sotto_kms_secondary", primary.Stats)
+	}
 	m.GaugeFunc("sotto_kms_ready", "1 if the KMS is ready, otherwise 0.", func() float64 {
 		if ready() != nil {
 			return 0

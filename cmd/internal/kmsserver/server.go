@@ -63,6 +63,7 @@ type Config struct {
 
 	Endpoint service.Endpoint
 	Syslog   Syslog
+	Pilot    PilotFlags
 	Limits   keyring.Limits
 	Backups  backups.Schedule
 	Version  string
@@ -181,6 +182,10 @@ func (c Config) start(ctx context.Context, p *service.Process, instance enrollme
 	}
 	ledger := decision.Ledger{Host: c.Domain, Keyring: keys, Store: database, Sink: sink}
 	candidates := candidate.Registry{Ledger: ledger, Files: c.ServiceKeys}
+	router, primaryRoots, err := c.openPilot(p, ledger, barrier, certs)
+	if err != nil {
+		return err
+	}
 	signIns := signin.New(signin.Config{Host: c.Domain, Keyring: keys, Store: database, Sink: sink, Log: log})
 	server, err = kms.New(kms.Config{Host: c.Domain}, kms.Parts{
 		Keys: keys, Resources: resources, Tokens: access.WithServices(users, keys), Gate: users, Consents: keyring.ConsentReader{Keyring: keys},
@@ -188,7 +193,7 @@ func (c Config) start(ctx context.Context, p *service.Process, instance enrollme
 		Memberships: keys.Memberships, OpenResources: newOpenResources(keys, members, certs),
 		Disclosures: keyring.DisclosureLog{Keyring: keys},
 		Certifier:   keyring.Certifier{Keyring: keys, Certificate: func() ([][]byte, crypto.Signer, error) { return known.Certificate(certs) }},
-		SignIns:     signIns,
+		SignIns:     signIns, Router: router, Primary: primaryRoots,
 		Commands: &commands.Runner{
 			Host: c.Domain, Keyring: keys, Store: database, Barrier: barrier, Lifetime: ctx, Refused: auditLog.AdminRefused,
 			ServiceRemoved: hooks.endSessions, SignIns: signIns, Transfers: transfers,
@@ -204,7 +209,7 @@ func (c Config) start(ctx context.Context, p *service.Process, instance enrollme
 	p.OnClose(auditGroup.Stop)
 	group.Go("identity", known.Keeping(certs, identity, server.SetIdentities, log))
 	group.Go("users", users.Run)
-	metrics := c.newMetrics(server, keys.Quotas, ready)
+	metrics := c.newMetrics(server, keys.Quotas, router, ready)
 	if members != nil {
 		group.Go("leavers", members.Reconciler.Run)
 		obs.Expose(metrics, "sotto_kms_leavers", func() (leaver.Stats, error) { return members.Reconciler.Stats(), nil })
@@ -305,7 +310,7 @@ func (c Config) acceptClients(group *run.Group, server *kms.Server, log *slog.Lo
 		group.Go("socket", door.Listening(l, serve))
 		addresses = append(addresses, c.Socket)
 	}
-	relays, err := c.Endpoint.Relays("kms", c.Domain, log)
+	relays, err := c.Endpoint.Relays("kms", c.nameAtRelay(), log)
 	if err != nil {
 		return err
 	}

@@ -8,6 +8,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/control/supervisor"
 	"github.com/sotto-edge/sotto/internal/datadir"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/site"
+	"github.com/sotto-edge/sotto/internal/kms/pilotlink"
 	"github.com/sotto-edge/sotto/internal/servicekey"
 	"github.com/sotto-edge/sotto/internal/store/pgconfig"
 )
@@ -47,5 +48,8 @@ func Describe(cfg config.Config, data string) (all supervisor.Descriptors) {
 
 // LocateKMSRoots returns the file with which other processes authenticate the KMS.
 func LocateKMSRoots(cfg config.Config, data string) string {
+	if cfg.KMS.PilotStage == pilotlink.StageEveryone {
+		return cmp.Or(cfg.KMS.RootsFile, cfg.KMS.PilotRootsFile)
+	}
 	return cmp.Or(cfg.KMS.RootsFile, datadir.KMSCertificate(data))
 }

@@ -5,10 +5,12 @@ import (
 	"maps"
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/internal/control/supervisor"
 	"github.com/sotto-edge/sotto/internal/datadir"
+	"github.com/sotto-edge/sotto/internal/kms/pilotlink"
 	"github.com/sotto-edge/sotto/internal/servicekey"
 	"github.com/sotto-edge/sotto/internal/sharedstate"
 	"github.com/sotto-edge/sotto/kms/keyring"
@@ -57,6 +59,15 @@ func describeKMS(all config.Config, data string) supervisor.Descriptor {
 	}
 	for _, name := range slices.Sorted(maps.Keys(keySources)) {
 		d.Args = append(d.Args, "--service-keys="+keySources[name]+"="+locatePublicKeys(data, name))
+	}
+	switch cfg.PilotStage {
+	case pilotlink.StageGroup:
+		d.Args, d.SharedSockets = append(d.Args, "--secondary-roots="+cfg.PilotRootsFile), append(d.SharedSockets, pilotlink.LocateSocket(dir))
+		for _, user := range cfg.PilotUsers {
+			d.Args = append(d.Args, "--pilot-user="+strings.TrimSuffix(user, "@"+cfg.Domain))
+		}
+	case pilotlink.StageEveryone:
+		d.Args = append(d.Args, "--primary-roots="+cfg.PilotRootsFile)
 	}
 	for _, peer := range cfg.Peers {
 		d.Args = append(d.Args, "--peer="+peer)

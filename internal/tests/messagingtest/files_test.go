@@ -72,6 +72,7 @@ func awaitNone(t *testing.T, list func() []string) {
 }
 
 // Rows R6, FI1, FI2, FI3, FS1 and TD3.
+// Each file has its own key (FI6).
 func TestFiles(t *testing.T) {
 	t.Parallel()
 	lab := messaginglab.Start(t, "[messaging]\nfiles_account_quota_bytes = \"20MiB\"\n")

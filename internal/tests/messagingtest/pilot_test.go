@@ -1,0 +1,139 @@
+//go:build linux
+
+package messagingtest
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/sotto-edge/sotto/client/messaging"
+	"github.com/sotto-edge/sotto/internal/datadir"
+	"github.com/sotto-edge/sotto/internal/lab"
+	"github.com/sotto-edge/sotto/internal/lab/messaginglab"
+	"github.com/sotto-edge/sotto/internal/lab/must"
+	"github.com/sotto-edge/sotto/internal/lab/suite"
+	"github.com/sotto-edge/sotto/kms/known"
+	kmswire "github.com/sotto-edge/sotto/kms/wire"
+)
+
+// pilotLab is an appliance, and a new KMS that dials in.
+type pilotLab struct {
+	*messaginglab.Lab
+	t          *testing.T
+	ctx        context.Context
+	dir, token string // of the new KMS
+	newKMS     *lab.Process
+}
+
+func (l *pilotLab) startNewKMS(rootsFlag string) {
+	l.newKMS = lab.StartProcess(l.t, nil, lab.Command(l.t, "kms", "serve", "--data", l.dir,
+		"--identity", filepath.Join(l.DataDir, "identity-door", datadir.IdentitySocket), rootsFlag, datadir.KMSCertificate(l.DataDir),
+		"--relay", l.URL, "--relay-token-file", l.token, "--relay-roots", filepath.Join(l.DataDir, "tls", "cert.pem")))
+	l.newKMS.AwaitOutput(l.t, "Serving")
+}
+
+func (l *pilotLab) runAtNewKMS(args ...string) (string, error) {
+	stdout, _, err := l.Exec(l.ctx, append(args, "--config", l.ConfigFile, "--ops-socket", datadir.KMSOpsSocket(l.dir))...)
+	return stdout, err
+}
+
+// setStage restarts the appliance, and signs both users in again.
+func (l *pilotLab) setStage(stage string, users ...string) (admin, bob *messaging.Client) {
+	t, roots := l.t, filepath.Join(filepath.Dir(l.ConfigFile), "new-kms.pem")
+	must.Succeed(t, os.WriteFile(roots, must.Get(os.ReadFile(known.CertificateFile(l.dir)))(t), 0o644))
+	must.Succeed(t, l.Stop())
+	must.Succeed(t, l.Configure(fmt.Sprintf("[kms]\npilot_stage = %q\npilot_users = %q\npilot_token_file = %q\npilot_roots_file = %q\n", stage, users, l.token, roots)))
+	must.Succeed(t, l.Restart(l.ctx))
+	admin, bob = must.Get(l.SignIn(l.ctx, "Admin"))(t), must.Get(l.SignIn(l.ctx, "Bob"))(t)
+	must.WaitFor(t, "the secondary KMS", func() bool {
+		_, err := bob.KMS().Resource(l.ctx, kmswire.URI{Host: "localhost", Kind: kmswire.Resources})
+		return errors.Is(err, kmswire.Refuse(kmswire.StatusForbidden, ""))
+	})
+	return admin, bob
+}
+
+// createSpace checks which KMS holds the keys, and that both members can write.
+func (l *pilotLab) createSpace(creator, member *messaging.Client, word string, wantNew bool) *messaging.Space {
+	t := l.t
+	t.Helper()
+	space := must.Get(creator.CreateGroup(l.ctx, messaging.Group{Title: word, Members: []string{member.Account()}}))(t)
+	uri := fetchResource(t, member, space).URI.String()
+	_, atNew := l.runAtNewKMS("kms", "state", uri)
+	_, atOld := l.Run(l.ctx, "kms", "state", uri, "--config", l.ConfigFile)
+	if (atNew == nil) != wantNew || (atOld == nil) == wantNew {
+		t.Fatalf("%s: new KMS: %v; old KMS: %v", word, atNew, atOld)
+	}
+	send(t, space, word)
+	send(t, must.Get(member.Space(l.ctx, space.ID()))(t), "reply")
+	return space
+}
+
+func (l *pilotLab) expectReadable(reader *messaging.Client, spaces map[string]*messaging.Space) {
+	l.t.Helper()
+	for word, space := range spaces {
+		if got := readTexts(l.t, must.Get(reader.Space(l.ctx, space.ID()))(l.t)); !slices.Contains(got, word) || !slices.Contains(got, "reply") {
+			l.t.Errorf("%s: read %q", word, got)
+		}
+		awaitHits(l.t, reader, word, word)
+	}
+}
+
+// A new KMS serves a pilot group, then nobody, then everyone. Every space stays readable and
+// searchable, and each key is in one KMS only (H2, H3).
+func TestPilotKMS(t *testing.T) {
+	suite.Require(t, suite.Operations)
+	ctx := t.Context()
+	l := &pilotLab{Lab: messaginglab.Start(t, ""), t: t, ctx: ctx, dir: filepath.Join(lab.TempDir(t), "kms")}
+	l.token = lab.WriteFile(t, "token", strings.Repeat("t", 32))
+	bob := must.Get(l.SignUp(ctx, "Bob"))(t)
+	must.Succeed(t, l.EnableService(ctx, "search"))
+	l.startNewKMS("--primary-roots")
+	spaces := map[string]*messaging.Space{"earlier": l.createSpace(bob, l.Admin, "earlier", false)}
+
+	admin, bob := l.setStage("group", bob.Account())
+	spaces["pilot"], spaces["outside"] = l.createSpace(bob, admin, "pilot", true), l.createSpace(admin, bob, "outside", false)
+	must.WaitFor(t, "search to be refused", func() bool { return strings.Contains(l.Log(), "sotto kms consent index on") })
+	officer := lab.WriteFile(t, "officer", must.Get(l.runAtNewKMS("kms", "officers", "add", "ada", "--single-administrator"))(t))
+	must.Get(l.runAtNewKMS("content", "enable", "search", "--officer-file", officer))(t)
+	l.expectReadable(admin, spaces)
+
+	private := l.createSpace(bob, admin, "private", true)
+	must.Succeed(t, private.Members().Remove(ctx, admin.Account()))
+	key := fetchResource(t, bob, private).Current
+	if _, err := admin.KMS().Key(ctx, key); !errors.Is(err, kmswire.Refuse(kmswire.StatusForbidden, "")) {
+		t.Errorf("a removed member: %v", err)
+	}
+	asBob := kmswire.Caller{User: strings.TrimSuffix(bob.Account(), "@localhost"), Domain: "localhost"}
+	if _, err := admin.KMS().Forward(ctx, asBob, kmswire.Request{Op: kmswire.OpKey, Object: key}); !errors.Is(err, kmswire.Refuse(kmswire.StatusForbidden, "")) {
+		t.Errorf("a user forwarded a request: %v", err)
+	}
+
+	l.newKMS.Kill()
+	if _, err := bob.KMS().Key(ctx, key); !errors.Is(err, kmswire.Refuse(kmswire.StatusUnavailable, "")) {
+		t.Errorf("without the new KMS: %v", err)
+	}
+	spaces["outage"] = l.createSpace(admin, bob, "outage", false)
+	l.startNewKMS("--primary-roots")
+
+	admin, bob = l.setStage("group")
+	spaces["ended"] = l.createSpace(bob, admin, "ended", false)
+	l.expectReadable(bob, spaces)
+
+	must.Succeed(t, l.newKMS.Stop())
+	l.startNewKMS("--secondary-roots")
+	admin, bob = l.setStage("everyone")
+	spaces["moved"] = l.createSpace(admin, bob, "moved", true)
+	l.expectReadable(bob, spaces)
+	send(t, must.Get(bob.Space(ctx, spaces["earlier"].ID()))(t), "still writable")
+
+	must.Succeed(t, l.newKMS.Stop())
+	l.startNewKMS("--primary-roots")
+	admin, _ = l.setStage("group")
+	l.expectReadable(admin, spaces)
+}
