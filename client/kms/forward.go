@@ -7,12 +7,12 @@ import (
 	"github.com/sotto-edge/sotto/kms/wire"
 )
 
-// Forward sends the request of a caller to a secondary KMS. Only its primary KMS may call it.
-func (c *Client) Forward(ctx context.Context, caller wire.Caller, request wire.Request) (*wire.Response, error) {
+// ForwardRequest sends the request of a caller to a secondary KMS. Only its primary KMS may call it.
+func ForwardRequest(ctx context.Context, secondary *Client, caller wire.Caller, request wire.Request) (*wire.Response, error) {
 	text, err := json.Marshal(caller)
 	if err != nil {
 		return nil, err
 	}
 	request.OnBehalfOf = string(text)
-	return c.do(ctx, &request)
+	return secondary.do(ctx, &request)
 }

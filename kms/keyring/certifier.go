@@ -36,7 +36,7 @@ func (c Certifier) CertifyConnector(ctx context.Context, who wire.Caller) ([]byt
 		if err := k.consented(tx, who, e); err != nil {
 			return err
 		}
-		accounts, err := k.accounts(tx)
+		accounts, err := listAccounts(tx, k.cfg.Host)
 		if err != nil {
 			return err
 		}

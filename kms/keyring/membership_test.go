@@ -72,6 +72,22 @@ func TestUnmarkedPeerKeepsTheKeysFromBeforeTheUpgrade(t *testing.T) {
 }
 
 func TestTransferLeavesOneModerator(t *testing.T) {
+	checkTransfer(t, func(r *rig, transfers keyring.Transfers, transfer keyring.Transfer) {
+		must.Get(transfers.Request(r.Context(), "operator", transfer))(r.T)
+	})
+}
+
+func TestSingleAdministratorApprovesTransfer(t *testing.T) {
+	checkTransfer(t, func(r *rig, transfers keyring.Transfers, transfer keyring.Transfer) {
+		must.Succeed(r.T, keyring.Quorum{Keyring: r.Keyring}.AppointSingleAdministrator(r.Context(), "ada", "ada"))
+		if got := must.Get(transfers.Request(r.Context(), "operator", transfer))(r.T); got.ApprovalsNeeded != 1 {
+			r.Errorf("without an officer: %+v", got)
+		}
+		must.Get(transfers.Approve(r.Context(), "ada", transfer))(r.T)
+	})
+}
+
+func checkTransfer(t *testing.T, complete func(*rig, keyring.Transfers, keyring.Transfer)) {
 	storetest.Each(t, func(t *testing.T, e storetest.Engine) {
 		r, ctx := start(t, e.Fresh(t), nil), t.Context()
 		recording := r.space(user("alice"), wire.NewResource{Moderated: true, AuthIDs: []string{"bob"}})
@@ -93,7 +109,8 @@ func TestTransferLeavesOneModerator(t *testing.T) {
 		must.Succeed(t, err)
 
 		transfers := keyring.Transfers{Keyring: r.Keyring, Guard: func(_ context.Context, _ []string, change func() error) error { return change() }}
-		must.Get(transfers.Request(ctx, "operator", keyring.Transfer{From: "alice", To: "u_heir", Key: key.URI.String(), Details: base64.RawURLEncoding.EncodeToString(details)}))(t)
+		transfer := keyring.Transfer{From: "alice", To: "u_heir", Key: key.URI.String(), Details: base64.RawURLEncoding.EncodeToString(details)}
+		complete(r, transfers, transfer)
 		for _, m := range must.Get(roster.ListMembers(ctx, recording.URI))(t) {
 			if (m.Role == wire.Moderator) != (m.Account == "u_heir@"+host) {
 				t.Errorf("after the transfer: %+v", m)

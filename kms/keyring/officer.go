@@ -92,7 +92,7 @@ func (k *Keyring) GiveConsent(ctx context.Context, officer string, service Servi
 		e := k.official(officer, "consent.ask", string(service), "")
 		if asked == "" {
 			asked = officer
-		} else if err := k.twoPersons(tx, asked, officer); err != nil {
+		} else if err := checkQuorum(tx, k.cfg.Host, asked, officer); err != nil {
 			return err
 		} else {
 			given, e.Event, e.Reason = true, "consent.set", "allowed true, asked by "+asked
@@ -200,7 +200,7 @@ func (k *Keyring) AgreeDeletion(ctx context.Context, officer string, resource wi
 		if d.Agreed != "" {
 			return ErrDeletion
 		}
-		if err := k.twoPersons(tx, d.Asked, officer); err != nil {
+		if err := checkQuorum(tx, k.cfg.Host, d.Asked, officer); err != nil {
 			return err
 		}
 		d.Agreed, d.Due = officer, store.Time(store.Micros(k.now().AddDate(0, 0, d.Days)))

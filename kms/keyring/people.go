@@ -95,15 +95,15 @@ const most = 32
 // Officers returns the officers, in the order in which they came.
 func (k *Keyring) Officers(ctx context.Context) (out []Officer, err error) {
 	err = k.cfg.Store.View(ctx, func(tx *store.Tx) error {
-		all, err := k.officers(tx)
+		all, err := listOfficers(tx, k.cfg.Host)
 		out = all.present()
 		return err
 	})
 	return out, err
 }
 
-func (k *Keyring) officers(tx *store.Tx) (officers, error) {
-	return store.All(tx, allOfficers, []any{k.cfg.Host}, func(r store.Row) (o Officer, err error) {
+func listOfficers(tx *store.Tx, organization string) (officers, error) {
+	return store.All(tx, allOfficers, []any{organization}, func(r store.Row) (o Officer, err error) {
 		var at, removed int64
 		err = r.Scan(&o.Name, &o.credential, &o.Added, &at, &removed)
 		o.At, o.removed = store.Time(at), store.Time(removed)
@@ -141,7 +141,7 @@ func (k *Keyring) AddOfficer(ctx context.Context, by, name, credential string) e
 			if single, err := hasSingleAdministrator(tx, k.cfg.Host); err != nil || single {
 				return cmp.Or(err, ErrOfficer)
 			}
-			all, err := k.officers(tx)
+			all, err := listOfficers(tx, k.cfg.Host)
 			if err := cmp.Or(err, all.mayBegin(k.now())); err != nil {
 				return err
 			}
@@ -151,7 +151,7 @@ func (k *Keyring) AddOfficer(ctx context.Context, by, name, credential string) e
 }
 
 func (k *Keyring) insertOfficer(tx *store.Tx, actor string, officer Officer, credential string) error {
-	all, err := k.officers(tx)
+	all, err := listOfficers(tx, k.cfg.Host)
 	switch {
 	case err != nil:
 		return err
@@ -172,7 +172,7 @@ func (k *Keyring) insertOfficer(tx *store.Tx, actor string, officer Officer, cre
 // that officer's pending requests for services. As many officers as a decision needs must remain.
 func (k *Keyring) RemoveOfficer(ctx context.Context, by, name string) error {
 	return k.update(ctx, func(tx *store.Tx) error {
-		all, err := k.officers(tx)
+		all, err := listOfficers(tx, k.cfg.Host)
 		if err != nil {
 			return err
 		}
@@ -201,12 +201,12 @@ func (k *Keyring) RemoveOfficer(ctx context.Context, by, name string) error {
 	})
 }
 
-// twoPersons refuses two officers who are not independent, except in single-administrator mode.
-func (k *Keyring) twoPersons(tx *store.Tx, a, b string) error {
-	if single, err := hasSingleAdministrator(tx, k.cfg.Host); err != nil || single {
+// checkQuorum refuses two officers who are not independent, except in single-administrator mode.
+func checkQuorum(tx *store.Tx, organization, a, b string) error {
+	if single, err := hasSingleAdministrator(tx, organization); err != nil || single {
 		return err
 	}
-	all, err := k.officers(tx)
+	all, err := listOfficers(tx, organization)
 	if err == nil && all.first(a) == all.first(b) {
 		err = ErrSame
 	}
@@ -242,7 +242,7 @@ func (k *Keyring) AddAccount(ctx context.Context, a Account) error {
 		return ErrName
 	}
 	return k.update(ctx, func(tx *store.Tx) error {
-		all, err := k.accounts(tx)
+		all, err := listAccounts(tx, k.cfg.Host)
 		switch {
 		case err != nil:
 			return err
@@ -272,7 +272,7 @@ func (k *Keyring) AddAccount(ctx context.Context, a Account) error {
 // organisation consents to its type.
 func (k *Keyring) AgreeAccount(ctx context.Context, officer, name string, key ed25519.PublicKey) error {
 	return k.update(ctx, func(tx *store.Tx) error {
-		all, err := k.accounts(tx)
+		all, err := listAccounts(tx, k.cfg.Host)
 		if err != nil {
 			return err
 		}
@@ -285,7 +285,7 @@ func (k *Keyring) AgreeAccount(ctx context.Context, officer, name string, key ed
 		case all[i].Agreed != "":
 			return nil
 		}
-		if err := k.twoPersons(tx, all[i].Officer, officer); err != nil {
+		if err := checkQuorum(tx, k.cfg.Host, all[i].Officer, officer); err != nil {
 			return err
 		}
 		if _, err := tx.Exec(letService, officer, k.cfg.Host, name); err != nil {
@@ -313,12 +313,12 @@ func (k *Keyring) RemoveAccount(ctx context.Context, by, name string) error {
 
 // Accounts returns the accounts of services, also those to which nobody has agreed yet.
 func (k *Keyring) Accounts(ctx context.Context) (out []Account, err error) {
-	err = k.cfg.Store.View(ctx, func(tx *store.Tx) error { out, err = k.accounts(tx); return err })
+	err = k.cfg.Store.View(ctx, func(tx *store.Tx) error { out, err = listAccounts(tx, k.cfg.Host); return err })
 	return out, err
 }
 
-func (k *Keyring) accounts(tx *store.Tx) ([]Account, error) {
-	return store.All(tx, allServices, []any{k.cfg.Host}, func(r store.Row) (a Account, err error) {
+func listAccounts(tx *store.Tx, organization string) ([]Account, error) {
+	return store.All(tx, allServices, []any{organization}, func(r store.Row) (a Account, err error) {
 		var at int64
 		err = r.Scan(&a.Name, &a.Type, (*[]byte)(&a.Key), &a.Officer, &at, &a.Agreed)
 		a.At = store.Time(at)

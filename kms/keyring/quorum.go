@@ -28,7 +28,7 @@ type Quorum struct{ Keyring *Keyring }
 func (q Quorum) AppointSingleAdministrator(ctx context.Context, name, credential string) error {
 	k := q.Keyring
 	return k.update(ctx, func(tx *store.Tx) error {
-		if all, err := k.officers(tx); err != nil {
+		if all, err := listOfficers(tx, k.cfg.Host); err != nil {
 			return err
 		} else if len(all) > 0 {
 			return ErrHasOfficers

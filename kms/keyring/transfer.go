@@ -168,7 +168,7 @@ func verifyRecordingDetails(key []byte, details, resource, author string) error 
 // collectApprovals adds the approval of e.Actor if that is an officer, and returns how many are missing.
 func (t Transfers) collectApprovals(tx *store.Tx, resource, to string, isOfficer bool, e audit.Entry) (missing int, err error) {
 	k := t.Keyring
-	officers, err := k.officers(tx)
+	officers, err := listOfficers(tx, k.cfg.Host)
 	if err != nil || len(officers) == 0 {
 		return 0, err
 	}
@@ -184,7 +184,7 @@ func (t Transfers) collectApprovals(tx *store.Tx, resource, to string, isOfficer
 	}
 	switch approved := slices.ContainsFunc(officers.present(), func(o Officer) bool { return o.Name == first }); {
 	case approved && isOfficer && first != e.Actor:
-		return 0, k.twoPersons(tx, first, e.Actor)
+		return 0, checkQuorum(tx, k.cfg.Host, first, e.Actor)
 	case approved:
 		return 1, nil
 	case !isOfficer:

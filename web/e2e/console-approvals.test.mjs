@@ -8,7 +8,11 @@ import { expectRefusal, readSecret } from './consolesteps.mjs'
 import { until } from './lab.mjs'
 import { Device } from './messaging.mjs'
 
-const config = '[messaging]\ncontent_services = true\n[recording]\nenabled = true\n'
+const config = `messaging.content_services = true
+recording.enabled = true
+sip.enabled = true
+streaming.destinations = ["live=rtmp://127.0.0.1:1935/live/"]
+`
 
 test('officers approve services and DLP providers without a shell', { timeout: 280_000 }, async (t) => {
   const checked = []
@@ -49,11 +53,14 @@ test('officers approve services and DLP providers without a shell', { timeout: 2
     await awaitCheck('/first')
   })
 
-  await t.test('one officer approves the recorder', async () => {
+  await t.test('one officer approves the connectors', async () => {
     await ui.open('consent')
-    await openApproval('Recording connector')
-    await ui.confirm({ credential: key })
-    await ui.row(/recorder-[0-9a-f]{8}/)
+    for (const [type, name] of [['recorder', 'Recording connector'], ['telephone', 'Telephone gateway'], ['streaming', 'Streaming connector']]) {
+      await openApproval(name)
+      await ui.confirm({ credential: key })
+      await ui.row(new RegExp(`${type}-[0-9a-f]{8}`))
+    }
+    await until('the KMS certifies them', async () => await lab.server.metric('sotto_fault{fault="connector_not_approved"}') === 0)
     await ui.review('consent-single')
   })
 

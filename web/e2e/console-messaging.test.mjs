@@ -20,7 +20,7 @@ function recordTraffic(page, traffic) {
   page.on('websocket', (socket) => ['framesent', 'framereceived'].forEach((event) => socket.on(event, ({ payload }) => traffic.push(String(payload)))))
 }
 
-test('the console manages keys and messaging (E1, E2)', { timeout: 600_000 }, async (t) => {
+test('the console manages keys and messaging (E1, E2, H2)', { timeout: 600_000 }, async (t) => {
   const premises = mkdtempSync(join(tmpdir(), 'sotto-premises-'))
   const [contentDirectory, tokenFile] = [join(premises, 'content'), join(premises, 'token')]
   writeFileSync(tokenFile, randomBytes(16).toString('hex'))

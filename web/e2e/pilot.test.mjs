@@ -52,7 +52,11 @@ test('people inside and outside the pilot group talk, and keep their spaces afte
   await setStage('group', '--primary-roots')
   await alice.createGroup('Outside', [bob.name])
   assert.equal(countResources(), 0)
-  await bob.createGroup('Pilot', [alice.name])
+  await bob.createGroup('Pilot', [])
+  for (const action of ['details', 'open-space', 'confirm']) await bob.click(action)
+  await bob.see('[data-access=open]')
+  await alice.page.goto(bob.page.url())
+  await alice.click('join-space')
   assert.equal(countResources(), 1)
   for (const title of ['Outside', 'Pilot']) await exchangeMessages(title, `Hello ${title}`)
 

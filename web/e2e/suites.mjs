@@ -78,6 +78,7 @@ export const suites = {
   console: [
     'console-accounts.test.mjs',
     'console-appliance.test.mjs',
+    'console-approvals.test.mjs',
     'console-authentication.test.mjs',
     'console-features.test.mjs',
     'console-health.test.mjs',
@@ -90,6 +91,7 @@ export const suites = {
     'console-telephony.test.mjs',
     'console-updates.test.mjs',
     'lostkeys.test.mjs',
+    'pilot.test.mjs',
   ],
   e2ee: ['library.test.mjs', 'largegroup.test.mjs', 'player.test.mjs', 'consent.test.mjs', 'guard.test.mjs', 'e2ee-go.test.mjs', 'viewerlink.test.mjs', 'keyholders.test.mjs', 'hostile.test.mjs', 'certificates.test.mjs', 'secrecy.test.mjs', 'e2ee.test.mjs'],
   encoders: ['together.test.mjs', 'video.test.mjs', 'streaming.test.mjs', 'encoders.test.mjs', 'ingest.test.mjs'],

@@ -1,12 +1,10 @@
 package appliance
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"log/slog"
 	"net/http"
-	"path/filepath"
 	"sync/atomic"
 	"syscall"
 	"time"
@@ -14,7 +12,6 @@ import (
 	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/internal/control/component"
 	"github.com/sotto-edge/sotto/internal/control/health"
-	"github.com/sotto-edge/sotto/internal/datadir"
 	"github.com/sotto-edge/sotto/internal/feature/operations/reconfigure"
 	"github.com/sotto-edge/sotto/internal/httpserver"
 	"github.com/sotto-edge/sotto/internal/kms/approvals"
@@ -62,8 +59,7 @@ func newHost(ctx context.Context, opts Options, log *slog.Logger, logs *obs.LogC
 		<-h.exclusive.Context().Done()
 		return h.exclusive.Wait()
 	})
-	kmsDir := filepath.Dir(cmp.Or(h.cfg.KMS.Socket, datadir.KMSSocket(datadir.KMS(h.dir))))
-	h.health, h.approvals = health.NewMonitor(log), approvals.NewReader(datadir.KMSAccountsSocket(kmsDir))
+	h.health, h.approvals = health.NewMonitor(log), approvals.NewReader(locateKMSAccounts(h.cfg.KMS, h.dir))
 	h.closers.AddFunc(h.approvals.Close)
 	h.closers.Add(h.group.Stop)
 	return h

@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 
 	"github.com/sotto-edge/sotto/control/config"
+	"github.com/sotto-edge/sotto/internal/control/health"
 	"github.com/sotto-edge/sotto/internal/control/servicelink"
 	"github.com/sotto-edge/sotto/internal/datadir"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/residency"
@@ -42,16 +43,28 @@ func newKMSRelay(cfg config.KMS, dir string, pins *residency.Pins, log *slog.Log
 	return r, nil
 }
 
-// attachPilotKMS connects the child KMS to the new KMS of a pilot group.
+// attachPilotKMS watches the connection of the new KMS, and during the pilot joins the child KMS to it.
 func attachPilotKMS(a *appliance) {
-	if a.cfg.KMS.PilotStage != pilotlink.StageGroup {
+	name := a.cfg.KMS.Domain
+	reach := func(ctx context.Context) (link.Conn, error) { return a.kms.Reach(ctx, name) }
+	switch a.cfg.KMS.PilotStage {
+	case "":
 		return
+	case pilotlink.StageGroup:
+		name = pilotlink.NameSecondary(name)
+		a.services.Attach("kms", func(ctx context.Context) error {
+			return pilotlink.OfferConnections(ctx, pilotlink.LocateSocket(datadir.KMS(a.dir)), reach)
+		})
 	}
-	reach := func(ctx context.Context) (link.Conn, error) {
-		return a.kms.Reach(ctx, pilotlink.NameSecondary(a.cfg.KMS.Domain))
-	}
-	a.services.Attach("kms", func(ctx context.Context) error {
-		return pilotlink.OfferConnections(ctx, pilotlink.LocateSocket(datadir.KMS(a.dir)), reach)
+	a.health.AddCheck(health.Interval, func(ctx context.Context) []health.Fault {
+		if conn, err := reach(ctx); err == nil {
+			_ = conn.Close() // it was only a check
+			return nil
+		}
+		return []health.Fault{{
+			Kind: health.ServiceNotReady, Subject: "pilot-kms", Found: "the new KMS is not connected",
+			Remedy: "start it with --primary-roots if kms.pilot_stage is group, or with --secondary-roots if it is everyone",
+		}}
 	})
 }
 
@@ -62,10 +75,19 @@ func dialLocalKMS(cfg config.KMS, dir string) relay.Dial {
 	return door.Dial(cmp.Or(cfg.Socket, datadir.KMSSocket(datadir.KMS(dir))))
 }
 
+// locateKMSAccounts returns the accounts socket of the KMS that clients reach, or "" if that is not local.
+func locateKMSAccounts(cfg config.KMS, dir string) string {
+	if cfg.Domain == "" || cfg.RelayTokenFile != "" || cfg.PilotStage == pilotlink.StageEveryone {
+		return ""
+	}
+	return datadir.KMSAccountsSocket(filepath.Dir(cmp.Or(cfg.Socket, datadir.KMSSocket(datadir.KMS(dir)))))
+}
+
 // kmsAdminProxy returns the admin API's proxy to the KMS, or nil if there is no local KMS.
 func kmsAdminProxy(cfg config.KMS, dir string) http.Handler {
-	if cfg.Domain == "" || cfg.RelayTokenFile != "" || cfg.PilotStage == pilotlink.StageEveryone {
+	socket := locateKMSAccounts(cfg, dir)
+	if socket == "" {
 		return nil
 	}
-	return servicelink.NewAdminProxy("key", unixsock.Transport(datadir.KMSAccountsSocket(filepath.Dir(cmp.Or(cfg.Socket, datadir.KMSSocket(datadir.KMS(dir)))))))
+	return servicelink.NewAdminProxy("key", unixsock.Transport(socket))
 }

@@ -18,6 +18,7 @@ import (
 	"github.com/sotto-edge/sotto/kms/link"
 	"github.com/sotto-edge/sotto/kms/relay"
 	"github.com/sotto-edge/sotto/kms/seal"
+	"github.com/sotto-edge/sotto/kms/wire"
 )
 
 // secondaryTimeout is below the timeouts of clients, so that they get an answer.
@@ -59,7 +60,10 @@ func (c Config) openPilot(p *service.Process, ledger decision.Ledger, barrier *s
 	}
 	p.OnClose(secondary.Close)
 	return &pilot.Primary{
-		Ledger: ledger, Barrier: barrier, Secondary: secondary, PilotUsers: c.Pilot.PilotUser, Log: p.Log,
+		Ledger: ledger, Barrier: barrier, PilotUsers: c.Pilot.PilotUser, Log: p.Log,
+		Forward: func(ctx context.Context, caller wire.Caller, r wire.Request) (*wire.Response, error) {
+			return client.ForwardRequest(ctx, secondary, caller, r)
+		},
 		IssueTicket: newOpenResources(ledger.Keyring, nil, certs).IssueTicket,
 	}, nil, nil
 }

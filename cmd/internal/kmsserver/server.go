@@ -11,7 +11,6 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
-	"net/http"
 	"path/filepath"
 	"sync/atomic"
 
@@ -225,14 +224,12 @@ func (c Config) start(ctx context.Context, p *service.Process, instance enrollme
 	if err != nil {
 		return err
 	}
-	accounts := http.NewServeMux()
-	accounts.HandleFunc("GET "+candidate.ApprovedPath, candidates.ServeApproved)
-	accounts.Handle("/", ops.Administration{
+	accounts := ops.Administration{
 		Host: c.Domain, Keyring: keys, Refused: auditLog.AdminRefused, Log: log, Visitors: issuer.Visitors{
 			Tokens: users, Proofs: proofs,
 			SignedOut: func(device string) bool { return users.Admit(ctx, wire.Caller{Device: device}) != nil },
 		},
-	}.Handler())
+	}.Handler()
 	if err := p.ServeSocket(c.AccountsSocket, approvals.WithSummary(keys, accounts)); err != nil {
 		return err
 	}

@@ -48,7 +48,7 @@ func openContentLink(m *Messaging, service *spaces.Config) (*contentlink.Hub, er
 		cluster.Redundancy.AddCheck(hub.CheckRedundancy)
 		m.AddExclusiveTask("content registry", hub.RegisterServices)
 	}
-	contentlink.HandleApproved(&hub.Core, datadir.KMSAccountsSocket(datadir.KMS(m.cfg.DataDir)))
+	contentlink.HandleApproved(&hub.Core, m.cfg.Approvals)
 	index.Register(&hub.Core, service.Database)
 	contentlink.HandleTunnel(&hub.Core, contentlink.KMSTunnel, m.relayKMS)
 	service.Publishers, service.Observers = append(service.Publishers, hub), append(service.Observers, index.Observe)

@@ -5,8 +5,6 @@ package candidate
 import (
 	"context"
 	"crypto/ed25519"
-	"encoding/json"
-	"net/http"
 	"slices"
 	"strings"
 	"time"
@@ -21,8 +19,6 @@ import (
 const (
 	// ContentSource is the key of Registry.Files for the content process.
 	ContentSource = "content"
-	// ApprovedPath is where the accounts socket serves ServeApproved.
-	ApprovedPath = "/v1/approved-services"
 	// ShareInterval is how often Share must run if instances share the database.
 	ShareInterval = 10 * time.Second
 
@@ -86,21 +82,4 @@ func (r Registry) Share(ctx context.Context) error {
 		_, err := tx.Exec(deleteStale, r.Host, store.Micros(now.Add(-lifetime)))
 		return err
 	})
-}
-
-// ServeApproved answers with the names of the approved service accounts. A content process waits for
-// its name there, because the KMS would audit each refused session.
-func (r Registry) ServeApproved(w http.ResponseWriter, request *http.Request) {
-	accounts, err := r.Keyring.Accounts(request.Context())
-	if err != nil {
-		http.Error(w, "the KMS database is unavailable", http.StatusServiceUnavailable)
-		return
-	}
-	names := []string{}
-	for _, a := range accounts {
-		if a.Agreed != "" {
-			names = append(names, a.Name)
-		}
-	}
-	_ = json.NewEncoder(w).Encode(names) // the client may have disconnected
 }

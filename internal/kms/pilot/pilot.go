@@ -20,7 +20,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	client "github.com/sotto-edge/sotto/client/kms"
 	"github.com/sotto-edge/sotto/internal/kms/decision"
 	"github.com/sotto-edge/sotto/internal/store"
 	"github.com/sotto-edge/sotto/kms/keyring"
@@ -50,8 +49,9 @@ type Stats struct {
 // Primary is the kms.Router of the KMS that clients reach.
 type Primary struct {
 	decision.Ledger
-	Barrier   *seal.Barrier
-	Secondary *client.Client
+	Barrier *seal.Barrier
+	// Forward sends a request to the secondary.
+	Forward func(context.Context, wire.Caller, wire.Request) (*wire.Response, error)
 	// PilotUsers are the IDs of the accounts that, with their bots, create resources at the secondary.
 	PilotUsers []string
 	// IssueTicket is keyring.OpenResources.IssueTicket: the appliance trusts only the primary.
@@ -111,7 +111,7 @@ func (p *Primary) forwardRequest(ctx context.Context, caller wire.Caller, r *wir
 	if sealed, _ := p.Barrier.Sealed(); sealed {
 		return wire.Refuse(wire.StatusUnavailable, "the KMS is sealed")
 	}
-	response, err := p.Secondary.Forward(ctx, caller, *r)
+	response, err := p.Forward(ctx, caller, *r)
 	refusal, refused := errors.AsType[*wire.Error](err)
 	switch {
 	case err == nil:

@@ -12,6 +12,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/sotto-edge/sotto/client/kms"
 	"github.com/sotto-edge/sotto/client/messaging"
 	"github.com/sotto-edge/sotto/internal/datadir"
 	"github.com/sotto-edge/sotto/internal/lab"
@@ -31,10 +32,16 @@ type pilotLab struct {
 	newKMS     *lab.Process
 }
 
-func (l *pilotLab) startNewKMS(rootsFlag string) {
-	l.newKMS = lab.StartProcess(l.t, nil, lab.Command(l.t, "kms", "serve", "--data", l.dir,
+func newPilotLab(t *testing.T, site *messaginglab.Lab) *pilotLab {
+	return &pilotLab{Lab: site, t: t, ctx: t.Context(), dir: filepath.Join(lab.TempDir(t), "kms"), token: lab.WriteFile(t, "token", strings.Repeat("t", 32))}
+}
+
+func (l *pilotLab) startNewKMS(rootsFlag string, flags ...string) {
+	l.newKMS = lab.StartProcess(l.t, nil, lab.Command(l.t, append([]string{
+		"kms", "serve", "--data", l.dir, "--domain", l.Domain,
 		"--identity", filepath.Join(l.DataDir, "identity-door", datadir.IdentitySocket), rootsFlag, datadir.KMSCertificate(l.DataDir),
-		"--relay", l.URL, "--relay-token-file", l.token, "--relay-roots", filepath.Join(l.DataDir, "tls", "cert.pem")))
+		"--relay", l.URL, "--relay-token-file", l.token, "--relay-roots", filepath.Join(l.DataDir, "tls", "cert.pem"),
+	}, flags...)...))
 	l.newKMS.AwaitOutput(l.t, "Serving")
 }
 
@@ -52,7 +59,7 @@ func (l *pilotLab) setStage(stage string, users ...string) (admin, bob *messagin
 	must.Succeed(t, l.Restart(l.ctx))
 	admin, bob = must.Get(l.SignIn(l.ctx, "Admin"))(t), must.Get(l.SignIn(l.ctx, "Bob"))(t)
 	must.WaitFor(t, "the secondary KMS", func() bool {
-		_, err := bob.KMS().Resource(l.ctx, kmswire.URI{Host: "localhost", Kind: kmswire.Resources})
+		_, err := bob.KMS().Resource(l.ctx, kmswire.URI{Host: l.Domain, Kind: kmswire.Resources})
 		return errors.Is(err, kmswire.Refuse(kmswire.StatusForbidden, ""))
 	})
 	return admin, bob
@@ -89,8 +96,7 @@ func (l *pilotLab) expectReadable(reader *messaging.Client, spaces map[string]*m
 func TestPilotKMS(t *testing.T) {
 	suite.Require(t, suite.Operations)
 	ctx := t.Context()
-	l := &pilotLab{Lab: messaginglab.Start(t, ""), t: t, ctx: ctx, dir: filepath.Join(lab.TempDir(t), "kms")}
-	l.token = lab.WriteFile(t, "token", strings.Repeat("t", 32))
+	l := newPilotLab(t, messaginglab.StartOrganization(t, "a.example"))
 	bob := must.Get(l.SignUp(ctx, "Bob"))(t)
 	must.Succeed(t, l.EnableService(ctx, "search"))
 	l.startNewKMS("--primary-roots")
@@ -109,8 +115,8 @@ func TestPilotKMS(t *testing.T) {
 	if _, err := admin.KMS().Key(ctx, key); !errors.Is(err, kmswire.Refuse(kmswire.StatusForbidden, "")) {
 		t.Errorf("a removed member: %v", err)
 	}
-	asBob := kmswire.Caller{User: strings.TrimSuffix(bob.Account(), "@localhost"), Domain: "localhost"}
-	if _, err := admin.KMS().Forward(ctx, asBob, kmswire.Request{Op: kmswire.OpKey, Object: key}); !errors.Is(err, kmswire.Refuse(kmswire.StatusForbidden, "")) {
+	asBob := kmswire.Caller{User: strings.TrimSuffix(bob.Account(), "@"+l.Domain), Domain: l.Domain}
+	if _, err := kms.ForwardRequest(ctx, admin.KMS(), asBob, kmswire.Request{Op: kmswire.OpKey, Object: key}); !errors.Is(err, kmswire.Refuse(kmswire.StatusForbidden, "")) {
 		t.Errorf("a user forwarded a request: %v", err)
 	}
 
@@ -118,6 +124,10 @@ func TestPilotKMS(t *testing.T) {
 	if _, err := bob.KMS().Key(ctx, key); !errors.Is(err, kmswire.Refuse(kmswire.StatusUnavailable, "")) {
 		t.Errorf("without the new KMS: %v", err)
 	}
+	must.WaitFor(t, "the health check", func() bool {
+		_, text, _ := l.Request(ctx, "GET", "/readyz", nil)
+		return strings.Contains(string(text), "the new KMS is not connected")
+	})
 	spaces["outage"] = l.createSpace(admin, bob, "outage", false)
 	l.startNewKMS("--primary-roots")
 
@@ -136,4 +146,26 @@ func TestPilotKMS(t *testing.T) {
 	l.startNewKMS("--primary-roots")
 	admin, _ = l.setStage("group")
 	l.expectReadable(admin, spaces)
+}
+
+// A member of another organization talks in a space whose keys are at the organization's own KMS (N6).
+func TestPilotKMSWithFederation(t *testing.T) {
+	suite.Require(t, suite.Operations)
+	labs := federate(t, "a.example", "b.example")
+	l, guest := newPilotLab(t, labs[0]), labs[1].Admin
+	allowExternal(t, labs[0], "b.example")
+	allowExternal(t, labs[1], "a.example")
+	l.startNewKMS("--primary-roots", "--peers", datadir.KMSCertificate(labs[1].DataDir))
+	admin, bob := l.setStage("group", must.Get(l.SignUp(l.ctx, "Bob"))(t).Account())
+	for _, site := range labs {
+		awaitUnreachablePeers(t, site, "0")
+	}
+	space, events := l.createSpace(bob, admin, "pilot", true), watch(t, guest, nil)
+	must.Succeed(t, space.Members().Add(l.ctx, guest.Account()))
+	send(t, awaitSpace(t, events, space.ID(), false), "from outside")
+	if got := readTexts(t, space); !slices.Contains(got, "from outside") {
+		t.Errorf("read %q", got)
+	}
+	must.Succeed(t, space.Members().Remove(l.ctx, guest.Account()))
+	expectKeyRefused(t, guest, fetchResource(t, bob, space).Current)
 }

@@ -2,23 +2,24 @@ package contentlink
 
 import (
 	"context"
-	"net/http"
 
 	"github.com/sotto-edge/sotto/internal/feature/messaging/wire"
-	"github.com/sotto-edge/sotto/internal/kms/candidate"
-	"github.com/sotto-edge/sotto/internal/unixsock"
+	"github.com/sotto-edge/sotto/internal/kms/approvals"
 )
 
-// ListApproved returns the names of the approved service accounts. It is only a hint to ask the KMS.
+// ListApproved returns the names of the approved service accounts with consent. It is only a hint: a
+// process waits for it before it tries a new key, because the KMS audits each refused session.
 const ListApproved Procedure[struct{}, []string] = "approved"
 
-// HandleApproved serves ListApproved from the accounts socket of the local KMS.
-func HandleApproved(router *Router, socket string) {
+// HandleApproved serves ListApproved from the local KMS.
+func HandleApproved(router *Router, kms *approvals.Reader) {
 	ListApproved.Handle(router, func(ctx context.Context, _ struct{}) (names []string, _ error) {
-		transport := unixsock.Transport(socket)
-		defer transport.CloseIdleConnections()
-		if newClient(transport).Call(ctx, http.MethodGet, "http://kms"+candidate.ApprovedPath, nil, &names) != nil {
+		summary, err := kms.Read(ctx)
+		if err != nil {
 			return nil, wire.Errorf(wire.CodeUnavailable, "no KMS answers on this machine")
+		}
+		for _, accounts := range summary.Consents {
+			names = append(names, accounts...)
 		}
 		return names, nil
 	})

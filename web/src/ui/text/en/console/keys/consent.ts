@@ -41,7 +41,7 @@ export default {
   'type.assistant': 'Assistant',
   'purpose.index': 'Indexes messages so that users can search them.',
   'purpose.documents': 'Renders pages of PDF files and office documents.',
-  'purpose.api': 'Encrypts and decrypts for integrations.',
+  'purpose.api': 'Encrypts and decrypts for integrations. Set messaging.gateway_listen first.',
   'purpose.ediscovery': 'Searches and exports for compliance officers.',
   'purpose.archive': 'Feeds messages to external archives.',
   'purpose.dlp': 'Sends messages to DLP providers for checking.',

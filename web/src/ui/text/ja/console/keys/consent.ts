@@ -43,7 +43,7 @@ export default {
   'type.assistant': 'アシスタント',
   'purpose.index': 'ユーザーが検索できるよう、メッセージの索引を作成します。',
   'purpose.documents': 'PDF やオフィス文書のページ画像を生成します。',
-  'purpose.api': '連携アプリに代わって暗号化と復号を行います。',
+  'purpose.api': '連携アプリに代わって暗号化と復号を行います。先に messaging.gateway_listen を設定してください。',
   'purpose.ediscovery': 'コンプライアンス担当者向けに検索とエクスポートを行います。',
   'purpose.archive': 'メッセージを外部アーカイブに送ります。',
   'purpose.dlp': 'メッセージを DLP プロバイダーに送って検査します。',
