@@ -87,7 +87,7 @@ func (m Members) List(ctx context.Context) ([]Member, error) {
 		repair.Remove = append(repair.Remove, account)
 	}
 	// After an error, nothing is repaired: the difference may be one that a member must confirm.
-	if added, dropped, err := m.findDisputes(ctx, resource, routed); err == nil {
+	if added, dropped, err := m.space.Recovery().findDisputes(ctx, resource, routed); err == nil {
 		repair.Add = slices.DeleteFunc(repair.Add, func(member wire.Member) bool { return slices.Contains(dropped, member.Account) })
 		repair.Remove = slices.DeleteFunc(repair.Remove, func(account string) bool { return slices.Contains(added, account) })
 		m.repair(ctx, repair)

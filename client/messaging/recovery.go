@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/sotto-edge/sotto/client/kms"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/wire"
 	kmswire "github.com/sotto-edge/sotto/kms/wire"
 )
@@ -16,7 +17,7 @@ import (
 const additionPeriod = 30 * 24 * time.Hour
 
 var (
-	// ErrKeysLost means that the KMS has lost the resource of a space. See Members.Review.
+	// ErrKeysLost means that the KMS has lost the resource of a space. See Recovery.Review.
 	ErrKeysLost = errors.New("messaging: the KMS has lost the keys of this space; a member must confirm its members")
 	// ErrReviewOutdated means that there is nothing to confirm, usually because another member was first.
 	ErrReviewOutdated = errors.New("messaging: the members need no confirmation; review them again")
@@ -38,24 +39,33 @@ type Review struct {
 	ConfirmedBy string
 }
 
+// Recovery repairs a space after a restore of its KMS.
+type Recovery struct {
+	space *Space
+	kms   *kms.Client
+}
+
+// Recovery returns the operations that repair the space after a restore of its KMS.
+func (s *Space) Recovery() Recovery { return Recovery{s, s.client.keys.kms} }
+
 // Review compares the appliance's members with those of a restored KMS. It changes nothing. Added and
 // Removed are empty if there is nothing to confirm.
-func (m Members) Review(ctx context.Context) (review Review, err error) {
-	s := m.space
+func (r Recovery) Review(ctx context.Context) (review Review, err error) {
+	s := r.space
 	var routed wire.Members
 	if err := s.client.api.call(ctx, http.MethodGet, s.path()+"/members", nil, &routed); err != nil {
 		return review, err
 	}
 	resource, err := s.fetchResource(ctx)
 	if errors.Is(err, ErrKeysLost) {
-		return m.reviewLost(ctx, routed)
+		return r.reviewLost(ctx, routed)
 	} else if err != nil {
 		return review, err
 	}
-	if err := s.changes.refresh(ctx, s.client.keys.kms, s.resource); err != nil {
+	if err := s.changes.refresh(ctx, r.kms, s.resource); err != nil {
 		return review, err
 	}
-	added, removed, err := m.findDisputes(ctx, resource, routed)
+	added, removed, err := r.findDisputes(ctx, resource, routed)
 	review = Review{Removed: removed, Moderated: resource.Moderated, ConfirmedBy: resource.Recovery.ConfirmedBy}
 	for _, account := range added {
 		review.Added = append(review.Added, Member{Account: account})
@@ -63,8 +73,8 @@ func (m Members) Review(ctx context.Context) (review Review, err error) {
 	return review, err
 }
 
-func (m Members) reviewLost(ctx context.Context, routed wire.Members) (Review, error) {
-	s := m.space
+func (r Recovery) reviewLost(ctx context.Context, routed wire.Members) (Review, error) {
+	s := r.space
 	if s.peer != "" { // whatever the appliance lists
 		return Review{Lost: true, Moderated: true, Added: []Member{{Account: s.client.account, Moderator: true}, {Account: s.peer}}}, nil
 	}
@@ -78,8 +88,8 @@ func (m Members) reviewLost(ctx context.Context, routed wire.Members) (Review, e
 
 // findDisputes returns the differences between the two lists that must not be repaired in the KMS's
 // favor (docs/reference/messaging-api.md#after-a-restore). The change log must be current.
-func (m Members) findDisputes(ctx context.Context, resource kmswire.Resource, routed wire.Members) (added, removed []string, _ error) {
-	s, recovery := m.space, resource.Recovery
+func (r Recovery) findDisputes(ctx context.Context, resource kmswire.Resource, routed wire.Members) (added, removed []string, _ error) {
+	s, recovery := r.space, resource.Recovery
 	if recovery.Restored.IsZero() || s.peer != "" || s.client.isForeign(s.domain) {
 		return nil, nil, nil
 	}
@@ -116,26 +126,26 @@ func (m Members) findDisputes(ctx context.Context, resource kmswire.Resource, ro
 // Confirm applies a review at the KMS, in the name of the signed-in account. Delete the entries of Added
 // and Removed that are wrong first. A lost space gets new keys; its earlier messages and its title stay
 // unreadable. Otherwise it needs the right to change the members.
-func (m Members) Confirm(ctx context.Context, review Review) (err error) {
-	s := m.space
+func (r Recovery) Confirm(ctx context.Context, review Review) (err error) {
+	s := r.space
 	uri, _ := kmswire.ParseURI(s.resource) // the KMS client refuses the zero URI
 	if review.Lost {
-		err = m.recreateResource(ctx, uri, review)
+		err = r.recreateResource(ctx, uri, review)
 	} else {
-		err = m.applyReview(ctx, uri, review)
+		err = r.applyReview(ctx, uri, review)
 	}
 	if err != nil {
 		return convertAccountRefusal(err)
 	}
 	s.setSendingKey(sendingKey{})
-	if _, err := m.List(ctx); err != nil { // it removes the rejected members at the appliance
+	if _, err := r.space.Members().List(ctx); err != nil { // it removes the rejected members at the appliance
 		return err
 	}
 	return s.client.api.call(ctx, http.MethodPost, s.path()+"/members/confirmation", nil, nil)
 }
 
-func (m Members) recreateResource(ctx context.Context, uri kmswire.URI, review Review) error {
-	c, with := m.space.client, kmswire.NewResource{Lost: uri, Moderated: review.Moderated}
+func (r Recovery) recreateResource(ctx context.Context, uri kmswire.URI, review Review) error {
+	c, with := r.space.client, kmswire.NewResource{Lost: uri, Moderated: review.Moderated}
 	hasModerator := slices.ContainsFunc(review.Added, func(member Member) bool { return member.Moderator })
 	for _, member := range review.Added {
 		switch {
@@ -146,7 +156,7 @@ func (m Members) recreateResource(ctx context.Context, uri kmswire.URI, review R
 			with.AuthIDs = append(with.AuthIDs, member.Account)
 		}
 	}
-	if m.space.peer != "" && (!with.Moderated || len(with.ModeratorIDs) > 0 || !slices.Equal(with.AuthIDs, []string{m.space.peer})) {
+	if r.space.peer != "" && (!with.Moderated || len(with.ModeratorIDs) > 0 || !slices.Equal(with.AuthIDs, []string{r.space.peer})) {
 		return errDirectMembers
 	}
 	switch _, err := c.createResource(ctx, with); {
@@ -154,15 +164,15 @@ func (m Members) recreateResource(ctx context.Context, uri kmswire.URI, review R
 		return fmt.Errorf("%w: %w", ErrReviewOutdated, err)
 	case err != nil:
 		return err
-	case m.space.peer == "":
+	case r.space.peer == "":
 		return c.marks.markGroup(ctx, uri)
 	}
 	c.marks.marked.Delete(uri)
 	return retry(ctx, func() error { return c.marks.markDirect(ctx, uri) })
 }
 
-func (m Members) applyReview(ctx context.Context, uri kmswire.URI, review Review) error {
-	current, err := m.Review(ctx)
+func (r Recovery) applyReview(ctx context.Context, uri kmswire.URI, review Review) error {
+	current, err := r.Review(ctx)
 	if err != nil {
 		return err
 	} else if current.Lost || len(current.Added)+len(current.Removed) == 0 {
@@ -172,7 +182,7 @@ func (m Members) applyReview(ctx context.Context, uri kmswire.URI, review Review
 	for _, account := range current.Removed {
 		if !slices.Contains(review.Removed, account) {
 			admitted = append(admitted, account) // it has the keys already
-		} else if err := m.deauthorize(ctx, account); err != nil {
+		} else if err := r.space.Members().deauthorize(ctx, account); err != nil {
 			return err
 		}
 	}
@@ -180,9 +190,9 @@ func (m Members) applyReview(ctx context.Context, uri kmswire.URI, review Review
 		admitted = append(admitted, member.Account)
 	}
 	for accounts := range slices.Chunk(admitted, 100) { // the KMS's response must hold them
-		if err := m.Add(ctx, accounts...); err != nil {
+		if err := r.space.Members().Add(ctx, accounts...); err != nil {
 			return err
 		}
 	}
-	return retry(ctx, func() error { return m.space.client.keys.kms.MarkResource(ctx, "", uri, kmswire.MarkConfirmed) })
+	return retry(ctx, func() error { return r.kms.MarkResource(ctx, "", uri, kmswire.MarkConfirmed) })
 }

@@ -81,8 +81,8 @@ func TestLostDirectSpaceIsRepairedOnce(t *testing.T) {
 		if _, err := space.Send(ctx, messaging.Draft{Text: "refused"}); !errors.Is(err, messaging.ErrKeysLost) {
 			t.Fatalf("send: %v", err)
 		}
-		review := must.Get(space.Members().Review(ctx))(t)
-		confirmations = append(confirmations, func() error { return space.Members().Confirm(ctx, review) })
+		review := must.Get(space.Recovery().Review(ctx))(t)
+		confirmations = append(confirmations, func() error { return space.Recovery().Confirm(ctx, review) })
 	}
 	results := make([]error, 2)
 	var both sync.WaitGroup
@@ -98,7 +98,7 @@ func TestLostDirectSpaceIsRepairedOnce(t *testing.T) {
 	send(t, reopenSpace(t, clients[1], direct), "reply")
 	for _, c := range clients {
 		expectHistory(t, c, direct, "?", "after", "reply")
-		if review := must.Get(reopenSpace(t, c, direct).Members().Review(ctx))(t); review.Lost || review.ConfirmedBy != clients[first].Account() {
+		if review := must.Get(reopenSpace(t, c, direct).Recovery().Review(ctx))(t); review.Lost || review.ConfirmedBy != clients[first].Account() {
 			t.Errorf("after the repair: %+v", review)
 		}
 	}
@@ -107,11 +107,11 @@ func TestLostDirectSpaceIsRepairedOnce(t *testing.T) {
 		t.Error("the members of the repaired direct space can change")
 	}
 
-	members := reopenSpace(t, clients[1], intact).Members()
-	if diff := cmp.Diff(messaging.Review{}, must.Get(members.Review(ctx))(t)); diff != "" {
+	recovery := reopenSpace(t, clients[1], intact).Recovery()
+	if diff := cmp.Diff(messaging.Review{}, must.Get(recovery.Review(ctx))(t)); diff != "" {
 		t.Errorf("an intact space needs a review:\n%s", diff)
 	}
-	if err := members.Confirm(ctx, messaging.Review{Lost: true}); !errors.Is(err, messaging.ErrReviewOutdated) {
+	if err := recovery.Confirm(ctx, messaging.Review{Lost: true}); !errors.Is(err, messaging.ErrReviewOutdated) {
 		t.Errorf("replacing a resource that exists: %v", err)
 	}
 }
@@ -167,19 +167,19 @@ func TestGroupsAfterRestoreOfOlderKMS(t *testing.T) {
 		_, err := dave.Space(ctx, space.ID())
 		expectCode(t, err, wire.CodeNotFound) // listing has not brought him back
 		expectHistory(t, carol, space, "?", "?")
-		review := must.Get(space.Members().Review(ctx))(t)
+		review := must.Get(space.Recovery().Review(ctx))(t)
 		if diff := cmp.Diff(messaging.Review{Moderated: true, Added: []messaging.Member{{Account: carol.Account()}}, Removed: []string{dave.Account()}}, review); diff != "" {
 			t.Fatalf("review (-want +got):\n%s", diff)
 		}
-		if reopenSpace(t, bob, space).Members().Confirm(ctx, review) == nil {
+		if reopenSpace(t, bob, space).Recovery().Confirm(ctx, review) == nil {
 			t.Error("a participant has changed the members of a moderated space")
 		}
-		must.Succeed(t, space.Members().Confirm(ctx, review))
+		must.Succeed(t, space.Recovery().Confirm(ctx, review))
 		send(t, space, "budget three")
 		expectHistory(t, carol, space, "budget one", "?", "budget three")
 		expectOutsider(t, dave, space)
 		awaitHits(t, carol, "budget", "budget three", "budget one")
-		if got := must.Get(reopenSpace(t, bob, space).Members().Review(ctx))(t); got.ConfirmedBy != alice.Account() || len(got.Added)+len(got.Removed) > 0 {
+		if got := must.Get(reopenSpace(t, bob, space).Recovery().Review(ctx))(t); got.ConfirmedBy != alice.Account() || len(got.Added)+len(got.Removed) > 0 {
 			t.Errorf("after the confirmation: %+v", got)
 		}
 	})
@@ -187,13 +187,13 @@ func TestGroupsAfterRestoreOfOlderKMS(t *testing.T) {
 	t.Run("lost group", func(t *testing.T) {
 		space := reopenSpace(t, alice, lost)
 		addAtAppliance(space, dave)
-		review := must.Get(space.Members().Review(ctx))(t)
+		review := must.Get(space.Recovery().Review(ctx))(t)
 		if !review.Lost || len(review.Added) != 3 || review.Added[2].Account != dave.Account() {
 			t.Fatalf("review: %+v", review)
 		}
 		review.Added = review.Added[:2]
 		addAtAppliance(space, carol) // after the member has seen the list
-		must.Succeed(t, space.Members().Confirm(ctx, review))
+		must.Succeed(t, space.Recovery().Confirm(ctx, review))
 		expectOutsider(t, dave, space)
 		expectOutsider(t, carol, space)
 		flagged := send(t, space, "orchard plinthar")
@@ -203,9 +203,9 @@ func TestGroupsAfterRestoreOfOlderKMS(t *testing.T) {
 	})
 
 	t.Run("a participant keeps its role", func(t *testing.T) {
-		members := reopenSpace(t, bob, moderated).Members()
-		must.Succeed(t, members.Confirm(ctx, must.Get(members.Review(ctx))(t)))
-		if members.Add(ctx, carol.Account()) == nil {
+		recovery := reopenSpace(t, bob, moderated).Recovery()
+		must.Succeed(t, recovery.Confirm(ctx, must.Get(recovery.Review(ctx))(t)))
+		if reopenSpace(t, bob, moderated).Members().Add(ctx, carol.Account()) == nil {
 			t.Error("the repair has made a participant a moderator")
 		}
 		must.Succeed(t, reopenSpace(t, alice, moderated).Members().Add(ctx, carol.Account()))
@@ -216,11 +216,11 @@ func TestGroupsAfterRestoreOfOlderKMS(t *testing.T) {
 		uri, _ := kmswire.ParseURI(must.Get(space.Info(ctx))(t).Resource)
 		must.Get(dave.KMS().CreateResource(ctx, kmswire.NewResource{Lost: uri, AuthIDs: []string{alice.Account(), carol.Account()}}))(t)
 		must.Get(space.Members().List(ctx))(t)
-		review := must.Get(space.Members().Review(ctx))(t)
+		review := must.Get(space.Recovery().Review(ctx))(t)
 		if review.ConfirmedBy != dave.Account() || len(review.Removed) != 2 {
 			t.Fatalf("review: %+v", review)
 		}
-		must.Succeed(t, space.Members().Confirm(ctx, review))
+		must.Succeed(t, space.Recovery().Confirm(ctx, review))
 		expectOutsider(t, dave, space)
 		expectOutsider(t, carol, space)
 	})
