@@ -73,8 +73,14 @@ type commands struct {
 	VerifyClient operationsctl.VerifyClient `cmd:"" help:"Compare the web client that a server sends with the signed manifest of a release."`
 	Compliance   messagingctl.Compliance    `cmd:"" help:"Search, export and archive messages, and list DLP alerts, as a compliance officer."`
 
-	Unit          unitCommand           `cmd:"" help:"Run the appliance's services as systemd units, each as its own user. The Debian package uses this."`
-	Kube          kubeCommand           `cmd:"" help:"Prepare the secrets and the pods of the Helm chart."`
+	Unit unitCommand `cmd:"" help:"Run the appliance's services as systemd units, each as its own user. The Debian package uses this."`
+	Kube kubeCommand `cmd:"" help:"Prepare the secrets and the pods of the Helm chart."`
+
+	Shell shellCommands `embed:""`
+}
+
+// shellCommands generate the completions and the manual page.
+type shellCommands struct {
 	Completion    clihelp.Completion    `cmd:"" help:"Print the completion script for a shell."`
 	CompleteWords clihelp.CompleteWords `cmd:"" hidden:"" help:"Print the completions of a command line. The completion scripts use this."`
 	Man           manCommand            `cmd:"" help:"Print the manual page in roff format."`
