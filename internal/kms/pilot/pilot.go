@@ -37,6 +37,7 @@ var (
 		wire.Authorizations: keyring.Domain.Query(`SELECT count(*) FROM kr_member WHERE id = ?`),
 	}
 	errForbidden = wire.Refuse(wire.StatusForbidden, "")
+	errNotHeld   = wire.Refuse(wire.StatusNotFound, "the secondary KMS neither holds the resource nor has lost it")
 	errDatabase  = wire.Refuse(wire.StatusUnavailable, "the KMS database is unavailable; try again")
 )
 
@@ -80,6 +81,8 @@ func (p *Primary) RouteRequest(ctx context.Context, caller wire.Caller, r *wire.
 	switch {
 	case r.Op == wire.OpDeleteAuthorization && errors.Is(err, errForbidden):
 		return runLocally() // it may repeat a removal that this KMS has made
+	case isRecovery(r) && errors.Is(err, errNotHeld):
+		return runLocally() // this KMS may have lost it
 	case r.Op == wire.OpJoinResource && err == nil:
 		out.Ticket, err = p.IssueTicket(r.Object.String(), caller.User+"@"+caller.Domain, r.Challenge)
 	}
@@ -136,7 +139,13 @@ type Secondary struct{ decision.Ledger }
 // objects of this KMS: after 403, search and DLP would skip their messages permanently.
 func (s Secondary) RouteRequest(ctx context.Context, caller wire.Caller, r *wire.Request, _ *wire.Response, runLocally func() error) error {
 	if caller.Service == "" {
-		return runLocally()
+		err := runLocally()
+		if isRecovery(r) && errors.Is(err, wire.Refuse(wire.StatusConflict, "")) {
+			if held, lookupErr := holdsObject(ctx, s.Store, r.Object); lookupErr == nil && !held {
+				return errNotHeld
+			}
+		}
+		return err
 	}
 	if consented, err := (keyring.ConsentReader{Keyring: s.Keyring}).HasConsent(ctx, caller.Service); err != nil {
 		return err
@@ -149,6 +158,10 @@ func (s Secondary) RouteRequest(ctx context.Context, caller wire.Caller, r *wire
 		return wire.Refuse(wire.StatusUnavailable, "the officers of the secondary KMS must run `sotto kms consent "+caller.Service+" on`")
 	}
 	return runLocally()
+}
+
+func isRecovery(r *wire.Request) bool {
+	return r.Op == wire.OpCheckLost || r.Op == wire.OpRecreateResource
 }
 
 // findObject returns the existing object that a request concerns, or the zero URI. A command with an
