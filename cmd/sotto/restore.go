@@ -58,7 +58,7 @@ type restoreCommand struct {
 	Kit           string `xor:"secret" required:"" type:"existingfile" placeholder:"FILE" help:"The recovery kit, or - for standard input. The configuration is restored too, and the systemd units are started."`
 	NoStart       bool   `help:"With --kit, do not enable and start the units."`
 	FilesOnly     bool   `xor:"scope" help:"Restore only missing files of messages and recordings. The appliance may be running."`
-	Node          string `xor:"scope" placeholder:"NAME" help:"Restore only the service keys and recordings of this cluster node."`
+	Node          string `xor:"scope" placeholder:"NAME" help:"Restore only the service keys, recordings and own SIP database of this cluster node."`
 	ExtractConfig string `xor:"scope" placeholder:"DIR" help:"Only write the configuration of the set into this new directory."`
 }
 

@@ -83,9 +83,10 @@ type sipRestore struct {
 
 // Run restores or verifies a backup of a gateway.
 func (c sipRestore) Run(env environment) error {
-	cfg, dir, err := c.load(env)
+	cfg, data, err := location(c.sipLocation).load(env)
 	if err != nil {
 		return err
 	}
-	return c.restore(env, backups.TargetOf(service.SIPData(dir, cfg.SIP.Database)))
+	gateway := service.SIPData(cmp.Or(c.Data, datadir.SIP(data)), cfg.SIP.Database)
+	return c.restore(env, backups.TargetOf(gateway).AssignNode(data))
 }

@@ -17,6 +17,7 @@ package backup
 import (
 	"archive/tar"
 	"context"
+	"crypto/ed25519"
 	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
@@ -55,7 +56,7 @@ const (
 	entries          = 1 << 20 // most of them
 )
 
-// Manifest is the last entry: what there is, and what it must be.
+// Manifest lists the entries before it, with their hashes.
 type Manifest struct {
 	Format   int               `json:"format"`
 	Program  string            `json:"program"`
@@ -101,6 +102,8 @@ type Source struct {
 	Full    *Full // the base of an incremental backup; nil: a full backup
 	// Attach, if set, returns named data for [Opened.ReadAttachment], which a restore does not install.
 	Attach func() (map[string][]byte, error)
+	// SigningKey, if set, signs the manifest for [Opened.IsSignedBy].
+	SigningKey ed25519.PrivateKey
 }
 
 // Write writes a backup for the recipients.
@@ -122,7 +125,7 @@ func Write(ctx context.Context, w io.Writer, src Source, recipients ...age.Recip
 	if err != nil {
 		return m, fmt.Errorf("backup: manifest: %w", err)
 	}
-	if err := errors.Join(a.add(manifestName, 0o600, text), a.tar.Close(), sealed.Close()); err != nil {
+	if err := errors.Join(a.add(manifestName, 0o600, text), a.addSignature(src.SigningKey, text), a.tar.Close(), sealed.Close()); err != nil {
 		return m, fmt.Errorf("backup: %w", err)
 	}
 	return a.manifest, nil
@@ -278,6 +281,8 @@ type Opened struct {
 	Manifest Manifest
 	*aside
 	lacks []Entry // rows that only the full backup has
+
+	signed, signature []byte // nil: the backup is unsigned
 }
 
 // Open reads a whole backup into a new folder inside dir, [os.TempDir] if that is empty, and checks every entry against the manifest. Close
@@ -374,7 +379,7 @@ func (o *Opened) unpack(t *tar.Reader) (found []Entry, err error) {
 			if err := json.Unmarshal(content, &o.Manifest); err != nil {
 				return nil, fmt.Errorf("backup: manifest: %w", err)
 			}
-			return found, nil
+			return found, o.readSignature(t, content)
 		}
 		if !inside(h.Name) {
 			return nil, fmt.Errorf("backup: entry %q has a path outside the archive", h.Name)

@@ -82,6 +82,9 @@ type Config struct {
 	Follow func() time.Time
 	// Retain, if set, returns a time. The newest backup that is not later is exempt from pruning.
 	Retain func() time.Time
+	// Generation identifies what an incremental backup must share with its full backup, such as the
+	// recipients. After a change, the next backup is full.
+	Generation string
 }
 
 // Keeper looks after the backups in one place. It is for one goroutine.
@@ -108,6 +111,7 @@ type memory struct {
 	Trial string      `json:"trial"`
 
 	Installation string `json:"installation,omitempty"` // ID that the full backup carries
+	Generation   string `json:"generation,omitempty"`
 }
 
 // Open returns a keeper, which Run runs.
@@ -131,7 +135,7 @@ func Open(cfg Config) (*Keeper, error) {
 		k.log.Warn("cannot read the state of the last full backup; the next backup will be a full one", "err", err)
 		k.known = memory{}
 	}
-	if k.known.Installation != k.installation {
+	if k.known.Installation != k.installation || k.known.Generation != cfg.Generation {
 		k.known.Made = time.Time{} // After an upgrade or a restore, start with a full backup.
 	}
 	if k.status, err = Read(cfg.Dir, cfg.Where); err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -197,7 +201,10 @@ func (k *Keeper) runBackup(ctx context.Context, reading time.Time) time.Time {
 	}
 	k.tell("backup", err)
 	if err == nil { // the rest of the set need not wait for the remaining steps
-		s.Stored = time.Now().UTC()
+		s.Stored, s.SignedFile, s.Signer = time.Now().UTC(), "", ""
+		if key := k.cfg.Source.SigningKey; key != nil {
+			s.SignedFile, s.Signer = name.String(), fmt.Sprintf("%x", key.Public())
+		}
 		k.tell("saving the backup status", s.write(k.cfg.Dir, k.cfg.Where))
 	}
 	s.Tried, s.Running = now, time.Time{}
@@ -300,6 +307,7 @@ func (k *Keeper) backUp(ctx context.Context, now time.Time) (name backup.Name, s
 	}
 	if source.Full == nil {
 		known.Full, known.Bytes, known.Installation = m.Remember(name.String()), size, k.installation
+		known.Generation = k.cfg.Generation
 		return name, size, k.remember(known)
 	}
 	return name, size, nil

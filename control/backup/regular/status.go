@@ -22,9 +22,13 @@ type Status struct {
 	Proved   time.Time `json:"proved"` // when the last of them was
 	Doubt    string    `json:"doubt,omitempty"`
 	// Running is when the attempt in progress began; zero: there is none. Stored is when the last upload
-	// ended. All other fields change only at the end of an attempt.
+	// ended. The fields above change only at the end of an attempt.
 	Running time.Time `json:"running,omitzero"`
 	Stored  time.Time `json:"stored,omitzero"`
+	// SignedFile is the name of the last upload, and Signer its public key in hex. Both are empty if it
+	// was not signed.
+	SignedFile string `json:"signed_file,omitempty"`
+	Signer     string `json:"signer,omitempty"`
 }
 
 // Read returns how the backups in a place are, by the folder and the place of a Config. The folder may be another user's.

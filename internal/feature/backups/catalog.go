@@ -32,6 +32,7 @@ var (
 // catalog lists the backups of one service in a directory or a bucket.
 type catalog struct {
 	dir    string // within the destination
+	node   string // the cluster node that the directory belongs to; empty: none
 	place  destination.Place
 	names  []backup.Name // newest first
 	manual string        // the file SERVICE.age, if there are no scheduled backups

@@ -28,8 +28,7 @@ import (
 )
 
 const (
-	// configurationName is the encrypted configuration, as a file in a service's directory and as an
-	// attachment of its backups.
+	// configurationName is the encrypted configuration, as an attachment of a backup.
 	configurationName     = "configuration.age"
 	maxConfigurationBytes = 32 << 20
 	maxConfigFileBytes    = 4 << 20
@@ -62,15 +61,32 @@ func (n Node) SealConfiguration(log *slog.Logger) {
 		return
 	}
 	var sealed []byte
-	recipients, err := ScheduleOf(n.Config.Backup).parseKeys()
+	schedule := ScheduleOf(n.Config.Backup)
+	recipients, err := schedule.parseKeys()
 	if err == nil {
 		sealed, _, err = encryptConfiguration(n.ConfigFile, recipients)
 	}
 	if err == nil {
-		err = atomicfile.Put(filepath.Join(datadir.OfService(n.Core.Dir, n.selectCarrier()), configurationName), sealed, 0o644)
+		err = atomicfile.Put(schedule.locateConfiguration(datadir.OfService(n.Core.Dir, n.selectCarrier())), sealed, 0o644)
 	}
 	if err != nil {
 		log.Error("cannot add the configuration to the backups", "err", err)
+	}
+}
+
+// locateConfiguration names the encrypted configuration after its recipients. Root reads an edited
+// backup.keys at once, but a running service must keep attaching a copy that its own recipients can read.
+func (s Schedule) locateConfiguration(dir string) string {
+	return filepath.Join(dir, "configuration-"+s.hashKeys()+".age")
+}
+
+// removeOtherConfigurations removes the copies for other recipients.
+func (s Schedule) removeOtherConfigurations(dir string) {
+	names, _ := fs.Glob(os.DirFS(dir), "configuration-*.age") // the pattern is valid
+	for _, name := range names {
+		if file := filepath.Join(dir, name); file != s.locateConfiguration(dir) {
+			_ = os.Remove(file) // one that remains is not used
+		}
 	}
 }
 

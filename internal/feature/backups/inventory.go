@@ -29,6 +29,8 @@ type inventory struct {
 	Recordings int `json:"recordings,omitempty"`
 	// Archives is, in a backup of the recordings, the names of their copies.
 	Archives []string `json:"archives,omitempty"`
+	// Trust is, in the KMS's backup, what authenticates the other services' parts.
+	Trust *trustList `json:"trust,omitempty"`
 }
 
 func readInventory(staged *backup.Opened) (inv inventory, err error) {
@@ -51,8 +53,8 @@ func (t Target) collectAttachments() (_ map[string][]byte, err error) {
 		}
 	}
 	sealed := t.configuration
-	if sealed == nil && !t.alone && t.hasDatabase() {
-		if sealed, err = atomicfile.Read(filepath.Join(t.Dir, configurationName), maxConfigurationBytes); err != nil && !errors.Is(err, fs.ErrNotExist) {
+	if sealed == nil && t.sealedFile != "" {
+		if sealed, err = atomicfile.Read(t.sealedFile, maxConfigurationBytes); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return nil, err
 		}
 	}
@@ -66,7 +68,7 @@ func (t Target) collectAttachments() (_ map[string][]byte, err error) {
 // describeCore returns the appliance's target, whose backups list the rest of their set.
 func (n Node) describeCore() Target {
 	t := n.Core
-	t.enabled = true
+	t.enabled, t.serviceDirs = true, []string{signingSeedName}
 	t.Files = append(slices.Clone(t.Files), filepath.Join(datadir.RecordingBackupState(""), regular.InstallationFile))
 	for _, d := range n.Services {
 		for _, dir := range d.Dirs {

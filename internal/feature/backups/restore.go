@@ -54,6 +54,7 @@ type restorer struct {
 	window         window
 	set            inventory     // of the appliance's backup
 	jobs           []*restoreJob // staged
+	trust          *trustList    // of the KMS's backup; nil: none
 	defects        int
 	recordingLists int // backups of recordings that were found
 }
@@ -136,11 +137,15 @@ func (r *restorer) stageSet(ctx context.Context, targets []Target) (err error) {
 		if jobs, err = r.planDatabases(ctx, targets); err != nil {
 			return fmt.Errorf("restore: %w", err)
 		}
+	default:
+		if err := r.fetchTrustList(ctx, targets); err != nil {
+			return err
+		}
 	}
 	if err := r.stageJobs(ctx, jobs); err != nil {
 		return err
 	}
-	if jobs, err = r.planKeys(ctx, targets); err != nil {
+	if jobs, err = r.planNodeParts(ctx, targets); err != nil {
 		return fmt.Errorf("restore: %w", err)
 	}
 	return r.stageJobs(ctx, jobs)
@@ -161,8 +166,15 @@ func (r *restorer) stageJobs(ctx context.Context, jobs []*restoreJob) error {
 			fmt.Fprintf(r.out, "warning: skipping %s, which is encrypted to another key; the service is turned off\n", j.name)
 			continue
 		}
-		if r.jobs = append(r.jobs, j); t.Name == supervisor.Core {
-			r.set = j.inventory
+		switch {
+		case t.Name == supervisor.Core:
+			r.jobs, r.set = append(r.jobs, j), j.inventory
+		case t.isKMS():
+			r.jobs, r.trust = append(r.jobs, j), j.inventory.Trust
+		default:
+			if err := r.admitPart(ctx, j, unused); err != nil {
+				return err
+			}
 		}
 	}
 	return nil

@@ -79,9 +79,10 @@ func (a archive) unpack(dir string, kind datadir.Kind, identities []age.Identity
 
 // restoreJob is the restore or the verification of one target.
 type restoreJob struct {
-	cfg    RestoreConfig
-	target Target
-	open   func() (archive, error)
+	cfg     RestoreConfig
+	target  Target
+	open    func() (archive, error)
+	catalog *catalog // nil for a single file
 
 	name      string // of the backup
 	lock      *supervisor.DirLock

@@ -3,6 +3,8 @@ package backups
 import (
 	"cmp"
 	"context"
+	"crypto/sha256"
+	"encoding/hex"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -68,6 +70,11 @@ func (s Schedule) parseKeys() ([]age.Recipient, error) {
 	return keys, nil
 }
 
+func (s Schedule) hashKeys() string {
+	sum := sha256.Sum256([]byte(strings.Join(slices.Sorted(slices.Values(s.Keys)), "\n")))
+	return hex.EncodeToString(sum[:8])
+}
+
 // Start runs scheduled backups of a service in the group, one Keeper for each destination. Of the
 // nodes that share a PostgreSQL database, one at a time runs it.
 func (s Schedule) Start(group *run.Group, target Target, version string, log *slog.Logger) error {
@@ -75,6 +82,7 @@ func (s Schedule) Start(group *run.Group, target Target, version string, log *sl
 		return nil
 	}
 	turnsFile := os.Getenv(turnsVariable)
+	target.signingKey = readSigningKey()
 	if len(target.nodeFiles) > 0 && readTurns(turnsFile).Node != "" {
 		if err := s.startKeepers(group, target.selectNodeFiles(), turnsFile, version, log); err != nil {
 			return err
@@ -96,15 +104,26 @@ func (s Schedule) startKeepers(group *run.Group, target Target, turnsFile, versi
 	if err := os.MkdirAll(stateDir, 0o700); err != nil {
 		return err
 	}
+	if target.hasDatabase() {
+		target.sealedFile = s.locateConfiguration(target.Dir)
+		s.removeOtherConfigurations(target.Dir)
+	}
+	dir, registry := target.locateBackups(readTurns(turnsFile).Node), openSignerRegistry(target, log)
 	tasks := make([]func(context.Context) error, len(s.To))
 	for i, to := range s.To {
-		destination, err := openDestination(to, target.locateBackups(readTurns(turnsFile).Node), credentials)
+		destination, err := openDestination(to, dir, credentials)
 		if err != nil {
 			return err
 		}
+		if registry != nil {
+			target.fillInventory = func(inv *inventory) (err error) {
+				inv.Trust, err = registry.buildTrustList(to)
+				return err
+			}
+		}
 		cfg := regular.Config{
 			Of: target.Name, Source: target.source(version), Place: destination, Where: to, Keys: keys,
-			Dir: stateDir, Every: s.Every, Full: s.Full, Keep: s.Keep, Log: log,
+			Dir: stateDir, Every: s.Every, Full: s.Full, Keep: s.Keep, Log: log, Generation: dir + " " + s.hashKeys(),
 		}
 		followTurns(&cfg, target, turnsFile)
 		if !target.hasDatabase() {
@@ -192,6 +211,9 @@ func (s Schedule) ConfigureService(d *supervisor.Descriptor, dataDir string, log
 	d.Args, d.Env = append(d.Args, s.args()...), append(d.Env, turnsVariable+"="+locateTurns(dataDir))
 	if credentials != "" {
 		d.Env = append(d.Env, credentialsVariable+"="+credentials)
+	}
+	if err := configureSigning(d, dataDir); err != nil {
+		log.Error("cannot authenticate the backups of a service", "process", d.Name, "err", err)
 	}
 	return s.grantService(*d, dataDir, log)
 }

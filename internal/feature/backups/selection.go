@@ -12,6 +12,7 @@ import (
 	"github.com/sotto-edge/sotto/control/backup"
 	"github.com/sotto-edge/sotto/internal/control/destination"
 	"github.com/sotto-edge/sotto/internal/control/supervisor"
+	"github.com/sotto-edge/sotto/internal/store"
 )
 
 // window is the span of a set: from the appliance's backup to that of the KMS.
@@ -34,14 +35,19 @@ func (w window) selectPart(names []backup.Name) backup.Name {
 	}
 }
 
-// planDatabases selects the backups of the targets that have a database.
+// planDatabases selects the backups of the targets that have one database for all nodes.
 func (r *restorer) planDatabases(ctx context.Context, targets []Target) (jobs []*restoreJob, _ error) {
 	catalogs := map[string]*catalog{}
 	for i, t := range targets {
-		if !t.hasDatabase() {
+		if !t.hasDatabase() || i > 0 && t.allowsNodeDatabase() {
 			continue
 		}
-		switch c, err := r.openCatalog(ctx, t.Name, t.Name); {
+		dir := t.locateBackups(t.node)
+		c, err := r.openCatalog(ctx, t.Name, dir)
+		if dir != t.Name && (errors.Is(err, errNoBackup) || errors.Is(err, errTooLate)) { // from before the node joined or was upgraded
+			c, err = r.openCatalog(ctx, t.Name, t.Name)
+		}
+		switch {
 		case err == nil:
 			catalogs[t.Name] = c
 		case t.optional && (errors.Is(err, errNoBackup) || errors.Is(err, errTooLate)):
@@ -84,9 +90,19 @@ func (r *restorer) planDatabases(ctx context.Context, targets []Target) (jobs []
 	return jobs, nil
 }
 
-// planKeys selects the backups of the targets that have only files.
-func (r *restorer) planKeys(ctx context.Context, targets []Target) (jobs []*restoreJob, _ error) {
-	for _, t := range targets {
+// planNodeParts selects the backups of the targets that may differ between nodes.
+func (r *restorer) planNodeParts(ctx context.Context, targets []Target) (jobs []*restoreJob, _ error) {
+	for _, t := range targets[1:] {
+		if t.allowsNodeDatabase() {
+			c, err := r.selectDatabaseCatalog(ctx, t)
+			if err != nil {
+				return nil, err
+			}
+			if c != nil {
+				jobs = append(jobs, r.planJob(ctx, t, c))
+				continue
+			}
+		}
 		if r.cfg.Node != "" && len(t.nodeFiles) > 0 {
 			t = t.selectNodeFiles()
 		}
@@ -104,9 +120,40 @@ func (r *restorer) planKeys(ctx context.Context, targets []Target) (jobs []*rest
 	return jobs, nil
 }
 
+// selectDatabaseCatalog chooses between the backups of a node's own database and those of a shared one,
+// because a service may have had either at the time of the set. It returns nil if there are none.
+func (r *restorer) selectDatabaseCatalog(ctx context.Context, t Target) (own *catalog, _ error) {
+	if r.cfg.Node != "" && store.Remote(t.Store.Database) {
+		return nil, nil
+	}
+	t.Store.Database = ""
+	catalogs, err := r.openNodeCatalogs(ctx, t)
+	if len(catalogs) > 0 {
+		own = catalogs[0]
+	}
+	if err != nil || r.cfg.Node != "" || r.set.Node == "" {
+		return own, err
+	}
+	shared, err := r.openCatalog(ctx, t.Name, t.Name)
+	if errors.Is(err, errNoBackup) || errors.Is(err, errTooLate) {
+		return own, nil
+	} else if err != nil || own == nil {
+		return shared, err
+	}
+	if made := r.window.selectPart(own.names).Made; made.Before(r.window.core) && made.Before(r.window.selectPart(shared.names).Made) {
+		return shared, nil
+	}
+	return own, nil
+}
+
 func (r *restorer) planJob(ctx context.Context, t Target, c *catalog) *restoreJob {
-	name := r.window.selectPart(c.names)
-	return newRestoreJob(r.cfg, t, func() (archive, error) { return c.openFiles(ctx, name) })
+	return r.planFile(ctx, t, c, r.window.selectPart(c.names))
+}
+
+func (r *restorer) planFile(ctx context.Context, t Target, c *catalog, name backup.Name) *restoreJob {
+	j := newRestoreJob(r.cfg, t, func() (archive, error) { return c.openFiles(ctx, name) })
+	j.catalog = c
+	return j
 }
 
 // openNodeCatalogs returns the catalogs of a target that each node backs up by itself, that of the
@@ -130,6 +177,9 @@ func (r *restorer) openNodeCatalogs(ctx context.Context, t Target) (catalogs []*
 	}
 	for _, name := range nodes {
 		if c, err := r.openCatalog(ctx, t.Name, t.locateBackups(name)); err == nil {
+			if c.manual == "" {
+				c.node = name
+			}
 			catalogs = append(catalogs, c)
 		} else if !errors.Is(err, errNoBackup) && !errors.Is(err, errTooLate) {
 			return nil, err

@@ -59,7 +59,7 @@ func (parts partStatuses) assignTurns(now time.Time) map[string]turn {
 	}
 	assigned := map[string]turn{supervisor.Core: {Retain: retain}}
 	for _, p := range parts[1:] {
-		if assigned[p.service] = (turn{After: start, Retain: retain}); p.service == kmsName {
+		if assigned[p.service] = (turn{After: start, Retain: retain, Last: signedPart{p.SignedFile, p.Signer}}); p.service == kmsName {
 			assigned[p.service] = turn{After: last}
 		}
 	}

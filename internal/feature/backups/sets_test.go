@@ -44,7 +44,7 @@ func TestKMSTakesTheLastTurn(t *testing.T) {
 		"failed":       {partStatus{"sip", regular.Status{Tried: atSecond(106), Why: "full"}}, 107, 108, atSecond(105), adminops.BackupIncomplete},
 	} {
 		parts := partStatuses{madeAt("core", 100, 105), madeAt("kms", c.kms, c.kms), c.sip}
-		want := map[string]turn{"core": {Retain: atSecond(c.kms)}, "sip": {atSecond(105), atSecond(c.kms)}, "kms": {After: c.after}}
+		want := map[string]turn{"core": {Retain: atSecond(c.kms)}, "sip": {After: atSecond(105), Retain: atSecond(c.kms)}, "kms": {After: c.after}}
 		if got := parts.assignTurns(atSecond(c.now)); !maps.Equal(got, want) {
 			t.Errorf("%s: turns %v, want %v", name, got, want)
 		}

@@ -6,6 +6,7 @@
 package backups
 
 import (
+	"crypto/ed25519"
 	"path/filepath"
 	"slices"
 
@@ -33,9 +34,12 @@ type Target struct {
 	alone         bool                   // as in inventory
 	serviceDirs   []string               // in the appliance's target: the names of its services' directories
 	nodeFiles     []string               // as in supervisor.Data
+	node          string                 // set by AssignNode
 	recordings    string                 // the directory of recordings, in their target
 	stateDir      string                 // of scheduled backups; empty: the default in Dir
-	configuration []byte                 // to attach; nil: the file in Dir, if there is one
+	configuration []byte                 // to attach; nil: sealedFile, if it exists
+	sealedFile    string                 // the configuration, encrypted to the recipients of the schedule
+	signingKey    ed25519.PrivateKey     // nil: its backups are unsigned
 	fillInventory func(*inventory) error // may be nil
 }
 
@@ -54,7 +58,17 @@ func TargetOf(data *supervisor.Data) Target {
 	return Target{Name: data.Name, Dir: data.Dir, Store: data.Store(), Files: slices.Concat(data.Files, data.NodeFiles), nodeFiles: data.NodeFiles, ownUser: true}
 }
 
+// AssignNode makes a restore of only this target select the backups of the cluster member that has the
+// data directory.
+func (t Target) AssignNode(dataDir string) Target {
+	t.node = readNodeName(dataDir)
+	return t
+}
+
 func (t Target) hasDatabase() bool { return len(t.Store.Domains) > 0 }
+
+// allowsNodeDatabase reports whether the nodes of a cluster may each run the service on SQLite.
+func (t Target) allowsNodeDatabase() bool { return t.hasDatabase() && len(t.nodeFiles) > 0 }
 
 // selectNodeFiles returns the part of a service with a shared database that differs between nodes.
 func (t Target) selectNodeFiles() Target {
@@ -63,14 +77,18 @@ func (t Target) selectNodeFiles() Target {
 }
 
 // locateBackups returns the target's directory within a destination. The nodes of a cluster share only
-// those of databases.
+// those of shared databases.
 func (t Target) locateBackups(node string) string {
 	dir := t.Name
 	if t.recordings != "" {
 		dir = supervisor.Core + "/" + dir
 	}
-	if node != "" && !t.hasDatabase() {
+	switch {
+	case node == "":
+	case !t.hasDatabase():
 		dir += "/" + nodePrefix + node
+	case t.allowsNodeDatabase() && !store.Remote(t.Store.Database):
+		dir += "/" + nodePrefix + node + "/database"
 	}
 	return dir
 }
@@ -80,7 +98,10 @@ func (t Target) kind() datadir.Kind { return datadir.Kind(t.Name) }
 func (t Target) isKMS() bool { return t.kind() == datadir.KindKMS }
 
 func (t Target) source(version string) backup.Source {
-	return backup.Source{Dir: t.Dir, Files: append(slices.Clone(t.Files), installationFile), Store: t.Store, Program: version, Attach: t.collectAttachments}
+	return backup.Source{
+		Dir: t.Dir, Files: append(slices.Clone(t.Files), installationFile), Store: t.Store, Program: version,
+		Attach: t.collectAttachments, SigningKey: t.signingKey,
+	}
 }
 
 // asOwner runs work with no more privileges than the owner of a service's directory has.

@@ -32,6 +32,8 @@ type turns struct {
 type turn struct {
 	After  time.Time `json:"after,omitzero"`
 	Retain time.Time `json:"retain,omitzero"`
+	// Last is for a KMS that is a child process, and cannot read the status files. A unit ignores it.
+	Last signedPart `json:"last,omitzero"`
 }
 
 func locateTurns(dataDir string) string {

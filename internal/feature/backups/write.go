@@ -16,6 +16,7 @@ import (
 
 	"github.com/sotto-edge/sotto/control/backup"
 	"github.com/sotto-edge/sotto/control/backup/place"
+	"github.com/sotto-edge/sotto/internal/datadir"
 )
 
 // WriteConfig configures Write.
@@ -33,6 +34,9 @@ func Write(ctx context.Context, c WriteConfig, target Target, out io.Writer) err
 		return fmt.Errorf("backup: %w", err)
 	}
 	target.alone = true
+	if seed, err := readSigningSeed(filepath.Dir(target.Dir)); err == nil { // the file can then replace a part of a set
+		target.signingKey = seed.deriveKey(target.Name)
+	}
 	return c.writePart(ctx, target, recipients, out)
 }
 
@@ -58,6 +62,11 @@ func (n Node) WriteSet(ctx context.Context, secret Secret, dir string, out io.Wr
 	if err != nil {
 		return fmt.Errorf("backup: %w", err)
 	}
+	seed, unreadable := readSigningSeed(datadir.ServicesRoot(n.Core.Dir))
+	if unreadable != nil {
+		seed = generateSigningSeed() // for this set only
+	}
+	trust := &trustList{Signers: []signer{{Keys: seed.listPublicKeys()}}, Signed: map[string]signedPart{}}
 	for _, t := range moveToEnd(n.ListTargets(), Target.isKMS) {
 		if _, absent := os.Stat(t.Dir); !t.enabled && (absent != nil || t.hasDatabase() || t.recordings != "") {
 			continue // the keys of a service that is turned off are still approved, and are kept
@@ -66,6 +75,11 @@ func (n Node) WriteSet(ctx context.Context, secret Secret, dir string, out io.Wr
 			t.configuration = sealed
 		}
 		part := WriteConfig{Output: filepath.Join(dir, t.Name+".age"), Version: n.Version}
+		if t.signingKey = seed.deriveKey(t.Name); t.signingKey != nil {
+			trust.Signed[t.Name] = signedPart{}
+		} else if t.isKMS() {
+			t.fillInventory = func(inv *inventory) error { inv.Trust = trust; return nil }
+		}
 		write := part.writePart
 		if t.recordings != "" {
 			write = part.writeRecordings

@@ -16,6 +16,11 @@ import (
 // empty PostgreSQL databases.
 func TestBackupSetOfCluster(t *testing.T) {
 	suite.Require(t, suite.Cluster)
+	t.Run("shared SIP database", func(t *testing.T) { checkClusterRestore(t, true) })
+	t.Run("SIP on SQLite", func(t *testing.T) { checkClusterRestore(t, false) })
+}
+
+func checkClusterRestore(t *testing.T, sharedSIP bool) {
 	to := lab.TempDir(t)
 	must.Succeed(t, os.Chmod(to, 0o711))
 	key, keyFile := appliancelab.NewBackupKey(t)
@@ -23,13 +28,21 @@ func TestBackupSetOfCluster(t *testing.T) {
 		"backup = {keys = [%q], to = [%q]}\nrecording = {enabled = true, connector = true}", key.Recipient(), to)})
 	n1, n2 := cluster.Nodes[0], cluster.Nodes[1]
 	sip := fmt.Sprintf("sip = {enabled = true, database = %q, secret_key = %q}", must.Get(cluster.Database.Create(t.Context(), "sip"))(t), strings.Repeat("k", 32))
+	sipKey := "sip/service.key"
+	if !sharedSIP {
+		sip, sipKey = "sip.enabled = true", "sip/secret-key" // only the backup of the database has it
+	}
 	must.Succeed(t, n1.Configure(sip), n2.Configure(sip), cluster.Form(must.Context(t)))
 	readKeys := func(n *lab.Node) string {
-		return readDataFile(t, n, "recorder/service.key") + readDataFile(t, n, "sip/service.key")
+		return readDataFile(t, n, "recorder/service.key") + readDataFile(t, n, sipKey)
 	}
 	runOn := func(n *lab.Node, args ...string) string {
 		t.Helper()
-		return must.Get(n.Run(must.Context(t), append(args, "--config", n.ConfigFile)...))(t)
+		out := must.Get(n.Run(must.Context(t), append(args, "--config", n.ConfigFile)...))(t)
+		if args[0] == "restore" && (!strings.Contains(out, "is authenticated") || strings.Contains(out, "cannot authenticate")) {
+			t.Errorf("not all parts are authenticated:\n%s", out)
+		}
+		return out
 	}
 	kit := lab.WriteFile(t, "kit", runOn(n2, "recovery-kit", "--key-file", keyFile))
 	t.Log(runOn(n2, "backup"))
@@ -54,6 +67,9 @@ func TestBackupSetOfCluster(t *testing.T) {
 	t.Log(runOn(holder, "restore", "--kit", kit))
 	runOn(holder, "restore", "--kit", kit, "--node", holder.Name, "--force") // the other node may have backed up SIP
 	runOn(other, "restore", "--kit", kit, "--node", other.Name)
+	if out := runOn(holder, "sip", "restore", "--verify", "--from", to, "--key-file", kit); strings.Contains(out, "node-"+holder.Name) == sharedSIP {
+		t.Errorf("sip restore selected another database:\n%s", out)
+	}
 	for n, want := range keys {
 		if readKeys(n) != want {
 			t.Errorf("%s has another key", n)

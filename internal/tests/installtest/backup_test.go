@@ -2,6 +2,7 @@ package installtest
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 
 	"filippo.io/age"
@@ -45,4 +46,23 @@ func TestBackupManual(t *testing.T) {
 		awaitAdmin(t, "/readyz", "kms: ready", "identity: ready", "sip: ")
 		m.run("systemctl is-enabled sotto; test ! -e /var/lib/sotto-services/kms-seal/key; sotto backup")
 	}
+
+	// An edit of backup.keys changes no recipient until the restart, and then all of them.
+	next := must.Get(age.GenerateX25519Identity())(t)
+	const verify = "sotto restore --verify --kit /root/recovery-kit.txt"
+	m.run(fmt.Sprintf("sed -i s/%s/%s/ %s; echo %s > /root/next", key.Recipient(), next.Recipient(), configFile, next))
+	m.run("systemctl start sotto-prepare; sotto backup")
+	m.run(verify)
+	m.run("systemctl restart sotto; sotto recovery-kit --key-file /root/next > /root/recovery-kit.txt")
+	awaitAdmin(t, "/readyz", "kms: ready", "identity: ready", "sip: ")
+	m.run("sotto backup")
+	if out := m.run(verify); strings.Count(out, "is authenticated") != 3 {
+		t.Errorf("want identity, sip and recorder authenticated:\n%s", out)
+	}
+
+	const seed = "/var/lib/sotto-services/backup-signing-seed"
+	m.expectDenied("sotto", "cat "+seed)
+	m.run("systemctl stop sotto 'sotto@*'; rm " + seed + "; sotto identity backup --key-file /root/next --output /root/unsigned")
+	m.run("for part in /mnt/nas/identity/*.age; do cp /root/unsigned $part; done")
+	m.expectFailure(verify, "may be forged")
 }

@@ -126,7 +126,7 @@ func checkKitRestore(t *testing.T, to, toml string, warnings ...string) {
 	l.expect(false, "restore --force --kit "+l.kit, "stop it first")
 
 	l.destroy()
-	warnings = append(warnings, "Members who were removed", "1 of 1 directories")
+	warnings = append(warnings, "Members who were removed", "1 of 1 directories", "is authenticated")
 	l.expect(true, "restore --verify --kit "+l.kit, warnings...)
 	l.expect(true, "restore --kit "+l.kit, warnings...)
 	must.Succeed(t, l.Restart(must.Context(t)))
@@ -191,11 +191,31 @@ func TestManualSetCoversEveryService(t *testing.T) {
 	l.expect(false, "restore --kit "+l.kit, "mount or copy the backups")
 	restore := "restore --from " + set + " --kit " + l.kit
 	l.expect(true, restore+" --extract-config "+set+"/review", "review/sotto.toml", "review/content-token")
-	l.expect(true, restore, l.ConfigFile+": restored")
+	l.expect(true, restore, l.ConfigFile+": restored", "identity.age is authenticated", "recorder.age is authenticated")
 	checkFiles()
 	l.expect(false, "restore --force --key-file "+l.kit+" --from "+set+"/recorder.age", `a backup of "recorder"`)
 	must.Succeed(t, os.Remove(set+"/sip.age"), os.Remove(set+"/recorder.age"), os.RemoveAll(set+"/recordings"))
 	l.expect(false, restore+" --verify", `no backup of "sip"`, `no backup of "recorder"`, "is missing from the backup")
+}
+
+// Whoever can write to the destination and knows the recipients cannot supply a service's part.
+func TestRestoreRefusesForgedPart(t *testing.T) {
+	suite.Require(t, suite.Operations)
+	to := createDestination(t)
+	l := startWithBackups(t, to, "")
+	l.expect(true, "backup")
+	must.Succeed(t, l.Stop(), os.Remove(l.DataDir+"/backup-signing-seed"))
+	unsigned := filepath.Join(t.TempDir(), "identity.age")
+	l.expect(true, "identity backup --key-file "+l.kit+" --output "+unsigned)
+	l.expect(true, "restore --verify --kit "+l.kit, "is authenticated")
+	for _, file := range must.Get(filepath.Glob(to + "/identity/*.age"))(t) {
+		must.Succeed(t, os.WriteFile(file, must.Get(os.ReadFile(unsigned))(t), 0o600))
+	}
+	must.Succeed(t, os.RemoveAll(l.DataDir))
+	l.expect(false, "restore --kit "+l.kit, "identity/identity-", "may be forged")
+	if restored := must.Get(filepath.Glob(l.DataDir + "/*/*.db"))(t); len(restored) > 0 {
+		t.Errorf("restored %q", restored)
+	}
 }
 
 // Operations fault B6: backups begin without a restart or a request.
