@@ -11343,6 +11343,12 @@ var Qv = {
 			challenge: n
 		})).ticket);
 	}
+	async checkLost(e) {
+		await this.ask("retrieve", `${e}/recovery`);
+	}
+	async recreateResource(e, t) {
+		await this.ask("create", `${e}/recovery`, t);
+	}
 	async listChanges(e, t) {
 		return (await this.ask("retrieve", `${e}/changes`, t > 0 ? { after: t } : {})).changes ?? [];
 	}
@@ -11987,6 +11993,9 @@ var Sy = class {
 			password: t,
 			deviceName: this.pending.deviceName
 		}, !1);
+	}
+	callResetRequests(e) {
+		return this.pending.host.request(e ? "POST" : "GET", "/v1/password/requests", e ? { body: e } : {});
 	}
 	async signInWithCode(e, t, n) {
 		let { secondFactor: r } = await this.submitPassword(e, t);
@@ -13388,11 +13397,18 @@ var Hx = class {
 	byAccount = /* @__PURE__ */ new Map();
 	suspensions = /* @__PURE__ */ new Map();
 	count = 0;
+	restoreDate;
 	constructor(e, t) {
 		this.kms = e, this.resource = t;
 	}
 	discardCopy() {
 		this.count = 0, this.byAccount.clear(), this.suspensions.clear();
+	}
+	noteRestore(e) {
+		e !== this.restoreDate && this.discardCopy(), this.restoreDate = e;
+	}
+	findLastChange(e) {
+		return Date.parse(this.byAccount.get(e)?.at(-1)?.date ?? "") || 0;
 	}
 	async refresh() {
 		for (let e = !0; e;) {
@@ -13448,8 +13464,27 @@ var Hx = class {
 		let i = this.byAccount.get(e) ?? [], a = ({ date: e }) => Date.parse(e) - n.getTime(), o = i.findLastIndex((e) => a(e) <= 0), s = i.slice(Math.max(o, 0), o + 2).findLast((e) => !!e.removed == (t === "left") && a(e) <= Jx);
 		return s ? s.actorId ?? e : r.startsWith("unknown@") ? e : r;
 	}
-}, Zx = class {
+}, Zx = {
+	added: [],
+	removed: []
+}, Qx = 2592e6;
+async function $x({ restoreDate: e, confirmedBy: t }, { routed: n, authorized: r, changes: i, fetchTimes: a }) {
+	let o = new Set(n.members.map(({ account: e }) => e)), s = !t && Date.now() - Date.parse(e) < Qx ? [...o].filter((e) => !r.includes(e)) : [], c = r.filter((e) => !o.has(e) && !n.departed?.includes(e));
+	if (s.length + c.length === 0) return Zx;
+	let { changed: l } = await a(), u = (t) => {
+		let n = Date.parse(l[t] ?? "");
+		return n > i.findLastChange(t) && n < Date.parse(e);
+	}, d = (e) => o.has(i.findAdder(e)) || i.isLeaver(e);
+	return {
+		added: s.filter(u),
+		removed: c.filter((e) => u(e) || !d(e))
+	};
+}
+// src/lib/messaging/access.ts
+var eS = class {
 	current = null;
+	recovery;
+	isRefused = !1;
 	services;
 	uri;
 	requested = 0;
@@ -13458,17 +13493,20 @@ var Hx = class {
 		this.services = e, this.uri = t;
 	}
 	async fetchResource() {
-		let e = ++this.requested, t = await this.services.backend.kms.resource(this.uri);
-		return e > this.applied && (this.applied = e, this.current = {
+		let e = ++this.requested, t = await this.services.backend.kms.resource(this.uri).catch((t) => {
+			throw Z(t, "forbidden") && e > this.applied && (this.isRefused = !0, this.services.changed()), t;
+		});
+		return e > this.applied && (this.applied = e, this.recovery = t.recovery, this.isRefused = !1, this.current = {
 			open: t.open === !0,
-			services: t.services ?? []
+			services: t.services ?? [],
+			...t.singleAdministrator && { singleAdministrator: !0 }
 		}, this.services.changed()), t;
 	}
-}, Qx = 1e4;
-function $x({ authId: e }, t) {
+}, tS = 1e4;
+function nS({ authId: e }, t) {
 	return e.includes("@") ? e : `${e}@${t.domain}`;
 }
-var eS = class {
+var rS = class {
 	access;
 	services;
 	space;
@@ -13476,7 +13514,7 @@ var eS = class {
 	current = null;
 	marked = !1;
 	constructor(e, t, n) {
-		this.repairMembers = n, this.services = e, this.space = t, this.access = new Zx(e, Dy(t));
+		this.repairMembers = n, this.services = e, this.space = t, this.access = new eS(e, Dy(t));
 	}
 	prepare(e, t, n) {
 		let { keyring: r, account: i } = this.services.backend, a;
@@ -13503,22 +13541,23 @@ var eS = class {
 	}
 	async fetchSendingKey() {
 		let e = Date.now();
-		if (this.current && Math.abs(e - this.current.fetchedAt) < Qx) return this.current;
+		if (this.current && Math.abs(e - this.current.fetchedAt) < tS) return this.current;
 		let { space: t, services: { transport: n, backend: r } } = this;
 		if (t.peer && ![t.peer, r.account].map(Ey).includes(t.domain)) throw new i("foreign_member", "the KMS of a third organization holds the keys of this direct space");
 		let { epoch: a, members: o } = await n.attempt("GET", `/spaces/${t.id}`), s = await this.access.fetchResource(), c = t.domain === Ey(r.account);
 		!t.peer && c && s.authorizations.length > o && (await this.repairMembers(), s = await this.access.fetchResource());
 		let { authorizations: l, currentKeyUri: u = "" } = s;
-		if (t.peer && l.some((e) => ![t.peer, r.account].includes($x(e, t)))) throw new i("foreign_member", "a third account has access to this direct space");
+		if (t.peer && l.some((e) => ![t.peer, r.account].includes(nS(e, t)))) throw new i("foreign_member", "a third account has access to this direct space");
 		return await this.markDirect(), this.current = {
 			uri: u,
 			epoch: a,
 			fetchedAt: e
 		}, this.current;
 	}
-}, tS = class {
+}, iS = class {
 	changes;
 	restored = null;
+	disputes = Zx;
 	services;
 	space;
 	writer;
@@ -13548,9 +13587,9 @@ var eS = class {
 	}
 	async list() {
 		let e = ++this.requests, t = await this.services.transport.call("GET", this.path), n = await this.confirmDepartures(t.departed ?? []), r = await this.completeDepartures(n), i = (await this.fetchAuthorizations()).toSorted((e, t) => Date.parse(e.createDate) - Date.parse(t.createDate));
-		await this.changes.refresh();
+		this.changes.noteRestore(this.writer.access.recovery?.restoreDate), await this.changes.refresh();
 		let a = this.space.peer ? [] : await this.changes.listSuspended(), o = i.map((e) => ({
-			account: $x(e, this.space),
+			account: nS(e, this.space),
 			role: e.role
 		}));
 		for (let { account: e, read: n = 0 } of t.members) this.noteRead(e, n);
@@ -13609,18 +13648,30 @@ var eS = class {
 		return t && await lb(this.services.backend, e, "group"), n;
 	}
 	async repair({ epoch: e, members: t, departed: n }, r, i) {
-		let a = new Map(t.map((e) => [e.account, e.role])), o = new Set(r.map((e) => e.account)), s = [...a.keys()].filter((e) => !o.has(e)).concat(i), c = r.filter(({ account: e, role: t }) => a.has(e) ? t === "moderator" && a.get(e) !== t : !n?.includes(e)), l = (e) => this.services.transport.attempt("PATCH", this.path, e).catch(() => void 0);
-		s.length > 0 && await l({
+		let a = new Map(t.map((e) => [e.account, e.role])), o = new Set(r.map((e) => e.account)), { recovery: s } = this.writer.access, c = s ? await $x(s, {
+			routed: {
+				epoch: e,
+				members: t,
+				departed: n
+			},
+			authorized: [...o],
+			changes: this.changes,
+			fetchTimes: () => this.services.transport.call("GET", `${this.path}/times`)
+		}).catch(() => null) : Zx;
+		if (!c) return;
+		c !== this.disputes && this.services.changed(), this.disputes = c;
+		let l = [...n ?? [], ...c.removed], u = [...a.keys()].filter((e) => !o.has(e) && !c.added.includes(e)).concat(i), d = r.filter(({ account: e, role: t }) => a.has(e) ? t === "moderator" && a.get(e) !== t : !l.includes(e)), f = (e) => this.services.transport.attempt("PATCH", this.path, e).catch(() => void 0);
+		u.length > 0 && await f({
 			epoch: e,
-			remove: s
-		}), c.length > 0 && await l({
+			remove: u
+		}), d.length > 0 && await f({
 			epoch: e,
-			add: c
+			add: d
 		});
 	}
 	async authorize(e, t) {
 		this.checkGroup(), this.checkHost();
-		let n = new Set((await Q(() => this.prepareChange())).map((e) => $x(e, this.space)));
+		let n = new Set((await Q(() => this.prepareChange())).map((e) => nS(e, this.space)));
 		await Q(() => this.services.backend.kms.authorize(Dy(this.space), t, e));
 		try {
 			await this.change({ add: t.map((t) => ({
@@ -13633,7 +13684,7 @@ var eS = class {
 		}
 	}
 	async deauthorize(e) {
-		let { kms: t } = this.services.backend, n = async () => (await this.prepareChange()).find((t) => $x(t, this.space) === e)?.uri;
+		let { kms: t } = this.services.backend, n = async () => (await this.prepareChange()).find((t) => nS(t, this.space) === e)?.uri;
 		await Q(async () => {
 			let r = await n() ?? await this.changes.findSuspended(e) ?? await n();
 			r && await t.deauthorize(r);
@@ -13648,14 +13699,14 @@ var eS = class {
 	}
 };
 // src/lib/messaging/unread.ts
-function nS(e, t) {
+function aS(e, t) {
 	return {
 		read: Math.max(t.read, e?.read ?? 0),
 		mentions: [.../* @__PURE__ */ new Set([...e?.mentions ?? [], ...t.mentions])].slice(-200),
 		latest: e && e.latest.sequence >= t.latest.sequence ? e.latest : t.latest
 	};
 }
-function rS({ unread: e, read: t, sequence: n, mentioned: r }) {
+function oS({ unread: e, read: t, sequence: n, mentioned: r }) {
 	return e ?? {
 		threads: n > t ? [{
 			thread: 0,
@@ -13669,7 +13720,7 @@ function rS({ unread: e, read: t, sequence: n, mentioned: r }) {
 		}] : []
 	};
 }
-function iS(e, t, n) {
+function sS(e, t, n) {
 	let r = ({ sequence: t, version: r, thread: i }, a) => t === e.sequence + a + 1 && r === e.version + a + 1 && t <= (n.get(i)?.read ?? 0), i = t.at(-1);
 	return !i || !e.unread || e.unread.threads.some(({ thread: e }) => n.has(e)) || !t.every(r) ? null : {
 		...e,
@@ -13677,8 +13728,8 @@ function iS(e, t, n) {
 		version: i.version
 	};
 }
-function aS(e, t, n) {
-	let r = rS(e), i = new Map(r.threads.map((e) => [e.thread, e])), a = new Map(r.mentions.map((e) => [e.sequence, e]));
+function cS(e, t, n) {
+	let r = oS(e), i = new Map(r.threads.map((e) => [e.thread, e])), a = new Map(r.mentions.map((e) => [e.sequence, e]));
 	for (let [e, { read: t }] of n) {
 		let n = i.get(e);
 		n && t < n.last ? i.set(e, {
@@ -13709,10 +13760,10 @@ function aS(e, t, n) {
 	};
 }
 // src/lib/messaging/reads.ts
-var oS = 300, sS = 3e4, cS = 2e3, lS = ({ sequence: e, updated: t }) => ({
+var lS = 300, uS = 3e4, dS = 2e3, fS = ({ sequence: e, updated: t }) => ({
 	sequence: e,
 	createdAt: Date.parse(t)
-}), uS = class {
+}), pS = class {
 	held = /* @__PURE__ */ new Set();
 	services;
 	path;
@@ -13729,10 +13780,10 @@ var oS = 300, sS = 3e4, cS = 2e3, lS = ({ sequence: e, updated: t }) => ({
 	needsFetch = !1;
 	hasFetched = !1;
 	constructor(e, t) {
-		this.services = e, this.state = t, this.path = `/spaces/${t.id}`, this.latest = lS(t), this.marks = new Map(e.backend.marks?.get(t.id)), this.unverified = new Map(this.marks);
+		this.services = e, this.state = t, this.path = `/spaces/${t.id}`, this.latest = fS(t), this.marks = new Map(e.backend.marks?.get(t.id)), this.unverified = new Map(this.marks);
 	}
 	get snapshot() {
-		return this.computed ??= aS(this.state, this.arrivals.values(), this.marks), this.computed;
+		return this.computed ??= cS(this.state, this.arrivals.values(), this.marks), this.computed;
 	}
 	get isPerThread() {
 		return this.state.unread !== void 0;
@@ -13751,7 +13802,7 @@ var oS = 300, sS = 3e4, cS = 2e3, lS = ({ sequence: e, updated: t }) => ({
 		return this.snapshot.mentions.some((t) => t.thread === (e ?? t.thread));
 	}
 	markRead(e, t, n = []) {
-		this.marks.set(e, nS(this.marks.get(e), {
+		this.marks.set(e, aS(this.marks.get(e), {
 			read: t,
 			mentions: n,
 			latest: this.latest
@@ -13773,13 +13824,13 @@ var oS = 300, sS = 3e4, cS = 2e3, lS = ({ sequence: e, updated: t }) => ({
 		this.needsFetch = !0, this.enqueueSync();
 	}
 	noteEvent() {
-		return this.awaitedEvents = this.awaitedEvents.filter((e) => Date.now() - e < cS), !this.awaitedEvents.shift() && (this.scheduleSync(), !0);
+		return this.awaitedEvents = this.awaitedEvents.filter((e) => Date.now() - e < dS), !this.awaitedEvents.shift() && (this.scheduleSync(), !0);
 	}
 	enqueueSync() {
 		!this.isSyncQueued && this.services.backend.tracksThreads && (this.isSyncQueued = !0, this.queue = this.queue.then(async () => {
 			this.isSyncQueued = !1, (this.needsFetch || this.marks.size !== 0) && (clearTimeout(this.retryTimer), await this.synchronize().catch((e) => {
-				this.needsFetch = !0, this.unverified = new Map([...this.marks, ...this.unverified]), Iy(e) && (this.retryTimer = setTimeout(() => this.scheduleSync(), sS));
-			}), await new Promise((e) => setTimeout(e, oS)));
+				this.needsFetch = !0, this.unverified = new Map([...this.marks, ...this.unverified]), Iy(e) && (this.retryTimer = setTimeout(() => this.scheduleSync(), uS));
+			}), await new Promise((e) => setTimeout(e, lS)));
 		}));
 	}
 	noteMessage({ sequence: e, version: t, thread: n = 0, kind: r, sender: i, accounts: a, revision: o, created: s }) {
@@ -13797,10 +13848,10 @@ var oS = 300, sS = 3e4, cS = 2e3, lS = ({ sequence: e, updated: t }) => ({
 		}), l && o && e <= this.state.sequence && this.findThread(n) && this.scheduleSync(), this.invalidate();
 	}
 	noteState(e) {
-		e.sequence === this.latest.sequence && (this.latest = lS(e)), !this.hasFetched && e.version >= this.state.version && this.adoptState(e), (this.hasFetched && JSON.stringify(rS(e)) !== JSON.stringify(rS(this.state)) || this.marks.size > 0 || this.hasFetched && this.arrivals.size > 0) && this.scheduleSync();
+		e.sequence === this.latest.sequence && (this.latest = fS(e)), !this.hasFetched && e.version >= this.state.version && this.adoptState(e), (this.hasFetched && JSON.stringify(oS(e)) !== JSON.stringify(oS(this.state)) || this.marks.size > 0 || this.hasFetched && this.arrivals.size > 0) && this.scheduleSync();
 	}
 	rewind(e) {
-		this.arrivals.clear(), this.unverified = new Map([...this.marks, ...this.unverified]), this.latest = lS(e), this.adoptState(e), this.marks.size > 0 && this.scheduleSync();
+		this.arrivals.clear(), this.unverified = new Map([...this.marks, ...this.unverified]), this.latest = fS(e), this.adoptState(e), this.marks.size > 0 && this.scheduleSync();
 	}
 	enqueueWrite(e) {
 		let t = this.queue.then(() => this.synchronize(e));
@@ -13811,7 +13862,7 @@ var oS = 300, sS = 3e4, cS = 2e3, lS = ({ sequence: e, updated: t }) => ({
 		let t = [...this.marks];
 		for (let [e, n] of t) await this.sendMark(e, n);
 		await e?.();
-		let n = e || this.needsFetch ? null : iS(this.state, [...this.arrivals.values()], new Map(t));
+		let n = e || this.needsFetch ? null : sS(this.state, [...this.arrivals.values()], new Map(t));
 		this.needsFetch = !1;
 		let r = n ?? await this.services.transport.call("GET", this.path);
 		for (let [e, n] of t) this.marks.get(e) === n && this.marks.delete(e);
@@ -13847,7 +13898,7 @@ var oS = 300, sS = 3e4, cS = 2e3, lS = ({ sequence: e, updated: t }) => ({
 	}
 	adoptState(e) {
 		let t = this.computed && JSON.stringify([this.computed, this.isPerThread]);
-		this.state = e, e.sequence > this.latest.sequence && (this.latest = lS(e));
+		this.state = e, e.sequence > this.latest.sequence && (this.latest = fS(e));
 		for (let { sequence: t, version: n } of this.arrivals.values()) n <= e.version && this.arrivals.delete(t);
 		this.computed = null, t && t === JSON.stringify([this.snapshot, this.isPerThread]) || this.services.changed();
 	}
@@ -13856,7 +13907,7 @@ var oS = 300, sS = 3e4, cS = 2e3, lS = ({ sequence: e, updated: t }) => ({
 	}
 };
 // src/lib/messaging/timeline.ts
-function dS(e, t) {
+function mS(e, t) {
 	let n = 0;
 	for (let r = e.length; n < r;) {
 		let i = n + r >> 1;
@@ -13864,7 +13915,7 @@ function dS(e, t) {
 	}
 	return n;
 }
-var fS = class {
+var hS = class {
 	fetchPage;
 	changed;
 	known = [];
@@ -13891,20 +13942,20 @@ var fS = class {
 		}), this.loading) : Promise.resolve();
 	}
 	find(e) {
-		let t = this.known[dS(this.known, e)];
+		let t = this.known[mS(this.known, e)];
 		return t?.sequence === e ? t : void 0;
 	}
 	listKnown(e = 0, t = Infinity) {
-		return this.known.slice(dS(this.known, e), dS(this.known, t + 1));
+		return this.known.slice(mS(this.known, e), mS(this.known, t + 1));
 	}
 	merge(e) {
 		if (e.sequence <= this.expired && !e.deleted) return;
 		let t = this.find(e.sequence);
-		(t?.version ?? 0) >= e.version || (this.known.splice(dS(this.known, e.sequence), +!!t, e), this.sorted = null);
+		(t?.version ?? 0) >= e.version || (this.known.splice(mS(this.known, e.sequence), +!!t, e), this.sorted = null);
 	}
 	expire(e) {
 		this.expired = Math.max(this.expired, e);
-		let t = this.known.splice(0, dS(this.known, e + 1));
+		let t = this.known.splice(0, mS(this.known, e + 1));
 		return this.sorted = null, t.filter((e) => e.replies > 0);
 	}
 	reload() {
@@ -13916,7 +13967,7 @@ var fS = class {
 		for (let e of t) this.merge(e);
 		this.floor = n ? t[0]?.sequence ?? 0 : 0, this.sorted = null, this.changed();
 	}
-}, pS = class {
+}, gS = class {
 	id;
 	resource;
 	members;
@@ -13939,7 +13990,7 @@ var fS = class {
 		at: 0
 	};
 	constructor(e, t) {
-		this.services = e, this.state = t, this.id = t.id, this.peer = t.peer ?? "", this.domain = t.domain, this.resource = Dy(t), this.path = `/spaces/${t.id}`, this.reads = new uS(e, t), this.offline = new wx(t.id, e.backend.cache), this.writer = new eS(e, t, () => this.members.list()), this.members = new tS(e, t, this.writer), this.files = new Gx(e, t, this.writer);
+		this.services = e, this.state = t, this.id = t.id, this.peer = t.peer ?? "", this.domain = t.domain, this.resource = Dy(t), this.path = `/spaces/${t.id}`, this.reads = new pS(e, t), this.offline = new wx(t.id, e.backend.cache), this.writer = new rS(e, t, () => this.members.list()), this.members = new iS(e, t, this.writer), this.files = new Gx(e, t, this.writer);
 	}
 	get info() {
 		let { peer: e, title: { text: t }, state: { moderated: n, role: r, external: i, members: a, sequence: o, expired: s, read: c, mentioned: l, notify: u } } = this, d = this.domain === Ey(this.services.backend.account) ? "" : this.domain;
@@ -13965,7 +14016,7 @@ var fS = class {
 		};
 	}
 	timeline(e = 0) {
-		let t = this.timelines.get(e) ?? new fS((t) => this.history({
+		let t = this.timelines.get(e) ?? new hS((t) => this.history({
 			thread: e,
 			before: t
 		}), this.services.changed);
@@ -14133,7 +14184,10 @@ var fS = class {
 		};
 	}
 	rewind(e) {
-		this.state = e, this.writer.forgetKey(), this.reads.rewind(e), this.members.changes.discardCopy(), this.offline.generation++;
+		this.state = e, this.title.text === null && (this.title = {
+			data: "",
+			text: null
+		}), this.writer.forgetKey(), this.reads.rewind(e), this.members.changes.discardCopy(), this.offline.generation++;
 		for (let e of this.timelines.values()) e.reload();
 	}
 	async decryptMessages(e) {
@@ -14192,7 +14246,7 @@ var fS = class {
 	async absorbOne(e) {
 		return (await this.absorb([e]))[0];
 	}
-}, mS = 6e4, hS = class {
+}, _S = 6e4, vS = class {
 	services;
 	known = /* @__PURE__ */ new Map();
 	timer;
@@ -14233,12 +14287,12 @@ var fS = class {
 	reportChange() {
 		clearTimeout(this.timer);
 		let e = [...this.known.values()].map(({ silencedUntil: e }) => e - Date.now()).filter((e) => e > 0);
-		e.length > 0 && (this.timer = setTimeout(() => this.reportChange(), Math.min(mS, ...e))), this.services.changed();
+		e.length > 0 && (this.timer = setTimeout(() => this.reportChange(), Math.min(_S, ...e))), this.services.changed();
 	}
-}, gS = (e) => e.map((e) => ({
+}, yS = (e) => e.map((e) => ({
 	account: e,
 	role: "participant"
-})), _S = class e {
+})), bS = class e {
 	account;
 	directory;
 	outbox;
@@ -14267,7 +14321,7 @@ var fS = class {
 			backend: e,
 			transport: new Ry(e),
 			changed: t
-		}, this.channel = new hx(this.services), this.statuses = new hS(this.services), this.push = new ex(this.services.transport), this.directory = new Uy(this.services), this.outbox = new $b(e.outbox, async (e) => (await this.fetchSpace(e.space)).submit(e), t), this.socket = new yx(e.origin, this.services.transport, {
+		}, this.channel = new hx(this.services), this.statuses = new vS(this.services), this.push = new ex(this.services.transport), this.directory = new Uy(this.services), this.outbox = new $b(e.outbox, async (e) => (await this.fetchSpace(e.space)).submit(e), t), this.socket = new yx(e.origin, this.services.transport, {
 			connected: () => this.resync(),
 			disconnected: () => {
 				this.activity.reset(), t();
@@ -14324,7 +14378,7 @@ var fS = class {
 			kind: "group",
 			moderated: n,
 			title: s,
-			members: gS(t)
+			members: yS(t)
 		});
 	}
 	async openDirect(e) {
@@ -14338,7 +14392,7 @@ var fS = class {
 		return await Q(() => lb(this.services.backend, n, "direct")), this.register({
 			id: n.slice(-36),
 			kind: "direct",
-			members: gS([e])
+			members: yS([e])
 		});
 	}
 	async send(e, { thread: t = 0, ...n }) {
@@ -14398,7 +14452,7 @@ var fS = class {
 		let t = this.followers.get(e.id);
 		if (t) return t;
 		if (!Ty(e.id)) throw new i("sealed", "malformed space ID");
-		let n = new pS(this.services, e), r = new cb(n, this.isListed ? {
+		let n = new gS(this.services, e), r = new cb(n, this.isListed ? {
 			version: e.joinedVersion,
 			sequence: e.joinedSequence
 		} : {
@@ -14431,7 +14485,7 @@ var fS = class {
 		this.isListed = !0, this.scheduleChange(), await Promise.all(n);
 	}
 	async refreshSpace(e, t) {
-		await e.refresh(t), e.space.members.isListed && !t?.unreachable && await e.space.members.list();
+		await e.refresh(t), (e.space.members.isListed || e.space.access.isRefused) && !t?.unreachable && await e.space.members.list();
 	}
 	resync() {
 		clearTimeout(this.resyncTimer), this.resyncTimer = void 0, this.scheduleChange(), Promise.all([this.listSpaces(), this.outbox.flush()]).then(() => {
@@ -14462,7 +14516,7 @@ var fS = class {
 			}
 		}
 	}
-}, vS = 4096, yS = class {
+}, xS = 4096, SS = class {
 	connect;
 	caches = /* @__PURE__ */ new WeakMap();
 	constructor(e) {
@@ -14489,7 +14543,7 @@ var fS = class {
 		let r = await this.connect(), i = this.caches.get(r) ?? /* @__PURE__ */ new Map();
 		this.caches.set(r, i);
 		let o = i.get(e);
-		o || (i.size >= vS && i.clear(), o = r.derivationKey(e).then(async ({ resourceUri: e, key: t }) => ({
+		o || (i.size >= xS && i.clear(), o = r.derivationKey(e).then(async ({ resourceUri: e, key: t }) => ({
 			resource: e,
 			key: await Pb(t)
 		})), i.set(e, o));
@@ -14501,7 +14555,7 @@ var fS = class {
 			throw t;
 		}
 	}
-}, bS = class {
+}, CS = class {
 	vault;
 	lock;
 	constructor(e, t) {
@@ -14560,10 +14614,10 @@ var fS = class {
 			}), n;
 		});
 	}
-}, xS = 3e3, SS = /* @__PURE__ */ new Map();
-async function CS(e, t, n) {
+}, wS = 3e3, TS = /* @__PURE__ */ new Map();
+async function ES(e, t, n) {
 	let r = `sotto ${e}`, i = (e) => (t) => navigator.locks.request(`${r} ${e}`, t), a = (t, n) => fetch(e + String(t), n), o = await ke(r);
-	t && await DS(o, a, t);
+	t && await AS(o, a, t);
 	let s = new BroadcastChannel(r), c = {
 		state: ly,
 		device: "",
@@ -14588,43 +14642,43 @@ async function CS(e, t, n) {
 		session: c
 	};
 }
-async function wS({ server: e, credentials: t, secondFactorCode: n, showConfirmationCode: r, identityFingerprint: i, enrollmentToken: a }) {
-	let { origin: o } = new URL(e), { agent: s, vault: c, lock: l, session: u } = await CS(o, i, a);
+async function DS({ server: e, credentials: t, secondFactorCode: n, showConfirmationCode: r, identityFingerprint: i, enrollmentToken: a }) {
+	let { origin: o } = new URL(e), { agent: s, vault: c, lock: l, session: u } = await ES(o, i, a);
 	if (await s.check(), !u.state.user) {
 		let { email: e, password: r } = await t();
 		await (n ? new Sy(s.pendingSignIn).signInWithCode(e, r, n) : s.signIn(e, r));
 	}
-	await TS(s, r), u.device = u.state.device;
-	let d = await OS(o, s, c, l("outbox"));
+	await OS(s, r), u.device = u.state.device;
+	let d = await jS(o, s, c, l("outbox"));
 	return u.client = d, addEventListener("online", () => d.reconnect()), Zv(() => void s.active()), d;
 }
-async function TS(e, t) {
+async function OS(e, t) {
 	let n = new vy(e.confirmationHost);
 	if (!t) return void await n.readOwn().catch(() => null);
 	let r = await n.readOwn();
 	if (r) {
 		t(r.code);
 		do
-			await new Promise((e) => setTimeout(e, xS));
+			await new Promise((e) => setTimeout(e, wS));
 		while (await n.readOwn().catch(() => r));
 	}
 }
-async function ES({ server: e, code: t }) {
-	let { origin: n } = new URL(e), r = SS.get(n) ?? new vy((await CS(n)).agent.confirmationHost);
-	SS.set(n, r), await r.confirm(t);
+async function kS({ server: e, code: t }) {
+	let { origin: n } = new URL(e), r = TS.get(n) ?? new vy((await ES(n)).agent.confirmationHost);
+	TS.set(n, r), await r.confirm(t);
 }
-async function DS(e, t, n) {
+async function AS(e, t, n) {
 	let r = await e.get("trust") ?? await Iv(t);
 	if (!r) throw new i("no_accounts");
 	await e.put("trust", await Fv(r, n));
 }
-async function OS(e, t, n, r) {
-	return _S.start({
+async function jS(e, t, n, r) {
+	return bS.start({
 		origin: e,
 		agent: t,
 		account: await t.accountName(),
-		keyring: new yS(() => t.keys()),
-		outbox: new bS(n, r),
+		keyring: new SS(() => t.keys()),
+		outbox: new CS(n, r),
 		kms: {
 			resource: async (e) => (await t.keys()).resource(e),
 			createResource: async (e) => (await t.keys()).createResource(e),
@@ -14636,37 +14690,37 @@ async function OS(e, t, n, r) {
 	});
 }
 // sdk/src/bot.ts
-function kS() {
+function MS() {
 	let e = Promise.resolve();
 	return (t) => {
 		let n = e.then(t);
 		return e = n.catch(() => void 0), n;
 	};
 }
-async function AS({ server: e, id: t, key: n, identityFingerprint: r }) {
-	return jS(e, r, async (e) => e.signInWithKey(t, await Qo(n)));
+async function NS({ server: e, id: t, key: n, identityFingerprint: r }) {
+	return PS(e, r, async (e) => e.signInWithKey(t, await Qo(n)));
 }
-async function jS(e, t, n) {
+async function PS(e, t, n) {
 	let { origin: r } = new URL(e), i = (e, t) => fetch(r + String(e), t), a = Ne();
-	t && await DS(a, i, t);
+	t && await AS(a, i, t);
 	let o = null, s = new py({
 		origin: r,
 		vault: a,
 		deviceName: "",
 		fetch: i,
-		alone: kS(),
+		alone: MS(),
 		tell: () => void 0,
 		changed({ user: e }) {
 			e || o?.close();
 		}
 	});
-	return await s.start(), await n(s), o = await OS(r, s, a, kS()), o;
+	return await s.start(), await n(s), o = await jS(r, s, a, MS()), o;
 }
 // sdk/src/signed.ts
-function MS({ server: e, assertion: t, identityFingerprint: n }) {
-	return jS(e, n, async (e) => {
+function FS({ server: e, assertion: t, identityFingerprint: n }) {
+	return PS(e, n, async (e) => {
 		await e.pendingSignIn.start(), await e.pendingSignIn.step("/v1/session/signed", { assertion: t });
 		for (let t of ["pointerdown", "keydown"]) addEventListener(t, () => void e.active(), { passive: !0 });
 	});
 }
-export { i as Failure, Wv as Meeting, r as SottoRoom, ES as confirmSignIn, AS as connectBot, wS as connectMessaging, MS as connectSignedUser, Ev as isBot, Uv as join, sx as locateMatches, qv as resetLinks };
+export { i as Failure, Wv as Meeting, r as SottoRoom, kS as confirmSignIn, NS as connectBot, DS as connectMessaging, FS as connectSignedUser, Ev as isBot, Uv as join, sx as locateMatches, qv as resetLinks };

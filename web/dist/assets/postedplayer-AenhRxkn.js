@@ -1,2 +1,0 @@
-
-import{g as e,n as t,v as n}from"./playerdialog-Cotd01R-.js";import{Ut as r,er as i,qt as a,un as o}from"./index-Bgoir0Wn.js";function s(s,c,l,u){a(o(r,{name:`recording-player`,title:s,children:o(t,{source:l?async t=>n.open(await e(c,!1),i(l),u,t):c,title:s})}))}export{s as playPostedRecording};

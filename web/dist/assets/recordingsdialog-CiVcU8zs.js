@@ -1,2 +1,0 @@
-
-import"./playerdialog-Cotd01R-.js";import{Ut as e,un as t,wn as n}from"./index-Bgoir0Wn.js";import{n as r,t as i}from"./recordinglist-tHf0OJ7M.js";function a({app:a,state:o}){let s=r(a,o.room);return o.dialog===`recordings`?t(e,{name:`recordings`,title:n(`recordings.title`),onClose:()=>a.dialog(``),children:t(i,{model:s})}):null}export{a as RecordingsDialog};
