@@ -75,7 +75,7 @@ func (a *appliance) openServiceLinks(ctx context.Context) (err error) {
 		a.kmsAdmin = kmsAdminProxy(a.cfg.KMS, a.dir)
 		a.mux.Handle(a.kms.Pattern(), a.kms)
 		a.closers.AddFunc(a.kms.Close)
-		attachPilotKMS(a)
+		attachPilotKMS(a.host, a.kms, a.services)
 	}
 	if a.cluster == nil {
 		return nil

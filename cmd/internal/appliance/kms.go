@@ -11,6 +11,7 @@ import (
 	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/internal/control/health"
 	"github.com/sotto-edge/sotto/internal/control/servicelink"
+	"github.com/sotto-edge/sotto/internal/control/supervisor"
 	"github.com/sotto-edge/sotto/internal/datadir"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/residency"
 	"github.com/sotto-edge/sotto/internal/kms/pilotlink"
@@ -44,19 +45,19 @@ func newKMSRelay(cfg config.KMS, dir string, pins *residency.Pins, log *slog.Log
 }
 
 // attachPilotKMS watches the connection of the new KMS, and during the pilot joins the child KMS to it.
-func attachPilotKMS(a *appliance) {
-	name := a.cfg.KMS.Domain
-	reach := func(ctx context.Context) (link.Conn, error) { return a.kms.Reach(ctx, name) }
-	switch a.cfg.KMS.PilotStage {
+func attachPilotKMS(h *host, kms *relay.Relay, services *supervisor.Set) {
+	name := h.cfg.KMS.Domain
+	reach := func(ctx context.Context) (link.Conn, error) { return kms.Reach(ctx, name) }
+	switch h.cfg.KMS.PilotStage {
 	case "":
 		return
 	case pilotlink.StageGroup:
 		name = pilotlink.NameSecondary(name)
-		a.services.Attach("kms", func(ctx context.Context) error {
-			return pilotlink.OfferConnections(ctx, pilotlink.LocateSocket(datadir.KMS(a.dir)), reach)
+		services.Attach("kms", func(ctx context.Context) error {
+			return pilotlink.OfferConnections(ctx, pilotlink.LocateSocket(datadir.KMS(h.dir)), reach)
 		})
 	}
-	a.health.AddCheck(health.Interval, func(ctx context.Context) []health.Fault {
+	h.health.AddCheck(health.Interval, func(ctx context.Context) []health.Fault {
 		if conn, err := reach(ctx); err == nil {
 			_ = conn.Close() // it was only a check
 			return nil
