@@ -18,6 +18,7 @@ import (
 
 	"filippo.io/age"
 	"github.com/cilium/ebpf"
+	"golang.org/x/crypto/ssh"
 
 	"github.com/sotto-edge/sotto/internal/lab"
 	"github.com/sotto-edge/sotto/internal/lab/must"
@@ -91,7 +92,12 @@ func scrapeMetrics(t *testing.T, binary string) (all metrics, complete bool) {
 	writeFile(t, roots, string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: peer.Certificate().Raw})))
 	federation := fmt.Sprintf("messaging.federation = true\nkms.peers = ['peer.example=wss://%s']\nkms.peer_roots_file = %q\n", peer.Listener.Addr(), roots)
 	connectors := fmt.Sprintf("recording.enabled = true\nstreaming.destinations = ['hls=%s']\nstreaming.ingest_listen = %q\n", shared, lab.ReserveAddress(t))
-	s := startServer(t, lab.Config{Binary: binary, Services: true, TOML: sip + federation + connectors + turnConfig("batch", "127.0.0.1") + fmt.Sprintf(
+	pilotToken := filepath.Join(shared, "pilot-token")
+	writeFile(t, pilotToken, strings.Repeat("t", 16))
+	pilot := fmt.Sprintf("kms.pilot_stage = 'group'\nkms.pilot_token_file = %q\nkms.pilot_roots_file = %q\n", pilotToken, roots)
+	feedKey := ssh.MarshalAuthorizedKey(must.Get(ssh.NewPublicKey(peer.Certificate().PublicKey))(t))
+	updates := fmt.Sprintf("update.feed = '%s/feed.json'\nupdate.keys = [%q]\n", receiver.URL, strings.TrimSpace(string(feedKey)))
+	s := startServer(t, lab.Config{Binary: binary, Services: true, TOML: sip + federation + connectors + pilot + updates + turnConfig("batch", "127.0.0.1") + fmt.Sprintf(
 		"media.shards = 2\nwebhooks.urls = [%q]\nbackup.keys = [%q]\nbackup.to = [%q]\n",
 		receiver.URL, key.Recipient(), shared)})
 	all = metrics{}
