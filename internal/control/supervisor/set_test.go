@@ -26,13 +26,13 @@ func TestEnabledServiceBecomesFault(t *testing.T) {
 	if err := os.WriteFile(file, nil, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if lines := set.StatusLines(); len(lines) != 1 || lines[0] != "late: not ready: not started" {
+	if lines := set.StatusLines(nil); len(lines) != 1 || lines[0] != "late: not ready: not started" {
 		t.Errorf("status: %q", lines)
 	}
 	if faults := set.ListFaults(now); len(faults) > 0 {
 		t.Errorf("faults within the grace period: %v", faults)
 	}
-	faults := set.ListFaults(now.Add(startupGrace))
+	faults := set.ListFaults(now.Add(health.StartupGrace))
 	if len(faults) != 1 || faults[0].Kind != health.ServiceNotReady || faults[0].Subject != "late" || !strings.HasPrefix(faults[0].Remedy, "ask for consent; otherwise see") {
 		t.Errorf("faults: %v", faults)
 	}
