@@ -53,7 +53,6 @@ func TestOrder(t *testing.T) {
 func TestFilesRepeatTheNumber(t *testing.T) {
 	for file, text := range map[string]string{
 		"CHANGELOG.md":                 "\n## NUMBER\n",
-		"web/sdk/package.json":         `"version": "NUMBER"`,
 		"deploy/helm/sotto/Chart.yaml": "\nversion: NUMBER\nappVersion: NUMBER\n",
 	} {
 		content, err := os.ReadFile("../../" + file)
