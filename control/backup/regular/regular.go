@@ -268,7 +268,9 @@ func (k *Keeper) backUp(ctx context.Context, now time.Time) (name backup.Name, s
 	name = backup.Name{Of: k.cfg.Of, Made: now}
 	known, source := k.known, k.cfg.Source
 	source.Now = now
-	if since := now.Sub(known.Made); since >= 0 && since < k.cfg.Full-k.cfg.Every/2 { // a late hour does not make it a day later
+	since := now.Sub(known.Made)
+	recent := since >= 0 && since < k.cfg.Full-k.cfg.Every/2 // a late hour does not make it a day later
+	if recent && !k.isMissing(ctx, backup.Name{Of: k.cfg.Of, Made: known.Made}.String()) {
 		name.On, source.Full = known.Made, &known.Full
 	} else if known, err = newMemory(now, k.cfg.Keys); err != nil {
 		return name, 0, err

@@ -72,13 +72,13 @@ func (r *restorer) admitPart(ctx context.Context, j *restoreJob, unused bool) er
 	return nil
 }
 
-// reportReplay warns of a part that is older than one that the KMS knew of.
+// reportReplay reports a part that is older than one that the KMS knew of.
 func (r *restorer) reportReplay(j *restoreJob) {
 	if r.trust == nil || j.catalog.node != "" { // the KMS may have seen another node's
 		return
 	}
 	if last, _ := r.trust.findLastPart(j); j.staged.Manifest.Made.Before(last.Made) && !last.Made.After(r.window.kms) {
-		fmt.Fprintf(r.out, "warning: %s holds an earlier state than %s, which was removed or replaced\n", j.name, last)
+		r.reportDefect("%s holds an earlier state than %s, which was removed or replaced", j.name, last)
 	}
 }
 

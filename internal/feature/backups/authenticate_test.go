@@ -72,6 +72,9 @@ func TestPartsAreAuthenticated(t *testing.T) {
 			if got := fmt.Sprint(&out, err); len(r.jobs) != c.admitted || (err != nil) != (c.want == refused) || !strings.Contains(got, c.want) {
 				t.Errorf("admitted %d parts: %s", len(r.jobs), got)
 			}
+			if name == "replay" && r.defects == 0 {
+				t.Error("a verification would pass without the removed part")
+			}
 			for _, j := range r.jobs {
 				must.Succeed(t, j.close())
 			}

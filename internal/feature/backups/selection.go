@@ -66,6 +66,9 @@ func (r *restorer) planDatabases(ctx context.Context, targets []Target) (jobs []
 				c.names[0], formatTime(r.window.kms))
 		}
 	}
+	if c := catalogs[kmsName]; c != nil && len(c.names) > 1 && !r.window.core.IsZero() && c.names[1].Made.After(r.window.core) {
+		fmt.Fprintf(r.out, "warning: the appliance has no backup after %s, but the KMS has several: later ones may have failed or been removed\n", formatTime(r.window.core))
+	}
 	var takeover time.Time
 	for _, t := range targets {
 		c := catalogs[t.Name]

@@ -8,6 +8,8 @@ import (
 	"io"
 	"io/fs"
 	"net/http"
+	"os"
+	"path/filepath"
 	"slices"
 	"time"
 
@@ -54,6 +56,11 @@ func examineBackups(cfg config.Backup, processes []supervisor.BackupState) (out 
 			s, err := regular.Read(process.Dir, to)
 			if err != nil && !errors.Is(err, fs.ErrNotExist) {
 				continue
+			}
+			if process.Name == supervisor.Core && s.Why == "" && s.File != "" && filepath.IsAbs(to) {
+				if _, err := os.Stat(filepath.Join(to, supervisor.Core, s.File)); errors.Is(err, fs.ErrNotExist) {
+					s.Why = "the destination lacks " + s.File + "; mount it, or run `sotto backup`"
+				}
 			}
 			out = append(out, doctor.Backup{
 				Of: process.Name, To: to, Every: time.Duration(cfg.EveryHours) * time.Hour, Made: s.Made, Why: s.Why, Proved: s.Proved, Doubt: s.Doubt,

@@ -87,4 +87,9 @@ func TestRegularBackups(t *testing.T) {
 	if strings.Contains(found, "none yet in") || strings.Count(found, "verified by a test restore on") != 3 {
 		t.Errorf("doctor:\n%s", found)
 	}
+
+	must.Succeed(t, os.RemoveAll(filepath.Join(to, "core")))
+	if _, found, _ = lab.Run(t, "doctor", "-config", r.ConfigFile, "-data", r.DataDir); !strings.Contains(found, "the destination lacks core-") {
+		t.Errorf("doctor misses an emptied destination:\n%s", found)
+	}
 }
