@@ -1,11 +1,15 @@
 package main
 
 import (
+	"context"
 	"encoding/json"
 	"fmt"
 
 	"github.com/sotto-edge/sotto/cmd/internal/appliance"
 	"github.com/sotto-edge/sotto/control/doctor"
+	"github.com/sotto-edge/sotto/internal/control/supervisor"
+	"github.com/sotto-edge/sotto/internal/oneline"
+	"github.com/sotto-edge/sotto/internal/systemd"
 )
 
 type doctorCommand struct {
@@ -20,6 +24,9 @@ func (c doctorCommand) Run(env environment) error {
 		return err
 	}
 	lines := appliance.Examine(cfg, dir, describeBuild())
+	if _, running := supervisor.ReadInstance(dir); !running && systemd.Manages(c.Config) {
+		lines = append(lines, examineStoppedUnit())
+	}
 	if c.JSON {
 		if err := printJSON(env, lines); err != nil {
 			return err
@@ -31,6 +38,16 @@ func (c doctorCommand) Run(env environment) error {
 		return failed{1}
 	}
 	return nil
+}
+
+func examineStoppedUnit() doctor.Line {
+	if err := systemd.ReadFailure(context.Background()); err != nil {
+		return doctor.Line{Status: doctor.Fail, Check: "appliance", Found: oneline.Format(err), Do: "correct that error; see `journalctl -u sotto`"}
+	}
+	return doctor.Line{
+		Status: doctor.Warn, Check: "appliance", Found: "not running, so its services are not checked",
+		Do: "run `systemctl start sotto`, or `sotto setup` on a new machine",
+	}
 }
 
 func printJSON(env environment, v any) error {

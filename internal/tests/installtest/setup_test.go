@@ -93,10 +93,13 @@ func TestSealKeyOfExistingInstallation(t *testing.T) {
 		t.Errorf("the commands do not find the key:\n%s", out)
 	}
 
-	m.run(fmt.Sprintf(`systemctl stop sotto 'sotto@*'
-		sotto kms reshare --data %skms --domain %s --new-seal-key %[1]skms-seal/key
+	must.Succeed(t, contains(m.run("systemctl stop sotto 'sotto@*'; sotto doctor || true"), "not running"))
+	m.run(fmt.Sprintf(`sotto kms reshare --data %skms --domain %s --new-seal-key %[1]skms-seal/key
 		sotto setup seal-key protect; ls %[1]skms-seal.cred.replaced-*`, services, domain) + restart)
 	s.expectKey(key)
+
+	m.run("systemctl stop sotto; cd /var/lib/sotto; rm -f core.db-*; head -c 9000 /dev/urandom > core.db; systemctl start sotto || true")
+	m.await("sotto doctor | grep '^ *fail' || true", "not a database")
 }
 
 // TestLeavingThePackage follows the manual back to child processes, as a downgrade to a version
