@@ -8,6 +8,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/sotto-edge/sotto/control/backup/regular"
+	"github.com/sotto-edge/sotto/internal/datadir"
 	"github.com/sotto-edge/sotto/internal/lab"
 	"github.com/sotto-edge/sotto/internal/lab/appliancelab"
 	"github.com/sotto-edge/sotto/internal/lab/must"
@@ -30,7 +32,10 @@ func TestBackupPruningRespectsOwnership(t *testing.T) {
 	// backUpOnce serves until the first backup and pruning are done, and returns the new file.
 	backUpOnce := func(dir string) (file, log string) {
 		s := appliancelab.Start(t, lab.Config{DataDir: dir, TOML: config})
-		must.WaitFor(t, "the first backup", func() bool { return len(must.Get(filepath.Glob(dir+"/backup/*-status.json"))(t)) > 0 })
+		must.WaitFor(t, "the first backup", func() bool {
+			status, _ := regular.Read(datadir.BackupState(dir), destination)
+			return !status.Made.IsZero()
+		})
 		must.Succeed(t, s.Shutdown())
 		return slices.Max(stored()), s.Log()
 	}
