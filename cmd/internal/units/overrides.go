@@ -2,6 +2,7 @@ package units
 
 import (
 	"context"
+	"os"
 	"slices"
 
 	"github.com/sotto-edge/sotto/internal/datadir"
@@ -10,10 +11,20 @@ import (
 	"github.com/sotto-edge/sotto/internal/systemd"
 )
 
+func (cfg Config) preparesUnits() bool { return cfg.SpecDir == "/run/sotto" && systemd.IsBooted() }
+
+// awaitDataDisk keeps a late or failed disk from starting an empty installation under its mount point.
+func (cfg Config) awaitDataDisk() error {
+	if entries, _ := os.ReadDir(cfg.DataDir); len(entries) > 0 || !cfg.preparesUnits() {
+		return nil
+	}
+	return systemd.RequireMounts(context.Background(), cfg.DataDir)
+}
+
 // applyOverrides opens each unit's sandbox to the configured directories, and passes the seal key's
 // credential to the KMS.
 func (cfg Config) applyOverrides(specs []Spec) error {
-	if cfg.SpecDir != "/run/sotto" || !systemd.IsBooted() { // the specs are not those of the units
+	if !cfg.preparesUnits() {
 		return nil
 	}
 	shared := append(backups.ScheduleOf(cfg.Appliance.Backup).ListDirectories(), datadir.SeparatedRoot(cfg.DataDir))

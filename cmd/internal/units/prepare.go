@@ -60,6 +60,9 @@ func Prepare(cfg Config) error {
 	if err != nil {
 		return err
 	}
+	if err := cfg.awaitDataDisk(); err != nil {
+		return err
+	}
 	if err := systemd.CreatePublicDir(filepath.Dir(cfg.DataDir)); err != nil {
 		return err
 	}

@@ -98,8 +98,14 @@ func TestSealKeyOfExistingInstallation(t *testing.T) {
 		sotto setup seal-key protect; ls %[1]skms-seal.cred.replaced-*`, services, domain) + restart)
 	s.expectKey(key)
 
-	m.run("systemctl stop sotto; cd /var/lib/sotto; rm -f core.db-*; head -c 9000 /dev/urandom > core.db; systemctl start sotto || true")
+	m.run("systemctl stop sotto; cd /disk/new/sotto; rm -f core.db-*; head -c 9000 /dev/urandom > core.db; systemctl start sotto || true")
 	m.await("sotto doctor | grep '^ *fail' || true", "not a database")
+
+	// No empty installation starts under the mount point of a missing disk.
+	m.run(`systemctl stop sotto 'sotto@*'; echo '/absent.img /late ext4 nofail' > /etc/fstab; systemctl daemon-reload
+		echo SOTTO_SERVER_DATA_DIR=/late/sotto >> /etc/default/sotto; systemctl start sotto || true; test ! -e /late/sotto`)
+	m.await("journalctl -u sotto-prepare", "/late is not mounted")
+	m.run("echo 'tmpfs /late tmpfs nofail,mode=755' > /etc/fstab; systemctl daemon-reload; systemctl start sotto-prepare; mountpoint /late; test -d /late/sotto")
 }
 
 // TestLeavingThePackage follows the manual back to child processes, as a downgrade to a version
