@@ -154,7 +154,7 @@ test('a viewer token gets read-only pages until it is revoked (AD1)', options, a
   await ui.review('admin-tokens')
 
   const viewer = await lab.signInWithToken(token)
-  assert.deepEqual(await viewer.page.locator('.sidebar a').allInnerTexts(), ['Health', 'Usage', 'Storage', 'Setup guide', 'Live meetings', 'TURN allocations', 'Nodes', 'Backups'])
+  assert.deepEqual(await viewer.page.locator('.sidebar a').allInnerTexts(), ['Health', 'Usage', 'Storage', 'Setup guide', 'Live meetings', 'TURN allocations', 'Nodes', 'Updates', 'Backups'])
   await viewer.open('backups')
   await viewer.see('.page-header', 'Read-only')
   assert.equal(await viewer.action('back-up').count(), 0)
@@ -210,7 +210,8 @@ test('health shows a ready node with a fault as degraded', options, async (t) =>
   })
   t.after(() => ui.page.unrouteAll({ behavior: 'wait' }))
   await ui.open('health')
-  await ui.see('.badge', /^Degraded$/)
+  const nodeBadge = '.badge:not(.details *)' // the unapproved recorder has a badge too
+  await ui.see(nodeBadge, /^Degraded$/)
   alert.severity = 'warning'
-  await ui.page.locator('.badge', { hasText: 'Degraded' }).waitFor({ state: 'detached' })
+  await ui.page.locator(nodeBadge, { hasText: 'Degraded' }).waitFor({ state: 'detached' })
 })
