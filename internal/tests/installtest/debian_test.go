@@ -177,9 +177,10 @@ func checkTools(m *machine) {
 		done
 		sotto restore -from . -passphrase-file phrase -verify`)
 	m.t.Log(m.run(readBlock(m.t, "install.md", "sotto doctor")))
-	if files := m.run("find /var/lib/sotto /var/lib/sotto-services/* -user root"); files != "" {
+	if files := m.run("find /var/lib/sotto /var/lib/sotto-services/* -user root ! -name backup-signing-seed"); files != "" {
 		m.t.Errorf("the commands have left files that belong to root: %s", files)
 	}
+	m.expectDenied("sotto", "cat /var/lib/sotto-services/backup-signing-seed") // only root may derive the services' keys
 }
 
 // TestPackageAdoptsData starts the package on the data directory of a server that ran as root.
