@@ -97,10 +97,12 @@ func TestMailQueueRetriesAcrossRestarts(t *testing.T) {
 		r.sink.Refusal.Store(nil)
 		r.clock.advance(5 * time.Minute)
 		r.open()
-		must.Get(r.device().SignUp(r.Context(), wire.SignUp{Email: kept.Email, Name: "Bob", Password: secret, Code: r.takeCode(kept.Email, "/sign-up")}))(r)
+		code := r.takeCode(kept.Email, "/sign-up")
 		if r.expectMessages(0); r.report("n1").Failure != "" {
 			r.Error("the finding outlasts the failure")
 		}
+		// Using the code any earlier would empty the queue before the delivery is recorded.
+		must.Get(r.device().SignUp(r.Context(), wire.SignUp{Email: kept.Email, Name: "Bob", Password: secret, Code: code}))(r)
 	})
 }
 
