@@ -77,7 +77,7 @@ func TestRecoveryDrill(t *testing.T) {
 func (d *drill) installMachine(t *testing.T) {
 	isReplacement := d.machine != nil
 	if !isReplacement {
-		run(t, "cp", "-r", os.Getenv(distVariable), d.shared+"/dist")
+		run(t, "cp", "-r", "--no-preserve=mode", os.Getenv(distVariable), d.shared+"/dist") // apt reads it as the user _apt
 	}
 	m := bootMachine(t, d.shared, nil)
 	if d.machine = m; isReplacement {
