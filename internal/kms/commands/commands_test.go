@@ -84,7 +84,8 @@ func TestRoles(t *testing.T) {
 	for names, allowed := range map[string][]string{
 		"get-state list-providers list-resources get-resource":                       all,
 		"rotate-kek rotate-resource withdraw-consent remove-service remove-provider": {security},
-		"list-audit verify-audit":                                                    {security, compliance},
+
+		"list-audit verify-audit": {security, compliance},
 	} {
 		for name := range strings.FieldsSeq(names) {
 			for _, permissions := range append([]string{"", issuer.Moderator}, all...) {
