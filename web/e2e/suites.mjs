@@ -111,6 +111,8 @@ export const suites = {
   // The end-to-end tests that run against a binary built with -race.
   race: ['account.test.mjs', 'e2ee-go.test.mjs', 'messaging.test.mjs', 'connector.test.mjs', 'console.test.mjs'],
   screens: ['screens.test.mjs', 'stage.test.mjs'],
+  services: [
+  ],
   sip: [
     'console-trunks.test.mjs',
     'dialout.test.mjs',

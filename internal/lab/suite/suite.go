@@ -41,6 +41,7 @@ const (
 	Media       Name = "media"       // SFU, Go client, recording
 	Messaging   Name = "messaging"   // spaces, files, search, compliance
 	Operations  Name = "operations"  // packages, certificates, proxies, restores, monitoring
+	Services    Name = "services"    // captions, whiteboard, calendar, assistant, incoming mail, XMPP
 	Signaling   Name = "signaling"   // meetings, WebSocket, WHIP
 	SIP         Name = "sip"         // telephone gateway: softphones, a carrier, dial-out
 	Storage     Name = "storage"     // database engines, crashes, injected faults
