@@ -6,6 +6,9 @@
 // and the token signing keys, and knows nothing of KMS keys, meetings or messages. This package only
 // connects the parts of the service, which are in internal/feature/identity.
 //
+// The variables MaxIssueDelay and MaxClockSkew of github.com/crewjam/saml belong to the program, and
+// bound the clock tolerance of SAML providers.
+//
 // Guarantees:
 //   - A token is issued only to the authenticated owner of an account, and is bound to one device
 //     key.

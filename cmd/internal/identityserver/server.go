@@ -20,6 +20,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/datadir"
 	"github.com/sotto-edge/sotto/internal/feature/backups"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/enrollment"
+	"github.com/sotto-edge/sotto/internal/feature/identity/sso"
 	"github.com/sotto-edge/sotto/internal/feature/identity/tokens"
 	"github.com/sotto-edge/sotto/internal/httptunnel"
 	"github.com/sotto-edge/sotto/internal/idlememory"
@@ -120,6 +121,7 @@ func (c Config) start(ctx context.Context, p *service.Process, instance enrollme
 		return err
 	}
 	restoreGC := idlememory.CollectEagerly() // the API's schemas are most of the live heap
+	sso.WidenLibraryLimits()
 	svc, err := identity.Open(ctx, identity.Config{
 		OAuthIssuer: c.URL, ApplianceURL: c.ApplianceURL, PublicConsole: c.PublicConsole, Mail: config.Mail(c.Mail), MailLinkURL: c.MailLinkURL, TrustRoot: trustRoot,
 		Name: c.Domain, Store: database, Shared: store.Remote(storeCfg.Database), Seed: seed, KeyService: c.kmsRoots, Peers: peers, Log: log,

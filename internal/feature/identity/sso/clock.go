@@ -17,8 +17,9 @@ const (
 	clockHint = "synchronize both clocks with NTP, or raise --clock-tolerance (clockToleranceSeconds)"
 )
 
-// widenLibraryLimits leaves the decision to checkAssertion, because the library's limits are global.
-var widenLibraryLimits = sync.OnceFunc(func() { saml.MaxIssueDelay, saml.MaxClockSkew = 24*time.Hour, 24*time.Hour })
+// WidenLibraryLimits leaves the decision to checkAssertion. The library's limits are global, so only a
+// program that has no other use for the library may call it.
+var WidenLibraryLimits = sync.OnceFunc(func() { saml.MaxIssueDelay, saml.MaxClockSkew = 24*time.Hour, 24*time.Hour })
 
 // validityCheck compares the times of a response with the local clock.
 type validityCheck struct {

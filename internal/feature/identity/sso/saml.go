@@ -44,7 +44,6 @@ type SAMLConfig struct {
 // NewSAML returns a connector for the Web Browser SSO profile. Requests are signed and use the
 // HTTP-Redirect binding; responses use HTTP-POST and may be encrypted.
 func NewSAML(cfg SAMLConfig) Connector {
-	widenLibraryLimits()
 	p := &serviceProvider{cfg: cfg}
 	p.metadata.value = &Metadata{EntityID: cfg.EntityID, SSOURL: cfg.SSOURL, Certificates: cfg.Certificates}
 	return p
