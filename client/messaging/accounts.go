@@ -11,13 +11,9 @@ import (
 
 	"github.com/sotto-edge/sotto/client/identity"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/wire"
-	"github.com/sotto-edge/sotto/internal/lazyregexp"
 	"github.com/sotto-edge/sotto/internal/leaver"
 	kmswire "github.com/sotto-edge/sotto/kms/wire"
 )
-
-// sourceSyntax matches the sender of an incoming webhook's messages.
-var sourceSyntax = lazyregexp.New(`^src_[a-z2-7]{16}@`)
 
 // directorySearch returns the people whose name or address contains a text.
 type directorySearch func(ctx context.Context, text string) ([]Person, error)
@@ -26,7 +22,7 @@ type directorySearch func(ctx context.Context, text string) ([]Person, error)
 // unchanged: the servers check that they exist.
 func resolveAccounts(ctx context.Context, search directorySearch, names []string) (accounts []string, err error) {
 	for _, name := range names {
-		if leaver.HasGeneratedID(name) || sourceSyntax().MatchString(name) {
+		if leaver.HasGeneratedID(name) || kmswire.IsSource(name) && wire.IsAccount(name) {
 			accounts = append(accounts, name)
 			continue
 		}

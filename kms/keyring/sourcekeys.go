@@ -12,8 +12,9 @@ import (
 // consent. It is not among Services, so it can be given none.
 const Inbound Service = "inbound"
 
-// isMemberKey is the SQL condition that a key is not a source's.
-const isMemberKey = `substr(creator, 1, 4) <> '` + wire.SourcePrefix + `'`
+// isMemberKey is the SQL condition that a key is not a source's, as wire.IsSource decides.
+const isMemberKey = `NOT (substr(creator, 1, 4) = '` + wire.SourcePrefix + `' AND substr(creator, 21, 1) = '@'
+	AND ltrim(substr(creator, 5, 16), 'abcdefghijklmnopqrstuvwxyz234567') = '')`
 
 // A source's key has the place of the key that was current at its creation. It is therefore outdated
 // by every rotation, also one by an instance that knows nothing of sources.

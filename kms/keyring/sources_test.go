@@ -120,3 +120,16 @@ func TestSourceRefusals(t *testing.T) {
 		t.Errorf("listing by a non-member: %v", err)
 	}
 }
+
+func TestUserWithSourcePrefix(t *testing.T) {
+	storetest.Each(t, func(t *testing.T, e storetest.Engine) {
+		r := start(t, e.Fresh(t), nil)
+		for _, name := range []string{"src_control", "src_control_admin_01", "src_aaaaaaaaaaaaaaaaa"} {
+			space := r.space(user(name), wire.NewResource{})
+			keys := must.Get(r.ResourceKeys(t.Context(), user(name), space.URI, wire.Range{Count: 10}))(t)
+			if len(keys) != 1 || keys[0].URI != space.Current {
+				t.Errorf("%s gets %d keys, want the current one", name, len(keys))
+			}
+		}
+	})
+}

@@ -22,8 +22,13 @@ type Source struct {
 	Paused  bool      `json:"paused,omitempty"` // the owner is not a member, so it gets no key
 }
 
-// IsSource reports whether an ID, with or without its domain, is that of a source.
-func IsSource(id string) bool { return strings.HasPrefix(id, SourcePrefix) }
+// IsSource reports whether an ID, with or without its domain, is that of a source: the prefix and
+// 16 characters of lowercase base32. A user's ID may have the prefix too.
+func IsSource(id string) bool {
+	id, _, _ = strings.Cut(id, "@")
+	random, found := strings.CutPrefix(id, SourcePrefix)
+	return found && len(random) == 16 && strings.TrimLeft(random, "abcdefghijklmnopqrstuvwxyz234567") == ""
+}
 
 func (s *Source) append(w *writer) {
 	w.begin("{")

@@ -10,7 +10,7 @@ import (
 )
 
 func TestOpenCheckedBindsSourceToItsKey(t *testing.T) {
-	const source, member = "src_a@example.org", "u_a@example.org"
+	const source, member = "src_aaaaaaaaaaaaaaaa@example.org", "u_a@example.org"
 	material := must.Get(kmswire.NewMaterial(make([]byte, 32)))(t)
 	plaintext := map[string]any{"text": "a", "username": "ci", "meeting": "https://m", "-": map[string]any{"name": "forged"}}
 	for name, c := range map[string]struct {
@@ -21,7 +21,7 @@ func TestOpenCheckedBindsSourceToItsKey(t *testing.T) {
 		"webhook":         {source, Context{Purpose: ForMessage, Sender: source}, &Message{Text: "a", Webhook: &wire.WebhookSender{Name: "Alerts", Username: "ci"}}},
 		"member":          {member, Context{Purpose: ForMessage, Sender: member}, &Message{Text: "a", Username: "ci", Meeting: "https://m"}},
 		"as a member":     {source, Context{Purpose: ForMessage, Sender: member}, nil},
-		"another webhook": {source, Context{Purpose: ForMessage, Sender: "src_b@example.org"}, nil},
+		"another webhook": {source, Context{Purpose: ForMessage, Sender: "src_bbbbbbbbbbbbbbbb@example.org"}, nil},
 		"member's key":    {member, Context{Purpose: ForMessage, Sender: source}, nil},
 		"edit":            {source, Context{Purpose: ForMessage, Sender: source, Revision: 1}, nil},
 		"reply":           {source, Context{Purpose: ForMessage, Sender: source, Thread: 1}, nil},

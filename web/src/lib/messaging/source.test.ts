@@ -4,7 +4,7 @@ import type { Context } from './envelope';
 import { Keyring } from './keyring';
 import { decryptMessage } from './message';
 
-const [source, member] = ['src_a@example.org', 'u_a@example.org'];
+const [source, member] = ['src_aaaaaaaaaaaaaaaa@example.org', 'u_a@example.org'];
 const id = '00000000-0000-4000-8000-000000000001';
 const posted: Context = { purpose: 'message', resource: `kms://example.org/resources/${id}`, key: `kms://example.org/keys/${id}`, sender: source, message: 'm' };
 const plaintext = { text: 'a', username: 'ci', meeting: 'https://m', webhook: { name: 'forged' } };
@@ -27,7 +27,7 @@ test('only the KMS names a webhook, whose message has nothing but text', async (
 });
 
 test.each<[string, Partial<Context>]>([
-  [source, { sender: member }], [source, { sender: 'src_b@example.org' }], [source, { revision: 1 }], [source, { thread: 1 }],
+  [source, { sender: member }], [source, { sender: 'src_bbbbbbbbbbbbbbbb@example.org' }], [source, { revision: 1 }], [source, { thread: 1 }],
   [source, { purpose: 'title' }], [source, { purpose: 'reactions' }], [member, {}],
 ])('a key of %s is refused for %o', async (userId, change) => {
   const context = { ...posted, ...change };

@@ -8,7 +8,7 @@ const maxUsername = 80;
 /** The creator of a key, according to the KMS. A source's `clientId` is its name. */
 export interface KeyOrigin { readonly userId?: string; readonly clientId?: string }
 
-export const isSource = (account = ''): boolean => account.startsWith('src_');
+export const isSource = (account = ''): boolean => /^src_[a-z2-7]{16}(@|$)/.test(account);
 
 /** A source's key protects only that source's unedited messages outside threads, and a source uses no other key. */
 export function allowsKey({ sender, purpose, thread, revision }: Context, { userId }: KeyOrigin): boolean {
