@@ -3,12 +3,13 @@ package config
 import (
 	"maps"
 	"reflect"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/pelletier/go-toml/v2"
 	"github.com/pelletier/go-toml/v2/unstable"
+
+	"github.com/sotto-edge/sotto/internal/lazyregexp"
 )
 
 // variableName returns the environment variable of a key: SOTTO_SERVER_URL for server.url.
@@ -19,9 +20,9 @@ func variableName(key string) string {
 var (
 	// serviceLink matches the variables that Kubernetes derives from a Service. One that is named
 	// sotto-media yields SOTTO_MEDIA_PORT=tcp://…, which is not a setting.
-	serviceLink = regexp.MustCompile(`^\w+_(PORT=(tcp|udp|sctp)://|PORT_\d+_|SERVICE_(HOST|PORT))`)
+	serviceLink = lazyregexp.New(`^\w+_(PORT=(tcp|udp|sctp)://|PORT_\d+_|SERVICE_(HOST|PORT))`)
 	// tomlValue matches the start of a TOML array or inline table, but not of [::]:3478.
-	tomlValue = regexp.MustCompile(`^\s*(\{|\[\s*(["'{\]]|[\d\s,]+\]\s*$))`)
+	tomlValue = lazyregexp.New(`^\s*(\{|\[\s*(["'{\]]|[\d\s,]+\]\s*$))`)
 )
 
 // decodeEnvironment applies the variables that name a key, and warns about those that name a
@@ -29,7 +30,7 @@ var (
 func (d *decoder) decodeEnvironment(environ []string) {
 	variables := map[string]string{}
 	for _, pair := range environ {
-		if name, value, _ := strings.Cut(pair, "="); strings.HasPrefix(name, "SOTTO_") && !serviceLink.MatchString(pair) {
+		if name, value, _ := strings.Cut(pair, "="); strings.HasPrefix(name, "SOTTO_") && !serviceLink().MatchString(pair) {
 			variables[name] = value
 		}
 	}
@@ -79,7 +80,7 @@ func (d *decoder) decodeVariable(t target, text string) {
 		d.report.Warn(Problem{Line: earlier.line, Key: t.key, What: t.name + " is set but empty, and overrides this line"})
 	}
 	d.report.origins[t.key] = origin{variable: t.name}
-	if t.value.Kind() != reflect.Slice || !tomlValue.MatchString(text) {
+	if t.value.Kind() != reflect.Slice || !tomlValue().MatchString(text) {
 		if err := setText(t, text); err != nil {
 			d.refuse(0, t.key, err.Error())
 		}

@@ -5,11 +5,12 @@ import (
 	"net"
 	"net/netip"
 	"reflect"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 	"unicode"
+
+	"github.com/sotto-edge/sotto/internal/lazyregexp"
 )
 
 // maxNormalizeTrials bounds the work of normalize, each trial of which validates the configuration.
@@ -49,13 +50,13 @@ func normalize(c *Config) {
 	}
 }
 
-var urlParts = regexp.MustCompile(`^([A-Za-z]+://[^/?#@]*)([/?#].*)?$`)
+var urlParts = lazyregexp.New(`^([A-Za-z]+://[^/?#@]*)([/?#].*)?$`)
 
 // listSpellings returns the other spellings of a value, the closest first.
 func listSpellings(value, defaultValue string) []string {
 	clean := strings.TrimSpace(toASCII(value))
 	out := []string{clean}
-	if m := urlParts.FindStringSubmatch(clean); m != nil {
+	if m := urlParts().FindStringSubmatch(clean); m != nil {
 		origin := strings.ToLower(m[1])
 		out = append(out, origin+m[2])
 		if strings.Trim(m[2], "/") == "" {
@@ -86,8 +87,8 @@ func listSpellings(value, defaultValue string) []string {
 
 var (
 	// placeholder matches the variable syntax of shells, templates and Windows.
-	placeholder = regexp.MustCompile(`\$\{[^}]+\}|\$\([^)]+\)|\{\{.+\}\}|(^|[/:=@])\$[A-Z_][A-Z0-9_]+($|[/:@.])|^%[A-Za-z_]{3,}%`)
-	homePath    = regexp.MustCompile(`(^|=)~([a-z_][a-z0-9_-]*)?/|^~$`)
+	placeholder = lazyregexp.New(`\$\{[^}]+\}|\$\([^)]+\)|\{\{.+\}\}|(^|[/:=@])\$[A-Z_][A-Z0-9_]+($|[/:@.])|^%[A-Za-z_]{3,}%`)
+	homePath    = lazyregexp.New(`(^|=)~([a-z_][a-z0-9_-]*)?/|^~$`)
 )
 
 // warnAboutValues warns about strings that are taken literally although they look like something
@@ -114,11 +115,11 @@ func describeLiteral(value, key string, tag reflect.StructTag, from origin) stri
 		remedy += ", or set the environment variable " + variableName(key)
 	}
 	switch {
-	case placeholder.MatchString(value) && isSecret(tag):
+	case placeholder().MatchString(value) && isSecret(tag):
 		return fmt.Sprintf("variables such as ${NAME} are not expanded, so the placeholder itself is the secret; %s, or name a file in %s_file", remedy, tag.Get("toml"))
-	case placeholder.MatchString(value):
+	case placeholder().MatchString(value):
 		return "variables such as $HOME and ${NAME} are not expanded; " + remedy
-	case homePath.MatchString(value):
+	case homePath().MatchString(value):
 		return "~ is not expanded, and names a directory called ~ in the working directory; write an absolute path"
 	case value != strings.TrimSpace(value):
 		return "the value begins or ends with white space; remove it"

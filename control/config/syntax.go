@@ -2,21 +2,22 @@ package config
 
 import (
 	"errors"
-	"regexp"
 	"strings"
 	"unicode/utf8"
 
 	"github.com/pelletier/go-toml/v2"
 	"github.com/pelletier/go-toml/v2/unstable"
+
+	"github.com/sotto-edge/sotto/internal/lazyregexp"
 )
 
 // maxSyntaxErrors is the number of syntax errors after which a file is not read further.
 const maxSyntaxErrors = 20
 
 var (
-	headerLine     = regexp.MustCompile(`^\s*\[\[?\s*[\w.-]+\s*\]`)
-	assignmentLine = regexp.MustCompile(`^\s*([\w.-]+)\s*=\s*(.*?)\s*(\s#.*)?$`)
-	colonLine      = regexp.MustCompile(`^\s*[\w.-]+:(\s|$)`)
+	headerLine     = lazyregexp.New(`^\s*\[\[?\s*[\w.-]+\s*\]`)
+	assignmentLine = lazyregexp.New(`^\s*([\w.-]+)\s*=\s*(.*?)\s*(\s#.*)?$`)
+	colonLine      = lazyregexp.New(`^\s*[\w.-]+:(\s|$)`)
 )
 
 // repairSyntax reports each expression that is not valid TOML and blanks it, so that the faults of
@@ -42,7 +43,7 @@ func (r *Report) repairSyntax(text string) string {
 		// The keys below a faulty header have no known section.
 		isHeader := strings.HasPrefix(strings.TrimSpace(lines[first]), "[")
 		end := first + 1
-		for end < len(lines) && !headerLine.MatchString(lines[end]) && (isHeader || !assignmentLine.MatchString(lines[end])) &&
+		for end < len(lines) && !headerLine().MatchString(lines[end]) && (isHeader || !assignmentLine().MatchString(lines[end])) &&
 			(isHeader || end <= row || strings.Contains(lines[first], "[")) {
 			end++
 		}
@@ -87,7 +88,7 @@ func isBlank(line string) bool {
 func explainSyntax(line, message string) string {
 	line = strings.TrimSpace(line)
 	var key, value string
-	if m := assignmentLine.FindStringSubmatch(line); m != nil {
+	if m := assignmentLine().FindStringSubmatch(line); m != nil {
 		key, value = m[1], m[2]
 	}
 	_, isBool := parseBool(value)
@@ -100,7 +101,7 @@ func explainSyntax(line, message string) string {
 		return "a comment starts with #"
 	case strings.HasPrefix(line, "```"):
 		return "remove this Markdown code fence"
-	case strings.HasPrefix(line, "{") && !strings.Contains(line, "="), colonLine.MatchString(line):
+	case strings.HasPrefix(line, "{") && !strings.Contains(line, "="), colonLine().MatchString(line):
 		return "the file must be TOML, not YAML or JSON: write key = value below a [section] line"
 	case key == "":
 		return message

@@ -58,6 +58,7 @@ const versionsPrefix = "schema_"
 // names and comments stay.
 func number(text string) string {
 	var b strings.Builder
+	b.Grow(len(text) + 2*strings.Count(text, "?")) // every process runs this for every query as it starts
 	n := 0
 	for i := 0; i < len(text); {
 		switch c := text[i]; {
