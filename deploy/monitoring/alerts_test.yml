@@ -556,6 +556,7 @@ tests:
     input_series:
       - {series: 'sotto_fault{fault="connector_not_approved"}', values: '1x40'}
       - {series: 'sotto_fault{fault="service_missing"}', values: '1x40'}
+      - {series: 'sotto_fault{fault="service_failing"}', values: '1x40'}
       - {series: 'sotto_fault{fault="dlp_without_provider"}', values: '1x40'}
       - {series: 'sotto_fault{fault="kms_domain_wrong"}', values: '1x40'}
     alert_rule_test:
@@ -566,6 +567,8 @@ tests:
             exp_annotations: {summary: "A feature that is turned on does not work: connector_not_approved.", description: "/readyz and sotto doctor name the service and the remedy."}
           - exp_labels: {severity: critical, fault: "service_missing"}
             exp_annotations: {summary: "A feature that is turned on does not work: service_missing.", description: "/readyz and sotto doctor name the service and the remedy."}
+          - exp_labels: {severity: critical, fault: "service_failing"}
+            exp_annotations: {summary: "A feature that is turned on does not work: service_failing.", description: "/readyz and sotto doctor name the service and the remedy."}
           - exp_labels: {severity: critical, fault: "dlp_without_provider"}
             exp_annotations: {summary: "A feature that is turned on does not work: dlp_without_provider.", description: "/readyz and sotto doctor name the service and the remedy."}
           - exp_labels: {severity: critical, fault: "kms_domain_wrong"}

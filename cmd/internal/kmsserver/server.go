@@ -32,6 +32,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/kms/restoremark"
 	"github.com/sotto-edge/sotto/internal/kms/rotation"
 	"github.com/sotto-edge/sotto/internal/kms/sealkey"
+	"github.com/sotto-edge/sotto/internal/kms/servicesettings"
 	"github.com/sotto-edge/sotto/internal/kms/signin"
 	"github.com/sotto-edge/sotto/internal/leaver"
 	"github.com/sotto-edge/sotto/internal/obs"
@@ -189,18 +190,19 @@ func (c Config) start(ctx context.Context, p *service.Process, instance enrollme
 		return err
 	}
 	signIns := signin.New(signin.Config{Host: c.Domain, Keyring: keys, Store: database, Sink: sink, Log: log})
+	runner := &commands.Runner{
+		Host: c.Domain, Keyring: keys, Store: database, Barrier: barrier, Lifetime: ctx, Refused: auditLog.AdminRefused,
+		ServiceRemoved: hooks.endSessions, SignIns: signIns, Transfers: transfers,
+		Candidates: candidates, Providers: dlpregistry.Registry{Ledger: ledger, Prepare: dlp.PrepareProvider},
+		Settings: servicesettings.Registry{Ledger: ledger, Schemas: service.ListSchemas()},
+	}
 	server, err = kms.New(kms.Config{Host: c.Domain}, kms.Parts{
 		Keys: resources, Resources: resources, Tokens: access.WithServices(users, keys, candidates.ListInbound), Gate: users, Consents: keyring.ConsentReader{Keyring: keys},
 		Journal: sessionJournal{auditLog, kms.LogJournal{Log: log}}, Peers: peerRoots, Abroad: peers.holder(), Log: log,
 		Memberships: keys.Memberships, OpenResources: newOpenResources(keys, members, certs),
 		Disclosures: keyring.DisclosureLog{Keyring: keys}, Sources: access.NewSources(keys, members),
 		Certifier: keyring.Certifier{Keyring: keys, Certificate: func() ([][]byte, crypto.Signer, error) { return known.Certificate(certs) }},
-		SignIns:   signIns, Router: router, Primary: primaryRoots,
-		Commands: &commands.Runner{
-			Host: c.Domain, Keyring: keys, Store: database, Barrier: barrier, Lifetime: ctx, Refused: auditLog.AdminRefused,
-			ServiceRemoved: hooks.endSessions, SignIns: signIns, Transfers: transfers,
-			Candidates: candidates, Providers: dlpregistry.Registry{Ledger: ledger, Prepare: dlp.PrepareProvider},
-		},
+		SignIns:   signIns, Router: router, Primary: primaryRoots, Commands: runner,
 	}, identity)
 	if err != nil {
 		return err
@@ -219,7 +221,7 @@ func (c Config) start(ctx context.Context, p *service.Process, instance enrollme
 		obs.Expose(metrics, "sotto_kms_leavers", func() (leaver.Stats, error) { return members.Reconciler.Stats(), nil })
 	}
 	c.startJobs(p, metrics, rotation.Schedule{Ledger: ledger, Barrier: barrier, Days: c.RotationDays}, candidates)
-	if err := p.ServeStatus(ready, commands.WithMemberCommands(keys, ops.New(ops.Config{
+	if err := p.ServeStatus(ready, runner.WithOperatorCommands(ops.New(ops.Config{
 		Keyring: keys, Ready: ready, Metrics: metrics.Handler(), Log: log,
 		Forget: func(account string) { server.Forget(account, "") }, Sealed: peers.forget, SignIns: signIns, Transfers: transfers,
 	}))); err != nil {

@@ -11,6 +11,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/control/supervisor"
 	"github.com/sotto-edge/sotto/internal/datadir"
 	"github.com/sotto-edge/sotto/internal/kms/pilotlink"
+	"github.com/sotto-edge/sotto/internal/kms/servicesettings"
 	"github.com/sotto-edge/sotto/internal/servicekey"
 	"github.com/sotto-edge/sotto/internal/sharedstate"
 	"github.com/sotto-edge/sotto/kms/keyring"
@@ -20,7 +21,7 @@ import (
 // KMSData describes the state of a KMS: its wrapped keys and its identity, but never the seal key.
 func KMSData(dir, database string) *supervisor.Data {
 	return &supervisor.Data{
-		Name: "kms", Dir: dir, Database: database, Domains: append(keyring.Domains(), sharedstate.Domain),
+		Name: "kms", Dir: dir, Database: database, Domains: append(keyring.Domains(), sharedstate.Domain, servicesettings.Domain),
 		Files: []string{"static-seed", "certificate.pem", "certificate-key.pem", "issuers.pem"},
 	}
 }

@@ -18,6 +18,7 @@ const (
 	BackupMissing        Kind = "backup_missing"
 	ConnectorNotApproved Kind = "connector_not_approved"
 	ServiceMissing       Kind = "service_missing"
+	ServiceFailing       Kind = "service_failing"
 	DLPWithoutProvider   Kind = "dlp_without_provider"
 	KMSDomainWrong       Kind = "kms_domain_wrong"
 	MailFailing          Kind = "mail_failing"
@@ -42,7 +43,7 @@ const (
 var (
 	faultKinds = []Kind{
 		CrashLoop, ServiceNotReady, DatabaseUnavailable, DatabaseLost, DiskFull, CertificateInvalid, Overloaded,
-		BackupMissing, ConnectorNotApproved, ServiceMissing, DLPWithoutProvider, KMSDomainWrong, MailFailing, SettingsNotApplied,
+		BackupMissing, ConnectorNotApproved, ServiceMissing, DLPWithoutProvider, KMSDomainWrong, MailFailing, SettingsNotApplied, ServiceFailing,
 	}
 	adviceKinds = []Kind{
 		BackupNotConfigured, BackupFailed, CertificateWarning, DomainsDiffer, PortCollision, SealKeyBesideData,

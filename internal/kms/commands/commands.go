@@ -19,6 +19,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/issuer"
 	"github.com/sotto-edge/sotto/internal/kms/candidate"
 	"github.com/sotto-edge/sotto/internal/kms/dlpregistry"
+	"github.com/sotto-edge/sotto/internal/kms/servicesettings"
 	"github.com/sotto-edge/sotto/internal/store"
 	"github.com/sotto-edge/sotto/kms/audit"
 	"github.com/sotto-edge/sotto/kms/keyring"
@@ -45,6 +46,7 @@ type Runner struct {
 
 	Candidates candidate.Registry
 	Providers  dlpregistry.Registry
+	Settings   servicesettings.Registry
 }
 
 // call is an authorized command.
@@ -95,6 +97,11 @@ func findDefinition(name string) definition {
 		"request-deletion": {viewers, true, withInput(requestDeletion)},
 		"approve-deletion": {viewers, true, withInput(approveDeletion)},
 		"cancel-deletion":  {viewers, true, withInput(cancelDeletion)},
+
+		servicesettings.ListCommand:    {viewers, false, withInput(listSettings)},
+		servicesettings.SetCommand:     {viewers, true, withInput(setSettings)},
+		servicesettings.ApproveCommand: {viewers, true, withInput(approveSettings)},
+		servicesettings.RemoveCommand:  {changers, false, withInput(removeSettings)},
 	}[name]
 }
 

@@ -12,6 +12,7 @@ import (
 
 	"github.com/sotto-edge/sotto/internal/issuer"
 	"github.com/sotto-edge/sotto/internal/kms/decision"
+	"github.com/sotto-edge/sotto/internal/kms/servicesettings"
 	"github.com/sotto-edge/sotto/internal/lab/must"
 	"github.com/sotto-edge/sotto/internal/store"
 	"github.com/sotto-edge/sotto/kms/audit"
@@ -44,7 +45,7 @@ func newFixture(t *testing.T) *fixture {
 
 func newEmptyFixture(t *testing.T) *fixture {
 	ctx := t.Context()
-	s, err := store.Open(ctx, store.Config{Database: filepath.Join(t.TempDir(), "kms.db"), Domains: keyring.Domains()})
+	s, err := store.Open(ctx, store.Config{Database: filepath.Join(t.TempDir(), "kms.db"), Domains: append(keyring.Domains(), servicesettings.Domain)})
 	must.Succeed(t, err)
 	keeper, _, err := seal.NewShares(2, 2)
 	must.Succeed(t, err)

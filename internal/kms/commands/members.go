@@ -2,14 +2,9 @@ package commands
 
 import (
 	"context"
-	"encoding/json"
-	"errors"
-	"io"
-	"net/http"
 	"slices"
 
 	"github.com/sotto-edge/sotto/kms/keyring"
-	"github.com/sotto-edge/sotto/kms/ops"
 	"github.com/sotto-edge/sotto/kms/wire"
 )
 
@@ -48,28 +43,4 @@ func listMembers(ctx context.Context, c call, in MembersQuery) (MembersPage, err
 
 func appointModerator(ctx context.Context, c call, in Appointment) (none, error) {
 	return none{}, keyring.Roster{Keyring: c.Keyring, Actor: c.actor}.AppointModerator(ctx, in.Resource, in.Account)
-}
-
-// WithMemberCommands adds the commands on members and sources to the handler of the operator's socket, as
-// POST /v1/NAME.
-func WithMemberCommands(ring *keyring.Keyring, next http.Handler) http.Handler {
-	mux := http.NewServeMux()
-	mux.Handle("/", next)
-	for _, name := range []string{ListSources, RemoveSource, ListMembers, AppointModerator} {
-		mux.HandleFunc("POST /v1/"+name, func(w http.ResponseWriter, r *http.Request) {
-			var out any
-			input, err := io.ReadAll(http.MaxBytesReader(w, r.Body, wire.MaxCommandInput))
-			if err == nil {
-				out, err = findDefinition(name).run(r.Context(), call{Runner: &Runner{Keyring: ring}, actor: ops.Operator, input: string(input)})
-			}
-			if refusal, ok := errors.AsType[*wire.Error](err); ok {
-				http.Error(w, refusal.Reason, refusal.Status)
-			} else if err != nil {
-				http.Error(w, err.Error(), http.StatusBadRequest)
-			} else {
-				_ = json.NewEncoder(w).Encode(out) // the client may have disconnected
-			}
-		})
-	}
-	return mux
 }

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/sotto-edge/sotto/internal/kms/dlpregistry"
+	"github.com/sotto-edge/sotto/internal/kms/servicesettings"
 	"github.com/sotto-edge/sotto/internal/servicekey"
 	"github.com/sotto-edge/sotto/kms/keyring"
 	"github.com/sotto-edge/sotto/kms/ops"
@@ -120,15 +121,23 @@ func removeProvider(ctx context.Context, c call, in idInput) (none, error) {
 	return none{}, c.Providers.Remove(ctx, c.actor, in.ID)
 }
 
-// RunServiceCommand answers the only command of a service: DLP with consent reads its providers.
+// RunServiceCommand answers the commands of a service with consent: it reads its settings or providers.
 func (r *Runner) RunServiceCommand(ctx context.Context, caller wire.Caller, command wire.Command) (string, error) {
-	if command.Name != dlpregistry.FetchCommand || caller.Service != string(keyring.DLP) {
+	if command.Name != servicesettings.FetchCommand && (command.Name != dlpregistry.FetchCommand || caller.Service != string(keyring.DLP)) {
 		return "", refuse(wire.StatusForbidden, "forbidden", "this session cannot run commands")
 	}
 	if consented, err := (keyring.ConsentReader{Keyring: r.Keyring}).HasConsent(ctx, caller.Service); err != nil {
 		return "", err
 	} else if !consented {
-		return "", refuse(wire.StatusConflict, "conflict", "the organization does not consent to DLP")
+		return "", refuse(wire.StatusConflict, "conflict", "the organization does not consent to this service")
+	}
+	if command.Name == servicesettings.FetchCommand {
+		values, err := r.Settings.ReadApproved(ctx, keyring.Service(caller.Service))
+		if err != nil {
+			return "", describeError(err)
+		}
+		text, err := json.Marshal(values)
+		return string(text), err
 	}
 	entries, err := r.Providers.List(ctx)
 	if err != nil {

@@ -19,6 +19,7 @@ type Commands struct {
 	Approve  kmsApprove  `cmd:"" help:"Approve a connector: its service account and the consent to its type. Two officers each run this once."`
 	SignIns  kmsSignIns  `cmd:"" help:"Confirm sign-ins after a reset, a link or a change of an identity provider."`
 	Services kmsServices `cmd:"" help:"Manage the accounts of plaintext services."`
+	Settings kmsSettings `cmd:"" help:"Manage the settings of services that send plaintext to another system. A change requires two officers."`
 	Webhooks kmsWebhooks `cmd:"" help:"List and delete the incoming webhooks of spaces."`
 	Officers kmsOfficers `cmd:"" help:"Manage the officers, who approve sensitive operations for the organization."`
 }

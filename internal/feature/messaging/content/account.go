@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"maps"
 	"os"
 	"path/filepath"
 	"sync"
@@ -15,6 +16,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/certfile"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/contentlink"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/wire"
+	"github.com/sotto-edge/sotto/internal/kms/servicesettings"
 	"github.com/sotto-edge/sotto/internal/run"
 	"github.com/sotto-edge/sotto/kms/link"
 	kmswire "github.com/sotto-edge/sotto/kms/wire"
@@ -31,12 +33,13 @@ const (
 
 // States of a service.
 const (
-	stateStarting  = "waiting for the KMS"
-	stateNoKey     = "not set up"
-	stateRefused   = "the KMS refuses its account"
-	stateNoConsent = "no consent"
-	stateFailed    = "failed; see the log"
-	stateRunning   = "running"
+	stateStarting   = "waiting for the KMS"
+	stateNoKey      = "not set up"
+	stateRefused    = "the KMS refuses its account"
+	stateNoConsent  = "no consent"
+	stateNoSettings = "not configured"
+	stateFailed     = "failed; see the log"
+	stateRunning    = "running"
 )
 
 // KeyFile returns the file with the key of a service's account.
@@ -60,6 +63,7 @@ type serviceRunner struct {
 	state   string
 	channel *channelServer // nil unless it is running
 	active  context.Context
+	check   func() error // Service.Check
 }
 
 func (r *serviceRunner) run(ctx context.Context) error {
@@ -82,7 +86,9 @@ func (r *serviceRunner) run(ctx context.Context) error {
 				r.stopService(stateFailed)
 				interval = refusedInterval
 			}
-		case err == nil:
+		case errors.Is(err, errNoSettings):
+			r.stopService(stateNoSettings)
+		case err == nil, errors.Is(err, servicesettings.ErrNoConsent):
 			r.stopService(stateNoConsent)
 		case errors.Is(err, errNoKeyFile):
 			r.stopService(stateNoKey)
@@ -113,7 +119,10 @@ func (r *serviceRunner) waitForChange(ctx context.Context, interval time.Duratio
 	}
 }
 
-var errNoKeyFile = errors.New("content: no key file")
+var (
+	errNoKeyFile  = errors.New("content: no key file")
+	errNoSettings = errors.New("it has no approved settings")
+)
 
 func (r *serviceRunner) checkConsent(ctx context.Context) (bool, error) {
 	if r.env.Keys == nil {
@@ -125,7 +134,41 @@ func (r *serviceRunner) checkConsent(ctx context.Context) (bool, error) {
 	}
 	ctx, cancel := context.WithTimeout(ctx, consentTimeout)
 	defer cancel()
-	return r.env.Keys.kms.Consented(ctx)
+	consented, err := r.env.Keys.kms.Consented(ctx)
+	if !consented || r.Settings == nil {
+		return consented, err
+	}
+	err = r.reloadSettings(ctx)
+	return err == nil, err
+}
+
+// reloadSettings stops a service whose settings have changed.
+func (r *serviceRunner) reloadSettings(ctx context.Context) error {
+	settings, err := servicesettings.Fetch(ctx, r.env.Keys.kms)
+	switch {
+	case err != nil:
+		return err
+	case settings == nil:
+		return errNoSettings
+	case !maps.Equal(settings, r.env.Settings):
+		r.stopService(stateStarting)
+		r.env.Settings = settings
+	}
+	return nil
+}
+
+// findFailure returns why a service with consent does not work, or nil.
+func (r *serviceRunner) findFailure() error {
+	r.mu.Lock()
+	state, check := r.state, r.check
+	r.mu.Unlock()
+	switch {
+	case state == stateNoSettings:
+		return errNoSettings
+	case state == stateRunning && check != nil:
+		return check()
+	}
+	return nil
 }
 
 func (r *serviceRunner) newKMSClient() (*kms.Client, error) {
@@ -180,6 +223,9 @@ func (r *serviceRunner) startService(ctx context.Context) error {
 		}
 		r.group.Go("feed", func(ctx context.Context) error { return feed.followWithLease(ctx, service.Maintain) })
 	}
+	r.mu.Lock()
+	r.check = service.Check
+	r.mu.Unlock()
 	r.setState(r.group.Context(), stateRunning, &channelServer{name: r.Name, env: r.env, operations: service.Operations})
 	return nil
 }

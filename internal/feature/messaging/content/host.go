@@ -55,6 +55,7 @@ func Start(group *run.Group, cfg Config) (status http.Handler, _ error) {
 	}
 	contentlink.ListServices.Handle(&h.requests, h.listServices)
 	contentlink.ListTasks.Handle(&h.requests, h.listTasks)
+	contentlink.ListFailures.Handle(&h.requests, h.listFailures)
 	contentlink.Forward.Handle(&h.requests, h.forward)
 	for path, socket := range contentlink.ListSockets(cfg.Dir) {
 		if cfg.ServerURL != "" {
@@ -156,6 +157,16 @@ func (h *host) listTasks(context.Context, struct{}) (tasks []string, _ error) {
 	return tasks, nil
 }
 
+func (h *host) listFailures(context.Context, struct{}) (map[string]string, error) {
+	failures := map[string]string{}
+	for _, r := range h.runners {
+		if err := r.findFailure(); err != nil {
+			failures[r.Name] = fmt.Sprintf("%.300v", err)
+		}
+	}
+	return failures, nil
+}
+
 func (h *host) forward(ctx context.Context, request contentlink.ForwardedRequest) (wire.ServiceResponse, error) {
 	i := slices.IndexFunc(h.runners, func(r *serviceRunner) bool { return r.Name == request.Service })
 	if i < 0 {
@@ -177,6 +188,8 @@ func (h *host) serveStatus(w http.ResponseWriter, _ *http.Request) {
 		ready = ready && state != stateStarting && state != stateFailed
 		if state == stateRunning && r.ListTasks != nil && len(r.ListTasks(h.cfg.Dir)) == 0 {
 			state += ", but it has no provider"
+		} else if err := r.findFailure(); err != nil && state == stateRunning {
+			state += ", but failing: " + err.Error()
 		}
 		fmt.Fprintf(&lines, "%s: %s\n", r.Name, state)
 	}

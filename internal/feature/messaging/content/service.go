@@ -19,6 +19,7 @@ import (
 
 	"github.com/sotto-edge/sotto/internal/feature/messaging/contentlink"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/wire"
+	"github.com/sotto-edge/sotto/internal/kms/servicesettings"
 	"github.com/sotto-edge/sotto/kms/keyring"
 )
 
@@ -30,6 +31,8 @@ type Definition struct {
 	Type keyring.Service
 	// New is called each time that consent begins. An error is logged, and New is called again.
 	New func(Env) (Service, error)
+	// Settings, if not nil, makes the service wait for its required settings, and restart after a change.
+	Settings *servicesettings.Schema
 	// ListTasks, if not nil, answers contentlink.ListTasks for the directory of the process.
 	ListTasks func(dir string) []string
 }
@@ -42,6 +45,8 @@ type Env struct {
 	Core http.RoundTripper
 	Keys *Keys
 	Log  *slog.Logger // never give it plaintext: the appliance relays the log of its child
+	// Settings are the approved values of Definition.Settings.
+	Settings servicesettings.Values
 }
 
 // Service is a running plaintext service. All fields are optional.
@@ -59,6 +64,8 @@ type Service struct {
 	Run func(context.Context) error
 	// Maintain is like Run, but runs only in the one process whose Consume receives the changes.
 	Maintain func(context.Context) error
+	// Check returns the present failure for health checks, without blocking. The appliance reads it.
+	Check func() error
 }
 
 // Operation answers an account's request. A *wire.Problem reaches the client encrypted; any other

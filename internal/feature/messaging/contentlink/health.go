@@ -60,8 +60,15 @@ func (h *Hub) NewHealthCheck(readApprovals func(context.Context) (approvals.Summ
 			running = append(running, services...)
 			return true
 		})
+		failures := r.listFailures(ctx)
+		for _, name := range slices.Sorted(maps.Keys(failures)) {
+			faults = append(faults, health.Fault{
+				Kind: health.ServiceFailing, Subject: name, Found: failures[name],
+				Remedy: "check the service's settings (`sotto kms settings list`) and the server that they name",
+			})
+		}
 		for _, name := range consented {
-			if !slices.Contains(running, name) {
+			if !slices.Contains(running, name) && failures[name] == "" {
 				faults = append(faults, health.Fault{
 					Kind: health.ServiceMissing, Subject: name, Grace: health.StartupGrace,
 					Found: "the organization has consented to this service, but it is not running",
@@ -86,6 +93,18 @@ func (h *Hub) NewHealthCheck(readApprovals func(context.Context) (approvals.Summ
 		}
 		return faults
 	}
+}
+
+// listFailures asks only this node's processes, because each node reports its own.
+func (r route) listFailures(ctx context.Context) map[string]string {
+	ctx, cancel := context.WithTimeout(ctx, listTimeout)
+	defer cancel()
+	all := map[string]string{}
+	for _, p := range r.processes {
+		failures, _ := ListFailures.Call(ctx, p, struct{}{}) // an earlier release lacks the procedure
+		maps.Copy(all, failures)
+	}
+	return all
 }
 
 // lacksDLPProvider is false if a process or a node does not answer, as one of an earlier release does.

@@ -38,6 +38,8 @@ const (
 	Forward      Procedure[ForwardedRequest, wire.ServiceResponse] = "client/request"
 	// ListTasks names what the running services are configured to do in this process alone.
 	ListTasks Procedure[struct{}, []string] = "tasks"
+	// ListFailures returns, by service, why it does not work although it has consent.
+	ListFailures Procedure[struct{}, map[string]string] = "failures"
 )
 
 // Config configures a Hub.

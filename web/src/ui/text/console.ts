@@ -47,6 +47,7 @@ interface Sections {
   'keys/keys': typeof import('./en/console/keys/keys');
   'keys/officers': typeof import('./en/console/keys/officers');
   'keys/providers': typeof import('./en/console/keys/providers');
+  'keys/services': typeof import('./en/console/keys/services');
   'keys/signins': typeof import('./en/console/keys/signins');
   'messaging/bots': typeof import('./en/console/messaging/bots');
   'messaging/discovery': typeof import('./en/console/messaging/discovery');

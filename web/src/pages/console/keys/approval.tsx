@@ -85,14 +85,17 @@ export function ApprovalActions({ state, type }: Props): VNode {
   );
 }
 
+export function ApprovalRow(props: Props): VNode {
+  if (!readApproval(props).hasKey) return <p class="muted">{t(consentMessages[props.type] ? 'noConnectorKey' : 'noContentKey')}</p>;
+  return <div class="row"><ApprovalStatus {...props} /><ApprovalActions {...props} /></div>;
+}
+
 function ApprovalControls({ type }: { type: string }): VNode {
   const query = useKmsState(approvalPollMs);
   return (
     <Loaded query={query}>{(state) => (
       <div class="stack" data-approval={type}>
-        {readApproval({ state, type }).hasKey
-          ? <div class="row"><ApprovalStatus state={state} type={type} /><ApprovalActions state={state} type={type} /></div>
-          : <p class="muted">{t(consentMessages[type] ? 'noConnectorKey' : 'noContentKey')}</p>}
+        <ApprovalRow state={state} type={type} />
         <QuorumNotice state={state} />
       </div>
     )}</Loaded>

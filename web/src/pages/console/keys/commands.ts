@@ -14,6 +14,10 @@ export interface Candidate { name: string; type: string; key: string }
 export interface ProviderSettings { name: string; url: string; roots?: string; mayDelete: boolean; history: boolean; fileBytes: number }
 export interface Provider extends ProviderSettings { id: string; asked: string; agreed: string; secret: string }
 
+export interface SettingField { name: string; kind: 'text' | 'url' | 'address' | 'secret' | 'roots' | 'number' | 'flag'; required?: boolean; default?: string }
+export interface SettingsEntry { id: string; values: Partial<Record<string, string>>; asked: string; agreed: string }
+export interface ServiceSettings { service: string; type: string; fields: SettingField[]; active?: SettingsEntry; pending?: SettingsEntry }
+
 export interface KmsState {
   domain: string;
   sealed: boolean;
@@ -95,6 +99,10 @@ interface Commands {
   'add-provider': [ProviderSettings, Provider];
   'approve-provider': [{ id: string }, Nothing];
   'remove-provider': [{ id: string }, Nothing];
+  'list-settings': [Nothing, ServiceSettings[]];
+  'set-settings': [{ service: string; values: Record<string, string> }, ServiceSettings];
+  'approve-settings': [{ service: string; id: string }, ServiceSettings];
+  'remove-settings': [{ service: string; id?: string }, ServiceSettings];
   'require-two': [{ name: string }, { name: string; credential: string }];
   'add-officer': [{ name: string }, { name: string; credential: string }];
   'remove-officer': [{ name: string }, Nothing];

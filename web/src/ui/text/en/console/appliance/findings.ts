@@ -63,6 +63,8 @@ const findings = [
   'see `sotto content status`; if its key is lost, restore it or repeat `sotto content enable {service}`; if it is not wanted, run `sotto kms consent {type} off`',
   'messaging.content_token_file is set, but no content service is running',
   'run `sotto content status` on the machine of the content process',
+  'it has no approved settings',
+  'check the service\'s settings (`sotto kms settings list`) and the server that they name',
   'DLP has no provider, so messages are not checked',
   'add one with `sotto content dlp set NAME URL`, or run `sotto kms consent dlp off`',
   // Nodes and meetings

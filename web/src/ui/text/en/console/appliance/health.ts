@@ -20,6 +20,7 @@ export default {
   'kind.backup_missing': 'No recent backup',
   'kind.connector_not_approved': 'Connector not approved',
   'kind.service_missing': 'Service not running',
+  'kind.service_failing': 'Service failing',
   'kind.dlp_without_provider': 'DLP has no provider',
   'kind.kms_domain_wrong': 'Wrong KMS domain',
   'kind.settings_not_applied': 'Settings not applied',

@@ -62,6 +62,8 @@ export default {
   'see `sotto content status`; if its key is lost, restore it or repeat `sotto content enable {service}`; if it is not wanted, run `sotto kms consent {type} off`': '`sotto content status` を確認してください。鍵が失われた場合は、復元するか `sotto content enable {service}` を再実行します。不要な場合は `sotto kms consent {type} off` を実行します',
   'messaging.content_token_file is set, but no content service is running': 'messaging.content_token_file が設定されていますが、動作中のコンテンツサービスがありません',
   'run `sotto content status` on the machine of the content process': 'コンテンツプロセスのマシンで `sotto content status` を実行してください',
+  'it has no approved settings': '承認済みの設定がありません',
+  'check the service\'s settings (`sotto kms settings list`) and the server that they name': 'サービスの設定（`sotto kms settings list`）と接続先のサーバーを確認してください',
   'DLP has no provider, so messages are not checked': 'DLP プロバイダーが設定されていないため、メッセージは検査されていません',
   'add one with `sotto content dlp set NAME URL`, or run `sotto kms consent dlp off`': '`sotto content dlp set NAME URL` で追加するか、`sotto kms consent dlp off` を実行してください',
   // Nodes and meetings

@@ -22,6 +22,7 @@ export default {
   'kind.backup_missing': '最近のバックアップなし',
   'kind.connector_not_approved': 'コネクターが未承認',
   'kind.service_missing': 'サービスが停止中',
+  'kind.service_failing': 'サービスでエラーが発生',
   'kind.dlp_without_provider': 'DLP プロバイダーが未設定',
   'kind.kms_domain_wrong': 'KMS のドメインの誤り',
   'kind.settings_not_applied': '未適用の設定',

@@ -1,0 +1,10 @@
+package service
+
+import (
+	"github.com/sotto-edge/sotto/internal/kms/servicesettings"
+)
+
+// ListSchemas returns the settings that the KMS stores for services.
+func ListSchemas() []servicesettings.Schema {
+	return []servicesettings.Schema{}
+}

@@ -1,0 +1,36 @@
+export default {
+  title: 'Connected services',
+  description: 'These services exchange decrypted content with other systems of your organization. Officers approve each service and every change of its settings.',
+  notConfigured: 'No settings yet.',
+  failing: 'This service is not working',
+  edit: 'Edit settings',
+  editTitle: 'Settings: {name}',
+  warning: 'Once approved, the server in these settings receives decrypted content.',
+  tooLong: 'The settings are too long. Enter only the root certificate of the CA.',
+  save: 'Save',
+  saved: 'Settings saved',
+  show: 'Show',
+  pending: '{officer} has requested a change. A second officer must approve it.',
+  review: 'Review',
+  reject: 'Reject',
+  approveTitle: 'Approve these settings?',
+  remove: 'Remove settings',
+  removeTitle: 'Remove the settings of “{name}”?',
+  removeMessage: 'The service stops using its server. New settings take a new approval.',
+  // Shared fields. The key field.SERVICE.NAME takes precedence over field.NAME.
+  'field.url': 'URL',
+  'field.model': 'Model',
+  'field.api-key': 'API key',
+  'field.roots': 'CA certificate (PEM)',
+  'help.roots': 'Needed only if the server uses a private CA.',
+  'field.allow-http': 'Allow HTTP without TLS',
+  'help.allow-http': 'Content then crosses the network unencrypted.',
+
+  // Assistant
+
+  // Calendar
+
+  // Captions
+
+  // XMPP
+};

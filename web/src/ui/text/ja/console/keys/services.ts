@@ -1,0 +1,37 @@
+import type english from '../../../en/console/keys/services';
+
+export default {
+  title: '連携サービス',
+  description: 'これらのサービスは、復号した内容を組織内のほかのシステムとやり取りします。サービスの利用と設定の変更には、オフィサーの承認が必要です。',
+  notConfigured: 'まだ設定されていません。',
+  failing: 'このサービスは正常に動作していません',
+  edit: '設定を編集',
+  editTitle: '{name}の設定',
+  warning: '承認されると、ここで指定したサーバーに復号済みの内容が送信されます。',
+  tooLong: '設定が長すぎます。CA 証明書にはルート証明書だけを入力してください。',
+  save: '保存',
+  saved: '設定を保存しました',
+  show: '表示',
+  pending: '{officer} が変更を申請しました。別のオフィサーの承認が必要です。',
+  review: '内容を確認',
+  reject: '却下',
+  approveTitle: 'この設定を承認しますか？',
+  remove: '設定を削除',
+  removeTitle: '「{name}」の設定を削除しますか？',
+  removeMessage: 'サーバーへの接続を停止します。設定し直すには、改めて承認が必要です。',
+  'field.url': 'URL',
+  'field.model': 'モデル',
+  'field.api-key': 'API キー',
+  'field.roots': 'CA 証明書（PEM）',
+  'help.roots': 'サーバーがプライベート CA を使用している場合のみ必要です。',
+  'field.allow-http': 'TLS なしの HTTP を許可',
+  'help.allow-http': '内容が暗号化されずにネットワークを流れます。',
+
+  // Assistant
+
+  // Calendar
+
+  // Captions
+
+  // XMPP
+} satisfies typeof english;
