@@ -97,6 +97,8 @@ func (s *Server) do(ctx context.Context, who wire.Caller, r *wire.Request, out *
 		*out.Key, err = s.holder(r.Object).Key(ctx, who, r.Object)
 	case wire.OpFilterResources:
 		out.ResourceIDs, err = s.filterResources(ctx, who, r)
+	case wire.OpIndexKey, wire.OpEnforceIndexKey:
+		err = releaseIndexKey(ctx, s.parts.Memberships, who, r, out)
 	case wire.OpBindKey:
 		out.Key = &wire.Key{}
 		*out.Key, err = keys.BindKey(ctx, who, r.Object, r.Resource)

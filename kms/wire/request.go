@@ -45,6 +45,8 @@ const (
 	OpResourceMembers        // fetch a resource with selected authorizations
 	OpFollowGroup            // make the members of a resource follow a directory group, or none
 	OpMarkResources          // mark several resources as direct spaces
+	OpIndexKey               // fetch the key that authenticates the search index
+	OpEnforceIndexKey        // the same, and record that the whole index is authenticated
 )
 
 // op describes an operation: how it is written, and which members it has beyond method, uri and requestId.
@@ -66,6 +68,8 @@ var ops = [...]op{
 	OpKey:                 {method: "retrieve", collection: "keys", object: true, allowed: []string{"userId"}},
 	OpKeys:                {method: "retrieve", collection: "keys", required: []string{"keyUris"}},
 	OpFilterResources:     {method: "retrieve", collection: "resources", required: []string{"authIds", "resourceIds"}},
+	OpIndexKey:            {method: "retrieve", collection: "index-key"},
+	OpEnforceIndexKey:     {method: "update", collection: "index-key"},
 	OpBindKey:             {method: "update", collection: "keys", object: true, required: []string{"resourceUri"}},
 	OpCreateResource:      {method: "create", collection: "resources", allowed: []string{"authIds", "moderatorIds", "moderated", "keyUris", "count"}},
 	OpResource:            {method: "retrieve", collection: "resources", object: true, allowed: []string{"afterUri", "userId"}},

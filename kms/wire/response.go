@@ -20,6 +20,7 @@ type Response struct {
 	ResourceIDs []ID // resources on which the user of a filter is authorized
 
 	Consented bool // after a ping: the caller is a plaintext service whose type has consent
+	Enforced  bool // with the index key: blocks that it does not authenticate must be refused
 
 	Output string // of a command, as JSON text
 
@@ -130,6 +131,10 @@ func AppendResponse(dst []byte, r *Response) ([]byte, error) {
 		w.name("certificate")
 		w.bytes(r.Certificate)
 	}
+	if r.Enforced {
+		w.name("enforced")
+		w.raw("true")
+	}
 	if r.Consented {
 		w.name("consented")
 		w.raw("true")
@@ -196,6 +201,8 @@ func ParseResponse(text []byte) (*Response, error) {
 			r.Withdrawn = c.uris(name, MaxWithdrawn, Resources)
 		case "resourceIds":
 			r.ResourceIDs = parseIDs(name, &c)
+		case "enforced":
+			r.Enforced = c.boolean(name)
 		case "consented":
 			r.Consented = c.boolean(name)
 		case "title":

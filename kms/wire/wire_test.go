@@ -63,6 +63,8 @@ func requests() map[string]*Request {
 			ID: "r8", Op: OpCreateResource, AuthIDs: []string{"u_bob", "群"}, ModeratorIDs: []string{"u_\"carol\""}, Moderated: true,
 			KeyURIs: []URI{uri(Keys, 1), uri(Keys, 2)}, Count: 1,
 		},
+		"index-key":     {ID: "r50", Op: OpIndexKey},
+		"index-enforce": {ID: "r51", Op: OpEnforceIndexKey},
 		"check-lost":    {ID: "r21", Op: OpCheckLost, Object: uri(Resources, 1)},
 		"key-batch":     {ID: "r30", Op: OpKeys, KeyURIs: []URI{uri(Keys, 1), uri(Keys, 2)}},
 		"filter":        {ID: "r31", Op: OpFilterResources, AuthIDs: []string{"u_bob"}, ResourceIDs: []ID{uri(Resources, 1).ID, uri(Resources, 2).ID}},
