@@ -27,8 +27,11 @@ func (s *Syncer) applyGroup(ctx context.Context, link Link, group issuer.GroupMe
 			return err
 		}
 	}
-	state := StateCurrent
-	for batch := range slices.Chunk(joiners, batchSize) {
+	state, admitted := StateCurrent, s.screenJoiners(ctx, link.Space, group.Digest, joiners)
+	if len(admitted) < len(joiners) {
+		state = StateWaiting
+	}
+	for batch := range slices.Chunk(admitted, batchSize) {
 		if complete, err := s.applyBatch(ctx, &link, batch, nil); err != nil {
 			return err
 		} else if !complete {

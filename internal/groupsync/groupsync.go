@@ -52,6 +52,8 @@ type Config struct {
 	View  func(context.Context, func(*store.Tx) error) error
 	// Update runs write in a transaction on a space. write adds no account but the joiners.
 	Update func(ctx context.Context, space string, joiners []string, write func(*store.Tx, ChangeFunc) error) error
+	// ListRefused, if not nil, returns the joiners that must wait.
+	ListRefused func(ctx context.Context, space string, joiners []string) ([]string, error)
 	// FetchGroup is issuer.Follower.FetchGroup.
 	FetchGroup func(ctx context.Context, organization, group, knownDigest string) (issuer.GroupMembers, error)
 	Statuses   leaver.Statuses
@@ -77,6 +79,9 @@ type Syncer struct {
 	checks sync.Map // *check by space
 	// unreachable is set from a timeout until Run gets an answer. CatchUp does not ask meanwhile.
 	unreachable atomic.Bool
+
+	refusals       sync.Map // refusal by space
+	screeningFails atomic.Bool
 
 	added, removed, failures, incomplete atomic.Int64
 }
@@ -216,6 +221,7 @@ func (s *Syncer) CatchUp(ctx context.Context, space string) error {
 	calledAt := time.Now()
 	if link, err := s.readLink(ctx, space); err != nil || link.Group == "" {
 		s.checks.Delete(space)
+		s.refusals.Delete(space)
 		return err
 	}
 	entry, known := s.checks.LoadOrStore(space, new(check))
@@ -231,6 +237,9 @@ func (s *Syncer) CatchUp(ctx context.Context, space string) error {
 			return err
 		}
 		began := time.Now()
+		if s.hasAdmissibleJoiner(ctx, link) {
+			link.digest = ""
+		}
 		group, err := s.fetchGroup(ctx, link)
 		if err != nil {
 			return ctx.Err() // Run reports the outage

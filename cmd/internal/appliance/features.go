@@ -172,6 +172,7 @@ func (a *appliance) startTURN(plainPort, securePort uint16) error {
 
 func (a *appliance) openMessaging(context.Context) (err error) {
 	if !service.ServesMessaging(a.cfg) {
+		answerJoinChecks(a.host, nil)
 		return nil
 	}
 	c := a.core
@@ -185,6 +186,7 @@ func (a *appliance) openMessaging(context.Context) (err error) {
 		return err
 	}
 	a.identity.Accounts.Colleagues = a.messaging.Colleagues
+	answerJoinChecks(a.host, a.messaging.ListRefusedJoiners)
 	a.phones.SetClients(a.messaging.PhoneClients)
 	a.add(a.messaging.Parts)
 	return nil

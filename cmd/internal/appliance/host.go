@@ -35,8 +35,9 @@ type host struct {
 
 	settings *reconfigure.Manager // nil until the database is open, and on a witness
 
-	health    *health.Monitor
-	approvals *approvals.Reader
+	health      *health.Monitor
+	approvals   *approvals.Reader
+	isRemoteKMS func(domain, token string) bool // nil if no KMS may dial in
 
 	mux   *http.ServeMux // of the HTTPS port
 	group *run.Group

@@ -13,6 +13,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/control/supervisor"
 	"github.com/sotto-edge/sotto/internal/datadir"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/residency"
+	"github.com/sotto-edge/sotto/internal/kms/joincheck"
 	"github.com/sotto-edge/sotto/internal/kms/pilotlink"
 	"github.com/sotto-edge/sotto/internal/unixsock"
 	"github.com/sotto-edge/sotto/kms/door"
@@ -36,7 +37,7 @@ func newKMSRelay(h *host, pins *residency.Pins) (*relay.Relay, error) {
 	if err != nil {
 		return nil, err
 	}
-	if authorized != nil {
+	if h.isRemoteKMS = authorized; authorized != nil {
 		watchKMSReports(h, authorized)
 	}
 	r := relay.New(relay.Config{Authorized: authorized, Log: h.log})
@@ -64,6 +65,18 @@ func attachPilotKMS(h *host, kms *relay.Relay, services *supervisor.Set) {
 		Kind: health.ServiceNotReady, Subject: "pilot-kms", Found: "the new KMS is not connected",
 		Remedy: "start it with --primary-roots if kms.pilot_stage is group, or with --secondary-roots if it is everyone",
 	}))
+}
+
+// answerJoinChecks serves both KMSes of a pilot, because each follows the groups of its own spaces.
+func answerJoinChecks(h *host, responder joincheck.Responder) {
+	if h.isRemoteKMS != nil {
+		h.mux.Handle(joincheck.Pattern, responder.ServeRemote(h.isRemoteKMS))
+	}
+	local := h.cfg.KMS
+	local.PilotStage = ""
+	if socket := locateKMSAccounts(local, h.dir); socket != "" {
+		h.group.Go("join checks", responder.ServeLocal(socket, h.log))
+	}
 }
 
 func dialLocalKMS(cfg config.KMS, dir string) relay.Dial {

@@ -29,6 +29,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/kms/commands"
 	"github.com/sotto-edge/sotto/internal/kms/decision"
 	"github.com/sotto-edge/sotto/internal/kms/dlpregistry"
+	"github.com/sotto-edge/sotto/internal/kms/joincheck"
 	"github.com/sotto-edge/sotto/internal/kms/restoremark"
 	"github.com/sotto-edge/sotto/internal/kms/rotation"
 	"github.com/sotto-edge/sotto/internal/kms/sealkey"
@@ -179,7 +180,8 @@ func (c Config) start(ctx context.Context, p *service.Process, instance enrollme
 		kms.Resources
 	} = keys
 	var transfers keyring.Transfers
-	members := access.FollowMembers(access.MembersConfig{Host: c.Domain, Keyring: keys, Store: database, Users: users, Federated: peerRoots != nil, Log: log})
+	joins := joincheck.NewClient()
+	members := access.FollowMembers(access.MembersConfig{Host: c.Domain, Keyring: keys, Store: database, Users: users, Joins: joins, Federated: peerRoots != nil, Log: log})
 	if members != nil {
 		resources, transfers = members, members.NewTransfers()
 	}
@@ -237,13 +239,13 @@ func (c Config) start(ctx context.Context, p *service.Process, instance enrollme
 			SignedOut: func(device string) bool { return users.Admit(ctx, wire.Caller{Device: device}) != nil },
 		},
 	}.Handler()
-	if err := p.ServeSocket(c.AccountsSocket, approvals.WithSummary(keys, accounts)); err != nil {
+	if err := p.ServeSocket(c.AccountsSocket, joins.AcceptLocal(group.Context(), approvals.WithSummary(keys, accounts))); err != nil {
 		return err
 	}
 	if err := c.Backups.Start(group, backups.TargetOf(service.KMSData(c.Data, c.Database)), c.Version, log); err != nil {
 		return err
 	}
-	return c.acceptClients(group, server, keys, log)
+	return c.acceptClients(group, server, keys, joins, log)
 }
 
 // instanceHooks passes the changes of other KMS instances to the parts that are opened after the
@@ -303,7 +305,7 @@ func (j sessionJournal) Refused(ctx context.Context, caller wire.Caller, cause k
 }
 
 // acceptClients opens the client socket and the relay connection, and prints the banner.
-func (c Config) acceptClients(group *run.Group, server *kms.Server, keys *keyring.Keyring, log *slog.Logger) error {
+func (c Config) acceptClients(group *run.Group, server *kms.Server, keys *keyring.Keyring, joins *joincheck.Client, log *slog.Logger) error {
 	serve := func(ctx context.Context, conn link.Conn) { server.Serve(ctx, conn) }
 	var addresses []string
 	if c.Socket != "" {
@@ -320,6 +322,7 @@ func (c Config) acceptClients(group *run.Group, server *kms.Server, keys *keyrin
 	}
 	for _, relay := range relays {
 		relay.Report = func(ctx context.Context, to door.Relay) {
+			joins.AttachRemote(ctx, to)
 			approvals.SendReports(ctx, keys, func() string { return string(c.checkBackups()) }, to)
 		}
 		group.Go("relay "+relay.URL(), relay.Serve(serve))

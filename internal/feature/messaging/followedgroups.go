@@ -11,6 +11,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/feature/messaging/wire"
 	"github.com/sotto-edge/sotto/internal/groupsync"
 	"github.com/sotto-edge/sotto/internal/issuer"
+	"github.com/sotto-edge/sotto/internal/kms/joincheck"
 	"github.com/sotto-edge/sotto/internal/obs"
 	"github.com/sotto-edge/sotto/internal/store"
 )
@@ -30,6 +31,7 @@ func registerFollowedGroups(m *Messaging, service spaces.Spaces) {
 		FetchGroup: m.cfg.Accounts.FetchGroup, Statuses: m.accounts.directory.Statuses, Leavers: m.accounts.reconciler,
 	})
 	m.accounts.catchUpGroup = g.syncer.CatchUp
+	m.ListRefusedJoiners = g.listRefusedJoiners
 	m.AddTask("directory groups", g.syncer.Run)
 	obs.Expose(m.cfg.Metrics, "sotto_messaging_groups", g.syncer.Stats)
 	api.Register(m.server, api.Operation("follow-group", http.MethodPut, "/spaces/{space}/group", "Make the members follow a directory group, or none"),
@@ -74,4 +76,13 @@ func (g *followedGroups) updateMembers(ctx context.Context, id string, joiners [
 			return change(add, remove)
 		})
 	})
+}
+
+// listRefusedJoiners tells the KMS whom updateMembers would refuse.
+func (g *followedGroups) listRefusedJoiners(ctx context.Context, in joincheck.Request) ([]string, error) {
+	absent, refused, err := spaces.FollowedGroups{Spaces: g.spaces}.CheckJoiners(ctx, in.Space, in.Members, in.Joiners)
+	if err == nil && len(refused) < len(absent) && g.peers != nil && g.peers.CheckJoin(ctx, in.Space, absent...) != nil {
+		return absent, nil
+	}
+	return refused, err
 }

@@ -29,6 +29,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/feature/messaging/wire"
 	"github.com/sotto-edge/sotto/internal/issuer"
 	"github.com/sotto-edge/sotto/internal/kms/approvals"
+	"github.com/sotto-edge/sotto/internal/kms/joincheck"
 	"github.com/sotto-edge/sotto/internal/obs"
 	"github.com/sotto-edge/sotto/internal/phoneline"
 	"github.com/sotto-edge/sotto/internal/store"
@@ -81,6 +82,8 @@ type Messaging struct {
 	Colleagues Colleagues
 	// PhoneClients serves the SIP gateways.
 	PhoneClients phoneline.Clients
+	// ListRefusedJoiners serves the KMS.
+	ListRefusedJoiners joincheck.Responder
 
 	cfg      Config
 	hub      *hub.Hub

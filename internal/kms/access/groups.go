@@ -6,6 +6,7 @@ import (
 
 	"github.com/sotto-edge/sotto/internal/groupsync"
 	"github.com/sotto-edge/sotto/internal/issuer"
+	"github.com/sotto-edge/sotto/internal/kms/joincheck"
 	"github.com/sotto-edge/sotto/internal/store"
 	"github.com/sotto-edge/sotto/kms/keyring"
 	"github.com/sotto-edge/sotto/kms/wire"
@@ -13,17 +14,32 @@ import (
 
 var (
 	groupTable    = groupsync.NewTable(keyring.Domain, "kr", "resource", "subject")
+	listSubjects  = keyring.Domain.Query(`SELECT subject FROM kr_member WHERE resource = ?`)
 	findLinkOfKey = keyring.Domain.Query(`SELECT l.space FROM kr_key k JOIN kr_group_link l ON l.space = k.resource WHERE k.id = ?`)
 )
 
 func (m *Members) newGroupSyncer(identity *issuer.Follower) *groupsync.Syncer {
 	return groupsync.New(groupsync.Config{
 		Table: groupTable, View: m.cfg.Store.View, MaxAge: groupsync.Lead, Log: m.cfg.Log,
-		FetchGroup: identity.FetchGroup, Statuses: m.directory.Statuses, Leavers: m.Reconciler,
+		FetchGroup: identity.FetchGroup, Statuses: m.directory.Statuses, Leavers: m.Reconciler, ListRefused: m.listRefusedJoiners,
 		Update: func(ctx context.Context, resource string, _ []string, write func(*store.Tx, groupsync.ChangeFunc) error) error {
 			return keyring.FollowedGroups{Keyring: m.Keyring, Actor: "directory-group"}.UpdateMembers(ctx, resource, write)
 		},
 	})
+}
+
+func (m *Members) listRefusedJoiners(ctx context.Context, resource string, joiners []string) ([]string, error) {
+	request := joincheck.Request{Space: resource, Joiners: joiners}
+	if err := m.cfg.Store.View(ctx, func(tx *store.Tx) (err error) {
+		request.Members, err = store.All(tx, listSubjects, []any{resource}, func(row store.Row) (subject string, err error) {
+			err = row.Scan(&subject)
+			return subject, err
+		})
+		return err
+	}); err != nil {
+		return nil, err
+	}
+	return m.cfg.Joins.ListRefused(ctx, request)
 }
 
 // catchUp applies the state of accounts, and the directory group, to a resource that a user asks for.

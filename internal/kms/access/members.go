@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/sotto-edge/sotto/internal/groupsync"
+	"github.com/sotto-edge/sotto/internal/kms/joincheck"
 	"github.com/sotto-edge/sotto/internal/leaver"
 	"github.com/sotto-edge/sotto/internal/store"
 	"github.com/sotto-edge/sotto/kms/keyring"
@@ -21,6 +22,7 @@ type MembersConfig struct {
 	Keyring   *keyring.Keyring
 	Store     *store.Store // of the Keyring
 	Users     Users
+	Joins     *joincheck.Client
 	Federated bool // accounts of other installations can be members
 	Log       *slog.Logger
 }

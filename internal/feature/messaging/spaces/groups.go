@@ -3,6 +3,7 @@ package spaces
 import (
 	"context"
 	"errors"
+	"slices"
 
 	"github.com/sotto-edge/sotto/internal/feature/messaging/wire"
 	"github.com/sotto-edge/sotto/internal/groupsync"
@@ -13,7 +14,10 @@ import (
 // GroupTable has the directory groups that spaces follow.
 var GroupTable = groupsync.NewTable(Domain, "msg", "space", "account")
 
-var skipNotices = Domain.Query(`UPDATE msg_member SET last_read = ? WHERE space = ? AND last_read = ?`)
+var (
+	skipNotices     = Domain.Query(`UPDATE msg_member SET last_read = ? WHERE space = ? AND last_read = ?`)
+	getContactScope = Domain.Query(`SELECT domain, external FROM msg_space WHERE id = ?`)
+)
 
 // FollowedGroups changes the spaces whose members follow a directory group, by the same rules as the KMS.
 type FollowedGroups struct{ Spaces Spaces }
@@ -58,6 +62,42 @@ func (g FollowedGroups) UpdateMembers(ctx context.Context, id string, write func
 	})
 }
 
+// CheckJoiners returns the joiners that are not members, and those of them that the contact rules would
+// refuse once the accounts that the KMS has authorized have joined. It changes nothing.
+func (g FollowedGroups) CheckJoiners(ctx context.Context, id string, authorized, joiners []string) (absent, refused []string, err error) {
+	err = g.Spaces.cfg.Database.View(ctx, func(tx *store.Tx) error {
+		absent, refused = nil, nil
+		t := &transaction{Tx: tx, cfg: g.Spaces.cfg, space: wire.Space{ID: id, Kind: wire.Group}}
+		if err := tx.One(getContactScope, []any{id}, &t.space.Domain, &t.space.External); errors.Is(err, store.ErrNone) {
+			return nil // a KMS resource need not be a space
+		} else if err != nil {
+			return err
+		}
+		members, err := readMembers(tx, id)
+		if err != nil {
+			return err
+		}
+		r := newRoster(t, members)
+		for i, account := range slices.Concat(authorized, joiners) {
+			if r.roles[account] != "" || wire.DomainOf(account) != t.space.Domain {
+				continue
+			}
+			err := r.checkMember(account)
+			if _, isRefusal := errors.AsType[*wire.Problem](err); err != nil && !isRefusal {
+				return err
+			}
+			if i < len(authorized) {
+				continue
+			}
+			if absent = append(absent, account); err != nil {
+				refused = append(refused, account)
+			}
+		}
+		return nil
+	})
+	return absent, refused, err
+}
+
 // addAdmissible skips the accounts for which there is no room, or that the contact rules refuse.
 func (r *roster) addAdmissible(members []wire.Member) error {
 	for _, m := range members {
@@ -70,7 +110,7 @@ func (r *roster) addAdmissible(members []wire.Member) error {
 }
 
 // addRequested adds the members of a client's change. A repair also names the waiting joiners of the
-// followed group, whom the KMS lists, and who must not hold up the others.
+// followed group that a KMS of version 0.5.0 has added, who must not hold up the others.
 func (r *roster) addRequested(members []wire.Member, isRepair bool) error {
 	link, err := GroupTable.ReadLink(r.t.Tx, r.t.space.ID)
 	if err != nil {

@@ -71,7 +71,7 @@ function FollowDialog({ space }: { space: Space }): VNode {
   );
 }
 
-/** Counts the members whom the KMS lists and the appliance does not. Only the appliance applies contact rules. */
+/** Counts the members whom the KMS lists and the appliance does not. A KMS of version 0.5.0 adds joiners despite contact rules. */
 function countUnreached({ members, info }: Space): number {
   return ((members.isPaged ? members.pages.summary?.memberCount : members.current?.length) ?? 0) - info.members;
 }

@@ -13,7 +13,7 @@ export default {
   'group.none': 'Add and remove members automatically as a group of your organization changes.',
   'group.followed': 'Follows the group “{name}”: anyone added to it can read the history.',
   'group.deleted': 'The group “{name}” was deleted, so its members have left this space.',
-  'group.waiting': 'This space is full. Further members of the group join when there is room.',
+  'group.waiting': 'Some members of the group have not joined, because a contact rule keeps them out or this space is full. They join once that changes.',
   'group.unreached': 'Listed members who do not receive messages yet: {count}. If this lasts, a contact rule keeps them out. Ask an administrator.',
   'follow': 'Follow a group',
   'follow.other': 'Follow another group',
