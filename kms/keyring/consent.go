@@ -15,7 +15,9 @@ type ConsentReader struct{ Keyring *Keyring }
 // HasConsent reports whether the organization consents to a type of service.
 func (r ConsentReader) HasConsent(ctx context.Context, service string) (allowed bool, err error) {
 	k := r.Keyring
-	err = k.cfg.Store.View(ctx, func(tx *store.Tx) error { return tx.One(getConsent, []any{k.cfg.Host, service}, &allowed, new(string)) })
+	err = k.cfg.Store.View(ctx, func(tx *store.Tx) error {
+return tx.One(getConsent, []any{k.cfg.Host, encodeConsentType(Service(service))}, &allowed, new(string))
+})
 	if err != nil && !errors.Is(err, store.ErrNone) {
 		return false, k.answer(ctx, err)
 	}
@@ -28,7 +30,7 @@ var listConsented = Domain.Query(`SELECT service FROM kr_consent WHERE org = ? A
 func listReadingServices(tx *store.Tx, organization string) ([]string, error) {
 	types, err := store.All(tx, listConsented, []any{organization}, func(row store.Row) (service string, err error) {
 		err = row.Scan(&service)
-		return service, err
+		return string(decodeConsentType(service)), err
 	})
 	return slices.DeleteFunc(types, connectorcert.IsType), err
 }

@@ -23,7 +23,7 @@ const (
 	API       Service = "api"        // the API server, on behalf of bots
 	Index     Service = "index"      // search
 	Discovery Service = "ediscovery" // search for compliance
-	Calendar  Service = "calendar"   // titles for the calendar
+	Calendar  Service = "calendar"   // calendar programs of others; Sotto's own connector is CalDAV
 	Interop   Service = "interop"    // messaging and presence of other systems
 	Assistant Service = "assistant"  // automation
 	Recorder  Service = "recorder"   // the recording connector: gets certificates, creates escrow keys and fetches none
@@ -35,7 +35,7 @@ const (
 
 // Services are all types.
 func Services() []Service {
-	return []Service{Media, Documents, API, Index, Discovery, Calendar, Interop, Assistant, Recorder, Archive, DLP, Telephone, Streaming}
+	return []Service{Media, Documents, API, Index, Discovery, Calendar, Interop, Assistant, Recorder, Archive, DLP, Telephone, Streaming, CalDAV}
 }
 
 var (
@@ -75,7 +75,7 @@ func (k *Keyring) GiveConsent(ctx context.Context, officer string, service Servi
 	err = k.update(ctx, func(tx *store.Tx) error {
 		asked := ""
 		given = false
-		if err := tx.One(getConsent, []any{k.cfg.Host, string(service)}, &given, &asked); err != nil && !errors.Is(err, store.ErrNone) {
+		if err := tx.One(getConsent, []any{k.cfg.Host, encodeConsentType(service)}, &given, &asked); err != nil && !errors.Is(err, store.ErrNone) {
 			return err
 		}
 		if given {
@@ -97,7 +97,7 @@ func (k *Keyring) GiveConsent(ctx context.Context, officer string, service Servi
 		} else {
 			given, e.Event, e.Reason = true, "consent.set", "allowed true, asked by "+asked
 		}
-		if _, err := tx.Exec(setConsent, k.cfg.Host, string(service), given, asked, officer, store.Micros(k.now())); err != nil {
+		if _, err := tx.Exec(setConsent, k.cfg.Host, encodeConsentType(service), given, asked, officer, store.Micros(k.now())); err != nil {
 			return err
 		}
 		_, err := k.log.Append(tx, e)
@@ -114,7 +114,7 @@ func (k *Keyring) TakeConsent(ctx context.Context, by string, service Service) e
 	k.cache.DropServices(string(service))
 	defer k.cache.DropServices(string(service))
 	return k.update(ctx, func(tx *store.Tx) error {
-		if _, err := tx.Exec(setConsent, k.cfg.Host, string(service), false, "", by, store.Micros(k.now())); err != nil {
+		if _, err := tx.Exec(setConsent, k.cfg.Host, encodeConsentType(service), false, "", by, store.Micros(k.now())); err != nil {
 			return err
 		}
 		_, err := k.log.Append(tx, k.official(by, "consent.set", string(service), "allowed false"))
@@ -127,13 +127,13 @@ func (k *Keyring) Consents(ctx context.Context) (given []Service, asked map[Serv
 	err = k.cfg.Store.View(ctx, func(tx *store.Tx) error {
 		given, asked = nil, map[Service]string{}
 		_, err := store.All(tx, allConsents, []any{k.cfg.Host}, func(r store.Row) (_ struct{}, err error) {
-			var s Service
+			var s string
 			var allowed bool
 			var by string
 			if err = r.Scan(&s, &allowed, &by); allowed {
-				given = append(given, s)
+				given = append(given, decodeConsentType(s))
 			} else if err == nil {
-				asked[s] = by
+				asked[decodeConsentType(s)] = by
 			}
 			return struct{}{}, err
 		})

@@ -96,7 +96,7 @@ func (k *Keyring) consented(tx *store.Tx, who wire.Caller, e audit.Entry) error 
 		return refuse(e, forbidden, "a service of another organisation")
 	}
 	allowed, asked := false, ""
-	if err := tx.One(getConsent, []any{k.cfg.Host, who.Service}, &allowed, &asked); err != nil && !errors.Is(err, store.ErrNone) {
+	if err := tx.One(getConsent, []any{k.cfg.Host, encodeConsentType(Service(who.Service))}, &allowed, &asked); err != nil && !errors.Is(err, store.ErrNone) {
 		return err
 	}
 	if !allowed {
@@ -129,7 +129,7 @@ func (k *Keyring) fetch(tx *store.Tx, who wire.Caller, uri wire.URI) (wire.Key, 
 			return wire.Key{}, err
 		}
 	}
-	key, err := k.open(tx, r)
+	key, err := r.openForCaller(tx, k, who)
 	if errors.Is(err, seal.ErrDamaged) {
 		return wire.Key{}, refuse(e, wire.Refuse(wire.StatusInternal, "the key is damaged"), err.Error())
 	}
@@ -293,7 +293,7 @@ func (k *Keyring) ResourceKeys(ctx context.Context, who wire.Caller, uri wire.UR
 		if err != nil {
 			return err
 		}
-		keys, err = k.openAll(tx, rows, e)
+		keys, err = k.openAll(tx, who, rows, e)
 		return err
 	})
 	if err != nil {
@@ -304,9 +304,9 @@ func (k *Keyring) ResourceKeys(ctx context.Context, who wire.Caller, uri wire.UR
 }
 
 // openAll opens keys and records each.
-func (k *Keyring) openAll(tx *store.Tx, rows []keyRow, e audit.Entry) (keys []wire.Key, err error) {
+func (k *Keyring) openAll(tx *store.Tx, caller wire.Caller, rows []keyRow, e audit.Entry) (keys []wire.Key, err error) {
 	for _, row := range rows {
-		key, err := k.open(tx, row)
+		key, err := row.openForCaller(tx, k, caller)
 		if err == nil {
 			keys = append(keys, key)
 			e.Object = key.URI.String()
