@@ -1,4 +1,7 @@
-// Package ical writes a calendar event in iCalendar format (RFC 5545).
+// Package ical reads, edits and writes iCalendar objects (RFC 5545).
+//
+// [Append] writes an event. [Parse] reads one so that an edit leaves all other bytes as they are, and
+// [ListOccurrences] expands it in a bounded number of steps.
 package ical
 
 import (
@@ -27,23 +30,20 @@ type Event struct {
 
 // Append appends the calendar with the event to dst.
 func Append(dst []byte, e Event) []byte {
-	for _, l := range slices.Concat([][2]string{
-		{"BEGIN", "VCALENDAR"},
-		{"VERSION", "2.0"},
-		{"PRODID", "-//Sotto//Meetings//EN"},
-	}, describeMethod(e), describeZone(e), [][2]string{
-		{"BEGIN", "VEVENT"},
-		{"UID", escape(e.UID)},
-		{"DTSTAMP", utc(e.Stamp)},
-	}, describeTimes(e), [][2]string{
-		{"SUMMARY", escape(e.Summary)},
-	}, describePeople(e), describeDetails(e), [][2]string{
-		{"END", "VEVENT"},
-		{"END", "VCALENDAR"},
-	}) {
+	return appendCalendar(dst, slices.Concat(describeMethod(e), describeZone(e), describeEvent(e)))
+}
+
+func appendCalendar(dst []byte, lines [][2]string) []byte {
+	dst = append(dst, "BEGIN:VCALENDAR\r\nVERSION:2.0\r\nPRODID:-//Sotto//Meetings//EN\r\n"...)
+	for _, l := range lines {
 		dst = fold(dst, l[0]+":"+l[1])
 	}
-	return dst
+	return append(dst, "END:VCALENDAR\r\n"...)
+}
+
+func describeEvent(e Event) [][2]string {
+	return slices.Concat([][2]string{{"BEGIN", "VEVENT"}, {"UID", escape(e.UID)}, {"DTSTAMP", utc(e.Stamp)}}, describeTimes(e),
+		[][2]string{{"SUMMARY", escape(e.Summary)}}, describePeople(e), describeDetails(e), [][2]string{{"END", "VEVENT"}})
 }
 
 // describeDetails returns the revision, followed by the cancellation or by the location and a reminder.
