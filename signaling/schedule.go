@@ -30,7 +30,11 @@ func NewSchedule(svc *Service, rooms *Rooms) (*Schedule, error) {
 	if rooms.db == nil {
 		return nil, errors.New("signaling: a schedule requires a store")
 	}
-	return &Schedule{svc, scheduleStore{rooms}}, nil
+	s := &Schedule{svc, scheduleStore{rooms}}
+	if user, ok := svc.cfg.Accounts.(scheduleUser); ok {
+		user.AttachSchedule(calendarLink{s, rooms.db})
+	}
+	return s, nil
 }
 
 // Create schedules a meeting in a new room with a lobby. The caller must be allowed to create

@@ -17,6 +17,7 @@ const (
 	ApplicationKey   Kind = "application-key"
 	ApplicationToken Kind = "application-token"
 	Webhook          Kind = "webhook"
+	CalendarFeed     Kind = "calendar-feed"
 )
 
 // The kinds of the identity service.

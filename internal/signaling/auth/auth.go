@@ -19,6 +19,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/featureswitch"
 	"github.com/sotto-edge/sotto/internal/grant"
 	"github.com/sotto-edge/sotto/internal/issuer"
+	"github.com/sotto-edge/sotto/internal/signaling/schedulelink"
 	"github.com/sotto-edge/sotto/internal/token"
 	"github.com/sotto-edge/sotto/signaling"
 	"github.com/sotto-edge/sotto/signaling/wire"
@@ -34,6 +35,8 @@ type Accounts struct {
 	Colleagues Colleagues
 	// Mailer may be set before the first request.
 	Mailer Mailer
+	// Schedule is set when the meetings are opened.
+	Schedule schedulelink.Schedule
 
 	domain   string // of the organisation that owns this appliance
 	issuer   *issuer.Follower

@@ -5,9 +5,9 @@ package recurrence
 import (
 	"errors"
 	"fmt"
-	"regexp"
 	"time"
 
+	"github.com/sotto-edge/sotto/internal/ical"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
@@ -18,9 +18,6 @@ const (
 	// MaxDays limits the length of a series.
 	MaxDays = 400
 )
-
-// zoneName matches IANA names. It keeps other files of the zoneinfo directory from being opened.
-var zoneName = regexp.MustCompile(`^[A-Z][A-Za-z0-9_+-]*(/[A-Z][A-Za-z0-9_+-]*){0,2}$`)
 
 // Series is a meeting's occurrences.
 type Series struct {
@@ -47,9 +44,9 @@ var rules = map[wire.Recurrence]struct {
 
 // Expand validates the time fields of a request and returns its occurrences. Errors name the field.
 func Expand(q wire.ScheduleRequest) (Series, error) {
-	zone, err := loadZone(q.TimeZone)
+	zone, err := ical.LoadZone(q.TimeZone)
 	if err != nil {
-		return Series{}, err
+		return Series{}, errors.New("field timeZone: want an IANA time zone such as Europe/Berlin")
 	}
 	first, err := time.Parse(localLayout, q.Start)
 	if err != nil {
@@ -59,7 +56,7 @@ func Expand(q wire.ScheduleRequest) (Series, error) {
 		if q.RepeatUntil != "" {
 			return Series{}, errors.New("field repeatUntil requires field repeat")
 		}
-		return Series{Zone: zone, FirstLocal: first, Starts: []time.Time{resolve(first, zone)}}, nil
+		return Series{Zone: zone, FirstLocal: first, Starts: []time.Time{ical.ResolveLocal(first, zone)}}, nil
 	}
 	rule, ok := rules[q.Repeat]
 	if !ok {
@@ -80,36 +77,13 @@ func Expand(q wire.ScheduleRequest) (Series, error) {
 		if len(s.Starts) == 0 {
 			s.FirstLocal = local
 		}
-		s.Starts = append(s.Starts, resolve(local, zone))
+		s.Starts = append(s.Starts, ical.ResolveLocal(local, zone))
 	}
 	if len(s.Starts) == 0 {
 		return Series{}, errors.New("field repeatUntil: the series ends before its first occurrence")
 	}
 	s.Rule = fmt.Sprintf("%s;COUNT=%d", rule.text, len(s.Starts))
 	return s, nil
-}
-
-func loadZone(name string) (*time.Location, error) {
-	if name != "Local" && zoneName.MatchString(name) {
-		if zone, err := time.LoadLocation(name); err == nil {
-			return zone, nil
-		}
-	}
-	return nil, errors.New("field timeZone: want an IANA time zone such as Europe/Berlin")
-}
-
-// resolve returns the instant of a wall-clock time. A time that a clock change skips or repeats
-// takes the offset from before the change (RFC 5545 §3.3.5), which time.Date does not guarantee.
-func resolve(local time.Time, zone *time.Location) time.Time {
-	offsetAt := func(t time.Time) time.Duration {
-		_, seconds := t.In(zone).Zone()
-		return time.Duration(seconds) * time.Second
-	}
-	before, after := offsetAt(local.Add(-day)), offsetAt(local.Add(day))
-	if offsetAt(local.Add(-before)) != before && offsetAt(local.Add(-after)) == after {
-		return local.Add(-after)
-	}
-	return local.Add(-before)
 }
 
 // Last returns the start of the last occurrence.
