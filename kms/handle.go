@@ -87,7 +87,7 @@ func (s *Server) do(ctx context.Context, who wire.Caller, r *wire.Request, out *
 	switch r.Op {
 	case wire.OpPing:
 		if who.Service != "" && s.parts.Consents != nil {
-			out.Consented, err = s.parts.Consents.HasConsent(ctx, who.Service)
+			out.Consented, err = s.parts.Consents.HasConsent(ctx, findConsentType(who.Service))
 		}
 	case wire.OpCreateKeys:
 		out.Status = wire.StatusCreated

@@ -2,6 +2,7 @@ package kms
 
 import (
 	"context"
+	"slices"
 
 	"github.com/sotto-edge/sotto/kms/wire"
 )
@@ -17,14 +18,34 @@ type Sources interface {
 	ReleaseSourceKey(ctx context.Context, who wire.Caller, resource wire.URI, secret wire.Bearer) (wire.Source, wire.Key, error)
 }
 
+// mailSources is implemented by Sources that support mail addresses.
+type mailSources interface {
+	ReadMailDomain(ctx context.Context) (string, error)
+	ReleaseMailKey(ctx context.Context, who wire.Caller, resource wire.URI, secret wire.Bearer) (wire.Source, wire.Key, error)
+}
+
+// findConsentType returns the consent that a ping reports. An inbound service needs one only for mail.
+func findConsentType(service string) string {
+	if service == "inbound" {
+		return "mail"
+	}
+	return service
+}
+
 func handleSources(ctx context.Context, sources Sources, who wire.Caller, r *wire.Request, out *wire.Response) (err error) {
-	if sources == nil {
+	mail, supportsMail := sources.(mailSources)
+	isMail := r.Source != nil && r.Source.Mail
+	if sources == nil || isMail && !supportsMail {
 		return wire.Refuse(wire.StatusBadRequest, "unknown operation")
 	}
 	var source wire.Source
 	switch r.Op {
 	case wire.OpListSources:
 		out.Sources, err = sources.ListSources(ctx, who, r.Object)
+		out.Sources = slices.DeleteFunc(out.Sources, func(s wire.Source) bool { return s.Mail != isMail })
+		if isMail && err == nil {
+			out.MailDomain, err = mail.ReadMailDomain(ctx)
+		}
 		return err
 	case wire.OpDeleteSource:
 		return sources.DeleteSource(ctx, who, r.Object, r.Source.ID)
@@ -34,8 +55,12 @@ func handleSources(ctx context.Context, sources Sources, who wire.Caller, r *wir
 	case wire.OpUpdateSource:
 		source, err = sources.UpdateSource(ctx, who, r.Object, *r.Source)
 	default:
+		releaseKey := sources.ReleaseSourceKey
+		if isMail {
+			releaseKey = mail.ReleaseMailKey
+		}
 		out.Key = &wire.Key{}
-		source, *out.Key, err = sources.ReleaseSourceKey(ctx, who, r.Object, r.Source.Secret)
+		source, *out.Key, err = releaseKey(ctx, who, r.Object, r.Source.Secret)
 	}
 	out.Sources = []wire.Source{source}
 	return err

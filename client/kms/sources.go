@@ -16,7 +16,7 @@ type Sources struct {
 // Sources returns the sources of a resource. It sends no request.
 func (c *Client) Sources(resource wire.URI) Sources { return Sources{c, resource} }
 
-// List returns the sources, oldest first.
+// List returns the sources other than mail addresses, oldest first.
 func (s Sources) List(ctx context.Context) ([]wire.Source, error) {
 	r, err := s.client.do(ctx, &wire.Request{Op: wire.OpListSources, Object: s.resource})
 	if err != nil {
@@ -46,7 +46,11 @@ func (s Sources) Delete(ctx context.Context, id string) error {
 // FetchKey returns the source that has a secret, and the key for its next message. Only a service of
 // the type "inbound" may call it.
 func (s Sources) FetchKey(ctx context.Context, secret string) (wire.Source, wire.Key, error) {
-	source, key, err := s.requestSource(ctx, wire.OpSourceKey, wire.Source{Secret: wire.NewBearer(secret)})
+	return s.fetchKey(ctx, wire.Source{Secret: wire.NewBearer(secret)})
+}
+
+func (s Sources) fetchKey(ctx context.Context, wanted wire.Source) (wire.Source, wire.Key, error) {
+	source, key, err := s.requestSource(ctx, wire.OpSourceKey, wanted)
 	if err != nil {
 		return source, wire.Key{}, err
 	} else if key == nil {
@@ -64,4 +68,39 @@ func (s Sources) requestSource(ctx context.Context, op wire.Op, in wire.Source) 
 		return wire.Source{}, nil, fmt.Errorf("kms: %s: response contains no source", op)
 	}
 	return r.Sources[0], r.Key, nil
+}
+
+// MailSources manages the mail addresses of one resource.
+type MailSources struct{ sources Sources }
+
+// Mail returns the mail sources of the resource. It sends no request.
+func (s Sources) Mail() MailSources { return MailSources{s} }
+
+// List returns the sources, oldest first, and the domain of new addresses, which is empty if mail is
+// turned off.
+func (m MailSources) List(ctx context.Context) (sources []wire.Source, domain string, _ error) {
+	r, err := m.sources.client.do(ctx, &wire.Request{Op: wire.OpListSources, Object: m.sources.resource, Source: &wire.Source{Mail: true}})
+	if err != nil {
+		return nil, "", err
+	}
+	return r.Sources, r.MailDomain, nil
+}
+
+// Save sets the name, the senders and the secret of a source, unless they are empty. Without an ID, it
+// creates one and needs all three.
+func (m MailSources) Save(ctx context.Context, in wire.Source) (wire.Source, error) {
+	op := wire.OpUpdateSource
+	if in.ID == "" {
+		op = wire.OpCreateSource
+	}
+	source, _, err := m.sources.requestSource(ctx, op, wire.Source{ID: in.ID, Name: in.Name, Secret: in.Secret, Senders: in.Senders, Mail: true})
+	return source, err
+}
+
+// Delete removes a source.
+func (m MailSources) Delete(ctx context.Context, id string) error { return m.sources.Delete(ctx, id) }
+
+// FetchKey is Sources.FetchKey for a mail address. It needs the organization's consent to mail.
+func (m MailSources) FetchKey(ctx context.Context, secret string) (wire.Source, wire.Key, error) {
+	return m.sources.fetchKey(ctx, wire.Source{Secret: wire.NewBearer(secret), Mail: true})
 }

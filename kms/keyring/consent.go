@@ -24,7 +24,7 @@ return tx.One(getConsent, []any{k.cfg.Host, encodeConsentType(Service(service))}
 	return allowed, nil
 }
 
-var listConsented = Domain.Query(`SELECT service FROM kr_consent WHERE org = ? AND allowed ORDER BY service`)
+var listConsented = Domain.Query(`SELECT service FROM kr_consent WHERE org = ? AND allowed AND service <> '` + string(Mail) + `' ORDER BY service`)
 
 // listReadingServices returns the types of services that may fetch the keys of any resource.
 func listReadingServices(tx *store.Tx, organization string) ([]string, error) {

@@ -296,7 +296,7 @@ func TestConsent(t *testing.T) {
 		r := start(t, e.Fresh(t), nil)
 		space := r.space(user("alice"), wire.NewResource{})
 		for _, kind := range keyring.Services() {
-			if connectorcert.IsType(string(kind)) {
+			if kind == keyring.Mail || connectorcert.IsType(string(kind)) {
 				continue // see TestConnectorsAreCertifiedAndFetchNothing
 			}
 			r.refused(wire.StatusForbidden, service(kind), space.Current)

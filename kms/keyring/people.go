@@ -236,7 +236,7 @@ func (accountExistsError) Unwrap() error { return ErrName }
 // mode.
 func (k *Keyring) AddAccount(ctx context.Context, a Account) error {
 	switch {
-	case !slices.Contains(Services(), a.Type) && a.Type != Inbound:
+	case !slices.Contains(Services(), a.Type) && a.Type != Inbound, a.Type == Mail:
 		return ErrService
 	case !validName(a.Name) || len(a.Key) != ed25519.PublicKeySize:
 		return ErrName

@@ -78,7 +78,7 @@ func (k *Keyring) mayFetch(tx *store.Tx, who wire.Caller, resource string, e aud
 		return r, refuse(e, forbidden, "another KMS asks for a user who is not of its domain")
 	case who.Peer == "" && who.Domain != k.cfg.Host:
 		return r, refuse(e, forbidden, "a user of another domain goes through his own KMS")
-	case who.Service == string(Inbound):
+	case who.Service == string(Inbound), who.Service == string(Mail):
 		return r, refuse(e, forbidden, "an inbound service fetches only the keys of sources")
 	case connectorcert.IsType(who.Service):
 		return r, refuse(e, forbidden, "a connector fetches no keys")

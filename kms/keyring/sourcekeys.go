@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/kms/audit"
 	"github.com/sotto-edge/sotto/kms/seal"
 	"github.com/sotto-edge/sotto/kms/wire"
 )
@@ -11,6 +12,9 @@ import (
 // Inbound is the type of the service that writes for sources. It gets only their keys, so it needs no
 // consent. It is not among Services, so it can be given none.
 const Inbound Service = "inbound"
+
+// Mail is the consent that an Inbound service needs for the keys of mail sources. No account has this type.
+const Mail Service = "mail"
 
 // isMemberKey is the SQL condition that a key is not a source's, as wire.IsSource decides.
 const isMemberKey = `NOT (substr(creator, 1, 4) = '` + wire.SourcePrefix + `' AND substr(creator, 21, 1) = '@'
@@ -27,6 +31,22 @@ var (
 // ReleaseSourceKey gives an Inbound service the key of the source that has a secret. No removed member
 // has had access to that key. It refuses an unknown secret with 404, and a paused source with 409.
 func (s Sources) ReleaseSourceKey(ctx context.Context, who wire.Caller, resource wire.URI, secret wire.Bearer) (source wire.Source, key wire.Key, err error) {
+	return s.releaseKey(ctx, who, resource, wire.Source{Secret: secret})
+}
+
+// ReleaseMailKey is ReleaseSourceKey for a mail source. It refuses with 403 without the consent to Mail.
+func (s Sources) ReleaseMailKey(ctx context.Context, who wire.Caller, resource wire.URI, secret wire.Bearer) (wire.Source, wire.Key, error) {
+	return s.releaseKey(ctx, who, resource, wire.Source{Secret: secret, Mail: true})
+}
+
+func (s Sources) checkConsent(tx *store.Tx, source wire.Source, e audit.Entry) error {
+	if !source.Mail {
+		return nil
+	}
+	return s.Keyring.consented(tx, wire.Caller{Service: string(Mail)}, e)
+}
+
+func (s Sources) releaseKey(ctx context.Context, who wire.Caller, resource wire.URI, wanted wire.Source) (source wire.Source, key wire.Key, err error) {
 	k := s.Keyring
 	e := k.entry(who, "key.release", resource)
 	e.Resource = resource.String()
@@ -40,11 +60,14 @@ func (s Sources) ReleaseSourceKey(ctx context.Context, who wire.Caller, resource
 	}
 	err = k.do(ctx, &job{again: true, run: func(tx *store.Tx) error {
 		key.Wipe() // of an earlier attempt
-		rows, err := store.All(tx, findSource, []any{k.local(resource), hashSecret(secret)}, scanSource)
+		rows, err := store.All(tx, findSource, []any{k.local(resource), hashSecret(wanted)}, scanSource)
 		if err != nil {
 			return err
 		} else if len(rows) == 0 {
 			return errNoSource // not audited, because anyone on the network can cause it
+		}
+		if err := s.checkConsent(tx, wanted, e); err != nil {
+			return err
 		}
 		r, err := k.resource(tx, rows[0].resource, "", e)
 		if err != nil {

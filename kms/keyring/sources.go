@@ -5,13 +5,16 @@ import (
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
 	"unicode"
 	"unicode/utf8"
 
+	"github.com/sotto-edge/sotto/internal/groupsync"
 	"github.com/sotto-edge/sotto/internal/id"
+	"github.com/sotto-edge/sotto/internal/mailaddress"
 	"github.com/sotto-edge/sotto/internal/membership"
 	"github.com/sotto-edge/sotto/internal/store"
 	"github.com/sotto-edge/sotto/kms/audit"
@@ -19,11 +22,15 @@ import (
 )
 
 const (
-	maxSources      = 20 // of a resource
+	maxSources      = 20 // of each kind, in a resource
 	maxSourceName   = 64 // characters
 	minSourceSecret = 26 // characters; 128 bits in base32
 
-	selectSources = `SELECT s.id, s.resource, s.name, s.digest, s.owner, s.created, s.used, s.key_id,
+	// mailDigestPrefix marks a mail source. Its secret therefore matches no webhook's, also at an instance
+	// that knows nothing of mail.
+	mailDigestPrefix = "mail:"
+
+	selectSources = `SELECT s.id, s.resource, s.name, s.digest, s.owner, s.created, s.used, s.key_id, s.senders,
 		NOT EXISTS (SELECT 1 FROM kr_member m WHERE m.resource = s.resource AND m.subject = s.owner) FROM kr_source s `
 )
 
@@ -32,8 +39,8 @@ var (
 	listAllSources = Domain.Query(selectSources + `JOIN kr_resource r ON r.id = s.resource WHERE r.org = ? AND s.id > ? ORDER BY s.id LIMIT ?`)
 	deleteSource   = Domain.Query(`DELETE FROM kr_source WHERE resource = ? AND id = ?`)
 	deleteSources  = Domain.Query(`DELETE FROM kr_source WHERE resource = ?`)
-	putSource      = Domain.Query(`INSERT INTO kr_source (id, resource, name, digest, owner, created, used, key_id) VALUES (?, ?, ?, ?, ?, ?, 0, '')
-		ON CONFLICT (id) DO UPDATE SET name = excluded.name, digest = excluded.digest, owner = excluded.owner, key_id = ''`)
+	putSource      = Domain.Query(`INSERT INTO kr_source (id, resource, name, digest, owner, senders, created, used, key_id) VALUES (?, ?, ?, ?, ?, ?, ?, 0, '')
+		ON CONFLICT (id) DO UPDATE SET name = excluded.name, digest = excluded.digest, owner = excluded.owner, senders = excluded.senders, key_id = ''`)
 
 	errNoSource = wire.Refuse(wire.StatusNotFound, "no such source")
 )
@@ -52,7 +59,8 @@ type sourceRow struct {
 
 func scanSource(row store.Row) (s sourceRow, err error) {
 	var created, used int64
-	err = row.Scan(&s.ID, &s.resource, &s.Name, &s.digest, &s.Owner, &created, &used, &s.key, &s.Paused)
+	err = row.Scan(&s.ID, &s.resource, &s.Name, &s.digest, &s.Owner, &created, &used, &s.key, &s.Senders, &s.Paused)
+	s.Mail = strings.HasPrefix(s.digest, mailDigestPrefix)
 	if s.Created = store.Time(created); used != 0 {
 		s.Used = store.Time(used)
 	}
@@ -60,11 +68,14 @@ func scanSource(row store.Row) (s sourceRow, err error) {
 }
 
 // hashSecret returns "" for no secret.
-func hashSecret(secret wire.Bearer) string {
-	if secret.Expose() == "" {
+func hashSecret(s wire.Source) string {
+	if s.Secret.Expose() == "" {
 		return ""
 	}
-	digest := sha256.Sum256([]byte(secret.Expose()))
+	digest := sha256.Sum256([]byte(s.Secret.Expose()))
+	if s.Mail {
+		return mailDigestPrefix + hex.EncodeToString(digest[:])
+	}
 	return hex.EncodeToString(digest[:])
 }
 
@@ -76,6 +87,13 @@ func validateSource(s wire.Source) error {
 	}
 	if n := len(s.Secret.Expose()); n > 0 && n < minSourceSecret {
 		return wire.Refuse(wire.StatusBadRequest, fmt.Sprintf("secret: want at least %d random characters", minSourceSecret))
+	}
+	if s.Senders == "" {
+		return nil
+	} else if !s.Mail {
+		return wire.Refuse(wire.StatusBadRequest, "senders: only a mail source has them")
+	} else if err := mailaddress.ValidateSenders(s.Senders); err != nil {
+		return wire.Refuse(wire.StatusBadRequest, err.Error())
 	}
 	return nil
 }
@@ -101,12 +119,13 @@ func (s Sources) ListSources(ctx context.Context, who wire.Caller, resource wire
 
 // CreateSource adds a source that the caller owns.
 func (s Sources) CreateSource(ctx context.Context, who wire.Caller, resource wire.URI, in wire.Source) (wire.Source, error) {
-	if in.ID != "" || in.Name == "" || in.Secret.Expose() == "" {
-		return wire.Source{}, wire.Refuse(wire.StatusBadRequest, "source: want name and secret")
+	if in.ID != "" || in.Name == "" || in.Secret.Expose() == "" || in.Mail && in.Senders == "" {
+		return wire.Source{}, wire.Refuse(wire.StatusBadRequest, "source: want name and secret, and for mail senders")
 	}
 	return s.changeSource(ctx, who, resource, "source.create", in, func(tx *store.Tx, all []sourceRow, e audit.Entry) (wire.Source, error) {
+		all = slices.DeleteFunc(all, func(row sourceRow) bool { return row.Mail != in.Mail })
 		if len(all) >= maxSources {
-			reason := fmt.Sprintf("a resource has at most %d sources", maxSources)
+			reason := fmt.Sprintf("a resource has at most %d sources of a kind", maxSources)
 			return wire.Source{}, refuse(e, wire.Refuse(wire.StatusConflict, reason), reason)
 		}
 		row := sourceRow{resource: resource.ID.String()}
@@ -115,17 +134,19 @@ func (s Sources) CreateSource(ctx context.Context, who wire.Caller, resource wir
 	})
 }
 
-// UpdateSource sets the name or the secret of a source, and retires its key. Setting the secret makes
-// the caller the owner.
+// UpdateSource sets the name, the senders or the secret of a source, and retires its key. Setting the
+// secret makes the caller the owner.
 func (s Sources) UpdateSource(ctx context.Context, who wire.Caller, resource wire.URI, in wire.Source) (wire.Source, error) {
 	event := "source.regenerate"
 	if in.Secret.Expose() == "" {
-		if event = "source.rename"; in.Name == "" {
-			return wire.Source{}, wire.Refuse(wire.StatusBadRequest, "source: want name or secret")
+		if event = "source.rename"; in.Senders != "" {
+			event = "source.update"
+		} else if in.Name == "" {
+			return wire.Source{}, wire.Refuse(wire.StatusBadRequest, "source: want name, senders or secret")
 		}
 	}
 	return s.changeSource(ctx, who, resource, event, in, func(tx *store.Tx, all []sourceRow, e audit.Entry) (wire.Source, error) {
-		i := slices.IndexFunc(all, func(row sourceRow) bool { return row.ID == in.ID })
+		i := slices.IndexFunc(all, func(row sourceRow) bool { return row.ID == in.ID && row.Mail == in.Mail })
 		if i < 0 {
 			return wire.Source{}, refuse(e, errNoSource, errNoSource.Reason)
 		}
@@ -165,7 +186,7 @@ func (s Sources) changeSource(ctx context.Context, who wire.Caller, resource wir
 	if err := validateSource(in); err != nil {
 		return wire.Source{}, err
 	}
-	out, _, err := k.once(ctx, who, []any{event, e.Resource, in.ID, in.Name, hashSecret(in.Secret)}, func(tx *store.Tx) (out result, err error) {
+	out, _, err := k.once(ctx, who, []any{event, e.Resource, in.ID, in.Name, hashSecret(in) + in.Senders}, func(tx *store.Tx) (out result, err error) {
 		r, err := k.mayFetch(tx, who, k.local(resource), e)
 		if err != nil {
 			return out, err
@@ -194,8 +215,11 @@ func (s Sources) changeSource(ctx context.Context, who wire.Caller, resource wir
 
 // storeSource applies a request to a row, and charges the caller for the source's next key.
 func (s Sources) storeSource(tx *store.Tx, who wire.Caller, all []sourceRow, row sourceRow, in wire.Source, e audit.Entry) (wire.Source, error) {
-	row.Name = cmp.Or(in.Name, row.Name)
-	if digest := hashSecret(in.Secret); digest != "" {
+	row.Name, row.Senders, row.Mail = cmp.Or(in.Name, row.Name), cmp.Or(in.Senders, row.Senders), in.Mail
+	if digest := hashSecret(in); digest != "" {
+		if err := s.checkConsent(tx, in, e); err != nil {
+			return wire.Source{}, err
+		}
 		if slices.ContainsFunc(all, func(other sourceRow) bool { return other.digest == digest }) {
 			return wire.Source{}, refuse(e, wire.Refuse(wire.StatusConflict, "the secret is in use"), "the secret is in use")
 		}
@@ -204,7 +228,7 @@ func (s Sources) storeSource(tx *store.Tx, who wire.Caller, all []sourceRow, row
 	if err := s.Keyring.Quotas.charge(tx, who, usage{keys: 1}, e); err != nil {
 		return wire.Source{}, err
 	}
-	_, err := tx.Exec(putSource, row.ID, row.resource, row.Name, row.digest, row.Owner, store.Micros(row.Created))
+	_, err := tx.Exec(putSource, row.ID, row.resource, row.Name, row.digest, row.Owner, row.Senders, store.Micros(row.Created))
 	return row.Source, err
 }
 
@@ -231,6 +255,7 @@ func (s Sources) InspectSources(ctx context.Context, actor string, resource wire
 	})
 	entries := make([]SourceEntry, len(rows))
 	for i, row := range rows {
+		row.Senders = "" // they are for members
 		entries[i] = SourceEntry{row.Source, k.uri(wire.Resources, row.resource)}
 	}
 	return entries, k.answer(ctx, err)
@@ -250,6 +275,29 @@ func (s Sources) RevokeSource(ctx context.Context, actor string, resource wire.U
 			return err
 		}
 		_, err = k.log.Append(tx, e)
+		return err
+	}))
+}
+
+// DetachResource deletes the sources of a deleted space, and ends its following of a directory group. The
+// keys and the members stay.
+func (s Sources) DetachResource(ctx context.Context, actor string, resource wire.URI) error {
+	k := s.Keyring
+	e := k.official(actor, "resource.detach", resource.String(), "")
+	e.Resource = resource.String()
+	return k.answer(ctx, k.update(ctx, func(tx *store.Tx) error {
+		if err := tx.One(getLifecycle, []any{k.local(resource)}, new(int64), new(string)); errors.Is(err, store.ErrNone) {
+			return refuse(e, wire.Refuse(wire.StatusNotFound, "not_found: this KMS has no such resource"), "no such resource")
+		} else if err != nil {
+			return err
+		}
+		if _, err := tx.Exec(deleteSources, k.local(resource)); err != nil {
+			return err
+		}
+		if err := groupTable.SaveLink(tx, groupsync.Link{Space: k.local(resource)}); err != nil {
+			return err
+		}
+		_, err := k.log.Append(tx, e)
 		return err
 	}))
 }

@@ -133,3 +133,41 @@ func TestUserWithSourcePrefix(t *testing.T) {
 		}
 	})
 }
+
+func TestMailSources(t *testing.T) {
+	storetest.Each(t, func(t *testing.T, e storetest.Engine) {
+		r, ctx := start(t, e.Fresh(t), nil), t.Context()
+		sources, alice, inbound := keyring.Sources{Keyring: r.Keyring}, user("alice"), service(keyring.Inbound)
+		space, in, hook := r.space(alice, wire.NewResource{}), newSource("Inbox"), newSource("Alerts")
+		in.Mail, in.Senders = true, "@example.org"
+		expectStatus := func(want int, err error) {
+			t.Helper()
+			if status(t, err) != want {
+				t.Errorf("%v, want %d", err, want)
+			}
+		}
+		_, err := sources.CreateSource(ctx, alice, space.URI, in)
+		expectStatus(wire.StatusForbidden, err)
+		r.consent(keyring.Mail)
+		created := must.Get(sources.CreateSource(ctx, alice, space.URI, in))(t)
+		must.Get(sources.CreateSource(ctx, alice, space.URI, hook))(t)
+		if got, _, err := sources.ReleaseMailKey(ctx, inbound, space.URI, in.Secret); err != nil || got.Senders != in.Senders {
+			t.Errorf("%+v, %v", got, err)
+		}
+		r.refused(wire.StatusForbidden, inbound, space.Current)
+		r.refused(wire.StatusForbidden, service(keyring.Mail), space.Current)
+
+		_, _, err = sources.ReleaseSourceKey(ctx, inbound, space.URI, in.Secret)
+		expectStatus(wire.StatusNotFound, err)
+		_, _, err = sources.ReleaseMailKey(ctx, inbound, space.URI, hook.Secret)
+		expectStatus(wire.StatusNotFound, err)
+		_, err = sources.UpdateSource(ctx, alice, space.URI, wire.Source{ID: created.ID, Secret: in.Secret})
+		expectStatus(wire.StatusNotFound, err)
+		_, err = sources.UpdateSource(ctx, alice, space.URI, wire.Source{ID: created.ID, Mail: true, Senders: "ann"})
+		expectStatus(wire.StatusBadRequest, err)
+
+		must.Succeed(t, r.TakeConsent(ctx, "operator", keyring.Mail))
+		_, _, err = sources.ReleaseMailKey(ctx, inbound, space.URI, in.Secret)
+		expectStatus(wire.StatusForbidden, err)
+	})
+}

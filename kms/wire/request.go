@@ -89,7 +89,7 @@ var ops = [...]op{
 	OpJoinResource:        {method: "create", collection: "resources", object: true, part: "tickets", required: []string{"title", "challenge"}},
 	OpCheckLost:           {method: "retrieve", collection: "resources", object: true, part: "recovery"},
 	OpRecreateResource:    {method: "create", collection: "resources", object: true, part: "recovery", allowed: []string{"authIds", "moderatorIds", "moderated"}},
-	OpListSources:         {method: "retrieve", collection: "resources", object: true, part: "sources"},
+	OpListSources:         {method: "retrieve", collection: "resources", object: true, part: "sources", allowed: []string{"source"}},
 	OpCreateSource:        {method: "create", collection: "resources", object: true, part: "sources", required: []string{"source"}},
 	OpUpdateSource:        {method: "update", collection: "resources", object: true, part: "sources", required: []string{"source"}},
 	OpDeleteSource:        {method: "delete", collection: "resources", object: true, part: "sources", required: []string{"source"}},

@@ -26,8 +26,9 @@ type Response struct {
 
 	Certificate []byte // of a connector
 
-	Changes []MemberChange
-	Sources []Source
+	Changes    []MemberChange
+	Sources    []Source
+	MailDomain string // of a list of mail sources; empty if mail is turned off
 
 	Title  string // of an open resource
 	Ticket []byte // proves to the appliance that the caller has joined
@@ -101,6 +102,7 @@ func AppendResponse(dst []byte, r *Response) ([]byte, error) {
 		}
 		w.end("]")
 	}
+	w.member("mailDomain", r.MailDomain)
 	if len(r.Sources) > 0 {
 		w.name("sources")
 		w.begin("[")
@@ -185,6 +187,8 @@ func ParseResponse(text []byte) (*Response, error) {
 			c.authorization(r.Authorization)
 		case "authorizations":
 			r.Authorizations = c.authorizations(name)
+		case "mailDomain":
+			r.MailDomain = c.text(name, MaxName)
 		case "sources":
 			r.Sources = list(&c, name, MaxKeys, func() (s Source) {
 				s.parseResponse(&c)

@@ -3,6 +3,8 @@ package wire
 import (
 	"strings"
 	"time"
+
+	"github.com/sotto-edge/sotto/internal/mailaddress"
 )
 
 // SourcePrefix starts the ID of a source.
@@ -14,6 +16,10 @@ type Source struct {
 	ID     string `json:"id"`
 	Name   string `json:"name"`
 	Secret Bearer `json:"-"` // only in requests
+	// Mail tells a mail address from a webhook. A request concerns only sources of its own kind.
+	Mail bool `json:"mail,omitempty"`
+	// Senders may write to a mail address. Spaces separate the entries: an address, @DOMAIN, or *.
+	Senders string `json:"senders,omitempty"`
 
 	// The other fields are only in responses.
 	Owner   string    `json:"ownerId"` // USER@DOMAIN of the member who set the secret
@@ -35,6 +41,11 @@ func (s *Source) append(w *writer) {
 	w.member("id", s.ID)
 	w.member("name", s.Name)
 	w.member("secret", s.Secret.Expose())
+	if s.Mail {
+		w.name("mail")
+		w.raw("true")
+	}
+	w.member("senders", s.Senders)
 	w.member("ownerId", s.Owner)
 	w.time("createDate", s.Created)
 	w.time("useDate", s.Used)
@@ -52,6 +63,10 @@ func (s *Source) parseRequest(c *cursor) {
 			s.ID = c.text(name, MaxID)
 		case "name":
 			s.Name = c.text(name, MaxName)
+		case "mail":
+			s.Mail = c.boolean(name)
+		case "senders":
+			s.Senders = c.text(name, mailaddress.MaxSendersBytes)
 		case "secret":
 			s.Secret = NewBearer(c.text(name, MaxID))
 		default:
@@ -67,6 +82,10 @@ func (s *Source) parseResponse(c *cursor) {
 			s.ID = c.text(name, MaxID)
 		case "name":
 			s.Name = c.text(name, MaxName)
+		case "mail":
+			s.Mail = c.boolean(name)
+		case "senders":
+			s.Senders = c.text(name, mailaddress.MaxSendersBytes)
 		case "ownerId":
 			s.Owner = c.text(name, maxSubject)
 		case "createDate":

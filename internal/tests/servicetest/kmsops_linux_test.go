@@ -93,7 +93,7 @@ func TestPlaintextServices(t *testing.T) {
 		kinds = kinds[:1]
 	}
 	for _, kind := range kinds {
-		if connectorcert.IsType(string(kind)) {
+		if kind == keyring.Mail || connectorcert.IsType(string(kind)) {
 			continue // fetches no keys
 		}
 		kind, file := string(kind), filepath.Join(t.TempDir(), "key")
