@@ -30,6 +30,8 @@ var (
 type Override struct {
 	Writable    []string // absolute directories
 	Credentials []Credential
+	// PrivilegedPort is the one TCP port below 1024 on which the unit may listen; 0: none.
+	PrivilegedPort int
 }
 
 // CheckDirectory fails unless an override can make a directory writable.
@@ -63,6 +65,10 @@ func (o Override) format() string {
 	}
 	for _, c := range o.Credentials {
 		lines = append(lines, strings.ReplaceAll(strings.Join(c.listSettings(), "\n"), "%", "%%"))
+	}
+	if o.PrivilegedPort != 0 {
+		lines = append(lines, "AmbientCapabilities=CAP_NET_BIND_SERVICE", "CapabilityBoundingSet=CAP_NET_BIND_SERVICE",
+			fmt.Sprint("SocketBindAllow=tcp:", o.PrivilegedPort), "SocketBindDeny=1-1023")
 	}
 	if lines == nil {
 		return ""

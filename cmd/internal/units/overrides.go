@@ -44,7 +44,7 @@ func (cfg Config) applyOverrides(specs []Spec) error {
 	own := []string{cfg.DataDir, datadir.Recordings(cfg.DataDir, cfg.Appliance.Recording.Directory)}
 	overrides := map[string]systemd.Override{"sotto.service": {Writable: slices.Concat(shared, own)}}
 	for _, spec := range specs {
-		override := systemd.Override{Writable: slices.Concat(shared, spec.Outputs)}
+		override := systemd.Override{Writable: slices.Concat(shared, spec.Outputs), PrivilegedPort: spec.PrivilegedPort}
 		if file := datadir.KMSSealKey(spec.Dirs[0]); spec.Name == "kms" && sealkey.IsProtected(file) {
 			override.Credentials = []systemd.Credential{sealkey.LocateCredential(file)}
 		}

@@ -40,6 +40,8 @@ type Service struct {
 	// Console reports whether the service writes to the appliance's terminal directly, so that its
 	// output does not pass through the appliance's memory.
 	Console bool
+	// PrivilegedPort is a TCP port below 1024 on which the service may listen; 0: none.
+	PrivilegedPort int `json:",omitempty"`
 }
 
 // Prepare creates the service's directories and returns the user ID to run it as; 0 means the

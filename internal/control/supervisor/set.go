@@ -146,7 +146,7 @@ func (s *Set) startMember(group *run.Group, m *member) (err error) {
 	}
 	cfg := run.ChildConfig{
 		Name: d.Name, Args: d.Args, Env: d.Env, User: uid, Ready: d.newProbe(s.cfg.DataDir).Check, Log: log,
-		Prepare: func() error { return d.AdoptFiles(uid) },
+		Prepare: func() error { return d.AdoptFiles(uid) }, PrivilegedPorts: d.PrivilegedPort != 0,
 	}
 	if d.Console {
 		cfg.Out, _ = s.cfg.Terminal.(*os.File) // nil if the output is not a file
