@@ -214,7 +214,9 @@ func (e *discoveryExporter) formatRow(r Record) (row []string) {
 		names, paths = append(names, f.Name), append(paths, r.Path(f))
 	}
 	sender := e.people[r.Sender]
-	if r.Webhook != nil {
+	if r.Webhook != nil && r.Webhook.Mail {
+		sender.Name = r.Webhook.Name + " (unverified mail from " + r.Webhook.Username + ")"
+	} else if r.Webhook != nil {
 		sender.Name = r.Webhook.Name + " (webhook)"
 	}
 	for _, value := range []any{

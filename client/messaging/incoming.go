@@ -16,10 +16,11 @@ import (
 // ErrNoIncomingWebhooks means that the installation does not receive incoming webhooks.
 var ErrNoIncomingWebhooks = errors.New("messaging: incoming webhooks are turned off; the operator sets messaging.inbound_listen")
 
-// WebhookSender describes the incoming webhook that sent a message.
+// WebhookSender describes the incoming webhook or the mail address that sent a message.
 type WebhookSender struct {
 	Name     string `json:"name"`               // of the webhook when it posted, according to the KMS
 	Username string `json:"username,omitempty"` // as the request claimed; it proves nothing
+	Mail     bool   `json:"mail,omitempty"`     // it came by mail; Username is then "ADDRESS (NAME)" of the From field
 }
 
 // IncomingWebhook is a secret URL that posts to a group.

@@ -1,73 +1,24 @@
 package messaging
 
 import (
-	"bytes"
-	"image"
-	"image/color"
-	_ "image/gif" // formats of which previews are made
-	"image/jpeg"
-	_ "image/png"
 	"io"
 
-	"github.com/sotto-edge/sotto/internal/feature/messaging/envelope"
+	"github.com/sotto-edge/sotto/internal/feature/messaging/thumbnail"
 )
 
 const (
 	previewType    = "image/jpeg"
-	previewPixels  = 640 // of the longer side
-	previewQuality = 80
-	// A larger image gets no preview, because it is decoded in memory.
-	maxImagePixels = 50_000_000
-	maxImageBytes  = 50 << 20
-	// maxSamples is the number of source pixels, on each axis, that are averaged for one of the preview.
-	maxSamples = 4
+	maxImagePixels = 50_000_000 // a larger image gets no preview
 )
 
 // makePreview returns the description and the content of a preview, or nil for content that is not
 // a supported image.
 func makePreview(content *io.SectionReader) (File, []byte) {
-	if content.Size() > maxImageBytes {
+	image := thumbnail.Render(content, maxImagePixels)
+	if image.JPEG == nil {
 		return File{}, nil
 	}
-	header, _, err := image.DecodeConfig(io.NewSectionReader(content, 0, content.Size()))
-	if pixels := int64(header.Width) * int64(header.Height); err != nil || pixels == 0 || pixels > maxImagePixels {
-		return File{}, nil
-	}
-	source, _, err := image.Decode(content)
-	if err != nil || source.Bounds().Empty() {
-		return File{}, nil
-	}
-	scaled := scaleDown(source)
-	var encoded bytes.Buffer
-	if jpeg.Encode(&encoded, scaled, &jpeg.Options{Quality: previewQuality}) != nil || encoded.Len() > envelope.MaxPreviewBytes {
-		return File{}, nil
-	}
-	preview := NewFile("", int64(encoded.Len()))
-	preview.Type, preview.Width, preview.Height = previewType, scaled.Rect.Dx(), scaled.Rect.Dy()
-	return preview, encoded.Bytes()
-}
-
-// scaleDown fits an image into the size of a preview, on a white background.
-func scaleDown(source image.Image) *image.RGBA {
-	bounds := source.Bounds()
-	scale := max(1, float64(max(bounds.Dx(), bounds.Dy()))/previewPixels)
-	width, height := max(1, int(float64(bounds.Dx())/scale+0.5)), max(1, int(float64(bounds.Dy())/scale+0.5))
-	out := image.NewRGBA(image.Rect(0, 0, width, height))
-	samples := min(int(scale+0.5), maxSamples)
-	locate := func(pixel, sample, from, to int) int {
-		return int(int64(pixel*samples+sample) * int64(from) / int64(to*samples))
-	}
-	for y := range height {
-		for x := range width {
-			var red, green, blue uint32
-			for i := range samples * samples {
-				r, g, b, alpha := source.At(bounds.Min.X+locate(x, i%samples, bounds.Dx(), width), bounds.Min.Y+locate(y, i/samples, bounds.Dy(), height)).RGBA()
-				white := 0xffff - alpha
-				red, green, blue = red+r+white, green+g+white, blue+b+white
-			}
-			divisor := uint32(samples*samples) << 8
-			out.SetRGBA(x, y, color.RGBA{uint8(red / divisor), uint8(green / divisor), uint8(blue / divisor), 0xff})
-		}
-	}
-	return out
+	preview := NewFile("", int64(len(image.JPEG)))
+	preview.Type, preview.Width, preview.Height = previewType, image.Width, image.Height
+	return preview, image.JPEG
 }

@@ -85,3 +85,12 @@ func (g *Groups) Forget(tx *store.Tx, account string) error {
 	_, err := tx.Exec(deleteGroups, account)
 	return err
 }
+
+// Read returns the recorded groups of an account, separated by spaces.
+func (g *Groups) Read(ctx context.Context, account string) (groups string, err error) {
+	err = g.Database.View(ctx, func(tx *store.Tx) error { return tx.One(getGroups, []any{account}, &groups) })
+	if errors.Is(err, store.ErrNone) {
+		return "", nil
+	}
+	return groups, err
+}

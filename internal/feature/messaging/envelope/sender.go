@@ -5,8 +5,11 @@ import (
 	kmswire "github.com/sotto-edge/sotto/kms/wire"
 )
 
-// maxUsername is the number of characters of Message.Username that readers keep.
-const maxUsername = 80
+// The number of characters of Message.Username that readers keep.
+const (
+	maxUsername   = 80
+	maxMailAuthor = 320 // no address is cut
+)
 
 // AllowsKey reports whether a KMS key may protect content in the context. A source's key protects only
 // that source's unedited messages outside threads, and a source uses no other key.
@@ -18,7 +21,7 @@ func (c Context) AllowsKey(key kmswire.Key) bool {
 }
 
 // OpenChecked is Open for readers of a space. It refuses a key that the context does not allow. Of a
-// source's message it keeps only the text, and sets Message.Webhook.
+// source's message it keeps only the text and the files of mail, and sets Message.Webhook.
 func OpenChecked(key kmswire.Key, in Context, data []byte, content any) error {
 	if !in.AllowsKey(key) {
 		return ErrAuthentication
@@ -27,8 +30,12 @@ func OpenChecked(key kmswire.Key, in Context, data []byte, content any) error {
 		return err
 	}
 	if m, isMessage := content.(*Message); isMessage && kmswire.IsSource(key.User) {
-		username := []rune(m.Username)
-		*m = Message{Text: m.Text, Webhook: &wire.WebhookSender{Name: key.Client, Username: string(username[:min(len(username), maxUsername)])}}
+		username, limit := []rune(m.Username), maxMailAuthor
+		if !m.Mail {
+			m.Files, limit = nil, maxUsername
+		}
+		sender := wire.WebhookSender{Name: key.Client, Username: string(username[:min(len(username), limit)]), Mail: m.Mail}
+		*m = Message{Text: m.Text, Files: m.Files, Webhook: &sender}
 	}
 	return nil
 }

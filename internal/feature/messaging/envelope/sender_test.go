@@ -36,3 +36,15 @@ func TestOpenCheckedBindsSourceToItsKey(t *testing.T) {
 		}
 	}
 }
+
+func TestOpenCheckedKeepsOnlyTheFilesOfMail(t *testing.T) {
+	key := kmswire.Key{Material: must.Get(kmswire.NewMaterial(make([]byte, 32)))(t), User: "src_aaaaaaaaaaaaaaaa@example.org"}
+	in := Context{Purpose: ForMessage, Sender: key.User}
+	for _, isMail := range []bool{false, true} {
+		var got Message
+		data := must.Get(Seal(key.Material.Expose(), in, Message{Mail: isMail, Files: []File{{Name: "a"}}, Meeting: "https://m"}))(t)
+		if err := OpenChecked(key, in, data, &got); err != nil || got.Webhook.Mail != isMail || (got.Files != nil) != isMail || got.Meeting != "" {
+			t.Errorf("mail %t: %+v, %v", isMail, got, err)
+		}
+	}
+}

@@ -11,6 +11,7 @@
 package files
 
 import (
+	"cmp"
 	"context"
 	"embed"
 	"errors"
@@ -121,7 +122,7 @@ func (s *Service) Observe(tx *store.Tx, change spaces.Change) error {
 		if err != nil {
 			return err
 		}
-		if !f.isUploadOf(change.Message.Sender, change.Space.ID) || f.received != wire.CountChunks(f.size) {
+		if !f.isUploadOf(cmp.Or(change.Uploader, change.Message.Sender), change.Space.ID) || f.received != wire.CountChunks(f.size) {
 			return errUploadMissing(id)
 		}
 		if _, err := tx.Exec(claimFile, change.Message.Sequence, id); err != nil {

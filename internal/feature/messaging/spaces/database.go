@@ -44,6 +44,7 @@ type Change struct {
 	Previous *wire.Message // nil: the message is new
 	Message  wire.Message
 	Files    []string // IDs of the uploads that a new message claims
+	Uploader string   // of the files, if that is not the sender
 }
 
 // Config configures the services of this package.
@@ -104,6 +105,7 @@ type transaction struct {
 	deliveries []delivery
 	recipients []string // nil: not read yet
 	files      []string // of the message that is being appended
+	uploader   string   // of those files, if that is not the actor
 }
 
 type delivery struct {

@@ -131,7 +131,7 @@ func (t *transaction) replaceMessage(previous, m wire.Message) (_ wire.Message, 
 
 func (t *transaction) announce(previous *wire.Message, m wire.Message) error {
 	for _, observe := range t.cfg.Observers {
-		if err := observe(t.Tx, Change{Space: t.space, Previous: previous, Message: m, Files: t.files}); err != nil {
+		if err := observe(t.Tx, Change{Space: t.space, Previous: previous, Message: m, Files: t.files, Uploader: t.uploader}); err != nil {
 			return err
 		}
 	}

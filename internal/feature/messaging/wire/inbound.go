@@ -16,10 +16,12 @@ type SourceMessage struct {
 	ID      string
 	Epoch   int64
 	Content Sealed
+	Files   []string `json:",omitempty"` // IDs of the owner's uploads that it claims
 }
 
-// WebhookSender describes the incoming webhook that sent a message.
+// WebhookSender describes the incoming webhook or the mail address that sent a message.
 type WebhookSender struct {
 	Name     string `json:"name" doc:"Name of the webhook when it posted, according to the KMS."`
 	Username string `json:"username,omitempty" doc:"Name that the request claimed. It proves nothing."`
+	Mail     bool   `json:"mail,omitempty" doc:"The message came by mail, and username is its From field."`
 }
