@@ -16,8 +16,8 @@ type ConsentReader struct{ Keyring *Keyring }
 func (r ConsentReader) HasConsent(ctx context.Context, service string) (allowed bool, err error) {
 	k := r.Keyring
 	err = k.cfg.Store.View(ctx, func(tx *store.Tx) error {
-return tx.One(getConsent, []any{k.cfg.Host, encodeConsentType(Service(service))}, &allowed, new(string))
-})
+		return tx.One(getConsent, []any{k.cfg.Host, encodeConsentType(Service(service))}, &allowed, new(string))
+	})
 	if err != nil && !errors.Is(err, store.ErrNone) {
 		return false, k.answer(ctx, err)
 	}

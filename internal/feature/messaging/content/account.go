@@ -216,7 +216,7 @@ func (r *serviceRunner) startService(ctx context.Context) error {
 	if service.Run != nil {
 		r.group.Go("service", service.Run)
 	}
-	if service.Consume != nil {
+	if service.Consume != nil || service.Maintain != nil {
 		feed := newFeedReader(r.Name, r.env, service.Consume)
 		if service.Cursor != "" {
 			feed.cursor = service.Cursor

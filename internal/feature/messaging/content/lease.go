@@ -30,8 +30,10 @@ func (f *feedReader) followWithLease(ctx context.Context, maintain func(context.
 		f.env.Log.Info("feed lease acquired")
 		f.failingSince.Store(nil)
 		group := run.NewGroup(ctx)
-		group.Go("hints", f.followHints)
-		group.Go("feed", f.deliverRounds)
+		if f.consume != nil {
+			group.Go("hints", f.followHints)
+			group.Go("feed", f.deliverRounds)
+		}
 		if maintain != nil {
 			group.Go("maintenance", maintain)
 		}

@@ -62,7 +62,7 @@ type Service struct {
 	Cursor string
 	// Run does background work until the context ends. If it fails, the service is restarted.
 	Run func(context.Context) error
-	// Maintain is like Run, but runs only in the one process whose Consume receives the changes.
+	// Maintain is like Run, but runs in only one process: that whose Consume, if any, receives the changes.
 	Maintain func(context.Context) error
 	// Check returns the present failure for health checks, without blocking. The appliance reads it.
 	Check func() error

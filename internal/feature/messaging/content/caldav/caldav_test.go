@@ -1,0 +1,64 @@
+package caldav
+
+import (
+	"errors"
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"net/url"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/sotto-edge/sotto/internal/lab/must"
+)
+
+func formatMultistatus(path, properties string) string {
+	return "<multistatus" + namespaces + "><response><href>" + path + "</href><propstat><prop>" + properties + "</prop></propstat></response></multistatus>"
+}
+
+func startServer(t *testing.T, handle http.HandlerFunc) Client {
+	server := httptest.NewServer(handle)
+	t.Cleanup(server.Close)
+	return Client{Transport: server.Client().Transport, Server: must.Get(url.Parse(server.URL))(t)}
+}
+
+func TestRequestsStayOnTheServer(t *testing.T) {
+	other := startServer(t, func(http.ResponseWriter, *http.Request) { t.Error("another server was contacted") }).Server.String()
+	for name, handle := range map[string]http.HandlerFunc{
+		"redirect": func(w http.ResponseWriter, r *http.Request) { http.Redirect(w, r, other, http.StatusTemporaryRedirect) },
+		"href": func(w http.ResponseWriter, _ *http.Request) {
+			fmt.Fprint(w, formatMultistatus("/", "<current-user-principal><href>"+other+"</href></current-user-principal>"))
+		},
+	} {
+		if _, err := startServer(t, handle).Discover(t.Context()); !errors.Is(err, ErrRefused) {
+			t.Errorf("%s: %v", name, err)
+		}
+	}
+}
+
+// An unusable response must not look like an empty calendar, which would release the user's meetings.
+func TestUnusableResponsesFail(t *testing.T) {
+	for _, body := range []string{
+		"", "<html>Sign in</html>", formatMultistatus("/a", "")[:150], formatMultistatus("/a", strings.Repeat(" ", maxResponseBytes)),
+		`<multistatus xmlns="DAV:"><response><href>/</href><status>HTTP/1.1 507 Insufficient Storage</status></response></multistatus>`,
+	} {
+		c := startServer(t, func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, body) })
+		if _, err := c.ListEvents(t.Context(), "/", time.Now()); err == nil {
+			t.Errorf("accepted %.80q", body)
+		}
+		if _, _, err := c.GetObject(t.Context(), "/a"); err == nil {
+			t.Error("accepted an object without an ETag")
+		}
+	}
+}
+
+func FuzzEventData(f *testing.F) {
+	f.Add("SUMMARY:a\x0b\xff")
+	f.Fuzz(func(t *testing.T, data string) {
+		resources, err := parseMultistatus([]byte(formatMultistatus("/a", "<C:calendar-data>"+data+"</C:calendar-data>")))
+		if !strings.ContainsAny(data, "<&>") && len(resources) != 1 {
+			t.Fatalf("the text of one event fails the whole response: %v", err)
+		}
+	})
+}

@@ -1,0 +1,172 @@
+package calendarsync
+
+import (
+	"cmp"
+	"context"
+	"crypto/hkdf"
+	"crypto/sha256"
+	"encoding/hex"
+	"errors"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/sotto-edge/sotto/internal/feature/messaging/calendar"
+	"github.com/sotto-edge/sotto/internal/feature/messaging/envelope"
+	"github.com/sotto-edge/sotto/internal/ical"
+	"github.com/sotto-edge/sotto/internal/lazyregexp"
+)
+
+const (
+	maxMeetingLength = 24 * time.Hour
+	maxLocationBytes = 4096
+)
+
+var (
+	// keywordPattern does not match within an address or a URL. Japanese input methods type a full-width @.
+	keywordPattern = lazyregexp.New(`(?i)(?:^|[^\w./+-])([@＠]sotto)(?:$|[^\w.@-]|\.(?:$|\s))`)
+	linkPattern    = lazyregexp.New(`^https://[\pL\w.:\[\]-]+/m/[\w-]+(#[\w=-]+)?$`)
+)
+
+// replaceKeyword separates the link from adjacent text, which calendars would take for a part of it.
+func replaceKeyword(location, link string) string {
+	for match := keywordPattern().FindStringSubmatchIndex(location); match != nil; match = keywordPattern().FindStringSubmatchIndex(location) {
+		location = strings.TrimSpace(strings.TrimSpace(location[:match[2]]) + " " + link + " " + strings.TrimSpace(location[match[3]:]))
+		link = "" // further keywords are removed
+	}
+	return location
+}
+
+func hasKeyword(event *ical.Component) bool {
+	location := event.GetText("LOCATION")
+	return len(location) <= maxLocationBytes && keywordPattern().MatchString(location)
+}
+
+// findLine returns the value of the first property of a name that matches, in text that may be malformed.
+func findLine(text, name string, matches func(string) bool) string {
+	for line := range strings.Lines(text) {
+		if header, value, _ := strings.Cut(line, ":"); strings.HasPrefix(strings.ToUpper(header), name) && matches(value) {
+			return strings.TrimSpace(value)
+		}
+	}
+	return ""
+}
+
+func (o object) getTitle() string {
+	if o.master != nil {
+		return o.master.GetText("SUMMARY")
+	}
+	return findLine(o.text, "SUMMARY", func(string) bool { return true })
+}
+
+// isOrganizer is false for an invitation, which only its organizer may change (RFC 6638 §3.2.2.1).
+func (c connection) isOrganizer(event *ical.Component) bool {
+	normalize := func(address string) string {
+		return strings.TrimPrefix(strings.ToLower(strings.TrimSpace(address)), "mailto:")
+	}
+	organizer := event.GetProperty("ORGANIZER")
+	return organizer.Value == "" || slices.ContainsFunc(append([]string{c.User}, c.Addresses...), func(own string) bool {
+		return own != "" && (normalize(own) == normalize(organizer.Value) || normalize(own) == normalize(organizer.GetParameter("EMAIL")))
+	})
+}
+
+// followEvents gives links to the events that ask for one, and moves their meetings with them.
+func (p *pass) followEvents(ctx context.Context, objects []object) {
+	requested := map[string]bool{}
+	for _, o := range objects {
+		i := slices.IndexFunc(o.occurrences, func(next ical.Occurrence) bool { return hasKeyword(next.Event) })
+		switch {
+		case o.unreadable && findLine(o.text, "LOCATION", keywordPattern().MatchString) != "":
+			p.report.addNotice(o.getTitle(), reasonUnreadable)
+		case i < 0:
+		case !p.connection.isOrganizer(o.master):
+			p.report.addNotice(o.getTitle(), reasonNotOrganizer)
+		default:
+			id, err := p.addLink(ctx, o, o.occurrences[i])
+			requested[id] = true
+			p.recordResult(o.getTitle(), err)
+		}
+	}
+	for _, r := range p.snapshot.Reservations {
+		if !requested[r.Event] {
+			p.recordResult(p.followReservation(ctx, r, objects))
+		}
+	}
+}
+
+// addLink returns the ID of the event's reservation. It derives from the UID, so that a second attempt
+// gets the same room.
+func (p *pass) addLink(ctx context.Context, o object, next ical.Occurrence) (id string, _ error) {
+	key, err := p.env.Keys.SpaceKey(ctx, p.stored.Resource, p.stored.Content.Key)
+	if err != nil {
+		return "", err
+	}
+	defer clear(key)
+	uid := o.master.GetText("UID")
+	mac, err := hkdf.Key(sha256.New, key, nil, "sotto calendar event 1 "+uid, 16)
+	if id = hex.EncodeToString(mac); err != nil || p.stats.Writes >= maxWrites {
+		return id, cmp.Or(err, errPostponed)
+	}
+	m, err := calendar.Reserve.Call(ctx, p.env.Core, p.buildRequest(calendar.Reservation{Event: id}, next))
+	if err != nil {
+		return id, err
+	} else if !linkPattern().MatchString(m.Link) {
+		return id, errors.New("calendarsync: the appliance returned a malformed link")
+	}
+	return id, p.editObject(ctx, o.path, uid, func(object *ical.Component) {
+		for _, event := range object.ListChildren("VEVENT") {
+			if hasKeyword(event) {
+				event.SetText("LOCATION", replaceKeyword(event.GetText("LOCATION"), m.Link))
+			}
+		}
+	})
+}
+
+// buildRequest covers the current day of an event that lasts longer than a meeting can. It also
+// schedules a pass for the end of the meeting, when that moves on to the next occurrence.
+func (p *pass) buildRequest(r calendar.Reservation, next ical.Occurrence) calendar.ReservationRequest {
+	start := next.Start.Truncate(time.Minute)
+	start = start.Add(max(p.now.Sub(start), 0).Truncate(maxMeetingLength))
+	length := max(min(next.End.Sub(start), maxMeetingLength)+time.Minute-1, time.Minute).Truncate(time.Minute)
+	if end := start.Add(length); end.Before(p.due) {
+		p.due = end
+	}
+	return calendar.ReservationRequest{Reservation: r, Account: p.account, Start: start, Minutes: int(length / time.Minute)}
+}
+
+// followReservation keeps a meeting at the next occurrence that has its link. It does not go by the UID,
+// because programs split a series into two events to edit "this and following".
+func (p *pass) followReservation(ctx context.Context, r calendar.Reservation, objects []object) (title string, err error) {
+	var next ical.Occurrence
+	for _, o := range objects {
+		if !strings.Contains(o.text, "/m/"+r.Room) {
+			continue
+		} else if o.unreadable {
+			return o.getTitle(), errUnreadable
+		}
+		for _, instance := range o.occurrences {
+			if strings.Contains(ical.Unfold(string(instance.Event.Encode())), "/m/"+r.Room) && (next.Event == nil || instance.Start.Before(next.Start)) {
+				next = instance
+			}
+		}
+	}
+	var stored envelope.Agenda
+	hasTitle := r.Title != nil && p.openContent(ctx, envelope.ForAgenda, r.Room, *r.Title, &stored) == nil
+	m, scheduled := p.snapshot.FindMeeting(r.Room)
+	if next.Event == nil {
+		if scheduled && !m.IsOver(p.now) && strings.HasPrefix(p.account, m.Organizer+"@") {
+			_, err = calendar.Release.Call(ctx, p.env.Core, calendar.ReservationRequest{Reservation: r, Account: p.account})
+		}
+		return stored.Title, err
+	}
+	title, request := shortenTitle(next.Event.GetText("SUMMARY")), p.buildRequest(r, next)
+	if !hasTitle || stored.Title != title {
+		if request.Title, err = p.sealContent(ctx, envelope.ForAgenda, r.Room, envelope.Agenda{Title: title}); err != nil {
+			return title, err
+		}
+	} else if scheduled && m.Start.Equal(request.Start) && m.Minutes == request.Minutes {
+		return title, nil
+	}
+	_, err = calendar.Reserve.Call(ctx, p.env.Core, request)
+	return title, err
+}
