@@ -63,7 +63,7 @@ func (c *Client) Caption(ctx context.Context, line wire.Caption) error {
 }
 
 // Captions subscribes to captions in a language, delivered as *wire.CaptionLine events. An empty
-// language unsubscribes. The captioners in the roster list the available languages.
+// language unsubscribes, and "*" selects all. The roster lists the available languages.
 func (c *Client) Captions(ctx context.Context, language string) error {
 	_, err := request[*wire.CaptionsOK](ctx, c, &wire.Captions{Language: language})
 	return err

@@ -150,7 +150,7 @@ func TestCaptions(t *testing.T) {
 	}
 	bot.refused(wire.NotFound, &wire.Caption{Speaker: "p_x", Language: "en", Passage: "1", Text: "x"})
 	bot.refused(wire.BadRequest, &wire.Caption{Language: "en", Passage: "1", Text: "\u202e"})
-	for i := range mostLanguages - 2 {
+	for i := range maxCaptionLanguages - 2 {
 		send("en-x-"+strconv.Itoa(i), "x", true)
 	}
 	bot.refused(wire.TooMany, &wire.Caption{Language: "fr", Passage: "1", Text: "x"})

@@ -250,6 +250,8 @@ func (c *roomConnector) followGroup() error {
 				} else {
 					e.result <- c.setFileKey(e)
 				}
+			case *recordedCaption:
+				c.transcribe(e)
 			case *wire.E2EEExcluded:
 				if e.Reason == wire.ResetRefused {
 					return errConnectorRefused

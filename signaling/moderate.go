@@ -153,6 +153,9 @@ func (m moderation) changeRole(ctx context.Context, target *Session, role wire.R
 		r.chat.log.ReplaceAuthor(old.Person(), pass.Holder)
 		r.chat.polls.set.ReplaceAuthor(old.Person(), pass.Holder)
 		r.breakouts.set.Assign(pass.Holder, target.breakoutID)
+		if old.Role == wire.RoleCaptioner {
+			target.languages = nil
+		}
 		target.principal.Role, target.principal.pass = role, pass
 		target.sendEvent(&wire.RoleChanged{Role: role, Pass: token})
 		if role == wire.RoleHost {

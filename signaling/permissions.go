@@ -24,6 +24,8 @@ func permitRequest(s *apptoken.Session, request wire.Request) *wire.Error {
 				return refusal
 			}
 		}
+	case *wire.OwnCaptions:
+		return permitSources(s, sfu.Microphone)
 	case *wire.Subscribe, *wire.Captions:
 		return requirePermission(s.Permissions.Subscribe, "subscribe")
 	case *wire.Chat, *wire.ChatEdit, *wire.React, *wire.PollCreate, *wire.PollVote:

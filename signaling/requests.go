@@ -159,9 +159,11 @@ func (sess *Session) execute(ctx context.Context, r wire.Request) (wire.Reply, *
 	case *wire.PollList:
 		return room.chat.polls.listPolls(sess)
 	case *wire.Caption:
-		return sess.caption(r)
+		return sess.sendCaption(ctx, r)
 	case *wire.Captions:
-		return sess.captions(r)
+		return sess.subscribeCaptions(r)
+	case *wire.OwnCaptions:
+		return setOwnCaptions(ctx, sess, r)
 	case *wire.SetEncryption:
 		return room.encryption.handleSetPolicy(ctx, sess, r)
 	case *wire.E2EEKey, *wire.E2EECommit, *wire.E2EEReady, *wire.E2EEReset:

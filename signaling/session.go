@@ -536,7 +536,7 @@ func (sess *Session) describe() wire.Participant {
 		Domain: sess.principal.Domain, Metadata: sess.principal.Metadata, Telephone: sess.principal.telephone.is,
 		Withheld: sess.room.encryption.fallback.withheld[sess], Subject: sess.principal.getSubject(), ArchivesSince: sess.room.chat.archivers[sess],
 		Colleague: sess.room.admission.getColleagueRules().includes(sess.principal.Account, sess.principal.Domain), CallMember: sess.principal.callMember,
-		Authenticated: sess.principal.isAuthenticatedTelephone(), Video: sess.media.video.report,
+		Authenticated: sess.principal.isAuthenticatedTelephone(), Video: sess.media.video.report, ReadsCaptions: sess.reads != "",
 	}
 	if sess.principal.telephone.sponsor != "" {
 		p.Connector = wire.ConnectorTelephone

@@ -14,12 +14,15 @@ const (
 	Recording = "recording" // start a recording
 	Telephone = "telephone" // dial out from a meeting
 	Messaging = "messaging"
-	Files     = "files" // upload and download in spaces
-	Bots      = "bots"  // own bots, register and approve integrations
+	Files     = "files"    // upload and download in spaces
+	Bots      = "bots"     // own bots, register and approve integrations
+	Captions  = "captions" // caption one's own speech, and start the captions connector
 )
 
 // Names returns all features.
-func Names() []string { return []string{Meetings, Recording, Telephone, Messaging, Files, Bots} }
+func Names() []string {
+	return []string{Meetings, Recording, Telephone, Messaging, Files, Bots, Captions}
+}
 
 // IsListed reports whether a space-separated list contains a feature.
 func IsListed(list, name string) bool { return slices.Contains(strings.Fields(list), name) }

@@ -1,6 +1,6 @@
 package wire
 
-// Caption sends the text of a live caption. Captioners only.
+// Caption sends the text of a live caption. It needs the role captioner, or captions.own.
 type Caption struct {
 	// Participant id of the speaker; omitted if unknown.
 	Speaker string `json:"speaker,omitempty" limit:"64 bytes"`
@@ -15,6 +15,8 @@ type Caption struct {
 	Final bool `json:"final,omitempty"`
 	// The end-to-end encrypted message, in base64url; text is then empty.
 	Sealed string `json:"sealed,omitempty" limit:"8192 bytes"`
+	// Milliseconds since the speech began, which places it in a transcript. More than 120000 count as that.
+	AgeMs int `json:"ageMs,omitempty"`
 }
 
 // CaptionOK confirms the request.
@@ -22,12 +24,21 @@ type CaptionOK struct{}
 
 // Captions turns the delivery of captions on or off.
 type Captions struct {
-	// Language tag of the captions to receive; omit it to turn captions off.
+	// Language tag of the captions to receive, or "*" for all; omit it to turn captions off.
 	Language string `json:"language,omitempty" limit:"35 bytes"`
 }
 
 // CaptionsOK confirms the request.
 type CaptionsOK struct{}
+
+// OwnCaptions announces that the client captions its own participant's speech.
+type OwnCaptions struct {
+	// Language tag of the speech; omit it to stop.
+	Language string `json:"language,omitempty" limit:"35 bytes"`
+}
+
+// OwnCaptionsOK confirms the request.
+type OwnCaptionsOK struct{}
 
 // CaptionLine is a caption in the language that the client requested.
 type CaptionLine struct {
@@ -51,6 +62,12 @@ func (*Caption) Kind() string { return "caption" }
 // Kind implements Request.
 func (*Captions) Kind() string { return "captions" }
 
+// Kind implements Request.
+func (*OwnCaptions) Kind() string { return "captions.own" }
+
+// Kind implements Reply.
+func (*OwnCaptionsOK) Kind() string { return "captions.own.ok" }
+
 // Kind implements Reply.
 func (*CaptionOK) Kind() string { return "caption.ok" }
 
@@ -60,6 +77,7 @@ func (*CaptionsOK) Kind() string { return "captions.ok" }
 // Kind implements Event.
 func (*CaptionLine) Kind() string { return "caption" }
 
-func (*CaptionOK) reply()   {}
-func (*CaptionsOK) reply()  {}
-func (*CaptionLine) event() {}
+func (*CaptionOK) reply()     {}
+func (*CaptionsOK) reply()    {}
+func (*OwnCaptionsOK) reply() {}
+func (*CaptionLine) event()   {}

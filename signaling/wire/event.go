@@ -243,6 +243,8 @@ type Participant struct {
 	CallMember string `json:"callMember,omitempty"`
 	// Languages of the captions that the participant sends.
 	Captions []string `json:"captions,omitempty"`
+	// Whether the participant has subscribed to captions.
+	ReadsCaptions bool `json:"readsCaptions,omitempty"`
 	// Email domain of the participant's account; omitted for guests.
 	Domain string `json:"domain,omitempty"`
 	// Whether the participant is a signed-in user of the room's organization. A bot is not.

@@ -72,7 +72,7 @@ func Requests() []Request {
 	return []Request{
 		&Join{}, &Resume{}, &Knock{}, &Publish{}, &Unpublish{}, &Subscribe{}, &Unsubscribe{}, &View{}, &Data{}, &Answer{}, &Mute{}, &Moderate{},
 		&Admit{}, &SetDoor{}, &SetGuard{}, &SetMetadata{}, &BreakoutOpen{}, &BreakoutClose{}, &BreakoutMove{}, &RecordStart{}, &RecordStop{}, &RecordKey{}, &Chat{},
-		&ChatEdit{}, &ChatDelete{}, &History{}, &Hand{}, &React{}, &Rename{}, &Caption{}, &Captions{}, &Restart{}, &Leave{}, &EndMeeting{}, &Ping{},
+		&ChatEdit{}, &ChatDelete{}, &History{}, &Hand{}, &React{}, &Rename{}, &Caption{}, &Captions{}, &OwnCaptions{}, &Restart{}, &Leave{}, &EndMeeting{}, &Ping{},
 		&SetEncryption{}, &E2EEKey{}, &E2EECommit{}, &E2EEReady{}, &E2EEReset{}, &E2EEAlarm{}, &Withhold{}, &Archive{}, &Dial{}, &CancelDial{},
 		&ListenDial{}, &TelephoneCommand{}, &TelephoneVideo{}, &ViewerLink{}, &PollCreate{}, &PollVote{}, &PollEnd{}, &PollList{},
 	}
@@ -83,7 +83,7 @@ func Replies() []Reply {
 	return []Reply{
 		&JoinOK{}, &ResumeOK{}, &KnockOK{}, &PublishOK{}, &UnpublishOK{}, &SubscribeOK{}, &UnsubscribeOK{}, &ViewOK{}, &DataOK{}, &AnswerOK{},
 		&MuteOK{}, &ModerateOK{}, &AdmitOK{}, &SetDoorOK{}, &SetGuardOK{}, &SetMetadataOK{}, &BreakoutOpenOK{}, &BreakoutCloseOK{}, &BreakoutMoveOK{}, &RecordStartOK{}, &RecordStopOK{}, &RecordKeyOK{}, &ChatOK{},
-		&ChatEditOK{}, &ChatDeleteOK{}, &HistoryOK{}, &HandOK{}, &ReactOK{}, &RenameOK{}, &CaptionOK{}, &CaptionsOK{}, &RestartOK{}, &LeaveOK{}, &EndMeetingOK{}, &PingOK{}, &Failure{},
+		&ChatEditOK{}, &ChatDeleteOK{}, &HistoryOK{}, &HandOK{}, &ReactOK{}, &RenameOK{}, &CaptionOK{}, &CaptionsOK{}, &OwnCaptionsOK{}, &RestartOK{}, &LeaveOK{}, &EndMeetingOK{}, &PingOK{}, &Failure{},
 		&SetEncryptionOK{}, &E2EEKeyOK{}, &E2EECommitOK{}, &E2EEReadyOK{}, &E2EEResetOK{}, &E2EEAlarmOK{}, &WithholdOK{}, &ArchiveOK{}, &DialOK{}, &CancelDialOK{},
 		&ListenDialOK{}, &TelephoneCommandOK{}, &TelephoneVideoOK{}, &ViewerLinkOK{}, &PollCreateOK{}, &PollVoteOK{}, &PollEndOK{}, &PollListOK{},
 	}

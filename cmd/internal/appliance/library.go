@@ -47,6 +47,9 @@ func (a *appliance) openLibrary() (err error) {
 		cfg.CheckTransfer = a.identity.Accounts.CheckTransfer
 		cfg.CanReadMessage = spaces.CanUserRead
 	}
+	if a.messaging != nil {
+		cfg.DeleteTranscriptCopy = a.messaging.Calls.DeleteTranscriptCopy
+	}
 	a.library = library.New(cfg)
 	if a.routing != nil {
 		peers.parts = proxy.NewProcedure(a.routing.Proxy, "recording-parts", a.library.ListOwnParts)

@@ -113,7 +113,7 @@ func Open(cfg Config) (_ *Meetings, err error) {
 			return nil, fmt.Errorf("recording.directory: %w", err)
 		}
 		closers.Add(m.Recorder.Close)
-		signals.Recorder, signals.Connector = media, cfg.Connector
+		signals.Recorder, signals.Connector = newTranscriber(cfg, media), cfg.Connector
 	}
 	if m.Service, err = signaling.New(signals, cfg.Log); err != nil {
 		return nil, err

@@ -29,6 +29,7 @@ func registerCalls(m *Messaging, operations *spaces.Service, publishers []spaces
 	registerPhoneCalls(m, ringer)
 	s := calls.New(cfg)
 	s.Register(m.server)
+	m.Calls = s
 	m.policy.eraser.ListCopies = calls.ListCopies
 	m.policy.eraser.Hooks = append(m.policy.eraser.Hooks, calls.Forget)
 	m.policy.preserver.Removers = append(m.policy.preserver.Removers, calls.Remove)

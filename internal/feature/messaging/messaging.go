@@ -20,6 +20,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/feature/cluster/member"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/residency"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/api"
+	"github.com/sotto-edge/sotto/internal/feature/messaging/calls"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/contentlink"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/federation"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/files"
@@ -84,6 +85,8 @@ type Messaging struct {
 	PhoneClients phoneline.Clients
 	// ListRefusedJoiners serves the KMS.
 	ListRefusedJoiners joincheck.Responder
+	// Calls serves the library of recordings.
+	Calls *calls.Service
 
 	cfg      Config
 	hub      *hub.Hub

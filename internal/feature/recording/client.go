@@ -12,6 +12,7 @@ import (
 	"github.com/sotto-edge/sotto/control/admin"
 	"github.com/sotto-edge/sotto/internal/client/connectorauth"
 	"github.com/sotto-edge/sotto/internal/id"
+	"github.com/sotto-edge/sotto/internal/transcript"
 	"github.com/sotto-edge/sotto/kms/link"
 	"github.com/sotto-edge/sotto/signaling"
 	"github.com/sotto-edge/sotto/signaling/wire"
@@ -183,6 +184,7 @@ type session struct {
 
 	dir               string // empty until the recording starts
 	resumed           bool
+	transcribes       bool           // the connector accepts captions
 	escrow, mediaKeys []escrowRecord // not written yet
 
 	recording, account string // in the catalog; empty until the file key has arrived
@@ -211,6 +213,7 @@ func (s *session) EnterEpoch(ctx context.Context, epoch int64, message string) e
 	if r.Escrow == nil {
 		return errors.New("recorder: the connector returned no escrow")
 	}
+	s.transcribes = r.Transcribes
 	s.escrow, s.mediaKeys = append(s.escrow, *r.Escrow), append(s.mediaKeys, r.MediaKeys...)
 	return s.flushRecords()
 }
@@ -238,6 +241,21 @@ func (s *session) SetFileKey(ctx context.Context, recording, account string, sea
 	}
 	s.recording, s.account = recording, account
 	return s.attach(ctx)
+}
+
+// AppendCaption has the connector encrypt a caption for the transcript, and stores it.
+func (s *session) AppendCaption(ctx context.Context, line transcript.Line, caption wire.CaptionLine) error {
+	if !s.transcribes || s.dir == "" {
+		return transcript.ErrNoConnector
+	}
+	r, err := s.call(ctx, request{Caption: &caption})
+	if err != nil {
+		return err
+	} else if r.Line == nil {
+		return errors.New("recorder: the connector returned no caption")
+	}
+	line.Sealed, line.Escrow, line.EscrowKey = r.Line.Sealed, r.Line.Escrow, r.Line.EscrowKey
+	return transcript.Append(s.dir, line)
 }
 
 // attach links the catalog's entry to the directory once both are known.

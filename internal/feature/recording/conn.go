@@ -5,7 +5,7 @@
 // escrow. The package guarantees that:
 //   - the node gets media keys only encrypted, under a KMS key that it cannot fetch and under the
 //     host's file key, and a file key only encrypted under the connector's key;
-//   - the connector gets no chat, and media only after the meeting's recording has ended;
+//   - the connector gets captions but no chat, and media only after the recording has ended;
 //   - the connector writes only ciphertext to its disk;
 //   - an export fetches the key from the KMS, which audits that.
 package recording
@@ -20,7 +20,9 @@ import (
 
 	"github.com/coder/websocket"
 
+	"github.com/sotto-edge/sotto/internal/transcript"
 	"github.com/sotto-edge/sotto/signaling"
+	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
 const (
@@ -31,13 +33,14 @@ const (
 )
 
 // request is a call of the node. The first of a connection has Open, Offer, Accept or Render. After
-// Open, one without Message or FileKey asks for a KeyPackage.
+// Open, one without Message, FileKey or Caption asks for a KeyPackage.
 type request struct {
 	Open    *signaling.ConnectorAssignment `json:"open,omitempty"`
 	Epoch   int64                          `json:"epoch,omitempty"`
 	Message string                         `json:"message,omitempty"` // a Welcome or commit
 	Proof   string                         `json:"proof,omitempty"`   // of an earlier KeyPackage, to be used again
 	FileKey *sealedFileKey                 `json:"fileKey,omitempty"` // by the host, in the meeting
+	Caption *wire.CaptionLine              `json:"caption,omitempty"` // only after response.Transcribes
 
 	Offer  *sealedFileKey `json:"offer,omitempty"`  // asks for a certificate to seal one to
 	Accept *sealedFileKey `json:"accept,omitempty"` // sealed to that certificate
@@ -78,6 +81,9 @@ type response struct {
 	FileKey    []byte         `json:"fileKey,omitempty"`   // under the connector's key
 	Proof      string         `json:"proof,omitempty"`     // of a KeyPackage or an offer
 	Video      *videoReport   `json:"video,omitempty"`     // follows the video's binary messages
+
+	Transcribes bool             `json:"transcribes,omitempty"` // with an epoch: the connector accepts request.Caption
+	Line        *transcript.Line `json:"line,omitempty"`        // the ciphertexts of a caption
 }
 
 // videoReport says what a video lacks.

@@ -37,6 +37,7 @@ func Export(ctx context.Context, keys KeySource, src, dst string) (record.Manife
 		return m, fmt.Errorf("recorder: %s has no escrowed keys: it was not recorded through the connector", src)
 	}
 	var key escrowKey
+	fetched := map[string]escrowKey{}
 	var epochs []frame.Epoch
 	for _, r := range records {
 		if key.aead == nil || r.Key != key.uri { // each session of the connector has its own
@@ -46,6 +47,7 @@ func Export(ctx context.Context, keys KeySource, src, dst string) (record.Manife
 				return m, err
 			}
 		}
+		fetched[r.Key] = key
 		e, err := key.open(r.escrowRecord)
 		if err == nil && e.Room != m.Conference && id.FormatReference(e.Room) != m.Conference { // as in an archive for a read-only role
 			err = errors.New("the keys are of another room than the manifest")
@@ -58,7 +60,10 @@ func Export(ctx context.Context, keys KeySource, src, dst string) (record.Manife
 		epochs = slices.DeleteFunc(epochs, func(earlier frame.Epoch) bool { return earlier.Number >= e.Epoch })
 		epochs = append(epochs, frame.Epoch{Number: e.Epoch, BaseKey: e.BaseKey, Senders: e.Senders})
 	}
-	return record.Export(src, dst, epochs)
+	if m, err = record.Export(src, dst, epochs); err != nil {
+		return m, err
+	}
+	return m, exportTranscript(src, dst, fetched)
 }
 
 // escrowLine is a record with its origin.

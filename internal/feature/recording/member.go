@@ -30,6 +30,7 @@ type member struct {
 
 	mediaKey escrowKey       // derived from the file key; zero until that arrives
 	backlog  []escrowedEpoch // the first epochs before then
+	captions transcriber
 }
 
 // createKeyPackage makes a leaf without a certificate if the KMS cannot issue one. Clients then ask
@@ -100,14 +101,21 @@ func (m *member) checkGroup(number int64) error {
 
 func (m *member) escrowEpoch() (r response, err error) {
 	e := escrowedEpoch{Room: m.assignment.Room, Epoch: uint64(m.lastEpoch), Senders: map[uint32]string{}}
-	names := map[string]string{}
+	names, members := map[string]string{}, map[string]e2eeformat.Credential{}
 	for _, leaf := range m.epoch.Members() {
 		credential, err := e2eeformat.ParseCredential(leaf.Credential)
 		if err != nil {
 			return r, err
 		}
 		e.Senders[leaf.Leaf], names[credential.Participant] = credential.Participant, credential.Name
+		members[credential.Participant] = credential
 	}
+	chatKey, err := m.epoch.Export(e2eeformat.LabelChat, nil, e2eeformat.KeySize)
+	if err != nil {
+		return r, err
+	}
+	m.captions.addEpoch(captionEpoch{uint32(m.lastEpoch), chatKey, members})
+	r.Transcribes = true
 	if e.BaseKey, err = m.epoch.Export(e2eeformat.LabelSFrame, nil, e2eeformat.KeySize); err != nil {
 		return r, err
 	}
@@ -150,6 +158,9 @@ func (m *member) acceptFileKey(v vault, k sealedFileKey) (r response, err error)
 	if err != nil {
 		return r, err
 	}
+	if m.captions.fileKey, err = newAEAD(fileKey); err != nil {
+		return r, err
+	}
 	m.mediaKey, r.FileKey = mediaKey, v.seal(m.assignment.Room, k.Recording, fileKey)
 	r.MediaKeys, err = m.sealMediaKeys(m.backlog...)
 	m.backlog = nil
@@ -158,6 +169,7 @@ func (m *member) acceptFileKey(v vault, k sealedFileKey) (r response, err error)
 
 // erase zeroizes all secrets of the meeting.
 func (m *member) erase() {
+	m.captions.erase()
 	m.leaveGroup()
 	for _, e := range m.backlog {
 		clear(e.BaseKey)

@@ -162,6 +162,11 @@ func (s *Server) serveRecording(ctx context.Context, c *conn, open request) (err
 				s.log.Warn("file key refused", slog.String("room", a.Room), slog.Any("err", refusal))
 				r = describeFailure(refusal) // the escrow does not depend on it
 			}
+		case q.Caption != nil:
+			var refusal error
+			if r.Line, refusal = m.captions.sealCaption(*q.Caption, m.key); refusal != nil {
+				r = describeFailure(refusal) // any participant can send a malformed one
+			}
 		case q.Message == "":
 			r, err = m.createKeyPackage(ctx, newKMSDialer(c, q), q.Proof)
 		default:

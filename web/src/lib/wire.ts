@@ -458,7 +458,7 @@ export interface RenameRequest {
   name: string;
 }
 
-/** CaptionRequest sends the text of a live caption. Captioners only. */
+/** CaptionRequest sends the text of a live caption. It needs the role captioner, or captions.own. */
 export interface CaptionRequest {
   type: "caption";
   /** Participant id of the speaker; omitted if unknown. At most 64 bytes. */
@@ -476,12 +476,21 @@ export interface CaptionRequest {
   final?: boolean;
   /** The end-to-end encrypted message, in base64url; text is then empty. At most 8192 bytes. */
   sealed?: string;
+  /** Milliseconds since the speech began, which places it in a transcript. More than 120000 count as that. */
+  ageMs?: number;
 }
 
 /** CaptionsRequest turns the delivery of captions on or off. */
 export interface CaptionsRequest {
   type: "captions";
-  /** Language tag of the captions to receive; omit it to turn captions off. At most 35 bytes. */
+  /** Language tag of the captions to receive, or "*" for all; omit it to turn captions off. At most 35 bytes. */
+  language?: string;
+}
+
+/** OwnCaptionsRequest announces that the client captions its own participant's speech. */
+export interface OwnCaptionsRequest {
+  type: "captions.own";
+  /** Language tag of the speech; omit it to stop. At most 35 bytes. */
   language?: string;
 }
 
@@ -831,6 +840,8 @@ export interface Participant {
   callMember?: string;
   /** Languages of the captions that the participant sends. */
   captions?: string[];
+  /** Whether the participant has subscribed to captions. */
+  readsCaptions?: boolean;
   /** Email domain of the participant's account; omitted for guests. */
   domain?: string;
   /** Whether the participant is a signed-in user of the room's organization. A bot is not. */
@@ -1222,6 +1233,11 @@ export interface CaptionOK {
 /** CaptionsOK confirms the request. */
 export interface CaptionsOK {
   type: "captions.ok";
+}
+
+/** OwnCaptionsOK confirms the request. */
+export interface OwnCaptionsOK {
+  type: "captions.own.ok";
 }
 
 /** RestartOK confirms the request. An offer follows. */
@@ -2268,6 +2284,7 @@ export type ClientRequest =
   | RenameRequest
   | CaptionRequest
   | CaptionsRequest
+  | OwnCaptionsRequest
   | RestartRequest
   | LeaveRequest
   | EndMeetingRequest
@@ -2324,6 +2341,7 @@ export type ServerReply =
   | RenameOK
   | CaptionOK
   | CaptionsOK
+  | OwnCaptionsOK
   | RestartOK
   | LeaveOK
   | EndMeetingOK
@@ -2430,6 +2448,7 @@ export interface ReplyTo {
   "rename": RenameOK;
   "caption": CaptionOK;
   "captions": CaptionsOK;
+  "captions.own": OwnCaptionsOK;
   "restart": RestartOK;
   "leave": LeaveOK;
   "end": EndMeetingOK;

@@ -17,7 +17,7 @@ var (
 	deleteAuthor  = Domain.Query(`DELETE FROM msg_call_author WHERE author = ?`)
 )
 
-// PostChat stores a copy of a call's chat, and marks it as read for the members who saw the chat.
+// PostChat stores a copy of a call's chat or transcript, and marks a chat as read for the members who saw it.
 func (s *Service) PostChat(ctx context.Context, actor, space string, card int64, in wire.ChatCopy) (wire.Message, error) {
 	for _, author := range in.Authors {
 		if !wire.IsAccount(wire.AccountName(author, wire.DomainOf(actor))) {
@@ -29,11 +29,13 @@ func (s *Service) PostChat(ctx context.Context, actor, space string, card int64,
 		if change.Previous != nil { // the card, which counts its replies
 			return nil
 		}
-		c, err := readCall(tx, space, card)
-		if err != nil {
-			return err
+		if !strings.HasPrefix(in.ID, transcriptPrefix) { // which replies to a recording
+			c, err := readCall(tx, space, card)
+			if err != nil {
+				return err
+			}
+			parties = c.parties
 		}
-		parties = c.parties
 		for _, author := range in.Authors {
 			if _, err := tx.Exec(insertAuthor, space, change.Message.Sequence, author); err != nil {
 				return err

@@ -67,6 +67,15 @@ func (e Editor) Tx() *store.Tx { return e.t.Tx }
 // Space returns the state of the space, without its title and the fields of a member.
 func (e Editor) Space() wire.Space { return e.t.space }
 
+// FindMessage returns the message with an ID, and reports whether there is one.
+func (e Editor) FindMessage(id string) (wire.Message, bool, error) {
+	found, err := store.All(e.t.Tx, findMessage, []any{e.t.space.ID, id}, scanMessage)
+	if err != nil || len(found) == 0 {
+		return wire.Message{}, false, err
+	}
+	return found[0], true, nil
+}
+
 // Delete removes the content and the reactions of a text message, unless it is deleted already.
 func (e Editor) Delete(m wire.Message, deletedBy string) error {
 	if m.Kind != wire.Text || m.DeletedBy != "" {

@@ -40,3 +40,17 @@ func RemovePost(tx *store.Tx, id string) error {
 	_, err := tx.Exec(removePost, id)
 	return err
 }
+
+// FindPostedSpace returns the space in which a recording is posted, or "", and the ID by which the
+// post names it.
+func FindPostedSpace(tx *store.Tx, recording string) (space, id string, _ error) {
+	e, err := FindEntry(tx, recording)
+	if err == nil {
+		post, _, err := FindPost(tx, e.ID)
+		return post.Space, e.ID, err
+	} else if ignoreMissing(err) != nil {
+		return "", "", err
+	}
+	k, err := GetKeyless(tx, recording)
+	return k.Post.Space, k.ID, ignoreMissing(err)
+}

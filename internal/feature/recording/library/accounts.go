@@ -46,6 +46,7 @@ func (a accountAPI) mount(handle func(string, http.Handler)) {
 		"share": serveAccount(a, a.share), "unshare": serveAccount(a, a.unshare), "transfer": serveAccount(a, a.transfer),
 		"key-offer": serveAccount(a, a.offerKey), "retry": serveAccount(a, a.retry), "open": serveAccount(a, a.open),
 		"post": serveAccount(a, a.postEntry), "unpost": serveAccount(a, a.unpostEntry), "describe": serveAccount(a, a.describePlayable),
+		"transcript": serveAccount(a, transcriptAPI{a}.readTranscript),
 	} {
 		handle("POST "+accountPath+"/{id}/"+action, handler)
 	}

@@ -44,7 +44,7 @@ func (l *Library) DeleteRecording(ctx context.Context, id string) error {
 // deleteRecording deletes the recording that has a part with this ID. e has the cause, and the
 // account of an owner. Other nodes remove their copies when they next poll the catalog.
 func (l *Library) deleteRecording(ctx context.Context, part string, e Event) error {
-	err := l.update(ctx, func(tx *store.Tx) error {
+	err := updateWithoutCopy(ctx, l, func(tx *store.Tx, requireNoCopy func(recording string) error) error {
 		d, err := catalog.GetDirectory(tx, part)
 		if err != nil {
 			return err
@@ -60,6 +60,9 @@ func (l *Library) deleteRecording(ctx context.Context, part string, e Event) err
 			return errRunning
 		}
 		if err := checkHolds(tx, l.cfg.Accounts, d.Recording, all.Owner()); err != nil {
+			return err
+		}
+		if err := requireNoCopy(d.Recording); err != nil {
 			return err
 		}
 		for _, p := range all.ListParts() {

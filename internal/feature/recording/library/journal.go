@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"golang.org/x/sync/errgroup"
+	"golang.org/x/sync/semaphore"
 
 	"github.com/sotto-edge/sotto/internal/feature/recording/bucket"
 	"github.com/sotto-edge/sotto/internal/feature/recording/compose"
@@ -39,6 +40,8 @@ type journals struct {
 	library *Library
 	parts   sync.Map    // *partJournal by ID
 	failing atomic.Bool // the last run
+	// transcripts lets one request for a transcript replay a journal at a time.
+	transcripts *semaphore.Weighted
 }
 
 type partJournal struct {

@@ -24,6 +24,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"golang.org/x/sync/semaphore"
+
 	"github.com/sotto-edge/sotto/control/admin"
 	"github.com/sotto-edge/sotto/internal/control/component"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/residency"
@@ -78,6 +80,8 @@ type Config struct {
 	Credentials credential.Checker
 	// CanReadMessage reports whether an account can read a message of a space. It may be nil.
 	CanReadMessage func(tx *store.Tx, account, space, message string) (bool, error)
+	// DeleteTranscriptCopy deletes the messages of a space that copy a recording's transcript. It may be nil.
+	DeleteTranscriptCopy func(ctx context.Context, space, recording string) error
 	// HasAccount reports whether an account ID exists. It is needed if there are accounts.
 	HasAccount func(ctx context.Context, account string) (bool, error)
 	// CheckTransfer refuses an account as the new owner of a recording. It is needed if there are accounts.
@@ -119,7 +123,7 @@ func New(cfg Config) *Library {
 	l := &Library{cfg: cfg, database: database{cfg.Database}, peers: peerClient{cfg.Cluster}, index: index{dir: cfg.Directory}, storage: storage{cfg.Directory, cfg.Bucket}}
 	l.states = stateResolver{hasBucket: cfg.Bucket != nil, hasRenderer: cfg.Renderer != nil}
 	l.inventory, l.queue, l.exporter = newInventory(l), newRenderQueue(l), newExporter(l)
-	l.journals.library = l
+	l.journals.library, l.journals.transcripts = l, semaphore.NewWeighted(1)
 	l.Intake = &Intake{database: l.database, directory: cfg.Directory, inventory: l.inventory, queue: l.queue}
 	l.Close = func() error { l.exporter.close(); return nil }
 	if cfg.Directory == "" {

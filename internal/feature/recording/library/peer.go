@@ -39,6 +39,14 @@ func (l *Library) PeerHandler() http.Handler {
 		})
 	}
 	handle(http.MethodGet, "files", peerServer{l}.sendFiles)
+	handle(http.MethodGet, "transcript", func(w http.ResponseWriter, r *http.Request, id string) {
+		journal := r.URL.Query().Get("journal") == "true"
+		if lines, err := readPartTranscript(r.Context(), l, Part{ID: id, Node: l.cfg.Node, InBucket: journal, Journaled: journal}); err != nil {
+			w.WriteHeader(http.StatusServiceUnavailable)
+		} else {
+			_ = json.NewEncoder(w).Encode(lines) // the caller may have disconnected
+		}
+	})
 	handle(http.MethodPost, "export", peerServer{l}.acceptExport)
 	handle(http.MethodGet, "video/{parts}", func(w http.ResponseWriter, r *http.Request, id string) {
 		parts, _ := strconv.Atoi(r.PathValue("parts")) // no video has 0

@@ -27,6 +27,15 @@ func (a accountAPI) postEntry(c call, in postRequest) (any, error) {
 }
 
 func (a accountAPI) unpostEntry(c call, _ struct{}) (any, error) {
+	if err := updateWithoutCopy(c.Context(), a.Library, func(tx *store.Tx, requireNoCopy func(recording string) error) error {
+		e, err := getOwned(tx, c)
+		if err != nil {
+			return err
+		}
+		return requireNoCopy(e.Recording)
+	}); err != nil {
+		return nil, err
+	}
 	return a.change(c, "recording.unshared", "space", getOwned, func(tx *store.Tx, e catalog.Entry) error {
 		if c.isKeyless() {
 			return catalog.SetKeylessPost(tx, e.ID, catalog.Post{})
