@@ -11,6 +11,7 @@
 export { SottoRoom } from './element';
 export { Meeting, join } from './meeting';
 export type { Connection, Events, JoinOptions, Picture } from './meeting';
+export type { Captions } from './captions';
 export type { DataExchange, IncomingStream, RequestHandler, RequestOptions, SendOptions } from './data';
 export type { DataMessage } from './datachannels';
 export type { TrackProcessor } from './media';

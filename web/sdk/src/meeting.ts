@@ -24,6 +24,7 @@ import { Picture as Shown, nameVideo } from '../../src/lib/meeting/picture';
 import { TileSizes } from '../../src/lib/meeting/sizes';
 import { keepAwake } from '../../src/lib/meeting/wake';
 import type { ChatLine, Participant, Permissions, ReplyTo, Role, ServerEvent } from '../../src/lib/wire';
+import { Captions } from './captions';
 import { DataExchange } from './data';
 import { DataChannels } from './datachannels';
 import { guestIdentity } from './identity';
@@ -146,6 +147,8 @@ export class Meeting {
   readonly tracks: Tracks;
   /** End-to-end encrypted messages, requests and streams. Needs the option `data`. */
   readonly data: DataExchange;
+  /** Receives live captions, and makes them on the device. */
+  readonly captions: Captions;
   private readonly channels: DataChannels;
   private readonly store: Store<State, Action>;
   private readonly media: ApplicationMedia;
@@ -192,6 +195,7 @@ export class Meeting {
       ...(data && { data, observeEpochs: () => this.channels.startSession() }),
     }, untold);
     this.tracks = new Tracks({ store: this.store, room: this.stay, media: this.media, publishing: this.publishing, playback: this.sinks, autoSubscribe });
+    this.captions = new Captions({ store: this.store, room: this.stay, publishing: this.publishing });
     this.channels = new DataChannels(this.store, this.stay, data);
     this.data = new DataExchange(this.channels);
     subscribe((s) => {
@@ -425,6 +429,7 @@ export class Meeting {
 
   private end({ over, problem }: State): void {
     this.tracks.reset();
+    this.captions.stop();
     this.media.closeAll();
     for (const shown of this.pictures.values()) shown.show('', null);
     this.pictures.clear();

@@ -102,7 +102,8 @@ export function rememberLook({ layout, self, corner }: Look): void {
 
 export type Preference = 'name' | 'email' | 'language' | 'microphone' | 'camera' | 'speaker' | 'theme' | 'keys' | 'kiosk'
   | 'blur' // the background is hidden: by the image that `background` names, or else by blur
-  | 'background' | 'customBackground' | 'skinTone' | 'recentEmoji' | 'noise' | 'sounds' | 'votes';
+  | 'background' | 'customBackground' | 'skinTone' | 'recentEmoji' | 'noise' | 'sounds' | 'votes'
+  | 'captions' | 'captionSize' | 'announceCaptions' | 'spokenLanguage';
 
 // Preferences that storage refused. They apply until the page is closed.
 const unsaved = new Map<Preference, string>();

@@ -21,7 +21,7 @@ import type { BreakoutState, CaptionLineEvent, ChatLine, DialIn, Door, Grade, Gu
 /** The screen that the web client shows. */
 export type Screen = 'start' | 'preview' | 'meeting' | 'over' | 'account' | 'messages';
 export type Panel = '' | 'people' | 'chat' | 'polls';
-export type Dialog = '' | 'settings' | 'network' | 'breakouts' | 'schedule' | 'leave' | 'recordings' | 'stream' | 'encryption' | 'phone' | 'background';
+export type Dialog = '' | 'settings' | 'network' | 'breakouts' | 'schedule' | 'leave' | 'recordings' | 'stream' | 'encryption' | 'phone' | 'background' | 'captions';
 /** State of the signaling connection. */
 export type Link = 'joining' | 'open' | 'resuming' | 'rejoining' | 'closing';
 /** State of the media connection, combining what the browser and the server report. */
@@ -56,7 +56,7 @@ export type { Plan };
 export interface Passage { id: string; name: string; came: boolean; at: number }
 /** An emoji that is in the air for a moment. */
 export interface Reaction { id: number; participant: string; emoji: string }
-/** What somebody is saying, in writing. */
+/** The latest text of a passage. */
 export type Caption = Omit<CaptionLineEvent, 'type'>;
 /** The tone `member` announces a key holder. No notice of another tone displaces it. */
 export interface Notice { id: number; text: string; tone: 'plain' | 'warn' | 'chat' | 'member' }
@@ -103,7 +103,7 @@ export interface State {
   breakouts: BreakoutState; // hosts see who is in them
   breakout: string; // the one that one is in, '' for the main room
   reactions: readonly Reaction[];
-  captionsIn: string; // language of the captions that are shown, '' for none
+  captionsIn: string; // language of the captions that are shown, '*' for all, '' for none
   captions: readonly Caption[]; // the newest passages, the oldest first
   own: Readonly<Record<OwnSource, Own>>;
   link: Link;
@@ -435,7 +435,7 @@ function event(s: State, e: ServerEvent): State {
       return { ...s, role: e.role, knocks: e.role === 'host' ? s.knocks : [], unrecorded: e.role === 'host' ? s.unrecorded : [], recorderLost: e.role === 'host' && s.recorderLost };
     case 'caption': {
       const { type: _, ...caption } = e;
-      const same = (c: Caption) => c.from === e.from && c.passage === e.passage;
+      const same = (c: Caption) => c.from === e.from && c.passage === e.passage && c.language === e.language;
       const captions = s.captions.some(same) ? s.captions.map((c) => (same(c) ? caption : c)) : [...s.captions, caption].slice(-captionsShown);
       return { ...s, captions };
     }
@@ -477,11 +477,6 @@ export function timeline(s: State): readonly (ChatLine | Passage)[] {
 export function isOutside(s: State, p: Participant): boolean {
   const own = findParticipant(s.people, s.me)?.domain;
   return !!own && isPerson(p) && p.domain !== own;
-}
-
-/** The languages in which there are captions. */
-export function captionLanguages(s: State): readonly string[] {
-  return [...new Set(s.people.flatMap((p) => p.captions ?? []))].sort();
 }
 
 function tracks(s: State, participant: string, change: (list: Track[]) => Track[]): State {

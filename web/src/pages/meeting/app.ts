@@ -355,8 +355,9 @@ export class App {
     await this.tell(this.room.rename(this.state.name));
   }
 
-  /** Shows captions in a language; '' hides them. */
+  /** Shows captions in a language, or with '*' in all; '' hides them. */
   async captions(language: string): Promise<void> {
+    remember('captions', language && '*');
     this.store.dispatch({ type: 'captionsIn', language });
     await this.tell(this.room.captions(language));
   }

@@ -21,7 +21,7 @@ function loadLazily(name: Exclude<keyof typeof import('./secondarydialogs'), 'Vi
 
 const secondaryDialogs = {
   breakouts: loadLazily('BreakoutsDialog'), network: loadLazily('NetworkDialog'), phone: loadLazily('PhoneDialog'), stream: loadLazily('StreamDialog'),
-  settings: loadLazily('SettingsDialog'), background: loadLazily('BackgroundDialog'),
+  settings: loadLazily('SettingsDialog'), background: loadLazily('BackgroundDialog'), captions: loadLazily('CaptionsDialog'),
 };
 
 const dialogs: Partial<Record<State['dialog'], FunctionComponent<ViewProps>>> = {

@@ -1,6 +1,9 @@
 // The dialogs and panels that load as one chunk, after the first render. Security warnings do not belong here.
 
 export { BreakoutsDialog } from './breakouts/breakoutsdialog';
+export { CaptionsDialog } from './captions/dialog';
+export { Captions } from './captions/overlay';
+export { CaptionStrip } from './captions/strip';
 export { BackgroundDialog } from './effects/backgrounddialog';
 export { NetworkDialog } from './network/networkdialog';
 export { PollPanel } from './polls/pollpanel';

@@ -3,11 +3,11 @@
 import { hostToken } from '../../../lib/hosttokens';
 import type { Devices } from '../../../lib/meeting/media';
 import { isAllowed } from '../../../lib/meeting/permissions';
-import { captionLanguages, isPerson } from '../../../lib/meeting/state';
+import { isPerson } from '../../../lib/meeting/state';
 import type { State } from '../../../lib/meeting/state';
 import type { IconName } from '../../../ui/components/icon';
 import type { MenuEntry, MenuItem } from '../../../ui/components/menu';
-import { languageName, t } from '../../../ui/i18n';
+import { t } from '../../../ui/i18n';
 import type { App } from '../app';
 
 const emojis = ['\u{1f44d}', '\u{2764}\u{fe0f}', '\u{1f602}', '\u{1f62e}', '\u{1f44f}', '\u{1f389}'];
@@ -118,10 +118,7 @@ function listHostActions(app: App, { door, people, me }: State): MenuEntry[] {
 }
 
 function listCaptionChoices(app: App, state: State): MenuEntry[] {
-  const languages = captionLanguages(state);
-  if (languages.length === 0 || !isAllowed(state, 'subscribe')) return [];
-  return [null, { head: t('captions.title') }, ...['', ...languages].map((language): MenuItem => ({
-    action: `captions-${language}`, glyph: 'captions', label: language ? languageName(language) : t('settings.off'),
-    checked: state.captionsIn === language, run: () => void app.captions(language),
-  }))];
+  const checked = state.captionsIn !== '';
+  const toggle = { ...createItem('captions', 'captions', t('captions.title'), () => void app.captions(checked ? '' : '*')), checked, toggle: true };
+  return [null, ...isAllowed(state, 'subscribe') ? [toggle] : [], createItem('caption-settings', 'settings', t('captions.settings'), () => app.dialog('captions'))];
 }

@@ -4,6 +4,7 @@ import { requireExport } from '../../../lib/account/restriction';
 import { Failure, post } from '../../../lib/api';
 import { allHostTokens, hostToken } from '../../../lib/hosttokens';
 import type { SealedDetails } from '../../../lib/recordings/details';
+import type { StoredTranscript } from '../../../lib/recordings/transcript';
 
 export interface Recording {
   id: string;
@@ -73,6 +74,8 @@ export async function listRecordings(room: string, signedIn: boolean): Promise<R
   const hostTokens = room ? [hostToken(room) ?? ''].filter(Boolean) : allHostTokens().slice(0, maxHostTokens);
   return signedIn || hostTokens.length > 0 ? post<RecordingList>('/api/v1/recordings', { hostTokens, owned: signedIn, shared: signedIn, room }) : { recordings: [] };
 }
+
+export const fetchTranscript = (id: string): Promise<StoredTranscript> => post(`${libraryPath}/${encodeURIComponent(id)}/transcript`, {});
 
 /** Asks the server to make the video. */
 export function prepareVideo({ id, room }: Recording): Promise<Recording> {

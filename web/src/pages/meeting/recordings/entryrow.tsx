@@ -43,7 +43,12 @@ export function EntryRow({ item }: { item: EntryModel }): VNode {
 function VideoActions({ item, title }: EntryProps): VNode {
   const { entry: { state, reason, archiveUrl }, details, owned, download } = item;
   const playable = details && state === 'ready';
-  const play = (): void => void openDialog(<PlayerDialog list={item.list} title={title} source={(signal) => item.list.library.openVideo(item.entry, false, signal)} />);
+  const source = {
+    id: item.entry.id,
+    openVideo: (signal: AbortSignal) => item.list.library.openVideo(item.entry, false, signal),
+    getFileKey: async () => (await item.list.library.open(item.entry)).fileKey,
+  };
+  const play = (): void => void openDialog(<PlayerDialog list={item.list} title={title} source={source} />);
   const stuck = state === 'failed' || reason === 'no_connector_key' || reason === 'part_unreachable';
   return (
     <>

@@ -1,5 +1,6 @@
 import type { VNode } from 'preact';
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
+import type { Bytes } from '../../../lib/account/bytes';
 import { failureOf } from '../../../lib/api';
 import { playVideo } from '../../../lib/recordings/playback';
 import type { EncryptedVideo } from '../../../lib/recordings/video';
@@ -9,9 +10,10 @@ import { t } from '../../../ui/text/recordinglist';
 import { useCloseWithList } from './editdialogs';
 import type { RecordingProps } from './editdialogs';
 import { playKeyless } from './keyless';
+import { TranscriptPanel } from './transcriptpanel';
 
-/** The ID of a recording without a file key, or a function that opens an encrypted one. */
-type Source = string | ((signal: AbortSignal) => Promise<EncryptedVideo>);
+/** The ID of a recording without a file key, or an encrypted recording. */
+type Source = string | { readonly id: string; readonly getFileKey: () => Promise<Bytes>; readonly openVideo: (signal: AbortSignal) => Promise<EncryptedVideo> };
 
 export function PlayerDialog({ list, title, source }: RecordingProps & { source: Source }): VNode {
   useCloseWithList(list);
@@ -29,7 +31,7 @@ export function RecordingPlayer({ source, title }: { source: Source; title: stri
     const { signal } = controller;
     const playback = typeof source === 'string'
       ? playKeyless(source, video, signal, setWaiting)
-      : source(signal).then((opened) => playVideo(video, opened, video.currentTime, signal));
+      : source.openVideo(signal).then((opened) => playVideo(video, opened, video.currentTime, signal));
     playback.catch((e: unknown) => signal.aborted || setPlayback({ attempt, error: failureOf(e).code }));
     return () => controller.abort();
   }, [attempt]);
@@ -44,8 +46,11 @@ export function RecordingPlayer({ source, title }: { source: Source; title: stri
     <>
       <ErrorNotice error={error} onRetry={() => setPlayback({ attempt: attempt + 1, error: '' })} />
       <p class="help" role="status" hidden={!waiting}>{waiting && t('recordings.wait')}</p>
-      {/* The browser cannot save a MediaSource, and the device policy decides on other downloads. */}
-      <video ref={ref} aria-label={title} controls controlslist="nodownload" autoplay playsInline />
+      <div class="recording-view">
+        {/* The browser cannot save a MediaSource, and the device policy decides on other downloads. */}
+        <video ref={ref} aria-label={title} controls controlslist="nodownload" autoplay playsInline />
+        <TranscriptPanel {...typeof source === 'string' ? { id: source } : source} title={title} video={ref} />
+      </div>
     </>
   );
 }

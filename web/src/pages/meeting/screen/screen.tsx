@@ -8,12 +8,13 @@ import { ErrorBoundary } from '../../../ui/components/boundary';
 import { useStore } from '../../../ui/hooks';
 import { useScreen } from '../../../ui/screen';
 import { BreakoutStrip } from '../breakouts/breakoutstrip';
+import { CaptionStrip, Captions } from '../captions/lazy';
 import { ChatPanel } from '../chat/chatpanel';
 import { ControlBar } from '../controls/controlbar';
 import { EncryptionStrip, LockButton, WithheldStrip } from '../encryption/indicators';
 import { ParticipantPanel } from '../participants/participantpanel';
 import { PollPanel, PollStrip } from '../polls/lazy';
-import { Captions, Reactions } from '../stage/overlays';
+import { Reactions } from '../stage/overlays';
 import { PictureInPicture } from '../stage/pictureinpicture';
 import { Stage } from '../stage/stage';
 import { nameMeeting } from '../title';
@@ -25,7 +26,7 @@ import { BlockedAudioStrip, ConnectionBanner, SharingStrip } from './strips';
 import { UnrecordedStrip } from './unrecorded';
 
 const marks = [LockButton, KeyHolderMarks, RecordingMark, BroadcastMark, ExternalMark, ArchiveMark];
-const strips = [ConnectionBanner, WaitingStrip, EncryptionStrip, WithheldStrip, UnrecordedStrip, BreakoutStrip, SharingStrip, BlockedAudioStrip, PollStrip, CallStrip];
+const strips = [ConnectionBanner, WaitingStrip, EncryptionStrip, WithheldStrip, UnrecordedStrip, BreakoutStrip, SharingStrip, BlockedAudioStrip, PollStrip, CaptionStrip, CallStrip];
 const panels = { chat: ChatPanel, people: ParticipantPanel, polls: PollPanel };
 
 /** With `floatingControls`, it is a small window above another page. */

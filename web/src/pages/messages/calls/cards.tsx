@@ -1,4 +1,4 @@
-// The messages that a call leaves in its space: its card, its chat and its recordings.
+// The messages that a call leaves in its space: its card, its chat, its recordings and their transcripts.
 
 import './calls.css';
 import type { VNode } from 'preact';
@@ -25,8 +25,9 @@ export function CallMessageBody({ space, message }: Props): VNode {
   return (
     <div class="msg-body">
       {call?.kind === 'card' && <CallCard space={space} message={message} />}
-      {call?.kind === 'chat' && <ChatCopy copy={text} />}
-      {call?.kind === 'recording' && <RecordingCard id={call.id} fileKey={call.key} />}
+      {call?.kind === 'chat' && <TextCopy kind="chat" copy={text} />}
+      {call?.kind === 'transcript' && <TextCopy kind="transcript" copy={text} />}
+      {call?.kind === 'recording' && <RecordingCard space={space} message={message} id={call.id} fileKey={call.key} />}
     </div>
   );
 }
@@ -55,10 +56,10 @@ function CallCard({ space, message }: Props): VNode {
   );
 }
 
-function ChatCopy({ copy }: { copy: string }): VNode {
+function TextCopy({ kind, copy }: { kind: 'chat' | 'transcript'; copy: string }): VNode {
   return (
     <div class="call-chat">
-      <strong><Icon name="chat" />{c('chatTitle')}</strong>
+      <strong><Icon name={kind === 'chat' ? 'chat' : 'captions'} />{c(`${kind}Title`)}</strong>
       <ol>
         {parseCopy(copy).map((line) => (
           <li>

@@ -8,14 +8,14 @@ import { hasCode } from '../../../lib/messaging/transport';
 import { maxMessageBytes, maxPageSize } from '../../../lib/messaging/wire';
 import type { ChatLine } from '../../../lib/wire';
 
-const maxPartBytes = maxMessageBytes - 1024;
+export const maxPartBytes = maxMessageBytes - 1024;
 const indent = '  ';
 
 /** Includes the time, because a room that has been empty numbers its messages from 1 again. */
 export const identifyLine = ({ id, at }: ChatLine): string => `${at}.${id}`;
 
 // The indentation keeps a message from posing as another participant's.
-const formatLine = ({ name, text }: ChatLine): string => `${name.replace(/\s+/g, ' ').trim().replaceAll(': ', ':\u00a0')}: ${text.replaceAll('\n', `\n${indent}`)}`;
+export const formatLine = ({ name, text }: Pick<ChatLine, 'name' | 'text'>): string => `${name.replace(/\s+/g, ' ').trim().replaceAll(': ', ':\u00a0')}: ${text.replaceAll('\n', `\n${indent}`)}`;
 
 export function parseCopy(copy: string): { name: string; text: string }[] {
   return copy.split(/\n(?! {2})/).map((entry) => {
@@ -45,7 +45,7 @@ async function derivePartId(card: Pick<Message, 'id'>, part: number): Promise<st
   return base64url(new Uint8Array(await crypto.subtle.digest('SHA-256', utf8(`sotto call chat ${card.id} ${part}`))));
 }
 
-async function readReplies(space: Pick<Space, 'history'>, thread: number): Promise<Map<string, Message>> {
+export async function readReplies(space: Pick<Space, 'history'>, thread: number): Promise<Map<string, Message>> {
   const replies: Message[] = [];
   for (let more = true; more;) {
     const page = await space.history({ thread, after: replies.at(-1)?.sequence ?? thread, limit: maxPageSize });

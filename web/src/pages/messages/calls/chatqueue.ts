@@ -72,7 +72,8 @@ export class ChatQueue {
     await postChatCopy({ history: (range) => space.history(range), submitPart: (part) => this.submitPart(space, chat.card, part) }, card, chat.lines);
   }
 
-  private async submitPart(space: Space, thread: number, { content, ...part }: Part): Promise<Message> {
+  /** Posts one message of a copy. */
+  async submitPart(space: Space, thread: number, { content, ...part }: Part): Promise<Message> {
     const { sequence } = await space.writer.prepare<{ sequence: number }>({ purpose: 'message', message: part.id, thread }, content, (sealed, epoch) =>
       this.client.services.transport.attempt('POST', `/spaces/${space.id}/calls/${thread}/chat`, { ...part, epoch, content: sealed }))()
       .catch((e: unknown) => { throw hasCode(e, 'not_found') ? new Failure('unavailable') : e; }); // a node of an earlier release

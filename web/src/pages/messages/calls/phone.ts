@@ -38,7 +38,7 @@ export class Phone {
   private readonly app: Shell;
   private readonly client: MessagingClient;
   private readonly signal: AbortSignal;
-  private readonly chats: ChatQueue;
+  readonly chats: ChatQueue;
   /** The start times of the dismissed calls. */
   private readonly dismissed = new WeakMap<Call, string>();
   /** The space in which a call is being started or joined. */

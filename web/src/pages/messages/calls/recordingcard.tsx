@@ -1,12 +1,19 @@
 import type { VNode } from 'preact';
 import { useLayoutEffect, useState } from 'preact/hooks';
 import { post } from '../../../lib/api';
+import type { Message } from '../../../lib/messaging/message';
+import type { Space } from '../../../lib/messaging/space';
+import { hasCode, isTransient, retry } from '../../../lib/messaging/transport';
 import { Button } from '../../../ui/components/button';
 import { Icon } from '../../../ui/components/icon';
 import { c } from '../../../ui/text/calls';
 import { libraryPath } from '../../meeting/recordings/api';
 import type { Entry } from '../../meeting/recordings/api';
 import { Poll } from '../../meeting/recordings/poll';
+import { useMessaging } from '../context';
+import { isReadOnly } from '../permissions';
+import type { CopyTarget } from './chatcopy';
+import { getPhone } from './phone';
 import { formatLength } from './summary';
 
 type Status = Entry['state'] | 'loading' | 'gone' | 'unreachable';
@@ -28,8 +35,31 @@ function useStatus(id: string): { status: Status; seconds: number } {
   return known;
 }
 
-export function RecordingCard({ id, fileKey }: { id: string; fileKey: string }): VNode {
+interface Props { readonly space: Space; readonly message: Message; readonly id: string; readonly fileKey: string }
+
+/** The recordings whose transcript this page has posted, or is posting. */
+const copied = new Set<string>();
+
+/** The browser of the card's sender posts the transcript once the recording has ended. Reports a refusal. */
+function useTranscriptCopy({ space, message: { sender, sequence }, id, fileKey }: Props, status: Status): boolean {
+  const { client } = useMessaging();
+  const [isRefused, setRefused] = useState(false);
+  useLayoutEffect(() => {
+    if (sender !== client.account || isReadOnly(space) || copied.has(id) || !['preparing', 'ready', 'failed'].includes(status)) return;
+    copied.add(id);
+    const target: CopyTarget = { history: (range) => space.history(range), submitPart: (part) => getPhone(client).chats.submitPart(space, sequence, part) };
+    import('./transcriptcopy').then(({ postTranscriptCopy }) => retry(() => postTranscriptCopy(target, sequence, id, fileKey))).catch((e: unknown) => {
+      copied.delete(id);
+      setRefused(!isTransient(e) && !hasCode(e, 'not_found'));
+    });
+  }, [id, status]);
+  return isRefused;
+}
+
+export function RecordingCard(props: Props): VNode {
+  const { id, fileKey } = props;
   const { status, seconds } = useStatus(id);
+  const isCopyRefused = useTranscriptCopy(props, status);
   const play = async (): Promise<void> => {
     const { playPostedRecording } = await import('../../meeting/recordings/postedplayer');
     playPostedRecording(c('recordingTitle'), id, fileKey, seconds);
@@ -40,6 +70,7 @@ export function RecordingCard({ id, fileKey }: { id: string; fileKey: string }):
       <span class="call-lines">
         <strong>{c('recordingTitle')}</strong>
         <span class="help">{status === 'ready' ? formatLength(seconds) : c.value('video', status)}</span>
+        {isCopyRefused && <span class="help warn">{c('transcriptNotPosted')}</span>}
       </span>
       {status === 'ready' && <Button small variant="primary" icon="play" action="play-recording" onClick={play}>{c('play')}</Button>}
     </div>

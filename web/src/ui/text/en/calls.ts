@@ -38,6 +38,8 @@ export default {
   noCalls: 'No calls yet',
   noMissedCalls: 'No missed calls',
   noCallsHelp: 'To call a person or a group, open the conversation and choose Call.',
+  transcriptTitle: 'Transcript, from live captions',
+  transcriptNotPosted: 'The transcript could not be posted in this space.',
   chatTitle: 'Chat of the call',
   chatNotPosted: 'The chat of the call could not be saved to the space.',
   recordingTitle: 'Recording of the call',

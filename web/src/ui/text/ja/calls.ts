@@ -40,6 +40,8 @@ export default {
   noCalls: '通話履歴はまだありません',
   noMissedCalls: '不在着信はありません',
   noCallsHelp: '発信するには、会話を開いて「通話」を選択します。',
+  transcriptTitle: '字幕から作成した文字起こし',
+  transcriptNotPosted: '文字起こしをこのスペースに投稿できませんでした。',
   chatTitle: '通話中のチャット',
   chatNotPosted: '通話中のチャットをスペースに保存できませんでした。',
   recordingTitle: '通話の録画',

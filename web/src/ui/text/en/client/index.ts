@@ -307,6 +307,7 @@ export default {
   'breakout.back': 'Return to main room',
 
   'captions.title': 'Captions',
+  'captions.settings': 'Caption settings',
 
   'e2ee.title': 'Encryption',
   'e2ee.details': 'Details',

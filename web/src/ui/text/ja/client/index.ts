@@ -308,6 +308,7 @@ export default {
   'breakout.back': 'メインルームに戻る',
 
   'captions.title': '字幕',
+  'captions.settings': '字幕の設定',
 
   'e2ee.title': '暗号化',
   'e2ee.details': '詳細',
