@@ -26,7 +26,7 @@ func (m *Memberships) FilterResources(ctx context.Context, caller wire.Caller, a
 	}
 	err := m.store.View(ctx, func(tx *store.Tx) error {
 		e := k.entry(caller, "resource.read", wire.URI{})
-		if caller.Service == "" || caller.Domain != k.cfg.Host || connectorcert.IsType(caller.Service) {
+		if caller.Service == "" || caller.Service == string(XMPP) || caller.Domain != k.cfg.Host || connectorcert.IsType(caller.Service) {
 			return refuse(e, forbidden, "only a plaintext service may filter resources")
 		}
 		if err := k.consented(tx, caller, e); err != nil {

@@ -34,6 +34,7 @@ func (m *Memberships) describeResource(tx *store.Tx, r resourceRow) (out wire.Re
 	if out.Services, err = listReadingServices(tx, k.cfg.Host); err != nil {
 		return out, err
 	}
+	out.Services = r.adjustXMPPService(out.Services)
 	link, err := groupTable.ReadLink(tx, r.id)
 	out.Group = wire.FollowedGroup{ID: link.Group, Name: link.Name, State: link.State}
 	return out, err

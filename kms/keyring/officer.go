@@ -35,7 +35,7 @@ const (
 
 // Services are all types.
 func Services() []Service {
-	return []Service{Media, Documents, API, Index, Discovery, Calendar, Interop, Assistant, Recorder, Archive, DLP, Mail, Telephone, Streaming, CalDAV}
+	return []Service{Media, Documents, API, Index, Discovery, Calendar, Interop, Assistant, Recorder, Archive, DLP, Mail, Telephone, Streaming, CalDAV, XMPP}
 }
 
 var (

@@ -80,6 +80,8 @@ func (k *Keyring) mayFetch(tx *store.Tx, who wire.Caller, resource string, e aud
 		return r, refuse(e, forbidden, "a user of another domain goes through his own KMS")
 	case who.Service == string(Inbound), who.Service == string(Mail):
 		return r, refuse(e, forbidden, "an inbound service fetches only the keys of sources")
+	case who.Service == string(XMPP) && !(r.fixed && r.hasXMPPContact()):
+		return r, refuse(e, forbidden, "the XMPP gateway fetches only the keys of direct spaces with XMPP contacts")
 	case connectorcert.IsType(who.Service):
 		return r, refuse(e, forbidden, "a connector fetches no keys")
 	case who.Service != "":

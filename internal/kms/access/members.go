@@ -12,6 +12,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/kms/joincheck"
 	"github.com/sotto-edge/sotto/internal/leaver"
 	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/xmppaddr"
 	"github.com/sotto-edge/sotto/kms/keyring"
 	"github.com/sotto-edge/sotto/kms/wire"
 )
@@ -69,6 +70,9 @@ func (m *Members) Resource(ctx context.Context, caller wire.Caller, resource, be
 
 // CreateResource refuses members that are not active accounts.
 func (m *Members) CreateResource(ctx context.Context, caller wire.Caller, with wire.NewResource) (created wire.Resource, err error) {
+	if isXMPPConversation(with) {
+		return m.Keyring.CreateResource(ctx, caller, with)
+	}
 	err = m.guardChange(ctx, nil, slices.Concat(with.AuthIDs, with.ModeratorIDs), func() (err error) {
 		created, err = m.Keyring.CreateResource(ctx, caller, with)
 		return err
@@ -110,7 +114,7 @@ func (m *Members) guardChange(ctx context.Context, part leaver.Store, authIDs []
 	for i, id := range authIDs {
 		if _, domain := leaver.SplitAccount(id); !strings.Contains(id, "@") || !wire.ValidHost(domain) {
 			accounts[i] = id + "@" + m.cfg.Host
-		} else if !m.cfg.Federated && !m.directory.IsHosted(domain) {
+		} else if domain == xmppaddr.Organization || !m.cfg.Federated && !m.directory.IsHosted(domain) {
 			return toRefusal(fmt.Errorf("%w: %s", leaver.ErrUnknown, id))
 		}
 	}

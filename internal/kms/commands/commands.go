@@ -43,6 +43,8 @@ type Runner struct {
 	ServiceRemoved func(account string)
 	// Transfers is zero if there is no identity service.
 	Transfers keyring.Transfers
+	// RunXMPPCommand answers the XMPP gateway, once it has consent.
+	RunXMPPCommand func(context.Context, wire.Caller, wire.Command) (any, error)
 
 	Candidates candidate.Registry
 	Providers  dlpregistry.Registry

@@ -123,7 +123,8 @@ func removeProvider(ctx context.Context, c call, in idInput) (none, error) {
 
 // RunServiceCommand answers the commands of a service with consent: it reads its settings or providers.
 func (r *Runner) RunServiceCommand(ctx context.Context, caller wire.Caller, command wire.Command) (string, error) {
-	if command.Name != servicesettings.FetchCommand && (command.Name != dlpregistry.FetchCommand || caller.Service != string(keyring.DLP)) {
+	isXMPP := caller.Service == string(keyring.XMPP)
+	if !isXMPP && command.Name != servicesettings.FetchCommand && (command.Name != dlpregistry.FetchCommand || caller.Service != string(keyring.DLP)) {
 		return "", refuse(wire.StatusForbidden, "forbidden", "this session cannot run commands")
 	}
 	if consented, err := (keyring.ConsentReader{Keyring: r.Keyring}).HasConsent(ctx, caller.Service); err != nil {
@@ -137,6 +138,14 @@ func (r *Runner) RunServiceCommand(ctx context.Context, caller wire.Caller, comm
 			return "", describeError(err)
 		}
 		text, err := json.Marshal(values)
+		return string(text), err
+	}
+	if isXMPP {
+		output, err := r.RunXMPPCommand(ctx, caller, command)
+		if err != nil {
+			return "", err
+		}
+		text, err := json.Marshal(output)
 		return string(text), err
 	}
 	entries, err := r.Providers.List(ctx)

@@ -35,6 +35,7 @@ type (
 )
 
 func (s *Feed) registerStatus(api huma.API) {
+	s.registerAddress(api)
 	huma.Register(api, route.Describe("look-up-group", http.MethodGet, issuer.GroupMembersPath, "Get a signed page of the members of a group", route.Needs{}, 200),
 		func(ctx context.Context, in *groupPageIn) (*route.Text, error) {
 			return route.RespondText(core.Read(ctx, s.core, func(tx *store.Tx) (string, error) { return s.signGroupPage(tx, in) }))
