@@ -12,6 +12,7 @@ import (
 	"github.com/sotto-edge/sotto/client/identity"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/wire"
 	"github.com/sotto-edge/sotto/internal/leaver"
+	"github.com/sotto-edge/sotto/internal/xmppaddr"
 	kmswire "github.com/sotto-edge/sotto/kms/wire"
 )
 
@@ -22,7 +23,13 @@ type directorySearch func(ctx context.Context, text string) ([]Person, error)
 // unchanged: the servers check that they exist.
 func resolveAccounts(ctx context.Context, search directorySearch, names []string) (accounts []string, err error) {
 	for _, name := range names {
-		if leaver.HasGeneratedID(name) || kmswire.IsSource(name) && wire.IsAccount(name) {
+		if address, isXMPP := strings.CutPrefix(name, "xmpp:"); isXMPP {
+			contact, _ := xmppaddr.Parse(address) // FormatAccount refuses the zero value
+			if name, err = xmppaddr.FormatAccount(contact); err != nil {
+				return nil, &Error{http.StatusBadRequest, wire.CodeBadRequest, fmt.Sprintf("%q: %v", address, err)}
+			}
+		}
+		if leaver.HasGeneratedID(name) || xmppaddr.IsContact(name) || kmswire.IsSource(name) && wire.IsAccount(name) {
 			accounts = append(accounts, name)
 			continue
 		}

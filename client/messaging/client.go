@@ -31,6 +31,7 @@ import (
 	identitywire "github.com/sotto-edge/sotto/control/identity/wire"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/wire"
 	"github.com/sotto-edge/sotto/internal/kms/gatewaymark"
+	"github.com/sotto-edge/sotto/internal/xmppaddr"
 	"github.com/sotto-edge/sotto/kms/link"
 )
 
@@ -187,6 +188,10 @@ func (c *Client) FindPeople(ctx context.Context, text string) ([]Person, error) 
 func (c *Client) LookUpPeople(ctx context.Context, accounts ...string) (people []Person, err error) {
 	byDomain := map[string][]string{}
 	for _, account := range accounts {
+		if contact, err := xmppaddr.ParseAccount(account); err == nil {
+			people = append(people, Person{Account: account, Name: contact.String(), Organization: "XMPP"})
+			continue
+		}
 		domain := wire.DomainOf(account)
 		byDomain[domain] = append(byDomain[domain], strings.TrimSuffix(account, "@"+wire.DomainOf(c.account)))
 	}

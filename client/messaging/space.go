@@ -5,11 +5,13 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"slices"
 	"sync"
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/feature/messaging/envelope"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/wire"
+	"github.com/sotto-edge/sotto/internal/xmppaddr"
 	kmswire "github.com/sotto-edge/sotto/kms/wire"
 )
 
@@ -176,6 +178,9 @@ func (s *Space) fetchSendingKey(ctx context.Context) (sendingKey, error) {
 	resource, err := s.Members().fetchSendingResource(ctx, state)
 	if err != nil {
 		return key, err
+	}
+	if slices.Contains(resource.Services, wire.XMPPService) && !xmppaddr.IsContact(s.peer) {
+		return key, permanent{ErrForeignMember} // the appliance conceals an XMPP contact
 	}
 	for _, a := range resource.Authorizations {
 		if account := accountOf(a); s.peer != "" && account != s.peer && account != s.client.account {

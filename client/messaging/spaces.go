@@ -58,6 +58,7 @@ func (c *Client) CreateGroup(ctx context.Context, group Group) (_ *Space, err er
 
 // OpenDirect returns the direct space with an account or an email address, and creates it if there
 // is none. It fails with the code "unknown_account" if no such account exists.
+// "xmpp:NAME@DOMAIN" names an XMPP contact, with whom messages are not end-to-end encrypted.
 func (c *Client) OpenDirect(ctx context.Context, account string) (*Space, error) {
 	account, err := resolveAccount(ctx, c.FindPeople, account)
 	if err != nil {

@@ -7,6 +7,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/feature/messaging/content/officer"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/content/preview"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/content/search"
+	"github.com/sotto-edge/sotto/internal/feature/messaging/content/xmpp"
 )
 
 // listContentServices returns the plaintext services that a content process can host.
@@ -16,6 +17,7 @@ func listContentServices(api gateway.Config) []content.Definition {
 		officer.Discovery,
 		officer.Archive,
 		dlp.Definition,
+		xmpp.Definition,
 		preview.Definition,
 		gateway.NewDefinition(api),
 	}

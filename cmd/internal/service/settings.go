@@ -1,10 +1,13 @@
 package service
 
 import (
+	"github.com/sotto-edge/sotto/internal/feature/messaging/content/xmpp"
 	"github.com/sotto-edge/sotto/internal/kms/servicesettings"
 )
 
 // ListSchemas returns the settings that the KMS stores for services.
 func ListSchemas() []servicesettings.Schema {
-	return []servicesettings.Schema{}
+	return []servicesettings.Schema{
+		xmpp.Schema,
+	}
 }

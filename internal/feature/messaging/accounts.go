@@ -16,6 +16,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/leaver"
 	"github.com/sotto-edge/sotto/internal/obs"
 	"github.com/sotto-edge/sotto/internal/periodic"
+	"github.com/sotto-edge/sotto/internal/xmppaddr"
 	kmswire "github.com/sotto-edge/sotto/kms/wire"
 )
 
@@ -115,7 +116,7 @@ func (a *accounts) checkExisting(ctx context.Context, names []string, readNotice
 	for _, account := range names {
 		if found, err := a.leavers.HasMembership(ctx, account); err != nil {
 			return err
-		} else if !found && !kmswire.IsSource(account) { // only the KMS knows sources
+		} else if !found && !kmswire.IsSource(account) && !xmppaddr.IsContact(account) { // only the KMS knows sources
 			untraced = append(untraced, account)
 		}
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/feature/messaging/spaces"
 	"github.com/sotto-edge/sotto/internal/obs"
 	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/xmppaddr"
 )
 
 // policy applies the organizations' settings and legal holds to spaces. Other features add
@@ -38,7 +39,7 @@ func newPolicy(m *Messaging, service *spaces.Config) *policy {
 	p.eraser.Hooks = append(p.eraser.Hooks, p.groups.Forget, spaces.ForgetFavorites, spaces.ForgetChangeTimes, retention.ForgetModerator)
 	p.periods.Database = service.Database
 	peers := listPeers(m.cfg.Settings)
-	p.contacts.IsForeign = func(domain string) bool { return peers[domain] != "" }
+	p.contacts.IsForeign = func(domain string) bool { return peers[domain] != "" || domain == xmppaddr.Organization }
 	service.CheckMember, service.CheckWrite = p.contacts.CheckMember, p.contacts.CheckWrite
 	service.NewMemberCheck = p.contacts.NewMemberCheck
 	admin.RegisterSettings(p.admin, contacts.Settings)

@@ -45,6 +45,9 @@ type Authenticator interface {
 
 // Config configures a Server.
 type Config struct {
+	// ReportPresence publishes the presence of those watched accounts that have no sockets. It may be nil.
+	ReportPresence func(ctx context.Context, watcher string, watched []string) error
+
 	Service       *spaces.Service
 	Hub           *hub.Hub
 	Authenticator Authenticator

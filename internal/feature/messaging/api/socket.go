@@ -245,6 +245,11 @@ func (k *socket) watchAccounts(ctx context.Context, command wire.Command) (wire.
 	listStatuses := k.server.cfg.ListStatuses
 	detailed := command.Details && listStatuses != nil && !wire.IsBot(k.caller.Account) && !k.caller.Claims.IsApplication()
 	k.subscription.Watch(command.Accounts, detailed)
+	if report := k.server.cfg.ReportPresence; report != nil {
+		if err := report(ctx, k.caller.Account, command.Accounts); err != nil {
+			return wire.Event{}, err
+		}
+	}
 	if !detailed {
 		return wire.Event{}, nil
 	}

@@ -6,6 +6,7 @@ import (
 
 	"github.com/sotto-edge/sotto/internal/feature/messaging/wire"
 	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/xmppaddr"
 )
 
 // admission checks accounts against the members of one space. Members that no rule can tell apart form a
@@ -28,6 +29,9 @@ func (c Checker) NewMemberCheck(tx *store.Tx, space wire.Space) func(account str
 
 func (a *admission) admitAccount(account string) error {
 	domain := wire.DomainOf(account)
+	if domain == xmppaddr.Organization && a.space.Kind != wire.Direct {
+		return wire.Errorf(wire.CodeForbidden, "an XMPP contact can only be in a direct space")
+	}
 	if err := a.checkOrganizations(a.space.Domain, domain); err != nil {
 		return err
 	}

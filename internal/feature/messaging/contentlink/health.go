@@ -24,6 +24,7 @@ const DLPTaskPrefix = "the DLP provider "
 // ListConsentTypes returns the type of consent of each service that the health check covers.
 func ListConsentTypes() map[string]keyring.Service {
 	return map[string]keyring.Service{
+		wire.XMPPService:   keyring.XMPP,
 		wire.SearchService: keyring.Index, wire.DiscoveryService: keyring.Discovery, wire.ArchiveService: keyring.Archive,
 		wire.DLPService: keyring.DLP, wire.PreviewService: keyring.Documents, wire.GatewayService: keyring.API,
 	}

@@ -3,6 +3,8 @@ package wire
 import (
 	"regexp"
 	"time"
+
+	"github.com/sotto-edge/sotto/internal/xmppaddr"
 )
 
 // DeletedByPolicy is the DeletedBy of a message that has expired or whose sender was erased.
@@ -12,7 +14,13 @@ var generatedID = regexp.MustCompile(`^[a-z]{1,3}_[a-z0-9]+@`)
 
 // IsAccountWithID is IsAccount, but refuses what looks like an email address. In a hold or a rule,
 // an address would silently match nobody.
-func IsAccountWithID(s string) bool { return IsAccount(s) && generatedID.MatchString(s) }
+func IsAccountWithID(s string) bool {
+	if xmppaddr.IsContact(s) {
+		_, err := xmppaddr.ParseAccount(s)
+		return err == nil
+	}
+	return IsAccount(s) && generatedID.MatchString(s)
+}
 
 // HoldScope is the subject of a legal hold.
 type HoldScope struct {
