@@ -2,13 +2,16 @@ package messaging
 
 import (
 	"context"
+	"slices"
+	"strings"
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/feature/messaging/wire"
 )
 
 // Query selects the messages that have all words of Text, in any inflection or as the beginning
-// of a word, and all its quoted phrases (docs/messaging.md#search).
+// of a word, and all its quoted phrases (docs/messaging.md#search). A word such as @kim also
+// matches the mentions of the people whom the directory finds for it.
 type Query struct {
 	Text   string
 	Space  string    // ID; empty: all of the account's spaces
@@ -42,8 +45,10 @@ func (c *Client) Search(ctx context.Context, query Query) (Results, error) {
 			return Results{}, err
 		}
 	}
+	request := wire.Query{Text: query.Text, Space: query.Space, Sender: query.Sender, Before: query.Before, Limit: query.Limit}
+	request.Aliases = findMentionAliases(ctx, c.FindPeople, query.Text)
 	var found wire.Hits
-	if err := c.Services().Call(ctx, wire.SearchService, wire.SearchOperation, wire.Query(query), &found); err != nil {
+	if err := c.Services().Call(ctx, wire.SearchService, wire.SearchOperation, request, &found); err != nil {
 		return Results{}, err
 	}
 	contents := make([]*wire.Sealed, len(found.Hits))
@@ -60,4 +65,17 @@ func (c *Client) Search(ctx context.Context, query Query) (Results, error) {
 		results.Hits = append(results.Hits, Hit{m, hit.Matches})
 	}
 	return results, nil
+}
+
+// findMentionAliases sends only the words with an at sign to the directory, which must not learn the others.
+func findMentionAliases(ctx context.Context, findPeople func(context.Context, string) ([]Person, error), text string) map[string][]string {
+	words := slices.DeleteFunc(strings.Fields(text), func(word string) bool { return len(word) < 2 || word[0] != '@' })
+	aliases := map[string][]string{}
+	for _, word := range words[:min(len(words), wire.MaxQueryTerms)] {
+		people, _ := findPeople(ctx, word[1:]) // the word still matches as text
+		for _, p := range people[:min(len(people), wire.MaxAliases/len(words))] {
+			aliases[word] = append(aliases[word], "<@"+p.Account+">")
+		}
+	}
+	return aliases
 }

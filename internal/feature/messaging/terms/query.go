@@ -33,6 +33,8 @@ type clause struct {
 	elements []element
 	keywords []keyword // of a Japanese run; a text that has them all also matches
 	joined   []string  // spellings without hyphens and apostrophes, which also match
+	written  string
+	aliases  []string // terms that also match
 }
 
 type element struct {
@@ -78,8 +80,9 @@ func parseClauses(text Text, quoted bool) (clauses []clause) {
 		}
 		clauses = append(clauses, c)
 	}
-	if !quoted {
-		for i, c := range clauses {
+	for i, c := range clauses {
+		clauses[i].written = text.normalized[c.elements[0].start:c.elements[len(c.elements)-1].end]
+		if !quoted {
 			clauses[i].joined = c.listJoinedSpellings(text)
 		}
 	}
@@ -121,22 +124,30 @@ func (q Query) CountWords() (n int) {
 // BuildCondition returns the condition of a query that has words.
 func (q Query) BuildCondition() Condition {
 	return combineConditions(HasAll, q.clauses, func(c clause) Condition {
-		whole := combineConditions(HasSequence, c.elements, func(e element) Condition {
-			if e.run != nil {
-				return e.run.characters.buildCondition()
-			}
-			return e.buildCondition(e.mode)
-		})
-		// The condition of a prefix already covers the joined spellings of a plain word.
-		if c.hasJoinedForm() || c.joined != nil && !c.elements[0].impliesPrefix() {
-			joined := combineConditions(HasAny, c.joined, func(term string) Condition { return Condition{Term: term} })
-			return Condition{Operator: HasAny, Operands: []Condition{whole, joined}}
+		if len(c.aliases) == 0 {
+			return c.buildCondition()
 		}
-		if len(c.keywords) == 0 {
-			return whole
-		}
-		return Condition{Operator: HasAny, Operands: []Condition{whole, combineConditions(HasAll, c.keywords, keyword.buildCondition)}}
+		aliases := combineConditions(HasAny, c.aliases, func(term string) Condition { return Condition{Term: term} })
+		return Condition{Operator: HasAny, Operands: []Condition{c.buildCondition(), aliases}}
 	})
+}
+
+func (c clause) buildCondition() Condition {
+	whole := combineConditions(HasSequence, c.elements, func(e element) Condition {
+		if e.run != nil {
+			return e.run.characters.buildCondition()
+		}
+		return e.buildCondition(e.mode)
+	})
+	// The condition of a prefix already covers the joined spellings of a plain word.
+	if c.hasJoinedForm() || c.joined != nil && !c.elements[0].impliesPrefix() {
+		joined := combineConditions(HasAny, c.joined, func(term string) Condition { return Condition{Term: term} })
+		return Condition{Operator: HasAny, Operands: []Condition{whole, joined}}
+	}
+	if len(c.keywords) == 0 {
+		return whole
+	}
+	return Condition{Operator: HasAny, Operands: []Condition{whole, combineConditions(HasAll, c.keywords, keyword.buildCondition)}}
 }
 
 func combineConditions[T any](operator Operator, items []T, build func(T) Condition) Condition {
@@ -153,12 +164,13 @@ func combineConditions[T any](operator Operator, items []T, build func(T) Condit
 // Match returns the parts of a text that match the query, in Unicode NFKC, or nil if it does not match.
 func (q Query) Match(text Text) (matches []string) {
 	for _, c := range q.clauses {
-		found := c.findJoined(text)
+		found, aliases := c.findJoined(text), c.findAliases(text)
+		matches = append(matches, aliases...)
 		for i := range len(text.tokens) - len(c.elements) + 1 {
 			found = append(found, c.matchAt(text, i)...)
 		}
 		if len(found) == 0 {
-			if found = c.findKeywords(text); len(found) == 0 {
+			if found = c.findKeywords(text); len(found)+len(aliases) == 0 {
 				return nil
 			}
 		}

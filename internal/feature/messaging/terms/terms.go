@@ -23,6 +23,7 @@ type Text struct {
 	normalized string // NFKC
 	tokens     []token
 	joined     []joinedForm
+	mentions   []string // their terms
 }
 
 // span is a range of bytes of a normalized text.
@@ -79,8 +80,9 @@ func removeInnerMarkup(text string) string {
 	return kept.String() + text[from:]
 }
 
-// Analyze splits a text into tokens. It skips mentions.
+// Analyze splits a text into tokens. A mention is a term, but no token.
 func Analyze(text string) Text {
+	mentions := listMentionTerms(text)
 	text = removeInnerMarkup(normalizeText(text))
 	tokens := make([]token, 0, strings.Count(text, " ")+1)
 	for at := 0; at < len(text); {
@@ -108,13 +110,18 @@ func Analyze(text string) Text {
 		}
 		at += size
 	}
-	return Text{text, tokens, listJoinedForms(text, tokens)}
+	return Text{text, tokens, listJoinedForms(text, tokens), mentions}
 }
 
 // ListTerms yields the terms under which the text is indexed, each with the position of its token. A
 // pair may repeat.
 func (t Text) ListTerms() iter.Seq2[string, int] {
 	return func(yield func(string, int) bool) {
+		for _, term := range t.mentions {
+			if !yield(term, 0) {
+				return
+			}
+		}
 		for _, form := range t.joined {
 			if !yield(form.folded, form.position) {
 				return

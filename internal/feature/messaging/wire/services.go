@@ -81,7 +81,15 @@ type Query struct {
 	Sender string    `json:"sender,omitempty"` // an account
 	Before time.Time `json:"before,omitzero"`
 	Limit  int       `json:"limit,omitempty"` // default: 20
+	// Aliases has, for words of Text, the mentions and emoji that they also match.
+	Aliases map[string][]string `json:"aliases,omitempty"`
 }
+
+// Limits of Query.Aliases.
+const (
+	MaxAliases    = 64
+	MaxAliasBytes = 323 // a mention of the longest account
+)
 
 // Hit is a message that has all terms of a query.
 type Hit struct {

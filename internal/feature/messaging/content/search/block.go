@@ -35,6 +35,7 @@ type block struct {
 	slots   []byte   // slotBytes for each message
 	entries []byte   // the terms in order, each with its postings
 	offsets []uint32 // of the entries
+	keyID   int64    // of the index key that has authenticated it; 0: none
 }
 
 // slotState identifies the indexed revision of a message. Its zero value means that there is none.
@@ -63,7 +64,7 @@ func (b *block) readPostings(i int) []byte {
 	return entry[n:][:count*postingBytes]
 }
 
-// parseBlock checks every length, because any member of a space has the key to write a block.
+// parseBlock checks every length, because a member may have written a block that is not authenticated.
 func parseBlock(plaintext []byte) (*block, error) {
 	if len(plaintext) < 2 {
 		return nil, content.ErrUnreadable
@@ -112,7 +113,7 @@ func encryptBlock(ref index.Ref, spaceKey, plaintext []byte) ([]byte, error) {
 	return aead.Seal(salt, nil, plaintext, nil), nil
 }
 
-func decryptBlock(ref index.Ref, spaceKey, data []byte) (*block, error) {
+func decryptBlock(ref index.Ref, key indexKey, spaceKey, data []byte) (*block, error) {
 	if len(data) < saltBytes {
 		return nil, content.ErrUnreadable
 	}
@@ -124,7 +125,15 @@ func decryptBlock(ref index.Ref, spaceKey, data []byte) (*block, error) {
 	if err != nil {
 		return nil, content.ErrUnreadable
 	}
-	return parseBlock(plaintext)
+	authentic := key.verifyTag(ref, plaintext)
+	if !authentic && key.enforced {
+		return nil, content.ErrUnreadable
+	}
+	b, err := parseBlock(plaintext)
+	if err == nil && authentic {
+		b.keyID = key.id
+	}
+	return b, err
 }
 
 func truncateTerm(term string) string { return term[:min(len(term), maxTermBytes)] }

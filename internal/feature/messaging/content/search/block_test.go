@@ -107,14 +107,14 @@ func TestStoredBlocksDoNotRepeat(t *testing.T) {
 func TestBlockOpensOnlyInItsSegment(t *testing.T) {
 	ref, key := index.Ref{Space: "a", Number: 2}, make([]byte, 32)
 	data := must.Get(encryptBlock(ref, key, encodeTexts("budget plan")))(t)
-	must.Get(decryptBlock(ref, key, data))(t)
+	must.Get(decryptBlock(ref, indexKey{}, key, data))(t)
 	for _, other := range []index.Ref{{Space: "a", Number: 3}, {Space: "b", Number: 2}} {
-		if _, err := decryptBlock(other, key, data); !errors.Is(err, content.ErrUnreadable) {
+		if _, err := decryptBlock(other, indexKey{}, key, data); !errors.Is(err, content.ErrUnreadable) {
 			t.Errorf("in %v: %v", other, err)
 		}
 	}
 	for n := range data {
-		if _, err := decryptBlock(ref, key, data[:n]); !errors.Is(err, content.ErrUnreadable) {
+		if _, err := decryptBlock(ref, indexKey{}, key, data[:n]); !errors.Is(err, content.ErrUnreadable) {
 			t.Fatalf("cut to %d bytes: %v", n, err)
 		}
 	}

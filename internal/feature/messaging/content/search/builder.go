@@ -67,7 +67,7 @@ func (w *blockBuilder) hasChanges() bool {
 	return false
 }
 
-// encodeBlock returns the padded plaintext.
+// encodeBlock returns the padded plaintext, with room for the tag.
 func (w *blockBuilder) encodeBlock() []byte {
 	count := len(w.slots)
 	for count > 0 && w.slots[count-1] == (slotState{}) {
@@ -98,6 +98,7 @@ func (w *blockBuilder) encodeBlock() []byte {
 	for _, term := range added {
 		out = appendEntry(out, []byte(term), w.added[term])
 	}
+	out = append(out, make([]byte, 1+tagBytes)...) // a zero ends the entries
 	return append(out, make([]byte, -len(out)&(paddingBytes-1))...)
 }
 

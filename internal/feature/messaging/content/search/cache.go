@@ -15,6 +15,7 @@ const maxCachedBytes = 512 << 20
 // blockCache keeps the latest decrypted block of each segment. It is safe for concurrent use.
 type blockCache struct {
 	env       content.Env
+	keys      indexKeyCache
 	preloaded atomic.Bool // preloadBlocks has ended
 
 	mu      sync.Mutex
@@ -28,7 +29,7 @@ type loadedBlock struct {
 	stamp int64
 	// outdated means that the segment has no usable data. The block is then an earlier one, or empty.
 	outdated   bool
-	unreadable bool // it has data that cannot be decrypted
+	unreadable bool // it has data that cannot be decrypted or authenticated
 }
 
 func (b loadedBlock) measureMemory() int {
@@ -81,12 +82,16 @@ func (c *blockCache) listSegments() (segments []index.Segment) {
 
 // loadBlocks returns the block of each segment. It asks the appliance for those whose stamp is 0 or
 // differs from the cached one.
-func (c *blockCache) loadBlocks(ctx context.Context, segments []index.Segment) ([]loadedBlock, error) {
+func (c *blockCache) loadBlocks(ctx context.Context, key indexKey, segments []index.Segment) ([]loadedBlock, error) {
 	loaded := make([]loadedBlock, len(segments))
 	var requests []index.BlockRequest
 	var targets []*loadedBlock
 	for i, s := range segments {
-		if loaded[i] = c.getBlock(s.Ref); s.Stamp == 0 || s.Stamp != loaded[i].stamp {
+		if loaded[i] = c.getBlock(s.Ref); key.enforced && !key.isAuthentic(loaded[i].block) {
+			c.removeBlock(s.Ref)
+			loaded[i] = loadedBlock{block: &block{}}
+		}
+		if s.Stamp == 0 || s.Stamp != loaded[i].stamp {
 			requests, targets = append(requests, index.BlockRequest{Ref: s.Ref, Cached: loaded[i].stamp}), append(targets, &loaded[i])
 		}
 	}
@@ -101,7 +106,7 @@ func (c *blockCache) loadBlocks(ctx context.Context, segments []index.Segment) (
 		}
 		c.env.Keys.PrefetchKeys(ctx, keys)
 		for i, s := range stored {
-			if *targets[i], err = c.refreshBlock(ctx, requests[i].Ref, *targets[i], s); err != nil {
+			if *targets[i], err = c.refreshBlock(ctx, key, requests[i].Ref, *targets[i], s); err != nil {
 				return nil, err
 			}
 		}
@@ -110,16 +115,16 @@ func (c *blockCache) loadBlocks(ctx context.Context, segments []index.Segment) (
 	return loaded, nil
 }
 
-func (c *blockCache) refreshBlock(ctx context.Context, ref index.Ref, cached loadedBlock, stored index.Block) (loadedBlock, error) {
+func (c *blockCache) refreshBlock(ctx context.Context, key indexKey, ref index.Ref, cached loadedBlock, stored index.Block) (loadedBlock, error) {
 	if stored.Stamp == cached.stamp {
 		return cached, nil
 	}
 	fresh := loadedBlock{block: &block{}, stamp: stored.Stamp}
 	if stored.Stamp != 0 {
-		key, err := c.env.Keys.SpaceKey(ctx, ref.Space, stored.Key)
-		defer clear(key)
+		spaceKey, err := c.env.Keys.SpaceKey(ctx, ref.Space, stored.Key)
+		defer clear(spaceKey)
 		if err == nil {
-			fresh.block, err = decryptBlock(ref, key, stored.Data)
+			fresh.block, err = decryptBlock(ref, key, spaceKey, stored.Data)
 		}
 		if errors.Is(err, content.ErrUnreadable) {
 			return loadedBlock{block: cached.block, stamp: stored.Stamp, outdated: true, unreadable: stored.Key != ""}, nil

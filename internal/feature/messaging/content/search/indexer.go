@@ -6,6 +6,7 @@ import (
 	"errors"
 	"hash/crc32"
 	"maps"
+	"sync"
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/feature/messaging/content"
@@ -49,6 +50,9 @@ func (x *indexer) consumeBatch(ctx context.Context, batch contentlink.Batch) err
 
 // maintainIndex handles what the feed does not deliver, such as expiry.
 func (x *indexer) maintainIndex(ctx context.Context) error {
+	var upgrade sync.WaitGroup
+	defer upgrade.Wait()
+	upgrade.Go(func() { x.upgradeIndex(ctx) })
 	failed, swept := map[string]time.Time{}, time.Now()
 	for ; ctx.Err() == nil; run.Sleep(ctx, staleInterval) {
 		maps.DeleteFunc(failed, func(_ string, at time.Time) bool { return time.Since(at) > retryInterval })
@@ -97,11 +101,19 @@ func (x *indexer) updateBlock(ctx context.Context, ref index.Ref, changed []wire
 // tryUpdate applies changed messages to a block. A rebuild reads all messages of the segment instead,
 // but analyzes only those that the cached block lacks.
 func (x *indexer) tryUpdate(ctx context.Context, ref index.Ref, messages []wire.Message, rebuild bool) error {
-	loaded, err := x.cache.loadBlocks(ctx, []index.Segment{{Ref: ref}})
+	key, err := x.cache.keys.loadKey(ctx)
 	if err != nil {
 		return err
 	}
-	base, w := loaded[0], newBlockBuilder(loaded[0].block)
+	loaded, err := x.cache.loadBlocks(ctx, key, []index.Segment{{Ref: ref}})
+	if err != nil {
+		return err
+	}
+	base := loaded[0]
+	if !key.isAuthentic(base.block) { // its postings must not get a tag
+		base.block, base.outdated = &block{}, true
+	}
+	w := newBlockBuilder(base.block)
 	if rebuild || base.outdated {
 		if messages, err = x.readSegment(ctx, ref); err != nil {
 			return err
@@ -122,7 +134,7 @@ func (x *indexer) tryUpdate(ctx context.Context, ref index.Ref, messages []wire.
 	if !base.outdated && !w.hasChanges() {
 		return nil
 	}
-	return x.storeBlock(ctx, update, w)
+	return x.storeBlock(ctx, key, update, w)
 }
 
 func (x *indexer) readSegment(ctx context.Context, ref index.Ref) (all []wire.Message, _ error) {
@@ -158,16 +170,19 @@ func (x *indexer) applyMessage(ctx context.Context, w *blockBuilder, space strin
 	return err
 }
 
-// analyzeMessage analyzes the text and the file names of a message.
+// analyzeMessage analyzes the text, the file names and the webhook of a message.
 func analyzeMessage(m envelope.Message) terms.Text {
 	text := removeQuoteFallback(m.Text)
 	for _, file := range m.Files {
 		text += "\n" + file.Name
 	}
+	if m.Webhook != nil {
+		text += "\n" + m.Webhook.Name + "\n" + m.Webhook.Username
+	}
 	return terms.Analyze(text)
 }
 
-func (x *indexer) storeBlock(ctx context.Context, update index.BlockUpdate, w *blockBuilder) error {
+func (x *indexer) storeBlock(ctx context.Context, key indexKey, update index.BlockUpdate, w *blockBuilder) error {
 	for slot, state := range w.slots {
 		if state != (slotState{}) {
 			update.Covered.Add(slot)
@@ -179,16 +194,18 @@ func (x *indexer) storeBlock(ctx context.Context, update index.BlockUpdate, w *b
 	if err != nil {
 		return err
 	}
+	key.writeTag(update.Ref, plaintext)
+	built.keyID = key.id
 	// The current key is one that no removed member has.
 	if update.Content.Key, err = x.env.Keys.FetchCurrentKey(ctx, update.Space); err != nil {
 		return err
 	}
-	key, err := x.env.Keys.SpaceKey(ctx, update.Space, update.Content.Key)
+	spaceKey, err := x.env.Keys.SpaceKey(ctx, update.Space, update.Content.Key)
 	if err != nil {
 		return err
 	}
-	defer clear(key)
-	if update.Content.Data, err = encryptBlock(update.Ref, key, plaintext); err != nil {
+	defer clear(spaceKey)
+	if update.Content.Data, err = encryptBlock(update.Ref, spaceKey, plaintext); err != nil {
 		return err
 	}
 	stamp, err := index.WriteBlock.Call(ctx, x.env.Core, update)

@@ -20,6 +20,7 @@ const (
 
 // maintainCache runs in every content process, also in those that do not index.
 func (c *blockCache) maintainCache(ctx context.Context) error {
+	defer c.keys.wipeKey()
 	c.preloadBlocks(ctx)
 	for run.Sleep(ctx, revalidationInterval) {
 		c.revalidateBlocks(ctx)
@@ -31,10 +32,14 @@ func (c *blockCache) maintainCache(ctx context.Context) error {
 // a failure, because queries load what is missing.
 func (c *blockCache) preloadBlocks(ctx context.Context) {
 	defer c.preloaded.Store(true)
+	key, err := c.keys.loadKey(ctx)
+	if err != nil {
+		return
+	}
 	recent, _ := index.ListRecentBlocks.Call(ctx, c.env.Core, struct{}{})
 	size, japanese := 0, false
 	for segments := range slices.Chunk(recent, segmentsPerLoad) {
-		blocks, err := c.loadBlocks(ctx, segments)
+		blocks, err := c.loadBlocks(ctx, key, segments)
 		for _, b := range blocks {
 			size += b.measureMemory()
 			japanese = japanese || b.findSlots(terms.Condition{Operator: terms.HasPrefix, Term: kanaPrefix}) != index.Slots{}
@@ -50,8 +55,12 @@ func (c *blockCache) preloadBlocks(ctx context.Context) {
 
 // revalidateBlocks replaces or removes the cached blocks that the appliance no longer stores.
 func (c *blockCache) revalidateBlocks(ctx context.Context) {
+	key, err := c.keys.loadKey(ctx)
+	if err != nil {
+		return
+	}
 	for segments := range slices.Chunk(c.listSegments(), segmentsPerLoad) {
-		blocks, _ := c.loadBlocks(ctx, segments) // the next round repeats it
+		blocks, _ := c.loadBlocks(ctx, key, segments) // the next round repeats it
 		for i, b := range blocks {
 			if b.outdated || b.stamp == 0 {
 				c.removeBlock(segments[i].Ref)

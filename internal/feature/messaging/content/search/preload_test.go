@@ -31,6 +31,7 @@ func (a *fakeAppliance) RoundTrip(r *http.Request) (*http.Response, error) {
 // newFilledCache returns a cache that has a block with the stamp 1 for each segment.
 func newFilledCache(t *testing.T, a *fakeAppliance) *blockCache {
 	c := &blockCache{env: content.Env{Core: a, Keys: &content.Keys{}}, entries: map[index.Ref]loadedBlock{}}
+	c.keys.expires = time.Now().Add(time.Hour)
 	for number := range a.stamps {
 		c.putBlock(index.Ref{Number: int64(number)}, loadedBlock{block: must.Get(parseBlock(encodeTexts("secret")))(t), stamp: 1})
 	}

@@ -24,6 +24,7 @@ const (
 // query checks the candidates that an index has found, and collects the newest hits.
 type query struct {
 	env    content.Env
+	key    indexKey
 	words  terms.Query
 	sender string
 	before int64 // microseconds
@@ -54,7 +55,19 @@ func parseQuery(env content.Env, in wire.Query) (*query, error) {
 	case in.Space != "" && !wire.IsSpaceID(in.Space):
 		return nil, wire.Errorf(wire.CodeBadRequest, "space must be the ID of a space")
 	}
-	return q, nil
+	return q, q.addAliases(in.Aliases)
+}
+
+func (q *query) addAliases(byWord map[string][]string) error {
+	count := 0
+	for word, aliases := range byWord {
+		count += max(1, len(aliases))
+		if count > wire.MaxAliases || len(word) > wire.MaxQueryBytes || slices.ContainsFunc(aliases, func(a string) bool { return len(a) > wire.MaxAliasBytes }) {
+			return wire.Errorf(wire.CodeTooLarge, "a query has at most %d aliases of %d bytes", wire.MaxAliases, wire.MaxAliasBytes)
+		}
+		q.words.AddAliases(word, aliases)
+	}
+	return nil
 }
 
 // buildCondition returns the condition that candidates satisfy.

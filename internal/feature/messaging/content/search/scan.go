@@ -83,12 +83,12 @@ func (s *blockScan) takeCandidates(ctx context.Context, count int) (refs []conte
 func (s *blockScan) openSegments(ctx context.Context) error {
 	segments := s.unopened[:min(segmentsPerLoad, len(s.unopened))]
 	s.unopened = s.unopened[len(segments):]
-	blocks, err := s.cache.loadBlocks(ctx, segments)
+	blocks, err := s.cache.loadBlocks(ctx, s.query.key, segments)
 	for i, b := range blocks {
 		if b.unreadable { // a restore of the KMS may have lost its key, but not those of its messages
 			_, _ = index.DiscardBlock.Call(ctx, s.query.env.Core, segments[i].Ref) // the next query repeats it
 		}
-		s.query.indexing = s.query.indexing || b.outdated
+		s.query.indexing = s.query.indexing || b.outdated || !s.query.key.isAuthentic(b.block)
 		if candidates := b.findSlots(s.condition); !candidates.IsEmpty() {
 			s.queueSegment(&segmentScan{Ref: segments[i].Ref, block: b.block, candidates: candidates})
 		}

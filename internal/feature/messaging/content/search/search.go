@@ -6,6 +6,7 @@
 // Guarantees:
 //   - The index is stored as padded ciphertext, and terms are looked up only in this process.
 //   - A user's query touches only the spaces that the KMS lists the user in at that moment.
+//   - Once the index key is enforced, only blocks that an index service has written select candidates.
 //   - Each hit has been decrypted and checked against the query.
 package search
 
@@ -28,7 +29,7 @@ import (
 
 // Definition is the search service.
 var Definition = content.Definition{Name: wire.SearchService, Type: keyring.Index, New: func(env content.Env) (content.Service, error) {
-	cache := &blockCache{env: env, entries: map[index.Ref]loadedBlock{}}
+	cache := &blockCache{env: env, keys: indexKeyCache{fetch: env.Keys.KMS().FetchIndexKey}, entries: map[index.Ref]loadedBlock{}}
 	s, x := &searcher{env, cache}, &indexer{env, cache}
 	return content.Service{
 		Operations: map[string]content.Operation{wire.SearchOperation: content.NewOperation(s.answerQuery)},
@@ -44,6 +45,9 @@ type searcher struct {
 
 func (s *searcher) answerQuery(ctx context.Context, account string, in wire.Query) (wire.Hits, error) {
 	q, err := parseQuery(s.env, in)
+	if err == nil {
+		q.key, err = s.cache.keys.loadKey(ctx)
+	}
 	if err == nil && in.Sender != "" {
 		err = contentlink.CheckFilter(ctx, s.env.Core, contentlink.CheckSenders, in.Sender)
 	}
@@ -57,7 +61,7 @@ func (s *searcher) answerQuery(ctx context.Context, account string, in wire.Quer
 	segments, backlog, err := s.listSegments(ctx, index.Scope{Account: account, Space: in.Space})
 	q.indexing = len(backlog) > 0 || slices.ContainsFunc(segments, func(s index.Segment) bool { return s.Stale })
 	if err == nil && q.words.CountWords() > 0 {
-		if err = newBlockScan(q, s.cache, segments).findHits(ctx); err == nil {
+		if err = newBlockScan(q, s.cache, segments).findHits(ctx); err == nil && !q.key.enforced {
 			err = searchLegacyIndex(ctx, q, in.Text, backlog)
 		}
 	}
