@@ -24,6 +24,7 @@ type delivery struct {
 	to       subscription
 	message  wire.PushMessage
 	failures int
+	bulk     bool
 }
 
 // attemptDelivery posts a message once. It returns the delay before the next attempt, or zero.

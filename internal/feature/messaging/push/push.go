@@ -29,6 +29,8 @@ import (
 const (
 	// maxNotices bounds the new messages that wait for the choice of their recipients.
 	maxNotices = 10_000
+	// bulkThreshold is the number of subscriptions above which a space uses Service.bulk.
+	bulkThreshold = 2 * maxRequests
 	// defaultDelay merges a burst of messages, and lets another device mark them as read.
 	defaultDelay = time.Second
 )
@@ -73,6 +75,7 @@ type Service struct {
 	cfg    Config
 	client client
 	queue  *queue
+	bulk   *queue // apart, so that a message to the whole company does not delay all other spaces
 	wake   chan struct{}
 
 	sent, failed, blocked, gone, dropped atomic.Int64
@@ -98,13 +101,13 @@ func New(cfg Config) (*Service, error) {
 		cfg: cfg, client: client{identity, cfg.Guard.NewTransport()}, wake: make(chan struct{}, 1),
 		notices: map[string][]notice{}, signedOut: map[string]bool{},
 	}
-	s.queue = newQueue(s.attemptDelivery)
+	s.queue, s.bulk = newQueue(s.attemptDelivery), newQueue(s.attemptDelivery)
 	return s, nil
 }
 
 // Stats returns the counters.
 func (s *Service) Stats() Stats {
-	return Stats{s.sent.Load(), s.failed.Load(), s.blocked.Load(), s.gone.Load(), s.dropped.Load(), s.queue.length()}
+	return Stats{s.sent.Load(), s.failed.Load(), s.blocked.Load(), s.gone.Load(), s.dropped.Load(), s.queue.length() + s.bulk.length()}
 }
 
 // Publish implements spaces.Publisher.
@@ -151,6 +154,7 @@ func (s *Service) signal() {
 // Run sends notifications until the context ends. It does nothing while no message is sent.
 func (s *Service) Run(ctx context.Context) error {
 	defer s.queue.wait()
+	defer s.bulk.wait()
 	for {
 		select {
 		case <-s.wake:
@@ -176,6 +180,7 @@ func (s *Service) processBatch(ctx context.Context) error {
 	subscribed, err := s.hasSubscriptions(ctx)
 	if subscribed && len(signedOut) > 0 {
 		s.queue.removeDevices(signedOut)
+		s.bulk.removeDevices(signedOut)
 		err = s.Unsubscribe(ctx, signedOut...)
 	}
 	if err != nil {
@@ -190,7 +195,11 @@ func (s *Service) processBatch(ctx context.Context) error {
 		return err
 	}
 	for _, d := range deliveries {
-		if !s.queue.add(ctx, d) {
+		q := s.queue
+		if d.bulk {
+			q = s.bulk
+		}
+		if !q.add(ctx, d) {
 			s.dropped.Add(1)
 		}
 	}
@@ -224,7 +233,7 @@ func (s *Service) selectDeliveries(ctx context.Context, notices map[string][]not
 				if silenced, err := status.IsSilenced(tx, to.account, s.cfg.Now()); err != nil {
 					return err
 				} else if !silenced {
-					deliveries = append(deliveries, delivery{to: to.subscription, message: message})
+					deliveries = append(deliveries, delivery{to: to.subscription, message: message, bulk: len(subscribers) > bulkThreshold})
 				}
 			}
 		}
