@@ -27,8 +27,9 @@ func (m Members) ListPage(ctx context.Context, offset int) ([]Member, error) {
 	return m.selectMembers(ctx, kmswire.MemberQuery{Offset: offset, Count: memberBatch})
 }
 
-// Find returns the members among the first 1000 people whose name or address contains a text. Member.Read
-// is not set.
+// Find returns the members whose name or address contains a text. It checks the first 1000 matches of
+// the directory, and reads the names of all members that the directory does not list: those of other
+// organizations, and everyone under open sign-up. Member.Read is not set.
 func (m Members) Find(ctx context.Context, text string) ([]Member, error) {
 	accounts, err := collectAccounts(func(offset int) ([]Person, error) {
 		path := fmt.Sprintf("/v1/directory?limit=%d&offset=%d&search=%s", directoryPageSize, offset, url.QueryEscape(text))
@@ -37,6 +38,11 @@ func (m Members) Find(ctx context.Context, text string) ([]Member, error) {
 	if err != nil {
 		return nil, err
 	}
+	unlisted, err := m.findUnlisted(ctx, text)
+	if err != nil {
+		return nil, err
+	}
+	accounts = append(accounts, slices.DeleteFunc(unlisted, func(account string) bool { return slices.Contains(accounts, account) })...)
 	var members []Member
 	for batch := range slices.Chunk(accounts, memberBatch) {
 		found, err := m.selectMembers(ctx, kmswire.MemberQuery{AuthIDs: batch})
@@ -46,6 +52,43 @@ func (m Members) Find(ctx context.Context, text string) ([]Member, error) {
 		members = append(members, found...)
 	}
 	return members, nil
+}
+
+// findUnlisted returns the matching members that the directory finds only by a whole address.
+func (m Members) findUnlisted(ctx context.Context, text string) (accounts []string, _ error) {
+	unlisted, err := m.listUnlisted(ctx)
+	if err != nil {
+		return nil, err
+	}
+	fold := func(s string) string { return strings.ToLower(strings.Join(strings.Fields(s), "")) }
+	people, err := m.space.client.LookUpPeople(ctx, unlisted...)
+	for _, p := range people {
+		if strings.Contains(fold(p.Name)+" "+fold(p.Email), fold(text)) {
+			accounts = append(accounts, p.Account)
+		}
+	}
+	return accounts, err
+}
+
+func (m Members) listUnlisted(ctx context.Context) (accounts []string, _ error) {
+	listed, err := m.space.client.FindPeople(ctx, "")
+	if err != nil {
+		return nil, err
+	}
+	needsAll := len(listed) == 0 || m.space.client.isForeign(m.space.domain)
+	for offset := 0; ; offset += memberBatch {
+		page, err := m.ListPage(ctx, offset)
+		for _, member := range page {
+			if needsAll || wire.DomainOf(member.Account) != m.space.domain {
+				accounts = append(accounts, member.Account)
+			} else if !member.Moderator { // the accounts of other organizations come before it
+				return accounts, nil
+			}
+		}
+		if len(page) < memberBatch {
+			return accounts, err
+		}
+	}
 }
 
 // collectAccounts reads the pages of a directory search.
