@@ -64,6 +64,7 @@ func New(core *core.Core, sessions *Sessions, authorizeRefresh RefreshAuthorizer
 // Register adds the operations to the API.
 func (s *Service) Register(api huma.API) {
 	s.registerConfirmation(api)
+	s.registerNicknames(api)
 	read := route.Needs{Level: route.SignedInOrOperator, Right: policy.SeeAccounts}
 	huma.Register(api, route.Describe("refresh", http.MethodPost, "/v1/session/refresh", "Refresh the tokens", route.Needs{Level: route.DeviceKey, Secret: true}, 200, 401),
 		func(ctx context.Context, in *refreshIn) (*route.Body[*wire.Session], error) {
