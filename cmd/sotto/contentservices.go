@@ -2,6 +2,7 @@ package main
 
 import (
 	"github.com/sotto-edge/sotto/internal/feature/messaging/content"
+	"github.com/sotto-edge/sotto/internal/feature/messaging/content/calendarsync"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/content/dlp"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/content/gateway"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/content/officer"
@@ -18,6 +19,7 @@ func listContentServices(api gateway.Config) []content.Definition {
 		officer.Archive,
 		dlp.Definition,
 		xmpp.Definition,
+		calendarsync.Definition,
 		preview.Definition,
 		gateway.NewDefinition(api),
 	}

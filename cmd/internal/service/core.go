@@ -12,6 +12,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/feature/access"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/dbwitness"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/directory"
+	"github.com/sotto-edge/sotto/internal/feature/messaging/calendar"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/calls"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/compliance"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/contacts"
@@ -40,7 +41,7 @@ func CoreStore(data string, cfg config.Config) store.Config {
 		Database: cmp.Or(cfg.Store.Database, datadir.CoreDatabase(data)),
 		Domains: []*store.Domain{
 			signaling.Domain, activity.Domain, history.Domain, directory.Domain, sharedstate.Domain, spaces.Domain, files.Domain, settings.Domain, retention.Domain, contacts.Domain, outbox.Domain,
-			contentlink.Domain, federation.Domain, index.Domain, push.Domain, compliance.Domain, webhooks.Domain, status.Domain, xmpplink.Domain,
+			contentlink.Domain, federation.Domain, index.Domain, push.Domain, compliance.Domain, webhooks.Domain, status.Domain, calendar.Domain, xmpplink.Domain,
 			adminaccess.Domain, usage.Domain, catalog.Domain, access.Domain, dbwitness.Domain, calls.Domain, phonecalls.Domain,
 		},
 	}

@@ -1,6 +1,7 @@
 package service
 
 import (
+	"github.com/sotto-edge/sotto/internal/feature/messaging/content/calendarsync"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/content/xmpp"
 	"github.com/sotto-edge/sotto/internal/kms/servicesettings"
 )
@@ -8,6 +9,7 @@ import (
 // ListSchemas returns the settings that the KMS stores for services.
 func ListSchemas() []servicesettings.Schema {
 	return []servicesettings.Schema{
+		calendarsync.Schema,
 		xmpp.Schema,
 	}
 }

@@ -26,7 +26,7 @@ func ListConsentTypes() map[string]keyring.Service {
 	return map[string]keyring.Service{
 		wire.XMPPService:   keyring.XMPP,
 		wire.SearchService: keyring.Index, wire.DiscoveryService: keyring.Discovery, wire.ArchiveService: keyring.Archive,
-		wire.DLPService: keyring.DLP, wire.PreviewService: keyring.Documents, wire.GatewayService: keyring.API,
+		wire.DLPService: keyring.DLP, wire.CalendarService: keyring.CalDAV, wire.PreviewService: keyring.Documents, wire.GatewayService: keyring.API,
 	}
 }
 
