@@ -2,6 +2,7 @@ package main
 
 import (
 	"github.com/sotto-edge/sotto/internal/feature/messaging/content"
+	"github.com/sotto-edge/sotto/internal/feature/messaging/content/assistant"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/content/calendarsync"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/content/dlp"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/content/gateway"
@@ -20,6 +21,7 @@ func listContentServices(api gateway.Config) []content.Definition {
 		dlp.Definition,
 		xmpp.Definition,
 		calendarsync.Definition,
+		assistant.Definition,
 		preview.Definition,
 		gateway.NewDefinition(api),
 	}

@@ -1,6 +1,7 @@
 package service
 
 import (
+	"github.com/sotto-edge/sotto/internal/feature/messaging/content/assistant"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/content/calendarsync"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/content/xmpp"
 	"github.com/sotto-edge/sotto/internal/kms/servicesettings"
@@ -11,5 +12,6 @@ func ListSchemas() []servicesettings.Schema {
 	return []servicesettings.Schema{
 		calendarsync.Schema,
 		xmpp.Schema,
+		assistant.Schema,
 	}
 }

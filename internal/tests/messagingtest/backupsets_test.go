@@ -117,6 +117,7 @@ func checkKitRestore(t *testing.T, to, toml string, warnings ...string) {
 	l := startWithBackups(t, to, toml+"recordings = true"+withEveryService)
 	officer := must.Get(l.SignUp(must.Context(t), "Carol", "compliance"))(t)
 	addDLPProvider(t, l.Lab, "acme", "vexmoor")
+	must.Succeed(t, l.ConfigureService(must.Context(t), "assistant", "model=small"))
 	must.Succeed(t, l.EnableService(must.Context(t), "search"), l.EnableService(must.Context(t), "dlp"))
 	space := must.Get(l.Admin.CreateGroup(must.Context(t), messaging.Group{}))(t)
 	send(t, space, "quarterly figures")
@@ -134,6 +135,7 @@ func checkKitRestore(t *testing.T, to, toml string, warnings ...string) {
 	l.expect(true, "restore --kit "+l.kit, warnings...)
 	must.Succeed(t, l.Restart(must.Context(t)))
 	checkFiles()
+	l.expect(true, "kms settings list", "model=small")
 	awaitHits(t, l.Admin, "quarterly", "quarterly figures")
 	send(t, space, "project vexmoor")
 	must.WaitFor(t, "a DLP alert", func() bool {

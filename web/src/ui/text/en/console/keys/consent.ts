@@ -40,6 +40,7 @@ export default {
   'type.interop': 'Interoperability',
   'type.assistant': 'Assistant',
   'purpose.index': 'Indexes messages so that users can search them.',
+  'purpose.assistant': 'Starts and schedules meetings, and has your language model summarize conversations, when a user asks.',
   'purpose.documents': 'Renders pages of PDF files and office documents.',
   'purpose.api': 'Encrypts and decrypts for integrations. Set messaging.gateway_listen first.',
   'purpose.ediscovery': 'Searches and exports for compliance officers.',

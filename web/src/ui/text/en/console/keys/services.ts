@@ -27,6 +27,10 @@ export default {
   'help.allow-http': 'Content then crosses the network unencrypted.',
 
   // Assistant
+  'help.assistant.url': 'An OpenAI-compatible API, such as http://127.0.0.1:11434/v1. Without one, the assistant handles only meetings.',
+  'field.assistant.context-tokens': 'Context size (tokens)',
+  'help.assistant.context-tokens': 'At most the server’s own. Longer conversations are summarized in parts.',
+  'field.assistant.timeout-seconds': 'Request timeout (seconds)',
 
   // Calendar
 

@@ -42,6 +42,7 @@ export default {
   'type.interop': '他システム連携',
   'type.assistant': 'アシスタント',
   'purpose.index': 'ユーザーが検索できるよう、メッセージの索引を作成します。',
+  'purpose.assistant': 'ユーザーの依頼に応じて、会議の開始や予約、言語モデルによる会話の要約を行います。',
   'purpose.documents': 'PDF やオフィス文書のページ画像を生成します。',
   'purpose.api': '連携アプリに代わって暗号化と復号を行います。先に messaging.gateway_listen を設定してください。',
   'purpose.ediscovery': 'コンプライアンス担当者向けに検索とエクスポートを行います。',

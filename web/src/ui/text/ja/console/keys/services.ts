@@ -28,6 +28,10 @@ export default {
   'help.allow-http': '内容が暗号化されずにネットワークを流れます。',
 
   // Assistant
+  'help.assistant.url': 'OpenAI 互換 API の URL です（例：http://127.0.0.1:11434/v1）。空欄の場合は、会議の開始と予約のみ利用できます。',
+  'field.assistant.context-tokens': 'コンテキスト長（トークン）',
+  'help.assistant.context-tokens': 'サーバー側の設定値以下にしてください。長い会話は分割して要約されます。',
+  'field.assistant.timeout-seconds': 'リクエストのタイムアウト（秒）',
 
   // Calendar
 
