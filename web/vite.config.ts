@@ -1,6 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { defineConfig } from 'vitest/config';
 import { provideEmoji } from './vite.emoji.ts';
+import { shareHpke } from './vite.hpke.ts';
 import { resultsReporter } from './vite.reporter.ts';
 import { buildServiceWorker } from './vite.serviceworker.ts';
 import { fixTsMls } from './vite.ts-mls.ts';
@@ -12,10 +13,12 @@ const notices: Record<string, string> = {
   pdf: 'src/pages/messages/viewer/pdfjs-license.txt',
 };
 
+const hpke = shareHpke();
+
 // The build is committed and compared byte for byte by `make test`, so nothing
 // in it may depend on the clock, the host or the folder it is built in.
 export default defineConfig({
-  plugins: [fixTsMls(), provideEmoji(), buildServiceWorker()],
+  plugins: [fixTsMls(), hpke.page, provideEmoji(), buildServiceWorker()],
   base: '/',
   appType: 'spa',
   build: {
@@ -40,7 +43,7 @@ export default defineConfig({
       },
     },
   },
-  worker: { format: 'es', plugins: () => [fixTsMls()] }, // the account worker imports @hpke/core
+  worker: { format: 'es', plugins: () => [fixTsMls(), hpke.worker()] }, // the account worker imports @hpke/core
   server: {
     // `npx vite` beside a running appliance, for work on the client.
     proxy: {

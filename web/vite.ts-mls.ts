@@ -57,6 +57,8 @@ export async function treeHash(`],
 
 // Branches that src/lib/e2ee/tsmls.ts never takes. Without them the first load is smaller.
 const omissions: Replacements = {
+  // suite.ts supplies the KDF.
+  'crypto/implementation/default/makeKdfImpl.js': [['import { HkdfSha256, HkdfSha384, HkdfSha512 } from "@hpke/core";', '']],
   // Every commit is a PublicMessage.
   'createCommit.js': [['import { protect } from "./messageProtection.js";', 'const protect = () => { throw new Error("mls: PrivateMessage is not supported"); };']],
   // Commits have only Add and Remove proposals, and no group is resumed.
@@ -75,7 +77,7 @@ export function fixTsMls(): Plugin {
     transform(code, id) {
       // @hpke/common imports Node's module where WebCrypto is missing, which an application's bundler would try to resolve.
       if (id.includes('/@hpke/')) return { code: code.replaceAll('import("crypto")', 'Promise.reject(new Error("no WebCrypto"))'), map: null };
-      const file = /\/ts-mls\/dist\/src\/(\w+\.js)/.exec(id)?.[1] ?? '';
+      const file = /\/ts-mls\/dist\/src\/([\w/]+\.js)/.exec(id)?.[1] ?? '';
       const replacements = [corrections, optimizations, omissions].flatMap((byFile) => byFile[file] ?? []);
       if (replacements.length === 0) return null;
       for (const [before, after] of replacements) {

@@ -1,6 +1,6 @@
 // HPKE in base mode (RFC 9180) with HKDF-SHA256: @hpke/core over the KEMs of kem.ts.
 
-import { Aes256Gcm, CipherSuite, ExportOnly, HkdfSha256 } from '@hpke/core';
+import { Aes256Gcm, CipherSuite, ExportOnly, HkdfSha256 } from '../hpkecore';
 import type { AeadInterface, EncryptionContext, KemInterface } from '@hpke/core';
 import { utf8 } from './bytes';
 import type { Bytes } from './bytes';

@@ -5,7 +5,7 @@
 // @hpke/core has none, and a key pair derived from a seed, as the draft specifies for libraries,
 // would put the private key into JavaScript memory.
 
-import { DhkemP256HkdfSha256 } from '@hpke/core';
+import { DhkemP256HkdfSha256 } from '../hpkecore';
 import { sha3_256 } from '@noble/hashes/sha3.js';
 import { concat, malformed, utf8 } from './bytes';
 import type { Bytes } from './bytes';

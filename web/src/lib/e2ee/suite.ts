@@ -1,7 +1,7 @@
 // MLS cipher suite 1 for ts-mls, on WebCrypto alone. The library's own providers would pull every
 // other suite into the bundle.
 
-import { Aes128Gcm, CipherSuite, DhkemX25519HkdfSha256, HkdfSha256 } from '@hpke/core';
+import { Aes128Gcm, CipherSuite, DhkemX25519HkdfSha256, HkdfSha256 } from '../hpkecore';
 import type { CiphersuiteImpl, Signature } from 'ts-mls';
 import { makeHashImpl } from 'ts-mls/crypto/implementation/default/makeHashImpl.js';
 import { makeKdfImpl } from 'ts-mls/crypto/implementation/default/makeKdfImpl.js';
