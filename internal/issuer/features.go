@@ -12,6 +12,12 @@ import (
 
 const featureQueryTimeout = 5 * time.Second
 
+// HasOptedIn reports whether an organization has turned an opt-in feature on. It does not block.
+func (f *Follower) HasOptedIn(domain, name string) bool {
+	p, _ := f.Policy(domain)
+	return featureswitch.IsListed(p.OptInFeatures, name)
+}
+
 // AllowsFeature reports whether an account of an organisation may use a feature now. It asks the
 // issuer only if the feature is off for someone there. In that case it refuses an empty account,
 // because any restricted user could act as a guest.

@@ -61,6 +61,8 @@ type Policy struct {
 	// RestrictedFeatures lists, separated by spaces, the features that are off for the organisation or
 	// for any of its groups or users.
 	RestrictedFeatures string `json:"restrictedFeatures,omitempty"`
+	// OptInFeatures lists, separated by spaces, the opt-in features that the organization has turned on.
+	OptInFeatures string `json:"optInFeatures,omitempty"`
 	// Region is the region to which the organization is pinned; empty: none.
 	Region string `json:"region,omitempty"`
 }

@@ -20,6 +20,12 @@ func (a *Accounts) AuthorizeFeature(ctx context.Context, p signaling.Principal, 
 	return errFeatureDisabled(name)
 }
 
+// HasOptedIn reports whether an organization has turned an opt-in feature on. An empty one stands for
+// the appliance's own.
+func (a *Accounts) HasOptedIn(organization, feature string) bool {
+	return a.issuer.HasOptedIn(cmp.Or(organization, a.domain), feature)
+}
+
 func errFeatureDisabled(name string) *wire.Error {
 	return &wire.Error{Code: wire.Forbidden, Message: "the feature " + name + " is turned off for your account", Hint: "ask an administrator"}
 }

@@ -28,7 +28,7 @@ type (
 	featuresGet struct{ featureSubject }
 	featuresSet struct {
 		featureSubject
-		Switches []string `arg:"" name:"switch" help:"FEATURE=on, off or inherit. The features are meetings, recording, telephone, messaging, files, bots and captions."`
+		Switches []string `arg:"" name:"switch" help:"FEATURE=on, off or inherit. The features are meetings, recording, telephone, messaging, files, bots, captions and whiteboard."`
 	}
 
 	devicesWipe struct {
@@ -42,6 +42,8 @@ type (
 	}
 )
 
+func listFeatures() []string { return append(featureswitch.Names(), featureswitch.ListOptIn()...) }
+
 // call sends a request for the switches of the subject.
 func (f featureSubject) call(c *Client, method string, body any) error {
 	path, err := f.resolvePath(c)
@@ -52,7 +54,7 @@ func (f featureSubject) call(c *Client, method string, body any) error {
 	return c.callIdentity(method, path, body, &out, func(w io.Writer) {
 		words := map[bool]string{true: "on", false: "off"}
 		fmt.Fprintln(w, "FEATURE\tSWITCH\tEFFECTIVE")
-		for _, name := range featureswitch.Names() {
+		for _, name := range listFeatures() {
 			state := "inherit"
 			if enabled, ok := out.Switches[name]; ok {
 				state = words[enabled]
@@ -95,8 +97,8 @@ func (v featuresSet) Run(c *Client) error {
 	}
 	for _, assignment := range v.Switches {
 		switch name, state, _ := strings.Cut(assignment, "="); {
-		case !slices.Contains(featureswitch.Names(), name):
-			return fmt.Errorf("ctl: unknown feature %q; want one of %s", name, strings.Join(featureswitch.Names(), ", "))
+		case !slices.Contains(listFeatures(), name):
+			return fmt.Errorf("ctl: unknown feature %q; want one of %s", name, strings.Join(listFeatures(), ", "))
 		case state == "inherit":
 			delete(current.Switches, name)
 		case state == "on" || state == "off":

@@ -111,6 +111,12 @@ func ReadRestricted(tx *store.Tx) (map[string]string, error) {
 	return restricted, err
 }
 
+// ReadOptIn returns the value of issuer.Policy.OptInFeatures.
+func ReadOptIn(tx *store.Tx, organisation string) (string, error) {
+	effective, err := resolveOrganisationFeatures(tx, organisation)
+	return strings.Join(slices.DeleteFunc(featureswitch.ListOptIn(), func(name string) bool { return !effective[name] }), " "), err
+}
+
 // Require refuses an account for which a feature is turned off, and audits the refusal.
 func Require(tx *store.Tx, a core.Account, name string, e core.Entry) error {
 	effective, err := resolveAccountFeatures(tx, a)
@@ -219,6 +225,11 @@ func (subject switchSubject) read(tx *store.Tx) (out wire.Features, err error) {
 	}
 	out.Effective, err = resolveOrganisationFeatures(tx, subject.organisation)
 	maps.Copy(out.Effective, out.Switches)
+	for _, name := range featureswitch.ListOptIn() {
+		if subject.id == subject.organisation {
+			out.Effective[name] = out.Switches[name]
+		}
+	}
 	return out, err
 }
 
@@ -233,9 +244,10 @@ func (f *Service) get(ctx context.Context, find findSubject) (wire.Features, err
 }
 
 func (f *Service) replace(ctx context.Context, find findSubject, switches map[string]bool) (wire.Features, error) {
+	known := append(featureswitch.Names(), featureswitch.ListOptIn()...)
 	for name := range switches {
-		if !slices.Contains(featureswitch.Names(), name) {
-			return wire.Features{}, core.BadRequest(fmt.Errorf("switches: unknown feature %.64q; want one of %s", name, strings.Join(featureswitch.Names(), ", ")))
+		if !slices.Contains(known, name) {
+			return wire.Features{}, core.BadRequest(fmt.Errorf("switches: unknown feature %.64q; want one of %s", name, strings.Join(known, ", ")))
 		}
 	}
 	return core.Write(ctx, f.core, "", nil, func(tx *store.Tx, c *core.Caller) (out wire.Features, e core.Entry, err error) {
@@ -250,6 +262,11 @@ func (f *Service) replace(ctx context.Context, find findSubject, switches map[st
 		}
 		if core.IsBot(subject.account.ID) {
 			return out, e, problem.New(http.StatusConflict, "a bot has the features of its owner", "")
+		}
+		for _, name := range featureswitch.ListOptIn() {
+			if _, set := switches[name]; set && subject.id != subject.organisation {
+				return out, e, core.BadRequest(fmt.Errorf("switches: %s can be set only for a whole organization", name))
+			}
 		}
 		before, err := subject.read(tx)
 		if err != nil {

@@ -82,7 +82,14 @@ func (s *Feed) signIssuerDocument(ctx context.Context) (string, error) {
 			if err != nil {
 				return err
 			}
-			out.Policies[o.Domain] = issuer.Policy{Guests: p.Guests, Meetings: p.Meetings, MinimumEncryption: p.MinimumEncryption, RestrictedFeatures: restricted[o.Domain], Region: p.Region}
+			optIn, err := switches.ReadOptIn(tx, o.Domain)
+			if err != nil {
+				return err
+			}
+			out.Policies[o.Domain] = issuer.Policy{
+				Guests: p.Guests, Meetings: p.Meetings, MinimumEncryption: p.MinimumEncryption,
+				RestrictedFeatures: restricted[o.Domain], Region: p.Region, OptInFeatures: optIn,
+			}
 		}
 		return nil
 	})

@@ -17,7 +17,7 @@ import (
 
 // spacePath matches the operations on a space that are open to guests. Its groups are the ID and
 // the collection.
-var spacePath = lazyregexp.New(`^/spaces/([0-9a-f-]{36})(?:/(title|settings|members|messages|changes|history|files|calls)(?:/[0-9a-z]+)*)?$`)
+var spacePath = lazyregexp.New(`^/spaces/([0-9a-f-]{36})(?:/(title|settings|members|messages|changes|history|files|calls|whiteboards)(?:/[0-9a-z]+)*)?$`)
 
 // handler serves the requests of peers.
 type handler struct {

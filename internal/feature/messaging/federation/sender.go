@@ -78,6 +78,11 @@ func estimateBytes(d delivery) int {
 			content += len(r.Content.Data)
 		}
 	}
+	if w := d.Event.Whiteboard; w != nil {
+		for _, e := range w.Entries {
+			items, content = items+2, content+len(e.Content.Data)
+		}
+	}
 	return items*itemBytes + content*4/3
 }
 

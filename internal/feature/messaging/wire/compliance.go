@@ -93,6 +93,8 @@ type Record struct {
 	Files      []RecordFile        `json:"files,omitempty"`
 	Unreadable bool                `json:"unreadable,omitempty"`
 	Webhook    *WebhookSender      `json:"webhook,omitempty"`
+	// Whiteboard is the ID of a message that has one. Only eDiscovery sets it.
+	Whiteboard string `json:"whiteboard,omitempty"`
 }
 
 // RecordFile is an attachment of a Record.

@@ -60,6 +60,8 @@ type Event struct {
 	Activity string          `json:"activity,omitempty"`
 	Statuses []AccountStatus `json:"statuses,omitempty"`
 
+	Whiteboard *WhiteboardWrite `json:"whiteboard,omitempty"`
+
 	// Appended tells the publishers of this node that Message is new. It is not sent.
 	Appended bool `json:"-"`
 

@@ -110,6 +110,8 @@ type Spaces struct {
 	More   bool    `json:"more"`
 
 	RetentionDays int `json:"retentionDays,omitempty" doc:"Age at which messages expire in your organization's spaces, unless a space has its own retention. Discard older copies. Absent if they never do."`
+
+	Whiteboards bool `json:"whiteboards,omitempty" doc:"Whether your organization has turned whiteboards on."`
 }
 
 // Member is an account in a space.
