@@ -35,6 +35,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/phoneline"
 	"github.com/sotto-edge/sotto/internal/store"
 	"github.com/sotto-edge/sotto/internal/token"
+	"github.com/sotto-edge/sotto/internal/xmppaddr"
 	"github.com/sotto-edge/sotto/kms/relay"
 	kmswire "github.com/sotto-edge/sotto/kms/wire"
 )
@@ -126,6 +127,7 @@ func Open(cfg Config) (_ *Messaging, err error) {
 	}
 	statuses := status.Service{Database: cfg.Database, Publish: m.hub.PublishStatus}
 	m.policy.eraser.Hooks = append(m.policy.eraser.Hooks, status.Forget)
+	xmpp := openXMPPLink(m, &service)
 	operations := spaces.New(service)
 	m.accounts.start(m, operations.Spaces, peers)
 	server := api.Config{
@@ -134,6 +136,7 @@ func Open(cfg Config) (_ *Messaging, err error) {
 		Service:      operations, Hub: m.hub, WritesPerSecond: cfg.Settings.Messaging.WritesPerSecond, Log: cfg.Log,
 		Authenticator: groupRecorder{newAuthenticator(cfg.Settings, cfg.Accounts, cfg.Replays), m.policy.groups, &issuer.GroupResolver{Follower: cfg.Accounts}},
 	}
+	server.ReportPresence = xmpp.ReportPresence
 	server.ReadRetentionDays = m.readRetentionDays
 	server.AttachRetention = m.policy.periods.Attach
 	if peers != nil {
@@ -142,6 +145,7 @@ func Open(cfg Config) (_ *Messaging, err error) {
 	m.server = api.New(server)
 	m.content.Register(m.server)
 	hooks.Register(m.server)
+	xmpp.Register(&m.content.Core, m.server, operations)
 	statuses.Register(m.server)
 	m.Colleagues.registerPhotos(m.server, cfg.Accounts)
 	registerBots(m, operations.Members)
@@ -185,7 +189,7 @@ func (u usageCounter) Publish(_ []string, event wire.Event) {
 	if event.Appended && event.Message.Kind == wire.Text {
 		account, _, _ := strings.Cut(event.Message.Sender, "@")
 		u.Add(usage.Messages, event.Message.Created, 1)
-		if !kmswire.IsSource(account) {
+		if !kmswire.IsSource(account) && !xmppaddr.IsContact(event.Message.Sender) {
 			u.MarkActive(account, event.Message.Created)
 		}
 	}
