@@ -190,6 +190,17 @@ func issueWebhook(s grantScenario) issuedCredential {
 	}}
 }
 
+func issueCalendarFeed(s grantScenario) issuedCredential {
+	path := s.near.public.withAccount(s.user).create("/api/v1/calendar-feeds", "").Path
+	return issuedCredential{present: func() (bool, error) {
+		status, body := s.far.public.send(http.MethodGet, path, "")
+		if status == http.StatusNotFound {
+			return false, nil
+		}
+		return classifyGrantStatus(status, body)
+	}}
+}
+
 func issueDeviceToken(s grantScenario) issuedCredential {
 	return presentAtIdentity(func() error {
 		request := must.Get(http.NewRequestWithContext(must.Context(s.t), http.MethodGet, s.far.public.base+"/api/v1/grants", nil))(s.t)

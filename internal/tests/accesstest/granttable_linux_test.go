@@ -42,6 +42,7 @@ var grantTable = []grantRow{
 	{grant.ApplicationKey, "account", "wiped revoked demoted", issueApplicationKey},
 	{grant.ApplicationToken, "key", "wiped revoked demoted", issueApplicationToken},
 	{grant.Webhook, "account", "wiped revoked all-signed-out", issueWebhook},
+	{grant.CalendarFeed, "account", "wiped revoked", issueCalendarFeed},
 	{grant.Device, "account", "wiped signed-out all-signed-out", issueDeviceToken},
 	{grant.Invitation, "account", "wiped revoked demoted", issueInvitation},
 	{grant.ResetCode, "account", "wiped revoked demoted", issueResetCode},

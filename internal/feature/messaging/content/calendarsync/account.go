@@ -62,7 +62,7 @@ func (a *accountSync) syncCalendar(ctx context.Context) (err error) {
 		return nil
 	}
 	defer func() {
-		if state := describeState(err); state == stateUnavailable {
+		if state := describeState(err); state == stateUnavailable || state == stateNoCalendar { // a proxy answers 404 during maintenance
 			a.settled = ""
 		} else if state != stateOK {
 			a.paused, a.due = digestValues(p.stored.Content), p.now.Add(recheckInterval)
