@@ -73,6 +73,7 @@ func findDefinition(name string) definition {
 		AppointModerator:   {administrators, false, withInput(appointModerator)},
 		ListSources:        {administrators, false, withInput(listSources)},
 		RemoveSource:       {administrators, false, withInput(removeSource)},
+		DetachResource:     {administrators, false, withInput(detachResource)},
 		"get-state":        {viewers, false, withInput(getState)},
 		"list-resources":   {viewers, false, withInput(listResources)},
 		"get-resource":     {viewers, false, withInput(getResource)},

@@ -19,7 +19,7 @@ func (r *Runner) WithOperatorCommands(next http.Handler) http.Handler {
 	mux := http.NewServeMux()
 	mux.Handle("/", next)
 	for _, name := range []string{
-		ListSources, RemoveSource, ListMembers, AppointModerator,
+		ListSources, RemoveSource, DetachResource, ListMembers, AppointModerator,
 		servicesettings.ListCommand, servicesettings.SetCommand, servicesettings.ApproveCommand, servicesettings.RemoveCommand,
 	} {
 		mux.HandleFunc("POST /v1/"+name, func(w http.ResponseWriter, request *http.Request) {

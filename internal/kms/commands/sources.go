@@ -9,8 +9,9 @@ import (
 
 // The commands on sources.
 const (
-	ListSources  = "list-sources"
-	RemoveSource = "remove-source"
+	ListSources    = "list-sources"
+	RemoveSource   = "remove-source"
+	DetachResource = "detach-resource"
 )
 
 // sourcesPerPage fits a response even if every character of the names is escaped.
@@ -44,4 +45,13 @@ func listSources(ctx context.Context, c call, in SourcesQuery) (SourcesPage, err
 
 func removeSource(ctx context.Context, c call, in SourceRemoval) (none, error) {
 	return none{}, keyring.Sources{Keyring: c.Keyring}.RevokeSource(ctx, c.actor, in.Resource, in.ID)
+}
+
+// Detachment is the input of DetachResource.
+type Detachment struct {
+	Resource wire.URI `json:"resource"`
+}
+
+func detachResource(ctx context.Context, c call, in Detachment) (none, error) {
+	return none{}, keyring.Sources{Keyring: c.Keyring}.DetachResource(ctx, c.actor, in.Resource)
 }

@@ -200,6 +200,9 @@ func TestIncomingWebhook(t *testing.T) {
 	must.Succeed(t, hooks.Delete(ctx, resumed.ID))
 	sender.expect("404 no_service", hook.URL, `{"text": "a"}`)
 	sender.expect("404 no_service", resumed.URL, `{"text": "a"}`)
+	_, ofDeleted := createWebhook(t, alice)
+	runCtl(t, site, "messaging", "spaces", "delete", "--yes", path.Base(path.Dir(ofDeleted.URL)))
+	sender.expect("404 no_service", ofDeleted.URL, `{"text": "a"}`)
 	must.WaitFor(t, "the counter", func() bool {
 		return strings.Contains(must.Get(site.Metrics(ctx))(t), `sotto_inbound_requests_total{outcome="ok"} 6`)
 	})

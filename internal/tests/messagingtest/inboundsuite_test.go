@@ -185,4 +185,10 @@ func TestIncomingWebhookInAFollowingSpaceUntilItsDeletion(t *testing.T) {
 
 	must.Get(l.Ctl(l.ctx, "messaging", "spaces", "delete", "--yes", space.ID()))(t)
 	sender.expect("404 channel_not_found", hook.URL, `{"text": "too late"}`)
+	resource := fetchResource(t, admin, space).URI.String()
+	must.Get(l.runAtNewKMS("kms", "detach", resource))(t) // the operator's socket forwards nothing
+	sender.expect("404 no_service", hook.URL, `{"text": "too late"}`)
+	if group := fetchResource(t, admin, space).Group; group.ID != "" {
+		t.Errorf("the KMS still follows %+v", group)
+	}
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/sotto-edge/sotto/cmd/internal/ctl"
 	kmscommands "github.com/sotto-edge/sotto/internal/kms/commands"
 	"github.com/sotto-edge/sotto/kms/keyring"
+	"github.com/sotto-edge/sotto/kms/wire"
 )
 
 type kmsWebhooks struct {
@@ -57,4 +58,14 @@ func (c kmsWebhooksRemove) Run(env Environment) error {
 		return fmt.Errorf("kms: no webhook has the ID %q; see `sotto kms webhooks list`", c.ID)
 	}
 	return c.Call(env, kmscommands.RemoveSource, kmscommands.SourceRemoval{Resource: all[i].Resource, ID: c.ID}, &empty{})
+}
+
+type kmsDetach struct {
+	Flags
+	Resource wire.URI `arg:"" help:"Resource of the space: kms://DOMAIN/resources/ID."`
+}
+
+// Run detaches the resource.
+func (c kmsDetach) Run(env Environment) error {
+	return c.Call(env, kmscommands.DetachResource, kmscommands.Detachment{Resource: c.Resource}, &empty{})
 }

@@ -48,7 +48,7 @@ type (
 	spacesArchive   struct{ spaceArg }
 	spacesUnarchive struct{ spaceArg }
 	spacesDelete    struct {
-		spaceArg
+		groupArg
 		Yes bool `help:"Confirm the deletion."`
 	}
 	spacesRepair  struct{ groupArg }
@@ -111,17 +111,27 @@ func (v spacesUnarchive) Run(c *client) error {
 	return v.sendChange(c, http.MethodDelete, "/archive", "unarchived")
 }
 
-// Run deletes the space.
+// Run deletes the space at the appliance first, where a legal hold can refuse it.
 func (v spacesDelete) Run(c *client) error {
 	if !v.Yes {
 		return fmt.Errorf("ctl: this permanently deletes the space %s with its messages and files; confirm with --yes", v.Space)
 	}
+	g, detachErr := v.fetchGroup(c)
 	admin, err := c.ConnectAdmin()
 	if err != nil {
 		return err
 	}
 	admin.Timeout = time.Hour // a timeout would leave a long history half deleted
-	return c.Request(admin, http.MethodDelete, c.buildPath(v.buildPath("")), nil, nil, ctl.PrintLine("deleted"))
+	if err := c.Request(admin, http.MethodDelete, c.buildPath(v.buildPath("")), nil, nil, ctl.PrintLine("deleted")); err != nil || g.Direct {
+		return err
+	}
+	if detachErr == nil {
+		detachErr = g.kms.Call(commands.DetachResource, commands.Detachment{Resource: g.resource}, &struct{}{})
+	}
+	if detachErr != nil {
+		fmt.Fprintf(c.Stderr, "warning: %v\nto remove the space's webhooks, mail addresses and directory group, run at its KMS: sotto kms detach %s\n", detachErr, g.resource)
+	}
+	return nil
 }
 
 // group is the appliance's state of a group, and its resource at the KMS.

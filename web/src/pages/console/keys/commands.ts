@@ -84,6 +84,7 @@ interface Commands {
   'rotate-resource': [{ resource: string }, { current: string }];
   'list-sources': [{ after: string }, { sources: SourceEntry[]; next?: string }];
   'remove-source': [{ resource: string; id: string }, Nothing];
+  'detach-resource': [{ resource: string }, Nothing];
   'withdraw-consent': [{ type: string }, Nothing];
   'remove-service': [{ name: string }, Nothing];
   'list-audit': [AuditQuery, { records: AuditRecord[]; next?: number }];

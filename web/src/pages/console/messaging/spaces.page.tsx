@@ -86,8 +86,17 @@ function formatRetention({ days, custom }: { days: number; custom?: boolean }): 
   return custom ? retentionText('custom', { days: formatNumber(days) }) : formatNumber(days);
 }
 
+/** The appliance comes first, because a legal hold can refuse the deletion there. */
+async function deleteSpace(space: Space): Promise<void> {
+  await api.delete('/admin/v1/messaging/spaces/{space}', { path: { space: space.id } });
+  if (space.kind !== 'group') return;
+  const resource = resourceOf(space);
+  const detached = isAdministrator() && await runCommand(account, 'detach-resource', { resource }).then(() => true, () => false);
+  if (!detached) openDialog(<Dialog wide title={t('deleted')}><p>{t('notDetached')}</p><code>sotto kms detach {resource}</code></Dialog>);
+}
+
 function DeleteButton({ space }: { space: Space }): VNode {
-  const run = (): Promise<unknown> => api.delete('/admin/v1/messaging/spaces/{space}', { path: { space: space.id } });
+  const run = (): Promise<unknown> => deleteSpace(space);
   return <Button small action="delete" onClick={() => confirmAction({ title: t('deleteTitle'), message: t('deleteMessage'), label: t('delete'), run })}>{t('delete')}</Button>;
 }
 

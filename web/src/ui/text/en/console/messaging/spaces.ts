@@ -24,6 +24,8 @@ export default {
   delete: 'Delete',
   deleteTitle: 'Delete this space?',
   deleteMessage: 'Its messages and files are deleted for all members. This cannot be undone.',
+  deleted: 'Space deleted',
+  notDetached: 'Any webhooks, email addresses and directory group of the space are still registered at the key service. To remove them, run this on its machine:',
   appoint: 'Make moderator',
   repair: 'Repair',
   repairHelp: 'Repair aligns this list with the KMS after a restore or an interrupted change. It adds no member.',
