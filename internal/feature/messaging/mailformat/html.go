@@ -1,0 +1,179 @@
+package mailformat
+
+import (
+	"html"
+	"net/url"
+	"strconv"
+	"strings"
+
+	"github.com/sotto-edge/sotto/internal/lazyregexp"
+)
+
+// maxIndentation bounds the prefix of a line, and thereby the growth of the output.
+const maxIndentation = 4
+
+var (
+	metaCharset  = lazyregexp.New(`(?i)<meta[^>]+charset=["']?([\w-]+)`)
+	linkTarget   = lazyregexp.New(`(?i)^(?:https?://|mailto:).`)
+	unsafeInLink = lazyregexp.New(`[\s()<>]`)
+	dataImage    = lazyregexp.New(`^data:(image/(?:png|jpeg|gif|webp));base64,`)
+	// In an attribute, "&copy=1" is not a character reference.
+	terminatedReference = lazyregexp.New(`&#?\w+;`)
+)
+
+func findMetaCharset(source []byte) string {
+	if match := metaCharset().FindSubmatch(source[:min(len(source), 4<<10)]); match != nil {
+		return string(match[1])
+	}
+	return ""
+}
+
+// htmlWriter keeps the text, the line breaks, the lists, the quotations and the links of a document.
+type htmlWriter struct {
+	out    []byte
+	images []File
+
+	// What precedes the next word.
+	breaks            int
+	separator, marker string
+
+	quotes       int
+	lists        []int // the next number of each open list; 0: unordered
+	preformatted bool
+	paragraphGap int
+
+	target     string // of the open link
+	labelStart int    // in out; -1: the link has no text yet
+}
+
+// convertHTML returns the text of a document and the images in its data URLs. It loads nothing.
+func convertHTML(source string) (text string, images []File) {
+	var w htmlWriter
+	for source != "" {
+		var t tag
+		text, t, source = cutTag(source)
+		w.writeText(text)
+		w.applyTag(t)
+	}
+	w.closeLink()
+	return string(w.out), w.images
+}
+
+func (w *htmlWriter) writeText(text string) {
+	for _, r := range text {
+		switch {
+		case r == '\r', r == '\u00ad', r == '\u034f', r == '\u200b': // invisible padding
+		case r == '\n' && w.preformatted:
+			w.breaks++
+		case r == '\u00a0' && w.breaks > 0: // Outlook's empty line
+			w.separator = "\u00a0"
+		case strings.ContainsRune(htmlSpace+"\u00a0", r) && !w.preformatted:
+			if w.separator == "" {
+				w.separator = " "
+			}
+		default:
+			w.writePrefix()
+			w.out = append(w.out, string(r)...)
+		}
+	}
+}
+
+func (w *htmlWriter) writePrefix() {
+	if w.breaks > 0 || len(w.out) == 0 {
+		w.separator = strings.Repeat("\n", min(w.breaks, 2)) + strings.Repeat("> ", min(w.quotes, maxIndentation)) + w.marker
+	}
+	w.out = append(w.out, w.separator...)
+	if w.breaks, w.separator, w.marker = 0, "", ""; w.labelStart < 0 {
+		w.labelStart = len(w.out)
+	}
+}
+
+func (w *htmlWriter) breakLine(breaks int) {
+	if w.separator == "\u00a0" {
+		breaks = 2
+	}
+	w.breaks = max(w.breaks, breaks)
+}
+
+func (w *htmlWriter) applyTag(t tag) {
+	switch t.name {
+	case "br":
+		w.breaks++
+	case "div", "tr", "dt", "dd", "center", "section", "article", "header", "footer", "address", "caption":
+		w.breakLine(1)
+	case "h1", "h2", "h3", "h4", "h5", "h6", "table", "hr":
+		w.breakLine(2)
+	case "p":
+		if strings.HasPrefix(t.attributes["class"], "Mso") { // each line of Outlook is a paragraph
+			w.paragraphGap = 1
+		} else if !t.isEnd {
+			w.paragraphGap = 2
+		}
+		w.breakLine(w.paragraphGap)
+	case "td", "th":
+		w.separator = " | "
+	case "pre":
+		w.breakLine(2)
+		w.preformatted = !t.isEnd
+	case "blockquote":
+		if w.breakLine(1); t.isEnd {
+			w.quotes = max(0, w.quotes-1)
+		} else {
+			w.quotes++
+		}
+	case "ul", "ol", "li":
+		w.applyListTag(t)
+	case "a":
+		w.closeLink()
+		if target := terminatedReference().ReplaceAllStringFunc(t.attributes["href"], html.UnescapeString); linkTarget().MatchString(target) {
+			w.target, w.labelStart = target, -1
+		}
+	case "img":
+		w.writeText(" " + html.UnescapeString(t.attributes["alt"]) + " ")
+		if match := dataImage().FindStringSubmatch(t.attributes["src"]); match != nil {
+			content := decodeBase64([]byte(t.attributes["src"][len(match[0]):]))
+			w.images = append(w.images, File{Name: chooseFileName(match[1]), Type: match[1], Content: content, embedded: true})
+		}
+	}
+}
+
+func (w *htmlWriter) applyListTag(t tag) {
+	w.breakLine(1)
+	switch last := len(w.lists) - 1; {
+	case t.isEnd:
+		if w.marker = ""; t.name != "li" {
+			w.lists = w.lists[:max(0, last)]
+		}
+	case t.name == "ul":
+		w.lists = append(w.lists, 0)
+	case t.name == "ol":
+		start, _ := strconv.Atoi(t.attributes["start"]) // usually absent
+		w.lists = append(w.lists, max(1, start))
+	default:
+		if w.marker = "- "; last >= 0 && w.lists[last] > 0 {
+			w.marker = strconv.Itoa(w.lists[last]) + ". "
+			w.lists[last]++
+		}
+		w.marker = strings.Repeat("  ", min(max(0, last), maxIndentation)) + w.marker
+	}
+}
+
+// closeLink adds the target to the text of the open link, unless that shows it already.
+func (w *htmlWriter) closeLink() {
+	target := w.target
+	if w.target = ""; target == "" {
+		return
+	}
+	escaped := unsafeInLink().ReplaceAllStringFunc(target, url.PathEscape)
+	if w.labelStart < 0 { // an image without a description
+		w.writeText(" " + escaped + " ")
+		return
+	}
+	switch label := string(w.out[w.labelStart:]); {
+	case label == target, label+"/" == target, "mailto:"+label == target:
+	case strings.ContainsAny(label, "[]\n"):
+		w.out = append(w.out, " <"+escaped+">"...)
+	default:
+		w.out = append(w.out[:w.labelStart], "["+label+"]("+escaped+")"...)
+	}
+}
