@@ -112,6 +112,7 @@ export const suites = {
   race: ['account.test.mjs', 'e2ee-go.test.mjs', 'messaging.test.mjs', 'connector.test.mjs', 'console.test.mjs'],
   screens: ['screens.test.mjs', 'stage.test.mjs'],
   services: [
+    'incoming-mail.test.mjs',
   ],
   sip: [
     'console-trunks.test.mjs',

@@ -71,7 +71,7 @@ export interface NewResource {
 }
 
 /** A writer that is no member, such as an incoming webhook. It is paused while its owner is none either. */
-export interface Source { id: string; name: string; ownerId: string; createDate: string; useDate?: string; paused?: boolean }
+export interface Source { id: string; name: string; ownerId: string; createDate: string; useDate?: string; paused?: boolean; mail?: boolean; senders?: string }
 
 /** An administrative command. `bearer` is the cloud token, and `input` is JSON text. */
 export interface Command { name: string; bearer: string; officer?: string; input?: string }
@@ -186,11 +186,11 @@ export class Kms {
     return (await this.ask('retrieve', `${uri}/changes`, after > 0 ? { after } : {}))['changes'] as MemberChange[] | undefined ?? [];
   }
 
-  async listSources(uri: string): Promise<readonly Source[]> {
-    return (await this.ask('retrieve', `${uri}/sources`))['sources'] as Source[] | undefined ?? [];
+  async listSources(uri: string, mail: boolean): Promise<{ sources?: readonly Source[]; mailDomain?: string }> {
+    return await this.ask('retrieve', `${uri}/sources`, mail ? { source: { mail } } : {}) as object;
   }
 
-  async changeSource(method: 'create' | 'update' | 'delete', uri: string, source: { id?: string; name?: string; secret?: string }): Promise<void> {
+  async changeSource(method: 'create' | 'update' | 'delete', uri: string, source: { id?: string; name?: string; secret?: string; mail?: true; senders?: string }): Promise<void> {
     await this.ask(method, `${uri}/sources`, { source });
   }
 

@@ -4,6 +4,7 @@
 import type { Context, Plaintext } from './envelope';
 
 const maxUsername = 80;
+const maxMailAuthor = 320;
 
 /** The creator of a key, according to the KMS. A source's `clientId` is its name. */
 export interface KeyOrigin { readonly userId?: string; readonly clientId?: string }
@@ -15,10 +16,11 @@ export function allowsKey({ sender, purpose, thread, revision }: Context, { user
   return isSource(userId) ? sender === userId && purpose === 'message' && !thread && !revision : !isSource(sender);
 }
 
-/** Keeps only the text of a source's message, and adds the member `webhook`. */
+/** Keeps only the text of a source's message and the files of mail, and adds the member `webhook`. */
 export function restrictPlaintext(plaintext: Plaintext | null, { userId, clientId = '' }: KeyOrigin): Plaintext | null {
   if (!plaintext || !isSource(userId)) return plaintext;
-  const { text, username } = plaintext;
-  const claimed = typeof username === 'string' && username ? { username: Array.from(username).slice(0, maxUsername).join('') } : {};
-  return { text, webhook: { name: clientId, ...claimed } };
+  const { text, username, files } = plaintext;
+  const mail = plaintext['mail'] === true;
+  const claimed = typeof username === 'string' && username ? { username: Array.from(username).slice(0, mail ? maxMailAuthor : maxUsername).join('') } : {};
+  return { text, ...(mail && { files }), webhook: { name: clientId, ...claimed, ...(mail && { mail }) } };
 }

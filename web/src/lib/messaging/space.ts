@@ -83,7 +83,7 @@ export interface SpaceSnapshot {
 /** A direct or group conversation. */
 export class Space {
   /** @internal The name in the latest decrypted message of each webhook. */
-  readonly webhooks = new Map<string, { name: string; sequence: number }>();
+  readonly webhooks = new Map<string, { name: string; mail?: boolean; sequence: number }>();
   /** The ID of the space. */
   readonly id: string;
   /** The URI of the space's KMS resource. */
@@ -320,7 +320,7 @@ export class Space {
     const { keyring, showsQuotes } = this.services.backend;
     const messages = await Promise.all(stored.map((m) => retry(() => decryptMessage(keyring, this.resource, m))));
     for (const { sender, webhook, sequence } of messages) {
-      if (webhook && sequence > (this.webhooks.get(sender)?.sequence ?? 0)) this.webhooks.set(sender, { name: webhook.name, sequence });
+      if (webhook && sequence > (this.webhooks.get(sender)?.sequence ?? 0)) this.webhooks.set(sender, { ...webhook, sequence });
     }
     const shown = messages.map((m) => (showsQuotes && m.content?.quote ? { ...m, content: removeQuoteFallback(m.content, this.id) } : m));
     return this.members.changes.attributeNotices(shown, this.members.isLarge);

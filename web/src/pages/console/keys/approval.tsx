@@ -26,6 +26,7 @@ interface Approval {
   readonly unapproved: readonly Candidate[];
   /** The officer whose request awaits a second one. */
   readonly requester: string | undefined;
+  /** Mail needs no key of its own: the inbound service receives it. */
   readonly hasKey: boolean;
 }
 
@@ -37,7 +38,7 @@ function readApproval({ state, type }: Props): Approval {
   const requested = accounts.find(({ key }) => unapproved.some((candidate) => candidate.key === key));
   return {
     consented: state.consents?.includes(type) ?? false, unapproved,
-    requester: state.asked?.[type] ?? requested?.officer, hasKey: accounts.length + unapproved.length > 0,
+    requester: state.asked?.[type] ?? requested?.officer, hasKey: type === 'mail' || accounts.length + unapproved.length > 0,
   };
 }
 
@@ -50,7 +51,7 @@ function giveApproval(type: string, candidates: readonly Candidate[], label: str
   };
   openDialog(
     <OfficerDialog title={t('giveTitle', { type: t.value('type', type) })} submitLabel={label} onSubmit={submit}>
-      <Notice tone="warning">{t(consentMessages[type] ?? 'giveMessage')}</Notice>
+      <Notice tone="warning">{t.has(`give.${type}`) ? t.value('give', type) : t(consentMessages[type] ?? 'giveMessage')}</Notice>
       {candidates.length > 0 && <><p>{t('candidates')}</p><Details items={candidates.map(({ name, key }) => [name, <code key={name}>{key}</code>])} /></>}
     </OfficerDialog>,
   );

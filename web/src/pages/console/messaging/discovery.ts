@@ -31,7 +31,7 @@ export interface MessageRecord {
   version: number;
   kind: string;
   sender: string;
-  webhook?: { name: string; username?: string };
+  webhook?: { name: string; username?: string; mail?: boolean };
   created: string;
   thread?: number;
   revision?: number;

@@ -135,7 +135,7 @@ export class DiscoveryExporter {
     const [sender, files] = [this.people.get(r.sender), r.files ?? []];
     return [
       formatTime(r.created), r.space, this.spaces.get(r.space)?.title, r.sequence, r.version, r.revision ?? 0, r.thread ?? 0, r.kind, r.sender,
-      r.webhook ? `${r.webhook.name} (webhook)` : sender?.name, sender?.email,
+      r.webhook ? `${r.webhook.name} (${r.webhook.mail ? `unverified mail from ${r.webhook.username}` : 'webhook'})` : sender?.name, sender?.email,
       formatTime(r.replaced), r.deletedBy, r.unreadable ?? false, r.text, r.meeting, r.accounts?.join(' '),
       files.map((file) => file.name).join('\n'), files.map((file) => formatFilePath(r, file)).join('\n'),
     ].map((value) => formatCell(String(value ?? ''))).join(',');

@@ -20,7 +20,7 @@ const shared = consoleText('accounts/shared');
 const t = consoleText('messaging/discovery');
 const incoming = consoleText('messaging/incoming');
 
-const nameWebhook = ({ webhook }: { webhook?: { name: string } }): string | undefined => webhook && incoming('sender', { name: webhook.name });
+const nameWebhook = ({ webhook }: Pick<MessageRecord, 'webhook'>): string | undefined => webhook && incoming(webhook.mail ? 'mailSender' : 'sender', { name: webhook.name });
 
 const batchSize = 200;
 const maxShownLength = 400;

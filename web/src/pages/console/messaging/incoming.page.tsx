@@ -1,4 +1,4 @@
-// The incoming webhooks of all spaces, which the KMS stores.
+// The incoming webhooks and mail addresses of all spaces, which the KMS stores.
 
 import type { VNode } from 'preact';
 import { consoleText } from '../../../ui/text/console';
@@ -33,6 +33,7 @@ function IncomingWebhooks(): VNode {
       <PagedTable label={t('title')} load={loadPage} rowKey={(row) => row.id} empty={t('empty')}
         columns={[
           { header: t('name'), cell: (row) => <NameCell name={row.name} detail={row.id} /> },
+          { header: t('kind'), kind: 'nowrap', cell: (row) => t(row.mail ? 'mail' : 'webhook') },
           { header: t('space'), cell: (row) => row.resource.split('/').at(-1) },
           { header: t('owner'), cell: (row) => <NameCell name={row.owner?.label ?? row.ownerId} detail={row.owner?.detail} /> },
           { header: t('used'), kind: 'nowrap', cell: (row) => (row.useDate ? formatDateTime(row.useDate) : missing) },

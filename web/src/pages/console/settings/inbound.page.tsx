@@ -1,3 +1,5 @@
 import { defineFeaturePage, defineField } from './feature';
 
-export default defineFeaturePage({ id: 'settings-inbound', name: 'inbound', order: 7, listFields: () => [defineField('messaging.inbound_listen')] });
+const keys = ['messaging.inbound_listen', 'messaging.inbound_smtp_listen', 'messaging.inbound_lmtp_listen'] as const;
+
+export default defineFeaturePage({ id: 'settings-inbound', name: 'inbound', order: 7, listFields: () => keys.map((key) => defineField(key)) });

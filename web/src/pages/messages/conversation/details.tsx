@@ -10,6 +10,7 @@ import { m } from '../../../ui/text/messaging';
 import { s } from '../../../ui/text/spaces';
 import { runAction, useMessaging, useSelector } from '../context';
 import { AddMembersDialog, confirmRemoval, maxTitleLength, showDialog } from '../dialogs';
+import { MailAddresses } from '../incoming/mailsection';
 import { IncomingWebhooks } from '../incoming/section';
 import { GroupSetting } from '../members/group';
 import { MemberList } from '../members/list';
@@ -35,7 +36,7 @@ export function Details({ space }: { space: Space }): VNode {
       <NotificationSetting space={space} />
       <RetentionSetting space={space} />
       <AccessSetting space={space} />
-      {!space.info.peer && !space.info.host && <IncomingWebhooks space={space} />}
+      {!space.info.peer && !space.info.host && <><IncomingWebhooks space={space} /><MailAddresses space={space} /></>}
       <GroupSetting space={space} />
       <section>
         <header>

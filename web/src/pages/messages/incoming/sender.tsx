@@ -4,8 +4,21 @@ import type { Message } from '../../../lib/messaging/message';
 import { Icon } from '../../../ui/components/icon';
 import { t } from '../../../ui/text/incoming';
 
+/** The whole address stays visible, because its end tells a look-alike domain from the real one. */
+function MailSender({ name, username }: NonNullable<Message['webhook']>): VNode {
+  return (
+    <>
+      <span class="avatar webhook-avatar" aria-hidden="true">@</span>
+      <strong><bdi>{name}</bdi></strong>
+      <span class="msg-tag external" title={t('mail.tag.help')}>{t('mail.tag')}</span>
+      <span class="help mail-author">{t('mail.from')} <bdi>{username}</bdi></span>
+    </>
+  );
+}
+
 /** The head of a webhook's message. The name that the request claims follows the tag, and never replaces the KMS's. */
 export function WebhookSender({ webhook }: Pick<Message, 'webhook'>): VNode {
+  if (webhook?.mail) return <MailSender {...webhook} />;
   return (
     <>
       <span class="avatar webhook-avatar" aria-hidden="true"><Icon name="link" /></span>

@@ -13,8 +13,8 @@ export function isExternal(client: MessagingClient, account: string): boolean {
 }
 
 function nameWebhook(client: MessagingClient, account: string): string {
-  const name = client.spaces.find(({ webhooks }) => webhooks.has(account))?.webhooks.get(account)?.name;
-  return name ? t('sender', { name }) : t('tag');
+  const source = client.spaces.find(({ webhooks }) => webhooks.has(account))?.webhooks.get(account);
+  return source ? t(source.mail ? 'mail.sender' : 'sender', { name: source.name }) : t('unknownSender');
 }
 
 export function nameOf(client: MessagingClient, account: string): string {

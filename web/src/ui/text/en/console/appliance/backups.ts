@@ -13,7 +13,7 @@ export default {
   'service.content': 'Content services',
   'service.recorder': 'Recording connector',
   'service.streaming': 'Streaming connector',
-  'service.inbound': 'Webhook service',
+  'service.inbound': 'Inbound service',
   'service.recordings': 'Recordings',
   services: 'Services',
   sets: 'Recent backup sets',

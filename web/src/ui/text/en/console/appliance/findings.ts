@@ -39,6 +39,7 @@ const findings = [
   'the service runs separately, and is not connected',
   'start it on its machine, and read its log; check its --relay and --relay-token-file',
   'start `sotto inbound serve` on its machine, and read its log; check its --server and --token-file',
+  'set messaging.inbound_smtp_listen or messaging.inbound_lmtp_listen, or run `sotto kms consent mail off`',
   'delete old recordings or other files there, or enlarge it; writes resume without a restart',
   'exited {count} times in a row: {name}',
   'correct that error, and the service restarts automatically; {name}',

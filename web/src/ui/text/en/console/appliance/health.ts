@@ -49,6 +49,6 @@ export default {
   'service.kms': 'Key service (KMS)',
   'service.recorder': 'Recording connector',
   'service.streaming': 'Streaming connector',
-  'service.inbound': 'Webhook service',
+  'service.inbound': 'Inbound service',
   'service.sip': 'SIP gateway',
 };

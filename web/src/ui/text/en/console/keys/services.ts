@@ -25,6 +25,8 @@ export default {
   'help.roots': 'Needed only if the server uses a private CA.',
   'field.allow-http': 'Allow HTTP without TLS',
   'help.allow-http': 'Content then crosses the network unencrypted.',
+  'field.mail.domain': 'Domain of the addresses',
+  'help.mail.domain': 'For example spaces.example.org. Its email must reach the inbound service.',
 
   // Assistant
   'help.assistant.url': 'An OpenAI-compatible API, such as http://127.0.0.1:11434/v1. Without one, the assistant handles only meetings.',

@@ -1,7 +1,7 @@
 export default {
-  'title': 'Incoming webhooks',
-  'description': 'Secret URLs through which tools post to a space. Members create them in the settings of the space.',
-  'empty': 'No space has a webhook',
+  'title': 'Webhooks and email',
+  'description': 'Secret URLs and email addresses that post to a space. Members create them in the settings of the space.',
+  'empty': 'No space has a webhook or an email address',
   'name': 'Name',
   'space': 'Space',
   'owner': 'Owner',
@@ -10,6 +10,10 @@ export default {
   'paused': 'Paused: the owner has left',
   'delete': 'Delete',
   'deleteTitle': 'Delete {name}?',
-  'deleteMessage': 'Its URL stops working at once. Its messages remain.',
+  'deleteMessage': 'Its URL or address stops working at once. Its messages remain.',
   'sender': '{name} (webhook)',
+  'mailSender': '{name} (unverified email)',
+  'kind': 'Kind',
+  'webhook': 'Webhook',
+  'mail': 'Email',
 };

@@ -15,7 +15,7 @@ export default {
   'service.content': 'コンテンツサービス',
   'service.recorder': '録画コネクター',
   'service.streaming': '配信コネクター',
-  'service.inbound': 'Webhook サービス',
+  'service.inbound': '受信サービス',
   'service.recordings': '録画',
   services: 'サービス',
   sets: '最近のバックアップセット',

@@ -38,6 +38,7 @@ export default {
   'the service runs separately, and is not connected': '別に実行されるサービスが接続されていません',
   'start it on its machine, and read its log; check its --relay and --relay-token-file': '該当のマシンでサービスを起動し、ログと --relay、--relay-token-file を確認してください',
   'start `sotto inbound serve` on its machine, and read its log; check its --server and --token-file': '該当のマシンで `sotto inbound serve` を起動し、ログと --server、--token-file を確認してください',
+  'set messaging.inbound_smtp_listen or messaging.inbound_lmtp_listen, or run `sotto kms consent mail off`': 'messaging.inbound_smtp_listen または messaging.inbound_lmtp_listen を設定するか、`sotto kms consent mail off` を実行してください',
   'delete old recordings or other files there, or enlarge it; writes resume without a restart': '古い録画などを削除するか、容量を増やしてください。書き込みは再起動なしで再開されます',
   'exited {count} times in a row: {name}': '{count} 回続けて終了しました：{name}',
   'correct that error, and the service restarts automatically; {name}': 'エラーを解消すると、サービスは自動的に再起動します（{name}）',

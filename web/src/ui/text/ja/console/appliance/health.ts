@@ -51,6 +51,6 @@ export default {
   'service.kms': '鍵管理サービス（KMS）',
   'service.recorder': '録画コネクター',
   'service.streaming': '配信コネクター',
-  'service.inbound': 'Webhook サービス',
+  'service.inbound': '受信サービス',
   'service.sip': 'SIP ゲートウェイ',
 } satisfies typeof english;

@@ -26,6 +26,8 @@ export default {
   'help.roots': 'サーバーがプライベート CA を使用している場合のみ必要です。',
   'field.allow-http': 'TLS なしの HTTP を許可',
   'help.allow-http': '内容が暗号化されずにネットワークを流れます。',
+  'field.mail.domain': 'アドレスのドメイン',
+  'help.mail.domain': '例: spaces.example.org。このドメイン宛てのメールが受信サービスに届くようにしてください。',
 
   // Assistant
   'help.assistant.url': 'OpenAI 互換 API の URL です（例：http://127.0.0.1:11434/v1）。空欄の場合は、会議の開始と予約のみ利用できます。',

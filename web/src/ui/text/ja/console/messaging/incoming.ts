@@ -1,9 +1,9 @@
 import type english from '../../../en/console/messaging/incoming';
 
 export default {
-  'title': '受信 Webhook',
-  'description': '外部のツールからスペースに投稿するための URL です。メンバーがスペースの設定で作成します。',
-  'empty': 'Webhook はありません',
+  'title': 'Webhook とメール',
+  'description': '外部からスペースに投稿するための URL とメールアドレスです。メンバーがスペースの設定で作成します。',
+  'empty': 'Webhook とメールアドレスはありません',
   'name': '名前',
   'space': 'スペース',
   'owner': '所有者',
@@ -12,6 +12,10 @@ export default {
   'paused': '停止中（所有者が退出）',
   'delete': '削除',
   'deleteTitle': '{name} を削除しますか？',
-  'deleteMessage': 'URL はすぐに使えなくなります。投稿済みのメッセージは残ります。',
+  'deleteMessage': 'URL またはアドレスはすぐに使えなくなります。投稿済みのメッセージは残ります。',
   'sender': '{name}（Webhook）',
+  'mailSender': '{name}（メール・差出人未確認）',
+  'kind': '種類',
+  'webhook': 'Webhook',
+  'mail': 'メール',
 } satisfies typeof english;
