@@ -14,7 +14,7 @@ import (
 )
 
 type inboundCommand struct {
-	Serve inboundServe `cmd:"" help:"Receive incoming webhooks. The service can decrypt no message of a member."`
+	Serve inboundServe `cmd:"" help:"Receive incoming webhooks and mail. The service can decrypt no message of a member."`
 }
 
 type inboundServe struct {
@@ -22,7 +22,9 @@ type inboundServe struct {
 	Domain      string `default:"localhost" help:"Domain of the KMS." placeholder:"DOMAIN"`
 	KMSRoots    string `name:"kms-roots" required:"" help:"CA certificates (PEM) trusted for the KMS." placeholder:"FILE"`
 	Listen      string `default:":8448" help:"HTTPS address for webhooks." placeholder:"ADDRESS"`
-	Cert        string `and:"certificate" help:"Certificate chain (PEM) for that address (default: with --server, a self-signed one in DIR/tls; otherwise the appliance's)." placeholder:"FILE"`
+	SMTPListen  string `name:"smtp-listen" help:"SMTP address for mail into spaces (default: none)." placeholder:"ADDRESS"`
+	LMTPListen  string `name:"lmtp-listen" help:"LMTP address for mail into spaces (default: none)." placeholder:"ADDRESS"`
+	Cert        string `and:"certificate" help:"Certificate chain (PEM) for those addresses (default: with --server, a self-signed one in DIR/tls; otherwise the appliance's)." placeholder:"FILE"`
 	Key         string `and:"certificate" help:"Private key (PEM) of that certificate." placeholder:"FILE"`
 	Server      string `and:"server" help:"URL of the appliance to connect to (default: the appliance that started this process connects to it)." placeholder:"URL"`
 	TokenFile   string `and:"server" type:"existingfile" help:"Copy of the appliance's messaging.inbound_token_file." placeholder:"FILE"`
@@ -35,7 +37,7 @@ type inboundServe struct {
 func (c inboundServe) Run(env environment) (err error) {
 	cfg := inbound.Config{
 		Dir: c.Dir, Domain: c.Domain, KMSRootsFile: c.KMSRoots, Listen: c.Listen, Certificate: tlscert.Files{Cert: c.Cert, Key: c.Key},
-		ServerURL: c.Server, Metrics: obs.NewMetrics(describeBuild()),
+		SMTPListen: c.SMTPListen, LMTPListen: c.LMTPListen, ServerURL: c.Server, Metrics: obs.NewMetrics(describeBuild()),
 	}
 	if c.Server != "" {
 		if cfg.Token, cfg.Transport, err = loadDialIn([]string{c.Server}, c.TokenFile, c.ServerRoots); err != nil {

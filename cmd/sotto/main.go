@@ -64,7 +64,7 @@ type commands struct {
 	Identity  identityCommand  `cmd:"" help:"Run and back up the identity service (accounts, devices and roles), on the appliance's machine or a separate one."`
 	Apps      appsctl.Apps     `cmd:"" help:"Create bots and approve integrations, signed in as a user."`
 	Content   contentCommand   `cmd:"" help:"Enable and run the plaintext services of messaging, such as search."`
-	Inbound   inboundCommand   `cmd:"" help:"Run the service for incoming webhooks, apart from the appliance."`
+	Inbound   inboundCommand   `cmd:"" help:"Run the service for incoming webhooks and mail, apart from the appliance."`
 	Recording recordingCommand `cmd:"" help:"Decrypt the recording of an end-to-end encrypted meeting, or run the recording connector."`
 	Streaming streamingCommand `cmd:"" help:"Run a streaming connector, apart from the appliance."`
 	Backup    backupCommand    `cmd:"" help:"Back up the appliance, its services and its configuration to backup.to, or to a directory."`

@@ -202,7 +202,7 @@ func (c Config) start(ctx context.Context, p *service.Process, instance enrollme
 		Keys: resources, Resources: resources, Tokens: access.WithServices(users, keys, candidates.ListInbound), Gate: users, Consents: keyring.ConsentReader{Keyring: keys},
 		Journal: sessionJournal{auditLog, kms.LogJournal{Log: log}}, Peers: peerRoots, Abroad: peers.holder(), Log: log,
 		Memberships: keys.Memberships, OpenResources: newOpenResources(keys, members, certs),
-		Disclosures: keyring.DisclosureLog{Keyring: keys}, Sources: access.NewSources(keys, members),
+		Disclosures: keyring.DisclosureLog{Keyring: keys}, Sources: access.NewSources(keys, members, runner.Settings),
 		Certifier: keyring.Certifier{Keyring: keys, Certificate: func() ([][]byte, crypto.Signer, error) { return known.Certificate(certs) }},
 		SignIns:   signIns, Router: router, Primary: primaryRoots, Commands: runner,
 	}, identity)

@@ -2,6 +2,7 @@ package service
 
 import (
 	"path/filepath"
+	"strings"
 
 	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/internal/control/supervisor"
@@ -13,11 +14,11 @@ func InboundData(dir string) *supervisor.Data {
 	return &supervisor.Data{Name: "inbound", Dir: dir, Optional: true, Files: []string{datadir.InboundKey, datadir.InboundTLS}}
 }
 
-// describeInbound describes the service that receives incoming webhooks.
+// describeInbound describes the service that receives incoming webhooks and mail.
 func describeInbound(cfg config.Config, data string) supervisor.Descriptor {
 	dir, m := datadir.Inbound(data), cfg.Messaging
 	ops := filepath.Join(dir, datadir.InboundOpsSocket)
-	return supervisor.Descriptor{
+	d := supervisor.Descriptor{
 		Service: supervisor.Service{
 			Name: "inbound", FallbackUID: 60907,
 			Args: []string{
@@ -28,7 +29,14 @@ func describeInbound(cfg config.Config, data string) supervisor.Descriptor {
 		},
 		Data:          InboundData(dir),
 		JoinFiles:     []string{datadir.InboundKey},
-		Configured:    ServesMessaging(cfg) && m.InboundListen != "",
+		Configured:    ServesMessaging(cfg) && m.InboundListen+m.InboundSMTPListen+m.InboundLMTPListen != "",
 		MetricsPrefix: "sotto_inbound_",
 	}
+	if m.InboundSMTPListen+m.InboundLMTPListen != "" { // after a rollback, an earlier version may run these arguments
+		d.Args = append(d.Args, "--smtp-listen="+m.InboundSMTPListen, "--lmtp-listen="+m.InboundLMTPListen)
+	}
+	if strings.HasSuffix(m.InboundSMTPListen, ":25") { // no other, so that the service cannot take the appliance's
+		d.PrivilegedPort = 25
+	}
+	return d
 }

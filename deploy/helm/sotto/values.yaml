@@ -88,6 +88,7 @@ inbound:
   replicas: 2
   url: ""             # of incoming webhooks, such as https://hooks.example.org; required
   tlsSecretName: ""   # a kubernetes.io/tls Secret for that name; required
+  smtp: false         # also receive mail for spaces, on port 25 of the Service
   service:
     type: LoadBalancer
     port: 443

@@ -13,12 +13,15 @@ import (
 	"github.com/sotto-edge/sotto/internal/datadir"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/member"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/api"
+	"github.com/sotto-edge/sotto/internal/feature/messaging/contacts"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/inboundlink"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/spaces"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/webhooks"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/wire"
 	"github.com/sotto-edge/sotto/internal/featureswitch"
 	"github.com/sotto-edge/sotto/internal/obs"
+	"github.com/sotto-edge/sotto/internal/token"
+	"github.com/sotto-edge/sotto/kms/keyring"
 )
 
 // openInbound serves the links of inbound services, and tells members where those receive webhooks.
@@ -29,7 +32,10 @@ func openInbound(m *Messaging, messages spaces.Messages) error {
 			return api.Reply(wire.Inbound{URL: formatInboundURL(settings, m.cfg.URL)}, api.CallerOf(ctx).RequireFeature(featureswitch.Bots))
 		})
 	authorized, err := servicelink.LoadAuthorizer("messaging.inbound_token_file", settings.InboundTokenFile, "")
-	if err != nil || authorized == nil && settings.InboundListen == "" {
+	if authorized == nil && cluster == nil && settings.InboundSMTPListen+settings.InboundLMTPListen == "" {
+		reportMissingMailListener(m)
+	}
+	if err != nil || authorized == nil && settings.InboundListen+settings.InboundSMTPListen+settings.InboundLMTPListen == "" {
 		return err
 	}
 	cfg := inboundlink.Config{
@@ -37,6 +43,9 @@ func openInbound(m *Messaging, messages spaces.Messages) error {
 		CheckOwner: func(ctx context.Context, account string) error {
 			return checkSourceOwner(ctx, m.cfg.IdentityClient, account)
 		},
+		Uploads: inboundlink.Uploads{Files: m.files, DescribeOwner: func(ctx context.Context, account string) (api.Caller, error) {
+			return describeUploader(ctx, m.cfg.IdentityClient, m.policy.groups, account)
+		}},
 		ListPeers: func() []http.RoundTripper { return listPeerTransports(cluster) },
 	}
 	if settings.InboundCertFile == "" {
@@ -82,14 +91,41 @@ func formatInboundURL(settings config.MessagingInbound, applianceURL string) str
 	return "https://" + net.JoinHostPort(appliance.Hostname(), port) + wire.InboundPath
 }
 
-// checkSourceOwner applies the state and the feature switches of an account to its incoming webhooks.
+// checkSourceOwner applies the state and the feature switches of an account to its sources.
 func checkSourceOwner(ctx context.Context, identity *http.Client, account string) error {
 	for _, feature := range []string{featureswitch.Messaging, featureswitch.Bots} {
 		if access, err := fetchAccess(ctx, identity, webhooks.Owner{Account: account}, feature); err != nil {
 			return err
 		} else if access != webhooks.Active {
-			return wire.Errorf(wire.CodeFeatureDisabled, "the webhook's owner may not use the feature %s", feature)
+			return wire.Errorf(wire.CodeFeatureDisabled, "the source's owner may not use the feature %s", feature)
 		}
 	}
 	return nil
+}
+
+// describeUploader returns what the upload policy needs to know of the owner of a mail address.
+func describeUploader(ctx context.Context, identity *http.Client, known *contacts.Groups, account string) (api.Caller, error) {
+	if access, err := fetchAccess(ctx, identity, webhooks.Owner{Account: account}, featureswitch.Files); err != nil {
+		return api.Caller{}, err
+	} else if access != webhooks.Active {
+		return api.Caller{}, wire.Errorf(wire.CodeFilePolicy, "the source's owner may not use files")
+	}
+	groups, err := known.Read(ctx, account)
+	return api.Caller{Account: account, Claims: token.Claims{Groups: groups}}, err
+}
+
+// reportMissingMailListener adds a fault for the time that the organization consents to mail.
+func reportMissingMailListener(m *Messaging) {
+	checkOthers := m.Findings
+	m.Findings = func(ctx context.Context) []health.Fault {
+		summary, _ := m.cfg.Approvals.Read(ctx) // another check reports the KMS
+		if _, consented := summary.Consents[keyring.Mail]; !consented {
+			return checkOthers(ctx)
+		}
+		return append(checkOthers(ctx), health.Fault{
+			Kind: health.ServiceMissing, Subject: string(keyring.Mail), Grace: health.StartupGrace,
+			Found:  "the organization has consented to this service, but it is not running",
+			Remedy: "set messaging.inbound_smtp_listen or messaging.inbound_lmtp_listen, or run `sotto kms consent mail off`",
+		})
+	}
 }

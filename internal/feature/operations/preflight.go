@@ -173,6 +173,8 @@ func (p preflight) listListeners() (all []listenAddress) {
 	add("identity.listen", "tcp", p.cfg.Identity.Listen)
 	add("messaging.gateway_listen", "tcp", p.cfg.Messaging.GatewayListen)
 	add("messaging.inbound_listen", "tcp", p.cfg.Messaging.InboundListen)
+	add("messaging.inbound_smtp_listen", "tcp", p.cfg.Messaging.InboundSMTPListen)
+	add("messaging.inbound_lmtp_listen", "tcp", p.cfg.Messaging.InboundLMTPListen)
 	add("streaming.ingest_listen", "tcp", p.cfg.Streaming.IngestListen)
 	add("streaming.ingest_listen", "udp", p.cfg.Streaming.IngestListen)
 	if s := p.cfg.SIP; s.Enabled {

@@ -3,18 +3,42 @@ package access
 import (
 	"context"
 
+	"github.com/sotto-edge/sotto/internal/kms/servicesettings"
+	"github.com/sotto-edge/sotto/internal/mailaddress"
 	"github.com/sotto-edge/sotto/kms/keyring"
 	"github.com/sotto-edge/sotto/kms/wire"
 )
 
+// MailSchema has the domain of the addresses of spaces. It decides where senders deliver plaintext, so
+// members learn it from the KMS.
+var MailSchema = servicesettings.Schema{
+	Service: "mail", Type: keyring.Mail, Fields: []servicesettings.Field{{Name: "domain", Kind: servicesettings.Text, Required: true}},
+	Validate: func(v servicesettings.Values) error { return mailaddress.ValidateDomain(v["domain"]) },
+}
+
+// Sources implements kms.Sources, including mail.
+type Sources struct {
+	keyring.Sources
+	settings servicesettings.Registry
+}
+
 // NewSources returns sources that never get a key that a leaver has. members is nil if the KMS follows
 // no identity service.
-func NewSources(ring *keyring.Keyring, members *Members) keyring.Sources {
-	sources := keyring.Sources{Keyring: ring}
+func NewSources(ring *keyring.Keyring, members *Members, settings servicesettings.Registry) Sources {
+	sources := Sources{keyring.Sources{Keyring: ring}, settings}
 	if members != nil {
 		sources.CatchUp = func(ctx context.Context, resource wire.URI) error {
 			return members.catchUp(ctx, wire.Caller{}, resource)
 		}
 	}
 	return sources
+}
+
+// ReadMailDomain returns "" unless the officers have consented to mail and approved a domain.
+func (s Sources) ReadMailDomain(ctx context.Context) (string, error) {
+	if consented, err := (keyring.ConsentReader{Keyring: s.Keyring}).HasConsent(ctx, string(keyring.Mail)); !consented {
+		return "", err
+	}
+	values, err := s.settings.ReadApproved(ctx, keyring.Mail)
+	return values["domain"], err
 }

@@ -1,5 +1,5 @@
 #!/bin/sh
-# Usage: postfix.sh DIR STARTTLS_ADDRESS TLS_ADDRESS
+# Usage: postfix.sh DIR STARTTLS_ADDRESS TLS_ADDRESS [MORE_OF_MAIN_CF]
 #
 # Runs a Postfix instance of its own, as root, until SIGTERM. It delivers mail for example.org to
 # DIR/mail/new, rejects unknown@example.org, and sends nothing to other hosts. Both addresses require
@@ -60,6 +60,7 @@ cyrus_sasl_config_path = $dir/etc/sasl
 smtpd_relay_restrictions = reject_unauth_destination
 smtpd_recipient_restrictions = check_recipient_access inline:{{unknown@example.org = 550 5.1.1 no such user}},
   permit_sasl_authenticated, reject
+${4:-}
 END
 
 cat >etc/master.cf <<END
@@ -71,6 +72,11 @@ tlsmgr   unix - - n - 1 tlsmgr
 rewrite  unix - - n - - trivial-rewrite
 bounce   unix - - n - 0 bounce
 defer    unix - - n - 0 bounce
+trace    unix - - n - 0 bounce
+verify   unix - - n - 1 verify
+scache   unix - - n - 1 scache
+smtp     unix - - n - - smtp
+lmtp     unix - - n - - lmtp
 error    unix - - n - - error
 virtual  unix - n n - - virtual
 anvil    unix - - n - 1 anvil

@@ -5,6 +5,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strings"
 	"sync"
 	"syscall"
 	"testing"
@@ -25,29 +26,26 @@ type Postfix struct {
 	// Stop ends the instance, which Start can then run again.
 	Stop func()
 
-	dir string
+	dir, settings string
 }
 
-// StartPostfix runs Postfix until the test ends.
-func StartPostfix(t *testing.T) *Postfix {
+// StartPostfix runs Postfix until the test ends. The settings are further lines of main.cf.
+func StartPostfix(t *testing.T, settings ...string) *Postfix {
 	suite.RequireRoot(t)
 	suite.RequireTool(t, "postfix")
 	dir := lab.TempDir(t)
 	p := &Postfix{
 		Mailbox: &Mailbox{filepath.Join(dir, "mail", "new")}, StartTLS: lab.ReserveAddress(t), TLS: lab.ReserveAddress(t),
-		CAFile: filepath.Join(dir, "ca.pem"), dir: dir,
+		CAFile: filepath.Join(dir, "ca.pem"), dir: dir, settings: strings.Join(settings, "\n"),
 	}
-	t.Cleanup(func() {
-		log, _ := os.ReadFile(filepath.Join(dir, "log"))
-		lab.LogIfFailed(t, "postfix", string(log))
-	})
+	t.Cleanup(func() { lab.LogIfFailed(t, "postfix", p.ReadLog()) })
 	p.Start(t)
 	return p
 }
 
 // Start returns once the instance listens.
 func (p *Postfix) Start(t *testing.T) {
-	cmd := exec.Command("sh", filepath.Join(suite.Root(t), "internal/lab/smtptest/postfix.sh"), p.dir, p.StartTLS, p.TLS)
+	cmd := exec.Command("sh", filepath.Join(suite.Root(t), "internal/lab/smtptest/postfix.sh"), p.dir, p.StartTLS, p.TLS, p.settings)
 	cmd.Stderr, cmd.SysProcAttr = os.Stderr, &syscall.SysProcAttr{Setsid: true} // the master signals its process group
 	must.Succeed(t, cmd.Start())
 	p.Stop = sync.OnceFunc(func() {
@@ -62,4 +60,10 @@ func (p *Postfix) Start(t *testing.T) {
 		}
 		return conn.Close()
 	})
+}
+
+// ReadLog returns the log so far.
+func (p *Postfix) ReadLog() string {
+	log, _ := os.ReadFile(filepath.Join(p.dir, "log")) // the first line creates it
+	return string(log)
 }

@@ -216,7 +216,7 @@ var metricSections = []struct{ prefix, title, note string }{
 	{"serve sotto_sip_", "SIP", "Those of the gateway are present if `sip.enabled` is set. A separate gateway serves them at `sip.metrics_listen`."},
 	{"serve sotto_recording", "Recordings", "Present if `recording.enabled` is set; those of the connector only if it is not turned off."},
 	{"serve sotto_stream_link_", "Links to streaming connectors", ""},
-	{"serve sotto_inbound_", "Incoming webhooks", "Present if `messaging.inbound_listen` is set. A service on another machine serves these at `/metrics` on `ops.sock`."},
+	{"serve sotto_inbound_", "Incoming webhooks and mail", "Present if the inbound service runs. A service on another machine serves these at `/metrics` on `ops.sock`."},
 	{"serve sotto_messaging_", "Messaging", "Present if messaging is on."},
 	{"serve sotto_cluster_", "Cluster", "Present on the members of a [cluster](../cluster.md)."},
 	{"serve sotto_cascade_", "Meetings on several nodes", "Present on the members of a cluster."},

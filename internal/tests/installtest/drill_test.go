@@ -115,7 +115,9 @@ func (d *drill) runSetup(t *testing.T) {
 // enableFeatures turns on what the setup leaves off, through the API of the console's settings.
 func (d *drill) enableFeatures(t *testing.T) {
 	m := d.machine
-	m.run(`sotto ctl settings set --restart messaging.inbound_listen=` + inboundAddress + ` sip.enabled=true turn.enabled=true turn.users=ann:relay-password streaming.destinations=site=/mnt/test/live`)
+	m.run(`sotto ctl settings set --restart messaging.inbound_listen=` + inboundAddress + ` messaging.inbound_smtp_listen=` + mailServer + ` sip.enabled=true turn.enabled=true turn.users=ann:relay-password streaming.destinations=site=/mnt/test/live`)
+	m.await("sotto kms settings set mail domain=" + hostName + asOfficer)
+	m.await("sotto kms consent mail on" + asOfficer)
 	m.await("sotto ctl sip routes set main direction=inbound number=+16502530000 label=Reception")
 	for _, connector := range []string{"telephone", "streaming"} {
 		approval := regexp.MustCompile(`sotto kms approve ` + connector + ` [\w+/]+=`)
@@ -139,6 +141,7 @@ func (d *drill) useFeatures(t *testing.T, phase string) {
 		{"DLP", d.users.leakSecret},
 		{"gateway", func(t *testing.T) { d.users.postThroughGateway(t, phase) }},
 		{"incoming webhook", func(t *testing.T) { d.postThroughWebhook(t, phase) }},
+		{"incoming mail", func(t *testing.T) { d.users.postByMail(t, phase) }},
 		{"recording", d.recordMeeting},
 		{"SIP", d.callMeeting},
 		{"streaming", d.streamMeeting},

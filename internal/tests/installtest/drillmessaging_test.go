@@ -18,11 +18,13 @@ import (
 	"github.com/sotto-edge/sotto/client/messaging"
 	"github.com/sotto-edge/sotto/control/identity/wire"
 	"github.com/sotto-edge/sotto/internal/lab/must"
+	"github.com/sotto-edge/sotto/internal/lab/suite"
 )
 
 const (
 	gatewayAddress = "127.0.0.1:8447"
 	inboundAddress = "127.0.0.1:8448"
+	mailServer     = "127.0.0.25:25"
 )
 
 // drillUsers stay signed in throughout the drill, with their caches and connections.
@@ -33,6 +35,7 @@ type drillUsers struct {
 	gateway           *http.Client
 	gatewayToken      string
 	webhookURL        string
+	mailAddress       string
 }
 
 // connectUser signs up if there is a code, and otherwise signs in on a new device.
@@ -146,6 +149,17 @@ func (d *drill) postThroughWebhook(t *testing.T, word string) {
 	})
 	sendRequest(t, client, http.MethodPost, d.users.webhookURL, "", `{"text": "alert `+word+`"}`)
 	d.users.awaitMessage(t, "alert "+word)
+}
+
+// postByMail uses one address in every phase. The port is privileged.
+func (u *drillUsers) postByMail(t *testing.T, word string) {
+	suite.RequireTool(t, "swaks")
+	if u.mailAddress == "" {
+		u.mailAddress = must.Get(u.space.MailAddresses().Create(must.Context(t), "Inbox", []string{"*"}))(t).Address
+	}
+	run(t, "swaks", "--server", mailServer, "--tls", "--helo", "client.example", "--from", "ann@example.org", "--to", u.mailAddress,
+		"--data", `From: ann@example.org\n\nmail `+word)
+	u.awaitMessage(t, "mail "+word)
 }
 
 // workAfterBackup leaves the clients with tokens, keys, spaces and positions that the backup lacks.

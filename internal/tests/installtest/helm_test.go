@@ -48,7 +48,7 @@ func TestChartConfiguration(t *testing.T) {
 		"":                        `mode = "on"`,
 		"tls: {secretName: meet}": "/run/tls/tls.crt",
 		"accounts: false":         `domain = ""`,
-		"content: {enabled: true}\ninbound: {enabled: true, url: 'https://hooks.example.org', tlsSecretName: hooks}": "/run/content/token\"\ninbound_token_file",
+		"content: {enabled: true}\ninbound: {enabled: true, smtp: true, url: 'https://hooks.example.org', tlsSecretName: hooks}": "/run/content/token\"\ninbound_token_file",
 		`core: {port: 9443, config: {media: {max_sessions: 1000000}, log: {level: warn},
 		  turn: {enabled: true, realms: [{name: "a'b", serves: [turn.example.org]}]}}}`: "max_sessions = 1000000",
 	} {

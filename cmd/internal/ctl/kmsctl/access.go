@@ -19,7 +19,7 @@ import (
 
 type kmsConsent struct {
 	Flags
-	Type    string `arg:"" help:"Service type: media, documents, api, index, ediscovery, calendar, caldav, interop, xmpp, assistant, archive or dlp; or a connector, which fetches no keys: recorder, telephone or streaming."`
+	Type    string `arg:"" help:"Service type: media, documents, api, index, ediscovery, calendar, caldav, interop, xmpp, assistant, archive or dlp; mail, for mail into spaces; or a connector, which fetches no keys: recorder, telephone or streaming."`
 	Allowed string `arg:"" enum:"on,off" help:"on grants access, off revokes it."`
 }
 
@@ -32,6 +32,8 @@ func (c kmsConsent) Run(env Environment) error {
 	privilege := "key access"
 	if connectorcert.IsType(c.Type) {
 		privilege = "access to connector certificates"
+	} else if c.Type == string(keyring.Mail) {
+		privilege = "the keys of mail addresses"
 	}
 	switch {
 	case now.Allowed:

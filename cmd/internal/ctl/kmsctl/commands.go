@@ -20,7 +20,7 @@ type Commands struct {
 	SignIns  kmsSignIns  `cmd:"" help:"Confirm sign-ins after a reset, a link or a change of an identity provider."`
 	Services kmsServices `cmd:"" help:"Manage the accounts of plaintext services."`
 	Settings kmsSettings `cmd:"" help:"Manage the settings of services that send plaintext to another system. A change requires two officers."`
-	Webhooks kmsWebhooks `cmd:"" help:"List and delete the incoming webhooks of spaces."`
+	Webhooks kmsWebhooks `cmd:"" help:"List and delete the incoming webhooks and mail addresses of spaces."`
 	Detach   kmsDetach   `cmd:"" help:"Delete the webhooks and mail addresses of a deleted space, and stop following its directory group."`
 	Officers kmsOfficers `cmd:"" help:"Manage the officers, who approve sensitive operations for the organization."`
 }

@@ -12,8 +12,8 @@ import (
 )
 
 type kmsWebhooks struct {
-	List   kmsWebhooksList   `cmd:"" default:"withargs" help:"List the incoming webhooks of all spaces."`
-	Remove kmsWebhooksRemove `cmd:"" help:"Delete an incoming webhook. Its messages remain."`
+	List   kmsWebhooksList   `cmd:"" default:"withargs" help:"List the incoming webhooks and mail addresses of all spaces."`
+	Remove kmsWebhooksRemove `cmd:"" help:"Delete an incoming webhook or a mail address. Its messages remain."`
 }
 
 type (
@@ -42,6 +42,9 @@ func (c kmsWebhooksList) Run(env Environment) error {
 	w := tabwriter.NewWriter(env.Stdout, 0, 0, 2, ' ', 0)
 	fmt.Fprintln(w, "ID\tSPACE\tOWNER\tPAUSED\tLAST USED\tNAME")
 	for _, s := range all {
+		if s.Mail {
+			s.Name += " (mail)"
+		}
 		fmt.Fprintf(w, "%s\t%s\t%s\t%t\t%s\t%s\n", s.ID, s.Resource.ID, s.Owner, s.Paused, ctl.FormatTime(s.Used), s.Name)
 	}
 	return w.Flush()

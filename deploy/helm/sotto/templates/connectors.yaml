@@ -57,6 +57,9 @@ spec:
   selector: {{- include "sotto.selector" $component | nindent 4 }}
   ports:
     - {name: https, port: {{ dig "service" "port" 443 $values }}, targetPort: 8448}
+    {{- if $values.smtp }}
+    - {name: smtp, port: 25, targetPort: 2525}
+    {{- end }}
 {{- end }}
 ---
 {{ include "sotto.budget" $component }}
@@ -107,6 +110,9 @@ spec:
             {{- if eq $service "inbound" }}
             - --cert=/run/tls/tls.crt
             - --key=/run/tls/tls.key
+            {{- if $values.smtp }}
+            - --smtp-listen=:2525
+            {{- end }}
             {{- end }}
             {{- range $values.args }}
             - {{ quote . }}

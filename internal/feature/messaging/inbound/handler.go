@@ -2,6 +2,7 @@ package inbound
 
 import (
 	"context"
+	"crypto/rand"
 	"errors"
 	"io"
 	"log/slog"
@@ -15,6 +16,7 @@ import (
 
 	"github.com/sotto-edge/sotto/internal/feature/messaging/envelope"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/slackformat"
+	"github.com/sotto-edge/sotto/internal/feature/messaging/wire"
 	"github.com/sotto-edge/sotto/internal/lazyregexp"
 	"github.com/sotto-edge/sotto/internal/obs"
 	"github.com/sotto-edge/sotto/internal/ratelimit"
@@ -78,7 +80,7 @@ func (h *handler) receiveWebhook(r *http.Request) (outcome string) {
 	}
 	ctx, cancel := context.WithTimeout(r.Context(), requestTimeout)
 	defer cancel()
-	err := h.poster.postMessage(ctx, c, sync.OnceValues(func() (envelope.Message, error) {
+	err := h.poster.postMessage(ctx, c, wire.SourceMessage{ID: rand.Text()}, sync.OnceValues(func() (envelope.Message, error) {
 		h.limits.markAccepted(url)
 		return parseBody(r)
 	}))

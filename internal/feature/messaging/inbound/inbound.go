@@ -1,10 +1,10 @@
-// Package inbound is the service that receives incoming webhooks, encrypts them and passes them to
-// the appliance (docs/incoming-webhooks.md). Call [Start].
+// Package inbound is the service that receives incoming webhooks and mail, encrypts them and passes
+// them to the appliance (docs/incoming-webhooks.md, docs/incoming-mail.md). Call [Start].
 //
 // Guarantees:
-//   - It asks the KMS for a key for each message, with that webhook's secret. It stores neither.
+//   - It asks the KMS for a key for each message, with that source's secret. It stores neither.
 //   - Bodies and secrets reach neither the appliance nor a log.
-//   - A request that is answered with 200 is durable.
+//   - A request that is answered with 200, or mail with 250, is durable.
 package inbound
 
 import (
@@ -30,7 +30,8 @@ type Config struct {
 	Dir          string // holds the account's key and the sockets
 	Domain       string // of the KMS
 	KMSRootsFile string
-	Listen       string
+	// Listen is the address for webhooks. Each of the three may be empty.
+	Listen, SMTPListen, LMTPListen string
 	// Certificate may be zero. A child then presents the appliance's, and any other a self-signed one.
 	Certificate tlscert.Files
 	// ServerURL is the appliance to dial, with Token and Transport. If it is empty, the appliance dials
@@ -56,13 +57,16 @@ func Start(group *run.Group, cfg Config) (ready func() error, _ error) {
 	if err != nil {
 		return nil, fmt.Errorf("inbound: %w", err)
 	}
+	group.Go("kms", account.run)
+	if err := startMail(group, cfg, poster{account, appliance}, tlsConfig); err != nil || cfg.Listen == "" {
+		return account.checkReady, err
+	}
 	listener, err := net.Listen("tcp", cfg.Listen)
 	if err != nil {
 		return nil, fmt.Errorf("inbound: %w", err)
 	}
 	cfg.Log.Info("listening", "address", listener.Addr())
 	listener = tls.NewListener(httpserver.RefusePlainHTTP(httpserver.NewLimiter(connectionsPerSource, cfg.Log).Wrap(listener)), tlsConfig)
-	group.Go("kms", account.run)
 	group.Go("https", httpserver.Service(listener, newHandler(poster{account, appliance}, cfg), cfg.Log))
 	return account.checkReady, nil
 }

@@ -2,7 +2,6 @@ package inbound
 
 import (
 	"context"
-	"crypto/rand"
 	"errors"
 	"net/http"
 	"time"
@@ -22,10 +21,11 @@ const (
 
 var errStaleKey = errors.New("inbound: the key expired before the message was encrypted")
 
-// credential is what the URL of a webhook contains.
+// credential is what the URL of a webhook or a mail address contains.
 type credential struct {
 	space  kmswire.ID
 	secret string
+	mail   bool
 }
 
 // poster encrypts and stores the messages of sources.
@@ -34,28 +34,24 @@ type poster struct {
 	appliance http.RoundTripper
 }
 
-// postMessage calls readContent only after the KMS has accepted the credential, and again for each
-// attempt that a change of the members makes necessary.
-func (p poster) postMessage(ctx context.Context, c credential, readContent func() (envelope.Message, error)) (err error) {
+// postMessage completes and stores a message that has its ID and its files. It calls readContent only after
+// the KMS has accepted the credential, and again for each attempt that a change of the members makes necessary.
+func (p poster) postMessage(ctx context.Context, c credential, m wire.SourceMessage, readContent func() (envelope.Message, error)) (err error) {
 	for range maxAttempts {
-		if err = p.attemptPost(ctx, c, readContent); !errors.Is(err, errStaleKey) && !contentlink.HasCode(err, wire.CodeStaleEpoch) {
+		if err = p.attemptPost(ctx, c, m, readContent); !errors.Is(err, errStaleKey) && !contentlink.HasCode(err, wire.CodeStaleEpoch) {
 			break
 		}
 	}
 	return err
 }
 
-func (p poster) attemptPost(ctx context.Context, c credential, readContent func() (envelope.Message, error)) error {
-	client, err := p.account.loadClient()
-	if err != nil {
-		return err
-	}
-	m := wire.SourceMessage{Space: c.space.String(), ID: rand.Text()}
+func (p poster) attemptPost(ctx context.Context, c credential, m wire.SourceMessage, readContent func() (envelope.Message, error)) (err error) {
+	m.Space = c.space.String()
 	if m.Epoch, err = inboundlink.ReadEpoch.Call(ctx, p.appliance, m.Space); err != nil { // before the key
 		return err
 	}
-	resource, requested := kmswire.URI{Host: p.account.cfg.Domain, Kind: kmswire.Resources, ID: c.space}, time.Now()
-	source, key, err := client.Sources(resource).FetchKey(ctx, c.secret)
+	resource, requested := p.locateResource(c), time.Now()
+	source, key, err := p.fetchKey(ctx, c)
 	if err != nil {
 		return err
 	}
@@ -73,4 +69,20 @@ func (p poster) attemptPost(ctx context.Context, c credential, readContent func(
 	}
 	_, err = inboundlink.PostMessage.Call(ctx, p.appliance, m)
 	return err
+}
+
+func (p poster) locateResource(c credential) kmswire.URI {
+	return kmswire.URI{Host: p.account.cfg.Domain, Kind: kmswire.Resources, ID: c.space}
+}
+
+func (p poster) fetchKey(ctx context.Context, c credential) (kmswire.Source, kmswire.Key, error) {
+	client, err := p.account.loadClient()
+	if err != nil {
+		return kmswire.Source{}, kmswire.Key{}, err
+	}
+	sources := client.Sources(p.locateResource(c))
+	if c.mail {
+		return sources.Mail().FetchKey(ctx, c.secret)
+	}
+	return sources.FetchKey(ctx, c.secret)
 }

@@ -31,6 +31,7 @@ const (
 type Config struct {
 	Database spaces.Database
 	Sources  spaces.Sources
+	Uploads  Uploads
 	// CheckOwner refuses the account that is responsible for a source, if it may not use one.
 	CheckOwner func(ctx context.Context, account string) error
 	RelayKMS   func(context.Context, net.Conn)
@@ -76,6 +77,9 @@ func NewHub(cfg Config) *Hub {
 			return spaces.LookUpEpoch(ctx, cfg.Database, space)
 		})
 		PostMessage.Handle(router, h.postMessage)
+		HasMessage.Handle(router, cfg.Sources.HasMessage)
+		PutChunk.Handle(router, cfg.Uploads.putChunk)
+		CancelUploads.Handle(router, cfg.Uploads.cancelUploads)
 		contentlink.HandleTunnel(router, contentlink.KMSTunnel, cfg.RelayKMS)
 	}
 	if cfg.Certificate != nil {

@@ -1,5 +1,5 @@
 // Package inboundlink connects the appliance with inbound services, which receive incoming webhooks
-// (docs/incoming-webhooks.md).
+// and mail (docs/incoming-webhooks.md, docs/incoming-mail.md).
 //
 // The appliance calls [NewHub]. A link is one HTTP/2 connection, on which the service calls the
 // procedures of this package and reaches the KMS. No procedure returns content, not even as ciphertext.
@@ -7,6 +7,7 @@ package inboundlink
 
 import (
 	"crypto"
+	"net/netip"
 
 	"github.com/sotto-edge/sotto/internal/feature/messaging/contentlink"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/wire"
@@ -21,6 +22,12 @@ const (
 	ReadEpoch contentlink.Procedure[string, int64] = "inbound/epoch"
 	// PostMessage returns when the message is durable.
 	PostMessage contentlink.Procedure[wire.SourceMessage, struct{}] = "inbound/post"
+	// HasMessage reports whether the message's ID is stored.
+	HasMessage contentlink.Procedure[wire.SourceMessage, bool] = "inbound/has"
+	// PutChunk stores the next chunk of an attachment.
+	PutChunk contentlink.Procedure[Chunk, struct{}] = "inbound/chunk"
+	// CancelUploads releases those of the message's files that no message has claimed.
+	CancelUploads contentlink.Procedure[wire.SourceMessage, struct{}] = "inbound/cancel"
 	// ReportReady says whether the KMS has answered the service's last ping.
 	ReportReady contentlink.Procedure[bool, struct{}] = "inbound/ready"
 
@@ -29,6 +36,14 @@ const (
 	FetchChain    contentlink.Procedure[struct{}, [][]byte] = "inbound/chain"
 	SignHandshake contentlink.Procedure[Handshake, []byte]  = "inbound/sign"
 )
+
+// Chunk is the ciphertext of a part of an attachment.
+type Chunk struct {
+	Space, Owner, File string
+	Peer               netip.Addr // of the mail's connection
+	FileSize, Index    int64
+	Data               []byte
+}
 
 // Handshake has the arguments of crypto.MessageSigner.SignMessage.
 type Handshake struct {
