@@ -168,6 +168,7 @@ func (b *roomBreakouts) closeNow(ctx context.Context) *wire.Error {
 	b.setTimer(0)
 	b.set.CloseAll()
 	r.chat.polls.deleteBreakoutPolls()
+	r.chat.whiteboards.deleteBreakoutLogs()
 	moves := map[*Session]string{}
 	for _, m := range r.seated {
 		if m.breakoutID != mainRoom {

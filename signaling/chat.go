@@ -22,6 +22,7 @@ type roomChat struct {
 	log          chat.Log
 	restrictions chat.Restrictions
 	polls        roomPolls
+	whiteboards  roomWhiteboards
 	archivers    map[*Session]int64 // see wire.Participant.ArchivesSince
 }
 

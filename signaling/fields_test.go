@@ -42,7 +42,7 @@ var checkpointFields = map[string]string{
 	"wire.Permissions":              "Publish Subscribe Chat ReadChat Data |",
 	"wire.Guard":                    "Publishers Viewers |",
 	"signaling.roomLobby":           "queue decisions | room links timer",
-	"signaling.roomChat":            "log restrictions polls | room archivers",
+	"signaling.roomChat":            "log restrictions polls | room archivers whiteboards",
 	"signaling.roomPolls":           "set | room",
 	"signaling.roomReactions":       "board | room",
 	"signaling.roomBreakouts":       "set | room timer timerID",

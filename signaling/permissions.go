@@ -28,9 +28,9 @@ func permitRequest(s *apptoken.Session, request wire.Request) *wire.Error {
 		return permitSources(s, sfu.Microphone)
 	case *wire.Subscribe, *wire.Captions:
 		return requirePermission(s.Permissions.Subscribe, "subscribe")
-	case *wire.Chat, *wire.ChatEdit, *wire.React, *wire.PollCreate, *wire.PollVote:
+	case *wire.Chat, *wire.ChatEdit, *wire.React, *wire.PollCreate, *wire.PollVote, *wire.WhiteboardWrite:
 		return requirePermission(s.Permissions.Chat, "chat")
-	case *wire.History, *wire.Archive, *wire.ChatDelete, *wire.PollList, *wire.PollEnd:
+	case *wire.History, *wire.Archive, *wire.ChatDelete, *wire.PollList, *wire.PollEnd, *wire.WhiteboardRead:
 		return requirePermission(s.Permissions.ReadChat, "readChat")
 	case *wire.ViewerLink, *wire.Dial:
 		return refuseOutsider()

@@ -49,6 +49,10 @@ func (sess *Session) handle(l *Link, f wire.Frame) {
 		return // the connection is about to be closed, and the client sends the request to the new owner
 	}
 	defer endOperation()
+	if reply := sess.room.chat.whiteboards.handleRequest(sess, f.Request); reply != nil {
+		l.replyNow(f.ID, reply)
+		return
+	}
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
 	reply, err := sess.execute(ctx, f.Request)

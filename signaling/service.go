@@ -48,8 +48,8 @@ type Service struct {
 }
 
 type counters struct {
-	guardRefusals, credentialsEnded                           atomic.Int64
-	joins, resumes, expired, slow, violations, ingests, views atomic.Int64
+	guardRefusals, credentialsEnded                                               atomic.Int64
+	joins, resumes, expired, slow, violations, ingests, views, whiteboardRefusals atomic.Int64
 
 	overload overloadRefusals
 	e2ee     [group.Occurrences]atomic.Int64
@@ -85,6 +85,8 @@ type Stats struct {
 
 	RefusedMeetings int64 `metric:"overload_refused_meetings_total" help:"Attempts to start a meeting that were refused because the node was overloaded."`
 	RefusedJoins    int64 `metric:"overload_refused_joins_total" help:"Attempts to join or watch a running meeting that were refused because the node was overloaded."`
+
+	WhiteboardRefusals int64 `metric:"whiteboard_refusals_total" help:"Whiteboard requests in meetings that were refused."`
 }
 
 // New returns a Service. The caller closes it.
@@ -264,6 +266,7 @@ func (s *Service) Stats() Stats {
 	st.RefusedMeetings, st.RefusedJoins = s.counters.overload.meetings.Load(), s.counters.overload.joins.Load()
 	st.Joins, st.Resumes, st.Expired = s.counters.joins.Load(), s.counters.resumes.Load(), s.counters.expired.Load()
 	st.Slow, st.Violations = s.counters.slow.Load(), s.counters.violations.Load()
+	st.WhiteboardRefusals = s.counters.whiteboardRefusals.Load()
 	st.Viewers, st.Ingests, st.Views = int(s.viewers.Load()), s.counters.ingests.Load(), s.counters.views.Load()
 	st.Missed = s.lives.missed.Load()
 	st.CredentialsEnded = s.counters.credentialsEnded.Load()

@@ -309,6 +309,7 @@ func (sess *Session) reserve(cause wire.FallbackKind, percResource string) *wire
 // meanwhile.
 func (sess *Session) sit(l *Link, reqID int64, endpoint Endpoint, publish []sfu.Publish, ids map[sfu.Source]sfu.TrackID, t terms) bool {
 	r := sess.room
+	hasWhiteboard := r.chat.whiteboards.isEnabled()
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if sess.ended || r.departed.Load() {
@@ -320,7 +321,7 @@ func (sess *Session) sit(l *Link, reqID int64, endpoint Endpoint, publish []sfu.
 		Version: wire.Version, Session: sess.id, ResumeToken: t.secret, Participant: string(sess.participant), Role: sess.principal.Role,
 		Room: r.id, Limits: sess.svc.cfg.limits(), ICEServers: t.ice,
 		ResumeWindowMs: int(sess.svc.cfg.ResumeWindow / time.Millisecond), HeartbeatMs: int(sess.svc.cfg.Heartbeat / time.Millisecond),
-		Recording: r.recording, CanRecord: sess.svc.cfg.Recorder != nil,
+		Recording: r.recording, CanRecord: sess.svc.cfg.Recorder != nil, Whiteboard: hasWhiteboard,
 		Pass: t.pass, Door: r.admission.policy.Door, Breakouts: r.breakouts.describe(sess.principal.Role == wire.RoleHost), Metadata: r.metadata,
 		Encryption: r.encryption.group.State(), PERC: r.encryption.percMeeting() != "", Guard: r.admission.guard.describe(),
 		AdmittedBy: sess.principal.telephone.sponsor, Admission: sess.principal.telephone.admission,

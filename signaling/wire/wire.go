@@ -75,6 +75,7 @@ func Requests() []Request {
 		&ChatEdit{}, &ChatDelete{}, &History{}, &Hand{}, &React{}, &Rename{}, &Caption{}, &Captions{}, &OwnCaptions{}, &Restart{}, &Leave{}, &EndMeeting{}, &Ping{},
 		&SetEncryption{}, &E2EEKey{}, &E2EECommit{}, &E2EEReady{}, &E2EEReset{}, &E2EEAlarm{}, &Withhold{}, &Archive{}, &Dial{}, &CancelDial{},
 		&ListenDial{}, &TelephoneCommand{}, &TelephoneVideo{}, &ViewerLink{}, &PollCreate{}, &PollVote{}, &PollEnd{}, &PollList{},
+		&WhiteboardRead{}, &WhiteboardWrite{},
 	}
 }
 
@@ -86,6 +87,7 @@ func Replies() []Reply {
 		&ChatEditOK{}, &ChatDeleteOK{}, &HistoryOK{}, &HandOK{}, &ReactOK{}, &RenameOK{}, &CaptionOK{}, &CaptionsOK{}, &OwnCaptionsOK{}, &RestartOK{}, &LeaveOK{}, &EndMeetingOK{}, &PingOK{}, &Failure{},
 		&SetEncryptionOK{}, &E2EEKeyOK{}, &E2EECommitOK{}, &E2EEReadyOK{}, &E2EEResetOK{}, &E2EEAlarmOK{}, &WithholdOK{}, &ArchiveOK{}, &DialOK{}, &CancelDialOK{},
 		&ListenDialOK{}, &TelephoneCommandOK{}, &TelephoneVideoOK{}, &ViewerLinkOK{}, &PollCreateOK{}, &PollVoteOK{}, &PollEndOK{}, &PollListOK{},
+		&WhiteboardReadOK{}, &WhiteboardWriteOK{},
 	}
 }
 
@@ -96,6 +98,6 @@ func Events() []Event {
 		&TrackLive{}, &Speaker{}, &Recording{}, &Unrecorded{}, &ChatLine{}, &Removed{}, &Closing{},
 		&Lobby{}, &Knocked{}, &KnockOver{}, &DoorChanged{}, &GuardChanged{}, &MetadataChanged{}, &ChatEdited{}, &ChatDeleted{}, &Reaction{}, &RoleChanged{}, &CaptionLine{}, &Breakouts{}, &Moved{},
 		&EncryptionChanged{}, &E2EETask{}, &E2EECommitted{}, &E2EEWelcome{}, &E2EEExcluded{}, &CallChanged{},
-		&PollCreated{}, &PollVoted{}, &PollEnded{},
+		&PollCreated{}, &PollVoted{}, &PollEnded{}, &WhiteboardChanged{},
 	}
 }

@@ -27,6 +27,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/feature/messaging/spaces"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/status"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/webhooks"
+	"github.com/sotto-edge/sotto/internal/feature/messaging/whiteboards"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/xmpplink"
 	"github.com/sotto-edge/sotto/internal/feature/operations/history"
 	"github.com/sotto-edge/sotto/internal/feature/recording/catalog"
@@ -42,7 +43,7 @@ func CoreStore(data string, cfg config.Config) store.Config {
 		Domains: []*store.Domain{
 			signaling.Domain, activity.Domain, history.Domain, directory.Domain, sharedstate.Domain, spaces.Domain, files.Domain, settings.Domain, retention.Domain, contacts.Domain, outbox.Domain,
 			contentlink.Domain, federation.Domain, index.Domain, push.Domain, compliance.Domain, webhooks.Domain, status.Domain, calendar.Domain, xmpplink.Domain,
-			adminaccess.Domain, usage.Domain, catalog.Domain, access.Domain, dbwitness.Domain, calls.Domain, phonecalls.Domain,
+			adminaccess.Domain, usage.Domain, catalog.Domain, access.Domain, dbwitness.Domain, calls.Domain, phonecalls.Domain, whiteboards.Domain,
 		},
 	}
 }

@@ -26,6 +26,7 @@ func registerCalls(m *Messaging, operations *spaces.Service, publishers []spaces
 		}
 		m.AddTask("call push", ringer.Run)
 	}
+	registerWhiteboards(m, operations.Messages, publishers)
 	registerPhoneCalls(m, ringer)
 	s := calls.New(cfg)
 	s.Register(m.server)

@@ -11,6 +11,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/feature/messaging/phonecalls"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/retention"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/spaces"
+	"github.com/sotto-edge/sotto/internal/feature/messaging/whiteboards"
 	"github.com/sotto-edge/sotto/internal/obs"
 	"github.com/sotto-edge/sotto/internal/store"
 	"github.com/sotto-edge/sotto/internal/xmppaddr"
@@ -60,7 +61,12 @@ func (p *policy) start(m *Messaging, service *spaces.Service, server *api.Server
 	database := m.cfg.Database
 	sweeper := retention.NewSweeper(retention.SweeperConfig{
 		Database: database, Spaces: service.Spaces, Preserver: p.preserver, Clock: m.cfg.Store.NewRetentionClock(time.Now(), m.cfg.Log), Log: m.cfg.Log,
-		ExpireOthers: phonecalls.Expire,
+		ExpireOthers: func(tx *store.Tx, now time.Time) error {
+			if err := phonecalls.Expire(tx, now); err != nil {
+				return err
+			}
+			return whiteboards.Expire(tx, now)
+		},
 	})
 	p.eraser.Database, p.eraser.Spaces = database, service.Spaces
 	admin.RegisterRetention(p.admin, sweeper, &p.eraser)

@@ -725,6 +725,47 @@ export interface PollListRequest {
   type: "poll.list";
 }
 
+/**
+ * WhiteboardReadRequest requests entries of the whiteboard of the client's room or breakout room, and subscribes the
+ * session to its changes.
+ */
+export interface WhiteboardReadRequest {
+  type: "whiteboard.read";
+  /** Id of the client's breakout room; empty for the main room. At most 64 bytes. */
+  breakout?: string;
+  /** The log of the previous reply. If it is not the current one, after is ignored. At most 64 bytes. */
+  log?: string;
+  /** The position of the previous reply. */
+  after?: number;
+  /** Request no entries, and only an empty event when the whiteboard is first written. */
+  peek?: boolean;
+}
+
+/** WhiteboardWriteRequest stores entries and relays them to the other subscribers. It can be repeated. */
+export interface WhiteboardWriteRequest {
+  type: "whiteboard.write";
+  /** Id of the client's breakout room; empty for the main room. At most 64 bytes. */
+  breakout?: string;
+  /** At most 64 items. */
+  entries: WhiteboardEntry[];
+  /** Relay one entry without storing it, as for a cursor. The server may drop it. */
+  transient?: boolean;
+}
+
+/** WhiteboardEntry is a state of one element of a whiteboard. The server does not interpret it. */
+export interface WhiteboardEntry {
+  /** Random id of the entry. At most 32 bytes. */
+  id: string;
+  /** Id of the element. At most 32 bytes. */
+  element: string;
+  /** Ids of the element's entries that this state includes. The server deletes them. At most 16 items. */
+  replaces?: string[];
+  /** A JSON object in base64url, in a meeting without end-to-end encryption. At most 61440 bytes. */
+  text: string;
+  /** The end-to-end encrypted object, in base64url; text is then empty. At most 61440 bytes. */
+  sealed?: string;
+}
+
 // Replies, sent by the server with the id of their request in re.
 
 /** JoinOK confirms a join. Events follow, starting at seq 1 and including the first offer. */
@@ -756,6 +797,8 @@ export interface JoinOK {
   recording: RecordingState;
   /** Whether recording is enabled on this server. */
   canRecord: boolean;
+  /** Whether the meeting's organization has turned whiteboards on. */
+  whiteboard?: boolean;
   /** Rejoin token, for a new join after the session has ended. Keep it secret. Removal by a host revokes it. */
   pass: string;
   /** The room's admission policy. */
@@ -1425,6 +1468,22 @@ export interface Vote {
   own?: boolean;
 }
 
+/** WhiteboardReadOK returns a page of entries. */
+export interface WhiteboardReadOK {
+  type: "whiteboard.read.ok";
+  /** Changes when the meeting moves to another server, which starts with an empty whiteboard. */
+  log: string;
+  entries: WhiteboardEntry[];
+  position: number;
+  /** Whether entries follow the position. */
+  more: boolean;
+}
+
+/** WhiteboardWriteOK confirms the request. */
+export interface WhiteboardWriteOK {
+  type: "whiteboard.write.ok";
+}
+
 // Events, sent by the server with a seq that grows by one.
 
 /** OfferEvent is an SDP offer from the server. The server sends the next one only after the answer. */
@@ -1952,6 +2011,17 @@ export interface PollEndedEvent {
   deleted?: boolean;
 }
 
+/** WhiteboardChangedEvent relays a write. Its seq is 0, and it is not repeated after a resume. */
+export interface WhiteboardChangedEvent {
+  type: "whiteboard";
+  /** Participant id of the writer. */
+  from: string;
+  /** Id of the breakout room; empty for the main room. */
+  breakout: string;
+  entries: WhiteboardEntry[];
+  transient?: boolean;
+}
+
 // Bodies of the HTTP calls.
 
 /** MeetingRequest is the body of POST /api/v1/meetings. */
@@ -2306,7 +2376,9 @@ export type ClientRequest =
   | PollCreateRequest
   | PollVoteRequest
   | PollEndRequest
-  | PollListRequest;
+  | PollListRequest
+  | WhiteboardReadRequest
+  | WhiteboardWriteRequest;
 
 /** Every reply. */
 export type ServerReply =
@@ -2364,7 +2436,9 @@ export type ServerReply =
   | PollCreateOK
   | PollVoteOK
   | PollEndOK
-  | PollListOK;
+  | PollListOK
+  | WhiteboardReadOK
+  | WhiteboardWriteOK;
 
 /** Every event. */
 export type ServerEvent =
@@ -2408,7 +2482,8 @@ export type ServerEvent =
   | CallChangedEvent
   | PollCreatedEvent
   | PollVotedEvent
-  | PollEndedEvent;
+  | PollEndedEvent
+  | WhiteboardChangedEvent;
 
 /** What the client sends: a request with an id that it has not used before in this session. */
 export type ClientFrame = ClientRequest & { id: number };
@@ -2471,4 +2546,6 @@ export interface ReplyTo {
   "poll.vote": PollVoteOK;
   "poll.end": PollEndOK;
   "poll.list": PollListOK;
+  "whiteboard.read": WhiteboardReadOK;
+  "whiteboard.write": WhiteboardWriteOK;
 }

@@ -76,6 +76,9 @@ type Stats struct {
 
 // Server is the HTTP handler of the messaging API.
 type Server struct {
+	// HasWhiteboards reports whether an organization has turned whiteboards on. Set it before the first request.
+	HasWhiteboards func(domain string) bool
+
 	cfg           Config
 	api           *httpapi.API
 	reads, writes *limiter
@@ -200,7 +203,7 @@ func (s *Server) ServeAs(w http.ResponseWriter, r *http.Request, caller Caller) 
 	s.requests.Add(1)
 	s.load.CountRequest()
 	limits := s.writes
-	if r.Method == http.MethodGet {
+	if r.Method == http.MethodGet || isWhiteboardPath(r.URL.Path) { // drawing must not use up the rate of messages
 		limits = s.reads
 	}
 	if !limits.allow(caller.Account) {
@@ -231,6 +234,9 @@ func (s *Server) authenticate(r *http.Request) (Caller, error) {
 	caller := Caller{account, claims}
 	if isCompliancePath(r.URL.Path) {
 		return caller, nil
+	}
+	if isWhiteboardPath(r.URL.Path) && !s.hasWhiteboards(account) { // also in the spaces of other organizations
+		return caller, wire.Errorf(wire.CodeFeatureDisabled, "whiteboards are turned off for %s", claims.Domain)
 	}
 	return caller, caller.RequireFeature(featureswitch.Messaging)
 }

@@ -16,6 +16,16 @@ func (c Caller) RequireFeature(name string) error {
 	return nil
 }
 
+func (s *Server) hasWhiteboards(account string) bool {
+	return s.HasWhiteboards != nil && s.HasWhiteboards(wire.DomainOf(account))
+}
+
+func isWhiteboardPath(path string) bool {
+	rest, inSpace := strings.CutPrefix(path, wire.BasePath+"/spaces/")
+	_, collection, _ := strings.Cut(rest, "/")
+	return inSpace && strings.HasPrefix(collection, "whiteboards/")
+}
+
 // isCompliancePath reports whether a request is for an operation of compliance officers. The
 // switches do not apply there, because the administrators whom they oversee set them.
 func isCompliancePath(path string) bool {

@@ -66,6 +66,7 @@ func (s *Server) registerSpaces() {
 				return nil, err
 			}
 			page, err := s.cfg.Federation.MergeSpaces(ctx, actor, local, in.After, in.Limit)
+			page.Whiteboards = s.hasWhiteboards(actor)
 			if err == nil && s.cfg.ReadRetentionDays != nil {
 				page.RetentionDays, err = s.cfg.ReadRetentionDays(ctx, wire.DomainOf(actor))
 			}

@@ -10,6 +10,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/feature/messaging/content"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/contentlink"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/terms"
+	"github.com/sotto-edge/sotto/internal/feature/messaging/whiteboards"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/wire"
 	"github.com/sotto-edge/sotto/kms/keyring"
 )
@@ -23,6 +24,7 @@ var Discovery = content.Definition{Name: wire.DiscoveryService, Type: keyring.Di
 	return content.Service{Operations: map[string]content.Operation{
 		wire.ScanOperation:  newOperation(env, wire.ScanOperation, describeInFull, discovery{env}.search),
 		wire.ChunkOperation: newChunkOperation(env),
+		whiteboardOperation: newOperation(env, whiteboardOperation, describeInFull, discovery{env}.readWhiteboard),
 	}}, nil
 }}
 
@@ -93,8 +95,15 @@ func (d discovery) search(ctx context.Context, q wire.DiscoveryQuery) (wire.Reco
 
 // addMatches returns the position up to which it has read.
 func (d discovery) addMatches(ctx context.Context, p *page, keywords terms.Expression, stored compliance.ScanPage) (compliance.Position, error) {
+	cards, err := whiteboards.ListCards.Call(ctx, d.env.Core, stored.Next.Space)
+	if err != nil {
+		return stored.Next, err
+	}
 	for i, state := range stored.States {
 		r, err := decryptRecord(ctx, d.env.Keys, stored.Next.Space, state.Message)
+		if err == nil && state.Message.Content != nil && slices.Contains(cards, r.Sequence) {
+			err = d.appendWhiteboardText(ctx, &r, state.Message.ID)
+		}
 		if r.Replaced, r.DeletedBy = state.Replaced.UTC(), state.DeletedBy; err == nil && matchesKeywords(keywords, r) {
 			err = p.add(ctx, r)
 		}

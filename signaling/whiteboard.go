@@ -1,0 +1,180 @@
+package signaling
+
+import (
+	"cmp"
+	"maps"
+	"time"
+
+	"golang.org/x/time/rate"
+
+	"github.com/sotto-edge/sotto/internal/featureswitch"
+	"github.com/sotto-edge/sotto/internal/id"
+	"github.com/sotto-edge/sotto/signaling/internal/whiteboard"
+	"github.com/sotto-edge/sotto/signaling/wire"
+)
+
+const (
+	maxWhiteboardBytes       = 16 << 20 // of a meeting with its breakout rooms
+	whiteboardBytesPerSecond = 1 << 20  // that one session writes
+	maxCursorBytes           = 16 << 10
+	// cursorFramesPerSecond bounds a meeting's fan-out, which is quadratic in the number of subscribers.
+	cursorFramesPerSecond = 10_000
+)
+
+// optionalFeatures is implemented by a Config.Accounts whose organizations can turn features on.
+type optionalFeatures interface {
+	HasOptedIn(organization, feature string) bool
+}
+
+// roomWhiteboards handles the whiteboard requests of one room. The room's lock guards its state.
+//
+// Checkpoints have no deltas, so they include neither this state nor its events and replies. After a
+// takeover, clients write their copies again (docs/reference/whiteboard.md).
+type roomWhiteboards struct {
+	room        *room
+	logs        map[string]*whiteboard.Log // by breakout ID
+	subscribers map[*Session]*whiteboardSubscriber
+	cursors     *rate.Limiter
+}
+
+type whiteboardSubscriber struct {
+	wantsEntries bool
+	writes       *rate.Limiter // in bytes
+}
+
+// isEnabled is called without the room's lock.
+func (w *roomWhiteboards) isEnabled() bool {
+	features, ok := w.room.svc.cfg.Accounts.(optionalFeatures)
+	organization := cmp.Or(w.room.admission.guard.organization.Load(), new(""))
+	return ok && features.HasOptedIn(*organization, featureswitch.Whiteboard)
+}
+
+// handleRequest returns nil for a request of another component.
+func (w *roomWhiteboards) handleRequest(sess *Session, request wire.Request) wire.Reply {
+	read, isRead := request.(*wire.WhiteboardRead)
+	write, isWrite := request.(*wire.WhiteboardWrite)
+	if !isRead && !isWrite {
+		return nil
+	}
+	refusal := permitRequest(sess.principal.application, request)
+	switch {
+	case refusal != nil:
+	case !w.isEnabled():
+		refusal = refuse(wire.NotFound, "whiteboards are turned off for this organization", "ask an administrator")
+	case isRead:
+		return w.readEntries(sess, read)
+	default:
+		if refusal = w.writeEntries(sess, write); refusal == nil {
+			return &wire.WhiteboardWriteOK{}
+		}
+	}
+	sess.svc.counters.whiteboardRefusals.Add(1)
+	return &wire.Failure{Error: *refusal}
+}
+
+// subscribe returns the session's whiteboard and subscription. The room's lock is held.
+func (w *roomWhiteboards) subscribe(sess *Session) (*whiteboard.Log, *whiteboardSubscriber) {
+	if w.logs == nil {
+		w.logs, w.subscribers = map[string]*whiteboard.Log{}, map[*Session]*whiteboardSubscriber{}
+		w.cursors = rate.NewLimiter(cursorFramesPerSecond, cursorFramesPerSecond)
+	}
+	if w.logs[sess.breakoutID] == nil {
+		w.logs[sess.breakoutID] = &whiteboard.Log{ID: id.New("w_")}
+	}
+	if w.subscribers[sess] == nil {
+		maps.DeleteFunc(w.subscribers, func(other *Session, _ *whiteboardSubscriber) bool { return other.ended })
+		w.subscribers[sess] = &whiteboardSubscriber{writes: rate.NewLimiter(whiteboardBytesPerSecond, whiteboardBytesPerSecond)}
+	}
+	return w.logs[sess.breakoutID], w.subscribers[sess]
+}
+
+// checkBreakout refuses a request that a move of the session has overtaken. The room's lock is held.
+func (w *roomWhiteboards) checkBreakout(sess *Session, breakoutID string) *wire.Error {
+	if sess.breakoutID != breakoutID {
+		return refuse(wire.Conflict, "the participant is in another room", "")
+	}
+	return nil
+}
+
+func (w *roomWhiteboards) readEntries(sess *Session, q *wire.WhiteboardRead) wire.Reply {
+	w.room.mu.Lock()
+	defer w.room.mu.Unlock()
+	if refusal := w.checkBreakout(sess, q.Breakout); refusal != nil {
+		return &wire.Failure{Error: *refusal}
+	}
+	log, subscriber := w.subscribe(sess)
+	subscriber.wantsEntries = subscriber.wantsEntries || !q.Peek
+	return log.ReadPage(q)
+}
+
+func (w *roomWhiteboards) validateWrite(sess *Session, q *wire.WhiteboardWrite) *wire.Error {
+	switch {
+	case len(q.Entries) == 0:
+		return refuse(wire.BadRequest, "field entries is empty", "")
+	case q.Transient && (len(q.Entries) > 1 || whiteboard.Measure(q.Entries...) > maxCursorBytes):
+		return refuse(wire.TooLarge, "a transient write has one entry of at most 16 KiB", "")
+	}
+	for _, e := range q.Entries {
+		if refusal := w.room.encryption.validateMessage(sess, e.Text, e.Sealed); refusal != nil {
+			return refusal
+		}
+	}
+	return nil
+}
+
+func (w *roomWhiteboards) writeEntries(sess *Session, q *wire.WhiteboardWrite) *wire.Error {
+	if refusal := w.validateWrite(sess, q); refusal != nil {
+		return refusal
+	}
+	w.room.mu.Lock()
+	defer w.room.mu.Unlock()
+	if refusal := cmp.Or(w.room.chat.checkSender(sess), w.checkBreakout(sess, q.Breakout)); refusal != nil {
+		return refusal
+	}
+	log, subscriber := w.subscribe(sess)
+	free, wasEmpty := maxWhiteboardBytes, log.Bytes() == 0
+	for _, other := range w.logs {
+		free -= other.Bytes()
+	}
+	switch {
+	case !subscriber.writes.AllowN(time.Now(), whiteboard.Measure(q.Entries...)):
+		return &wire.Error{Code: wire.RateLimited, Message: "too many whiteboard changes", RetryAfterMs: 200}
+	case q.Transient && !w.cursors.AllowN(time.Now(), len(w.subscribers)):
+		return nil
+	case !q.Transient && !log.Append(q.Entries, free):
+		return refuse(wire.TooLarge, "the whiteboard is full", "delete some elements")
+	}
+	event := wire.WhiteboardChanged{From: string(sess.participant), Breakout: sess.breakoutID}
+	if wasEmpty && !q.Transient {
+		w.relayEvent(sess, &event, false)
+	}
+	event.Entries, event.Transient = q.Entries, q.Transient
+	w.relayEvent(sess, &event, true)
+	return nil
+}
+
+// relayEvent sends an event to one of the two kinds of subscribers. The room's lock is held.
+func (w *roomWhiteboards) relayEvent(sender *Session, event wire.Event, wantsEntries bool) {
+	body, ok := w.room.encode(event)
+	for sess, subscriber := range w.subscribers {
+		isReader := !sess.ended && sess.link != nil && sess.breakoutID == sender.breakoutID && sess.principal.mayReadChat()
+		if ok && isReader && sess != sender && subscriber.wantsEntries == wantsEntries {
+			sess.link.offerEvent(body)
+		}
+	}
+}
+
+// deleteBreakoutLogs keeps only the whiteboard of the main room. The room's lock is held.
+func (w *roomWhiteboards) deleteBreakoutLogs() {
+	maps.DeleteFunc(w.logs, func(breakoutID string, _ *whiteboard.Log) bool { return breakoutID != mainRoom })
+}
+
+// offerEvent sends an unnumbered event, unless the client lags: it must not cost the connection.
+func (l *Link) offerEvent(event wire.Body) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if len(l.out)+len(l.held.frames) < l.most/4 && l.bytes+l.held.bytes < l.mostSize/4 {
+		l.queue(queuedFrame{event: event, stateless: true})
+		l.signal()
+	}
+}
