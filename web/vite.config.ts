@@ -11,6 +11,8 @@ const notices: Record<string, string> = {
   suppressor: 'src/lib/noise/rnnoise-license.txt',
   catalog: 'src/pages/messages/emoji/emojibase-license.txt',
   pdf: 'src/pages/messages/viewer/pdfjs-license.txt',
+  board: 'src/pages/whiteboard/licenses.txt',
+  discoveryboard: 'src/pages/whiteboard/licenses.txt',
 };
 
 const hpke = shareHpke();

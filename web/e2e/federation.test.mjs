@@ -9,6 +9,7 @@ import { hangUp, inCall } from './calls.mjs'
 import { chromium, pictures, root, Server, until } from './lab.mjs'
 import { Device } from './messaging.mjs'
 import { pushSettings, receive, subscribe } from './pushservice.mjs'
+import { createBoard, expectSameDrawing, switchWhiteboards, useTool } from './whiteboard.mjs'
 
 function createInstallation(domain, port) {
   const config = `[server]\nlisten = "127.0.0.1:${port}"\nadmin_listen = "127.0.0.1:0"\n[media]\nport = 0\n[identity]\ndomain = "${domain}"\n[kms]\ndomain = "${domain}"\n`
@@ -34,6 +35,7 @@ before(async () => {
     appendFileSync(server.config, `peers = ["${peer.domain}=${peer.url.replace('https', 'wss')}"]\npeer_roots_file = "${roots}"\n[messaging]\nfederation = true\n${pushSettings}`)
     execFileSync(server.binary, ['ctl', '-data', server.data, 'messaging', 'settings', 'set', 'contacts', `external=${peer.domain}`])
   }
+  for (const server of servers) await switchWhiteboards(server, 'on')
   for (const server of servers) {
     server.child.kill('SIGTERM')
     await server.gone
@@ -100,6 +102,15 @@ test('a user of another installation reads, writes and leaves, and is marked as 
   await alice.row('Are you there?')
   await bob.openSpace('Joint launch')
   await bob.shows([...history, 'Are you there?'])
+
+  // Both draw on a whiteboard of the home. Only events carry cursors.
+  await createBoard(bob, 'Timeline')
+  await alice.click('open-board')
+  await alice.see('.wb[data-state=saved]')
+  await Promise.all([useTool(alice, 'line', [0, 0], [50, 0]), useTool(bob, 'ellipse', [0, 0], [50, 50])])
+  await bob.see('.wb-cursor', 'Alice Moreau')
+  await expectSameDrawing([alice, bob], 'line ellipse')
+  await Promise.all([alice.click('board-close'), bob.click('board-close')])
 
   // A call rings across the installations, and names the host of its meeting.
   await bob.click('start-meeting')

@@ -14,6 +14,7 @@ export const suites = {
     'keyholders.test.mjs',
     'account.test.mjs',
     'messaging.test.mjs',
+    'whiteboard.test.mjs',
     'whip.test.mjs',
     'viewerlink.test.mjs',
     'layers.test.mjs',
@@ -113,6 +114,8 @@ export const suites = {
   screens: ['screens.test.mjs', 'stage.test.mjs'],
   services: [
     'incoming-mail.test.mjs',
+    'whiteboard-meeting.test.mjs',
+    'whiteboard-space.test.mjs',
   ],
   sip: [
     'console-trunks.test.mjs',
@@ -124,7 +127,7 @@ export const suites = {
     'telephone.test.mjs',
   ],
   // make bench
-  timing: ['longhistory.test.mjs', 'calls.test.mjs', 'sidebar.test.mjs', 'player.test.mjs', 'hold.test.mjs', 'impairment.test.mjs', 'svc.test.mjs', 'layers.test.mjs', 'recording.test.mjs', 'prompt.test.mjs', 'data.test.mjs', 'cpu.test.mjs'],
+  timing: ['whiteboard-timing.test.mjs', 'longhistory.test.mjs', 'calls.test.mjs', 'sidebar.test.mjs', 'player.test.mjs', 'hold.test.mjs', 'impairment.test.mjs', 'svc.test.mjs', 'layers.test.mjs', 'recording.test.mjs', 'prompt.test.mjs', 'data.test.mjs', 'cpu.test.mjs'],
 }
 
 /** Files that run with no other file beside them, because without CPU time browsers reduce their video resolution, and calls ring out. */

@@ -26,7 +26,6 @@ func registerCalls(m *Messaging, operations *spaces.Service, publishers []spaces
 		}
 		m.AddTask("call push", ringer.Run)
 	}
-	registerWhiteboards(m, operations.Messages, publishers)
 	registerPhoneCalls(m, ringer)
 	s := calls.New(cfg)
 	s.Register(m.server)

@@ -10,7 +10,7 @@ const nonceBytes = 12;
 const maxKeys = 1024;
 const noData = new Uint8Array();
 
-export type MessageKind = 'chat' | 'caption' | 'poll' | 'vote';
+export type MessageKind = 'chat' | 'caption' | 'poll' | 'vote' | 'whiteboard';
 
 export interface Opened {
   readonly fields: Record<string, unknown>;

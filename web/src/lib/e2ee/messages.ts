@@ -12,7 +12,7 @@ const maxNonces = 4096;
 
 export interface MessageHooks {
   /** The epoch to encrypt under, or null to send plaintext. Waits for keys; rejects if none come. */
-  sendEpoch(): Promise<number | null>;
+  sendEpoch(kind?: MessageKind): Promise<number | null>;
   /** Resolves when the keys for the messages received so far are there, or will not come. */
   keysSettled(): Promise<void>;
   /** Live plaintext belongs to a fallback; the history may have some of an earlier one. */
@@ -64,7 +64,7 @@ export class Messages implements ObjectCipher {
   }
 
   async sealObject(kind: MessageKind, fields: object): Promise<string> {
-    const epoch = await this.hooks.sendEpoch();
+    const epoch = await this.hooks.sendEpoch(kind);
     return epoch === null ? '' : this.keys.seal(epoch, kind, fields);
   }
 

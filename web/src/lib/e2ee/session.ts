@@ -115,7 +115,7 @@ export class EncryptionSession {
       waitFor: (condition) => this.waitFor(condition), alarm: (alarm) => this.alarm(alarm),
     });
     const messages = new Messages(this.chatKeys, {
-      sendEpoch: () => this.chatEpoch(),
+      sendEpoch: (kind) => this.chatEpoch(kind === 'whiteboard' && store.get().encryption.policy !== 'off'),
       keysSettled: () => this.waitFor(() => this.membership.current !== null),
       plaintextAllowed: async (live) => {
         await this.queue;
@@ -340,11 +340,11 @@ export class EncryptionSession {
     this.checkRoster();
   }
 
-  private async chatEpoch(): Promise<number | null> {
+  private async chatEpoch(ignoresFallback: boolean): Promise<number | null> {
     await this.waitFor(() => this.inFallback || this.membership.current !== null);
     const { holds, allowsPlaintext } = this.hooks.sendConsent;
     if (holds || (this.inFallback && !allowsPlaintext)) throw new Failure('e2ee_consent');
-    if (this.inFallback) return null;
+    if (this.inFallback && !ignoresFallback) return null;
     this.checkRoster();
     const epoch = this.membership.current;
     if (!epoch || this.isCatchingUp || this.store.get().encryption.paused) throw new Failure('e2ee_no_key');

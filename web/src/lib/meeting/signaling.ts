@@ -396,6 +396,7 @@ export class Signaling {
       return '';
     }
     if (frame.seq === undefined || this.state !== 'open') return 'unexpected frame';
+    if (frame.type === 'whiteboard' && frame.seq === 0) this.handler.event(frame as unknown as ServerEvent);
     if (frame.seq <= this.lastSeq) return ''; // seen before the drop
     if (frame.seq !== this.lastSeq + 1) return 'gap'; // the resume asks again from where we stand
     this.lastSeq = frame.seq;

@@ -92,6 +92,8 @@ export interface State {
   recording: RecordingState;
   unrecorded: readonly UnrecordedTrack[]; // tracks that the recording is missing now; empty except for hosts
   application: ApplicationClaims | null; // of the latest join token
+  /** @internal */
+  hasWhiteboard?: boolean;
   canRecord: boolean; // this server does
   guard: Guard | null; // what the hosts have allowed; null if the room is not guarded
   door: Door; // who else may come in
@@ -342,7 +344,7 @@ function joined(s: State, reply: JoinOK): State {
   return {
     ...s, screen: 'meeting', busy: '', problem: '', lobby: '', link: 'open',
     room: reply.room, me: reply.participant, role: reply.role, people: readRoster(reply.roster), slots: [], speaker: '', spoke: '', quality: {}, own,
-    recording: reply.recording ?? notRecorded, ...noRecordingWarnings, canRecord: reply.canRecord ?? false, recordingBusy: false,
+    recording: reply.recording ?? notRecorded, ...noRecordingWarnings, canRecord: reply.canRecord ?? false, hasWhiteboard: reply.whiteboard, recordingBusy: false,
     door: reply.door ?? open, guard: reply.guard ?? null, knocks: reply.knocks ?? [], breakouts: readBreakouts(reply.breakouts), breakout: '',
     calls: [], reactions: [], captions: [], mine: [...s.mine, reply.participant],
     encryption: { ...initialEncryption, pin: s.encryption.pin, log: s.encryption.log, alarms: s.encryption.alarms, alarmCounts: s.encryption.alarmCounts },

@@ -81,6 +81,8 @@ export class MessagingClient {
   readonly services: Services;
   /** @internal The retention period of the own organization's spaces; 0 if there is none. */
   retentionDays = 0;
+  /** @internal Whether the own organization has turned whiteboards on. */
+  hasWhiteboards = false;
   /** @internal Whether the appliance has listed the spaces. */
   isListed = false;
   /** @internal For features of the page that keep their own state. */
@@ -303,6 +305,7 @@ export class MessagingClient {
       const page = await this.services.transport.call<wire.Spaces>('GET', `/spaces?limit=${maxPageSize}&after=${states.at(-1)?.id ?? ''}`)
         .catch((e: unknown) => { throw hasCode(e, 'not_found') ? new Failure('no_messaging') : e; });
       this.retentionDays = page.retentionDays ?? 0;
+      this.hasWhiteboards = page.whiteboards ?? false;
       states.push(...page.spaces);
       more = page.more && page.spaces.length > 0;
     }

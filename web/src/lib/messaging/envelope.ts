@@ -11,7 +11,7 @@ const maxNesting = 64;
 
 /** The associated data of a ciphertext, which opens in no other context. */
 export interface Context {
-  purpose: 'message' | 'title' | 'reactions' | 'upload' | 'request' | 'response' | 'preview';
+  purpose: 'message' | 'title' | 'reactions' | 'upload' | 'request' | 'response' | 'preview' | 'whiteboard';
   resource: string;
   key: string;
   sender: string;

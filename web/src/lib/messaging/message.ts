@@ -24,6 +24,8 @@ export interface Content {
   readonly meeting?: string;
   /** @internal */
   readonly call?: CallContent;
+  /** @internal The message is the card of a whiteboard, and its text is the name. */
+  readonly whiteboard?: boolean;
   /** @internal The message that this one quotes. */
   readonly quote?: Quote;
   /** At most ten files, each from an `Upload` to this space. */
@@ -80,6 +82,7 @@ function parseContent(plaintext: Plaintext | null): Content | null {
   const quote = parseQuote(plaintext['quote']);
   return {
     text, mentions: listStrings(mentions), ...(call && { call }), ...(quote && { quote }),
+    ...(plaintext['whiteboard'] === true && { whiteboard: true }),
     ...(files.length > 0 ? { files } : {}), ...(typeof meeting === 'string' && meeting ? { meeting } : {}),
   };
 }

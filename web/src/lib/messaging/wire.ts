@@ -20,6 +20,8 @@ export type Notify = 'all' | 'mentions' | 'none';
 /** The presence of an account, over all its devices. */
 export type Presence = 'active' | 'away' | 'offline';
 export type Role = Member['role'];
+export type WhiteboardEntry = Messaging['WhiteboardEntry'];
+export type WhiteboardPage = Messaging['WhiteboardPage'];
 
 /** `key` is a key URI, and `data` is base64. */
 export type Sealed = Messaging['Sealed'];
@@ -60,6 +62,7 @@ export type Event =
   | { type: 'invitations' }
   | { type: 'phone' }
   | { type: 'call'; space: string; sequence: number }
+  | { type: 'whiteboard'; space: string; sequence: number; whiteboard?: Messaging['WhiteboardWrite'] }
   | { type: 'preview'; space: string; sequence: number }
   | { type: 'read'; space: string; account: string; sequence: number }
   | { type: 'typing'; space: string; account: string; thread?: number }

@@ -13,3 +13,4 @@ export { StreamDialog } from './streaming/streamdialog';
 export { CallList } from './telephone/calllist';
 export { PhoneDialog } from './telephone/phonedialog';
 export { VideoProblem, followRoomSystems } from './telephone/roomsystems';
+export { WhiteboardSlot } from './whiteboard/slot';

@@ -16,6 +16,7 @@ type Setting = 'inherit' | 'on' | 'off';
 interface Target { readonly scope: 'organization' | 'group' | 'user'; readonly id?: string }
 
 export const featureOrder = ['meetings', 'recording', 'captions', 'telephone', 'messaging', 'files', 'bots'];
+const organizationOnly = ['whiteboard'];
 
 function loadFeatures({ scope, id = '' }: Target): Promise<Features> {
   if (scope === 'user') return api.get('/v1/users/{user}/features', { path: { user: id } });
@@ -28,9 +29,9 @@ function saveFeatures({ scope, id = '' }: Target, body: Identity['FeatureChange'
 }
 
 function FeatureForm({ target, features: { switches, effective } }: { target: Target; features: Features }): VNode {
-  const names = [...new Set([...featureOrder, ...Object.keys(effective)])].filter((name) => name in effective);
   const isRoot = target.scope === 'organization';
-  const toSetting = (name: string): Setting => (switches[name] === undefined ? (isRoot ? 'on' : 'inherit') : switches[name] ? 'on' : 'off');
+  const names = [...new Set([...featureOrder, ...Object.keys(effective)])].filter((name) => name in effective && (isRoot || !organizationOnly.includes(name)));
+  const toSetting = (name: string): Setting => (switches[name] === undefined && !isRoot ? 'inherit' : switches[name] ?? effective[name] ? 'on' : 'off');
   const form = useForm<Record<string, Setting>>(Object.fromEntries(names.map((name) => [name, toSetting(name)])));
   const submit = (): Promise<void> => announceSaved(saveFeatures(target, {
     switches: Object.fromEntries(Object.entries(form.values).filter(([, setting]) => setting !== 'inherit').map(([name, setting]) => [name, setting === 'on'])),
@@ -41,7 +42,7 @@ function FeatureForm({ target, features: { switches, effective } }: { target: Ta
     <Form write onSubmit={submit}>
       <div class="switches">
         {names.map((name) => (
-          <SelectField key={name} label={t.value('feature', name)} help={featureOrder.includes(name) ? t.value('help', name) : undefined} {...form.bind(name)}
+          <SelectField key={name} label={t.value('feature', name)} help={t.has(`help.${name}`) ? t.value('help', name) : undefined} {...form.bind(name)}
             error={switches[name] && !effective[name] ? limits('overLimit') : null}
             options={[...(isRoot ? [] : [['inherit', describeInherited(name)] as const]), ['on', t('on')], ['off', t('off')]]} />
         ))}

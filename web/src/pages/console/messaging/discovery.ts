@@ -43,7 +43,10 @@ export interface MessageRecord {
   reactions?: Record<string, string[]>;
   files?: RecordFile[];
   unreadable?: boolean;
+  whiteboard?: string;
 }
+
+interface WhiteboardEntry { element: string; content: Record<string, unknown> | null }
 
 export interface SpaceRecord { id: string; kind: string; title?: string; members: string[] | null; formerMembers?: string[] }
 export interface RecordPage { records: MessageRecord[]; spaces: SpaceRecord[]; cursor: string; warning?: string | undefined }
@@ -73,6 +76,14 @@ export class Discovery {
   async* readFile(space: string, file: StoredFile): AsyncGenerator<Bytes> {
     for (let index = 0; index < countChunks(file.size); index++) {
       yield await openChunk(file, index, fromBase64(await this.call<string>('chunk', { space, file: file.id, index })));
+    }
+  }
+
+  async* readWhiteboard({ space, sequence, whiteboard }: MessageRecord): AsyncGenerator<WhiteboardEntry> {
+    let page: { entries?: WhiteboardEntry[]; position: number; more: boolean } = { position: 0, more: true };
+    while (page.more) {
+      page = await this.call('whiteboard', { space, sequence, whiteboard, after: page.position });
+      yield* page.entries ?? [];
     }
   }
 

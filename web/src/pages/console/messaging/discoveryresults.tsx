@@ -136,6 +136,10 @@ export function Results({ client, query }: Props): VNode {
   const nameOf = (account: string): string => names.get(account)?.label ?? account;
   const download = (record: MessageRecord, file: RecordFile): Promise<void> =>
     saveFile({ name: sanitizeName(file.name), size: file.size }, toStream(client.discovery.readFile(record.space, file)), signal);
+  const saveBoard = async (record: MessageRecord): Promise<void> => {
+    const count = await (await import('./discoveryboard')).saveWhiteboard(client.discovery, record);
+    if (count > 0) showToast(t('whiteboardIncomplete', { count }), 'danger');
+  };
   const describeSpace = (id: string): string => spaces.get(id)?.title || t(spaces.get(id)?.kind === 'direct' ? 'direct' : 'untitled');
   const count = formatNumber(records.length);
   return (
@@ -156,7 +160,12 @@ export function Results({ client, query }: Props): VNode {
             { header: t('space'), cell: (row) => <NameCell name={describeSpace(row.space)} detail={t('participantCount', { count: spaces.get(row.space)?.members?.length ?? 0 })} /> },
             { header: t('message'), cell: (row) => <Content record={row} nameOf={nameOf} download={(file) => download(row, file)} /> },
           ]}
-          actions={(row) => <Button small action="details" onClick={() => openDialog(<RecordDialog record={row} space={spaces.get(row.space)} />)}>{shared('details')}</Button>} />
+          actions={(row) => (
+            <>
+              {row.whiteboard && <Button small action="save-whiteboard" onClick={() => saveBoard(row)}>{t('saveWhiteboard')}</Button>}
+              <Button small action="details" onClick={() => openDialog(<RecordDialog record={row} space={spaces.get(row.space)} />)}>{shared('details')}</Button>
+            </>
+          )} />
       )}
     </Card>
   );

@@ -9,6 +9,7 @@ import type { IconName } from '../../../ui/components/icon';
 import type { MenuEntry, MenuItem } from '../../../ui/components/menu';
 import { t } from '../../../ui/i18n';
 import type { App } from '../app';
+import { isBoardOpen } from '../whiteboard/lazy';
 
 const emojis = ['\u{1f44d}', '\u{2764}\u{fe0f}', '\u{1f602}', '\u{1f62e}', '\u{1f44f}', '\u{1f389}'];
 
@@ -56,6 +57,7 @@ interface ViewActions {
 export function listMoreActions(app: App, view: ViewActions): MenuEntry[] {
   const { state } = app;
   const entries = [...listViewActions(app, view), ...listRecordingActions(app, state)];
+  if (state.hasWhiteboard && isAllowed(state, 'readChat')) entries.unshift(createItem('whiteboard', 'board', t('board.title'), () => isBoardOpen.set(true)));
   if (isAllowed(state, 'readChat')) entries.unshift(createItem('polls', 'poll', t('poll.title'), () => app.panel('polls')));
   if (state.role === 'host') entries.push(null, ...listHostActions(app, state), createItem('breakouts', 'tiles', t('breakout.title'), () => app.dialog('breakouts')));
   return [

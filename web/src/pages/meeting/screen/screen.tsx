@@ -20,6 +20,7 @@ import { Stage } from '../stage/stage';
 import { nameMeeting } from '../title';
 import type { ViewProps } from '../viewprops';
 import { WaitingStrip } from '../waitingroom/waitingstrip';
+import { WhiteboardSlot } from '../whiteboard/lazy';
 import { ArchiveMark, CallStrip, directCallTitle } from './call';
 import { BroadcastMark, ExternalMark, KeyHolderMarks, MarkAnnouncement, RecordingMark } from './marks';
 import { BlockedAudioStrip, ConnectionBanner, SharingStrip } from './strips';
@@ -49,6 +50,7 @@ export function MeetingScreen({ floatingControls, ...props }: ViewProps & { floa
         </div>
         <div class="strips">{strips.map(isolate)}</div>
         <ErrorBoundary><Stage {...props} compact={isFloating} pictureInPicture={pictureInPicture} /></ErrorBoundary>
+        {props.state.hasWhiteboard && isolate(WhiteboardSlot)}
         <div class="air">{isolate(Reactions)}{isolate(Captions)}</div>
       </div>
       <div class="side">{panel !== '' && isolate(panels[panel])}</div>

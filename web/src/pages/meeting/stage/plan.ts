@@ -6,6 +6,9 @@ import type { State, Tile } from '../../../lib/meeting/state';
 import { arrange, floating, isSidewaysPhone, isUprightPhone, settled } from './layout';
 import type { Area, Stage } from './layout';
 
+/** A lower stage, as above a whiteboard, is one row of equal tiles. */
+const minFullHeight = 150;
+
 export interface Placement {
   readonly tile: Tile;
   readonly area: Area;
@@ -29,13 +32,14 @@ export interface StagePlan {
 export function planStage(s: State, stage: Stage, previousOrder: readonly string[], invites = true): StagePlan {
   const { look } = s;
   const all = tiles(s);
-  const large = largeTiles(s, all);
+  const isRow = stage.height < minFullHeight && stage.width > 2.5 * stage.height;
+  const large = isRow ? [] : largeTiles(s, all);
   const small = all.filter((tile) => !large.includes(tile));
   const self = small.find((tile) => tile.self);
   const isAlone = countParticipants(s) <= 1 && large.length === 0;
   const isSpeakerOnly = look.layout === 'speaker' && large.length > 0;
   const isOneToOne = large.length === 0 && all.length === 2 && all.some(canBeMainView);
-  const floats = !isAlone && (look.self === 'corner' || (look.self === 'auto' && (isSpeakerOnly || isOneToOne)));
+  const floats = !isRow && !isAlone && (look.self === 'corner' || (look.self === 'auto' && (isSpeakerOnly || isOneToOne)));
 
   const isSharing = large.some((tile) => tile.kind === 'screen');
   const alone = isSpeakerOnly || (isSharing && look.layout === 'auto' && isSidewaysPhone(stage));
@@ -45,7 +49,7 @@ export function planStage(s: State, stage: Stage, previousOrder: readonly string
   const order = settled(previousOrder, small.filter((tile) => !tile.self).map((tile) => tile.key));
   const grid = order.map((key) => byKey.get(key)!);
   if (self && !floats && (isAlone || look.self !== 'hidden')) grid.unshift(self);
-  const { places, more, hidden, note } = arrange(large, grid, stage, { alone, thumbnails, note: invites && isAlone && !s.application });
+  const { places, more, hidden, note } = arrange(large, grid, stage, { alone, thumbnails, note: invites && !isRow && isAlone && !s.application });
 
   const placements = places.map((place): Placement => ({
     tile: byKey.get(place.key)!, area: place, isLarge: place.large, isFloating: false,

@@ -23,6 +23,7 @@ import { addGroupSuggestions } from '../people/mentionable';
 import { OptionList } from '../options';
 import { matchesQuery, nameOf } from '../people/names';
 import { SuggestionList, useSuggestions } from '../people/suggestions';
+import { NewBoardButton } from '../whiteboard/cards';
 import type { Editor } from './editor';
 import { DraftPreview } from './preview';
 
@@ -98,6 +99,7 @@ export function Composer({ editor, input, canAttach, onSent }: ComposerProps): V
         <textarea ref={input} rows={1} aria-label={label} placeholder={label} {...offered.inputAttributes} value={text}
           onInput={(e) => handleInput(e.currentTarget, e)} onCompositionEnd={(e) => void emoji.completeAtCaret(e.currentTarget)}
           onKeyDown={handleKey} onClick={(e) => suggestAtCaret(e.currentTarget)} onBlur={offered.onDismiss} />
+        {thread === 0 && text === '' && <NewBoardButton space={space} />}
         {canAttach && <AttachButton onAttach={(files) => editor.attachFiles(files)} />}
         <EmojiButton label={m('insertEmoji')} action="insert-emoji" onChoose={insertText} />
         <IconButton class="round primary" type="submit" icon="send" label={m(edit ? 'save' : 'send')} action="send" disabled={!canSubmit} onMouseDown={keepKeyboardOpen} />

@@ -17,6 +17,7 @@ import { PinsBar } from '../pins/list';
 import { RepairBanner } from '../repair/banner';
 import { pathOfSpace } from '../route';
 import { FavoriteButton } from '../sidebar/favorites';
+import { OpenBoard } from '../whiteboard/cards';
 import { Details } from './details';
 import { ConversationHeader } from './header';
 import { Announcer, ExternalBanner } from './notices';
@@ -77,7 +78,11 @@ export function Conversation({ space, thread, target }: ConversationProps): VNod
         <PinsBar space={space} />
         <ExternalBanner space={space} />
         <UnreadThreadsBanner space={space} openThread={thread} />
-        <ErrorBoundary><Pane viewport={viewport} threads={threads} target={target && (thread || target)} input={input} /></ErrorBoundary>
+        <ErrorBoundary>
+          <OpenBoard space={space} target={target} onClosed={() => hasTouchKeyboard() || input.current?.focus()}>
+            <Pane viewport={viewport} threads={threads} target={target && (thread || target)} input={input} />
+          </OpenBoard>
+        </ErrorBoundary>
       </div>
       <Announcer space={space} />
       <ErrorBoundary>

@@ -33,6 +33,7 @@ import { isReadOnly } from '../permissions';
 import { PinMark, listPinActions } from '../pins/actions';
 import { pathOfSpace } from '../route';
 import { UnreadableText } from '../repair/banner';
+import { BoardCard } from '../whiteboard/cards';
 import { MessageBody, toTypedText } from './body';
 import { QuotedMessage } from './quote';
 import { Reactions, useReactionToggle } from './reactions';
@@ -65,7 +66,7 @@ export function MessageRow({ host, message, continued, highlighted }: { host: Ro
       tabIndex={-1} data-sequence={sequence} onPointerEnter={() => setHasToolbar(true)} onFocusIn={() => setHasToolbar(true)}>
       <MessageHeader sender={message.sender} webhook={message.webhook} created={message.created} />
       {content?.quote && <QuotedMessage space={space} quote={content.quote} />}
-      {content?.call ? <CallMessageBody space={space} message={message} /> : content ? <MessageBody space={space} content={content} edited={message.revision > 0} stored /> : (
+      {content?.whiteboard ? <BoardCard space={space} card={message} /> : content?.call ? <CallMessageBody space={space} message={message} /> : content ? <MessageBody space={space} content={content} edited={message.revision > 0} stored /> : (
         <div class="msg-body">
           <p class={joinClasses('msg-absent', unreadable && 'unreadable')}>
             {unreadable && <Icon name="warning" />}{deleted ? m('deleted') : <UnreadableText space={space} message={message} />}
@@ -144,7 +145,7 @@ function listActions(messaging: Messaging, { space, edit, quote }: RowHost, mess
   if (mayExport()) entries.push({ label: m('copy'), action: 'copy', glyph: 'copy', run: () => void app.copy(text, m('copied')) });
   entries.push({ label: historyText('link.copy'), action: 'copy-link', glyph: 'link', run: () => void app.copy(link, historyText('link.copied')) });
   entries.push(...listReadActions(messaging, space, message), ...listPinActions(messaging, space, message));
-  if (own && !isReadOnly(space) && !content?.call && (content?.text || content?.files)) entries.push({ label: m('edit'), action: 'edit', glyph: 'edit', run: () => edit(message) });
+  if (own && !isReadOnly(space) && !content?.call && !content?.whiteboard && (content?.text || content?.files)) entries.push({ label: m('edit'), action: 'edit', glyph: 'edit', run: () => edit(message) });
   if ((own || space.info.moderator) && !space.info.archived) entries.push({ label: m('delete'), action: 'delete', glyph: 'close', danger: true, run: confirmDelete });
   return entries;
 }

@@ -301,6 +301,7 @@ export default {
   'host.quiet': 'Disable participant chat',
   'host.unquiet': 'Enable participant chat',
 
+  'board.title': 'Whiteboard',
   'poll.title': 'Polls',
   'breakout.title': 'Breakout rooms',
   'breakout.open': '{count} rooms are open',

@@ -302,6 +302,7 @@ export default {
   'host.quiet': '参加者のチャットを無効にする',
   'host.unquiet': '参加者のチャットを有効にする',
 
+  'board.title': 'ホワイトボード',
   'poll.title': '投票',
   'breakout.title': 'ブレイクアウトルーム',
   'breakout.open': '{count} 個のルームを開いています',

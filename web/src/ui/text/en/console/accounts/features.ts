@@ -13,6 +13,7 @@ export default {
   'feature.captions': 'Captions',
   'feature.telephone': 'Telephone',
   'feature.messaging': 'Messaging',
+  'feature.whiteboard': 'Whiteboard',
   'feature.files': 'Files',
   'feature.bots': 'Bots and integrations',
   'help.meetings': 'Create and schedule meetings.',
@@ -20,6 +21,7 @@ export default {
   'help.captions': 'Make captions on the device, and start the captions connector.',
   'help.telephone': 'Call telephone numbers from a meeting.',
   'help.messaging': 'Read and send messages.',
+  'help.whiteboard': 'Draw together in meetings and spaces. Applies to all users and guests. DLP and archives do not see whiteboards.',
   'help.files': 'Upload and download files.',
   'help.bots': 'Create bots, and register and approve integrations.',
 };

@@ -35,6 +35,8 @@ export default {
   policy: 'Policy',
   preserved: 'Preserved copy',
   replaced: 'Replaced',
+  saveWhiteboard: 'Save whiteboard',
+  whiteboardIncomplete: 'Unreadable changes that the file lacks: {count}',
   unreadable: 'Cannot be decrypted',
   'kind.joined': 'Joined',
   'kind.left': 'Left',

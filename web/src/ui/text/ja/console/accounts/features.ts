@@ -15,6 +15,7 @@ export default {
   'feature.captions': '字幕',
   'feature.telephone': '電話',
   'feature.messaging': 'メッセージ',
+  'feature.whiteboard': 'ホワイトボード',
   'feature.files': 'ファイル',
   'feature.bots': 'ボットと連携アプリ',
   'help.meetings': '会議の作成と予約',
@@ -22,6 +23,7 @@ export default {
   'help.captions': 'デバイスでの字幕の作成と、字幕コネクタの開始',
   'help.telephone': '会議からの電話発信',
   'help.messaging': 'メッセージの送受信',
+  'help.whiteboard': '会議やスペースで一緒に書き込みます。すべてのユーザーとゲストに適用されます。DLP とアーカイブの対象にはなりません。',
   'help.files': 'ファイルのアップロードとダウンロード',
   'help.bots': 'ボットの作成、連携アプリの登録と承認',
 } satisfies typeof english;

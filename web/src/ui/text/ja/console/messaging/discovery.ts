@@ -37,6 +37,8 @@ export default {
   policy: 'ポリシー',
   preserved: '保全されたコピー',
   replaced: '変更日時',
+  saveWhiteboard: 'ホワイトボードを保存',
+  whiteboardIncomplete: '読み取れなかった {count} 件の変更は、ファイルに含まれていません。',
   unreadable: '復号できません',
   'kind.joined': '参加',
   'kind.left': '退出',

@@ -1,0 +1,92 @@
+// The whiteboard of a room or breakout room, over signaling and under the meeting's chat keys.
+
+import { base64url, fromBase64, utf8 } from '../account/bytes';
+import { Failure, failureOf } from '../api';
+import { parseObject } from '../e2ee/format';
+import type { Room } from '../meeting/room';
+import type { State } from '../meeting/state';
+import type { Store } from '../store';
+import type { ServerEvent, WhiteboardEntry } from '../wire';
+import type { Channel, ChannelListener, Incoming, Outgoing, Position } from './channel';
+import type { Fields } from './element';
+
+type States = Pick<Store<State, never>, 'get' | 'subscribe'>;
+
+function explainRefusal(error: unknown): never {
+  throw failureOf(error).code === 'not_found' ? new Failure('feature_disabled') : error;
+}
+
+/** When this changes, other entries become readable, so all are compared again. */
+const describeKeys = ({ me, encryption: { policy, epoch } }: State): string => `${me}/${policy === 'off'}/${epoch > 0}/`;
+
+export class MeetingChannel implements Channel {
+  readonly pollIntervalMs = 5000;
+  private readonly room: Room;
+  private readonly states: States;
+  private readonly breakout: string;
+  /** A write has the whole state of an element, so plaintext would disclose what was drawn under encryption. */
+  private hasSecrets = false;
+
+  constructor(room: Room, states: States) {
+    this.room = room;
+    this.states = states;
+    this.breakout = states.get().breakout;
+  }
+
+  async read({ log, position }: Position): ReturnType<Channel['read']> {
+    this.requireConnection();
+    const keys = describeKeys(this.states.get());
+    const page = await this.room.ask('whiteboard.read', { breakout: this.breakout, log: log.startsWith(keys) ? log.slice(keys.length) : '', after: position }).catch(explainRefusal);
+    return { ...page, log: keys + page.log, entries: this.wrapEntries(page.entries, '') };
+  }
+
+  async write(outgoing: readonly Outgoing[], transient: boolean): Promise<void> {
+    this.hasSecrets ||= !transient && !this.isUnencrypted;
+    const cipher = this.requireConnection();
+    const entries = await Promise.all(outgoing.map(async ({ content, ...entry }) => {
+      const sealed = await cipher.sealObject('whiteboard', content);
+      if (!sealed && (this.hasSecrets || !this.isUnencrypted)) throw new Failure('needs_encryption');
+      return { ...entry, sealed, text: sealed ? '' : base64url(utf8(JSON.stringify(content))) };
+    }));
+    await this.room.ask('whiteboard.write', { breakout: this.breakout, entries, transient }).catch(explainRefusal);
+  }
+
+  subscribe(listener: ChannelListener): () => void {
+    const handleEvent = (e: ServerEvent): void => {
+      if (e.type === 'whiteboard' && e.breakout === this.breakout) listener.receiveEntries(this.wrapEntries(e.entries, e.from), e.transient ?? false);
+    };
+    let previous = '';
+    const unsubscribe = this.states.subscribe((state) => {
+      const current = describeKeys(state) + state.link + state.breakout;
+      if (current !== previous) listener.refresh();
+      previous = current;
+    });
+    this.room.eventListeners.add(handleEvent);
+    return () => {
+      unsubscribe();
+      this.room.eventListeners.delete(handleEvent);
+    };
+  }
+
+  private get isUnencrypted(): boolean {
+    return this.states.get().encryption.policy === 'off';
+  }
+
+  private requireConnection(): NonNullable<Room['cipher']> {
+    const { link, breakout } = this.states.get();
+    if (!this.room.cipher || link !== 'open' || breakout !== this.breakout) throw new Failure('network');
+    return this.room.cipher;
+  }
+
+  private wrapEntries(entries: readonly WhiteboardEntry[], sender: string): Incoming[] {
+    return entries.map((entry) => ({ id: entry.id, element: entry.element, sender, open: () => this.openEntry(entry).catch(() => null) }));
+  }
+
+  private async openEntry({ text, sealed }: WhiteboardEntry): Promise<Fields | null> {
+    const { cipher } = this.room;
+    if (!sealed) return await cipher?.acceptsPlaintext(true) && this.isUnencrypted ? parseObject(fromBase64(text)) : null;
+    const fields = (await cipher?.openObject('whiteboard', sealed))?.fields ?? null;
+    this.hasSecrets ||= fields?.['state'] !== undefined;
+    return fields;
+  }
+}
