@@ -1,7 +1,7 @@
 // Turns on the recognition of the user's own speech.
 
 import type { VNode } from 'preact';
-import { useState } from 'preact/hooks';
+import { useLayoutEffect, useState } from 'preact/hooks';
 import { checkLanguage, hasLocalRecognition, installLanguage } from '../../../lib/captions/recognizer';
 import { Button } from '../../../ui/components/button';
 import { Checkbox, SelectField } from '../../../ui/components/fields';
@@ -17,7 +17,8 @@ const commonLanguages = ['en-US', 'ja-JP', 'de-DE', 'es-ES', 'fr-FR', 'hi-IN', '
 const pollMs = 2000;
 
 function guessLanguage(): string {
-  const { language } = navigator;
+  const { lang } = document.documentElement;
+  const language = lang === 'en' ? navigator.language : lang; // English is also the fallback of the interface
   return commonLanguages.includes(language) ? language : commonLanguages.find((tag) => tag.startsWith(`${language.split('-')[0]}-`)) ?? language;
 }
 
@@ -29,21 +30,40 @@ export function SpeechSettings({ app }: ViewProps): VNode {
 function RecognitionControls(): VNode {
   const active = useStore(spokenLanguage);
   const [language, setLanguage] = useState(active || guessLanguage());
-  const [failedLanguage, setFailedLanguage] = useState('');
-  const { data: availability } = useQuery(() => checkLanguage(language), [language], pollMs);
-  const selectLanguage = async (tag: string): Promise<void> => {
+  const [isPreparing, setPreparing] = useState(false);
+  const isOn = active !== '' || isPreparing;
+  const select = (tag: string, on: boolean): void => {
+    spokenLanguage.set('');
     setLanguage(tag);
-    if (active) spokenLanguage.set(await checkLanguage(tag) === 'available' ? tag : '');
+    setPreparing(on);
   };
-  const download = async (): Promise<void> => setFailedLanguage(await installLanguage(language) ? '' : language);
-  const status = availability === 'downloadable' && failedLanguage === language ? 'failed' : availability;
+  const activate = (): void => {
+    spokenLanguage.set(language);
+    setPreparing(false);
+  };
   return (
     <>
-      <Checkbox label={t('captions.own')} help={t('captions.own.help')} name="own" value={active !== ''} disabled={!active && availability !== 'available'}
-        onChange={(on) => spokenLanguage.set(on ? language : '')} />
-      <SelectField label={t('captions.spoken')} name="spoken" value={language} onChange={(tag) => void selectLanguage(tag)}
+      <Checkbox label={t('captions.own')} help={t('captions.own.help')} name="own" value={isOn} onChange={(on) => select(language, on)} />
+      <SelectField label={t('captions.spoken')} name="spoken" value={language} onChange={(tag) => select(tag, isOn)}
         options={[...new Set([...commonLanguages, guessLanguage(), language])].map((tag) => [tag, languageName(tag)] as const)} />
-      <p class="help" role="status" data-speech={status}>{status && t(`captions.model.${status}`)}</p>
+      {active && <p class="help" role="status" data-speech="active">{t('captions.model.available')}</p>}
+      {isPreparing && <ModelStatus key={language} language={language} onAvailable={activate} />}
+    </>
+  );
+}
+
+/** Mounted only at the user's request: the check crashes the page in some builds of Chromium, such as its headless shell. */
+function ModelStatus({ language, onAvailable }: { language: string; onAvailable: () => void }): VNode {
+  const [hasFailed, setFailed] = useState(false);
+  const { data: availability } = useQuery(() => checkLanguage(language), [], pollMs);
+  useLayoutEffect(() => {
+    if (availability === 'available') onAvailable();
+  }, [availability]);
+  const download = async (): Promise<void> => setFailed(!await installLanguage(language));
+  const status = availability === 'downloadable' && hasFailed ? 'failed' : availability;
+  return (
+    <>
+      <p class="help warn" role="status" data-speech={status}>{status && t(`captions.model.${status}`)}</p>
       {availability === 'downloadable' && <div><Button small action="download-language" onClick={download}>{t('captions.download')}</Button></div>}
     </>
   );

@@ -9,7 +9,7 @@ export default {
   'captions.download': 'Download language',
   'captions.model.available': 'This language is installed.',
   'captions.model.downloadable': 'Your browser must first download this language from its vendor. No audio is sent there.',
-  'captions.model.downloading': 'Your browser is downloading this language.',
+  'captions.model.downloading': 'Your browser is downloading this language. Keep this dialog open, or turn the setting on again later.',
   'captions.model.failed': 'Your browser could not download this language.',
   'captions.model.unavailable': 'Your browser cannot recognize this language on this device.',
   'captions.unsupported': 'This browser cannot recognize speech on the device. Your speech is captioned only if a host starts the captions connector.',

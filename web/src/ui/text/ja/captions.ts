@@ -11,7 +11,7 @@ export default {
   'captions.download': '言語データをダウンロード',
   'captions.model.available': 'この言語はインストール済みです。',
   'captions.model.downloadable': '先に、ブラウザの提供元から言語データをダウンロードする必要があります。音声が提供元に送信されることはありません。',
-  'captions.model.downloading': '言語データをダウンロードしています。',
+  'captions.model.downloading': '言語データをダウンロードしています。この画面のままお待ちいただくか、あとでもう一度オンにしてください。',
   'captions.model.failed': '言語データをダウンロードできませんでした。',
   'captions.model.unavailable': 'このブラウザでは、この言語をデバイス上で認識できません。',
   'captions.unsupported': 'このブラウザはデバイス上での音声認識に対応していません。ホストが字幕コネクタを開始すると、あなたの発言にも字幕が付きます。',
