@@ -31,6 +31,7 @@ export const suites = {
     'console.test.mjs',
     'localclient.test.mjs',
     'ingest.test.mjs',
+    'captions.test.mjs',
   ],
   // make acceptance
   access: [
@@ -116,6 +117,8 @@ export const suites = {
     'incoming-mail.test.mjs',
     'whiteboard-meeting.test.mjs',
     'whiteboard-space.test.mjs',
+    'captions.test.mjs',
+    'transcripts.test.mjs',
   ],
   sip: [
     'console-trunks.test.mjs',
@@ -128,6 +131,7 @@ export const suites = {
   ],
   // make bench
   timing: ['whiteboard-timing.test.mjs', 'longhistory.test.mjs', 'calls.test.mjs', 'sidebar.test.mjs', 'player.test.mjs', 'hold.test.mjs', 'impairment.test.mjs', 'svc.test.mjs', 'layers.test.mjs', 'recording.test.mjs', 'prompt.test.mjs', 'data.test.mjs', 'cpu.test.mjs'],
+  timing: ['longhistory.test.mjs', 'calls.test.mjs', 'sidebar.test.mjs', 'player.test.mjs', 'hold.test.mjs', 'impairment.test.mjs', 'svc.test.mjs', 'layers.test.mjs', 'recording.test.mjs', 'prompt.test.mjs', 'data.test.mjs', 'cpu.test.mjs', 'captions.test.mjs'],
 }
 
 /** Files that run with no other file beside them, because without CPU time browsers reduce their video resolution, and calls ring out. */
