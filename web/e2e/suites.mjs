@@ -104,6 +104,7 @@ export const suites = {
     'incoming.test.mjs',
     'directory-passwords.test.mjs',
     'companyspaces.test.mjs',
+    'nicknames.test.mjs',
     'sdk.test.mjs',
     'spaceretention.test.mjs',
     'searchterms.test.mjs',
