@@ -43,6 +43,7 @@ before(async () => {
   await alice.page.click('a[href="/messages"]')
   await alice.openSpace('Operations')
   await alice.send('The red team found a red NullPointerException in Kubernetes 👍🏽')
+  await alice.send(`<@${await alice.account('accountName')}> shipped 🎉`)
   await alice.send('髙橋さんとの打ち合わせ team red 회의는 มีประชุมตอนเช้า')
 }, { timeout: 240_000 })
 
@@ -64,6 +65,8 @@ test('a new device reads the titles with few KMS requests', { timeout }, async (
 test('the device and the service mark the same matches', { timeout }, async () => {
   const checkQueries = async () => {
     await alice.search('高橋 打合せ 회의 ประชุม', ['髙橋', '打ち合わせ', '회의', 'ประชุม'])
+    await alice.search(':tada: moreau', ['Moreau', '🎉'])
+    await alice.search('@alice shipped', ['Alice', 'shipped'])
     await alice.search('"red team"', ['red team'])
     await alice.search('pointer ku* 👍', ['NullPointerException', 'Kubernetes', '👍🏽'])
   }

@@ -72,6 +72,16 @@ export class Directory {
     return (this.cache.has(account) ? this.cache : this.restored).get(account);
   }
 
+  /** @internal */
+  isCached(account: string): boolean {
+    return this.cache.has(account);
+  }
+
+  /** @internal Returns the people whose names this client has loaded. */
+  listCached(): Person[] {
+    return [...new Map([...this.restored, ...this.cache]).values()].filter((person) => person !== null);
+  }
+
   /** @internal Sets the entries that `get` returns until their lookup succeeds. */
   restore(people: readonly Person[]): void {
     this.restored = new Map(people.map((person) => [person.account, person]));

@@ -23,6 +23,8 @@ export interface SearchQuery {
   readonly before?: Date | string;
   /** 1 to 50. The default is 20. */
   readonly limit?: number;
+  /** @internal For words of `text`, the mentions and emoji that they also match. */
+  readonly aliases?: Readonly<Record<string, readonly string[]>>;
 }
 
 /** A message that matches a query. */
@@ -71,8 +73,8 @@ export async function searchMessages(channel: ServiceChannel, spaces: readonly S
   return searchLoaded(spaces, query, limit);
 }
 
-async function searchIndex(channel: ServiceChannel, spaces: readonly Space[], { text, space, sender, before, limit }: SearchQuery): Promise<SearchResults> {
-  const output = await channel.call<Output>('search', 'query', { text, space, sender, before: before || undefined, limit });
+async function searchIndex(channel: ServiceChannel, spaces: readonly Space[], { text, space, sender, before, limit, aliases }: SearchQuery): Promise<SearchResults> {
+  const output = await channel.call<Output>('search', 'query', { text, space, sender, before: before || undefined, limit, aliases });
   const hits = await Promise.all((output.hits ?? []).map(async (hit): Promise<SearchHit[]> => {
     const found = spaces.find(({ id }) => id === hit.space);
     if (!found) return [];
@@ -87,11 +89,13 @@ function searchLoaded(spaces: readonly Space[], query: SearchQuery, limit: numbe
   const hits: SearchHit[] = [];
   for (const space of spaces.filter(({ id }) => !query.space || id === query.space)) {
     for (const message of space.listLoaded()) {
-      const { content, sender, created } = message;
+      const { content, sender, created, webhook } = message;
       if (!content || created.getTime() >= before || (query.sender && sender !== query.sender)) continue;
       const names = (content.files ?? []).map(({ name }) => name);
-      const matches = findMatches([content.text, ...names].join('\n'));
-      if (matches) hits.push({ space, message, matches });
+      const aliased = Object.entries(query.aliases ?? {}).filter(([, aliases]) => aliases.some((alias) => content.text.includes(alias.replace(/\ufe0f$/, ''))));
+      const matches = findMatches([content.text, ...names, webhook?.name, webhook?.username, ...aliased.map(([word]) => word)].join('\n'));
+      const emoji = aliased.flatMap(([, aliases]) => aliases.filter((alias) => !alias.startsWith('<@')).map((alias) => alias.replace(/\ufe0f$/, '')));
+      if (matches) hits.push({ space, message, matches: [...matches, ...emoji] });
     }
   }
   hits.sort((a, b) => b.message.created.getTime() - a.message.created.getTime() || b.message.sequence - a.message.sequence);

@@ -4,6 +4,7 @@ import type { Message } from '../../../lib/messaging/message';
 import type { SearchQuery, SearchResults } from '../../../lib/messaging/search';
 import type { Space } from '../../../lib/messaging/space';
 import { useMessaging } from '../context';
+import { findAliases } from './aliases';
 
 const firstRepeatMs = 1000;
 const maxRepeatMs = 30_000;
@@ -45,11 +46,12 @@ export function useMessageSearch(initial: SearchQuery): MessageSearch {
   const { client } = useMessaging();
   const [state, setState] = useState(() => createState(initial));
   const { query, results, loading } = state;
+  const searchMessages = async (page: SearchQuery): Promise<SearchResults> => client.search({ ...page, aliases: await findAliases(client.directory, page.text) });
   useLayoutEffect(() => {
     if (!query || !loading) return;
     const finishRequest = (update: (current: SearchState) => Partial<SearchState>): void =>
       setState((current) => (current.query === query ? { ...current, ...update(current), loading: false } : current));
-    client.search(results ? { ...query, before: results.next } : query).then(
+    searchMessages(results ? { ...query, before: results.next } : query).then(
       (page) => finishRequest((current) => ({ results: appendPage(current.results, page) })),
       (e: unknown) => finishRequest(() => ({ error: failureOf(e).code })),
     );
@@ -61,7 +63,7 @@ export function useMessageSearch(initial: SearchQuery): MessageSearch {
     let active = true;
     const repeatQuery = async (delayMs: number): Promise<void> => {
       await new Promise((resolve) => setTimeout(resolve, delayMs));
-      const page = active ? await client.search(query).catch(() => null) : null;
+      const page = active ? await searchMessages(query).catch(() => null) : null;
       if (!active) return;
       if (page) setState((current) => (current.query === query ? { ...current, results: page } : current));
       void repeatQuery(Math.min(2 * delayMs, maxRepeatMs));
