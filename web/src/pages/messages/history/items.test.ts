@@ -41,3 +41,11 @@ test('outbox entries follow the latest message until they are stored', () => {
   expect(listKeys(messages, { pending })).toEqual(['day 1', '1', '2', 'pending m2', '+pending m3']);
   expect(listKeys(messages, { pending, hasNewer: true })).toEqual(['day 1', '1', '2']);
 });
+
+test('consecutive join notices share a row that names every account and who added it', () => {
+  const messages = Array.from({ length: 12 }, (_, i) => createMessage(i + 1, 0, { kind: i === 2 ? 'left' : 'joined', sender: `by ${i}`, accounts: [String(i)] }));
+  const items = listItems({ messages, root: undefined, hasOlder: false, hasNewer: false, unread: { after: 0, until: 0 }, account: '', pending: [] });
+  const notices = items.flatMap((item) => (item.type === 'notice' ? item.message : []));
+  expect(notices.map(({ sequence, accounts }) => [sequence, accounts.length])).toEqual([[2, 2], [3, 1], [4, 1], [12, 8]]);
+  expect([...notices[0]!.changedBy!]).toEqual([['0', 'by 0'], ['1', 'by 1']]);
+});

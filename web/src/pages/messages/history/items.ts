@@ -7,6 +7,8 @@ import { isSource } from '../../../lib/messaging/source';
 import type { HistoryState } from './loader';
 
 const continuationMs = 5 * 60_000;
+/** In one notice. */
+export const maxNamedAccounts = 8;
 
 /** `continued` means that the previous row has the same sender. */
 export type HistoryItem = { readonly key: string } & (
@@ -30,6 +32,26 @@ function isContinuation(previous: HistoryItem | undefined, sender: string, time:
   if (previous?.type !== 'message') return previous?.type === 'pending';
   const { message } = previous;
   return message.sender === sender && !isSource(sender) && message.replies === 0 && time - message.created.getTime() < continuationMs;
+}
+
+/** Returns null unless both are join notices, and one row can name all their accounts. */
+function combineJoins(earlier: Message, later: Message): Message | null {
+  const notices = [earlier, later];
+  if (notices.some(({ kind, omitted }) => kind !== 'joined' || omitted) || earlier.accounts.length + later.accounts.length > maxNamedAccounts) return null;
+  const changedBy = new Map(notices.flatMap((notice) => notice.accounts.map((account) => [account, notice.changedBy?.get(account) ?? notice.sender] as const)));
+  return { ...later, accounts: [...changedBy.keys()], changedBy };
+}
+
+/** It works backwards, so that loading older messages keeps the keys of the shown rows. */
+function mergeJoinNotices(items: readonly HistoryItem[]): HistoryItem[] {
+  const merged: HistoryItem[] = [];
+  for (const item of [...items].reverse()) {
+    const next = merged.at(-1);
+    const message = item.type === 'notice' && next?.type === 'notice' && combineJoins(item.message, next.message);
+    if (message) merged.pop();
+    merged.push(message ? { key: String(message.sequence), type: 'notice', message } : item);
+  }
+  return merged.reverse();
 }
 
 export function listItems({ messages, root, hasOlder, hasNewer, unread, account, pending }: HistoryContent): HistoryItem[] {
@@ -57,5 +79,5 @@ export function listItems({ messages, root, hasOlder, hasNewer, unread, account,
     if (shown.some(({ id, sender }) => id === entry.id && sender === account)) continue; // stored, but not acknowledged yet
     items.push({ key: `pending ${entry.id}`, type: 'pending', entry, continued: isContinuation(items.at(-1), account, Date.now()) });
   }
-  return items;
+  return mergeJoinNotices(items);
 }

@@ -7,12 +7,10 @@ import { m } from '../../../ui/text/messaging';
 import { useSelector } from '../context';
 import { memoByContent } from '../memo';
 import { joinNames, listNames, nameOf } from '../people/names';
-import { isSameDay } from './items';
+import { isSameDay, maxNamedAccounts } from './items';
 import type { HistoryItem } from './items';
 import { MessageRow, PendingRow, describeReplies } from './message';
 import type { RowHost } from './message';
-
-const maxNamedAccounts = 8;
 
 interface HistoryRowProps {
   readonly item: HistoryItem;
