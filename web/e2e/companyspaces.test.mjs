@@ -3,10 +3,12 @@ import assert from 'node:assert/strict'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { after, before, test } from 'node:test'
+import { hangUp, inCall, prompt, startCall } from './calls.mjs'
 import { chromium, Server, until } from './lab.mjs'
-import { inspectScreen, openDevice, phone, runCtl } from './spaces.mjs'
+import { keys, pushSettings, receive, serviceOrigin } from './pushservice.mjs'
+import { callApi, inspectScreen, openDevice, phone, readSpaceId, runCtl } from './spaces.mjs'
 
-const server = new Server()
+const server = new Server(`[messaging]\n${pushSettings}`)
 const options = { timeout: 180_000 }
 const listings = [] // requests for the whole member list
 let browser
@@ -95,6 +97,49 @@ test('members are mentioned, paged, searched and removed without the whole list'
   assert.deepEqual(listings, [])
 })
 
+test('a member is found by name where the directory needs a whole address', options, async () => {
+  await runCtl(server, 'policy', 'set', '--sign-up', 'open')
+  await bob.page.goto(`${server.url}/messages/${readSpaceId(alice)}`)
+  await bob.composer().pressSequentially('@Staff 198')
+  await bob.see('[role=option]', 'Staff 1981')
+  assert.deepEqual(await bob.account('findPeople', 'Staff 1981'), [])
+  await bob.composer().fill('')
+})
+
+test('a member who is away is notified of a mention of all and of a call, and joins it', options, async () => {
+  const space = readSpaceId(alice)
+  const serverKey = Buffer.from((await callApi(bob, 'GET', '/push')).key, 'base64url')
+  assert.equal(await callApi(bob, 'PUT', '/push/subscription', { endpoint: `${serviceOrigin}/bob`, keys }), null)
+  await bob.page.goto(`${server.url}/icons/icon-192.png`)
+  await alice.send('@all town hall')
+  const sequence = Number(await (await alice.row('town hall')).getAttribute('data-sequence'))
+  assert.deepEqual(JSON.parse((await receive(serverKey)).plaintext), { space, sequence, mention: true })
+  await startCall(alice)
+  assert.deepEqual(JSON.parse((await receive(serverKey)).plaintext), { space, sequence: sequence + 1 })
+  await bob.page.goto(`${server.url}/messages/${space}?camera=off`)
+  await bob.page.click('[data-action=start-meeting][aria-label*="参加"]')
+  await inCall(bob, 2)
+  for (const device of [bob, alice]) await hangUp(device)
+  await alice.see('[data-call=ended]', 'Alice Moreau and Bob Ito')
+})
+
+test('a page that does not show the space neither rings nor requests its call', options, async () => {
+  await bob.page.goto(`${server.url}/messages`)
+  await bob.see('.msg-space', 'Company')
+  const requests = []
+  bob.page.on('request', (request) => requests.push(request.url()))
+  await startCall(alice)
+  await bob.see('.msg-badge', '1')
+  assert.ok(!await bob.page.isVisible(prompt))
+  const earlier = [...requests]
+  await bob.openSpace('Company')
+  const sequence = await (await bob.see('.msg-row:has([data-call=active])')).getAttribute('data-sequence')
+  assert.deepEqual([...earlier.filter((url) => url.endsWith(`/calls/${sequence}`)), ...listings], [])
+  await hangUp(alice)
+  await bob.page.locator('[data-call=active]').waitFor({ state: 'detached' })
+  if (!await alice.page.isVisible('[data-section=group]')) await alice.click('details')
+})
+
 test('a leaver of the group loses the space, and the moderator stops following', options, async () => {
   await runCtl(server, 'groups', 'remove', 'All staff', bob.email)
   await alice.see('.msg-notice', 'Bob Ito left')
@@ -114,6 +159,7 @@ test('a moderator learns that a contact rule keeps a joiner out', options, async
   await (await alice.see('dialog label', 'Sales')).click()
   await alice.click('confirm')
   await alice.page.locator('dialog').waitFor({ state: 'detached' })
-  await alice.see('[data-section=group]', 'do not receive messages yet: 1.')
+  await alice.see('[data-section=group]', 'a contact rule keeps them out or')
+  assert.equal((await listShown(alice)).length, 1)
   await inspectScreen(alice, 'unreached-members')
 })

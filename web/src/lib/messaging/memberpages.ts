@@ -3,9 +3,11 @@
 import type { MemberQuery, Resource } from '../account/kms';
 import type { Access } from './access';
 import { retry } from './transport';
-import { maxWatched } from './wire';
+import { domainOf, maxWatched } from './wire';
 import type * as wire from './wire';
 import { accountOf } from './writer';
+
+const pageSize = 200;
 
 /** A `Member` whose read position is unknown. */
 export interface SelectedMember {
@@ -42,6 +44,26 @@ export class MemberPages {
     this.revision++;
     this.changed();
     return summary;
+  }
+
+  /** The organization that hosts the space. */
+  get domain(): string {
+    return this.space.domain;
+  }
+
+  /** Returns the accounts of other organizations than the host, or all. */
+  async listAccounts(all: boolean): Promise<string[]> {
+    const accounts: string[] = [];
+    if (!all && !this.summary?.foreignCount) return accounts;
+    for (let after = 0; ; after += pageSize) {
+      const { authorizations } = await retry(() => this.access.queryResource({ after, count: pageSize }));
+      for (const authorization of authorizations) {
+        const account = accountOf(authorization, this.space);
+        if (all || domainOf(account) !== this.domain) accounts.push(account);
+        else if (authorization.role !== 'moderator') return accounts; // those of other organizations come before it
+      }
+      if (authorizations.length < pageSize) return accounts;
+    }
   }
 
   async select(query: MemberQuery): Promise<SelectedMember[]> {

@@ -1,4 +1,5 @@
 import type { VNode } from 'preact';
+import { useLayoutEffect } from 'preact/hooks';
 import type { Space } from '../../../lib/messaging/space';
 import { Button, IconButton } from '../../../ui/components/button';
 import { c } from '../../../ui/text/calls';
@@ -9,7 +10,9 @@ import { getPhone } from './phone';
 /** The buttons in the header of a conversation. */
 export function CallButton({ space }: { space: Space }): VNode | null {
   const phone = getPhone(useMessaging().client);
-  const isActive = useSelector(() => phone.log.selectCalls((call) => call.spaceId === space.id && call.ownState && call.state?.active).length > 0);
+  const latest = useSelector(() => Math.max(0, ...phone.log.selectCalls((call) => call.spaceId === space.id).map((call) => call.sequence)));
+  useLayoutEffect(() => (latest ? phone.log.getCall(space.id, latest).watch() : undefined), [space.id, latest]); // a member who was not rung is no party
+  const isActive = useSelector(() => phone.log.selectCalls((call) => call.spaceId === space.id && (call.ownState || call.sequence === latest) && call.state?.active).length > 0);
   if (useSelector(() => isReadOnly(space))) return null;
   const label = c(isActive ? 'joinCall' : 'call');
   return (

@@ -67,7 +67,9 @@ export class Call {
   /** Reads the state again, now or when it is next shown. */
   refresh(): void {
     this.stale = true;
-    if (this.signal.aborted || this.refreshQueued || (this.state && !this.ownState && this.watchers === 0)) return;
+    // A large space rings nobody, and thousands of pages would ask at once.
+    const mayBeParty = this.state ? this.ownState : !this.space?.members.isLarge;
+    if (this.signal.aborted || this.refreshQueued || (!mayBeParty && this.watchers === 0)) return;
     this.refreshQueued = true;
     this.enqueue(() => {
       this.refreshQueued = false;

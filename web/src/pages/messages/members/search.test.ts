@@ -13,14 +13,14 @@ test.each([
 ])('member search $name', async ({ matches, firstMember, ignoresOffset, want }) => {
   const entries = Array.from({ length: matches }, (_, i) => ({ id: String(i), name: 'Kim' }));
   let requests = 0;
-  const findPeople = (_: string, limit: number, offset: number) => {
-    requests++;
+  const findPeople = (text: string, limit: number, offset: number) => {
+    if (text) requests++;
     return Promise.resolve(entries.slice(ignoresOffset ? 0 : offset).slice(0, limit));
   };
   const select = ({ authIds }: { authIds: string[] }) =>
     Promise.resolve(authIds.filter((account) => Number.parseInt(account, 10) >= firstMember).map((account) => ({ account })));
   const directory = new Directory({ backend: { account: 'u1@example.org', agent: { findPeople } } } as unknown as Services);
-  const space = { members: { pages: { recent: [], select } } } as unknown as Space;
-  const { members, partial } = await searchMembers({ directory } as MessagingClient, space, 'Kim');
+  const space = { members: { pages: { recent: [], select, summary: {}, domain: 'example.org', listAccounts: () => Promise.resolve([]) } } } as unknown as Space;
+  const { members, partial } = await searchMembers({ directory, account: 'u1@example.org' } as MessagingClient, space, 'Kim');
   expect({ found: members.length, partial, requests }).toEqual(want);
 });

@@ -6,7 +6,8 @@ import { maxFound } from '../../../lib/messaging/directory';
 import type { SelectedMember } from '../../../lib/messaging/memberpages';
 import type { Space } from '../../../lib/messaging/space';
 import { useMessaging } from '../context';
-import { matchesQuery } from '../people/names';
+import { matchesQuery, nameOf } from '../people/names';
+import { loadUnlistedMembers } from './unlisted';
 
 const debounceMs = 150;
 /** A search reads pages of the directory until it reaches one of these limits. */
@@ -19,13 +20,15 @@ const typedNameSyntax = /(?<![\p{sc=Latin}\d])@(?!(?:all|here|channel)\b)([\p{sc
 
 export function matchesMember(client: MessagingClient, account: string, text: string): boolean {
   const { name = '', email = '' } = client.directory.get(account) ?? {};
-  return matchesQuery(name, text) || matchesQuery(email, text);
+  return matchesQuery(name.replace(/\s/g, ''), text.replace(/\s/g, '')) || matchesQuery(email, text);
 }
 
-/** `partial` says that the directory has further matches. Recently shown members are found even if it does not offer them. */
+/** `partial` says that there may be further matches. */
 export async function searchMembers(client: MessagingClient, space: Space, text: string): Promise<{ members: SelectedMember[]; partial: boolean }> {
   const { pages } = space.members;
-  const shown = pages.recent.filter(({ account }) => matchesMember(client, account, text)).slice(0, maxFound);
+  const candidates = new Set([...pages.recent.map(({ account }) => account), ...await loadUnlistedMembers(client, space)]);
+  const known = [...candidates].filter((account) => matchesMember(client, account, text))
+    .sort((a, b) => nameOf(client, a).localeCompare(nameOf(client, b)));
   const members = new Map<string, SelectedMember>();
   let previousFirst: string | undefined;
   let partial = true;
@@ -34,10 +37,10 @@ export async function searchMembers(client: MessagingClient, space: Space, text:
     if (page > 0 && people[0]?.account === previousFirst) break; // an identity service of version 0.4.0 ignores the offset
     previousFirst = people[0]?.account;
     partial = people.length === maxFound;
-    const authIds = [...new Set([...people, ...(page === 0 ? shown : [])].map(({ account }) => account))];
+    const authIds = [...new Set([...people.map(({ account }) => account), ...(page === 0 ? known.slice(0, maxFound) : [])])];
     for (const member of await pages.select({ authIds })) members.set(member.account, member);
   }
-  return { members: [...members.values()], partial };
+  return { members: [...members.values()], partial: partial || known.length > maxFound };
 }
 
 /** Returns the members whom a text may mention by name. Offline, it finds none. */
@@ -65,6 +68,9 @@ export function useMentionSearch(space: Space, typed = ''): void {
   const { client } = useMessaging();
   const text = useSettledText(space.members.isPaged ? typed.trim() : '');
   useLayoutEffect(() => {
-    if (text) searchMembers(client, space, text).catch(() => undefined); // the next keystroke tries again
+    if (!text) return;
+    let isLatest = true; // the many matches of a shorter text would displace those of this one
+    loadUnlistedMembers(client, space).then(() => (isLatest ? searchMembers(client, space, text) : null)).catch(() => undefined); // the next keystroke tries again
+    return () => { isLatest = false; };
   }, [space, text]);
 }
