@@ -254,3 +254,53 @@ func TestRemovalAmong10000Members(t *testing.T) {
 	other := must.Get(l.Admin.CreateGroup(ctx, messaging.Group{}))(t)
 	expectKMSStatus(t, other.Members().FollowGroup(ctx, "Staff"), kmswire.StatusConflict)
 }
+
+func TestRefusedJoinerGetsNoKey(t *testing.T) {
+	suite.Require(t, suite.Integration)
+	t.Parallel()
+	l, ctx := messaginglab.Start(t, ""), must.Context(t)
+	changeGroups(t, l, "create", "Sales")
+	var joiners []*messaging.Client
+	for _, name := range []string{"Bob", "Carol", "Dan"} {
+		joiners = append(joiners, must.Get(l.SignUp(ctx, name))(t))
+		changeGroups(t, l, "add", "Sales", l.Email(name))
+	}
+	slices.SortFunc(joiners, func(a, b *messaging.Client) int { return strings.Compare(a.Account(), b.Account()) })
+	// One is separated from a member, and one from an earlier joiner.
+	runCtl(t, l, "messaging", "rules", "add", "deny", "account:"+l.Admin.Account(), "account:"+joiners[1].Account())
+	runCtl(t, l, "messaging", "rules", "add", "deny", "account:"+joiners[0].Account(), "account:"+joiners[2].Account())
+	space := must.Get(l.Admin.CreateGroup(ctx, messaging.Group{}))(t)
+	key := parseKeyOf(t, l, l.Admin, send(t, space, "history"))
+	must.Succeed(t, space.Members().FollowGroup(ctx, "Sales"))
+	expectHistory(t, joiners[0], space, "history")
+	expectKeyRefused(t, joiners[1], key)
+	expectKeyRefused(t, joiners[2], key)
+	if expectSize(t, l.Admin, space, 2); summarizeResource(t, l.Admin, space).Group.State != "waiting" {
+		t.Error("the members are not told that joiners wait")
+	}
+
+	runCtl(t, l, "messaging", "rules", "delete", "1")
+	must.WaitFor(t, "the admitted joiner", func() bool { return len(must.Get(space.Members().List(must.Context(t)))(t)) == 3 })
+	expectHistory(t, joiners[1], space, "history")
+	expectKeyRefused(t, joiners[2], key)
+}
+
+func TestGuestFindsMembersOfALargeSpace(t *testing.T) {
+	suite.Require(t, suite.Integration)
+	t.Parallel()
+	labs := federate(t, "a.example", "b.example")
+	home, guest := labs[0], must.Get(labs[1].SignUp(must.Context(t), "Greta"))(t)
+	allowExternal(t, home, "b.example")
+	allowExternal(t, labs[1], "a.example")
+	staff, events := importStaff(t, home, 1101), watch(t, guest, nil)
+	space := must.Get(home.Admin.CreateGroup(must.Context(t), messaging.Group{Members: staff[:1100]}))(t)
+	must.Succeed(t, space.Members().Add(must.Context(t), guest.Account()))
+	for _, s := range []*messaging.Space{space, awaitSpace(t, events, space.ID(), false)} {
+		for text, want := range map[string][]string{"ff 01099": {staff[1099]}, "gret": {guest.Account()}, "ff 01100": nil} {
+			found := must.Get(s.Members().Find(must.Context(t), text))(t)
+			if !slices.EqualFunc(found, want, func(m messaging.Member, account string) bool { return m.Account == account }) {
+				t.Errorf("%q finds %+v, want %v", text, found, want)
+			}
+		}
+	}
+}

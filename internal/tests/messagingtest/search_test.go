@@ -19,6 +19,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/feature/messaging/wire"
 	"github.com/sotto-edge/sotto/internal/lab/messaginglab"
 	"github.com/sotto-edge/sotto/internal/lab/must"
+	"github.com/sotto-edge/sotto/internal/lab/suite"
 	"github.com/sotto-edge/sotto/internal/store"
 	kmswire "github.com/sotto-edge/sotto/kms/wire"
 )
@@ -176,4 +177,18 @@ func countIndexRows(t *testing.T, lab *messaginglab.Lab) (rows int) {
 		return nil
 	}))
 	return rows
+}
+
+// A KMS backup from before the index key gets a new one, and the index is rebuilt under that.
+func TestSearchAfterTheIndexKeyIsLost(t *testing.T) {
+	suite.Require(t, suite.Integration)
+	t.Parallel()
+	lab := messaginglab.Start(t, "")
+	send(t, must.Get(lab.Admin.CreateGroup(must.Context(t), messaging.Group{}))(t), "the budget")
+	must.Get(lab.OfficerFiles(must.Context(t)))(t)
+	for _, prepare := range []func(){func() {}, backUpKMS(t, lab)} {
+		prepare()
+		must.Succeed(t, lab.EnableService(must.Context(t), "search"))
+		must.WaitFor(t, "an authenticated index", func() bool { return !awaitHits(t, lab.Admin, "budget", "the budget").Indexing })
+	}
 }
