@@ -114,9 +114,12 @@ func parseProperty(raw string) (Property, error) {
 	if !utf8.ValidString(line) { // only now, because some programs fold within a character
 		return Property{}, errors.New("not UTF-8")
 	}
+	if strings.Contains(line, "\r") {
+		return Property{}, errors.New("CR without LF")
+	}
 	header, value, found := cutUnquoted(line, ':')
 	name, _, _ := strings.Cut(header, ";")
-	if !found || name == "" {
+	if !found || name == "" || strings.ContainsFunc(name, func(r rune) bool { return r <= ' ' || r > '~' }) {
 		return Property{}, errors.New("want NAME:VALUE")
 	}
 	return Property{Name: strings.ToUpper(name), Value: value, header: header, raw: raw}, nil

@@ -81,6 +81,7 @@ func TestOccurrences(t *testing.T) {
 		{start + "RRULE:FREQ=DAILY;COUNT=3 EXDATE;VALUE=DATE:20260131,20260202", "0201T1000 0s"},
 		{start + "RRULE:FREQ=DAILY;BYMONTH=2;BYMONTHDAY=30", "0131T1000 0s"},
 		{start + "RDATE:20260131T100000Z,20260601T120000Z DURATION:PT1H30M", "0131T1000 1h30m0s|0601T1200 1h30m0s"},
+		{start + "RRULE: RRULE:FREQ=DAILY;COUNT=-1;UNTIL=20260201", "0131T1000 0s|0201T1000 0s"},
 		{start + "STATUS:CANCELLED", ""},
 		{start + "RRULE:FREQ=DAILY;COUNT=2 END:VEVENT BEGIN:VEVENT RECURRENCE-ID:20260131T100000Z STATUS:CANCELLED", "0201T1000 0s"},
 		{"DTSTART;VALUE=DATE:19900704 RRULE:FREQ=YEARLY", "0703T1500 24h0m0s"},
@@ -107,6 +108,8 @@ func TestRefusedObjects(t *testing.T) {
 		{strings.Repeat("BEGIN:A ", maxNesting), "nested"},
 		{strings.Repeat("A:b ", maxLines), "content lines"},
 		{"A:" + strings.Repeat("b", MaxObjectBytes), "exceeds"},
+		{"A:b\rC:d", "CR without LF"},
+		{start + "\x1bDTEND:20260131T110000Z", "NAME:VALUE"},
 		{"END:VTODO", "does not match"},
 	} {
 		if _, err := summarizeObject(wrapEvent(c[0])); err == nil || !strings.Contains(err.Error(), c[1]) {

@@ -73,8 +73,8 @@ func (r *rule) addPart(name, value string) bool {
 		r.interval = n
 		return n > 0 && n < 10_000
 	case "COUNT":
-		r.count = n
-		return n > 0
+		r.count = max(n, 0)
+		return n > 0 || n == -1 // some programs write -1 for no limit
 	case "WKST":
 		r.weekStart = parseWeekday(value)
 		return r.weekStart >= 0

@@ -135,6 +135,9 @@ func (r *timeReader) listStarts(c *Component, floating zone, from time.Time) ([]
 	}
 	first := starts[0]
 	for _, p := range c.listProperties("RRULE") {
+		if p.Value == "" {
+			continue
+		}
 		rule, err := parseRule(p.Value, first.local)
 		if err != nil {
 			return nil, err
