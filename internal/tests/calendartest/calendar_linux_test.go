@@ -20,6 +20,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/feature/messaging/wire"
 	"github.com/sotto-edge/sotto/internal/ical"
 	"github.com/sotto-edge/sotto/internal/lab"
+	"github.com/sotto-edge/sotto/internal/lab/messaginglab"
 	"github.com/sotto-edge/sotto/internal/lab/must"
 	"github.com/sotto-edge/sotto/internal/lab/radicaletest"
 	"github.com/sotto-edge/sotto/internal/lab/secretscan"
@@ -41,7 +42,7 @@ func createSpace(owner, member *user) *messaging.Space {
 
 // Rows P7 and K14.
 func TestConnectorAndFeed(t *testing.T) {
-	alice, bob := startSite(t, "")
+	alice, bob := prepareSite(t, messaginglab.Start(t, ""))
 	site, agenda := alice.site, envelope.Agenda{Title: "Merger with Tsubame", Agenda: "買収価格の検討"}
 	must.Succeed(t, site.EnableService(must.Context(t), wire.CalendarService))
 	space := createSpace(alice, bob)
@@ -92,7 +93,7 @@ func TestConnectorAndFeed(t *testing.T) {
 func TestMeetingsFollowChanges(t *testing.T) {
 	suite.Require(t, suite.Services)
 	tokenFile, dirs := lab.WriteFile(t, "token", strings.Repeat("k", 40)), []string{lab.TempDir(t), lab.TempDir(t)}
-	alice, bob := startSite(t, fmt.Sprintf("[messaging]\ncontent_token_file = %q", tokenFile))
+	alice, bob := prepareSite(t, messaginglab.Start(t, fmt.Sprintf("[messaging]\ncontent_token_file = %q", tokenFile)))
 	site := alice.site
 	startConnector := func(dir string) *lab.Process {
 		must.Succeed(t, site.ApproveService(must.Context(t), wire.CalendarService, "--dir", dir))
@@ -168,9 +169,9 @@ func checkSpaceMeetings(t *testing.T, alice, bob *user) {
 	bob.awaitObject("", "!/m/")
 }
 
-func TestKeywordEvents(t *testing.T) {
+func TestKeywordEventsInCluster(t *testing.T) {
 	suite.Require(t, suite.Services)
-	alice, bob := startSite(t, "")
+	alice, bob := prepareSite(t, messaginglab.StartBalanced(t))
 	must.Succeed(t, alice.site.EnableService(must.Context(t), wire.CalendarService))
 	checkDialects(t, alice)
 

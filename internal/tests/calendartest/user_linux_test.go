@@ -32,9 +32,9 @@ type user struct {
 	connection kmswire.Resource
 }
 
-// startSite returns two users of an installation whose connector has settings, but no consent.
-func startSite(t *testing.T, toml string) (alice, bob *user) {
-	dav, site := radicaletest.Start(t, "alice", "bob"), messaginglab.Start(t, toml)
+// prepareSite starts Radicale, gives the connector its settings but no consent, and returns two users.
+func prepareSite(t *testing.T, site *messaginglab.Lab) (alice, bob *user) {
+	dav := radicaletest.Start(t, "alice", "bob")
 	must.Succeed(t, site.ConfigureService(must.Context(t), wire.CalendarService, "url="+dav.URL, "roots=@"+dav.RootsFile, "interval=1"))
 	newUser := func(name string, c *messaging.Client) *user {
 		return &user{Client: c, t: t, site: site, dav: dav, name: name, id: strings.Split(c.Account(), "@")[0]}
