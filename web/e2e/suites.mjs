@@ -120,6 +120,7 @@ export const suites = {
     'whiteboard-space.test.mjs',
     'captions.test.mjs',
     'transcripts.test.mjs',
+    'calendar.test.mjs',
   ],
   sip: [
     'console-trunks.test.mjs',

@@ -11,7 +11,9 @@ const maxNesting = 64;
 
 /** The associated data of a ciphertext, which opens in no other context. */
 export interface Context {
-  purpose: 'message' | 'title' | 'reactions' | 'upload' | 'request' | 'response' | 'preview' | 'whiteboard';
+  purpose: 'message' | 'title' | 'reactions' | 'upload' | 'request' | 'response' | 'preview' | 'whiteboard' | 'agenda' | 'calendar-connection' | 'calendar-report';
+  /** Selects the agenda key of `key`, which is all that the calendar connector gets. */
+  scope?: 'agenda';
   resource: string;
   key: string;
   sender: string;
@@ -30,6 +32,13 @@ function encodeContext({ purpose, resource, key, sender, message = '', thread = 
 export function deriveContentKey(kmsKey: CryptoKey): Promise<CryptoKey> {
   const parameters = { name: 'HKDF', hash: 'SHA-256', salt: new Uint8Array(), info: utf8(`${label} content`) };
   return crypto.subtle.deriveKey(parameters, kmsKey, { name: 'AES-GCM', length: 256 }, false, ['encrypt', 'decrypt']);
+}
+
+/** Derives the agenda key from a KMS key. Both are imported for HKDF. */
+export async function deriveAgendaKey(kmsKey: CryptoKey): Promise<CryptoKey> {
+  const parameters = { name: 'HKDF', hash: 'SHA-256', salt: new Uint8Array(), info: utf8('sotto agenda 1') };
+  const derived = await crypto.subtle.deriveKey(parameters, kmsKey, { name: 'AES-GCM', length: 256 }, true, ['encrypt']);
+  return crypto.subtle.importKey('raw', await crypto.subtle.exportKey('raw', derived), 'HKDF', false, ['deriveKey']);
 }
 
 function encodeContent(content: object): Bytes {

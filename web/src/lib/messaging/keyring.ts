@@ -3,7 +3,7 @@
 
 import type { Kms } from '../account/kms';
 import { Failure, failureOf } from '../api';
-import { deriveContentKey, open, seal } from './envelope';
+import { deriveAgendaKey, deriveContentKey, open, seal } from './envelope';
 import type { Context, Plaintext } from './envelope';
 import { allowsKey, restrictPlaintext } from './source';
 import type { KeyOrigin } from './source';
@@ -38,23 +38,23 @@ export class Keyring {
   }
 
   private async findKey(context: Context): Promise<ContentKey | null> {
-    const { key: uri, resource } = context;
+    const { key: uri, resource, scope = '' } = context;
     const host = /^(kms:\/\/[a-z0-9.-]+\/)keys\/[0-9a-f-]{36}$/.exec(uri)?.[1];
     if (!host || !resource.startsWith(host)) return null;
     const kms = await this.connect();
     const cache = this.caches.get(kms) ?? new Map<string, Promise<ContentKey>>();
     this.caches.set(kms, cache);
-    let pending = cache.get(uri);
+    let pending = cache.get(scope + uri);
     if (!pending) {
       if (cache.size >= maxCachedKeys) cache.clear();
-      pending = kms.derivationKey(uri).then(async ({ resourceUri, key, origin = {} }) => ({ resource: resourceUri, origin, key: await deriveContentKey(key) }));
-      cache.set(uri, pending);
+      pending = kms.derivationKey(uri).then(async ({ resourceUri, key, origin = {} }) => ({ resource: resourceUri, origin, key: await deriveContentKey(scope ? await deriveAgendaKey(key) : key) }));
+      cache.set(scope + uri, pending);
     }
     try {
       const found = await pending;
       return found.resource === resource && allowsKey(context, found.origin) ? found : null;
     } catch (e) {
-      cache.delete(uri);
+      cache.delete(scope + uri);
       if (['forbidden', 'bad_request'].includes(failureOf(e).code)) return null;
       throw e;
     }

@@ -15,9 +15,12 @@ interface Channel { resource: string; key: string; createdAt: number }
 /** Calls the services that the organization has consented to. The appliance can read neither request nor response. */
 export class ServiceChannel {
   private readonly services: Services;
+  private readonly scope: 'agenda' | undefined;
   private channel: Promise<Channel> | null = null;
 
-  constructor(services: Services) {
+  /** A service that gets only agenda keys needs that scope. */
+  constructor(services: Services, scope?: 'agenda') {
+    this.scope = scope;
     this.services = services;
   }
 
@@ -44,7 +47,7 @@ export class ServiceChannel {
       const ageMs = Date.now() - createdAt; // unlike performance.now(), it advances while the device sleeps
       if (ageMs < 0 || ageMs > channelLifetimeMs) throw new Failure('stale_channel');
       const id = random();
-      const context = { resource, key, sender: account, message: `${service}/${id}` };
+      const context = { scope: this.scope, resource, key, sender: account, message: `${service}/${id}` };
       const content = await keyring.seal({ ...context, purpose: 'request' }, { operation, age: Math.floor(ageMs / 1000), input });
       const { data } = await transport.attempt<Messaging['ServiceResponse']>('POST', `/services/${encodeURIComponent(service)}/requests`, { id, content });
       const result = await keyring.open({ ...context, purpose: 'response' }, { key, data }) as { output?: T; error?: Problem } | null;

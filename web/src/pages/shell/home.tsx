@@ -1,5 +1,7 @@
 import type { VNode } from 'preact';
 import { t } from '../../ui/text/shell';
+import { CalendarButton } from '../calendar/button';
+import { useTitledMeetings } from '../calendar/upcoming';
 import { ScheduleDialog } from '../meeting/schedule/scheduledialog';
 import { UpcomingMeetings } from '../meeting/schedule/upcoming';
 import { JoinByLinkForm, NewMeetingForm } from '../meeting/start/startscreen';
@@ -7,7 +9,7 @@ import type { ViewProps } from '../meeting/viewprops';
 
 /** A signed-in user's home page: creating, joining and scheduling meetings. */
 export function Home({ app, state }: ViewProps): VNode {
-  const upcoming = app.meetings.listUpcoming();
+  const upcoming = useTitledMeetings(app.meetings.listUpcoming());
   return (
     <>
       <div class="shell-cards">
@@ -19,6 +21,7 @@ export function Home({ app, state }: ViewProps): VNode {
         </section>
       </div>
       {upcoming.length > 0 ? <UpcomingMeetings app={app} meetings={upcoming} /> : <p class="shell-empty">{t('shell.home.empty')}</p>}
+      <CalendarButton app={app} />
       {state.dialog === 'schedule' && <ScheduleDialog app={app} state={state} />}
     </>
   );

@@ -24,7 +24,7 @@ const durationsInMinutes = [15, 30, 45, 60, 90, 120, 180];
 const recurrences = ['', 'daily', 'weekdays', 'weekly', 'biweekly', 'monthly'] as const;
 
 /** What the server's general error codes mean in this form. */
-const specificErrors: Record<string, string> = { conflict: 'schedule_full', bad_request: 'schedule_invalid' };
+export const specificErrors: Record<string, string> = { conflict: 'schedule_full', bad_request: 'schedule_invalid' };
 
 function explainRefusal(e: unknown): never {
   throw failureOf(e).code === 'bad_request' ? new TranslatedError(scheduleText('edit.invalid')) : e;
@@ -53,8 +53,6 @@ export function ScheduleForm({ app, state, initial, onSaved }: ViewProps & { ini
     }));
     app.meetings.refresh();
   };
-  const durations = [...new Set([...durationsInMinutes, Number(settings.minutes)])].sort((a, b) => a - b);
-  const invalidStart = (invalid !== null && invalid.field !== 'until') || undefined;
   const hasKeyboard = matchMedia('(hover: hover)').matches; // an on-screen keyboard would cover half of the form
   return (
     <Form
@@ -62,12 +60,7 @@ export function ScheduleForm({ app, state, initial, onSaved }: ViewProps & { ini
       footer={<><p class="help">{existing ? scheduleText('edit.help') : t('plan.help')}</p>{!user && service === 'there' && <p class="help">{t('plan.help.account')}</p>}</>}
     >
       <TextField id="plan-title" label={t('plan.title')} placeholder={t('plan.title.placeholder')} maxLength={100} autofocus={hasKeyboard} {...form.bind('title')} />
-      <div class="when-row">
-        <TextField id="plan-day" type="date" label={t('plan.day')} aria-invalid={invalidStart} {...form.bind('day')} />
-        <TextField id="plan-time" type="time" label={t('plan.time')} aria-invalid={invalidStart} {...form.bind('time')} />
-        <SelectField id="plan-length" label={t('plan.length')} options={durations.map((minutes) => [String(minutes), span(minutes)])} {...form.bind('minutes')} />
-      </div>
-      {settings.timeZone !== timeZone && <p class="help">{scheduleText('edit.zone', { zone: settings.timeZone })}</p>}
+      <TimeFields values={form.values} invalid={invalid} onChange={form.set} />
       {user && <RecurrenceFields timing={form.values} invalid={invalid?.field === 'until'} onChange={form.set} />}
       {user && <InviteeField account={app.account} {...form.bind('invitees')} />}
       {user && !existing && <Checkbox class="check-row" id="plan-colleagues" label={t('door.colleagues')} {...form.bind('admitColleagues')} />}
@@ -78,7 +71,25 @@ export function ScheduleForm({ app, state, initial, onSaved }: ViewProps & { ini
   );
 }
 
-function RecurrenceFields({ timing, invalid, onChange }: { timing: Timing; invalid: boolean; onChange: (change: Partial<Timing>) => void }): VNode {
+type TimeValues = Pick<MeetingSettings, 'day' | 'time' | 'minutes' | 'timeZone'>;
+
+export function TimeFields({ values, invalid, onChange }: { values: TimeValues; invalid: TimingError | null; onChange: (change: Partial<TimeValues>) => void }): VNode {
+  const [durations] = useState([...new Set([...durationsInMinutes, Number(values.minutes)])].sort((a, b) => a - b));
+  const invalidStart = (invalid !== null && invalid.field !== 'until') || undefined;
+  const bindField = (name: keyof TimeValues) => ({ name, value: values[name], onChange: (value: string) => onChange({ [name]: value }) });
+  return (
+    <>
+      <div class="when-row">
+        <TextField id="plan-day" type="date" label={t('plan.day')} aria-invalid={invalidStart} {...bindField('day')} />
+        <TextField id="plan-time" type="time" label={t('plan.time')} aria-invalid={invalidStart} {...bindField('time')} />
+        <SelectField id="plan-length" label={t('plan.length')} options={durations.map((minutes) => [String(minutes), span(minutes)])} {...bindField('minutes')} />
+      </div>
+      {values.timeZone !== new Intl.DateTimeFormat().resolvedOptions().timeZone && <p class="help">{scheduleText('edit.zone', { zone: values.timeZone })}</p>}
+    </>
+  );
+}
+
+export function RecurrenceFields({ timing, invalid, onChange }: { timing: Timing; invalid: boolean; onChange: (change: Partial<Timing>) => void }): VNode {
   return (
     <div class="pair">
       <SelectField

@@ -12,7 +12,10 @@ import type { App } from '../app';
 import { timeInLink } from '../meetings';
 import './schedule.css';
 
-export function UpcomingMeetings({ app, meetings }: { app: App; meetings: readonly Plan[] }): VNode {
+/** `label` replaces the title in the list, and `showDetails` the dialog of the plan. */
+export interface ListedMeeting extends Plan { label?: string; showDetails?: () => void }
+
+export function UpcomingMeetings({ app, meetings }: { app: App; meetings: readonly ListedMeeting[] }): VNode {
   return (
     <section class="coming" aria-labelledby="coming">
       <h2 id="coming">{t('plan.coming')}</h2>
@@ -21,8 +24,8 @@ export function UpcomingMeetings({ app, meetings }: { app: App; meetings: readon
   );
 }
 
-function MeetingRow({ app, meeting }: { app: App; meeting: Plan }): VNode {
-  const { room, title, series, stored, invitation } = meeting;
+function MeetingRow({ app, meeting }: { app: App; meeting: ListedMeeting }): VNode {
+  const { room, label: title = meeting.title, series, stored, invitation } = meeting;
   const notice = `invitation.${invitation?.notice}`;
   const showDetails = (): void => {
     app.dialog('schedule');
@@ -40,7 +43,7 @@ function MeetingRow({ app, meeting }: { app: App; meeting: Plan }): VNode {
     <li data-room={room} data-notice={invitation?.notice}>
       {invitation?.notice === 'cancelled' ? <div class="plan">{summary}</div> : <Link app={app} href={pathOf(room, timeInLink(meeting))} class="plan">{summary}</Link>}
       {stored
-        ? <IconButton icon="more" label={t('plan.details', { title })} action="details" onClick={showDetails} />
+        ? <IconButton icon="more" label={t('plan.details', { title })} action="details" onClick={meeting.showDetails ?? showDetails} />
         : <IconButton icon="close" label={t('plan.forget', { title })} action="forget" onClick={() => app.meetings.forget(room)} />}
     </li>
   );

@@ -12,6 +12,7 @@ import { useChangeEffect, useMessaging, useSelector } from '../context';
 import { HistoryLoader } from '../history/loader';
 import { Viewport } from '../history/viewport';
 import { hasTouchKeyboard, isComposing } from '../keyboard';
+import { MeetingsButton } from '../meetings/button';
 import { isReadOnly } from '../permissions';
 import { PinsBar } from '../pins/list';
 import { RepairBanner } from '../repair/banner';
@@ -69,6 +70,7 @@ export function Conversation({ space, thread, target }: ConversationProps): VNod
       <div class="msg-main">
         <ErrorBoundary>
           <ConversationHeader space={space}>
+            <MeetingsButton space={space} inHeader />
             <FavoriteButton space={space} />
             <IconButton ref={detailsButton} icon="people" label={m('details')} action="details" aria-expanded={showsDetails} onClick={toggleDetails} />
           </ConversationHeader>

@@ -12,6 +12,7 @@ import { runAction, useMessaging, useSelector } from '../context';
 import { AddMembersDialog, confirmRemoval, maxTitleLength, showDialog } from '../dialogs';
 import { MailAddresses } from '../incoming/mailsection';
 import { IncomingWebhooks } from '../incoming/section';
+import { MeetingsButton } from '../meetings/button';
 import { GroupSetting } from '../members/group';
 import { MemberList } from '../members/list';
 import { canAskForNotifications } from '../notifications';
@@ -33,6 +34,7 @@ export function Details({ space }: { space: Space }): VNode {
   return (
     <div class="msg-details">
       {showsRename && <RenameForm space={space} />}
+      <MeetingsButton space={space} />
       <NotificationSetting space={space} />
       <RetentionSetting space={space} />
       <AccessSetting space={space} />

@@ -3,6 +3,7 @@
 import './open.css';
 import type { VNode } from 'preact';
 import { useLayoutEffect } from 'preact/hooks';
+import { calendarService } from '../../../lib/messaging/calendar';
 import type { MessagingClient } from '../../../lib/messaging/client';
 import type { Space } from '../../../lib/messaging/space';
 import { domainOf } from '../../../lib/messaging/wire';
@@ -10,6 +11,7 @@ import { Button } from '../../../ui/components/button';
 import { FormDialog } from '../../../ui/components/dialog';
 import { Icon } from '../../../ui/components/icon';
 import { useEventListener } from '../../../ui/hooks';
+import { t as calendarText } from '../../../ui/text/calendar';
 import { s } from '../../../ui/text/spaces';
 import { runAction, useMessaging, useSelector } from '../context';
 import { showDialog } from '../dialogs';
@@ -33,10 +35,11 @@ export function AccessBanner({ space }: { space: Space }): VNode {
     const timer = setInterval(refreshAccess, refreshMs);
     return () => clearInterval(timer);
   }, [space]);
-  const services = access?.services.map((type) => s.value('service', type)) ?? [];
+  const services = access?.services.filter((type) => type !== calendarService).map((type) => s.value('service', type)) ?? [];
   return (
     <div role="status">
       {access?.open && <p data-access="open"><Icon name="unlock" />{s('access.open', { domain })}</p>}
+      {access?.services.includes(calendarService) && <p data-access="calendar"><Icon name="calendar" />{calendarText('access', { domain })}</p>}
       {access?.group && <p data-access="group"><Icon name="people" />{describeGroup(access.group)}</p>}
       {services.length > 0 && <p data-access="services"><Icon name="eye" />{s(access?.singleAdministrator ? 'services.single' : 'services', { domain, services: joinNames(services) })}</p>}
     </div>

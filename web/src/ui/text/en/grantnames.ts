@@ -8,6 +8,7 @@ export default {
   'kind.ingest-token': 'Encoder token',
   'kind.cluster-token': 'Cluster join token',
   'kind.application-key': 'Application key',
+  'kind.calendar-feed': 'Calendar feed',
   'kind.webhook': 'Webhook',
   'kind.device': 'Device',
   'kind.invitation': 'Invitation',

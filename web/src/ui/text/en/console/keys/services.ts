@@ -35,6 +35,9 @@ export default {
   'field.assistant.timeout-seconds': 'Request timeout (seconds)',
 
   // Calendar
+  'field.caldav.url': 'CalDAV server URL',
+  'help.caldav.url': 'Each user signs in to this server under “Calendar settings” on the home page.',
+  'field.caldav.interval': 'Synchronization interval (seconds)',
 
   // Captions
 

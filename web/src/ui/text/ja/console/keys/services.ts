@@ -36,6 +36,9 @@ export default {
   'field.assistant.timeout-seconds': 'リクエストのタイムアウト（秒）',
 
   // Calendar
+  'field.caldav.url': 'CalDAV サーバーの URL',
+  'help.caldav.url': '各ユーザーがホーム画面の「カレンダー連携」からこのサーバーに接続します。',
+  'field.caldav.interval': '同期の間隔（秒）',
 
   // Captions
 

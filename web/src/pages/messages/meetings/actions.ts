@@ -1,0 +1,72 @@
+// Schedules, edits and cancels the meetings of a space. Each change is also a message, which notifies the
+// members and is subject to search, retention and compliance.
+
+import { random } from '../../../lib/account/device';
+import { call, cancelScheduled, scheduleMeeting } from '../../../lib/api';
+import type { Plan } from '../../../lib/meeting/plan';
+import { saveAgenda } from '../../../lib/messaging/calendar';
+import type { Agenda, TitledMeeting } from '../../../lib/messaging/calendar';
+import type { MessagingClient } from '../../../lib/messaging/client';
+import type { Message } from '../../../lib/messaging/message';
+import type { Space } from '../../../lib/messaging/space';
+import { retry } from '../../../lib/messaging/transport';
+import { linkOf } from '../../../lib/route';
+import { refreshShareOrigin } from '../../../lib/sharing';
+import type { ScheduleRequest, ScheduleSettings, ScheduledMeeting } from '../../../lib/wire';
+import { describeSeries, period, zone } from '../../../ui/i18n';
+import { t } from '../../../ui/text/calendar';
+import { acceptMeeting, cleanTitle, formatLocalTime } from '../../meeting/schedule/accountschedule';
+import { isReadOnly } from '../permissions';
+
+export type MeetingTimes = Omit<ScheduleRequest, 'title'>;
+
+const formatSettingsPath = (room: string): string => `/api/v1/meetings/${room}/schedule/settings`;
+
+export const fetchSettings = (room: string): Promise<ScheduleSettings> => call('GET', formatSettingsPath(room));
+
+export function toPlan({ room, title, next, last, minutes, repeat, timeZone }: TitledMeeting): Plan {
+  return { room, title: title || t('meeting.placeholder'), code: '', stored: true, at: Date.parse(next), minutes, ...(repeat && { series: { repeat, lastAt: Date.parse(last), timeZone } }) };
+}
+
+function postMessage(space: Space, heading: string, plan: Plan, ...lines: string[]): Promise<Message> {
+  const text = [heading, `${period(plan)} (${zone(plan.at)})`, plan.series && describeSeries(plan.series), ...lines].filter(Boolean).join('\n');
+  const entry = { id: random(), space: space.id, thread: 0, content: { text }, error: '' };
+  return retry(() => space.submit(entry));
+}
+
+async function announceMeeting(client: MessagingClient, space: Space, change: 'scheduled' | 'changed', plan: Plan, content: Agenda): Promise<void> {
+  const title = cleanTitle(content.title) || plan.title;
+  const agenda = content.agenda.trim();
+  await refreshShareOrigin();
+  const message = await postMessage(space, t(`announce.${change}`, { title }), plan, linkOf(plan.room), agenda);
+  await saveAgenda(client.services, space, plan.room, message.sequence, { title, agenda }).catch(async (e: unknown) => {
+    await space.delete(message).catch(() => undefined); // the first error explains both
+    throw e;
+  });
+}
+
+/** The appliance gets a placeholder for the title. A meeting that cannot be announced is canceled. */
+export async function createMeeting(client: MessagingClient, space: Space, content: Agenda, times: MeetingTimes): Promise<{ room: string; link: string }> {
+  const plan = acceptMeeting(await scheduleMeeting({ ...times, title: t('meeting.placeholder'), admitColleagues: true }));
+  await announceMeeting(client, space, 'scheduled', plan, content).catch(async (e: unknown) => {
+    await cancelScheduled(plan.room).catch(() => undefined); // it then stays on the home page
+    throw e;
+  });
+  return { room: plan.room, link: linkOf(plan.room) };
+}
+
+/** Schedules a single meeting. `at` is in Unix milliseconds. */
+export function scheduleInSpace(client: MessagingClient, space: Space, { at, minutes, ...content }: Agenda & { at: number; minutes: number }): Promise<{ room: string; link: string }> {
+  return createMeeting(client, space, content, { start: formatLocalTime(at), timeZone: new Intl.DateTimeFormat().resolvedOptions().timeZone, minutes });
+}
+
+export async function editMeeting(client: MessagingClient, space: Space, room: string, content: Agenda, times: MeetingTimes): Promise<void> {
+  const { meeting: { title }, invitees } = await fetchSettings(room);
+  const edited = await call<ScheduledMeeting>('PUT', formatSettingsPath(room), { meeting: { ...times, title }, invitees });
+  await announceMeeting(client, space, 'changed', acceptMeeting(edited), content);
+}
+
+export async function cancelMeeting(space: Space, plan: Plan): Promise<void> {
+  await cancelScheduled(plan.room);
+  if (!isReadOnly(space)) await postMessage(space, t('announce.canceled', { title: plan.title }), plan);
+}
