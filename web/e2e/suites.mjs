@@ -132,8 +132,7 @@ export const suites = {
     'telephone.test.mjs',
   ],
   // make bench
-  timing: ['whiteboard-timing.test.mjs', 'longhistory.test.mjs', 'calls.test.mjs', 'sidebar.test.mjs', 'player.test.mjs', 'hold.test.mjs', 'impairment.test.mjs', 'svc.test.mjs', 'layers.test.mjs', 'recording.test.mjs', 'prompt.test.mjs', 'data.test.mjs', 'cpu.test.mjs'],
-  timing: ['longhistory.test.mjs', 'calls.test.mjs', 'sidebar.test.mjs', 'player.test.mjs', 'hold.test.mjs', 'impairment.test.mjs', 'svc.test.mjs', 'layers.test.mjs', 'recording.test.mjs', 'prompt.test.mjs', 'data.test.mjs', 'cpu.test.mjs', 'captions.test.mjs'],
+  timing: ['whiteboard-timing.test.mjs', 'longhistory.test.mjs', 'calls.test.mjs', 'sidebar.test.mjs', 'player.test.mjs', 'hold.test.mjs', 'impairment.test.mjs', 'svc.test.mjs', 'layers.test.mjs', 'recording.test.mjs', 'prompt.test.mjs', 'data.test.mjs', 'cpu.test.mjs', 'captions.test.mjs'],
 }
 
 /** Files that run with no other file beside them, because without CPU time browsers reduce their video resolution, and calls ring out. */

@@ -21,6 +21,8 @@ const sentence = 'Quokkas cost <b>3</b> --> 4 & more'
 let browser, alice, bob
 
 const readState = ({ page }) => page.evaluate(() => window.sotto.state)
+// Quicker than the dialog, and every second of a recording must be encoded.
+const leave = ({ page }) => page.evaluate(() => window.sotto.leave())
 const listFiles = () => readdirSync(join(server.data, 'recordings'), { recursive: true }).filter((name) => name.endsWith('transcript.jsonl'))
 const readLines = () => listFiles().flatMap((name) => readFileSync(join(server.data, 'recordings', name), 'utf8').trim().split('\n').map((line) => JSON.parse(line)))
 const awaitFileKey = () => until('the connector has the file key', async () => (await call(alice.page, 'POST', '/api/v1/library', {})).entries.some(({ state }) => state === 'recording'))
@@ -65,7 +67,7 @@ test('an unencrypted recording has the captions from its start on', options, asy
   await recordFor(2000)
   await speak(bob, 'On the record')
   await seeCaption(alice, 'Bob Ito', 'On the record')
-  await Promise.all([hangUp(alice), hangUp(bob)])
+  await Promise.all([alice, bob].map(leave))
   await playCallRecording(bob)
   await bob.see('.transcript')
   assert.deepEqual(await bob.page.locator('.transcript [lang]').allTextContents(), ['On the record'])
@@ -86,10 +88,10 @@ test('an encrypted transcript outlasts its host, plays, downloads, is found and 
   await Promise.all([recordFor(2000), awaitFileKey()])
   await speak(alice, sentence)
   await until('the caption is stored', () => readLines().length === 1)
-  await hangUp(alice)
+  await leave(alice)
   await speak(bob, '予算は来週決めます')
   await until('the caption is stored', () => readLines().length === 2)
-  await hangUp(bob)
+  await leave(bob)
 
   await playCallRecording(bob)
   await (await bob.see('.transcript li', sentence)).click()
