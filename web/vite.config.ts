@@ -9,6 +9,7 @@ import { fixTsMls } from './vite.ts-mls.ts';
 /** The license notices that chunks start with, by the chunk's name. */
 const notices: Record<string, string> = {
   suppressor: 'src/lib/noise/rnnoise-license.txt',
+  assistantdialog: 'src/pages/messages/assistant/chrono-license.txt',
   catalog: 'src/pages/messages/emoji/emojibase-license.txt',
   pdf: 'src/pages/messages/viewer/pdfjs-license.txt',
   board: 'src/pages/whiteboard/licenses.txt',

@@ -121,6 +121,7 @@ export const suites = {
     'captions.test.mjs',
     'transcripts.test.mjs',
     'calendar.test.mjs',
+    'assistant.test.mjs',
   ],
   sip: [
     'console-trunks.test.mjs',

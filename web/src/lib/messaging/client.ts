@@ -87,8 +87,9 @@ export class MessagingClient {
   isListed = false;
   /** @internal For features of the page that keep their own state. */
   readonly eventListeners = new Set<(event: wire.Event) => void>();
+  /** @internal */
+  readonly channel: ServiceChannel;
   private readonly socket: EventSocket;
-  private readonly channel: ServiceChannel;
   private readonly followers = new Map<string, Follower>();
   private readonly listeners: Listeners = { change: new Set(), message: new Set(), left: new Set() };
   private resyncTimer: ReturnType<typeof setTimeout> | undefined;

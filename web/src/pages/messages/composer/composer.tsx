@@ -11,6 +11,7 @@ import { Icon } from '../../../ui/components/icon';
 import { useStore } from '../../../ui/hooks';
 import { historyText } from '../../../ui/text/history';
 import { m } from '../../../ui/text/messaging';
+import { assistantAccount, suggestAssistant } from '../assistant/mention';
 import { useSelector } from '../context';
 import { EmojiButton } from '../emoji/button';
 import { renderEmojiOption, useEmojiCompletion } from '../emoji/completion';
@@ -51,7 +52,8 @@ export function Composer({ editor, input, canAttach, onSent }: ComposerProps): V
     field.focus();
     editor.setText(field.value);
   };
-  const { suggestions, suggestAtCaret } = useMentionCompletion(space, text, ({ account, name }, start) => insertText(`${mentions.label(account, name)} `, start));
+  const { suggestions, suggestAtCaret } = useMentionCompletion(space, text, ({ account, name }, start) =>
+    insertText(account === assistantAccount ? `@${name} ` : `${mentions.label(account, name)} `, start));
   const emoji = useEmojiCompletion(text, (completed) => editor.setText(completed));
   const offered = emoji.options.selected ? emoji.options : suggestions;
   const handleSubmit = (e: Event): void => {
@@ -136,7 +138,7 @@ function useMentionCompletion(space: Space, text: string, complete: (person: Per
   const [caret, setCaret] = useState<{ text: string; offset: number } | null>(null);
   const typed = caret?.text === text ? findMentionQuery(text, caret.offset) : null;
   useMentionSearch(space, typed?.query);
-  const people = useSelector((client) => (typed ? addGroupSuggestions(space, typed.query, findMembers(client, space, typed.query)) : []));
+  const people = useSelector((client) => (typed ? [...addGroupSuggestions(space, typed.query, findMembers(client, space, typed.query)), ...suggestAssistant(space, typed)] : []));
   const onDismiss = (): void => setCaret(null);
   const onChoose = (person: Person): void => {
     complete(person, typed?.start);

@@ -6,6 +6,7 @@ import { shareOrigin } from '../../../lib/sharing';
 import { trimMessage } from '../../../lib/typedtext';
 import { Signal } from '../../../ui/signal';
 import { m } from '../../../ui/text/messaging';
+import { findRequest } from '../assistant/mention';
 import { runAction } from '../context';
 import type { Messaging } from '../context';
 import { Mentions } from '../mentions';
@@ -95,7 +96,7 @@ export class Editor {
     for (const upload of this.draft.get().uploads) upload.renewExpiredUpload();
     if (!edit && this.hasIncompleteUploads) this.messaging.app.notice(m('uploadsIncomplete'), 'warn');
     if (!this.canSubmit) return false;
-    if (!edit) return this.sendDraft();
+    if (!edit) return !this.passToAssistant() && this.sendDraft();
     await this.saveEdit(edit);
     return false;
   }
@@ -123,6 +124,20 @@ export class Editor {
     if (await runAction(this.messaging, this.space.edit(message, edited)) || this.edit.get()) return;
     // After a conflict, saving again replaces the newer revision.
     this.setEdit({ ...edit, message: this.space.timeline(message.thread).find(message.sequence) ?? message });
+  }
+
+  /** Reports whether the draft is a request to the assistant. A member of the same name takes precedence. */
+  private passToAssistant(): boolean {
+    const { messaging, space } = this;
+    const { text, mentions, quote } = this.draft.get();
+    const request = findRequest(space, text);
+    if (request === null || findRequest(space, mentions.encode(text, listMentionable(messaging.client, space)).text) === null) return false;
+    const onDone = (): void => {
+      if (this.draft.get().text === text) this.updateDraft({ text: '', quote: undefined });
+    };
+    const origin = { space, thread: quote ? quote.thread || quote.sequence : this.thread, onDone };
+    void runAction(messaging, import('../assistant/assistantdialog').then(({ askAssistant }) => askAssistant(messaging, request, origin)));
+    return true;
   }
 
   private async sendDraft(): Promise<boolean> {

@@ -8,6 +8,7 @@ import type { Space } from '../../../lib/messaging/space';
 import { shareOrigin } from '../../../lib/sharing';
 import { Icon } from '../../../ui/components/icon';
 import { m } from '../../../ui/text/messaging';
+import { SummaryCard, parseSummary } from '../assistant/summarycard';
 import { FileCard } from '../files/cards';
 import { flattenNodes } from '../format/nodes';
 import { FormattedText } from '../format/text';
@@ -34,12 +35,17 @@ export function toTypedText(client: MessagingClient, content: Content): string {
 
 export const MessageBody = memoByContent(({ space, content: { text, meeting, files = [] }, edited, stored }: { space: Space | null; content: Content; edited: boolean; stored: boolean }) => (
   <div class="msg-body">
-    {text !== '' && <FormattedText nodes={parseMarkdown(text)} />}
+    {text !== '' && <MessageText text={text} />}
     {meeting && <MeetingCard link={meeting} />}
     {edited && <span class="msg-edited">{m('edited')}</span>}
     {files.length > 0 && <div class="msg-files">{files.map((file, i) => <FileCard key={`${i} ${file.id}`} space={space} file={file} files={files} stored={stored} />)}</div>}
   </div>
 ));
+
+function MessageText({ text }: { text: string }): VNode {
+  const summary = parseSummary(text);
+  return summary ? <SummaryCard text={summary} /> : <FormattedText nodes={parseMarkdown(text)} />;
+}
 
 function MeetingCard({ link }: { link: string }): VNode | null {
   if (!link.startsWith('https://') || !URL.canParse(link)) return null;
