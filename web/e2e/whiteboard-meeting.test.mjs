@@ -5,6 +5,7 @@ import { join } from 'node:path'
 import { after, before, test } from 'node:test'
 import { chromium, firefox, link, pictures, Server, until } from './lab.mjs'
 import { checkScreen, joinMeeting, openPreview, phone, press } from './meetingui.mjs'
+import { contentsOf, search } from './secrets.mjs'
 import { runCtl } from './spaces.mjs'
 import { addText, expectSameDrawing, exportBoard, locatePoints, openMeetingBoard, switchWhiteboards, useTool, waitUntilSaved } from './whiteboard.mjs'
 
@@ -26,7 +27,7 @@ const pressKeys = async ({ page }, keys) => { for (const key of keys.split(' '))
 
 before(async () => {
   [browser] = await Promise.all([chromium(), server.start().then(() => switchWhiteboards(server, 'on'))])
-  ann = await addParticipant('Ann', { scheme: 'light', viewport: { width: 1280, height: 860 } })
+  ann = await addParticipant('Ann Fitzgerald-Okafor', { scheme: 'light', viewport: { width: 1280, height: 860 } })
   chie = await addParticipant('千恵', { viewport: phone, lang: 'ja' })
 }, options)
 
@@ -102,7 +103,7 @@ test('a rotated photo, a transparent PNG and an SVG file become images, and anot
   const rotateClockwise = Buffer.from('ffd8ffe100224578696600004d4d002a00000008000101120003000000010006000000000000', 'hex')
   await ann.page.hover('.wb-surface')
   await ann.page.mouse.wheel(400, 0)
-  await ann.page.waitForSelector('.wb-world[style*="-400px"]')
+  await ann.page.waitForSelector('.wb-world[style*="-400px"]', { state: 'attached' })
   await ann.page.setInputFiles('.wb input', [
     { name: 'IMG_0001.JPG', mimeType: 'image/jpeg', buffer: Buffer.concat([rotateClockwise, jpeg.subarray(2)]) },
     { name: 'logo.svg', mimeType: 'image/svg+xml', buffer: Buffer.from('<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 8 2"><script>alert(1)</script><circle cx="1" cy="1" r="1"/></svg>') },
@@ -132,10 +133,19 @@ test('the exports have the drawing, and text stays text', options, async () => {
   assert.ok(Math.abs(png.readUInt32BE(16) - 2 * width) <= 2 && png.length > 100_000)
 })
 
+test('the appliance holds none of the text', options, () => {
+  const needles = { name: [Buffer.from(ann.name)], text: [0, 1, 2].map((offset) => Buffer.from(markup.slice(offset))) } // each alignment in base64
+  assert.deepEqual(search(contentsOf(server, [server.child.pid]), needles), ['name'])
+})
+
 test('Firefox joins late, and draws and erases', options, async () => {
   gecko = await firefox()
-  const ben = await gecko.person('Ben', link(server, (await ann.state()).room, 'Ben', '&microphone=off&camera=off'), {})
-  await ben.page.locator('[data-action=open-board]').setTimeout(90_000).click()
+  const ben = await gecko.person('Ben', link(server, await ann.do(() => window.sotto.state.room), 'Ben', '&microphone=off&camera=off'), {})
+  await until('Ben is invited', async () => {
+    assert.match(await ben.do(() => document.body.innerText), /whiteboard is in use/)
+    return true
+  })
+  await ben.page.click('[data-action=open-board]')
   await waitUntilSaved(ben)
   await useTool(ben, 'line', [480, -100], [560, -100])
   await useTool(ben, 'pen', [480, 0], [500, 30], [560, 0])
@@ -166,7 +176,7 @@ test('a malformed entry is reported and harms nothing', options, async () => {
   const write = (sealed, transient) => chie.do((fields) => window.sotto.ask('whiteboard.write', fields).then(() => 'ok', (e) => e.code), { transient, entries: [{ id: 'x', element: 'x', text: '', sealed }] })
   assert.deepEqual([await write('AAAA'), await write('!'), await write('A'.repeat(62_000)), await write('A'.repeat(20_000), true)], ['ok', 'bad_request', 'too_large', 'too_large'])
   await ann.page.getByText('could not be read: 1').waitFor()
-  await ann.do((id) => window.sotto.moderate('quiet', id), (await chie.state()).me)
+  await ann.do((id) => window.sotto.moderate('quiet', id), await chie.do(() => window.sotto.state.me))
   await chie.page.waitForSelector('.wb-tools', { state: 'detached' })
   assert.equal(await write('AAAA'), 'forbidden')
   await ann.do(() => window.sotto.moderate('unquiet'))
@@ -177,14 +187,17 @@ test('a malformed entry is reported and harms nothing', options, async () => {
 test('without encryption, the encrypted drawing is not disclosed, and a breakout room draws on its own', options, async () => {
   await ann.do(() => window.sotto.setEncryption('off'))
   for (const person of [ann, chie]) await press(person, 'consent-agree')
+  await ann.page.focus('.wb-surface')
+  await pressKeys(ann, 'n ArrowUp')
   await ann.page.getByText('only with end-to-end encryption').waitFor()
   assert.deepEqual(writes.filter(({ text }) => text), [])
   const main = await ann.page.$('.wb')
-  await ann.do((id) => window.sotto.openBreakouts([{ name: 'One', participants: [window.sotto.state.me, id] }], 0), (await chie.state()).me)
+  await ann.do((id) => window.sotto.openBreakouts([{ name: 'One', participants: [window.sotto.state.me, id] }], 0), await chie.do(() => window.sotto.state.me))
   await main.waitForElementState('hidden')
   await addText(ann, 'note', [0, 0], 'In the clear')
   await expectSameDrawing([ann, chie], 'note')
   await ann.do(() => window.sotto.closeBreakouts(0))
+  await ann.do(() => window.sotto.setEncryption('preferred'))
   await expectSameDrawing([ann, chie], kinds)
   assert.deepEqual(errors, [])
 })

@@ -3,7 +3,6 @@ import assert from 'node:assert/strict'
 import { after, before, test } from 'node:test'
 import { chromium, Server } from './lab.mjs'
 import { joinMeeting, openPreview, press } from './meetingui.mjs'
-import { contentsOf, search } from './secrets.mjs'
 import { addText, createNetwork, expectSameDrawing, openMeetingBoard, switchWhiteboards, useTool } from './whiteboard.mjs'
 
 const server = new Server()
@@ -21,7 +20,7 @@ after(async () => {
 })
 
 test('three browsers draw at once, one of them offline, and end with the same drawing (FI5, K14)', options, async () => {
-  const ann = await openMeetingBoard(await joinMeeting(await openPreview(browser, server, 'Ann Fitzgerald-Okafor')))
+  const ann = await openMeetingBoard(await joinMeeting(await openPreview(browser, server, 'Ann')))
   await addText(ann, 'note', [0, -80], secret)
   const network = createNetwork()
   const [ben, chie] = await Promise.all([['Ben'], ['Chie', network.prepare]].map(async ([name, prepare]) => {
@@ -43,8 +42,6 @@ test('three browsers draw at once, one of them offline, and end with the same dr
   await network.setOffline(false)
   assert.match(await expectSameDrawing(people, 'note pen ellipse arrow'), /Friday(!\?|\?!)/)
 
-  const needles = { name: [Buffer.from(ann.name)], text: [0, 1, 2].map((offset) => Buffer.from(secret.slice(offset))) } // each alignment in base64
-  assert.deepEqual(search(contentsOf(server, [server.child.pid]), needles), ['name'])
   await switchWhiteboards(server, 'off')
   await ben.page.getByText('An administrator has turned off whiteboards.').waitFor()
 })

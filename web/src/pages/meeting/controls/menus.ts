@@ -9,7 +9,7 @@ import type { IconName } from '../../../ui/components/icon';
 import type { MenuEntry, MenuItem } from '../../../ui/components/menu';
 import { t } from '../../../ui/i18n';
 import type { App } from '../app';
-import { isBoardOpen } from '../whiteboard/lazy';
+import { isBoardOpen } from '../whiteboard/visibility';
 
 const emojis = ['\u{1f44d}', '\u{2764}\u{fe0f}', '\u{1f602}', '\u{1f62e}', '\u{1f44f}', '\u{1f389}'];
 

@@ -10,7 +10,7 @@ import { t } from '../../../ui/i18n';
 import { w } from '../../../ui/text/whiteboard';
 import { Board } from '../../whiteboard/board';
 import type { ViewProps } from '../viewprops';
-import { isBoardOpen } from './lazy';
+import { isBoardOpen } from './visibility';
 
 /** The copy of the main room's whiteboard outlasts a stay in a breakout room. */
 function useSession({ app, state: { breakout } }: ViewProps): BoardSession {

@@ -10,7 +10,7 @@ import { LoadError, lazy } from '../../../ui/components/lazy';
 import { useStore } from '../../../ui/hooks';
 import { t } from '../../../ui/text/whiteboardentry';
 import type { ViewProps } from '../viewprops';
-import { isBoardOpen } from './lazy';
+import { isBoardOpen } from './visibility';
 
 const MeetingBoard = lazy(() => import('./meetingboard').then((module) => module.MeetingBoard), LoadError);
 
