@@ -15,8 +15,9 @@ import (
 // entity is a message or a body part (RFC 2045 §2.4). Unlike go-message's, it converts the charset of no
 // attachment, tolerates the faults of common mailers, and shares the memory of its parent.
 type entity struct {
-	header textproto.Header
-	body   []byte // still in its transfer encoding
+	header      textproto.Header
+	headerBytes int
+	body        []byte // still in its transfer encoding
 }
 
 var headerLine = lazyregexp.New(`^(?:[ \t]|[!-9;-~]+[ \t]*:|\r?\n)`)
@@ -38,7 +39,7 @@ func readEntity(raw []byte) (e entity, err error) {
 	if e.header, err = textproto.ReadHeader(bufio.NewReader(strings.NewReader(string(raw[:size]) + "\r\n\r\n"))); err != nil {
 		return e, newError("a header starts with white space")
 	}
-	e.body = raw[size:]
+	e.headerBytes, e.body = size, raw[size:]
 	return e, nil
 }
 

@@ -24,10 +24,11 @@ import (
 
 // Limits of the input.
 const (
-	MaxBytes       = 35 << 20 // 25 MiB of attachments in base64
-	maxHeaderBytes = 256 << 10
-	maxParts       = 500
-	maxDepth       = 20
+	MaxBytes          = 35 << 20 // 25 MiB of attachments in base64
+	maxHeaderBytes    = 256 << 10
+	maxAllHeaderBytes = 2 << 20
+	maxParts          = 500
+	maxDepth          = 20
 )
 
 // Limits of the output. They leave room for the escapes of JSON.
@@ -63,6 +64,9 @@ type File struct {
 
 // Parse converts a message of at most MaxBytes. The files may share memory with it.
 func Parse(raw []byte) (m Message, err error) {
+	if !bytes.Contains(raw, []byte("\n")) {
+		return m, newError("it is empty, or its lines do not end with CRLF")
+	}
 	root, err := readEntity(trimPreamble(raw))
 	if err != nil {
 		return m, err

@@ -120,6 +120,7 @@ func TestRefusals(t *testing.T) {
 		"one From":       "From: secret\n\na",
 		"header exceeds": strings.Repeat("To: a\n", maxHeaderBytes/6+1),
 		"over 500 parts": formatMultipart("mixed", make([]string, maxParts)...),
+		"MiB in all":     strings.Repeat("To: "+strings.Repeat("a", 250<<10)+"\nContent-Type: message/rfc822\n\n", 9),
 		"too deeply":     strings.Repeat("Content-Type: message/rfc822\n\n", maxDepth+1),
 	} {
 		if _, err := Parse([]byte(from + input)); !errors.Is(err, ErrMalformed) || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "secret") {

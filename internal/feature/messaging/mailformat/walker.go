@@ -16,14 +16,17 @@ const (
 
 // walker renders a tree of entities, and collects its files.
 type walker struct {
-	files                    []File
-	parts, rendered, decoded int
+	files                             []File
+	parts, headers, rendered, decoded int
 }
 
 // renderEntity returns the text of an entity.
 func (w *walker) renderEntity(e entity, defaultType string, depth int) (string, error) {
 	if w.parts++; w.parts > maxParts || depth > maxDepth || w.decoded > maxDecodedBytes {
 		return "", newError("it has over %d parts, or is nested too deeply", maxParts)
+	}
+	if w.headers += e.headerBytes; w.headers > maxAllHeaderBytes {
+		return "", newError("its headers exceed %d MiB in all", maxAllHeaderBytes>>20)
 	}
 	mediaType, parameters := parseParameters(e.header.Get("Content-Type"))
 	if !mediaTypeSyntax().MatchString(mediaType) {
