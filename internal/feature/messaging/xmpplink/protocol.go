@@ -76,7 +76,7 @@ type Outcome struct {
 // Subscription is the presence that a pair shares.
 type Subscription struct {
 	Pair
-	Shared bool
+	Shared, Approved bool // by the user, and by the contact
 	// Pending means that the contact must be told of Shared or, from the gateway, that it has been.
 	Pending                 bool
 	UserState, ContactState string

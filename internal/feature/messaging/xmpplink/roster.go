@@ -15,18 +15,18 @@ import (
 
 const (
 	wherePair           = ` WHERE account = ? AND contact = ?`
-	selectSubscriptions = `SELECT account, contact, shared, pending, presence FROM msg_xmpp_contact WHERE `
+	selectSubscriptions = `SELECT account, contact, shared, approved, pending, presence FROM msg_xmpp_contact WHERE `
 )
 
 var (
 	selectSettings = Domain.Query(`SELECT blocked, shared, requested FROM msg_xmpp_contact` + wherePair)
 	putSettings    = Domain.Query(`INSERT INTO msg_xmpp_contact AS c (account, contact, blocked, shared, pending) VALUES (?, ?, ?, ?, ?)
-		ON CONFLICT (account, contact) DO UPDATE SET blocked = excluded.blocked, shared = excluded.shared, requested = FALSE,
+		ON CONFLICT (account, contact) DO UPDATE SET blocked = excluded.blocked, shared = excluded.shared, requested = FALSE, approved = c.approved AND excluded.shared,
 		pending = c.pending OR c.requested OR c.shared <> excluded.shared, presence = CASE WHEN excluded.shared THEN c.presence ELSE 'offline' END`)
 	putRequest = Domain.Query(`INSERT INTO msg_xmpp_contact AS c (account, contact, requested) VALUES (?, ?, TRUE)
 		ON CONFLICT (account, contact) DO UPDATE SET requested = NOT c.shared, pending = c.pending OR c.shared`)
 	clearPending = Domain.Query(`UPDATE msg_xmpp_contact SET pending = FALSE` + wherePair + ` AND shared = ?`)
-	setPresence  = Domain.Query(`UPDATE msg_xmpp_contact SET presence = ?` + wherePair + ` AND shared`)
+	setPresence  = Domain.Query(`UPDATE msg_xmpp_contact SET presence = ?, approved = ?` + wherePair + ` AND shared`)
 	listActive   = Domain.Query(selectSubscriptions + `shared OR pending`)
 	listOnline   = Domain.Query(selectSubscriptions + `presence <> 'offline'`)
 	listSharedBy = Domain.Query(selectSubscriptions + `account = ? AND shared`)
@@ -114,7 +114,7 @@ func (r roster) recordRequest(ctx context.Context, p Pair) (struct{}, error) {
 func (r roster) listSubscriptions(ctx context.Context, query store.Query, args ...any) (all []Subscription, err error) {
 	err = r.cfg.Database.View(ctx, func(tx *store.Tx) (err error) {
 		all, err = store.All(tx, query, args, func(row store.Row) (s Subscription, err error) {
-			err = row.Scan(&s.User, &s.Contact, &s.Shared, &s.Pending, &s.ContactState)
+			err = row.Scan(&s.User, &s.Contact, &s.Shared, &s.Approved, &s.Pending, &s.ContactState)
 			return s, err
 		})
 		return err
@@ -126,7 +126,7 @@ func (r roster) applyChanges(ctx context.Context, changed []Subscription) error 
 	for _, s := range changed {
 		var stored int64
 		if err := r.cfg.Database.Update(ctx, func(tx *store.Tx) (err error) {
-			if stored, err = tx.Exec(setPresence, s.ContactState, s.User, s.Contact); err == nil && s.Pending {
+			if stored, err = tx.Exec(setPresence, s.ContactState, s.Approved, s.User, s.Contact); err == nil && s.Pending {
 				_, err = tx.Exec(clearPending, s.User, s.Contact, s.Shared)
 			}
 			return err
@@ -162,7 +162,7 @@ func (r roster) exchangePresence(ctx context.Context, changed []Subscription) ([
 func (r roster) clearPresence(ctx context.Context) error {
 	online, err := r.listSubscriptions(ctx, listOnline)
 	for i, s := range online {
-		online[i] = Subscription{Pair: s.Pair, ContactState: wire.Offline}
+		online[i] = Subscription{Pair: s.Pair, Approved: s.Approved, ContactState: wire.Offline}
 	}
 	return errors.Join(err, r.applyChanges(ctx, online))
 }

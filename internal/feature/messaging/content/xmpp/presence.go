@@ -29,8 +29,9 @@ type announcement struct {
 
 // contactPresence is what a contact has sent to one user.
 type contactPresence struct {
-	resources map[string]string // states by resourcepart
-	probed    bool              // it awaits the user's presence
+	resources         map[string]string // states by resourcepart
+	approved          bool              // the user's subscription
+	probed, requested bool              // and not yet answered
 }
 
 // presenceTracker exchanges the presence of the pairs that share it (RFC 6121 §3, §4). It ignores
@@ -66,48 +67,62 @@ func (r route) newPresence(state string) component.Element {
 	return presence
 }
 
-func (t *presenceTracker) recordPresence(r route, stanza component.Element) {
+// recordPresence reports whether the user shares presence with the sender.
+func (t *presenceTracker) recordPresence(r route, stanza component.Element) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	contact := t.contacts[r]
 	_, resource, _ := strings.Cut(stanza.Attr("from"), "/")
 	switch kind, show := stanza.Attr("type"), stanza.FindChild(component.NSAccept, "show").Text; {
 	case contact == nil:
+		return false
 	case kind == "probe":
 		contact.probed = true
+	case kind == "subscribe":
+		contact.requested = true
+	case kind == "subscribed":
+		contact.approved = true
 	case kind == "unavailable" && resource != "":
 		delete(contact.resources, resource)
 	case kind == "unavailable", kind == "unsubscribed", kind == "error":
 		clear(contact.resources)
+		contact.approved = contact.approved && kind != "unsubscribed"
 	case kind != "" || len(contact.resources) >= maxResources && contact.resources[resource] == "":
 	case show == "" || show == "chat":
-		contact.resources[resource] = wire.Active
+		contact.resources[resource], contact.approved = wire.Active, true
 	default:
-		contact.resources[resource] = wire.Away
+		contact.resources[resource], contact.approved = wire.Away, true
 	}
+	return true
 }
 
-// readContact returns the best state of a contact's resources, and takes its probe.
-func (t *presenceTracker) readContact(r route) (state string, probed bool) {
+// pollContact returns the best state of a contact's resources, and the answers that it awaits.
+func (t *presenceTracker) pollContact(a announcement, wasApproved bool) (state string, approved bool, answers []component.Element) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if contact := t.contacts[r]; contact != nil {
-		for _, state = range contact.resources {
-			if state == wire.Active {
-				break
-			}
+	contact := t.contacts[a.route]
+	if contact == nil || !a.allowed {
+		return wire.Offline, wasApproved, nil
+	}
+	for _, state = range contact.resources {
+		if state == wire.Active {
+			break
 		}
-		probed, contact.probed = contact.probed, false
 	}
-	return cmp.Or(state, wire.Offline), probed
+	if contact.requested {
+		answers = append(answers, a.newRequest("subscribed"))
+	}
+	if contact.requested || contact.probed {
+		answers = append(answers, a.newPresence(a.state))
+	}
+	contact.requested, contact.probed = false, false
+	return cmp.Or(state, wire.Offline), contact.approved, answers
 }
 
-func (t *presenceTracker) followContact(r route, follow bool) {
+func (t *presenceTracker) followContact(r route, approved bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if delete(t.contacts, r); follow {
-		t.contacts[r] = &contactPresence{resources: map[string]string{}}
-	}
+	t.contacts[r] = &contactPresence{resources: map[string]string{}, approved: approved}
 }
 
 func (t *presenceTracker) exchangePresence(ctx context.Context) (failure error) {
@@ -133,16 +148,15 @@ func (t *presenceTracker) applySubscription(ctx context.Context, s xmpplink.Subs
 			return err
 		}
 	}
-	current := t.announced[s.Pair]
-	state, probed := t.readContact(current.route)
-	if s.Pending || state != s.ContactState {
-		s.ContactState = state
+	state, approved, answers := t.pollContact(t.announced[s.Pair], s.Approved)
+	if s.Pending || state != s.ContactState || approved != s.Approved {
+		s.ContactState, s.Approved = state, approved
 		t.changed = append(t.changed, s)
 	}
-	if probed {
-		return t.conn.Send(current.newPresence(current.state))
+	if len(answers) == 0 {
+		return nil
 	}
-	return nil
+	return t.conn.Send(answers...)
 }
 
 func (t *presenceTracker) announceUser(ctx context.Context, s xmpplink.Subscription) error {
@@ -158,17 +172,17 @@ func (t *presenceTracker) announceUser(ctx context.Context, s xmpplink.Subscript
 	last := t.announced[s.Pair]
 	t.announced[s.Pair] = next
 	if next.allowed && !last.allowed {
-		t.followContact(c.route, true)
+		t.followContact(c.route, s.Approved)
 	}
 	switch presence := c.newPresence(next.state); {
 	case s.Pending && !s.Shared && routable:
 		return t.conn.SendConfirmed(c.newRequest("unsubscribed"), c.newRequest("unsubscribe"))
 	case !next.allowed:
 	case s.Pending:
-		return t.conn.SendConfirmed(c.newRequest("subscribed"), c.newRequest("subscribe"), presence, c.newRequest("probe"))
-	case !last.allowed:
+		return t.conn.SendConfirmed(c.newRequest("subscribed"), c.newRequest("subscribe"), presence)
+	case !last.allowed && s.Approved: // a server answers an earlier probe by denying the pending request
 		return t.conn.Send(presence, c.newRequest("probe"))
-	case next.state != last.state:
+	case !last.allowed || next.state != last.state:
 		return t.conn.Send(presence)
 	}
 	return nil
@@ -176,7 +190,9 @@ func (t *presenceTracker) announceUser(ctx context.Context, s xmpplink.Subscript
 
 func (t *presenceTracker) endAnnouncement(pair xmpplink.Pair) {
 	if last := t.announced[pair]; last.allowed {
-		t.followContact(last.route, false)
+		t.mu.Lock()
+		delete(t.contacts, last.route)
+		t.mu.Unlock()
 		_ = t.conn.Send(last.newPresence(wire.Offline)) // the session reports a failure
 	}
 	delete(t.announced, pair)

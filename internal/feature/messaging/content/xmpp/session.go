@@ -119,10 +119,10 @@ func (s *session) routeStanza(ctx context.Context, stanza component.Element) (er
 		return s.conn.Send(answerQuery(stanza))
 	case stanza.Name == "presence" && stanza.HasChild("http://jabber.org/protocol/muc", "x"):
 		return errGroupChat
-	case stanza.Name == "presence" && kind != "subscribe":
-		s.presence.recordPresence(route{to, from}, stanza)
-		return nil
 	case stanza.Name == "presence":
+		if shared := s.presence.recordPresence(route{to, from}, stanza); shared || kind != "subscribe" {
+			return nil
+		}
 	case stanza.Name != "message" || kind == "headline":
 		return nil
 	case kind == "error":

@@ -6,6 +6,7 @@ CREATE TABLE msg_xmpp_contact (
   shared    BOOLEAN NOT NULL DEFAULT FALSE,
   requested BOOLEAN NOT NULL DEFAULT FALSE,
   pending   BOOLEAN NOT NULL DEFAULT FALSE,    -- the contact has yet to be told of shared
+  approved  BOOLEAN NOT NULL DEFAULT FALSE,    -- the contact shares its presence
   presence  TEXT    NOT NULL DEFAULT 'offline', -- of the contact
   PRIMARY KEY (account, contact)
 );
