@@ -122,6 +122,7 @@ export const suites = {
     'transcripts.test.mjs',
     'calendar.test.mjs',
     'assistant.test.mjs',
+    'xmpp.test.mjs',
   ],
   sip: [
     'console-trunks.test.mjs',

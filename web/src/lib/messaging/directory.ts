@@ -4,6 +4,7 @@ import type { DirectoryEntry } from '../account/identity';
 import type { Services } from './services';
 import { retry } from './transport';
 import { domainOf } from './wire';
+import { isXmppContact, parseXmppAccount } from './xmpp';
 
 const maxLookup = 200;
 /** @internal */
@@ -53,8 +54,9 @@ export class Directory {
 
   /** Returns the entries of accounts, omitting deleted ones and those of organizations that are not federated. */
   async lookUp(...accounts: string[]): Promise<Person[]> {
-    const ids = accounts.filter((a) => a.length <= maxAccountLength).map((a) => (a.endsWith(this.suffix) ? a.slice(0, -this.suffix.length) : a));
-    const people: Person[] = [];
+    const ids = accounts.filter((a) => a.length <= maxAccountLength && !isXmppContact(a)).map((a) => (a.endsWith(this.suffix) ? a.slice(0, -this.suffix.length) : a));
+    const people = accounts.filter(parseXmppAccount).map((account): Person => ({ account, name: parseXmppAccount(account), email: '' }));
+    for (const person of people) this.cache.set(person.account, person);
     for (let i = 0; i < ids.length; i += maxLookup) {
       people.push(...this.remember(await retry(() => this.services.backend.agent.lookUpPeople(ids.slice(i, i + maxLookup)))));
     }

@@ -13,6 +13,8 @@ import type { Quote } from './quote';
 import { isSource } from './source';
 import { maxMentions, maxMessageBytes } from './wire';
 import type * as wire from './wire';
+import { parseUndelivered } from './xmpp';
+import type { Undelivered } from './xmpp';
 
 /** The encrypted part of a message. */
 export interface Content {
@@ -28,6 +30,8 @@ export interface Content {
   readonly whiteboard?: boolean;
   /** @internal The message that this one quotes. */
   readonly quote?: Quote;
+  /** @internal It counts only in a message of an XMPP contact. */
+  readonly undelivered?: Undelivered;
   /** At most ten files, each from an `Upload` to this space. */
   readonly files?: readonly Attachment[];
 }
@@ -80,8 +84,9 @@ function parseContent(plaintext: Plaintext | null): Content | null {
   const call = parseCallContent(plaintext['call']);
   const files = parseAttachments(plaintext['files']);
   const quote = parseQuote(plaintext['quote']);
+  const undelivered = parseUndelivered(plaintext['undelivered']);
   return {
-    text, mentions: listStrings(mentions), ...(call && { call }), ...(quote && { quote }),
+    text, mentions: listStrings(mentions), ...(call && { call }), ...(quote && { quote }), ...(undelivered && { undelivered }),
     ...(plaintext['whiteboard'] === true && { whiteboard: true }),
     ...(files.length > 0 ? { files } : {}), ...(typeof meeting === 'string' && meeting ? { meeting } : {}),
   };

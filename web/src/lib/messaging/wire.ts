@@ -60,6 +60,7 @@ export type Event =
   | { type: 'message'; space: string; message: Message }
   | { type: 'space'; space: string }
   | { type: 'invitations' }
+  | { type: 'xmpp' }
   | { type: 'phone' }
   | { type: 'call'; space: string; sequence: number }
   | { type: 'whiteboard'; space: string; sequence: number; whiteboard?: Messaging['WhiteboardWrite'] }

@@ -9,6 +9,7 @@ import type { Services } from './services';
 import { hasCode } from './transport';
 import { domainOf, maxListedMembers, resourceOf } from './wire';
 import type * as wire from './wire';
+import { isXmppContact } from './xmpp';
 
 // Bounds how long an appliance that hides a removal can keep a sender on the old key.
 const currentKeyLifetimeMs = 10_000;
@@ -86,6 +87,9 @@ export class Writer {
     const { authorizations, currentKeyUri = '' } = resource;
     if (space.peer && authorizations.some((a) => ![space.peer, backend.account].includes(accountOf(a, space)))) {
       throw new Failure('foreign_member', 'a third account has access to this direct space');
+    }
+    if (resource.services?.includes('xmpp') && !isXmppContact(space.peer ?? '')) {
+      throw new Failure('foreign_member', 'the appliance conceals that this space has an XMPP contact');
     }
     await this.markDirect();
     this.current = { uri: currentKeyUri, epoch, fetchedAt };

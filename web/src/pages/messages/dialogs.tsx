@@ -18,6 +18,7 @@ import type { Messaging } from './context';
 import { connectOpenSpaces } from './open/actions';
 import { PeopleField, PersonField } from './people/fields';
 import { pathOfSpace } from './route';
+import { XmppAddressForm } from './xmpp/addressform';
 
 export const maxTitleLength = 200;
 
@@ -58,6 +59,7 @@ export function NewDirectDialog(): VNode {
     <Dialog name="new-direct" title={m('newDirect')} initialFocus={['input']}>
       <div class="stack">
         <PersonField excluded={[]} onChoose={({ account }) => void action.run(() => client.openDirect(account).then(visitSpace))} />
+        <XmppAddressForm onChoose={(account) => void action.run(() => client.openDirect(account).then(visitSpace))} />
         <ErrorNotice error={action.error} />
       </div>
     </Dialog>

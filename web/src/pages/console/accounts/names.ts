@@ -1,5 +1,6 @@
 // Finds accounts and groups, and resolves their IDs to names.
 
+import { parseXmppAccount } from '../../../lib/messaging/xmpp';
 import type { Identity } from '../api/schema';
 import { account, principal } from '../session';
 import { api, useQuery } from '../ui';
@@ -35,7 +36,7 @@ async function describeAccounts(names: readonly string[]): Promise<Choice[]> {
   const domain = await readDomain();
   const toId = (name: string): string => (name.endsWith(`@${domain}`) ? name.slice(0, -domain.length - 1) : name);
   const ids = [...new Set(names.filter((name) => /^[ub]_[a-z0-9]+(@[a-z0-9.-]+)?$/.test(name)).map(toId))];
-  const found = new Map<string, Choice>();
+  const found = new Map<string, Choice>(names.filter(parseXmppAccount).map((value) => [value, { value, label: parseXmppAccount(value), detail: 'XMPP' }]));
   for (const isExternal of [false, true]) {
     for (const rest = ids.filter((id) => id.includes('@') === isExternal); rest.length > 0;) {
       const { entries } = await api.post('/v1/directory/lookup', { body: { ids: rest.splice(0, maxLookup) } }).catch(() => ({ entries: [] }));

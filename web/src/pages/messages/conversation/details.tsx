@@ -3,6 +3,7 @@
 import type { VNode } from 'preact';
 import { useLayoutEffect, useState } from 'preact/hooks';
 import type { Space } from '../../../lib/messaging/space';
+import { isXmppContact } from '../../../lib/messaging/xmpp';
 import type { Notify } from '../../../lib/messaging/wire';
 import { Button } from '../../../ui/components/button';
 import { RadioGroup } from '../../../ui/components/fields';
@@ -20,6 +21,7 @@ import { AccessSetting } from '../open/access';
 import { canManageMembers, canRename } from '../permissions';
 import { renewPush } from '../pushsetup';
 import { RetentionSetting } from '../retention/setting';
+import { XmppSettings } from '../xmpp/contact';
 
 export function Details({ space }: { space: Space }): VNode {
   const messaging = useMessaging();
@@ -34,7 +36,7 @@ export function Details({ space }: { space: Space }): VNode {
   return (
     <div class="msg-details">
       {showsRename && <RenameForm space={space} />}
-      <MeetingsButton space={space} />
+      {isXmppContact(space.info.peer) ? <XmppSettings contact={space.info.peer} /> : <MeetingsButton space={space} />}
       <NotificationSetting space={space} />
       <RetentionSetting space={space} />
       <AccessSetting space={space} />

@@ -9,11 +9,13 @@ import { useMessaging, useSelector } from '../context';
 import { toPlainText } from '../history/body';
 import { nameOf } from '../people/names';
 import { isReadOnly } from '../permissions';
+import { XmppBanners, isBridged } from '../xmpp/contact';
 
 const maxAnnouncedLength = 200;
 
 export function ExternalBanner({ space }: { space: Space }): VNode | null {
   const { external, host, unreachable } = useSelector(() => space.info);
+  if (useSelector(() => isBridged(space))) return <XmppBanners contact={space.info.peer} />;
   if (!external) return null;
   return <p class="msg-banner"><Icon name="globe" /><span>{host ? m(unreachable ? 'hostUnreachable' : 'hostedNotice', { domain: host }) : m('externalNotice')}</span></p>;
 }

@@ -1,6 +1,7 @@
 import type { RefObject, VNode } from 'preact';
 import { useMemo } from 'preact/hooks';
 import type { Message } from '../../../lib/messaging/message';
+import { isXmppContact } from '../../../lib/messaging/xmpp';
 import { joinClasses } from '../../../ui/classes';
 import { useStore } from '../../../ui/hooks';
 import { m } from '../../../ui/text/messaging';
@@ -35,7 +36,7 @@ export function Pane({ viewport, threads, target, input }: PaneProps): VNode {
   const allowsFiles = useStore(account.store, () => account.allows('files'));
   const readOnly = useSelector(() => isReadOnly(space));
   const isEditing = useStore(editor.edit, Boolean); // an edit cannot change the files of a message
-  const canAttach = allowsFiles && !readOnly && !isEditing;
+  const canAttach = allowsFiles && !readOnly && !isEditing && !isXmppContact(space.info.peer);
   const { isDragging, handlers } = useFileDrop((files) => canAttach && editor.attachFiles(files));
   useReadTracking(viewport);
   return (

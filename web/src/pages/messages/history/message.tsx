@@ -8,6 +8,7 @@ import type { OutboxEntry } from '../../../lib/messaging/outboxstore';
 import { removeQuoteFallback } from '../../../lib/messaging/quote';
 import { isSource } from '../../../lib/messaging/source';
 import type { Space } from '../../../lib/messaging/space';
+import { isXmppContact } from '../../../lib/messaging/xmpp';
 import { shareOrigin } from '../../../lib/sharing';
 import { joinClasses } from '../../../ui/classes';
 import { Button, IconButton } from '../../../ui/components/button';
@@ -34,6 +35,7 @@ import { PinMark, listPinActions } from '../pins/actions';
 import { pathOfSpace } from '../route';
 import { UnreadableText } from '../repair/banner';
 import { BoardCard } from '../whiteboard/cards';
+import { UndeliveredNotice } from '../xmpp/contact';
 import { MessageBody, toTypedText } from './body';
 import { QuotedMessage } from './quote';
 import { Reactions, useReactionToggle } from './reactions';
@@ -66,7 +68,8 @@ export function MessageRow({ host, message, continued, highlighted }: { host: Ro
       tabIndex={-1} data-sequence={sequence} onPointerEnter={() => setHasToolbar(true)} onFocusIn={() => setHasToolbar(true)}>
       <MessageHeader sender={message.sender} webhook={message.webhook} created={message.created} />
       {content?.quote && <QuotedMessage space={space} quote={content.quote} />}
-      {content?.whiteboard ? <BoardCard space={space} card={message} /> : content?.call ? <CallMessageBody space={space} message={message} /> : content ? <MessageBody space={space} content={content} edited={message.revision > 0} stored /> : (
+      {content?.undelivered && isXmppContact(message.sender) ? <UndeliveredNotice {...content.undelivered} />
+        : content?.whiteboard ? <BoardCard space={space} card={message} /> : content?.call ? <CallMessageBody space={space} message={message} /> : content ? <MessageBody space={space} content={content} edited={message.revision > 0} stored /> : (
         <div class="msg-body">
           <p class={joinClasses('msg-absent', unreadable && 'unreadable')}>
             {unreadable && <Icon name="warning" />}{deleted ? m('deleted') : <UnreadableText space={space} message={message} />}

@@ -4,6 +4,7 @@ import type { VNode } from 'preact';
 import { isBot } from '../../../lib/account/identity';
 import type { Person } from '../../../lib/messaging/directory';
 import { domainOf } from '../../../lib/messaging/wire';
+import { isXmppContact } from '../../../lib/messaging/xmpp';
 import { joinClasses } from '../../../ui/classes';
 import { m } from '../../../ui/text/messaging';
 import { PresenceDot } from '../presence/labels';
@@ -25,7 +26,7 @@ export function BotTag({ account }: { account: string }): VNode | null {
 
 /** For an account, the tag also names the domain: another organization chooses its users' names freely. */
 export function ExternalTag({ account }: { account?: string }): VNode {
-  return <span class="msg-tag external">{account ? m('externalOf', { domain: domainOf(account) }) : m('external')}</span>;
+  return <span class="msg-tag external">{account ? m('externalOf', { domain: isXmppContact(account) ? 'XMPP' : domainOf(account) }) : m('external')}</span>;
 }
 
 /** The lines below a name: the address and, for a federated account, the organization. */

@@ -33,6 +33,7 @@ export default {
   'service.dlp': 'data loss prevention',
   'service.media': 'media processing',
   'service.calendar': 'calendar',
+  'service.xmpp': 'XMPP gateway',
   'service.interop': 'bridges to other systems',
   'service.assistant': 'assistant',
   'favorites': 'Favorites',

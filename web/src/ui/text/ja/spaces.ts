@@ -35,6 +35,7 @@ export default {
   'service.dlp': '情報漏えい対策',
   'service.media': 'メディア処理',
   'service.calendar': 'カレンダー',
+  'service.xmpp': 'XMPP ゲートウェイ',
   'service.interop': '他システムとの連携',
   'service.assistant': 'アシスタント',
   'favorites': 'お気に入り',

@@ -76,6 +76,9 @@ const findings = [
   'the model server answered with status {count}',
   'it has no approved settings',
   'check the service\'s settings (`sotto kms settings list`) and the server that they name',
+  'no connection to the XMPP server: {error}',
+  'the messaging policy does not allow external communication with {domain}',
+  '{count} messages have waited for over {time}; check the DLP providers',
   'DLP has no provider, so messages are not checked',
   'add one with `sotto content dlp set NAME URL`, or run `sotto kms consent dlp off`',
   // Nodes and meetings

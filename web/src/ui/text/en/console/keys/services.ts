@@ -42,4 +42,17 @@ export default {
   // Captions
 
   // XMPP
+  'field.xmpp.server': 'XMPP server',
+  'help.xmpp.server': 'Host and port for components, such as 127.0.0.1:5347.',
+  'field.xmpp.domain': 'Component domain',
+  'help.xmpp.domain': 'Users get addresses in it, such as alice@sotto.example.org.',
+  'field.xmpp.secret': 'Component secret',
+  'field.xmpp.contact-domains': 'Domains of contacts',
+  'help.xmpp.contact-domains': 'Separate them with commas, or enter * for all. Also allow external communication with xmpp.invalid in the messaging policy.',
+  'field.xmpp.mail-domain': 'Email domain of your users',
+  'help.xmpp.mail-domain': 'It is omitted from their XMPP addresses. The default is the organization’s domain.',
+  'field.xmpp.replies-only': 'Only your users can start conversations',
+  'field.xmpp.tls': 'Connect with TLS',
+  'field.xmpp.allow-plaintext': 'Allow a remote server without TLS',
+  'help.xmpp.allow-plaintext': 'Messages then cross the network unencrypted.',
 };

@@ -75,6 +75,9 @@ export default {
   'the model server answered with status {count}': 'モデルサーバーがステータス {count} を返しました',
   'it has no approved settings': '承認済みの設定がありません',
   'check the service\'s settings (`sotto kms settings list`) and the server that they name': 'サービスの設定（`sotto kms settings list`）と接続先のサーバーを確認してください',
+  'no connection to the XMPP server: {error}': 'XMPP サーバーに接続できません: {error}',
+  'the messaging policy does not allow external communication with {domain}': 'メッセージのポリシーで {domain} との外部通信が許可されていません',
+  '{count} messages have waited for over {time}; check the DLP providers': '{count} 件のメッセージが {time} 以上送信を待っています。DLP プロバイダーを確認してください',
   'DLP has no provider, so messages are not checked': 'DLP プロバイダーが設定されていないため、メッセージは検査されていません',
   'add one with `sotto content dlp set NAME URL`, or run `sotto kms consent dlp off`': '`sotto content dlp set NAME URL` で追加するか、`sotto kms consent dlp off` を実行してください',
   // Nodes and meetings

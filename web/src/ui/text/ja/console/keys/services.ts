@@ -43,4 +43,17 @@ export default {
   // Captions
 
   // XMPP
+  'field.xmpp.server': 'XMPP サーバー',
+  'help.xmpp.server': 'コンポーネント用のホストとポートです（例: 127.0.0.1:5347）。',
+  'field.xmpp.domain': 'コンポーネントのドメイン',
+  'help.xmpp.domain': 'ユーザーのアドレスに使われます（例: alice@sotto.example.org）。',
+  'field.xmpp.secret': 'コンポーネントのシークレット',
+  'field.xmpp.contact-domains': '相手のドメイン',
+  'help.xmpp.contact-domains': 'カンマで区切ります。すべて許可する場合は * を入力します。メッセージのポリシーでも xmpp.invalid との外部通信を許可してください。',
+  'field.xmpp.mail-domain': 'ユーザーのメールドメイン',
+  'help.xmpp.mail-domain': 'XMPP アドレスではこのドメインを省略します。既定値は組織のドメインです。',
+  'field.xmpp.replies-only': '組織のユーザーだけが会話を開始できるようにする',
+  'field.xmpp.tls': 'TLS で接続する',
+  'field.xmpp.allow-plaintext': 'リモートサーバーへの TLS なしの接続を許可する',
+  'help.xmpp.allow-plaintext': 'メッセージが暗号化されずにネットワークを流れます。',
 } satisfies typeof english;

@@ -1,0 +1,30 @@
+// Loads the state of the XMPP gateway and the settings of a contact.
+
+import { useLayoutEffect } from 'preact/hooks';
+import type { Messaging } from '../../../lib/schema';
+import { reloadQueries, useQuery } from '../../../ui/components/query';
+import { runAction, useMessaging } from '../context';
+
+const pollMs = 15_000;
+
+type Settings = Messaging['XMPPContact'];
+
+export function useGateway(): Messaging['XMPPGateway'] | undefined {
+  const { transport } = useMessaging().client.services;
+  return useQuery(() => transport.attempt<Messaging['XMPPGateway']>('GET', '/xmpp'), [], pollMs).data;
+}
+
+export function useContact(account: string): [Settings | undefined, (change: Partial<Settings>) => Promise<void>] {
+  const messaging = useMessaging();
+  const { services: { transport }, eventListeners } = messaging.client;
+  const path = `/xmpp/contacts/${encodeURIComponent(account)}`;
+  useLayoutEffect(() => {
+    const handleEvent = ({ type }: { type: string }): void => { if (type === 'xmpp') reloadQueries(); };
+    eventListeners.add(handleEvent);
+    return () => void eventListeners.delete(handleEvent);
+  }, [eventListeners]);
+  return [
+    useQuery(() => transport.attempt<Settings>('GET', path), [path], pollMs).data,
+    ({ blocked = false, shared = false }) => runAction(messaging, transport.call('PUT', path, { blocked, shared })).then(reloadQueries),
+  ];
+}
