@@ -49,7 +49,7 @@ function MeetingItem({ space, meeting, onEdit }: { space: Space; meeting: Titled
   const isOrganizer = meeting.organizer === client.account;
   const joinMeeting = (): void => {
     close();
-    app.visit(pathOf(plan.room));
+    app.visit(pathOf(plan.room, null));
   };
   const confirmCancellation = (): void => confirmAction({
     name: 'cancel-space-meeting', title: startText('plan.cancel'), label: startText('plan.cancel.confirm'),
