@@ -126,6 +126,7 @@ test('a transcript continues on another process, and the organization’s switch
   await answerCall(bob)
   await press(alice, 'more', 'record')
   await Promise.all([recordFor(2000), awaitFileKey()])
+  await alice.page.evaluate(() => window.sotto.captions('*'))
   await speak(bob, 'First part')
   await until('the caption is stored', () => readLines().length === 1)
   await runCtl(server, 'node', 'upgrade')

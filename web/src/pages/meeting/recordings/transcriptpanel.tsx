@@ -52,7 +52,7 @@ export function TranscriptPanel({ id, getFileKey, title, video }: Props): VNode 
   const matches = transcript.cues.filter(({ name, text }) => foldText(`${name} ${text}`).includes(foldText(query.trim())));
   return (
     <section class="transcript" aria-label={t('transcript.title')}>
-      <TextField type="search" label={t('transcript.find')} value={query} onChange={setQuery} />
+      <TextField label={t('transcript.find')} value={query} onChange={setQuery} />
       <ol>
         {matches.map((cue) => (
           <li>
