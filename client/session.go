@@ -115,6 +115,9 @@ func openSession(ctx context.Context, client *shared, plan joinPlan) (_ *session
 	if err != nil {
 		return nil, errors.Join(err, s.media.close())
 	}
+	if s.connector != nil && s.connector.Type() == wire.ConnectorCaptions {
+		s.connector.Captions = captionSession{s}
+	}
 	if s.connector != nil && joined.AdmittedBy != "" {
 		_, _ = s.connector.Certify(ctx) // it logs a failure, and the connector then joins uncertified
 	}

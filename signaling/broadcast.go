@@ -30,6 +30,8 @@ type roomBroadcast struct {
 	state    broadcast.State
 	audience *audience // nil without viewers or a viewer link
 	link     roomViewerLink
+
+	captioner roomCaptioner // like viewers, it only receives media
 }
 
 // audience is the viewers of one broadcast, from the first one's arrival to the last one's

@@ -62,6 +62,7 @@ func (e *roomEncryption) Count(o group.Occurrence) { e.room.svc.counters.e2ee[o]
 // schedule follows every call that changes the group.
 func (e *roomEncryption) schedule() {
 	endStrandedTelephones(e)
+	e.room.broadcast.captioner.endUnwanted()
 	e.room.broadcast.link.followGroup()
 	if e.changed != nil {
 		close(e.changed)

@@ -128,6 +128,7 @@ func (l *lives) finish() {
 // arrived notes that the session has its seat. The room's lock is held.
 func (sess *Session) arrived() {
 	r := sess.room
+	r.broadcast.captioner.noteArrival(sess.principal)
 	if sess.principal.isStreamOut() {
 		return
 	}
@@ -141,6 +142,7 @@ func (sess *Session) arrived() {
 // departed notes that it has none any more. The room's lock is held.
 func (sess *Session) departed(why wire.LeftReason) {
 	r := sess.room
+	r.broadcast.captioner.noteDeparture(sess.principal, why)
 	if isAudience(sess.broadcast, sess.principal) {
 		return
 	}

@@ -190,6 +190,12 @@ func (sess *Session) execute(ctx context.Context, r wire.Request) (wire.Reply, *
 		return telephoneCommand{r, sess}.execute(ctx)
 	case *wire.TelephoneVideo:
 		return videoReport{r.Video, sess}.execute()
+	case *wire.CaptionerQuery:
+		return room.broadcast.captioner.queryConnectors(ctx, sess)
+	case *wire.CaptionerStart:
+		return room.broadcast.captioner.startConnector(ctx, sess, r)
+	case *wire.CaptionerReport:
+		return room.broadcast.captioner.recordReport(sess, r)
 	case *wire.Restart:
 		return sess.media.restart(ctx)
 	case *wire.EndMeeting:

@@ -65,6 +65,7 @@ func newRoom(s *Service, id string) *room {
 	r.encryption.fallback = roomFallback{room: r, withheld: map[*Session]bool{}, deferred: map[*Session][]string{}, cleanAt: map[*Session]time.Time{}}
 	r.chat.polls.room, r.chat.whiteboards.room = r, r
 	r.chat.room, r.reactions.room, r.breakouts.room, r.broadcast.room, r.broadcast.link.room = r, r, r, r, r
+	r.broadcast.captioner.room = r
 	return r
 }
 

@@ -29,7 +29,8 @@ type Service struct {
 	declarations declarations
 	access       accessStore
 
-	telephony Telephony // nil: no dial-out and no dial-in numbers
+	telephony  Telephony  // nil: no dial-out and no dial-in numbers
+	captioners Captioners // nil: no captions connectors
 
 	// mu guards the maps. It is never held together with a room's lock.
 	mu           sync.Mutex

@@ -124,7 +124,9 @@ func (s *Service) join(ctx context.Context, l *Link, reqID int64, r *wire.Join) 
 	if p.Name != "" {
 		name = p.Name
 	}
-	if p.isStreamOut() {
+	if p.isCaptionsConnector() {
+		r.Client = wire.ConnectorCaptions
+	} else if p.isStreamOut() {
 		r.Client = "stream" // which tells it from the participants in the admin API
 	}
 	if refusal := s.counters.overload.checkJoin(ctx, room, p, r.Data && terms.data || r.PERC != ""); refusal != nil {
@@ -542,7 +544,9 @@ func (sess *Session) describe() wire.Participant {
 	if sess.principal.telephone.sponsor != "" {
 		p.Connector = wire.ConnectorTelephone
 	}
-	if sess.principal.isStreaming() {
+	if sess.principal.isCaptionsConnector() {
+		p.Telephone, p.Connector, p.Recognizer = false, wire.ConnectorCaptions, sess.room.broadcast.captioner.recognizer
+	} else if sess.principal.isStreaming() {
 		describeStreaming(&p, sess.principal)
 	}
 	for _, t := range sess.media.tracks {

@@ -19,9 +19,16 @@ func (p Principal) isIngest() bool {
 
 func (p Principal) isStreaming() bool { return p.isStreamOut() || p.isIngest() }
 
+// replacesJob reports whether both stand for the same job of a connector. A room has one for captions.
+func (p Principal) replacesJob(old Principal) bool {
+	return p.isStreaming() && old.telephone.is && old.ID == p.ID || p.isCaptionsConnector() && old.isCaptionsConnector()
+}
+
 // selectFallback returns the fallback that a gateway's session causes without a sponsor.
 func (p Principal) selectFallback() wire.FallbackKind {
 	switch {
+	case p.isCaptionsConnector():
+		return ""
 	case p.isStreamOut():
 		return wire.FallbackWHEP
 	case p.isIngest():
@@ -35,6 +42,8 @@ func (p Principal) selectFallback() wire.FallbackKind {
 func (p Principal) checkStreaming(r *room) *wire.Error {
 	g, sponsored := r.encryption.group, p.telephone.sponsor != ""
 	switch {
+	case p.isCaptionsConnector():
+		return r.broadcast.captioner.checkPresence(p.telephone.sponsor)
 	case group.RefusesConnectors(g) || r.encryption.percMeeting() != "":
 		return refuse(wire.Forbidden, "the end-to-end encryption of this meeting admits no connector", "")
 	case sponsored:

@@ -79,8 +79,12 @@ func IssueTelephoneToken(t *Tokens, c Call) (string, error) {
 // verifyTelephoneToken reports false for any token but a valid one of a telephone.
 func verifyTelephoneToken(t *Tokens, text string) (Principal, bool) {
 	c, err := t.Signer.Verifier().Verify(text, token.Telephone, t.now())
+	role := wire.RoleParticipant
+	if strings.HasPrefix(c.ID, streamtoken.CaptionsPrefix) {
+		role = wire.RoleCaptioner
+	}
 	return Principal{
-		Room: c.Room, Role: wire.RoleParticipant, ID: c.ID,
+		Room: c.Room, Role: role, ID: c.ID,
 		admitted:    c.Subject != "" || c.Role == string(wire.RoleHost) || strings.HasPrefix(c.ID, streamtoken.StreamOutPrefix),
 		telephone:   telephone{is: true, sponsor: c.Subject, admission: c.Device},
 		application: apptoken.DecodeSession(c.Scope), Metadata: c.Metadata,
@@ -192,7 +196,7 @@ func checkTelephonePass(ctx context.Context, r *room, text string) *wire.Error {
 func endPreviousSessions(r *room, p Principal) (resuming bool) {
 	r.mu.Lock()
 	previous := slices.DeleteFunc(slices.Clone(r.seated), func(sess *Session) bool {
-		return sess.principal.Person() != p.Person() && (!p.isStreaming() || !sess.principal.telephone.is || sess.principal.ID != p.ID)
+		return sess.principal.Person() != p.Person() && !p.replacesJob(sess.principal)
 	})
 	r.mu.Unlock()
 	resuming = len(previous) > 0 && p.telephone.is && !p.isStreaming()

@@ -26,6 +26,7 @@ type ctlCommand struct {
 	Recording    meetingctl.Recording    `cmd:"" help:"Manage recordings."`
 	Webhooks     operationsctl.Webhooks  `cmd:"" help:"Show and resume the receivers of webhooks."`
 	Stream       meetingctl.Stream       `cmd:"" help:"Stream meetings to RTMP or HLS."`
+	Captions     meetingctl.Captions     `cmd:"" help:"Connect captions connectors."`
 	Tokens       meetingctl.Tokens       `cmd:"" help:"Issue meeting tokens."`
 	Turn         turnctl.Commands        `cmd:"" help:"Manage the TURN server."`
 	Messaging    messagingctl.Commands   `cmd:"" help:"Manage messaging: settings, retention, contact rules and erasure."`

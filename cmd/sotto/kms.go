@@ -44,7 +44,7 @@ type kmsServe struct {
 	Unseal   unsealFlags       `embed:""`
 
 	RotationDays int               `default:"90" help:"Days after which the root key and the key-encryption keys are replaced. 0: no schedule."`
-	ServiceKeys  map[string]string `mapsep:"none" help:"File in which a local service (content, inbound, recorder, telephone or streaming) lists its public keys, so that officers can approve them in the console. The appliance must not be able to write it. Repeatable." placeholder:"SERVICE=FILE"`
+	ServiceKeys  map[string]string `mapsep:"none" help:"File in which a local service (content, inbound, recorder, telephone, streaming or captions) lists its public keys, so that officers can approve them in the console. The appliance must not be able to write it. Repeatable." placeholder:"SERVICE=FILE"`
 	kmsserver.PilotFlags
 	endpointFlags
 	databaseFileFlag

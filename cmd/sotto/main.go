@@ -67,6 +67,7 @@ type commands struct {
 	Inbound   inboundCommand   `cmd:"" help:"Run the service for incoming webhooks and mail, apart from the appliance."`
 	Recording recordingCommand `cmd:"" help:"Decrypt the recording of an end-to-end encrypted meeting, or run the recording connector."`
 	Streaming streamingCommand `cmd:"" help:"Run a streaming connector, apart from the appliance."`
+	Captions  captionsCommand  `cmd:"" help:"Run a captions connector, apart from the appliance."`
 	Backup    backupCommand    `cmd:"" help:"Back up the appliance, its services and its configuration to backup.to, or to a directory."`
 	Restore   restoreCommand   `cmd:"" help:"Restore the appliance and its services from a backup set, or verify one (--verify)."`
 	Setup     setupCommand     `cmd:"" help:"Set up this machine with 'sotto setup you@example.org', or prepare and join a cluster."`

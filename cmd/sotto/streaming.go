@@ -12,6 +12,7 @@ import (
 	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/internal/datadir"
 	"github.com/sotto-edge/sotto/internal/feature/backups"
+	"github.com/sotto-edge/sotto/internal/feature/recording/streamlink"
 )
 
 type streamingCommand struct {
@@ -28,7 +29,7 @@ type streamingServe struct {
 func (c streamingServe) Run(env environment) error {
 	return location(c).runServer(env, func(opts appliance.Options) error {
 		return streamserver.Run(context.Background(), streamserver.Config{
-			Dir: cmp.Or(c.Data, datadir.Streaming(opts.DataDir)), Settings: opts.Config.Streaming, PublicAddresses: opts.Config.Media.PublicAddresses,
+			Service: streamlink.Streaming, Dir: cmp.Or(c.Data, datadir.Streaming(opts.DataDir)), Settings: opts.Config.Streaming, PublicAddresses: opts.Config.Media.PublicAddresses,
 			Domain: opts.Config.KMS.Domain, RootsFile: opts.Config.KMS.RootsFile, Version: describeBuild(), Log: slog.Default(),
 		})
 	})
@@ -52,7 +53,7 @@ type streamingChild struct {
 
 // Run serves until the parent exits, or SIGINT or SIGTERM.
 func (c streamingChild) Run(env environment) error {
-	cfg := streamserver.Config{Dir: c.Data, Domain: c.Domain, RootsFile: c.KMSRoots, Version: describeBuild(), Stderr: env.err, Backups: backups.Schedule(c.Backups)}
+	cfg := streamserver.Config{Service: streamlink.Streaming, Dir: c.Data, Domain: c.Domain, RootsFile: c.KMSRoots, Version: describeBuild(), Stderr: env.err, Backups: backups.Schedule(c.Backups)}
 	cfg.PublicAddresses, cfg.Settings = c.Public, config.Streaming{
 		MaxStreams: c.MaxStreams, IngestListen: c.IngestListen, IngestCertFile: c.IngestCert, IngestKeyFile: c.IngestKey, MaxEncoders: c.MaxEncoders,
 	}

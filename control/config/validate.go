@@ -105,6 +105,7 @@ func (c Config) validate() []Problem {
 	}
 	validateBucket(wrong, "recording.bucket", c.Recording.Bucket, "recording.bucket_credentials", c.Recording.BucketCredentials)
 	c.Streaming.validate(wrong)
+	c.Captions.validate(c.KMS, wrong)
 	c.SIP.validate(wrong)
 	c.Messaging.validate(wrong)
 	c.validateFederation(wrong)

@@ -30,10 +30,13 @@ const (
 	Recorder  = "recorder"
 	Telephone = "telephone"
 	Streaming = "streaming"
+	Captions  = "captions"
 )
 
 // IsType reports whether the KMS certifies services of a type. Those can fetch no keys.
-func IsType(name string) bool { return name == Recorder || name == Telephone || name == Streaming }
+func IsType(name string) bool {
+	return name == Recorder || name == Telephone || name == Streaming || name == Captions
+}
 
 const (
 	// Lifetime is the validity period of a certificate.

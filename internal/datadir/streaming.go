@@ -9,6 +9,5 @@ func Streaming(data string) string { return filepath.Join(ServicesRoot(data), "s
 const (
 	StreamingKey          = "service.key" // of its KMS service account
 	StreamingState        = "streams.sealed"
-	StreamingOpsSocket    = "streaming.sock"
 	StreamingAttachSocket = "attach.sock"
 )

@@ -38,7 +38,7 @@ func TestConnectorsAreCertifiedAndFetchNothing(t *testing.T) {
 		must.Succeed(t, r.TakeConsent(ctx, "operator", keyring.Recorder))
 		expectRefusal(user("alice"), "is a user")
 
-		for _, kind := range []keyring.Service{keyring.Index, keyring.Recorder, keyring.Telephone, keyring.Streaming} {
+		for _, kind := range []keyring.Service{keyring.Index, keyring.Recorder, keyring.Telephone, keyring.Streaming, keyring.Captions} {
 			who := service(kind)
 			who.User = "account-" + string(kind)
 			key, _, _ := ed25519.GenerateKey(nil)
@@ -79,7 +79,7 @@ func TestConnectorsAreCertifiedAndFetchNothing(t *testing.T) {
 				certified = append(certified, row.Service)
 			}
 		}
-		if !slices.Equal(certified, []string{"recorder", "telephone", "streaming"}) {
+		if !slices.Equal(certified, []string{"recorder", "telephone", "streaming", "captions"}) {
 			t.Errorf("audited: %q", certified)
 		}
 	})

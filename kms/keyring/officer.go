@@ -31,11 +31,12 @@ const (
 	DLP       Service = "dlp"        // data loss prevention
 	Telephone Service = "telephone"  // the SIP gateway: gets certificates and fetches no keys
 	Streaming Service = "streaming"  // the streaming connector: gets certificates and fetches no keys
+	Captions  Service = "captions"   // the captions connector: gets certificates and fetches no keys
 )
 
 // Services are all types.
 func Services() []Service {
-	return []Service{Media, Documents, API, Index, Discovery, Calendar, Interop, Assistant, Recorder, Archive, DLP, Mail, Telephone, Streaming, CalDAV, XMPP}
+	return []Service{Media, Documents, API, Index, Discovery, Calendar, Interop, Assistant, Recorder, Archive, DLP, Mail, Telephone, Streaming, CalDAV, XMPP, Captions}
 }
 
 var (

@@ -237,6 +237,8 @@ type Participant struct {
 	Quiet bool `json:"quiet,omitempty"`
 	// Whether the participant sends nothing because it has not agreed to weaker protection.
 	Withheld bool `json:"withheld,omitempty"`
+	// For a captions connector whose recognizer has a problem: "slow" or "unavailable".
+	Recognizer string `json:"recognizer,omitempty"`
 	// Time since which the participant saves the chat to a space, in Unix milliseconds.
 	ArchivesSince int64 `json:"archivesSince,omitempty"`
 	// The callMember of the join request. It is not verified.

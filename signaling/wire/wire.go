@@ -76,6 +76,7 @@ func Requests() []Request {
 		&SetEncryption{}, &E2EEKey{}, &E2EECommit{}, &E2EEReady{}, &E2EEReset{}, &E2EEAlarm{}, &Withhold{}, &Archive{}, &Dial{}, &CancelDial{},
 		&ListenDial{}, &TelephoneCommand{}, &TelephoneVideo{}, &ViewerLink{}, &PollCreate{}, &PollVote{}, &PollEnd{}, &PollList{},
 		&WhiteboardRead{}, &WhiteboardWrite{},
+		&CaptionerQuery{}, &CaptionerStart{}, &CaptionerReport{},
 	}
 }
 
@@ -88,6 +89,7 @@ func Replies() []Reply {
 		&SetEncryptionOK{}, &E2EEKeyOK{}, &E2EECommitOK{}, &E2EEReadyOK{}, &E2EEResetOK{}, &E2EEAlarmOK{}, &WithholdOK{}, &ArchiveOK{}, &DialOK{}, &CancelDialOK{},
 		&ListenDialOK{}, &TelephoneCommandOK{}, &TelephoneVideoOK{}, &ViewerLinkOK{}, &PollCreateOK{}, &PollVoteOK{}, &PollEndOK{}, &PollListOK{},
 		&WhiteboardReadOK{}, &WhiteboardWriteOK{},
+		&CaptionerQueryOK{}, &CaptionerStartOK{}, &CaptionerReportOK{},
 	}
 }
 

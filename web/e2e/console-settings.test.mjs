@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, before, test } from 'node:test'
 import { ConsoleLab, administrator } from './console.mjs'
+import { until } from './lab.mjs'
 import { startOidcProvider } from './providers.mjs'
 import { readTotpKey, totp } from './totp.mjs'
 
@@ -117,4 +118,11 @@ test('backups and streaming are turned on from a phone', options, async () => {
   await ui.review('settings-streaming')
   await ui.saveSettings({})
   assert.match(await lab.run('ctl', 'stream', 'connectors'), /Town hall/)
+})
+
+test('the captions connector is turned on', options, async () => {
+  await ui.open('settings-captions')
+  await ui.saveSettings({ 'captions.connector': true })
+  await until('the connector is ready', async () => /captions: ready/.test(await lab.server.text('/readyz')))
+  await ui.review('settings-captions')
 })

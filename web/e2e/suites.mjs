@@ -123,6 +123,7 @@ export const suites = {
     'calendar.test.mjs',
     'assistant.test.mjs',
     'xmpp.test.mjs',
+    'captions-connector.test.mjs',
   ],
   sip: [
     'console-trunks.test.mjs',

@@ -19,7 +19,7 @@ type telephoneConsents map[string]*connectorConsent
 
 // isGateway reports whether connectors of a kind join once for each knock, call or stream.
 func isGateway(kind string) bool {
-	return kind == wire.ConnectorTelephone || kind == wire.ConnectorStreaming
+	return kind == wire.ConnectorTelephone || kind == wire.ConnectorStreaming || kind == wire.ConnectorCaptions
 }
 
 // NameAdmission returns the argument of AllowTelephones that admits a connector of one kind only.

@@ -39,15 +39,15 @@ func (a *appliance) openListeners(context.Context) error {
 	if err := a.openLibrary(); err != nil {
 		return err
 	}
-	streams := openLiveStreams(a, a.recordRefusals)
+	streams, captions := openLiveStreams(a, a.recordRefusals), openCaptions(a)
 	checks := serviceChecks{a.cfg, a.health, a.approvals}
-	checks.watchConnectors(a.services.Descriptors(), a.phones, streams.Hub)
+	checks.watchConnectors(a.services.Descriptors(), a.phones, streams.Hub, captions)
 	checks.watchRemoteServices(a.kms, a.identity)
 	api := admin.Config{
 		Conferences: a.meetings.Admin, Recordings: a.meetings.Admin, Tokens: a.meetings.Admin, Encryption: a.meetings.Admin,
 		RecordingLibrary: a.library, LiveStreams: streams,
 		Relay: a.turn, Upgrader: a.upgrader, SIP: a.phones.Admin, Keys: a.kmsAdmin,
-		Sources: adminops.Sources{Grants: a.access, Quality: a.meetings.Admin.SampleQuality},
+		Sources: adminops.Sources{Grants: a.access, Quality: a.meetings.Admin.SampleQuality, CaptionsToken: captions.Token},
 	}
 	api.Sources.Settings = a.settings
 	a.add(a.settings.Attach(a.upgrader, a.routing))

@@ -51,7 +51,7 @@ func newRelayCheck(r *relay.Relay, name string, fault health.Fault) health.Check
 	}
 }
 
-func (c serviceChecks) watchConnectors(services supervisor.Descriptors, phones *dialin.Phones, streams *streamlink.Hub) {
+func (c serviceChecks) watchConnectors(services supervisor.Descriptors, phones *dialin.Phones, hubs ...*streamlink.Hub) {
 	if c.cfg.KMS.Domain == "" || c.cfg.Identity.Domain == "" {
 		return
 	}
@@ -59,8 +59,10 @@ func (c serviceChecks) watchConnectors(services supervisor.Descriptors, phones *
 		for _, l := range phones.ListConnections() {
 			links = append(links, operations.ConnectorLink{Service: "sip", ID: l.ID, Remote: l.Remote, Transport: l.Admin})
 		}
-		for _, l := range streams.ListConnections() {
-			links = append(links, operations.ConnectorLink{Service: "streaming", ID: l.ID, Remote: l.Remote, Transport: l.Transport})
+		for _, hub := range hubs {
+			for _, l := range hub.ListConnections() {
+				links = append(links, operations.ConnectorLink{Service: hub.Service.Name, ID: l.ID, Remote: l.Remote, Transport: l.Transport})
+			}
 		}
 		return links
 	}, c.approvals.ReadRevision)

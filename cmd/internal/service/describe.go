@@ -22,7 +22,7 @@ const (
 
 // descriptors lists every service, in the order of starting and of restoring.
 var descriptors = []func(cfg config.Config, data string) supervisor.Descriptor{
-	describeKMS, describeIdentity, describeSIP, describeRecorder, describeStreaming, describeContent, describeInbound,
+	describeKMS, describeIdentity, describeSIP, describeRecorder, describeStreaming, describeContent, describeInbound, describeCaptions,
 }
 
 // Describe returns the descriptors of all services for an appliance's configuration and data

@@ -73,14 +73,14 @@ func describeKMS(all config.Config, data string) supervisor.Descriptor {
 	for _, peer := range cfg.Peers {
 		d.Args = append(d.Args, "--peer="+peer)
 	}
-	if runsIdentity(all.Identity) || all.Recording.Connector || len(all.Streaming.Destinations) > 0 || ServesMessaging(all) {
+	if runsIdentity(all.Identity) || all.Recording.Connector || all.Captions.Connector || len(all.Streaming.Destinations) > 0 || ServesMessaging(all) {
 		d.Certificate = supervisor.FileCopy{From: known.CertificateFile(dir), To: datadir.KMSCertificate(data)}
 	}
 	return d
 }
 
 // keySources maps the services that have KMS accounts to their names in --service-keys.
-var keySources = map[string]string{"content": "content", "inbound": "inbound", "recorder": "recorder", "sip": "telephone", "streaming": "streaming"}
+var keySources = map[string]string{"captions": "captions", "content": "content", "inbound": "inbound", "recorder": "recorder", "sip": "telephone", "streaming": "streaming"}
 
 // locatePublicKeys returns the copy of a service's public keys that the KMS can read.
 func locatePublicKeys(data, name string) string {

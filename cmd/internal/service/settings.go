@@ -4,6 +4,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/feature/messaging/content/assistant"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/content/calendarsync"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/content/xmpp"
+	"github.com/sotto-edge/sotto/internal/feature/recording/captioner"
 	"github.com/sotto-edge/sotto/internal/kms/access"
 	"github.com/sotto-edge/sotto/internal/kms/servicesettings"
 )
@@ -15,5 +16,6 @@ func ListSchemas() []servicesettings.Schema {
 		xmpp.Schema,
 		assistant.Schema,
 		access.MailSchema,
+		captioner.Schema,
 	}
 }

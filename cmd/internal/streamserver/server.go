@@ -1,11 +1,10 @@
-// Package streamserver composes the process of the streaming connector. [Run] runs one from a
-// configuration file, and [RunChild] one that an appliance on the same machine has started.
+// Package streamserver composes the process of the streaming or the captions connector. [Run] runs one
+// from a configuration file, and [RunChild] one that an appliance on the same machine has started.
 package streamserver
 
 import (
 	"cmp"
 	"context"
-	"crypto/tls"
 	"errors"
 	"fmt"
 	"io"
@@ -13,23 +12,21 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
-	"strconv"
 	"sync/atomic"
-	"syscall"
 
 	"github.com/sotto-edge/sotto/cmd/internal/service"
 	"github.com/sotto-edge/sotto/control/config"
-	"github.com/sotto-edge/sotto/internal/certfile"
 	"github.com/sotto-edge/sotto/internal/client/connectorauth"
 	"github.com/sotto-edge/sotto/internal/datadir"
 	"github.com/sotto-edge/sotto/internal/feature/backups"
+	"github.com/sotto-edge/sotto/internal/feature/recording/captioner"
 	"github.com/sotto-edge/sotto/internal/feature/recording/ingest"
 	"github.com/sotto-edge/sotto/internal/feature/recording/streamer"
 	"github.com/sotto-edge/sotto/internal/feature/recording/streamlink"
 	"github.com/sotto-edge/sotto/internal/hostaddr"
 	"github.com/sotto-edge/sotto/internal/obs"
+	"github.com/sotto-edge/sotto/internal/run"
 	"github.com/sotto-edge/sotto/kms/door"
-	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
 // childPriority is below that of the appliance, which forwards the meeting's media.
@@ -37,8 +34,9 @@ const childPriority = 5
 
 // Config configures a connector's process.
 type Config struct {
-	Dir      string // the connector's own data directory
-	Settings config.Streaming
+	Service  streamlink.Service
+	Dir      string           // the connector's own data directory
+	Settings config.Streaming // for captions, only how the server is reached
 	// PublicAddresses is media.public_addresses, for WHIP encoders.
 	PublicAddresses []string
 	// Domain and RootsFile identify the KMS. Without them the connector is never certified.
@@ -50,16 +48,10 @@ type Config struct {
 }
 
 // Run serves a connector that connects to Settings.ServerURL, until the context ends.
-func Run(ctx context.Context, cfg Config) (err error) {
-	s := cfg.Settings
-	if s.ServerURL == "" || s.ServerToken == "" {
-		return errors.New("a separate streaming connector needs streaming.server_url, and streaming.server_token from `sotto ctl stream token`")
-	}
-	link := streamlink.Config{URL: s.ServerURL, Token: s.ServerToken, TLS: &tls.Config{MinVersion: tls.VersionTLS12}}
-	if s.ServerCAFile != "" {
-		if link.TLS.RootCAs, err = certfile.LoadPool(s.ServerCAFile); err != nil {
-			return fmt.Errorf("streaming.server_ca_file: %w", err)
-		}
+func Run(ctx context.Context, cfg Config) error {
+	link, err := streamlink.ConfigureSeparate(cfg.Service, cfg.Settings.ServerURL, cfg.Settings.ServerToken, cfg.Settings.ServerCAFile)
+	if err != nil {
+		return err
 	}
 	return runProcess(ctx, cfg, func(_ *service.Process, attached func(streamlink.Config)) error {
 		attached(link)
@@ -69,7 +61,7 @@ func Run(ctx context.Context, cfg Config) (err error) {
 
 // RunChild waits for an appliance to say how it is reached, and serves until the context ends.
 func RunChild(ctx context.Context, cfg Config) error {
-	lowerPriority()
+	run.LowerPriority(childPriority)
 	return runProcess(ctx, cfg, func(p *service.Process, attached func(streamlink.Config)) error {
 		l, err := door.Unix(filepath.Join(cfg.Dir, datadir.StreamingAttachSocket))
 		if err == nil {
@@ -79,24 +71,13 @@ func RunChild(ctx context.Context, cfg Config) error {
 	})
 }
 
-// lowerPriority covers every thread, because Linux keeps a priority for each. Later threads and
-// processes inherit it.
-func lowerPriority() {
-	threads, _ := os.ReadDir("/proc/self/task") // none on other systems
-	for _, thread := range threads {
-		if id, err := strconv.Atoi(thread.Name()); err == nil {
-			_ = syscall.Setpriority(syscall.PRIO_PROCESS, id, childPriority) // it may be lower already
-		}
-	}
-}
-
 func runProcess(ctx context.Context, cfg Config, attach func(*service.Process, func(streamlink.Config)) error) error {
 	if kind := datadir.Detect(cfg.Dir); kind != datadir.KindUnknown {
-		return fmt.Errorf("%s is the data directory of %s: the streaming connector needs its own", cfg.Dir, kind.Title())
+		return fmt.Errorf("%s is the data directory of %s: the %s connector needs its own", cfg.Dir, kind.Title(), cfg.Service.Name)
 	}
-	options := service.Config{Dir: cfg.Dir, ReadySocket: filepath.Join(cfg.Dir, datadir.StreamingOpsSocket), Stderr: cfg.Stderr, Log: cfg.Log}
+	options := service.Config{Dir: cfg.Dir, ReadySocket: filepath.Join(cfg.Dir, cfg.Service.Name+".sock"), Stderr: cfg.Stderr, Log: cfg.Log}
 	return service.Run(ctx, options, func(ctx context.Context, p *service.Process) error {
-		if err := cfg.Backups.Start(p.Group, backups.TargetOf(service.StreamingData(cfg.Dir)), cfg.Version, p.Log); err != nil {
+		if err := cfg.Backups.Start(p.Group, backups.TargetOf(service.DescribeConnectorData(cfg.Service.Name, cfg.Dir)), cfg.Version, p.Log); err != nil {
 			return err
 		}
 		var link atomic.Pointer[streamlink.Link]
@@ -127,12 +108,12 @@ func runProcess(ctx context.Context, cfg Config, attach func(*service.Process, f
 
 // serve starts the connector's tasks.
 func serve(p *service.Process, cfg Config, server streamlink.Config, metrics *obs.Metrics, status *http.ServeMux) (*streamlink.Link, error) {
-	server.Log = p.Log
+	server.Service, server.Log = cfg.Service, p.Log
 	link, err := streamlink.New(server)
 	if err != nil {
 		return nil, err
 	}
-	auth := connectorauth.Config{Type: wire.ConnectorStreaming, KeyFile: filepath.Join(cfg.Dir, datadir.StreamingKey), Domain: cfg.Domain, RootsFile: cfg.RootsFile, Log: p.Log}
+	auth := connectorauth.Config{Type: cfg.Service.Name, KeyFile: filepath.Join(cfg.Dir, datadir.StreamingKey), Domain: cfg.Domain, RootsFile: cfg.RootsFile, Log: p.Log}
 	if cfg.RootsFile != "" {
 		auth.Dial = connectorauth.DialRelay(link.URL, link.HTTP, cfg.Domain)
 	}
@@ -141,6 +122,24 @@ func serve(p *service.Process, cfg Config, server streamlink.Config, metrics *ob
 		return nil, err
 	}
 	status.HandleFunc("GET "+connectorauth.StatusPath, account.ServeStatus)
+	p.Group.Go("certificate", account.Run)
+	var calls *http.ServeMux
+	if cfg.Service == streamlink.Captions {
+		jobs := captioner.New(captioner.Config{Account: account, Link: link, Log: p.Log})
+		obs.Expose(metrics, "sotto_captions", jobs.Stats)
+		p.Group.Go("captions", jobs.Run)
+		calls = jobs.Handler()
+	} else if calls, err = startStreaming(p, cfg, account, link, metrics); err != nil {
+		return nil, err
+	}
+	if cfg.Settings.ServerURL != "" && cfg.RootsFile != "" { // the appliance cannot reach the status socket
+		calls.HandleFunc("GET "+connectorauth.StatusPath, account.ServeStatus)
+	}
+	p.Group.Go("link", func(ctx context.Context) error { return link.Run(ctx, calls) })
+	return link, nil
+}
+
+func startStreaming(p *service.Process, cfg Config, account *connectorauth.Account, link *streamlink.Link, metrics *obs.Metrics) (*http.ServeMux, error) {
 	hostname, _ := os.Hostname() // the name is only for display
 	jobs := streamer.New(streamer.Config{
 		Name: cmp.Or(hostname, "localhost") + "/" + account.Name(), Destinations: cfg.Settings.Destinations, MaxStreams: cfg.Settings.MaxStreams,
@@ -149,11 +148,7 @@ func serve(p *service.Process, cfg Config, server streamlink.Config, metrics *ob
 	})
 	obs.Expose(metrics, "sotto_streaming", jobs.Stats)
 	p.Group.Go("streams", jobs.Run)
-	p.Group.Go("certificate", account.Run)
 	calls := jobs.Handler()
-	if cfg.Settings.ServerURL != "" && cfg.RootsFile != "" { // the appliance cannot reach the status socket
-		calls.HandleFunc("GET "+connectorauth.StatusPath, account.ServeStatus)
-	}
 	if s := cfg.Settings; s.IngestListen != "" {
 		public := hostaddr.TrackPublic(cfg.PublicAddresses, p.Log)
 		encoders, err := ingest.Open(ingest.Config{
@@ -170,6 +165,5 @@ func serve(p *service.Process, cfg Config, server streamlink.Config, metrics *ob
 			return encoders.Run(ctx)
 		})
 	}
-	p.Group.Go("link", func(ctx context.Context) error { return link.Run(ctx, calls) })
-	return link, nil
+	return calls, nil
 }

@@ -109,3 +109,8 @@ streaming:
   image: ""    # with ffmpeg; required
   config: {}   # such as {streaming: {destinations_file: /run/secret/destinations}}
   storage: 2Gi
+
+captions:
+  enabled: false
+  replicas: 2
+  storage: 2Gi

@@ -207,9 +207,12 @@ func (a *Account) logState(level slog.Level, message string, attributes ...any) 
 	}
 }
 
-func (a *Account) fetchCertificate(ctx context.Context, dial Dialer) (_ *connectorcert.Certificate, err error) {
-	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
-	defer cancel()
+// OpenClient returns a KMS client of the account. The caller closes it.
+func (a *Account) OpenClient(ctx context.Context) (*kms.Client, error) {
+	return a.openClient(ctx, a.cfg.Dial)
+}
+
+func (a *Account) openClient(ctx context.Context, dial Dialer) (_ *kms.Client, err error) {
 	cfg := kms.Config{Domain: a.cfg.Domain, Client: a.cfg.Type, Dial: func(ctx context.Context) (kms.Conn, error) { return dial(ctx) }}
 	switch {
 	case a.cfg.Appliance != nil:
@@ -227,7 +230,13 @@ func (a *Account) fetchCertificate(ctx context.Context, dial Dialer) (_ *connect
 	if cfg.Key, cfg.Token, err = kms.Service(cfg.Domain, a.cfg.Name, a.cfg.Type, a.seed); err != nil {
 		return nil, err
 	}
-	client, err := kms.New(cfg)
+	return kms.New(cfg)
+}
+
+func (a *Account) fetchCertificate(ctx context.Context, dial Dialer) (*connectorcert.Certificate, error) {
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
+	defer cancel()
+	client, err := a.openClient(ctx, dial)
 	if err != nil {
 		return nil, err
 	}

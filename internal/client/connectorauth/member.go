@@ -12,8 +12,10 @@ import (
 // context of client.Join, because it is not part of that package's API.
 type Member struct {
 	*Account
-	// Destination is where a stream out goes, for the credential.
+	// Destination is where a stream out or the speech for captions goes, for the credential.
 	Destination string
+	// Captions is set by client.Join for a captions connector.
+	Captions CaptionSession
 	// CallKey, if not nil, is the Ed25519 seed of all leaves of one telephone call.
 	CallKey []byte
 	// HTTP, if not nil, fetches the trust roots, so that members can share its connections.

@@ -36,6 +36,13 @@ type Sources struct {
 	Insight      Insight
 	Usage        UsageReader
 	Quality      func(ctx context.Context, room string) (Quality, error)
+	// CaptionsToken admits captions connectors on other machines.
+	CaptionsToken string
+}
+
+// CaptionsToken is the value for captions.server_token.
+type CaptionsToken struct {
+	Token string `json:"token"`
 }
 
 type (
@@ -64,6 +71,10 @@ func Register(api huma.API, sources Sources, log *slog.Logger) {
 	h.registerUsage()
 	h.registerHistory()
 	h.registerInsight()
+	register(h, h.CaptionsToken != "", describe(adminaccess.ClusterWrite, "get-captions-token", http.MethodGet, "/captions/token", "Get the token of captions connectors on other machines"),
+		func(context.Context, *noInput) (*body[CaptionsToken], error) {
+			return &body[CaptionsToken]{CaptionsToken{h.CaptionsToken}}, nil
+		})
 	register(h, h.Quality != nil, describe(adminaccess.MeetingsRead, "get-quality", http.MethodGet, "/conferences/{room}/quality", "Get the current media quality of each participant"),
 		func(ctx context.Context, in *struct {
 			Room string `path:"room" maxLength:"64"`

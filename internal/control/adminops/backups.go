@@ -85,7 +85,7 @@ func (h handlers) registerBackups() {
 		})
 	register(h, available, describe(adminaccess.StatusRead, "list-backup-files", http.MethodGet, "/backups/files", "List a service's backups in a destination, newest first"),
 		func(ctx context.Context, in *struct {
-			Service     string `query:"service" enum:"core,kms,identity,sip,content,recorder,streaming,inbound,recordings" default:"core"`
+			Service     string `query:"service" enum:"core,kms,identity,sip,content,recorder,streaming,inbound,captions,recordings" default:"core"`
 			Destination string `query:"destination" maxLength:"4096" doc:"An element of backup.to; by default the first."`
 		},
 		) (*body[BackupFileList], error) {

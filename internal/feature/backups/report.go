@@ -21,6 +21,7 @@ var consequences = map[string]string{
 	"content":             "search, DLP and the other content services are off until they are enabled again, and the DLP providers are lost",
 	"recorder":            "recording ends a meeting's end-to-end encryption until the connector's new key is approved",
 	"streaming":           "streaming ends a meeting's end-to-end encryption until the connector's new key is approved",
+	"captions":            "the captions connector is off until its new key is approved",
 	"inbound":             "with a KMS on another machine, incoming webhooks fail until the service's new key is approved",
 	supervisor.Recordings: "they are listed without their files",
 }

@@ -29,7 +29,7 @@ const (
 )
 
 // signingServices sign their backups with keys from root. The seal key authenticates those of the KMS.
-var signingServices = []string{"identity", "sip", "content", "recorder", "streaming", "inbound"}
+var signingServices = []string{"identity", "sip", "content", "recorder", "streaming", "inbound", "captions"}
 
 // signingSeed yields the signing keys of one machine, so the KMS knows a service's key before that
 // service first runs. No backup contains it.

@@ -254,5 +254,7 @@ func (a *Admin) HasParticipants(ctx context.Context, room string) bool {
 	if err != nil {
 		return !errors.Is(err, admin.ErrNotFound)
 	}
-	return slices.ContainsFunc(c.Participants, func(p admin.Participant) bool { return p.Client != "whep" && p.Client != "stream" })
+	return slices.ContainsFunc(c.Participants, func(p admin.Participant) bool {
+		return p.Client != "whep" && p.Client != "stream" && p.Client != "captions"
+	})
 }

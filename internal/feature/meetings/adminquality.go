@@ -53,7 +53,7 @@ func (a *Admin) VisitParticipants(ctx context.Context, visit func(room, node str
 			endpoints[e.Participant] = e
 		}
 		for _, p := range room.Participants {
-			if p.Broadcast || p.Destination != "" {
+			if p.Broadcast || p.Destination != "" || p.Connector == "captions" {
 				continue
 			}
 			id, node := sfu.ParticipantID(p.ID), ""

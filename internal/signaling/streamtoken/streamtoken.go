@@ -1,4 +1,4 @@
-// Package streamtoken issues the join tokens of the streaming connector.
+// Package streamtoken issues the join tokens of the streaming and captions connectors.
 package streamtoken
 
 import (
@@ -15,6 +15,8 @@ import (
 const (
 	StreamOutPrefix = "so_"
 	IngestPrefix    = "si_"
+	// CaptionsPrefix makes a node of an earlier release show the job as a stream out. No stream's ID has a dot.
+	CaptionsPrefix = StreamOutPrefix + "captions."
 )
 
 // lifetime is that of a telephone's token.
@@ -27,6 +29,8 @@ type Job struct {
 	Room string
 	// Ingest means an encoder that publishes, rather than a stream out.
 	Ingest bool
+	// Captions means a job of the captions connector.
+	Captions bool
 	// Host is the participant whose client has asked for the job and adds it to the MLS group, and
 	// Admission the ID that this client chose. Without them, a stream out causes a fallback, and an
 	// encoder waits in the lobby of an encrypted meeting.
@@ -43,6 +47,8 @@ func Issue(signer *token.Signer, job Job) (string, error) {
 	prefix := StreamOutPrefix
 	if job.Ingest {
 		prefix = IngestPrefix
+	} else if job.Captions {
+		prefix = CaptionsPrefix
 	}
 	return signer.Sign(job.Credential.AddTo(token.Claims{
 		Audience: token.Telephone, Room: job.Room, Role: string(wire.RoleParticipant), ID: prefix + job.ID,

@@ -91,7 +91,7 @@ func scrapeMetrics(t *testing.T, binary string) (all metrics, complete bool) {
 	roots := filepath.Join(shared, "peers.pem")
 	writeFile(t, roots, string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: peer.Certificate().Raw})))
 	federation := fmt.Sprintf("messaging.federation = true\nkms.peers = ['peer.example=wss://%s']\nkms.peer_roots_file = %q\n", peer.Listener.Addr(), roots)
-	connectors := fmt.Sprintf("recording.enabled = true\nstreaming.destinations = ['hls=%s']\nstreaming.ingest_listen = %q\n", shared, lab.ReserveAddress(t))
+	connectors := fmt.Sprintf("recording.enabled = true\ncaptions.connector = true\nstreaming.destinations = ['hls=%s']\nstreaming.ingest_listen = %q\n", shared, lab.ReserveAddress(t))
 	connectors += fmt.Sprintf("messaging.inbound_listen = %q\n", lab.ReserveAddress(t))
 	pilotToken := filepath.Join(shared, "pilot-token")
 	writeFile(t, pilotToken, strings.Repeat("t", 16))
@@ -102,6 +102,7 @@ func scrapeMetrics(t *testing.T, binary string) (all metrics, complete bool) {
 		"media.shards = 2\nwebhooks.urls = [%q]\nbackup.keys = [%q]\nbackup.to = [%q]\n",
 		receiver.URL, key.Recipient(), shared)})
 	must.WaitFor(t, "the metrics of the inbound service", func() bool { return strings.Contains(s.admin.get(t, "/metrics"), "sotto_inbound_") })
+	must.WaitFor(t, "the metrics of the captions connector", func() bool { return strings.Contains(s.admin.get(t, "/metrics"), "sotto_captions_") })
 	all = metrics{}
 	all.add("serve", s.admin.get(t, "/metrics"))
 	all.add("kms", s.kms.get(t, "/metrics"))
@@ -217,6 +218,7 @@ var metricSections = []struct{ prefix, title, note string }{
 	{"serve sotto_recording", "Recordings", "Present if `recording.enabled` is set; those of the connector only if it is not turned off."},
 	{"serve sotto_stream_link_", "Links to streaming connectors", ""},
 	{"serve sotto_inbound_", "Incoming webhooks and mail", "Present if the inbound service runs. A service on another machine serves these at `/metrics` on `ops.sock`."},
+	{"serve sotto_captions_", "Captions connector", "Present if `captions.connector` is set. A separate connector serves these at `/metrics` on `captions.sock`."},
 	{"serve sotto_messaging_", "Messaging", "Present if messaging is on."},
 	{"serve sotto_cluster_", "Cluster", "Present on the members of a [cluster](../cluster.md)."},
 	{"serve sotto_cascade_", "Meetings on several nodes", "Present on the members of a cluster."},

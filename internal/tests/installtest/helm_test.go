@@ -85,7 +85,7 @@ type chartRun struct {
 	running  map[*pod]*lab.Process
 }
 
-var components = []string{"core", "identity", "kms", "sip", "content", "recorder", "streaming"}
+var components = []string{"core", "identity", "kms", "sip", "content", "recorder", "streaming", "captions"}
 
 func formatPodAddress(component string, replica int) string {
 	return fmt.Sprintf("198.18.1.%d%d", slices.Index(components, component)+1, replica)
@@ -97,7 +97,7 @@ func prepareChart(t *testing.T, values string) *chartRun {
 	createBridge(t)
 	r := &chartRun{t: t, image: unpackImage(t), running: map[*pod]*lab.Process{}}
 	r.objects = renderChart(t, hostName+":8443", "tls: {secretName: meet, privateCA: true}\n"+values)
-	r.files = map[string]map[string]string{"meet": createTLSSecret(t), "sotto-streaming": {}, "sotto-content": {"token": rand.Text()}, "sotto-recorder": {"token": rand.Text()}}
+	r.files = map[string]map[string]string{"meet": createTLSSecret(t), "sotto-streaming": {}, "sotto-captions": {}, "sotto-content": {"token": rand.Text()}, "sotto-recorder": {"token": rand.Text()}}
 	r.database = startManagedDatabase(t)
 	binary, secrets := r.image.root+r.image.Config.Entrypoint[0], filepath.Join(t.TempDir(), "secrets")
 	run(t, binary, "kube", "secrets", secrets, "-domain", domain)
@@ -153,6 +153,7 @@ func TestChartRunsCluster(t *testing.T) {
 sip: {enabled: true}
 content: {enabled: true, replicas: 1}
 recorder: {enabled: true, replicas: 1}
+captions: {enabled: true, replicas: 1}
 streaming: {enabled: true, replicas: 1, image: ffmpeg, config: {streaming: {destinations: [site=/tmp]}}}`)
 	core, identity, kms := r.startPods(r.createPods("core")...), r.createPods("identity"), r.createPods("kms")
 	for _, p := range slices.Concat(identity, kms) {
@@ -187,7 +188,8 @@ streaming: {enabled: true, replicas: 1, image: ffmpeg, config: {streaming: {dest
 func (r *chartRun) checkFurtherServices(core, kms *pod) {
 	t := r.t
 	r.files["sotto-sip"]["token"], r.files["sotto-streaming"]["token"] = must.Get(core.ctl("sip", "token"))(t), must.Get(core.ctl("stream", "token"))(t)
-	pods := r.startPods(slices.Concat(r.createPods("content"), r.createPods("recorder"), r.createPods("sip"), r.createPods("streaming"))...)
+	r.files["sotto-captions"]["token"] = must.Get(core.ctl("captions", "token"))(t)
+	pods := r.startPods(slices.Concat(r.createPods("content"), r.createPods("recorder"), r.createPods("sip"), r.createPods("streaming"), r.createPods("captions"))...)
 	sotto := func(p *pod, args ...string) string {
 		return must.Get(p.exec(p.spec.Containers[0], "", append([]string{"sotto"}, args...)...))(t)
 	}

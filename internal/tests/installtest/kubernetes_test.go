@@ -100,7 +100,7 @@ func TestChartOnAPIServer(t *testing.T) {
 	k := startControlPlane(t)
 	run(t, "sh", "-ec", "git -C "+checkout+" archive "+releasedChart+" deploy/helm | tar -xC "+k.dir)
 	const required = "--set=url=https://" + hostName + ",domain=" + domain + ",image.repository=sotto"
-	const services = "--set=sip.enabled=true,content.enabled=true,recorder.enabled=true,streaming.enabled=true,streaming.image=ffmpeg"
+	const services = "--set=sip.enabled=true,content.enabled=true,recorder.enabled=true,captions.enabled=true,streaming.enabled=true,streaming.image=ffmpeg"
 	const own = "--set=storageClass=fast,core.storage=20Gi,core.resources.limits.cpu=200m"
 
 	run(t, helm, "install", "old", k.dir+"/deploy/helm/sotto", required, own)

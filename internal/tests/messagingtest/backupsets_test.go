@@ -36,6 +36,8 @@ last_port = 0
 [recording]
 enabled = true
 connector = true
+[captions]
+connector = true
 [streaming]
 destinations = ["tube=rtmp://127.0.0.1:9/live/"]
 `
@@ -123,10 +125,10 @@ func checkKitRestore(t *testing.T, to, toml string, warnings ...string) {
 	send(t, space, "quarterly figures")
 	l.addRecording(finishedRecording)
 	l.addRecording(deletedRecording)
-	checkFiles := l.rememberFiles("recorder/service.key", "streaming/service.key", "sip/service.key", finishedRecording+"/audio.ogg")
+	checkFiles := l.rememberFiles("recorder/service.key", "streaming/service.key", "captions/service.key", "sip/service.key", finishedRecording+"/audio.ogg")
 	l.expect(true, "backup")
 	must.Succeed(t, os.RemoveAll(filepath.Join(l.DataDir, deletedRecording)))
-	l.expect(true, "backup", "is complete", "content-", "recorder-", "streaming-", "sip-", "recordings-")
+	l.expect(true, "backup", "is complete", "content-", "recorder-", "streaming-", "captions-", "sip-", "recordings-")
 	l.expect(false, "restore --force --kit "+l.kit, "stop it first")
 
 	l.destroy()
@@ -178,7 +180,7 @@ func TestManualSetCoversEveryService(t *testing.T) {
 	token := filepath.Join(filepath.Dir(l.ConfigFile), "content-token")
 	must.Succeed(t, os.WriteFile(token, []byte("a token of sixteen characters"), 0o600), l.Configure(fmt.Sprintf("messaging.content_token_file = %q", token)))
 	l.addRecording(finishedRecording)
-	checkFiles := l.rememberFiles("recorder/service.key", "streaming/service.key", "sip/service.key", "sip/secret-key", "kms-seal/key",
+	checkFiles := l.rememberFiles("recorder/service.key", "streaming/service.key", "captions/service.key", "sip/service.key", "sip/secret-key", "kms-seal/key",
 		finishedRecording+"/audio.ogg", must.Get(filepath.Rel(l.DataDir, token))(t))
 	l.expect(true, "kms rotate root") // the kit stays valid
 	l.expect(true, "kms rotate organisation")

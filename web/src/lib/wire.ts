@@ -766,6 +766,32 @@ export interface WhiteboardEntry {
   sealed?: string;
 }
 
+/** CaptionerQueryRequest asks what the captions connectors offer. Hosts only. */
+export interface CaptionerQueryRequest {
+  type: "captioner.query";
+}
+
+/**
+ * CaptionerStartRequest brings a captions connector into the meeting, in place of any that is there. In an end-to-end
+ * encrypted meeting, the client must then add it. Hosts only.
+ */
+export interface CaptionerStartRequest {
+  type: "captioner.start";
+  /** One of the languages of captioner.query. At most 35 bytes. */
+  language: string;
+  /** An id of the client's choice in base64url, which the connector copies into its credential. At most 32 bytes. */
+  admission: string;
+  /** Whether to replace only a connector that was lost, and none that was stopped. */
+  resume?: boolean;
+}
+
+/** CaptionerReportRequest sets the field recognizer of the sender's roster entry. Captions connectors only. */
+export interface CaptionerReportRequest {
+  type: "captioner.report";
+  /** At most 32 bytes. */
+  recognizer?: string;
+}
+
 // Replies, sent by the server with the id of their request in re.
 
 /** JoinOK confirms a join. Events follow, starting at seq 1 and including the first offer. */
@@ -877,6 +903,8 @@ export interface Participant {
   quiet?: boolean;
   /** Whether the participant sends nothing because it has not agreed to weaker protection. */
   withheld?: boolean;
+  /** For a captions connector whose recognizer has a problem: "slow" or "unavailable". */
+  recognizer?: string;
   /** Time since which the participant saves the chat to a space, in Unix milliseconds. */
   archivesSince?: number;
   /** The callMember of the join request. It is not verified. */
@@ -1482,6 +1510,25 @@ export interface WhiteboardReadOK {
 /** WhiteboardWriteOK confirms the request. */
 export interface WhiteboardWriteOK {
   type: "whiteboard.write.ok";
+}
+
+/** CaptionerQueryOK is empty if no approved connector is connected. */
+export interface CaptionerQueryOK {
+  type: "captioner.query.ok";
+  /** Language tags, the default first. "und" lets the recognizer detect the language. */
+  languages?: string[];
+  /** Host name of the recognizer. */
+  server?: string;
+}
+
+/** CaptionerStartOK confirms that a connector is joining. */
+export interface CaptionerStartOK {
+  type: "captioner.start.ok";
+}
+
+/** CaptionerReportOK confirms the request. */
+export interface CaptionerReportOK {
+  type: "captioner.report.ok";
 }
 
 // Events, sent by the server with a seq that grows by one.
@@ -2378,7 +2425,10 @@ export type ClientRequest =
   | PollEndRequest
   | PollListRequest
   | WhiteboardReadRequest
-  | WhiteboardWriteRequest;
+  | WhiteboardWriteRequest
+  | CaptionerQueryRequest
+  | CaptionerStartRequest
+  | CaptionerReportRequest;
 
 /** Every reply. */
 export type ServerReply =
@@ -2438,7 +2488,10 @@ export type ServerReply =
   | PollEndOK
   | PollListOK
   | WhiteboardReadOK
-  | WhiteboardWriteOK;
+  | WhiteboardWriteOK
+  | CaptionerQueryOK
+  | CaptionerStartOK
+  | CaptionerReportOK;
 
 /** Every event. */
 export type ServerEvent =
@@ -2548,4 +2601,7 @@ export interface ReplyTo {
   "poll.list": PollListOK;
   "whiteboard.read": WhiteboardReadOK;
   "whiteboard.write": WhiteboardWriteOK;
+  "captioner.query": CaptionerQueryOK;
+  "captioner.start": CaptionerStartOK;
+  "captioner.report": CaptionerReportOK;
 }

@@ -14,7 +14,7 @@ import (
 
 type kmsApprove struct {
 	Flags
-	Type string `arg:"" enum:"recorder,telephone,streaming,inbound" help:"Connector type: recorder, telephone or streaming; or inbound, for the service of incoming webhooks."`
+	Type string `arg:"" enum:"recorder,telephone,streaming,captions,inbound" help:"Connector type: recorder, telephone, streaming or captions; or inbound, for the service of incoming webhooks."`
 	Key  string `arg:"" help:"Public key of the connector, from its log or from 'sotto doctor'."`
 	Name string `help:"Name of its service account (default: the type and the start of the key)." placeholder:"NAME"`
 }

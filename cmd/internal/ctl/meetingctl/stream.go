@@ -21,7 +21,13 @@ type Stream struct {
 	Token      streamToken      `cmd:"" help:"Print the token of streaming connectors on other machines."`
 }
 
+// Captions is `sotto ctl captions`.
+type Captions struct {
+	Token captionsToken `cmd:"" help:"Print the token of captions connectors on other machines."`
+}
+
 type (
+	captionsToken    struct{}
 	streamConnectors struct{}
 	streamToken      struct{}
 	streamGet        struct{ roomArg }
@@ -98,7 +104,12 @@ func (streamConnectors) Run(c *ctl.Client) error {
 }
 
 // Run prints the token.
-func (streamToken) Run(c *ctl.Client) error {
+func (streamToken) Run(c *ctl.Client) error { return printToken(c, "/streaming/token") }
+
+// Run prints the token.
+func (captionsToken) Run(c *ctl.Client) error { return printToken(c, "/captions/token") }
+
+func printToken(c *ctl.Client, path string) error {
 	var body struct{ Token string }
-	return c.Call(http.MethodGet, "/streaming/token", nil, &body, func(w io.Writer) { fmt.Fprintln(w, body.Token) })
+	return c.Call(http.MethodGet, path, nil, &body, func(w io.Writer) { fmt.Fprintln(w, body.Token) })
 }

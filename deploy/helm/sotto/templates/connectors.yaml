@@ -1,4 +1,4 @@
-{{/* The configuration file of the SIP gateway or the streaming connector. */}}
+{{/* The configuration file of the SIP gateway, or of the streaming or captions connector. */}}
 {{- define "sotto.connectorConfig" -}}
 {{- $root := first . }}
 {{- $own := dict "server_url" (include "sotto.url" $root) "server_token_file" "/run/secret/token" }}
@@ -8,14 +8,14 @@
 {{- if $root.Values.accounts }}{{ $_ := set $config "kms" (dict "domain" (include "sotto.domain" $root) "roots_file" "/run/roots/kms.crt") }}{{ end }}
 {{- include "sotto.tables" (mergeOverwrite $config (deepCopy ((get $root.Values (last .)).config | default dict))) }}
 {{- end }}
-{{- range $service, $socket := dict "sip" "ops.sock" "content" "ops.sock" "inbound" "ops.sock" "recorder" "recorder.sock" "streaming" "streaming.sock" }}
+{{- range $service, $socket := dict "sip" "ops.sock" "content" "ops.sock" "inbound" "ops.sock" "recorder" "recorder.sock" "streaming" "streaming.sock" "captions" "captions.sock" }}
 {{- $component := list $ $service }}
 {{- if include "sotto.enabled" $component }}
 {{- $name := printf "%s-%s" $.Release.Name $service }}
 {{- $values := get $.Values $service }}
 {{- $dir := printf "/var/lib/sotto/%s" $service }}
 {{- $config := "" }}
-{{- if has $service (list "sip" "streaming") }}
+{{- if has $service (list "sip" "streaming") | or (and (eq $service "captions") $.Values.accounts) }}
 {{- $config = include "sotto.connectorConfig" $component }}
 ---
 apiVersion: v1

@@ -35,6 +35,7 @@ const (
 	Recorder   Kind = "recorder"
 	Recordings Kind = "recordings"
 	Streaming  Kind = "streaming"
+	Captions   Kind = "captions"
 	SIP        Kind = "sip"
 	Backups    Kind = "backups"
 	Balancer   Kind = "balancer"
@@ -42,7 +43,7 @@ const (
 )
 
 // singlePointKinds are the labels of the metric.
-var singlePointKinds = []Kind{Nodes, Meetings, Zone, Database, KMS, Identity, Content, Inbound, Recorder, Recordings, Streaming, SIP, Backups}
+var singlePointKinds = []Kind{Nodes, Meetings, Zone, Database, KMS, Identity, Content, Inbound, Recorder, Recordings, Streaming, Captions, SIP, Backups}
 
 // Check adds what this node knows to a report. It must return when the context ends.
 type Check func(context.Context, *Report)

@@ -60,7 +60,7 @@ type Manager struct {
 // Open returns a Manager.
 func Open(cfg Config) *Manager {
 	m := &Manager{cfg: cfg}
-	m.Hub = streamlink.NewHub(m.StreamingToken(), cfg.Log)
+	m.Hub = streamlink.NewHub(streamlink.Streaming, cfg.Seed, cfg.Log)
 	m.Connectors = newConnectors(m.Hub, cfg)
 	m.Hub.Handle(streamlink.EndedPath, rpc.NewHandler(streamlink.NewServer(), func(_ context.Context, s streamlink.Stream) (struct{}, error) {
 		cfg.Audit("stream.ended", s.Room, s.Destination, "", cmp.Or(s.Reason, s.State))
@@ -200,7 +200,7 @@ func (m *Manager) StopLiveStream(ctx context.Context, room string) error {
 }
 
 // StreamingToken implements admin.StreamingConnectors.
-func (m *Manager) StreamingToken() string { return streamlink.DeriveToken(m.cfg.Seed) }
+func (m *Manager) StreamingToken() string { return m.Hub.Token }
 
 // ListStreamingConnectors implements admin.StreamingConnectors.
 func (m *Manager) ListStreamingConnectors(ctx context.Context) []admin.StreamingConnector {

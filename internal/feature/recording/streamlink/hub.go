@@ -49,8 +49,11 @@ type Result struct {
 	Refusal *Refusal
 }
 
-// Hub is the appliance's end of the links of all connectors. Serve it at Pattern.
+// Hub is the appliance's end of the links of all connectors. Serve it at Service.Pattern.
 type Hub struct {
+	Service Service
+	Token   string // of its connectors
+
 	log     *slog.Logger
 	auth    reversehttp.Authenticator
 	mux     *http.ServeMux
@@ -73,11 +76,11 @@ func (l *hubLink) call(ctx context.Context, path string, in, out any) error {
 	return newClient(l.client.RoundTrip).Call(ctx, http.MethodPost, "http://connector"+path, in, out)
 }
 
-// NewHub returns a Hub that admits the holders of a token. The caller closes it.
-func NewHub(connectorToken string, log *slog.Logger) *Hub {
-	h := &Hub{log: log, mux: http.NewServeMux()}
-	h.auth.Matches = token.NewBearer(connectorToken).Matches
-	h.mux.HandleFunc("GET "+linkPath, h.serveLink)
+// NewHub returns a Hub that admits the holders of a service's token. The caller closes it.
+func NewHub(service Service, seed token.Seed, log *slog.Logger) *Hub {
+	h := &Hub{Service: service, Token: service.DeriveToken(seed), log: log, mux: http.NewServeMux()}
+	h.auth.Matches = token.NewBearer(h.Token).Matches
+	h.mux.HandleFunc("GET "+service.Pattern()+linkPath, h.serveLink)
 	return h
 }
 
@@ -93,12 +96,26 @@ func (h *Hub) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	h.mux.ServeHTTP(w, r)
 }
 
-// List returns the connectors that answer a query in time.
-func (h *Hub) List(ctx context.Context, q Query) []Connector {
+// List returns the streaming connectors that answer a query in time.
+func (h *Hub) List(ctx context.Context, q Query) (list []Connector) {
+	for _, a := range CollectStatus[Status](ctx, h, q) {
+		list = append(list, Connector{Link: a.Link, Remote: a.Remote, Status: a.Status})
+	}
+	return list
+}
+
+// Answer is the status of the connector at one link.
+type Answer[S any] struct {
+	Link, Remote string
+	Status       S
+}
+
+// CollectStatus returns the answers to StatusPath that arrive in time.
+func CollectStatus[S any](ctx context.Context, h *Hub, q any) []Answer[S] {
 	ctx, cancel := context.WithTimeout(ctx, statusTimeout)
 	defer cancel()
 	links := h.listLinks()
-	all := make([]Connector, len(links))
+	all := make([]Answer[S], len(links))
 	var asking sync.WaitGroup
 	for i, l := range links {
 		asking.Go(func() {
@@ -108,7 +125,7 @@ func (h *Hub) List(ctx context.Context, q Query) []Connector {
 		})
 	}
 	asking.Wait()
-	return slices.DeleteFunc(all, func(c Connector) bool { return c.Link == "" })
+	return slices.DeleteFunc(all, func(a Answer[S]) bool { return a.Link == "" })
 }
 
 // Connection is the link of one connector.
@@ -147,7 +164,7 @@ func (h *Hub) ListJobs(ctx context.Context) []Job {
 // Call calls a connector of this node. Its error is always nil: a failure is in the Result, which
 // can cross to another node.
 func (h *Hub) Call(ctx context.Context, c Call) (r Result, _ error) {
-	r.Refusal = &Refusal{Detail: "the streaming connector has disconnected", Busy: true}
+	r.Refusal = &Refusal{Detail: "the " + h.Service.Name + " connector has disconnected", Busy: true}
 	for _, l := range h.listLinks() {
 		if l.id == c.Link {
 			r.Refusal = AsRefusal(l.call(ctx, c.Path, c.Body, &r.Body))
@@ -189,9 +206,9 @@ func (h *Hub) serveLink(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	defer h.remove(l)
-	h.log.Info("streaming connector connected", slog.String("remote", r.RemoteAddr))
+	h.log.Info(h.Service.Name+" connector connected", slog.String("remote", r.RemoteAddr))
 	<-conn.Closed()
-	h.log.Info("streaming connector disconnected", slog.String("remote", r.RemoteAddr))
+	h.log.Info(h.Service.Name+" connector disconnected", slog.String("remote", r.RemoteAddr))
 }
 
 func isFromOtherMachine(r *http.Request) bool {

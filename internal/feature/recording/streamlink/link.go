@@ -3,7 +3,6 @@ package streamlink
 import (
 	"context"
 	"crypto/tls"
-	"errors"
 	"fmt"
 	"log/slog"
 	"net"
@@ -13,6 +12,7 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/client"
+	"github.com/sotto-edge/sotto/internal/certfile"
 	"github.com/sotto-edge/sotto/internal/egress"
 	"github.com/sotto-edge/sotto/internal/reversehttp"
 )
@@ -21,13 +21,28 @@ const requestTimeout = 10 * time.Second
 
 // Config configures a Link.
 type Config struct {
-	URL   string // of the appliance, such as https://meet.example.org
-	Token string // the connector token
+	Service Service
+	URL     string // of the appliance, such as https://meet.example.org
+	Token   string // the connector token
 	// TLS and Dial are as in client.Config, and also apply to the meetings that Join enters. Without
 	// Dial, a server that is not on site is reached through HTTPS_PROXY.
 	TLS  *tls.Config
 	Dial func(ctx context.Context, network, address string) (net.Conn, error)
 	Log  *slog.Logger
+}
+
+// ConfigureSeparate returns the Config of a connector on another machine. caFile may be empty.
+func ConfigureSeparate(s Service, serverURL, token, caFile string) (cfg Config, err error) {
+	if serverURL == "" || token == "" {
+		return cfg, fmt.Errorf("a separate %[1]s connector needs %[1]s.server_url, and %[1]s.server_token from `sotto ctl %[2]s token`", s.Name, s.Command)
+	}
+	cfg = Config{Service: s, URL: serverURL, Token: token, TLS: &tls.Config{MinVersion: tls.VersionTLS12}}
+	if caFile != "" {
+		if cfg.TLS.RootCAs, err = certfile.LoadPool(caFile); err != nil {
+			return cfg, fmt.Errorf("%s.server_ca_file: %w", s.Name, err)
+		}
+	}
+	return cfg, nil
 }
 
 // Link is a connector's connection to the appliance. It is safe for concurrent use.
@@ -58,8 +73,8 @@ func New(cfg Config) (*Link, error) {
 func (l *Link) Run(ctx context.Context, handler http.Handler) error {
 	defer l.HTTP.CloseIdleConnections()
 	reversehttp.Dialer{
-		URL: l.URL + linkPath, Token: l.cfg.Token, Client: l.HTTP, Timeout: requestTimeout,
-		Unauthorized: errors.New("the appliance does not accept the connector token; print it with `sotto ctl stream token`"),
+		URL: l.URL + l.cfg.Service.Pattern() + linkPath, Token: l.cfg.Token, Client: l.HTTP, Timeout: requestTimeout,
+		Unauthorized: fmt.Errorf("the appliance does not accept the connector token; print it with `sotto ctl %s token`", l.cfg.Service.Command),
 		OnError:      func(err error) { l.cfg.Log.Warn("cannot connect to the appliance", slog.Any("error", err)) },
 	}.Run(ctx, func(conn *reversehttp.Conn) {
 		l.cfg.Log.Info("connected to the appliance", slog.String("url", l.URL))

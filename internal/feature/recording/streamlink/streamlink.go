@@ -1,4 +1,4 @@
-// Package streamlink connects streaming connectors to the appliance.
+// Package streamlink connects streaming and captions connectors to the appliance.
 //
 // A connector creates a [Link] and runs it; the appliance serves a [Hub] on its HTTPS port. The
 // connector opens every connection, so it needs no open port and can use any node of a cluster. The
@@ -8,22 +8,20 @@
 package streamlink
 
 import (
-	"encoding/base64"
 	"encoding/json"
 	"errors"
 	"net/http"
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/rpc"
-	"github.com/sotto-edge/sotto/internal/token"
 )
 
-// Pattern is the route of a Hub on the appliance's HTTPS port.
+// Pattern is the route of the streaming connectors' Hub on the appliance's HTTPS port.
 const Pattern = "/streaming/v1/"
 
 // The calls that the appliance serves.
 const (
-	linkPath = Pattern + "link"
+	linkPath = "link" // below the pattern of a Service
 	// EndedPath takes a Stream that has ended.
 	EndedPath = Pattern + "ended"
 	// OccupiedPath takes a room ID and reports whether its meeting has participants.
@@ -39,12 +37,6 @@ const (
 )
 
 const maxMessageBytes = 256 << 10
-
-// DeriveToken returns the connector token of the appliance or cluster with that seed.
-func DeriveToken(seed token.Seed) string {
-	key := seed.Derive("streaming connector").Key()
-	return "stream_" + base64.RawURLEncoding.EncodeToString(key[:])
-}
 
 // States of a Stream.
 const (

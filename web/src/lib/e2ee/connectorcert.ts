@@ -19,7 +19,7 @@ const maxSkewMs = 5 * 60_000;
 const maxHeadStartMs = 24 * 3600_000;
 
 /** The kinds of connectors that the KMS certifies. */
-export const certifiedKinds: readonly string[] = ['recorder', 'telephone', 'streaming'];
+export const certifiedKinds: readonly string[] = ['recorder', 'telephone', 'streaming', 'captions'];
 
 /** What a proof must be for. */
 export interface ProofSubject {

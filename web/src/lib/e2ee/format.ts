@@ -80,8 +80,8 @@ export function parseMember({ credential, signatureKey }: LeafIdentity): GroupMe
   if (connector === undefined) return member;
   if (typeof connector !== 'string' || connector === '' || typeof admittedBy !== 'string' || admittedBy === '') throw new Error('e2ee: malformed credential');
   const isEncoder = connector === 'streaming' && destination === undefined;
-  const knock = (connector === 'telephone' || isEncoder) && { admission: typeof admission === 'string' ? admission : '' };
-  const stream = connector === 'streaming' && typeof destination === 'string' && { destination: sanitize(destination).slice(0, maxDestinationChars) };
+  const knock = (connector === 'telephone' || connector === 'captions' || isEncoder) && { admission: typeof admission === 'string' ? admission : '' };
+  const stream = (connector === 'streaming' || connector === 'captions') && typeof destination === 'string' && { destination: sanitize(destination).slice(0, maxDestinationChars) };
   return { ...member, connector: { kind: connector, admittedBy, key: btoa(String.fromCharCode(...signatureKey)), ...knock, ...stream } };
 }
 

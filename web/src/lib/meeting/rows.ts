@@ -85,7 +85,7 @@ export const isPersonRow = ({ kind }: Pick<ParticipantRow, 'kind'>): boolean => 
 
 /** Where a row streams the meeting to; empty unless it is a stream out. For a key holder, its credential says so. */
 export const destinationOf = ({ keyHolder, entry }: ParticipantRow): string =>
-  (keyHolder ? keyHolder.connector?.destination : typeof entry?.destination === 'string' && sanitizeName(entry.destination)) || '';
+  (keyHolder ? keyHolder.connector?.kind === 'streaming' && keyHolder.connector.destination : typeof entry?.destination === 'string' && sanitizeName(entry.destination)) || '';
 
 /** The number of people in the meeting: every key holder, and the roster's other people. */
 export const countParticipants = (s: Source): number => participantRows(s).filter((row) => row.keyHolder || isPersonRow(row)).length;

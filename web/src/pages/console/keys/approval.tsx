@@ -13,9 +13,9 @@ const t = consoleText('keys/consent');
 const keys = consoleText('keys/keys');
 
 /** What the consent allows, where that is not to fetch every key. */
-const consentMessages: Partial<Record<string, 'recorderMessage' | 'connectorMessage'>> = { recorder: 'recorderMessage', telephone: 'connectorMessage', streaming: 'connectorMessage' };
+const consentMessages: Partial<Record<string, 'recorderMessage' | 'connectorMessage'>> = { recorder: 'recorderMessage', telephone: 'connectorMessage', streaming: 'connectorMessage', captions: 'connectorMessage' };
 
-const typeOfService = { search: 'index', dlp: 'dlp', recorder: 'recorder', sip: 'telephone', streaming: 'streaming' } as const;
+const typeOfService = { search: 'index', dlp: 'dlp', recorder: 'recorder', sip: 'telephone', streaming: 'streaming', captions: 'captions' } as const;
 
 /** Short, because a service publishes its key a few seconds after it is turned on. */
 const approvalPollMs = 2000;

@@ -20,7 +20,7 @@ export function defineField(key: LabeledKey<Parameters<typeof t>[0]>, more: Part
 
 interface Feature {
   readonly id: string;
-  readonly name: 'search' | 'inbound' | 'recording' | 'sip' | 'turn' | 'streaming' | 'backups';
+  readonly name: 'search' | 'inbound' | 'recording' | 'sip' | 'turn' | 'streaming' | 'captions' | 'backups';
   readonly order: number;
   readonly listFields: () => readonly SettingField[];
   readonly above?: (list: SettingList) => ComponentChildren;

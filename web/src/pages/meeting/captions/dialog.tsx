@@ -6,6 +6,7 @@ import { useStore } from '../../../ui/hooks';
 import { languageName } from '../../../ui/i18n';
 import { t } from '../../../ui/text/captions';
 import type { ViewProps } from '../viewprops';
+import { ConnectorControls } from './connector';
 import { announceCaptions, captionSize } from './preferences';
 import { SpeechSettings } from './speechsettings';
 
@@ -14,6 +15,7 @@ export function CaptionsDialog(props: ViewProps): VNode {
   return (
     <Dialog name="captions" title={t('captions.settings')} onClose={() => app.dialog('')}>
       {isAllowed(state, 'subscribe') && <DisplaySettings {...props} />}
+      <ConnectorControls {...props} />
       {isAllowed(state, 'microphone') && <SpeechSettings {...props} />}
     </Dialog>
   );

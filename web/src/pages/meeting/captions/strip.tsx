@@ -11,6 +11,7 @@ import { Icon } from '../../../ui/components/icon';
 import { useStore } from '../../../ui/hooks';
 import { t } from '../../../ui/text/captions';
 import type { ViewProps } from '../viewprops';
+import { describeConnectorProblem } from './connector';
 import { spokenLanguage } from './preferences';
 
 function useOwnCaptions({ app, state }: ViewProps, language: string): void {
@@ -41,6 +42,8 @@ export function CaptionStrip(props: ViewProps): VNode | null {
   useLayoutEffect(() => {
     if (preference('captions') && !state.captionsIn && isAllowed(state, 'subscribe')) void app.captions('*');
   }, [app]);
+  const problem = state.captionsIn && describeConnectorProblem(state);
+  if (problem) return <div class="strip" data-hint="connector"><Icon name="warning" /><span role="status">{problem}</span></div>;
   const hint = selectHint(props, language);
   if (!hint || dismissed.includes(hint)) return null;
   return (

@@ -13,6 +13,7 @@ export const connectorKinds: Record<ConnectorKind, { glyph: IconName; title: Key
   recorder: { glyph: 'record', title: 'connector.recorder', note: 'connector.note' },
   telephone: { glyph: 'telephone', title: 'phone.gateway', note: 'phone.caller' },
   streaming: { glyph: 'broadcast', title: 'holder.kind.streaming', note: 'connector.note' },
+  captions: { glyph: 'captions', title: 'holder.kind.captions', note: 'connector.note' },
   viewers: { glyph: 'broadcast', title: 'holder.kind.viewers', note: 'holder.note.viewers' },
   unknown: { glyph: 'warning', title: 'holder.kind.unknown', note: 'connector.note' },
 };
@@ -29,7 +30,7 @@ export const titleOfMember = (member: GroupMember): Text => titleOfRow({ kind: c
 export function describeConnector(member: GroupMember): Text[] {
   const kind = connectorKind(member);
   if (!kind) return [];
-  const hasOwnName = !isTelephone(member) && (kind === 'streaming' || kind === 'unknown');
+  const hasOwnName = !isTelephone(member) && (kind === 'streaming' || kind === 'captions' || kind === 'unknown');
   const name = member.connector?.destination ?? chooseName(member.name);
   return [...(hasOwnName && name ? [raw(name)] : []), t(connectorKinds[kind].note), ...summarizeCertification(member)];
 }

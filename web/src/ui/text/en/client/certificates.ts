@@ -14,6 +14,7 @@ export default {
   'certificate.kind.recorder': 'recorder',
   'certificate.kind.telephone': 'telephone gateway',
   'certificate.kind.streaming': 'streaming connector',
+  'certificate.kind.captions': 'captions connector',
   'certificate.kind.viewers': 'viewer link',
   'certificate.kind.unknown': 'service of an unknown kind',
   'certificate.paused': 'Your audio, video and chat are paused while that service has the keys.',

@@ -12,6 +12,7 @@ export default {
   'holder.added': '{name} received the meeting’s keys',
   'holder.added.many': '{name} and {count} more received the meeting’s keys',
   'holder.kind.streaming': 'Streaming connector',
+  'holder.kind.captions': 'Captions connector',
   'holder.kind.viewers': 'Viewer link',
   'holder.kind.unknown': 'Unknown service',
   'holder.note.viewers': 'Anyone with the link can watch and listen',

@@ -14,6 +14,7 @@ export default {
   'certificate.kind.recorder': 'レコーダー',
   'certificate.kind.telephone': '電話ゲートウェイ',
   'certificate.kind.streaming': '配信コネクター',
+  'certificate.kind.captions': '字幕コネクター',
   'certificate.kind.viewers': '視聴リンク',
   'certificate.kind.unknown': '種類が不明なサービス',
   'certificate.paused': 'このサービスが鍵を持っている間は、音声、映像、チャットの送信を停止します。',

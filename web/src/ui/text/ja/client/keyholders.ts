@@ -12,6 +12,7 @@ export default {
   'holder.added': '{name} に会議の鍵が渡されました',
   'holder.added.many': '{name} ほか {count} 人に会議の鍵が渡されました',
   'holder.kind.streaming': '配信コネクター',
+  'holder.kind.captions': '字幕コネクター',
   'holder.kind.viewers': '視聴リンク',
   'holder.kind.unknown': '不明なサービス',
   'holder.note.viewers': 'リンクを知っている人は誰でも視聴できます',

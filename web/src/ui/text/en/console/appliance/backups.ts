@@ -14,6 +14,7 @@ export default {
   'service.recorder': 'Recording connector',
   'service.streaming': 'Streaming connector',
   'service.inbound': 'Inbound service',
+  'service.captions': 'Captions connector',
   'service.recordings': 'Recordings',
   services: 'Services',
   sets: 'Recent backup sets',

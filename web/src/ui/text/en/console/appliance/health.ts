@@ -50,5 +50,6 @@ export default {
   'service.recorder': 'Recording connector',
   'service.streaming': 'Streaming connector',
   'service.inbound': 'Inbound service',
+  'service.captions': 'Captions connector',
   'service.sip': 'SIP gateway',
 };

@@ -40,6 +40,10 @@ export default {
   'field.caldav.interval': 'Synchronization interval (seconds)',
 
   // Captions
+  'help.captions.url': 'The transcription API, such as http://127.0.0.1:8080/inference for whisper.cpp. The connector is turned on under Settings.',
+  'field.captions.languages': 'Languages',
+  'help.captions.languages': 'Those that hosts choose from, such as en,ja. With auto, the recognizer decides.',
+  'field.captions.max-meetings': 'Maximum meetings per connector',
 
   // XMPP
   'field.xmpp.server': 'XMPP server',

@@ -16,6 +16,7 @@ export default {
   'service.recorder': '録画コネクター',
   'service.streaming': '配信コネクター',
   'service.inbound': '受信サービス',
+  'service.captions': '字幕コネクター',
   'service.recordings': '録画',
   services: 'サービス',
   sets: '最近のバックアップセット',

@@ -52,5 +52,6 @@ export default {
   'service.recorder': '録画コネクター',
   'service.streaming': '配信コネクター',
   'service.inbound': '受信サービス',
+  'service.captions': '字幕コネクター',
   'service.sip': 'SIP ゲートウェイ',
 } satisfies typeof english;

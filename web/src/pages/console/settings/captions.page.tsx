@@ -1,0 +1,9 @@
+import { ServiceApproval } from '../keys/approval';
+import { defineFeaturePage, defineField } from './feature';
+import { isOn } from './store';
+
+export default defineFeaturePage({
+  id: 'settings-captions', name: 'captions', order: 45,
+  listFields: () => [defineField('captions.connector')],
+  above: (list) => isOn(list, 'captions.connector') && <ServiceApproval service="captions" />,
+});

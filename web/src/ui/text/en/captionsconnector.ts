@@ -1,0 +1,15 @@
+export default {
+  'title': 'Captions for everyone',
+  'help': 'Your organization’s captions connector joins the meeting, gets its keys and sends speech to the recognizer at {server}. Everyone sees it in the participant list.',
+  'language': 'Language of the meeting',
+  'detect': 'Detect automatically',
+  'start': 'Start captions for everyone',
+  'stop': 'Stop captions for everyone',
+  'running': 'The captions connector sends speech to your organization’s recognizer.',
+  'runningAt': 'The captions connector sends speech to the recognizer at {server}.',
+  'slow': 'Speech recognition is slow. Captions are delayed, and some may be missing.',
+  'unavailable': 'Speech recognition is unavailable. Captions resume when it is back.',
+  'interrupted': 'The captions connector has lost its connection.',
+  'lost': 'Captions have stopped because no captions connector is available.',
+  'busy': 'No captions connector is free. Try again later.',
+};
