@@ -46,14 +46,13 @@ type Stats struct {
 	Meetings    int   `metric:"meetings" help:"Meetings that the connector captions."`
 	Captions    int64 `metric:"sent_total" help:"Captions sent."`
 	Requests    int64 `metric:"requests_total" help:"Requests to the recognizer, including tests with silence."`
-	RequestMs   int64 `metric:"request_milliseconds_total" help:"Time spent in requests to the recognizer."`
 	Failures    int64 `metric:"request_failures_total" help:"Requests to the recognizer that failed or timed out."`
 	Dropped     int64 `metric:"dropped_passages_total" help:"Passages of speech that got no caption because of a failure or a backlog."`
 	Undecodable int64 `metric:"undecodable_packets_total" help:"Audio packets that were not valid Opus."`
 }
 
 type counters struct {
-	captions, requests, requestTime, failures, dropped, undecodable atomic.Int64
+	captions, requests, failures, dropped, undecodable atomic.Int64
 }
 
 // Captioner is safe for concurrent use.
@@ -106,7 +105,7 @@ func (c *Captioner) Stats() (Stats, error) {
 	defer c.mu.Unlock()
 	n := &c.counters
 	return Stats{
-		Meetings: len(c.jobs), Captions: n.captions.Load(), Requests: n.requests.Load(), RequestMs: time.Duration(n.requestTime.Load()).Milliseconds(),
+		Meetings: len(c.jobs), Captions: n.captions.Load(), Requests: n.requests.Load(),
 		Failures: n.failures.Load(), Dropped: n.dropped.Load(), Undecodable: n.undecodable.Load(),
 	}, nil
 }

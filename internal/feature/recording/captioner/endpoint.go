@@ -47,13 +47,11 @@ func newEndpoint(settings servicesettings.Values, counters *counters, log *slog.
 }
 
 func (e *endpoint) transcribe(ctx context.Context, pcm []int16, language string) (string, error) {
-	startedAt := time.Now()
 	text, err := e.recognizer.Transcribe(ctx, pcm, language)
 	if ctx.Err() != nil {
 		return "", ctx.Err()
 	}
 	e.counters.requests.Add(1)
-	e.counters.requestTime.Add(int64(time.Since(startedAt)))
 	if err != nil {
 		e.counters.failures.Add(1)
 	}
