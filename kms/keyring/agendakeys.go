@@ -19,12 +19,14 @@ const agendaSuffix = "-agenda"
 func encodeConsentType(service Service) string {
 	if service == CalDAV {
 		return string(service) + agendaSuffix
+	} else if service == XMPP {
+		return string(service) + xmppSuffix
 	}
 	return string(service)
 }
 
 func decodeConsentType(stored string) Service {
-	return Service(strings.TrimSuffix(stored, agendaSuffix))
+	return Service(strings.TrimSuffix(strings.TrimSuffix(stored, agendaSuffix), xmppSuffix))
 }
 
 // openForCaller unwraps a key in the form that the caller may have.
