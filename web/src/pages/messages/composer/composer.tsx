@@ -6,6 +6,7 @@ import { useLayoutEffect, useState } from 'preact/hooks';
 import type { MessagingClient } from '../../../lib/messaging/client';
 import type { Person } from '../../../lib/messaging/directory';
 import type { Space } from '../../../lib/messaging/space';
+import { isXmppContact } from '../../../lib/messaging/xmpp';
 import { Button, IconButton } from '../../../ui/components/button';
 import { Icon } from '../../../ui/components/icon';
 import { useStore } from '../../../ui/hooks';
@@ -101,7 +102,7 @@ export function Composer({ editor, input, canAttach, onSent }: ComposerProps): V
         <textarea ref={input} rows={1} aria-label={label} placeholder={label} {...offered.inputAttributes} value={text}
           onInput={(e) => handleInput(e.currentTarget, e)} onCompositionEnd={(e) => void emoji.completeAtCaret(e.currentTarget)}
           onKeyDown={handleKey} onClick={(e) => suggestAtCaret(e.currentTarget)} onBlur={offered.onDismiss} />
-        {thread === 0 && text === '' && <NewBoardButton space={space} />}
+        {thread === 0 && text === '' && !isXmppContact(space.info.peer) && <NewBoardButton space={space} />}
         {canAttach && <AttachButton onAttach={(files) => editor.attachFiles(files)} />}
         <EmojiButton label={m('insertEmoji')} action="insert-emoji" onChoose={insertText} />
         <IconButton class="round primary" type="submit" icon="send" label={m(edit ? 'save' : 'send')} action="send" disabled={!canSubmit} onMouseDown={keepKeyboardOpen} />
