@@ -60,10 +60,12 @@ test('the editor loads on first use, and the mouse draws, moves, erases and undo
   assert.equal(await expectSameDrawing([ann, chie], kinds), drawn)
 })
 
-test('the keyboard alone adds, resizes, selects and deletes', options, async () => {
+test('the keyboard adds, resizes, selects and deletes, and the handle resizes', options, async () => {
   await ann.page.focus('.wb-surface')
   await pressKeys(ann, '6 Enter ArrowRight Shift+ArrowDown')
   assert.match(await expectSameDrawing([ann, chie], `${kinds} ellipse`), /cx="10" cy="5" rx="80" ry="55"/)
+  await useTool(ann, '', [96, 66], [116, 66])
+  assert.match(await expectSameDrawing([ann, chie], `${kinds} ellipse`), /rx="90" ry="55"/)
   await pressKeys(ann, 'Escape Shift+N Delete')
   await expectSameDrawing([ann, chie], kinds)
 })
@@ -149,11 +151,11 @@ test('Firefox joins late, and draws and erases', options, async () => {
   await waitUntilSaved(ben)
   await useTool(ben, 'line', [480, -100], [560, -100])
   await useTool(ben, 'pen', [480, 0], [500, 30], [560, 0])
+  await checkScreen(ben, 'board-firefox')
   await useTool(ben, 'eraser', [520, -120], [520, -80])
   await addText(ben, 'text', [480, 60], 'Gecko')
   await expectAdded('pen text')
   assert.equal(await ben.do(() => document.querySelectorAll('.wb-elements image').length), 3)
-  await checkScreen(ben, 'board-firefox')
   await ben.do(() => window.sotto.leave())
   await ben.page.close()
 })

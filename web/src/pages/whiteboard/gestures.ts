@@ -4,9 +4,10 @@ import { createId, limits } from '../../lib/whiteboard/element';
 import type { BoardElement, Box, Point } from '../../lib/whiteboard/element';
 import { moveBox, resizeBox } from './editor';
 import type { Editor } from './editor';
-import { containsBox, hasText, measureElement, normalizeBox, spanBox, uniteBoxes } from './layout';
+import { measureToSegment, touchesElement } from './hittest';
+import { containsBox, hasText, locateHandle, measureElement, normalizeBox, spanBox, uniteBoxes } from './layout';
 
-const hitRadius = 6;
+const hitRadius = 8;
 const pointsPerUnit = 4;
 
 export interface Gesture {
@@ -15,14 +16,15 @@ export interface Gesture {
   finish?(isTap: boolean): void;
 }
 
-function findElement({ session }: Editor, [x, y]: Point): BoardElement | undefined {
-  for (let offset = 0; offset <= hitRadius; offset += 2) {
-    for (const [dx, dy] of [[offset, 0], [-offset, 0], [0, offset], [0, -offset]] as const) {
-      const id = document.elementFromPoint(x + dx, y + dy)?.closest<SVGElement>('[data-element]')?.dataset['element'];
-      if (id) return session.replica.getElement(id);
-    }
-  }
-  return undefined;
+function findElement({ session, camera }: Editor, at: Point): BoardElement | undefined {
+  const point = camera.locatePoint(at);
+  return session.replica.elements.filter((element) => touchesElement(element, point, hitRadius / camera.get().zoom)).at(-1);
+}
+
+function touchesHandle({ selected, camera }: Editor, point: Point): boolean {
+  const { zoom } = camera.get();
+  const handle = locateHandle(selected, zoom);
+  return handle !== null && measureToSegment(point, handle) <= 2 * hitRadius / zoom;
 }
 
 export function startPan({ camera }: Editor, start: Point): Gesture {
@@ -115,14 +117,14 @@ function startSelection(editor: Editor, start: Point, isAdding: boolean): Gestur
   };
 }
 
-export function startGesture(editor: Editor, { clientX, clientY, shiftKey, target }: PointerEvent): Gesture {
+export function startGesture(editor: Editor, { clientX, clientY, shiftKey }: PointerEvent): Gesture {
   const start: Point = [clientX, clientY];
   const [{ tool }, origin] = [editor, editor.camera.locatePoint(start)];
   switch (tool) {
     case 'hand': return startPan(editor, start);
     case 'pen': return startStroke(editor, start);
     case 'eraser': return startErasing(editor, start);
-    case 'select': return (target as Element).matches('.wb-handle') ? startDrag(editor, origin, resizeBox) : startSelection(editor, start, shiftKey);
+    case 'select': return touchesHandle(editor, origin) ? startDrag(editor, origin, resizeBox) : startSelection(editor, start, shiftKey);
     case 'text':
     case 'note': {
       const hit = findElement(editor, start);

@@ -60,3 +60,19 @@ export function measureElement(element: BoardElement): Box {
   const height = Math.ceil(lines.length * lineHeight * getFontSize(element)) + 2 * getPadding(element);
   return element.kind === 'note' ? [box[0], box[1], box[2], Math.max(box[3], height)] : [box[0], box[1], width, height];
 }
+
+export function listPenPoints(element: BoardElement): [number, number][] {
+  const [left, top, width, height] = element.box;
+  const [xs, ys] = [element.points.filter((_, i) => i % 2 === 0), element.points.filter((_, i) => i % 2 === 1)];
+  const [scaleX, scaleY] = [width / Math.max(1, ...xs), height / Math.max(1, ...ys)];
+  return xs.map((x, i) => [left + x * scaleX, top + ys[i]! * scaleY]);
+}
+
+export const measureFrame = (element: BoardElement, zoom: number): Box => growBox(measureElement(element), 6 / zoom);
+
+/** Returns the point by which a selection is resized, if it is a single element. */
+export function locateHandle([element, ...others]: readonly BoardElement[], zoom: number): Point | null {
+  if (!element || others.length > 0) return null;
+  const [x, y, width, height] = isLinear(element) ? element.box : measureFrame(element, zoom);
+  return [x + width, y + height];
+}

@@ -3,7 +3,7 @@
 import { getStroke } from 'perfect-freehand';
 import type { VNode } from 'preact';
 import type { BoardElement } from '../../lib/whiteboard/element';
-import { fontFamily, getFontSize, getPadding, layOutText, lineHeight, measureElement, toAttributes } from './layout';
+import { fontFamily, getFontSize, getPadding, layOutText, lineHeight, listPenPoints, measureElement, toAttributes } from './layout';
 
 export const darkInk = '#1b1e21';
 /** The first follows the theme; the others are legible on both. */
@@ -15,10 +15,7 @@ const getStrokeWidth = ({ size }: BoardElement): number => [2, 4, 8][size]!;
 const formatPoint = (x: number, y: number): string => `${x.toFixed(1)} ${y.toFixed(1)}`;
 
 function tracePen(element: BoardElement): string {
-  const [left, top, width, height] = element.box;
-  const [xs, ys] = [element.points.filter((_, i) => i % 2 === 0), element.points.filter((_, i) => i % 2 === 1)];
-  const [scaleX, scaleY] = [width / Math.max(1, ...xs), height / Math.max(1, ...ys)];
-  const outline = getStroke(xs.map((x, i) => [left + x * scaleX, top + ys[i]! * scaleY]), { size: 1.5 * getStrokeWidth(element), thinning: 0.35, streamline: 0.35, last: true });
+  const outline = getStroke(listPenPoints(element), { size: 1.5 * getStrokeWidth(element), thinning: 0.35, streamline: 0.35, last: true });
   return outline.map(([x, y], i) => {
     const [nextX, nextY] = outline[(i + 1) % outline.length]!;
     return `${i === 0 ? `M${formatPoint(x, y)}` : ''}Q${formatPoint(x, y)} ${formatPoint((x + nextX) / 2, (y + nextY) / 2)}`;

@@ -8,7 +8,7 @@ import type { Replica } from '../../lib/whiteboard/replica';
 import { useStore } from '../../ui/hooks';
 import { w } from '../../ui/text/whiteboard';
 import type { Editor, EditorState } from './editor';
-import { growBox, isLinear, measureElement, toAttributes } from './layout';
+import { isLinear, locateHandle, measureFrame, toAttributes } from './layout';
 import { Pointers } from './pointers';
 import { drawShape } from './shapes';
 import { TextEditor } from './texteditor';
@@ -20,7 +20,9 @@ const cursorColors = ['#c2343a', '#a85a00', '#0c7a47', '#2563d4', '#8445c9', '#0
 const shapes = new WeakMap<BoardElement, VNode>();
 
 function findShape(replica: Replica, element: BoardElement): VNode {
-  if (element.kind === 'image' || !shapes.has(element)) shapes.set(element, drawShape(element, findImageUrl(replica, element)));
+  if (element.kind === 'image') return drawShape(element, findImageUrl(replica, element));
+  const hasEdge = element.color === 0 && (isLinear(element) || element.kind === 'rectangle' || element.kind === 'ellipse');
+  if (!shapes.has(element)) shapes.set(element, <>{hasEdge && <g class={`wb-edge-${element.size}`}>{drawShape(element)}</g>}{drawShape(element)}</>);
   return shapes.get(element)!;
 }
 
@@ -32,14 +34,12 @@ function applyDrag(element: BoardElement, dragged: EditorState['dragged']): Boar
 function Selection({ editor, zoom }: { editor: Editor; zoom: number }): VNode {
   const { dragged, marquee, editing } = editor.store.get();
   const selected = editing ? [] : editor.selected.map((element) => applyDrag(element, dragged));
-  const measureFrame = (element: BoardElement) => growBox(measureElement(element), 6 / zoom);
-  const only = selected.length === 1 && !editor.readOnly ? selected[0] : undefined;
-  const handle = only && (isLinear(only) ? only.box : measureFrame(only));
+  const handle = !editor.readOnly && locateHandle(selected, zoom);
   return (
     <g class="wb-selection" stroke-width={1.5 / zoom}>
-      {selected.map((element) => <rect key={element.id} {...toAttributes(measureFrame(element))} rx={4 / zoom} />)}
+      {selected.map((element) => <rect key={element.id} {...toAttributes(measureFrame(element, zoom))} rx={4 / zoom} />)}
       {marquee && <rect class="wb-marquee" {...toAttributes(marquee)} />}
-      {handle && <circle class="wb-handle" cx={handle[0] + handle[2]} cy={handle[1] + handle[3]} r={6 / zoom} stroke-width={20 / zoom} />}
+      {handle && <circle class="wb-handle" cx={handle[0]} cy={handle[1]} r={6 / zoom} stroke-width={20 / zoom} />}
     </g>
   );
 }

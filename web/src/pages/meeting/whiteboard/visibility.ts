@@ -1,0 +1,3 @@
+import { Signal } from '../../../ui/signal';
+
+export const isBoardOpen = new Signal(false);
