@@ -6,6 +6,7 @@ import { random } from '../../../lib/account/device';
 import type { Message } from '../../../lib/messaging/message';
 import type { Space } from '../../../lib/messaging/space';
 import { retry } from '../../../lib/messaging/transport';
+import { isXmppContact } from '../../../lib/messaging/xmpp';
 import { Button, IconButton } from '../../../ui/components/button';
 import { FormDialog } from '../../../ui/components/dialog';
 import { TextField } from '../../../ui/components/fields';
@@ -38,7 +39,7 @@ function NewBoardDialog({ space }: { space: Space }): VNode {
 
 export function NewBoardButton({ space }: { space: Space }): VNode | null {
   const messaging = useMessaging();
-  if (!useSelector((client) => client.hasWhiteboards && !isReadOnly(space))) return null;
+  if (!useSelector((client) => client.hasWhiteboards && !isReadOnly(space)) || isXmppContact(space.info.peer)) return null;
   return <IconButton icon="board" label={t('board.new')} action="new-board" onClick={() => showDialog(messaging, <NewBoardDialog space={space} />)} />;
 }
 
