@@ -22,6 +22,6 @@ export function MeetingsButton({ space, inHeader }: { space: Space; inHeader?: b
   const openList = (): void => showMeetings(messaging, space);
   if (space.info.host) return null;
   return inHeader
-    ? <IconButton class="meetings-shortcut" icon="calendar" label={t('meetings.title')} action="space-meetings" onClick={openList} />
+    ? <IconButton icon="calendar" label={t('meetings.title')} action="space-meetings" onClick={openList} />
     : <Button small icon="calendar" action="list-meetings" onClick={openList}>{t('meetings.title')}</Button>;
 }
