@@ -14,12 +14,20 @@ const (
 	anyLanguage         = "*" // RFC 4647 §2.1
 )
 
-// hasOwnCaptions reports whether a participant captions its own speech. The room's lock is held.
-func hasOwnCaptions(sess *Session) bool {
-	return sess.principal.Role != wire.RoleCaptioner && len(sess.languages) > 0
+// sessionCaptions is what a session sends and receives of captions, under the room's lock.
+type sessionCaptions struct {
+	sess      *Session
+	languages []string // of the captions that it sends
+	reads     string   // language of the captions that it receives; "" for none
 }
 
-func (sess *Session) sendCaption(ctx context.Context, q *wire.Caption) (wire.Reply, *wire.Error) {
+// hasOwnCaptions reports whether a participant captions its own speech. The room's lock is held.
+func (c *sessionCaptions) hasOwnCaptions() bool {
+	return c.sess.principal.Role != wire.RoleCaptioner && len(c.languages) > 0
+}
+
+func (c *sessionCaptions) sendCaption(ctx context.Context, q *wire.Caption) (wire.Reply, *wire.Error) {
+	sess := c.sess
 	language, refusal := languageTag(q.Language)
 	if refusal != nil {
 		return nil, refusal
@@ -37,7 +45,7 @@ func (sess *Session) sendCaption(ctx context.Context, q *wire.Caption) (wire.Rep
 		if q.Final {
 			// An outage of the identity service does not interrupt captions that have been allowed.
 			if refusal := authorizeFeature(ctx, sess, featureswitch.Captions); refusal != nil && refusal.Code == wire.Forbidden {
-				setCaptionLanguages(sess, nil)
+				c.setLanguages(nil)
 				return nil, refusal
 			}
 		}
@@ -46,7 +54,7 @@ func (sess *Session) sendCaption(ctx context.Context, q *wire.Caption) (wire.Rep
 		From: string(sess.participant), Speaker: q.Speaker, Language: language, Passage: q.Passage, Text: q.Text, Final: q.Final,
 		Sealed: q.Sealed,
 	}
-	delivered, refusal := deliverCaption(sess, &line)
+	delivered, refusal := c.deliverCaption(&line)
 	if refusal != nil {
 		return nil, refusal
 	}
@@ -58,11 +66,11 @@ func (sess *Session) sendCaption(ctx context.Context, q *wire.Caption) (wire.Rep
 
 // deliverCaption sends a caption to its subscribers, unless it is a connector's for a speaker that
 // makes its own. It takes the room's lock.
-func deliverCaption(sess *Session, line *wire.CaptionLine) (delivered bool, _ *wire.Error) {
-	r := sess.room
+func (c *sessionCaptions) deliverCaption(line *wire.CaptionLine) (delivered bool, _ *wire.Error) {
+	sess, r := c.sess, c.sess.room
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	speaker, announced := r.find(line.Speaker), slices.Contains(sess.languages, line.Language)
+	speaker, announced := r.find(line.Speaker), slices.Contains(c.languages, line.Language)
 	switch {
 	case sess.ended:
 		return false, sessionGone()
@@ -70,26 +78,27 @@ func deliverCaption(sess *Session, line *wire.CaptionLine) (delivered bool, _ *w
 		return false, refuse(wire.Forbidden, "only a captioner may send this caption", "send captions.own to caption your own speech, or ask a host for the captioner role")
 	case line.Speaker != "" && (speaker == nil || speaker.breakoutID != sess.breakoutID):
 		return false, refuse(wire.NotFound, "participant not found", "omit the speaker field")
-	case speaker != nil && speaker != sess && hasOwnCaptions(speaker) && sess.describe().Connector != "":
+	case speaker != nil && speaker != sess && speaker.captions.hasOwnCaptions() && sess.describe().Connector != "":
 		return false, nil
 	}
 	if !announced {
-		if len(sess.languages) >= maxCaptionLanguages {
+		if len(c.languages) >= maxCaptionLanguages {
 			return false, refuse(wire.TooMany, "too many caption languages", "")
 		}
-		sess.languages = append(sess.languages, line.Language)
+		c.languages = append(c.languages, line.Language)
 		sess.report(&wire.Updated{Participant: sess.describe()})
 	}
 	body, ok := r.encode(line)
 	for _, m := range r.seated {
-		if ok && (m.reads == line.Language || m.reads == anyLanguage) && m.breakoutID == sess.breakoutID && r.encryption.canRead(m, line.Sealed) {
+		if ok && (m.captions.reads == line.Language || m.captions.reads == anyLanguage) && m.breakoutID == sess.breakoutID && r.encryption.canRead(m, line.Sealed) {
 			m.enqueueEvent(body, true)
 		}
 	}
 	return ok, nil
 }
 
-func (sess *Session) subscribeCaptions(q *wire.Captions) (_ wire.Reply, refusal *wire.Error) {
+func (c *sessionCaptions) subscribeCaptions(q *wire.Captions) (_ wire.Reply, refusal *wire.Error) {
+	sess := c.sess
 	language := q.Language
 	if language != "" && language != anyLanguage {
 		if language, refusal = languageTag(language); refusal != nil {
@@ -100,15 +109,16 @@ func (sess *Session) subscribeCaptions(q *wire.Captions) (_ wire.Reply, refusal 
 		return nil, refusal
 	}
 	sess.update(func() bool {
-		changed := (sess.reads == "") != (language == "")
-		sess.reads = language
+		changed := (c.reads == "") != (language == "")
+		c.reads = language
 		return changed
 	})
 	return &wire.CaptionsOK{}, nil
 }
 
 // setOwnCaptions executes captions.own. Stopping is never refused.
-func setOwnCaptions(ctx context.Context, sess *Session, q *wire.OwnCaptions) (wire.Reply, *wire.Error) {
+func (c *sessionCaptions) setOwnCaptions(ctx context.Context, q *wire.OwnCaptions) (wire.Reply, *wire.Error) {
+	sess := c.sess
 	var languages []string
 	if q.Language != "" {
 		language, refusal := languageTag(q.Language)
@@ -123,14 +133,14 @@ func setOwnCaptions(ctx context.Context, sess *Session, q *wire.OwnCaptions) (wi
 		}
 		languages = []string{language}
 	}
-	setCaptionLanguages(sess, languages)
+	c.setLanguages(languages)
 	return &wire.OwnCaptionsOK{}, nil
 }
 
-func setCaptionLanguages(sess *Session, languages []string) {
-	sess.update(func() bool {
-		changed := !slices.Equal(sess.languages, languages)
-		sess.languages = languages
+func (c *sessionCaptions) setLanguages(languages []string) {
+	c.sess.update(func() bool {
+		changed := !slices.Equal(c.languages, languages)
+		c.languages = languages
 		return changed
 	})
 }

@@ -216,7 +216,7 @@ func captureSession(sess *Session) sessionState {
 		resume: sess.resume, since: sess.since, principal: sess.principal, direct: sess.direct,
 		// The entry of a broadcast that is being stopped becomes a stream without state, which Activate ends.
 		broadcast:  sess.broadcast != nil && sess.broadcast == sess.room.broadcast.audience,
-		breakoutID: sess.breakoutID, languages: sess.languages, reads: sess.reads,
+		breakoutID: sess.breakoutID, languages: sess.captions.languages, reads: sess.captions.reads,
 		dataAllowed: m.dataAllowed, data: m.data, offer: m.offer, offerSeq: m.offerSeq, answered: m.answered,
 		tracks: make([]wire.Track, len(m.tracks)),
 	}

@@ -339,7 +339,7 @@ func (l *Link) startCarrier() {
 }
 
 func (l *Link) reply(id int64, r wire.Reply) {
-	if frame, ok := l.svc.encode(id, r); ok {
+	if frame, ok := encodeReply(l.svc.log, id, r); ok {
 		l.push(frame)
 	}
 }
@@ -352,10 +352,10 @@ func (l *Link) strike() {
 	}
 }
 
-func (s *Service) encode(id int64, r wire.Reply) ([]byte, bool) {
+func encodeReply(log *slog.Logger, id int64, r wire.Reply) ([]byte, bool) {
 	frame, err := wire.EncodeReply(id, r)
 	if err != nil {
-		s.log.Error("signaling: encoding a reply failed", slog.Any("error", err))
+		log.Error("signaling: encoding a reply failed", slog.Any("error", err))
 	}
 	return frame, err == nil
 }

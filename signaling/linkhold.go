@@ -95,7 +95,7 @@ func (l *Link) dropHeld(c Closing) {
 // replyNow sends a reply that reveals no state of the meeting, and so waits for no checkpoint of
 // its own.
 func (l *Link) replyNow(id int64, r wire.Reply) {
-	if frame, ok := l.svc.encode(id, r); ok {
+	if frame, ok := encodeReply(l.svc.log, id, r); ok {
 		l.mu.Lock()
 		defer l.mu.Unlock()
 		l.queue(queuedFrame{encoded: frame, stateless: true})

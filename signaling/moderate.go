@@ -154,7 +154,7 @@ func (m moderation) changeRole(ctx context.Context, target *Session, role wire.R
 		r.chat.polls.set.ReplaceAuthor(old.Person(), pass.Holder)
 		r.breakouts.set.Assign(pass.Holder, target.breakoutID)
 		if old.Role == wire.RoleCaptioner {
-			target.languages = nil
+			target.captions.languages = nil
 		}
 		target.principal.Role, target.principal.pass = role, pass
 		target.sendEvent(&wire.RoleChanged{Role: role, Pass: token})

@@ -61,7 +61,7 @@ func (sess *Session) handle(l *Link, f wire.Frame) {
 	} else if isFullCommitPart(f.Request) {
 		sess.limiter.AllowN(time.Now(), -1) // returns the token
 	}
-	frame, ok := sess.svc.encode(f.ID, reply)
+	frame, ok := encodeReply(sess.svc.log, f.ID, reply)
 	if !ok {
 		return
 	}
@@ -163,11 +163,11 @@ func (sess *Session) execute(ctx context.Context, r wire.Request) (wire.Reply, *
 	case *wire.PollList:
 		return room.chat.polls.listPolls(sess)
 	case *wire.Caption:
-		return sess.sendCaption(ctx, r)
+		return sess.captions.sendCaption(ctx, r)
 	case *wire.Captions:
-		return sess.subscribeCaptions(r)
+		return sess.captions.subscribeCaptions(r)
 	case *wire.OwnCaptions:
-		return setOwnCaptions(ctx, sess, r)
+		return sess.captions.setOwnCaptions(ctx, r)
 	case *wire.SetEncryption:
 		return room.encryption.handleSetPolicy(ctx, sess, r)
 	case *wire.E2EEKey, *wire.E2EECommit, *wire.E2EEReady, *wire.E2EEReset:

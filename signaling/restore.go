@@ -88,7 +88,7 @@ func (x *restoration) restoreSession(s *sessionState) {
 	r := x.room
 	sess := newSession(r, s.principal, s.name, s.client, s.remote)
 	sess.id, sess.participant, sess.resume, sess.since = s.id, s.participant, s.resume, s.since
-	sess.direct, sess.breakoutID, sess.languages, sess.reads, sess.seated = s.direct, s.breakoutID, s.languages, s.reads, true
+	sess.direct, sess.breakoutID, sess.captions.languages, sess.captions.reads, sess.seated = s.direct, s.breakoutID, s.languages, s.reads, true
 	sess.principal.application = apptoken.DecodeSession(x.state.extensions[applicationSessionExtension+string(s.participant)])
 	sess.principal.callMember = x.state.extensions[callMemberExtension+string(s.participant)]
 	sess.principal.resumption.restore(x.state.extensions, string(s.participant))

@@ -43,8 +43,7 @@ type Session struct {
 	principal  Principal
 	name       string
 	breakoutID string
-	languages  []string // of the captions that it sends
-	reads      string   // language of the captions that it receives; "" for none
+	captions   sessionCaptions
 
 	seated  bool
 	ended   bool
@@ -67,6 +66,7 @@ func newSession(r *room, p Principal, name, client, remote string) *Session {
 		turn:             make(chan struct{}, 1), gone: make(chan struct{}),
 		events: eventLog{events: 2 * cfg.QueuedEvents},
 	}
+	sess.captions.sess = sess
 	sess.media = mediaSession{session: sess, room: r, changing: make(chan struct{}, 1)}
 	return sess
 }
@@ -535,11 +535,11 @@ func (sess *Session) describe() wire.Participant {
 		Connected: sess.link != nil || sess.direct || sess.expiry != nil && sess.expiry.hidden,
 		Broadcast: sess.broadcast != nil,
 		Tracks:    make([]wire.Track, 0, len(sess.media.tracks)), Data: sess.media.data,
-		Hand: signals.HandRaisedAt, Spotlight: signals.Spotlight, Quiet: sess.room.chat.disabledFor(sess), Captions: slices.Clone(sess.languages),
+		Hand: signals.HandRaisedAt, Spotlight: signals.Spotlight, Quiet: sess.room.chat.disabledFor(sess), Captions: slices.Clone(sess.captions.languages),
 		Domain: sess.principal.Domain, Metadata: sess.principal.Metadata, Telephone: sess.principal.telephone.is,
 		Withheld: sess.room.encryption.fallback.withheld[sess], Subject: sess.principal.getSubject(), ArchivesSince: sess.room.chat.archivers[sess],
 		Colleague: sess.room.admission.getColleagueRules().includes(sess.principal.Account, sess.principal.Domain), CallMember: sess.principal.callMember,
-		Authenticated: sess.principal.isAuthenticatedTelephone(), Video: sess.media.video.report, ReadsCaptions: sess.reads != "",
+		Authenticated: sess.principal.isAuthenticatedTelephone(), Video: sess.media.video.report, ReadsCaptions: sess.captions.reads != "",
 	}
 	if sess.principal.telephone.sponsor != "" {
 		p.Connector = wire.ConnectorTelephone
