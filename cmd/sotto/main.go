@@ -56,26 +56,24 @@ func (e environment) forKMS() kmsctl.Environment {
 
 // commands is the root of the command line.
 type commands struct {
-	Serve     serveCommand     `cmd:"" help:"Run the appliance. No flags are needed on a laptop."`
-	TURN      turnOnlyCommand  `cmd:"" name:"turn" help:"Run only the TURN relay, with no other port open."`
-	SIP       sipCommand       `cmd:"" name:"sip" help:"Run and back up a SIP gateway, apart from the appliance."`
-	Bench     bench.Commands   `cmd:"" help:"Run a benchmark: start the server as a child process, apply load and report the results."`
-	KMS       kmsCommand       `cmd:"" name:"kms" help:"Run and manage the key management service (KMS), on the appliance's machine or a separate one."`
-	Identity  identityCommand  `cmd:"" help:"Run and back up the identity service (accounts, devices and roles), on the appliance's machine or a separate one."`
-	Apps      appsctl.Apps     `cmd:"" help:"Create bots and approve integrations, signed in as a user."`
-	Content   contentCommand   `cmd:"" help:"Enable and run the plaintext services of messaging, such as search."`
-	Inbound   inboundCommand   `cmd:"" help:"Run the service for incoming webhooks and mail, apart from the appliance."`
-	Recording recordingCommand `cmd:"" help:"Decrypt the recording of an end-to-end encrypted meeting, or run the recording connector."`
-	Streaming streamingCommand `cmd:"" help:"Run a streaming connector, apart from the appliance."`
-	Captions  captionsCommand  `cmd:"" help:"Run a captions connector, apart from the appliance."`
-	Backup    backupCommand    `cmd:"" help:"Back up the appliance, its services and its configuration to backup.to, or to a directory."`
-	Restore   restoreCommand   `cmd:"" help:"Restore the appliance and its services from a backup set, or verify one (--verify)."`
-	Setup     setupCommand     `cmd:"" help:"Set up this machine with 'sotto setup you@example.org', or prepare and join a cluster."`
-	Migrate   migrateCommand   `cmd:"" help:"Move the databases of a stopped appliance and its services from SQLite to the PostgreSQL databases in its configuration."`
-	Doctor    doctorCommand    `cmd:"" help:"Check this machine's ports, buffers, clock, certificate and addresses, and suggest fixes."`
-	Ctl       ctlCommand       `cmd:"" help:"Manage a running appliance: meetings, TURN, accounts and logs."`
-	Config    configCommand    `cmd:"" help:"Print the annotated default configuration, validate a file, or convert coturn's."`
-	Version   versionCommand   `cmd:"" help:"Print the version and the revision. The same as --version."`
+	Serve      serveCommand      `cmd:"" help:"Run the appliance. No flags are needed on a laptop."`
+	TURN       turnOnlyCommand   `cmd:"" name:"turn" help:"Run only the TURN relay, with no other port open."`
+	SIP        sipCommand        `cmd:"" name:"sip" help:"Run and back up a SIP gateway, apart from the appliance."`
+	Bench      bench.Commands    `cmd:"" help:"Run a benchmark: start the server as a child process, apply load and report the results."`
+	KMS        kmsCommand        `cmd:"" name:"kms" help:"Run and manage the key management service (KMS), on the appliance's machine or a separate one."`
+	Identity   identityCommand   `cmd:"" help:"Run and back up the identity service (accounts, devices and roles), on the appliance's machine or a separate one."`
+	Apps       appsctl.Apps      `cmd:"" help:"Create bots and approve integrations, signed in as a user."`
+	Content    contentCommand    `cmd:"" help:"Enable and run the plaintext services of messaging, such as search."`
+	Inbound    inboundCommand    `cmd:"" help:"Run the service for incoming webhooks and mail, apart from the appliance."`
+	Connectors connectorCommands `embed:""`
+	Backup     backupCommand     `cmd:"" help:"Back up the appliance, its services and its configuration to backup.to, or to a directory."`
+	Restore    restoreCommand    `cmd:"" help:"Restore the appliance and its services from a backup set, or verify one (--verify)."`
+	Setup      setupCommand      `cmd:"" help:"Set up this machine with 'sotto setup you@example.org', or prepare and join a cluster."`
+	Migrate    migrateCommand    `cmd:"" help:"Move the databases of a stopped appliance and its services from SQLite to the PostgreSQL databases in its configuration."`
+	Doctor     doctorCommand     `cmd:"" help:"Check this machine's ports, buffers, clock, certificate and addresses, and suggest fixes."`
+	Ctl        ctlCommand        `cmd:"" help:"Manage a running appliance: meetings, TURN, accounts and logs."`
+	Config     configCommand     `cmd:"" help:"Print the annotated default configuration, validate a file, or convert coturn's."`
+	Version    versionCommand    `cmd:"" help:"Print the version and the revision. The same as --version."`
 
 	RecoveryKit  recoveryKitCommand         `cmd:"" help:"Print a current recovery kit, with the secrets that a restore needs."`
 	VerifyClient operationsctl.VerifyClient `cmd:"" help:"Compare the web client that a server sends with the signed manifest of a release."`
@@ -85,6 +83,13 @@ type commands struct {
 	Kube kubeCommand `cmd:"" help:"Prepare the secrets and the pods of the Helm chart."`
 
 	Shell shellCommands `embed:""`
+}
+
+// connectorCommands run the services that take part in meetings.
+type connectorCommands struct {
+	Recording recordingCommand `cmd:"" help:"Decrypt the recording of an end-to-end encrypted meeting, or run the recording connector."`
+	Streaming streamingCommand `cmd:"" help:"Run a streaming connector, apart from the appliance."`
+	Captions  captionsCommand  `cmd:"" help:"Run a captions connector, apart from the appliance."`
 }
 
 // shellCommands generate the completions and the manual page.

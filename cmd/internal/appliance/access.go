@@ -17,7 +17,7 @@ func (a *appliance) openAccess(ctx context.Context) (err error) {
 	}
 	if a.identity != nil {
 		handler := a.identity.Accounts.Middleware(access.NewAccountHandler(a.access, a.core.events.Activity.Add))
-		a.access.AddRoute(a.recordRefusals(handler), access.AccountPath, access.AccountPath+"/")
+		a.access.AddRoute(a.core.recordRefusals(handler), access.AccountPath, access.AccountPath+"/")
 	}
 	if a.cluster != nil {
 		a.cluster.Grants = a.access

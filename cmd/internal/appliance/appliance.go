@@ -182,7 +182,7 @@ func (a *appliance) open(ctx context.Context) error {
 		steps = append(steps, a.openWitness)
 	} else {
 		steps = append(steps, a.openCore, a.openServiceLinks, func(ctx context.Context) error { return openSettings(ctx, a) })
-		steps = append(steps, a.openAccess, a.openMeetings, a.openMessaging, func(context.Context) error { return openCalendars(a) }, a.openListeners)
+		steps = append(steps, a.openAccess, a.openMeetings, a.openMessaging, a.openCalendars, a.openListeners)
 	}
 	for _, step := range steps {
 		if err := step(ctx); err != nil {

@@ -1,9 +1,13 @@
 package appliance
 
-import "github.com/sotto-edge/sotto/internal/feature/meetings/calendarfeed"
+import (
+	"context"
+
+	"github.com/sotto-edge/sotto/internal/feature/meetings/calendarfeed"
+)
 
 // openCalendars follows openMessaging, but feeds also work without messaging.
-func openCalendars(a *appliance) error {
+func (a *appliance) openCalendars(context.Context) error {
 	if a.identity == nil {
 		return nil
 	}

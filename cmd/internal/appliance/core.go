@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"log/slog"
 	"net"
 	"net/netip"
 	"net/url"
@@ -29,6 +30,7 @@ import (
 
 // core is the state that all features share.
 type core struct {
+	log        *slog.Logger
 	seed       token.Seed // each purpose derives its own key from this one secret
 	tokens     *signaling.Tokens
 	ownerToken string // for the banner; empty unless this start generated it
@@ -46,6 +48,7 @@ func (a *appliance) openCore(ctx context.Context) (err error) {
 		return err
 	}
 	c := &a.core
+	c.log = a.log
 	if err := c.loadSecrets(a.dir); err != nil {
 		return err
 	}

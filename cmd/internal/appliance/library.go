@@ -56,13 +56,13 @@ func (a *appliance) openLibrary() (err error) {
 		a.routing.Links.Handle(library.PeerPrefix, a.library.PeerHandler())
 		a.cluster.Redundancy.AddCheck(library.NewRedundancyCheck(a.library))
 	}
-	a.library.MountHostAPI(a.mux, a.core.tokens.Signer, callers, a.recordRefusals)
+	a.library.MountHostAPI(a.mux, a.core.tokens.Signer, callers, a.core.recordRefusals)
 	a.add(a.library.Parts)
 	return nil
 }
 
-func (a *appliance) recordRefusals(h http.Handler) http.Handler {
-	return refusals.Wrap(h, a.core.events.Activity, a.log)
+func (c *core) recordRefusals(h http.Handler) http.Handler {
+	return refusals.Wrap(h, c.events.Activity, c.log)
 }
 
 // libraryPeers implements library.Cluster.

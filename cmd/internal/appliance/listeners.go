@@ -25,6 +25,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/feature/messaging/retention"
 	"github.com/sotto-edge/sotto/internal/feature/operations"
 	"github.com/sotto-edge/sotto/internal/feature/operations/update"
+	"github.com/sotto-edge/sotto/internal/feature/recording/captionlink"
 	"github.com/sotto-edge/sotto/internal/httpserver"
 	"github.com/sotto-edge/sotto/internal/obs"
 	"github.com/sotto-edge/sotto/internal/run"
@@ -39,7 +40,9 @@ func (a *appliance) openListeners(context.Context) error {
 	if err := a.openLibrary(); err != nil {
 		return err
 	}
-	streams, captions := openLiveStreams(a, a.recordRefusals), openCaptions(a)
+	links := connectorLinks{a.host, &a.https, a.services}
+	streams := openLiveStreams(a, links, a.core.recordRefusals)
+	captions := links.openCaptions(captionlink.Config{Seed: a.core.seed, Signer: a.core.tokens.Signer, Meetings: a.meetings.Service, Routing: a.routing}, a.cluster)
 	checks := serviceChecks{a.cfg, a.health, a.approvals}
 	checks.watchConnectors(a.services.Descriptors(), a.phones, streams.Hub, captions)
 	checks.watchRemoteServices(a.kms, a.identity)

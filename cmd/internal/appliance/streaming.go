@@ -7,14 +7,13 @@ import (
 
 	"github.com/sotto-edge/sotto/control/activity"
 	"github.com/sotto-edge/sotto/internal/datadir"
-	"github.com/sotto-edge/sotto/internal/feature/recording/captionlink"
 	"github.com/sotto-edge/sotto/internal/feature/recording/live"
 	"github.com/sotto-edge/sotto/internal/feature/recording/streamlink"
 	"github.com/sotto-edge/sotto/internal/obs"
 )
 
 // openLiveStreams serves the link of the streaming connectors, and the calls of hosts through wrap.
-func openLiveStreams(a *appliance, wrap func(http.Handler) http.Handler) *live.Manager {
+func openLiveStreams(a *appliance, links connectorLinks, wrap func(http.Handler) http.Handler) *live.Manager {
 	m := live.Open(live.Config{
 		Destinations: a.cfg.Streaming.Destinations, Seed: a.core.seed, Tokens: a.core.tokens, Routing: a.routing,
 		HasParticipants: a.meetings.Admin.HasParticipants, Credentials: a.meetings.Credentials, Log: a.log,
@@ -27,29 +26,11 @@ func openLiveStreams(a *appliance, wrap func(http.Handler) http.Handler) *live.M
 	}
 	m.MountHostAPI(a.mux, wrap)
 	a.meetings.Encoders = live.ServeEncoders(m, a.core.rooms)
-	serveConnectorLink(a, m.Hub, datadir.Streaming(a.dir))
+	links.serveHub(m.Hub, datadir.Streaming(a.dir))
 	obs.Expose(a.metrics, "sotto_stream_link", func() (streamlink.Stats, error) { return m.Hub.Stats(), nil })
 	a.exclusive.Go("live streams", func(ctx context.Context) error {
 		m.ResumeLegacy(ctx, filepath.Join(a.dir, "streams.json"), a.isSuccessor())
 		return m.RunFailover(ctx)
 	})
 	return m
-}
-
-func openCaptions(a *appliance) *streamlink.Hub {
-	c := captionlink.Open(captionlink.Config{Seed: a.core.seed, Signer: a.core.tokens.Signer, Meetings: a.meetings.Service, Health: a.health, Routing: a.routing, Log: a.log})
-	if a.cluster != nil {
-		a.cluster.Redundancy.AddCheck(c.CheckRedundancy)
-	}
-	serveConnectorLink(a, c.Hub, datadir.Captions(a.dir))
-	return c.Hub
-}
-
-func serveConnectorLink(a *appliance, hub *streamlink.Hub, childDir string) {
-	a.mux.Handle(hub.Service.Pattern(), hub)
-	a.closers.AddFunc(hub.Close)
-	child := streamlink.Attachment{URL: a.https.url, Token: hub.Token, Addr: findDialAddr(a.https.mux.Addr())}
-	a.services.Attach(hub.Service.Name, func(ctx context.Context) error {
-		return streamlink.Attach(ctx, filepath.Join(childDir, datadir.StreamingAttachSocket), child, a.https.cert)
-	})
 }
