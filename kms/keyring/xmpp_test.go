@@ -10,6 +10,7 @@ import (
 	"github.com/sotto-edge/sotto/kms/wire"
 )
 
+// Requirement P8.
 func TestXMPPGatewayFetchesOnlyItsConversations(t *testing.T) {
 	const contact = "x_bob:40example.net@xmpp.invalid"
 	storetest.Each(t, func(t *testing.T, e storetest.Engine) {

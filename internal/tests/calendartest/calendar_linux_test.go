@@ -41,6 +41,7 @@ func createSpace(owner, member *user) *messaging.Space {
 }
 
 // Rows P7 and K14.
+// Requirement P4.
 func TestConnectorAndFeed(t *testing.T) {
 	alice, bob := prepareSite(t, messaginglab.Start(t, ""))
 	site, agenda := alice.site, envelope.Agenda{Title: "Merger with Tsubame", Agenda: "買収価格の検討"}

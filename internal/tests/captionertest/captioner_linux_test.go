@@ -20,6 +20,7 @@ import (
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
+// Requirement P4.
 func TestConnectorCaptionsOnlyWithConsent(t *testing.T) {
 	t.Parallel()
 	a := siptest.StartWithServices(t, withChild)
@@ -133,6 +134,7 @@ func TestTextOfEncryptedSpeechIsNotSentInFallback(t *testing.T) {
 	ann.checkCaptioned(openWindow, false)
 }
 
+// Requirement P4.
 func TestSeparateConnector(t *testing.T) {
 	suite.Require(t, suite.Services)
 	t.Parallel()

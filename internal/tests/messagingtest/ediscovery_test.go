@@ -80,6 +80,7 @@ func expectMatches(t *testing.T, officer *messaging.Client, query messaging.Disc
 // E3, E4, S10: a compliance officer, and nobody else, searches and exports the messages of
 // spaces that she is no member of, with what a legal hold has preserved. The KMS audits each request.
 // E5, RT2: an archive reads every change with a cursor, under a consent of its own.
+// Requirement P4.
 func TestDiscoveryAndArchive(t *testing.T) {
 	t.Parallel()
 	lab := messaginglab.Start(t, "")

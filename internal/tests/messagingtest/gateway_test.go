@@ -68,6 +68,7 @@ func decodeJSON[T any](t *testing.T, text string) (value T) {
 
 // An integration needs consent (BT5) and its user's approval (BT8), has that user's rights (BT2), and
 // can be denied (BT6).
+// Requirement P4.
 func TestGateway(t *testing.T) {
 	t.Parallel()
 	suite.RequireTool(t, "curl")

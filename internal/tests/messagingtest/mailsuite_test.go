@@ -25,6 +25,7 @@ import (
 )
 
 // Postfix has the manual's configuration, and delivers over each protocol.
+// Requirement BT11.
 func TestIncomingMailThroughPostfix(t *testing.T) {
 	suite.Require(t, suite.Services)
 	suite.RequireRoot(t)
@@ -54,6 +55,7 @@ func TestIncomingMailThroughPostfix(t *testing.T) {
 	}
 }
 
+// Requirement L1.
 func TestIncomingMailUnderPoliciesAndAfterRestore(t *testing.T) {
 	suite.Require(t, suite.Services)
 	requireSandbox(t, "pdftoppm")
@@ -105,6 +107,7 @@ func TestIncomingMailUnderPoliciesAndAfterRestore(t *testing.T) {
 	smtp.expect("550 5.2.1 the space is archived", resumed.Address)
 }
 
+// Requirement L1.
 func TestIncomingMailOnAnotherMachine(t *testing.T) {
 	suite.Require(t, suite.Services)
 	smtp, tokenFile := newMailer(t, lab.ReserveAddress(t), "--tls"), lab.WriteFile(t, "token", rand.Text())

@@ -45,6 +45,7 @@ func makePDF(grays ...float64) []byte {
 
 // P5, FI4: the consented service renders the first pages of a document, stores them encrypted, and
 // notifies the members. A damaged document delays no other.
+// Requirement P4.
 func TestDocumentPreviews(t *testing.T) {
 	requireSandbox(t, "pdftoppm")
 	t.Parallel()

@@ -231,6 +231,7 @@ func TestPolicies(t *testing.T) {
 }
 
 // The test changes the appliance's database as a hostile operator would.
+// Requirement P8.
 func TestApplianceCannotRedirectMessages(t *testing.T) {
 	suite.Require(t, suite.Services)
 	t.Parallel()

@@ -83,6 +83,7 @@ func TestParse(t *testing.T) {
 }
 
 // Each file is the output of the program in its name.
+// Requirement BT11.
 func TestOutputOfMailers(t *testing.T) {
 	const text, file = "**第3四半期の見積書と予定表の送付について（ご確認のお願い）**\n\nお世話になっております。予定表を送付します。", "{第3四半期の見積書と予定表（最終版）.csv=1,2}"
 	for name, want := range map[string]string{
