@@ -3,7 +3,8 @@ package messaging
 import (
 	"io"
 
-	"github.com/sotto-edge/sotto/internal/feature/messaging/thumbnail"
+	"github.com/sotto-edge/sotto/internal/feature/messaging/envelope"
+	"github.com/sotto-edge/sotto/internal/thumbnail"
 )
 
 const (
@@ -14,7 +15,7 @@ const (
 // makePreview returns the description and the content of a preview, or nil for content that is not
 // a supported image.
 func makePreview(content *io.SectionReader) (File, []byte) {
-	image := thumbnail.Render(content, maxImagePixels)
+	image := thumbnail.Render(content, maxImagePixels, envelope.MaxPreviewBytes)
 	if image.JPEG == nil {
 		return File{}, nil
 	}

@@ -160,7 +160,7 @@ func Open(cfg Config) (_ *Messaging, err error) {
 		notifications.Register(m.server)
 	}
 	registerCalls(m, operations, service.Publishers, notifications, peers)
-	registerWhiteboards(m, operations.Messages, service.Publishers)
+	registerWhiteboards(m, operations.Rules, service.Publishers)
 	registerCompliance(m, operations.Spaces, journal)
 	m.AddRoute(m.server, wire.BasePath+"/")
 	if peers != nil {

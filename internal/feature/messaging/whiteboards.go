@@ -11,8 +11,8 @@ func (c Config) hasWhiteboards(domain string) bool {
 	return c.Accounts.HasOptedIn(domain, featureswitch.Whiteboard)
 }
 
-func registerWhiteboards(m *Messaging, messages spaces.Messages, publishers []spaces.Publisher) {
-	s := &whiteboards.Service{Database: m.cfg.Database, Messages: messages, Publishers: publishers, IsEnabled: m.cfg.hasWhiteboards}
+func registerWhiteboards(m *Messaging, rules spaces.ContentRules, publishers []spaces.Publisher) {
+	s := &whiteboards.Service{Database: m.cfg.Database, Rules: rules, Publishers: publishers, IsEnabled: m.cfg.hasWhiteboards}
 	s.Register(m.server)
 	s.RegisterLink(&m.content.Core)
 	m.policy.eraser.Hooks = append(m.policy.eraser.Hooks, whiteboards.Forget)

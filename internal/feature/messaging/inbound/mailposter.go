@@ -15,9 +15,9 @@ import (
 	"github.com/sotto-edge/sotto/internal/feature/messaging/envelope"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/inboundlink"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/mailformat"
-	"github.com/sotto-edge/sotto/internal/feature/messaging/thumbnail"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/wire"
 	"github.com/sotto-edge/sotto/internal/mailaddress"
+	"github.com/sotto-edge/sotto/internal/thumbnail"
 	kmswire "github.com/sotto-edge/sotto/kms/wire"
 )
 
@@ -47,7 +47,7 @@ func (m *mailServer) parseMessage(ctx context.Context, raw []byte) (in incomingM
 	fmt.Fprintf(hash, "%q %q %q %q", messageIDLabel, cmp.Or(in.Identity, rand.Text()), in.From.Address, in.Text)
 	for _, f := range in.Files {
 		fmt.Fprintf(hash, " %q %x", f.Name, sha256.Sum256(f.Content))
-		in.previews = append(in.previews, thumbnail.Render(io.NewSectionReader(bytes.NewReader(f.Content), 0, int64(len(f.Content))), maxImagePixels))
+		in.previews = append(in.previews, thumbnail.Render(io.NewSectionReader(bytes.NewReader(f.Content), 0, int64(len(f.Content))), maxImagePixels, envelope.MaxPreviewBytes))
 	}
 	in.digest = hash.Sum(nil)
 	return in, nil

@@ -72,6 +72,7 @@ type Service struct {
 	Spaces   Spaces
 	Members  Members
 	Messages Messages
+	Rules    ContentRules
 }
 
 // New returns a Service.
@@ -85,7 +86,7 @@ func New(cfg Config) *Service {
 	if cfg.CheckMember == nil {
 		cfg.CheckMember = checkSameOrganization
 	}
-	return &Service{Spaces{&cfg}, Members{&cfg}, Messages{&cfg}}
+	return &Service{Spaces{&cfg}, Members{&cfg}, Messages{&cfg}, ContentRules{cfg.CheckWrite}}
 }
 
 func checkSameOrganization(_ *store.Tx, space wire.Space, _, account string) error {
@@ -175,26 +176,12 @@ func (t *transaction) broadcast(event wire.Event) (err error) {
 // checkContent refuses content in a read-only space, and content that is malformed, too large, or
 // possibly encrypted under a key that a removed member has.
 func (t *transaction) checkContent(content wire.Sealed, epoch int64, maxBytes int) error {
-	switch {
-	case t.space.Archived:
-		return checkArchived(t.space)
-	case t.space.PeerGone:
-		return wire.Errorf(wire.CodeAccountGone, "the recipient's account is disabled or deleted")
-	case len(content.Data) > maxBytes:
-		return wire.Errorf(wire.CodeTooLarge, "the content has %d bytes; the limit is %d", len(content.Data), maxBytes)
-	case len(content.Data) == 0 || !wire.IsKeyOf(content.Key, t.space.Domain):
-		return wire.Errorf(wire.CodeBadRequest, "the content needs data and a key of kms://%s", t.space.Domain)
-	case epoch != t.space.Epoch:
-		return wire.Errorf(wire.CodeStaleEpoch, "the members have changed: fetch the space, then its current key")
-	case t.cfg.CheckWrite != nil:
-		return t.cfg.CheckWrite(t.Tx, t.space, t.actor)
-	}
-	return nil
+	return ContentRules{t.cfg.CheckWrite}.CheckContent(t.Tx, t.space, t.actor, content, epoch, maxBytes)
 }
 
 // checkModerator refuses a change of the title of a moderated space by a participant.
-func (t *transaction) checkModerator() error {
-	if t.space.Moderated && t.space.Role != wire.Moderator {
+func checkModerator(space wire.Space) error {
+	if space.Moderated && space.Role != wire.Moderator {
 		return wire.Errorf(wire.CodeForbidden, "only a moderator can change this space")
 	}
 	return nil

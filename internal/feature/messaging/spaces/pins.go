@@ -22,7 +22,7 @@ func decodePins(stored string, expired int64) (pinned []int64, err error) {
 // SetPinned pins or unpins a text message for all members. In a moderated group, only moderators may.
 func (s Messages) SetPinned(ctx context.Context, actor, space string, sequence int64, pinned bool) error {
 	_, err := s.modify(ctx, actor, space, sequence, func(t *transaction, m *wire.Message) (bool, error) {
-		if err := t.checkModerator(); err != nil && t.space.Kind != wire.Direct {
+		if err := checkModerator(t.space); err != nil && t.space.Kind != wire.Direct {
 			return false, err
 		}
 		if pinned && m.DeletedBy != "" {

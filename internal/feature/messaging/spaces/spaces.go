@@ -154,7 +154,7 @@ func (s Spaces) SetTitle(ctx context.Context, actor, id string, in wire.Replacem
 		if t.space.Kind == wire.Direct {
 			return wire.Errorf(wire.CodeBadRequest, "a direct space has no title")
 		}
-		if err := cmp.Or(checkArchived(t.space), t.checkModerator()); err != nil {
+		if err := cmp.Or(checkArchived(t.space), checkModerator(t.space)); err != nil {
 			return err
 		}
 		if err := t.setTitle(in); err != nil {

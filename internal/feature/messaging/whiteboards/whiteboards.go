@@ -26,7 +26,7 @@ const (
 // Service serves whiteboards. Set all its exported fields before use.
 type Service struct {
 	Database   spaces.Database
-	Messages   spaces.Messages
+	Rules      spaces.ContentRules
 	Publishers []spaces.Publisher
 	// IsEnabled reports whether an organization has turned whiteboards on.
 	IsEnabled func(domain string) bool
@@ -147,7 +147,7 @@ func (s *Service) Write(ctx context.Context, actor string, b Board, in wire.Whit
 
 func (s *Service) checkEntries(tx *store.Tx, space wire.Space, actor string, in wire.WhiteboardWrite) error {
 	for _, e := range in.Entries {
-		if err := s.Messages.CheckContent(tx, space, actor, e.Content, in.Epoch); err != nil {
+		if err := s.Rules.CheckContent(tx, space, actor, e.Content, in.Epoch, wire.MaxMessageBytes); err != nil {
 			return err
 		}
 	}

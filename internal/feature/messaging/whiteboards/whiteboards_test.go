@@ -40,10 +40,10 @@ func runOnEngines(t *testing.T, test func(f *fixture)) {
 		f := &fixture{T: t, content: wire.Sealed{Key: "kms://example.org/keys/" + spaceID, Data: []byte("ciphertext")}}
 		db, preserver := storetest.Open(t, e.Fresh(t), spaces.Domain, retention.Domain, Domain), retention.Preserver{Removers: []retention.Remover{Remove}}
 		f.spaces = spaces.New(spaces.Config{Database: db, Observers: []func(*store.Tx, spaces.Change) error{preserver.Observe}})
-		f.Service = &Service{Database: db, Messages: f.spaces.Messages, Publishers: []spaces.Publisher{f}, IsEnabled: func(string) bool { return true }}
+		f.Service = &Service{Database: db, Rules: f.spaces.Rules, Publishers: []spaces.Publisher{f}, IsEnabled: func(string) bool { return true }}
 		members := []wire.Member{{Account: bob, Role: wire.Participant}, {Account: carol, Role: wire.Participant}}
 		f.epoch = must.Get(f.spaces.Spaces.Create(t.Context(), alice, wire.NewSpace{ID: spaceID, Kind: wire.Group, Members: members}))(t).Epoch
-		card := must.Get(f.Messages.Send(t.Context(), alice, spaceID, wire.NewMessage{ID: "card", Epoch: f.epoch, Content: f.content}))(t)
+		card := must.Get(f.spaces.Messages.Send(t.Context(), alice, spaceID, wire.NewMessage{ID: "card", Epoch: f.epoch, Content: f.content}))(t)
 		f.board = Board{spaceID, card.Sequence}
 		test(f)
 	})
@@ -114,7 +114,7 @@ func TestWhiteboardIsHeldErasedAndDeletedLikeMessages(t *testing.T) {
 		must.Get(holds.Release(f.Context(), alice, "case"))(f)
 		must.Succeed(f, f.Database.Update(f.Context(), func(tx *store.Tx) error { return Expire(tx, time.Now()) }))
 		f.expectEntries("b", "b")
-		must.Get(f.Messages.Delete(f.Context(), alice, spaceID, f.board.Sequence))(f)
+		must.Get(f.spaces.Messages.Delete(f.Context(), alice, spaceID, f.board.Sequence))(f)
 		f.expectEntries("", "")
 		f.expectCode(f.writeEntry(alice, "e", "3"), wire.CodeNotFound)
 	})

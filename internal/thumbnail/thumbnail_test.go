@@ -24,10 +24,10 @@ func TestRenderTurnsPhotosUpright(t *testing.T) {
 	for orientation, mark := range map[byte]image.Point{1: {8, 8}, 2: {56, 8}, 3: {56, 24}, 4: {8, 24}, 5: {8, 8}, 6: {24, 8}, 7: {24, 56}, 8: {8, 56}} {
 		photo := slices.Insert(slices.Clone(plain.Bytes()), 2, formatExif(orientation)...)
 		content := io.NewSectionReader(bytes.NewReader(photo), 0, int64(len(photo)))
-		if Render(content, 64*32-1).JPEG != nil {
+		if Render(content, 64*32-1, 1<<20).JPEG != nil {
 			t.Error("an image over the limit was decoded")
 		}
-		got := Render(content, 64*32)
+		got := Render(content, 64*32, 1<<20)
 		if white, _, _, _ := must.Get(jpeg.Decode(bytes.NewReader(got.JPEG)))(t).At(mark.X, mark.Y).RGBA(); white < 0xf000 || (got.Height == 64) != (orientation > 4) {
 			t.Errorf("orientation %d: %dx%d, with %#x at %v", orientation, got.Width, got.Height, white, mark)
 		}

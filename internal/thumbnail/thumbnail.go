@@ -9,8 +9,6 @@ import (
 	"image/jpeg"
 	_ "image/png"
 	"io"
-
-	"github.com/sotto-edge/sotto/internal/feature/messaging/envelope"
 )
 
 const (
@@ -28,8 +26,8 @@ type Image struct {
 }
 
 // Render returns the zero Image for content that is not a supported image, or has over maxPixels: it is
-// decoded in memory.
-func Render(content *io.SectionReader, maxPixels int64) Image {
+// decoded in memory. It does so too if the preview would exceed maxBytes.
+func Render(content *io.SectionReader, maxPixels int64, maxBytes int) Image {
 	if content.Size() > maxImageBytes {
 		return Image{}
 	}
@@ -43,7 +41,7 @@ func Render(content *io.SectionReader, maxPixels int64) Image {
 	}
 	scaled := applyOrientation(scaleDown(source), readOrientation(content))
 	var encoded bytes.Buffer
-	if jpeg.Encode(&encoded, scaled, &jpeg.Options{Quality: previewQuality}) != nil || encoded.Len() > envelope.MaxPreviewBytes {
+	if jpeg.Encode(&encoded, scaled, &jpeg.Options{Quality: previewQuality}) != nil || encoded.Len() > maxBytes {
 		return Image{}
 	}
 	return Image{encoded.Bytes(), scaled.Rect.Dx(), scaled.Rect.Dy()}
