@@ -323,7 +323,7 @@ func (sess *Session) sit(l *Link, reqID int64, endpoint Endpoint, publish []sfu.
 		Version: wire.Version, Session: sess.id, ResumeToken: t.secret, Participant: string(sess.participant), Role: sess.principal.Role,
 		Room: r.id, Limits: sess.svc.cfg.limits(), ICEServers: t.ice,
 		ResumeWindowMs: int(sess.svc.cfg.ResumeWindow / time.Millisecond), HeartbeatMs: int(sess.svc.cfg.Heartbeat / time.Millisecond),
-		Recording: r.recording, CanRecord: sess.svc.cfg.Recorder != nil, Whiteboard: hasWhiteboard,
+		Recording: r.recording, CanRecord: sess.svc.cfg.Recorder != nil,
 		Pass: t.pass, Door: r.admission.policy.Door, Breakouts: r.breakouts.describe(sess.principal.Role == wire.RoleHost), Metadata: r.metadata,
 		Encryption: r.encryption.group.State(), PERC: r.encryption.percMeeting() != "", Guard: r.admission.guard.describe(),
 		AdmittedBy: sess.principal.telephone.sponsor, Admission: sess.principal.telephone.admission,
@@ -336,6 +336,9 @@ func (sess *Session) sit(l *Link, reqID int64, endpoint Endpoint, publish []sfu.
 	}
 	if a := sess.principal.application; a != nil {
 		ok.Permissions = &a.Permissions
+	}
+	if hasWhiteboard {
+		ok.Limits.WhiteboardBytes = maxWhiteboardBytes
 	}
 	if !sess.media.dataAllowed {
 		ok.Limits.DataBytes = 0

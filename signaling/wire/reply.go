@@ -28,8 +28,6 @@ type JoinOK struct {
 	Recording RecordingState `json:"recording"`
 	// Whether recording is enabled on this server.
 	CanRecord bool `json:"canRecord"`
-	// Whether the meeting's organization has turned whiteboards on.
-	Whiteboard bool `json:"whiteboard,omitempty"`
 	// Rejoin token, for a new join after the session has ended. Keep it secret. Removal by a host
 	// revokes it.
 	Pass string `json:"pass"`
@@ -152,6 +150,8 @@ type Limits struct {
 	Publications int `json:"publications"`
 	// Maximum size of a data channel message; 0 if the client may not use data channels.
 	DataBytes int `json:"dataBytes"`
+	// Size limit of the meeting's whiteboards together; absent while they are turned off.
+	WhiteboardBytes int `json:"whiteboardBytes,omitempty"`
 }
 
 // ICEServer is an RTCIceServer of WebRTC.

@@ -823,8 +823,6 @@ export interface JoinOK {
   recording: RecordingState;
   /** Whether recording is enabled on this server. */
   canRecord: boolean;
-  /** Whether the meeting's organization has turned whiteboards on. */
-  whiteboard?: boolean;
   /** Rejoin token, for a new join after the session has ended. Keep it secret. Removal by a host revokes it. */
   pass: string;
   /** The room's admission policy. */
@@ -943,6 +941,8 @@ export interface Limits {
   publications: number;
   /** Maximum size of a data channel message; 0 if the client may not use data channels. */
   dataBytes: number;
+  /** Size limit of the meeting's whiteboards together; absent while they are turned off. */
+  whiteboardBytes?: number;
 }
 
 /** ICEServer is an RTCIceServer of WebRTC. */

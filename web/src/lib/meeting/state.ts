@@ -344,7 +344,7 @@ function joined(s: State, reply: JoinOK): State {
   return {
     ...s, screen: 'meeting', busy: '', problem: '', lobby: '', link: 'open',
     room: reply.room, me: reply.participant, role: reply.role, people: readRoster(reply.roster), slots: [], speaker: '', spoke: '', quality: {}, own,
-    recording: reply.recording ?? notRecorded, ...noRecordingWarnings, canRecord: reply.canRecord ?? false, hasWhiteboard: reply.whiteboard, recordingBusy: false,
+    recording: reply.recording ?? notRecorded, ...noRecordingWarnings, canRecord: reply.canRecord ?? false, hasWhiteboard: !!reply.limits?.whiteboardBytes, recordingBusy: false,
     door: reply.door ?? open, guard: reply.guard ?? null, knocks: reply.knocks ?? [], breakouts: readBreakouts(reply.breakouts), breakout: '',
     calls: [], reactions: [], captions: [], mine: [...s.mine, reply.participant],
     encryption: { ...initialEncryption, pin: s.encryption.pin, log: s.encryption.log, alarms: s.encryption.alarms, alarmCounts: s.encryption.alarmCounts },
