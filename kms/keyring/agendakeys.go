@@ -1,8 +1,6 @@
 package keyring
 
 import (
-	"strings"
-
 	"github.com/sotto-edge/sotto/internal/agendakey"
 	"github.com/sotto-edge/sotto/internal/store"
 	"github.com/sotto-edge/sotto/kms/wire"
@@ -11,23 +9,6 @@ import (
 // CalDAV is the type of the calendar connector. In place of each key it gets a derived one, which
 // protects only the titles and agendas of meetings. An account of the type Calendar gets the key itself.
 const CalDAV Service = "caldav"
-
-// agendaSuffix follows CalDAV in the stored consent. An instance of version 0.5 or earlier, which would
-// release the keys themselves, therefore finds no consent for the connector.
-const agendaSuffix = "-agenda"
-
-func encodeConsentType(service Service) string {
-	if service == CalDAV {
-		return string(service) + agendaSuffix
-	} else if service == XMPP {
-		return string(service) + xmppSuffix
-	}
-	return string(service)
-}
-
-func decodeConsentType(stored string) Service {
-	return Service(strings.TrimSuffix(strings.TrimSuffix(stored, agendaSuffix), xmppSuffix))
-}
 
 // openForCaller unwraps a key in the form that the caller may have.
 func (r keyRow) openForCaller(tx *store.Tx, k *Keyring, caller wire.Caller) (wire.Key, error) {

@@ -1,6 +1,7 @@
 package keyring
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -8,6 +9,23 @@ import (
 	"github.com/sotto-edge/sotto/internal/connectorcert"
 	"github.com/sotto-edge/sotto/internal/store"
 )
+
+// storedConsentTypes has the stored names of the confined types that version 0.5 does not know. That
+// version releases every key to an unknown type with consent, so it must find none under the type's name.
+var storedConsentTypes = map[Service]string{CalDAV: "caldav-agenda", XMPP: "xmpp-conversations", Captions: "captions-connector"}
+
+func encodeConsentType(service Service) string {
+	return cmp.Or(storedConsentTypes[service], string(service))
+}
+
+func decodeConsentType(stored string) Service {
+	for service, name := range storedConsentTypes {
+		if name == stored {
+			return service
+		}
+	}
+	return Service(stored)
+}
 
 // ConsentReader implements kms.Consents.
 type ConsentReader struct{ Keyring *Keyring }

@@ -12,9 +12,6 @@ import (
 // XMPP is the type of the XMPP gateway. It fetches only the keys of direct spaces with XMPP contacts.
 const XMPP Service = "xmpp"
 
-// xmppSuffix hides the stored consent from an instance of version 0.5 or earlier, which would release all keys.
-const xmppSuffix = "-conversations"
-
 func (r resourceRow) hasXMPPContact() bool {
 	return xmppaddr.IsContact(r.peer) || xmppaddr.IsContact(r.creator)
 }

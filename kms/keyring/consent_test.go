@@ -1,0 +1,28 @@
+package keyring_test
+
+import (
+	"slices"
+	"testing"
+
+	"github.com/sotto-edge/sotto/internal/lab/must"
+	"github.com/sotto-edge/sotto/internal/lab/storetest"
+	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/kms/keyring"
+)
+
+var countStoredConsents = keyring.Domain.Query(`SELECT count(*) FROM kr_consent WHERE service = ?`)
+
+// Version 0.5 looks up a consent by the account's type, and would release every key to these.
+func TestConfinedTypesHaveNoConsentAfterRollback(t *testing.T) {
+	storetest.Each(t, func(t *testing.T, e storetest.Engine) {
+		r := start(t, e.Fresh(t), nil)
+		for _, kind := range []keyring.Service{keyring.CalDAV, keyring.XMPP, keyring.Captions} {
+			r.consent(kind)
+			var rows int
+			must.Succeed(t, r.store.View(t.Context(), func(tx *store.Tx) error { return tx.One(countStoredConsents, []any{string(kind)}, &rows) }))
+			if given, _, err := r.Consents(t.Context()); err != nil || rows != 0 || !slices.Contains(given, kind) {
+				t.Errorf("%s: %d rows under its name, consents %q, error %v", kind, rows, given, err)
+			}
+		}
+	})
+}
