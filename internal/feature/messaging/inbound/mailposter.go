@@ -11,6 +11,7 @@ import (
 	"fmt"
 	"io"
 	"net/netip"
+	"time"
 
 	"github.com/sotto-edge/sotto/internal/feature/messaging/envelope"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/inboundlink"
@@ -24,6 +25,9 @@ import (
 const (
 	messageIDLabel = "sotto mail 1"
 	maxImagePixels = 25_000_000 // a larger image gets no preview
+	// previewTimeout bounds how long the images of one message hold up other mail. The size of an image
+	// does not, because a progressive JPEG can have any number of scans.
+	previewTimeout = 20 * time.Second
 )
 
 // incomingMail is a message that is ready for its recipients.
@@ -32,8 +36,11 @@ type incomingMail struct {
 	previews []thumbnail.Image // of each file
 	digest   []byte            // equal in each delivery attempt
 	peer     netip.Addr
+	charged  int64 // bytes of mailServer.buffered, beyond those of the raw message
 }
 
+// parseMessage charges the buffer for files that exceed the raw message, as uuencode's can many times
+// over. The caller releases in.charged.
 func (m *mailServer) parseMessage(ctx context.Context, raw []byte) (in incomingMail, err error) {
 	if err := m.parsing.Acquire(ctx, 1); err != nil {
 		return in, err
@@ -42,15 +49,41 @@ func (m *mailServer) parseMessage(ctx context.Context, raw []byte) (in incomingM
 	if in.Message, err = mailformat.Parse(raw); err != nil {
 		return in, err
 	}
+	var size int
+	for _, f := range in.Files {
+		size += len(f.Content)
+	}
+	if in.charged = int64(max(0, size-len(raw))); !m.buffered.TryAcquire(in.charged) {
+		return incomingMail{}, mailOutcome(outcomeRateLimited)
+	}
+	deadline := time.Now().Add(previewTimeout)
 	// The content counts too, because some devices repeat their Message-ID.
 	hash := sha256.New()
 	fmt.Fprintf(hash, "%q %q %q %q", messageIDLabel, cmp.Or(in.Identity, rand.Text()), in.From.Address, in.Text)
 	for _, f := range in.Files {
 		fmt.Fprintf(hash, " %q %x", f.Name, sha256.Sum256(f.Content))
-		in.previews = append(in.previews, thumbnail.Render(io.NewSectionReader(bytes.NewReader(f.Content), 0, int64(len(f.Content))), maxImagePixels, envelope.MaxPreviewBytes))
+		in.previews = append(in.previews, renderPreview(f.Content, deadline))
 	}
 	in.digest = hash.Sum(nil)
 	return in, nil
+}
+
+// renderPreview returns the zero Image if decoding has not ended by the deadline.
+func renderPreview(content []byte, deadline time.Time) thumbnail.Image {
+	return thumbnail.Render(io.NewSectionReader(deadlineReader{bytes.NewReader(content), deadline}, 0, int64(len(content))), maxImagePixels, envelope.MaxPreviewBytes)
+}
+
+// deadlineReader stops a decoder that takes no context.
+type deadlineReader struct {
+	source   io.ReaderAt
+	deadline time.Time
+}
+
+func (r deadlineReader) ReadAt(p []byte, offset int64) (int, error) {
+	if time.Now().After(r.deadline) {
+		return 0, context.DeadlineExceeded
+	}
+	return r.source.ReadAt(p, offset)
 }
 
 // deriveID is keyed with the address, so that the appliance cannot confirm a guess of the content.

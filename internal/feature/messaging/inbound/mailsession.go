@@ -95,6 +95,7 @@ func (s *mailSession) receiveMessage(r io.Reader) (recipients []recipient, repli
 	var message incomingMail
 	if failure == nil {
 		message, failure = s.server.parseMessage(ctx, raw)
+		defer s.server.buffered.Release(message.charged)
 	}
 	peer, _ := netip.ParseAddrPort(s.conn.RemoteAddr().String()) // of TCP
 	message.peer = peer.Addr().Unmap().WithZone("")
