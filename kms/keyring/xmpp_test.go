@@ -50,5 +50,7 @@ func TestXMPPGatewayFetchesOnlyItsConversations(t *testing.T) {
 		if _, err := r.Memberships.CreateXMPPConversation(ctx, gateway, "alice@"+host, "dave@"+host); err == nil {
 			t.Error("the gateway created a conversation of two users")
 		}
+		must.Succeed(t, r.TakeConsent(ctx, "operator", keyring.XMPP))
+		expectAccess(outgoing, true, false)
 	})
 }

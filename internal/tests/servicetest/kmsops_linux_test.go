@@ -93,8 +93,8 @@ func TestPlaintextServices(t *testing.T) {
 		kinds = kinds[:1]
 	}
 	for _, kind := range kinds {
-		if kind == keyring.Mail || connectorcert.IsType(string(kind)) {
-			continue // fetches no keys
+		if kind == keyring.Mail || kind == keyring.XMPP || connectorcert.IsType(string(kind)) {
+			continue // gets no key of an ordinary space
 		}
 		kind, file := string(kind), filepath.Join(t.TempDir(), "key")
 		l.expectOps(1, "an officer", "services", "add", "svc-"+kind, "-type", kind, "-key-file", file)
