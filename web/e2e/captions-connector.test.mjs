@@ -17,7 +17,7 @@ import { needsCommit, needsTool } from './require.mjs'
 
 const release = '86d0511d'
 const sentence = 'review the budget on monday'
-const grammar = '#JSGF V1.0; grammar meeting; public <sentence> = (open | close | review) the (window | budget | schedule) (today | tomorrow | on monday);'
+const model = join(root, 'internal/lab/speechtest/model')
 const options = { timeout: 180_000, skip: needsTool('espeak-ng') || needsTool('pocketsphinx_continuous') }
 const work = mkdtempSync(join(tmpdir(), 'sotto-speech-'))
 const server = new Server('captions.connector = true\n')
@@ -29,9 +29,9 @@ let kei
 
 async function transcribe(request) {
   const form = await new Response(await buffer(request), { headers: request.headers }).formData()
-  const file = `${++requests}.wav`
-  writeFileSync(join(work, file), Buffer.from(await form.get('file').arrayBuffer()))
-  const { stdout } = await promisify(execFile)('pocketsphinx_continuous', ['-infile', file, '-jsgf', 'grammar', '-dither', 'yes', '-logfn', '/dev/null'], { cwd: work })
+  const file = join(work, `${++requests}.wav`)
+  writeFileSync(file, Buffer.from(await form.get('file').arrayBuffer()))
+  const { stdout } = await promisify(execFile)('pocketsphinx_continuous', ['-infile', file, '-jsgf', 'grammar', '-dict', 'dictionary', '-dither', 'yes', '-logfn', '/dev/null'], { cwd: model })
   return stdout
 }
 
@@ -46,7 +46,6 @@ const seeCaption = (person) => see(person, `.captions p:has(b:has-text("Ann")):h
 
 before(async () => {
   if (options.skip) return
-  writeFileSync(join(work, 'grammar'), grammar)
   const input = execFileSync('espeak-ng', ['-v', 'en-us', '-s', '140', '--stdout', sentence])
   execFileSync('ffmpeg', ['-v', 'error', '-i', '-', '-af', 'apad=pad_dur=2', '-ar', '48000', join(work, 'microphone.wav')], { input })
   await once(recognizer.listen(0, '127.0.0.1'), 'listening')

@@ -4,6 +4,7 @@ package speechtest
 import (
 	"bytes"
 	"crypto/rand"
+	"embed"
 	"encoding/json"
 	"io"
 	"net/http"
@@ -29,12 +30,13 @@ const (
 	// SampleRate is that of all PCM here, and FrameSamples the length of an Opus packet.
 	SampleRate   = 16000
 	FrameSamples = SampleRate / 50
-
-	// grammar limits the vocabulary, because pocketsphinx understands little of a synthetic voice.
-	grammar = `#JSGF V1.0; grammar meeting;
-public <sentence> = (open | close | review) the (window | budget | schedule) (today | tomorrow | on monday);
-`
 )
+
+// model limits the vocabulary, because pocketsphinx understands little of a synthetic voice, and would
+// load its whole dictionary for each request.
+//
+//go:embed model
+var model embed.FS
 
 // Synthesize returns a text as spoken by espeak-ng.
 func Synthesize(t testing.TB, text string) []int16 {
@@ -74,7 +76,7 @@ type Recognizer struct {
 func StartRecognizer(t testing.TB) *Recognizer {
 	t.Helper()
 	r := &Recognizer{APIKey: rand.Text(), Marker: rand.Text(), program: suite.RequireTool(t, "pocketsphinx_continuous"), dir: t.TempDir()}
-	must.Succeed(t, os.WriteFile(filepath.Join(r.dir, "grammar"), []byte(grammar), 0o600))
+	must.Succeed(t, os.CopyFS(r.dir, model))
 	mux := http.NewServeMux()
 	mux.HandleFunc("POST /v1/audio/transcriptions", r.serveTranscription)
 	server := httptest.NewServer(mux)
@@ -111,7 +113,7 @@ func (r *Recognizer) transcribeWAV(file io.Reader) (string, error) {
 	if err := os.WriteFile(filepath.Join(r.dir, "speech.wav"), wav, 0o600); err != nil {
 		return "", err
 	}
-	cmd := exec.Command(r.program, "-infile", "speech.wav", "-jsgf", "grammar", "-dither", "yes", "-seed", "1", "-logfn", os.DevNull)
+	cmd := exec.Command(r.program, "-infile", "speech.wav", "-jsgf", "model/grammar", "-dict", "model/dictionary", "-dither", "yes", "-seed", "1", "-logfn", os.DevNull)
 	cmd.Dir = r.dir
 	words, err := cmd.Output()
 	r.AnsweredAt.Store(new(time.Now()))

@@ -42,7 +42,7 @@ func approveRecognizer(t *testing.T, n *lab.Node, more ...string) *speechtest.Re
 	t.Helper()
 	r := speechtest.StartRecognizer(t)
 	for _, officer := range appliancelab.OfficerFlags(t, n.DataDir) {
-		appliancelab.RunKMS(t, n.DataDir, append([]string{"settings", "set", "captions", "url=" + r.URL, "api-key=" + r.APIKey, officer}, more...)...)
+		appliancelab.RunKMS(t, n.DataDir, append([]string{"settings", "set", officer, "captions", "url=" + r.URL, "api-key=" + r.APIKey}, more...)...)
 	}
 	return r
 }
