@@ -7,6 +7,7 @@ import (
 
 	"github.com/sotto-edge/sotto/internal/feature/messaging/calendar"
 	"github.com/sotto-edge/sotto/internal/ical"
+	"github.com/sotto-edge/sotto/internal/id"
 	"github.com/sotto-edge/sotto/internal/signaling/schedulelink"
 )
 
@@ -29,8 +30,34 @@ func TestApplianceCannotInjectProperties(t *testing.T) {
 		{UID: uid, Link: link, TimeZone: "UTC\r\nATTENDEE:mailto:a@mail.example"},
 		{UID: uid, Link: "javascript:0", TimeZone: "UTC"},
 	} {
-		if err := new(pass).writeMeeting(t.Context(), m, ""); !errors.Is(err, errUnreadable) {
+		if err := new(pass).writeMeeting(t.Context(), m, "", ""); !errors.Is(err, errUnreadable) {
 			t.Errorf("%+v: %v", m, err)
+		}
+	}
+}
+
+func TestApplianceCannotSearchEvents(t *testing.T) {
+	room := id.NewRooms([32]byte{1}).New()
+	// A match with an unreadable object is an error, which needs neither the appliance nor the KMS.
+	objects := []object{{text: "LOCATION:https://sotto.example/m/" + room + "\nSUMMARY:Merger", unreadable: true}}
+	for search, want := range map[string]error{room: errUnreadable, "": nil, room[:len(room)-1]: nil, room + "\n": nil, room + "\nSUMMARY:M": nil} {
+		if _, err := new(pass).followReservation(t.Context(), calendar.Reservation{Room: search}, objects); !errors.Is(err, want) {
+			t.Errorf("%q: got %v, want %v", search, err, want)
+		}
+	}
+}
+
+func TestApplianceCannotConfirmTitle(t *testing.T) {
+	m := schedulelink.Meeting{UID: "m_a@sotto", Title: "Merger", Link: "https://sotto.example/m/room", TimeZone: "UTC"}
+	event, err := m.BuildEvent(time.Now())
+	if err != nil {
+		t.Fatal(err)
+	}
+	// At the limit of writes, an attempt to write is errPostponed.
+	p := pass{stats: calendar.Stats{Writes: maxWrites}, report: report{Written: map[string]version{m.UID: newVersion(event, "space")}}}
+	for space, want := range map[string]error{"space": nil, "": errPostponed, "another space": errPostponed} {
+		if err := p.writeMeeting(t.Context(), m, space, ""); !errors.Is(err, want) {
+			t.Errorf("the same title from %q: got %v, want %v", space, err, want)
 		}
 	}
 }

@@ -35,10 +35,12 @@ type version struct {
 	Link        string `json:"l"`
 }
 
-func newVersion(e ical.Event) version {
+// newVersion takes the space of a decrypted title and agenda, or "". The appliance sees whether an event is
+// written, so equal text from another source must not confirm a guess.
+func newVersion(e ical.Event, space string) version {
 	pattern, _, _ := strings.Cut(e.Recurrence.Rule, ";COUNT=")
 	start := digestValues(e.Start, e.Recurrence.Zone.String(), pattern)
-	return version{start, digestValues(start, e.End, e.Recurrence.Rule), digestValues(e.Summary), digestValues(e.Description), digestValues(e.URL)}
+	return version{start, digestValues(start, e.End, e.Recurrence.Rule), digestValues(space, e.Summary), digestValues(space, e.Description), digestValues(e.URL)}
 }
 
 func nameObject(uid string) string { return "sotto-" + strings.TrimSuffix(uid, "@sotto") + ".ics" }
@@ -63,8 +65,8 @@ func (p *pass) exportMeetings(ctx context.Context, objects []object) error {
 	for _, m := range p.snapshot.ListExported() {
 		if current[m.UID] = true; !m.IsOver(p.now) && !present[m.UID].isMailed() {
 			agenda := agendas[m.Room]
-			m.Title, m.Access = cmp.Or(agenda.Title, m.Title), strings.TrimSpace(agenda.Agenda+"\n\n"+m.Access)
-			p.recordResult(m.Title, p.writeMeeting(ctx, m, present[m.UID].path))
+			m.Title, m.Access = cmp.Or(agenda.content.Title, m.Title), strings.TrimSpace(agenda.content.Agenda+"\n\n"+m.Access)
+			p.recordResult(m.Title, p.writeMeeting(ctx, m, agenda.space, present[m.UID].path))
 		}
 	}
 	for _, uid := range slices.Sorted(maps.Keys(present)) {
@@ -82,8 +84,14 @@ func (p *pass) exportMeetings(ctx context.Context, objects []object) error {
 // disconnection.
 const ownerProperty = "X-SOTTO-ACCOUNT"
 
+// spaceAgenda is a title and agenda that a key of the space has decrypted.
+type spaceAgenda struct {
+	space   string
+	content envelope.Agenda
+}
+
 // openAgendas decrypts, by room, the agendas of the spaces that the KMS lists the account in.
-func (p *pass) openAgendas(ctx context.Context) (map[string]envelope.Agenda, error) {
+func (p *pass) openAgendas(ctx context.Context) (map[string]spaceAgenda, error) {
 	var spaces []kmswire.ID
 	for _, a := range p.snapshot.Agendas {
 		if id, ok := kmswire.ParseID(a.Space); ok && !slices.Contains(spaces, id) {
@@ -94,7 +102,7 @@ func (p *pass) openAgendas(ctx context.Context) (map[string]envelope.Agenda, err
 	if err != nil {
 		return nil, err
 	}
-	agendas := map[string]envelope.Agenda{}
+	agendas := map[string]spaceAgenda{}
 	for _, a := range p.snapshot.Agendas {
 		if id, _ := kmswire.ParseID(a.Space); a.Content == nil || !slices.Contains(spaces, id) {
 			continue
@@ -102,7 +110,7 @@ func (p *pass) openAgendas(ctx context.Context) (map[string]envelope.Agenda, err
 		var agenda envelope.Agenda
 		err := p.env.Keys.Open(ctx, a.Space, envelope.Context{Purpose: envelope.ForAgenda, Sender: a.Sender, Message: a.Room}, *a.Content, &agenda)
 		if err == nil {
-			agendas[a.Room] = agenda
+			agendas[a.Room] = spaceAgenda{a.Space, agenda}
 		} else if !errors.Is(err, content.ErrUnreadable) {
 			return nil, err
 		}
@@ -112,12 +120,12 @@ func (p *pass) openAgendas(ctx context.Context) (map[string]envelope.Agenda, err
 
 // writeMeeting creates the event of a meeting, or updates the one at a path. An event that the user has
 // deleted returns only when the meeting changes.
-func (p *pass) writeMeeting(ctx context.Context, m schedulelink.Meeting, path string) error {
+func (p *pass) writeMeeting(ctx context.Context, m schedulelink.Meeting, space, path string) error {
 	event, err := m.BuildEvent(p.now)
 	if err != nil || !uidPattern().MatchString(m.UID) || !rulePattern().MatchString(m.Rule) || !linkPattern().MatchString(m.Link) {
 		return errUnreadable
 	}
-	previous, next := p.report.Written[m.UID], newVersion(event)
+	previous, next := p.report.Written[m.UID], newVersion(event, space)
 	if previous == next {
 		return nil
 	}

@@ -26,7 +26,14 @@ var (
 	// keywordPattern does not match within an address or a URL. Japanese input methods type a full-width @.
 	keywordPattern = lazyregexp.New(`(?i)(?:^|[^\w./+-])([@＠]sotto)(?:$|[^\w.@-]|\.(?:$|\s))`)
 	linkPattern    = lazyregexp.New(`^https://[\pL\w.:\[\]-]+/m/[\w-]+(#[\w=-]+)?$`)
+	roomPattern    = lazyregexp.New(`^[a-z2-7]{5}(-[a-z2-7]{5}){3}-[a-z2-7]{6}$`)
 )
+
+// containsLink matches only a whole room ID. The appliance supplies the room and sees the result, so with
+// any other search text it could read an event one character at a time.
+func containsLink(text, room string) bool {
+	return roomPattern().MatchString(room) && strings.Contains(text, "/m/"+room)
+}
 
 // replaceKeyword separates the link from adjacent text, which calendars would take for a part of it.
 func replaceKeyword(location, link string) string {
@@ -139,13 +146,13 @@ func (p *pass) buildRequest(r calendar.Reservation, next ical.Occurrence) calend
 func (p *pass) followReservation(ctx context.Context, r calendar.Reservation, objects []object) (title string, err error) {
 	var next ical.Occurrence
 	for _, o := range objects {
-		if !strings.Contains(o.text, "/m/"+r.Room) {
+		if !containsLink(o.text, r.Room) {
 			continue
 		} else if o.unreadable {
 			return o.getTitle(), errUnreadable
 		}
 		for _, instance := range o.occurrences {
-			if strings.Contains(ical.Unfold(string(instance.Event.Encode())), "/m/"+r.Room) && (next.Event == nil || instance.Start.Before(next.Start)) {
+			if containsLink(ical.Unfold(string(instance.Event.Encode())), r.Room) && (next.Event == nil || instance.Start.Before(next.Start)) {
 				next = instance
 			}
 		}
