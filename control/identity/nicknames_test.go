@@ -9,7 +9,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/lab/must"
 )
 
-func TestNicknameFollowsTheDeviceKey(t *testing.T) {
+func TestNicknameBelongsToOneDeviceID(t *testing.T) {
 	each(t, func(r *rig) {
 		alice := r.first()
 		bob, session := r.join(alice, "bob")
@@ -21,10 +21,13 @@ func TestNicknameFollowsTheDeviceKey(t *testing.T) {
 		for range 2 {
 			r.do(bob, http.MethodPut, path, nickname, nil)
 		}
-		session = must.Get(bob.SignIn(r.Context(), wire.SignIn{Email: session.User.Email, Password: secret}))(r.T)
-		var got devices.DeviceNicknames
+		var got, later devices.DeviceNicknames
 		if r.do(bob, http.MethodGet, "/v1/me/device-nicknames", nil, &got); len(got.Nicknames) != 1 || string(got.Nicknames[session.Device.ID].Data) != "ciphertext" {
-			r.Errorf("after a new sign-in: %+v", got)
+			r.Errorf("nicknames: %+v", got)
+		}
+		session = must.Get(bob.SignIn(r.Context(), wire.SignIn{Email: session.User.Email, Password: secret}))(r.T)
+		if r.do(bob, http.MethodGet, "/v1/me/device-nicknames", nil, &later); later.Nicknames[session.Device.ID].Data != nil {
+			r.Errorf("a new device ID has the ciphertext of another: %+v", later)
 		}
 	})
 }

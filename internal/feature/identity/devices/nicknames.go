@@ -13,14 +13,10 @@ import (
 	"github.com/sotto-edge/sotto/internal/store"
 )
 
-// A device key has at most one nickname, which moves to its latest session.
-const ofDeviceKey = ` WHERE device IN (SELECT id FROM id_device WHERE account = ? AND proof = ?)`
-
 var (
 	listNicknames  = core.Domain.Query(`SELECT n.device, n.key_uri, n.data FROM id_device_nickname n JOIN id_device d ON d.id = n.device WHERE d.account = ? AND d.closed = 0`)
 	insertNickname = core.Domain.Query(`INSERT INTO id_device_nickname (device, key_uri, data) VALUES (?, ?, ?)`)
-	moveNickname   = core.Domain.Query(`UPDATE id_device_nickname SET device = ?` + ofDeviceKey)
-	deleteNickname = core.Domain.Query(`DELETE FROM id_device_nickname` + ofDeviceKey)
+	deleteNickname = core.Domain.Query(`DELETE FROM id_device_nickname WHERE device = ?`)
 )
 
 // DeviceNickname is a name that the user's client has encrypted.
@@ -78,7 +74,7 @@ func (s *Service) replaceNickname(ctx context.Context, device string, nickname *
 		} else if err != nil {
 			return err
 		}
-		if _, err = tx.Exec(deleteNickname, d.Account, d.Thumbprint); err == nil && nickname != nil {
+		if _, err = tx.Exec(deleteNickname, d.ID); err == nil && nickname != nil {
 			_, err = tx.Exec(insertNickname, d.ID, nickname.Key, nickname.Data)
 		}
 		return err

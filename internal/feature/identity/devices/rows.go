@@ -40,9 +40,6 @@ func IsKnownKey(tx *store.Tx, account, thumbprint string) (bool, error) {
 // Insert stores a device whose session begins now. It ignores the times in d.
 func Insert(tx *store.Tx, d core.Device, now, ends int64) error {
 	_, err := tx.Exec(addDevice, d.ID, d.Account, d.Thumbprint, d.Name, now, now, ends, d.Generation, now, 0)
-	if err == nil {
-		_, err = tx.Exec(moveNickname, d.ID, d.Account, d.Thumbprint)
-	}
 	return err
 }
 

@@ -13,20 +13,20 @@ const paddedBytes = 3 * maxNicknameLength;
 const version = 1;
 const nonceBytes = 12;
 
-const describeCipher = (iv: Bytes): AesGcmParams => ({ name: 'AES-GCM', iv, additionalData: utf8('sotto device nickname 1') });
+const describeCipher = (device: string, iv: Bytes): AesGcmParams => ({ name: 'AES-GCM', iv, additionalData: utf8(`sotto device nickname 1 ${device}`) });
 
-async function decryptNickname(account: Account, stored: Identity['DeviceNickname']): Promise<string> {
+async function decryptNickname(account: Account, device: string, stored: Identity['DeviceNickname']): Promise<string> {
   const { key, resourceUri } = await account.keys.key(stored.key);
   const data = fromBase64(stored.data);
   if (!key || resourceUri || data[0] !== version) throw malformed(); // other members have a bound key
-  const padded = await crypto.subtle.decrypt(describeCipher(data.slice(1, 1 + nonceBytes)), key, data.slice(1 + nonceBytes));
+  const padded = await crypto.subtle.decrypt(describeCipher(device, data.slice(1, 1 + nonceBytes)), key, data.slice(1 + nonceBytes));
   return new TextDecoder().decode(padded).trimEnd();
 }
 
 /** Returns the nicknames by device ID, with null for one that cannot be decrypted. */
 export async function fetchNicknames(account: Account): Promise<Map<string, string | null>> {
   const { nicknames } = await account.do.callIdentity('GET', '/v1/me/device-nicknames') as Identity['DeviceNicknames'];
-  return new Map(await Promise.all(Object.entries(nicknames).map(async ([device, stored]) => [device, await decryptNickname(account, stored).catch(() => null)] as const)));
+  return new Map(await Promise.all(Object.entries(nicknames).map(async ([device, stored]) => [device, await decryptNickname(account, device, stored).catch(() => null)] as const)));
 }
 
 /** An empty text removes the nickname. */
@@ -37,6 +37,6 @@ export async function saveNickname(account: Account, device: string, text: strin
   const [created] = await account.keys.createKeys(1);
   if (!created?.key) throw malformed();
   const nonce = crypto.getRandomValues(new Uint8Array(nonceBytes));
-  const ciphertext = await crypto.subtle.encrypt(describeCipher(nonce), created.key, utf8(nickname.padEnd(paddedBytes)).slice(0, paddedBytes));
+  const ciphertext = await crypto.subtle.encrypt(describeCipher(device, nonce), created.key, utf8(nickname.padEnd(paddedBytes)).slice(0, paddedBytes));
   await account.do.callIdentity('PUT', path, { key: created.uri, data: toBase64(concat(Uint8Array.of(version), nonce, new Uint8Array(ciphertext))) });
 }
