@@ -12,10 +12,6 @@ import type { Fields } from './element';
 
 type States = Pick<Store<State, never>, 'get' | 'subscribe'>;
 
-function explainRefusal(error: unknown): never {
-  throw failureOf(error).code === 'not_found' ? new Failure('feature_disabled') : error;
-}
-
 /** When this changes, other entries become readable, so all are compared again. */
 const describeKeys = ({ me, encryption: { policy, epoch } }: State): string => `${me}/${policy === 'off'}/${epoch > 0}/`;
 
@@ -26,6 +22,8 @@ export class MeetingChannel implements Channel {
   private readonly breakout: string;
   /** A write has the whole state of an element, so plaintext would disclose what was drawn under encryption. */
   private hasSecrets = false;
+  /** A node before 0.6.0 disconnects a client that keeps sending unknown requests, so writes wait until a read succeeds. */
+  private isUnsupported = false;
 
   constructor(room: Room, states: States) {
     this.room = room;
@@ -36,19 +34,22 @@ export class MeetingChannel implements Channel {
   async read({ log, position }: Position): ReturnType<Channel['read']> {
     this.requireConnection();
     const keys = describeKeys(this.states.get());
-    const page = await this.room.ask('whiteboard.read', { breakout: this.breakout, log: log.startsWith(keys) ? log.slice(keys.length) : '', after: position }).catch(explainRefusal);
+    const page = await this.room.ask('whiteboard.read', { breakout: this.breakout, log: log.startsWith(keys) ? log.slice(keys.length) : '', after: position })
+      .catch((e: unknown) => this.explainRefusal(e));
+    this.isUnsupported = false;
     return { ...page, log: keys + page.log, entries: this.wrapEntries(page.entries, '') };
   }
 
   async write(outgoing: readonly Outgoing[], transient: boolean): Promise<void> {
     this.hasSecrets ||= !transient && !this.isUnencrypted;
+    if (this.isUnsupported) throw new Failure('unavailable');
     const cipher = this.requireConnection();
     const entries = await Promise.all(outgoing.map(async ({ content, ...entry }) => {
       const sealed = await cipher.sealObject('whiteboard', content);
       if (!sealed && (this.hasSecrets || !this.isUnencrypted)) throw new Failure('needs_encryption');
       return { ...entry, sealed, text: sealed ? '' : base64url(utf8(JSON.stringify(content))) };
     }));
-    await this.room.ask('whiteboard.write', { breakout: this.breakout, entries, transient }).catch(explainRefusal);
+    await this.room.ask('whiteboard.write', { breakout: this.breakout, entries, transient }).catch((e: unknown) => this.explainRefusal(e));
   }
 
   subscribe(listener: ChannelListener): () => void {
@@ -70,6 +71,14 @@ export class MeetingChannel implements Channel {
 
   private get isUnencrypted(): boolean {
     return this.states.get().encryption.policy === 'off';
+  }
+
+  private explainRefusal(error: unknown): never {
+    const { code } = failureOf(error);
+    if (code === 'not_found') throw new Failure('feature_disabled');
+    if (code !== 'bad_request') throw error;
+    this.isUnsupported = true;
+    throw new Failure('unavailable');
   }
 
   private requireConnection(): NonNullable<Room['cipher']> {
