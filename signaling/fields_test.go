@@ -15,8 +15,9 @@ import (
 var checkpointFields = map[string]string{
 	"signaling.room": "id members seated owners closed speakers recording metadata admission lobby chat reactions breakouts broadcast encryption" +
 		" | svc log users meeting output gate departed mu lingers calls",
-	"signaling.Session": "id participant client resume direct broadcast since media principal name breakoutID languages reads seated ended remote events replies" +
+	"signaling.Session": "id participant client resume direct broadcast since media principal name breakoutID captions seated ended remote events replies" +
 		" | svc room limiter roomEventLimiter turn gone link expiry absence", // expiry: see TestResumeWindowAfterTakeover
+	"signaling.sessionCaptions":     "languages reads | sess",
 	"signaling.mediaSession":        "dataAllowed tracks data offer offerSeq answered stream video | session room changing endpoint",
 	"signaling.Stream":              "id state | room ice endpoint close done", // ice is used only for the first response
 	"signaling.eventLog":            "last kept bytes events step stepSeq |",
@@ -46,7 +47,7 @@ var checkpointFields = map[string]string{
 	"signaling.roomPolls":           "set | room",
 	"signaling.roomReactions":       "board | room",
 	"signaling.roomBreakouts":       "set | room timer timerID",
-	"signaling.roomBroadcast":       "state audience | room link",
+	"signaling.roomBroadcast":       "state audience | room link captioner",
 	"signaling.audience":            "viewers | session refresh quit done revoked",
 	"signaling.viewer":              "id stream ended credential | gone audience subscriptions endpoint",                      // the SFU has the subscriptions
 	"signaling.roomEncryption":      "group capable connector | room updating timer changed percResource unrecorded fallback", // a PERC meeting does not move; fallback: see TestFallbackSurvivesTakeover
