@@ -105,14 +105,19 @@ func (c *sessionCaptions) subscribeCaptions(q *wire.Captions) (_ wire.Reply, ref
 			return nil, refusal
 		}
 	}
-	if refusal := sess.limitRoomEvents(); refusal != nil {
-		return nil, refusal
-	}
 	sess.update(func() bool {
 		changed := (c.reads == "") != (language == "")
+		if changed && language != "" { // limiting these bounds the roster updates
+			if refusal = sess.limitRoomEvents(); refusal != nil {
+				return false
+			}
+		}
 		c.reads = language
 		return changed
 	})
+	if refusal != nil {
+		return nil, refusal
+	}
 	return &wire.CaptionsOK{}, nil
 }
 

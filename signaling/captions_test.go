@@ -36,3 +36,12 @@ func TestOwnCaptions(t *testing.T) {
 	must[*wire.OwnCaptionsOK](ann, &wire.OwnCaptions{})
 	ann.refused(wire.Forbidden, &own)
 }
+
+func TestChangingCaptionLanguageIsNotARoomEvent(t *testing.T) {
+	ann := newWorld(t, nil).member("Ann", false)
+	for range roomEventBurst {
+		must[*wire.CaptionsOK](ann, &wire.Captions{Language: "en"})
+		must[*wire.CaptionsOK](ann, &wire.Captions{Language: "ja"})
+	}
+	must[*wire.CaptionsOK](ann, &wire.Captions{})
+}

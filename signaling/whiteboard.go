@@ -148,6 +148,9 @@ func (w *roomWhiteboards) writeEntries(sess *Session, q *wire.WhiteboardWrite) *
 	if wasEmpty && !q.Transient {
 		w.relayEvent(sess, &event, false)
 	}
+	for i := range q.Entries {
+		q.Entries[i].Replaces = nil // no limit counts its bytes, and receivers do not need it
+	}
 	event.Entries, event.Transient = q.Entries, q.Transient
 	w.relayEvent(sess, &event, true)
 	return nil
