@@ -29,7 +29,7 @@ test('officers enable the gateway, and a user talks to XMPP contacts', { timeout
   const directory = mkdtempSync(join(tmpdir(), 'prosody-'))
   const prosody = startProcess(t, 'sh', 'server.sh', directory, '127.0.0.1', '5222', '5347', '5348')
   t.after(() => rmSync(directory, { recursive: true }))
-  const lab = await ConsoleLab.start({ config: 'messaging.content_services = true\n', claim: false })
+  const lab = await ConsoleLab.start({ config: 'messaging.content_services = true\n' })
   t.after(() => lab.stop())
   await prosody.expect("Activated service 'c2s'")
   const bob = startProcess(t, '/usr/bin/python3', 'client.py', 'bob@chat.example', '127.0.0.1', '5222', join(directory, 'cert.pem'))
