@@ -97,8 +97,9 @@ test('the assistant acts only with consent, for the user who asks and after appr
 
     model.hangs = true
     await alice.click('submit')
-    await checkScreen(alice, 'assistant-waiting')
+    await alice.see(dialog, 'The model is working')
     await alice.see(dialog, 'took too long')
+    await checkScreen(alice, 'assistant-timeout')
     model.hangs = false
     await alice.click('submit')
     await alice.see(`${dialog} .msg-summary`, 'The launch is on Friday')
@@ -114,7 +115,7 @@ test('the assistant acts only with consent, for the user who asks and after appr
   })
 
   await t.test('it starts a meeting', async () => {
-    await alice.send('@assistant start a meeting')
+    await alice.send('@assistant start a meeting', '.msg-panel')
     await alice.see(dialog, 'Start a meeting in “Launch”')
     await alice.click('submit')
     await bob.see(callPrompt, 'Alice Moreau')
