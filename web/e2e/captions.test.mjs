@@ -1,5 +1,6 @@
 // Live captions that the speakers' own browsers make (row C11).
 import assert from 'node:assert/strict'
+import { createServer } from 'node:http'
 import { after, before, test } from 'node:test'
 import { captionOwnSpeech, installSpeechModel, isRecognizing, seeCaption, speak } from './captions.mjs'
 import { agree, consentDialog } from './consent.mjs'
@@ -9,7 +10,8 @@ import { launchBrowser, runCtl } from './policylab.mjs'
 import { contentsOf, search } from './secrets.mjs'
 import { selected, unless } from './suites.mjs'
 
-const server = new Server('[server]\nembedders = ["https://app.example.org"]\n') // or the SDK is not served
+const site = 'http://localhost:8099'
+const server = new Server(`[server]\nembedders = ["${site}"]\n`)
 const timeout = 180_000
 const options = { timeout, skip: unless('services') }
 let browser, ann, ben, room
@@ -115,16 +117,18 @@ test('an unfinished sentence does not follow its speaker out of a breakout room'
   await checkScreen(ann, 'captions-laptop')
 })
 
-test('an SDK client captions itself, and another speaker only as a named captioner', options, async () => {
-  const sam = await browser.person('Sam', server.url, {})
+test('an SDK client captions itself, and another speaker only as a named captioner', options, async (t) => {
+  const pages = createServer((_, response) => response.setHeader('content-type', 'text/html').end('<body>')).listen(8099, '127.0.0.1')
+  t.after(() => pages.close().closeAllConnections())
+  const sam = await browser.person('Sam', site, {})
   await installSpeechModel(sam)
-  const id = await sam.page.evaluate(async (path) => {
-    const { token } = await (await fetch(path, { method: 'POST', headers: { 'content-type': 'application/json' }, body: '{}' })).json()
-    const meeting = window.meeting = await (await import('/sdk/v1/sotto.js')).join({ server: location.origin, token, name: 'Sam', microphone: true })
+  const reply = await ann.do(async (path) => (await fetch(path, { method: 'POST', headers: { 'content-type': 'application/json' }, body: '{}' })).json(), `/api/v1/meetings/${room}/token`)
+  const id = await sam.page.evaluate(async ([url, token]) => {
+    const meeting = window.meeting = await (await import(`${url}/sdk/v1/sotto.js`)).join({ server: url, token, name: 'Sam', microphone: true })
     meeting.on('caption', ({ text }) => { window.caption = text })
     await Promise.all([meeting.captions.subscribe(), meeting.captions.start('en-US')])
     return meeting.me
-  }, `/api/v1/meetings/${room}/token`)
+  }, [server.url, reply.token])
   await speak(sam, 'From the SDK')
   await seeCaption(ben, 'Sam', 'From the SDK')
   await until('Sam gets it too', () => sam.do(() => window.caption === 'From the SDK'))
