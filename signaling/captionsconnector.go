@@ -6,21 +6,11 @@ import (
 	"strings"
 
 	"github.com/sotto-edge/sotto/internal/featureswitch"
+	"github.com/sotto-edge/sotto/internal/signaling/captionhook"
 	"github.com/sotto-edge/sotto/internal/signaling/streamtoken"
 	"github.com/sotto-edge/sotto/signaling/internal/group"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
-
-// Captioners reaches the captions connectors. SetCaptioners installs it.
-type Captioners interface {
-	QueryCaptioners(ctx context.Context) wire.CaptionerQueryOK
-	// StartCaptioner has a connector join a room. sponsor is the participant whose client adds it to
-	// the MLS group, and empty if the meeting is not end-to-end encrypted.
-	StartCaptioner(ctx context.Context, room, sponsor string, q wire.CaptionerStart) error
-}
-
-// SetCaptioners lets a Service serve captions connectors. Call it before the first connection.
-func SetCaptioners(s *Service, c Captioners) { s.captioners = c }
 
 // isCaptionsConnector implies isStreamOut: neither counts as a participant.
 func (p Principal) isCaptionsConnector() bool {
@@ -33,6 +23,13 @@ type roomCaptioner struct {
 	room       *room
 	recognizer string // the last report
 	stopped    bool   // the last connector was removed, or has left
+}
+
+func (c *roomCaptioner) findConnectors() captionhook.Connectors {
+	if hook, ok := c.room.svc.cfg.Policy.(interface{ GetCaptioners() captionhook.Connectors }); ok {
+		return hook.GetCaptioners()
+	}
+	return nil
 }
 
 func (c *roomCaptioner) findSession() *Session {
@@ -57,7 +54,7 @@ func (c *roomCaptioner) queryConnectors(ctx context.Context, host *Session) (wir
 		return nil, refusal
 	}
 	var offer wire.CaptionerQueryOK
-	if captioners := host.svc.captioners; captioners != nil {
+	if captioners := c.findConnectors(); captioners != nil {
 		Yield(ctx, func() { offer = captioners.QueryCaptioners(ctx) })
 	}
 	return &offer, nil
@@ -71,7 +68,7 @@ func (c *roomCaptioner) startConnector(ctx context.Context, host *Session, q *wi
 	if refusal != nil {
 		return nil, refusal
 	}
-	if err := callOutside(ctx, func() error { return host.svc.captioners.StartCaptioner(ctx, c.room.id, sponsor, *q) }); err != nil {
+	if err := callOutside(ctx, func() error { return c.findConnectors().StartCaptioner(ctx, c.room.id, sponsor, *q) }); err != nil {
 		return nil, host.svc.public(err, "start the captions connector")
 	}
 	if !q.Resume {
@@ -86,7 +83,7 @@ func (c *roomCaptioner) checkStart(host *Session, q *wire.CaptionerStart) (spons
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	switch {
-	case r.svc.captioners == nil:
+	case c.findConnectors() == nil:
 		return "", refuse(wire.Forbidden, "this server has no captions connector", "")
 	case q.Admission == "" || !group.IsBase64URL(q.Admission):
 		return "", refuse(wire.BadRequest, "field admission: want base64url", "")

@@ -3,12 +3,14 @@ package signaling
 import (
 	"context"
 	"testing"
+	"time"
 
+	"github.com/sotto-edge/sotto/internal/signaling/captionhook"
 	"github.com/sotto-edge/sotto/internal/signaling/streamtoken"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
-// startedJobs implements Captioners.
+// startedJobs implements captionhook.Connectors.
 type startedJobs chan streamtoken.Job
 
 func (startedJobs) QueryCaptioners(context.Context) wire.CaptionerQueryOK {
@@ -23,7 +25,10 @@ func (jobs startedJobs) StartCaptioner(_ context.Context, _, sponsor string, q w
 func TestCaptionsConnectorAdmission(t *testing.T) {
 	inBubble(t, nil, func(t *testing.T, p *nodePair) {
 		jobs := make(startedJobs, 1)
-		SetCaptioners(p.svc, jobs)
+		p.svc.cfg.Policy = struct {
+			Policy
+			*captionhook.Hook
+		}{OpenHouse{}, &captionhook.Hook{Connectors: jobs}}
 		host, guest := p.connect(), p.connect()
 		ann := must[*wire.JoinOK](host, &wire.Join{Version: 1, Token: p.joinToken(true), Name: "Ann", E2EE: 1}).Participant
 		must[*wire.JoinOK](guest, &wire.Join{Version: 1, Token: p.joinToken(false), Name: "Ben", E2EE: 1})
@@ -36,6 +41,8 @@ func TestCaptionsConnectorAdmission(t *testing.T) {
 			return must[*wire.JoinOK](p.connect(), &wire.Join{Version: 1, Token: p.streamingToken(<-jobs), Name: "Captions", E2EE: 1})
 		}
 		awaitLeft := func(ok *wire.JoinOK) {
+			t.Helper()
+			time.Sleep(time.Second) // roster events are batched
 			for see[*wire.Left](host).Participant != ok.Participant {
 			}
 		}

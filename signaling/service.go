@@ -29,8 +29,7 @@ type Service struct {
 	declarations declarations
 	access       accessStore
 
-	telephony  Telephony  // nil: no dial-out and no dial-in numbers
-	captioners Captioners // nil: no captions connectors
+	telephony Telephony // nil: no dial-out and no dial-in numbers
 
 	// mu guards the maps. It is never held together with a room's lock.
 	mu           sync.Mutex

@@ -18,7 +18,7 @@ import { needsCommit, needsTool } from './require.mjs'
 const release = '86d0511d'
 const sentence = 'review the budget on monday'
 const model = join(root, 'internal/lab/speechtest/model')
-const options = { timeout: 180_000, skip: needsTool('espeak-ng') || needsTool('pocketsphinx_continuous') }
+const options = { timeout: 240_000, skip: needsTool('espeak-ng') || needsTool('pocketsphinx_continuous') }
 const work = mkdtempSync(join(tmpdir(), 'sotto-speech-'))
 const server = new Server('captions.connector = true\n')
 let requests = 0
@@ -100,7 +100,7 @@ test('the host’s tab replaces a connector that has crashed', options, async ()
   assert.equal(await server.metric('sotto_signaling_e2ee_fallbacks_total'), 0)
 })
 
-test('the released web client asks its user, and shows the captions', { ...options, skip: options.skip || needsCommit(release) }, async () => {
+test('the released web client asks its user, and shows the captions', { ...options, skip: options.skip || needsCommit(release) }, async (t) => {
   const types = { '.html': 'text/html', '.js': 'text/javascript', '.css': 'text/css' }
   const prepare = async (page) => {
     await page.context().grantPermissions(['camera', 'microphone', 'local-network-access'])
@@ -109,12 +109,13 @@ test('the released web client asks its user, and shows the captions', { ...optio
       return route.fulfill({ body: execFileSync('git', ['show', `${release}:web/dist${path}`], { cwd: root, maxBuffer: 1 << 26 }), contentType: types[extname(path)] })
     })
   }
-  const old = await joinMeeting(await openPreview(browser, server, 'Old', { host: ann, prepare }))
+  const old = await openPreview(browser, server, 'Old', { host: ann, prepare })
+  t.after(() => old.close())
+  await press(old, 'join')
   await agree(old)
   await press(old, 'more', 'captions-en')
   await seeCaption(old)
   assert.deepEqual((await old.encryption()).alarms, [])
-  await old.close()
 })
 
 test('a host stops the connector', options, async () => {

@@ -42,7 +42,7 @@ func (a *appliance) openListeners(context.Context) error {
 	}
 	links := connectorLinks{a.host, &a.https, a.services}
 	streams := openLiveStreams(a, links, a.core.recordRefusals)
-	captions := links.openCaptions(captionlink.Config{Seed: a.core.seed, Signer: a.core.tokens.Signer, Meetings: a.meetings.Service, Routing: a.routing}, a.cluster)
+	captions := links.openCaptions(captionlink.Config{Seed: a.core.seed, Signer: a.core.tokens.Signer, Meetings: &a.meetings.Captions, Routing: a.routing}, a.cluster)
 	checks := serviceChecks{a.cfg, a.health, a.approvals}
 	checks.watchConnectors(a.services.Descriptors(), a.phones, streams.Hub, captions)
 	checks.watchRemoteServices(a.kms, a.identity)

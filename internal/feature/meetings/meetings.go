@@ -25,6 +25,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/hostaddr"
 	"github.com/sotto-edge/sotto/internal/obs"
 	"github.com/sotto-edge/sotto/internal/signaling/auth"
+	"github.com/sotto-edge/sotto/internal/signaling/captionhook"
 	"github.com/sotto-edge/sotto/internal/signaling/credential"
 	"github.com/sotto-edge/sotto/internal/signaling/whiprelay"
 	"github.com/sotto-edge/sotto/internal/store"
@@ -82,6 +83,7 @@ type Meetings struct {
 	// Credentials checks the tokens of rooms for other features.
 	Credentials credential.Checker
 	Recorder    *record.Recorder // nil: recording is disabled
+	Captions    captionhook.Hook
 
 	releaser    *memoryReleaser // observes SFU events on their way to signaling
 	endSessions func() error
@@ -115,6 +117,10 @@ func Open(cfg Config) (_ *Meetings, err error) {
 		closers.Add(m.Recorder.Close)
 		signals.Recorder, signals.Connector = newTranscriber(cfg, media), cfg.Connector
 	}
+	signals.Policy = struct {
+		signaling.Policy
+		*captionhook.Hook
+	}{signals.Policy, &m.Captions}
 	if m.Service, err = signaling.New(signals, cfg.Log); err != nil {
 		return nil, err
 	}
@@ -146,7 +152,7 @@ func Open(cfg Config) (_ *Meetings, err error) {
 
 func newSignalingConfig(cfg Config, media signaling.Media) (signals signaling.Config, err error) {
 	signals = signaling.Config{
-		Media: media, Auth: cfg.Tokens, Streams: cfg.Tokens, ICE: cfg.ICE, Directory: cfg.Rooms, Witness: cfg.Events,
+		Media: media, Auth: cfg.Tokens, Policy: signaling.OpenHouse{}, Streams: cfg.Tokens, ICE: cfg.ICE, Directory: cfg.Rooms, Witness: cfg.Events,
 		Participants: cfg.Settings.Media.MaxParticipants, Viewers: cfg.Settings.Media.MaxViewers,
 	}
 	if cfg.Grants != nil {

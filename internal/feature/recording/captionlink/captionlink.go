@@ -22,9 +22,9 @@ import (
 	"github.com/sotto-edge/sotto/internal/feature/cluster/redundancy"
 	"github.com/sotto-edge/sotto/internal/feature/recording/streamlink"
 	"github.com/sotto-edge/sotto/internal/id"
+	"github.com/sotto-edge/sotto/internal/signaling/captionhook"
 	"github.com/sotto-edge/sotto/internal/signaling/streamtoken"
 	"github.com/sotto-edge/sotto/internal/token"
-	"github.com/sotto-edge/sotto/signaling"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
@@ -57,13 +57,13 @@ type Start struct {
 type Config struct {
 	Seed     token.Seed
 	Signer   *token.Signer
-	Meetings *signaling.Service
+	Meetings *captionhook.Hook
 	Health   *health.Monitor
 	Routing  *member.Routing // nil on a single node
 	Log      *slog.Logger
 }
 
-// Connectors implements signaling.Captioners. It is safe for concurrent use.
+// Connectors implements captionhook.Connectors. It is safe for concurrent use.
 type Connectors struct {
 	// Hub serves the pattern of streamlink.Captions. The caller closes it.
 	Hub *streamlink.Hub
@@ -87,7 +87,7 @@ func Open(cfg Config) *Connectors {
 		c.list = proxy.NewProcedure(r.Proxy, "captions-list", func(ctx context.Context, q Query) ([]connector, error) { return c.listLocal(ctx, q), nil })
 		c.call = proxy.NewProcedure(r.Proxy, "captions-call", c.Hub.Call)
 	}
-	signaling.SetCaptioners(cfg.Meetings, c)
+	cfg.Meetings.Connectors = c
 	cfg.Health.AddCheck(health.Interval, c.checkHealth)
 	return c
 }
@@ -112,7 +112,7 @@ func (c *Connectors) listApproved(ctx context.Context) []connector {
 	return slices.DeleteFunc(all, func(c connector) bool { return len(c.Status.Offer.Languages) == 0 })
 }
 
-// QueryCaptioners implements signaling.Captioners. All connectors have the same settings.
+// QueryCaptioners implements captionhook.Connectors. All connectors have the same settings.
 func (c *Connectors) QueryCaptioners(ctx context.Context) (offer wire.CaptionerQueryOK) {
 	if all := c.listApproved(ctx); len(all) > 0 {
 		offer = all[0].Status.Offer
@@ -120,7 +120,7 @@ func (c *Connectors) QueryCaptioners(ctx context.Context) (offer wire.CaptionerQ
 	return offer
 }
 
-// StartCaptioner implements signaling.Captioners.
+// StartCaptioner implements captionhook.Connectors.
 func (c *Connectors) StartCaptioner(ctx context.Context, room, sponsor string, q wire.CaptionerStart) error {
 	ticket, issueErr := streamtoken.Issue(c.cfg.Signer, streamtoken.Job{ID: id.New(""), Room: room, Captions: true, Host: sponsor, Admission: q.Admission})
 	body, err := json.Marshal(Start{Ticket: streamlink.Ticket{Room: room, Token: ticket}, Language: q.Language, Encrypted: sponsor != ""})
