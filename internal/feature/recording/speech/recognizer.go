@@ -146,7 +146,8 @@ func encodeWAV(pcm []int16) []byte {
 	size := uint32(sampleBytes * max(len(pcm), minSamples))
 	wav := make([]byte, 0, headerBytes+size)
 	for _, field := range []any{
-		[]byte("RIFF"), headerBytes - 8 + size, []byte("WAVEfmt "), uint32(formatBytes), []uint16{formatPCM, channels},
+		[]byte("RIFF"), headerBytes - 8 + size, []byte("WAVEfmt "), uint32(formatBytes),
+		[]uint16{formatPCM, channels},
 		[]uint32{SampleRate, SampleRate * sampleBytes},
 		[]uint16{sampleBytes, 8 * sampleBytes},
 		[]byte("data"), size, pcm,

@@ -15,9 +15,14 @@ func TestSettings(t *testing.T) {
 		name, value string
 		valid       bool
 	}{
-		{"server", "[::1]:5347", true}, {"server", "xmpp.example.org:5347", false}, {"domain", "a@example.org", false},
-		{"contact-domains", "Example.NET, example.com", true}, {"contact-domains", "*.example.net", false},
-		{"contact-domains", ",", false}, {"contact-domains", "sotto.example.org", false}, {"mail-domain", "@example.org", false},
+		{"server", "[::1]:5347", true},
+		{"server", "xmpp.example.org:5347", false},
+		{"domain", "a@example.org", false},
+		{"contact-domains", "Example.NET, example.com", true},
+		{"contact-domains", "*.example.net", false},
+		{"contact-domains", ",", false},
+		{"contact-domains", "sotto.example.org", false},
+		{"mail-domain", "@example.org", false},
 	} {
 		values := servicesettings.Values{"server": "localhost:5347", "domain": "sotto.example.org", "contact-domains": "*"}
 		values[c.name] = c.value

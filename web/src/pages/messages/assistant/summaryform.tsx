@@ -40,7 +40,7 @@ function SummaryRequest({ origin: { space, thread, onDone }, info: { model = '',
         <p><strong>{t(`summary.${selection.kind}`)}</strong></p>
         <p>{t('summary.disclosure', { since: formatMessageTime(selection.since).full, count: selection.messages.length, model, host })}</p>
         {selection.partial && <Notice tone="warning">{t('summary.partial', { count: selection.messages.length })}</Notice>}
-        {percent !== null && <label class="help" role="status">{t('summary.waiting')}<progress class="msg-summary-progress" max={100} {...(percent > 0 && { value: percent })} /></label>}
+        {percent !== null && <div role="status"><label class="help">{t('summary.waiting')}<progress class="msg-summary-progress" max={100} {...(percent > 0 && { value: percent })} /></label></div>}
       </ProposalForm>
     ) : <Notice>{t(selection.kind === 'transcript' ? 'summary.noTranscript' : 'summary.empty')}</Notice>)}</Loaded>
   );
