@@ -923,7 +923,7 @@ var Ze = 3e4, Qe = 12e4, $e = class {
 };
 // src/lib/meeting/admissions.ts
 function nt(e, t) {
-	return e.type === "dial" ? [[[e.call, "telephone"]], et.dial] : e.type !== "admit" || !e.connectors || e.refuse ? [[], 0] : [t.filter((t) => (t.telephone || t.connector) && e.knocks?.includes(t.knock)).map((e) => [e.knock, e.telephone ? "telephone" : "streaming"]), et.admit];
+	return e.type === "dial" ? [[[e.call, "telephone"]], et.dial] : e.type === "captioner.start" ? [[[e.admission, "captions"]], et.admit] : e.type !== "admit" || !e.connectors || e.refuse ? [[], 0] : [t.filter((t) => (t.telephone || t.connector) && e.knocks?.includes(t.knock)).map((e) => [e.knock, e.telephone ? "telephone" : "streaming"]), et.admit];
 }
 // src/lib/meeting/archive.ts
 var rt = (e) => e.encryption.pin !== "zero-trust" && !e.breakout && e.people.some((e) => e.archivesSince), it = m("sotto1"), at = {
@@ -982,7 +982,7 @@ function vt({ credential: e, signatureKey: t }) {
 	let n = gt(e), { connector: r, admittedBy: i, admission: a, destination: o } = ft(e);
 	if (r === void 0) return n;
 	if (typeof r != "string" || r === "" || typeof i != "string" || i === "") throw Error("e2ee: malformed credential");
-	let s = (r === "telephone" || r === "streaming" && o === void 0) && { admission: typeof a == "string" ? a : "" }, c = r === "streaming" && typeof o == "string" && { destination: pt(o).slice(0, ct) };
+	let s = (r === "telephone" || r === "captions" || r === "streaming" && o === void 0) && { admission: typeof a == "string" ? a : "" }, c = (r === "streaming" || r === "captions") && typeof o == "string" && { destination: pt(o).slice(0, ct) };
 	return {
 		...n,
 		connector: {
@@ -1208,10 +1208,11 @@ var Ft = {
 	alarms: [],
 	alarmCounts: {},
 	keyHolders: []
-}, It = ({ connector: e }) => e?.admission !== void 0 && e.kind !== "streaming", Lt = [
+}, It = ({ connector: e }) => e?.admission !== void 0 && e.kind === "telephone", Lt = [
 	"recorder",
 	"telephone",
 	"streaming",
+	"captions",
 	"viewers"
 ], Rt = (e) => Lt.find((t) => t === e) ?? "unknown", zt = ({ connector: e }) => e ? Rt(e.kind) : null, Bt = ({ mode: e, policy: t }) => e === "encrypted" || e === "fallback" && t !== "off";
 function Vt(e, t) {
@@ -1672,6 +1673,7 @@ function dn(e, t) {
 		recording: t.recording ?? nn,
 		...tn,
 		canRecord: t.canRecord ?? !1,
+		hasWhiteboard: !!t.limits?.whiteboardBytes,
 		recordingBusy: !1,
 		door: t.door ?? rn,
 		guard: t.guard ?? null,
@@ -1846,7 +1848,7 @@ function fn(e, t) {
 			recorderLost: t.role === "host" && e.recorderLost
 		};
 		case "caption": {
-			let { type: n, ...r } = t, i = (e) => e.from === t.from && e.passage === t.passage, a = e.captions.some(i) ? e.captions.map((e) => i(e) ? r : e) : [...e.captions, r].slice(-6);
+			let { type: n, ...r } = t, i = (e) => e.from === t.from && e.passage === t.passage && e.language === t.language, a = e.captions.some(i) ? e.captions.map((e) => i(e) ? r : e) : [...e.captions, r].slice(-6);
 			return {
 				...e,
 				captions: a
@@ -4276,7 +4278,8 @@ function bo() {
 var xo = 2400, So = 5, Co = 2 ** 40, wo = 8192, To = 3e5, Eo = 864e5, Do = [
 	"recorder",
 	"telephone",
-	"streaming"
+	"streaming",
+	"captions"
 ], Oo = (e, ...t) => h(m(`${e}\0`), ...t.map(_));
 function ko(e) {
 	let t = new C(e), [n, r] = [t.bytes16(), t.bytes16()], i = Array.from({ length: t.integer(1) }, () => t.bytes16());
@@ -5114,7 +5117,7 @@ var Vs = "sotto.v1", Hs = {
 		};
 	}
 	async sealObject(e, t) {
-		let n = await this.hooks.sendEpoch();
+		let n = await this.hooks.sendEpoch(e);
 		return n === null ? "" : this.keys.seal(n, e, t);
 	}
 	async openObject(e, t) {
@@ -5496,7 +5499,7 @@ var Vs = "sotto.v1", Hs = {
 			alarm: (e) => this.alarm(e)
 		});
 		let o = new Gs(this.chatKeys, {
-			sendEpoch: () => this.chatEpoch(),
+			sendEpoch: (e) => this.chatEpoch(e === "whiteboard" && t.get().encryption.policy !== "off"),
 			keysSettled: () => this.waitFor(() => this.membership.current !== null),
 			plaintextAllowed: async (e) => (await this.queue, this.pin === "" && (!e || this.transitions.mode === "fallback")),
 			alarm: (e) => this.alarm(e)
@@ -5677,15 +5680,15 @@ var Vs = "sotto.v1", Hs = {
 		let n = (e) => ["elsewhere", "unlisted"].includes(this.rosterWatch.locate(e, performance.now()));
 		this.update({ log: [...t.map((e) => Ss("removed", e)), ...e.map((e) => Ss("added", e, n(e)))] }), this.checkRoster();
 	}
-	async chatEpoch() {
+	async chatEpoch(e) {
 		await this.waitFor(() => this.inFallback || this.membership.current !== null);
-		let { holds: e, allowsPlaintext: t } = this.hooks.sendConsent;
-		if (e || this.inFallback && !t) throw new i("e2ee_consent");
-		if (this.inFallback) return null;
+		let { holds: t, allowsPlaintext: n } = this.hooks.sendConsent;
+		if (t || this.inFallback && !n) throw new i("e2ee_consent");
+		if (this.inFallback && !e) return null;
 		this.checkRoster();
-		let n = this.membership.current;
-		if (!n || this.isCatchingUp || this.store.get().encryption.paused) throw new i("e2ee_no_key");
-		return n.number;
+		let r = this.membership.current;
+		if (!r || this.isCatchingUp || this.store.get().encryption.paused) throw new i("e2ee_no_key");
+		return r.number;
 	}
 	async waitFor(e) {
 		let t = performance.now() + sc;
@@ -8976,7 +8979,7 @@ var vg = class {
 		} catch {
 			return "not json";
 		}
-		return t.type === "keepalive" ? (this.keepalive.intervalMs = Number(t.nextMs) || 0, "") : (this.received++, t.re === void 0 ? t.seq === void 0 || this.state !== "open" ? "unexpected frame" : t.seq <= this.lastSeq ? "" : t.seq === this.lastSeq + 1 ? (this.lastSeq = t.seq, this.handler.event(t), "") : "gap" : (this.reply(t.re, t), ""));
+		return t.type === "keepalive" ? (this.keepalive.intervalMs = Number(t.nextMs) || 0, "") : (this.received++, t.re === void 0 ? t.seq === void 0 || this.state !== "open" ? "unexpected frame" : (t.type === "whiteboard" && t.seq === 0 && this.handler.event(t), t.seq <= this.lastSeq ? "" : t.seq === this.lastSeq + 1 ? (this.lastSeq = t.seq, this.handler.event(t), "") : "gap") : (this.reply(t.re, t), ""));
 	}
 	reply(e, t) {
 		let n = this.pending.get(e);
@@ -10103,20 +10106,206 @@ async function m_() {
 	}), u_ || await m_()) : (await d_?.release().catch(() => void 0), d_ = null));
 }
 globalThis.document?.addEventListener("visibilitychange", () => void m_());
-// sdk/src/datacipher.ts
-var h_ = "sotto data 1", g_ = 6e4, __ = 3e4, v_ = 12, y_ = 64, b_ = new TextDecoder("utf-8", {
+// src/lib/captions/passages.ts
+var h_ = 330;
+function g_(e) {
+	return (pt(e).replace(/\s+/g, " ").trim().match(/.{1,200}$|.{100,199}[ \u3001\u3002]|.{200}/gu) ?? []).map((e) => e.trim());
+}
+var __ = class {
+	send;
+	utterance = crypto.randomUUID();
+	pieces = [];
+	startTimes = [];
+	sent = [];
+	throttle;
+	constructor(e) {
+		this.send = e;
+	}
+	write(e, t) {
+		this.pieces = g_(e), this.startTimes = this.pieces.map((e, t) => this.startTimes[t] ?? performance.now()), t ? this.finish() : this.throttle === void 0 && this.sendInterim();
+	}
+	finish() {
+		clearTimeout(this.throttle), this.pieces.forEach((e, t) => this.sendPiece(t, !0)), this.throttle = void 0, this.utterance = crypto.randomUUID(), [this.pieces, this.startTimes, this.sent] = [
+			[],
+			[],
+			[]
+		];
+	}
+	sendInterim() {
+		let e = [...this.pieces.keys()].slice(-2).filter((e) => this.pieces[e] !== this.sent[e]);
+		for (let t of e) this.sendPiece(t, !1);
+		this.sent = this.pieces, this.throttle = e.length > 0 ? setTimeout(() => this.sendInterim(), h_) : void 0;
+	}
+	sendPiece(e, t) {
+		this.send({
+			passage: `${this.utterance}.${e}`,
+			text: this.pieces[e],
+			final: t,
+			ageMs: Math.round(performance.now() - this.startTimes[e])
+		});
+	}
+};
+// src/lib/captions/recognizer.ts
+function v_() {
+	let { SpeechRecognition: e } = globalThis;
+	return typeof e?.available == "function" && "processLocally" in e.prototype ? e : void 0;
+}
+async function y_(e) {
+	return await v_()?.available({
+		langs: [e],
+		processLocally: !0
+	}).catch(() => void 0) ?? "unavailable";
+}
+async function b_(e) {
+	return await v_()?.install({
+		langs: [e],
+		processLocally: !0
+	}).catch(() => !1) ?? !1;
+}
+function x_(e, t, n, r) {
+	let i = v_();
+	if (!i || n.aborted) return Promise.resolve("aborted");
+	let a = Object.assign(new i(), {
+		lang: t,
+		continuous: !0,
+		interimResults: !0,
+		processLocally: !0
+	});
+	return new Promise((t) => {
+		let i = (e) => {
+			n.removeEventListener("abort", o), a.onresult = a.onerror = a.onend = null, a.abort(), t(e);
+		}, o = () => i("");
+		n.addEventListener("abort", o), a.onend = o, a.onerror = ({ error: e }) => i(e === "no-speech" ? "" : e), a.onresult = ({ resultIndex: e, results: t }) => {
+			let n = "";
+			for (let [i, a] of Array.from(t).entries()) a.isFinal ? i >= e && r(a[0]?.transcript ?? "", !0) : n += a[0]?.transcript ?? "";
+			n && r(n, !1);
+		};
+		try {
+			a.start(e);
+		} catch {
+			i("audio-capture");
+		}
+	});
+}
+// src/lib/captions/owncaptions.ts
+var S_ = 500, C_ = 3, w_ = 20, T_ = (e) => new Promise((t) => setTimeout(t, e)), E_ = ({ screen: e, link: t }) => e === "meeting" && (t === "open" || t === "resuming");
+function D_({ own: e, consent: t, encryption: n, recording: r, people: i }) {
+	return e.microphone.on && t.pending.length === 0 && !n.paused && n.mode !== "starting" && (r.active || i.some((e) => e.readsCaptions));
+}
+var O_ = class {
+	context;
+	language;
+	onFailure;
+	unsubscribe = () => {};
+	isStopped = !1;
+	announcement = {
+		sender: "",
+		isAccepted: !1
+	};
+	current = null;
+	constructor(e, t, n) {
+		this.context = e, this.language = t, this.onFailure = n, y_(t).then((t) => {
+			t !== "available" && this.fail(new i("speech_unavailable")), this.isStopped || (this.unsubscribe = e.store.subscribe(() => this.update()), this.update());
+		});
+	}
+	stop() {
+		this.isStopped || (this.isStopped = !0, this.unsubscribe(), this.current?.stop(), this.announcement.sender && this.context.room.ask("captions.own", {}).catch(() => void 0));
+	}
+	fail(e) {
+		this.isStopped || (this.stop(), this.onFailure(e));
+	}
+	update() {
+		if (this.isStopped) return;
+		let e = this.context.store.get(), t = `${e.me} ${e.role}`;
+		E_(e) && t !== this.announcement.sender && this.announce(t);
+		let n = E_(e) && this.announcement.isAccepted && D_(e) ? this.context.publishing.trackFor("microphone") : null, r = `${e.me} ${e.breakout} ${e.recording.active}`;
+		(this.current?.track !== n || this.current.scope !== r) && (this.current?.stop(), this.current = n && {
+			track: n,
+			scope: r,
+			stop: this.startRecognition(n, e)
+		});
+	}
+	async announce(e) {
+		let t = this.announcement = {
+			sender: e,
+			isAccepted: !1
+		};
+		try {
+			await this.repeatRequest(() => this.announcement === t, () => this.context.room.ask("captions.own", { language: this.language })), t.isAccepted = !0, this.update();
+		} catch (e) {
+			this.announcement === t && E_(this.context.store.get()) && this.fail(a(e));
+		}
+	}
+	startRecognition(e, { me: t, breakout: n }) {
+		let r = new AbortController(), i = new __((e) => this.sendCaption(e, t, n));
+		return this.keepRecognizing(e, i, r.signal), () => {
+			r.abort(), i.finish();
+		};
+	}
+	async keepRecognizing(e, t, n) {
+		for (let r = 0; !n.aborted;) {
+			let a = T_(S_ << r), o = await x_(e, this.language, n, (e, n) => {
+				r = 0, t.write(e, n);
+			});
+			if (t.finish(), r = o ? r + 1 : 0, r === C_) return this.fail(new i("speech_failed", o));
+			await a;
+		}
+	}
+	sendCaption(e, t, n) {
+		let { store: r, room: i } = this.context, o = 0;
+		this.repeatRequest(() => r.get().me === t && r.get().breakout === n && (e.final || o++ === 0), () => i.ask("caption", {
+			...e,
+			speaker: t,
+			language: this.language
+		})).catch((e) => {
+			a(e).code === "forbidden" && this.fail(a(e));
+		});
+	}
+	async repeatRequest(e, t) {
+		for (let n = 1; !this.isStopped && e(); n++) try {
+			await t();
+			return;
+		} catch (e) {
+			let { code: t, retryAfterMs: r } = a(e);
+			if (n === w_ || t !== "rate_limited" && t !== "unavailable") throw e;
+			await T_(Math.max(r, n * 1e3));
+		}
+	}
+}, k_ = class {
+	context;
+	own = null;
+	stops = 0;
+	constructor(e) {
+		this.context = e;
+	}
+	async subscribe(e = "*") {
+		await this.context.room.ask("captions", { language: e }), this.context.store.dispatch({
+			type: "captionsIn",
+			language: e
+		});
+	}
+	async start(e, t = (e) => reportError(e)) {
+		this.stop();
+		let { stops: n } = this;
+		if (await y_(e) !== "available" && !await b_(e)) throw new i("speech_unavailable");
+		n === this.stops && (this.own = new O_(this.context, e, t));
+	}
+	stop() {
+		this.stops++, this.own?.stop(), this.own = null;
+	}
+}, A_ = "sotto data 1", j_ = 6e4, M_ = 3e4, N_ = 12, P_ = 64, F_ = new TextDecoder("utf-8", {
 	fatal: !0,
 	ignoreBOM: !0
-}), x_ = ({ mls: e, members: t }, n) => e.leaves.find(({ index: e }) => t.get(e)?.participant === n);
-function S_({ mls: e }, { label: t, sender: n }, r) {
-	return h(m(h_), e.authenticator, _(m(t)), _(m(n)), r);
+}), I_ = ({ mls: e, members: t }, n) => e.leaves.find(({ index: e }) => t.get(e)?.participant === n);
+function L_({ mls: e }, { label: t, sender: n }, r) {
+	return h(m(A_), e.authenticator, _(m(t)), _(m(n)), r);
 }
-async function C_(e, t, n) {
+async function R_(e, t, n) {
 	let r = new Uint8Array(await crypto.subtle.decrypt({
 		name: "AES-GCM",
-		iv: n.take(v_)
-	}, e.key, n.take(n.left))), [i, a] = [r.subarray(0, y_), r.subarray(y_)], o = await crypto.subtle.importKey("raw", new Uint8Array(x_(e, t.sender)?.signatureKey ?? []), "Ed25519", !1, ["verify"]);
-	if (!await crypto.subtle.verify("Ed25519", o, i, S_(e, t, a))) throw Error("invalid signature");
+		iv: n.take(N_)
+	}, e.key, n.take(n.left))), [i, a] = [r.subarray(0, P_), r.subarray(P_)], o = await crypto.subtle.importKey("raw", new Uint8Array(I_(e, t.sender)?.signatureKey ?? []), "Ed25519", !1, ["verify"]);
+	if (!await crypto.subtle.verify("Ed25519", o, i, L_(e, t, a))) throw Error("invalid signature");
 	let s = new C(a), [c, l, u] = [
 		s.integer(6),
 		s.bytes16(),
@@ -10125,20 +10314,20 @@ async function C_(e, t, n) {
 	if (l.length > 128 || s.left > 6e4) throw Error("too large");
 	return {
 		sequence: c,
-		topic: b_.decode(l),
-		to: b_.decode(u),
+		topic: F_.decode(l),
+		to: F_.decode(u),
 		payload: s.take(s.left)
 	};
 }
-var w_ = class {
+var z_ = class {
 	epochs = /* @__PURE__ */ new Map();
 	newest = 0;
 	sequence = 0;
 	async enter(e, t) {
-		let n = await e.mls.exportSecret("sotto application 1", m(h_), 32), r = await crypto.subtle.importKey("raw", n, "AES-GCM", !1, ["encrypt", "decrypt"]);
+		let n = await e.mls.exportSecret("sotto application 1", m(A_), 32), r = await crypto.subtle.importKey("raw", n, "AES-GCM", !1, ["encrypt", "decrypt"]);
 		n.fill(0);
 		let i = this.newest;
-		setTimeout(() => this.epochs.delete(i), __), this.epochs.set(e.number, {
+		setTimeout(() => this.epochs.delete(i), M_), this.epochs.set(e.number, {
 			...e,
 			key: r,
 			alarm: t,
@@ -10154,8 +10343,8 @@ var w_ = class {
 	async seal(e, t, { topic: n, to: r, payload: a }) {
 		let o = this.epochs.get(e);
 		if (!o) throw new i("e2ee_no_key");
-		if (r && !x_(o, r)) throw new i("not_found", "the recipient does not have the meeting's keys");
-		let s = h(g(++this.sequence, 6), _(m(n)), _(m(r)), a), c = await o.mls.sign(S_(o, t, s)), l = crypto.getRandomValues(new Uint8Array(v_));
+		if (r && !I_(o, r)) throw new i("not_found", "the recipient does not have the meeting's keys");
+		let s = h(g(++this.sequence, 6), _(m(n)), _(m(r)), a), c = await o.mls.sign(L_(o, t, s)), l = crypto.getRandomValues(new Uint8Array(N_));
 		return h(g(e, 4), l, new Uint8Array(await crypto.subtle.encrypt({
 			name: "AES-GCM",
 			iv: l
@@ -10164,30 +10353,30 @@ var w_ = class {
 	async open(e, t) {
 		let n = new C(t), r = n.left >= 4 && this.epochs.get(n.integer(4));
 		if (!r) return null;
-		let i = `${e.sender}/${e.label}`, a = await C_(r, e, n).catch(() => null);
+		let i = `${e.sender}/${e.label}`, a = await R_(r, e, n).catch(() => null);
 		if (!a || a.sequence <= (r.received.get(i) ?? 0)) return r.alarm({
 			kind: a ? "replayed" : "message",
-			name: r.members.get(x_(r, e.sender)?.index ?? -1)?.name ?? ""
+			name: r.members.get(I_(r, e.sender)?.index ?? -1)?.name ?? ""
 		}), null;
 		let { sequence: o, ...s } = a;
 		return r.received.set(i, o), s;
 	}
-}, T_ = 59e3, E_ = 16, D_ = 16 << 20, O_ = 6e4;
-async function* k_(e) {
+}, B_ = 59e3, V_ = 16, H_ = 16 << 20, U_ = 6e4;
+async function* W_(e) {
 	let t = e.getReader();
 	try {
 		for (let e = await t.read(); !e.done; e = await t.read()) {
 			let t = typeof e.value == "string" ? m(e.value) : new Uint8Array(e.value);
-			for (let e = 0; e < t.length; e += T_) yield t.subarray(e, e + T_);
+			for (let e = 0; e < t.length; e += B_) yield t.subarray(e, e + B_);
 		}
 	} finally {
 		t.cancel().catch(() => void 0);
 	}
 }
-var A_ = class {
+var G_ = class {
 	streams = /* @__PURE__ */ new Map();
 	open(e, t) {
-		let n = e + t, r = this.streams.has(n) || [...this.streams.values()].filter((t) => t.from === e).length >= E_;
+		let n = e + t, r = this.streams.has(n) || [...this.streams.values()].filter((t) => t.from === e).length >= V_;
 		return new ReadableStream({
 			start: (t) => {
 				r ? t.error(new i("interrupted", "the sender has too many open streams")) : this.streams.set(n, {
@@ -10198,7 +10387,7 @@ var A_ = class {
 				});
 			},
 			cancel: () => this.remove(n)
-		}, new ByteLengthQueuingStrategy({ highWaterMark: D_ }));
+		}, new ByteLengthQueuingStrategy({ highWaterMark: H_ }));
 	}
 	append(e, t, n, r) {
 		let i = e + t, a = this.streams.get(i);
@@ -10213,7 +10402,7 @@ var A_ = class {
 		for (let [t, { from: n }] of this.streams) n === e && this.fail(t, "the sender has left");
 	}
 	startTimer(e) {
-		return setTimeout(() => this.fail(e, "the stream was idle for a minute"), O_);
+		return setTimeout(() => this.fail(e, "the stream was idle for a minute"), U_);
 	}
 	fail(e, t) {
 		this.streams.get(e)?.controller.error(new i("interrupted", t)), this.remove(e);
@@ -10221,35 +10410,35 @@ var A_ = class {
 	remove(e) {
 		clearTimeout(this.streams.get(e)?.timer), this.streams.delete(e);
 	}
-}, j_ = 8, M_ = new TextDecoder("utf-8", { ignoreBOM: !0 }), N_ = () => crypto.getRandomValues(new Uint8Array(j_));
-function P_(e) {
+}, K_ = 8, q_ = new TextDecoder("utf-8", { ignoreBOM: !0 }), J_ = () => crypto.getRandomValues(new Uint8Array(K_));
+function Y_(e) {
 	let t = m(e);
 	if (t.length === 0 || t.length > 128 || e.startsWith("sotto.")) throw new i("bad_request", "a topic has 1 to 128 bytes, and does not start with \"sotto.\"");
 	return _(t);
 }
-function F_(e, t) {
+function X_(e, t) {
 	if (typeof e != "string" && !(e instanceof Uint8Array)) throw TypeError("the payload must be a string or a Uint8Array");
 	let n = typeof e == "string" ? m(e) : new Uint8Array(e);
 	if (n.length > t) throw new i("too_large", `the payload exceeds ${t} bytes`);
 	return n;
 }
-function I_(e, t) {
+function Z_(e, t) {
 	let [n] = Object.keys(t);
 	if (n) throw TypeError(`unknown option ${n}`);
 	if (typeof e != "string") throw TypeError("option to: want one participant ID");
 }
-function L_(e, t, n) {
+function Q_(e, t, n) {
 	return e.set(t, n), () => {
 		e.get(t) === n && e.delete(t);
 	};
 }
-var R_ = class {
+var $_ = class {
 	channels;
 	listeners = /* @__PURE__ */ new Set();
 	requestHandlers = /* @__PURE__ */ new Map();
 	streamHandlers = /* @__PURE__ */ new Map();
 	pending = /* @__PURE__ */ new Map();
-	streams = new A_();
+	streams = new G_();
 	constructor(e) {
 		this.channels = e, e.endSender = (e) => this.streams.endSender(e), e.deliver = (t) => {
 			try {
@@ -10263,10 +10452,10 @@ var R_ = class {
 		return this.channels.dropped;
 	}
 	async send(e, t, { to: n = "", lossy: r = !1, ...i } = {}) {
-		I_(n, i), P_(e), await this.channels.send({
+		Z_(n, i), Y_(e), await this.channels.send({
 			topic: e,
 			to: n,
-			payload: F_(t, g_)
+			payload: X_(t, j_)
 		}, r);
 	}
 	flush() {
@@ -10281,7 +10470,7 @@ var R_ = class {
 	}
 	async request(e, t, n = "", { timeoutMs: r = 15e3 } = {}) {
 		if (!e) throw new i("bad_request", "a request needs a recipient");
-		let a = N_(), o = h(a, P_(t), F_(n, T_)), s;
+		let a = J_(), o = h(a, Y_(t), X_(n, B_)), s;
 		try {
 			return await new Promise((n, c) => {
 				s = setTimeout(() => c(new i("timeout", `no answer to ${t}`)), r), this.pending.set(e + x(a), (e, r) => {
@@ -10297,19 +10486,19 @@ var R_ = class {
 		}
 	}
 	onRequest(e, t) {
-		return L_(this.requestHandlers, e, t);
+		return Q_(this.requestHandlers, e, t);
 	}
 	async sendStream(e, t, { to: n = "", ...r } = {}) {
-		I_(n, r);
-		let a = N_(), o = (e, ...t) => this.channels.send({
+		Z_(n, r);
+		let a = J_(), o = (e, ...t) => this.channels.send({
 			topic: `sotto.${e}`,
 			to: n,
 			payload: h(a, ...t)
 		});
-		await o("stream", P_(e), F_(t instanceof File ? t.name : "", T_));
+		await o("stream", Y_(e), X_(t instanceof File ? t.name : "", B_));
 		let { interruptions: s } = this.channels, c = 0;
 		try {
-			for await (let e of k_(t instanceof Blob ? t.stream() : t)) if (await o("chunk", g(c++, 4), e), this.channels.interruptions !== s) break;
+			for await (let e of W_(t instanceof Blob ? t.stream() : t)) if (await o("chunk", g(c++, 4), e), this.channels.interruptions !== s) break;
 			if (this.channels.interruptions !== s) throw new i("interrupted", "a failover or a rejoin interrupted the stream");
 		} catch (e) {
 			throw o("chunk", g(c + 1, 4)).catch(() => void 0), e;
@@ -10317,7 +10506,7 @@ var R_ = class {
 		await o("chunk", g(c, 4));
 	}
 	onStream(e, t) {
-		return L_(this.streamHandlers, e, t);
+		return Q_(this.streamHandlers, e, t);
 	}
 	dispatch(e) {
 		let { topic: t, from: n, payload: r } = e;
@@ -10325,9 +10514,9 @@ var R_ = class {
 			for (let n of this.listeners) n.topic === t && queueMicrotask(() => n.listener(e));
 			return;
 		}
-		let i = new C(r), a = i.take(j_);
+		let i = new C(r), a = i.take(K_);
 		if (t === "sotto.chunk") return this.streams.append(n, x(a), i.integer(4), i.take(i.left));
-		let [o, s] = [M_.decode(i.bytes16()), M_.decode(i.take(i.left))];
+		let [o, s] = [q_.decode(i.bytes16()), q_.decode(i.take(i.left))];
 		t === "sotto.response" && this.pending.get(n + x(a))?.(o, s), t === "sotto.request" && this.answerRequest(n, a, o, s);
 		let c = t === "sotto.stream" && this.streamHandlers.get(o);
 		if (!c) return;
@@ -10341,7 +10530,7 @@ var R_ = class {
 	async answerRequest(e, t, n, r) {
 		let i = this.requestHandlers.get(n), a = i ? "" : "not_found", o = /* @__PURE__ */ new Uint8Array();
 		try {
-			o = F_(await i?.(r, e) ?? "", T_);
+			o = X_(await i?.(r, e) ?? "", B_);
 		} catch (e) {
 			a = "internal", reportError(e);
 		}
@@ -10351,16 +10540,16 @@ var R_ = class {
 			payload: h(t, _(m(a)), o)
 		}).catch(() => void 0);
 	}
-}, z_ = {
+}, ev = {
 	reliable: "sotto.reliable.1/",
 	lossy: "sotto.lossy.1/"
-}, B_ = 262144, V_ = 16 << 20, H_ = 15e3, U_ = 1e4, W_ = 20;
-function G_(e) {
+}, tv = 262144, nv = 16 << 20, rv = 15e3, iv = 1e4, av = 20;
+function ov(e) {
 	return new Promise((t) => {
-		setTimeout(t, W_), e && (e.onbufferedamountlow = t);
+		setTimeout(t, av), e && (e.onbufferedamountlow = t);
 	});
 }
-var K_ = class {
+var sv = class {
 	deliver = () => {};
 	endSender = () => {};
 	dropped = 0;
@@ -10377,7 +10566,7 @@ var K_ = class {
 		this.store = e, this.room = t, this.isRequested = n;
 	}
 	startSession() {
-		let e = this.cipher = new w_();
+		let e = this.cipher = new z_();
 		return (t, n) => e.enter(t, n);
 	}
 	handleAction(e) {
@@ -10390,22 +10579,22 @@ var K_ = class {
 		}
 	}
 	send(e, t = !1) {
-		let n = t ? z_.lossy : z_.reliable, r = performance.now() + H_, a = t ? 0 : performance.now() + U_;
+		let n = t ? ev.lossy : ev.reliable, r = performance.now() + rv, a = t ? 0 : performance.now() + iv;
 		return this.enqueue(n, async () => {
 			for (; !await this.trySend(n, e, performance.now() < a);) {
 				if (performance.now() > r) throw new i("network", "the data channel was not writable within 15 seconds");
-				await G_(this.channels.get(n));
+				await ov(this.channels.get(n));
 			}
 		});
 	}
 	flush() {
 		let { interruptions: e } = this;
-		return this.enqueue(z_.reliable, async () => {
-			let t = this.channels.get(z_.reliable), { peer: n } = this.room, r = performance.now() + H_;
+		return this.enqueue(ev.reliable, async () => {
+			let t = this.channels.get(ev.reliable), { peer: n } = this.room, r = performance.now() + rv;
 			if (t) {
 				for (t.close(); t.readyState !== "closed" && this.room.peer === n;) {
 					if (performance.now() > r) throw new i("network", "the server did not take the queued data within 15 seconds");
-					await G_();
+					await ov();
 				}
 				if (!n || this.room.peer !== n) throw new i("session_gone");
 				if (this.interruptions !== e) throw new i("interrupted", "a failover may have lost queued data");
@@ -10429,8 +10618,8 @@ var K_ = class {
 		if (s.policy === "off") throw new i("e2ee_no_key", "data messages need keys; create the room with the encryption preferred or required, not off");
 		if (!c) throw new i("e2ee_unsupported");
 		let l = this.obtainChannel(e);
-		if (l?.readyState !== "open" || l.bufferedAmount > B_) return !1;
-		let { epoch: u, key: d } = await this.room.exportKey(h_);
+		if (l?.readyState !== "open" || l.bufferedAmount > tv) return !1;
+		let { epoch: u, key: d } = await this.room.exportKey(A_);
 		if (d.fill(0), this.store.get().consent.pending.length > 0) throw new i("e2ee_consent");
 		if (n && this.hasJoiningRecipient(c, u, t.to)) return !1;
 		let f = await c.seal(u, {
@@ -10443,18 +10632,18 @@ var K_ = class {
 		let t = this.room.peer?.pc;
 		if (t?.connectionState !== "connected") return;
 		let n = this.channels.get(e);
-		return n && n.readyState !== "closed" || (n = t.createDataChannel(e + crypto.randomUUID(), e === z_.lossy ? { maxRetransmits: 0 } : {}), n.bufferedAmountLowThreshold = B_ / 2, this.channels.set(e, n)), n;
+		return n && n.readyState !== "closed" || (n = t.createDataChannel(e + crypto.randomUUID(), e === ev.lossy ? { maxRetransmits: 0 } : {}), n.bufferedAmountLowThreshold = tv / 2, this.channels.set(e, n)), n;
 	}
 	async detectDeparture(e, t) {
-		let n = performance.now() + U_, r = () => this.store.get().people.some(({ id: t }) => t === e);
-		for (; r() && performance.now() < n;) await G_();
+		let n = performance.now() + iv, r = () => this.store.get().people.some(({ id: t }) => t === e);
+		for (; r() && performance.now() < n;) await ov();
 		this.received.get(e) === t && (this.received.delete(e), r() || this.endSender(e));
 	}
 	receive(e) {
 		let { cipher: t } = this, { label: n, protocol: r } = e;
-		if (!t || !Object.values(z_).some((e) => n.startsWith(e))) return;
+		if (!t || !Object.values(ev).some((e) => n.startsWith(e))) return;
 		let i = Promise.resolve(), a = 0, o = async (e, i) => {
-			for (; t.isEarly(e) && performance.now() < i;) await G_();
+			for (; t.isEarly(e) && performance.now() < i;) await ov();
 			let o = await t.open({
 				label: n,
 				sender: r
@@ -10467,17 +10656,17 @@ var K_ = class {
 				}
 			}) : this.dropped++;
 		};
-		n.startsWith(z_.reliable) && (this.received.set(r, e), e.onclose = () => void i.then(() => this.detectDeparture(r, e))), e.binaryType = "arraybuffer", e.onmessage = ({ data: e }) => {
-			if (typeof e == "string" || a > V_) {
+		n.startsWith(ev.reliable) && (this.received.set(r, e), e.onclose = () => void i.then(() => this.detectDeparture(r, e))), e.binaryType = "arraybuffer", e.onmessage = ({ data: e }) => {
+			if (typeof e == "string" || a > nv) {
 				this.dropped++;
 				return;
 			}
 			a += e.byteLength;
-			let t = performance.now() + H_;
+			let t = performance.now() + rv;
 			i = i.then(() => o(new Uint8Array(e), t)).catch(reportError);
 		};
 	}
-}, q_ = class {
+}, cv = class {
 	oHash;
 	iHash;
 	blockLen;
@@ -10515,31 +10704,31 @@ var K_ = class {
 	destroy() {
 		this.destroyed = !0, this.oHash.destroy(), this.iHash.destroy();
 	}
-}, J_ = (e, t, n) => new q_(e, t).update(n).digest();
-J_.create = (e, t) => new q_(e, t);
+}, lv = (e, t, n) => new cv(e, t).update(n).digest();
+lv.create = (e, t) => new cv(e, t);
 // node_modules/@noble/hashes/hkdf.js
-function Y_(e, t, n) {
-	return Da(e), n === void 0 && (n = new Uint8Array(e.outputLen)), J_(e, n, t);
+function uv(e, t, n) {
+	return Da(e), n === void 0 && (n = new Uint8Array(e.outputLen)), lv(e, n, t);
 }
-var X_ = /* @__PURE__ */ Uint8Array.of(0), Z_ = /* @__PURE__ */ Uint8Array.of();
-function Q_(e, t, n, r = 32) {
+var dv = /* @__PURE__ */ Uint8Array.of(0), fv = /* @__PURE__ */ Uint8Array.of();
+function pv(e, t, n, r = 32) {
 	Da(e), Ta(r, "length");
 	let i = e.outputLen;
 	if (r > 255 * i) throw Error("Length must be <= 255*HashLen");
 	let a = Math.ceil(r / i);
-	n === void 0 ? n = Z_ : Ea(n, void 0, "info");
-	let o = new Uint8Array(a * i), s = J_.create(e, t), c = s._cloneInto(), l = new Uint8Array(s.outputLen);
-	for (let e = 0; e < a; e++) X_[0] = e + 1, c.update(e === 0 ? Z_ : l).update(n).update(X_).digestInto(l), o.set(l, i * e), s._cloneInto(c);
-	return s.destroy(), c.destroy(), ja(l, X_), o.slice(0, r);
+	n === void 0 ? n = fv : Ea(n, void 0, "info");
+	let o = new Uint8Array(a * i), s = lv.create(e, t), c = s._cloneInto(), l = new Uint8Array(s.outputLen);
+	for (let e = 0; e < a; e++) dv[0] = e + 1, c.update(e === 0 ? fv : l).update(n).update(dv).digestInto(l), o.set(l, i * e), s._cloneInto(c);
+	return s.destroy(), c.destroy(), ja(l, dv), o.slice(0, r);
 }
 // node_modules/@noble/hashes/_md.js
-function $_(e, t, n) {
+function mv(e, t, n) {
 	return e & t ^ ~e & n;
 }
-function ev(e, t, n) {
+function hv(e, t, n) {
 	return e & t ^ e & n ^ t & n;
 }
-var tv = class {
+var gv = class {
 	blockLen;
 	outputLen;
 	padOffset;
@@ -10591,7 +10780,7 @@ var tv = class {
 	clone() {
 		return this._cloneInto();
 	}
-}, nv = /* @__PURE__ */ Uint32Array.from([
+}, _v = /* @__PURE__ */ Uint32Array.from([
 	1779033703,
 	3144134277,
 	1013904242,
@@ -10600,7 +10789,7 @@ var tv = class {
 	2600822924,
 	528734635,
 	1541459225
-]), rv = /* @__PURE__ */ Uint32Array.from([
+]), vv = /* @__PURE__ */ Uint32Array.from([
 	1116352408,
 	1899447441,
 	3049323471,
@@ -10665,7 +10854,7 @@ var tv = class {
 	2756734187,
 	3204031479,
 	3329325298
-]), iv = /* @__PURE__ */ new Uint32Array(64), av = class extends tv {
+]), yv = /* @__PURE__ */ new Uint32Array(64), bv = class extends gv {
 	constructor(e) {
 		super(64, e, 8, !1);
 	}
@@ -10686,63 +10875,63 @@ var tv = class {
 		this.A = e | 0, this.B = t | 0, this.C = n | 0, this.D = r | 0, this.E = i | 0, this.F = a | 0, this.G = o | 0, this.H = s | 0;
 	}
 	process(e, t) {
-		for (let n = 0; n < 16; n++, t += 4) iv[n] = e.getUint32(t, !1);
+		for (let n = 0; n < 16; n++, t += 4) yv[n] = e.getUint32(t, !1);
 		for (let e = 16; e < 64; e++) {
-			let t = iv[e - 15], n = iv[e - 2], r = Na(t, 7) ^ Na(t, 18) ^ t >>> 3, i = Na(n, 17) ^ Na(n, 19) ^ n >>> 10;
-			iv[e] = i + iv[e - 7] + r + iv[e - 16] | 0;
+			let t = yv[e - 15], n = yv[e - 2], r = Na(t, 7) ^ Na(t, 18) ^ t >>> 3, i = Na(n, 17) ^ Na(n, 19) ^ n >>> 10;
+			yv[e] = i + yv[e - 7] + r + yv[e - 16] | 0;
 		}
 		let { A: n, B: r, C: i, D: a, E: o, F: s, G: c, H: l } = this;
 		for (let e = 0; e < 64; e++) {
-			let t = Na(o, 6) ^ Na(o, 11) ^ Na(o, 25), u = l + t + $_(o, s, c) + rv[e] + iv[e] | 0, d = (Na(n, 2) ^ Na(n, 13) ^ Na(n, 22)) + ev(n, r, i) | 0;
+			let t = Na(o, 6) ^ Na(o, 11) ^ Na(o, 25), u = l + t + mv(o, s, c) + vv[e] + yv[e] | 0, d = (Na(n, 2) ^ Na(n, 13) ^ Na(n, 22)) + hv(n, r, i) | 0;
 			l = c, c = s, s = o, o = a + u | 0, a = i, i = r, r = n, n = u + d | 0;
 		}
 		n = n + this.A | 0, r = r + this.B | 0, i = i + this.C | 0, a = a + this.D | 0, o = o + this.E | 0, s = s + this.F | 0, c = c + this.G | 0, l = l + this.H | 0, this.set(n, r, i, a, o, s, c, l);
 	}
 	roundClean() {
-		ja(iv);
+		ja(yv);
 	}
 	destroy() {
 		this.set(0, 0, 0, 0, 0, 0, 0, 0), ja(this.buffer);
 	}
-}, ov = class extends av {
-	A = nv[0] | 0;
-	B = nv[1] | 0;
-	C = nv[2] | 0;
-	D = nv[3] | 0;
-	E = nv[4] | 0;
-	F = nv[5] | 0;
-	G = nv[6] | 0;
-	H = nv[7] | 0;
+}, xv = class extends bv {
+	A = _v[0] | 0;
+	B = _v[1] | 0;
+	C = _v[2] | 0;
+	D = _v[3] | 0;
+	E = _v[4] | 0;
+	F = _v[5] | 0;
+	G = _v[6] | 0;
+	H = _v[7] | 0;
 	constructor() {
 		super(32);
 	}
-}, sv = /* @__PURE__ */ Ra(() => new ov(), /* @__PURE__ */ za(1)), { subtle: cv } = crypto, lv = {
+}, Sv = /* @__PURE__ */ Ra(() => new xv(), /* @__PURE__ */ za(1)), { subtle: Cv } = crypto, wv = {
 	identify: 1,
 	identity: 2,
 	open: 3,
 	accept: 4,
 	data: 5,
 	reset: 6
-}, uv = {
+}, Tv = {
 	unknown: 1,
 	identity: 2,
 	version: 3,
 	refused: 4,
 	expired: 5,
 	busy: 6
-}, dv = 1, fv = 204800, pv = 7948800, mv = 16, hv = 25, gv = 16, _v = (e, t) => m(`sotto ${e} 1 ${t}`), vv = g(0, 1);
-async function yv(e, t, n) {
+}, Ev = 1, Dv = 204800, Ov = 7948800, kv = 16, Av = 25, jv = 16, Mv = (e, t) => m(`sotto ${e} 1 ${t}`), Nv = g(0, 1);
+async function Pv(e, t, n) {
 	let r = new C(t);
-	if (r.integer(1) !== lv.identity) throw S();
+	if (r.integer(1) !== wv.identity) throw S();
 	let a = r.bytes16(), o = r.integer(1);
 	if (o < 1 || o > 5) throw S();
 	let s = Array.from({ length: o }, () => r.bytes16()), c = r.bytes16();
 	r.end();
 	let l = await ca(s, e.roots, n);
 	if (!l?.names.includes(e.domain)) throw new i("untrusted", "certificate not trusted for the domain");
-	if (!await aa(l, h(_v(e.service, "identity"), vv, a), c)) throw new i("untrusted", "invalid identity signature");
+	if (!await aa(l, h(Mv(e.service, "identity"), Nv, a), c)) throw new i("untrusted", "invalid identity signature");
 	let u = new C(a);
-	if (u.integer(1) !== dv) throw S();
+	if (u.integer(1) !== Ev) throw S();
 	let d = String.fromCharCode(...u.take(u.integer(1) + 1)), [f, p] = [u.integer(8), u.integer(8)], m = /* @__PURE__ */ new Map();
 	for (let e = u.integer(1); e > 0; e--) {
 		let e = u.integer(2);
@@ -10750,7 +10939,7 @@ async function yv(e, t, n) {
 		m.set(e, u.bytes16());
 	}
 	if (u.end(), d !== e.domain) throw new i("untrusted", "identity is for a different domain");
-	if (n < f * 1e3 || n >= p * 1e3 || p - f > pv) throw new i("stale", "identity out of date");
+	if (n < f * 1e3 || n >= p * 1e3 || p - f > Ov) throw new i("stale", "identity out of date");
 	return {
 		service: e.service,
 		domain: d,
@@ -10760,7 +10949,7 @@ async function yv(e, t, n) {
 		chain: s
 	};
 }
-async function bv(e) {
+async function Fv(e) {
 	if (e.keys.has(1) && await bo()) return {
 		suite: 1,
 		kem: go
@@ -10771,27 +10960,27 @@ async function bv(e) {
 	};
 	throw new i("untrusted", "no common cipher suite");
 }
-async function xv(e, t, n) {
-	let r = await n.generate(), i = h(g(lv.open, 1), g(dv, 1), g(t, 2), e.hash), { enc: a, context: o } = await da(n, la, e.keys.get(t), h(_v(e.service, "open"), vv, i)), s = h(i, _(a), _(await o.seal(r.publicKey))), c = await o.export(`sotto ${e.service} 1 static`, 32);
+async function Iv(e, t, n) {
+	let r = await n.generate(), i = h(g(wv.open, 1), g(Ev, 1), g(t, 2), e.hash), { enc: a, context: o } = await da(n, la, e.keys.get(t), h(Mv(e.service, "open"), Nv, i)), s = h(i, _(a), _(await o.seal(r.publicKey))), c = await o.export(`sotto ${e.service} 1 static`, 32);
 	return {
 		frame: s,
-		finish: (t) => Sv(e.service, n, r, c, s, t)
+		finish: (t) => Lv(e.service, n, r, c, s, t)
 	};
 }
-async function Sv(e, t, n, r, a, o) {
+async function Lv(e, t, n, r, a, o) {
 	let s = new C(o);
-	if (s.integer(1) !== lv.accept) throw S();
-	let c = s.take(mv), l = s.bytes16(), u = s.take(32);
+	if (s.integer(1) !== wv.accept) throw S();
+	let c = s.take(kv), l = s.bytes16(), u = s.take(32);
 	s.end();
-	let d = await Cv(e, r, await (await fa(t, ua, n, l, h(_v(e, "accept"), vv, await ee(a), c))).export(`sotto ${e} 1 ephemeral`, 32), a, o.slice(0, -32));
+	let d = await Rv(e, r, await (await fa(t, ua, n, l, h(Mv(e, "accept"), Nv, await ee(a), c))).export(`sotto ${e} 1 ephemeral`, 32), a, o.slice(0, -32));
 	if (!v(u, d.confirm)) throw new i("untrusted", "key confirmation failed");
-	return new wv(e, c, d.binding, d.toService, d.toClient);
+	return new zv(e, c, d.binding, d.toService, d.toClient);
 }
-async function Cv(e, t, n, r, i) {
-	let a = [r, i].flatMap((e) => [g(e.length, 4), e]), o = await ee(h(_v(e, "transcript"), vv, ...a)), s = Y_(sv, n, t);
+async function Rv(e, t, n, r, i) {
+	let a = [r, i].flatMap((e) => [g(e.length, 4), e]), o = await ee(h(Mv(e, "transcript"), Nv, ...a)), s = uv(Sv, n, t);
 	for (let e of [t, n]) e.fill(0);
-	let c = (t, n) => Q_(sv, s, h(_v(e, t), vv, o), n), l = async (e) => {
-		let t = c(`${e} key`, 32), n = await cv.importKey("raw", t, "AES-GCM", !1, ["encrypt", "decrypt"]);
+	let c = (t, n) => pv(Sv, s, h(Mv(e, t), Nv, o), n), l = async (e) => {
+		let t = c(`${e} key`, 32), n = await Cv.importKey("raw", t, "AES-GCM", !1, ["encrypt", "decrypt"]);
 		return t.fill(0), {
 			key: n,
 			iv: c(`${e} iv`, 12)
@@ -10804,7 +10993,7 @@ async function Cv(e, t, n, r, i) {
 	};
 	return s.fill(0), u;
 }
-var wv = class {
+var zv = class {
 	id;
 	binding;
 	service;
@@ -10816,15 +11005,15 @@ var wv = class {
 		this.service = e, this.id = t, this.binding = n, this.out = r, this.in = i;
 	}
 	async seal(e) {
-		let t = h(g(lv.data, 1), this.id, g(this.sent++, 8));
-		if (t.length + e.length + gv > fv) throw new i("too_large");
-		return h(t, new Uint8Array(await cv.encrypt(this.parameters(1, this.out, t), this.out.key, e)));
+		let t = h(g(wv.data, 1), this.id, g(this.sent++, 8));
+		if (t.length + e.length + jv > Dv) throw new i("too_large");
+		return h(t, new Uint8Array(await Cv.encrypt(this.parameters(1, this.out, t), this.out.key, e)));
 	}
 	async open(e) {
-		let t = e.slice(0, hv);
-		if (!v(t, h(g(lv.data, 1), this.id, g(this.came++, 8)))) throw S();
+		let t = e.slice(0, Av);
+		if (!v(t, h(g(wv.data, 1), this.id, g(this.came++, 8)))) throw S();
 		try {
-			return new Uint8Array(await cv.decrypt(this.parameters(2, this.in, t), this.in.key, e.slice(hv)));
+			return new Uint8Array(await Cv.decrypt(this.parameters(2, this.in, t), this.in.key, e.slice(Av)));
 		} catch {
 			throw S();
 		}
@@ -10836,21 +11025,21 @@ var wv = class {
 		}), {
 			name: "AES-GCM",
 			iv: r,
-			additionalData: h(_v(this.service, "frame"), vv, g(e, 1), n)
+			additionalData: h(Mv(this.service, "frame"), Nv, g(e, 1), n)
 		};
 	}
 };
-function Tv(e) {
+function Bv(e) {
 	let t = m(e), n = new Uint8Array(Math.ceil(t.length / 256) * 256).fill(32);
 	return n.set(t), n;
 }
 // src/lib/account/line.ts
-var Ev = 2e4, Dv = 6e4, Ov = 33e5, kv = class extends i {
+var Vv = 2e4, Hv = 6e4, Uv = 33e5, Wv = class extends i {
 	reason;
 	constructor(e) {
-		super(e === uv.busy ? "busy" : e === uv.version ? "unsupported_version" : "interrupted", `reset ${e}`), this.reason = e;
+		super(e === Tv.busy ? "busy" : e === Tv.version ? "unsupported_version" : "interrupted", `reset ${e}`), this.reason = e;
 	}
-}, Av = class {
+}, Gv = class {
 	socket;
 	queue = [];
 	wake = () => {};
@@ -10878,7 +11067,7 @@ var Ev = 2e4, Dv = 6e4, Ov = 33e5, kv = class extends i {
 	}
 	async expect(e) {
 		let t = await this.receive();
-		if (t[0] === lv.reset) throw new kv(t[t.length - 1] ?? 0);
+		if (t[0] === wv.reset) throw new Wv(t[t.length - 1] ?? 0);
 		if (t[0] !== e) throw new i("sealed", "unexpected frame type");
 		return t;
 	}
@@ -10889,7 +11078,7 @@ var Ev = 2e4, Dv = 6e4, Ov = 33e5, kv = class extends i {
 	close() {
 		this.socket.close();
 	}
-}, jv = class {
+}, Kv = class {
 	session;
 	since = Date.now();
 	received = 0;
@@ -10903,7 +11092,7 @@ var Ev = 2e4, Dv = 6e4, Ov = 33e5, kv = class extends i {
 		this.frames = e, this.session = t, this.id = n, this.read();
 	}
 	get usable() {
-		return !this.over && Date.now() - this.since < Ov;
+		return !this.over && Date.now() - this.since < Uv;
 	}
 	ask(e) {
 		return new Promise((t, n) => {
@@ -10911,7 +11100,7 @@ var Ev = 2e4, Dv = 6e4, Ov = 33e5, kv = class extends i {
 			this.waiting.set(String(e[this.id]), {
 				resolve: t,
 				reject: n
-			}), clearTimeout(this.idle), this.sending = this.sending.then(async () => this.frames.send(await this.session.seal(Tv(JSON.stringify(e))))).catch((e) => this.end(e instanceof i ? e : new i("interrupted", String(e))));
+			}), clearTimeout(this.idle), this.sending = this.sending.then(async () => this.frames.send(await this.session.seal(Bv(JSON.stringify(e))))).catch((e) => this.end(e instanceof i ? e : new i("interrupted", String(e))));
 		});
 	}
 	end(e) {
@@ -10922,14 +11111,14 @@ var Ev = 2e4, Dv = 6e4, Ov = 33e5, kv = class extends i {
 	async read() {
 		try {
 			for (;;) {
-				let e = await this.session.open(await this.frames.expect(lv.data)), t = JSON.parse(new TextDecoder().decode(e)), n = String(t[this.id]);
-				this.received++, this.waiting.get(n)?.resolve(t), this.waiting.delete(n), this.waiting.size > 0 || (clearTimeout(this.idle), this.idle = setTimeout(() => this.end(new i("interrupted", "idle")), Dv));
+				let e = await this.session.open(await this.frames.expect(wv.data)), t = JSON.parse(new TextDecoder().decode(e)), n = String(t[this.id]);
+				this.received++, this.waiting.get(n)?.resolve(t), this.waiting.delete(n), this.waiting.size > 0 || (clearTimeout(this.idle), this.idle = setTimeout(() => this.end(new i("interrupted", "idle")), Hv));
 			}
 		} catch (e) {
 			this.end(e instanceof i ? e : new i("sealed", String(e)));
 		}
 	}
-}, Mv = class {
+}, qv = class {
 	way;
 	peer = null;
 	line = null;
@@ -10937,11 +11126,11 @@ var Ev = 2e4, Dv = 6e4, Ov = 33e5, kv = class extends i {
 		this.way = e;
 	}
 	async ask(e, t) {
-		let n = Date.now() + Ev;
+		let n = Date.now() + Vv;
 		for (let r = 0;; r++) {
-			let a = await Pv(n, this.open()), o = a.received;
+			let a = await Yv(n, this.open()), o = a.received;
 			try {
-				return await Pv(n, a.ask(typeof e == "function" ? await e() : e));
+				return await Yv(n, a.ask(typeof e == "function" ? await e() : e));
 			} catch (e) {
 				if (e instanceof i && e.code === "network" && a.received === o && a.end(new i("interrupted", "no response")), !t || r > 0 || !(e instanceof i) || e.code !== "interrupted") throw e;
 			}
@@ -10958,33 +11147,33 @@ var Ev = 2e4, Dv = 6e4, Ov = 33e5, kv = class extends i {
 		for (let e = 0;; e++) try {
 			return await this.handshake();
 		} catch (t) {
-			if (!(t instanceof kv) || t.reason !== uv.identity || e > 0) throw t;
+			if (!(t instanceof Wv) || t.reason !== Tv.identity || e > 0) throw t;
 			this.peer = null;
 		}
 	}
 	async handshake() {
 		let { url: e, protocol: t, trust: n, greet: r, id: i, connect: a = (e, t) => new WebSocket(e, t) } = this.way, o = a(e, t);
 		try {
-			let e = new Av(o);
-			await Pv(Date.now() + Ev, e.opened()), (!this.peer || Date.now() >= this.peer.until) && (e.send(new Uint8Array([lv.identify])), this.peer = await yv(n, await e.expect(lv.identity), Date.now()));
-			let { suite: t, kem: a } = await bv(this.peer), s = await xv(this.peer, t, a);
+			let e = new Gv(o);
+			await Yv(Date.now() + Vv, e.opened()), (!this.peer || Date.now() >= this.peer.until) && (e.send(new Uint8Array([wv.identify])), this.peer = await Pv(n, await e.expect(wv.identity), Date.now()));
+			let { suite: t, kem: a } = await Fv(this.peer), s = await Iv(this.peer, t, a);
 			e.send(s.frame);
-			let c = new jv(e, await s.finish(await e.expect(lv.accept)), i);
+			let c = new Kv(e, await s.finish(await e.expect(wv.accept)), i);
 			return await r?.(c), c;
 		} catch (e) {
 			throw o.close(), e;
 		}
 	}
 };
-async function Nv(e, t, n = (e, t) => new WebSocket(e, t)) {
-	let r = new Av(n(e, t));
+async function Jv(e, t, n = (e, t) => new WebSocket(e, t)) {
+	let r = new Gv(n(e, t));
 	try {
-		return await Pv(Date.now() + Ev, r.opened().then(() => (r.send(new Uint8Array([lv.identify])), r.expect(lv.identity))));
+		return await Yv(Date.now() + Vv, r.opened().then(() => (r.send(new Uint8Array([wv.identify])), r.expect(wv.identity))));
 	} finally {
 		r.close();
 	}
 }
-async function Pv(e, t) {
+async function Yv(e, t) {
 	let n, r = new Promise((t, r) => {
 		n = setTimeout(() => r(new i("network", "request timed out")), Math.max(0, e - Date.now()));
 	});
@@ -10995,15 +11184,15 @@ async function Pv(e, t) {
 	}
 }
 // src/lib/account/identity.ts
-function Fv(e) {
+function Xv(e) {
 	return e.startsWith("b_");
 }
-var Iv = class extends i {}, Lv = class {
+var Zv = class extends i {}, Qv = class {
 	domain;
 	asking;
 	nonce = "";
 	constructor(e, t, n) {
-		this.domain = e.domain, this.asking = new Mv({
+		this.domain = e.domain, this.asking = new qv({
 			url: `${t.replace(/^http/, "ws")}/identity/${e.domain}`,
 			protocol: "sotto.identity.v1",
 			id: "id",
@@ -11021,9 +11210,9 @@ var Iv = class extends i {}, Lv = class {
 		if (s === "use_dpop_nonce" && o && n.device) {
 			let r = await this.send(e, t, n);
 			if (r.status < 400) return r.body;
-			throw Rv(r);
+			throw $v(r);
 		}
-		throw Rv({
+		throw $v({
 			status: r,
 			headers: i,
 			body: a
@@ -11060,26 +11249,26 @@ var Iv = class extends i {}, Lv = class {
 		};
 	}
 };
-function Rv({ headers: e, body: t }) {
+function $v({ headers: e, body: t }) {
 	let { type: n, code: r = "internal", detail: a = "" } = t ?? {};
-	return n === "/problems/device-unmanaged" ? new Iv(r, a) : new i(n === "/problems/sso-address-subject" ? "sso_address_subject" : r, a, 1e3 * (Number(e["retry-after"]) || 0));
+	return n === "/problems/device-unmanaged" ? new Zv(r, a) : new i(n === "/problems/sso-address-subject" ? "sso_address_subject" : r, a, 1e3 * (Number(e["retry-after"]) || 0));
 }
 // src/lib/account/issuer.ts
-var zv = 16, Bv = ({ domain: e, roots: t }) => Promise.all(t.map(async (t) => y((await ee(h(m(e), g(0, 1), t))).subarray(0, zv))));
-async function Vv(e) {
-	return (await Bv(e)).join(".");
+var ey = 16, ty = ({ domain: e, roots: t }) => Promise.all(t.map(async (t) => y((await ee(h(m(e), g(0, 1), t))).subarray(0, ey))));
+async function ny(e) {
+	return (await ty(e)).join(".");
 }
-function Hv(e) {
-	return Uv(e, async (e, t) => t);
+function ry(e) {
+	return iy(e, async (e, t) => t);
 }
-async function Uv({ known: e, pinned: t, expected: n, origin: r, connect: i }, a) {
-	let o = t ? "account" : n ? "fingerprint" : "server", s = o === "fingerprint" ? await Wv(e, n) : e, c = new Lv(s, r, i);
+async function iy({ known: e, pinned: t, expected: n, origin: r, connect: i }, a) {
+	let o = t ? "account" : n ? "fingerprint" : "server", s = o === "fingerprint" ? await ay(e, n) : e, c = new Qv(s, r, i);
 	try {
 		let [, e = ""] = (await c.request("GET", "/v1/issuer")).split("."), { at: t, keys: n } = JSON.parse(new TextDecoder().decode(b(e))), r = Date.parse(t) - Date.now();
 		return await a(c, {
 			service: {
 				domain: s.domain,
-				fingerprint: await Vv(s),
+				fingerprint: await ny(s),
 				basis: o
 			},
 			keys: n.map(b),
@@ -11089,8 +11278,8 @@ async function Uv({ known: e, pinned: t, expected: n, origin: r, connect: i }, a
 		c.close();
 	}
 }
-async function Wv(e, t) {
-	let n = await Bv(e), r = e.roots.filter((e, r) => t.split(".").includes(n[r]));
+async function ay(e, t) {
+	let n = await ty(e), r = e.roots.filter((e, r) => t.split(".").includes(n[r]));
 	if (r.length === 0) throw new i("identity_changed", "the identity service does not have the expected fingerprint");
 	return {
 		domain: e.domain,
@@ -11098,7 +11287,7 @@ async function Wv(e, t) {
 	};
 }
 // src/lib/account/trust.ts
-async function Gv(e) {
+async function oy(e) {
 	let t;
 	try {
 		t = await e("/api/v1/identity", {
@@ -11111,9 +11300,9 @@ async function Gv(e) {
 	}
 	if (t.status === 404) return null;
 	if (!t.ok) throw new i("network", `status ${t.status}`);
-	return Kv(await t.json().catch(() => null));
+	return sy(await t.json().catch(() => null));
 }
-function Kv(e) {
+function sy(e) {
 	let { domain: t, roots: n } = e ?? {};
 	if (typeof t != "string" || !Array.isArray(n) || n.length === 0) throw new i("internal", "no identity");
 	return {
@@ -11121,22 +11310,22 @@ function Kv(e) {
 		roots: n.map((e) => b(String(e)))
 	};
 }
-function qv(e, t) {
+function cy(e, t) {
 	return e.domain === t.domain && e.roots.some((e) => t.roots.some((t) => v(e, t)));
 }
-async function Jv({ domain: e, roots: t }) {
-	return [e, ...await Promise.all(t.map(async (e) => Yv(await ee(e))))];
+async function ly({ domain: e, roots: t }) {
+	return [e, ...await Promise.all(t.map(async (e) => uy(await ee(e))))];
 }
-function Yv(e) {
+function uy(e) {
 	return x(e).toUpperCase().replace(/..(?=.)/g, "$&:");
 }
 // src/lib/account/kmstrust.ts
-async function Xv(e, t) {
-	let n = await Uv(e, async (e, { service: t, clockOffsetMs: n }) => {
+async function dy(e, t) {
+	let n = await iy(e, async (e, { service: t, clockOffsetMs: n }) => {
 		let r = `connector@${t.domain}.bot.invalid`, { kms: a } = await e.request("GET", `/v1/bootstrap?email=${encodeURIComponent(r)}`);
 		if (!a) throw new i("no_keys");
 		return {
-			...Kv(a),
+			...sy(a),
 			service: t,
 			clockOffsetMs: n,
 			chain: []
@@ -11144,10 +11333,10 @@ async function Xv(e, t) {
 	});
 	if (!t) return n;
 	try {
-		let t = await Nv(`${e.origin.replace(/^http/, "ws")}/kms/${n.domain}`, "sotto.kms.v1", e.connect);
+		let t = await Jv(`${e.origin.replace(/^http/, "ws")}/kms/${n.domain}`, "sotto.kms.v1", e.connect);
 		return {
 			...n,
-			chain: (await yv({
+			chain: (await Pv({
 				service: "kms",
 				domain: n.domain,
 				roots: n.roots
@@ -11158,9 +11347,9 @@ async function Xv(e, t) {
 	}
 }
 // sdk/src/identity.ts
-function Zv(e, t) {
+function fy(e, t) {
 	let { origin: n } = new URL(e), r = async () => {
-		let e = await Gv((e, t) => fetch(n + String(e), t));
+		let e = await oy((e, t) => fetch(n + String(e), t));
 		if (!e) throw new i("no_accounts");
 		return {
 			known: e,
@@ -11171,14 +11360,14 @@ function Zv(e, t) {
 	};
 	return {
 		prove: async () => null,
-		fetchIssuer: async () => Hv(await r()),
-		fetchKmsTrust: async (e) => Xv(await r(), e)
+		fetchIssuer: async () => ry(await r()),
+		fetchKmsTrust: async (e) => dy(await r(), e)
 	};
 }
-function Qv(e, t) {
+function py(e, t) {
 	if (!(e instanceof MediaStreamTrack) || e.kind !== t || e.readyState !== "live") throw TypeError(`want a live ${t} MediaStreamTrack`);
 }
-function $v(e, t = e) {
+function my(e, t = e) {
 	if (e.readyState === "ended") throw new Ce("missing", "the track has ended");
 	let n = e.clone();
 	n.enabled = !0;
@@ -11191,7 +11380,7 @@ function $v(e, t = e) {
 	}, 100);
 	return n;
 }
-var ey = class extends we {
+var hy = class extends we {
 	supplied = /* @__PURE__ */ new Map();
 	processors = /* @__PURE__ */ new Map();
 	async open(e, t = !1) {
@@ -11204,13 +11393,13 @@ var ey = class extends we {
 	async acquireDevice(e, t, n) {
 		let r = this.supplied.get(e)?.[0];
 		return r ? {
-			device: $v(r),
+			device: my(r),
 			problem: ""
 		} : super.acquireDevice(e, t, n);
 	}
 	async acquireScreen() {
 		let e = this.supplied.get("screen")?.filter(({ kind: e, readyState: t, enabled: n }) => e === "video" || t === "live" && n);
-		return e ? new MediaStream(e.map((e) => $v(e))) : super.acquireScreen();
+		return e ? new MediaStream(e.map((e) => my(e))) : super.acquireScreen();
 	}
 	async applyEffects(e, t, n) {
 		let r = this.processors.get(e);
@@ -11222,8 +11411,8 @@ var ey = class extends we {
 		return n.addEventListener("abort", () => i.abort()), this.awaitEffect(t, n, async () => {
 			try {
 				let e = await r(t, i.signal);
-				Qv(e, t.kind);
-				let n = $v(e, t);
+				py(e, t.kind);
+				let n = my(e, t);
 				return i.signal.addEventListener("abort", () => n.stop()), {
 					track: n,
 					stop: () => i.abort()
@@ -11237,17 +11426,17 @@ var ey = class extends we {
 	}
 };
 // sdk/src/origin.ts
-function ty(e) {
+function gy(e) {
 	return (t) => {
 		throw globalThis.WebSocket ? !(t instanceof i) || t.code !== "network" || t.retryAfterMs > 0 || !globalThis.location ? t : new i("network", `cannot connect to ${e}: check that its setting server.embedders lists "${location.origin}", that it is reachable, and that this browser trusts its certificate`) : new i("network", "there is no WebSocket: use Node.js 22, or node --experimental-websocket");
 	};
 }
 // src/lib/meeting/audio.ts
-var ny = [
+var _y = [
 	523.25,
 	659.25,
 	783.99
-], ry = 1400, iy = class {
+], vy = 1400, yy = class {
 	holder;
 	sinks = /* @__PURE__ */ new Map();
 	tracks = /* @__PURE__ */ new WeakMap();
@@ -11272,44 +11461,44 @@ var ny = [
 		for (let t of this.sinks.values()) t.muted = e;
 	}
 	async selectSpeaker(e) {
-		ke() && await document.createElement("audio").setSinkId(e), ye("speaker", e), await Promise.all([...this.sinks.values()].map((e) => oy(e)));
+		ke() && await document.createElement("audio").setSinkId(e), ye("speaker", e), await Promise.all([...this.sinks.values()].map((e) => xy(e)));
 	}
 	async updateSpeaker() {
 		let e = (await Ae()).speaker.some((e) => e.id === ve("speaker"));
-		await Promise.all([...this.sinks.values()].map((t) => oy(t, e)));
+		await Promise.all([...this.sinks.values()].map((t) => xy(t, e)));
 	}
-	async chime(e = ny) {
+	async chime(e = _y) {
 		let t = new AudioContext(), n = t.createMediaStreamDestination(), r = document.createElement("audio");
-		await oy(r);
+		await xy(r);
 		let i = t.currentTime + .05;
 		e.forEach((e, r) => {
 			let a = t.createOscillator(), o = t.createGain(), s = i + r * .18;
 			a.frequency.value = e, o.gain.setValueAtTime(0, s), o.gain.linearRampToValueAtTime(.22, s + .02), o.gain.exponentialRampToValueAtTime(.001, s + .9), a.connect(o).connect(n), a.start(s), a.stop(s + .9);
-		}), r.srcObject = n.stream, await r.play().catch(() => void 0), await new Promise((e) => setTimeout(e, ry)), r.srcObject = null, await t.close();
+		}), r.srcObject = n.stream, await r.play().catch(() => void 0), await new Promise((e) => setTimeout(e, vy)), r.srcObject = null, await t.close();
 	}
 	add(e) {
 		let t = document.createElement("audio");
 		return t.autoplay = !0, t.muted = this.muted, t.dataset.mid = e, this.holder.append(t), this.sinks.set(e, t), t;
 	}
 	async attachTrack(e, t) {
-		this.tracks.set(e, t), await oy(e), this.tracks.get(e) === t && (e.srcObject = new MediaStream([t]), this.play(e));
+		this.tracks.set(e, t), await xy(e), this.tracks.get(e) === t && (e.srcObject = new MediaStream([t]), this.play(e));
 	}
 	play(e) {
 		e.play().catch((e) => {
 			e instanceof DOMException && e.name === "NotAllowedError" && this.blocked(!0);
 		});
 	}
-}, ay = /* @__PURE__ */ new WeakMap();
-async function oy(e, t = !0) {
+}, by = /* @__PURE__ */ new WeakMap();
+async function xy(e, t = !0) {
 	if (!ke()) return;
-	let n = Promise.resolve(ay.get(e)).then(() => {
+	let n = Promise.resolve(by.get(e)).then(() => {
 		let n = t ? ve("speaker") : "";
 		return n === e.sinkId ? void 0 : e.setSinkId(n);
 	}).catch(() => void 0);
-	ay.set(e, n), await n, ay.get(e) !== n && await ay.get(e);
+	by.set(e, n), await n, by.get(e) !== n && await by.get(e);
 }
 // sdk/src/playback.ts
-var sy = (e, t) => `${e}/${t}`, cy = class extends iy {
+var Sy = (e, t) => `${e}/${t}`, Cy = class extends yy {
 	volumes = /* @__PURE__ */ new Map();
 	container;
 	store;
@@ -11323,7 +11512,7 @@ var sy = (e, t) => `${e}/${t}`, cy = class extends iy {
 		super.sync(e), this.volumes.size > 0 && this.applyVolumes();
 	}
 	applyVolumes() {
-		let { slots: e, people: t } = this.store.get(), n = new Map(t.flatMap(({ id: e, tracks: t }) => t.map((t) => [t.id, sy(e, t.source)])));
+		let { slots: e, people: t } = this.store.get(), n = new Map(t.flatMap(({ id: e, tracks: t }) => t.map((t) => [t.id, Sy(e, t.source)])));
 		for (let t of this.container.querySelectorAll("audio")) {
 			let r = e.find(({ mid: e }) => e === t.dataset.mid)?.track ?? "", i = this.volumes.get(n.get(r) ?? "") ?? 1;
 			t.volume = i, t.muted = i === 0;
@@ -11331,7 +11520,7 @@ var sy = (e, t) => `${e}/${t}`, cy = class extends iy {
 	}
 };
 // sdk/src/trackstats.ts
-function ly(e, t) {
+function wy(e, t) {
 	let n = (...e) => [...t.values()].filter(({ type: t }) => e.includes(t)), r = (e, t) => Math.max(0, ...e.map((e) => Number(e[t] ?? 0))), i = (t, n) => {
 		let r = e.get(t.id);
 		return r && Math.max(0, Number(t[n]) - Number(r[n])) * 1e3 / (t.timestamp - r.timestamp) || 0;
@@ -11351,15 +11540,15 @@ function ly(e, t) {
 	};
 }
 // sdk/src/tracks.ts
-var uy = [
+var Ty = [
 	"microphone",
 	"camera",
 	"screen"
-], dy = 1e3;
-function fy(e, t = [...uy, "screen-audio"]) {
+], Ey = 1e3;
+function Dy(e, t = [...Ty, "screen-audio"]) {
 	if (!t.includes(e)) throw TypeError(`source ${e}: want one of ${t.join(", ")}`);
 }
-var py = class {
+var Oy = class {
 	parts;
 	subscriptions = /* @__PURE__ */ new Map();
 	subscribing = Promise.resolve();
@@ -11368,40 +11557,40 @@ var py = class {
 	}
 	async publish(e, t, n) {
 		let { store: r, media: a, publishing: o } = this.parts;
-		fy(e, n ? ["screen"] : uy), Qv(t, e === "microphone" ? "audio" : "video"), n && Qv(n, "audio");
+		Dy(e, n ? ["screen"] : Ty), py(t, e === "microphone" ? "audio" : "video"), n && py(n, "audio");
 		for (let t of n ? [e, "screen-audio"] : [e]) if (!Fe(r.get(), t)) throw new i("forbidden", `the token does not allow the source ${t}`);
 		let s = n ? [t, n] : [t];
 		if (a.supplied.set(e, s), this.closeSource(e), this.followTracks(e, t, s), e !== "screen" && t.enabled || await o.set(e, !1), t.enabled && (a.supplied.get(e) === s && await o.set(e, !0), !r.get().own[e].on)) throw new i("interrupted", `the source ${e} was turned off or refused`);
 	}
 	async unpublish(e) {
-		fy(e, uy), this.parts.media.supplied.delete(e), this.closeSource(e), await this.parts.publishing.set(e, !1);
+		Dy(e, Ty), this.parts.media.supplied.delete(e), this.closeSource(e), await this.parts.publishing.set(e, !1);
 	}
 	async setProcessor(e, t) {
-		fy(e, ["microphone", "camera"]), t ? this.parts.media.processors.set(e, t) : this.parts.media.processors.delete(e), await this.parts.publishing.reopen(e);
+		Dy(e, ["microphone", "camera"]), t ? this.parts.media.processors.set(e, t) : this.parts.media.processors.delete(e), await this.parts.publishing.reopen(e);
 	}
 	async setSubscribed(e, t, n) {
 		let { store: r, room: a } = this.parts;
-		if (fy(t), n && !Fe(r.get(), "subscribe")) throw new i("forbidden", "the token does not allow subscribing");
+		if (Dy(t), n && !Fe(r.get(), "subscribe")) throw new i("forbidden", "the token does not allow subscribing");
 		let o = this.subscribing.then(async () => {
-			this.subscriptions.set(sy(e, t), n), a.subscribe();
+			this.subscriptions.set(Sy(e, t), n), a.subscribe();
 			let r = this.findTrackId(e, t);
 			!n && r && a.peer && await a.ask("unsubscribe", { tracks: [r] });
 		});
 		this.subscribing = o.catch(() => void 0), await o;
 	}
 	setVolume(e, t, n) {
-		if (fy(t, ["microphone", "screen-audio"]), !(n >= 0 && n <= 1)) throw RangeError("the volume must be from 0 to 1");
-		this.parts.playback.volumes.set(sy(e, t), n), this.parts.playback.applyVolumes();
+		if (Dy(t, ["microphone", "screen-audio"]), !(n >= 0 && n <= 1)) throw RangeError("the volume must be from 0 to 1");
+		this.parts.playback.volumes.set(Sy(e, t), n), this.parts.playback.applyVolumes();
 	}
 	async measure(e, t) {
-		fy(t);
+		Dy(t);
 		let n = this.findCarrier(e, t);
 		if (!n) return null;
 		let r = await n.getStats();
-		return await new Promise((e) => setTimeout(e, dy)), n === this.findCarrier(e, t) ? ly(r, await n.getStats()) : null;
+		return await new Promise((e) => setTimeout(e, Ey)), n === this.findCarrier(e, t) ? wy(r, await n.getStats()) : null;
 	}
 	listSubscribed(e) {
-		let t = Fe(e, "subscribe") ? e.people.filter(({ id: t }) => t !== e.me) : [], n = (e, t) => this.subscriptions.get(sy(e, t)) ?? this.parts.autoSubscribe;
+		let t = Fe(e, "subscribe") ? e.people.filter(({ id: t }) => t !== e.me) : [], n = (e, t) => this.subscriptions.get(Sy(e, t)) ?? this.parts.autoSubscribe;
 		return t.flatMap(({ id: e, tracks: t }) => t.filter(({ source: t }) => n(e, t))).map(({ id: e }) => e);
 	}
 	handleEnded(e) {
@@ -11434,13 +11623,14 @@ var py = class {
 	}
 };
 // sdk/src/meeting.ts
-async function my(e) {
-	let t = new hy(e);
+async function ky(e) {
+	let t = new Ay(e);
 	return await t.join(), t;
 }
-var hy = class {
+var Ay = class {
 	tracks;
 	data;
+	captions;
 	channels;
 	store;
 	media;
@@ -11469,7 +11659,7 @@ var hy = class {
 		}, p({
 			type: "encryption",
 			update: { set: { pin: c ?? "" } }
-		}), this.media = new ey((e) => void this.tracks.handleEnded(e));
+		}), this.media = new hy((e) => void this.tracks.handleEnded(e));
 		let m = navigator.mediaCapabilities;
 		this.publishing = new Le(this.store, this.media, {
 			codec: s,
@@ -11483,11 +11673,11 @@ var hy = class {
 				problem: t
 			}),
 			refused: (e) => reportError(e)
-		}), Xe(this.store, this.publishing), this.speakers.hidden = !0, this.sinks = new cy(this.speakers, this.store), this.stay = new Yg(this.store, this.publishing, this.sinks, {
+		}), Xe(this.store, this.publishing), this.speakers.hidden = !0, this.sinks = new Cy(this.speakers, this.store), this.stay = new Yg(this.store, this.publishing, this.sinks, {
 			socket: be(e),
 			client: "sdk/1",
 			asksConsent: l,
-			identity: Zv(e, u),
+			identity: fy(e, u),
 			token: async () => typeof t == "function" ? t() : t,
 			pass: () => this.pass,
 			keep: (e, t) => {
@@ -11498,14 +11688,18 @@ var hy = class {
 				data: a,
 				observeEpochs: () => this.channels.startSession()
 			}
-		}, Lg), this.tracks = new py({
+		}, Lg), this.tracks = new Oy({
 			store: this.store,
 			room: this.stay,
 			media: this.media,
 			publishing: this.publishing,
 			playback: this.sinks,
 			autoSubscribe: o
-		}), this.channels = new K_(this.store, this.stay, a), this.data = new R_(this.channels), f((e) => {
+		}), this.captions = new k_({
+			store: this.store,
+			room: this.stay,
+			publishing: this.publishing
+		}), this.channels = new sv(this.store, this.stay, a), this.data = new $_(this.channels), f((e) => {
 			this.draw(e), p_(e.screen === "meeting"), this.emit("change", this);
 		});
 	}
@@ -11518,7 +11712,7 @@ var hy = class {
 		addEventListener("online", () => this.stay.networkChanged(), { signal: e }), addEventListener("pagehide", () => this.leave(), { signal: e }), navigator.mediaDevices?.addEventListener("devicechange", () => void this.sinks.updateSpeaker(), { signal: e }), document.body.append(this.speakers), this.publishing.applyToken("");
 		for (let e of ["microphone", "camera"]) this.wished[e] && this.set(e, !0);
 		try {
-			await this.stay.enter().catch(ty(this.server));
+			await this.stay.enter().catch(gy(this.server));
 		} catch (t) {
 			throw e.aborted || this.store.dispatch({
 				type: "over",
@@ -11579,7 +11773,7 @@ var hy = class {
 		return this.stay.stats;
 	}
 	get connection() {
-		return _y(this.store.get());
+		return My(this.store.get());
 	}
 	get encryption() {
 		return this.store.get().encryption;
@@ -11601,7 +11795,7 @@ var hy = class {
 		e === "speaker" ? await this.sinks.selectSpeaker(t).catch((e) => reportError(e)) : await this.publishing.selectDevice(e, t);
 	}
 	show(e, t, n = "camera") {
-		let r = gy(t, n), i = new i_(e, (t) => {
+		let r = jy(t, n), i = new i_(e, (t) => {
 			e.style.visibility = t ? "" : "hidden";
 		});
 		return e.style.visibility = "hidden", this.pictures.get(r)?.show("", null), this.pictures.set(r, i), t !== this.me && this.sizes?.watch(r, e, e, !1), this.draw(this.store.get()), () => {
@@ -11609,7 +11803,7 @@ var hy = class {
 		};
 	}
 	track(e, t = "camera") {
-		return this.find(Sn(this.store.get()), gy(e, t))?.track ?? null;
+		return this.find(Sn(this.store.get()), jy(e, t))?.track ?? null;
 	}
 	agree(e) {
 		this.stay.sendConsent.agree(e);
@@ -11636,7 +11830,7 @@ var hy = class {
 		let n = this.store.get();
 		t(e);
 		let r = this.store.get();
-		this.channels.handleAction(e), e.type === "event" && e.event.type !== "lobby" && this.emit(e.event.type, e.event), n.lobby !== r.lobby && this.emit("lobby", r.lobby), (n.link !== r.link || n.media !== r.media) && this.emit("connection", _y(r)), n.soundBlocked !== r.soundBlocked && this.emit("soundBlocked", r.soundBlocked), n.encryption.mode !== r.encryption.mode && r.screen === "meeting" && this.emit("encryptionMode", r.encryption);
+		this.channels.handleAction(e), e.type === "event" && e.event.type !== "lobby" && this.emit(e.event.type, e.event), n.lobby !== r.lobby && this.emit("lobby", r.lobby), (n.link !== r.link || n.media !== r.media) && this.emit("connection", My(r)), n.soundBlocked !== r.soundBlocked && this.emit("soundBlocked", r.soundBlocked), n.encryption.mode !== r.encryption.mode && r.screen === "meeting" && this.emit("encryptionMode", r.encryption);
 		for (let e of r.encryption.alarms) n.encryption.alarms.includes(e) || this.emit("encryptionAlarm", e);
 		if (e.type === "consent" && (n.consent.pending !== r.consent.pending || n.consent.adding !== r.consent.adding) && this.emit("consent", this.pendingConsent), n.encryption.keyHolders !== r.encryption.keyHolders) {
 			let e = new Set(n.encryption.keyHolders.map((e) => e.participant));
@@ -11645,7 +11839,7 @@ var hy = class {
 		e.type === "over" && this.end(r);
 	}
 	end({ over: e, problem: t }) {
-		this.tracks.reset(), this.media.closeAll();
+		this.tracks.reset(), this.captions.stop(), this.media.closeAll();
 		for (let e of this.pictures.values()) e.show("", null);
 		this.pictures.clear(), this.sizes?.close(), this.sizes = this.joining = null, this.life.abort(), this.speakers.remove(), this.emit("over", {
 			over: e,
@@ -11671,30 +11865,30 @@ var hy = class {
 			track: r
 		};
 	}
-}, gy = (e, t) => t === "screen" ? `${e}/screen` : e, _y = ({ link: e, media: t }) => ({
+}, jy = (e, t) => t === "screen" ? `${e}/screen` : e, My = ({ link: e, media: t }) => ({
 	signaling: e,
 	media: t
 });
 // sdk/src/links.ts
-async function vy({ server: e, room: t, hostToken: n }) {
-	return (await c(new URL(`/api/v1/meetings/${encodeURIComponent(t)}/reset-links`, e).href, { hostToken: n }).catch(ty(e))).hostToken;
+async function Ny({ server: e, room: t, hostToken: n }) {
+	return (await c(new URL(`/api/v1/meetings/${encodeURIComponent(t)}/reset-links`, e).href, { hostToken: n }).catch(gy(e))).hostToken;
 }
 // src/lib/account/accountstate.ts
-var yy = {
+var Py = {
 	service: "unknown",
 	user: null,
 	device: "",
 	fingerprint: "",
 	ended: "",
 	changed: null
-}, by = 18e5, xy = class {
+}, Fy = 18e5, Iy = class {
 	last = {
 		subject: "",
 		at: 0
 	};
 	async enrollKey(e, t, n = "", r) {
 		let i = n + t.jwk.x;
-		!n || i === this.last.subject && Date.now() - this.last.at < by || (await e.request("PUT", "/v1/session/enrollment", {
+		!n || i === this.last.subject && Date.now() - this.last.at < Fy || (await e.request("PUT", "/v1/session/enrollment", {
 			body: { token: n },
 			device: t
 		}).catch((e) => {
@@ -11709,8 +11903,8 @@ var yy = {
 			at: Date.now()
 		});
 	}
-}, Sy = (e) => Math.min(6e4, 1e3 * e / 3);
-function Cy(e, t, n = globalThis) {
+}, Ly = (e) => Math.min(6e4, 1e3 * e / 3);
+function Ry(e, t, n = globalThis) {
 	for (let r of [
 		"pointerdown",
 		"keydown",
@@ -11722,7 +11916,7 @@ function Cy(e, t, n = globalThis) {
 	});
 }
 // src/lib/account/keybatch.ts
-var wy = 100, Ty = 20, Ey = class {
+var zy = 100, By = 20, Vy = class {
 	prefix;
 	sendMany;
 	collecting = null;
@@ -11740,7 +11934,7 @@ var wy = 100, Ty = 20, Ey = class {
 		}
 	}
 	joinBatch(e) {
-		if (!this.collecting || this.collecting.uris.length === wy) {
+		if (!this.collecting || this.collecting.uris.length === zy) {
 			let e = [];
 			this.collecting = {
 				uris: e,
@@ -11750,7 +11944,7 @@ var wy = 100, Ty = 20, Ey = class {
 		return this.collecting.uris.push(e), this.collecting.results;
 	}
 	async sendBatch(e) {
-		await new Promise((e) => setTimeout(e, Ty)), this.collecting?.uris === e && (this.collecting = null);
+		await new Promise((e) => setTimeout(e, By)), this.collecting?.uris === e && (this.collecting = null);
 		try {
 			return await this.sendMany(e);
 		} catch (e) {
@@ -11759,15 +11953,15 @@ var wy = 100, Ty = 20, Ey = class {
 		}
 	}
 };
-function Dy(e, t) {
-	let n = new Ey(`kms://${e}/keys/`, async (e) => {
+function Hy(e, t) {
+	let n = new Vy(`kms://${e}/keys/`, async (e) => {
 		let n = (await t("/keys", { keyUris: e })).keys;
 		return new Map(n?.map((e) => [e.uri, e]));
 	});
 	return (e) => n.request(e, async () => (await t(e)).key);
 }
-function Oy(e, t) {
-	let n = `kms://${e}/resources/`, r = (e) => e.slice(n.length).replaceAll("-", ""), i = new Ey(n, async (e) => {
+function Uy(e, t) {
+	let n = `kms://${e}/resources/`, r = (e) => e.slice(n.length).replaceAll("-", ""), i = new Vy(n, async (e) => {
 		let { resourceIds: n = "" } = await t("/resources", {
 			mark: "direct",
 			resourceIds: y(Uint8Array.from(e.map(r).join("").match(/../g) ?? [], (e) => parseInt(e, 16)))
@@ -11777,7 +11971,7 @@ function Oy(e, t) {
 	return (e) => i.request(e, () => t(e, { mark: "direct" }));
 }
 // src/lib/account/kms.ts
-var ky = {
+var Wy = {
 	400: "bad_request",
 	401: "unauthorized",
 	403: "forbidden",
@@ -11787,7 +11981,7 @@ var ky = {
 	429: "busy",
 	499: "interrupted",
 	503: "busy"
-}, Ay = class {
+}, Gy = class {
 	caller;
 	asking;
 	fetchKey;
@@ -11795,7 +11989,7 @@ var ky = {
 	shown = "";
 	refused = "";
 	constructor(e, t, n, r) {
-		this.caller = n, this.markDirect = Oy(e.domain, (e, t) => this.ask("update", e, t)), this.fetchKey = Dy(e.domain, (e, t) => this.ask("retrieve", e, t)), this.asking = new Mv({
+		this.caller = n, this.markDirect = Uy(e.domain, (e, t) => this.ask("update", e, t)), this.fetchKey = Hy(e.domain, (e, t) => this.ask("retrieve", e, t)), this.asking = new qv({
 			url: `${t.replace(/^http/, "ws")}/kms/${e.domain}`,
 			protocol: "sotto.kms.v1",
 			id: "requestId",
@@ -11808,13 +12002,13 @@ var ky = {
 		});
 	}
 	async createKeys(e, t) {
-		return Fy(await this.ask("create", "/keys", {
+		return Xy(await this.ask("create", "/keys", {
 			count: e,
 			...t ? { resourceUri: t } : {}
 		}));
 	}
 	async key(e) {
-		return Iy((await this.ask("retrieve", e)).key);
+		return Zy((await this.ask("retrieve", e)).key);
 	}
 	async derivationKey(e) {
 		let { jwk: t, resourceUri: n = "", ...r } = await this.fetchKey(e), i = b(t.k ?? ""), a = await crypto.subtle.importKey("raw", i, "HKDF", !1, ["deriveKey"]);
@@ -11825,12 +12019,12 @@ var ky = {
 		};
 	}
 	async bindKey(e, t) {
-		return Iy((await this.ask("update", e, { resourceUri: t })).key);
+		return Zy((await this.ask("update", e, { resourceUri: t })).key);
 	}
 	async createResource(e) {
 		let t = await this.ask("create", "/resources", { ...e });
 		return this.whole(t).catch(() => ({
-			...My(t),
+			...qy(t),
 			more: !0
 		}));
 	}
@@ -11843,7 +12037,7 @@ var ky = {
 			after: t
 		} : n);
 		return {
-			...My(r),
+			...qy(r),
 			changes: r.changes ?? []
 		};
 	}
@@ -11851,7 +12045,7 @@ var ky = {
 		await this.ask("update", `${e}/group`, t ? { groupId: t } : {});
 	}
 	async resourceKeys(e, t = {}) {
-		return Fy(await this.ask("retrieve", `${e}/keys`, t));
+		return Xy(await this.ask("retrieve", `${e}/keys`, t));
 	}
 	async authorize(e, t, n) {
 		return (await this.ask("create", "/authorizations", {
@@ -11884,8 +12078,8 @@ var ky = {
 	async listChanges(e, t) {
 		return (await this.ask("retrieve", `${e}/changes`, t > 0 ? { after: t } : {})).changes ?? [];
 	}
-	async listSources(e) {
-		return (await this.ask("retrieve", `${e}/sources`)).sources ?? [];
+	async listSources(e, t) {
+		return await this.ask("retrieve", `${e}/sources`, t ? { source: { mail: t } } : {});
 	}
 	async changeSource(e, t, n) {
 		await this.ask(e, `${t}/sources`, { source: n });
@@ -11899,16 +12093,16 @@ var ky = {
 			command: e
 		}, !1), [, n, r] = /^([a-z_]+): (.*)$/s.exec(String(t.reason ?? "")) ?? [];
 		if (n) throw new i(n, r);
-		return String(jy(t).output);
+		return String(Ky(t).output);
 	}
 	close() {
 		this.asking.close();
 	}
 	async whole(e) {
-		let t = My(e), n = [...t.authorizations];
+		let t = qy(e), n = [...t.authorizations];
 		for (let { more: r } = e; r && n.length > 0;) {
-			let e = await this.ask("retrieve", t.uri, { afterUri: n.at(-1).uri }), a = My(e).authorizations;
-			if (n.push(...a), n.length > Ny) throw new i("internal", `more than ${Ny} users`);
+			let e = await this.ask("retrieve", t.uri, { afterUri: n.at(-1).uri }), a = qy(e).authorizations;
+			if (n.push(...a), n.length > Jy) throw new i("internal", `more than ${Jy} users`);
 			r = e.more && a.length > 0;
 		}
 		return {
@@ -11936,7 +12130,7 @@ var ky = {
 			requestId: ss(),
 			...e
 		}, n = await this.reach(t);
-		return n.status === 499 ? (this.asking.close(), jy(await this.reach(t))) : jy(n);
+		return n.status === 499 ? (this.asking.close(), Ky(await this.reach(t))) : Ky(n);
 	}
 	async reach(e) {
 		let { refused: t } = this;
@@ -11961,23 +12155,23 @@ var ky = {
 				}
 			}
 		});
-		this.refused = o.status === 401 ? i : "", jy(o), this.shown = i;
+		this.refused = o.status === 401 ? i : "", Ky(o), this.shown = i;
 	}
 };
-function jy(e) {
+function Ky(e) {
 	let t = Number(e.status);
 	if (t < 400) return e;
 	let n = String(e.reason ?? ""), [r = "", a] = /^(daily_limit|unknown_account|account_gone): /.exec(n) ?? [];
-	throw new i(a ?? ky[t] ?? "internal", n.slice(r.length));
+	throw new i(a ?? Wy[t] ?? "internal", n.slice(r.length));
 }
-var My = (e) => ({
-	...Py,
+var qy = (e) => ({
+	...Yy,
 	...e.resource
-}), Ny = 5e4, Py = {
+}), Jy = 5e4, Yy = {
 	keyUris: [],
 	authorizations: []
-}, Fy = (e) => Promise.all((e.keys ?? []).map(Iy));
-async function Iy(e) {
+}, Xy = (e) => Promise.all((e.keys ?? []).map(Zy));
+async function Zy(e) {
 	let { jwk: t, ...n } = e;
 	return {
 		...n,
@@ -11985,7 +12179,7 @@ async function Iy(e) {
 	};
 }
 // src/lib/account/pending.ts
-var Ly = class {
+var Qy = class {
 	host;
 	device = null;
 	reserved = null;
@@ -12018,7 +12212,7 @@ var Ly = class {
 		let { withheld: e, device: t } = this;
 		e && t && (this.withheld = this.device = this.reserved = null, await this.host.vault.delete("signIn"), await this.host.openSession(e, t));
 	}
-}, Ry = "/v1/session/wipe", zy = class {
+}, $y = "/v1/session/wipe", eb = class {
 	host;
 	running = Promise.resolve();
 	constructor(e) {
@@ -12043,20 +12237,20 @@ var Ly = class {
 	}
 	async isPending() {
 		let e = new Map((await this.listRetiredKeys()).map(({ user: e, device: t }) => [e, t])), t = [(await this.host.vault.get("session"))?.device, ...[...e.values()].slice(-5)];
-		for (let e of t) if (e && (await this.host.request("GET", Ry, { device: e })).pending) return !0;
+		for (let e of t) if (e && (await this.host.request("GET", $y, { device: e })).pending) return !0;
 		return !1;
 	}
 	async wipe() {
 		let { vault: e } = this.host;
 		await this.host.erase(), await e.delete("signIn"), await e.delete("hosts");
-		for (let { device: e } of await this.listRetiredKeys()) await this.host.request("PUT", Ry, { device: e });
+		for (let { device: e } of await this.listRetiredKeys()) await this.host.request("PUT", $y, { device: e });
 		await e.delete("retiredKeys"), this.host.finish();
 	}
-}, By = 1e4, Vy = 2e3, Hy = 6e5, Uy = class {
+}, tb = 1e4, nb = 2e3, rb = 6e5, ib = class {
 	pendingSignIn;
 	confirmationHost;
 	with;
-	state = yy;
+	state = Py;
 	known = null;
 	doubted = null;
 	chosen = null;
@@ -12067,10 +12261,10 @@ var Ly = class {
 	checked = 0;
 	lastActivity = 0;
 	wipe;
-	enrollment = new xy();
+	enrollment = new Iy();
 	learning = null;
 	constructor(e) {
-		this.with = e, this.wipe = new zy({
+		this.with = e, this.wipe = new eb({
 			vault: e.vault,
 			request: (e, t, n) => this.request(e, t, n),
 			erase: async () => {
@@ -12082,7 +12276,7 @@ var Ly = class {
 			request: (e, t, n) => this.request(e, t, n),
 			keys: () => this.keys(),
 			connectKms: (e, t) => this.connectKms(e, t)
-		}, this.pendingSignIn = new Ly({
+		}, this.pendingSignIn = new Qy({
 			vault: e.vault,
 			deviceName: e.deviceName,
 			request: (e, t, n) => this.request(e, t, n),
@@ -12186,7 +12380,7 @@ var Ly = class {
 		let { code: n } = await this.authorized("POST", "/v1/invitations", {
 			email: e,
 			...t.length > 0 ? { roles: t } : {}
-		}), { domain: r, roots: i } = await this.learn(), a = (await Wy(i)).join(".");
+		}), { domain: r, roots: i } = await this.learn(), a = (await ab(i)).join(".");
 		return `/sign-up#${new URLSearchParams({
 			email: e,
 			code: n,
@@ -12197,8 +12391,8 @@ var Ly = class {
 	async invited(e, t) {
 		let n = await this.learn();
 		if (this.state.changed || n === this.chosen) return;
-		let r = e.split("."), i = await Wy(n.roots), a = n.roots.filter((e, t) => r.includes(i[t]));
-		a.length === 0 || t && t !== n.domain ? await this.doubt([...t ? [t] : [], ...r.map((e) => Yv(b(e)))], n) : a.length < n.roots.length && this.trust({
+		let r = e.split("."), i = await ab(n.roots), a = n.roots.filter((e, t) => r.includes(i[t]));
+		a.length === 0 || t && t !== n.domain ? await this.doubt([...t ? [t] : [], ...r.map((e) => uy(b(e)))], n) : a.length < n.roots.length && this.trust({
 			domain: n.domain,
 			roots: a
 		});
@@ -12218,13 +12412,13 @@ var Ly = class {
 	}
 	async proveLeaf(e) {
 		let { kept: t } = this;
-		return !t?.grant.attestation || Date.now() > t.renewAt + Hy ? null : ds(t.device, t.grant.attestation, e);
+		return !t?.grant.attestation || Date.now() > t.renewAt + rb ? null : ds(t.device, t.grant.attestation, e);
 	}
 	async fetchIssuer(e) {
-		return Hv(await this.describeIssuerSource(e));
+		return ry(await this.describeIssuerSource(e));
 	}
 	async fetchKmsTrust(e, t = !0) {
-		return Xv(await this.describeIssuerSource(e), t);
+		return dy(await this.describeIssuerSource(e), t);
 	}
 	async describeIssuerSource(e) {
 		let t = await this.with.vault.get("trust"), { origin: n, connect: r } = this.with;
@@ -12237,7 +12431,7 @@ var Ly = class {
 		};
 	}
 	async check() {
-		if (!(Date.now() - this.checked < By)) {
+		if (!(Date.now() - this.checked < tb)) {
 			if (!this.kept) return this.wipe.check();
 			this.checked = Date.now(), await this.checkDevicePolicy().catch(() => this.authorized("GET", "/v1/me")).catch(() => {});
 		}
@@ -12255,7 +12449,7 @@ var Ly = class {
 	}
 	async active() {
 		let e = Date.now();
-		if (!(!this.kept?.grant.idleSeconds || e - this.lastActivity < Vy)) {
+		if (!(!this.kept?.grant.idleSeconds || e - this.lastActivity < nb)) {
 			if (e >= this.findIdleDeadline(this.kept)) return this.leave("idle");
 			this.lastActivity = e, this.plan(), await this.with.alone(async () => {
 				let t = await this.with.vault.get("session");
@@ -12289,7 +12483,7 @@ var Ly = class {
 	async connectKms(e, t) {
 		let { kms: n } = await this.organisation(e);
 		if (!n) throw new i("no_keys");
-		return new Ay(Kv(n), this.with.origin, t, this.with.connect);
+		return new Gy(sy(n), this.with.origin, t, this.with.connect);
 	}
 	look(e) {
 		this.learn().catch((t) => {
@@ -12302,16 +12496,16 @@ var Ly = class {
 		}), this.learning);
 	}
 	async ask() {
-		let e = await Gv(this.with.fetch);
+		let e = await oy(this.with.fetch);
 		if (!e) throw this.show({ service: "none" }), new i("no_accounts");
 		this.known || this.trust(await this.with.vault.get("trust") ?? e);
 		let t = this.known;
-		return qv(t, e) || await this.doubt(await Jv(t), e), this.show({ service: "there" }), t;
+		return cy(t, e) || await this.doubt(await ly(t), e), this.show({ service: "there" }), t;
 	}
 	async doubt(e, t) {
 		let n = {
 			known: e,
-			offered: await Jv(t)
+			offered: await ly(t)
 		};
 		this.doubted = t, this.show({ changed: n });
 	}
@@ -12322,7 +12516,7 @@ var Ly = class {
 		e === "POST" && n.device && !n.token && await this.enrollKey(n.device);
 		let r = await this.learn();
 		if (this.state.changed) throw new i("identity_changed");
-		return this.identity ??= new Lv(r, this.with.origin, this.with.connect), this.identity.request(e, t, n);
+		return this.identity ??= new Qv(r, this.with.origin, this.with.connect), this.identity.request(e, t, n);
 	}
 	async authorized(e, t, n) {
 		let r = ({ grant: r, device: i }) => this.request(e, t, {
@@ -12346,7 +12540,7 @@ var Ly = class {
 			try {
 				return await this.keep(await this.renewed(e));
 			} catch (t) {
-				throw a(t).code === "unauthorized" && (await this.end(t instanceof Iv ? "unmanaged" : Date.now() >= this.findIdleDeadline(e) ? "idle" : "revoked"), this.wipe.check()), t;
+				throw a(t).code === "unauthorized" && (await this.end(t instanceof Zv ? "unmanaged" : Date.now() >= this.findIdleDeadline(e) ? "idle" : "revoked"), this.wipe.check()), t;
 			}
 		});
 	}
@@ -12362,18 +12556,18 @@ var Ly = class {
 		}).catch(() => {});
 	}
 	async renewed({ grant: e, device: t, seen: n }) {
-		if (Fv(e.user.id)) return Gy(await this.request("POST", "/v1/session/key", {
+		if (Xv(e.user.id)) return ob(await this.request("POST", "/v1/session/key", {
 			body: { id: e.user.id },
 			device: t
 		}), t, n);
 		let r = e.idleSeconds ? Math.max(n, this.lastActivity) : Date.now(), i = Math.floor((Date.now() - r) / 1e3), a = `/v1/session/refresh${i > 0 ? `?idleSeconds=${i}` : ""}`;
-		return Gy(await this.request("POST", a, {
+		return ob(await this.request("POST", a, {
 			body: { refreshToken: e.refreshToken },
 			device: t
 		}), t, r);
 	}
 	async begin(e, t) {
-		await this.with.vault.put("trust", this.known), await this.loadFingerprint(), await this.with.vault.delete("lock"), await this.keep(Gy(e, t, Date.now()));
+		await this.with.vault.put("trust", this.known), await this.loadFingerprint(), await this.with.vault.delete("lock"), await this.keep(ob(e, t, Date.now()));
 	}
 	async keep(e) {
 		return await this.with.vault.put("session", e), this.take(e), this.with.tell(), e;
@@ -12400,18 +12594,18 @@ var Ly = class {
 	}
 	plan() {
 		clearTimeout(this.timer);
-		let { kept: e } = this, t = e ? this.findIdleDeadline(e) : Infinity, n = t - Sy(e?.grant.idleSeconds ?? 0), r = Date.now() >= n;
+		let { kept: e } = this, t = e ? this.findIdleDeadline(e) : Infinity, n = t - Ly(e?.grant.idleSeconds ?? 0), r = Date.now() >= n;
 		r !== (this.state.idleWarning ?? !1) && this.show({ idleWarning: r }), e && (this.timer = setTimeout(() => {
 			if (Date.now() >= t) return void this.leave("idle");
 			if (Date.now() < e.renewAt) return this.plan();
-			this.timer = setTimeout(() => this.plan(), By), this.fresh().catch(() => void 0);
+			this.timer = setTimeout(() => this.plan(), tb), this.fresh().catch(() => void 0);
 		}, Math.max(0, Math.min(e.renewAt, r ? t : n) - Date.now())));
 	}
 	async loadFingerprint() {
 		let e = await this.with.vault.get("trust");
 		this.state = {
 			...this.state,
-			fingerprint: e ? await Vv(e) : ""
+			fingerprint: e ? await ny(e) : ""
 		};
 	}
 	show(e) {
@@ -12420,8 +12614,8 @@ var Ly = class {
 			...e
 		}, this.with.changed(this.state);
 	}
-}, Wy = (e) => Promise.all(e.map(async (e) => y(await ee(e))));
-function Gy(e, t, n) {
+}, ab = (e) => Promise.all(e.map(async (e) => y(await ee(e))));
+function ob(e, t, n) {
 	return {
 		grant: e,
 		device: t,
@@ -12430,17 +12624,17 @@ function Gy(e, t, n) {
 	};
 }
 // src/lib/account/confirmationservice.ts
-async function Ky(e, t, n = {}) {
+async function sb(e, t, n = {}) {
 	return JSON.parse(await e.runCommand({
 		name: t,
 		bearer: "-",
 		input: JSON.stringify(n)
 	}));
 }
-function qy(e) {
+function cb(e) {
 	return new TextDecoder().decode(b(e.split(".")[1] ?? "")).includes("\"unc\":");
 }
-var Jy = class {
+var lb = class {
 	host;
 	triedCode = "";
 	constructor(e) {
@@ -12448,8 +12642,8 @@ var Jy = class {
 	}
 	async readOwn() {
 		let e = await this.host.vault.get("session");
-		if (!e || !qy(e.grant.kmsToken)) return null;
-		let { code: t, cause: n = "", address: r = "" } = await Ky(await this.host.keys(), "get-sign-in");
+		if (!e || !cb(e.grant.kmsToken)) return null;
+		let { code: t, cause: n = "", address: r = "" } = await sb(await this.host.keys(), "get-sign-in");
 		if (!t) return null;
 		if (t !== this.triedCode) {
 			let e = await this.confirm(t).then(() => "", (e) => a(e).code);
@@ -12467,7 +12661,7 @@ var Jy = class {
 	}
 	async confirm(e) {
 		let t = e.normalize("NFKC").replace(/[^a-z0-9]/gi, "");
-		if (!await this.useConfirmer((e) => Ky(e, "confirm-own-sign-in", { code: t }))) throw new i("wrong_code");
+		if (!await this.useConfirmer((e) => sb(e, "confirm-own-sign-in", { code: t }))) throw new i("wrong_code");
 	}
 	async useConfirmer(e) {
 		for (let t of await this.listDevices()) {
@@ -12481,7 +12675,7 @@ var Jy = class {
 				token: () => Promise.resolve(n.kmsToken)
 			});
 			try {
-				if ((await Ky(r, "get-sign-in")).waiting === 0) continue;
+				if ((await sb(r, "get-sign-in")).waiting === 0) continue;
 				return await e(r), n.email;
 			} finally {
 				r.close();
@@ -12493,7 +12687,7 @@ var Jy = class {
 		let e = await this.host.vault.get("session");
 		return [...(await this.host.vault.get("retiredKeys") ?? []).filter(({ user: t }) => !e || t === e.grant.user.id), ...e ? [e] : []].slice(-3).reverse().map(({ device: e }) => e);
 	}
-}, Yy = class {
+}, ub = class {
 	pending;
 	constructor(e) {
 		this.pending = e;
@@ -12537,7 +12731,7 @@ var Jy = class {
 	finish() {
 		return this.pending.finish();
 	}
-}, Xy = "/api/v1/messaging", Zy = 65536, Qy = 1e4, $y = 1e3, eb = (e) => /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/.test(e), tb = (e) => e.slice(e.lastIndexOf("@") + 1), nb = ({ domain: e, id: t }) => `kms://${e}/resources/${t}`, rb = (e, t) => e.includes(t) || e.includes("all@mention.invalid"), ib = 3e3, ab = 5e3, ob = (e, t) => `${e}/${t}`, sb = class {
+}, db = "/api/v1/messaging", fb = 65536, pb = 1e4, mb = 1e3, hb = (e) => /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/.test(e), gb = (e) => e.slice(e.lastIndexOf("@") + 1), _b = ({ domain: e, id: t }) => `kms://${e}/resources/${t}`, vb = (e, t) => e.includes(t) || e.includes("all@mention.invalid"), yb = 3e3, bb = 5e3, xb = (e, t) => `${e}/${t}`, Sb = class {
 	socket;
 	changed;
 	states = /* @__PURE__ */ new Map();
@@ -12556,17 +12750,17 @@ var Jy = class {
 	}
 	announceTyping(e, t = 0) {
 		let n = {
-			key: ob(e, t),
+			key: xb(e, t),
 			at: Date.now()
 		};
-		n.key === this.announced.key && n.at - this.announced.at < ib || (this.announced = n, this.socket.send({
+		n.key === this.announced.key && n.at - this.announced.at < yb || (this.announced = n, this.socket.send({
 			type: "typing",
 			space: e,
 			thread: t
 		}));
 	}
 	listTyping(e, t = 0) {
-		return [...this.typists.get(ob(e, t))?.keys() ?? []];
+		return [...this.typists.get(xb(e, t))?.keys() ?? []];
 	}
 	setAway(e) {
 		this.socket.sendStanding({
@@ -12611,13 +12805,13 @@ var Jy = class {
 		}), this.changed();
 	}
 	noteTyping(e, t, n, r) {
-		let i = ob(e, t), a = this.typists.get(i) ?? /* @__PURE__ */ new Map();
-		clearTimeout(a.get(n)), r ? a.set(n, setTimeout(() => this.noteTyping(e, t, n, !1), ab)) : a.delete(n), a.size > 0 ? this.typists.set(i, a) : this.typists.delete(i), this.changed();
+		let i = xb(e, t), a = this.typists.get(i) ?? /* @__PURE__ */ new Map();
+		clearTimeout(a.get(n)), r ? a.set(n, setTimeout(() => this.noteTyping(e, t, n, !1), bb)) : a.delete(n), a.size > 0 ? this.typists.set(i, a) : this.typists.delete(i), this.changed();
 	}
 	reset() {
 		this.states.clear();
 	}
-}, cb = 3e4, lb = 4e3, ub = 6, db = /* @__PURE__ */ new Set([
+}, Cb = 3e4, wb = 4e3, Tb = 6, Eb = /* @__PURE__ */ new Set([
 	"network",
 	"interrupted",
 	"busy",
@@ -12626,19 +12820,19 @@ var Jy = class {
 	"internal",
 	"stale_epoch",
 	"use_dpop_nonce"
-]), Z = (e, t) => a(e).code === t, fb = (e) => db.has(a(e).code);
-function pb(e) {
-	return Math.min(200 * 2 ** e, lb) * (.5 + Math.random() / 2);
+]), Z = (e, t) => a(e).code === t, Db = (e) => Eb.has(a(e).code);
+function Ob(e) {
+	return Math.min(200 * 2 ** e, wb) * (.5 + Math.random() / 2);
 }
 async function Q(e) {
 	for (let t = 0;; t++) try {
 		return await e();
 	} catch (e) {
-		if (!fb(e) || t + 1 === ub) throw e;
-		await new Promise((e) => setTimeout(e, pb(t)));
+		if (!Db(e) || t + 1 === Tb) throw e;
+		await new Promise((e) => setTimeout(e, Ob(t)));
 	}
 }
-var mb = class {
+var kb = class {
 	backend;
 	nonce = "";
 	constructor(e) {
@@ -12659,8 +12853,8 @@ var mb = class {
 		}
 	}
 	async fetch(e, t, n, r = null) {
-		let a = await this.authorize(e, t, r), o = await fetch(this.backend.origin + Xy + t, {
-			signal: AbortSignal.timeout(cb),
+		let a = await this.authorize(e, t, r), o = await fetch(this.backend.origin + db + t, {
+			signal: AbortSignal.timeout(Cb),
 			...n,
 			method: e,
 			credentials: "omit",
@@ -12682,7 +12876,7 @@ var mb = class {
 	}
 	async authorize(e, t, n) {
 		n && (this.nonce = n.nonce);
-		let r = await this.backend.agent.authorization(e, Xy + t, n ?? (this.nonce ? {
+		let r = await this.backend.agent.authorization(e, db + t, n ?? (this.nonce ? {
 			authorization: "",
 			nonce: this.nonce
 		} : null));
@@ -12692,7 +12886,30 @@ var mb = class {
 			dpop: r.dpop ?? ""
 		};
 	}
-}, hb = 200, gb = 320, _b = 16, vb = 5e3, yb = class {
+}, Ab = "@xmpp.invalid", jb = 256, Mb = (e) => e.endsWith(Ab);
+function Nb(e) {
+	let t = e.normalize("NFKC").trim().toLowerCase().replace(/^xmpp:|\.?(\/.*)?$/g, "");
+	if (!/^[^\s\p{C}"&':<>@]+@[\p{L}\p{M}\d-]+(\.[\p{L}\p{M}\d-]+)*$/u.test(t)) return "";
+	let n = `x_${encodeURIComponent(t).replace(/[!()*~]/g, (e) => `%${e.charCodeAt(0).toString(16)}`).toLowerCase().replaceAll("%", ":")}${Ab}`;
+	return n.length > jb ? "" : n;
+}
+function Pb(e) {
+	try {
+		let t = decodeURIComponent(e.slice(2, -13).replaceAll(":", "%"));
+		return Mb(e) && Nb(t) === e ? t : "";
+	} catch {
+		return "";
+	}
+}
+function Fb(e) {
+	let { condition: t, detail: n } = e ?? {};
+	return typeof t == "string" && typeof n == "string" ? {
+		condition: t,
+		detail: n
+	} : void 0;
+}
+// src/lib/messaging/directory.ts
+var Ib = 200, Lb = 320, Rb = 16, zb = 5e3, Bb = class {
 	services;
 	suffix;
 	cache = /* @__PURE__ */ new Map();
@@ -12700,7 +12917,7 @@ var mb = class {
 	requested = /* @__PURE__ */ new Set();
 	batch = [];
 	constructor(e) {
-		this.services = e, this.suffix = `@${tb(e.backend.account)}`;
+		this.services = e, this.suffix = `@${gb(e.backend.account)}`;
 	}
 	async find(e) {
 		return this.remember(await Q(() => this.services.backend.agent.findPeople(e)));
@@ -12709,21 +12926,32 @@ var mb = class {
 		return this.remember(await this.services.backend.agent.findPeople(e, 100, t));
 	}
 	async lookUp(...e) {
-		let t = e.filter((e) => e.length <= gb).map((e) => e.endsWith(this.suffix) ? e.slice(0, -this.suffix.length) : e), n = [];
-		for (let e = 0; e < t.length; e += hb) n.push(...this.remember(await Q(() => this.services.backend.agent.lookUpPeople(t.slice(e, e + hb)))));
+		let t = e.filter((e) => e.length <= Lb && !Mb(e)).map((e) => e.endsWith(this.suffix) ? e.slice(0, -this.suffix.length) : e), n = e.filter(Pb).map((e) => ({
+			account: e,
+			name: Pb(e),
+			email: ""
+		}));
+		for (let e of n) this.cache.set(e.account, e);
+		for (let e = 0; e < t.length; e += Ib) n.push(...this.remember(await Q(() => this.services.backend.agent.lookUpPeople(t.slice(e, e + Ib)))));
 		for (let t of e) this.cache.has(t) || this.cache.set(t, null);
 		return this.services.changed(), n;
 	}
 	get(e) {
 		return !this.cache.has(e) && !this.requested.has(e) && (this.requested.add(e), this.batch.push(e) === 1 && queueMicrotask(() => this.lookUpBatch())), (this.cache.has(e) ? this.cache : this.restored).get(e);
 	}
+	isCached(e) {
+		return this.cache.has(e);
+	}
+	listCached() {
+		return [...new Map([...this.restored, ...this.cache]).values()].filter((e) => e !== null);
+	}
 	restore(e) {
 		this.restored = new Map(e.map((e) => [e.account, e]));
 	}
 	async findRemoved(e) {
 		let t = e.filter((e) => e.endsWith(this.suffix)).map((e) => e.slice(0, -this.suffix.length)), n = new Set(t);
-		for (let e = 0; e < t.length; e += hb) {
-			let r = await Q(() => this.services.backend.agent.lookUpPeople(t.slice(e, e + hb)));
+		for (let e = 0; e < t.length; e += Ib) {
+			let r = await Q(() => this.services.backend.agent.lookUpPeople(t.slice(e, e + Ib)));
 			for (let e of r) e.removed || n.delete(e.id);
 		}
 		return [...n].map((e) => e + this.suffix);
@@ -12731,13 +12959,13 @@ var mb = class {
 	lookUpBatch() {
 		let { batch: e } = this;
 		this.batch = [];
-		let t = [.../* @__PURE__ */ new Set([this.suffix.slice(1), ...e.map(tb)])].slice(0, _b), n = (e) => t.indexOf(tb(e));
+		let t = [.../* @__PURE__ */ new Set([this.suffix.slice(1), ...e.map(gb)])].slice(0, Rb), n = (e) => t.indexOf(gb(e));
 		for (let t of new Set(e.map(n))) {
 			let r = e.filter((e) => n(e) === t);
 			this.lookUp(...r).catch(() => setTimeout(() => {
 				for (let e of r) this.requested.delete(e);
 				this.services.changed();
-			}, vb));
+			}, zb));
 		}
 	}
 	remember(e) {
@@ -12754,9 +12982,9 @@ var mb = class {
 		for (let e of t) this.cache.set(e.account, e);
 		return t;
 	}
-}, bb = 65535, xb = 4294967295, Sb = 20, Cb = 45, wb = 8, Tb = 2056, Eb;
-function Db(e, t) {
-	let n = Eb ??= Int32Array.from({ length: 256 }, (e, t) => {
+}, Vb = 65535, Hb = 4294967295, Ub = 20, Wb = 45, Gb = 8, Kb = 2056, qb;
+function Jb(e, t) {
+	let n = qb ??= Int32Array.from({ length: 256 }, (e, t) => {
 		for (let e = 0; e < 8; e++) t = t >>> 1 ^ (t & 1 ? 3988292384 : 0);
 		return t;
 	}), r = ~e;
@@ -12764,7 +12992,7 @@ function Db(e, t) {
 	return ~r >>> 0;
 }
 var $ = (e, ...t) => Uint8Array.from(t.flatMap((t) => Array.from({ length: e }, (e, n) => Math.floor(t / 256 ** n) % 256)));
-function Ob(e) {
+function Yb(e) {
 	let t = e[Symbol.asyncIterator]();
 	return new ReadableStream({
 		async pull(e) {
@@ -12774,7 +13002,7 @@ function Ob(e) {
 		cancel: () => void t.return?.().catch(() => void 0)
 	}, { highWaterMark: 0 });
 }
-async function* kb(e) {
+async function* Xb(e) {
 	let t = e.getReader();
 	try {
 		for (let e = await t.read(); !e.done; e = await t.read()) yield e.value;
@@ -12782,41 +13010,41 @@ async function* kb(e) {
 		t.cancel().catch(() => void 0);
 	}
 }
-async function* Ab(e, t) {
-	let n = $(2, Tb, wb, t.getHours() << 11 | t.getMinutes() << 5 | t.getSeconds() >> 1, Math.max(0, t.getFullYear() - 1980) << 9 | t.getMonth() + 1 << 5 | t.getDate()), r = [], a = 0;
+async function* Zb(e, t) {
+	let n = $(2, Kb, Gb, t.getHours() << 11 | t.getMinutes() << 5 | t.getSeconds() >> 1, Math.max(0, t.getFullYear() - 1980) << 9 | t.getMonth() + 1 << 5 | t.getDate()), r = [], a = 0;
 	for await (let t of e) {
-		let e = m(t.name), o = h($(4, 67324752), $(2, Sb), n, $(4, 0, 0, 0), $(2, e.length, 0), e);
+		let e = m(t.name), o = h($(4, 67324752), $(2, Ub), n, $(4, 0, 0, 0), $(2, e.length, 0), e);
 		yield o;
 		let [s, c, l] = [
 			0,
 			0,
 			0
 		], u = async function* () {
-			for await (let e of t.content) s = Db(s, e), c += e.length, e.length > 0 && (yield e);
+			for await (let e of t.content) s = Jb(s, e), c += e.length, e.length > 0 && (yield e);
 		};
-		for await (let e of kb(Ob(u()).pipeThrough(new CompressionStream("deflate-raw")))) l += e.length, yield e;
-		if (Math.max(c, l) >= xb) throw new i("too_large", "an entry of the archive exceeds 4 GiB");
+		for await (let e of Xb(Yb(u()).pipeThrough(new CompressionStream("deflate-raw")))) l += e.length, yield e;
+		if (Math.max(c, l) >= Hb) throw new i("too_large", "an entry of the archive exceeds 4 GiB");
 		let d = $(4, 134695760, s, l, c);
 		yield d;
-		let f = a >= xb ? h($(2, 1, 8), $(8, a)) : /* @__PURE__ */ new Uint8Array(), p = f.length > 0 ? Cb : Sb;
-		r.push(h($(4, 33639248), $(2, p, p), n, $(4, s, l, c), $(2, e.length, f.length, 0, 0, 0), $(4, 0, Math.min(a, xb)), e, f)), a += o.length + l + d.length;
+		let f = a >= Hb ? h($(2, 1, 8), $(8, a)) : /* @__PURE__ */ new Uint8Array(), p = f.length > 0 ? Wb : Ub;
+		r.push(h($(4, 33639248), $(2, p, p), n, $(4, s, l, c), $(2, e.length, f.length, 0, 0, 0), $(4, 0, Math.min(a, Hb)), e, f)), a += o.length + l + d.length;
 	}
-	yield* r, yield jb(r.length, r.reduce((e, t) => e + t.length, 0), a);
+	yield* r, yield Qb(r.length, r.reduce((e, t) => e + t.length, 0), a);
 }
-function jb(e, t, n) {
-	let r = Math.min(e, bb), i = h($(4, 101010256), $(2, 0, 0, r, r), $(4, Math.min(t, xb), Math.min(n, xb)), $(2, 0));
-	return e < bb && t < xb && n < xb ? i : h($(4, 101075792), $(8, 44), $(2, Cb, Cb), $(4, 0, 0), $(8, e, e, t, n), $(4, 117853008, 0), $(8, n + t), $(4, 1), i);
+function Qb(e, t, n) {
+	let r = Math.min(e, Vb), i = h($(4, 101010256), $(2, 0, 0, r, r), $(4, Math.min(t, Hb), Math.min(n, Hb)), $(2, 0));
+	return e < Vb && t < Hb && n < Hb ? i : h($(4, 101075792), $(8, 44), $(2, Wb, Wb), $(4, 0, 0), $(8, e, e, t, n), $(4, 117853008, 0), $(8, n + t), $(4, 1), i);
 }
 // src/lib/messaging/export.ts
-var Mb = 1, Nb = "the content cannot be decrypted";
-function Pb(e) {
+var $b = 1, ex = "the content cannot be decrypted";
+function tx(e) {
 	return [...e.replaceAll("..", "_")].slice(-50).join("").replace(/[^\p{L}\p{N}\p{M}.-]/gu, "_").replace(/\.+$/, "");
 }
-var Fb = (e) => e.length > 0 ? e : void 0;
-async function* Ib(e, t = []) {
+var nx = (e) => e.length > 0 ? e : void 0;
+async function* rx(e, t = []) {
 	e.done || (yield e.value), yield* t;
 }
-var Lb = class {
+var ix = class {
 	services;
 	directory;
 	started = /* @__PURE__ */ new Date(Math.floor(Date.now() / 1e3) * 1e3);
@@ -12826,7 +13054,7 @@ var Lb = class {
 		this.services = e, this.directory = t;
 	}
 	write(e, t) {
-		return Ob(Ab(this.listEntries(e, t), this.started));
+		return Yb(Zb(this.listEntries(e, t), this.started));
 	}
 	async *listEntries(e, t) {
 		let { account: n } = this.services.backend, r = (await e()).sort((e, t) => e.id < t.id ? -1 : 1), i = [], a = () => t?.({
@@ -12854,7 +13082,7 @@ var Lb = class {
 				}), a = await n.next();
 				t.failedFiles?.[r] || (yield {
 					name: r,
-					content: Ib(a, n)
+					content: rx(a, n)
 				});
 			}
 			t.error && this.gaps++, i.push(t);
@@ -12864,7 +13092,7 @@ var Lb = class {
 			name: e.name,
 			email: e.email
 		})), s = {
-			format: Mb,
+			format: $b,
 			account: n,
 			exported: this.started.toJSON().replace(".000", ""),
 			spaces: i,
@@ -12872,7 +13100,7 @@ var Lb = class {
 		};
 		yield {
 			name: "export.json",
-			content: Ib({ value: m(`${JSON.stringify(s, null, 2)}\n`) })
+			content: rx({ value: m(`${JSON.stringify(s, null, 2)}\n`) })
 		}, a();
 	}
 	async *readSpace(e, t, n) {
@@ -12883,7 +13111,7 @@ var Lb = class {
 			Object.assign(t, {
 				title: i || void 0,
 				peer: s || void 0,
-				error: o ? Nb : void 0
+				error: o ? ex : void 0
 			}), t.members = (await e.members.list().catch((e) => {
 				if (s && a(e).code === "forbidden") return [];
 				throw e;
@@ -12900,10 +13128,10 @@ var Lb = class {
 	}
 	async *readFile(e, t, n) {
 		try {
-			yield* kb(e.files.open(t));
+			yield* Xb(e.files.open(t));
 		} catch (e) {
 			let { code: t, message: r } = a(e);
-			if (fb(e) || t === "unauthorized") throw e;
+			if (Db(e) || t === "unauthorized") throw e;
 			this.gaps++, n(r);
 		}
 	}
@@ -12913,7 +13141,7 @@ var Lb = class {
 		for (let e of [o, ...p ?? []].flat()) e && this.accounts.add(e);
 		t.unreadable && this.gaps++;
 		let h = (d?.files ?? []).map((t, i) => {
-			let a = `spaces/${e.id}/files/${r}-${i + 1}-${Pb(t.name)}`;
+			let a = `spaces/${e.id}/files/${r}-${i + 1}-${tx(t.name)}`;
 			return n.set(a, t), {
 				name: t.name,
 				type: t.type || void 0,
@@ -12933,14 +13161,14 @@ var Lb = class {
 			text: d?.text || void 0,
 			meeting: d?.meeting,
 			quote: d?.quote?.sequence,
-			accounts: Fb(f),
+			accounts: nx(f),
 			changedBy: p && Object.fromEntries(p),
 			reactions: m.size > 0 ? Object.fromEntries(m) : void 0,
-			files: Fb(h),
-			error: t.unreadable ? Nb : void 0
+			files: nx(h),
+			error: t.unreadable ? ex : void 0
 		};
 	}
-}, Rb = class {
+}, ax = class {
 	space;
 	transport;
 	report;
@@ -13001,7 +13229,7 @@ var Lb = class {
 	}
 };
 // src/lib/messaging/marks.ts
-async function zb({ kms: e }, t, n) {
+async function ox({ kms: e }, t, n) {
 	try {
 		return await e.markResource(t, n), !0;
 	} catch (e) {
@@ -13010,8 +13238,8 @@ async function zb({ kms: e }, t, n) {
 	}
 }
 // src/lib/messaging/attachment.ts
-var Bb = 2 ** 31, Vb = 4 << 20, Hb = 12, Ub = 255, Wb = (e) => Math.max(1, Math.ceil(e / Vb));
-function Gb(e) {
+var sx = 2 ** 31, cx = 4 << 20, lx = 12, ux = 255, dx = (e) => Math.max(1, Math.ceil(e / cx));
+function fx(e) {
 	let [t, n] = [16, 32].map((e) => crypto.getRandomValues(new Uint8Array(e)));
 	return {
 		id: x(t),
@@ -13019,83 +13247,86 @@ function Gb(e) {
 		size: e
 	};
 }
-function Kb(e = []) {
+function px(e = []) {
 	return e.flatMap(({ id: e, preview: t }) => t ? [e, t.id] : [e]);
 }
-function qb(e) {
-	let t = [...e.replace(/[\p{Cc}\p{Cs}\p{Zl}\p{Zp}\p{Bidi_Control}/\\]/gu, "_").trim()], n = t.length > Ub ? [
+function mx(e) {
+	let t = [...e.replace(/[\p{Cc}\p{Cs}\p{Zl}\p{Zp}\p{Bidi_Control}/\\]/gu, "_").trim()], n = t.length > ux ? [
 		...t.slice(0, 234),
 		"…",
 		...t.slice(-20)
 	] : t;
 	return n.every((e) => e === ".") ? "file" : n.join("");
 }
-var Jb = (e) => typeof e == "object" && e ? e : {}, Yb = (e, t, n) => typeof e == "number" && Number.isInteger(e) && e >= t && e <= n;
-function Xb(e) {
-	let { id: t, key: n, size: r } = Jb(e);
-	return typeof t == "string" && /^[0-9a-f]{32}$/.test(t) && typeof n == "string" && /^[A-Za-z0-9+/]{43}=$/.test(n) && Yb(r, 0, Bb) ? {
+var hx = (e) => typeof e == "object" && e ? e : {}, gx = (e, t, n) => typeof e == "number" && Number.isInteger(e) && e >= t && e <= n;
+function _x(e) {
+	let { id: t, key: n, size: r } = hx(e);
+	return typeof t == "string" && /^[0-9a-f]{32}$/.test(t) && typeof n == "string" && /^[A-Za-z0-9+/]{43}=$/.test(n) && gx(r, 0, sx) ? {
 		id: t,
 		key: n,
 		size: r
 	} : null;
 }
-function Zb(e) {
-	let [t, { width: n, height: r }] = [Xb(e), Jb(e)];
-	return t && t.size <= 524288 && Yb(n, 1, 1024) && Yb(r, 1, 1024) ? {
+function vx(e) {
+	let [t, { width: n, height: r }] = [_x(e), hx(e)];
+	return t && t.size <= 524288 && gx(n, 1, 1024) && gx(r, 1, 1024) ? {
 		...t,
 		width: n,
 		height: r
 	} : null;
 }
-function Qb(e) {
+function yx(e) {
 	return (Array.isArray(e) ? e : []).slice(0, 10).flatMap((e) => {
-		let { name: t, type: n, preview: r } = Jb(e), [i, a] = [Xb(e), Zb(r)];
+		let { name: t, type: n, preview: r } = hx(e), [i, a] = [_x(e), vx(r)];
 		return !i || typeof t != "string" ? [] : [{
 			...i,
-			name: qb(t),
+			name: mx(t),
 			...typeof n == "string" && n ? { type: n } : {},
 			...a ? { preview: a } : {}
 		}];
 	});
 }
-function $b({ id: e, size: t }, n) {
+function bx({ id: e, size: t }, n) {
 	return h(...["sotto messaging 1 file", e].map(m).flatMap((e) => [g(e.length, 4), e]), g(t, 8), g(n, 8));
 }
-var ex = ({ key: e }, t) => crypto.subtle.importKey("raw", b(e), "AES-GCM", !1, [t]);
-async function tx(e, t, n) {
-	let r = crypto.getRandomValues(new Uint8Array(Hb));
+var xx = ({ key: e }, t) => crypto.subtle.importKey("raw", b(e), "AES-GCM", !1, [t]);
+async function Sx(e, t, n) {
+	let r = crypto.getRandomValues(new Uint8Array(lx));
 	return h(r, new Uint8Array(await crypto.subtle.encrypt({
 		name: "AES-GCM",
 		iv: r,
-		additionalData: $b(e, t)
-	}, await ex(e, "encrypt"), n)));
+		additionalData: bx(e, t)
+	}, await xx(e, "encrypt"), n)));
 }
-async function nx(e, t, n) {
+async function Cx(e, t, n) {
 	let r = {
 		name: "AES-GCM",
-		iv: n.subarray(0, Hb),
-		additionalData: $b(e, t)
-	}, a = await crypto.subtle.decrypt(r, await ex(e, "decrypt"), n.subarray(Hb)).catch(() => null);
+		iv: n.subarray(0, lx),
+		additionalData: bx(e, t)
+	}, a = await crypto.subtle.decrypt(r, await xx(e, "decrypt"), n.subarray(lx)).catch(() => null);
 	if (a?.byteLength !== Math.min(4194304, e.size - t * 4194304)) throw new i("file_damaged", `chunk ${t} fails authentication`);
 	return new Uint8Array(a);
 }
 // src/lib/messaging/callcontent.ts
-function rx(e) {
-	let { kind: t, lines: n, id: r, key: i } = e ?? {};
+function wx(e) {
+	let { kind: t, lines: n, parts: r, id: i, key: a } = e ?? {};
 	return t === "card" ? { kind: t } : t === "chat" && Array.isArray(n) ? {
 		kind: t,
 		lines: n.filter((e) => typeof e == "string")
-	} : t !== "recording" || typeof r != "string" || typeof i != "string" ? null : (i === "" ? /^\d{8}T\d{6}Z-[a-z2-7]{16}$/.test(r) : eb(r) && /^[\w-]{43}$/.test(i)) ? {
+	} : t === "transcript" && typeof r == "number" ? {
 		kind: t,
-		id: r,
-		key: i
+		parts: r
+	} : t !== "recording" || typeof i != "string" || typeof a != "string" ? null : (a === "" ? /^\d{8}T\d{6}Z-[a-z2-7]{16}$/.test(i) : hb(i) && /^[\w-]{43}$/.test(a)) ? {
+		kind: t,
+		id: i,
+		key: a
 	} : null;
 }
 // src/lib/messaging/envelope.ts
-var ix = "sotto messaging 1", ax = 128, ox = 12, sx = 16, cx = 64;
-function lx({ purpose: e, resource: t, key: n, sender: r, message: i = "", thread: a = 0, revision: o = 0 }) {
+var Tx = "sotto messaging 1", Ex = 128, Dx = 12, Ox = 16, kx = 64;
+function Ax({ purpose: e, resource: t, key: n, sender: r, message: i = "", thread: a = 0, revision: o = 0 }) {
 	return h(...[
-		ix,
+		Tx,
 		e,
 		t,
 		n,
@@ -13103,34 +13334,46 @@ function lx({ purpose: e, resource: t, key: n, sender: r, message: i = "", threa
 		i
 	].map(m).flatMap((e) => [g(e.length, 4), e]), g(a, 8), g(o, 8));
 }
-function ux(e) {
+function jx(e) {
 	let t = {
 		name: "HKDF",
 		hash: "SHA-256",
 		salt: /* @__PURE__ */ new Uint8Array(),
-		info: m(`${ix} content`)
+		info: m(`${Tx} content`)
 	};
 	return crypto.subtle.deriveKey(t, e, {
 		name: "AES-GCM",
 		length: 256
 	}, !1, ["encrypt", "decrypt"]);
 }
-function dx(e) {
-	let t = m(JSON.stringify(e)), n = new Uint8Array(Math.ceil(t.length / ax) * ax).fill(32);
+async function Mx(e) {
+	let t = {
+		name: "HKDF",
+		hash: "SHA-256",
+		salt: /* @__PURE__ */ new Uint8Array(),
+		info: m("sotto agenda 1")
+	}, n = await crypto.subtle.deriveKey(t, e, {
+		name: "AES-GCM",
+		length: 256
+	}, !0, ["encrypt"]);
+	return crypto.subtle.importKey("raw", await crypto.subtle.exportKey("raw", n), "HKDF", !1, ["deriveKey"]);
+}
+function Nx(e) {
+	let t = m(JSON.stringify(e)), n = new Uint8Array(Math.ceil(t.length / Ex) * Ex).fill(32);
 	return n.set(t), n;
 }
-function fx(e) {
-	return ox + dx(e).length + sx;
+function Px(e) {
+	return Dx + Nx(e).length + Ox;
 }
-async function px(e, t, n) {
-	let r = crypto.getRandomValues(new Uint8Array(ox)), i = await crypto.subtle.encrypt({
+async function Fx(e, t, n) {
+	let r = crypto.getRandomValues(new Uint8Array(Dx)), i = await crypto.subtle.encrypt({
 		name: "AES-GCM",
 		iv: r,
-		additionalData: lx(t)
-	}, e, dx(n));
+		additionalData: Ax(t)
+	}, e, Nx(n));
 	return btoa(Array.from(h(r, new Uint8Array(i)), (e) => String.fromCharCode(e)).join(""));
 }
-function mx(e) {
+function Ix(e) {
 	let t = new TextDecoder("utf-8", { ignoreBOM: !0 }).decode(e), n;
 	try {
 		n = JSON.parse(t);
@@ -13139,89 +13382,93 @@ function mx(e) {
 	}
 	let r = 0;
 	for (let e of t.replace(/"(?:[^"\\]|\\.)*"/g, "")) {
-		if ("[{".includes(e) && ++r > cx) return null;
+		if ("[{".includes(e) && ++r > kx) return null;
 		"]}".includes(e) && r--;
 	}
 	return typeof n == "object" && !Array.isArray(n) ? n : null;
 }
-async function hx(e, t, n) {
+async function Lx(e, t, n) {
 	try {
 		let r = b(n), i = {
 			name: "AES-GCM",
-			iv: r.subarray(0, ox),
-			additionalData: lx(t)
+			iv: r.subarray(0, Dx),
+			additionalData: Ax(t)
 		};
-		return mx(await crypto.subtle.decrypt(i, e, r.subarray(ox)));
+		return Ix(await crypto.subtle.decrypt(i, e, r.subarray(Dx)));
 	} catch {
 		return null;
 	}
 }
 // src/lib/messaging/quote.ts
-var gx = (e) => Number.isSafeInteger(e) && Number(e) >= 0;
-function _x(e) {
+var Rx = (e) => Number.isSafeInteger(e) && Number(e) >= 0;
+function zx(e) {
 	let { sequence: t, thread: n = 0, sender: r, id: i } = e ?? {};
-	return gx(t) && gx(n) && n < t && typeof r == "string" && typeof i == "string" ? {
+	return Rx(t) && Rx(n) && n < t && typeof r == "string" && typeof i == "string" ? {
 		sequence: t,
 		thread: n,
 		sender: r,
 		id: i
 	} : void 0;
 }
-function vx({ sender: e, thread: t, sequence: n }, r, i) {
+function Bx({ sender: e, thread: t, sequence: n }, r, i) {
 	return `> \u21a9 <@${e}> ${i}/messages/${r}?${t ? `thread=${t}&` : ""}message=${n}`;
 }
-function yx(e, t) {
+function Vx(e, t) {
 	let { text: n, quote: r } = e;
 	if (!r) return e;
 	let i = n.slice(n.lastIndexOf("\n") + 1), a = /^> \u21a9 <@[\w.:-]+@[a-z0-9.-]+> (https?:\/\/[\w.:[\]-]{1,260})\//.exec(i)?.[1];
-	return !a || i !== vx(r, t, a) ? e : {
+	return !a || i !== Bx(r, t, a) ? e : {
 		...e,
 		text: n.slice(0, -i.length).replace(/\n\n$/, "")
 	};
 }
 // src/lib/messaging/source.ts
-var bx = 80, xx = (e = "") => e.startsWith("src_");
-function Sx({ sender: e, purpose: t, thread: n, revision: r }, { userId: i }) {
-	return xx(i) ? e === i && t === "message" && !n && !r : !xx(e);
+var Hx = 80, Ux = 320, Wx = (e = "") => /^src_[a-z2-7]{16}(@|$)/.test(e);
+function Gx({ sender: e, purpose: t, thread: n, revision: r }, { userId: i }) {
+	return Wx(i) ? e === i && t === "message" && !n && !r : !Wx(e);
 }
-function Cx(e, { userId: t, clientId: n = "" }) {
-	if (!e || !xx(t)) return e;
-	let { text: r, username: i } = e;
+function Kx(e, { userId: t, clientId: n = "" }) {
+	if (!e || !Wx(t)) return e;
+	let { text: r, username: i, files: a } = e, o = e.mail === !0, s = typeof i == "string" && i ? { username: Array.from(i).slice(0, o ? Ux : Hx).join("") } : {};
 	return {
 		text: r,
+		...o && { files: a },
 		webhook: {
 			name: n,
-			...typeof i == "string" && i ? { username: Array.from(i).slice(0, bx).join("") } : {}
+			...s,
+			...o && { mail: o }
 		}
 	};
 }
 // src/lib/messaging/message.ts
-var wx = 32, Tx = (e) => Array.isArray(e) ? e.filter((e) => typeof e == "string") : [];
-function Ex(e) {
+var qx = 32, Jx = (e) => Array.isArray(e) ? e.filter((e) => typeof e == "string") : [];
+function Yx(e) {
 	let { text: t = "", mentions: n, meeting: r } = e ?? {};
 	if (!e || typeof t != "string") return null;
-	let i = rx(e.call), a = Qb(e.files), o = _x(e.quote);
+	let i = wx(e.call), a = yx(e.files), o = zx(e.quote), s = Fb(e.undelivered);
 	return {
 		text: t,
-		mentions: Tx(n),
+		mentions: Jx(n),
 		...i && { call: i },
 		...o && { quote: o },
+		...s && { undelivered: s },
+		...e.whiteboard === !0 && { whiteboard: !0 },
 		...a.length > 0 ? { files: a } : {},
 		...typeof r == "string" && r ? { meeting: r } : {}
 	};
 }
-function Dx(e) {
-	if (fx(e) > 65536) throw new i("too_large", `a message has at most ${Zy} bytes of ciphertext`);
+function Xx(e) {
+	if (Px(e) > 65536) throw new i("too_large", `a message has at most ${fb} bytes of ciphertext`);
 	if ((e.files?.length ?? 0) > 10) throw new i("too_large", "a message has at most 10 files");
 	if ((e.mentions?.length ?? 0) > 100) throw new i("too_large", "a message has at most 100 mentions");
 }
-function Ox(e) {
+function Zx(e) {
 	return {
 		purpose: "reactions",
 		message: `${e.sender}/${e.id}`
 	};
 }
-async function kx(e, t, n) {
+async function Qx(e, t, n) {
 	let { sequence: r, version: i, id: a, kind: o, sender: s, thread: c = 0, replies: l = 0, revision: u = 0 } = n, [d, f] = await Promise.all([n.content ? e.open({
 		purpose: "message",
 		resource: t,
@@ -13231,14 +13478,14 @@ async function kx(e, t, n) {
 		revision: u
 	}, n.content) : null, Promise.all((n.reactions ?? []).map(async (r) => ({
 		account: r.sender,
-		emoji: Tx((await e.open({
-			...Ox(n),
+		emoji: Jx((await e.open({
+			...Zx(n),
 			resource: t,
 			sender: r.sender
 		}, r.content))?.emoji)
 	})))]), p = /* @__PURE__ */ new Map();
-	for (let { account: e, emoji: t } of f) for (let n of new Set(t)) n && n.length <= wx && p.set(n, [...p.get(n) ?? [], e]);
-	let m = Ex(d), h = !!n.deletedBy;
+	for (let { account: e, emoji: t } of f) for (let n of new Set(t)) n && n.length <= qx && p.set(n, [...p.get(n) ?? [], e]);
+	let m = Yx(d), h = !!n.deletedBy;
 	return {
 		sequence: r,
 		version: i,
@@ -13255,21 +13502,21 @@ async function kx(e, t, n) {
 		...n.omitted ? { omitted: n.omitted } : {},
 		created: new Date(n.created),
 		unreadable: o === "text" && !h && !m,
-		...d && xx(s) && { webhook: d.webhook }
+		...d && Wx(s) && { webhook: d.webhook }
 	};
 }
 // src/lib/messaging/refusal.ts
-function Ax(e) {
+function $x(e) {
 	let { code: t, message: n } = a(e);
 	return t === "forbidden" && n.includes("a contact rule of ") ? "contact_rule" : void 0;
 }
 // src/lib/messaging/outbox.ts
-var jx = /* @__PURE__ */ new Set([
+var eS = /* @__PURE__ */ new Set([
 	"unauthorized",
 	"identity_changed",
 	"sealed",
 	"no_messaging"
-]), Mx = (e) => fb(e) || jx.has(a(e).code), Nx = class {
+]), tS = (e) => Db(e) || eS.has(a(e).code), nS = class {
 	store;
 	submit;
 	changed;
@@ -13314,8 +13561,8 @@ var jx = /* @__PURE__ */ new Set([
 		let r = null;
 		try {
 			r = await this.submit(e).then(() => this.store.remove(t), (e) => {
-				if (Mx(e)) throw e;
-				return this.store.setError(t, a(e).code, Ax(e));
+				if (tS(e)) throw e;
+				return this.store.setError(t, a(e).code, $x(e));
 			}), this.backoffs.delete(n);
 		} catch {
 			this.backOff(n);
@@ -13330,9 +13577,9 @@ var jx = /* @__PURE__ */ new Set([
 		};
 		this.backoffs.set(e, t), t.timer = setTimeout(() => {
 			t.timer = null, this.store.list().then((e) => this.adopt(e), () => this.backOff(e));
-		}, pb(t.failures++));
+		}, Ob(t.failures++));
 	}
-}, Px = class {
+}, rS = class {
 	transport;
 	constructor(e) {
 		this.transport = e;
@@ -13361,17 +13608,17 @@ var jx = /* @__PURE__ */ new Set([
 			if (!Z(e, "not_found")) throw e;
 		});
 	}
-}, Fx = new Map("髙高 﨑崎 嵜崎 碕崎 𠮷吉 濵浜 濱浜 邊辺 邉辺 齋斉 齊斉 斎斉 嶋島 嶌島 冨富 峯峰 舘館 桒桑 栁柳 槇槙 籔薮 藪薮\n檜桧 曾曽 埜野 淵渕 德徳 瀨瀬 賴頼 黑黒 龍竜 瀧滝 澤沢 廣広 國国 櫻桜 眞真 惠恵 榮栄 條条 萬万 與与 壽寿 豐豊\n藏蔵 龜亀 關関 鹽塩 橫横 淺浅 增増 淸清 靑青 寬寛 來来 彌弥 禮礼 實実 將将 晉晋 亞亜 惡悪 壓圧 圍囲 爲為 醫医\n壹壱 稻稲 飮飲 隱隠 營営 衞衛 驛駅 圓円 緣縁 艷艶 應応 歐欧 毆殴 奧奥 溫温 穩穏 假仮 價価 畫画 會会 繪絵 壞壊\n懷懐 擴拡 殼殻 覺覚 學学 嶽岳 樂楽 渴渇 卷巻 陷陥 勸勧 歡歓 觀観 巖巌 顏顔 氣気 歸帰 僞偽 戲戯 犧犠 舊旧 據拠\n擧挙 虛虚 峽峡 挾挟 狹狭 鄕郷 曉暁 區区 驅駆 勳勲 薰薫 徑径 莖茎 揭掲 溪渓 經経 螢蛍 輕軽 繼継 鷄鶏 藝芸 擊撃\n缺欠 硏研 縣県 儉倹 劍剣 險険 圈圏 檢検 獻献 權権 顯顕 驗験 嚴厳 效効 恆恒 黃黄 鑛鉱 號号 碎砕 濟済 劑剤 雜雑\n參参 棧桟 蠶蚕 慘惨 贊賛 殘残 絲糸 齒歯 兒児 辭辞 濕湿 寫写 舍舎 釋釈 收収 從従 澁渋 獸獣 縱縦 肅粛 處処 緖緒\n敍叙 稱称 涉渉 燒焼 證証 奬奨 狀状 乘乗 淨浄 剩剰 疊畳 繩縄 壤壌 孃嬢 讓譲 釀醸 觸触 囑嘱 寢寝 愼慎 盡尽 圖図\n粹粋 醉酔 穗穂 隨随 髓髄 樞枢 數数 聲声 靜静 竊窃 攝摂 專専 戰戦 踐践 錢銭 潛潜 纖繊 禪禅 雙双 壯壮 爭争 莊荘\n搜捜 插挿 巢巣 裝装 總総 騷騒 臟臓 卽即 屬属 續続 墮堕 對対 體体 帶帯 滯滞 臺台 擇択 擔担 單単 膽胆 團団 斷断\n彈弾 遲遅 癡痴 蟲虫 晝昼 鑄鋳 廳庁 徵徴 聽聴 鎭鎮 遞逓 鐵鉄 點点 轉転 傳伝 燈灯 當当 黨党 盜盗 鬭闘 獨独 讀読\n屆届 貳弐 惱悩 腦脳 霸覇 拜拝 廢廃 賣売 麥麦 發発 髮髪 拔抜 晚晩 蠻蛮 祕秘 甁瓶 拂払 佛仏 倂併 竝並 變変 辨弁\n瓣弁 辯弁 步歩 舖舗 寶宝 沒没 飜翻 每毎 滿満 默黙 譯訳 藥薬 豫予 餘余 譽誉 搖揺 樣様 謠謡 遙遥 亂乱 覽覧 兩両\n獵猟 綠緑 淚涙 壘塁 勵励 戾戻 靈霊 齡齢 曆暦 歷歴 戀恋 鍊錬 爐炉 勞労 郞郎 樓楼 錄録 灣湾 內内 戶戸 吳呉 彥彦\n產産 歲歳 稅税 說説 悅悦 尙尚 聰聡 鷗鴎 凜凛 堯尭 剝剥 頰頬 塡填 𠮟叱\nぁあ ぃい ぅう ぇえ ぉお ゎわ ゕか ゖけ ぢじ づず ゐい ゑえ ςσ ёе øo łl đd ıi ’'".split(/\s/).map((e) => [...e])), Ix = /[\u0300-\u036f]|[\u200b-\u200d]|\p{Variation_Selector}|\p{Emoji_Modifier}/u, Lx = 96, Rx = 4, zx = "(?:[わもがら]?[いきぎしちびみりえけげせてべめれ]|っ)", Bx = RegExp(`(\\p{Script=Han})(${zx}?)`, "gu"), Vx = "에서는 에서 에게 에는 으로 까지 부터 은 는 을 를 에".split(" "), Hx = RegExp(`(?<=..)(?:${Vx.join("|")})$`, "u");
-function Ux(e) {
-	if (Ix.test(e)) return "";
+}, iS = new Map("髙高 﨑崎 嵜崎 碕崎 𠮷吉 濵浜 濱浜 邊辺 邉辺 齋斉 齊斉 斎斉 嶋島 嶌島 冨富 峯峰 舘館 桒桑 栁柳 槇槙 籔薮 藪薮\n檜桧 曾曽 埜野 淵渕 德徳 瀨瀬 賴頼 黑黒 龍竜 瀧滝 澤沢 廣広 國国 櫻桜 眞真 惠恵 榮栄 條条 萬万 與与 壽寿 豐豊\n藏蔵 龜亀 關関 鹽塩 橫横 淺浅 增増 淸清 靑青 寬寛 來来 彌弥 禮礼 實実 將将 晉晋 亞亜 惡悪 壓圧 圍囲 爲為 醫医\n壹壱 稻稲 飮飲 隱隠 營営 衞衛 驛駅 圓円 緣縁 艷艶 應応 歐欧 毆殴 奧奥 溫温 穩穏 假仮 價価 畫画 會会 繪絵 壞壊\n懷懐 擴拡 殼殻 覺覚 學学 嶽岳 樂楽 渴渇 卷巻 陷陥 勸勧 歡歓 觀観 巖巌 顏顔 氣気 歸帰 僞偽 戲戯 犧犠 舊旧 據拠\n擧挙 虛虚 峽峡 挾挟 狹狭 鄕郷 曉暁 區区 驅駆 勳勲 薰薫 徑径 莖茎 揭掲 溪渓 經経 螢蛍 輕軽 繼継 鷄鶏 藝芸 擊撃\n缺欠 硏研 縣県 儉倹 劍剣 險険 圈圏 檢検 獻献 權権 顯顕 驗験 嚴厳 效効 恆恒 黃黄 鑛鉱 號号 碎砕 濟済 劑剤 雜雑\n參参 棧桟 蠶蚕 慘惨 贊賛 殘残 絲糸 齒歯 兒児 辭辞 濕湿 寫写 舍舎 釋釈 收収 從従 澁渋 獸獣 縱縦 肅粛 處処 緖緒\n敍叙 稱称 涉渉 燒焼 證証 奬奨 狀状 乘乗 淨浄 剩剰 疊畳 繩縄 壤壌 孃嬢 讓譲 釀醸 觸触 囑嘱 寢寝 愼慎 盡尽 圖図\n粹粋 醉酔 穗穂 隨随 髓髄 樞枢 數数 聲声 靜静 竊窃 攝摂 專専 戰戦 踐践 錢銭 潛潜 纖繊 禪禅 雙双 壯壮 爭争 莊荘\n搜捜 插挿 巢巣 裝装 總総 騷騒 臟臓 卽即 屬属 續続 墮堕 對対 體体 帶帯 滯滞 臺台 擇択 擔担 單単 膽胆 團団 斷断\n彈弾 遲遅 癡痴 蟲虫 晝昼 鑄鋳 廳庁 徵徴 聽聴 鎭鎮 遞逓 鐵鉄 點点 轉転 傳伝 燈灯 當当 黨党 盜盗 鬭闘 獨独 讀読\n屆届 貳弐 惱悩 腦脳 霸覇 拜拝 廢廃 賣売 麥麦 發発 髮髪 拔抜 晚晩 蠻蛮 祕秘 甁瓶 拂払 佛仏 倂併 竝並 變変 辨弁\n瓣弁 辯弁 步歩 舖舗 寶宝 沒没 飜翻 每毎 滿満 默黙 譯訳 藥薬 豫予 餘余 譽誉 搖揺 樣様 謠謡 遙遥 亂乱 覽覧 兩両\n獵猟 綠緑 淚涙 壘塁 勵励 戾戻 靈霊 齡齢 曆暦 歷歴 戀恋 鍊錬 爐炉 勞労 郞郎 樓楼 錄録 灣湾 內内 戶戸 吳呉 彥彦\n產産 歲歳 稅税 說説 悅悦 尙尚 聰聡 鷗鴎 凜凛 堯尭 剝剥 頰頬 塡填 𠮟叱\nぁあ ぃい ぅう ぇえ ぉお ゎわ ゕか ゖけ ぢじ づず ゐい ゑえ ςσ ёе øo łl đd ıi ’'".split(/\s/).map((e) => [...e])), aS = /[\u0300-\u036f]|[\u200b-\u200d]|\p{Variation_Selector}|\p{Emoji_Modifier}/u, oS = 96, sS = 4, cS = "(?:[わもがら]?[いきぎしちびみりえけげせてべめれ]|っ)", lS = RegExp(`(\\p{Script=Han})(${cS}?)`, "gu"), uS = "에서는 에서 에게 에는 으로 까지 부터 은 는 을 를 에".split(" "), dS = RegExp(`(?<=..)(?:${uS.join("|")})$`, "u");
+function fS(e) {
+	if (aS.test(e)) return "";
 	let t = /\p{Script=Latin}/u.test(e) ? [...e.normalize("NFD")][0] : e;
-	return /[ァ-ヶ]/.test(t) && (t = String.fromCharCode(t.charCodeAt(0) - Lx)), Fx.get(t) ?? t.replace("ß", "ss");
+	return /[ァ-ヶ]/.test(t) && (t = String.fromCharCode(t.charCodeAt(0) - oS)), iS.get(t) ?? t.replace("ß", "ss");
 }
-var Wx = (e) => e.toLowerCase().replace(/\P{ASCII}/gu, Ux);
-function Gx(e) {
+var pS = (e) => e.toLowerCase().replace(/\P{ASCII}/gu, fS);
+function mS(e) {
 	let t = "", n = "", r = [];
 	for (let { 0: i, 1: a, index: o } of e.matchAll(/([ケヶ](?=[月所国年]))|ヴ[ァィェォアイエオ]|[^]/gu)) {
-		let e = a ? "か" : Wx(i).replace(/ゔ(.?)/, (e, t) => "ばびぶべぼ"["あいうえお".indexOf(t || "う")]);
+		let e = a ? "か" : pS(i).replace(/ゔ(.?)/, (e, t) => "ばびぶべぼ"["あいうえお".indexOf(t || "う")]);
 		for (e === "々" && n || (n = e), t += n; r.length < t.length;) r.push(o);
 	}
 	return {
@@ -13379,12 +13626,12 @@ function Gx(e) {
 		offsets: [...r, e.length]
 	};
 }
-function Kx(e) {
-	let t = e.replace(Hx, "");
-	return t.length >= Rx && (t = t.replace(/(?<!^|\p{Script=Han}.?)(\p{Script=Hiragana})ー?/gu, "$1ー?")), (e.match(Bx)?.length ?? 0) < 2 ? t : t.replace(Bx, (e, n, r, i) => r ? `${n}(?:[わもがら]?${r.at(-1)})?` : i + e.length < t.length ? `${n}${zx}?` : n);
+function hS(e) {
+	let t = e.replace(dS, "");
+	return t.length >= sS && (t = t.replace(/(?<!^|\p{Script=Han}.?)(\p{Script=Hiragana})ー?/gu, "$1ー?")), (e.match(lS)?.length ?? 0) < 2 ? t : t.replace(lS, (e, n, r, i) => r ? `${n}(?:[わもがら]?${r.at(-1)})?` : i + e.length < t.length ? `${n}${cS}?` : n);
 }
 // src/lib/messaging/localquery.ts
-var qx = 3, Jx = 7, Yx = 4, Xx = 7, Zx = `${[
+var gS = 3, _S = 7, vS = 4, yS = 7, bS = `${[
 	"Han",
 	"Hiragana",
 	"Katakana",
@@ -13393,30 +13640,30 @@ var qx = 3, Jx = 7, Yx = 4, Xx = 7, Zx = `${[
 	"Lao",
 	"Khmer",
 	"Myanmar"
-].map((e) => `\\p{Script=${e}}`).join("")}\\u30fc`, Qx = `(?:(?![${Zx}])[\\p{L}\\p{Nd}]\\p{M}*)`, $x = "\\p{So}[\\p{Variation_Selector}\\p{Emoji_Modifier}\\u{e0020}-\\u{e007f}]*", eS = new RegExp([
-	`([${Zx}][${Zx}\\p{Variation_Selector}\\u200b]*)`,
+].map((e) => `\\p{Script=${e}}`).join("")}\\u30fc`, xS = `(?:(?![${bS}])[\\p{L}\\p{Nd}]\\p{M}*)`, SS = "\\p{So}[\\p{Variation_Selector}\\p{Emoji_Modifier}\\u{e0020}-\\u{e007f}]*", CS = new RegExp([
+	`([${bS}][${bS}\\p{Variation_Selector}\\u200b]*)`,
 	"[1-9]\\d{0,2}(?:,\\d{3})+\\b",
 	"[A-Za-z](?:\\+\\+|#)",
-	`${Qx}+(?:['\\u2019]${Qx}+)*`,
+	`${xS}+(?:['\\u2019]${xS}+)*`,
 	"\\p{Regional_Indicator}{2}",
-	`${$x}(?:\\u200d${$x})*`
-].join("|"), "gu"), tS = /,|(?<=\d)(?=[^\d,])|(?<=[^\d,])(?=\d)|(?<!\p{Lu})(?=\p{Lu})|(?=\p{Lu}\p{Ll})(?!.s$)/u, nS = /\[([^[\]]+)\]\(((?:https?:\/\/|mailto:)(?:[^\s()]|\([^\s()]*\))+)\)/g, rS = (e) => [e.replace(nS, "$1"), ...Array.from(e.matchAll(nS), (e) => e[2])].join("\n"), iS = RegExp(`(?<=[${Zx}])(?:[*\`]|~~)+(?=[${Zx}])`, "gu"), aS = (e) => rS(e.replace(/<@[^\s<>]+>|™/g, " ").normalize("NFKC")).replace(iS, ""), oS = (e) => Wx(e.replaceAll(",", "")), sS = (e) => e.length >= Jx && /^\d*[a-f][\da-f]*$/.test(e);
-function cS(e) {
-	return [...e.matchAll(eS)].map(({ 0: e, 1: t, index: n }) => ({
+	`${SS}(?:\\u200d${SS})*`
+].join("|"), "gu"), wS = /,|(?<=\d)(?=[^\d,])|(?<=[^\d,])(?=\d)|(?<!\p{Lu})(?=\p{Lu})|(?=\p{Lu}\p{Ll})(?!.s$)/u, TS = /\[([^[\]]+)\]\(((?:https?:\/\/|mailto:)(?:[^\s()]|\([^\s()]*\))+)\)/g, ES = (e) => [e.replace(TS, "$1"), ...Array.from(e.matchAll(TS), (e) => e[2])].join("\n"), DS = RegExp(`(?<=[${bS}])(?:[*\`]|~~)+(?=[${bS}])`, "gu"), OS = (e) => ES(e.replace(/<@[^\s<>]+>|™/g, " ").normalize("NFKC")).replace(DS, ""), kS = (e) => pS(e.replaceAll(",", "")), AS = (e) => e.length >= _S && /^\d*[a-f][\da-f]*$/.test(e);
+function jS(e) {
+	return [...e.matchAll(CS)].map(({ 0: e, 1: t, index: n }) => ({
 		written: e,
 		start: n,
 		end: n + e.length,
 		isRun: !!t
 	}));
 }
-function lS(e, t) {
+function MS(e, t) {
 	let n = 0;
 	return t.flatMap(({ end: r, isRun: i }, a) => {
 		let o = t[a + 1];
 		if (o && !i && !o.isRun && /^[-\u2010\u2212]$/.test(e.slice(r, o.start))) return [];
 		let s = t.slice(n, a + 1);
-		if (n = a + 1, i || s.length > Yx) return [];
-		let c = s.map((e) => oS(e.written)).join("-"), l = c.replace(/['-]/g, ""), u = /'(?:d|ll)$/.test(c) || /\d-\d/.test(c) && l.length < Xx;
+		if (n = a + 1, i || s.length > vS) return [];
+		let c = s.map((e) => kS(e.written)).join("-"), l = c.replace(/['-]/g, ""), u = /'(?:d|ll)$/.test(c) || /\d-\d/.test(c) && l.length < yS;
 		return l === c || u ? [] : [{
 			written: l,
 			start: s[0].start,
@@ -13425,46 +13672,46 @@ function lS(e, t) {
 		}];
 	});
 }
-function uS({ written: e, start: t }, n) {
-	return !n || n.isRun || n.end !== t ? !1 : Vx.includes(e) || /^[이가의와과도로만]$/.test(e) && /[^\d,]/.test(n.written);
+function NS({ written: e, start: t }, n) {
+	return !n || n.isRun || n.end !== t ? !1 : uS.includes(e) || /^[이가의와과도로만]$/.test(e) && /[^\d,]/.test(n.written);
 }
-function dS(e) {
-	return aS(e).split(/["“”„]/).flatMap((e, t) => {
-		let n = [], r = cS(e);
+function PS(e) {
+	return OS(e).split(/["“”„]/).flatMap((e, t) => {
+		let n = [], r = jS(e);
 		for (let [i, a] of r.entries()) {
 			let o = {
 				...a,
 				exact: t % 2 == 1,
 				prefix: e[a.end] === "*"
 			}, s = r[i - 1];
-			s && (o.exact || !s.isRun && !o.isRun && /^[^\s,;、。]+$/.test(e.slice(s.end, o.start))) ? n.at(-1).push(o) : uS(a, s) || n.push([o]);
+			s && (o.exact || !s.isRun && !o.isRun && /^[^\s,;、。]+$/.test(e.slice(s.end, o.start))) ? n.at(-1).push(o) : NS(a, s) || n.push([o]);
 		}
-		let i = lS(e, r);
+		let i = MS(e, r);
 		return n.map((e) => ({
 			terms: e,
 			joined: i.find(({ start: t, end: n }) => t === e[0].start && n === e.at(-1).end)?.written
 		}));
 	});
 }
-function fS({ written: e, exact: t, prefix: n }) {
-	let r = oS(e), i = !t && /^[\p{L}\p{Nd}]/u.test(r) && r.length >= (/^\d+$/.test(r) ? Jx : qx), a = (e) => e.startsWith(r) && (n || i && (sS(e) || !/^\d\d/.test(e.slice(r.length - 1))));
+function FS({ written: e, exact: t, prefix: n }) {
+	let r = kS(e), i = !t && /^[\p{L}\p{Nd}]/u.test(r) && r.length >= (/^\d+$/.test(r) ? _S : gS), a = (e) => e.startsWith(r) && (n || i && (AS(e) || !/^\d\d/.test(e.slice(r.length - 1))));
 	return (e) => {
-		let n = oS(e.written);
+		let n = kS(e.written);
 		if (e.isRun || !n.includes(r)) return [];
-		let i = sS(n) ? [n] : e.written.split(tS).map(oS);
+		let i = AS(n) ? [n] : e.written.split(wS).map(kS);
 		return n === r || !t && i.includes(r) || i.some((e, t) => a(i.slice(t).join(""))) ? [[e.start, e.end]] : [];
 	};
 }
-function pS({ written: e, exact: t, prefix: n }, r, i) {
-	let a = Gx(e).folded, o = RegExp((r ? "^" : "") + (t ? a : Kx(a)) + (i && !n ? "$" : ""), "gu");
+function IS({ written: e, exact: t, prefix: n }, r, i) {
+	let a = mS(e).folded, o = RegExp((r ? "^" : "") + (t ? a : hS(a)) + (i && !n ? "$" : ""), "gu");
 	return (e) => {
 		if (!e.isRun) return [];
-		let { folded: t, offsets: n } = Gx(e.written);
+		let { folded: t, offsets: n } = mS(e.written);
 		return [...t.matchAll(o)].map(({ 0: t, index: r }) => [e.start + n[r], e.start + n[r + t.length]]);
 	};
 }
-function mS(e) {
-	let t = e.map((t, n) => t.isRun ? pS(t, n > 0, n < e.length - 1) : fS(t));
+function LS(e) {
+	let t = e.map((t, n) => t.isRun ? IS(t, n > 0, n < e.length - 1) : FS(t));
 	return (n, r) => r.slice(e.length - 1).flatMap((e, i) => {
 		let a = [];
 		for (let [e, o] of t.entries()) {
@@ -13475,50 +13722,51 @@ function mS(e) {
 		return a.map((e) => n.slice(...e));
 	});
 }
-function hS({ terms: e, joined: t }, n, r) {
+function RS({ terms: e, joined: t }, n, r) {
 	let i = e[0];
 	if (i.exact || !t && e.length > 1) return [];
-	let a = t ?? oS(i.written);
-	return (t ? [...r, ...n] : r).filter(({ written: e }) => [a, `${a}s`].includes(oS(e)));
+	let a = t ?? kS(i.written);
+	return (t ? [...r, ...n] : r).filter(({ written: e }) => [a, `${a}s`].includes(kS(e)));
 }
-function gS(e) {
-	let t = dS(e).map((e) => ({
+function zS(e) {
+	let t = PS(e).map((e) => ({
 		...e,
-		findMatches: mS(e.terms)
+		findMatches: LS(e.terms)
 	}));
 	return (e) => {
-		let n = aS(e), r = cS(n), i = lS(n, r), a = t.map((e) => e.findMatches(n, r).concat(hS(e, r, i).map(({ start: e, end: t }) => n.slice(e, t))));
+		let n = OS(e), r = jS(n), i = MS(n, r), a = t.map((e) => e.findMatches(n, r).concat(RS(e, r, i).map(({ start: e, end: t }) => n.slice(e, t))));
 		return a.length > 0 && a.every((e) => e.length > 0) ? [...new Set(a.flat())] : null;
 	};
 }
 // src/lib/messaging/search.ts
-var _S = 1024, vS = 50;
-async function yS(e, t, n) {
+var BS = 1024, VS = 50;
+async function HS(e, t, n) {
 	let { text: r, limit: a = 20 } = n;
-	if (new TextEncoder().encode(r).length > _S) throw new i("too_large", `a query has at most ${_S} bytes`);
-	if (!Number.isInteger(a) || a < 1 || a > vS) throw new i("bad_request", `limit must be 1 to ${vS}`);
+	if (new TextEncoder().encode(r).length > BS) throw new i("too_large", `a query has at most ${BS} bytes`);
+	if (!Number.isInteger(a) || a < 1 || a > VS) throw new i("bad_request", `limit must be 1 to ${VS}`);
 	if (n.before && Number.isNaN(new Date(n.before).getTime())) throw new i("bad_request", "before is not a valid time");
-	if (t.some(({ id: e, info: t }) => e === n.space && t.host)) return xS(t, n, a);
+	if (t.some(({ id: e, info: t }) => e === n.space && t.host)) return WS(t, n, a);
 	try {
-		if ((await e.list()).includes("search")) return await bS(e, t, {
+		if ((await e.list()).includes("search")) return await US(e, t, {
 			...n,
 			limit: a
 		});
 	} catch (e) {
 		if (!Z(e, "no_consent")) throw e;
 	}
-	return xS(t, n, a);
+	return WS(t, n, a);
 }
-async function bS(e, t, { text: n, space: r, sender: i, before: a, limit: o }) {
-	let s = await e.call("search", "query", {
+async function US(e, t, { text: n, space: r, sender: i, before: a, limit: o, aliases: s }) {
+	let c = await e.call("search", "query", {
 		text: n,
 		space: r,
 		sender: i,
 		before: a || void 0,
-		limit: o
+		limit: o,
+		aliases: s
 	});
 	return {
-		hits: (await Promise.all((s.hits ?? []).map(async (e) => {
+		hits: (await Promise.all((c.hits ?? []).map(async (e) => {
 			let n = t.find(({ id: t }) => t === e.space);
 			return n ? (await n.absorb([e.message])).map((t) => ({
 				space: n,
@@ -13526,22 +13774,28 @@ async function bS(e, t, { text: n, space: r, sender: i, before: a, limit: o }) {
 				matches: e.matches ?? []
 			})) : [];
 		}))).flat(),
-		next: s.next ?? "",
-		incomplete: s.incomplete ?? !1,
+		next: c.next ?? "",
+		incomplete: c.incomplete ?? !1,
 		scope: "all",
-		...s.indexing && { indexing: !0 }
+		...c.indexing && { indexing: !0 }
 	};
 }
-function xS(e, t, n) {
-	let r = t.before ? new Date(t.before).getTime() : Infinity, i = gS(t.text), a = [];
+function WS(e, t, n) {
+	let r = t.before ? new Date(t.before).getTime() : Infinity, i = zS(t.text), a = [];
 	for (let n of e.filter(({ id: e }) => !t.space || e === t.space)) for (let e of n.listLoaded()) {
-		let { content: o, sender: s, created: c } = e;
+		let { content: o, sender: s, created: c, webhook: l } = e;
 		if (!o || c.getTime() >= r || t.sender && s !== t.sender) continue;
-		let l = (o.files ?? []).map(({ name: e }) => e), u = i([o.text, ...l].join("\n"));
-		u && a.push({
+		let u = (o.files ?? []).map(({ name: e }) => e), d = Object.entries(t.aliases ?? {}).filter(([, e]) => e.some((e) => o.text.includes(e.replace(/\ufe0f$/, "")))), f = i([
+			o.text,
+			...u,
+			l?.name,
+			l?.username,
+			...d.map(([e]) => e)
+		].join("\n")), p = d.flatMap(([, e]) => e.filter((e) => !e.startsWith("<@")).map((e) => e.replace(/\ufe0f$/, "")));
+		f && a.push({
 			space: n,
 			message: e,
-			matches: u
+			matches: [...f, ...p]
 		});
 	}
 	a.sort((e, t) => t.message.created.getTime() - e.message.created.getTime() || t.message.sequence - e.message.sequence);
@@ -13554,11 +13808,12 @@ function xS(e, t, n) {
 	};
 }
 // src/lib/messaging/servicechannel.ts
-var SS = 429e5, CS = class {
+var GS = 429e5, KS = class {
 	services;
+	scope;
 	channel = null;
-	constructor(e) {
-		this.services = e;
+	constructor(e, t) {
+		this.scope = t, this.services = e;
 	}
 	async list() {
 		return (await this.services.transport.call("GET", "/services")).services;
@@ -13575,8 +13830,9 @@ var SS = 429e5, CS = class {
 		});
 		try {
 			let s = Date.now() - d;
-			if (s < 0 || s > SS) throw new i("stale_channel");
+			if (s < 0 || s > GS) throw new i("stale_channel");
 			let c = ss(), f = {
+				scope: this.scope,
 				resource: l,
 				key: u,
 				sender: o,
@@ -13616,7 +13872,7 @@ var SS = 429e5, CS = class {
 			createdAt: Date.now()
 		};
 	}
-}, wS = "/events", TS = 2e4, ES = 3e4, DS = class {
+}, qS = "/events", JS = 2e4, YS = 3e4, XS = class {
 	url;
 	transport;
 	listener;
@@ -13627,7 +13883,7 @@ var SS = 429e5, CS = class {
 	failures = 0;
 	ready = !1;
 	constructor(e, t, n) {
-		this.url = e.replace(/^http/, "ws") + Xy + wS, this.transport = t, this.listener = n;
+		this.url = e.replace(/^http/, "ws") + db + qS, this.transport = t, this.listener = n;
 	}
 	get connected() {
 		return this.ready;
@@ -13635,7 +13891,7 @@ var SS = 429e5, CS = class {
 	connect() {
 		this.close();
 		let e = new WebSocket(this.url, "sotto.messaging.v1");
-		this.socket = e, e.onopen = () => void this.authenticate(null), e.onclose = () => this.reconnectLater(), e.onmessage = ({ data: e }) => this.handleEvent(JSON.parse(e)), this.schedule(TS, () => this.reconnectLater());
+		this.socket = e, e.onopen = () => void this.authenticate(null), e.onclose = () => this.reconnectLater(), e.onmessage = ({ data: e }) => this.handleEvent(JSON.parse(e)), this.schedule(JS, () => this.reconnectLater());
 	}
 	send(e) {
 		this.ready && this.socket?.send(JSON.stringify(e));
@@ -13652,12 +13908,12 @@ var SS = 429e5, CS = class {
 		clearTimeout(this.timer), this.timer = setTimeout(t, e);
 	}
 	reconnectLater() {
-		this.close(), this.schedule(pb(this.failures++), () => this.connect()), this.listener.disconnected();
+		this.close(), this.schedule(Ob(this.failures++), () => this.connect()), this.listener.disconnected();
 	}
 	async authenticate(e) {
 		let { socket: t } = this;
-		this.schedule(TS, () => this.reconnectLater());
-		let n = await this.transport.authorize("GET", wS, e).catch(() => null);
+		this.schedule(JS, () => this.reconnectLater());
+		let n = await this.transport.authorize("GET", qS, e).catch(() => null);
 		if (t === this.socket) {
 			if (!n) return this.reconnectLater();
 			this.authorization = n.authorization, t?.send(JSON.stringify({
@@ -13668,19 +13924,19 @@ var SS = 429e5, CS = class {
 		}
 	}
 	handleEvent(e) {
-		if (e.type === "refused") return e.error.code !== "unauthorized" && e.error.code !== "use_dpop_nonce" ? this.reconnectLater() : this.schedule(pb(this.failures++), () => void this.authenticate({
+		if (e.type === "refused") return e.error.code !== "unauthorized" && e.error.code !== "use_dpop_nonce" ? this.reconnectLater() : this.schedule(Ob(this.failures++), () => void this.authenticate({
 			authorization: this.authorization,
 			nonce: e.nonce ?? ""
 		}));
 		if (e.type !== "ready") return this.listener.received(e);
-		if (this.failures = 0, this.schedule(ES, () => void this.authenticate(null)), !this.ready) {
+		if (this.failures = 0, this.schedule(YS, () => void this.authenticate(null)), !this.ready) {
 			this.ready = !0;
 			for (let e of this.standing.values()) this.send(e);
 			this.listener.connected();
 		}
 	}
-}, OS = 2e3;
-function kS({ floor: e, expired: t, messages: n }, { thread: r, before: i, after: a, limit: o }) {
+}, ZS = 2e3;
+function QS({ floor: e, expired: t, messages: n }, { thread: r, before: i, after: a, limit: o }) {
 	let s = n.filter((e) => e.thread === r && e.sequence > a && (!i || e.sequence < i)), c = e <= Math.max(r && t, r, a);
 	return a ? c ? {
 		messages: s.slice(0, o),
@@ -13690,14 +13946,14 @@ function kS({ floor: e, expired: t, messages: n }, { thread: r, before: i, after
 		more: !c || s.length > o
 	} : void 0;
 }
-function AS(e, t) {
+function $S(e, t) {
 	let n = e.messages.filter((e) => e.sequence === t);
 	return n.length > 0 ? {
 		messages: n,
 		more: !1
 	} : void 0;
 }
-function jS(e, t) {
+function eC(e, t) {
 	let n = (e) => JSON.stringify([
 		e.content,
 		e.deleted,
@@ -13706,7 +13962,7 @@ function jS(e, t) {
 	]);
 	return t?.id === e.id ? t.version > e.version || t.version === e.version && n(t) === n(e) : !1;
 }
-var MS = class {
+var tC = class {
 	isRestored = !1;
 	hasFetched = !1;
 	generation = 0;
@@ -13719,13 +13975,13 @@ var MS = class {
 	}
 	async load(e, t) {
 		return this.source ? (this.isRestored || !this.source.isConnected ? await this.readPage(t) : void 0) || (this.hasFetched = !0, new Promise((n, r) => {
-			let i = setTimeout(() => void this.readPage(t).then((e) => e && n(e)), OS);
+			let i = setTimeout(() => void this.readPage(t).then((e) => e && n(e)), ZS);
 			e().then(n, r).finally(() => clearTimeout(i));
 		})) : e();
 	}
 	async verify(e) {
 		if (this.floor === Infinity) return [];
-		let { messages: t, more: n } = await e(this.floor), r = new Map(t.map((e) => [e.sequence, e])), i = !n && [...this.unverified.values()].every((e) => jS(e, r.get(e.sequence)));
+		let { messages: t, more: n } = await e(this.floor), r = new Map(t.map((e) => [e.sequence, e])), i = !n && [...this.unverified.values()].every((e) => eC(e, r.get(e.sequence)));
 		return this.unverified.clear(), this.floor = Infinity, i ? t : null;
 	}
 	async readPage(e) {
@@ -13734,32 +13990,32 @@ var MS = class {
 		for (let e of n?.messages ?? []) this.unverified.set(e.sequence, e);
 		return n;
 	}
-}, NS = 6e5;
-async function PS({ signal: e, waiting: t }, n) {
+}, nC = 6e5;
+async function rC({ signal: e, waiting: t }, n) {
 	for (let r = 0; !e.aborted; r++) try {
-		let r = await n(AbortSignal.any([e, AbortSignal.timeout(NS)]));
+		let r = await n(AbortSignal.any([e, AbortSignal.timeout(nC)]));
 		return t?.(!1), r;
 	} catch (n) {
 		if (e.aborted) break;
-		if (!fb(n)) throw n;
-		t?.(!0), await new Promise((e) => setTimeout(e, pb(r)));
+		if (!Db(n)) throw n;
+		t?.(!0), await new Promise((e) => setTimeout(e, Ob(r)));
 	}
 	throw new i("cancelled");
 }
-var FS = class {
+var iC = class {
 	transport;
 	path;
 	constructor(e, t) {
 		this.transport = e, this.path = `/spaces/${t}/files`;
 	}
 	async store(e, t, n, r) {
-		let a = `${this.path}/${e.id}`, { received: o } = await PS(n, () => this.transport.attempt("PUT", a, { size: e.size }));
+		let a = `${this.path}/${e.id}`, { received: o } = await rC(n, () => this.transport.attempt("PUT", a, { size: e.size }));
 		for (let s = o;; s++) {
-			if (r?.(Math.min(e.size, s * Vb)), s >= Wb(e.size)) return;
-			let o = await t.slice(s * Vb, (s + 1) * Vb).arrayBuffer().catch((e) => {
+			if (r?.(Math.min(e.size, s * cx)), s >= dx(e.size)) return;
+			let o = await t.slice(s * cx, (s + 1) * cx).arrayBuffer().catch((e) => {
 				throw new i("file_unreadable", String(e));
-			}), c = await tx(e, s, o);
-			await PS(n, (e) => this.transport.fetch("PUT", `${a}/chunks/${s}`, {
+			}), c = await Sx(e, s, o);
+			await rC(n, (e) => this.transport.fetch("PUT", `${a}/chunks/${s}`, {
 				body: c,
 				signal: e,
 				headers: { "content-type": "application/octet-stream" }
@@ -13767,27 +14023,27 @@ var FS = class {
 		}
 	}
 	async fetch(e, t, n) {
-		let r = await PS(n, async (n) => (await this.transport.fetch("GET", `${this.path}/${e.id}/chunks/${t}`, { signal: n })).arrayBuffer().catch((e) => {
+		let r = await rC(n, async (n) => (await this.transport.fetch("GET", `${this.path}/${e.id}/chunks/${t}`, { signal: n })).arrayBuffer().catch((e) => {
 			throw new i("network", String(e));
 		}));
-		return nx(e, t, new Uint8Array(r));
+		return Cx(e, t, new Uint8Array(r));
 	}
 	async discard(e) {
 		await this.transport.call("DELETE", `${this.path}/${e.id}`).catch(() => {});
 	}
-}, IS = "image/jpeg", LS = 640, RS = .8, zS = 50 << 20;
-async function BS(e) {
-	if (!/^image\/(jpeg|png|gif|webp|avif|bmp|heic)$/.test(e.type) || e.size > zS) return null;
+}, aC = "image/jpeg", oC = 640, sC = .8, cC = 50 << 20;
+async function lC(e) {
+	if (!/^image\/(jpeg|png|gif|webp|avif|bmp|heic)$/.test(e.type) || e.size > cC) return null;
 	let t;
 	try {
 		t = await createImageBitmap(e);
-		let n = Math.min(1, LS / Math.max(t.width, t.height)), [r, i] = [Math.max(1, Math.round(t.width * n)), Math.max(1, Math.round(t.height * n))], a = new OffscreenCanvas(r, i), o = a.getContext("2d");
+		let n = Math.min(1, oC / Math.max(t.width, t.height)), [r, i] = [Math.max(1, Math.round(t.width * n)), Math.max(1, Math.round(t.height * n))], a = new OffscreenCanvas(r, i), o = a.getContext("2d");
 		return o.fillStyle = "#fff", o.fillRect(0, 0, r, i), o.imageSmoothingQuality = "high", o.drawImage(t, 0, 0, r, i), {
 			width: r,
 			height: i,
 			image: await a.convertToBlob({
-				type: IS,
-				quality: RS
+				type: aC,
+				quality: sC
 			})
 		};
 	} catch {
@@ -13796,7 +14052,7 @@ async function BS(e) {
 		t?.close();
 	}
 }
-function VS(e) {
+function uC(e) {
 	let t = new DataView(e.buffer, e.byteOffset, e.byteLength);
 	if (e.length < 2 || t.getUint16(0) !== 65496) return null;
 	for (let n = 2; n + 9 <= e.length; n += 2 + t.getUint16(n + 2)) {
@@ -13815,7 +14071,7 @@ function VS(e) {
 	return null;
 }
 // src/lib/messaging/documentpreview.ts
-var HS = 3, US = 20, WS = class extends EventTarget {
+var dC = 3, fC = 20, pC = class extends EventTarget {
 	transport;
 	space;
 	cache = /* @__PURE__ */ new Map();
@@ -13828,25 +14084,25 @@ var HS = 3, US = 20, WS = class extends EventTarget {
 	async fetchPages(e) {
 		let t = this.cache.get(e.id);
 		if (t) return t;
-		let n = await ux(await crypto.subtle.importKey("raw", b(e.key), "HKDF", !1, ["deriveKey"])), r = [];
-		for (let t = 1; r.length < Math.min(t, HS);) {
+		let n = await jx(await crypto.subtle.importKey("raw", b(e.key), "HKDF", !1, ["deriveKey"])), r = [];
+		for (let t = 1; r.length < Math.min(t, dC);) {
 			let { data: a } = await this.transport.call("GET", `/spaces/${this.space}/files/${e.id}/previews/${r.length}`);
 			if (!a) return [];
-			let o = await hx(n, {
+			let o = await Lx(n, {
 				purpose: "preview",
 				resource: "",
 				key: "",
 				sender: "",
 				message: e.id,
 				thread: r.length
-			}, a), s = b(typeof o?.image == "string" ? o.image : ""), c = VS(s);
+			}, a), s = b(typeof o?.image == "string" ? o.image : ""), c = uC(s);
 			if (!c || Math.max(c.width, c.height) > 1024) throw new i("file_damaged", "the preview is not a small JPEG image");
-			r.push(new Blob([s], { type: IS })), t = Number(o?.pages);
+			r.push(new Blob([s], { type: aC })), t = Number(o?.pages);
 		}
 		let [a] = this.cache.set(e.id, r).keys();
-		return a && this.cache.size > US && this.cache.delete(a), r;
+		return a && this.cache.size > fC && this.cache.delete(a), r;
 	}
-}, GS = class {
+}, mC = class {
 	name;
 	size;
 	host;
@@ -13861,7 +14117,7 @@ var HS = 3, US = 20, WS = class extends EventTarget {
 	preview = null;
 	result;
 	constructor(e, t) {
-		this.host = e, this.source = t, this.name = qb(t.name), this.size = t.size, this.result = this.start();
+		this.host = e, this.source = t, this.name = mx(t.name), this.size = t.size, this.result = this.start();
 	}
 	get state() {
 		return this.status.state;
@@ -13901,10 +14157,10 @@ var HS = 3, US = 20, WS = class extends EventTarget {
 	}
 	async run(e) {
 		let { name: t, source: { type: n } } = this;
-		if (this.size > Bb) throw new i("file_too_large", `a file has at most ${Bb} bytes`);
-		let r = await this.storeFile(e), a = await BS(this.source);
+		if (this.size > sx) throw new i("file_too_large", `a file has at most ${sx} bytes`);
+		let r = await this.storeFile(e), a = await lC(this.source);
 		return a && a.image.size <= 524288 && (this.preview && await this.host.chunks.discard(this.preview), this.preview = {
-			...Gb(a.image.size),
+			...fx(a.image.size),
 			width: a.width,
 			height: a.height
 		}, await this.host.chunks.store(this.preview, a.image, e), this.host.cachePreview(this.preview.id, a.image)), {
@@ -13922,19 +14178,19 @@ var HS = 3, US = 20, WS = class extends EventTarget {
 			if (!Z(e, "upload_missing")) throw e;
 			r.remove(this.file);
 		}
-		return this.file = Gb(this.size), await r.add(this.file, t), i(this.file);
+		return this.file = fx(this.size), await r.add(this.file, t), i(this.file);
 	}
-}, KS = "sotto.upload ", qS = 1728e5, JS = ({ name: e, size: t, lastModified: n }) => JSON.stringify([
+}, hC = "sotto.upload ", gC = 1728e5, _C = ({ name: e, size: t, lastModified: n }) => JSON.stringify([
 	e,
 	t,
 	n
 ]);
-function YS() {
+function vC() {
 	try {
-		for (let e of Object.keys(localStorage)) e.startsWith(KS) && localStorage.removeItem(e);
+		for (let e of Object.keys(localStorage)) e.startsWith(hC) && localStorage.removeItem(e);
 	} catch {}
 }
-var XS = class {
+var yC = class {
 	backend;
 	writer;
 	resource;
@@ -13945,15 +14201,15 @@ var XS = class {
 	async take(e) {
 		let { resource: t, backend: { keyring: n, account: r } } = this;
 		try {
-			for (let i of Object.keys(localStorage).filter((e) => e.startsWith(KS))) {
+			for (let i of Object.keys(localStorage).filter((e) => e.startsWith(hC))) {
 				let a = JSON.parse(localStorage.getItem(i) ?? "{}");
-				if (!(Date.now() - a.created < qS)) localStorage.removeItem(i);
+				if (!(Date.now() - a.created < gC)) localStorage.removeItem(i);
 				else if (a.resource === t) {
 					let i = await n.open({
 						purpose: "upload",
 						resource: t,
 						sender: r
-					}, a.sealed), o = i?.source === JS(e) ? Xb(i) : null;
+					}, a.sealed), o = i?.source === _C(e) ? _x(i) : null;
 					if (!o || this.active.has(o.id)) continue;
 					return this.active.add(o.id), o;
 				}
@@ -13967,9 +14223,9 @@ var XS = class {
 			try {
 				let n = await this.writer.prepare({ purpose: "upload" }, {
 					...e,
-					source: JS(t)
+					source: _C(t)
 				}, async (e) => e)();
-				this.active.has(e.id) && localStorage.setItem(KS + e.id, JSON.stringify({
+				this.active.has(e.id) && localStorage.setItem(hC + e.id, JSON.stringify({
 					created: Date.now(),
 					resource: this.resource,
 					sealed: n
@@ -13980,29 +14236,29 @@ var XS = class {
 	remove({ id: e }) {
 		this.active.delete(e);
 		try {
-			localStorage.removeItem(KS + e);
+			localStorage.removeItem(hC + e);
 		} catch {}
 	}
-}, ZS = 50, QS = 3e5, $S = class {
+}, bC = 50, xC = 3e5, SC = class {
 	documents;
 	host;
 	previews = /* @__PURE__ */ new Map();
 	constructor({ backend: e, transport: t, changed: n }, r, i) {
-		this.documents = new WS(t, r.id), this.host = {
+		this.documents = new pC(t, r.id), this.host = {
 			changed: n,
-			chunks: new FS(t, r.id),
-			log: new XS(e, i, nb(r)),
+			chunks: new iC(t, r.id),
+			log: new yC(e, i, _b(r)),
 			cachePreview: (e, t) => this.cachePreview(e, t)
 		};
 	}
 	upload(e) {
-		return new GS(this.host, e);
+		return new mC(this.host, e);
 	}
 	open(e) {
 		let t = new AbortController(), n = 0;
 		return new ReadableStream({
 			pull: async (r) => {
-				r.enqueue(await this.host.chunks.fetch(e, n, t)), ++n === Wb(e.size) && r.close();
+				r.enqueue(await this.host.chunks.fetch(e, n, t)), ++n === dx(e.size) && r.close();
 			},
 			cancel: () => t.abort()
 		}, { highWaterMark: 0 });
@@ -14010,9 +14266,9 @@ var XS = class {
 	async fetchPreview(e) {
 		let t = this.previews.get(e.id);
 		if (t) return t;
-		let n = await this.host.chunks.fetch(e, 0, { signal: AbortSignal.timeout(QS) }), r = VS(n);
+		let n = await this.host.chunks.fetch(e, 0, { signal: AbortSignal.timeout(xC) }), r = uC(n);
 		if (!r || Math.max(r.width, r.height) > 1024) throw new i("file_damaged", "the preview is not a small JPEG image");
-		let a = new Blob([n], { type: IS });
+		let a = new Blob([n], { type: aC });
 		return this.cachePreview(e.id, a), a;
 	}
 	fetchDocumentPreview(e) {
@@ -14026,9 +14282,9 @@ var XS = class {
 	}
 	cachePreview(e, t) {
 		let [n] = this.previews.set(e, t).keys();
-		n && this.previews.size > ZS && this.previews.delete(n);
+		n && this.previews.size > bC && this.previews.delete(n);
 	}
-}, eC = 64, tC = 1e6, nC = 6e4, rC = 16, iC = ({ kind: e }) => e === "joined" || e === "left", aC = class e {
+}, CC = 64, wC = 1e6, TC = 6e4, EC = 16, DC = ({ kind: e }) => e === "joined" || e === "left", OC = class e {
 	kms;
 	resource;
 	byAccount = /* @__PURE__ */ new Map();
@@ -14055,7 +14311,7 @@ var XS = class {
 					let t = this.byAccount.get(e.authId) ?? [];
 					this.byAccount.set(e.authId, t), t.push(e), this.suspensions.delete(e.authId), e.suspendedUri && this.suspensions.set(e.authId, this.count), this.count++;
 				}
-				e = n.length === eC && t < tC;
+				e = n.length === CC && t < wC;
 			}
 		}
 	}
@@ -14080,11 +14336,11 @@ var XS = class {
 		return this.byAccount.get(e)?.findLast(({ removed: t, actorId: n }) => !t && n && n !== e)?.actorId ?? "";
 	}
 	async attributeNotices(e, t = !1) {
-		let n = e.filter(iC);
+		let n = e.filter(DC);
 		if (n.length === 0) return e;
 		let r = t ? await this.fetchLatest([...new Set(n.flatMap(({ accounts: e }) => e))]) : null;
 		return r || await this.refresh(), e.map((e) => {
-			if (!iC(e)) return e;
+			if (!DC(e)) return e;
 			let t = new Map(e.accounts.map((t) => [t, this.findActor(t, e, r ?? this.byAccount)])), [n = e.sender, i] = new Set(t.values());
 			return {
 				...e,
@@ -14095,8 +14351,8 @@ var XS = class {
 	}
 	async fetchLatest(e) {
 		let t = /* @__PURE__ */ new Map();
-		for (let n = 0; n < e.length; n += rC) {
-			let r = e.slice(n, n + rC), i = await Q(async () => this.kms.queryMembers?.(this.resource, { authIds: r })).catch((e) => {
+		for (let n = 0; n < e.length; n += EC) {
+			let r = e.slice(n, n + EC), i = await Q(async () => this.kms.queryMembers?.(this.resource, { authIds: r })).catch((e) => {
 				if (!Z(e, "bad_request") && !Z(e, "forbidden")) throw e;
 			});
 			if (!i) return null;
@@ -14112,16 +14368,16 @@ var XS = class {
 	}
 	findActor(e, { kind: t, created: n, sender: r }, i) {
 		if (e === r && t === "left") return r;
-		let a = i.get(e) ?? [], o = ({ date: e }) => Date.parse(e) - n.getTime(), s = a.findLastIndex((e) => o(e) <= 0), c = a.slice(Math.max(s, 0), s + 2).findLast((e) => !!e.removed == (t === "left") && o(e) <= nC);
+		let a = i.get(e) ?? [], o = ({ date: e }) => Date.parse(e) - n.getTime(), s = a.findLastIndex((e) => o(e) <= 0), c = a.slice(Math.max(s, 0), s + 2).findLast((e) => !!e.removed == (t === "left") && o(e) <= TC);
 		return c ? c.actorId ?? e : r.startsWith("unknown@") ? e : r;
 	}
-}, oC = {
+}, kC = {
 	added: [],
 	removed: []
-}, sC = 2592e6, cC = ({ restoreDate: e, confirmedBy: t }) => !t && Date.now() - Date.parse(e) < sC;
-async function lC(e, { routed: t, authorized: n, changes: r, fetchTimes: i }) {
-	let a = new Set(t.members.map(({ account: e }) => e)), o = new Set(n), s = cC(e) ? [...a].filter((e) => !o.has(e)) : [], c = n.filter((e) => !a.has(e) && !t.departed?.includes(e));
-	if (s.length + c.length === 0) return oC;
+}, AC = 2592e6, jC = ({ restoreDate: e, confirmedBy: t }) => !t && Date.now() - Date.parse(e) < AC;
+async function MC(e, { routed: t, authorized: n, changes: r, fetchTimes: i }) {
+	let a = new Set(t.members.map(({ account: e }) => e)), o = new Set(n), s = jC(e) ? [...a].filter((e) => !o.has(e)) : [], c = n.filter((e) => !a.has(e) && !t.departed?.includes(e));
+	if (s.length + c.length === 0) return kC;
 	let { changed: l } = await i(), u = (t) => {
 		let n = Date.parse(l[t] ?? "");
 		return n > r.findLastChange(t) && n < Date.parse(e.restoreDate);
@@ -14132,10 +14388,10 @@ async function lC(e, { routed: t, authorized: n, changes: r, fetchTimes: i }) {
 	};
 }
 // src/lib/messaging/access.ts
-function uC({ uri: e, authorizations: t }, { authIds: n, after: r = 0, count: i = 0 }) {
+function NC({ uri: e, authorizations: t }, { authIds: n, after: r = 0, count: i = 0 }) {
 	return n ? t.filter(({ authId: t }) => n.includes(t) || n.includes(`${t}@${e.split("/")[2]}`)) : t.toSorted((e, t) => e.role.localeCompare(t.role) || Date.parse(e.createDate) - Date.parse(t.createDate)).slice(r, r + i);
 }
-var dC = class {
+var PC = class {
 	current = null;
 	recovery;
 	isRefused = !1;
@@ -14156,7 +14412,7 @@ var dC = class {
 			let r = await t.resource(this.uri);
 			return {
 				...r,
-				authorizations: uC(r, e)
+				authorizations: NC(r, e)
 			};
 		}));
 	}
@@ -14176,11 +14432,11 @@ var dC = class {
 		}
 		return n;
 	}
-}, fC = 1e4;
-function pC({ authId: e }, t) {
+}, FC = 1e4;
+function IC({ authId: e }, t) {
 	return e.includes("@") ? e : `${e}@${t.domain}`;
 }
-var mC = class {
+var LC = class {
 	access;
 	services;
 	space;
@@ -14188,7 +14444,7 @@ var mC = class {
 	current = null;
 	marked = !1;
 	constructor(e, t, n) {
-		this.repairMembers = n, this.services = e, this.space = t, this.access = new dC(e, nb(t));
+		this.repairMembers = n, this.services = e, this.space = t, this.access = new PC(e, _b(t));
 	}
 	prepare(e, t, n) {
 		let { keyring: r, account: i } = this.services.backend, a;
@@ -14196,7 +14452,7 @@ var mC = class {
 			let { uri: o, epoch: s } = await this.fetchSendingKey();
 			a?.key !== o && (a = await r.seal({
 				...e,
-				resource: nb(this.space),
+				resource: _b(this.space),
 				key: o,
 				sender: i
 			}, t));
@@ -14208,27 +14464,28 @@ var mC = class {
 		};
 	}
 	async markDirect() {
-		this.space.peer && !this.marked && (this.marked = await zb(this.services.backend, nb(this.space), "direct"));
+		this.space.peer && !this.marked && (this.marked = await ox(this.services.backend, _b(this.space), "direct"));
 	}
 	forgetKey() {
 		this.current = null;
 	}
 	async fetchSendingKey() {
 		let e = Date.now();
-		if (this.current && Math.abs(e - this.current.fetchedAt) < fC) return this.current;
+		if (this.current && Math.abs(e - this.current.fetchedAt) < FC) return this.current;
 		let { space: t, services: { transport: n, backend: r } } = this;
-		if (t.peer && ![t.peer, r.account].map(tb).includes(t.domain)) throw new i("foreign_member", "the KMS of a third organization holds the keys of this direct space");
-		let { epoch: a, members: o } = await n.attempt("GET", `/spaces/${t.id}`), s = !t.peer && o > 1e3, c = () => s ? this.access.queryResource() : this.access.fetchResource(), l = await c(), u = t.domain === tb(r.account);
+		if (t.peer && ![t.peer, r.account].map(gb).includes(t.domain)) throw new i("foreign_member", "the KMS of a third organization holds the keys of this direct space");
+		let { epoch: a, members: o } = await n.attempt("GET", `/spaces/${t.id}`), s = !t.peer && o > 1e3, c = () => s ? this.access.queryResource() : this.access.fetchResource(), l = await c(), u = t.domain === gb(r.account);
 		!t.peer && u && (s ? l.memberCount ?? Infinity : l.authorizations.length) > o && (await this.repairMembers(), l = await c());
 		let { authorizations: d, currentKeyUri: f = "" } = l;
-		if (t.peer && d.some((e) => ![t.peer, r.account].includes(pC(e, t)))) throw new i("foreign_member", "a third account has access to this direct space");
+		if (t.peer && d.some((e) => ![t.peer, r.account].includes(IC(e, t)))) throw new i("foreign_member", "a third account has access to this direct space");
+		if (l.services?.includes("xmpp") && !Mb(t.peer ?? "")) throw new i("foreign_member", "the appliance conceals that this space has an XMPP contact");
 		return await this.markDirect(), this.current = {
 			uri: f,
 			epoch: a,
 			fetchedAt: e
 		}, this.current;
 	}
-}, hC = class {
+}, RC = 200, zC = class {
 	recent = [];
 	summary = null;
 	revision = 0;
@@ -14242,10 +14499,29 @@ var mC = class {
 		let e = await Q(() => this.access.queryResource());
 		return this.summary && e.currentKeyUri !== this.summary.currentKeyUri && (this.recent = []), this.summary = e, this.revision++, this.changed(), e;
 	}
+	get domain() {
+		return this.space.domain;
+	}
+	async listAccounts(e) {
+		let t = [];
+		if (!e && !this.summary?.foreignCount) return t;
+		for (let n = 0;; n += RC) {
+			let { authorizations: r } = await Q(() => this.access.queryResource({
+				after: n,
+				count: RC
+			}));
+			for (let n of r) {
+				let r = IC(n, this.space);
+				if (e || gb(r) !== this.domain) t.push(r);
+				else if (n.role !== "moderator") return t;
+			}
+			if (r.length < RC) return t;
+		}
+	}
 	async select(e) {
 		if (e.authIds?.length === 0) return [];
 		let { authorizations: t } = await Q(() => this.access.queryResource(e)), n = t.map((e) => ({
-			account: pC(e, this.space),
+			account: IC(e, this.space),
 			moderator: e.role === "moderator",
 			read: 0,
 			addedBy: e.addedBy ?? "",
@@ -14253,11 +14529,11 @@ var mC = class {
 		})), r = new Set(n.map(({ account: e }) => e));
 		return this.recent = [...n.filter(({ suspended: e }) => !e), ...this.recent.filter(({ account: e }) => !r.has(e))].slice(0, 200), this.changed(), n;
 	}
-}, gC = 200, _C = class {
+}, BC = 200, VC = class {
 	changes;
 	pages;
 	restored = null;
-	disputes = oC;
+	disputes = kC;
 	services;
 	space;
 	writer;
@@ -14269,7 +14545,7 @@ var mC = class {
 	readState;
 	checkedRestore = null;
 	constructor(e, t, n, r) {
-		this.readState = r, this.pages = new hC(t, n.access, e.changed), this.services = e, this.space = t, this.writer = n, this.changes = new aC(e.backend.kms, nb(t)), this.path = `/spaces/${t.id}/members`;
+		this.readState = r, this.pages = new zC(t, n.access, e.changed), this.services = e, this.space = t, this.writer = n, this.changes = new OC(e.backend.kms, _b(t)), this.path = `/spaces/${t.id}/members`;
 	}
 	get current() {
 		return this.isPaged ? this.pages.recent : this.listed?.map((e) => ({
@@ -14291,14 +14567,14 @@ var mC = class {
 	}
 	get hasExternal() {
 		if (this.isPaged) return !!this.pages.summary?.foreignCount;
-		let e = tb(this.services.backend.account);
-		return this.listed?.some(({ account: t }) => tb(t) !== e) ?? !1;
+		let e = gb(this.services.backend.account);
+		return this.listed?.some(({ account: t }) => gb(t) !== e) ?? !1;
 	}
 	async list() {
 		let e = ++this.requests, t = await this.services.transport.call("GET", this.path), n = await this.confirmDepartures(t.departed ?? []), r = await this.completeDepartures(n), i = (await this.fetchAuthorizations()).toSorted((e, t) => Date.parse(e.createDate) - Date.parse(t.createDate));
 		this.changes.noteRestore(this.writer.access.recovery?.restoreDate), await this.changes.refresh();
 		let a = this.space.peer ? [] : await this.changes.listSuspended(), o = i.map((e) => ({
-			account: pC(e, this.space),
+			account: IC(e, this.space),
 			role: e.role
 		}));
 		for (let { account: e, read: n = 0 } of t.members) this.noteRead(e, n);
@@ -14321,11 +14597,11 @@ var mC = class {
 		if (this.disputes.added.length + this.disputes.removed.length > 0) return void await this.list();
 		if (r !== "moderator" || this.isGuest || this.checkedRestore === a) return;
 		let o = await this.fetchSummary();
-		(((e ?? i) !== i || o.group !== t?.id || o.departed) && !this.listed || n && cC(n)) && await this.list(), this.checkedRestore = a;
+		(((e ?? i) !== i || o.group !== t?.id || o.departed) && !this.listed || n && jC(n)) && await this.list(), this.checkedRestore = a;
 	}
 	async settleDepartures() {
 		if (!this.isLarge) return void await this.list();
-		let { epoch: e, departed: t } = await this.fetchSummary(), n = await this.completeDepartures((t ?? []).filter((e) => tb(e) !== this.space.domain));
+		let { epoch: e, departed: t } = await this.fetchSummary(), n = await this.completeDepartures((t ?? []).filter((e) => gb(e) !== this.space.domain));
 		n.length > 0 && await this.submitRepair({
 			epoch: e,
 			remove: n
@@ -14351,13 +14627,13 @@ var mC = class {
 		this.positions.set(e, Math.max(t, this.positions.get(e) ?? 0));
 	}
 	get isGuest() {
-		return this.space.domain !== tb(this.services.backend.account);
+		return this.space.domain !== gb(this.services.backend.account);
 	}
 	checkHost() {
 		if (this.isGuest) throw new i("forbidden", `only accounts of ${this.space.domain} can change the members of this space`);
 	}
 	async confirmDepartures(e) {
-		let t = (e) => tb(e) === this.space.domain;
+		let t = (e) => gb(e) === this.space.domain;
 		return e.some(t) && await this.changes.refresh(), e.filter((e) => !t(e) || !this.space.peer && e !== this.services.backend.account && this.changes.isLeaver(e));
 	}
 	async completeDepartures(e) {
@@ -14373,7 +14649,7 @@ var mC = class {
 	}
 	async prepareChange(e) {
 		let t = await this.writer.access.queryResource({ authIds: e });
-		return t.fixed && await zb(this.services.backend, t.uri, "group"), t;
+		return t.fixed && await ox(this.services.backend, t.uri, "group"), t;
 	}
 	async repair({ epoch: e, members: t, departed: n, group: r = "" }, i, a) {
 		let o = this.writer.access.current?.group?.id ?? "";
@@ -14381,7 +14657,7 @@ var mC = class {
 			await this.services.transport.attempt("PUT", `/spaces/${this.space.id}/group`, { group: o }).catch(() => void 0);
 			return;
 		}
-		let s = new Map(t.map((e) => [e.account, e.role])), c = new Set(i.map((e) => e.account)), { recovery: l } = this.writer.access, u = l ? await lC(l, {
+		let s = new Map(t.map((e) => [e.account, e.role])), c = new Set(i.map((e) => e.account)), { recovery: l } = this.writer.access, u = l ? await MC(l, {
 			routed: {
 				epoch: e,
 				members: t,
@@ -14390,16 +14666,16 @@ var mC = class {
 			authorized: [...c],
 			changes: this.changes,
 			fetchTimes: () => this.services.transport.call("GET", `${this.path}/times`)
-		}).catch(() => null) : oC;
+		}).catch(() => null) : kC;
 		if (!u) return;
 		u !== this.disputes && this.services.changed(), this.disputes = u;
 		let d = [...n ?? [], ...u.removed], f = [...s.keys()].filter((e) => !c.has(e) && !u.added.includes(e)).concat(a), p = i.filter(({ account: e, role: t }) => s.has(e) ? t === "moderator" && s.get(e) !== t : !d.includes(e));
 		f.length > 0 && await this.submitRepair({
 			epoch: e,
-			remove: f.slice(0, $y)
+			remove: f.slice(0, mb)
 		}), p.length > 0 && await this.submitRepair({
 			epoch: e,
-			add: p.slice(0, $y)
+			add: p.slice(0, mb)
 		});
 	}
 	submitRepair(e) {
@@ -14407,19 +14683,19 @@ var mC = class {
 	}
 	async authorize(e, t) {
 		this.checkGroup(), this.checkHost();
-		for (let n = 0; n < t.length; n += gC) await this.authorizeBatch(e, t.slice(n, n + gC));
+		for (let n = 0; n < t.length; n += BC) await this.authorizeBatch(e, t.slice(n, n + BC));
 	}
 	async authorizeBatch(e, t) {
-		let { authorizations: n, memberCount: r = 0 } = await Q(() => this.prepareChange(t)), a = new Set(n.map((e) => pC(e, this.space))), o = t.length - a.size;
-		if (o > 0 && r + o > 1e4) throw new i("too_large", `a space has at most ${Qy} members`);
-		await Q(() => this.services.backend.kms.authorize(nb(this.space), t, e));
+		let { authorizations: n, memberCount: r = 0 } = await Q(() => this.prepareChange(t)), a = new Set(n.map((e) => IC(e, this.space))), o = t.length - a.size;
+		if (o > 0 && r + o > 1e4) throw new i("too_large", `a space has at most ${pb} members`);
+		await Q(() => this.services.backend.kms.authorize(_b(this.space), t, e));
 		try {
 			await this.change({ add: t.map((t) => ({
 				account: t,
 				role: e
 			})) });
 		} catch (e) {
-			if (!fb(e)) for (let e of t) a.has(e) || await this.deauthorize(e);
+			if (!Db(e)) for (let e of t) a.has(e) || await this.deauthorize(e);
 			throw e;
 		}
 	}
@@ -14434,19 +14710,19 @@ var mC = class {
 		return this.writer.forgetKey(), this.services.transport.call("PATCH", this.path, e);
 	}
 	async appointSuccessor() {
-		let e = await (this.isLarge ? this.pages.select({ count: gC }) : this.list()), { account: t } = this.services.backend, n = e.filter((e) => e.account !== t && !Fv(e.account) && tb(e.account) === this.space.domain);
+		let e = await (this.isLarge ? this.pages.select({ count: BC }) : this.list()), { account: t } = this.services.backend, n = e.filter((e) => e.account !== t && !Xv(e.account) && gb(e.account) === this.space.domain);
 		n[0] && e.some((e) => e.moderator && e.account === t) && !n.some((e) => e.moderator) && await this.promote(n[0].account);
 	}
 };
 // src/lib/messaging/unread.ts
-function vC(e, t) {
+function HC(e, t) {
 	return {
 		read: Math.max(t.read, e?.read ?? 0),
 		mentions: [.../* @__PURE__ */ new Set([...e?.mentions ?? [], ...t.mentions])].slice(-200),
 		latest: e && e.latest.sequence >= t.latest.sequence ? e.latest : t.latest
 	};
 }
-function yC({ unread: e, read: t, sequence: n, mentioned: r }) {
+function UC({ unread: e, read: t, sequence: n, mentioned: r }) {
 	return e ?? {
 		threads: n > t ? [{
 			thread: 0,
@@ -14460,7 +14736,7 @@ function yC({ unread: e, read: t, sequence: n, mentioned: r }) {
 		}] : []
 	};
 }
-function bC(e, t, n) {
+function WC(e, t, n) {
 	let r = ({ sequence: t, version: r, thread: i }, a) => t === e.sequence + a + 1 && r === e.version + a + 1 && t <= (n.get(i)?.read ?? 0), i = t.at(-1);
 	return !i || !e.unread || e.unread.threads.some(({ thread: e }) => n.has(e)) || !t.every(r) ? null : {
 		...e,
@@ -14468,8 +14744,8 @@ function bC(e, t, n) {
 		version: i.version
 	};
 }
-function xC(e, t, n) {
-	let r = yC(e), i = new Map(r.threads.map((e) => [e.thread, e])), a = new Map(r.mentions.map((e) => [e.sequence, e]));
+function GC(e, t, n) {
+	let r = UC(e), i = new Map(r.threads.map((e) => [e.thread, e])), a = new Map(r.mentions.map((e) => [e.sequence, e]));
 	for (let [e, { read: t }] of n) {
 		let n = i.get(e);
 		n && t < n.last ? i.set(e, {
@@ -14500,10 +14776,10 @@ function xC(e, t, n) {
 	};
 }
 // src/lib/messaging/reads.ts
-var SC = 300, CC = 3e4, wC = 2e3, TC = ({ sequence: e, updated: t }) => ({
+var KC = 300, qC = 3e4, JC = 2e3, YC = ({ sequence: e, updated: t }) => ({
 	sequence: e,
 	createdAt: Date.parse(t)
-}), EC = class {
+}), XC = class {
 	held = /* @__PURE__ */ new Set();
 	services;
 	path;
@@ -14520,10 +14796,10 @@ var SC = 300, CC = 3e4, wC = 2e3, TC = ({ sequence: e, updated: t }) => ({
 	needsFetch = !1;
 	hasFetched = !1;
 	constructor(e, t) {
-		this.services = e, this.state = t, this.path = `/spaces/${t.id}`, this.latest = TC(t), this.marks = new Map(e.backend.marks?.get(t.id)), this.unverified = new Map(this.marks);
+		this.services = e, this.state = t, this.path = `/spaces/${t.id}`, this.latest = YC(t), this.marks = new Map(e.backend.marks?.get(t.id)), this.unverified = new Map(this.marks);
 	}
 	get snapshot() {
-		return this.computed ??= xC(this.state, this.arrivals.values(), this.marks), this.computed;
+		return this.computed ??= GC(this.state, this.arrivals.values(), this.marks), this.computed;
 	}
 	get isPerThread() {
 		return this.state.unread !== void 0;
@@ -14542,7 +14818,7 @@ var SC = 300, CC = 3e4, wC = 2e3, TC = ({ sequence: e, updated: t }) => ({
 		return this.snapshot.mentions.some((t) => t.thread === (e ?? t.thread));
 	}
 	markRead(e, t, n = []) {
-		this.marks.set(e, vC(this.marks.get(e), {
+		this.marks.set(e, HC(this.marks.get(e), {
 			read: t,
 			mentions: n,
 			latest: this.latest
@@ -14564,13 +14840,13 @@ var SC = 300, CC = 3e4, wC = 2e3, TC = ({ sequence: e, updated: t }) => ({
 		this.needsFetch = !0, this.enqueueSync();
 	}
 	noteEvent() {
-		return this.awaitedEvents = this.awaitedEvents.filter((e) => Date.now() - e < wC), !this.awaitedEvents.shift() && (this.scheduleSync(), !0);
+		return this.awaitedEvents = this.awaitedEvents.filter((e) => Date.now() - e < JC), !this.awaitedEvents.shift() && (this.scheduleSync(), !0);
 	}
 	enqueueSync() {
 		!this.isSyncQueued && this.services.backend.tracksThreads && (this.isSyncQueued = !0, this.queue = this.queue.then(async () => {
 			this.isSyncQueued = !1, (this.needsFetch || this.marks.size !== 0) && (clearTimeout(this.retryTimer), await this.synchronize().catch((e) => {
-				this.needsFetch = !0, this.unverified = new Map([...this.marks, ...this.unverified]), fb(e) && (this.retryTimer = setTimeout(() => this.scheduleSync(), CC));
-			}), await new Promise((e) => setTimeout(e, SC)));
+				this.needsFetch = !0, this.unverified = new Map([...this.marks, ...this.unverified]), Db(e) && (this.retryTimer = setTimeout(() => this.scheduleSync(), qC));
+			}), await new Promise((e) => setTimeout(e, KC)));
 		}));
 	}
 	noteMessage({ sequence: e, version: t, thread: n = 0, kind: r, sender: i, accounts: a, revision: o, created: s }) {
@@ -14579,7 +14855,7 @@ var SC = 300, CC = 3e4, wC = 2e3, TC = ({ sequence: e, updated: t }) => ({
 			sequence: e,
 			createdAt: Date.parse(s)
 		}), t <= (this.arrivals.get(e)?.version ?? this.state.version) || i === c)) return;
-		let l = r === "text" && rb(a ?? [], c);
+		let l = r === "text" && vb(a ?? [], c);
 		this.arrivals.set(e, {
 			sequence: e,
 			version: t,
@@ -14588,10 +14864,10 @@ var SC = 300, CC = 3e4, wC = 2e3, TC = ({ sequence: e, updated: t }) => ({
 		}), l && o && e <= this.state.sequence && this.findThread(n) && this.scheduleSync(), this.invalidate();
 	}
 	noteState(e) {
-		e.sequence === this.latest.sequence && (this.latest = TC(e)), !this.hasFetched && e.version >= this.state.version && this.adoptState(e), (this.hasFetched && JSON.stringify(yC(e)) !== JSON.stringify(yC(this.state)) || this.marks.size > 0 || this.hasFetched && this.arrivals.size > 0) && this.scheduleSync();
+		e.sequence === this.latest.sequence && (this.latest = YC(e)), !this.hasFetched && e.version >= this.state.version && this.adoptState(e), (this.hasFetched && JSON.stringify(UC(e)) !== JSON.stringify(UC(this.state)) || this.marks.size > 0 || this.hasFetched && this.arrivals.size > 0) && this.scheduleSync();
 	}
 	rewind(e) {
-		this.arrivals.clear(), this.unverified = new Map([...this.marks, ...this.unverified]), this.latest = TC(e), this.adoptState(e), this.marks.size > 0 && this.scheduleSync();
+		this.arrivals.clear(), this.unverified = new Map([...this.marks, ...this.unverified]), this.latest = YC(e), this.adoptState(e), this.marks.size > 0 && this.scheduleSync();
 	}
 	enqueueWrite(e) {
 		let t = this.queue.then(() => this.synchronize(e));
@@ -14602,7 +14878,7 @@ var SC = 300, CC = 3e4, wC = 2e3, TC = ({ sequence: e, updated: t }) => ({
 		let t = [...this.marks];
 		for (let [e, n] of t) await this.sendMark(e, n);
 		await e?.();
-		let n = e || this.needsFetch ? null : bC(this.state, [...this.arrivals.values()], new Map(t));
+		let n = e || this.needsFetch ? null : WC(this.state, [...this.arrivals.values()], new Map(t));
 		this.needsFetch = !1;
 		let r = n ?? await this.services.transport.call("GET", this.path);
 		for (let [e, n] of t) this.marks.get(e) === n && this.marks.delete(e);
@@ -14638,7 +14914,7 @@ var SC = 300, CC = 3e4, wC = 2e3, TC = ({ sequence: e, updated: t }) => ({
 	}
 	adoptState(e) {
 		let t = this.computed && JSON.stringify([this.computed, this.isPerThread]);
-		this.state = e, e.sequence > this.latest.sequence && (this.latest = TC(e));
+		this.state = e, e.sequence > this.latest.sequence && (this.latest = YC(e));
 		for (let { sequence: t, version: n } of this.arrivals.values()) n <= e.version && this.arrivals.delete(t);
 		this.computed = null, t && t === JSON.stringify([this.snapshot, this.isPerThread]) || this.services.changed();
 	}
@@ -14647,7 +14923,7 @@ var SC = 300, CC = 3e4, wC = 2e3, TC = ({ sequence: e, updated: t }) => ({
 	}
 };
 // src/lib/messaging/timeline.ts
-function DC(e, t) {
+function ZC(e, t) {
 	let n = 0;
 	for (let r = e.length; n < r;) {
 		let i = n + r >> 1;
@@ -14655,7 +14931,7 @@ function DC(e, t) {
 	}
 	return n;
 }
-var OC = class {
+var QC = class {
 	fetchPage;
 	changed;
 	known = [];
@@ -14682,20 +14958,20 @@ var OC = class {
 		}), this.loading) : Promise.resolve();
 	}
 	find(e) {
-		let t = this.known[DC(this.known, e)];
+		let t = this.known[ZC(this.known, e)];
 		return t?.sequence === e ? t : void 0;
 	}
 	listKnown(e = 0, t = Infinity) {
-		return this.known.slice(DC(this.known, e), DC(this.known, t + 1));
+		return this.known.slice(ZC(this.known, e), ZC(this.known, t + 1));
 	}
 	merge(e) {
 		if (e.sequence <= this.expired && !e.deleted) return;
 		let t = this.find(e.sequence);
-		(t?.version ?? 0) >= e.version || (this.known.splice(DC(this.known, e.sequence), +!!t, e), this.sorted = null);
+		(t?.version ?? 0) >= e.version || (this.known.splice(ZC(this.known, e.sequence), +!!t, e), this.sorted = null);
 	}
 	expire(e) {
 		this.expired = Math.max(this.expired, e);
-		let t = this.known.splice(0, DC(this.known, e + 1));
+		let t = this.known.splice(0, ZC(this.known, e + 1));
 		return this.sorted = null, t.filter((e) => e.replies > 0);
 	}
 	reload() {
@@ -14707,7 +14983,7 @@ var OC = class {
 		for (let e of t) this.merge(e);
 		this.floor = n ? t[0]?.sequence ?? 0 : 0, this.sorted = null, this.changed();
 	}
-}, kC = class {
+}, $C = class {
 	webhooks = /* @__PURE__ */ new Map();
 	id;
 	resource;
@@ -14731,10 +15007,10 @@ var OC = class {
 		at: 0
 	};
 	constructor(e, t) {
-		this.services = e, this.state = t, this.id = t.id, this.peer = t.peer ?? "", this.domain = t.domain, this.resource = nb(t), this.path = `/spaces/${t.id}`, this.reads = new EC(e, t), this.offline = new MS(t.id, e.backend.cache), this.writer = new mC(e, t, () => this.members.settleDepartures()), this.members = new _C(e, t, this.writer, () => this.state), this.files = new $S(e, t, this.writer);
+		this.services = e, this.state = t, this.id = t.id, this.peer = t.peer ?? "", this.domain = t.domain, this.resource = _b(t), this.path = `/spaces/${t.id}`, this.reads = new XC(e, t), this.offline = new tC(t.id, e.backend.cache), this.writer = new LC(e, t, () => this.members.settleDepartures()), this.members = new VC(e, t, this.writer, () => this.state), this.files = new SC(e, t, this.writer);
 	}
 	get info() {
-		let { peer: e, title: { text: t }, state: { moderated: n, role: r, external: i, members: a, sequence: o, expired: s, read: c, mentioned: l, notify: u } } = this, d = this.domain === tb(this.services.backend.account) ? "" : this.domain;
+		let { peer: e, title: { text: t }, state: { moderated: n, role: r, external: i, members: a, sequence: o, expired: s, read: c, mentioned: l, notify: u } } = this, d = this.domain === gb(this.services.backend.account) ? "" : this.domain;
 		return {
 			host: d,
 			unreachable: this.state.unreachable === !0,
@@ -14757,14 +15033,14 @@ var OC = class {
 		};
 	}
 	timeline(e = 0) {
-		let t = this.timelines.get(e) ?? new OC((t) => this.history({
+		let t = this.timelines.get(e) ?? new QC((t) => this.history({
 			thread: e,
 			before: t
 		}), this.services.changed);
 		return this.timelines.set(e, t), t;
 	}
 	async history({ thread: e = 0, before: t = 0, after: n = 0, limit: r = 50 } = {}) {
-		return this.loadPage(() => this.services.transport.call("GET", `${this.path}/messages?thread=${e}&before=${t}&after=${n}&limit=${r}`), (i) => kS(i, {
+		return this.loadPage(() => this.services.transport.call("GET", `${this.path}/messages?thread=${e}&before=${t}&after=${n}&limit=${r}`), (i) => QS(i, {
 			thread: e,
 			before: t,
 			after: n,
@@ -14775,14 +15051,14 @@ var OC = class {
 		return (await this.loadPage(async () => ({
 			messages: [await this.services.transport.call("GET", `${this.path}/messages/${e}`)],
 			more: !1
-		}), (t) => AS(t, e))).messages[0];
+		}), (t) => $S(t, e))).messages[0];
 	}
 	async edit(e, t) {
 		let n = {
 			...t,
 			files: e.content?.files ?? []
 		};
-		Dx(n);
+		Xx(n);
 		let r = e.revision + 1;
 		return this.absorbOne(await Q(this.writer.prepare({
 			purpose: "message",
@@ -14804,7 +15080,7 @@ var OC = class {
 			epoch: n,
 			content: t
 		});
-		return this.absorbOne(await Q(t.length === 0 ? n : this.writer.prepare(Ox(e), { emoji: t }, n)));
+		return this.absorbOne(await Q(t.length === 0 ? n : this.writer.prepare(Zx(e), { emoji: t }, n)));
 	}
 	setTitle(e) {
 		return Q(this.writer.prepare({ purpose: "title" }, { text: e }, (e, t) => this.services.transport.attempt("PUT", `${this.path}/title`, {
@@ -14860,7 +15136,7 @@ var OC = class {
 			thread: t,
 			content: r,
 			mentions: n.mentions,
-			files: Kb(n.files)
+			files: px(n.files)
 		}))());
 	}
 	async update(e) {
@@ -14935,14 +15211,14 @@ var OC = class {
 		for (let e of this.timelines.values()) e.reload();
 	}
 	async decryptMessages(e) {
-		let { keyring: t, showsQuotes: n } = this.services.backend, r = await Promise.all(e.map((e) => Q(() => kx(t, this.resource, e))));
+		let { keyring: t, showsQuotes: n } = this.services.backend, r = await Promise.all(e.map((e) => Q(() => Qx(t, this.resource, e))));
 		for (let { sender: e, webhook: t, sequence: n } of r) t && n > (this.webhooks.get(e)?.sequence ?? 0) && this.webhooks.set(e, {
-			name: t.name,
+			...t,
 			sequence: n
 		});
 		let i = r.map((e) => n && e.content?.quote ? {
 			...e,
-			content: yx(e.content, this.id)
+			content: Vx(e.content, this.id)
 		} : e);
 		return this.members.changes.attributeNotices(i, this.members.isLarge);
 	}
@@ -14954,7 +15230,7 @@ var OC = class {
 				...this.state,
 				sequence: n,
 				updated: a.toJSON()
-			}), r === "text" && rb(i, t) && (this.state = {
+			}), r === "text" && vb(i, t) && (this.state = {
 				...this.state,
 				mentioned: Math.max(this.state.mentioned, n)
 			});
@@ -14995,7 +15271,7 @@ var OC = class {
 	async absorbOne(e) {
 		return (await this.absorb([e]))[0];
 	}
-}, AC = 6e4, jC = class {
+}, ew = 6e4, tw = class {
 	services;
 	known = /* @__PURE__ */ new Map();
 	timer;
@@ -15036,12 +15312,12 @@ var OC = class {
 	reportChange() {
 		clearTimeout(this.timer);
 		let e = [...this.known.values()].map(({ silencedUntil: e }) => e - Date.now()).filter((e) => e > 0);
-		e.length > 0 && (this.timer = setTimeout(() => this.reportChange(), Math.min(AC, ...e))), this.services.changed();
+		e.length > 0 && (this.timer = setTimeout(() => this.reportChange(), Math.min(ew, ...e))), this.services.changed();
 	}
-}, MC = (e) => e.map((e) => ({
+}, nw = (e) => e.map((e) => ({
 	account: e,
 	role: "participant"
-})), NC = class e {
+})), rw = class e {
 	account;
 	directory;
 	outbox;
@@ -15050,10 +15326,11 @@ var OC = class {
 	push;
 	services;
 	retentionDays = 0;
+	hasWhiteboards = !1;
 	isListed = !1;
 	eventListeners = /* @__PURE__ */ new Set();
-	socket;
 	channel;
+	socket;
 	followers = /* @__PURE__ */ new Map();
 	listeners = {
 		change: /* @__PURE__ */ new Set(),
@@ -15068,15 +15345,15 @@ var OC = class {
 		let t = () => this.scheduleChange();
 		this.account = e.account, this.services = {
 			backend: e,
-			transport: new mb(e),
+			transport: new kb(e),
 			changed: t
-		}, this.channel = new CS(this.services), this.statuses = new jC(this.services), this.push = new Px(this.services.transport), this.directory = new yb(this.services), this.outbox = new Nx(e.outbox, async (e) => (await this.fetchSpace(e.space)).submit(e), t), this.socket = new DS(e.origin, this.services.transport, {
+		}, this.channel = new KS(this.services), this.statuses = new tw(this.services), this.push = new rS(this.services.transport), this.directory = new Bb(this.services), this.outbox = new nS(e.outbox, async (e) => (await this.fetchSpace(e.space)).submit(e), t), this.socket = new XS(e.origin, this.services.transport, {
 			connected: () => this.resync(),
 			disconnected: () => {
 				this.activity.reset(), t();
 			},
 			received: (e) => this.handleEvent(e)
-		}), this.activity = new sb(this.socket, t);
+		}), this.activity = new Sb(this.socket, t);
 	}
 	static async start(t) {
 		let n = new e(t);
@@ -15110,13 +15387,13 @@ var OC = class {
 		return this.followers.get(e)?.version ?? 0;
 	}
 	async createGroup({ title: e, members: t, moderated: n = !1 }) {
-		if (t.length >= 1e4) throw new i("too_large", `a space has at most ${Qy} members`);
-		let r = t.slice(0, $y - 1), { kms: a, keyring: o } = this.services.backend, { uri: s, currentKeyUri: c = "" } = await Q(() => a.createResource({
+		if (t.length >= 1e4) throw new i("too_large", `a space has at most ${pb} members`);
+		let r = t.slice(0, mb - 1), { kms: a, keyring: o } = this.services.backend, { uri: s, currentKeyUri: c = "" } = await Q(() => a.createResource({
 			authIds: r,
 			moderated: n,
 			count: 1
 		}));
-		n && r.length === 1 && await Q(() => zb(this.services.backend, s, "group"));
+		n && r.length === 1 && await Q(() => ox(this.services.backend, s, "group"));
 		let l = await Q(() => o.seal({
 			purpose: "title",
 			resource: s,
@@ -15127,7 +15404,7 @@ var OC = class {
 			kind: "group",
 			moderated: n,
 			title: l,
-			members: MC(r)
+			members: nw(r)
 		});
 		return await u.members.add(...t.slice(r.length)), u;
 	}
@@ -15139,14 +15416,14 @@ var OC = class {
 			moderated: !0,
 			count: 1
 		}));
-		return await Q(() => zb(this.services.backend, n, "direct")), this.register({
+		return await Q(() => ox(this.services.backend, n, "direct")), this.register({
 			id: n.slice(-36),
 			kind: "direct",
-			members: MC([e])
+			members: nw([e])
 		});
 	}
 	async send(e, { thread: t = 0, ...n }) {
-		Dx(n);
+		Xx(n);
 		let r = ss();
 		return await this.outbox.add({
 			id: r,
@@ -15157,10 +15434,10 @@ var OC = class {
 		}), e.files.noteQueued(n.files), r;
 	}
 	search(e) {
-		return yS(this.channel, this.spaces, e);
+		return HS(this.channel, this.spaces, e);
 	}
 	export(e) {
-		return new Lb(this.services, this.directory).write(() => this.listSpaces().then(() => this.spaces), e);
+		return new ix(this.services, this.directory).write(() => this.listSpaces().then(() => this.spaces), e);
 	}
 	reconnect() {
 		this.closed || (this.socket.connect(), this.activity.reset(), this.scheduleChange());
@@ -15204,8 +15481,8 @@ var OC = class {
 	follow(e) {
 		let t = this.followers.get(e.id);
 		if (t) return t;
-		if (!eb(e.id)) throw new i("sealed", "malformed space ID");
-		let n = new kC(this.services, e), r = new Rb(n, this.isListed ? {
+		if (!hb(e.id)) throw new i("sealed", "malformed space ID");
+		let n = new $C(this.services, e), r = new ax(n, this.isListed ? {
 			version: e.joinedVersion,
 			sequence: e.joinedSequence
 		} : {
@@ -15226,7 +15503,7 @@ var OC = class {
 			let n = await this.services.transport.call("GET", `/spaces?limit=200&after=${t.at(-1)?.id ?? ""}`).catch((e) => {
 				throw Z(e, "not_found") ? new i("no_messaging") : e;
 			});
-			this.retentionDays = n.retentionDays ?? 0, t.push(...n.spaces), e = n.more && n.spaces.length > 0;
+			this.retentionDays = n.retentionDays ?? 0, this.hasWhiteboards = n.whiteboards ?? !1, t.push(...n.spaces), e = n.more && n.spaces.length > 0;
 		}
 		for (let { id: n } of t) e.delete(n);
 		for (let t of e) this.drop(t);
@@ -15246,7 +15523,7 @@ var OC = class {
 		}, () => this.resyncLater());
 	}
 	resyncLater() {
-		!this.closed && this.socket.connected && (this.resyncTimer ??= setTimeout(() => this.resync(), pb(this.resyncFailures++)));
+		!this.closed && this.socket.connected && (this.resyncTimer ??= setTimeout(() => this.resync(), Ob(this.resyncFailures++)));
 	}
 	guard(e, t) {
 		return t.catch((t) => {
@@ -15269,7 +15546,7 @@ var OC = class {
 			}
 		}
 	}
-}, PC = 4096, FC = class {
+}, iw = 4096, aw = class {
 	connect;
 	caches = /* @__PURE__ */ new WeakMap();
 	constructor(e) {
@@ -15280,7 +15557,7 @@ var OC = class {
 		if (!n) throw new i("forbidden", "the KMS does not release the key for this space");
 		return {
 			key: e.key,
-			data: await px(n, e, t)
+			data: await Fx(n, e, t)
 		};
 	}
 	async open(e, t) {
@@ -15288,28 +15565,28 @@ var OC = class {
 			...e,
 			key: t.key
 		}, r = await this.findKey(n);
-		return r && Cx(await hx(r.key, n, t.data), r.origin);
+		return r && Kx(await Lx(r.key, n, t.data), r.origin);
 	}
 	async findKey(e) {
-		let { key: t, resource: n } = e, r = /^(kms:\/\/[a-z0-9.-]+\/)keys\/[0-9a-f-]{36}$/.exec(t)?.[1];
-		if (!r || !n.startsWith(r)) return null;
-		let i = await this.connect(), o = this.caches.get(i) ?? /* @__PURE__ */ new Map();
-		this.caches.set(i, o);
-		let s = o.get(t);
-		s || (o.size >= PC && o.clear(), s = i.derivationKey(t).then(async ({ resourceUri: e, key: t, origin: n = {} }) => ({
+		let { key: t, resource: n, scope: r = "" } = e, i = /^(kms:\/\/[a-z0-9.-]+\/)keys\/[0-9a-f-]{36}$/.exec(t)?.[1];
+		if (!i || !n.startsWith(i)) return null;
+		let o = await this.connect(), s = this.caches.get(o) ?? /* @__PURE__ */ new Map();
+		this.caches.set(o, s);
+		let c = s.get(r + t);
+		c || (s.size >= iw && s.clear(), c = o.derivationKey(t).then(async ({ resourceUri: e, key: t, origin: n = {} }) => ({
 			resource: e,
 			origin: n,
-			key: await ux(t)
-		})), o.set(t, s));
+			key: await jx(r ? await Mx(t) : t)
+		})), s.set(r + t, c));
 		try {
-			let t = await s;
-			return t.resource === n && Sx(e, t.origin) ? t : null;
+			let t = await c;
+			return t.resource === n && Gx(e, t.origin) ? t : null;
 		} catch (e) {
-			if (o.delete(t), ["forbidden", "bad_request"].includes(a(e).code)) return null;
+			if (s.delete(r + t), ["forbidden", "bad_request"].includes(a(e).code)) return null;
 			throw e;
 		}
 	}
-}, IC = class {
+}, ow = class {
 	vault;
 	lock;
 	constructor(e, t) {
@@ -15368,22 +15645,22 @@ var OC = class {
 			}), n;
 		});
 	}
-}, LC = 3e3, RC = /* @__PURE__ */ new Map();
-async function zC(e, t, n) {
+}, sw = 3e3, cw = /* @__PURE__ */ new Map();
+async function lw(e, t, n) {
 	let r = `sotto ${e}`, i = (e) => (t) => navigator.locks.request(`${r} ${e}`, t), a = (t, n) => fetch(e + String(t), n), o = await ce(r);
-	t && await UC(o, a, t);
+	t && await pw(o, a, t);
 	let s = new BroadcastChannel(r), c = {
-		state: yy,
+		state: Py,
 		device: "",
 		client: null
-	}, l = new Uy({
+	}, l = new ib({
 		origin: e,
 		vault: o,
 		deviceName: f(navigator.userAgent),
 		fetch: a,
 		alone: i("account"),
 		tell: () => s.postMessage(""),
-		eraseSiteData: async () => YS(),
+		eraseSiteData: async () => vC(),
 		readEnrollmentToken: async () => n,
 		changed(e) {
 			c.state = e, e.device !== c.device && c.client?.close();
@@ -15396,43 +15673,43 @@ async function zC(e, t, n) {
 		session: c
 	};
 }
-async function BC({ server: e, credentials: t, secondFactorCode: n, showConfirmationCode: r, identityFingerprint: i, enrollmentToken: a }) {
-	let { origin: o } = new URL(e), { agent: s, vault: c, lock: l, session: u } = await zC(o, i, a);
+async function uw({ server: e, credentials: t, secondFactorCode: n, showConfirmationCode: r, identityFingerprint: i, enrollmentToken: a }) {
+	let { origin: o } = new URL(e), { agent: s, vault: c, lock: l, session: u } = await lw(o, i, a);
 	if (await s.check(), !u.state.user) {
 		let { email: r, password: i } = await t();
-		await (n ? new Yy(s.pendingSignIn).signInWithCode(r, i, n) : s.signIn(r, i)).catch(ty(e));
+		await (n ? new ub(s.pendingSignIn).signInWithCode(r, i, n) : s.signIn(r, i)).catch(gy(e));
 	}
-	await VC(s, r), u.device = u.state.device;
-	let d = await WC(o, s, c, l("outbox"));
-	return u.client = d, addEventListener("online", () => d.reconnect()), Cy(() => void s.active()), d;
+	await dw(s, r), u.device = u.state.device;
+	let d = await mw(o, s, c, l("outbox"));
+	return u.client = d, addEventListener("online", () => d.reconnect()), Ry(() => void s.active()), d;
 }
-async function VC(e, t) {
-	let n = new Jy(e.confirmationHost);
+async function dw(e, t) {
+	let n = new lb(e.confirmationHost);
 	if (!t) return void await n.readOwn().catch(() => null);
 	let r = await n.readOwn();
 	if (r) {
 		t(r.code);
 		do
-			await new Promise((e) => setTimeout(e, LC));
+			await new Promise((e) => setTimeout(e, sw));
 		while (await n.readOwn().catch(() => r));
 	}
 }
-async function HC({ server: e, code: t }) {
-	let { origin: n } = new URL(e), r = RC.get(n) ?? new Jy((await zC(n)).agent.confirmationHost);
-	RC.set(n, r), await r.confirm(t);
+async function fw({ server: e, code: t }) {
+	let { origin: n } = new URL(e), r = cw.get(n) ?? new lb((await lw(n)).agent.confirmationHost);
+	cw.set(n, r), await r.confirm(t);
 }
-async function UC(e, t, n) {
-	let r = await e.get("trust") ?? await Gv(t);
+async function pw(e, t, n) {
+	let r = await e.get("trust") ?? await oy(t);
 	if (!r) throw new i("no_accounts");
-	await e.put("trust", await Wv(r, n));
+	await e.put("trust", await ay(r, n));
 }
-async function WC(e, t, n, r) {
-	return NC.start({
+async function mw(e, t, n, r) {
+	return rw.start({
 		origin: e,
 		agent: t,
 		account: await t.accountName(),
-		keyring: new FC(() => t.keys()),
-		outbox: new IC(n, r),
+		keyring: new aw(() => t.keys()),
+		outbox: new ow(n, r),
 		kms: {
 			resource: async (e) => (await t.keys()).resource(e),
 			queryMembers: async (e, n) => (await t.keys()).queryMembers(e, n),
@@ -15445,46 +15722,46 @@ async function WC(e, t, n, r) {
 	});
 }
 // sdk/src/bot.ts
-function GC() {
+function hw() {
 	let e = Promise.resolve();
 	return (t) => {
 		let n = e.then(t);
 		return e = n.catch(() => void 0), n;
 	};
 }
-async function KC({ server: e, id: t, key: n, identityFingerprint: r }) {
-	return qC(e, r, async (e) => e.signInWithKey(t, await cs(n)));
+async function gw({ server: e, id: t, key: n, identityFingerprint: r }) {
+	return _w(e, r, async (e) => e.signInWithKey(t, await cs(n)));
 }
-async function qC(e, t, n) {
+async function _w(e, t, n) {
 	let { origin: r } = new URL(e), i = (e, t) => fetch(r + String(e), t), a = fe();
-	t && await UC(a, i, t);
-	let o = null, s = new Uy({
+	t && await pw(a, i, t);
+	let o = null, s = new ib({
 		origin: r,
 		vault: a,
 		deviceName: "",
 		fetch: i,
-		alone: GC(),
+		alone: hw(),
 		tell: () => void 0,
 		changed({ user: e }) {
 			e || o?.close();
 		}
 	});
-	return await s.start(), await n(s).catch(ty(e)), o = await WC(r, s, a, GC()), o;
+	return await s.start(), await n(s).catch(gy(e)), o = await mw(r, s, a, hw()), o;
 }
 // sdk/src/signed.ts
-function JC({ server: e, assertion: t, identityFingerprint: n }) {
-	return qC(e, n, async (e) => {
+function vw({ server: e, assertion: t, identityFingerprint: n }) {
+	return _w(e, n, async (e) => {
 		await e.pendingSignIn.start(), await e.pendingSignIn.step("/v1/session/signed", { assertion: t });
 		for (let t of ["pointerdown", "keydown"]) addEventListener(t, () => void e.active(), { passive: !0 });
 	});
 }
 // src/lib/messaging/matches.ts
-var YC = "[\\p{Script=Latin}\\p{Nd}]", XC = RegExp(`^${YC}`, "u"), ZC = RegExp(`${YC}$`, "u"), QC = /[^][\p{M}\uff9e\uff9f]*/gu, $C = (e) => e.replace(/™/g, " ").normalize("NFKC").toLowerCase().replaceAll("ς", "σ"), ew = (e) => e.replace(/[\\^$.*+?()[\]{}|]/g, "\\$&");
-function tw(e, t) {
-	let n = t.map($C).filter(Boolean).sort((e, t) => t.length - e.length).map((e) => (XC.test(e) ? `(?<!${YC})` : "") + ew(e) + (ZC.test(e) ? `(?!${YC})` : ""));
+var yw = "[\\p{Script=Latin}\\p{Nd}]", bw = RegExp(`^${yw}`, "u"), xw = RegExp(`${yw}$`, "u"), Sw = /[^][\p{M}\uff9e\uff9f]*/gu, Cw = (e) => e.replace(/™/g, " ").normalize("NFKC").toLowerCase().replaceAll("ς", "σ"), ww = (e) => e.replace(/[\\^$.*+?()[\]{}|]/g, "\\$&");
+function Tw(e, t) {
+	let n = t.map(Cw).filter(Boolean).sort((e, t) => t.length - e.length).map((e) => (bw.test(e) ? `(?<!${yw})` : "") + ww(e) + (xw.test(e) ? `(?!${yw})` : ""));
 	if (n.length === 0) return [];
 	let r = "", i = [];
-	for (let { 0: t, index: n } of e.matchAll(QC)) for (r += $C(t); i.length < r.length;) i.push({
+	for (let { 0: t, index: n } of e.matchAll(Sw)) for (r += Cw(t); i.length < r.length;) i.push({
 		start: n,
 		end: n + t.length
 	});
@@ -15498,4 +15775,4 @@ function tw(e, t) {
 	}
 	return a;
 }
-export { i as Failure, hy as Meeting, r as SottoRoom, HC as confirmSignIn, KC as connectBot, BC as connectMessaging, JC as connectSignedUser, Fv as isBot, my as join, tw as locateMatches, vy as resetLinks };
+export { i as Failure, Ay as Meeting, r as SottoRoom, fw as confirmSignIn, gw as connectBot, uw as connectMessaging, vw as connectSignedUser, Xv as isBot, ky as join, Tw as locateMatches, Ny as resetLinks };

@@ -11,6 +11,7 @@
 export { SottoRoom } from './element.js';
 export { Meeting, join } from './meeting.js';
 export type { Connection, Events, JoinOptions, Picture } from './meeting.js';
+export type { Captions } from './captions.js';
 export type { DataExchange, IncomingStream, RequestHandler, RequestOptions, SendOptions } from './data.js';
 export type { DataMessage } from './datachannels.js';
 export type { TrackProcessor } from './media.js';

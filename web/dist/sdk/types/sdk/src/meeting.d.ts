@@ -6,6 +6,7 @@ import type { ParticipantRow } from '../../src/lib/meeting/rows.js';
 import type { Fields, RequestType } from '../../src/lib/meeting/signaling.js';
 import type { Link, Lobby, Media, Over, Own, OwnSource } from '../../src/lib/meeting/state.js';
 import type { ChatLine, Participant, Permissions, ReplyTo, Role, ServerEvent } from '../../src/lib/wire.js';
+import { Captions } from './captions.js';
 import { DataExchange } from './data.js';
 import { Tracks } from './tracks.js';
 /** Options for joining a meeting. */
@@ -124,6 +125,8 @@ export declare class Meeting {
     readonly tracks: Tracks;
     /** End-to-end encrypted messages, requests and streams. Needs the option `data`. */
     readonly data: DataExchange;
+    /** Receives live captions, and makes them on the device. */
+    readonly captions: Captions;
     private readonly channels;
     private readonly store;
     private readonly media;

@@ -133,6 +133,15 @@ export interface Identity {
         readonly "name": string;
         readonly "seen": string;
     };
+    "DeviceNickname": {
+        readonly "data": string;
+        readonly "key": string;
+    };
+    "DeviceNicknames": {
+        readonly "nicknames": {
+            readonly [key: string]: Identity["DeviceNickname"];
+        };
+    };
     "DevicePolicy": {
         readonly "lockSeconds": number;
         readonly "unmanaged": "allow" | "restrict" | "block";
@@ -1044,6 +1053,28 @@ export interface Messaging {
         readonly "alerts": readonly (Messaging["Alert"])[];
         readonly "more": boolean;
     };
+    "Calendar": {
+        readonly "connection"?: Messaging["CalendarConnection"];
+        readonly "meetings": readonly (Messaging["CalendarMeeting"])[];
+    };
+    "CalendarConnection": {
+        readonly "content": Messaging["Sealed"];
+        readonly "report"?: string;
+        readonly "resource": string;
+    };
+    "CalendarMeeting": {
+        readonly "content"?: Messaging["Sealed"];
+        readonly "last": string;
+        readonly "minutes": number;
+        readonly "next": string;
+        readonly "organizer": string;
+        readonly "repeat"?: "daily" | "weekdays" | "weekly" | "biweekly" | "monthly";
+        readonly "room": string;
+        readonly "sender": string;
+        readonly "sequence"?: number;
+        readonly "space"?: string;
+        readonly "timeZone": string;
+    };
     "CallChange": {
         readonly "account"?: string;
         readonly "action": "join" | "renew" | "leave" | "decline" | "acknowledge";
@@ -1189,6 +1220,11 @@ export interface Messaging {
         readonly "more": boolean;
         readonly "reusedFrom"?: number;
         readonly "version": number;
+    };
+    "NewAgenda": {
+        readonly "content": Messaging["Sealed"];
+        readonly "epoch": number;
+        readonly "sequence": number;
     };
     "NewMessage": {
         readonly "content": Messaging["Sealed"];
@@ -1338,6 +1374,7 @@ export interface Messaging {
         readonly "more": boolean;
         readonly "retentionDays"?: number;
         readonly "spaces": readonly (Messaging["Space"])[];
+        readonly "whiteboards"?: boolean;
     };
     "Status": {
         readonly "silencedUntil"?: string;
@@ -1378,5 +1415,32 @@ export interface Messaging {
     };
     "Webhooks": {
         readonly "webhooks": readonly (Messaging["Webhook"])[];
+    };
+    "WhiteboardEntry": {
+        readonly "content": Messaging["Sealed"];
+        readonly "element": string;
+        readonly "id": string;
+        readonly "replaces"?: readonly (string)[] | null;
+        readonly "sender"?: string;
+    };
+    "WhiteboardPage": {
+        readonly "entries": readonly (Messaging["WhiteboardEntry"])[];
+        readonly "more": boolean;
+        readonly "position": number;
+    };
+    "WhiteboardWrite": {
+        readonly "entries": readonly (Messaging["WhiteboardEntry"])[];
+        readonly "epoch": number;
+        readonly "transient"?: boolean;
+    };
+    "XMPPContact": {
+        readonly "blocked": boolean;
+        readonly "requested"?: boolean;
+        readonly "shared": boolean;
+    };
+    "XMPPGateway": {
+        readonly "address"?: string;
+        readonly "connected": boolean;
+        readonly "domains"?: readonly (string)[] | null;
     };
 }

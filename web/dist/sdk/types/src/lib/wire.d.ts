@@ -395,7 +395,7 @@ export interface RenameRequest {
     /** Same rules as in join. At most 64 characters. */
     name: string;
 }
-/** CaptionRequest sends the text of a live caption. Captioners only. */
+/** CaptionRequest sends the text of a live caption. It needs the role captioner, or captions.own. */
 export interface CaptionRequest {
     type: "caption";
     /** Participant id of the speaker; omitted if unknown. At most 64 bytes. */
@@ -413,11 +413,19 @@ export interface CaptionRequest {
     final?: boolean;
     /** The end-to-end encrypted message, in base64url; text is then empty. At most 8192 bytes. */
     sealed?: string;
+    /** Milliseconds since the speech began, which places it in a transcript. More than 120000 count as that. */
+    ageMs?: number;
 }
 /** CaptionsRequest turns the delivery of captions on or off. */
 export interface CaptionsRequest {
     type: "captions";
-    /** Language tag of the captions to receive; omit it to turn captions off. At most 35 bytes. */
+    /** Language tag of the captions to receive, or "*" for all; omit it to turn captions off. At most 35 bytes. */
+    language?: string;
+}
+/** OwnCaptionsRequest announces that the client captions its own participant's speech. */
+export interface OwnCaptionsRequest {
+    type: "captions.own";
+    /** Language tag of the speech; omit it to stop. At most 35 bytes. */
     language?: string;
 }
 /**
@@ -624,6 +632,67 @@ export interface PollEndRequest {
 export interface PollListRequest {
     type: "poll.list";
 }
+/**
+ * WhiteboardReadRequest requests entries of the whiteboard of the client's room or breakout room, and subscribes the
+ * session to its changes.
+ */
+export interface WhiteboardReadRequest {
+    type: "whiteboard.read";
+    /** Id of the client's breakout room; empty for the main room. At most 64 bytes. */
+    breakout?: string;
+    /** The log of the previous reply. If it is not the current one, after is ignored. At most 64 bytes. */
+    log?: string;
+    /** The position of the previous reply. */
+    after?: number;
+    /** Request no entries, and only an empty event when the whiteboard is first written. */
+    peek?: boolean;
+}
+/** WhiteboardWriteRequest stores entries and relays them to the other subscribers. It can be repeated. */
+export interface WhiteboardWriteRequest {
+    type: "whiteboard.write";
+    /** Id of the client's breakout room; empty for the main room. At most 64 bytes. */
+    breakout?: string;
+    /** At most 64 items. */
+    entries: WhiteboardEntry[];
+    /** Relay one entry without storing it, as for a cursor. The server may drop it. */
+    transient?: boolean;
+}
+/** WhiteboardEntry is a state of one element of a whiteboard. The server does not interpret it. */
+export interface WhiteboardEntry {
+    /** Random id of the entry. At most 32 bytes. */
+    id: string;
+    /** Id of the element. At most 32 bytes. */
+    element: string;
+    /** Ids of the element's entries that this state includes. The server deletes them. At most 16 items. */
+    replaces?: string[];
+    /** A JSON object in base64url, in a meeting without end-to-end encryption. At most 61440 bytes. */
+    text: string;
+    /** The end-to-end encrypted object, in base64url; text is then empty. At most 61440 bytes. */
+    sealed?: string;
+}
+/** CaptionerQueryRequest asks what the captions connectors offer. Hosts only. */
+export interface CaptionerQueryRequest {
+    type: "captioner.query";
+}
+/**
+ * CaptionerStartRequest brings a captions connector into the meeting, in place of any that is there. In an end-to-end
+ * encrypted meeting, the client must then add it. Hosts only.
+ */
+export interface CaptionerStartRequest {
+    type: "captioner.start";
+    /** One of the languages of captioner.query. At most 35 bytes. */
+    language: string;
+    /** An id of the client's choice in base64url, which the connector copies into its credential. At most 32 bytes. */
+    admission: string;
+    /** Whether to replace only a connector that was lost, and none that was stopped. */
+    resume?: boolean;
+}
+/** CaptionerReportRequest sets the field recognizer of the sender's roster entry. Captions connectors only. */
+export interface CaptionerReportRequest {
+    type: "captioner.report";
+    /** At most 32 bytes. */
+    recognizer?: string;
+}
 /** JoinOK confirms a join. Events follow, starting at seq 1 and including the first offer. */
 export interface JoinOK {
     type: "join.ok";
@@ -726,12 +795,16 @@ export interface Participant {
     quiet?: boolean;
     /** Whether the participant sends nothing because it has not agreed to weaker protection. */
     withheld?: boolean;
+    /** For a captions connector whose recognizer has a problem: "slow" or "unavailable". */
+    recognizer?: string;
     /** Time since which the participant saves the chat to a space, in Unix milliseconds. */
     archivesSince?: number;
     /** The callMember of the join request. It is not verified. */
     callMember?: string;
     /** Languages of the captions that the participant sends. */
     captions?: string[];
+    /** Whether the participant has subscribed to captions. */
+    readsCaptions?: boolean;
     /** Email domain of the participant's account; omitted for guests. */
     domain?: string;
     /** Whether the participant is a signed-in user of the room's organization. A bot is not. */
@@ -761,6 +834,8 @@ export interface Limits {
     publications: number;
     /** Maximum size of a data channel message; 0 if the client may not use data channels. */
     dataBytes: number;
+    /** Size limit of the meeting's whiteboards together; absent while they are turned off. */
+    whiteboardBytes?: number;
 }
 /** ICEServer is an RTCIceServer of WebRTC. */
 export interface ICEServer {
@@ -1056,6 +1131,10 @@ export interface CaptionOK {
 export interface CaptionsOK {
     type: "captions.ok";
 }
+/** OwnCaptionsOK confirms the request. */
+export interface OwnCaptionsOK {
+    type: "captions.own.ok";
+}
 /** RestartOK confirms the request. An offer follows. */
 export interface RestartOK {
     type: "restart.ok";
@@ -1193,6 +1272,36 @@ export interface Vote {
     sealed?: string;
     /** Whether the receiver cast it. */
     own?: boolean;
+}
+/** WhiteboardReadOK returns a page of entries. */
+export interface WhiteboardReadOK {
+    type: "whiteboard.read.ok";
+    /** Changes when the meeting moves to another server, which starts with an empty whiteboard. */
+    log: string;
+    entries: WhiteboardEntry[];
+    position: number;
+    /** Whether entries follow the position. */
+    more: boolean;
+}
+/** WhiteboardWriteOK confirms the request. */
+export interface WhiteboardWriteOK {
+    type: "whiteboard.write.ok";
+}
+/** CaptionerQueryOK is empty if no approved connector is connected. */
+export interface CaptionerQueryOK {
+    type: "captioner.query.ok";
+    /** Language tags, the default first. "und" lets the recognizer detect the language. */
+    languages?: string[];
+    /** Host name of the recognizer. */
+    server?: string;
+}
+/** CaptionerStartOK confirms that a connector is joining. */
+export interface CaptionerStartOK {
+    type: "captioner.start.ok";
+}
+/** CaptionerReportOK confirms the request. */
+export interface CaptionerReportOK {
+    type: "captioner.report.ok";
 }
 /** OfferEvent is an SDP offer from the server. The server sends the next one only after the answer. */
 export interface OfferEvent {
@@ -1621,6 +1730,16 @@ export interface PollEndedEvent {
     poll: string;
     deleted?: boolean;
 }
+/** WhiteboardChangedEvent relays a write. Its seq is 0, and it is not repeated after a resume. */
+export interface WhiteboardChangedEvent {
+    type: "whiteboard";
+    /** Participant id of the writer. */
+    from: string;
+    /** Id of the breakout room; empty for the main room. */
+    breakout: string;
+    entries: WhiteboardEntry[];
+    transient?: boolean;
+}
 /** MeetingRequest is the body of POST /api/v1/meetings. */
 export interface MeetingRequest {
     /** Start with the lobby enabled: everyone except hosts must knock. */
@@ -1878,11 +1997,11 @@ export interface HTTPError {
     error: WireError;
 }
 /** Every request. */
-export type ClientRequest = JoinRequest | ResumeRequest | KnockRequest | PublishRequest | UnpublishRequest | SubscribeRequest | UnsubscribeRequest | ViewRequest | DataRequest | AnswerRequest | MuteRequest | ModerateRequest | AdmitRequest | SetDoorRequest | SetGuardRequest | SetMetadataRequest | BreakoutOpenRequest | BreakoutCloseRequest | BreakoutMoveRequest | RecordStartRequest | RecordStopRequest | RecordKeyRequest | ChatRequest | ChatEditRequest | ChatDeleteRequest | HistoryRequest | HandRequest | ReactRequest | RenameRequest | CaptionRequest | CaptionsRequest | RestartRequest | LeaveRequest | EndMeetingRequest | PingRequest | SetEncryptionRequest | E2EEKeyRequest | E2EECommitRequest | E2EEReadyRequest | E2EEResetRequest | E2EEAlarmRequest | WithholdRequest | ArchiveRequest | DialRequest | CancelDialRequest | ListenDialRequest | TelephoneCommandRequest | TelephoneVideoRequest | ViewerLinkRequest | PollCreateRequest | PollVoteRequest | PollEndRequest | PollListRequest;
+export type ClientRequest = JoinRequest | ResumeRequest | KnockRequest | PublishRequest | UnpublishRequest | SubscribeRequest | UnsubscribeRequest | ViewRequest | DataRequest | AnswerRequest | MuteRequest | ModerateRequest | AdmitRequest | SetDoorRequest | SetGuardRequest | SetMetadataRequest | BreakoutOpenRequest | BreakoutCloseRequest | BreakoutMoveRequest | RecordStartRequest | RecordStopRequest | RecordKeyRequest | ChatRequest | ChatEditRequest | ChatDeleteRequest | HistoryRequest | HandRequest | ReactRequest | RenameRequest | CaptionRequest | CaptionsRequest | OwnCaptionsRequest | RestartRequest | LeaveRequest | EndMeetingRequest | PingRequest | SetEncryptionRequest | E2EEKeyRequest | E2EECommitRequest | E2EEReadyRequest | E2EEResetRequest | E2EEAlarmRequest | WithholdRequest | ArchiveRequest | DialRequest | CancelDialRequest | ListenDialRequest | TelephoneCommandRequest | TelephoneVideoRequest | ViewerLinkRequest | PollCreateRequest | PollVoteRequest | PollEndRequest | PollListRequest | WhiteboardReadRequest | WhiteboardWriteRequest | CaptionerQueryRequest | CaptionerStartRequest | CaptionerReportRequest;
 /** Every reply. */
-export type ServerReply = JoinOK | ResumeOK | KnockOK | PublishOK | UnpublishOK | SubscribeOK | UnsubscribeOK | ViewOK | DataOK | AnswerOK | MuteOK | ModerateOK | AdmitOK | SetDoorOK | SetGuardOK | SetMetadataOK | BreakoutOpenOK | BreakoutCloseOK | BreakoutMoveOK | RecordStartOK | RecordStopOK | RecordKeyOK | ChatOK | ChatEditOK | ChatDeleteOK | HistoryOK | HandOK | ReactOK | RenameOK | CaptionOK | CaptionsOK | RestartOK | LeaveOK | EndMeetingOK | PingOK | Failure | SetEncryptionOK | E2EEKeyOK | E2EECommitOK | E2EEReadyOK | E2EEResetOK | E2EEAlarmOK | WithholdOK | ArchiveOK | DialOK | CancelDialOK | ListenDialOK | TelephoneCommandOK | TelephoneVideoOK | ViewerLinkOK | PollCreateOK | PollVoteOK | PollEndOK | PollListOK;
+export type ServerReply = JoinOK | ResumeOK | KnockOK | PublishOK | UnpublishOK | SubscribeOK | UnsubscribeOK | ViewOK | DataOK | AnswerOK | MuteOK | ModerateOK | AdmitOK | SetDoorOK | SetGuardOK | SetMetadataOK | BreakoutOpenOK | BreakoutCloseOK | BreakoutMoveOK | RecordStartOK | RecordStopOK | RecordKeyOK | ChatOK | ChatEditOK | ChatDeleteOK | HistoryOK | HandOK | ReactOK | RenameOK | CaptionOK | CaptionsOK | OwnCaptionsOK | RestartOK | LeaveOK | EndMeetingOK | PingOK | Failure | SetEncryptionOK | E2EEKeyOK | E2EECommitOK | E2EEReadyOK | E2EEResetOK | E2EEAlarmOK | WithholdOK | ArchiveOK | DialOK | CancelDialOK | ListenDialOK | TelephoneCommandOK | TelephoneVideoOK | ViewerLinkOK | PollCreateOK | PollVoteOK | PollEndOK | PollListOK | WhiteboardReadOK | WhiteboardWriteOK | CaptionerQueryOK | CaptionerStartOK | CaptionerReportOK;
 /** Every event. */
-export type ServerEvent = OfferEvent | SlotsEvent | DemandEvent | QualityEvent | DataClosedEvent | MediaEvent | JoinedEvent | LeftEvent | UpdatedEvent | TrackAddedEvent | TrackRemovedEvent | TrackMutedEvent | TrackLiveEvent | SpeakerEvent | RecordingEvent | UnrecordedEvent | ChatLineEvent | RemovedEvent | ClosingEvent | LobbyEvent | KnockedEvent | KnockOverEvent | DoorChangedEvent | GuardChangedEvent | MetadataChangedEvent | ChatEditedEvent | ChatDeletedEvent | ReactionEvent | RoleChangedEvent | CaptionLineEvent | BreakoutsEvent | MovedEvent | EncryptionChangedEvent | E2EETaskEvent | E2EECommittedEvent | E2EEWelcomeEvent | E2EEExcludedEvent | CallChangedEvent | PollCreatedEvent | PollVotedEvent | PollEndedEvent;
+export type ServerEvent = OfferEvent | SlotsEvent | DemandEvent | QualityEvent | DataClosedEvent | MediaEvent | JoinedEvent | LeftEvent | UpdatedEvent | TrackAddedEvent | TrackRemovedEvent | TrackMutedEvent | TrackLiveEvent | SpeakerEvent | RecordingEvent | UnrecordedEvent | ChatLineEvent | RemovedEvent | ClosingEvent | LobbyEvent | KnockedEvent | KnockOverEvent | DoorChangedEvent | GuardChangedEvent | MetadataChangedEvent | ChatEditedEvent | ChatDeletedEvent | ReactionEvent | RoleChangedEvent | CaptionLineEvent | BreakoutsEvent | MovedEvent | EncryptionChangedEvent | E2EETaskEvent | E2EECommittedEvent | E2EEWelcomeEvent | E2EEExcludedEvent | CallChangedEvent | PollCreatedEvent | PollVotedEvent | PollEndedEvent | WhiteboardChangedEvent;
 /** What the client sends: a request with an id that it has not used before in this session. */
 export type ClientFrame = ClientRequest & {
     id: number;
@@ -1926,6 +2045,7 @@ export interface ReplyTo {
     "rename": RenameOK;
     "caption": CaptionOK;
     "captions": CaptionsOK;
+    "captions.own": OwnCaptionsOK;
     "restart": RestartOK;
     "leave": LeaveOK;
     "end": EndMeetingOK;
@@ -1948,4 +2068,9 @@ export interface ReplyTo {
     "poll.vote": PollVoteOK;
     "poll.end": PollEndOK;
     "poll.list": PollListOK;
+    "whiteboard.read": WhiteboardReadOK;
+    "whiteboard.write": WhiteboardWriteOK;
+    "captioner.query": CaptionerQueryOK;
+    "captioner.start": CaptionerStartOK;
+    "captioner.report": CaptionerReportOK;
 }

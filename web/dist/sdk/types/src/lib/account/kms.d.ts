@@ -88,6 +88,8 @@ export interface Source {
     createDate: string;
     useDate?: string;
     paused?: boolean;
+    mail?: boolean;
+    senders?: string;
 }
 /** An administrative command. `bearer` is the cloud token, and `input` is JSON text. */
 export interface Command {
@@ -151,11 +153,16 @@ export declare class Kms {
     recreateResource(uri: string, wanted: Pick<NewResource, 'authIds' | 'moderatorIds' | 'moderated'>): Promise<void>;
     /** Returns a page of the member changes, oldest first, skipping the first `after`. */
     listChanges(uri: string, after: number): Promise<readonly MemberChange[]>;
-    listSources(uri: string): Promise<readonly Source[]>;
+    listSources(uri: string, mail: boolean): Promise<{
+        sources?: readonly Source[];
+        mailDomain?: string;
+    }>;
     changeSource(method: 'create' | 'update' | 'delete', uri: string, source: {
         id?: string;
         name?: string;
         secret?: string;
+        mail?: true;
+        senders?: string;
     }): Promise<void>;
     /** Runs a command of docs/reference/kms-commands.md, and returns its output. It is not repeated after a lost response. */
     runCommand(command: Command): Promise<string>;

@@ -1,4 +1,4 @@
-export type MessageKind = 'chat' | 'caption' | 'poll' | 'vote';
+export type MessageKind = 'chat' | 'caption' | 'poll' | 'vote' | 'whiteboard';
 export interface Opened {
     readonly fields: Record<string, unknown>;
     /** Identifies the ciphertext, to detect a replay. */

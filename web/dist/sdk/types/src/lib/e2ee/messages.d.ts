@@ -3,7 +3,7 @@ import type { ChatKeys, MessageKind, ObjectCipher, Opened } from './chatkeys.js'
 import type { Alarm } from './status.js';
 export interface MessageHooks {
     /** The epoch to encrypt under, or null to send plaintext. Waits for keys; rejects if none come. */
-    sendEpoch(): Promise<number | null>;
+    sendEpoch(kind?: MessageKind): Promise<number | null>;
     /** Resolves when the keys for the messages received so far are there, or will not come. */
     keysSettled(): Promise<void>;
     /** Live plaintext belongs to a fallback; the history may have some of an earlier one. */

@@ -56,7 +56,7 @@ export interface GroupMember {
     readonly identity?: MemberIdentity;
     /** Present if the member is a service, such as the recorder. */
     readonly connector?: {
-        /** `recorder`, `telephone`, `streaming` or `viewers`; a later version may add others. */
+        /** `recorder`, `telephone`, `streaming`, `captions` or `viewers`; a later version may add others. */
         readonly kind: string;
         /** Absent for a viewer link, which needs none. */
         readonly certification?: Certification;
@@ -64,9 +64,9 @@ export interface GroupMember {
         readonly admittedBy: string;
         /** Its public key, as `sotto kms services list` prints it. */
         readonly key: string;
-        /** Present if it is a stream out: where the connector sends the meeting. */
+        /** Present if it is a stream out or a captions connector: where the connector sends the meeting. */
         readonly destination?: string;
-        /** Present if it is a telephone or an encoder: the ID of the knock or call that the host agreed to. */
+        /** Present if it is a telephone, an encoder or a captions connector: the ID of the knock, call or request that the host agreed to. */
         readonly admission?: string;
     };
 }
@@ -135,7 +135,7 @@ export interface EncryptionStatus {
 export declare const initialEncryption: EncryptionStatus;
 export declare const isTelephone: ({ connector }: GroupMember) => boolean;
 export declare const isRecorder: ({ connector }: GroupMember) => boolean;
-declare const connectorKinds: readonly ['recorder', 'telephone', 'streaming', 'viewers'];
+declare const connectorKinds: readonly ['recorder', 'telephone', 'streaming', 'captions', 'viewers'];
 export type ConnectorKind = (typeof connectorKinds)[number] | 'unknown';
 export declare const parseConnectorKind: (kind: string) => ConnectorKind;
 /** Null for a person. */

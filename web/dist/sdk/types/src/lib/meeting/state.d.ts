@@ -10,7 +10,7 @@ import type { BreakoutState, CaptionLineEvent, ChatLine, DialIn, Door, Grade, Gu
 /** The screen that the web client shows. */
 export type Screen = 'start' | 'preview' | 'meeting' | 'over' | 'account' | 'messages';
 export type Panel = '' | 'people' | 'chat' | 'polls';
-export type Dialog = '' | 'settings' | 'network' | 'breakouts' | 'schedule' | 'leave' | 'recordings' | 'stream' | 'encryption' | 'phone' | 'background';
+export type Dialog = '' | 'settings' | 'network' | 'breakouts' | 'schedule' | 'leave' | 'recordings' | 'stream' | 'encryption' | 'phone' | 'background' | 'captions';
 /** State of the signaling connection. */
 export type Link = 'joining' | 'open' | 'resuming' | 'rejoining' | 'closing';
 /** State of the media connection, combining what the browser and the server report. */
@@ -52,7 +52,7 @@ export interface Reaction {
     participant: string;
     emoji: string;
 }
-/** What somebody is saying, in writing. */
+/** The latest text of a passage. */
 export type Caption = Omit<CaptionLineEvent, 'type'>;
 /** The tone `member` announces a key holder. No notice of another tone displaces it. */
 export interface Notice {
@@ -272,8 +272,6 @@ export declare function hands(s: State): readonly Participant[];
 export declare function timeline(s: State): readonly (ChatLine | Passage)[];
 /** Whether somebody is not of one's own organisation: a guest, or under an account of another one. Guests, who have none, are told of nobody. */
 export declare function isOutside(s: State, p: Participant): boolean;
-/** The languages in which there are captions. */
-export declare function captionLanguages(s: State): readonly string[];
 /** False for the roster entries of a broadcast and of a recorder. */
 export declare const isPerson: (p: Participant) => boolean;
 /** The people in the node's roster. `participantRows` is the participant list. */

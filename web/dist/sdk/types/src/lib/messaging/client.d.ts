@@ -42,7 +42,6 @@ export declare class MessagingClient {
     /** Web Push notifications on this device. */
     readonly push: Push;
     private readonly socket;
-    private readonly channel;
     private readonly followers;
     private readonly listeners;
     private resyncTimer;

@@ -1,6 +1,8 @@
 /** The associated data of a ciphertext, which opens in no other context. */
 export interface Context {
-    purpose: 'message' | 'title' | 'reactions' | 'upload' | 'request' | 'response' | 'preview';
+    purpose: 'message' | 'title' | 'reactions' | 'upload' | 'request' | 'response' | 'preview' | 'whiteboard' | 'agenda' | 'calendar-connection' | 'calendar-report';
+    /** Selects the agenda key of `key`, which is all that the calendar connector gets. */
+    scope?: 'agenda';
     resource: string;
     key: string;
     sender: string;
@@ -11,6 +13,8 @@ export interface Context {
 }
 /** Derives the content key from a KMS key that was imported for HKDF. */
 export declare function deriveContentKey(kmsKey: CryptoKey): Promise<CryptoKey>;
+/** Derives the agenda key from a KMS key. Both are imported for HKDF. */
+export declare function deriveAgendaKey(kmsKey: CryptoKey): Promise<CryptoKey>;
 /** The length of the content's ciphertext. */
 export declare function measureSealed(content: object): number;
 /** Returns the ciphertext in base64. */

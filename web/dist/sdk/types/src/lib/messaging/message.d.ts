@@ -25,10 +25,11 @@ export interface Message {
     readonly kind: string;
     /** The sender's account. For a notice, the member in `changedBy`, or empty if there are several. */
     readonly sender: string;
-    /** Set if an incoming webhook is the sender. `name` is the KMS's word, and `username` only the request's claim. */
+    /** Set if an incoming webhook or a mail address is the sender. `name` is the KMS's word, and `username` only the claim of the request or the From field. */
     readonly webhook?: {
         readonly name: string;
         readonly username?: string;
+        readonly mail?: boolean;
     };
     /** The time at which the appliance stored it. */
     readonly created: Date;

@@ -14,6 +14,8 @@ export type Notify = 'all' | 'mentions' | 'none';
 /** The presence of an account, over all its devices. */
 export type Presence = 'active' | 'away' | 'offline';
 export type Role = Member['role'];
+export type WhiteboardEntry = Messaging['WhiteboardEntry'];
+export type WhiteboardPage = Messaging['WhiteboardPage'];
 /** `key` is a key URI, and `data` is base64. */
 export type Sealed = Messaging['Sealed'];
 export type Space = Messaging['Space'];
@@ -65,11 +67,18 @@ export type Event = {
 } | {
     type: 'invitations';
 } | {
+    type: 'xmpp';
+} | {
     type: 'phone';
 } | {
     type: 'call';
     space: string;
     sequence: number;
+} | {
+    type: 'whiteboard';
+    space: string;
+    sequence: number;
+    whiteboard?: Messaging['WhiteboardWrite'];
 } | {
     type: 'preview';
     space: string;

@@ -1,2 +1,0 @@
-
-import{_ as e,h as t,n}from"./playerdialog-BJOc8Eb5.js";import{Kt as r,Pn as i,fn as a,gn as o}from"./index-G5FnRpQG.js";function s(s,c,l,u){o(i(a,{name:`recording-player`,title:s,children:i(n,{source:l?async n=>e.open(await t(c,!1),r(l),u,n):c,title:s})}))}export{s as playPostedRecording};

@@ -1,2 +1,0 @@
-
-import"./playerdialog-BJOc8Eb5.js";import{Jn as e,Pn as t,fn as n}from"./index-G5FnRpQG.js";import{n as r,t as i}from"./recordinglist-BQC_iDdY.js";function a({app:a,state:o}){let s=r(a,o.room);return o.dialog===`recordings`?t(n,{name:`recordings`,title:e(`recordings.title`),onClose:()=>a.dialog(``),children:t(i,{model:s})}):null}export{a as RecordingsDialog};

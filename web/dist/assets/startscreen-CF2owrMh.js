@@ -1,2 +1,0 @@
-
-export{r as StartScreen}from"./startscreen-BnJ9nO8P.js";
