@@ -3,6 +3,7 @@ package signaling
 import (
 	"context"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/signaling/captionhook"
@@ -43,6 +44,7 @@ func TestCaptionsConnectorAdmission(t *testing.T) {
 		awaitLeft := func(ok *wire.JoinOK) {
 			t.Helper()
 			time.Sleep(time.Second) // roster events are batched
+			synctest.Wait()
 			for see[*wire.Left](host).Participant != ok.Participant {
 			}
 		}

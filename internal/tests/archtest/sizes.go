@@ -38,7 +38,7 @@ var Oversized = Exceptions{
 		"sfu/forward.Peer":                 58,
 		"sfu/transport.Mux":                49,
 		"sfu/transport.Session":            88,
-		"signaling.Service":                63,
+		"signaling.Service":                62,
 		"signaling.Session":                33,
 		"signaling.room":                   34,
 		"signaling/internal/fake.Endpoint": 32,
