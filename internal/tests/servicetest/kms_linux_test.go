@@ -232,6 +232,7 @@ func (l *kmsLab) readAudit() []audit.Row {
 }
 
 // A KMS that connects to a relay opens no client socket (TD8).
+// Requirement A8.
 func TestKMSBehindRelay(t *testing.T) {
 	t.Parallel()
 	l := newKMSLab(t)
@@ -303,6 +304,7 @@ func TestServeCarriesKMS(t *testing.T) {
 
 // By default the appliance runs the KMS as a child process, which clients reach through its port.
 // The child is restarted after a crash, and exits with the appliance (K13, TD9).
+// Requirement A8.
 func TestServeRunsKMS(t *testing.T) {
 	t.Parallel()
 	r := appliancelab.Start(t, lab.Config{Services: true, TOML: "[identity]\ndomain = \"\"\n"})
