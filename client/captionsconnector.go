@@ -12,7 +12,7 @@ import (
 // StartCaptioner brings a captions connector into the meeting, which transcribes speech in a language
 // until a host removes it. It requires the host role. With end-to-end encryption, the call also
 // consents to giving the meeting's keys to that connector.
-func StartCaptioner(ctx context.Context, c *Client, language string) error {
+func (c *Client) StartCaptioner(ctx context.Context, language string) error {
 	s, err := c.liveSession(ctx)
 	if err != nil {
 		return err

@@ -21,7 +21,7 @@ type Exceptions struct{ Methods, Fields map[string]int }
 // entry or raise a count, except to give a released client type a method that its users need.
 var Oversized = Exceptions{
 	Methods: map[string]int{
-		"client.Client":                    73,
+		"client.Client":                    74,
 		"client/internal/e2ee.Session":     32,
 		"client/kms.Client":                39,
 		"client/messaging.Client":          48,

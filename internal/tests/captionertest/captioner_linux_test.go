@@ -29,7 +29,7 @@ func TestConnectorCaptionsOnlyWithConsent(t *testing.T) {
 	recognizer := approveRecognizer(t, a.Node)
 	checkRefused := func() {
 		t.Helper()
-		if err := client.StartCaptioner(t.Context(), ann.Client, "en"); err == nil || !strings.Contains(err.Error(), "no approved captions connector") {
+		if err := ann.StartCaptioner(t.Context(), "en"); err == nil || !strings.Contains(err.Error(), "no approved captions connector") {
 			t.Fatalf("a start without consent: %v", err)
 		}
 	}
@@ -152,7 +152,7 @@ func TestSeparateConnector(t *testing.T) {
 	ann.startCaptions()
 	ann.checkCaptioned(openWindow, false)
 	for language, want := range map[string]string{"en": "can take the meeting", "de": "want one of en"} {
-		if err := client.StartCaptioner(t.Context(), ben.Client, language); err == nil || !strings.Contains(err.Error(), want) {
+		if err := ben.StartCaptioner(t.Context(), language); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("a second meeting in %s: %v", language, err)
 		}
 	}

@@ -123,7 +123,7 @@ func (s *speaker) awaitRecognizer(state string) {
 func (s *speaker) startCaptions() {
 	s.t.Helper()
 	previous := s.findConnector().ID
-	must.Eventually(s.t, func() error { return client.StartCaptioner(must.Context(s.t), s.Client, "en") })
+	must.Eventually(s.t, func() error { return s.StartCaptioner(must.Context(s.t), "en") })
 	must.WaitFor(s.t, "a new, certified connector", func() bool {
 		id, status := s.findConnector().ID, client.EncryptionOf(s.Client).Status()
 		return id != "" && id != previous && (status.Policy == wire.EncryptionOff || slices.ContainsFunc(status.Members, func(m client.GroupMember) bool {
