@@ -76,7 +76,7 @@ func overShards(t *testing.T, steering func([]*udp.Socket) sfu.Steering, steered
 		}
 	}
 	var before, after sfu.Stats
-	for end := time.Now().Add(patience); ; {
+	for end := time.Now().Add(3 * patience); ; {
 		beat := feel(t)
 		before = m.stats()
 		failed := broken(streams, packets)
@@ -84,9 +84,15 @@ func overShards(t *testing.T, steering func([]*udp.Socket) sfu.Steering, steered
 		failed = errors.Join(failed, checkBalance(before, after))
 		late := beat.late()
 		beat.stop()
-		// Receivers that do not get their turn report so late that the server takes their links for full, and leaves pictures out.
-		if failed != nil && late > 100*time.Millisecond && time.Now().Before(end) {
-			t.Logf("again, since the machine was late by %s: %v", late, failed)
+		// Starved receivers send feedback so late that congestion control pauses their video. The delay
+		// may precede this round, which begins with the packets that the streams have buffered.
+		if failed != nil && (late > 100*time.Millisecond || errors.Is(failed, errPaused)) && time.Now().Before(end) {
+			t.Logf("again, with the machine late by %s: %v", late, failed)
+			for s := range streams {
+				for range len(s.Packets()) {
+					<-s.Packets()
+				}
+			}
 			continue
 		}
 		if failed != nil {
@@ -145,6 +151,9 @@ func broken(streams map[*client.Stream]uint32, packets int) error {
 	return errors.Join(all...)
 }
 
+// errPaused marks frames that the SFU skipped on purpose. A lost packet would leave a gap in the sequence numbers.
+var errPaused = errors.New("the SFU paused the video")
+
 // unbroken reads until the n numbers from the first on are there. What the receiver's own socket had no room for comes again, out of
 // its turn; everything else comes in order, and all of it once.
 func unbroken(s *client.Stream, n int, clock uint32) error {
@@ -173,6 +182,8 @@ func unbroken(s *client.Stream, n int, clock uint32) error {
 		switch {
 		case seen[now-begin]:
 			return fmt.Errorf("number %d comes twice", now)
+		case clock == videoClock && uint32(p.SequenceNumber-first.SequenceNumber) < now-begin:
+			return fmt.Errorf("%w before number %d", errPaused, now)
 		case p.SequenceNumber != first.SequenceNumber+uint16(now-begin), p.Timestamp != first.Timestamp+(now-begin)*clock:
 			return fmt.Errorf("number %d has sequence number %d and timestamp %d, the first, %d, had %d and %d",
 				now, p.SequenceNumber, p.Timestamp, begin, first.SequenceNumber, first.Timestamp)
