@@ -59,6 +59,7 @@ type Client struct {
 	keys     *keyring
 	services *serviceChannel
 	marks    *marker
+	sends    *sendChannel
 }
 
 // Connect signs in and connects to the organization's KMS.
@@ -117,6 +118,7 @@ func (c *Client) signIn(ctx context.Context, cfg Config) error {
 	})
 	c.account, c.keys = wire.AccountName(session.User.ID, session.Domain), newKeyring(keys)
 	c.marks.kms = keys
+	c.sends = newSendChannel(func(ctx context.Context) (*socket, error) { return dialSocket(ctx, c, wire.SendSocketPath) })
 	c.api = &transport{url: cfg.URL + wire.BasePath, http: c.identity.Appliance(cfg.Transport), plain: cfg.Transport}
 	return err
 }
@@ -220,4 +222,7 @@ func (c *Client) readDirectory(ctx context.Context, method, path string, in any)
 
 // Close closes the connections to the services and erases the cached keys. The device stays signed
 // in. Close its Watchers first.
-func (c *Client) Close() error { return errors.Join(c.keys.close(), c.channel.Close()) }
+func (c *Client) Close() error {
+	c.sends.close()
+	return errors.Join(c.keys.close(), c.channel.Close())
+}

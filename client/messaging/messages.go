@@ -176,6 +176,9 @@ func (s *Space) Send(ctx context.Context, draft Draft) (Message, error) {
 	in := envelope.Context{Purpose: envelope.ForMessage, Message: id, Thread: draft.Thread}
 	if err := s.write(ctx, in, draft.plaintext(), func(sealed wire.Sealed, epoch int64) error {
 		request := wire.NewMessage{ID: id, Epoch: epoch, Thread: draft.Thread, Content: sealed, Mentions: draft.Mentions, Files: listUploads(draft.Files)}
+		if answered, err := s.client.sends.send(ctx, s.ID(), request, &stored); answered {
+			return err
+		}
 		return s.client.api.do(ctx, http.MethodPost, s.path()+"/messages", request, &stored)
 	}); err != nil {
 		return Message{}, err

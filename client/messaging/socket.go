@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"net/http"
+	"strings"
 	"time"
 
 	"github.com/coder/websocket"
@@ -23,7 +24,7 @@ const (
 	reauthenticationInterval = 30 * time.Second
 )
 
-// socket is one authenticated connection to the event socket.
+// socket is one authenticated connection to the event socket or the send socket.
 type socket struct {
 	conn    *websocket.Conn
 	events  chan wire.Event // closed when the connection ends
@@ -32,8 +33,8 @@ type socket struct {
 	done    chan struct{}
 }
 
-func dialSocket(ctx context.Context, c *Client) (*socket, error) {
-	url := c.api.url + "/events"
+func dialSocket(ctx context.Context, c *Client, path string) (*socket, error) {
+	url := c.api.url + strings.TrimPrefix(path, wire.BasePath)
 	dialCtx, cancelDial := context.WithTimeout(ctx, requestTimeout)
 	defer cancelDial()
 	conn, response, err := websocket.Dial(dialCtx, url, &websocket.DialOptions{HTTPClient: &http.Client{Transport: c.api.plain}, Subprotocols: []string{wire.Subprotocol}})

@@ -104,7 +104,7 @@ func (c *Client) Watch(ctx context.Context, since Cursor) (*Watcher, error) {
 
 func (w *Watcher) connect(ctx context.Context) error {
 	return retry(ctx, func() error {
-		s, err := dialSocket(ctx, w.client)
+		s, err := dialSocket(ctx, w.client, wire.SocketPath)
 		if err != nil {
 			return err
 		}

@@ -178,7 +178,7 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		w.WriteHeader(http.StatusNoContent)
 	case r.URL.Path == descriptionPath:
 		s.api.ServeDescription(w, r)
-	case r.URL.Path == wire.SocketPath:
+	case r.URL.Path == wire.SocketPath, r.URL.Path == wire.SendSocketPath:
 		s.serveSocket(w, r)
 	default:
 		s.serveOperation(w, r)

@@ -3,6 +3,7 @@ package api_test
 import (
 	"encoding/json"
 	"errors"
+	"fmt"
 	"io"
 	"log/slog"
 	"net/http"
@@ -19,6 +20,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/feature/messaging/hub"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/spaces"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/wire"
+	"github.com/sotto-edge/sotto/internal/lab/must"
 	"github.com/sotto-edge/sotto/internal/lab/storetest"
 	"github.com/sotto-edge/sotto/internal/token"
 )
@@ -102,6 +104,40 @@ func TestRateLimitIsPerAccount(t *testing.T) {
 	if w, _ := call(s, "alice", "GET", "/spaces", ""); w.Code != http.StatusOK {
 		t.Errorf("reading: %d", w.Code)
 	}
+}
+
+func TestSendSocketAppliesTheChecksOfHTTP(t *testing.T) {
+	_, server := start(t)
+	conn, _, err := websocket.Dial(t.Context(), server.URL+wire.SendSocketPath, nil)
+	must.Succeed(t, err)
+	defer func() { _ = conn.CloseNow() }()
+	exchange := func(command wire.Command) string {
+		reply := wire.Event{Error: new(wire.Problem)}
+		must.Succeed(t, errors.Join(wsjson.Write(t.Context(), conn, command), wsjson.Read(t.Context(), conn, &reply)))
+		return fmt.Sprint(reply.Type, " ", reply.Request, " ", reply.Error.Code)
+	}
+	const space, body = "0b9d2f4e-7a31-4c55-9e10-3f6a8b2c4d71", `{"id":"aaaaaaaaaaaaaaaa","epoch":1,"content":{"key":"k","data":""}}`
+	send := func(space, body string) wire.Command {
+		return wire.Command{Type: wire.TypeSend, Request: 7, Space: space, Body: []byte(body)}
+	}
+	for _, c := range []struct {
+		command wire.Command
+		want    string
+	}{
+		{send(space, body), "refused 0 unauthorized"},
+		{wire.Command{Type: wire.TypeAuthenticate, Authorization: "alice"}, "ready 0 "},
+		{wire.Command{Type: wire.TypeAuthenticate, Authorization: "bob"}, "refused 0 forbidden"},
+		{wire.Command{Type: wire.TypePresence, State: wire.Active}, "error 0 bad_request"},
+		{send(space, ""), "sent 7 bad_request"},
+		{send(space, `{"id":"short"}`), "sent 7 bad_request"},
+		{send(space, body), "sent 7 not_found"},
+		{send("../..", body), "sent 7 not_found"},
+	} {
+		if got := exchange(c.command); got != c.want {
+			t.Errorf("%+v: got %q, want %q", c.command, got, c.want)
+		}
+	}
+	must.WaitFor(t, "the rate limit", func() bool { return exchange(send(space, body)) == "sent 7 rate_limited" })
 }
 
 func TestSocket(t *testing.T) {

@@ -17,7 +17,6 @@ import (
 )
 
 const (
-	maxCommandBytes       = 80 << 10 // holds a watch command with the longest names
 	authenticationTimeout = 10 * time.Second
 	maxAuthentications    = 4 // failed attempts on one socket
 	writeTimeout          = 10 * time.Second
@@ -27,14 +26,16 @@ const (
 	statusUnauthorized websocket.StatusCode = 4001
 )
 
-// socket is one event socket. Its state belongs to the goroutine that runs serve.
+// socket is one event socket or send socket. Its state belongs to the goroutine that runs serve.
 type socket struct {
 	server *Server
 	conn   *websocket.Conn
 	host   string
+	path   string
+	sender *sender // nil on an event socket
 
-	caller       Caller
-	subscription *hub.Subscription // nil until the first authentication
+	caller       Caller            // zero until the first authentication
+	subscription *hub.Subscription // of an authenticated event socket
 	expiry       *time.Timer
 	failures     int
 }
@@ -51,8 +52,8 @@ func (s *Server) serveSocket(w http.ResponseWriter, r *http.Request) {
 		s.sockets.Done()
 		return
 	}
-	conn.SetReadLimit(maxCommandBytes)
-	k := &socket{server: s, conn: conn, host: r.Host, expiry: time.NewTimer(authenticationTimeout)}
+	conn.SetReadLimit(wire.MaxCommandBytes)
+	k := &socket{server: s, conn: conn, host: r.Host, path: r.URL.Path, expiry: time.NewTimer(authenticationTimeout)}
 	go func() { // returning releases the request and the large stack of the HTTP server
 		defer s.sockets.Done()
 		k.run()
@@ -73,6 +74,10 @@ func (s *Server) trackSocket() bool {
 
 func (k *socket) run() {
 	ctx, cancel := context.WithCancel(context.Background())
+	if k.path == wire.SendSocketPath {
+		k.sender = &sender{server: k.server, write: k.write, jobs: make(chan sendJob)}
+		defer k.sender.close()
+	}
 	commands := make(chan []byte)
 	go func() {
 		defer close(commands)
@@ -171,7 +176,6 @@ func (k *socket) write(ctx context.Context, frames ...[]byte) error {
 // handleCommand returns an error only if the reply cannot be written.
 func (k *socket) handleCommand(ctx context.Context, frame []byte) error {
 	s := k.server
-	s.requests.Add(1)
 	var (
 		command wire.Command
 		reply   wire.Event
@@ -182,23 +186,29 @@ func (k *socket) handleCommand(ctx context.Context, frame []byte) error {
 		err = wire.Errorf(wire.CodeBadRequest, "a command is a JSON object")
 	case command.Type == wire.TypeAuthenticate:
 		reply, err = k.authenticate(command)
-	case k.subscription == nil:
+	case k.caller.Account == "":
 		err = wire.Errorf(wire.CodeUnauthorized, "the first command must be authenticate")
 	case s.cfg.Authenticator.SignedOut(k.caller.Claims):
 		k.expiry.Reset(0)
+	case k.sender != nil && command.Type == wire.TypeSend:
+		k.sender.start(ctx, sendJob{k.caller, command}) // ServeAs counts and limits it
+		return nil
 	case !s.reads.allow(k.caller.Account):
 		err = wire.Errorf(wire.CodeRateLimited, "too many commands")
+	case k.sender != nil:
+		err = wire.Errorf(wire.CodeBadRequest, "this socket accepts only authenticate and send")
 	case command.Type == wire.TypeWatch:
 		reply, err = k.watchAccounts(ctx, command)
 	default:
 		err = k.execute(ctx, command)
 	}
+	s.requests.Add(1)
 	if err != nil {
 		reply = wire.Event{Type: wire.TypeError, Error: s.toProblem(err)}
 		if reply.Error.Code == wire.CodeNonce {
 			reply.Nonce = s.cfg.Authenticator.Nonce()
 		}
-		if k.subscription == nil || command.Type == wire.TypeAuthenticate {
+		if k.caller.Account == "" || command.Type == wire.TypeAuthenticate {
 			reply.Type = wire.TypeRefused
 			k.failures++
 		}
@@ -213,18 +223,18 @@ func (k *socket) handleCommand(ctx context.Context, frame []byte) error {
 // authenticate checks the command as if it were the headers of the socket's GET request, which a
 // browser cannot set.
 func (k *socket) authenticate(command wire.Command) (wire.Event, error) {
-	request := &http.Request{Method: http.MethodGet, Host: k.host, URL: &url.URL{Path: wire.SocketPath}, Header: http.Header{}}
+	request := &http.Request{Method: http.MethodGet, Host: k.host, URL: &url.URL{Path: k.path}, Header: http.Header{}}
 	request.Header.Set("Authorization", command.Authorization)
 	request.Header.Set(dpop.Header, command.Proof)
 	caller, err := k.server.authenticate(request)
-	if err == nil {
+	if err == nil && k.sender == nil { // the scope of a send is checked each time
 		err = checkScope(caller, token.ScopeMessagesRead)
 	}
 	switch {
 	case err != nil:
-	case k.subscription == nil:
+	case k.subscription == nil && k.sender == nil:
 		k.subscription, err = k.server.cfg.Hub.Subscribe(caller.Account)
-	case caller.Account != k.caller.Account:
+	case k.caller.Account != "" && caller.Account != k.caller.Account:
 		err = wire.Errorf(wire.CodeForbidden, "the socket belongs to another account")
 	}
 	if err != nil {

@@ -1,9 +1,16 @@
 package wire
 
+import "encoding/json"
+
 // The event socket.
 const (
 	SocketPath  = BasePath + "/events"
 	Subprotocol = "sotto.messaging.v1"
+
+	// SendSocketPath serves a socket that receives no events.
+	SendSocketPath = BasePath + "/sends"
+	// MaxCommandBytes holds a watch command with the longest names.
+	MaxCommandBytes = 80 << 10
 
 	MaxWatched = 200 // accounts whose presence one socket follows
 )
@@ -12,6 +19,8 @@ const (
 const (
 	TypeAuthenticate = "authenticate" // command
 	TypeWatch        = "watch"        // command
+	TypeSend         = "send"         // command of the send socket
+	TypeSent         = "sent"         // the reply to send
 	TypeTyping       = "typing"       // both
 	TypePresence     = "presence"     // both
 	TypeReady        = "ready"
@@ -44,6 +53,9 @@ type Command struct {
 	Accounts []string `json:"accounts,omitempty"`
 	Activity string   `json:"activity,omitempty"`
 	Details  bool     `json:"details,omitempty"`
+
+	Request int64           `json:"request,omitempty"` // returned in the reply to send
+	Body    json.RawMessage `json:"body,omitempty"`    // a NewMessage
 }
 
 // Event is a frame from the server.
@@ -61,6 +73,8 @@ type Event struct {
 	Statuses []AccountStatus `json:"statuses,omitempty"`
 
 	Whiteboard *WhiteboardWrite `json:"whiteboard,omitempty"`
+
+	Request int64 `json:"request,omitempty"` // of the send command
 
 	// Appended tells the publishers of this node that Message is new. It is not sent.
 	Appended bool `json:"-"`
