@@ -22,7 +22,7 @@ func (p Principal) isCaptionsConnector() bool {
 type roomCaptioner struct {
 	room       *room
 	recognizer string // the last report
-	stopped    bool   // the last connector was removed, or has left
+	stopped    bool   // the last connector was removed
 }
 
 func (c *roomCaptioner) findConnectors() captionhook.Connectors {
@@ -130,7 +130,7 @@ func (c *roomCaptioner) noteArrival(p Principal) {
 
 func (c *roomCaptioner) noteDeparture(p Principal, why wire.LeftReason) {
 	if p.isCaptionsConnector() {
-		c.stopped = why == wire.LeftRemoved || why == wire.LeftLeave
+		c.stopped = why == wire.LeftRemoved // one that fails or is replaced also leaves
 	}
 	c.endUnwanted()
 }

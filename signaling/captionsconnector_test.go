@@ -37,9 +37,11 @@ func TestCaptionsConnectorAdmission(t *testing.T) {
 		guest.refused(wire.Forbidden, &wire.CaptionerStart{Language: "en", Admission: "a"})
 		host.refused(wire.Forbidden, &wire.CaptionerReport{Recognizer: wire.RecognizerSlow})
 		p.connect().refused(wire.Forbidden, &wire.Join{Version: 1, Token: p.streamingToken(streamtoken.Job{ID: "a", Captions: true}), Name: "Captions"})
+		var connector *client
 		start := func(admission string, resume bool) *wire.JoinOK {
 			must[*wire.CaptionerStartOK](host, &wire.CaptionerStart{Language: "en", Admission: admission, Resume: resume})
-			return must[*wire.JoinOK](p.connect(), &wire.Join{Version: 1, Token: p.streamingToken(<-jobs), Name: "Captions", E2EE: 1})
+			connector = p.connect()
+			return must[*wire.JoinOK](connector, &wire.Join{Version: 1, Token: p.streamingToken(<-jobs), Name: "Captions", E2EE: 1})
 		}
 		awaitLeft := func(ok *wire.JoinOK) {
 			t.Helper()
@@ -50,11 +52,25 @@ func TestCaptionsConnectorAdmission(t *testing.T) {
 		}
 
 		start("a", false)
+		start("failing", true)
+		must[*wire.LeaveOK](connector, &wire.Leave{})
+		start("replaced", true)
 		ok := start("b", true)
 		e := findOwnEntry(ok)
 		if e.Connector != wire.ConnectorCaptions || e.Role != wire.RoleCaptioner || e.Telephone || e.Destination != "" || ok.AdmittedBy != ann || len(ok.Roster) != 3 || len(ok.Encryption.Fallback) > 0 {
 			t.Errorf("%+v, %+v", e, ok)
 		}
+
+		// A caption that was under way when its speaker's device took over is dropped.
+		must[*wire.CaptionsOK](guest, &wire.Captions{Language: "*"})
+		for _, own := range []string{"en", ""} {
+			must[*wire.OwnCaptionsOK](host, &wire.OwnCaptions{Language: own})
+			must[*wire.CaptionOK](connector, &wire.Caption{Speaker: ann, Language: "en", Passage: "own:" + own, Sealed: "AAAA", Final: true})
+		}
+		if got := see[*wire.CaptionLine](guest); got.Passage != "own:" {
+			t.Errorf("a duplicate: %+v", got)
+		}
+
 		must[*wire.ModerateOK](host, &wire.Moderate{Action: wire.ActionRemove, Participant: ok.Participant})
 		awaitLeft(ok)
 		host.refused(wire.Conflict, &wire.CaptionerStart{Language: "en", Admission: "c", Resume: true})

@@ -66,13 +66,9 @@ func (j *job) run(ctx context.Context) error {
 		}
 	})
 	<-ctx.Done()
-	// To a host's client, a connector that disconnects without leaving is one to replace.
-	if errors.Is(context.Cause(ctx), errWithdrawn) {
-		leaving, cancel := context.WithTimeout(context.Background(), leaveTimeout)
-		defer cancel()
-		_ = j.client.Leave(leaving) // otherwise the session expires
-	}
-	_ = j.client.Close() // it never fails
+	leaving, cancel := context.WithTimeout(context.Background(), leaveTimeout)
+	defer cancel()
+	_ = j.client.Leave(leaving) // it closes the client in any case, and the session then expires
 	tasks.Wait()
 	return context.Cause(ctx)
 }

@@ -64,8 +64,8 @@ export class ConnectorKeeper {
       this.reportLoss();
     } else if (state.link === 'open' && now >= this.restartAt) {
       this.requestConnector(language, true).catch((e: unknown) => {
-        this.restartAt = Date.now() + absenceMs;
-        if (failureOf(e).code === 'conflict') clearInterval(timer); // a host or an officer has stopped it
+        this.restartAt = Date.now() + Math.max(absenceMs, (now - this.seenAt) / 4);
+        if (failureOf(e).code === 'conflict') clearInterval(timer); // a host has stopped it
       });
     }
   }
