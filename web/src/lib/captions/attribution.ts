@@ -1,5 +1,6 @@
 import { displayName, memberOf } from '../e2ee/status';
-import { findParticipant } from '../meeting/rows';
+import type { GroupMember } from '../e2ee/status';
+import { chooseName, findParticipant, looksAlike } from '../meeting/rows';
 import type { Caption, State } from '../meeting/state';
 
 export interface Attribution {
@@ -9,9 +10,15 @@ export interface Attribution {
   readonly via?: string;
 }
 
-/** Only the MLS tree can make the sender of an encrypted caption a connector. */
+/** The names and roles of an encrypted caption come from the MLS credentials, which the appliance cannot change. */
 export function attributeCaption({ people, encryption }: Pick<State, 'people' | 'encryption'>, { from, speaker, sealed }: Caption): Attribution {
-  const findName = (id: string): string => displayName(memberOf(encryption, id), findParticipant(people, id)?.name ?? '');
-  const kind = sealed ? memberOf(encryption, from)?.connector?.kind : findParticipant(people, from)?.connector;
+  const findMember = (id: string): GroupMember | undefined => [...encryption.members, ...encryption.keyHolders].find((m) => m.participant === id);
+  const findName = (id: string): string => {
+    const listed = chooseName(findParticipant(people, id)?.name ?? '');
+    const joined = sealed ? chooseName(findMember(id)?.name ?? '') : listed;
+    const isRenamed = joined && listed && !looksAlike(joined, listed);
+    return displayName(memberOf(encryption, id), isRenamed ? `${joined} (${listed})` : joined);
+  };
+  const kind = sealed ? findMember(from)?.connector?.kind : findParticipant(people, from)?.connector;
   return { name: findName(speaker), ...(from !== speaker && kind !== 'captions' && { via: findName(from) || from }) };
 }

@@ -4,6 +4,7 @@ import { Failure, failureOf } from '../api';
 import type { Room } from '../meeting/room';
 import type { Action, State } from '../meeting/state';
 import type { Store } from '../store';
+import { trace } from '../trace';
 import { PassageWriter } from './passages';
 import type { PassageUpdate } from './passages';
 import { checkLanguage, recognizeSpeech } from './recognizer';
@@ -11,6 +12,8 @@ import { checkLanguage, recognizeSpeech } from './recognizer';
 const restartMs = 500;
 const maxFailures = 3;
 const maxAttempts = 20;
+const maxDelayMs = 60_000;
+const temporaryCodes: ReadonlySet<string> = new Set(['rate_limited', 'unavailable', 'session_gone', 'e2ee_no_key']);
 
 export interface OwnCaptionsContext {
   readonly store: Pick<Store<State, Action>, 'get' | 'subscribe'>;
@@ -90,9 +93,9 @@ export class OwnCaptions {
   }
 
   /** Returns the function that stops it. */
-  private startRecognition(track: MediaStreamTrack, { me, breakout }: State): () => void {
+  private startRecognition(track: MediaStreamTrack, origin: State): () => void {
     const controller = new AbortController();
-    const writer = new PassageWriter((update) => this.sendCaption(update, me, breakout));
+    const writer = new PassageWriter((update) => this.sendCaption(update, origin));
     void this.keepRecognizing(track, writer, controller.signal);
     return () => {
       controller.abort();
@@ -115,12 +118,22 @@ export class OwnCaptions {
     }
   }
 
-  private sendCaption(update: PassageUpdate, me: string, breakout: string): void {
+  /** A final caption outlasts a rejoin and a wait for keys, but never reaches another room than that of its speech. */
+  private sendCaption(update: PassageUpdate, origin: State): void {
     const { store, room } = this.context;
+    const queuedAt = performance.now();
     let attempts = 0;
-    // Speech from one room must not reach another.
-    const isWanted = (): boolean => store.get().me === me && store.get().breakout === breakout && (update.final || attempts++ === 0);
-    this.repeatRequest(isWanted, () => room.ask('caption', { ...update, speaker: me, language: this.language })).catch((e: unknown) => {
+    const isWanted = (): boolean => {
+      const state = store.get();
+      const isSameRoom = state.screen === 'meeting' && state.room === origin.room && state.breakout === origin.breakout;
+      return isSameRoom && (update.final ? performance.now() - queuedAt < maxDelayMs : attempts++ === 0);
+    };
+    this.repeatRequest(isWanted, async () => {
+      if (!this.announcement.isAccepted) throw new Failure('unavailable');
+      const ageMs = update.ageMs + Math.round(performance.now() - queuedAt);
+      await room.ask('caption', { ...update, ageMs, speaker: store.get().me, language: this.language });
+    }).catch((e: unknown) => {
+      trace('caption dropped', failureOf(e).code);
       if (failureOf(e).code === 'forbidden') this.fail(failureOf(e));
     });
   }
@@ -131,7 +144,7 @@ export class OwnCaptions {
         return void await request();
       } catch (e) {
         const { code, retryAfterMs } = failureOf(e);
-        if (attempt === maxAttempts || (code !== 'rate_limited' && code !== 'unavailable')) throw e;
+        if (attempt === maxAttempts || !temporaryCodes.has(code)) throw e;
         await sleep(Math.max(retryAfterMs, attempt * 1000));
       }
     }
