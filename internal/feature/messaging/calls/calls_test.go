@@ -269,3 +269,24 @@ func TestChatCopyIsUnreadOnlyIfUnseen(t *testing.T) {
 		expectUnread(bob, 2)
 	})
 }
+
+func TestTranscriptIsDeletedWithItsCard(t *testing.T) {
+	each(t, func(f *fixture) {
+		messages := f.spaces.Messages
+		card := must.Get(messages.Send(f.Context(), alice, spaceID, f.newCard()))(f).Sequence
+		reply := f.newCard()
+		reply.Thread = card
+		postPart := func(part string) error {
+			_, err := f.PostChat(f.Context(), bob, spaceID, card, wire.ChatCopy{ID: "transcript_r_" + part, Epoch: reply.Epoch, Content: reply.Content})
+			return err
+		}
+		must.Succeed(f, postPart("0"), postPart("1"))
+		must.Get(messages.Send(f.Context(), bob, spaceID, reply))(f)
+		must.Get(messages.Delete(f.Context(), alice, spaceID, card))(f)
+		f.expectCode(postPart("2"), wire.CodeForbidden)
+		got := must.Get(messages.List(f.Context(), carol, spaceID, spaces.Range{Thread: card, Limit: 10}))(f).Messages
+		if len(got) != 3 || got[0].Content != nil || got[1].Content != nil || got[2].Content == nil {
+			f.Errorf("want two deleted parts and the reply: %+v", got)
+		}
+	})
+}

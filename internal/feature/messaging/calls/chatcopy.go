@@ -25,11 +25,15 @@ func (s *Service) PostChat(ctx context.Context, actor, space string, card int64,
 		}
 	}
 	var parties []party
+	isTranscript := strings.HasPrefix(in.ID, spaces.TranscriptPrefix)
 	stored, err := s.cfg.Messages.WithObserver(func(tx *store.Tx, change spaces.Change) error {
 		if change.Previous != nil { // the card, which counts its replies
+			if isTranscript && change.Message.DeletedBy != "" {
+				return wire.Errorf(wire.CodeForbidden, "the recording's message has been deleted")
+			}
 			return nil
 		}
-		if !strings.HasPrefix(in.ID, transcriptPrefix) { // which replies to a recording
+		if !isTranscript { // which replies to a recording
 			c, err := readCall(tx, space, card)
 			if err != nil {
 				return err

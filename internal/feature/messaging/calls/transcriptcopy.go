@@ -9,15 +9,11 @@ import (
 	"github.com/sotto-edge/sotto/internal/feature/messaging/wire"
 )
 
-// transcriptPrefix begins the ID of a message that copies a transcript. The ID of the recording, an
-// underscore and the number of the message, from 0, follow it.
-const transcriptPrefix = "transcript_"
-
 // DeleteTranscriptCopy deletes the messages that copy the transcript of a recording.
 func (s *Service) DeleteTranscriptCopy(ctx context.Context, space, recording string) error {
 	err := s.cfg.Spaces.Maintain(ctx, space, func(e spaces.Editor) error {
 		for part := 0; ; part++ {
-			m, found, err := e.FindMessage(transcriptPrefix + recording + "_" + strconv.Itoa(part))
+			m, found, err := e.FindMessage(spaces.TranscriptPrefix + recording + "_" + strconv.Itoa(part))
 			if found {
 				err = e.Delete(m, wire.DeletedByPolicy)
 			}

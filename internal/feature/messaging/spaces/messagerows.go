@@ -126,7 +126,10 @@ func (t *transaction) replaceMessage(previous, m wire.Message) (_ wire.Message, 
 			return m, err
 		}
 	}
-	return m, t.announce(&previous, m)
+	if err := t.announce(&previous, m); err != nil || m.DeletedBy == previous.DeletedBy || m.Replies == 0 {
+		return m, err
+	}
+	return m, Editor{t}.deleteTranscript(m.Sequence)
 }
 
 func (t *transaction) announce(previous *wire.Message, m wire.Message) error {

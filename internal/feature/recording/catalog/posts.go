@@ -41,16 +41,16 @@ func RemovePost(tx *store.Tx, id string) error {
 	return err
 }
 
-// FindPostedSpace returns the space in which a recording is posted, or "", and the ID by which the
+// FindRecordingPost returns the post of a recording, or the zero Post, and the ID by which the
 // post names it.
-func FindPostedSpace(tx *store.Tx, recording string) (space, id string, _ error) {
+func FindRecordingPost(tx *store.Tx, recording string) (_ Post, id string, _ error) {
 	e, err := FindEntry(tx, recording)
 	if err == nil {
 		post, _, err := FindPost(tx, e.ID)
-		return post.Space, e.ID, err
+		return post, e.ID, err
 	} else if ignoreMissing(err) != nil {
-		return "", "", err
+		return Post{}, "", err
 	}
 	k, err := GetKeyless(tx, recording)
-	return k.Post.Space, k.ID, ignoreMissing(err)
+	return k.Post, k.ID, ignoreMissing(err)
 }

@@ -21,10 +21,11 @@ type transcriptView struct {
 	Lines []transcript.Line `json:"lines"` // with times from the start of the video
 	// Incomplete says that the recording is running, or that a part cannot be read now.
 	Incomplete bool `json:"incomplete,omitempty"`
-	Posted     bool `json:"posted,omitempty"`
+	// Posted says that the recording is posted in the message that the request names.
+	Posted bool `json:"posted,omitempty"`
 }
 
-func (a transcriptAPI) readTranscript(c call, _ struct{}) (any, error) {
+func (a transcriptAPI) readTranscript(c call, in postRequest) (any, error) {
 	parts, err := a.findParts(c)
 	if err == nil {
 		err = assignJournaledParts(c.Context(), &a.cfg, parts)
@@ -50,8 +51,8 @@ func (a transcriptAPI) readTranscript(c call, _ struct{}) (any, error) {
 		a.cfg.Audit(Event{Name: "recording.downloaded", Room: r.Room, Recording: r.ID, Detail: "transcript", Actor: c.account, Remote: c.RemoteAddr})
 	}
 	err = a.view(c.Context(), func(tx *store.Tx) error {
-		space, _, err := catalog.FindPostedSpace(tx, r.ID)
-		v.Posted = space != ""
+		post, _, err := catalog.FindRecordingPost(tx, r.ID)
+		v.Posted = post.Space != "" && post == catalog.Post(in)
 		return err
 	})
 	return v, err
@@ -107,10 +108,11 @@ var errPosted = errors.New("the recording is posted in a space")
 // updateWithoutCopy runs a transaction that must not leave the copy of a transcript behind. If the
 // recording is posted, requireNoCopy aborts it, and it runs again once the copy has been deleted.
 func updateWithoutCopy(ctx context.Context, l *Library, f func(tx *store.Tx, requireNoCopy func(recording string) error) error) error {
-	var space, id string
+	var post catalog.Post
+	var id string
 	err := l.update(ctx, func(tx *store.Tx) error {
 		return f(tx, func(recording string) (err error) {
-			if space, id, err = catalog.FindPostedSpace(tx, recording); err == nil && space != "" && l.cfg.DeleteTranscriptCopy != nil {
+			if post, id, err = catalog.FindRecordingPost(tx, recording); err == nil && post.Space != "" && l.cfg.DeleteTranscriptCopy != nil {
 				return errPosted
 			}
 			return err
@@ -119,7 +121,7 @@ func updateWithoutCopy(ctx context.Context, l *Library, f func(tx *store.Tx, req
 	if !errors.Is(err, errPosted) {
 		return err
 	}
-	if err := l.cfg.DeleteTranscriptCopy(ctx, space, id); err != nil {
+	if err := l.cfg.DeleteTranscriptCopy(ctx, post.Space, id); err != nil {
 		return err
 	}
 	return l.update(ctx, func(tx *store.Tx) error { return f(tx, func(string) error { return nil }) })

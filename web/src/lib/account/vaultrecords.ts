@@ -21,7 +21,15 @@ export interface RetiredKey { readonly user: string; readonly device: Device }
 export interface StoredOutbox { device: string; key: CryptoKey; iv: Bytes; data: ArrayBuffer | Bytes }
 
 /** Chat messages of a call that are yet to be posted under its card. */
-export interface PendingChat { readonly id: string; readonly space: string; readonly card: number; readonly room?: string; readonly lines: readonly ChatLine[] }
+export interface PendingChat {
+  readonly id: string;
+  readonly space: string;
+  readonly card: number;
+  readonly room?: string;
+  readonly lines: readonly ChatLine[];
+  /** If set, there are no lines, and the transcript of the recording that began at this time is pending. */
+  readonly recordedAt?: number;
+}
 
 export type HostEntry = readonly [room: string, token: string];
 

@@ -75,7 +75,11 @@ export async function listRecordings(room: string, signedIn: boolean): Promise<R
   return signedIn || hostTokens.length > 0 ? post<RecordingList>('/api/v1/recordings', { hostTokens, owned: signedIn, shared: signedIn, room }) : { recordings: [] };
 }
 
-export const fetchTranscript = (id: string): Promise<StoredTranscript> => post(`${libraryPath}/${encodeURIComponent(id)}/transcript`, {});
+export const describeRecording = (id: string): Promise<Entry> => post(`${libraryPath}/${encodeURIComponent(id)}/describe`, {});
+
+/** The response says whether the recording is posted in `card`. */
+export const fetchTranscript = (id: string, card?: { space: string; message: string }): Promise<StoredTranscript> =>
+  post(`${libraryPath}/${encodeURIComponent(id)}/transcript`, card ?? {});
 
 /** Asks the server to make the video. */
 export function prepareVideo({ id, room }: Recording): Promise<Recording> {

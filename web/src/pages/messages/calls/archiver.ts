@@ -48,6 +48,8 @@ export class Archiver {
   private hasStandIn = false;
   /** The latest posted recording: the ID of its entry, or its start time if it has none. */
   private recording: string | number = '';
+  /** The start time of the running recording, or 0. */
+  private recordedAt = 0;
 
   constructor(app: Shell, client: MessagingClient, call: Call, chats: ChatQueue, signedOut: AbortSignal) {
     this.app = app;
@@ -71,6 +73,7 @@ export class Archiver {
       if (!isAnnounced) void this.announce();
       this.collectLines(state.chat, isAnnounced ? Math.min(...archivers.map((p) => p.archivesSince ?? Infinity)) : Infinity);
       if (isAnnounced && state.recording.active) this.postRecording(state).catch(() => this.app.notice(c('recordingNotPosted'), 'warn'));
+      if (isAnnounced) this.followRecording(state.recording.active ? state.recording.since : 0);
       const hadStandIn = this.hasStandIn;
       this.hasStandIn = archivers.some((p) => p.id !== state.me);
       if (hadStandIn && !this.hasStandIn) void this.postChat();
@@ -83,6 +86,14 @@ export class Archiver {
     this.shown = [];
     this.hasStandIn = false;
     addFinalWork(this.postChat());
+    this.followRecording(0);
+  }
+
+  private followRecording(since: number): void {
+    if (since === this.recordedAt) return;
+    if (this.recordedAt) this.chats.transcripts.scheduleFlush();
+    if (since) this.chats.transcripts.addRecording(this.call, since);
+    this.recordedAt = since;
   }
 
   private async announce(): Promise<void> {

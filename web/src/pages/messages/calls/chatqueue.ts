@@ -17,8 +17,10 @@ import type { Call } from './call';
 import { postChatCopy } from './chatcopy';
 import type { Part } from './chatcopy';
 import { parseLink } from './link';
+import { TranscriptQueue } from './transcriptqueue';
 
 export class ChatQueue {
+  readonly transcripts: TranscriptQueue;
   private readonly app: Shell;
   private readonly client: MessagingClient;
   private readonly signedOut: AbortSignal;
@@ -31,6 +33,7 @@ export class ChatQueue {
     this.client = client;
     this.signedOut = signedOut;
     this.store = app.account.remote<CallChatStore, keyof CallChatStore>('callChats');
+    this.transcripts = new TranscriptQueue(client, this.store, (...part) => this.submitPart(...part), signedOut);
     this.flush();
   }
 
@@ -52,7 +55,7 @@ export class ChatQueue {
   private async postStored(): Promise<void> {
     const delayedSpaces = new Set<string>();
     for (const chat of await this.store.list()) {
-      if (delayedSpaces.has(chat.space)) continue;
+      if (chat.recordedAt || delayedSpaces.has(chat.space)) continue;
       await this.postChat(chat).catch((e: unknown) => {
         if (shouldResend(e)) delayedSpaces.add(chat.space);
         else this.app.notice(c('chatNotPosted'), 'warn');
@@ -73,7 +76,7 @@ export class ChatQueue {
   }
 
   /** Posts one message of a copy. */
-  async submitPart(space: Space, thread: number, { content, ...part }: Part): Promise<Message> {
+  private async submitPart(space: Space, thread: number, { content, ...part }: Part): Promise<Message> {
     const { sequence } = await space.writer.prepare<{ sequence: number }>({ purpose: 'message', message: part.id, thread }, content, (sealed, epoch) =>
       this.client.services.transport.attempt('POST', `/spaces/${space.id}/calls/${thread}/chat`, { ...part, epoch, content: sealed }))()
       .catch((e: unknown) => { throw hasCode(e, 'not_found') ? new Failure('unavailable') : e; }); // a node of an earlier release

@@ -1,18 +1,16 @@
 import type { VNode } from 'preact';
 import { useLayoutEffect, useState } from 'preact/hooks';
-import { post } from '../../../lib/api';
 import type { Message } from '../../../lib/messaging/message';
 import type { Space } from '../../../lib/messaging/space';
 import { hasCode, isTransient, retry } from '../../../lib/messaging/transport';
 import { Button } from '../../../ui/components/button';
 import { Icon } from '../../../ui/components/icon';
 import { c } from '../../../ui/text/calls';
-import { libraryPath } from '../../meeting/recordings/api';
+import { describeRecording } from '../../meeting/recordings/api';
 import type { Entry } from '../../meeting/recordings/api';
 import { Poll } from '../../meeting/recordings/poll';
 import { useMessaging } from '../context';
 import { isReadOnly } from '../permissions';
-import type { CopyTarget } from './chatcopy';
 import { getPhone } from './phone';
 import { formatLength } from './summary';
 
@@ -24,7 +22,7 @@ const pollMs = 8000;
 function useStatus(id: string): { status: Status; seconds: number } {
   const [known, setKnown] = useState({ status: 'loading' as Status, seconds: 0 });
   useLayoutEffect(() => {
-    const poll: Poll<Entry> = new Poll(() => post<Entry>(`${libraryPath}/${id}/describe`, {}), () => {
+    const poll: Poll<Entry> = new Poll(() => describeRecording(id), () => {
       const status = poll.error === 'not_found' ? 'gone' : poll.result?.state ?? 'unreachable';
       setKnown({ status, seconds: poll.result?.seconds ?? 0 });
       return ['recording', 'preparing', 'unreachable'].includes(status);
@@ -40,15 +38,14 @@ interface Props { readonly space: Space; readonly message: Message; readonly id:
 /** The recordings whose transcript this page has posted, or is posting. */
 const copied = new Set<string>();
 
-/** The browser of the card's sender posts the transcript once the recording has ended. Reports a refusal. */
-function useTranscriptCopy({ space, message: { sender, sequence }, id, fileKey }: Props, status: Status): boolean {
+/** The card's sender posts a transcript that no browser of the call has posted. Reports a refusal. */
+function useTranscriptCopy({ space, message, id }: Props, status: Status): boolean {
   const { client } = useMessaging();
   const [isRefused, setRefused] = useState(false);
   useLayoutEffect(() => {
-    if (sender !== client.account || isReadOnly(space) || copied.has(id) || !['preparing', 'ready', 'failed'].includes(status)) return;
+    if (message.sender !== client.account || isReadOnly(space) || copied.has(id) || !['preparing', 'ready', 'failed'].includes(status)) return;
     copied.add(id);
-    const target: CopyTarget = { history: (range) => space.history(range), submitPart: (part) => getPhone(client).chats.submitPart(space, sequence, part) };
-    import('./transcriptcopy').then(({ postTranscriptCopy }) => retry(() => postTranscriptCopy(target, sequence, id, fileKey))).catch((e: unknown) => {
+    retry(() => getPhone(client).chats.transcripts.postCopy(space, message)).catch((e: unknown) => {
       copied.delete(id);
       setRefused(!isTransient(e) && !hasCode(e, 'not_found'));
     });

@@ -2,18 +2,20 @@
 
 import { fromBase64, utf8 } from '../../../lib/account/bytes';
 import { Failure } from '../../../lib/api';
+import type { Message } from '../../../lib/messaging/message';
+import type { Space } from '../../../lib/messaging/space';
 import { hasCode } from '../../../lib/messaging/transport';
 import { formatOffset, openTranscript } from '../../../lib/recordings/transcript';
 import type { Cue } from '../../../lib/recordings/transcript';
 import { nameSpeaker } from '../../../ui/text/captions';
-import { fetchTranscript } from '../../meeting/recordings/api';
+import { describeRecording, fetchTranscript } from '../../meeting/recordings/api';
 import { formatLine, maxPartBytes, readReplies } from './chatcopy';
 import type { CopyTarget, Part } from './chatcopy';
 
 /** Room for the label of a cue, so that the parts are the same in every interface language. */
 const labelBytes = 64;
 
-/** The appliance deletes the messages with these IDs together with the recording. */
+/** The appliance deletes the messages with these IDs together with the recording or its card. */
 const formatPartId = (recording: string, part: number): string => `transcript_${recording}_${part}`;
 
 export function composeParts(recording: string, cues: readonly Cue[]): Part[] {
@@ -40,16 +42,19 @@ export function composeParts(recording: string, cues: readonly Cue[]): Part[] {
 }
 
 /** Posts the missing parts, unless the first has been deleted. Fails with `unavailable` until all of the recording is readable. */
-export async function postTranscriptCopy(space: CopyTarget, thread: number, recording: string, fileKey: string): Promise<void> {
-  const replies = await readReplies(space, thread);
+export async function postTranscriptCopy(space: Space, card: Message, submitPart: CopyTarget['submitPart']): Promise<void> {
+  if (card.content?.call?.kind !== 'recording') return;
+  const { id: recording, key: fileKey } = card.content.call;
+  if ((await describeRecording(recording)).state === 'recording') throw new Failure('unavailable');
+  const replies = await readReplies(space, card.sequence);
   const first = replies.get(formatPartId(recording, 0));
   const call = first?.content?.call;
   if (first && (call?.kind !== 'transcript' || replies.has(formatPartId(recording, call.parts - 1)))) return;
-  const stored = await fetchTranscript(recording);
-  if (!stored.posted) return;
+  const stored = await fetchTranscript(recording, { space: space.id, message: card.id });
+  if (!stored.posted) return; // any member can write a card that names a recording of another space
   if (stored.incomplete) throw new Failure('unavailable');
   const { cues } = await openTranscript(stored, fileKey ? fromBase64(fileKey) : null);
   for (const part of composeParts(recording, cues).filter(({ id }) => !replies.has(id))) {
-    await space.submitPart(part).catch((e: unknown) => { if (!hasCode(e, 'conflict')) throw e; }); // another tab has posted it
+    await submitPart(part).catch((e: unknown) => { if (!hasCode(e, 'conflict')) throw e; }); // another member has posted it
   }
 }
