@@ -4,7 +4,6 @@ package xmpptest
 
 import (
 	"crypto/rand"
-	"database/sql"
 	"fmt"
 	"io"
 	"net/http"
@@ -236,8 +235,7 @@ func TestApplianceCannotRedirectMessages(t *testing.T) {
 	suite.Require(t, suite.Services)
 	t.Parallel()
 	s := startSite(t, "", false)
-	db := must.Get(sql.Open("sqlite", datadir.CoreDatabase(s.DataDir)+"?_pragma=busy_timeout(10000)"))(t)
-	defer db.Close()
+	db := s.openDatabase()
 	toBob, toCarol := s.openDirect(prosodytest.Bob), s.openDirect(prosodytest.Carol)
 	private := s.sendText(must.Get(s.alice.OpenDirect(t.Context(), s.Admin.Account()))(t), "not for Bob")
 	other := s.sendText(toCarol, "not for Bob")

@@ -41,6 +41,7 @@ func readConversation(tx *store.Tx, p Pair) (Conversation, error) {
 type conversations struct {
 	cfg      Config
 	service  *spaces.Service
+	notices  spaces.Messages // exempt from the contact rules
 	received *atomic.Int64
 }
 
@@ -86,6 +87,8 @@ func (c conversations) postMessage(ctx context.Context, in Incoming) (_ struct{}
 	switch {
 	case !xmppaddr.IsContact(in.Contact):
 		err = wire.Errorf(wire.CodeForbidden, "the gateway writes only for XMPP contacts")
+	case in.Undelivered > 0:
+		err = c.postNotice(ctx, in)
 	case in.Revision > 0:
 		_, err = c.service.Messages.Edit(ctx, in.Contact, in.Space, in.Sequence, wire.Edit{Epoch: in.Epoch, Revision: in.Revision, Content: in.Content})
 	default:
@@ -95,4 +98,21 @@ func (c conversations) postMessage(ctx context.Context, in Incoming) (_ struct{}
 		c.received.Add(1)
 	}
 	return struct{}{}, err
+}
+
+// postNotice skips the contact rules while the failed message is in the outbox, because they may be
+// the cause of its failure.
+func (c conversations) postNotice(ctx context.Context, in Incoming) error {
+	var waiting bool
+	if err := c.cfg.Database.View(ctx, func(tx *store.Tx) error {
+		return tx.One(selectWaiting, []any{in.Space, in.Undelivered}, &waiting)
+	}); err != nil {
+		return err
+	}
+	messages := c.service.Messages
+	if waiting {
+		messages = c.notices
+	}
+	_, err := messages.Send(ctx, in.Contact, in.Space, wire.NewMessage{ID: in.ID, Epoch: in.Epoch, Content: in.Content})
+	return err
 }

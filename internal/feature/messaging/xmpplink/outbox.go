@@ -12,21 +12,21 @@ import (
 	"github.com/sotto-edge/sotto/internal/xmppaddr"
 )
 
-const (
-	outboxPage = 100
-	// maxQueued is the number of waiting messages of one conversation.
-	maxQueued = 500
-)
+// maxQueued is the number of waiting messages of one conversation.
+const maxQueued = 500
 
 var (
 	// A message is never queued before an earlier one of its space, whatever the clocks of the nodes say.
 	selectQueue    = Domain.Query(`SELECT count(*), coalesce(max(queued), 0) FROM msg_xmpp_outbox WHERE space = ?`)
 	insertOutgoing = Domain.Query(`INSERT INTO msg_xmpp_outbox (space, sequence, contact, revision, correction, queued) VALUES (?, ?, ?, ?, ?, ?)
 		ON CONFLICT (space, sequence) DO UPDATE SET revision = excluded.revision`)
-	selectOutgoing = Domain.Query(`SELECT o.space, o.sequence, o.contact, o.revision, o.correction, o.queued, EXISTS (
-		SELECT 1 FROM msg_space s JOIN msg_subscriber u ON u.domain = s.domain LEFT JOIN msg_cursor c ON c.service = u.name AND c.space = s.id
-		WHERE s.id = o.space AND u.name LIKE '` + wire.DLPService + `/%' AND coalesce(c.version, 0) < m.version)
-		FROM msg_xmpp_outbox o LEFT JOIN msg_message m ON m.space = o.space AND m.sequence = o.sequence ORDER BY o.queued LIMIT ?`)
+	selectOutgoing = Domain.Query(`SELECT o.space, coalesce(s.epoch, 0), o.sequence, o.contact, o.revision, o.correction, o.queued, EXISTS (
+		SELECT 1 FROM msg_subscriber u LEFT JOIN msg_cursor c ON c.service = u.name AND c.space = o.space
+		WHERE u.domain = s.domain AND u.name LIKE '` + wire.DLPService + `/%' AND coalesce(c.version, 0) < m.version)
+		FROM (SELECT space, min(queued) AS queued FROM msg_xmpp_outbox WHERE space > ? GROUP BY space ORDER BY space LIMIT ?) oldest
+		JOIN msg_xmpp_outbox o ON o.space = oldest.space AND o.queued = oldest.queued LEFT JOIN msg_space s ON s.id = o.space
+		LEFT JOIN msg_message m ON m.space = o.space AND m.sequence = o.sequence ORDER BY o.space`)
+	selectWaiting  = Domain.Query(`SELECT EXISTS (SELECT 1 FROM msg_xmpp_outbox WHERE space = ? AND sequence = ?)`)
 	deleteOutgoing = Domain.Query(`DELETE FROM msg_xmpp_outbox WHERE space = ? AND sequence = ? AND revision <= ?`)
 	markCorrection = Domain.Query(`UPDATE msg_xmpp_outbox SET correction = TRUE WHERE space = ? AND sequence = ?`)
 	countStalled   = Domain.Query(`SELECT count(*) FROM msg_xmpp_outbox WHERE queued < ?`)
@@ -52,10 +52,10 @@ func queueMessage(tx *store.Tx, change spaces.Change) error {
 }
 
 // listOutgoing returns a deleted or expired message without content.
-func listOutgoing(tx *store.Tx, _ struct{}) ([]Outgoing, error) {
-	page, err := store.All(tx, selectOutgoing, []any{outboxPage}, func(row store.Row) (o Outgoing, err error) {
+func listOutgoing(tx *store.Tx, after string) ([]Outgoing, error) {
+	page, err := store.All(tx, selectOutgoing, []any{after, OutboxPage}, func(row store.Row) (o Outgoing, err error) {
 		var queued int64
-		err = row.Scan(&o.Space, &o.Message.Sequence, &o.Contact, &o.Message.Revision, &o.Correction, &queued, &o.Unchecked)
+		err = row.Scan(&o.Space, &o.Epoch, &o.Message.Sequence, &o.Contact, &o.Message.Revision, &o.Correction, &queued, &o.Unchecked)
 		o.Queued = store.Time(queued)
 		return o, err
 	})

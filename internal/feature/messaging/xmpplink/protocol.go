@@ -22,14 +22,19 @@ const (
 	// FindMessage takes a conversation and an ID, and returns nil if there is no such message.
 	FindMessage contentlink.Procedure[Incoming, *wire.Message] = "xmpp/message"
 	PostMessage contentlink.Procedure[Incoming, struct{}]      = "xmpp/post"
-	// ListOutgoing returns the oldest messages of the outbox, and FinishOutgoing removes one.
-	ListOutgoing   contentlink.Procedure[struct{}, []Outgoing] = "xmpp/outbox"
-	FinishOutgoing contentlink.Procedure[Outcome, struct{}]    = "xmpp/finish"
+	// ListOutgoing returns the oldest waiting message of each conversation, for up to OutboxPage
+	// conversations in the order of their IDs. It takes the last ID of the previous page, or "".
+	ListOutgoing contentlink.Procedure[string, []Outgoing] = "xmpp/outbox"
+	// FinishOutgoing removes a message from the outbox.
+	FinishOutgoing contentlink.Procedure[Outcome, struct{}] = "xmpp/finish"
 	// RequestPresence records that the contact asks for the user's presence.
 	RequestPresence contentlink.Procedure[Pair, struct{}] = "xmpp/request"
 	// ExchangePresence takes the subscriptions that the gateway has changed, and returns all.
 	ExchangePresence contentlink.Procedure[[]Subscription, []Subscription] = "xmpp/presence"
 )
+
+// OutboxPage is the size of a full page of ListOutgoing.
+const OutboxPage = 100
 
 // Status is the report of the gateway that has the lease.
 type Status struct {
@@ -55,11 +60,13 @@ type Incoming struct {
 	ID                 string
 	Sequence, Revision int64
 	Content            wire.Sealed
+	Undelivered        int64 // in a notice, the sequence number of the message that has failed
 }
 
 // Outgoing is a user's message that awaits forwarding.
 type Outgoing struct {
 	Space, Contact string
+	Epoch          int64
 	Message        wire.Message
 	Queued         time.Time
 	Correction     bool

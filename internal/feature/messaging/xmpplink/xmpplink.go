@@ -57,14 +57,15 @@ type Stats struct {
 
 // Link serves the gateway and the users of one node.
 type Link struct {
-	cfg    Config
-	outbox outbox
-	roster roster
+	cfg     Config
+	outbox  outbox
+	roster  roster
+	notices spaces.Messages
 
 	received, refused, undelivered atomic.Int64
 }
 
-// New adds the hooks of a Link to the configuration of spaces.
+// New adds the hooks of a Link to the configuration of spaces, which must be otherwise complete.
 func New(cfg Config, service *spaces.Config) *Link {
 	checkOthers := service.CheckWrite
 	service.CheckWrite = func(tx *store.Tx, space wire.Space, actor string) error {
@@ -76,12 +77,14 @@ func New(cfg Config, service *spaces.Config) *Link {
 		return checkOthers(tx, space, actor)
 	}
 	service.Observers = append(service.Observers, queueMessage)
-	return &Link{cfg: cfg, outbox: outbox{database: cfg.Database}, roster: roster{cfg}}
+	unchecked := *service
+	unchecked.CheckWrite = nil
+	return &Link{cfg: cfg, outbox: outbox{database: cfg.Database}, roster: roster{cfg}, notices: spaces.New(unchecked).Messages}
 }
 
 // Register adds the gateway's procedures and the users' operations.
 func (l *Link) Register(core *contentlink.Router, server *api.Server, service *spaces.Service) {
-	c := conversations{l.cfg, service, &l.received}
+	c := conversations{l.cfg, service, l.notices, &l.received}
 	ReportStatus.Handle(core, l.recordStatus)
 	LookUpAddress.Handle(core, l.cfg.Addresses.FetchDocument)
 	FindConversation.Handle(core, c.findConversation)
@@ -122,7 +125,7 @@ func (l *Link) recordStatus(ctx context.Context, status Status) (obstacle string
 		if err := tx.One(countStalled, []any{store.Micros(time.Now().Add(-stalledAfter))}, &stalled); err != nil {
 			return err
 		} else if stalled > 0 {
-			obstacle = fmt.Sprintf("%d messages have waited for over %v; check the DLP providers", stalled, stalledAfter)
+			obstacle = fmt.Sprintf("%d messages have waited for over %v; check the gateway's log and the DLP providers", stalled, stalledAfter)
 		}
 		if err := l.cfg.Contacts.CheckOrganizations(tx, l.cfg.Organization, xmppaddr.Organization); contentlink.HasCode(err, wire.CodeForbidden) {
 			obstacle = "the messaging policy does not allow external communication with " + xmppaddr.Organization

@@ -122,12 +122,14 @@ func checkAnswer(request, answer issuer.Address) error {
 	return nil
 }
 
-// checkMembers refuses a space that the appliance has attributed to the wrong pair.
-func checkMembers(resource kmswire.Resource, p xmpplink.Pair) error {
-	if !resource.Fixed || len(resource.Authorizations) != 2 || !content.IsMember(resource, p.User) || !content.IsMember(resource, p.Contact) {
-		return fmt.Errorf("%w: the KMS lists other members", content.ErrUnreadable)
+// fetchResource refuses a space that the appliance has attributed to the wrong pair.
+func (s *conversationStore) fetchResource(ctx context.Context, c xmpplink.Conversation) (kmswire.Resource, error) {
+	r, err := s.env.Keys.FetchResource(ctx, c.Space)
+	isOfPair := r.Fixed && len(r.Authorizations) == 2 && content.IsMember(r, c.User) && content.IsMember(r, c.Contact)
+	if err == nil && (!isOfPair || !xmppaddr.IsContact(c.Contact) || c.User == c.Contact) {
+		err = fmt.Errorf("%w: the KMS lists other members", content.ErrUnreadable)
 	}
-	return nil
+	return r, err
 }
 
 // openConversation asks the KMS each time, so that nothing is forwarded after consent has ended.
@@ -150,10 +152,8 @@ func (s *conversationStore) openConversation(ctx context.Context, user issuer.Ad
 		return c, err
 	}
 	c.Space, c.Epoch = found.Space, found.Epoch
-	if c.resource, err = s.env.Keys.FetchResource(ctx, c.Space); err != nil {
-		return c, err
-	}
-	return c, checkMembers(c.resource, c.Pair)
+	c.resource, err = s.fetchResource(ctx, c.Conversation)
+	return c, err
 }
 
 // checkRoute decides whether stanzas may be sent. A server closes the stream after an invalid sender.
@@ -198,7 +198,7 @@ func (s *conversationStore) postMessage(ctx context.Context, c conversation, pos
 
 // reportFailure tells the user, once for each revision, that a message was not delivered.
 func (s *conversationStore) reportFailure(ctx context.Context, c conversation, failed wire.Message, cause *stanzaError) error {
-	err := s.postMessage(ctx, c, xmpplink.Incoming{ID: deriveMessageID("error", formatStanzaID(failed))}, map[string]any{
+	err := s.postMessage(ctx, c, xmpplink.Incoming{ID: deriveMessageID("error", formatStanzaID(failed)), Undelivered: failed.Sequence}, map[string]any{
 		"text":        strings.TrimSpace(defuseMarkup(fmt.Sprintf("Your message was not delivered (%s). %s", cause.condition, cause.text))),
 		"undelivered": map[string]string{"condition": cause.condition, "detail": cause.text},
 		"quote":       map[string]any{"sequence": failed.Sequence, "thread": failed.Thread, "sender": failed.Sender, "id": failed.ID},

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/sotto-edge/sotto/internal/feature/messaging/content"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/content/xmpp/component"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/wire"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/xmpplink"
@@ -18,6 +19,8 @@ const (
 	maxWait = 24 * time.Hour
 	// delayedAfter is the wait from which a stanza carries the time of its message.
 	delayedAfter = 30 * time.Second
+	// maxPassTime is how soon a failed conversation is retried while others keep the outbox busy.
+	maxPassTime = 3 * time.Second
 )
 
 var errUnchecked = errors.New("the message awaits DLP")
@@ -28,40 +31,85 @@ type outbox struct {
 	unfinished *xmpplink.Outcome // that the appliance has yet to record
 }
 
-// forwardPage keeps the order of each conversation. Without a connection, it only expires messages.
-func (o *outbox) forwardPage(ctx context.Context, conn *component.Conn) (failure error) {
-	if err := o.recordOutcome(ctx); err != nil {
-		return err
+// outboxPass is the state of one call of forwardMessages.
+type outboxPass struct {
+	conn       *component.Conn
+	failed     map[string]bool // by space
+	firstError error
+	awaitsDLP  bool // the KMS has confirmed that unchecked messages wait
+	progressed bool // a message has left the outbox in this round
+}
+
+// forwardMessages takes one message from each conversation in turn, so that each keeps its order and
+// none waits for another's backlog. Without a connection, it only expires messages.
+func (o *outbox) forwardMessages(ctx context.Context, conn *component.Conn) error {
+	pass := outboxPass{conn: conn, failed: map[string]bool{}, progressed: true}
+	err := o.recordOutcome(ctx)
+	for start := time.Now(); err == nil && pass.progressed && time.Since(start) < maxPassTime; {
+		pass.progressed = false
+		err = o.forwardRound(ctx, &pass)
 	}
-	page, err := xmpplink.ListOutgoing.Call(ctx, o.store.env.Core, struct{}{})
-	if err != nil {
-		return err
-	}
-	held, awaitsDLP := map[string]bool{}, false
-	for _, m := range page {
-		expired := time.Since(m.Queued) > maxWait
-		if held[m.Space] || !expired && (conn == nil || awaitsDLP && m.Unchecked) {
-			held[m.Space] = true
-			continue
-		}
-		sent, err := o.forwardMessage(ctx, conn, m, expired)
-		switch {
-		case errors.Is(err, errUnchecked):
-			held[m.Space], awaitsDLP = true, true
-			continue
-		case findRefusal(err) != nil: // the conversation is closed, also to a notice
-			o.store.undelivered.Add(1)
-			o.store.env.Log.Warn("message to an XMPP contact dropped", "space", m.Space, "sequence", m.Message.Sequence, "err", err)
-		case err != nil:
-			held[m.Space], failure = true, cmp.Or(failure, err)
-			continue
-		}
-		o.unfinished = &xmpplink.Outcome{Space: m.Space, Sequence: m.Message.Sequence, Revision: m.Message.Revision, Sent: sent}
-		if err := o.recordOutcome(ctx); err != nil {
+	return cmp.Or(err, pass.firstError)
+}
+
+func (o *outbox) forwardRound(ctx context.Context, pass *outboxPass) error {
+	for after := ""; ; {
+		page, err := xmpplink.ListOutgoing.Call(ctx, o.store.env.Core, after)
+		if err != nil {
 			return err
 		}
+		for _, m := range page {
+			if err := o.advanceConversation(ctx, pass, m); err != nil {
+				return err
+			}
+			after = m.Space
+		}
+		if len(page) < xmpplink.OutboxPage {
+			return nil
+		}
 	}
-	return failure
+}
+
+// advanceConversation sends a conversation's oldest message, fails it, or leaves it waiting.
+func (o *outbox) advanceConversation(ctx context.Context, pass *outboxPass, m xmpplink.Outgoing) error {
+	expired := time.Since(m.Queued) > maxWait
+	if pass.failed[m.Space] || !expired && (pass.conn == nil || pass.awaitsDLP && m.Unchecked) {
+		return nil
+	}
+	sent, err := o.forwardMessage(ctx, pass.conn, m, expired)
+	if findRefusal(err) != nil {
+		err = o.notifySender(ctx, m, err)
+	}
+	switch {
+	case errors.Is(err, errUnchecked):
+		pass.awaitsDLP = true
+		return nil
+	case findRefusal(err) != nil: // of the notice: the space is gone, or its members are others
+		o.store.undelivered.Add(1)
+		o.store.env.Log.Warn("message to an XMPP contact dropped", "space", m.Space, "sequence", m.Message.Sequence, "err", err)
+	case err != nil:
+		pass.failed[m.Space], pass.firstError = true, cmp.Or(pass.firstError, err)
+		return nil
+	}
+	pass.progressed = true
+	o.unfinished = &xmpplink.Outcome{Space: m.Space, Sequence: m.Message.Sequence, Revision: m.Message.Revision, Sent: sent}
+	return o.recordOutcome(ctx)
+}
+
+// notifySender reports a permanent failure. It does not open the conversation, which may be closed.
+func (o *outbox) notifySender(ctx context.Context, m xmpplink.Outgoing, failure error) (err error) {
+	cause := findRefusal(failure)
+	if errors.Is(failure, content.ErrUnreadable) {
+		cause = errUnreadable
+	} else if cause == errNoRecipient {
+		cause = errClosed
+	}
+	var c conversation
+	c.User, c.Contact, c.Space, c.Epoch = m.Message.Sender, m.Contact, m.Space, m.Epoch
+	if c.resource, err = o.store.fetchResource(ctx, c.Conversation); err != nil {
+		return err
+	}
+	return o.store.reportFailure(ctx, c, m.Message, cause)
 }
 
 // recordOutcome outlasts the context, because the next process would send the message again.
@@ -88,7 +136,7 @@ func (o *outbox) forwardMessage(ctx context.Context, conn *component.Conn, m xmp
 		return false, err
 	}
 	if refusal := findRefusal(s.checkRoute(c.route)); refusal != nil || expired {
-		return false, s.reportFailure(ctx, c, m.Message, cmp.Or(refusal, errExpired))
+		return false, cmp.Or(refusal, errExpired)
 	}
 	if m.Unchecked && slices.Contains(c.resource.Services, string(keyring.DLP)) {
 		return false, errUnchecked
@@ -99,7 +147,7 @@ func (o *outbox) forwardMessage(ctx context.Context, conn *component.Conn, m xmp
 	}
 	body := formatBody(plaintext, c)
 	if len(body) > maxOutgoingBytes {
-		return false, s.reportFailure(ctx, c, m.Message, errTooLarge)
+		return false, errTooLarge
 	} else if body == "" {
 		return false, nil
 	}

@@ -70,7 +70,7 @@ func (s *session) serveConnection(ctx context.Context, outbox *outbox) (err erro
 			}
 		})
 	}
-	repeat(outboxInterval, "forward messages", func() error { return outbox.forwardPage(connected, s.conn) })
+	repeat(outboxInterval, "forward messages", func() error { return outbox.forwardMessages(connected, s.conn) })
 	repeat(presenceInterval, "exchange presence", func() error { return s.presence.exchangePresence(connected) })
 	repeat(pingInterval, "ping the server", func() error { return s.conn.SendConfirmed() })
 	working.Wait()

@@ -41,6 +41,8 @@ var (
 	errEncrypted   = &stanzaError{"modify", "feature-not-implemented", "The gateway cannot read OMEMO, OpenPGP or OTR. Turn off encryption for this contact."}
 	errGroupChat   = &stanzaError{"cancel", "feature-not-implemented", "The gateway supports direct messages, but no group chats."}
 	errUnsupported = &stanzaError{"cancel", "service-unavailable", "The gateway does not support this request."}
+	errClosed      = &stanzaError{"cancel", "not-allowed", "The contact was blocked, or a policy changed, while the message was waiting."}
+	errUnreadable  = &stanzaError{"modify", "bad-request", "The gateway could not decrypt the message. Send it again."}
 	errExpired     = &stanzaError{"cancel", "remote-server-timeout", "The gateway could not send the message within 24 hours."}
 )
 

@@ -153,7 +153,7 @@ func (g *gateway) keepConnected(ctx context.Context) {
 		}
 		if ctx.Err() == nil {
 			g.setFailure(err)
-			g.store.logFailure(ctx, "expire messages", g.outbox.forwardPage(ctx, nil))
+			g.store.logFailure(ctx, "expire messages", g.outbox.forwardMessages(ctx, nil))
 			retry.Wait(ctx, time.Since(start))
 		}
 	}

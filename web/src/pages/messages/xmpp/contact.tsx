@@ -53,6 +53,7 @@ export function XmppSettings({ contact }: { contact: string }): VNode {
 /** Explains the common conditions of RFC 6120 §8.3.3. */
 function describeCondition(condition: string): string {
   if (condition.startsWith('remote-server-')) return t('cause.server');
+  if (condition === 'bad-request') return t('cause.unreadable');
   if (['service-unavailable', 'item-not-found', 'recipient-unavailable', 'gone'].includes(condition)) return t('cause.recipient');
   return ['not-allowed', 'forbidden', 'policy-violation', 'resource-constraint'].includes(condition) ? t('cause.policy') : '';
 }

@@ -17,5 +17,6 @@ export default {
   'undelivered': 'This message was not delivered.',
   'cause.recipient': 'The address does not exist, or does not accept your messages.',
   'cause.server': 'The contact’s server could not be reached.',
-  'cause.policy': 'A policy or a limit does not allow it.',
+  'cause.unreadable': 'It could not be read. Send it again.',
+  'cause.policy': 'A block, a policy or a limit does not allow it.',
 };

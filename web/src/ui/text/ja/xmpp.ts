@@ -19,5 +19,6 @@ export default {
   'undelivered': 'このメッセージは届きませんでした。',
   'cause.recipient': 'アドレスが存在しないか、受信を拒否されています。',
   'cause.server': '相手のサーバーに接続できませんでした。',
-  'cause.policy': 'ポリシーまたは制限により送信できません。',
+  'cause.unreadable': '内容を読み取れませんでした。もう一度送信してください。',
+  'cause.policy': 'ブロック、ポリシー、または制限により送信できません。',
 } satisfies typeof english;
