@@ -62,7 +62,7 @@ func newConversationStore(env content.Env, s settings) *conversationStore {
 
 func (s *conversationStore) logFailure(ctx context.Context, action string, err error) {
 	if err != nil && ctx.Err() == nil {
-		s.logging.Do(func() { s.env.Log.Warn("XMPP gateway operation failed; retrying", "operation", action, "err", err) })
+		s.logging.Do(func() { s.env.Log.Warn("XMPP gateway operation failed", "operation", action, "err", err) })
 	}
 }
 
@@ -168,12 +168,15 @@ func (s *conversationStore) checkRoute(r route) error {
 
 func (s *conversationStore) startConversation(ctx context.Context, p xmpplink.Pair) (xmpplink.Conversation, error) {
 	c := xmpplink.Conversation{Pair: p}
-	if !takeToken(s.starts, p.Contact) || !takeToken(s.starts, p.User) {
+	if !hasToken(s.starts, p.Contact) || !hasToken(s.starts, p.User) {
 		return c, errRate
 	}
 	if err := s.runCommand(ctx, xmppcommand.CreateConversation, xmppcommand.Input{User: p.User, Contact: p.Contact}, &c.Space); err != nil {
 		return c, err
 	}
+	// Attempts during an outage of the KMS are free.
+	takeToken(s.starts, p.Contact)
+	takeToken(s.starts, p.User)
 	return xmpplink.CreateConversation.Call(ctx, s.env.Core, c)
 }
 

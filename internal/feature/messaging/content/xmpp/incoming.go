@@ -11,11 +11,14 @@ import (
 
 	"github.com/sotto-edge/sotto/internal/feature/messaging/content"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/content/xmpp/component"
+	"github.com/sotto-edge/sotto/internal/feature/messaging/contentlink"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/envelope"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/wire"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/xmpplink"
 	"github.com/sotto-edge/sotto/internal/issuer"
+	"github.com/sotto-edge/sotto/internal/run"
 	"github.com/sotto-edge/sotto/internal/xmppaddr"
+	kmswire "github.com/sotto-edge/sotto/kms/wire"
 )
 
 // minUniqueID is the length from which a stanza's ID is taken to be random. Some clients count from 1
@@ -43,6 +46,27 @@ func parseFailure(message component.Element) *stanzaError {
 func deriveMessageID(kind, stanzaID string) string {
 	digest := sha256.Sum256([]byte("sotto xmpp 1 " + kind + " " + stanzaID))
 	return base64.RawURLEncoding.EncodeToString(digest[:24])
+}
+
+// retryDelivery waits only for the end of an outage. It returns any refusal at once, also a temporary
+// one, because the stanzas of all other contacts are queued behind this one.
+func (s *conversationStore) retryDelivery(ctx context.Context, deliver func() error) *stanzaError {
+	for ; ctx.Err() == nil; run.Sleep(ctx, time.Second) {
+		err := deliver()
+		if refusal := findRefusal(err); err == nil || refusal != nil {
+			return refusal
+		}
+		s.logFailure(ctx, "store a stanza", err)
+		switch answer, fromKMS := errors.AsType[*kmswire.Error](err); {
+		case contentlink.HasCode(err, wire.CodeRateLimited), fromKMS && answer.Status == kmswire.StatusTooMany:
+			return errRate
+		case fromKMS && answer.Status == kmswire.StatusBadRequest: // the user has just been disabled
+			return errNoRecipient
+		case fromKMS && answer.Status < kmswire.StatusReset:
+			return errTemporary
+		}
+	}
+	return errTemporary
 }
 
 // deliverTo can be repeated after an error.

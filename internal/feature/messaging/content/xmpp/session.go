@@ -156,23 +156,18 @@ func takeToken[K comparable](buckets *ratelimit.Keyed[K, rate.Limiter], key K) b
 	return bucket != nil && bucket.Allow()
 }
 
+func hasToken[K comparable](buckets *ratelimit.Keyed[K, rate.Limiter], key K) bool {
+	bucket := buckets.Get(key, time.Now())
+	return bucket != nil && bucket.Tokens() >= 1
+}
+
 func (s *session) storeStanza(ctx context.Context, in incoming) {
 	ctx, cancel := context.WithDeadline(ctx, in.arrived.Add(storeTimeout))
 	defer cancel()
-	for ; ctx.Err() == nil; run.Sleep(ctx, time.Second) {
-		err := in.deliverTo(ctx, s.store)
-		if refusal := findRefusal(err); refusal != nil {
-			s.refuseStanza(in.header, refusal)
-			return
-		} else if err != nil {
-			s.store.logFailure(ctx, "store a stanza", err)
-			continue
-		}
-		if in.wantsReceipt && in.id != "" {
-			receipt := component.NewElement("", "message", "type", in.header.Attr("type"), "from", in.to.String()+userResource, "to", in.header.Attr("from"))
-			_ = s.conn.Send(receipt.WithChildren(component.NewElement(nsReceipts, "received", "id", in.id))) // readStanzas reports a failure
-		}
-		return
+	if refusal := s.store.retryDelivery(ctx, func() error { return in.deliverTo(ctx, s.store) }); refusal != nil {
+		s.refuseStanza(in.header, refusal)
+	} else if in.wantsReceipt && in.id != "" {
+		receipt := component.NewElement("", "message", "type", in.header.Attr("type"), "from", in.to.String()+userResource, "to", in.header.Attr("from"))
+		_ = s.conn.Send(receipt.WithChildren(component.NewElement(nsReceipts, "received", "id", in.id))) // readStanzas reports a failure
 	}
-	s.refuseStanza(in.header, errTemporary)
 }
