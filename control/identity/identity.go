@@ -213,7 +213,7 @@ func connectParts(cfg Config, c *core.Core, tasks *run.Group) *Service {
 	mux := api.Mux
 	api.UseMiddleware(authn.New(c, keys, proofs, anonymousProofs, cfg.OAuthIssuer).Authenticate)
 	for _, part := range []interface{ Register(huma.API) }{
-		keys, tokens.NewFeed(c, keys, tasks), auditlog.New(c), groups.New(c), switches.New(c), directory.New(c, cfg.Peers), photos.New(c),
+		keys, tokens.NewFeed(c, keys, tasks, cfg.KeyService), auditlog.New(c), groups.New(c), switches.New(c), directory.New(c, cfg.Peers), photos.New(c),
 		devices.New(c, sessions, grants.AuthorizeRefresh), wipes,
 		devicepolicy.NewSettings(c), devicepolicy.NewEnrollments(c, wrapper), devicepolicy.NewLocks(c, wrapper, sessions),
 		s.organisations, users, passwords, accounts.NewInvitations(c, codes), accounts.NewSupport(c),

@@ -377,11 +377,18 @@ func (f *Follower) take(news News) {
 }
 
 func (f *Follower) get(ctx context.Context, path string) (string, error) {
+	return f.fetchDocument(ctx, http.MethodGet, path, nil)
+}
+
+func (f *Follower) fetchDocument(ctx context.Context, method, path string, body io.Reader) (string, error) {
 	ctx, cancel := context.WithTimeout(ctx, wait+patience)
 	defer cancel()
-	request, err := http.NewRequestWithContext(ctx, http.MethodGet, f.cfg.URL+path, nil)
+	request, err := http.NewRequestWithContext(ctx, method, f.cfg.URL+path, body)
 	if err != nil {
 		return "", fmt.Errorf("issuer: %w", err)
+	}
+	if body != nil {
+		request.Header.Set("Content-Type", "application/json")
 	}
 	if f.cfg.Token != "" {
 		request.Header.Set("Authorization", "Bearer "+f.cfg.Token)

@@ -181,7 +181,8 @@ func (c Config) start(ctx context.Context, p *service.Process, instance enrollme
 	} = keys
 	var transfers keyring.Transfers
 	joins := joincheck.NewClient()
-	members := access.FollowMembers(access.MembersConfig{Host: c.Domain, Keyring: keys, Store: database, Users: users, Joins: joins, Federated: peerRoots != nil, Log: log})
+	loadCertificate := func() ([][]byte, crypto.Signer, error) { return known.Certificate(certs) }
+	members := access.FollowMembers(access.MembersConfig{Host: c.Domain, Keyring: keys, Store: database, Users: users, Joins: joins, Certificate: loadCertificate, Federated: peerRoots != nil, Log: log})
 	if members != nil {
 		resources, transfers = members, members.NewTransfers()
 	}
@@ -203,7 +204,7 @@ func (c Config) start(ctx context.Context, p *service.Process, instance enrollme
 		Journal: sessionJournal{auditLog, kms.LogJournal{Log: log}}, Peers: peerRoots, Abroad: peers.holder(), Log: log,
 		Memberships: keys.Memberships, OpenResources: newOpenResources(keys, members, certs),
 		Disclosures: keyring.DisclosureLog{Keyring: keys}, Sources: access.NewSources(keys, members, runner.Settings),
-		Certifier: keyring.Certifier{Keyring: keys, Certificate: func() ([][]byte, crypto.Signer, error) { return known.Certificate(certs) }},
+		Certifier: keyring.Certifier{Keyring: keys, Certificate: loadCertificate},
 		SignIns:   signIns, Router: router, Primary: primaryRoots, Commands: runner,
 	}, identity)
 	if err != nil {

@@ -7,7 +7,6 @@ import (
 	"github.com/sotto-edge/sotto/internal/feature/messaging/webhooks"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/xmpplink"
 	"github.com/sotto-edge/sotto/internal/featureswitch"
-	"github.com/sotto-edge/sotto/internal/issuer"
 	"github.com/sotto-edge/sotto/internal/obs"
 )
 
@@ -15,7 +14,6 @@ import (
 func openXMPPLink(m *Messaging, service *spaces.Config) *xmpplink.Link {
 	link := xmpplink.New(xmpplink.Config{
 		Organization: m.cfg.Settings.KMS.Domain, Database: m.cfg.Database, Hub: m.hub, Contacts: m.policy.contacts,
-		Addresses: issuer.Addresses{Follower: m.cfg.Accounts},
 		CanMessage: func(ctx context.Context, account string) (bool, error) {
 			access, err := fetchAccess(ctx, m.cfg.IdentityClient, webhooks.Owner{Account: account}, featureswitch.Messaging)
 			return access == webhooks.Active, err

@@ -2,6 +2,7 @@ package access
 
 import (
 	"context"
+	"crypto"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -26,6 +27,8 @@ type MembersConfig struct {
 	Joins     *joincheck.Client
 	Federated bool // accounts of other installations can be members
 	Log       *slog.Logger
+	// Certificate authenticates the KMS to the identity service.
+	Certificate func() (chain [][]byte, signer crypto.Signer, err error)
 }
 
 // Members is a keyring whose members follow the state of their accounts. It implements kms.Resources.

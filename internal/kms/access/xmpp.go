@@ -3,6 +3,7 @@ package access
 import (
 	"context"
 	"encoding/json"
+	"fmt"
 
 	"github.com/sotto-edge/sotto/internal/issuer"
 	"github.com/sotto-edge/sotto/internal/kms/xmppcommand"
@@ -28,10 +29,11 @@ func (m *Members) RunXMPPCommand(ctx context.Context, caller wire.Caller, comman
 		return nil, wire.Refuse(wire.StatusConflict, "conflict: the KMS follows no identity service")
 	case json.Unmarshal([]byte(command.Input), &in) != nil:
 		return nil, wire.Refuse(wire.StatusBadRequest, "bad_request: malformed input")
-	case command.Name == xmppcommand.VerifyAddress:
-		address, err := issuer.Addresses{Follower: m.cfg.Users.(identityUsers).Follower}.VerifyDocument(in.Document)
+	case command.Name == xmppcommand.LookUpAddress:
+		addresses := issuer.Addresses{Follower: m.cfg.Users.(identityUsers).Follower, Certificate: m.cfg.Certificate}
+		address, err := addresses.LookUp(ctx, issuer.Address{Organization: m.cfg.Host, ID: in.ID, Email: in.Email})
 		if err != nil {
-			return nil, wire.Refuse(wire.StatusBadRequest, "bad_request: the identity service has not signed the document")
+			return nil, wire.Refuse(wire.StatusUnavailable, fmt.Sprintf("unavailable: look up the address: %.150s", err))
 		}
 		return address, nil
 	case command.Name == xmppcommand.CreateConversation:

@@ -3,16 +3,17 @@ package xmppcommand
 
 // Names of the commands.
 const (
-	// VerifyAddress takes the document of an issuer.Address and returns its content. The gateway has no
-	// keys of the identity service, and must not take the appliance's word for who has an address.
-	VerifyAddress = "verify-xmpp-address"
+	// LookUpAddress takes an ID or an email address, and returns an issuer.Address. The KMS asks the
+	// identity service, so that the appliance can neither read nor change the answer.
+	LookUpAddress = "look-up-xmpp-address"
 	// CreateConversation takes two accounts and returns the ID of a new resource.
 	CreateConversation = "create-xmpp-conversation"
 )
 
 // Input is the input of both commands.
 type Input struct {
-	Document string `json:"document,omitempty"`
+	ID string `json:"id,omitempty"`
+	Email string `json:"email,omitempty"`
 	User     string `json:"user,omitempty"`
 	Contact  string `json:"contact,omitempty"`
 }

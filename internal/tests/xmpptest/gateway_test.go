@@ -33,6 +33,7 @@ func TestGatewayDecryptsOnlyWithConsent(t *testing.T) {
 	s := startSite(t, "", false)
 	s.bob.SendChat(aliceAddress, "before consent")
 	s.bob.Expect("Component unavailable")
+	s.expectNoAddressLookup()
 	s.enableGateway()
 
 	incoming, outgoing := rand.Text(), rand.Text()

@@ -9,15 +9,20 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/sotto-edge/sotto/client/messaging"
+	"github.com/sotto-edge/sotto/internal/datadir"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/wire"
+	"github.com/sotto-edge/sotto/internal/issuer"
 	"github.com/sotto-edge/sotto/internal/lab/messaginglab"
 	"github.com/sotto-edge/sotto/internal/lab/must"
 	"github.com/sotto-edge/sotto/internal/lab/prosodytest"
+	"github.com/sotto-edge/sotto/internal/unixsock"
 )
 
 const (
@@ -68,6 +73,20 @@ func callAPI[T any](s *site, method, path string, in any) (out T) {
 		t.Fatalf("%s %s: %s", method, path, body)
 	}
 	return out
+}
+
+// expectNoAddressLookup asks the identity service for Alice on the socket that the appliance uses.
+func (s *site) expectNoAddressLookup() {
+	t := s.t
+	socket := filepath.Join(datadir.IdentitySockets(datadir.Identity(s.DataDir)), datadir.IdentitySocket)
+	request := issuer.AddressRequest{Time: time.Now().Unix(), Chain: [][]byte{{0}}, Signature: []byte{0}}
+	request.ID, request.Organization, _ = strings.Cut(s.alice.Account(), "@")
+	client := http.Client{Transport: unixsock.Transport(socket)}
+	response := must.Get(client.Post("http://identity"+issuer.AddressPath, "application/json", bytes.NewReader(must.Get(json.Marshal(request))(t))))(t)
+	defer response.Body.Close()
+	if response.StatusCode != http.StatusForbidden {
+		t.Errorf("the appliance's lookup of an address: %s", response.Status)
+	}
 }
 
 func (s *site) awaitConnected(want bool) {

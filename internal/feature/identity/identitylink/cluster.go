@@ -21,7 +21,7 @@ func (l *Link) JoinCluster(peers *member.PeerServices, probe *supervisor.Probe) 
 	peers.ShareIdentityDocuments(own, map[string]http.Handler{
 		PeerRootsPath:    http.HandlerFunc(l.ServeLocalTrustRoots),
 		issuer.AboutPath: l.Admin, issuer.GroupsPath: l.Admin, issuer.NewsPath: l.Admin, issuer.GroupMembersPath: l.Admin,
-		issuer.StatusPath: l.Admin, issuer.LookupPath: l.Admin, issuer.PhotosPath: l.Admin, issuer.AddressPath: l.Admin, branding.Path: l.Admin,
+		issuer.StatusPath: l.Admin, issuer.LookupPath: l.Admin, issuer.PhotosPath: l.Admin, branding.Path: l.Admin,
 	})
 	l.Admin, l.SCIM = peers.ShareHandler("identity", own, l.Admin), peers.ShareHandler("scim", own, l.SCIM)
 	l.Peers, l.Feed.Transport = peers, peers.AddFallback(own, l.Feed.Transport)

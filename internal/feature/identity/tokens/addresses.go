@@ -2,8 +2,10 @@ package tokens
 
 import (
 	"context"
+	"crypto/x509"
 	"errors"
 	"net/http"
+	"time"
 
 	"github.com/danielgtaylor/huma/v2"
 
@@ -12,26 +14,35 @@ import (
 	"github.com/sotto-edge/sotto/internal/feature/identity/route"
 	"github.com/sotto-edge/sotto/internal/issuer"
 	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/x509sign"
+	"github.com/sotto-edge/sotto/kms/channel"
 )
 
-type addressIn struct {
-	Organization string `query:"organization" required:"true" maxLength:"253"`
-	ID           string `query:"id" maxLength:"64"`
-	Email        string `query:"email" maxLength:"254" doc:"Selects the account if id is empty."`
-	Nonce        string `query:"nonce" maxLength:"64" doc:"Repeated in the signed response."`
-}
+// maxKMSClockSkew bounds the age of a request that the KMS has signed.
+const maxKMSClockSkew = 5 * time.Minute
 
 func (s *Feed) registerAddress(api huma.API) {
-	huma.Register(api, route.Describe("look-up-address", http.MethodGet, issuer.AddressPath, "Get the signed ID and email address of an account (the appliance)", route.Needs{}, 200, 403),
-		func(ctx context.Context, in *addressIn) (*route.Text, error) {
-			if !IsAppliance(ctx) {
-				return nil, problem.New(http.StatusForbidden, "only the appliance looks up addresses", "")
+	huma.Register(api, route.Describe("look-up-address", http.MethodPost, issuer.AddressPath, "Get the signed ID and email address of an account (the KMS)", route.Needs{}, 200, 403),
+		func(ctx context.Context, in *route.Body[issuer.AddressRequest]) (*route.Text, error) {
+			if !isSignedByKMS(in.Body, s.kmsRoots(in.Body.Organization), time.Now()) {
+				return nil, problem.New(http.StatusForbidden, "only the organization's KMS looks up addresses", "check --kms-roots and the clocks")
 			}
-			return route.RespondText(core.Read(ctx, s.core, func(tx *store.Tx) (string, error) { return s.signAddress(tx, in) }))
+			return route.RespondText(core.Read(ctx, s.core, func(tx *store.Tx) (string, error) { return s.signAddress(tx, in.Body.Address) }))
 		})
 }
 
-func (s *Feed) signAddress(tx *store.Tx, in *addressIn) (string, error) {
+func isSignedByKMS(r issuer.AddressRequest, roots [][]byte, now time.Time) bool {
+	trust := channel.Trust{Domain: r.Organization, Roots: x509.NewCertPool()}
+	for _, der := range roots {
+		if root, err := x509.ParseCertificate(der); err == nil {
+			trust.Roots.AddCert(root)
+		}
+	}
+	leaf, err := trust.Certified(r.Chain, now)
+	return err == nil && now.Sub(time.Unix(r.Time, 0)).Abs() <= maxKMSClockSkew && x509sign.Verify(leaf, r.EncodeStatement(), r.Signature)
+}
+
+func (s *Feed) signAddress(tx *store.Tx, in issuer.Address) (string, error) {
 	keys, err := s.keys.Load(tx)
 	if err != nil {
 		return "", err

@@ -36,11 +36,13 @@ type Feed struct {
 	core  *core.Core
 	keys  *Keys
 	tasks *run.Group
+
+	kmsRoots func(domain string) [][]byte // in DER
 }
 
 // NewFeed returns a Feed, whose long polls end when tasks stops.
-func NewFeed(core *core.Core, keys *Keys, tasks *run.Group) *Feed {
-	return &Feed{core: core, keys: keys, tasks: tasks}
+func NewFeed(core *core.Core, keys *Keys, tasks *run.Group, kmsRoots func(domain string) [][]byte) *Feed {
+	return &Feed{core: core, keys: keys, tasks: tasks, kmsRoots: kmsRoots}
 }
 
 // Register adds the operations to the API.

@@ -5,7 +5,6 @@ import (
 
 	"github.com/sotto-edge/sotto/internal/feature/messaging/contentlink"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/wire"
-	"github.com/sotto-edge/sotto/internal/issuer"
 	"github.com/sotto-edge/sotto/internal/xmppaddr"
 )
 
@@ -13,8 +12,6 @@ import (
 const (
 	// ReportStatus returns what keeps messages from being forwarded, or "".
 	ReportStatus contentlink.Procedure[Status, string] = "xmpp/status"
-	// LookUpAddress returns the identity service's signed answer.
-	LookUpAddress contentlink.Procedure[issuer.Address, string] = "xmpp/address"
 	// FindConversation fails with the code forbidden if the two may not have contact.
 	FindConversation contentlink.Procedure[Pair, Conversation] = "xmpp/find"
 	// CreateConversation returns the existing conversation if there is one.

@@ -18,7 +18,6 @@ import (
 	"github.com/sotto-edge/sotto/internal/feature/messaging/hub"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/spaces"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/wire"
-	"github.com/sotto-edge/sotto/internal/issuer"
 	"github.com/sotto-edge/sotto/internal/sharedstate"
 	"github.com/sotto-edge/sotto/internal/store"
 	"github.com/sotto-edge/sotto/internal/xmppaddr"
@@ -42,7 +41,6 @@ type Config struct {
 	Database     spaces.Database
 	Hub          *hub.Hub
 	Contacts     contacts.Checker
-	Addresses    issuer.Addresses
 	// CanMessage reports whether an account is active and may use messaging.
 	CanMessage func(ctx context.Context, account string) (bool, error)
 }
@@ -86,7 +84,6 @@ func New(cfg Config, service *spaces.Config) *Link {
 func (l *Link) Register(core *contentlink.Router, server *api.Server, service *spaces.Service) {
 	c := conversations{l.cfg, service, l.notices, &l.received}
 	ReportStatus.Handle(core, l.recordStatus)
-	LookUpAddress.Handle(core, l.cfg.Addresses.FetchDocument)
 	FindConversation.Handle(core, c.findConversation)
 	CreateConversation.Handle(core, c.createConversation)
 	FindMessage.Handle(core, contentlink.View(l.cfg.Database, findMessage))
@@ -96,7 +93,7 @@ func (l *Link) Register(core *contentlink.Router, server *api.Server, service *s
 	RequestPresence.Handle(core, l.roster.recordRequest)
 	ExchangePresence.Handle(core, l.roster.exchangePresence)
 	l.roster.registerOperations(server)
-	api.Register(server, api.Operation("get-xmpp-gateway", http.MethodGet, "/xmpp", "Get your XMPP address and the state of the gateway"),
+	api.Register(server, api.Operation("get-xmpp-gateway", http.MethodGet, "/xmpp", "Get the domains and the state of the XMPP gateway"),
 		func(ctx context.Context, actor string, _ *struct{}) (*api.Body[wire.XMPPGateway], error) {
 			return api.Reply(l.describeGateway(ctx, actor))
 		})
@@ -142,16 +139,8 @@ func (l *Link) recordStatus(ctx context.Context, status Status) (obstacle string
 
 func (l *Link) describeGateway(ctx context.Context, actor string) (out wire.XMPPGateway, err error) {
 	status, err := contentlink.View(l.cfg.Database, readStatus)(ctx, struct{}{})
-	if err != nil || status.Domain == "" || wire.DomainOf(actor) != l.cfg.Organization {
+	if err != nil || status.Domain == "" || wire.DomainOf(actor) != l.cfg.Organization || wire.IsBot(actor) {
 		return out, err
 	}
-	document, err := l.cfg.Addresses.FetchDocument(ctx, issuer.Address{Organization: l.cfg.Organization, ID: api.CallerOf(ctx).Claims.Subject})
-	if err != nil {
-		return out, wire.Errorf(wire.CodeUnavailable, "the identity service is unreachable or needs an upgrade")
-	}
-	address, err := l.cfg.Addresses.VerifyDocument(document)
-	if err != nil || address.Email == "" {
-		return out, err
-	}
-	return wire.XMPPGateway{Address: status.MapEmail(address.Email).String(), Domains: status.Allowed, Connected: status.Connected}, nil
+	return wire.XMPPGateway{Domain: status.Domain, MailDomain: status.MailDomain, Domains: status.Allowed, Connected: status.Connected}, nil
 }

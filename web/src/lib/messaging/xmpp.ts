@@ -27,6 +27,12 @@ export function parseXmppAccount(account: string): string {
   }
 }
 
+/** Returns the address of the user with an email address (XEP-0106). */
+export function formatUserAddress(email: string, domain: string, mailDomain: string): string {
+  const local = email.endsWith(`@${mailDomain}`) ? email.slice(0, -mailDomain.length - 1) : email;
+  return `${local.replace(/[ "&'/:<>@\\]/g, (c) => `\\${c.charCodeAt(0).toString(16)}`)}@${domain}`;
+}
+
 export function parseUndelivered(value: unknown): Undelivered | undefined {
   const { condition, detail } = (value ?? {}) as Record<string, unknown>;
   return typeof condition === 'string' && typeof detail === 'string' ? { condition, detail } : undefined;

@@ -2,7 +2,6 @@ package xmpp
 
 import (
 	"context"
-	"crypto/rand"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -30,8 +29,6 @@ const (
 	startBurst    = 20
 	startInterval = time.Hour
 )
-
-var errWrongAddress = errors.New("the appliance has answered another request for an address")
 
 // conversation is a direct space whose members and addresses have been verified.
 type conversation struct {
@@ -99,27 +96,11 @@ func (s *conversationStore) lookUpUser(ctx context.Context, request issuer.Addre
 	if request.Email == "" && !issuer.IsAccountID(request.ID) {
 		return answer, errNoRecipient
 	}
-	request.Organization, request.Nonce = s.env.Domain, rand.Text()
-	document, err := xmpplink.LookUpAddress.Call(ctx, s.env.Core, request)
-	if err != nil {
-		return answer, err
+	err = s.runCommand(ctx, xmppcommand.LookUpAddress, xmppcommand.Input{ID: request.ID, Email: request.Email}, &answer)
+	if err == nil && (answer.ID == "" || answer.Email == "") {
+		return answer, errNoRecipient
 	}
-	if err := s.runCommand(ctx, xmppcommand.VerifyAddress, xmppcommand.Input{Document: document}, &answer); err != nil {
-		return answer, err
-	}
-	return answer, checkAnswer(request, answer)
-}
-
-func checkAnswer(request, answer issuer.Address) error {
-	switch {
-	case answer.Nonce != request.Nonce || answer.Organization != request.Organization:
-		return errWrongAddress
-	case answer.ID == "" || answer.Email == "":
-		return errNoRecipient
-	case answer.ID != request.ID && answer.Email != request.Email:
-		return errWrongAddress
-	}
-	return nil
+	return answer, err
 }
 
 // fetchResource refuses a space that the appliance has attributed to the wrong pair.

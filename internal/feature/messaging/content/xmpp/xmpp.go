@@ -3,7 +3,7 @@
 //
 // Guarantees:
 //   - A message goes only to the contact that the KMS lists in its space.
-//   - A user's address is the one that the identity service has signed.
+//   - A user's address comes from the identity service through the KMS, not from the appliance.
 //   - A message leaves the outbox when the server has processed it, or with a notice of its failure.
 //   - Only the process with the lease is connected.
 package xmpp

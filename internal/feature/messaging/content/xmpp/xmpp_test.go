@@ -1,12 +1,10 @@
 package xmpp
 
 import (
-	"errors"
 	"testing"
 
 	"github.com/sotto-edge/sotto/internal/feature/messaging/content/xmpp/component"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/envelope"
-	"github.com/sotto-edge/sotto/internal/issuer"
 	"github.com/sotto-edge/sotto/internal/kms/servicesettings"
 )
 
@@ -28,22 +26,6 @@ func TestSettings(t *testing.T) {
 		values[c.name] = c.value
 		if err := Schema.Validate(values); (err == nil) != c.valid {
 			t.Errorf("%s=%s: %v", c.name, c.value, err)
-		}
-	}
-}
-
-func TestAnswerMustMatchRequest(t *testing.T) {
-	alice := issuer.Address{Nonce: "1", Organization: "example.org", ID: "u_alice", Email: "alice@example.org"}
-	for request, want := range map[issuer.Address]error{
-		{Nonce: "1", Organization: "example.org", ID: alice.ID}:             nil,
-		{Nonce: "1", Organization: "example.org", Email: alice.Email}:       nil,
-		{Nonce: "2", Organization: "example.org", Email: alice.Email}:       errWrongAddress,
-		{Nonce: "1", Organization: "example.net", Email: alice.Email}:       errWrongAddress,
-		{Nonce: "1", Organization: "example.org", Email: "bob@example.org"}: errWrongAddress,
-		{Nonce: "1", Organization: "example.org", ID: "u_bob"}:              errWrongAddress,
-	} {
-		if err := checkAnswer(request, alice); !errors.Is(err, want) {
-			t.Errorf("%+v: got %v, want %v", request, err, want)
 		}
 	}
 }

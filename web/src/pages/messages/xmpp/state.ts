@@ -1,17 +1,21 @@
 // Loads the state of the XMPP gateway and the settings of a contact.
 
 import { useLayoutEffect } from 'preact/hooks';
+import { formatUserAddress } from '../../../lib/messaging/xmpp';
 import type { Messaging } from '../../../lib/schema';
 import { reloadQueries, useQuery } from '../../../ui/components/query';
-import { runAction, useMessaging } from '../context';
+import { runAction, useMessaging, useSelector } from '../context';
 
 const pollMs = 15_000;
 
 type Settings = Messaging['XMPPContact'];
 
-export function useGateway(): Messaging['XMPPGateway'] | undefined {
+/** Adds the user's own address, which the appliance does not know. */
+export function useGateway(): (Messaging['XMPPGateway'] & { address: string }) | undefined {
   const { transport } = useMessaging().client.services;
-  return useQuery(() => transport.attempt<Messaging['XMPPGateway']>('GET', '/xmpp'), [], pollMs).data;
+  const email = useSelector((client) => client.directory.get(client.account)?.email);
+  const gateway = useQuery(() => transport.attempt<Messaging['XMPPGateway']>('GET', '/xmpp'), [], pollMs).data;
+  return gateway && { ...gateway, address: email && gateway.domain ? formatUserAddress(email, gateway.domain, gateway.mailDomain ?? '') : '' };
 }
 
 export function useContact(account: string): [Settings | undefined, (change: Partial<Settings>) => Promise<void>] {
