@@ -77,3 +77,8 @@ func AllowsSender(list, address string) bool {
 		return entry == anyone || entry == address || entry[0] == '@' && strings.HasSuffix(address, entry)
 	})
 }
+
+// KeySuffix follows the name of a mail source in the client ID of its keys. No name ends with a space,
+// so it tells readers, on the KMS's authority, that the source is no webhook. A field of its own would
+// be dropped by a federated KMS of version 0.5.
+const KeySuffix = " "

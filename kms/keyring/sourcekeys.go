@@ -3,6 +3,7 @@ package keyring
 import (
 	"context"
 
+	"github.com/sotto-edge/sotto/internal/mailaddress"
 	"github.com/sotto-edge/sotto/internal/store"
 	"github.com/sotto-edge/sotto/kms/audit"
 	"github.com/sotto-edge/sotto/kms/seal"
@@ -110,6 +111,9 @@ func (s Sources) ensureKey(tx *store.Tx, r resourceRow, source sourceRow) (keyRo
 	key, now := seal.RandomKey(), store.Micros(k.now())
 	defer key.Wipe()
 	row := keyRow{id: wire.NewID().String(), creator: k.named(source.ID), client: source.Name, resource: r.id, created: now, bound: now}
+	if source.Mail {
+		row.client += mailaddress.KeySuffix
+	}
 	if row.box, err = k.cfg.Barrier.Wrap(tx, k.keyPlace(row.id), key); err != nil {
 		return row, err
 	}

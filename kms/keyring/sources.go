@@ -85,6 +85,9 @@ func validateSource(s wire.Source) error {
 	if s.Name != strings.TrimSpace(s.Name) || utf8.RuneCountInString(s.Name) > maxSourceName || strings.ContainsFunc(s.Name, isControl) {
 		return wire.Refuse(wire.StatusBadRequest, fmt.Sprintf("name: want 1 to %d characters, without control characters or surrounding spaces", maxSourceName))
 	}
+	if s.Mail && len(s.Name+mailaddress.KeySuffix) > wire.MaxName {
+		return wire.Refuse(wire.StatusBadRequest, fmt.Sprintf("name: want fewer than %d bytes", wire.MaxName))
+	}
 	if n := len(s.Secret.Expose()); n > 0 && n < minSourceSecret {
 		return wire.Refuse(wire.StatusBadRequest, fmt.Sprintf("secret: want at least %d random characters", minSourceSecret))
 	}

@@ -151,9 +151,11 @@ func TestMailSources(t *testing.T) {
 		r.consent(keyring.Mail)
 		created := must.Get(sources.CreateSource(ctx, alice, space.URI, in))(t)
 		must.Get(sources.CreateSource(ctx, alice, space.URI, hook))(t)
-		if got, _, err := sources.ReleaseMailKey(ctx, inbound, space.URI, in.Secret); err != nil || got.Senders != in.Senders {
-			t.Errorf("%+v, %v", got, err)
+		if got, key, err := sources.ReleaseMailKey(ctx, inbound, space.URI, in.Secret); err != nil || got.Senders != in.Senders || key.Client != "Inbox " {
+			t.Errorf("%+v, %q, %v", got, key.Client, err)
 		}
+		_, err = sources.CreateSource(ctx, alice, space.URI, newSource("Inbox ")) // a webhook that would pass for mail
+		expectStatus(wire.StatusBadRequest, err)
 		r.refused(wire.StatusForbidden, inbound, space.Current)
 		r.refused(wire.StatusForbidden, service(keyring.Mail), space.Current)
 

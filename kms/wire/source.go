@@ -11,7 +11,8 @@ import (
 const SourcePrefix = "src_"
 
 // Source writes to a resource without being a member, as an incoming webhook does. Its keys are bound
-// to the resource, but never current. In them, Key.User is its ID@DOMAIN and Key.Client its name.
+// to the resource, but never current. In them, Key.User is its ID@DOMAIN and Key.Client its name,
+// followed by a space if it is a mail address.
 type Source struct {
 	ID     string `json:"id"`
 	Name   string `json:"name"`

@@ -61,9 +61,8 @@ type Message struct {
 	Meeting  string   `json:"meeting,omitempty"` // URL of a meeting that the sender has started
 	Files    []File   `json:"files,omitempty"`
 
-	// Username and Mail are the claims of a source. Readers use Webhook, which OpenChecked sets.
+	// Username is the claim of a source. Readers use Webhook, which OpenChecked sets.
 	Username string              `json:"username,omitempty"`
-	Mail     bool                `json:"mail,omitempty"`
 	Webhook  *wire.WebhookSender `json:"-"`
 }
 

@@ -1,7 +1,10 @@
 package envelope
 
 import (
+	"strings"
+
 	"github.com/sotto-edge/sotto/internal/feature/messaging/wire"
+	"github.com/sotto-edge/sotto/internal/mailaddress"
 	kmswire "github.com/sotto-edge/sotto/kms/wire"
 )
 
@@ -31,10 +34,11 @@ func OpenChecked(key kmswire.Key, in Context, data []byte, content any) error {
 	}
 	if m, isMessage := content.(*Message); isMessage && kmswire.IsSource(key.User) {
 		username, limit := []rune(m.Username), maxMailAuthor
-		if !m.Mail {
+		name, isMail := strings.CutSuffix(key.Client, mailaddress.KeySuffix)
+		if !isMail {
 			m.Files, limit = nil, maxUsername
 		}
-		sender := wire.WebhookSender{Name: key.Client, Username: string(username[:min(len(username), limit)]), Mail: m.Mail}
+		sender := wire.WebhookSender{Name: name, Username: string(username[:min(len(username), limit)]), Mail: isMail}
 		*m = Message{Text: m.Text, Files: m.Files, Webhook: &sender}
 	}
 	return nil

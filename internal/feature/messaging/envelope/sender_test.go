@@ -40,10 +40,11 @@ func TestOpenCheckedBindsSourceToItsKey(t *testing.T) {
 func TestOpenCheckedKeepsOnlyTheFilesOfMail(t *testing.T) {
 	key := kmswire.Key{Material: must.Get(kmswire.NewMaterial(make([]byte, 32)))(t), User: "src_aaaaaaaaaaaaaaaa@example.org"}
 	in := Context{Purpose: ForMessage, Sender: key.User}
-	for _, isMail := range []bool{false, true} {
+	for client, isMail := range map[string]bool{"Inbox": false, "Inbox ": true} {
+		key.Client = client // it decides, whatever the message claims
 		var got Message
-		data := must.Get(Seal(key.Material.Expose(), in, Message{Mail: isMail, Files: []File{{Name: "a"}}, Meeting: "https://m"}))(t)
-		if err := OpenChecked(key, in, data, &got); err != nil || got.Webhook.Mail != isMail || (got.Files != nil) != isMail || got.Meeting != "" {
+		data := must.Get(Seal(key.Material.Expose(), in, map[string]any{"mail": !isMail, "files": []File{{Name: "a"}}, "meeting": "https://m"}))(t)
+		if err := OpenChecked(key, in, data, &got); err != nil || *got.Webhook != (wire.WebhookSender{Name: "Inbox", Mail: isMail}) || (got.Files != nil) != isMail || got.Meeting != "" {
 			t.Errorf("mail %t: %+v, %v", isMail, got, err)
 		}
 	}

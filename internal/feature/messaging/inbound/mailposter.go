@@ -125,7 +125,7 @@ func (p poster) postMail(ctx context.Context, c credential, in incomingMail) (er
 		return mailOutcome(outcomeDuplicate)
 	}
 	defer u.cancelUnclaimed(ctx)
-	content := envelope.Message{Text: in.Text, Username: in.From.String(), Mail: true}
+	content := envelope.Message{Text: in.Text, Username: in.From.String()}
 	for i, f := range in.Files {
 		file, err := u.uploadFile(ctx, f, in.previews[i])
 		if err != nil {

@@ -3,6 +3,7 @@ import { deriveContentKey, seal } from './envelope';
 import type { Context } from './envelope';
 import { Keyring } from './keyring';
 import { decryptMessage } from './message';
+import { restrictPlaintext } from './source';
 
 const [source, member] = ['src_aaaaaaaaaaaaaaaa@example.org', 'u_a@example.org'];
 const id = '00000000-0000-4000-8000-000000000001';
@@ -34,4 +35,10 @@ test.each<[string, Partial<Context>]>([
   const { keyring, content } = await encrypt(userId, context);
   expect(await keyring.open(context, content)).toBeNull();
   await expect(keyring.seal(context, plaintext)).rejects.toThrow();
+});
+
+test('only the KMS tells mail from a webhook', () => {
+  const files = [{ name: 'a' }];
+  expect(restrictPlaintext({ text: 'a', files, mail: true }, { userId: source, clientId: 'Inbox' })).toEqual({ text: 'a', webhook: { name: 'Inbox' } });
+  expect(restrictPlaintext({ text: 'a', files }, { userId: source, clientId: 'Inbox ' })).toEqual({ text: 'a', files, webhook: { name: 'Inbox', mail: true } });
 });

@@ -6,7 +6,7 @@ import type { Context, Plaintext } from './envelope';
 const maxUsername = 80;
 const maxMailAuthor = 320;
 
-/** The creator of a key, according to the KMS. A source's `clientId` is its name. */
+/** The creator of a key, according to the KMS. A source's `clientId` is its name, followed by a space if it is a mail address. */
 export interface KeyOrigin { readonly userId?: string; readonly clientId?: string }
 
 export const isSource = (account = ''): boolean => /^src_[a-z2-7]{16}(@|$)/.test(account);
@@ -20,7 +20,7 @@ export function allowsKey({ sender, purpose, thread, revision }: Context, { user
 export function restrictPlaintext(plaintext: Plaintext | null, { userId, clientId = '' }: KeyOrigin): Plaintext | null {
   if (!plaintext || !isSource(userId)) return plaintext;
   const { text, username, files } = plaintext;
-  const mail = plaintext['mail'] === true;
+  const mail = clientId.endsWith(' ');
   const claimed = typeof username === 'string' && username ? { username: Array.from(username).slice(0, mail ? maxMailAuthor : maxUsername).join('') } : {};
-  return { text, ...(mail && { files }), webhook: { name: clientId, ...claimed, ...(mail && { mail }) } };
+  return { text, ...(mail && { files }), webhook: { name: clientId.trimEnd(), ...claimed, ...(mail && { mail }) } };
 }
