@@ -2,6 +2,10 @@
 //
 // A contact's account spells out its JID, so the KMS's member list alone says where the messages of a
 // conversation go. Each JID has exactly one account.
+//
+// Package mellium.im/xmpp/jid prepares addresses. Its JID is not comparable, so this package has its own
+// for map keys. Its XEP-0106 transformers are not used: in v0.22.0, Unescape reads the digits of
+// `alice\40example.com` at the wrong offset, and returns another address.
 package xmppaddr
 
 import (
@@ -10,8 +14,7 @@ import (
 	"net/url"
 	"strings"
 
-	"golang.org/x/net/idna"
-	"golang.org/x/text/secure/precis"
+	"mellium.im/xmpp/jid"
 )
 
 // Organization is the domain of the accounts of all contacts.
@@ -37,20 +40,17 @@ func (j JID) String() string {
 	return j.Local + "@" + j.Domain
 }
 
-// Parse normalizes an address and drops its resourcepart.
-func Parse(text string) (j JID, err error) {
+// Parse normalizes an address. It drops the resourcepart unchecked, because servers that use stringprep
+// (RFC 6122) accept some that RFC 7622 does not. It refuses an IPv6 literal, which has many spellings,
+// and a domain with an empty label.
+func Parse(text string) (JID, error) {
 	if len(text) > maxJIDBytes {
 		return JID{}, ErrMalformed
 	}
-	j.Domain, _, _ = strings.Cut(text, "/")
-	if local, domain, found := strings.Cut(j.Domain, "@"); found {
-		if j.Local, err = precis.UsernameCaseMapped.String(local); err != nil || j.Local == "" || strings.ContainsAny(j.Local, reserved) {
-			return JID{}, ErrMalformed
-		}
-		j.Domain = domain
-	}
-	j.Domain, err = idna.Lookup.ToUnicode(strings.ToValidUTF8(strings.TrimSuffix(j.Domain, "."), "@"))
-	if err != nil || strings.Contains("."+j.Domain+".", "..") {
+	bare, _, _ := strings.Cut(text, "/")
+	prepared, err := jid.Parse(bare)
+	j := JID{prepared.Localpart(), prepared.Domainpart()}
+	if err != nil || strings.Contains(j.Domain, ":") || strings.Contains("."+j.Domain+".", "..") {
 		return JID{}, ErrMalformed
 	}
 	return j, nil

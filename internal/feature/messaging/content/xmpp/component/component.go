@@ -2,6 +2,11 @@
 //
 // Call [Dial], and then [Conn.ReadStanza] from one goroutine. A stanza beyond the limits is skipped, so
 // that no remote user can end the connection that all conversations share.
+//
+// The packages component and stanza of mellium.im/xmpp v0.22.0 do not give that guarantee. Its session
+// ends at any element of the streams namespace, also inside a contact's message, and it limits neither
+// the size nor the depth of a stanza. Its stanza types cannot be decoded if an address fails RFC 7622,
+// which the gateway must answer with an error.
 package component
 
 import (

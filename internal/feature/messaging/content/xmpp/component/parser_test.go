@@ -13,6 +13,7 @@ func TestLimits(t *testing.T) {
 		nest(MaxDepth - 1): nil, nest(MaxDepth): ErrLimit, nest(30_000): ErrLimit,
 		strings.Repeat("<a/>", MaxElements-1): nil, strings.Repeat("<a/>", MaxElements): ErrLimit,
 		strings.Repeat("x", MaxStanzaBytes): ErrLimit, strings.Repeat("x", maxSkippedBytes): errEndless,
+		"<error xmlns='" + nsStreams + "'/>": nil,
 		"<!DOCTYPE a>": errMalformed, "&secret;": errMalformed, "<a>": errMalformed,
 	} {
 		p := newParser(strings.NewReader("<message id='1'>" + content + "</message> <iq/>"))
