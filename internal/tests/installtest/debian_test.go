@@ -221,3 +221,22 @@ func TestUnitsFromTarball(t *testing.T) {
 			echo $unit $(grep -E '^(Rss|Pss):' /proc/$(systemctl show --value -p MainPID $unit)/smaps_rollup)
 		done`))
 }
+
+// TestInboundUnitGetsPort25 turns mail on and off while the unit is running for webhooks.
+func TestInboundUnitGetsPort25(t *testing.T) {
+	m, _ := installPackage(t)
+	m.configure("")
+	m.run("systemctl start sotto")
+	const (
+		capabilities = "grep CapEff /proc/$(systemctl show --value -p MainPID sotto@inbound)/status"
+		none, onlyNetBindService = "0000000000000000", "0000000000000400"
+	)
+	m.await("sotto ctl settings set --restart messaging.inbound_listen=" + inboundAddress)
+	awaitAdmin(t, "/readyz", "inbound: ready")
+	m.await(capabilities, none)
+	m.await("sotto ctl settings set --restart messaging.inbound_smtp_listen=:25")
+	m.await("head -1 < /dev/tcp/127.0.0.1/25", "220 ")
+	m.await(capabilities, onlyNetBindService)
+	m.await("sotto ctl settings set --restart messaging.inbound_smtp_listen=")
+	m.await(capabilities, none)
+}
