@@ -7,12 +7,12 @@ import (
 
 func TestAccounts(t *testing.T) {
 	for address, want := range map[string]string{
-		"Bob@Example.NET./a@b": "x_bob:40example.net@xmpp.invalid",
-		"a+b~%@example.net":    "x_a:2bb:7e:25:40example.net@xmpp.invalid",
-		"花@example.net":        "x_:e8:8a:b1:40example.net@xmpp.invalid",
+		"Bob@Example.NET./a@b":      "x_bob:40example.net@xmpp.invalid",
+		"a+b~%@example.net":         "x_a:2bb:7e:25:40example.net@xmpp.invalid",
+		"花@example.net":             "x_:e8:8a:b1:40example.net@xmpp.invalid",
 		"Ｂob@xn--bcher-kva.example": "x_bob:40b:c3:bccher.example@xmpp.invalid",
-		"a@[::1]": "", "a@b..c": "", "a@\xff": "", "a＠b@c": "",
-		"example.net":          "", "@example.net": "", "a@": "", "a b@c": "", "a@b@c": "", "a\u202e@c": "", strings.Repeat("a", 250) + "@c": "",
+		"a@[::1]":                   "", "a@b..c": "", "a@\xff": "", "a＠b@c": "",
+		"example.net": "", "@example.net": "", "a@": "", "a b@c": "", "a@b@c": "", "a\u202e@c": "", strings.Repeat("a", 250) + "@c": "",
 	} {
 		j, _ := Parse(address)
 		if got, _ := FormatAccount(j); got != want {

@@ -12,8 +12,8 @@ const (
 
 // Input is the input of both commands.
 type Input struct {
-	ID string `json:"id,omitempty"`
-	Email string `json:"email,omitempty"`
-	User     string `json:"user,omitempty"`
-	Contact  string `json:"contact,omitempty"`
+	ID      string `json:"id,omitempty"`
+	Email   string `json:"email,omitempty"`
+	User    string `json:"user,omitempty"`
+	Contact string `json:"contact,omitempty"`
 }

@@ -228,7 +228,7 @@ func TestInboundUnitGetsPort25(t *testing.T) {
 	m.configure("")
 	m.run("systemctl start sotto")
 	const (
-		capabilities = "grep CapEff /proc/$(systemctl show --value -p MainPID sotto@inbound)/status"
+		capabilities             = "grep CapEff /proc/$(systemctl show --value -p MainPID sotto@inbound)/status"
 		none, onlyNetBindService = "0000000000000000", "0000000000000400"
 	)
 	m.await("sotto ctl settings set --restart messaging.inbound_listen=" + inboundAddress)

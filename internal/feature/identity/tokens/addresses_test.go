@@ -26,11 +26,11 @@ func TestOnlyTheKMSLooksUpAddresses(t *testing.T) {
 	altered := genuine
 	altered.ID = "u_bob"
 	for name, accepted := range map[string]bool{
-		"another key": isSignedByKMS(signRequest("example.org"), genuine.Chain, now),
+		"another key":          isSignedByKMS(signRequest("example.org"), genuine.Chain, now),
 		"another organization": isSignedByKMS(foreign, foreign.Chain, now),
-		"another account": isSignedByKMS(altered, genuine.Chain, now),
-		"no roots": isSignedByKMS(genuine, nil, now),
-		"an old time": isSignedByKMS(genuine, genuine.Chain, now.Add(2*maxKMSClockSkew)),
+		"another account":      isSignedByKMS(altered, genuine.Chain, now),
+		"no roots":             isSignedByKMS(genuine, nil, now),
+		"an old time":          isSignedByKMS(genuine, genuine.Chain, now.Add(2*maxKMSClockSkew)),
 	} {
 		if accepted {
 			t.Errorf("a request with %s is accepted", name)

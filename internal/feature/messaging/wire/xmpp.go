@@ -9,10 +9,10 @@ const (
 
 // XMPPGateway describes the gateway to a user.
 type XMPPGateway struct {
-	Domain string `json:"domain,omitempty" doc:"Domain of users' XMPP addresses. Absent unless the gateway is running."`
-	MailDomain string `json:"mailDomain,omitempty" doc:"Email domain that is omitted from those addresses."`
-	Domains   []string `json:"domains,omitempty" doc:"Domains of the contacts that it reaches, or * for all."`
-	Connected bool     `json:"connected" doc:"It is connected to the XMPP server."`
+	Domain     string   `json:"domain,omitempty" doc:"Domain of users' XMPP addresses. Absent unless the gateway is running."`
+	MailDomain string   `json:"mailDomain,omitempty" doc:"Email domain that is omitted from those addresses."`
+	Domains    []string `json:"domains,omitempty" doc:"Domains of the contacts that it reaches, or * for all."`
+	Connected  bool     `json:"connected" doc:"It is connected to the XMPP server."`
 }
 
 // XMPPContact holds a user's settings for a contact.

@@ -18,13 +18,13 @@ func TestOnlyOutagesDelayIncomingStanzas(t *testing.T) {
 		store := newConversationStore(content.Env{Log: slog.New(slog.DiscardHandler)}, settings{})
 		for failure, want := range map[error]*stanzaError{
 			kmswire.Refuse(kmswire.StatusBadRequest, "account_gone"): errNoRecipient,
-			kmswire.Refuse(kmswire.StatusForbidden, ""): errTemporary,
-			kmswire.Refuse(kmswire.StatusConflict, "no consent"): errTemporary,
-			kmswire.Refuse(kmswire.StatusTooMany, ""): errRate,
-			wire.Errorf(wire.CodeRateLimited, "daily limit"): errRate,
-			kmswire.Refuse(kmswire.StatusUnavailable, "sealed"): nil,
-			kmswire.Refuse(kmswire.StatusReset, ""): nil,
-			wire.Errorf(wire.CodeStaleEpoch, "new key"): nil,
+			kmswire.Refuse(kmswire.StatusForbidden, ""):              errTemporary,
+			kmswire.Refuse(kmswire.StatusConflict, "no consent"):     errTemporary,
+			kmswire.Refuse(kmswire.StatusTooMany, ""):                errRate,
+			wire.Errorf(wire.CodeRateLimited, "daily limit"):         errRate,
+			kmswire.Refuse(kmswire.StatusUnavailable, "sealed"):      nil,
+			kmswire.Refuse(kmswire.StatusReset, ""):                  nil,
+			wire.Errorf(wire.CodeStaleEpoch, "new key"):              nil,
 			io.EOF: nil,
 		} {
 			start := time.Now()

@@ -14,7 +14,7 @@ func TestLimits(t *testing.T) {
 		strings.Repeat("<a/>", MaxElements-1): nil, strings.Repeat("<a/>", MaxElements): ErrLimit,
 		strings.Repeat("x", MaxStanzaBytes): ErrLimit, strings.Repeat("x", maxSkippedBytes): errEndless,
 		"<error xmlns='" + nsStreams + "'/>": nil,
-		"<!DOCTYPE a>": errMalformed, "&secret;": errMalformed, "<a>": errMalformed,
+		"<!DOCTYPE a>":                       errMalformed, "&secret;": errMalformed, "<a>": errMalformed,
 	} {
 		p := newParser(strings.NewReader("<message id='1'>" + content + "</message> <iq/>"))
 		stanza, err := p.readStanza()
