@@ -52,9 +52,11 @@ func checkNewListener(l listenAddress, open, wanted []listenAddress, dir string)
 	if i := slices.IndexFunc(wanted, func(other listenAddress) bool { return other.key != l.key && l.overlaps(other) }); i >= 0 {
 		return fmt.Errorf("%s port %s is also that of %s", strings.ToUpper(l.network), l.port, wanted[i].key)
 	}
-	// A service with its own user lacks the appliance's right to the low ports.
+	// A service with its own user lacks the appliance's right to the low ports. The inbound service
+	// is given port 25.
 	hasOwnUser := !strings.HasPrefix(l.key, "turn.") && (os.Geteuid() == 0 || datadir.IsSeparated(dir))
-	if port, _ := strconv.Atoi(l.port); hasOwnUser && port > 0 && port < 1024 {
+	isGranted := l.key == "messaging.inbound_smtp_listen" && l.port == "25"
+	if port, _ := strconv.Atoi(l.port); hasOwnUser && !isGranted && port > 0 && port < 1024 {
 		return errors.New("want a port from 1024, because the service has no privileges")
 	}
 	if slices.ContainsFunc(open, l.overlaps) { // it is released first
