@@ -76,7 +76,7 @@ func TestIncomingMailUnderPoliciesAndAfterRestore(t *testing.T) {
 	await(t, events, func(e *messaging.PreviewEvent) bool { return e.Sequence == first.Sequence })
 	awaitAlerts(t, carol, fmt.Sprintf("acme flag %d.0 code-name", first.Sequence))
 	awaitHits(t, l.Admin, "quarterly", first.Text)
-	page := must.Get(carol.Compliance().Search(must.Context(t), messaging.DiscoveryQuery{Spaces: []string{space.ID()}, Text: "quarterly"}))(t)
+	page := must.Get(carol.Compliance().Search(must.Context(t), messaging.DiscoveryQuery{Spaces: []string{space.ID()}, Text: "quarterly ann@example.org"}))(t)
 	if len(page.Records) != 1 || *page.Records[0].Webhook != *first.Webhook || len(page.Records[0].Files) != 2 {
 		t.Errorf("eDiscovery finds %+v", page.Records)
 	}

@@ -57,6 +57,9 @@ func matchesKeywords(keywords terms.Expression, r wire.Record) bool {
 	for _, f := range r.Files {
 		text += "\n" + f.Name
 	}
+	if r.Webhook != nil && r.Webhook.Mail { // the From field is no account, so no filter selects it
+		text += "\n" + r.Webhook.Username
+	}
 	return keywords.Match(text)
 }
 
