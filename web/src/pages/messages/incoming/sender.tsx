@@ -23,7 +23,7 @@ export function WebhookSender({ webhook }: Pick<Message, 'webhook'>): VNode {
     <>
       <span class="avatar webhook-avatar" aria-hidden="true"><Icon name="link" /></span>
       {webhook && <strong><bdi>{webhook.name}</bdi></strong>}
-      <span class="msg-tag webhook" title={t('tag.help')}>{t('tag')}</span>
+      <span class="msg-tag webhook" title={webhook && t('tag.help')}>{t(webhook ? 'tag' : 'unknownSender')}</span>
       {webhook?.username && webhook.username !== webhook.name && <bdi class="help webhook-username">{webhook.username}</bdi>}
     </>
   );
