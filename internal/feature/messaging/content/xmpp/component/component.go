@@ -24,7 +24,10 @@ import (
 
 const timeout = 10 * time.Second
 
-var errUnresponsive = errors.New("the server does not answer")
+var (
+	errUnresponsive = errors.New("the server does not answer")
+	errPingLost     = fmt.Errorf("%w, or routes stanzas to a second connection of this component (docs/xmpp.md#ejabberd)", errUnresponsive)
+)
 
 // Config configures Dial.
 type Config struct {
@@ -136,7 +139,7 @@ func (c *Conn) SendConfirmed(stanzas ...Element) error {
 	case <-time.After(timeout):
 	}
 	if _, missing := c.pings.LoadAndDelete(id); missing {
-		return c.abortStream(errUnresponsive)
+		return c.abortStream(errPingLost)
 	}
 	return nil
 }
