@@ -65,6 +65,8 @@ test('mail reaches a space from the consent until the space is deleted (BT11)', 
   assert.match(await deliver(address, '--data', `@${sample}`), /OK: queued/)
   await alice.row('（最終版）.csv')
   await review(alice, 'messages')
+  await alice.act('New logo', 'message-menu', 'delete', 'confirm')
+  await alice.see('.msg-tag', 'Webhook or email')
 
   const phone = await Device.open(lab.browser, lab.server, administrator.name, '/messages', { viewport: { width: 390, height: 780 }, scheme: 'dark', locale: 'ja' })
   await phone.signIn()

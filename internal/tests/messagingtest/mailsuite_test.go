@@ -76,6 +76,7 @@ func TestIncomingMailUnderPoliciesAndAfterRestore(t *testing.T) {
 	await(t, events, func(e *messaging.PreviewEvent) bool { return e.Sequence == first.Sequence })
 	awaitAlerts(t, carol, fmt.Sprintf("acme flag %d.0 code-name", first.Sequence))
 	awaitHits(t, l.Admin, "quarterly", first.Text)
+	awaitHits(t, l.Admin, "ann@example.org", first.Text)
 	page := must.Get(carol.Compliance().Search(must.Context(t), messaging.DiscoveryQuery{Spaces: []string{space.ID()}, Text: "quarterly ann@example.org"}))(t)
 	if len(page.Records) != 1 || *page.Records[0].Webhook != *first.Webhook || len(page.Records[0].Files) != 2 {
 		t.Errorf("eDiscovery finds %+v", page.Records)
@@ -157,4 +158,17 @@ func checkLargeMail(t *testing.T, server, to string, space *messaging.Space) {
 	body = body[4096:]
 	exchange(fmt.Sprintf("%sBDAT %d\r\n%sBDAT %d LAST\r\n%sNOOP", start, len(header), header, len(body), body), 250, 250, 250, 250, 250)
 	expectFile(t, space, readLastMessage(t, space).Files[0], []byte(body))
+}
+
+// The manual's command works although the service runs as its own user.
+func TestMailOnPort25(t *testing.T) {
+	suite.Require(t, suite.Services)
+	suite.RequireRoot(t)
+	t.Parallel()
+	smtp, site := newMailer(t, "127.0.0.25:25"), messaginglab.Start(t, "")
+	if _, err := site.Ctl(must.Context(t), "settings", "set", "messaging.inbound_smtp_listen=127.0.0.25:587"); !strings.Contains(fmt.Sprint(err), "from 1024") {
+		t.Errorf("another privileged port: %v", err)
+	}
+	runCtl(t, site, "settings", "set", "--restart", "messaging.inbound_smtp_listen="+smtp.server)
+	must.Eventually(t, func() error { return smtp.check("550 5.1.1", "nobody@example.org") })
 }
