@@ -85,7 +85,7 @@ func Prepare(cfg Config) error {
 		file := filepath.Join(cfg.SpecDir, spec.Name+".json")
 		err := cfg.prepareService(spec, file, core)
 		// An upgrade of the binary alone adds no user, and turning the service on must not stop the appliance.
-		if _, noUser := errors.AsType[user.UnknownUserError](err); noUser && spec.Name == "inbound" {
+		if _, noUser := errors.AsType[user.UnknownUserError](err); noUser && (spec.Name == "inbound" || spec.Name == "captions") {
 			cfg.Log.Error("service cannot start; install this version's systemd files", "process", spec.Name, "err", err)
 			continue
 		} else if err != nil {
@@ -203,8 +203,10 @@ func separate(data string, log *slog.Logger) (err error) {
 // account is a Unix user and its primary group.
 type account struct{ uid, gid int }
 
+var lookupUser = user.Lookup // tests replace it
+
 func lookupAccount(name string) (a account, err error) {
-	u, err := user.Lookup(name)
+	u, err := lookupUser(name)
 	if err != nil {
 		return a, fmt.Errorf("%w; run systemd-sysusers to create it", err)
 	}

@@ -4,10 +4,12 @@ import (
 	"errors"
 	"log/slog"
 	"os"
+	"os/user"
 	"path/filepath"
 	"syscall"
 	"testing"
 
+	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/internal/datadir"
 	"github.com/sotto-edge/sotto/internal/lab/suite"
 )
@@ -19,6 +21,27 @@ func createFiles(t *testing.T, paths ...string) {
 		if err := errors.Join(os.MkdirAll(filepath.Dir(path), 0o755), os.WriteFile(path, nil, 0o644), os.Chmod(path, 0o644)); err != nil {
 			t.Fatal(err)
 		}
+	}
+}
+
+func TestMissingCaptionsUserDoesNotStopAppliance(t *testing.T) {
+	suite.RequireRoot(t)
+	t.Cleanup(func() { lookupUser = user.Lookup })
+	asked := false
+	lookupUser = func(name string) (*user.User, error) {
+		if name == "sotto-captions" {
+			asked = true
+			return nil, user.UnknownUserError(name)
+		}
+		return &user.User{Uid: "0", Gid: "0"}, nil
+	}
+	cfg := Config{Appliance: config.Default(), DataDir: filepath.Join(t.TempDir(), "sotto"), SpecDir: t.TempDir(), Log: slog.New(slog.DiscardHandler)}
+	cfg.Appliance.Captions.Connector = true
+	if err := Prepare(cfg); err != nil || !asked {
+		t.Fatalf("error %v, user looked up: %t", err, asked)
+	}
+	if _, err := os.Stat(filepath.Join(cfg.SpecDir, "captions.json")); err == nil {
+		t.Error("the unit would start without its user")
 	}
 }
 
