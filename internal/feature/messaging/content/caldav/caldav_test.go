@@ -37,6 +37,19 @@ func TestRequestsStayOnTheServer(t *testing.T) {
 	}
 }
 
+func TestDiscoverOmitsReadOnlyCalendars(t *testing.T) {
+	const read = "<privilege><read/></privilege>"
+	for privileges, want := range map[string]int{"": 1, read: 0, read + "<privilege><write/></privilege>": 1, "<privilege><all/></privilege>": 1} {
+		c := startServer(t, func(w http.ResponseWriter, _ *http.Request) {
+			fmt.Fprint(w, formatMultistatus("/", "<current-user-principal><href>/</href></current-user-principal><C:calendar-home-set><href>/</href></C:calendar-home-set>"+
+				"<resourcetype><C:calendar/></resourcetype><current-user-privilege-set>"+privileges+"</current-user-privilege-set>"))
+		})
+		if got := must.Get(c.Discover(t.Context()))(t).Calendars; len(got) != want {
+			t.Errorf("%q: got %v, want %d calendars", privileges, got, want)
+		}
+	}
+}
+
 // An unusable response must not look like an empty calendar, which would release the user's meetings.
 func TestUnusableResponsesFail(t *testing.T) {
 	for _, body := range []string{

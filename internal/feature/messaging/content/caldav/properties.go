@@ -20,6 +20,7 @@ type resource struct {
 	Name       string      `xml:"propstat>prop>displayname"`
 	IsCalendar *struct{}   `xml:"propstat>prop>resourcetype>calendar"`
 	Components []component `xml:"propstat>prop>supported-calendar-component-set>comp"`
+	Privileges []privilege `xml:"propstat>prop>current-user-privilege-set>privilege"`
 	Principal  string      `xml:"propstat>prop>current-user-principal>href"`
 	Home       string      `xml:"propstat>prop>calendar-home-set>href"`
 	Addresses  []string    `xml:"propstat>prop>calendar-user-address-set>href"`
@@ -31,6 +32,21 @@ type resource struct {
 
 type component struct {
 	Name string `xml:"name,attr"`
+}
+
+type privilege struct {
+	Names []xml.Name `xml:",any"`
+}
+
+// acceptsEvents takes a property that the server does not report for no restriction.
+func (r resource) acceptsEvents() bool {
+	allowsWriting := func(p privilege) bool { // RFC 3744 §3
+		return slices.ContainsFunc(p.Names, func(n xml.Name) bool {
+			return slices.Contains([]string{"all", "write", "write-content", "bind"}, n.Local)
+		})
+	}
+	return r.IsCalendar != nil && (len(r.Components) == 0 || slices.Contains(r.Components, component{"VEVENT"})) &&
+		(len(r.Privileges) == 0 || slices.ContainsFunc(r.Privileges, allowsWriting))
 }
 
 // parseMultistatus drops the characters that XML forbids, so that one event cannot hide all others.
@@ -92,7 +108,7 @@ type Principal struct {
 	Addresses []string   `json:"addresses"` // by which events name the user (RFC 6638 §2.4.1)
 }
 
-// Discover finds the user's calendars (RFC 6764 §6).
+// Discover finds the user's writable calendars (RFC 6764 §6).
 func (c Client) Discover(ctx context.Context) (p Principal, err error) {
 	found, err := c.findProperties(ctx, "", "0", "<current-user-principal/>")
 	if err == nil && found[0].Principal == "" || errors.Is(err, ErrNotFound) || errors.Is(err, ErrRefused) || errors.Is(err, errNotWebDAV) {
@@ -105,9 +121,9 @@ func (c Client) Discover(ctx context.Context) (p Principal, err error) {
 		return p, cmp.Or(err, ErrNotFound)
 	}
 	p = Principal{Calendars: []Calendar{}, Addresses: append([]string{}, found[0].Addresses...)}
-	found, err = c.findProperties(ctx, found[0].Home, "1", "<resourcetype/><displayname/><C:supported-calendar-component-set/>")
+	found, err = c.findProperties(ctx, found[0].Home, "1", "<resourcetype/><displayname/><current-user-privilege-set/><C:supported-calendar-component-set/>")
 	for _, r := range found {
-		if r.IsCalendar != nil && (len(r.Components) == 0 || slices.Contains(r.Components, component{"VEVENT"})) {
+		if r.acceptsEvents() {
 			p.Calendars = append(p.Calendars, Calendar{strings.TrimSuffix(r.Path, "/") + "/", cmp.Or(r.Name, r.Path)})
 		}
 	}
