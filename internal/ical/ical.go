@@ -2,6 +2,16 @@
 //
 // [Append] writes an event. [Parse] reads one so that an edit leaves all other bytes as they are, and
 // [ListOccurrences] expands it in a bounded number of steps.
+//
+// Anyone who sends an invitation supplies input, and edits go back into users' own calendars. That rules
+// out github.com/emersion/go-ical (commit 439c63c):
+//   - Its decoder panics on a parameter such as CN="A"B, takes time quadratic in the length of a
+//     parameter, and does not limit nesting.
+//   - It ignores VTIMEZONE, so it cannot read the times of testdata/outlook.ics and thunderbird.ics. It
+//     also refuses an EXDATE with several values.
+//   - Its encoder reorders properties, does not fold lines (RFC 5545 §3.1), and refuses an empty feed.
+//   - Its recurrence library, rrule-go, has no limit on steps: it searches until the year 9999 for
+//     FREQ=DAILY;BYMONTH=2;BYMONTHDAY=30, whatever UNTIL and the requested interval are.
 package ical
 
 import (

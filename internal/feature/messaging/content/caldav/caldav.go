@@ -4,6 +4,13 @@
 //   - Requests go only to the origin of Client.Server, whatever its responses name.
 //   - Every write is conditional, so it cannot overwrite a change that the caller has not seen.
 //   - Errors contain neither paths nor calendar data, so they may be logged.
+//
+// The CalDAV client of github.com/emersion/go-webdav v0.8.0 cannot replace it:
+//   - It passes every event through go-ical (see package ical), so one malformed invitation makes
+//     QueryCalendar panic. A control character in one event fails the whole query.
+//   - It cannot request calendar-user-address-set, which tells the user's events from invitations, or
+//     getctag. Its general PROPFIND is internal, so discovery would need this package's as well.
+//   - It does not limit the size of a multistatus, and its errors quote response bodies.
 package caldav
 
 import (
