@@ -83,6 +83,19 @@ func Parse(data []byte) (*Component, error) {
 	return nil, errors.New("ical: END:VCALENDAR is missing")
 }
 
+// ScanProperties returns the properties of a name from all components, also of an object that Parse
+// refuses. A malformed content line that starts with the name gives the zero Property.
+func ScanProperties(text, name string) (list []Property) {
+	for text != "" {
+		raw := cutContentLine(text)
+		text = text[len(raw):]
+		if p, err := parseProperty(raw); p.Name == name || err != nil && strings.HasPrefix(strings.ToUpper(Unfold(raw)), name) {
+			list = append(list, p)
+		}
+	}
+	return list
+}
+
 const leadingSpace = "\ufeff\r\n\t "
 
 // cutContentLine returns the first content line, with its continuations and the adjacent empty lines.

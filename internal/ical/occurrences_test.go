@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"fmt"
 	"os"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -137,6 +138,7 @@ func FuzzParse(f *testing.F) {
 		f.Add([]byte(readDialect(f, name)))
 	}
 	f.Fuzz(func(t *testing.T, data []byte) {
+		organizers := ScanProperties(string(data), "ORGANIZER")
 		object, err := Parse(data)
 		if err != nil {
 			return
@@ -146,6 +148,9 @@ func FuzzParse(f *testing.F) {
 		}
 		_, _ = summarizeObject(string(data)) // must return
 		for _, event := range object.ListChildren("VEVENT") {
+			if p := event.GetProperty("ORGANIZER"); p.Name != "" && !slices.Contains(organizers, p) {
+				t.Fatal("ScanProperties misses an organizer")
+			}
 			event.SetText("LOCATION", "link")
 		}
 		if _, err := Parse(object.Encode()); err != nil && len(data) < maxLines {

@@ -210,6 +210,36 @@ func TestKeywordEventsInCluster(t *testing.T) {
 	}
 }
 
+func TestInvitationCannotMoveMeeting(t *testing.T) {
+	suite.Require(t, suite.Services)
+	alice, bob := prepareSite(t, messaginglab.Start(t, ""))
+	must.Succeed(t, alice.site.EnableService(must.Context(t), wire.CalendarService))
+	bob.putEvent("own.ics", "SUMMARY:Own", "LOCATION:@sotto")
+	bob.connectCalendar(radicaletest.Password)
+	room := roomPattern.FindStringSubmatch(bob.awaitObject("own.ics", "/m/"))[1]
+	link, carol, day5 := alice.site.URL+"/m/"+room, "ORGANIZER:mailto:carol@mail.example", formatDay(5, "20060102")
+
+	t.Log("earlier invitations have the link: one from Sotto, one from a calendar, and an unreadable one")
+	alice.scheduleMeeting(newRequest("See "+link), bob.id)
+	bob.awaitObject("", "SUMMARY:See ")
+	bob.putEvent("invitation.ics", "LOCATION:"+link, carol)
+	bob.putEvent("hourly.ics", "LOCATION:"+link, carol, "RRULE:FREQ=HOURLY;COUNT=3")
+	bob.editObject("own.ics", "T100000Z", "T150000Z")
+	bob.awaitMeetings(room + " " + day5 + "T1500")
+
+	t.Log("the user's program names an alias as the organizer")
+	bob.editObject("own.ics", "T150000Z", "T160000Z", "SUMMARY", "ORGANIZER:mailto:robert@mail.example\nSUMMARY")
+	bob.awaitMeetings(room + " " + day5 + "T1600")
+
+	t.Log("invitations neither keep the meeting of a deleted event nor take over its UID")
+	bob.dav.Send(http.MethodDelete, bob.locateObject("own.ics"), "")
+	bob.awaitMeetings("!" + room)
+	bob.putEvent("own.ics", "LOCATION:"+link, carol)
+	bob.putEvent("marker.ics", "SUMMARY:Marker", "LOCATION:@sotto", carol)
+	bob.awaitReport("title:Marker")
+	bob.awaitMeetings("!" + room)
+}
+
 func checkDialects(t *testing.T, u *user) {
 	location := regexp.MustCompile(`(?m)^LOCATION.*`)
 	before := map[string]string{}

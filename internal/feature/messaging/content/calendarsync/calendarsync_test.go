@@ -22,6 +22,30 @@ func TestReplaceKeyword(t *testing.T) {
 	}
 }
 
+func TestInvitationsAreIgnored(t *testing.T) {
+	c := connection{Addresses: []string{"bob@mail.example", "/principals/bob/"}}
+	room := id.NewRooms([32]byte{1}).New()
+	for lines, ignored := range map[string]bool{
+		"SUMMARY:No organizer":                                       false,
+		`ORGANIZER;CN="Bob: sales":MAILTO:Bob@mail.example`:          false,
+		"ORGANIZER:/principals/bob/":                                 false,
+		"ORGANIZER;EMAIL=bob@mail.example:urn:uuid:1":                false,
+		"ORGANIZER:mailto:carol@mail.example":                        true,
+		"organ\r\n izer:mailto:carol@mail.example":                   true,
+		`ORGANIZER;CN="Carol:mailto:carol@mail.example`:              true,
+		"ORGANIZER;EMAIL=bob@mail.example:mailto:carol@mail.example": true,
+		"ORGANIZER:/principals/bob/\nORGANIZER:/principals/carol/":   true,
+		"UID:m_a@sotto": true,
+	} {
+		// An unreadable object is an error unless it is ignored.
+		text := lines + "\nLOCATION:https://sotto.example/m/" + room
+		objects := []object{{text: text, unreadable: true, invitation: c.isInvitation(text)}}
+		if _, err := new(pass).followReservation(t.Context(), calendar.Reservation{Room: room}, objects); (err == nil) != ignored {
+			t.Errorf("%q: got %v, want ignored = %t", lines, err, ignored)
+		}
+	}
+}
+
 func TestApplianceCannotInjectProperties(t *testing.T) {
 	const uid, link = "m_a@sotto", "https://sotto.example/m/room"
 	for _, m := range []schedulelink.Meeting{

@@ -1,7 +1,6 @@
 package calendarsync
 
 import (
-	"cmp"
 	"context"
 	"crypto/hkdf"
 	"crypto/sha256"
@@ -66,15 +65,23 @@ func (o object) getTitle() string {
 	return findLine(o.text, "SUMMARY", func(string) bool { return true })
 }
 
-// isOrganizer is false for an invitation, which only its organizer may change (RFC 6638 §3.2.2.1).
-func (c connection) isOrganizer(event *ical.Component) bool {
+// isInvitation reports whether another person may have written a calendar object: it has another organizer
+// (RFC 6638 §3.2.2.1), or it comes from a meeting in Sotto. The object may be malformed.
+func (c connection) isInvitation(data string) bool {
+	return slices.ContainsFunc(ical.ScanProperties(data, "ORGANIZER"), func(p ical.Property) bool { return !c.isOrganizer(p) }) ||
+		slices.ContainsFunc(ical.ScanProperties(data, "UID"), func(p ical.Property) bool { return uidPattern().MatchString(p.Value) })
+}
+
+// isOrganizer reads the EMAIL parameter, which any sender can set, only if the value is no mail address.
+func (c connection) isOrganizer(organizer ical.Property) bool {
 	normalize := func(address string) string {
 		return strings.TrimPrefix(strings.ToLower(strings.TrimSpace(address)), "mailto:")
 	}
-	organizer := event.GetProperty("ORGANIZER")
-	return organizer.Value == "" || slices.ContainsFunc(append([]string{c.User}, c.Addresses...), func(own string) bool {
-		return own != "" && (normalize(own) == normalize(organizer.Value) || normalize(own) == normalize(organizer.GetParameter("EMAIL")))
-	})
+	isOwn := func(address string) bool {
+		return slices.ContainsFunc(append([]string{c.User}, c.Addresses...), func(own string) bool { return own != "" && normalize(own) == normalize(address) })
+	}
+	return organizer.Name != "" && organizer.Value == "" || isOwn(organizer.Value) ||
+		!strings.Contains(strings.ToLower(organizer.Value), "mailto:") && isOwn(organizer.GetParameter("EMAIL"))
 }
 
 // followEvents gives links to the events that ask for one, and moves their meetings with them.
@@ -86,12 +93,11 @@ func (p *pass) followEvents(ctx context.Context, objects []object) {
 		case o.unreadable && findLine(o.text, "LOCATION", keywordPattern().MatchString) != "":
 			p.report.addNotice(o.getTitle(), reasonUnreadable)
 		case i < 0:
-		case !p.connection.isOrganizer(o.master):
+		case o.invitation:
 			p.report.addNotice(o.getTitle(), reasonNotOrganizer)
 		default:
-			id, err := p.addLink(ctx, o, o.occurrences[i])
-			requested[id] = true
-			p.recordResult(o.getTitle(), err)
+			requested[o.id] = true
+			p.recordResult(o.getTitle(), p.addLink(ctx, o, o.occurrences[i]))
 		}
 	}
 	for _, r := range p.snapshot.Reservations {
@@ -101,26 +107,24 @@ func (p *pass) followEvents(ctx context.Context, objects []object) {
 	}
 }
 
-// addLink returns the ID of the event's reservation. It derives from the UID, so that a second attempt
+// deriveEventID returns the ID of an event's reservation. It derives from the UID, so that a second attempt
 // gets the same room.
-func (p *pass) addLink(ctx context.Context, o object, next ical.Occurrence) (id string, _ error) {
-	key, err := p.env.Keys.SpaceKey(ctx, p.stored.Resource, p.stored.Content.Key)
-	if err != nil {
-		return "", err
-	}
-	defer clear(key)
-	uid := o.master.GetText("UID")
+func deriveEventID(key []byte, uid string) (string, error) {
 	mac, err := hkdf.Key(sha256.New, key, nil, "sotto calendar event 1 "+uid, 16)
-	if id = hex.EncodeToString(mac); err != nil || p.stats.Writes >= maxWrites {
-		return id, cmp.Or(err, errPostponed)
+	return hex.EncodeToString(mac), err
+}
+
+func (p *pass) addLink(ctx context.Context, o object, next ical.Occurrence) error {
+	if p.stats.Writes >= maxWrites {
+		return errPostponed
 	}
-	m, err := calendar.Reserve.Call(ctx, p.env.Core, p.buildRequest(calendar.Reservation{Event: id}, next))
+	m, err := calendar.Reserve.Call(ctx, p.env.Core, p.buildRequest(calendar.Reservation{Event: o.id}, next))
 	if err != nil {
-		return id, err
+		return err
 	} else if !linkPattern().MatchString(m.Link) {
-		return id, errors.New("calendarsync: the appliance returned a malformed link")
+		return errors.New("calendarsync: the appliance returned a malformed link")
 	}
-	return id, p.editObject(ctx, o.path, uid, func(object *ical.Component) {
+	return p.editObject(ctx, o.path, o.master.GetText("UID"), func(object *ical.Component) {
 		for _, event := range object.ListChildren("VEVENT") {
 			if hasKeyword(event) {
 				event.SetText("LOCATION", replaceKeyword(event.GetText("LOCATION"), m.Link))
@@ -141,12 +145,15 @@ func (p *pass) buildRequest(r calendar.Reservation, next ical.Occurrence) calend
 	return calendar.ReservationRequest{Reservation: r, Account: p.account, Start: start, Minutes: int(length / time.Minute)}
 }
 
-// followReservation keeps a meeting at the next occurrence that has its link. It does not go by the UID,
-// because programs split a series into two events to edit "this and following".
+// followReservation keeps a meeting at the next occurrence of the user's own events that has its link. The
+// UID is not enough, because programs split a series into two events to edit "this and following".
 func (p *pass) followReservation(ctx context.Context, r calendar.Reservation, objects []object) (title string, err error) {
 	var next ical.Occurrence
+	m, scheduled := p.snapshot.FindMeeting(r.Room)
 	for _, o := range objects {
-		if !containsLink(o.text, r.Room) {
+		// With its first attendee, the original event may get an ORGANIZER that is an unknown alias of the user.
+		isOriginal := scheduled && o.id != "" && o.id == r.Event
+		if o.invitation && !isOriginal || !containsLink(o.text, r.Room) {
 			continue
 		} else if o.unreadable {
 			return o.getTitle(), errUnreadable
@@ -159,7 +166,6 @@ func (p *pass) followReservation(ctx context.Context, r calendar.Reservation, ob
 	}
 	var stored envelope.Agenda
 	hasTitle := r.Title != nil && p.openContent(ctx, envelope.ForAgenda, r.Room, *r.Title, &stored) == nil
-	m, scheduled := p.snapshot.FindMeeting(r.Room)
 	if next.Event == nil {
 		if scheduled && !m.IsOver(p.now) && strings.HasPrefix(p.account, m.Organizer+"@") {
 			_, err = calendar.Release.Call(ctx, p.env.Core, calendar.ReservationRequest{Reservation: r, Account: p.account})

@@ -51,10 +51,12 @@ type pass struct {
 // object is a calendar object that concerns Sotto.
 type object struct {
 	path        string
+	id          string          // see deriveEventID; empty if the object is malformed
 	text        string          // unfolded
 	master      *ical.Component // the VEVENT of the series, or the first; nil if the object is malformed
 	occurrences []ical.Occurrence
 	unreadable  bool
+	invitation  bool
 }
 
 func (p *pass) reconcileCalendar(ctx context.Context) error {
@@ -88,6 +90,11 @@ func (p *pass) listObjects(ctx context.Context) (objects []object, _ error) {
 	if err != nil {
 		return nil, err
 	}
+	key, err := p.env.Keys.SpaceKey(ctx, p.stored.Resource, p.stored.Content.Key)
+	if err != nil {
+		return nil, err
+	}
+	defer clear(key)
 	zone, _ := ical.LoadZone(p.connection.TimeZone)
 	for _, path := range slices.Sorted(maps.Keys(found)) {
 		o := object{path: path, text: ical.Unfold(found[path])}
@@ -101,6 +108,12 @@ func (p *pass) listObjects(ctx context.Context) (objects []object, _ error) {
 		}
 		if o.unreadable = err != nil; ctx.Err() != nil {
 			return nil, ctx.Err()
+		}
+		o.invitation = p.connection.isInvitation(found[path])
+		if o.master != nil {
+			if o.id, err = deriveEventID(key, o.master.GetText("UID")); err != nil {
+				return nil, err
+			}
 		}
 		// A series matters only with its next instance.
 		seen := map[*ical.Component]bool{}
