@@ -22,6 +22,7 @@ import (
 	"net/http"
 	"net/url"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/ical"
@@ -47,6 +48,7 @@ type Client struct {
 	Transport      http.RoundTripper
 	Server         *url.URL
 	User, Password string
+	ExpandsSeries  *atomic.Bool // set by ListEvents, and shared by all clients of Server
 }
 
 // resolvePath returns the URL of a reference, which must be on the server.

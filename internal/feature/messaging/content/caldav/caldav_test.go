@@ -3,10 +3,12 @@ package caldav
 import (
 	"errors"
 	"fmt"
+	"io"
 	"net/http"
 	"net/http/httptest"
 	"net/url"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -20,7 +22,7 @@ func formatMultistatus(path, properties string) string {
 func startServer(t *testing.T, handle http.HandlerFunc) Client {
 	server := httptest.NewServer(handle)
 	t.Cleanup(server.Close)
-	return Client{Transport: server.Client().Transport, Server: must.Get(url.Parse(server.URL))(t)}
+	return Client{Transport: server.Client().Transport, Server: must.Get(url.Parse(server.URL))(t), ExpandsSeries: new(atomic.Bool)}
 }
 
 func TestRequestsStayOnTheServer(t *testing.T) {
@@ -46,6 +48,32 @@ func TestDiscoverOmitsReadOnlyCalendars(t *testing.T) {
 		})
 		if got := must.Get(c.Discover(t.Context()))(t).Calendars; len(got) != want {
 			t.Errorf("%q: got %v, want %d calendars", privileges, got, want)
+		}
+	}
+}
+
+func TestRunningSeriesIsListed(t *testing.T) {
+	const series = "BEGIN:VCALENDAR\nBEGIN:VEVENT\nDTSTART:20200101T100000Z\nDTEND:20200101T110000Z\nRRULE:FREQ=WEEKLY\nEND:VEVENT\nEND:VCALENDAR\n"
+	for matchingFilter, want := range map[string]int32{"time-range": 2, "RRULE": 6} {
+		var requests atomic.Int32
+		c := startServer(t, func(w http.ResponseWriter, r *http.Request) {
+			requests.Add(1)
+			switch query, _ := io.ReadAll(r.Body); {
+			case strings.Contains(string(query), matchingFilter):
+				fmt.Fprint(w, formatMultistatus("/a", "<C:calendar-data>"+series+"</C:calendar-data>"))
+			case strings.Contains(string(query), "RDATE"):
+				w.WriteHeader(http.StatusForbidden) // an unsupported filter
+			default:
+				fmt.Fprint(w, `<multistatus xmlns="DAV:"/>`)
+			}
+		})
+		for range 2 {
+			if got := must.Get(c.ListEvents(t.Context(), "/", time.Now()))(t); got["/a"] != series {
+				t.Errorf("%s: got %q", matchingFilter, got)
+			}
+		}
+		if got := requests.Load(); got != want {
+			t.Errorf("%s: %d requests, want %d", matchingFilter, got, want)
 		}
 	}
 }

@@ -6,10 +6,13 @@ import (
 	"context"
 	"encoding/xml"
 	"errors"
+	"maps"
 	"net/http"
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/sotto-edge/sotto/internal/ical"
 )
 
 const namespaces = ` xmlns="DAV:" xmlns:C="urn:ietf:params:xml:ns:caldav" xmlns:S="http://calendarserver.org/ns/"`
@@ -142,10 +145,50 @@ func (c Client) ReadVersion(ctx context.Context, calendar string) (string, error
 
 // ListEvents returns, by path, the objects with an occurrence after a time. XML does not preserve their
 // bytes, so edit only what GetObject returns.
+//
+// Some servers, such as Xandikos 0.2.8, apply a time range only to the first instance of a series. So the
+// result also has all series, even past ones, until the server has shown that it expands them.
 func (c Client) ListEvents(ctx context.Context, calendar string, after time.Time) (map[string]string, error) {
+	objects, err := c.queryEvents(ctx, calendar, `<C:time-range start="`+after.UTC().Format("20060102T150405Z")+`"/>`)
+	if err != nil || c.ExpandsSeries.Load() {
+		return objects, err
+	}
+	for _, data := range objects {
+		if provesExpansion(data, after) {
+			c.ExpandsSeries.Store(true)
+			return objects, nil
+		}
+	}
+	for _, name := range []string{"RRULE", "RDATE"} {
+		series, err := c.queryEvents(ctx, calendar, `<C:prop-filter name="`+name+`"/>`)
+		if errors.Is(err, ErrRefused) || errors.Is(err, ErrTooLarge) || errors.Is(err, context.DeadlineExceeded) && ctx.Err() == nil {
+			break // the workaround must not fail a large calendar on a conforming server
+		} else if err != nil {
+			return nil, err
+		}
+		maps.Copy(objects, series)
+	}
+	return objects, nil
+}
+
+// provesExpansion reports whether an object is a series whose first instance, in any time zone, is over.
+func provesExpansion(data string, after time.Time) bool {
+	object, err := ical.Parse([]byte(data))
+	if err != nil {
+		return false
+	}
+	events := object.ListChildren("VEVENT")
+	if len(events) != 1 || events[0].GetText("RRULE") == "" {
+		return false
+	}
+	date, _, _ := strings.Cut(events[0].GetText("DTEND"), "T")
+	end, err := time.Parse("20060102", date)
+	return err == nil && end.AddDate(0, 0, 2).Before(after)
+}
+
+func (c Client) queryEvents(ctx context.Context, calendar, filter string) (map[string]string, error) {
 	found, err := c.queryResources(ctx, "REPORT", calendar, "1", `<C:calendar-query`+namespaces+`><prop><getetag/><C:calendar-data/></prop>`+
-		`<C:filter><C:comp-filter name="VCALENDAR"><C:comp-filter name="VEVENT"><C:time-range start="`+after.UTC().Format("20060102T150405Z")+`"/>`+
-		`</C:comp-filter></C:comp-filter></C:filter></C:calendar-query>`)
+		`<C:filter><C:comp-filter name="VCALENDAR"><C:comp-filter name="VEVENT">`+filter+`</C:comp-filter></C:comp-filter></C:filter></C:calendar-query>`)
 	objects := map[string]string{}
 	for _, r := range found {
 		if r.Data != "" {

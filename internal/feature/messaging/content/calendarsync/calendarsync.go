@@ -48,9 +48,10 @@ var Schema = servicesettings.Schema{Service: wire.CalendarService, Type: keyring
 var Definition = content.Definition{Name: wire.CalendarService, Type: keyring.CalDAV, Settings: &Schema, New: newService}
 
 type connector struct {
-	env       content.Env
-	server    *url.URL
-	transport *http.Transport
+	env           content.Env
+	server        *url.URL
+	transport     *http.Transport
+	expandsSeries atomic.Bool
 
 	mu      sync.Mutex
 	signIns *ratelimit.Keyed[string, rate.Limiter]
@@ -87,7 +88,7 @@ func (c *connector) newClient(in credentials) (caldav.Client, error) {
 	if in.Server != c.getOrigin() {
 		return caldav.Client{}, errReconnect
 	}
-	return caldav.Client{Transport: c.transport, Server: c.server, User: in.User, Password: in.Password}, nil
+	return caldav.Client{Transport: c.transport, Server: c.server, User: in.User, Password: in.Password, ExpandsSeries: &c.expandsSeries}, nil
 }
 
 func (c *connector) allowSignIn(account string) bool {
