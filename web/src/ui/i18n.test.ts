@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { Failure } from '../lib/api';
-import { describeSeries, errorText, pickLanguage, setLanguage, t } from './i18n';
+import { describeSeries, errorText, period, pickLanguage, setLanguage, t } from './i18n';
 import { grantText } from './text/grants';
 import { m as messagingText } from './text/messaging';
 
@@ -14,6 +14,13 @@ test('every error of the protocol has a message and a hint', () => {
     expect(t.keys).toContain(`hint.${code}`);
   }
   expect(errorText('no_such_code').message).toBe(errorText('internal').message);
+});
+
+test('a meeting of a whole day shows the date of its end', () => {
+  setLanguage('en');
+  const at = new Date(2027, 0, 5).getTime();
+  expect(period({ at, minutes: 1440 })).toContain('–Jan 6, 2027');
+  expect(period({ at, minutes: 60 })).not.toContain('–Jan');
 });
 
 test('who came to the wrong address reads the right one', () => {

@@ -51,10 +51,12 @@ export function countPeople(count: number): Text {
   return t(count === 1 ? 'people.count.one' : 'people.count.other', { count });
 }
 
-/** When a meeting is, on the clock of whoever reads it. */
+/** Formats the time of a meeting in the reader's time zone. */
 export function period({ at, minutes }: When): Text {
-  const day = new Date(at).toLocaleDateString(language(), { dateStyle: 'full' }).replaceAll(' ', '\u00a0'); // day and time may stand below each other, and no half of one
-  return t('when', { day, from: clock(new Date(at)), to: clock(new Date(at + minutes * 60_000)) });
+  const day = new Date(at).toLocaleDateString(language(), { dateStyle: 'full' }).replaceAll(' ', '\u00a0'); // a line does not break within the date
+  const end = new Date(at + minutes * 60_000);
+  const endDay = minutes < 1440 ? '' : `${end.toLocaleDateString(language(), { dateStyle: 'medium' })} `;
+  return t('when', { day, from: clock(new Date(at)), to: endDay + clock(end) });
 }
 
 /** How a meeting repeats, and until when. Weekdays are those of the organizer's time zone. */
