@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/sotto-edge/sotto/internal/grant"
 	"github.com/sotto-edge/sotto/internal/signaling/schedulelink"
 	"github.com/sotto-edge/sotto/internal/store"
 	"github.com/sotto-edge/sotto/signaling/internal/recurrence"
@@ -103,6 +104,7 @@ func (l calendarLink) AddLinks(ctx context.Context, origin string, meetings []sc
 }
 
 func (l calendarLink) Reserve(ctx context.Context, room string, start time.Time, minutes int) (_ schedulelink.Meeting, err error) {
+	ctx = grant.WithCaller(ctx, grant.Caller{}) // the host token is discarded, so it must not be listed as a grant
 	q := wire.ScheduleRequest{Title: schedulelink.PlaceholderTitle, Start: start.UTC().Format("2006-01-02T15:04"), TimeZone: "UTC", Minutes: minutes}
 	if room == "" {
 		var created wire.ScheduledMeeting
