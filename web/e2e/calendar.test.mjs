@@ -126,8 +126,21 @@ test('an event at @sotto appears under its title, and a refused one is reported'
   await reviewScreen(bob, 'home')
 })
 
-test('an edit and a cancellation follow, and no request has had plaintext', options, async () => {
+test('an edit whose announcement is deleted is undone', options, async () => {
+  const agendas = '**/calendar/meetings/**'
+  await alice.page.route(agendas, async (route) => {
+    await awaitCalendar('FREQ=WEEKLY', false)
+    await route.fulfill({ status: 409, json: { code: 'conflict' } }) // as after a deletion by DLP
+  })
   await alice.click('edit-meeting')
+  await alice.page.selectOption('#plan-repeat', 'daily')
+  await alice.click('plan')
+  await alice.see('dialog [role=alert]', 'Nothing was saved')
+  await awaitCalendar('FREQ=WEEKLY')
+  await alice.page.unroute(agendas)
+})
+
+test('an edit and a cancellation follow, and no request has had plaintext', options, async () => {
   await alice.page.fill('#plan-title', 'Budget decision')
   await alice.click('plan')
   await awaitCalendar('SUMMARY:Budget decision')

@@ -52,6 +52,9 @@ func TestConnectorAndFeed(t *testing.T) {
 	bob.connectCalendar(radicaletest.Password)
 	bob.awaitObject("", "SUMMARY:"+agenda.Title, agenda.Agenda, "/m/"+room, "DTSTART:"+formatDay(3, "20060102")+"T090000Z", "!LOCATION:@sotto")
 	reserved := roomPattern.FindStringSubmatch(bob.readObject("own-event-5512.ics"))[1]
+	var grants any
+	bob.callAPI(http.MethodGet, "/grants", nil, &grants)
+	must.Succeed(t, matchText(fmt.Sprint(grants), "!"+reserved))
 	var token signalingwire.TokenReply
 	if bob.callAPI(http.MethodPost, "/meetings/"+reserved+"/token", signalingwire.TokenRequest{Name: "Bob"}, &token); token.HostToken == "" {
 		t.Error("the owner of the event does not host its meeting")
@@ -156,6 +159,9 @@ func checkSpaceMeetings(t *testing.T, alice, bob *user) {
 	}
 	must.Succeed(t, space.Delete(must.Context(t), stored.Sequence))
 	bob.awaitObject("", room, "!Withdrawn title")
+	if status, _ := alice.sendRequest(alice.Identity().Appliance(alice.site.Transport), http.MethodPut, wire.BasePath+"/calendar/meetings/"+space.ID()+"/"+room, stored); status != http.StatusConflict {
+		t.Errorf("an agenda whose announcement is deleted: status %d", status)
+	}
 
 	t.Log("a member whom only the appliance lists gets no title")
 	_, resource := alice.fetchSpace(space)

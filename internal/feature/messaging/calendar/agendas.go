@@ -71,7 +71,9 @@ func (s *Service) setAgenda(ctx context.Context, actor string, in *agendaInput) 
 		switch m, err := spaces.ReadMessage(tx, space.ID, in.Body.Sequence); {
 		case err != nil:
 			return err
-		case m.Sender != actor || m.Content == nil || space.Domain != wire.DomainOf(actor):
+		case m.Content == nil:
+			return wire.Errorf(wire.CodeConflict, "the announcement was deleted")
+		case m.Sender != actor || space.Domain != wire.DomainOf(actor):
 			return wire.Errorf(wire.CodeForbidden, "the announcement must be your message in a space of your organization")
 		case space.Archived:
 			return wire.Errorf(wire.CodeArchived, "the space is archived")

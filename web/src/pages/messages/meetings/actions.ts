@@ -9,12 +9,13 @@ import type { Agenda, TitledMeeting } from '../../../lib/messaging/calendar';
 import type { MessagingClient } from '../../../lib/messaging/client';
 import type { Message } from '../../../lib/messaging/message';
 import type { Space } from '../../../lib/messaging/space';
-import { retry } from '../../../lib/messaging/transport';
+import { hasCode, retry } from '../../../lib/messaging/transport';
 import { linkOf } from '../../../lib/route';
 import { refreshShareOrigin } from '../../../lib/sharing';
 import type { ScheduleRequest, ScheduleSettings, ScheduledMeeting } from '../../../lib/wire';
 import { describeSeries, period, zone } from '../../../ui/i18n';
 import { t } from '../../../ui/text/calendar';
+import { TranslatedError } from '../../../ui/translatederror';
 import { acceptMeeting, cleanTitle, formatLocalTime } from '../../meeting/schedule/accountschedule';
 import { isReadOnly } from '../permissions';
 
@@ -41,7 +42,7 @@ async function announceMeeting(client: MessagingClient, space: Space, change: 's
   const message = await postMessage(space, t(`announce.${change}`, { title }), plan, linkOf(plan.room), agenda);
   await saveAgenda(client.services, space, plan.room, message.sequence, { title, agenda }).catch(async (e: unknown) => {
     await space.delete(message).catch(() => undefined); // the first error explains both
-    throw e;
+    throw hasCode(e, 'conflict') ? new TranslatedError(t('announce.deleted')) : e;
   });
 }
 
@@ -60,10 +61,16 @@ export function scheduleInSpace(client: MessagingClient, space: Space, { at, min
   return createMeeting(client, space, content, { start: formatLocalTime(at), timeZone: new Intl.DateTimeFormat().resolvedOptions().timeZone, minutes });
 }
 
+/** An edit that cannot be announced is undone. */
 export async function editMeeting(client: MessagingClient, space: Space, room: string, content: Agenda, times: MeetingTimes): Promise<void> {
-  const { meeting: { title }, invitees } = await fetchSettings(room);
-  const edited = await call<ScheduledMeeting>('PUT', formatSettingsPath(room), { meeting: { ...times, title }, invitees });
-  await announceMeeting(client, space, 'changed', acceptMeeting(edited), content);
+  const { meeting, invitees } = await fetchSettings(room);
+  const edited = await call<ScheduledMeeting>('PUT', formatSettingsPath(room), { meeting: { ...times, title: meeting.title }, invitees });
+  await announceMeeting(client, space, 'changed', acceptMeeting(edited), content).catch(async (e: unknown) => {
+    await retry(() => call<ScheduledMeeting>('PUT', formatSettingsPath(room), { meeting, invitees })).then(acceptMeeting, () => {
+      throw new TranslatedError(t('announce.failed'));
+    });
+    throw e;
+  });
 }
 
 export async function cancelMeeting(space: Space, plan: Plan): Promise<void> {

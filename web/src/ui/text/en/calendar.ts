@@ -10,6 +10,8 @@ export default {
   'announce.scheduled': 'Meeting scheduled: {title}',
   'announce.changed': 'Meeting changed: {title}',
   'announce.canceled': 'Meeting canceled: {title}',
+  'announce.deleted': 'Nothing was saved, because the announcement was deleted. Your organization’s content rules may not allow this title or agenda.',
+  'announce.failed': 'The time was saved, but not the title and the agenda, and members were not told. Save again.',
   'access': 'The calendar connector of {domain} can read the titles and agendas of meetings scheduled here, but no messages.',
   'settings.title': 'Calendar settings',
   'connection.title': 'CalDAV calendar',

@@ -12,6 +12,8 @@ export default {
   'announce.scheduled': '会議を予約しました：{title}',
   'announce.changed': '会議を変更しました：{title}',
   'announce.canceled': '会議をキャンセルしました：{title}',
+  'announce.deleted': '案内メッセージが削除されたため、保存できませんでした。タイトルまたは議題が組織のルールに抵触している可能性があります。',
+  'announce.failed': '日時は保存されましたが、タイトルと議題の保存、メンバーへの通知ができませんでした。もう一度保存してください。',
   'access': '{domain} のカレンダーコネクターは、ここで予約された会議のタイトルと議題を読み取れます。メッセージは読み取れません。',
   'settings.title': 'カレンダー連携',
   'connection.title': 'CalDAV カレンダー',
