@@ -48,7 +48,7 @@ type Service struct {
 }
 
 type counters struct {
-	guardRefusals, credentialsEnded                                               atomic.Int64
+	guardRefusals, credentialsEnded, whiteboardBytes                              atomic.Int64
 	joins, resumes, expired, slow, violations, ingests, views, whiteboardRefusals atomic.Int64
 
 	overload overloadRefusals
@@ -87,6 +87,7 @@ type Stats struct {
 	RefusedJoins    int64 `metric:"overload_refused_joins_total" help:"Attempts to join or watch a running meeting that were refused because the node was overloaded."`
 
 	WhiteboardRefusals int64 `metric:"whiteboard_refusals_total" help:"Whiteboard requests in meetings that were refused."`
+	WhiteboardBytes    int   `metric:"whiteboard_bytes" help:"Size of the whiteboards of all meetings. The limit is 256 MiB."`
 }
 
 // New returns a Service. The caller closes it.
@@ -230,6 +231,7 @@ func (s *Service) exit(r *room) {
 	r.mu.Lock()
 	r.breakouts.setTimer(0)
 	r.lobby.stopTimer()
+	r.chat.whiteboards.deleteLogs()
 	r.mu.Unlock()
 	if live {
 		r.meeting.finish()
@@ -267,6 +269,7 @@ func (s *Service) Stats() Stats {
 	st.Joins, st.Resumes, st.Expired = s.counters.joins.Load(), s.counters.resumes.Load(), s.counters.expired.Load()
 	st.Slow, st.Violations = s.counters.slow.Load(), s.counters.violations.Load()
 	st.WhiteboardRefusals = s.counters.whiteboardRefusals.Load()
+	st.WhiteboardBytes = int(s.counters.whiteboardBytes.Load())
 	st.Viewers, st.Ingests, st.Views = int(s.viewers.Load()), s.counters.ingests.Load(), s.counters.views.Load()
 	st.Missed = s.lives.missed.Load()
 	st.CredentialsEnded = s.counters.credentialsEnded.Load()

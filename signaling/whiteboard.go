@@ -2,7 +2,9 @@ package signaling
 
 import (
 	"cmp"
+	"context"
 	"maps"
+	"slices"
 	"time"
 
 	"golang.org/x/time/rate"
@@ -15,7 +17,8 @@ import (
 
 const (
 	maxWhiteboardBytes       = 16 << 20 // of a meeting with its breakout rooms
-	whiteboardBytesPerSecond = 1 << 20  // that one session writes
+	maxNodeWhiteboardBytes   = 256 << 20
+	whiteboardBytesPerSecond = 1 << 20 // that one session writes
 	maxCursorBytes           = 16 << 10
 	// cursorFramesPerSecond bounds a meeting's fan-out, which is quadratic in the number of subscribers.
 	cursorFramesPerSecond = 10_000
@@ -24,6 +27,7 @@ const (
 // optionalFeatures is implemented by a Config.Accounts whose organizations can turn features on.
 type optionalFeatures interface {
 	HasOptedIn(organization, feature string) bool
+	AllowsWhiteboardImages(ctx context.Context, organization string) (bool, error)
 }
 
 // roomWhiteboards handles the whiteboard requests of one room. The room's lock guards its state.
@@ -35,6 +39,7 @@ type roomWhiteboards struct {
 	logs        map[string]*whiteboard.Log // by breakout ID
 	subscribers map[*Session]*whiteboardSubscriber
 	cursors     *rate.Limiter
+	images      whiteboard.ImagePolicy // has its own lock
 }
 
 type whiteboardSubscriber struct {
@@ -47,6 +52,14 @@ func (w *roomWhiteboards) isEnabled() bool {
 	features, ok := w.room.svc.cfg.Accounts.(optionalFeatures)
 	organization := cmp.Or(w.room.admission.guard.organization.Load(), new(""))
 	return ok && features.HasOptedIn(*organization, featureswitch.Whiteboard)
+}
+
+// allowsImages is called without the room's lock, and only while whiteboards are enabled.
+func (w *roomWhiteboards) allowsImages() (bool, error) {
+	return w.images.Check(func(ctx context.Context) (bool, error) {
+		organization := cmp.Or(w.room.admission.guard.organization.Load(), new(""))
+		return w.room.svc.cfg.Accounts.(optionalFeatures).AllowsWhiteboardImages(ctx, *organization)
+	})
 }
 
 // handleRequest returns nil for a request of another component.
@@ -88,15 +101,19 @@ func (w *roomWhiteboards) subscribe(sess *Session) (*whiteboard.Log, *whiteboard
 	return w.logs[sess.breakoutID], w.subscribers[sess]
 }
 
-// checkBreakout refuses a request that a move of the session has overtaken. The room's lock is held.
+// checkBreakout refuses a request that a move or the end of the session has overtaken. The room's lock is held.
 func (w *roomWhiteboards) checkBreakout(sess *Session, breakoutID string) *wire.Error {
-	if sess.breakoutID != breakoutID {
+	if sess.ended || sess.breakoutID != breakoutID {
 		return refuse(wire.Conflict, "the participant is in another room", "")
 	}
 	return nil
 }
 
 func (w *roomWhiteboards) readEntries(sess *Session, q *wire.WhiteboardRead) wire.Reply {
+	var allowsImages bool
+	if !q.Peek {
+		allowsImages, _ = w.allowsImages() // drawing needs no database
+	}
 	w.room.mu.Lock()
 	defer w.room.mu.Unlock()
 	if refusal := w.checkBreakout(sess, q.Breakout); refusal != nil {
@@ -104,7 +121,9 @@ func (w *roomWhiteboards) readEntries(sess *Session, q *wire.WhiteboardRead) wir
 	}
 	log, subscriber := w.subscribe(sess)
 	subscriber.wantsEntries = subscriber.wantsEntries || !q.Peek
-	return log.ReadPage(q)
+	page := log.ReadPage(q)
+	page.Images = allowsImages
+	return page
 }
 
 func (w *roomWhiteboards) validateWrite(sess *Session, q *wire.WhiteboardWrite) *wire.Error {
@@ -119,6 +138,14 @@ func (w *roomWhiteboards) validateWrite(sess *Session, q *wire.WhiteboardWrite) 
 			return refusal
 		}
 	}
+	if !slices.ContainsFunc(q.Entries, whiteboard.HasImageData) {
+		return nil
+	}
+	if allowed, err := w.allowsImages(); err != nil {
+		return refuse(wire.Unavailable, "the organization's file policy cannot be read", "try again")
+	} else if !allowed {
+		return refuse(wire.Forbidden, "the organization restricts or inspects files, so its meetings have no whiteboard images", "")
+	}
 	return nil
 }
 
@@ -132,20 +159,22 @@ func (w *roomWhiteboards) writeEntries(sess *Session, q *wire.WhiteboardWrite) *
 		return refusal
 	}
 	log, subscriber := w.subscribe(sess)
-	free, wasEmpty := maxWhiteboardBytes, log.Bytes() == 0
+	free, before, nodeBytes := maxWhiteboardBytes, log.Bytes(), &sess.svc.counters.whiteboardBytes
 	for _, other := range w.logs {
 		free -= other.Bytes()
 	}
+	free = max(0, min(free, maxNodeWhiteboardBytes-int(nodeBytes.Load()))) // concurrent rooms can exceed it by one write each
 	switch {
 	case !subscriber.writes.AllowN(time.Now(), whiteboard.Measure(q.Entries...)):
 		return &wire.Error{Code: wire.RateLimited, Message: "too many whiteboard changes", RetryAfterMs: 200}
 	case q.Transient && !w.cursors.AllowN(time.Now(), len(w.subscribers)):
 		return nil
 	case !q.Transient && !log.Append(q.Entries, free):
-		return refuse(wire.TooLarge, "the whiteboard is full", "delete some elements")
+		return refuse(wire.TooLarge, "the whiteboard, or the node's memory for whiteboards, is full", "delete some elements")
 	}
+	nodeBytes.Add(int64(log.Bytes() - before))
 	event := wire.WhiteboardChanged{From: string(sess.participant), Breakout: sess.breakoutID}
-	if wasEmpty && !q.Transient {
+	if before == 0 && !q.Transient {
 		w.relayEvent(sess, &event, false)
 	}
 	for i := range q.Entries {
@@ -169,7 +198,23 @@ func (w *roomWhiteboards) relayEvent(sender *Session, event wire.Event, wantsEnt
 
 // deleteBreakoutLogs keeps only the whiteboard of the main room. The room's lock is held.
 func (w *roomWhiteboards) deleteBreakoutLogs() {
-	maps.DeleteFunc(w.logs, func(breakoutID string, _ *whiteboard.Log) bool { return breakoutID != mainRoom })
+	for breakoutID := range w.logs {
+		if breakoutID != mainRoom {
+			w.deleteLog(breakoutID)
+		}
+	}
+}
+
+// deleteLogs returns the memory of an empty room to the node. The room's lock is held.
+func (w *roomWhiteboards) deleteLogs() {
+	for breakoutID := range w.logs {
+		w.deleteLog(breakoutID)
+	}
+}
+
+func (w *roomWhiteboards) deleteLog(breakoutID string) {
+	w.room.svc.counters.whiteboardBytes.Add(-int64(w.logs[breakoutID].Bytes()))
+	delete(w.logs, breakoutID)
 }
 
 // offerEvent sends an unnumbered event, unless the client lags: it must not cost the connection.

@@ -35,6 +35,8 @@ type WhiteboardReadOK struct {
 	Position int64             `json:"position"`
 	// Whether entries follow the position.
 	More bool `json:"more"`
+	// Whether images may be added. Absent with peek.
+	Images bool `json:"images,omitempty"`
 }
 
 // WhiteboardWrite stores entries and relays them to the other subscribers. It can be repeated.

@@ -186,6 +186,7 @@ func (a *appliance) openMessaging(context.Context) (err error) {
 		return err
 	}
 	a.identity.Accounts.Colleagues = a.messaging.Colleagues
+	a.identity.Accounts.AllowsAllFiles = a.messaging.AllowsAllFiles
 	answerJoinChecks(a.host, a.messaging.ListRefusedJoiners)
 	a.phones.SetClients(a.messaging.PhoneClients)
 	a.add(a.messaging.Parts)

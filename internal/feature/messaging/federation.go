@@ -38,7 +38,7 @@ func openFederation(m *Messaging, service *spaces.Config) (*federation.Service, 
 	key := m.cfg.Seed.Derive("messaging federation").Key()
 	s := federation.New(federation.Config{
 		Domain: m.cfg.Settings.KMS.Domain, Peers: peers, Key: ed25519.NewKeyFromSeed(key[:]), Transport: transport, Database: service.Database,
-		Clients: m.hub, Policy: m.policy.contacts, CheckTransfer: m.files.CheckForeignTransfer, Log: m.cfg.Log,
+		Clients: m.hub, Policy: m.policy.contacts, CheckTransfer: m.files.CheckForeignTransfer, RestrictWhiteboard: m.cfg.restrictWhiteboard, Log: m.cfg.Log,
 		LookUpAccounts: m.accounts.directory.LookUp,
 	})
 	service.Publishers, service.CheckMember = append(service.Publishers, s), federation.GuardSpaceIDs(service.CheckMember)

@@ -33,6 +33,8 @@ type Accounts struct {
 
 	// Colleagues may be set before the first request. It is nil without messaging.
 	Colleagues Colleagues
+	// AllowsAllFiles may be set before the first request. It is nil without messaging.
+	AllowsAllFiles func(ctx context.Context, domain string) (bool, error)
 	// Mailer may be set before the first request.
 	Mailer Mailer
 	// Schedule is set when the meetings are opened.

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 
+	"github.com/sotto-edge/sotto/internal/featureswitch"
 	"github.com/sotto-edge/sotto/signaling"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
@@ -24,6 +25,17 @@ func (a *Accounts) AuthorizeFeature(ctx context.Context, p signaling.Principal, 
 // the appliance's own.
 func (a *Accounts) HasOptedIn(organization, feature string) bool {
 	return a.issuer.HasOptedIn(cmp.Or(organization, a.domain), feature)
+}
+
+// AllowsWhiteboardImages reports whether an organization leaves files unrestricted for everyone. A
+// rule for some users cannot apply in a meeting, which they could join as guests.
+func (a *Accounts) AllowsWhiteboardImages(ctx context.Context, organization string) (bool, error) {
+	domain := cmp.Or(organization, a.domain)
+	allowed, err := a.issuer.AllowsFeature(ctx, domain, "", featureswitch.Files)
+	if !allowed || a.AllowsAllFiles == nil {
+		return allowed, err
+	}
+	return a.AllowsAllFiles(ctx, domain)
 }
 
 func errFeatureDisabled(name string) *wire.Error {

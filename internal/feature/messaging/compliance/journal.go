@@ -31,6 +31,7 @@ const (
 var (
 	getSubscriber    = Domain.Query(`SELECT seen FROM msg_subscriber WHERE name = ?`)
 	countSubscribers = Domain.Query(`SELECT COUNT(*) FROM msg_subscriber WHERE domain = ?`)
+	countActive      = Domain.Query(`SELECT COUNT(*) FROM msg_subscriber WHERE domain = ? AND seen > ?`)
 	putSubscriber    = Domain.Query(`INSERT INTO msg_subscriber (name, domain, seen) VALUES (?, ?, ?) ON CONFLICT (name) DO UPDATE SET seen = excluded.seen`)
 	deleteSubscriber = Domain.Query(`DELETE FROM msg_subscriber WHERE name = ?`)
 	skipHistory      = Domain.Query(`INSERT INTO msg_cursor (service, space, version) SELECT CAST(? AS TEXT), id, version FROM msg_space WHERE domain = ? ON CONFLICT DO NOTHING`)
@@ -115,6 +116,13 @@ func subscribe(tx *store.Tx, s Subscription) error {
 	}
 	_, err := tx.Exec(putSubscriber, s.CursorName(), s.Domain, store.Micros(time.Now()))
 	return err
+}
+
+// HasSubscribers reports whether an organization has an archive or a DLP provider.
+func HasSubscribers(tx *store.Tx, domain string) (bool, error) {
+	var count int64
+	err := tx.One(countActive, []any{domain, store.Micros(time.Now().Add(-MaxLag))}, &count)
+	return count > 0, err
 }
 
 func unsubscribe(tx *store.Tx, s Subscription) error {

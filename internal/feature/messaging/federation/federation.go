@@ -49,6 +49,8 @@ type Config struct {
 	Policy    Policy
 	// CheckTransfer applies the local file policy to an upload or a download in a foreign space.
 	CheckTransfer func(api.Caller, *http.Request) error
+	// RestrictWhiteboard adds the effects of that policy to a request for a foreign whiteboard.
+	RestrictWhiteboard func(api.Caller, *http.Request) error
 	// LookUpAccounts returns the status of local accounts.
 	LookUpAccounts func(ctx context.Context, accounts []string) (map[string]issuer.AccountStatus, error)
 	Log            *slog.Logger

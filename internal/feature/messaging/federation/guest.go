@@ -51,6 +51,12 @@ func (s *Service) Forward(w http.ResponseWriter, r *http.Request, caller api.Cal
 			return false, err
 		}
 	}
+	if collection == "whiteboards" {
+		r = r.Clone(r.Context())
+		if err := s.cfg.RestrictWhiteboard(caller, r); err != nil {
+			return false, err
+		}
+	}
 	s.forwarded.Add(1)
 	if collection != "" {
 		return true, p.proxy(w, r, path, caller.Account)

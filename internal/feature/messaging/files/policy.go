@@ -115,6 +115,11 @@ func (s *Service) checkAccess(tx *store.Tx, who Requester, id string, policy set
 	return nil
 }
 
+// Allows reports whether a requester has the feature and matches the rule.
+func (r Rule) Allows(who Requester) bool {
+	return who.RequireFeature(featureswitch.Files) == nil && findViolation(r, who) == ""
+}
+
 // findViolation describes the condition that the requester fails, or returns "".
 func findViolation(rule Rule, who Requester) string {
 	containsAddress := func(network string) bool {

@@ -17,6 +17,9 @@ const (
 	ReadRetained contentlink.Procedure[Cursor, wire.WhiteboardPage] = "whiteboards/entries"
 )
 
+// hasDeletedCard matches a whiteboard that a legal hold, or a node before 0.6.0, has left behind.
+const hasDeletedCard = `(SELECT m.deleted_by FROM msg_message m WHERE m.space = msg_board.space AND m.sequence = msg_board.sequence) <> ''`
+
 var (
 	listCards       = Domain.Query(`SELECT sequence FROM msg_board WHERE space = ?`)
 	deleteBoard     = Domain.Query(`DELETE FROM msg_board` + inBoard)
@@ -26,7 +29,9 @@ var (
 	hideCreated    = Domain.Query(`UPDATE msg_board_entry SET replaced = 1 WHERE replaced = 0 AND creator = ?`)
 	deleteViewer   = Domain.Query(`DELETE FROM msg_board_viewer WHERE account = ?`)
 	expireViewers  = Domain.Query(`DELETE FROM msg_board_viewer WHERE expires < ?`)
-	listPreserving = Domain.Query(`SELECT id, domain FROM msg_space WHERE id IN (SELECT space FROM msg_board_entry WHERE replaced = 1)`)
+	listPreserving = Domain.Query(`SELECT id, domain FROM msg_space WHERE id IN (SELECT space FROM msg_board_entry WHERE replaced = 1
+		UNION SELECT space FROM msg_board WHERE ` + hasDeletedCard + `)`)
+	deleteOrphans  = Domain.Query(`DELETE FROM msg_board WHERE space = ? AND ` + hasDeletedCard)
 	deleteReplaced = Domain.Query(`DELETE FROM msg_board_entry WHERE replaced = 1 AND space = ?`)
 )
 
@@ -60,7 +65,8 @@ func Forget(tx *store.Tx, account string) error {
 	return Expire(tx, time.Now())
 }
 
-// Expire deletes ended subscriptions, and the replaced entries that no legal hold covers.
+// Expire deletes ended subscriptions and, unless a legal hold covers them, replaced entries and the
+// whiteboards of deleted cards.
 func Expire(tx *store.Tx, now time.Time) error {
 	preserving, err := store.All(tx, listPreserving, nil, func(row store.Row) (space wire.Space, err error) {
 		err = row.Scan(&space.ID, &space.Domain)
@@ -71,8 +77,10 @@ func Expire(tx *store.Tx, now time.Time) error {
 	}
 	for _, space := range preserving {
 		held, err := retention.IsHeld(tx, space)
-		if err == nil && !held {
-			_, err = tx.Exec(deleteReplaced, space.ID)
+		for _, query := range []store.Query{deleteReplaced, deleteOrphans} {
+			if err == nil && !held {
+				_, err = tx.Exec(query, space.ID)
+			}
 		}
 		if err != nil {
 			return err

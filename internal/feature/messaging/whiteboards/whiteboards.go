@@ -12,7 +12,11 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/danielgtaylor/huma/v2"
+	"github.com/danielgtaylor/huma/v2/adapters/humago"
+
 	"github.com/sotto-edge/sotto/internal/feature/messaging/api"
+	"github.com/sotto-edge/sotto/internal/feature/messaging/files"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/spaces"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/wire"
 	"github.com/sotto-edge/sotto/internal/store"
@@ -49,13 +53,29 @@ type Board struct {
 	Sequence int64
 }
 
-type readInput struct {
+// InBoard is the input that both operations have.
+type InBoard struct {
 	api.InMessage
+	NoUploads   bool `query:"noUploads" doc:"Set by the installation of a member from another organization."`
+	NoDownloads bool `query:"noDownloads" doc:"Set by the installation of a member from another organization."`
+
+	who Requester
+}
+
+// Resolve implements huma.Resolver.
+func (in *InBoard) Resolve(ctx huma.Context) []error {
+	r, _ := humago.Unwrap(ctx)
+	in.who = Requester{files.NewRequester(api.CallerOf(r.Context()), r), wire.WhiteboardRestrictions{NoUploads: in.NoUploads, NoDownloads: in.NoDownloads}}
+	return nil
+}
+
+type readInput struct {
+	InBoard
 	After int64 `query:"after" minimum:"0"`
 }
 
 type writeInput struct {
-	api.InMessage
+	InBoard
 	Body wire.WhiteboardWrite
 }
 
@@ -64,13 +84,13 @@ func (s *Service) Register(server *api.Server) {
 	const path = "/spaces/{space}/whiteboards/{sequence}"
 	server.HasWhiteboards = s.IsEnabled
 	api.Register(server, api.Operation("read-whiteboard", http.MethodGet, path, "Read a whiteboard, and receive its events for 90 seconds"),
-		func(ctx context.Context, actor string, in *readInput) (*api.Body[wire.WhiteboardPage], error) {
-			return api.Reply(s.Read(ctx, actor, Board{in.Space, in.Sequence}, in.After))
+		func(ctx context.Context, _ string, in *readInput) (*api.Body[wire.WhiteboardPage], error) {
+			return api.Reply(s.Read(ctx, in.who, Board{in.Space, in.Sequence}, in.After))
 		})
 	write := api.Operation("write-whiteboard", http.MethodPost, path, "Add entries to a whiteboard")
 	write.MaxBodyBytes = maxWriteBytes
-	api.Register(server, write, func(ctx context.Context, actor string, in *writeInput) (*struct{}, error) {
-		return nil, s.Write(ctx, actor, Board{in.Space, in.Sequence}, in.Body)
+	api.Register(server, write, func(ctx context.Context, _ string, in *writeInput) (*struct{}, error) {
+		return nil, s.Write(ctx, in.who, Board{in.Space, in.Sequence}, in.Body)
 	})
 }
 
@@ -92,26 +112,33 @@ func (s *Service) checkAccess(tx *store.Tx, actor string, b Board) (wire.Space, 
 }
 
 // Read returns the entries after a position. It subscribes first, so that no write is missed.
-func (s *Service) Read(ctx context.Context, actor string, b Board, after int64) (page wire.WhiteboardPage, err error) {
-	if err := s.Database.Update(ctx, func(tx *store.Tx) error {
-		_, err := s.checkAccess(tx, actor, b)
+func (s *Service) Read(ctx context.Context, who Requester, b Board, after int64) (page wire.WhiteboardPage, err error) {
+	var space wire.Space
+	if err := s.Database.Update(ctx, func(tx *store.Tx) (err error) {
+		space, err = s.checkAccess(tx, who.Account, b)
 		if err == nil {
-			_, err = tx.Exec(putViewer, b.Space, b.Sequence, actor, store.Micros(time.Now().Add(viewerLifetime)))
+			_, err = tx.Exec(putViewer, b.Space, b.Sequence, who.Account, store.Micros(time.Now().Add(viewerLifetime)))
 		}
 		return err
 	}); err != nil {
 		return page, err
 	}
 	err = s.Database.View(ctx, func(tx *store.Tx) (err error) {
-		page, err = readPage(tx, Cursor{b, after}, false)
+		if page, err = readPage(tx, Cursor{b, after}, false); err == nil {
+			page.WhiteboardRestrictions, err = readRestrictions(tx, who, space.Domain)
+		}
 		return err
 	})
+	if page.NoDownloads {
+		page.Entries = slices.DeleteFunc(page.Entries, hasImageData)
+	}
 	return page, err
 }
 
-// Write stores all entries or none, and relays them to the viewers.
-func (s *Service) Write(ctx context.Context, actor string, b Board, in wire.WhiteboardWrite) error {
-	transact := s.Database.Update
+// Write stores all entries or none, and relays them to the viewers. An event without entries stands
+// for the data of images, which viewers read under the download policy.
+func (s *Service) Write(ctx context.Context, who Requester, b Board, in wire.WhiteboardWrite) error {
+	actor, transact := who.Account, s.Database.Update
 	if in.Transient {
 		transact = s.Database.View
 	}
@@ -120,6 +147,9 @@ func (s *Service) Write(ctx context.Context, actor string, b Board, in wire.Whit
 		space, err := s.checkAccess(tx, actor, b)
 		if err == nil {
 			err = s.checkEntries(tx, space, actor, in)
+		}
+		if err == nil {
+			err = checkPolicies(tx, who, space.Domain, in.Entries)
 		}
 		if err == nil && !in.Transient {
 			err = appendEntries(tx, space, b, actor, in.Entries)
@@ -134,6 +164,9 @@ func (s *Service) Write(ctx context.Context, actor string, b Board, in wire.Whit
 	}
 	if !in.Transient {
 		s.written.Add(int64(len(in.Entries)))
+	}
+	if slices.ContainsFunc(in.Entries, hasImageData) {
+		in.Entries = []wire.WhiteboardEntry{}
 	}
 	in.Entries = slices.Clone(in.Entries)
 	for i := range in.Entries {

@@ -2,12 +2,16 @@ package whiteboards
 
 import (
 	"errors"
+	"net/http/httptest"
 	"slices"
 	"strconv"
 	"testing"
 	"time"
 
+	"github.com/sotto-edge/sotto/internal/feature/messaging/compliance"
+	"github.com/sotto-edge/sotto/internal/feature/messaging/files"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/retention"
+	"github.com/sotto-edge/sotto/internal/feature/messaging/settings"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/spaces"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/wire"
 	"github.com/sotto-edge/sotto/internal/lab/must"
@@ -33,12 +37,13 @@ type fixture struct {
 	epoch      int64
 	content    wire.Sealed
 	recipients []string
+	relayed    []wire.WhiteboardEntry
 }
 
 func runOnEngines(t *testing.T, test func(f *fixture)) {
 	storetest.Each(t, func(t *testing.T, e storetest.Engine) {
 		f := &fixture{T: t, content: wire.Sealed{Key: "kms://example.org/keys/" + spaceID, Data: []byte("ciphertext")}}
-		db, preserver := storetest.Open(t, e.Fresh(t), spaces.Domain, retention.Domain, Domain), retention.Preserver{Removers: []retention.Remover{Remove}}
+		db, preserver := storetest.Open(t, e.Fresh(t), spaces.Domain, retention.Domain, settings.Domain, compliance.Domain, Domain), retention.Preserver{Removers: []retention.Remover{Remove}}
 		f.spaces = spaces.New(spaces.Config{Database: db, Observers: []func(*store.Tx, spaces.Change) error{preserver.Observe}})
 		f.Service = &Service{Database: db, Rules: f.spaces.Rules, Publishers: []spaces.Publisher{f}, IsEnabled: func(string) bool { return true }}
 		members := []wire.Member{{Account: bob, Role: wire.Participant}, {Account: carol, Role: wire.Participant}}
@@ -49,11 +54,23 @@ func runOnEngines(t *testing.T, test func(f *fixture)) {
 	})
 }
 
-func (f *fixture) Publish(recipients []string, _ wire.Event) { f.recipients = recipients }
+func (f *fixture) Publish(recipients []string, e wire.Event) {
+	f.recipients, f.relayed = recipients, e.Whiteboard.Entries
+}
+
+func newRequester(account string) (who Requester) {
+	who.Account, who.Client = account, files.ClientBrowser
+	return who
+}
+
+func (f *fixture) updateDatabase(change func(*store.Tx) error) {
+	f.Helper()
+	must.Succeed(f, f.Database.Update(f.Context(), change))
+}
 
 func (f *fixture) writeEntry(account, id, element string, replaces ...string) error {
 	entry := wire.WhiteboardEntry{ID: id, Element: element, Replaces: replaces, Content: f.content}
-	return f.Write(f.Context(), account, f.board, wire.WhiteboardWrite{Epoch: f.epoch, Entries: []wire.WhiteboardEntry{entry}})
+	return f.Write(f.Context(), newRequester(account), f.board, wire.WhiteboardWrite{Epoch: f.epoch, Entries: []wire.WhiteboardEntry{entry}})
 }
 
 // expectEntries compares the IDs of the current entries, and of all that are stored.
@@ -83,12 +100,12 @@ func (f *fixture) expectCode(err error, code string) {
 
 func TestWhiteboardFollowsMembership(t *testing.T) {
 	runOnEngines(t, func(f *fixture) {
-		must.Get(f.Read(f.Context(), bob, f.board, 0))(f)
+		must.Get(f.Read(f.Context(), newRequester(bob), f.board, 0))(f)
 		if must.Succeed(f, f.writeEntry(alice, "a", "1")); !slices.Equal(f.recipients, []string{bob}) {
 			f.Errorf("recipients = %v, want the only viewer", f.recipients)
 		}
 		must.Succeed(f, f.spaces.Members.Change(f.Context(), alice, spaceID, wire.MemberChange{Remove: []string{bob}}))
-		_, err := f.Read(f.Context(), bob, f.board, 0)
+		_, err := f.Read(f.Context(), newRequester(bob), f.board, 0)
 		f.expectCode(err, wire.CodeNotFound)
 		f.expectCode(f.writeEntry(alice, "b", "2"), wire.CodeStaleEpoch)
 		f.epoch++
@@ -127,18 +144,65 @@ func TestFullWhiteboardAcceptsDeletionsAndExpires(t *testing.T) {
 		for i := range maxBoardBytes / wire.MaxMessageBytes {
 			full.Entries = append(full.Entries, wire.WhiteboardEntry{ID: "a", Element: strconv.Itoa(i), Content: f.content})
 		}
-		must.Succeed(f, f.Write(f.Context(), alice, f.board, full))
+		must.Succeed(f, f.Write(f.Context(), newRequester(alice), f.board, full))
 		f.content.Data = []byte("small")
 		f.expectCode(f.writeEntry(bob, "b", "new"), wire.CodeTooLarge)
 		must.Succeed(f, errors.Join(f.writeEntry(bob, "c", "0", "a"), f.writeEntry(bob, "b", "new")))
 		count := 0
 		for page := (wire.WhiteboardPage{More: true}); page.More; count += len(page.Entries) {
-			page = must.Get(f.Read(f.Context(), bob, f.board, page.Position))(f)
+			page = must.Get(f.Read(f.Context(), newRequester(bob), f.board, page.Position))(f)
 		}
 		if count != len(full.Entries)+1 {
 			f.Errorf("the pages have %d entries", count)
 		}
 		must.Succeed(f, f.spaces.Spaces.Maintain(f.Context(), spaceID, func(e spaces.Editor) error { return e.Expire(f.board.Sequence) }))
 		f.expectEntries("", "")
+	})
+}
+
+func TestCardDeletedByAnOlderNodeLosesItsWhiteboard(t *testing.T) {
+	runOnEngines(t, func(f *fixture) {
+		expire, holds := func(tx *store.Tx) error { return Expire(tx, time.Now()) }, retention.Holds{Database: f.Database}
+		must.Succeed(f, f.writeEntry(alice, "a", "1"))
+		must.Get(holds.Place(f.Context(), alice, "case", wire.HoldScope{Spaces: []string{spaceID}}))(f)
+		must.Get(spaces.New(spaces.Config{Database: f.Database}).Messages.Delete(f.Context(), alice, spaceID, f.board.Sequence))(f)
+		f.updateDatabase(expire)
+		f.expectEntries("a", "a")
+		must.Get(holds.Release(f.Context(), alice, "case"))(f)
+		f.updateDatabase(expire)
+		f.expectEntries("", "")
+	})
+}
+
+func TestImagesFollowTheFilePolicy(t *testing.T) {
+	runOnEngines(t, func(f *fixture) {
+		f.content.Data = make([]byte, maxDeletionBytes+1)
+		if must.Succeed(f, f.writeEntry(alice, "a", "image.0")); len(f.relayed) > 0 {
+			f.Error("an event has the data of an image")
+		}
+		f.updateDatabase(func(tx *store.Tx) error {
+			rule, before := files.Rule{Allow: true, Clients: []string{files.ClientMobile}}, must.Get(AllowsAllFiles(tx, "example.org"))(f)
+			err := errors.Join(files.Uploads.Write(tx, "example.org", rule), files.Downloads.Write(tx, "example.org", rule))
+			if after := must.Get(AllowsAllFiles(tx, "example.org"))(f); !before || after {
+				f.Errorf("meetings have images without rules: %v, with rules: %v", before, after)
+			}
+			return err
+		})
+		f.expectCode(f.writeEntry(alice, "b", "image.1"), wire.CodeFilePolicy)
+		must.Succeed(f, f.writeEntry(alice, "c", "stroke"))
+		for client, want := range map[string]int{files.ClientBrowser: 1, files.ClientMobile: 2} {
+			who := newRequester(bob)
+			who.Client = client
+			if page := must.Get(f.Read(f.Context(), who, f.board, 0))(f); len(page.Entries) != want || page.NoDownloads != (want == 1) {
+				f.Errorf("%s: %d entries, %+v", client, len(page.Entries), page.WhiteboardRestrictions)
+			}
+		}
+		f.content.Data = []byte("deleted")
+		must.Succeed(f, f.writeEntry(alice, "d", "image.0", "a"))
+
+		r := httptest.NewRequest("GET", "/?after=1&noUploads=false", nil)
+		if must.Succeed(f, ImposeFilePolicy(f.Database, newRequester(bob).Caller, r)); r.URL.RawQuery != "after=1&noDownloads=true&noUploads=true" {
+			f.Errorf("forwarded query = %s", r.URL.RawQuery)
+		}
 	})
 }

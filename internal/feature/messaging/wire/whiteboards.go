@@ -24,4 +24,12 @@ type WhiteboardPage struct {
 	Entries  []WhiteboardEntry `json:"entries" nullable:"false"`
 	Position int64             `json:"position" doc:"The value of after for the next request."`
 	More     bool              `json:"more"`
+	WhiteboardRestrictions
+}
+
+// WhiteboardRestrictions are the effects of the organizations' policies on one requester.
+type WhiteboardRestrictions struct {
+	NeedsInspection bool `json:"needsInspection,omitempty" doc:"Writes are refused, because DLP providers and archives would not get them."`
+	NoUploads       bool `json:"noUploads,omitempty" doc:"The data of images is refused."`
+	NoDownloads     bool `json:"noDownloads,omitempty" doc:"The data of images is left out."`
 }

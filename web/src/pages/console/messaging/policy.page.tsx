@@ -63,12 +63,24 @@ function FileRuleCard({ direction }: { direction: 'uploads' | 'downloads' }): VN
   return <Card title={t(direction)}><Loaded query={query}>{(rule) => <FileRuleForm direction={direction} rule={rule} />}</Loaded></Card>;
 }
 
+function WhiteboardForm({ uninspected }: { uninspected: boolean }): VNode {
+  const form = useForm({ uninspected });
+  const submit = (): Promise<void> => announceSaved(api.put('/admin/v1/messaging/settings/whiteboards', { body: form.values }));
+  return <Form write onSubmit={submit}><Checkbox label={t('uninspected')} {...form.bind('uninspected')} /></Form>;
+}
+
+function WhiteboardCard(): VNode {
+  const query = useQuery(() => api.get('/admin/v1/messaging/settings/whiteboards'));
+  return <Card title={t('whiteboards')} description={t('whiteboardsDescription')}><Loaded query={query}>{(settings) => <WhiteboardForm {...settings} />}</Loaded></Card>;
+}
+
 function Policies({ parameters: [view = ''] }: PageProps): VNode {
   return (
     <>
       <PageHeader title={t('title')} description={t('description')} />
-      <ViewTabs page="messaging-policy" label={t('title')} view={view} views={[['', t('contacts')], ['files', t('files')]]} />
-      {view === 'files' ? <div class="columns"><FileRuleCard direction="uploads" /><FileRuleCard direction="downloads" /></div> : <Contacts />}
+      <ViewTabs page="messaging-policy" label={t('title')} view={view} views={[['', t('contacts')], ['files', t('files')], ['whiteboards', t('whiteboards')]]} />
+      {view === 'files' ? <div class="columns"><FileRuleCard direction="uploads" /><FileRuleCard direction="downloads" /></div>
+        : view === 'whiteboards' ? <WhiteboardCard /> : <Contacts />}
     </>
   );
 }

@@ -21,7 +21,7 @@ export default {
   'help.captions': 'Make captions on the device, and start the captions connector.',
   'help.telephone': 'Call telephone numbers from a meeting.',
   'help.messaging': 'Read and send messages.',
-  'help.whiteboard': 'Draw together in meetings and spaces. Applies to all users and guests. DLP and archives do not see whiteboards.',
+  'help.whiteboard': 'Draw together in meetings and spaces. Applies to all users and guests. DLP and archives do not see whiteboards; with either, spaces need an exemption under Messaging policies.',
   'help.files': 'Upload and download files.',
   'help.bots': 'Create bots, and register and approve integrations.',
 };
