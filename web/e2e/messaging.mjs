@@ -1,7 +1,7 @@
 // Helpers for the browser tests of messaging: accounts, and the actions of the messages page.
 import assert from 'node:assert/strict'
 import { execFile } from 'node:child_process'
-import { readFileSync, writeFileSync } from 'node:fs'
+import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { request } from 'node:http'
 import { createRequire } from 'node:module'
 import { join } from 'node:path'
@@ -24,7 +24,7 @@ export async function enableService(server, service, device) {
   const run = async (...args) => (await promisify(execFile)(server.binary, [...args, '-config', server.config, '-data', server.data])).stdout
   for (const officer of ['olga', 'otto']) {
     const file = join(server.data, `${officer}.officer`)
-    writeFileSync(file, await run('kms', 'officers', 'add', officer), { mode: 0o600 })
+    if (!existsSync(file)) writeFileSync(file, await run('kms', 'officers', 'add', officer), { mode: 0o600 })
     await run('content', 'enable', service, '-officer-file', file)
   }
   await until(`${service} runs`, () => device.page.evaluate(async (name) => {

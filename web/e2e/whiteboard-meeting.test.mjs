@@ -1,13 +1,13 @@
 // The whiteboard's editor, and what a meeting puts it through. The tests share one meeting.
 import assert from 'node:assert/strict'
-import { writeFileSync } from 'node:fs'
+import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { after, before, test } from 'node:test'
 import { chromium, firefox, link, pictures, Server, until } from './lab.mjs'
 import { checkScreen, joinMeeting, openPreview, phone, press } from './meetingui.mjs'
 import { contentsOf, search } from './secrets.mjs'
 import { runCtl } from './spaces.mjs'
-import { addText, expectSameDrawing, exportBoard, locatePoints, openMeetingBoard, switchWhiteboards, useTool, waitUntilSaved } from './whiteboard.mjs'
+import { addImage, addText, createNetwork, expectSameDrawing, exportBoard, locatePoints, openMeetingBoard, switchWhiteboards, useTool, waitUntilSaved, waitUntilStored } from './whiteboard.mjs'
 
 const server = new Server()
 const options = { timeout: 180_000 }
@@ -108,7 +108,7 @@ test('a rotated photo, a transparent PNG and an SVG file become images, and anot
   await ann.page.waitForSelector('.wb-world[style*="-400px"]', { state: 'attached' })
   await ann.page.setInputFiles('.wb input', [
     { name: 'IMG_0001.JPG', mimeType: 'image/jpeg', buffer: Buffer.concat([rotateClockwise, jpeg.subarray(2)]) },
-    { name: 'logo.svg', mimeType: 'image/svg+xml', buffer: Buffer.from('<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 8 2"><script>alert(1)</script><circle cx="1" cy="1" r="1"/></svg>') },
+    { name: 'logo.svg', mimeType: 'image/svg+xml', buffer: Buffer.from('<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 8 2"><script>alert(1)</script><foreignObject width="1" height="1"/><circle cx="1" cy="1" r="1"/></svg>') },
     { name: 'misnamed.jpg', mimeType: 'image/jpeg', buffer: png },
     { name: 'notes.png', mimeType: 'image/png', buffer: Buffer.from('not an image') },
   ])
@@ -121,6 +121,16 @@ test('a rotated photo, a transparent PNG and an SVG file become images, and anot
   await checkScreen(ann, 'board-meeting')
   await press(chie, 'board-pen')
   await checkScreen(chie, 'board-phone')
+})
+
+test('on a phone, captions leave the tools free, and the marks the tiles', options, async () => {
+  await chie.do(() => window.sotto.captions('*'))
+  await ann.do(() => window.sotto.ask('caption', { speaker: window.sotto.state.me, text: 'We ship the product on Friday, unless the tests fail again.', language: 'en', passage: '1', final: true }))
+  for (const selectors of [['.captions', '.wb-dock'], ['.marks', '.stage']]) {
+    const [upper, lower] = await Promise.all(selectors.map((selector) => chie.page.locator(selector).boundingBox()))
+    assert.ok(upper.y + upper.height <= lower.y, selectors.join(' covers '))
+  }
+  await checkScreen(chie, 'board-captions')
 })
 
 test('the exports have the drawing, and text stays text', options, async () => {
@@ -199,7 +209,47 @@ test('without encryption, the encrypted drawing is not disclosed, and a breakout
   await addText(ann, 'note', [0, 0], 'In the clear')
   await expectSameDrawing([ann, chie], 'note')
   await ann.do(() => window.sotto.closeBreakouts(0))
+  const [download] = await Promise.all([chie.page.waitForEvent('download'), press(chie, 'breakout-board-svg')])
+  assert.match(readFileSync(await download.path(), 'utf8'), /In the clear/)
+  await checkScreen(chie, 'board-breakout')
   await ann.do(() => window.sotto.setEncryption('preferred'))
   await expectSameDrawing([ann, chie], kinds)
   assert.deepEqual(errors, [])
+})
+
+test('the only participant reloads, also with an unsent change, and leaving erases the copy', options, async () => {
+  await chie.page.close()
+  const network = createNetwork()
+  const dan = await openMeetingBoard(await addParticipant('Dan', { host: null, prepare: network.prepare }))
+  await addText(dan, 'note', [-350, 0], 'Agenda')
+  await addImage(dan)
+  await waitUntilStored(dan, 3)
+  await dan.page.reload()
+  await press(await joinMeeting(dan), 'open-board')
+  await waitUntilSaved(dan)
+  await network.setOffline(true)
+  await useTool(dan, 'line', [0, 100], [50, 100])
+  await waitUntilStored(dan, 4)
+  const url = dan.page.url()
+  await dan.page.goto('about:blank')
+  await network.setOffline(false)
+  await dan.page.goto(url)
+  await joinMeeting(dan)
+  const eve = await addParticipant('Eve', { host: dan })
+  for (const person of [eve, dan]) await press(person, 'open-board')
+  assert.match(await expectSameDrawing([dan, eve], 'note image line'), /Agenda.*<image /)
+  await eve.page.waitForSelector('.wb-problem', { state: 'detached' })
+  await dan.do(() => window.sotto.leave())
+  await waitUntilStored(dan, 0)
+  assert.deepEqual(await dan.do(() => Object.keys(sessionStorage).filter((key) => key.startsWith('sotto.board'))), [])
+  await Promise.all([dan.page.close(), eve.page.close()])
+})
+
+test('a meeting accepts no images while the organization restricts files', options, async () => {
+  await runCtl(server, 'messaging', 'settings', 'set', 'uploads', 'clients=app')
+  await ann.page.waitForSelector('[data-action=board-image]', { state: 'detached' })
+  await addImage(ann)
+  await ann.page.getByText('An image was not saved').waitFor()
+  await press(ann, 'board-undo')
+  await waitUntilSaved(ann)
 })

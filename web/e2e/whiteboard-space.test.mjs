@@ -8,7 +8,7 @@ import { checkScreen, press } from './meetingui.mjs'
 import { Device, enableService } from './messaging.mjs'
 import { contentsOf, search } from './secrets.mjs'
 import { callApi, openDevice, phone, readSpaceId } from './spaces.mjs'
-import { addText, createBoard, createNetwork, expectSameDrawing, switchWhiteboards, useTool, waitUntilSaved } from './whiteboard.mjs'
+import { addImage, addText, createBoard, createNetwork, expectSameDrawing, switchWhiteboards, useTool, waitUntilSaved, waitUntilStored } from './whiteboard.mjs'
 
 const options = { timeout: 180_000 }
 const secret = 'The merger closes on Friday'
@@ -70,6 +70,61 @@ test('three members draw at once, one of them offline, and the appliance stores 
   assert.equal(entries.length, 3, 'each element has one entry')
   const needles = { ciphertext: [Buffer.from(entries[0].content.data, 'base64').subarray(0, 24)], text: [0, 1, 2].map((offset) => Buffer.from(secret.slice(offset))) }
   assert.deepEqual(search(contentsOf(lab.server, [lab.server.child.pid]), needles), ['ciphertext'])
+})
+
+test('on a phone in landscape, the whiteboard covers the list of spaces', options, async () => {
+  const [portrait, landscape] = [bob.page.viewportSize(), { width: 780, height: 340 }]
+  await bob.page.setViewportSize(landscape)
+  assert.deepEqual(await bob.page.locator('.wb').boundingBox(), await bob.page.locator('.msg-columns').boundingBox())
+  await checkScreen(bob, 'board-landscape')
+  await bob.page.setViewportSize(portrait)
+})
+
+test('an unsent change survives a reload, and is sent without opening the whiteboard', options, async () => {
+  await network.setOffline(true)
+  await useTool(chie, 'line', [200, 0], [250, 0])
+  await waitUntilStored(chie, 1, 'sotto', 'board/')
+  const url = chie.page.url()
+  await chie.page.goto('about:blank')
+  await network.setOffline(false)
+  await chie.page.goto(url)
+  await expectSameDrawing([alice, bob], 'note ellipse arrow line')
+  await waitUntilStored(chie, 0, 'sotto', 'board/')
+  await useTool(alice, 'eraser', [225, -200], [225, 200])
+  await expectSameDrawing([alice, bob], 'note ellipse arrow')
+})
+
+test('images follow the upload and download policy', options, async () => {
+  await addImage(alice)
+  await bob.see('.wb-elements image')
+  assert.equal((await callApi(bob, 'GET', `${board}?noDownloads=true`)).noDownloads, true)
+  await lab.run('ctl', 'messaging', 'settings', 'set', 'uploads', 'allow=false')
+  await addImage(alice)
+  await alice.see('.wb-problem', 'An image was not saved')
+  await lab.run('ctl', 'messaging', 'settings', 'set', 'downloads', 'allow=false')
+  await press(chie, 'open-board')
+  await chie.see('.wb-problem', 'hides images')
+  assert.equal(await chie.page.locator('.wb-elements image, [data-action=board-image], [data-action=board-export]').count(), 0)
+  await press(alice, 'board-undo', 'board-undo')
+  await waitUntilSaved(alice)
+  await expectSameDrawing([alice, bob, chie], 'note ellipse arrow')
+})
+
+test('with a DLP provider, whiteboards are read-only until an administrator exempts them', options, async () => {
+  await lab.run('content', 'dlp', 'set', 'acme', `${lab.server.url}/unused`)
+  await enableService(lab.server, 'dlp', alice)
+  await until('the provider has subscribed', async () => (await callApi(alice, 'GET', board)).needsInspection)
+  const entries = (await callApi(alice, 'GET', board)).entries.slice(-1)
+  assert.equal((await callApi(alice, 'POST', board, { epoch: space.epoch, entries })).code, 'forbidden')
+  await press(chie, 'board-close', 'open-board')
+  await chie.see('.wb-problem', 'until an administrator exempts them')
+  const ui = await lab.signIn()
+  await ui.open('messaging-policy', 'whiteboards')
+  await ui.page.check('[name=uninspected]')
+  await checkScreen(ui, 'board-exemption')
+  await ui.press('submit')
+  await until('whiteboards are exempt', async () => !(await callApi(alice, 'GET', board)).needsInspection)
+  await ui.page.close()
 })
 
 test('after a member leaves, strokes have a new key', options, async () => {

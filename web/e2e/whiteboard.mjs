@@ -75,3 +75,23 @@ export function createNetwork() {
     },
   }
 }
+
+/** Waits until the browser has stored this number of elements, in the databases and under the names with these prefixes. */
+export function waitUntilStored({ page }, count, databasePrefix = 'sotto-board-', namePrefix = '') {
+  return until(`${count} elements are stored`, async () => count === await page.evaluate(async (prefixes) => {
+    const awaitResult = (request) => new Promise((resolve) => request.addEventListener('success', () => resolve(request.result)))
+    const names = []
+    for (const { name } of await indexedDB.databases()) {
+      if (!name.startsWith(prefixes[0])) continue
+      const database = await awaitResult(indexedDB.open(name))
+      if (database.objectStoreNames.contains('records')) names.push(...await awaitResult(database.transaction('records').objectStore('records').getAllKeys()))
+      database.close()
+    }
+    return names.filter((name) => name.startsWith(prefixes[1])).length
+  }, [databasePrefix, namePrefix]))
+}
+
+export function addImage({ page }) {
+  const buffer = Buffer.from('<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 8 2"><circle cx="1" cy="1" r="1"/></svg>')
+  return page.setInputFiles('.wb input', { name: 'logo.svg', mimeType: 'image/svg+xml', buffer })
+}

@@ -31,6 +31,8 @@ export const createId = (): string => base64url(crypto.getRandomValues(new Uint8
 
 export const listPartIds = ({ id, parts }: BoardElement): string[] => Array.from({ length: parts }, (_, i) => `${id}.${i}`);
 
+export const isPartId = (id: string): boolean => id.includes('.');
+
 export function isCoordinates(value: unknown): value is number[] {
   return Array.isArray(value) && value.every((n) => typeof n === 'number' && Math.abs(n) <= limits.coordinate);
 }

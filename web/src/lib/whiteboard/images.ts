@@ -9,9 +9,19 @@ import type { Replica } from './replica';
 
 const maxFileBytes = 50 << 20;
 
+function readDataUrl(file: Blob): Promise<string> {
+  return new Promise((resolve, reject) => {
+    const reader = new FileReader();
+    reader.addEventListener('loadend', () => (reader.error ? reject(reader.error) : resolve(reader.result as string)));
+    reader.readAsDataURL(file);
+  });
+}
+
 /** Draws an image file on white. `chooseScale` gets the length of its longer side. */
 export async function rasterizeImage(file: Blob, chooseScale: (pixels: number) => number): Promise<OffscreenCanvas> {
-  const image = Object.assign(new Image(), { src: URL.createObjectURL(file) });
+  // Diagram editors write SVG with foreignObject, which taints Chromium's canvas unless it has a data URL.
+  const src = file.type === 'image/svg+xml' ? await readDataUrl(file) : URL.createObjectURL(file);
+  const image = Object.assign(new Image(), { src });
   try {
     await image.decode();
     const [width, height] = [image.naturalWidth || 300, image.naturalHeight || 150]; // an SVG file may state no size

@@ -1,19 +1,24 @@
 // The whiteboard of a room or breakout room, over signaling and under the meeting's chat keys.
 
-import { base64url, fromBase64, utf8 } from '../account/bytes';
+import { Reader, base64url, fromBase64, utf8 } from '../account/bytes';
 import { Failure, failureOf } from '../api';
 import { parseObject } from '../e2ee/format';
+import { isAllowed } from '../meeting/permissions';
 import type { Room } from '../meeting/room';
 import type { State } from '../meeting/state';
 import type { Store } from '../store';
 import type { ServerEvent, WhiteboardEntry } from '../wire';
 import type { Channel, ChannelListener, Incoming, Outgoing, Position } from './channel';
+import { isPartId } from './element';
 import type { Fields } from './element';
 
 type States = Pick<Store<State, never>, 'get' | 'subscribe'>;
 
-/** When this changes, other entries become readable, so all are compared again. */
-const describeKeys = ({ me, encryption: { policy, epoch } }: State): string => `${me}/${policy === 'off'}/${epoch > 0}/`;
+/** New members get the keys of 1024 epochs, so an entry is encrypted again in the second period after its own. */
+const findPeriod = (epoch: number): number => Math.floor(epoch / 400);
+
+/** When this changes, other entries become readable or expire, so all are compared again. */
+const describeKeys = ({ me, encryption: { policy, epoch } }: State): string => `${me}/${policy === 'off'}/${epoch > 0}/${findPeriod(epoch)}/`;
 
 export class MeetingChannel implements Channel {
   readonly pollIntervalMs = 5000;
@@ -21,7 +26,7 @@ export class MeetingChannel implements Channel {
   private readonly states: States;
   private readonly breakout: string;
   /** A write has the whole state of an element, so plaintext would disclose what was drawn under encryption. */
-  private hasSecrets = false;
+  hasSecrets = false;
   /** A node before 0.6.0 disconnects a client that keeps sending unknown requests, so writes wait until a read succeeds. */
   private isUnsupported = false;
 
@@ -37,7 +42,7 @@ export class MeetingChannel implements Channel {
     const page = await this.room.ask('whiteboard.read', { breakout: this.breakout, log: log.startsWith(keys) ? log.slice(keys.length) : '', after: position })
       .catch((e: unknown) => this.explainRefusal(e));
     this.isUnsupported = false;
-    return { ...page, log: keys + page.log, entries: this.wrapEntries(page.entries, '') };
+    return { ...page, log: keys + page.log, noUploads: !page.images, entries: this.wrapEntries(page.entries, '') };
   }
 
   async write(outgoing: readonly Outgoing[], transient: boolean): Promise<void> {
@@ -49,7 +54,10 @@ export class MeetingChannel implements Channel {
       if (!sealed && (this.hasSecrets || !this.isUnencrypted)) throw new Failure('needs_encryption');
       return { ...entry, sealed, text: sealed ? '' : base64url(utf8(JSON.stringify(content))) };
     }));
-    await this.room.ask('whiteboard.write', { breakout: this.breakout, entries, transient }).catch((e: unknown) => this.explainRefusal(e));
+    await this.room.ask('whiteboard.write', { breakout: this.breakout, entries, transient }).catch((e: unknown) => {
+      if (failureOf(e).code === 'forbidden' && this.mayDraw && entries.every(({ element }) => isPartId(element))) throw new Failure('file_policy');
+      this.explainRefusal(e);
+    });
   }
 
   subscribe(listener: ChannelListener): () => void {
@@ -69,7 +77,12 @@ export class MeetingChannel implements Channel {
     };
   }
 
-  private get isUnencrypted(): boolean {
+  get mayDraw(): boolean {
+    const state = this.states.get();
+    return isAllowed(state, 'chat') && !state.people.find(({ id }) => id === state.me)?.quiet;
+  }
+
+  get isUnencrypted(): boolean {
     return this.states.get().encryption.policy === 'off';
   }
 
@@ -88,7 +101,13 @@ export class MeetingChannel implements Channel {
   }
 
   private wrapEntries(entries: readonly WhiteboardEntry[], sender: string): Incoming[] {
-    return entries.map((entry) => ({ id: entry.id, element: entry.element, sender, open: () => this.openEntry(entry).catch(() => null) }));
+    return entries.map((entry) => ({ id: entry.id, element: entry.element, sender, isExpiring: this.isExpiring(entry), open: () => this.openEntry(entry).catch(() => null) }));
+  }
+
+  private isExpiring({ sealed = '' }: WhiteboardEntry): boolean {
+    const header = /^[\w-]{8}/.exec(sealed)?.[0];
+    if (!header || this.isUnencrypted) return false;
+    return findPeriod(new Reader(fromBase64(header)).integer(4)) + 2 <= findPeriod(this.states.get().encryption.epoch) && this.mayDraw;
   }
 
   private async openEntry({ text, sealed }: WhiteboardEntry): Promise<Fields | null> {

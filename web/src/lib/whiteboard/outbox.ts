@@ -1,7 +1,7 @@
 // Tracks which elements the server lacks, and which of its entries a write may replace.
 
 import type { Outgoing } from './channel';
-import { createId } from './element';
+import { createId, isPartId } from './element';
 import { maxContentBytes, measureContent } from './replica';
 import type { Replica } from './replica';
 
@@ -25,6 +25,20 @@ export class Outbox {
 
   get isEmpty(): boolean {
     return this.unsent.size === 0;
+  }
+
+  isUnsent(element: string): boolean {
+    return this.unsent.has(element);
+  }
+
+  /** Returns the entries that the local state includes. */
+  listIncluded(element: string): string[] {
+    const { stored, attempted } = this.getLineage(element);
+    return [...stored, ...attempted];
+  }
+
+  resendElement(element: string): void {
+    this.unsent.add(element);
   }
 
   noteEdited(element: string, isDeleted: boolean): void {
@@ -59,11 +73,16 @@ export class Outbox {
     for (const element of [...elements.slice(Math.random() * elements.length), ...elements]) this.unsent.add(element);
   }
 
-  /** Deletions go first and alone, because a full whiteboard accepts them. An oversized element is left out. */
+  /**
+   * Deletions go first and alone, because a full whiteboard accepts them. The data of images goes last, so
+   * that neither its size nor its refusal delays a stroke. An oversized element is left out.
+   */
   takeBatch(replica: Replica): Outgoing[] {
-    const deleted = [...this.unsent].filter((element) => !replica.getFields(element));
-    const batch = this.fillBatch(replica, deleted);
-    return batch.length > 0 ? batch : this.fillBatch(replica, this.unsent);
+    for (const matches of [(id: string) => !replica.getFields(id), (id: string) => !isPartId(id), isPartId]) {
+      const batch = this.fillBatch(replica, [...this.unsent].filter(matches));
+      if (batch.length > 0) return batch;
+    }
+    return [];
   }
 
   private fillBatch(replica: Replica, elements: Iterable<string>): Outgoing[] {
@@ -77,7 +96,7 @@ export class Outbox {
       total += bytes + entryOverhead;
       const lineage = this.getLineage(element);
       const id = (lineage.current ||= createId());
-      batch.push({ id, element, content, replaces: [...lineage.stored, ...lineage.attempted].filter((other) => other !== id) });
+      batch.push({ id, element, content, replaces: this.listIncluded(element).filter((other) => other !== id) });
       lineage.attempted = appendId(lineage.attempted, id, maxAttempted);
     }
     return batch;

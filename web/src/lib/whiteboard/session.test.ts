@@ -2,6 +2,7 @@ import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { base64url, fromBase64 } from '../account/bytes';
 import { Failure } from '../api';
 import type { ChannelListener, Incoming, Outgoing } from './channel';
+import type { CopyOptions } from './localcopy';
 import { Replica } from './replica';
 import { BoardSession } from './session';
 import { mergeTexts } from './textedit';
@@ -23,7 +24,7 @@ class Server {
   private position = 0;
   private readonly listeners = new Set<ChannelListener>();
 
-  connect(): BoardSession {
+  connect(copy?: CopyOptions): BoardSession {
     return new BoardSession({
       pollIntervalMs: 1000,
       read: async ({ log, position }) => ({
@@ -34,7 +35,7 @@ class Server {
         this.listeners.add(listener);
         return () => this.listeners.delete(listener);
       },
-    });
+    }, copy);
   }
 
   storeEntries(entries: readonly Outgoing[]): void {
@@ -46,6 +47,11 @@ class Server {
     for (const listener of this.listeners) if (!this.losesRequest()) listener.receiveEntries(entries.map(wrapEntry), false);
     if (this.losesRequest()) throw new Failure('network');
   }
+}
+
+function createCopy(stored: Map<string, string>, keepsSent: boolean): CopyOptions {
+  const write = async (name: string, text: string) => void (text ? stored.set(name, text) : stored.delete(name));
+  return { keepsSent, prefix: 'board/', records: { write, listNames: async () => [...stored.keys()], read: async (name) => stored.get(name) ?? '' } };
 }
 
 beforeEach(() => void vi.useFakeTimers());
@@ -140,4 +146,43 @@ test('merged texts keep both insertions and whole characters', () => {
   expect(mergeTexts('案', '案です', '新しい案')).toBe('新しい案です');
   expect(mergeTexts('😀', '😁', '😂')).toBe('😂😁');
   expect(mergeTexts('abc', 'abc', 'c')).toBe('c');
+});
+
+test('unsent changes and deletions survive a reload, and leave the storage once they are sent', async () => {
+  const [server, stored] = [new Server(), new Map([['board/damaged', '{']])];
+  const [ann, ben] = [server.connect(createCopy(stored, false)), server.connect()];
+  ann.history.applyChanges([['a', note], ['b', note]]);
+  await settle();
+  expect(stored.size).toBe(1);
+  server.losesRequest = () => true;
+  ann.history.applyChanges([['a', { text: 'our plan' }], ['b', null], ['c', note]]);
+  await settle();
+  ann.close();
+  server.losesRequest = () => false;
+  ben.history.applyChanges([['a', { text: 'plan B' }]]);
+  await settle();
+  server.connect(createCopy(stored, false));
+  await settle();
+  expect([ben.replica.elements.map(({ text }) => text), server.entries.length, stored.size]).toEqual([['our plan B', 'plan'], 3, 1]);
+});
+
+test('a full copy replaces entries whose keys a reload has lost', async () => {
+  const [server, copy] = [new Server(), createCopy(new Map(), true)];
+  const ann = server.connect(copy);
+  ann.history.applyChanges([['a', note]]);
+  await settle();
+  ann.close();
+  server.entries = server.entries.map((entry) => ({ ...entry, content: {} }));
+  server.connect(copy);
+  await settle();
+  expect(server.entries.map(({ content }) => content['text'])).toEqual(['plan']);
+});
+
+test('a stroke waits for no timer, and overtakes the data of an image', async () => {
+  const server = new Server();
+  const [ann, ben] = [server.connect(createCopy(new Map(), true)), server.connect()];
+  await settle();
+  ann.history.applyChanges([...['i.0', 'i.1'].map((id) => [id, { kind: 'part', data: new Uint8Array(30_000) }] as const), ['a', note]]);
+  await vi.advanceTimersByTimeAsync(0);
+  expect(ben.replica.elements).toHaveLength(1);
 });

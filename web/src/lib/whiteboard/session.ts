@@ -2,9 +2,11 @@
 
 import { Failure, failureOf } from '../api';
 import { createStore } from '../store';
-import type { Channel, Incoming, Position } from './channel';
+import type { Channel, Incoming, Position, Restrictions } from './channel';
 import { Cursors } from './cursors';
 import { History } from './history';
+import { LocalCopy } from './localcopy';
+import type { CopyOptions } from './localcopy';
 import { Outbox } from './outbox';
 import { Replica } from './replica';
 
@@ -60,7 +62,10 @@ export class BoardSession {
   readonly cursors: Cursors;
   /** The elements whose latest entry is malformed or cannot be decrypted. */
   readonly unreadable = new Set<string>();
+  readonly copy: LocalCopy | undefined;
   isLoaded = false;
+  restrictions: Restrictions = {};
+  private readonly restored: Promise<void> | undefined;
   private readonly channel: Channel;
   private readonly outbox = new Outbox();
   private readonly reader = new Task(() => this.readEntries(), this.store.dispatch);
@@ -71,7 +76,9 @@ export class BoardSession {
   private position: Position = { log: '', position: 0 };
   private isComparing = false;
 
-  constructor(channel: Channel) {
+  constructor(channel: Channel, copy?: CopyOptions) {
+    this.copy = copy && new LocalCopy(copy, this.replica, this.outbox);
+    this.restored = this.copy?.restoreElements();
     this.channel = channel;
     this.cursors = new Cursors(channel, this.store.dispatch);
     this.unsubscribe = channel.subscribe({
@@ -90,7 +97,7 @@ export class BoardSession {
 
   /** An error code, or `offline`. Unsaved changes are kept and sent again. */
   get problem(): string {
-    return this.reader.problem || this.writer.problem;
+    return this.reader.problem || (this.restrictions.needsInspection ? 'needs_inspection' : this.writer.problem);
   }
 
   close(): void {
@@ -101,17 +108,19 @@ export class BoardSession {
 
   private noteChange(id: string, isLocal: boolean): void {
     this.store.dispatch();
+    this.copy?.noteChanged(id);
     if (!isLocal) return;
     this.outbox.noteEdited(id, !this.replica.getFields(id));
     this.writer.request();
   }
 
-  private async mergeEntry({ id, element, open }: Incoming): Promise<void> {
+  private async mergeEntry({ id, element, isExpiring, open }: Incoming): Promise<void> {
     if (this.merged.has(`${element} ${id}`)) return;
-    const content = await open();
+    const [content] = await Promise.all([open(), this.restored]);
     try {
       this.outbox.noteMerged(element, id, this.replica.mergeContent(element, content ?? {}));
-      this.merged.add(`${element} ${id}`);
+      if (isExpiring) this.outbox.resendElement(element); // under the same ID, so that several writers leave one entry
+      else this.merged.add(`${element} ${id}`);
       this.unreadable.delete(element);
     } catch {
       this.unreadable.add(element);
@@ -120,8 +129,10 @@ export class BoardSession {
   }
 
   private async readEntries(): Promise<void> {
+    await this.restored;
     for (let hasMore = true; hasMore && !this.reader.isStopped;) {
-      const { log, position, entries, more } = await this.channel.read(this.position);
+      const { log, position, entries, more, ...restrictions } = await this.channel.read(this.position);
+      this.restrictions = restrictions;
       if (log !== this.position.log) {
         this.isComparing = true;
         this.merged.clear();
@@ -144,10 +155,12 @@ export class BoardSession {
       await this.channel.write(batch, false);
     } catch (e) {
       if (!transientCodes.has(failureOf(e).code)) for (const entry of batch) this.outbox.noteRefused(entry);
+      if (failureOf(e).code === 'forbidden' && !this.writer.problem) this.reader.request(); // for the restrictions
       throw e;
     }
     for (const entry of batch) {
       this.outbox.noteStored(entry);
+      this.copy?.noteChanged(entry.element);
       this.merged.add(`${entry.element} ${entry.id}`);
       this.unreadable.delete(entry.element);
     }

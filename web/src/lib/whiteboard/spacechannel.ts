@@ -29,7 +29,8 @@ export function openSpaceChannel(client: MessagingClient, space: Space, card: Pi
     subscribe(listener) {
       const handleEvent = (e: wire.Event): void => {
         if (e.type === 'whiteboard' && e.space === space.id && e.sequence === card.sequence) {
-          listener.receiveEntries(e.whiteboard?.entries?.map(wrapEntry) ?? [], e.whiteboard?.transient ?? false);
+          if (e.whiteboard?.entries?.length) listener.receiveEntries(e.whiteboard.entries.map(wrapEntry), e.whiteboard.transient ?? false);
+          else listener.refresh(); // only a read returns the data of images
         }
         if (e.type === 'resync' || (e.type === 'message' && e.space === space.id && e.message.sequence === card.sequence)) listener.refresh();
       };

@@ -8,6 +8,7 @@ import { notifyOfMessage } from './notifications';
 import { reportPresence } from './presence/reporter';
 import { followPush } from './pushsetup';
 import type { Shell } from './shell';
+import { resumeWhiteboards } from './whiteboard/resume';
 
 /** `signal` aborts when the client closes, as at sign-out. */
 export type Service = (app: Shell, client: MessagingClient, signal: AbortSignal) => void;
@@ -18,5 +19,6 @@ export const services: readonly Service[] = [
   followPush,
   refreshScheduleOnConnect,
   reportPresence,
+  resumeWhiteboards,
   (app, client) => client.on('message', (space, message, isNew) => { if (isNew) void notifyOfMessage(app, client, space, message); }),
 ];

@@ -28,30 +28,34 @@ interface BoardProps {
   onClose(): void;
 }
 
-function describeProblem({ problem, unreadable }: BoardSession): string {
+function describeProblem({ problem, unreadable, restrictions, replica }: BoardSession): string {
   const key = `problem.${problem}`;
   if (problem) return w(w.has(key) ? key : 'problem.forbidden');
+  if (restrictions.noDownloads && replica.elements.some(({ kind }) => kind === 'image')) return w('imagesHidden');
   return unreadable.size > 0 ? w('unreadable', { count: unreadable.size }) : '';
 }
+
+export const listExports = ({ replica }: BoardSession, title: string) => (['png', 'svg'] as const).map((format) => ({
+  action: `board-${format}`, label: w(`export.${format}`), run: () => void exportBoard(replica, title, format).catch(() => showToast(w('exportFailed'), 'danger')),
+}));
 
 export function Board({ session, title, hint, readOnly, allowsImages, findName, onClose }: BoardProps): VNode {
   const editor = useMemo(() => new Editor(session), [session]);
   const root = useRef<HTMLElement>(null);
   const { draft, editing } = useStore(editor.store);
   useStore(session.store);
-  editor.readOnly = readOnly || ['feature_disabled', 'not_found', 'needs_encryption'].includes(session.problem);
+  editor.readOnly = readOnly || ['feature_disabled', 'not_found', 'needs_encryption', 'needs_inspection'].includes(session.problem);
+  const mayAddImages = allowsImages && !session.restrictions.noUploads;
 
   const insertFiles = (e: Event, data: DataTransfer | null, at?: Point): void => {
     if (!data?.files.length) return;
     e.preventDefault();
     e.stopPropagation();
-    if (allowsImages && !editor.readOnly) void editor.insertImages([...data.files], at);
+    if (!mayAddImages) showToast(w('imagesRefused'), 'danger');
+    else if (!editor.readOnly) void editor.insertImages([...data.files], at);
   };
   // Outside a text field, the target of this event need not be the focused element.
   useEventListener<ClipboardEvent>(document, 'paste', (e) => !editing && root.current?.contains(document.activeElement) && insertFiles(e, e.clipboardData));
-  const listFormats = () => (['png', 'svg'] as const).map((format) => ({
-    action: `board-${format}`, label: w(`export.${format}`), run: () => void exportBoard(session.replica, title, format).catch(() => showToast(w('exportFailed'), 'danger')),
-  }));
   const [problem, { selected }] = [describeProblem(session), editor];
   const state = !session.isLoaded ? 'loading' : session.isSaved ? 'saved' : 'unsaved';
   return (
@@ -61,7 +65,7 @@ export function Board({ session, title, hint, readOnly, allowsImages, findName, 
         <h2><bdi>{title}</bdi></h2>
         <span class="wb-state">{state === 'unsaved' ? w('unsaved') : editor.readOnly && w('readOnly')}</span>
         <ZoomControls editor={editor} />
-        {mayExport() && <MenuButton icon="download" label={w('export')} action="board-export" entries={listFormats} />}
+        {mayExport() && !session.restrictions.noDownloads && <MenuButton icon="download" label={w('export')} action="board-export" entries={() => listExports(session, title)} />}
         <IconButton icon="close" label={w('close')} action="board-close" onClick={onClose} />
       </header>
       <div class="wb-body">
@@ -69,7 +73,7 @@ export function Board({ session, title, hint, readOnly, allowsImages, findName, 
         {session.replica.elements.length === 0 && !draft && !editing && !problem && <p class="wb-hint">{session.isLoaded ? hint : w('loading')}</p>}
         <div role="status">{problem && <p class="wb-problem">{problem}</p>}</div>
         <p class="wb-announcement" role="status">{!editing && selected.length === 1 && selected.map(({ kind, text }) => `${w(`tool.${kind}`)} ${text}`)}</p>
-        {!editor.readOnly && <Toolbar editor={editor} allowsImages={allowsImages} />}
+        {!editor.readOnly && <Toolbar editor={editor} allowsImages={mayAddImages} />}
       </div>
     </section>
   );

@@ -124,7 +124,10 @@ export class Editor {
   }
 
   deleteElements(elements: readonly BoardElement[], group = ''): void {
-    this.session.history.applyChanges(elements.flatMap((element) => [element.id, ...listPartIds(element)]).map((id): Change => [id, null]), group);
+    const { restrictions, replica } = this.session;
+    const isWithheld = (id: string): boolean => !!restrictions.noDownloads && !replica.getFields(id); // its data would stay behind
+    const deletable = elements.filter((element) => !listPartIds(element).some(isWithheld));
+    this.session.history.applyChanges(deletable.flatMap((element) => [element.id, ...listPartIds(element)]).map((id): Change => [id, null]), group);
   }
 
   private findTopOrder(): number {

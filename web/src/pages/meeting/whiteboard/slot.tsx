@@ -2,7 +2,8 @@
 
 import './slot.css';
 import type { VNode } from 'preact';
-import { useLayoutEffect, useRef, useState } from 'preact/hooks';
+import { useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
+import { readTabKey } from '../../../lib/whiteboard/tabkey';
 import type { ServerEvent } from '../../../lib/wire';
 import { Button, IconButton } from '../../../ui/components/button';
 import { Icon } from '../../../ui/components/icon';
@@ -11,6 +12,9 @@ import { useStore } from '../../../ui/hooks';
 import { t } from '../../../ui/text/whiteboardentry';
 import type { ViewProps } from '../viewprops';
 import { isBoardOpen } from './visibility';
+
+/** From this epoch on, entries must be encrypted again for new members, also if no host is present. */
+const firstRenewalEpoch = 800;
 
 const MeetingBoard = lazy(() => import('./meetingboard').then((module) => module.MeetingBoard), LoadError);
 
@@ -29,15 +33,17 @@ function useHasContent({ app: { room }, state: { breakout, link, me } }: ViewPro
 }
 
 export function WhiteboardSlot(props: ViewProps): VNode {
-  const { breakout, role } = props.state;
-  const [isOpen, hasContent] = [useStore(isBoardOpen), useHasContent(props)];
+  const { breakout, role, me, people, encryption } = props.state;
+  const hasCopy = useMemo(() => readTabKey(props.state) !== null, [breakout, me]);
+  const [isOpen, hasContent] = [useStore(isBoardOpen), useHasContent(props) || hasCopy];
   const [noticedIn, setNoticedIn] = useState<string | null>(null);
   useLayoutEffect(() => {
     if (isOpen) setNoticedIn(breakout);
   }, [isOpen, breakout]);
   useLayoutEffect(() => () => isBoardOpen.set(false), []);
   const keepsCopy = useRef(false);
-  keepsCopy.current ||= isOpen || (hasContent && role === 'host'); // the copies restore the whiteboard after a failover
+  const replacesHost = encryption.epoch >= firstRenewalEpoch && !people.some((person) => person.role === 'host');
+  keepsCopy.current ||= isOpen || hasCopy || (hasContent && (role === 'host' || replacesHost)); // the copies restore the whiteboard after a failover
   return (
     <>
       {hasContent && !isOpen && noticedIn !== breakout && (

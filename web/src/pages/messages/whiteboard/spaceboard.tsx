@@ -1,46 +1,19 @@
 import type { VNode } from 'preact';
 import { useLayoutEffect, useState } from 'preact/hooks';
-import type { MessagingClient } from '../../../lib/messaging/client';
 import type { Message } from '../../../lib/messaging/message';
 import type { Space } from '../../../lib/messaging/space';
-import { confirmUnload } from '../../../lib/unload';
-import { BoardSession } from '../../../lib/whiteboard/session';
-import { openSpaceChannel } from '../../../lib/whiteboard/spacechannel';
 import { w } from '../../../ui/text/whiteboard';
+import { openRecords } from '../../offline/records';
 import { Board } from '../../whiteboard/board';
 import { useMessaging, useSelector } from '../context';
 import { nameOf } from '../people/names';
 import { isReadOnly } from '../permissions';
-
-interface Lease { readonly session: BoardSession; isShown: boolean }
-
-const leases = new Map<string, Lease>();
-
-/** A session outlives its view until its changes are saved, or the user has lost access. */
-function leaseSession(client: MessagingClient, space: Space, card: Message): Lease {
-  const key = `${client.account}/${space.id}/${card.id}`;
-  const known = leases.get(key);
-  if (known) return Object.assign(known, { isShown: true });
-  const session = new BoardSession(openSpaceChannel(client, space, card));
-  const lease = { session, isShown: true };
-  const guardUnload = (e: Event): void => {
-    if (!session.isSaved) confirmUnload(e);
-  };
-  const unsubscribe = session.store.subscribe(() => {
-    if (lease.isShown || !(session.isSaved || session.problem === 'not_found' || session.problem === 'unauthorized')) return;
-    unsubscribe();
-    session.close();
-    leases.delete(key);
-    removeEventListener('beforeunload', guardUnload);
-  });
-  addEventListener('beforeunload', guardUnload);
-  leases.set(key, lease);
-  return lease;
-}
+import { leaseSession } from './leases';
+import type { Lease } from './leases';
 
 export function SpaceBoard({ space, card, onClose }: { space: Space; card: Message; onClose(): void }): VNode {
   const { app, client } = useMessaging();
-  const [lease] = useState(() => leaseSession(client, space, card));
+  const [lease] = useState((): Lease => Object.assign(leaseSession(client, openRecords(app.account), space, card), { isShown: true }));
   useLayoutEffect(() => () => {
     lease.isShown = false;
     lease.session.store.dispatch();
