@@ -14,10 +14,12 @@ import (
 	"net/http"
 	"net/textproto"
 	"net/url"
+	"strconv"
 	"strings"
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/egress"
+	"github.com/sotto-edge/sotto/internal/run"
 )
 
 // Undetermined is the language tag with which the recognizer chooses the language (RFC 5646 §4.1).
@@ -26,6 +28,7 @@ const Undetermined = "und"
 const (
 	requestTimeout   = 20 * time.Second
 	maxResponseBytes = 256 << 10
+	maxRetrySeconds  = 5
 	// minSamples is above one second, because some versions of whisper.cpp ignore shorter audio.
 	minSamples = SampleRate * 12 / 10
 )
@@ -78,7 +81,7 @@ func (r *Recognizer) Transcribe(ctx context.Context, pcm []int16, language strin
 	if r.cfg.APIKey != "" {
 		request.Header.Set("Authorization", "Bearer "+r.cfg.APIKey)
 	}
-	response, err := r.transport.RoundTrip(request)
+	response, err := r.sendRequest(request)
 	if err != nil {
 		return "", explainFailure(err)
 	}
@@ -91,6 +94,24 @@ func (r *Recognizer) Transcribe(ctx context.Context, pcm []int16, language strin
 		return "", explainFailure(err)
 	}
 	return parseResponse(body)
+}
+
+// sendRequest repeats the request once if a busy server asks for a short wait (RFC 9110 §10.2.3).
+func (r *Recognizer) sendRequest(request *http.Request) (*http.Response, error) {
+	response, err := r.transport.RoundTrip(request)
+	if err != nil || response.StatusCode != http.StatusTooManyRequests && response.StatusCode != http.StatusServiceUnavailable {
+		return response, err
+	}
+	seconds, parseErr := strconv.Atoi(response.Header.Get("Retry-After"))
+	if parseErr != nil || seconds > maxRetrySeconds || !run.Sleep(request.Context(), time.Duration(max(seconds, 0))*time.Second) {
+		return response, nil
+	}
+	response.Body.Close()
+	again := request.Clone(request.Context())
+	if again.Body, err = request.GetBody(); err != nil {
+		return nil, err
+	}
+	return r.transport.RoundTrip(again)
 }
 
 func explainFailure(err error) error {

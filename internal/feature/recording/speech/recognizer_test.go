@@ -7,6 +7,7 @@ import (
 	"net/http/httptest"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"unicode/utf8"
 
@@ -62,6 +63,24 @@ func TestErrorsQuoteNoResponse(t *testing.T) {
 		_, err := must.Get(NewRecognizer(Config{URL: server.URL}))(t).Transcribe(t.Context(), nil, "en")
 		if server.Close(); err == nil || !strings.Contains(err.Error(), c.want) || strings.Contains(err.Error(), "secret") {
 			t.Errorf("%d %.20s: %v", c.status, c.body, err)
+		}
+	}
+}
+
+func TestBusyRecognizerIsAskedAgain(t *testing.T) {
+	for retryAfter, want := range map[string]string{"0": "en", "60": ""} {
+		var asked atomic.Bool
+		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			language := r.FormValue("language")
+			if !asked.Swap(true) {
+				w.Header().Set("Retry-After", retryAfter)
+				w.WriteHeader(http.StatusTooManyRequests)
+			}
+			fmt.Fprintf(w, `{"text":%q}`, language)
+		}))
+		got, err := must.Get(NewRecognizer(Config{URL: server.URL}))(t).Transcribe(t.Context(), nil, "en")
+		if server.Close(); got != want || (err != nil) != (want == "") {
+			t.Errorf("Retry-After %s: %q, %v", retryAfter, got, err)
 		}
 	}
 }

@@ -24,6 +24,7 @@ const getKeeper = (app: ViewProps['app']): ConnectorKeeper => (keeper ??= new Co
 export function describeConnectorProblem(state: State): Text | undefined {
   const connector = findConnector(state);
   if (connector?.connected === false) return t('interrupted');
+  if (connector && state.encryption.mode === 'encrypted' && !memberOf(state.encryption, connector.id)) return t('starting');
   return connector?.recognizer ? t(connector.recognizer === 'slow' ? 'slow' : 'unavailable') : undefined;
 }
 

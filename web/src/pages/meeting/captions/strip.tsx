@@ -12,6 +12,7 @@ import { useStore } from '../../../ui/hooks';
 import { t } from '../../../ui/text/captions';
 import type { ViewProps } from '../viewprops';
 import { describeConnectorProblem } from './connector';
+import { findConnector } from './connectorkeeper';
 import { spokenLanguage } from './preferences';
 
 function useOwnCaptions({ app, state }: ViewProps, language: string): void {
@@ -26,7 +27,8 @@ function useOwnCaptions({ app, state }: ViewProps, language: string): void {
   }, [app, language, maySpeak]);
 }
 
-function selectHint({ app, state: { people, me, role, captionsIn, own } }: ViewProps, language: string): 'captions.none' | 'captions.wanted' | null {
+function selectHint({ app, state: { people, me, role, captionsIn, own } }: ViewProps, language: string): 'captions.none' | 'captions.wanted' | 'captions.offered' | null {
+  if (!captionsIn && findConnector({ people }) && isAllowed(app.state, 'subscribe')) return 'captions.offered';
   const others = people.filter(({ id }) => id !== me);
   if (others.length === 0 || others.some((p) => p.role === 'captioner')) return null;
   const canHelp = role === 'host' || (own.microphone.on && hasLocalRecognition());
@@ -42,6 +44,9 @@ export function CaptionStrip(props: ViewProps): VNode | null {
   useLayoutEffect(() => {
     if (preference('captions') && !state.captionsIn && isAllowed(state, 'subscribe')) void app.captions('*');
   }, [app]);
+  useLayoutEffect(() => { // a user who turns captions off needs no offer
+    if (state.captionsIn) setDismissed((hints) => [...hints, 'captions.offered']);
+  }, [state.captionsIn]);
   const problem = state.captionsIn && describeConnectorProblem(state);
   if (problem) return <div class="strip" data-hint="connector"><Icon name="warning" /><span role="status">{problem}</span></div>;
   const hint = selectHint(props, language);
@@ -49,7 +54,9 @@ export function CaptionStrip(props: ViewProps): VNode | null {
   return (
     <div class="strip" data-hint={hint}>
       <Icon name="captions" /><span role="status">{t(hint)}</span>
-      <Button small action="set-up-captions" onClick={() => app.dialog('captions')}>{t('captions.setUp')}</Button>
+      {hint === 'captions.offered'
+        ? <Button small action="show-captions" onClick={() => app.captions('*')}>{t('captions.show')}</Button>
+        : <Button small action="set-up-captions" onClick={() => app.dialog('captions')}>{t('captions.setUp')}</Button>}
       <IconButton icon="close" label={t('captions.dismiss')} onClick={() => setDismissed([...dismissed, hint])} />
     </div>
   );

@@ -59,7 +59,7 @@ export function MarkAnnouncement({ state }: ViewProps): VNode {
     state.recording.active && t('meeting.recording.said'),
     hasViewers(state) && t('meeting.broadcast.said'),
     describeStreams(state),
-    isArchived(state) && t('archive.said'),
+    isArchived(state) && t('archive.said').replace(/\p{P}$/u, ''),
     countExternal(state) > 0 && t('meeting.outside.said'),
   ];
   return <span class="said">{sentences.filter(Boolean).join(t('meeting.sentenceSeparator'))}</span>;

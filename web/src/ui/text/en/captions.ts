@@ -17,6 +17,7 @@ export default {
   'captions.failed': 'This device has stopped captioning your speech. Turn it on again in the caption settings.',
   'captions.wanted': 'A participant uses captions, but your speech has none.',
   'captions.none': 'No other participant’s speech is captioned yet.',
+  'captions.offered': 'Live captions are available.',
   'captions.setUp': 'Set up',
   'captions.dismiss': 'Dismiss',
   'captions.unknown': 'Unknown speaker',

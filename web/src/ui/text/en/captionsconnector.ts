@@ -10,6 +10,7 @@ export default {
   'slow': 'Speech recognition is slow. Captions are delayed, and some may be missing.',
   'unavailable': 'Speech recognition is unavailable. Captions resume when it is back.',
   'interrupted': 'The captions connector has lost its connection.',
+  'starting': 'Captions begin once the captions connector has the meeting’s keys.',
   'lost': 'Captions have stopped because no captions connector is available.',
   'busy': 'No captions connector is free. Try again later.',
 };

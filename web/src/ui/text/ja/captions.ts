@@ -19,6 +19,7 @@ export default {
   'captions.failed': 'このデバイスでの字幕の作成が停止しました。字幕の設定で、もう一度オンにしてください。',
   'captions.wanted': '字幕を利用している参加者がいますが、あなたの発言には字幕が付いていません。',
   'captions.none': 'ほかの参加者の発言には、まだ字幕が付いていません。',
+  'captions.offered': 'この会議では字幕を利用できます。',
   'captions.setUp': '設定',
   'captions.dismiss': '閉じる',
   'captions.unknown': '話者不明',
