@@ -10,17 +10,21 @@ import { buffer } from 'node:stream/consumers'
 import { after, before, test } from 'node:test'
 import { promisify } from 'node:util'
 import { approveConnector, officerFlags, runKms } from './approval.mjs'
+import { captionOwnSpeech, installSpeechModel, prepareForLoad, speak } from './captions.mjs'
 import { agree } from './consent.mjs'
 import { chromium, chromiumFlags, root, Server, until } from './lab.mjs'
+import { call, openList } from './library.mjs'
 import { checkScreen, joinMeeting, openPreview, phone, press } from './meetingui.mjs'
+import { Device } from './messaging.mjs'
 import { needsCommit, needsTool } from './require.mjs'
 
 const release = '86d0511d'
 const sentence = 'review the budget on monday'
+const ownCaptions = ['From the device', 'And only from there']
 const model = join(root, 'internal/lab/speechtest/model')
 const options = { timeout: 240_000, skip: needsTool('espeak-ng') || needsTool('pocketsphinx_continuous') }
 const work = mkdtempSync(join(tmpdir(), 'sotto-speech-'))
-const server = new Server('captions.connector = true\n')
+const server = new Server('captions.connector = true\nrecording.enabled = true\n')
 let requests = 0
 let failing = false
 let browser
@@ -41,8 +45,13 @@ const recognizer = createServer((request, response) => {
 })
 
 const listConnectors = async (person) => (await person.encryption()).members.filter((m) => m.connector)
-const see = ({ page }, selector) => page.waitForSelector(selector, { timeout: 60_000 })
+const see = ({ page }, selector) => page.waitForSelector(selector)
 const seeCaption = (person) => see(person, `.captions p:has(b:has-text("Ann")):has-text("${sentence}")`)
+
+async function claimAppliance(page) {
+  await page.goto(server.url)
+  await Object.assign(new Device(), { name: 'Ann', email: 'ann@example.org', page }).claim(server)
+}
 
 before(async () => {
   if (options.skip) return
@@ -50,13 +59,15 @@ before(async () => {
   execFileSync('ffmpeg', ['-v', 'error', '-i', '-', '-af', 'apad=pad_dur=2', '-ar', '48000', join(work, 'microphone.wav')], { input })
   await once(recognizer.listen(0, '127.0.0.1'), 'listening')
   await server.start()
-  await approveConnector(server, 'captions', join(server.data, 'captions', 'service.key'))
+  for (const kind of ['captions', 'recorder']) await approveConnector(server, kind, join(server.data, kind, 'service.key'))
   for (const officer of officerFlags(server)) runKms(server, 'settings', 'set', 'captions', `url=http://127.0.0.1:${recognizer.address().port}`, 'languages=ja,en,auto', officer)
   // With one audio process, echo cancellation would remove Ann's speech, which the other pages play.
   const separateEcho = `${chromiumFlags.find((flag) => flag.startsWith('--disable-features='))},ChromeWideEchoCancellation`
-  browser = await chromium({ devices: 1, more: [separateEcho, `--use-file-for-fake-audio-capture=${join(work, 'microphone.wav')}`] })
-  ann = await joinMeeting(await openPreview(browser, server, 'Ann', { off: ['camera'] }))
+  const more = [separateEcho, '--use-fake-ui-for-media-stream', `--use-file-for-fake-audio-capture=${join(work, 'microphone.wav')}`]
+  browser = await chromium({ devices: 1, executable: process.env.SOTTO_CHROMIUM, more })
+  ann = await joinMeeting(await openPreview(browser, server, 'Ann', { off: ['camera'], prepare: claimAppliance }))
   kei = await joinMeeting(await openPreview(browser, server, '山田 恵', { host: ann, lang: 'ja', viewport: phone }))
+  await Promise.all([ann, kei].map(prepareForLoad))
 }, options)
 
 after(async () => {
@@ -67,13 +78,15 @@ after(async () => {
 })
 
 test('a host admits the connector, and everyone reads the speech under its speaker (P4)', options, async () => {
-  await press(kei, 'more', 'captions')
   await press(ann, 'more', 'caption-settings')
   await see(ann, '[data-captioner=offered]:has-text("127.0.0.1")')
   await checkScreen(ann, 'captioner-start')
   await press(ann, 'start-captioner')
   await see(ann, '[data-captioner=running]')
   await ann.page.keyboard.press('Escape')
+  await see(kei, '[data-hint="captions.offered"]')
+  await checkScreen(kei, 'captioner-offered')
+  await press(kei, 'show-captions')
   await Promise.all([ann, kei].map(seeCaption))
   const [{ connector }] = await listConnectors(kei)
   assert.deepEqual([connector.kind, connector.destination, connector.certification.state], ['captions', '127.0.0.1', 'certified'])
@@ -90,12 +103,12 @@ test('readers are told while the recognizer fails', options, async () => {
   await notice.waitForElementState('hidden', { timeout: 60_000 })
 })
 
-test('the host’s tab replaces a connector that has crashed', options, async () => {
+for (const signal of ['SIGKILL', 'SIGTERM']) test(`the host’s tab replaces a connector that has ended with ${signal}`, options, async () => {
   const [{ participant }] = await listConnectors(kei)
   const children = readdirSync(`/proc/${server.child.pid}/task`).flatMap((task) => readFileSync(`/proc/${server.child.pid}/task/${task}/children`, 'utf8').match(/\d+/g) ?? [])
-  process.kill(Number(children.find((pid) => readFileSync(`/proc/${pid}/cmdline`, 'utf8').includes('\0captions\0child\0'))), 'SIGKILL')
-  await until('a caption of another connector', () => kei.do((lost) => window.sotto.state.captions.some(({ from }) => from !== lost), participant), 90_000)
-  assert.equal((await listConnectors(kei)).length, 1)
+  process.kill(Number(children.find((pid) => readFileSync(`/proc/${pid}/cmdline`, 'utf8').includes('\0captions\0child\0'))), signal)
+  await until('a caption of another connector', () => kei.do((lost) => window.sotto.state.captions.at(-1).from !== lost, participant), 90_000)
+  await until('one connector has the keys', async () => (await listConnectors(kei)).length === 1)
   for (const person of [ann, kei]) assert.deepEqual((await person.encryption()).alarms, [])
   assert.equal(await server.metric('sotto_signaling_e2ee_fallbacks_total'), 0)
 })
@@ -111,6 +124,7 @@ test('the released web client asks its user, and shows the captions', { ...optio
   }
   const old = await openPreview(browser, server, 'Old', { host: ann, prepare })
   t.after(() => old.close())
+  await prepareForLoad(old)
   await press(old, 'join')
   await agree(old)
   await press(old, 'more', 'captions-en')
@@ -118,8 +132,40 @@ test('the released web client asks its user, and shows the captions', { ...optio
   assert.deepEqual((await old.encryption()).alarms, [])
 })
 
+test('the connector skips a speaker while the device makes captions', options, async () => {
+  const readLatest = () => kei.do(() => window.sotto.state.captions.slice(-2).map(({ text }) => text))
+  await installSpeechModel(ann)
+  await press(ann, 'more', 'record')
+  await until('the transcript has a caption of the connector', async () => {
+    const [{ id }] = (await call(ann.page, 'POST', '/api/v1/library', {})).entries
+    return (await call(ann.page, 'POST', `/api/v1/library/${id}/transcript`, {})).lines.some(({ sealed }) => sealed)
+  })
+  await captionOwnSpeech(ann)
+  await speak(ann, ownCaptions[0])
+  await ann.page.waitForTimeout(6000) // the microphone repeats its sentence meanwhile
+  await speak(ann, ownCaptions[1])
+  await until('the second caption arrives', async () => (await readLatest())[1] === ownCaptions[1])
+  assert.deepEqual(await readLatest(), ownCaptions)
+  await press(ann, 'more', 'record', 'more', 'caption-settings')
+  await ann.page.uncheck('[name=own]')
+  await ann.page.keyboard.press('Escape')
+  await until('the connector takes over', async () => (await readLatest())[1] !== ownCaptions[1])
+})
+
 test('a host stops the connector', options, async () => {
   await press(ann, 'more', 'caption-settings', 'stop-captioner')
   await see(ann, '[data-captioner=offered]')
   await until('the connector has lost the keys', async () => (await listConnectors(kei)).length === 0 && await server.metric('sotto_captions_meetings') === 0)
+})
+
+test('the transcript has the captions of the connector and of the device, under their speaker', options, async () => {
+  await kei.close()
+  await ann.page.goto(server.url)
+  await openList(ann.page)
+  await ann.page.click('[data-action=play]', { timeout: 200_000 })
+  await see(ann, '.transcript li')
+  const [names, texts] = await Promise.all(['bdi', '[lang]'].map((part) => ann.page.locator(`.transcript li ${part}`).allTextContents()))
+  assert.deepEqual([...new Set(names)], ['Ann'])
+  assert.ok(texts.length > ownCaptions.length, String(texts))
+  assert.deepEqual(texts.slice(-2), ownCaptions)
 })

@@ -1,5 +1,5 @@
 // Helpers for the browser tests of captions. Each takes an object with a Playwright page.
-import { until } from './lab.mjs'
+import { patience, until } from './lab.mjs'
 import { press } from './meetingui.mjs'
 
 /** Runs in the page. A browser without network access has no speech model, so this supplies the results of its SpeechRecognition. */
@@ -39,3 +39,9 @@ export async function captionOwnSpeech(person) {
 }
 
 export const seeCaption = ({ page }, name, text) => page.locator('.captions p', { hasText: `${name}${text}` }).waitFor()
+
+/** Lengthens the timeouts and turns animations off, for a busy machine. */
+export async function prepareForLoad({ page }) {
+  page.setDefaultTimeout(patience)
+  await page.emulateMedia({ reducedMotion: 'reduce' })
+}

@@ -6,17 +6,19 @@ import { join } from 'node:path'
 import { after, before, test } from 'node:test'
 import { approveConnector, officerFlags } from './approval.mjs'
 import { answerCall, hangUp, playCallRecording, startCall } from './calls.mjs'
-import { captionOwnSpeech, emitResult, installSpeechModel, seeCaption, speak } from './captions.mjs'
+import { captionOwnSpeech, emitResult, installSpeechModel, prepareForLoad, seeCaption, speak } from './captions.mjs'
 import { agree } from './consent.mjs'
-import { Server, until } from './lab.mjs'
+import { chromium, Server, until } from './lab.mjs'
 import { call } from './library.mjs'
 import { checkScreen, laptop, phone, press } from './meetingui.mjs'
 import { Device } from './messaging.mjs'
-import { launchBrowser, runCtl } from './policylab.mjs'
+import { runCtl } from './policylab.mjs'
 import { contentsOf, search } from './secrets.mjs'
 
 const server = new Server('[recording]\nenabled = true\n')
-const options = { timeout: 240_000 }
+const renderMs = 240_000 // ffmpeg has a low priority, so other tests delay it
+const options = { timeout: 2 * renderMs }
+const camera = { width: 160, height: 90, fps: 2 } // a call turns it on, and a larger one starves the pages on a busy machine
 const sentence = 'Quokkas cost <b>3</b> --> 4 & more'
 let browser, alice, bob
 
@@ -31,6 +33,11 @@ const recordFor = (ms) => until('the recording runs', async () => {
   return active && Date.now() - since > ms
 })
 
+async function playRecording(device) {
+  await device.page.waitForSelector('[data-recording=ready]', { timeout: renderMs })
+  await playCallRecording(device)
+}
+
 async function deleteRecording() {
   const [id] = listFiles()[0].split('/')
   await until('the recording is deleted', async () => (await call(alice.page, 'POST', `/api/v1/library/${id}/delete`, {})).status === 200)
@@ -38,8 +45,9 @@ async function deleteRecording() {
 }
 
 before(async () => {
-  [browser] = await Promise.all([launchBrowser(), server.start()]);
-  [alice, bob] = await Promise.all(['Alice Moreau', 'Bob Ito'].map((name) => Device.open(browser, server, name, '/?camera=off', { viewport: laptop })))
+  [browser] = await Promise.all([chromium({ more: ['--ignore-certificate-errors'] }), server.start()]);
+  [alice, bob] = await Promise.all(['Alice Moreau', 'Bob Ito'].map((name) => Device.open(browser, server, name, '/', { viewport: laptop, ...camera })))
+  await Promise.all([alice, bob].map(prepareForLoad))
   await alice.claim(server)
   await bob.signUp(await alice.invite(bob.email))
   await Promise.all([alice, bob].map(({ page }) => page.click('.shell-nav a[href="/messages"]')))
@@ -68,7 +76,7 @@ test('an unencrypted recording has the captions from its start on', options, asy
   await speak(bob, 'On the record')
   await seeCaption(alice, 'Bob Ito', 'On the record')
   await Promise.all([alice, bob].map(leave))
-  await playCallRecording(bob)
+  await playRecording(bob)
   await bob.see('.transcript')
   assert.deepEqual(await bob.page.locator('.transcript [lang]').allTextContents(), ['On the record'])
   await press(bob, 'close', 'open-thread')
@@ -80,7 +88,7 @@ test('an unencrypted recording has the captions from its start on', options, asy
 test('an encrypted transcript outlasts its host, plays, downloads, is found and is deleted (N14)', options, async () => {
   await approveConnector(server, 'recorder', join(server.data, 'recorder/service.key'))
   for (const officer of officerFlags(server)) execFileSync(server.binary, ['content', 'enable', 'search', officer, '-config', server.config, '-data', server.data])
-  await bob.page.goto(`${server.url}/messages?camera=off`)
+  await bob.page.goto(`${server.url}/messages`)
   await bob.openSpace('Launch')
   await startCall(alice)
   await answerCall(bob)
@@ -89,11 +97,13 @@ test('an encrypted transcript outlasts its host, plays, downloads, is found and 
   await speak(alice, sentence)
   await until('the caption is stored', () => readLines().length === 1)
   await leave(alice)
+  await alice.see('[data-recording=recording]')
+  await alice.page.goto('about:blank') // which leaves the copy to Bob's browser
   await speak(bob, '予算は来週決めます')
   await until('the caption is stored', () => readLines().length === 2)
   await leave(bob)
 
-  await playCallRecording(bob)
+  await playRecording(bob)
   await (await bob.see('.transcript li', sentence)).click()
   await until('the video shows the cue', () => bob.page.$eval('.recording-view video', (video, text) => {
     video.pause()
@@ -111,10 +121,14 @@ test('an encrypted transcript outlasts its host, plays, downloads, is found and 
   await bob.click('close')
 
   await bob.search('quokkas', ['Quokkas'])
+  await alice.page.goto(`${server.url}/messages`)
+  await alice.openSpace('Launch')
   assert.deepEqual(search(contentsOf(server, [server.child.pid]), { caption: [Buffer.from('Quokkas '), Buffer.from('予算は来週')] }), [])
   assert.equal(await server.metric('sotto_transcripts_lost_captions_total'), 0)
   assert.deepEqual(readLines().map(({ user }) => user), await Promise.all([alice, bob].map(({ page }) => page.evaluate(() => window.sotto.account.state.user.id))))
   const [{ id }] = (await call(alice.page, 'POST', '/api/v1/library', {})).entries
+  const forOtherCard = await call(bob.page, 'POST', `/api/v1/library/${id}/transcript`, { space: id, message: 'other' })
+  assert.deepEqual([forOtherCard.status, forOtherCard.posted], [200, undefined])
   await call(alice.page, 'POST', `/api/v1/library/${id}/unpost`, {})
   assert.equal((await call(bob.page, 'POST', `/api/v1/library/${id}/transcript`, {})).status, 404)
   await bob.search('quokkas', [])
@@ -137,7 +151,16 @@ test('a transcript continues on another process, and the organization’s switch
   await bob.see('.notice', 'does not allow')
   await Promise.all([hangUp(alice), hangUp(bob)])
   await alice.page.click('.shell-nav a[href="/recordings"]')
-  await alice.page.click('[data-action=play]', { timeout: 120_000 })
+  await alice.page.click('[data-action=play]', { timeout: renderMs })
   await alice.see('.transcript li', 'First part')
   await alice.see('.transcript li', 'Second part')
+})
+
+test('deleting the card of a recording deletes the copy of its transcript', options, async () => {
+  await bob.search('first', ['First'])
+  await alice.page.goto(`${server.url}/messages`)
+  await alice.openSpace('Launch')
+  await alice.see('[data-recording=ready]')
+  await alice.act('Play', 'message-menu', 'delete', 'confirm')
+  await bob.search('first', [])
 })
