@@ -125,7 +125,8 @@ test('a rotated photo, a transparent PNG and an SVG file become images, and anot
 
 test('on a phone, captions leave the tools free, and the marks the tiles', options, async () => {
   await chie.do(() => window.sotto.captions('*'))
-  await ann.do(() => window.sotto.ask('caption', { speaker: window.sotto.state.me, text: 'We ship the product on Friday, unless the tests fail again.', language: 'en', passage: '1', final: true }))
+  await ann.do((id) => window.sotto.moderate('make-captioner', id), await chie.do(() => window.sotto.state.me))
+  await chie.do(() => window.sotto.ask('caption', { speaker: window.sotto.state.me, text: 'We ship the product on Friday, unless the tests fail again.', language: 'en', passage: '1', final: true }))
   for (const selectors of [['.captions', '.wb-dock'], ['.marks', '.stage']]) {
     const [upper, lower] = await Promise.all(selectors.map((selector) => chie.page.locator(selector).boundingBox()))
     assert.ok(upper.y + upper.height <= lower.y, selectors.join(' covers '))
