@@ -124,13 +124,21 @@ func (p *pass) addLink(ctx context.Context, o object, next ical.Occurrence) erro
 	} else if !linkPattern().MatchString(m.Link) {
 		return errors.New("calendarsync: the appliance returned a malformed link")
 	}
-	return p.editObject(ctx, o.path, o.master.GetText("UID"), func(object *ical.Component) {
+	if err := p.editObject(ctx, o.path, o.master.GetText("UID"), func(object *ical.Component) {
 		for _, event := range object.ListChildren("VEVENT") {
 			if hasKeyword(event) {
 				event.SetText("LOCATION", replaceKeyword(event.GetText("LOCATION"), m.Link))
 			}
 		}
-	})
+	}); err != nil {
+		return err
+	}
+	// The encryption of the title is bound to the room, which the first request did not know.
+	r := calendar.Reservation{Event: o.id, Room: m.Room}
+	if r.Title, err = p.sealContent(ctx, envelope.ForAgenda, r.Room, envelope.Agenda{Title: shortenTitle(next.Event.GetText("SUMMARY"))}); err == nil {
+		_, err = calendar.Reserve.Call(ctx, p.env.Core, p.buildRequest(r, next))
+	}
+	return err
 }
 
 // buildRequest covers the current day of an event that lasts longer than a meeting can. It also
