@@ -163,6 +163,9 @@ func checkSpaceMeetings(t *testing.T, alice, bob *user) {
 		t.Errorf("an agenda whose announcement is deleted: status %d", status)
 	}
 
+	ofBob, _ := bob.scheduleInSpace(must.Get(bob.Space(must.Context(t), space.ID()))(t), envelope.Agenda{Title: "Retrospective"})
+	alice.awaitObject("", ofBob)
+
 	t.Log("a member whom only the appliance lists gets no title")
 	_, resource := alice.fetchSpace(space)
 	for _, a := range resource.Authorizations {
@@ -173,6 +176,11 @@ func checkSpaceMeetings(t *testing.T, alice, bob *user) {
 	room, _ = alice.scheduleInSpace(space, envelope.Agenda{Title: "Members only"})
 	alice.awaitObject("", "Members only")
 	must.Succeed(t, matchText(bob.awaitObject("", room), "!Members only"), space.Members().Remove(must.Context(t), bob.Account()))
+
+	t.Log("a meeting leaves the space with its organizer")
+	alice.awaitMeetings(room, "!"+ofBob)
+	alice.awaitObject("", room, "!"+ofBob)
+	bob.callAPI(http.MethodDelete, "/meetings/"+ofBob+"/schedule", struct{}{}, nil)
 	bob.awaitObject("", "!/m/")
 }
 
@@ -222,6 +230,10 @@ func TestInvitationCannotMoveMeeting(t *testing.T) {
 	must.Succeed(t, alice.site.EnableService(must.Context(t), wire.CalendarService))
 	bob.putEvent("own.ics", "SUMMARY:Own", "LOCATION:@sotto")
 	bob.connectCalendar(radicaletest.Password)
+	bob.awaitReport("{ok")
+	if meetings := bob.fetchCalendar().Meetings; len(meetings) != 1 || meetings[0].Content == nil {
+		t.Errorf("after the first pass: %v, want one meeting with a title", meetings)
+	}
 	room := roomPattern.FindStringSubmatch(bob.awaitObject("own.ics", "/m/"))[1]
 	link, carol, day5 := alice.site.URL+"/m/"+room, "ORGANIZER:mailto:carol@mail.example", formatDay(5, "20060102")
 

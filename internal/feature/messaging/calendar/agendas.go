@@ -21,6 +21,9 @@ var (
 		FROM msg_member m JOIN msg_space s ON s.id = m.space JOIN msg_agenda a ON a.space = m.space
 		LEFT JOIN msg_message g ON g.space = a.space AND g.sequence = a.sequence
 		WHERE m.account = ? AND s.domain = ? ORDER BY a.starts DESC, a.room LIMIT 1000`)
+	// A disabled account counts, so that its meetings stay until they are transferred.
+	countMemberships = Domain.Query(`SELECT (SELECT count(*) FROM msg_member WHERE space = ? AND account IN (?, ?))
+		+ (SELECT count(*) FROM msg_leaver WHERE space = ? AND account IN (?, ?))`)
 	selectAnnouncements   = Domain.Query(`SELECT sequence FROM msg_agenda WHERE space = ? AND key_uri <> ''`)
 	clearAgenda           = Domain.Query(`UPDATE msg_agenda SET key_uri = '', content = NULL WHERE space = ? AND sequence = ?`)
 	deleteAgenda          = Domain.Query(`DELETE FROM msg_agenda WHERE room = ?`)
@@ -123,7 +126,37 @@ func (s *Service) addMeetings(ctx context.Context, to *Snapshot) (err error) {
 			err = s.executeQuery(ctx, deleteAgenda, room)
 		}
 	}
-	return err
+	if err != nil || len(rooms) == 0 {
+		return err
+	}
+	if to.Agendas, err = s.listAgendasOfMembers(ctx, *to); err != nil || len(to.Agendas) == len(rooms) {
+		return err
+	}
+	return s.addMeetings(ctx, to) // the account may also be invited in person
+}
+
+// listAgendasOfMembers omits a meeting whose announcer and organizer have both left its space, because no
+// member could cancel it.
+func (s *Service) listAgendasOfMembers(ctx context.Context, from Snapshot) (kept []wire.Agenda, err error) {
+	err = s.cfg.Database.View(ctx, func(tx *store.Tx) error {
+		kept = nil
+		counts := map[[3]any]int{}
+		for _, a := range from.Agendas {
+			m, _ := from.FindMeeting(a.Room)
+			key := [3]any{a.Space, a.Sender, wire.AccountName(m.Organizer, wire.DomainOf(a.Sender))}
+			count, known := counts[key]
+			if !known {
+				if err := tx.One(countMemberships, slices.Repeat(key[:], 2), &count); err != nil {
+					return err
+				}
+			}
+			if counts[key] = count; count > 0 {
+				kept = append(kept, a)
+			}
+		}
+		return nil
+	})
+	return kept, err
 }
 
 // ListForFeed returns the meetings of the account of the context, with those of its spaces, and without
