@@ -93,7 +93,7 @@ func TestConnectorAndFeed(t *testing.T) {
 	must.Succeed(t, matchText(bob.readObject(""), agenda.Title, "!After the withdrawal"))
 }
 
-// Row TD8. Two connectors run apart from the appliance, and one takes over from the other.
+// Rows TD8 and P4. Two connectors run apart from the appliance, and one takes over from the other.
 func TestMeetingsFollowChanges(t *testing.T) {
 	suite.Require(t, suite.Services)
 	tokenFile, dirs := lab.WriteFile(t, "token", strings.Repeat("k", 40)), []string{lab.TempDir(t), lab.TempDir(t)}
