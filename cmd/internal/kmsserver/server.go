@@ -197,7 +197,7 @@ func (c Config) start(ctx context.Context, p *service.Process, instance enrollme
 		Host: c.Domain, Keyring: keys, Store: database, Barrier: barrier, Lifetime: ctx, Refused: auditLog.AdminRefused,
 		ServiceRemoved: hooks.endSessions, SignIns: signIns, Transfers: transfers, RunXMPPCommand: members.RunXMPPCommand,
 		Candidates: candidates, Providers: dlpregistry.Registry{Ledger: ledger, Prepare: dlp.PrepareProvider},
-		Settings: servicesettings.Registry{Ledger: ledger, Schemas: service.ListSchemas()},
+		Settings: servicesettings.Registry{Ledger: ledger, Barrier: barrier, Schemas: service.ListSchemas()},
 	}
 	server, err = kms.New(kms.Config{Host: c.Domain}, kms.Parts{
 		Keys: resources, Resources: resources, Tokens: access.WithServices(users, keys, candidates.ListInbound), Gate: users, Consents: keyring.ConsentReader{Keyring: keys},

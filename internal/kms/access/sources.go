@@ -2,10 +2,12 @@ package access
 
 import (
 	"context"
+	"errors"
 
 	"github.com/sotto-edge/sotto/internal/kms/servicesettings"
 	"github.com/sotto-edge/sotto/internal/mailaddress"
 	"github.com/sotto-edge/sotto/kms/keyring"
+	"github.com/sotto-edge/sotto/kms/seal"
 	"github.com/sotto-edge/sotto/kms/wire"
 )
 
@@ -40,5 +42,8 @@ func (s Sources) ReadMailDomain(ctx context.Context) (string, error) {
 		return "", err
 	}
 	values, err := s.settings.ReadApproved(ctx, keyring.Mail)
+	if errors.Is(err, seal.ErrSealed) {
+		return "", wire.Refuse(wire.StatusUnavailable, "the KMS is sealed")
+	}
 	return values["domain"], err
 }

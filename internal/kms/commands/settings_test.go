@@ -12,7 +12,7 @@ import (
 
 func TestServiceSettingsNeedTwoOfficers(t *testing.T) {
 	f := newFixture(t)
-	f.Settings = servicesettings.Registry{Ledger: f.Providers.Ledger, Schemas: []servicesettings.Schema{{
+	f.Settings = servicesettings.Registry{Ledger: f.Providers.Ledger, Barrier: f.Barrier, Schemas: []servicesettings.Schema{{
 		Service: "chat", Type: keyring.Interop, Fields: []servicesettings.Field{
 			{Name: "url", Kind: servicesettings.URL, Required: true},
 			{Name: "key", Kind: servicesettings.Secret},

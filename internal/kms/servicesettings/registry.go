@@ -3,7 +3,7 @@ package servicesettings
 import (
 	"context"
 	"embed"
-	"encoding/json"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -14,6 +14,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/store"
 	"github.com/sotto-edge/sotto/kms/audit"
 	"github.com/sotto-edge/sotto/kms/keyring"
+	"github.com/sotto-edge/sotto/kms/seal"
 	"github.com/sotto-edge/sotto/kms/wire"
 )
 
@@ -48,6 +49,7 @@ type State struct {
 	Schema
 	Active  *Entry `json:"active,omitempty"`
 	Pending *Entry `json:"pending,omitempty"`
+	Damaged bool   `json:"damaged,omitempty"` // the stored settings cannot be decrypted
 }
 
 // Change is the input of SetCommand. Settings that it omits keep their approved values.
@@ -65,6 +67,7 @@ type Selection struct {
 // Registry holds the settings of one organization. The states that it returns have no secrets.
 type Registry struct {
 	decision.Ledger
+	Barrier *seal.Barrier
 	Schemas []Schema
 }
 
@@ -92,7 +95,7 @@ func (r Registry) ReadApproved(ctx context.Context, kind keyring.Service) (value
 		state, err := r.readState(tx, r.Schemas[i])
 		if state.Active != nil {
 			values = state.Active.Values
-		} else if defaults, invalid := state.applyChanges(nil, nil); invalid == nil {
+		} else if defaults, invalid := state.applyChanges(nil, nil); invalid == nil && !state.Damaged {
 			values = defaults
 		}
 		return err
@@ -168,27 +171,40 @@ func (r Registry) editState(ctx context.Context, service string, edit func(*stor
 		if record, err = edit(tx, &state); err != nil {
 			return record, err
 		}
+		state.Damaged = false
 		return record, r.writeState(tx, state)
 	})
 	state.maskEntries()
 	return state, err
 }
 
+// readState treats damaged settings as missing, so that officers can enter them again.
 func (r Registry) readState(tx *store.Tx, schema Schema) (State, error) {
-	entries, err := store.All(tx, selectEntries, []any{r.Host, schema.Service}, func(row store.Row) (e Entry, err error) {
-		var settings string
-		if err = row.Scan(&e.ID, &settings, &e.Asked, &e.Agreed); err == nil {
-			err = json.Unmarshal([]byte(settings), &e.Values)
-		}
+	type storedEntry struct {
+		Entry
+		ciphertext string
+	}
+	state := State{Schema: schema}
+	rows, err := store.All(tx, selectEntries, []any{r.Host, schema.Service}, func(row store.Row) (e storedEntry, err error) {
+		err = row.Scan(&e.ID, &e.ciphertext, &e.Asked, &e.Agreed)
 		return e, err
 	})
-	state := State{Schema: schema}
-	for _, e := range entries {
-		if e.Agreed == "" {
-			state.Pending = &e
-		} else {
-			state.Active = &e
+	if err != nil || len(rows) == 0 {
+		return state, err
+	}
+	aead, err := r.loadKey(tx, schema.Service)
+	for _, e := range rows {
+		if err == nil {
+			err = e.decryptValues(aead, e.ciphertext)
 		}
+		if e.Agreed == "" {
+			state.Pending = &e.Entry
+		} else {
+			state.Active = &e.Entry
+		}
+	}
+	if errors.Is(err, seal.ErrDamaged) {
+		return State{Schema: schema, Damaged: true}, nil
 	}
 	return state, err
 }
@@ -197,12 +213,16 @@ func (r Registry) writeState(tx *store.Tx, s State) error {
 	if _, err := tx.Exec(deleteEntries, r.Host, s.Service); err != nil {
 		return err
 	}
+	aead, err := r.replaceKey(tx, s.Service)
+	if err != nil {
+		return err
+	}
 	for _, e := range s.listEntries() {
-		settings, err := json.Marshal(e.Values)
+		settings, err := e.encryptValues(aead)
 		if err != nil {
 			return err
 		}
-		if _, err := tx.Exec(insertEntry, r.Host, e.ID, s.Service, string(settings), e.Asked, e.Agreed); err != nil {
+		if _, err := tx.Exec(insertEntry, r.Host, e.ID, s.Service, settings, e.Asked, e.Agreed); err != nil {
 			return err
 		}
 	}

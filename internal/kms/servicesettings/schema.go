@@ -3,6 +3,7 @@
 //
 // Guarantees:
 //   - The settings are in the KMS, so the appliance can neither read nor change them.
+//   - They are stored encrypted, under the seal.
 //   - A change takes effect after the same approval as a consent.
 //   - Only a service of the schema's type, with consent, can read a secret.
 package servicesettings

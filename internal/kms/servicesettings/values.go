@@ -109,6 +109,8 @@ func (s State) Print(w io.Writer) {
 	}
 	if e := s.Pending; e != nil {
 		printValues(fmt.Sprintf("requested by %s; another officer must run `sotto kms settings approve %s %s`", e.Asked, s.Service, e.ID), e.Values)
+	} else if s.Damaged {
+		printValues("the stored settings cannot be decrypted; set them again", nil)
 	} else if s.Active == nil {
 		printValues("not configured", nil)
 	}
