@@ -142,7 +142,7 @@ func (c *connection) HandleMessage(ctx context.Context, plaintext []byte) bool {
 		return false
 	}
 	who := c.who()
-	who.Owner, who.LeaveOnly = c.scoped.Owner, !c.scoped.Allows(token.ScopeMembers)
+	who.Owner, who.LeaveOnly, who.Integration = c.scoped.Owner, !c.scoped.Allows(token.ScopeMembers), c.scoped.IsIntegration()
 	if scopes := listScopes(r.Op); !c.scoped.Allows(scopes...) && !isSignInCommand(r, c.scoped) {
 		who.Request = r.ID
 		c.refused(ctx, who, causeScope)

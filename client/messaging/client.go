@@ -57,7 +57,7 @@ type Client struct {
 	identity *identity.Client
 	channel  *identity.Sealed
 	keys     *keyring
-	services *serviceChannel
+	services *serviceChannels
 	marks    *marker
 	sends    *sendChannel
 }
@@ -96,7 +96,7 @@ func connectIdentity(ctx context.Context, cfg *Config) (_ *Client, err error) {
 			return nil, err
 		}
 	}
-	c := &Client{services: new(serviceChannel), marks: new(marker), channel: &identity.Sealed{Domain: service.Domain, Roots: cfg.Roots, Dial: func(ctx context.Context) (link.Conn, error) {
+	c := &Client{services: new(serviceChannels), marks: new(marker), channel: &identity.Sealed{Domain: service.Domain, Roots: cfg.Roots, Dial: func(ctx context.Context) (link.Conn, error) {
 		return dialRelay(ctx, *cfg, "identity", service.Domain)
 	}}}
 	if c.identity, err = identity.New(identity.Config{Domain: service.Domain, Key: cfg.Key, HTTP: c.channel}); err != nil {

@@ -26,7 +26,17 @@ type Services struct{ client *Client }
 // Services returns the caller of plaintext services.
 func (c *Client) Services() Services { return Services{c} }
 
-// serviceChannel holds the key of the request channel.
+// serviceChannels has a separate channel for the assistant, which gets only keys that are reserved for it.
+type serviceChannels struct{ shared, assistant serviceChannel }
+
+func (c *serviceChannels) selectChannel(service string) (channel *serviceChannel, reservedFor string) {
+	if service == "assistant" {
+		return &c.assistant, "summarizer"
+	}
+	return &c.shared, ""
+}
+
+// serviceChannel holds the key of a request channel.
 type serviceChannel struct {
 	mu       sync.Mutex // held while the resource is created
 	resource kmswire.Resource
@@ -64,12 +74,12 @@ func (s Services) Call(ctx context.Context, service, operation string, input, ou
 	return json.Unmarshal(result, output)
 }
 
-func (s Services) openChannel(ctx context.Context) (resource kmswire.Resource, age time.Duration, err error) {
-	channel := s.client.services
+func (s Services) openChannel(ctx context.Context, service string) (resource kmswire.Resource, age time.Duration, err error) {
+	channel, reservedFor := s.client.services.selectChannel(service)
 	channel.mu.Lock()
 	defer channel.mu.Unlock()
 	if time.Since(channel.created) > wire.ChannelLifetime-wire.MaxRequestDelay {
-		if channel.resource, err = s.client.createResource(ctx, kmswire.NewResource{Moderated: true, Count: 1}); err != nil {
+		if channel.resource, err = s.client.createResource(ctx, kmswire.NewResource{Moderated: true, Count: 1, ReservedFor: reservedFor}); err != nil {
 			return resource, 0, err
 		}
 		channel.created = time.Now().Round(0)
@@ -77,8 +87,8 @@ func (s Services) openChannel(ctx context.Context) (resource kmswire.Resource, a
 	return channel.resource, time.Since(channel.created), nil
 }
 
-func (s Services) discardChannel(resource kmswire.URI) {
-	channel := s.client.services
+func (s Services) discardChannel(service string, resource kmswire.URI) {
+	channel, _ := s.client.services.selectChannel(service)
 	channel.mu.Lock()
 	defer channel.mu.Unlock()
 	if channel.resource.URI == resource {
@@ -87,7 +97,7 @@ func (s Services) discardChannel(resource kmswire.URI) {
 }
 
 func (s Services) attemptCall(ctx context.Context, service string, call wire.Call) (json.RawMessage, error) {
-	resource, age, err := s.openChannel(ctx)
+	resource, age, err := s.openChannel(ctx, service)
 	if err != nil {
 		return nil, err
 	}
@@ -100,7 +110,7 @@ func (s Services) attemptCall(ctx context.Context, service string, call wire.Cal
 	var response wire.ServiceResponse
 	if err := s.client.api.do(ctx, http.MethodPost, "/services/"+url.PathEscape(service)+"/requests", request, &response); err != nil {
 		if hasCode(err, wire.CodeStaleChannel) {
-			s.discardChannel(resource.URI)
+			s.discardChannel(service, resource.URI)
 		}
 		return nil, err
 	}

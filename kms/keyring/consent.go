@@ -12,7 +12,9 @@ import (
 
 // storedConsentTypes has the stored names of the confined types that version 0.5 does not know. That
 // version releases every key to an unknown type with consent, so it must find none under the type's name.
-var storedConsentTypes = map[Service]string{CalDAV: "caldav-agenda", XMPP: "xmpp-conversations", Captions: "captions-connector"}
+var storedConsentTypes = map[Service]string{
+	CalDAV: "caldav-agenda", XMPP: "xmpp-conversations", Captions: "captions-connector", Summarizer: "summarizer-requests",
+}
 
 func encodeConsentType(service Service) string {
 	return cmp.Or(storedConsentTypes[service], string(service))
@@ -44,7 +46,7 @@ func (r ConsentReader) HasConsent(ctx context.Context, service string) (allowed 
 
 var listConsented = Domain.Query(`SELECT service FROM kr_consent WHERE org = ? AND allowed AND service <> '` + string(Mail) + `' ORDER BY service`)
 
-// listReadingServices returns the types of services that may fetch the keys of any resource.
+// listReadingServices returns the types of services that may receive content of any space.
 func listReadingServices(tx *store.Tx, organization string) ([]string, error) {
 	types, err := store.All(tx, listConsented, []any{organization}, func(row store.Row) (service string, err error) {
 		err = row.Scan(&service)

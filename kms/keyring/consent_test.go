@@ -1,7 +1,10 @@
 package keyring_test
 
 import (
+	"crypto/ed25519"
+	"errors"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/sotto-edge/sotto/internal/lab/must"
@@ -12,11 +15,17 @@ import (
 
 var countStoredConsents = keyring.Domain.Query(`SELECT count(*) FROM kr_consent WHERE service = ?`)
 
-// Version 0.5 looks up a consent by the account's type, and would release every key to these.
+// Version 0.5 looks up a consent by the account's type, and would release every key to a later type
+// that an account can have.
 func TestConfinedTypesHaveNoConsentAfterRollback(t *testing.T) {
+	released := strings.Fields("media documents api index ediscovery calendar interop assistant recorder archive dlp telephone streaming")
 	storetest.Each(t, func(t *testing.T, e storetest.Engine) {
 		r := start(t, e.Fresh(t), nil)
-		for _, kind := range []keyring.Service{keyring.CalDAV, keyring.XMPP, keyring.Captions} {
+		for _, kind := range keyring.Services() {
+			account := keyring.Account{Name: string(kind), Type: kind, Key: make([]byte, ed25519.PublicKeySize), Officer: "olga"}
+			if slices.Contains(released, string(kind)) || errors.Is(r.AddAccount(t.Context(), account), keyring.ErrService) {
+				continue
+			}
 			r.consent(kind)
 			var rows int
 			must.Succeed(t, r.store.View(t.Context(), func(tx *store.Tx) error { return tx.One(countStoredConsents, []any{string(kind)}, &rows) }))

@@ -35,6 +35,9 @@ func (m *Memberships) describeResource(tx *store.Tx, r resourceRow) (out wire.Re
 		return out, err
 	}
 	out.Services = r.adjustXMPPService(out.Services)
+	if r.reservedFor != "" {
+		out.ReservedFor, out.Services = r.reservedFor, nil
+	}
 	link, err := groupTable.ReadLink(tx, r.id)
 	out.Group = wire.FollowedGroup{ID: link.Group, Name: link.Name, State: link.State}
 	return out, err

@@ -25,7 +25,7 @@ const (
 	Discovery Service = "ediscovery" // search for compliance
 	Calendar  Service = "calendar"   // calendar programs of others; Sotto's own connector is CalDAV
 	Interop   Service = "interop"    // messaging and presence of other systems
-	Assistant Service = "assistant"  // automation
+	Assistant Service = "assistant"  // automation programs of others; Sotto's own assistant is Summarizer
 	Recorder  Service = "recorder"   // the recording connector: gets certificates, creates escrow keys and fetches none
 	Archive   Service = "archive"    // the events API for external archives
 	DLP       Service = "dlp"        // data loss prevention
@@ -36,7 +36,7 @@ const (
 
 // Services are all types.
 func Services() []Service {
-	return []Service{Media, Documents, API, Index, Discovery, Calendar, Interop, Assistant, Recorder, Archive, DLP, Mail, Telephone, Streaming, CalDAV, XMPP, Captions}
+	return []Service{Media, Documents, API, Index, Discovery, Calendar, Interop, Assistant, Recorder, Archive, DLP, Mail, Telephone, Streaming, CalDAV, XMPP, Captions, Summarizer}
 }
 
 var (

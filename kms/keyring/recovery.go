@@ -66,6 +66,9 @@ func insertResource(tx *store.Tx, with wire.NewResource, now int64, e audit.Entr
 	if err == nil {
 		_, err = tx.Exec(addResource, id, e.Org, e.Actor, now, with.Moderated)
 	}
+	if err == nil && with.ReservedFor != "" {
+		_, err = tx.Exec(setReservation, with.ReservedFor, id)
+	}
 	if err == nil && isLost {
 		_, err = tx.Exec(putConfirmation, id, e.Actor, now, now)
 	}

@@ -78,6 +78,10 @@ func (k *Keyring) mayFetch(tx *store.Tx, who wire.Caller, resource string, e aud
 		return r, refuse(e, forbidden, "another KMS asks for a user who is not of its domain")
 	case who.Peer == "" && who.Domain != k.cfg.Host:
 		return r, refuse(e, forbidden, "a user of another domain goes through his own KMS")
+	case r.excludesCaller(who, k.subject(who.User, who.Domain)):
+		return r, refuse(e, forbidden, "reserved for its creator and for services of the type "+r.reservedFor)
+	case who.Service == string(Summarizer) && r.reservedFor == "":
+		return r, refuse(e, forbidden, "a summarizer fetches only the keys that are reserved for it")
 	case who.Service == string(Inbound), who.Service == string(Mail):
 		return r, refuse(e, forbidden, "an inbound service fetches only the keys of sources")
 	case who.Service == string(XMPP) && !(r.fixed && r.hasXMPPContact()):
@@ -250,7 +254,11 @@ func (k *Keyring) told(ctx context.Context, a released) (wire.Key, error) {
 var errNotCached = errors.New("keyring: the database is unavailable and the key is not cached for this caller")
 
 func (k *Keyring) ticket(who wire.Caller, uri wire.URI) recent.Ticket {
-	return recent.Ticket{Subject: k.subject(who.User, who.Domain), Service: who.Service, Via: who.Peer, Key: uri.String()}
+	via := who.Peer
+	if who.Integration { // it must not get a reserved key that its user has fetched
+		via += " integration"
+	}
+	return recent.Ticket{Subject: k.subject(who.User, who.Domain), Service: who.Service, Via: via, Key: uri.String()}
 }
 
 // fromCache releases what was released a moment ago, once that is recorded.

@@ -17,7 +17,7 @@ var (
 	addKey      = Domain.Query(`INSERT INTO kr_key (id, org, creator, client, created, resource, bound, place, kek, wrapped) VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?)`)
 	bindKey     = Domain.Query(`UPDATE kr_key SET resource = ?, bound = ?, place = ? WHERE id = ? AND resource = ''`)
 	addResource = Domain.Query(`INSERT INTO kr_resource (id, org, creator, created, moderated, current, bound, state) VALUES (?, ?, ?, ?, ?, '', 0, 'active')`)
-	getResource = Domain.Query(`SELECT r.id, r.moderated, r.current, r.bound, r.state, r.creator, r.peer, r.fixed, r.is_open, coalesce(m.id, ''), coalesce(m.role, '') FROM kr_resource r LEFT JOIN kr_member m ON m.resource = r.id AND m.subject = ? WHERE r.id = ? AND r.org = ?`)
+	getResource = Domain.Query(`SELECT r.id, r.moderated, r.current, r.bound, r.state, r.creator, r.peer, r.fixed, r.is_open, r.reserved_for, coalesce(m.id, ''), coalesce(m.role, '') FROM kr_resource r LEFT JOIN kr_member m ON m.resource = r.id AND m.subject = ? WHERE r.id = ? AND r.org = ?`)
 	setCurrent  = Domain.Query(`UPDATE kr_resource SET current = ?, bound = ? WHERE id = ?`)
 	keysOf      = Domain.Query(`SELECT id FROM kr_key WHERE resource = ? AND ` + isMemberKey + ` ORDER BY place DESC LIMIT 500`)
 	addMember   = Domain.Query(`INSERT INTO kr_member (id, resource, subject, authid, role, created) VALUES (?, ?, ?, ?, ?, ?)`)
@@ -33,6 +33,7 @@ type resourceRow struct {
 	bound              int64
 	moderated, fixed   bool
 	open               bool
+	reservedFor        string
 	creator, peer      string // peer is empty or the creator if the resource cannot be a direct space
 
 	caller string    // id of the authorization of who asks; empty: there is none
@@ -63,7 +64,7 @@ func (k *Keyring) authorization(m member) wire.Authorization {
 
 // resource reads a resource that is in use, and how a subject is authorised on it.
 func (k *Keyring) resource(tx *store.Tx, id, subject string, e audit.Entry) (r resourceRow, err error) {
-	switch err := tx.One(getResource, []any{subject, id, k.cfg.Host}, &r.id, &r.moderated, &r.current, &r.bound, &r.state, &r.creator, &r.peer, &r.fixed, &r.open, &r.caller, &r.role); {
+	switch err := tx.One(getResource, []any{subject, id, k.cfg.Host}, &r.id, &r.moderated, &r.current, &r.bound, &r.state, &r.creator, &r.peer, &r.fixed, &r.open, &r.reservedFor, &r.caller, &r.role); {
 	case errors.Is(err, store.ErrNone):
 		return r, refuse(e, forbidden, "no such resource")
 	case err != nil:
@@ -238,6 +239,9 @@ func (k *Keyring) CreateResource(ctx context.Context, who wire.Caller, with wire
 	if r := k.mayWrite(who, e); r != nil {
 		return wire.Resource{}, k.answer(ctx, r)
 	}
+	if err := validateReservation(who, with); err != nil {
+		return wire.Resource{}, err
+	}
 	isCaller := func(id string) bool { return k.named(id) == e.Actor }
 	staysParticipant := with.Lost != (wire.URI{}) && slices.ContainsFunc(with.AuthIDs, isCaller)
 	invited := len(with.AuthIDs) + len(with.ModeratorIDs)
@@ -254,6 +258,9 @@ func (k *Keyring) CreateResource(ctx context.Context, who wire.Caller, with wire
 	request := []any{"create resource", with.AuthIDs, with.ModeratorIDs, with.Moderated, uris, with.Count}
 	if with.Lost != (wire.URI{}) {
 		e.Event, request = "resource.recreate", append(request, with.Lost.String())
+	}
+	if with.ReservedFor != "" {
+		e.Reason, request = "reserved for "+with.ReservedFor, append(request, with.ReservedFor)
 	}
 	out, _, err := k.once(ctx, who, request, func(tx *store.Tx) (result, error) {
 		count := with.Count

@@ -16,6 +16,8 @@ type Caller struct {
 
 	Owner     string // user ID of a bot's owner, whose limits the bot shares
 	LeaveOnly bool   // the token's scope allows no member change except leaving
+
+	Integration bool // an OAuth client acts for the user
 }
 
 // NewResource is what a resource is made with.
@@ -29,6 +31,10 @@ type NewResource struct {
 	// Lost, if set, is the URI that the new resource takes. The KMS answers 409 if it has, or has
 	// destroyed, such a resource. A caller that is among AuthIDs becomes a participant.
 	Lost URI
+
+	// ReservedFor, if set, is the only type of service that gets the keys. Of the users, only the
+	// creator does (docs/reference/kms-protocol.md#reserved-resources).
+	ReservedFor string
 }
 
 // Range picks keys of a resource.

@@ -184,6 +184,8 @@ type Resource struct {
 	// SingleAdministrator reports that one officer of the organization can consent to a service.
 	SingleAdministrator bool
 
+	ReservedFor string // see NewResource
+
 	Recovery Recovery
 	Group    FollowedGroup // zero if it follows none
 
@@ -219,6 +221,7 @@ func (r *Resource) append(w *writer, end int) bool {
 		w.name("singleAdministrator")
 		w.raw("true")
 	}
+	w.member("reservedFor", r.ReservedFor)
 	w.texts("services", r.Services)
 	w.uri("currentKeyUri", r.Current)
 	w.uris("keyUris", r.Keys)
@@ -283,6 +286,8 @@ func (c *cursor) resource(r *Resource) {
 			r.SingleAdministrator = c.boolean(name)
 		case "services":
 			r.Services = list(c, name, maxServices, func() string { return c.text(name, MaxID) })
+		case "reservedFor":
+			r.ReservedFor = c.text(name, MaxID)
 		case "fixed":
 			r.Fixed = c.boolean(name)
 		case "currentKeyUri":

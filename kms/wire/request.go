@@ -71,7 +71,7 @@ var ops = [...]op{
 	OpIndexKey:            {method: "retrieve", collection: "index-key"},
 	OpEnforceIndexKey:     {method: "update", collection: "index-key"},
 	OpBindKey:             {method: "update", collection: "keys", object: true, required: []string{"resourceUri"}},
-	OpCreateResource:      {method: "create", collection: "resources", allowed: []string{"authIds", "moderatorIds", "moderated", "keyUris", "count"}},
+	OpCreateResource:      {method: "create", collection: "resources", allowed: []string{"authIds", "moderatorIds", "moderated", "keyUris", "count", "reservedFor"}},
 	OpResource:            {method: "retrieve", collection: "resources", object: true, allowed: []string{"afterUri", "userId"}},
 	OpResourceKeys:        {method: "retrieve", collection: "resources", object: true, part: "keys", allowed: []string{"boundAfter", "boundBefore", "count", "userId"}},
 	OpCreateAuthorization: {method: "create", collection: "authorizations", required: []string{"resourceUri", "authIds"}, allowed: []string{"role"}},
@@ -145,6 +145,8 @@ type Request struct {
 	Source     *Source
 	Challenge  string // of the appliance, for a ticket
 
+	ReservedFor string // see NewResource
+
 	// OnBehalfOf is the Caller, as JSON text, of a request that a primary KMS forwards to its secondary.
 	OnBehalfOf string
 }
@@ -201,6 +203,7 @@ func AppendRequest(dst []byte, r *Request, host string) ([]byte, error) {
 	w.count("after", r.After)
 	w.member("onBehalfOf", r.OnBehalfOf)
 	w.member("groupId", r.Group)
+	w.member("reservedFor", r.ReservedFor)
 	w.member("mark", string(r.Mark))
 	w.member("challenge", r.Challenge)
 	if r.Title != nil {
@@ -317,6 +320,8 @@ func ParseRequest(text []byte, host string) (*Request, *Error) {
 			r.After = c.integer(name, maxNumber)
 		case "groupId":
 			r.Group = c.text(name, MaxID)
+		case "reservedFor":
+			r.ReservedFor = c.text(name, MaxID)
 		case "mark":
 			r.Mark.parse(&c)
 		case "challenge":

@@ -55,7 +55,7 @@ test('the assistant acts only with consent, for the user who asks and after appr
   for (const { page } of [alice, bob]) await page.click('.shell-nav a[href="/messages"]')
   await alice.createGroup('Launch', ['Bob'])
   await bob.openSpace('Launch')
-  await Promise.all([alice.see('[data-access=services]', 'assistant'), bob.see('[data-access=services]', 'アシスタント')])
+  await Promise.all([alice.see('[data-access=assistant]', 'assistant'), bob.see('[data-access=assistant]', 'アシスタント')])
 
   await t.test('it schedules a meeting without a model', async () => {
     await bob.composer().fill('＠アシ')

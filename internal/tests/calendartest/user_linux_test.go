@@ -75,7 +75,11 @@ func (u *user) sealContent(r kmswire.Resource, purpose, room string, content any
 
 // connectCalendar stores a connection under a key that the given accounts have too.
 func (u *user) connectCalendar(password string, sharedWith ...string) {
-	u.connection = must.Get(u.KMS().CreateResource(must.Context(u.t), kmswire.NewResource{Moderated: true, Count: 1, AuthIDs: sharedWith}))(u.t)
+	resource := kmswire.NewResource{Moderated: true, Count: 1, AuthIDs: sharedWith}
+	if sharedWith == nil {
+		resource.ReservedFor = wire.CalendarService
+	}
+	u.connection = must.Get(u.KMS().CreateResource(must.Context(u.t), resource))(u.t)
 	content := u.sealContent(u.connection, envelope.ForCalendarConnection, "", map[string]any{
 		"server": u.dav.URL, "user": u.name, "password": password, "calendar": u.locateObject(""), "addresses": []string{messaginglab.Email(u.name)}, "timeZone": "Asia/Tokyo",
 	})

@@ -21,7 +21,6 @@ import (
 	"github.com/sotto-edge/sotto/internal/lab/messaginglab"
 	"github.com/sotto-edge/sotto/internal/lab/modellab"
 	"github.com/sotto-edge/sotto/internal/lab/must"
-	"github.com/sotto-edge/sotto/internal/lab/secretscan"
 	"github.com/sotto-edge/sotto/internal/lab/suite"
 )
 
@@ -95,15 +94,13 @@ func TestAssistant(t *testing.T) {
 	must.Succeed(t, startSummary(t, alice, space, "fail with vexmoor"))
 	_, err = awaitSummary(t, alice)
 	expectCode(t, err, assistant.CodeModelFailed)
-	expectNoSecrets(t, l, map[string][]byte{"text": []byte("vexmoor"), "summary": []byte("plinthar")}, space.ID())
-	if found := secretscan.New(map[string][]byte{"API key": []byte(apiKey)}).SearchMemory(t, l.PID()); len(found) > 0 {
-		t.Errorf("in the appliance's memory: %v", found)
-	}
+	expectNoSecrets(t, l, map[string][]byte{"text": []byte("vexmoor"), "summary": []byte("plinthar"), "API key": []byte(apiKey)}, space.ID())
 
 	must.Succeed(t, startSummary(t, alice, space, "hang"))
 	must.WaitFor(t, "the model's request", func() bool { return hanging.Load() == 1 })
 	send(t, space, "messages do not wait for the model")
-	withdrawConsent(t, l, assistant.Name, "assistant", alice, space)
+	expectOutput(t, must.Get(l.Run(must.Context(t), "kms", "consent", "assistant", "off", "--config", l.ConfigFile))(t), "consent summarizer off")
+	withdrawConsent(t, l, assistant.Name, "summarizer", alice, space)
 	must.WaitFor(t, "the end of the model's request", func() bool { return hanging.Load() == 0 })
 	if _, err := awaitSummary(t, alice); !errors.Is(err, messaging.ErrNoConsent) {
 		t.Errorf("after the withdrawal: %v", err)

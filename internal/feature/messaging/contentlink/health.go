@@ -25,7 +25,7 @@ const DLPTaskPrefix = "the DLP provider "
 func ListConsentTypes() map[string]keyring.Service {
 	return map[string]keyring.Service{
 		wire.XMPPService:   keyring.XMPP,
-		"assistant":        keyring.Assistant,
+		"assistant":        keyring.Summarizer,
 		wire.SearchService: keyring.Index, wire.DiscoveryService: keyring.Discovery, wire.ArchiveService: keyring.Archive,
 		wire.DLPService: keyring.DLP, wire.CalendarService: keyring.CalDAV, wire.PreviewService: keyring.Documents, wire.GatewayService: keyring.API,
 	}

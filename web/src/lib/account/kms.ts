@@ -46,6 +46,7 @@ export interface Recovery { restoreDate: string; confirmedBy?: string; confirmDa
 
 export interface Resource {
   uri: string;
+  reservedFor?: string;
   moderated?: boolean;
   fixed?: boolean; // marked as a direct space
   open?: boolean; // any person of the organization can join
@@ -68,6 +69,8 @@ export interface NewResource {
   moderated?: boolean;
   keyUris?: readonly string[];
   count?: number;
+  /** The only type of service that gets the keys. Of the users, only the creator does. */
+  reservedFor?: string;
 }
 
 /** A writer that is no member, such as an incoming webhook. It is paused while its owner is none either. */

@@ -73,11 +73,12 @@ export async function loadConnection(services: Services): Promise<Connection | n
   };
 }
 
-/** Keeps the previous key, and with it the connector's records, if the KMS shows that no other user has had it. */
+/** Keeps the previous key, and with it the connector's records, if the KMS shows that no other user or service has had it. */
 async function chooseResource(services: Services, previous: Connection | null): Promise<{ uri: string; currentKeyUri?: string }> {
   const { kms } = services.backend;
   const resource = previous && previous.state !== 'reconnect' ? await kms.resource(formatResource(services, previous.resource)) : null;
-  return resource?.authorizations.length === 1 && resource.keyUris.length === 1 ? resource : kms.createResource({ moderated: true, count: 1 });
+  const isPrivate = resource?.authorizations.length === 1 && resource.keyUris.length === 1 && resource.reservedFor === calendarService;
+  return isPrivate ? resource : kms.createResource({ moderated: true, count: 1, reservedFor: calendarService });
 }
 
 export async function saveConnection(services: Services, settings: ConnectionSettings, previous: Connection | null): Promise<void> {

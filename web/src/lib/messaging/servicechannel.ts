@@ -10,13 +10,17 @@ import type { Problem } from './wire';
 // A service accepts a channel for 12 hours, and a request for five minutes.
 const channelLifetimeMs = (12 * 60 - 5) * 60_000;
 
+/** The KMS types of the services whose requests no other service may read. */
+const reservations: Partial<Record<string, string>> = { assistant: 'summarizer', caldav: 'caldav' };
+
 interface Channel { resource: string; key: string; createdAt: number }
 
 /** Calls the services that the organization has consented to. The appliance can read neither request nor response. */
 export class ServiceChannel {
   private readonly services: Services;
   private readonly scope: 'agenda' | undefined;
-  private channel: Promise<Channel> | null = null;
+  /** By the type for which they are reserved. */
+  private readonly channels = new Map<string | undefined, Promise<Channel>>();
 
   /** A service that gets only agenda keys needs that scope. */
   constructor(services: Services, scope?: 'agenda') {
@@ -37,8 +41,10 @@ export class ServiceChannel {
 
   private async attempt<T>(service: string, operation: string, input: object): Promise<T> {
     const { transport, backend: { keyring, account } } = this.services;
-    const pending = this.channel ??= this.createChannel();
-    const discard = (): void => { if (this.channel === pending) this.channel = null; };
+    const reservedFor = reservations[service];
+    const pending = this.channels.get(reservedFor) ?? this.createChannel(reservedFor);
+    this.channels.set(reservedFor, pending);
+    const discard = (): void => { if (this.channels.get(reservedFor) === pending) this.channels.delete(reservedFor); };
     const { resource, key, createdAt } = await pending.catch((e: unknown) => {
       discard();
       throw e;
@@ -60,8 +66,8 @@ export class ServiceChannel {
     }
   }
 
-  private async createChannel(): Promise<Channel> {
-    const { uri, currentKeyUri = '' } = await this.services.backend.kms.createResource({ moderated: true, count: 1 });
+  private async createChannel(reservedFor: string | undefined): Promise<Channel> {
+    const { uri, currentKeyUri = '' } = await this.services.backend.kms.createResource({ moderated: true, count: 1, reservedFor });
     return { resource: uri, key: currentKeyUri, createdAt: Date.now() };
   }
 }

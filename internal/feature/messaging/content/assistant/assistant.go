@@ -2,7 +2,7 @@
 // conversations (docs/assistant.md). List [Definition] in the content process.
 //
 // Guarantees:
-//   - It fetches no key of a space. The model receives only the text that a member's client submits.
+//   - It can fetch no key of a space. The model receives only the text that a member's client submits.
 //   - It has no operation that posts or schedules, and offers the model no tools, so no text can
 //     cause an action.
 //   - A summary is returned only to the account that requested it, while that is a member.
@@ -26,7 +26,7 @@ const maxIDBytes = 64
 
 // Schema has the assistant's settings. Without a URL it makes no summaries.
 var Schema = servicesettings.Schema{
-	Service: Name, Type: keyring.Assistant,
+	Service: Name, Type: keyring.Summarizer,
 	Fields: []servicesettings.Field{
 		{Name: "url", Kind: servicesettings.URL},
 		{Name: "model", Kind: servicesettings.Text},
@@ -45,7 +45,7 @@ var Schema = servicesettings.Schema{
 }
 
 // Definition is the assistant service.
-var Definition = content.Definition{Name: Name, Type: keyring.Assistant, Settings: &Schema, New: newService}
+var Definition = content.Definition{Name: Name, Type: keyring.Summarizer, Settings: &Schema, New: newService}
 
 type service struct {
 	keys  *content.Keys

@@ -12,7 +12,7 @@ const t = consoleText('keys/consent');
 const keys = consoleText('keys/keys');
 
 /** Types for which Sotto has a service. The others are listed only while they are in use. */
-const builtInTypes = ['index', 'documents', 'api', 'ediscovery', 'archive', 'dlp', 'mail', 'xmpp', 'assistant', 'recorder', 'telephone', 'streaming', 'captions'];
+const builtInTypes = ['index', 'documents', 'api', 'ediscovery', 'archive', 'dlp', 'mail', 'xmpp', 'caldav', 'summarizer', 'recorder', 'telephone', 'streaming', 'captions'];
 
 function Consents({ state }: { state: KmsState }): VNode {
   const inUse = state.types.filter((type) => state.consents?.includes(type) || state.asked?.[type] || state.services?.some((service) => service.type === type));

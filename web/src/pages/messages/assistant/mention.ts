@@ -11,7 +11,7 @@ const names = listTranslations('name');
 const mentionSyntax = new RegExp(`^\\s*[@\\uff20](?:${names.join('|')})(?![\\w'-]|\\.\\w)[\\s,:\\u3001]*`, 'iu');
 
 /** The consent of another organization covers only that organization's users. */
-const hasAssistant = (space: Space): boolean => !space.info.host && space.access.current?.services.includes('assistant') === true;
+const hasAssistant = (space: Space): boolean => !space.info.host && space.access.current?.services.includes('summarizer') === true;
 
 export function suggestAssistant(space: Space, { start, query }: { start: number; query: string }): Person[] {
   const matches = start === 0 && hasAssistant(space) && names.some((name) => name.startsWith(query.normalize('NFKC').toLowerCase()));

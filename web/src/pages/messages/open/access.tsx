@@ -35,11 +35,12 @@ export function AccessBanner({ space }: { space: Space }): VNode {
     const timer = setInterval(refreshAccess, refreshMs);
     return () => clearInterval(timer);
   }, [space]);
-  const services = access?.services.filter((type) => type !== calendarService).map((type) => s.value('service', type)) ?? [];
+  const services = access?.services.filter((type) => type !== calendarService && type !== 'summarizer').map((type) => s.value('service', type)) ?? [];
   return (
     <div role="status">
       {access?.open && <p data-access="open"><Icon name="unlock" />{s('access.open', { domain })}</p>}
       {access?.services.includes(calendarService) && <p data-access="calendar"><Icon name="calendar" />{calendarText('access', { domain })}</p>}
+      {access?.services.includes('summarizer') && <p data-access="assistant"><Icon name="eye" />{s('access.assistant', { domain })}</p>}
       {access?.group && <p data-access="group"><Icon name="people" />{describeGroup(access.group)}</p>}
       {services.length > 0 && <p data-access="services"><Icon name="eye" />{s(access?.singleAdministrator ? 'services.single' : 'services', { domain, services: joinNames(services) })}</p>}
     </div>

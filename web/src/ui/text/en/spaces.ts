@@ -25,6 +25,7 @@ export default {
   'open.leave': 'You can join again while the space is open.',
   'close': 'Make private',
   'services': 'Services approved by {domain} can read this conversation: {services}.',
+  'access.assistant': 'Members can send this conversation to the assistant of {domain} for a summary.',
   'service.index': 'search',
   'service.documents': 'document previews',
   'service.api': 'API gateway',

@@ -27,6 +27,7 @@ export default {
   'open.leave': '公開されている間は、再び参加できます。',
   'close': '非公開にする',
   'services': '{domain} が承認したサービス（{services}）は、この会話の内容を読み取れます。',
+  'access.assistant': 'メンバーは、この会話を {domain} のアシスタントに送って要約できます。',
   'service.index': '検索',
   'service.documents': '文書のプレビュー',
   'service.api': 'API ゲートウェイ',
