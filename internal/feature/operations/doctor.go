@@ -47,7 +47,7 @@ func Examine(cfg config.Config, dir string, services supervisor.Descriptors, rec
 	for _, finding := range listSetupFindings(cfg, dir, services) {
 		lines = append(lines, formatFault(finding))
 	}
-	return withFaultChecks(lines, cfg, dir)
+	return withFaultChecks(append(lines, examineAccountsSocket(cfg.KMS)...), cfg, dir)
 }
 
 // examineBackups returns the backup status of each process, except those that this user cannot read.

@@ -1,6 +1,8 @@
 package operations
 
 import (
+	"net"
+	"strings"
 	"testing"
 	"time"
 
@@ -9,6 +11,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/control/adminops"
 	"github.com/sotto-edge/sotto/internal/control/health"
 	"github.com/sotto-edge/sotto/internal/control/supervisor"
+	"github.com/sotto-edge/sotto/internal/lab/must"
 	"github.com/sotto-edge/sotto/kms/seal"
 )
 
@@ -37,6 +40,18 @@ func TestDoctorFailsForAServiceThatIsDown(t *testing.T) {
 		own := []doctor.Line{{Status: doctor.Warn, Check: "kms"}}
 		if got := doctor.Worst(mergeFindings(own, []health.Fault{{Kind: health.ServiceNotReady, Subject: "kms", Found: found}})); got != want {
 			t.Errorf("%s: %s, want %s", found, got, want)
+		}
+	}
+}
+
+func TestMisplacedAccountsSocket(t *testing.T) {
+	dir := t.TempDir()
+	for _, socket := range []string{"other.sock", "kms.sock", "accounts.sock"} {
+		listener := must.Get(net.Listen("unix", dir+"/"+socket))(t)
+		t.Cleanup(func() { must.Succeed(t, listener.Close()) })
+		report := doctor.Print(examineAccountsSocket(config.KMS{Socket: dir + "/kms.sock"}))
+		if strings.Contains(report, dir+"/accounts.sock") != (socket == "kms.sock") {
+			t.Errorf("after listening on %s: %q", socket, report)
 		}
 	}
 }
