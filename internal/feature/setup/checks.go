@@ -7,6 +7,8 @@ import (
 	"net"
 	"net/netip"
 	"os"
+	"os/exec"
+	"os/user"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -104,6 +106,25 @@ func (p *plan) checkTraversable(dir string) error {
 		}
 	}
 	return nil
+}
+
+// checkTLSFiles fails if root can read a certificate or a key, but the user of the appliance's unit cannot.
+func (p *plan) checkTLSFiles(unitUser string) (err error) {
+	if _, unknown := user.Lookup(unitUser); !p.managed || os.Geteuid() != 0 || unknown != nil {
+		return nil
+	}
+	c := p.appliance
+	for _, file := range []string{c.TLS.CertFile, c.TLS.KeyFile, c.Server.AdminCertFile, c.Server.AdminKeyFile} {
+		if file == "" {
+			continue
+		}
+		// test prints nothing, so output means that runuser itself has failed.
+		out, failure := exec.Command("runuser", "-u", unitUser, "--", "test", "-r", file).CombinedOutput()
+		if _, exited := errors.AsType[*exec.ExitError](failure); exited && len(out) == 0 {
+			err = errors.Join(err, fmt.Errorf("the user %s cannot read %s; give its group access to the file and its directories", unitUser, file))
+		}
+	}
+	return err
 }
 
 // checkDNS resolves the public name. If that shows a NAT, it makes the name the address for media.

@@ -89,6 +89,10 @@ func (in installer) locateSealKey() string { return datadir.KMSSealKey(datadir.K
 // can be no credential, the KMS creates its key file.
 func (in installer) createSealKey(ctx context.Context) error {
 	p := in.plan
+	key, err := sealkey.Read(in.locateSealKey())
+	if clear(key); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return fmt.Errorf("the key of an earlier run is unreadable: %w; repair it, or %s", err, describeReset(p.dataDir))
+	}
 	if !p.managed {
 		p.report("Seal key", "in the file %s; only the systemd units can protect it", in.locateSealKey())
 		return nil
@@ -98,7 +102,7 @@ func (in installer) createSealKey(ctx context.Context) error {
 		return err
 	}
 	file := in.locateSealKey()
-	err := sealkey.Protect(file)
+	err = sealkey.Protect(file)
 	if errors.Is(err, fs.ErrNotExist) && !hasData(p.dataDir) {
 		err = sealkey.Store(file, sealkey.Generate())
 	}

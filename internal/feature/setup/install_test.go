@@ -6,10 +6,13 @@ import (
 	"net"
 	"net/http"
 	"os"
+	"path/filepath"
+	"strings"
 	"testing"
 
 	"github.com/sotto-edge/sotto/internal/datadir"
 	"github.com/sotto-edge/sotto/internal/lab/must"
+	"github.com/sotto-edge/sotto/internal/lab/suite"
 	"github.com/sotto-edge/sotto/kms/ops"
 )
 
@@ -35,5 +38,26 @@ func TestOfficerOutlivesInterrupt(t *testing.T) {
 	}
 	if first, second := <-appointed, <-appointed; first == "" || first != second {
 		t.Errorf("the runs sent the credentials %q and %q", first, second)
+	}
+}
+
+func TestDamagedSealKeyIsReported(t *testing.T) {
+	in := installer{plan: &plan{Config: Config{Stderr: io.Discard}, dataDir: t.TempDir()}}
+	file := in.locateSealKey()
+	must.Succeed(t, in.createSealKey(t.Context()), os.MkdirAll(filepath.Dir(file), 0o700), os.WriteFile(file, []byte("damaged"), 0o600))
+	if err := in.createSealKey(t.Context()); err == nil || !strings.Contains(err.Error(), file) {
+		t.Errorf("got %v", err)
+	}
+}
+
+func TestUnreadableTLSKeyIsReported(t *testing.T) {
+	suite.RequireRoot(t)
+	p := &plan{managed: true}
+	p.appliance.TLS.CertFile = os.DevNull
+	must.Succeed(t, p.checkTLSFiles("nobody"))
+	p.appliance.TLS.KeyFile = filepath.Join(t.TempDir(), "tls.key")
+	must.Succeed(t, os.WriteFile(p.appliance.TLS.KeyFile, nil, 0o600))
+	if err := p.checkTLSFiles("nobody"); err == nil || !strings.Contains(err.Error(), "tls.key") {
+		t.Errorf("got %v", err)
 	}
 }

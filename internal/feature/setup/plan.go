@@ -49,7 +49,7 @@ func makePlan(ctx context.Context, cfg Config) (_ *plan, err error) {
 	if err := p.validateConfig(file); err != nil {
 		return nil, err
 	}
-	if err := errors.Join(p.checkPaths(), p.checkBuckets(ctx), p.checkDNS(ctx, file), p.checkPorts()); err != nil {
+	if err := errors.Join(p.checkPaths(), p.checkTLSFiles("sotto"), p.checkBuckets(ctx), p.checkDNS(ctx, file), p.checkPorts()); err != nil {
 		return nil, err
 	}
 	p.state.Answers, p.state.DataDir = p.Answers, p.dataDir
