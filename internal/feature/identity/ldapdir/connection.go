@@ -37,6 +37,8 @@ type reader struct {
 	steps    []wire.DirectoryTestStep
 	entries  int // received so far
 	skipped  []SkippedEntry
+
+	identifiers map[string]string // by DN in lower case; only Check collects them
 }
 
 // noteStep records a completed step. A hint makes it a warning.

@@ -82,3 +82,19 @@ func TestActiveDirectoryAttributes(t *testing.T) {
 		}
 	}
 }
+
+// Servers that were loaded from the same file have generated their own entryUUID values.
+func TestCheckComparesIdentifiers(t *testing.T) {
+	suite.Require(t, suite.Identity)
+	ldif := slapdtest.User("ann", "ann@example.org")
+	first, second := slapdtest.Start(t, ldif), slapdtest.Start(t, ldif)
+	for attribute, want := range map[string]bool{"entryUUID": false, "uid": true} {
+		got := Check(t.Context(), wire.LDAPSettings{
+			URL: first.URL, FallbackURLs: &second.URL, CACertificates: first.CA + second.CA, IDAttribute: attribute,
+			BindDN: slapdtest.Reader, BindPassword: slapdtest.Password, BaseDN: slapdtest.Suffix,
+		})
+		if got.OK != want || strings.Contains(got.Steps[len(got.Steps)-1].Detail, "uid=ann") == want {
+			t.Errorf("%s: %+v", attribute, got)
+		}
+	}
+}

@@ -91,17 +91,44 @@ func (p *Pool) Read(ctx context.Context, settings wire.LDAPSettings) (snapshot S
 func Check(ctx context.Context, settings wire.LDAPSettings) wire.DirectoryTest {
 	servers := ListServers(settings)
 	results := make([][]wire.DirectoryTestStep, len(servers))
+	identifiers := make([]map[string]string, len(servers))
 	var checks sync.WaitGroup
 	for i, server := range servers {
-		checks.Go(func() { results[i] = checkServer(ctx, settings, server) })
+		identifiers[i] = map[string]string{}
+		checks.Go(func() {
+			results[i] = checkServer(ctx, &reader{settings: settings, identifiers: identifiers[i]}, server)
+		})
 	}
 	checks.Wait()
-	steps := slices.Concat(results...)
+	steps := append(slices.Concat(results...), compareIdentifiers(servers, identifiers)...)
 	return wire.DirectoryTest{Steps: steps, OK: !slices.ContainsFunc(steps, func(s wire.DirectoryTestStep) bool { return s.Status == "fail" })}
 }
 
-func checkServer(ctx context.Context, settings wire.LDAPSettings, server string) []wire.DirectoryTestStep {
-	r := &reader{settings: settings}
+// compareIdentifiers fails each server that identifies an entry differently from an earlier server,
+// because a failover would make that user a leaver.
+func compareIdentifiers(servers []string, identifiers []map[string]string) (steps []wire.DirectoryTestStep) {
+	for i, own := range identifiers {
+		for j, earlier := range identifiers[:i] {
+			var differing []string
+			for dn, id := range own {
+				if earlier[dn] != "" && earlier[dn] != id {
+					differing = append(differing, dn)
+				}
+			}
+			if len(differing) > 0 {
+				steps = append(steps, wire.DirectoryTestStep{
+					Step: "server", Status: "fail",
+					Detail: fmt.Sprintf("%s and %s have different identifiers for %d entries, such as %q", servers[j], servers[i], len(differing), slices.Min(differing)),
+					Hint:   "list only replicas of one directory, or set an ID attribute (--id-attribute) that is the same on all servers",
+				})
+				break
+			}
+		}
+	}
+	return steps
+}
+
+func checkServer(ctx context.Context, r *reader, server string) []wire.DirectoryTestStep {
 	failure := r.useServer(ctx, server, requestTimeout, func(*ldap.Conn) *Error {
 		_, failure := r.readSnapshot()
 		return failure

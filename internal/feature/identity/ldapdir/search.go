@@ -156,6 +156,9 @@ func (r *reader) readID(step string, entry *ldap.Entry, seen map[string]string) 
 		return "", &Error{step, fmt.Sprintf("%q and %q have the same %s", other, entry.DN, r.schema.id), idHint}
 	}
 	seen[id] = entry.DN
+	if r.identifiers != nil {
+		r.identifiers[strings.ToLower(entry.DN)] = id
+	}
 	return id, nil
 }
 
