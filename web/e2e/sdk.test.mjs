@@ -78,6 +78,18 @@ test('the room stands in the page of another site (BT10)', { timeout: 180_000 },
   await until('she is gone', async () => !('Cleo' in await tiles(ann)))
 })
 
+test('Firefox measures the level of its own audio', { timeout: 120_000 }, async () => {
+  const dora = await ff.person('Dora', `${site}/`, { tone: 660, hue: 60 })
+  await dora.do(async (given) => {
+    const { Meeting } = await import(`${given.server}/sdk/v1/sotto.js`)
+    window.measured = new Meeting({ ...given, name: 'Dora', token: await (await fetch('/token?name=Dora')).text() })
+    await window.measured.join()
+    await window.measured.tracks.publish('microphone', (await navigator.mediaDevices.getUserMedia({ audio: true })).getTracks()[0])
+  }, { server: server.url, room })
+  await until('a level', () => dora.do(async () => (await window.measured.tracks.measure(window.measured.me, 'microphone'))?.audioLevel > 0.01))
+  await dora.do(() => window.measured.leave())
+})
+
 test('a site that is not named gets neither the room, nor the SDK, nor a connection (BT10)', { timeout: 60_000 }, async () => {
   const eve = await cr.person('Eve', site.replace('localhost', '127.0.0.1'), {}) // the same pages, another origin
   const refused = await eve.do(async ({ server, id }) => {

@@ -9,7 +9,7 @@ import { pollMs, requireLiveTrack } from './media';
 import type { ApplicationMedia, TrackProcessor } from './media';
 import { nameTrack } from './playback';
 import type { Playback } from './playback';
-import { compareReports } from './trackstats';
+import { compareReports, startLevelFallback } from './trackstats';
 import type { TrackStats } from './trackstats';
 
 const ownSources: readonly Source[] = ['microphone', 'camera', 'screen'];
@@ -111,8 +111,11 @@ export class Tracks {
     const carrier = this.findCarrier(participant, source);
     if (!carrier) return null;
     const before = await carrier.getStats();
+    const readLevel = startLevelFallback(carrier, before);
     await new Promise((resolve) => setTimeout(resolve, measurementMs));
-    return carrier === this.findCarrier(participant, source) ? compareReports(before, await carrier.getStats()) : null;
+    const audioLevel = readLevel?.();
+    const stats = carrier === this.findCarrier(participant, source) ? compareReports(before, await carrier.getStats()) : null;
+    return stats && { ...stats, audioLevel: audioLevel ?? stats.audioLevel };
   }
 
   /** @internal */

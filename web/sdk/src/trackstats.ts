@@ -48,3 +48,24 @@ export function compareReports(before: RTCStatsReport, after: RTCStatsReport): T
     audioLevel: findMax(listEntries('inbound-rtp', 'media-source'), 'audioLevel'),
   };
 }
+
+/**
+ * Measures sent audio whose report has no level, as in Firefox. The returned function stops that, and
+ * returns the peak amplitude of the latest samples.
+ * @internal
+ */
+export function startLevelFallback(carrier: RTCRtpSender | RTCRtpReceiver, report: RTCStatsReport): (() => number) | null {
+  const hasLevel = ([...report.values()] as Entry[]).some((entry) => entry.type === 'media-source' && 'audioLevel' in entry);
+  if (hasLevel || !('replaceTrack' in carrier) || carrier.track?.kind !== 'audio') return null;
+  const context = new AudioContext();
+  const analyser = new AnalyserNode(context, { fftSize: 8192 });
+  const source = context.createMediaStreamSource(new MediaStream([carrier.track]));
+  source.connect(analyser);
+  return () => {
+    const samples = new Float32Array(analyser.fftSize);
+    analyser.getFloatTimeDomainData(samples);
+    source.disconnect();
+    void context.close();
+    return Math.min(1, samples.reduce((peak, sample) => Math.max(peak, Math.abs(sample)), 0));
+  };
+}
