@@ -105,6 +105,7 @@ export const suites = {
     'directory-passwords.test.mjs',
     'companyspaces.test.mjs',
     'nicknames.test.mjs',
+    'origin.test.mjs',
     'sdk.test.mjs',
     'spaceretention.test.mjs',
     'searchterms.test.mjs',

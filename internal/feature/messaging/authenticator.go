@@ -2,6 +2,7 @@ package messaging
 
 import (
 	"cmp"
+	"errors"
 	"net/http"
 	"strings"
 	"time"
@@ -32,7 +33,12 @@ func newAuthenticator(cfg config.Config, follower *issuer.Follower, replays dpop
 
 // Authenticate implements api.Authenticator.
 func (a authenticator) Authenticate(r *http.Request) (token.Claims, error) {
-	return a.visitors.Recognise(r, cmp.Or(adminaccess.GetOrigin(r.Context()), a.url, "https://"+r.Host)+r.URL.EscapedPath(), nil, time.Now())
+	origin := cmp.Or(adminaccess.GetOrigin(r.Context()), a.url, "https://"+r.Host)
+	claims, err := a.visitors.Recognise(r, origin+r.URL.EscapedPath(), nil, time.Now())
+	if errors.Is(err, dpop.ErrTarget) && !strings.EqualFold("https://"+r.Host, origin) {
+		return claims, wire.Errorf(wire.CodeUnauthorized, "accounts are only valid at %s", origin)
+	}
+	return claims, err
 }
 
 // Nonce implements api.Authenticator.

@@ -223,6 +223,8 @@ func (s *Server) authenticate(r *http.Request) (Caller, error) {
 	claims, err := s.cfg.Authenticator.Authenticate(r)
 	account := wire.AccountName(claims.Subject, claims.Domain)
 	switch {
+	case errors.As(err, new(*wire.Problem)):
+		return Caller{}, err
 	case errors.Is(err, dpop.ErrNonce):
 		return Caller{}, wire.Errorf(wire.CodeNonce, "repeat the request with the nonce")
 	case errors.Is(err, dpop.ErrBusy):

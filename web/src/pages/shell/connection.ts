@@ -71,8 +71,10 @@ function useClient(app: Shell, enabled: boolean): { client?: MessagingClient; er
       if (active) setResult({ client });
       if (await refused && active) retry();
     }, (e: unknown) => {
-      setResult({ error: failureOf(e).code });
-      if (failureOf(e).code === 'no_messaging') return;
+      const { code, message } = failureOf(e);
+      const origin = /only valid at (https:\S+)/.exec(message)?.[1];
+      setResult({ error: origin ? `misdirected ${origin}` : code });
+      if (origin || code === 'no_messaging') return;
       setTimeout(() => active && retry(), isTransient(e) ? reconnectMs : Math.min(1000 * 2 ** attempt, maxReconnectMs));
     });
     return () => { active = false; };
