@@ -111,3 +111,16 @@ test('an administrator sees and deletes it', options, async () => {
   await ui.rowGone('Monitoring')
   assert.equal(await post(url, { text: 'a' }), '404 no_service')
 })
+
+test('its owner revokes a webhook on the account page', options, async () => {
+  await alice.click('add-webhook')
+  await submitName(alice, 'Deployments')
+  const added = await readUrl(alice, 'url')
+  await alice.page.goto(`${lab.server.url}/account`)
+  const row = await alice.see('[data-grant=incoming-webhook]', 'Deployments')
+  await alice.click('revoke-grant', row)
+  await review(alice, 'account')
+  await alice.click('revoke-grant-confirm')
+  await row.waitFor({ state: 'detached' })
+  assert.equal(await post(added, { text: 'a' }), '404 no_service')
+})

@@ -59,7 +59,7 @@ type call struct {
 }
 
 type definition struct {
-	permissions  []string // the caller needs one of them
+	permissions  []string // the caller needs one of them; nil: any user
 	needsOfficer bool
 	run          func(context.Context, call) (any, error)
 }
@@ -101,6 +101,9 @@ func findDefinition(name string) definition {
 		"approve-deletion": {viewers, true, withInput(approveDeletion)},
 		"cancel-deletion":  {viewers, true, withInput(cancelDeletion)},
 
+		"list-own-sources":  {nil, false, withInput(listOwnSources)},
+		"remove-own-source": {nil, false, withInput(removeOwnSource)},
+
 		servicesettings.ListCommand:    {viewers, false, withInput(listSettings)},
 		servicesettings.SetCommand:     {viewers, true, withInput(setSettings)},
 		servicesettings.ApproveCommand: {viewers, true, withInput(approveSettings)},
@@ -129,7 +132,7 @@ func (r *Runner) RunCommand(ctx context.Context, caller wire.Caller, permissions
 	if d.run == nil {
 		return "", refuse(wire.StatusBadRequest, "bad_request", "unknown command")
 	}
-	if !slices.ContainsFunc(d.permissions, func(p string) bool { return issuer.May(permissions, p) }) {
+	if d.permissions != nil && !slices.ContainsFunc(d.permissions, func(p string) bool { return issuer.May(permissions, p) }) {
 		r.Refused(caller, command.Name+": no role allows it")
 		return "", refuse(wire.StatusForbidden, "forbidden", "your roles do not allow this command")
 	}

@@ -8,7 +8,7 @@ import { useQuery } from '../../../ui/components/query';
 import { language } from '../../../ui/i18n';
 import { grantText } from '../../../ui/text/grants';
 import type { HostProps } from '../host';
-import { listGrants } from './grantsapi';
+import { listGrants, listOwnSources } from './grantsapi';
 import type { OwnGrant } from './grantsapi';
 import { ConfirmedButton, Section, useRowActions } from './parts';
 
@@ -33,6 +33,8 @@ function GrantRow({ grant, onRevoke }: { grant: OwnGrant; onRevoke: () => Promis
 
 export function GrantsSection({ app }: HostProps<'account' | 'notice'>): VNode | null {
   const { data } = useQuery(() => listGrants(app.account));
+  const { data: sources } = useQuery(() => listOwnSources(app.account)); // apart, because there may be no KMS
+  const grants = [...sources ?? [], ...data?.grants ?? []];
   const [limit, setLimit] = useState(pageSize);
   const actions = useRowActions();
   const list = useRef<HTMLUListElement>(null);
@@ -40,8 +42,8 @@ export function GrantsSection({ app }: HostProps<'account' | 'notice'>): VNode |
   useLayoutEffect(() => {
     if (hasRevoked.current) list.current?.querySelector('button')?.focus(); // the focused row is gone
     hasRevoked.current = false;
-  }, [data]);
-  if (!data || (data.grants.length === 0 && !data.failure)) return null;
+  }, [grants.length]);
+  if (!data || (grants.length === 0 && !data.failure)) return null;
 
   const revokeGrant = (grant: OwnGrant): Promise<void> => actions.run(async () => {
     await grant.revoke();
@@ -51,9 +53,9 @@ export function GrantsSection({ app }: HostProps<'account' | 'notice'>): VNode |
   return (
     <Section title={grantText('title')} help={grantText('help')}>
       <ul ref={list} class="applications grants">
-        {data.grants.slice(0, limit).map((grant) => <GrantRow key={`${grant.kind} ${grant.id}`} grant={grant} onRevoke={() => revokeGrant(grant)} />)}
+        {grants.slice(0, limit).map((grant) => <GrantRow key={`${grant.kind} ${grant.id}`} grant={grant} onRevoke={() => revokeGrant(grant)} />)}
       </ul>
-      {data.grants.length > limit && <div><Button small action="more-grants" onClick={() => setLimit(limit + 4 * pageSize)}>{grantText('more')}</Button></div>}
+      {grants.length > limit && <div><Button small action="more-grants" onClick={() => setLimit(limit + 4 * pageSize)}>{grantText('more')}</Button></div>}
       <ErrorNotice error={actions.error ?? data.failure} />
     </Section>
   );

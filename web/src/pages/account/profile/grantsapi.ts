@@ -1,11 +1,13 @@
-// The user's links, tokens, codes and webhooks, from the appliance and the identity service.
+// The user's links, tokens, codes and webhooks, from the appliance, the identity service and the KMS.
 
 import type { Account } from '../../../lib/account/account';
+import type { Source } from '../../../lib/account/kms';
+import { readCloudToken } from '../../../lib/account/token';
 import { call, failureOf } from '../../../lib/api';
 import type { Identity } from '../../../lib/schema';
 
 type Grant = Identity['Grant'];
-export interface OwnGrant extends Grant { revoke(): Promise<unknown> }
+export interface OwnGrant extends Pick<Grant, 'id' | 'subject' | 'scope' | 'ended' | 'createdAt' | 'expiresAt'> { kind: string; revoke(): Promise<unknown> }
 
 /** Other sections of the account page list these. */
 const listedElsewhere = ['device', 'oauth-grant'];
@@ -31,4 +33,18 @@ export async function listGrants(account: Account): Promise<{ grants: OwnGrant[]
     // A service of an earlier release has no such route.
     failure: results.flatMap((result) => (result.status === 'rejected' ? [failureOf(result.reason).code] : [])).find((code) => code !== 'not_found'),
   };
+}
+
+/** Returns the incoming webhooks and the mail addresses whose secrets the user has set. */
+export async function listOwnSources(account: Account): Promise<OwnGrant[]> {
+  const runCommand = async (name: string, input: object): Promise<string> => account.keys.runCommand({ name, bearer: await readCloudToken(account.do), input: JSON.stringify(input) });
+  const all: OwnGrant[] = [];
+  for (let after: string | undefined = ''; after !== undefined;) {
+    const page = JSON.parse(await runCommand('list-own-sources', { after })) as { sources: (Source & { resource: string })[] | null; next?: string };
+    for (const { id, resource, name, mail } of page.sources ?? []) {
+      all.push({ id, kind: mail ? 'space-address' : 'incoming-webhook', subject: name, revoke: () => runCommand('remove-own-source', { resource, id }) });
+    }
+    after = page.next;
+  }
+  return all;
 }

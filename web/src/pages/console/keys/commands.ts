@@ -2,7 +2,7 @@
 
 import type { Account } from '../../../lib/account/account';
 import type { Source } from '../../../lib/account/kms';
-import { readCloudToken } from '../accounts/token';
+import { readCloudToken } from '../../../lib/account/token';
 
 export interface Generation { version: number; made: string; keeper?: string }
 export interface Officer { name: string; added?: string; at: string }

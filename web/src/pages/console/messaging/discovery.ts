@@ -7,7 +7,7 @@ import { countChunks, openChunk, parseStoredFile } from '../../../lib/messaging/
 import type { StoredFile } from '../../../lib/messaging/attachment';
 import { ServiceChannel } from '../../../lib/messaging/servicechannel';
 import type { Services } from '../../../lib/messaging/services';
-import { readCloudToken } from '../accounts/token';
+import { readCloudToken } from '../../../lib/account/token';
 
 /** The HTML pattern of a matter's reference. */
 export const labelPattern = '[A-Za-z0-9][A-Za-z0-9._\\-]{0,63}';

@@ -1,5 +1,5 @@
-import type { Agent } from '../../../lib/account/agent';
-import { Failure } from '../../../lib/api';
+import type { Agent } from './agent';
+import { Failure } from '../api';
 
 /** Returns the cloud token, which states the user's roles to the KMS. Without the device key it authorizes nothing. */
 export async function readCloudToken(agent: Pick<Agent, 'authorization'>): Promise<string> {
