@@ -42,6 +42,8 @@ func TestParseCompletion(t *testing.T) {
 		{500, `{"error":{"code":500,"type":"exceed_context_size_error"}}`, completion{}, errContext},
 		{400, `{"object":"error","message":"This model's maximum context length is 2048 tokens."}`, completion{}, errContext},
 		{503, `{"error":{"message":"Loading model"}}`, completion{}, errBusy},
+		{200, `{"choices":[{"message":{"content":[{"type":"thinking","text":"hm"},{"type":"text","text":"### Do #1"}]},"finish_reason":"content_filter"}]}`, completion{"Do #1", true}, nil},
+		{502, `<html>`, completion{}, errBusy},
 		{401, ``, completion{}, errAPIKey},
 		{404, ``, completion{}, errNotFound},
 	} {
@@ -105,6 +107,23 @@ func TestLongConversationIsCoveredOnce(t *testing.T) {
 	got := must.Get(summarizeMessages(t.Context(), m, SummaryRequest{Messages: messages}, func(int) {}))(t)
 	if !strings.HasPrefix(got.Text, "count 10000 ") {
 		t.Errorf("got %.20s", got.Text)
+	}
+}
+
+func TestRefusedParametersAreReplaced(t *testing.T) {
+	m := startModel(t, "", func(w http.ResponseWriter, r *http.Request) {
+		var fields map[string]any
+		_ = json.NewDecoder(r.Body).Decode(&fields) // the answer is then wrong
+		for _, name := range []string{"max_tokens", "temperature"} {
+			if fields[name] != nil {
+				http.Error(w, `{"error":{"code":"unsupported_parameter","param":"`+name+`"}}`, http.StatusBadRequest)
+				return
+			}
+		}
+		fmt.Fprint(w, formatAnswer(fmt.Sprint(fields["max_completion_tokens"])))
+	})
+	if got := must.Get(m.completePrompt(t.Context(), "Say OK.", 7))(t); got.text != "7" {
+		t.Errorf("the limit is %s", got.text)
 	}
 }
 

@@ -1,6 +1,7 @@
 package assistant
 
 import (
+	"bytes"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -29,6 +30,34 @@ var (
 // overflowSyntax matches the errors of llama.cpp, vLLM and Ollama, which share no code or status.
 var overflowSyntax = lazyregexp.New(`(?i)context[ _](size|length|window)|max(imum)?[ _]model[ _]len`)
 
+var (
+	unsupportedSyntax = lazyregexp.New(`(?i)unsupported|not support`)
+	headingSyntax     = lazyregexp.New(`(?m)^#{1,6} +`)
+)
+
+func refusesParameter(status int, body []byte, name string) bool {
+	return status == http.StatusBadRequest && bytes.Contains(body, []byte(name)) && unsupportedSyntax().Match(body)
+}
+
+// messageContent is a string, or the text of an array of parts without the reasoning.
+type messageContent string
+
+// UnmarshalJSON implements json.Unmarshaler.
+func (c *messageContent) UnmarshalJSON(data []byte) error {
+	var parts []struct{ Type, Text string }
+	if json.Unmarshal(data, &parts) != nil {
+		return json.Unmarshal(data, (*string)(c))
+	}
+	var text strings.Builder
+	for _, part := range parts {
+		if part.Type == "text" {
+			text.WriteString(part.Text)
+		}
+	}
+	*c = messageContent(text.String())
+	return nil
+}
+
 type completion struct {
 	text      string
 	truncated bool
@@ -38,7 +67,7 @@ type completion struct {
 func parseCompletion(status int, body []byte) (completion, error) {
 	var response struct {
 		Choices []struct {
-			Message      struct{ Content string }
+			Message      struct{ Content messageContent }
 			FinishReason string `json:"finish_reason"`
 		}
 	}
@@ -46,14 +75,14 @@ func parseCompletion(status int, body []byte) (completion, error) {
 		return completion{}, classifyFailure(status, body)
 	}
 	choice := response.Choices[0]
-	text := sanitizeAnswer(removeReasoning(choice.Message.Content))
+	text := sanitizeAnswer(removeReasoning(string(choice.Message.Content)))
 	switch {
 	case text == "":
 		return completion{}, errNoText
 	case len(text) > maxAnswerBytes:
 		return completion{strings.ToValidUTF8(text[:maxAnswerBytes], ""), true}, nil
 	}
-	return completion{text, choice.FinishReason == "length"}, nil
+	return completion{text, choice.FinishReason == "length" || choice.FinishReason == "content_filter"}, nil
 }
 
 func classifyFailure(status int, body []byte) error {
@@ -62,7 +91,7 @@ func classifyFailure(status int, body []byte) error {
 		return errAPIKey
 	case status == http.StatusNotFound:
 		return errNotFound
-	case status == http.StatusTooManyRequests, status == http.StatusServiceUnavailable:
+	case status == http.StatusTooManyRequests, status == http.StatusBadGateway, status == http.StatusServiceUnavailable:
 		return errBusy
 	case status == http.StatusRequestEntityTooLarge, overflowSyntax().Match(body):
 		return errContext
@@ -94,6 +123,6 @@ func sanitizeAnswer(text string) string {
 			return -1
 		}
 		return r
-	}, text)
+	}, headingSyntax().ReplaceAllString(text, ""))
 	return strings.TrimSpace(strings.ReplaceAll(strings.ReplaceAll(text, "**", ""), "<@", "< @"))
 }

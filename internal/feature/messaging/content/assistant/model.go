@@ -12,6 +12,7 @@ import (
 	"net/url"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"golang.org/x/sync/semaphore"
@@ -38,6 +39,9 @@ type model struct {
 	transport     *http.Transport // used without a client, so that no redirect is followed
 	slots         *semaphore.Weighted
 	log           *slog.Logger
+
+	// The parameters that the server has refused, as those of reasoning models do.
+	refusesMaxTokens, refusesTemperature atomic.Bool
 
 	mu      sync.Mutex
 	failure error
@@ -82,16 +86,28 @@ func (m *model) completePrompt(ctx context.Context, prompt string, maxTokens int
 
 // requestCompletion sends one user message, because some chat templates refuse a system message.
 func (m *model) requestCompletion(ctx context.Context, prompt string, maxTokens int) (completion, error) {
-	request, err := json.Marshal(map[string]any{
-		"model": m.name, "messages": []map[string]string{{"role": "user", "content": prompt}},
-		"max_tokens": maxTokens, "temperature": 0.2, "stream": false,
-	})
+	fields := map[string]any{"model": m.name, "messages": []map[string]string{{"role": "user", "content": prompt}}, "stream": false}
+	if m.refusesMaxTokens.Load() {
+		fields["max_completion_tokens"] = maxTokens
+	} else {
+		fields["max_tokens"] = maxTokens
+	}
+	if !m.refusesTemperature.Load() {
+		fields["temperature"] = 0.2
+	}
+	request, err := json.Marshal(fields)
 	if err != nil {
 		return completion{}, err
 	}
 	status, body, err := m.sendRequest(ctx, http.MethodPost, "chat/completions", request)
 	if err != nil {
 		return completion{}, err
+	}
+	for name, refused := range map[string]*atomic.Bool{"max_tokens": &m.refusesMaxTokens, "temperature": &m.refusesTemperature} {
+		if fields[name] != nil && refusesParameter(status, body, name) {
+			refused.Store(true)
+			return m.requestCompletion(ctx, prompt, maxTokens)
+		}
 	}
 	return parseCompletion(status, body)
 }

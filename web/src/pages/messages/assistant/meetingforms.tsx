@@ -40,6 +40,7 @@ export function ScheduleForm({ origin: { space, onDone }, proposal }: { origin: 
   return (
     <ProposalForm submitLabel={t('schedule.submit')} onSubmit={schedule}>
       <p>{t('schedule.question', { space: titleOf(client, space) })}</p>
+      {proposal.repeats && <p class="help">{t('schedule.once')}</p>}
       <TextField label={t('schedule.title')} required maxLength={100} {...form.bind('title')} />
       <TextField label={t('schedule.start')} help={proposal.at ? undefined : t('schedule.noTime')} type="datetime-local" required
         min={formatLocalTime(Date.now())} max={`${findLastDay()}T00:00`} {...form.bind('start')} />

@@ -19,6 +19,8 @@ test.each([
   ['can you set up a meeting about the budget next Monday 2-3:30pm?', 'the budget', '03-08T14:00', 90],
   ['schedule a recap at 3 for an hour', 'recap', '03-03T15:00', 60],
   ['schedule a call for tomorrow 6am for half an hour', '', '03-04T06:00', 30],
+  ['schedule a meeting tomorrow at 3pm for an hour and a half', '', '03-04T15:00', 90],
+  ['schedule a meeting tomorrow at 3 to summarize the quarter', 'to summarize the quarter', '03-04T15:00', undefined],
   ['start a meeting in 15 minutes', '', '03-03T10:35', undefined],
   ['start a meeting in half an hour', '', '03-03T10:50', undefined],
   ['schedule 予算会議 on March 10 at 14:00 for 1.5 hours', '予算会議', '03-10T14:00', 90],
@@ -34,6 +36,10 @@ test.each([
   ['30分後に会議を始めて', '会議', '03-03T10:50', undefined],
 ])('%s', (request, title, start, minutes) => {
   expect(parseRequest(request, now)).toEqual({ intent: 'schedule', title, at: start ? Date.parse(`2027-${start}`) : undefined, minutes });
+});
+
+test.each(['schedule standup every Monday at 9', '毎週月曜日の9時にstandupを予約して'])('a series is noticed: %s', (request) => {
+  expect(parseRequest(request, now)).toMatchObject({ title: 'standup', at: Date.parse('2027-03-08T09:00'), repeats: true });
 });
 
 test('any mixture of words gives a valid proposal', () => {

@@ -13,6 +13,8 @@ export interface Proposal {
   /** Unix milliseconds. */
   readonly at?: number;
   readonly minutes?: number;
+  /** The user asked for a series, but the proposal is one meeting. */
+  readonly repeats?: true;
 }
 
 type Term = keyof typeof vocabularies[number];
@@ -58,7 +60,8 @@ function extractTime(text: string, now: Date): { at?: number; minutes?: number; 
     at.setHours(at.getHours() + 12);
     if (!day && at.getTime() - now.getTime() > 24 * hourMs) at.setDate(at.getDate() - 1);
   }
-  return { at: at.getTime(), minutes: minutes || undefined, rest: results.reduce((rest, result) => rest.replace(result.text, ' '), text) };
+  const used = results.filter((result) => result === time || result === day || result.start.isCertain('hour'));
+  return { at: at.getTime(), minutes: minutes || undefined, rest: used.reduce((rest, result) => rest.replace(result.text, ' '), text) };
 }
 
 export function parseRequest(request: string, now = new Date()): Proposal {
@@ -67,9 +70,9 @@ export function parseRequest(request: string, now = new Date()): Proposal {
   const verb = findVerb(text);
   if (verb === 'summary') return { intent: compileTerm('transcript').test(text) || compileTerm('meeting').test(text) ? 'transcript' : 'summary' };
   if (compileTerm('unsupported').test(text) || (!verb && !compileTerm('meeting').test(text))) return { intent: 'help' };
-  const duration = extractDuration(text.replace(compileTerm('now'), ' '));
+  const duration = extractDuration(text.replace(compileTerm('now'), ' ').replace(compileTerm('repetition'), ' '));
   const { at, minutes = duration.minutes, rest } = extractTime(resolveJapaneseDates(duration.rest, now), now);
   if (at === undefined && (verb !== 'schedule' || compileTerm('now').test(text))) return { intent: 'start' };
   const title = quotation.exec(typed)?.[1] ?? rest.replace(/\s+/g, ' ').trim().replace(compileTerm('beforeTitle'), '').replace(compileTerm('afterTitle'), '');
-  return { intent: 'schedule', title: title.trim(), at, minutes };
+  return { intent: 'schedule', title: title.trim(), at, minutes, repeats: compileTerm('repetition').test(text) || undefined };
 }

@@ -17,6 +17,7 @@ export default {
   hours: raw`(?:(?<![\d.])\d\d?(?:\.\d+)?|一)時間(?!(?:半|\d+分)?後)`,
   minutes: raw`(?<![時\d])\d\d?\d?分間?(?!後)`,
   delay: raw`(?:\d\d?時間半?|\d\d?\d?分)+後`,
+  repetition: '毎日|毎週|毎月|隔週',
   later: '後$',
   beforeTitle: '^(?:[ 、]|から|まで|より|に|の|で)+',
   afterTitle: `[をの]?(?:[ 、]|から|まで|に|で)*(?:${start}|${schedule}|お願い)(?:[ぁ-ん。!? ]|下さい|お願い|入れて)*$`,
