@@ -1,6 +1,6 @@
 // Meetings in a space, the calendar connector with Radicale, and the feed, through the web client.
 import assert from 'node:assert/strict'
-import { spawn } from 'node:child_process'
+import { execFileSync, spawn } from 'node:child_process'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -94,6 +94,8 @@ test('a meeting of a space reaches the home page and the calendar of a member (P
   await bob.page.selectOption('#caldav-calendar', '/bob/work/')
   await bob.click('confirm')
   await bob.see('dialog [data-state=ok]')
+  const created = execFileSync(lab.server.binary, ['kms', 'audit', 'list', 'localhost', '--event', 'resource.create', '--data', join(lab.server.data, 'kms')])
+  assert.ok(String(created).match(/reserved for caldav/g).length >= 2, 'the request channel and the connection are reserved')
   await awaitCalendar(`SUMMARY:${title}`)
   await awaitCalendar('1. 来期の予算\\n2. Hiring')
 })
