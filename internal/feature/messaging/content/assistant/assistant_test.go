@@ -44,6 +44,7 @@ func TestParseCompletion(t *testing.T) {
 		{503, `{"error":{"message":"Loading model"}}`, completion{}, errBusy},
 		{200, `{"choices":[{"message":{"content":[{"type":"thinking","text":"hm"},{"type":"text","text":"### Do #1"}]},"finish_reason":"content_filter"}]}`, completion{"Do #1", true}, nil},
 		{502, `<html>`, completion{}, errBusy},
+		{504, `<html>`, completion{}, errTimeout},
 		{401, ``, completion{}, errAPIKey},
 		{404, ``, completion{}, errNotFound},
 	} {

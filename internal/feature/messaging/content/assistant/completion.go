@@ -89,6 +89,8 @@ func classifyFailure(status int, body []byte) error {
 	switch {
 	case status == http.StatusUnauthorized, status == http.StatusForbidden:
 		return errAPIKey
+	case status == http.StatusGatewayTimeout:
+		return errTimeout
 	case status == http.StatusNotFound:
 		return errNotFound
 	case status == http.StatusTooManyRequests, status == http.StatusBadGateway, status == http.StatusServiceUnavailable:
