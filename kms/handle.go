@@ -117,7 +117,7 @@ func (s *Server) do(ctx context.Context, who wire.Caller, r *wire.Request, out *
 	case wire.OpCreateResource:
 		out.Status, out.Resource = wire.StatusCreated, &wire.Resource{}
 		*out.Resource, err = resources.CreateResource(ctx, who, wire.NewResource{
-			AuthIDs: r.AuthIDs, ModeratorIDs: r.ModeratorIDs, Moderated: r.Moderated, KeyURIs: r.KeyURIs, Count: r.Count, ReservedFor: r.ReservedFor,
+			AuthIDs: r.AuthIDs, ModeratorIDs: r.ModeratorIDs, Moderated: r.Moderated, KeyURIs: r.KeyURIs, Count: r.Count, ReservedFor: string(r.Mark),
 		})
 	case wire.OpCheckLost, wire.OpRecreateResource:
 		err = s.handleLostResource(ctx, who, r, out)

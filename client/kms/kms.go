@@ -202,7 +202,7 @@ func (c *Client) CreateResource(ctx context.Context, with wire.NewResource) (wir
 	}
 	return c.resource(ctx, &wire.Request{
 		Op: op, Object: with.Lost, AuthIDs: with.AuthIDs, ModeratorIDs: with.ModeratorIDs, Moderated: with.Moderated,
-		KeyURIs: with.KeyURIs, Count: with.Count, ReservedFor: with.ReservedFor,
+		KeyURIs: with.KeyURIs, Count: with.Count, Mark: wire.Mark(with.ReservedFor),
 	})
 }
 

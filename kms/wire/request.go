@@ -139,13 +139,11 @@ type Request struct {
 
 	Disclosure *Disclosure
 	Command    *Command
-	Mark       Mark
+	Mark       Mark   // for OpCreateResource, NewResource.ReservedFor
 	Group      string // ID of a directory group
 	Title      *EncryptedTitle
 	Source     *Source
 	Challenge  string // of the appliance, for a ticket
-
-	ReservedFor string // see NewResource
 
 	// OnBehalfOf is the Caller, as JSON text, of a request that a primary KMS forwards to its secondary.
 	OnBehalfOf string
@@ -203,8 +201,11 @@ func AppendRequest(dst []byte, r *Request, host string) ([]byte, error) {
 	w.count("after", r.After)
 	w.member("onBehalfOf", r.OnBehalfOf)
 	w.member("groupId", r.Group)
-	w.member("reservedFor", r.ReservedFor)
-	w.member("mark", string(r.Mark))
+	if r.Op == OpCreateResource {
+		w.member("reservedFor", string(r.Mark))
+	} else {
+		w.member("mark", string(r.Mark))
+	}
 	w.member("challenge", r.Challenge)
 	if r.Title != nil {
 		w.name("title")
@@ -321,7 +322,7 @@ func ParseRequest(text []byte, host string) (*Request, *Error) {
 		case "groupId":
 			r.Group = c.text(name, MaxID)
 		case "reservedFor":
-			r.ReservedFor = c.text(name, MaxID)
+			r.Mark = Mark(c.text(name, MaxID))
 		case "mark":
 			r.Mark.parse(&c)
 		case "challenge":
