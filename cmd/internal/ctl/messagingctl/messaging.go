@@ -18,6 +18,7 @@ import (
 	messagingadmin "github.com/sotto-edge/sotto/internal/feature/messaging/admin"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/retention"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/wire"
+	"github.com/sotto-edge/sotto/internal/xmppaddr"
 )
 
 // Commands is `sotto ctl messaging`.
@@ -173,11 +174,15 @@ func (v messagingErase) Run(c *client) error {
 	})
 }
 
-// resolveMessagingAccount returns USER@DOMAIN for an email address or an ID. An account passes
-// unchanged, so that it can be named without access to the identity service.
+// resolveMessagingAccount returns USER@DOMAIN for an email address, an ID or xmpp:JID. An account
+// passes unchanged, so that it can be named without access to the identity service.
 func resolveMessagingAccount(c *client, user string) (string, error) {
-	if regexp.MustCompile(accountSyntax).MatchString(user) {
+	if regexp.MustCompile(accountSyntax).MatchString(user) || xmppaddr.IsContact(user) {
 		return user, nil
+	}
+	if address, isXMPP := strings.CutPrefix(user, "xmpp:"); isXMPP {
+		contact, _ := xmppaddr.Parse(address) // FormatAccount refuses the zero value
+		return xmppaddr.FormatAccount(contact)
 	}
 	if !strings.Contains(user, "@") {
 		domain, err := c.FindOrganization(user)
@@ -185,7 +190,7 @@ func resolveMessagingAccount(c *client, user string) (string, error) {
 	}
 	id, domain, err := c.FindAccount(user)
 	if err == nil && id == "" {
-		err = fmt.Errorf("ctl: no account has the email address %s; for a deleted account, give USER@DOMAIN", user)
+		err = fmt.Errorf("ctl: no account has the email address %s; for a deleted account, give USER@DOMAIN, and for an XMPP contact xmpp:ADDRESS", user)
 	}
 	return wire.AccountName(id, domain), err
 }
