@@ -120,8 +120,12 @@ func (c *Client) send(ctx context.Context, method, path string, body any) (*http
 		return nil, fmt.Errorf("ctl: %s responded with %s", c.base, resp.Status)
 	}
 	for _, detail := range p.Errors {
-		if detail != nil && detail.Location != "" { // without the value, which may be a secret
-			p.Detail += "; " + strings.TrimPrefix(detail.Location, "body.") + ": " + detail.Message
+		if detail == nil || detail.Location == "" {
+			continue
+		}
+		// Without the value, which may be a secret.
+		if cause := strings.TrimPrefix(detail.Location, "body.") + ": " + detail.Message; !strings.Contains(p.Detail, cause) {
+			p.Detail += "; " + cause
 		}
 	}
 	if p.Hint != "" {
