@@ -117,7 +117,7 @@ func (m Members) Change(ctx context.Context, actor, id string, in wire.MemberCha
 		if err := markIndividuals(t.Tx, id, actor, in); err != nil {
 			return err
 		}
-		if err := t.chargeQuotas(ctx, 0, len(r.joined)); err != nil {
+		if err := t.cfg.Quotas.chargeActor(ctx, t, 0, len(r.joined)); err != nil {
 			return err
 		}
 		if err := r.keepModerator(members); err != nil || !r.changed {

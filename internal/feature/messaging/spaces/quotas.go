@@ -37,14 +37,14 @@ func WithOwner(ctx context.Context, owner string) context.Context {
 	return context.WithValue(ctx, ownerKey{}, owner)
 }
 
-func (t *transaction) chargeQuotas(ctx context.Context, spaces, invitations int) error {
+func (q *Quotas) chargeActor(ctx context.Context, t *transaction, spaces, invitations int) error {
 	account := t.actor
 	if owner, _ := ctx.Value(ownerKey{}).(string); owner != "" {
 		account = wire.AccountName(owner, wire.DomainOf(t.actor))
 	}
-	err := t.cfg.Quotas.spaces.Charge(t.Tx, account, spaces, t.now)
+	err := q.spaces.Charge(t.Tx, account, spaces, t.now)
 	if err == nil {
-		err = t.cfg.Quotas.invitations.Charge(t.Tx, account, invitations, t.now)
+		err = q.invitations.Charge(t.Tx, account, invitations, t.now)
 	}
 	if _, exceeded := errors.AsType[*quota.ExceededError](err); exceeded {
 		return wire.Errorf(wire.CodeDailyLimit, "%v", err)

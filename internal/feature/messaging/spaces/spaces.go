@@ -129,7 +129,7 @@ func (s Spaces) Create(ctx context.Context, actor string, in wire.NewSpace) (out
 }
 
 func (t *transaction) createSpace(ctx context.Context, in wire.NewSpace, pair sql.NullString) error {
-	if err := t.chargeQuotas(ctx, 1, len(in.Members)); err != nil {
+	if err := t.cfg.Quotas.chargeActor(ctx, t, 1, len(in.Members)); err != nil {
 		return err
 	}
 	t.space = wire.Space{ID: in.ID, Domain: wire.DomainOf(t.actor), Kind: in.Kind, Moderated: in.Moderated, Role: wire.Moderator}
