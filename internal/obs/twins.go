@@ -26,6 +26,10 @@ var Twins = map[string]Twin{
 	"sotto_cluster_proxy_sockets":         {Name: "sotto_cluster_proxy_open_sockets", Scale: 1, Gauge: true},
 	"sotto_cascade_trunk_tracks_received": {Name: "sotto_cascade_trunk_incoming_tracks", Scale: 1, Gauge: true},
 	"sotto_cascade_trunk_tracks_sent":     {Name: "sotto_cascade_trunk_outgoing_tracks", Scale: 1, Gauge: true},
+
+	"sotto_kms_groups_incomplete_spaces":       {Name: "sotto_kms_groups_unsynchronized_spaces", Scale: 1, Gauge: true},
+	"sotto_messaging_groups_incomplete_spaces": {Name: "sotto_messaging_groups_unsynchronized_spaces", Scale: 1, Gauge: true},
+	"sotto_messaging_inbound_processes":        {Name: "sotto_messaging_inbound_connected_processes", Scale: 1, Gauge: true},
 }
 
 // withTwins adds the twins of the metrics that are gathered.

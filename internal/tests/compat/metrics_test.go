@@ -25,6 +25,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/lab/netlab"
 	"github.com/sotto-edge/sotto/internal/lab/storetest"
 	"github.com/sotto-edge/sotto/internal/lab/suite"
+	"github.com/sotto-edge/sotto/internal/obs"
 )
 
 // metric is one metric family of one process.
@@ -160,6 +161,9 @@ func TestMetrics(t *testing.T) {
 		}
 		if !metricName.MatchString(m.name) || !sentence.MatchString(m.help) {
 			t.Errorf("%s needs a lower-case name and a sentence of help (see obs.Expose), has %q", m.name, m.help)
+		}
+		if m.kind == "counter" && !strings.HasSuffix(m.name, "_total") && !obs.Twins[m.name].Gauge {
+			t.Errorf("%s is a counter without the suffix _total; the field of a gauge has the type int (see obs.Expose)", m.name)
 		}
 	}
 	checkList(t, "metrics.txt", current, unavailable)
