@@ -7,6 +7,7 @@ import (
 	_ "embed"
 	"encoding/json"
 	"net"
+	"os"
 	"os/exec"
 	"path/filepath"
 	"slices"
@@ -61,11 +62,33 @@ func (s *Server) Restart() {
 
 // ListSettings returns the arguments of `sotto kms settings set xmpp` for the server.
 func (s *Server) ListSettings(useTLS bool) []string {
-	settings := []string{"domain=" + Domain, "secret=@" + lab.WriteFile(s.t, "secret", Secret), "contact-domains=chat.example"}
 	if useTLS {
-		return append(settings, "server="+net.JoinHostPort(s.host, s.ports[2]), "tls=true", "roots=@"+filepath.Join(s.dir, "cert.pem"))
+		return s.listTLSSettings(s.ports[2])
 	}
-	return append(settings, "server="+net.JoinHostPort(s.host, s.ports[1]))
+	return s.listPlainSettings(s.ports[1])
+}
+
+func (s *Server) listPlainSettings(port string) []string {
+	return []string{
+		"domain=" + Domain, "secret=@" + lab.WriteFile(s.t, "secret", Secret), "contact-domains=chat.example", "server=" + net.JoinHostPort(s.host, port),
+	}
+}
+
+func (s *Server) listTLSSettings(port string) []string {
+	return append(s.listPlainSettings(port), "tls=true", "roots=@"+filepath.Join(s.dir, "cert.pem"))
+}
+
+// StartProxy runs HAProxy with the manual's configuration, and returns the settings that lead through it.
+func (s *Server) StartProxy(config string) []string {
+	s.t.Helper()
+	_, port, _ := net.SplitHostPort(lab.ReserveAddress(s.t))
+	certificate := filepath.Join(s.dir, "cert.pem")
+	must.Succeed(s.t, os.Symlink("key.pem", certificate+".key"))
+	config = strings.NewReplacer(
+		":5348", net.JoinHostPort(s.host, port), "/etc/haproxy/xmpp.pem", certificate, "127.0.0.1:5347", net.JoinHostPort(s.host, s.ports[1]),
+	).Replace(config)
+	lab.StartProcess(s.t, nil, exec.Command(suite.RequireTool(s.t, "haproxy"), "-db", "-n", "16", "-f", lab.WriteFile(s.t, "haproxy.cfg", config)))
+	return s.listTLSSettings(port)
 }
 
 // Client is a slixmpp process.

@@ -5,6 +5,7 @@ package clustertest
 import (
 	"context"
 	"net/http"
+	"os"
 	"slices"
 	"strings"
 	"testing"
@@ -24,6 +25,26 @@ import (
 func TestXMPPGatewaySurvivesPowerLoss(t *testing.T) {
 	suite.Require(t, suite.Services)
 	needNamespaces(t)
+	log := checkXMPPFailover(t, func(server *prosodytest.Server) []string { return server.ListSettings(true) })
+	if !strings.Contains(log, "Replaced by a new connection") {
+		t.Errorf("the first connection ended before the second began:\n%s", log)
+	}
+}
+
+// The manual's proxy is for servers that never replace a component's connection.
+func TestProxyDisconnectsFailedXMPPGateway(t *testing.T) {
+	suite.Require(t, suite.Services)
+	needNamespaces(t)
+	_, config, _ := strings.Cut(string(must.Get(os.ReadFile("../../../docs/xmpp.md"))(t)), "```haproxy\n")
+	config, _, _ = strings.Cut(config, "```")
+	log := checkXMPPFailover(t, func(server *prosodytest.Server) []string { return server.StartProxy(config) })
+	if strings.Contains(log, "Replaced by a new connection") {
+		t.Errorf("the first connection outlasted its lease:\n%s", log)
+	}
+}
+
+// checkXMPPFailover returns the server's log.
+func checkXMPPFailover(t *testing.T, listSettings func(*prosodytest.Server) []string) string {
 	cluster := startCluster(t, lab.Config{Nodes: 2, Services: true})
 	n1, n2 := cluster.Nodes[0], cluster.Nodes[1]
 	must.Succeed(t, lab.WaitForServices(must.Context(t), n1), lab.WaitForServices(must.Context(t), n2))
@@ -35,7 +56,7 @@ func TestXMPPGatewaySurvivesPowerLoss(t *testing.T) {
 	server := prosodytest.Start(t, netns.Address.String())
 	bob, approve := server.SignIn(prosodytest.Bob), appointOfficers(t, n1)
 	must.Get(n1.Ctl(must.Context(t), "messaging", "settings", "set", "contacts", "external=xmpp.invalid"))(t)
-	approve(n1, append([]string{"kms", "settings", "set", "xmpp", "mail-domain=unused.example"}, server.ListSettings(true)...)...)
+	approve(n1, append([]string{"kms", "settings", "set", "xmpp", "mail-domain=unused.example"}, listSettings(server)...)...)
 	approve(n1, "content", "enable", "xmpp")
 	server.AwaitOutput(t, "successfully authenticated")
 	approve(n2, "content", "enable", "xmpp")
@@ -64,4 +85,5 @@ func TestXMPPGatewaySurvivesPowerLoss(t *testing.T) {
 	if got := []int{strings.Count(bob.Output(), "<body>text"), strings.Count(server.Output(), "successfully authenticated")}; !slices.Equal(got, []int{2, 2}) {
 		t.Errorf("got %d messages and %d connections, want two of each", got[0], got[1])
 	}
+	return server.Output()
 }

@@ -18,7 +18,8 @@ import (
 const (
 	outboxInterval   = 300 * time.Millisecond
 	presenceInterval = time.Second
-	pingInterval     = 10 * time.Second
+	// pingInterval lets a proxy close the connection of a failed gateway before its lease expires.
+	pingInterval = time.Second
 	// storeTimeout is how long a stanza waits for the appliance and the KMS before it is refused.
 	storeTimeout = 30 * time.Second
 
