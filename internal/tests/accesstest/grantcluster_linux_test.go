@@ -4,7 +4,9 @@ import (
 	"context"
 	"crypto/ed25519"
 	"encoding/json"
+	"errors"
 	"fmt"
+	"io"
 	"net"
 	"net/http"
 	"strings"
@@ -47,7 +49,18 @@ func (c grantCaller) send(method, path, body string) (int, string) {
 	if c.bearer != "" {
 		header = append(header, "Authorization", "Bearer "+c.bearer)
 	}
-	return appliancelab.Client{HTTP: &http.Client{Transport: c.transport}}.Send(c.t, method, c.base+path, body, header...)
+	return appliancelab.Client{HTTP: &http.Client{Transport: readRepeater{c.transport}}}.Send(c.t, method, c.base+path, body, header...)
+}
+
+// readRepeater repeats a GET that the server aborted, as it does when the credential ends meanwhile.
+type readRepeater struct{ http.RoundTripper }
+
+func (r readRepeater) RoundTrip(request *http.Request) (*http.Response, error) {
+	response, err := r.RoundTripper.RoundTrip(request)
+	if request.Method == http.MethodGet && errors.Is(err, io.EOF) {
+		return r.RoundTripper.RoundTrip(request)
+	}
+	return response, err
 }
 
 func (c grantCaller) create(path, format string, args ...any) (reply grantReply) {
