@@ -181,6 +181,7 @@ const supportPolicy = `{"signUp":"invitation","guests":true,"meetings":"everybod
 var selfServiceOperations = []string{
 	"sign-out", "my-devices", "sign-out-device", "sign-out-everywhere", "search-directory", "search-directory-groups", "look-up-directory", "get-photo",
 	"create-integration", "list-approvals", "create-approval", "delete-approval", "describe-oauth-request", "decide-oauth-request",
+	"set-device-nickname", "delete-device-nickname",
 }
 
 // accessFixtures creates the objects of requests.

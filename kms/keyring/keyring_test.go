@@ -296,7 +296,7 @@ func TestConsent(t *testing.T) {
 		r := start(t, e.Fresh(t), nil)
 		space := r.space(user("alice"), wire.NewResource{})
 		for _, kind := range keyring.Services() {
-			if kind == keyring.Mail || kind == keyring.XMPP || connectorcert.IsType(string(kind)) {
+			if kind == keyring.Mail || kind == keyring.XMPP || kind == keyring.Summarizer || connectorcert.IsType(string(kind)) {
 				continue // these get no key of an ordinary space, and have tests of their own
 			}
 			r.refused(wire.StatusForbidden, service(kind), space.Current)

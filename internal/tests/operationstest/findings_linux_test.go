@@ -117,6 +117,8 @@ enabled = true
 enabled = true
 listen = "127.0.0.1:0"
 tls_listen = ""
+[captions]
+connector = true
 [streaming]
 destinations = ["studio=rtmp://127.0.0.1:1/live/"]
 [backup]
@@ -129,7 +131,7 @@ inbound_listen = %q
 		return must.Get(l.Run(must.Context(t), append(args, "--config", l.ConfigFile)...))(t)
 	}
 	officers := must.Get(l.OfficerFiles(must.Context(t)))(t)
-	for _, connector := range []string{"recorder", "sip", "streaming"} {
+	for _, connector := range []string{"recorder", "sip", "streaming", "captions"} {
 		remedy := awaitFinding(t, l.Node, health.ConnectorNotApproved, connector).Remedy
 		awaitReadiness(t, l.Node, func(_ int, body string) bool {
 			return strings.Contains(body, connector+": ready, but the connector's key is not approved")
@@ -137,6 +139,9 @@ inbound_listen = %q
 		for _, officer := range officers {
 			run(strings.Fields(regexp.MustCompile(`kms approve .* --officer-file `).FindString(remedy) + officer)...)
 		}
+	}
+	for _, officer := range officers {
+		run("kms", "settings", "set", "captions", "url=http://127.0.0.1:1/inference", "--officer-file", officer)
 	}
 	awaitStrictlyReady(t, l.Node)
 

@@ -116,7 +116,7 @@ func TestSendSocketAppliesTheChecksOfHTTP(t *testing.T) {
 		must.Succeed(t, errors.Join(wsjson.Write(t.Context(), conn, command), wsjson.Read(t.Context(), conn, &reply)))
 		return fmt.Sprint(reply.Type, " ", reply.Request, " ", reply.Error.Code)
 	}
-	const space, body = "0b9d2f4e-7a31-4c55-9e10-3f6a8b2c4d71", `{"id":"aaaaaaaaaaaaaaaa","epoch":1,"content":{"key":"k","data":""}}`
+	const space, body = "0b9d2f4e-7a31-4c55-9e10-3f6a8b2c4d71", `{"id":"aaaaaaaaaaaaaaaa","epoch":1,"content":{"key":"k","data":"AAAA"}}`
 	send := func(space, body string) wire.Command {
 		return wire.Command{Type: wire.TypeSend, Request: 7, Space: space, Body: []byte(body)}
 	}
