@@ -10188,11 +10188,16 @@ function x_(e, t, n, r) {
 	});
 }
 // src/lib/captions/owncaptions.ts
-var S_ = 500, C_ = 3, w_ = 20, T_ = (e) => new Promise((t) => setTimeout(t, e)), E_ = ({ screen: e, link: t }) => e === "meeting" && (t === "open" || t === "resuming");
-function D_({ own: e, consent: t, encryption: n, recording: r, people: i }) {
+var S_ = 500, C_ = 3, w_ = 20, T_ = 6e4, E_ = /* @__PURE__ */ new Set([
+	"rate_limited",
+	"unavailable",
+	"session_gone",
+	"e2ee_no_key"
+]), D_ = (e) => new Promise((t) => setTimeout(t, e)), O_ = ({ screen: e, link: t }) => e === "meeting" && (t === "open" || t === "resuming");
+function k_({ own: e, consent: t, encryption: n, recording: r, people: i }) {
 	return e.microphone.on && t.pending.length === 0 && !n.paused && n.mode !== "starting" && (r.active || i.some((e) => e.readsCaptions));
 }
-var O_ = class {
+var A_ = class {
 	context;
 	language;
 	onFailure;
@@ -10217,8 +10222,8 @@ var O_ = class {
 	update() {
 		if (this.isStopped) return;
 		let e = this.context.store.get(), t = `${e.me} ${e.role}`;
-		E_(e) && t !== this.announcement.sender && this.announce(t);
-		let n = E_(e) && this.announcement.isAccepted && D_(e) ? this.context.publishing.trackFor("microphone") : null, r = `${e.me} ${e.breakout} ${e.recording.active}`;
+		O_(e) && t !== this.announcement.sender && this.announce(t);
+		let n = O_(e) && this.announcement.isAccepted && k_(e) ? this.context.publishing.trackFor("microphone") : null, r = `${e.me} ${e.breakout} ${e.recording.active}`;
 		(this.current?.track !== n || this.current.scope !== r) && (this.current?.stop(), this.current = n && {
 			track: n,
 			scope: r,
@@ -10233,32 +10238,40 @@ var O_ = class {
 		try {
 			await this.repeatRequest(() => this.announcement === t, () => this.context.room.ask("captions.own", { language: this.language })), t.isAccepted = !0, this.update();
 		} catch (e) {
-			this.announcement === t && E_(this.context.store.get()) && this.fail(a(e));
+			this.announcement === t && O_(this.context.store.get()) && this.fail(a(e));
 		}
 	}
-	startRecognition(e, { me: t, breakout: n }) {
-		let r = new AbortController(), i = new __((e) => this.sendCaption(e, t, n));
-		return this.keepRecognizing(e, i, r.signal), () => {
-			r.abort(), i.finish();
+	startRecognition(e, t) {
+		let n = new AbortController(), r = new __((e) => this.sendCaption(e, t));
+		return this.keepRecognizing(e, r, n.signal), () => {
+			n.abort(), r.finish();
 		};
 	}
 	async keepRecognizing(e, t, n) {
 		for (let r = 0; !n.aborted;) {
-			let a = T_(S_ << r), o = await x_(e, this.language, n, (e, n) => {
+			let a = D_(S_ << r), o = await x_(e, this.language, n, (e, n) => {
 				r = 0, t.write(e, n);
 			});
 			if (t.finish(), r = o ? r + 1 : 0, r === C_) return this.fail(new i("speech_failed", o));
 			await a;
 		}
 	}
-	sendCaption(e, t, n) {
-		let { store: r, room: i } = this.context, o = 0;
-		this.repeatRequest(() => r.get().me === t && r.get().breakout === n && (e.final || o++ === 0), () => i.ask("caption", {
-			...e,
-			speaker: t,
-			language: this.language
-		})).catch((e) => {
-			a(e).code === "forbidden" && this.fail(a(e));
+	sendCaption(e, t) {
+		let { store: n, room: r } = this.context, o = performance.now(), s = 0;
+		this.repeatRequest(() => {
+			let r = n.get();
+			return r.screen === "meeting" && r.room === t.room && r.breakout === t.breakout && (e.final ? performance.now() - o < T_ : s++ === 0);
+		}, async () => {
+			if (!this.announcement.isAccepted) throw new i("unavailable");
+			let t = e.ageMs + Math.round(performance.now() - o);
+			await r.ask("caption", {
+				...e,
+				ageMs: t,
+				speaker: n.get().me,
+				language: this.language
+			});
+		}).catch((e) => {
+			w("caption dropped", a(e).code), a(e).code === "forbidden" && this.fail(a(e));
 		});
 	}
 	async repeatRequest(e, t) {
@@ -10267,11 +10280,11 @@ var O_ = class {
 			return;
 		} catch (e) {
 			let { code: t, retryAfterMs: r } = a(e);
-			if (n === w_ || t !== "rate_limited" && t !== "unavailable") throw e;
-			await T_(Math.max(r, n * 1e3));
+			if (n === w_ || !E_.has(t)) throw e;
+			await D_(Math.max(r, n * 1e3));
 		}
 	}
-}, k_ = class {
+}, j_ = class {
 	context;
 	own = null;
 	stops = 0;
@@ -10288,24 +10301,24 @@ var O_ = class {
 		this.stop();
 		let { stops: n } = this;
 		if (await y_(e) !== "available" && !await b_(e)) throw new i("speech_unavailable");
-		n === this.stops && (this.own = new O_(this.context, e, t));
+		n === this.stops && (this.own = new A_(this.context, e, t));
 	}
 	stop() {
 		this.stops++, this.own?.stop(), this.own = null;
 	}
-}, A_ = "sotto data 1", j_ = 6e4, M_ = 3e4, N_ = 12, P_ = 64, F_ = new TextDecoder("utf-8", {
+}, M_ = "sotto data 1", N_ = 6e4, P_ = 3e4, F_ = 12, I_ = 64, L_ = new TextDecoder("utf-8", {
 	fatal: !0,
 	ignoreBOM: !0
-}), I_ = ({ mls: e, members: t }, n) => e.leaves.find(({ index: e }) => t.get(e)?.participant === n);
-function L_({ mls: e }, { label: t, sender: n }, r) {
-	return h(m(A_), e.authenticator, _(m(t)), _(m(n)), r);
+}), R_ = ({ mls: e, members: t }, n) => e.leaves.find(({ index: e }) => t.get(e)?.participant === n);
+function z_({ mls: e }, { label: t, sender: n }, r) {
+	return h(m(M_), e.authenticator, _(m(t)), _(m(n)), r);
 }
-async function R_(e, t, n) {
+async function B_(e, t, n) {
 	let r = new Uint8Array(await crypto.subtle.decrypt({
 		name: "AES-GCM",
-		iv: n.take(N_)
-	}, e.key, n.take(n.left))), [i, a] = [r.subarray(0, P_), r.subarray(P_)], o = await crypto.subtle.importKey("raw", new Uint8Array(I_(e, t.sender)?.signatureKey ?? []), "Ed25519", !1, ["verify"]);
-	if (!await crypto.subtle.verify("Ed25519", o, i, L_(e, t, a))) throw Error("invalid signature");
+		iv: n.take(F_)
+	}, e.key, n.take(n.left))), [i, a] = [r.subarray(0, I_), r.subarray(I_)], o = await crypto.subtle.importKey("raw", new Uint8Array(R_(e, t.sender)?.signatureKey ?? []), "Ed25519", !1, ["verify"]);
+	if (!await crypto.subtle.verify("Ed25519", o, i, z_(e, t, a))) throw Error("invalid signature");
 	let s = new C(a), [c, l, u] = [
 		s.integer(6),
 		s.bytes16(),
@@ -10314,20 +10327,20 @@ async function R_(e, t, n) {
 	if (l.length > 128 || s.left > 6e4) throw Error("too large");
 	return {
 		sequence: c,
-		topic: F_.decode(l),
-		to: F_.decode(u),
+		topic: L_.decode(l),
+		to: L_.decode(u),
 		payload: s.take(s.left)
 	};
 }
-var z_ = class {
+var V_ = class {
 	epochs = /* @__PURE__ */ new Map();
 	newest = 0;
 	sequence = 0;
 	async enter(e, t) {
-		let n = await e.mls.exportSecret("sotto application 1", m(A_), 32), r = await crypto.subtle.importKey("raw", n, "AES-GCM", !1, ["encrypt", "decrypt"]);
+		let n = await e.mls.exportSecret("sotto application 1", m(M_), 32), r = await crypto.subtle.importKey("raw", n, "AES-GCM", !1, ["encrypt", "decrypt"]);
 		n.fill(0);
 		let i = this.newest;
-		setTimeout(() => this.epochs.delete(i), M_), this.epochs.set(e.number, {
+		setTimeout(() => this.epochs.delete(i), P_), this.epochs.set(e.number, {
 			...e,
 			key: r,
 			alarm: t,
@@ -10343,8 +10356,8 @@ var z_ = class {
 	async seal(e, t, { topic: n, to: r, payload: a }) {
 		let o = this.epochs.get(e);
 		if (!o) throw new i("e2ee_no_key");
-		if (r && !I_(o, r)) throw new i("not_found", "the recipient does not have the meeting's keys");
-		let s = h(g(++this.sequence, 6), _(m(n)), _(m(r)), a), c = await o.mls.sign(L_(o, t, s)), l = crypto.getRandomValues(new Uint8Array(N_));
+		if (r && !R_(o, r)) throw new i("not_found", "the recipient does not have the meeting's keys");
+		let s = h(g(++this.sequence, 6), _(m(n)), _(m(r)), a), c = await o.mls.sign(z_(o, t, s)), l = crypto.getRandomValues(new Uint8Array(F_));
 		return h(g(e, 4), l, new Uint8Array(await crypto.subtle.encrypt({
 			name: "AES-GCM",
 			iv: l
@@ -10353,30 +10366,30 @@ var z_ = class {
 	async open(e, t) {
 		let n = new C(t), r = n.left >= 4 && this.epochs.get(n.integer(4));
 		if (!r) return null;
-		let i = `${e.sender}/${e.label}`, a = await R_(r, e, n).catch(() => null);
+		let i = `${e.sender}/${e.label}`, a = await B_(r, e, n).catch(() => null);
 		if (!a || a.sequence <= (r.received.get(i) ?? 0)) return r.alarm({
 			kind: a ? "replayed" : "message",
-			name: r.members.get(I_(r, e.sender)?.index ?? -1)?.name ?? ""
+			name: r.members.get(R_(r, e.sender)?.index ?? -1)?.name ?? ""
 		}), null;
 		let { sequence: o, ...s } = a;
 		return r.received.set(i, o), s;
 	}
-}, B_ = 59e3, V_ = 16, H_ = 16 << 20, U_ = 6e4;
-async function* W_(e) {
+}, H_ = 59e3, U_ = 16, W_ = 16 << 20, G_ = 6e4;
+async function* K_(e) {
 	let t = e.getReader();
 	try {
 		for (let e = await t.read(); !e.done; e = await t.read()) {
 			let t = typeof e.value == "string" ? m(e.value) : new Uint8Array(e.value);
-			for (let e = 0; e < t.length; e += B_) yield t.subarray(e, e + B_);
+			for (let e = 0; e < t.length; e += H_) yield t.subarray(e, e + H_);
 		}
 	} finally {
 		t.cancel().catch(() => void 0);
 	}
 }
-var G_ = class {
+var q_ = class {
 	streams = /* @__PURE__ */ new Map();
 	open(e, t) {
-		let n = e + t, r = this.streams.has(n) || [...this.streams.values()].filter((t) => t.from === e).length >= V_;
+		let n = e + t, r = this.streams.has(n) || [...this.streams.values()].filter((t) => t.from === e).length >= U_;
 		return new ReadableStream({
 			start: (t) => {
 				r ? t.error(new i("interrupted", "the sender has too many open streams")) : this.streams.set(n, {
@@ -10387,7 +10400,7 @@ var G_ = class {
 				});
 			},
 			cancel: () => this.remove(n)
-		}, new ByteLengthQueuingStrategy({ highWaterMark: H_ }));
+		}, new ByteLengthQueuingStrategy({ highWaterMark: W_ }));
 	}
 	append(e, t, n, r) {
 		let i = e + t, a = this.streams.get(i);
@@ -10402,7 +10415,7 @@ var G_ = class {
 		for (let [t, { from: n }] of this.streams) n === e && this.fail(t, "the sender has left");
 	}
 	startTimer(e) {
-		return setTimeout(() => this.fail(e, "the stream was idle for a minute"), U_);
+		return setTimeout(() => this.fail(e, "the stream was idle for a minute"), G_);
 	}
 	fail(e, t) {
 		this.streams.get(e)?.controller.error(new i("interrupted", t)), this.remove(e);
@@ -10410,35 +10423,35 @@ var G_ = class {
 	remove(e) {
 		clearTimeout(this.streams.get(e)?.timer), this.streams.delete(e);
 	}
-}, K_ = 8, q_ = new TextDecoder("utf-8", { ignoreBOM: !0 }), J_ = () => crypto.getRandomValues(new Uint8Array(K_));
-function Y_(e) {
+}, J_ = 8, Y_ = new TextDecoder("utf-8", { ignoreBOM: !0 }), X_ = () => crypto.getRandomValues(new Uint8Array(J_));
+function Z_(e) {
 	let t = m(e);
 	if (t.length === 0 || t.length > 128 || e.startsWith("sotto.")) throw new i("bad_request", "a topic has 1 to 128 bytes, and does not start with \"sotto.\"");
 	return _(t);
 }
-function X_(e, t) {
+function Q_(e, t) {
 	if (typeof e != "string" && !(e instanceof Uint8Array)) throw TypeError("the payload must be a string or a Uint8Array");
 	let n = typeof e == "string" ? m(e) : new Uint8Array(e);
 	if (n.length > t) throw new i("too_large", `the payload exceeds ${t} bytes`);
 	return n;
 }
-function Z_(e, t) {
+function $_(e, t) {
 	let [n] = Object.keys(t);
 	if (n) throw TypeError(`unknown option ${n}`);
 	if (typeof e != "string") throw TypeError("option to: want one participant ID");
 }
-function Q_(e, t, n) {
+function ev(e, t, n) {
 	return e.set(t, n), () => {
 		e.get(t) === n && e.delete(t);
 	};
 }
-var $_ = class {
+var tv = class {
 	channels;
 	listeners = /* @__PURE__ */ new Set();
 	requestHandlers = /* @__PURE__ */ new Map();
 	streamHandlers = /* @__PURE__ */ new Map();
 	pending = /* @__PURE__ */ new Map();
-	streams = new G_();
+	streams = new q_();
 	constructor(e) {
 		this.channels = e, e.endSender = (e) => this.streams.endSender(e), e.deliver = (t) => {
 			try {
@@ -10452,10 +10465,10 @@ var $_ = class {
 		return this.channels.dropped;
 	}
 	async send(e, t, { to: n = "", lossy: r = !1, ...i } = {}) {
-		Z_(n, i), Y_(e), await this.channels.send({
+		$_(n, i), Z_(e), await this.channels.send({
 			topic: e,
 			to: n,
-			payload: X_(t, j_)
+			payload: Q_(t, N_)
 		}, r);
 	}
 	flush() {
@@ -10470,7 +10483,7 @@ var $_ = class {
 	}
 	async request(e, t, n = "", { timeoutMs: r = 15e3 } = {}) {
 		if (!e) throw new i("bad_request", "a request needs a recipient");
-		let a = J_(), o = h(a, Y_(t), X_(n, B_)), s;
+		let a = X_(), o = h(a, Z_(t), Q_(n, H_)), s;
 		try {
 			return await new Promise((n, c) => {
 				s = setTimeout(() => c(new i("timeout", `no answer to ${t}`)), r), this.pending.set(e + x(a), (e, r) => {
@@ -10486,19 +10499,19 @@ var $_ = class {
 		}
 	}
 	onRequest(e, t) {
-		return Q_(this.requestHandlers, e, t);
+		return ev(this.requestHandlers, e, t);
 	}
 	async sendStream(e, t, { to: n = "", ...r } = {}) {
-		Z_(n, r);
-		let a = J_(), o = (e, ...t) => this.channels.send({
+		$_(n, r);
+		let a = X_(), o = (e, ...t) => this.channels.send({
 			topic: `sotto.${e}`,
 			to: n,
 			payload: h(a, ...t)
 		});
-		await o("stream", Y_(e), X_(t instanceof File ? t.name : "", B_));
+		await o("stream", Z_(e), Q_(t instanceof File ? t.name : "", H_));
 		let { interruptions: s } = this.channels, c = 0;
 		try {
-			for await (let e of W_(t instanceof Blob ? t.stream() : t)) if (await o("chunk", g(c++, 4), e), this.channels.interruptions !== s) break;
+			for await (let e of K_(t instanceof Blob ? t.stream() : t)) if (await o("chunk", g(c++, 4), e), this.channels.interruptions !== s) break;
 			if (this.channels.interruptions !== s) throw new i("interrupted", "a failover or a rejoin interrupted the stream");
 		} catch (e) {
 			throw o("chunk", g(c + 1, 4)).catch(() => void 0), e;
@@ -10506,7 +10519,7 @@ var $_ = class {
 		await o("chunk", g(c, 4));
 	}
 	onStream(e, t) {
-		return Q_(this.streamHandlers, e, t);
+		return ev(this.streamHandlers, e, t);
 	}
 	dispatch(e) {
 		let { topic: t, from: n, payload: r } = e;
@@ -10514,9 +10527,9 @@ var $_ = class {
 			for (let n of this.listeners) n.topic === t && queueMicrotask(() => n.listener(e));
 			return;
 		}
-		let i = new C(r), a = i.take(K_);
+		let i = new C(r), a = i.take(J_);
 		if (t === "sotto.chunk") return this.streams.append(n, x(a), i.integer(4), i.take(i.left));
-		let [o, s] = [q_.decode(i.bytes16()), q_.decode(i.take(i.left))];
+		let [o, s] = [Y_.decode(i.bytes16()), Y_.decode(i.take(i.left))];
 		t === "sotto.response" && this.pending.get(n + x(a))?.(o, s), t === "sotto.request" && this.answerRequest(n, a, o, s);
 		let c = t === "sotto.stream" && this.streamHandlers.get(o);
 		if (!c) return;
@@ -10530,7 +10543,7 @@ var $_ = class {
 	async answerRequest(e, t, n, r) {
 		let i = this.requestHandlers.get(n), a = i ? "" : "not_found", o = /* @__PURE__ */ new Uint8Array();
 		try {
-			o = X_(await i?.(r, e) ?? "", B_);
+			o = Q_(await i?.(r, e) ?? "", H_);
 		} catch (e) {
 			a = "internal", reportError(e);
 		}
@@ -10540,16 +10553,16 @@ var $_ = class {
 			payload: h(t, _(m(a)), o)
 		}).catch(() => void 0);
 	}
-}, ev = {
+}, nv = {
 	reliable: "sotto.reliable.1/",
 	lossy: "sotto.lossy.1/"
-}, tv = 262144, nv = 16 << 20, rv = 15e3, iv = 1e4, av = 20;
-function ov(e) {
+}, rv = 262144, iv = 16 << 20, av = 15e3, ov = 1e4, sv = 20;
+function cv(e) {
 	return new Promise((t) => {
-		setTimeout(t, av), e && (e.onbufferedamountlow = t);
+		setTimeout(t, sv), e && (e.onbufferedamountlow = t);
 	});
 }
-var sv = class {
+var lv = class {
 	deliver = () => {};
 	endSender = () => {};
 	dropped = 0;
@@ -10566,7 +10579,7 @@ var sv = class {
 		this.store = e, this.room = t, this.isRequested = n;
 	}
 	startSession() {
-		let e = this.cipher = new z_();
+		let e = this.cipher = new V_();
 		return (t, n) => e.enter(t, n);
 	}
 	handleAction(e) {
@@ -10579,22 +10592,22 @@ var sv = class {
 		}
 	}
 	send(e, t = !1) {
-		let n = t ? ev.lossy : ev.reliable, r = performance.now() + rv, a = t ? 0 : performance.now() + iv;
+		let n = t ? nv.lossy : nv.reliable, r = performance.now() + av, a = t ? 0 : performance.now() + ov;
 		return this.enqueue(n, async () => {
 			for (; !await this.trySend(n, e, performance.now() < a);) {
 				if (performance.now() > r) throw new i("network", "the data channel was not writable within 15 seconds");
-				await ov(this.channels.get(n));
+				await cv(this.channels.get(n));
 			}
 		});
 	}
 	flush() {
 		let { interruptions: e } = this;
-		return this.enqueue(ev.reliable, async () => {
-			let t = this.channels.get(ev.reliable), { peer: n } = this.room, r = performance.now() + rv;
+		return this.enqueue(nv.reliable, async () => {
+			let t = this.channels.get(nv.reliable), { peer: n } = this.room, r = performance.now() + av;
 			if (t) {
 				for (t.close(); t.readyState !== "closed" && this.room.peer === n;) {
 					if (performance.now() > r) throw new i("network", "the server did not take the queued data within 15 seconds");
-					await ov();
+					await cv();
 				}
 				if (!n || this.room.peer !== n) throw new i("session_gone");
 				if (this.interruptions !== e) throw new i("interrupted", "a failover may have lost queued data");
@@ -10618,8 +10631,8 @@ var sv = class {
 		if (s.policy === "off") throw new i("e2ee_no_key", "data messages need keys; create the room with the encryption preferred or required, not off");
 		if (!c) throw new i("e2ee_unsupported");
 		let l = this.obtainChannel(e);
-		if (l?.readyState !== "open" || l.bufferedAmount > tv) return !1;
-		let { epoch: u, key: d } = await this.room.exportKey(A_);
+		if (l?.readyState !== "open" || l.bufferedAmount > rv) return !1;
+		let { epoch: u, key: d } = await this.room.exportKey(M_);
 		if (d.fill(0), this.store.get().consent.pending.length > 0) throw new i("e2ee_consent");
 		if (n && this.hasJoiningRecipient(c, u, t.to)) return !1;
 		let f = await c.seal(u, {
@@ -10632,18 +10645,18 @@ var sv = class {
 		let t = this.room.peer?.pc;
 		if (t?.connectionState !== "connected") return;
 		let n = this.channels.get(e);
-		return n && n.readyState !== "closed" || (n = t.createDataChannel(e + crypto.randomUUID(), e === ev.lossy ? { maxRetransmits: 0 } : {}), n.bufferedAmountLowThreshold = tv / 2, this.channels.set(e, n)), n;
+		return n && n.readyState !== "closed" || (n = t.createDataChannel(e + crypto.randomUUID(), e === nv.lossy ? { maxRetransmits: 0 } : {}), n.bufferedAmountLowThreshold = rv / 2, this.channels.set(e, n)), n;
 	}
 	async detectDeparture(e, t) {
-		let n = performance.now() + iv, r = () => this.store.get().people.some(({ id: t }) => t === e);
-		for (; r() && performance.now() < n;) await ov();
+		let n = performance.now() + ov, r = () => this.store.get().people.some(({ id: t }) => t === e);
+		for (; r() && performance.now() < n;) await cv();
 		this.received.get(e) === t && (this.received.delete(e), r() || this.endSender(e));
 	}
 	receive(e) {
 		let { cipher: t } = this, { label: n, protocol: r } = e;
-		if (!t || !Object.values(ev).some((e) => n.startsWith(e))) return;
+		if (!t || !Object.values(nv).some((e) => n.startsWith(e))) return;
 		let i = Promise.resolve(), a = 0, o = async (e, i) => {
-			for (; t.isEarly(e) && performance.now() < i;) await ov();
+			for (; t.isEarly(e) && performance.now() < i;) await cv();
 			let o = await t.open({
 				label: n,
 				sender: r
@@ -10656,17 +10669,17 @@ var sv = class {
 				}
 			}) : this.dropped++;
 		};
-		n.startsWith(ev.reliable) && (this.received.set(r, e), e.onclose = () => void i.then(() => this.detectDeparture(r, e))), e.binaryType = "arraybuffer", e.onmessage = ({ data: e }) => {
-			if (typeof e == "string" || a > nv) {
+		n.startsWith(nv.reliable) && (this.received.set(r, e), e.onclose = () => void i.then(() => this.detectDeparture(r, e))), e.binaryType = "arraybuffer", e.onmessage = ({ data: e }) => {
+			if (typeof e == "string" || a > iv) {
 				this.dropped++;
 				return;
 			}
 			a += e.byteLength;
-			let t = performance.now() + rv;
+			let t = performance.now() + av;
 			i = i.then(() => o(new Uint8Array(e), t)).catch(reportError);
 		};
 	}
-}, cv = class {
+}, uv = class {
 	oHash;
 	iHash;
 	blockLen;
@@ -10704,31 +10717,31 @@ var sv = class {
 	destroy() {
 		this.destroyed = !0, this.oHash.destroy(), this.iHash.destroy();
 	}
-}, lv = (e, t, n) => new cv(e, t).update(n).digest();
-lv.create = (e, t) => new cv(e, t);
+}, dv = (e, t, n) => new uv(e, t).update(n).digest();
+dv.create = (e, t) => new uv(e, t);
 // node_modules/@noble/hashes/hkdf.js
-function uv(e, t, n) {
-	return Da(e), n === void 0 && (n = new Uint8Array(e.outputLen)), lv(e, n, t);
+function fv(e, t, n) {
+	return Da(e), n === void 0 && (n = new Uint8Array(e.outputLen)), dv(e, n, t);
 }
-var dv = /* @__PURE__ */ Uint8Array.of(0), fv = /* @__PURE__ */ Uint8Array.of();
-function pv(e, t, n, r = 32) {
+var pv = /* @__PURE__ */ Uint8Array.of(0), mv = /* @__PURE__ */ Uint8Array.of();
+function hv(e, t, n, r = 32) {
 	Da(e), Ta(r, "length");
 	let i = e.outputLen;
 	if (r > 255 * i) throw Error("Length must be <= 255*HashLen");
 	let a = Math.ceil(r / i);
-	n === void 0 ? n = fv : Ea(n, void 0, "info");
-	let o = new Uint8Array(a * i), s = lv.create(e, t), c = s._cloneInto(), l = new Uint8Array(s.outputLen);
-	for (let e = 0; e < a; e++) dv[0] = e + 1, c.update(e === 0 ? fv : l).update(n).update(dv).digestInto(l), o.set(l, i * e), s._cloneInto(c);
-	return s.destroy(), c.destroy(), ja(l, dv), o.slice(0, r);
+	n === void 0 ? n = mv : Ea(n, void 0, "info");
+	let o = new Uint8Array(a * i), s = dv.create(e, t), c = s._cloneInto(), l = new Uint8Array(s.outputLen);
+	for (let e = 0; e < a; e++) pv[0] = e + 1, c.update(e === 0 ? mv : l).update(n).update(pv).digestInto(l), o.set(l, i * e), s._cloneInto(c);
+	return s.destroy(), c.destroy(), ja(l, pv), o.slice(0, r);
 }
 // node_modules/@noble/hashes/_md.js
-function mv(e, t, n) {
+function gv(e, t, n) {
 	return e & t ^ ~e & n;
 }
-function hv(e, t, n) {
+function _v(e, t, n) {
 	return e & t ^ e & n ^ t & n;
 }
-var gv = class {
+var vv = class {
 	blockLen;
 	outputLen;
 	padOffset;
@@ -10780,7 +10793,7 @@ var gv = class {
 	clone() {
 		return this._cloneInto();
 	}
-}, _v = /* @__PURE__ */ Uint32Array.from([
+}, yv = /* @__PURE__ */ Uint32Array.from([
 	1779033703,
 	3144134277,
 	1013904242,
@@ -10789,7 +10802,7 @@ var gv = class {
 	2600822924,
 	528734635,
 	1541459225
-]), vv = /* @__PURE__ */ Uint32Array.from([
+]), bv = /* @__PURE__ */ Uint32Array.from([
 	1116352408,
 	1899447441,
 	3049323471,
@@ -10854,7 +10867,7 @@ var gv = class {
 	2756734187,
 	3204031479,
 	3329325298
-]), yv = /* @__PURE__ */ new Uint32Array(64), bv = class extends gv {
+]), xv = /* @__PURE__ */ new Uint32Array(64), Sv = class extends vv {
 	constructor(e) {
 		super(64, e, 8, !1);
 	}
@@ -10875,63 +10888,63 @@ var gv = class {
 		this.A = e | 0, this.B = t | 0, this.C = n | 0, this.D = r | 0, this.E = i | 0, this.F = a | 0, this.G = o | 0, this.H = s | 0;
 	}
 	process(e, t) {
-		for (let n = 0; n < 16; n++, t += 4) yv[n] = e.getUint32(t, !1);
+		for (let n = 0; n < 16; n++, t += 4) xv[n] = e.getUint32(t, !1);
 		for (let e = 16; e < 64; e++) {
-			let t = yv[e - 15], n = yv[e - 2], r = Na(t, 7) ^ Na(t, 18) ^ t >>> 3, i = Na(n, 17) ^ Na(n, 19) ^ n >>> 10;
-			yv[e] = i + yv[e - 7] + r + yv[e - 16] | 0;
+			let t = xv[e - 15], n = xv[e - 2], r = Na(t, 7) ^ Na(t, 18) ^ t >>> 3, i = Na(n, 17) ^ Na(n, 19) ^ n >>> 10;
+			xv[e] = i + xv[e - 7] + r + xv[e - 16] | 0;
 		}
 		let { A: n, B: r, C: i, D: a, E: o, F: s, G: c, H: l } = this;
 		for (let e = 0; e < 64; e++) {
-			let t = Na(o, 6) ^ Na(o, 11) ^ Na(o, 25), u = l + t + mv(o, s, c) + vv[e] + yv[e] | 0, d = (Na(n, 2) ^ Na(n, 13) ^ Na(n, 22)) + hv(n, r, i) | 0;
+			let t = Na(o, 6) ^ Na(o, 11) ^ Na(o, 25), u = l + t + gv(o, s, c) + bv[e] + xv[e] | 0, d = (Na(n, 2) ^ Na(n, 13) ^ Na(n, 22)) + _v(n, r, i) | 0;
 			l = c, c = s, s = o, o = a + u | 0, a = i, i = r, r = n, n = u + d | 0;
 		}
 		n = n + this.A | 0, r = r + this.B | 0, i = i + this.C | 0, a = a + this.D | 0, o = o + this.E | 0, s = s + this.F | 0, c = c + this.G | 0, l = l + this.H | 0, this.set(n, r, i, a, o, s, c, l);
 	}
 	roundClean() {
-		ja(yv);
+		ja(xv);
 	}
 	destroy() {
 		this.set(0, 0, 0, 0, 0, 0, 0, 0), ja(this.buffer);
 	}
-}, xv = class extends bv {
-	A = _v[0] | 0;
-	B = _v[1] | 0;
-	C = _v[2] | 0;
-	D = _v[3] | 0;
-	E = _v[4] | 0;
-	F = _v[5] | 0;
-	G = _v[6] | 0;
-	H = _v[7] | 0;
+}, Cv = class extends Sv {
+	A = yv[0] | 0;
+	B = yv[1] | 0;
+	C = yv[2] | 0;
+	D = yv[3] | 0;
+	E = yv[4] | 0;
+	F = yv[5] | 0;
+	G = yv[6] | 0;
+	H = yv[7] | 0;
 	constructor() {
 		super(32);
 	}
-}, Sv = /* @__PURE__ */ Ra(() => new xv(), /* @__PURE__ */ za(1)), { subtle: Cv } = crypto, wv = {
+}, wv = /* @__PURE__ */ Ra(() => new Cv(), /* @__PURE__ */ za(1)), { subtle: Tv } = crypto, Ev = {
 	identify: 1,
 	identity: 2,
 	open: 3,
 	accept: 4,
 	data: 5,
 	reset: 6
-}, Tv = {
+}, Dv = {
 	unknown: 1,
 	identity: 2,
 	version: 3,
 	refused: 4,
 	expired: 5,
 	busy: 6
-}, Ev = 1, Dv = 204800, Ov = 7948800, kv = 16, Av = 25, jv = 16, Mv = (e, t) => m(`sotto ${e} 1 ${t}`), Nv = g(0, 1);
-async function Pv(e, t, n) {
+}, Ov = 1, kv = 204800, Av = 7948800, jv = 16, Mv = 25, Nv = 16, Pv = (e, t) => m(`sotto ${e} 1 ${t}`), Fv = g(0, 1);
+async function Iv(e, t, n) {
 	let r = new C(t);
-	if (r.integer(1) !== wv.identity) throw S();
+	if (r.integer(1) !== Ev.identity) throw S();
 	let a = r.bytes16(), o = r.integer(1);
 	if (o < 1 || o > 5) throw S();
 	let s = Array.from({ length: o }, () => r.bytes16()), c = r.bytes16();
 	r.end();
 	let l = await ca(s, e.roots, n);
 	if (!l?.names.includes(e.domain)) throw new i("untrusted", "certificate not trusted for the domain");
-	if (!await aa(l, h(Mv(e.service, "identity"), Nv, a), c)) throw new i("untrusted", "invalid identity signature");
+	if (!await aa(l, h(Pv(e.service, "identity"), Fv, a), c)) throw new i("untrusted", "invalid identity signature");
 	let u = new C(a);
-	if (u.integer(1) !== Ev) throw S();
+	if (u.integer(1) !== Ov) throw S();
 	let d = String.fromCharCode(...u.take(u.integer(1) + 1)), [f, p] = [u.integer(8), u.integer(8)], m = /* @__PURE__ */ new Map();
 	for (let e = u.integer(1); e > 0; e--) {
 		let e = u.integer(2);
@@ -10939,7 +10952,7 @@ async function Pv(e, t, n) {
 		m.set(e, u.bytes16());
 	}
 	if (u.end(), d !== e.domain) throw new i("untrusted", "identity is for a different domain");
-	if (n < f * 1e3 || n >= p * 1e3 || p - f > Ov) throw new i("stale", "identity out of date");
+	if (n < f * 1e3 || n >= p * 1e3 || p - f > Av) throw new i("stale", "identity out of date");
 	return {
 		service: e.service,
 		domain: d,
@@ -10949,7 +10962,7 @@ async function Pv(e, t, n) {
 		chain: s
 	};
 }
-async function Fv(e) {
+async function Lv(e) {
 	if (e.keys.has(1) && await bo()) return {
 		suite: 1,
 		kem: go
@@ -10960,27 +10973,27 @@ async function Fv(e) {
 	};
 	throw new i("untrusted", "no common cipher suite");
 }
-async function Iv(e, t, n) {
-	let r = await n.generate(), i = h(g(wv.open, 1), g(Ev, 1), g(t, 2), e.hash), { enc: a, context: o } = await da(n, la, e.keys.get(t), h(Mv(e.service, "open"), Nv, i)), s = h(i, _(a), _(await o.seal(r.publicKey))), c = await o.export(`sotto ${e.service} 1 static`, 32);
+async function Rv(e, t, n) {
+	let r = await n.generate(), i = h(g(Ev.open, 1), g(Ov, 1), g(t, 2), e.hash), { enc: a, context: o } = await da(n, la, e.keys.get(t), h(Pv(e.service, "open"), Fv, i)), s = h(i, _(a), _(await o.seal(r.publicKey))), c = await o.export(`sotto ${e.service} 1 static`, 32);
 	return {
 		frame: s,
-		finish: (t) => Lv(e.service, n, r, c, s, t)
+		finish: (t) => zv(e.service, n, r, c, s, t)
 	};
 }
-async function Lv(e, t, n, r, a, o) {
+async function zv(e, t, n, r, a, o) {
 	let s = new C(o);
-	if (s.integer(1) !== wv.accept) throw S();
-	let c = s.take(kv), l = s.bytes16(), u = s.take(32);
+	if (s.integer(1) !== Ev.accept) throw S();
+	let c = s.take(jv), l = s.bytes16(), u = s.take(32);
 	s.end();
-	let d = await Rv(e, r, await (await fa(t, ua, n, l, h(Mv(e, "accept"), Nv, await ee(a), c))).export(`sotto ${e} 1 ephemeral`, 32), a, o.slice(0, -32));
+	let d = await Bv(e, r, await (await fa(t, ua, n, l, h(Pv(e, "accept"), Fv, await ee(a), c))).export(`sotto ${e} 1 ephemeral`, 32), a, o.slice(0, -32));
 	if (!v(u, d.confirm)) throw new i("untrusted", "key confirmation failed");
-	return new zv(e, c, d.binding, d.toService, d.toClient);
+	return new Vv(e, c, d.binding, d.toService, d.toClient);
 }
-async function Rv(e, t, n, r, i) {
-	let a = [r, i].flatMap((e) => [g(e.length, 4), e]), o = await ee(h(Mv(e, "transcript"), Nv, ...a)), s = uv(Sv, n, t);
+async function Bv(e, t, n, r, i) {
+	let a = [r, i].flatMap((e) => [g(e.length, 4), e]), o = await ee(h(Pv(e, "transcript"), Fv, ...a)), s = fv(wv, n, t);
 	for (let e of [t, n]) e.fill(0);
-	let c = (t, n) => pv(Sv, s, h(Mv(e, t), Nv, o), n), l = async (e) => {
-		let t = c(`${e} key`, 32), n = await Cv.importKey("raw", t, "AES-GCM", !1, ["encrypt", "decrypt"]);
+	let c = (t, n) => hv(wv, s, h(Pv(e, t), Fv, o), n), l = async (e) => {
+		let t = c(`${e} key`, 32), n = await Tv.importKey("raw", t, "AES-GCM", !1, ["encrypt", "decrypt"]);
 		return t.fill(0), {
 			key: n,
 			iv: c(`${e} iv`, 12)
@@ -10993,7 +11006,7 @@ async function Rv(e, t, n, r, i) {
 	};
 	return s.fill(0), u;
 }
-var zv = class {
+var Vv = class {
 	id;
 	binding;
 	service;
@@ -11005,15 +11018,15 @@ var zv = class {
 		this.service = e, this.id = t, this.binding = n, this.out = r, this.in = i;
 	}
 	async seal(e) {
-		let t = h(g(wv.data, 1), this.id, g(this.sent++, 8));
-		if (t.length + e.length + jv > Dv) throw new i("too_large");
-		return h(t, new Uint8Array(await Cv.encrypt(this.parameters(1, this.out, t), this.out.key, e)));
+		let t = h(g(Ev.data, 1), this.id, g(this.sent++, 8));
+		if (t.length + e.length + Nv > kv) throw new i("too_large");
+		return h(t, new Uint8Array(await Tv.encrypt(this.parameters(1, this.out, t), this.out.key, e)));
 	}
 	async open(e) {
-		let t = e.slice(0, Av);
-		if (!v(t, h(g(wv.data, 1), this.id, g(this.came++, 8)))) throw S();
+		let t = e.slice(0, Mv);
+		if (!v(t, h(g(Ev.data, 1), this.id, g(this.came++, 8)))) throw S();
 		try {
-			return new Uint8Array(await Cv.decrypt(this.parameters(2, this.in, t), this.in.key, e.slice(Av)));
+			return new Uint8Array(await Tv.decrypt(this.parameters(2, this.in, t), this.in.key, e.slice(Mv)));
 		} catch {
 			throw S();
 		}
@@ -11025,21 +11038,21 @@ var zv = class {
 		}), {
 			name: "AES-GCM",
 			iv: r,
-			additionalData: h(Mv(this.service, "frame"), Nv, g(e, 1), n)
+			additionalData: h(Pv(this.service, "frame"), Fv, g(e, 1), n)
 		};
 	}
 };
-function Bv(e) {
+function Hv(e) {
 	let t = m(e), n = new Uint8Array(Math.ceil(t.length / 256) * 256).fill(32);
 	return n.set(t), n;
 }
 // src/lib/account/line.ts
-var Vv = 2e4, Hv = 6e4, Uv = 33e5, Wv = class extends i {
+var Uv = 2e4, Wv = 6e4, Gv = 33e5, Kv = class extends i {
 	reason;
 	constructor(e) {
-		super(e === Tv.busy ? "busy" : e === Tv.version ? "unsupported_version" : "interrupted", `reset ${e}`), this.reason = e;
+		super(e === Dv.busy ? "busy" : e === Dv.version ? "unsupported_version" : "interrupted", `reset ${e}`), this.reason = e;
 	}
-}, Gv = class {
+}, qv = class {
 	socket;
 	queue = [];
 	wake = () => {};
@@ -11067,7 +11080,7 @@ var Vv = 2e4, Hv = 6e4, Uv = 33e5, Wv = class extends i {
 	}
 	async expect(e) {
 		let t = await this.receive();
-		if (t[0] === wv.reset) throw new Wv(t[t.length - 1] ?? 0);
+		if (t[0] === Ev.reset) throw new Kv(t[t.length - 1] ?? 0);
 		if (t[0] !== e) throw new i("sealed", "unexpected frame type");
 		return t;
 	}
@@ -11078,7 +11091,7 @@ var Vv = 2e4, Hv = 6e4, Uv = 33e5, Wv = class extends i {
 	close() {
 		this.socket.close();
 	}
-}, Kv = class {
+}, Jv = class {
 	session;
 	since = Date.now();
 	received = 0;
@@ -11092,7 +11105,7 @@ var Vv = 2e4, Hv = 6e4, Uv = 33e5, Wv = class extends i {
 		this.frames = e, this.session = t, this.id = n, this.read();
 	}
 	get usable() {
-		return !this.over && Date.now() - this.since < Uv;
+		return !this.over && Date.now() - this.since < Gv;
 	}
 	ask(e) {
 		return new Promise((t, n) => {
@@ -11100,7 +11113,7 @@ var Vv = 2e4, Hv = 6e4, Uv = 33e5, Wv = class extends i {
 			this.waiting.set(String(e[this.id]), {
 				resolve: t,
 				reject: n
-			}), clearTimeout(this.idle), this.sending = this.sending.then(async () => this.frames.send(await this.session.seal(Bv(JSON.stringify(e))))).catch((e) => this.end(e instanceof i ? e : new i("interrupted", String(e))));
+			}), clearTimeout(this.idle), this.sending = this.sending.then(async () => this.frames.send(await this.session.seal(Hv(JSON.stringify(e))))).catch((e) => this.end(e instanceof i ? e : new i("interrupted", String(e))));
 		});
 	}
 	end(e) {
@@ -11111,14 +11124,14 @@ var Vv = 2e4, Hv = 6e4, Uv = 33e5, Wv = class extends i {
 	async read() {
 		try {
 			for (;;) {
-				let e = await this.session.open(await this.frames.expect(wv.data)), t = JSON.parse(new TextDecoder().decode(e)), n = String(t[this.id]);
-				this.received++, this.waiting.get(n)?.resolve(t), this.waiting.delete(n), this.waiting.size > 0 || (clearTimeout(this.idle), this.idle = setTimeout(() => this.end(new i("interrupted", "idle")), Hv));
+				let e = await this.session.open(await this.frames.expect(Ev.data)), t = JSON.parse(new TextDecoder().decode(e)), n = String(t[this.id]);
+				this.received++, this.waiting.get(n)?.resolve(t), this.waiting.delete(n), this.waiting.size > 0 || (clearTimeout(this.idle), this.idle = setTimeout(() => this.end(new i("interrupted", "idle")), Wv));
 			}
 		} catch (e) {
 			this.end(e instanceof i ? e : new i("sealed", String(e)));
 		}
 	}
-}, qv = class {
+}, Yv = class {
 	way;
 	peer = null;
 	line = null;
@@ -11126,11 +11139,11 @@ var Vv = 2e4, Hv = 6e4, Uv = 33e5, Wv = class extends i {
 		this.way = e;
 	}
 	async ask(e, t) {
-		let n = Date.now() + Vv;
+		let n = Date.now() + Uv;
 		for (let r = 0;; r++) {
-			let a = await Yv(n, this.open()), o = a.received;
+			let a = await Zv(n, this.open()), o = a.received;
 			try {
-				return await Yv(n, a.ask(typeof e == "function" ? await e() : e));
+				return await Zv(n, a.ask(typeof e == "function" ? await e() : e));
 			} catch (e) {
 				if (e instanceof i && e.code === "network" && a.received === o && a.end(new i("interrupted", "no response")), !t || r > 0 || !(e instanceof i) || e.code !== "interrupted") throw e;
 			}
@@ -11147,33 +11160,33 @@ var Vv = 2e4, Hv = 6e4, Uv = 33e5, Wv = class extends i {
 		for (let e = 0;; e++) try {
 			return await this.handshake();
 		} catch (t) {
-			if (!(t instanceof Wv) || t.reason !== Tv.identity || e > 0) throw t;
+			if (!(t instanceof Kv) || t.reason !== Dv.identity || e > 0) throw t;
 			this.peer = null;
 		}
 	}
 	async handshake() {
 		let { url: e, protocol: t, trust: n, greet: r, id: i, connect: a = (e, t) => new WebSocket(e, t) } = this.way, o = a(e, t);
 		try {
-			let e = new Gv(o);
-			await Yv(Date.now() + Vv, e.opened()), (!this.peer || Date.now() >= this.peer.until) && (e.send(new Uint8Array([wv.identify])), this.peer = await Pv(n, await e.expect(wv.identity), Date.now()));
-			let { suite: t, kem: a } = await Fv(this.peer), s = await Iv(this.peer, t, a);
+			let e = new qv(o);
+			await Zv(Date.now() + Uv, e.opened()), (!this.peer || Date.now() >= this.peer.until) && (e.send(new Uint8Array([Ev.identify])), this.peer = await Iv(n, await e.expect(Ev.identity), Date.now()));
+			let { suite: t, kem: a } = await Lv(this.peer), s = await Rv(this.peer, t, a);
 			e.send(s.frame);
-			let c = new Kv(e, await s.finish(await e.expect(wv.accept)), i);
+			let c = new Jv(e, await s.finish(await e.expect(Ev.accept)), i);
 			return await r?.(c), c;
 		} catch (e) {
 			throw o.close(), e;
 		}
 	}
 };
-async function Jv(e, t, n = (e, t) => new WebSocket(e, t)) {
-	let r = new Gv(n(e, t));
+async function Xv(e, t, n = (e, t) => new WebSocket(e, t)) {
+	let r = new qv(n(e, t));
 	try {
-		return await Yv(Date.now() + Vv, r.opened().then(() => (r.send(new Uint8Array([wv.identify])), r.expect(wv.identity))));
+		return await Zv(Date.now() + Uv, r.opened().then(() => (r.send(new Uint8Array([Ev.identify])), r.expect(Ev.identity))));
 	} finally {
 		r.close();
 	}
 }
-async function Yv(e, t) {
+async function Zv(e, t) {
 	let n, r = new Promise((t, r) => {
 		n = setTimeout(() => r(new i("network", "request timed out")), Math.max(0, e - Date.now()));
 	});
@@ -11184,15 +11197,15 @@ async function Yv(e, t) {
 	}
 }
 // src/lib/account/identity.ts
-function Xv(e) {
+function Qv(e) {
 	return e.startsWith("b_");
 }
-var Zv = class extends i {}, Qv = class {
+var $v = class extends i {}, ey = class {
 	domain;
 	asking;
 	nonce = "";
 	constructor(e, t, n) {
-		this.domain = e.domain, this.asking = new qv({
+		this.domain = e.domain, this.asking = new Yv({
 			url: `${t.replace(/^http/, "ws")}/identity/${e.domain}`,
 			protocol: "sotto.identity.v1",
 			id: "id",
@@ -11210,9 +11223,9 @@ var Zv = class extends i {}, Qv = class {
 		if (s === "use_dpop_nonce" && o && n.device) {
 			let r = await this.send(e, t, n);
 			if (r.status < 400) return r.body;
-			throw $v(r);
+			throw ty(r);
 		}
-		throw $v({
+		throw ty({
 			status: r,
 			headers: i,
 			body: a
@@ -11249,26 +11262,26 @@ var Zv = class extends i {}, Qv = class {
 		};
 	}
 };
-function $v({ headers: e, body: t }) {
+function ty({ headers: e, body: t }) {
 	let { type: n, code: r = "internal", detail: a = "" } = t ?? {};
-	return n === "/problems/device-unmanaged" ? new Zv(r, a) : new i(n === "/problems/sso-address-subject" ? "sso_address_subject" : r, a, 1e3 * (Number(e["retry-after"]) || 0));
+	return n === "/problems/device-unmanaged" ? new $v(r, a) : new i(n === "/problems/sso-address-subject" ? "sso_address_subject" : r, a, 1e3 * (Number(e["retry-after"]) || 0));
 }
 // src/lib/account/issuer.ts
-var ey = 16, ty = ({ domain: e, roots: t }) => Promise.all(t.map(async (t) => y((await ee(h(m(e), g(0, 1), t))).subarray(0, ey))));
-async function ny(e) {
-	return (await ty(e)).join(".");
+var ny = 16, ry = ({ domain: e, roots: t }) => Promise.all(t.map(async (t) => y((await ee(h(m(e), g(0, 1), t))).subarray(0, ny))));
+async function iy(e) {
+	return (await ry(e)).join(".");
 }
-function ry(e) {
-	return iy(e, async (e, t) => t);
+function ay(e) {
+	return oy(e, async (e, t) => t);
 }
-async function iy({ known: e, pinned: t, expected: n, origin: r, connect: i }, a) {
-	let o = t ? "account" : n ? "fingerprint" : "server", s = o === "fingerprint" ? await ay(e, n) : e, c = new Qv(s, r, i);
+async function oy({ known: e, pinned: t, expected: n, origin: r, connect: i }, a) {
+	let o = t ? "account" : n ? "fingerprint" : "server", s = o === "fingerprint" ? await sy(e, n) : e, c = new ey(s, r, i);
 	try {
 		let [, e = ""] = (await c.request("GET", "/v1/issuer")).split("."), { at: t, keys: n } = JSON.parse(new TextDecoder().decode(b(e))), r = Date.parse(t) - Date.now();
 		return await a(c, {
 			service: {
 				domain: s.domain,
-				fingerprint: await ny(s),
+				fingerprint: await iy(s),
 				basis: o
 			},
 			keys: n.map(b),
@@ -11278,8 +11291,8 @@ async function iy({ known: e, pinned: t, expected: n, origin: r, connect: i }, a
 		c.close();
 	}
 }
-async function ay(e, t) {
-	let n = await ty(e), r = e.roots.filter((e, r) => t.split(".").includes(n[r]));
+async function sy(e, t) {
+	let n = await ry(e), r = e.roots.filter((e, r) => t.split(".").includes(n[r]));
 	if (r.length === 0) throw new i("identity_changed", "the identity service does not have the expected fingerprint");
 	return {
 		domain: e.domain,
@@ -11287,7 +11300,7 @@ async function ay(e, t) {
 	};
 }
 // src/lib/account/trust.ts
-async function oy(e) {
+async function cy(e) {
 	let t;
 	try {
 		t = await e("/api/v1/identity", {
@@ -11300,9 +11313,9 @@ async function oy(e) {
 	}
 	if (t.status === 404) return null;
 	if (!t.ok) throw new i("network", `status ${t.status}`);
-	return sy(await t.json().catch(() => null));
+	return ly(await t.json().catch(() => null));
 }
-function sy(e) {
+function ly(e) {
 	let { domain: t, roots: n } = e ?? {};
 	if (typeof t != "string" || !Array.isArray(n) || n.length === 0) throw new i("internal", "no identity");
 	return {
@@ -11310,22 +11323,22 @@ function sy(e) {
 		roots: n.map((e) => b(String(e)))
 	};
 }
-function cy(e, t) {
+function uy(e, t) {
 	return e.domain === t.domain && e.roots.some((e) => t.roots.some((t) => v(e, t)));
 }
-async function ly({ domain: e, roots: t }) {
-	return [e, ...await Promise.all(t.map(async (e) => uy(await ee(e))))];
+async function dy({ domain: e, roots: t }) {
+	return [e, ...await Promise.all(t.map(async (e) => fy(await ee(e))))];
 }
-function uy(e) {
+function fy(e) {
 	return x(e).toUpperCase().replace(/..(?=.)/g, "$&:");
 }
 // src/lib/account/kmstrust.ts
-async function dy(e, t) {
-	let n = await iy(e, async (e, { service: t, clockOffsetMs: n }) => {
+async function py(e, t) {
+	let n = await oy(e, async (e, { service: t, clockOffsetMs: n }) => {
 		let r = `connector@${t.domain}.bot.invalid`, { kms: a } = await e.request("GET", `/v1/bootstrap?email=${encodeURIComponent(r)}`);
 		if (!a) throw new i("no_keys");
 		return {
-			...sy(a),
+			...ly(a),
 			service: t,
 			clockOffsetMs: n,
 			chain: []
@@ -11333,10 +11346,10 @@ async function dy(e, t) {
 	});
 	if (!t) return n;
 	try {
-		let t = await Jv(`${e.origin.replace(/^http/, "ws")}/kms/${n.domain}`, "sotto.kms.v1", e.connect);
+		let t = await Xv(`${e.origin.replace(/^http/, "ws")}/kms/${n.domain}`, "sotto.kms.v1", e.connect);
 		return {
 			...n,
-			chain: (await Pv({
+			chain: (await Iv({
 				service: "kms",
 				domain: n.domain,
 				roots: n.roots
@@ -11347,9 +11360,9 @@ async function dy(e, t) {
 	}
 }
 // sdk/src/identity.ts
-function fy(e, t) {
+function my(e, t) {
 	let { origin: n } = new URL(e), r = async () => {
-		let e = await oy((e, t) => fetch(n + String(e), t));
+		let e = await cy((e, t) => fetch(n + String(e), t));
 		if (!e) throw new i("no_accounts");
 		return {
 			known: e,
@@ -11360,14 +11373,14 @@ function fy(e, t) {
 	};
 	return {
 		prove: async () => null,
-		fetchIssuer: async () => ry(await r()),
-		fetchKmsTrust: async (e) => dy(await r(), e)
+		fetchIssuer: async () => ay(await r()),
+		fetchKmsTrust: async (e) => py(await r(), e)
 	};
 }
-function py(e, t) {
+function hy(e, t) {
 	if (!(e instanceof MediaStreamTrack) || e.kind !== t || e.readyState !== "live") throw TypeError(`want a live ${t} MediaStreamTrack`);
 }
-function my(e, t = e) {
+function gy(e, t = e) {
 	if (e.readyState === "ended") throw new Ce("missing", "the track has ended");
 	let n = e.clone();
 	n.enabled = !0;
@@ -11380,7 +11393,7 @@ function my(e, t = e) {
 	}, 100);
 	return n;
 }
-var hy = class extends we {
+var _y = class extends we {
 	supplied = /* @__PURE__ */ new Map();
 	processors = /* @__PURE__ */ new Map();
 	async open(e, t = !1) {
@@ -11393,13 +11406,13 @@ var hy = class extends we {
 	async acquireDevice(e, t, n) {
 		let r = this.supplied.get(e)?.[0];
 		return r ? {
-			device: my(r),
+			device: gy(r),
 			problem: ""
 		} : super.acquireDevice(e, t, n);
 	}
 	async acquireScreen() {
 		let e = this.supplied.get("screen")?.filter(({ kind: e, readyState: t, enabled: n }) => e === "video" || t === "live" && n);
-		return e ? new MediaStream(e.map((e) => my(e))) : super.acquireScreen();
+		return e ? new MediaStream(e.map((e) => gy(e))) : super.acquireScreen();
 	}
 	async applyEffects(e, t, n) {
 		let r = this.processors.get(e);
@@ -11411,8 +11424,8 @@ var hy = class extends we {
 		return n.addEventListener("abort", () => i.abort()), this.awaitEffect(t, n, async () => {
 			try {
 				let e = await r(t, i.signal);
-				py(e, t.kind);
-				let n = my(e, t);
+				hy(e, t.kind);
+				let n = gy(e, t);
 				return i.signal.addEventListener("abort", () => n.stop()), {
 					track: n,
 					stop: () => i.abort()
@@ -11426,17 +11439,17 @@ var hy = class extends we {
 	}
 };
 // sdk/src/origin.ts
-function gy(e) {
+function vy(e) {
 	return (t) => {
 		throw globalThis.WebSocket ? !(t instanceof i) || t.code !== "network" || t.retryAfterMs > 0 || !globalThis.location ? t : new i("network", `cannot connect to ${e}: check that its setting server.embedders lists "${location.origin}", that it is reachable, and that this browser trusts its certificate`) : new i("network", "there is no WebSocket: use Node.js 22, or node --experimental-websocket");
 	};
 }
 // src/lib/meeting/audio.ts
-var _y = [
+var yy = [
 	523.25,
 	659.25,
 	783.99
-], vy = 1400, yy = class {
+], by = 1400, xy = class {
 	holder;
 	sinks = /* @__PURE__ */ new Map();
 	tracks = /* @__PURE__ */ new WeakMap();
@@ -11461,44 +11474,44 @@ var _y = [
 		for (let t of this.sinks.values()) t.muted = e;
 	}
 	async selectSpeaker(e) {
-		ke() && await document.createElement("audio").setSinkId(e), ye("speaker", e), await Promise.all([...this.sinks.values()].map((e) => xy(e)));
+		ke() && await document.createElement("audio").setSinkId(e), ye("speaker", e), await Promise.all([...this.sinks.values()].map((e) => Cy(e)));
 	}
 	async updateSpeaker() {
 		let e = (await Ae()).speaker.some((e) => e.id === ve("speaker"));
-		await Promise.all([...this.sinks.values()].map((t) => xy(t, e)));
+		await Promise.all([...this.sinks.values()].map((t) => Cy(t, e)));
 	}
-	async chime(e = _y) {
+	async chime(e = yy) {
 		let t = new AudioContext(), n = t.createMediaStreamDestination(), r = document.createElement("audio");
-		await xy(r);
+		await Cy(r);
 		let i = t.currentTime + .05;
 		e.forEach((e, r) => {
 			let a = t.createOscillator(), o = t.createGain(), s = i + r * .18;
 			a.frequency.value = e, o.gain.setValueAtTime(0, s), o.gain.linearRampToValueAtTime(.22, s + .02), o.gain.exponentialRampToValueAtTime(.001, s + .9), a.connect(o).connect(n), a.start(s), a.stop(s + .9);
-		}), r.srcObject = n.stream, await r.play().catch(() => void 0), await new Promise((e) => setTimeout(e, vy)), r.srcObject = null, await t.close();
+		}), r.srcObject = n.stream, await r.play().catch(() => void 0), await new Promise((e) => setTimeout(e, by)), r.srcObject = null, await t.close();
 	}
 	add(e) {
 		let t = document.createElement("audio");
 		return t.autoplay = !0, t.muted = this.muted, t.dataset.mid = e, this.holder.append(t), this.sinks.set(e, t), t;
 	}
 	async attachTrack(e, t) {
-		this.tracks.set(e, t), await xy(e), this.tracks.get(e) === t && (e.srcObject = new MediaStream([t]), this.play(e));
+		this.tracks.set(e, t), await Cy(e), this.tracks.get(e) === t && (e.srcObject = new MediaStream([t]), this.play(e));
 	}
 	play(e) {
 		e.play().catch((e) => {
 			e instanceof DOMException && e.name === "NotAllowedError" && this.blocked(!0);
 		});
 	}
-}, by = /* @__PURE__ */ new WeakMap();
-async function xy(e, t = !0) {
+}, Sy = /* @__PURE__ */ new WeakMap();
+async function Cy(e, t = !0) {
 	if (!ke()) return;
-	let n = Promise.resolve(by.get(e)).then(() => {
+	let n = Promise.resolve(Sy.get(e)).then(() => {
 		let n = t ? ve("speaker") : "";
 		return n === e.sinkId ? void 0 : e.setSinkId(n);
 	}).catch(() => void 0);
-	by.set(e, n), await n, by.get(e) !== n && await by.get(e);
+	Sy.set(e, n), await n, Sy.get(e) !== n && await Sy.get(e);
 }
 // sdk/src/playback.ts
-var Sy = (e, t) => `${e}/${t}`, Cy = class extends yy {
+var wy = (e, t) => `${e}/${t}`, Ty = class extends xy {
 	volumes = /* @__PURE__ */ new Map();
 	container;
 	store;
@@ -11512,7 +11525,7 @@ var Sy = (e, t) => `${e}/${t}`, Cy = class extends yy {
 		super.sync(e), this.volumes.size > 0 && this.applyVolumes();
 	}
 	applyVolumes() {
-		let { slots: e, people: t } = this.store.get(), n = new Map(t.flatMap(({ id: e, tracks: t }) => t.map((t) => [t.id, Sy(e, t.source)])));
+		let { slots: e, people: t } = this.store.get(), n = new Map(t.flatMap(({ id: e, tracks: t }) => t.map((t) => [t.id, wy(e, t.source)])));
 		for (let t of this.container.querySelectorAll("audio")) {
 			let r = e.find(({ mid: e }) => e === t.dataset.mid)?.track ?? "", i = this.volumes.get(n.get(r) ?? "") ?? 1;
 			t.volume = i, t.muted = i === 0;
@@ -11520,7 +11533,7 @@ var Sy = (e, t) => `${e}/${t}`, Cy = class extends yy {
 	}
 };
 // sdk/src/trackstats.ts
-function wy(e, t) {
+function Ey(e, t) {
 	let n = (...e) => [...t.values()].filter(({ type: t }) => e.includes(t)), r = (e, t) => Math.max(0, ...e.map((e) => Number(e[t] ?? 0))), i = (t, n) => {
 		let r = e.get(t.id);
 		return r && Math.max(0, Number(t[n]) - Number(r[n])) * 1e3 / (t.timestamp - r.timestamp) || 0;
@@ -11539,16 +11552,24 @@ function wy(e, t) {
 		audioLevel: r(n("inbound-rtp", "media-source"), "audioLevel")
 	};
 }
+function Dy(e, t) {
+	if ([...t.values()].some((e) => e.type === "media-source" && "audioLevel" in e) || !("replaceTrack" in e) || e.track?.kind !== "audio") return null;
+	let n = new AudioContext(), r = new AnalyserNode(n, { fftSize: 8192 }), i = n.createMediaStreamSource(new MediaStream([e.track]));
+	return i.connect(r), () => {
+		let e = new Float32Array(r.fftSize);
+		return r.getFloatTimeDomainData(e), i.disconnect(), n.close(), Math.min(1, e.reduce((e, t) => Math.max(e, Math.abs(t)), 0));
+	};
+}
 // sdk/src/tracks.ts
-var Ty = [
+var Oy = [
 	"microphone",
 	"camera",
 	"screen"
-], Ey = 1e3;
-function Dy(e, t = [...Ty, "screen-audio"]) {
+], ky = 1e3;
+function Ay(e, t = [...Oy, "screen-audio"]) {
 	if (!t.includes(e)) throw TypeError(`source ${e}: want one of ${t.join(", ")}`);
 }
-var Oy = class {
+var jy = class {
 	parts;
 	subscriptions = /* @__PURE__ */ new Map();
 	subscribing = Promise.resolve();
@@ -11557,40 +11578,45 @@ var Oy = class {
 	}
 	async publish(e, t, n) {
 		let { store: r, media: a, publishing: o } = this.parts;
-		Dy(e, n ? ["screen"] : Ty), py(t, e === "microphone" ? "audio" : "video"), n && py(n, "audio");
+		Ay(e, n ? ["screen"] : Oy), hy(t, e === "microphone" ? "audio" : "video"), n && hy(n, "audio");
 		for (let t of n ? [e, "screen-audio"] : [e]) if (!Fe(r.get(), t)) throw new i("forbidden", `the token does not allow the source ${t}`);
 		let s = n ? [t, n] : [t];
 		if (a.supplied.set(e, s), this.closeSource(e), this.followTracks(e, t, s), e !== "screen" && t.enabled || await o.set(e, !1), t.enabled && (a.supplied.get(e) === s && await o.set(e, !0), !r.get().own[e].on)) throw new i("interrupted", `the source ${e} was turned off or refused`);
 	}
 	async unpublish(e) {
-		Dy(e, Ty), this.parts.media.supplied.delete(e), this.closeSource(e), await this.parts.publishing.set(e, !1);
+		Ay(e, Oy), this.parts.media.supplied.delete(e), this.closeSource(e), await this.parts.publishing.set(e, !1);
 	}
 	async setProcessor(e, t) {
-		Dy(e, ["microphone", "camera"]), t ? this.parts.media.processors.set(e, t) : this.parts.media.processors.delete(e), await this.parts.publishing.reopen(e);
+		Ay(e, ["microphone", "camera"]), t ? this.parts.media.processors.set(e, t) : this.parts.media.processors.delete(e), await this.parts.publishing.reopen(e);
 	}
 	async setSubscribed(e, t, n) {
 		let { store: r, room: a } = this.parts;
-		if (Dy(t), n && !Fe(r.get(), "subscribe")) throw new i("forbidden", "the token does not allow subscribing");
+		if (Ay(t), n && !Fe(r.get(), "subscribe")) throw new i("forbidden", "the token does not allow subscribing");
 		let o = this.subscribing.then(async () => {
-			this.subscriptions.set(Sy(e, t), n), a.subscribe();
+			this.subscriptions.set(wy(e, t), n), a.subscribe();
 			let r = this.findTrackId(e, t);
 			!n && r && a.peer && await a.ask("unsubscribe", { tracks: [r] });
 		});
 		this.subscribing = o.catch(() => void 0), await o;
 	}
 	setVolume(e, t, n) {
-		if (Dy(t, ["microphone", "screen-audio"]), !(n >= 0 && n <= 1)) throw RangeError("the volume must be from 0 to 1");
-		this.parts.playback.volumes.set(Sy(e, t), n), this.parts.playback.applyVolumes();
+		if (Ay(t, ["microphone", "screen-audio"]), !(n >= 0 && n <= 1)) throw RangeError("the volume must be from 0 to 1");
+		this.parts.playback.volumes.set(wy(e, t), n), this.parts.playback.applyVolumes();
 	}
 	async measure(e, t) {
-		Dy(t);
+		Ay(t);
 		let n = this.findCarrier(e, t);
 		if (!n) return null;
-		let r = await n.getStats();
-		return await new Promise((e) => setTimeout(e, Ey)), n === this.findCarrier(e, t) ? wy(r, await n.getStats()) : null;
+		let r = await n.getStats(), i = Dy(n, r);
+		await new Promise((e) => setTimeout(e, ky));
+		let a = i?.(), o = n === this.findCarrier(e, t) ? Ey(r, await n.getStats()) : null;
+		return o && {
+			...o,
+			audioLevel: a ?? o.audioLevel
+		};
 	}
 	listSubscribed(e) {
-		let t = Fe(e, "subscribe") ? e.people.filter(({ id: t }) => t !== e.me) : [], n = (e, t) => this.subscriptions.get(Sy(e, t)) ?? this.parts.autoSubscribe;
+		let t = Fe(e, "subscribe") ? e.people.filter(({ id: t }) => t !== e.me) : [], n = (e, t) => this.subscriptions.get(wy(e, t)) ?? this.parts.autoSubscribe;
 		return t.flatMap(({ id: e, tracks: t }) => t.filter(({ source: t }) => n(e, t))).map(({ id: e }) => e);
 	}
 	handleEnded(e) {
@@ -11623,11 +11649,11 @@ var Oy = class {
 	}
 };
 // sdk/src/meeting.ts
-async function ky(e) {
-	let t = new Ay(e);
+async function My(e) {
+	let t = new Ny(e);
 	return await t.join(), t;
 }
-var Ay = class {
+var Ny = class {
 	tracks;
 	data;
 	captions;
@@ -11659,7 +11685,7 @@ var Ay = class {
 		}, p({
 			type: "encryption",
 			update: { set: { pin: c ?? "" } }
-		}), this.media = new hy((e) => void this.tracks.handleEnded(e));
+		}), this.media = new _y((e) => void this.tracks.handleEnded(e));
 		let m = navigator.mediaCapabilities;
 		this.publishing = new Le(this.store, this.media, {
 			codec: s,
@@ -11673,11 +11699,11 @@ var Ay = class {
 				problem: t
 			}),
 			refused: (e) => reportError(e)
-		}), Xe(this.store, this.publishing), this.speakers.hidden = !0, this.sinks = new Cy(this.speakers, this.store), this.stay = new Yg(this.store, this.publishing, this.sinks, {
+		}), Xe(this.store, this.publishing), this.speakers.hidden = !0, this.sinks = new Ty(this.speakers, this.store), this.stay = new Yg(this.store, this.publishing, this.sinks, {
 			socket: be(e),
 			client: "sdk/1",
 			asksConsent: l,
-			identity: fy(e, u),
+			identity: my(e, u),
 			token: async () => typeof t == "function" ? t() : t,
 			pass: () => this.pass,
 			keep: (e, t) => {
@@ -11688,18 +11714,18 @@ var Ay = class {
 				data: a,
 				observeEpochs: () => this.channels.startSession()
 			}
-		}, Lg), this.tracks = new Oy({
+		}, Lg), this.tracks = new jy({
 			store: this.store,
 			room: this.stay,
 			media: this.media,
 			publishing: this.publishing,
 			playback: this.sinks,
 			autoSubscribe: o
-		}), this.captions = new k_({
+		}), this.captions = new j_({
 			store: this.store,
 			room: this.stay,
 			publishing: this.publishing
-		}), this.channels = new sv(this.store, this.stay, a), this.data = new $_(this.channels), f((e) => {
+		}), this.channels = new lv(this.store, this.stay, a), this.data = new tv(this.channels), f((e) => {
 			this.draw(e), p_(e.screen === "meeting"), this.emit("change", this);
 		});
 	}
@@ -11712,7 +11738,7 @@ var Ay = class {
 		addEventListener("online", () => this.stay.networkChanged(), { signal: e }), addEventListener("pagehide", () => this.leave(), { signal: e }), navigator.mediaDevices?.addEventListener("devicechange", () => void this.sinks.updateSpeaker(), { signal: e }), document.body.append(this.speakers), this.publishing.applyToken("");
 		for (let e of ["microphone", "camera"]) this.wished[e] && this.set(e, !0);
 		try {
-			await this.stay.enter().catch(gy(this.server));
+			await this.stay.enter().catch(vy(this.server));
 		} catch (t) {
 			throw e.aborted || this.store.dispatch({
 				type: "over",
@@ -11773,7 +11799,7 @@ var Ay = class {
 		return this.stay.stats;
 	}
 	get connection() {
-		return My(this.store.get());
+		return Fy(this.store.get());
 	}
 	get encryption() {
 		return this.store.get().encryption;
@@ -11795,7 +11821,7 @@ var Ay = class {
 		e === "speaker" ? await this.sinks.selectSpeaker(t).catch((e) => reportError(e)) : await this.publishing.selectDevice(e, t);
 	}
 	show(e, t, n = "camera") {
-		let r = jy(t, n), i = new i_(e, (t) => {
+		let r = Py(t, n), i = new i_(e, (t) => {
 			e.style.visibility = t ? "" : "hidden";
 		});
 		return e.style.visibility = "hidden", this.pictures.get(r)?.show("", null), this.pictures.set(r, i), t !== this.me && this.sizes?.watch(r, e, e, !1), this.draw(this.store.get()), () => {
@@ -11803,7 +11829,7 @@ var Ay = class {
 		};
 	}
 	track(e, t = "camera") {
-		return this.find(Sn(this.store.get()), jy(e, t))?.track ?? null;
+		return this.find(Sn(this.store.get()), Py(e, t))?.track ?? null;
 	}
 	agree(e) {
 		this.stay.sendConsent.agree(e);
@@ -11830,7 +11856,7 @@ var Ay = class {
 		let n = this.store.get();
 		t(e);
 		let r = this.store.get();
-		this.channels.handleAction(e), e.type === "event" && e.event.type !== "lobby" && this.emit(e.event.type, e.event), n.lobby !== r.lobby && this.emit("lobby", r.lobby), (n.link !== r.link || n.media !== r.media) && this.emit("connection", My(r)), n.soundBlocked !== r.soundBlocked && this.emit("soundBlocked", r.soundBlocked), n.encryption.mode !== r.encryption.mode && r.screen === "meeting" && this.emit("encryptionMode", r.encryption);
+		this.channels.handleAction(e), e.type === "event" && e.event.type !== "lobby" && this.emit(e.event.type, e.event), n.lobby !== r.lobby && this.emit("lobby", r.lobby), (n.link !== r.link || n.media !== r.media) && this.emit("connection", Fy(r)), n.soundBlocked !== r.soundBlocked && this.emit("soundBlocked", r.soundBlocked), n.encryption.mode !== r.encryption.mode && r.screen === "meeting" && this.emit("encryptionMode", r.encryption);
 		for (let e of r.encryption.alarms) n.encryption.alarms.includes(e) || this.emit("encryptionAlarm", e);
 		if (e.type === "consent" && (n.consent.pending !== r.consent.pending || n.consent.adding !== r.consent.adding) && this.emit("consent", this.pendingConsent), n.encryption.keyHolders !== r.encryption.keyHolders) {
 			let e = new Set(n.encryption.keyHolders.map((e) => e.participant));
@@ -11865,30 +11891,30 @@ var Ay = class {
 			track: r
 		};
 	}
-}, jy = (e, t) => t === "screen" ? `${e}/screen` : e, My = ({ link: e, media: t }) => ({
+}, Py = (e, t) => t === "screen" ? `${e}/screen` : e, Fy = ({ link: e, media: t }) => ({
 	signaling: e,
 	media: t
 });
 // sdk/src/links.ts
-async function Ny({ server: e, room: t, hostToken: n }) {
-	return (await c(new URL(`/api/v1/meetings/${encodeURIComponent(t)}/reset-links`, e).href, { hostToken: n }).catch(gy(e))).hostToken;
+async function Iy({ server: e, room: t, hostToken: n }) {
+	return (await c(new URL(`/api/v1/meetings/${encodeURIComponent(t)}/reset-links`, e).href, { hostToken: n }).catch(vy(e))).hostToken;
 }
 // src/lib/account/accountstate.ts
-var Py = {
+var Ly = {
 	service: "unknown",
 	user: null,
 	device: "",
 	fingerprint: "",
 	ended: "",
 	changed: null
-}, Fy = 18e5, Iy = class {
+}, Ry = 18e5, zy = class {
 	last = {
 		subject: "",
 		at: 0
 	};
 	async enrollKey(e, t, n = "", r) {
 		let i = n + t.jwk.x;
-		!n || i === this.last.subject && Date.now() - this.last.at < Fy || (await e.request("PUT", "/v1/session/enrollment", {
+		!n || i === this.last.subject && Date.now() - this.last.at < Ry || (await e.request("PUT", "/v1/session/enrollment", {
 			body: { token: n },
 			device: t
 		}).catch((e) => {
@@ -11903,8 +11929,8 @@ var Py = {
 			at: Date.now()
 		});
 	}
-}, Ly = (e) => Math.min(6e4, 1e3 * e / 3);
-function Ry(e, t, n = globalThis) {
+}, By = (e) => Math.min(6e4, 1e3 * e / 3);
+function Vy(e, t, n = globalThis) {
 	for (let r of [
 		"pointerdown",
 		"keydown",
@@ -11916,7 +11942,7 @@ function Ry(e, t, n = globalThis) {
 	});
 }
 // src/lib/account/keybatch.ts
-var zy = 100, By = 20, Vy = class {
+var Hy = 100, Uy = 20, Wy = class {
 	prefix;
 	sendMany;
 	collecting = null;
@@ -11934,7 +11960,7 @@ var zy = 100, By = 20, Vy = class {
 		}
 	}
 	joinBatch(e) {
-		if (!this.collecting || this.collecting.uris.length === zy) {
+		if (!this.collecting || this.collecting.uris.length === Hy) {
 			let e = [];
 			this.collecting = {
 				uris: e,
@@ -11944,7 +11970,7 @@ var zy = 100, By = 20, Vy = class {
 		return this.collecting.uris.push(e), this.collecting.results;
 	}
 	async sendBatch(e) {
-		await new Promise((e) => setTimeout(e, By)), this.collecting?.uris === e && (this.collecting = null);
+		await new Promise((e) => setTimeout(e, Uy)), this.collecting?.uris === e && (this.collecting = null);
 		try {
 			return await this.sendMany(e);
 		} catch (e) {
@@ -11953,15 +11979,15 @@ var zy = 100, By = 20, Vy = class {
 		}
 	}
 };
-function Hy(e, t) {
-	let n = new Vy(`kms://${e}/keys/`, async (e) => {
+function Gy(e, t) {
+	let n = new Wy(`kms://${e}/keys/`, async (e) => {
 		let n = (await t("/keys", { keyUris: e })).keys;
 		return new Map(n?.map((e) => [e.uri, e]));
 	});
 	return (e) => n.request(e, async () => (await t(e)).key);
 }
-function Uy(e, t) {
-	let n = `kms://${e}/resources/`, r = (e) => e.slice(n.length).replaceAll("-", ""), i = new Vy(n, async (e) => {
+function Ky(e, t) {
+	let n = `kms://${e}/resources/`, r = (e) => e.slice(n.length).replaceAll("-", ""), i = new Wy(n, async (e) => {
 		let { resourceIds: n = "" } = await t("/resources", {
 			mark: "direct",
 			resourceIds: y(Uint8Array.from(e.map(r).join("").match(/../g) ?? [], (e) => parseInt(e, 16)))
@@ -11971,7 +11997,7 @@ function Uy(e, t) {
 	return (e) => i.request(e, () => t(e, { mark: "direct" }));
 }
 // src/lib/account/kms.ts
-var Wy = {
+var qy = {
 	400: "bad_request",
 	401: "unauthorized",
 	403: "forbidden",
@@ -11981,7 +12007,7 @@ var Wy = {
 	429: "busy",
 	499: "interrupted",
 	503: "busy"
-}, Gy = class {
+}, Jy = class {
 	caller;
 	asking;
 	fetchKey;
@@ -11989,7 +12015,7 @@ var Wy = {
 	shown = "";
 	refused = "";
 	constructor(e, t, n, r) {
-		this.caller = n, this.markDirect = Uy(e.domain, (e, t) => this.ask("update", e, t)), this.fetchKey = Hy(e.domain, (e, t) => this.ask("retrieve", e, t)), this.asking = new qv({
+		this.caller = n, this.markDirect = Ky(e.domain, (e, t) => this.ask("update", e, t)), this.fetchKey = Gy(e.domain, (e, t) => this.ask("retrieve", e, t)), this.asking = new Yv({
 			url: `${t.replace(/^http/, "ws")}/kms/${e.domain}`,
 			protocol: "sotto.kms.v1",
 			id: "requestId",
@@ -12002,13 +12028,13 @@ var Wy = {
 		});
 	}
 	async createKeys(e, t) {
-		return Xy(await this.ask("create", "/keys", {
+		return $y(await this.ask("create", "/keys", {
 			count: e,
 			...t ? { resourceUri: t } : {}
 		}));
 	}
 	async key(e) {
-		return Zy((await this.ask("retrieve", e)).key);
+		return eb((await this.ask("retrieve", e)).key);
 	}
 	async derivationKey(e) {
 		let { jwk: t, resourceUri: n = "", ...r } = await this.fetchKey(e), i = b(t.k ?? ""), a = await crypto.subtle.importKey("raw", i, "HKDF", !1, ["deriveKey"]);
@@ -12019,12 +12045,12 @@ var Wy = {
 		};
 	}
 	async bindKey(e, t) {
-		return Zy((await this.ask("update", e, { resourceUri: t })).key);
+		return eb((await this.ask("update", e, { resourceUri: t })).key);
 	}
 	async createResource(e) {
 		let t = await this.ask("create", "/resources", { ...e });
 		return this.whole(t).catch(() => ({
-			...qy(t),
+			...Xy(t),
 			more: !0
 		}));
 	}
@@ -12037,7 +12063,7 @@ var Wy = {
 			after: t
 		} : n);
 		return {
-			...qy(r),
+			...Xy(r),
 			changes: r.changes ?? []
 		};
 	}
@@ -12045,7 +12071,7 @@ var Wy = {
 		await this.ask("update", `${e}/group`, t ? { groupId: t } : {});
 	}
 	async resourceKeys(e, t = {}) {
-		return Xy(await this.ask("retrieve", `${e}/keys`, t));
+		return $y(await this.ask("retrieve", `${e}/keys`, t));
 	}
 	async authorize(e, t, n) {
 		return (await this.ask("create", "/authorizations", {
@@ -12093,16 +12119,16 @@ var Wy = {
 			command: e
 		}, !1), [, n, r] = /^([a-z_]+): (.*)$/s.exec(String(t.reason ?? "")) ?? [];
 		if (n) throw new i(n, r);
-		return String(Ky(t).output);
+		return String(Yy(t).output);
 	}
 	close() {
 		this.asking.close();
 	}
 	async whole(e) {
-		let t = qy(e), n = [...t.authorizations];
+		let t = Xy(e), n = [...t.authorizations];
 		for (let { more: r } = e; r && n.length > 0;) {
-			let e = await this.ask("retrieve", t.uri, { afterUri: n.at(-1).uri }), a = qy(e).authorizations;
-			if (n.push(...a), n.length > Jy) throw new i("internal", `more than ${Jy} users`);
+			let e = await this.ask("retrieve", t.uri, { afterUri: n.at(-1).uri }), a = Xy(e).authorizations;
+			if (n.push(...a), n.length > Zy) throw new i("internal", `more than ${Zy} users`);
 			r = e.more && a.length > 0;
 		}
 		return {
@@ -12130,7 +12156,7 @@ var Wy = {
 			requestId: ss(),
 			...e
 		}, n = await this.reach(t);
-		return n.status === 499 ? (this.asking.close(), Ky(await this.reach(t))) : Ky(n);
+		return n.status === 499 ? (this.asking.close(), Yy(await this.reach(t))) : Yy(n);
 	}
 	async reach(e) {
 		let { refused: t } = this;
@@ -12155,23 +12181,23 @@ var Wy = {
 				}
 			}
 		});
-		this.refused = o.status === 401 ? i : "", Ky(o), this.shown = i;
+		this.refused = o.status === 401 ? i : "", Yy(o), this.shown = i;
 	}
 };
-function Ky(e) {
+function Yy(e) {
 	let t = Number(e.status);
 	if (t < 400) return e;
 	let n = String(e.reason ?? ""), [r = "", a] = /^(daily_limit|unknown_account|account_gone): /.exec(n) ?? [];
-	throw new i(a ?? Wy[t] ?? "internal", n.slice(r.length));
+	throw new i(a ?? qy[t] ?? "internal", n.slice(r.length));
 }
-var qy = (e) => ({
-	...Yy,
+var Xy = (e) => ({
+	...Qy,
 	...e.resource
-}), Jy = 5e4, Yy = {
+}), Zy = 5e4, Qy = {
 	keyUris: [],
 	authorizations: []
-}, Xy = (e) => Promise.all((e.keys ?? []).map(Zy));
-async function Zy(e) {
+}, $y = (e) => Promise.all((e.keys ?? []).map(eb));
+async function eb(e) {
 	let { jwk: t, ...n } = e;
 	return {
 		...n,
@@ -12179,7 +12205,7 @@ async function Zy(e) {
 	};
 }
 // src/lib/account/pending.ts
-var Qy = class {
+var tb = class {
 	host;
 	device = null;
 	reserved = null;
@@ -12212,7 +12238,7 @@ var Qy = class {
 		let { withheld: e, device: t } = this;
 		e && t && (this.withheld = this.device = this.reserved = null, await this.host.vault.delete("signIn"), await this.host.openSession(e, t));
 	}
-}, $y = "/v1/session/wipe", eb = class {
+}, nb = "/v1/session/wipe", rb = class {
 	host;
 	running = Promise.resolve();
 	constructor(e) {
@@ -12237,20 +12263,20 @@ var Qy = class {
 	}
 	async isPending() {
 		let e = new Map((await this.listRetiredKeys()).map(({ user: e, device: t }) => [e, t])), t = [(await this.host.vault.get("session"))?.device, ...[...e.values()].slice(-5)];
-		for (let e of t) if (e && (await this.host.request("GET", $y, { device: e })).pending) return !0;
+		for (let e of t) if (e && (await this.host.request("GET", nb, { device: e })).pending) return !0;
 		return !1;
 	}
 	async wipe() {
 		let { vault: e } = this.host;
 		await this.host.erase(), await e.delete("signIn"), await e.delete("hosts");
-		for (let { device: e } of await this.listRetiredKeys()) await this.host.request("PUT", $y, { device: e });
+		for (let { device: e } of await this.listRetiredKeys()) await this.host.request("PUT", nb, { device: e });
 		await e.delete("retiredKeys"), this.host.finish();
 	}
-}, tb = 1e4, nb = 2e3, rb = 6e5, ib = class {
+}, ib = 1e4, ab = 2e3, ob = 6e5, sb = class {
 	pendingSignIn;
 	confirmationHost;
 	with;
-	state = Py;
+	state = Ly;
 	known = null;
 	doubted = null;
 	chosen = null;
@@ -12261,10 +12287,10 @@ var Qy = class {
 	checked = 0;
 	lastActivity = 0;
 	wipe;
-	enrollment = new Iy();
+	enrollment = new zy();
 	learning = null;
 	constructor(e) {
-		this.with = e, this.wipe = new eb({
+		this.with = e, this.wipe = new rb({
 			vault: e.vault,
 			request: (e, t, n) => this.request(e, t, n),
 			erase: async () => {
@@ -12276,7 +12302,7 @@ var Qy = class {
 			request: (e, t, n) => this.request(e, t, n),
 			keys: () => this.keys(),
 			connectKms: (e, t) => this.connectKms(e, t)
-		}, this.pendingSignIn = new Qy({
+		}, this.pendingSignIn = new tb({
 			vault: e.vault,
 			deviceName: e.deviceName,
 			request: (e, t, n) => this.request(e, t, n),
@@ -12380,7 +12406,7 @@ var Qy = class {
 		let { code: n } = await this.authorized("POST", "/v1/invitations", {
 			email: e,
 			...t.length > 0 ? { roles: t } : {}
-		}), { domain: r, roots: i } = await this.learn(), a = (await ab(i)).join(".");
+		}), { domain: r, roots: i } = await this.learn(), a = (await cb(i)).join(".");
 		return `/sign-up#${new URLSearchParams({
 			email: e,
 			code: n,
@@ -12391,8 +12417,8 @@ var Qy = class {
 	async invited(e, t) {
 		let n = await this.learn();
 		if (this.state.changed || n === this.chosen) return;
-		let r = e.split("."), i = await ab(n.roots), a = n.roots.filter((e, t) => r.includes(i[t]));
-		a.length === 0 || t && t !== n.domain ? await this.doubt([...t ? [t] : [], ...r.map((e) => uy(b(e)))], n) : a.length < n.roots.length && this.trust({
+		let r = e.split("."), i = await cb(n.roots), a = n.roots.filter((e, t) => r.includes(i[t]));
+		a.length === 0 || t && t !== n.domain ? await this.doubt([...t ? [t] : [], ...r.map((e) => fy(b(e)))], n) : a.length < n.roots.length && this.trust({
 			domain: n.domain,
 			roots: a
 		});
@@ -12412,13 +12438,13 @@ var Qy = class {
 	}
 	async proveLeaf(e) {
 		let { kept: t } = this;
-		return !t?.grant.attestation || Date.now() > t.renewAt + rb ? null : ds(t.device, t.grant.attestation, e);
+		return !t?.grant.attestation || Date.now() > t.renewAt + ob ? null : ds(t.device, t.grant.attestation, e);
 	}
 	async fetchIssuer(e) {
-		return ry(await this.describeIssuerSource(e));
+		return ay(await this.describeIssuerSource(e));
 	}
 	async fetchKmsTrust(e, t = !0) {
-		return dy(await this.describeIssuerSource(e), t);
+		return py(await this.describeIssuerSource(e), t);
 	}
 	async describeIssuerSource(e) {
 		let t = await this.with.vault.get("trust"), { origin: n, connect: r } = this.with;
@@ -12431,7 +12457,7 @@ var Qy = class {
 		};
 	}
 	async check() {
-		if (!(Date.now() - this.checked < tb)) {
+		if (!(Date.now() - this.checked < ib)) {
 			if (!this.kept) return this.wipe.check();
 			this.checked = Date.now(), await this.checkDevicePolicy().catch(() => this.authorized("GET", "/v1/me")).catch(() => {});
 		}
@@ -12449,7 +12475,7 @@ var Qy = class {
 	}
 	async active() {
 		let e = Date.now();
-		if (!(!this.kept?.grant.idleSeconds || e - this.lastActivity < nb)) {
+		if (!(!this.kept?.grant.idleSeconds || e - this.lastActivity < ab)) {
 			if (e >= this.findIdleDeadline(this.kept)) return this.leave("idle");
 			this.lastActivity = e, this.plan(), await this.with.alone(async () => {
 				let t = await this.with.vault.get("session");
@@ -12483,7 +12509,7 @@ var Qy = class {
 	async connectKms(e, t) {
 		let { kms: n } = await this.organisation(e);
 		if (!n) throw new i("no_keys");
-		return new Gy(sy(n), this.with.origin, t, this.with.connect);
+		return new Jy(ly(n), this.with.origin, t, this.with.connect);
 	}
 	look(e) {
 		this.learn().catch((t) => {
@@ -12496,16 +12522,16 @@ var Qy = class {
 		}), this.learning);
 	}
 	async ask() {
-		let e = await oy(this.with.fetch);
+		let e = await cy(this.with.fetch);
 		if (!e) throw this.show({ service: "none" }), new i("no_accounts");
 		this.known || this.trust(await this.with.vault.get("trust") ?? e);
 		let t = this.known;
-		return cy(t, e) || await this.doubt(await ly(t), e), this.show({ service: "there" }), t;
+		return uy(t, e) || await this.doubt(await dy(t), e), this.show({ service: "there" }), t;
 	}
 	async doubt(e, t) {
 		let n = {
 			known: e,
-			offered: await ly(t)
+			offered: await dy(t)
 		};
 		this.doubted = t, this.show({ changed: n });
 	}
@@ -12516,7 +12542,7 @@ var Qy = class {
 		e === "POST" && n.device && !n.token && await this.enrollKey(n.device);
 		let r = await this.learn();
 		if (this.state.changed) throw new i("identity_changed");
-		return this.identity ??= new Qv(r, this.with.origin, this.with.connect), this.identity.request(e, t, n);
+		return this.identity ??= new ey(r, this.with.origin, this.with.connect), this.identity.request(e, t, n);
 	}
 	async authorized(e, t, n) {
 		let r = ({ grant: r, device: i }) => this.request(e, t, {
@@ -12540,7 +12566,7 @@ var Qy = class {
 			try {
 				return await this.keep(await this.renewed(e));
 			} catch (t) {
-				throw a(t).code === "unauthorized" && (await this.end(t instanceof Zv ? "unmanaged" : Date.now() >= this.findIdleDeadline(e) ? "idle" : "revoked"), this.wipe.check()), t;
+				throw a(t).code === "unauthorized" && (await this.end(t instanceof $v ? "unmanaged" : Date.now() >= this.findIdleDeadline(e) ? "idle" : "revoked"), this.wipe.check()), t;
 			}
 		});
 	}
@@ -12556,18 +12582,18 @@ var Qy = class {
 		}).catch(() => {});
 	}
 	async renewed({ grant: e, device: t, seen: n }) {
-		if (Xv(e.user.id)) return ob(await this.request("POST", "/v1/session/key", {
+		if (Qv(e.user.id)) return lb(await this.request("POST", "/v1/session/key", {
 			body: { id: e.user.id },
 			device: t
 		}), t, n);
 		let r = e.idleSeconds ? Math.max(n, this.lastActivity) : Date.now(), i = Math.floor((Date.now() - r) / 1e3), a = `/v1/session/refresh${i > 0 ? `?idleSeconds=${i}` : ""}`;
-		return ob(await this.request("POST", a, {
+		return lb(await this.request("POST", a, {
 			body: { refreshToken: e.refreshToken },
 			device: t
 		}), t, r);
 	}
 	async begin(e, t) {
-		await this.with.vault.put("trust", this.known), await this.loadFingerprint(), await this.with.vault.delete("lock"), await this.keep(ob(e, t, Date.now()));
+		await this.with.vault.put("trust", this.known), await this.loadFingerprint(), await this.with.vault.delete("lock"), await this.keep(lb(e, t, Date.now()));
 	}
 	async keep(e) {
 		return await this.with.vault.put("session", e), this.take(e), this.with.tell(), e;
@@ -12594,18 +12620,18 @@ var Qy = class {
 	}
 	plan() {
 		clearTimeout(this.timer);
-		let { kept: e } = this, t = e ? this.findIdleDeadline(e) : Infinity, n = t - Ly(e?.grant.idleSeconds ?? 0), r = Date.now() >= n;
+		let { kept: e } = this, t = e ? this.findIdleDeadline(e) : Infinity, n = t - By(e?.grant.idleSeconds ?? 0), r = Date.now() >= n;
 		r !== (this.state.idleWarning ?? !1) && this.show({ idleWarning: r }), e && (this.timer = setTimeout(() => {
 			if (Date.now() >= t) return void this.leave("idle");
 			if (Date.now() < e.renewAt) return this.plan();
-			this.timer = setTimeout(() => this.plan(), tb), this.fresh().catch(() => void 0);
+			this.timer = setTimeout(() => this.plan(), ib), this.fresh().catch(() => void 0);
 		}, Math.max(0, Math.min(e.renewAt, r ? t : n) - Date.now())));
 	}
 	async loadFingerprint() {
 		let e = await this.with.vault.get("trust");
 		this.state = {
 			...this.state,
-			fingerprint: e ? await ny(e) : ""
+			fingerprint: e ? await iy(e) : ""
 		};
 	}
 	show(e) {
@@ -12614,8 +12640,8 @@ var Qy = class {
 			...e
 		}, this.with.changed(this.state);
 	}
-}, ab = (e) => Promise.all(e.map(async (e) => y(await ee(e))));
-function ob(e, t, n) {
+}, cb = (e) => Promise.all(e.map(async (e) => y(await ee(e))));
+function lb(e, t, n) {
 	return {
 		grant: e,
 		device: t,
@@ -12624,17 +12650,17 @@ function ob(e, t, n) {
 	};
 }
 // src/lib/account/confirmationservice.ts
-async function sb(e, t, n = {}) {
+async function ub(e, t, n = {}) {
 	return JSON.parse(await e.runCommand({
 		name: t,
 		bearer: "-",
 		input: JSON.stringify(n)
 	}));
 }
-function cb(e) {
+function db(e) {
 	return new TextDecoder().decode(b(e.split(".")[1] ?? "")).includes("\"unc\":");
 }
-var lb = class {
+var fb = class {
 	host;
 	triedCode = "";
 	constructor(e) {
@@ -12642,8 +12668,8 @@ var lb = class {
 	}
 	async readOwn() {
 		let e = await this.host.vault.get("session");
-		if (!e || !cb(e.grant.kmsToken)) return null;
-		let { code: t, cause: n = "", address: r = "" } = await sb(await this.host.keys(), "get-sign-in");
+		if (!e || !db(e.grant.kmsToken)) return null;
+		let { code: t, cause: n = "", address: r = "" } = await ub(await this.host.keys(), "get-sign-in");
 		if (!t) return null;
 		if (t !== this.triedCode) {
 			let e = await this.confirm(t).then(() => "", (e) => a(e).code);
@@ -12661,7 +12687,7 @@ var lb = class {
 	}
 	async confirm(e) {
 		let t = e.normalize("NFKC").replace(/[^a-z0-9]/gi, "");
-		if (!await this.useConfirmer((e) => sb(e, "confirm-own-sign-in", { code: t }))) throw new i("wrong_code");
+		if (!await this.useConfirmer((e) => ub(e, "confirm-own-sign-in", { code: t }))) throw new i("wrong_code");
 	}
 	async useConfirmer(e) {
 		for (let t of await this.listDevices()) {
@@ -12675,7 +12701,7 @@ var lb = class {
 				token: () => Promise.resolve(n.kmsToken)
 			});
 			try {
-				if ((await sb(r, "get-sign-in")).waiting === 0) continue;
+				if ((await ub(r, "get-sign-in")).waiting === 0) continue;
 				return await e(r), n.email;
 			} finally {
 				r.close();
@@ -12687,7 +12713,7 @@ var lb = class {
 		let e = await this.host.vault.get("session");
 		return [...(await this.host.vault.get("retiredKeys") ?? []).filter(({ user: t }) => !e || t === e.grant.user.id), ...e ? [e] : []].slice(-3).reverse().map(({ device: e }) => e);
 	}
-}, ub = class {
+}, pb = class {
 	pending;
 	constructor(e) {
 		this.pending = e;
@@ -12731,7 +12757,7 @@ var lb = class {
 	finish() {
 		return this.pending.finish();
 	}
-}, db = "/api/v1/messaging", fb = 65536, pb = 1e4, mb = 1e3, hb = (e) => /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/.test(e), gb = (e) => e.slice(e.lastIndexOf("@") + 1), _b = ({ domain: e, id: t }) => `kms://${e}/resources/${t}`, vb = (e, t) => e.includes(t) || e.includes("all@mention.invalid"), yb = 3e3, bb = 5e3, xb = (e, t) => `${e}/${t}`, Sb = class {
+}, mb = "/api/v1/messaging", hb = 65536, gb = 1e4, _b = 1e3, vb = (e) => /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/.test(e), yb = (e) => e.slice(e.lastIndexOf("@") + 1), bb = ({ domain: e, id: t }) => `kms://${e}/resources/${t}`, xb = (e, t) => e.includes(t) || e.includes("all@mention.invalid"), Sb = 3e3, Cb = 5e3, wb = (e, t) => `${e}/${t}`, Tb = class {
 	socket;
 	changed;
 	states = /* @__PURE__ */ new Map();
@@ -12750,17 +12776,17 @@ var lb = class {
 	}
 	announceTyping(e, t = 0) {
 		let n = {
-			key: xb(e, t),
+			key: wb(e, t),
 			at: Date.now()
 		};
-		n.key === this.announced.key && n.at - this.announced.at < yb || (this.announced = n, this.socket.send({
+		n.key === this.announced.key && n.at - this.announced.at < Sb || (this.announced = n, this.socket.send({
 			type: "typing",
 			space: e,
 			thread: t
 		}));
 	}
 	listTyping(e, t = 0) {
-		return [...this.typists.get(xb(e, t))?.keys() ?? []];
+		return [...this.typists.get(wb(e, t))?.keys() ?? []];
 	}
 	setAway(e) {
 		this.socket.sendStanding({
@@ -12805,13 +12831,13 @@ var lb = class {
 		}), this.changed();
 	}
 	noteTyping(e, t, n, r) {
-		let i = xb(e, t), a = this.typists.get(i) ?? /* @__PURE__ */ new Map();
-		clearTimeout(a.get(n)), r ? a.set(n, setTimeout(() => this.noteTyping(e, t, n, !1), bb)) : a.delete(n), a.size > 0 ? this.typists.set(i, a) : this.typists.delete(i), this.changed();
+		let i = wb(e, t), a = this.typists.get(i) ?? /* @__PURE__ */ new Map();
+		clearTimeout(a.get(n)), r ? a.set(n, setTimeout(() => this.noteTyping(e, t, n, !1), Cb)) : a.delete(n), a.size > 0 ? this.typists.set(i, a) : this.typists.delete(i), this.changed();
 	}
 	reset() {
 		this.states.clear();
 	}
-}, Cb = 3e4, wb = 4e3, Tb = 6, Eb = /* @__PURE__ */ new Set([
+}, Eb = 3e4, Db = 4e3, Ob = 6, kb = /* @__PURE__ */ new Set([
 	"network",
 	"interrupted",
 	"busy",
@@ -12820,19 +12846,19 @@ var lb = class {
 	"internal",
 	"stale_epoch",
 	"use_dpop_nonce"
-]), Z = (e, t) => a(e).code === t, Db = (e) => Eb.has(a(e).code);
-function Ob(e) {
-	return Math.min(200 * 2 ** e, wb) * (.5 + Math.random() / 2);
+]), Z = (e, t) => a(e).code === t, Ab = (e) => kb.has(a(e).code);
+function jb(e) {
+	return Math.min(200 * 2 ** e, Db) * (.5 + Math.random() / 2);
 }
 async function Q(e) {
 	for (let t = 0;; t++) try {
 		return await e();
 	} catch (e) {
-		if (!Db(e) || t + 1 === Tb) throw e;
-		await new Promise((e) => setTimeout(e, Ob(t)));
+		if (!Ab(e) || t + 1 === Ob) throw e;
+		await new Promise((e) => setTimeout(e, jb(t)));
 	}
 }
-var kb = class {
+var Mb = class {
 	backend;
 	nonce = "";
 	constructor(e) {
@@ -12853,8 +12879,8 @@ var kb = class {
 		}
 	}
 	async fetch(e, t, n, r = null) {
-		let a = await this.authorize(e, t, r), o = await fetch(this.backend.origin + db + t, {
-			signal: AbortSignal.timeout(Cb),
+		let a = await this.authorize(e, t, r), o = await fetch(this.backend.origin + mb + t, {
+			signal: AbortSignal.timeout(Eb),
 			...n,
 			method: e,
 			credentials: "omit",
@@ -12876,7 +12902,7 @@ var kb = class {
 	}
 	async authorize(e, t, n) {
 		n && (this.nonce = n.nonce);
-		let r = await this.backend.agent.authorization(e, db + t, n ?? (this.nonce ? {
+		let r = await this.backend.agent.authorization(e, mb + t, n ?? (this.nonce ? {
 			authorization: "",
 			nonce: this.nonce
 		} : null));
@@ -12886,22 +12912,22 @@ var kb = class {
 			dpop: r.dpop ?? ""
 		};
 	}
-}, Ab = "@xmpp.invalid", jb = 256, Mb = (e) => e.endsWith(Ab);
-function Nb(e) {
+}, Nb = "@xmpp.invalid", Pb = 256, Fb = (e) => e.endsWith(Nb);
+function Ib(e) {
 	let t = e.normalize("NFKC").trim().toLowerCase().replace(/^xmpp:|\.?(\/.*)?$/g, "");
 	if (!/^[^\s\p{C}"&':<>@]+@[\p{L}\p{M}\d-]+(\.[\p{L}\p{M}\d-]+)*$/u.test(t)) return "";
-	let n = `x_${encodeURIComponent(t).replace(/[!()*~]/g, (e) => `%${e.charCodeAt(0).toString(16)}`).toLowerCase().replaceAll("%", ":")}${Ab}`;
-	return n.length > jb ? "" : n;
+	let n = `x_${encodeURIComponent(t).replace(/[!()*~]/g, (e) => `%${e.charCodeAt(0).toString(16)}`).toLowerCase().replaceAll("%", ":")}${Nb}`;
+	return n.length > Pb ? "" : n;
 }
-function Pb(e) {
+function Lb(e) {
 	try {
 		let t = decodeURIComponent(e.slice(2, -13).replaceAll(":", "%"));
-		return Mb(e) && Nb(t) === e ? t : "";
+		return Fb(e) && Ib(t) === e ? t : "";
 	} catch {
 		return "";
 	}
 }
-function Fb(e) {
+function Rb(e) {
 	let { condition: t, detail: n } = e ?? {};
 	return typeof t == "string" && typeof n == "string" ? {
 		condition: t,
@@ -12909,7 +12935,7 @@ function Fb(e) {
 	} : void 0;
 }
 // src/lib/messaging/directory.ts
-var Ib = 200, Lb = 320, Rb = 16, zb = 5e3, Bb = class {
+var zb = 200, Bb = 320, Vb = 16, Hb = 5e3, Ub = class {
 	services;
 	suffix;
 	cache = /* @__PURE__ */ new Map();
@@ -12917,7 +12943,7 @@ var Ib = 200, Lb = 320, Rb = 16, zb = 5e3, Bb = class {
 	requested = /* @__PURE__ */ new Set();
 	batch = [];
 	constructor(e) {
-		this.services = e, this.suffix = `@${gb(e.backend.account)}`;
+		this.services = e, this.suffix = `@${yb(e.backend.account)}`;
 	}
 	async find(e) {
 		return this.remember(await Q(() => this.services.backend.agent.findPeople(e)));
@@ -12926,13 +12952,13 @@ var Ib = 200, Lb = 320, Rb = 16, zb = 5e3, Bb = class {
 		return this.remember(await this.services.backend.agent.findPeople(e, 100, t));
 	}
 	async lookUp(...e) {
-		let t = e.filter((e) => e.length <= Lb && !Mb(e)).map((e) => e.endsWith(this.suffix) ? e.slice(0, -this.suffix.length) : e), n = e.filter(Pb).map((e) => ({
+		let t = e.filter((e) => e.length <= Bb && !Fb(e)).map((e) => e.endsWith(this.suffix) ? e.slice(0, -this.suffix.length) : e), n = e.filter(Lb).map((e) => ({
 			account: e,
-			name: Pb(e),
+			name: Lb(e),
 			email: ""
 		}));
 		for (let e of n) this.cache.set(e.account, e);
-		for (let e = 0; e < t.length; e += Ib) n.push(...this.remember(await Q(() => this.services.backend.agent.lookUpPeople(t.slice(e, e + Ib)))));
+		for (let e = 0; e < t.length; e += zb) n.push(...this.remember(await Q(() => this.services.backend.agent.lookUpPeople(t.slice(e, e + zb)))));
 		for (let t of e) this.cache.has(t) || this.cache.set(t, null);
 		return this.services.changed(), n;
 	}
@@ -12950,8 +12976,8 @@ var Ib = 200, Lb = 320, Rb = 16, zb = 5e3, Bb = class {
 	}
 	async findRemoved(e) {
 		let t = e.filter((e) => e.endsWith(this.suffix)).map((e) => e.slice(0, -this.suffix.length)), n = new Set(t);
-		for (let e = 0; e < t.length; e += Ib) {
-			let r = await Q(() => this.services.backend.agent.lookUpPeople(t.slice(e, e + Ib)));
+		for (let e = 0; e < t.length; e += zb) {
+			let r = await Q(() => this.services.backend.agent.lookUpPeople(t.slice(e, e + zb)));
 			for (let e of r) e.removed || n.delete(e.id);
 		}
 		return [...n].map((e) => e + this.suffix);
@@ -12959,13 +12985,13 @@ var Ib = 200, Lb = 320, Rb = 16, zb = 5e3, Bb = class {
 	lookUpBatch() {
 		let { batch: e } = this;
 		this.batch = [];
-		let t = [.../* @__PURE__ */ new Set([this.suffix.slice(1), ...e.map(gb)])].slice(0, Rb), n = (e) => t.indexOf(gb(e));
+		let t = [.../* @__PURE__ */ new Set([this.suffix.slice(1), ...e.map(yb)])].slice(0, Vb), n = (e) => t.indexOf(yb(e));
 		for (let t of new Set(e.map(n))) {
 			let r = e.filter((e) => n(e) === t);
 			this.lookUp(...r).catch(() => setTimeout(() => {
 				for (let e of r) this.requested.delete(e);
 				this.services.changed();
-			}, zb));
+			}, Hb));
 		}
 	}
 	remember(e) {
@@ -12982,9 +13008,9 @@ var Ib = 200, Lb = 320, Rb = 16, zb = 5e3, Bb = class {
 		for (let e of t) this.cache.set(e.account, e);
 		return t;
 	}
-}, Vb = 65535, Hb = 4294967295, Ub = 20, Wb = 45, Gb = 8, Kb = 2056, qb;
-function Jb(e, t) {
-	let n = qb ??= Int32Array.from({ length: 256 }, (e, t) => {
+}, Wb = 65535, Gb = 4294967295, Kb = 20, qb = 45, Jb = 8, Yb = 2056, Xb;
+function Zb(e, t) {
+	let n = Xb ??= Int32Array.from({ length: 256 }, (e, t) => {
 		for (let e = 0; e < 8; e++) t = t >>> 1 ^ (t & 1 ? 3988292384 : 0);
 		return t;
 	}), r = ~e;
@@ -12992,7 +13018,7 @@ function Jb(e, t) {
 	return ~r >>> 0;
 }
 var $ = (e, ...t) => Uint8Array.from(t.flatMap((t) => Array.from({ length: e }, (e, n) => Math.floor(t / 256 ** n) % 256)));
-function Yb(e) {
+function Qb(e) {
 	let t = e[Symbol.asyncIterator]();
 	return new ReadableStream({
 		async pull(e) {
@@ -13002,7 +13028,7 @@ function Yb(e) {
 		cancel: () => void t.return?.().catch(() => void 0)
 	}, { highWaterMark: 0 });
 }
-async function* Xb(e) {
+async function* $b(e) {
 	let t = e.getReader();
 	try {
 		for (let e = await t.read(); !e.done; e = await t.read()) yield e.value;
@@ -13010,41 +13036,41 @@ async function* Xb(e) {
 		t.cancel().catch(() => void 0);
 	}
 }
-async function* Zb(e, t) {
-	let n = $(2, Kb, Gb, t.getHours() << 11 | t.getMinutes() << 5 | t.getSeconds() >> 1, Math.max(0, t.getFullYear() - 1980) << 9 | t.getMonth() + 1 << 5 | t.getDate()), r = [], a = 0;
+async function* ex(e, t) {
+	let n = $(2, Yb, Jb, t.getHours() << 11 | t.getMinutes() << 5 | t.getSeconds() >> 1, Math.max(0, t.getFullYear() - 1980) << 9 | t.getMonth() + 1 << 5 | t.getDate()), r = [], a = 0;
 	for await (let t of e) {
-		let e = m(t.name), o = h($(4, 67324752), $(2, Ub), n, $(4, 0, 0, 0), $(2, e.length, 0), e);
+		let e = m(t.name), o = h($(4, 67324752), $(2, Kb), n, $(4, 0, 0, 0), $(2, e.length, 0), e);
 		yield o;
 		let [s, c, l] = [
 			0,
 			0,
 			0
 		], u = async function* () {
-			for await (let e of t.content) s = Jb(s, e), c += e.length, e.length > 0 && (yield e);
+			for await (let e of t.content) s = Zb(s, e), c += e.length, e.length > 0 && (yield e);
 		};
-		for await (let e of Xb(Yb(u()).pipeThrough(new CompressionStream("deflate-raw")))) l += e.length, yield e;
-		if (Math.max(c, l) >= Hb) throw new i("too_large", "an entry of the archive exceeds 4 GiB");
+		for await (let e of $b(Qb(u()).pipeThrough(new CompressionStream("deflate-raw")))) l += e.length, yield e;
+		if (Math.max(c, l) >= Gb) throw new i("too_large", "an entry of the archive exceeds 4 GiB");
 		let d = $(4, 134695760, s, l, c);
 		yield d;
-		let f = a >= Hb ? h($(2, 1, 8), $(8, a)) : /* @__PURE__ */ new Uint8Array(), p = f.length > 0 ? Wb : Ub;
-		r.push(h($(4, 33639248), $(2, p, p), n, $(4, s, l, c), $(2, e.length, f.length, 0, 0, 0), $(4, 0, Math.min(a, Hb)), e, f)), a += o.length + l + d.length;
+		let f = a >= Gb ? h($(2, 1, 8), $(8, a)) : /* @__PURE__ */ new Uint8Array(), p = f.length > 0 ? qb : Kb;
+		r.push(h($(4, 33639248), $(2, p, p), n, $(4, s, l, c), $(2, e.length, f.length, 0, 0, 0), $(4, 0, Math.min(a, Gb)), e, f)), a += o.length + l + d.length;
 	}
-	yield* r, yield Qb(r.length, r.reduce((e, t) => e + t.length, 0), a);
+	yield* r, yield tx(r.length, r.reduce((e, t) => e + t.length, 0), a);
 }
-function Qb(e, t, n) {
-	let r = Math.min(e, Vb), i = h($(4, 101010256), $(2, 0, 0, r, r), $(4, Math.min(t, Hb), Math.min(n, Hb)), $(2, 0));
-	return e < Vb && t < Hb && n < Hb ? i : h($(4, 101075792), $(8, 44), $(2, Wb, Wb), $(4, 0, 0), $(8, e, e, t, n), $(4, 117853008, 0), $(8, n + t), $(4, 1), i);
+function tx(e, t, n) {
+	let r = Math.min(e, Wb), i = h($(4, 101010256), $(2, 0, 0, r, r), $(4, Math.min(t, Gb), Math.min(n, Gb)), $(2, 0));
+	return e < Wb && t < Gb && n < Gb ? i : h($(4, 101075792), $(8, 44), $(2, qb, qb), $(4, 0, 0), $(8, e, e, t, n), $(4, 117853008, 0), $(8, n + t), $(4, 1), i);
 }
 // src/lib/messaging/export.ts
-var $b = 1, ex = "the content cannot be decrypted";
-function tx(e) {
+var nx = 1, rx = "the content cannot be decrypted";
+function ix(e) {
 	return [...e.replaceAll("..", "_")].slice(-50).join("").replace(/[^\p{L}\p{N}\p{M}.-]/gu, "_").replace(/\.+$/, "");
 }
-var nx = (e) => e.length > 0 ? e : void 0;
-async function* rx(e, t = []) {
+var ax = (e) => e.length > 0 ? e : void 0;
+async function* ox(e, t = []) {
 	e.done || (yield e.value), yield* t;
 }
-var ix = class {
+var sx = class {
 	services;
 	directory;
 	started = /* @__PURE__ */ new Date(Math.floor(Date.now() / 1e3) * 1e3);
@@ -13054,7 +13080,7 @@ var ix = class {
 		this.services = e, this.directory = t;
 	}
 	write(e, t) {
-		return Yb(Zb(this.listEntries(e, t), this.started));
+		return Qb(ex(this.listEntries(e, t), this.started));
 	}
 	async *listEntries(e, t) {
 		let { account: n } = this.services.backend, r = (await e()).sort((e, t) => e.id < t.id ? -1 : 1), i = [], a = () => t?.({
@@ -13082,7 +13108,7 @@ var ix = class {
 				}), a = await n.next();
 				t.failedFiles?.[r] || (yield {
 					name: r,
-					content: rx(a, n)
+					content: ox(a, n)
 				});
 			}
 			t.error && this.gaps++, i.push(t);
@@ -13092,7 +13118,7 @@ var ix = class {
 			name: e.name,
 			email: e.email
 		})), s = {
-			format: $b,
+			format: nx,
 			account: n,
 			exported: this.started.toJSON().replace(".000", ""),
 			spaces: i,
@@ -13100,7 +13126,7 @@ var ix = class {
 		};
 		yield {
 			name: "export.json",
-			content: rx({ value: m(`${JSON.stringify(s, null, 2)}\n`) })
+			content: ox({ value: m(`${JSON.stringify(s, null, 2)}\n`) })
 		}, a();
 	}
 	async *readSpace(e, t, n) {
@@ -13111,7 +13137,7 @@ var ix = class {
 			Object.assign(t, {
 				title: i || void 0,
 				peer: s || void 0,
-				error: o ? ex : void 0
+				error: o ? rx : void 0
 			}), t.members = (await e.members.list().catch((e) => {
 				if (s && a(e).code === "forbidden") return [];
 				throw e;
@@ -13128,10 +13154,10 @@ var ix = class {
 	}
 	async *readFile(e, t, n) {
 		try {
-			yield* Xb(e.files.open(t));
+			yield* $b(e.files.open(t));
 		} catch (e) {
 			let { code: t, message: r } = a(e);
-			if (Db(e) || t === "unauthorized") throw e;
+			if (Ab(e) || t === "unauthorized") throw e;
 			this.gaps++, n(r);
 		}
 	}
@@ -13141,7 +13167,7 @@ var ix = class {
 		for (let e of [o, ...p ?? []].flat()) e && this.accounts.add(e);
 		t.unreadable && this.gaps++;
 		let h = (d?.files ?? []).map((t, i) => {
-			let a = `spaces/${e.id}/files/${r}-${i + 1}-${tx(t.name)}`;
+			let a = `spaces/${e.id}/files/${r}-${i + 1}-${ix(t.name)}`;
 			return n.set(a, t), {
 				name: t.name,
 				type: t.type || void 0,
@@ -13161,14 +13187,14 @@ var ix = class {
 			text: d?.text || void 0,
 			meeting: d?.meeting,
 			quote: d?.quote?.sequence,
-			accounts: nx(f),
+			accounts: ax(f),
 			changedBy: p && Object.fromEntries(p),
 			reactions: m.size > 0 ? Object.fromEntries(m) : void 0,
-			files: nx(h),
-			error: t.unreadable ? ex : void 0
+			files: ax(h),
+			error: t.unreadable ? rx : void 0
 		};
 	}
-}, ax = class {
+}, cx = class {
 	space;
 	transport;
 	report;
@@ -13229,7 +13255,7 @@ var ix = class {
 	}
 };
 // src/lib/messaging/marks.ts
-async function ox({ kms: e }, t, n) {
+async function lx({ kms: e }, t, n) {
 	try {
 		return await e.markResource(t, n), !0;
 	} catch (e) {
@@ -13238,8 +13264,8 @@ async function ox({ kms: e }, t, n) {
 	}
 }
 // src/lib/messaging/attachment.ts
-var sx = 2 ** 31, cx = 4 << 20, lx = 12, ux = 255, dx = (e) => Math.max(1, Math.ceil(e / cx));
-function fx(e) {
+var ux = 2 ** 31, dx = 4 << 20, fx = 12, px = 255, mx = (e) => Math.max(1, Math.ceil(e / dx));
+function hx(e) {
 	let [t, n] = [16, 32].map((e) => crypto.getRandomValues(new Uint8Array(e)));
 	return {
 		id: x(t),
@@ -13247,68 +13273,68 @@ function fx(e) {
 		size: e
 	};
 }
-function px(e = []) {
+function gx(e = []) {
 	return e.flatMap(({ id: e, preview: t }) => t ? [e, t.id] : [e]);
 }
-function mx(e) {
-	let t = [...e.replace(/[\p{Cc}\p{Cs}\p{Zl}\p{Zp}\p{Bidi_Control}/\\]/gu, "_").trim()], n = t.length > ux ? [
+function _x(e) {
+	let t = [...e.replace(/[\p{Cc}\p{Cs}\p{Zl}\p{Zp}\p{Bidi_Control}/\\]/gu, "_").trim()], n = t.length > px ? [
 		...t.slice(0, 234),
 		"…",
 		...t.slice(-20)
 	] : t;
 	return n.every((e) => e === ".") ? "file" : n.join("");
 }
-var hx = (e) => typeof e == "object" && e ? e : {}, gx = (e, t, n) => typeof e == "number" && Number.isInteger(e) && e >= t && e <= n;
-function _x(e) {
-	let { id: t, key: n, size: r } = hx(e);
-	return typeof t == "string" && /^[0-9a-f]{32}$/.test(t) && typeof n == "string" && /^[A-Za-z0-9+/]{43}=$/.test(n) && gx(r, 0, sx) ? {
+var vx = (e) => typeof e == "object" && e ? e : {}, yx = (e, t, n) => typeof e == "number" && Number.isInteger(e) && e >= t && e <= n;
+function bx(e) {
+	let { id: t, key: n, size: r } = vx(e);
+	return typeof t == "string" && /^[0-9a-f]{32}$/.test(t) && typeof n == "string" && /^[A-Za-z0-9+/]{43}=$/.test(n) && yx(r, 0, ux) ? {
 		id: t,
 		key: n,
 		size: r
 	} : null;
 }
-function vx(e) {
-	let [t, { width: n, height: r }] = [_x(e), hx(e)];
-	return t && t.size <= 524288 && gx(n, 1, 1024) && gx(r, 1, 1024) ? {
+function xx(e) {
+	let [t, { width: n, height: r }] = [bx(e), vx(e)];
+	return t && t.size <= 524288 && yx(n, 1, 1024) && yx(r, 1, 1024) ? {
 		...t,
 		width: n,
 		height: r
 	} : null;
 }
-function yx(e) {
+function Sx(e) {
 	return (Array.isArray(e) ? e : []).slice(0, 10).flatMap((e) => {
-		let { name: t, type: n, preview: r } = hx(e), [i, a] = [_x(e), vx(r)];
+		let { name: t, type: n, preview: r } = vx(e), [i, a] = [bx(e), xx(r)];
 		return !i || typeof t != "string" ? [] : [{
 			...i,
-			name: mx(t),
+			name: _x(t),
 			...typeof n == "string" && n ? { type: n } : {},
 			...a ? { preview: a } : {}
 		}];
 	});
 }
-function bx({ id: e, size: t }, n) {
+function Cx({ id: e, size: t }, n) {
 	return h(...["sotto messaging 1 file", e].map(m).flatMap((e) => [g(e.length, 4), e]), g(t, 8), g(n, 8));
 }
-var xx = ({ key: e }, t) => crypto.subtle.importKey("raw", b(e), "AES-GCM", !1, [t]);
-async function Sx(e, t, n) {
-	let r = crypto.getRandomValues(new Uint8Array(lx));
+var wx = ({ key: e }, t) => crypto.subtle.importKey("raw", b(e), "AES-GCM", !1, [t]);
+async function Tx(e, t, n) {
+	let r = crypto.getRandomValues(new Uint8Array(fx));
 	return h(r, new Uint8Array(await crypto.subtle.encrypt({
 		name: "AES-GCM",
 		iv: r,
-		additionalData: bx(e, t)
-	}, await xx(e, "encrypt"), n)));
+		additionalData: Cx(e, t)
+	}, await wx(e, "encrypt"), n)));
 }
-async function Cx(e, t, n) {
+async function Ex(e, t, n) {
 	let r = {
 		name: "AES-GCM",
-		iv: n.subarray(0, lx),
-		additionalData: bx(e, t)
-	}, a = await crypto.subtle.decrypt(r, await xx(e, "decrypt"), n.subarray(lx)).catch(() => null);
+		iv: n.subarray(0, fx),
+		additionalData: Cx(e, t)
+	}, a = await crypto.subtle.decrypt(r, await wx(e, "decrypt"), n.subarray(fx)).catch(() => null);
 	if (a?.byteLength !== Math.min(4194304, e.size - t * 4194304)) throw new i("file_damaged", `chunk ${t} fails authentication`);
 	return new Uint8Array(a);
 }
 // src/lib/messaging/callcontent.ts
-function wx(e) {
+function Dx(e) {
 	let { kind: t, lines: n, parts: r, id: i, key: a } = e ?? {};
 	return t === "card" ? { kind: t } : t === "chat" && Array.isArray(n) ? {
 		kind: t,
@@ -13316,17 +13342,17 @@ function wx(e) {
 	} : t === "transcript" && typeof r == "number" ? {
 		kind: t,
 		parts: r
-	} : t !== "recording" || typeof i != "string" || typeof a != "string" ? null : (a === "" ? /^\d{8}T\d{6}Z-[a-z2-7]{16}$/.test(i) : hb(i) && /^[\w-]{43}$/.test(a)) ? {
+	} : t !== "recording" || typeof i != "string" || typeof a != "string" ? null : (a === "" ? /^\d{8}T\d{6}Z-[a-z2-7]{16}$/.test(i) : vb(i) && /^[\w-]{43}$/.test(a)) ? {
 		kind: t,
 		id: i,
 		key: a
 	} : null;
 }
 // src/lib/messaging/envelope.ts
-var Tx = "sotto messaging 1", Ex = 128, Dx = 12, Ox = 16, kx = 64;
-function Ax({ purpose: e, resource: t, key: n, sender: r, message: i = "", thread: a = 0, revision: o = 0 }) {
+var Ox = "sotto messaging 1", kx = 128, Ax = 12, jx = 16, Mx = 64;
+function Nx({ purpose: e, resource: t, key: n, sender: r, message: i = "", thread: a = 0, revision: o = 0 }) {
 	return h(...[
-		Tx,
+		Ox,
 		e,
 		t,
 		n,
@@ -13334,19 +13360,19 @@ function Ax({ purpose: e, resource: t, key: n, sender: r, message: i = "", threa
 		i
 	].map(m).flatMap((e) => [g(e.length, 4), e]), g(a, 8), g(o, 8));
 }
-function jx(e) {
+function Px(e) {
 	let t = {
 		name: "HKDF",
 		hash: "SHA-256",
 		salt: /* @__PURE__ */ new Uint8Array(),
-		info: m(`${Tx} content`)
+		info: m(`${Ox} content`)
 	};
 	return crypto.subtle.deriveKey(t, e, {
 		name: "AES-GCM",
 		length: 256
 	}, !1, ["encrypt", "decrypt"]);
 }
-async function Mx(e) {
+async function Fx(e) {
 	let t = {
 		name: "HKDF",
 		hash: "SHA-256",
@@ -13358,22 +13384,22 @@ async function Mx(e) {
 	}, !0, ["encrypt"]);
 	return crypto.subtle.importKey("raw", await crypto.subtle.exportKey("raw", n), "HKDF", !1, ["deriveKey"]);
 }
-function Nx(e) {
-	let t = m(JSON.stringify(e)), n = new Uint8Array(Math.ceil(t.length / Ex) * Ex).fill(32);
+function Ix(e) {
+	let t = m(JSON.stringify(e)), n = new Uint8Array(Math.ceil(t.length / kx) * kx).fill(32);
 	return n.set(t), n;
 }
-function Px(e) {
-	return Dx + Nx(e).length + Ox;
+function Lx(e) {
+	return Ax + Ix(e).length + jx;
 }
-async function Fx(e, t, n) {
-	let r = crypto.getRandomValues(new Uint8Array(Dx)), i = await crypto.subtle.encrypt({
+async function Rx(e, t, n) {
+	let r = crypto.getRandomValues(new Uint8Array(Ax)), i = await crypto.subtle.encrypt({
 		name: "AES-GCM",
 		iv: r,
-		additionalData: Ax(t)
-	}, e, Nx(n));
+		additionalData: Nx(t)
+	}, e, Ix(n));
 	return btoa(Array.from(h(r, new Uint8Array(i)), (e) => String.fromCharCode(e)).join(""));
 }
-function Ix(e) {
+function zx(e) {
 	let t = new TextDecoder("utf-8", { ignoreBOM: !0 }).decode(e), n;
 	try {
 		n = JSON.parse(t);
@@ -13382,73 +13408,73 @@ function Ix(e) {
 	}
 	let r = 0;
 	for (let e of t.replace(/"(?:[^"\\]|\\.)*"/g, "")) {
-		if ("[{".includes(e) && ++r > kx) return null;
+		if ("[{".includes(e) && ++r > Mx) return null;
 		"]}".includes(e) && r--;
 	}
 	return typeof n == "object" && !Array.isArray(n) ? n : null;
 }
-async function Lx(e, t, n) {
+async function Bx(e, t, n) {
 	try {
 		let r = b(n), i = {
 			name: "AES-GCM",
-			iv: r.subarray(0, Dx),
-			additionalData: Ax(t)
+			iv: r.subarray(0, Ax),
+			additionalData: Nx(t)
 		};
-		return Ix(await crypto.subtle.decrypt(i, e, r.subarray(Dx)));
+		return zx(await crypto.subtle.decrypt(i, e, r.subarray(Ax)));
 	} catch {
 		return null;
 	}
 }
 // src/lib/messaging/quote.ts
-var Rx = (e) => Number.isSafeInteger(e) && Number(e) >= 0;
-function zx(e) {
+var Vx = (e) => Number.isSafeInteger(e) && Number(e) >= 0;
+function Hx(e) {
 	let { sequence: t, thread: n = 0, sender: r, id: i } = e ?? {};
-	return Rx(t) && Rx(n) && n < t && typeof r == "string" && typeof i == "string" ? {
+	return Vx(t) && Vx(n) && n < t && typeof r == "string" && typeof i == "string" ? {
 		sequence: t,
 		thread: n,
 		sender: r,
 		id: i
 	} : void 0;
 }
-function Bx({ sender: e, thread: t, sequence: n }, r, i) {
+function Ux({ sender: e, thread: t, sequence: n }, r, i) {
 	return `> \u21a9 <@${e}> ${i}/messages/${r}?${t ? `thread=${t}&` : ""}message=${n}`;
 }
-function Vx(e, t) {
+function Wx(e, t) {
 	let { text: n, quote: r } = e;
 	if (!r) return e;
 	let i = n.slice(n.lastIndexOf("\n") + 1), a = /^> \u21a9 <@[\w.:-]+@[a-z0-9.-]+> (https?:\/\/[\w.:[\]-]{1,260})\//.exec(i)?.[1];
-	return !a || i !== Bx(r, t, a) ? e : {
+	return !a || i !== Ux(r, t, a) ? e : {
 		...e,
 		text: n.slice(0, -i.length).replace(/\n\n$/, "")
 	};
 }
 // src/lib/messaging/source.ts
-var Hx = 80, Ux = 320, Wx = (e = "") => /^src_[a-z2-7]{16}(@|$)/.test(e);
-function Gx({ sender: e, purpose: t, thread: n, revision: r }, { userId: i }) {
-	return Wx(i) ? e === i && t === "message" && !n && !r : !Wx(e);
+var Gx = 80, Kx = 320, qx = (e = "") => /^src_[a-z2-7]{16}(@|$)/.test(e);
+function Jx({ sender: e, purpose: t, thread: n, revision: r }, { userId: i }) {
+	return qx(i) ? e === i && t === "message" && !n && !r : !qx(e);
 }
-function Kx(e, { userId: t, clientId: n = "" }) {
-	if (!e || !Wx(t)) return e;
-	let { text: r, username: i, files: a } = e, o = e.mail === !0, s = typeof i == "string" && i ? { username: Array.from(i).slice(0, o ? Ux : Hx).join("") } : {};
+function Yx(e, { userId: t, clientId: n = "" }) {
+	if (!e || !qx(t)) return e;
+	let { text: r, username: i, files: a } = e, o = n.endsWith(" "), s = typeof i == "string" && i ? { username: Array.from(i).slice(0, o ? Kx : Gx).join("") } : {};
 	return {
 		text: r,
 		...o && { files: a },
 		webhook: {
-			name: n,
+			name: n.trimEnd(),
 			...s,
 			...o && { mail: o }
 		}
 	};
 }
 // src/lib/messaging/message.ts
-var qx = 32, Jx = (e) => Array.isArray(e) ? e.filter((e) => typeof e == "string") : [];
-function Yx(e) {
+var Xx = 32, Zx = (e) => Array.isArray(e) ? e.filter((e) => typeof e == "string") : [];
+function Qx(e) {
 	let { text: t = "", mentions: n, meeting: r } = e ?? {};
 	if (!e || typeof t != "string") return null;
-	let i = wx(e.call), a = yx(e.files), o = zx(e.quote), s = Fb(e.undelivered);
+	let i = Dx(e.call), a = Sx(e.files), o = Hx(e.quote), s = Rb(e.undelivered);
 	return {
 		text: t,
-		mentions: Jx(n),
+		mentions: Zx(n),
 		...i && { call: i },
 		...o && { quote: o },
 		...s && { undelivered: s },
@@ -13457,18 +13483,18 @@ function Yx(e) {
 		...typeof r == "string" && r ? { meeting: r } : {}
 	};
 }
-function Xx(e) {
-	if (Px(e) > 65536) throw new i("too_large", `a message has at most ${fb} bytes of ciphertext`);
+function $x(e) {
+	if (Lx(e) > 65536) throw new i("too_large", `a message has at most ${hb} bytes of ciphertext`);
 	if ((e.files?.length ?? 0) > 10) throw new i("too_large", "a message has at most 10 files");
 	if ((e.mentions?.length ?? 0) > 100) throw new i("too_large", "a message has at most 100 mentions");
 }
-function Zx(e) {
+function eS(e) {
 	return {
 		purpose: "reactions",
 		message: `${e.sender}/${e.id}`
 	};
 }
-async function Qx(e, t, n) {
+async function tS(e, t, n) {
 	let { sequence: r, version: i, id: a, kind: o, sender: s, thread: c = 0, replies: l = 0, revision: u = 0 } = n, [d, f] = await Promise.all([n.content ? e.open({
 		purpose: "message",
 		resource: t,
@@ -13478,14 +13504,14 @@ async function Qx(e, t, n) {
 		revision: u
 	}, n.content) : null, Promise.all((n.reactions ?? []).map(async (r) => ({
 		account: r.sender,
-		emoji: Jx((await e.open({
-			...Zx(n),
+		emoji: Zx((await e.open({
+			...eS(n),
 			resource: t,
 			sender: r.sender
 		}, r.content))?.emoji)
 	})))]), p = /* @__PURE__ */ new Map();
-	for (let { account: e, emoji: t } of f) for (let n of new Set(t)) n && n.length <= qx && p.set(n, [...p.get(n) ?? [], e]);
-	let m = Yx(d), h = !!n.deletedBy;
+	for (let { account: e, emoji: t } of f) for (let n of new Set(t)) n && n.length <= Xx && p.set(n, [...p.get(n) ?? [], e]);
+	let m = Qx(d), h = !!n.deletedBy;
 	return {
 		sequence: r,
 		version: i,
@@ -13502,21 +13528,21 @@ async function Qx(e, t, n) {
 		...n.omitted ? { omitted: n.omitted } : {},
 		created: new Date(n.created),
 		unreadable: o === "text" && !h && !m,
-		...d && Wx(s) && { webhook: d.webhook }
+		...d && qx(s) && { webhook: d.webhook }
 	};
 }
 // src/lib/messaging/refusal.ts
-function $x(e) {
+function nS(e) {
 	let { code: t, message: n } = a(e);
 	return t === "forbidden" && n.includes("a contact rule of ") ? "contact_rule" : void 0;
 }
 // src/lib/messaging/outbox.ts
-var eS = /* @__PURE__ */ new Set([
+var rS = /* @__PURE__ */ new Set([
 	"unauthorized",
 	"identity_changed",
 	"sealed",
 	"no_messaging"
-]), tS = (e) => Db(e) || eS.has(a(e).code), nS = class {
+]), iS = (e) => Ab(e) || rS.has(a(e).code), aS = class {
 	store;
 	submit;
 	changed;
@@ -13561,8 +13587,8 @@ var eS = /* @__PURE__ */ new Set([
 		let r = null;
 		try {
 			r = await this.submit(e).then(() => this.store.remove(t), (e) => {
-				if (tS(e)) throw e;
-				return this.store.setError(t, a(e).code, $x(e));
+				if (iS(e)) throw e;
+				return this.store.setError(t, a(e).code, nS(e));
 			}), this.backoffs.delete(n);
 		} catch {
 			this.backOff(n);
@@ -13577,9 +13603,9 @@ var eS = /* @__PURE__ */ new Set([
 		};
 		this.backoffs.set(e, t), t.timer = setTimeout(() => {
 			t.timer = null, this.store.list().then((e) => this.adopt(e), () => this.backOff(e));
-		}, Ob(t.failures++));
+		}, jb(t.failures++));
 	}
-}, rS = class {
+}, oS = class {
 	transport;
 	constructor(e) {
 		this.transport = e;
@@ -13608,17 +13634,17 @@ var eS = /* @__PURE__ */ new Set([
 			if (!Z(e, "not_found")) throw e;
 		});
 	}
-}, iS = new Map("髙高 﨑崎 嵜崎 碕崎 𠮷吉 濵浜 濱浜 邊辺 邉辺 齋斉 齊斉 斎斉 嶋島 嶌島 冨富 峯峰 舘館 桒桑 栁柳 槇槙 籔薮 藪薮\n檜桧 曾曽 埜野 淵渕 德徳 瀨瀬 賴頼 黑黒 龍竜 瀧滝 澤沢 廣広 國国 櫻桜 眞真 惠恵 榮栄 條条 萬万 與与 壽寿 豐豊\n藏蔵 龜亀 關関 鹽塩 橫横 淺浅 增増 淸清 靑青 寬寛 來来 彌弥 禮礼 實実 將将 晉晋 亞亜 惡悪 壓圧 圍囲 爲為 醫医\n壹壱 稻稲 飮飲 隱隠 營営 衞衛 驛駅 圓円 緣縁 艷艶 應応 歐欧 毆殴 奧奥 溫温 穩穏 假仮 價価 畫画 會会 繪絵 壞壊\n懷懐 擴拡 殼殻 覺覚 學学 嶽岳 樂楽 渴渇 卷巻 陷陥 勸勧 歡歓 觀観 巖巌 顏顔 氣気 歸帰 僞偽 戲戯 犧犠 舊旧 據拠\n擧挙 虛虚 峽峡 挾挟 狹狭 鄕郷 曉暁 區区 驅駆 勳勲 薰薫 徑径 莖茎 揭掲 溪渓 經経 螢蛍 輕軽 繼継 鷄鶏 藝芸 擊撃\n缺欠 硏研 縣県 儉倹 劍剣 險険 圈圏 檢検 獻献 權権 顯顕 驗験 嚴厳 效効 恆恒 黃黄 鑛鉱 號号 碎砕 濟済 劑剤 雜雑\n參参 棧桟 蠶蚕 慘惨 贊賛 殘残 絲糸 齒歯 兒児 辭辞 濕湿 寫写 舍舎 釋釈 收収 從従 澁渋 獸獣 縱縦 肅粛 處処 緖緒\n敍叙 稱称 涉渉 燒焼 證証 奬奨 狀状 乘乗 淨浄 剩剰 疊畳 繩縄 壤壌 孃嬢 讓譲 釀醸 觸触 囑嘱 寢寝 愼慎 盡尽 圖図\n粹粋 醉酔 穗穂 隨随 髓髄 樞枢 數数 聲声 靜静 竊窃 攝摂 專専 戰戦 踐践 錢銭 潛潜 纖繊 禪禅 雙双 壯壮 爭争 莊荘\n搜捜 插挿 巢巣 裝装 總総 騷騒 臟臓 卽即 屬属 續続 墮堕 對対 體体 帶帯 滯滞 臺台 擇択 擔担 單単 膽胆 團団 斷断\n彈弾 遲遅 癡痴 蟲虫 晝昼 鑄鋳 廳庁 徵徴 聽聴 鎭鎮 遞逓 鐵鉄 點点 轉転 傳伝 燈灯 當当 黨党 盜盗 鬭闘 獨独 讀読\n屆届 貳弐 惱悩 腦脳 霸覇 拜拝 廢廃 賣売 麥麦 發発 髮髪 拔抜 晚晩 蠻蛮 祕秘 甁瓶 拂払 佛仏 倂併 竝並 變変 辨弁\n瓣弁 辯弁 步歩 舖舗 寶宝 沒没 飜翻 每毎 滿満 默黙 譯訳 藥薬 豫予 餘余 譽誉 搖揺 樣様 謠謡 遙遥 亂乱 覽覧 兩両\n獵猟 綠緑 淚涙 壘塁 勵励 戾戻 靈霊 齡齢 曆暦 歷歴 戀恋 鍊錬 爐炉 勞労 郞郎 樓楼 錄録 灣湾 內内 戶戸 吳呉 彥彦\n產産 歲歳 稅税 說説 悅悦 尙尚 聰聡 鷗鴎 凜凛 堯尭 剝剥 頰頬 塡填 𠮟叱\nぁあ ぃい ぅう ぇえ ぉお ゎわ ゕか ゖけ ぢじ づず ゐい ゑえ ςσ ёе øo łl đd ıi ’'".split(/\s/).map((e) => [...e])), aS = /[\u0300-\u036f]|[\u200b-\u200d]|\p{Variation_Selector}|\p{Emoji_Modifier}/u, oS = 96, sS = 4, cS = "(?:[わもがら]?[いきぎしちびみりえけげせてべめれ]|っ)", lS = RegExp(`(\\p{Script=Han})(${cS}?)`, "gu"), uS = "에서는 에서 에게 에는 으로 까지 부터 은 는 을 를 에".split(" "), dS = RegExp(`(?<=..)(?:${uS.join("|")})$`, "u");
-function fS(e) {
-	if (aS.test(e)) return "";
+}, sS = new Map("髙高 﨑崎 嵜崎 碕崎 𠮷吉 濵浜 濱浜 邊辺 邉辺 齋斉 齊斉 斎斉 嶋島 嶌島 冨富 峯峰 舘館 桒桑 栁柳 槇槙 籔薮 藪薮\n檜桧 曾曽 埜野 淵渕 德徳 瀨瀬 賴頼 黑黒 龍竜 瀧滝 澤沢 廣広 國国 櫻桜 眞真 惠恵 榮栄 條条 萬万 與与 壽寿 豐豊\n藏蔵 龜亀 關関 鹽塩 橫横 淺浅 增増 淸清 靑青 寬寛 來来 彌弥 禮礼 實実 將将 晉晋 亞亜 惡悪 壓圧 圍囲 爲為 醫医\n壹壱 稻稲 飮飲 隱隠 營営 衞衛 驛駅 圓円 緣縁 艷艶 應応 歐欧 毆殴 奧奥 溫温 穩穏 假仮 價価 畫画 會会 繪絵 壞壊\n懷懐 擴拡 殼殻 覺覚 學学 嶽岳 樂楽 渴渇 卷巻 陷陥 勸勧 歡歓 觀観 巖巌 顏顔 氣気 歸帰 僞偽 戲戯 犧犠 舊旧 據拠\n擧挙 虛虚 峽峡 挾挟 狹狭 鄕郷 曉暁 區区 驅駆 勳勲 薰薫 徑径 莖茎 揭掲 溪渓 經経 螢蛍 輕軽 繼継 鷄鶏 藝芸 擊撃\n缺欠 硏研 縣県 儉倹 劍剣 險険 圈圏 檢検 獻献 權権 顯顕 驗験 嚴厳 效効 恆恒 黃黄 鑛鉱 號号 碎砕 濟済 劑剤 雜雑\n參参 棧桟 蠶蚕 慘惨 贊賛 殘残 絲糸 齒歯 兒児 辭辞 濕湿 寫写 舍舎 釋釈 收収 從従 澁渋 獸獣 縱縦 肅粛 處処 緖緒\n敍叙 稱称 涉渉 燒焼 證証 奬奨 狀状 乘乗 淨浄 剩剰 疊畳 繩縄 壤壌 孃嬢 讓譲 釀醸 觸触 囑嘱 寢寝 愼慎 盡尽 圖図\n粹粋 醉酔 穗穂 隨随 髓髄 樞枢 數数 聲声 靜静 竊窃 攝摂 專専 戰戦 踐践 錢銭 潛潜 纖繊 禪禅 雙双 壯壮 爭争 莊荘\n搜捜 插挿 巢巣 裝装 總総 騷騒 臟臓 卽即 屬属 續続 墮堕 對対 體体 帶帯 滯滞 臺台 擇択 擔担 單単 膽胆 團団 斷断\n彈弾 遲遅 癡痴 蟲虫 晝昼 鑄鋳 廳庁 徵徴 聽聴 鎭鎮 遞逓 鐵鉄 點点 轉転 傳伝 燈灯 當当 黨党 盜盗 鬭闘 獨独 讀読\n屆届 貳弐 惱悩 腦脳 霸覇 拜拝 廢廃 賣売 麥麦 發発 髮髪 拔抜 晚晩 蠻蛮 祕秘 甁瓶 拂払 佛仏 倂併 竝並 變変 辨弁\n瓣弁 辯弁 步歩 舖舗 寶宝 沒没 飜翻 每毎 滿満 默黙 譯訳 藥薬 豫予 餘余 譽誉 搖揺 樣様 謠謡 遙遥 亂乱 覽覧 兩両\n獵猟 綠緑 淚涙 壘塁 勵励 戾戻 靈霊 齡齢 曆暦 歷歴 戀恋 鍊錬 爐炉 勞労 郞郎 樓楼 錄録 灣湾 內内 戶戸 吳呉 彥彦\n產産 歲歳 稅税 說説 悅悦 尙尚 聰聡 鷗鴎 凜凛 堯尭 剝剥 頰頬 塡填 𠮟叱\nぁあ ぃい ぅう ぇえ ぉお ゎわ ゕか ゖけ ぢじ づず ゐい ゑえ ςσ ёе øo łl đd ıi ’'".split(/\s/).map((e) => [...e])), cS = /[\u0300-\u036f]|[\u200b-\u200d]|\p{Variation_Selector}|\p{Emoji_Modifier}/u, lS = 96, uS = 4, dS = "(?:[わもがら]?[いきぎしちびみりえけげせてべめれ]|っ)", fS = RegExp(`(\\p{Script=Han})(${dS}?)`, "gu"), pS = "에서는 에서 에게 에는 으로 까지 부터 은 는 을 를 에".split(" "), mS = RegExp(`(?<=..)(?:${pS.join("|")})$`, "u");
+function hS(e) {
+	if (cS.test(e)) return "";
 	let t = /\p{Script=Latin}/u.test(e) ? [...e.normalize("NFD")][0] : e;
-	return /[ァ-ヶ]/.test(t) && (t = String.fromCharCode(t.charCodeAt(0) - oS)), iS.get(t) ?? t.replace("ß", "ss");
+	return /[ァ-ヶ]/.test(t) && (t = String.fromCharCode(t.charCodeAt(0) - lS)), sS.get(t) ?? t.replace("ß", "ss");
 }
-var pS = (e) => e.toLowerCase().replace(/\P{ASCII}/gu, fS);
-function mS(e) {
+var gS = (e) => e.toLowerCase().replace(/\P{ASCII}/gu, hS);
+function _S(e) {
 	let t = "", n = "", r = [];
 	for (let { 0: i, 1: a, index: o } of e.matchAll(/([ケヶ](?=[月所国年]))|ヴ[ァィェォアイエオ]|[^]/gu)) {
-		let e = a ? "か" : pS(i).replace(/ゔ(.?)/, (e, t) => "ばびぶべぼ"["あいうえお".indexOf(t || "う")]);
+		let e = a ? "か" : gS(i).replace(/ゔ(.?)/, (e, t) => "ばびぶべぼ"["あいうえお".indexOf(t || "う")]);
 		for (e === "々" && n || (n = e), t += n; r.length < t.length;) r.push(o);
 	}
 	return {
@@ -13626,12 +13652,12 @@ function mS(e) {
 		offsets: [...r, e.length]
 	};
 }
-function hS(e) {
-	let t = e.replace(dS, "");
-	return t.length >= sS && (t = t.replace(/(?<!^|\p{Script=Han}.?)(\p{Script=Hiragana})ー?/gu, "$1ー?")), (e.match(lS)?.length ?? 0) < 2 ? t : t.replace(lS, (e, n, r, i) => r ? `${n}(?:[わもがら]?${r.at(-1)})?` : i + e.length < t.length ? `${n}${cS}?` : n);
+function vS(e) {
+	let t = e.replace(mS, "");
+	return t.length >= uS && (t = t.replace(/(?<!^|\p{Script=Han}.?)(\p{Script=Hiragana})ー?/gu, "$1ー?")), (e.match(fS)?.length ?? 0) < 2 ? t : t.replace(fS, (e, n, r, i) => r ? `${n}(?:[わもがら]?${r.at(-1)})?` : i + e.length < t.length ? `${n}${dS}?` : n);
 }
 // src/lib/messaging/localquery.ts
-var gS = 3, _S = 7, vS = 4, yS = 7, bS = `${[
+var yS = 3, bS = 7, xS = 4, SS = 7, CS = `${[
 	"Han",
 	"Hiragana",
 	"Katakana",
@@ -13640,30 +13666,30 @@ var gS = 3, _S = 7, vS = 4, yS = 7, bS = `${[
 	"Lao",
 	"Khmer",
 	"Myanmar"
-].map((e) => `\\p{Script=${e}}`).join("")}\\u30fc`, xS = `(?:(?![${bS}])[\\p{L}\\p{Nd}]\\p{M}*)`, SS = "\\p{So}[\\p{Variation_Selector}\\p{Emoji_Modifier}\\u{e0020}-\\u{e007f}]*", CS = new RegExp([
-	`([${bS}][${bS}\\p{Variation_Selector}\\u200b]*)`,
+].map((e) => `\\p{Script=${e}}`).join("")}\\u30fc`, wS = `(?:(?![${CS}])[\\p{L}\\p{Nd}]\\p{M}*)`, TS = "\\p{So}[\\p{Variation_Selector}\\p{Emoji_Modifier}\\u{e0020}-\\u{e007f}]*", ES = new RegExp([
+	`([${CS}][${CS}\\p{Variation_Selector}\\u200b]*)`,
 	"[1-9]\\d{0,2}(?:,\\d{3})+\\b",
 	"[A-Za-z](?:\\+\\+|#)",
-	`${xS}+(?:['\\u2019]${xS}+)*`,
+	`${wS}+(?:['\\u2019]${wS}+)*`,
 	"\\p{Regional_Indicator}{2}",
-	`${SS}(?:\\u200d${SS})*`
-].join("|"), "gu"), wS = /,|(?<=\d)(?=[^\d,])|(?<=[^\d,])(?=\d)|(?<!\p{Lu})(?=\p{Lu})|(?=\p{Lu}\p{Ll})(?!.s$)/u, TS = /\[([^[\]]+)\]\(((?:https?:\/\/|mailto:)(?:[^\s()]|\([^\s()]*\))+)\)/g, ES = (e) => [e.replace(TS, "$1"), ...Array.from(e.matchAll(TS), (e) => e[2])].join("\n"), DS = RegExp(`(?<=[${bS}])(?:[*\`]|~~)+(?=[${bS}])`, "gu"), OS = (e) => ES(e.replace(/<@[^\s<>]+>|™/g, " ").normalize("NFKC")).replace(DS, ""), kS = (e) => pS(e.replaceAll(",", "")), AS = (e) => e.length >= _S && /^\d*[a-f][\da-f]*$/.test(e);
-function jS(e) {
-	return [...e.matchAll(CS)].map(({ 0: e, 1: t, index: n }) => ({
+	`${TS}(?:\\u200d${TS})*`
+].join("|"), "gu"), DS = /,|(?<=\d)(?=[^\d,])|(?<=[^\d,])(?=\d)|(?<!\p{Lu})(?=\p{Lu})|(?=\p{Lu}\p{Ll})(?!.s$)/u, OS = /\[([^[\]]+)\]\(((?:https?:\/\/|mailto:)(?:[^\s()]|\([^\s()]*\))+)\)/g, kS = (e) => [e.replace(OS, "$1"), ...Array.from(e.matchAll(OS), (e) => e[2])].join("\n"), AS = RegExp(`(?<=[${CS}])(?:[*\`]|~~)+(?=[${CS}])`, "gu"), jS = (e) => kS(e.replace(/<@[^\s<>]+>|™/g, " ").normalize("NFKC")).replace(AS, ""), MS = (e) => gS(e.replaceAll(",", "")), NS = (e) => e.length >= bS && /^\d*[a-f][\da-f]*$/.test(e);
+function PS(e) {
+	return [...e.matchAll(ES)].map(({ 0: e, 1: t, index: n }) => ({
 		written: e,
 		start: n,
 		end: n + e.length,
 		isRun: !!t
 	}));
 }
-function MS(e, t) {
+function FS(e, t) {
 	let n = 0;
 	return t.flatMap(({ end: r, isRun: i }, a) => {
 		let o = t[a + 1];
 		if (o && !i && !o.isRun && /^[-\u2010\u2212]$/.test(e.slice(r, o.start))) return [];
 		let s = t.slice(n, a + 1);
-		if (n = a + 1, i || s.length > vS) return [];
-		let c = s.map((e) => kS(e.written)).join("-"), l = c.replace(/['-]/g, ""), u = /'(?:d|ll)$/.test(c) || /\d-\d/.test(c) && l.length < yS;
+		if (n = a + 1, i || s.length > xS) return [];
+		let c = s.map((e) => MS(e.written)).join("-"), l = c.replace(/['-]/g, ""), u = /'(?:d|ll)$/.test(c) || /\d-\d/.test(c) && l.length < SS;
 		return l === c || u ? [] : [{
 			written: l,
 			start: s[0].start,
@@ -13672,46 +13698,46 @@ function MS(e, t) {
 		}];
 	});
 }
-function NS({ written: e, start: t }, n) {
-	return !n || n.isRun || n.end !== t ? !1 : uS.includes(e) || /^[이가의와과도로만]$/.test(e) && /[^\d,]/.test(n.written);
+function IS({ written: e, start: t }, n) {
+	return !n || n.isRun || n.end !== t ? !1 : pS.includes(e) || /^[이가의와과도로만]$/.test(e) && /[^\d,]/.test(n.written);
 }
-function PS(e) {
-	return OS(e).split(/["“”„]/).flatMap((e, t) => {
-		let n = [], r = jS(e);
+function LS(e) {
+	return jS(e).split(/["“”„]/).flatMap((e, t) => {
+		let n = [], r = PS(e);
 		for (let [i, a] of r.entries()) {
 			let o = {
 				...a,
 				exact: t % 2 == 1,
 				prefix: e[a.end] === "*"
 			}, s = r[i - 1];
-			s && (o.exact || !s.isRun && !o.isRun && /^[^\s,;、。]+$/.test(e.slice(s.end, o.start))) ? n.at(-1).push(o) : NS(a, s) || n.push([o]);
+			s && (o.exact || !s.isRun && !o.isRun && /^[^\s,;、。]+$/.test(e.slice(s.end, o.start))) ? n.at(-1).push(o) : IS(a, s) || n.push([o]);
 		}
-		let i = MS(e, r);
+		let i = FS(e, r);
 		return n.map((e) => ({
 			terms: e,
 			joined: i.find(({ start: t, end: n }) => t === e[0].start && n === e.at(-1).end)?.written
 		}));
 	});
 }
-function FS({ written: e, exact: t, prefix: n }) {
-	let r = kS(e), i = !t && /^[\p{L}\p{Nd}]/u.test(r) && r.length >= (/^\d+$/.test(r) ? _S : gS), a = (e) => e.startsWith(r) && (n || i && (AS(e) || !/^\d\d/.test(e.slice(r.length - 1))));
+function RS({ written: e, exact: t, prefix: n }) {
+	let r = MS(e), i = !t && /^[\p{L}\p{Nd}]/u.test(r) && r.length >= (/^\d+$/.test(r) ? bS : yS), a = (e) => e.startsWith(r) && (n || i && (NS(e) || !/^\d\d/.test(e.slice(r.length - 1))));
 	return (e) => {
-		let n = kS(e.written);
+		let n = MS(e.written);
 		if (e.isRun || !n.includes(r)) return [];
-		let i = AS(n) ? [n] : e.written.split(wS).map(kS);
+		let i = NS(n) ? [n] : e.written.split(DS).map(MS);
 		return n === r || !t && i.includes(r) || i.some((e, t) => a(i.slice(t).join(""))) ? [[e.start, e.end]] : [];
 	};
 }
-function IS({ written: e, exact: t, prefix: n }, r, i) {
-	let a = mS(e).folded, o = RegExp((r ? "^" : "") + (t ? a : hS(a)) + (i && !n ? "$" : ""), "gu");
+function zS({ written: e, exact: t, prefix: n }, r, i) {
+	let a = _S(e).folded, o = RegExp((r ? "^" : "") + (t ? a : vS(a)) + (i && !n ? "$" : ""), "gu");
 	return (e) => {
 		if (!e.isRun) return [];
-		let { folded: t, offsets: n } = mS(e.written);
+		let { folded: t, offsets: n } = _S(e.written);
 		return [...t.matchAll(o)].map(({ 0: t, index: r }) => [e.start + n[r], e.start + n[r + t.length]]);
 	};
 }
-function LS(e) {
-	let t = e.map((t, n) => t.isRun ? IS(t, n > 0, n < e.length - 1) : FS(t));
+function BS(e) {
+	let t = e.map((t, n) => t.isRun ? zS(t, n > 0, n < e.length - 1) : RS(t));
 	return (n, r) => r.slice(e.length - 1).flatMap((e, i) => {
 		let a = [];
 		for (let [e, o] of t.entries()) {
@@ -13722,41 +13748,41 @@ function LS(e) {
 		return a.map((e) => n.slice(...e));
 	});
 }
-function RS({ terms: e, joined: t }, n, r) {
+function VS({ terms: e, joined: t }, n, r) {
 	let i = e[0];
 	if (i.exact || !t && e.length > 1) return [];
-	let a = t ?? kS(i.written);
-	return (t ? [...r, ...n] : r).filter(({ written: e }) => [a, `${a}s`].includes(kS(e)));
+	let a = t ?? MS(i.written);
+	return (t ? [...r, ...n] : r).filter(({ written: e }) => [a, `${a}s`].includes(MS(e)));
 }
-function zS(e) {
-	let t = PS(e).map((e) => ({
+function HS(e) {
+	let t = LS(e).map((e) => ({
 		...e,
-		findMatches: LS(e.terms)
+		findMatches: BS(e.terms)
 	}));
 	return (e) => {
-		let n = OS(e), r = jS(n), i = MS(n, r), a = t.map((e) => e.findMatches(n, r).concat(RS(e, r, i).map(({ start: e, end: t }) => n.slice(e, t))));
+		let n = jS(e), r = PS(n), i = FS(n, r), a = t.map((e) => e.findMatches(n, r).concat(VS(e, r, i).map(({ start: e, end: t }) => n.slice(e, t))));
 		return a.length > 0 && a.every((e) => e.length > 0) ? [...new Set(a.flat())] : null;
 	};
 }
 // src/lib/messaging/search.ts
-var BS = 1024, VS = 50;
-async function HS(e, t, n) {
+var US = 1024, WS = 50;
+async function GS(e, t, n) {
 	let { text: r, limit: a = 20 } = n;
-	if (new TextEncoder().encode(r).length > BS) throw new i("too_large", `a query has at most ${BS} bytes`);
-	if (!Number.isInteger(a) || a < 1 || a > VS) throw new i("bad_request", `limit must be 1 to ${VS}`);
+	if (new TextEncoder().encode(r).length > US) throw new i("too_large", `a query has at most ${US} bytes`);
+	if (!Number.isInteger(a) || a < 1 || a > WS) throw new i("bad_request", `limit must be 1 to ${WS}`);
 	if (n.before && Number.isNaN(new Date(n.before).getTime())) throw new i("bad_request", "before is not a valid time");
-	if (t.some(({ id: e, info: t }) => e === n.space && t.host)) return WS(t, n, a);
+	if (t.some(({ id: e, info: t }) => e === n.space && t.host)) return qS(t, n, a);
 	try {
-		if ((await e.list()).includes("search")) return await US(e, t, {
+		if ((await e.list()).includes("search")) return await KS(e, t, {
 			...n,
 			limit: a
 		});
 	} catch (e) {
 		if (!Z(e, "no_consent")) throw e;
 	}
-	return WS(t, n, a);
+	return qS(t, n, a);
 }
-async function US(e, t, { text: n, space: r, sender: i, before: a, limit: o, aliases: s }) {
+async function KS(e, t, { text: n, space: r, sender: i, before: a, limit: o, aliases: s }) {
 	let c = await e.call("search", "query", {
 		text: n,
 		space: r,
@@ -13780,8 +13806,8 @@ async function US(e, t, { text: n, space: r, sender: i, before: a, limit: o, ali
 		...c.indexing && { indexing: !0 }
 	};
 }
-function WS(e, t, n) {
-	let r = t.before ? new Date(t.before).getTime() : Infinity, i = zS(t.text), a = [];
+function qS(e, t, n) {
+	let r = t.before ? new Date(t.before).getTime() : Infinity, i = HS(t.text), a = [];
 	for (let n of e.filter(({ id: e }) => !t.space || e === t.space)) for (let e of n.listLoaded()) {
 		let { content: o, sender: s, created: c, webhook: l } = e;
 		if (!o || c.getTime() >= r || t.sender && s !== t.sender) continue;
@@ -13808,10 +13834,13 @@ function WS(e, t, n) {
 	};
 }
 // src/lib/messaging/servicechannel.ts
-var GS = 429e5, KS = class {
+var JS = 429e5, YS = {
+	assistant: "summarizer",
+	caldav: "caldav"
+}, XS = class {
 	services;
 	scope;
-	channel = null;
+	channels = /* @__PURE__ */ new Map();
 	constructor(e, t) {
 		this.scope = t, this.services = e;
 	}
@@ -13823,22 +13852,24 @@ var GS = 429e5, KS = class {
 		return Q(() => r().catch((e) => Z(e, "stale_channel") ? r() : Promise.reject(e)));
 	}
 	async attempt(e, t, n) {
-		let { transport: r, backend: { keyring: a, account: o } } = this.services, s = this.channel ??= this.createChannel(), c = () => {
-			this.channel === s && (this.channel = null);
-		}, { resource: l, key: u, createdAt: d } = await s.catch((e) => {
-			throw c(), e;
+		let { transport: r, backend: { keyring: a, account: o } } = this.services, s = YS[e], c = this.channels.get(s) ?? this.createChannel(s);
+		this.channels.set(s, c);
+		let l = () => {
+			this.channels.get(s) === c && this.channels.delete(s);
+		}, { resource: u, key: d, createdAt: f } = await c.catch((e) => {
+			throw l(), e;
 		});
 		try {
-			let s = Date.now() - d;
-			if (s < 0 || s > GS) throw new i("stale_channel");
-			let c = ss(), f = {
+			let s = Date.now() - f;
+			if (s < 0 || s > JS) throw new i("stale_channel");
+			let c = ss(), l = {
 				scope: this.scope,
-				resource: l,
-				key: u,
+				resource: u,
+				key: d,
 				sender: o,
 				message: `${e}/${c}`
 			}, p = await a.seal({
-				...f,
+				...l,
 				purpose: "request"
 			}, {
 				operation: t,
@@ -13848,31 +13879,32 @@ var GS = 429e5, KS = class {
 				id: c,
 				content: p
 			}), h = await a.open({
-				...f,
+				...l,
 				purpose: "response"
 			}, {
-				key: u,
+				key: d,
 				data: m
 			});
 			if (!h) throw new i("sealed", `the response of ${e} fails authentication`);
 			if (h.error) throw new i(h.error.code ?? "internal", h.error.detail);
 			return h.output;
 		} catch (e) {
-			throw Z(e, "stale_channel") && c(), e;
+			throw Z(e, "stale_channel") && l(), e;
 		}
 	}
-	async createChannel() {
-		let { uri: e, currentKeyUri: t = "" } = await this.services.backend.kms.createResource({
+	async createChannel(e) {
+		let { uri: t, currentKeyUri: n = "" } = await this.services.backend.kms.createResource({
 			moderated: !0,
-			count: 1
+			count: 1,
+			reservedFor: e
 		});
 		return {
-			resource: e,
-			key: t,
+			resource: t,
+			key: n,
 			createdAt: Date.now()
 		};
 	}
-}, qS = "/events", JS = 2e4, YS = 3e4, XS = class {
+}, ZS = "/events", QS = 2e4, $S = 3e4, eC = class {
 	url;
 	transport;
 	listener;
@@ -13883,7 +13915,7 @@ var GS = 429e5, KS = class {
 	failures = 0;
 	ready = !1;
 	constructor(e, t, n) {
-		this.url = e.replace(/^http/, "ws") + db + qS, this.transport = t, this.listener = n;
+		this.url = e.replace(/^http/, "ws") + mb + ZS, this.transport = t, this.listener = n;
 	}
 	get connected() {
 		return this.ready;
@@ -13891,7 +13923,7 @@ var GS = 429e5, KS = class {
 	connect() {
 		this.close();
 		let e = new WebSocket(this.url, "sotto.messaging.v1");
-		this.socket = e, e.onopen = () => void this.authenticate(null), e.onclose = () => this.reconnectLater(), e.onmessage = ({ data: e }) => this.handleEvent(JSON.parse(e)), this.schedule(JS, () => this.reconnectLater());
+		this.socket = e, e.onopen = () => void this.authenticate(null), e.onclose = () => this.reconnectLater(), e.onmessage = ({ data: e }) => this.handleEvent(JSON.parse(e)), this.schedule(QS, () => this.reconnectLater());
 	}
 	send(e) {
 		this.ready && this.socket?.send(JSON.stringify(e));
@@ -13908,12 +13940,12 @@ var GS = 429e5, KS = class {
 		clearTimeout(this.timer), this.timer = setTimeout(t, e);
 	}
 	reconnectLater() {
-		this.close(), this.schedule(Ob(this.failures++), () => this.connect()), this.listener.disconnected();
+		this.close(), this.schedule(jb(this.failures++), () => this.connect()), this.listener.disconnected();
 	}
 	async authenticate(e) {
 		let { socket: t } = this;
-		this.schedule(JS, () => this.reconnectLater());
-		let n = await this.transport.authorize("GET", qS, e).catch(() => null);
+		this.schedule(QS, () => this.reconnectLater());
+		let n = await this.transport.authorize("GET", ZS, e).catch(() => null);
 		if (t === this.socket) {
 			if (!n) return this.reconnectLater();
 			this.authorization = n.authorization, t?.send(JSON.stringify({
@@ -13924,19 +13956,19 @@ var GS = 429e5, KS = class {
 		}
 	}
 	handleEvent(e) {
-		if (e.type === "refused") return e.error.code !== "unauthorized" && e.error.code !== "use_dpop_nonce" ? this.reconnectLater() : this.schedule(Ob(this.failures++), () => void this.authenticate({
+		if (e.type === "refused") return e.error.code !== "unauthorized" && e.error.code !== "use_dpop_nonce" ? this.reconnectLater() : this.schedule(jb(this.failures++), () => void this.authenticate({
 			authorization: this.authorization,
 			nonce: e.nonce ?? ""
 		}));
 		if (e.type !== "ready") return this.listener.received(e);
-		if (this.failures = 0, this.schedule(YS, () => void this.authenticate(null)), !this.ready) {
+		if (this.failures = 0, this.schedule($S, () => void this.authenticate(null)), !this.ready) {
 			this.ready = !0;
 			for (let e of this.standing.values()) this.send(e);
 			this.listener.connected();
 		}
 	}
-}, ZS = 2e3;
-function QS({ floor: e, expired: t, messages: n }, { thread: r, before: i, after: a, limit: o }) {
+}, tC = 2e3;
+function nC({ floor: e, expired: t, messages: n }, { thread: r, before: i, after: a, limit: o }) {
 	let s = n.filter((e) => e.thread === r && e.sequence > a && (!i || e.sequence < i)), c = e <= Math.max(r && t, r, a);
 	return a ? c ? {
 		messages: s.slice(0, o),
@@ -13946,14 +13978,14 @@ function QS({ floor: e, expired: t, messages: n }, { thread: r, before: i, after
 		more: !c || s.length > o
 	} : void 0;
 }
-function $S(e, t) {
+function rC(e, t) {
 	let n = e.messages.filter((e) => e.sequence === t);
 	return n.length > 0 ? {
 		messages: n,
 		more: !1
 	} : void 0;
 }
-function eC(e, t) {
+function iC(e, t) {
 	let n = (e) => JSON.stringify([
 		e.content,
 		e.deleted,
@@ -13962,7 +13994,7 @@ function eC(e, t) {
 	]);
 	return t?.id === e.id ? t.version > e.version || t.version === e.version && n(t) === n(e) : !1;
 }
-var tC = class {
+var aC = class {
 	isRestored = !1;
 	hasFetched = !1;
 	generation = 0;
@@ -13975,13 +14007,13 @@ var tC = class {
 	}
 	async load(e, t) {
 		return this.source ? (this.isRestored || !this.source.isConnected ? await this.readPage(t) : void 0) || (this.hasFetched = !0, new Promise((n, r) => {
-			let i = setTimeout(() => void this.readPage(t).then((e) => e && n(e)), ZS);
+			let i = setTimeout(() => void this.readPage(t).then((e) => e && n(e)), tC);
 			e().then(n, r).finally(() => clearTimeout(i));
 		})) : e();
 	}
 	async verify(e) {
 		if (this.floor === Infinity) return [];
-		let { messages: t, more: n } = await e(this.floor), r = new Map(t.map((e) => [e.sequence, e])), i = !n && [...this.unverified.values()].every((e) => eC(e, r.get(e.sequence)));
+		let { messages: t, more: n } = await e(this.floor), r = new Map(t.map((e) => [e.sequence, e])), i = !n && [...this.unverified.values()].every((e) => iC(e, r.get(e.sequence)));
 		return this.unverified.clear(), this.floor = Infinity, i ? t : null;
 	}
 	async readPage(e) {
@@ -13990,32 +14022,32 @@ var tC = class {
 		for (let e of n?.messages ?? []) this.unverified.set(e.sequence, e);
 		return n;
 	}
-}, nC = 6e5;
-async function rC({ signal: e, waiting: t }, n) {
+}, oC = 6e5;
+async function sC({ signal: e, waiting: t }, n) {
 	for (let r = 0; !e.aborted; r++) try {
-		let r = await n(AbortSignal.any([e, AbortSignal.timeout(nC)]));
+		let r = await n(AbortSignal.any([e, AbortSignal.timeout(oC)]));
 		return t?.(!1), r;
 	} catch (n) {
 		if (e.aborted) break;
-		if (!Db(n)) throw n;
-		t?.(!0), await new Promise((e) => setTimeout(e, Ob(r)));
+		if (!Ab(n)) throw n;
+		t?.(!0), await new Promise((e) => setTimeout(e, jb(r)));
 	}
 	throw new i("cancelled");
 }
-var iC = class {
+var cC = class {
 	transport;
 	path;
 	constructor(e, t) {
 		this.transport = e, this.path = `/spaces/${t}/files`;
 	}
 	async store(e, t, n, r) {
-		let a = `${this.path}/${e.id}`, { received: o } = await rC(n, () => this.transport.attempt("PUT", a, { size: e.size }));
+		let a = `${this.path}/${e.id}`, { received: o } = await sC(n, () => this.transport.attempt("PUT", a, { size: e.size }));
 		for (let s = o;; s++) {
-			if (r?.(Math.min(e.size, s * cx)), s >= dx(e.size)) return;
-			let o = await t.slice(s * cx, (s + 1) * cx).arrayBuffer().catch((e) => {
+			if (r?.(Math.min(e.size, s * dx)), s >= mx(e.size)) return;
+			let o = await t.slice(s * dx, (s + 1) * dx).arrayBuffer().catch((e) => {
 				throw new i("file_unreadable", String(e));
-			}), c = await Sx(e, s, o);
-			await rC(n, (e) => this.transport.fetch("PUT", `${a}/chunks/${s}`, {
+			}), c = await Tx(e, s, o);
+			await sC(n, (e) => this.transport.fetch("PUT", `${a}/chunks/${s}`, {
 				body: c,
 				signal: e,
 				headers: { "content-type": "application/octet-stream" }
@@ -14023,27 +14055,27 @@ var iC = class {
 		}
 	}
 	async fetch(e, t, n) {
-		let r = await rC(n, async (n) => (await this.transport.fetch("GET", `${this.path}/${e.id}/chunks/${t}`, { signal: n })).arrayBuffer().catch((e) => {
+		let r = await sC(n, async (n) => (await this.transport.fetch("GET", `${this.path}/${e.id}/chunks/${t}`, { signal: n })).arrayBuffer().catch((e) => {
 			throw new i("network", String(e));
 		}));
-		return Cx(e, t, new Uint8Array(r));
+		return Ex(e, t, new Uint8Array(r));
 	}
 	async discard(e) {
 		await this.transport.call("DELETE", `${this.path}/${e.id}`).catch(() => {});
 	}
-}, aC = "image/jpeg", oC = 640, sC = .8, cC = 50 << 20;
-async function lC(e) {
-	if (!/^image\/(jpeg|png|gif|webp|avif|bmp|heic)$/.test(e.type) || e.size > cC) return null;
+}, lC = "image/jpeg", uC = 640, dC = .8, fC = 50 << 20;
+async function pC(e) {
+	if (!/^image\/(jpeg|png|gif|webp|avif|bmp|heic)$/.test(e.type) || e.size > fC) return null;
 	let t;
 	try {
 		t = await createImageBitmap(e);
-		let n = Math.min(1, oC / Math.max(t.width, t.height)), [r, i] = [Math.max(1, Math.round(t.width * n)), Math.max(1, Math.round(t.height * n))], a = new OffscreenCanvas(r, i), o = a.getContext("2d");
+		let n = Math.min(1, uC / Math.max(t.width, t.height)), [r, i] = [Math.max(1, Math.round(t.width * n)), Math.max(1, Math.round(t.height * n))], a = new OffscreenCanvas(r, i), o = a.getContext("2d");
 		return o.fillStyle = "#fff", o.fillRect(0, 0, r, i), o.imageSmoothingQuality = "high", o.drawImage(t, 0, 0, r, i), {
 			width: r,
 			height: i,
 			image: await a.convertToBlob({
-				type: aC,
-				quality: sC
+				type: lC,
+				quality: dC
 			})
 		};
 	} catch {
@@ -14052,7 +14084,7 @@ async function lC(e) {
 		t?.close();
 	}
 }
-function uC(e) {
+function mC(e) {
 	let t = new DataView(e.buffer, e.byteOffset, e.byteLength);
 	if (e.length < 2 || t.getUint16(0) !== 65496) return null;
 	for (let n = 2; n + 9 <= e.length; n += 2 + t.getUint16(n + 2)) {
@@ -14071,7 +14103,7 @@ function uC(e) {
 	return null;
 }
 // src/lib/messaging/documentpreview.ts
-var dC = 3, fC = 20, pC = class extends EventTarget {
+var hC = 3, gC = 20, _C = class extends EventTarget {
 	transport;
 	space;
 	cache = /* @__PURE__ */ new Map();
@@ -14084,25 +14116,25 @@ var dC = 3, fC = 20, pC = class extends EventTarget {
 	async fetchPages(e) {
 		let t = this.cache.get(e.id);
 		if (t) return t;
-		let n = await jx(await crypto.subtle.importKey("raw", b(e.key), "HKDF", !1, ["deriveKey"])), r = [];
-		for (let t = 1; r.length < Math.min(t, dC);) {
+		let n = await Px(await crypto.subtle.importKey("raw", b(e.key), "HKDF", !1, ["deriveKey"])), r = [];
+		for (let t = 1; r.length < Math.min(t, hC);) {
 			let { data: a } = await this.transport.call("GET", `/spaces/${this.space}/files/${e.id}/previews/${r.length}`);
 			if (!a) return [];
-			let o = await Lx(n, {
+			let o = await Bx(n, {
 				purpose: "preview",
 				resource: "",
 				key: "",
 				sender: "",
 				message: e.id,
 				thread: r.length
-			}, a), s = b(typeof o?.image == "string" ? o.image : ""), c = uC(s);
+			}, a), s = b(typeof o?.image == "string" ? o.image : ""), c = mC(s);
 			if (!c || Math.max(c.width, c.height) > 1024) throw new i("file_damaged", "the preview is not a small JPEG image");
-			r.push(new Blob([s], { type: aC })), t = Number(o?.pages);
+			r.push(new Blob([s], { type: lC })), t = Number(o?.pages);
 		}
 		let [a] = this.cache.set(e.id, r).keys();
-		return a && this.cache.size > fC && this.cache.delete(a), r;
+		return a && this.cache.size > gC && this.cache.delete(a), r;
 	}
-}, mC = class {
+}, vC = class {
 	name;
 	size;
 	host;
@@ -14117,7 +14149,7 @@ var dC = 3, fC = 20, pC = class extends EventTarget {
 	preview = null;
 	result;
 	constructor(e, t) {
-		this.host = e, this.source = t, this.name = mx(t.name), this.size = t.size, this.result = this.start();
+		this.host = e, this.source = t, this.name = _x(t.name), this.size = t.size, this.result = this.start();
 	}
 	get state() {
 		return this.status.state;
@@ -14157,10 +14189,10 @@ var dC = 3, fC = 20, pC = class extends EventTarget {
 	}
 	async run(e) {
 		let { name: t, source: { type: n } } = this;
-		if (this.size > sx) throw new i("file_too_large", `a file has at most ${sx} bytes`);
-		let r = await this.storeFile(e), a = await lC(this.source);
+		if (this.size > ux) throw new i("file_too_large", `a file has at most ${ux} bytes`);
+		let r = await this.storeFile(e), a = await pC(this.source);
 		return a && a.image.size <= 524288 && (this.preview && await this.host.chunks.discard(this.preview), this.preview = {
-			...fx(a.image.size),
+			...hx(a.image.size),
 			width: a.width,
 			height: a.height
 		}, await this.host.chunks.store(this.preview, a.image, e), this.host.cachePreview(this.preview.id, a.image)), {
@@ -14178,19 +14210,19 @@ var dC = 3, fC = 20, pC = class extends EventTarget {
 			if (!Z(e, "upload_missing")) throw e;
 			r.remove(this.file);
 		}
-		return this.file = fx(this.size), await r.add(this.file, t), i(this.file);
+		return this.file = hx(this.size), await r.add(this.file, t), i(this.file);
 	}
-}, hC = "sotto.upload ", gC = 1728e5, _C = ({ name: e, size: t, lastModified: n }) => JSON.stringify([
+}, yC = "sotto.upload ", bC = 1728e5, xC = ({ name: e, size: t, lastModified: n }) => JSON.stringify([
 	e,
 	t,
 	n
 ]);
-function vC() {
+function SC() {
 	try {
-		for (let e of Object.keys(localStorage)) e.startsWith(hC) && localStorage.removeItem(e);
+		for (let e of Object.keys(localStorage)) e.startsWith(yC) && localStorage.removeItem(e);
 	} catch {}
 }
-var yC = class {
+var CC = class {
 	backend;
 	writer;
 	resource;
@@ -14201,15 +14233,15 @@ var yC = class {
 	async take(e) {
 		let { resource: t, backend: { keyring: n, account: r } } = this;
 		try {
-			for (let i of Object.keys(localStorage).filter((e) => e.startsWith(hC))) {
+			for (let i of Object.keys(localStorage).filter((e) => e.startsWith(yC))) {
 				let a = JSON.parse(localStorage.getItem(i) ?? "{}");
-				if (!(Date.now() - a.created < gC)) localStorage.removeItem(i);
+				if (!(Date.now() - a.created < bC)) localStorage.removeItem(i);
 				else if (a.resource === t) {
 					let i = await n.open({
 						purpose: "upload",
 						resource: t,
 						sender: r
-					}, a.sealed), o = i?.source === _C(e) ? _x(i) : null;
+					}, a.sealed), o = i?.source === xC(e) ? bx(i) : null;
 					if (!o || this.active.has(o.id)) continue;
 					return this.active.add(o.id), o;
 				}
@@ -14223,9 +14255,9 @@ var yC = class {
 			try {
 				let n = await this.writer.prepare({ purpose: "upload" }, {
 					...e,
-					source: _C(t)
+					source: xC(t)
 				}, async (e) => e)();
-				this.active.has(e.id) && localStorage.setItem(hC + e.id, JSON.stringify({
+				this.active.has(e.id) && localStorage.setItem(yC + e.id, JSON.stringify({
 					created: Date.now(),
 					resource: this.resource,
 					sealed: n
@@ -14236,29 +14268,29 @@ var yC = class {
 	remove({ id: e }) {
 		this.active.delete(e);
 		try {
-			localStorage.removeItem(hC + e);
+			localStorage.removeItem(yC + e);
 		} catch {}
 	}
-}, bC = 50, xC = 3e5, SC = class {
+}, wC = 50, TC = 3e5, EC = class {
 	documents;
 	host;
 	previews = /* @__PURE__ */ new Map();
 	constructor({ backend: e, transport: t, changed: n }, r, i) {
-		this.documents = new pC(t, r.id), this.host = {
+		this.documents = new _C(t, r.id), this.host = {
 			changed: n,
-			chunks: new iC(t, r.id),
-			log: new yC(e, i, _b(r)),
+			chunks: new cC(t, r.id),
+			log: new CC(e, i, bb(r)),
 			cachePreview: (e, t) => this.cachePreview(e, t)
 		};
 	}
 	upload(e) {
-		return new mC(this.host, e);
+		return new vC(this.host, e);
 	}
 	open(e) {
 		let t = new AbortController(), n = 0;
 		return new ReadableStream({
 			pull: async (r) => {
-				r.enqueue(await this.host.chunks.fetch(e, n, t)), ++n === dx(e.size) && r.close();
+				r.enqueue(await this.host.chunks.fetch(e, n, t)), ++n === mx(e.size) && r.close();
 			},
 			cancel: () => t.abort()
 		}, { highWaterMark: 0 });
@@ -14266,9 +14298,9 @@ var yC = class {
 	async fetchPreview(e) {
 		let t = this.previews.get(e.id);
 		if (t) return t;
-		let n = await this.host.chunks.fetch(e, 0, { signal: AbortSignal.timeout(xC) }), r = uC(n);
+		let n = await this.host.chunks.fetch(e, 0, { signal: AbortSignal.timeout(TC) }), r = mC(n);
 		if (!r || Math.max(r.width, r.height) > 1024) throw new i("file_damaged", "the preview is not a small JPEG image");
-		let a = new Blob([n], { type: aC });
+		let a = new Blob([n], { type: lC });
 		return this.cachePreview(e.id, a), a;
 	}
 	fetchDocumentPreview(e) {
@@ -14282,9 +14314,9 @@ var yC = class {
 	}
 	cachePreview(e, t) {
 		let [n] = this.previews.set(e, t).keys();
-		n && this.previews.size > bC && this.previews.delete(n);
+		n && this.previews.size > wC && this.previews.delete(n);
 	}
-}, CC = 64, wC = 1e6, TC = 6e4, EC = 16, DC = ({ kind: e }) => e === "joined" || e === "left", OC = class e {
+}, DC = 64, OC = 1e6, kC = 6e4, AC = 16, jC = ({ kind: e }) => e === "joined" || e === "left", MC = class e {
 	kms;
 	resource;
 	byAccount = /* @__PURE__ */ new Map();
@@ -14311,7 +14343,7 @@ var yC = class {
 					let t = this.byAccount.get(e.authId) ?? [];
 					this.byAccount.set(e.authId, t), t.push(e), this.suspensions.delete(e.authId), e.suspendedUri && this.suspensions.set(e.authId, this.count), this.count++;
 				}
-				e = n.length === CC && t < wC;
+				e = n.length === DC && t < OC;
 			}
 		}
 	}
@@ -14336,11 +14368,11 @@ var yC = class {
 		return this.byAccount.get(e)?.findLast(({ removed: t, actorId: n }) => !t && n && n !== e)?.actorId ?? "";
 	}
 	async attributeNotices(e, t = !1) {
-		let n = e.filter(DC);
+		let n = e.filter(jC);
 		if (n.length === 0) return e;
 		let r = t ? await this.fetchLatest([...new Set(n.flatMap(({ accounts: e }) => e))]) : null;
 		return r || await this.refresh(), e.map((e) => {
-			if (!DC(e)) return e;
+			if (!jC(e)) return e;
 			let t = new Map(e.accounts.map((t) => [t, this.findActor(t, e, r ?? this.byAccount)])), [n = e.sender, i] = new Set(t.values());
 			return {
 				...e,
@@ -14351,8 +14383,8 @@ var yC = class {
 	}
 	async fetchLatest(e) {
 		let t = /* @__PURE__ */ new Map();
-		for (let n = 0; n < e.length; n += EC) {
-			let r = e.slice(n, n + EC), i = await Q(async () => this.kms.queryMembers?.(this.resource, { authIds: r })).catch((e) => {
+		for (let n = 0; n < e.length; n += AC) {
+			let r = e.slice(n, n + AC), i = await Q(async () => this.kms.queryMembers?.(this.resource, { authIds: r })).catch((e) => {
 				if (!Z(e, "bad_request") && !Z(e, "forbidden")) throw e;
 			});
 			if (!i) return null;
@@ -14368,16 +14400,16 @@ var yC = class {
 	}
 	findActor(e, { kind: t, created: n, sender: r }, i) {
 		if (e === r && t === "left") return r;
-		let a = i.get(e) ?? [], o = ({ date: e }) => Date.parse(e) - n.getTime(), s = a.findLastIndex((e) => o(e) <= 0), c = a.slice(Math.max(s, 0), s + 2).findLast((e) => !!e.removed == (t === "left") && o(e) <= TC);
+		let a = i.get(e) ?? [], o = ({ date: e }) => Date.parse(e) - n.getTime(), s = a.findLastIndex((e) => o(e) <= 0), c = a.slice(Math.max(s, 0), s + 2).findLast((e) => !!e.removed == (t === "left") && o(e) <= kC);
 		return c ? c.actorId ?? e : r.startsWith("unknown@") ? e : r;
 	}
-}, kC = {
+}, NC = {
 	added: [],
 	removed: []
-}, AC = 2592e6, jC = ({ restoreDate: e, confirmedBy: t }) => !t && Date.now() - Date.parse(e) < AC;
-async function MC(e, { routed: t, authorized: n, changes: r, fetchTimes: i }) {
-	let a = new Set(t.members.map(({ account: e }) => e)), o = new Set(n), s = jC(e) ? [...a].filter((e) => !o.has(e)) : [], c = n.filter((e) => !a.has(e) && !t.departed?.includes(e));
-	if (s.length + c.length === 0) return kC;
+}, PC = 2592e6, FC = ({ restoreDate: e, confirmedBy: t }) => !t && Date.now() - Date.parse(e) < PC;
+async function IC(e, { routed: t, authorized: n, changes: r, fetchTimes: i }) {
+	let a = new Set(t.members.map(({ account: e }) => e)), o = new Set(n), s = FC(e) ? [...a].filter((e) => !o.has(e)) : [], c = n.filter((e) => !a.has(e) && !t.departed?.includes(e));
+	if (s.length + c.length === 0) return NC;
 	let { changed: l } = await i(), u = (t) => {
 		let n = Date.parse(l[t] ?? "");
 		return n > r.findLastChange(t) && n < Date.parse(e.restoreDate);
@@ -14388,10 +14420,10 @@ async function MC(e, { routed: t, authorized: n, changes: r, fetchTimes: i }) {
 	};
 }
 // src/lib/messaging/access.ts
-function NC({ uri: e, authorizations: t }, { authIds: n, after: r = 0, count: i = 0 }) {
+function LC({ uri: e, authorizations: t }, { authIds: n, after: r = 0, count: i = 0 }) {
 	return n ? t.filter(({ authId: t }) => n.includes(t) || n.includes(`${t}@${e.split("/")[2]}`)) : t.toSorted((e, t) => e.role.localeCompare(t.role) || Date.parse(e.createDate) - Date.parse(t.createDate)).slice(r, r + i);
 }
-var PC = class {
+var RC = class {
 	current = null;
 	recovery;
 	isRefused = !1;
@@ -14412,7 +14444,7 @@ var PC = class {
 			let r = await t.resource(this.uri);
 			return {
 				...r,
-				authorizations: NC(r, e)
+				authorizations: LC(r, e)
 			};
 		}));
 	}
@@ -14432,11 +14464,11 @@ var PC = class {
 		}
 		return n;
 	}
-}, FC = 1e4;
-function IC({ authId: e }, t) {
+}, zC = 1e4;
+function BC({ authId: e }, t) {
 	return e.includes("@") ? e : `${e}@${t.domain}`;
 }
-var LC = class {
+var VC = class {
 	access;
 	services;
 	space;
@@ -14444,7 +14476,7 @@ var LC = class {
 	current = null;
 	marked = !1;
 	constructor(e, t, n) {
-		this.repairMembers = n, this.services = e, this.space = t, this.access = new PC(e, _b(t));
+		this.repairMembers = n, this.services = e, this.space = t, this.access = new RC(e, bb(t));
 	}
 	prepare(e, t, n) {
 		let { keyring: r, account: i } = this.services.backend, a;
@@ -14452,7 +14484,7 @@ var LC = class {
 			let { uri: o, epoch: s } = await this.fetchSendingKey();
 			a?.key !== o && (a = await r.seal({
 				...e,
-				resource: _b(this.space),
+				resource: bb(this.space),
 				key: o,
 				sender: i
 			}, t));
@@ -14464,28 +14496,28 @@ var LC = class {
 		};
 	}
 	async markDirect() {
-		this.space.peer && !this.marked && (this.marked = await ox(this.services.backend, _b(this.space), "direct"));
+		this.space.peer && !this.marked && (this.marked = await lx(this.services.backend, bb(this.space), "direct"));
 	}
 	forgetKey() {
 		this.current = null;
 	}
 	async fetchSendingKey() {
 		let e = Date.now();
-		if (this.current && Math.abs(e - this.current.fetchedAt) < FC) return this.current;
+		if (this.current && Math.abs(e - this.current.fetchedAt) < zC) return this.current;
 		let { space: t, services: { transport: n, backend: r } } = this;
-		if (t.peer && ![t.peer, r.account].map(gb).includes(t.domain)) throw new i("foreign_member", "the KMS of a third organization holds the keys of this direct space");
-		let { epoch: a, members: o } = await n.attempt("GET", `/spaces/${t.id}`), s = !t.peer && o > 1e3, c = () => s ? this.access.queryResource() : this.access.fetchResource(), l = await c(), u = t.domain === gb(r.account);
+		if (t.peer && ![t.peer, r.account].map(yb).includes(t.domain)) throw new i("foreign_member", "the KMS of a third organization holds the keys of this direct space");
+		let { epoch: a, members: o } = await n.attempt("GET", `/spaces/${t.id}`), s = !t.peer && o > 1e3, c = () => s ? this.access.queryResource() : this.access.fetchResource(), l = await c(), u = t.domain === yb(r.account);
 		!t.peer && u && (s ? l.memberCount ?? Infinity : l.authorizations.length) > o && (await this.repairMembers(), l = await c());
 		let { authorizations: d, currentKeyUri: f = "" } = l;
-		if (t.peer && d.some((e) => ![t.peer, r.account].includes(IC(e, t)))) throw new i("foreign_member", "a third account has access to this direct space");
-		if (l.services?.includes("xmpp") && !Mb(t.peer ?? "")) throw new i("foreign_member", "the appliance conceals that this space has an XMPP contact");
+		if (t.peer && d.some((e) => ![t.peer, r.account].includes(BC(e, t)))) throw new i("foreign_member", "a third account has access to this direct space");
+		if (l.services?.includes("xmpp") && !Fb(t.peer ?? "")) throw new i("foreign_member", "the appliance conceals that this space has an XMPP contact");
 		return await this.markDirect(), this.current = {
 			uri: f,
 			epoch: a,
 			fetchedAt: e
 		}, this.current;
 	}
-}, RC = 200, zC = class {
+}, HC = 200, UC = class {
 	recent = [];
 	summary = null;
 	revision = 0;
@@ -14505,23 +14537,23 @@ var LC = class {
 	async listAccounts(e) {
 		let t = [];
 		if (!e && !this.summary?.foreignCount) return t;
-		for (let n = 0;; n += RC) {
+		for (let n = 0;; n += HC) {
 			let { authorizations: r } = await Q(() => this.access.queryResource({
 				after: n,
-				count: RC
+				count: HC
 			}));
 			for (let n of r) {
-				let r = IC(n, this.space);
-				if (e || gb(r) !== this.domain) t.push(r);
+				let r = BC(n, this.space);
+				if (e || yb(r) !== this.domain) t.push(r);
 				else if (n.role !== "moderator") return t;
 			}
-			if (r.length < RC) return t;
+			if (r.length < HC) return t;
 		}
 	}
 	async select(e) {
 		if (e.authIds?.length === 0) return [];
 		let { authorizations: t } = await Q(() => this.access.queryResource(e)), n = t.map((e) => ({
-			account: IC(e, this.space),
+			account: BC(e, this.space),
 			moderator: e.role === "moderator",
 			read: 0,
 			addedBy: e.addedBy ?? "",
@@ -14529,11 +14561,11 @@ var LC = class {
 		})), r = new Set(n.map(({ account: e }) => e));
 		return this.recent = [...n.filter(({ suspended: e }) => !e), ...this.recent.filter(({ account: e }) => !r.has(e))].slice(0, 200), this.changed(), n;
 	}
-}, BC = 200, VC = class {
+}, WC = 200, GC = class {
 	changes;
 	pages;
 	restored = null;
-	disputes = kC;
+	disputes = NC;
 	services;
 	space;
 	writer;
@@ -14545,7 +14577,7 @@ var LC = class {
 	readState;
 	checkedRestore = null;
 	constructor(e, t, n, r) {
-		this.readState = r, this.pages = new zC(t, n.access, e.changed), this.services = e, this.space = t, this.writer = n, this.changes = new OC(e.backend.kms, _b(t)), this.path = `/spaces/${t.id}/members`;
+		this.readState = r, this.pages = new UC(t, n.access, e.changed), this.services = e, this.space = t, this.writer = n, this.changes = new MC(e.backend.kms, bb(t)), this.path = `/spaces/${t.id}/members`;
 	}
 	get current() {
 		return this.isPaged ? this.pages.recent : this.listed?.map((e) => ({
@@ -14567,14 +14599,14 @@ var LC = class {
 	}
 	get hasExternal() {
 		if (this.isPaged) return !!this.pages.summary?.foreignCount;
-		let e = gb(this.services.backend.account);
-		return this.listed?.some(({ account: t }) => gb(t) !== e) ?? !1;
+		let e = yb(this.services.backend.account);
+		return this.listed?.some(({ account: t }) => yb(t) !== e) ?? !1;
 	}
 	async list() {
 		let e = ++this.requests, t = await this.services.transport.call("GET", this.path), n = await this.confirmDepartures(t.departed ?? []), r = await this.completeDepartures(n), i = (await this.fetchAuthorizations()).toSorted((e, t) => Date.parse(e.createDate) - Date.parse(t.createDate));
 		this.changes.noteRestore(this.writer.access.recovery?.restoreDate), await this.changes.refresh();
 		let a = this.space.peer ? [] : await this.changes.listSuspended(), o = i.map((e) => ({
-			account: IC(e, this.space),
+			account: BC(e, this.space),
 			role: e.role
 		}));
 		for (let { account: e, read: n = 0 } of t.members) this.noteRead(e, n);
@@ -14597,11 +14629,11 @@ var LC = class {
 		if (this.disputes.added.length + this.disputes.removed.length > 0) return void await this.list();
 		if (r !== "moderator" || this.isGuest || this.checkedRestore === a) return;
 		let o = await this.fetchSummary();
-		(((e ?? i) !== i || o.group !== t?.id || o.departed) && !this.listed || n && jC(n)) && await this.list(), this.checkedRestore = a;
+		(((e ?? i) !== i || o.group !== t?.id || o.departed) && !this.listed || n && FC(n)) && await this.list(), this.checkedRestore = a;
 	}
 	async settleDepartures() {
 		if (!this.isLarge) return void await this.list();
-		let { epoch: e, departed: t } = await this.fetchSummary(), n = await this.completeDepartures((t ?? []).filter((e) => gb(e) !== this.space.domain));
+		let { epoch: e, departed: t } = await this.fetchSummary(), n = await this.completeDepartures((t ?? []).filter((e) => yb(e) !== this.space.domain));
 		n.length > 0 && await this.submitRepair({
 			epoch: e,
 			remove: n
@@ -14627,13 +14659,13 @@ var LC = class {
 		this.positions.set(e, Math.max(t, this.positions.get(e) ?? 0));
 	}
 	get isGuest() {
-		return this.space.domain !== gb(this.services.backend.account);
+		return this.space.domain !== yb(this.services.backend.account);
 	}
 	checkHost() {
 		if (this.isGuest) throw new i("forbidden", `only accounts of ${this.space.domain} can change the members of this space`);
 	}
 	async confirmDepartures(e) {
-		let t = (e) => gb(e) === this.space.domain;
+		let t = (e) => yb(e) === this.space.domain;
 		return e.some(t) && await this.changes.refresh(), e.filter((e) => !t(e) || !this.space.peer && e !== this.services.backend.account && this.changes.isLeaver(e));
 	}
 	async completeDepartures(e) {
@@ -14649,7 +14681,7 @@ var LC = class {
 	}
 	async prepareChange(e) {
 		let t = await this.writer.access.queryResource({ authIds: e });
-		return t.fixed && await ox(this.services.backend, t.uri, "group"), t;
+		return t.fixed && await lx(this.services.backend, t.uri, "group"), t;
 	}
 	async repair({ epoch: e, members: t, departed: n, group: r = "" }, i, a) {
 		let o = this.writer.access.current?.group?.id ?? "";
@@ -14657,7 +14689,7 @@ var LC = class {
 			await this.services.transport.attempt("PUT", `/spaces/${this.space.id}/group`, { group: o }).catch(() => void 0);
 			return;
 		}
-		let s = new Map(t.map((e) => [e.account, e.role])), c = new Set(i.map((e) => e.account)), { recovery: l } = this.writer.access, u = l ? await MC(l, {
+		let s = new Map(t.map((e) => [e.account, e.role])), c = new Set(i.map((e) => e.account)), { recovery: l } = this.writer.access, u = l ? await IC(l, {
 			routed: {
 				epoch: e,
 				members: t,
@@ -14666,16 +14698,16 @@ var LC = class {
 			authorized: [...c],
 			changes: this.changes,
 			fetchTimes: () => this.services.transport.call("GET", `${this.path}/times`)
-		}).catch(() => null) : kC;
+		}).catch(() => null) : NC;
 		if (!u) return;
 		u !== this.disputes && this.services.changed(), this.disputes = u;
 		let d = [...n ?? [], ...u.removed], f = [...s.keys()].filter((e) => !c.has(e) && !u.added.includes(e)).concat(a), p = i.filter(({ account: e, role: t }) => s.has(e) ? t === "moderator" && s.get(e) !== t : !d.includes(e));
 		f.length > 0 && await this.submitRepair({
 			epoch: e,
-			remove: f.slice(0, mb)
+			remove: f.slice(0, _b)
 		}), p.length > 0 && await this.submitRepair({
 			epoch: e,
-			add: p.slice(0, mb)
+			add: p.slice(0, _b)
 		});
 	}
 	submitRepair(e) {
@@ -14683,19 +14715,19 @@ var LC = class {
 	}
 	async authorize(e, t) {
 		this.checkGroup(), this.checkHost();
-		for (let n = 0; n < t.length; n += BC) await this.authorizeBatch(e, t.slice(n, n + BC));
+		for (let n = 0; n < t.length; n += WC) await this.authorizeBatch(e, t.slice(n, n + WC));
 	}
 	async authorizeBatch(e, t) {
-		let { authorizations: n, memberCount: r = 0 } = await Q(() => this.prepareChange(t)), a = new Set(n.map((e) => IC(e, this.space))), o = t.length - a.size;
-		if (o > 0 && r + o > 1e4) throw new i("too_large", `a space has at most ${pb} members`);
-		await Q(() => this.services.backend.kms.authorize(_b(this.space), t, e));
+		let { authorizations: n, memberCount: r = 0 } = await Q(() => this.prepareChange(t)), a = new Set(n.map((e) => BC(e, this.space))), o = t.length - a.size;
+		if (o > 0 && r + o > 1e4) throw new i("too_large", `a space has at most ${gb} members`);
+		await Q(() => this.services.backend.kms.authorize(bb(this.space), t, e));
 		try {
 			await this.change({ add: t.map((t) => ({
 				account: t,
 				role: e
 			})) });
 		} catch (e) {
-			if (!Db(e)) for (let e of t) a.has(e) || await this.deauthorize(e);
+			if (!Ab(e)) for (let e of t) a.has(e) || await this.deauthorize(e);
 			throw e;
 		}
 	}
@@ -14710,19 +14742,19 @@ var LC = class {
 		return this.writer.forgetKey(), this.services.transport.call("PATCH", this.path, e);
 	}
 	async appointSuccessor() {
-		let e = await (this.isLarge ? this.pages.select({ count: BC }) : this.list()), { account: t } = this.services.backend, n = e.filter((e) => e.account !== t && !Xv(e.account) && gb(e.account) === this.space.domain);
+		let e = await (this.isLarge ? this.pages.select({ count: WC }) : this.list()), { account: t } = this.services.backend, n = e.filter((e) => e.account !== t && !Qv(e.account) && yb(e.account) === this.space.domain);
 		n[0] && e.some((e) => e.moderator && e.account === t) && !n.some((e) => e.moderator) && await this.promote(n[0].account);
 	}
 };
 // src/lib/messaging/unread.ts
-function HC(e, t) {
+function KC(e, t) {
 	return {
 		read: Math.max(t.read, e?.read ?? 0),
 		mentions: [.../* @__PURE__ */ new Set([...e?.mentions ?? [], ...t.mentions])].slice(-200),
 		latest: e && e.latest.sequence >= t.latest.sequence ? e.latest : t.latest
 	};
 }
-function UC({ unread: e, read: t, sequence: n, mentioned: r }) {
+function qC({ unread: e, read: t, sequence: n, mentioned: r }) {
 	return e ?? {
 		threads: n > t ? [{
 			thread: 0,
@@ -14736,7 +14768,7 @@ function UC({ unread: e, read: t, sequence: n, mentioned: r }) {
 		}] : []
 	};
 }
-function WC(e, t, n) {
+function JC(e, t, n) {
 	let r = ({ sequence: t, version: r, thread: i }, a) => t === e.sequence + a + 1 && r === e.version + a + 1 && t <= (n.get(i)?.read ?? 0), i = t.at(-1);
 	return !i || !e.unread || e.unread.threads.some(({ thread: e }) => n.has(e)) || !t.every(r) ? null : {
 		...e,
@@ -14744,8 +14776,8 @@ function WC(e, t, n) {
 		version: i.version
 	};
 }
-function GC(e, t, n) {
-	let r = UC(e), i = new Map(r.threads.map((e) => [e.thread, e])), a = new Map(r.mentions.map((e) => [e.sequence, e]));
+function YC(e, t, n) {
+	let r = qC(e), i = new Map(r.threads.map((e) => [e.thread, e])), a = new Map(r.mentions.map((e) => [e.sequence, e]));
 	for (let [e, { read: t }] of n) {
 		let n = i.get(e);
 		n && t < n.last ? i.set(e, {
@@ -14776,10 +14808,10 @@ function GC(e, t, n) {
 	};
 }
 // src/lib/messaging/reads.ts
-var KC = 300, qC = 3e4, JC = 2e3, YC = ({ sequence: e, updated: t }) => ({
+var XC = 300, ZC = 3e4, QC = 2e3, $C = ({ sequence: e, updated: t }) => ({
 	sequence: e,
 	createdAt: Date.parse(t)
-}), XC = class {
+}), ew = class {
 	held = /* @__PURE__ */ new Set();
 	services;
 	path;
@@ -14796,10 +14828,10 @@ var KC = 300, qC = 3e4, JC = 2e3, YC = ({ sequence: e, updated: t }) => ({
 	needsFetch = !1;
 	hasFetched = !1;
 	constructor(e, t) {
-		this.services = e, this.state = t, this.path = `/spaces/${t.id}`, this.latest = YC(t), this.marks = new Map(e.backend.marks?.get(t.id)), this.unverified = new Map(this.marks);
+		this.services = e, this.state = t, this.path = `/spaces/${t.id}`, this.latest = $C(t), this.marks = new Map(e.backend.marks?.get(t.id)), this.unverified = new Map(this.marks);
 	}
 	get snapshot() {
-		return this.computed ??= GC(this.state, this.arrivals.values(), this.marks), this.computed;
+		return this.computed ??= YC(this.state, this.arrivals.values(), this.marks), this.computed;
 	}
 	get isPerThread() {
 		return this.state.unread !== void 0;
@@ -14818,7 +14850,7 @@ var KC = 300, qC = 3e4, JC = 2e3, YC = ({ sequence: e, updated: t }) => ({
 		return this.snapshot.mentions.some((t) => t.thread === (e ?? t.thread));
 	}
 	markRead(e, t, n = []) {
-		this.marks.set(e, HC(this.marks.get(e), {
+		this.marks.set(e, KC(this.marks.get(e), {
 			read: t,
 			mentions: n,
 			latest: this.latest
@@ -14840,13 +14872,13 @@ var KC = 300, qC = 3e4, JC = 2e3, YC = ({ sequence: e, updated: t }) => ({
 		this.needsFetch = !0, this.enqueueSync();
 	}
 	noteEvent() {
-		return this.awaitedEvents = this.awaitedEvents.filter((e) => Date.now() - e < JC), !this.awaitedEvents.shift() && (this.scheduleSync(), !0);
+		return this.awaitedEvents = this.awaitedEvents.filter((e) => Date.now() - e < QC), !this.awaitedEvents.shift() && (this.scheduleSync(), !0);
 	}
 	enqueueSync() {
 		!this.isSyncQueued && this.services.backend.tracksThreads && (this.isSyncQueued = !0, this.queue = this.queue.then(async () => {
 			this.isSyncQueued = !1, (this.needsFetch || this.marks.size !== 0) && (clearTimeout(this.retryTimer), await this.synchronize().catch((e) => {
-				this.needsFetch = !0, this.unverified = new Map([...this.marks, ...this.unverified]), Db(e) && (this.retryTimer = setTimeout(() => this.scheduleSync(), qC));
-			}), await new Promise((e) => setTimeout(e, KC)));
+				this.needsFetch = !0, this.unverified = new Map([...this.marks, ...this.unverified]), Ab(e) && (this.retryTimer = setTimeout(() => this.scheduleSync(), ZC));
+			}), await new Promise((e) => setTimeout(e, XC)));
 		}));
 	}
 	noteMessage({ sequence: e, version: t, thread: n = 0, kind: r, sender: i, accounts: a, revision: o, created: s }) {
@@ -14855,7 +14887,7 @@ var KC = 300, qC = 3e4, JC = 2e3, YC = ({ sequence: e, updated: t }) => ({
 			sequence: e,
 			createdAt: Date.parse(s)
 		}), t <= (this.arrivals.get(e)?.version ?? this.state.version) || i === c)) return;
-		let l = r === "text" && vb(a ?? [], c);
+		let l = r === "text" && xb(a ?? [], c);
 		this.arrivals.set(e, {
 			sequence: e,
 			version: t,
@@ -14864,10 +14896,10 @@ var KC = 300, qC = 3e4, JC = 2e3, YC = ({ sequence: e, updated: t }) => ({
 		}), l && o && e <= this.state.sequence && this.findThread(n) && this.scheduleSync(), this.invalidate();
 	}
 	noteState(e) {
-		e.sequence === this.latest.sequence && (this.latest = YC(e)), !this.hasFetched && e.version >= this.state.version && this.adoptState(e), (this.hasFetched && JSON.stringify(UC(e)) !== JSON.stringify(UC(this.state)) || this.marks.size > 0 || this.hasFetched && this.arrivals.size > 0) && this.scheduleSync();
+		e.sequence === this.latest.sequence && (this.latest = $C(e)), !this.hasFetched && e.version >= this.state.version && this.adoptState(e), (this.hasFetched && JSON.stringify(qC(e)) !== JSON.stringify(qC(this.state)) || this.marks.size > 0 || this.hasFetched && this.arrivals.size > 0) && this.scheduleSync();
 	}
 	rewind(e) {
-		this.arrivals.clear(), this.unverified = new Map([...this.marks, ...this.unverified]), this.latest = YC(e), this.adoptState(e), this.marks.size > 0 && this.scheduleSync();
+		this.arrivals.clear(), this.unverified = new Map([...this.marks, ...this.unverified]), this.latest = $C(e), this.adoptState(e), this.marks.size > 0 && this.scheduleSync();
 	}
 	enqueueWrite(e) {
 		let t = this.queue.then(() => this.synchronize(e));
@@ -14878,7 +14910,7 @@ var KC = 300, qC = 3e4, JC = 2e3, YC = ({ sequence: e, updated: t }) => ({
 		let t = [...this.marks];
 		for (let [e, n] of t) await this.sendMark(e, n);
 		await e?.();
-		let n = e || this.needsFetch ? null : WC(this.state, [...this.arrivals.values()], new Map(t));
+		let n = e || this.needsFetch ? null : JC(this.state, [...this.arrivals.values()], new Map(t));
 		this.needsFetch = !1;
 		let r = n ?? await this.services.transport.call("GET", this.path);
 		for (let [e, n] of t) this.marks.get(e) === n && this.marks.delete(e);
@@ -14914,7 +14946,7 @@ var KC = 300, qC = 3e4, JC = 2e3, YC = ({ sequence: e, updated: t }) => ({
 	}
 	adoptState(e) {
 		let t = this.computed && JSON.stringify([this.computed, this.isPerThread]);
-		this.state = e, e.sequence > this.latest.sequence && (this.latest = YC(e));
+		this.state = e, e.sequence > this.latest.sequence && (this.latest = $C(e));
 		for (let { sequence: t, version: n } of this.arrivals.values()) n <= e.version && this.arrivals.delete(t);
 		this.computed = null, t && t === JSON.stringify([this.snapshot, this.isPerThread]) || this.services.changed();
 	}
@@ -14923,7 +14955,7 @@ var KC = 300, qC = 3e4, JC = 2e3, YC = ({ sequence: e, updated: t }) => ({
 	}
 };
 // src/lib/messaging/timeline.ts
-function ZC(e, t) {
+function tw(e, t) {
 	let n = 0;
 	for (let r = e.length; n < r;) {
 		let i = n + r >> 1;
@@ -14931,7 +14963,7 @@ function ZC(e, t) {
 	}
 	return n;
 }
-var QC = class {
+var nw = class {
 	fetchPage;
 	changed;
 	known = [];
@@ -14958,20 +14990,20 @@ var QC = class {
 		}), this.loading) : Promise.resolve();
 	}
 	find(e) {
-		let t = this.known[ZC(this.known, e)];
+		let t = this.known[tw(this.known, e)];
 		return t?.sequence === e ? t : void 0;
 	}
 	listKnown(e = 0, t = Infinity) {
-		return this.known.slice(ZC(this.known, e), ZC(this.known, t + 1));
+		return this.known.slice(tw(this.known, e), tw(this.known, t + 1));
 	}
 	merge(e) {
 		if (e.sequence <= this.expired && !e.deleted) return;
 		let t = this.find(e.sequence);
-		(t?.version ?? 0) >= e.version || (this.known.splice(ZC(this.known, e.sequence), +!!t, e), this.sorted = null);
+		(t?.version ?? 0) >= e.version || (this.known.splice(tw(this.known, e.sequence), +!!t, e), this.sorted = null);
 	}
 	expire(e) {
 		this.expired = Math.max(this.expired, e);
-		let t = this.known.splice(0, ZC(this.known, e + 1));
+		let t = this.known.splice(0, tw(this.known, e + 1));
 		return this.sorted = null, t.filter((e) => e.replies > 0);
 	}
 	reload() {
@@ -14983,7 +15015,7 @@ var QC = class {
 		for (let e of t) this.merge(e);
 		this.floor = n ? t[0]?.sequence ?? 0 : 0, this.sorted = null, this.changed();
 	}
-}, $C = class {
+}, rw = class {
 	webhooks = /* @__PURE__ */ new Map();
 	id;
 	resource;
@@ -15007,10 +15039,10 @@ var QC = class {
 		at: 0
 	};
 	constructor(e, t) {
-		this.services = e, this.state = t, this.id = t.id, this.peer = t.peer ?? "", this.domain = t.domain, this.resource = _b(t), this.path = `/spaces/${t.id}`, this.reads = new XC(e, t), this.offline = new tC(t.id, e.backend.cache), this.writer = new LC(e, t, () => this.members.settleDepartures()), this.members = new VC(e, t, this.writer, () => this.state), this.files = new SC(e, t, this.writer);
+		this.services = e, this.state = t, this.id = t.id, this.peer = t.peer ?? "", this.domain = t.domain, this.resource = bb(t), this.path = `/spaces/${t.id}`, this.reads = new ew(e, t), this.offline = new aC(t.id, e.backend.cache), this.writer = new VC(e, t, () => this.members.settleDepartures()), this.members = new GC(e, t, this.writer, () => this.state), this.files = new EC(e, t, this.writer);
 	}
 	get info() {
-		let { peer: e, title: { text: t }, state: { moderated: n, role: r, external: i, members: a, sequence: o, expired: s, read: c, mentioned: l, notify: u } } = this, d = this.domain === gb(this.services.backend.account) ? "" : this.domain;
+		let { peer: e, title: { text: t }, state: { moderated: n, role: r, external: i, members: a, sequence: o, expired: s, read: c, mentioned: l, notify: u } } = this, d = this.domain === yb(this.services.backend.account) ? "" : this.domain;
 		return {
 			host: d,
 			unreachable: this.state.unreachable === !0,
@@ -15033,14 +15065,14 @@ var QC = class {
 		};
 	}
 	timeline(e = 0) {
-		let t = this.timelines.get(e) ?? new QC((t) => this.history({
+		let t = this.timelines.get(e) ?? new nw((t) => this.history({
 			thread: e,
 			before: t
 		}), this.services.changed);
 		return this.timelines.set(e, t), t;
 	}
 	async history({ thread: e = 0, before: t = 0, after: n = 0, limit: r = 50 } = {}) {
-		return this.loadPage(() => this.services.transport.call("GET", `${this.path}/messages?thread=${e}&before=${t}&after=${n}&limit=${r}`), (i) => QS(i, {
+		return this.loadPage(() => this.services.transport.call("GET", `${this.path}/messages?thread=${e}&before=${t}&after=${n}&limit=${r}`), (i) => nC(i, {
 			thread: e,
 			before: t,
 			after: n,
@@ -15051,14 +15083,14 @@ var QC = class {
 		return (await this.loadPage(async () => ({
 			messages: [await this.services.transport.call("GET", `${this.path}/messages/${e}`)],
 			more: !1
-		}), (t) => $S(t, e))).messages[0];
+		}), (t) => rC(t, e))).messages[0];
 	}
 	async edit(e, t) {
 		let n = {
 			...t,
 			files: e.content?.files ?? []
 		};
-		Xx(n);
+		$x(n);
 		let r = e.revision + 1;
 		return this.absorbOne(await Q(this.writer.prepare({
 			purpose: "message",
@@ -15080,7 +15112,7 @@ var QC = class {
 			epoch: n,
 			content: t
 		});
-		return this.absorbOne(await Q(t.length === 0 ? n : this.writer.prepare(Zx(e), { emoji: t }, n)));
+		return this.absorbOne(await Q(t.length === 0 ? n : this.writer.prepare(eS(e), { emoji: t }, n)));
 	}
 	setTitle(e) {
 		return Q(this.writer.prepare({ purpose: "title" }, { text: e }, (e, t) => this.services.transport.attempt("PUT", `${this.path}/title`, {
@@ -15136,7 +15168,7 @@ var QC = class {
 			thread: t,
 			content: r,
 			mentions: n.mentions,
-			files: px(n.files)
+			files: gx(n.files)
 		}))());
 	}
 	async update(e) {
@@ -15211,14 +15243,14 @@ var QC = class {
 		for (let e of this.timelines.values()) e.reload();
 	}
 	async decryptMessages(e) {
-		let { keyring: t, showsQuotes: n } = this.services.backend, r = await Promise.all(e.map((e) => Q(() => Qx(t, this.resource, e))));
+		let { keyring: t, showsQuotes: n } = this.services.backend, r = await Promise.all(e.map((e) => Q(() => tS(t, this.resource, e))));
 		for (let { sender: e, webhook: t, sequence: n } of r) t && n > (this.webhooks.get(e)?.sequence ?? 0) && this.webhooks.set(e, {
 			...t,
 			sequence: n
 		});
 		let i = r.map((e) => n && e.content?.quote ? {
 			...e,
-			content: Vx(e.content, this.id)
+			content: Wx(e.content, this.id)
 		} : e);
 		return this.members.changes.attributeNotices(i, this.members.isLarge);
 	}
@@ -15230,7 +15262,7 @@ var QC = class {
 				...this.state,
 				sequence: n,
 				updated: a.toJSON()
-			}), r === "text" && vb(i, t) && (this.state = {
+			}), r === "text" && xb(i, t) && (this.state = {
 				...this.state,
 				mentioned: Math.max(this.state.mentioned, n)
 			});
@@ -15271,7 +15303,7 @@ var QC = class {
 	async absorbOne(e) {
 		return (await this.absorb([e]))[0];
 	}
-}, ew = 6e4, tw = class {
+}, iw = 6e4, aw = class {
 	services;
 	known = /* @__PURE__ */ new Map();
 	timer;
@@ -15312,12 +15344,12 @@ var QC = class {
 	reportChange() {
 		clearTimeout(this.timer);
 		let e = [...this.known.values()].map(({ silencedUntil: e }) => e - Date.now()).filter((e) => e > 0);
-		e.length > 0 && (this.timer = setTimeout(() => this.reportChange(), Math.min(ew, ...e))), this.services.changed();
+		e.length > 0 && (this.timer = setTimeout(() => this.reportChange(), Math.min(iw, ...e))), this.services.changed();
 	}
-}, nw = (e) => e.map((e) => ({
+}, ow = (e) => e.map((e) => ({
 	account: e,
 	role: "participant"
-})), rw = class e {
+})), sw = class e {
 	account;
 	directory;
 	outbox;
@@ -15345,15 +15377,15 @@ var QC = class {
 		let t = () => this.scheduleChange();
 		this.account = e.account, this.services = {
 			backend: e,
-			transport: new kb(e),
+			transport: new Mb(e),
 			changed: t
-		}, this.channel = new KS(this.services), this.statuses = new tw(this.services), this.push = new rS(this.services.transport), this.directory = new Bb(this.services), this.outbox = new nS(e.outbox, async (e) => (await this.fetchSpace(e.space)).submit(e), t), this.socket = new XS(e.origin, this.services.transport, {
+		}, this.channel = new XS(this.services), this.statuses = new aw(this.services), this.push = new oS(this.services.transport), this.directory = new Ub(this.services), this.outbox = new aS(e.outbox, async (e) => (await this.fetchSpace(e.space)).submit(e), t), this.socket = new eC(e.origin, this.services.transport, {
 			connected: () => this.resync(),
 			disconnected: () => {
 				this.activity.reset(), t();
 			},
 			received: (e) => this.handleEvent(e)
-		}), this.activity = new Sb(this.socket, t);
+		}), this.activity = new Tb(this.socket, t);
 	}
 	static async start(t) {
 		let n = new e(t);
@@ -15387,13 +15419,13 @@ var QC = class {
 		return this.followers.get(e)?.version ?? 0;
 	}
 	async createGroup({ title: e, members: t, moderated: n = !1 }) {
-		if (t.length >= 1e4) throw new i("too_large", `a space has at most ${pb} members`);
-		let r = t.slice(0, mb - 1), { kms: a, keyring: o } = this.services.backend, { uri: s, currentKeyUri: c = "" } = await Q(() => a.createResource({
+		if (t.length >= 1e4) throw new i("too_large", `a space has at most ${gb} members`);
+		let r = t.slice(0, _b - 1), { kms: a, keyring: o } = this.services.backend, { uri: s, currentKeyUri: c = "" } = await Q(() => a.createResource({
 			authIds: r,
 			moderated: n,
 			count: 1
 		}));
-		n && r.length === 1 && await Q(() => ox(this.services.backend, s, "group"));
+		n && r.length === 1 && await Q(() => lx(this.services.backend, s, "group"));
 		let l = await Q(() => o.seal({
 			purpose: "title",
 			resource: s,
@@ -15404,7 +15436,7 @@ var QC = class {
 			kind: "group",
 			moderated: n,
 			title: l,
-			members: nw(r)
+			members: ow(r)
 		});
 		return await u.members.add(...t.slice(r.length)), u;
 	}
@@ -15416,14 +15448,14 @@ var QC = class {
 			moderated: !0,
 			count: 1
 		}));
-		return await Q(() => ox(this.services.backend, n, "direct")), this.register({
+		return await Q(() => lx(this.services.backend, n, "direct")), this.register({
 			id: n.slice(-36),
 			kind: "direct",
-			members: nw([e])
+			members: ow([e])
 		});
 	}
 	async send(e, { thread: t = 0, ...n }) {
-		Xx(n);
+		$x(n);
 		let r = ss();
 		return await this.outbox.add({
 			id: r,
@@ -15434,10 +15466,10 @@ var QC = class {
 		}), e.files.noteQueued(n.files), r;
 	}
 	search(e) {
-		return HS(this.channel, this.spaces, e);
+		return GS(this.channel, this.spaces, e);
 	}
 	export(e) {
-		return new ix(this.services, this.directory).write(() => this.listSpaces().then(() => this.spaces), e);
+		return new sx(this.services, this.directory).write(() => this.listSpaces().then(() => this.spaces), e);
 	}
 	reconnect() {
 		this.closed || (this.socket.connect(), this.activity.reset(), this.scheduleChange());
@@ -15481,8 +15513,8 @@ var QC = class {
 	follow(e) {
 		let t = this.followers.get(e.id);
 		if (t) return t;
-		if (!hb(e.id)) throw new i("sealed", "malformed space ID");
-		let n = new $C(this.services, e), r = new ax(n, this.isListed ? {
+		if (!vb(e.id)) throw new i("sealed", "malformed space ID");
+		let n = new rw(this.services, e), r = new cx(n, this.isListed ? {
 			version: e.joinedVersion,
 			sequence: e.joinedSequence
 		} : {
@@ -15523,7 +15555,7 @@ var QC = class {
 		}, () => this.resyncLater());
 	}
 	resyncLater() {
-		!this.closed && this.socket.connected && (this.resyncTimer ??= setTimeout(() => this.resync(), Ob(this.resyncFailures++)));
+		!this.closed && this.socket.connected && (this.resyncTimer ??= setTimeout(() => this.resync(), jb(this.resyncFailures++)));
 	}
 	guard(e, t) {
 		return t.catch((t) => {
@@ -15546,7 +15578,7 @@ var QC = class {
 			}
 		}
 	}
-}, iw = 4096, aw = class {
+}, cw = 4096, lw = class {
 	connect;
 	caches = /* @__PURE__ */ new WeakMap();
 	constructor(e) {
@@ -15557,7 +15589,7 @@ var QC = class {
 		if (!n) throw new i("forbidden", "the KMS does not release the key for this space");
 		return {
 			key: e.key,
-			data: await Fx(n, e, t)
+			data: await Rx(n, e, t)
 		};
 	}
 	async open(e, t) {
@@ -15565,7 +15597,7 @@ var QC = class {
 			...e,
 			key: t.key
 		}, r = await this.findKey(n);
-		return r && Kx(await Lx(r.key, n, t.data), r.origin);
+		return r && Yx(await Bx(r.key, n, t.data), r.origin);
 	}
 	async findKey(e) {
 		let { key: t, resource: n, scope: r = "" } = e, i = /^(kms:\/\/[a-z0-9.-]+\/)keys\/[0-9a-f-]{36}$/.exec(t)?.[1];
@@ -15573,20 +15605,20 @@ var QC = class {
 		let o = await this.connect(), s = this.caches.get(o) ?? /* @__PURE__ */ new Map();
 		this.caches.set(o, s);
 		let c = s.get(r + t);
-		c || (s.size >= iw && s.clear(), c = o.derivationKey(t).then(async ({ resourceUri: e, key: t, origin: n = {} }) => ({
+		c || (s.size >= cw && s.clear(), c = o.derivationKey(t).then(async ({ resourceUri: e, key: t, origin: n = {} }) => ({
 			resource: e,
 			origin: n,
-			key: await jx(r ? await Mx(t) : t)
+			key: await Px(r ? await Fx(t) : t)
 		})), s.set(r + t, c));
 		try {
 			let t = await c;
-			return t.resource === n && Gx(e, t.origin) ? t : null;
+			return t.resource === n && Jx(e, t.origin) ? t : null;
 		} catch (e) {
 			if (s.delete(r + t), ["forbidden", "bad_request"].includes(a(e).code)) return null;
 			throw e;
 		}
 	}
-}, ow = class {
+}, uw = class {
 	vault;
 	lock;
 	constructor(e, t) {
@@ -15645,22 +15677,22 @@ var QC = class {
 			}), n;
 		});
 	}
-}, sw = 3e3, cw = /* @__PURE__ */ new Map();
-async function lw(e, t, n) {
+}, dw = 3e3, fw = /* @__PURE__ */ new Map();
+async function pw(e, t, n) {
 	let r = `sotto ${e}`, i = (e) => (t) => navigator.locks.request(`${r} ${e}`, t), a = (t, n) => fetch(e + String(t), n), o = await ce(r);
-	t && await pw(o, a, t);
+	t && await _w(o, a, t);
 	let s = new BroadcastChannel(r), c = {
-		state: Py,
+		state: Ly,
 		device: "",
 		client: null
-	}, l = new ib({
+	}, l = new sb({
 		origin: e,
 		vault: o,
 		deviceName: f(navigator.userAgent),
 		fetch: a,
 		alone: i("account"),
 		tell: () => s.postMessage(""),
-		eraseSiteData: async () => vC(),
+		eraseSiteData: async () => SC(),
 		readEnrollmentToken: async () => n,
 		changed(e) {
 			c.state = e, e.device !== c.device && c.client?.close();
@@ -15673,43 +15705,43 @@ async function lw(e, t, n) {
 		session: c
 	};
 }
-async function uw({ server: e, credentials: t, secondFactorCode: n, showConfirmationCode: r, identityFingerprint: i, enrollmentToken: a }) {
-	let { origin: o } = new URL(e), { agent: s, vault: c, lock: l, session: u } = await lw(o, i, a);
+async function mw({ server: e, credentials: t, secondFactorCode: n, showConfirmationCode: r, identityFingerprint: i, enrollmentToken: a }) {
+	let { origin: o } = new URL(e), { agent: s, vault: c, lock: l, session: u } = await pw(o, i, a);
 	if (await s.check(), !u.state.user) {
 		let { email: r, password: i } = await t();
-		await (n ? new ub(s.pendingSignIn).signInWithCode(r, i, n) : s.signIn(r, i)).catch(gy(e));
+		await (n ? new pb(s.pendingSignIn).signInWithCode(r, i, n) : s.signIn(r, i)).catch(vy(e));
 	}
-	await dw(s, r), u.device = u.state.device;
-	let d = await mw(o, s, c, l("outbox"));
-	return u.client = d, addEventListener("online", () => d.reconnect()), Ry(() => void s.active()), d;
+	await hw(s, r), u.device = u.state.device;
+	let d = await vw(o, s, c, l("outbox"));
+	return u.client = d, addEventListener("online", () => d.reconnect()), Vy(() => void s.active()), d;
 }
-async function dw(e, t) {
-	let n = new lb(e.confirmationHost);
+async function hw(e, t) {
+	let n = new fb(e.confirmationHost);
 	if (!t) return void await n.readOwn().catch(() => null);
 	let r = await n.readOwn();
 	if (r) {
 		t(r.code);
 		do
-			await new Promise((e) => setTimeout(e, sw));
+			await new Promise((e) => setTimeout(e, dw));
 		while (await n.readOwn().catch(() => r));
 	}
 }
-async function fw({ server: e, code: t }) {
-	let { origin: n } = new URL(e), r = cw.get(n) ?? new lb((await lw(n)).agent.confirmationHost);
-	cw.set(n, r), await r.confirm(t);
+async function gw({ server: e, code: t }) {
+	let { origin: n } = new URL(e), r = fw.get(n) ?? new fb((await pw(n)).agent.confirmationHost);
+	fw.set(n, r), await r.confirm(t);
 }
-async function pw(e, t, n) {
-	let r = await e.get("trust") ?? await oy(t);
+async function _w(e, t, n) {
+	let r = await e.get("trust") ?? await cy(t);
 	if (!r) throw new i("no_accounts");
-	await e.put("trust", await ay(r, n));
+	await e.put("trust", await sy(r, n));
 }
-async function mw(e, t, n, r) {
-	return rw.start({
+async function vw(e, t, n, r) {
+	return sw.start({
 		origin: e,
 		agent: t,
 		account: await t.accountName(),
-		keyring: new aw(() => t.keys()),
-		outbox: new ow(n, r),
+		keyring: new lw(() => t.keys()),
+		outbox: new uw(n, r),
 		kms: {
 			resource: async (e) => (await t.keys()).resource(e),
 			queryMembers: async (e, n) => (await t.keys()).queryMembers(e, n),
@@ -15722,46 +15754,46 @@ async function mw(e, t, n, r) {
 	});
 }
 // sdk/src/bot.ts
-function hw() {
+function yw() {
 	let e = Promise.resolve();
 	return (t) => {
 		let n = e.then(t);
 		return e = n.catch(() => void 0), n;
 	};
 }
-async function gw({ server: e, id: t, key: n, identityFingerprint: r }) {
-	return _w(e, r, async (e) => e.signInWithKey(t, await cs(n)));
+async function bw({ server: e, id: t, key: n, identityFingerprint: r }) {
+	return xw(e, r, async (e) => e.signInWithKey(t, await cs(n)));
 }
-async function _w(e, t, n) {
+async function xw(e, t, n) {
 	let { origin: r } = new URL(e), i = (e, t) => fetch(r + String(e), t), a = fe();
-	t && await pw(a, i, t);
-	let o = null, s = new ib({
+	t && await _w(a, i, t);
+	let o = null, s = new sb({
 		origin: r,
 		vault: a,
 		deviceName: "",
 		fetch: i,
-		alone: hw(),
+		alone: yw(),
 		tell: () => void 0,
 		changed({ user: e }) {
 			e || o?.close();
 		}
 	});
-	return await s.start(), await n(s).catch(gy(e)), o = await mw(r, s, a, hw()), o;
+	return await s.start(), await n(s).catch(vy(e)), o = await vw(r, s, a, yw()), o;
 }
 // sdk/src/signed.ts
-function vw({ server: e, assertion: t, identityFingerprint: n }) {
-	return _w(e, n, async (e) => {
+function Sw({ server: e, assertion: t, identityFingerprint: n }) {
+	return xw(e, n, async (e) => {
 		await e.pendingSignIn.start(), await e.pendingSignIn.step("/v1/session/signed", { assertion: t });
 		for (let t of ["pointerdown", "keydown"]) addEventListener(t, () => void e.active(), { passive: !0 });
 	});
 }
 // src/lib/messaging/matches.ts
-var yw = "[\\p{Script=Latin}\\p{Nd}]", bw = RegExp(`^${yw}`, "u"), xw = RegExp(`${yw}$`, "u"), Sw = /[^][\p{M}\uff9e\uff9f]*/gu, Cw = (e) => e.replace(/™/g, " ").normalize("NFKC").toLowerCase().replaceAll("ς", "σ"), ww = (e) => e.replace(/[\\^$.*+?()[\]{}|]/g, "\\$&");
-function Tw(e, t) {
-	let n = t.map(Cw).filter(Boolean).sort((e, t) => t.length - e.length).map((e) => (bw.test(e) ? `(?<!${yw})` : "") + ww(e) + (xw.test(e) ? `(?!${yw})` : ""));
+var Cw = "[\\p{Script=Latin}\\p{Nd}]", ww = RegExp(`^${Cw}`, "u"), Tw = RegExp(`${Cw}$`, "u"), Ew = /[^][\p{M}\uff9e\uff9f]*/gu, Dw = (e) => e.replace(/™/g, " ").normalize("NFKC").toLowerCase().replaceAll("ς", "σ"), Ow = (e) => e.replace(/[\\^$.*+?()[\]{}|]/g, "\\$&");
+function kw(e, t) {
+	let n = t.map(Dw).filter(Boolean).sort((e, t) => t.length - e.length).map((e) => (ww.test(e) ? `(?<!${Cw})` : "") + Ow(e) + (Tw.test(e) ? `(?!${Cw})` : ""));
 	if (n.length === 0) return [];
 	let r = "", i = [];
-	for (let { 0: t, index: n } of e.matchAll(Sw)) for (r += Cw(t); i.length < r.length;) i.push({
+	for (let { 0: t, index: n } of e.matchAll(Ew)) for (r += Dw(t); i.length < r.length;) i.push({
 		start: n,
 		end: n + t.length
 	});
@@ -15775,4 +15807,4 @@ function Tw(e, t) {
 	}
 	return a;
 }
-export { i as Failure, Ay as Meeting, r as SottoRoom, fw as confirmSignIn, gw as connectBot, uw as connectMessaging, vw as connectSignedUser, Xv as isBot, ky as join, Tw as locateMatches, Ny as resetLinks };
+export { i as Failure, Ny as Meeting, r as SottoRoom, gw as confirmSignIn, bw as connectBot, mw as connectMessaging, Sw as connectSignedUser, Qv as isBot, My as join, kw as locateMatches, Iy as resetLinks };

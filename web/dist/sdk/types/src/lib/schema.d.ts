@@ -2,6 +2,15 @@ export interface Identity {
     "Access": {
         readonly "state": "active" | "suspended" | "revoked";
     };
+    "AddressRequest": {
+        readonly "chain": readonly (string)[] | null;
+        readonly "email"?: string;
+        readonly "id"?: string;
+        readonly "nonce": string;
+        readonly "organization": string;
+        readonly "signature": string;
+        readonly "time": number;
+    };
     "Alert": {
         readonly "finding": Identity["HealthFinding"];
         readonly "mailed": boolean;
@@ -1426,6 +1435,9 @@ export interface Messaging {
     "WhiteboardPage": {
         readonly "entries": readonly (Messaging["WhiteboardEntry"])[];
         readonly "more": boolean;
+        readonly "needsInspection"?: boolean;
+        readonly "noDownloads"?: boolean;
+        readonly "noUploads"?: boolean;
         readonly "position": number;
     };
     "WhiteboardWrite": {
@@ -1439,8 +1451,9 @@ export interface Messaging {
         readonly "shared": boolean;
     };
     "XMPPGateway": {
-        readonly "address"?: string;
         readonly "connected": boolean;
+        readonly "domain"?: string;
         readonly "domains"?: readonly (string)[] | null;
+        readonly "mailDomain"?: string;
     };
 }

@@ -1282,6 +1282,8 @@ export interface WhiteboardReadOK {
     position: number;
     /** Whether entries follow the position. */
     more: boolean;
+    /** Whether images may be added. Absent with peek. */
+    images?: boolean;
 }
 /** WhiteboardWriteOK confirms the request. */
 export interface WhiteboardWriteOK {

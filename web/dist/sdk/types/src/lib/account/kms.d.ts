@@ -58,6 +58,7 @@ export interface Recovery {
 }
 export interface Resource {
     uri: string;
+    reservedFor?: string;
     moderated?: boolean;
     fixed?: boolean;
     open?: boolean;
@@ -79,6 +80,8 @@ export interface NewResource {
     moderated?: boolean;
     keyUris?: readonly string[];
     count?: number;
+    /** The only type of service that gets the keys. Of the users, only the creator does. */
+    reservedFor?: string;
 }
 /** A writer that is no member, such as an incoming webhook. It is paused while its owner is none either. */
 export interface Source {

@@ -29,6 +29,8 @@ export interface PendingChat {
     readonly card: number;
     readonly room?: string;
     readonly lines: readonly ChatLine[];
+    /** If set, there are no lines, and the transcript of the recording that began at this time is pending. */
+    readonly recordedAt?: number;
 }
 export type HostEntry = readonly [room: string, token: string];
 /** The application lock. It holds nothing against which a PIN could be tested. */

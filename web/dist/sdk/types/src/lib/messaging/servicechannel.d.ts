@@ -3,7 +3,8 @@ import type { Services } from './services.js';
 export declare class ServiceChannel {
     private readonly services;
     private readonly scope;
-    private channel;
+    /** By the type for which they are reserved. */
+    private readonly channels;
     /** A service that gets only agenda keys needs that scope. */
     constructor(services: Services, scope?: 'agenda');
     /** Returns the names of the services that have consent and are running. */

@@ -1,2 +1,0 @@
-
-import{_ as e,h as t,n}from"./playerdialog-8PhkaNeJ.js";import{Jt as r,_n as i,xn as a,zn as o}from"./index-roLxxBkI.js";function s(s,c,l,u){a(o(i,{name:`recording-player`,title:s,children:o(n,{source:l?{id:c,openVideo:async n=>e.open(await t(c,!1),r(l),u,n),getFileKey:async()=>r(l)}:c,title:s})}))}export{s as playPostedRecording};

@@ -1,2 +1,0 @@
-
-import"./playerdialog-8PhkaNeJ.js";import{_n as e,tr as t,zn as n}from"./index-roLxxBkI.js";import{n as r,t as i}from"./recordinglist-BwmIFtNo.js";function a({app:a,state:o}){let s=r(a,o.room);return o.dialog===`recordings`?n(e,{name:`recordings`,title:t(`recordings.title`),onClose:()=>a.dialog(``),children:n(i,{model:s})}):null}export{a as RecordingsDialog};

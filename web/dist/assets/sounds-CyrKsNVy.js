@@ -1,0 +1,2 @@
+
+export{n as playSound}from"./sounds-D_c2fUcd.js";
