@@ -105,6 +105,9 @@ func (r custodianResolver) findPeople(ctx context.Context, address string) ([]Pe
 func (r custodianResolver) resolveLists(ctx context.Context, lists ...*[]string) (err error) {
 	for _, list := range lists {
 		if *list, err = resolveAccounts(ctx, r.findPeople, *list); err != nil {
+			if refusal, ok := errors.AsType[*Error](err); ok && refusal.Code == wire.CodeUnknownAccount {
+				refusal.Detail += "; name an XMPP contact as xmpp:ADDRESS, and the sender of a mail as a keyword"
+			}
 			return err
 		}
 	}
