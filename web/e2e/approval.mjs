@@ -27,6 +27,11 @@ export function officerFlags(server) {
 /** Approves the connector with a key file, and returns its public key. An empty name selects the default. */
 export async function approveConnector(server, kind, keyFile, name = '') {
   await until('the KMS is ready and the connector has a key', async () => existsSync(keyFile) && /kms: ready/.test(await server.text('/readyz')))
+  return approveKeyFile(server, kind, keyFile, name)
+}
+
+/** Like approveConnector, for a KMS that is ready. */
+export function approveKeyFile(server, kind, keyFile, name = '') {
   const seed = Buffer.from(readFileSync(keyFile, 'utf8').trim(), 'hex')
   const { x } = createPublicKey(createPrivateKey({ key: Buffer.concat([pkcs8Ed25519, seed]), format: 'der', type: 'pkcs8' })).export({ format: 'jwk' })
   const key = Buffer.from(x, 'base64url').toString('base64')

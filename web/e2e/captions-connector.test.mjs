@@ -1,14 +1,10 @@
 // The captions connector with browsers: espeak-ng at the microphone, and pocketsphinx behind the transcription API.
 import assert from 'node:assert/strict'
-import { execFile, execFileSync } from 'node:child_process'
-import { once } from 'node:events'
-import { mkdtempSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
-import { createServer } from 'node:http'
+import { execFileSync } from 'node:child_process'
+import { mkdtempSync, readFileSync, readdirSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { extname, join } from 'node:path'
-import { buffer } from 'node:stream/consumers'
 import { after, before, test } from 'node:test'
-import { promisify } from 'node:util'
 import { approveConnector, officerFlags, runKms } from './approval.mjs'
 import { captionOwnSpeech, installSpeechModel, prepareForLoad, speak } from './captions.mjs'
 import { agree } from './consent.mjs'
@@ -16,33 +12,18 @@ import { chromium, chromiumFlags, root, Server, until } from './lab.mjs'
 import { call, openList } from './library.mjs'
 import { checkScreen, joinMeeting, openPreview, phone, press } from './meetingui.mjs'
 import { Device } from './messaging.mjs'
+import { sentence, startRecognizer, writeSpeech } from './recognizer.mjs'
 import { needsCommit, needsTool } from './require.mjs'
 
 const release = '86d0511d'
-const sentence = 'review the budget on monday'
 const ownCaptions = ['From the device', 'And only from there']
-const model = join(root, 'internal/lab/speechtest/model')
 const options = { timeout: 240_000, skip: needsTool('espeak-ng') || needsTool('pocketsphinx_continuous') }
 const work = mkdtempSync(join(tmpdir(), 'sotto-speech-'))
 const server = new Server('captions.connector = true\nrecording.enabled = true\n')
-let requests = 0
-let failing = false
+let recognizer
 let browser
 let ann // the host, who speaks
 let kei
-
-async function transcribe(request) {
-  const form = await new Response(await buffer(request), { headers: request.headers }).formData()
-  const file = join(work, `${++requests}.wav`)
-  writeFileSync(file, Buffer.from(await form.get('file').arrayBuffer()))
-  const { stdout } = await promisify(execFile)('pocketsphinx_continuous', ['-infile', file, '-jsgf', 'grammar', '-dict', 'dictionary', '-dither', 'yes', '-logfn', '/dev/null'], { cwd: model })
-  return stdout
-}
-
-const recognizer = createServer((request, response) => {
-  if (failing) response.writeHead(503).end()
-  else transcribe(request).then((text) => response.end(JSON.stringify({ text })), () => response.writeHead(500).end())
-})
 
 const listConnectors = async (person) => (await person.encryption()).members.filter((m) => m.connector)
 const see = ({ page }, selector) => page.waitForSelector(selector)
@@ -55,15 +36,13 @@ async function claimAppliance(page) {
 
 before(async () => {
   if (options.skip) return
-  const input = execFileSync('espeak-ng', ['-v', 'en-us', '-s', '140', '--stdout', sentence])
-  execFileSync('ffmpeg', ['-v', 'error', '-i', '-', '-af', 'apad=pad_dur=2', '-ar', '48000', join(work, 'microphone.wav')], { input })
-  await once(recognizer.listen(0, '127.0.0.1'), 'listening')
+  recognizer = await startRecognizer(work, '127.0.0.1')
   await server.start()
   for (const kind of ['captions', 'recorder']) await approveConnector(server, kind, join(server.data, kind, 'service.key'))
-  for (const officer of officerFlags(server)) runKms(server, 'settings', 'set', 'captions', `url=http://127.0.0.1:${recognizer.address().port}`, 'languages=ja,en,auto', officer)
+  for (const officer of officerFlags(server)) runKms(server, 'settings', 'set', 'captions', `url=${recognizer.url}`, 'languages=ja,en,auto', officer)
   // With one audio process, echo cancellation would remove Ann's speech, which the other pages play.
   const separateEcho = `${chromiumFlags.find((flag) => flag.startsWith('--disable-features='))},ChromeWideEchoCancellation`
-  const more = [separateEcho, '--use-fake-ui-for-media-stream', `--use-file-for-fake-audio-capture=${join(work, 'microphone.wav')}`]
+  const more = [separateEcho, '--use-fake-ui-for-media-stream', `--use-file-for-fake-audio-capture=${writeSpeech(work)}`]
   browser = await chromium({ devices: 1, executable: process.env.SOTTO_CHROMIUM, more })
   ann = await joinMeeting(await openPreview(browser, server, 'Ann', { off: ['camera'], prepare: claimAppliance }))
   kei = await joinMeeting(await openPreview(browser, server, '山田 恵', { host: ann, lang: 'ja', viewport: phone }))
@@ -73,7 +52,7 @@ before(async () => {
 after(async () => {
   await browser?.close()
   await server.stop()
-  recognizer.close()
+  recognizer?.close()
   rmSync(work, { recursive: true })
 })
 
@@ -97,8 +76,8 @@ test('a host admits the connector, and everyone reads the speech under its speak
 })
 
 test('readers are told while the recognizer fails', options, async () => {
-  failing = true
-  const notice = await see(kei, '[data-hint=connector]:has-text("音声認識を利用できません")').finally(() => { failing = false })
+  recognizer.failing = true
+  const notice = await see(kei, '[data-hint=connector]:has-text("音声認識を利用できません")').finally(() => { recognizer.failing = false })
   await checkScreen(kei, 'captioner-failing')
   await notice.waitForElementState('hidden', { timeout: 60_000 })
 })

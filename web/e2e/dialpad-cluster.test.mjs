@@ -3,10 +3,8 @@ import assert from 'node:assert/strict'
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
-import { connect, createServer } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { pipeline } from 'node:stream'
 import { after, before, test } from 'node:test'
 import { officerFlags, runKms } from './approval.mjs'
 import { prompt } from './calls.mjs'
@@ -14,7 +12,7 @@ import { DeskPhone, deskTone, hears, makeMicrophoneFile } from './deskphone.mjs'
 import { chromium, root, until } from './lab.mjs'
 import { Device } from './messaging.mjs'
 import { needsTool } from './require.mjs'
-import { buildRig, startRig } from './rig.mjs'
+import { buildRig, forwardPort, startRig } from './rig.mjs'
 
 const options = { timeout: 300_000, skip: needsTool('baresip') }
 const scratch = mkdtempSync(join(tmpdir(), 'sotto-dialpad-'))
@@ -23,21 +21,10 @@ let cluster, nodes, gateway, browser, alice // nodes: the names of those that ru
 
 const ctl = (...args) => cluster.call('ctl', { node: nodes[0], args: ['sip', ...args] })
 
-/** Forwards a port of the cluster's address to the running node at an index, and returns its URL. */
-async function forwardPort(port, index) {
-  const { hostname } = new URL(cluster.url)
-  const listener = createServer((client) => {
-    const target = new URL(`tcp://${cluster.nodes[nodes.at(index)].https}`)
-    pipeline(client, connect(Number(target.port), target.hostname), client, () => {})
-  }).listen(port, hostname).unref()
-  await once(listener, 'listening')
-  return `https://${hostname}:${listener.address().port}`
-}
-
 async function startGateway(kms) {
   writeFileSync(join(scratch, 'token'), await ctl('token'))
   writeFileSync(join(scratch, 'sip.toml'), `[sip]
-server_url = "${await forwardPort(0, -1)}"
+server_url = "${await forwardPort(cluster, 0, () => nodes.at(-1))}"
 server_token_file = "${join(scratch, 'token')}"
 server_ca_file = "${cluster.cert}"
 `)
@@ -55,7 +42,7 @@ before(async () => {
   cluster = await startRig(join(scratch, 'rig'), '', { services: true })
   nodes = Object.keys(cluster.nodes)
   const first = { binary: process.env.SOTTO_BIN ?? join(root, 'bin/sotto'), data: cluster.nodes[nodes[0]].data, url: cluster.url }
-  await forwardPort(Number(new URL(cluster.url).port), 0)
+  await forwardPort(cluster, Number(new URL(cluster.url).port), () => nodes[0])
   writeFileSync(join(scratch, 'microphone.wav'), makeMicrophoneFile())
   browser = await chromium({ devices: 1, more: [`--use-file-for-fake-audio-capture=${join(scratch, 'microphone.wav')}`] })
   alice = await Device.open(browser, first, 'Alice Moreau', '/?camera=off')

@@ -238,6 +238,7 @@ export function madeUp({ tone, hue, width, height, fps = 12, via, kiosk = true }
     return out.stream
   }
   const devices = navigator.mediaDevices
+  if (!devices) return // about:blank is not a secure context
   devices.getUserMedia = async (want) => {
     const out = new MediaStream()
     if (want.audio) hum().getAudioTracks().forEach((t) => out.addTrack(t))

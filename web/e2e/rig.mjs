@@ -2,8 +2,10 @@
 import assert from 'node:assert/strict'
 import { execFileSync, spawn } from 'node:child_process'
 import { once } from 'node:events'
+import { connect, createServer } from 'node:net'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
+import { pipeline } from 'node:stream'
 import { root } from './lab.mjs'
 
 export const buildRig = (binary) => execFileSync('go', ['build', '-o', binary, './internal/tests/clustertest/rig'], { cwd: root })
@@ -32,4 +34,15 @@ export async function startRig(binary, config, { services = false, env = {} } = 
       return exited
     },
   })
+}
+
+/** Forwards each connection to a port of the cluster's address to the node that `selectNode` names. Returns the port's URL. */
+export async function forwardPort(cluster, port, selectNode) {
+  const { hostname } = new URL(cluster.url)
+  const listener = createServer((client) => {
+    const target = new URL(`tcp://${cluster.nodes[selectNode()].https}`)
+    pipeline(client.unref(), connect(Number(target.port), target.hostname).unref(), client, () => {})
+  }).listen(port, hostname).unref()
+  await once(listener, 'listening')
+  return `https://${hostname}:${listener.address().port}`
 }

@@ -125,6 +125,7 @@ export const suites = {
     'assistant.test.mjs',
     'xmpp.test.mjs',
     'captions-connector.test.mjs',
+    'captions-cluster.test.mjs',
   ],
   sip: [
     'console-trunks.test.mjs',
@@ -140,7 +141,7 @@ export const suites = {
 }
 
 /** Files that run with no other file beside them, because without CPU time browsers reduce their video resolution, and calls ring out. */
-export const exclusive = ['meeting.test.mjs', 'cluster.test.mjs', 'layers.test.mjs', 'svc.test.mjs', 'handover.test.mjs', 'together.test.mjs', 'workday.test.mjs', 'e2ee.test.mjs']
+export const exclusive = ['meeting.test.mjs', 'cluster.test.mjs', 'layers.test.mjs', 'svc.test.mjs', 'handover.test.mjs', 'together.test.mjs', 'workday.test.mjs', 'e2ee.test.mjs', 'captions-cluster.test.mjs']
 
 /** The suites of this run: the comma-separated list in SOTTO_SUITE, or the gate. */
 export const selection = (process.env.SOTTO_SUITE || 'gate').split(',')

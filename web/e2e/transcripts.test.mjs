@@ -162,5 +162,6 @@ test('deleting the card of a recording deletes the copy of its transcript', opti
   await alice.openSpace('Launch')
   await alice.see('[data-recording=ready]')
   await alice.act('Play', 'message-menu', 'delete', 'confirm')
+  for (const { name, page } of [alice, bob]) await until(`the page of ${name} has no copy`, async () => !(await page.textContent('body')).includes('First part'))
   await bob.search('first', [])
 })
