@@ -2,6 +2,7 @@
 
 import type { VNode } from 'preact';
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
+import { isTransient } from '../../../lib/messaging/transport';
 import { Button } from '../../../ui/components/button';
 import { ErrorNotice } from '../../../ui/components/feedback';
 import { useQuery } from '../../../ui/components/query';
@@ -33,7 +34,8 @@ function GrantRow({ grant, onRevoke }: { grant: OwnGrant; onRevoke: () => Promis
 
 export function GrantsSection({ app }: HostProps<'account' | 'notice'>): VNode | null {
   const { data } = useQuery(() => listGrants(app.account));
-  const { data: sources } = useQuery(() => listOwnSources(app.account)); // apart, because there may be no KMS
+  const { data: sources, error } = useQuery(() => listOwnSources(app.account)); // apart, because there may be no KMS
+  const failure = data?.failure ?? (error && isTransient(error) ? error : undefined);
   const grants = [...sources ?? [], ...data?.grants ?? []];
   const [limit, setLimit] = useState(pageSize);
   const actions = useRowActions();
@@ -43,7 +45,7 @@ export function GrantsSection({ app }: HostProps<'account' | 'notice'>): VNode |
     if (hasRevoked.current) list.current?.querySelector('button')?.focus(); // the focused row is gone
     hasRevoked.current = false;
   }, [grants.length]);
-  if (!data || (grants.length === 0 && !data.failure)) return null;
+  if (!data || (grants.length === 0 && !failure)) return null;
 
   const revokeGrant = (grant: OwnGrant): Promise<void> => actions.run(async () => {
     await grant.revoke();
@@ -56,7 +58,7 @@ export function GrantsSection({ app }: HostProps<'account' | 'notice'>): VNode |
         {grants.slice(0, limit).map((grant) => <GrantRow key={`${grant.kind} ${grant.id}`} grant={grant} onRevoke={() => revokeGrant(grant)} />)}
       </ul>
       {grants.length > limit && <div><Button small action="more-grants" onClick={() => setLimit(limit + 4 * pageSize)}>{grantText('more')}</Button></div>}
-      <ErrorNotice error={actions.error ?? data.failure} />
+      <ErrorNotice error={actions.error ?? failure} />
     </Section>
   );
 }

@@ -11,6 +11,8 @@ import { nameOf } from '../people/names';
 import { isReadOnly } from '../permissions';
 import { XmppBanners, isBridged } from '../xmpp/contact';
 
+/** A screen reader can revisit an announcement, so it must not outlast a message that expires. */
+const announcementMs = 300_000;
 const maxAnnouncedLength = 200;
 
 export function ExternalBanner({ space }: { space: Space }): VNode | null {
@@ -29,11 +31,16 @@ export function ReadOnlyNotice({ space }: { space: Space }): VNode {
 /** Announces new messages to screen readers. */
 export function Announcer({ space }: { space: Space }): VNode {
   const { client } = useMessaging();
-  const [announcement, setAnnouncement] = useState('');
-  useLayoutEffect(() => client.on('message', (source, { sender, content }, isNew) => {
+  const [announcement, setAnnouncement] = useState<{ sequence: number; revision: number; text: string } | null>(null);
+  useLayoutEffect(() => {
+    const timer = setTimeout(() => setAnnouncement(null), announcementMs);
+    return () => clearTimeout(timer);
+  }, [announcement]);
+  useLayoutEffect(() => client.on('message', (source, { sequence, revision, sender, content }, isNew) => {
+    if (source === space && !isNew) setAnnouncement((shown) => (shown?.sequence === sequence && (!content || shown.revision !== revision) ? null : shown));
     if (source !== space || !isNew || !content || sender === client.account) return;
     const text = toPlainText(client, content).slice(0, maxAnnouncedLength) || m('meetingStarted');
-    setAnnouncement(m('announcement', { name: nameOf(client, sender), text }));
+    setAnnouncement({ sequence, revision, text: m('announcement', { name: nameOf(client, sender), text }) });
   }), [client, space]);
-  return <p class="said" aria-live="polite">{announcement}</p>;
+  return <p class="said" aria-live="polite">{announcement?.text}</p>;
 }

@@ -21,7 +21,7 @@ export function WebhookSender({ webhook }: Pick<Message, 'webhook'>): VNode {
   if (webhook?.mail) return <MailSender {...webhook} />;
   return (
     <>
-      <span class="avatar webhook-avatar" aria-hidden="true"><Icon name="link" /></span>
+      <span class="avatar webhook-avatar" aria-hidden="true">{webhook ? <Icon name="link" /> : '?'}</span>
       {webhook && <strong><bdi>{webhook.name}</bdi></strong>}
       <span class="msg-tag webhook" title={webhook && t('tag.help')}>{t(webhook ? 'tag' : 'unknownSender')}</span>
       {webhook?.username && webhook.username !== webhook.name && <bdi class="help webhook-username">{webhook.username}</bdi>}

@@ -1,0 +1,2 @@
+
+export{n as sendStoredChanges}from"./leases-y5UCP9xa.js";

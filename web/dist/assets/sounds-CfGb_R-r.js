@@ -1,0 +1,2 @@
+
+export{n as playSound}from"./sounds-DVdI3zT6.js";
