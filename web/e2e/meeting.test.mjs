@@ -118,10 +118,11 @@ test('three simulcast layers come from both browsers', { skip: unless('browsers'
       return camera.layers.length === 3 && camera.layers.every((l) => l.packets > 20)
     })
   }
-  // The highest is the one that is sent on.
+  // The highest is forwarded. A browser that lacks CPU time scales all its layers down.
+  const readHighestWidth = (p) => p.do(async () => [...(await window.sotto.pc.getStats()).values()].find((s) => s.type === 'outbound-rtp' && s.rid === 'f')?.frameWidth ?? -1)
   for (const p of everybody()) {
     for (const o of others(p)) {
-      await until(`${p.name} gets the highest layer of ${o.name}`, async () => (await p.received())[`${o.name} camera`]?.width === 960)
+      await until(`${p.name} gets the highest layer of ${o.name}`, async () => (await p.received())[`${o.name} camera`]?.width === await readHighestWidth(o))
     }
   }
 })

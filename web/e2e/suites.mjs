@@ -140,9 +140,6 @@ export const suites = {
   timing: ['whiteboard-timing.test.mjs', 'longhistory.test.mjs', 'calls.test.mjs', 'sidebar.test.mjs', 'player.test.mjs', 'hold.test.mjs', 'impairment.test.mjs', 'svc.test.mjs', 'layers.test.mjs', 'recording.test.mjs', 'prompt.test.mjs', 'data.test.mjs', 'cpu.test.mjs', 'captions.test.mjs'],
 }
 
-/** Files that run with no other file beside them, because without CPU time browsers reduce their video resolution, and calls ring out. */
-export const exclusive = ['meeting.test.mjs', 'cluster.test.mjs', 'layers.test.mjs', 'svc.test.mjs', 'handover.test.mjs', 'together.test.mjs', 'workday.test.mjs', 'e2ee.test.mjs', 'captions-cluster.test.mjs']
-
 /** The suites of this run: the comma-separated list in SOTTO_SUITE, or the gate. */
 export const selection = (process.env.SOTTO_SUITE || 'gate').split(',')
 
@@ -150,3 +147,9 @@ export const selected = (name) => selection.includes(name)
 
 /** The value of a test's `skip` option that runs the test only in the named suite. */
 export const unless = (name) => !selected(name) && `runs with SOTTO_SUITE=${name}`
+
+/** Files that run with no other file beside them, because without CPU time browsers reduce their video resolution, and calls ring out. */
+export const exclusive = [
+  'meeting.test.mjs', 'cluster.test.mjs', 'layers.test.mjs', 'svc.test.mjs', 'handover.test.mjs', 'together.test.mjs', 'workday.test.mjs', 'e2ee.test.mjs',
+  'captions-cluster.test.mjs', ...selected('browsers') ? ['whip.test.mjs'] : [],
+]
