@@ -23,6 +23,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/lab/appliancelab"
 	"github.com/sotto-edge/sotto/internal/lab/messaginglab"
 	"github.com/sotto-edge/sotto/internal/lab/must"
+	"github.com/sotto-edge/sotto/internal/lab/speechtest"
 	"github.com/sotto-edge/sotto/internal/lab/suite"
 )
 
@@ -140,8 +141,9 @@ inbound_listen = %q
 			run(strings.Fields(regexp.MustCompile(`kms approve .* --officer-file `).FindString(remedy) + officer)...)
 		}
 	}
+	recognizer := speechtest.StartRecognizer(t)
 	for _, officer := range officers {
-		run("kms", "settings", "set", "captions", "url=http://127.0.0.1:1/inference", "--officer-file", officer)
+		run("kms", "settings", "set", "captions", "url="+recognizer.URL, "api-key=@"+lab.WriteFile(t, "api-key", recognizer.APIKey), "--officer-file", officer)
 	}
 	awaitStrictlyReady(t, l.Node)
 
