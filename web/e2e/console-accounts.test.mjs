@@ -68,7 +68,7 @@ test('the console manages accounts (AD1, AD3)', { timeout: 600_000 }, async (t) 
     await submitForm(ui, { telephone: 'off' })
     await ui.review('policies-features')
     const { effective } = await lab.identity('GET', `/v1/users/${userId}/features`)
-    assert.deepEqual(Object.keys(effective).filter((name) => !effective[name]).sort(), ['recording', 'telephone'])
+    assert.deepEqual(Object.keys(effective).filter((name) => !effective[name]).sort(), ['recording', 'telephone', 'whiteboard']) // the last is off by default
   })
 
   await t.test('each tab changes its part of the policy', async () => {
