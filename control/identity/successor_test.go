@@ -36,7 +36,7 @@ func TestSCIMKeepsLeaversAccountFromSuccessor(t *testing.T) {
 		t.Logf("%+v", test)
 		user := c.send("POST", "/Users", describe(test.from, test.wasActive), 201)
 		c.send("PUT", "/Users/"+user, describe(test.to, test.active), test.status)
-		active := test.status == 200 && test.active || test.status != 200 && test.wasActive
+		active := test.status == 200 && test.active
 		c.send("GET", "/Users/"+user, "", 200, test.stored, fmt.Sprintf(`"active":%v`, active))
 		r.do(alice, http.MethodDelete, "/v1/users/"+user, nil, nil) // frees the address for the next one
 	}

@@ -174,6 +174,7 @@ func (c scimUsers) Create(ctx context.Context, user scim.User) (out scim.User, e
 
 // Update implements scim.Store.
 func (c scimUsers) Update(ctx context.Context, account string, change func(*scim.User) error) (out scim.User, err error) {
+	var refusal error // reported after the transaction has committed
 	err = c.write(ctx, func(tx *store.Tx, p *provisioner) error {
 		was, err := c.find(tx, account)
 		if err == nil {
@@ -182,11 +183,22 @@ func (c scimUsers) Update(ctx context.Context, account string, change func(*scim
 		if err == nil {
 			err = change(&out)
 		}
-		if err == nil {
-			out, err = c.update(tx, p, was, out)
+		if err != nil {
+			return err
+		}
+		if refusal = checkSamePerson(was, out.ExternalID, append(out.Addresses(), out.UserName)...); refusal == nil {
+			out, err = c.put(tx, p, was, out)
+		} else if was.status == core.Active {
+			if !out.Active {
+				refusal = nil // the request asked for the deactivation
+			}
+			out, err = c.disableLeaver(tx, p, was)
 		}
 		return err
 	})
+	if err == nil && refusal != nil {
+		err = c.translateError(ctx, refusal)
+	}
 	return out, err
 }
 

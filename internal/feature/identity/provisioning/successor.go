@@ -27,16 +27,13 @@ func checkSamePerson(was provisionedUser, externalID string, names ...string) er
 		"delete it in Sotto and send the user again, or detach it if this is the same person")
 }
 
-// update applies only the deactivation of an update that describes another person.
-func (c scimUsers) update(tx *store.Tx, p *provisioner, was provisionedUser, user scim.User) (scim.User, error) {
-	if err := checkSamePerson(was, user.ExternalID, append(user.Addresses(), user.UserName)...); err != nil {
-		if user.Active || was.status != core.Active {
-			return user, err
-		}
-		if user, err = decodeSCIMUser(was); err != nil {
-			return user, err
-		}
-		user.Active = false
+// disableLeaver handles an update that describes another person. The provider may have activated
+// the leaver's account for that person in an earlier request.
+func (c scimUsers) disableLeaver(tx *store.Tx, p *provisioner, was provisionedUser) (scim.User, error) {
+	user, err := decodeSCIMUser(was)
+	if err != nil {
+		return user, err
 	}
+	user.Active = false
 	return c.put(tx, p, was, user)
 }
