@@ -93,7 +93,7 @@ func TestPlaintextServices(t *testing.T) {
 		kinds = kinds[:1]
 	}
 	for _, kind := range kinds {
-		if kind == keyring.Mail || kind == keyring.XMPP || connectorcert.IsType(string(kind)) {
+		if kind == keyring.Mail || kind == keyring.XMPP || kind == keyring.Summarizer || connectorcert.IsType(string(kind)) {
 			continue // gets no key of an ordinary space
 		}
 		kind, file := string(kind), filepath.Join(t.TempDir(), "key")
