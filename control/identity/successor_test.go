@@ -42,6 +42,36 @@ func TestSCIMKeepsLeaversAccountFromSuccessor(t *testing.T) {
 	}
 }
 
+func TestSCIMRefusesSuccessorInAnyOrder(t *testing.T) {
+	r, alice := startWithAdmin(t)
+	c := r.addSCIMDirectory(alice, wire.DirectorySettings{Name: "IdP"})
+	const (
+		leaver    = "6f1d2c3e-0a4b-4c5d-8e9f-a0b1c2d3e4f5"
+		activate  = `{"op":"Replace","path":"active","value":true}`
+		clearID   = `{"op":"Remove","path":"externalId"}`
+		successor = `{"op":"Replace","path":"externalId","value":"7f1d2c3e-0a4b-4c5d-8e9f-a0b1c2d3e4f5"}`
+		rehire    = activate + `,{"op":"Replace","path":"externalId","value":"` + leaver + `"}`
+	)
+	for _, steps := range [][]struct {
+		operations string
+		status     int
+		active     bool
+	}{
+		{{activate, 200, true}, {successor, 409, false}, {activate, 409, false}},
+		{{successor, 409, false}, {activate, 409, false}, {successor, 409, false}},
+		{{clearID, 200, false}, {activate, 200, true}, {clearID, 200, true}, {successor, 409, false}},
+		{{successor, 409, false}, {rehire, 200, true}, {activate, 200, true}},
+	} {
+		t.Logf("%+v", steps)
+		user := c.send("POST", "/Users", `{"userName":"jsmith@example.org","active":false,"externalId":"`+leaver+`"}`, 201)
+		for _, step := range steps {
+			c.send("PATCH", "/Users/"+user, `{"Operations":[`+step.operations+`]}`, step.status)
+			c.send("GET", "/Users/"+user, "", 200, leaver, fmt.Sprintf(`"active":%v`, step.active))
+		}
+		r.do(alice, http.MethodDelete, "/v1/users/"+user, nil, nil)
+	}
+}
+
 func TestSCIMKeepsJoinersInNames(t *testing.T) {
 	r, alice := startWithAdmin(t)
 	const name = "\u0639\u0644\u06cc\u200c\u0631\u0636\u0627"
@@ -61,7 +91,7 @@ func TestImportKeepsLeaversAccountFromSuccessor(t *testing.T) {
 	for _, step := range []struct {
 		cells   string
 		applied bool
-	}{{"70198,disabled", true}, {"80411,active", false}, {"70198,active", true}} {
+	}{{"70198,disabled", true}, {"80411,active", false}, {"70198,active", true}, {"80411,active", false}} {
 		got := r.importUsers(alice, "email,externalId,state\njsmith@example.org,"+step.cells, wire.UserImportRequest{Directory: d.ID})
 		if got.Applied != step.applied {
 			t.Errorf("%s: %+v", step.cells, got)

@@ -102,10 +102,9 @@ func (j *importJob) applyRow(tx *store.Tx, row usercsv.Row) error {
 			return core.BadRequest(fmt.Errorf("the directory %q manages the name and state of this account", owner.Name))
 		}
 	}
-	if record.directory == j.directory.id {
-		if err := checkSamePerson(record, row.ExternalID, email, row.UserName); err != nil {
-			return err
-		}
+	// A leaver whom the files merely omit is still active.
+	if record.directory == j.directory.id && replacesImmutableID(record, row.ExternalID, email, row.UserName) {
+		return refuseSuccessor(record)
 	}
 	if err := j.saveAccount(tx, was, a); err != nil {
 		return err

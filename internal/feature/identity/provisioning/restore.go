@@ -50,9 +50,9 @@ func (c scimUsers) createOrRestore(tx *store.Tx, p *provisioner, user scim.User)
 		return user, err
 	}
 	if err != nil || !isImmutableID(user.ExternalID, append(user.Addresses(), user.UserName, was.userName, was.account.Email)...) {
-		return c.put(tx, p, provisionedUser{}, user)
+		return c.put(tx, p, provisionedUser{}, user, leaverHistory{})
 	}
-	if user, err = c.put(tx, p, was, user); err != nil {
+	if user, err = c.put(tx, p, was, user, leaverHistory{}); err != nil {
 		return user, err
 	}
 	if err := providers.RestoreLinks(tx, was.account.ID); err != nil {

@@ -139,16 +139,19 @@ func (c scimUsers) find(tx *store.Tx, account string) (provisionedUser, error) {
 	return u, err
 }
 
-func (c scimUsers) put(tx *store.Tx, p *provisioner, was provisionedUser, user scim.User) (scim.User, error) {
+func (c scimUsers) put(tx *store.Tx, p *provisioner, was provisionedUser, user scim.User, history leaverHistory) (scim.User, error) {
 	for _, unique := range [][2]string{{"userName", user.UserName}, {"externalId", user.ExternalID}} {
 		holders, err := c.lookUpUsers(tx, scim.Lookup{Attribute: strings.ToLower(unique[0]), Value: unique[1]})
 		if err != nil {
 			return user, err
 		} else if len(holders) > 0 && holders[0].account.ID != was.account.ID {
-			return user, problem.New(http.StatusConflict, "another user has this "+unique[0], "")
+			return user, problem.New(http.StatusConflict, "another user has this "+unique[0], "if that user has left, delete it first")
 		}
 	}
-	attributes, err := core.EncodeJSON(user)
+	attributes, err := core.EncodeJSON(struct {
+		scim.User
+		leaverHistory
+	}{user, history})
 	if err != nil {
 		return user, err
 	}
@@ -174,30 +177,19 @@ func (c scimUsers) Create(ctx context.Context, user scim.User) (out scim.User, e
 
 // Update implements scim.Store.
 func (c scimUsers) Update(ctx context.Context, account string, change func(*scim.User) error) (out scim.User, err error) {
-	var refusal error // reported after the transaction has committed
+	var update userUpdate
 	err = c.write(ctx, func(tx *store.Tx, p *provisioner) error {
 		was, err := c.find(tx, account)
 		if err == nil {
-			out, err = decodeSCIMUser(was)
+			update, err = planUpdate(was, change, c.core.Now())
 		}
 		if err == nil {
-			err = change(&out)
-		}
-		if err != nil {
-			return err
-		}
-		if refusal = checkSamePerson(was, out.ExternalID, append(out.Addresses(), out.UserName)...); refusal == nil {
-			out, err = c.put(tx, p, was, out)
-		} else if was.status == core.Active {
-			if !out.Active {
-				refusal = nil // the request asked for the deactivation
-			}
-			out, err = c.disableLeaver(tx, p, was)
+			out, err = c.put(tx, p, was, update.user, update.history)
 		}
 		return err
 	})
-	if err == nil && refusal != nil {
-		err = c.translateError(ctx, refusal)
+	if err == nil && update.refusal != nil {
+		err = c.translateError(ctx, update.refusal)
 	}
 	return out, err
 }

@@ -3,37 +3,86 @@ package provisioning
 import (
 	"net/http"
 	"strings"
+	"time"
 
 	"github.com/sotto-edge/sotto/control/problem"
 	"github.com/sotto-edge/sotto/internal/feature/identity/core"
 	"github.com/sotto-edge/sotto/internal/feature/identity/scim"
-	"github.com/sotto-edge/sotto/internal/store"
 )
 
-const oktaIDPrefix = "00u"
+const (
+	oktaIDPrefix = "00u"
+	// reactivationWindow is how long a reactivated account may still turn out to be a leaver's.
+	reactivationWindow = 24 * time.Hour
+)
 
-// checkSamePerson refuses an update that replaces a user with a successor. A source that matches users
-// by name sends one when a leaver's address is reused. An active user's ID may change, as in a migration
-// to another provider, except within Okta, which may activate the leaver first.
-func checkSamePerson(was provisionedUser, externalID string, names ...string) error {
-	if externalID == was.externalID || !isImmutableID(was.externalID, was.userName, was.account.Email) || !isImmutableID(externalID, names...) {
-		return nil
-	}
-	withinOkta := strings.HasPrefix(was.externalID, oktaIDPrefix) && strings.HasPrefix(externalID, oktaIDPrefix)
-	if !withinOkta && (was.account.State == core.Active || strings.EqualFold(externalID, was.externalID)) {
-		return nil
-	}
+// leaverHistory is stored with a user's SCIM attributes. A provider that matches users by name sends a
+// leaver's successor as an update, and may send the activation and the new ID separately, in either order.
+type leaverHistory struct {
+	Reactivated  time.Time `json:"reactivated,omitzero"`
+	HasSuccessor bool      `json:"hasSuccessor,omitempty"`
+}
+
+func (u provisionedUser) hasImmutableID() bool {
+	return isImmutableID(u.externalID, u.userName, u.account.Email)
+}
+
+// matchesID ignores case, except in Okta's IDs.
+func (u provisionedUser) matchesID(externalID string) bool {
+	return externalID == u.externalID || !strings.HasPrefix(externalID, oktaIDPrefix) && strings.EqualFold(externalID, u.externalID)
+}
+
+// replacesImmutableID reports whether externalID is another person's, or the same person's at another provider.
+func replacesImmutableID(was provisionedUser, externalID string, names ...string) bool {
+	return !was.matchesID(externalID) && was.hasImmutableID() && isImmutableID(externalID, names...)
+}
+
+func refuseSuccessor(was provisionedUser) error {
 	return problem.New(http.StatusConflict, "the account belongs to the person with externalId "+was.externalID,
 		"delete it in Sotto and send the user again, or detach it if this is the same person")
 }
 
-// disableLeaver handles an update that describes another person. The provider may have activated
-// the leaver's account for that person in an earlier request.
-func (c scimUsers) disableLeaver(tx *store.Tx, p *provisioner, was provisionedUser) (scim.User, error) {
-	user, err := decodeSCIMUser(was)
-	if err != nil {
-		return user, err
+// userUpdate is what a SCIM update stores. A refused update stores the leaver, disabled.
+type userUpdate struct {
+	user    scim.User
+	history leaverHistory
+	refusal error
+}
+
+// planUpdate applies change to a user, unless it describes a successor. The ID of a user who has
+// stayed active may change, as in a migration to another provider, but not within Okta.
+func planUpdate(was provisionedUser, change func(*scim.User) error, now time.Time) (u userUpdate, err error) {
+	if u.user, err = decodeSCIMUser(was); err != nil {
+		return u, err
 	}
-	user.Active = false
-	return c.put(tx, p, was, user)
+	if err := core.DecodeJSON(was.attributes, &u.history); err != nil {
+		return u, err
+	}
+	wasActive := u.user.Active
+	mayHaveLeft := u.history.HasSuccessor ||
+		was.hasImmutableID() && (!wasActive || was.account.State != core.Active || now.Sub(u.history.Reactivated) < reactivationWindow)
+	if mayHaveLeft {
+		u.user.ExternalID = "" // reveals whether the request states one
+	}
+	if err := change(&u.user); err != nil {
+		return u, err
+	}
+	stated, activates := u.user.ExternalID, u.user.Active
+	withinOkta := strings.HasPrefix(was.externalID, oktaIDPrefix) && strings.HasPrefix(stated, oktaIDPrefix)
+	replaces := (mayHaveLeft || withinOkta) && replacesImmutableID(was, stated, append(u.user.Addresses(), u.user.UserName)...)
+	if replaces || u.history.HasSuccessor && activates && !was.matchesID(stated) {
+		if activates || !wasActive { // a deactivation succeeds
+			u.refusal = refuseSuccessor(was)
+		}
+		u.user, err = decodeSCIMUser(was)
+		u.user.Active, u.history.HasSuccessor = false, true
+		return u, err
+	}
+	if mayHaveLeft && stated == "" {
+		u.user.ExternalID = was.externalID
+	}
+	if activates && !wasActive {
+		u.history = leaverHistory{Reactivated: now}
+	}
+	return u, nil
 }
