@@ -30,6 +30,7 @@ func TestSCIMKeepsLeaversAccountFromSuccessor(t *testing.T) {
 		{okta1, okta2, true, false, 200, okta1},
 		{okta1, okta1, false, true, 200, okta1},
 		{uuid1, uuid2, false, true, 409, uuid1},
+		{uuid1, "jsmith", false, true, 409, uuid1},
 		{okta1, uuid2, true, true, 200, uuid2}, // a migration to another provider
 		{"jsmith", uuid1, false, true, 200, uuid1},
 	} {
@@ -50,7 +51,7 @@ func TestSCIMRefusesSuccessorInAnyOrder(t *testing.T) {
 		activate  = `{"op":"Replace","path":"active","value":true}`
 		clearID   = `{"op":"Remove","path":"externalId"}`
 		successor = `{"op":"Replace","path":"externalId","value":"7f1d2c3e-0a4b-4c5d-8e9f-a0b1c2d3e4f5"}`
-		rehire    = activate + `,{"op":"Replace","path":"externalId","value":"` + leaver + `"}`
+		rehire    = `{"op":"Replace","path":"externalId","value":"` + leaver + `"}`
 	)
 	for _, steps := range [][]struct {
 		operations string
@@ -60,7 +61,8 @@ func TestSCIMRefusesSuccessorInAnyOrder(t *testing.T) {
 		{{activate, 200, true}, {successor, 409, false}, {activate, 409, false}},
 		{{successor, 409, false}, {activate, 409, false}, {successor, 409, false}},
 		{{clearID, 200, false}, {activate, 200, true}, {clearID, 200, true}, {successor, 409, false}},
-		{{successor, 409, false}, {rehire, 200, true}, {activate, 200, true}},
+		{{successor, 409, false}, {rehire, 200, false}, {activate, 200, true}},
+		{{successor, 409, false}, {activate + "," + rehire, 200, true}},
 	} {
 		t.Logf("%+v", steps)
 		user := c.send("POST", "/Users", `{"userName":"jsmith@example.org","active":false,"externalId":"`+leaver+`"}`, 201)

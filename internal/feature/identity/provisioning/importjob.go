@@ -103,7 +103,7 @@ func (j *importJob) applyRow(tx *store.Tx, row usercsv.Row) error {
 		}
 	}
 	// A leaver whom the files merely omit is still active.
-	if record.directory == j.directory.id && replacesImmutableID(record, row.ExternalID, email, row.UserName) {
+	if record.directory == j.directory.id && replacesImmutableID(record, row.ExternalID) {
 		return refuseSuccessor(record)
 	}
 	if err := j.saveAccount(tx, was, a); err != nil {

@@ -33,13 +33,13 @@ func (u provisionedUser) matchesID(externalID string) bool {
 }
 
 // replacesImmutableID reports whether externalID is another person's, or the same person's at another provider.
-func replacesImmutableID(was provisionedUser, externalID string, names ...string) bool {
-	return !was.matchesID(externalID) && was.hasImmutableID() && isImmutableID(externalID, names...)
+func replacesImmutableID(was provisionedUser, externalID string) bool {
+	return externalID != "" && !was.matchesID(externalID) && was.hasImmutableID()
 }
 
 func refuseSuccessor(was provisionedUser) error {
 	return problem.New(http.StatusConflict, "the account belongs to the person with externalId "+was.externalID,
-		"delete it in Sotto and send the user again, or detach it if this is the same person")
+		"for a successor, delete it in Sotto and send the user again; for the same person, send that externalId, or see \"Deleted users\" in the manual")
 }
 
 // userUpdate is what a SCIM update stores. A refused update stores the leaver, disabled.
@@ -69,8 +69,10 @@ func planUpdate(was provisionedUser, change func(*scim.User) error, now time.Tim
 	}
 	stated, activates := u.user.ExternalID, u.user.Active
 	withinOkta := strings.HasPrefix(was.externalID, oktaIDPrefix) && strings.HasPrefix(stated, oktaIDPrefix)
-	replaces := (mayHaveLeft || withinOkta) && replacesImmutableID(was, stated, append(u.user.Addresses(), u.user.UserName)...)
-	if replaces || u.history.HasSuccessor && activates && !was.matchesID(stated) {
+	if was.matchesID(stated) || was.account.State == core.Active { // the provider or an administrator confirms the person
+		u.history.HasSuccessor = false
+	}
+	if (mayHaveLeft || withinOkta) && replacesImmutableID(was, stated) || u.history.HasSuccessor && activates {
 		if activates || !wasActive { // a deactivation succeeds
 			u.refusal = refuseSuccessor(was)
 		}
@@ -82,7 +84,7 @@ func planUpdate(was provisionedUser, change func(*scim.User) error, now time.Tim
 		u.user.ExternalID = was.externalID
 	}
 	if activates && !wasActive {
-		u.history = leaverHistory{Reactivated: now}
+		u.history.Reactivated = now
 	}
 	return u, nil
 }
