@@ -2,6 +2,7 @@ package turntest
 
 import (
 	"bytes"
+	"crypto/rand"
 	"encoding/binary"
 	"encoding/json"
 	"errors"
@@ -201,7 +202,9 @@ func receive(t *testing.T, c *net.UDPConn) []byte {
 func exchangePackets(t *testing.T, client, peer *net.UDPConn, packets int) {
 	t.Helper()
 	for n := range packets {
-		payload := bytes.Repeat([]byte{byte(n)}, n+1)
+		// One checksum in 65535 looks offloaded and takes the slow path, so rounds must differ.
+		payload := make([]byte, n+1)
+		_, _ = rand.Read(payload)
 		frame := append(binary.BigEndian.AppendUint16([]byte{0x40, 7}, uint16(len(payload))), payload...)
 		for _, way := range []struct {
 			from, to  *net.UDPConn
