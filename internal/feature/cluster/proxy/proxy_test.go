@@ -130,11 +130,12 @@ func TestRequestFollowsTakeoverOfHangingOwner(t *testing.T) {
 		_, _ = io.Copy(io.Discard, r.Body)
 		views[2].setOwner("n3")
 		views[0].setOwner("n3")
-		<-r.Context().Done()
+		// Returning when the request is canceled would send a 200, which can overtake the close.
+		<-t.Context().Done()
 	}))
 	proxies[2].Register("slow", describeRequest("n3"))
-	if got := post(t, proxies[0], "slow", Target{Room: "room"}, "offer").Header().Get("Node"); got != "n3" {
-		t.Errorf("served by %q", got)
+	if w := post(t, proxies[0], "slow", Target{Room: "room"}, "offer"); w.Header().Get("Node") != "n3" {
+		t.Errorf("got status %d with %v, want the answer of n3", w.Code, w.Header())
 	}
 }
 
