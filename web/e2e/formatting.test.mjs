@@ -160,6 +160,25 @@ test('emoji load on first use, and have codes, search, skin tones and recent cho
   await alice.see('.msg-chip', '🐈 1')
 })
 
+test('codes that are typed while the emoji load are all replaced', options, async () => {
+  const { page } = alice
+  const session = await page.context().newCDPSession(page)
+  await session.send('Network.enable')
+  await session.send('Network.setBypassServiceWorker', { bypass: true })
+  let release
+  const released = new Promise((resolve) => { release = resolve })
+  await page.route('**/catalog-*', (route) => released.then(() => route.continue()))
+  await page.reload()
+  await alice.composer().fill('')
+  const typed = ':tada: :rocket: :fire: :tada: :rocke'
+  await alice.composer().pressSequentially(typed)
+  await expectDraft(typed)
+  release()
+  await expectDraft('🎉 🚀 🔥 🎉 :rocke')
+  await alice.see('[role=option]', ':rocket:')
+  await alice.composer().fill('')
+})
+
 test("links in a meeting's chat keep their non-ASCII parts", options, async () => {
   await bob.page.close()
   await startCall(alice)

@@ -15,6 +15,17 @@ interface EmojiOption {
   insert(): void;
 }
 
+let loading: Promise<typeof import('./catalog') | null> | null = null;
+
+/** Callers share one promise, and so resume in typing order. Separate imports settle in any order. */
+function loadCatalog() {
+  loading ??= import('./catalog').catch(() => {
+    loading = null;
+    return null;
+  });
+  return loading;
+}
+
 export function useEmojiCompletion(text: string, setText: (text: string) => void) {
   const [found, setFound] = useState<{ text: string; items: EmojiOption[] } | null>(null);
   const totalShift = useRef(0);
@@ -23,7 +34,7 @@ export function useEmojiCompletion(text: string, setText: (text: string) => void
     const { value, selectionStart: caret } = field;
     const typed = findTypedCode(value, caret);
     const earlierShift = totalShift.current;
-    const catalog = typed && await import('./catalog').catch(() => null);
+    const catalog = typed && await loadCatalog();
     if (!typed || !catalog) return onDismiss();
     // While the catalog loads, typing continues, and codes before this one may be replaced.
     const shift = totalShift.current - earlierShift;
