@@ -22,7 +22,7 @@ function buildHostileServer() {
   const forward = '\tl.take(b, h, ext, codec, in.repair, now)\n'
   const source = readFileSync(router, 'utf8')
   assert.ok(source.includes(forward), 'the router has changed')
-  writeFileSync(join(scratch, 'router.go'), source.replace(forward, `\tmisbehave(b.Bytes(), h, t.kind)\n${forward}`))
+  writeFileSync(join(scratch, 'router.go'), source.replace(forward, `\tmisbehave(b, h, t.kind)\n${forward}`))
   const Replace = { [router]: join(scratch, 'router.go'), [join(root, 'sfu/forward/hostile.go')]: join(root, 'web/e2e/testdata/hostile.go') }
   writeFileSync(join(scratch, 'overlay.json'), JSON.stringify({ Replace }))
   execFileSync('go', ['build', '-trimpath', '-overlay', join(scratch, 'overlay.json'), '-o', join(scratch, 'sotto'), './cmd/sotto'], { cwd: root })

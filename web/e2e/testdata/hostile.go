@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/sotto-edge/sotto/internal/pktbuf"
 	"github.com/sotto-edge/sotto/internal/rtp"
 )
 
@@ -14,11 +15,11 @@ var hostile struct {
 	sync.Mutex
 	mode     string // the content of the file that SOTTO_HOSTILE names
 	readAt   time.Time
-	recorded map[[2]int][]byte // audio payloads by SSRC and length
+	recorded map[uint32][]byte // the last audio payload of each SSRC
 }
 
 // misbehave alters a packet after its SRTP is removed.
-func misbehave(packet []byte, h *rtp.Header, kind rtp.Kind) {
+func misbehave(packet *pktbuf.Buf, h *rtp.Header, kind rtp.Kind) {
 	hostile.Lock()
 	defer hostile.Unlock()
 	if time.Since(hostile.readAt) > 100*time.Millisecond {
@@ -26,18 +27,17 @@ func misbehave(packet []byte, h *rtp.Header, kind rtp.Kind) {
 		hostile.mode, hostile.readAt = string(mode), time.Now()
 	}
 	if hostile.recorded == nil {
-		hostile.recorded = map[[2]int][]byte{}
+		hostile.recorded = map[uint32][]byte{}
 	}
-	payload := packet[h.HeaderLen:]
-	key := [2]int{int(h.SSRC), len(payload)}
+	payload := packet.Bytes()[h.HeaderLen:]
 	switch {
 	case len(payload) == 0 || h.Padding:
 	case hostile.mode == "flip":
 		payload[len(payload)-1] ^= 1
 	case kind != rtp.KindAudio:
 	case hostile.mode == "replay":
-		copy(payload, hostile.recorded[key])
+		packet.SetLen(h.HeaderLen + copy(packet.Tail()[h.HeaderLen:], hostile.recorded[h.SSRC]))
 	default:
-		hostile.recorded[key] = bytes.Clone(payload)
+		hostile.recorded[h.SSRC] = bytes.Clone(payload)
 	}
 }
