@@ -2,6 +2,7 @@ package whip
 
 import (
 	"bytes"
+	"encoding/json"
 	"os/exec"
 	"path/filepath"
 	"slices"
@@ -61,9 +62,12 @@ func (w *world) recordFrames(e *encoder, send func()) string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := w.node.Stats(t.Context()); err != nil { // a round trip to the shard, which then has the tap
-		t.Fatal(err)
-	}
+	// Packets that precede the node's keys are forwarded with the next datagram, and none follows a
+	// clip. Stats is also a round trip to the shard, which then has the tap.
+	must.WaitFor(t, "the node's side of the handshake", func() bool {
+		st, err := w.node.Stats(t.Context())
+		return err == nil && st.Transport.HandshakesDone > 0
+	})
 	send()
 	must.WaitFor(w.t, "all packets", func() bool {
 		st, err := w.node.Stats(t.Context())
@@ -83,7 +87,8 @@ func (w *world) recordFrames(e *encoder, send func()) string {
 			return filepath.Join(dir, track.Files[0].Name)
 		}
 	}
-	t.Fatalf("no playable file in %+v", m)
+	manifest, _ := json.Marshal(m)
+	t.Fatalf("no playable file in %s", manifest)
 	return ""
 }
 
