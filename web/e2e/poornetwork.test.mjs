@@ -36,22 +36,29 @@ test('Firefox joins with all cookies blocked', options, async (t) => {
   await cy.page.click('[data-action=leave]')
 })
 
-test('media counts as connected only after the DTLS handshake', options, async () => {
-  const dee = await openPreview(browser, server, 'Dee', { host })
-  await dee.do(() => {
-    window.RTCPeerConnection = class extends RTCPeerConnection {
-      constructor(configuration) {
-        super(configuration)
-        this.addEventListener('connectionstatechange', () => {
-          if (this.connectionState === 'connected') window.mediaDuringHandshake ??= window.sotto.state.media
-        })
+// A busy Chromium reports ICE as connected while the connection is still new.
+for (const pending of ['connecting', 'new']) {
+  test(`media counts as connected only after the DTLS handshake, while the connection is ${pending}`, options, async () => {
+    const dee = await openPreview(browser, server, 'Dee', { host })
+    await dee.do((state) => {
+      window.RTCPeerConnection = class extends RTCPeerConnection {
+        constructor(configuration) {
+          super(configuration)
+          this.addEventListener('connectionstatechange', () => {
+            if (this.connectionState === 'connected') window.mediaDuringHandshake ??= window.sotto.state.media
+          })
+        }
+
+        get connectionState() {
+          return ['new', 'connecting'].includes(super.connectionState) ? state : super.connectionState
+        }
       }
-    }
+    }, pending)
+    await joinMeeting(dee)
+    assert.equal(await dee.do(() => window.mediaDuringHandshake), 'connecting')
+    await press(dee, 'leave')
   })
-  await joinMeeting(dee)
-  assert.equal(await dee.do(() => window.mediaDuringHandshake), 'connecting')
-  await press(dee, 'leave')
-})
+}
 
 test('a join that times out is repeated', options, async () => {
   await host.do(() => window.sotto.setDoor({ lobby: true }))

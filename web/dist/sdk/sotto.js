@@ -9759,7 +9759,7 @@ var $g = {
 				this.signaling === e && (this.inVain < r_ ? this.rejoin(0) : this.over("failed", "media"));
 			},
 			media: (e) => {
-				(e !== "connected" || l.pc.connectionState !== "connecting") && (e === "connected" && (this.inVain = 0), this.store.dispatch({
+				e === "connected" && ["new", "connecting"].includes(l.pc.connectionState) || (e === "connected" && (this.inVain = 0), this.store.dispatch({
 					type: "media",
 					media: e
 				}));

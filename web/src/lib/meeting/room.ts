@@ -399,7 +399,8 @@ export class Room {
         else this.over('failed', 'media');
       },
       media: (media) => {
-        if (media === 'connected' && peer.pc.connectionState === 'connecting') return; // with loss, DTLS takes many seconds more than ICE
+        // With loss, DTLS takes many seconds more than ICE. Chromium can report ICE before it leaves `new`.
+        if (media === 'connected' && ['new', 'connecting'].includes(peer.pc.connectionState)) return;
         if (media === 'connected') this.inVain = 0;
         this.store.dispatch({ type: 'media', media });
       },

@@ -1,0 +1,2 @@
+
+export{n as playSound}from"./sounds-DDgt95y1.js";
