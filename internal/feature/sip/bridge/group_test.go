@@ -230,3 +230,17 @@ func TestLimiterDoesNotClip(t *testing.T) {
 		t.Error("the gain does not return to 1")
 	}
 }
+
+func TestEconomyAppliesToTalkers(t *testing.T) {
+	simulate(t, func(t *testing.T, r *room) {
+		r.key = audioport.KeyID{}
+		talker := r.join(300)
+		for _, economy := range []bool{false, true, false} {
+			r.hub.SetEconomy(economy)
+			r.advance(10)
+			if toc := talker.sent[len(talker.sent)-1].Data[0]; toc>>3 >= 16 != economy { // CELT (RFC 6716 §3.1)
+				t.Errorf("economy is %v, and the TOC byte %#x", economy, toc)
+			}
+		}
+	})
+}

@@ -21,6 +21,7 @@ type Counters struct {
 type Hub struct {
 	tick, sources            atomic.Int64
 	encoded, decoded, errors atomic.Uint64
+	economy                  atomic.Bool
 
 	mu     sync.Mutex // taken before a group's lock
 	groups map[groupKey]*group
@@ -41,6 +42,9 @@ func NewHub() *Hub { return &Hub{groups: map[groupKey]*group{}} }
 // Advance starts a frame. tick counts periods of 20 ms, and must increase. No call of ProcessFrame
 // may be in progress.
 func (h *Hub) Advance(tick int64) { h.tick.Store(tick) }
+
+// SetEconomy applies [codec.SetEconomy] to the speech of all callers.
+func (h *Hub) SetEconomy(economy bool) { h.economy.Store(economy) }
 
 // Counters returns the hub's metrics.
 func (h *Hub) Counters() Counters {

@@ -138,6 +138,9 @@ func (t *talker) encodeFrame(pcm []int16) (_ []byte, err error) {
 			return nil, err
 		}
 	}
+	if err := codec.SetEconomy(t.encoder, t.member.group.hub.economy.Load()); err != nil {
+		return nil, err
+	}
 	t.payload, err = t.encoder.Encode(t.payload[:0], pcm)
 	return t.payload, err
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/thesyncim/gopus"
 
 	"github.com/sotto-edge/sotto/internal/lab/audiotest"
+	"github.com/sotto-edge/sotto/internal/lab/must"
 )
 
 var allCodecs = []Codec{PCMU, PCMA, G722, Opus}
@@ -140,6 +141,39 @@ func TestLibopusDecodesOpus(t *testing.T) {
 		}
 		if level := MeasureLevel(pcm[72000:]); level < 70 {
 			t.Errorf("%d Hz: silence has a level of -%d dBov", rate, level)
+		}
+	}
+}
+
+// The mode changes in a running stream without a gap, for libopus and for our decoder.
+func TestOpusEconomy(t *testing.T) {
+	for _, rate := range []int{Narrowband, Wideband} {
+		encoder := must.Get(NewEncoder(Opus, rate))(t)
+		var file bytes.Buffer
+		ogg := must.Get(oggwriter.NewWith(&file, 48000, 1))(t)
+		var payloads [][]byte
+		for frame := range slices.Chunk(audiotest.Tone(450, rate, 0, 3*rate), rate/FramesPerSecond) {
+			i := len(payloads)
+			economy := i/FramesPerSecond == 1
+			must.Succeed(t, SetEconomy(encoder, economy))
+			payload := must.Get(encoder.Encode(nil, frame))(t)
+			// Configurations from 16 are CELT (RFC 6716 §3.1). One frame prepares the transition.
+			if isCELT := payload[0]>>3 >= 16; isCELT != economy && i%FramesPerSecond > 0 {
+				t.Fatalf("%d Hz: frame %d has the TOC byte %#x", rate, i, payload[0])
+			}
+			must.Succeed(t, ogg.WriteRTP(&rtp.Packet{Header: rtp.Header{Timestamp: uint32(960 * i)}, Payload: payload}))
+			payloads = append(payloads, payload)
+		}
+		for name, pcm := range map[string][]int16{
+			"libopus": audiotest.Unmarshal(audiotest.RunFFmpeg(t, file.Bytes(), "-c:a", "libopus", "-i", "-", "-ar", fmt.Sprint(rate), "-f", "s16le", "-")),
+			"gopus":   decodeAll(t, Opus, rate, payloads),
+		} {
+			samples := rate / FramesPerSecond
+			for i := 10; i < 140; i++ {
+				if got := audiotest.MeasureTone(pcm[i*samples:][:samples], 450, rate); math.Abs(got-1) > 0.3 {
+					t.Errorf("%s at %d Hz: the tone's amplitude in frame %d is %.2f, want 1", name, rate, i, got)
+				}
+			}
 		}
 	}
 }

@@ -25,6 +25,7 @@ type opusEncoder struct {
 	encoder      *gopus.Encoder
 	payload      []byte
 	silentFrames int
+	economy      bool
 }
 
 func newOpusEncoder(sampleRate int) (Encoder, error) {
@@ -41,6 +42,23 @@ func newOpusEncoder(sampleRate int) (Encoder, error) {
 		return nil, fmt.Errorf("codec: create Opus encoder: %w", err)
 	}
 	return &opusEncoder{encoder: e, payload: make([]byte, 0, maxOpusFrameBytes)}, nil
+}
+
+// SetEconomy switches an Opus encoder to CELT at the lowest complexity (RFC 6716 §4.3), or back. That
+// takes under half of the CPU time, and codes speech less well. Other encoders do not change.
+func SetEconomy(encoder Encoder, economy bool) error {
+	e, ok := encoder.(*opusEncoder)
+	if !ok || e.economy == economy {
+		return nil
+	}
+	mode, complexity := gopus.EncoderModeAuto, opusComplexity
+	if e.economy = economy; economy {
+		mode, complexity = gopus.EncoderModeCELT, 0
+	}
+	if err := errors.Join(e.encoder.SetMode(mode), e.encoder.SetComplexity(complexity)); err != nil {
+		return fmt.Errorf("codec: set Opus mode: %w", err)
+	}
+	return nil
 }
 
 func (e *opusEncoder) Encode(dst []byte, pcm []int16) ([]byte, error) {

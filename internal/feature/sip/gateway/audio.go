@@ -11,6 +11,12 @@ var errOverloaded = errors.New("the gateway is overloaded")
 // IsOverloaded reports whether the gateway refuses new calls because it lacks CPU time.
 func (g *Gateway) IsOverloaded() bool { return g.engine.IsOverloaded() }
 
+// startFrame runs at the start of each tick of the audio clock.
+func (g *Gateway) startFrame(tick int64) {
+	g.hub.SetEconomy(g.engine.NeedsEconomy())
+	g.hub.Advance(tick)
+}
+
 // SharedStream implements rtpleg.SharingProcessor.
 func (c *call) SharedStream() *codec.SharedStream {
 	if b := c.bridge.Load(); b != nil {

@@ -92,7 +92,7 @@ func New(cfg Config) (*Gateway, error) {
 		return nil, err
 	}
 	network := cfg.Network
-	if g.engine, err = rtpleg.NewEngine(rtpleg.EngineConfig{MinPort: network.MinRTPPort, MaxPort: network.MaxRTPPort, OnTick: g.hub.Advance}); err != nil {
+	if g.engine, err = rtpleg.NewEngine(rtpleg.EngineConfig{MinPort: network.MinRTPPort, MaxPort: network.MaxRTPPort, OnTick: g.startFrame}); err != nil {
 		return nil, err
 	}
 	g.calls.isOverloaded = g.engine.IsOverloaded

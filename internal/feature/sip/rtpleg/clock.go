@@ -73,6 +73,8 @@ func (c *clock) storeLegs(legs []*Leg) {
 }
 
 func (c *clock) run(stop <-chan struct{}) {
+	runtime.LockOSThread() // the thread's CPU time is then that of the ticks
+	defer runtime.UnlockOSThread()
 	start := time.Now()
 	timer := time.NewTimer(0)
 	defer timer.Stop()
@@ -100,9 +102,10 @@ func (c *clock) run(stop <-chan struct{}) {
 			c.counters.lateTicks.Add(uint64(skipped) + 1)
 			now += skipped
 		}
+		cpuBefore := readThreadCPUTime()
 		c.runTick(now)
 		ended := time.Since(start)
-		c.load.recordTick(behind, ended-began)
+		c.load.recordTick(behind, ended-began, readThreadCPUTime()-cpuBefore)
 		c.setups.addSpareTime((time.Duration(now+1)*codec.FrameDuration - ended) * time.Duration(len(c.workers)))
 	}
 }

@@ -98,6 +98,10 @@ func (e *Engine) IsOverloaded() bool {
 	return e.clock.load.overloaded.Load() || e.clock.setups.isBacklogged()
 }
 
+// NeedsEconomy reports whether the existing calls would lose audio unless their processors save CPU
+// time. The engine is then also overloaded.
+func (e *Engine) NeedsEconomy() bool { return e.clock.load.economy.Load() }
+
 // BeginSetup waits until the clock has CPU time to spare for a call's handshakes. The call must
 // have a leg, or the clock may not be running. Call finish, at least once, when they have ended.
 func (e *Engine) BeginSetup(ctx context.Context) (finish func(), err error) {

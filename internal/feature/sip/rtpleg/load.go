@@ -7,11 +7,19 @@ import (
 	"github.com/sotto-edge/sotto/internal/feature/sip/codec"
 )
 
-// The clock is overloaded if one of three counts reaches its limit. They count ticks that ran, not
+// The clock is overloaded if one of four counts reaches its limit. They count ticks that ran, not
 // time, so that a single stall reaches none of them, however long it is.
 const (
-	// A long tick leaves too little time for signaling and further calls. This count acts before any
-	// audio is lost. Set-ups prolong some ticks, but only the calls themselves prolong nearly all.
+	// A costly tick needs so much CPU time that the calls have little reserve. This count acts first,
+	// and neither set-ups nor other processes raise it.
+	costlyTick                = codec.FrameDuration * 70 / 100
+	costlyWindow, costlyLimit = 50, 26
+	// For cautionTicks after that count was at its limit, busy ticks count in the same way. The cost
+	// varies by half on a shared core, so calls admitted in a fast second would not fit in a slow one.
+	busyTick     = codec.FrameDuration * 50 / 100
+	cautionTicks = 30 * ticksPerSecond
+	// A long tick leaves too little time for signaling and further calls, whatever has prolonged it.
+	// Set-ups prolong some ticks, but not nearly all.
 	longTick              = codec.FrameDuration * 80 / 100
 	longWindow, longLimit = 50, 45
 	// A late tick starts after the next one was due.
@@ -19,39 +27,57 @@ const (
 	// A stall skips ticks, whose audio is lost.
 	stallWindow, stallLimit = 250, 5
 
+	// Costly ticks that fall economyBacklog ticks behind start a period of economy, before any is skipped.
+	economyCostlyLimit = 10
+	economyBacklog     = 3
+	economyTicks       = 30 * ticksPerSecond
+
 	// recoveryTicks is how long all counts must stay below their limits to end the overload.
 	recoveryTicks = 2 * ticksPerSecond
 )
 
-// loadMonitor decides whether the clock can take more calls.
+// loadMonitor decides whether the clock can take more calls, and whether the existing ones must save CPU time.
 type loadMonitor struct {
-	overloaded atomic.Bool
+	overloaded, economy atomic.Bool
 
 	// These belong to the clock's goroutine.
-	ticks, recoversAt  tick
-	long, late, stalls eventWindow
+	ticks, recoversAt, cautionEndsAt, economyEndsAt tick
+	costly, busy, long, late, stalls                eventWindow
 }
 
-// recordTick takes a tick that started behind periods late.
-func (m *loadMonitor) recordTick(behind tick, took time.Duration) {
+// recordTick takes a tick that started behind periods late, with its duration and its CPU time.
+func (m *loadMonitor) recordTick(behind tick, took, cpu time.Duration) {
 	m.ticks++
+	costly := m.costly.countEvents(cpu > costlyTick, m.ticks%costlyWindow)
+	if costly >= economyCostlyLimit && behind >= economyBacklog {
+		m.economyEndsAt = m.ticks + economyTicks
+	}
+	economy := m.ticks < m.economyEndsAt
+	if costly >= costlyLimit || economy {
+		m.cautionEndsAt = m.ticks + cautionTicks
+	}
+	// A costly tick is also busy.
+	isFull := m.busy.countEvents(cpu > busyTick, m.ticks%costlyWindow) >= costlyLimit && m.ticks < m.cautionEndsAt
 	long := m.long.countEvents(took > longTick, m.ticks%longWindow)
 	late := m.late.countEvents(behind > 0, m.ticks%lateWindow)
 	stalls := m.stalls.countEvents(behind > maxBacklogTicks, m.ticks%stallWindow)
-	if long >= longLimit || late >= lateLimit || stalls >= stallLimit {
+	if economy || isFull || long >= longLimit || late >= lateLimit || stalls >= stallLimit {
 		m.recoversAt = m.ticks + recoveryTicks
 	}
 	m.overloaded.Store(m.ticks < m.recoversAt)
+	m.economy.Store(economy)
 }
 
 func (m *loadMonitor) reset() {
-	m.recoversAt, m.long, m.late, m.stalls = 0, eventWindow{}, eventWindow{}, eventWindow{}
+	m.recoversAt, m.cautionEndsAt, m.economyEndsAt = 0, 0, 0
+	m.costly, m.busy, m.long, m.late, m.stalls = eventWindow{}, eventWindow{}, eventWindow{}, eventWindow{}, eventWindow{}
 	m.overloaded.Store(false)
+	m.economy.Store(false)
 }
 
 // eventWindow is a ring that counts the recent ticks with an event.
 type eventWindow struct {
-	happened [max(longWindow, lateWindow, stallWindow)]bool
+	happened [max(costlyWindow, longWindow, lateWindow, stallWindow)]bool
 	count    int
 }
 

@@ -16,12 +16,13 @@ func TestOverloadDetection(t *testing.T) {
 		stallEvery  int // ticks
 		within      int // ticks; 0: never
 	}{
-		"busy":                   {work: 15 * ms},
-		"one long stall":         {work: 15 * ms, stall: time.Minute, stallEvery: 600},
+		"busy":                   {work: 13 * ms},
+		"one long stall":         {work: 13 * ms, stall: time.Minute, stallEvery: 600},
 		"interrupted by set-ups": {work: 12 * ms, stall: 8 * ms, stallEvery: 2},
 		"a busy machine":         {work: ms, stall: 100 * ms, stallEvery: 15},
 		"a stall every 2 s":      {work: ms, stall: 500 * ms, stallEvery: 100},
-		"saturated but punctual": {work: 18 * ms, within: 50},
+		"without a reserve":      {work: 15 * ms, within: 30},
+		"saturated but punctual": {work: 9 * ms, stall: 9 * ms, stallEvery: 1, within: 50},
 		"always behind":          {work: 5 * ms, stall: 150 * ms, stallEvery: 10, within: 250},
 		"a fifth of frames lost": {work: ms, stall: 400 * ms, stallEvery: 40, within: 250},
 	} {
@@ -33,7 +34,7 @@ func TestOverloadDetection(t *testing.T) {
 			if c.stallEvery > 0 && i%c.stallEvery == 0 {
 				took += c.stall
 			}
-			if m.recordTick(tick(lag/codec.FrameDuration), took); m.overloaded.Load() {
+			if m.recordTick(tick(lag/codec.FrameDuration), took, c.work); m.overloaded.Load() {
 				noticedAt = i
 			}
 			lag = max(0, min(lag, maxBacklogTicks*codec.FrameDuration)+took-codec.FrameDuration)
@@ -42,11 +43,67 @@ func TestOverloadDetection(t *testing.T) {
 			t.Errorf("%s: overloaded at tick %d, want within %d", name, noticedAt, c.within)
 		}
 		for range lateWindow + recoveryTicks {
-			m.recordTick(0, ms)
+			m.recordTick(0, ms, ms)
 		}
 		if m.overloaded.Load() {
 			t.Errorf("%s: no recovery", name)
 		}
+	}
+}
+
+func TestFastSecondsDoNotEndAnOverload(t *testing.T) {
+	const ms = time.Millisecond
+	var m loadMonitor
+	for i, step := range []struct {
+		cpu        time.Duration
+		seconds    tick
+		overloaded bool
+	}{
+		{11 * ms, 5, false},
+		{16 * ms, 1, true},
+		{11 * ms, 25, true},
+		{11 * ms, 10, false}, // the machine has stayed fast
+		{16 * ms, 1, true},
+		{9 * ms, 3, false}, // calls have ended
+	} {
+		for range step.seconds * ticksPerSecond {
+			m.recordTick(0, step.cpu, step.cpu)
+		}
+		if m.overloaded.Load() != step.overloaded {
+			t.Errorf("step %d, %+v: overloaded is %v", i, step, m.overloaded.Load())
+		}
+	}
+}
+
+// Calls that outgrow the core lose no tick, as long as they fit with economy.
+func TestEconomyPrecedesLoss(t *testing.T) {
+	const ms = time.Millisecond
+	var m loadMonitor
+	var lag time.Duration
+	run := func(seconds tick, cost, economyCost time.Duration) (inEconomy tick) {
+		for range seconds * ticksPerSecond {
+			took := cost
+			if m.economy.Load() {
+				took, inEconomy = economyCost, inEconomy+1
+			}
+			m.recordTick(tick(lag/codec.FrameDuration), took, took)
+			if lag = max(0, lag+took-codec.FrameDuration); lag > maxBacklogTicks*codec.FrameDuration {
+				t.Fatalf("ticks of %v are skipped", cost)
+			}
+			if m.economy.Load() && !m.overloaded.Load() {
+				t.Fatal("the time that economy saves goes to further calls")
+			}
+		}
+		return inEconomy
+	}
+	if lag = 150 * ms; run(5, ms, ms)+run(5, 19*ms, 9*ms) > 0 {
+		t.Error("economy for calls that fit")
+	}
+	if run(100, 28*ms, 9*ms); !m.overloaded.Load() {
+		t.Error("calls that need economy are no overload")
+	}
+	if run(35, 9*ms, 5*ms); m.economy.Load() || m.overloaded.Load() {
+		t.Error("no recovery")
 	}
 }
 
