@@ -31,6 +31,7 @@ type Stats struct {
 	Lost               uint64 `metric:"calls_lost_total" help:"Calls of another gateway or an earlier process that could not be resumed."`
 	CheckpointFailures uint64 `metric:"checkpoint_failures_total" help:"Failed attempts to save the state of calls in the database."`
 	Overloaded         int    `metric:"overloaded" help:"1 while the gateway refuses new calls for lack of CPU time, otherwise 0."`
+	Economy            int    `metric:"economy_mode" help:"1 while the gateway encodes speech at a lower quality for lack of CPU time, otherwise 0."`
 	TrunksDown         int    `metric:"trunks_down" help:"Enabled trunks whose keepalive or registration is failing."`
 }
 
@@ -53,6 +54,9 @@ func (g *Gateway) Stats() Stats {
 	}
 	if g.IsOverloaded() {
 		s.Overloaded = 1
+	}
+	if g.engine.NeedsEconomy() {
+		s.Economy = 1
 	}
 	for _, c := range g.calls.list() {
 		if s.Calls++; c.pair.partner.Load() != nil {

@@ -28,9 +28,11 @@ const (
 	stallWindow, stallLimit = 250, 5
 
 	// Costly ticks that fall economyBacklog ticks behind start a period of economy, before any is skipped.
+	// Costly ticks within it prolong it, and a second of light ticks ends it.
 	economyCostlyLimit = 10
 	economyBacklog     = 3
 	economyTicks       = 30 * ticksPerSecond
+	lightTick          = codec.FrameDuration / 4
 
 	// recoveryTicks is how long all counts must stay below their limits to end the overload.
 	recoveryTicks = 2 * ticksPerSecond
@@ -42,6 +44,7 @@ type loadMonitor struct {
 
 	// These belong to the clock's goroutine.
 	ticks, recoversAt, cautionEndsAt, economyEndsAt tick
+	lightTicks                                      tick // in a row
 	costly, busy, long, late, stalls                eventWindow
 }
 
@@ -49,10 +52,7 @@ type loadMonitor struct {
 func (m *loadMonitor) recordTick(behind tick, took, cpu time.Duration) {
 	m.ticks++
 	costly := m.costly.countEvents(cpu > costlyTick, m.ticks%costlyWindow)
-	if costly >= economyCostlyLimit && behind >= economyBacklog {
-		m.economyEndsAt = m.ticks + economyTicks
-	}
-	economy := m.ticks < m.economyEndsAt
+	economy := m.updateEconomy(behind, cpu, costly)
 	if costly >= costlyLimit || economy {
 		m.cautionEndsAt = m.ticks + cautionTicks
 	}
@@ -65,7 +65,20 @@ func (m *loadMonitor) recordTick(behind tick, took, cpu time.Duration) {
 		m.recoversAt = m.ticks + recoveryTicks
 	}
 	m.overloaded.Store(m.ticks < m.recoversAt)
-	m.economy.Store(economy)
+}
+
+// updateEconomy reports whether the next tick must save CPU time. costly counts the recent costly ticks.
+func (m *loadMonitor) updateEconomy(behind tick, cpu time.Duration, costly int) bool {
+	if m.lightTicks++; cpu > lightTick {
+		m.lightTicks = 0
+	}
+	if costly >= economyCostlyLimit && (behind >= economyBacklog || m.economy.Load()) {
+		m.economyEndsAt = m.ticks + economyTicks
+	} else if m.lightTicks >= ticksPerSecond {
+		m.economyEndsAt = 0
+	}
+	m.economy.Store(m.ticks < m.economyEndsAt)
+	return m.economy.Load()
 }
 
 func (m *loadMonitor) reset() {

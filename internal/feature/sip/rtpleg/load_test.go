@@ -102,8 +102,15 @@ func TestEconomyPrecedesLoss(t *testing.T) {
 	if run(100, 28*ms, 9*ms); !m.overloaded.Load() {
 		t.Error("calls that need economy are no overload")
 	}
-	if run(35, 9*ms, 5*ms); m.economy.Load() || m.overloaded.Load() {
-		t.Error("no recovery")
+	if run(5, 28*ms, 16*ms); run(100, 28*ms, 16*ms) != 100*ticksPerSecond {
+		t.Error("economy is interrupted although the calls hardly fit with it")
+	}
+	if run(4, ms, ms); m.economy.Load() || m.overloaded.Load() {
+		t.Error("no prompt recovery after the calls have ended")
+	}
+	run(5, 28*ms, 16*ms)
+	if run(35, 9*ms, 6*ms); m.economy.Load() || m.overloaded.Load() {
+		t.Error("no recovery at a moderate load")
 	}
 }
 
