@@ -277,6 +277,24 @@ func TestBatchRemove(t *testing.T) {
 	expect(t, w.client, channelData(w.flow.Channel, []byte("z")), w.flow.Server)
 }
 
+// A client that moves (RFC 8016) can reach another shard, which then sends from the same relayed address.
+func TestBatchRelaysAfterMove(t *testing.T) {
+	for i := range 20 { // the kernel chooses the shard
+		t.Run(fmt.Sprint(i), func(t *testing.T) {
+			w := lay(t, batch(t, 2), lo4, lo4)
+			for _, client := range []*net.UDPConn{w.client, open(t, lo4)} {
+				w.engine.Remove(w.flow)
+				w.flow.Client = addr(client)
+				if err := w.engine.Add(w.flow); err != nil {
+					t.Fatal(err)
+				}
+				write(t, client, channelData(w.flow.Channel, []byte("data")), w.flow.Server)
+				expect(t, w.peer, []byte("data"), w.flow.Relayed)
+			}
+		})
+	}
+}
+
 // Flows end with their sockets, readers too, and ports are free again.
 func TestBatchClose(t *testing.T) {
 	e := batch(t, 2)

@@ -85,7 +85,7 @@ func newShard(e *Batch, index int) (*shard, error) {
 		h.SetIovlen(1)
 		h.Control = (*byte)(unsafe.Pointer(&s.ctls[i]))
 	}
-	s.out.batch = 1
+	s.out.batch = uint64(index)<<48 + 1 // unique among the shards, since a socket changes its sender when a client moves
 	return s, nil
 }
 
