@@ -389,9 +389,9 @@ func (s *Server) endFlows(m *stun.Message, held *allocation) {
 	if v, ok := m.Attr(attrLifetime); !ok || len(v) != 4 || binary.BigEndian.Uint32(v) != 0 {
 		return
 	}
-	s.keeper.withdraw(held, calmDown)
+	s.keeper.withdraw(held)
 	if other := held.other.Load(); other != nil {
-		s.keeper.withdraw(other, calmDown)
+		s.keeper.withdraw(other)
 	}
 }
 

@@ -291,8 +291,9 @@ func (k *keeper) readBack(c *channel, now time.Time) bool {
 	return a.user.spent(float64(u.Bytes+d.Bytes), now)
 }
 
-// withdraw takes all channels of an allocation back at once, for so long. The caller holds no lock of the library's.
-func (k *keeper) withdraw(a *allocation, rest time.Duration) {
+// withdraw removes the current channels of an allocation from the offloader, and keeps them out for
+// calmDown. The caller holds no lock of pion/turn.
+func (k *keeper) withdraw(a *allocation) {
 	if k.idle {
 		return
 	}
@@ -301,7 +302,7 @@ func (k *keeper) withdraw(a *allocation, rest time.Duration) {
 	now := time.Now()
 	for _, c := range a.bound() {
 		a.mu.Lock()
-		c.wanted, c.until = false, now.Add(rest)
+		c.wanted, c.until = false, now.Add(calmDown)
 		a.mu.Unlock()
 		k.settle(c)
 	}

@@ -197,7 +197,7 @@ func (r *relayed) close(disposeSocket func()) {
 // shut closes the socket, too, which the library may hold no more. The caller holds no lock of the library's.
 func (r *relayed) shut() {
 	if a := r.alloc.Load(); a != nil {
-		r.server.keeper.withdraw(a, calmDown)
+		r.server.keeper.withdraw(a)
 	}
 	r.close(func() {})
 	_ = r.under.Close()

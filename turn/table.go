@@ -382,7 +382,7 @@ func (a *allocation) flow(number uint16, peer netip.AddrPort) Flow {
 
 // move lets the client be elsewhere.
 func (a *allocation) move(to source) {
-	a.home.keeper.withdraw(a, 0)
+	a.home.keeper.withdraw(a)
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	a.from.Store(&to)
