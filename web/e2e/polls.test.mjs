@@ -79,6 +79,7 @@ test('a host ends and deletes the poll of another participant', options, async (
 test('a guest has one vote in all tabs of the browser', options, async () => {
   const tab = new Person('The second tab', await chie.page.context().newPage())
   await tab.page.goto(`${server.url}${new URL(chie.page.url()).pathname}?name=Chie&microphone=off&camera=off`)
+  await tab.page.waitForSelector('[data-action=move-call]') // Join becomes this button once the page has found the first tab
   await joinMeeting(tab)
   await expectVotes(tab.page, question, [1, 0, 2])
   assert.equal(await tab.page.locator('[data-action=vote]').count(), 0)
