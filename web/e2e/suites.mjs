@@ -149,8 +149,12 @@ export const selected = (name) => selection.includes(name)
 /** The value of a test's `skip` option that runs the test only in the named suite. */
 export const unless = (name) => !selected(name) && `runs with SOTTO_SUITE=${name}`
 
-/** Files that run alone, because without CPU time browsers reduce their video resolution, live streams fall behind, and calls ring out. */
+/**
+ * Files that run alone, because without CPU time browsers reduce their video resolution and miss the deadline of an MLS commit, live streams
+ * fall behind, and calls ring out.
+ */
 export const exclusive = [
   'meeting.test.mjs', 'cluster.test.mjs', 'layers.test.mjs', 'svc.test.mjs', 'handover.test.mjs', 'together.test.mjs', 'workday.test.mjs', 'e2ee.test.mjs',
-  'captions-cluster.test.mjs', ...selected('browsers') ? ['whip.test.mjs'] : [], ...selected('encoders') ? ['streaming.test.mjs'] : [],
+  'captions-cluster.test.mjs', 'video.test.mjs',
+  ...selected('browsers') ? ['whip.test.mjs'] : [], ...selected('encoders') ? ['streaming.test.mjs'] : [],
 ]

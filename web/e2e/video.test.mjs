@@ -40,6 +40,7 @@ async function startConnector(name) {
 }
 
 const approve = () => approveConnector(server, 'recorder', join(connector.dir, 'service.key'))
+const countLateCommits = () => server.metric('sotto_signaling_e2ee_commit_timeouts_total')
 const shot = (name) => ann.page.screenshot({ path: join(pictures, name) })
 
 before(async () => {
@@ -71,10 +72,13 @@ test('a remote connector that is killed while recording and while rendering make
   await approve()
   await setRecording(ann, true)
   await pause(5000)
+  const lateBefore = await countLateCommits()
   await connector.kill()
   await ann.meets('.strip.unrecorded:not([hidden])', 'The recorder is reconnecting')
   await Promise.all([shot('recorder-lost.png'), startConnector('first')])
   await ann.page.waitForSelector('.strip.unrecorded', { state: 'hidden' })
+  // If the host adds the connector late, the senders use an epoch without it, and the video has a gap.
+  t.diagnostic(`late commits during the outage: ${await countLateCommits() - lateBefore}`)
   await pause(6000)
   const told = ann.meets('.notice', 'The video is being prepared')
   await Promise.all([setRecording(ann, false), until('the connector renders', () => connector.log.includes('video started')).then(() => connector.kill())])
