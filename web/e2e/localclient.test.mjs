@@ -123,15 +123,18 @@ test('no response of a hostile appliance runs on the local origin', { timeout, s
     }, url)
     assert.deepEqual(loaded, [false, false, false, false], url)
   }
-  const tab = await page.context().newPage()
   for (const url of urls) {
+    // An error page commits after goto() has failed, and would interrupt the tab's next navigation.
+    const tab = await page.context().newPage()
     await tab.goto(`${url}&page`).catch(() => {}) // a download, or an error page
     assert.doesNotMatch(tab.url(), /8443/)
     assert.equal(await tab.locator('svg script').count().catch(() => 0), 0, url)
+    await tab.close()
   }
   assert.deepEqual(await page.evaluate(() => [window.ran, localStorage.getItem('kept'), document.cookie]), [[], 'yes', ''])
 
   // A page of another origin cannot use the port.
+  const tab = await page.context().newPage()
   await tab.goto(`${client.url}/.well-known/sotto-client`)
   const opened = await tab.evaluate((url) => new Promise((resolve) => Object.assign(new WebSocket(url), { onopen: () => resolve(true), onerror: () => resolve(false) })), 'ws://localhost:8471/ws')
   assert.equal(opened, false)
