@@ -56,7 +56,11 @@ function play({ people = [], me = {}, refuse = {}, account, ...joined }) {
     async setLocalDescription(d) {
       this.localDescription = d
       this.iceConnectionState = joined.ice ?? 'connected'
-      setTimeout(() => this.oniceconnectionstatechange?.())
+      this.connectionState = this.iceConnectionState === 'checking' ? 'connecting' : this.iceConnectionState
+      setTimeout(() => {
+        this.oniceconnectionstatechange?.()
+        this.onconnectionstatechange?.()
+      })
     }
     getTransceivers() { return this.transceivers }
     getReceivers() { return this.transceivers.map((t) => t.receiver) }
