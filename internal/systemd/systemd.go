@@ -48,6 +48,15 @@ func Start(ctx context.Context) error {
 // Stop stops the appliance and its services, and waits for all of them.
 func Stop(ctx context.Context) error { return Control(ctx, "stop", "sotto.service", "sotto@*.service") }
 
+// StopUnlessActive calls [Stop] unless the appliance is serving. After a failed start, systemd retries the
+// units indefinitely, and each attempt may lock or initialize a data directory.
+func StopUnlessActive(ctx context.Context) error {
+	if Control(ctx, "is-active", "sotto.service") == nil {
+		return nil
+	}
+	return Stop(ctx)
+}
+
 // addJournal appends the end of the log to an error, because systemctl does not give the cause.
 func addJournal(ctx context.Context, err error) error {
 	if err == nil {

@@ -73,6 +73,12 @@ func Recover(ctx context.Context, c RecoverConfig, out io.Writer) error {
 	if c.Verify {
 		return Restore(ctx, c.RestoreConfig, c.listOptionalTargets(), out)
 	}
+	managed := systemd.Manages(c.ConfigFile)
+	if managed {
+		if err := systemd.StopUnlessActive(ctx); err != nil {
+			return fmt.Errorf("restore: %w", err)
+		}
+	}
 	if node, err := c.Load(); err == nil {
 		if running, ok := supervisor.ReadInstance(node.Core.Dir); ok {
 			return fmt.Errorf("restore: process %d serves %s; stop it first", running.PID, node.Core.Dir)
@@ -83,7 +89,6 @@ func Recover(ctx context.Context, c RecoverConfig, out io.Writer) error {
 		return err
 	}
 	node, err := c.Load()
-	managed := systemd.Manages(c.ConfigFile)
 	isNew := err == nil && datamarker.IsEmpty(node.Core.Dir)
 	if isNew {
 		err = datamarker.Remove(c.ConfigFile)

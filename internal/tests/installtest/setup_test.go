@@ -148,3 +148,21 @@ func TestRepairsWithTheKit(t *testing.T) {
 	must.Succeed(t, contains(m.run("sotto restore --kit /root/recovery-kit.txt"), "on the root file system", "restored and started"))
 	must.Succeed(t, contains(m.run("test -e /var/lib/sotto.installed; /var/lib/dpkg/info/sotto.postinst configure"), "systemctl enable --now sotto"))
 }
+
+// TestRestoreAfterFailedStart restores while systemd retries the units, which would lock the directories.
+func TestRestoreAfterFailedStart(t *testing.T) {
+	m, _ := installPackage(t)
+	const restore = "sotto restore --kit /root/recovery-kit.txt --force --no-start"
+	m.addHostName()
+	m.run("sotto setup " + email + " --kit-file /root/recovery-kit.txt")
+	m.expectFailure(restore, "stop it first")
+	awaitAdmin(t, "/readyz", "kms: ready", "identity: ready")
+
+	m.run("systemctl stop sotto; cd /var/lib/sotto; rm -f core.db-*; head -c 9000 /dev/urandom > core.db; systemctl start sotto || true")
+	m.run(restore)
+	if units := m.run("systemctl list-units --no-legend --state=active,activating sotto.service 'sotto@*'"); strings.TrimSpace(units) != "" {
+		t.Errorf("units were running during the restore:\n%s", units)
+	}
+	m.run("systemctl start sotto")
+	awaitAdmin(t, "/readyz", "kms: ready", "identity: ready")
+}
