@@ -13,10 +13,12 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"sync/atomic"
 	"syscall"
 	"testing"
 
 	"github.com/coder/websocket"
+	"github.com/coder/websocket/wsjson"
 
 	"github.com/sotto-edge/sotto/control/tlscert"
 	"github.com/sotto-edge/sotto/internal/datadir"
@@ -133,6 +135,20 @@ func TestOperatorAndMeeting(t *testing.T) {
 	}
 }
 
+// countEvents counts the messages of a type in the background, so that pings are answered meanwhile.
+func countEvents(t *testing.T, conn *websocket.Conn, eventType string) *atomic.Int32 {
+	var count atomic.Int32
+	go func() {
+		var event struct{ Type string }
+		for wsjson.Read(t.Context(), conn, &event) == nil {
+			if event.Type == eventType {
+				count.Add(1)
+			}
+		}
+	}()
+	return &count
+}
+
 // The operator records a meeting with `sotto ctl`, and the participants are notified. Recording is
 // off by default.
 func TestOperatorRecords(t *testing.T) {
@@ -147,12 +163,13 @@ func TestOperatorRecords(t *testing.T) {
 		t.Errorf("a meeting that nobody is in: %d %s", code, errs)
 	}
 	ann, _ := r.JoinRoom(t, r.URL, opened.Room, "")
+	events := countEvents(t, ann, "recording")
 	code, out, errs := r.RunCtl(t, "recording", "start", opened.Room, "-json")
 	var recording struct{ ID string }
 	if err := json.Unmarshal([]byte(out), &recording); code != 0 || err != nil {
 		t.Fatalf("start: %d %s%s", code, out, errs)
 	}
-	appliancelab.AwaitEvent(t, ann, "recording")
+	must.WaitFor(t, "the start event", func() bool { return events.Load() == 1 })
 	if _, err := os.Stat(filepath.Join(r.DataDir, "recordings", recording.ID, "manifest.json")); err != nil {
 		t.Error(err)
 	}
@@ -165,14 +182,13 @@ func TestOperatorRecords(t *testing.T) {
 	if code, _, errs := r.RunCtl(t, "recording", "stop", opened.Room); code != 0 {
 		t.Errorf("stop: %d %s", code, errs)
 	}
-	appliancelab.AwaitEvent(t, ann, "recording")
+	must.WaitFor(t, "the stop event", func() bool { return events.Load() == 2 })
 	for _, verb := range []string{"stop", "get"} {
 		if code, _, errs := r.RunCtl(t, "recording", verb, opened.Room); code != 1 || !strings.Contains(errs, "not_found") {
 			t.Errorf("%s without one: %d %s", verb, code, errs)
 		}
 	}
 
-	appliancelab.DiscardEvents(t, ann)
 	_, out, _ = r.RunCtl(t, "recording", "start", opened.Room, "-json")
 	if err := errors.Join(json.Unmarshal([]byte(out), &recording), r.Shutdown()); err != nil {
 		t.Fatal(err)
