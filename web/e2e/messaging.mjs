@@ -6,7 +6,7 @@ import { request } from 'node:http'
 import { createRequire } from 'node:module'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
-import { until } from './lab.mjs'
+import { patience, until } from './lab.mjs'
 
 export const password = 'seven quiet geese at noon'
 export const emailOf = (name) => `${name.split(' ')[0].toLowerCase()}@example.org`
@@ -147,7 +147,7 @@ export class Device {
       await this.page.keyboard.press('Enter')
       assert.deepEqual(await this.readMarks(), marks)
       return true
-    })
+    }, patience) // the first search waits for the dictionary, which loads slowly with -race
   }
 
   /** Waits for the results of a search, and returns their marked words. */

@@ -99,6 +99,7 @@ func TestSearch(t *testing.T) {
 	must.Succeed(t, shared.Upload(ctx, &file, strings.NewReader(fileContent), nil))
 	must.Get(shared.Send(ctx, messaging.Draft{Text: "attached", Files: []messaging.File{file}}))(t)
 	attached := awaitHits(t, bob, "snerdwick reports", "attached").Hits[0].Message.Files[0]
+	ctx = must.Context(t) // the first search waits for the dictionary, which loads slowly with -race
 	if got := must.Get(io.ReadAll(must.Get(bob.Space(ctx, shared.ID()))(t).OpenFile(ctx, attached)))(t); string(got) != fileContent {
 		t.Errorf("the file has %q", got)
 	}
