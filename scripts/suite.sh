@@ -102,6 +102,7 @@ run_part() {
       export SOTTO_BIN=$PWD/bin/sotto-race
       CGO_ENABLED=1 "$go" build -race -o "$SOTTO_BIN" ./cmd/sotto
       wrapper=(scripts/racecheck.sh)
+      flags=(-p=1 -timeout=30m) # this binary is CPU-bound, so a second package would starve the first
       ;;
     race-*) flags+=(-race) ;;
     soak) exec "$go" test "-exec='$PWD/scripts/isolate/run.sh'" -vet=off -count=1 -p=1 -timeout=3h -v -run='^TestSoak' "${packages[@]}" ;;
