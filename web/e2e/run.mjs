@@ -65,7 +65,7 @@ const unknown = selection.find((name) => !Object.hasOwn(suites, name))
 if (unknown !== undefined) exitWithUsageError(`unknown suite "${unknown}"; choose one of: ${Object.keys(suites).join(' ')}`)
 
 const files = named.length > 0 ? named : [...new Set(selection.flatMap((name) => suites[name]))]
-const alone = files.filter((file) => files.length === 1 || selected('timing') || exclusive.includes(file))
+const alone = files.filter((file) => files.length === 1 || selection.some((name) => name !== 'gate') || exclusive.includes(file))
 const shared = files.filter((file) => !alone.includes(file))
 const failed = [...await runFiles(only.exclusive ? [] : shared, 2), ...await runFiles(only.shared ? [] : alone, 1)]
 

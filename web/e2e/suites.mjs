@@ -150,11 +150,7 @@ export const selected = (name) => selection.includes(name)
 export const unless = (name) => !selected(name) && `runs with SOTTO_SUITE=${name}`
 
 /**
- * Files that run alone, because without CPU time browsers reduce their video resolution and miss the deadline of an MLS commit, live streams
- * fall behind, calls ring out, and clicks in the full Chromium time out.
+ * The files of the gate that run alone, as those of every other suite do. Without CPU time, browsers reduce their video resolution, miss the
+ * deadline of an MLS commit and lose their sessions, calls ring out, and clicks in the full Chromium time out.
  */
-export const exclusive = [
-  'meeting.test.mjs', 'cluster.test.mjs', 'layers.test.mjs', 'svc.test.mjs', 'handover.test.mjs', 'together.test.mjs', 'workday.test.mjs', 'e2ee.test.mjs',
-  'captions-cluster.test.mjs', 'video.test.mjs', 'devices.test.mjs',
-  ...selected('browsers') ? ['whip.test.mjs'] : [], ...selected('encoders') ? ['streaming.test.mjs'] : [],
-]
+export const exclusive = ['meeting.test.mjs', 'cluster.test.mjs', 'layers.test.mjs', 'workday.test.mjs', 'e2ee.test.mjs', 'devices.test.mjs']
