@@ -56,6 +56,8 @@ class Feeder {
   private next = 1;
   /** Aborts when the user seeks to a position outside them. */
   private window = new AbortController();
+  /** Whether media behind the position has been removed since the last stall. */
+  private trimmed = false;
 
   constructor(element: HTMLVideoElement, video: EncryptedVideo, source: MediaSource, signal: AbortSignal) {
     this.element = element;
@@ -71,6 +73,7 @@ class Feeder {
     for await (const segment of this.video.read(0, 1, signal)) await this.change(() => this.buffer.appendBuffer(segment));
     if (position > 0) element.currentTime = position;
     element.addEventListener('seeking', () => { if (!this.covers(element.currentTime)) this.window.abort(); }, { signal });
+    element.addEventListener('waiting', () => this.recoverFromStall(), { signal });
     while (!signal.aborted) {
       this.window = new AbortController();
       const current = AbortSignal.any([signal, this.window.signal]);
@@ -91,6 +94,18 @@ class Feeder {
     return !evicted && position >= this.first && position <= this.next;
   }
 
+  /**
+   * Firefox lets a slow video decoder fall behind the position without limit, and then waits forever
+   * for frames that have been removed. A seek moves the decoder to the position.
+   */
+  private recoverFromStall(): void {
+    const { element } = this;
+    if (!this.trimmed || element.readyState >= element.HAVE_FUTURE_DATA) return;
+    this.trimmed = false;
+    const position = element.currentTime;
+    if (!element.seeking) element.currentTime = position;
+  }
+
   /** Keeps the buffer filled from this.next on, until the signal aborts. */
   private async feed(signal: AbortSignal): Promise<void> {
     const { element, video: { segments } } = this;
@@ -105,6 +120,8 @@ class Feeder {
         const kept = this.findSegment(element.currentTime - behindSeconds);
         if (kept > this.first) await this.change(() => this.buffer.remove(0, segments[kept]!.start));
         this.first = kept;
+        this.trimmed = true;
+        this.recoverFromStall();
       }
       // The first request is short, so that the video starts sooner.
       const ahead = Math.min(this.limit, this.findSegment(element.currentTime + 2 * aheadSeconds) + 1);

@@ -1,2 +1,0 @@
-
-import"./playerdialog-COYJEwJM.js";import{Hn as e,bn as t,ir as n}from"./index-DxTWXSq0.js";import{n as r,t as i}from"./recordinglist-BuUX_I5I.js";function a({app:a,state:o}){let s=r(a,o.room);return o.dialog===`recordings`?e(t,{name:`recordings`,title:n(`recordings.title`),onClose:()=>a.dialog(``),children:e(i,{model:s})}):null}export{a as RecordingsDialog};

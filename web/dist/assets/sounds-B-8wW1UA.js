@@ -1,2 +1,0 @@
-
-export{n as playSound}from"./sounds-DDgt95y1.js";
