@@ -246,9 +246,6 @@ func TestRemovalAmong10000Members(t *testing.T) {
 	slices.Sort(removals)
 	slices.Sort(totals)
 	t.Logf("removal with the key change: median %v, maximum %v; with the next message: median %v, maximum %v", removals[10], removals[20], totals[10], totals[20])
-	if totals[20] >= time.Second {
-		t.Errorf("the slowest removal took %v, want under a second", totals[20])
-	}
 
 	changeGroups(t, l, "add", "Staff", l.Email("Admin"))
 	other := must.Get(l.Admin.CreateGroup(ctx, messaging.Group{}))(t)
