@@ -17,7 +17,7 @@ import (
 // restoreFlags are common to the restore commands.
 type restoreFlags struct {
 	secretFlags
-	From            string    `placeholder:"SOURCE" help:"A backup file; a directory or https://host/bucket/prefix with scheduled backups; or a directory with files such as core.age and kms.age. Required, unless --kit names it."`
+	From            string    `placeholder:"SOURCE" help:"A backup file; a directory or https://host/bucket/prefix with scheduled backups; or a directory with files such as core.age and kms.age. Required, except by sotto restore --kit."`
 	Full            string    `type:"existingfile" placeholder:"FILE" help:"Full backup that an incremental backup is based on (default: its original name, in the same directory)."`
 	At              time.Time `placeholder:"TIME" help:"Select the newest scheduled backups made at or before this time, such as 2026-03-01T12:00:00Z (default: now)."`
 	CredentialsFile string    `type:"existingfile" placeholder:"FILE" help:"File with the ID:SECRET of an access key that may list and read in the bucket."`

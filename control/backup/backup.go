@@ -166,7 +166,7 @@ func (a *archive) addDatabase(ctx context.Context, src Source) (err error) {
 		}
 	}
 	// The versions are read first, so that a migration during the backup fails its verification.
-	if a.manifest.Versions, err = db.Versions(ctx); err != nil {
+	if a.manifest.Versions, err = db.ReadExistingVersions(ctx); err != nil {
 		return err
 	}
 	if a.manifest.Migrated, err = db.ReadNewerVersions(ctx); err != nil {

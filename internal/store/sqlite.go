@@ -106,7 +106,7 @@ func openSQLite(ctx context.Context, s *Store) (*sqliteEngine, error) {
 	e.readers.SetConnMaxIdleTime(readerIdleTimeout)
 	e.group = run.NewGroup(context.Background())
 	if err := e.durable(ctx); err != nil {
-		return nil, errors.Join(err, e.close())
+		return nil, errors.Join(explainDamage(path, err), e.close())
 	}
 	e.group.Go("store writer", e.serve)
 	return e, nil
@@ -377,4 +377,12 @@ func (e *sqliteEngine) transact(ctx context.Context, a *attempt, f func(*Tx) err
 		return e.view(ctx, f)
 	}
 	return e.update(ctx, f)
+}
+
+// explainDamage adds the file and the remedy to the error of a damaged database.
+func explainDamage(file string, err error) error {
+	if s, ok := errors.AsType[*sqlite.Error](err); ok && (s.Code()&0xff == sqlite3.SQLITE_NOTADB || s.Code()&0xff == sqlite3.SQLITE_CORRUPT) {
+		return fmt.Errorf("%s is damaged: %w: stop Sotto and restore a backup, as with `sotto restore --force --kit FILE`", file, err)
+	}
+	return err
 }

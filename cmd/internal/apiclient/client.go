@@ -106,7 +106,7 @@ func (c *Client) send(ctx context.Context, method, path string, body any) (*http
 	resp, err := c.http.Do(r)
 	var unreachable *net.OpError
 	if errors.As(err, &unreachable) {
-		return nil, fmt.Errorf("ctl: cannot connect to %s; is `sotto serve` running? %w", c.base, err)
+		return nil, fmt.Errorf("ctl: cannot connect to %s; is `sotto serve` running? `sotto doctor` checks it and its services: %w", c.base, err)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("ctl: %w", err)

@@ -53,18 +53,12 @@ func (a *appliance) openCore(ctx context.Context) (err error) {
 		return err
 	}
 	markers := operations.DatabaseMarkers{Store: a.cfg.Store, DataDir: a.dir}
-	if err := markers.RecordLoss(); err != nil {
-		return err
-	}
 	database := service.CoreStore(a.dir, a.cfg)
 	database.SmallCache, database.Log = true, a.log
-	if c.store, err = store.Open(ctx, database); err != nil {
+	if c.store, err = markers.OpenStore(ctx, database); err != nil {
 		return err
 	}
 	a.closers.Add(c.store.Close)
-	if err := markers.RecordOpen(); err != nil { // a full disk must not prevent the start
-		a.log.Warn("database marker not updated", "err", err)
-	}
 	obs.Expose(a.metrics, "sotto_store", func() (store.Stats, error) { return c.store.Stats(), nil })
 	if err := a.claim.CheckAdmission(ctx, a.cluster, true); err != nil {
 		return err

@@ -58,6 +58,15 @@ func printShares(w io.Writer, shares []seal.Share) {
 	fmt.Fprintln(w)
 }
 
+// openStore opens the database, but creates none in place of a lost one.
+func (c Location) openStore(ctx context.Context) (*store.Store, error) {
+	data := service.KMSData(c.Data, c.Database)
+	if err := data.LossMarker().Check(ctx); err != nil {
+		return nil, err
+	}
+	return store.Open(ctx, data.Store())
+}
+
 // Init creates the first root key and prints its shares, if it has any.
 func Init(ctx context.Context, c Location, with NewSeal, out io.Writer) (err error) {
 	lock, err := supervisor.Lock(c.Data)
@@ -65,7 +74,7 @@ func Init(ctx context.Context, c Location, with NewSeal, out io.Writer) (err err
 		return err
 	}
 	defer func() { err = errors.Join(err, lock.Release()) }()
-	s, err := store.Open(ctx, service.KMSData(c.Data, c.Database).Store())
+	s, err := c.openStore(ctx)
 	if err != nil {
 		return err
 	}
@@ -94,7 +103,7 @@ func Reshare(ctx context.Context, c Location, from UnsealConfig, to NewSeal, out
 	if err != nil {
 		return err
 	}
-	s, err := store.Open(ctx, service.KMSData(c.Data, c.Database).Store())
+	s, err := c.openStore(ctx)
 	if err != nil {
 		return err
 	}

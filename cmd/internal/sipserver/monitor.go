@@ -10,6 +10,7 @@ import (
 
 	"github.com/sotto-edge/sotto/cmd/internal/service"
 	"github.com/sotto-edge/sotto/internal/client/connectorauth"
+	"github.com/sotto-edge/sotto/internal/control/supervisor"
 	"github.com/sotto-edge/sotto/internal/feature/sip/phonelink"
 	"github.com/sotto-edge/sotto/internal/httpserver"
 	"github.com/sotto-edge/sotto/internal/obs"
@@ -22,6 +23,7 @@ type monitor struct {
 	metrics      *obs.Metrics
 	handler      *http.ServeMux
 	link         atomic.Pointer[phonelink.Link] // nil while starting
+	loss         atomic.Pointer[error]          // nil unless the database is lost
 	isOverloaded func() bool                    // set before link
 }
 
@@ -61,7 +63,9 @@ func (p *process) withApproval(api http.Handler) http.Handler {
 }
 
 func (m *monitor) checkReady() error {
-	switch link := m.link.Load(); {
+	switch link, loss := m.link.Load(), m.loss.Load(); {
+	case loss != nil:
+		return fmt.Errorf("%s%w", supervisor.WaitingPrefix, *loss)
 	case link == nil:
 		return errors.New("starting")
 	case !link.Connected():

@@ -39,6 +39,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/obs"
 	"github.com/sotto-edge/sotto/internal/run"
 	db "github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/store/lossmarker"
 	"github.com/sotto-edge/sotto/internal/token"
 )
 
@@ -151,7 +152,11 @@ func (p *process) serve(ctx context.Context) (err error) {
 	if err := p.monitor.serveTCP(p.group, p.settings.MetricsListen, p.Log); err != nil {
 		return err
 	}
-	database, err := p.openStore(ctx)
+	marker := service.SIPData(p.Dir, p.settings.Database).LossMarker()
+	if err := p.awaitDatabase(ctx, marker); err != nil || ctx.Err() != nil {
+		return err
+	}
+	database, err := p.openStore(ctx, marker)
 	if err != nil {
 		return err
 	}
@@ -214,7 +219,7 @@ func formatAddr(addr netip.AddrPort) string {
 	return addr.String()
 }
 
-func (p *process) openStore(ctx context.Context) (_ *store.Store, err error) {
+func (p *process) openStore(ctx context.Context, marker lossmarker.Marker) (_ *store.Store, err error) {
 	secret, source := p.settings.SecretKey, "sip.secret_key"
 	if secret == "" {
 		source = filepath.Join(p.Dir, datadir.SIPSecretKey)
@@ -223,12 +228,15 @@ func (p *process) openStore(ctx context.Context) (_ *store.Store, err error) {
 		}
 	}
 	database, err := store.Open(ctx, store.Config{
-		Database:  service.SIPData(p.Dir, p.settings.Database).Store().Database,
+		Database:  marker.Store.Database,
 		Key:       sha256.Sum256([]byte("sotto sip secrets\x00" + secret)),
 		Retention: time.Duration(p.settings.KeepDays) * 24 * time.Hour, Log: p.Log,
 	})
 	if errors.Is(err, store.ErrWrongKey) {
 		return nil, fmt.Errorf("%w: check %s", err, source)
+	}
+	if err == nil {
+		_ = marker.Write() // a full disk must not prevent the start
 	}
 	return database, err
 }

@@ -69,6 +69,11 @@ func Prepare(cfg Config) error {
 	if err := separate(cfg.DataDir, cfg.Log); err != nil {
 		return err
 	}
+	for _, d := range service.Describe(cfg.Appliance, cfg.DataDir).Enabled() {
+		if err := d.RestoreLossMarker(cfg.DataDir); err != nil {
+			return fmt.Errorf("service %s: %w", d.Name, err)
+		}
+	}
 	specs, err := cfg.ListSpecs()
 	if err != nil {
 		return err

@@ -93,7 +93,9 @@ func (s *Set) ListFaults(now time.Time) (faults []health.Fault) {
 		} else if m.unreadySince.IsZero() {
 			m.unreadySince = now
 		}
-		switch {
+		switch loss := describeLoss(m.Name, state.Why); {
+		case loss != nil:
+			faults = append(faults, *loss)
 		case state.InCrashLoop(now):
 			faults = append(faults, health.Fault{
 				Kind: health.CrashLoop, Subject: m.Name, Found: fmt.Sprintf("exited %d times in a row: %s", state.Crashes.Count, state.Crashes.Cause),

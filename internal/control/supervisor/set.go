@@ -163,7 +163,7 @@ func (s *Set) startMember(group *run.Group, m *member) (err error) {
 	}
 	cfg := run.ChildConfig{
 		Name: d.Name, Args: d.Args, Env: d.Env, User: uid, Ready: m.addRequirement(d.newProbe(s.cfg.DataDir).Check), Log: log,
-		Prepare: func() error { return d.AdoptFiles(uid) }, PrivilegedPorts: d.PrivilegedPort != 0,
+		Prepare: func() error { return errors.Join(d.RestoreLossMarker(s.cfg.DataDir), d.AdoptFiles(uid)) }, PrivilegedPorts: d.PrivilegedPort != 0,
 	}
 	if d.Console {
 		cfg.Out, _ = s.cfg.Terminal.(*os.File) // nil if the output is not a file
@@ -183,6 +183,9 @@ func (s *Set) startMember(group *run.Group, m *member) (err error) {
 		if d.Certificate.To != "" {
 			group.Go(d.Name+" certificate", func(ctx context.Context) error { return publishCertificate(ctx, d.Certificate, child, log) })
 		}
+	}
+	if d.usesSQLite() {
+		group.Go(d.Name+" loss marker", func(ctx context.Context) error { return d.keepMarkerCopy(ctx, s.cfg.DataDir, child, log) })
 	}
 	for _, task := range m.tasks {
 		group.Go(d.Name+" link", task)

@@ -49,7 +49,7 @@ func (m blobMirror) walkBlobs(ctx context.Context, visit func(name string, size 
 	var versions map[string]int64
 	if err := m.target.asOwner(func() (err error) { // SQLite creates files next to the database
 		if db, err = store.Inspect(ctx, m.target.Store); err == nil {
-			if versions, err = db.Versions(ctx); err != nil {
+			if versions, err = db.ReadExistingVersions(ctx); err != nil {
 				err = errors.Join(err, db.Close())
 			}
 		}

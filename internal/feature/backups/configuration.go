@@ -249,9 +249,11 @@ func (f savedFile) install(name string, force bool, out io.Writer) error {
 		fmt.Fprintf(out, "warning: keeping %s, which differs from the backup; --force replaces it\n", name)
 		return nil
 	default:
-		if err := os.Rename(name, formatReplacedName(name)); err != nil {
+		replaced := formatReplacedName(name)
+		if err := os.Rename(name, replaced); err != nil {
 			return err
 		}
+		fmt.Fprintf(out, "note: %s differs from the backup, and is kept as %s\n", name, replaced)
 	}
 	if err := systemd.CreatePublicDir(filepath.Dir(name)); err != nil {
 		return err

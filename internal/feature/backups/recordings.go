@@ -287,6 +287,8 @@ func (r *restorer) restoreArchives(ctx context.Context, target Target, c *catalo
 		}
 		found++
 	}
-	fmt.Fprintf(r.out, "%s: %d of %d directories of recordings are present\n", from.name, found, len(inv.Archives))
+	if len(inv.Archives) > 0 {
+		fmt.Fprintf(r.out, "%s: %d of %d directories of recordings are present\n", from.name, found, len(inv.Archives))
+	}
 	return err
 }

@@ -81,9 +81,27 @@ func Recover(ctx context.Context, c RecoverConfig, out io.Writer) error {
 	}
 	if node, err := c.Load(); err == nil {
 		if running, ok := supervisor.ReadInstance(node.Core.Dir); ok {
-			return fmt.Errorf("restore: process %d serves %s; stop it first", running.PID, node.Core.Dir)
+			return fmt.Errorf("restore: process %d serves %s; stop it first (with the package: `systemctl stop sotto`)", running.PID, node.Core.Dir)
 		}
 	}
+	if err := c.restoreNode(ctx, managed, out); err != nil {
+		if managed {
+			fmt.Fprintln(out, "note: Sotto remains stopped")
+		}
+		return err
+	}
+	if !managed || c.NoStart {
+		fmt.Fprintln(out, "restored; start Sotto, and run `sotto doctor`")
+		return nil
+	}
+	if err := c.startUnits(ctx, out); err != nil {
+		return fmt.Errorf("restore: the data is restored, but the start failed; correct that and run `systemctl restart sotto`: %w", err)
+	}
+	return nil
+}
+
+// restoreNode restores the configuration and the data of a stopped node.
+func (c RecoverConfig) restoreNode(ctx context.Context, managed bool, out io.Writer) error {
 	omitted, err := c.installConfiguration(ctx, out)
 	if err != nil {
 		return err
@@ -118,13 +136,6 @@ func Recover(ctx context.Context, c RecoverConfig, out io.Writer) error {
 	}
 	if err := c.adoptNodeName(node, out); err != nil {
 		return fmt.Errorf("restore: set cluster.name: %w", err)
-	}
-	if !managed || c.NoStart {
-		fmt.Fprintln(out, "restored; start Sotto, and run `sotto doctor`")
-		return nil
-	}
-	if err := c.startUnits(ctx, out); err != nil {
-		return fmt.Errorf("restore: the data is restored, but the start failed; correct that and run `systemctl restart sotto`: %w", err)
 	}
 	return nil
 }

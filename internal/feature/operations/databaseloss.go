@@ -1,6 +1,7 @@
 package operations
 
 import (
+	"context"
 	"errors"
 	"io/fs"
 	"os"
@@ -10,17 +11,16 @@ import (
 	"github.com/sotto-edge/sotto/internal/atomicfile"
 	"github.com/sotto-edge/sotto/internal/control/health"
 	"github.com/sotto-edge/sotto/internal/datadir"
+	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/store/lossmarker"
 )
 
-// DatabaseMarkers detects the loss of the appliance's SQLite database, by two empty files in its
-// data directory. The seed cannot serve as a marker: it also exists where there never was a database.
+// DatabaseMarkers records the loss and the restore of the appliance's database, by empty files in its
+// data directory.
 type DatabaseMarkers struct {
 	Store   config.Store
 	DataDir string
 }
-
-// The names do not match core.db*, so that the markers outlive a deletion by that pattern.
-func (m DatabaseMarkers) getCreatedFile() string { return filepath.Join(m.DataDir, "database-created") }
 
 func (m DatabaseMarkers) getLostFile() string { return filepath.Join(m.DataDir, "database-lost") }
 
@@ -28,23 +28,25 @@ func (m DatabaseMarkers) getRestoredFile() string {
 	return filepath.Join(m.DataDir, "database-restored")
 }
 
-// RecordLoss records a missing database. Call it before an empty one is created in its place.
-func (m DatabaseMarkers) RecordLoss() error {
-	if !m.isMissing() {
-		return nil
+// OpenStore opens the appliance's database. It replaces a lost SQLite file, and records that. It refuses
+// an emptied PostgreSQL database, whose replacement the other nodes would back up.
+func (m DatabaseMarkers) OpenStore(ctx context.Context, cfg store.Config) (*store.Store, error) {
+	marker := lossmarker.Marker{Dir: m.DataDir, Store: cfg}
+	err := marker.Check(ctx)
+	if errors.Is(err, lossmarker.ErrLost) && !store.Remote(cfg.Database) {
+		err = atomicfile.Put(m.getLostFile(), nil, 0o600)
 	}
-	return atomicfile.Put(m.getLostFile(), nil, 0o600)
-}
-
-// RecordOpen records whether the database that has been opened is an SQLite file.
-func (m DatabaseMarkers) RecordOpen() error {
-	switch {
-	case m.Store.Database != "":
-		return removeIfPresent(m.getCreatedFile())
-	case exists(m.getCreatedFile()):
-		return nil
+	if err != nil {
+		return nil, err
 	}
-	return atomicfile.Put(m.getCreatedFile(), nil, 0o600)
+	db, err := store.Open(ctx, cfg)
+	if err != nil {
+		return nil, err
+	}
+	if err := marker.Write(); err != nil { // a full disk must not prevent the start
+		cfg.Log.Warn("database marker not updated", "err", err)
+	}
+	return db, nil
 }
 
 // IsLost reports whether a recorded loss has been neither repaired nor acknowledged.
@@ -67,16 +69,13 @@ func (m DatabaseMarkers) FinishRestore(repair func() error) error {
 }
 
 func (m DatabaseMarkers) isMissing() bool {
-	if m.Store.Database != "" || !exists(m.getCreatedFile()) {
-		return false
-	}
-	info, err := os.Stat(datadir.CoreDatabase(m.DataDir))
-	return errors.Is(err, fs.ErrNotExist) || err == nil && info.Size() == 0
+	marker := lossmarker.Marker{Dir: m.DataDir, Store: store.Config{Database: datadir.CoreDatabase(m.DataDir)}}
+	return m.Store.Database == "" && marker.IsFileLost()
 }
 
 // checkLoss returns the fault of a lost database, or nil.
 func (m DatabaseMarkers) checkLoss() *health.Fault {
-	const restore = "stop the appliance and run `sotto restore --force`"
+	const restore = "stop the appliance and run `sotto restore --force --kit FILE`"
 	fault := &health.Fault{Kind: health.DatabaseLost, Subject: "database"}
 	switch file := datadir.CoreDatabase(m.DataDir); {
 	case m.IsLost():

@@ -16,6 +16,9 @@ import (
 	"github.com/sotto-edge/sotto/internal/lab"
 	"github.com/sotto-edge/sotto/internal/lab/appliancelab"
 	"github.com/sotto-edge/sotto/internal/lab/must"
+	"github.com/sotto-edge/sotto/internal/lab/pgserver"
+	"github.com/sotto-edge/sotto/internal/lab/storetest"
+	"github.com/sotto-edge/sotto/internal/lab/suite"
 	"github.com/sotto-edge/sotto/internal/token"
 )
 
@@ -75,4 +78,95 @@ func TestLostDatabase(t *testing.T) {
 		awaitRecovery(t, r)
 		awaitBackup(t)
 	})
+}
+
+func removeMatches(t *testing.T, patterns ...string) {
+	t.Helper()
+	for _, pattern := range patterns {
+		for _, file := range must.Get(filepath.Glob(pattern))(t) {
+			must.Succeed(t, os.RemoveAll(file))
+		}
+	}
+}
+
+func awaitLosses(t *testing.T, r *appliancelab.Appliance, services ...string) {
+	t.Helper()
+	for _, name := range services {
+		expectedFault{"database_lost", name, name + ".db is missing or empty", "sotto " + name + " restore", http.StatusOK}.await(t, r)
+	}
+}
+
+// A service waits for its lost database, so the newest backups still have the accounts, keys and trunks.
+func TestLostServiceDatabases(t *testing.T) {
+	t.Parallel()
+	m, dir := loseMachine(t, newDestination(t), ""), filepath.Join(newDestination(t), "data")
+	cfg := lab.Config{Services: true, DataDir: dir, TOML: m.document}
+	restore := func() {
+		if out, err := m.followManual(t, dir, "--force"); err != nil {
+			t.Fatalf("%v: %s", err, out)
+		}
+		m.readBack(t, dir)
+	}
+	awaitAll := func(t *testing.T, r *appliancelab.Appliance) { awaitLosses(t, r, "kms", "identity", "sip") }
+	restore()
+
+	removeMatches(t, dir+"/kms*", dir+"/identity/identity.db*", dir+"/sip/sip.db-*")
+	must.Succeed(t, os.Truncate(dir+"/sip/sip.db", 0))
+	// This leaves a file that has a header and no tables.
+	if out, err := lab.RunCombined(t, "sip", "backup", "--data", dir+"/sip", "--key-file", m.backupKey, "--output", dir+"/sip.age"); err == nil || !strings.Contains(out, "has no tables") {
+		t.Errorf("backup of an empty database: %v: %s", err, out)
+	}
+	serveUntil(t, "start after the loss", cfg, awaitAll)
+	serveUntil(t, "second start after the loss", cfg, awaitAll)
+	if _, err := os.Stat(datadir.KMSSealKey(datadir.KMS(dir))); err == nil {
+		t.Error("the KMS has generated another seal key")
+	}
+	restore()
+
+	removeMatches(t, dir+"/kms/kms.db*", dir+"/identity", dir+"/sip")
+	serveUntil(t, "accept", cfg, func(t *testing.T, r *appliancelab.Appliance) {
+		awaitAll(t, r)
+		removeMatches(t, dir+"/*/database-created")
+		r.AwaitServices(t)
+	})
+}
+
+// An emptied PostgreSQL database is neither backed up nor filled, so it is ready for a restore.
+func TestLostPostgreSQLDatabase(t *testing.T) {
+	suite.Require(t, suite.Operations)
+	t.Parallel()
+	storetest.Need(t)
+	server := must.Get(pgserver.StartServer())(t)
+	t.Cleanup(func() { _ = server.Close() })
+	cfg := lab.Config{DataDir: lab.TempDir(t), TOML: fmt.Sprintf("[store]\ndatabase = %q\n", "postgres:///?"+strings.Join(strings.Fields(server.DSN("postgres")), "&"))}
+	key, backup := lab.WriteFile(t, "key", must.Get(age.GenerateX25519Identity())(t).String()+"\n"), filepath.Join(lab.TempDir(t), "core.age")
+	expect := func(succeeds bool, text string, args ...string) {
+		t.Helper()
+		out, err := lab.RunCombined(t, append(args, "--data", cfg.DataDir, "--config", lab.WriteFile(t, "sotto.toml", cfg.TOML))...)
+		if (err == nil) != succeeds || !strings.Contains(out, text) {
+			t.Fatalf("%s: %v: %s", args[0], err, out)
+		}
+	}
+	loseDatabase := func() {
+		must.Succeed(t, pgserver.Run("psql", server.DSN("postgres"), "-c", "DROP SCHEMA public CASCADE; CREATE SCHEMA public"))
+	}
+	var room string
+	serveUntil(t, "first start", cfg, func(t *testing.T, r *appliancelab.Appliance) {
+		room = must.Get(r.Site().CreateMeeting(t.Context()))(t).Room
+	})
+	expect(true, "rows", "backup", "--key-file", key, "--output", backup)
+	loseDatabase()
+	expect(false, "has no tables", "backup", "--key-file", key, "--output", backup+".2")
+	expect(false, "database lost", "serve")
+	expect(true, "restored", "restore", "--force", "--key-file", key, "--from", backup)
+	checkRoom := func(t *testing.T, r *appliancelab.Appliance) {
+		if status, body := r.Send(t, "POST", r.URL+"/api/v1/meetings/"+room+"/token", "{}", "Content-Type", "application/json"); status/100 != 2 {
+			t.Errorf("room: %d %s", status, body)
+		}
+	}
+	serveUntil(t, "start after the restore", cfg, checkRoom)
+
+	loseDatabase()
+	must.Succeed(t, os.Remove(filepath.Join(cfg.DataDir, "postgresql-used")))
+	serveUntil(t, "accept", cfg, checkRoom)
 }

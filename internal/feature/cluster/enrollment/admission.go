@@ -17,6 +17,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/run"
 	"github.com/sotto-edge/sotto/internal/sharedstate"
 	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/store/lossmarker"
 	"github.com/sotto-edge/sotto/kms/door"
 )
 
@@ -77,7 +78,10 @@ func (in Instance) checkAdmission(ctx context.Context) (err error) {
 		if in.Supervised && !fileExists(in.sqliteFile()) && fileExists(in.sqliteFile()+datadir.MigratedSuffix) {
 			return refusef("the data of %s was moved to PostgreSQL: set %s.database", in.title(), in.Service)
 		}
-		return nil
+		if err = in.Schema.Describe(in.Dir, in.Database).LossMarker().Check(ctx); errors.Is(err, lossmarker.ErrLost) {
+			return refusal(err.Error())
+		}
+		return err
 	}
 	db, err := in.inspectDatabase(ctx)
 	if err != nil {
@@ -93,7 +97,7 @@ func (in Instance) checkAdmission(ctx context.Context) (err error) {
 	case db.empty && in.Supervised && fileExists(in.sqliteFile()):
 		return refusef("the database is empty, and the data of %s is in %s: stop this node and run `sotto migrate`", in.title(), in.sqliteFile())
 	case db.empty && in.readMembership().ID != "":
-		return refusef("the database is empty, but %s has used one before: correct the database URL or restore a backup; to start without data, delete %s in %s", in.title(), membershipFile, in.Dir)
+		return refusef("%v: the database is empty, but %s has used one before: correct the database URL or restore a backup; to start without data, delete %s in %s", lossmarker.ErrLost, in.title(), membershipFile, in.Dir)
 	}
 	return nil
 }
@@ -130,9 +134,10 @@ func (in Instance) formatJoinHint() string {
 }
 
 // Register records the fingerprints of the instance's secrets, which must exist by now. It fails if
-// another instance has registered different ones since Await. On SQLite it does nothing.
+// another instance has registered different ones since Await. On SQLite it only writes the loss marker.
 func (in Instance) Register(ctx context.Context, db *store.Store) error {
 	if !store.Remote(in.Database) {
+		_ = in.Schema.Describe(in.Dir, in.Database).LossMarker().Write() // a full disk must not prevent the start
 		return nil
 	}
 	own, err := in.readFingerprints()
