@@ -9,6 +9,7 @@ import (
 	"maps"
 	"os"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/sotto-edge/sotto/control/backup/regular"
@@ -200,8 +201,9 @@ func (c *Coordinator) readParts(to string) (parts partStatuses) {
 	}
 	if core.Markers.IsLost() { // the services go on without the appliance
 		parts[0].Status = regular.Status{Tried: c.started.UTC(), Why: "suspended, because the database was lost"}
-		if request, err := os.Stat(datadir.BackupRequest(core.Dir)); err == nil {
-			parts[0].Tried = pickLater(parts[0].Tried, request.ModTime().UTC())
+		text, _ := os.ReadFile(datadir.BackupRequest(core.Dir)) // its modification time can precede the request
+		if requested, err := time.Parse(time.RFC3339Nano, strings.TrimSpace(string(text))); err == nil {
+			parts[0].Tried = pickLater(parts[0].Tried, requested)
 		}
 	}
 	return parts

@@ -5,13 +5,9 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"errors"
-	"os"
-	"path/filepath"
-	"strings"
 	"time"
 
 	"github.com/sotto-edge/sotto/control/backup/regular"
-	"github.com/sotto-edge/sotto/internal/atomicfile"
 	"github.com/sotto-edge/sotto/internal/id"
 	"github.com/sotto-edge/sotto/internal/run"
 	"github.com/sotto-edge/sotto/internal/sharedstate"
@@ -116,21 +112,19 @@ func (k *sharedKeeper) step(ctx context.Context) (err error) {
 	return k.startKeeper(ctx)
 }
 
-// startKeeper first adopts the installation ID of the other nodes, so that it prunes their backups too.
 func (k *sharedKeeper) startKeeper(ctx context.Context) error {
-	file := filepath.Join(k.cfg.Dir, regular.InstallationFile)
-	own, err := os.ReadFile(file)
+	installation, err := agreeOnInstallation(ctx, k.db, k.cfg.Dir)
 	if err != nil {
 		return err
 	}
-	agreed, err := sharedstate.Agree(ctx, k.db, "backup/installation", strings.TrimSpace(string(own)))
-	if err == nil {
-		err = atomicfile.Put(file, []byte(agreed+"\n"), 0o600)
+	cfg := k.cfg
+	cfg.Source.Attach = func() (map[string][]byte, error) { // called after the rows have been read
+		if err := checkInstallation(ctx, k.db, installation); err != nil {
+			return nil, err
+		}
+		return k.cfg.Source.Attach()
 	}
-	if err != nil {
-		return err
-	}
-	keeper, err := regular.Open(k.cfg)
+	keeper, err := regular.Open(cfg)
 	if err != nil {
 		return err
 	}

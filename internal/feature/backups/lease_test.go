@@ -4,6 +4,7 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 	"time"
 
@@ -13,6 +14,7 @@ import (
 	"github.com/sotto-edge/sotto/control/backup/regular"
 	"github.com/sotto-edge/sotto/internal/control/supervisor"
 	"github.com/sotto-edge/sotto/internal/datadir"
+	"github.com/sotto-edge/sotto/internal/lab/must"
 	"github.com/sotto-edge/sotto/internal/lab/storetest"
 	"github.com/sotto-edge/sotto/internal/sharedstate"
 	"github.com/sotto-edge/sotto/internal/store"
@@ -90,5 +92,36 @@ func TestLease(t *testing.T) {
 	c.close(t.Context())
 	if files, err := os.ReadDir(filepath.Join(destination, "identity")); err != nil || len(files) != 1 {
 		t.Errorf("want one backup within the interval: %v, %v", files, err)
+	}
+}
+
+// No backup of the replacement of a lost database carries the ID of the lost one.
+func TestReplacedDatabaseGetsAnotherID(t *testing.T) {
+	database, destination := storetest.Postgres.Fresh(t), t.TempDir()
+	target := TargetOf(&supervisor.Data{Name: "sip", Dir: t.TempDir(), Database: database, Domains: []*store.Domain{sharedstate.Domain}})
+	db := storetest.Open(t, database, sharedstate.Domain)
+	cfg := regular.Config{
+		Of: target.Name, Source: target.source("test"), Place: place.Folder{In: destination, Name: target.Name}, Where: destination,
+		Keys: []age.Recipient{must.Get(age.GenerateX25519Identity())(t).Recipient()}, RequestFile: datadir.BackupRequest(target.Dir),
+		Dir: datadir.BackupState(target.Dir), Every: time.Hour, Full: 24 * time.Hour, Keep: 48 * time.Hour, Log: slog.New(slog.DiscardHandler),
+	}
+	must.Get(regular.Open(cfg))(t)
+	readStatus := func() regular.Status {
+		status, _ := regular.Read(cfg.Dir, destination)
+		return status
+	}
+	node := &sharedKeeper{cfg: cfg, self: "a"}
+	t.Cleanup(func() { node.close(t.Context()) })
+	must.Succeed(t, node.step(t.Context()))
+	must.WaitFor(t, "a backup", func() bool { return !readStatus().Proved.IsZero() })
+	original := must.Get(agreeOnInstallation(t.Context(), db, cfg.Dir))(t)
+
+	must.Succeed(t, db.Update(t.Context(), func(tx *store.Tx) error {
+		_, err := sharedstate.Delete(tx, installationRow)
+		return err
+	}), supervisor.RequestBackups(target.Dir))
+	must.WaitFor(t, "a refused backup", func() bool { return strings.Contains(readStatus().Why, errReplacedDatabase.Error()) })
+	if must.Get(agreeOnInstallation(t.Context(), db, cfg.Dir))(t) == original {
+		t.Error("the replacement has inherited the ID")
 	}
 }

@@ -36,7 +36,7 @@ func RequestSet(ctx context.Context, admin AdminClient, out io.Writer) error {
 	if err != nil {
 		return fmt.Errorf("backup: %w", err)
 	}
-	fmt.Fprintln(out, "requested a backup set; it begins within a minute")
+	fmt.Fprintf(out, "requested a backup set; it begins within a minute, and waits %.0f minutes for a service that is down\n", setWait.Minutes())
 	for run.Sleep(ctx, idleInterval) {
 		var list adminops.BackupStatusList
 		if err := admin.Get("/admin/v1/backups", &list); err != nil {

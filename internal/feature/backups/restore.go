@@ -159,6 +159,11 @@ func (r *restorer) stageSet(ctx context.Context, targets []Target) (err error) {
 	if jobs, err = r.planNodeParts(ctx, targets); err != nil {
 		return fmt.Errorf("restore: %w", err)
 	}
+	for _, j := range jobs {
+		if err := j.checkTakeover(ctx, r.set, r.out); err != nil {
+			return fmt.Errorf("restore: %w", err)
+		}
+	}
 	return r.stageJobs(ctx, jobs)
 }
 

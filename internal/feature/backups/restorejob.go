@@ -150,6 +150,7 @@ func (j *restoreJob) stage(ctx context.Context, identities []age.Identity) (err 
 		if j.cfg.Verify {
 			return nil
 		}
+		j.keepNodeIdentity()
 		return j.checkVacant(ctx)
 	})
 }
@@ -228,10 +229,8 @@ func (j *restoreJob) apply(ctx context.Context, out io.Writer) error {
 		return err
 	}
 	fmt.Fprintf(out, "%s: restored %s\n", j.target.Dir, summary)
-	if markers := j.target.Markers; markers != nil {
-		if err := j.asOwner(markers.RecordRestore); err != nil {
-			return fmt.Errorf("restore: %w", err)
-		}
+	if err := j.asOwner(j.target.recordRestore); err != nil {
+		return fmt.Errorf("restore: %w", err)
 	}
 	if !j.target.isKMS() {
 		return nil
@@ -241,7 +240,7 @@ func (j *restoreJob) apply(ctx context.Context, out io.Writer) error {
 	}
 	file := datadir.KMSSealKey(j.target.Dir)
 	if j.sealKey == nil {
-		fmt.Fprintf(out, "note: no backup contains the seal; unless shares or a hardware module unseal the KMS, %s must be the original key\n", file)
+		fmt.Fprintf(out, "note: no backup contains the seal; unless shares or a hardware module unseal the KMS, %s or its systemd credential must be the original key\n", file)
 		return nil
 	}
 	if err := installSealKey(file, j.sealKey, j.cfg.protectSealKey, out); err != nil {
@@ -257,19 +256,24 @@ func (j *restoreJob) omitExisting(out io.Writer) bool {
 	if _, err := os.Lstat(j.target.Store.Database); err == nil {
 		kept = append(kept, filepath.Base(j.target.Store.Database))
 	}
+	if kept = append(kept, j.omitPresentFiles()...); len(kept) == 0 {
+		return true
+	}
+	fmt.Fprintf(out, "warning: keeping %q in %s; --force replaces them with those of node %s\n", kept, j.target.Dir, j.cfg.Node)
+	return !j.target.hasDatabase() && len(j.staged.Files()) > 0
+}
+
+// omitPresentFiles drops the files that the target has from the staged backup, and returns their names.
+func (j *restoreJob) omitPresentFiles(except ...string) (kept []string) {
 	j.staged.Manifest.Entries = slices.DeleteFunc(j.staged.Manifest.Entries, func(e backup.Entry) bool {
 		name, isFile := strings.CutPrefix(e.Name, "files/")
-		if _, err := os.Lstat(filepath.Join(j.target.Dir, name)); !isFile || err != nil {
+		if _, err := os.Lstat(filepath.Join(j.target.Dir, name)); !isFile || err != nil || slices.Contains(except, name) {
 			return false
 		}
 		kept = append(kept, name)
 		return true
 	})
-	if len(kept) == 0 {
-		return true
-	}
-	fmt.Fprintf(out, "warning: keeping %q in %s; --force replaces them with those of node %s\n", kept, j.target.Dir, j.cfg.Node)
-	return !j.target.hasDatabase() && len(j.staged.Files()) > 0
+	return kept
 }
 
 func (j *restoreJob) close() (err error) {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"slices"
 	"strings"
@@ -84,10 +85,32 @@ func (r *restorer) planDatabases(ctx context.Context, targets []Target) (jobs []
 		jobs = append(jobs, r.planJob(ctx, t, c))
 	}
 	if !takeover.IsZero() {
-		return nil, fmt.Errorf("the newest backups are of another installation than those before them, perhaps of this machine before its restore: pass `--at %s` for the earlier installation, or `--at %s` for the later one",
-			formatTime(takeover.Add(-time.Second)), formatTime(time.Now()))
+		return nil, explainTakeover(takeover)
 	}
 	return jobs, nil
+}
+
+func explainTakeover(began time.Time) error {
+	return fmt.Errorf("the newest backups are of another installation than those before them, perhaps of an empty one that started after a loss: "+
+		"pass `--at %s` for the earlier installation, or `--at %s` for the later one", formatTime(began.Add(-time.Second)), formatTime(time.Now()))
+}
+
+// checkTakeover refuses a node part whose database has replaced another. It only warns of new keys, which can
+// be approved, and of a cluster node's own database, because nodes are replaced routinely.
+func (j *restoreJob) checkTakeover(ctx context.Context, set inventory, out io.Writer) error {
+	if !j.cfg.At.IsZero() || !j.target.enabled && !slices.Contains(set.Parts, j.target.Name) {
+		return nil
+	}
+	switch began, err := j.catalog.findTakeover(ctx, j.file); {
+	case err != nil || began.IsZero():
+		return err
+	case j.target.hasDatabase() && j.catalog.node == "":
+		return fmt.Errorf("%s: %w", j.target.Name, explainTakeover(began))
+	default:
+		fmt.Fprintf(out, "warning: %s began again with an empty directory; `--at %s` selects its earlier state\n",
+			j.target.kind().Title(), formatTime(began.Add(-time.Second)))
+		return nil
+	}
 }
 
 // planNodeParts selects the backups of the targets that may differ between nodes.

@@ -146,6 +146,9 @@ func (c WriteConfig) writePart(ctx context.Context, target Target, recipients []
 		return fmt.Errorf("backup: %w", err)
 	}
 	fmt.Fprintf(out, "%s: %s\n", c.Output, summarize(m))
+	if target.Markers != nil && target.Markers.IsLost() {
+		fmt.Fprintf(out, "warning: the database was lost, so %s holds only its replacement; keep the earlier backups\n", c.Output)
+	}
 	return writeBlobs(ctx, target, c.Output, out)
 }
 

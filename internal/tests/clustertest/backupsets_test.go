@@ -63,10 +63,19 @@ func checkClusterRestore(t *testing.T, sharedSIP bool) {
 	if strings.Contains(runOn(n1, "restore", "--verify", "--kit", kit), "recorder/node-n2/") {
 		holder, other = n2, n1
 	}
-	for _, database := range []string{must.Get(cluster.Database.Query(t.Context(), "SELECT current_database()"))(t), "sotto_kms", "sotto_identity", "sip"} {
-		must.Get(cluster.Database.QueryIn(t.Context(), strings.TrimSpace(database),
-			"DROP SCHEMA public CASCADE; CREATE SCHEMA public AUTHORIZATION pg_database_owner"))(t)
+	emptyDatabases := func() {
+		for _, database := range []string{must.Get(cluster.Database.Query(t.Context(), "SELECT current_database()"))(t), "sotto_kms", "sotto_identity", "sip"} {
+			must.Get(cluster.Database.QueryIn(t.Context(), strings.TrimSpace(database),
+				"DROP SCHEMA public CASCADE; CREATE SCHEMA public AUTHORIZATION pg_database_owner"))(t)
+		}
 	}
+	emptyDatabases()
+	certificate := readDataFile(t, other, "cluster/node.pem")
+	runOn(other, "restore", "--force", "--from", to, "--key-file", kit, "--seal-key", kit)
+	if readDataFile(t, other, "cluster/node.pem") != certificate || !sharedSIP && readKeys(other) != keys[other] {
+		t.Error("a surviving member has become the node that wrote the backup")
+	}
+	emptyDatabases()
 	must.Succeed(t, os.RemoveAll(n1.DataDir), os.RemoveAll(n2.DataDir))
 
 	if out := runOn(holder, "restore", "--kit", kit); !strings.Contains(out, fmt.Sprintf(`also had ["%s.key"]`, other.Name)) {

@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -61,7 +62,12 @@ func TestLostDatabase(t *testing.T) {
 		t.Errorf("doctor exits with %d before the start:\n%s", code, out)
 	}
 	serveUntil(t, "start after the loss", cfg, fault.await)
-	serveUntil(t, "second start after the loss", cfg, fault.await)
+	serveUntil(t, "second start after the loss", cfg, func(t *testing.T, r *appliancelab.Appliance) {
+		fault.await(t, r)
+		if out, err := lab.RunCombined(t, "backup", "--config", r.ConfigFile, "--data", dir); err == nil || !strings.Contains(out, "the database was lost") {
+			t.Errorf("backup: %v: %s", err, out)
+		}
+	})
 	if got := listBackups(); !slices.Equal(got, good) {
 		t.Fatalf("backups during the fault: %v, want %v", got, good)
 	}
@@ -169,4 +175,34 @@ func TestLostPostgreSQLDatabase(t *testing.T) {
 	loseDatabase()
 	must.Succeed(t, os.Remove(filepath.Join(cfg.DataDir, "postgresql-used")))
 	serveUntil(t, "accept", cfg, checkRoom)
+}
+
+// A restore marks its databases, notices a SIP gateway that began again, and is followed by a backup.
+func TestRestoreAfterAcceptedLoss(t *testing.T) {
+	suite.Require(t, suite.Operations)
+	t.Parallel()
+	m, dir := loseMachine(t, newDestination(t), ""), filepath.Join(newDestination(t), "data")
+	cfg := lab.Config{Services: true, DataDir: dir, TOML: m.document}
+	restore := func(flags ...string) {
+		t.Helper()
+		if out, err := m.followManual(t, dir, flags...); err != nil {
+			t.Fatalf("%v: %s", err, out)
+		}
+	}
+	restore()
+	removeMatches(t, dir+"/sip/sip.db*", dir+"/sip/backup")
+	serveUntil(t, "accept", cfg, func(t *testing.T, r *appliancelab.Appliance) {
+		awaitLosses(t, r, "sip")
+		removeMatches(t, dir+"/sip/database-created")
+		awaitBackups(t, dir, m.to)
+	})
+	out, err := m.followManual(t, dir, "--force")
+	at := regexp.MustCompile("sip: .* another installation.*?`--at (\\S+)`").FindStringSubmatch(out)
+	if err == nil || at == nil {
+		t.Fatalf("the restore has selected the empty gateway: %v: %s", err, out)
+	}
+	restore("--force", "--at", at[1])
+	serveUntil(t, "back up", cfg, func(t *testing.T, _ *appliancelab.Appliance) { awaitBackups(t, dir, m.to) })
+	restore("--force")
+	m.readBack(t, dir)
 }

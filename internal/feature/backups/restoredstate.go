@@ -1,0 +1,30 @@
+package backups
+
+import (
+	"errors"
+	"io/fs"
+	"os"
+	"path/filepath"
+
+	"github.com/sotto-edge/sotto/internal/control/supervisor"
+	"github.com/sotto-edge/sotto/internal/datadir"
+	"github.com/sotto-edge/sotto/internal/store/lossmarker"
+)
+
+// recordRestore marks a restored database, and makes a backup due at the next start. Until that backup, another
+// restore would select the backups that this one has passed over.
+func (t Target) recordRestore() (err error) {
+	state := datadir.BackupState(t.Dir)
+	outdated, _ := fs.Glob(os.DirFS(state), "*-status.json") // the pattern is valid
+	if t.hasDatabase() {
+		err = lossmarker.Marker{Dir: t.Dir, Store: t.Store}.Write()
+		outdated = append(outdated, sharedIDMarker) // a backup of an SQLite database has the ID only as a file
+	}
+	for _, name := range outdated {
+		err = errors.Join(err, os.RemoveAll(filepath.Join(state, name)))
+	}
+	if t.Markers != nil { // on PostgreSQL, the lease brings a status back, so a request is needed too
+		err = errors.Join(err, t.Markers.RecordRestore(), supervisor.RequestBackups(t.Dir))
+	}
+	return err
+}
