@@ -226,6 +226,7 @@ func TestReplaceSecrets(t *testing.T) {
 		must.Succeed(t, first.await(enrollment.JoinedNode))
 		must.Succeed(t, first.serve())
 		second.refuse("certificate.pem differs", second.serve)
+		second.refuse("restore a backup", second.serve)
 		must.Succeed(t, second.join(first.invite(time.Hour), true))
 		must.Succeed(t, second.serve())
 	})

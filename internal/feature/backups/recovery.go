@@ -228,7 +228,7 @@ func (c RecoverConfig) adoptNodeName(node Node, out io.Writer) error {
 	if name == "" {
 		return nil
 	}
-	fmt.Fprintf(out, "note: this machine becomes node %s. The configuration may be another node's: check its addresses, such as media.public_addresses. "+
+	fmt.Fprintf(out, "note: this machine is node %s. The configuration may be another node's: check its addresses, such as media.public_addresses. "+
 		"Run `sotto ctl node remove NAME` for each lost node before its replacement joins\n", name)
 	if configured == "" || configured == name {
 		return nil

@@ -11,8 +11,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/store/lossmarker"
 )
 
-// recordRestore marks a restored database, and makes a backup due at the next start. Until that backup, another
-// restore would select the backups that this one has passed over.
+// recordRestore marks a restored database, and makes a backup due at the next start.
 func (t Target) recordRestore() (err error) {
 	state := datadir.BackupState(t.Dir)
 	outdated, _ := fs.Glob(os.DirFS(state), "*-status.json") // the pattern is valid

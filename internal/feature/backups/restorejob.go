@@ -151,7 +151,7 @@ func (j *restoreJob) stage(ctx context.Context, identities []age.Identity) (err 
 			return nil
 		}
 		j.keepNodeIdentity()
-		return j.checkVacant(ctx)
+		return errors.Join(j.checkRejectedSpan(), j.checkVacant(ctx))
 	})
 }
 
@@ -229,7 +229,7 @@ func (j *restoreJob) apply(ctx context.Context, out io.Writer) error {
 		return err
 	}
 	fmt.Fprintf(out, "%s: restored %s\n", j.target.Dir, summary)
-	if err := j.asOwner(j.target.recordRestore); err != nil {
+	if err := errors.Join(j.asOwner(j.target.recordRestore), j.asOwner(j.recordRejectedSpan)); err != nil {
 		return fmt.Errorf("restore: %w", err)
 	}
 	if !j.target.isKMS() {

@@ -107,7 +107,7 @@ func (j *restoreJob) checkTakeover(ctx context.Context, set inventory, out io.Wr
 	case j.target.hasDatabase() && j.catalog.node == "":
 		return fmt.Errorf("%s: %w", j.target.Name, explainTakeover(began))
 	default:
-		fmt.Fprintf(out, "warning: %s began again with an empty directory; `--at %s` selects its earlier state\n",
+		fmt.Fprintf(out, "warning: the directory of %s was replaced recently; only if its keys or data turn out to be wrong, repeat the restore with `--at %s`\n",
 			j.target.kind().Title(), formatTime(began.Add(-time.Second)))
 		return nil
 	}

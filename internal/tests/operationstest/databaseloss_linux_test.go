@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"filippo.io/age"
 
@@ -205,4 +206,26 @@ func TestRestoreAfterAcceptedLoss(t *testing.T) {
 	serveUntil(t, "back up", cfg, func(t *testing.T, _ *appliancelab.Appliance) { awaitBackups(t, dir, m.to) })
 	restore("--force")
 	m.readBack(t, dir)
+}
+
+// A restore does not by default select the backup that an earlier one has passed over.
+func TestRestoreRemembersRejectedBackups(t *testing.T) {
+	suite.Require(t, suite.Operations)
+	t.Parallel()
+	m, dir := loseMachine(t, newDestination(t), ""), filepath.Join(newDestination(t), "data")
+	endSecond := func() string { // backups are dated in whole seconds
+		now := time.Now()
+		must.WaitFor(t, "the next second", func() bool { return time.Now().Unix() > now.Unix() })
+		return now.UTC().Format(time.RFC3339)
+	}
+	at := endSecond()
+	must.Get(m.followManual(t, dir))(t)
+	serveUntil(t, "later set", lab.Config{Services: true, DataDir: dir, TOML: m.document}, func(t *testing.T, _ *appliancelab.Appliance) { awaitBackups(t, dir, m.to) })
+	later := endSecond()
+	must.Get(m.followManual(t, dir, "--force", "--at", at))(t)
+	if out, err := m.followManual(t, dir, "--force"); err == nil || !strings.Contains(out, "`--at "+at+"` again") {
+		t.Fatalf("%v: %s", err, out)
+	}
+	must.Get(m.followManual(t, dir, "--force", "--at", later))(t)
+	must.Get(m.followManual(t, dir, "--force"))(t)
 }

@@ -119,6 +119,9 @@ func (in Instance) checkSecrets(service record) error {
 		case want == "":
 			return refusef("the secrets of %s were replaced on another node: %s with -force", in.title(), in.formatJoinHint())
 		case want == own[name]:
+		case own[name] != "" && local.ID != "" && !member:
+			return refusef("%s differs from that of %s in this database, which another node has set up anew: if the database was lost, "+
+				"stop all nodes and restore a backup; only if the change was intended, %s with -force", name, in.title(), in.formatJoinHint())
 		case own[name] != "":
 			return refusef("%s differs from that of %s in this database: %s with -force", name, in.title(), in.formatJoinHint())
 		case member && in.Role == Unclustered: // deleting the file is the way to replace it
