@@ -74,3 +74,26 @@ func TestRecoveryAfterLossOfPostgreSQL(t *testing.T) {
 	m.run(createDatabases + restore)
 	m.await("sotto kms state; sotto ctl sip routes list", "+16502530000")
 }
+
+// TestLostServiceDirectories follows the manual after the loss of one service's directory, and of all.
+func TestLostServiceDirectories(t *testing.T) {
+	m, shared := installPackage(t)
+	backupKey := must.Get(age.GenerateX25519Identity())(t)
+	m.configure(fmt.Sprintf("[acme]\nmode = 'off'\n[backup]\nkeys = [%q]\nto = ['/var/backups/sotto']\n", backupKey.Recipient()))
+	m.run("mkdir -p /var/backups/sotto; echo " + backupKey.String() + " > /root/backup-key; systemctl start sotto")
+	awaitAdmin(t, "/readyz", "kms: ready", "identity: ready")
+	s := m.connectSelfSigned(shared, "/var/lib/sotto")
+	key := s.createAccountAndKey(m.run("sotto ctl --json organisations list"))
+	m.run("cd /root; sotto recovery-kit --key-file backup-key > recovery-kit.txt; sotto backup")
+	for _, c := range []struct{ lost, repair string }{
+		{"/identity", readBlock(t, "backup.md", "sotto identity restore --force")},
+		{"", readBlock(t, "backup.md", "sotto restore --force --kit")},
+	} {
+		m.run("systemctl stop sotto 'sotto@*'; rm -r /var/lib/sotto-services" + c.lost + "; systemctl start sotto")
+		awaitAdmin(t, "/readyz", "fault database_lost: identity")
+		m.expectFailure("sotto doctor", "identity.db is missing")
+		m.run("cd /root; " + c.repair)
+		awaitAdmin(t, "/readyz", "kms: ready", "identity: ready")
+		s.expectKey(key)
+	}
+}

@@ -166,21 +166,3 @@ func TestRestoreAfterFailedStart(t *testing.T) {
 	m.run("systemctl start sotto")
 	awaitAdmin(t, "/readyz", "kms: ready", "identity: ready")
 }
-
-// TestLostServiceDirectories follows the manual after the loss of one service's directory, and of all.
-func TestLostServiceDirectories(t *testing.T) {
-	m, _ := installPackage(t)
-	m.addHostName()
-	m.run("sotto setup " + email + " --kit-file /root/recovery-kit.txt; sotto backup")
-	for _, c := range []struct{ lost, repair string }{
-		{"/identity", readBlock(t, "backup.md", "sotto identity restore --force")},
-		{"", readBlock(t, "backup.md", "sotto restore --force --kit")},
-	} {
-		m.run("systemctl stop sotto 'sotto@*'; rm -r /var/lib/sotto-services" + c.lost + "; systemctl start sotto")
-		awaitAdmin(t, "/readyz", "fault database_lost: identity")
-		m.expectFailure("sotto doctor", "identity.db is missing")
-		m.run("cd /root; " + c.repair)
-		awaitAdmin(t, "/readyz", "kms: ready", "identity: ready")
-		m.await("sotto ctl users list", "@"+domain)
-	}
-}
