@@ -9,11 +9,16 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"slices"
 	"time"
+
+	"github.com/jackc/pgx/v5/pgconn"
 
 	"github.com/sotto-edge/sotto/internal/periodic"
 	"github.com/sotto-edge/sotto/internal/store"
 )
+
+const undefinedTable = "42P01" // SQLSTATE
 
 //go:embed migrations/*.sql
 var migrations embed.FS
@@ -42,6 +47,22 @@ func Get(tx *store.Tx, name string, now time.Time, out any) (bool, error) {
 		return false, fmt.Errorf("sharedstate: decode %s: %w", name, err)
 	}
 	return true, nil
+}
+
+// Inspect is Get in a PostgreSQL database from [store.Inspect], which may lack the table.
+func Inspect(ctx context.Context, db *store.Store, name string, out any) (found bool, err error) {
+	domains, err := db.PostgresDomains(ctx)
+	if err != nil || !slices.Contains(domains, Domain.Name()) {
+		return false, err
+	}
+	err = db.View(ctx, func(tx *store.Tx) (err error) {
+		found, err = Get(tx, name, time.Time{}, out)
+		return err
+	})
+	if failure, ok := errors.AsType[*pgconn.PgError](err); ok && failure.Code == undefinedTable {
+		return false, nil // a first start has not reached the migration that creates it
+	}
+	return found, err
 }
 
 // Put stores a value until it expires, or forever if expires is zero.

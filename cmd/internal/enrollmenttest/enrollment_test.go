@@ -180,6 +180,23 @@ func TestJoin(t *testing.T) {
 	})
 }
 
+// A restore brings no membership, so its marker shows a loss until the first start.
+func TestLossAfterRestore(t *testing.T) {
+	forEachService(t, func(t *testing.T, n node) {
+		original, marker := n.Database, n.Schema.Describe(n.Dir, n.Database).LossMarker()
+		must.Succeed(t, os.Remove(filepath.Join(n.Dir, "membership.json")), marker.Write())
+		n.Database = storetest.Postgres.Fresh(t)
+		n.refuse("delete "+filepath.Join(n.Dir, "postgresql-used"), n.serve)
+
+		empty := n.Database
+		n.Database = original
+		must.Succeed(t, n.serve())
+		n.Database = empty
+		n.refuse("delete "+filepath.Join(n.Dir, "membership.json"), n.serve)
+		must.Succeed(t, os.Remove(filepath.Join(n.Dir, "membership.json")), n.serve())
+	})
+}
+
 func inspect(t *testing.T, database string) *store.Store {
 	db, err := store.Inspect(t.Context(), store.Config{Database: database})
 	must.Succeed(t, err)

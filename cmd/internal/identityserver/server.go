@@ -139,7 +139,7 @@ func (c Config) start(ctx context.Context, p *service.Process, instance enrollme
 	if err != nil {
 		return err
 	}
-	if err := instance.Register(ctx, database); err != nil {
+	if err := instance.Register(ctx, database, log); err != nil {
 		return err
 	}
 	var relayToken []byte

@@ -166,7 +166,7 @@ func (c Config) start(ctx context.Context, p *service.Process, instance enrollme
 	if err != nil {
 		return err
 	}
-	if err := instance.Register(ctx, database); err != nil {
+	if err := instance.Register(ctx, database, log); err != nil {
 		return err
 	}
 	auditLog := access.NewAuditLog(keys, c.Domain, func() bool { sealed, _ := barrier.Sealed(); return sealed }, log)

@@ -199,6 +199,9 @@ func (p *process) serve(ctx context.Context) (err error) {
 	})
 	services.Go("connector certificate", link.Account().Run)
 	services.Go("database", database.Run)
+	if database.Shared() {
+		services.Go("database loss", func(ctx context.Context) error { return p.watchDatabase(ctx, marker) })
+	}
 	records.Go("records", guard.Run)
 
 	calls := run.NewGroup(ctx)
@@ -219,7 +222,7 @@ func formatAddr(addr netip.AddrPort) string {
 	return addr.String()
 }
 
-func (p *process) openStore(ctx context.Context, marker lossmarker.Marker) (_ *store.Store, err error) {
+func (p *process) openStore(ctx context.Context, marker lossmarker.Marker) (database *store.Store, err error) {
 	secret, source := p.settings.SecretKey, "sip.secret_key"
 	if secret == "" {
 		source = filepath.Join(p.Dir, datadir.SIPSecretKey)
@@ -227,16 +230,17 @@ func (p *process) openStore(ctx context.Context, marker lossmarker.Marker) (_ *s
 			return nil, err
 		}
 	}
-	database, err := store.Open(ctx, store.Config{
+	cfg := store.Config{
 		Database:  marker.Store.Database,
 		Key:       sha256.Sum256([]byte("sotto sip secrets\x00" + secret)),
 		Retention: time.Duration(p.settings.KeepDays) * 24 * time.Hour, Log: p.Log,
+	}
+	err = marker.Open(ctx, p.Log, func() (err error) {
+		database, err = store.Open(ctx, cfg)
+		return err
 	})
 	if errors.Is(err, store.ErrWrongKey) {
 		return nil, fmt.Errorf("%w: check %s", err, source)
-	}
-	if err == nil {
-		_ = marker.Write() // a full disk must not prevent the start
 	}
 	return database, err
 }

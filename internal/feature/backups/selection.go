@@ -68,6 +68,7 @@ func (r *restorer) planDatabases(ctx context.Context, targets []Target) (jobs []
 		}
 	}
 	var takeover time.Time
+	var replaced []string
 	for _, t := range targets {
 		c := catalogs[t.Name]
 		if c == nil {
@@ -78,14 +79,17 @@ func (r *restorer) planDatabases(ctx context.Context, targets []Target) (jobs []
 			if err != nil {
 				return nil, err
 			}
-			if !began.IsZero() && (takeover.IsZero() || began.Before(takeover)) {
-				takeover = began
+			if !began.IsZero() {
+				replaced = append(replaced, t.Name)
+				if takeover.IsZero() || began.Before(takeover) {
+					takeover = began
+				}
 			}
 		}
 		jobs = append(jobs, r.planJob(ctx, t, c))
 	}
 	if !takeover.IsZero() {
-		return nil, explainTakeover(takeover)
+		return nil, fmt.Errorf("%s: %w", strings.Join(replaced, ", "), explainTakeover(takeover))
 	}
 	return jobs, nil
 }

@@ -39,14 +39,12 @@ func (m DatabaseMarkers) OpenStore(ctx context.Context, cfg store.Config) (*stor
 	if err != nil {
 		return nil, err
 	}
-	db, err := store.Open(ctx, cfg)
-	if err != nil {
-		return nil, err
-	}
-	if err := marker.Write(); err != nil { // a full disk must not prevent the start
-		cfg.Log.Warn("database marker not updated", "err", err)
-	}
-	return db, nil
+	var db *store.Store
+	err = marker.Open(ctx, cfg.Log, func() (err error) {
+		db, err = store.Open(ctx, cfg)
+		return err
+	})
+	return db, err
 }
 
 // IsLost reports whether a recorded loss has been neither repaired nor acknowledged.

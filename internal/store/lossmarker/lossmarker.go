@@ -1,6 +1,5 @@
 // Package lossmarker keeps an empty database from silently replacing a lost one, whose backups it would
-// supersede and prune. A process calls [Marker.Check] before it opens its database, and [Marker.Write]
-// afterwards.
+// supersede and prune. A process calls [Marker.Check], and then opens its database through [Marker.Open].
 package lossmarker
 
 import (
@@ -8,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"log/slog"
 	"os"
 	"path/filepath"
 
@@ -19,7 +19,7 @@ import (
 // service.
 var ErrLost = errors.New("database lost")
 
-// Marker is an empty file in a data directory, which shows that its process has had a database.
+// Marker is a file in a data directory, which shows that its process has had a database.
 type Marker struct {
 	Dir   string
 	Store store.Config
@@ -41,10 +41,34 @@ func (m Marker) exists() bool {
 	return err == nil
 }
 
-// Write creates the marker. It follows no symbolic link in Dir, so root may call it for a service.
-func (m Marker) Write() error {
-	if err := os.Remove(m.locate(!m.usesPostgres())); err != nil && !errors.Is(err, fs.ErrNotExist) {
+// Open calls open, which may create the database, and then writes the marker. It only logs a marker that it
+// cannot write, because a full disk must not prevent the start.
+func (m Marker) Open(ctx context.Context, log *slog.Logger, open func() error) error {
+	write := m.Write
+	if m.usesPostgres() {
+		current, err := m.dateEmptyDatabase(ctx)
+		if err != nil {
+			return err
+		}
+		write = func() error { return m.recordOrigin(current) }
+	}
+	if err := open(); err != nil {
 		return err
+	}
+	if err := write(); err != nil {
+		log.Warn("database marker not updated", "err", err)
+	}
+	return nil
+}
+
+// Write creates a marker that any database with tables satisfies. It follows no symbolic link in Dir, so
+// root may call it for a service.
+func (m Marker) Write() error {
+	if err := removeIfPresent(m.locate(!m.usesPostgres())); err != nil {
+		return err
+	}
+	if m.usesPostgres() && m.readOrigin() != (origin{}) {
+		return atomicfile.Put(m.locate(true), nil, 0o600)
 	}
 	file, err := os.OpenFile(m.locate(m.usesPostgres()), os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
 	if errors.Is(err, fs.ErrExist) {
@@ -53,6 +77,16 @@ func (m Marker) Write() error {
 		return err
 	}
 	return errors.Join(file.Close(), atomicfile.Sync(m.Dir))
+}
+
+// Remove deletes the marker.
+func (m Marker) Remove() error { return removeIfPresent(m.locate(m.usesPostgres())) }
+
+func removeIfPresent(file string) error {
+	if err := os.Remove(file); !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	return nil
 }
 
 // IsFileLost reports whether a marked SQLite file is missing or has no bytes. It does not open the file.
@@ -64,23 +98,26 @@ func (m Marker) IsFileLost() bool {
 	return errors.Is(err, fs.ErrNotExist) || err == nil && info.Size() == 0
 }
 
-// Check returns an error that wraps [ErrLost] if a marked database is missing or has no tables. It creates
-// neither, so that a restore finds the database empty.
+// Check returns an error that wraps [ErrLost] if a marked database is missing, has no tables, or was created
+// again by another node. It creates nothing, so that a restore finds the database empty.
 func (m Marker) Check(ctx context.Context) error {
-	if lost, err := m.isLost(ctx); err != nil || !lost {
+	if !m.exists() {
+		return nil
+	}
+	if m.usesPostgres() {
+		return m.checkPostgres(ctx)
+	}
+	if lost, err := m.isSQLiteLost(ctx); err != nil || !lost {
 		return err
 	}
-	problem := m.Store.Database + " is missing or empty: put it back"
-	if m.usesPostgres() {
-		problem = "the PostgreSQL database is empty, but this node has used one before: correct its URL"
-	}
-	return fmt.Errorf("%w: %s or restore a backup; to start without its data, delete %s", ErrLost, problem, m.locate(m.usesPostgres()))
+	return newLossError(m.Store.Database+" is missing or empty: put it back", m.locate(false))
 }
 
-func (m Marker) isLost(ctx context.Context) (bool, error) {
-	if !m.exists() {
-		return false, nil
-	}
+func newLossError(problem, marker string) error {
+	return fmt.Errorf("%w: %s or restore a backup; to start without its data, delete %s", ErrLost, problem, marker)
+}
+
+func (m Marker) isSQLiteLost(ctx context.Context) (bool, error) {
 	if m.IsFileLost() {
 		return true, nil
 	}

@@ -65,8 +65,7 @@ func checkClusterRestore(t *testing.T, sharedSIP bool) {
 	}
 	emptyDatabases := func() {
 		for _, database := range []string{must.Get(cluster.Database.Query(t.Context(), "SELECT current_database()"))(t), "sotto_kms", "sotto_identity", "sip"} {
-			must.Get(cluster.Database.QueryIn(t.Context(), strings.TrimSpace(database),
-				"DROP SCHEMA public CASCADE; CREATE SCHEMA public AUTHORIZATION pg_database_owner"))(t)
+			must.Get(cluster.Database.QueryIn(t.Context(), strings.TrimSpace(database), dropTables))(t)
 		}
 	}
 	emptyDatabases()

@@ -17,9 +17,11 @@ import (
 	"filippo.io/age"
 
 	"github.com/sotto-edge/sotto/control/admin"
+	"github.com/sotto-edge/sotto/internal/datadir"
 	"github.com/sotto-edge/sotto/internal/lab"
 	"github.com/sotto-edge/sotto/internal/lab/must"
 	"github.com/sotto-edge/sotto/internal/lab/suite"
+	"github.com/sotto-edge/sotto/internal/token"
 )
 
 // wantCtlError runs `sotto ctl`, which must fail with a message that contains text.
@@ -100,6 +102,8 @@ func TestMembership(t *testing.T) {
 	ctl(t, n1, "cluster", "init")
 	wantCtlError(t, n1, "already a member", "cluster", "init")
 	must.Succeed(t, n1.Start(must.Context(t)))
+	wantStartError(t, n2, "belongs to a cluster")
+	must.Get(token.LoadSeed(datadir.Seed(n2.DataDir)))(t) // an installation of its own
 	wantStartError(t, n2, "another Sotto appliance is using this database")
 
 	token, shortLived := ctl(t, n1, "cluster", "token"), ctl(t, n1, "cluster", "token", "--valid", "1s")

@@ -7,6 +7,7 @@ import (
 	"log/slog"
 	"maps"
 	"net/http"
+	"path/filepath"
 	"sync/atomic"
 	"time"
 
@@ -68,6 +69,7 @@ func (in Instance) Await(ctx context.Context, readySocket string, log *slog.Logg
 }
 
 func (in Instance) checkAdmission(ctx context.Context) (err error) {
+	marker := in.Schema.Describe(in.Dir, in.Database).LossMarker()
 	if !store.Remote(in.Database) {
 		switch in.Role {
 		case FirstNode:
@@ -78,10 +80,7 @@ func (in Instance) checkAdmission(ctx context.Context) (err error) {
 		if in.Supervised && !fileExists(in.sqliteFile()) && fileExists(in.sqliteFile()+datadir.MigratedSuffix) {
 			return refusef("the data of %s was moved to PostgreSQL: set %s.database", in.title(), in.Service)
 		}
-		if err = in.Schema.Describe(in.Dir, in.Database).LossMarker().Check(ctx); errors.Is(err, lossmarker.ErrLost) {
-			return refusal(err.Error())
-		}
-		return err
+		return refuseLoss(ctx, marker)
 	}
 	db, err := in.inspectDatabase(ctx)
 	if err != nil {
@@ -97,9 +96,18 @@ func (in Instance) checkAdmission(ctx context.Context) (err error) {
 	case db.empty && in.Supervised && fileExists(in.sqliteFile()):
 		return refusef("the database is empty, and the data of %s is in %s: stop this node and run `sotto migrate`", in.title(), in.sqliteFile())
 	case db.empty && in.readMembership().ID != "":
-		return refusef("%v: the database is empty, but %s has used one before: correct the database URL or restore a backup; to start without data, delete %s in %s", lossmarker.ErrLost, in.title(), membershipFile, in.Dir)
+		return refusal(lossmarker.NewEmptyDatabaseError(filepath.Join(in.Dir, membershipFile)).Error())
 	}
-	return nil
+	return refuseLoss(ctx, marker)
+}
+
+// refuseLoss is [lossmarker.Marker.Check] with a loss as a refusal.
+func refuseLoss(ctx context.Context, marker lossmarker.Marker) error {
+	err := marker.Check(ctx)
+	if errors.Is(err, lossmarker.ErrLost) {
+		return refusal(err.Error())
+	}
+	return err
 }
 
 // checkSecrets compares the instance's secrets with those of the registered service.
@@ -138,11 +146,22 @@ func (in Instance) formatJoinHint() string {
 
 // Register records the fingerprints of the instance's secrets, which must exist by now. It fails if
 // another instance has registered different ones since Await. On SQLite it only writes the loss marker.
-func (in Instance) Register(ctx context.Context, db *store.Store) error {
-	if !store.Remote(in.Database) {
-		_ = in.Schema.Describe(in.Dir, in.Database).LossMarker().Write() // a full disk must not prevent the start
-		return nil
+func (in Instance) Register(ctx context.Context, db *store.Store, log *slog.Logger) error {
+	marker := in.Schema.Describe(in.Dir, in.Database).LossMarker()
+	updateMarker := marker.Write
+	if store.Remote(in.Database) {
+		if err := in.registerSecrets(ctx, db); err != nil {
+			return err
+		}
+		updateMarker = marker.Remove // a restore wrote it; from now on, membershipFile shows a loss
 	}
+	if err := updateMarker(); err != nil { // a full disk must not prevent the start
+		log.Warn("database marker not updated", "err", err)
+	}
+	return nil
+}
+
+func (in Instance) registerSecrets(ctx context.Context, db *store.Store) error {
 	own, err := in.readFingerprints()
 	if err != nil {
 		return err

@@ -20,8 +20,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/jackc/pgx/v5/pgconn"
-
 	"github.com/sotto-edge/sotto/internal/atomicfile"
 	"github.com/sotto-edge/sotto/internal/control/supervisor"
 	"github.com/sotto-edge/sotto/internal/datadir"
@@ -71,7 +69,6 @@ const (
 	seedFile        = "seed"
 	membershipFile  = "membership.json"
 	maxFileBytes    = 64 << 10
-	undefinedTable  = "42P01" // SQLSTATE
 )
 
 // record describes the service in its database.
@@ -170,14 +167,10 @@ func (in Instance) inspectDatabase(ctx context.Context) (_ database, err error) 
 	if db.empty && len(owners) > 0 {
 		return database{}, refusef("the database belongs to %s: give %s a database of its own", owners[0].Title(), in.title())
 	}
-	if slices.Contains(domains, sharedstate.Domain.Name()) {
-		err = s.View(ctx, func(tx *store.Tx) (err error) {
-			db.record, err = in.readRecord(tx)
-			return err
-		})
-	}
-	if failure, ok := errors.AsType[*pgconn.PgError](err); ok && failure.Code == undefinedTable {
-		err = nil // the first start was interrupted before the migration that creates it
+	var service record
+	found, err := sharedstate.Inspect(ctx, s, in.recordName(), &service)
+	if found {
+		db.record = &service
 	}
 	return db, err
 }

@@ -4,13 +4,20 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io/fs"
 	"log/slog"
 	"os"
 
 	"github.com/sotto-edge/sotto/control/config"
+	"github.com/sotto-edge/sotto/internal/datadir"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/dbclaim"
 	"github.com/sotto-edge/sotto/internal/run"
+	"github.com/sotto-edge/sotto/internal/sharedstate"
+	"github.com/sotto-edge/sotto/internal/store"
 )
+
+// firstNodeRow names the node that created the cluster. Only a cluster's database has it.
+const firstNodeRow = "cluster/first-node"
 
 // requireSharedDatabase returns an error if a cluster member with this configuration would use SQLite.
 func requireSharedDatabase(cfg config.Config) error {
@@ -64,6 +71,9 @@ func (d *DatabaseClaim) CheckAdmission(ctx context.Context, m *Member, storeOpen
 	}
 	if d.url != "" {
 		if d.claim == nil {
+			if err := d.checkNewNode(ctx, m); err != nil {
+				return err
+			}
 			d.claim = dbclaim.New(d.url, nameInstallation(m, d.dataDir))
 		}
 		err := d.claim.Acquire(ctx)
@@ -84,6 +94,24 @@ func (d *DatabaseClaim) CheckAdmission(ctx context.Context, m *Member, storeOpen
 		return nil
 	}
 	return explainMembershipError(m.Members.CheckPeers(ctx))
+}
+
+// checkNewNode keeps a node with an empty data directory from a cluster's database. While no member holds the
+// claim, it would lock the members out, serve their data with other secrets, and supersede their backups.
+func (d *DatabaseClaim) checkNewNode(ctx context.Context, m *Member) (err error) {
+	if _, err := os.Lstat(datadir.Seed(d.dataDir)); m != nil || !errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	db, err := store.Inspect(ctx, store.Config{Database: d.url, Connections: 2, Log: d.log})
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, db.Close()) }()
+	if clustered, err := sharedstate.Inspect(ctx, db, firstNodeRow, new(string)); err != nil || !clustered {
+		return err
+	}
+	return errors.New("store.database belongs to a cluster, and this node lacks its secrets: join it (`sotto setup invite` on a member, `sotto setup join` here); " +
+		"if no member is left, restore a backup, or run `sotto ctl cluster init` to use the data with new secrets, which invalidates all links")
 }
 
 // nameInstallation returns a name that is the same for the processes that may share a database: the

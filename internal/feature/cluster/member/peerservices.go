@@ -60,7 +60,7 @@ func (m *Member) OpenPeerServices(ctx context.Context, database string) (*PeerSe
 	}
 	// A node can join only through a running member, so the first to get here has created the cluster.
 	self := string(m.Members.Self().ID)
-	first, err := sharedstate.Agree(ctx, db, "cluster/first-node", self)
+	first, err := sharedstate.Agree(ctx, db, firstNodeRow, self)
 	if err != nil {
 		return nil, errors.Join(err, db.Close())
 	}

@@ -24,6 +24,8 @@ import (
 	"github.com/sotto-edge/sotto/internal/feature/cluster/node"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/pki"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/roster"
+	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/store/lossmarker"
 	"github.com/sotto-edge/sotto/internal/token"
 )
 
@@ -101,6 +103,9 @@ func (s Setup) Join(ctx context.Context, text string) (change admin.MembershipCh
 	var notes []string
 	if err == nil {
 		notes, err = s.installSecrets(admission.Secrets)
+	}
+	if err == nil && candidate.Database != "" { // the members have used it, so this node must not fill an emptied one
+		err = lossmarker.Marker{Dir: s.DataDir, Store: store.Config{Database: s.Config.Store.Database}}.Write()
 	}
 	if err == nil {
 		change, err = s.saveMembership(ca, candidate.Name, key, admission.Roster)

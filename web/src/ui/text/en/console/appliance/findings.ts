@@ -47,6 +47,7 @@ const findings = [
   'check the SMTP server and the mail settings, then send a test message from the console\'s Mail page',
   '{name} is missing or empty: put it back or restore a backup; to start without its data, delete {file}',
   'the PostgreSQL database is empty, but this node has used one before: correct its URL or restore a backup; to start without its data, delete {name}',
+  'another node has replaced the PostgreSQL database with an empty one: put the original back or restore a backup; to start without its data, delete {name}',
   'to restore the last backups, stop Sotto and run `sotto restore --force --kit FILE`, or `sotto {service} restore` for this service alone',
   'store.database does not answer',
   'store.database does not commit writes',

@@ -46,6 +46,7 @@ export default {
   'check the SMTP server and the mail settings, then send a test message from the console\'s Mail page': 'SMTP サーバーとメールの設定を確認し、「メール」ページからテストメールを送信してください',
   '{name} is missing or empty: put it back or restore a backup; to start without its data, delete {file}': '{name} が存在しないか、空です。ファイルを元に戻すか、バックアップから復元してください。データなしで起動するには {file} を削除してください',
   'the PostgreSQL database is empty, but this node has used one before: correct its URL or restore a backup; to start without its data, delete {name}': 'このノードで使用していた PostgreSQL データベースが空です。URL を修正するか、バックアップから復元してください。データなしで起動するには {name} を削除してください',
+  'another node has replaced the PostgreSQL database with an empty one: put the original back or restore a backup; to start without its data, delete {name}': '別のノードが PostgreSQL データベースを空の状態で作り直しました。元のデータベースに戻すか、バックアップから復元してください。データなしで起動するには {name} を削除してください',
   'to restore the last backups, stop Sotto and run `sotto restore --force --kit FILE`, or `sotto {service} restore` for this service alone': '最新のバックアップから復元するには、Sotto を停止して `sotto restore --force --kit FILE` を実行してください。このサービスだけを復元する場合は `sotto {service} restore` を実行してください',
   'store.database does not answer': 'store.database が応答しません',
   'store.database does not commit writes': 'store.database が書き込みをコミットしません',

@@ -1,0 +1,101 @@
+package lossmarker
+
+import (
+	"context"
+	"crypto/sha256"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/sotto-edge/sotto/internal/atomicfile"
+	"github.com/sotto-edge/sotto/internal/sharedstate"
+	"github.com/sotto-edge/sotto/internal/store"
+)
+
+const (
+	// creationRow holds the time at which a process found the database empty. Backups include it, so a
+	// restored database is not newer than the original.
+	creationRow    = "database/created"
+	maxMarkerBytes = 1 << 10
+)
+
+// origin is the content of a PostgreSQL marker. A marker from Write is empty, and matches any database.
+type origin struct {
+	// URL is a hash, too short to confirm a guessed password. A change of the URL is no loss.
+	URL     string `json:"url"`
+	Created int64  `json:"created"` // in microseconds; 0: the database has no creationRow
+}
+
+// NewEmptyDatabaseError returns the error of an emptied PostgreSQL database, which deleting a file ends.
+func NewEmptyDatabaseError(file string) error {
+	return newLossError("the PostgreSQL database is empty, but this node has used one before: correct its URL", file)
+}
+
+func (m Marker) inspectPostgres(ctx context.Context) (current origin, empty bool, err error) {
+	db, err := store.Inspect(ctx, m.Store)
+	if err != nil {
+		return current, false, err
+	}
+	defer func() { err = errors.Join(err, db.Close()) }()
+	current.URL = fmt.Sprintf("%.2x", sha256.Sum256([]byte(m.Store.Database)))
+	if empty, err = db.IsEmpty(ctx); err != nil || empty {
+		return current, empty, err
+	}
+	_, err = sharedstate.Inspect(ctx, db, creationRow, &current.Created)
+	return current, false, err
+}
+
+func (m Marker) readOrigin() (recorded origin) {
+	text, err := atomicfile.Read(m.locate(true), maxMarkerBytes)
+	if err != nil || json.Unmarshal(text, &recorded) != nil {
+		return origin{}
+	}
+	return recorded
+}
+
+func (m Marker) checkPostgres(ctx context.Context) error {
+	current, empty, err := m.inspectPostgres(ctx)
+	switch recorded := m.readOrigin(); {
+	case err != nil:
+		return err
+	case empty:
+		return NewEmptyDatabaseError(m.locate(true))
+	case current.URL == recorded.URL && current.Created > recorded.Created:
+		return newLossError("another node has replaced the PostgreSQL database with an empty one: put the original back", m.locate(true))
+	}
+	return nil
+}
+
+// dateEmptyDatabase writes creationRow before the process's tables, so that another node finds the database
+// either empty or newer than its own. It returns the origin to record.
+func (m Marker) dateEmptyDatabase(ctx context.Context) (current origin, err error) {
+	current, empty, err := m.inspectPostgres(ctx)
+	if err != nil || !empty {
+		return current, err
+	}
+	db, err := store.Open(ctx, store.Config{Database: m.Store.Database, Domains: []*store.Domain{sharedstate.Domain}, Connections: 2})
+	if err != nil {
+		return current, err
+	}
+	defer func() { err = errors.Join(err, db.Close()) }()
+	err = db.Update(ctx, func(tx *store.Tx) error {
+		if _, err := sharedstate.Add(tx, creationRow, store.Micros(time.Now()), time.Time{}); err != nil {
+			return err
+		}
+		_, err := sharedstate.Get(tx, creationRow, time.Time{}, &current.Created)
+		return err
+	})
+	return current, err
+}
+
+func (m Marker) recordOrigin(current origin) error {
+	if m.readOrigin() == current {
+		return nil
+	}
+	text, err := json.Marshal(current)
+	if err != nil {
+		return err
+	}
+	return errors.Join(removeIfPresent(m.locate(false)), atomicfile.Put(m.locate(true), append(text, '\n'), 0o600))
+}
