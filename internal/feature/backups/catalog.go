@@ -89,6 +89,9 @@ func (c *catalog) findTakeover(ctx context.Context, selected backup.Name) (time.
 	var began time.Time
 	var compared int
 	var followed bool
+	if !selected.On.IsZero() { // later full backups may be of an installation that a restore has undone
+		selected = selected.Full()
+	}
 	for _, n := range c.names {
 		if !n.On.IsZero() || n.Made.After(selected.Made) {
 			continue
