@@ -177,6 +177,9 @@ func TestJoin(t *testing.T) {
 
 		third.Database = storetest.Postgres.Fresh(t)
 		third.refuse("has used one before", third.serve)
+		third.refuse("has used one before", func() error { return third.await(enrollment.JoinedNode) })
+		must.Succeed(t, newNode(t, first.Service, third.Database).serve())
+		third.refuse("database lost: ", third.serve)
 	})
 }
 

@@ -9,8 +9,6 @@ import (
 	"github.com/sotto-edge/sotto/internal/store/lossmarker"
 )
 
-const lossCheckInterval = 15 * time.Second
-
 // awaitDatabase makes the child of an appliance wait while its database is lost, and report that in its
 // readiness. A separate gateway fails instead. It returns nil if the context ends.
 func (p *process) awaitDatabase(ctx context.Context, marker lossmarker.Marker) error {
@@ -29,7 +27,7 @@ func (p *process) awaitDatabase(ctx context.Context, marker lossmarker.Marker) e
 // watchDatabase reports the loss of a shared database in the readiness of a running gateway, until the context
 // ends. Otherwise a new gateway that fills the database again would hide it. Calls go on.
 func (p *process) watchDatabase(ctx context.Context, marker lossmarker.Marker) error {
-	for run.Sleep(ctx, lossCheckInterval) {
+	for run.Sleep(ctx, lossmarker.CheckInterval) {
 		switch err := marker.Check(ctx); {
 		case err == nil:
 			p.monitor.loss.Store(nil)

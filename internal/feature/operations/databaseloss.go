@@ -6,6 +6,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"strings"
 
 	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/internal/atomicfile"
@@ -13,7 +14,10 @@ import (
 	"github.com/sotto-edge/sotto/internal/datadir"
 	"github.com/sotto-edge/sotto/internal/store"
 	"github.com/sotto-edge/sotto/internal/store/lossmarker"
+	"github.com/sotto-edge/sotto/signaling"
 )
+
+const restoreRemedy = "stop the appliance and run `sotto restore --force --kit FILE`"
 
 // DatabaseMarkers records the loss and the restore of the appliance's database, by empty files in its
 // data directory.
@@ -71,20 +75,33 @@ func (m DatabaseMarkers) isMissing() bool {
 	return m.Store.Database == "" && marker.IsFileLost()
 }
 
-// checkLoss returns the fault of a lost database, or nil.
+// checkLoss returns the fault of a lost SQLite database, or nil.
 func (m DatabaseMarkers) checkLoss() *health.Fault {
-	const restore = "stop the appliance and run `sotto restore --force --kit FILE`"
 	fault := &health.Fault{Kind: health.DatabaseLost, Subject: "database"}
 	switch file := datadir.CoreDatabase(m.DataDir); {
 	case m.IsLost():
 		fault.Found = file + " was lost and replaced by an empty database, whose scheduled backups are suspended"
-		fault.Remedy = restore + ", or accept the loss by deleting " + m.getLostFile()
+		fault.Remedy = restoreRemedy + ", or accept the loss by deleting " + m.getLostFile()
 	case m.isMissing():
-		fault.Found, fault.Remedy = file+" is missing or empty, so the next start creates an empty database", restore
+		fault.Found, fault.Remedy = file+" is missing or empty, so the next start creates an empty database", restoreRemedy
 	default:
 		return nil
 	}
 	return fault
+}
+
+// checkPostgresLoss returns the fault of an emptied or replaced PostgreSQL database. It returns none for one
+// that does not answer, which is another fault.
+func (m DatabaseMarkers) checkPostgresLoss(ctx context.Context) []health.Fault {
+	ctx, cancel := context.WithTimeout(ctx, lossmarker.CheckInterval)
+	defer cancel()
+	marker := lossmarker.Marker{Dir: m.DataDir, Store: store.Config{Database: m.Store.Database, Domains: []*store.Domain{signaling.Domain}}}
+	err := marker.Check(ctx)
+	if !errors.Is(err, lossmarker.ErrLost) {
+		return nil
+	}
+	found := strings.TrimPrefix(err.Error(), lossmarker.ErrLost.Error()+": ")
+	return []health.Fault{{Kind: health.DatabaseLost, Subject: "database", Found: found, Remedy: restoreRemedy}}
 }
 
 func exists(file string) bool {

@@ -10,6 +10,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/datadir"
 	"github.com/sotto-edge/sotto/internal/obs"
 	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/store/lossmarker"
 	"github.com/sotto-edge/sotto/sfu"
 )
 
@@ -27,6 +28,9 @@ func addHealthChecks(cfg *Config, monitor *health.Monitor) {
 		backups := listBackupFindings((&backupAdmin{cfg: cfg}).ListStatus(), cfg.Settings.Backup, time.Now())
 		return append(listSetupFindings(cfg.Settings, cfg.DataDir, cfg.Services.Descriptors()), backups...)
 	})
+	if store.Remote(cfg.Settings.Store.Database) {
+		monitor.AddCheck(lossmarker.CheckInterval, DatabaseMarkers{cfg.Settings.Store, cfg.DataDir}.checkPostgresLoss)
+	}
 	monitor.Subscribe(func(f health.Fault, active bool) {
 		if f.Kind == health.DiskFull && !active {
 			health.AdjustReserve(cfg.DataDir)

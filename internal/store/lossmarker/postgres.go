@@ -13,6 +13,9 @@ import (
 	"github.com/sotto-edge/sotto/internal/store"
 )
 
+// CheckInterval is how often a running process calls [Marker.Check] on PostgreSQL.
+const CheckInterval = 15 * time.Second
+
 const (
 	// creationRow holds the time at which a process found the database empty. Backups include it, so a
 	// restored database is not newer than the original.

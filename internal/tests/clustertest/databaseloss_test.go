@@ -35,13 +35,22 @@ func TestWipedNode(t *testing.T) {
 		return err
 	})
 	ctl(t, n2, "cluster", "join", ctl(t, n1, "cluster", "token"))
-	must.Succeed(t, n1.Stop())
 	must.Get(cluster.Database.Query(t.Context(), dropTables))(t)
 	wantStartError(t, n2, "the PostgreSQL database is empty")
+	expectReadiness(t, n1, "fault database_lost")
+	checkDoctor := func(text string) {
+		t.Helper()
+		if out, _, err := n1.Exec(must.Context(t), "doctor", "--config", n1.ConfigFile); err == nil || strings.Count(out, text) != 1 {
+			t.Errorf("doctor: %v, want one line with %q:\n%s", err, text, out)
+		}
+	}
+	checkDoctor("the PostgreSQL database is empty")
+	must.Succeed(t, n1.Kill())
 
 	wipe()
 	must.Succeed(t, n2.Start(must.Context(t)), n2.Stop())
 	wantStartError(t, n1, "another node has replaced the PostgreSQL database")
+	checkDoctor("another node has replaced")
 	must.Succeed(t, os.Remove(filepath.Join(n1.DataDir, "postgresql-used")), n1.Start(must.Context(t)), n1.Stop())
 
 	wipe()

@@ -90,12 +90,12 @@ func (in Instance) checkAdmission(ctx context.Context) (err error) {
 	if db.record != nil {
 		return in.checkSecrets(*db.record)
 	}
-	switch {
-	case in.Role == JoinedNode:
+	switch emptied := db.empty && in.readMembership().ID != ""; {
+	case in.Role == JoinedNode && !emptied:
 		return refusef("the database does not hold %s of %s: check %s.database and %[3]s.domain, start the first node, and %s", in.title(), in.Domain, in.Service, in.formatJoinHint())
 	case db.empty && in.Supervised && fileExists(in.sqliteFile()):
 		return refusef("the database is empty, and the data of %s is in %s: stop this node and run `sotto migrate`", in.title(), in.sqliteFile())
-	case db.empty && in.readMembership().ID != "":
+	case emptied:
 		return refusal(lossmarker.NewEmptyDatabaseError(filepath.Join(in.Dir, membershipFile)).Error())
 	}
 	return refuseLoss(ctx, marker)
@@ -128,8 +128,8 @@ func (in Instance) checkSecrets(service record) error {
 			return refusef("the secrets of %s were replaced on another node: %s with -force", in.title(), in.formatJoinHint())
 		case want == own[name]:
 		case own[name] != "" && local.ID != "" && !member:
-			return refusef("%s differs from that of %s in this database, which another node has set up anew: if the database was lost, "+
-				"stop all nodes and restore a backup; only if the change was intended, %s with -force", name, in.title(), in.formatJoinHint())
+			return refusef("%v: %s differs from that of %s in this database, which another node has set up anew: if the database was lost, "+
+				"stop all nodes and restore a backup; only if the change was intended, %s with -force", lossmarker.ErrLost, name, in.title(), in.formatJoinHint())
 		case own[name] != "":
 			return refusef("%s differs from that of %s in this database: %s with -force", name, in.title(), in.formatJoinHint())
 		case member && in.Role == Unclustered: // deleting the file is the way to replace it
