@@ -3,6 +3,7 @@ package enrollmenttest
 import (
 	"bytes"
 	"context"
+	"fmt"
 	"io"
 	"io/fs"
 	"log/slog"
@@ -195,8 +196,8 @@ func TestLossAfterRestore(t *testing.T) {
 		n.Database = original
 		must.Succeed(t, n.serve())
 		n.Database = empty
-		n.refuse("delete "+filepath.Join(n.Dir, "membership.json"), n.serve)
-		must.Succeed(t, os.Remove(filepath.Join(n.Dir, "membership.json")), n.serve())
+		n.refuse(fmt.Sprintf("delete %s/postgresql-used, %[1]s/membership.json", n.Dir), n.serve)
+		must.Succeed(t, os.Remove(filepath.Join(n.Dir, "postgresql-used")), os.Remove(filepath.Join(n.Dir, "membership.json")), n.serve())
 	})
 }
 

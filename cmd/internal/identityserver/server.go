@@ -17,6 +17,7 @@ import (
 	"github.com/sotto-edge/sotto/control/identity"
 	"github.com/sotto-edge/sotto/internal/certfile"
 	"github.com/sotto-edge/sotto/internal/control/servicelink"
+	"github.com/sotto-edge/sotto/internal/control/supervisor"
 	"github.com/sotto-edge/sotto/internal/datadir"
 	"github.com/sotto-edge/sotto/internal/feature/backups"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/enrollment"
@@ -103,9 +104,9 @@ func (c Config) start(ctx context.Context, p *service.Process, instance enrollme
 	if err != nil {
 		return err
 	}
-	storeCfg := service.IdentityData(c.Data, c.Database).Store()
-	storeCfg.Log = log
-	database, err := store.Open(ctx, storeCfg)
+	marker := service.IdentityData(c.Data, c.Database).LossMarker()
+	marker.Store.Log = log
+	database, err := marker.OpenStore(ctx)
 	if err != nil {
 		return err
 	}
@@ -124,7 +125,7 @@ func (c Config) start(ctx context.Context, p *service.Process, instance enrollme
 	sso.WidenLibraryLimits()
 	svc, err := identity.Open(ctx, identity.Config{
 		OAuthIssuer: c.URL, ApplianceURL: c.ApplianceURL, PublicConsole: c.PublicConsole, Mail: config.Mail(c.Mail), MailLinkURL: c.MailLinkURL, TrustRoot: trustRoot,
-		Name: c.Domain, Store: database, Shared: store.Remote(storeCfg.Database), Seed: seed, KeyService: c.kmsRoots, Peers: peers, Log: log,
+		Name: c.Domain, Store: database, Shared: store.Remote(marker.Store.Database), Seed: seed, KeyService: c.kmsRoots, Peers: peers, Log: log,
 	})
 	restoreGC()
 	if err != nil {
@@ -139,7 +140,7 @@ func (c Config) start(ctx context.Context, p *service.Process, instance enrollme
 	if err != nil {
 		return err
 	}
-	if err := instance.Register(ctx, database, log); err != nil {
+	if err := instance.Register(ctx, database); err != nil {
 		return err
 	}
 	var relayToken []byte
@@ -163,7 +164,9 @@ func (c Config) start(ctx context.Context, p *service.Process, instance enrollme
 	if store.Remote(c.Database) {
 		writes := store.NewWriteProbe(database)
 		group.Go("write probe", writes.Run)
-		ready = writes.Ready
+		var loss supervisor.LossWatcher
+		loss.Start(group, marker, log)
+		ready = loss.Guard(writes.Ready)
 		group.Go("shared state", sharedstate.NewPurgeJob(database, log).Run)
 	}
 	if err := c.Backups.Start(group, backups.TargetOf(service.IdentityData(c.Data, c.Database)), c.Version, log); err != nil {

@@ -17,6 +17,7 @@ import (
 	"github.com/sotto-edge/sotto/cmd/internal/service"
 	"github.com/sotto-edge/sotto/internal/certfile"
 	"github.com/sotto-edge/sotto/internal/control/servicelink"
+	"github.com/sotto-edge/sotto/internal/control/supervisor"
 	"github.com/sotto-edge/sotto/internal/datadir"
 	"github.com/sotto-edge/sotto/internal/feature/backups"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/enrollment"
@@ -112,9 +113,9 @@ func Run(ctx context.Context, c Config) error {
 // start opens the components and starts their tasks.
 func (c Config) start(ctx context.Context, p *service.Process, instance enrollment.Instance) error {
 	group, log := p.Group, p.Log
-	storeCfg := service.KMSData(c.Data, c.Database).Store()
-	storeCfg.Log = log
-	database, err := store.Open(ctx, storeCfg)
+	marker := service.KMSData(c.Data, c.Database).LossMarker()
+	marker.Store.Log = log
+	database, err := marker.OpenStore(ctx)
 	if err != nil {
 		return err
 	}
@@ -154,7 +155,9 @@ func (c Config) start(ctx context.Context, p *service.Process, instance enrollme
 	}
 	writes := store.NewWriteProbe(database)
 	group.Go("write probe", writes.Run)
-	ready := func() error { return errors.Join(writes.Ready(), keys.Ready(), users.Ready()) }
+	var loss supervisor.LossWatcher
+	loss.Start(group, marker, log)
+	ready := loss.Guard(func() error { return errors.Join(writes.Ready(), keys.Ready(), users.Ready()) })
 	var peerRoots *x509.CertPool
 	if c.PeerRoots != "" {
 		if peerRoots, err = certfile.LoadPeerPool(c.PeerRoots); err != nil {
@@ -166,7 +169,7 @@ func (c Config) start(ctx context.Context, p *service.Process, instance enrollme
 	if err != nil {
 		return err
 	}
-	if err := instance.Register(ctx, database, log); err != nil {
+	if err := instance.Register(ctx, database); err != nil {
 		return err
 	}
 	auditLog := access.NewAuditLog(keys, c.Domain, func() bool { sealed, _ := barrier.Sealed(); return sealed }, log)
@@ -230,7 +233,7 @@ func (c Config) start(ctx context.Context, p *service.Process, instance enrollme
 	}))); err != nil {
 		return err
 	}
-	proofs, err := newProofVerifier(ctx, database, store.Remote(storeCfg.Database))
+	proofs, err := newProofVerifier(ctx, database, store.Remote(marker.Store.Database))
 	if err != nil {
 		return err
 	}

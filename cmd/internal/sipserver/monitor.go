@@ -23,8 +23,8 @@ type monitor struct {
 	metrics      *obs.Metrics
 	handler      *http.ServeMux
 	link         atomic.Pointer[phonelink.Link] // nil while starting
-	loss         atomic.Pointer[error]          // nil unless the database is lost
-	isOverloaded func() bool                    // set before link
+	loss         supervisor.LossWatcher
+	isOverloaded func() bool // set before link
 }
 
 func newMonitor(version string) *monitor {
@@ -62,10 +62,10 @@ func (p *process) withApproval(api http.Handler) http.Handler {
 	})
 }
 
-func (m *monitor) checkReady() error {
-	switch link, loss := m.link.Load(), m.loss.Load(); {
-	case loss != nil:
-		return fmt.Errorf("%s%w", supervisor.WaitingPrefix, *loss)
+func (m *monitor) checkReady() error { return m.loss.Guard(m.checkLink)() }
+
+func (m *monitor) checkLink() error {
+	switch link := m.link.Load(); {
 	case link == nil:
 		return errors.New("starting")
 	case !link.Connected():

@@ -199,9 +199,7 @@ func (p *process) serve(ctx context.Context) (err error) {
 	})
 	services.Go("connector certificate", link.Account().Run)
 	services.Go("database", database.Run)
-	if database.Shared() {
-		services.Go("database loss", func(ctx context.Context) error { return p.watchDatabase(ctx, marker) })
-	}
+	p.monitor.loss.Start(services, marker, p.Log)
 	records.Go("records", guard.Run)
 
 	calls := run.NewGroup(ctx)

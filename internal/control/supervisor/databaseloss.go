@@ -65,6 +65,19 @@ func isMissing(file string) bool {
 	return errors.Is(err, fs.ErrNotExist)
 }
 
+// ListLosses returns the faults of the services' lost databases, whether or not the services run.
+func (all Descriptors) ListLosses(ctx context.Context) (faults []health.Fault) {
+	for _, d := range all.Enabled() {
+		if !d.Data.HasDatabase() {
+			continue
+		}
+		if err := d.Data.LossMarker().Probe(ctx); errors.Is(err, lossmarker.ErrLost) {
+			faults = append(faults, *describeLoss(d.Name, errors.New(WaitingPrefix+err.Error())))
+		}
+	}
+	return faults
+}
+
 // describeLoss returns the fault of a service that waits because its database was lost, or nil.
 func describeLoss(service string, readiness error) *health.Fault {
 	if readiness == nil {

@@ -22,7 +22,7 @@ const (
 )
 
 var errReplacedDatabase = errors.New("the database was lost, and another node has created an empty one: " +
-	"stop Sotto and restore a backup; after a restart, its error says how to accept the loss instead")
+	"stop Sotto and restore a backup, or restart it to accept the loss")
 
 // agreeOnInstallation adopts the installation ID of a shared database, so that every node prunes the backups
 // of the others. The replacement of a lost database gets a new ID: the earlier backups are then never

@@ -12,6 +12,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/run"
 	"github.com/sotto-edge/sotto/internal/sharedstate"
 	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/store/lossmarker"
 )
 
 const (
@@ -35,6 +36,7 @@ type lease struct {
 type sharedKeeper struct {
 	cfg      regular.Config
 	interval time.Duration
+	marker   lossmarker.Marker
 
 	db       *store.Store
 	self     string
@@ -119,6 +121,9 @@ func (k *sharedKeeper) startKeeper(ctx context.Context) error {
 	}
 	cfg := k.cfg
 	cfg.Source.Attach = func() (map[string][]byte, error) { // called after the rows have been read
+		if err := k.marker.Check(ctx); err != nil {
+			return nil, err
+		}
 		if err := checkInstallation(ctx, k.db, installation); err != nil {
 			return nil, err
 		}

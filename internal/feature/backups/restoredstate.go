@@ -11,12 +11,16 @@ import (
 	"github.com/sotto-edge/sotto/internal/store/lossmarker"
 )
 
+func (t Target) getLossMarker() lossmarker.Marker {
+	return lossmarker.Marker{Dir: t.Dir, Store: t.Store}
+}
+
 // recordRestore marks a restored database, and makes a backup due at the next start.
 func (t Target) recordRestore() (err error) {
 	state := datadir.BackupState(t.Dir)
 	outdated, _ := fs.Glob(os.DirFS(state), "*-status.json") // the pattern is valid
 	if t.hasDatabase() {
-		err = lossmarker.Marker{Dir: t.Dir, Store: t.Store}.Write()
+		err = t.getLossMarker().Write()
 		outdated = append(outdated, sharedIDMarker) // a backup of an SQLite database has the ID only as a file
 	}
 	for _, name := range outdated {

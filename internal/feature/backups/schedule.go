@@ -141,7 +141,7 @@ func (s Schedule) startKeepers(group *run.Group, target Target, turnsFile, versi
 		}
 		tasks[i] = keeper.Run
 		if store.Remote(target.Store.Database) {
-			tasks[i] = (&sharedKeeper{cfg: cfg, interval: renewInterval}).run
+			tasks[i] = (&sharedKeeper{cfg: cfg, interval: renewInterval, marker: target.getLossMarker()}).run
 		}
 	}
 	for i, task := range tasks {

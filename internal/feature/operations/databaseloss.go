@@ -43,12 +43,7 @@ func (m DatabaseMarkers) OpenStore(ctx context.Context, cfg store.Config) (*stor
 	if err != nil {
 		return nil, err
 	}
-	var db *store.Store
-	err = marker.Open(ctx, cfg.Log, func() (err error) {
-		db, err = store.Open(ctx, cfg)
-		return err
-	})
-	return db, err
+	return marker.OpenStore(ctx)
 }
 
 // IsLost reports whether a recorded loss has been neither repaired nor acknowledged.

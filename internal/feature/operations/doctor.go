@@ -47,6 +47,9 @@ func Examine(cfg config.Config, dir string, services supervisor.Descriptors, rec
 	for _, finding := range listSetupFindings(cfg, dir, services) {
 		lines = append(lines, formatFault(finding))
 	}
+	ctx, cancel := context.WithTimeout(context.Background(), databaseProbeTimeout)
+	defer cancel()
+	lines = mergeFindings(lines, services.ListLosses(ctx))
 	return withFaultChecks(append(lines, examineAccountsSocket(cfg.KMS)...), cfg, dir)
 }
 

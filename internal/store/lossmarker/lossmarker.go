@@ -41,6 +41,15 @@ func (m Marker) exists() bool {
 	return err == nil
 }
 
+// OpenStore is [Marker.Open] with [store.Open]. Store.Log must be set.
+func (m Marker) OpenStore(ctx context.Context) (db *store.Store, err error) {
+	err = m.Open(ctx, m.Store.Log, func() (err error) {
+		db, err = store.Open(ctx, m.Store)
+		return err
+	})
+	return db, err
+}
+
 // Open calls open, which may create the database, and then writes the marker. It only logs a marker that it
 // cannot write, because a full disk must not prevent the start.
 func (m Marker) Open(ctx context.Context, log *slog.Logger, open func() error) error {
@@ -79,9 +88,6 @@ func (m Marker) Write() error {
 	return errors.Join(file.Close(), atomicfile.Sync(m.Dir))
 }
 
-// Remove deletes the marker.
-func (m Marker) Remove() error { return removeIfPresent(m.locate(m.usesPostgres())) }
-
 func removeIfPresent(file string) error {
 	if err := os.Remove(file); !errors.Is(err, fs.ErrNotExist) {
 		return err
@@ -101,30 +107,35 @@ func (m Marker) IsFileLost() bool {
 // Check returns an error that wraps [ErrLost] if a marked database is missing, has no tables, or was created
 // again by another node. It creates nothing, so that a restore finds the database empty.
 func (m Marker) Check(ctx context.Context) error {
-	if !m.exists() {
-		return nil
-	}
-	if m.usesPostgres() {
-		return m.checkPostgres(ctx)
-	}
-	if lost, err := m.isSQLiteLost(ctx); err != nil || !lost {
+	if err := m.Probe(ctx); err != nil || m.usesPostgres() || !m.exists() {
 		return err
 	}
+	db, err := store.Inspect(ctx, m.Store)
+	if err != nil {
+		return err
+	}
+	empty, err := db.IsEmpty(ctx)
+	if err = errors.Join(err, db.Close()); err != nil || !empty {
+		return err
+	}
+	return m.newLostFileError()
+}
+
+// Probe is [Marker.Check] for another process than the database's. It opens no SQLite file.
+func (m Marker) Probe(ctx context.Context) error {
+	switch {
+	case m.IsFileLost():
+		return m.newLostFileError()
+	case m.usesPostgres() && m.exists():
+		return m.checkPostgres(ctx)
+	}
+	return nil
+}
+
+func (m Marker) newLostFileError() error {
 	return newLossError(m.Store.Database+" is missing or empty: put it back", m.locate(false))
 }
 
 func newLossError(problem, marker string) error {
 	return fmt.Errorf("%w: %s or restore a backup; to start without its data, delete %s", ErrLost, problem, marker)
-}
-
-func (m Marker) isSQLiteLost(ctx context.Context) (bool, error) {
-	if m.IsFileLost() {
-		return true, nil
-	}
-	db, err := store.Inspect(ctx, m.Store)
-	if err != nil {
-		return false, err
-	}
-	empty, err := db.IsEmpty(ctx)
-	return empty, errors.Join(err, db.Close())
 }

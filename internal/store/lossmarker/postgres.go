@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"strings"
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/atomicfile"
@@ -30,9 +31,13 @@ type origin struct {
 	Created int64  `json:"created"` // in microseconds; 0: the database has no creationRow
 }
 
-// NewEmptyDatabaseError returns the error of an emptied PostgreSQL database, which deleting a file ends.
-func NewEmptyDatabaseError(file string) error {
-	return newLossError("the PostgreSQL database is empty, but this node has used one before: correct its URL", file)
+// NewEmptyDatabaseError returns the error of an emptied PostgreSQL database. It names the marker, if that exists,
+// and other files that show an earlier use.
+func (m Marker) NewEmptyDatabaseError(files ...string) error {
+	if m.exists() {
+		files = append([]string{m.locate(true)}, files...)
+	}
+	return newLossError("the PostgreSQL database is empty, but this node has used one before: correct its URL", strings.Join(files, ", "))
 }
 
 func (m Marker) inspectPostgres(ctx context.Context) (current origin, empty bool, err error) {
@@ -63,7 +68,7 @@ func (m Marker) checkPostgres(ctx context.Context) error {
 	case err != nil:
 		return err
 	case empty:
-		return NewEmptyDatabaseError(m.locate(true))
+		return m.NewEmptyDatabaseError()
 	case current.URL == recorded.URL && current.Created > recorded.Created:
 		return newLossError("another node has replaced the PostgreSQL database with an empty one: put the original back", m.locate(true))
 	}

@@ -72,7 +72,7 @@ func TestReplacedPostgreSQLDatabase(t *testing.T) {
 		return err
 	}))
 	expectLoss(t, second, "has replaced")
-	must.Succeed(t, second.Remove())
+	must.Succeed(t, os.Remove(filepath.Join(second.Dir, "postgresql-used")))
 	start(t, second)
 
 	execute(t, database, dropTables)

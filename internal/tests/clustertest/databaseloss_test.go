@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/sotto-edge/sotto/internal/lab"
+	"github.com/sotto-edge/sotto/internal/lab/appliancelab"
 	"github.com/sotto-edge/sotto/internal/lab/must"
 	"github.com/sotto-edge/sotto/internal/lab/suite"
 )
@@ -78,4 +79,39 @@ func TestRefilledSIPDatabase(t *testing.T) {
 
 	must.Succeed(t, os.Remove(filepath.Join(n1.DataDir, "sip", "postgresql-used")))
 	expectReadiness(t, n1, "sip: ready")
+}
+
+// A running KMS and identity service report a lost database, and back up none that another node has set up anew.
+func TestReplacedServiceDatabases(t *testing.T) {
+	suite.Require(t, suite.Cluster)
+	t.Parallel()
+	to := lab.TempDir(t)
+	must.Succeed(t, os.Chmod(to, 0o711))
+	key, _ := appliancelab.NewBackupKey(t)
+	cluster := startCluster(t, lab.Config{Nodes: 2, Services: true, Manual: true})
+	n1, n2 := cluster.Nodes[0], cluster.Nodes[1]
+	must.Succeed(t, n1.Configure(fmt.Sprintf("backup = {keys = [%q], to = [%q]}", key.Recipient(), to)), cluster.Form(must.Context(t)), n2.Kill())
+	must.Get(n1.Run(must.Context(t), "backup", "--config", n1.ConfigFile))(t)
+	services := []string{"kms", "identity"}
+	awaitLosses := func(text string) {
+		t.Helper()
+		for _, name := range services {
+			expectReadiness(t, n1, "fault database_lost: "+name+": "+text)
+		}
+	}
+	for _, name := range services {
+		must.Get(cluster.Database.QueryIn(t.Context(), "sotto_"+name, dropTables))(t)
+	}
+	awaitLosses("the PostgreSQL database is empty")
+
+	must.Succeed(t, os.RemoveAll(n2.DataDir), os.RemoveAll(n2.ConfigFile+".installed"), n2.Configure(`store.database = ""`))
+	must.Succeed(t, n2.Start(must.Context(t)), lab.WaitForServices(must.Context(t), n2), n2.Stop())
+	awaitLosses("another node has replaced")
+	if out, _, err := n1.Exec(must.Context(t), "backup", "--config", n1.ConfigFile); err == nil || strings.Count(out, "database lost") != len(services) {
+		t.Errorf("backup: %v:\n%s", err, out)
+	}
+	must.Succeed(t, n1.Stop())
+	if out, _, err := n1.Exec(must.Context(t), "doctor", "--config", n1.ConfigFile); err == nil || strings.Count(out, "another node has replaced") < len(services) {
+		t.Errorf("doctor: %v:\n%s", err, out)
+	}
 }

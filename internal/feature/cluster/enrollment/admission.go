@@ -88,6 +88,9 @@ func (in Instance) checkAdmission(ctx context.Context) (err error) {
 	}
 	defer func() { err = errors.Join(err, db.Close()) }()
 	if db.record != nil {
+		if err := refuseLoss(ctx, marker); err != nil {
+			return err
+		}
 		return in.checkSecrets(*db.record)
 	}
 	switch emptied := db.empty && in.readMembership().ID != ""; {
@@ -96,7 +99,7 @@ func (in Instance) checkAdmission(ctx context.Context) (err error) {
 	case db.empty && in.Supervised && fileExists(in.sqliteFile()):
 		return refusef("the database is empty, and the data of %s is in %s: stop this node and run `sotto migrate`", in.title(), in.sqliteFile())
 	case emptied:
-		return refusal(lossmarker.NewEmptyDatabaseError(filepath.Join(in.Dir, membershipFile)).Error())
+		return refusal(marker.NewEmptyDatabaseError(filepath.Join(in.Dir, membershipFile)).Error())
 	}
 	return refuseLoss(ctx, marker)
 }
@@ -125,13 +128,13 @@ func (in Instance) checkSecrets(service record) error {
 		switch want := service.Fingerprints[name]; {
 		case want == "" && member:
 		case want == "":
-			return refusef("the secrets of %s were replaced on another node: %s with -force", in.title(), in.formatJoinHint())
+			return refusef("the secrets of %s were replaced on another node: %s with --force", in.title(), in.formatJoinHint())
 		case want == own[name]:
 		case own[name] != "" && local.ID != "" && !member:
 			return refusef("%v: %s differs from that of %s in this database, which another node has set up anew: if the database was lost, "+
-				"stop all nodes and restore a backup; only if the change was intended, %s with -force", lossmarker.ErrLost, name, in.title(), in.formatJoinHint())
+				"stop all nodes and restore a backup; only if the change was intended, %s with --force", lossmarker.ErrLost, name, in.title(), in.formatJoinHint())
 		case own[name] != "":
-			return refusef("%s differs from that of %s in this database: %s with -force", name, in.title(), in.formatJoinHint())
+			return refusef("%s differs from that of %s in this database: %s with --force", name, in.title(), in.formatJoinHint())
 		case member && in.Role == Unclustered: // deleting the file is the way to replace it
 		default:
 			return refusef("this node lacks the secrets of %s of %s: %s", in.title(), in.Domain, in.formatJoinHint())
@@ -145,23 +148,11 @@ func (in Instance) formatJoinHint() string {
 }
 
 // Register records the fingerprints of the instance's secrets, which must exist by now. It fails if
-// another instance has registered different ones since Await. On SQLite it only writes the loss marker.
-func (in Instance) Register(ctx context.Context, db *store.Store, log *slog.Logger) error {
-	marker := in.Schema.Describe(in.Dir, in.Database).LossMarker()
-	updateMarker := marker.Write
-	if store.Remote(in.Database) {
-		if err := in.registerSecrets(ctx, db); err != nil {
-			return err
-		}
-		updateMarker = marker.Remove // a restore wrote it; from now on, membershipFile shows a loss
+// another instance has registered different ones since Await. On SQLite it does nothing.
+func (in Instance) Register(ctx context.Context, db *store.Store) error {
+	if !store.Remote(in.Database) {
+		return nil
 	}
-	if err := updateMarker(); err != nil { // a full disk must not prevent the start
-		log.Warn("database marker not updated", "err", err)
-	}
-	return nil
-}
-
-func (in Instance) registerSecrets(ctx context.Context, db *store.Store) error {
 	own, err := in.readFingerprints()
 	if err != nil {
 		return err
@@ -181,7 +172,7 @@ func (in Instance) registerSecrets(ctx context.Context, db *store.Store) error {
 		for name, fingerprint := range own {
 			// A member has passed Await, so it differs only in a file that it has just replaced.
 			if want := service.Fingerprints[name]; want != "" && want != fingerprint && local.ID != service.ID {
-				return refusef("another node has created %s meanwhile: %s with -force", in.title(), in.formatJoinHint())
+				return refusef("another node has created %s meanwhile: %s with --force", in.title(), in.formatJoinHint())
 			}
 		}
 		if maps.Equal(service.Fingerprints, own) && service.ID != newID {

@@ -61,7 +61,7 @@ func (in Instance) installBundle(ctx context.Context, b bundle, force bool, out 
 		return err
 	}
 	if len(conflicts) > 0 && !force {
-		return fmt.Errorf("this node has secrets or data of its own (%s): -force renames them, and this node then serves only the data in PostgreSQL", strings.Join(conflicts, ", "))
+		return fmt.Errorf("this node has secrets or data of its own (%s): --force renames them, and this node then serves only the data in PostgreSQL", strings.Join(conflicts, ", "))
 	}
 	if files[sealKeyEntry] != nil {
 		if err := atomicfile.Folder(filepath.Dir(in.SealKey)); err != nil {
@@ -83,7 +83,7 @@ func (in Instance) installBundle(ctx context.Context, b bundle, force bool, out 
 		return err
 	}
 	if err = in.writeSecrets(files, conflicts, out); err == nil {
-		err = in.writeMembership(membership{ID: db.record.ID, Cluster: true})
+		err = errors.Join(in.writeMembership(membership{ID: db.record.ID, Cluster: true}), in.Schema.Describe(in.Dir, in.Database).LossMarker().Write())
 	}
 	if err != nil {
 		return fmt.Errorf("%w; fix that and join again with a new bundle", err)
@@ -161,7 +161,7 @@ func (in Instance) ReplaceSecrets(ctx context.Context, out io.Writer) error {
 		if err := in.writeMembership(membership{ID: service.ID, Cluster: true}); err != nil {
 			return err
 		}
-		fmt.Fprintf(out, "At its next start, this node registers its secrets as those of %s. Then run `sotto %s join -force` on every other node.\n", in.title(), in.Service)
+		fmt.Fprintf(out, "At its next start, this node registers its secrets as those of %s. Then run `sotto %s join --force` on every other node.\n", in.title(), in.Service)
 		return nil
 	})
 }
