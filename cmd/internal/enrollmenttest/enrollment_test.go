@@ -3,7 +3,6 @@ package enrollmenttest
 import (
 	"bytes"
 	"context"
-	"fmt"
 	"io"
 	"io/fs"
 	"log/slog"
@@ -196,8 +195,12 @@ func TestLossAfterRestore(t *testing.T) {
 		n.Database = original
 		must.Succeed(t, n.serve())
 		n.Database = empty
-		n.refuse(fmt.Sprintf("delete %s/postgresql-used, %[1]s/membership.json", n.Dir), n.serve)
-		must.Succeed(t, os.Remove(filepath.Join(n.Dir, "postgresql-used")), os.Remove(filepath.Join(n.Dir, "membership.json")), n.serve())
+		must.Succeed(t, os.Remove(filepath.Join(n.Dir, "postgresql-used")), n.serve())
+
+		// An earlier version wrote only this file.
+		must.Succeed(t, os.Remove(filepath.Join(n.Dir, "postgresql-used")), os.WriteFile(filepath.Join(n.Dir, "membership.json"), []byte(`{"id":"s_1"}`), 0o600))
+		n.Database = storetest.Postgres.Fresh(t)
+		n.refuse("delete "+filepath.Join(n.Dir, "membership.json"), n.serve)
 	})
 }
 

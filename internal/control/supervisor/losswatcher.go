@@ -28,7 +28,8 @@ func (w *LossWatcher) Check(ctx context.Context, marker lossmarker.Marker) error
 	return err
 }
 
-// Start watches a PostgreSQL database, which another node may fill again while the service runs.
+// Start watches a PostgreSQL database, which another node may fill again while the service runs. The task fails
+// once a loss is accepted or repaired, because only a new start creates the tables and reloads the state.
 func (w *LossWatcher) Start(group *run.Group, marker lossmarker.Marker, log *slog.Logger) {
 	if !store.Remote(marker.Store.Database) {
 		return
@@ -36,7 +37,10 @@ func (w *LossWatcher) Start(group *run.Group, marker lossmarker.Marker, log *slo
 	group.Go("database loss", func(ctx context.Context) error {
 		for run.Sleep(ctx, lossmarker.CheckInterval) {
 			known := w.loss.Load() != nil
-			if err := w.Check(ctx, marker); !known && errors.Is(err, lossmarker.ErrLost) {
+			switch err := w.Check(ctx, marker); {
+			case known && err == nil:
+				return errors.New("the loss was accepted or repaired, so the service must restart")
+			case !known && errors.Is(err, lossmarker.ErrLost):
 				log.Error("the service's data is gone", "err", err)
 			}
 		}

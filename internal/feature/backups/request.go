@@ -13,8 +13,10 @@ import (
 
 	"github.com/sotto-edge/sotto/control/backup"
 	"github.com/sotto-edge/sotto/internal/control/adminops"
+	"github.com/sotto-edge/sotto/internal/control/health"
 	"github.com/sotto-edge/sotto/internal/control/supervisor"
 	"github.com/sotto-edge/sotto/internal/run"
+	"github.com/sotto-edge/sotto/internal/store/lossmarker"
 )
 
 // AdminClient calls the admin API of a running appliance.
@@ -36,6 +38,9 @@ func RequestSet(ctx context.Context, admin AdminClient, out io.Writer) error {
 	if err != nil {
 		return fmt.Errorf("backup: %w", err)
 	}
+	if err := checkServiceDatabases(admin); err != nil {
+		return fmt.Errorf("backup: the requested set will be incomplete:\n%w", err)
+	}
 	fmt.Fprintf(out, "requested a backup set; it begins within a minute, and waits %.0f minutes for a service that is down\n", setWait.Minutes())
 	for run.Sleep(ctx, idleInterval) {
 		var list adminops.BackupStatusList
@@ -50,6 +55,17 @@ func RequestSet(ctx context.Context, admin AdminClient, out io.Writer) error {
 		}
 	}
 	return ctx.Err()
+}
+
+// checkServiceDatabases returns the losses that keep services from writing their parts.
+func checkServiceDatabases(admin AdminClient) (losses error) {
+	readiness, _ := admin.Do(http.MethodGet, "/readyz", nil) // without it, the set itself shows the failure
+	for _, f := range health.ParseFaults(string(readiness)) {
+		if f.Kind == health.DatabaseLost && f.Subject != "database" { // the appliance's own part fails at once
+			losses = errors.Join(losses, fmt.Errorf("%s: %w: %s", f.Subject, lossmarker.ErrLost, f.Found))
+		}
+	}
+	return losses
 }
 
 func findRequestedSets(list adminops.BackupStatusList, requested time.Time) (sets []adminops.BackupSet, finished bool) {

@@ -133,7 +133,9 @@ func (c WriteConfig) writePart(ctx context.Context, target Target, recipients []
 	err = target.asOwner(func() (err error) {
 		source := target.source(c.Version)
 		source.Now = time.Now()
-		m, err = backup.Write(ctx, part, source, recipients...)
+		if m, err = backup.Write(ctx, part, source, recipients...); err == nil && target.hasDatabase() {
+			err = target.getLossMarker().Probe(ctx) // another node may have created the tables again
+		}
 		return err
 	})
 	if err == nil {

@@ -103,12 +103,21 @@ func TestReplacedServiceDatabases(t *testing.T) {
 		must.Get(cluster.Database.QueryIn(t.Context(), "sotto_"+name, dropTables))(t)
 	}
 	awaitLosses("the PostgreSQL database is empty")
+	for _, name := range services { // accepting the loss takes one step
+		must.Succeed(t, os.Remove(filepath.Join(n1.DataDir, name, "postgresql-used")))
+	}
+	expectReadiness(t, n1, "kms: ready", "identity: ready")
+	for _, name := range services {
+		must.Get(cluster.Database.QueryIn(t.Context(), "sotto_"+name, dropTables))(t)
+	}
 
 	must.Succeed(t, os.RemoveAll(n2.DataDir), os.RemoveAll(n2.ConfigFile+".installed"), n2.Configure(`store.database = ""`))
 	must.Succeed(t, n2.Start(must.Context(t)), lab.WaitForServices(must.Context(t), n2), n2.Stop())
 	awaitLosses("another node has replaced")
-	if out, _, err := n1.Exec(must.Context(t), "backup", "--config", n1.ConfigFile); err == nil || strings.Count(out, "database lost") != len(services) {
-		t.Errorf("backup: %v:\n%s", err, out)
+	for _, command := range [][]string{{"backup"}, {"backup", "--directory", filepath.Join(to, "manual")}} {
+		if _, out, err := n1.Exec(must.Context(t), append(command, "--config", n1.ConfigFile)...); err == nil || !strings.Contains(out, "database lost: another node") {
+			t.Errorf("%q: %v:\n%s", command, err, out)
+		}
 	}
 	must.Succeed(t, n1.Stop())
 	if out, _, err := n1.Exec(must.Context(t), "doctor", "--config", n1.ConfigFile); err == nil || strings.Count(out, "another node has replaced") < len(services) {

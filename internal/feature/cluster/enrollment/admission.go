@@ -87,21 +87,21 @@ func (in Instance) checkAdmission(ctx context.Context) (err error) {
 		return err
 	}
 	defer func() { err = errors.Join(err, db.Close()) }()
-	if db.record != nil {
-		if err := refuseLoss(ctx, marker); err != nil {
-			return err
-		}
-		return in.checkSecrets(*db.record)
-	}
-	switch emptied := db.empty && in.readMembership().ID != ""; {
-	case in.Role == JoinedNode && !emptied:
-		return refusef("the database does not hold %s of %s: check %s.database and %[3]s.domain, start the first node, and %s", in.title(), in.Domain, in.Service, in.formatJoinHint())
-	case db.empty && in.Supervised && fileExists(in.sqliteFile()):
-		return refusef("the database is empty, and the data of %s is in %s: stop this node and run `sotto migrate`", in.title(), in.sqliteFile())
-	case emptied:
+	unmigrated := db.empty && in.Supervised && fileExists(in.sqliteFile())
+	if local := in.readMembership(); db.empty && !unmigrated && local.ID != "" && !local.Marked {
 		return refusal(marker.NewEmptyDatabaseError(filepath.Join(in.Dir, membershipFile)).Error())
 	}
-	return refuseLoss(ctx, marker)
+	switch err := refuseLoss(ctx, marker); {
+	case err != nil:
+		return err
+	case db.record != nil:
+		return in.checkSecrets(*db.record)
+	case in.Role == JoinedNode:
+		return refusef("the database does not hold %s of %s: check %s.database and %[3]s.domain, start the first node, and %s", in.title(), in.Domain, in.Service, in.formatJoinHint())
+	case unmigrated:
+		return refusef("the database is empty, and the data of %s is in %s: stop this node and run `sotto migrate`", in.title(), in.sqliteFile())
+	}
+	return nil
 }
 
 // refuseLoss is [lossmarker.Marker.Check] with a loss as a refusal.

@@ -81,6 +81,8 @@ type record struct {
 type membership struct {
 	ID      string `json:"id"`      // of the service
 	Cluster bool   `json:"cluster"` // false: this node created the service outside a cluster
+	// Marked is false if an earlier version wrote the file, which then shows a loss instead of the loss marker.
+	Marked bool `json:"marked"`
 }
 
 func (in Instance) recordName() string { return "service/" + in.Domain }
@@ -130,7 +132,7 @@ func (in Instance) readMembership() (m membership) {
 }
 
 func (in Instance) writeMembership(m membership) error {
-	if in.readMembership() == m {
+	if m.Marked = true; in.readMembership() == m {
 		return nil
 	}
 	text, err := json.Marshal(m)
