@@ -81,12 +81,16 @@ func overShards(t *testing.T, steering func([]*udp.Socket) sfu.Steering, steered
 		before = m.stats()
 		failed := broken(streams, packets)
 		after = m.stats()
-		failed = errors.Join(failed, checkBalance(before, after))
+		// The counters also cover packets that were sent after those read, so they can include a pause that
+		// no stream has shown yet. Uneven placement fails every round.
+		imbalance := checkBalance(before, after)
+		isOnlyUnbalanced := failed == nil && imbalance != nil
+		failed = errors.Join(failed, imbalance)
 		late := beat.late()
 		beat.stop()
 		// Starved receivers send feedback so late that congestion control pauses their video. The delay
 		// may precede this round, which begins with the packets that the streams have buffered.
-		if failed != nil && (late > 100*time.Millisecond || errors.Is(failed, errPaused)) && time.Now().Before(end) {
+		if failed != nil && (late > 100*time.Millisecond || errors.Is(failed, errPaused) || isOnlyUnbalanced) && time.Now().Before(end) {
 			t.Logf("again, with the machine late by %s: %v", late, failed)
 			for s := range streams {
 				for range len(s.Packets()) {
