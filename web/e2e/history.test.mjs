@@ -3,6 +3,7 @@ import assert from 'node:assert/strict'
 import { after, before, test } from 'node:test'
 import { chromium, Server, until } from './lab.mjs'
 import { Device } from './messaging.mjs'
+import { awaitCached } from './offline.mjs'
 
 const server = new Server()
 const timeout = 240_000
@@ -25,6 +26,7 @@ before(async () => {
   for (let i = 1; i <= lines; i++) await bob.send(`line ${i}.`)
   await Promise.all([alice, bob].map((device) => device.row(`line ${lines}.`)))
   await bob.see('.msg-receipts', 'Alice')
+  await awaitCached(alice, [`line ${lines}.`]) // an older cache would start the first page at an earlier message
   await alice.page.reload()
   await alice.row(/Bob Ito.*line 60\./)
 }, { timeout })
