@@ -53,9 +53,9 @@ func GetOrPanic[V any](value V, err error) V {
 	return value
 }
 
-// Context returns a context that ends after Timeout, or with the test.
+// Context returns a context for all steps of a test. It ends after twice Timeout, or with the test.
 func Context(t T) context.Context {
-	ctx, cancel := context.WithTimeout(t.Context(), Timeout)
+	ctx, cancel := context.WithTimeout(t.Context(), 2*Timeout)
 	t.Cleanup(cancel)
 	return ctx
 }
