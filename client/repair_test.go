@@ -215,6 +215,7 @@ func TestTransportFeedback(t *testing.T) {
 			t.Errorf("feedback %d covers %d µs", i, sum)
 		}
 	}
+	w.quit() // it counts a packet after sending it, so the feedback can be ahead of the count
 	if sent := int(w.sent.Load()); packets > sent || packets < sent/2 {
 		t.Errorf("%d packets reported, %d sent", packets, sent)
 	}
