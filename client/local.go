@@ -3,6 +3,7 @@ package client
 import (
 	"errors"
 	"fmt"
+	"io"
 	"slices"
 	"strings"
 	"sync"
@@ -151,7 +152,9 @@ func (t *LocalTrack) writePacket(layer int, p *rtp.Packet) error {
 			return fmt.Errorf("client: %s: %w", t.source, err)
 		}
 	}
-	if err := b.layers[layer].WriteRTP(&own); err != nil && t.bound.Load() == b { // else its session has just ended
+	// The packet is dropped if its session has just ended, or if an ICE restart has closed its candidate,
+	// which pion reports as io.ErrClosedPipe with Config.Conn.
+	if err := b.layers[layer].WriteRTP(&own); err != nil && t.bound.Load() == b && !errors.Is(err, io.ErrClosedPipe) {
 		return fmt.Errorf("client: %s: %w", t.source, err)
 	}
 	return nil
