@@ -12,10 +12,12 @@ TOOLS := $(CURDIR)/.tools
 
 # Every Go command uses the same settings, so that the build, the linters and
 # the tests share one build cache. -trimpath makes that cache independent of
-# the checkout's directory. Only the race detector enables cgo.
+# the checkout's directory, and omitting debug data shortens every compilation.
+# Only the race detector enables cgo.
 export GO
 export CGO_ENABLED ?= 0
-export GOFLAGS := $(filter-out -trimpath,$(shell $(GO) env GOFLAGS)) -trimpath
+BUILD_FLAGS := -trimpath -gcflags=all=-dwarf=false
+export GOFLAGS := $(filter-out $(BUILD_FLAGS),$(shell $(GO) env GOFLAGS)) $(BUILD_FLAGS)
 
 # The linters are pinned here and in internal/lab/lint/go.mod, so that they add
 # no dependency to the module. The version is part of the file name.
