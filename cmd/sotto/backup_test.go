@@ -14,7 +14,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/lab/must"
 )
 
-// Operations fault A1: a service that is added without a backup fails here.
+// A service that is added without a backup fails here.
 func TestEveryServiceHasABackup(t *testing.T) {
 	dir, parser := t.TempDir(), must.Get(kong.New(new(commands)))(t)
 	schedule := backups.Schedule{Keys: []string{"age1"}, To: []string{"https://s3.invalid/bucket"}}

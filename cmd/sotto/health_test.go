@@ -15,7 +15,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/lab/must"
 )
 
-// Operations fault B2: a service cannot be added without a health check.
+// A service cannot be added without a health check.
 func TestEveryServiceHasHealthCheck(t *testing.T) {
 	for _, d := range service.Describe(config.Default(), "/data") {
 		if !slices.Contains(d.Dirs, filepath.Dir(d.ReadySocket)) {
@@ -32,7 +32,7 @@ func TestEveryServiceHasHealthCheck(t *testing.T) {
 	}
 }
 
-// Operations fault C5: the commands that the console quotes exist, also those in remedies.
+// The commands that the console quotes exist, also those in remedies.
 func TestConsoleNamesRealCommands(t *testing.T) {
 	quoted, commands := regexp.MustCompile("[“`]sotto((?: [a-z][a-z-]+\\b)+)"), map[string]bool{}
 	for _, file := range must.Get(filepath.Glob("../../web/src/ui/text/en/console/*/*.ts"))(t) {
@@ -53,7 +53,6 @@ func TestConsoleNamesRealCommands(t *testing.T) {
 	}
 }
 
-// Operations fault C4.
 func TestPortCollisionIsReportedBeforeStart(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "sotto.toml")
 	must.Succeed(t, os.WriteFile(file, []byte("[messaging]\ngateway_listen = \":8444\"\n"), 0o600))

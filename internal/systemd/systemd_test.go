@@ -8,7 +8,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-// Operations fault C3: an override names every directory that the unit files do not.
+// An override names every directory that the unit files do not.
 func TestOverrideListsOtherDirectories(t *testing.T) {
 	if text := (Override{Writable: []string{"/var/lib/sotto", "/mnt/nas/sotto"}}).format(); text != "" {
 		t.Errorf("the default directories need an override:\n%s", text)

@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-// Two builds can be told apart (operations fault C7).
+// Two builds can be told apart.
 func TestVersionNamesTheCommit(t *testing.T) {
 	checkout := []debug.BuildSetting{
 		{Key: "vcs.revision", Value: "0123456789abcdef"}, {Key: "vcs.time", Value: "2026-01-02T03:04:05Z"}, {Key: "vcs.modified", Value: "true"},

@@ -1,4 +1,4 @@
-// A space of over 1000 members that follows a directory group (integration fault M5).
+// A space of over 1000 members that follows a directory group.
 import assert from 'node:assert/strict'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'

@@ -1,4 +1,4 @@
-// Services are approved in the console, by a single administrator and then by two officers (operations fault E).
+// Services are approved in the console, by a single administrator and then by two officers.
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
 import { createServer } from 'node:http'

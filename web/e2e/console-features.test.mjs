@@ -1,4 +1,4 @@
-// An administrator turns on search, recording and SIP in the console and uses them, without a shell (operations fault E).
+// An administrator turns on search, recording and SIP in the console and uses them, without a shell.
 // The browser's media API is its own, with fake devices.
 import assert from 'node:assert/strict'
 import { after, before, test } from 'node:test'

@@ -16,7 +16,7 @@ before(async () => {
 
 after(() => lab?.stop())
 
-test('the Health page and the setup guide show the same findings (operations faults B3 and B4)', options, async () => {
+test('the Health page and the setup guide show the same findings', options, async () => {
   for (const page of ['health', 'setup']) {
     await ui.open(page)
     await ui.see('.callout code', /^sotto kms approve recorder /)
@@ -32,7 +32,7 @@ test('the Health page and the setup guide show the same findings (operations fau
   await ui.review('findings-phone')
 })
 
-test('the account page leads an administrator to the console (operations fault C9)', options, async () => {
+test('the account page leads an administrator to the console', options, async () => {
   const device = await Device.open(lab.browser, lab.server, 'Admin', '/account', phone)
   await device.page.fill('#email', administrator.email)
   await device.page.fill('#password', administrator.password)

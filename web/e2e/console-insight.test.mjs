@@ -1,4 +1,4 @@
-// The console's meeting history, storage use, logs and combined audit log (operations fault E).
+// The console's meeting history, storage use, logs and combined audit log.
 import assert from 'node:assert/strict'
 import { after, before, test } from 'node:test'
 import { ConsoleLab, administrator } from './console.mjs'

@@ -1,4 +1,4 @@
-// Mail, the organization's name and logo, and user limits are set in the console and then used (operations fault E).
+// Mail, the organization's name and logo, and user limits are set in the console and then used.
 import assert from 'node:assert/strict'
 import { writeFileSync } from 'node:fs'
 import { after, before, describe, test } from 'node:test'

@@ -1,4 +1,4 @@
-// The Settings pages, and the console at the public name (operations fault E).
+// The Settings pages, and the console at the public name.
 import assert from 'node:assert/strict'
 import { chmodSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'

@@ -32,7 +32,7 @@ after(() => {
   return lab?.stop()
 })
 
-test('a preset fills in a trunk, and is marked as untested (SIP fault 2)', options, async () => {
+test('a preset fills in a trunk, and is marked as untested', options, async () => {
   await ui.open('sip')
   await ui.press('add')
   await ui.fill({ preset: 'teams' })
@@ -49,7 +49,7 @@ test('a preset fills in a trunk, and is marked as untested (SIP fault 2)', optio
   await until('REGISTER has the settings', () => requests.some((text) => /^REGISTER sip:ntt.test.*X-Token: a, b.*username="0007"/s.test(text)))
 })
 
-test('the trace shows a failed registration and a refused call (SIP fault 24)', options, async () => {
+test('the trace shows a failed registration and a refused call', options, async () => {
   carrier.send([
     'INVITE sip:7@198.18.0.1 SIP/2.0', 'Via: SIP/2.0/UDP 198.18.0.1:5070;branch=z9hG4bK1', 'From: <sip:0312345678@ntt.test>;tag=1', 'To: <sip:0398765432@ntt.test>',
     'Call-ID: g729', 'CSeq: 1 INVITE', 'Content-Type: application/sdp', '', 'v=0', 'c=IN IP4 198.18.0.1', 'm=audio 4000 RTP/AVP 18', '',

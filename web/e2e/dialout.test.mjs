@@ -105,7 +105,6 @@ after(async () => {
   for (const cleanup of cleanups.reverse()) await cleanup()
 })
 
-// SIP fault 23.
 test('the host hears the ringing and the carrier’s announcement, and sees why the call failed (A11)', options, async (t) => {
   const invite = await dial('2041,,5678#')
   respond(invite, 180)
@@ -121,7 +120,6 @@ test('the host hears the ringing and the carrier’s announcement, and sees why 
   await awaitRow('forwarded')
 })
 
-// SIP fault 22.
 test('until 1 is pressed, the callee is outside the meeting', options, async (t) => {
   const invite = await dial('2043')
   respond(invite, 183, 'sendrecv')

@@ -1,4 +1,4 @@
-// Incoming webhooks through the console and the web client (integration fault M4).
+// Incoming webhooks through the console and the web client.
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { request } from 'node:https'

@@ -1,4 +1,4 @@
-// Operations fault A2: members repair their spaces after the KMS was restored from an older backup.
+// Members repair their spaces after the KMS was restored from an older backup.
 import assert from 'node:assert/strict'
 import { execFile } from 'node:child_process'
 import { writeFileSync } from 'node:fs'

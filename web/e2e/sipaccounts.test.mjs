@@ -17,7 +17,7 @@ before(async () => {
 
 after(() => lab?.stop())
 
-test('an account is given to a user, and its block is shown and lifted (SIP fault 6)', options, async (t) => {
+test('an account is given to a user, and its block is shown and lifted', options, async (t) => {
   const ui = await lab.signIn()
   t.after(() => ui.page.close())
   await ui.open('sip-accounts', 'access')
@@ -62,7 +62,7 @@ test('an account is given to a user, and its block is shown and lifted (SIP faul
   await ui.see('.empty', 'No phone accounts')
 })
 
-test('a host tells an account from a caller that claims its name (SIP fault 21)', options, async (t) => {
+test('a host tells an account from a caller that claims its name', options, async (t) => {
   const password = 'a-long-phone-password'
   await lab.admin('PUT', '/admin/v1/sip/accounts/boardroom', { password, allowMd5: true })
   const host = await lab.browser.person('Ann', `${lab.server.url}/?lang=en&name=Ann&camera=off`, { kiosk: false })

@@ -14,7 +14,7 @@ import (
 )
 
 // TestCommand runs the benchmark through the binary. It asserts no speed.
-// Rows A12 and N15. SIP fault 26: of six noisy lines, only the two speakers' are encoded.
+// Rows A12 and N15. Of six noisy lines, only the two speakers' are encoded.
 func TestCommand(t *testing.T) {
 	suite.Require(t, suite.SIP)
 	page := filepath.Join(t.TempDir(), "report.html")

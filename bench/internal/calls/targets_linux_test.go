@@ -26,7 +26,7 @@ func runBenchmark(t *testing.T, args ...string) (r result) {
 	return r
 }
 
-// SIP fault 26: at the target load, calls on noisy lines keep their audio. How many of them a core
+// At the target load, calls on noisy lines keep their audio. How many of them a core
 // admits depends on the machine, so the benchmark compares that with the target.
 func TestAdmittedNoisyCallsKeepTheirAudio(t *testing.T) {
 	suite.Require(t, suite.Timing)
@@ -36,7 +36,7 @@ func TestAdmittedNoisyCallsKeepTheirAudio(t *testing.T) {
 	}
 }
 
-// SIP fault 27: driven past its capacity, the gateway refuses calls and the others keep their audio.
+// Driven past its capacity, the gateway refuses calls and the others keep their audio.
 func TestCallsBeyondCapacityAreRefused(t *testing.T) {
 	suite.Require(t, suite.Timing)
 	r := runBenchmark(t, "--calls=600", "--participants=3", "--rate=25")

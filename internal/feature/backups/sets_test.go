@@ -24,7 +24,7 @@ func madeAt(service string, began, ended int) partStatus {
 	return partStatus{service, regular.Status{Made: atSecond(began), Tried: atSecond(began), Stored: atSecond(ended)}}
 }
 
-// Operations fault A2: the KMS begins after all others have ended, but does not wait for ever.
+// The KMS begins after all others have ended, but does not wait for ever.
 func TestKMSTakesTheLastTurn(t *testing.T) {
 	for name, c := range map[string]struct {
 		sip      partStatus

@@ -30,7 +30,7 @@ import (
 )
 
 // Row A2: the appliance serves the web client with a self-signed certificate. Rows TR1 and BT9:
-// every listener uses TLS, and refuses plain HTTP with the remedy (operations fault "plain HTTP").
+// every listener uses TLS, and refuses plain HTTP with the remedy.
 func TestServe(t *testing.T) {
 	t.Parallel()
 	bannerFile := filepath.Join(t.TempDir(), "stdout")

@@ -13,7 +13,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/lab/suite"
 )
 
-// Operations fault B2 in a cluster: a content service or a DLP provider on one node serves them all.
+// In a cluster, a content service or a DLP provider on one node serves them all.
 func TestFindingsSpanNodes(t *testing.T) {
 	suite.Require(t, suite.Cluster)
 	t.Parallel()

@@ -71,7 +71,7 @@ func hasCause(p adminops.PastParticipant, cause string) bool {
 	return slices.ContainsFunc(p.Findings, func(f adminops.QualityFinding) bool { return f.Cause == cause })
 }
 
-// For operations fault E, the history blames the participant with the bad network, which is on an edge, and
+// The history blames the participant with the bad network, which is on an edge, and
 // not the one who only hears it. The record outlasts a database outage and the loss of the owner.
 func TestHistoryExplainsABadCall(t *testing.T) {
 	suite.Require(t, suite.Operations)

@@ -20,7 +20,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/tests/turntest"
 )
 
-// Operations fault "mapped-media-port": clients reach the nodes' media only through a NAT that changes
+// Clients reach the nodes' media only through a NAT that changes
 // the port. The nodes share its address.
 func TestMediaThroughMappedPorts(t *testing.T) {
 	suite.Require(t, suite.Cluster)

@@ -44,7 +44,7 @@ func TestRollingUpgrade(t *testing.T) {
 	})
 }
 
-// The first release has no in-place upgrade, and the command says what to do (operations fault C7).
+// The first release has no in-place upgrade, and the command says what to do.
 func TestUpgradeOfTheFirstReleaseNeedsARestart(t *testing.T) {
 	suite.Require(t, suite.Compat)
 	data, config := lab.TempDir(t), fmt.Sprintf("[server]\nlisten = %q\nadmin_listen = %q\n[media]\nport = 0\n", lab.ReserveAddress(t), lab.ReserveAddress(t))

@@ -10,8 +10,8 @@ import (
 	"github.com/sotto-edge/sotto/internal/lab/must"
 )
 
-// TestBackupManual follows docs/backup.md under systemd. Operations fault B6: backups begin when their
-// directory appears. Operations fault A1: one command restores the configuration and every service.
+// TestBackupManual follows docs/backup.md under systemd. Backups begin when their
+// directory appears, and one command restores the configuration and every service.
 func TestBackupManual(t *testing.T) {
 	m, _ := installPackage(t)
 	key := must.Get(age.GenerateX25519Identity())(t)

@@ -34,8 +34,7 @@ type drill struct {
 }
 
 // TestRecoveryDrill sets Sotto up, uses every feature, destroys the machine, restores it with the
-// recovery kit and uses every feature again (row C18; operations fault A1, operations fault C1,
-// operations fault C3, operations fault D).
+// recovery kit and uses every feature again (row C18).
 func TestRecoveryDrill(t *testing.T) {
 	suite.Require(t, suite.Drill)
 	requireRelease(t, "systemd-nspawn", "nsenter", "ffmpeg", "baresip", "turnutils_uclient")

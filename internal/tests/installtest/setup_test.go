@@ -69,8 +69,8 @@ func TestSetupAtTerminal(t *testing.T) {
 }
 
 // TestSealKeyOfExistingInstallation protects the key of an installation that was configured by hand,
-// with its data on another disk (operations fault C3). No command names the configuration or the
-// data directory, which a variable of the units sets (operations fault C1).
+// with its data on another disk. No command names the configuration or the
+// data directory, which a variable of the units sets.
 func TestSealKeyOfExistingInstallation(t *testing.T) {
 	m, shared := installPackage(t)
 	const services, restart = "/disk/new/sotto-services/", "; systemctl restart sotto"
@@ -109,7 +109,7 @@ func TestSealKeyOfExistingInstallation(t *testing.T) {
 }
 
 // TestLeavingThePackage follows the manual back to child processes, as a downgrade to a version
-// without the package needs (operations fault A5).
+// without the package needs.
 func TestLeavingThePackage(t *testing.T) {
 	m, shared := installPackage(t)
 	m.configure("")

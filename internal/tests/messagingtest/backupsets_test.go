@@ -104,7 +104,7 @@ func (l backedUpLab) rememberFiles(names ...string) (check func()) {
 	}
 }
 
-// AV6; operations fault A1, operations fault A3: the kit and one command bring back the configuration,
+// AV6: the kit and one command bring back the configuration,
 // search, DLP with its provider, the connectors' keys and the recordings that were not deleted.
 func TestKitRestoresEveryService(t *testing.T) {
 	suite.Require(t, suite.Operations)
@@ -146,7 +146,7 @@ func checkKitRestore(t *testing.T, to, toml string, warnings ...string) {
 	})
 }
 
-// Operations fault A2: a conversation that is newer than the KMS's last backup is not restored without
+// A conversation that is newer than the KMS's last backup is not restored without
 // its keys. A service whose backups fail stops none of the others.
 func TestRestoreSelectsConsistentSet(t *testing.T) {
 	suite.Require(t, suite.Operations)
@@ -173,7 +173,7 @@ func TestRestoreSelectsConsistentSet(t *testing.T) {
 	}
 }
 
-// AV6; operations fault A4: one command backs up everything, and a verification names what is missing.
+// AV6: one command backs up everything, and a verification names what is missing.
 func TestManualSetCoversEveryService(t *testing.T) {
 	t.Parallel()
 	l, set := startWithBackups(t, "/nonexistent", "recordings = true"+withEveryService), t.TempDir()
@@ -286,7 +286,7 @@ func TestBackupsAfterRollback(t *testing.T) {
 	}
 }
 
-// Operations fault B6: backups begin without a restart or a request.
+// Backups begin without a restart or a request.
 func TestBackupsBeginWhenTheDirectoryAppears(t *testing.T) {
 	suite.Require(t, suite.Operations)
 	to := filepath.Join(createDestination(t), "late")

@@ -72,7 +72,7 @@ func expectKMSStatus(t *testing.T, err error, status int) {
 	}
 }
 
-// Row I3, and integration fault M5.
+// Row I3.
 func TestSpaceFollowsAGroup(t *testing.T) {
 	suite.Require(t, suite.Integration)
 	t.Parallel()
@@ -134,7 +134,6 @@ func TestSpaceFollowsAGroup(t *testing.T) {
 	}
 }
 
-// Integration fault M5.
 func TestSpaceOf2000Members(t *testing.T) {
 	suite.Require(t, suite.Integration)
 	t.Parallel()
@@ -170,7 +169,6 @@ func TestSpaceOf2000Members(t *testing.T) {
 	}
 }
 
-// Integration fault M5.
 func TestAdministratorDeletesASpace(t *testing.T) {
 	suite.Require(t, suite.Integration)
 	t.Parallel()

@@ -144,7 +144,7 @@ func checkInboundIsolation(t *testing.T, site *messaginglab.Lab, space *messagin
 	}
 }
 
-// Integration fault M4: a secret URL accepts Slack's format without any consent, and the service that
+// A secret URL accepts Slack's format without any consent, and the service that
 // receives it can neither read nor write a member's message (BT7).
 func TestIncomingWebhook(t *testing.T) {
 	t.Parallel()

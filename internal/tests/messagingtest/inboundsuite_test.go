@@ -37,7 +37,7 @@ func createWebhook(t *testing.T, c *messaging.Client, members ...string) (*messa
 	return space, must.Get(space.IncomingWebhooks().Create(must.Context(t), "Alerts"))(t)
 }
 
-// Integration fault M4: Alertmanager posts in both of its formats. It has no TLS settings, and its
+// Alertmanager posts in both of its formats. It has no TLS settings, and its
 // system trusts the appliance's certificate.
 func TestIncomingWebhookFromAlertmanager(t *testing.T) {
 	suite.Require(t, suite.Integration)

@@ -15,7 +15,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/lab/must"
 )
 
-// E6, operations fault E: meetings, messages, files, storage use and logs can be found without a shell.
+// E6: meetings, messages, files, storage use and logs can be found without a shell.
 func TestAdministratorsFindPastActivity(t *testing.T) {
 	t.Parallel()
 	lab := messaginglab.Start(t, "")

@@ -59,7 +59,6 @@ func expectHistory(t *testing.T, c *messaging.Client, space *messaging.Space, wa
 	}
 }
 
-// Operations fault A2.
 func TestLostDirectSpaceIsRepairedOnce(t *testing.T) {
 	t.Parallel()
 	l, ctx := messaginglab.Start(t, ""), must.Context(t)
@@ -116,7 +115,7 @@ func TestLostDirectSpaceIsRepairedOnce(t *testing.T) {
 	}
 }
 
-// Operations fault A2, for groups, search and DLP.
+// The same for groups, search and DLP.
 func TestGroupsAfterRestoreOfOlderKMS(t *testing.T) {
 	suite.Require(t, suite.Operations)
 	t.Parallel()

@@ -76,7 +76,7 @@ func awaitFinding(t *testing.T, n *lab.Node, kind health.Kind, subject string) (
 	return found
 }
 
-// Operations faults B4 and B5: a new KMS takes the identity service's domain, and advice leaves the node ready.
+// A new KMS takes the identity service's domain, and advice leaves the node ready.
 func TestNewInstallationWorksAndGetsAdvice(t *testing.T) {
 	t.Parallel()
 	l := messaginglab.Start(t, "[identity]\ndomain = \"mail.example\"\n")
@@ -88,7 +88,7 @@ func TestNewInstallationWorksAndGetsAdvice(t *testing.T) {
 	awaitFinding(t, l.Node, health.SealKeyBesideData, "seal key")
 }
 
-// Operations fault B5: an existing KMS keeps its domain, and the difference is reported.
+// An existing KMS keeps its domain, and the difference is reported.
 func TestExistingKMSKeepsLocalhost(t *testing.T) {
 	suite.Require(t, suite.Operations)
 	t.Parallel()
@@ -107,7 +107,6 @@ func TestExistingKMSKeepsLocalhost(t *testing.T) {
 	awaitStrictlyReady(t, appliancelab.Start(t, cfg).Node)
 }
 
-// Operations faults B2, B3 and C6, and the green checks of A1.
 func TestFindingsCoverEveryService(t *testing.T) {
 	suite.Require(t, suite.Operations)
 	t.Parallel()
@@ -181,7 +180,7 @@ inbound_listen = %q
 	awaitFinding(t, l.Node, health.ServiceMissing, "dlp")
 }
 
-// Operations fault B1: under systemd, the setup guide reads the units' status sockets and published files.
+// Under systemd, the setup guide reads the units' status sockets and published files.
 func TestSetupGuideUsesStatusSocketsOfUnits(t *testing.T) {
 	suite.Require(t, suite.Operations)
 	t.Parallel()
@@ -216,7 +215,6 @@ func TestSetupGuideUsesStatusSocketsOfUnits(t *testing.T) {
 	}
 }
 
-// Operations fault C8.
 func TestStartOnFullDisk(t *testing.T) {
 	suite.Require(t, suite.Operations)
 	t.Parallel()
@@ -239,7 +237,6 @@ func TestStartOnFullDisk(t *testing.T) {
 	})
 }
 
-// Operations fault C9.
 func TestImportListsRolesAndAcceptsJoiners(t *testing.T) {
 	suite.Require(t, suite.Operations)
 	t.Parallel()

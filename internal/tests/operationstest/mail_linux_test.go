@@ -48,7 +48,7 @@ func signalIdentityService(t *testing.T, n *lab.Node, signal syscall.Signal) {
 	t.Fatal("no identity service")
 }
 
-// Operations fault E: a cluster mails a finding once, and also reports the loss of its database.
+// A cluster mails a finding once, and also reports the loss of its database.
 func TestClusterMailsAlerts(t *testing.T) {
 	suite.Require(t, suite.Operations)
 	t.Parallel()
@@ -67,7 +67,7 @@ func TestClusterMailsAlerts(t *testing.T) {
 	}
 }
 
-// Operations fault E: an invitation waits for the SMTP server, whose failure is a finding.
+// An invitation waits for the SMTP server, whose failure is a finding.
 func TestMailOutlastsItsServer(t *testing.T) {
 	suite.Require(t, suite.Operations)
 	t.Parallel()

@@ -40,7 +40,7 @@ func occupyPort(t *testing.T, address string) net.Listener {
 	return l
 }
 
-// Settings change without an edit of the file, and without the end of a meeting (operations fault E).
+// Settings change without an edit of the file, and without the end of a meeting.
 func TestStoredSettings(t *testing.T) {
 	t.Parallel()
 	const secret = "a-shared-secret-of-turn"

@@ -25,8 +25,7 @@ import (
 )
 
 // Without systemd or a terminal, one command yields an organization with search, encrypted recording
-// and a backup that its one secret opens (row C18, operations fault D). It leads to the console
-// (operations fault C9).
+// and a backup that its one secret opens (row C18). It leads to the console.
 func TestSetupWithoutSystemd(t *testing.T) {
 	t.Parallel()
 	dir, host := lab.TempDir(t), lab.ReserveAddress(t)
@@ -69,7 +68,6 @@ func TestSetupWithoutSystemd(t *testing.T) {
 	})
 }
 
-// Operations fault C9.
 func TestInstallPageLeadsToConsole(t *testing.T) {
 	steps, _, _ := strings.Cut(string(must.Get(os.ReadFile("../../../docs/install.md"))(t)), "\n## Ports")
 	if !strings.Contains(steps, "(console.md") {

@@ -49,7 +49,7 @@ func registerScript(t *testing.T, a *siptest.Appliance, account, transport strin
 	return s
 }
 
-// C13, SIP fault 6: a phone with an old password affects no other, and its block can be seen and lifted.
+// C13: a phone with an old password affects no other, and its block can be seen and lifted.
 func TestOldPasswordBlocksOnlyItsAccount(t *testing.T) {
 	a := siptest.StartAppliance(t, "")
 	m := a.NewMeeting(t)
@@ -65,7 +65,7 @@ func TestOldPasswordBlocksOnlyItsAccount(t *testing.T) {
 	}
 	registerScript(t, a, "desk", "udp", 200)
 	a.AwaitOutput(t, "SIP account blocked at a source")
-	if !regexp.MustCompile(`SIP authentication failed.*account\W+stale.*wrong password`).MatchString(a.Output()) { // SIP fault 24
+	if !regexp.MustCompile(`SIP authentication failed.*account\W+stale.*wrong password`).MatchString(a.Output()) {
 		t.Error("the log does not name the account and the cause")
 	}
 	matchCtl(t, a, "sip blocks", `account +stale@127\.0\.0\.1 .* accountFailures`)
@@ -96,7 +96,7 @@ func TestOldPasswordBlocksOnlyItsAccount(t *testing.T) {
 	a.NewAccountScript(t, "new", m.Code, "udp").CallWithPassword(t, 486, password)
 }
 
-// C13, SIP fault 6: 200 phones behind one address start together, among 20 with an old password. A
+// C13: 200 phones behind one address start together, among 20 with an old password. A
 // script does not retransmit, so no message may be dropped.
 func TestOfficeOf200Phones(t *testing.T) {
 	for _, transport := range []string{"udp", "tls"} {
@@ -133,7 +133,7 @@ func TestOfficeOf200Phones(t *testing.T) {
 					p.Register(t, 200, password)
 				}
 			}
-			// SIP fault 20: a phone is offered wideband audio first.
+			// A phone is offered wideband audio first.
 			host.Dial(t, "218")
 			if invite := phones[218].Read(t); !strings.Contains(invite.Body, "AVP 9 111 0 8 ") {
 				t.Errorf("the call to a phone: %+v", invite)
@@ -142,7 +142,7 @@ func TestOfficeOf200Phones(t *testing.T) {
 	}
 }
 
-// TR8, SIP fault 16: encryption can be required of accounts and of direct callers.
+// TR8: encryption can be required of accounts and of direct callers.
 func TestEncryptionCanBeRequired(t *testing.T) {
 	a := startAppliance(t, "")
 	m := a.NewMeeting(t)
@@ -175,7 +175,7 @@ func TestEncryptionCanBeRequired(t *testing.T) {
 	})
 }
 
-// SIP fault 18 and SIP fault 20: the configured order selects the codec, and a re-INVITE without SDP
+// The configured order selects the codec, and a re-INVITE without SDP
 // can change it.
 func TestCodecOrderAndOfferlessReinvite(t *testing.T) {
 	a := startAppliance(t, `codecs = ["G722", "PCMA", "PCMU"]`+"\n")
@@ -193,7 +193,7 @@ func TestCodecOrderAndOfferlessReinvite(t *testing.T) {
 	s.Heard().AwaitTones(t, hostTone, nil)
 }
 
-// ME7, SIP fault 21: the waiting room and the roster tell an account from a caller that claims its name.
+// ME7: the waiting room and the roster tell an account from a caller that claims its name.
 func TestAuthenticatedCallerIsMarked(t *testing.T) {
 	a := startAppliance(t, "")
 	m := a.NewGuardedMeeting(t)
@@ -285,7 +285,7 @@ func TestAccountEndsWithItsUser(t *testing.T) {
 	call.AwaitRequest(t, "BYE")
 }
 
-// SIP fault 15: with separate databases, every call goes through the gateway that has the registration.
+// With separate databases, every call goes through the gateway that has the registration.
 func TestPhoneAtOneOfTwoGateways(t *testing.T) {
 	suite.Require(t, suite.SIP)
 	a := siptest.StartWithoutGateway(t)
@@ -303,7 +303,7 @@ func TestPhoneAtOneOfTwoGateways(t *testing.T) {
 	}
 }
 
-// SIP fault 15: with a shared database, a registration outlives its gateway. Blocks are managed on all.
+// With a shared database, a registration outlives its gateway. Blocks are managed on all.
 func TestRegistrationSurvivesItsGateway(t *testing.T) {
 	suite.Require(t, suite.SIP)
 	a := siptest.StartWithoutGateway(t)
@@ -328,7 +328,7 @@ func TestRegistrationSurvivesItsGateway(t *testing.T) {
 	host.Dial(t, "desk")
 	caller := awaitEcho(t, host, wire.Participant{})
 
-	// SIP fault 21: the mark moves with the call.
+	// The mark moves with the call.
 	first.Start(t)
 	awaitCheckpoint()
 	must.Succeed(t, second.Stop())

@@ -26,7 +26,7 @@ func dialListener(t *testing.T, a *siptest.Appliance, m siptest.Meeting) *siptes
 }
 
 // ME7: the callers of an encrypted meeting share one transport and decoder, and the host still controls each.
-// SIP fault 20: the CDR has the MOS.
+// The CDR has the MOS.
 func TestCallersShareOneMix(t *testing.T) {
 	a, ctx := startAppliance(t, ""), t.Context()
 	m := a.NewMeeting(t)
@@ -67,7 +67,7 @@ func TestCallersShareOneMix(t *testing.T) {
 	}
 }
 
-// SIP fault 27: a gateway that lacks CPU time refuses new calls and is not ready, until it recovers.
+// A gateway that lacks CPU time refuses new calls and is not ready, until it recovers.
 func TestStarvedGatewayRefusesCalls(t *testing.T) {
 	suite.Require(t, suite.SIP)
 	a, monitor := siptest.StartWithoutGateway(t), fmt.Sprintf("127.0.0.1:%d", siptest.FreePort(t))

@@ -29,7 +29,7 @@ func dialOnLine(t *testing.T, a *siptest.Appliance, user string, events bool, he
 	return s, line
 }
 
-// C13, SIP fault 11: tones in the audio work as keys, and the meeting does not hear them.
+// C13: tones in the audio work as keys, and the meeting does not hear them.
 func TestInBandKeys(t *testing.T) {
 	a := startAppliance(t, "")
 	for _, tt := range []struct {
@@ -68,7 +68,7 @@ func TestInBandKeys(t *testing.T) {
 	}
 }
 
-// SIP fault 13: an entry with a digit too many is one attempt, so the third one is still read.
+// An entry with a digit too many is one attempt, so the third one is still read.
 func TestSurplusDigitCostsOneAttempt(t *testing.T) {
 	a := startAppliance(t, "")
 	putTrunk(t, a, store.Trunk{Name: "pbx", Networks: phoneNetworks})
@@ -82,7 +82,7 @@ func TestSurplusDigitCostsOneAttempt(t *testing.T) {
 	}
 }
 
-// SIP fault 10: a listener who suppresses silence stays for as long as it responds to requests.
+// A listener who suppresses silence stays for as long as it responds to requests.
 func TestSilentListenerStays(t *testing.T) {
 	a := startAppliance(t, "media_timeout_seconds = 3\n")
 	putTrunk(t, a, store.Trunk{Name: "pbx", Networks: phoneNetworks})
@@ -98,7 +98,7 @@ func TestSilentListenerStays(t *testing.T) {
 	}
 }
 
-// C13, SIP fault 25: a pause, a greeting, "you are the first", tones for the others, and never a dead line.
+// C13: a pause, a greeting, "you are the first", tones for the others, and never a dead line.
 func TestFirstCallerIsLookedAfter(t *testing.T) {
 	a := startAppliance(t, "media_timeout_seconds = 300\n")
 	m := a.NewMeeting(t)
@@ -135,7 +135,7 @@ func awaitComfortNoise(t *testing.T, heard siptest.Recording) {
 	})
 }
 
-// SIP fault 25: one file adds a company's greeting, and a key skips it.
+// One file adds a company's greeting, and a key skips it.
 func TestCompanyGreeting(t *testing.T) {
 	suite.Require(t, suite.SIP)
 	dir := must.Get(os.MkdirTemp("", "prompts"))(t) // the gateway's user cannot enter t.TempDir

@@ -32,7 +32,7 @@ func TestCallSurvivesFailover(t *testing.T) {
 	phone.Call(t, m.URI)
 	must.Succeed(t, client.AdmitTelephones(ctx, host.Client, host.AwaitKnock(t).Knock))
 	before := checkTwoWayAudio(t, host, phone.Heard())
-	for _, node := range cluster.Nodes { // SIP fault 24: the gateway is connected to only one of them
+	for _, node := range cluster.Nodes { // The gateway is connected to only one of them
 		checkContains(t, must.Get(node.Ctl(ctx, "sip", "trace", awaitLiveCall(t, &siptest.Appliance{Node: node}, "meeting").ID))(t), "ACK sip:")
 	}
 

@@ -47,7 +47,7 @@ func awaitDialOut(t *testing.T, a *siptest.Appliance) {
 	})
 }
 
-// A11, SIP fault 23: each failure reaches the host with its own cause.
+// A11: each failure reaches the host with its own cause.
 func TestDialOutCauses(t *testing.T) {
 	a := siptest.StartAppliance(t, "")
 	putAccount(t, a, store.Account{Username: "desk", Password: password})
@@ -88,7 +88,7 @@ func TestDialOutCauses(t *testing.T) {
 	}
 }
 
-// SIP fault 23: digits after a comma are sent as events or tones, and recorded nowhere. SIP fault 22: the
+// Digits after a comma are sent as events or tones, and recorded nowhere. The
 // policy extends the confirmation to a room that is not guarded.
 func TestPostDialDigits(t *testing.T) {
 	a := startAppliance(t, "[log]\nlevel = \"debug\"\n")
@@ -123,7 +123,7 @@ func TestPostDialDigits(t *testing.T) {
 	}
 }
 
-// A11, SIP fault 23: a SIP address is called only as far as the policy allows.
+// A11: a SIP address is called only as far as the policy allows.
 func TestDialSIPAddress(t *testing.T) {
 	a := startAppliance(t, "")
 	m := a.NewMeeting(t)

@@ -20,7 +20,7 @@ func expectNoFallback(t *testing.T, a *siptest.Appliance) {
 }
 
 // ME7: in a guarded room a caller waits for a host although the waiting room is off.
-// SIP fault of the default meeting: a phone joins, and the meeting stays encrypted.
+// A phone joins the default meeting, and the meeting stays encrypted.
 func TestCallerWaitsInGuardedRoom(t *testing.T) {
 	a := startAppliance(t, "")
 	m := a.NewGuardedMeeting(t)
@@ -50,7 +50,7 @@ func TestCallerWaitsInGuardedRoom(t *testing.T) {
 	}
 }
 
-// A11, SIP fault 22: in a guarded room a callee joins only after pressing 1.
+// A11: in a guarded room a callee joins only after pressing 1.
 func TestCalleeMustPressOne(t *testing.T) {
 	a := startAppliance(t, "")
 	host := a.JoinAsHost(t, a.NewGuardedMeeting(t), client.E2EEPreferred)

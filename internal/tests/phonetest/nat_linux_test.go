@@ -152,7 +152,7 @@ func newSecureAccount(name string) store.Account {
 	return store.Account{Username: name, RequireTLS: true, SRTP: store.SRTPRequired}
 }
 
-// C13, TR8, SIP fault 1: the certificate has only host names.
+// C13, TR8: the certificate has only host names.
 func TestLinphoneBehindNAT(t *testing.T) {
 	l := startNATLab(t)
 	l.exercisePhone(t, l.registerLinphone(t, newSecureAccount("desk"), "srtp", true), l.registerLinphone(t, newSecureAccount("room"), "srtp", true))
@@ -181,7 +181,7 @@ func TestPBXBehindNAT(t *testing.T) {
 	l.exercisePhone(t, start(callerNumber), start("+14155550144"))
 }
 
-// TR8, SIP fault 16: a phone on TLS is called with SRTP if it supports that, and otherwise without.
+// TR8: a phone on TLS is called with SRTP if it supports that, and otherwise without.
 func TestDialedPhonesBehindNAT(t *testing.T) {
 	l := startNATLab(t)
 	host := l.JoinAsHost(t, l.NewMeeting(t), "")

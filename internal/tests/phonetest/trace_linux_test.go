@@ -15,7 +15,7 @@ func readSIPTrace(t *testing.T, a *siptest.Appliance, args ...string) string {
 	return must.Get(a.Ctl(t.Context(), append([]string{"sip", "trace"}, args...)...))(t)
 }
 
-// SIP fault 24, C13: the trace covers every gateway, and has nothing with which to hear or take over a call.
+// The trace covers every gateway, and has nothing with which to hear or take over a call.
 func TestTrace(t *testing.T) {
 	const key = "c2VjcmV0IHNlY3JldCBzZWNyZXQgc2VjcmV0IDEy"
 	a := siptest.StartAppliance(t, "")
@@ -48,7 +48,7 @@ func TestTrace(t *testing.T) {
 	}
 }
 
-// SIP fault 24: sipsak cannot answer a SHA-256 challenge, and a carrier refuses the trunk's password.
+// sipsak cannot answer a SHA-256 challenge, and a carrier refuses the trunk's password.
 func TestFailedRegistrationsAreExplained(t *testing.T) {
 	a := startAppliance(t, "")
 	putAccount(t, a, store.Account{Username: "desk", Password: password})
@@ -67,7 +67,7 @@ func TestFailedRegistrationsAreExplained(t *testing.T) {
 	checkContains(t, readSIPTrace(t, a, "--failed", "--method=register"), "desk", "acme", "401 Unauthorized")
 }
 
-// SIP fault 1, TR8: linphone verifies the host of Contact before it holds, resumes or hangs up.
+// TR8: linphone verifies the host of Contact before it holds, resumes or hangs up.
 func TestLinphoneReachesTheContactOverTLS(t *testing.T) {
 	a := startAppliance(t, "")
 	m := a.NewMeeting(t)

@@ -17,7 +17,7 @@ import (
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
-// runTrunksSet runs `sotto ctl sip trunks set` with the password on a pipe (SIP fault 19).
+// runTrunksSet runs `sotto ctl sip trunks set` with the password on a pipe.
 func runTrunksSet(t *testing.T, a *siptest.Appliance, args string, more ...string) (string, error) {
 	t.Helper()
 	cmd := lab.Command(t, slices.Concat([]string{"ctl", "--config", a.ConfigFile, "sip", "trunks", "set"}, strings.Fields(args), more)...)
@@ -71,7 +71,7 @@ const strictCarrier = `request_route {
 }
 `
 
-// SIP fault 2, SIP fault 19, A11: the requests of each key and preset, as Kamailio receives them. Over
+// A11: the requests of each key and preset, as Kamailio receives them. Over
 // TLS it demands a client certificate.
 func TestTrunkKeysAndPresets(t *testing.T) {
 	a := startAppliance(t, `contact_host = "localhost"`)
@@ -157,7 +157,7 @@ request_route {
 }
 `
 
-// SIP fault 3, C13: two SRV targets of equal weight, of which only one holds the registration.
+// Two SRV targets of equal weight, of which only one holds the registration.
 func TestCallsFollowTheRegistration(t *testing.T) {
 	suite.Require(t, suite.SIP)
 	var servers []*siptest.Carrier
@@ -217,7 +217,7 @@ func TestEachTrunkVerifiesWithItsOwnCA(t *testing.T) {
 	a.AwaitOutput(t, "trunk_failing")
 }
 
-// SIP fault 4: sipp calls each of two accounts through the carrier at which both are registered.
+// sipp calls each of two accounts through the carrier at which both are registered.
 func TestTwoAccountsAtOneCarrier(t *testing.T) {
 	a := startAppliance(t, "")
 	carrier := siptest.StartProxy(t, siptest.CarrierAddress, siptest.Certificate{}, imsCarrier)
@@ -241,7 +241,7 @@ func runSipsak(t *testing.T, args string) (string, error) {
 	return string(output), err
 }
 
-// SIP fault 8: Kamailio's dispatcher starts with the gateway marked down, and sipsak registers as the PBX.
+// Kamailio's dispatcher starts with the gateway marked down, and sipsak registers as the PBX.
 func TestPBXWithOnlyAPassword(t *testing.T) {
 	a := startAppliance(t, "")
 	pbx := siptest.StartProxy(t, siptest.CarrierAddress, siptest.Certificate{}, fmt.Sprintf(`loadmodule "dispatcher.so"

@@ -98,7 +98,7 @@ func TestAsymmetricTrunk(t *testing.T) {
 	host := a.JoinAsHost(t, m, "")
 	first, second := a.NewScript(t, "", "udp"), a.NewScript(t, "", "udp") // for their media
 
-	// SIP fault 5, SIP fault 7: the response goes from the called address to the port in Via.
+	// The response goes from the called address to the port in Via.
 	answer := s.call("first", first.SDP("sendrecv"))
 	checkContains(t, string(answer.Marshal()), "Contact: <sip:"+s.gateway.String()+">", "c=IN IP4 "+floating)
 	caller := host.AwaitTelephones(t, 1)[0]
@@ -120,7 +120,7 @@ func TestAsymmetricTrunk(t *testing.T) {
 	}
 	a.AwaitOutput(t, "unknown dialog")
 
-	// SIP fault 20: Replaces moves the audio and keeps the participant, but only for the call's trunk.
+	// Replaces moves the audio and keeps the participant, but only for the call's trunk.
 	replaces := "Replaces: first;from-tag=1;to-tag=" + answer.To.Tag()
 	other := newSoftswitch(t, siptest.CarrierAddress, a.SIP)
 	other.send("INVITE", "other", "", second.SDP("sendrecv"), replaces)
@@ -133,13 +133,13 @@ func TestAsymmetricTrunk(t *testing.T) {
 		t.Errorf("after Replaces: %+v", live)
 	}
 
-	// SIP fault 14: the BYE of an incoming call is repeated with credentials.
+	// The BYE of an incoming call is repeated with credentials.
 	a.CallAdmin(t, http.MethodDelete, "sip/calls/"+live.ID, nil, nil)
 	s.reply(s.await(s.in, "BYE sip:", "Call-ID: second"), 407, "", `Proxy-Authenticate: Digest Realm="pbx", Nonce="n"`)
 	s.reply(s.await(s.in, "BYE sip:", `Proxy-Authorization: Digest username="gw", realm="pbx", nonce="n"`), 200, "")
 	checkContains(t, must.Get(a.Ctl(t.Context(), "sip", "trace", live.ID))(t), "Call-ID: first", "Call-ID: second", "response=[masked]")
 
-	// SIP fault 20: an unreliable 183 with port 0 does not cancel a dial-out.
+	// An unreliable 183 with port 0 does not cancel a dial-out.
 	s = newSoftswitch(t, "127.0.0.1", a.SIP)
 	must.Get(runTrunksSet(t, a, "switch rport=force address="+s.in.LocalAddr().String()))(t)
 	allowDialOut(t, a, "switch")

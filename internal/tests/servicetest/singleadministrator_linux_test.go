@@ -18,8 +18,8 @@ import (
 var ageRotationPeriod = keyring.Domain.Query(`UPDATE kr_rotation SET since = 1`)
 
 // One person decides with the recovery kit, also after a scheduled rotation of the master keys (FI6).
-// A connector's missing key file is an error (operations fault C2), and registering it again names
-// the remedy (operations fault A1).
+// A connector's missing key file is an error, and registering it again names
+// the remedy.
 func TestSingleAdministratorWithRecoveryKit(t *testing.T) {
 	t.Parallel()
 	l := newKMSLab(t)

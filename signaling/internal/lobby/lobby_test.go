@@ -74,7 +74,7 @@ func TestSetHostedReportsEachChangeOnce(t *testing.T) {
 	}
 }
 
-// SIP fault 21: the mark of an authenticated caller survives a takeover.
+// The mark of an authenticated caller survives a takeover.
 func TestCheckpointKeepsAuthentication(t *testing.T) {
 	var q, restored Queue
 	q.Add(entry(AuthenticatedPrefix+"k_1", 1), 10)

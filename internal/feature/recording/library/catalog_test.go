@@ -439,7 +439,7 @@ func TestRenderingWithoutSpace(t *testing.T) {
 	})
 }
 
-// Operations fault A3: the operator's list has the title and the owner.
+// The operator's list has the title and the owner.
 func TestListShowsTitleAndOwner(t *testing.T) {
 	storetest.Each(t, func(t *testing.T, e storetest.Engine) {
 		_, a, b := newTestCluster(t, e, nil)
@@ -452,7 +452,7 @@ func TestListShowsTitleAndOwner(t *testing.T) {
 	})
 }
 
-// Operations fault A3: recordings expire and can be deleted.
+// Recordings expire and can be deleted.
 func TestRetentionAndHolds(t *testing.T) {
 	storetest.Each(t, func(t *testing.T, e storetest.Engine) {
 		c, a, b := newTestCluster(t, e, nil)

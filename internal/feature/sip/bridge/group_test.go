@@ -49,7 +49,7 @@ func TestGroupReceivesAndMixesOnce(t *testing.T) {
 	})
 }
 
-// SIP fault 25: a caller who is alone does not hear a dead line.
+// A caller who is alone does not hear a dead line.
 func TestComfortNoise(t *testing.T) {
 	simulate(t, func(t *testing.T, r *room) {
 		c := r.join(400)
@@ -188,7 +188,7 @@ func TestNewEpochReachesNewcomerWithoutGap(t *testing.T) {
 	})
 }
 
-// SIP fault 26: only audio that is heard is encoded.
+// Only audio that is heard is encoded.
 func TestLoudestThreeAreEncoded(t *testing.T) {
 	simulate(t, func(t *testing.T, r *room) {
 		r.key = audioport.KeyID{}

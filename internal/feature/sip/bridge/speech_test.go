@@ -38,7 +38,6 @@ func (l *line) countSpeech(d *speechDetector, frames int, gain float64) (count i
 	return count
 }
 
-// SIP fault 26.
 func TestSteadyNoiseIsNotSpeech(t *testing.T) {
 	for _, l := range []*line{newLine(42, 0), newLine(42, 0.95), newLine(35, 0), newLine(50, 0.8)} {
 		var d speechDetector

@@ -33,7 +33,7 @@ count = lib.dtmf_tx(state, samples, len(samples))
 sys.stdout.buffer.write(bytes(samples)[:2 * count])
 `
 
-// SIP fault 11: the receiver reads SpanDSP's generator, and multimon-ng reads Generate.
+// The receiver reads SpanDSP's generator, and multimon-ng reads Generate.
 func TestAgainstOtherImplementations(t *testing.T) {
 	suite.Require(t, suite.SIP)
 	suite.RequireTool(t, "spandsp")
@@ -59,7 +59,7 @@ func TestAgainstOtherImplementations(t *testing.T) {
 	}
 }
 
-// SIP fault 11: speech must not press keys. The recordings are Asterisk's prompts in five languages,
+// Speech must not press keys. The recordings are Asterisk's prompts in five languages,
 // also played 10 % slower and faster, which moves their harmonics over the keypad's frequencies.
 func TestTalkOff(t *testing.T) {
 	suite.Require(t, suite.SIP)

@@ -52,7 +52,7 @@ func (s signal) render(index, rate int, random *rand.Rand) []int16 {
 	return audio
 }
 
-// SIP fault 11: the limits of ITU-T Q.24, for every key at random phases and offsets in the frame.
+// The limits of ITU-T Q.24, for every key at random phases and offsets in the frame.
 func TestReceiverLimits(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 2))
 	expect := func(presses int, s signal) {

@@ -13,7 +13,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/lab/must"
 )
 
-// SIP fault 23: the local tone plays while the call rings, except during the carrier's audio and its pauses.
+// The local tone plays while the call rings, except during the carrier's audio and its pauses.
 func TestRelay(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		key, chunks := must.Get(ecdh.P256().GenerateKey(rand.Reader))(t), make(chan []byte, 100)

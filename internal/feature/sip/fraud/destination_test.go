@@ -8,7 +8,6 @@ import (
 	"github.com/sotto-edge/sotto/internal/lab/must"
 )
 
-// SIP fault 23.
 func TestExtensions(t *testing.T) {
 	f := withUS(t, store.Policy{SequentialCalls: 2, DestinationRooms: 2, BurstCalls: 5, BlockMinutes: 1})
 	must.Succeed(t, f.store.PutTrunk(t.Context(), store.Trunk{Name: "tokyo", Address: "pbx.example.net", Region: "JP"}))
@@ -31,7 +30,6 @@ func TestExtensions(t *testing.T) {
 	f.dial("ben", "r", "2060", "blocked burstCalls")
 }
 
-// SIP fault 23.
 func TestSIPAddresses(t *testing.T) {
 	const forbidden = "forbidden sipDomains"
 	withUS(t, store.Policy{}).dial("ann", "r", "a@example.com", "disabled sipDomains")

@@ -10,7 +10,6 @@ import (
 	"github.com/sotto-edge/sotto/internal/feature/sip/ua"
 )
 
-// SIP fault 1.
 func TestContactHost(t *testing.T) {
 	const addr = "192.0.2.1"
 	public := &x509.Certificate{DNSNames: []string{"meet.example.test", "sip.example.test"}}
@@ -34,7 +33,6 @@ func TestContactHost(t *testing.T) {
 	}
 }
 
-// SIP fault 4.
 func TestAccountsAtOneAddress(t *testing.T) {
 	account := func(name, user, domain, network string) store.Trunk {
 		return store.Trunk{

@@ -93,7 +93,7 @@ func TestEveryPromptHasTextAndAudio(t *testing.T) {
 	}
 }
 
-// SIP fault 25: the prompts have content above the telephone band, and are decoded only when needed.
+// The prompts have content above the telephone band, and are decoded only when needed.
 func TestPromptsAreWideband(t *testing.T) {
 	l := mustLoad(t, "")
 	for key, c := range l.clips {

@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// SIP fault 12: each press counts once, whatever the sender does with timestamps and markers.
+// Each press counts once, whatever the sender does with timestamps and markers.
 func TestNonconformingEventSenders(t *testing.T) {
 	for _, tt := range []struct {
 		name     string

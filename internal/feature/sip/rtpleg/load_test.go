@@ -8,7 +8,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/feature/sip/codec"
 )
 
-// SIP fault 27: lasting overload is noticed, and a stall is not mistaken for it.
+// Lasting overload is noticed, and a stall is not mistaken for it.
 func TestOverloadDetection(t *testing.T) {
 	const ms = time.Millisecond
 	for name, c := range map[string]struct {

@@ -59,7 +59,6 @@ var offerCases = []struct {
 	{name: "optional SDES when disabled", cfg: Config{SRTP: SRTPOff, SecureSignaling: true}, offer: offerLines("m=audio 9 RTP/AVP 0", testCrypto), wantNot: "crypto"},
 	{name: "DTLS", offer: offerLines(testFingerprint, "m=audio 9 UDP/TLS/RTP/SAVPF 0", "a=setup:actpass"), want: []string{"a=setup:passive", "a=fingerprint:sha-256 "}},
 
-	// SIP fault 20.
 	{
 		name: "configured codec order", cfg: Config{Codecs: []codec.Codec{codec.Opus, codec.G722, codec.PCMU}, PreferCodecOrder: true},
 		offer: offerLines("m=audio 9 RTP/AVP 101 0 8 9", "a=rtpmap:101 telephone-event/8000"), want: []string{" RTP/AVP 9 101\r\n"},

@@ -10,7 +10,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/lab/must"
 )
 
-// SIP fault 2: o= has the address of c=, and keeps it on another gateway.
+// The o= line has the address of c=, and keeps it on another gateway.
 func TestOriginAddress(t *testing.T) {
 	r := newRig(t)
 	first := r.newEndpoint(400, Config{PublicAddr: netip.MustParseAddr("198.18.0.1")})
@@ -23,7 +23,7 @@ func TestOriginAddress(t *testing.T) {
 	}
 }
 
-// SIP fault 16: neither an offer nor an answer turns SRTP off, also after a failover.
+// Neither an offer nor an answer turns SRTP off, also after a failover.
 func TestEncryptionCannotBeDropped(t *testing.T) {
 	r, cfg := newRig(t), Config{SecureSignaling: true, KeepSRTP: true}
 	peer, leg := r.newEndpoint(400, cfg), r.newEndpoint(1000, cfg)
@@ -42,7 +42,7 @@ func TestEncryptionCannotBeDropped(t *testing.T) {
 	r.expectAudio(peer, leg)
 }
 
-// SIP fault 17: audio continues under a new key, whether the peer keeps its rollover counter or resets it.
+// Audio continues under a new key, whether the peer keeps its rollover counter or resets it.
 func TestNewKeyAfterSequenceWrap(t *testing.T) {
 	for _, counter := range []uint32{1, 0} {
 		r := newRig(t)
@@ -63,7 +63,7 @@ func TestNewKeyAfterSequenceWrap(t *testing.T) {
 	}
 }
 
-// SIP fault 18: a call can move from G.722 to a party that has only G.711.
+// A call can move from G.722 to a party that has only G.711.
 func TestOfferOfAllCodecs(t *testing.T) {
 	r := newRig(t)
 	leg, p := r.newEndpoint(1000, Config{}), r.newPhone("127.0.0.1")
@@ -79,7 +79,7 @@ func TestOfferOfAllCodecs(t *testing.T) {
 	}
 }
 
-// SIP fault 20: UNENCRYPTED_SRTCP leaves the audio encrypted.
+// UNENCRYPTED_SRTCP leaves the audio encrypted.
 func TestUnencryptedSRTCP(t *testing.T) {
 	c, _ := parseCrypto(strings.TrimPrefix(testCrypto, "a=crypto:") + " UNENCRYPTED_SRTCP")
 	s := must.Get(newSRTPSession(c.key, c.key, nil))(t)

@@ -9,7 +9,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/lab/must"
 )
 
-// SIP fault 9: without latching, a peer that sends from another port gets media at the one in its SDP.
+// Without latching, a peer that sends from another port gets media at the one in its SDP.
 func TestAsymmetricPeer(t *testing.T) {
 	r := newRig(t)
 	e, listening, sending := r.newEndpoint(440, Config{NoLatching: true}), r.newPhone("127.0.0.1"), r.newPhone("127.0.0.1")
@@ -22,7 +22,7 @@ func TestAsymmetricPeer(t *testing.T) {
 	}
 }
 
-// SIP fault 9: a stray packet neither takes a silent caller's audio nor locks the caller out.
+// A stray packet neither takes a silent caller's audio nor locks the caller out.
 func TestStrayPacketMovesNothing(t *testing.T) {
 	r := newRig(t)
 	e, translated, stray := r.newEndpoint(440, Config{}), r.newPhone("127.0.0.1"), r.newPhone("127.0.0.1")
@@ -39,7 +39,7 @@ func TestStrayPacketMovesNothing(t *testing.T) {
 	}
 }
 
-// SIP fault 20: audio goes on after the sequence number steps back.
+// Audio goes on after the sequence number steps back.
 func TestSequenceStepsBack(t *testing.T) {
 	for _, c := range []struct{ sequence, frames, maxQuiet int }{{40, 0, 0}, {1, 0, 0}, {63, 0, 0}, {40, 40, 2}} {
 		r := newRig(t)
@@ -76,7 +76,7 @@ func TestDelayedCopiesAreNoStepBack(t *testing.T) {
 	}
 }
 
-// SIP fault 20: packets respect a=maxptime.
+// Packets respect a=maxptime.
 func TestTenMillisecondPackets(t *testing.T) {
 	for c, payloadType := range map[codec.Codec]string{codec.PCMU: "0", codec.G722: "9", codec.Opus: "111"} {
 		r := newRig(t)

@@ -13,7 +13,7 @@ import (
 	db "github.com/sotto-edge/sotto/internal/store"
 )
 
-// SIP fault 7, SIP fault 9: the standard behavior applies to new trunks only.
+// The standard behavior applies to new trunks only.
 func TestStoredTrunkKeepsItsBehavior(t *testing.T) {
 	s := must.Get(Open(t.Context(), Config{Database: filepath.Join(t.TempDir(), "sip.db")}))(t)
 	defer s.Close()

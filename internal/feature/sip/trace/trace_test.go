@@ -38,7 +38,6 @@ func record(r *Recorder, data []byte, status int) {
 	}
 }
 
-// SIP fault 24.
 func TestSecretsAreMasked(t *testing.T) {
 	for _, tt := range []struct{ method, rest, want string }{
 		{"INVITE", "c: application/sdp\r\n\r\n" + offer, "a=crypto:1 AES_CM_128_HMAC_SHA1_80 [masked] UNENCRYPTED_SRTCP [masked]\n"},

@@ -18,7 +18,7 @@ func newOfficePeer(port uint16) Peer {
 	return Peer{Transport: TLS, Addr: netip.AddrPortFrom(office, port)}
 }
 
-// SIP fault 6: wrong passwords block one account at one source, and not its registered phone.
+// Wrong passwords block one account at one source, and not its registered phone.
 func TestBlockCoversOneAccountAtOneSource(t *testing.T) {
 	g := newTestGuard(Limits{})
 	stale, registered := newOfficePeer(1), newOfficePeer(2)
@@ -44,7 +44,7 @@ func TestBlockCoversOneAccountAtOneSource(t *testing.T) {
 	}
 }
 
-// SIP fault 6: naming a phone's port in Via does not make a request that phone's.
+// Naming a phone's port in Via does not make a request that phone's.
 func TestViaPortDoesNotIdentifyAPhone(t *testing.T) {
 	a := startAgent(t, Config{
 		Accounts: lookUpAlice(SHA256), Limits: Limits{PasswordFailures: 1},
@@ -83,7 +83,7 @@ func TestPasswordGuessesInADay(t *testing.T) {
 	}
 }
 
-// SIP fault 6: neither a neighbor nor other sources use up the limits of a registered phone.
+// Neither a neighbor nor other sources use up the limits of a registered phone.
 func TestRegisteredPhonesHaveTheirOwnLimits(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		g := newTestGuard(Limits{Connections: 4, ConnectionsPerSource: 2})

@@ -12,7 +12,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/lab/must"
 )
 
-// SIP fault 20: parameter names in any case, and MD5-sess as RFC 2617 §3.2.2 computes it.
+// Parameter names in any case, and MD5-sess as RFC 2617 §3.2.2 computes it.
 func TestChallengeVariants(t *testing.T) {
 	sum := func(parts ...string) string { return fmt.Sprintf("%x", md5.Sum([]byte(strings.Join(parts, ":")))) }
 	for _, challenge := range []string{
@@ -71,7 +71,6 @@ func TestReflectedChallengeIsNotAnswered(t *testing.T) {
 	}
 }
 
-// SIP fault 7.
 func TestResponseAddress(t *testing.T) {
 	source := netip.MustParseAddrPort("192.0.2.1:40000")
 	for via, want := range map[string][3]uint16{
@@ -96,7 +95,7 @@ func TestCallOverIPv6(t *testing.T) {
 	wantHeader(t, connectPeer(t, b.Agent, UDP).call(), "Contact", "<sip:"+b.Addr(UDP).String()+">")
 }
 
-// SIP fault 20: the responses of RFC 3891 §3.
+// The responses of RFC 3891 §3.
 func TestReplaces(t *testing.T) {
 	media, calls := newTestMedia("callee"), make(chan *Call, 1)
 	a := startAgent(t, Config{Handler: func(inv *Invite) {
