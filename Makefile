@@ -152,6 +152,7 @@ help:
 # ---- steps of check, test and acceptance ----
 
 lint: gofumpt analyze misspell
+	@$(GO) run ./internal/tests/archtest/sizereport
 
 gofumpt: $(GOFUMPT)
 	@bad=$$($(GO_FILES) | xargs -0 -r $(GOFUMPT) -l); \

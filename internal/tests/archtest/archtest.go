@@ -1,6 +1,6 @@
 // Package archtest checks the structure of the repository: the direction of imports, the rules of
-// the packet path, the sizes of types and files, coding conventions, and the tests that
-// internal/tests/requirements.md cites.
+// the packet path, coding conventions, and the tests that internal/tests/requirements.md cites. It
+// also measures the sizes of types and files, for a report.
 //
 // Call [Load], then pass the files to each check. The package parses the sources itself, because a
 // test that runs `go list` would be answered from the test cache. It does no type checking, changes

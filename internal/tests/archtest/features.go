@@ -94,18 +94,6 @@ func expand(part string) ([]string, error) {
 	return ids, nil
 }
 
-// MissionIDs returns the row ids of a page that keeps them in the first
-// column of its tables.
-func MissionIDs(page []byte) []string {
-	var ids []string
-	for _, line := range strings.Split(string(page), "\n") {
-		if m := rowLine.FindStringSubmatch(line); m != nil {
-			ids = append(ids, m[1])
-		}
-	}
-	return ids
-}
-
 // Features checks the features page at the given path of the tree: the rows
 // are those of its list, each once, and each named test exists, runs, and
 // names the row.

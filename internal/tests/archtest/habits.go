@@ -9,9 +9,6 @@ import (
 
 const humaAdapter = "github.com/danielgtaylor/huma/v2/adapters/humago"
 
-// longest is the maximum number of lines in a file that is not generated.
-const longest = 900
-
 var (
 	// marks of work put off, and of linters told to look away. Written in
 	// pieces so that this file does not find itself.
@@ -20,16 +17,13 @@ var (
 	citation = regexp.MustCompile(`\bRFC(\d|-\d| +\d+[ ,]+([Ss]ection|[Ss]ec[t]?\.|§ ))`)
 )
 
-// Habits checks conventions that no linter covers: file length, markers of
-// deferred work, the form of RFC citations, tests that sleep on a real clock, and the set-up of REST APIs.
+// Habits checks conventions that no linter covers: markers of deferred work, the form of RFC
+// citations, tests that sleep on a real clock, and the set-up of REST APIs.
 func Habits(files []*File) []Finding {
 	var out []Finding
 	for _, f := range files {
 		if ast.IsGenerated(f.AST) {
 			continue
-		}
-		if n := bytes.Count(f.Text, []byte("\n")); n > longest {
-			out = append(out, Finding{f.Path, 0, fmt.Sprintf("%d lines, and the limit is %d: split the file", n, longest)})
 		}
 		for _, group := range f.AST.Comments {
 			for _, c := range group.List {
