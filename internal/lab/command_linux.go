@@ -53,6 +53,7 @@ func RunCombined(t T, args ...string) (string, error) {
 // It ends the test if the command does not exit within must.Timeout.
 func RunCommand(t T, ns Namespace, cmd *exec.Cmd) (code int, stdout, stderr string) {
 	t.Helper()
+	skipIfShort(t)
 	var out, errs bytes.Buffer
 	cmd.Stdout, cmd.Stderr, cmd.WaitDelay = &out, &errs, exitTimeout
 	must.Succeed(t, startCommand(ns, cmd))
@@ -79,6 +80,7 @@ type Process struct {
 // process is stopped when the test ends. When it exits, what remains of its process group is killed.
 func StartProcess(t T, ns Namespace, cmd *exec.Cmd) *Process {
 	t.Helper()
+	skipIfShort(t)
 	log := must.Get(os.Create(filepath.Join(t.TempDir(), "log")))(t)
 	defer log.Close()
 	cmd.Stdout, cmd.Stderr = log, log

@@ -13,6 +13,7 @@
 //   - A cluster is formed with the commands that an operator uses.
 //   - Several labs can run at once, in one process or in several.
 //   - A lab's processes, namespaces and files are removed by Close, and also if the program crashes.
+//   - Under -short, a test is skipped before it builds or starts a program.
 //   - A test fails if a process prints a panic or a report of the race detector.
 //   - A test that fails logs the output of its processes. SOTTO_LAB_LOGS=1 logs it always.
 //

@@ -1,6 +1,7 @@
 package lab
 
 import (
+	"flag"
 	"fmt"
 	"net/netip"
 	"os"
@@ -21,12 +22,22 @@ type T interface {
 	Error(args ...any)
 	Logf(format string, args ...any)
 	Failed() bool
+	Skip(args ...any)
 	TempDir() string
+}
+
+// skipIfShort is suite.SkipIfShort, which this package cannot import.
+func skipIfShort(t T) {
+	t.Helper()
+	if short := flag.Lookup("test.short"); short != nil && short.Value.String() == "true" {
+		t.Skip("runs without -short")
+	}
 }
 
 // Start launches a lab and closes it when the test ends. Config.Binary defaults to [Binary].
 func Start(t T, cfg Config) *Lab {
 	t.Helper()
+	skipIfShort(t)
 	if cfg.Binary == "" {
 		cfg.Binary = Binary(t)
 	}
@@ -54,6 +65,7 @@ func LogIfFailed(t T, name, log string) {
 // variable, the first call builds it.
 func Binary(t T) string {
 	t.Helper()
+	skipIfShort(t)
 	if binary := os.Getenv("SOTTO_BIN"); binary != "" {
 		return binary
 	}

@@ -28,6 +28,7 @@ type Namespace struct {
 // New makes a namespace with a loopback device.
 func New(t testing.TB) *Namespace {
 	t.Helper()
+	suite.SkipIfShort(t)
 	machine, err := netns.NewMachine()
 	if errors.Is(err, unix.EPERM) {
 		suite.RequireKernel(t, "network namespaces", err)

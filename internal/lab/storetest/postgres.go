@@ -48,9 +48,10 @@ func Pair(t testing.TB) (primary, standby *Server) {
 	return primary, standby
 }
 
-// Need calls suite.Missing unless PostgreSQL is installed.
+// Need skips the test under -short, and otherwise calls suite.Missing unless PostgreSQL is installed.
 func Need(t testing.TB) {
 	t.Helper()
+	suite.SkipIfShort(t)
 	if err := pgserver.Installed(); err != nil {
 		suite.Missing(t, "PostgreSQL", "run scripts/deps.sh")
 	}

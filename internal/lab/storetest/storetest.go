@@ -5,8 +5,8 @@
 //	func TestMain(m *testing.M) { storetest.Main(m) }
 //
 // so that all of its tests share one PostgreSQL server. That server listens on a socket in its own
-// directory and stops when the tests end; no system service is used or changed. If PostgreSQL is
-// not installed, its tests are skipped under -short and fail otherwise.
+// directory and stops when the tests end; no system service is used or changed. Under -short,
+// only the tests on SQLite run.
 package storetest
 
 import (
