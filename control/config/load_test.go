@@ -197,8 +197,8 @@ port = 1
 
 // Every key is set through its variable to a value that differs from its default.
 func TestEveryKeyHasAVariable(t *testing.T) {
-	seen := map[string]bool{}
-	for e := range entries(Default()) {
+	seen, defaults := map[string]bool{}, slices.Collect(entries(Default()))
+	for _, e := range defaults {
 		name := variableName(e.key)
 		if seen[name] {
 			t.Errorf("%s names two keys", name)
@@ -212,11 +212,9 @@ func TestEveryKeyHasAVariable(t *testing.T) {
 		}
 		r := newReport("", nil, []string{name + "=" + text})
 		var changed []string
-		for got := range entries(r.Config) {
-			for was := range entries(Default()) {
-				if got.key == was.key && !reflect.DeepEqual(got.value.Interface(), was.value.Interface()) {
-					changed = append(changed, got.key)
-				}
+		for i, got := range slices.Collect(entries(r.Config)) {
+			if !reflect.DeepEqual(got.value.Interface(), defaults[i].value.Interface()) {
+				changed = append(changed, got.key)
 			}
 		}
 		want := []string{e.key}
