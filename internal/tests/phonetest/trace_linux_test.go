@@ -15,7 +15,7 @@ func readSIPTrace(t *testing.T, a *siptest.Appliance, args ...string) string {
 	return must.Get(a.Ctl(t.Context(), append([]string{"sip", "trace"}, args...)...))(t)
 }
 
-// The trace covers every gateway, and has nothing with which to hear or take over a call.
+// C13: the trace covers every gateway, and has nothing with which to hear or take over a call.
 func TestTrace(t *testing.T) {
 	const key = "c2VjcmV0IHNlY3JldCBzZWNyZXQgc2VjcmV0IDEy"
 	a := siptest.StartAppliance(t, "")

@@ -157,7 +157,7 @@ request_route {
 }
 `
 
-// Two SRV targets of equal weight, of which only one holds the registration.
+// C13: two SRV targets of equal weight, of which only one holds the registration.
 func TestCallsFollowTheRegistration(t *testing.T) {
 	suite.Require(t, suite.SIP)
 	var servers []*siptest.Carrier
