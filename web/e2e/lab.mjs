@@ -399,10 +399,10 @@ export async function chromium({ silent = false, devices = 0, more = [], executa
 }
 
 /** A Firefox, with a profile of its own if need be, as for an authority that it is to know, and more preferences. */
-export async function firefox({ profile, prefs = {} } = {}) {
+export async function firefox({ profile, prefs = {}, executable = process.env.SOTTO_FIREFOX ?? '/usr/bin/firefox-esr' } = {}) {
   const { default: puppeteer } = await import('puppeteer-core')
   const browser = await puppeteer.launch({
-    browser: 'firefox', executablePath: process.env.SOTTO_FIREFOX ?? '/usr/bin/firefox-esr', headless: true, acceptInsecureCerts: true, userDataDir: profile,
+    browser: 'firefox', executablePath: executable, headless: true, acceptInsecureCerts: true, userDataDir: profile,
     extraPrefsFirefox: {
       'media.cubeb.force_mock_context': true, // without a sound card an AudioContext never starts
       'dom.disable_beforeunload': true, // unlike Playwright, Puppeteer leaves the question before unloading a meeting open
@@ -417,10 +417,10 @@ export async function firefox({ profile, prefs = {} } = {}) {
     async person(name, url, { viewport = { width: 1280, height: 800 }, ...fake }) {
       const page = await browser.newPage()
       page.setDefaultNavigationTimeout(patience)
-      await page.setViewport(viewport)
+      if (viewport) await page.setViewport(viewport)
       await page.evaluateOnNewDocument(madeUp, { width: 960, height: 540, ...fake })
       await page.goto(url)
-      if (url.includes('/watch/')) await page.waitForFunction(() => 'sotto' in window) // the viewer loads lazily
+      if (url.includes('/watch/')) await until('the viewer loads', () => page.evaluate(() => 'sotto' in window))
       return Object.assign(new Person(name, page, () => page.close()), fake)
     },
     /** A page with the browser's own APIs. */

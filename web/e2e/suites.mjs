@@ -9,6 +9,7 @@ export const suites = {
     'workday.test.mjs',
     'cluster.test.mjs',
     'e2ee.test.mjs',
+    'oldbrowsers.test.mjs',
     'e2ee-go.test.mjs',
     'hostile.test.mjs',
     'keyholders.test.mjs',

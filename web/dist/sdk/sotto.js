@@ -712,6 +712,10 @@ var Le = 5e3, Re = class {
 		let t = e === "microphone" && this.store.get().own.microphone.on && performance.now() - this.microphoneReplacedAt > Le;
 		t && (this.microphoneReplacedAt = performance.now()), await this.set(e, t);
 	}
+	stopUnencryptable(e) {
+		let t = e === "screen-audio" ? "screen" : e;
+		this.store.get().own[t].on && (this.set(t, !1), this.own(t, { problem: "encryption" }), this.failed(t, "encryption"));
+	}
 	mutedByOther(e) {
 		for (let t of [
 			"microphone",
@@ -1579,6 +1583,10 @@ function cn(e, t) {
 			...e,
 			soundBlocked: t.blocked
 		};
+		case "droppedSlots": return t.mids.join() === (e.droppedSlots ?? []).join() ? e : {
+			...e,
+			droppedSlots: t.mids
+		};
 		case "interruptedStream": return e.interruptedStream === t.destination ? e : {
 			...e,
 			interruptedStream: t.destination
@@ -1694,6 +1702,7 @@ function fn(e, t) {
 		role: t.role,
 		people: Kt(t.roster),
 		slots: [],
+		droppedSlots: [],
 		speaker: "",
 		spoke: "",
 		quality: {},
@@ -4575,7 +4584,7 @@ var Fo = 5e3, Io = 6e4, Lo = 6e4, Ro = 1e3, zo = 15e3, Bo = 3e4, Vo = 3e3, Ho = 
 			return a && !this.undecryptable.some((t) => ts(t, e.owner)) && this.undecryptable.push(e.owner), [
 				["tampered", e.report.forged > 0 && r("forged") >= Xo],
 				["replayed", e.report.replayed > 0 && r("replayed") >= Zo],
-				["swapped", i(Qo, (t) => ns(t) && t.report.origin?.participant === e.report.origin?.participant)],
+				["swapped", i(Qo, (t) => rs(t) && t.report.origin?.participant === e.report.origin?.participant)],
 				["undecryptable", a]
 			].filter(([, e]) => e).map(([e]) => ({
 				kind: e,
@@ -4583,28 +4592,32 @@ var Fo = 5e3, Io = 6e4, Lo = 6e4, Ro = 1e3, zo = 15e3, Bo = 3e4, Vo = 3e3, Ho = 
 			}));
 		});
 	}
+	listDroppedSlots() {
+		let [e = [], ...t] = this.history.slice(-2).map((e) => e.filter(ns).map((e) => e.report.mid));
+		return e.filter((e) => t.length > 0 && t.every((t) => t.includes(e)));
+	}
 	takeRecovered() {
 		let e = this.undecryptable;
 		return this.undecryptable = e.filter((e) => !this.history.at(-1)?.some((t) => ts(t.owner, e) && t.report.decrypted > 0)), e.map((e) => e.participant).filter((e) => !this.undecryptable.some((t) => t.participant === e));
 	}
-}, ts = (e, t) => e.participant === t.participant && e.source === t.source;
-function ns({ report: { origin: e }, owner: t }) {
+}, ts = (e, t) => e.participant === t.participant && e.source === t.source, ns = ({ report: e }) => e.undecryptable + e.forged > 0 && e.decrypted + e.plaintext === 0;
+function rs({ report: { origin: e }, owner: t }) {
 	return e !== null && !ts(e, t);
 }
 // src/lib/account/device.ts
-var { subtle: rs } = crypto;
-async function is() {
+var { subtle: is } = crypto;
+async function as() {
 	try {
-		return await as(await rs.generateKey("Ed25519", !1, ["sign", "verify"]));
+		return await os(await is.generateKey("Ed25519", !1, ["sign", "verify"]));
 	} catch {
-		return as(await rs.generateKey({
+		return os(await is.generateKey({
 			name: "ECDSA",
 			namedCurve: "P-256"
 		}, !1, ["sign", "verify"]));
 	}
 }
-async function as({ privateKey: e, publicKey: t }) {
-	let { x: n = "", y: r = "" } = await rs.exportKey("jwk", t);
+async function os({ privateKey: e, publicKey: t }) {
+	let { x: n = "", y: r = "" } = await is.exportKey("jwk", t);
 	return {
 		key: e,
 		jwk: r ? {
@@ -4619,18 +4632,18 @@ async function as({ privateKey: e, publicKey: t }) {
 		}
 	};
 }
-async function os({ key: e }, t) {
-	return new Uint8Array(await rs.sign(e.algorithm.name === "ECDSA" ? {
+async function ss({ key: e }, t) {
+	return new Uint8Array(await is.sign(e.algorithm.name === "ECDSA" ? {
 		name: "ECDSA",
 		hash: "SHA-256"
 	} : "Ed25519", e, t));
 }
-function ss(e, t) {
-	return os(e, h(m("sotto kms 1 client"), g(0, 1), t));
+function cs(e, t) {
+	return ss(e, h(m("sotto kms 1 client"), g(0, 1), t));
 }
-async function cs(e, { method: t, url: n, token: r, nonce: i }, a = Date.now()) {
+async function ls(e, { method: t, url: n, token: r, nonce: i }, a = Date.now()) {
 	let o = {
-		jti: ls(),
+		jti: us(),
 		htm: t,
 		htu: n.replace(/[?#].*$/, ""),
 		iat: Math.floor(a / 1e3)
@@ -4641,56 +4654,56 @@ async function cs(e, { method: t, url: n, token: r, nonce: i }, a = Date.now()) 
 		alg: e.jwk.kty === "EC" ? "ES256" : "EdDSA",
 		jwk: e.jwk
 	}, o].map((e) => y(m(JSON.stringify(e)))).join(".");
-	return `${s}.${y(await os(e, m(s)))}`;
+	return `${s}.${y(await ss(e, m(s)))}`;
 }
-function ls() {
+function us() {
 	return y(crypto.getRandomValues(/* @__PURE__ */ new Uint8Array(18)));
 }
-async function us(e) {
+async function ds(e) {
 	let t = /-----BEGIN PRIVATE KEY-----([\s\w+/=]+)-----END/.exec(e)?.[1];
 	if (!t) throw TypeError("the key must be in PKCS #8 and PEM");
-	let n = Uint8Array.from(atob(t), (e) => e.charCodeAt(0)), r = await rs.importKey("pkcs8", n, "Ed25519", !0, ["sign"]).catch(() => rs.importKey("pkcs8", n, {
+	let n = Uint8Array.from(atob(t), (e) => e.charCodeAt(0)), r = await is.importKey("pkcs8", n, "Ed25519", !0, ["sign"]).catch(() => is.importKey("pkcs8", n, {
 		name: "ECDSA",
 		namedCurve: "P-256"
 	}, !0, ["sign"]));
-	return as({
-		privateKey: await rs.importKey("pkcs8", n, r.algorithm, !1, ["sign"]),
+	return os({
+		privateKey: await is.importKey("pkcs8", n, r.algorithm, !1, ["sign"]),
 		publicKey: r
 	});
 }
 // src/lib/account/attestation.ts
-var { subtle: ds } = crypto, fs = ({ room: e, participant: t, signatureKey: n }) => h(m("sotto e2ee 1 leaf"), g(0, 1), _(m(e)), _(m(t)), _(n));
-async function ps(e, t, n) {
+var { subtle: fs } = crypto, ps = ({ room: e, participant: t, signatureKey: n }) => h(m("sotto e2ee 1 leaf"), g(0, 1), _(m(e)), _(m(t)), _(n));
+async function ms(e, t, n) {
 	return {
 		attestation: t,
 		key: e.jwk,
-		signature: y(await os(e, fs(n)))
+		signature: y(await ss(e, ps(n)))
 	};
 }
-async function ms(e, t, n) {
+async function hs(e, t, n) {
 	try {
-		let { attestation: r, key: i, signature: a } = e, o = await hs(r, n), s = gs(i);
+		let { attestation: r, key: i, signature: a } = e, o = await gs(r, n), s = _s(i);
 		if (!o || o.jkt !== y(await ee(m(JSON.stringify(s))))) return null;
 		let c = s.kty === "EC" ? {
 			name: "ECDSA",
 			namedCurve: "P-256",
 			hash: "SHA-256"
-		} : { name: "Ed25519" }, l = await ds.importKey("jwk", s, c, !1, ["verify"]);
-		return await ds.verify(c, l, b(a), fs(t)) ? o : null;
+		} : { name: "Ed25519" }, l = await fs.importKey("jwk", s, c, !1, ["verify"]);
+		return await fs.verify(c, l, b(a), ps(t)) ? o : null;
 	} catch {
 		return null;
 	}
 }
-async function hs(e, t) {
+async function gs(e, t) {
 	let [n, r = "", i = "", ...a] = e.split(".");
 	if (n !== "sa1" || a.length > 0) return null;
 	for (let e of t) {
-		let t = await ds.importKey("raw", e, "Ed25519", !1, ["verify"]);
-		if (await ds.verify("Ed25519", t, b(i), m(`${n}.${r}`))) return JSON.parse(new TextDecoder().decode(b(r)));
+		let t = await fs.importKey("raw", e, "Ed25519", !1, ["verify"]);
+		if (await fs.verify("Ed25519", t, b(i), m(`${n}.${r}`))) return JSON.parse(new TextDecoder().decode(b(r)));
 	}
 	return null;
 }
-function gs(e) {
+function _s(e) {
 	return e.kty === "EC" ? {
 		crv: "P-256",
 		kty: "EC",
@@ -4703,7 +4716,7 @@ function gs(e) {
 	};
 }
 // src/lib/e2ee/identities.ts
-var _s = 6e4, vs = 2e3, ys = 6e4, bs = 864e5, xs = class {
+var vs = 6e4, ys = 2e3, bs = 6e4, xs = 864e5, Ss = class {
 	service = null;
 	provider;
 	room;
@@ -4714,7 +4727,7 @@ var _s = 6e4, vs = 2e3, ys = 6e4, bs = 864e5, xs = class {
 	pending = /* @__PURE__ */ new Set();
 	issuer = null;
 	running = !1;
-	retryMs = vs;
+	retryMs = ys;
 	retryTimer;
 	constructor(e, t, n) {
 		this.provider = e, this.room = t, this.changed = n;
@@ -4760,7 +4773,7 @@ var _s = 6e4, vs = 2e3, ys = 6e4, bs = 864e5, xs = class {
 		clearTimeout(this.retryTimer), this.pending.clear();
 	}
 	noteJoins(e, t) {
-		let n = Date.now() - (this.sources.has(e) ? 0 : bs);
+		let n = Date.now() - (this.sources.has(e) ? 0 : xs);
 		this.sources.add(e);
 		for (let e of t) this.joinTimes.has(e) || this.joinTimes.set(e, n);
 	}
@@ -4769,7 +4782,7 @@ var _s = 6e4, vs = 2e3, ys = 6e4, bs = 864e5, xs = class {
 			this.running = !0;
 			try {
 				for (let e of this.pending) e.result = await this.verify(e), this.pending.delete(e);
-				this.retryMs = vs;
+				this.retryMs = ys;
 			} catch (e) {
 				let { code: t } = a(e);
 				w("identity service unavailable", t), this.service = t === "identity_changed" || t === "untrusted" ? "mismatch" : "unreachable", this.markPendingUnverified(), this.pending.size > 0 && this.scheduleRetry();
@@ -4780,14 +4793,14 @@ var _s = 6e4, vs = 2e3, ys = 6e4, bs = 864e5, xs = class {
 	scheduleRetry() {
 		this.retryTimer = setTimeout(() => {
 			this.retryTimer = void 0, this.run();
-		}, this.retryMs), this.retryMs = Math.min(2 * this.retryMs, ys);
+		}, this.retryMs), this.retryMs = Math.min(2 * this.retryMs, bs);
 	}
 	markPendingUnverified() {
 		for (let e of this.pending) e.result = { state: "unverified" };
 	}
 	async verify({ leaf: e, proof: t, seenAt: n }) {
-		let r = await this.issuerSince(n - _s), i = await ms(t, e, r.keys);
-		i ||= (r = await this.issuerSince(n), await ms(t, e, r.keys));
+		let r = await this.issuerSince(n - vs), i = await hs(t, e, r.keys);
+		i ||= (r = await this.issuerSince(n), await hs(t, e, r.keys));
 		let a = (this.joinTimes.get(e.participant) ?? n) + r.clockOffsetMs;
 		return !i || !(a < i.exp * 1e3) ? { state: "unverified" } : {
 			state: "verified",
@@ -4806,7 +4819,7 @@ var _s = 6e4, vs = 2e3, ys = 6e4, bs = 864e5, xs = class {
 		}
 		return this.issuer;
 	}
-}, Ss = class {
+}, Cs = class {
 	epochs = [];
 	beforeOff = /* @__PURE__ */ new Set();
 	enter(e, t) {
@@ -4815,8 +4828,8 @@ var _s = 6e4, vs = 2e3, ys = 6e4, bs = 864e5, xs = class {
 			number: e,
 			members: r
 		}), {
-			added: Cs(r, n),
-			removed: Cs(n, r)
+			added: ws(r, n),
+			removed: ws(n, r)
 		};
 	}
 	invite(e) {
@@ -4836,8 +4849,8 @@ var _s = 6e4, vs = 2e3, ys = 6e4, bs = 864e5, xs = class {
 		let t = this.list();
 		return e && t.every(({ participant: e }) => this.beforeOff.has(e)) ? [] : (this.beforeOff = new Set(e ? [] : t.map(({ participant: e }) => e)), t);
 	}
-}, Cs = (e, t) => [...e.values()].filter((e) => !t.has(e.participant));
-function ws(e, t, n = !1) {
+}, ws = (e, t) => [...e.values()].filter((e) => !t.has(e.participant));
+function Ts(e, t, n = !1) {
 	let r = t.connector && !Lt(t) && {
 		connector: !0,
 		connectorKind: t.connector.kind
@@ -4851,23 +4864,23 @@ function ws(e, t, n = !1) {
 	};
 }
 // src/lib/e2ee/viewersecret.ts
-var Ts = 32, Es = m("sottovl2"), Ds = 32, Os = 16, ks = 12, As = 16384, js = (e) => /^vl_[\w-]{43}$/.test(e), Ms = (e) => crypto.subtle.importKey("raw", e, "AES-GCM", !1, ["encrypt", "decrypt"]).finally(() => e.fill(0));
-async function Ns(e, t, n) {
-	let r = crypto.getRandomValues(new Uint8Array(ks));
+var Es = 32, Ds = m("sottovl2"), Os = 32, ks = 16, As = 12, js = 16384, Ms = (e) => /^vl_[\w-]{43}$/.test(e), Ns = (e) => crypto.subtle.importKey("raw", e, "AES-GCM", !1, ["encrypt", "decrypt"]).finally(() => e.fill(0));
+async function Ps(e, t, n) {
+	let r = crypto.getRandomValues(new Uint8Array(As));
 	return h(r, new Uint8Array(await crypto.subtle.encrypt({
 		name: "AES-GCM",
 		iv: r,
 		additionalData: t
 	}, e, n)));
 }
-async function Ps(e, t, n) {
+async function Fs(e, t, n) {
 	return new Uint8Array(await crypto.subtle.decrypt({
 		name: "AES-GCM",
-		iv: n.slice(0, ks),
+		iv: n.slice(0, As),
 		additionalData: t
-	}, e, n.slice(ks)));
+	}, e, n.slice(As)));
 }
-var Fs = class e {
+var Is = class e {
 	token;
 	id;
 	room;
@@ -4877,14 +4890,14 @@ var Fs = class e {
 	}
 	static async parse(t, n) {
 		let r = b(n);
-		return r.length === 48 ? e.import("", r) : (await Is.parse(t, n)).access;
+		return r.length === 48 ? e.import("", r) : (await Ls.parse(t, n)).access;
 	}
 	static async import(t, n) {
-		let r = `vl1.${y(n.slice(0, Ds))}`, i = `vl_${y(new Uint8Array(await crypto.subtle.digest("SHA-256", m(r))))}`;
-		return new e(t, r, i, await Ms(n.slice(Ds)));
+		let r = `vl1.${y(n.slice(0, Os))}`, i = `vl_${y(new Uint8Array(await crypto.subtle.digest("SHA-256", m(r))))}`;
+		return new e(t, r, i, await Ns(n.slice(Os)));
 	}
 	async wrap({ epoch: e, baseKey: t, senders: n }) {
-		let r = As, i = h(t, ...[...n].sort(([e], [t]) => e - t).flatMap(([e, t]) => {
+		let r = js, i = h(t, ...[...n].sort(([e], [t]) => e - t).flatMap(([e, t]) => {
 			r -= m(t).length;
 			let n = m(r < 0 ? "" : t);
 			return [
@@ -4894,11 +4907,11 @@ var Fs = class e {
 			];
 		}));
 		t.fill(0);
-		let a = await Ns(this.wrappingKey, this.bindEpoch(e), i);
+		let a = await Ps(this.wrappingKey, this.bindEpoch(e), i);
 		return i.fill(0), y(h(g(e, 4), a));
 	}
 	async unwrap(e) {
-		let t = Ls(e), n = await Ps(this.wrappingKey, this.bindEpoch(t), b(e).slice(4)), r = new C(n), i = r.take(Os), a = /* @__PURE__ */ new Map();
+		let t = Rs(e), n = await Fs(this.wrappingKey, this.bindEpoch(t), b(e).slice(4)), r = new C(n), i = r.take(ks), a = /* @__PURE__ */ new Map();
 		for (; r.left > 0;) a.set(r.integer(2), ht(new TextDecoder().decode(r.bytes16())));
 		return n.fill(0), {
 			epoch: t,
@@ -4909,7 +4922,7 @@ var Fs = class e {
 	bindEpoch(e) {
 		return h(g(e, 4), m(this.id), m(this.room));
 	}
-}, Is = class e {
+}, Ls = class e {
 	text;
 	access;
 	keyV2;
@@ -4920,38 +4933,38 @@ var Fs = class e {
 		return this.access.id;
 	}
 	static generate(t, n = 2) {
-		let r = crypto.getRandomValues(new Uint8Array(Ts));
-		return n === 2 && r.set(Es), e.parse(t, y(r));
+		let r = crypto.getRandomValues(new Uint8Array(Es));
+		return n === 2 && r.set(Ds), e.parse(t, y(r));
 	}
 	static async parse(t, n) {
 		let r = b(n);
-		if (r.length !== Ts || y(r) !== n) throw Error("e2ee: the secret of the viewer link is incomplete");
+		if (r.length !== Es || y(r) !== n) throw Error("e2ee: the secret of the viewer link is incomplete");
 		let i = await crypto.subtle.importKey("raw", r, "HKDF", !1, ["deriveBits"]), a = async (e, n) => new Uint8Array(await crypto.subtle.deriveBits({
 			name: "HKDF",
 			hash: "SHA-256",
 			salt: m(t),
 			info: m(e)
-		}, i, 8 * n)), o = Es.every((e, t) => r[t] === e), s = h(await a("sotto viewer link 1 token", Ds), await a(o ? "sotto viewer link 2 key" : "sotto viewer link 1 key", Os));
-		return new e(n, await Fs.import(o ? "" : t, s), o ? y(s) : "");
+		}, i, 8 * n)), o = Ds.every((e, t) => r[t] === e), s = h(await a("sotto viewer link 1 token", Os), await a(o ? "sotto viewer link 2 key" : "sotto viewer link 1 key", ks));
+		return new e(n, await Is.import(o ? "" : t, s), o ? y(s) : "");
 	}
 	static async open(t, n, r) {
-		return e.parse(t, y(await Ps(await Ms(n), /* @__PURE__ */ new Uint8Array(), b(r))));
+		return e.parse(t, y(await Fs(await Ns(n), /* @__PURE__ */ new Uint8Array(), b(r))));
 	}
 	async seal(e) {
-		return y(await Ns(await Ms(e), /* @__PURE__ */ new Uint8Array(), b(this.text)));
+		return y(await Ps(await Ns(e), /* @__PURE__ */ new Uint8Array(), b(this.text)));
 	}
 	formatPath(e) {
 		let t = `r_${e.replaceAll("-", "").slice(0, 16)}`;
 		return this.keyV2 ? `/watch/${t}#key=${this.keyV2}` : `/watch/${e}#key=${this.text}`;
 	}
-}, Ls = (e) => new C(b(e)).integer(4), Rs = ({ participant: e, connector: t }) => t?.kind === "viewers" || js(e), zs = (e) => vt(e, "viewers") || ["recorder", "viewers"].includes(yt(e).connector?.kind ?? "");
-async function Bs(e, t, n, r, i) {
+}, Rs = (e) => new C(b(e)).integer(4), zs = ({ participant: e, connector: t }) => t?.kind === "viewers" || Ms(e), Bs = (e) => vt(e, "viewers") || ["recorder", "viewers"].includes(yt(e).connector?.kind ?? "");
+async function Vs(e, t, n, r, i) {
 	if (!i || n.link !== i) return { active: !1 };
 	let a = t.leaves.map((e) => ({
 		...e,
 		member: yt(e)
 	})), o = a.filter(({ index: e, member: r }) => e === t.ownLeaf || n.keep.includes(r.participant));
-	if (!o.every(zs)) return { active: !1 };
+	if (!o.every(Bs)) return { active: !1 };
 	let s = a.find(({ member: e }) => e.participant === i && o.some((t) => t.member.participant === e.connector?.admittedBy));
 	if (s) return {
 		active: !0,
@@ -4971,18 +4984,18 @@ async function Bs(e, t, n, r, i) {
 		}
 	};
 }
-function Vs(e) {
-	let t = e.filter(Rs);
-	return t.length <= 1 && t.every(({ participant: t, connector: n }) => js(t) && n?.kind === "viewers" && e.some((e) => e.participant === n.admittedBy && !e.connector));
+function Hs(e) {
+	let t = e.filter(zs);
+	return t.length <= 1 && t.every(({ participant: t, connector: n }) => Ms(t) && n?.kind === "viewers" && e.some((e) => e.participant === n.admittedBy && !e.connector));
 }
 // src/lib/e2ee/membership.ts
-var Hs = 4096, P = class extends Error {
+var Us = 4096, P = class extends Error {
 	kind;
 	member;
 	constructor(e, t, n = "") {
 		super(t), this.member = n, this.kind = e;
 	}
-}, Us = class {
+}, Ws = class {
 	mls;
 	room;
 	self;
@@ -5011,9 +5024,9 @@ var Hs = 4096, P = class extends Error {
 			epochOffset: e.epoch - 1
 		})) : this.entered?.mls;
 		if (!n || !e.create && e.epoch !== this.lastEpoch + 1) throw new P("handshake", "the task does not fit the group");
-		let r = Gs(n), i = await Bs(this.mls, n, e, this.self.participant, t);
+		let r = Ks(n), i = await Vs(this.mls, n, e, this.self.participant, t);
 		i.added && this.sponsored.set(t, i.added.member.connector?.key ?? "");
-		let a = new Set(e.keep), o = (e, t) => Rs(t) ? e === i.keptLeaf : e === n.ownLeaf || a.has(t.participant), s = [...r].filter(([e, t]) => !o(e, t)).map(([e]) => e), c = new Set([...r].filter(([e]) => !s.includes(e)).map(([, e]) => e.participant)), l = (e) => n.commit(s, [...i.added ? [i.added.keyPackage] : [], ...e.map((e) => b(e.keyPackage))]), u = [];
+		let a = new Set(e.keep), o = (e, t) => zs(t) ? e === i.keptLeaf : e === n.ownLeaf || a.has(t.participant), s = [...r].filter(([e, t]) => !o(e, t)).map(([e]) => e), c = new Set([...r].filter(([e]) => !s.includes(e)).map(([, e]) => e.participant)), l = (e) => n.commit(s, [...i.added ? [i.added.keyPackage] : [], ...e.map((e) => b(e.keyPackage))]), u = [];
 		for (let t of e.add) !c.has(t.participant) && await this.isAcceptable(t, i.active) && (u.push(t), c.add(t.participant));
 		let d = await l(u).catch(async () => {
 			let e = u;
@@ -5052,14 +5065,14 @@ var Hs = 4096, P = class extends Error {
 	async isAcceptable({ participant: e, keyPackage: t }, n) {
 		try {
 			let r = await this.mls.inspect(b(t)), i = yt(r);
-			return Rs(i) || n && !zs(r) || (this.isImpostor(r) && this.hooks.refusedImpostor(i), i.participant !== e || this.isImpostor(r) || !await this.hooks.mayAdd(i, r)) ? !1 : (i.connector && this.sponsored.set(e, i.connector.key), !0);
+			return zs(i) || n && !Bs(r) || (this.isImpostor(r) && this.hooks.refusedImpostor(i), i.participant !== e || this.isImpostor(r) || !await this.hooks.mayAdd(i, r)) ? !1 : (i.connector && this.sponsored.set(e, i.connector.key), !0);
 		} catch {
 			return !1;
 		}
 	}
 	isImpostor({ credential: e, signatureKey: t }) {
 		let { participant: n } = _t(e), r = this.signatureKeys.get(n);
-		return r !== void 0 && !js(n) && !v(r, t);
+		return r !== void 0 && !Ms(n) && !v(r, t);
 	}
 	enter(e, t) {
 		try {
@@ -5077,15 +5090,15 @@ var Hs = 4096, P = class extends Error {
 		let o = {
 			number: e,
 			mls: t,
-			members: Gs(t)
+			members: Ks(t)
 		};
-		if (Ws(this.entered, o, r), !Vs([...o.members.values()])) throw new P("connector", "the leaf of a viewer link is invalid");
+		if (Gs(this.entered, o, r), !Hs([...o.members.values()])) throw new P("connector", "the leaf of a viewer link is invalid");
 		for (let { participant: e, connector: t } of o.members.values()) if (t?.admittedBy === this.self.participant && this.sponsored.get(e) !== t.key) throw new P("connector", "a connector names this client, which did not add it");
 		for (let e of t.leaves) this.signatureKeys.set(_t(e.credential).participant, e.signatureKey);
 		return this.leave(), this.entered = o, this.lastEpoch = e, o;
 	}
 };
-function Ws(e, { mls: t, members: n }, r) {
+function Gs(e, { mls: t, members: n }, r) {
 	let i = t.committer === null ? void 0 : n.get(t.committer);
 	for (let [t, { participant: a, connector: o }] of n) {
 		if (!o) continue;
@@ -5094,21 +5107,21 @@ function Ws(e, { mls: t, members: n }, r) {
 		if (i && (i.connector || s && i.participant !== o.admittedBy)) throw new P("connector", "a connector commits, or was added by another member than its host");
 	}
 }
-function Gs({ leaves: e }) {
+function Ks({ leaves: e }) {
 	let t = new Map(e.map((e) => [e.index, yt(e)]));
 	if (new Set([...t.values()].map((e) => e.participant)).size < t.size) throw new P("hidden", "two leaves name one participant");
-	if (e.some((e) => e.index >= Hs)) throw new P("handshake", "the group is too large");
+	if (e.some((e) => e.index >= Us)) throw new P("handshake", "the group is too large");
 	return t;
 }
 // src/lib/wire.ts
-var Ks = "sotto.v1", qs = {
+var qs = "sotto.v1", Js = {
 	frameBytes: 65536,
 	chatBytes: 2048,
 	nameChars: 64,
 	publications: 8,
 	tracksPerRequest: 64,
 	viewPixels: 16384
-}, Js = {
+}, Ys = {
 	normal: 1e3,
 	goingAway: 1001,
 	violation: 1008,
@@ -5118,7 +5131,7 @@ var Ks = "sotto.v1", qs = {
 	removed: 4003,
 	expired: 4004,
 	moved: 4005
-}, Ys = 4096, Xs = class {
+}, Xs = 4096, Zs = class {
 	keys;
 	hooks;
 	nonces = /* @__PURE__ */ new Map();
@@ -5188,7 +5201,7 @@ var Ks = "sotto.v1", qs = {
 	async seal(e, t, n) {
 		let r = await this.hooks.sendEpoch();
 		if (r === null) return { text: t };
-		if (m(t).length > qs.chatBytes) throw new i("too_large");
+		if (m(t).length > Js.chatBytes) throw new i("too_large");
 		if (mt(t) !== t || t.trim() === "") throw new i("bad_request", "the text is empty or has control characters");
 		return {
 			text: "",
@@ -5208,12 +5221,12 @@ var Ks = "sotto.v1", qs = {
 		}), null) : this.nonces.has(a.nonce) && this.nonces.get(a.nonce) !== n ? (this.hooks.alarm({
 			kind: "replayed",
 			name: r
-		}), null) : (this.nonces.set(a.nonce, n ?? ""), this.nonces.size > Ys && this.nonces.delete(this.nonces.keys().next().value ?? ""), {
+		}), null) : (this.nonces.set(a.nonce, n ?? ""), this.nonces.size > Xs && this.nonces.delete(this.nonces.keys().next().value ?? ""), {
 			...a.fields,
-			text: mt(o.slice(0, qs.chatBytes))
+			text: mt(o.slice(0, Js.chatBytes))
 		});
 	}
-}, Zs = 15e3, Qs = 2e3, $s = .25, ec = ({ connector: e }) => e?.kind !== "viewers", tc = class {
+}, Qs = 15e3, $s = 2e3, ec = .25, tc = ({ connector: e }) => e?.kind !== "viewers", nc = class {
 	listed = /* @__PURE__ */ new Set();
 	accounts = /* @__PURE__ */ new Map();
 	services = /* @__PURE__ */ new Set();
@@ -5248,28 +5261,28 @@ var Ks = "sotto.v1", qs = {
 	}
 	locate(e, t) {
 		let { participant: n, connector: r } = e;
-		if (!ec(e)) return "here";
+		if (!tc(e)) return "here";
 		if (!r && this.services.has(n)) return "unlisted";
 		if (this.listed.has(n)) return "here";
 		this.chargeGrace(t), this.accounts.has(n) || this.accounts.set(n, {
 			departed: !1,
-			graceUsedMs: t - this.breakoutsSeenAt <= Zs ? 0 : Infinity
+			graceUsedMs: t - this.breakoutsSeenAt <= Qs ? 0 : Infinity
 		});
 		let { departed: i, graceUsedMs: a } = this.accounts.get(n);
-		return a > Zs ? "unlisted" : i ? "leaving" : "elsewhere";
+		return a > Qs ? "unlisted" : i ? "leaving" : "elsewhere";
 	}
 	isExcused({ participant: e, connector: t }) {
 		let n = this.accounts.get(e);
-		return !n?.departed || !t && this.services.has(e) ? !1 : n.graceUsedMs - (n.stalledMs ?? 0) <= Zs;
+		return !n?.departed || !t && this.services.has(e) ? !1 : n.graceUsedMs - (n.stalledMs ?? 0) <= Qs;
 	}
 	chargeGrace(e) {
 		let t = e - this.chargedAt;
 		if (this.breakoutsOpen && (this.breakoutsSeenAt = e), !(t <= 0)) {
 			this.chargedAt = e;
-			for (let [e, n] of this.accounts) this.listed.has(e) ? n.graceUsedMs = Math.max(0, Math.min(n.graceUsedMs, Zs) - t) : this.sendsNoCiphertext || !n.departed && this.breakoutsOpen || (n.graceUsedMs += t, n.stalledMs = (n.stalledMs ?? 0) + t - Math.min(t, Qs) * (this.isBusy ? $s : 1));
+			for (let [e, n] of this.accounts) this.listed.has(e) ? n.graceUsedMs = Math.max(0, Math.min(n.graceUsedMs, Qs) - t) : this.sendsNoCiphertext || !n.departed && this.breakoutsOpen || (n.graceUsedMs += t, n.stalledMs = (n.stalledMs ?? 0) + t - Math.min(t, $s) * (this.isBusy ? ec : 1));
 		}
 	}
-}, nc = class {
+}, rc = class {
 	messages;
 	send;
 	state;
@@ -5335,7 +5348,7 @@ var Ks = "sotto.v1", qs = {
 			lines: r.filter((e) => e !== null)
 		};
 	}
-}, rc = 5e3, ic = 1e3, ac = class {
+}, ic = 5e3, ac = 1e3, oc = class {
 	frames;
 	consent;
 	changed;
@@ -5360,7 +5373,7 @@ var Ks = "sotto.v1", qs = {
 	async follow({ phase: e, epoch: t, fallback: n }) {
 		if (this.closed) return;
 		let r = n.length > 0;
-		r && (clearTimeout(this.drainTimer), this.drainTimer = void 0, this.acceptsPlaintext = !0, this.consent.requirePlaintext(n.map((e) => e.kind)), await this.frames.acceptPlaintext(!0)), this.sendsPlaintext && (this.sendEpoch = Math.max(this.sendEpoch, t)), e === "execute" && (this.sendsPlaintext = r, this.sendEpoch = Math.max(this.sendEpoch, t), !r && this.acceptsPlaintext && (this.drainTimer ??= setTimeout(() => void this.endPlaintext().then(this.changed), ic))), !r && !this.sendsPlaintext && this.consent.requirePlaintext(null), await this.applySendMode();
+		r && (clearTimeout(this.drainTimer), this.drainTimer = void 0, this.acceptsPlaintext = !0, this.consent.requirePlaintext(n.map((e) => e.kind)), await this.frames.acceptPlaintext(!0)), this.sendsPlaintext && (this.sendEpoch = Math.max(this.sendEpoch, t)), e === "execute" && (this.sendsPlaintext = r, this.sendEpoch = Math.max(this.sendEpoch, t), !r && this.acceptsPlaintext && (this.drainTimer ??= setTimeout(() => void this.endPlaintext().then(this.changed), ac))), !r && !this.sendsPlaintext && this.consent.requirePlaintext(null), await this.applySendMode();
 	}
 	async endPlaintext() {
 		clearTimeout(this.drainTimer), this.drainTimer = void 0, this.acceptsPlaintext = this.sendsPlaintext = !1, this.consent.requirePlaintext(null), await Promise.all([this.frames.acceptPlaintext(!1), this.applySendMode()]);
@@ -5369,7 +5382,7 @@ var Ks = "sotto.v1", qs = {
 		(e !== this.lastEpoch + 1 || this.firstEpoch === Infinity) && (this.firstEpoch = e), this.lastEpoch = e;
 		let t = setTimeout(() => {
 			this.switchTimers.delete(t), this.sendEpoch >= e || (this.sendEpoch = e, this.mode === "encrypted" && this.consent.requirePlaintext(null), this.applySendMode().then(this.changed));
-		}, rc);
+		}, ic);
 		return this.switchTimers.add(t), this.applySendMode();
 	}
 	pause(e) {
@@ -5388,7 +5401,7 @@ var Ks = "sotto.v1", qs = {
 	get sendMode() {
 		return this.sendsPlaintext ? this.consent.allowsPlaintext ? "plaintext" : "nothing" : this.hasSendKey && !this.paused && !this.consent.holds ? this.sendEpoch : "nothing";
 	}
-}, oc = 75e3, sc = /* @__PURE__ */ new Uint8Array(), cc = (e) => e.exportSecret("sotto viewer link 1", sc, 16), lc = (e) => [...e?.members.values() ?? []].find(Rs)?.participant, uc = class {
+}, sc = 75e3, cc = /* @__PURE__ */ new Uint8Array(), lc = (e) => e.exportSecret("sotto viewer link 1", cc, 16), uc = (e) => [...e?.members.values() ?? []].find(zs)?.participant, dc = class {
 	room;
 	version;
 	hooks;
@@ -5408,39 +5421,39 @@ var Ks = "sotto.v1", qs = {
 	obtainPath() {
 		return this.creating ??= this.findOrCreate().finally(() => this.creating = null);
 	}
-	async revoke(e = lc(this.hooks.currentEpoch()) ?? this.heldId) {
+	async revoke(e = uc(this.hooks.currentEpoch()) ?? this.heldId) {
 		if (!e) return;
 		await this.hooks.request("viewerLink", {
 			link: e,
 			revoke: !0
 		}), this.revoked.add(e), this.secret?.id === e && (this.secret = null);
-		let t = () => this.hooks.currentEpoch() !== null && lc(this.hooks.currentEpoch()) !== e;
+		let t = () => this.hooks.currentEpoch() !== null && uc(this.hooks.currentEpoch()) !== e;
 		if (await this.hooks.waitFor(t), !t()) throw new i("viewer_link_stays");
 	}
 	hasRevoked(e) {
 		return this.revoked.has(e);
 	}
 	handle(e) {
-		e.type === "left" && js(e.participant) && (this.endedId = e.participant), e.type === "closing" && (this.isInterrupted = this.keepUntil === Infinity && this.heldId !== this.endedId);
+		e.type === "left" && Ms(e.participant) && (this.endedId = e.participant), e.type === "closing" && (this.isInterrupted = this.keepUntil === Infinity && this.heldId !== this.endedId);
 	}
 	async wrapKeys(e, t) {
 		let { secret: n } = this, r = t.leaves.map((e) => [e.index, yt(e)]);
 		if (!n || !r.some(([, e]) => e.participant === n.id)) return {};
-		let i = new Map(r.filter(([, e]) => !Rs(e)).map(([e, { name: t }]) => [e, t]));
+		let i = new Map(r.filter(([, e]) => !zs(e)).map(([e, { name: t }]) => [e, t]));
 		return {
 			viewerKey: await n.access.wrap({
 				epoch: e,
-				baseKey: await t.exportSecret("SFrame 1.0 Base Key", sc, 16),
+				baseKey: await t.exportSecret("SFrame 1.0 Base Key", cc, 16),
 				senders: i
 			}),
-			linkSecret: await n.seal(await cc(t))
+			linkSecret: await n.seal(await lc(t))
 		};
 	}
 	async enter(e, t, n = "") {
-		let r = lc(e);
+		let r = uc(e);
 		if (r === void 0 || r !== this.secret?.id) {
-			if (this.keepUntil === Infinity && (this.keepUntil = t ? 0 : Date.now() + oc), r === void 0 || this.revoked.has(r)) return;
-			let i = await Is.open(this.room, await cc(e.mls), n).catch(() => null);
+			if (this.keepUntil === Infinity && (this.keepUntil = t ? 0 : Date.now() + sc), r === void 0 || this.revoked.has(r)) return;
+			let i = await Ls.open(this.room, await lc(e.mls), n).catch(() => null);
 			if (i?.id !== r) return this.hooks.alarm({
 				kind: "key",
 				name: ""
@@ -5452,28 +5465,28 @@ var Ks = "sotto.v1", qs = {
 	async restore(e) {
 		try {
 			let [t = "", n, r] = sessionStorage.getItem(this.storageKey)?.split(" ") ?? [];
-			if (sessionStorage.removeItem(this.storageKey), !t || (this.secret = await Is.parse(this.room, t), this.keepUntil = Number(n) || 0, this.isResumed = e && r === "true" && this.heldId !== "", !this.isResumed)) return;
-			this.keepUntil = Date.now() + oc, this.hooks.request("viewerLink", { link: this.heldId }).catch(() => this.isResumed = !1);
+			if (sessionStorage.removeItem(this.storageKey), !t || (this.secret = await Ls.parse(this.room, t), this.keepUntil = Number(n) || 0, this.isResumed = e && r === "true" && this.heldId !== "", !this.isResumed)) return;
+			this.keepUntil = Date.now() + sc, this.hooks.request("viewerLink", { link: this.heldId }).catch(() => this.isResumed = !1);
 		} catch {}
 	}
 	close() {
 		let { heldId: e, secret: t, storageKey: n } = this;
 		if (this.secret = null, e && t) try {
-			let e = `${t.text} ${Math.min(this.keepUntil, Date.now() + oc)} ${this.isInterrupted}`;
-			sessionStorage.setItem(n, e), setTimeout(() => sessionStorage.getItem(n) === e && sessionStorage.removeItem(n), oc);
+			let e = `${t.text} ${Math.min(this.keepUntil, Date.now() + sc)} ${this.isInterrupted}`;
+			sessionStorage.setItem(n, e), setTimeout(() => sessionStorage.getItem(n) === e && sessionStorage.removeItem(n), sc);
 		} catch {}
 	}
 	get storageKey() {
 		return `sotto.viewerLink.${this.room}`;
 	}
 	async findOrCreate() {
-		let { hooks: e } = this, t = () => this.heldId !== "" && lc(e.currentEpoch()) === this.heldId;
-		if (await e.waitFor(() => e.status().mode === "fallback" || e.currentEpoch() !== null), await e.waitFor(() => !this.isResumed || this.heldId === ""), lc(e.currentEpoch()) === void 0 && (this.checkGroup(), await this.requestLink(), await e.waitFor(() => t() || e.currentEpoch()?.mls.leaves.every(zs) === !1)), t() && this.secret) return this.secret.formatPath(this.room);
+		let { hooks: e } = this, t = () => this.heldId !== "" && uc(e.currentEpoch()) === this.heldId;
+		if (await e.waitFor(() => e.status().mode === "fallback" || e.currentEpoch() !== null), await e.waitFor(() => !this.isResumed || this.heldId === ""), uc(e.currentEpoch()) === void 0 && (this.checkGroup(), await this.requestLink(), await e.waitFor(() => t() || e.currentEpoch()?.mls.leaves.every(Bs) === !1)), t() && this.secret) return this.secret.formatPath(this.room);
 		throw this.heldId && await this.revoke(this.heldId).catch(() => void 0), this.checkGroup(), new i("viewer_link_pending");
 	}
 	async requestLink() {
-		let e = await Is.generate(this.room, this.version);
-		lc(this.hooks.currentEpoch()) === void 0 && (this.secret = e, this.keepUntil = Date.now() + oc, await this.hooks.request("viewerLink", { link: e.id }).catch((t) => {
+		let e = await Ls.generate(this.room, this.version);
+		uc(this.hooks.currentEpoch()) === void 0 && (this.secret = e, this.keepUntil = Date.now() + sc, await this.hooks.request("viewerLink", { link: e.id }).catch((t) => {
 			if (a(t).code !== "conflict" || this.hooks.status().mode === "fallback") throw this.secret === e && (this.secret = null), t;
 		}));
 	}
@@ -5482,16 +5495,16 @@ var Ks = "sotto.v1", qs = {
 		if (e === "zero-trust") throw new i("viewer_link_zero_trust");
 		if (t === "fallback") throw new i("viewer_link_unencrypted");
 		if (!n) throw new i("viewer_link_pending");
-		if (!n.mls.leaves.every(zs)) throw new i("viewer_link_outdated");
+		if (!n.mls.leaves.every(Bs)) throw new i("viewer_link_outdated");
 	}
-}, dc = 6e4, fc = 15e3, pc = 5e3, mc = 1e3, hc = [
+}, fc = 6e4, pc = 15e3, mc = 5e3, hc = 1e3, gc = [
 	"policy",
 	"client",
 	"whip",
 	"whep",
 	"recording",
 	"telephone"
-], gc = /* @__PURE__ */ new Uint8Array(), _c = (e) => e.exportSecret("sotto chat history 1", gc, 16), vc = class {
+], _c = /* @__PURE__ */ new Uint8Array(), vc = (e) => e.exportSecret("sotto chat history 1", _c, 16), yc = class {
 	frames;
 	text;
 	consent;
@@ -5506,8 +5519,8 @@ var Ks = "sotto.v1", qs = {
 	identities;
 	alarmReporter;
 	chatKeys = new Ai();
-	rosterWatch = new tc();
-	keyHolders = new Ss();
+	rosterWatch = new nc();
+	keyHolders = new Cs();
 	shownHolders = "[]";
 	withholdsCiphertext = !1;
 	isCatchingUp = !1;
@@ -5523,8 +5536,9 @@ var Ks = "sotto.v1", qs = {
 		let { room: i, participant: a, roster: o } = n;
 		this.store = t, this.hooks = r, this.alarmReporter = new Tn(r.request), this.consent = new et(a, "recorder"), this.streaming = new et(a, "streaming"), this.telephones = new nt(a), this.frames = e.createFrames({
 			report: (e) => this.checkFrames(e),
+			unencryptable: r.unencryptable,
 			failed: r.failed
-		}), this.transitions = new ac(this.frames, r.sendConsent, () => this.publish()), r.sendConsent.onChange(() => void this.transitions.applySendMode()), this.identities = new xs(r.identity, i, () => this.enqueue(async () => {})), this.connectors = new Yo(i, a, {
+		}), this.transitions = new oc(this.frames, r.sendConsent, () => this.publish()), r.sendConsent.onChange(() => void this.transitions.applySendMode()), this.identities = new Ss(r.identity, i, () => this.enqueue(async () => {})), this.connectors = new Yo(i, a, {
 			identity: r.identity,
 			sendConsent: r.sendConsent,
 			alarm: (e) => this.alarm(e),
@@ -5534,7 +5548,7 @@ var Ks = "sotto.v1", qs = {
 				participant: e
 			})),
 			withEpoch: (e) => this.withEpoch(e)
-		}), this.membership = new Us(e.mls, i, {
+		}), this.membership = new Ws(e.mls, i, {
 			participant: a,
 			name: o.find((e) => e.id === a)?.name ?? ""
 		}, {
@@ -5549,23 +5563,23 @@ var Ks = "sotto.v1", qs = {
 				kind: "impostor",
 				name: e
 			})
-		}), this.viewerLinks = new uc(n, {
+		}), this.viewerLinks = new dc(n, {
 			request: r.request,
 			currentEpoch: () => this.membership.current,
 			status: () => t.get().encryption,
 			waitFor: (e) => this.waitFor(e),
 			alarm: (e) => this.alarm(e)
 		});
-		let s = new Xs(this.chatKeys, {
+		let s = new Zs(this.chatKeys, {
 			sendEpoch: (e) => this.chatEpoch(e === "whiteboard" && t.get().encryption.policy !== "off"),
 			keysSettled: () => this.waitFor(() => this.membership.current !== null),
 			plaintextAllowed: async (e) => (await this.queue, this.pin === "" && (!e || this.transitions.mode === "fallback")),
 			alarm: (e) => this.alarm(e)
 		});
-		this.text = new nc(s, r.request, () => t.get());
+		this.text = new rc(s, r.request, () => t.get());
 	}
 	start(e) {
-		this.rosterTimer = setInterval(() => this.checkRoster(), mc), this.noteRoster(), this.enqueue(() => this.follow(e));
+		this.rosterTimer = setInterval(() => this.checkRoster(), hc), this.noteRoster(), this.enqueue(() => this.follow(e));
 		let { role: t, me: n, people: r } = this.store.get();
 		this.enqueue(() => this.viewerLinks.restore(t === "host" && !r.some((e) => e.broadcast || e.role === "host" && e.id !== n && yn(e)))), this.enqueue(() => this.offerKeyPackage());
 	}
@@ -5597,7 +5611,7 @@ var Ks = "sotto.v1", qs = {
 				this.alarm({
 					kind: "refused",
 					name: ""
-				}), setTimeout(() => this.enqueue(() => this.offerKeyPackage()), pc);
+				}), setTimeout(() => this.enqueue(() => this.offerKeyPackage()), mc);
 				return;
 		}
 	}
@@ -5657,7 +5671,7 @@ var Ks = "sotto.v1", qs = {
 			name: ""
 		}), this.state = this.pin === "" ? {
 			...e,
-			fallback: yc(e)
+			fallback: bc(e)
 		} : {
 			...e,
 			policy: "required",
@@ -5693,10 +5707,10 @@ var Ks = "sotto.v1", qs = {
 		let o = i.filter((e) => this.connectors.isDeferred(e)), s = {
 			commit: y(t),
 			welcome: n ? y(n) : "",
-			chatKeys: n ? await this.chatKeys.wrap(await _c(r)) : ""
+			chatKeys: n ? await this.chatKeys.wrap(await vc(r)) : ""
 		}, c = await this.viewerLinks.wrapKeys(e.epoch, r);
 		for (let t = !0; t;) {
-			let n = { ...s }, r = dc - (c.viewerKey?.length ?? 0);
+			let n = { ...s }, r = fc - (c.viewerKey?.length ?? 0);
 			for (let e of [
 				"commit",
 				"welcome",
@@ -5724,19 +5738,19 @@ var Ks = "sotto.v1", qs = {
 			name: ""
 		}] });
 		let { added: l, removed: u } = this.keyHolders.enter(e, s.values());
-		this.telephones.noteEpoch(s.values(), performance.now()), this.lastEpoch = e, this.logChanges(l, u), await c, this.connectors.certifications.retain(this.keyHolders.list()), this.checkRoster(), this.chatKeys.add(e, await o.exportSecret("sotto chat 1", gc, 16)), n && await this.chatKeys.unwrap(await _c(o), n, e).catch(() => this.alarm({
+		this.telephones.noteEpoch(s.values(), performance.now()), this.lastEpoch = e, this.logChanges(l, u), await c, this.connectors.certifications.retain(this.keyHolders.list()), this.checkRoster(), this.chatKeys.add(e, await o.exportSecret("sotto chat 1", _c, 16)), n && await this.chatKeys.unwrap(await vc(o), n, e).catch(() => this.alarm({
 			kind: "message",
 			name: ""
 		})), await this.hooks.entered?.(a, (e) => this.alarm(e)), await this.viewerLinks.enter(a, i, r), await this.frames.addEpoch({
 			epoch: e,
 			ownLeaf: o.ownLeaf,
-			baseKey: await o.exportSecret("SFrame 1.0 Base Key", gc, 16),
+			baseKey: await o.exportSecret("SFrame 1.0 Base Key", _c, 16),
 			senders: new Map([...s].map(([e, t]) => [e, t.participant]))
 		}), w("e2ee epoch", e), await this.transitions.entered(e);
 	}
 	logChanges(e, t) {
 		let n = (e) => ["elsewhere", "unlisted"].includes(this.rosterWatch.locate(e, performance.now()));
-		this.update({ log: [...t.map((e) => ws("removed", e)), ...e.map((e) => ws("added", e, n(e)))] }), this.checkRoster();
+		this.update({ log: [...t.map((e) => Ts("removed", e)), ...e.map((e) => Ts("added", e, n(e)))] }), this.checkRoster();
 	}
 	async chatEpoch(e) {
 		await this.waitFor(() => this.inFallback || this.membership.current !== null);
@@ -5749,7 +5763,7 @@ var Ks = "sotto.v1", qs = {
 		return r.number;
 	}
 	async waitFor(e) {
-		let t = performance.now() + fc;
+		let t = performance.now() + pc;
 		for (await this.queue; !e() && !this.closed && performance.now() < t; await this.queue) await new Promise((e) => {
 			this.waiting.push(e), setTimeout(e, t - performance.now());
 		});
@@ -5792,11 +5806,16 @@ var Ks = "sotto.v1", qs = {
 				source: t,
 				connected: e.connected
 			})));
-		}), a = (e) => n.find((t) => t.id === e)?.name ?? "";
-		for (let e of this.frameWatch.takeRecovered().map(a)) this.update({ set: { alarms: this.store.get().encryption.alarms.filter((t) => t.kind !== "undecryptable" || t.name !== e) } });
+		}), a = this.frameWatch.listDroppedSlots();
+		this.closed || this.store.dispatch({
+			type: "droppedSlots",
+			mids: a
+		});
+		let o = (e) => n.find((t) => t.id === e)?.name ?? "";
+		for (let e of this.frameWatch.takeRecovered().map(o)) this.update({ set: { alarms: this.store.get().encryption.alarms.filter((t) => t.kind !== "undecryptable" || t.name !== e) } });
 		for (let { kind: e, participant: t } of i) this.alarm({
 			kind: e,
-			name: a(t)
+			name: o(t)
 		});
 	}
 	publish() {
@@ -5824,49 +5843,49 @@ var Ks = "sotto.v1", qs = {
 		});
 	}
 };
-function yc({ fallback: e }) {
+function bc({ fallback: e }) {
 	return Array.from(e.slice(0, 16), (e) => ({
-		kind: hc.find((t) => t === e?.kind) ?? "policy",
+		kind: gc.find((t) => t === e?.kind) ?? "policy",
 		name: typeof e?.name == "string" ? e.name : ""
 	}));
 }
 // src/lib/e2ee/sframe/worker.ts?worker&inline
-var bc = "(function(){function e(e){let t=new Uint8Array(e.reduce((e,t)=>e+t.length,0)),n=0;for(let r of e)t.set(r,n),n+=r.length;return t}function t(e,t){let n=new Uint8Array(t);for(let r=t-1;e>0&&r>=0;r--,e=Math.floor(e/256))n[r]=e%256;return n}function n(e){return Uint8Array.from(e.match(/../g)??[],e=>parseInt(e,16))}function r(n,r){let a=i(n),o=i(r);return e([[(a?7+a:n)<<4|(o?7+o:r)],t(n,a),t(r,o)])}function i(e){if(e<8)return 0;let t=1;for(;e>=256**t;)t++;return t}function a(e){let t=e[0];if(t===void 0)return null;let n=1,r=t=>{if(t<8)return t;let r=0;for(let i=7;i<t;i++)r=r*256+(e[n++]??NaN);return r},i=r(t>>4),a=r(t&15);return Number.isSafeInteger(i)&&Number.isSafeInteger(a)?{kid:i,counter:a,length:n}:null}function o(e){let t=crypto.subtle.importKey(`raw`,e,`HKDF`,!1,[`deriveKey`,`deriveBits`]);return e.fill(0),t}var s=class n{kid;key;salt;constructor(e,t,n){this.kid=e,this.key=t,this.salt=n}static async derive(r,i){let a=n=>({name:`HKDF`,hash:`SHA-256`,salt:/* @__PURE__ */ new Uint8Array,info:e([new TextEncoder().encode(n),t(i,8),t(4,2)])}),[o,s]=await Promise.all([crypto.subtle.deriveKey(a(`SFrame 1.0 Secret key `),r,{name:`AES-GCM`,length:128},!1,[`encrypt`,`decrypt`]),crypto.subtle.deriveBits(a(`SFrame 1.0 Secret salt `),r,96)]);return new n(i,o,new Uint8Array(s))}async encrypt(t,n,i){let a=r(this.kid,t),o=await crypto.subtle.encrypt(this.buildParameters(t,a,n),this.key,i);return e([a,new Uint8Array(o)])}async decrypt(e,t,n){let r=this.buildParameters(e.counter,n.subarray(0,e.length),t);try{return new Uint8Array(await crypto.subtle.decrypt(r,this.key,n.subarray(e.length)))}catch{return null}}buildParameters(n,r,i){let a=t(n,12);for(let e=0;e<12;e++)a[e]^=this.salt[e];return{name:`AES-GCM`,iv:a,additionalData:e([r,i])}}};let c=4096;var l=class{highest=-1;seen=new Uint8Array(c);arrivals=[];isFresh(e){return e>this.highest||e>this.highest-4096&&!this.seen[e%4096]}accept(e,t){if(!this.isFresh(e))return!1;for(let t=Math.max(this.highest+1,e-c);t<e;t++)this.seen[t%c]=0;return this.highest=Math.max(this.highest,e),this.seen[e%c]=1,e>this.highest-512&&(this.arrivals[e%512]=t),!0}findArrival(e){return e>this.highest-512?this.arrivals[e%512]:void 0}};let u=[`microphone`,`camera`,`screen`,`screen-audio`],d=4095;var f=class{sendMode=`nothing`;acceptsPlaintext=!1;epochs=/* @__PURE__ */ new Map;counters=/* @__PURE__ */ new Map;latest=-1;nextEpoch=null;addEpoch({epoch:e,baseKey:t,ownLeaf:n,senders:r}){e<=this.latest?t.fill(0):(this.latest=e,this.nextEpoch?.notify(),this.nextEpoch=null,this.epochs.set(e%256,{epoch:e,ownLeaf:n,senders:r,baseKey:o(t),contexts:/* @__PURE__ */ new Map}),setTimeout(()=>{for(let[t,n]of this.epochs)n.epoch<e&&this.epochs.delete(t)},1e4))}findContext(e){let t=this.epochs.get(e%256);if(!t)return null;let n=t.contexts.get(e);if(!n){let r=u[Math.floor(e/2**20)],i=t.senders.get(e>>8&d);if(r===void 0||i===void 0)return null;let a=t.baseKey.then(t=>s.derive(t,e));n={origin:{participant:i,source:r},key:a,window:new l},t.contexts.set(e,n)}return n}async awaitContext(e){let t=e-this.latest&255;if(this.epochs.get(this.latest%256)?.ownLeaf!==-1||t===0||t>8)return null;if(!this.nextEpoch){let e;this.nextEpoch={added:new Promise(t=>{e=t}),notify:e},setTimeout(e,2e3)}return await this.nextEpoch.added,this.findContext(e)}async encrypt(e,t,n){let r=typeof this.sendMode==`number`?this.epochs.get(this.sendMode%256):void 0;if(!r||r.epoch!==this.sendMode||r.ownLeaf>d)return null;let i=u.indexOf(e)<<20|r.ownLeaf<<8|r.epoch%256,a=this.findContext(i);if(!a)return null;let o=this.counters.get(i)??0;return this.counters.set(i,o+1),(await a.key).encrypt(o,t,n)}};function p(e){let t=[];for(let n=0;n<e.length;){let r=e[n++],i=e.subarray(n,r&4?++n:n),a=e.length-n;if(r&2){a=0;for(let t=0,r=!0;r;t++){let i=e[n++];if(i===void 0||t===4)return[];a|=(i&127)<<7*t,r=i>127}}if(a<0||n+a>e.length)return[];t.push({type:r>>3&15,extension:i,payload:e.subarray(n,n+a)}),n+=a}return t}function m({type:e,extension:t,payload:n}){let r=[e<<3|(t.length?4:0)|2,...t],i=n.length;for(;i>127;i>>=7)r.push(i&127|128);return r.push(i),[r,n]}let h={id:5,split(t){let n=p(t),r=n.at(-1);if(!r)return null;let i=n.find(e=>e.type===1);return{plaintext:t,wrap:t=>e([...i?m(i):[],...m({type:6,extension:r.extension,payload:t})])}},extract:e=>p(e).filter(e=>e.type===6).map(e=>({ciphertext:e.payload}))},g=[0,0,0,1];function _(e,t){for(let n=e.indexOf(1,t+2);n>=0;n=e.indexOf(1,n+1))if(e[n-1]===0&&e[n-2]===0)return n+1;return-1}function v(e){let t=[];for(let n=_(e,0);n>=0;){let r=_(e,n),i=r<0?e.length:r-3;for(;i>n&&e[i-1]===0;)i--;let a=e.subarray(n,i),o=(a[0]??0)&31;if(o===1||o===5)return{parameterSets:t,slice:a};(o===7||o===8)&&t.push(a),n=r}return null}function y(e){let t=0;for(let n=1;n<=4;n++)t=t<<8|(e[n]??0);let n=0;for(let e=0;e<3;e++){if(n>=32)return 0;n+=2*Math.clz32(t<<n)+1}let r=1+Math.ceil(n/8);return n>32||r>e.length?0:r}function b(e){let t=[],n=0;for(let r=e.indexOf(0);r>=0;r=e.indexOf(0,r+1))e[r+1]!==0||(e[r+2]??4)>3||(t.push(e.subarray(n,r+2),Uint8Array.of(3)),n=++r+1);return t.push(e.subarray(n)),t}function x(t){let n=[],r=0;for(let e=t.indexOf(3,2);e>=0;e=t.indexOf(3,e+1))t[e-1]===0&&t[e-2]===0&&(n.push(t.subarray(r,e)),r=e+1);return r===0?t:e([...n,t.subarray(r)])}let S={id:4,split(t){let n=v(t),r=n?y(n.slice):0;return!n||r===0?null:{plaintext:t,wrap:t=>e([...n.parameterSets.flatMap(e=>[g,e]),g,...b(e([n.slice.subarray(0,r),t,[128]]))])}},extract(e){let t=v(e);if(!t)return[];let n=x(t.slice),r=y(n);return r>0&&n.at(-1)===128?[{ciphertext:n.subarray(r,-1)}]:[]}};function C(e){return{id:e,split:e=>({plaintext:e,wrap:e=>e}),extract:e=>[{ciphertext:e}]}}function w(e){let t=(e[0]??0)&1?1:10;return e.length<t?null:e.subarray(0,t)}let T={opus:C(1),vp8:{id:2,split(t){let n=w(t);return n&&{prefix:n,plaintext:t.subarray(n.length),wrap:t=>e([n,t])}},extract(e){let t=w(e);return t?[{prefix:t,ciphertext:e.subarray(t.length)}]:[]}},vp9:C(3),h264:S,av1:h};function E(t,n){return e([[t.id],n??[]])}let D=/* @__PURE__ */ new Map([[`audio/opus`,`opus`],[`audio/red`,`red`],[`video/vp8`,`vp8`],[`video/vp9`,`vp9`],[`video/h264`,`h264`],[`video/av1`,`av1`]]);function O(e,t){let n=D.get(e?.toLowerCase()??``)??null;return n===`opus`&&t===63?`red`:n}var k=class{request;interrupted=!1;requestedAt=-1/0;constructor(e){this.request=e}noteDropped(e){e.type!==`audio`&&(this.interrupted=!0)}checkDecodable(e){if(e.type!==`delta`&&(this.interrupted=!1),!this.interrupted)return!0;let t=performance.now();return t-this.requestedAt>=500&&(this.requestedAt=t,this.request()),!1}};let A=1023;function j(e){let t=0;for(;e[4*t]===239;)t++;if(e[4*t]!==111||t>32)return null;let n=[],r=4*t+1;for(let i=0;i<t;i++){let t=e[4*i+1]<<16|e[4*i+2]<<8|e[4*i+3],a=r+(t&A);if(a>e.length)return null;n.push({offset:t>>10,data:e.subarray(r,a)}),r=a}return{redundant:n,primary:e.subarray(r)}}function M({redundant:t,primary:n}){let r=t.filter(({data:e})=>e.length<=A);return e([r.flatMap(({offset:e,data:t})=>{let n=e<<10|t.length;return[239,n>>16,n>>8&255,n&255]}),[111],...r.map(({data:e})=>e),n])}let N={kind:`forged`},P={kind:`undecryptable`},F=()=>({decrypted:0,plaintext:0,forged:0,replayed:0,undecryptable:0}),I=(e,t)=>e.participant===t.participant&&e.source===t.source,L=0;var R=class{ring;mid;slot=L++;recovery;counts=F();origin=null;keyFrameRepeatedAt=-1/0;constructor(e,t,n){this.ring=e,this.mid=t,this.recovery=new k(n)}async process(e){if(e.data.length===0)return null;let t={slot:this.slot,rtpTimestamp:e.rtpTimestamp,time:performance.now()},n=await this.decryptFrame(e,t);if(n.kind===`repeat`)return this.classifyRepeat(e,t,n.first),null;let r=e.data;if(n.kind===`decrypted`)this.counts.decrypted++,this.origin=n.origin,r=n.data;else if(this.ring.acceptsPlaintext)this.counts.plaintext++;else return this.counts[n.kind]++,this.recovery.noteDropped(e),null;return this.recovery.checkDecodable(e)?r:null}takeReport(){if(Object.values(this.counts).every(e=>e===0))return null;let e={mid:this.mid,origin:this.origin,...this.counts};return this.counts=F(),this.origin=null,e}classifyRepeat(e,t,n){if(n?.slot===t.slot&&n.rtpTimestamp===t.rtpTimestamp)return;this.recovery.noteDropped(e);let r=n!==void 0&&t.time-n.time<=2e3;r&&e.type===`key`&&(this.keyFrameRepeatedAt=t.time);let i=t.time-this.keyFrameRepeatedAt<=2e3;(!r||n.slot===t.slot&&!i)&&this.counts.replayed++}async decryptFrame({codec:t,data:n},r){if(t===null)return P;if(t===`red`)return this.decryptRED(n,r);let i=T[t],a=P;for(let t of i.extract(n)){let n=await this.decryptUnit(i,t,r);if(n.kind!==`decrypted`)return n;if(a.kind!==`decrypted`)a=n;else if(I(a.origin,n.origin))a={...n,data:e([a.data,n.data])};else return N}return a}async decryptRED(e,t){let n=j(e);if(!n)return P;let r=await this.decryptUnit(T.opus,{ciphertext:n.primary},t);if(r.kind!==`decrypted`)return r;let i=[];for(let{offset:e,data:o}of n.redundant){let n=a(o),s=n&&this.ring.findContext(n.kid);if(!s||!I(s.origin,r.origin)||!s.window.isFresh(n.counter))continue;let c=await this.decryptUnit(T.opus,{ciphertext:o},{...t,rtpTimestamp:t.rtpTimestamp-e>>>0});c.kind===`decrypted`?i.push({offset:e,data:c.data}):c.kind===`forged`&&this.counts.forged++}return{...r,data:M({redundant:i,primary:r.data})}}async decryptUnit(t,{ciphertext:n,prefix:r},i){let o=a(n),s=o&&(this.ring.findContext(o.kid)??await this.ring.awaitContext(o.kid));if(!s)return P;let c=await(await s.key).decrypt(o,E(t,r),n);return c?s.window.accept(o.counter,i)?{kind:`decrypted`,origin:s.origin,data:r?e([r,c]):c}:{kind:`repeat`,first:s.window.findArrival(o.counter)}:N}};async function z(){let e=new TextEncoder().encode(`IETF SFrame WG`),t=new TextEncoder().encode(`draft-ietf-sframe-enc`),r=n(`9901234567b7412c2513a1b66dbb48841bbaf17f598751176ad847681a69c6d0b091c07018ce4adb34eb`),i=await s.derive(await o(n(`000102030405060708090a0b0c0d0e0f`)),291),c=a(r);return c!==null&&(await i.encrypt(17767,e,t)).join()===r.join()&&(await i.decrypt(c,e,r))?.join()===t.join()&&await i.decrypt(c,t,r)===null}var B=class{ring;recovery;sentBlocks=[];sentCiphertext=!1;paused=!1;resumedAt=null;constructor(e,t){this.ring=e,this.recovery=new k(t)}async process(e,t){if(e.data.length===0)return null;let n=this.ring.sendMode===`plaintext`;if(n&&this.awaitsKeyFrame(e))return null;this.paused=this.ring.sendMode===`nothing`,this.resumedAt=null,n&&this.sentCiphertext&&this.recovery.noteDropped(e),this.sentCiphertext=!n;let r=n?e.data:await this.encryptFrame(e,t);return r?this.recovery.checkDecodable(e):this.recovery.noteDropped(e),r}awaitsKeyFrame(e){return!this.paused||this.recovery.checkDecodable(e)?!1:(this.resumedAt??=performance.now(),performance.now()-this.resumedAt<2e3)}async encryptFrame(e,t){return e.codec===null?null:e.codec===`red`?this.encryptRED(e,t):this.encryptWithLayout(T[e.codec],e.data,t)}async encryptWithLayout(e,t,n){let r=e.split(t);if(!r)return null;let i=await this.ring.encrypt(n,E(e,r.prefix),r.plaintext);return i&&r.wrap(i)}async encryptRED({data:e,rtpTimestamp:t},n){let r=j(e);if(!r?.primary.length)return null;let i=await this.encryptWithLayout(T.opus,r.primary,n);if(!i)return null;let a=r.redundant.flatMap(({offset:e})=>{let n=this.sentBlocks.findLast(n=>n.rtpTimestamp===t-e>>>0);return n?[{offset:e,data:n.data}]:[]});return this.sentBlocks.push({rtpTimestamp:t,data:i})>16&&this.sentBlocks.shift(),M({redundant:a,primary:i})}};let V=self,H=new f,U=/* @__PURE__ */ new Set,W=/* @__PURE__ */ new Map;function G(e){let{mimeType:t,payloadType:n,rtpTimestamp:r}=e.getMetadata();return{data:new Uint8Array(e.data),codec:O(t,n),type:`type`in e?e.type===`key`?`key`:`delta`:`audio`,rtpTimestamp:r??e.timestamp}}async function K({readable:e,writable:t},n){let r=e.getReader(),i=t.getWriter();for(;;){let e=(await r.read().catch(()=>null))?.value;if(!e)return;let t=await n(G(e));t&&(e.data=t.buffer,i.write(e).catch(()=>void 0))}}async function q(e){let{options:t}=e;if(`mid`in t){let n=new R(H,t.mid,()=>void e.sendKeyFrameRequest?.().catch(()=>void 0));U.add(n),await K(e,e=>n.process(e)),U.delete(n);return}let n=new B(H,()=>{let n=()=>V.postMessage({type:`keyFrameNeeded`,sender:t.sender});e.generateKeyFrame?e.generateKeyFrame().catch(n):n()});await K(e,e=>n.process(e,W.get(t.sender)??t.source))}V.onrtctransform=({transformer:e})=>{q(e).catch(e=>V.postMessage({type:`failed`,reason:String(e)}))},V.onmessage=({data:e})=>{switch(e.type){case`addEpoch`:H.addEpoch(e.keys);break;case`setSendMode`:H.sendMode=e.mode;break;case`acceptPlaintext`:H.acceptsPlaintext=e.accept;break;case`setSource`:W.set(e.sender,e.source);break;case`selfTest`:z().catch(()=>!1).then(e=>V.postMessage({type:`selfTested`,passed:e}))}V.postMessage({type:`done`})},setInterval(()=>{V.postMessage({type:`report`,slots:[...U].flatMap(e=>e.takeReport()??[])})},1e3)})();", xc = typeof self < "u" && self.Blob && new Blob(["(self.URL || self.webkitURL).revokeObjectURL(self.location.href);", bc], { type: "text/javascript;charset=utf-8" });
-function Sc(e) {
+var xc = "(function(){function e(e){let t=new Uint8Array(e.reduce((e,t)=>e+t.length,0)),n=0;for(let r of e)t.set(r,n),n+=r.length;return t}function t(e,t){let n=new Uint8Array(t);for(let r=t-1;e>0&&r>=0;r--,e=Math.floor(e/256))n[r]=e%256;return n}function n(e){return Uint8Array.from(e.match(/../g)??[],e=>parseInt(e,16))}let r=1023;function i(e){let t=0;for(;e[4*t]===239;)t++;if(e[4*t]!==111||t>32)return null;let n=[],i=4*t+1;for(let a=0;a<t;a++){let t=e[4*a+1]<<16|e[4*a+2]<<8|e[4*a+3],o=i+(t&r);if(o>e.length)return null;n.push({offset:t>>10,data:e.subarray(i,o)}),i=o}return{redundant:n,primary:e.subarray(i)}}function a({redundant:t,primary:n}){let i=t.filter(({data:e})=>e.length<=r);return e([i.flatMap(({offset:e,data:t})=>{let n=e<<10|t.length;return[239,n>>16,n>>8&255,n&255]}),[111],...i.map(({data:e})=>e),n])}let o=[`opus`,`red`,`vp8`,`vp9`,`h264`,`av1`],s=e=>o.find(t=>t===e?.toLowerCase())??null;function c(e){return new Map(e.split(/^m=/m).slice(1).map(e=>{let t=e.split(/\\r?\\n/,1)[0].split(` `).slice(3).map(Number).flatMap(t=>{let n=s(RegExp(`^a=rtpmap:${t} (\\\\w+)/`,`m`).exec(e)?.[1]);return n&&(n!==`red`||e.startsWith(`audio`))?[{payloadType:t,codec:n}]:[]});return[/^a=mid:(\\S+)/m.exec(e)?.[1]??``,t]}))}let l=e=>e[3]===157&&e[4]===1&&e[5]===42;var u=class{direction;sendsVP8;constructor(e){this.direction=e}identify({data:e,type:t},{mimeType:n,payloadType:r},a){if(n){let e=n.toLowerCase()===`video/red`?null:s(n.split(`/`)[1]);return e===`opus`&&r===63?`red`:e}return r===void 0?t===`audio`?a.some(({codec:e})=>e===`red`)&&i(e)?`red`:`opus`:this.direction===`receive`?`unlabeled`:(t===`key`&&(this.sendsVP8=l(e)),a.find(({codec:e})=>this.sendsVP8===void 0||this.sendsVP8===(e===`vp8`))?.codec??null):a.find(e=>e.payloadType===r)?.codec??null}};function d(n,r){let i=f(n),a=f(r);return e([[(i?7+i:n)<<4|(a?7+a:r)],t(n,i),t(r,a)])}function f(e){if(e<8)return 0;let t=1;for(;e>=256**t;)t++;return t}function p(e){let t=e[0];if(t===void 0)return null;let n=1,r=t=>{if(t<8)return t;let r=0;for(let i=7;i<t;i++)r=r*256+(e[n++]??NaN);return r},i=r(t>>4),a=r(t&15);return Number.isSafeInteger(i)&&Number.isSafeInteger(a)?{kid:i,counter:a,length:n}:null}function m(e){let t=crypto.subtle.importKey(`raw`,e,`HKDF`,!1,[`deriveKey`,`deriveBits`]);return e.fill(0),t}var h=class n{kid;key;salt;constructor(e,t,n){this.kid=e,this.key=t,this.salt=n}static async derive(r,i){let a=n=>({name:`HKDF`,hash:`SHA-256`,salt:/* @__PURE__ */ new Uint8Array,info:e([new TextEncoder().encode(n),t(i,8),t(4,2)])}),[o,s]=await Promise.all([crypto.subtle.deriveKey(a(`SFrame 1.0 Secret key `),r,{name:`AES-GCM`,length:128},!1,[`encrypt`,`decrypt`]),crypto.subtle.deriveBits(a(`SFrame 1.0 Secret salt `),r,96)]);return new n(i,o,new Uint8Array(s))}async encrypt(t,n,r){let i=d(this.kid,t),a=await crypto.subtle.encrypt(this.buildParameters(t,i,n),this.key,r);return e([i,new Uint8Array(a)])}async decrypt(e,t,n){let r=this.buildParameters(e.counter,n.subarray(0,e.length),t);try{return new Uint8Array(await crypto.subtle.decrypt(r,this.key,n.subarray(e.length)))}catch{return null}}buildParameters(n,r,i){let a=t(n,12);for(let e=0;e<12;e++)a[e]^=this.salt[e];return{name:`AES-GCM`,iv:a,additionalData:e([r,i])}}};let g=4096;var _=class{highest=-1;seen=new Uint8Array(g);arrivals=[];isFresh(e){return e>this.highest||e>this.highest-4096&&!this.seen[e%4096]}accept(e,t){if(!this.isFresh(e))return!1;for(let t=Math.max(this.highest+1,e-g);t<e;t++)this.seen[t%g]=0;return this.highest=Math.max(this.highest,e),this.seen[e%g]=1,e>this.highest-512&&(this.arrivals[e%512]=t),!0}findArrival(e){return e>this.highest-512?this.arrivals[e%512]:void 0}};let v=[`microphone`,`camera`,`screen`,`screen-audio`],y=4095;function b(e){let t=v[Math.floor(e/2**20)];return t===`camera`||t===`screen`}var x=class{sendMode=`nothing`;acceptsPlaintext=!1;epochs=/* @__PURE__ */ new Map;counters=/* @__PURE__ */ new Map;latest=-1;nextEpoch=null;addEpoch({epoch:e,baseKey:t,ownLeaf:n,senders:r}){e<=this.latest?t.fill(0):(this.latest=e,this.nextEpoch?.notify(),this.nextEpoch=null,this.epochs.set(e%256,{epoch:e,ownLeaf:n,senders:r,baseKey:m(t),contexts:/* @__PURE__ */ new Map}),setTimeout(()=>{for(let[t,n]of this.epochs)n.epoch<e&&this.epochs.delete(t)},1e4))}findContext(e){let t=this.epochs.get(e%256);if(!t)return null;let n=t.contexts.get(e);if(!n){let r=v[Math.floor(e/2**20)],i=t.senders.get(e>>8&y);if(r===void 0||i===void 0)return null;let a=t.baseKey.then(t=>h.derive(t,e));n={origin:{participant:i,source:r},key:a,window:new _},t.contexts.set(e,n)}return n}async awaitContext(e){let t=e-this.latest&255;if(this.epochs.get(this.latest%256)?.ownLeaf!==-1||t===0||t>8)return null;if(!this.nextEpoch){let e;this.nextEpoch={added:new Promise(t=>{e=t}),notify:e},setTimeout(e,2e3)}return await this.nextEpoch.added,this.findContext(e)}async encrypt(e,t,n){let r=typeof this.sendMode==`number`?this.epochs.get(this.sendMode%256):void 0;if(!r||r.epoch!==this.sendMode||r.ownLeaf>y)return null;let i=v.indexOf(e)<<20|r.ownLeaf<<8|r.epoch%256,a=this.findContext(i);if(!a)return null;let o=this.counters.get(i)??0;return this.counters.set(i,o+1),(await a.key).encrypt(o,t,n)}};function S(e){let t=[];for(let n=0;n<e.length;){let r=e[n++],i=e.subarray(n,r&4?++n:n),a=e.length-n;if(r&2){a=0;for(let t=0,r=!0;r;t++){let i=e[n++];if(i===void 0||t===4)return[];a|=(i&127)<<7*t,r=i>127}}if(a<0||n+a>e.length)return[];t.push({type:r>>3&15,extension:i,payload:e.subarray(n,n+a)}),n+=a}return t}function C({type:e,extension:t,payload:n}){let r=[e<<3|(t.length?4:0)|2,...t],i=n.length;for(;i>127;i>>=7)r.push(i&127|128);return r.push(i),[r,n]}let w={id:5,split(t){let n=S(t),r=n.at(-1);if(!r)return null;let i=n.find(e=>e.type===1);return{plaintext:t,wrap:t=>e([...i?C(i):[],...C({type:6,extension:r.extension,payload:t})])}},extract:e=>S(e).filter(e=>e.type===6).map(e=>({ciphertext:e.payload}))},T=[0,0,0,1];function E(e,t){for(let n=e.indexOf(1,t+2);n>=0;n=e.indexOf(1,n+1))if(e[n-1]===0&&e[n-2]===0)return n+1;return-1}function D(e){let t=[];for(let n=E(e,0);n>=0;){let r=E(e,n),i=r<0?e.length:r-3;for(;i>n&&e[i-1]===0;)i--;let a=e.subarray(n,i),o=(a[0]??0)&31;if(o===1||o===5)return{parameterSets:t,slice:a};(o===7||o===8)&&t.push(a),n=r}return null}function O(e){let t=0;for(let n=1;n<=4;n++)t=t<<8|(e[n]??0);let n=0;for(let e=0;e<3;e++){if(n>=32)return 0;n+=2*Math.clz32(t<<n)+1}let r=1+Math.ceil(n/8);return n>32||r>e.length?0:r}function k(e){let t=[],n=0;for(let r=e.indexOf(0);r>=0;r=e.indexOf(0,r+1))e[r+1]!==0||(e[r+2]??4)>3||(t.push(e.subarray(n,r+2),Uint8Array.of(3)),n=++r+1);return t.push(e.subarray(n)),t}function A(t){let n=[],r=0;for(let e=t.indexOf(3,2);e>=0;e=t.indexOf(3,e+1))t[e-1]===0&&t[e-2]===0&&(n.push(t.subarray(r,e)),r=e+1);return r===0?t:e([...n,t.subarray(r)])}let j={id:4,split(t){let n=D(t),r=n?O(n.slice):0;return!n||r===0?null:{plaintext:t,wrap:t=>e([...n.parameterSets.flatMap(e=>[T,e]),T,...k(e([n.slice.subarray(0,r),t,[128]]))])}},extract(e){let t=D(e);if(!t)return[];let n=A(t.slice),r=O(n);return r>0&&n.at(-1)===128?[{ciphertext:n.subarray(r,-1)}]:[]}};function M(e){return{id:e,split:e=>({plaintext:e,wrap:e=>e}),extract:e=>[{ciphertext:e}]}}function N(e){let t=(e[0]??0)&1?1:10;return e.length<t?null:e.subarray(0,t)}let P={opus:M(1),vp8:{id:2,split(t){let n=N(t);return n&&{prefix:n,plaintext:t.subarray(n.length),wrap:t=>e([n,t])}},extract(e){let t=N(e);return t?[{prefix:t,ciphertext:e.subarray(t.length)}]:[]}},vp9:M(3),h264:j,av1:w};function F(t,n){return e([[t.id],n??[]])}var I=class{request;interrupted=!1;requestedAt=-1/0;constructor(e){this.request=e}noteDropped(e){e.type!==`audio`&&(this.interrupted=!0)}checkDecodable(e){if(e.type!==`delta`&&(this.interrupted=!1),!this.interrupted)return!0;let t=performance.now();return t-this.requestedAt>=500&&(this.requestedAt=t,this.request()),!1}};let L={kind:`forged`},R={kind:`undecryptable`},z=()=>({decrypted:0,plaintext:0,forged:0,replayed:0,undecryptable:0}),B=(e,t)=>e.participant===t.participant&&e.source===t.source,V=0;var H=class{ring;mid;slot=V++;recovery;counts=z();origin=null;keyFrameRepeatedAt=-1/0;constructor(e,t,n){this.ring=e,this.mid=t,this.recovery=new I(n)}async process(e){if(e.data.length===0)return null;let t={slot:this.slot,rtpTimestamp:e.rtpTimestamp,time:performance.now()},n=await this.decryptFrame(e,t);if(n.kind===`repeat`)return this.classifyRepeat(e,t,n.first),null;let r=e.data;if(n.kind===`decrypted`)this.counts.decrypted++,this.origin=n.origin,r=n.data;else if(this.ring.acceptsPlaintext)this.counts.plaintext++;else return this.counts[n.kind]++,this.recovery.noteDropped(e),null;return this.recovery.checkDecodable(e)?r:null}takeReport(){if(Object.values(this.counts).every(e=>e===0))return null;let e={mid:this.mid,origin:this.origin,...this.counts};return this.counts=z(),this.origin=null,e}classifyRepeat(e,t,n){if(n?.slot===t.slot&&n.rtpTimestamp===t.rtpTimestamp)return;this.recovery.noteDropped(e);let r=n!==void 0&&t.time-n.time<=2e3;r&&e.type===`key`&&(this.keyFrameRepeatedAt=t.time);let i=t.time-this.keyFrameRepeatedAt<=2e3;(!r||n.slot===t.slot&&!i)&&this.counts.replayed++}async decryptFrame({codec:e,data:t},n){return e===null?R:e===`red`?this.decryptRED(t,n):e===`unlabeled`?this.decryptUnlabeled(t,n):this.decryptUnits(P[e],P[e].extract(t),n)}async decryptUnlabeled(e,t){let n=R;for(let r of[P.vp8,P.vp9,P.av1,P.h264]){let i=r.extract(e),a=i[0]&&p(i[0].ciphertext);if(!a||!b(a.kid))continue;let o=await this.decryptUnits(r,i,t);if(o.kind===`decrypted`||o.kind===`repeat`)return o;o.kind===`forged`&&(n=o)}return n}async decryptUnits(t,n,r){let i=R;for(let a of n){let n=await this.decryptUnit(t,a,r);if(n.kind!==`decrypted`)return n;if(i.kind!==`decrypted`)i=n;else if(B(i.origin,n.origin))i={...n,data:e([i.data,n.data])};else return L}return i}async decryptRED(e,t){let n=i(e);if(!n)return R;let r=await this.decryptUnit(P.opus,{ciphertext:n.primary},t);if(r.kind!==`decrypted`)return r;let o=[];for(let{offset:e,data:i}of n.redundant){let n=p(i),a=n&&this.ring.findContext(n.kid);if(!a||!B(a.origin,r.origin)||!a.window.isFresh(n.counter))continue;let s=await this.decryptUnit(P.opus,{ciphertext:i},{...t,rtpTimestamp:t.rtpTimestamp-e>>>0});s.kind===`decrypted`?o.push({offset:e,data:s.data}):s.kind===`forged`&&this.counts.forged++}return{...r,data:a({redundant:o,primary:r.data})}}async decryptUnit(t,{ciphertext:n,prefix:r},i){let a=p(n),o=a&&(this.ring.findContext(a.kid)??await this.ring.awaitContext(a.kid));if(!o)return R;let s=await(await o.key).decrypt(a,F(t,r),n);return s?o.window.accept(a.counter,i)?{kind:`decrypted`,origin:o.origin,data:r?e([r,s]):s}:{kind:`repeat`,first:o.window.findArrival(a.counter)}:L}};async function U(){let e=new TextEncoder().encode(`IETF SFrame WG`),t=new TextEncoder().encode(`draft-ietf-sframe-enc`),r=n(`9901234567b7412c2513a1b66dbb48841bbaf17f598751176ad847681a69c6d0b091c07018ce4adb34eb`),i=await h.derive(await m(n(`000102030405060708090a0b0c0d0e0f`)),291),a=p(r);return a!==null&&(await i.encrypt(17767,e,t)).join()===r.join()&&(await i.decrypt(a,e,r))?.join()===t.join()&&await i.decrypt(a,t,r)===null}var W=class{ring;recovery;sentBlocks=[];sentCiphertext=!1;paused=!1;resumedAt=null;malformed=0;constructor(e,t){this.ring=e,this.recovery=new I(t)}async process(e,t){if(e.data.length===0)return null;let n=this.ring.sendMode===`plaintext`;if(n&&this.awaitsKeyFrame(e))return null;this.paused=this.ring.sendMode===`nothing`,this.resumedAt=null,n&&this.sentCiphertext&&this.recovery.noteDropped(e),this.sentCiphertext=!n;let r=n?e.data:await this.encryptFrame(e,t);return r?this.recovery.checkDecodable(e):this.recovery.noteDropped(e),r}takeFailure(){return this.malformed<50?!1:(this.malformed=0,!0)}awaitsKeyFrame(e){return!this.paused||this.recovery.checkDecodable(e)?!1:(this.resumedAt??=performance.now(),performance.now()-this.resumedAt<2e3)}async encryptFrame(e,t){return e.codec===null||e.codec===`unlabeled`?this.dropMalformed():e.codec===`red`?this.encryptRED(e,t):this.encryptWithLayout(P[e.codec],e.data,t)}dropMalformed(){return this.malformed++,null}async encryptWithLayout(e,t,n){let r=e.split(t);if(!r)return this.dropMalformed();this.malformed=0;let i=await this.ring.encrypt(n,F(e,r.prefix),r.plaintext);return i&&r.wrap(i)}async encryptRED({data:e,rtpTimestamp:t},n){let r=i(e);if(!r)return this.dropMalformed();if(r.primary.length===0)return null;let o=await this.encryptWithLayout(P.opus,r.primary,n);if(!o)return null;let s=r.redundant.flatMap(({offset:e})=>{let n=this.sentBlocks.findLast(n=>n.rtpTimestamp===t-e>>>0);return n?[{offset:e,data:n.data}]:[]});return this.sentBlocks.push({rtpTimestamp:t,data:o})>16&&this.sentBlocks.shift(),a({redundant:s,primary:o})}};let G=self,K=new x,q=/* @__PURE__ */ new Set,J=/* @__PURE__ */ new Map,Y=/* @__PURE__ */ new Map;function X(e,t,n){let r=e.getMetadata(),i=new Uint8Array(e.data),a=`type`in e?e.type===`key`?`key`:`delta`:`audio`;return{data:i,codec:t.identify({data:i,type:a},r,Y.get(n)??[]),type:a,rtpTimestamp:r.rtpTimestamp??e.timestamp}}async function Z({options:e,readable:t,writable:n},r){let i=new u(`sender`in e?`send`:`receive`),a=t.getReader(),o=n.getWriter();for(;;){let t=(await a.read().catch(()=>null))?.value;if(!t)return;let n=await r(X(t,i,e.mid));n&&(t.data=n.buffer,o.write(t).catch(()=>void 0))}}async function Q(e){let{options:t}=e;if(!(`sender`in t)){let n=new H(K,t.mid,()=>void e.sendKeyFrameRequest?.().catch(()=>void 0));q.add(n),await Z(e,e=>n.process(e)),q.delete(n);return}let n=new W(K,()=>{let n=()=>G.postMessage({type:`keyFrameNeeded`,sender:t.sender});e.generateKeyFrame?e.generateKeyFrame().catch(n):n()});await Z(e,async e=>{let r=J.get(t.sender)??t.source,i=await n.process(e,r);return n.takeFailure()&&G.postMessage({type:`unencryptable`,source:r}),i})}G.onrtctransform=({transformer:e})=>{Q(e).catch(e=>G.postMessage({type:`failed`,reason:String(e)}))},G.onmessage=({data:e})=>{switch(e.type){case`addEpoch`:K.addEpoch(e.keys);break;case`setSendMode`:K.sendMode=e.mode;break;case`acceptPlaintext`:K.acceptsPlaintext=e.accept;break;case`setSource`:J.set(e.sender,e.source);break;case`setAnswer`:Y=c(e.sdp);break;case`selfTest`:U().catch(()=>!1).then(e=>G.postMessage({type:`selfTested`,passed:e}))}G.postMessage({type:`done`})},setInterval(()=>{G.postMessage({type:`report`,slots:[...q].flatMap(e=>e.takeReport()??[])})},1e3)})();", Sc = typeof self < "u" && self.Blob && new Blob(["(self.URL || self.webkitURL).revokeObjectURL(self.location.href);", xc], { type: "text/javascript;charset=utf-8" });
+function Cc(e) {
 	let t;
 	try {
-		if (t = xc && (self.URL || self.webkitURL).createObjectURL(xc), !t) throw "";
+		if (t = Sc && (self.URL || self.webkitURL).createObjectURL(Sc), !t) throw "";
 		let n = new Worker(t, { name: e?.name });
 		return n.addEventListener("error", () => {
 			(self.URL || self.webkitURL).revokeObjectURL(t);
 		}), n;
 	} catch {
-		return new Worker("data:text/javascript;charset=utf-8," + encodeURIComponent(bc), { name: e?.name });
+		return new Worker("data:text/javascript;charset=utf-8," + encodeURIComponent(xc), { name: e?.name });
 	}
 }
 // src/lib/e2ee/transform.ts
-var Cc = 1e4, wc = { encodedInsertableStreams: !0 };
-function Tc(e) {
-	return new Dc(e);
+var wc = 1e4, Tc = { encodedInsertableStreams: !0 };
+function Ec(e) {
+	return new Oc(e);
 }
-async function Ec() {
+async function Dc() {
 	if (typeof RTCRtpScriptTransform != "function") return !1;
 	let e;
 	try {
-		e = new Sc();
+		e = new Cc();
 	} catch {
 		return !1;
 	}
 	let t, n = await new Promise((n) => {
-		t = setTimeout(() => n(!0), Cc), e.onerror = () => n(!1), e.onmessage = ({ data: e }) => {
+		t = setTimeout(() => n(!0), wc), e.onerror = () => n(!1), e.onmessage = ({ data: e }) => {
 			e.type === "selfTested" && n(e.passed);
 		}, e.postMessage({ type: "selfTest" });
 	});
 	return clearTimeout(t), e.terminate(), n;
 }
-var Dc = class {
+var Oc = class {
 	hooks;
-	worker = new Sc();
+	worker = new Cc();
 	senders = [];
 	receivers = /* @__PURE__ */ new WeakSet();
 	pending = [];
@@ -5874,19 +5893,26 @@ var Dc = class {
 	constructor(e) {
 		this.hooks = e, this.worker.onmessage = ({ data: e }) => this.handleEvent(e), this.worker.onerror = (e) => this.fail(e.message || "the frame worker did not start");
 	}
-	attachSender(e, t) {
-		let n = this.senders.indexOf(e);
-		n >= 0 ? this.sendCommand({
+	attachSender(e, t, n) {
+		let r = this.senders.indexOf(e);
+		r >= 0 ? this.sendCommand({
 			type: "setSource",
-			sender: n,
-			source: t
+			sender: r,
+			source: n
 		}) : (e.transform = this.createTransform({
+			mid: t,
 			sender: this.senders.length,
-			source: t
+			source: n
 		}), this.senders.push(e));
 	}
 	attachReceiver(e, t) {
 		this.receivers.has(e) || (e.transform = this.createTransform({ mid: t }), this.receivers.add(e));
+	}
+	setAnswer(e) {
+		return this.sendCommand({
+			type: "setAnswer",
+			sdp: e
+		});
 	}
 	addEpoch({ epoch: e, baseKey: t, ownLeaf: n, senders: r }) {
 		let i = new Uint8Array(t);
@@ -5925,13 +5951,13 @@ var Dc = class {
 		});
 	}
 	handleEvent(e) {
-		this.closed || (e.type === "done" ? this.pending.shift()?.() : e.type === "report" ? this.hooks.report(e.slots) : e.type === "failed" ? this.fail(e.reason) : e.type === "keyFrameNeeded" && Oc(this.senders[e.sender]).catch(() => void 0));
+		this.closed || (e.type === "done" ? this.pending.shift()?.() : e.type === "report" ? this.hooks.report(e.slots) : e.type === "unencryptable" ? this.hooks.unencryptable?.(e.source) : e.type === "failed" ? this.fail(e.reason) : e.type === "keyFrameNeeded" && kc(this.senders[e.sender]).catch(() => void 0));
 	}
 	fail(e) {
 		this.closed || (this.close(), this.hooks.failed(e));
 	}
 };
-async function Oc(e) {
+async function kc(e) {
 	let t = e.getParameters();
 	await e.setParameters(t, { encodingOptions: t.encodings.map(() => ({ keyFrame: !0 })) });
 }
@@ -5975,12 +6001,12 @@ function L(e, t) {
 	};
 }
 function R(e, t) {
-	return Ac(e, t, (e, t) => t);
+	return jc(e, t, (e, t) => t);
 }
-function kc(e, t) {
+function Ac(e, t) {
 	return (n, r) => e(n, r) || t(n, r);
 }
-function Ac(e, t, n) {
+function jc(e, t, n) {
 	return (r, i) => {
 		let a = e(r, i);
 		if (a !== void 0) {
@@ -5992,10 +6018,10 @@ function Ac(e, t, n) {
 		}
 	};
 }
-function jc(e) {
+function Mc(e) {
 	return () => [e, 0];
 }
-function Mc() {
+function Nc() {
 	return () => void 0;
 }
 // node_modules/ts-mls/dist/src/codec/tlsEncoder.js
@@ -6020,35 +6046,35 @@ function V(e, t) {
 		return [i, a];
 	};
 }
-function Nc(e) {
+function Pc(e) {
 	return (t) => V(e, (e) => e)(t);
 }
-var Pc = [0, () => {}], Fc = (e) => [1, (t, n) => {
+var Fc = [0, () => {}], Ic = (e) => [1, (t, n) => {
 	new DataView(n).setUint8(t, e);
-}], Ic = (e, t) => {
+}], Lc = (e, t) => {
 	let n = e.at(t);
 	return n === void 0 ? void 0 : [n, 1];
-}, Lc = (e) => [2, (t, n) => {
+}, Rc = (e) => [2, (t, n) => {
 	new DataView(n).setUint16(t, e);
-}], Rc = (e, t) => {
+}], zc = (e, t) => {
 	let n = new DataView(e.buffer, e.byteOffset, e.byteLength);
 	try {
 		return [n.getUint16(t), 2];
 	} catch {
 		return;
 	}
-}, zc = (e) => [4, (t, n) => {
+}, Bc = (e) => [4, (t, n) => {
 	new DataView(n).setUint32(t, e);
-}], Bc = (e, t) => {
+}], Vc = (e, t) => {
 	let n = new DataView(e.buffer, e.byteOffset, e.byteLength);
 	try {
 		return [n.getUint32(t), 4];
 	} catch {
 		return;
 	}
-}, Vc = (e) => [8, (t, n) => {
+}, Hc = (e) => [8, (t, n) => {
 	new DataView(n).setBigUint64(t, e);
-}], Hc = (e, t) => {
+}], Uc = (e, t) => {
 	let n = new DataView(e.buffer, e.byteOffset, e.byteLength);
 	try {
 		return [n.getBigUint64(t), 8];
@@ -6056,12 +6082,12 @@ var Pc = [0, () => {}], Fc = (e) => [1, (t, n) => {
 		return;
 	}
 }, H = (e) => {
-	let [t, n] = Uc(e.length);
+	let [t, n] = Wc(e.length);
 	return [t + e.length, (r, i) => {
 		n(r, i), new Uint8Array(i).set(e, r + t);
 	}];
 };
-function Uc(e) {
+function Wc(e) {
 	if (e < 64) return [1, (t, n) => {
 		new DataView(n).setUint8(t, e & 63);
 	}];
@@ -6075,7 +6101,7 @@ function Uc(e) {
 	}];
 	throw new k("Length too large to encode (max is 2^30 - 1)");
 }
-function Wc(e, t = 0) {
+function Gc(e, t = 0) {
 	if (t >= e.length) throw new k("Offset beyond buffer");
 	let n = e[t], r = n >> 6;
 	if (r === 0) return {
@@ -6100,7 +6126,7 @@ function Wc(e, t = 0) {
 }
 var U = (e, t) => {
 	if (t >= e.length) throw new k("Offset beyond buffer");
-	let { length: n, lengthFieldSize: r } = Wc(e, t), i = r + n;
+	let { length: n, lengthFieldSize: r } = Gc(e, t), i = r + n;
 	if (t + i > e.length) throw new k("Data length exceeds buffer");
 	return [e.subarray(t + r, t + i), i];
 };
@@ -6113,7 +6139,7 @@ function W(e) {
 				s(e, t), o(e + c, t);
 			}, n += a;
 		}
-		let [i, a] = Uc(n);
+		let [i, a] = Wc(n);
 		return [i + n, (e, t) => {
 			a(e, t), r(e + i, t);
 		}];
@@ -6133,42 +6159,42 @@ function G(e) {
 		return [s, a];
 	};
 }
-function Gc(e) {
+function Kc(e) {
 	return V([W(V([B(H, ai), e], ([e, t]) => [e, t]))], (e) => [Object.entries(e)]);
 }
-function Kc(e) {
+function qc(e) {
 	return F(G(I([F(U, ii), e], (e, t) => [e, t])), (e) => {
 		let t = {};
 		for (let [n, r] of e) t[n] = r;
 		return t;
 	});
 }
-function qc(e, t) {
+function Jc(e, t) {
 	return B(W(V([e, t], ([e, t]) => [e, t])), (e) => Object.entries(e).map(([e, t]) => [Number(e), t]));
 }
-function Jc(e, t) {
+function Yc(e, t) {
 	return F(G(I([e, t], (e, t) => [e, t])), (e) => {
 		let t = {};
 		for (let [n, r] of e) t[n] = r;
 		return t;
 	});
 }
-function Yc(e) {
-	return B(W(V([Vc, e], ([e, t]) => [e, t])), (e) => Array.from(e.entries()));
-}
 function Xc(e) {
-	return F(G(I([Hc, e], (e, t) => [e, t])), (e) => new Map(e));
+	return B(W(V([Hc, e], ([e, t]) => [e, t])), (e) => Array.from(e.entries()));
+}
+function Zc(e) {
+	return F(G(I([Uc, e], (e, t) => [e, t])), (e) => new Map(e));
 }
 // node_modules/ts-mls/dist/src/crypto/hash.js
-function Zc(e, t, n) {
-	return n.digest(Qc(e, t));
+function Qc(e, t, n) {
+	return n.digest($c(e, t));
 }
-function Qc(e, t) {
+function $c(e, t) {
 	let n = new TextEncoder().encode(e);
-	return z(Nc([H, H]))([n, t]);
+	return z(Pc([H, H]))([n, t]);
 }
 // node_modules/ts-mls/dist/src/codec/optional.js
-function $c(e) {
+function el(e) {
 	return (t) => {
 		if (t) {
 			let [n, r] = e(t);
@@ -6181,9 +6207,9 @@ function $c(e) {
 		}];
 	};
 }
-function el(e) {
+function tl(e) {
 	return (t, n) => {
-		if (Ic(t, n)?.[0] == 1) {
+		if (Lc(t, n)?.[0] == 1) {
 			let r = e(t, n + 1);
 			return r === void 0 ? void 0 : [r[0], r[1] + 1];
 		}
@@ -6191,29 +6217,29 @@ function el(e) {
 	};
 }
 // node_modules/ts-mls/dist/src/util/enumHelpers.js
-function tl(e) {
-	return (t) => Object.values(e).includes(t) ? nl(e)[t] : void 0;
-}
 function nl(e) {
+	return (t) => Object.values(e).includes(t) ? rl(e)[t] : void 0;
+}
+function rl(e) {
 	return Object.entries(e).reduce((e, [t, n]) => ({
 		...e,
 		[n]: t
 	}), {});
 }
-function rl(e) {
+function il(e) {
 	return (t) => {
-		let n = tl(e)(t);
+		let n = nl(e)(t);
 		return n === void 0 ? t.toString() : n;
 	};
 }
-function il(e) {
+function al(e) {
 	return (t) => {
 		let n = e[t];
 		return n === void 0 ? Number(t) : n;
 	};
 }
 // node_modules/ts-mls/dist/src/crypto/ciphersuite.js
-var al = {
+var ol = {
 	MLS_128_DHKEMX25519_AES128GCM_SHA256_Ed25519: 1,
 	MLS_128_DHKEMP256_AES128GCM_SHA256_P256: 2,
 	MLS_128_DHKEMX25519_CHACHA20POLY1305_SHA256_Ed25519: 3,
@@ -6233,219 +6259,219 @@ var al = {
 	MLS_256_MLKEM1024_CHACHA20POLY1305_SHA512_MLDSA87: 86,
 	MLS_256_XWING_AES256GCM_SHA512_MLDSA87: 87,
 	MLS_256_XWING_CHACHA20POLY1305_SHA512_MLDSA87: 88
-}, ol = B(Lc, il(al)), sl = L(Rc, rl(al)), cl = {
+}, sl = B(Rc, al(ol)), cl = L(zc, il(ol)), ll = {
 	application_id: 1,
 	ratchet_tree: 2,
 	required_capabilities: 3,
 	external_pub: 4,
 	external_senders: 5
-}, ll = B(Lc, (e) => cl[e]), ul = L(Rc, tl(cl));
+}, ul = B(Rc, (e) => ll[e]), dl = L(zc, nl(ll));
 // node_modules/ts-mls/dist/src/util/constantTimeCompare.js
-function dl(e, t) {
+function fl(e, t) {
 	if (e.length !== t.length) return !1;
 	let n = 0;
 	for (let r = 0; r < e.length; r++) n |= e[r] ^ t[r];
 	return n === 0;
 }
 // node_modules/ts-mls/dist/src/extension.js
-var fl = (e) => typeof e == "number" ? Lc(e) : ll(e), pl = kc(ul, Rc), ml = V([fl, H], (e) => [e.extensionType, e.extensionData]), hl = I([pl, U], (e, t) => ({
+var pl = (e) => typeof e == "number" ? Rc(e) : ul(e), ml = Ac(dl, zc), hl = V([pl, H], (e) => [e.extensionType, e.extensionData]), gl = I([ml, U], (e, t) => ({
 	extensionType: e,
 	extensionData: t
 }));
-function gl(e, t) {
-	return e.filter((e) => !_l(e.extensionType)).every((e) => t.extensions.includes(vl(e.extensionType)));
-}
-function _l(e) {
-	return typeof e != "number";
+function _l(e, t) {
+	return e.filter((e) => !vl(e.extensionType)).every((e) => t.extensions.includes(yl(e.extensionType)));
 }
 function vl(e) {
-	return typeof e == "number" ? e : cl[e];
+	return typeof e != "number";
+}
+function yl(e) {
+	return typeof e == "number" ? e : ll[e];
 }
 // node_modules/ts-mls/dist/src/crypto/signature.js
-async function yl(e, t, n, r) {
-	return r.sign(e, z(Nc([H, H]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]));
+async function bl(e, t, n, r) {
+	return r.sign(e, z(Pc([H, H]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]));
 }
-async function bl(e, t, n, r, i) {
-	return i.verify(e, z(Nc([H, H]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]), r);
+async function xl(e, t, n, r, i) {
+	return i.verify(e, z(Pc([H, H]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]), r);
 }
 // node_modules/ts-mls/dist/src/protocolVersion.js
-var xl = { mls10: 1 }, Sl = B(Lc, (e) => xl[e]), Cl = L(Rc, tl(xl)), wl = {
+var Sl = { mls10: 1 }, Cl = B(Rc, (e) => Sl[e]), wl = L(zc, nl(Sl)), Tl = {
 	basic: 1,
 	x509: 2
-}, Tl = B(Lc, il(wl)), El = L(Rc, rl(wl)), Dl = V([
-	W(Sl),
-	W(ol),
-	W(Lc),
-	W(Lc),
-	W(Tl)
+}, El = B(Rc, al(Tl)), Dl = L(zc, il(Tl)), Ol = V([
+	W(Cl),
+	W(sl),
+	W(Rc),
+	W(Rc),
+	W(El)
 ], (e) => [
 	e.versions,
 	e.ciphersuites,
 	e.extensions,
 	e.proposals,
 	e.credentials
-]), Ol = I([
-	G(Cl),
-	G(sl),
-	G(Rc),
-	G(Rc),
-	G(El)
+]), kl = I([
+	G(wl),
+	G(cl),
+	G(zc),
+	G(zc),
+	G(Dl)
 ], (e, t, n, r, i) => ({
 	versions: e,
 	ciphersuites: t,
 	extensions: n,
 	proposals: r,
 	credentials: i
-})), kl = V([Tl, H], (e) => [e.credentialType, e.identity]), Al = V([Tl, W(H)], (e) => [e.credentialType, e.certificates]), jl = V([Tl, H], (e) => [e.credentialType, e.data]), Ml = (e) => {
+})), Al = V([El, H], (e) => [e.credentialType, e.identity]), jl = V([El, W(H)], (e) => [e.credentialType, e.certificates]), Ml = V([El, H], (e) => [e.credentialType, e.data]), Nl = (e) => {
 	switch (e.credentialType) {
-		case "basic": return kl(e);
-		case "x509": return Al(e);
-		default: return jl(e);
+		case "basic": return Al(e);
+		case "x509": return jl(e);
+		default: return Ml(e);
 	}
-}, Nl = F(U, (e) => ({
+}, Pl = F(U, (e) => ({
 	credentialType: "basic",
 	identity: e
-})), Pl = F(G(U), (e) => ({
+})), Fl = F(G(U), (e) => ({
 	credentialType: "x509",
 	certificates: e
-})), Fl = R(El, (e) => {
+})), Il = R(Dl, (e) => {
 	switch (e) {
-		case "basic": return Nl;
-		case "x509": return Pl;
+		case "basic": return Pl;
+		case "x509": return Fl;
 	}
-}), Il = {
+}), Ll = {
 	key_package: 1,
 	update: 2,
 	commit: 3
-}, Ll = B(Fc, (e) => Il[e]), Rl = L(Ic, tl(Il)), zl = V([Vc, Vc], (e) => [e.notBefore, e.notAfter]), Bl = I([Hc, Hc], (e, t) => ({
+}, Rl = B(Ic, (e) => Ll[e]), zl = L(Lc, nl(Ll)), Bl = V([Hc, Hc], (e) => [e.notBefore, e.notAfter]), Vl = I([Uc, Uc], (e, t) => ({
 	notBefore: e,
 	notAfter: t
-})), Vl = {
+})), Hl = {
 	notBefore: 0n,
 	notAfter: 9223372036854775807n
-}, Hl = V([
+}, Ul = V([
 	H,
 	H,
-	Ml,
-	Dl
+	Nl,
+	Ol
 ], (e) => [
 	e.hpkePublicKey,
 	e.signaturePublicKey,
 	e.credential,
 	e.capabilities
-]), Ul = I([
+]), Wl = I([
 	U,
 	U,
-	Fl,
-	Ol
+	Il,
+	kl
 ], (e, t, n, r) => ({
 	hpkePublicKey: e,
 	signaturePublicKey: t,
 	credential: n,
 	capabilities: r
-})), Wl = V([
-	Ll,
-	zl,
-	W(ml)
+})), Gl = V([
+	Rl,
+	Bl,
+	W(hl)
 ], (e) => [
 	"key_package",
 	e.lifetime,
 	e.extensions
-]), Gl = V([Ll, W(ml)], (e) => [e.leafNodeSource, e.extensions]), Kl = V([
-	Ll,
+]), Kl = V([Rl, W(hl)], (e) => [e.leafNodeSource, e.extensions]), ql = V([
+	Rl,
 	H,
-	W(ml)
+	W(hl)
 ], (e) => [
 	e.leafNodeSource,
 	e.parentHash,
 	e.extensions
-]), ql = (e) => {
+]), Jl = (e) => {
 	switch (e.leafNodeSource) {
-		case "key_package": return Wl(e);
-		case "update": return Gl(e);
-		case "commit": return Kl(e);
+		case "key_package": return Gl(e);
+		case "update": return Kl(e);
+		case "commit": return ql(e);
 	}
-}, Jl = I([Bl, G(hl)], (e, t) => ({
+}, Yl = I([Vl, G(gl)], (e, t) => ({
 	leafNodeSource: "key_package",
 	lifetime: e,
 	extensions: t
-})), Yl = F(G(hl), (e) => ({
+})), Xl = F(G(gl), (e) => ({
 	leafNodeSource: "update",
 	extensions: e
-})), Xl = I([U, G(hl)], (e, t) => ({
+})), Zl = I([U, G(gl)], (e, t) => ({
 	leafNodeSource: "commit",
 	parentHash: e,
 	extensions: t
-})), Zl = R(Rl, (e) => {
+})), Ql = R(zl, (e) => {
 	switch (e) {
-		case "key_package": return Jl;
-		case "update": return Yl;
-		case "commit": return Xl;
+		case "key_package": return Yl;
+		case "update": return Xl;
+		case "commit": return Zl;
 	}
-}), Ql = V([
-	Gl,
-	H,
-	zc
-], (e) => [
-	e,
-	e.groupId,
-	e.leafIndex
-]), $l = V([
+}), $l = V([
 	Kl,
 	H,
-	zc
+	Bc
 ], (e) => [
 	e,
 	e.groupId,
 	e.leafIndex
-]), eu = (e) => {
-	switch (e.leafNodeSource) {
-		case "key_package": return Wl(e);
-		case "update": return Ql(e);
-		case "commit": return $l(e);
-	}
-}, tu = I([
-	Yl,
-	U,
+]), eu = V([
+	ql,
+	H,
 	Bc
+], (e) => [
+	e,
+	e.groupId,
+	e.leafIndex
+]), tu = (e) => {
+	switch (e.leafNodeSource) {
+		case "key_package": return Gl(e);
+		case "update": return $l(e);
+		case "commit": return eu(e);
+	}
+}, nu = I([
+	Xl,
+	U,
+	Vc
 ], (e, t, n) => ({
 	...e,
 	groupId: t,
 	leafIndex: n
-})), nu = I([
-	Xl,
+})), ru = I([
+	Zl,
 	U,
-	Bc
+	Vc
 ], (e, t, n) => ({
 	...e,
 	groupId: t,
 	leafIndex: n
 }));
-R(Rl, (e) => {
+R(zl, (e) => {
 	switch (e) {
-		case "key_package": return Jl;
-		case "update": return tu;
-		case "commit": return nu;
+		case "key_package": return Yl;
+		case "update": return nu;
+		case "commit": return ru;
 	}
 });
-var ru = V([Hl, eu], (e) => [e, e]), iu = V([
-	Hl,
-	ql,
+var iu = V([Ul, tu], (e) => [e, e]), au = V([
+	Ul,
+	Jl,
 	H
 ], (e) => [
 	e,
 	e,
 	e.signature
-]), au = I([
-	Ul,
-	Zl,
+]), ou = I([
+	Wl,
+	Ql,
 	U
 ], (e, t, n) => ({
 	...e,
 	...t,
 	signature: n
-})), ou = L(au, (e) => e.leafNodeSource === "key_package" ? e : void 0), su = L(au, (e) => e.leafNodeSource === "commit" ? e : void 0), cu = L(au, (e) => e.leafNodeSource === "update" ? e : void 0);
-function lu(e, t, n) {
+})), su = L(ou, (e) => e.leafNodeSource === "key_package" ? e : void 0), cu = L(ou, (e) => e.leafNodeSource === "commit" ? e : void 0), lu = L(ou, (e) => e.leafNodeSource === "update" ? e : void 0);
+function uu(e, t, n) {
 	switch (e.leafNodeSource) {
 		case "key_package": return {
 			...e,
@@ -6465,66 +6491,66 @@ function lu(e, t, n) {
 		};
 	}
 }
-async function uu(e, t, n) {
-	return {
-		...e,
-		signature: await yl(t, "LeafNodeTBS", z(ru)(e), n)
-	};
-}
 async function du(e, t, n) {
 	return {
 		...e,
-		signature: await yl(t, "LeafNodeTBS", z(ru)(e), n)
+		signature: await bl(t, "LeafNodeTBS", z(iu)(e), n)
 	};
 }
-function fu(e, t, n, r) {
-	return bl(e.signaturePublicKey, "LeafNodeTBS", z(ru)(lu(e, t, n)), e.signature, r);
+async function fu(e, t, n) {
+	return {
+		...e,
+		signature: await bl(t, "LeafNodeTBS", z(iu)(e), n)
+	};
 }
-function pu(e, t) {
-	return bl(e.signaturePublicKey, "LeafNodeTBS", z(ru)(e), e.signature, t);
+function pu(e, t, n, r) {
+	return xl(e.signaturePublicKey, "LeafNodeTBS", z(iu)(uu(e, t, n)), e.signature, r);
+}
+function mu(e, t) {
+	return xl(e.signaturePublicKey, "LeafNodeTBS", z(iu)(e), e.signature, t);
 }
 // node_modules/ts-mls/dist/src/keyPackage.js
-var mu = V([
-	Sl,
-	ol,
+var hu = V([
+	Cl,
+	sl,
 	H,
-	iu,
-	W(ml)
+	au,
+	W(hl)
 ], (e) => [
 	e.version,
 	e.cipherSuite,
 	e.initKey,
 	e.leafNode,
 	e.extensions
-]), hu = I([
-	Cl,
-	sl,
+]), gu = I([
+	wl,
+	cl,
 	U,
-	ou,
-	G(hl)
+	su,
+	G(gl)
 ], (e, t, n, r, i) => ({
 	version: e,
 	cipherSuite: t,
 	initKey: n,
 	leafNode: r,
 	extensions: i
-})), gu = V([mu, H], (e) => [e, e.signature]), _u = I([hu, U], (e, t) => ({
+})), _u = V([hu, H], (e) => [e, e.signature]), vu = I([gu, U], (e, t) => ({
 	...e,
 	signature: t
 }));
-async function vu(e, t, n) {
+async function yu(e, t, n) {
 	return {
 		...e,
-		signature: await yl(t, "KeyPackageTBS", z(mu)(e), n)
+		signature: await bl(t, "KeyPackageTBS", z(hu)(e), n)
 	};
 }
-async function yu(e, t) {
-	return bl(e.leafNode.signaturePublicKey, "KeyPackageTBS", z(mu)(e), e.signature, t);
+async function bu(e, t) {
+	return xl(e.leafNode.signaturePublicKey, "KeyPackageTBS", z(hu)(e), e.signature, t);
 }
-function bu(e, t) {
-	return Zc("MLS 1.0 KeyPackage Reference", z(gu)(e), t);
+function xu(e, t) {
+	return Qc("MLS 1.0 KeyPackage Reference", z(_u)(e), t);
 }
-async function xu(e, t, n, r, i, a, o) {
+async function Su(e, t, n, r, i, a, o) {
 	let s = await a.hpke.generateKeyPair(), c = await a.hpke.generateKeyPair(), l = {
 		initPrivateKey: await a.hpke.exportPrivateKey(s.privateKey),
 		hpkePrivateKey: await a.hpke.exportPrivateKey(c.privateKey),
@@ -6539,20 +6565,20 @@ async function xu(e, t, n, r, i, a, o) {
 		lifetime: n
 	};
 	return {
-		publicPackage: await vu({
+		publicPackage: await yu({
 			version: "mls10",
 			cipherSuite: a.name,
 			initKey: await a.hpke.exportPublicKey(s.publicKey),
-			leafNode: await du(u, i.signKey, a.signature),
+			leafNode: await fu(u, i.signKey, a.signature),
 			extensions: r
 		}, i.signKey, a.signature),
 		privatePackage: l
 	};
 }
 // node_modules/ts-mls/dist/src/crypto/kdf.js
-function Su(e, t, n, r, i) {
-	return i.expand(e, z(Nc([
-		Lc,
+function Cu(e, t, n, r, i) {
+	return i.expand(e, z(Pc([
+		Rc,
 		H,
 		H
 	]))([
@@ -6562,72 +6588,72 @@ function Su(e, t, n, r, i) {
 	]), r);
 }
 async function K(e, t, n) {
-	return Su(e, t, /* @__PURE__ */ new Uint8Array(), n.size, n);
+	return Cu(e, t, /* @__PURE__ */ new Uint8Array(), n.size, n);
 }
 // node_modules/ts-mls/dist/src/presharedkey.js
-var Cu = {
+var wu = {
 	external: 1,
 	resumption: 2
-}, wu = B(Fc, (e) => Cu[e]), Tu = L(Ic, tl(Cu)), Eu = {
+}, Tu = B(Ic, (e) => wu[e]), Eu = L(Lc, nl(wu)), Du = {
 	application: 1,
 	reinit: 2,
 	branch: 3
-}, Du = B(Fc, (e) => Eu[e]), Ou = L(Ic, tl(Eu)), ku = V([wu, H], (e) => [e.psktype, e.pskId]), Au = V([
-	wu,
-	Du,
+}, Ou = B(Ic, (e) => Du[e]), ku = L(Lc, nl(Du)), Au = V([Tu, H], (e) => [e.psktype, e.pskId]), ju = V([
+	Tu,
+	Ou,
 	H,
-	Vc
+	Hc
 ], (e) => [
 	e.psktype,
 	e.usage,
 	e.pskGroupId,
 	e.pskEpoch
-]), ju = I([
-	Ou,
+]), Mu = I([
+	ku,
 	U,
-	Hc
+	Uc
 ], (e, t, n) => ({
 	usage: e,
 	pskGroupId: t,
 	pskEpoch: n
-})), Mu = (e) => {
+})), Nu = (e) => {
 	switch (e.psktype) {
-		case "external": return ku(e);
-		case "resumption": return Au(e);
+		case "external": return Au(e);
+		case "resumption": return ju(e);
 	}
-}, Nu = R(Tu, (e) => {
+}, Pu = R(Eu, (e) => {
 	switch (e) {
 		case "external": return F(U, (t) => ({
 			psktype: e,
 			pskId: t
 		}));
-		case "resumption": return F(ju, (t) => ({
+		case "resumption": return F(Mu, (t) => ({
 			psktype: e,
 			...t
 		}));
 	}
-}), Pu = V([Mu, H], (e) => [e, e.pskNonce]), Fu = I([Nu, U], (e, t) => ({
+}), Fu = V([Nu, H], (e) => [e, e.pskNonce]), Iu = I([Pu, U], (e, t) => ({
 	...e,
 	pskNonce: t
-})), Iu = V([
-	Pu,
-	Lc,
-	Lc
+})), Lu = V([
+	Fu,
+	Rc,
+	Rc
 ], (e) => [
 	e.id,
 	e.index,
 	e.count
 ]);
-async function Lu(e, t, n, r, i, a) {
+async function Ru(e, t, n, r, i, a) {
 	let o = new Uint8Array(a.kdf.size);
-	return a.kdf.extract(await Su(await a.kdf.extract(o, n), "derived psk", z(Iu)({
+	return a.kdf.extract(await Cu(await a.kdf.extract(o, n), "derived psk", z(Lu)({
 		id: t,
 		index: r,
 		count: i
 	}), a.kdf.size, a.kdf), e);
 }
 // node_modules/ts-mls/dist/src/defaultProposalType.js
-var Ru = {
+var zu = {
 	add: 1,
 	update: 2,
 	remove: 3,
@@ -6635,86 +6661,86 @@ var Ru = {
 	reinit: 5,
 	external_init: 6,
 	group_context_extensions: 7
-}, zu = B(Lc, (e) => Ru[e]), Bu = L(Rc, tl(Ru)), Vu = B(gu, (e) => e.keyPackage), Hu = F(_u, (e) => ({ keyPackage: e })), Uu = B(iu, (e) => e.leafNode), Wu = F(cu, (e) => ({ leafNode: e })), Gu = B(zc, (e) => e.removed), Ku = F(Bc, (e) => ({ removed: e })), qu = B(Pu, (e) => e.preSharedKeyId), Ju = F(Fu, (e) => ({ preSharedKeyId: e })), Yu = V([
+}, Bu = B(Rc, (e) => zu[e]), Vu = L(zc, nl(zu)), Hu = B(_u, (e) => e.keyPackage), Uu = F(vu, (e) => ({ keyPackage: e })), Wu = B(au, (e) => e.leafNode), Gu = F(lu, (e) => ({ leafNode: e })), Ku = B(Bc, (e) => e.removed), qu = F(Vc, (e) => ({ removed: e })), Ju = B(Fu, (e) => e.preSharedKeyId), Yu = F(Iu, (e) => ({ preSharedKeyId: e })), Xu = V([
 	H,
-	Sl,
-	ol,
-	W(ml)
+	Cl,
+	sl,
+	W(hl)
 ], (e) => [
 	e.groupId,
 	e.version,
 	e.cipherSuite,
 	e.extensions
-]), Xu = I([
+]), Zu = I([
 	U,
-	Cl,
-	sl,
-	G(hl)
+	wl,
+	cl,
+	G(gl)
 ], (e, t, n, r) => ({
 	groupId: e,
 	version: t,
 	cipherSuite: n,
 	extensions: r
-})), Zu = B(H, (e) => e.kemOutput), Qu = F(U, (e) => ({ kemOutput: e })), $u = B(W(ml), (e) => e.extensions), ed = F(G(hl), (e) => ({ extensions: e })), td = V([zu, Vu], (e) => [e.proposalType, e.add]), nd = V([zu, Uu], (e) => [e.proposalType, e.update]), rd = V([zu, Gu], (e) => [e.proposalType, e.remove]), id = V([zu, qu], (e) => [e.proposalType, e.psk]), ad = V([zu, Yu], (e) => [e.proposalType, e.reinit]), od = V([zu, Zu], (e) => [e.proposalType, e.externalInit]), sd = V([zu, $u], (e) => [e.proposalType, e.groupContextExtensions]), cd = V([Lc, H], (e) => [e.proposalType, e.proposalData]), ld = (e) => {
+})), Qu = B(H, (e) => e.kemOutput), $u = F(U, (e) => ({ kemOutput: e })), ed = B(W(hl), (e) => e.extensions), td = F(G(gl), (e) => ({ extensions: e })), nd = V([Bu, Hu], (e) => [e.proposalType, e.add]), rd = V([Bu, Wu], (e) => [e.proposalType, e.update]), id = V([Bu, Ku], (e) => [e.proposalType, e.remove]), ad = V([Bu, Ju], (e) => [e.proposalType, e.psk]), od = V([Bu, Xu], (e) => [e.proposalType, e.reinit]), sd = V([Bu, Qu], (e) => [e.proposalType, e.externalInit]), cd = V([Bu, ed], (e) => [e.proposalType, e.groupContextExtensions]), ld = V([Rc, H], (e) => [e.proposalType, e.proposalData]), ud = (e) => {
 	switch (e.proposalType) {
-		case "add": return td(e);
-		case "update": return nd(e);
-		case "remove": return rd(e);
-		case "psk": return id(e);
-		case "reinit": return ad(e);
-		case "external_init": return od(e);
-		case "group_context_extensions": return sd(e);
-		default: return cd(e);
+		case "add": return nd(e);
+		case "update": return rd(e);
+		case "remove": return id(e);
+		case "psk": return ad(e);
+		case "reinit": return od(e);
+		case "external_init": return sd(e);
+		case "group_context_extensions": return cd(e);
+		default: return ld(e);
 	}
-}, ud = F(Hu, (e) => ({
+}, dd = F(Uu, (e) => ({
 	proposalType: "add",
 	add: e
-})), dd = F(Wu, (e) => ({
+})), fd = F(Gu, (e) => ({
 	proposalType: "update",
 	update: e
-})), fd = F(Ku, (e) => ({
+})), pd = F(qu, (e) => ({
 	proposalType: "remove",
 	remove: e
-})), pd = F(Ju, (e) => ({
+})), md = F(Yu, (e) => ({
 	proposalType: "psk",
 	psk: e
-})), md = F(Xu, (e) => ({
+})), hd = F(Zu, (e) => ({
 	proposalType: "reinit",
 	reinit: e
-})), hd = F(Qu, (e) => ({
+})), gd = F($u, (e) => ({
 	proposalType: "external_init",
 	externalInit: e
-})), gd = F(ed, (e) => ({
+})), _d = F(td, (e) => ({
 	proposalType: "group_context_extensions",
 	groupContextExtensions: e
 }));
-function _d(e) {
+function vd(e) {
 	return F(U, (t) => ({
 		proposalType: e,
 		proposalData: t
 	}));
 }
-var vd = kc(R(Bu, (e) => {
+var yd = Ac(R(Vu, (e) => {
 	switch (e) {
-		case "add": return ud;
-		case "update": return dd;
-		case "remove": return fd;
-		case "psk": return pd;
-		case "reinit": return md;
-		case "external_init": return hd;
-		case "group_context_extensions": return gd;
+		case "add": return dd;
+		case "update": return fd;
+		case "remove": return pd;
+		case "psk": return md;
+		case "reinit": return hd;
+		case "external_init": return gd;
+		case "group_context_extensions": return _d;
 	}
-}), R(Rc, (e) => _d(e))), yd = {
+}), R(zc, (e) => vd(e))), bd = {
 	proposal: 1,
 	reference: 2
-}, bd = B(Fc, (e) => yd[e]), xd = L(Ic, tl(yd)), Sd = V([bd, ld], (e) => [e.proposalOrRefType, e.proposal]), Cd = V([bd, H], (e) => [e.proposalOrRefType, e.reference]), wd = (e) => {
+}, xd = B(Ic, (e) => bd[e]), Sd = L(Lc, nl(bd)), Cd = V([xd, ud], (e) => [e.proposalOrRefType, e.proposal]), wd = V([xd, H], (e) => [e.proposalOrRefType, e.reference]), Td = (e) => {
 	switch (e.proposalOrRefType) {
-		case "proposal": return Sd(e);
-		case "reference": return Cd(e);
+		case "proposal": return Cd(e);
+		case "reference": return wd(e);
 	}
-}, Td = R(xd, (e) => {
+}, Ed = R(Sd, (e) => {
 	switch (e) {
-		case "proposal": return F(vd, (t) => ({
+		case "proposal": return F(yd, (t) => ({
 			proposalOrRefType: e,
 			proposal: t
 		}));
@@ -6725,21 +6751,21 @@ var vd = kc(R(Bu, (e) => {
 	}
 });
 // node_modules/ts-mls/dist/src/crypto/hpke.js
-function Ed(e, t, n, r, i) {
-	return i.seal(e, r, z(Nc([H, H]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]), /* @__PURE__ */ new Uint8Array());
+function Dd(e, t, n, r, i) {
+	return i.seal(e, r, z(Pc([H, H]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]), /* @__PURE__ */ new Uint8Array());
 }
-function Dd(e, t, n, r, i, a) {
-	return a.open(e, r, i, z(Nc([H, H]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]));
+function Od(e, t, n, r, i, a) {
+	return a.open(e, r, i, z(Pc([H, H]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]));
 }
 // node_modules/ts-mls/dist/src/groupContext.js
-var Od = V([
-	Sl,
-	ol,
+var kd = V([
+	Cl,
+	sl,
 	H,
-	Vc,
+	Hc,
 	H,
 	H,
-	W(ml)
+	W(hl)
 ], (e) => [
 	e.version,
 	e.cipherSuite,
@@ -6748,14 +6774,14 @@ var Od = V([
 	e.treeHash,
 	e.confirmedTranscriptHash,
 	e.extensions
-]), kd = I([
-	Cl,
-	sl,
+]), Ad = I([
+	wl,
+	cl,
 	U,
-	Hc,
+	Uc,
 	U,
 	U,
-	G(hl)
+	G(gl)
 ], (e, t, n, r, i, a, o) => ({
 	version: e,
 	cipherSuite: t,
@@ -6765,29 +6791,29 @@ var Od = V([
 	confirmedTranscriptHash: a,
 	extensions: o
 }));
-async function Ad(e, t, n, r) {
-	let i = r === void 0 ? new Uint8Array(n.size) : r;
-	return Su(await n.extract(t, i), "epoch", z(Od)(e), n.size, n);
-}
 async function jd(e, t, n, r) {
-	return Su(await r.extract(t, n), "joiner", z(Od)(e), r.size, r);
+	let i = r === void 0 ? new Uint8Array(n.size) : r;
+	return Cu(await n.extract(t, i), "epoch", z(kd)(e), n.size, n);
+}
+async function Md(e, t, n, r) {
+	return Cu(await r.extract(t, n), "joiner", z(kd)(e), r.size, r);
 }
 // node_modules/ts-mls/dist/src/nodeType.js
-var Md = {
+var Nd = {
 	leaf: 1,
 	parent: 2
-}, Nd = B(Fc, (e) => Md[e]), Pd = L(Ic, tl(Md)), Fd = V([
+}, Pd = B(Ic, (e) => Nd[e]), Fd = L(Lc, nl(Nd)), Id = V([
 	H,
 	H,
-	W(zc)
+	W(Bc)
 ], (e) => [
 	e.hpkePublicKey,
 	e.parentHash,
 	e.unmergedLeaves
-]), Id = I([
+]), Ld = I([
 	U,
 	U,
-	G(Bc)
+	G(Vc)
 ], (e, t, n) => ({
 	hpkePublicKey: e,
 	parentHash: t,
@@ -6800,119 +6826,119 @@ function q(e) {
 function J(e) {
 	return e;
 }
-function Ld(e) {
+function Rd(e) {
 	if (e === 0) return 0;
 	let t = 0;
 	for (; e >> t > 0;) t++;
 	return t - 1;
 }
-function Rd(e) {
+function zd(e) {
 	if (!(e & 1)) return 0;
 	let t = 0;
 	for (; (e >> t & 1) == 1;) t++;
 	return t;
 }
-function zd(e) {
+function Bd(e) {
 	return e % 2 == 0;
 }
 function Y(e) {
 	return q(e * 2);
 }
-function Bd(e) {
+function Vd(e) {
 	return J(e / 2);
 }
 function X(e) {
 	return e == 0 ? 0 : (e - 1) / 2 + 1;
 }
-function Vd(e) {
+function Hd(e) {
 	return e === 0 ? 0 : 2 * (e - 1) + 1;
 }
-function Hd(e) {
-	return q((1 << Ld(e)) - 1);
-}
 function Ud(e) {
-	return Hd(Vd(e));
+	return q((1 << Rd(e)) - 1);
 }
 function Wd(e) {
-	let t = Rd(e);
+	return Ud(Hd(e));
+}
+function Gd(e) {
+	let t = zd(e);
 	if (t === 0) throw new A("leaf node has no children");
 	return q(e ^ 1 << t - 1);
 }
-function Gd(e) {
-	let t = Rd(e);
+function Kd(e) {
+	let t = zd(e);
 	if (t === 0) throw new A("leaf node has no children");
 	return q(e ^ 3 << t - 1);
 }
-function Kd(e, t) {
-	if (e === Ud(t)) throw new A("root node has no parent");
-	let n = Rd(e), r = e >> n + 1 & 1;
+function qd(e, t) {
+	if (e === Wd(t)) throw new A("root node has no parent");
+	let n = zd(e), r = e >> n + 1 & 1;
 	return q((e | 1 << n) ^ r << n + 1);
 }
-function qd(e, t) {
-	let n = Kd(e, t);
-	return e < n ? Gd(n) : Wd(n);
-}
 function Jd(e, t) {
-	let n = Ud(t);
-	if (e === n) return [];
-	let r = [];
-	for (; e !== n;) e = Kd(e, t), r.push(e);
-	return r;
+	let n = qd(e, t);
+	return e < n ? Kd(n) : Gd(n);
 }
 function Yd(e, t) {
-	if (e === Ud(t)) return [];
-	let n = Jd(e, t);
-	return n.unshift(e), n.pop(), n.map((e) => qd(e, t));
+	let n = Wd(t);
+	if (e === n) return [];
+	let r = [];
+	for (; e !== n;) e = qd(e, t), r.push(e);
+	return r;
 }
-function Xd(e, t, n) {
-	return Jd(e, X(n)).includes(t);
+function Xd(e, t) {
+	if (e === Wd(t)) return [];
+	let n = Yd(e, t);
+	return n.unshift(e), n.pop(), n.map((e) => Jd(e, t));
+}
+function Zd(e, t, n) {
+	return Yd(e, X(n)).includes(t);
 }
 // node_modules/ts-mls/dist/src/ratchetTree.js
-var Zd = (e) => {
+var Qd = (e) => {
 	switch (e.nodeType) {
-		case "parent": return V([Nd, Fd], (e) => [e.nodeType, e.parent])(e);
-		case "leaf": return V([Nd, iu], (e) => [e.nodeType, e.leaf])(e);
+		case "parent": return V([Pd, Id], (e) => [e.nodeType, e.parent])(e);
+		case "leaf": return V([Pd, au], (e) => [e.nodeType, e.leaf])(e);
 	}
-}, Qd = R(Pd, (e) => {
+}, $d = R(Fd, (e) => {
 	switch (e) {
-		case "parent": return F(Id, (t) => ({
+		case "parent": return F(Ld, (t) => ({
 			nodeType: e,
 			parent: t
 		}));
-		case "leaf": return F(au, (t) => ({
+		case "leaf": return F(ou, (t) => ({
 			nodeType: e,
 			leaf: t
 		}));
 	}
 });
-function $d(e) {
+function ef(e) {
 	switch (e.nodeType) {
 		case "parent": return e.parent.hpkePublicKey;
 		case "leaf": return e.leaf.hpkePublicKey;
 	}
 }
-function ef(e) {
+function tf(e) {
 	if (e[e.length - 1] === void 0) throw new A("The last node in the ratchet tree must be non-blank.");
-	let t = tf(e.length), n = e.slice();
+	let t = nf(e.length), n = e.slice();
 	for (; n.length < t;) n.push(void 0);
 	return n;
 }
-function tf(e) {
+function nf(e) {
 	let t = 0;
 	for (; (1 << t + 1) - 1 < e;) t++;
 	return (1 << t + 1) - 1;
 }
-function nf(e) {
+function rf(e) {
 	let t = e.length - 1;
 	for (; t >= 0 && e[t] === void 0;) t--;
 	return e.slice(0, t + 1);
 }
-var rf = B(W($c(Zd)), nf), af = F(G(el(Qd)), ef);
-function of(e) {
-	let t = e.findIndex((e, t) => e === void 0 && zd(q(t)));
+var af = B(W(el(Qd)), rf), of = F(G(tl($d)), tf);
+function sf(e) {
+	let t = e.findIndex((e, t) => e === void 0 && Bd(q(t)));
 	if (!(t < 0)) return q(t);
 }
-function sf(e, t) {
+function cf(e, t) {
 	let n = q(e.length + 1);
 	return [[
 		...e,
@@ -6924,10 +6950,10 @@ function sf(e, t) {
 		...Array(e.length - 1)
 	], n];
 }
-function cf(e, t) {
-	let n = of(e);
-	if (n === void 0) return sf(e, t);
-	let r = Bd(n), i = Jd(n, X(e.length)), a = e.slice();
+function lf(e, t) {
+	let n = sf(e);
+	if (n === void 0) return cf(e, t);
+	let r = Vd(n), i = Yd(n, X(e.length)), a = e.slice();
 	for (let t of i) {
 		let n = e[t];
 		if (n !== void 0) {
@@ -6946,53 +6972,53 @@ function cf(e, t) {
 		leaf: t
 	}, [a, n];
 }
-function lf(e, t, n) {
-	let r = Y(n), i = Jd(r, X(e.length)), a = e.slice();
+function uf(e, t, n) {
+	let r = Y(n), i = Yd(r, X(e.length)), a = e.slice();
 	for (let t of i) e[t] !== void 0 && (a[t] = void 0);
 	return a[r] = {
 		nodeType: "leaf",
 		leaf: t
 	}, a;
 }
-function uf(e, t) {
-	let n = Y(t), r = Jd(n, X(e.length)), i = e.slice();
+function df(e, t) {
+	let n = Y(t), r = Yd(n, X(e.length)), i = e.slice();
 	for (let t of r) e[t] !== void 0 && (i[t] = void 0);
-	return i[n] = void 0, df(i);
+	return i[n] = void 0, ff(i);
 }
-function df(e) {
-	return ef(nf(e));
-}
-function ff(e, t) {
-	let n = e[t];
-	if (n === void 0) {
-		if (zd(t)) return [];
-		let n = Wd(t), r = Gd(t), i = ff(e, n), a = ff(e, r);
-		return [...i, ...a];
-	}
-	return zd(t) ? [t] : [t, ...(n.nodeType === "parent" ? n.parent.unmergedLeaves : []).map((e) => Y(J(e)))];
+function ff(e) {
+	return tf(rf(e));
 }
 function pf(e, t) {
-	let n = Y(e), r = Bd(q(t.length)), i = Yd(n, r);
-	return Jd(n, r).filter((e, n) => ff(t, i[n]).length !== 0);
+	let n = e[t];
+	if (n === void 0) {
+		if (Bd(t)) return [];
+		let n = Gd(t), r = Kd(t), i = pf(e, n), a = pf(e, r);
+		return [...i, ...a];
+	}
+	return Bd(t) ? [t] : [t, ...(n.nodeType === "parent" ? n.parent.unmergedLeaves : []).map((e) => Y(J(e)))];
 }
 function mf(e, t) {
-	let n = Y(e), r = X(t.length), i = Yd(n, r);
-	return Jd(n, r).reduce((e, n, r) => {
-		let a = ff(t, i[r]);
+	let n = Y(e), r = Vd(q(t.length)), i = Xd(n, r);
+	return Yd(n, r).filter((e, n) => pf(t, i[n]).length !== 0);
+}
+function hf(e, t) {
+	let n = Y(e), r = X(t.length), i = Xd(n, r);
+	return Yd(n, r).reduce((e, n, r) => {
+		let a = pf(t, i[r]);
 		return a.length === 0 ? e : [...e, {
 			nodeIndex: n,
 			resolution: a
 		}];
 	}, []);
 }
-function hf(e, t) {
+function gf(e, t) {
 	let n = e.slice();
 	function r(e) {
 		return t.find((t) => e === t) !== void 0;
 	}
 	for (let [t, i] of e.entries()) if (i !== void 0) {
 		let e = q(t);
-		zd(e) && r(Bd(e)) ? n[t] = void 0 : i.nodeType === "parent" && (n[t] = {
+		Bd(e) && r(Vd(e)) ? n[t] = void 0 : i.nodeType === "parent" && (n[t] = {
 			...i,
 			parent: {
 				...i.parent,
@@ -7000,12 +7026,12 @@ function hf(e, t) {
 			}
 		});
 	}
-	return df(n);
+	return ff(n);
 }
-function gf(e, t, n) {
-	let r = Ud(X(e.length)), i = Y(t);
+function _f(e, t, n) {
+	let r = Wd(X(e.length)), i = Y(t);
 	for (; i != r;) {
-		i = Kd(i, X(e.length));
+		i = qd(i, X(e.length));
 		let t = e[i];
 		if (t !== void 0) {
 			if (t.nodeType === "leaf") throw new A("Expected parent node");
@@ -7014,40 +7040,40 @@ function gf(e, t, n) {
 		}
 	}
 }
-function _f(e, t) {
-	return gf(e, Bd(t), (e, t) => e)?.[0] ?? Ud(X(e.length));
-}
 function vf(e, t) {
+	return _f(e, Vd(t), (e, t) => e)?.[0] ?? Wd(X(e.length));
+}
+function yf(e, t) {
 	let n = e.findIndex((e, n) => {
-		if (zd(q(n)) && e !== void 0) {
+		if (Bd(q(n)) && e !== void 0) {
 			if (e.nodeType === "parent") throw new A("Found parent node in leaf node position");
-			return dl(z(iu)(e.leaf), z(iu)(t));
+			return fl(z(au)(e.leaf), z(au)(t));
 		}
 		return !1;
 	});
-	return n === -1 ? void 0 : Bd(q(n));
+	return n === -1 ? void 0 : Vd(q(n));
 }
-function yf(e, t) {
+function bf(e, t) {
 	let n = e[Y(t)];
 	if (n === void 0 || n.nodeType === "parent") throw new O("Unable to find leafnode for leafIndex");
 	return n.leaf.signaturePublicKey;
 }
 // node_modules/ts-mls/dist/src/treeHash.js
-var bf = V([
-	Nd,
-	zc,
-	$c(iu)
+var xf = V([
+	Pd,
+	Bc,
+	el(au)
 ], (e) => [
 	e.nodeType,
 	e.leafIndex,
 	e.leafNode
-]), xf = I([Bc, el(au)], (e, t) => ({
+]), Sf = I([Vc, tl(ou)], (e, t) => ({
 	nodeType: "leaf",
 	leafIndex: e,
 	leafNode: t
-})), Sf = V([
-	Nd,
-	$c(Fd),
+})), Cf = V([
+	Pd,
+	el(Id),
 	H,
 	H
 ], (e) => [
@@ -7055,8 +7081,8 @@ var bf = V([
 	e.parentNode,
 	e.leftHash,
 	e.rightHash
-]), Cf = I([
-	el(Id),
+]), wf = I([
+	tl(Ld),
 	U,
 	U
 ], (e, t, n) => ({
@@ -7065,40 +7091,40 @@ var bf = V([
 	leftHash: t,
 	rightHash: n
 }));
-R(Pd, (e) => {
+R(Fd, (e) => {
 	switch (e) {
-		case "leaf": return xf;
-		case "parent": return Cf;
+		case "leaf": return Sf;
+		case "parent": return wf;
 	}
 });
-async function wf(e, t) {
-	return Df(e, Hd(e.length), t);
+async function Tf(e, t) {
+	return Of(e, Ud(e.length), t);
 }
-var Tf = [];
-async function Ef(e, t, n, r) {
-	let i = [r, ...Object.values(n)], a = Tf[e];
+var Ef = [];
+async function Df(e, t, n, r) {
+	let i = [r, ...Object.values(n)], a = Ef[e];
 	if (a?.inputs.every((e, t) => e === i[t])) return a.hash;
 	let o = await r.digest(z(t)(n));
-	return Tf[e] = {
+	return Ef[e] = {
 		inputs: i,
 		hash: o
 	}, o;
 }
-async function Df(e, t, n) {
-	if (zd(t)) {
+async function Of(e, t, n) {
+	if (Bd(t)) {
 		let r = e[t];
 		if (r?.nodeType === "parent") throw new A("Somehow found parent node in leaf position");
-		return await Ef(t, bf, {
+		return await Df(t, xf, {
 			nodeType: "leaf",
-			leafIndex: Bd(t),
+			leafIndex: Vd(t),
 			leafNode: r?.leaf
 		}, n);
 	}
 	{
 		let r = e[t];
 		if (r?.nodeType === "leaf") throw new A("Somehow found leaf node in parent position");
-		let i = await Df(e, Wd(t), n), a = await Df(e, Gd(t), n);
-		return await Ef(t, Sf, {
+		let i = await Of(e, Gd(t), n), a = await Of(e, Kd(t), n);
+		return await Df(t, Cf, {
 			nodeType: "parent",
 			parentNode: r?.parent,
 			leftHash: i,
@@ -7107,7 +7133,7 @@ async function Df(e, t, n) {
 	}
 }
 // node_modules/ts-mls/dist/src/parentHash.js
-var Of = V([
+var kf = V([
 	H,
 	H,
 	H
@@ -7116,26 +7142,26 @@ var Of = V([
 	e.parentHash,
 	e.originalSiblingTreeHash
 ]);
-function kf(e, t) {
+function Af(e, t) {
 	for (let n of e) if ((t[n] ?? 0) !== 1) return !1;
 	return !0;
 }
-async function Af(e, t) {
+async function jf(e, t) {
 	let n = e.reduce((e, t, n) => t !== void 0 && t.nodeType === "parent" ? [...e, n] : e, []);
-	return n.length === 0 || kf(n, await jf(e, t));
+	return n.length === 0 || Af(n, await Mf(e, t));
 }
-function jf(e, t) {
+function Mf(e, t) {
 	return e.reduce(async (n, r, i) => {
 		let a = q(i);
-		if (!zd(a) || r === void 0 || Mf(r) === void 0) return n;
-		let o = { ...await n }, s = Ud(X(e.length));
+		if (!Bd(a) || r === void 0 || Nf(r) === void 0) return n;
+		let o = { ...await n }, s = Wd(X(e.length));
 		for (; a !== s;) {
 			let n = e[a];
 			if (n === void 0) continue;
-			let [r, i] = await Nf(e, a, t);
+			let [r, i] = await Pf(e, a, t);
 			if (i === void 0) throw new A("Reached root before completing parent hash coeverage");
-			let s = Mf(n);
-			if (s !== void 0 && dl(r, s)) {
+			let s = Nf(n);
+			if (s !== void 0 && fl(r, s)) {
 				let e = (o[i] ?? 0) + 1;
 				o = {
 					...o,
@@ -7147,41 +7173,41 @@ function jf(e, t) {
 		return o;
 	}, Promise.resolve({}));
 }
-function Mf(e) {
+function Nf(e) {
 	if (e.nodeType === "parent") return e.parent.parentHash;
 	if (e.leaf.leafNodeSource === "commit") return e.leaf.parentHash;
 }
-async function Nf(e, t, n) {
-	let r = Ud(X(e.length));
+async function Pf(e, t, n) {
+	let r = Wd(X(e.length));
 	if (t === r) return [/* @__PURE__ */ new Uint8Array(), void 0];
-	let i = _f(e, t), a = e[i];
+	let i = vf(e, t), a = e[i];
 	if (i === r && a === void 0) return [/* @__PURE__ */ new Uint8Array(), i];
-	let o = t < i ? Gd(i) : Wd(i);
+	let o = t < i ? Kd(i) : Gd(i);
 	if (a === void 0 || a.nodeType === "leaf") throw new A("Expected non-blank parent Node");
-	let s = await Df(a.parent.unmergedLeaves.length === 0 ? e : hf(e, a.parent.unmergedLeaves), o, n), c = {
+	let s = await Of(a.parent.unmergedLeaves.length === 0 ? e : gf(e, a.parent.unmergedLeaves), o, n), c = {
 		encryptionKey: a.parent.hpkePublicKey,
 		parentHash: a.parent.parentHash,
 		originalSiblingTreeHash: s
 	};
-	return [await n.digest(z(Of)(c)), i];
+	return [await n.digest(z(kf)(c)), i];
 }
 // node_modules/ts-mls/dist/src/hpkeCiphertext.js
-var Pf = V([H, H], (e) => [e.kemOutput, e.ciphertext]), Ff = I([U, U], (e, t) => ({
+var Ff = V([H, H], (e) => [e.kemOutput, e.ciphertext]), If = I([U, U], (e, t) => ({
 	kemOutput: e,
 	ciphertext: t
-})), If = V([H, W(Pf)], (e) => [e.hpkePublicKey, e.encryptedPathSecret]), Lf = I([U, G(Ff)], (e, t) => ({
+})), Lf = V([H, W(Ff)], (e) => [e.hpkePublicKey, e.encryptedPathSecret]), Rf = I([U, G(If)], (e, t) => ({
 	hpkePublicKey: e,
 	encryptedPathSecret: t
-})), Rf = V([iu, W(If)], (e) => [e.leafNode, e.nodes]), zf = I([su, G(Lf)], (e, t) => ({
+})), zf = V([au, W(Lf)], (e) => [e.leafNode, e.nodes]), Bf = I([cu, G(Rf)], (e, t) => ({
 	leafNode: e,
 	nodes: t
 }));
-async function Bf(e, t, n, r, i, a = []) {
+async function Vf(e, t, n, r, i, a = []) {
 	let o = e[Y(t)];
 	if (o === void 0 || o.nodeType === "parent") throw new A("Expected non-blank leaf node");
-	let s = i.rng.randomBytes(i.kdf.size), c = await K(s, "node", i.kdf), l = await i.hpke.deriveKeyPair(c), u = mf(t, e), d = e.slice();
-	Wf(d, t);
-	let [f, p] = await Uf(u, s, t, d, i, new Set(a)), m = await Hf(u, p, i), h = await Nf(m, Y(t), i.hash), g = await uu({
+	let s = i.rng.randomBytes(i.kdf.size), c = await K(s, "node", i.kdf), l = await i.hpke.deriveKeyPair(c), u = hf(t, e), d = e.slice();
+	Gf(d, t);
+	let [f, p] = await Wf(u, s, t, d, i, new Set(a)), m = await Uf(u, p, i), h = await Pf(m, Y(t), i.hash), g = await du({
 		leafNodeSource: "commit",
 		hpkePublicKey: await i.hpke.exportPublicKey(l.publicKey),
 		extensions: o.leaf.extensions,
@@ -7196,7 +7222,7 @@ async function Bf(e, t, n, r, i, a = []) {
 		nodeType: "leaf",
 		leaf: g
 	};
-	let _ = await wf(m, i.hash), v = {
+	let _ = await Tf(m, i.hash), v = {
 		...n,
 		treeHash: _,
 		epoch: n.epoch + 1n
@@ -7205,17 +7231,17 @@ async function Bf(e, t, n, r, i, a = []) {
 		m,
 		{
 			leafNode: g,
-			nodes: await Promise.all(y.map(Vf(e, m, v, i)))
+			nodes: await Promise.all(y.map(Hf(e, m, v, i)))
 		},
 		y,
 		l.privateKey
 	];
 }
-function Vf(e, t, n, r) {
+function Hf(e, t, n, r) {
 	return async (i) => ({
-		hpkePublicKey: $d(t[i.nodeIndex]),
+		hpkePublicKey: ef(t[i.nodeIndex]),
 		encryptedPathSecret: await Promise.all(i.sendTo.map(async (t) => {
-			let { ct: a, enc: o } = await Ed(await r.hpke.importPublicKey($d(e[t])), "UpdatePathNode", z(Od)(n), i.secret, r.hpke);
+			let { ct: a, enc: o } = await Dd(await r.hpke.importPublicKey(ef(e[t])), "UpdatePathNode", z(kd)(n), i.secret, r.hpke);
 			return {
 				ciphertext: a,
 				kemOutput: o
@@ -7223,9 +7249,9 @@ function Vf(e, t, n, r) {
 		}))
 	});
 }
-async function Hf(e, t, n) {
+async function Uf(e, t, n) {
 	for (let r = e.length - 1; r >= 0; r--) {
-		let { nodeIndex: i } = e[r], a = await Nf(t, i, n.hash), o = t[i];
+		let { nodeIndex: i } = e[r], a = await Pf(t, i, n.hash), o = t[i];
 		if (o === void 0 || o.nodeType === "leaf") throw new A("Expected non-blank parent node");
 		t[i] = {
 			nodeType: "parent",
@@ -7237,7 +7263,7 @@ async function Hf(e, t, n) {
 	}
 	return t;
 }
-async function Uf(e, t, n, r, i, a = /* @__PURE__ */ new Set()) {
+async function Wf(e, t, n, r, i, a = /* @__PURE__ */ new Set()) {
 	return await e.reduce(async (e, { nodeIndex: t, resolution: n }) => {
 		let [r, o] = await e, s = r[0], c = await K(s.secret, "path", i.kdf), l = await K(c, "node", i.kdf), { publicKey: u } = await i.hpke.deriveKeyPair(l);
 		return o[t] = {
@@ -7258,27 +7284,27 @@ async function Uf(e, t, n, r, i, a = /* @__PURE__ */ new Set()) {
 		sendTo: []
 	}], r]));
 }
-function Wf(e, t) {
-	for (let n of Jd(Y(t), X(e.length))) e[n] = void 0;
+function Gf(e, t) {
+	for (let n of Yd(Y(t), X(e.length))) e[n] = void 0;
 }
-async function Gf(e, t, n, r, i = !1) {
+async function Kf(e, t, n, r, i = !1) {
 	if (!i) {
 		let r = e[Y(t)];
 		if (r === void 0 || r.nodeType === "parent") throw new A("Leaf node not defined or is parent");
-		if (dl(r.leaf.hpkePublicKey, n.leafNode.hpkePublicKey)) throw new O("Public key in the LeafNode is the same as the committer's current leaf node");
+		if (fl(r.leaf.hpkePublicKey, n.leafNode.hpkePublicKey)) throw new O("Public key in the LeafNode is the same as the committer's current leaf node");
 	}
-	if (n.nodes.some((t) => e.some((e) => e?.nodeType === "parent" && dl(e.parent.hpkePublicKey, t.hpkePublicKey)))) throw new O("Public keys in the UpdatePath may not appear in a node of the new ratchet tree");
+	if (n.nodes.some((t) => e.some((e) => e?.nodeType === "parent" && fl(e.parent.hpkePublicKey, t.hpkePublicKey)))) throw new O("Public keys in the UpdatePath may not appear in a node of the new ratchet tree");
 	let a = e.slice();
 	a[Y(t)] = {
 		nodeType: "leaf",
 		leaf: n.leafNode
 	};
-	let o = pf(t, e).reverse();
-	Wf(a, t);
+	let o = mf(t, e).reverse();
+	Gf(a, t);
 	let s = n.nodes.slice().reverse();
 	if (s.length !== o.length) throw new O("Invalid length of UpdatePath");
 	for (let [e, t] of o.entries()) {
-		let n = await Nf(a, t, r);
+		let n = await Pf(a, t, r);
 		a[t] = {
 			nodeType: "parent",
 			parent: {
@@ -7288,17 +7314,17 @@ async function Gf(e, t, n, r, i = !1) {
 			}
 		};
 	}
-	if (!dl((await Nf(a, Y(t), r))[0], n.leafNode.parentHash)) throw new O("Parent hash did not match the UpdatePath");
+	if (!fl((await Pf(a, Y(t), r))[0], n.leafNode.parentHash)) throw new O("Parent hash did not match the UpdatePath");
 	return a;
 }
-function Kf(e, t, n) {
-	let r = mf(n, e);
-	for (let { nodeIndex: n } of r) if (Xd(Y(t), n, e.length)) return n;
+function qf(e, t, n) {
+	let r = hf(n, e);
+	for (let { nodeIndex: n } of r) if (Zd(Y(t), n, e.length)) return n;
 	throw new O("Could not find common ancestor");
 }
-function qf(e, t, n, r) {
-	let i = mf(n, e);
-	for (let [n, { nodeIndex: a, resolution: o }] of i.entries()) if (Xd(Y(t), a, e.length)) return {
+function Jf(e, t, n, r) {
+	let i = hf(n, e);
+	for (let [n, { nodeIndex: a, resolution: o }] of i.entries()) if (Zd(Y(t), a, e.length)) return {
 		nodeIndex: a,
 		resolution: o,
 		updateNode: r.nodes[n]
@@ -7306,38 +7332,38 @@ function qf(e, t, n, r) {
 	throw new O("Could not find common ancestor");
 }
 // node_modules/ts-mls/dist/src/commit.js
-var Jf = V([W(wd), $c(Rf)], (e) => [e.proposals, e.path]), Yf = I([G(Td), el(zf)], (e, t) => ({
+var Yf = V([W(Td), el(zf)], (e) => [e.proposals, e.path]), Xf = I([G(Ed), tl(Bf)], (e, t) => ({
 	proposals: e,
 	path: t
-})), Xf = {
+})), Zf = {
 	application: 1,
 	proposal: 2,
 	commit: 3
-}, Zf = B(Fc, (e) => Xf[e]), Qf = L(Ic, tl(Xf)), $f = {
+}, Qf = B(Ic, (e) => Zf[e]), $f = L(Lc, nl(Zf)), ep = {
 	mls_public_message: 1,
 	mls_private_message: 2,
 	mls_welcome: 3,
 	mls_group_info: 4,
 	mls_key_package: 5
-}, ep = (e) => B(Lc, (e) => $f[e])(e), tp = L(Rc, tl($f)), np = {
+}, tp = (e) => B(Rc, (e) => ep[e])(e), np = L(zc, nl(ep)), rp = {
 	member: 1,
 	external: 2,
 	new_member_proposal: 3,
 	new_member_commit: 4
-}, rp = B(Fc, (e) => np[e]), ip = L(Ic, tl(np)), ap = (e) => {
+}, ip = B(Ic, (e) => rp[e]), ap = L(Lc, nl(rp)), op = (e) => {
 	switch (e.senderType) {
-		case "member": return V([rp, zc], (e) => [e.senderType, e.leafIndex])(e);
-		case "external": return V([rp, zc], (e) => [e.senderType, e.senderIndex])(e);
+		case "member": return V([ip, Bc], (e) => [e.senderType, e.leafIndex])(e);
+		case "external": return V([ip, Bc], (e) => [e.senderType, e.senderIndex])(e);
 		case "new_member_proposal":
-		case "new_member_commit": return rp(e.senderType);
+		case "new_member_commit": return ip(e.senderType);
 	}
-}, op = R(ip, (e) => {
+}, sp = R(ap, (e) => {
 	switch (e) {
-		case "member": return F(Bc, (t) => ({
+		case "member": return F(Vc, (t) => ({
 			senderType: e,
 			leafIndex: t
 		}));
-		case "external": return F(Bc, (t) => ({
+		case "external": return F(Vc, (t) => ({
 			senderType: e,
 			senderIndex: t
 		}));
@@ -7345,32 +7371,32 @@ var Jf = V([W(wd), $c(Rf)], (e) => [e.proposals, e.path]), Yf = I([G(Td), el(zf)
 		case "new_member_commit": return F(() => [void 0, 0], () => ({ senderType: e }));
 	}
 });
-function sp(e) {
+function cp(e) {
 	return e.senderType === "member" ? e.leafIndex : void 0;
 }
-var cp = V([Zf, H], (e) => [e.contentType, e.applicationData]), lp = V([Zf, ld], (e) => [e.contentType, e.proposal]), up = V([Zf, Jf], (e) => [e.contentType, e.commit]), dp = (e) => {
+var lp = V([Qf, H], (e) => [e.contentType, e.applicationData]), up = V([Qf, ud], (e) => [e.contentType, e.proposal]), dp = V([Qf, Yf], (e) => [e.contentType, e.commit]), fp = (e) => {
 	switch (e.contentType) {
-		case "application": return cp(e);
-		case "proposal": return lp(e);
-		case "commit": return up(e);
+		case "application": return lp(e);
+		case "proposal": return up(e);
+		case "commit": return dp(e);
 	}
-}, fp = F(U, (e) => ({
+}, pp = F(U, (e) => ({
 	contentType: "application",
 	applicationData: e
-})), pp = F(vd, (e) => ({
+})), mp = F(yd, (e) => ({
 	contentType: "proposal",
 	proposal: e
-})), mp = F(Yf, (e) => ({
+})), hp = F(Xf, (e) => ({
 	contentType: "commit",
 	commit: e
-})), hp = R(Qf, (e) => {
+})), gp = R($f, (e) => {
 	switch (e) {
-		case "application": return fp;
-		case "proposal": return pp;
-		case "commit": return mp;
+		case "application": return pp;
+		case "proposal": return mp;
+		case "commit": return hp;
 	}
 });
-function gp(e, t, n) {
+function _p(e, t, n) {
 	return {
 		protocolVersion: n.version,
 		wireformat: t,
@@ -7379,40 +7405,40 @@ function gp(e, t, n) {
 		context: n
 	};
 }
-var _p = V([
+var vp = V([
 	H,
-	Vc,
-	ap,
+	Hc,
+	op,
 	H,
-	dp
+	fp
 ], (e) => [
 	e.groupId,
 	e.epoch,
 	e.sender,
 	e.authenticatedData,
 	e
-]), vp = I([
+]), yp = I([
 	U,
-	Hc,
-	op,
+	Uc,
+	sp,
 	U,
-	hp
+	gp
 ], (e, t, n, r, i) => ({
 	groupId: e,
 	epoch: t,
 	sender: n,
 	authenticatedData: r,
 	...i
-})), yp = V([
-	Sl,
-	ep,
-	_p,
+})), bp = V([
+	Cl,
+	tp,
+	vp,
 	(e) => {
 		switch (e.senderType) {
 			case "member":
-			case "new_member_commit": return Od(e.context);
+			case "new_member_commit": return kd(e.context);
 			case "external":
-			case "new_member_proposal": return Pc;
+			case "new_member_proposal": return Fc;
 		}
 	}
 ], (e) => [
@@ -7420,19 +7446,19 @@ var _p = V([
 	e.wireformat,
 	e.content,
 	e
-]), bp = (e) => {
+]), xp = (e) => {
 	switch (e.contentType) {
-		case "commit": return xp(e);
+		case "commit": return Sp(e);
 		case "application":
-		case "proposal": return Pc;
+		case "proposal": return Fc;
 	}
-}, xp = B(H, (e) => e.confirmationTag), Sp = V([H, bp], (e) => [e.signature, e]), Cp = F(U, (e) => ({
+}, Sp = B(H, (e) => e.confirmationTag), Cp = V([H, xp], (e) => [e.signature, e]), wp = F(U, (e) => ({
 	contentType: "commit",
 	confirmationTag: e
 }));
-function wp(e) {
+function Tp(e) {
 	switch (e) {
-		case "commit": return I([U, Cp], (e, t) => ({
+		case "commit": return I([U, wp], (e, t) => ({
 			signature: e,
 			...t
 		}));
@@ -7443,19 +7469,19 @@ function wp(e) {
 		}));
 	}
 }
-async function Tp(e, t, n, r, i, a) {
-	return bl(e, "FramedContentTBS", z(yp)(gp(n, t, i)), r.signature, a);
-}
-function Ep(e, t, n) {
-	return yl(e, "FramedContentTBS", z(yp)(t), n);
+async function Ep(e, t, n, r, i, a) {
+	return xl(e, "FramedContentTBS", z(bp)(_p(n, t, i)), r.signature, a);
 }
 function Dp(e, t, n) {
+	return bl(e, "FramedContentTBS", z(bp)(t), n);
+}
+function Op(e, t, n) {
 	return n.mac(e, t);
 }
-function Op(e, t, n, r) {
+function kp(e, t, n, r) {
 	return r.verifyMac(e, t, n);
 }
-async function kp(e, t, n, r, i, a, o) {
+async function Ap(e, t, n, r, i, a, o) {
 	let s = {
 		protocolVersion: e.version,
 		wireformat: t,
@@ -7469,94 +7495,94 @@ async function kp(e, t, n, r, i, a, o) {
 		},
 		senderType: "member",
 		context: e
-	}, c = await Ep(a, s, o);
+	}, c = await Dp(a, s, o);
 	return {
 		framedContent: s.content,
 		signature: c
 	};
 }
 // node_modules/ts-mls/dist/src/authenticatedContent.js
-var Ap = V([
-	ep,
-	_p,
-	Sp
+var jp = V([
+	tp,
+	vp,
+	Cp
 ], (e) => [
 	e.wireformat,
 	e.content,
 	e.auth
 ]);
-R(vp, (e) => F(wp(e.contentType), (t) => ({
+R(yp, (e) => F(Tp(e.contentType), (t) => ({
 	content: e,
 	auth: t
 })));
-var jp = V([yp, Sp], (e) => [e.contentTbs, e.auth]);
-function Mp(e, t, n) {
-	return n.mac(e, z(jp)(t));
+var Mp = V([bp, Cp], (e) => [e.contentTbs, e.auth]);
+function Np(e, t, n) {
+	return n.mac(e, z(Mp)(t));
 }
-function Np(e, t, n, r) {
-	return r.verifyMac(e, n, z(jp)(t));
+function Pp(e, t, n, r) {
+	return r.verifyMac(e, n, z(Mp)(t));
 }
-function Pp(e, t) {
-	return Zc("MLS 1.0 Proposal Reference", z(Ap)(e), t);
+function Fp(e, t) {
+	return Qc("MLS 1.0 Proposal Reference", z(jp)(e), t);
 }
 // node_modules/ts-mls/dist/src/groupInfo.js
-var Fp = V([
-	Od,
-	W(ml),
+var Ip = V([
+	kd,
+	W(hl),
 	H,
-	zc
+	Bc
 ], (e) => [
 	e.groupContext,
 	e.extensions,
 	e.confirmationTag,
 	e.signer
-]), Ip = I([
-	kd,
-	G(hl),
+]), Lp = I([
+	Ad,
+	G(gl),
 	U,
-	Bc
+	Vc
 ], (e, t, n, r) => ({
 	groupContext: e,
 	extensions: t,
 	confirmationTag: n,
 	signer: r
-})), Lp = V([Fp, H], (e) => [e, e.signature]), Rp = I([Ip, U], (e, t) => ({
+})), Rp = V([Ip, H], (e) => [e, e.signature]), zp = I([Lp, U], (e, t) => ({
 	...e,
 	signature: t
 }));
-function zp(e) {
+function Bp(e) {
 	let t = e.extensions.find((e) => e.extensionType === "ratchet_tree");
 	if (t !== void 0) {
-		let e = af(t.extensionData, 0);
+		let e = of(t.extensionData, 0);
 		if (e === void 0) throw new k("Could not decode RatchetTree");
 		return e[0];
 	}
 }
-async function Bp(e, t, n) {
-	let r = await yl(t, "GroupInfoTBS", z(Fp)(e), n);
+async function Vp(e, t, n) {
+	let r = await bl(t, "GroupInfoTBS", z(Ip)(e), n);
 	return {
 		...e,
 		signature: r
 	};
 }
-function Vp(e, t, n) {
-	return bl(t, "GroupInfoTBS", z(Fp)(e), e.signature, n);
+function Hp(e, t, n) {
+	return xl(t, "GroupInfoTBS", z(Ip)(e), e.signature, n);
 }
-async function Hp(e, t, n, r) {
-	let i = await K(await Ad(e.groupContext, t, r.kdf, n), "confirm", r.kdf);
+async function Up(e, t, n, r) {
+	let i = await K(await jd(e.groupContext, t, r.kdf, n), "confirm", r.kdf);
 	return r.hash.verifyMac(i, e.confirmationTag, e.groupContext.confirmedTranscriptHash);
 }
-async function Up(e, t, n) {
+async function Wp(e, t, n) {
 	return K(await n.extract(e, t), "welcome", n);
 }
-async function Wp(e, t, n, r, i) {
-	return Su(await K(e, t, i.kdf), "exported", await i.hash.digest(n), r, i.kdf);
+async function Gp(e, t, n, r, i) {
+	return Cu(await K(e, t, i.kdf), "exported", await i.hash.digest(n), r, i.kdf);
 }
-async function Gp(e, t, n, r) {
-	let i = await Ad(n, e, r, t), a = await K(i, "encryption", r);
-	return [await Kp(i, r), a];
+async function Kp(e, t, n, r) {
+	let i = await jd(n, e, r, t), a = await K(i, "encryption", r);
+	return [await qp(i, r), a];
 }
-async function Kp(e, t) {
+async function qp(e, t) {
 	return {
 		initSecret: await K(e, "init", t),
 		senderDataSecret: await K(e, "sender data", t),
@@ -7568,8 +7594,8 @@ async function Kp(e, t) {
 		epochAuthenticator: await K(e, "authentication", t)
 	};
 }
-async function qp(e, t, n, r, i) {
-	let a = await jd(n, e, t, i), o = await Up(a, r, i), [s, c] = await Gp(a, r, n, i);
+async function Jp(e, t, n, r, i) {
+	let a = await Md(n, e, t, i), o = await Wp(a, r, i), [s, c] = await Kp(a, r, n, i);
 	return {
 		welcomeSecret: o,
 		joinerSecret: a,
@@ -7578,27 +7604,27 @@ async function qp(e, t, n, r, i) {
 	};
 }
 // node_modules/ts-mls/dist/src/secretTree.js
-var Jp = V([
+var Yp = V([
 	H,
-	zc,
-	qc(zc, H)
+	Bc,
+	Jc(Bc, H)
 ], (e) => [
 	e.secret,
 	e.generation,
 	e.unusedGenerations
-]), Yp = I([
+]), Xp = I([
 	U,
-	Bc,
-	Jc(Bc, U)
+	Vc,
+	Yc(Vc, U)
 ], (e, t, n) => ({
 	secret: e,
 	generation: t,
 	unusedGenerations: n
-})), Xp = V([Jp, Jp], (e) => [e.handshake, e.application]), Zp = I([Yp, Yp], (e, t) => ({
+})), Zp = V([Yp, Yp], (e) => [e.handshake, e.application]), Qp = I([Xp, Xp], (e, t) => ({
 	handshake: e,
 	application: t
-})), Qp = W(Xp), $p = G(Zp);
-function em(e) {
+})), $p = W(Zp), em = G(Qp);
+function tm(e) {
 	let t = Array(e.length * 2);
 	for (let n of e) {
 		t.push(n.application.secret), t.push(n.handshake.secret);
@@ -7607,121 +7633,121 @@ function em(e) {
 	}
 	return t;
 }
-async function tm(e, t, n) {
+async function nm(e, t, n) {
 	return await Promise.all([].map(async (e) => {
-		let t = await nm(e, "application", n);
+		let t = await rm(e, "application", n);
 		return {
-			handshake: await nm(e, "handshake", n),
+			handshake: await rm(e, "handshake", n),
 			application: t
 		};
 	}));
 }
-async function nm(e, t, n) {
+async function rm(e, t, n) {
 	return {
-		secret: await Su(e, t, /* @__PURE__ */ new Uint8Array(), n.size, n),
+		secret: await Cu(e, t, /* @__PURE__ */ new Uint8Array(), n.size, n),
 		generation: 0,
 		unusedGenerations: {}
 	};
 }
 // node_modules/ts-mls/dist/src/transcriptHash.js
-var rm = V([
-	ep,
-	_p,
+var im = V([
+	tp,
+	vp,
 	H
 ], (e) => [
 	e.wireformat,
 	e.content,
 	e.signature
 ]);
-function im(e, t, n) {
-	let [r, i] = rm(t), a = new ArrayBuffer(e.byteLength + r), o = new Uint8Array(a);
+function am(e, t, n) {
+	let [r, i] = im(t), a = new ArrayBuffer(e.byteLength + r), o = new Uint8Array(a);
 	return o.set(e, 0), i(e.byteLength, a), n.digest(o);
 }
-function am(e, t, n) {
+function om(e, t, n) {
 	let [r, i] = H(t), a = new ArrayBuffer(e.byteLength + r), o = new Uint8Array(a);
 	return o.set(e, 0), i(e.byteLength, a), n.digest(o);
 }
 // node_modules/ts-mls/dist/src/groupSecrets.js
-var om = V([
+var sm = V([
 	H,
-	$c(H),
-	W(Pu)
+	el(H),
+	W(Fu)
 ], (e) => [
 	e.joinerSecret,
 	e.pathSecret,
 	e.psks
-]), sm = I([
+]), cm = I([
 	U,
-	el(U),
-	G(Fu)
+	tl(U),
+	G(Iu)
 ], (e, t, n) => ({
 	joinerSecret: e,
 	pathSecret: t,
 	psks: n
-})), cm = V([H, Pf], (e) => [e.newMember, e.encryptedGroupSecrets]), lm = I([U, Ff], (e, t) => ({
+})), lm = V([H, Ff], (e) => [e.newMember, e.encryptedGroupSecrets]), um = I([U, If], (e, t) => ({
 	newMember: e,
 	encryptedGroupSecrets: t
-})), um = V([
-	ol,
-	W(cm),
+})), dm = V([
+	sl,
+	W(lm),
 	H
 ], (e) => [
 	e.cipherSuite,
 	e.secrets,
 	e.encryptedGroupInfo
-]), dm = I([
-	sl,
-	G(lm),
+]), fm = I([
+	cl,
+	G(um),
 	U
 ], (e, t, n) => ({
 	cipherSuite: e,
 	secrets: t,
 	encryptedGroupInfo: n
 }));
-function fm(e, t) {
-	return Su(e, "nonce", /* @__PURE__ */ new Uint8Array(), t.hpke.nonceLength, t.kdf);
-}
 function pm(e, t) {
-	return Su(e, "key", /* @__PURE__ */ new Uint8Array(), t.hpke.keyLength, t.kdf);
+	return Cu(e, "nonce", /* @__PURE__ */ new Uint8Array(), t.hpke.nonceLength, t.kdf);
 }
-async function mm(e, t, n) {
-	let r = await pm(t, n), i = await fm(t, n);
-	return await n.hpke.encryptAead(r, i, void 0, z(Lp)(e));
+function mm(e, t) {
+	return Cu(e, "key", /* @__PURE__ */ new Uint8Array(), t.hpke.keyLength, t.kdf);
 }
-async function hm(e, t, n, r) {
-	let i = await Up(t, n, r.kdf), a = await pm(i, r), o = await fm(i, r);
-	return Rp(await r.hpke.decryptAead(a, o, void 0, e.encryptedGroupInfo), 0)?.[0];
+async function hm(e, t, n) {
+	let r = await mm(t, n), i = await pm(t, n);
+	return await n.hpke.encryptAead(r, i, void 0, z(Rp)(e));
 }
-function gm(e, t, n, r) {
-	return Ed(e, "Welcome", t, z(om)(n), r);
+async function gm(e, t, n, r) {
+	let i = await Wp(t, n, r.kdf), a = await mm(i, r), o = await pm(i, r);
+	return zp(await r.hpke.decryptAead(a, o, void 0, e.encryptedGroupInfo), 0)?.[0];
 }
-async function _m(e, t, n, r) {
-	let i = n.secrets.find((e) => dl(e.newMember, t));
+function _m(e, t, n, r) {
+	return Dd(e, "Welcome", t, z(sm)(n), r);
+}
+async function vm(e, t, n, r) {
+	let i = n.secrets.find((e) => fl(e.newMember, t));
 	if (i === void 0) throw new O("No matching secret found");
-	return sm(await Dd(e, "Welcome", n.encryptedGroupInfo, i.encryptedGroupSecrets.kemOutput, i.encryptedGroupSecrets.ciphertext, r), 0)?.[0];
+	return cm(await Od(e, "Welcome", n.encryptedGroupInfo, i.encryptedGroupSecrets.kemOutput, i.encryptedGroupSecrets.ciphertext, r), 0)?.[0];
 }
 // node_modules/ts-mls/dist/src/pathSecrets.js
-function vm(e) {
+function ym(e) {
 	return e.reduce((e, t) => ({
 		...e,
 		[t.nodeIndex]: t.secret
 	}), {});
 }
-async function ym(e, t, n, r) {
-	let i = Ud(X(e.length)), a = (await bm(e, t, n, r))[i];
+async function bm(e, t, n, r) {
+	let i = Wd(X(e.length)), a = (await xm(e, t, n, r))[i];
 	if (a === void 0) throw new A("Could not find secret for root");
 	return K(a, "path", r);
 }
-async function bm(e, t, n, r) {
-	let i = Ud(X(e.length)), a = t, o = { [t]: n };
+async function xm(e, t, n, r) {
+	let i = Wd(X(e.length)), a = t, o = { [t]: n };
 	for (; a != i;) {
-		let t = _f(e, a);
+		let t = vf(e, a);
 		o[t] = e[t] === void 0 ? o[a] : await K(o[a], "path", r), a = t;
 	}
 	return o;
 }
-qc(zc, H), Jc(Bc, U);
-function xm(e, t) {
+Jc(Bc, H), Yc(Vc, U);
+function Sm(e, t) {
 	return {
 		...e,
 		privateKeys: {
@@ -7730,7 +7756,7 @@ function xm(e, t) {
 		}
 	};
 }
-function Sm(e, t) {
+function Cm(e, t) {
 	return {
 		...e,
 		privateKeys: {
@@ -7739,7 +7765,7 @@ function Sm(e, t) {
 		}
 	};
 }
-async function Cm(e, t, n) {
+async function wm(e, t, n) {
 	let r = await Promise.all(Object.entries(e).map(async ([e, t]) => {
 		let r = await K(t, "node", n.kdf), { privateKey: i } = await n.hpke.deriveKeyPair(r);
 		return [Number(e), await n.hpke.exportPrivateKey(i)];
@@ -7750,12 +7776,12 @@ async function Cm(e, t, n) {
 	};
 }
 // node_modules/ts-mls/dist/src/unappliedProposals.js
-var wm = V([ld, $c(zc)], (e) => [e.proposal, e.senderLeafIndex]), Tm = I([vd, el(Bc)], (e, t) => ({
+var Tm = V([ud, el(Bc)], (e) => [e.proposal, e.senderLeafIndex]), Em = I([yd, tl(Vc)], (e, t) => ({
 	proposal: e,
 	senderLeafIndex: t
 }));
-Gc(wm), Kc(Tm);
-function Em(e, t, n, r) {
+Kc(Tm), qc(Em);
+function Dm(e, t, n, r) {
 	let i = ii(e);
 	return {
 		...t,
@@ -7766,28 +7792,28 @@ function Em(e, t, n, r) {
 	};
 }
 // node_modules/ts-mls/dist/src/pskIndex.js
-var Dm = { findPsk(e) {} };
-async function Om(e, t, n, r) {
+var Om = { findPsk(e) {} };
+async function km(e, t, n, r) {
 	return e.reduce(async (r, i, a) => {
 		let [o, s] = await r, c = t.findPsk(i);
 		if (c === void 0) throw new O("Could not find pskId referenced in proposal");
-		return [await Lu(o, i, c, a, e.length, n), [...s, i]];
+		return [await Ru(o, i, c, a, e.length, n), [...s, i]];
 	}, Promise.resolve([r, []]));
 }
 // node_modules/ts-mls/dist/src/util/addToMap.js
-function km(e, t, n) {
+function Am(e, t, n) {
 	let r = new Map(e);
 	return r.set(t, n), r;
 }
-var Am = I([
-	G(Rc),
-	G(Rc),
-	G(El)
+var jm = I([
+	G(zc),
+	G(zc),
+	G(Dl)
 ], (e, t, n) => ({
 	extensionTypes: e,
 	proposalTypes: t,
 	credentialTypes: n
-})), jm = {
+})), Mm = {
 	keyRetentionConfig: {
 		retainKeysForGenerations: 10,
 		retainKeysForEpochs: 4,
@@ -7799,10 +7825,10 @@ var Am = I([
 	},
 	keyPackageEqualityConfig: {
 		compareKeyPackages(e, t) {
-			return dl(e.leafNode.signaturePublicKey, t.leafNode.signaturePublicKey);
+			return fl(e.leafNode.signaturePublicKey, t.leafNode.signaturePublicKey);
 		},
 		compareKeyPackageToLeafNode(e, t) {
-			return dl(e.leafNode.signaturePublicKey, t.signaturePublicKey);
+			return fl(e.leafNode.signaturePublicKey, t.signaturePublicKey);
 		}
 	},
 	paddingConfig: {
@@ -7812,39 +7838,39 @@ var Am = I([
 	authService: { async validateCredential(e, t) {
 		return !0;
 	} }
-}, Mm = I([U, Fl], (e, t) => ({
+}, Nm = I([U, Il], (e, t) => ({
 	signaturePublicKey: e,
 	credential: t
 }));
 R(F(U, (e) => new TextDecoder().decode(e)), (e) => {
 	switch (e) {
-		case "active": return jc({ kind: "active" });
-		case "suspendedPendingReinit": return F(Xu, (e) => ({
+		case "active": return Mc({ kind: "active" });
+		case "suspendedPendingReinit": return F(Zu, (e) => ({
 			kind: "suspendedPendingReinit",
 			reinit: e
 		}));
-		case "removedFromGroup": return jc({ kind: "removedFromGroup" });
-		default: return Mc();
+		case "removedFromGroup": return Mc({ kind: "removedFromGroup" });
+		default: return Nc();
 	}
 });
-var Nm = V([
+var Pm = V([
 	H,
-	Qp,
-	rf,
+	$p,
+	af,
 	H,
-	Od
+	kd
 ], (e) => [
 	e.resumptionPsk,
 	e.secretTree,
 	e.ratchetTree,
 	e.senderDataSecret,
 	e.groupContext
-]), Pm = I([
+]), Fm = I([
 	U,
-	$p,
-	af,
+	em,
+	of,
 	U,
-	kd
+	Ad
 ], (e, t, n, r, i) => ({
 	resumptionPsk: e,
 	secretTree: t,
@@ -7852,12 +7878,12 @@ var Nm = V([
 	senderDataSecret: r,
 	groupContext: i
 }));
-Yc(Nm), Xc(Pm), Yc(Nm);
-function Fm(e) {
+Xc(Pm), Zc(Fm), Xc(Pm);
+function Im(e) {
 	if (e.groupActiveState.kind === "suspendedPendingReinit") throw new pi("Cannot send messages while Group is suspended pending reinit");
 	if (e.groupActiveState.kind === "removedFromGroup") throw new pi("Cannot send messages after being removed from group");
 }
-var Im = {
+var Lm = {
 	add: [],
 	update: [],
 	remove: [],
@@ -7866,59 +7892,59 @@ var Im = {
 	external_init: [],
 	group_context_extensions: []
 };
-function Lm(e) {
+function Rm(e) {
 	return e.reduce((e, { proposal: t }) => [...e, ...t.groupContextExtensions.extensions], []);
 }
-async function Rm(e, t, n, r, i, a) {
+async function zm(e, t, n, r, i, a) {
 	if (e.update.some((e) => e.senderLeafIndex !== void 0 && e.senderLeafIndex === t)) return new O("Commit cannot contain an update proposal sent by committer");
 	if (e.remove.some((e) => e.proposal.remove.removed === t)) return new O("Commit cannot contain a remove proposal removing committer");
 	if (e.update.some(({ senderLeafIndex: t }, n) => e.update.some(({ senderLeafIndex: e }, r) => t === e && n !== r) || e.remove.some((e) => e.proposal.remove.removed === t)) || e.remove.some((t, n) => e.remove.some((e, r) => e.proposal.remove.removed === t.proposal.remove.removed && n !== r) || e.update.some(({ senderLeafIndex: e }) => t.proposal.remove.removed === e))) return new O("Commit cannot contain multiple update and/or remove proposals that apply to the same leaf");
 	if (e.add.some(({ proposal: t }, n) => e.add.some(({ proposal: e }, i) => r.compareKeyPackages(t.add.keyPackage, e.add.keyPackage) && n !== i))) return new O("Commit cannot contain multiple Add proposals that contain KeyPackages that represent the same client");
-	if (e.add.some(({ proposal: t }) => a.some((n, i) => n !== void 0 && n.nodeType === "leaf" && r.compareKeyPackageToLeafNode(t.add.keyPackage, n.leaf) && e.remove.every((e) => e.proposal.remove.removed !== Bd(q(i)))))) return new O("Commit cannot contain an Add proposal for someone already in the group");
-	if (!e.add.every(({ proposal: e }) => gl(n.extensions, e.add.keyPackage.leafNode.capabilities))) return new O("Added leaf node that doesn't support extension in GroupContext");
-	if (e.psk.some((t, n) => e.psk.some((e, r) => dl(z(Pu)(t.proposal.psk.preSharedKeyId), z(Pu)(e.proposal.psk.preSharedKeyId)) && n !== r))) return new O("Commit cannot contain PreSharedKey proposals that reference the same PreSharedKeyID");
+	if (e.add.some(({ proposal: t }) => a.some((n, i) => n !== void 0 && n.nodeType === "leaf" && r.compareKeyPackageToLeafNode(t.add.keyPackage, n.leaf) && e.remove.every((e) => e.proposal.remove.removed !== Vd(q(i)))))) return new O("Commit cannot contain an Add proposal for someone already in the group");
+	if (!e.add.every(({ proposal: e }) => _l(n.extensions, e.add.keyPackage.leafNode.capabilities))) return new O("Added leaf node that doesn't support extension in GroupContext");
+	if (e.psk.some((t, n) => e.psk.some((e, r) => fl(z(Fu)(t.proposal.psk.preSharedKeyId), z(Fu)(e.proposal.psk.preSharedKeyId)) && n !== r))) return new O("Commit cannot contain PreSharedKey proposals that reference the same PreSharedKeyID");
 	if (e.group_context_extensions.length > 1) return new O("Commit cannot contain multiple GroupContextExtensions proposals");
-	let o = Lm(e.group_context_extensions), s = o.find((e) => e.extensionType === "required_capabilities");
+	let o = Rm(e.group_context_extensions), s = o.find((e) => e.extensionType === "required_capabilities");
 	if (s !== void 0) {
-		let t = Am(s.extensionData, 0);
+		let t = jm(s.extensionData, 0);
 		if (t === void 0) return new k("Could not decode required_capabilities");
-		if (!a.filter((e) => e !== void 0 && e.nodeType === "leaf").every((e) => Bm(t[0], e.leaf.capabilities))) return new O("Not all members support required capabilities");
-		if (!e.add.every((e) => Bm(t[0], e.proposal.add.keyPackage.leafNode.capabilities))) return new O("Commit contains add proposals of member without required capabilities");
+		if (!a.filter((e) => e !== void 0 && e.nodeType === "leaf").every((e) => Vm(t[0], e.leaf.capabilities))) return new O("Not all members support required capabilities");
+		if (!e.add.every((e) => Vm(t[0], e.proposal.add.keyPackage.leafNode.capabilities))) return new O("Commit contains add proposals of member without required capabilities");
 	}
-	return await zm(o, i);
+	return await Bm(o, i);
 }
-async function zm(e, t) {
+async function Bm(e, t) {
 	let n = e.filter((e) => e.extensionType === "external_senders");
 	for (let e of n) {
-		let n = Mm(e.extensionData, 0);
+		let n = Nm(e.extensionData, 0);
 		if (n === void 0) return new k("Could not decode external_senders");
 		if (!await t.validateCredential(n[0].credential, n[0].signaturePublicKey)) return new O("Could not validate external credential");
 	}
 }
-function Bm(e, t) {
+function Vm(e, t) {
 	return e.credentialTypes.every((e) => t.credentials.includes(e)) && e.extensionTypes.every((e) => t.extensions.includes(e)) && e.proposalTypes.every((e) => t.proposals.includes(e));
 }
-async function Vm(e, t, n, r, i, a) {
+async function Hm(e, t, n, r, i, a) {
 	let o = /* @__PURE__ */ new Set(), s = /* @__PURE__ */ new Set(), c = /* @__PURE__ */ new Set();
 	for (let [i, l] of e.entries()) {
 		let u = q(i);
 		if (l?.nodeType === "leaf") {
-			if (!zd(u)) return new O("Received Ratchet Tree is not structurally sound");
+			if (!Bd(u)) return new O("Received Ratchet Tree is not structurally sound");
 			let e = ii(l.leaf.hpkePublicKey);
 			if (o.has(e)) return new O("hpke keys not unique");
 			o.add(e);
 			let i = ii(l.leaf.signaturePublicKey);
 			if (s.has(i)) return new O("signature keys not unique");
 			s.add(i), c.add(l.leaf.credential.credentialType);
-			let d = l.leaf.leafNodeSource === "key_package" ? await Gm(l.leaf, t, !1, n, r, a.signature) : await Hm(l.leaf, Bd(u), t, r, a.signature);
+			let d = l.leaf.leafNodeSource === "key_package" ? await Km(l.leaf, t, !1, n, r, a.signature) : await Um(l.leaf, Vd(u), t, r, a.signature);
 			if (d !== void 0) return d;
 		} else if (l?.nodeType === "parent") {
-			if (zd(u)) return new O("Received Ratchet Tree is not structurally sound");
+			if (Bd(u)) return new O("Received Ratchet Tree is not structurally sound");
 			let t = ii(l.parent.hpkePublicKey);
 			if (o.has(t)) return new O("hpke keys not unique");
 			o.add(t);
 			for (let t of l.parent.unmergedLeaves) {
-				let n = J(t), r = Jd(Y(n), X(e.length));
+				let n = J(t), r = Yd(Y(n), X(e.length));
 				if (e[Y(n)]?.nodeType !== "leaf" || !r.includes(q(i))) return new O("Unmerged leaf did not represent a non-blank descendant leaf node");
 				for (let n of r.slice(0, r.indexOf(q(i)))) {
 					let r = e[n];
@@ -7933,37 +7959,37 @@ async function Vm(e, t, n, r, i, a) {
 	for (let t of e) if (t?.nodeType === "leaf") {
 		for (let e of c) if (!t.leaf.capabilities.credentials.includes(e)) return new O("LeafNode has credential that is not supported by member of the group");
 	}
-	if (!await Af(e, a.hash)) return new mi("Unable to verify parent hash");
-	if (!dl(i, await wf(e, a.hash))) return new O("Unable to verify tree hash");
+	if (!await jf(e, a.hash)) return new mi("Unable to verify parent hash");
+	if (!fl(i, await Tf(e, a.hash))) return new O("Unable to verify tree hash");
 }
-async function Hm(e, t, n, r, i) {
-	if (!await fu(e, n.groupId, t, i)) return new mi("Could not verify leaf node signature");
-	let a = await Wm(e, n, r);
+async function Um(e, t, n, r, i) {
+	if (!await pu(e, n.groupId, t, i)) return new mi("Could not verify leaf node signature");
+	let a = await Gm(e, n, r);
 	if (a !== void 0) return a;
 }
-function Um(e) {
+function Wm(e) {
 	if (e !== void 0) throw e;
 }
-async function Wm(e, t, n) {
+async function Gm(e, t, n) {
 	if (!await n.validateCredential(e.credential, e.signaturePublicKey)) return new O("Could not validate credential");
 	let r = t.extensions.find((e) => e.extensionType === "required_capabilities");
 	if (r !== void 0) {
-		let t = Am(r.extensionData, 0);
+		let t = jm(r.extensionData, 0);
 		if (t === void 0) return new k("Could not decode required_capabilities");
-		if (!Bm(t[0], e.capabilities)) return new O("LeafNode does not support required capabilities");
+		if (!Vm(t[0], e.capabilities)) return new O("LeafNode does not support required capabilities");
 	}
-	if (!gl(e.extensions, e.capabilities)) return new O("LeafNode contains extension not listed in capabilities");
+	if (!_l(e.extensions, e.capabilities)) return new O("LeafNode contains extension not listed in capabilities");
 }
-async function Gm(e, t, n, r, i, a) {
-	if (!await pu(e, a)) return new mi("Could not verify leaf node signature");
+async function Km(e, t, n, r, i, a) {
+	if (!await mu(e, a)) return new mi("Could not verify leaf node signature");
 	if ((n || r.validateLifetimeOnReceive) && e.leafNodeSource === "key_package") {
 		let t = BigInt(Math.floor(Date.now() / 1e3));
 		if (e.lifetime.notBefore > t || e.lifetime.notAfter < t) return new O("Current time not within Lifetime");
 	}
-	let o = await Wm(e, t, i);
+	let o = await Gm(e, t, i);
 	if (o !== void 0) return o;
 }
-async function Km(e, t, n) {
+async function qm(e, t, n) {
 	let r = /* @__PURE__ */ new Set(), i = /* @__PURE__ */ new Set();
 	for (let [a, o] of e.entries()) if (o?.nodeType === "leaf") {
 		if (!o.leaf.capabilities.credentials.includes(t.credential.credentialType)) return new O("LeafNode has credential that is not supported by member of the group");
@@ -7971,7 +7997,7 @@ async function Km(e, t, n) {
 		if (r.has(e)) return new O("hpke keys not unique");
 		r.add(e);
 		let s = ii(o.leaf.signaturePublicKey);
-		if (i.has(s) && n !== Bd(q(a))) return new O("signature keys not unique");
+		if (i.has(s) && n !== Vd(q(a))) return new O("signature keys not unique");
 		i.add(s);
 	} else if (o?.nodeType === "parent") {
 		let e = ii(o.parent.hpkePublicKey);
@@ -7979,20 +8005,20 @@ async function Km(e, t, n) {
 		r.add(e);
 	}
 }
-async function qm(e, t, n, r, i, a, o) {
+async function Jm(e, t, n, r, i, a, o) {
 	if (e.cipherSuite !== t.cipherSuite) return new O("Invalid CipherSuite");
 	if (e.version !== t.version) return new O("Invalid mls version");
-	let s = await Km(n, e.leafNode);
+	let s = await qm(n, e.leafNode);
 	if (s !== void 0) return s;
-	let c = await Gm(e.leafNode, t, r, i, a, o);
+	let c = await Km(e.leafNode, t, r, i, a, o);
 	if (c !== void 0) return c;
-	if (!await yu(e, o)) return new mi("Invalid keypackage signature");
-	if (dl(e.initKey, e.leafNode.hpkePublicKey)) return new O("Cannot have identicial init and encryption keys");
+	if (!await bu(e, o)) return new mi("Invalid keypackage signature");
+	if (fl(e.initKey, e.leafNode.hpkePublicKey)) return new O("Cannot have identicial init and encryption keys");
 }
-function Jm(e, t) {
+function Ym(e, t) {
 	if (t[Y(J(e.removed))] === void 0) return new O("Tried to remove empty leaf node");
 }
-async function Ym(e, t, n, r, i, a) {
+async function Xm(e, t, n, r, i, a) {
 	let o = t.reduce((t, r) => {
 		if (r.proposalOrRefType === "proposal") return [...t, {
 			proposal: r.proposal,
@@ -8008,11 +8034,11 @@ async function Ym(e, t, n, r, i, a) {
 			...e,
 			[t.proposal.proposalType]: [...n, t]
 		};
-	}, Im), c = new Uint8Array(a.kdf.size);
+	}, Lm), c = new Uint8Array(a.kdf.size);
 	if (s.external_init.length > 0 || s.reinit.length > 0) throw new O("Unsupported proposal");
 	{
-		Um(await Rm(s, n, e.groupContext, e.clientConfig.keyPackageEqualityConfig, e.clientConfig.authService, e.ratchetTree));
-		let t = Lm(s.group_context_extensions), [l, u] = await th(e.ratchetTree, s, e.groupContext, i, e.clientConfig.authService, e.clientConfig.lifetimeConfig, a.signature), [d, f] = await Om(s.psk.map((e) => e.proposal.psk.preSharedKeyId), r, a, c), p = l[Y(J(e.privatePath.leafIndex))] === void 0, m = o.length === 0 || Object.values(s.update).length > 0 || Object.values(s.remove).length > 0;
+		Wm(await zm(s, n, e.groupContext, e.clientConfig.keyPackageEqualityConfig, e.clientConfig.authService, e.ratchetTree));
+		let t = Rm(s.group_context_extensions), [l, u] = await nh(e.ratchetTree, s, e.groupContext, i, e.clientConfig.authService, e.clientConfig.lifetimeConfig, a.signature), [d, f] = await km(s.psk.map((e) => e.proposal.psk.preSharedKeyId), r, a, c), p = l[Y(J(e.privatePath.leafIndex))] === void 0, m = o.length === 0 || Object.values(s.update).length > 0 || Object.values(s.remove).length > 0;
 		return {
 			tree: l,
 			pskSecret: d,
@@ -8028,14 +8054,14 @@ async function Ym(e, t, n, r, i, a) {
 		};
 	}
 }
-function Xm(e, t) {
+function Zm(e, t) {
 	return { findPsk(n) {
 		if (n.psktype === "external") return t[ii(n.pskId)];
-		if (e !== void 0 && dl(n.pskGroupId, e.groupContext.groupId)) return n.pskEpoch === e.groupContext.epoch ? e.keySchedule.resumptionPsk : e.historicalReceiverData.get(n.pskEpoch)?.resumptionPsk;
+		if (e !== void 0 && fl(n.pskGroupId, e.groupContext.groupId)) return n.pskEpoch === e.groupContext.epoch ? e.keySchedule.resumptionPsk : e.historicalReceiverData.get(n.pskEpoch)?.resumptionPsk;
 	} };
 }
-async function Zm(e, t, n, r, i, a, o) {
-	let s = await im(await am(e.confirmedTranscriptHash, a, o), {
+async function Qm(e, t, n, r, i, a, o) {
+	let s = await am(await om(e.confirmedTranscriptHash, a, o), {
 		wireformat: t,
 		content: n,
 		signature: r
@@ -8047,33 +8073,33 @@ async function Zm(e, t, n, r, i, a, o) {
 		confirmedTranscriptHash: s
 	};
 }
-async function Qm(e, t, n, r, i, a, o, s = jm) {
-	return (await $m(e, t, n, r, i, a, o, s))[0];
+async function $m(e, t, n, r, i, a, o, s = Mm) {
+	return (await eh(e, t, n, r, i, a, o, s))[0];
 }
-async function $m(e, t, n, r, i, a, o, s = jm) {
-	let c = await bu(t, i.hash), l = await _m(await i.hpke.importPrivateKey(n.initPrivateKey), c, e, i.hpke);
+async function eh(e, t, n, r, i, a, o, s = Mm) {
+	let c = await xu(t, i.hash), l = await vm(await i.hpke.importPrivateKey(n.initPrivateKey), c, e, i.hpke);
 	if (l === void 0) throw new k("Could not decode group secrets");
-	let u = new Uint8Array(i.kdf.size), [d, f] = await Om(l.psks, r, i, u), p = await hm(e, l.joinerSecret, d, i);
+	let u = new Uint8Array(i.kdf.size), [d, f] = await km(l.psks, r, i, u), p = await gm(e, l.joinerSecret, d, i);
 	if (p === void 0) throw new k("Could not decode group info");
 	if (f.find((e) => e.psktype === "resumption") !== void 0) throw new O("No prior state passed for resumption");
-	if (!gl(p.groupContext.extensions, t.leafNode.capabilities)) throw new pi("client does not support every extension in the GroupContext");
-	let m = zp(p) ?? a;
+	if (!_l(p.groupContext.extensions, t.leafNode.capabilities)) throw new pi("client does not support every extension in the GroupContext");
+	let m = Bp(p) ?? a;
 	if (m === void 0) throw new pi("No RatchetTree passed and no ratchet_tree extension");
 	let h = m[Y(J(p.signer))];
 	if (h === void 0) throw new O("Could not find signer leafNode");
 	if (h.nodeType === "parent") throw new O("Expected non blank leaf node");
 	if (!await s.authService.validateCredential(h.leaf.credential, h.leaf.signaturePublicKey)) throw new O("Could not validate credential");
-	if (!await Vp(p, h.leaf.signaturePublicKey, i.signature)) throw new mi("Could not verify groupInfo signature");
+	if (!await Hp(p, h.leaf.signaturePublicKey, i.signature)) throw new mi("Could not verify groupInfo signature");
 	if (p.groupContext.cipherSuite !== t.cipherSuite) throw new O("cipher suite in the GroupInfo does not match the cipher_suite in the KeyPackage");
-	Um(await Vm(m, p.groupContext, s.lifetimeConfig, s.authService, p.groupContext.treeHash, i));
-	let g = vf(m, t.leafNode);
+	Wm(await Hm(m, p.groupContext, s.lifetimeConfig, s.authService, p.groupContext.treeHash, i));
+	let g = yf(m, t.leafNode);
 	if (g === void 0) throw new O("Could not find own leaf when processing welcome");
 	let _ = {
 		leafIndex: g,
 		privateKeys: { [Y(g)]: n.hpkePrivateKey }
-	}, v = Kf(m, g, J(p.signer)), y = l.pathSecret === void 0 ? _ : xm(await Cm(await bm(m, v, l.pathSecret, i.kdf), g, i), _), [b, x] = await Gp(l.joinerSecret, d, p.groupContext, i.kdf);
-	if (!await Hp(p, l.joinerSecret, d, i)) throw new mi("Could not verify confirmation tag");
-	let ee = await tm(X(m.length), x, i.kdf);
+	}, v = qf(m, g, J(p.signer)), y = l.pathSecret === void 0 ? _ : Sm(await wm(await xm(m, v, l.pathSecret, i.kdf), g, i), _), [b, x] = await Kp(l.joinerSecret, d, p.groupContext, i.kdf);
+	if (!await Up(p, l.joinerSecret, d, i)) throw new mi("Could not verify confirmation tag");
+	let ee = await nm(X(m.length), x, i.kdf);
 	return si(x), si(l.joinerSecret), [{
 		groupContext: p.groupContext,
 		ratchetTree: m,
@@ -8088,7 +8114,7 @@ async function $m(e, t, n, r, i, a, o, s = jm) {
 		clientConfig: s
 	}, p.extensions];
 }
-async function eh(e, t, n, r, i, a = jm) {
+async function th(e, t, n, r, i, a = Mm) {
 	let o = [{
 		nodeType: "leaf",
 		leaf: t.leafNode
@@ -8099,13 +8125,13 @@ async function eh(e, t, n, r, i, a = jm) {
 		version: "mls10",
 		cipherSuite: i.name,
 		epoch: 0n,
-		treeHash: await wf(o, i.hash),
+		treeHash: await Tf(o, i.hash),
 		groupId: e,
 		extensions: r,
 		confirmedTranscriptHash: c
 	};
-	Um(await zm(r, a.authService));
-	let u = i.rng.randomBytes(i.kdf.size), d = await Kp(u, i.kdf), f = await Dp(d.confirmationKey, c, i.hash), p = await tm(1, await K(u, "encryption", i.kdf), i.kdf);
+	Wm(await Bm(r, a.authService));
+	let u = i.rng.randomBytes(i.kdf.size), d = await qp(u, i.kdf), f = await Op(d.confirmationKey, c, i.hash), p = await nm(1, await K(u, "encryption", i.kdf), i.kdf);
 	return si(u), {
 		ratchetTree: o,
 		keySchedule: d,
@@ -8120,52 +8146,52 @@ async function eh(e, t, n, r, i, a = jm) {
 		clientConfig: a
 	};
 }
-async function th(e, t, n, r, i, a, o) {
+async function nh(e, t, n, r, i, a, o) {
 	let s = await t.update.reduce(async (t, { senderLeafIndex: r, proposal: a }) => {
 		if (r === void 0) throw new A("No sender index found for update proposal");
-		return Um(await Hm(a.update.leafNode, r, n, i, o)), Um(await Km(e, a.update.leafNode, r)), lf(await t, a.update.leafNode, J(r));
-	}, Promise.resolve(e)), c = t.remove.reduce((t, { proposal: n }) => (Um(Jm(n.remove, e)), uf(t, J(n.remove.removed))), s), [l, u] = await t.add.reduce(async (t, { proposal: s }) => {
-		Um(await qm(s.add.keyPackage, n, e, r, a, i, o));
-		let [c, l] = await t, [u, d] = cf(c, s.add.keyPackage.leafNode);
-		return [u, [...l, [Bd(d), s.add.keyPackage]]];
+		return Wm(await Um(a.update.leafNode, r, n, i, o)), Wm(await qm(e, a.update.leafNode, r)), uf(await t, a.update.leafNode, J(r));
+	}, Promise.resolve(e)), c = t.remove.reduce((t, { proposal: n }) => (Wm(Ym(n.remove, e)), df(t, J(n.remove.removed))), s), [l, u] = await t.add.reduce(async (t, { proposal: s }) => {
+		Wm(await Jm(s.add.keyPackage, n, e, r, a, i, o));
+		let [c, l] = await t, [u, d] = lf(c, s.add.keyPackage.leafNode);
+		return [u, [...l, [Vd(d), s.add.keyPackage]]];
 	}, Promise.resolve([c, []]));
 	return [l, u];
 }
-async function nh(e, t, n, r) {
-	let i = await Pp(t, r);
+async function rh(e, t, n, r) {
+	let i = await Fp(t, r);
 	return {
 		...e,
-		unappliedProposals: Em(i, e.unappliedProposals, n, sp(t.content.sender))
+		unappliedProposals: Dm(i, e.unappliedProposals, n, cp(t.content.sender))
 	};
 }
-function rh(e) {
-	let t = km(e.historicalReceiverData, e.groupContext.epoch, {
+function ih(e) {
+	let t = Am(e.historicalReceiverData, e.groupContext.epoch, {
 		secretTree: e.secretTree,
 		ratchetTree: e.ratchetTree,
 		senderDataSecret: e.keySchedule.senderDataSecret,
 		groupContext: e.groupContext,
 		resumptionPsk: e.keySchedule.resumptionPsk
 	});
-	return [...t.keys()].length >= e.clientConfig.keyRetentionConfig.retainKeysForEpochs ? ih(t, e.clientConfig.keyRetentionConfig.retainKeysForEpochs) : [t, []];
+	return [...t.keys()].length >= e.clientConfig.keyRetentionConfig.retainKeysForEpochs ? ah(t, e.clientConfig.keyRetentionConfig.retainKeysForEpochs) : [t, []];
 }
-function ih(e, t) {
+function ah(e, t) {
 	let n = [...e.keys()].sort((e, t) => e < t ? -1 : 1), r = n.length - t, i = [], a = /* @__PURE__ */ new Map();
 	for (let [t, o] of n.entries()) {
 		let n = e.get(o);
-		t < r ? i.push(...em(n.secretTree)) : a.set(o, n);
+		t < r ? i.push(...tm(n.secretTree)) : a.set(o, n);
 	}
 	return [new Map(n.slice(-t).map((t) => [t, e.get(t)])), []];
 }
 // node_modules/ts-mls/dist/src/publicMessage.js
-var ah = (e) => {
+var oh = (e) => {
 	switch (e.senderType) {
 		case "member": return H(e.membershipTag);
 		case "external":
 		case "new_member_proposal":
-		case "new_member_commit": return Pc;
+		case "new_member_commit": return Fc;
 	}
 };
-function oh(e) {
+function sh(e) {
 	switch (e) {
 		case "member": return F(U, (t) => ({
 			senderType: e,
@@ -8173,27 +8199,27 @@ function oh(e) {
 		}));
 		case "external":
 		case "new_member_proposal":
-		case "new_member_commit": return jc({ senderType: e });
+		case "new_member_commit": return Mc({ senderType: e });
 	}
 }
-var sh = V([
-	_p,
-	Sp,
-	ah
+var ch = V([
+	vp,
+	Cp,
+	oh
 ], (e) => [
 	e.content,
 	e.auth,
 	e
-]), ch = R(vp, (e) => I([wp(e.contentType), oh(e.sender.senderType)], (t, n) => ({
+]), lh = R(yp, (e) => I([Tp(e.contentType), sh(e.sender.senderType)], (t, n) => ({
 	...n,
 	content: e,
 	auth: t
 })));
-function lh(e, t, n) {
+function uh(e, t, n) {
 	switch (n.sender.senderType) {
-		case "member": return yf(e, J(n.sender.leafIndex));
+		case "member": return bf(e, J(n.sender.leafIndex));
 		case "external": {
-			let e = uh(t.extensions, n.sender.senderIndex);
+			let e = dh(t.extensions, n.sender.senderIndex);
 			if (e === void 0) throw new O("Received external but no external_sender extension");
 			return e.signaturePublicKey;
 		}
@@ -8207,20 +8233,20 @@ function lh(e, t, n) {
 			return n.commit.path.leafNode.signaturePublicKey;
 	}
 }
-function uh(e, t) {
+function dh(e, t) {
 	let n = e.filter((e) => e.extensionType === "external_senders")[t];
 	if (n !== void 0) {
-		let e = Mm(n.extensionData, 0);
+		let e = Nm(n.extensionData, 0);
 		if (e === void 0) throw new k("Could not decode ExternalSender");
 		return e[0];
 	}
 }
 // node_modules/ts-mls/dist/src/messageProtectionPublic.js
-async function dh(e, t, n, r) {
+async function fh(e, t, n, r) {
 	if (n.content.contentType === "application") throw new pi("Can't make an application message public");
 	if (n.content.sender.senderType == "member") {
-		let i = await Mp(e, {
-			contentTbs: gp(n.content, "mls_public_message", t),
+		let i = await Np(e, {
+			contentTbs: _p(n.content, "mls_public_message", t),
 			auth: n.auth
 		}, r.hash);
 		return {
@@ -8236,13 +8262,13 @@ async function dh(e, t, n, r) {
 		senderType: n.content.sender.senderType
 	};
 }
-async function fh(e, t, n, r, i, a) {
+async function ph(e, t, n, r, i, a) {
 	if (r.content.contentType === "application") throw new pi("Can't make an application message public");
-	if (r.senderType === "member" && !await Np(e, {
-		contentTbs: gp(r.content, "mls_public_message", t),
+	if (r.senderType === "member" && !await Pp(e, {
+		contentTbs: _p(r.content, "mls_public_message", t),
 		auth: r.auth
 	}, r.membershipTag, i.hash)) throw new mi("Could not verify membership");
-	if (!await Tp(a === void 0 ? lh(n, t, r.content) : a, "mls_public_message", r.content, r.auth, t, i.signature)) throw new mi("Signature invalid");
+	if (!await Ep(a === void 0 ? uh(n, t, r.content) : a, "mls_public_message", r.content, r.auth, t, i.signature)) throw new mi("Signature invalid");
 	return {
 		wireformat: "mls_public_message",
 		content: r.content,
@@ -8250,15 +8276,15 @@ async function fh(e, t, n, r, i, a) {
 	};
 }
 // node_modules/ts-mls/dist/src/createCommit.js
-var ph = () => {
+var mh = () => {
 	throw Error("mls: PrivateMessage is not supported");
 };
-async function mh(e, t) {
-	let { state: n, pskIndex: r = Xm(n, {}), cipherSuite: i } = e, { wireAsPublicMessage: a = !1, extraProposals: o = [], ratchetTreeExtension: s = !1, authenticatedData: c = /* @__PURE__ */ new Uint8Array(), groupInfoExtensions: l = [] } = t ?? {};
-	Fm(n);
-	let u = a ? "mls_public_message" : "mls_private_message", d = hh(n, o), f = await Ym(n, d, J(n.privatePath.leafIndex), r, !0, i);
+async function hh(e, t) {
+	let { state: n, pskIndex: r = Zm(n, {}), cipherSuite: i } = e, { wireAsPublicMessage: a = !1, extraProposals: o = [], ratchetTreeExtension: s = !1, authenticatedData: c = /* @__PURE__ */ new Uint8Array(), groupInfoExtensions: l = [] } = t ?? {};
+	Im(n);
+	let u = a ? "mls_public_message" : "mls_private_message", d = gh(n, o), f = await Xm(n, d, J(n.privatePath.leafIndex), r, !0, i);
 	if (f.additionalResult.kind === "externalCommit") throw new pi("Cannot create externalCommit as a member");
-	let p = f.additionalResult.kind === "reinit" ? f.additionalResult.reinit : void 0, m = f.additionalResult.kind === "memberCommit" ? f.additionalResult.addedLeafNodes.map(([e]) => Y(e)) : [], [h, g, _, v] = f.needsUpdatePath ? await Bf(f.tree, J(n.privatePath.leafIndex), n.groupContext, n.signaturePrivateKey, i, m) : [
+	let p = f.additionalResult.kind === "reinit" ? f.additionalResult.reinit : void 0, m = f.additionalResult.kind === "memberCommit" ? f.additionalResult.addedLeafNodes.map(([e]) => Y(e)) : [], [h, g, _, v] = f.needsUpdatePath ? await Vf(f.tree, J(n.privatePath.leafIndex), n.groupContext, n.signaturePrivateKey, i, m) : [
 		f.tree,
 		void 0,
 		[],
@@ -8266,23 +8292,23 @@ async function mh(e, t) {
 	], y = f.additionalResult.kind === "memberCommit" && f.additionalResult.extensions.length > 0 ? f.additionalResult.extensions : n.groupContext.extensions, b = {
 		...n.groupContext,
 		extensions: y
-	}, x = xm(v === void 0 ? n.privatePath : Sm(n.privatePath, await i.hpke.exportPrivateKey(v)), await Cm(vm(_), n.privatePath.leafIndex, i)), ee = _.at(-1), S = ee === void 0 ? g ? i.rng.randomBytes(i.kdf.size) : new Uint8Array(i.kdf.size) : await ym(h, q(ee.nodeIndex), ee.secret, i.kdf), { signature: C, framedContent: te } = await kp(n.groupContext, u, {
+	}, x = Sm(v === void 0 ? n.privatePath : Cm(n.privatePath, await i.hpke.exportPrivateKey(v)), await wm(ym(_), n.privatePath.leafIndex, i)), ee = _.at(-1), S = ee === void 0 ? g ? i.rng.randomBytes(i.kdf.size) : new Uint8Array(i.kdf.size) : await bm(h, q(ee.nodeIndex), ee.secret, i.kdf), { signature: C, framedContent: te } = await Ap(n.groupContext, u, {
 		proposals: d,
 		path: g
 	}, {
 		senderType: "member",
 		leafIndex: n.privatePath.leafIndex
-	}, c, n.signaturePrivateKey, i.signature), ne = await Zm(b, u, te, C, await wf(h, i.hash), n.confirmationTag, i.hash), re = await qp(n.keySchedule.initSecret, S, ne, f.pskSecret, i.kdf), ie = await Dp(re.keySchedule.confirmationKey, ne.confirmedTranscriptHash, i.hash), [ae, oe, se] = await bh(a, n, c, te, {
+	}, c, n.signaturePrivateKey, i.signature), ne = await Qm(b, u, te, C, await Tf(h, i.hash), n.confirmationTag, i.hash), re = await Jp(n.keySchedule.initSecret, S, ne, f.pskSecret, i.kdf), ie = await Op(re.keySchedule.confirmationKey, ne.confirmedTranscriptHash, i.hash), [ae, oe, se] = await xh(a, n, c, te, {
 		contentType: te.contentType,
 		signature: C,
 		confirmationTag: ie
-	}, i), ce = await gh(s, ne, ie, n, h, i, re, f, _, l), le = f.selfRemoved ? { kind: "removedFromGroup" } : p === void 0 ? { kind: "active" } : {
+	}, i), ce = await _h(s, ne, ie, n, h, i, re, f, _, l), le = f.selfRemoved ? { kind: "removedFromGroup" } : p === void 0 ? { kind: "active" } : {
 		kind: "suspendedPendingReinit",
 		reinit: p
-	}, [ue, de] = rh(n), fe = {
+	}, [ue, de] = ih(n), fe = {
 		groupContext: ne,
 		ratchetTree: h,
-		secretTree: await tm(X(h.length), re.encryptionSecret, i.kdf),
+		secretTree: await nm(X(h.length), re.encryptionSecret, i.kdf),
 		keySchedule: re.keySchedule,
 		privatePath: x,
 		unappliedProposals: {},
@@ -8303,7 +8329,7 @@ async function mh(e, t) {
 		]
 	};
 }
-function hh(e, t) {
+function gh(e, t) {
 	let n = Object.keys(e.unappliedProposals).map((e) => ({
 		proposalOrRefType: "reference",
 		reference: ai(e)
@@ -8313,44 +8339,44 @@ function hh(e, t) {
 	}));
 	return [...n, ...r];
 }
-async function gh(e, t, n, r, i, a, o, s, c, l) {
-	let u = await mm(e ? await yh(t, n, r, i, l, a) : await vh(t, n, r, l, a), o.welcomeSecret, a), d = s.additionalResult.kind === "memberCommit" ? await Promise.all(s.additionalResult.addedLeafNodes.map(([e, t]) => _h(i, e, r, c, a, t, u, o, s))) : [];
+async function _h(e, t, n, r, i, a, o, s, c, l) {
+	let u = await hm(e ? await bh(t, n, r, i, l, a) : await yh(t, n, r, l, a), o.welcomeSecret, a), d = s.additionalResult.kind === "memberCommit" ? await Promise.all(s.additionalResult.addedLeafNodes.map(([e, t]) => vh(i, e, r, c, a, t, u, o, s))) : [];
 	return d.length > 0 ? {
 		cipherSuite: t.cipherSuite,
 		secrets: d,
 		encryptedGroupInfo: u
 	} : void 0;
 }
-async function _h(e, t, n, r, i, a, o, s, c) {
-	let l = Kf(e, t, J(n.privatePath.leafIndex)), u = r.find((e) => e.nodeIndex === l), d = await gm(await i.hpke.importPublicKey(a.initKey), o, {
+async function vh(e, t, n, r, i, a, o, s, c) {
+	let l = qf(e, t, J(n.privatePath.leafIndex)), u = r.find((e) => e.nodeIndex === l), d = await _m(await i.hpke.importPublicKey(a.initKey), o, {
 		joinerSecret: s.joinerSecret,
 		pathSecret: u?.secret,
 		psks: c.pskIds
 	}, i.hpke);
 	return {
-		newMember: await bu(a, i.hash),
+		newMember: await xu(a, i.hash),
 		encryptedGroupSecrets: {
 			kemOutput: d.enc,
 			ciphertext: d.ct
 		}
 	};
 }
-async function vh(e, t, n, r, i) {
-	return Bp({
+async function yh(e, t, n, r, i) {
+	return Vp({
 		groupContext: e,
 		extensions: r,
 		confirmationTag: t,
 		signer: n.privatePath.leafIndex
 	}, n.signaturePrivateKey, i.signature);
 }
-async function yh(e, t, n, r, i, a) {
-	let o = z(rf)(r);
-	return await vh(e, t, n, [...i, {
+async function bh(e, t, n, r, i, a) {
+	let o = z(af)(r);
+	return await yh(e, t, n, [...i, {
 		extensionType: "ratchet_tree",
 		extensionData: o
 	}], a);
 }
-async function bh(e, t, n, r, i, a) {
+async function xh(e, t, n, r, i, a) {
 	let o = {
 		wireformat: e ? "mls_public_message" : "mls_private_message",
 		content: r,
@@ -8360,13 +8386,13 @@ async function bh(e, t, n, r, i, a) {
 		{
 			version: "mls10",
 			wireformat: "mls_public_message",
-			publicMessage: await dh(t.keySchedule.membershipKey, t.groupContext, o, a)
+			publicMessage: await fh(t.keySchedule.membershipKey, t.groupContext, o, a)
 		},
 		t.secretTree,
 		[]
 	];
 	{
-		let e = await ph(t.keySchedule.senderDataSecret, n, t.groupContext, t.secretTree, {
+		let e = await mh(t.keySchedule.senderDataSecret, n, t.groupContext, t.secretTree, {
 			...r,
 			auth: i
 		}, t.privatePath.leafIndex, t.clientConfig.paddingConfig, a);
@@ -8381,26 +8407,26 @@ async function bh(e, t, n, r, i, a) {
 		];
 	}
 }
-async function xh(e, t, n, r, i, a, o) {
-	let { nodeIndex: s, resolution: c, updateNode: l } = qf(e, J(t.leafIndex), n, i);
-	for (let [e, n] of Sh(c, a).entries()) if (t.privateKeys[n] !== void 0) {
+async function Sh(e, t, n, r, i, a, o) {
+	let { nodeIndex: s, resolution: c, updateNode: l } = Jf(e, J(t.leafIndex), n, i);
+	for (let [e, n] of Ch(c, a).entries()) if (t.privateKeys[n] !== void 0) {
 		let i = await o.hpke.importPrivateKey(t.privateKeys[n]), a = l.encryptedPathSecret[e];
 		return {
 			nodeIndex: s,
-			pathSecret: await Dd(i, "UpdatePathNode", z(Od)(r), a.kemOutput, a.ciphertext, o.hpke)
+			pathSecret: await Od(i, "UpdatePathNode", z(kd)(r), a.kemOutput, a.ciphertext, o.hpke)
 		};
 	}
 	throw new A("No overlap between provided private keys and update path");
 }
-function Sh(e, t) {
+function Ch(e, t) {
 	let n = new Set(t);
 	return e.filter((e) => !n.has(e));
 }
 // node_modules/ts-mls/dist/src/privateMessage.js
-var Ch = V([
+var wh = V([
 	H,
-	Vc,
-	Zf,
+	Hc,
+	Qf,
 	H,
 	H,
 	H
@@ -8411,10 +8437,10 @@ var Ch = V([
 	e.authenticatedData,
 	e.encryptedSenderData,
 	e.ciphertext
-]), wh = I([
+]), Th = I([
 	U,
-	Hc,
-	Qf,
+	Uc,
+	$f,
 	U,
 	U,
 	U
@@ -8425,51 +8451,51 @@ var Ch = V([
 	authenticatedData: r,
 	encryptedSenderData: i,
 	ciphertext: a
-})), Th = V([ep, sh], (e) => [e.wireformat, e.publicMessage]), Eh = V([ep, um], (e) => [e.wireformat, e.welcome]), Dh = V([ep, Ch], (e) => [e.wireformat, e.privateMessage]), Oh = V([ep, Lp], (e) => [e.wireformat, e.groupInfo]), kh = V([ep, gu], (e) => [e.wireformat, e.keyPackage]), Ah = (e) => {
+})), Eh = V([tp, ch], (e) => [e.wireformat, e.publicMessage]), Dh = V([tp, dm], (e) => [e.wireformat, e.welcome]), Oh = V([tp, wh], (e) => [e.wireformat, e.privateMessage]), kh = V([tp, Rp], (e) => [e.wireformat, e.groupInfo]), Ah = V([tp, _u], (e) => [e.wireformat, e.keyPackage]), jh = (e) => {
 	switch (e.wireformat) {
-		case "mls_public_message": return Th(e);
-		case "mls_welcome": return Eh(e);
-		case "mls_private_message": return Dh(e);
-		case "mls_group_info": return Oh(e);
-		case "mls_key_package": return kh(e);
+		case "mls_public_message": return Eh(e);
+		case "mls_welcome": return Dh(e);
+		case "mls_private_message": return Oh(e);
+		case "mls_group_info": return kh(e);
+		case "mls_key_package": return Ah(e);
 	}
-}, jh = R(tp, (e) => {
+}, Mh = R(np, (e) => {
 	switch (e) {
-		case "mls_public_message": return F(ch, (t) => ({
+		case "mls_public_message": return F(lh, (t) => ({
 			wireformat: e,
 			publicMessage: t
 		}));
-		case "mls_welcome": return F(dm, (t) => ({
+		case "mls_welcome": return F(fm, (t) => ({
 			wireformat: e,
 			welcome: t
 		}));
-		case "mls_private_message": return F(wh, (t) => ({
+		case "mls_private_message": return F(Th, (t) => ({
 			wireformat: e,
 			privateMessage: t
 		}));
-		case "mls_group_info": return F(Rp, (t) => ({
+		case "mls_group_info": return F(zp, (t) => ({
 			wireformat: e,
 			groupInfo: t
 		}));
-		case "mls_key_package": return F(_u, (t) => ({
+		case "mls_key_package": return F(vu, (t) => ({
 			wireformat: e,
 			keyPackage: t
 		}));
 	}
-}), Mh = z(V([Sl, Ah], (e) => [e.version, e])), Nh = I([Cl, jh], (e, t) => ({
+}), Nh = z(V([Cl, jh], (e) => [e.version, e])), Ph = I([wl, Mh], (e, t) => ({
 	...t,
 	version: e
-})), Ph = () => "accept";
+})), Fh = () => "accept";
 // node_modules/ts-mls/dist/src/processMessages.js
-async function Fh(e, t, n, r, i = Ph) {
+async function Ih(e, t, n, r, i = Fh) {
 	if (t.content.epoch < e.groupContext.epoch) throw new O("Cannot process message, epoch too old");
-	let a = await fh(e.keySchedule.membershipKey, e.groupContext, e.ratchetTree, t, r);
+	let a = await ph(e.keySchedule.membershipKey, e.groupContext, e.ratchetTree, t, r);
 	if (a.content.contentType === "proposal") {
 		let t = i({
 			kind: "proposal",
 			proposal: {
 				proposal: a.content.proposal,
-				senderLeafIndex: sp(a.content.sender)
+				senderLeafIndex: cp(a.content.sender)
 			}
 		});
 		return t === "reject" ? {
@@ -8477,16 +8503,16 @@ async function Fh(e, t, n, r, i = Ph) {
 			actionTaken: t,
 			consumed: []
 		} : {
-			newState: await nh(e, a, a.content.proposal, r.hash),
+			newState: await rh(e, a, a.content.proposal, r.hash),
 			actionTaken: t,
 			consumed: []
 		};
 	}
-	return Ih(e, a, "mls_public_message", n, i, r);
+	return Lh(e, a, "mls_public_message", n, i, r);
 }
-async function Ih(e, t, n, r, i, a) {
+async function Lh(e, t, n, r, i, a) {
 	if (t.content.epoch !== e.groupContext.epoch) throw new O("Could not validate epoch");
-	let o = t.content.sender.senderType === "member" ? J(t.content.sender.leafIndex) : void 0, s = await Ym(e, t.content.commit.proposals, o, r, !1, a), c = i({
+	let o = t.content.sender.senderType === "member" ? J(t.content.sender.leafIndex) : void 0, s = await Xm(e, t.content.commit.proposals, o, r, !1, a), c = i({
 		kind: "commit",
 		senderLeafIndex: o,
 		proposals: s.allProposals
@@ -8499,7 +8525,7 @@ async function Ih(e, t, n, r, i, a) {
 	if (t.content.commit.path !== void 0) {
 		let n = o ?? (s.additionalResult.kind === "externalCommit" ? s.additionalResult.newMemberLeafIndex : void 0);
 		if (n === void 0) throw new O("Cannot verify commit leaf node because no commiter leaf index found");
-		Um(await Hm(t.content.commit.path.leafNode, n, e.groupContext, e.clientConfig.authService, a.signature)), Um(await Km(s.tree, t.content.commit.path.leafNode, n));
+		Wm(await Um(t.content.commit.path.leafNode, n, e.groupContext, e.clientConfig.authService, a.signature)), Wm(await qm(s.tree, t.content.commit.path.leafNode, n));
 	}
 	if (s.needsUpdatePath && t.content.commit.path === void 0) throw new O("Update path is required");
 	if (s.selfRemoved) return {
@@ -8515,14 +8541,14 @@ async function Ih(e, t, n, r, i, a) {
 	let l = s.additionalResult.kind === "memberCommit" && s.additionalResult.extensions.length > 0 ? {
 		...e.groupContext,
 		extensions: s.additionalResult.extensions
-	} : e.groupContext, [u, d, f] = await Lh(t.content.commit.path, t.content.sender, s.tree, a, e, l, s.additionalResult.kind === "memberCommit" ? s.additionalResult.addedLeafNodes.map((e) => Y(J(e[0]))) : [of(s.tree) ?? q(s.tree.length + 1)], a.kdf), p = await wf(f, a.hash);
+	} : e.groupContext, [u, d, f] = await Rh(t.content.commit.path, t.content.sender, s.tree, a, e, l, s.additionalResult.kind === "memberCommit" ? s.additionalResult.addedLeafNodes.map((e) => Y(J(e[0]))) : [sf(s.tree) ?? q(s.tree.length + 1)], a.kdf), p = await Tf(f, a.hash);
 	if (t.auth.contentType !== "commit") throw new O("Received content as commit, but not auth");
-	let m = await Zm(l, n, t.content, t.auth.signature, p, e.confirmationTag, a.hash), h = s.additionalResult.kind === "externalCommit" ? s.additionalResult.externalInitSecret : e.keySchedule.initSecret, g = await qp(h, d, m, s.pskSecret, a.kdf);
-	if (!await Op(g.keySchedule.confirmationKey, t.auth.confirmationTag, m.confirmedTranscriptHash, a.hash)) throw new mi("Could not verify confirmation tag");
-	let _ = await tm(X(f.length), g.encryptionSecret, a.kdf), v = s.additionalResult.kind === "reinit" ? s.additionalResult.reinit : void 0, y = s.selfRemoved ? { kind: "removedFromGroup" } : v === void 0 ? { kind: "active" } : {
+	let m = await Qm(l, n, t.content, t.auth.signature, p, e.confirmationTag, a.hash), h = s.additionalResult.kind === "externalCommit" ? s.additionalResult.externalInitSecret : e.keySchedule.initSecret, g = await Jp(h, d, m, s.pskSecret, a.kdf);
+	if (!await kp(g.keySchedule.confirmationKey, t.auth.confirmationTag, m.confirmedTranscriptHash, a.hash)) throw new mi("Could not verify confirmation tag");
+	let _ = await nm(X(f.length), g.encryptionSecret, a.kdf), v = s.additionalResult.kind === "reinit" ? s.additionalResult.reinit : void 0, y = s.selfRemoved ? { kind: "removedFromGroup" } : v === void 0 ? { kind: "active" } : {
 		kind: "suspendedPendingReinit",
 		reinit: v
-	}, [b, x] = rh(e);
+	}, [b, x] = ih(e);
 	si(d), si(g.joinerSecret), si(g.encryptionSecret);
 	let ee = [...x, h];
 	return {
@@ -8542,16 +8568,16 @@ async function Ih(e, t, n, r, i, a) {
 		consumed: ee
 	};
 }
-async function Lh(e, t, n, r, i, a, o, s) {
+async function Rh(e, t, n, r, i, a, o, s) {
 	if (e === void 0) return [
 		i.privatePath,
 		new Uint8Array(s.size),
 		n
 	];
 	if (t.senderType === "member") {
-		let s = await Gf(n, J(t.leafIndex), e, r.hash), [c, l] = await Rh(s, i, J(t.leafIndex), {
+		let s = await Kf(n, J(t.leafIndex), e, r.hash), [c, l] = await zh(s, i, J(t.leafIndex), {
 			...a,
-			treeHash: await wf(s, r.hash),
+			treeHash: await Tf(s, r.hash),
 			epoch: a.epoch + 1n
 		}, e, o, r);
 		return [
@@ -8561,9 +8587,9 @@ async function Lh(e, t, n, r, i, a, o, s) {
 		];
 	}
 	{
-		let [t, s] = cf(n, e.leafNode), c = Bd(s), l = await Gf(t, c, e, r.hash, !0), [u, d] = await Rh(l, i, c, {
+		let [t, s] = lf(n, e.leafNode), c = Vd(s), l = await Kf(t, c, e, r.hash, !0), [u, d] = await zh(l, i, c, {
 			...a,
-			treeHash: await wf(l, r.hash),
+			treeHash: await Tf(l, r.hash),
 			epoch: a.epoch + 1n
 		}, e, o, r);
 		return [
@@ -8573,37 +8599,37 @@ async function Lh(e, t, n, r, i, a, o, s) {
 		];
 	}
 }
-async function Rh(e, t, n, r, i, a, o) {
-	let s = await xh(e, t.privatePath, n, r, i, a, o), c = await bm(e, q(s.nodeIndex), s.pathSecret, o.kdf), l = xm(t.privatePath, await Cm(c, t.privatePath.leafIndex, o)), u = c[Ud(X(e.length))];
+async function zh(e, t, n, r, i, a, o) {
+	let s = await Sh(e, t.privatePath, n, r, i, a, o), c = await xm(e, q(s.nodeIndex), s.pathSecret, o.kdf), l = Sm(t.privatePath, await wm(c, t.privatePath.leafIndex, o)), u = c[Wd(X(e.length))];
 	if (u === void 0) throw new A("Could not find secret for root");
 	return [l, await K(u, "path", o.kdf)];
 }
 // src/lib/e2ee/tsmls.ts
-var zh = (e) => new Uint8Array(Mh(e));
-function Bh(e, t) {
-	let [n, r] = Nh(e, 0) ?? [];
+var Bh = (e) => new Uint8Array(Nh(e));
+function Vh(e, t) {
+	let [n, r] = Ph(e, 0) ?? [];
 	if (n?.wireformat !== t || r !== e.length) throw Error(`mls: malformed ${t}`);
 	return n;
 }
-function Vh({ credential: e, capabilities: t, signaturePublicKey: n }) {
+function Hh({ credential: e, capabilities: t, signaturePublicKey: n }) {
 	if (e.credentialType !== "basic" || !t.credentials.includes("basic")) throw Error("mls: the credential is not basic");
 	return {
 		credential: e.identity,
 		signatureKey: n
 	};
 }
-function Hh(e) {
-	e instanceof Uint8Array ? e.fill(0) : typeof e == "object" && e && Object.values(e).forEach(Hh);
+function Uh(e) {
+	e instanceof Uint8Array ? e.fill(0) : typeof e == "object" && e && Object.values(e).forEach(Uh);
 }
-var Uh = (e) => (e?.nodeType === "leaf" ? e.leaf : e?.parent)?.hpkePublicKey;
-async function Wh(e, t, n, r = null) {
+var Wh = (e) => (e?.nodeType === "leaf" ? e.leaf : e?.parent)?.hpkePublicKey;
+async function Gh(e, t, n, r = null) {
 	let i = Object.entries(e.privatePath.privateKeys), a = Object.fromEntries(i.filter(([t]) => e.ratchetTree[Number(t)]).map(([e, t]) => [e, t.slice()])), o = i.filter(([, e]) => !n.includes(e));
 	try {
 		for (let [n, r] of o) {
-			let i = Uh(e.ratchetTree[Number(n)]);
+			let i = Wh(e.ratchetTree[Number(n)]);
 			if (i && !v(await wi(t, r), i)) throw Error("mls: a path secret does not match the public key of its node");
 		}
-		return new Gh({
+		return new Kh({
 			...e,
 			privatePath: {
 				...e.privatePath,
@@ -8612,16 +8638,16 @@ async function Wh(e, t, n, r = null) {
 			historicalReceiverData: /* @__PURE__ */ new Map()
 		}, t, r);
 	} catch (t) {
-		throw Hh([
+		throw Uh([
 			e.keySchedule,
 			e.secretTree,
 			a
 		]), t;
 	} finally {
-		Hh(o);
+		Uh(o);
 	}
 }
-var Gh = class {
+var Kh = class {
 	groupId;
 	epoch;
 	ownLeaf;
@@ -8633,14 +8659,14 @@ var Gh = class {
 	constructor(e, t, n) {
 		this.state = e, this.suite = t, this.committer = n, this.groupId = e.groupContext.groupId, this.epoch = Number(e.groupContext.epoch), this.ownLeaf = e.privatePath.leafIndex, this.leaves = e.ratchetTree.flatMap((e, t) => e?.nodeType === "leaf" ? [{
 			index: t / 2,
-			...Vh(e.leaf)
+			...Hh(e.leaf)
 		}] : []);
 		let r = e.ratchetTree.flatMap((e) => e ? [x((e.nodeType === "leaf" ? e.leaf : e.parent).hpkePublicKey)] : []);
 		if (new Set(r).size < r.length) throw Error("mls: two nodes have one encryption key");
 		this.authenticator = e.keySchedule.epochAuthenticator.slice();
 	}
 	async exportSecret(e, t, n) {
-		return await Wp(this.state.keySchedule.exporterSecret, e, t, n, this.suite);
+		return await Gp(this.state.keySchedule.exporterSecret, e, t, n, this.suite);
 	}
 	sign(e) {
 		return this.suite.signature.sign(this.state.signaturePrivateKey, e);
@@ -8651,8 +8677,8 @@ var Gh = class {
 			remove: { removed: e }
 		})), ...t.map((e) => ({
 			proposalType: "add",
-			add: { keyPackage: Bh(e, "mls_key_package").keyPackage }
-		}))], { commit: r, welcome: i, newState: a } = await mh({
+			add: { keyPackage: Vh(e, "mls_key_package").keyPackage }
+		}))], { commit: r, welcome: i, newState: a } = await hh({
 			state: this.state,
 			cipherSuite: this.suite
 		}, {
@@ -8661,28 +8687,28 @@ var Gh = class {
 			ratchetTreeExtension: !0
 		});
 		return {
-			commit: zh(r),
-			welcome: i ? zh({
+			commit: Bh(r),
+			welcome: i ? Bh({
 				version: "mls10",
 				wireformat: "mls_welcome",
 				welcome: i
 			}) : null,
-			next: await Wh(a, this.suite, this.privateKeys)
+			next: await Gh(a, this.suite, this.privateKeys)
 		};
 	}
 	async process(e) {
-		let { publicMessage: t } = Bh(e, "mls_public_message"), { content: n } = t;
+		let { publicMessage: t } = Vh(e, "mls_public_message"), { content: n } = t;
 		if (n.contentType !== "commit" || n.sender.senderType !== "member") throw Error("mls: not a commit of a member");
 		if (Number(n.epoch) !== this.epoch || !v(n.groupId, this.groupId)) throw Error("mls: the commit is for another epoch");
 		if (!n.commit.proposals.every((e) => e.proposalOrRefType === "proposal" && ["add", "remove"].includes(String(e.proposal.proposalType)))) throw Error("mls: the commit has a proposal other than Add and Remove");
-		let { newState: r } = await Fh(this.state, t, Dm, this.suite);
+		let { newState: r } = await Ih(this.state, t, Om, this.suite);
 		if (r.groupActiveState.kind !== "active") throw Error("mls: the commit removes this member");
-		let { leafIndex: i } = n.sender, a = await Wh(r, this.suite, this.privateKeys, i), [o, s] = [this, a].map((e) => e.leaves.find((e) => e.index === i));
+		let { leafIndex: i } = n.sender, a = await Gh(r, this.suite, this.privateKeys, i), [o, s] = [this, a].map((e) => e.leaves.find((e) => e.index === i));
 		if (!o || !s || !v(o.credential, s.credential) || !v(o.signatureKey, s.signatureKey)) throw a.erase(), Error("mls: the committer changes its identity");
 		return a;
 	}
 	erase() {
-		Hh([
+		Uh([
 			this.state.keySchedule,
 			this.state.secretTree,
 			this.privateKeys
@@ -8692,13 +8718,13 @@ var Gh = class {
 		return Object.values(this.state.privatePath.privateKeys);
 	}
 };
-async function Kh(e, t) {
-	if (e.cipherSuite !== "MLS_128_DHKEMX25519_AES128GCM_SHA256_Ed25519" || !await yu(e, t.signature)) throw Error("mls: invalid KeyPackage");
+async function qh(e, t) {
+	if (e.cipherSuite !== "MLS_128_DHKEMX25519_AES128GCM_SHA256_Ed25519" || !await bu(e, t.signature)) throw Error("mls: invalid KeyPackage");
 	let n = /* @__PURE__ */ new Uint8Array();
-	return await t.hpke.seal(await t.hpke.importPublicKey(e.leafNode.hpkePublicKey), n, n), Vh(e.leafNode);
+	return await t.hpke.seal(await t.hpke.importPublicKey(e.leafNode.hpkePublicKey), n, n), Hh(e.leafNode);
 }
-async function qh(e, t, n) {
-	let { publicPackage: r, privatePackage: i } = await xu({
+async function Jh(e, t, n) {
+	let { publicPackage: r, privatePackage: i } = await Su({
 		credentialType: "basic",
 		identity: await n(t.publicKey)
 	}, {
@@ -8707,44 +8733,44 @@ async function qh(e, t, n) {
 		extensions: [],
 		proposals: [],
 		credentials: ["basic"]
-	}, Vl, [], t, e), a = [i.initPrivateKey, i.hpkePrivateKey];
+	}, Hl, [], t, e), a = [i.initPrivateKey, i.hpkePrivateKey];
 	return {
-		keyPackage: zh({
+		keyPackage: Bh({
 			version: "mls10",
 			wireformat: "mls_key_package",
 			keyPackage: r
 		}),
-		createGroup: async (t) => Wh(await eh(t, r, i, [], e), e, a),
-		join: async (t) => Wh(await Qm(Bh(t, "mls_welcome").welcome, r, i, Dm, e), e, a),
-		erase: () => Hh(a),
-		renew: () => qh(e, t, n)
+		createGroup: async (t) => Gh(await th(t, r, i, [], e), e, a),
+		join: async (t) => Gh(await $m(Vh(t, "mls_welcome").welcome, r, i, Om, e), e, a),
+		erase: () => Uh(a),
+		renew: () => Jh(e, t, n)
 	};
 }
-async function Jh() {
+async function Yh() {
 	let e = await Ci();
 	return {
-		newApplicant: async (t) => qh(e, await e.signature.keygen(), t),
-		inspect: async (t) => Kh(Bh(t, "mls_key_package").keyPackage, e)
+		newApplicant: async (t) => Jh(e, await e.signature.keygen(), t),
+		inspect: async (t) => qh(Vh(t, "mls_key_package").keyPackage, e)
 	};
 }
 // src/lib/e2ee/support.ts
-var Yh;
-function Xh() {
-	return Yh ??= Zh().catch((e) => (w("e2ee unsupported", String(e)), Yh = void 0, null)), Yh;
+var Xh;
+function Zh() {
+	return Xh ??= Qh().catch((e) => (w("e2ee unsupported", String(e)), Xh = void 0, null)), Xh;
 }
-async function Zh() {
+async function Qh() {
 	let [e, t] = await Promise.all([(async () => {
-		let e = await Jh();
+		let e = await Yh();
 		return await e.inspect((await e.newApplicant(async () => m("self-test"))).keyPackage), e;
-	})(), Ec()]);
+	})(), Dc()]);
 	if (!t) throw Error("no encoded transforms");
 	return {
 		mls: e,
-		createFrames: Tc
+		createFrames: Ec
 	};
 }
 // src/lib/e2ee/withholding.ts
-function Qh(e, t) {
+function $h(e, t) {
 	let n = !1, r, i = () => {
 		let o = e.get().consent.pending.length > 0;
 		o !== n && (n = o, t("withhold", { withheld: o }).catch((e) => {
@@ -8757,12 +8783,12 @@ function Qh(e, t) {
 	};
 }
 // src/lib/filekey.ts
-var $h = (e) => `recording file key ${e}`, eg = 200, tg = 6, ng = 2e4, rg = [
+var eg = (e) => `recording file key ${e}`, tg = 200, ng = 6, rg = 2e4, ig = [
 	150,
 	300,
 	1500,
 	3500
-], ig = 6e3, ag = class {
+], ag = 6e3, og = class {
 	seen = !1;
 	intervalMs = 0;
 	hooks;
@@ -8778,20 +8804,20 @@ var $h = (e) => `recording file key ${e}`, eg = 200, tg = 6, ng = 2e4, rg = [
 		this.openMs = Math.min(Math.max(0, e), this.openMs);
 	}
 	getOpenTimeout(e) {
-		return Math.min((rg[e] ?? Infinity) + 2 * this.openMs, ig);
+		return Math.min((ig[e] ?? Infinity) + 2 * this.openMs, ag);
 	}
 	restart(e) {
-		this.stop(), this.intervalMs <= 0 || (this.seen = !0, this.doublings > 0 && Date.now() - this.changedAt > ng && this.adjustTolerance(-1), this.timer = setTimeout(() => {
+		this.stop(), this.intervalMs <= 0 || (this.seen = !0, this.doublings > 0 && Date.now() - this.changedAt > rg && this.adjustTolerance(-1), this.timer = setTimeout(() => {
 			this.timer = setTimeout(() => {
 				w("keepalive overdue"), this.adjustTolerance(1), this.openSpare(0);
-			}, eg * 2 ** this.doublings - eg / 2 + e);
-		}, this.intervalMs + eg / 2));
+			}, tg * 2 ** this.doublings - tg / 2 + e);
+		}, this.intervalMs + tg / 2));
 	}
 	stop() {
 		clearTimeout(this.timer), this.spare?.close(1e3), this.spare = null;
 	}
 	adjustTolerance(e) {
-		this.doublings = Math.min(this.doublings + e, tg), this.changedAt = Date.now();
+		this.doublings = Math.min(this.doublings + e, ng), this.changedAt = Date.now();
 	}
 	openSpare(e) {
 		this.stop();
@@ -8800,36 +8826,36 @@ var $h = (e) => `recording file key ${e}`, eg = 200, tg = 6, ng = 2e4, rg = [
 			this.spare === t && (this.spare = null, this.stop(), this.hooks.replace(t));
 		});
 	}
-}, og = /* @__PURE__ */ new Map([
-	[Js.takenOver, "replaced"],
-	[Js.violation, "refused"],
-	[Js.removed, "removed"],
-	[Js.expired, "expired"],
-	[Js.goingAway, "expired"]
-]), sg = [Ks, "sotto.keepalive"], cg = 6e3, lg = 15e3, ug = 10, dg = 3, fg = [1500, 3500], pg = 3e3, mg = 2e3, hg = 2e3, gg = 1e3, _g = [0, 100], vg = 5e3, yg = 64, bg = [
+}, sg = /* @__PURE__ */ new Map([
+	[Ys.takenOver, "replaced"],
+	[Ys.violation, "refused"],
+	[Ys.removed, "removed"],
+	[Ys.expired, "expired"],
+	[Ys.goingAway, "expired"]
+]), cg = [qs, "sotto.keepalive"], lg = 6e3, ug = 15e3, dg = 10, fg = 3, pg = [1500, 3500], mg = 3e3, hg = 2e3, gg = 2e3, _g = 1e3, vg = [0, 100], yg = 5e3, bg = 64, xg = [
 	300,
 	1e3,
 	2e3,
 	4e3
-], xg = /* @__PURE__ */ new Set([
+], Sg = /* @__PURE__ */ new Set([
 	"network",
 	"internal",
 	"rate_limited",
 	"too_many",
 	"unavailable"
-]), Sg = [1012, Js.moved];
-function Cg(e, t) {
-	let n = bg[Math.min(e, bg.length - 1)] ?? 0;
+]), Cg = [1012, Ys.moved];
+function wg(e, t) {
+	let n = xg[Math.min(e, xg.length - 1)] ?? 0;
 	return Math.round(n * (.8 + .4 * t()));
 }
-function wg(e, t) {
-	let n = _g[e];
-	return n === void 0 ? Cg(e - _g.length, t) : Math.round(n * (.5 + t()));
+function Tg(e, t) {
+	let n = vg[e];
+	return n === void 0 ? wg(e - vg.length, t) : Math.round(n * (.5 + t()));
 }
-function Tg(e) {
-	return e.retryAfterMs > 0 || xg.has(e.code);
+function Eg(e) {
+	return e.retryAfterMs > 0 || Sg.has(e.code);
 }
-var Eg = class {
+var Dg = class {
 	url;
 	handler;
 	random;
@@ -8854,14 +8880,14 @@ var Eg = class {
 	retryTimer;
 	attemptTimer;
 	heartbeatTimer;
-	keepalive = new ag({
-		open: () => new WebSocket(this.url, sg),
+	keepalive = new og({
+		open: () => new WebSocket(this.url, cg),
 		replace: (e) => this.dropped(0, e)
 	});
 	constructor(e, t, n = Math.random) {
 		this.url = e, this.handler = t, this.random = n;
 	}
-	join(e, t = cg) {
+	join(e, t = lg) {
 		return new Promise((n, r) => {
 			this.state = "joining";
 			let a = (e) => {
@@ -8886,7 +8912,7 @@ var Eg = class {
 			};
 			this.pending.set(o, s), this.connect(t, {
 				opened: () => this.send(o, s),
-				failed: (e) => a(new i("network", "", Sg.includes(e) ? 100 : 0))
+				failed: (e) => a(new i("network", "", Cg.includes(e) ? 100 : 0))
 			});
 		});
 	}
@@ -8896,7 +8922,7 @@ var Eg = class {
 				r(new i("session_gone"));
 				return;
 			}
-			if (this.pending.size >= yg) {
+			if (this.pending.size >= bg) {
 				r(new i("rate_limited"));
 				return;
 			}
@@ -8913,13 +8939,13 @@ var Eg = class {
 	}
 	nudge() {
 		if (this.awaitingTurn) return this.hurry();
-		this.state === "resuming" ? (clearTimeout(this.retryTimer), this.resume()) : this.probe(pg);
+		this.state === "resuming" ? (clearTimeout(this.retryTimer), this.resume()) : this.probe(mg);
 	}
 	probe(e) {
 		this.ping(Math.min(this.extendTimeout(e) * 2 ** this.failedProbes, this.heartbeatMs));
 	}
 	extendTimeout(e) {
-		return Math.max(e, Math.min(ug * this.roundTripMs, lg));
+		return Math.max(e, Math.min(dg * this.roundTripMs, ug));
 	}
 	get heartbeatMs() {
 		return this.seat?.heartbeatMs || 1e4;
@@ -8943,7 +8969,7 @@ var Eg = class {
 		n || this.detach(1e3);
 		let r;
 		try {
-			r = n ?? new WebSocket(this.url, sg);
+			r = n ?? new WebSocket(this.url, cg);
 		} catch {
 			t.failed(0);
 			return;
@@ -8956,21 +8982,21 @@ var Eg = class {
 				this.timeouts++, i("timeout", 0);
 			}, e);
 		}, o = () => {
-			a(this.state === "joining" ? lg : this.extendTimeout(cg)), t.opened(r);
+			a(this.state === "joining" ? ug : this.extendTimeout(lg)), t.opened(r);
 		};
 		if (r.onmessage = (e) => {
 			let t = this.receive(String(e.data));
-			t === "" ? this.socket === r && this.state === "open" && this.keepalive.restart(Math.min(this.spreadMs, vg) * this.random()) : i(t, 0);
+			t === "" ? this.socket === r && this.state === "open" && this.keepalive.restart(Math.min(this.spreadMs, yg) * this.random()) : i(t, 0);
 		}, r.onclose = (e) => i("closed", e.code), n) return o();
 		let s = Date.now();
 		r.onopen = () => {
-			this.keepalive.addOpenTime(Date.now() - s), this.roundTripMs = (Date.now() - s) / dg, o();
+			this.keepalive.addOpenTime(Date.now() - s), this.roundTripMs = (Date.now() - s) / fg, o();
 		}, a(e);
 	}
 	getResumeOpenTimeout() {
-		if (!this.keepalive.seen) return this.extendTimeout(fg[this.timeouts] ?? cg);
+		if (!this.keepalive.seen) return this.extendTimeout(pg[this.timeouts] ?? lg);
 		let e = this.keepalive.getOpenTimeout(this.timeouts);
-		return this.timeouts < _g.length ? e : this.extendTimeout(e);
+		return this.timeouts < vg.length ? e : this.extendTimeout(e);
 	}
 	closeReplaced() {
 		this.replaced?.close(1e3), this.replaced = null;
@@ -8988,11 +9014,11 @@ var Eg = class {
 	}
 	dropped(e, t) {
 		this.detach(1e3, !!t);
-		let n = og.get(e);
+		let n = sg.get(e);
 		if (n) return this.end(n);
-		if (this.state = "resuming", this.droppedAt = Date.now(), this.timeouts = 0, this.droppedAt - this.resumedAt > gg && (this.attempt = 0), t) return this.handler.status("resuming"), this.resume(t);
+		if (this.state = "resuming", this.droppedAt = Date.now(), this.timeouts = 0, this.droppedAt - this.resumedAt > _g && (this.attempt = 0), t) return this.handler.status("resuming"), this.resume(t);
 		if (this.awaitingTurn = !0, this.spreadMs <= 0 || this.pending.size > 0) return this.hurry();
-		this.retryTimer = setTimeout(() => this.hurry(), Math.min(this.spreadMs, vg) * (1 + 7 * this.random()) / 8);
+		this.retryTimer = setTimeout(() => this.hurry(), Math.min(this.spreadMs, yg) * (1 + 7 * this.random()) / 8);
 	}
 	hurry() {
 		this.awaitingTurn && this.state === "resuming" && (this.awaitingTurn = !1, this.handler.status("resuming"), this.retryLater());
@@ -9000,7 +9026,7 @@ var Eg = class {
 	retryLater(e = 0) {
 		let t = this.seat;
 		if (!t || this.state !== "resuming") return;
-		let n = Math.max(e, wg(this.attempt++, this.random));
+		let n = Math.max(e, Tg(this.attempt++, this.random));
 		if (Date.now() + n - this.droppedAt > t.resumeWindowMs) return this.end("expired");
 		clearTimeout(this.retryTimer), n === 0 ? this.resume() : this.retryTimer = setTimeout(() => this.resume(), n);
 	}
@@ -9017,7 +9043,7 @@ var Eg = class {
 						this.handler.status("open");
 					},
 					reject: (e) => {
-						w("resume refused", e.code), this.detach(1e3), e.code === "unavailable" && e.retryAfterMs > 0 && e.retryAfterMs < 1e3 && (this.attempt = Math.min(this.attempt, _g.length)), Tg(e) ? this.retryLater(e.retryAfterMs) : this.end("expired");
+						w("resume refused", e.code), this.detach(1e3), e.code === "unavailable" && e.retryAfterMs > 0 && e.retryAfterMs < 1e3 && (this.attempt = Math.min(this.attempt, vg.length)), Eg(e) ? this.retryLater(e.retryAfterMs) : this.end("expired");
 					}
 				}), e.send(JSON.stringify({
 					id: n,
@@ -9029,7 +9055,7 @@ var Eg = class {
 				}));
 			},
 			failed: (e) => {
-				let t = og.get(e);
+				let t = sg.get(e);
 				t ? this.end(t) : this.retryLater();
 			}
 		}, e);
@@ -9068,8 +9094,8 @@ var Eg = class {
 		if (this.overdueTimer !== void 0) return;
 		let e = [...this.pending].filter(([, e]) => e.body !== null).map(([e]) => e);
 		e.length !== 0 && (this.overdueTimer = setTimeout(() => {
-			this.overdueTimer = void 0, e.some((e) => this.pending.has(e)) && this.probe(hg), this.watchRequests();
-		}, mg));
+			this.overdueTimer = void 0, e.some((e) => this.pending.has(e)) && this.probe(gg), this.watchRequests();
+		}, hg));
 	}
 	ping(e) {
 		let t = this.socket;
@@ -9097,7 +9123,7 @@ var Eg = class {
 		};
 		a();
 	}
-}, Dg = 1e4, Og = 4e3, kg = 100, Ag = class {
+}, Og = 1e4, kg = 4e3, Ag = 100, jg = class {
 	url;
 	name;
 	hooks;
@@ -9139,7 +9165,7 @@ var Eg = class {
 			return this.again(a(e));
 		}
 		if (this.ended) return;
-		let t = new WebSocket(this.url, Ks);
+		let t = new WebSocket(this.url, qs);
 		this.socket = t, t.onopen = () => {
 			clearTimeout(this.openTimer), t.send(JSON.stringify({
 				id: 1,
@@ -9150,7 +9176,7 @@ var Eg = class {
 				resumeToken: this.resumeToken,
 				e2ee: this.hooks.e2ee
 			}));
-		}, t.onmessage = (e) => this.receive(JSON.parse(String(e.data))), t.onclose = () => this.again(new i("network")), this.openTimer = setTimeout(() => this.again(new i("network")), Math.min(Og * 2 ** this.tries, lg)), this.heard = !0, this.beat(t, 2);
+		}, t.onmessage = (e) => this.receive(JSON.parse(String(e.data))), t.onclose = () => this.again(new i("network")), this.openTimer = setTimeout(() => this.again(new i("network")), Math.min(kg * 2 ** this.tries, ug)), this.heard = !0, this.beat(t, 2);
 	}
 	beat(e, t) {
 		clearTimeout(this.timer), this.timer = setTimeout(() => {
@@ -9159,7 +9185,7 @@ var Eg = class {
 				id: t,
 				type: "ping"
 			})), this.beat(e, t + 1);
-		}, Dg);
+		}, Og);
 	}
 	receive(e) {
 		if (this.heard = !0, e.type === "error") return this.again(new i(e.error.code, e.error.message, e.error.retryAfterMs));
@@ -9168,8 +9194,8 @@ var Eg = class {
 	again(e) {
 		if (!this.ended) {
 			if (this.drop(), e.code === "conflict") return this.end("");
-			if (!Tg(e) || this.tries >= kg) return this.end(e);
-			this.hooks.disconnected(), this.timer = setTimeout(() => void this.knock(), Math.max(e.retryAfterMs, wg(this.tries++, Math.random)));
+			if (!Eg(e) || this.tries >= Ag) return this.end(e);
+			this.hooks.disconnected(), this.timer = setTimeout(() => void this.knock(), Math.max(e.retryAfterMs, Tg(this.tries++, Math.random)));
 		}
 	}
 	end(e) {
@@ -9180,7 +9206,7 @@ var Eg = class {
 		let e = this.socket;
 		this.socket = null, e && (e.onopen = e.onmessage = e.onclose = null, e.close(1e3));
 	}
-}, jg = 1e3, Mg = class {
+}, Mg = 1e3, Ng = class {
 	pc;
 	moved;
 	stopped = new AbortController();
@@ -9209,7 +9235,7 @@ var Eg = class {
 			let e = await this.pc.getStats().catch(() => null), t = /* @__PURE__ */ new Map();
 			e?.forEach((e, n) => t.set(n, e));
 			let n = [...t.values()].find((e) => e.type === "candidate-pair" && e.selected);
-			this.update(t.get(n?.remoteCandidateId ?? "")), await new Promise((e) => setTimeout(e, jg));
+			this.update(t.get(n?.remoteCandidateId ?? "")), await new Promise((e) => setTimeout(e, Mg));
 		}
 	}
 	update(e) {
@@ -9217,30 +9243,30 @@ var Eg = class {
 		let t = this.current;
 		this.current = `${e.address ?? ""}:${e.port ?? 0}`, t !== "" && t !== this.current && (w("server address changed", this.current), this.moved());
 	}
-}, Ng = 2e3, Pg = 1e5, Fg = .3, Ig = 3, Lg = 30, Rg = 150, zg = 1e4, Bg = class {
+}, Pg = 2e3, Fg = 1e5, Ig = .3, Lg = 3, Rg = 30, zg = 150, Bg = 1e4, Vg = class {
 	congested = 0;
-	hold = Lg;
+	hold = Rg;
 	remaining = 0;
 	get maxBitrate() {
-		return this.remaining > 0 ? zg : void 0;
+		return this.remaining > 0 ? Bg : void 0;
 	}
 	update({ availableOutgoingBitrate: e = Infinity, currentRoundTripTime: t = 0 }) {
-		this.remaining > 0 ? this.remaining = e > 2 * Pg ? 0 : this.remaining - 1 : (this.congested = e < Pg && t > Fg ? this.congested + 1 : 0, this.congested < Ig || (this.congested = 0, this.remaining = this.hold, this.hold = Math.min(2 * this.hold, Rg)));
+		this.remaining > 0 ? this.remaining = e > 2 * Fg ? 0 : this.remaining - 1 : (this.congested = e < Fg && t > Ig ? this.congested + 1 : 0, this.congested < Lg || (this.congested = 0, this.remaining = this.hold, this.hold = Math.min(2 * this.hold, zg)));
 	}
 	async watch(e, t, n) {
 		for (; e.signalingState !== "closed";) {
 			let e = this.maxBitrate, r = [...(await t()?.getStats().catch(() => void 0))?.values() ?? []].find((e) => e.availableOutgoingBitrate !== void 0);
-			this.update(r ?? {}), this.maxBitrate !== e && n(), await new Promise((e) => setTimeout(e, Ng));
+			this.update(r ?? {}), this.maxBitrate !== e && n(), await new Promise((e) => setTimeout(e, Pg));
 		}
 	}
-}, Vg = class {
+}, Hg = class {
 	pc;
 	hooks;
 	stream = new MediaStream();
 	sections = /* @__PURE__ */ new Map();
 	wanted = /* @__PURE__ */ new Map();
 	serverAddress;
-	audioLimit = new Bg();
+	audioLimit = new Vg();
 	chain = Promise.resolve();
 	end = () => {};
 	ended = new Promise((e) => {
@@ -9251,8 +9277,8 @@ var Eg = class {
 			iceServers: e,
 			bundlePolicy: "max-bundle",
 			rtcpMuxPolicy: "require",
-			...t.frames && wc
-		}), this.serverAddress = new Mg(this.pc, () => t.serverMoved()), this.audioLimit.watch(this.pc, () => this.sender("microphone"), () => void this.after(() => this.limitAudio())), this.pc.oniceconnectionstatechange = () => {
+			...t.frames && Tc
+		}), this.serverAddress = new Ng(this.pc, () => t.serverMoved()), this.audioLimit.watch(this.pc, () => this.sender("microphone"), () => void this.after(() => this.limitAudio())), this.pc.oniceconnectionstatechange = () => {
 			this.pc.iceConnectionState === "connected" && this.serverAddress.start(), w("ice", this.pc.iceConnectionState), t.iceState(this.pc.iceConnectionState);
 		}, this.pc.ontrack = ({ receiver: e, transceiver: n }) => t.frames?.attachReceiver(e, n.mid ?? ""), this.pc.onconnectionstatechange = () => {
 			w("connection", this.pc.connectionState), this.pc.connectionState === "connected" && t.iceState("connected"), this.pc.getReceivers()[0]?.transport?.state === "failed" && t.failed();
@@ -9277,9 +9303,10 @@ var Eg = class {
 			this.sections.clear();
 			for (let [e, t] of n) {
 				let n = this.transceiver(t.mid);
-				n && (this.sections.set(e, t), this.hooks.frames?.attachSender(n.sender, e), await n.sender.replaceTrack(this.hooks.trackFor(e)), n.direction = "sendonly", n.sender.setStreams?.(this.stream), await this.tune(e));
+				n && (this.sections.set(e, t), this.hooks.frames?.attachSender(n.sender, t.mid, e), await n.sender.replaceTrack(this.hooks.trackFor(e)), n.direction = "sendonly", n.sender.setStreams?.(this.stream), await this.tune(e));
 			}
-			await this.pc.setLocalDescription(await this.pc.createAnswer()), this.hooks.changed(), t = this.pc.localDescription?.sdp ?? "";
+			let r = await this.pc.createAnswer();
+			this.hooks.frames?.setAnswer(r.sdp ?? ""), await this.pc.setLocalDescription(r), this.hooks.changed(), t = this.pc.localDescription?.sdp ?? "";
 		}), t;
 	}
 	setTrack(e, t) {
@@ -9346,7 +9373,7 @@ var Eg = class {
 		let t = this.chain.then(e);
 		return this.chain = t.catch(() => void 0), Promise.race([t, this.ended]);
 	}
-}, Hg = 12e3, Ug = 5e3, Wg = 6, Gg = class {
+}, Ug = 12e3, Wg = 5e3, Gg = 6, Kg = class {
 	hooks;
 	connected = !1;
 	wasConnected = !1;
@@ -9360,7 +9387,7 @@ var Eg = class {
 	ice(e) {
 		if (!this.stopped) switch (e) {
 			case "checking":
-				this.wasConnected || this.later(Hg);
+				this.wasConnected || this.later(Ug);
 				break;
 			case "connected":
 			case "completed":
@@ -9384,25 +9411,25 @@ var Eg = class {
 	}
 	ask() {
 		this.asking || this.stopped || (this.asking = !0, w("ask for ICE restart"), this.hooks.restart().catch(() => void 0).finally(() => {
-			this.asking = !1, this.connected || this.later(Ug);
+			this.asking = !1, this.connected || this.later(Wg);
 		}));
 	}
 	later(e) {
 		clearTimeout(this.timer), this.stopped || (this.timer = setTimeout(() => {
-			this.connected || this.stopped || (++this.asks > Wg ? (this.stop(), this.hooks.rejoin()) : this.lost());
+			this.connected || this.stopped || (++this.asks > Gg ? (this.stop(), this.hooks.rejoin()) : this.lost());
 		}, e));
 	}
-}, Kg = {
+}, qg = {
 	width: 0,
 	height: 0,
 	pinned: !1
-}, qg = 200, Jg = 1e3, Yg = 16;
-function Xg(e, t) {
+}, Jg = 200, Yg = 1e3, Xg = 16;
+function Zg(e, t) {
 	let n = /* @__PURE__ */ new Map();
-	for (let r of e.people) if (r.id !== e.me) for (let e of r.tracks) e.kind === "video" && n.set(e.id, t.get(e.source === "screen" ? `${r.id}/screen` : r.id) ?? Kg);
+	for (let r of e.people) if (r.id !== e.me) for (let e of r.tracks) e.kind === "video" && n.set(e.id, t.get(e.source === "screen" ? `${r.id}/screen` : r.id) ?? qg);
 	return n;
 }
-var Zg = class {
+var Qg = class {
 	send;
 	wanted = /* @__PURE__ */ new Map();
 	told = /* @__PURE__ */ new Map();
@@ -9418,7 +9445,7 @@ var Zg = class {
 		let t = this.changes();
 		if (t.length === 0) return;
 		let n = t.some((e) => e.width > 0 && this.told.get(e.track)?.width === 0);
-		this.schedule(n ? this.sentAt + qg - performance.now() : qg);
+		this.schedule(n ? this.sentAt + Jg - performance.now() : Jg);
 	}
 	close() {
 		clearTimeout(this.timer), this.wanted = /* @__PURE__ */ new Map();
@@ -9426,7 +9453,7 @@ var Zg = class {
 	changes() {
 		let e = [];
 		for (let [t, n] of this.wanted) {
-			let r = Qg(t, n), i = this.told.get(t);
+			let r = $g(t, n), i = this.told.get(t);
 			(i?.width !== r.width || i.height !== r.height || i.pinned !== r.pinned) && e.push(r);
 		}
 		return e;
@@ -9438,8 +9465,8 @@ var Zg = class {
 	flush() {
 		this.due = Infinity, this.sentAt = performance.now();
 		let e = this.changes();
-		for (let t = 0; t < e.length; t += qs.tracksPerRequest) {
-			let n = e.slice(t, t + qs.tracksPerRequest);
+		for (let t = 0; t < e.length; t += Js.tracksPerRequest) {
+			let n = e.slice(t, t + Js.tracksPerRequest);
 			for (let e of n) this.told.set(e.track, e);
 			this.send(n).catch((e) => this.failed(n, a(e)));
 		}
@@ -9447,12 +9474,12 @@ var Zg = class {
 	failed(e, t) {
 		if (w("view failed", t.code), t.code !== "session_gone") {
 			for (let t of e) this.told.get(t.track) === t && this.told.delete(t.track);
-			this.schedule(t.retryAfterMs || Jg);
+			this.schedule(t.retryAfterMs || Yg);
 		}
 	}
 };
-function Qg(e, { width: t, height: n, pinned: r }) {
-	let i = (e) => Math.min(Math.ceil(e / Yg) * Yg, qs.viewPixels), a = {
+function $g(e, { width: t, height: n, pinned: r }) {
+	let i = (e) => Math.min(Math.ceil(e / Xg) * Xg, Js.viewPixels), a = {
 		track: e,
 		width: i(t),
 		height: i(n)
@@ -9460,7 +9487,7 @@ function Qg(e, { width: t, height: n, pinned: r }) {
 	return r && (a.pinned = !0), a;
 }
 // src/lib/meeting/room.ts
-var $g = {
+var e_ = {
 	came() {},
 	went() {},
 	mutedByHost() {},
@@ -9469,7 +9496,7 @@ var $g = {
 	recordingOver() {},
 	raised() {},
 	role() {}
-}, e_ = 1, t_ = 4e3, n_ = 3e5, r_ = 3, i_ = /* @__PURE__ */ new Set([
+}, t_ = 1, n_ = 4e3, r_ = 3e5, i_ = 3, a_ = /* @__PURE__ */ new Set([
 	"bad_request",
 	"unsupported_version",
 	"unauthorized",
@@ -9483,11 +9510,11 @@ var $g = {
 	"misdirected",
 	"e2ee_unsupported",
 	"e2ee_downgrade"
-]), a_ = 6, o_ = 2, s_ = 5e3, c_ = 1500, l_ = 500, u_ = (e) => new Promise((t) => setTimeout(t, e)), d_ = ({ code: e, retryAfterMs: t }) => t > 0 && t < 1e3 && e !== "rate_limited", f_ = ({ code: e, retryAfterMs: t }) => t >= 1e3 && [
+]), o_ = 6, s_ = 2, c_ = 5e3, l_ = 1500, u_ = 500, d_ = (e) => new Promise((t) => setTimeout(t, e)), f_ = ({ code: e, retryAfterMs: t }) => t > 0 && t < 1e3 && e !== "rate_limited", p_ = ({ code: e, retryAfterMs: t }) => t >= 1e3 && [
 	"unavailable",
 	"too_many",
 	"network"
-].includes(e), p_ = class {
+].includes(e), m_ = class {
 	sendConsent;
 	eventListeners = /* @__PURE__ */ new Set();
 	store;
@@ -9529,14 +9556,14 @@ var $g = {
 		for (let r = this.entry.pass(n), o = 0, s = 0;;) {
 			let n = Date.now();
 			try {
-				return await this.openSession(r, s > 0 ? lg : void 0);
+				return await this.openSession(r, s > 0 ? ug : void 0);
 			} catch (c) {
 				if (t !== this.stay) throw new i("interrupted");
 				let l = a(c);
 				if (l.code === "lobby") r = await this.knock();
-				else if (d_(l) && o++ < a_) await u_(Math.max(l.retryAfterMs, wg(o, Math.random)));
-				else if (e && f_(l)) await this.countDown(l.retryAfterMs);
-				else if (l.code === "network" && Date.now() - n > s_ && s++ < o_) w("join timed out");
+				else if (f_(l) && o++ < o_) await d_(Math.max(l.retryAfterMs, Tg(o, Math.random)));
+				else if (e && p_(l)) await this.countDown(l.retryAfterMs);
+				else if (l.code === "network" && Date.now() - n > c_ && s++ < s_) w("join timed out");
 				else throw c;
 			}
 			if (t !== this.stay) throw new i("interrupted");
@@ -9547,16 +9574,16 @@ var $g = {
 		for (let e = n - Date.now(); e > 0 && t === this.stay; e = n - Date.now()) this.store.dispatch({
 			type: "retryIn",
 			seconds: Math.ceil(e / 1e3)
-		}), await u_(e % 1e3 || 1e3);
+		}), await d_(e % 1e3 || 1e3);
 		t === this.stay && this.store.dispatch({
 			type: "retryIn",
 			seconds: 0
 		});
 	}
 	async knock() {
-		let { room: e, name: t } = this.store.get(), n = new Ag(this.entry.socket, t, {
+		let { room: e, name: t } = this.store.get(), n = new jg(this.entry.socket, t, {
 			token: () => this.entry.token(e, t),
-			e2ee: this.encrypts ? e_ : void 0,
+			e2ee: this.encrypts ? t_ : void 0,
 			waiting: (e, t) => this.lobby === n && this.store.dispatch({
 				type: "lobby",
 				lobby: e ? "hosted" : "waiting",
@@ -9580,10 +9607,10 @@ var $g = {
 	async openSession(e, t) {
 		let n = this.stay, { room: r, name: o } = this.store.get(), s = await this.entry.token(r, o);
 		n === this.stay && this.publishing.applyToken(s);
-		let [c, l] = await Promise.all([this.publishing.publications(), Xh()]);
+		let [c, l] = await Promise.all([this.publishing.publications(), Zh()]);
 		if (n !== this.stay) throw new i("interrupted");
 		if (!l && this.store.get().encryption.pin) throw new i("e2ee_unsupported");
-		let u = (e) => this.signaling === d && this.event(e), d = new Eg(this.entry.socket, {
+		let u = (e) => this.signaling === d && this.event(e), d = new Dg(this.entry.socket, {
 			joined: (e) => this.joined(d, e, c, l),
 			event: (e) => this.signaling === d && (this.encryption?.text ?? this.plain)?.receive(e, u),
 			status: (e) => this.signaling === d && this.status(e),
@@ -9599,7 +9626,7 @@ var $g = {
 			callMember: this.entry.findCallMember?.(),
 			...e && { pass: e },
 			...l && {
-				e2ee: e_,
+				e2ee: t_,
 				features: [
 					...ut,
 					"call-resumption",
@@ -9653,11 +9680,11 @@ var $g = {
 		let n = this.store.get().knocks, r = !t && n.some((e) => e.telephone || e.connector), i = r && e.length === 0 ? n.map((e) => e.knock) : e, a = 0;
 		do
 			await this.ask("admit", {
-				knocks: i.slice(a, a + qs.tracksPerRequest),
+				knocks: i.slice(a, a + Js.tracksPerRequest),
 				refuse: t,
 				...r && { connectors: r }
 			});
-		while ((a += qs.tracksPerRequest) < i.length);
+		while ((a += Js.tracksPerRequest) < i.length);
 	}
 	async setDoor(e) {
 		await this.need().request("door", { door: e });
@@ -9722,7 +9749,7 @@ var $g = {
 	}
 	async sendFileKey(e, t, n) {
 		if (!this.encryption) throw new i("e2ee_no_key");
-		let r = await this.encryption.connectors.seal(e, $h(t), n);
+		let r = await this.encryption.connectors.seal(e, eg(t), n);
 		await this.need().request("record.key", {
 			connector: e,
 			recording: t,
@@ -9752,11 +9779,11 @@ var $g = {
 		if (this.signaling !== e) return;
 		let a = t.encryption;
 		if (Nt(a ? Ft(a) : "", this.store.get().encryption.pin)) throw new i("e2ee_downgrade");
-		w("joined", t.participant), this.subscribed = /* @__PURE__ */ new Set(), this.views = new Zg((t) => e.request("view", { views: t })), this.inVain++;
-		let o = new Gg({
+		w("joined", t.participant), this.subscribed = /* @__PURE__ */ new Set(), this.views = new Qg((t) => e.request("view", { views: t })), this.inVain++;
+		let o = new Kg({
 			restart: () => e.request("restart", {}),
 			rejoin: () => {
-				this.signaling === e && (this.inVain < r_ ? this.rejoin(0) : this.over("failed", "media"));
+				this.signaling === e && (this.inVain < i_ ? this.rejoin(0) : this.over("failed", "media"));
 			},
 			media: (e) => {
 				e === "connected" && ["new", "connecting"].includes(l.pc.connectionState) || (e === "connected" && (this.inVain = 0), this.store.dispatch({
@@ -9766,16 +9793,16 @@ var $g = {
 			}
 		});
 		this.encryption = r && a ? this.encrypt(e, r, t) : null;
-		let s = this.encryption ? null : new Ct(this.sendConsent, (t, n) => e.request(t, n)), c = (e) => !s || s.maySend ? e : null, l = new Vg(t.iceServers, {
+		let s = this.encryption ? null : new Ct(this.sendConsent, (t, n) => e.request(t, n)), c = (e) => !s || s.maySend ? e : null, l = new Hg(t.iceServers, {
 			frames: this.encryption?.frames,
 			trackFor: (e) => c(this.publishing.trackFor(e)),
 			modeFor: (e) => this.publishing.modeFor(e),
 			changed: () => this.receiversChanged(l),
 			iceState: (e) => this.peerNow === l && o.ice(e),
-			serverMoved: () => e.probe(l_),
+			serverMoved: () => e.probe(u_),
 			failed: () => o.server("failed")
 		});
-		this.recovery = o, this.peerNow = l, this.plain = s, this.stopReporting = Qh(this.store, (t, n) => e.request(t, n));
+		this.recovery = o, this.peerNow = l, this.plain = s, this.stopReporting = $h(this.store, (t, n) => e.request(t, n));
 		for (let e of [this.store.get().room, t.room]) this.entry.keep(e, t.pass);
 		this.store.dispatch({
 			type: "joined",
@@ -9796,12 +9823,13 @@ var $g = {
 		u && e.request("captions", { language: u }).catch(() => void 0);
 	}
 	encrypt(e, t, n) {
-		return new vc(t, this.store, n, {
+		return new yc(t, this.store, n, {
 			request: (t, n) => e.request(t, n),
 			identity: this.entry.identity,
 			sendConsent: this.sendConsent,
 			started: () => this.subscribe(),
 			entered: this.entry.observeEpochs?.(),
+			unencryptable: (e) => this.publishing.stopUnencryptable(e),
 			failed: (t) => {
 				w("e2ee session failed", t), this.signaling === e && this.rejoin(1e3);
 			}
@@ -9849,7 +9877,7 @@ var $g = {
 				setTimeout(() => this.store.dispatch({
 					type: "reactionGone",
 					id: e
-				}), t_);
+				}), n_);
 				return;
 			}
 			case "moved":
@@ -9905,7 +9933,7 @@ var $g = {
 		}
 	}
 	show() {
-		this.views?.show(Xg(this.store.get(), this.sizes));
+		this.views?.show(Zg(this.store.get(), this.sizes));
 	}
 	subscribe() {
 		this.show(), queueMicrotask(() => {
@@ -9914,8 +9942,8 @@ var $g = {
 			let t = new Set((this.entry.selectTracks ?? xn)(this.store.get()));
 			for (let e of this.subscribed) t.has(e) || this.subscribed.delete(e);
 			let n = [...t].filter((e) => !this.subscribed.has(e));
-			for (let t = 0; t < n.length; t += qs.tracksPerRequest) {
-				let r = n.slice(t, t + qs.tracksPerRequest);
+			for (let t = 0; t < n.length; t += Js.tracksPerRequest) {
+				let r = n.slice(t, t + Js.tracksPerRequest);
 				for (let e of r) this.subscribed.add(e);
 				e.request("subscribe", { tracks: r }).catch((t) => {
 					if (w("subscribe failed", a(t).code), this.signaling !== e) return;
@@ -9941,7 +9969,7 @@ var $g = {
 		clearTimeout(this.resumeGrace), e === "resuming" ? this.resumeGrace = setTimeout(() => this.store.dispatch({
 			type: "link",
 			link: "resuming"
-		}), c_) : (this.counts.resumes++, this.store.get().link === "resuming" && (this.store.dispatch({
+		}), l_) : (this.counts.resumes++, this.store.get().link === "resuming" && (this.store.dispatch({
 			type: "link",
 			link: "open"
 		}), this.hooks.back()));
@@ -9969,8 +9997,8 @@ var $g = {
 			type: "media",
 			media: "connecting"
 		});
-		let s = Date.now() + n_;
-		await u_(e);
+		let s = Date.now() + r_;
+		await d_(e);
 		for (let e = 0;; e++) {
 			if (t !== this.stay) return;
 			try {
@@ -9980,8 +10008,8 @@ var $g = {
 				if (t !== this.stay) return;
 				let i = a(r);
 				if (w("rejoin failed", i.code), i.code === "room_closed") return this.over("ended");
-				if (i_.has(i.code) || i.problem === "application_token" || Date.now() > s) return this.over("failed", i.problem);
-				f_(i) && n !== "closing" ? await this.countDown(i.retryAfterMs) : await u_(Math.max(i.retryAfterMs, Cg(e, Math.random)));
+				if (a_.has(i.code) || i.problem === "application_token" || Date.now() > s) return this.over("failed", i.problem);
+				p_(i) && n !== "closing" ? await this.countDown(i.retryAfterMs) : await d_(Math.max(i.retryAfterMs, wg(e, Math.random)));
 			}
 		}
 	}
@@ -10001,12 +10029,12 @@ var $g = {
 			seconds: 0
 		}), this.lobby?.leave(), this.lobby = null, this.recovery?.stop(), this.recovery = null, this.views?.close(), this.views = null, this.stopReporting(), this.publishing.detach(), this.peerNow?.close(), this.peerNow = null, this.encryption?.close(), this.encryption = this.plain = null, this.signaling = null, this.sinks.sync(/* @__PURE__ */ new Map());
 	}
-}, m_ = {
+}, h_ = {
 	vp9: ["L3T3_KEY", "L1T3"],
 	av1: ["L3T3_KEY", "L1T3"]
 };
-async function h_(e, t) {
-	for (let n of (t && m_[e]) ?? []) {
+async function g_(e, t) {
+	for (let n of (t && h_[e]) ?? []) {
 		let r = {
 			contentType: `video/${e.toUpperCase()}`,
 			width: 1280,
@@ -10027,7 +10055,7 @@ async function h_(e, t) {
 	return "";
 }
 // src/lib/store.ts
-function g_(e, t) {
+function __(e, t) {
 	let n = e, r = e, i = !1, a = /* @__PURE__ */ new Set(), o = () => {
 		if (i = !1, n !== r) {
 			r = n;
@@ -10049,7 +10077,7 @@ function g_(e, t) {
 	};
 }
 // src/lib/meeting/picture.ts
-var __ = class {
+var v_ = class {
 	video;
 	live;
 	shown = "";
@@ -10058,20 +10086,20 @@ var __ = class {
 	}
 	show(e, t) {
 		let n = e && t ? `${e} ${t.id}` : "";
-		if (n === this.shown || (this.shown = n, this.live(!1), y_(this.video, null), !n)) return;
-		y_(this.video, t);
+		if (n === this.shown || (this.shown = n, this.live(!1), b_(this.video, null), !n)) return;
+		b_(this.video, t);
 		let r = () => this.shown === n && this.live(!0);
 		"requestVideoFrameCallback" in this.video ? this.video.requestVideoFrameCallback(r) : this.video.addEventListener("playing", r, { once: !0 });
 	}
 };
-function v_(e, { mode: t }) {
+function y_(e, { mode: t }) {
 	return e && (t === "fallback" || t === "unsupported") ? `${e} plaintext` : e;
 }
-function y_(e, t) {
+function b_(e, t) {
 	(e.srcObject instanceof MediaStream ? e.srcObject.getVideoTracks()[0] ?? null : null) !== t && (e.srcObject = t ? new MediaStream([t]) : null, t && e.play().catch(() => void 0));
 }
 // src/lib/meeting/sizes.ts
-var b_ = class {
+var x_ = class {
 	changed;
 	tiles = /* @__PURE__ */ new Map();
 	keys = /* @__PURE__ */ new Map();
@@ -10149,7 +10177,7 @@ var b_ = class {
 	tell() {
 		let e = /* @__PURE__ */ new Map();
 		for (let [t, n] of this.tiles) {
-			let { video: r, inside: i, pinned: a } = n, { width: o, height: s } = x_(n), c = document.pictureInPictureElement === r || i && !this.covered && document.visibilityState === "visible", l = this.other.key === t ? this.other : {
+			let { video: r, inside: i, pinned: a } = n, { width: o, height: s } = S_(n), c = document.pictureInPictureElement === r || i && !this.covered && document.visibilityState === "visible", l = this.other.key === t ? this.other : {
 				width: 0,
 				height: 0
 			};
@@ -10162,7 +10190,7 @@ var b_ = class {
 		this.changed(e);
 	}
 };
-function x_({ video: e, width: t, height: n }) {
+function S_({ video: e, width: t, height: n }) {
 	let { videoWidth: r, videoHeight: i } = e;
 	return !r || !i || getComputedStyle(e).objectFit !== "cover" ? {
 		width: t,
@@ -10173,25 +10201,25 @@ function x_({ video: e, width: t, height: n }) {
 	};
 }
 // src/lib/meeting/wake.ts
-var S_ = {
+var C_ = {
 	meeting: !1,
 	call: !1
-}, C_ = !1, w_ = null, T_ = !1;
-function E_(e, t = "meeting") {
-	S_[t] !== e && (S_[t] = e, C_ = S_.meeting || S_.call, D_());
+}, w_ = !1, T_ = null, E_ = !1;
+function D_(e, t = "meeting") {
+	C_[t] !== e && (C_[t] = e, w_ = C_.meeting || C_.call, O_());
 }
-async function D_() {
-	T_ || (C_ ? w_ || document.hidden || !("wakeLock" in navigator) || (T_ = !0, w_ = await navigator.wakeLock.request("screen").catch(() => null), T_ = !1, w_?.addEventListener("release", () => {
-		w_ = null;
-	}), C_ || await D_()) : (await w_?.release().catch(() => void 0), w_ = null));
+async function O_() {
+	E_ || (w_ ? T_ || document.hidden || !("wakeLock" in navigator) || (E_ = !0, T_ = await navigator.wakeLock.request("screen").catch(() => null), E_ = !1, T_?.addEventListener("release", () => {
+		T_ = null;
+	}), w_ || await O_()) : (await T_?.release().catch(() => void 0), T_ = null));
 }
-globalThis.document?.addEventListener("visibilitychange", () => void D_());
+globalThis.document?.addEventListener("visibilitychange", () => void O_());
 // src/lib/captions/passages.ts
-var O_ = 330;
-function k_(e) {
+var k_ = 330;
+function A_(e) {
 	return (mt(e).replace(/\s+/g, " ").trim().match(/.{1,200}$|.{100,199}[ \u3001\u3002]|.{200}/gu) ?? []).map((e) => e.trim());
 }
-var A_ = class {
+var j_ = class {
 	send;
 	utterance = crypto.randomUUID();
 	pieces = [];
@@ -10202,7 +10230,7 @@ var A_ = class {
 		this.send = e;
 	}
 	write(e, t) {
-		this.pieces = k_(e), this.startTimes = this.pieces.map((e, t) => this.startTimes[t] ?? performance.now()), t ? this.finish() : this.throttle === void 0 && this.sendInterim();
+		this.pieces = A_(e), this.startTimes = this.pieces.map((e, t) => this.startTimes[t] ?? performance.now()), t ? this.finish() : this.throttle === void 0 && this.sendInterim();
 	}
 	finish() {
 		clearTimeout(this.throttle), this.pieces.forEach((e, t) => this.sendPiece(t, !0)), this.throttle = void 0, this.utterance = crypto.randomUUID(), [this.pieces, this.startTimes, this.sent] = [
@@ -10214,7 +10242,7 @@ var A_ = class {
 	sendInterim() {
 		let e = [...this.pieces.keys()].slice(-2).filter((e) => this.pieces[e] !== this.sent[e]);
 		for (let t of e) this.sendPiece(t, !1);
-		this.sent = this.pieces, this.throttle = e.length > 0 ? setTimeout(() => this.sendInterim(), O_) : void 0;
+		this.sent = this.pieces, this.throttle = e.length > 0 ? setTimeout(() => this.sendInterim(), k_) : void 0;
 	}
 	sendPiece(e, t) {
 		this.send({
@@ -10226,24 +10254,24 @@ var A_ = class {
 	}
 };
 // src/lib/captions/recognizer.ts
-function j_() {
+function M_() {
 	let { SpeechRecognition: e } = globalThis;
 	return typeof e?.available == "function" && "processLocally" in e.prototype ? e : void 0;
 }
-async function M_(e) {
-	return await j_()?.available({
+async function N_(e) {
+	return await M_()?.available({
 		langs: [e],
 		processLocally: !0
 	}).catch(() => void 0) ?? "unavailable";
 }
-async function N_(e) {
-	return await j_()?.install({
+async function P_(e) {
+	return await M_()?.install({
 		langs: [e],
 		processLocally: !0
 	}).catch(() => !1) ?? !1;
 }
-function P_(e, t, n, r) {
-	let i = j_();
+function F_(e, t, n, r) {
+	let i = M_();
 	if (!i || n.aborted) return Promise.resolve("aborted");
 	let a = Object.assign(new i(), {
 		lang: t,
@@ -10268,16 +10296,16 @@ function P_(e, t, n, r) {
 	});
 }
 // src/lib/captions/owncaptions.ts
-var F_ = 500, I_ = 3, L_ = 20, R_ = 6e4, z_ = /* @__PURE__ */ new Set([
+var I_ = 500, L_ = 3, R_ = 20, z_ = 6e4, B_ = /* @__PURE__ */ new Set([
 	"rate_limited",
 	"unavailable",
 	"session_gone",
 	"e2ee_no_key"
-]), B_ = (e) => new Promise((t) => setTimeout(t, e)), V_ = ({ screen: e, link: t }) => e === "meeting" && (t === "open" || t === "resuming");
-function H_({ own: e, consent: t, encryption: n, recording: r, people: i }) {
+]), V_ = (e) => new Promise((t) => setTimeout(t, e)), H_ = ({ screen: e, link: t }) => e === "meeting" && (t === "open" || t === "resuming");
+function U_({ own: e, consent: t, encryption: n, recording: r, people: i }) {
 	return e.microphone.on && t.pending.length === 0 && !n.paused && n.mode !== "starting" && (r.active || i.some((e) => e.readsCaptions));
 }
-var U_ = class {
+var W_ = class {
 	context;
 	language;
 	onFailure;
@@ -10289,7 +10317,7 @@ var U_ = class {
 	};
 	current = null;
 	constructor(e, t, n) {
-		this.context = e, this.language = t, this.onFailure = n, M_(t).then((t) => {
+		this.context = e, this.language = t, this.onFailure = n, N_(t).then((t) => {
 			t !== "available" && this.fail(new i("speech_unavailable")), this.isStopped || (this.unsubscribe = e.store.subscribe(() => this.update()), this.update());
 		});
 	}
@@ -10302,8 +10330,8 @@ var U_ = class {
 	update() {
 		if (this.isStopped) return;
 		let e = this.context.store.get(), t = `${e.me} ${e.role}`;
-		V_(e) && t !== this.announcement.sender && this.announce(t);
-		let n = V_(e) && this.announcement.isAccepted && H_(e) ? this.context.publishing.trackFor("microphone") : null, r = `${e.me} ${e.breakout} ${e.recording.active}`;
+		H_(e) && t !== this.announcement.sender && this.announce(t);
+		let n = H_(e) && this.announcement.isAccepted && U_(e) ? this.context.publishing.trackFor("microphone") : null, r = `${e.me} ${e.breakout} ${e.recording.active}`;
 		(this.current?.track !== n || this.current.scope !== r) && (this.current?.stop(), this.current = n && {
 			track: n,
 			scope: r,
@@ -10318,21 +10346,21 @@ var U_ = class {
 		try {
 			await this.repeatRequest(() => this.announcement === t, () => this.context.room.ask("captions.own", { language: this.language })), t.isAccepted = !0, this.update();
 		} catch (e) {
-			this.announcement === t && V_(this.context.store.get()) && this.fail(a(e));
+			this.announcement === t && H_(this.context.store.get()) && this.fail(a(e));
 		}
 	}
 	startRecognition(e, t) {
-		let n = new AbortController(), r = new A_((e) => this.sendCaption(e, t));
+		let n = new AbortController(), r = new j_((e) => this.sendCaption(e, t));
 		return this.keepRecognizing(e, r, n.signal), () => {
 			n.abort(), r.finish();
 		};
 	}
 	async keepRecognizing(e, t, n) {
 		for (let r = 0; !n.aborted;) {
-			let a = B_(F_ << r), o = await P_(e, this.language, n, (e, n) => {
+			let a = V_(I_ << r), o = await F_(e, this.language, n, (e, n) => {
 				r = 0, t.write(e, n);
 			});
-			if (t.finish(), r = o ? r + 1 : 0, r === I_) return this.fail(new i("speech_failed", o));
+			if (t.finish(), r = o ? r + 1 : 0, r === L_) return this.fail(new i("speech_failed", o));
 			await a;
 		}
 	}
@@ -10340,7 +10368,7 @@ var U_ = class {
 		let { store: n, room: r } = this.context, o = performance.now(), s = 0;
 		this.repeatRequest(() => {
 			let r = n.get();
-			return r.screen === "meeting" && r.room === t.room && r.breakout === t.breakout && (e.final ? performance.now() - o < R_ : s++ === 0);
+			return r.screen === "meeting" && r.room === t.room && r.breakout === t.breakout && (e.final ? performance.now() - o < z_ : s++ === 0);
 		}, async () => {
 			if (!this.announcement.isAccepted) throw new i("unavailable");
 			let t = e.ageMs + Math.round(performance.now() - o);
@@ -10360,11 +10388,11 @@ var U_ = class {
 			return;
 		} catch (e) {
 			let { code: t, retryAfterMs: r } = a(e);
-			if (n === L_ || !z_.has(t)) throw e;
-			await B_(Math.max(r, n * 1e3));
+			if (n === R_ || !B_.has(t)) throw e;
+			await V_(Math.max(r, n * 1e3));
 		}
 	}
-}, W_ = class {
+}, G_ = class {
 	context;
 	own = null;
 	stops = 0;
@@ -10380,25 +10408,25 @@ var U_ = class {
 	async start(e, t = (e) => reportError(e)) {
 		this.stop();
 		let { stops: n } = this;
-		if (await M_(e) !== "available" && !await N_(e)) throw new i("speech_unavailable");
-		n === this.stops && (this.own = new U_(this.context, e, t));
+		if (await N_(e) !== "available" && !await P_(e)) throw new i("speech_unavailable");
+		n === this.stops && (this.own = new W_(this.context, e, t));
 	}
 	stop() {
 		this.stops++, this.own?.stop(), this.own = null;
 	}
-}, G_ = "sotto data 1", K_ = 6e4, q_ = 3e4, J_ = 12, Y_ = 64, X_ = new TextDecoder("utf-8", {
+}, K_ = "sotto data 1", q_ = 6e4, J_ = 3e4, Y_ = 12, X_ = 64, Z_ = new TextDecoder("utf-8", {
 	fatal: !0,
 	ignoreBOM: !0
-}), Z_ = ({ mls: e, members: t }, n) => e.leaves.find(({ index: e }) => t.get(e)?.participant === n);
-function Q_({ mls: e }, { label: t, sender: n }, r) {
-	return h(m(G_), e.authenticator, _(m(t)), _(m(n)), r);
+}), Q_ = ({ mls: e, members: t }, n) => e.leaves.find(({ index: e }) => t.get(e)?.participant === n);
+function $_({ mls: e }, { label: t, sender: n }, r) {
+	return h(m(K_), e.authenticator, _(m(t)), _(m(n)), r);
 }
-async function $_(e, t, n) {
+async function ev(e, t, n) {
 	let r = new Uint8Array(await crypto.subtle.decrypt({
 		name: "AES-GCM",
-		iv: n.take(J_)
-	}, e.key, n.take(n.left))), [i, a] = [r.subarray(0, Y_), r.subarray(Y_)], o = await crypto.subtle.importKey("raw", new Uint8Array(Z_(e, t.sender)?.signatureKey ?? []), "Ed25519", !1, ["verify"]);
-	if (!await crypto.subtle.verify("Ed25519", o, i, Q_(e, t, a))) throw Error("invalid signature");
+		iv: n.take(Y_)
+	}, e.key, n.take(n.left))), [i, a] = [r.subarray(0, X_), r.subarray(X_)], o = await crypto.subtle.importKey("raw", new Uint8Array(Q_(e, t.sender)?.signatureKey ?? []), "Ed25519", !1, ["verify"]);
+	if (!await crypto.subtle.verify("Ed25519", o, i, $_(e, t, a))) throw Error("invalid signature");
 	let s = new C(a), [c, l, u] = [
 		s.integer(6),
 		s.bytes16(),
@@ -10407,20 +10435,20 @@ async function $_(e, t, n) {
 	if (l.length > 128 || s.left > 6e4) throw Error("too large");
 	return {
 		sequence: c,
-		topic: X_.decode(l),
-		to: X_.decode(u),
+		topic: Z_.decode(l),
+		to: Z_.decode(u),
 		payload: s.take(s.left)
 	};
 }
-var ev = class {
+var tv = class {
 	epochs = /* @__PURE__ */ new Map();
 	newest = 0;
 	sequence = 0;
 	async enter(e, t) {
-		let n = await e.mls.exportSecret("sotto application 1", m(G_), 32), r = await crypto.subtle.importKey("raw", n, "AES-GCM", !1, ["encrypt", "decrypt"]);
+		let n = await e.mls.exportSecret("sotto application 1", m(K_), 32), r = await crypto.subtle.importKey("raw", n, "AES-GCM", !1, ["encrypt", "decrypt"]);
 		n.fill(0);
 		let i = this.newest;
-		setTimeout(() => this.epochs.delete(i), q_), this.epochs.set(e.number, {
+		setTimeout(() => this.epochs.delete(i), J_), this.epochs.set(e.number, {
 			...e,
 			key: r,
 			alarm: t,
@@ -10436,8 +10464,8 @@ var ev = class {
 	async seal(e, t, { topic: n, to: r, payload: a }) {
 		let o = this.epochs.get(e);
 		if (!o) throw new i("e2ee_no_key");
-		if (r && !Z_(o, r)) throw new i("not_found", "the recipient does not have the meeting's keys");
-		let s = h(g(++this.sequence, 6), _(m(n)), _(m(r)), a), c = await o.mls.sign(Q_(o, t, s)), l = crypto.getRandomValues(new Uint8Array(J_));
+		if (r && !Q_(o, r)) throw new i("not_found", "the recipient does not have the meeting's keys");
+		let s = h(g(++this.sequence, 6), _(m(n)), _(m(r)), a), c = await o.mls.sign($_(o, t, s)), l = crypto.getRandomValues(new Uint8Array(Y_));
 		return h(g(e, 4), l, new Uint8Array(await crypto.subtle.encrypt({
 			name: "AES-GCM",
 			iv: l
@@ -10446,30 +10474,30 @@ var ev = class {
 	async open(e, t) {
 		let n = new C(t), r = n.left >= 4 && this.epochs.get(n.integer(4));
 		if (!r) return null;
-		let i = `${e.sender}/${e.label}`, a = await $_(r, e, n).catch(() => null);
+		let i = `${e.sender}/${e.label}`, a = await ev(r, e, n).catch(() => null);
 		if (!a || a.sequence <= (r.received.get(i) ?? 0)) return r.alarm({
 			kind: a ? "replayed" : "message",
-			name: r.members.get(Z_(r, e.sender)?.index ?? -1)?.name ?? ""
+			name: r.members.get(Q_(r, e.sender)?.index ?? -1)?.name ?? ""
 		}), null;
 		let { sequence: o, ...s } = a;
 		return r.received.set(i, o), s;
 	}
-}, tv = 59e3, nv = 16, rv = 16 << 20, iv = 6e4;
-async function* av(e) {
+}, nv = 59e3, rv = 16, iv = 16 << 20, av = 6e4;
+async function* ov(e) {
 	let t = e.getReader();
 	try {
 		for (let e = await t.read(); !e.done; e = await t.read()) {
 			let t = typeof e.value == "string" ? m(e.value) : new Uint8Array(e.value);
-			for (let e = 0; e < t.length; e += tv) yield t.subarray(e, e + tv);
+			for (let e = 0; e < t.length; e += nv) yield t.subarray(e, e + nv);
 		}
 	} finally {
 		t.cancel().catch(() => void 0);
 	}
 }
-var ov = class {
+var sv = class {
 	streams = /* @__PURE__ */ new Map();
 	open(e, t) {
-		let n = e + t, r = this.streams.has(n) || [...this.streams.values()].filter((t) => t.from === e).length >= nv;
+		let n = e + t, r = this.streams.has(n) || [...this.streams.values()].filter((t) => t.from === e).length >= rv;
 		return new ReadableStream({
 			start: (t) => {
 				r ? t.error(new i("interrupted", "the sender has too many open streams")) : this.streams.set(n, {
@@ -10480,7 +10508,7 @@ var ov = class {
 				});
 			},
 			cancel: () => this.remove(n)
-		}, new ByteLengthQueuingStrategy({ highWaterMark: rv }));
+		}, new ByteLengthQueuingStrategy({ highWaterMark: iv }));
 	}
 	append(e, t, n, r) {
 		let i = e + t, a = this.streams.get(i);
@@ -10495,7 +10523,7 @@ var ov = class {
 		for (let [t, { from: n }] of this.streams) n === e && this.fail(t, "the sender has left");
 	}
 	startTimer(e) {
-		return setTimeout(() => this.fail(e, "the stream was idle for a minute"), iv);
+		return setTimeout(() => this.fail(e, "the stream was idle for a minute"), av);
 	}
 	fail(e, t) {
 		this.streams.get(e)?.controller.error(new i("interrupted", t)), this.remove(e);
@@ -10503,35 +10531,35 @@ var ov = class {
 	remove(e) {
 		clearTimeout(this.streams.get(e)?.timer), this.streams.delete(e);
 	}
-}, sv = 8, cv = new TextDecoder("utf-8", { ignoreBOM: !0 }), lv = () => crypto.getRandomValues(new Uint8Array(sv));
-function uv(e) {
+}, cv = 8, lv = new TextDecoder("utf-8", { ignoreBOM: !0 }), uv = () => crypto.getRandomValues(new Uint8Array(cv));
+function dv(e) {
 	let t = m(e);
 	if (t.length === 0 || t.length > 128 || e.startsWith("sotto.")) throw new i("bad_request", "a topic has 1 to 128 bytes, and does not start with \"sotto.\"");
 	return _(t);
 }
-function dv(e, t) {
+function fv(e, t) {
 	if (typeof e != "string" && !(e instanceof Uint8Array)) throw TypeError("the payload must be a string or a Uint8Array");
 	let n = typeof e == "string" ? m(e) : new Uint8Array(e);
 	if (n.length > t) throw new i("too_large", `the payload exceeds ${t} bytes`);
 	return n;
 }
-function fv(e, t) {
+function pv(e, t) {
 	let [n] = Object.keys(t);
 	if (n) throw TypeError(`unknown option ${n}`);
 	if (typeof e != "string") throw TypeError("option to: want one participant ID");
 }
-function pv(e, t, n) {
+function mv(e, t, n) {
 	return e.set(t, n), () => {
 		e.get(t) === n && e.delete(t);
 	};
 }
-var mv = class {
+var hv = class {
 	channels;
 	listeners = /* @__PURE__ */ new Set();
 	requestHandlers = /* @__PURE__ */ new Map();
 	streamHandlers = /* @__PURE__ */ new Map();
 	pending = /* @__PURE__ */ new Map();
-	streams = new ov();
+	streams = new sv();
 	constructor(e) {
 		this.channels = e, e.endSender = (e) => this.streams.endSender(e), e.deliver = (t) => {
 			try {
@@ -10545,10 +10573,10 @@ var mv = class {
 		return this.channels.dropped;
 	}
 	async send(e, t, { to: n = "", lossy: r = !1, ...i } = {}) {
-		fv(n, i), uv(e), await this.channels.send({
+		pv(n, i), dv(e), await this.channels.send({
 			topic: e,
 			to: n,
-			payload: dv(t, K_)
+			payload: fv(t, q_)
 		}, r);
 	}
 	flush() {
@@ -10563,7 +10591,7 @@ var mv = class {
 	}
 	async request(e, t, n = "", { timeoutMs: r = 15e3 } = {}) {
 		if (!e) throw new i("bad_request", "a request needs a recipient");
-		let a = lv(), o = h(a, uv(t), dv(n, tv)), s;
+		let a = uv(), o = h(a, dv(t), fv(n, nv)), s;
 		try {
 			return await new Promise((n, c) => {
 				s = setTimeout(() => c(new i("timeout", `no answer to ${t}`)), r), this.pending.set(e + x(a), (e, r) => {
@@ -10579,19 +10607,19 @@ var mv = class {
 		}
 	}
 	onRequest(e, t) {
-		return pv(this.requestHandlers, e, t);
+		return mv(this.requestHandlers, e, t);
 	}
 	async sendStream(e, t, { to: n = "", ...r } = {}) {
-		fv(n, r);
-		let a = lv(), o = (e, ...t) => this.channels.send({
+		pv(n, r);
+		let a = uv(), o = (e, ...t) => this.channels.send({
 			topic: `sotto.${e}`,
 			to: n,
 			payload: h(a, ...t)
 		});
-		await o("stream", uv(e), dv(t instanceof File ? t.name : "", tv));
+		await o("stream", dv(e), fv(t instanceof File ? t.name : "", nv));
 		let { interruptions: s } = this.channels, c = 0;
 		try {
-			for await (let e of av(t instanceof Blob ? t.stream() : t)) if (await o("chunk", g(c++, 4), e), this.channels.interruptions !== s) break;
+			for await (let e of ov(t instanceof Blob ? t.stream() : t)) if (await o("chunk", g(c++, 4), e), this.channels.interruptions !== s) break;
 			if (this.channels.interruptions !== s) throw new i("interrupted", "a failover or a rejoin interrupted the stream");
 		} catch (e) {
 			throw o("chunk", g(c + 1, 4)).catch(() => void 0), e;
@@ -10599,7 +10627,7 @@ var mv = class {
 		await o("chunk", g(c, 4));
 	}
 	onStream(e, t) {
-		return pv(this.streamHandlers, e, t);
+		return mv(this.streamHandlers, e, t);
 	}
 	dispatch(e) {
 		let { topic: t, from: n, payload: r } = e;
@@ -10607,9 +10635,9 @@ var mv = class {
 			for (let n of this.listeners) n.topic === t && queueMicrotask(() => n.listener(e));
 			return;
 		}
-		let i = new C(r), a = i.take(sv);
+		let i = new C(r), a = i.take(cv);
 		if (t === "sotto.chunk") return this.streams.append(n, x(a), i.integer(4), i.take(i.left));
-		let [o, s] = [cv.decode(i.bytes16()), cv.decode(i.take(i.left))];
+		let [o, s] = [lv.decode(i.bytes16()), lv.decode(i.take(i.left))];
 		t === "sotto.response" && this.pending.get(n + x(a))?.(o, s), t === "sotto.request" && this.answerRequest(n, a, o, s);
 		let c = t === "sotto.stream" && this.streamHandlers.get(o);
 		if (!c) return;
@@ -10623,7 +10651,7 @@ var mv = class {
 	async answerRequest(e, t, n, r) {
 		let i = this.requestHandlers.get(n), a = i ? "" : "not_found", o = /* @__PURE__ */ new Uint8Array();
 		try {
-			o = dv(await i?.(r, e) ?? "", tv);
+			o = fv(await i?.(r, e) ?? "", nv);
 		} catch (e) {
 			a = "internal", reportError(e);
 		}
@@ -10633,16 +10661,16 @@ var mv = class {
 			payload: h(t, _(m(a)), o)
 		}).catch(() => void 0);
 	}
-}, hv = {
+}, gv = {
 	reliable: "sotto.reliable.1/",
 	lossy: "sotto.lossy.1/"
-}, gv = 262144, _v = 16 << 20, vv = 15e3, yv = 1e4, bv = 20;
-function xv(e) {
+}, _v = 262144, vv = 16 << 20, yv = 15e3, bv = 1e4, xv = 20;
+function Sv(e) {
 	return new Promise((t) => {
-		setTimeout(t, bv), e && (e.onbufferedamountlow = t);
+		setTimeout(t, xv), e && (e.onbufferedamountlow = t);
 	});
 }
-var Sv = class {
+var Cv = class {
 	deliver = () => {};
 	endSender = () => {};
 	dropped = 0;
@@ -10659,7 +10687,7 @@ var Sv = class {
 		this.store = e, this.room = t, this.isRequested = n;
 	}
 	startSession() {
-		let e = this.cipher = new ev();
+		let e = this.cipher = new tv();
 		return (t, n) => e.enter(t, n);
 	}
 	handleAction(e) {
@@ -10672,22 +10700,22 @@ var Sv = class {
 		}
 	}
 	send(e, t = !1) {
-		let n = t ? hv.lossy : hv.reliable, r = performance.now() + vv, a = t ? 0 : performance.now() + yv;
+		let n = t ? gv.lossy : gv.reliable, r = performance.now() + yv, a = t ? 0 : performance.now() + bv;
 		return this.enqueue(n, async () => {
 			for (; !await this.trySend(n, e, performance.now() < a);) {
 				if (performance.now() > r) throw new i("network", "the data channel was not writable within 15 seconds");
-				await xv(this.channels.get(n));
+				await Sv(this.channels.get(n));
 			}
 		});
 	}
 	flush() {
 		let { interruptions: e } = this;
-		return this.enqueue(hv.reliable, async () => {
-			let t = this.channels.get(hv.reliable), { peer: n } = this.room, r = performance.now() + vv;
+		return this.enqueue(gv.reliable, async () => {
+			let t = this.channels.get(gv.reliable), { peer: n } = this.room, r = performance.now() + yv;
 			if (t) {
 				for (t.close(); t.readyState !== "closed" && this.room.peer === n;) {
 					if (performance.now() > r) throw new i("network", "the server did not take the queued data within 15 seconds");
-					await xv();
+					await Sv();
 				}
 				if (!n || this.room.peer !== n) throw new i("session_gone");
 				if (this.interruptions !== e) throw new i("interrupted", "a failover may have lost queued data");
@@ -10711,8 +10739,8 @@ var Sv = class {
 		if (s.policy === "off") throw new i("e2ee_no_key", "data messages need keys; create the room with the encryption preferred or required, not off");
 		if (!c) throw new i("e2ee_unsupported");
 		let l = this.obtainChannel(e);
-		if (l?.readyState !== "open" || l.bufferedAmount > gv) return !1;
-		let { epoch: u, key: d } = await this.room.exportKey(G_);
+		if (l?.readyState !== "open" || l.bufferedAmount > _v) return !1;
+		let { epoch: u, key: d } = await this.room.exportKey(K_);
 		if (d.fill(0), this.store.get().consent.pending.length > 0) throw new i("e2ee_consent");
 		if (n && this.hasJoiningRecipient(c, u, t.to)) return !1;
 		let f = await c.seal(u, {
@@ -10725,18 +10753,18 @@ var Sv = class {
 		let t = this.room.peer?.pc;
 		if (t?.connectionState !== "connected") return;
 		let n = this.channels.get(e);
-		return n && n.readyState !== "closed" || (n = t.createDataChannel(e + crypto.randomUUID(), e === hv.lossy ? { maxRetransmits: 0 } : {}), n.bufferedAmountLowThreshold = gv / 2, this.channels.set(e, n)), n;
+		return n && n.readyState !== "closed" || (n = t.createDataChannel(e + crypto.randomUUID(), e === gv.lossy ? { maxRetransmits: 0 } : {}), n.bufferedAmountLowThreshold = _v / 2, this.channels.set(e, n)), n;
 	}
 	async detectDeparture(e, t) {
-		let n = performance.now() + yv, r = () => this.store.get().people.some(({ id: t }) => t === e);
-		for (; r() && performance.now() < n;) await xv();
+		let n = performance.now() + bv, r = () => this.store.get().people.some(({ id: t }) => t === e);
+		for (; r() && performance.now() < n;) await Sv();
 		this.received.get(e) === t && (this.received.delete(e), r() || this.endSender(e));
 	}
 	receive(e) {
 		let { cipher: t } = this, { label: n, protocol: r } = e;
-		if (!t || !Object.values(hv).some((e) => n.startsWith(e))) return;
+		if (!t || !Object.values(gv).some((e) => n.startsWith(e))) return;
 		let i = Promise.resolve(), a = 0, o = async (e, i) => {
-			for (; t.isEarly(e) && performance.now() < i;) await xv();
+			for (; t.isEarly(e) && performance.now() < i;) await Sv();
 			let o = await t.open({
 				label: n,
 				sender: r
@@ -10749,17 +10777,17 @@ var Sv = class {
 				}
 			}) : this.dropped++;
 		};
-		n.startsWith(hv.reliable) && (this.received.set(r, e), e.onclose = () => void i.then(() => this.detectDeparture(r, e))), e.binaryType = "arraybuffer", e.onmessage = ({ data: e }) => {
-			if (typeof e == "string" || a > _v) {
+		n.startsWith(gv.reliable) && (this.received.set(r, e), e.onclose = () => void i.then(() => this.detectDeparture(r, e))), e.binaryType = "arraybuffer", e.onmessage = ({ data: e }) => {
+			if (typeof e == "string" || a > vv) {
 				this.dropped++;
 				return;
 			}
 			a += e.byteLength;
-			let t = performance.now() + vv;
+			let t = performance.now() + yv;
 			i = i.then(() => o(new Uint8Array(e), t)).catch(reportError);
 		};
 	}
-}, Cv = class {
+}, wv = class {
 	oHash;
 	iHash;
 	blockLen;
@@ -10797,31 +10825,31 @@ var Sv = class {
 	destroy() {
 		this.destroyed = !0, this.oHash.destroy(), this.iHash.destroy();
 	}
-}, wv = (e, t, n) => new Cv(e, t).update(n).digest();
-wv.create = (e, t) => new Cv(e, t);
+}, Tv = (e, t, n) => new wv(e, t).update(n).digest();
+Tv.create = (e, t) => new wv(e, t);
 // node_modules/@noble/hashes/hkdf.js
-function Tv(e, t, n) {
-	return Oa(e), n === void 0 && (n = new Uint8Array(e.outputLen)), wv(e, n, t);
+function Ev(e, t, n) {
+	return Oa(e), n === void 0 && (n = new Uint8Array(e.outputLen)), Tv(e, n, t);
 }
-var Ev = /* @__PURE__ */ Uint8Array.of(0), Dv = /* @__PURE__ */ Uint8Array.of();
-function Ov(e, t, n, r = 32) {
+var Dv = /* @__PURE__ */ Uint8Array.of(0), Ov = /* @__PURE__ */ Uint8Array.of();
+function kv(e, t, n, r = 32) {
 	Oa(e), Ea(r, "length");
 	let i = e.outputLen;
 	if (r > 255 * i) throw Error("Length must be <= 255*HashLen");
 	let a = Math.ceil(r / i);
-	n === void 0 ? n = Dv : Da(n, void 0, "info");
-	let o = new Uint8Array(a * i), s = wv.create(e, t), c = s._cloneInto(), l = new Uint8Array(s.outputLen);
-	for (let e = 0; e < a; e++) Ev[0] = e + 1, c.update(e === 0 ? Dv : l).update(n).update(Ev).digestInto(l), o.set(l, i * e), s._cloneInto(c);
-	return s.destroy(), c.destroy(), Ma(l, Ev), o.slice(0, r);
+	n === void 0 ? n = Ov : Da(n, void 0, "info");
+	let o = new Uint8Array(a * i), s = Tv.create(e, t), c = s._cloneInto(), l = new Uint8Array(s.outputLen);
+	for (let e = 0; e < a; e++) Dv[0] = e + 1, c.update(e === 0 ? Ov : l).update(n).update(Dv).digestInto(l), o.set(l, i * e), s._cloneInto(c);
+	return s.destroy(), c.destroy(), Ma(l, Dv), o.slice(0, r);
 }
 // node_modules/@noble/hashes/_md.js
-function kv(e, t, n) {
+function Av(e, t, n) {
 	return e & t ^ ~e & n;
 }
-function Av(e, t, n) {
+function jv(e, t, n) {
 	return e & t ^ e & n ^ t & n;
 }
-var jv = class {
+var Mv = class {
 	blockLen;
 	outputLen;
 	padOffset;
@@ -10873,7 +10901,7 @@ var jv = class {
 	clone() {
 		return this._cloneInto();
 	}
-}, Mv = /* @__PURE__ */ Uint32Array.from([
+}, Nv = /* @__PURE__ */ Uint32Array.from([
 	1779033703,
 	3144134277,
 	1013904242,
@@ -10882,7 +10910,7 @@ var jv = class {
 	2600822924,
 	528734635,
 	1541459225
-]), Nv = /* @__PURE__ */ Uint32Array.from([
+]), Pv = /* @__PURE__ */ Uint32Array.from([
 	1116352408,
 	1899447441,
 	3049323471,
@@ -10947,7 +10975,7 @@ var jv = class {
 	2756734187,
 	3204031479,
 	3329325298
-]), Pv = /* @__PURE__ */ new Uint32Array(64), Fv = class extends jv {
+]), Fv = /* @__PURE__ */ new Uint32Array(64), Iv = class extends Mv {
 	constructor(e) {
 		super(64, e, 8, !1);
 	}
@@ -10968,63 +10996,63 @@ var jv = class {
 		this.A = e | 0, this.B = t | 0, this.C = n | 0, this.D = r | 0, this.E = i | 0, this.F = a | 0, this.G = o | 0, this.H = s | 0;
 	}
 	process(e, t) {
-		for (let n = 0; n < 16; n++, t += 4) Pv[n] = e.getUint32(t, !1);
+		for (let n = 0; n < 16; n++, t += 4) Fv[n] = e.getUint32(t, !1);
 		for (let e = 16; e < 64; e++) {
-			let t = Pv[e - 15], n = Pv[e - 2], r = Pa(t, 7) ^ Pa(t, 18) ^ t >>> 3, i = Pa(n, 17) ^ Pa(n, 19) ^ n >>> 10;
-			Pv[e] = i + Pv[e - 7] + r + Pv[e - 16] | 0;
+			let t = Fv[e - 15], n = Fv[e - 2], r = Pa(t, 7) ^ Pa(t, 18) ^ t >>> 3, i = Pa(n, 17) ^ Pa(n, 19) ^ n >>> 10;
+			Fv[e] = i + Fv[e - 7] + r + Fv[e - 16] | 0;
 		}
 		let { A: n, B: r, C: i, D: a, E: o, F: s, G: c, H: l } = this;
 		for (let e = 0; e < 64; e++) {
-			let t = Pa(o, 6) ^ Pa(o, 11) ^ Pa(o, 25), u = l + t + kv(o, s, c) + Nv[e] + Pv[e] | 0, d = (Pa(n, 2) ^ Pa(n, 13) ^ Pa(n, 22)) + Av(n, r, i) | 0;
+			let t = Pa(o, 6) ^ Pa(o, 11) ^ Pa(o, 25), u = l + t + Av(o, s, c) + Pv[e] + Fv[e] | 0, d = (Pa(n, 2) ^ Pa(n, 13) ^ Pa(n, 22)) + jv(n, r, i) | 0;
 			l = c, c = s, s = o, o = a + u | 0, a = i, i = r, r = n, n = u + d | 0;
 		}
 		n = n + this.A | 0, r = r + this.B | 0, i = i + this.C | 0, a = a + this.D | 0, o = o + this.E | 0, s = s + this.F | 0, c = c + this.G | 0, l = l + this.H | 0, this.set(n, r, i, a, o, s, c, l);
 	}
 	roundClean() {
-		Ma(Pv);
+		Ma(Fv);
 	}
 	destroy() {
 		this.set(0, 0, 0, 0, 0, 0, 0, 0), Ma(this.buffer);
 	}
-}, Iv = class extends Fv {
-	A = Mv[0] | 0;
-	B = Mv[1] | 0;
-	C = Mv[2] | 0;
-	D = Mv[3] | 0;
-	E = Mv[4] | 0;
-	F = Mv[5] | 0;
-	G = Mv[6] | 0;
-	H = Mv[7] | 0;
+}, Lv = class extends Iv {
+	A = Nv[0] | 0;
+	B = Nv[1] | 0;
+	C = Nv[2] | 0;
+	D = Nv[3] | 0;
+	E = Nv[4] | 0;
+	F = Nv[5] | 0;
+	G = Nv[6] | 0;
+	H = Nv[7] | 0;
 	constructor() {
 		super(32);
 	}
-}, Lv = /* @__PURE__ */ za(() => new Iv(), /* @__PURE__ */ Ba(1)), { subtle: Rv } = crypto, zv = {
+}, Rv = /* @__PURE__ */ za(() => new Lv(), /* @__PURE__ */ Ba(1)), { subtle: zv } = crypto, Bv = {
 	identify: 1,
 	identity: 2,
 	open: 3,
 	accept: 4,
 	data: 5,
 	reset: 6
-}, Bv = {
+}, Vv = {
 	unknown: 1,
 	identity: 2,
 	version: 3,
 	refused: 4,
 	expired: 5,
 	busy: 6
-}, Vv = 1, Hv = 204800, Uv = 7948800, Wv = 16, Gv = 25, Kv = 16, qv = (e, t) => m(`sotto ${e} 1 ${t}`), Jv = g(0, 1);
-async function Yv(e, t, n) {
+}, Hv = 1, Uv = 204800, Wv = 7948800, Gv = 16, Kv = 25, qv = 16, Jv = (e, t) => m(`sotto ${e} 1 ${t}`), Yv = g(0, 1);
+async function Xv(e, t, n) {
 	let r = new C(t);
-	if (r.integer(1) !== zv.identity) throw S();
+	if (r.integer(1) !== Bv.identity) throw S();
 	let a = r.bytes16(), o = r.integer(1);
 	if (o < 1 || o > 5) throw S();
 	let s = Array.from({ length: o }, () => r.bytes16()), c = r.bytes16();
 	r.end();
 	let l = await la(s, e.roots, n);
 	if (!l?.names.includes(e.domain)) throw new i("untrusted", "certificate not trusted for the domain");
-	if (!await oa(l, h(qv(e.service, "identity"), Jv, a), c)) throw new i("untrusted", "invalid identity signature");
+	if (!await oa(l, h(Jv(e.service, "identity"), Yv, a), c)) throw new i("untrusted", "invalid identity signature");
 	let u = new C(a);
-	if (u.integer(1) !== Vv) throw S();
+	if (u.integer(1) !== Hv) throw S();
 	let d = String.fromCharCode(...u.take(u.integer(1) + 1)), [f, p] = [u.integer(8), u.integer(8)], m = /* @__PURE__ */ new Map();
 	for (let e = u.integer(1); e > 0; e--) {
 		let e = u.integer(2);
@@ -11032,7 +11060,7 @@ async function Yv(e, t, n) {
 		m.set(e, u.bytes16());
 	}
 	if (u.end(), d !== e.domain) throw new i("untrusted", "identity is for a different domain");
-	if (n < f * 1e3 || n >= p * 1e3 || p - f > Uv) throw new i("stale", "identity out of date");
+	if (n < f * 1e3 || n >= p * 1e3 || p - f > Wv) throw new i("stale", "identity out of date");
 	return {
 		service: e.service,
 		domain: d,
@@ -11042,7 +11070,7 @@ async function Yv(e, t, n) {
 		chain: s
 	};
 }
-async function Xv(e) {
+async function Zv(e) {
 	if (e.keys.has(1) && await xo()) return {
 		suite: 1,
 		kem: _o
@@ -11053,27 +11081,27 @@ async function Xv(e) {
 	};
 	throw new i("untrusted", "no common cipher suite");
 }
-async function Zv(e, t, n) {
-	let r = await n.generate(), i = h(g(zv.open, 1), g(Vv, 1), g(t, 2), e.hash), { enc: a, context: o } = await fa(n, ua, e.keys.get(t), h(qv(e.service, "open"), Jv, i)), s = h(i, _(a), _(await o.seal(r.publicKey))), c = await o.export(`sotto ${e.service} 1 static`, 32);
+async function Qv(e, t, n) {
+	let r = await n.generate(), i = h(g(Bv.open, 1), g(Hv, 1), g(t, 2), e.hash), { enc: a, context: o } = await fa(n, ua, e.keys.get(t), h(Jv(e.service, "open"), Yv, i)), s = h(i, _(a), _(await o.seal(r.publicKey))), c = await o.export(`sotto ${e.service} 1 static`, 32);
 	return {
 		frame: s,
-		finish: (t) => Qv(e.service, n, r, c, s, t)
+		finish: (t) => $v(e.service, n, r, c, s, t)
 	};
 }
-async function Qv(e, t, n, r, a, o) {
+async function $v(e, t, n, r, a, o) {
 	let s = new C(o);
-	if (s.integer(1) !== zv.accept) throw S();
-	let c = s.take(Wv), l = s.bytes16(), u = s.take(32);
+	if (s.integer(1) !== Bv.accept) throw S();
+	let c = s.take(Gv), l = s.bytes16(), u = s.take(32);
 	s.end();
-	let d = await $v(e, r, await (await pa(t, da, n, l, h(qv(e, "accept"), Jv, await ee(a), c))).export(`sotto ${e} 1 ephemeral`, 32), a, o.slice(0, -32));
+	let d = await ey(e, r, await (await pa(t, da, n, l, h(Jv(e, "accept"), Yv, await ee(a), c))).export(`sotto ${e} 1 ephemeral`, 32), a, o.slice(0, -32));
 	if (!v(u, d.confirm)) throw new i("untrusted", "key confirmation failed");
-	return new ey(e, c, d.binding, d.toService, d.toClient);
+	return new ty(e, c, d.binding, d.toService, d.toClient);
 }
-async function $v(e, t, n, r, i) {
-	let a = [r, i].flatMap((e) => [g(e.length, 4), e]), o = await ee(h(qv(e, "transcript"), Jv, ...a)), s = Tv(Lv, n, t);
+async function ey(e, t, n, r, i) {
+	let a = [r, i].flatMap((e) => [g(e.length, 4), e]), o = await ee(h(Jv(e, "transcript"), Yv, ...a)), s = Ev(Rv, n, t);
 	for (let e of [t, n]) e.fill(0);
-	let c = (t, n) => Ov(Lv, s, h(qv(e, t), Jv, o), n), l = async (e) => {
-		let t = c(`${e} key`, 32), n = await Rv.importKey("raw", t, "AES-GCM", !1, ["encrypt", "decrypt"]);
+	let c = (t, n) => kv(Rv, s, h(Jv(e, t), Yv, o), n), l = async (e) => {
+		let t = c(`${e} key`, 32), n = await zv.importKey("raw", t, "AES-GCM", !1, ["encrypt", "decrypt"]);
 		return t.fill(0), {
 			key: n,
 			iv: c(`${e} iv`, 12)
@@ -11086,7 +11114,7 @@ async function $v(e, t, n, r, i) {
 	};
 	return s.fill(0), u;
 }
-var ey = class {
+var ty = class {
 	id;
 	binding;
 	service;
@@ -11098,15 +11126,15 @@ var ey = class {
 		this.service = e, this.id = t, this.binding = n, this.out = r, this.in = i;
 	}
 	async seal(e) {
-		let t = h(g(zv.data, 1), this.id, g(this.sent++, 8));
-		if (t.length + e.length + Kv > Hv) throw new i("too_large");
-		return h(t, new Uint8Array(await Rv.encrypt(this.parameters(1, this.out, t), this.out.key, e)));
+		let t = h(g(Bv.data, 1), this.id, g(this.sent++, 8));
+		if (t.length + e.length + qv > Uv) throw new i("too_large");
+		return h(t, new Uint8Array(await zv.encrypt(this.parameters(1, this.out, t), this.out.key, e)));
 	}
 	async open(e) {
-		let t = e.slice(0, Gv);
-		if (!v(t, h(g(zv.data, 1), this.id, g(this.came++, 8)))) throw S();
+		let t = e.slice(0, Kv);
+		if (!v(t, h(g(Bv.data, 1), this.id, g(this.came++, 8)))) throw S();
 		try {
-			return new Uint8Array(await Rv.decrypt(this.parameters(2, this.in, t), this.in.key, e.slice(Gv)));
+			return new Uint8Array(await zv.decrypt(this.parameters(2, this.in, t), this.in.key, e.slice(Kv)));
 		} catch {
 			throw S();
 		}
@@ -11118,21 +11146,21 @@ var ey = class {
 		}), {
 			name: "AES-GCM",
 			iv: r,
-			additionalData: h(qv(this.service, "frame"), Jv, g(e, 1), n)
+			additionalData: h(Jv(this.service, "frame"), Yv, g(e, 1), n)
 		};
 	}
 };
-function ty(e) {
+function ny(e) {
 	let t = m(e), n = new Uint8Array(Math.ceil(t.length / 256) * 256).fill(32);
 	return n.set(t), n;
 }
 // src/lib/account/line.ts
-var ny = 2e4, ry = 6e4, iy = 33e5, ay = class extends i {
+var ry = 2e4, iy = 6e4, ay = 33e5, oy = class extends i {
 	reason;
 	constructor(e) {
-		super(e === Bv.busy ? "busy" : e === Bv.version ? "unsupported_version" : "interrupted", `reset ${e}`), this.reason = e;
+		super(e === Vv.busy ? "busy" : e === Vv.version ? "unsupported_version" : "interrupted", `reset ${e}`), this.reason = e;
 	}
-}, oy = class {
+}, sy = class {
 	socket;
 	queue = [];
 	wake = () => {};
@@ -11160,7 +11188,7 @@ var ny = 2e4, ry = 6e4, iy = 33e5, ay = class extends i {
 	}
 	async expect(e) {
 		let t = await this.receive();
-		if (t[0] === zv.reset) throw new ay(t[t.length - 1] ?? 0);
+		if (t[0] === Bv.reset) throw new oy(t[t.length - 1] ?? 0);
 		if (t[0] !== e) throw new i("sealed", "unexpected frame type");
 		return t;
 	}
@@ -11171,7 +11199,7 @@ var ny = 2e4, ry = 6e4, iy = 33e5, ay = class extends i {
 	close() {
 		this.socket.close();
 	}
-}, sy = class {
+}, cy = class {
 	session;
 	since = Date.now();
 	received = 0;
@@ -11185,7 +11213,7 @@ var ny = 2e4, ry = 6e4, iy = 33e5, ay = class extends i {
 		this.frames = e, this.session = t, this.id = n, this.read();
 	}
 	get usable() {
-		return !this.over && Date.now() - this.since < iy;
+		return !this.over && Date.now() - this.since < ay;
 	}
 	ask(e) {
 		return new Promise((t, n) => {
@@ -11193,7 +11221,7 @@ var ny = 2e4, ry = 6e4, iy = 33e5, ay = class extends i {
 			this.waiting.set(String(e[this.id]), {
 				resolve: t,
 				reject: n
-			}), clearTimeout(this.idle), this.sending = this.sending.then(async () => this.frames.send(await this.session.seal(ty(JSON.stringify(e))))).catch((e) => this.end(e instanceof i ? e : new i("interrupted", String(e))));
+			}), clearTimeout(this.idle), this.sending = this.sending.then(async () => this.frames.send(await this.session.seal(ny(JSON.stringify(e))))).catch((e) => this.end(e instanceof i ? e : new i("interrupted", String(e))));
 		});
 	}
 	end(e) {
@@ -11204,14 +11232,14 @@ var ny = 2e4, ry = 6e4, iy = 33e5, ay = class extends i {
 	async read() {
 		try {
 			for (;;) {
-				let e = await this.session.open(await this.frames.expect(zv.data)), t = JSON.parse(new TextDecoder().decode(e)), n = String(t[this.id]);
-				this.received++, this.waiting.get(n)?.resolve(t), this.waiting.delete(n), this.waiting.size > 0 || (clearTimeout(this.idle), this.idle = setTimeout(() => this.end(new i("interrupted", "idle")), ry));
+				let e = await this.session.open(await this.frames.expect(Bv.data)), t = JSON.parse(new TextDecoder().decode(e)), n = String(t[this.id]);
+				this.received++, this.waiting.get(n)?.resolve(t), this.waiting.delete(n), this.waiting.size > 0 || (clearTimeout(this.idle), this.idle = setTimeout(() => this.end(new i("interrupted", "idle")), iy));
 			}
 		} catch (e) {
 			this.end(e instanceof i ? e : new i("sealed", String(e)));
 		}
 	}
-}, cy = class {
+}, ly = class {
 	way;
 	peer = null;
 	line = null;
@@ -11232,11 +11260,11 @@ var ny = 2e4, ry = 6e4, iy = 33e5, ay = class extends i {
 		this.keepsAlive = !1, this.pending === 0 && this.close();
 	}
 	async sendRequest(e, t) {
-		let n = Date.now() + ny;
+		let n = Date.now() + ry;
 		for (let r = 0;; r++) {
-			let a = await uy(n, this.open()), o = a.received;
+			let a = await dy(n, this.open()), o = a.received;
 			try {
-				return await uy(n, a.ask(typeof e == "function" ? await e() : e));
+				return await dy(n, a.ask(typeof e == "function" ? await e() : e));
 			} catch (e) {
 				if (e instanceof i && e.code === "network" && a.received === o && a.end(new i("interrupted", "no response")), !t || r > 0 || !(e instanceof i) || e.code !== "interrupted") throw e;
 			}
@@ -11253,33 +11281,33 @@ var ny = 2e4, ry = 6e4, iy = 33e5, ay = class extends i {
 		for (let e = 0;; e++) try {
 			return await this.handshake();
 		} catch (t) {
-			if (!(t instanceof ay) || t.reason !== Bv.identity || e > 0) throw t;
+			if (!(t instanceof oy) || t.reason !== Vv.identity || e > 0) throw t;
 			this.peer = null;
 		}
 	}
 	async handshake() {
 		let { url: e, protocol: t, trust: n, greet: r, id: i, connect: a = (e, t) => new WebSocket(e, t) } = this.way, o = a(e, t);
 		try {
-			let e = new oy(o);
-			await uy(Date.now() + ny, e.opened()), (!this.peer || Date.now() >= this.peer.until) && (e.send(new Uint8Array([zv.identify])), this.peer = await Yv(n, await e.expect(zv.identity), Date.now()));
-			let { suite: t, kem: a } = await Xv(this.peer), s = await Zv(this.peer, t, a);
+			let e = new sy(o);
+			await dy(Date.now() + ry, e.opened()), (!this.peer || Date.now() >= this.peer.until) && (e.send(new Uint8Array([Bv.identify])), this.peer = await Xv(n, await e.expect(Bv.identity), Date.now()));
+			let { suite: t, kem: a } = await Zv(this.peer), s = await Qv(this.peer, t, a);
 			e.send(s.frame);
-			let c = new sy(e, await s.finish(await e.expect(zv.accept)), i);
+			let c = new cy(e, await s.finish(await e.expect(Bv.accept)), i);
 			return await r?.(c), c;
 		} catch (e) {
 			throw o.close(), e;
 		}
 	}
 };
-async function ly(e, t, n = (e, t) => new WebSocket(e, t)) {
-	let r = new oy(n(e, t));
+async function uy(e, t, n = (e, t) => new WebSocket(e, t)) {
+	let r = new sy(n(e, t));
 	try {
-		return await uy(Date.now() + ny, r.opened().then(() => (r.send(new Uint8Array([zv.identify])), r.expect(zv.identity))));
+		return await dy(Date.now() + ry, r.opened().then(() => (r.send(new Uint8Array([Bv.identify])), r.expect(Bv.identity))));
 	} finally {
 		r.close();
 	}
 }
-async function uy(e, t) {
+async function dy(e, t) {
 	let n, r = new Promise((t, r) => {
 		n = setTimeout(() => r(new i("network", "request timed out")), Math.max(0, e - Date.now()));
 	});
@@ -11290,15 +11318,15 @@ async function uy(e, t) {
 	}
 }
 // src/lib/account/identity.ts
-function dy(e) {
+function fy(e) {
 	return e.startsWith("b_");
 }
-var fy = class extends i {}, py = class {
+var py = class extends i {}, my = class {
 	domain;
 	asking;
 	nonce = "";
 	constructor(e, t, n) {
-		this.domain = e.domain, this.asking = new cy({
+		this.domain = e.domain, this.asking = new ly({
 			url: `${t.replace(/^http/, "ws")}/identity/${e.domain}`,
 			protocol: "sotto.identity.v1",
 			id: "id",
@@ -11316,9 +11344,9 @@ var fy = class extends i {}, py = class {
 		if (s === "use_dpop_nonce" && o && n.device) {
 			let r = await this.send(e, t, n);
 			if (r.status < 400) return r.body;
-			throw my(r);
+			throw hy(r);
 		}
-		throw my({
+		throw hy({
 			status: r,
 			headers: i,
 			body: a
@@ -11332,16 +11360,16 @@ var fy = class extends i {}, py = class {
 	}
 	async send(e, t, { body: n, device: r, token: i, once: a = !1 }) {
 		let o = {};
-		i && (o.authorization = `DPoP ${i}`), i && e === "POST" && (o["idempotency-key"] = ls());
+		i && (o.authorization = `DPoP ${i}`), i && e === "POST" && (o["idempotency-key"] = us());
 		let s = await this.asking.ask(async () => {
-			let a = r && await cs(r, {
+			let a = r && await ls(r, {
 				method: e,
 				url: `identity://${this.domain}${t}`,
 				...i ? { token: i } : {},
 				...this.nonce ? { nonce: this.nonce } : {}
 			});
 			return {
-				id: ls(),
+				id: us(),
 				method: e,
 				path: t,
 				headers: {
@@ -11358,26 +11386,26 @@ var fy = class extends i {}, py = class {
 		};
 	}
 };
-function my({ headers: e, body: t }) {
+function hy({ headers: e, body: t }) {
 	let { type: n, code: r = "internal", detail: a = "" } = t ?? {};
-	return n === "/problems/device-unmanaged" ? new fy(r, a) : new i(n === "/problems/sso-address-subject" ? "sso_address_subject" : r, a, 1e3 * (Number(e["retry-after"]) || 0));
+	return n === "/problems/device-unmanaged" ? new py(r, a) : new i(n === "/problems/sso-address-subject" ? "sso_address_subject" : r, a, 1e3 * (Number(e["retry-after"]) || 0));
 }
 // src/lib/account/issuer.ts
-var hy = 16, gy = ({ domain: e, roots: t }) => Promise.all(t.map(async (t) => y((await ee(h(m(e), g(0, 1), t))).subarray(0, hy))));
-async function _y(e) {
-	return (await gy(e)).join(".");
+var gy = 16, _y = ({ domain: e, roots: t }) => Promise.all(t.map(async (t) => y((await ee(h(m(e), g(0, 1), t))).subarray(0, gy))));
+async function vy(e) {
+	return (await _y(e)).join(".");
 }
-function vy(e) {
-	return yy(e, async (e, t) => t);
+function yy(e) {
+	return by(e, async (e, t) => t);
 }
-async function yy({ known: e, pinned: t, expected: n, origin: r, connect: i }, a) {
-	let o = t ? "account" : n ? "fingerprint" : "server", s = o === "fingerprint" ? await by(e, n) : e, c = new py(s, r, i);
+async function by({ known: e, pinned: t, expected: n, origin: r, connect: i }, a) {
+	let o = t ? "account" : n ? "fingerprint" : "server", s = o === "fingerprint" ? await xy(e, n) : e, c = new my(s, r, i);
 	try {
 		let [, e = ""] = (await c.request("GET", "/v1/issuer")).split("."), { at: t, keys: n } = JSON.parse(new TextDecoder().decode(b(e))), r = Date.parse(t) - Date.now();
 		return await a(c, {
 			service: {
 				domain: s.domain,
-				fingerprint: await _y(s),
+				fingerprint: await vy(s),
 				basis: o
 			},
 			keys: n.map(b),
@@ -11387,8 +11415,8 @@ async function yy({ known: e, pinned: t, expected: n, origin: r, connect: i }, a
 		c.close();
 	}
 }
-async function by(e, t) {
-	let n = await gy(e), r = e.roots.filter((e, r) => t.split(".").includes(n[r]));
+async function xy(e, t) {
+	let n = await _y(e), r = e.roots.filter((e, r) => t.split(".").includes(n[r]));
 	if (r.length === 0) throw new i("identity_changed", "the identity service does not have the expected fingerprint");
 	return {
 		domain: e.domain,
@@ -11396,7 +11424,7 @@ async function by(e, t) {
 	};
 }
 // src/lib/account/trust.ts
-async function xy(e) {
+async function Sy(e) {
 	let t;
 	try {
 		t = await e("/api/v1/identity", {
@@ -11409,9 +11437,9 @@ async function xy(e) {
 	}
 	if (t.status === 404) return null;
 	if (!t.ok) throw new i("network", `status ${t.status}`);
-	return Sy(await t.json().catch(() => null));
+	return Cy(await t.json().catch(() => null));
 }
-function Sy(e) {
+function Cy(e) {
 	let { domain: t, roots: n } = e ?? {};
 	if (typeof t != "string" || !Array.isArray(n) || n.length === 0) throw new i("internal", "no identity");
 	return {
@@ -11419,22 +11447,22 @@ function Sy(e) {
 		roots: n.map((e) => b(String(e)))
 	};
 }
-function Cy(e, t) {
+function wy(e, t) {
 	return e.domain === t.domain && e.roots.some((e) => t.roots.some((t) => v(e, t)));
 }
-async function wy({ domain: e, roots: t }) {
-	return [e, ...await Promise.all(t.map(async (e) => Ty(await ee(e))))];
+async function Ty({ domain: e, roots: t }) {
+	return [e, ...await Promise.all(t.map(async (e) => Ey(await ee(e))))];
 }
-function Ty(e) {
+function Ey(e) {
 	return x(e).toUpperCase().replace(/..(?=.)/g, "$&:");
 }
 // src/lib/account/kmstrust.ts
-async function Ey(e, t) {
-	let n = await yy(e, async (e, { service: t, clockOffsetMs: n }) => {
+async function Dy(e, t) {
+	let n = await by(e, async (e, { service: t, clockOffsetMs: n }) => {
 		let r = `connector@${t.domain}.bot.invalid`, { kms: a } = await e.request("GET", `/v1/bootstrap?email=${encodeURIComponent(r)}`);
 		if (!a) throw new i("no_keys");
 		return {
-			...Sy(a),
+			...Cy(a),
 			service: t,
 			clockOffsetMs: n,
 			chain: []
@@ -11442,10 +11470,10 @@ async function Ey(e, t) {
 	});
 	if (!t) return n;
 	try {
-		let t = await ly(`${e.origin.replace(/^http/, "ws")}/kms/${n.domain}`, "sotto.kms.v1", e.connect);
+		let t = await uy(`${e.origin.replace(/^http/, "ws")}/kms/${n.domain}`, "sotto.kms.v1", e.connect);
 		return {
 			...n,
-			chain: (await Yv({
+			chain: (await Xv({
 				service: "kms",
 				domain: n.domain,
 				roots: n.roots
@@ -11456,9 +11484,9 @@ async function Ey(e, t) {
 	}
 }
 // sdk/src/identity.ts
-function Dy(e, t) {
+function Oy(e, t) {
 	let { origin: n } = new URL(e), r = async () => {
-		let e = await xy((e, t) => fetch(n + String(e), t));
+		let e = await Sy((e, t) => fetch(n + String(e), t));
 		if (!e) throw new i("no_accounts");
 		return {
 			known: e,
@@ -11469,14 +11497,14 @@ function Dy(e, t) {
 	};
 	return {
 		prove: async () => null,
-		fetchIssuer: async () => vy(await r()),
-		fetchKmsTrust: async (e) => Ey(await r(), e)
+		fetchIssuer: async () => yy(await r()),
+		fetchKmsTrust: async (e) => Dy(await r(), e)
 	};
 }
-function Oy(e, t) {
+function ky(e, t) {
 	if (!(e instanceof MediaStreamTrack) || e.kind !== t || e.readyState !== "live") throw TypeError(`want a live ${t} MediaStreamTrack`);
 }
-function ky(e, t = e) {
+function Ay(e, t = e) {
 	if (e.readyState === "ended") throw new we("missing", "the track has ended");
 	let n = e.clone();
 	n.enabled = !0;
@@ -11489,7 +11517,7 @@ function ky(e, t = e) {
 	}, 100);
 	return n;
 }
-var Ay = class extends Te {
+var jy = class extends Te {
 	supplied = /* @__PURE__ */ new Map();
 	processors = /* @__PURE__ */ new Map();
 	async open(e, t = !1) {
@@ -11502,13 +11530,13 @@ var Ay = class extends Te {
 	async acquireDevice(e, t, n) {
 		let r = this.supplied.get(e)?.[0];
 		return r ? {
-			device: ky(r),
+			device: Ay(r),
 			problem: ""
 		} : super.acquireDevice(e, t, n);
 	}
 	async acquireScreen() {
 		let e = this.supplied.get("screen")?.filter(({ kind: e, readyState: t, enabled: n }) => e === "video" || t === "live" && n);
-		return e ? new MediaStream(e.map((e) => ky(e))) : super.acquireScreen();
+		return e ? new MediaStream(e.map((e) => Ay(e))) : super.acquireScreen();
 	}
 	async applyEffects(e, t, n) {
 		let r = this.processors.get(e);
@@ -11520,8 +11548,8 @@ var Ay = class extends Te {
 		return n.addEventListener("abort", () => i.abort()), this.awaitEffect(t, n, async () => {
 			try {
 				let e = await r(t, i.signal);
-				Oy(e, t.kind);
-				let n = ky(e, t);
+				ky(e, t.kind);
+				let n = Ay(e, t);
 				return i.signal.addEventListener("abort", () => n.stop()), {
 					track: n,
 					stop: () => i.abort()
@@ -11535,17 +11563,17 @@ var Ay = class extends Te {
 	}
 };
 // sdk/src/origin.ts
-function jy(e) {
+function My(e) {
 	return (t) => {
 		throw globalThis.WebSocket ? !(t instanceof i) || t.code !== "network" || t.retryAfterMs > 0 || !globalThis.location ? t : new i("network", `cannot connect to ${e}: check that its setting server.embedders lists "${location.origin}", that it is reachable, and that this browser trusts its certificate`) : new i("network", "there is no WebSocket: use Node.js 22, or node --experimental-websocket");
 	};
 }
 // src/lib/meeting/audio.ts
-var My = [
+var Ny = [
 	523.25,
 	659.25,
 	783.99
-], Ny = 1400, Py = class {
+], Py = 1400, Fy = class {
 	holder;
 	sinks = /* @__PURE__ */ new Map();
 	tracks = /* @__PURE__ */ new WeakMap();
@@ -11570,44 +11598,44 @@ var My = [
 		for (let t of this.sinks.values()) t.muted = e;
 	}
 	async selectSpeaker(e) {
-		Ae() && await document.createElement("audio").setSinkId(e), be("speaker", e), await Promise.all([...this.sinks.values()].map((e) => Iy(e)));
+		Ae() && await document.createElement("audio").setSinkId(e), be("speaker", e), await Promise.all([...this.sinks.values()].map((e) => Ly(e)));
 	}
 	async updateSpeaker() {
 		let e = (await je()).speaker.some((e) => e.id === ye("speaker"));
-		await Promise.all([...this.sinks.values()].map((t) => Iy(t, e)));
+		await Promise.all([...this.sinks.values()].map((t) => Ly(t, e)));
 	}
-	async chime(e = My) {
+	async chime(e = Ny) {
 		let t = new AudioContext(), n = t.createMediaStreamDestination(), r = document.createElement("audio");
-		await Iy(r);
+		await Ly(r);
 		let i = t.currentTime + .05;
 		e.forEach((e, r) => {
 			let a = t.createOscillator(), o = t.createGain(), s = i + r * .18;
 			a.frequency.value = e, o.gain.setValueAtTime(0, s), o.gain.linearRampToValueAtTime(.22, s + .02), o.gain.exponentialRampToValueAtTime(.001, s + .9), a.connect(o).connect(n), a.start(s), a.stop(s + .9);
-		}), r.srcObject = n.stream, await r.play().catch(() => void 0), await new Promise((e) => setTimeout(e, Ny)), r.srcObject = null, await t.close();
+		}), r.srcObject = n.stream, await r.play().catch(() => void 0), await new Promise((e) => setTimeout(e, Py)), r.srcObject = null, await t.close();
 	}
 	add(e) {
 		let t = document.createElement("audio");
 		return t.autoplay = !0, t.muted = this.muted, t.dataset.mid = e, this.holder.append(t), this.sinks.set(e, t), t;
 	}
 	async attachTrack(e, t) {
-		this.tracks.set(e, t), await Iy(e), this.tracks.get(e) === t && (e.srcObject = new MediaStream([t]), this.play(e));
+		this.tracks.set(e, t), await Ly(e), this.tracks.get(e) === t && (e.srcObject = new MediaStream([t]), this.play(e));
 	}
 	play(e) {
 		e.play().catch((e) => {
 			e instanceof DOMException && e.name === "NotAllowedError" && this.blocked(!0);
 		});
 	}
-}, Fy = /* @__PURE__ */ new WeakMap();
-async function Iy(e, t = !0) {
+}, Iy = /* @__PURE__ */ new WeakMap();
+async function Ly(e, t = !0) {
 	if (!Ae()) return;
-	let n = Promise.resolve(Fy.get(e)).then(() => {
+	let n = Promise.resolve(Iy.get(e)).then(() => {
 		let n = t ? ye("speaker") : "";
 		return n === e.sinkId ? void 0 : e.setSinkId(n);
 	}).catch(() => void 0);
-	Fy.set(e, n), await n, Fy.get(e) !== n && await Fy.get(e);
+	Iy.set(e, n), await n, Iy.get(e) !== n && await Iy.get(e);
 }
 // sdk/src/playback.ts
-var Ly = (e, t) => `${e}/${t}`, Ry = class extends Py {
+var Ry = (e, t) => `${e}/${t}`, zy = class extends Fy {
 	volumes = /* @__PURE__ */ new Map();
 	container;
 	store;
@@ -11621,7 +11649,7 @@ var Ly = (e, t) => `${e}/${t}`, Ry = class extends Py {
 		super.sync(e), this.volumes.size > 0 && this.applyVolumes();
 	}
 	applyVolumes() {
-		let { slots: e, people: t } = this.store.get(), n = new Map(t.flatMap(({ id: e, tracks: t }) => t.map((t) => [t.id, Ly(e, t.source)])));
+		let { slots: e, people: t } = this.store.get(), n = new Map(t.flatMap(({ id: e, tracks: t }) => t.map((t) => [t.id, Ry(e, t.source)])));
 		for (let t of this.container.querySelectorAll("audio")) {
 			let r = e.find(({ mid: e }) => e === t.dataset.mid)?.track ?? "", i = this.volumes.get(n.get(r) ?? "") ?? 1;
 			t.volume = i, t.muted = i === 0;
@@ -11629,7 +11657,7 @@ var Ly = (e, t) => `${e}/${t}`, Ry = class extends Py {
 	}
 };
 // sdk/src/trackstats.ts
-function zy(e, t) {
+function By(e, t) {
 	let n = (...e) => [...t.values()].filter(({ type: t }) => e.includes(t)), r = (e, t) => Math.max(0, ...e.map((e) => Number(e[t] ?? 0))), i = (t, n) => {
 		let r = e.get(t.id);
 		return r && Math.max(0, Number(t[n]) - Number(r[n])) * 1e3 / (t.timestamp - r.timestamp) || 0;
@@ -11648,7 +11676,7 @@ function zy(e, t) {
 		audioLevel: r(n("inbound-rtp", "media-source"), "audioLevel")
 	};
 }
-function By(e, t) {
+function Vy(e, t) {
 	if ([...t.values()].some((e) => e.type === "media-source" && "audioLevel" in e) || !("replaceTrack" in e) || e.track?.kind !== "audio") return null;
 	let n = new AudioContext(), r = new AnalyserNode(n, { fftSize: 8192 }), i = n.createMediaStreamSource(new MediaStream([e.track]));
 	return i.connect(r), () => {
@@ -11657,15 +11685,15 @@ function By(e, t) {
 	};
 }
 // sdk/src/tracks.ts
-var Vy = [
+var Hy = [
 	"microphone",
 	"camera",
 	"screen"
-], Hy = 1e3;
-function Uy(e, t = [...Vy, "screen-audio"]) {
+], Uy = 1e3;
+function Wy(e, t = [...Hy, "screen-audio"]) {
 	if (!t.includes(e)) throw TypeError(`source ${e}: want one of ${t.join(", ")}`);
 }
-var Wy = class {
+var Gy = class {
 	parts;
 	subscriptions = /* @__PURE__ */ new Map();
 	subscribing = Promise.resolve();
@@ -11674,45 +11702,45 @@ var Wy = class {
 	}
 	async publish(e, t, n) {
 		let { store: r, media: a, publishing: o } = this.parts;
-		Uy(e, n ? ["screen"] : Vy), Oy(t, e === "microphone" ? "audio" : "video"), n && Oy(n, "audio");
+		Wy(e, n ? ["screen"] : Hy), ky(t, e === "microphone" ? "audio" : "video"), n && ky(n, "audio");
 		for (let t of n ? [e, "screen-audio"] : [e]) if (!Ie(r.get(), t)) throw new i("forbidden", `the token does not allow the source ${t}`);
 		let s = n ? [t, n] : [t];
 		if (a.supplied.set(e, s), this.closeSource(e), this.followTracks(e, t, s), e !== "screen" && t.enabled || await o.set(e, !1), t.enabled && (a.supplied.get(e) === s && await o.set(e, !0), !r.get().own[e].on)) throw new i("interrupted", `the source ${e} was turned off or refused`);
 	}
 	async unpublish(e) {
-		Uy(e, Vy), this.parts.media.supplied.delete(e), this.closeSource(e), await this.parts.publishing.set(e, !1);
+		Wy(e, Hy), this.parts.media.supplied.delete(e), this.closeSource(e), await this.parts.publishing.set(e, !1);
 	}
 	async setProcessor(e, t) {
-		Uy(e, ["microphone", "camera"]), t ? this.parts.media.processors.set(e, t) : this.parts.media.processors.delete(e), await this.parts.publishing.reopen(e);
+		Wy(e, ["microphone", "camera"]), t ? this.parts.media.processors.set(e, t) : this.parts.media.processors.delete(e), await this.parts.publishing.reopen(e);
 	}
 	async setSubscribed(e, t, n) {
 		let { store: r, room: a } = this.parts;
-		if (Uy(t), n && !Ie(r.get(), "subscribe")) throw new i("forbidden", "the token does not allow subscribing");
+		if (Wy(t), n && !Ie(r.get(), "subscribe")) throw new i("forbidden", "the token does not allow subscribing");
 		let o = this.subscribing.then(async () => {
-			this.subscriptions.set(Ly(e, t), n), a.subscribe();
+			this.subscriptions.set(Ry(e, t), n), a.subscribe();
 			let r = this.findTrackId(e, t);
 			!n && r && a.peer && await a.ask("unsubscribe", { tracks: [r] });
 		});
 		this.subscribing = o.catch(() => void 0), await o;
 	}
 	setVolume(e, t, n) {
-		if (Uy(t, ["microphone", "screen-audio"]), !(n >= 0 && n <= 1)) throw RangeError("the volume must be from 0 to 1");
-		this.parts.playback.volumes.set(Ly(e, t), n), this.parts.playback.applyVolumes();
+		if (Wy(t, ["microphone", "screen-audio"]), !(n >= 0 && n <= 1)) throw RangeError("the volume must be from 0 to 1");
+		this.parts.playback.volumes.set(Ry(e, t), n), this.parts.playback.applyVolumes();
 	}
 	async measure(e, t) {
-		Uy(t);
+		Wy(t);
 		let n = this.findCarrier(e, t);
 		if (!n) return null;
-		let r = await n.getStats(), i = By(n, r);
-		await new Promise((e) => setTimeout(e, Hy));
-		let a = i?.(), o = n === this.findCarrier(e, t) ? zy(r, await n.getStats()) : null;
+		let r = await n.getStats(), i = Vy(n, r);
+		await new Promise((e) => setTimeout(e, Uy));
+		let a = i?.(), o = n === this.findCarrier(e, t) ? By(r, await n.getStats()) : null;
 		return o && {
 			...o,
 			audioLevel: a ?? o.audioLevel
 		};
 	}
 	listSubscribed(e) {
-		let t = Ie(e, "subscribe") ? e.people.filter(({ id: t }) => t !== e.me) : [], n = (e, t) => this.subscriptions.get(Ly(e, t)) ?? this.parts.autoSubscribe;
+		let t = Ie(e, "subscribe") ? e.people.filter(({ id: t }) => t !== e.me) : [], n = (e, t) => this.subscriptions.get(Ry(e, t)) ?? this.parts.autoSubscribe;
 		return t.flatMap(({ id: e, tracks: t }) => t.filter(({ source: t }) => n(e, t))).map(({ id: e }) => e);
 	}
 	handleEnded(e) {
@@ -11745,11 +11773,11 @@ var Wy = class {
 	}
 };
 // sdk/src/meeting.ts
-async function Gy(e) {
-	let t = new Ky(e);
+async function Ky(e) {
+	let t = new qy(e);
 	return await t.join(), t;
 }
-var Ky = class {
+var qy = class {
 	tracks;
 	data;
 	captions;
@@ -11773,7 +11801,7 @@ var Ky = class {
 			microphone: r,
 			camera: i
 		}, this.server = e;
-		let { get: d, subscribe: f, dispatch: p } = g_(sn(n, "en"), cn);
+		let { get: d, subscribe: f, dispatch: p } = __(sn(n, "en"), cn);
 		this.store = {
 			get: d,
 			subscribe: f,
@@ -11781,11 +11809,11 @@ var Ky = class {
 		}, p({
 			type: "encryption",
 			update: { set: { pin: c ?? "" } }
-		}), this.media = new Ay((e) => void this.tracks.handleEnded(e));
+		}), this.media = new jy((e) => void this.tracks.handleEnded(e));
 		let m = navigator.mediaCapabilities;
 		this.publishing = new Re(this.store, this.media, {
 			codec: s,
-			scalability: h_(s, m?.encodingInfo.bind(m)),
+			scalability: g_(s, m?.encodingInfo.bind(m)),
 			failed: (e, t) => this.emit("problem", {
 				source: e,
 				problem: t
@@ -11795,11 +11823,11 @@ var Ky = class {
 				problem: t
 			}),
 			refused: (e) => reportError(e)
-		}), Ze(this.store, this.publishing), this.speakers.hidden = !0, this.sinks = new Ry(this.speakers, this.store), this.stay = new p_(this.store, this.publishing, this.sinks, {
+		}), Ze(this.store, this.publishing), this.speakers.hidden = !0, this.sinks = new zy(this.speakers, this.store), this.stay = new m_(this.store, this.publishing, this.sinks, {
 			socket: xe(e),
 			client: "sdk/1",
 			asksConsent: l,
-			identity: Dy(e, u),
+			identity: Oy(e, u),
 			token: async () => typeof t == "function" ? t() : t,
 			pass: () => this.pass,
 			keep: (e, t) => {
@@ -11810,31 +11838,31 @@ var Ky = class {
 				data: a,
 				observeEpochs: () => this.channels.startSession()
 			}
-		}, $g), this.tracks = new Wy({
+		}, e_), this.tracks = new Gy({
 			store: this.store,
 			room: this.stay,
 			media: this.media,
 			publishing: this.publishing,
 			playback: this.sinks,
 			autoSubscribe: o
-		}), this.captions = new W_({
+		}), this.captions = new G_({
 			store: this.store,
 			room: this.stay,
 			publishing: this.publishing
-		}), this.channels = new Sv(this.store, this.stay, a), this.data = new mv(this.channels), f((e) => {
-			this.draw(e), E_(e.screen === "meeting"), this.emit("change", this);
+		}), this.channels = new Cv(this.store, this.stay, a), this.data = new hv(this.channels), f((e) => {
+			this.draw(e), D_(e.screen === "meeting"), this.emit("change", this);
 		});
 	}
 	join() {
 		return this.joining ??= this.enter();
 	}
 	async enter() {
-		this.sizes = new b_((e) => this.stay.showing(e)), this.life = new AbortController();
+		this.sizes = new x_((e) => this.stay.showing(e)), this.life = new AbortController();
 		let { signal: e } = this.life;
 		addEventListener("online", () => this.stay.networkChanged(), { signal: e }), addEventListener("pagehide", () => this.leave(), { signal: e }), navigator.mediaDevices?.addEventListener("devicechange", () => void this.sinks.updateSpeaker(), { signal: e }), document.body.append(this.speakers), this.publishing.applyToken("");
 		for (let e of ["microphone", "camera"]) this.wished[e] && this.set(e, !0);
 		try {
-			await this.stay.enter().catch(jy(this.server));
+			await this.stay.enter().catch(My(this.server));
 		} catch (t) {
 			throw e.aborted || this.store.dispatch({
 				type: "over",
@@ -11898,7 +11926,7 @@ var Ky = class {
 		return this.stay.stats;
 	}
 	get connection() {
-		return Jy(this.store.get());
+		return Yy(this.store.get());
 	}
 	get encryption() {
 		return this.store.get().encryption;
@@ -11920,7 +11948,7 @@ var Ky = class {
 		e === "speaker" ? await this.sinks.selectSpeaker(t).catch((e) => reportError(e)) : await this.publishing.selectDevice(e, t);
 	}
 	show(e, t, n = "camera") {
-		let r = qy(t, n), i = new __(e, (t) => {
+		let r = Jy(t, n), i = new v_(e, (t) => {
 			e.style.visibility = t ? "" : "hidden";
 		});
 		return e.style.visibility = "hidden", this.pictures.get(r)?.show("", null), this.pictures.set(r, i), t !== this.me && this.sizes?.watch(r, e, e, !1), this.draw(this.store.get()), () => {
@@ -11928,7 +11956,7 @@ var Ky = class {
 		};
 	}
 	track(e, t = "camera") {
-		return this.find(Cn(this.store.get()), qy(e, t))?.track ?? null;
+		return this.find(Cn(this.store.get()), Jy(e, t))?.track ?? null;
 	}
 	agree(e) {
 		this.stay.sendConsent.agree(e);
@@ -11955,7 +11983,7 @@ var Ky = class {
 		let n = this.store.get();
 		t(e);
 		let r = this.store.get();
-		this.channels.handleAction(e), e.type === "event" && e.event.type !== "lobby" && this.emit(e.event.type, e.event), n.lobby !== r.lobby && this.emit("lobby", r.lobby), (n.link !== r.link || n.media !== r.media) && this.emit("connection", Jy(r)), n.soundBlocked !== r.soundBlocked && this.emit("soundBlocked", r.soundBlocked), n.encryption.mode !== r.encryption.mode && r.screen === "meeting" && this.emit("encryptionMode", r.encryption);
+		this.channels.handleAction(e), e.type === "event" && e.event.type !== "lobby" && this.emit(e.event.type, e.event), n.lobby !== r.lobby && this.emit("lobby", r.lobby), (n.link !== r.link || n.media !== r.media) && this.emit("connection", Yy(r)), n.soundBlocked !== r.soundBlocked && this.emit("soundBlocked", r.soundBlocked), n.encryption.mode !== r.encryption.mode && r.screen === "meeting" && this.emit("encryptionMode", r.encryption);
 		for (let e of r.encryption.alarms) n.encryption.alarms.includes(e) || this.emit("encryptionAlarm", e);
 		if (e.type === "consent" && (n.consent.pending !== r.consent.pending || n.consent.adding !== r.consent.adding) && this.emit("consent", this.pendingConsent), n.encryption.keyHolders !== r.encryption.keyHolders) {
 			let e = new Set(n.encryption.keyHolders.map((e) => e.participant));
@@ -11978,7 +12006,7 @@ var Ky = class {
 		let t = Cn(e);
 		for (let [n, r] of this.pictures) {
 			let i = this.find(t, n);
-			r.show(v_(i?.of ?? "", e.encryption), i?.track ?? null);
+			r.show(y_(i?.of ?? "", e.encryption), i?.track ?? null);
 		}
 	}
 	find(e, t) {
@@ -11992,35 +12020,35 @@ var Ky = class {
 	}
 };
 for (let [e, { prototype: t }] of Object.entries({
-	Meeting: Ky,
-	Tracks: Wy,
-	DataExchange: mv,
-	Captions: W_
+	Meeting: qy,
+	Tracks: Gy,
+	DataExchange: hv,
+	Captions: G_
 })) Object.defineProperty(t, Symbol.toStringTag, { value: e });
-var qy = (e, t) => t === "screen" ? `${e}/screen` : e, Jy = ({ link: e, media: t }) => ({
+var Jy = (e, t) => t === "screen" ? `${e}/screen` : e, Yy = ({ link: e, media: t }) => ({
 	signaling: e,
 	media: t
 });
 // sdk/src/links.ts
-async function Yy({ server: e, room: t, hostToken: n }) {
-	return (await c(new URL(`/api/v1/meetings/${encodeURIComponent(t)}/reset-links`, e).href, { hostToken: n }).catch(jy(e))).hostToken;
+async function Xy({ server: e, room: t, hostToken: n }) {
+	return (await c(new URL(`/api/v1/meetings/${encodeURIComponent(t)}/reset-links`, e).href, { hostToken: n }).catch(My(e))).hostToken;
 }
 // src/lib/account/accountstate.ts
-var Xy = {
+var Zy = {
 	service: "unknown",
 	user: null,
 	device: "",
 	fingerprint: "",
 	ended: "",
 	changed: null
-}, Zy = 18e5, Qy = class {
+}, Qy = 18e5, $y = class {
 	last = {
 		subject: "",
 		at: 0
 	};
 	async enrollKey(e, t, n = "", r) {
 		let i = n + t.jwk.x;
-		!n || i === this.last.subject && Date.now() - this.last.at < Zy || (await e.request("PUT", "/v1/session/enrollment", {
+		!n || i === this.last.subject && Date.now() - this.last.at < Qy || (await e.request("PUT", "/v1/session/enrollment", {
 			body: { token: n },
 			device: t
 		}).catch((e) => {
@@ -12035,8 +12063,8 @@ var Xy = {
 			at: Date.now()
 		});
 	}
-}, $y = (e) => Math.min(6e4, 1e3 * e / 3);
-function eb(e, t, n = globalThis) {
+}, eb = (e) => Math.min(6e4, 1e3 * e / 3);
+function tb(e, t, n = globalThis) {
 	for (let r of [
 		"pointerdown",
 		"keydown",
@@ -12048,7 +12076,7 @@ function eb(e, t, n = globalThis) {
 	});
 }
 // src/lib/account/keybatch.ts
-var tb = 100, nb = 20, rb = class {
+var nb = 100, rb = 20, ib = class {
 	prefix;
 	sendMany;
 	collecting = null;
@@ -12066,7 +12094,7 @@ var tb = 100, nb = 20, rb = class {
 		}
 	}
 	joinBatch(e) {
-		if (!this.collecting || this.collecting.uris.length === tb) {
+		if (!this.collecting || this.collecting.uris.length === nb) {
 			let e = [];
 			this.collecting = {
 				uris: e,
@@ -12076,7 +12104,7 @@ var tb = 100, nb = 20, rb = class {
 		return this.collecting.uris.push(e), this.collecting.results;
 	}
 	async sendBatch(e) {
-		await new Promise((e) => setTimeout(e, nb)), this.collecting?.uris === e && (this.collecting = null);
+		await new Promise((e) => setTimeout(e, rb)), this.collecting?.uris === e && (this.collecting = null);
 		try {
 			return await this.sendMany(e);
 		} catch (e) {
@@ -12085,15 +12113,15 @@ var tb = 100, nb = 20, rb = class {
 		}
 	}
 };
-function ib(e, t) {
-	let n = new rb(`kms://${e}/keys/`, async (e) => {
+function ab(e, t) {
+	let n = new ib(`kms://${e}/keys/`, async (e) => {
 		let n = (await t("/keys", { keyUris: e })).keys;
 		return new Map(n?.map((e) => [e.uri, e]));
 	});
 	return (e) => n.request(e, async () => (await t(e)).key);
 }
-function ab(e, t) {
-	let n = `kms://${e}/resources/`, r = (e) => e.slice(n.length).replaceAll("-", ""), i = new rb(n, async (e) => {
+function ob(e, t) {
+	let n = `kms://${e}/resources/`, r = (e) => e.slice(n.length).replaceAll("-", ""), i = new ib(n, async (e) => {
 		let { resourceIds: n = "" } = await t("/resources", {
 			mark: "direct",
 			resourceIds: y(Uint8Array.from(e.map(r).join("").match(/../g) ?? [], (e) => parseInt(e, 16)))
@@ -12103,7 +12131,7 @@ function ab(e, t) {
 	return (e) => i.request(e, () => t(e, { mark: "direct" }));
 }
 // src/lib/account/kms.ts
-var ob = {
+var sb = {
 	400: "bad_request",
 	401: "unauthorized",
 	403: "forbidden",
@@ -12113,7 +12141,7 @@ var ob = {
 	429: "busy",
 	499: "interrupted",
 	503: "busy"
-}, sb = class {
+}, cb = class {
 	caller;
 	asking;
 	fetchKey;
@@ -12121,7 +12149,7 @@ var ob = {
 	shown = "";
 	refused = "";
 	constructor(e, t, n, r) {
-		this.caller = n, this.markDirect = ab(e.domain, (e, t) => this.ask("update", e, t)), this.fetchKey = ib(e.domain, (e, t) => this.ask("retrieve", e, t)), this.asking = new cy({
+		this.caller = n, this.markDirect = ob(e.domain, (e, t) => this.ask("update", e, t)), this.fetchKey = ab(e.domain, (e, t) => this.ask("retrieve", e, t)), this.asking = new ly({
 			url: `${t.replace(/^http/, "ws")}/kms/${e.domain}`,
 			protocol: "sotto.kms.v1",
 			id: "requestId",
@@ -12134,13 +12162,13 @@ var ob = {
 		});
 	}
 	async createKeys(e, t) {
-		return fb(await this.ask("create", "/keys", {
+		return pb(await this.ask("create", "/keys", {
 			count: e,
 			...t ? { resourceUri: t } : {}
 		}));
 	}
 	async key(e) {
-		return pb((await this.ask("retrieve", e)).key);
+		return mb((await this.ask("retrieve", e)).key);
 	}
 	async derivationKey(e) {
 		let { jwk: t, resourceUri: n = "", ...r } = await this.fetchKey(e), i = b(t.k ?? ""), a = await crypto.subtle.importKey("raw", i, "HKDF", !1, ["deriveKey"]);
@@ -12151,12 +12179,12 @@ var ob = {
 		};
 	}
 	async bindKey(e, t) {
-		return pb((await this.ask("update", e, { resourceUri: t })).key);
+		return mb((await this.ask("update", e, { resourceUri: t })).key);
 	}
 	async createResource(e) {
 		let t = await this.ask("create", "/resources", { ...e });
 		return this.whole(t).catch(() => ({
-			...lb(t),
+			...ub(t),
 			more: !0
 		}));
 	}
@@ -12169,7 +12197,7 @@ var ob = {
 			after: t
 		} : n);
 		return {
-			...lb(r),
+			...ub(r),
 			changes: r.changes ?? []
 		};
 	}
@@ -12177,7 +12205,7 @@ var ob = {
 		await this.ask("update", `${e}/group`, t ? { groupId: t } : {});
 	}
 	async resourceKeys(e, t = {}) {
-		return fb(await this.ask("retrieve", `${e}/keys`, t));
+		return pb(await this.ask("retrieve", `${e}/keys`, t));
 	}
 	async authorize(e, t, n) {
 		return (await this.ask("create", "/authorizations", {
@@ -12219,13 +12247,13 @@ var ob = {
 	async runCommand(e) {
 		await this.ask("update", "/ping");
 		let t = await this.asking.ask({
-			requestId: ls(),
+			requestId: us(),
 			method: "create",
 			uri: "/commands",
 			command: e
 		}, !1), [, n, r] = /^([a-z_]+): (.*)$/s.exec(String(t.reason ?? "")) ?? [];
 		if (n) throw new i(n, r);
-		return String(cb(t).output);
+		return String(lb(t).output);
 	}
 	close() {
 		this.asking.close();
@@ -12234,10 +12262,10 @@ var ob = {
 		this.asking.disableKeepAlive();
 	}
 	async whole(e) {
-		let t = lb(e), n = [...t.authorizations];
+		let t = ub(e), n = [...t.authorizations];
 		for (let { more: r } = e; r && n.length > 0;) {
-			let e = await this.ask("retrieve", t.uri, { afterUri: n.at(-1).uri }), a = lb(e).authorizations;
-			if (n.push(...a), n.length > ub) throw new i("internal", `more than ${ub} users`);
+			let e = await this.ask("retrieve", t.uri, { afterUri: n.at(-1).uri }), a = ub(e).authorizations;
+			if (n.push(...a), n.length > db) throw new i("internal", `more than ${db} users`);
 			r = e.more && a.length > 0;
 		}
 		return {
@@ -12262,10 +12290,10 @@ var ob = {
 	}
 	async send(e) {
 		let t = {
-			requestId: ls(),
+			requestId: us(),
 			...e
 		}, n = await this.reach(t);
-		return n.status === 499 ? (this.asking.close(), cb(await this.reach(t))) : cb(n);
+		return n.status === 499 ? (this.asking.close(), lb(await this.reach(t))) : lb(n);
 	}
 	async reach(e) {
 		let { refused: t } = this;
@@ -12277,8 +12305,8 @@ var ob = {
 		}
 	}
 	async greet(e) {
-		let { id: t, device: n, token: r } = this.caller, i = await r(this.refused), a = y(await ss(n, e.session.binding)), o = await e.ask({
-			requestId: ls(),
+		let { id: t, device: n, token: r } = this.caller, i = await r(this.refused), a = y(await cs(n, e.session.binding)), o = await e.ask({
+			requestId: us(),
 			method: "create",
 			uri: "/session",
 			client: {
@@ -12290,23 +12318,23 @@ var ob = {
 				}
 			}
 		});
-		this.refused = o.status === 401 ? i : "", cb(o), this.shown = i;
+		this.refused = o.status === 401 ? i : "", lb(o), this.shown = i;
 	}
 };
-function cb(e) {
+function lb(e) {
 	let t = Number(e.status);
 	if (t < 400) return e;
 	let n = String(e.reason ?? ""), [r = "", a] = /^(daily_limit|unknown_account|account_gone): /.exec(n) ?? [];
-	throw new i(a ?? ob[t] ?? "internal", n.slice(r.length));
+	throw new i(a ?? sb[t] ?? "internal", n.slice(r.length));
 }
-var lb = (e) => ({
-	...db,
+var ub = (e) => ({
+	...fb,
 	...e.resource
-}), ub = 5e4, db = {
+}), db = 5e4, fb = {
 	keyUris: [],
 	authorizations: []
-}, fb = (e) => Promise.all((e.keys ?? []).map(pb));
-async function pb(e) {
+}, pb = (e) => Promise.all((e.keys ?? []).map(mb));
+async function mb(e) {
 	let { jwk: t, ...n } = e;
 	return {
 		...n,
@@ -12314,7 +12342,7 @@ async function pb(e) {
 	};
 }
 // src/lib/account/pending.ts
-var mb = class {
+var hb = class {
 	host;
 	device = null;
 	reserved = null;
@@ -12326,10 +12354,10 @@ var mb = class {
 		return this.host.deviceName;
 	}
 	async reserveKey() {
-		return this.reserved ??= await is(), this.reserved;
+		return this.reserved ??= await as(), this.reserved;
 	}
 	async start() {
-		this.withheld = null, this.device = this.reserved ?? await is(), await this.host.vault.put("signIn", this.device);
+		this.withheld = null, this.device = this.reserved ?? await as(), await this.host.vault.put("signIn", this.device);
 	}
 	async post(e, t, n = !1) {
 		if (this.device ??= await this.host.vault.get("signIn") ?? null, !this.device) throw new i("flow_expired");
@@ -12347,7 +12375,7 @@ var mb = class {
 		let { withheld: e, device: t } = this;
 		e && t && (this.withheld = this.device = this.reserved = null, await this.host.vault.delete("signIn"), await this.host.openSession(e, t));
 	}
-}, hb = "/v1/session/wipe", gb = class {
+}, gb = "/v1/session/wipe", _b = class {
 	host;
 	running = Promise.resolve();
 	constructor(e) {
@@ -12372,20 +12400,20 @@ var mb = class {
 	}
 	async isPending() {
 		let e = new Map((await this.listRetiredKeys()).map(({ user: e, device: t }) => [e, t])), t = [(await this.host.vault.get("session"))?.device, ...[...e.values()].slice(-5)];
-		for (let e of t) if (e && (await this.host.request("GET", hb, { device: e })).pending) return !0;
+		for (let e of t) if (e && (await this.host.request("GET", gb, { device: e })).pending) return !0;
 		return !1;
 	}
 	async wipe() {
 		let { vault: e } = this.host;
 		await this.host.erase(), await e.delete("signIn"), await e.delete("hosts");
-		for (let { device: e } of await this.listRetiredKeys()) await this.host.request("PUT", hb, { device: e });
+		for (let { device: e } of await this.listRetiredKeys()) await this.host.request("PUT", gb, { device: e });
 		await e.delete("retiredKeys"), this.host.finish();
 	}
-}, _b = 1e4, vb = 2e3, yb = 6e5, bb = class {
+}, vb = 1e4, yb = 2e3, bb = 6e5, xb = class {
 	pendingSignIn;
 	confirmationHost;
 	with;
-	state = Xy;
+	state = Zy;
 	known = null;
 	doubted = null;
 	chosen = null;
@@ -12397,10 +12425,10 @@ var mb = class {
 	isStopped = !1;
 	lastActivity = 0;
 	wipe;
-	enrollment = new Qy();
+	enrollment = new $y();
 	learning = null;
 	constructor(e) {
-		this.with = e, this.wipe = new gb({
+		this.with = e, this.wipe = new _b({
 			vault: e.vault,
 			request: (e, t, n) => this.request(e, t, n),
 			erase: async () => {
@@ -12412,7 +12440,7 @@ var mb = class {
 			request: (e, t, n) => this.request(e, t, n),
 			keys: () => this.keys(),
 			connectKms: (e, t) => this.connectKms(e, t)
-		}, this.pendingSignIn = new mb({
+		}, this.pendingSignIn = new hb({
 			vault: e.vault,
 			deviceName: e.deviceName,
 			request: (e, t, n) => this.request(e, t, n),
@@ -12432,7 +12460,7 @@ var mb = class {
 		return this.request("GET", `/v1/bootstrap?email=${encodeURIComponent(e)}`);
 	}
 	async signIn(e, t) {
-		let n = await is(), r = {
+		let n = await as(), r = {
 			email: e,
 			password: t,
 			deviceName: this.with.deviceName
@@ -12449,7 +12477,7 @@ var mb = class {
 		}), t);
 	}
 	async signUp({ code: e, ...t }) {
-		let n = await is(), r = {
+		let n = await as(), r = {
 			...t,
 			...e ? { code: e } : {},
 			deviceName: this.with.deviceName
@@ -12519,7 +12547,7 @@ var mb = class {
 		let { code: n } = await this.authorized("POST", "/v1/invitations", {
 			email: e,
 			...t.length > 0 ? { roles: t } : {}
-		}), { domain: r, roots: i } = await this.learn(), a = (await xb(i)).join(".");
+		}), { domain: r, roots: i } = await this.learn(), a = (await Sb(i)).join(".");
 		return `/sign-up#${new URLSearchParams({
 			email: e,
 			code: n,
@@ -12530,8 +12558,8 @@ var mb = class {
 	async invited(e, t) {
 		let n = await this.learn();
 		if (this.state.changed || n === this.chosen) return;
-		let r = e.split("."), i = await xb(n.roots), a = n.roots.filter((e, t) => r.includes(i[t]));
-		a.length === 0 || t && t !== n.domain ? await this.doubt([...t ? [t] : [], ...r.map((e) => Ty(b(e)))], n) : a.length < n.roots.length && this.trust({
+		let r = e.split("."), i = await Sb(n.roots), a = n.roots.filter((e, t) => r.includes(i[t]));
+		a.length === 0 || t && t !== n.domain ? await this.doubt([...t ? [t] : [], ...r.map((e) => Ey(b(e)))], n) : a.length < n.roots.length && this.trust({
 			domain: n.domain,
 			roots: a
 		});
@@ -12541,7 +12569,7 @@ var mb = class {
 		let { grant: r, device: i } = await this.fresh(n && !n.nonce ? n.authorization.replace("DPoP ", "") : ""), a = (this.with.appliance ?? this.with.origin) + t;
 		return {
 			authorization: `DPoP ${r.cloudToken}`,
-			dpop: await cs(i, {
+			dpop: await ls(i, {
 				method: e,
 				url: a,
 				token: r.cloudToken,
@@ -12551,13 +12579,13 @@ var mb = class {
 	}
 	async proveLeaf(e) {
 		let { kept: t } = this;
-		return !t?.grant.attestation || Date.now() > t.renewAt + yb ? null : ps(t.device, t.grant.attestation, e);
+		return !t?.grant.attestation || Date.now() > t.renewAt + bb ? null : ms(t.device, t.grant.attestation, e);
 	}
 	async fetchIssuer(e) {
-		return vy(await this.describeIssuerSource(e));
+		return yy(await this.describeIssuerSource(e));
 	}
 	async fetchKmsTrust(e, t = !0) {
-		return Ey(await this.describeIssuerSource(e), t);
+		return Dy(await this.describeIssuerSource(e), t);
 	}
 	async describeIssuerSource(e) {
 		let t = await this.with.vault.get("trust"), { origin: n, connect: r } = this.with;
@@ -12570,7 +12598,7 @@ var mb = class {
 		};
 	}
 	async check() {
-		if (!(Date.now() - this.checked < _b)) {
+		if (!(Date.now() - this.checked < vb)) {
 			if (!this.kept) return this.wipe.check();
 			this.checked = Date.now(), await this.checkDevicePolicy().catch(() => this.authorized("GET", "/v1/me")).catch(() => {});
 		}
@@ -12588,7 +12616,7 @@ var mb = class {
 	}
 	async active() {
 		let e = Date.now();
-		if (!(!this.kept?.grant.idleSeconds || e - this.lastActivity < vb)) {
+		if (!(!this.kept?.grant.idleSeconds || e - this.lastActivity < yb)) {
 			if (e >= this.findIdleDeadline(this.kept)) return this.leave("idle");
 			this.lastActivity = e, this.plan(), await this.with.alone(async () => {
 				let t = await this.with.vault.get("session");
@@ -12622,7 +12650,7 @@ var mb = class {
 	async connectKms(e, t) {
 		let { kms: n } = await this.organisation(e);
 		if (!n) throw new i("no_keys");
-		let r = new sb(Sy(n), this.with.origin, t, this.with.connect);
+		let r = new cb(Cy(n), this.with.origin, t, this.with.connect);
 		return this.isStopped && r.disableKeepAlive(), r;
 	}
 	look(e) {
@@ -12636,16 +12664,16 @@ var mb = class {
 		}), this.learning);
 	}
 	async ask() {
-		let e = await xy(this.with.fetch);
+		let e = await Sy(this.with.fetch);
 		if (!e) throw this.show({ service: "none" }), new i("no_accounts");
 		this.known || this.trust(await this.with.vault.get("trust") ?? e);
 		let t = this.known;
-		return Cy(t, e) || await this.doubt(await wy(t), e), this.show({ service: "there" }), t;
+		return wy(t, e) || await this.doubt(await Ty(t), e), this.show({ service: "there" }), t;
 	}
 	async doubt(e, t) {
 		let n = {
 			known: e,
-			offered: await wy(t)
+			offered: await Ty(t)
 		};
 		this.doubted = t, this.show({ changed: n });
 	}
@@ -12656,7 +12684,7 @@ var mb = class {
 		e === "POST" && n.device && !n.token && await this.enrollKey(n.device);
 		let r = await this.learn();
 		if (this.state.changed) throw new i("identity_changed");
-		return this.identity ??= new py(r, this.with.origin, this.with.connect), this.identity.request(e, t, n);
+		return this.identity ??= new my(r, this.with.origin, this.with.connect), this.identity.request(e, t, n);
 	}
 	async authorized(e, t, n) {
 		let r = ({ grant: r, device: i }) => this.request(e, t, {
@@ -12680,7 +12708,7 @@ var mb = class {
 			try {
 				return await this.keep(await this.renewed(e));
 			} catch (t) {
-				throw ["unauthorized", "sign_in_failed"].includes(a(t).code) && (await this.end(t instanceof fy ? "unmanaged" : Date.now() >= this.findIdleDeadline(e) ? "idle" : "revoked"), this.wipe.check()), t;
+				throw ["unauthorized", "sign_in_failed"].includes(a(t).code) && (await this.end(t instanceof py ? "unmanaged" : Date.now() >= this.findIdleDeadline(e) ? "idle" : "revoked"), this.wipe.check()), t;
 			}
 		});
 	}
@@ -12696,18 +12724,18 @@ var mb = class {
 		}).catch(() => {});
 	}
 	async renewed({ grant: e, device: t, seen: n }) {
-		if (dy(e.user.id)) return Sb(await this.request("POST", "/v1/session/key", {
+		if (fy(e.user.id)) return Cb(await this.request("POST", "/v1/session/key", {
 			body: { id: e.user.id },
 			device: t
 		}), t, n);
 		let r = e.idleSeconds ? Math.max(n, this.lastActivity) : Date.now(), i = Math.floor((Date.now() - r) / 1e3), a = `/v1/session/refresh${i > 0 ? `?idleSeconds=${i}` : ""}`;
-		return Sb(await this.request("POST", a, {
+		return Cb(await this.request("POST", a, {
 			body: { refreshToken: e.refreshToken },
 			device: t
 		}), t, r);
 	}
 	async begin(e, t) {
-		await this.with.vault.put("trust", this.known), await this.loadFingerprint(), await this.with.vault.delete("lock"), await this.keep(Sb(e, t, Date.now()));
+		await this.with.vault.put("trust", this.known), await this.loadFingerprint(), await this.with.vault.delete("lock"), await this.keep(Cb(e, t, Date.now()));
 	}
 	async keep(e) {
 		return await this.with.vault.put("session", e), this.take(e), this.with.tell(), e;
@@ -12734,18 +12762,18 @@ var mb = class {
 	}
 	plan() {
 		clearTimeout(this.timer);
-		let { kept: e } = this, t = e ? this.findIdleDeadline(e) : Infinity, n = t - $y(e?.grant.idleSeconds ?? 0), r = Date.now() >= n;
+		let { kept: e } = this, t = e ? this.findIdleDeadline(e) : Infinity, n = t - eb(e?.grant.idleSeconds ?? 0), r = Date.now() >= n;
 		r !== (this.state.idleWarning ?? !1) && this.show({ idleWarning: r }), e && !this.isStopped && (this.timer = setTimeout(() => {
 			if (Date.now() >= t) return void this.leave("idle");
 			if (Date.now() < e.renewAt) return this.plan();
-			this.timer = setTimeout(() => this.plan(), _b), this.fresh().catch(() => void 0);
+			this.timer = setTimeout(() => this.plan(), vb), this.fresh().catch(() => void 0);
 		}, Math.max(0, Math.min(e.renewAt, r ? t : n) - Date.now())));
 	}
 	async loadFingerprint() {
 		let e = await this.with.vault.get("trust");
 		this.state = {
 			...this.state,
-			fingerprint: e ? await _y(e) : ""
+			fingerprint: e ? await vy(e) : ""
 		};
 	}
 	show(e) {
@@ -12754,8 +12782,8 @@ var mb = class {
 			...e
 		}, this.with.changed(this.state);
 	}
-}, xb = (e) => Promise.all(e.map(async (e) => y(await ee(e))));
-function Sb(e, t, n) {
+}, Sb = (e) => Promise.all(e.map(async (e) => y(await ee(e))));
+function Cb(e, t, n) {
 	return {
 		grant: e,
 		device: t,
@@ -12764,17 +12792,17 @@ function Sb(e, t, n) {
 	};
 }
 // src/lib/account/confirmationservice.ts
-async function Cb(e, t, n = {}) {
+async function wb(e, t, n = {}) {
 	return JSON.parse(await e.runCommand({
 		name: t,
 		bearer: "-",
 		input: JSON.stringify(n)
 	}));
 }
-function wb(e) {
+function Tb(e) {
 	return new TextDecoder().decode(b(e.split(".")[1] ?? "")).includes("\"unc\":");
 }
-var Tb = class {
+var Eb = class {
 	host;
 	triedCode = "";
 	constructor(e) {
@@ -12782,8 +12810,8 @@ var Tb = class {
 	}
 	async readOwn() {
 		let e = await this.host.vault.get("session");
-		if (!e || !wb(e.grant.kmsToken)) return null;
-		let { code: t, cause: n = "", address: r = "" } = await Cb(await this.host.keys(), "get-sign-in");
+		if (!e || !Tb(e.grant.kmsToken)) return null;
+		let { code: t, cause: n = "", address: r = "" } = await wb(await this.host.keys(), "get-sign-in");
 		if (!t) return null;
 		if (t !== this.triedCode) {
 			let e = await this.confirm(t).then(() => "", (e) => a(e).code);
@@ -12801,7 +12829,7 @@ var Tb = class {
 	}
 	async confirm(e) {
 		let t = e.normalize("NFKC").replace(/[^a-z0-9]/gi, "");
-		if (!await this.useConfirmer((e) => Cb(e, "confirm-own-sign-in", { code: t }))) throw new i("wrong_code");
+		if (!await this.useConfirmer((e) => wb(e, "confirm-own-sign-in", { code: t }))) throw new i("wrong_code");
 	}
 	async useConfirmer(e) {
 		for (let t of await this.listDevices()) {
@@ -12815,7 +12843,7 @@ var Tb = class {
 				token: () => Promise.resolve(n.kmsToken)
 			});
 			try {
-				if ((await Cb(r, "get-sign-in")).waiting === 0) continue;
+				if ((await wb(r, "get-sign-in")).waiting === 0) continue;
 				return await e(r), n.email;
 			} finally {
 				r.close();
@@ -12827,7 +12855,7 @@ var Tb = class {
 		let e = await this.host.vault.get("session");
 		return [...(await this.host.vault.get("retiredKeys") ?? []).filter(({ user: t }) => !e || t === e.grant.user.id), ...e ? [e] : []].slice(-3).reverse().map(({ device: e }) => e);
 	}
-}, Eb = class {
+}, Db = class {
 	pending;
 	constructor(e) {
 		this.pending = e;
@@ -12871,7 +12899,7 @@ var Tb = class {
 	finish() {
 		return this.pending.finish();
 	}
-}, Db = "/api/v1/messaging", Ob = 65536, kb = 1e4, Ab = 1e3, jb = (e) => /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/.test(e), Mb = (e) => e.slice(e.lastIndexOf("@") + 1), Nb = ({ domain: e, id: t }) => `kms://${e}/resources/${t}`, Pb = (e, t) => e.includes(t) || e.includes("all@mention.invalid"), Fb = 3e3, Ib = 5e3, Lb = (e, t) => `${e}/${t}`, Rb = class {
+}, Ob = "/api/v1/messaging", kb = 65536, Ab = 1e4, jb = 1e3, Mb = (e) => /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/.test(e), Nb = (e) => e.slice(e.lastIndexOf("@") + 1), Pb = ({ domain: e, id: t }) => `kms://${e}/resources/${t}`, Fb = (e, t) => e.includes(t) || e.includes("all@mention.invalid"), Ib = 3e3, Lb = 5e3, Rb = (e, t) => `${e}/${t}`, zb = class {
 	socket;
 	changed;
 	states = /* @__PURE__ */ new Map();
@@ -12890,17 +12918,17 @@ var Tb = class {
 	}
 	announceTyping(e, t = 0) {
 		let n = {
-			key: Lb(e, t),
+			key: Rb(e, t),
 			at: Date.now()
 		};
-		n.key === this.announced.key && n.at - this.announced.at < Fb || (this.announced = n, this.socket.send({
+		n.key === this.announced.key && n.at - this.announced.at < Ib || (this.announced = n, this.socket.send({
 			type: "typing",
 			space: e,
 			thread: t
 		}));
 	}
 	listTyping(e, t = 0) {
-		return [...this.typists.get(Lb(e, t))?.keys() ?? []];
+		return [...this.typists.get(Rb(e, t))?.keys() ?? []];
 	}
 	setAway(e) {
 		this.socket.sendStanding({
@@ -12945,13 +12973,13 @@ var Tb = class {
 		}), this.changed();
 	}
 	noteTyping(e, t, n, r) {
-		let i = Lb(e, t), a = this.typists.get(i) ?? /* @__PURE__ */ new Map();
-		clearTimeout(a.get(n)), r ? a.set(n, setTimeout(() => this.noteTyping(e, t, n, !1), Ib)) : a.delete(n), a.size > 0 ? this.typists.set(i, a) : this.typists.delete(i), this.changed();
+		let i = Rb(e, t), a = this.typists.get(i) ?? /* @__PURE__ */ new Map();
+		clearTimeout(a.get(n)), r ? a.set(n, setTimeout(() => this.noteTyping(e, t, n, !1), Lb)) : a.delete(n), a.size > 0 ? this.typists.set(i, a) : this.typists.delete(i), this.changed();
 	}
 	reset() {
 		this.states.clear();
 	}
-}, zb = 3e4, Bb = 4e3, Vb = 6, Hb = /* @__PURE__ */ new Set([
+}, Bb = 3e4, Vb = 4e3, Hb = 6, Ub = /* @__PURE__ */ new Set([
 	"network",
 	"interrupted",
 	"busy",
@@ -12960,19 +12988,19 @@ var Tb = class {
 	"internal",
 	"stale_epoch",
 	"use_dpop_nonce"
-]), Z = (e, t) => a(e).code === t, Ub = (e) => Hb.has(a(e).code);
-function Wb(e) {
-	return Math.min(200 * 2 ** e, Bb) * (.5 + Math.random() / 2);
+]), Z = (e, t) => a(e).code === t, Wb = (e) => Ub.has(a(e).code);
+function Gb(e) {
+	return Math.min(200 * 2 ** e, Vb) * (.5 + Math.random() / 2);
 }
 async function Q(e) {
 	for (let t = 0;; t++) try {
 		return await e();
 	} catch (e) {
-		if (!Ub(e) || t + 1 === Vb) throw e;
-		await new Promise((e) => setTimeout(e, Wb(t)));
+		if (!Wb(e) || t + 1 === Hb) throw e;
+		await new Promise((e) => setTimeout(e, Gb(t)));
 	}
 }
-var Gb = class {
+var Kb = class {
 	backend;
 	nonce = "";
 	constructor(e) {
@@ -12993,8 +13021,8 @@ var Gb = class {
 		}
 	}
 	async fetch(e, t, n, r = null) {
-		let a = await this.authorize(e, t, r), o = await fetch(this.backend.origin + Db + t, {
-			signal: AbortSignal.timeout(zb),
+		let a = await this.authorize(e, t, r), o = await fetch(this.backend.origin + Ob + t, {
+			signal: AbortSignal.timeout(Bb),
 			...n,
 			method: e,
 			credentials: "omit",
@@ -13016,7 +13044,7 @@ var Gb = class {
 	}
 	async authorize(e, t, n) {
 		n && (this.nonce = n.nonce);
-		let r = await this.backend.agent.authorization(e, Db + t, n ?? (this.nonce ? {
+		let r = await this.backend.agent.authorization(e, Ob + t, n ?? (this.nonce ? {
 			authorization: "",
 			nonce: this.nonce
 		} : null));
@@ -13026,22 +13054,22 @@ var Gb = class {
 			dpop: r.dpop ?? ""
 		};
 	}
-}, Kb = "@xmpp.invalid", qb = 256, Jb = (e) => e.endsWith(Kb);
-function Yb(e) {
+}, qb = "@xmpp.invalid", Jb = 256, Yb = (e) => e.endsWith(qb);
+function Xb(e) {
 	let t = e.normalize("NFKC").trim().toLowerCase().replace(/^xmpp:|\.?(\/.*)?$/g, "");
 	if (!/^[^\s\p{C}"&':<>@]+@[\p{L}\p{M}\d-]+(\.[\p{L}\p{M}\d-]+)*$/u.test(t)) return "";
-	let n = `x_${encodeURIComponent(t).replace(/[!()*~]/g, (e) => `%${e.charCodeAt(0).toString(16)}`).toLowerCase().replaceAll("%", ":")}${Kb}`;
-	return n.length > qb ? "" : n;
+	let n = `x_${encodeURIComponent(t).replace(/[!()*~]/g, (e) => `%${e.charCodeAt(0).toString(16)}`).toLowerCase().replaceAll("%", ":")}${qb}`;
+	return n.length > Jb ? "" : n;
 }
-function Xb(e) {
+function Zb(e) {
 	try {
 		let t = decodeURIComponent(e.slice(2, -13).replaceAll(":", "%"));
-		return Jb(e) && Yb(t) === e ? t : "";
+		return Yb(e) && Xb(t) === e ? t : "";
 	} catch {
 		return "";
 	}
 }
-function Zb(e) {
+function Qb(e) {
 	let { condition: t, detail: n } = e ?? {};
 	return typeof t == "string" && typeof n == "string" ? {
 		condition: t,
@@ -13049,7 +13077,7 @@ function Zb(e) {
 	} : void 0;
 }
 // src/lib/messaging/directory.ts
-var Qb = 200, $b = 320, ex = 16, tx = 5e3, nx = class {
+var $b = 200, ex = 320, tx = 16, nx = 5e3, rx = class {
 	services;
 	suffix;
 	cache = /* @__PURE__ */ new Map();
@@ -13057,7 +13085,7 @@ var Qb = 200, $b = 320, ex = 16, tx = 5e3, nx = class {
 	requested = /* @__PURE__ */ new Set();
 	batch = [];
 	constructor(e) {
-		this.services = e, this.suffix = `@${Mb(e.backend.account)}`;
+		this.services = e, this.suffix = `@${Nb(e.backend.account)}`;
 	}
 	async find(e) {
 		return this.remember(await Q(() => this.services.backend.agent.findPeople(e)));
@@ -13066,13 +13094,13 @@ var Qb = 200, $b = 320, ex = 16, tx = 5e3, nx = class {
 		return this.remember(await this.services.backend.agent.findPeople(e, 100, t));
 	}
 	async lookUp(...e) {
-		let t = e.filter((e) => e.length <= $b && !Jb(e)).map((e) => e.endsWith(this.suffix) ? e.slice(0, -this.suffix.length) : e), n = e.filter(Xb).map((e) => ({
+		let t = e.filter((e) => e.length <= ex && !Yb(e)).map((e) => e.endsWith(this.suffix) ? e.slice(0, -this.suffix.length) : e), n = e.filter(Zb).map((e) => ({
 			account: e,
-			name: Xb(e),
+			name: Zb(e),
 			email: ""
 		}));
 		for (let e of n) this.cache.set(e.account, e);
-		for (let e = 0; e < t.length; e += Qb) n.push(...this.remember(await Q(() => this.services.backend.agent.lookUpPeople(t.slice(e, e + Qb)))));
+		for (let e = 0; e < t.length; e += $b) n.push(...this.remember(await Q(() => this.services.backend.agent.lookUpPeople(t.slice(e, e + $b)))));
 		for (let t of e) this.cache.has(t) || this.cache.set(t, null);
 		return this.services.changed(), n;
 	}
@@ -13090,8 +13118,8 @@ var Qb = 200, $b = 320, ex = 16, tx = 5e3, nx = class {
 	}
 	async findRemoved(e) {
 		let t = e.filter((e) => e.endsWith(this.suffix)).map((e) => e.slice(0, -this.suffix.length)), n = new Set(t);
-		for (let e = 0; e < t.length; e += Qb) {
-			let r = await Q(() => this.services.backend.agent.lookUpPeople(t.slice(e, e + Qb)));
+		for (let e = 0; e < t.length; e += $b) {
+			let r = await Q(() => this.services.backend.agent.lookUpPeople(t.slice(e, e + $b)));
 			for (let e of r) e.removed || n.delete(e.id);
 		}
 		return [...n].map((e) => e + this.suffix);
@@ -13099,13 +13127,13 @@ var Qb = 200, $b = 320, ex = 16, tx = 5e3, nx = class {
 	lookUpBatch() {
 		let { batch: e } = this;
 		this.batch = [];
-		let t = [.../* @__PURE__ */ new Set([this.suffix.slice(1), ...e.map(Mb)])].slice(0, ex), n = (e) => t.indexOf(Mb(e));
+		let t = [.../* @__PURE__ */ new Set([this.suffix.slice(1), ...e.map(Nb)])].slice(0, tx), n = (e) => t.indexOf(Nb(e));
 		for (let t of new Set(e.map(n))) {
 			let r = e.filter((e) => n(e) === t);
 			this.lookUp(...r).catch(() => setTimeout(() => {
 				for (let e of r) this.requested.delete(e);
 				this.services.changed();
-			}, tx));
+			}, nx));
 		}
 	}
 	remember(e) {
@@ -13122,9 +13150,9 @@ var Qb = 200, $b = 320, ex = 16, tx = 5e3, nx = class {
 		for (let e of t) this.cache.set(e.account, e);
 		return t;
 	}
-}, rx = 65535, ix = 4294967295, ax = 20, ox = 45, sx = 8, cx = 2056, lx;
-function ux(e, t) {
-	let n = lx ??= Int32Array.from({ length: 256 }, (e, t) => {
+}, ix = 65535, ax = 4294967295, ox = 20, sx = 45, cx = 8, lx = 2056, ux;
+function dx(e, t) {
+	let n = ux ??= Int32Array.from({ length: 256 }, (e, t) => {
 		for (let e = 0; e < 8; e++) t = t >>> 1 ^ (t & 1 ? 3988292384 : 0);
 		return t;
 	}), r = ~e;
@@ -13132,7 +13160,7 @@ function ux(e, t) {
 	return ~r >>> 0;
 }
 var $ = (e, ...t) => Uint8Array.from(t.flatMap((t) => Array.from({ length: e }, (e, n) => Math.floor(t / 256 ** n) % 256)));
-function dx(e) {
+function fx(e) {
 	let t = e[Symbol.asyncIterator]();
 	return new ReadableStream({
 		async pull(e) {
@@ -13142,7 +13170,7 @@ function dx(e) {
 		cancel: () => void t.return?.().catch(() => void 0)
 	}, { highWaterMark: 0 });
 }
-async function* fx(e) {
+async function* px(e) {
 	let t = e.getReader();
 	try {
 		for (let e = await t.read(); !e.done; e = await t.read()) yield e.value;
@@ -13150,41 +13178,41 @@ async function* fx(e) {
 		t.cancel().catch(() => void 0);
 	}
 }
-async function* px(e, t) {
-	let n = $(2, cx, sx, t.getHours() << 11 | t.getMinutes() << 5 | t.getSeconds() >> 1, Math.max(0, t.getFullYear() - 1980) << 9 | t.getMonth() + 1 << 5 | t.getDate()), r = [], a = 0;
+async function* mx(e, t) {
+	let n = $(2, lx, cx, t.getHours() << 11 | t.getMinutes() << 5 | t.getSeconds() >> 1, Math.max(0, t.getFullYear() - 1980) << 9 | t.getMonth() + 1 << 5 | t.getDate()), r = [], a = 0;
 	for await (let t of e) {
-		let e = m(t.name), o = h($(4, 67324752), $(2, ax), n, $(4, 0, 0, 0), $(2, e.length, 0), e);
+		let e = m(t.name), o = h($(4, 67324752), $(2, ox), n, $(4, 0, 0, 0), $(2, e.length, 0), e);
 		yield o;
 		let [s, c, l] = [
 			0,
 			0,
 			0
 		], u = async function* () {
-			for await (let e of t.content) s = ux(s, e), c += e.length, e.length > 0 && (yield e);
+			for await (let e of t.content) s = dx(s, e), c += e.length, e.length > 0 && (yield e);
 		};
-		for await (let e of fx(dx(u()).pipeThrough(new CompressionStream("deflate-raw")))) l += e.length, yield e;
-		if (Math.max(c, l) >= ix) throw new i("too_large", "an entry of the archive exceeds 4 GiB");
+		for await (let e of px(fx(u()).pipeThrough(new CompressionStream("deflate-raw")))) l += e.length, yield e;
+		if (Math.max(c, l) >= ax) throw new i("too_large", "an entry of the archive exceeds 4 GiB");
 		let d = $(4, 134695760, s, l, c);
 		yield d;
-		let f = a >= ix ? h($(2, 1, 8), $(8, a)) : /* @__PURE__ */ new Uint8Array(), p = f.length > 0 ? ox : ax;
-		r.push(h($(4, 33639248), $(2, p, p), n, $(4, s, l, c), $(2, e.length, f.length, 0, 0, 0), $(4, 0, Math.min(a, ix)), e, f)), a += o.length + l + d.length;
+		let f = a >= ax ? h($(2, 1, 8), $(8, a)) : /* @__PURE__ */ new Uint8Array(), p = f.length > 0 ? sx : ox;
+		r.push(h($(4, 33639248), $(2, p, p), n, $(4, s, l, c), $(2, e.length, f.length, 0, 0, 0), $(4, 0, Math.min(a, ax)), e, f)), a += o.length + l + d.length;
 	}
-	yield* r, yield mx(r.length, r.reduce((e, t) => e + t.length, 0), a);
+	yield* r, yield hx(r.length, r.reduce((e, t) => e + t.length, 0), a);
 }
-function mx(e, t, n) {
-	let r = Math.min(e, rx), i = h($(4, 101010256), $(2, 0, 0, r, r), $(4, Math.min(t, ix), Math.min(n, ix)), $(2, 0));
-	return e < rx && t < ix && n < ix ? i : h($(4, 101075792), $(8, 44), $(2, ox, ox), $(4, 0, 0), $(8, e, e, t, n), $(4, 117853008, 0), $(8, n + t), $(4, 1), i);
+function hx(e, t, n) {
+	let r = Math.min(e, ix), i = h($(4, 101010256), $(2, 0, 0, r, r), $(4, Math.min(t, ax), Math.min(n, ax)), $(2, 0));
+	return e < ix && t < ax && n < ax ? i : h($(4, 101075792), $(8, 44), $(2, sx, sx), $(4, 0, 0), $(8, e, e, t, n), $(4, 117853008, 0), $(8, n + t), $(4, 1), i);
 }
 // src/lib/messaging/export.ts
-var hx = 1, gx = "the content cannot be decrypted";
-function _x(e) {
+var gx = 1, _x = "the content cannot be decrypted";
+function vx(e) {
 	return [...e.replaceAll("..", "_")].slice(-50).join("").replace(/[^\p{L}\p{N}\p{M}.-]/gu, "_").replace(/\.+$/, "");
 }
-var vx = (e) => e.length > 0 ? e : void 0;
-async function* yx(e, t = []) {
+var yx = (e) => e.length > 0 ? e : void 0;
+async function* bx(e, t = []) {
 	e.done || (yield e.value), yield* t;
 }
-var bx = class {
+var xx = class {
 	services;
 	directory;
 	started = /* @__PURE__ */ new Date(Math.floor(Date.now() / 1e3) * 1e3);
@@ -13194,7 +13222,7 @@ var bx = class {
 		this.services = e, this.directory = t;
 	}
 	write(e, t) {
-		return dx(px(this.listEntries(e, t), this.started));
+		return fx(mx(this.listEntries(e, t), this.started));
 	}
 	async *listEntries(e, t) {
 		let { account: n } = this.services.backend, r = (await e()).sort((e, t) => e.id < t.id ? -1 : 1), i = [], a = () => t?.({
@@ -13222,7 +13250,7 @@ var bx = class {
 				}), a = await n.next();
 				t.failedFiles?.[r] || (yield {
 					name: r,
-					content: yx(a, n)
+					content: bx(a, n)
 				});
 			}
 			t.error && this.gaps++, i.push(t);
@@ -13232,7 +13260,7 @@ var bx = class {
 			name: e.name,
 			email: e.email
 		})), s = {
-			format: hx,
+			format: gx,
 			account: n,
 			exported: this.started.toJSON().replace(".000", ""),
 			spaces: i,
@@ -13240,7 +13268,7 @@ var bx = class {
 		};
 		yield {
 			name: "export.json",
-			content: yx({ value: m(`${JSON.stringify(s, null, 2)}\n`) })
+			content: bx({ value: m(`${JSON.stringify(s, null, 2)}\n`) })
 		}, a();
 	}
 	async *readSpace(e, t, n) {
@@ -13251,7 +13279,7 @@ var bx = class {
 			Object.assign(t, {
 				title: i || void 0,
 				peer: s || void 0,
-				error: o ? gx : void 0
+				error: o ? _x : void 0
 			}), t.members = (await e.members.list().catch((e) => {
 				if (s && a(e).code === "forbidden") return [];
 				throw e;
@@ -13268,10 +13296,10 @@ var bx = class {
 	}
 	async *readFile(e, t, n) {
 		try {
-			yield* fx(e.files.open(t));
+			yield* px(e.files.open(t));
 		} catch (e) {
 			let { code: t, message: r } = a(e);
-			if (Ub(e) || t === "unauthorized") throw e;
+			if (Wb(e) || t === "unauthorized") throw e;
 			this.gaps++, n(r);
 		}
 	}
@@ -13281,7 +13309,7 @@ var bx = class {
 		for (let e of [o, ...p ?? []].flat()) e && this.accounts.add(e);
 		t.unreadable && this.gaps++;
 		let h = (d?.files ?? []).map((t, i) => {
-			let a = `spaces/${e.id}/files/${r}-${i + 1}-${_x(t.name)}`;
+			let a = `spaces/${e.id}/files/${r}-${i + 1}-${vx(t.name)}`;
 			return n.set(a, t), {
 				name: t.name,
 				type: t.type || void 0,
@@ -13301,14 +13329,14 @@ var bx = class {
 			text: d?.text || void 0,
 			meeting: d?.meeting,
 			quote: d?.quote?.sequence,
-			accounts: vx(f),
+			accounts: yx(f),
 			changedBy: p && Object.fromEntries(p),
 			reactions: m.size > 0 ? Object.fromEntries(m) : void 0,
-			files: vx(h),
-			error: t.unreadable ? gx : void 0
+			files: yx(h),
+			error: t.unreadable ? _x : void 0
 		};
 	}
-}, xx = class {
+}, Sx = class {
 	space;
 	transport;
 	report;
@@ -13369,7 +13397,7 @@ var bx = class {
 	}
 };
 // src/lib/messaging/marks.ts
-async function Sx({ kms: e }, t, n) {
+async function Cx({ kms: e }, t, n) {
 	try {
 		return await e.markResource(t, n), !0;
 	} catch (e) {
@@ -13378,8 +13406,8 @@ async function Sx({ kms: e }, t, n) {
 	}
 }
 // src/lib/messaging/attachment.ts
-var Cx = 2 ** 31, wx = 4 << 20, Tx = 12, Ex = 255, Dx = (e) => Math.max(1, Math.ceil(e / wx));
-function Ox(e) {
+var wx = 2 ** 31, Tx = 4 << 20, Ex = 12, Dx = 255, Ox = (e) => Math.max(1, Math.ceil(e / Tx));
+function kx(e) {
 	let [t, n] = [16, 32].map((e) => crypto.getRandomValues(new Uint8Array(e)));
 	return {
 		id: x(t),
@@ -13387,68 +13415,68 @@ function Ox(e) {
 		size: e
 	};
 }
-function kx(e = []) {
+function Ax(e = []) {
 	return e.flatMap(({ id: e, preview: t }) => t ? [e, t.id] : [e]);
 }
-function Ax(e) {
-	let t = [...e.replace(/[\p{Cc}\p{Cs}\p{Zl}\p{Zp}\p{Bidi_Control}/\\]/gu, "_").trim()], n = t.length > Ex ? [
+function jx(e) {
+	let t = [...e.replace(/[\p{Cc}\p{Cs}\p{Zl}\p{Zp}\p{Bidi_Control}/\\]/gu, "_").trim()], n = t.length > Dx ? [
 		...t.slice(0, 234),
 		"…",
 		...t.slice(-20)
 	] : t;
 	return n.every((e) => e === ".") ? "file" : n.join("");
 }
-var jx = (e) => typeof e == "object" && e ? e : {}, Mx = (e, t, n) => typeof e == "number" && Number.isInteger(e) && e >= t && e <= n;
-function Nx(e) {
-	let { id: t, key: n, size: r } = jx(e);
-	return typeof t == "string" && /^[0-9a-f]{32}$/.test(t) && typeof n == "string" && /^[A-Za-z0-9+/]{43}=$/.test(n) && Mx(r, 0, Cx) ? {
+var Mx = (e) => typeof e == "object" && e ? e : {}, Nx = (e, t, n) => typeof e == "number" && Number.isInteger(e) && e >= t && e <= n;
+function Px(e) {
+	let { id: t, key: n, size: r } = Mx(e);
+	return typeof t == "string" && /^[0-9a-f]{32}$/.test(t) && typeof n == "string" && /^[A-Za-z0-9+/]{43}=$/.test(n) && Nx(r, 0, wx) ? {
 		id: t,
 		key: n,
 		size: r
 	} : null;
 }
-function Px(e) {
-	let [t, { width: n, height: r }] = [Nx(e), jx(e)];
-	return t && t.size <= 524288 && Mx(n, 1, 1024) && Mx(r, 1, 1024) ? {
+function Fx(e) {
+	let [t, { width: n, height: r }] = [Px(e), Mx(e)];
+	return t && t.size <= 524288 && Nx(n, 1, 1024) && Nx(r, 1, 1024) ? {
 		...t,
 		width: n,
 		height: r
 	} : null;
 }
-function Fx(e) {
+function Ix(e) {
 	return (Array.isArray(e) ? e : []).slice(0, 10).flatMap((e) => {
-		let { name: t, type: n, preview: r } = jx(e), [i, a] = [Nx(e), Px(r)];
+		let { name: t, type: n, preview: r } = Mx(e), [i, a] = [Px(e), Fx(r)];
 		return !i || typeof t != "string" ? [] : [{
 			...i,
-			name: Ax(t),
+			name: jx(t),
 			...typeof n == "string" && n ? { type: n } : {},
 			...a ? { preview: a } : {}
 		}];
 	});
 }
-function Ix({ id: e, size: t }, n) {
+function Lx({ id: e, size: t }, n) {
 	return h(...["sotto messaging 1 file", e].map(m).flatMap((e) => [g(e.length, 4), e]), g(t, 8), g(n, 8));
 }
-var Lx = ({ key: e }, t) => crypto.subtle.importKey("raw", b(e), "AES-GCM", !1, [t]);
-async function Rx(e, t, n) {
-	let r = crypto.getRandomValues(new Uint8Array(Tx));
+var Rx = ({ key: e }, t) => crypto.subtle.importKey("raw", b(e), "AES-GCM", !1, [t]);
+async function zx(e, t, n) {
+	let r = crypto.getRandomValues(new Uint8Array(Ex));
 	return h(r, new Uint8Array(await crypto.subtle.encrypt({
 		name: "AES-GCM",
 		iv: r,
-		additionalData: Ix(e, t)
-	}, await Lx(e, "encrypt"), n)));
+		additionalData: Lx(e, t)
+	}, await Rx(e, "encrypt"), n)));
 }
-async function zx(e, t, n) {
+async function Bx(e, t, n) {
 	let r = {
 		name: "AES-GCM",
-		iv: n.subarray(0, Tx),
-		additionalData: Ix(e, t)
-	}, a = await crypto.subtle.decrypt(r, await Lx(e, "decrypt"), n.subarray(Tx)).catch(() => null);
+		iv: n.subarray(0, Ex),
+		additionalData: Lx(e, t)
+	}, a = await crypto.subtle.decrypt(r, await Rx(e, "decrypt"), n.subarray(Ex)).catch(() => null);
 	if (a?.byteLength !== Math.min(4194304, e.size - t * 4194304)) throw new i("file_damaged", `chunk ${t} fails authentication`);
 	return new Uint8Array(a);
 }
 // src/lib/messaging/callcontent.ts
-function Bx(e) {
+function Vx(e) {
 	let { kind: t, lines: n, parts: r, id: i, key: a } = e ?? {};
 	return t === "card" ? { kind: t } : t === "chat" && Array.isArray(n) ? {
 		kind: t,
@@ -13456,17 +13484,17 @@ function Bx(e) {
 	} : t === "transcript" && typeof r == "number" ? {
 		kind: t,
 		parts: r
-	} : t !== "recording" || typeof i != "string" || typeof a != "string" ? null : (a === "" ? /^\d{8}T\d{6}Z-[a-z2-7]{16}$/.test(i) : jb(i) && /^[\w-]{43}$/.test(a)) ? {
+	} : t !== "recording" || typeof i != "string" || typeof a != "string" ? null : (a === "" ? /^\d{8}T\d{6}Z-[a-z2-7]{16}$/.test(i) : Mb(i) && /^[\w-]{43}$/.test(a)) ? {
 		kind: t,
 		id: i,
 		key: a
 	} : null;
 }
 // src/lib/messaging/envelope.ts
-var Vx = "sotto messaging 1", Hx = 128, Ux = 12, Wx = 16, Gx = 64;
-function Kx({ purpose: e, resource: t, key: n, sender: r, message: i = "", thread: a = 0, revision: o = 0 }) {
+var Hx = "sotto messaging 1", Ux = 128, Wx = 12, Gx = 16, Kx = 64;
+function qx({ purpose: e, resource: t, key: n, sender: r, message: i = "", thread: a = 0, revision: o = 0 }) {
 	return h(...[
-		Vx,
+		Hx,
 		e,
 		t,
 		n,
@@ -13474,19 +13502,19 @@ function Kx({ purpose: e, resource: t, key: n, sender: r, message: i = "", threa
 		i
 	].map(m).flatMap((e) => [g(e.length, 4), e]), g(a, 8), g(o, 8));
 }
-function qx(e) {
+function Jx(e) {
 	let t = {
 		name: "HKDF",
 		hash: "SHA-256",
 		salt: /* @__PURE__ */ new Uint8Array(),
-		info: m(`${Vx} content`)
+		info: m(`${Hx} content`)
 	};
 	return crypto.subtle.deriveKey(t, e, {
 		name: "AES-GCM",
 		length: 256
 	}, !1, ["encrypt", "decrypt"]);
 }
-async function Jx(e) {
+async function Yx(e) {
 	let t = {
 		name: "HKDF",
 		hash: "SHA-256",
@@ -13498,22 +13526,22 @@ async function Jx(e) {
 	}, !0, ["encrypt"]);
 	return crypto.subtle.importKey("raw", await crypto.subtle.exportKey("raw", n), "HKDF", !1, ["deriveKey"]);
 }
-function Yx(e) {
-	let t = m(JSON.stringify(e)), n = new Uint8Array(Math.ceil(t.length / Hx) * Hx).fill(32);
+function Xx(e) {
+	let t = m(JSON.stringify(e)), n = new Uint8Array(Math.ceil(t.length / Ux) * Ux).fill(32);
 	return n.set(t), n;
 }
-function Xx(e) {
-	return Ux + Yx(e).length + Wx;
+function Zx(e) {
+	return Wx + Xx(e).length + Gx;
 }
-async function Zx(e, t, n) {
-	let r = crypto.getRandomValues(new Uint8Array(Ux)), i = await crypto.subtle.encrypt({
+async function Qx(e, t, n) {
+	let r = crypto.getRandomValues(new Uint8Array(Wx)), i = await crypto.subtle.encrypt({
 		name: "AES-GCM",
 		iv: r,
-		additionalData: Kx(t)
-	}, e, Yx(n));
+		additionalData: qx(t)
+	}, e, Xx(n));
 	return btoa(Array.from(h(r, new Uint8Array(i)), (e) => String.fromCharCode(e)).join(""));
 }
-function Qx(e) {
+function $x(e) {
 	let t = new TextDecoder("utf-8", { ignoreBOM: !0 }).decode(e), n;
 	try {
 		n = JSON.parse(t);
@@ -13522,54 +13550,54 @@ function Qx(e) {
 	}
 	let r = 0;
 	for (let e of t.replace(/"(?:[^"\\]|\\.)*"/g, "")) {
-		if ("[{".includes(e) && ++r > Gx) return null;
+		if ("[{".includes(e) && ++r > Kx) return null;
 		"]}".includes(e) && r--;
 	}
 	return typeof n == "object" && !Array.isArray(n) ? n : null;
 }
-async function $x(e, t, n) {
+async function eS(e, t, n) {
 	try {
 		let r = b(n), i = {
 			name: "AES-GCM",
-			iv: r.subarray(0, Ux),
-			additionalData: Kx(t)
+			iv: r.subarray(0, Wx),
+			additionalData: qx(t)
 		};
-		return Qx(await crypto.subtle.decrypt(i, e, r.subarray(Ux)));
+		return $x(await crypto.subtle.decrypt(i, e, r.subarray(Wx)));
 	} catch {
 		return null;
 	}
 }
 // src/lib/messaging/quote.ts
-var eS = (e) => Number.isSafeInteger(e) && Number(e) >= 0;
-function tS(e) {
+var tS = (e) => Number.isSafeInteger(e) && Number(e) >= 0;
+function nS(e) {
 	let { sequence: t, thread: n = 0, sender: r, id: i } = e ?? {};
-	return eS(t) && eS(n) && n < t && typeof r == "string" && typeof i == "string" ? {
+	return tS(t) && tS(n) && n < t && typeof r == "string" && typeof i == "string" ? {
 		sequence: t,
 		thread: n,
 		sender: r,
 		id: i
 	} : void 0;
 }
-function nS({ sender: e, thread: t, sequence: n }, r, i) {
+function rS({ sender: e, thread: t, sequence: n }, r, i) {
 	return `> \u21a9 <@${e}> ${i}/messages/${r}?${t ? `thread=${t}&` : ""}message=${n}`;
 }
-function rS(e, t) {
+function iS(e, t) {
 	let { text: n, quote: r } = e;
 	if (!r) return e;
 	let i = n.slice(n.lastIndexOf("\n") + 1), a = /^> \u21a9 <@[\w.:-]+@[a-z0-9.-]+> (https?:\/\/[\w.:[\]-]{1,260})\//.exec(i)?.[1];
-	return !a || i !== nS(r, t, a) ? e : {
+	return !a || i !== rS(r, t, a) ? e : {
 		...e,
 		text: n.slice(0, -i.length).replace(/\n\n$/, "")
 	};
 }
 // src/lib/messaging/source.ts
-var iS = 80, aS = 320, oS = (e = "") => /^src_[a-z2-7]{16}(@|$)/.test(e);
-function sS({ sender: e, purpose: t, thread: n, revision: r }, { userId: i }) {
-	return oS(i) ? e === i && t === "message" && !n && !r : !oS(e);
+var aS = 80, oS = 320, sS = (e = "") => /^src_[a-z2-7]{16}(@|$)/.test(e);
+function cS({ sender: e, purpose: t, thread: n, revision: r }, { userId: i }) {
+	return sS(i) ? e === i && t === "message" && !n && !r : !sS(e);
 }
-function cS(e, { userId: t, clientId: n = "" }) {
-	if (!e || !oS(t)) return e;
-	let { text: r, username: i, files: a } = e, o = n.endsWith(" "), s = typeof i == "string" && i ? { username: Array.from(i).slice(0, o ? aS : iS).join("") } : {};
+function lS(e, { userId: t, clientId: n = "" }) {
+	if (!e || !sS(t)) return e;
+	let { text: r, username: i, files: a } = e, o = n.endsWith(" "), s = typeof i == "string" && i ? { username: Array.from(i).slice(0, o ? oS : aS).join("") } : {};
 	return {
 		text: r,
 		...o && { files: a },
@@ -13581,14 +13609,14 @@ function cS(e, { userId: t, clientId: n = "" }) {
 	};
 }
 // src/lib/messaging/message.ts
-var lS = 32, uS = (e) => Array.isArray(e) ? e.filter((e) => typeof e == "string") : [];
-function dS(e) {
+var uS = 32, dS = (e) => Array.isArray(e) ? e.filter((e) => typeof e == "string") : [];
+function fS(e) {
 	let { text: t = "", mentions: n, meeting: r } = e ?? {};
 	if (!e || typeof t != "string") return null;
-	let i = Bx(e.call), a = Fx(e.files), o = tS(e.quote), s = Zb(e.undelivered);
+	let i = Vx(e.call), a = Ix(e.files), o = nS(e.quote), s = Qb(e.undelivered);
 	return {
 		text: t,
-		mentions: uS(n),
+		mentions: dS(n),
 		...i && { call: i },
 		...o && { quote: o },
 		...s && { undelivered: s },
@@ -13597,18 +13625,18 @@ function dS(e) {
 		...typeof r == "string" && r ? { meeting: r } : {}
 	};
 }
-function fS(e) {
-	if (Xx(e) > 65536) throw new i("too_large", `a message has at most ${Ob} bytes of ciphertext`);
+function pS(e) {
+	if (Zx(e) > 65536) throw new i("too_large", `a message has at most ${kb} bytes of ciphertext`);
 	if ((e.files?.length ?? 0) > 10) throw new i("too_large", "a message has at most 10 files");
 	if ((e.mentions?.length ?? 0) > 100) throw new i("too_large", "a message has at most 100 mentions");
 }
-function pS(e) {
+function mS(e) {
 	return {
 		purpose: "reactions",
 		message: `${e.sender}/${e.id}`
 	};
 }
-async function mS(e, t, n) {
+async function hS(e, t, n) {
 	let { sequence: r, version: i, id: a, kind: o, sender: s, thread: c = 0, replies: l = 0, revision: u = 0 } = n, [d, f] = await Promise.all([n.content ? e.open({
 		purpose: "message",
 		resource: t,
@@ -13618,14 +13646,14 @@ async function mS(e, t, n) {
 		revision: u
 	}, n.content) : null, Promise.all((n.reactions ?? []).map(async (r) => ({
 		account: r.sender,
-		emoji: uS((await e.open({
-			...pS(n),
+		emoji: dS((await e.open({
+			...mS(n),
 			resource: t,
 			sender: r.sender
 		}, r.content))?.emoji)
 	})))]), p = /* @__PURE__ */ new Map();
-	for (let { account: e, emoji: t } of f) for (let n of new Set(t)) n && n.length <= lS && p.set(n, [...p.get(n) ?? [], e]);
-	let m = dS(d), h = !!n.deletedBy;
+	for (let { account: e, emoji: t } of f) for (let n of new Set(t)) n && n.length <= uS && p.set(n, [...p.get(n) ?? [], e]);
+	let m = fS(d), h = !!n.deletedBy;
 	return {
 		sequence: r,
 		version: i,
@@ -13642,21 +13670,21 @@ async function mS(e, t, n) {
 		...n.omitted ? { omitted: n.omitted } : {},
 		created: new Date(n.created),
 		unreadable: o === "text" && !h && !m,
-		...d && oS(s) && { webhook: d.webhook }
+		...d && sS(s) && { webhook: d.webhook }
 	};
 }
 // src/lib/messaging/refusal.ts
-function hS(e) {
+function gS(e) {
 	let { code: t, message: n } = a(e);
 	return t === "forbidden" && n.includes("a contact rule of ") ? "contact_rule" : void 0;
 }
 // src/lib/messaging/outbox.ts
-var gS = /* @__PURE__ */ new Set([
+var _S = /* @__PURE__ */ new Set([
 	"unauthorized",
 	"identity_changed",
 	"sealed",
 	"no_messaging"
-]), _S = (e) => Ub(e) || gS.has(a(e).code), vS = class {
+]), vS = (e) => Wb(e) || _S.has(a(e).code), yS = class {
 	store;
 	submit;
 	changed;
@@ -13712,8 +13740,8 @@ var gS = /* @__PURE__ */ new Set([
 		let r = null;
 		try {
 			r = await this.submit(e).then(() => this.store.remove(t), (e) => {
-				if (_S(e)) throw e;
-				return this.store.setError(t, a(e).code, hS(e));
+				if (vS(e)) throw e;
+				return this.store.setError(t, a(e).code, gS(e));
 			}), this.backoffs.delete(n);
 		} catch {
 			this.backOff(n);
@@ -13728,9 +13756,9 @@ var gS = /* @__PURE__ */ new Set([
 		};
 		this.backoffs.set(e, t), t.timer = setTimeout(() => {
 			t.timer = null, this.store.list().then((e) => this.adopt(e), () => this.backOff(e));
-		}, Wb(t.failures++));
+		}, Gb(t.failures++));
 	}
-}, yS = class {
+}, bS = class {
 	transport;
 	constructor(e) {
 		this.transport = e;
@@ -13759,17 +13787,17 @@ var gS = /* @__PURE__ */ new Set([
 			if (!Z(e, "not_found")) throw e;
 		});
 	}
-}, bS = new Map("髙高 﨑崎 嵜崎 碕崎 𠮷吉 濵浜 濱浜 邊辺 邉辺 齋斉 齊斉 斎斉 嶋島 嶌島 冨富 峯峰 舘館 桒桑 栁柳 槇槙 籔薮 藪薮\n檜桧 曾曽 埜野 淵渕 德徳 瀨瀬 賴頼 黑黒 龍竜 瀧滝 澤沢 廣広 國国 櫻桜 眞真 惠恵 榮栄 條条 萬万 與与 壽寿 豐豊\n藏蔵 龜亀 關関 鹽塩 橫横 淺浅 增増 淸清 靑青 寬寛 來来 彌弥 禮礼 實実 將将 晉晋 亞亜 惡悪 壓圧 圍囲 爲為 醫医\n壹壱 稻稲 飮飲 隱隠 營営 衞衛 驛駅 圓円 緣縁 艷艶 應応 歐欧 毆殴 奧奥 溫温 穩穏 假仮 價価 畫画 會会 繪絵 壞壊\n懷懐 擴拡 殼殻 覺覚 學学 嶽岳 樂楽 渴渇 卷巻 陷陥 勸勧 歡歓 觀観 巖巌 顏顔 氣気 歸帰 僞偽 戲戯 犧犠 舊旧 據拠\n擧挙 虛虚 峽峡 挾挟 狹狭 鄕郷 曉暁 區区 驅駆 勳勲 薰薫 徑径 莖茎 揭掲 溪渓 經経 螢蛍 輕軽 繼継 鷄鶏 藝芸 擊撃\n缺欠 硏研 縣県 儉倹 劍剣 險険 圈圏 檢検 獻献 權権 顯顕 驗験 嚴厳 效効 恆恒 黃黄 鑛鉱 號号 碎砕 濟済 劑剤 雜雑\n參参 棧桟 蠶蚕 慘惨 贊賛 殘残 絲糸 齒歯 兒児 辭辞 濕湿 寫写 舍舎 釋釈 收収 從従 澁渋 獸獣 縱縦 肅粛 處処 緖緒\n敍叙 稱称 涉渉 燒焼 證証 奬奨 狀状 乘乗 淨浄 剩剰 疊畳 繩縄 壤壌 孃嬢 讓譲 釀醸 觸触 囑嘱 寢寝 愼慎 盡尽 圖図\n粹粋 醉酔 穗穂 隨随 髓髄 樞枢 數数 聲声 靜静 竊窃 攝摂 專専 戰戦 踐践 錢銭 潛潜 纖繊 禪禅 雙双 壯壮 爭争 莊荘\n搜捜 插挿 巢巣 裝装 總総 騷騒 臟臓 卽即 屬属 續続 墮堕 對対 體体 帶帯 滯滞 臺台 擇択 擔担 單単 膽胆 團団 斷断\n彈弾 遲遅 癡痴 蟲虫 晝昼 鑄鋳 廳庁 徵徴 聽聴 鎭鎮 遞逓 鐵鉄 點点 轉転 傳伝 燈灯 當当 黨党 盜盗 鬭闘 獨独 讀読\n屆届 貳弐 惱悩 腦脳 霸覇 拜拝 廢廃 賣売 麥麦 發発 髮髪 拔抜 晚晩 蠻蛮 祕秘 甁瓶 拂払 佛仏 倂併 竝並 變変 辨弁\n瓣弁 辯弁 步歩 舖舗 寶宝 沒没 飜翻 每毎 滿満 默黙 譯訳 藥薬 豫予 餘余 譽誉 搖揺 樣様 謠謡 遙遥 亂乱 覽覧 兩両\n獵猟 綠緑 淚涙 壘塁 勵励 戾戻 靈霊 齡齢 曆暦 歷歴 戀恋 鍊錬 爐炉 勞労 郞郎 樓楼 錄録 灣湾 內内 戶戸 吳呉 彥彦\n產産 歲歳 稅税 說説 悅悦 尙尚 聰聡 鷗鴎 凜凛 堯尭 剝剥 頰頬 塡填 𠮟叱\nぁあ ぃい ぅう ぇえ ぉお ゎわ ゕか ゖけ ぢじ づず ゐい ゑえ ςσ ёе øo łl đd ıi ’'".split(/\s/).map((e) => [...e])), xS = /[\u0300-\u036f]|[\u200b-\u200d]|\p{Variation_Selector}|\p{Emoji_Modifier}/u, SS = 96, CS = 4, wS = "(?:[わもがら]?[いきぎしちびみりえけげせてべめれ]|っ)", TS = RegExp(`(\\p{Script=Han})(${wS}?)`, "gu"), ES = "에서는 에서 에게 에는 으로 까지 부터 은 는 을 를 에".split(" "), DS = RegExp(`(?<=..)(?:${ES.join("|")})$`, "u");
-function OS(e) {
-	if (xS.test(e)) return "";
+}, xS = new Map("髙高 﨑崎 嵜崎 碕崎 𠮷吉 濵浜 濱浜 邊辺 邉辺 齋斉 齊斉 斎斉 嶋島 嶌島 冨富 峯峰 舘館 桒桑 栁柳 槇槙 籔薮 藪薮\n檜桧 曾曽 埜野 淵渕 德徳 瀨瀬 賴頼 黑黒 龍竜 瀧滝 澤沢 廣広 國国 櫻桜 眞真 惠恵 榮栄 條条 萬万 與与 壽寿 豐豊\n藏蔵 龜亀 關関 鹽塩 橫横 淺浅 增増 淸清 靑青 寬寛 來来 彌弥 禮礼 實実 將将 晉晋 亞亜 惡悪 壓圧 圍囲 爲為 醫医\n壹壱 稻稲 飮飲 隱隠 營営 衞衛 驛駅 圓円 緣縁 艷艶 應応 歐欧 毆殴 奧奥 溫温 穩穏 假仮 價価 畫画 會会 繪絵 壞壊\n懷懐 擴拡 殼殻 覺覚 學学 嶽岳 樂楽 渴渇 卷巻 陷陥 勸勧 歡歓 觀観 巖巌 顏顔 氣気 歸帰 僞偽 戲戯 犧犠 舊旧 據拠\n擧挙 虛虚 峽峡 挾挟 狹狭 鄕郷 曉暁 區区 驅駆 勳勲 薰薫 徑径 莖茎 揭掲 溪渓 經経 螢蛍 輕軽 繼継 鷄鶏 藝芸 擊撃\n缺欠 硏研 縣県 儉倹 劍剣 險険 圈圏 檢検 獻献 權権 顯顕 驗験 嚴厳 效効 恆恒 黃黄 鑛鉱 號号 碎砕 濟済 劑剤 雜雑\n參参 棧桟 蠶蚕 慘惨 贊賛 殘残 絲糸 齒歯 兒児 辭辞 濕湿 寫写 舍舎 釋釈 收収 從従 澁渋 獸獣 縱縦 肅粛 處処 緖緒\n敍叙 稱称 涉渉 燒焼 證証 奬奨 狀状 乘乗 淨浄 剩剰 疊畳 繩縄 壤壌 孃嬢 讓譲 釀醸 觸触 囑嘱 寢寝 愼慎 盡尽 圖図\n粹粋 醉酔 穗穂 隨随 髓髄 樞枢 數数 聲声 靜静 竊窃 攝摂 專専 戰戦 踐践 錢銭 潛潜 纖繊 禪禅 雙双 壯壮 爭争 莊荘\n搜捜 插挿 巢巣 裝装 總総 騷騒 臟臓 卽即 屬属 續続 墮堕 對対 體体 帶帯 滯滞 臺台 擇択 擔担 單単 膽胆 團団 斷断\n彈弾 遲遅 癡痴 蟲虫 晝昼 鑄鋳 廳庁 徵徴 聽聴 鎭鎮 遞逓 鐵鉄 點点 轉転 傳伝 燈灯 當当 黨党 盜盗 鬭闘 獨独 讀読\n屆届 貳弐 惱悩 腦脳 霸覇 拜拝 廢廃 賣売 麥麦 發発 髮髪 拔抜 晚晩 蠻蛮 祕秘 甁瓶 拂払 佛仏 倂併 竝並 變変 辨弁\n瓣弁 辯弁 步歩 舖舗 寶宝 沒没 飜翻 每毎 滿満 默黙 譯訳 藥薬 豫予 餘余 譽誉 搖揺 樣様 謠謡 遙遥 亂乱 覽覧 兩両\n獵猟 綠緑 淚涙 壘塁 勵励 戾戻 靈霊 齡齢 曆暦 歷歴 戀恋 鍊錬 爐炉 勞労 郞郎 樓楼 錄録 灣湾 內内 戶戸 吳呉 彥彦\n產産 歲歳 稅税 說説 悅悦 尙尚 聰聡 鷗鴎 凜凛 堯尭 剝剥 頰頬 塡填 𠮟叱\nぁあ ぃい ぅう ぇえ ぉお ゎわ ゕか ゖけ ぢじ づず ゐい ゑえ ςσ ёе øo łl đd ıi ’'".split(/\s/).map((e) => [...e])), SS = /[\u0300-\u036f]|[\u200b-\u200d]|\p{Variation_Selector}|\p{Emoji_Modifier}/u, CS = 96, wS = 4, TS = "(?:[わもがら]?[いきぎしちびみりえけげせてべめれ]|っ)", ES = RegExp(`(\\p{Script=Han})(${TS}?)`, "gu"), DS = "에서는 에서 에게 에는 으로 까지 부터 은 는 을 를 에".split(" "), OS = RegExp(`(?<=..)(?:${DS.join("|")})$`, "u");
+function kS(e) {
+	if (SS.test(e)) return "";
 	let t = /\p{Script=Latin}/u.test(e) ? [...e.normalize("NFD")][0] : e;
-	return /[ァ-ヶ]/.test(t) && (t = String.fromCharCode(t.charCodeAt(0) - SS)), bS.get(t) ?? t.replace("ß", "ss");
+	return /[ァ-ヶ]/.test(t) && (t = String.fromCharCode(t.charCodeAt(0) - CS)), xS.get(t) ?? t.replace("ß", "ss");
 }
-var kS = (e) => e.toLowerCase().replace(/\P{ASCII}/gu, OS);
-function AS(e) {
+var AS = (e) => e.toLowerCase().replace(/\P{ASCII}/gu, kS);
+function jS(e) {
 	let t = "", n = "", r = [];
 	for (let { 0: i, 1: a, index: o } of e.matchAll(/([ケヶ](?=[月所国年]))|ヴ[ァィェォアイエオ]|[^]/gu)) {
-		let e = a ? "か" : kS(i).replace(/ゔ(.?)/, (e, t) => "ばびぶべぼ"["あいうえお".indexOf(t || "う")]);
+		let e = a ? "か" : AS(i).replace(/ゔ(.?)/, (e, t) => "ばびぶべぼ"["あいうえお".indexOf(t || "う")]);
 		for (e === "々" && n || (n = e), t += n; r.length < t.length;) r.push(o);
 	}
 	return {
@@ -13777,12 +13805,12 @@ function AS(e) {
 		offsets: [...r, e.length]
 	};
 }
-function jS(e) {
-	let t = e.replace(DS, "");
-	return t.length >= CS && (t = t.replace(/(?<!^|\p{Script=Han}.?)(\p{Script=Hiragana})ー?/gu, "$1ー?")), (e.match(TS)?.length ?? 0) < 2 ? t : t.replace(TS, (e, n, r, i) => r ? `${n}(?:[わもがら]?${r.at(-1)})?` : i + e.length < t.length ? `${n}${wS}?` : n);
+function MS(e) {
+	let t = e.replace(OS, "");
+	return t.length >= wS && (t = t.replace(/(?<!^|\p{Script=Han}.?)(\p{Script=Hiragana})ー?/gu, "$1ー?")), (e.match(ES)?.length ?? 0) < 2 ? t : t.replace(ES, (e, n, r, i) => r ? `${n}(?:[わもがら]?${r.at(-1)})?` : i + e.length < t.length ? `${n}${TS}?` : n);
 }
 // src/lib/messaging/localquery.ts
-var MS = 3, NS = 7, PS = 4, FS = 7, IS = `${[
+var NS = 3, PS = 7, FS = 4, IS = 7, LS = `${[
 	"Han",
 	"Hiragana",
 	"Katakana",
@@ -13791,30 +13819,30 @@ var MS = 3, NS = 7, PS = 4, FS = 7, IS = `${[
 	"Lao",
 	"Khmer",
 	"Myanmar"
-].map((e) => `\\p{Script=${e}}`).join("")}\\u30fc`, LS = `(?:(?![${IS}])[\\p{L}\\p{Nd}]\\p{M}*)`, RS = "\\p{So}[\\p{Variation_Selector}\\p{Emoji_Modifier}\\u{e0020}-\\u{e007f}]*", zS = new RegExp([
-	`([${IS}][${IS}\\p{Variation_Selector}\\u200b]*)`,
+].map((e) => `\\p{Script=${e}}`).join("")}\\u30fc`, RS = `(?:(?![${LS}])[\\p{L}\\p{Nd}]\\p{M}*)`, zS = "\\p{So}[\\p{Variation_Selector}\\p{Emoji_Modifier}\\u{e0020}-\\u{e007f}]*", BS = new RegExp([
+	`([${LS}][${LS}\\p{Variation_Selector}\\u200b]*)`,
 	"[1-9]\\d{0,2}(?:,\\d{3})+\\b",
 	"[A-Za-z](?:\\+\\+|#)",
-	`${LS}+(?:['\\u2019]${LS}+)*`,
+	`${RS}+(?:['\\u2019]${RS}+)*`,
 	"\\p{Regional_Indicator}{2}",
-	`${RS}(?:\\u200d${RS})*`
-].join("|"), "gu"), BS = /,|(?<=\d)(?=[^\d,])|(?<=[^\d,])(?=\d)|(?<!\p{Lu})(?=\p{Lu})|(?=\p{Lu}\p{Ll})(?!.s$)/u, VS = /\[([^[\]]+)\]\(((?:https?:\/\/|mailto:)(?:[^\s()]|\([^\s()]*\))+)\)/g, HS = (e) => [e.replace(VS, "$1"), ...Array.from(e.matchAll(VS), (e) => e[2])].join("\n"), US = RegExp(`(?<=[${IS}])(?:[*\`]|~~)+(?=[${IS}])`, "gu"), WS = (e) => HS(e.replace(/<@[^\s<>]+>|™/g, " ").normalize("NFKC")).replace(US, ""), GS = (e) => kS(e.replaceAll(",", "")), KS = (e) => e.length >= NS && /^\d*[a-f][\da-f]*$/.test(e);
-function qS(e) {
-	return [...e.matchAll(zS)].map(({ 0: e, 1: t, index: n }) => ({
+	`${zS}(?:\\u200d${zS})*`
+].join("|"), "gu"), VS = /,|(?<=\d)(?=[^\d,])|(?<=[^\d,])(?=\d)|(?<!\p{Lu})(?=\p{Lu})|(?=\p{Lu}\p{Ll})(?!.s$)/u, HS = /\[([^[\]]+)\]\(((?:https?:\/\/|mailto:)(?:[^\s()]|\([^\s()]*\))+)\)/g, US = (e) => [e.replace(HS, "$1"), ...Array.from(e.matchAll(HS), (e) => e[2])].join("\n"), WS = RegExp(`(?<=[${LS}])(?:[*\`]|~~)+(?=[${LS}])`, "gu"), GS = (e) => US(e.replace(/<@[^\s<>]+>|™/g, " ").normalize("NFKC")).replace(WS, ""), KS = (e) => AS(e.replaceAll(",", "")), qS = (e) => e.length >= PS && /^\d*[a-f][\da-f]*$/.test(e);
+function JS(e) {
+	return [...e.matchAll(BS)].map(({ 0: e, 1: t, index: n }) => ({
 		written: e,
 		start: n,
 		end: n + e.length,
 		isRun: !!t
 	}));
 }
-function JS(e, t) {
+function YS(e, t) {
 	let n = 0;
 	return t.flatMap(({ end: r, isRun: i }, a) => {
 		let o = t[a + 1];
 		if (o && !i && !o.isRun && /^[-\u2010\u2212]$/.test(e.slice(r, o.start))) return [];
 		let s = t.slice(n, a + 1);
-		if (n = a + 1, i || s.length > PS) return [];
-		let c = s.map((e) => GS(e.written)).join("-"), l = c.replace(/['-]/g, ""), u = /'(?:d|ll)$/.test(c) || /\d-\d/.test(c) && l.length < FS;
+		if (n = a + 1, i || s.length > FS) return [];
+		let c = s.map((e) => KS(e.written)).join("-"), l = c.replace(/['-]/g, ""), u = /'(?:d|ll)$/.test(c) || /\d-\d/.test(c) && l.length < IS;
 		return l === c || u ? [] : [{
 			written: l,
 			start: s[0].start,
@@ -13823,46 +13851,46 @@ function JS(e, t) {
 		}];
 	});
 }
-function YS({ written: e, start: t }, n) {
-	return !n || n.isRun || n.end !== t ? !1 : ES.includes(e) || /^[이가의와과도로만]$/.test(e) && /[^\d,]/.test(n.written);
+function XS({ written: e, start: t }, n) {
+	return !n || n.isRun || n.end !== t ? !1 : DS.includes(e) || /^[이가의와과도로만]$/.test(e) && /[^\d,]/.test(n.written);
 }
-function XS(e) {
-	return WS(e).split(/["“”„]/).flatMap((e, t) => {
-		let n = [], r = qS(e);
+function ZS(e) {
+	return GS(e).split(/["“”„]/).flatMap((e, t) => {
+		let n = [], r = JS(e);
 		for (let [i, a] of r.entries()) {
 			let o = {
 				...a,
 				exact: t % 2 == 1,
 				prefix: e[a.end] === "*"
 			}, s = r[i - 1];
-			s && (o.exact || !s.isRun && !o.isRun && /^[^\s,;、。]+$/.test(e.slice(s.end, o.start))) ? n.at(-1).push(o) : YS(a, s) || n.push([o]);
+			s && (o.exact || !s.isRun && !o.isRun && /^[^\s,;、。]+$/.test(e.slice(s.end, o.start))) ? n.at(-1).push(o) : XS(a, s) || n.push([o]);
 		}
-		let i = JS(e, r);
+		let i = YS(e, r);
 		return n.map((e) => ({
 			terms: e,
 			joined: i.find(({ start: t, end: n }) => t === e[0].start && n === e.at(-1).end)?.written
 		}));
 	});
 }
-function ZS({ written: e, exact: t, prefix: n }) {
-	let r = GS(e), i = !t && /^[\p{L}\p{Nd}]/u.test(r) && r.length >= (/^\d+$/.test(r) ? NS : MS), a = (e) => e.startsWith(r) && (n || i && (KS(e) || !/^\d\d/.test(e.slice(r.length - 1))));
+function QS({ written: e, exact: t, prefix: n }) {
+	let r = KS(e), i = !t && /^[\p{L}\p{Nd}]/u.test(r) && r.length >= (/^\d+$/.test(r) ? PS : NS), a = (e) => e.startsWith(r) && (n || i && (qS(e) || !/^\d\d/.test(e.slice(r.length - 1))));
 	return (e) => {
-		let n = GS(e.written);
+		let n = KS(e.written);
 		if (e.isRun || !n.includes(r)) return [];
-		let i = KS(n) ? [n] : e.written.split(BS).map(GS);
+		let i = qS(n) ? [n] : e.written.split(VS).map(KS);
 		return n === r || !t && i.includes(r) || i.some((e, t) => a(i.slice(t).join(""))) ? [[e.start, e.end]] : [];
 	};
 }
-function QS({ written: e, exact: t, prefix: n }, r, i) {
-	let a = AS(e).folded, o = RegExp((r ? "^" : "") + (t ? a : jS(a)) + (i && !n ? "$" : ""), "gu");
+function $S({ written: e, exact: t, prefix: n }, r, i) {
+	let a = jS(e).folded, o = RegExp((r ? "^" : "") + (t ? a : MS(a)) + (i && !n ? "$" : ""), "gu");
 	return (e) => {
 		if (!e.isRun) return [];
-		let { folded: t, offsets: n } = AS(e.written);
+		let { folded: t, offsets: n } = jS(e.written);
 		return [...t.matchAll(o)].map(({ 0: t, index: r }) => [e.start + n[r], e.start + n[r + t.length]]);
 	};
 }
-function $S(e) {
-	let t = e.map((t, n) => t.isRun ? QS(t, n > 0, n < e.length - 1) : ZS(t));
+function eC(e) {
+	let t = e.map((t, n) => t.isRun ? $S(t, n > 0, n < e.length - 1) : QS(t));
 	return (n, r) => r.slice(e.length - 1).flatMap((e, i) => {
 		let a = [];
 		for (let [e, o] of t.entries()) {
@@ -13873,41 +13901,41 @@ function $S(e) {
 		return a.map((e) => n.slice(...e));
 	});
 }
-function eC({ terms: e, joined: t }, n, r) {
+function tC({ terms: e, joined: t }, n, r) {
 	let i = e[0];
 	if (i.exact || !t && e.length > 1) return [];
-	let a = t ?? GS(i.written);
-	return (t ? [...r, ...n] : r).filter(({ written: e }) => [a, `${a}s`].includes(GS(e)));
+	let a = t ?? KS(i.written);
+	return (t ? [...r, ...n] : r).filter(({ written: e }) => [a, `${a}s`].includes(KS(e)));
 }
-function tC(e) {
-	let t = XS(e).map((e) => ({
+function nC(e) {
+	let t = ZS(e).map((e) => ({
 		...e,
-		findMatches: $S(e.terms)
+		findMatches: eC(e.terms)
 	}));
 	return (e) => {
-		let n = WS(e), r = qS(n), i = JS(n, r), a = t.map((e) => e.findMatches(n, r).concat(eC(e, r, i).map(({ start: e, end: t }) => n.slice(e, t))));
+		let n = GS(e), r = JS(n), i = YS(n, r), a = t.map((e) => e.findMatches(n, r).concat(tC(e, r, i).map(({ start: e, end: t }) => n.slice(e, t))));
 		return a.length > 0 && a.every((e) => e.length > 0) ? [...new Set(a.flat())] : null;
 	};
 }
 // src/lib/messaging/search.ts
-var nC = 1024, rC = 50;
-async function iC(e, t, n) {
+var rC = 1024, iC = 50;
+async function aC(e, t, n) {
 	let { text: r, limit: a = 20 } = n;
-	if (new TextEncoder().encode(r).length > nC) throw new i("too_large", `a query has at most ${nC} bytes`);
-	if (!Number.isInteger(a) || a < 1 || a > rC) throw new i("bad_request", `limit must be 1 to ${rC}`);
+	if (new TextEncoder().encode(r).length > rC) throw new i("too_large", `a query has at most ${rC} bytes`);
+	if (!Number.isInteger(a) || a < 1 || a > iC) throw new i("bad_request", `limit must be 1 to ${iC}`);
 	if (n.before && Number.isNaN(new Date(n.before).getTime())) throw new i("bad_request", "before is not a valid time");
-	if (t.some(({ id: e, info: t }) => e === n.space && t.host)) return oC(t, n, a);
+	if (t.some(({ id: e, info: t }) => e === n.space && t.host)) return sC(t, n, a);
 	try {
-		if ((await e.list()).includes("search")) return await aC(e, t, {
+		if ((await e.list()).includes("search")) return await oC(e, t, {
 			...n,
 			limit: a
 		});
 	} catch (e) {
 		if (!Z(e, "no_consent")) throw e;
 	}
-	return oC(t, n, a);
+	return sC(t, n, a);
 }
-async function aC(e, t, { text: n, space: r, sender: i, before: a, limit: o, aliases: s }) {
+async function oC(e, t, { text: n, space: r, sender: i, before: a, limit: o, aliases: s }) {
 	let c = await e.call("search", "query", {
 		text: n,
 		space: r,
@@ -13931,8 +13959,8 @@ async function aC(e, t, { text: n, space: r, sender: i, before: a, limit: o, ali
 		...c.indexing && { indexing: !0 }
 	};
 }
-function oC(e, t, n) {
-	let r = t.before ? new Date(t.before).getTime() : Infinity, i = tC(t.text), a = [];
+function sC(e, t, n) {
+	let r = t.before ? new Date(t.before).getTime() : Infinity, i = nC(t.text), a = [];
 	for (let n of e.filter(({ id: e }) => !t.space || e === t.space)) for (let e of n.listLoaded()) {
 		let { content: o, sender: s, created: c, webhook: l } = e;
 		if (!o || c.getTime() >= r || t.sender && s !== t.sender) continue;
@@ -13959,10 +13987,10 @@ function oC(e, t, n) {
 	};
 }
 // src/lib/messaging/servicechannel.ts
-var sC = 429e5, cC = {
+var cC = 429e5, lC = {
 	assistant: "summarizer",
 	caldav: "caldav"
-}, lC = class {
+}, uC = class {
 	services;
 	scope;
 	channels = /* @__PURE__ */ new Map();
@@ -13977,7 +14005,7 @@ var sC = 429e5, cC = {
 		return Q(() => r().catch((e) => Z(e, "stale_channel") ? r() : Promise.reject(e)));
 	}
 	async attempt(e, t, n) {
-		let { transport: r, backend: { keyring: a, account: o } } = this.services, s = cC[e], c = this.channels.get(s) ?? this.createChannel(s);
+		let { transport: r, backend: { keyring: a, account: o } } = this.services, s = lC[e], c = this.channels.get(s) ?? this.createChannel(s);
 		this.channels.set(s, c);
 		let l = () => {
 			this.channels.get(s) === c && this.channels.delete(s);
@@ -13986,8 +14014,8 @@ var sC = 429e5, cC = {
 		});
 		try {
 			let s = Date.now() - f;
-			if (s < 0 || s > sC) throw new i("stale_channel");
-			let c = ls(), l = {
+			if (s < 0 || s > cC) throw new i("stale_channel");
+			let c = us(), l = {
 				scope: this.scope,
 				resource: u,
 				key: d,
@@ -14029,7 +14057,7 @@ var sC = 429e5, cC = {
 			createdAt: Date.now()
 		};
 	}
-}, uC = "/events", dC = 2e4, fC = 3e4, pC = class {
+}, dC = "/events", fC = 2e4, pC = 3e4, mC = class {
 	url;
 	transport;
 	listener;
@@ -14040,7 +14068,7 @@ var sC = 429e5, cC = {
 	failures = 0;
 	ready = !1;
 	constructor(e, t, n) {
-		this.url = e.replace(/^http/, "ws") + Db + uC, this.transport = t, this.listener = n;
+		this.url = e.replace(/^http/, "ws") + Ob + dC, this.transport = t, this.listener = n;
 	}
 	get connected() {
 		return this.ready;
@@ -14048,7 +14076,7 @@ var sC = 429e5, cC = {
 	connect() {
 		this.close();
 		let e = new WebSocket(this.url, "sotto.messaging.v1");
-		this.socket = e, e.onopen = () => void this.authenticate(null), e.onclose = () => this.reconnectLater(), e.onmessage = ({ data: e }) => this.handleEvent(JSON.parse(e)), this.schedule(dC, () => this.reconnectLater());
+		this.socket = e, e.onopen = () => void this.authenticate(null), e.onclose = () => this.reconnectLater(), e.onmessage = ({ data: e }) => this.handleEvent(JSON.parse(e)), this.schedule(fC, () => this.reconnectLater());
 	}
 	send(e) {
 		this.ready && this.socket?.send(JSON.stringify(e));
@@ -14065,12 +14093,12 @@ var sC = 429e5, cC = {
 		clearTimeout(this.timer), this.timer = setTimeout(t, e);
 	}
 	reconnectLater() {
-		this.close(), this.schedule(Wb(this.failures++), () => this.connect()), this.listener.disconnected();
+		this.close(), this.schedule(Gb(this.failures++), () => this.connect()), this.listener.disconnected();
 	}
 	async authenticate(e) {
 		let { socket: t } = this;
-		this.schedule(dC, () => this.reconnectLater());
-		let n = await this.transport.authorize("GET", uC, e).catch(() => null);
+		this.schedule(fC, () => this.reconnectLater());
+		let n = await this.transport.authorize("GET", dC, e).catch(() => null);
 		if (t === this.socket) {
 			if (!n) return this.reconnectLater();
 			this.authorization = n.authorization, t?.send(JSON.stringify({
@@ -14081,19 +14109,19 @@ var sC = 429e5, cC = {
 		}
 	}
 	handleEvent(e) {
-		if (e.type === "refused") return e.error.code !== "unauthorized" && e.error.code !== "use_dpop_nonce" ? this.reconnectLater() : this.schedule(Wb(this.failures++), () => void this.authenticate({
+		if (e.type === "refused") return e.error.code !== "unauthorized" && e.error.code !== "use_dpop_nonce" ? this.reconnectLater() : this.schedule(Gb(this.failures++), () => void this.authenticate({
 			authorization: this.authorization,
 			nonce: e.nonce ?? ""
 		}));
 		if (e.type !== "ready") return this.listener.received(e);
-		if (this.failures = 0, this.schedule(fC, () => void this.authenticate(null)), !this.ready) {
+		if (this.failures = 0, this.schedule(pC, () => void this.authenticate(null)), !this.ready) {
 			this.ready = !0;
 			for (let e of this.standing.values()) this.send(e);
 			this.listener.connected();
 		}
 	}
-}, mC = 2e3;
-function hC({ floor: e, expired: t, messages: n }, { thread: r, before: i, after: a, limit: o }) {
+}, hC = 2e3;
+function gC({ floor: e, expired: t, messages: n }, { thread: r, before: i, after: a, limit: o }) {
 	let s = n.filter((e) => e.thread === r && e.sequence > a && (!i || e.sequence < i)), c = e <= Math.max(r && t, r, a);
 	return a ? c ? {
 		messages: s.slice(0, o),
@@ -14103,14 +14131,14 @@ function hC({ floor: e, expired: t, messages: n }, { thread: r, before: i, after
 		more: !c || s.length > o
 	} : void 0;
 }
-function gC(e, t) {
+function _C(e, t) {
 	let n = e.messages.filter((e) => e.sequence === t);
 	return n.length > 0 ? {
 		messages: n,
 		more: !1
 	} : void 0;
 }
-function _C(e, t) {
+function vC(e, t) {
 	let n = (e) => JSON.stringify([
 		e.content,
 		e.deleted,
@@ -14119,7 +14147,7 @@ function _C(e, t) {
 	]);
 	return t?.id === e.id ? t.version > e.version || t.version === e.version && n(t) === n(e) : !1;
 }
-var vC = class {
+var yC = class {
 	isRestored = !1;
 	hasFetched = !1;
 	generation = 0;
@@ -14132,13 +14160,13 @@ var vC = class {
 	}
 	async load(e, t) {
 		return this.source ? (this.isRestored || !this.source.isConnected ? await this.readPage(t) : void 0) || (this.hasFetched = !0, new Promise((n, r) => {
-			let i = setTimeout(() => void this.readPage(t).then((e) => e && n(e)), mC);
+			let i = setTimeout(() => void this.readPage(t).then((e) => e && n(e)), hC);
 			e().then(n, r).finally(() => clearTimeout(i));
 		})) : e();
 	}
 	async verify(e) {
 		if (this.floor === Infinity) return [];
-		let { messages: t, more: n } = await e(this.floor), r = new Map(t.map((e) => [e.sequence, e])), i = !n && [...this.unverified.values()].every((e) => _C(e, r.get(e.sequence)));
+		let { messages: t, more: n } = await e(this.floor), r = new Map(t.map((e) => [e.sequence, e])), i = !n && [...this.unverified.values()].every((e) => vC(e, r.get(e.sequence)));
 		return this.unverified.clear(), this.floor = Infinity, i ? t : null;
 	}
 	async readPage(e) {
@@ -14147,32 +14175,32 @@ var vC = class {
 		for (let e of n?.messages ?? []) this.unverified.set(e.sequence, e);
 		return n;
 	}
-}, yC = 6e5;
-async function bC({ signal: e, waiting: t }, n) {
+}, bC = 6e5;
+async function xC({ signal: e, waiting: t }, n) {
 	for (let r = 0; !e.aborted; r++) try {
-		let r = await n(AbortSignal.any([e, AbortSignal.timeout(yC)]));
+		let r = await n(AbortSignal.any([e, AbortSignal.timeout(bC)]));
 		return t?.(!1), r;
 	} catch (n) {
 		if (e.aborted) break;
-		if (!Ub(n)) throw n;
-		t?.(!0), await new Promise((e) => setTimeout(e, Wb(r)));
+		if (!Wb(n)) throw n;
+		t?.(!0), await new Promise((e) => setTimeout(e, Gb(r)));
 	}
 	throw new i("cancelled");
 }
-var xC = class {
+var SC = class {
 	transport;
 	path;
 	constructor(e, t) {
 		this.transport = e, this.path = `/spaces/${t}/files`;
 	}
 	async store(e, t, n, r) {
-		let a = `${this.path}/${e.id}`, { received: o } = await bC(n, () => this.transport.attempt("PUT", a, { size: e.size }));
+		let a = `${this.path}/${e.id}`, { received: o } = await xC(n, () => this.transport.attempt("PUT", a, { size: e.size }));
 		for (let s = o;; s++) {
-			if (r?.(Math.min(e.size, s * wx)), s >= Dx(e.size)) return;
-			let o = await t.slice(s * wx, (s + 1) * wx).arrayBuffer().catch((e) => {
+			if (r?.(Math.min(e.size, s * Tx)), s >= Ox(e.size)) return;
+			let o = await t.slice(s * Tx, (s + 1) * Tx).arrayBuffer().catch((e) => {
 				throw new i("file_unreadable", String(e));
-			}), c = await Rx(e, s, o);
-			await bC(n, (e) => this.transport.fetch("PUT", `${a}/chunks/${s}`, {
+			}), c = await zx(e, s, o);
+			await xC(n, (e) => this.transport.fetch("PUT", `${a}/chunks/${s}`, {
 				body: c,
 				signal: e,
 				headers: { "content-type": "application/octet-stream" }
@@ -14180,27 +14208,27 @@ var xC = class {
 		}
 	}
 	async fetch(e, t, n) {
-		let r = await bC(n, async (n) => (await this.transport.fetch("GET", `${this.path}/${e.id}/chunks/${t}`, { signal: n })).arrayBuffer().catch((e) => {
+		let r = await xC(n, async (n) => (await this.transport.fetch("GET", `${this.path}/${e.id}/chunks/${t}`, { signal: n })).arrayBuffer().catch((e) => {
 			throw new i("network", String(e));
 		}));
-		return zx(e, t, new Uint8Array(r));
+		return Bx(e, t, new Uint8Array(r));
 	}
 	async discard(e) {
 		await this.transport.call("DELETE", `${this.path}/${e.id}`).catch(() => {});
 	}
-}, SC = "image/jpeg", CC = 640, wC = .8, TC = 50 << 20;
-async function EC(e) {
-	if (!/^image\/(jpeg|png|gif|webp|avif|bmp|heic)$/.test(e.type) || e.size > TC) return null;
+}, CC = "image/jpeg", wC = 640, TC = .8, EC = 50 << 20;
+async function DC(e) {
+	if (!/^image\/(jpeg|png|gif|webp|avif|bmp|heic)$/.test(e.type) || e.size > EC) return null;
 	let t;
 	try {
 		t = await createImageBitmap(e);
-		let n = Math.min(1, CC / Math.max(t.width, t.height)), [r, i] = [Math.max(1, Math.round(t.width * n)), Math.max(1, Math.round(t.height * n))], a = new OffscreenCanvas(r, i), o = a.getContext("2d");
+		let n = Math.min(1, wC / Math.max(t.width, t.height)), [r, i] = [Math.max(1, Math.round(t.width * n)), Math.max(1, Math.round(t.height * n))], a = new OffscreenCanvas(r, i), o = a.getContext("2d");
 		return o.fillStyle = "#fff", o.fillRect(0, 0, r, i), o.imageSmoothingQuality = "high", o.drawImage(t, 0, 0, r, i), {
 			width: r,
 			height: i,
 			image: await a.convertToBlob({
-				type: SC,
-				quality: wC
+				type: CC,
+				quality: TC
 			})
 		};
 	} catch {
@@ -14209,7 +14237,7 @@ async function EC(e) {
 		t?.close();
 	}
 }
-function DC(e) {
+function OC(e) {
 	let t = new DataView(e.buffer, e.byteOffset, e.byteLength);
 	if (e.length < 2 || t.getUint16(0) !== 65496) return null;
 	for (let n = 2; n + 9 <= e.length; n += 2 + t.getUint16(n + 2)) {
@@ -14228,7 +14256,7 @@ function DC(e) {
 	return null;
 }
 // src/lib/messaging/documentpreview.ts
-var OC = 3, kC = 20, AC = class extends EventTarget {
+var kC = 3, AC = 20, jC = class extends EventTarget {
 	transport;
 	space;
 	cache = /* @__PURE__ */ new Map();
@@ -14241,25 +14269,25 @@ var OC = 3, kC = 20, AC = class extends EventTarget {
 	async fetchPages(e) {
 		let t = this.cache.get(e.id);
 		if (t) return t;
-		let n = await qx(await crypto.subtle.importKey("raw", b(e.key), "HKDF", !1, ["deriveKey"])), r = [];
-		for (let t = 1; r.length < Math.min(t, OC);) {
+		let n = await Jx(await crypto.subtle.importKey("raw", b(e.key), "HKDF", !1, ["deriveKey"])), r = [];
+		for (let t = 1; r.length < Math.min(t, kC);) {
 			let { data: a } = await this.transport.call("GET", `/spaces/${this.space}/files/${e.id}/previews/${r.length}`);
 			if (!a) return [];
-			let o = await $x(n, {
+			let o = await eS(n, {
 				purpose: "preview",
 				resource: "",
 				key: "",
 				sender: "",
 				message: e.id,
 				thread: r.length
-			}, a), s = b(typeof o?.image == "string" ? o.image : ""), c = DC(s);
+			}, a), s = b(typeof o?.image == "string" ? o.image : ""), c = OC(s);
 			if (!c || Math.max(c.width, c.height) > 1024) throw new i("file_damaged", "the preview is not a small JPEG image");
-			r.push(new Blob([s], { type: SC })), t = Number(o?.pages);
+			r.push(new Blob([s], { type: CC })), t = Number(o?.pages);
 		}
 		let [a] = this.cache.set(e.id, r).keys();
-		return a && this.cache.size > kC && this.cache.delete(a), r;
+		return a && this.cache.size > AC && this.cache.delete(a), r;
 	}
-}, jC = class {
+}, MC = class {
 	name;
 	size;
 	host;
@@ -14274,7 +14302,7 @@ var OC = 3, kC = 20, AC = class extends EventTarget {
 	preview = null;
 	result;
 	constructor(e, t) {
-		this.host = e, this.source = t, this.name = Ax(t.name), this.size = t.size, this.result = this.start();
+		this.host = e, this.source = t, this.name = jx(t.name), this.size = t.size, this.result = this.start();
 	}
 	get state() {
 		return this.status.state;
@@ -14314,10 +14342,10 @@ var OC = 3, kC = 20, AC = class extends EventTarget {
 	}
 	async run(e) {
 		let { name: t, source: { type: n } } = this;
-		if (this.size > Cx) throw new i("file_too_large", `a file has at most ${Cx} bytes`);
-		let r = await this.storeFile(e), a = await EC(this.source);
+		if (this.size > wx) throw new i("file_too_large", `a file has at most ${wx} bytes`);
+		let r = await this.storeFile(e), a = await DC(this.source);
 		return a && a.image.size <= 524288 && (this.preview && await this.host.chunks.discard(this.preview), this.preview = {
-			...Ox(a.image.size),
+			...kx(a.image.size),
 			width: a.width,
 			height: a.height
 		}, await this.host.chunks.store(this.preview, a.image, e), this.host.cachePreview(this.preview.id, a.image)), {
@@ -14335,19 +14363,19 @@ var OC = 3, kC = 20, AC = class extends EventTarget {
 			if (!Z(e, "upload_missing")) throw e;
 			r.remove(this.file);
 		}
-		return this.file = Ox(this.size), await r.add(this.file, t), i(this.file);
+		return this.file = kx(this.size), await r.add(this.file, t), i(this.file);
 	}
-}, MC = "sotto.upload ", NC = 1728e5, PC = ({ name: e, size: t, lastModified: n }) => JSON.stringify([
+}, NC = "sotto.upload ", PC = 1728e5, FC = ({ name: e, size: t, lastModified: n }) => JSON.stringify([
 	e,
 	t,
 	n
 ]);
-function FC() {
+function IC() {
 	try {
-		for (let e of Object.keys(localStorage)) e.startsWith(MC) && localStorage.removeItem(e);
+		for (let e of Object.keys(localStorage)) e.startsWith(NC) && localStorage.removeItem(e);
 	} catch {}
 }
-var IC = class {
+var LC = class {
 	backend;
 	writer;
 	resource;
@@ -14358,15 +14386,15 @@ var IC = class {
 	async take(e) {
 		let { resource: t, backend: { keyring: n, account: r } } = this;
 		try {
-			for (let i of Object.keys(localStorage).filter((e) => e.startsWith(MC))) {
+			for (let i of Object.keys(localStorage).filter((e) => e.startsWith(NC))) {
 				let a = JSON.parse(localStorage.getItem(i) ?? "{}");
-				if (!(Date.now() - a.created < NC)) localStorage.removeItem(i);
+				if (!(Date.now() - a.created < PC)) localStorage.removeItem(i);
 				else if (a.resource === t) {
 					let i = await n.open({
 						purpose: "upload",
 						resource: t,
 						sender: r
-					}, a.sealed), o = i?.source === PC(e) ? Nx(i) : null;
+					}, a.sealed), o = i?.source === FC(e) ? Px(i) : null;
 					if (!o || this.active.has(o.id)) continue;
 					return this.active.add(o.id), o;
 				}
@@ -14380,9 +14408,9 @@ var IC = class {
 			try {
 				let n = await this.writer.prepare({ purpose: "upload" }, {
 					...e,
-					source: PC(t)
+					source: FC(t)
 				}, async (e) => e)();
-				this.active.has(e.id) && localStorage.setItem(MC + e.id, JSON.stringify({
+				this.active.has(e.id) && localStorage.setItem(NC + e.id, JSON.stringify({
 					created: Date.now(),
 					resource: this.resource,
 					sealed: n
@@ -14393,29 +14421,29 @@ var IC = class {
 	remove({ id: e }) {
 		this.active.delete(e);
 		try {
-			localStorage.removeItem(MC + e);
+			localStorage.removeItem(NC + e);
 		} catch {}
 	}
-}, LC = 50, RC = 3e5, zC = class {
+}, RC = 50, zC = 3e5, BC = class {
 	documents;
 	host;
 	previews = /* @__PURE__ */ new Map();
 	constructor({ backend: e, transport: t, changed: n }, r, i) {
-		this.documents = new AC(t, r.id), this.host = {
+		this.documents = new jC(t, r.id), this.host = {
 			changed: n,
-			chunks: new xC(t, r.id),
-			log: new IC(e, i, Nb(r)),
+			chunks: new SC(t, r.id),
+			log: new LC(e, i, Pb(r)),
 			cachePreview: (e, t) => this.cachePreview(e, t)
 		};
 	}
 	upload(e) {
-		return new jC(this.host, e);
+		return new MC(this.host, e);
 	}
 	open(e) {
 		let t = new AbortController(), n = 0;
 		return new ReadableStream({
 			pull: async (r) => {
-				r.enqueue(await this.host.chunks.fetch(e, n, t)), ++n === Dx(e.size) && r.close();
+				r.enqueue(await this.host.chunks.fetch(e, n, t)), ++n === Ox(e.size) && r.close();
 			},
 			cancel: () => t.abort()
 		}, { highWaterMark: 0 });
@@ -14423,9 +14451,9 @@ var IC = class {
 	async fetchPreview(e) {
 		let t = this.previews.get(e.id);
 		if (t) return t;
-		let n = await this.host.chunks.fetch(e, 0, { signal: AbortSignal.timeout(RC) }), r = DC(n);
+		let n = await this.host.chunks.fetch(e, 0, { signal: AbortSignal.timeout(zC) }), r = OC(n);
 		if (!r || Math.max(r.width, r.height) > 1024) throw new i("file_damaged", "the preview is not a small JPEG image");
-		let a = new Blob([n], { type: SC });
+		let a = new Blob([n], { type: CC });
 		return this.cachePreview(e.id, a), a;
 	}
 	fetchDocumentPreview(e) {
@@ -14439,9 +14467,9 @@ var IC = class {
 	}
 	cachePreview(e, t) {
 		let [n] = this.previews.set(e, t).keys();
-		n && this.previews.size > LC && this.previews.delete(n);
+		n && this.previews.size > RC && this.previews.delete(n);
 	}
-}, BC = 64, VC = 1e6, HC = 6e4, UC = 16, WC = ({ kind: e }) => e === "joined" || e === "left", GC = class e {
+}, VC = 64, HC = 1e6, UC = 6e4, WC = 16, GC = ({ kind: e }) => e === "joined" || e === "left", KC = class e {
 	kms;
 	resource;
 	byAccount = /* @__PURE__ */ new Map();
@@ -14468,7 +14496,7 @@ var IC = class {
 					let t = this.byAccount.get(e.authId) ?? [];
 					this.byAccount.set(e.authId, t), t.push(e), this.suspensions.delete(e.authId), e.suspendedUri && this.suspensions.set(e.authId, this.count), this.count++;
 				}
-				e = n.length === BC && t < VC;
+				e = n.length === VC && t < HC;
 			}
 		}
 	}
@@ -14493,11 +14521,11 @@ var IC = class {
 		return this.byAccount.get(e)?.findLast(({ removed: t, actorId: n }) => !t && n && n !== e)?.actorId ?? "";
 	}
 	async attributeNotices(e, t = !1) {
-		let n = e.filter(WC);
+		let n = e.filter(GC);
 		if (n.length === 0) return e;
 		let r = t ? await this.fetchLatest([...new Set(n.flatMap(({ accounts: e }) => e))]) : null;
 		return r || await this.refresh(), e.map((e) => {
-			if (!WC(e)) return e;
+			if (!GC(e)) return e;
 			let t = new Map(e.accounts.map((t) => [t, this.findActor(t, e, r ?? this.byAccount)])), [n = e.sender, i] = new Set(t.values());
 			return {
 				...e,
@@ -14508,8 +14536,8 @@ var IC = class {
 	}
 	async fetchLatest(e) {
 		let t = /* @__PURE__ */ new Map();
-		for (let n = 0; n < e.length; n += UC) {
-			let r = e.slice(n, n + UC), i = await Q(async () => this.kms.queryMembers?.(this.resource, { authIds: r })).catch((e) => {
+		for (let n = 0; n < e.length; n += WC) {
+			let r = e.slice(n, n + WC), i = await Q(async () => this.kms.queryMembers?.(this.resource, { authIds: r })).catch((e) => {
 				if (!Z(e, "bad_request") && !Z(e, "forbidden")) throw e;
 			});
 			if (!i) return null;
@@ -14525,16 +14553,16 @@ var IC = class {
 	}
 	findActor(e, { kind: t, created: n, sender: r }, i) {
 		if (e === r && t === "left") return r;
-		let a = i.get(e) ?? [], o = ({ date: e }) => Date.parse(e) - n.getTime(), s = a.findLastIndex((e) => o(e) <= 0), c = a.slice(Math.max(s, 0), s + 2).findLast((e) => !!e.removed == (t === "left") && o(e) <= HC);
+		let a = i.get(e) ?? [], o = ({ date: e }) => Date.parse(e) - n.getTime(), s = a.findLastIndex((e) => o(e) <= 0), c = a.slice(Math.max(s, 0), s + 2).findLast((e) => !!e.removed == (t === "left") && o(e) <= UC);
 		return c ? c.actorId ?? e : r.startsWith("unknown@") ? e : r;
 	}
-}, KC = {
+}, qC = {
 	added: [],
 	removed: []
-}, qC = 2592e6, JC = ({ restoreDate: e, confirmedBy: t }) => !t && Date.now() - Date.parse(e) < qC;
-async function YC(e, { routed: t, authorized: n, changes: r, fetchTimes: i }) {
-	let a = new Set(t.members.map(({ account: e }) => e)), o = new Set(n), s = JC(e) ? [...a].filter((e) => !o.has(e)) : [], c = n.filter((e) => !a.has(e) && !t.departed?.includes(e));
-	if (s.length + c.length === 0) return KC;
+}, JC = 2592e6, YC = ({ restoreDate: e, confirmedBy: t }) => !t && Date.now() - Date.parse(e) < JC;
+async function XC(e, { routed: t, authorized: n, changes: r, fetchTimes: i }) {
+	let a = new Set(t.members.map(({ account: e }) => e)), o = new Set(n), s = YC(e) ? [...a].filter((e) => !o.has(e)) : [], c = n.filter((e) => !a.has(e) && !t.departed?.includes(e));
+	if (s.length + c.length === 0) return qC;
 	let { changed: l } = await i(), u = (t) => {
 		let n = Date.parse(l[t] ?? "");
 		return n > r.findLastChange(t) && n < Date.parse(e.restoreDate);
@@ -14545,10 +14573,10 @@ async function YC(e, { routed: t, authorized: n, changes: r, fetchTimes: i }) {
 	};
 }
 // src/lib/messaging/access.ts
-function XC({ uri: e, authorizations: t }, { authIds: n, after: r = 0, count: i = 0 }) {
+function ZC({ uri: e, authorizations: t }, { authIds: n, after: r = 0, count: i = 0 }) {
 	return n ? t.filter(({ authId: t }) => n.includes(t) || n.includes(`${t}@${e.split("/")[2]}`)) : t.toSorted((e, t) => e.role.localeCompare(t.role) || Date.parse(e.createDate) - Date.parse(t.createDate)).slice(r, r + i);
 }
-var ZC = class {
+var QC = class {
 	current = null;
 	recovery;
 	isRefused = !1;
@@ -14569,7 +14597,7 @@ var ZC = class {
 			let r = await t.resource(this.uri);
 			return {
 				...r,
-				authorizations: XC(r, e)
+				authorizations: ZC(r, e)
 			};
 		}));
 	}
@@ -14589,11 +14617,11 @@ var ZC = class {
 		}
 		return n;
 	}
-}, QC = 1e4;
-function $C({ authId: e }, t) {
+}, $C = 1e4;
+function ew({ authId: e }, t) {
 	return e.includes("@") ? e : `${e}@${t.domain}`;
 }
-var ew = class {
+var tw = class {
 	access;
 	services;
 	space;
@@ -14601,7 +14629,7 @@ var ew = class {
 	current = null;
 	marked = !1;
 	constructor(e, t, n) {
-		this.repairMembers = n, this.services = e, this.space = t, this.access = new ZC(e, Nb(t));
+		this.repairMembers = n, this.services = e, this.space = t, this.access = new QC(e, Pb(t));
 	}
 	prepare(e, t, n) {
 		let { keyring: r, account: i } = this.services.backend, a;
@@ -14609,7 +14637,7 @@ var ew = class {
 			let { uri: o, epoch: s } = await this.fetchSendingKey();
 			a?.key !== o && (a = await r.seal({
 				...e,
-				resource: Nb(this.space),
+				resource: Pb(this.space),
 				key: o,
 				sender: i
 			}, t));
@@ -14621,28 +14649,28 @@ var ew = class {
 		};
 	}
 	async markDirect() {
-		this.space.peer && !this.marked && (this.marked = await Sx(this.services.backend, Nb(this.space), "direct"));
+		this.space.peer && !this.marked && (this.marked = await Cx(this.services.backend, Pb(this.space), "direct"));
 	}
 	forgetKey() {
 		this.current = null;
 	}
 	async fetchSendingKey() {
 		let e = Date.now();
-		if (this.current && Math.abs(e - this.current.fetchedAt) < QC) return this.current;
+		if (this.current && Math.abs(e - this.current.fetchedAt) < $C) return this.current;
 		let { space: t, services: { transport: n, backend: r } } = this;
-		if (t.peer && ![t.peer, r.account].map(Mb).includes(t.domain)) throw new i("foreign_member", "the KMS of a third organization holds the keys of this direct space");
-		let { epoch: a, members: o } = await n.attempt("GET", `/spaces/${t.id}`), s = !t.peer && o > 1e3, c = () => s ? this.access.queryResource() : this.access.fetchResource(), l = await c(), u = t.domain === Mb(r.account);
+		if (t.peer && ![t.peer, r.account].map(Nb).includes(t.domain)) throw new i("foreign_member", "the KMS of a third organization holds the keys of this direct space");
+		let { epoch: a, members: o } = await n.attempt("GET", `/spaces/${t.id}`), s = !t.peer && o > 1e3, c = () => s ? this.access.queryResource() : this.access.fetchResource(), l = await c(), u = t.domain === Nb(r.account);
 		!t.peer && u && (s ? l.memberCount ?? Infinity : l.authorizations.length) > o && (await this.repairMembers(), l = await c());
 		let { authorizations: d, currentKeyUri: f = "" } = l;
-		if (t.peer && d.some((e) => ![t.peer, r.account].includes($C(e, t)))) throw new i("foreign_member", "a third account has access to this direct space");
-		if (l.services?.includes("xmpp") && !Jb(t.peer ?? "")) throw new i("foreign_member", "the appliance conceals that this space has an XMPP contact");
+		if (t.peer && d.some((e) => ![t.peer, r.account].includes(ew(e, t)))) throw new i("foreign_member", "a third account has access to this direct space");
+		if (l.services?.includes("xmpp") && !Yb(t.peer ?? "")) throw new i("foreign_member", "the appliance conceals that this space has an XMPP contact");
 		return await this.markDirect(), this.current = {
 			uri: f,
 			epoch: a,
 			fetchedAt: e
 		}, this.current;
 	}
-}, tw = 200, nw = class {
+}, nw = 200, rw = class {
 	recent = [];
 	summary = null;
 	revision = 0;
@@ -14662,23 +14690,23 @@ var ew = class {
 	async listAccounts(e) {
 		let t = [];
 		if (!e && !this.summary?.foreignCount) return t;
-		for (let n = 0;; n += tw) {
+		for (let n = 0;; n += nw) {
 			let { authorizations: r } = await Q(() => this.access.queryResource({
 				after: n,
-				count: tw
+				count: nw
 			}));
 			for (let n of r) {
-				let r = $C(n, this.space);
-				if (e || Mb(r) !== this.domain) t.push(r);
+				let r = ew(n, this.space);
+				if (e || Nb(r) !== this.domain) t.push(r);
 				else if (n.role !== "moderator") return t;
 			}
-			if (r.length < tw) return t;
+			if (r.length < nw) return t;
 		}
 	}
 	async select(e) {
 		if (e.authIds?.length === 0) return [];
 		let { authorizations: t } = await Q(() => this.access.queryResource(e)), n = t.map((e) => ({
-			account: $C(e, this.space),
+			account: ew(e, this.space),
 			moderator: e.role === "moderator",
 			read: 0,
 			addedBy: e.addedBy ?? "",
@@ -14686,11 +14714,11 @@ var ew = class {
 		})), r = new Set(n.map(({ account: e }) => e));
 		return this.recent = [...n.filter(({ suspended: e }) => !e), ...this.recent.filter(({ account: e }) => !r.has(e))].slice(0, 200), this.changed(), n;
 	}
-}, rw = 200, iw = class {
+}, iw = 200, aw = class {
 	changes;
 	pages;
 	restored = null;
-	disputes = KC;
+	disputes = qC;
 	services;
 	space;
 	writer;
@@ -14702,7 +14730,7 @@ var ew = class {
 	readState;
 	checkedRestore = null;
 	constructor(e, t, n, r) {
-		this.readState = r, this.pages = new nw(t, n.access, e.changed), this.services = e, this.space = t, this.writer = n, this.changes = new GC(e.backend.kms, Nb(t)), this.path = `/spaces/${t.id}/members`;
+		this.readState = r, this.pages = new rw(t, n.access, e.changed), this.services = e, this.space = t, this.writer = n, this.changes = new KC(e.backend.kms, Pb(t)), this.path = `/spaces/${t.id}/members`;
 	}
 	get current() {
 		return this.isPaged ? this.pages.recent : this.listed?.map((e) => ({
@@ -14724,14 +14752,14 @@ var ew = class {
 	}
 	get hasExternal() {
 		if (this.isPaged) return !!this.pages.summary?.foreignCount;
-		let e = Mb(this.services.backend.account);
-		return this.listed?.some(({ account: t }) => Mb(t) !== e) ?? !1;
+		let e = Nb(this.services.backend.account);
+		return this.listed?.some(({ account: t }) => Nb(t) !== e) ?? !1;
 	}
 	async list() {
 		let e = ++this.requests, t = await this.services.transport.call("GET", this.path), n = await this.confirmDepartures(t.departed ?? []), r = await this.completeDepartures(n), i = (await this.fetchAuthorizations()).toSorted((e, t) => Date.parse(e.createDate) - Date.parse(t.createDate));
 		this.changes.noteRestore(this.writer.access.recovery?.restoreDate), await this.changes.refresh();
 		let a = this.space.peer ? [] : await this.changes.listSuspended(), o = i.map((e) => ({
-			account: $C(e, this.space),
+			account: ew(e, this.space),
 			role: e.role
 		}));
 		for (let { account: e, read: n = 0 } of t.members) this.noteRead(e, n);
@@ -14754,11 +14782,11 @@ var ew = class {
 		if (this.disputes.added.length + this.disputes.removed.length > 0) return void await this.list();
 		if (r !== "moderator" || this.isGuest || this.checkedRestore === a) return;
 		let o = await this.fetchSummary();
-		(((e ?? i) !== i || o.group !== t?.id || o.departed) && !this.listed || n && JC(n)) && await this.list(), this.checkedRestore = a;
+		(((e ?? i) !== i || o.group !== t?.id || o.departed) && !this.listed || n && YC(n)) && await this.list(), this.checkedRestore = a;
 	}
 	async settleDepartures() {
 		if (!this.isLarge) return void await this.list();
-		let { epoch: e, departed: t } = await this.fetchSummary(), n = await this.completeDepartures((t ?? []).filter((e) => Mb(e) !== this.space.domain));
+		let { epoch: e, departed: t } = await this.fetchSummary(), n = await this.completeDepartures((t ?? []).filter((e) => Nb(e) !== this.space.domain));
 		n.length > 0 && await this.submitRepair({
 			epoch: e,
 			remove: n
@@ -14784,13 +14812,13 @@ var ew = class {
 		this.positions.set(e, Math.max(t, this.positions.get(e) ?? 0));
 	}
 	get isGuest() {
-		return this.space.domain !== Mb(this.services.backend.account);
+		return this.space.domain !== Nb(this.services.backend.account);
 	}
 	checkHost() {
 		if (this.isGuest) throw new i("forbidden", `only accounts of ${this.space.domain} can change the members of this space`);
 	}
 	async confirmDepartures(e) {
-		let t = (e) => Mb(e) === this.space.domain;
+		let t = (e) => Nb(e) === this.space.domain;
 		return e.some(t) && await this.changes.refresh(), e.filter((e) => !t(e) || !this.space.peer && e !== this.services.backend.account && this.changes.isLeaver(e));
 	}
 	async completeDepartures(e) {
@@ -14806,7 +14834,7 @@ var ew = class {
 	}
 	async prepareChange(e) {
 		let t = await this.writer.access.queryResource({ authIds: e });
-		return t.fixed && await Sx(this.services.backend, t.uri, "group"), t;
+		return t.fixed && await Cx(this.services.backend, t.uri, "group"), t;
 	}
 	async repair({ epoch: e, members: t, departed: n, group: r = "" }, i, a) {
 		let o = this.writer.access.current?.group?.id ?? "";
@@ -14814,7 +14842,7 @@ var ew = class {
 			await this.services.transport.attempt("PUT", `/spaces/${this.space.id}/group`, { group: o }).catch(() => void 0);
 			return;
 		}
-		let s = new Map(t.map((e) => [e.account, e.role])), c = new Set(i.map((e) => e.account)), { recovery: l } = this.writer.access, u = l ? await YC(l, {
+		let s = new Map(t.map((e) => [e.account, e.role])), c = new Set(i.map((e) => e.account)), { recovery: l } = this.writer.access, u = l ? await XC(l, {
 			routed: {
 				epoch: e,
 				members: t,
@@ -14823,16 +14851,16 @@ var ew = class {
 			authorized: [...c],
 			changes: this.changes,
 			fetchTimes: () => this.services.transport.call("GET", `${this.path}/times`)
-		}).catch(() => null) : KC;
+		}).catch(() => null) : qC;
 		if (!u) return;
 		u !== this.disputes && this.services.changed(), this.disputes = u;
 		let d = [...n ?? [], ...u.removed], f = [...s.keys()].filter((e) => !c.has(e) && !u.added.includes(e)).concat(a), p = i.filter(({ account: e, role: t }) => s.has(e) ? t === "moderator" && s.get(e) !== t : !d.includes(e));
 		f.length > 0 && await this.submitRepair({
 			epoch: e,
-			remove: f.slice(0, Ab)
+			remove: f.slice(0, jb)
 		}), p.length > 0 && await this.submitRepair({
 			epoch: e,
-			add: p.slice(0, Ab)
+			add: p.slice(0, jb)
 		});
 	}
 	submitRepair(e) {
@@ -14840,19 +14868,19 @@ var ew = class {
 	}
 	async authorize(e, t) {
 		this.checkGroup(), this.checkHost();
-		for (let n = 0; n < t.length; n += rw) await this.authorizeBatch(e, t.slice(n, n + rw));
+		for (let n = 0; n < t.length; n += iw) await this.authorizeBatch(e, t.slice(n, n + iw));
 	}
 	async authorizeBatch(e, t) {
-		let { authorizations: n, memberCount: r = 0 } = await Q(() => this.prepareChange(t)), a = new Set(n.map((e) => $C(e, this.space))), o = t.length - a.size;
-		if (o > 0 && r + o > 1e4) throw new i("too_large", `a space has at most ${kb} members`);
-		await Q(() => this.services.backend.kms.authorize(Nb(this.space), t, e));
+		let { authorizations: n, memberCount: r = 0 } = await Q(() => this.prepareChange(t)), a = new Set(n.map((e) => ew(e, this.space))), o = t.length - a.size;
+		if (o > 0 && r + o > 1e4) throw new i("too_large", `a space has at most ${Ab} members`);
+		await Q(() => this.services.backend.kms.authorize(Pb(this.space), t, e));
 		try {
 			await this.change({ add: t.map((t) => ({
 				account: t,
 				role: e
 			})) });
 		} catch (e) {
-			if (!Ub(e)) for (let e of t) a.has(e) || await this.deauthorize(e);
+			if (!Wb(e)) for (let e of t) a.has(e) || await this.deauthorize(e);
 			throw e;
 		}
 	}
@@ -14867,19 +14895,19 @@ var ew = class {
 		return this.writer.forgetKey(), this.services.transport.call("PATCH", this.path, e);
 	}
 	async appointSuccessor() {
-		let e = await (this.isLarge ? this.pages.select({ count: rw }) : this.list()), { account: t } = this.services.backend, n = e.filter((e) => e.account !== t && !dy(e.account) && Mb(e.account) === this.space.domain);
+		let e = await (this.isLarge ? this.pages.select({ count: iw }) : this.list()), { account: t } = this.services.backend, n = e.filter((e) => e.account !== t && !fy(e.account) && Nb(e.account) === this.space.domain);
 		n[0] && e.some((e) => e.moderator && e.account === t) && !n.some((e) => e.moderator) && await this.promote(n[0].account);
 	}
 };
 // src/lib/messaging/unread.ts
-function aw(e, t) {
+function ow(e, t) {
 	return {
 		read: Math.max(t.read, e?.read ?? 0),
 		mentions: [.../* @__PURE__ */ new Set([...e?.mentions ?? [], ...t.mentions])].slice(-200),
 		latest: e && e.latest.sequence >= t.latest.sequence ? e.latest : t.latest
 	};
 }
-function ow({ unread: e, read: t, sequence: n, mentioned: r }) {
+function sw({ unread: e, read: t, sequence: n, mentioned: r }) {
 	return e ?? {
 		threads: n > t ? [{
 			thread: 0,
@@ -14893,7 +14921,7 @@ function ow({ unread: e, read: t, sequence: n, mentioned: r }) {
 		}] : []
 	};
 }
-function sw(e, t, n) {
+function cw(e, t, n) {
 	let r = ({ sequence: t, version: r, thread: i }, a) => t === e.sequence + a + 1 && r === e.version + a + 1 && t <= (n.get(i)?.read ?? 0), i = t.at(-1);
 	return !i || !e.unread || e.unread.threads.some(({ thread: e }) => n.has(e)) || !t.every(r) ? null : {
 		...e,
@@ -14901,8 +14929,8 @@ function sw(e, t, n) {
 		version: i.version
 	};
 }
-function cw(e, t, n) {
-	let r = ow(e), i = new Map(r.threads.map((e) => [e.thread, e])), a = new Map(r.mentions.map((e) => [e.sequence, e]));
+function lw(e, t, n) {
+	let r = sw(e), i = new Map(r.threads.map((e) => [e.thread, e])), a = new Map(r.mentions.map((e) => [e.sequence, e]));
 	for (let [e, { read: t }] of n) {
 		let n = i.get(e);
 		n && t < n.last ? i.set(e, {
@@ -14933,10 +14961,10 @@ function cw(e, t, n) {
 	};
 }
 // src/lib/messaging/reads.ts
-var lw = 300, uw = 3e4, dw = 2e3, fw = ({ sequence: e, updated: t }) => ({
+var uw = 300, dw = 3e4, fw = 2e3, pw = ({ sequence: e, updated: t }) => ({
 	sequence: e,
 	createdAt: Date.parse(t)
-}), pw = class {
+}), mw = class {
 	held = /* @__PURE__ */ new Set();
 	services;
 	path;
@@ -14953,10 +14981,10 @@ var lw = 300, uw = 3e4, dw = 2e3, fw = ({ sequence: e, updated: t }) => ({
 	needsFetch = !1;
 	hasFetched = !1;
 	constructor(e, t) {
-		this.services = e, this.state = t, this.path = `/spaces/${t.id}`, this.latest = fw(t), this.marks = new Map(e.backend.marks?.get(t.id)), this.unverified = new Map(this.marks);
+		this.services = e, this.state = t, this.path = `/spaces/${t.id}`, this.latest = pw(t), this.marks = new Map(e.backend.marks?.get(t.id)), this.unverified = new Map(this.marks);
 	}
 	get snapshot() {
-		return this.computed ??= cw(this.state, this.arrivals.values(), this.marks), this.computed;
+		return this.computed ??= lw(this.state, this.arrivals.values(), this.marks), this.computed;
 	}
 	get isPerThread() {
 		return this.state.unread !== void 0;
@@ -14975,7 +15003,7 @@ var lw = 300, uw = 3e4, dw = 2e3, fw = ({ sequence: e, updated: t }) => ({
 		return this.snapshot.mentions.some((t) => t.thread === (e ?? t.thread));
 	}
 	markRead(e, t, n = []) {
-		this.marks.set(e, aw(this.marks.get(e), {
+		this.marks.set(e, ow(this.marks.get(e), {
 			read: t,
 			mentions: n,
 			latest: this.latest
@@ -14997,13 +15025,13 @@ var lw = 300, uw = 3e4, dw = 2e3, fw = ({ sequence: e, updated: t }) => ({
 		this.needsFetch = !0, this.enqueueSync();
 	}
 	noteEvent() {
-		return this.awaitedEvents = this.awaitedEvents.filter((e) => Date.now() - e < dw), !this.awaitedEvents.shift() && (this.scheduleSync(), !0);
+		return this.awaitedEvents = this.awaitedEvents.filter((e) => Date.now() - e < fw), !this.awaitedEvents.shift() && (this.scheduleSync(), !0);
 	}
 	enqueueSync() {
 		!this.isSyncQueued && this.services.backend.tracksThreads && (this.isSyncQueued = !0, this.queue = this.queue.then(async () => {
 			this.isSyncQueued = !1, (this.needsFetch || this.marks.size !== 0) && (clearTimeout(this.retryTimer), await this.synchronize().catch((e) => {
-				this.needsFetch = !0, this.unverified = new Map([...this.marks, ...this.unverified]), Ub(e) && (this.retryTimer = setTimeout(() => this.scheduleSync(), uw));
-			}), await new Promise((e) => setTimeout(e, lw)));
+				this.needsFetch = !0, this.unverified = new Map([...this.marks, ...this.unverified]), Wb(e) && (this.retryTimer = setTimeout(() => this.scheduleSync(), dw));
+			}), await new Promise((e) => setTimeout(e, uw)));
 		}));
 	}
 	noteMessage({ sequence: e, version: t, thread: n = 0, kind: r, sender: i, accounts: a, revision: o, created: s }) {
@@ -15012,7 +15040,7 @@ var lw = 300, uw = 3e4, dw = 2e3, fw = ({ sequence: e, updated: t }) => ({
 			sequence: e,
 			createdAt: Date.parse(s)
 		}), t <= (this.arrivals.get(e)?.version ?? this.state.version) || i === c)) return;
-		let l = r === "text" && Pb(a ?? [], c);
+		let l = r === "text" && Fb(a ?? [], c);
 		this.arrivals.set(e, {
 			sequence: e,
 			version: t,
@@ -15021,10 +15049,10 @@ var lw = 300, uw = 3e4, dw = 2e3, fw = ({ sequence: e, updated: t }) => ({
 		}), l && o && e <= this.state.sequence && this.findThread(n) && this.scheduleSync(), this.invalidate();
 	}
 	noteState(e) {
-		e.sequence === this.latest.sequence && (this.latest = fw(e)), !this.hasFetched && e.version >= this.state.version && this.adoptState(e), (this.hasFetched && JSON.stringify(ow(e)) !== JSON.stringify(ow(this.state)) || this.marks.size > 0 || this.hasFetched && this.arrivals.size > 0) && this.scheduleSync();
+		e.sequence === this.latest.sequence && (this.latest = pw(e)), !this.hasFetched && e.version >= this.state.version && this.adoptState(e), (this.hasFetched && JSON.stringify(sw(e)) !== JSON.stringify(sw(this.state)) || this.marks.size > 0 || this.hasFetched && this.arrivals.size > 0) && this.scheduleSync();
 	}
 	rewind(e) {
-		this.arrivals.clear(), this.unverified = new Map([...this.marks, ...this.unverified]), this.latest = fw(e), this.adoptState(e), this.marks.size > 0 && this.scheduleSync();
+		this.arrivals.clear(), this.unverified = new Map([...this.marks, ...this.unverified]), this.latest = pw(e), this.adoptState(e), this.marks.size > 0 && this.scheduleSync();
 	}
 	enqueueWrite(e) {
 		let t = this.queue.then(() => this.synchronize(e));
@@ -15035,7 +15063,7 @@ var lw = 300, uw = 3e4, dw = 2e3, fw = ({ sequence: e, updated: t }) => ({
 		let t = [...this.marks];
 		for (let [e, n] of t) await this.sendMark(e, n);
 		await e?.();
-		let n = e || this.needsFetch ? null : sw(this.state, [...this.arrivals.values()], new Map(t));
+		let n = e || this.needsFetch ? null : cw(this.state, [...this.arrivals.values()], new Map(t));
 		this.needsFetch = !1;
 		let r = n ?? await this.services.transport.call("GET", this.path);
 		for (let [e, n] of t) this.marks.get(e) === n && this.marks.delete(e);
@@ -15071,7 +15099,7 @@ var lw = 300, uw = 3e4, dw = 2e3, fw = ({ sequence: e, updated: t }) => ({
 	}
 	adoptState(e) {
 		let t = this.computed && JSON.stringify([this.computed, this.isPerThread]);
-		this.state = e, e.sequence > this.latest.sequence && (this.latest = fw(e));
+		this.state = e, e.sequence > this.latest.sequence && (this.latest = pw(e));
 		for (let { sequence: t, version: n } of this.arrivals.values()) n <= e.version && this.arrivals.delete(t);
 		this.computed = null, t && t === JSON.stringify([this.snapshot, this.isPerThread]) || this.services.changed();
 	}
@@ -15080,7 +15108,7 @@ var lw = 300, uw = 3e4, dw = 2e3, fw = ({ sequence: e, updated: t }) => ({
 	}
 };
 // src/lib/messaging/timeline.ts
-function mw(e, t) {
+function hw(e, t) {
 	let n = 0;
 	for (let r = e.length; n < r;) {
 		let i = n + r >> 1;
@@ -15088,7 +15116,7 @@ function mw(e, t) {
 	}
 	return n;
 }
-var hw = class {
+var gw = class {
 	fetchPage;
 	changed;
 	known = [];
@@ -15115,20 +15143,20 @@ var hw = class {
 		}), this.loading) : Promise.resolve();
 	}
 	find(e) {
-		let t = this.known[mw(this.known, e)];
+		let t = this.known[hw(this.known, e)];
 		return t?.sequence === e ? t : void 0;
 	}
 	listKnown(e = 0, t = Infinity) {
-		return this.known.slice(mw(this.known, e), mw(this.known, t + 1));
+		return this.known.slice(hw(this.known, e), hw(this.known, t + 1));
 	}
 	merge(e) {
 		if (e.sequence <= this.expired && !e.deleted) return;
 		let t = this.find(e.sequence);
-		(t?.version ?? 0) >= e.version || (this.known.splice(mw(this.known, e.sequence), +!!t, e), this.sorted = null);
+		(t?.version ?? 0) >= e.version || (this.known.splice(hw(this.known, e.sequence), +!!t, e), this.sorted = null);
 	}
 	expire(e) {
 		this.expired = Math.max(this.expired, e);
-		let t = this.known.splice(0, mw(this.known, e + 1));
+		let t = this.known.splice(0, hw(this.known, e + 1));
 		return this.sorted = null, t.filter((e) => e.replies > 0);
 	}
 	reload() {
@@ -15140,7 +15168,7 @@ var hw = class {
 		for (let e of t) this.merge(e);
 		this.floor = n ? t[0]?.sequence ?? 0 : 0, this.sorted = null, this.changed();
 	}
-}, gw = class {
+}, _w = class {
 	webhooks = /* @__PURE__ */ new Map();
 	id;
 	resource;
@@ -15164,10 +15192,10 @@ var hw = class {
 		at: 0
 	};
 	constructor(e, t) {
-		this.services = e, this.state = t, this.id = t.id, this.peer = t.peer ?? "", this.domain = t.domain, this.resource = Nb(t), this.path = `/spaces/${t.id}`, this.reads = new pw(e, t), this.offline = new vC(t.id, e.backend.cache), this.writer = new ew(e, t, () => this.members.settleDepartures()), this.members = new iw(e, t, this.writer, () => this.state), this.files = new zC(e, t, this.writer);
+		this.services = e, this.state = t, this.id = t.id, this.peer = t.peer ?? "", this.domain = t.domain, this.resource = Pb(t), this.path = `/spaces/${t.id}`, this.reads = new mw(e, t), this.offline = new yC(t.id, e.backend.cache), this.writer = new tw(e, t, () => this.members.settleDepartures()), this.members = new aw(e, t, this.writer, () => this.state), this.files = new BC(e, t, this.writer);
 	}
 	get info() {
-		let { peer: e, title: { text: t }, state: { moderated: n, role: r, external: i, members: a, sequence: o, expired: s, read: c, mentioned: l, notify: u } } = this, d = this.domain === Mb(this.services.backend.account) ? "" : this.domain;
+		let { peer: e, title: { text: t }, state: { moderated: n, role: r, external: i, members: a, sequence: o, expired: s, read: c, mentioned: l, notify: u } } = this, d = this.domain === Nb(this.services.backend.account) ? "" : this.domain;
 		return {
 			host: d,
 			unreachable: this.state.unreachable === !0,
@@ -15190,14 +15218,14 @@ var hw = class {
 		};
 	}
 	timeline(e = 0) {
-		let t = this.timelines.get(e) ?? new hw((t) => this.history({
+		let t = this.timelines.get(e) ?? new gw((t) => this.history({
 			thread: e,
 			before: t
 		}), this.services.changed);
 		return this.timelines.set(e, t), t;
 	}
 	async history({ thread: e = 0, before: t = 0, after: n = 0, limit: r = 50 } = {}) {
-		return this.loadPage(() => this.services.transport.call("GET", `${this.path}/messages?thread=${e}&before=${t}&after=${n}&limit=${r}`), (i) => hC(i, {
+		return this.loadPage(() => this.services.transport.call("GET", `${this.path}/messages?thread=${e}&before=${t}&after=${n}&limit=${r}`), (i) => gC(i, {
 			thread: e,
 			before: t,
 			after: n,
@@ -15208,14 +15236,14 @@ var hw = class {
 		return (await this.loadPage(async () => ({
 			messages: [await this.services.transport.call("GET", `${this.path}/messages/${e}`)],
 			more: !1
-		}), (t) => gC(t, e))).messages[0];
+		}), (t) => _C(t, e))).messages[0];
 	}
 	async edit(e, t) {
 		let n = {
 			...t,
 			files: e.content?.files ?? []
 		};
-		fS(n);
+		pS(n);
 		let r = e.revision + 1;
 		return this.absorbOne(await Q(this.writer.prepare({
 			purpose: "message",
@@ -15237,7 +15265,7 @@ var hw = class {
 			epoch: n,
 			content: t
 		});
-		return this.absorbOne(await Q(t.length === 0 ? n : this.writer.prepare(pS(e), { emoji: t }, n)));
+		return this.absorbOne(await Q(t.length === 0 ? n : this.writer.prepare(mS(e), { emoji: t }, n)));
 	}
 	setTitle(e) {
 		return Q(this.writer.prepare({ purpose: "title" }, { text: e }, (e, t) => this.services.transport.attempt("PUT", `${this.path}/title`, {
@@ -15293,7 +15321,7 @@ var hw = class {
 			thread: t,
 			content: r,
 			mentions: n.mentions,
-			files: kx(n.files)
+			files: Ax(n.files)
 		}))());
 	}
 	async update(e) {
@@ -15368,14 +15396,14 @@ var hw = class {
 		for (let e of this.timelines.values()) e.reload();
 	}
 	async decryptMessages(e) {
-		let { keyring: t, showsQuotes: n } = this.services.backend, r = await Promise.all(e.map((e) => Q(() => mS(t, this.resource, e))));
+		let { keyring: t, showsQuotes: n } = this.services.backend, r = await Promise.all(e.map((e) => Q(() => hS(t, this.resource, e))));
 		for (let { sender: e, webhook: t, sequence: n } of r) t && n > (this.webhooks.get(e)?.sequence ?? 0) && this.webhooks.set(e, {
 			...t,
 			sequence: n
 		});
 		let i = r.map((e) => n && e.content?.quote ? {
 			...e,
-			content: rS(e.content, this.id)
+			content: iS(e.content, this.id)
 		} : e);
 		return this.members.changes.attributeNotices(i, this.members.isLarge);
 	}
@@ -15387,7 +15415,7 @@ var hw = class {
 				...this.state,
 				sequence: n,
 				updated: a.toJSON()
-			}), r === "text" && Pb(i, t) && (this.state = {
+			}), r === "text" && Fb(i, t) && (this.state = {
 				...this.state,
 				mentioned: Math.max(this.state.mentioned, n)
 			});
@@ -15428,7 +15456,7 @@ var hw = class {
 	async absorbOne(e) {
 		return (await this.absorb([e]))[0];
 	}
-}, _w = 6e4, vw = class {
+}, vw = 6e4, yw = class {
 	services;
 	known = /* @__PURE__ */ new Map();
 	timer;
@@ -15469,12 +15497,12 @@ var hw = class {
 	reportChange() {
 		clearTimeout(this.timer);
 		let e = [...this.known.values()].map(({ silencedUntil: e }) => e - Date.now()).filter((e) => e > 0);
-		e.length > 0 && (this.timer = setTimeout(() => this.reportChange(), Math.min(_w, ...e))), this.services.changed();
+		e.length > 0 && (this.timer = setTimeout(() => this.reportChange(), Math.min(vw, ...e))), this.services.changed();
 	}
-}, yw = (e) => e.map((e) => ({
+}, bw = (e) => e.map((e) => ({
 	account: e,
 	role: "participant"
-})), bw = class e {
+})), xw = class e {
 	account;
 	directory;
 	outbox;
@@ -15503,15 +15531,15 @@ var hw = class {
 		let t = () => this.scheduleChange();
 		this.account = e.account, this.services = {
 			backend: e,
-			transport: new Gb(e),
+			transport: new Kb(e),
 			changed: t
-		}, this.channel = new lC(this.services), this.statuses = new vw(this.services), this.push = new yS(this.services.transport), this.directory = new nx(this.services), this.outbox = new vS(e.outbox, async (e) => (await this.fetchSpace(e.space)).submit(e), t), this.socket = new pC(e.origin, this.services.transport, {
+		}, this.channel = new uC(this.services), this.statuses = new yw(this.services), this.push = new bS(this.services.transport), this.directory = new rx(this.services), this.outbox = new yS(e.outbox, async (e) => (await this.fetchSpace(e.space)).submit(e), t), this.socket = new mC(e.origin, this.services.transport, {
 			connected: () => this.resync(),
 			disconnected: () => {
 				this.activity.reset(), t();
 			},
 			received: (e) => this.handleEvent(e)
-		}), this.activity = new Rb(this.socket, t);
+		}), this.activity = new zb(this.socket, t);
 	}
 	static async start(t) {
 		let n = new e(t);
@@ -15545,13 +15573,13 @@ var hw = class {
 		return this.followers.get(e)?.version ?? 0;
 	}
 	async createGroup({ title: e, members: t, moderated: n = !1 }) {
-		if (t.length >= 1e4) throw new i("too_large", `a space has at most ${kb} members`);
-		let r = t.slice(0, Ab - 1), { kms: a, keyring: o } = this.services.backend, { uri: s, currentKeyUri: c = "" } = await Q(() => a.createResource({
+		if (t.length >= 1e4) throw new i("too_large", `a space has at most ${Ab} members`);
+		let r = t.slice(0, jb - 1), { kms: a, keyring: o } = this.services.backend, { uri: s, currentKeyUri: c = "" } = await Q(() => a.createResource({
 			authIds: r,
 			moderated: n,
 			count: 1
 		}));
-		n && r.length === 1 && await Q(() => Sx(this.services.backend, s, "group"));
+		n && r.length === 1 && await Q(() => Cx(this.services.backend, s, "group"));
 		let l = await Q(() => o.seal({
 			purpose: "title",
 			resource: s,
@@ -15562,7 +15590,7 @@ var hw = class {
 			kind: "group",
 			moderated: n,
 			title: l,
-			members: yw(r)
+			members: bw(r)
 		});
 		return await u.members.add(...t.slice(r.length)), u;
 	}
@@ -15574,15 +15602,15 @@ var hw = class {
 			moderated: !0,
 			count: 1
 		}));
-		return await Q(() => Sx(this.services.backend, n, "direct")), this.register({
+		return await Q(() => Cx(this.services.backend, n, "direct")), this.register({
 			id: n.slice(-36),
 			kind: "direct",
-			members: yw([e])
+			members: bw([e])
 		});
 	}
 	async send(e, { thread: t = 0, ...n }) {
-		fS(n);
-		let r = ls();
+		pS(n);
+		let r = us();
 		return await this.outbox.add({
 			id: r,
 			space: e.id,
@@ -15592,10 +15620,10 @@ var hw = class {
 		}), e.files.noteQueued(n.files), r;
 	}
 	search(e) {
-		return iC(this.channel, this.spaces, e);
+		return aC(this.channel, this.spaces, e);
 	}
 	export(e) {
-		return new bx(this.services, this.directory).write(() => this.listSpaces().then(() => this.spaces), e);
+		return new xx(this.services, this.directory).write(() => this.listSpaces().then(() => this.spaces), e);
 	}
 	reconnect() {
 		this.closed || (this.socket.connect(), this.activity.reset(), this.scheduleChange());
@@ -15639,8 +15667,8 @@ var hw = class {
 	follow(e) {
 		let t = this.followers.get(e.id);
 		if (t) return t;
-		if (!jb(e.id)) throw new i("sealed", "malformed space ID");
-		let n = new gw(this.services, e), r = new xx(n, this.isListed ? {
+		if (!Mb(e.id)) throw new i("sealed", "malformed space ID");
+		let n = new _w(this.services, e), r = new Sx(n, this.isListed ? {
 			version: e.joinedVersion,
 			sequence: e.joinedSequence
 		} : {
@@ -15681,7 +15709,7 @@ var hw = class {
 		}, () => this.resyncLater());
 	}
 	resyncLater() {
-		!this.closed && this.socket.connected && (this.resyncTimer ??= setTimeout(() => this.resync(), Wb(this.resyncFailures++)));
+		!this.closed && this.socket.connected && (this.resyncTimer ??= setTimeout(() => this.resync(), Gb(this.resyncFailures++)));
 	}
 	guard(e, t) {
 		return t.catch((t) => {
@@ -15704,7 +15732,7 @@ var hw = class {
 			}
 		}
 	}
-}, xw = 4096, Sw = class {
+}, Sw = 4096, Cw = class {
 	connect;
 	caches = /* @__PURE__ */ new WeakMap();
 	constructor(e) {
@@ -15715,7 +15743,7 @@ var hw = class {
 		if (!n) throw new i("forbidden", "the KMS does not release the key for this space");
 		return {
 			key: e.key,
-			data: await Zx(n, e, t)
+			data: await Qx(n, e, t)
 		};
 	}
 	async open(e, t) {
@@ -15723,7 +15751,7 @@ var hw = class {
 			...e,
 			key: t.key
 		}, r = await this.findKey(n);
-		return r && cS(await $x(r.key, n, t.data), r.origin);
+		return r && lS(await eS(r.key, n, t.data), r.origin);
 	}
 	async findKey(e) {
 		let { key: t, resource: n, scope: r = "" } = e, i = /^(kms:\/\/[a-z0-9.-]+\/)keys\/[0-9a-f-]{36}$/.exec(t)?.[1];
@@ -15731,20 +15759,20 @@ var hw = class {
 		let o = await this.connect(), s = this.caches.get(o) ?? /* @__PURE__ */ new Map();
 		this.caches.set(o, s);
 		let c = s.get(r + t);
-		c || (s.size >= xw && s.clear(), c = o.derivationKey(t).then(async ({ resourceUri: e, key: t, origin: n = {} }) => ({
+		c || (s.size >= Sw && s.clear(), c = o.derivationKey(t).then(async ({ resourceUri: e, key: t, origin: n = {} }) => ({
 			resource: e,
 			origin: n,
-			key: await qx(r ? await Jx(t) : t)
+			key: await Jx(r ? await Yx(t) : t)
 		})), s.set(r + t, c));
 		try {
 			let t = await c;
-			return t.resource === n && sS(e, t.origin) ? t : null;
+			return t.resource === n && cS(e, t.origin) ? t : null;
 		} catch (e) {
 			if (s.delete(r + t), ["forbidden", "bad_request"].includes(a(e).code)) return null;
 			throw e;
 		}
 	}
-}, Cw = class {
+}, ww = class {
 	vault;
 	lock;
 	constructor(e, t) {
@@ -15803,22 +15831,22 @@ var hw = class {
 			}), n;
 		});
 	}
-}, ww = 3e3, Tw = /* @__PURE__ */ new Map();
-async function Ew(e, t, n) {
+}, Tw = 3e3, Ew = /* @__PURE__ */ new Map();
+async function Dw(e, t, n) {
 	let r = `sotto ${e}`, i = (e) => (t) => navigator.locks.request(`${r} ${e}`, t), a = (t, n) => fetch(e + String(t), n), o = await ce(r);
-	t && await Aw(o, a, t);
+	t && await jw(o, a, t);
 	let s = new BroadcastChannel(r), c = {
-		state: Xy,
+		state: Zy,
 		device: "",
 		client: null
-	}, l = new bb({
+	}, l = new xb({
 		origin: e,
 		vault: o,
 		deviceName: f(navigator.userAgent),
 		fetch: a,
 		alone: i("account"),
 		tell: () => s.postMessage(""),
-		eraseSiteData: async () => FC(),
+		eraseSiteData: async () => IC(),
 		readEnrollmentToken: async () => n,
 		changed(e) {
 			c.state = e, e.device !== c.device && c.client?.close();
@@ -15831,43 +15859,43 @@ async function Ew(e, t, n) {
 		session: c
 	};
 }
-async function Dw({ server: e, credentials: t, secondFactorCode: n, showConfirmationCode: r, identityFingerprint: i, enrollmentToken: a }) {
-	let { origin: o } = new URL(e), { agent: s, vault: c, lock: l, session: u } = await Ew(o, i, a);
+async function Ow({ server: e, credentials: t, secondFactorCode: n, showConfirmationCode: r, identityFingerprint: i, enrollmentToken: a }) {
+	let { origin: o } = new URL(e), { agent: s, vault: c, lock: l, session: u } = await Dw(o, i, a);
 	if (await s.check(), !u.state.user) {
 		let { email: r, password: i } = await t();
-		await (n ? new Eb(s.pendingSignIn).signInWithCode(r, i, n) : s.signIn(r, i)).catch(jy(e));
+		await (n ? new Db(s.pendingSignIn).signInWithCode(r, i, n) : s.signIn(r, i)).catch(My(e));
 	}
-	await Ow(s, r), u.device = u.state.device;
-	let d = await jw(o, s, c, l("outbox"));
-	return u.client = d, addEventListener("online", () => d.reconnect()), eb(() => void s.active()), d;
+	await kw(s, r), u.device = u.state.device;
+	let d = await Mw(o, s, c, l("outbox"));
+	return u.client = d, addEventListener("online", () => d.reconnect()), tb(() => void s.active()), d;
 }
-async function Ow(e, t) {
-	let n = new Tb(e.confirmationHost);
+async function kw(e, t) {
+	let n = new Eb(e.confirmationHost);
 	if (!t) return void await n.readOwn().catch(() => null);
 	let r = await n.readOwn();
 	if (r) {
 		t(r.code);
 		do
-			await new Promise((e) => setTimeout(e, ww));
+			await new Promise((e) => setTimeout(e, Tw));
 		while (await n.readOwn().catch(() => r));
 	}
 }
-async function kw({ server: e, code: t }) {
-	let { origin: n } = new URL(e), r = Tw.get(n) ?? new Tb((await Ew(n)).agent.confirmationHost);
-	Tw.set(n, r), await r.confirm(t);
+async function Aw({ server: e, code: t }) {
+	let { origin: n } = new URL(e), r = Ew.get(n) ?? new Eb((await Dw(n)).agent.confirmationHost);
+	Ew.set(n, r), await r.confirm(t);
 }
-async function Aw(e, t, n) {
-	let r = await e.get("trust") ?? await xy(t);
+async function jw(e, t, n) {
+	let r = await e.get("trust") ?? await Sy(t);
 	if (!r) throw new i("no_accounts");
-	await e.put("trust", await by(r, n));
+	await e.put("trust", await xy(r, n));
 }
-async function jw(e, t, n, r) {
-	return bw.start({
+async function Mw(e, t, n, r) {
+	return xw.start({
 		origin: e,
 		agent: t,
 		account: await t.accountName(),
-		keyring: new Sw(() => t.keys()),
-		outbox: new Cw(n, r),
+		keyring: new Cw(() => t.keys()),
+		outbox: new ww(n, r),
 		kms: {
 			resource: async (e) => (await t.keys()).resource(e),
 			queryMembers: async (e, n) => (await t.keys()).queryMembers(e, n),
@@ -15880,51 +15908,51 @@ async function jw(e, t, n, r) {
 	});
 }
 // sdk/src/bot.ts
-function Mw() {
+function Nw() {
 	let e = Promise.resolve();
 	return (t) => {
 		let n = e.then(t);
 		return e = n.catch(() => void 0), n;
 	};
 }
-async function Nw({ server: e, id: t, key: n, identityFingerprint: r }) {
-	return Pw(e, r, async (e) => e.signInWithKey(t, await us(n)));
+async function Pw({ server: e, id: t, key: n, identityFingerprint: r }) {
+	return Fw(e, r, async (e) => e.signInWithKey(t, await ds(n)));
 }
-async function Pw(e, t, n) {
+async function Fw(e, t, n) {
 	let { origin: r } = new URL(e), i = (e, t) => fetch(r + String(e), t), a = fe();
-	t && await Aw(a, i, t);
-	let o = null, s = new bb({
+	t && await jw(a, i, t);
+	let o = null, s = new xb({
 		origin: r,
 		vault: a,
 		deviceName: "",
 		fetch: i,
-		alone: Mw(),
+		alone: Nw(),
 		tell: () => void 0,
 		changed({ user: e }) {
 			e || o?.close();
 		}
 	});
 	try {
-		await s.start(), await n(s).catch(jy(e)), o = await jw(r, s, a, Mw());
+		await s.start(), await n(s).catch(My(e)), o = await Mw(r, s, a, Nw());
 	} catch (e) {
 		throw s.stop(), e;
 	}
 	return o.on("close", () => s.stop()), o;
 }
 // sdk/src/signed.ts
-function Fw({ server: e, assertion: t, identityFingerprint: n }) {
-	return Pw(e, n, async (e) => {
+function Iw({ server: e, assertion: t, identityFingerprint: n }) {
+	return Fw(e, n, async (e) => {
 		await e.pendingSignIn.start(), await e.pendingSignIn.step("/v1/session/signed", { assertion: t });
 		for (let t of ["pointerdown", "keydown"]) globalThis.addEventListener?.(t, () => void e.active(), { passive: !0 });
 	});
 }
 // src/lib/messaging/matches.ts
-var Iw = "[\\p{Script=Latin}\\p{Nd}]", Lw = RegExp(`^${Iw}`, "u"), Rw = RegExp(`${Iw}$`, "u"), zw = /[^][\p{M}\uff9e\uff9f]*/gu, Bw = (e) => e.replace(/™/g, " ").normalize("NFKC").toLowerCase().replaceAll("ς", "σ"), Vw = (e) => e.replace(/[\\^$.*+?()[\]{}|]/g, "\\$&");
-function Hw(e, t) {
-	let n = t.map(Bw).filter(Boolean).sort((e, t) => t.length - e.length).map((e) => (Lw.test(e) ? `(?<!${Iw})` : "") + Vw(e) + (Rw.test(e) ? `(?!${Iw})` : ""));
+var Lw = "[\\p{Script=Latin}\\p{Nd}]", Rw = RegExp(`^${Lw}`, "u"), zw = RegExp(`${Lw}$`, "u"), Bw = /[^][\p{M}\uff9e\uff9f]*/gu, Vw = (e) => e.replace(/™/g, " ").normalize("NFKC").toLowerCase().replaceAll("ς", "σ"), Hw = (e) => e.replace(/[\\^$.*+?()[\]{}|]/g, "\\$&");
+function Uw(e, t) {
+	let n = t.map(Vw).filter(Boolean).sort((e, t) => t.length - e.length).map((e) => (Rw.test(e) ? `(?<!${Lw})` : "") + Hw(e) + (zw.test(e) ? `(?!${Lw})` : ""));
 	if (n.length === 0) return [];
 	let r = "", i = [];
-	for (let { 0: t, index: n } of e.matchAll(zw)) for (r += Bw(t); i.length < r.length;) i.push({
+	for (let { 0: t, index: n } of e.matchAll(Bw)) for (r += Vw(t); i.length < r.length;) i.push({
 		start: n,
 		end: n + t.length
 	});
@@ -15938,4 +15966,4 @@ function Hw(e, t) {
 	}
 	return a;
 }
-export { i as Failure, Ky as Meeting, r as SottoRoom, kw as confirmSignIn, Nw as connectBot, Dw as connectMessaging, Fw as connectSignedUser, dy as isBot, Gy as join, Hw as locateMatches, Yy as resetLinks };
+export { i as Failure, qy as Meeting, r as SottoRoom, Aw as confirmSignIn, Pw as connectBot, Ow as connectMessaging, Iw as connectSignedUser, fy as isBot, Ky as join, Uw as locateMatches, Xy as resetLinks };

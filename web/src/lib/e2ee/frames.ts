@@ -41,9 +41,11 @@ export interface SlotReport {
  */
 export interface FrameCrypto {
   /** Call between setRemoteDescription and setLocalDescription; again if the source changes. */
-  attachSender(sender: RTCRtpSender, source: Source): void;
+  attachSender(sender: RTCRtpSender, mid: string, source: Source): void;
   /** Call in the `track` event. Repeated calls for a receiver have no effect. */
   attachReceiver(receiver: RTCRtpReceiver, mid: string): void;
+  /** Takes the negotiated codecs from an SDP answer. A client that sends calls it before setLocalDescription. */
+  setAnswer(sdp: string): Promise<void>;
   /** Makes an epoch available. The keys of earlier epochs are erased 10 s later. */
   addEpoch(keys: EpochKeys): Promise<void>;
   setSendMode(mode: SendMode): Promise<void>;
@@ -54,6 +56,8 @@ export interface FrameCrypto {
 export interface FrameHooks {
   /** Called about once a second, with the slots that received frames. */
   report(slots: readonly SlotReport[]): void;
+  /** All recent frames of an own source were dropped, because they fit no codec's layout. */
+  unencryptable?(source: Source): void;
   /** The worker failed. Its counters are lost, so the session must end. */
   failed(reason: string): void;
 }

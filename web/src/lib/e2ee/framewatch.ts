@@ -9,6 +9,7 @@ const windowReports = 10; // about one a second
 const forgedInWindow = 3;
 const replayedInWindow = 10;
 const swappedReports = 3;
+const droppedReports = 2; // sooner than a tile notices that its video has stalled
 const undecryptableReports = 30; // longer than it takes to notice a dead signaling connection
 
 /** What the node says that a slot plays. */
@@ -41,6 +42,12 @@ export class FrameWatch {
     });
   }
 
+  /** Returns the mids of the slots that receive frames, of which none can be decrypted. Call it after `observe`. */
+  listDroppedSlots(): string[] {
+    const [first = [], ...later] = this.history.slice(-droppedReports).map((slots) => slots.filter(isDropped).map((o) => o.report.mid));
+    return first.filter((mid) => later.length > 0 && later.every((mids) => mids.includes(mid)));
+  }
+
   /** Returns, once, the participants whose undecryptable sources all decrypt again. Call it after `observe`. */
   takeRecovered(): string[] {
     const before = this.undecryptable;
@@ -50,6 +57,8 @@ export class FrameWatch {
 }
 
 const isSame = (a: Omit<SlotOwner, 'connected'>, b: SlotOwner) => a.participant === b.participant && a.source === b.source;
+
+const isDropped = ({ report }: Observation) => report.undecryptable + report.forged > 0 && report.decrypted + report.plaintext === 0;
 
 function isSwapped({ report: { origin }, owner }: Observation): boolean {
   return origin !== null && !isSame(origin, owner);

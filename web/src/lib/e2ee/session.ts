@@ -9,7 +9,7 @@ import { isPerson } from '../meeting/state';
 import type { Action, State } from '../meeting/state';
 import type { Store } from '../store';
 import { trace } from '../trace';
-import type { E2EETaskEvent, EncryptionState, FallbackCause, JoinOK, ServerEvent } from '../wire';
+import type { E2EETaskEvent, EncryptionState, FallbackCause, JoinOK, ServerEvent, Source } from '../wire';
 import { AlarmReporter } from './alarms';
 import { ChatKeys } from './chatkeys';
 import { ConnectorGuard } from './connectorguard';
@@ -54,6 +54,8 @@ export interface SessionHooks {
   started(): void;
   /** Called with each epoch, while its secrets exist. */
   entered?: ((epoch: Epoch, alarm: (alarm: Alarm) => void) => Promise<void>) | undefined;
+  /** The browser's frames of an own source cannot be encrypted, so none is sent. */
+  unencryptable(source: Source): void;
   /** The session cannot go on and must be replaced by a new one. */
   failed(reason: string): void;
 }
@@ -97,7 +99,7 @@ export class EncryptionSession {
     this.consent = new ConnectorConsent(participant, 'recorder');
     this.streaming = new ConnectorConsent(participant, 'streaming');
     this.telephones = new TelephoneConsents(participant);
-    this.frames = capability.createFrames({ report: (slots) => this.checkFrames(slots), failed: hooks.failed });
+    this.frames = capability.createFrames({ report: (slots) => this.checkFrames(slots), unencryptable: hooks.unencryptable, failed: hooks.failed });
     this.transitions = new Transitions(this.frames, hooks.sendConsent, () => this.publish());
     hooks.sendConsent.onChange(() => void this.transitions.applySendMode());
     this.identities = new Identities(hooks.identity, room, () => this.enqueue(async () => {})); // the queue publishes the status
@@ -411,6 +413,8 @@ export class EncryptionSession {
       const tracks = slots.filter((slot) => slot.mid === mid).map((slot) => slot.track);
       return people.flatMap((p) => p.tracks.filter((t) => tracks.includes(t.id)).map(({ source }) => ({ participant: p.id, source, connected: p.connected })));
     });
+    const mids = this.frameWatch.listDroppedSlots();
+    if (!this.closed) this.store.dispatch({ type: 'droppedSlots', mids });
     const findName = (participant: string) => people.find((p) => p.id === participant)?.name ?? '';
     for (const name of this.frameWatch.takeRecovered().map(findName)) {
       this.update({ set: { alarms: this.store.get().encryption.alarms.filter((alarm) => alarm.kind !== 'undecryptable' || alarm.name !== name) } });

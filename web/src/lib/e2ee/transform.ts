@@ -63,13 +63,13 @@ class WorkerFrameCrypto implements FrameCrypto {
     this.worker.onerror = (event) => this.fail(event.message || 'the frame worker did not start');
   }
 
-  attachSender(sender: RTCRtpSender, source: Source): void {
+  attachSender(sender: RTCRtpSender, mid: string, source: Source): void {
     const index = this.senders.indexOf(sender);
     if (index >= 0) {
       void this.sendCommand({ type: 'setSource', sender: index, source });
       return;
     }
-    sender.transform = this.createTransform({ sender: this.senders.length, source });
+    sender.transform = this.createTransform({ mid, sender: this.senders.length, source });
     this.senders.push(sender);
   }
 
@@ -77,6 +77,10 @@ class WorkerFrameCrypto implements FrameCrypto {
     if (this.receivers.has(receiver)) return;
     receiver.transform = this.createTransform({ mid });
     this.receivers.add(receiver);
+  }
+
+  setAnswer(sdp: string): Promise<void> {
+    return this.sendCommand({ type: 'setAnswer', sdp });
   }
 
   addEpoch({ epoch, baseKey, ownLeaf, senders }: EpochKeys): Promise<void> {
@@ -117,6 +121,7 @@ class WorkerFrameCrypto implements FrameCrypto {
     if (this.closed) return;
     if (event.type === 'done') this.pending.shift()?.();
     else if (event.type === 'report') this.hooks.report(event.slots);
+    else if (event.type === 'unencryptable') this.hooks.unencryptable?.(event.source);
     else if (event.type === 'failed') this.fail(event.reason);
     // The worker repeats the request until it sees a key frame.
     else if (event.type === 'keyFrameNeeded') generateKeyFrame(this.senders[event.sender]!).catch(() => undefined);

@@ -27,6 +27,16 @@ test('a pattern raises its alarm', () => {
   expect(alarmsAfter(...Array(30).fill({ origin: null, decrypted: 0, undecryptable: 30 }))).toEqual(['undecryptable']);
 });
 
+test('a slot counts as dropped while frames arrive and none is usable', () => {
+  const watch = new FrameWatch();
+  const none: SlotReport = { mid: '1', origin: null, decrypted: 0, plaintext: 0, forged: 0, replayed: 0, undecryptable: 0 };
+  const reports = [{ undecryptable: 9 }, { forged: 9 }, { undecryptable: 9, decrypted: 1 }, { undecryptable: 9 }, { undecryptable: 9 }, null];
+  expect(reports.map((report) => {
+    watch.observe(report ? [{ ...none, ...report }] : [], () => [{ ...ann, connected: true }]);
+    return watch.listDroppedSlots().join();
+  })).toEqual(['', '1', '', '', '1', '']);
+});
+
 test('a participant recovers when all its undecryptable sources decrypt again', () => {
   const watch = new FrameWatch();
   const observe = (...decrypted: number[]) => {

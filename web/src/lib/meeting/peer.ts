@@ -81,13 +81,15 @@ export class Peer {
         const transceiver = this.transceiver(section.mid);
         if (!transceiver) continue;
         this.sections.set(source, section);
-        this.hooks.frames?.attachSender(transceiver.sender, source); // before it has a track to send
+        this.hooks.frames?.attachSender(transceiver.sender, section.mid, source); // before it has a track to send
         await transceiver.sender.replaceTrack(this.hooks.trackFor(source));
         transceiver.direction = 'sendonly';
         transceiver.sender.setStreams?.(this.stream);
         await this.tune(source);
       }
-      await this.pc.setLocalDescription(await this.pc.createAnswer());
+      const description = await this.pc.createAnswer();
+      void this.hooks.frames?.setAnswer(description.sdp ?? '');
+      await this.pc.setLocalDescription(description);
       this.hooks.changed();
       answer = this.pc.localDescription?.sdp ?? '';
     });

@@ -174,6 +174,15 @@ export class Publishing {
     await this.set(source, replace);
   }
 
+  /** Turns off a source of which no frame can be sent, so that neither side takes the gap for a network problem. */
+  stopUnencryptable(source: Source): void {
+    const own = source === 'screen-audio' ? 'screen' : source;
+    if (!this.store.get().own[own].on) return;
+    void this.set(own, false);
+    this.own(own, { problem: 'encryption' });
+    this.failed(own, 'encryption');
+  }
+
   /** Somebody else muted an own track. The source that it was, '' if it was none that was on. */
   mutedByOther(track: string): OwnSource | '' {
     for (const source of ['microphone', 'camera', 'screen'] as const) {

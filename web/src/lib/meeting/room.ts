@@ -445,6 +445,7 @@ export class Room {
       sendConsent: this.sendConsent,
       started: () => this.subscribe(),
       entered: this.entry.observeEpochs?.(),
+      unencryptable: (source) => this.publishing.stopUnencryptable(source),
       failed: (reason) => {
         trace('e2ee session failed', reason);
         if (this.signaling === signaling) void this.rejoin(1000);

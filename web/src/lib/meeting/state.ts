@@ -95,6 +95,8 @@ export interface State {
   application: ApplicationClaims | null; // of the latest join token
   /** @internal */
   hasWhiteboard?: boolean;
+  /** @internal The mids of the slots whose frames arrive and cannot be decrypted. */
+  droppedSlots?: readonly string[];
   canRecord: boolean; // this server does
   guard: Guard | null; // what the hosts have allowed; null if the room is not guarded
   door: Door; // who else may come in
@@ -167,6 +169,7 @@ export type Action =
   | { type: 'recordingBusy'; busy: boolean }
   | { type: 'recordingLacksKey'; lacks: boolean }
   | { type: 'receivers' }
+  | { type: 'droppedSlots'; mids: readonly string[] }
   | { type: 'history'; lines: readonly ChatLine[] }
   | { type: 'edit'; line: string } // '' gives it up
   | { type: 'reactionGone'; id: number }
@@ -289,6 +292,8 @@ export function reduce(s: State, a: Action): State {
       return { ...s, receivers: s.receivers + 1 };
     case 'sound':
       return s.soundBlocked === a.blocked ? s : { ...s, soundBlocked: a.blocked };
+    case 'droppedSlots':
+      return a.mids.join() === (s.droppedSlots ?? []).join() ? s : { ...s, droppedSlots: a.mids };
     case 'interruptedStream':
       return s.interruptedStream === a.destination ? s : { ...s, interruptedStream: a.destination };
     case 'pin':
@@ -348,7 +353,7 @@ function joined(s: State, reply: JoinOK): State {
   };
   return {
     ...s, screen: 'meeting', busy: '', problem: '', lobby: '', link: 'open',
-    room: reply.room, me: reply.participant, role: reply.role, people: readRoster(reply.roster), slots: [], speaker: '', spoke: '', quality: {}, own,
+    room: reply.room, me: reply.participant, role: reply.role, people: readRoster(reply.roster), slots: [], droppedSlots: [], speaker: '', spoke: '', quality: {}, own,
     recording: reply.recording ?? notRecorded, ...noRecordingWarnings, canRecord: reply.canRecord ?? false, hasWhiteboard: !!reply.limits?.whiteboardBytes, recordingBusy: false,
     door: reply.door ?? open, guard: reply.guard ?? null, knocks: reply.knocks ?? [], breakouts: readBreakouts(reply.breakouts), breakout: '',
     calls: [], reactions: [], captions: [], mine: [...s.mine, reply.participant],

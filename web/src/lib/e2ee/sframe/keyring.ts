@@ -15,6 +15,11 @@ export const EPOCH_RETENTION_MS = 10_000;
 const KEY_WAIT_MS = 2000;
 const MAX_EPOCHS_AHEAD = 8;
 
+export function isVideoKID(kid: number): boolean {
+  const source = SOURCES[Math.floor(kid / 2 ** 20)];
+  return source === 'camera' || source === 'screen';
+}
+
 export interface Origin {
   readonly participant: string;
   readonly source: Source;

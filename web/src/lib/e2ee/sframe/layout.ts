@@ -46,17 +46,3 @@ export const layouts: Readonly<Record<Exclude<Codec, 'red'>, Layout>> = {
 export function buildMetadata(layout: Layout, prefix: Bytes | undefined): Bytes {
   return concatBytes([[layout.id], prefix ?? []]);
 }
-
-const RED_PAYLOAD_TYPE = 63; // in every offer of the node
-
-const codecsByMimeType = new Map<string, Codec>([
-  ['audio/opus', 'opus'], ['audio/red', 'red'],
-  ['video/vp8', 'vp8'], ['video/vp9', 'vp9'], ['video/h264', 'h264'], ['video/av1', 'av1'],
-]);
-
-/** Identifies the codec of a frame from its metadata; null if it has no layout. */
-export function identifyCodec(mimeType: string | undefined, payloadType: number | undefined): Codec | null {
-  const codec = codecsByMimeType.get(mimeType?.toLowerCase() ?? '') ?? null;
-  // The payload type decides, in case a browser labels RED with the codec inside.
-  return codec === 'opus' && payloadType === RED_PAYLOAD_TYPE ? 'red' : codec;
-}

@@ -4,7 +4,8 @@ import type { Codec } from './layout';
 /** An encoded frame with the metadata that encryption depends on. */
 export interface MediaFrame {
   readonly data: Bytes;
-  readonly codec: Codec | null;
+  /** `unlabeled` is received video whose codec only its ciphertext tells; null is a codec without a layout. */
+  readonly codec: Codec | 'unlabeled' | null;
   readonly type: 'audio' | 'key' | 'delta';
   readonly rtpTimestamp: number;
 }

@@ -5,7 +5,7 @@ import type { EpochKeys, SendMode, SlotReport } from '../frames';
 import type { Bytes } from './bytes';
 
 /** The options of an RTCRtpScriptTransform. */
-export type TransformOptions = { readonly sender: number; readonly source: Source } | { readonly mid: string };
+export type TransformOptions = { readonly mid: string } | { readonly mid: string; readonly sender: number; readonly source: Source };
 
 /** The worker answers each command with `done`, in order. */
 export type Command =
@@ -13,6 +13,7 @@ export type Command =
   | { readonly type: 'setSendMode'; readonly mode: SendMode }
   | { readonly type: 'acceptPlaintext'; readonly accept: boolean }
   | { readonly type: 'setSource'; readonly sender: number; readonly source: Source }
+  | { readonly type: 'setAnswer'; readonly sdp: string }
   | { readonly type: 'selfTest' };
 
 export type WorkerEvent =
@@ -20,5 +21,6 @@ export type WorkerEvent =
   | { readonly type: 'report'; readonly slots: readonly SlotReport[] }
   /** A sender needs a key frame, and the worker has no means to generate one. */
   | { readonly type: 'keyFrameNeeded'; readonly sender: number }
+  | { readonly type: 'unencryptable'; readonly source: Source }
   | { readonly type: 'selfTested'; readonly passed: boolean }
   | { readonly type: 'failed'; readonly reason: string };

@@ -1,7 +1,7 @@
 import type { SlotReport } from '../frames';
 import { type Bytes, concatBytes } from './bytes';
 import { parseHeader } from './cipher';
-import type { KeyRing, Origin } from './keyring';
+import { isVideoKID, type KeyRing, type Origin } from './keyring';
 import type { EncryptedUnit, Layout } from './framelayout';
 import { buildMetadata, layouts } from './layout';
 import { KeyFrameRecovery, type MediaFrame } from './media';
@@ -87,9 +87,30 @@ export class FrameReceiver {
   private async decryptFrame({ codec, data }: MediaFrame, arrival: Arrival): Promise<Outcome> {
     if (codec === null) return UNDECRYPTABLE;
     if (codec === 'red') return this.decryptRED(data, arrival);
-    const layout = layouts[codec];
+    if (codec === 'unlabeled') return this.decryptUnlabeled(data, arrival);
+    return this.decryptUnits(layouts[codec], layouts[codec].extract(data), arrival);
+  }
+
+  /**
+   * Tries the video layouts. A frame authenticates only under its own, and the others rarely find a
+   * video KID where they expect one, so they cost no decryption and are not taken for forgeries.
+   */
+  private async decryptUnlabeled(data: Bytes, arrival: Arrival): Promise<Outcome> {
+    let failure = UNDECRYPTABLE;
+    for (const layout of [layouts.vp8, layouts.vp9, layouts.av1, layouts.h264]) {
+      const units = layout.extract(data);
+      const header = units[0] && parseHeader(units[0].ciphertext);
+      if (!header || !isVideoKID(header.kid)) continue;
+      const outcome = await this.decryptUnits(layout, units, arrival);
+      if (outcome.kind === 'decrypted' || outcome.kind === 'repeat') return outcome;
+      if (outcome.kind === 'forged') failure = outcome;
+    }
+    return failure;
+  }
+
+  private async decryptUnits(layout: Layout, units: readonly EncryptedUnit[], arrival: Arrival): Promise<Outcome> {
     let joined = UNDECRYPTABLE;
-    for (const unit of layout.extract(data)) {
+    for (const unit of units) {
       const outcome = await this.decryptUnit(layout, unit, arrival);
       if (outcome.kind !== 'decrypted') return outcome;
       if (joined.kind !== 'decrypted') joined = outcome;

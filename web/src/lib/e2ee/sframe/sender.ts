@@ -10,6 +10,8 @@ import { encodeRED, parseRED } from './red';
 const RED_HISTORY = 16;
 /** How long plaintext that follows a pause waits for a key frame. */
 export const KEY_FRAME_WAIT_MS = 2000;
+/** The number of consecutive frames that fit no layout after which a sender has failed. */
+export const MAX_MALFORMED_FRAMES = 50;
 
 /** Encrypts the frames of one RTCRtpSender, one at a time. */
 export class FrameSender {
@@ -19,6 +21,7 @@ export class FrameSender {
   private sentCiphertext = false; // the previous frame
   private paused = false; // the previous frame was withheld
   private resumedAt: number | null = null;
+  private malformed = 0; // consecutive frames
 
   constructor(ring: KeyRing, requestKeyFrame: () => void) {
     this.ring = ring;
@@ -42,6 +45,13 @@ export class FrameSender {
     return data;
   }
 
+  /** Reports whether the latest frames all had an unknown codec or format. After true, it counts anew. */
+  takeFailure(): boolean {
+    if (this.malformed < MAX_MALFORMED_FRAMES) return false;
+    this.malformed = 0;
+    return true;
+  }
+
   /** A delta frame after a pause refers to video that was withheld. After the wait, it lets the SFU ask. */
   private awaitsKeyFrame(frame: MediaFrame): boolean {
     if (!this.paused || this.recovery.checkDecodable(frame)) return false;
@@ -50,13 +60,19 @@ export class FrameSender {
   }
 
   private async encryptFrame(frame: MediaFrame, source: Source): Promise<Bytes | null> {
-    if (frame.codec === null) return null;
+    if (frame.codec === null || frame.codec === 'unlabeled') return this.dropMalformed();
     return frame.codec === 'red' ? this.encryptRED(frame, source) : this.encryptWithLayout(layouts[frame.codec], frame.data, source);
+  }
+
+  private dropMalformed(): null {
+    this.malformed++;
+    return null;
   }
 
   private async encryptWithLayout(layout: Layout, data: Bytes, source: Source): Promise<Bytes | null> {
     const plain = layout.split(data);
-    if (!plain) return null;
+    if (!plain) return this.dropMalformed();
+    this.malformed = 0;
     const ciphertext = await this.ring.encrypt(source, buildMetadata(layout, plain.prefix), plain.plaintext);
     return ciphertext && plain.wrap(ciphertext);
   }
@@ -64,7 +80,8 @@ export class FrameSender {
   /** A redundant block repeats the ciphertext that it had as a primary block, or is left out. */
   private async encryptRED({ data, rtpTimestamp }: MediaFrame, source: Source): Promise<Bytes | null> {
     const payload = parseRED(data);
-    if (!payload?.primary.length) return null;
+    if (!payload) return this.dropMalformed();
+    if (payload.primary.length === 0) return null;
     const primary = await this.encryptWithLayout(layouts.opus, payload.primary, source);
     if (!primary) return null;
     const redundant = payload.redundant.flatMap(({ offset }) => {

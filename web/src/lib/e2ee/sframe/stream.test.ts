@@ -4,12 +4,12 @@ import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { type Bytes, concatBytes } from './bytes';
 import { encodeHeader, parseHeader } from './cipher';
 import { EPOCH_RETENTION_MS, KeyRing } from './keyring';
-import { type Codec, identifyCodec } from './layout';
+import type { Codec } from './layout';
 import { KEY_FRAME_INTERVAL_MS, type MediaFrame } from './media';
 import { FrameReceiver, REBIND_GRACE_MS } from './receiver';
 import { encodeRED, parseRED } from './red';
 import { ReplayWindow, WINDOW_SIZE } from './replay';
-import { FrameSender, KEY_FRAME_WAIT_MS } from './sender';
+import { FrameSender, KEY_FRAME_WAIT_MS, MAX_MALFORMED_FRAMES } from './sender';
 
 beforeEach(() => void vi.useFakeTimers({ toFake: ['setTimeout', 'performance'] }));
 afterEach(() => void vi.useRealTimers());
@@ -30,7 +30,7 @@ function createMember(ownLeaf: number) {
   const encrypt = async (frame: MediaFrame): Promise<MediaFrame> => ({ ...frame, data: (await send(frame))! });
   addEpoch(1);
   ring.sendMode = 1;
-  return { ring, receiver, requestKeyFrame, addEpoch, send, encrypt };
+  return { ring, sender, receiver, requestKeyFrame, addEpoch, send, encrypt };
 }
 
 const createPair = () => [createMember(0), createMember(1)] as const;
@@ -41,14 +41,6 @@ test('a new key ring sends nothing and accepts no plaintext', async () => {
   expect(await new FrameReceiver(ring, '0', vi.fn()).process(audio())).toBeNull();
 });
 
-test('the codec comes from the metadata', () => {
-  expect(identifyCodec('video/VP8', 96)).toBe('vp8');
-  expect(identifyCodec('audio/opus', 111)).toBe('opus');
-  expect(identifyCodec('audio/opus', 63)).toBe('red');
-  expect(identifyCodec('audio/PCMU', 63)).toBeNull();
-  expect(identifyCodec(undefined, undefined)).toBeNull();
-});
-
 test('empty, malformed and unknown frames are not sent', async () => {
   const [ann, bob] = createPair();
   const malformed: [Codec | null, number[]][] = [
@@ -57,6 +49,21 @@ test('empty, malformed and unknown frames are not sent', async () => {
   for (const [codec, data] of malformed) expect(await ann.send({ ...video('key'), codec, data: Uint8Array.from(data) })).toBeNull();
   expect(await bob.receiver.process(audio(0, new Uint8Array(0)))).toBeNull();
   expect(bob.receiver.takeReport()).toBeNull();
+});
+
+test('a sender fails only when many frames in a row fit no layout', async () => {
+  const [ann] = createPair();
+  const failsAfter = async (count: number, frame: MediaFrame) => {
+    for (let i = 0; i < count; i++) await ann.send(frame);
+    return ann.sender.takeFailure();
+  };
+  for (const codec of [null, 'red', 'h264'] as const) {
+    const malformed = { ...video('key'), codec };
+    expect([await failsAfter(MAX_MALFORMED_FRAMES - 1, malformed), await failsAfter(1, video('key')), await failsAfter(1, malformed)]).toEqual([false, false, false]);
+    expect([await failsAfter(MAX_MALFORMED_FRAMES - 1, malformed), ann.sender.takeFailure()]).toEqual([true, false]);
+  }
+  ann.ring.sendMode = 'nothing';
+  expect(await failsAfter(MAX_MALFORMED_FRAMES, video('key'))).toBe(false);
 });
 
 test('forged frames and unknown keys are counted apart', async () => {

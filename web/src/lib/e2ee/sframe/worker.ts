@@ -2,8 +2,8 @@
 
 import type { Source } from '../../wire';
 import type { Bytes } from './bytes';
+import { CodecIdentifier, type Format, parseFormats } from './codec';
 import { KeyRing } from './keyring';
-import { identifyCodec } from './layout';
 import type { MediaFrame } from './media';
 import type { Command, TransformOptions, WorkerEvent } from './messages';
 import { FrameReceiver } from './receiver';
@@ -32,26 +32,26 @@ const scope = self as unknown as {
 const ring = new KeyRing();
 const receivers = new Set<FrameReceiver>();
 const changedSources = new Map<number, Source>();
+let formatsByMid = new Map<string, Format[]>();
 
-function describeFrame(frame: EncodedFrame): MediaFrame {
-  const { mimeType, payloadType, rtpTimestamp } = frame.getMetadata();
-  return {
-    data: new Uint8Array(frame.data),
-    codec: identifyCodec(mimeType, payloadType),
-    type: 'type' in frame ? (frame.type === 'key' ? 'key' : 'delta') : 'audio',
-    rtpTimestamp: rtpTimestamp ?? frame.timestamp,
-  };
+function describeFrame(frame: EncodedFrame, identifier: CodecIdentifier, mid: string): MediaFrame {
+  const metadata = frame.getMetadata();
+  const data = new Uint8Array(frame.data);
+  const type = 'type' in frame ? (frame.type === 'key' ? 'key' : 'delta') : 'audio';
+  const codec = identifier.identify({ data, type }, metadata, formatsByMid.get(mid) ?? []);
+  return { data, codec, type, rtpTimestamp: metadata.rtpTimestamp ?? frame.timestamp };
 }
 
 /** Processes frames in order until the stream ends. `process` returns whole buffers. */
-async function pipeFrames({ readable, writable }: Transformer, process: (frame: MediaFrame) => Promise<Bytes | null>): Promise<void> {
+async function pipeFrames({ options, readable, writable }: Transformer, process: (frame: MediaFrame) => Promise<Bytes | null>): Promise<void> {
+  const identifier = new CodecIdentifier('sender' in options ? 'send' : 'receive');
   const reader = readable.getReader();
   const writer = writable.getWriter();
   for (;;) {
     // Both streams fail when their connection closes.
     const frame = (await reader.read().catch(() => null))?.value;
     if (!frame) return;
-    const data = await process(describeFrame(frame));
+    const data = await process(describeFrame(frame, identifier, options.mid));
     if (!data) continue;
     frame.data = data.buffer;
     writer.write(frame).catch(() => undefined);
@@ -60,7 +60,7 @@ async function pipeFrames({ readable, writable }: Transformer, process: (frame: 
 
 async function runTransform(transformer: Transformer): Promise<void> {
   const { options } = transformer;
-  if ('mid' in options) {
+  if (!('sender' in options)) {
     const receiver = new FrameReceiver(ring, options.mid, () => void transformer.sendKeyFrameRequest?.().catch(() => undefined));
     receivers.add(receiver);
     await pipeFrames(transformer, (frame) => receiver.process(frame));
@@ -72,7 +72,12 @@ async function runTransform(transformer: Transformer): Promise<void> {
     if (transformer.generateKeyFrame) transformer.generateKeyFrame().catch(askPage);
     else askPage();
   });
-  await pipeFrames(transformer, (frame) => sender.process(frame, changedSources.get(options.sender) ?? options.source));
+  await pipeFrames(transformer, async (frame) => {
+    const source = changedSources.get(options.sender) ?? options.source;
+    const data = await sender.process(frame, source);
+    if (sender.takeFailure()) scope.postMessage({ type: 'unencryptable', source });
+    return data;
+  });
 }
 
 scope.onrtctransform = ({ transformer }) => {
@@ -92,6 +97,9 @@ scope.onmessage = ({ data: command }) => {
       break;
     case 'setSource':
       changedSources.set(command.sender, command.source);
+      break;
+    case 'setAnswer':
+      formatsByMid = parseFormats(command.sdp);
       break;
     case 'selfTest':
       void runSelfTest().catch(() => false).then((passed) => scope.postMessage({ type: 'selfTested', passed }));

@@ -125,6 +125,7 @@ export class Watching {
       },
     });
     session.pc.ontrack = ({ receiver, transceiver }) => {
+      void access?.frames.setAnswer(session.pc.remoteDescription?.sdp ?? '');
       access?.frames.attachReceiver(receiver, transceiver.mid ?? '');
       this.play(session);
     };

@@ -64,7 +64,7 @@ export class TileView {
     this.setClasses({ large: isLarge, floating: isFloating, uncropped: isUncropped, small: area.width < 200 || area.height < 110 });
   }
 
-  update({ people, consent, encryption, own, devices }: State, tile: Tile, track: MediaStreamTrack | null, weakLink: Blame | null): void {
+  update({ people, consent, encryption, own, devices, droppedSlots }: State, tile: Tile, track: MediaStreamTrack | null, weakLink: Blame | null): void {
     const entry = findParticipant(people, tile.participant);
     const withheld = tile.self ? consent.pending.length > 0 : !!entry?.withheld;
     this.player.show(tile.self ? tile.video : nameVideo(withheld ? '' : tile.video, encryption), track);
@@ -76,8 +76,9 @@ export class TileView {
     const member = memberOf(encryption, tile.participant);
     // The server binds no slot to a track whose codec the browser has not accepted.
     const unsupported = !tile.self && !tile.mid && lacksDecoder(entry?.tracks.find(({ id }) => id === tile.video)?.codec);
+    const undecryptable = !!droppedSlots?.includes(tile.mid);
     const canFlip = tile.self && own.camera.on && devices.camera.length > 1;
-    this.props = { ...fields, app: this.app, tileKey: key, withheld, weakLink, unsupported, canFlip, member, rosterName: entry?.name, encryptionMode: encryption.mode };
+    this.props = { ...fields, app: this.app, tileKey: key, withheld, weakLink, unsupported, undecryptable, canFlip, member, rosterName: entry?.name, encryptionMode: encryption.mode };
     this.renderOverlay();
   }
 

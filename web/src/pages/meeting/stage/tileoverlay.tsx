@@ -29,6 +29,8 @@ export interface TileOverlayProps extends TileFields {
   readonly onRotate: () => void;
   /** The browser has no decoder for the video. */
   readonly unsupported: boolean;
+  /** Frames of the video arrive, and none can be decrypted. */
+  readonly undecryptable: boolean;
   /** The link that lowers the quality; null while that is good. */
   readonly weakLink: Blame | null;
   readonly member: GroupMember | undefined;
@@ -43,11 +45,12 @@ export function formatTileTitle(tile: TileFields): string {
   return tile.self ? t('meeting.you', { name }) : name;
 }
 
-function explainMissingMedia({ connected, withheld, self, unsupported, paused }: TileOverlayProps): string {
+function explainMissingMedia({ connected, withheld, self, unsupported, undecryptable, paused }: TileOverlayProps): string {
   if (!connected) return t('meeting.away');
   if (withheld && !self) return t('consent.withheld');
   if (unsupported) return t('meeting.video.unsupported');
-  return paused ? t('meeting.video.paused') : '';
+  if (!paused) return '';
+  return t(undecryptable ? 'meeting.video.undecryptable' : 'meeting.video.paused');
 }
 
 export const TileOverlay = memo((tile: TileOverlayProps) => {

@@ -1,7 +1,7 @@
 import type { Signaling } from '../meeting/signaling.js';
 import type { Action, State } from '../meeting/state.js';
 import type { Store } from '../store.js';
-import type { EncryptionState, JoinOK, ServerEvent } from '../wire.js';
+import type { EncryptionState, JoinOK, ServerEvent, Source } from '../wire.js';
 import { ConnectorGuard } from './connectorguard.js';
 import { ConnectorConsent } from './connectors.js';
 import type { FrameCrypto, FrameHooks } from './frames.js';
@@ -26,6 +26,8 @@ export interface SessionHooks {
     started(): void;
     /** Called with each epoch, while its secrets exist. */
     entered?: ((epoch: Epoch, alarm: (alarm: Alarm) => void) => Promise<void>) | undefined;
+    /** The browser's frames of an own source cannot be encrypted, so none is sent. */
+    unencryptable(source: Source): void;
     /** The session cannot go on and must be replaced by a new one. */
     failed(reason: string): void;
 }

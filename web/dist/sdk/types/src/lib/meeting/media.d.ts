@@ -3,8 +3,9 @@ import type { Source } from '../wire.js';
  * Why a device could not be opened: the user denied access (`denied`), the operating system did
  * (`system`), there is no such device (`missing`), it is in use (`busy`), the page is not a secure
  * context (`insecure`), background blur failed (`blur`), or the application's processor did (`processor`).
+ * With `encryption`, an open source was turned off because the browser's frames cannot be encrypted.
  */
-export type MediaProblem = 'denied' | 'system' | 'missing' | 'busy' | 'insecure' | 'blur' | 'processor';
+export type MediaProblem = 'denied' | 'system' | 'missing' | 'busy' | 'insecure' | 'blur' | 'processor' | 'encryption';
 export declare class MediaFailure extends Error {
     readonly problem: MediaProblem;
     constructor(problem: MediaProblem, cause: unknown);

@@ -65,6 +65,8 @@ export declare class Publishing {
      * microphone is replaced. A camera is not, because another one may show what the user does not expect.
      */
     ended(source: Source): Promise<void>;
+    /** Turns off a source of which no frame can be sent, so that neither side takes the gap for a network problem. */
+    stopUnencryptable(source: Source): void;
     /** Somebody else muted an own track. The source that it was, '' if it was none that was on. */
     mutedByOther(track: string): OwnSource | '';
     private obey;

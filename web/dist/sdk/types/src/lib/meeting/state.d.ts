@@ -222,6 +222,9 @@ export type Action = {
 } | {
     type: 'receivers';
 } | {
+    type: 'droppedSlots';
+    mids: readonly string[];
+} | {
     type: 'history';
     lines: readonly ChatLine[];
 } | {

@@ -1,2 +1,0 @@
-
-import"./playerdialog-C1CfQEGp.js";import{Hn as e,bn as t,ir as n}from"./index-D5mq2O6m.js";import{n as r,t as i}from"./recordinglist-DXyKji4F.js";function a({app:a,state:o}){let s=r(a,o.room);return o.dialog===`recordings`?e(t,{name:`recordings`,title:n(`recordings.title`),onClose:()=>a.dialog(``),children:e(i,{model:s})}):null}export{a as RecordingsDialog};

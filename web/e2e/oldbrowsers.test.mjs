@@ -1,0 +1,128 @@
+// Encrypted meetings in browsers whose frame metadata does not name the codec: Firefox ESR 140, which has only the payload type, and a
+// Chromium from which both fields are hidden, as Safari 17 and 18 lack them.
+import assert from 'node:assert/strict'
+import { after, before, test } from 'node:test'
+import { chromium, firefox, link, sameSecurityCode, Server, until } from './lab.mjs'
+import { needsTool, toolPath } from './require.mjs'
+import { tapWith } from './secrets.mjs'
+import { copyViewerLink, watches } from './viewers.mjs'
+
+const server = new Server()
+const timeout = 300_000
+const small = { width: 320, height: 180 }
+let cr
+
+before(async () => {
+  [cr] = await Promise.all([chromium(), server.start()])
+}, { timeout })
+
+after(async () => {
+  await cr?.close()
+  await server.stop()
+})
+
+/** In the frame worker. */
+function hideCodec() {
+  for (const { prototype } of [RTCEncodedAudioFrame, RTCEncodedVideoFrame]) {
+    const { getMetadata } = prototype
+    prototype.getMetadata = function () {
+      return { synchronizationSource: getMetadata.call(this).synchronizationSource }
+    }
+  }
+}
+
+/** In the frame worker. */
+function reportUnknownCodec() {
+  for (const { prototype } of [RTCEncodedAudioFrame, RTCEncodedVideoFrame]) prototype.getMetadata = () => ({ mimeType: 'video/unknown' })
+}
+
+/** Without a sound card, Firefox 140 starts no AudioContext, so it measures a tone in a recording. */
+function listenByRecording() {
+  window.lab.loudest = async (stream) => {
+    const recorder = new MediaRecorder(stream)
+    recorder.start()
+    setTimeout(() => recorder.stop(), 1000)
+    const { data } = await new Promise((resolve) => { recorder.ondataavailable = resolve })
+    const audio = await new OfflineAudioContext(1, 1, 48_000).decodeAudioData(await data.arrayBuffer())
+    const samples = audio.getChannelData(0).subarray(-14_400, -2400) // a quarter of a second
+    return 4 * samples.filter((sample, i) => sample >= 0 && samples[i - 1] < 0).length
+  }
+}
+
+/** For the same reason, it sends the tone of its own fake microphone. */
+async function useNativeMicrophone() {
+  delete navigator.mediaDevices.getUserMedia
+  await window.sotto.chooseDevice('microphone', '')
+}
+
+/** Opens a meeting as Ann, and returns her with a function by which others join. */
+async function openMeeting(t, query = '') {
+  const ann = await cr.person('Ann', `${server.url}/?lang=en&name=Ann${query}`, { tone: 523, hue: 200, ...small })
+  t.after(() => ann.close())
+  const room = await ann.do(async () => {
+    await window.sotto.newMeeting()
+    await window.sotto.join()
+    return window.sotto.state.room
+  })
+  const join = (browser, name, more, options) => browser.person(name, link(server, room, name, more), { tone: 784, hue: 30, ...small, ...options })
+  return { ann, join }
+}
+
+const awaitDecoding = (viewer, track, codec) => until(`${viewer.name} decodes ${track} as ${codec}`, async () => {
+  const received = (await viewer.received())[track]
+  return received?.frames > 5 && received.codec === codec
+})
+
+async function checkMedia(ann, bob) {
+  await Promise.all([ann.seesAndHears([bob]), bob.seesAndHears([ann])])
+  for (const person of [ann, bob]) assert.deepEqual((await person.encryption()).alarmCounts, {})
+}
+
+test('Firefox ESR 140 takes part in an encrypted meeting, shares its screen, and plays a viewer link', { timeout, skip: needsTool('firefox140') }, async (t) => {
+  const old = await firefox({ executable: toolPath('firefox140'), prefs: { 'media.navigator.audio.fake_frequency': 784 } })
+  const { ann, join } = await openMeeting(t, '&codec=vp9')
+  t.after(() => old.close())
+  const bob = await join(old, 'Bob', '', { viewport: null }) // Puppeteer cannot resize this version
+  assert.match(await bob.do(() => navigator.userAgent), /Firefox\/140\./)
+  await sameSecurityCode([ann, bob])
+  await bob.do(listenByRecording)
+  await bob.do(useNativeMicrophone)
+  await checkMedia(ann, bob)
+  await bob.do(() => window.sotto.screen(true))
+  await awaitDecoding(ann, 'Bob screen', 'vp8')
+  await bob.close()
+
+  // A viewer makes the offer, so its payload types are not those of the node.
+  const viewer = await old.person('Viewer', await copyViewerLink(ann), { viewport: null })
+  await viewer.do(listenByRecording)
+  await watches(viewer, [ann])
+})
+
+test('a browser that names neither codec nor payload type sends and receives every codec', { timeout }, async (t) => {
+  const { ann, join } = await openMeeting(t)
+  const bob = await join(cr, 'Bob', '', { prepare: tapWith(hideCodec) })
+  t.after(() => bob.close())
+  await sameSecurityCode([ann, bob])
+  await checkMedia(ann, bob)
+  await ann.do(() => window.sotto.camera(false))
+  // Each newcomer takes over a slot that has carried another codec.
+  for (const codec of ['h264', 'vp9', 'av1']) {
+    const other = await join(cr, codec, `&codec=${codec}&microphone=off`, { prepare: tapWith(hideCodec) })
+    await Promise.all([ann, bob].map((viewer) => awaitDecoding(viewer, `${codec} camera`, codec)))
+    await other.close()
+  }
+  assert.deepEqual((await bob.encryption()).alarmCounts, {})
+})
+
+test('a browser whose frames are all dropped says so, and nobody blames the network', { timeout }, async (t) => {
+  const { ann, join } = await openMeeting(t)
+  const bob = await join(cr, 'Bob', '', { prepare: tapWith(reportUnknownCodec) })
+  t.after(() => bob.close())
+  await Promise.all([
+    bob.meets('body', 'This browser cannot encrypt your audio'),
+    bob.meets('body', 'This browser cannot encrypt your video'),
+    bob.meets('.tile-away', 'This video arrives but cannot be decrypted'),
+  ])
+  await until('Ann sees that Bob sends nothing', () => ann.do(() => window.sotto.roster.find((p) => p.name === 'Bob').tracks.every((track) => track.muted)))
+  for (const { page } of [ann, bob]) assert.equal(await page.getByText('slow connection').count(), 0)
+})
