@@ -71,7 +71,7 @@ test('the web client explains a refusal, and offers only what the token allows',
   await ben.page.waitForSelector('.lock[data-protection=encrypted]')
   await ben.seesAndHears([ann])
   assert.deepEqual(await listOffers(ben.page), ['chat'])
-  await ben.page.keyboard.press('m')
+  await ben.page.keyboard.press('Control+d')
   await ben.page.getByText('Your invitation does not allow this.').first().waitFor()
   await ben.page.click('[data-action=chat]')
   for (const text of ['Welcome', 'You can read the chat, but not send messages.']) await ben.page.getByText(text).waitFor()

@@ -134,9 +134,10 @@ test('a meeting by keyboard alone: name, join, speak, chat, share, settings, lea
   await until('the meeting', async () => (await state('screen')) === 'meeting')
 
   await page.evaluate(() => document.activeElement?.blur())
-  await keyboard.press('m')
+  await keyboard.press('Control+d')
   await until('muted', async () => !(await state('own')).microphone.on)
   await keyboard.down('Space')
+  await keyboard.down('Space') // repeats
   await until('speaks while the key is held', async () => (await state('own')).microphone.on)
   await keyboard.up('Space')
   await until('and is muted again', async () => !(await state('own')).microphone.on)
@@ -160,7 +161,7 @@ test('a meeting by keyboard alone: name, join, speak, chat, share, settings, lea
   await until('the settings are closed', async () => (await state('dialog')) === '') // the browser tells the page when it has time
   assert.equal(await focus(), 'more')
 
-  await keyboard.press('s')
+  await keyboard.press('Control+Shift+E')
   await until('shares', async () => (await state('own')).screen.on)
   await tabTo('leave')
   await keyboard.press('Enter')

@@ -133,7 +133,7 @@ test('the meeting floats while the member reads, and keeps its media and control
   await alice.see('.floating .lock[data-protection=encrypted]')
 
   await page.click('.msg-who h2')
-  for (const key of 'mvhc') await page.keyboard.press(key)
+  for (const key of ['Control+d', 'Control+e', 'h', 'c']) await page.keyboard.press(key)
   assert.deepEqual(await page.evaluate(() => [window.sotto.state.own.microphone.on, window.sotto.state.own.camera.on, window.sotto.state.panel]), [true, false, ''])
   await alice.click('microphone', floating)
   await (await guest.see('.tile', 'Alice')).locator('.plate-muted').waitFor()

@@ -70,6 +70,7 @@ export const suites = {
     'polls.test.mjs',
     'poornetwork.test.mjs',
     'shell.test.mjs',
+    'shortcuts.test.mjs',
     'sidebar.test.mjs',
     'spaces.test.mjs',
     'unencrypted.test.mjs',

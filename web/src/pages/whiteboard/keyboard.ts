@@ -1,4 +1,4 @@
-// The keys of a whiteboard. They leave the meeting's shortcuts free, such as M and Space for the microphone.
+// The keys of a whiteboard. They leave the meeting's shortcuts free, such as C for the chat.
 
 import type { Point } from '../../lib/whiteboard/element';
 import { moveBox, resizeBox, tools } from './editor';

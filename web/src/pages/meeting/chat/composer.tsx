@@ -33,12 +33,17 @@ export function Composer({ app, state }: ViewProps): VNode {
 
   const send = (e: Event): void => {
     e.preventDefault();
+    input.current?.focus(); // the button is about to be disabled, and the user to type on
     if (canSend) void app.sendChat(draft);
+  };
+  const cancelEditing = (): void => {
+    input.current?.focus();
+    app.editLine('');
   };
   const handleKey = (e: KeyboardEvent): void => {
     if (e.key === 'Escape' && editing) {
       e.stopPropagation(); // keeps the panel open
-      app.editLine('');
+      cancelEditing();
     }
     // During composition, Enter confirms the input method's conversion.
     if (e.key === 'Enter' && !e.shiftKey && !e.isComposing) send(e);
@@ -48,7 +53,7 @@ export function Composer({ app, state }: ViewProps): VNode {
       {isTooLong && <p class="help warn" role="alert">{t('chat.long')}</p>}
       {draftStatus === 'failed' && <p class="help warn" role="alert">{t('chat.unsent')}</p>}
       {isDisabled && <p class="help">{t(isAllowed(state, 'chat') ? 'chat.quiet' : 'application.readOnly')}</p>}
-      {editing !== '' && <div class="editing"><span>{t('chat.editing')}</span><Button small onClick={() => app.editLine('')}>{t('people.remove.no')}</Button></div>}
+      {editing !== '' && <div class="editing"><span>{t('chat.editing')}</span><Button small onClick={cancelEditing}>{t('people.remove.no')}</Button></div>}
       <form class="composer" hidden={isDisabled} onSubmit={send}>
         <textarea
           ref={input} class="input" rows={1} placeholder={t('chat.placeholder')} aria-label={t('chat.placeholder')} value={draft}

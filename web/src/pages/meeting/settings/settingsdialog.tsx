@@ -13,7 +13,7 @@ import { t } from '../../../ui/i18n';
 import { setTheme, theme } from '../../../ui/theme';
 import type { Theme } from '../../../ui/theme';
 import type { App } from '../app';
-import { keys } from '../controls/shortcuts';
+import { formatShortcut, keys } from '../controls/shortcuts';
 import type { ViewProps } from '../viewprops';
 import { DeviceSelect, NoiseSwitch, SpeakerTest } from './devices';
 
@@ -87,7 +87,7 @@ function ShortcutSettings(): VNode {
     remember('keys', value);
     setSetting(value);
   };
-  const shortcuts = (Object.keys(keys) as (keyof typeof keys)[]).map((name) => [t(`key.${name}`), keys[name] === ' ' ? t('key.space') : keys[name].toUpperCase()]);
+  const shortcuts = (Object.keys(keys) as (keyof typeof keys)[]).map((name) => [t(`key.${name}`), keys[name] === ' ' ? t('key.space') : formatShortcut(keys[name])]);
   return (
     <section class="keys-section">
       <h3>{t('settings.keys')}</h3>

@@ -237,7 +237,7 @@ export default {
 
   'key.mic': 'Mute or unmute',
   'key.talk': 'Push to talk',
-  'key.space': 'Space',
+  'key.space': 'Hold Space',
   'key.esc': 'Esc',
   'key.camera': 'Start or stop camera',
   'key.share': 'Share screen',

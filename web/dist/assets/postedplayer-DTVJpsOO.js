@@ -1,2 +1,0 @@
-
-import{_ as e,h as t,n}from"./playerdialog-CfRwh7JV.js";import{Hn as r,Zt as i,bn as a,wn as o}from"./index-C017TyCk.js";function s(s,c,l,u){o(r(a,{name:`recording-player`,title:s,children:r(n,{source:l?{id:c,openVideo:async n=>e.open(await t(c,!1),i(l),u,n),getFileKey:async()=>i(l)}:c,title:s})}))}export{s as playPostedRecording};

@@ -1,2 +1,0 @@
-
-import"./playerdialog-CfRwh7JV.js";import{Hn as e,bn as t,ir as n}from"./index-C017TyCk.js";import{n as r,t as i}from"./recordinglist-D8ihwVDe.js";function a({app:a,state:o}){let s=r(a,o.room);return o.dialog===`recordings`?e(t,{name:`recordings`,title:n(`recordings.title`),onClose:()=>a.dialog(``),children:e(i,{model:s})}):null}export{a as RecordingsDialog};

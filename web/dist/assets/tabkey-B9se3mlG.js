@@ -1,2 +1,0 @@
-
-import{Cr as e,Tr as t}from"./index-C017TyCk.js";var n=6e5,r=20,i=({room:e,breakout:t})=>`board.${e}.${t}`;function a(t){let r=JSON.parse(e(i(t))||`null`);return!r||Date.now()-r.savedAt>n?null:r.people.length<=1||t.people.length<=1||t.people.some(({id:e})=>r.people.includes(e))?r:null}var o=t=>e(i(t))!==``;function s(e,n){let a=e.people.slice(0,r).map(({id:e})=>e);t(i(e),n?JSON.stringify({...n,people:a,savedAt:Date.now()}):``)}export{a as n,s as r,o as t};
