@@ -1,5 +1,5 @@
-# `make help` lists the targets. `make run`, `make build` and `make check` need
-# only Go; `make test` installs the other tools that the tests use.
+# `make help` lists the targets. `make run`, `make build` and `make test` need
+# only Go; `make ci` and `make test-all` install the other tools that they use.
 
 SHELL := /bin/bash
 .SHELLFLAGS := -eu -o pipefail -c
@@ -10,13 +10,16 @@ GO    ?= go
 BIN   := bin/sotto
 TOOLS := $(CURDIR)/.tools
 
+PROGRAMS := $(wildcard ./cmd/sotto ./cmd/sotto-edge ./cmd/sotto-turn)
+
 # Every Go command uses the same settings, so that the build, the linters and
 # the tests share one build cache. -trimpath makes that cache independent of
 # the checkout's directory, and omitting debug data shortens every compilation.
-# Only the race detector enables cgo.
+# So does collecting less garbage; through -toolexec, only the compiler and the
+# linker see that setting. Only the race detector enables cgo.
 export GO
 export CGO_ENABLED ?= 0
-BUILD_FLAGS := -trimpath -gcflags=all=-dwarf=false
+BUILD_FLAGS := -trimpath -gcflags=all=-dwarf=false '-toolexec=env GOGC=400 GOMEMLIMIT=2GiB'
 export GOFLAGS := $(filter-out $(BUILD_FLAGS),$(shell $(GO) env GOFLAGS)) $(BUILD_FLAGS)
 
 # The linters are pinned here and in internal/lab/lint/go.mod, so that they add
@@ -53,85 +56,95 @@ SIGNING_KEY ?=
 APT_KEY     ?=
 FEED_DAYS   ?= 90
 
-# Tests that start the appliance use the binary from `make build`.
-WITH_BINARY = SOTTO_BIN=$(CURDIR)/$(BIN)
+# The test runner (internal/lab/testrun). ONLY is a regular expression for the
+# packages and files to run, and LIST=1 prints them instead.
+TESTRUN = $(GO) build -buildvcs=false -o bin/testrun ./internal/lab/testrun && \
+          exec bin/testrun -only '$(value ONLY)' $(if $(LIST),-list)
 
-# The steps of the gate (scripts/steps.sh). `generated` and `web` rewrite files
-# that the others read. Browser tests leave much of the CPU idle, so the linters
-# and the compiler run behind those that tolerate it.
-GATE := deps+build generated web e2e-exclusive e2e-shared+lint+go-compile go-test
+# Programs that several test files run. `make test-all` builds them once.
+HELPERS := ./cmd/examplebot ./cmd/sotto-client ./internal/tests/clustertest/rig ./web/e2e/testdata/encryptvideo
 
-# The steps of the acceptance suite SUITE, or of all.
-SUITE_STEPS = parts=$$(scripts/suite.sh -list $(SUITE)); suites=$$(printf 'suite-%s ' $$parts)
-
-.PHONY: help run cluster build dist check test acceptance deps e2e pages fuzz soak generate bench timing compare \
-        lint gofumpt analyze misspell unit go-compile go-test e2e-exclusive e2e-shared race web generated cross
+.PHONY: help run cluster build dist test ci test-all acceptance check deps e2e pages race fuzz soak generate bench timing compare \
+        $(BIN) bin/sotto-race helpers lint gofumpt analyze misspell web generated cross
 
 ## run: build and serve on https://localhost:8443 (needs only Go)
-run: build
+run: $(BIN)
 	@exec $(BIN) serve
 
 ## cluster: try three nodes and PostgreSQL on https://localhost:8443 (needs Go and PostgreSQL)
-cluster: build
+cluster: $(BIN)
 	$(GO) build -o bin/sotto-localcluster ./internal/lab/localcluster
 	@exec bin/sotto-localcluster -sotto $(BIN) $(CLUSTER_FLAGS)
 
-## build: build the static binary bin/sotto
+## build: build the static binaries in bin/
 build:
-	$(GO) build -o $(BIN) ./cmd/sotto
+	$(GO) build -o bin/ $(PROGRAMS)
+
+$(BIN):
+	$(GO) build -o $@ ./cmd/sotto
 
 ## dist: build packages, tarballs, an OCI image, SBOMs, an apt repository and an update feed in dist/
 dist:
 	$(GO) run -C deploy/dist . -arch '$(ARCHS)' -version '$(VERSION)' -key '$(abspath $(SIGNING_KEY))' \
 	  -apt-key '$(abspath $(APT_KEY))' -feed-days $(FEED_DAYS)
 
-## check: build, vet, lint and run the short Go tests (needs only Go)
-check:
-	@scripts/steps.sh build lint unit
-
-## test: install the test tools and run the gate, browsers included, then SUITE=name if set (needs root)
+## test: run the short Go tests, and a meeting and a relay through the binary (needs only Go)
 test:
-	@$(if $(SUITE),$(SUITE_STEPS),suites=); scripts/steps.sh $(GATE) $$suites
+	@$(TESTRUN) test
 
-## acceptance: run the wide test suites, or one of them with SUITE=name (needs root)
-acceptance:
-	@$(SUITE_STEPS); scripts/steps.sh deps+build $$suites
+## ci: run the linters, the web client's tests, the race detector and a few end-to-end tests (needs root)
+ci:
+	@$(TESTRUN) ci
 
-## deps: install the apt and npm packages that the tests need
-deps:
-	@scripts/deps.sh
+## test-all: run every test, or those of SUITE=name or CHANGED=commit; FRESH=1 does not continue a run (needs root)
+test-all acceptance e2e pages race timing:
+	@export SOTTO_HELPERS=$(CURDIR)/bin/helpers; $(TESTRUN) -suite '$(SUITE)' -changed '$(CHANGED)' $(if $(FRESH),-fresh) all
 
-## e2e: run the browser tests of the gate
-e2e: build
-	$(WITH_BINARY) node web/e2e/run.mjs
+## e2e: run every browser test
+e2e: ONLY = mjs
 
 ## pages: check every screen of the web client in every size and language
-pages: suite-screens
+pages: SUITE = screens
+
+## race: run every Go test, and some browser tests, with the race detector
+race: SUITE = race
+
+## lint: run the linters, and print the largest types, files and packages (needs only Go)
+lint: gofumpt analyze misspell
+	@$(GO) run ./internal/tests/archtest/sizereport
+
+## check: make lint, and then make test
+check: lint test
+
+## deps: install the apt and npm packages of the tests that belong to no suite
+deps:
+	@scripts/deps.sh
 
 ## fuzz: run every fuzz target for FUZZTIME (default 10m)
 fuzz:
 	@scripts/fuzz.sh $(FUZZTIME)
 
 ## soak: run every soak test for SOAKTIME (default 10m), one at a time
-soak: build
+soak: $(BIN)
 	@scripts/deps.sh soak || echo "soak: tests whose tools are missing are skipped" >&2
-	@$(WITH_BINARY) SOTTO_SOAK=$(SOAKTIME) scripts/suite.sh soak
+	SOTTO_BIN=$(CURDIR)/$(BIN) SOTTO_SUITE=soak SOTTO_SOAK=$(SOAKTIME) $(GO) test "-exec='$(CURDIR)/scripts/isolate/run.sh'" \
+	  -vet=off -count=1 -p=1 -timeout=3h -v -run='^TestSoak' $$($(GO_FILES) | xargs -0 grep -l '^func TestSoak' | xargs dirname | sort -u)
 
 ## generate: regenerate the generated files
 generate:
 	$(GO) generate ./...
 
 ## bench: run every benchmark (one JSON object each), then `make timing`
-bench: build
+bench: $(BIN)
 	@names=$$($(BIN) bench -list); for name in $$names; do $(BIN) bench "$$name" -json; done
 	@$(MAKE) --no-print-directory timing >&2
 
 ## timing: run the timing assertions and the impairment series (needs root and an idle machine)
-timing:
-	@scripts/steps.sh deps+build suite-timing
+timing: SUITE = timing
+timing: FRESH = 1
 
 ## compare: benchmark Sotto and other servers in one interleaved run
-compare: build
+compare: $(BIN)
 	@scripts/deps.sh compare || echo "compare: Janus and coturn may be left out" >&2
 	$(GO) build -o bin/sotto-peer ./bench/peer
 	$(GO) build -o bin/sotto-compare ./bench/compare
@@ -149,65 +162,49 @@ bin/sotto-$(COMPARE_RELEASE):
 help:
 	@sed -n 's/^## \([a-z0-9-]*\): \(.*\)/  make \1\t\2/p' $(MAKEFILE_LIST) | expand -t 19
 
-# ---- steps of check, test and acceptance ----
-
-lint: gofumpt analyze misspell
-	@$(GO) run ./internal/tests/archtest/sizereport
+# ---- steps of lint, ci and test-all ----
 
 gofumpt: $(GOFUMPT)
 	@bad=$$($(GO_FILES) | xargs -0 -r $(GOFUMPT) -l); \
 	 if [ -n "$$bad" ]; then echo "gofumpt would change:"; echo "$$bad"; exit 1; fi
 
-# go vet, Staticcheck and errorlint in one pass, tests included.
+# go vet, Staticcheck and errorlint in one pass, tests included. Their results are cached with Go's.
 analyze:
 	$(GO) build -C internal/lab/lint -buildvcs=false -o $(CURDIR)/bin/lint .
-	bin/lint ./...
+	STATICCHECK_CACHE=$$($(GO) env GOCACHE)/staticcheck bin/lint ./...
 
 # The manual also has American spelling, except in code, where released names keep theirs.
 misspell: $(MISSPELL)
 	@$(TEXT_FILES) | xargs -0 -r $(MISSPELL) -error
-	@for page in $$(grep -L '^<!-- Generated' README.md CHANGELOG.md web/README.md docs/*.md docs/*/*.md); do \
-		perl -0pe 's/```.*?```|`[^`]*`/"\n" x ($$& =~ tr,\n,,)/gse' $$page | $(MISSPELL) -locale US -error >/dev/null || { echo "in $$page"; exit 1; }; \
-	done
+	@check() { perl -0777 -pe 's/```.*?```|`[^`]*`/"\n" x ($$& =~ tr,\n,,)/gse' "$$@" | $(MISSPELL) -locale US -error >/dev/null; }; \
+	 pages=$$(grep -L '^<!-- Generated' README.md CHANGELOG.md web/README.md docs/*.md docs/*/*.md); \
+	 check $$pages 2>/dev/null || for page in $$pages; do check $$page || { echo "in $$page"; exit 1; }; done
 
-unit:
-	@scripts/gotest.sh run -short ./...
+helpers:
+	$(GO) build -o bin/helpers/ $(HELPERS)
 
-go-compile:
-	@scripts/gotest.sh compile
-
-# Every Go package once, with the race detector where there is concurrency.
-go-test: build
-	@$(WITH_BINARY) scripts/gotest.sh gate
-
-e2e-exclusive e2e-shared: e2e-%: build
-	@$(WITH_BINARY) node web/e2e/run.mjs --$*
-
-race: suite-race
-
-suite-%: build
-	@$(WITH_BINARY) scripts/suite.sh $*
+bin/sotto-race:
+	CGO_ENABLED=1 $(GO) build -race -o $@ ./cmd/sotto
 
 # The released platforms, and the portable fallback of the UDP socket code.
 cross:
-	for arch in amd64 arm64; do GOOS=linux GOARCH=$$arch $(GO) build -o /dev/null ./cmd/sotto; done
+	for arch in amd64 arm64; do GOOS=linux GOARCH=$$arch $(GO) build -o /dev/null $(PROGRAMS); done
 	for os in darwin windows; do for arch in amd64 arm64; do GOOS=$$os GOARCH=$$arch $(GO) build -o /dev/null ./cmd/sotto-client; done; done
 	GOOS=darwin $(GO) vet ./internal/udp
 
-# The committed generated files match their generators.
+# The committed generated files match their generators, and web/dist its sources.
 generated:
 	@scripts/unchanged.sh . $(GO) generate ./...
+	@scripts/unchanged.sh web/dist npm --prefix web run build
 
-# The web client passes its linter, type checks and unit tests, and the
-# committed build matches its sources.
+# The web client passes its linter, type checks and unit tests.
 web:
 	npm --prefix web test
-	@scripts/unchanged.sh web/dist npm --prefix web run build
 
 define tool
 $(TOOLS)/$(1)-$(2):
 	@mkdir -p $(TOOLS)/tmp
-	GOBIN=$(TOOLS)/tmp GOFLAGS=-trimpath $(GO) install $(3)@$(2)
+	GOBIN=$(TOOLS)/tmp $(GO) install $(3)@$(2)
 	@mv $(TOOLS)/tmp/$(1) $$@
 endef
 $(eval $(call tool,gofumpt,v0.12.0,mvdan.cc/gofumpt))

@@ -1,16 +1,18 @@
 #!/usr/bin/env bash
-# Usage: deps.sh [SUITE | compare]
+# Usage: deps.sh [ci | compare | SUITE...]
 #
-# Installs the tools of the gate and those of SUITE, as internal/lab/suite/tools.txt
-# lists them, and returns quickly if they are present. `compare` installs only
-# the servers for `make compare`. `make run`, `make build` and `make check` need
-# none of them.
+# Installs the tools that internal/lab/suite/tools.txt lists, and returns quickly
+# if they are present: those of `make ci`, or those of all tests outside suites
+# and of the named suites, or only the servers for `make compare`. `make run`,
+# `make build` and `make test` need none of them.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
-suite=${1:-gate}
-wanted="gate|$suite"
-[ "$suite" != compare ] || wanted=compare
+suite=${*:-base}
+case $suite in
+  ci | compare) wanted=$suite ;;
+  *) wanted="ci|base|${suite// /|}" ;;
+esac
 rows=$(awk -v wanted="(^|,)($wanted)(,|\$)" '/^[^#]/ && $2 ~ wanted { print $1, $3, $4 }' internal/lab/suite/tools.txt)
 mapfile -t apt_packages < <(sed -nE 's/^\S+ apt:(\S+).*/\1/p' <<<"$rows" | tr , '\n' | sort -u)
 
@@ -90,7 +92,7 @@ for dir in web web/e2e; do
   [ -f "$dir/package-lock.json" ] || continue
   stamp=$dir/node_modules/.sotto-lock
   if ! cmp -s "$dir/package-lock.json" "$stamp"; then
-    npm --prefix "$dir" ci --no-audit --no-fund
+    npm --prefix "$dir" ci --prefer-offline --no-audit --no-fund
     mkdir -p "$dir/node_modules"
     cp "$dir/package-lock.json" "$stamp"
   fi

@@ -15,7 +15,6 @@ for report in "$reports"/*; do
   [ -e "$report" ] || continue
   echo "--- FAIL: data race in ${report##*/}"
   cat "$report"
-  printf 'fail\tdata race\t%s\t\n' "${report##*/}" >>"${SOTTO_RESULTS:-/dev/null}"
   status=1
 done
 exit $status

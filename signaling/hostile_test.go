@@ -95,8 +95,8 @@ func TestMalformedAnswersByTheThousand(t *testing.T) {
 	}
 }
 
-// countMalformedInputs returns how many inputs a test sends: fewer in the gate, where this package
-// runs under the race detector.
+// countMalformedInputs returns how many inputs a test sends: fewer without its suite, as under
+// the race detector.
 func countMalformedInputs() int {
 	if suite.Selected(suite.Signaling) {
 		return 100_000

@@ -8,7 +8,7 @@
 //   - Caching stays correct across upgrades.
 //   - The handler serves only the pages and their assets, never the API.
 //
-// `npm run build` generates dist, and `make test` checks that dist matches the sources.
+// `npm run build` generates dist, and `make ci` checks that dist matches the sources.
 package web
 
 import (

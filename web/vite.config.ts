@@ -18,7 +18,7 @@ const notices: Record<string, string> = {
 
 const hpke = shareHpke();
 
-// The build is committed and compared byte for byte by `make test`, so nothing
+// The build is committed and compared byte for byte by `make ci`, so nothing
 // in it may depend on the clock, the host or the folder it is built in.
 export default defineConfig({
   plugins: [fixTsMls(), hpke.page, provideEmoji(), buildServiceWorker()],

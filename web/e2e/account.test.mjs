@@ -222,7 +222,7 @@ const badges = (p, selector, name, want) => until(`${p.name} shows ${want} in ${
   want))
 const tileBadges = (p, want) => badges(p, '.tile[data-participant]', '.plate-name', want)
 async function shot(p, name) {
-  if (selected('gate')) return
+  if (!selected('identity')) return
   mkdirSync(pictures, { recursive: true })
   await p.page.screenshot({ path: join(pictures, name), animations: 'disabled' })
 }

@@ -40,7 +40,7 @@ function consent(type) {
 
 const exportAs = (name, to) => sotto('recording', 'export', recording, file(to), '-data', server.data, '-service', name, '-key-file', file(`${name}.key`))
 const lock = (p, protection) => p.page.waitForSelector(`.lock[data-protection=${protection}]`, { state: 'attached', timeout: 60_000 })
-const shot = (p, name) => selected('gate') || p.page.screenshot({ path: join(pictures, name) })
+const shot = (p, name) => selected('media') && p.page.screenshot({ path: join(pictures, name) })
 const readManifest = (dir) => JSON.parse(readFileSync(join(dir, 'manifest.json'), 'utf8'))
 const recordings = () => readdirSync(file('recordings')).sort().map((id) => file('recordings', id))
 

@@ -1,4 +1,4 @@
-// The console's first run, in the gate. The suite "console" has the other tests.
+// The console's first run.
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { ConsoleLab, administrator } from './console.mjs'

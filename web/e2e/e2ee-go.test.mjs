@@ -5,7 +5,8 @@ import { execFileSync, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { join } from 'node:path'
 import { after, before, test } from 'node:test'
-import { chromium, firefox, link, root, Server, until } from './lab.mjs'
+import { chromium, firefox, link, Server, until } from './lab.mjs'
+import { buildProgram } from './programs.mjs'
 import { selected } from './suites.mjs'
 
 const server = new Server()
@@ -17,7 +18,7 @@ let cr
 let ff
 
 before(async () => {
-  execFileSync('go', ['build', '-o', binary, './cmd/examplebot'], { cwd: root })
+  buildProgram('./cmd/examplebot', binary)
   execFileSync('ffmpeg', ['-v', 'error', '-f', 'lavfi', '-i', `sine=${botTone}:d=4`, '-c:a', 'libopus', audio])
   await server.start()
   ;[cr, ff] = await Promise.all([chromium(), firefox()])

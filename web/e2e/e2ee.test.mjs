@@ -27,7 +27,7 @@ after(async () => {
   await server.stop()
 })
 
-const shot = (p, name) => selected('gate') || p.page.screenshot({ path: join(pictures, name) })
+const shot = (p, name) => selected('e2ee') && p.page.screenshot({ path: join(pictures, name) })
 const lock = (p, protection) => p.page.waitForSelector(`.lock[data-protection=${protection}]`, { state: 'attached', timeout: 60_000 })
 const chat = (p, lines) => until(`${p.name} reads ${lines}`, async () => !assert.deepEqual((await p.state()).chat, lines))
 const oldBrowser = (name) => cr.person(name, link(server, room, name), {

@@ -4,7 +4,8 @@ import { execFileSync } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
 import { closeSync, existsSync, mkdirSync, openSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { root, until } from './lab.mjs'
+import { until } from './lab.mjs'
+import { buildProgram } from './programs.mjs'
 import { password } from './messaging.mjs'
 
 /** The planted video repeats after this many seconds, during which its corner fades from black to white. */
@@ -134,7 +135,7 @@ async function createEntry(page, room, title, fileKey, owner) {
 export async function plantRecording(server, page, title, seconds, size = '320x180', claimedOwner = undefined) {
   const [tool, video, audio] = ['encryptvideo', `${size}.mp4`, 'tone.m4a'].map((name) => join(server.data, name))
   const encode = (output, ...args) => existsSync(output) || execFileSync('ffmpeg', ['-v', 'error', '-f', 'lavfi', '-i', ...args, '-t', loopSeconds, output])
-  if (!existsSync(tool)) execFileSync('go', ['build', '-o', tool, './web/e2e/testdata/encryptvideo'], { cwd: root })
+  if (!existsSync(tool)) buildProgram('./web/e2e/testdata/encryptvideo', tool)
   encode(video, `testsrc2=s=${size}:r=25[a];color=white:s=32x32:r=25,fade=in:d=${loopSeconds}[b];[a][b]overlay`, '-c:v', 'libx264', '-preset', 'veryfast', '-g', '50',
     '-b:v', size === '1280x720' ? '1M' : '20k', '-pix_fmt', 'yuv420p')
   encode(audio, 'sine=440:r=48000', '-ac', '2', '-c:a', 'aac', '-b:a', '16k')

@@ -1,11 +1,12 @@
 // Runs sotto-client for the browser tests.
 import assert from 'node:assert/strict'
-import { execFileSync, spawn } from 'node:child_process'
+import { spawn } from 'node:child_process'
 import { createHash, X509Certificate } from 'node:crypto'
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { root, until } from './lab.mjs'
+import { until } from './lab.mjs'
+import { buildProgram } from './programs.mjs'
 
 /** The pin of a PEM certificate's key. */
 export const computePin = (file) =>
@@ -15,7 +16,7 @@ export const computePin = (file) =>
 export async function startLocalClient(appliance, certificateFile, ...flags) {
   const dir = mkdtempSync(join(tmpdir(), 'sotto-client-'))
   const binary = process.env.SOTTO_CLIENT_BIN ?? join(dir, 'sotto-client')
-  if (!process.env.SOTTO_CLIENT_BIN) execFileSync('go', ['build', '-o', binary, './cmd/sotto-client'], { cwd: root })
+  if (!process.env.SOTTO_CLIENT_BIN) buildProgram('./cmd/sotto-client', binary)
   const child = spawn(binary, [appliance, '--no-browser', '--config-dir', dir, '--pin', computePin(certificateFile), ...flags])
   const client = { url: '', log: '' }
   const exited = new Promise((resolve) => child.once('exit', resolve))

@@ -15,9 +15,9 @@ let ben // Chromium
 let cleo // Firefox
 const everybody = () => [ann, ben, cleo]
 const others = (p) => everybody().filter((o) => o !== p)
-/** Takes a screenshot once the notices have expired. The gate takes none. */
+/** In the suite browsers, takes a screenshot once the notices have expired. */
 async function shot(p, name) {
-  if (selected('gate')) return
+  if (!selected('browsers')) return
   await until(`${p.name} has read the notices`, () => p.do(() => window.sotto.state.notices.length === 0))
   await p.page.screenshot({ path: join(pictures, name) })
 }

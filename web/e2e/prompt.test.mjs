@@ -1,7 +1,7 @@
 // A meeting of seven: five Go clients that speak on command, and two Chromium pages. It tests the active speaker, screen sharing, hostile
 // display names and floods of events.
 //
-// The gate checks behaviour only. The timing suite repeats each action 20 times and requires the 90th percentile to be under a second.
+// Other runs check behaviour only. The timing suite repeats each action 20 times and requires the 90th percentile to be under a second.
 import assert from 'node:assert/strict'
 import { spawn, spawnSync } from 'node:child_process'
 import { mkdtempSync, rmSync } from 'node:fs'

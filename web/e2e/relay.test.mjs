@@ -139,7 +139,7 @@ async function meetThroughFirewall(name, config, open, want) {
 test('three browsers meet through TURN over UDP', { skip: unless('browsers'), timeout: 180_000 }, () =>
   meetThroughFirewall(address, relay.replace('\n', '\nshared_ports = false\n'), [['tcp', 8443], ['udp', 3478]], /^relay udp to 8443$/))
 
-// Rows C9 and N4. The gate runs this case, which takes the most components.
+// Rows C9 and N4. This case takes the most components, so it runs without a suite.
 test('three browsers meet through TURN over TLS on the HTTPS port', { timeout: 180_000 }, () =>
   meetThroughFirewall(host, relay, [['tcp', 8443]], /^relay tls to 8443$/))
 

@@ -33,9 +33,9 @@ export function toolPath(name) {
 /** Requires a tool of the table. It throws if the running suite does not install the tool, even where it happens to be present. */
 export function needsTool(name) {
   const { suites } = lookUpTool(name)
-  const inGate = suites.includes('gate')
-  if (!inGate && process.env.SOTTO_SUITE && !suites.some(selected)) throw new Error(`only the suites ${suites.join(', ')} install ${name}`)
-  return !toolPath(name) && reportMissing(name, inGate ? 'run scripts/deps.sh' : `run scripts/deps.sh ${suites[0]}`)
+  const isCommon = suites.includes('ci') || suites.includes('base')
+  if (!isCommon && process.env.SOTTO_SUITE && !suites.some(selected)) throw new Error(`only the suites ${suites.join(', ')} install ${name}`)
+  return !toolPath(name) && reportMissing(name, isCommon ? 'run scripts/deps.sh' : `run scripts/deps.sh ${suites[0]}`)
 }
 
 /** Requires a commit of the git history. */

@@ -1,14 +1,15 @@
 // Drives internal/tests/clustertest/rig, which runs a cluster in network namespaces.
 import assert from 'node:assert/strict'
-import { execFileSync, spawn } from 'node:child_process'
+import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { connect, createServer } from 'node:net'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { pipeline } from 'node:stream'
 import { root } from './lab.mjs'
+import { buildProgram } from './programs.mjs'
 
-export const buildRig = (binary) => execFileSync('go', ['build', '-o', binary, './internal/tests/clustertest/rig'], { cwd: root })
+export const buildRig = (binary) => buildProgram('./internal/tests/clustertest/rig', binary)
 
 /** Returns the description of the cluster, with `call` to send the rig a request and `stop` to end it. */
 export async function startRig(binary, config, { services = false, env = {} } = {}) {

@@ -1,40 +1,8 @@
 // The suites of the browser tests. Every *.test.mjs file belongs to at least one. A file in several suites can reserve a test for one of
 // them with the option `skip: unless('name')`, and widen a matrix or guard an assertion with `selected('name')`.
 
-/** Files by suite, longest first. scripts/suite.sh reads this table as text. */
+/** Files by suite. internal/lab/testrun reads this table and the list `exclusive` as text. */
 export const suites = {
-  // make test
-  gate: [
-    'meeting.test.mjs',
-    'workday.test.mjs',
-    'cluster.test.mjs',
-    'e2ee.test.mjs',
-    'oldbrowsers.test.mjs',
-    'e2ee-go.test.mjs',
-    'hostile.test.mjs',
-    'keyholders.test.mjs',
-    'account.test.mjs',
-    'messaging.test.mjs',
-    'whiteboard.test.mjs',
-    'whip.test.mjs',
-    'viewerlink.test.mjs',
-    'layers.test.mjs',
-    'relay.test.mjs',
-    'recording.test.mjs',
-    'connector.test.mjs',
-    'streaming.test.mjs',
-    'prompt.test.mjs',
-    'rooms.test.mjs',
-    'hosting.test.mjs',
-    'sdk.test.mjs',
-    'devices.test.mjs',
-    'data.test.mjs',
-    'console.test.mjs',
-    'localclient.test.mjs',
-    'ingest.test.mjs',
-    'captions.test.mjs',
-  ],
-  // make acceptance
   access: [
     'applications.test.mjs',
     'leavers.test.mjs',
@@ -45,7 +13,7 @@ export const suites = {
     'confirmation.test.mjs',
     'subjects.test.mjs', 'waitingroom.test.mjs', 'transfer.test.mjs',
   ],
-  browsers: ['whip.test.mjs', 'meeting.test.mjs', 'hosting.test.mjs', 'relay.test.mjs', 'handover.test.mjs', 'recording.test.mjs', 'speaker.test.mjs', 'localclient.test.mjs'],
+  browsers: ['oldbrowsers.test.mjs', 'whip.test.mjs', 'meeting.test.mjs', 'hosting.test.mjs', 'relay.test.mjs', 'handover.test.mjs', 'recording.test.mjs', 'speaker.test.mjs', 'localclient.test.mjs'],
   client: [
     'applock.test.mjs',
     'badges.test.mjs',
@@ -76,6 +44,7 @@ export const suites = {
     'unencrypted.test.mjs',
     'unload.test.mjs',
     'unread.test.mjs',
+    'workday.test.mjs',
   ],
   cluster: ['caddy.test.mjs', 'cluster.test.mjs', 'failover.test.mjs', 'upgrade.test.mjs'],
   codecs: ['svc.test.mjs', 'codecs.test.mjs'],
@@ -95,6 +64,7 @@ export const suites = {
     'console-signin.test.mjs',
     'console-telephony.test.mjs',
     'console-updates.test.mjs',
+    'console.test.mjs',
     'lostkeys.test.mjs',
     'pilot.test.mjs',
   ],
@@ -114,12 +84,14 @@ export const suites = {
     'searchterms.test.mjs',
     'sdkpackage.test.mjs',
   ],
-  messaging: ['conversation.test.mjs', 'history.test.mjs', 'files.test.mjs', 'previews.test.mjs', 'federation.test.mjs', 'expiry.test.mjs', 'bots.test.mjs', 'search.test.mjs', 'push.test.mjs'],
+  media: ['layers.test.mjs', 'connector.test.mjs', 'data.test.mjs'],
+  messaging: ['messaging.test.mjs', 'conversation.test.mjs', 'history.test.mjs', 'files.test.mjs', 'previews.test.mjs', 'federation.test.mjs', 'expiry.test.mjs', 'bots.test.mjs', 'search.test.mjs', 'push.test.mjs'],
   // The end-to-end tests that run against a binary built with -race.
   race: ['account.test.mjs', 'e2ee-go.test.mjs', 'messaging.test.mjs', 'connector.test.mjs', 'console.test.mjs'],
   screens: ['screens.test.mjs', 'stage.test.mjs'],
   services: [
     'incoming-mail.test.mjs',
+    'whiteboard.test.mjs',
     'whiteboard-meeting.test.mjs',
     'whiteboard-space.test.mjs',
     'captions.test.mjs',
@@ -130,6 +102,7 @@ export const suites = {
     'captions-connector.test.mjs',
     'captions-cluster.test.mjs',
   ],
+  signaling: ['rooms.test.mjs', 'prompt.test.mjs'],
   sip: [
     'console-trunks.test.mjs',
     'dialout.test.mjs',
@@ -139,20 +112,29 @@ export const suites = {
     'sipaccounts.test.mjs',
     'telephone.test.mjs',
   ],
-  // make bench
+  // make timing
   timing: ['whiteboard-timing.test.mjs', 'longhistory.test.mjs', 'calls.test.mjs', 'sidebar.test.mjs', 'player.test.mjs', 'hold.test.mjs', 'impairment.test.mjs', 'svc.test.mjs', 'layers.test.mjs', 'recording.test.mjs', 'prompt.test.mjs', 'data.test.mjs', 'cpu.test.mjs', 'captions.test.mjs'],
 }
 
-/** The suites of this run: the comma-separated list in SOTTO_SUITE, or the gate. */
-export const selection = (process.env.SOTTO_SUITE || 'gate').split(',')
-
-export const selected = (name) => selection.includes(name)
+/** Whether the comma-separated list in SOTTO_SUITE has the suite. `make test-all` selects all but race and timing at once. */
+export const selected = (name) => (process.env.SOTTO_SUITE ?? '').split(',').includes(name)
 
 /** The value of a test's `skip` option that runs the test only in the named suite. */
 export const unless = (name) => !selected(name) && `runs with SOTTO_SUITE=${name}`
 
 /**
- * The files of the gate that run alone, as those of every other suite do. Without CPU time, browsers reduce their video resolution, miss the
- * deadline of an MLS commit and lose their sessions, calls ring out, and clicks in the full Chromium time out.
+ * The files that run alone. Without CPU time, browsers reduce their video resolution, miss the deadline of an MLS commit and lose their
+ * sessions, calls ring out, and clicks in the full Chromium time out.
  */
-export const exclusive = ['meeting.test.mjs', 'cluster.test.mjs', 'layers.test.mjs', 'workday.test.mjs', 'e2ee.test.mjs', 'devices.test.mjs']
+export const exclusive = [
+  'meeting.test.mjs', 'layers.test.mjs', 'workday.test.mjs', 'e2ee.test.mjs', 'devices.test.mjs', 'largegroup.test.mjs', 'secrecy.test.mjs',
+  'cluster.test.mjs', 'failover.test.mjs', 'upgrade.test.mjs', 'handover.test.mjs', 'captions-cluster.test.mjs', 'dialpad-cluster.test.mjs',
+  'codecs.test.mjs', 'svc.test.mjs', 'effects.test.mjs', 'engines.test.mjs', 'poornetwork.test.mjs', 'speaker.test.mjs', 'oldbrowsers.test.mjs',
+  'encoders.test.mjs', 'together.test.mjs', 'video.test.mjs', 'roomsystem.test.mjs', 'assistant.test.mjs',
+]
+
+/** The files in which `chromium()` starts the full browser instead of the headless shell, for its passkeys, policies, codecs and the like. */
+export const fullChromium = [
+  'applock.test.mjs', 'codecs.test.mjs', 'console-signin.test.mjs', 'effects.test.mjs', 'engines.test.mjs', 'factors.test.mjs',
+  'fileviewer.test.mjs', 'handover.test.mjs', 'install.test.mjs', 'managed.test.mjs', 'speaker.test.mjs', 'svc.test.mjs', 'unread.test.mjs',
+]

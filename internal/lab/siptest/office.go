@@ -41,7 +41,7 @@ var officeCount atomic.Int32
 func StartOffice(t testing.TB) *Office {
 	t.Helper()
 	if os.Getenv("SOTTO_OUTER_NETNS") == "" && !netns.Inside() {
-		suite.RequireKernel(t, "a network namespace for the test", errors.New("use scripts/gotest.sh run, as root"))
+		suite.RequireKernel(t, "a network namespace for the test", errors.New("use scripts/isolate/run.sh, as root"))
 	}
 	iptables, dnsmasq := suite.RequireTool(t, "iptables"), suite.RequireTool(t, "dnsmasq")
 	run := func(ns lab.Namespace, program, format string, args ...any) {

@@ -8,7 +8,7 @@ import (
 )
 
 // Missing ends a test that lacks a requirement, and says how to get it. The test is skipped, except
-// with CI=true, where it fails. Under -short it is always skipped: `make check` needs only Go.
+// with CI=true, where it fails. Under -short it is always skipped: `make test` needs only Go.
 func Missing(t testing.TB, requirement, remedy string) {
 	t.Helper()
 	if os.Getenv("CI") == "true" && !testing.Short() {
@@ -18,13 +18,13 @@ func Missing(t testing.TB, requirement, remedy string) {
 }
 
 // Inapplicable skips a test for a reason that no installation removes, such as a flag that is not
-// set. It never fails; the report lists the test by name.
+// set. It never fails; bin/test-results.tsv has the reason.
 func Inapplicable(t testing.TB, reason string) {
 	t.Helper()
 	t.Skip(reason)
 }
 
-// SkipIfShort keeps a test that starts programs or takes seconds out of `make check`.
+// SkipIfShort keeps a test that starts programs or takes seconds out of `make test`.
 func SkipIfShort(t testing.TB) {
 	t.Helper()
 	if testing.Short() {

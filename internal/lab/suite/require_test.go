@@ -39,7 +39,7 @@ func useToolTable(t *testing.T, table string) {
 }
 
 func TestMissingRequirementsFailInCI(t *testing.T) {
-	useToolTable(t, "no-program gate -\nno-file media,turn - .tools/no-file\n")
+	useToolTable(t, "no-program ci -\nno-file media,turn - .tools/no-file\n")
 	t.Setenv("SOTTO_SUITE", "turn")
 	requirements := map[string]func(testing.TB){
 		"needs no-program: run scripts/deps.sh":    func(t testing.TB) { RequireTool(t, "no-program") },
@@ -64,7 +64,7 @@ func TestMissingRequirementsFailInCI(t *testing.T) {
 }
 
 func TestToolNeedsASuiteThatInstallsIt(t *testing.T) {
-	useToolTable(t, "sh gate -\nmodule media - go.mod\n")
+	useToolTable(t, "sh base -\nmodule media - go.mod\n")
 	for _, c := range []struct{ selection, tool, want string }{
 		{"", "sh", "run"},
 		{"media", "sh", "run"},

@@ -1,16 +1,16 @@
-// Package suite keeps slow and timing-dependent tests out of `make test` by
-// assigning them to named suites.
+// Package suite groups tests by subject, and lets them state what they need.
 //
-// Call [Require] at the start of a test that belongs to a suite as a whole.
-// Call [Selected] to widen a matrix or to guard one assertion in a test that
-// also runs in `make test`.
+// Call [Require] at the start of a slow test, which then runs only if its suite
+// is selected. Call [Selected] to widen a matrix or to guard one assertion in a
+// test that also runs without the suite. `make test-all` selects all suites at
+// once, so no test may depend on one being left out, except [Timing] and [Soak].
 //
 // A test states what it needs with [RequireTool], [RequireRoot], [RequireKernel],
 // [RequireCommit] and [RequireShared]. Where that is missing, the test is skipped
 // with the remedy, or fails with CI=true.
 //
 // The environment variable SOTTO_SUITE selects suites, as a comma-separated
-// list of names. scripts/suite.sh sets it and runs every package whose tests
+// list of names. `make test-all SUITE=name` runs every package whose tests
 // mention the suite's constant, so a test needs no other registration.
 package suite
 
@@ -24,9 +24,8 @@ import (
 // Name identifies a suite.
 type Name string
 
-// The suites of `make acceptance`. Each takes less than 12 minutes on two
-// cores, or is split in scripts/parts.txt. scripts/suite.sh reads the names
-// from this file: the value of a constant is its identifier in lower case.
+// The suites of `make test-all`. The test runner relies on the value of each
+// constant being its identifier in lower case.
 const (
 	Access      Name = "access"      // credentials that end, membership of spaces, leavers
 	Appliance   Name = "appliance"   // the binary: commands, configuration, restarts, backups
@@ -50,9 +49,9 @@ const (
 )
 
 // The suites that need an otherwise idle machine. They run one package at a
-// time and are not part of `make acceptance`.
+// time and are not part of `make test-all`.
 const (
-	Timing Name = "timing" // `make bench`: assertions on wall-clock time, rates and CPU use
+	Timing Name = "timing" // `make timing`: assertions on wall-clock time, rates and CPU use
 	Soak   Name = "soak"   // `make soak`: tests named TestSoak…
 )
 

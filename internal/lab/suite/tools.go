@@ -22,7 +22,7 @@ type tool struct {
 
 // RequireTool returns the path of a program or file that tools.txt lists, or calls [Missing].
 //
-// The test fails if the tool is not listed, or if neither the gate nor a selected suite installs
+// The test fails if the tool is not listed, or if only suites that are not selected install
 // it, even where it happens to be present: on a new machine, such a test would never run.
 func RequireTool(t testing.TB, name string) string {
 	t.Helper()
@@ -31,7 +31,7 @@ func RequireTool(t testing.TB, name string) string {
 		t.Fatalf("%s is not listed in internal/lab/suite/tools.txt", name)
 	}
 	remedy := "run scripts/deps.sh"
-	if !slices.Contains(row.suites, "gate") {
+	if !slices.Contains(row.suites, "ci") && !slices.Contains(row.suites, "base") {
 		_, isBenchmark := t.(*testing.B)
 		if !isBenchmark && !slices.ContainsFunc(row.suites, func(s string) bool { return Selected(Name(s)) }) {
 			t.Fatalf("only the suites %v install %s: call suite.Require with one of them first", row.suites, name)

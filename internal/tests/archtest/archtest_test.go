@@ -3,25 +3,28 @@ package archtest
 import (
 	"io/fs"
 	"os"
+	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"testing/fstest"
 )
 
 const root = "../../.."
 
+var parseRepository = sync.OnceValues(func() ([]*File, error) { return Load(os.DirFS(root)) })
+
 // loadRepository parses the real tree once for all tests that look at it.
 func loadRepository(t *testing.T) (fs.FS, []*File) {
 	t.Helper()
-	tree := os.DirFS(root)
-	files, err := Load(tree)
+	files, err := parseRepository()
 	if err != nil {
 		t.Fatal(err)
 	}
 	if len(files) == 0 {
 		t.Fatal("no Go files found")
 	}
-	return tree, files
+	return os.DirFS(root), slices.Clone(files)
 }
 
 func report(t *testing.T, findings []Finding) {

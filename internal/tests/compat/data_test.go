@@ -72,7 +72,7 @@ func TestReleasedBackups(t *testing.T) {
 		}
 		t.Run("full, service by service", func(t *testing.T) {
 			if r.includes(sinceBackupSets) {
-				suite.Require(t, suite.Compat) // the gate restores the whole set
+				suite.Require(t, suite.Compat) // `make ci` restores the whole set
 			}
 			t.Parallel()
 			dir := lab.TempDir(t)

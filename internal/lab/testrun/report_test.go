@@ -13,7 +13,7 @@ func encodeEvents(t *testing.T, lines string) *strings.Reader {
 	var encoded strings.Builder
 	for line := range strings.Lines(strings.TrimSpace(lines) + "\n") {
 		fields := strings.SplitN(line, "|", 3)
-		if err := json.NewEncoder(&encoded).Encode(event{fields[0], modulePrefix + "sfu", fields[1], fields[2]}); err != nil {
+		if err := json.NewEncoder(&encoded).Encode(event{fields[0], modulePrefix + "sfu", fields[1], fields[2], 1.5}); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -23,7 +23,6 @@ func encodeEvents(t *testing.T, lines string) *strings.Reader {
 func TestReportEvents(t *testing.T) {
 	for name, c := range map[string]struct {
 		events, out, results string
-		passed               bool
 	}{
 		"passed and skipped tests print nothing": {
 			events: `
@@ -39,9 +38,7 @@ skip|TestB|
 output||PASS
 output||ok github.com/sotto-edge/sotto/sfu 1s
 pass||`,
-			out:     "ok sfu 1s\n",
-			results: "pass\tsfu\tTestA\t\nskip\tsfu\tTestB\tneeds root: run the tests as root\n",
-			passed:  true,
+			results: "pass\tsfu\tTestA\t\t1.50\nskip\tsfu\tTestB\tneeds root: run the tests as root\t1.50\n",
 		},
 		"a failed test prints only its own messages": {
 			events: `
@@ -56,7 +53,7 @@ output||FAIL
 output||FAIL sfu 1s
 fail||`,
 			out:     "--- FAIL: TestA (0.00s)\n    a_test.go:1: got 1, want 2\nFAIL sfu 1s\n",
-			results: "fail\tsfu\tTestA\t\npass\tsfu\tTestB\t\n",
+			results: "fail\tsfu\tTestA\t\t1.50\npass\tsfu\tTestB\t\t1.50\n",
 		},
 		"a timeout fails the running test": {
 			events: `
@@ -65,25 +62,25 @@ output|TestA|panic: test timed out
 output||FAIL sfu 900s
 fail||`,
 			out:     "--- FAIL: TestA (did not end)\npanic: test timed out\nFAIL sfu 900s\n",
-			results: "fail\tsfu\tTestA\t\n",
+			results: "fail\tsfu\tTestA\t\t0.00\n",
 		},
 		"a failure outside tests is counted": {
 			events:  "output||cannot start\noutput||FAIL sfu 0s\nfail||",
 			out:     "cannot start\nFAIL sfu 0s\n",
-			results: "fail\tsfu\t(package)\t\n",
+			results: "fail\tsfu\t(outside tests)\t\t0.00\n",
 		},
 		"a package without a result fails": {
 			events:  "run|TestA|\npass|TestA|",
-			results: "pass\tsfu\tTestA\t\nfail\tsfu\t(package)\t\n",
+			results: "pass\tsfu\tTestA\t\t1.50\nfail\tsfu\t(outside tests)\t\t0.00\n",
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			var out, results strings.Builder
-			passed, err := reportEvents(encodeEvents(t, c.events), &out, &results)
-			if err != nil || passed != c.passed {
-				t.Errorf("passed: %v, error: %v", passed, err)
+			var out strings.Builder
+			var results []result
+			if err := reportEvents(encodeEvents(t, c.events), &out, func(r result) { results = append(results, r) }); err != nil {
+				t.Fatal(err)
 			}
-			if diff := cmp.Diff([]string{c.out, c.results}, []string{out.String(), results.String()}); diff != "" {
+			if diff := cmp.Diff([]string{c.out, c.results}, []string{out.String(), string(formatResults(results))}); diff != "" {
 				t.Errorf("output and results (-want +got):\n%s", diff)
 			}
 		})
