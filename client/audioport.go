@@ -101,7 +101,7 @@ func (p *portSession) updateState(change func(*audioport.State)) {
 	change(state)
 	if state.Participant == "" {
 		state.Room, state.Participant = room.self.Room, room.self.Participant
-		state.InGroup = p.encryptor != nil && !e2ee.IsPlaintextTelephone(room.self)
+		state.InGroup = p.encryptor != nil && !e2ee.IsPlaintextConnector(room.self, p.session.connector)
 	}
 	_, state.Breakout = room.breakouts()
 	state.Muted = true

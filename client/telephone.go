@@ -63,7 +63,7 @@ func AdmitTelephones(ctx context.Context, c *Client, knocks ...string) error {
 // as a connector.
 func MayDecrypt(stream *Stream) bool {
 	s := stream.slot.m.session
-	return s.encryption != nil && !e2ee.IsPlaintextTelephone(s.room.self)
+	return s.encryption != nil && !e2ee.IsPlaintextConnector(s.room.self, s.connector)
 }
 
 func (s *session) allowTelephones(lifetime time.Duration, admissions ...string) {

@@ -203,7 +203,7 @@ func (e Encryption) SetPolicy(ctx context.Context, room string, p EncryptionPoli
 		if refusal != nil {
 			return refusal
 		}
-		return r.setPolicy(ctx, p)
+		return r.changePolicy(ctx, p, decider{})
 	})
 }
 
@@ -322,11 +322,28 @@ func (e *roomEncryption) handleSetPolicy(ctx context.Context, sess *Session, q *
 	if refusal := (roomMinimum{room: e.room, withHosts: true}).checkPolicy(ctx, p); refusal != nil {
 		return nil, refusal
 	}
-	if refusal := e.setPolicy(ctx, p); refusal != nil {
+	if refusal := e.changePolicy(ctx, p, decider{host: string(sess.participant)}); refusal != nil {
 		return nil, refusal
 	}
 	sess.moderated("encryption", nil)
 	return &wire.SetEncryptionOK{}, nil
+}
+
+// changePolicy is setPolicy for a host or the operator. With the policy off, it admits the clients
+// that only the encryption has kept in the lobby, such as an encoder.
+func (e *roomEncryption) changePolicy(ctx context.Context, p EncryptionPolicy, by decider) *wire.Error {
+	if refusal := e.setPolicy(ctx, p); refusal != nil || p.Level != wire.EncryptionOff {
+		return refusal
+	}
+	r := e.room
+	r.mu.Lock()
+	open := !r.admission.policy.Lobby && !r.admission.policy.Locked
+	r.mu.Unlock()
+	if !open {
+		return nil
+	}
+	_, refusal := r.lobby.resolveKnocks(ctx, nil, wire.LobbyAdmitted, by)
+	return refusal
 }
 
 // setPolicy stores a policy and then applies it: clients remember required, so the node must not

@@ -116,7 +116,7 @@ func (s *Session) Start(joined *wire.JoinOK) {
 		}))
 		return
 	}
-	if IsPlaintextTelephone(joined) { // it is sent no later step
+	if IsPlaintextConnector(joined, s.membership.connector.member) { // it is sent no later step
 		state := joined.Encryption
 		state.Phase = wire.PhaseExecute
 		s.report(s.follow(state))

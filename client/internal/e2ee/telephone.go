@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/sotto-edge/sotto/internal/client/connectorauth"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
@@ -86,9 +87,13 @@ func AllowTelephones(s *Session, lifetime time.Duration, admissions ...string) {
 	}
 }
 
-// IsPlaintextTelephone reports whether the client is a telephone that no host has admitted. It
-// stays outside the group, and the meeting falls back for as long as it is present.
-func IsPlaintextTelephone(joined *wire.JoinOK) bool {
+// IsPlaintextConnector reports whether the client is a connector that no host's client adds to the
+// group. It stays outside, and the meeting is unencrypted for as long as it is present. The roster
+// marks only telephones, so any other connector is known by its account, which may be nil.
+func IsPlaintextConnector(joined *wire.JoinOK, account *connectorauth.Member) bool {
+	if account != nil {
+		return joined.AdmittedBy == ""
+	}
 	for _, p := range joined.Roster {
 		if p.ID == joined.Participant {
 			return p.Telephone && joined.AdmittedBy == ""
