@@ -12,6 +12,16 @@ import (
 	"github.com/goreleaser/nfpm/v2/files"
 )
 
+// recommendedPackages are not dependencies, so that the package installs without a mirror. systemd
+// needs the libtss2 libraries to bind the seal key to a TPM, and only suggests them. Their names
+// end in t64 since Debian 13. libtss2-esys depends on libtss2-mu.
+var recommendedPackages = []string{
+	"ffmpeg (>= 7:5.1)",
+	"libtss2-esys-3.0.2-0t64 | libtss2-esys-3.0.2-0",
+	"libtss2-rc0t64 | libtss2-rc0",
+	"libtss2-tcti-device0t64 | libtss2-tcti-device0",
+}
+
 // debVersion sorts a pre-release before its release.
 func (r *release) debVersion() string { return strings.Replace(r.version, "-", "~", 1) }
 
@@ -73,7 +83,7 @@ func (r *release) writeDeb(t target, generated map[string][]byte) error {
 		Description: "video meeting server with end-to-end encryption\n" +
 			"One binary contains a WebRTC SFU, a web client, a TURN relay, accounts and a\nkey service.",
 		Overridables: nfpm.Overridables{
-			Depends: []string{"ca-certificates", "systemd"}, Recommends: []string{"ffmpeg (>= 7:5.1)"}, Contents: contents,
+			Depends: []string{"ca-certificates", "systemd"}, Recommends: recommendedPackages, Contents: contents,
 			Scripts: nfpm.Scripts{PostInstall: source("debian/postinst"), PreRemove: source("debian/prerm"), PostRemove: source("debian/postrm")},
 		},
 	})

@@ -2,30 +2,84 @@ package systemd
 
 import (
 	"context"
+	"errors"
 	"os"
 	"path/filepath"
+	"slices"
 )
 
-const tpmDevice = "/dev/tpmrm0"
+const (
+	tpmDevice  = "/dev/tpmrm0"
+	hostKeyDir = "/var/lib/systemd"
+	// constantPCR is reserved for a dynamic root of trust, such as Intel TXT. Without one it keeps its
+	// initial value: neither the firmware nor a program can extend it.
+	constantPCR = "22"
+)
 
 // Credential is a secret that systemd-creds(1) has encrypted with the machine's host key and, if
-// there is one, its TPM. Only root can encrypt and decrypt it.
+// it can use one, its TPM. Only root can encrypt and decrypt it.
 type Credential struct {
 	Name string // authenticated with the secret
 	File string
 }
 
-// HasTPM reports whether systemd uses a TPM for new credentials.
+// HasTPM reports whether the kernel has a TPM 2.0 and the system is not a container, which would
+// share it with its host. `systemd-creds has-tpm2` does not tell: depending on the version, it
+// denies a usable TPM or ignores missing libraries. Use CheckTPM for that.
 func HasTPM(ctx context.Context) bool {
-	_, noTPM := runTool(ctx, nil, "systemd-creds", "has-tpm2", "--quiet")
+	if devices, _ := filepath.Glob("/sys/class/tpmrm/*"); len(devices) == 0 { // the pattern is valid
+		return false
+	}
 	_, noContainer := runTool(ctx, nil, "systemd-detect-virt", "--container", "--quiet")
-	return noTPM == nil && noContainer != nil
+	return noContainer != nil
 }
 
-// Encrypt returns the content for the credential's file. It is bound to no PCR, so that it
-// survives firmware updates.
+// CheckTPM returns the reason why systemd cannot bind the credential to a TPM, or nil.
+func (c Credential) CheckTPM(ctx context.Context) error {
+	_, err := c.encryptWithTPM(ctx, []byte("probe"))
+	return err
+}
+
+// Encrypt returns the content for the credential's file. It is bound to the TPM if systemd can use
+// one, and otherwise only to the host key; ReadBinding tells which.
 func (c Credential) Encrypt(ctx context.Context, secret []byte) ([]byte, error) {
-	return runTool(ctx, secret, "systemd-creds", "encrypt", "--name="+c.Name, "--tpm2-pcrs=", "-", "-")
+	if HasTPM(ctx) {
+		if encrypted, err := c.encryptWithTPM(ctx, secret); err == nil { // CheckTPM returns the reason
+			return encrypted, nil
+		}
+	}
+	if isHostKeyVolatile(ctx) {
+		return nil, errors.New("there is no usable TPM, and a reboot would lose the host key in " + hostKeyDir)
+	}
+	return runTool(ctx, secret, "systemd-creds", "encrypt", "--name="+c.Name, "--with-key=host", "-", "-")
+}
+
+// encryptWithTPM names the key, because systemd's default leaves out a TPM that fails, and still
+// succeeds. It binds to no PCR, so that the credential survives firmware updates. systemd 252 cannot
+// decrypt such a credential, and gets constantPCR instead.
+func (c Credential) encryptWithTPM(ctx context.Context, secret []byte) (encrypted []byte, err error) {
+	key := "host+tpm2"
+	if isHostKeyVolatile(ctx) {
+		key = "tpm2"
+	}
+	for _, pcrs := range []string{"", constantPCR} {
+		if encrypted, err = runTool(ctx, secret, "systemd-creds", "encrypt", "--name="+c.Name, "--with-key="+key, "--tpm2-pcrs="+pcrs, "-", "-"); err != nil {
+			return nil, err
+		}
+		var decrypted []byte
+		decrypted, err = runTool(ctx, encrypted, "systemd-creds", "decrypt", "--name="+c.Name, "-", "-")
+		if clear(decrypted); err == nil {
+			return encrypted, nil
+		}
+	}
+	return nil, err
+}
+
+// isHostKeyVolatile reports whether the host key is in memory. systemd checks that only for its
+// default key.
+func isHostKeyVolatile(ctx context.Context) bool {
+	kind, _ := runTool(ctx, nil, "stat", "--file-system", "--format=%T", hostKeyDir) // systemd-creds reports a bad directory
+	return slices.Contains([]string{"tmpfs\n", "ramfs\n"}, string(kind))
 }
 
 // Decrypt returns the secret.

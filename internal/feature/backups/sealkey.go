@@ -81,6 +81,9 @@ func installSealKey(file string, key []byte, protect bool, out io.Writer) error 
 		err := sealkey.Store(file, key)
 		if err == nil {
 			fmt.Fprintf(out, "%s: installed the seal key as a systemd credential\n", sealkey.LocateCredential(file).File)
+			if p := sealkey.Describe(context.Background(), file); p.Remedy != "" {
+				fmt.Fprintf(out, "warning: the seal key is %s\n", p)
+			}
 			return supervisor.AsOwner(filepath.Dir(file), func() error { // the file would take precedence
 				if holdsOtherSealKey(file, key) {
 					return os.Rename(file, formatReplacedName(file))

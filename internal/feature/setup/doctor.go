@@ -1,7 +1,9 @@
 package setup
 
 import (
+	"context"
 	"os"
+	"strings"
 
 	"github.com/sotto-edge/sotto/control/doctor"
 	"github.com/sotto-edge/sotto/internal/datadir"
@@ -10,7 +12,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/oneline"
 )
 
-// Examine returns the failures of `sotto doctor` for a missing data disk and an unusable seal credential.
+// Examine returns the results of `sotto doctor` for a missing data disk and for the seal credential.
 func Examine(configFile, dataDir string) []doctor.Line {
 	if err := datamarker.Check(configFile, dataDir); err != nil {
 		return []doctor.Line{{Status: doctor.Fail, Check: "data disk", Found: "no data in " + dataDir, Do: err.Error()}}
@@ -21,7 +23,12 @@ func Examine(configFile, dataDir string) []doctor.Line {
 	}
 	key, err := sealkey.Read(file)
 	if clear(key); err == nil {
-		return nil
+		p := sealkey.Describe(context.Background(), file)
+		line := doctor.Line{Status: doctor.OK, Check: "seal key", Found: strings.ReplaceAll(p.Summary, "\n", " "), Do: p.Remedy}
+		if p.Remedy != "" {
+			line.Status = doctor.Warn
+		}
+		return []doctor.Line{line}
 	}
 	return []doctor.Line{{
 		Status: doctor.Fail, Check: "seal key", Found: "cannot decrypt " + sealkey.LocateCredential(file).File + ": " + oneline.Format(err),

@@ -107,10 +107,10 @@ func (in installer) createSealKey(ctx context.Context) error {
 	if errors.Is(err, fs.ErrNotExist) && !hasData(p.dataDir) {
 		err = sealkey.Store(file, sealkey.Generate())
 	}
-	if err != nil {
+	if !sealkey.IsProtected(file) {
 		p.report("Seal key", "in the file %s, because systemd credentials do not work here: %v", file, err)
 	} else {
-		p.report("Seal key", "%s", describeProtection(ctx))
+		p.report("Seal key", "%s", sealkey.Describe(ctx, file))
 	}
 	return nil
 }

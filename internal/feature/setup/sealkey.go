@@ -17,14 +17,6 @@ import (
 	"github.com/sotto-edge/sotto/internal/systemd"
 )
 
-func describeProtection(ctx context.Context) string {
-	if systemd.HasTPM(ctx) {
-		return "in a systemd credential that needs this machine's TPM; root can still read it"
-	}
-	return "in a systemd credential. Without a TPM, that keeps it out of copies of the data directories,\n" +
-		"but not out of an image of the whole disk, and root can still read it"
-}
-
 // repairSealKey writes the key of a recovery kit to the key file. Without kitFile, it does so only if a
 // kit was copied to that file. It never replaces a key that can be read.
 func repairSealKey(file, kitFile string) error {
@@ -82,7 +74,7 @@ func ManageSealKey(ctx context.Context, action, kitFile, configFile, dataDir str
 		if err := sealkey.Protect(file); err != nil {
 			return err
 		}
-		fmt.Fprintf(out, "The seal key is %s.\nOnly this machine can decrypt it. If you have no copy, save `sotto setup seal-key print` elsewhere now.\n", describeProtection(ctx))
+		fmt.Fprintf(out, "The seal key is %s.\nIf you have no copy, save `sotto setup seal-key print` elsewhere now.\n", sealkey.Describe(ctx, file))
 		return systemd.Prepare(ctx)
 	case sealkey.IsProtected(file):
 		if err := supervisor.AsOwner(filepath.Dir(file), func() error { return atomicfile.Put(file, key, 0o400) }); err != nil {

@@ -138,10 +138,11 @@ func holdsKey(credential systemd.Credential, key []byte) bool {
 	return err == nil && bytes.Equal(stored, key)
 }
 
-// Protect moves the key from the file into the credential. The KMS may be running.
+// Protect moves the key from the file into the credential, or binds a credential to a TPM that it
+// does not use yet. The KMS may be running.
 func Protect(file string) error {
 	if IsProtected(file) {
-		return nil
+		return strengthenCredential(file)
 	}
 	key, err := atomicfile.Read(file, maxKeyBytes)
 	if err != nil {

@@ -1,0 +1,67 @@
+package sealkey
+
+import (
+	"context"
+
+	"github.com/sotto-edge/sotto/internal/oneline"
+	"github.com/sotto-edge/sotto/internal/systemd"
+)
+
+const protectCommand = "run `sotto setup seal-key protect`"
+
+// Protection tells an operator what a credential protects the key from.
+type Protection struct {
+	Summary string // completes "The seal key is"
+	Remedy  string // empty unless the machine allows a better protection
+}
+
+// String returns the summary and the remedy, without a final period.
+func (p Protection) String() string {
+	if p.Remedy == "" {
+		return p.Summary
+	}
+	return p.Summary + ".\nTo correct that, " + p.Remedy
+}
+
+// Describe returns the protection that the header of the credential states. Only root can call it.
+func Describe(ctx context.Context, file string) Protection {
+	credential := LocateCredential(file)
+	binding, err := credential.ReadBinding()
+	switch {
+	case err != nil:
+		return Protection{"in a systemd credential that cannot be read: " + oneline.Format(err), "check the file " + credential.File}
+	case binding == systemd.BoundToTPM:
+		return Protection{Summary: "in a systemd credential that needs this machine's TPM; root can still read it"}
+	case binding == systemd.BoundToNothing:
+		return Protection{"in a systemd credential without a key, which anyone with a copy can decrypt", protectCommand}
+	case binding == systemd.BindingUnknown:
+		return Protection{
+			"in a systemd credential of an unknown type, so an image of the whole disk may reveal it",
+			"upgrade Sotto to a version that knows the credentials of this systemd",
+		}
+	case !systemd.HasTPM(ctx):
+		return Protection{Summary: "in a systemd credential. Without a TPM, that keeps it out of copies of the data directories,\n" +
+			"but not out of an image of the whole disk, and root can still read it"}
+	}
+	p := Protection{"in a systemd credential that is not bound to this machine's TPM,\nso an image of the whole disk reveals it", protectCommand}
+	if err := credential.CheckTPM(ctx); err != nil {
+		p.Remedy = "make the TPM usable (systemd needs the libraries libtss2-esys and libtss2-rc), and " + protectCommand + "; " + oneline.Format(err)
+	}
+	return p
+}
+
+// strengthenCredential encrypts the key again if that adds the host key or the TPM.
+func strengthenCredential(file string) error {
+	ctx, credential := context.Background(), LocateCredential(file)
+	binding, err := credential.ReadBinding()
+	canAddTPM := binding == systemd.BoundToHostKey && systemd.HasTPM(ctx) && credential.CheckTPM(ctx) == nil
+	if !canAddTPM && binding != systemd.BoundToNothing {
+		return err
+	}
+	key, err := readCredential(file)
+	if err != nil {
+		return err
+	}
+	defer clear(key)
+	return Store(file, key)
+}
