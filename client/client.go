@@ -129,6 +129,12 @@ type Config struct {
 	// The caller sends its own with WriteRTCP; a load generator can do so from the RTP headers
 	// alone, at a fraction of the cost.
 	NoFeedback bool
+
+	// Internal is for Sotto's own services, and may change in any release. Leave it zero.
+	Internal struct {
+		Connector *connectorauth.Member
+		Port      *audioport.Port
+	}
 }
 
 // Publication describes a track to publish.
@@ -179,13 +185,12 @@ func Join(ctx context.Context, cfg Config) (*Client, error) {
 		if err != nil {
 			return nil, err
 		}
-		if audioport.From(ctx) != nil && p.Source == wire.Microphone { // a gateway does not read it
+		if cfg.Internal.Port != nil && p.Source == wire.Microphone { // a gateway does not read it
 			t.feedback = newQueue[rtcp.Packet](1)
 		}
 		plan.tracks = append(plan.tracks, t)
 	}
-	c := &Client{shared: newShared(cfg, base, audioport.From(ctx)), done: make(chan struct{})}
-	c.connector = connectorauth.MemberFrom(ctx)
+	c := &Client{shared: newShared(cfg, base), done: make(chan struct{})}
 	if cfg.E2EE != "" {
 		c.encryptionAPI = &Encryption{c}
 	}

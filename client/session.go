@@ -41,9 +41,10 @@ type shared struct {
 	counters      struct{ offers, resumes, rejoins, pathChanges atomic.Int64 }
 }
 
-func newShared(cfg Config, server *url.URL, port *audioport.Port) *shared {
+func newShared(cfg Config, server *url.URL) *shared {
+	port := cfg.Internal.Port
 	s := &shared{
-		base: &url.URL{Scheme: server.Scheme, Host: server.Host}, dialer: newDialer(), port: port,
+		base: &url.URL{Scheme: server.Scheme, Host: server.Host}, dialer: newDialer(), connector: cfg.Internal.Connector, port: port,
 		events: newQueue[Event](scaleQueue(queuedEvents, port)), streams: newQueue[*Stream](queuedStreams), data: make(chan DataMessage, queuedData),
 	}
 	transport := &http.Transport{TLSClientConfig: enableResumption(cfg.TLS), DialContext: cfg.Dial}

@@ -57,7 +57,8 @@ func TestSharedTransportMigratesWhole(t *testing.T) {
 			cfg.E2EE, cfg.Token = client.E2EEPreferred, sfulab.IssueTelephoneToken(t, room)
 		}
 		port := new(audioport.Port)
-		c := must.Get(client.Join(audioport.With(ctx, port), cfg))(t)
+		cfg.Internal.Port = port
+		c := must.Get(client.Join(ctx, cfg))(t)
 		t.Cleanup(func() { _ = c.Close() })
 		must.Succeed(t, c.Connected(ctx))
 		return port

@@ -166,9 +166,9 @@ func (a *roomAccess) bind(c credential.Credential) credential.Credential {
 // issueRejoinToken returns a token for the current meeting that keeps the lineages of c.
 func (a *roomAccess) issueRejoinToken(ctx context.Context, pass Pass, c credential.Credential) (string, error) {
 	a.room.mu.Lock()
-	c = a.bind(c)
+	pass.credential = new(a.bind(c))
 	a.room.mu.Unlock()
-	return a.room.svc.cfg.Passes.IssuePass(credential.NewContext(ctx, c), pass)
+	return a.room.svc.cfg.Passes.IssuePass(ctx, pass)
 }
 
 // checkViewer applies the lock and the lobby to a viewer, who cannot knock. Issuing a link for this

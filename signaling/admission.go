@@ -52,6 +52,8 @@ type Pass struct {
 	Role   wire.Role
 	Holder string // the same for all consecutive sessions of one person in the room
 	ID     string
+
+	credential *credential.Credential // set only for IssuePass
 }
 
 // Passes issues and verifies rejoin tokens. Tokens implements it.

@@ -46,11 +46,6 @@ func (t *Tokens) verify(text string, a token.Audience, hint string) (token.Claim
 	return c, nil
 }
 
-// sign signs claims with the context's credential.
-func (t *Tokens) sign(ctx context.Context, c token.Claims) (string, error) {
-	return t.Signer.Sign(credential.FromContext(ctx).AddTo(c))
-}
-
 // Seat implements Authenticator.
 func (t *Tokens) Seat(_ context.Context, text string) (Principal, error) {
 	if apptoken.IsToken(text) {
@@ -94,9 +89,9 @@ func (t *Tokens) Opener(_ context.Context, text string) error {
 // IssueSeat implements Authenticator.
 func (t *Tokens) IssueSeat(ctx context.Context, p Principal) (string, time.Time, error) {
 	expires := grant.GetCaller(ctx).LimitExpiry(t.now().Add(SeatLife)).Truncate(time.Second)
-	text, err := t.sign(ctx, token.Claims{
+	text, err := t.Signer.Sign(p.credential.AddTo(token.Claims{
 		Audience: token.Join, Room: p.Room, Role: string(p.Role), Name: p.Name, Subject: p.Account, Domain: p.Domain, Metadata: p.Metadata, ID: id.New("j_"), Expires: expires,
-	})
+	}))
 	return text, expires, err
 }
 
@@ -106,7 +101,8 @@ func (t *Tokens) IssueHost(ctx context.Context, room string, until time.Time) (s
 	if until.After(expires) {
 		expires = until
 	}
-	return t.sign(ctx, token.Claims{Audience: token.Host, Room: room, ID: id.New("h_"), Expires: grant.GetCaller(ctx).LimitExpiry(expires)})
+	claims := token.Claims{Audience: token.Host, Room: room, ID: id.New("h_"), Expires: grant.GetCaller(ctx).LimitExpiry(expires)}
+	return t.Signer.Sign(credential.FromContext(ctx).AddTo(claims))
 }
 
 // IssueOpener returns a token that allows its bearer to create meetings. Administrators issue it.
@@ -129,10 +125,12 @@ func (t *Tokens) Pass(_ context.Context, text, room string) (Pass, error) {
 }
 
 // IssuePass implements Passes.
-func (t *Tokens) IssuePass(ctx context.Context, p Pass) (string, error) {
-	return t.sign(ctx, token.Claims{
-		Audience: token.Pass, Room: p.Room, Role: string(p.Role), Subject: p.Holder, ID: p.ID, Expires: t.now().Add(PassLife),
-	})
+func (t *Tokens) IssuePass(_ context.Context, p Pass) (string, error) {
+	claims := token.Claims{Audience: token.Pass, Room: p.Room, Role: string(p.Role), Subject: p.Holder, ID: p.ID, Expires: t.now().Add(PassLife)}
+	if p.credential != nil {
+		claims = p.credential.AddTo(claims)
+	}
+	return t.Signer.Sign(claims)
 }
 
 // Ingest implements Streams. Hosts publish with their host token, and whoever may join with a join token: the seat is the same.

@@ -111,7 +111,8 @@ func (c *roomCalls) dial(ctx context.Context, host *Session, q *wire.Dial) (wire
 		defer r.mu.Unlock()
 		call.cause = cause[:min(len(cause), maxCauseBytes)]
 	}
-	s.work.Go(func() { call.run(dialprogress.NewContext(calling, listener), host) })
+	call.Internal.Listener = &listener
+	s.work.Go(func() { call.run(calling, host) })
 	return &wire.DialOK{}, nil
 }
 

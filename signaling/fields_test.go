@@ -28,7 +28,7 @@ var checkpointFields = map[string]string{
 	"signaling.callerVideo":         "report |",
 	"wire.CallerVideo":              "Codecs MaxPixels MaxBitrate Problem |",
 	"signaling.telephone":           "is sponsor admission |",
-	"signaling.Pass":                "Room Role Holder ID |",
+	"signaling.Pass":                "Room Role Holder ID | credential",
 	"signaling.Door":                "Door Barred |",
 	"signaling.roomAdmission":       "policy loaded guard access | room updating",
 	"signaling.roomAccess":          "accessRecord loaded knocks | room timer revision",

@@ -497,7 +497,8 @@ func (s *Service) JoinToken(ctx context.Context, room string, r wire.TokenReques
 		}
 		p.Name = name
 	}
-	text, expires, err := s.cfg.Auth.IssueSeat(credential.NewContext(ctx, derived), p)
+	p.credential = derived
+	text, expires, err := s.cfg.Auth.IssueSeat(ctx, p)
 	if err != nil {
 		return wire.TokenReply{}, s.public(err, "issue a token")
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/id"
 	"github.com/sotto-edge/sotto/internal/signaling/apptoken"
 	"github.com/sotto-edge/sotto/internal/signaling/credential"
+	"github.com/sotto-edge/sotto/internal/signaling/dialprogress"
 	"github.com/sotto-edge/sotto/internal/signaling/hostpin"
 	"github.com/sotto-edge/sotto/internal/signaling/streamtoken"
 	"github.com/sotto-edge/sotto/internal/token"
@@ -49,6 +50,11 @@ type Call struct {
 	Authenticated bool
 	// Admitted lets a telephone that dials in skip the lobby and the lock, as after a host PIN.
 	Admitted bool
+
+	// Internal is for Sotto's own gateway, and may change in any release. Leave it as it is.
+	Internal struct {
+		Listener *dialprogress.Listener // of a dial-out; never nil in a call of Telephony.Dial
+	}
 }
 
 // SetTelephony lets a Service serve telephones. Call it before the first connection.

@@ -113,7 +113,7 @@ func (h *Handler) createSession(w http.ResponseWriter, r *http.Request, e endpoi
 		Screen: screen, Offer: o,
 	})
 	if err != nil {
-		if p = relayOffer(w, r, text, screen, err); p == nil { // the connector limits its own sessions
+		if p = h.relayOffer(w, r, text, screen, err); p == nil { // the connector limits its own sessions
 			h.mu.Lock()
 			defer h.mu.Unlock()
 			h.guests.leave(from)

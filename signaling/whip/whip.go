@@ -19,6 +19,7 @@ import (
 	"net/http"
 	"sync"
 
+	"github.com/sotto-edge/sotto/internal/signaling/whiprelay"
 	"github.com/sotto-edge/sotto/sfu"
 	"github.com/sotto-edge/sotto/signaling"
 	"github.com/sotto-edge/sotto/signaling/internal/frontend"
@@ -39,9 +40,17 @@ type Config struct {
 	// limits: a reverse proxy on this host must limit its clients.
 	OffersPerSecond float64
 	OfferBurst      int
+
+	// Internal is for Sotto's own appliance, and may change in any release. Leave it zero.
+	Internal struct {
+		FindConnector func() whiprelay.Connector // its result is nil without streaming connectors
+	}
 }
 
 func (c *Config) defaults() {
+	if c.Internal.FindConnector == nil {
+		c.Internal.FindConnector = func() whiprelay.Connector { return nil }
+	}
 	if c.PerAddress == 0 {
 		c.PerAddress = 64
 	}

@@ -1,12 +1,11 @@
 // Package audioport gives the SIP gateway direct access to the audio of a client's session.
 //
-// A client that joins with a [Port] in its context normally has no PeerConnection, Streams or data channels.
+// A client that joins with a [Port] in its Config normally has no PeerConnection, Streams or data channels.
 // It publishes one microphone track, and the gateway's media clock reads and writes its frames through
-// a [Session]. The port travels in the context because it is not part of package client's API.
+// a [Session].
 package audioport
 
 import (
-	"context"
 	"slices"
 	"sync/atomic"
 	"time"
@@ -91,15 +90,4 @@ type Port struct {
 	atomic.Pointer[State]
 	// PeerConnection, if set before the join, gives the client one, for video. Audio still uses the Session.
 	PeerConnection bool
-}
-
-type portKey struct{}
-
-// With returns a context with which client.Join uses the port.
-func With(ctx context.Context, p *Port) context.Context { return context.WithValue(ctx, portKey{}, p) }
-
-// From returns the context's port, or nil.
-func From(ctx context.Context) *Port {
-	p, _ := ctx.Value(portKey{}).(*Port)
-	return p
 }

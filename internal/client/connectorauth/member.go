@@ -1,15 +1,14 @@
 package connectorauth
 
 import (
-	"context"
 	"net/http"
 	"sync/atomic"
 
 	"github.com/sotto-edge/sotto/internal/connectorcert"
 )
 
-// A Member is a connector that takes part in one meeting through package client. It travels in the
-// context of client.Join, because it is not part of that package's API.
+// A Member is a connector that takes part in one meeting through package client. A client with
+// one in its Config presents its certificate.
 type Member struct {
 	*Account
 	// Destination is where a stream out or the speech for captions goes, for the credential.
@@ -23,21 +22,8 @@ type Member struct {
 	inbox atomic.Pointer[connectorcert.Inbox]
 }
 
-type memberKey struct{}
-
 // NewMember returns a Member for one call of client.Join.
 func NewMember(account *Account) *Member { return &Member{Account: account} }
-
-// WithMember returns a context with which client.Join presents the member's certificate.
-func WithMember(ctx context.Context, m *Member) context.Context {
-	return context.WithValue(ctx, memberKey{}, m)
-}
-
-// MemberFrom returns the context's Member, or nil.
-func MemberFrom(ctx context.Context) *Member {
-	m, _ := ctx.Value(memberKey{}).(*Member)
-	return m
-}
 
 // StartSession returns the inbox of a new signaling session, which Open uses from then on.
 func (m *Member) StartSession(room, participant, host string) (*connectorcert.Inbox, error) {

@@ -207,9 +207,9 @@ func (m *Meetings) addRoutes(cfg Config) (err error) {
 		frontend = cfg.Accounts.Middleware(frontend)
 	}
 	frontend = refusals.Wrap(frontend, cfg.Activity, cfg.Log)
-	offers := whip.New(m.Service, whip.Config{Origins: hosts, DistrustLoopback: distrustLoopback}, cfg.Log)
-	relaying := func(w http.ResponseWriter, r *http.Request) { offers.ServeHTTP(w, whiprelay.With(r, m.Encoders)) }
-	streams := refusals.Wrap(http.HandlerFunc(relaying), cfg.Activity, cfg.Log)
+	streamConfig := whip.Config{Origins: hosts, DistrustLoopback: distrustLoopback}
+	streamConfig.Internal.FindConnector = func() whiprelay.Connector { return m.Encoders }
+	streams := refusals.Wrap(whip.New(m.Service, streamConfig, cfg.Log), cfg.Activity, cfg.Log)
 	if cfg.Routing != nil {
 		frontend, streams = cfg.Routing.RouteAPI(sockets, frontend), cfg.Routing.RouteStreams(streams)
 	}

@@ -53,7 +53,9 @@ func Join(ctx context.Context, cfg Config) (*client.Client, *connectorauth.Membe
 			return nil, nil, err
 		}
 	}
-	joined, err := gateway.Join(connectorauth.WithMember(ctx, member), ticket, client.Config{Name: "Caller"})
+	caller := client.Config{Name: "Caller"}
+	caller.Internal.Connector = member
+	joined, err := gateway.Join(ctx, ticket, caller)
 	return joined, member, err
 }
 

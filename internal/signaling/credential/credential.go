@@ -2,7 +2,7 @@
 // before its expiry: the accounts, devices and grants from which it derives, a reset of the room's
 // links, and the end of a meeting.
 //
-// Read it with [FromClaims], and pass it to the code that signs a derived token with [NewContext].
+// Read it with [FromClaims], and put it into a derived token with [Credential.AddTo].
 package credential
 
 import (
@@ -113,8 +113,8 @@ func (c *Credential) Code(coder *plain.Coder) {
 
 type contextKey struct{}
 
-// NewContext returns a context in which tokens are signed with the credential. It travels in the
-// context because the released interfaces that issue tokens have no parameter for it.
+// NewContext returns a context for Authenticator.IssueHost and Streams.IssueView of package signaling.
+// Those released methods take no struct that could hold the credential, and other programs may wrap them.
 func NewContext(ctx context.Context, c Credential) context.Context {
 	return context.WithValue(ctx, contextKey{}, c)
 }

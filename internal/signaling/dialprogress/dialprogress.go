@@ -1,11 +1,6 @@
 // Package dialprogress carries the details of a dial-out from a SIP gateway to the host's session: the
 // audio before the answer, and the cause of a failure.
-//
-// Put a [Listener] into the context of a dial request with [NewContext]. It travels there because the
-// released interface that places calls has no parameter for it.
 package dialprogress
-
-import "context"
 
 const maxChunkBytes, queuedChunks = 4096, 8
 
@@ -33,23 +28,4 @@ func NewQueue() (Listener, <-chan []byte) {
 			}
 		}
 	}}, queue
-}
-
-type contextKey struct{}
-
-// NewContext returns a context with the listener.
-func NewContext(ctx context.Context, l Listener) context.Context {
-	return context.WithValue(ctx, contextKey{}, l)
-}
-
-// FromContext returns the context's listener. Functions that it lacks do nothing.
-func FromContext(ctx context.Context) Listener {
-	l, _ := ctx.Value(contextKey{}).(Listener)
-	if l.Audio == nil {
-		l.Audio = func([]byte) {}
-	}
-	if l.Cause == nil {
-		l.Cause = func(string) {}
-	}
-	return l
 }

@@ -6,7 +6,6 @@ package whiprelay
 import (
 	"context"
 	"errors"
-	"net/http"
 
 	"github.com/sotto-edge/sotto/internal/signaling/credential"
 )
@@ -49,18 +48,4 @@ type Connector interface {
 	Publish(ctx context.Context, o Offer) (answer string, err error)
 	// FindSession reports whether a session exists, and ends it if asked to.
 	FindSession(ctx context.Context, s Session, end bool) bool
-}
-
-type connectorKey struct{}
-
-// With returns a request whose handler can use a Connector. It travels in the context because it is
-// not part of the API of package whip.
-func With(r *http.Request, c Connector) *http.Request {
-	return r.WithContext(context.WithValue(r.Context(), connectorKey{}, c))
-}
-
-// From returns the request's Connector, or nil.
-func From(r *http.Request) Connector {
-	c, _ := r.Context().Value(connectorKey{}).(Connector)
-	return c
 }

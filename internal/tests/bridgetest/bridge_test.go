@@ -94,7 +94,7 @@ func (m *meeting) join(hz float64, sampleRate int) *caller {
 	cfg := m.cfg
 	ctx, cancel := context.WithTimeout(m.t.Context(), testTimeout)
 	defer cancel()
-	ctx, port := bridge.Prepare(ctx, &cfg)
+	port := bridge.Prepare(&cfg)
 	c, err := client.Join(ctx, cfg)
 	if err != nil {
 		m.t.Fatal(err)

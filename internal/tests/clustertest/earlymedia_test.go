@@ -17,7 +17,6 @@ import (
 	"github.com/sotto-edge/sotto/internal/lab/appliancelab"
 	"github.com/sotto-edge/sotto/internal/lab/must"
 	"github.com/sotto-edge/sotto/internal/lab/suite"
-	"github.com/sotto-edge/sotto/internal/signaling/dialprogress"
 	"github.com/sotto-edge/sotto/internal/token"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
@@ -26,7 +25,7 @@ import (
 type announcingDialer struct{ heard chan struct{} }
 
 func (d announcingDialer) Dial(ctx context.Context, r phonelink.DialRequest, _ func()) error {
-	dialprogress.FromContext(ctx).Audio([]byte(r.ListenerKey))
+	r.Audio([]byte(r.ListenerKey))
 	select {
 	case <-d.heard:
 	case <-ctx.Done():

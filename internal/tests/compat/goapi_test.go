@@ -21,6 +21,9 @@ import (
 	"github.com/sotto-edge/sotto/internal/tests/archtest"
 )
 
+// extensionChange matches the line of apidiff about an extension field; see isReleasedField.
+var extensionChange = regexp.MustCompile(`(?m)^- \S+\.Internal: (changed from struct\{|removed).*$`)
+
 // TestAPIDiff compares the importable packages with those of each release.
 func TestAPIDiff(t *testing.T) {
 	suite.Require(t, suite.Compat)
@@ -40,7 +43,8 @@ func TestAPIDiff(t *testing.T) {
 		// The format of an export depends on the versions of apidiff and Go.
 		tools := sha256.Sum256([]byte(readFile(t, "testdata/apidiff/go.mod") + runtime.Version()))
 		released := exportAPI(source, r.cachePath(fmt.Sprintf("api-%x.export", tools[:4])))
-		if report := run(t, apidiff, "-m", "-incompatible", released, exportAPI(*tree, current)); report != "" {
+		report := run(t, apidiff, "-m", "-incompatible", released, exportAPI(*tree, current))
+		if report = strings.TrimSpace(extensionChange.ReplaceAllString(report, "")); report != "" {
 			t.Errorf("incompatible with %s:\n%s", r, report)
 		}
 	})
@@ -125,7 +129,7 @@ func describeObject(name string, object types.Object) []string {
 	}
 	s, _ := object.Type().Underlying().(*types.Struct)
 	for i := 0; s != nil && i < s.NumFields(); i++ {
-		if f := s.Field(i); f.Exported() {
+		if f := s.Field(i); isReleasedField(f) {
 			entry := name + "." + f.Name() + " field " + formatType(f.Type())
 			for _, format := range []string{"json", "toml"} {
 				if key, _, _ := strings.Cut(reflect.StructTag(s.Tag(i)).Get(format), ","); key != "" {

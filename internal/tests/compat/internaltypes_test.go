@@ -66,6 +66,14 @@ func mayAlias(alias, target *types.TypeName) bool {
 		strings.HasPrefix(target.Pkg().Path()+"/", archtest.Module+"/internal/feature/identity/")
 }
 
+// isReleasedField reports whether a field is exported and is not the extension field of its struct.
+// That field is named Internal, has an unnamed struct type, and holds the arguments of Sotto's own
+// callers.
+func isReleasedField(field *types.Var) bool {
+	_, unnamed := field.Type().(*types.Struct)
+	return field.Exported() && (field.Name() != "Internal" || !unnamed)
+}
+
 // typeFinder walks the parts of types that another module can use.
 type typeFinder struct {
 	user    string // the declaration that is being walked
@@ -92,7 +100,7 @@ func (f *typeFinder) visit(t types.Type) {
 		}
 	case *types.Struct:
 		for field := range t.Fields() {
-			if field.Exported() || field.Embedded() {
+			if isReleasedField(field) || field.Embedded() {
 				f.visit(field.Type())
 			}
 		}
@@ -154,6 +162,8 @@ func TestFindInternalTypes(t *testing.T) {
 		{"sfu", "type T struct{ hidden p.A }; func (T) hide(p.A) {}; func f(p.A) {}", ""},
 		{"sfu", "type T struct{ t }; type t struct{}; func (*t) M() (b p.B) { return }", "B"},
 		{"sfu", "type G[X any] struct{}; type I interface{ M(G[p.B]) }", "B"},
+		{"sfu", "type Config struct{ Internal struct{ A p.A } }", ""},
+		{"sfu", "type Config struct{ Internal p.A; Other struct{ B p.B } }", "A B"},
 		{"sfu", "type A = p.A", "A"},
 		{"control/identity", "type A = p.A", "B"},
 		{"control/identity", "type A = p.A; type B = p.B", ""},

@@ -79,10 +79,11 @@ func (j *job) joinMeeting(ctx context.Context) (err error) {
 	member := connectorauth.NewMember(j.owner.cfg.Account)
 	member.Destination = j.server
 	cfg := client.Config{Name: "Captions", AutoSubscribeAudio: true, Logger: j.owner.cfg.Log}
+	cfg.Internal.Connector = member
 	if j.Encrypted {
 		cfg.E2EE = client.E2EEPreferred
 	}
-	j.client, err = j.owner.cfg.Link.Join(connectorauth.WithMember(ctx, member), j.Ticket, cfg)
+	j.client, err = j.owner.cfg.Link.Join(ctx, j.Ticket, cfg)
 	j.session = member.Captions
 	return err
 }

@@ -68,9 +68,11 @@ func (e *encoder) hasSession(s whiprelay.Session) bool {
 func (e *encoder) attend() {
 	member := connectorauth.NewMember(e.cfg.Account)
 	_, _ = member.Certify(e.ctx) // the account logs why not, and participants are asked about an uncertified connector
-	ctx, cancel := context.WithTimeout(connectorauth.WithMember(e.ctx, member), admissionTimeout)
+	ctx, cancel := context.WithTimeout(e.ctx, admissionTimeout)
 	defer cancel()
-	c, err := e.cfg.Link.Join(ctx, e.Ticket, client.Config{Name: e.Name, E2EE: client.E2EEPreferred, Knock: true, Rejoin: true, Logger: e.cfg.Log})
+	cfg := client.Config{Name: e.Name, E2EE: client.E2EEPreferred, Knock: true, Rejoin: true, Logger: e.cfg.Log}
+	cfg.Internal.Connector = member
+	c, err := e.cfg.Link.Join(ctx, e.Ticket, cfg)
 	if err != nil {
 		e.end(fmt.Errorf("join the meeting: %w", err))
 		return

@@ -18,7 +18,6 @@
 package bridge
 
 import (
-	"context"
 	"fmt"
 	"sync"
 	"sync/atomic"
@@ -29,13 +28,12 @@ import (
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
-// Prepare sets the media fields of a client's configuration. It returns the context for client.Join,
-// and the port for Hub.Attach.
-func Prepare(ctx context.Context, cfg *client.Config) (context.Context, *audioport.Port) {
+// Prepare sets the media fields of a client's configuration, and returns the port for Hub.Attach.
+func Prepare(cfg *client.Config) *audioport.Port {
 	cfg.Publish = []client.Publication{{Source: wire.Microphone}}
 	cfg.AutoSubscribe, cfg.AutoSubscribeAudio, cfg.NoFeedback = false, false, true
-	port := new(audioport.Port)
-	return audioport.With(ctx, port), port
+	cfg.Internal.Port = new(audioport.Port)
+	return cfg.Internal.Port
 }
 
 // Bridge is one caller's audio in a meeting. It is safe for concurrent use.

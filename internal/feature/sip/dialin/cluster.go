@@ -30,7 +30,7 @@ type clusterGateways struct {
 	locate    proxy.Procedure[string, time.Time]
 	ringing   sync.Map // func() by the ID of a call that this node has forwarded
 	relay     proxy.Procedure[forwardedAudio, struct{}]
-	listeners sync.Map // dialprogress.Listener, likewise
+	listeners sync.Map // DialRequest.Audio, likewise
 
 	mu       sync.Mutex // held while the other nodes are asked
 	peers    []proxy.Result[phonelink.DialIn]
@@ -60,7 +60,7 @@ func newClusterGateways(hub *phonelink.Hub, m *member.Member, r *member.Routing)
 	})
 	c.relay = proxy.NewProcedure(r.Proxy, "sip-early-media", func(_ context.Context, a forwardedAudio) (struct{}, error) {
 		if listener, ok := c.listeners.Load(a.Call); ok {
-			listener.(dialprogress.Listener).Audio(a.Chunk)
+			listener.(func([]byte))(a.Chunk)
 		}
 		return struct{}{}, nil
 	})
@@ -97,8 +97,10 @@ func (c *clusterGateways) Dial(ctx context.Context, r phonelink.DialRequest, rin
 	}
 	c.ringing.Store(r.ID, ringing)
 	defer c.ringing.Delete(r.ID)
-	c.listeners.Store(r.ID, dialprogress.FromContext(ctx))
-	defer c.listeners.Delete(r.ID)
+	if r.Audio != nil {
+		c.listeners.Store(r.ID, r.Audio)
+		defer c.listeners.Delete(r.ID)
+	}
 	result := c.dial.Call(ctx, []node.ID{peer}, forwardedDial{c.routing.Links.Self(), r})[0]
 	if result.Value.Reason != "" {
 		return &result.Value
@@ -134,7 +136,8 @@ func (c *clusterGateways) selectPeer(ctx context.Context, target string) (select
 func (c *clusterGateways) serveDial(ctx context.Context, d forwardedDial) (phonelink.Refusal, error) {
 	listener, stop := c.forwardAudio(ctx, d)
 	defer stop()
-	err := c.hub.Dial(dialprogress.NewContext(ctx, listener), d.Request, func() { c.ring.Call(ctx, []node.ID{d.From}, d.Request.ID) })
+	d.Request.Audio = listener.Audio
+	err := c.hub.Dial(ctx, d.Request, func() { c.ring.Call(ctx, []node.ID{d.From}, d.Request.ID) })
 	if refusal, ok := errors.AsType[*phonelink.Refusal](err); ok {
 		return *refusal, nil
 	}

@@ -21,7 +21,6 @@ import (
 	"github.com/sotto-edge/sotto/internal/obs"
 	"github.com/sotto-edge/sotto/internal/phoneline"
 	"github.com/sotto-edge/sotto/internal/signaling/auth"
-	"github.com/sotto-edge/sotto/internal/signaling/dialprogress"
 	"github.com/sotto-edge/sotto/internal/signaling/hostpin"
 	"github.com/sotto-edge/sotto/internal/token"
 	"github.com/sotto-edge/sotto/signaling"
@@ -205,15 +204,16 @@ func (p *Phones) DialIn(context.Context) wire.DialIn {
 
 // Dial implements signaling.Telephony.
 func (p *Phones) Dial(ctx context.Context, c signaling.Call, ringing func()) wire.CallState {
+	listener := c.Internal.Listener
 	ticket, err := p.issueTicket(c)
 	if err == nil {
 		err = p.sendDial(ctx, phonelink.DialRequest{
 			ID: id.New("d_"), Number: c.Number, Host: c.Host, Account: c.Account, Domain: c.Domain, Ticket: ticket,
-			ListenerKey: dialprogress.FromContext(ctx).Key,
+			ListenerKey: listener.Key, Audio: listener.Audio,
 		}, ringing)
 	}
 	if refusal, ok := errors.AsType[*phonelink.Refusal](err); ok {
-		dialprogress.FromContext(ctx).Cause(refusal.Cause)
+		listener.Cause(refusal.Cause)
 	}
 	// The reasons of a dial-out have the names of the states.
 	switch reason := string(phonelink.ReasonOf(err)); {

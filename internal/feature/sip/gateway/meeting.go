@@ -142,7 +142,7 @@ func (a *attendance) joinMeeting(ticket phonelink.Ticket) *ending {
 	ctx, cancel := context.WithCancel(a.ctx)
 	defer cancel()
 	cfg := client.Config{Name: a.pair.describeParty().Name, Lobby: a.lobby, Pass: a.membership.Pass}
-	ctx, a.port = bridge.Prepare(ctx, &cfg)
+	a.port = bridge.Prepare(&cfg)
 	a.video.prepareSession(&cfg)
 	cfg.Publish[0].Muted = a.muted
 	begun, joined := make(chan func()), make(chan error, 1)

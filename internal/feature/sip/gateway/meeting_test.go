@@ -25,8 +25,8 @@ func TestJoinIsRetriedWhileTheServerIsUnavailable(t *testing.T) {
 		}))(t)
 		a := &attendance{call: &call{g: &Gateway{cfg: Config{Link: link}}}}
 		cfg := client.Config{Name: "Caller"}
-		ctx, _ := bridge.Prepare(t.Context(), &cfg)
-		_, err := a.openSession(ctx, phonelink.Ticket{Room: "r_1", Token: "ticket"}, cfg)
+		bridge.Prepare(&cfg)
+		_, err := a.openSession(t.Context(), phonelink.Ticket{Room: "r_1", Token: "ticket"}, cfg)
 		if phonelink.ReasonOf(err) != phonelink.Unavailable || dials.Load() != joinAttempts {
 			t.Errorf("%d attempts: %v", dials.Load(), err)
 		}

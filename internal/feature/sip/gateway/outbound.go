@@ -17,7 +17,6 @@ import (
 	"github.com/sotto-edge/sotto/internal/feature/sip/phonelink"
 	"github.com/sotto-edge/sotto/internal/feature/sip/store"
 	"github.com/sotto-edge/sotto/internal/feature/sip/ua"
-	"github.com/sotto-edge/sotto/internal/signaling/dialprogress"
 )
 
 // ringTimeout is how long an outgoing call may remain unanswered, per trunk or contact.
@@ -49,8 +48,9 @@ type dialRequest struct {
 	user    string // to whom the dial-out policy attributes the call
 	ticket  phonelink.Ticket
 	ringing func()
-	// listenerKey asks for early media; see phonelink.DialRequest.
+	// listenerKey asks for early media, which goes to audio; see phonelink.DialRequest.
 	listenerKey string
+	audio       func(chunk []byte)
 }
 
 // Dial implements phonelink.Dialer.
@@ -59,7 +59,7 @@ func (g *Gateway) Dial(ctx context.Context, r phonelink.DialRequest, ringing fun
 		return g.openLeg(r)
 	}
 	user := cmp.Or(r.Account, "room:"+r.Ticket.Room)
-	request := dialRequest{target: r.Number, user: user, ticket: r.Ticket, ringing: ringing, listenerKey: r.ListenerKey}
+	request := dialRequest{target: r.Number, user: user, ticket: r.Ticket, ringing: ringing, listenerKey: r.ListenerKey, audio: r.Audio}
 	if failure := g.placeCall(ctx, request); failure != nil {
 		return &phonelink.Refusal{Reason: failure.refusal, Detail: failure.reason, Cause: failure.hostCause}
 	}
@@ -76,7 +76,7 @@ func (g *Gateway) placeCall(ctx context.Context, r dialRequest) *dialFailure {
 	out := &outgoing{call: c, settings: g.cfg.Store.Snapshot(), ringing: r.ringing, postDial: postDial}
 	if r.listenerKey != "" {
 		var err error
-		if out.early, err = earlymedia.Start(r.listenerKey, g.cfg.Language, dialprogress.FromContext(ctx).Audio); err != nil {
+		if out.early, err = earlymedia.Start(r.listenerKey, g.cfg.Language, r.audio); err != nil {
 			c.log.Info("sip: the host gets no early media", "error", err)
 		}
 	}

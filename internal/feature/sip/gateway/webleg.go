@@ -213,7 +213,7 @@ func (l *webLeg) attendRoom() *ending {
 
 func (l *webLeg) joinRoom(ctx context.Context, lobby chan wire.Lobby) (port *audioport.Port, err error) {
 	cfg := client.Config{Name: "SIP gateway", Lobby: lobby, Pass: l.membership.Pass}
-	ctx, port = bridge.Prepare(ctx, &cfg)
+	port = bridge.Prepare(&cfg)
 	for l.isReady = false; ; {
 		l.client, err = l.g.cfg.Link.JoinWithKey(ctx, l.membership.Ticket, l.membership.Key, cfg)
 		if !l.resumed || phonelink.ReasonOf(err) != phonelink.Unavailable || !run.Sleep(ctx, joinRetryDelay) {

@@ -76,8 +76,8 @@ func serveDial(w http.ResponseWriter, r *http.Request, dialer Dialer) {
 	}
 	ringing, result := make(chan struct{}, 1), make(chan error, 1)
 	listener, audio := dialprogress.NewQueue()
-	ctx := dialprogress.NewContext(r.Context(), listener)
-	go func() { result <- dialer.Dial(ctx, request, sync.OnceFunc(func() { ringing <- struct{}{} })) }()
+	request.Audio = listener.Audio
+	go func() { result <- dialer.Dial(r.Context(), request, sync.OnceFunc(func() { ringing <- struct{}{} })) }()
 	var err error
 	for done := false; !done || len(ringing)+len(audio) > 0; {
 		select {

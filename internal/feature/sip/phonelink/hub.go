@@ -14,7 +14,6 @@ import (
 	"github.com/sotto-edge/sotto/internal/id"
 	"github.com/sotto-edge/sotto/internal/reversehttp"
 	"github.com/sotto-edge/sotto/internal/rpc"
-	"github.com/sotto-edge/sotto/internal/signaling/dialprogress"
 	"github.com/sotto-edge/sotto/internal/token"
 )
 
@@ -225,8 +224,8 @@ func requestDial(ctx context.Context, transport http.RoundTripper, r DialRequest
 	err := readLines(ctx, transport, http.MethodPost, "http://gateway"+dialPath, r, func(p dialProgress) bool {
 		if last = p; p.Ringing {
 			ringing()
-		} else if p.Audio != nil {
-			dialprogress.FromContext(ctx).Audio(p.Audio)
+		} else if p.Audio != nil && r.Audio != nil {
+			r.Audio(p.Audio)
 		}
 		return !p.Answered && p.Refusal == nil
 	})

@@ -33,7 +33,7 @@ func (l *Link) JoinWithKey(ctx context.Context, t Ticket, callKey []byte, cfg cl
 	if l.account != nil {
 		member := connectorauth.NewMember(l.account)
 		member.CallKey, member.HTTP = callKey, l.http
-		ctx = connectorauth.WithMember(ctx, member)
+		cfg.Internal.Connector = member
 	}
 	return client.Join(ctx, cfg)
 }

@@ -152,8 +152,10 @@ type DialRequest struct {
 	Account string `json:"account,omitempty"` // the opaque ID of the host's account; empty for a guest
 	Domain  string `json:"domain,omitempty"`  // the organization of that account
 	Ticket  Ticket `json:"ticket"`            // it bypasses the waiting room and the lock
-	// ListenerKey asks for early media, which goes to the dialprogress.Listener of the context.
+	// ListenerKey asks for early media, which goes to Audio.
 	ListenerKey string `json:"listenerKey,omitempty"`
+	// Audio must not block. Each process that passes the request on sets its own.
+	Audio func(chunk []byte) `json:"-"`
 	// Leg makes the host a party of a call on the line of its Account. The request then succeeds as soon
 	// as the gateway starts to join.
 	Leg *phoneline.Leg `json:"leg,omitempty"`
