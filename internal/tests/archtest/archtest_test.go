@@ -248,6 +248,7 @@ func TestSkipped(t *testing.T) {
 
 // TestSometimes shows A1.
 func TestSometimes(t *testing.T) {
+	suite.SkipIfShort(t)
 	if testing.Short() {
 		t.Skip("long")
 	}

@@ -193,7 +193,7 @@ func skips(fn *ast.FuncDecl) bool {
 		if !ok {
 			continue
 		}
-		if sel, ok := call.Fun.(*ast.SelectorExpr); ok && strings.HasPrefix(sel.Sel.Name, "Skip") {
+		if isSkipCall(call) {
 			return true
 		}
 	}
