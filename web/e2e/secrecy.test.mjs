@@ -1,12 +1,13 @@
-// During an encrypted meeting, the node's memory, files, database and log hold no key, frame plaintext or chat text. The same search finds
-// them in the browser, and finds the frames and the chat on the node once encryption is off.
+// During an encrypted meeting, the node's memory, files, database and log hold no key, no chat text, and no plaintext of the microphone,
+// the camera, or a shared screen and its audio. The same search finds the keys in the browser, and all the rest on the node once
+// encryption is off.
 import assert from 'node:assert/strict'
-import { randomUUID } from 'node:crypto'
+import { randomBytes, randomUUID } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 import { after, before, test } from 'node:test'
 import { agree } from './consent.mjs'
 import { chromium, link, sameSecurityCode, Server, until } from './lab.mjs'
-import { contentsOf, descendants, memoryOf, search, secretsOf, tapWith } from './secrets.mjs'
+import { contentsOf, descendants, keysOf, memoryOf, search, selectRandom, tapWith } from './secrets.mjs'
 
 const server = new Server('[log]\nlevel = "debug"\n')
 let cr
@@ -21,16 +22,38 @@ after(async () => {
   await server.stop()
 })
 
-/** In the frame worker: reports a piece of each video frame as the encoder made it. */
-function keepFrames() {
-  const channel = new BroadcastChannel('frames')
-  const { get } = Object.getOwnPropertyDescriptor(RTCEncodedVideoFrame.prototype, 'data')
-  const read = ReadableStreamDefaultReader.prototype.read
-  ReadableStreamDefaultReader.prototype.read = async function () {
-    const result = await read.call(this)
-    const data = result.value instanceof RTCEncodedVideoFrame && !result.value.getMetadata().receiveTime && new Uint8Array(get.call(result.value))
-    if (data && data.length > 64) channel.postMessage(data.slice(32, 56))
-    return result
+const sources = ['camera', 'microphone', 'screen', 'screen-audio']
+
+/** In the frame worker: reports a piece of each own frame as the encoder made it. */
+function reportSamples() {
+  const channel = new BroadcastChannel('samples')
+  self.addEventListener('rtctransform', ({ transformer: { options: { source }, readable } }) => {
+    if (!source) return
+    const reader = readable.getReader()
+    const read = reader.read.bind(reader)
+    readable.getReader = () => reader
+    reader.read = async () => {
+      const result = await read()
+      const data = new Uint8Array(result.value?.data ?? 0)
+      // The piece must lie in one packet, and in the primary block of RED, which comes last.
+      const piece = result.value instanceof RTCEncodedVideoFrame ? data.slice(32, 56) : data.slice(-24)
+      if (piece.length === 24) channel.postMessage({ source, piece: [...piece] })
+      return result
+    }
+  })
+}
+
+/** In the page: keeps those pieces, and makes a shared screen small and audible. */
+function keepSamples() {
+  window.samples = {}
+  new BroadcastChannel('samples').onmessage = ({ data: { source, piece } }) => (window.samples[source] ??= []).push(piece)
+  navigator.mediaDevices.getDisplayMedia = async () => {
+    const stream = window.lab.moving(320, 180, 'screen')
+    const context = new AudioContext()
+    const oscillator = new OscillatorNode(context, { type: 'sawtooth', frequency: 311 })
+    stream.addTrack(oscillator.connect(context.createMediaStreamDestination()).stream.getAudioTracks()[0])
+    oscillator.start()
+    return stream
   }
 }
 
@@ -44,33 +67,67 @@ function nodeContents() {
   }
 }
 
+/** Lets Ann's chat and sources reach Ben. Returns a copy of the node's contents, and what to search it for. */
+async function sampleMeeting(ann, ben) {
+  const text = randomUUID()
+  await ann.do((line) => {
+    window.samples = {}
+    return window.sotto.chat(line)
+  }, text)
+  await until('Ben reads it', async () => (await ben.state()).chat.includes(`Ann: ${text}`))
+  await ben.seesAndHears([ann])
+  const countReceived = async () => {
+    const received = await ben.received()
+    return sources.map((source) => received[`Ann ${source}`]?.[source === 'camera' || source === 'screen' ? 'frames' : 'packets'] ?? 0)
+  }
+  const counts = await countReceived()
+  await until('Ben receives every source', async () => (await countReceived()).every((count, i) => count > counts[i] + 10))
+
+  const contents = nodeContents()
+  // The node holds an audio packet only briefly, so the samples must reach up to the time of the copy.
+  const samples = await ann.do(() => window.samples)
+  const secrets = { chat: [Buffer.from(text)], ...await keysOf(ann, [0, 1, 2, 3]) }
+  for (const source of sources) {
+    secrets[source] = selectRandom(samples[source])
+    assert.ok(secrets[source].length > 5, `too few samples of the ${source}`)
+  }
+  return { contents, secrets }
+}
+
+test('the search finds a value at every offset, in every encoding', () => {
+  for (const length of [6, 15, 16, 24]) {
+    const value = randomBytes(length)
+    const forms = [value, Buffer.from(value.toString('hex')), Buffer.from(value.toString('base64url'))]
+    for (let offset = 0; offset < 24; offset++) {
+      const form = forms[offset % 3]
+      assert.deepEqual(search([Buffer.concat([randomBytes(offset), form])], { value: [value], other: [randomBytes(length)] }), ['value'])
+    }
+  }
+})
+
 // Rows A6, TD3 and ME1.
 test('the node holds no secret of an encrypted meeting (ME6, ME10)', { timeout: 400_000 }, async () => {
   const small = { width: 320, height: 180 }
-  const ann = await cr.person('Ann', `${server.url}/?lang=en&name=Ann`, { tone: 523, hue: 200, ...small, prepare: tapWith(keepFrames) })
+  const ann = await cr.person('Ann', `${server.url}/?lang=en&name=Ann`, { tone: 523, hue: 200, ...small, prepare: tapWith(reportSamples) })
+  await ann.do(keepSamples)
   await ann.do(async () => {
     await window.sotto.newMeeting()
     await window.sotto.join()
+    await window.sotto.screen(true)
   })
-  const ben = await cr.person('Ben', link(server, await ann.do(() => window.sotto.state.room), 'Ben'), { tone: 784, hue: 30, ...small })
+  const room = await ann.do(() => window.sotto.state.room)
+  const ben = await cr.person('Ben', link(server, room, 'Ben', '&microphone=off&camera=off'), { tone: 784, hue: 30, ...small })
   await sameSecurityCode([ann, ben])
-  const talk = async () => {
-    const text = randomUUID()
-    await ann.do((line) => window.sotto.chat(line), text)
-    await until('Ben reads it', async () => (await ben.state()).chat.includes(`Ann: ${text}`))
-    await ben.seesAndHears([ann])
-    await ann.do(() => { window.kept.frames = [] })
-    return secretsOf(ann, text, 1)
-  }
 
-  const secrets = await talk()
-  assert.ok(secrets.groupSecrets.length > 20 && secrets.frames.length > 10)
-  assert.deepEqual(search(nodeContents(), secrets), [])
+  const { contents, secrets } = await sampleMeeting(ann, ben)
+  assert.ok(secrets.groupSecrets.length > 20)
+  assert.deepEqual(search(contents, secrets), [])
+  const { frameKeys, groupSecrets } = secrets
   const renderers = descendants(process.pid).filter((pid) => readFileSync(`/proc/${pid}/cmdline`, 'utf8').includes('--type=renderer'))
-  assert.deepEqual(search(memoryOf(renderers), secrets), ['chat', 'frameKeys', 'frames', 'groupSecrets'])
+  assert.deepEqual(search(memoryOf(renderers), { frameKeys, groupSecrets }), ['frameKeys', 'groupSecrets'])
 
   await ann.do(() => window.sotto.setEncryption('off'))
   await agree(ann, ben)
-  const plaintext = await talk()
-  assert.deepEqual(search(nodeContents(), plaintext), ['chat', 'frames'])
+  const plaintext = await sampleMeeting(ann, ben)
+  assert.deepEqual(search(plaintext.contents, plaintext.secrets), ['chat', ...sources].sort())
 })

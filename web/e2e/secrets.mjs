@@ -78,22 +78,37 @@ export function* contentsOf(server, pids) {
   yield Buffer.from(server.log)
 }
 
-/** Returns the kinds of which a value occurs, raw or in hex or base64. */
+const block = 8
+const viewOf = (bytes) => new DataView(bytes.buffer, bytes.byteOffset, bytes.length)
+const hashBlock = (view, at) => (Math.imul(view.getInt32(at), 0x9e3779b1) + Math.imul(view.getInt32(at + 4), 0x85ebca6b)) >>> 10
+
+/**
+ * Returns the kinds of which a value occurs, raw or in hex or base64. A value of two blocks covers an aligned block wherever it lies, so
+ * only those are looked up.
+ */
 export function search(contents, needles) {
-  const forms = (value) => [value, ...['hex', 'base64url'].map((encoding) => Buffer.from(value.toString(encoding).slice(0, 20)))]
-  const byPrefix = new Map()
-  const prefixes = new Uint8Array(1 << 16)
-  for (const [kind, values] of Object.entries(needles)) {
-    for (const form of values.flatMap(forms)) {
-      byPrefix.set(form.readUInt32LE(0), [...byPrefix.get(form.readUInt32LE(0)) ?? [], [kind, form]])
-      prefixes[form.readUInt16LE(0)] = 1
+  const encode = (value) => [value, ...['hex', 'base64url'].map((encoding) => Buffer.from(value.toString(encoding).slice(0, 20)))]
+  const forms = Object.entries(needles).flatMap(([kind, values]) => values.flatMap(encode).map((form) => ({ kind, form })))
+  const short = forms.filter(({ form }) => form.length < 2 * block)
+  const byHash = new Map()
+  const hashes = new Uint8Array(1 << 22)
+  for (const { kind, form } of forms) {
+    for (let offset = 0; offset < block && form.length >= 2 * block; offset++) {
+      const hash = hashBlock(viewOf(form), offset)
+      byHash.set(hash, [...byHash.get(hash) ?? [], { kind, form, offset }])
+      hashes[hash] = 1
     }
   }
   const found = new Set()
   for (const bytes of contents) {
-    for (let i = 0; i + 4 <= bytes.length; i++) {
-      if (!prefixes[bytes[i] | (bytes[i + 1] << 8)]) continue
-      for (const [kind, form] of byPrefix.get(bytes.readUInt32LE(i)) ?? []) if (form.equals(bytes.subarray(i, i + form.length))) found.add(kind)
+    for (const { kind, form } of short) if (bytes.includes(form)) found.add(kind)
+    const view = viewOf(bytes)
+    for (let at = 0; at + block <= bytes.length; at += block) {
+      const hash = hashBlock(view, at)
+      if (!hashes[hash]) continue
+      for (const { kind, form, offset } of byHash.get(hash)) {
+        if (form.every((byte, i) => byte === bytes[at - offset + i])) found.add(kind)
+      }
     }
     if (found.size === Object.keys(needles).length) break
   }
@@ -108,13 +123,21 @@ function frameKey({ baseKey, epoch }, leaf, source) {
   return Buffer.from(hkdfSync('sha256', Buffer.from(baseKey), '', Buffer.concat([Buffer.from('SFrame 1.0 Secret key '), context]), 16))
 }
 
-/** What a tapped page has kept, with the frame keys of the first two leaves for a source: 0 is the microphone, 1 the camera. */
-export async function secretsOf(p, chat, source) {
-  const kept = await until('frames are kept', () => p.do(() => window.kept.frames.length === 30 && JSON.parse(JSON.stringify(
-    window.kept, (_, value) => (value instanceof Uint8Array ? [...value] : value)))))
-  const random = (list) => list.map((bytes) => Buffer.from(bytes)).filter((bytes) => new Set(bytes).size > 12)
+/** Leaves out the values that could occur by chance. */
+export const selectRandom = (list) => list.map((bytes) => Buffer.from(bytes)).filter((bytes) => new Set(bytes).size > 12)
+
+/** The keys that a tapped page has kept, with the frame keys of the first two leaves for the sources, by their numbers in the KID. */
+export async function keysOf(p, sources) {
+  const { keys, epochs } = await p.do(() => JSON.parse(JSON.stringify(window.kept, (_, value) => (value instanceof Uint8Array ? [...value] : value))))
   return {
-    chat: [Buffer.from(chat)], frames: random(kept.frames), frameKeys: kept.epochs.flatMap((epoch) => [0, 1].map((leaf) => frameKey(epoch, leaf, source))),
-    groupSecrets: random([...kept.keys, ...kept.epochs.map((epoch) => epoch.baseKey)]),
+    frameKeys: epochs.flatMap((epoch) => sources.flatMap((source) => [0, 1].map((leaf) => frameKey(epoch, leaf, source)))),
+    groupSecrets: selectRandom([...keys, ...epochs.map((epoch) => epoch.baseKey)]),
   }
+}
+
+/** What a tapped page has kept, with the frame keys for a source: 0 is the microphone, 1 the camera. */
+export async function secretsOf(p, chat, source) {
+  const keys = await keysOf(p, [source])
+  const frames = await until('frames are kept', () => p.do(() => window.kept.frames.length === 30 && window.kept.frames.map((bytes) => [...bytes])))
+  return { chat: [Buffer.from(chat)], frames: selectRandom(frames), ...keys }
 }
