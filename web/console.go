@@ -54,7 +54,7 @@ func ConsoleHandler() http.Handler {
 
 // loadConsoleAssets returns the console's files by URL path.
 func loadConsoleAssets() (map[string]asset, error) {
-	files, assets := FS(), make(map[string]asset)
+	files, assets := openBuild(), make(map[string]asset)
 	err := fs.WalkDir(files, consoleDir, func(name string, entry fs.DirEntry, err error) error {
 		if err == nil && !entry.IsDir() {
 			assets["/"+strings.TrimSuffix(name, "index.html")], err = newAsset(files, name)

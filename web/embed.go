@@ -8,7 +8,8 @@
 //   - Caching stays correct across upgrades.
 //   - The handler serves only the pages and their assets, never the API.
 //
-// `npm run build` generates dist, and `make ci` checks that dist matches the sources.
+// `npm run build` generates dist and its compressed copy dist-gzip, which this package embeds.
+// `make ci` checks that they match the sources.
 package web
 
 import (
@@ -16,15 +17,17 @@ import (
 	"io/fs"
 )
 
-//go:embed all:dist
+//go:embed all:dist-gzip
 var dist embed.FS
 
 // FS is the build: index.html, the service worker, the manifest and its icons, and assets/ with the
-// hash of their content in each name.
-func FS() fs.FS {
-	sub, err := fs.Sub(dist, "dist")
+// hash of their content in each name. Files are decompressed as they are read.
+func FS() fs.FS { return openBuild() }
+
+func openBuild() gzipFS {
+	sub, err := fs.Sub(dist, "dist-gzip")
 	if err != nil {
 		panic(err) // only for a path that is not valid, and this one is a constant
 	}
-	return sub
+	return gzipFS{sub}
 }

@@ -1,11 +1,8 @@
 package web
 
 import (
-	"bytes"
-	"compress/gzip"
 	"crypto/sha256"
 	"encoding/hex"
-	"errors"
 	"fmt"
 	"io"
 	"io/fs"
@@ -33,11 +30,10 @@ const permissions = "camera=(self), microphone=(self), display-capture=(self), s
 // token knows which rooms there are.
 const maxRoom = 64
 
-// asset is one file of the build. It stays where it is, in the binary: nothing of it is in memory before somebody asks for it.
+// asset is one file of the build. It is served from the binary, and decompressed only for a client that does not accept gzip.
 type asset struct {
-	open   func() io.ReadSeeker
-	packed func() []byte // compressed, when it is first asked for
-	etag   func() string // likewise
+	file   *gzipFile     // shared, so reopen it to read
+	digest func() string // of the compressed bytes, computed on first use
 	kind   string
 }
 
@@ -76,14 +72,14 @@ const changePassword = "/.well-known/change-password"
 // Handler serves the page at /, /m/{room}, /watch/{room} and the paths of the shell and the account, and its assets; where there are embedders,
 // to them the room at /embed/{room} and the SDK. Every other path is not found, every other method not allowed.
 func Handler(cfg Config) http.Handler {
-	h, err := newHandler(cfg, FS())
+	h, err := newHandler(cfg, openBuild())
 	if err != nil {
 		panic(err) // the build is part of the binary
 	}
 	return h
 }
 
-func newHandler(cfg Config, files fs.FS) (*handler, error) {
+func newHandler(cfg Config, files gzipFS) (*handler, error) {
 	h := &handler{cfg: cfg, assets: make(map[string]asset)}
 	h.framed = strings.Replace(policy, "frame-ancestors 'none'", "frame-ancestors "+strings.Join(cfg.Embedders, " "), 1)
 	err := fs.WalkDir(files, ".", func(name string, d fs.DirEntry, err error) error {
@@ -110,38 +106,24 @@ func newHandler(cfg Config, files fs.FS) (*handler, error) {
 	if err != nil {
 		return nil, fmt.Errorf("web: read embedded client: %w", err)
 	}
-	if h.index.open == nil || h.sdk.open == nil {
+	if h.index.file == nil || h.sdk.file == nil {
 		return nil, fmt.Errorf("web: read embedded client: %w", fs.ErrNotExist)
 	}
 	return h, nil
 }
 
-func newAsset(files fs.FS, name string) (asset, error) {
-	f, err := files.Open(name)
+func newAsset(files gzipFS, name string) (asset, error) {
+	file, err := files.openFile(name)
 	if err != nil {
 		return asset{}, err
 	}
-	defer f.Close()
-	if _, ok := f.(io.ReadSeeker); !ok {
-		return asset{}, fmt.Errorf("%s: %w", name, errors.ErrUnsupported)
-	}
-	open := func() io.ReadSeeker {
-		f, err := files.Open(name)
-		if err != nil {
-			panic(err) // it was there, and the build does not change
+	return asset{file: file, kind: contentType(name), digest: sync.OnceValue(func() string {
+		sum := sha256.New()
+		if _, err := io.Copy(sum, file.openCompressed()); err != nil {
+			panic(err) // the file is part of the binary
 		}
-		return f.(io.ReadSeeker) // without anything to close: it is memory
-	}
-	return asset{
-		open: open, packed: sync.OnceValue(func() []byte { return pack(open()) }), kind: contentType(name),
-		etag: sync.OnceValue(func() string {
-			sum := sha256.New()
-			if _, err := io.Copy(sum, open()); err != nil {
-				panic(err) // likewise
-			}
-			return `"` + hex.EncodeToString(sum.Sum(nil)[:12]) + `"`
-		}),
-	}, nil
+		return hex.EncodeToString(sum.Sum(nil)[:12])
+	})}, nil
 }
 
 // contentType is a closed list: what the machine's own tables say about
@@ -235,17 +217,19 @@ func (h *handler) embed(w http.ResponseWriter, r *http.Request) bool {
 }
 
 func (a asset) serve(w http.ResponseWriter, r *http.Request) {
-	var content io.ReadSeeker
-	etag := a.etag()
+	var content io.ReadSeeker = a.file.reopen()
+	etag := a.digest()
 	w.Header().Add("Vary", "Accept-Encoding")
 	if takesGzip(r) {
-		content, etag = bytes.NewReader(a.packed()), strings.TrimSuffix(etag, `"`)+`-gzip"` // other bytes (RFC 9110 §8.8.3)
+		content, etag = a.file.openCompressed(), etag+"-gzip" // other bytes (RFC 9110 §8.8.3)
 		w.Header().Set("Content-Encoding", "gzip")
-	} else {
-		content = a.open()
+	} else if strings.Contains(r.Header.Get("Range"), ",") {
+		// Each of several ranges could decompress the file again. A server may ignore them (RFC 9110 §14.2).
+		r = r.Clone(r.Context())
+		r.Header.Del("Range")
 	}
 	w.Header().Set("Content-Type", a.kind)
-	w.Header().Set("ETag", etag)
+	w.Header().Set("ETag", `"`+etag+`"`)
 	http.ServeContent(w, r, "", time.Time{}, content)
 }
 
@@ -259,21 +243,6 @@ func takesGzip(r *http.Request) bool {
 		}
 	}
 	return false
-}
-
-func pack(content io.Reader) []byte {
-	var out bytes.Buffer
-	w, err := gzip.NewWriterLevel(&out, gzip.BestCompression)
-	if err == nil {
-		_, err = io.Copy(w, content)
-	}
-	if err == nil {
-		err = w.Close()
-	}
-	if err != nil {
-		panic(err) // memory can be read, a buffer takes everything, and the level is one
-	}
-	return out.Bytes()
 }
 
 // isPage reports whether a path belongs to the web client's page.

@@ -13,7 +13,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"testing/fstest"
 
 	"github.com/google/go-cmp/cmp"
 )
@@ -196,7 +195,7 @@ func TestTheFirstLoadIsSmall(t *testing.T) {
 	language := 0 // a guest loads one, so the largest counts
 	for name, a := range mustHandler(t).assets {
 		if strings.HasPrefix(name, "/assets/language-") {
-			language = max(language, len(a.packed()))
+			language = max(language, int(a.file.openCompressed().Size()))
 		}
 		if !strings.Contains(page, name) && !strings.HasPrefix(name, "/assets/worker-") {
 			continue
@@ -207,7 +206,7 @@ func TestTheFirstLoadIsSmall(t *testing.T) {
 		if err != nil {
 			t.Fatalf("%s: %v", name, err)
 		}
-		if got, err := io.ReadAll(unpacked); err != nil || !bytes.Equal(got, contentOf(t, a)) || response.Header.Get("ETag") == a.etag() {
+		if got, err := io.ReadAll(unpacked); err != nil || !bytes.Equal(got, contentOf(t, a)) || response.Header.Get("ETag") == `"`+a.digest()+`"` {
 			t.Errorf("%s: other bytes, %v, or the ETag of those that are not compressed", name, err)
 		}
 	}
@@ -242,9 +241,9 @@ func TestThePageHasNothingInlineAndNothingForeign(t *testing.T) {
 func TestEmbedding(t *testing.T) {
 	const friend, stranger = "https://intranet.example", "https://evil.example"
 	const page, sdk = "<title>Sotto</title>", "customElements"
-	h, err := newHandler(Config{Embedders: []string{friend, "http://localhost:5180"}}, fstest.MapFS{
-		"index.html": {Data: []byte(page)}, "sdk/sotto.js": {Data: []byte(sdk)},
-	})
+	h, err := newHandler(Config{Embedders: []string{friend, "http://localhost:5180"}}, compressFiles(t, map[string]string{
+		"index.html": page, "sdk/sotto.js": sdk,
+	}))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -291,7 +290,7 @@ func TestOnlyReadingIsAllowed(t *testing.T) {
 
 func TestABuildWithoutAPageOrTheSDKIsRefused(t *testing.T) {
 	for _, only := range []string{"index.html", "sdk/sotto.js"} {
-		if _, err := newHandler(Config{}, fstest.MapFS{only: {Data: []byte("1")}}); !errors.Is(err, fs.ErrNotExist) {
+		if _, err := newHandler(Config{}, compressFiles(t, map[string]string{only: "1"})); !errors.Is(err, fs.ErrNotExist) {
 			t.Errorf("with %s alone: error %v, want fs.ErrNotExist", only, err)
 		}
 	}
@@ -299,7 +298,7 @@ func TestABuildWithoutAPageOrTheSDKIsRefused(t *testing.T) {
 
 func mustHandler(t *testing.T) *handler {
 	t.Helper()
-	h, err := newHandler(Config{}, FS())
+	h, err := newHandler(Config{}, openBuild())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -308,7 +307,7 @@ func mustHandler(t *testing.T) *handler {
 
 func contentOf(t *testing.T, a asset) []byte {
 	t.Helper()
-	b, err := io.ReadAll(a.open())
+	b, err := io.ReadAll(a.file.reopen())
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -238,7 +238,7 @@ export default {
 
   'key.mic': 'ミュートの切り替え',
   'key.talk': '押している間ミュート解除',
-  'key.space': 'スペース長押し',
+  'key.space': 'スペース',
   'key.esc': 'Esc',
   'key.camera': 'カメラのオン・オフ',
   'key.share': '画面を共有',

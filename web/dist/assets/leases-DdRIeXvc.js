@@ -1,0 +1,2 @@
+
+export{n as sendStoredChanges}from"./leases-lwOWr7c3.js";

@@ -1,0 +1,105 @@
+package web
+
+import (
+	"bytes"
+	"compress/gzip"
+	"crypto/sha256"
+	"fmt"
+	"io/fs"
+	"net/http"
+	"os"
+	"strings"
+	"testing"
+	"testing/fstest"
+
+	"github.com/google/go-cmp/cmp"
+)
+
+// compressFiles returns a build with these files, by name.
+func compressFiles(t *testing.T, files map[string]string) gzipFS {
+	t.Helper()
+	compressed := fstest.MapFS{}
+	for name, content := range files {
+		var data bytes.Buffer
+		w := gzip.NewWriter(&data)
+		if _, err := w.Write([]byte(content)); err != nil || w.Close() != nil {
+			t.Fatalf("compress %s: %v", name, err)
+		}
+		compressed[name+gzipSuffix] = &fstest.MapFile{Data: data.Bytes()}
+	}
+	return gzipFS{compressed}
+}
+
+func hashFiles(t *testing.T, files fs.FS) map[string]string {
+	t.Helper()
+	sums := make(map[string]string)
+	err := fs.WalkDir(files, ".", func(name string, entry fs.DirEntry, err error) error {
+		if err != nil || entry.IsDir() {
+			return err
+		}
+		content, err := fs.ReadFile(files, name)
+		sums[name] = fmt.Sprintf("%x", sha256.Sum256(content))
+		return err
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return sums
+}
+
+func TestTheEmbeddedFilesAreThoseOfDist(t *testing.T) {
+	if diff := cmp.Diff(hashFiles(t, os.DirFS("dist")), hashFiles(t, FS())); diff != "" {
+		t.Errorf("dist-gzip is out of date; run `npm run build` (-dist +embedded):\n%s", diff)
+	}
+}
+
+func TestCompressedFilesBehaveLikeFiles(t *testing.T) {
+	// With the suffix, a and a-b sort in the other order.
+	files := compressFiles(t, map[string]string{"a": "first", "a-b": "", "dir/b.js": strings.Repeat("0123456789", 9), "dir/sub/c.gz": "c"})
+	if err := fstest.TestFS(files, "a", "a-b", "dir/b.js", "dir/sub/c.gz"); err != nil {
+		t.Error(err)
+	}
+	if _, err := files.Open("a.gz"); !os.IsNotExist(err) {
+		t.Errorf("open a.gz: %v, want fs.ErrNotExist", err)
+	}
+}
+
+func TestRangesAndValidatorsInBothEncodings(t *testing.T) {
+	const target = "/service-worker.js"
+	etags := make(map[string]bool)
+	for encoding, file := range map[string]string{"": "dist" + target, "gzip": "dist-gzip" + target + gzipSuffix} {
+		content, err := os.ReadFile(file)
+		if err != nil {
+			t.Fatal(err)
+		}
+		whole := string(content)
+		head, _ := do(t, "HEAD", target, "Accept-Encoding", encoding)
+		etag := head.Header.Get("ETag")
+		etags[etag] = true
+		if head.Header.Get("Content-Encoding") != encoding || encoding == "" && head.ContentLength != int64(len(whole)) {
+			t.Errorf("HEAD with %q: %v, want %d bytes", encoding, head.Header, len(whole))
+		}
+		for _, c := range []struct {
+			header []string
+			status int
+			body   string
+		}{
+			{nil, http.StatusOK, whole},
+			{[]string{"Range", "bytes=1000-1099", "If-Range", etag}, http.StatusPartialContent, whole[1000:1100]},
+			{[]string{"Range", "bytes=-7"}, http.StatusPartialContent, whole[len(whole)-7:]},
+			{[]string{"Range", "bytes=0-9", "If-Range", `"other"`}, http.StatusOK, whole},
+			{[]string{"If-None-Match", etag}, http.StatusNotModified, ""},
+		} {
+			response, body := do(t, "GET", target, append(c.header, "Accept-Encoding", encoding)...)
+			if response.StatusCode != c.status || body != c.body {
+				t.Errorf("GET with %q and %q: status %d and %d bytes, want %d and %d", encoding, c.header, response.StatusCode, len(body), c.status, len(c.body))
+			}
+		}
+	}
+	if response, _ := do(t, "GET", target, "Range", "bytes=20-29,0-9"); response.StatusCode != http.StatusOK {
+		t.Errorf("several ranges of a decompressed file: status %d, want the whole file", response.StatusCode)
+	}
+	if len(etags) != 2 {
+		t.Errorf("both encodings have the ETag %v", etags)
+	}
+}
