@@ -43,6 +43,7 @@ func TestCompleteWords(t *testing.T) {
 }
 
 func TestManPage(t *testing.T) {
+	suite.SkipIfShort(t)
 	suite.RequireTool(t, "groff")
 	var warnings strings.Builder
 	groff := exec.Command("groff", "-man", "-Tutf8", "-ww", "-P-cbou", "-rLL=200n")

@@ -20,6 +20,7 @@ import (
 // which is set for the rest of the test.
 func token(t *testing.T) (program string, args []string) {
 	t.Helper()
+	suite.SkipIfShort(t)
 	library := suite.RequireTool(t, "softhsm2")
 	dir := t.TempDir()
 	program = filepath.Join(dir, "sotto-hsm")

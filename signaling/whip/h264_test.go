@@ -33,6 +33,7 @@ func splitFrames(stream string) (frames [][][]byte) {
 
 func runTool(t *testing.T, name string, args ...string) string {
 	t.Helper()
+	suite.SkipIfShort(t)
 	suite.RequireTool(t, name)
 	out, err := exec.Command(name, append([]string{"-v", "error"}, args...)...).Output()
 	if err != nil {

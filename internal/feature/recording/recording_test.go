@@ -103,6 +103,7 @@ func TestLinkNeedsItsToken(t *testing.T) {
 }
 
 func TestRenderRefusesBadInput(t *testing.T) {
+	suite.SkipIfShort(t)
 	suite.RequireTool(t, "ffmpeg")
 	d, fileKey := startDialedIn(t), newFileKey()
 	mediaKeys := must.Get(os.ReadFile(filepath.Join(writeMediaKeys(t, fileKey), mediaKeysFile)))(t)

@@ -58,6 +58,7 @@ func Unmarshal(data []byte) []int16 {
 // NewFFmpeg returns an ffmpeg command that ends with the test. It skips the test without ffmpeg.
 func NewFFmpeg(t testing.TB, args ...string) *exec.Cmd {
 	t.Helper()
+	suite.SkipIfShort(t)
 	suite.RequireTool(t, "ffmpeg")
 	cmd := exec.CommandContext(t.Context(), "ffmpeg", append([]string{"-nostdin", "-v", "error"}, args...)...)
 	cmd.Stderr = t.Output()

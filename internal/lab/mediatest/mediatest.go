@@ -21,6 +21,7 @@ import (
 // Tool runs a program and returns what it printed.
 func Tool(t testing.TB, name string, args ...string) []byte {
 	t.Helper()
+	suite.SkipIfShort(t)
 	var stdout, stderr bytes.Buffer
 	cmd := exec.Command(suite.RequireTool(t, name), args...)
 	cmd.Stdout, cmd.Stderr = &stdout, &stderr

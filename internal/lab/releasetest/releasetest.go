@@ -48,6 +48,7 @@ type Server struct {
 // Start serves an empty directory at an IP address, and creates a signing key.
 func Start(t testing.TB, host string) *Server {
 	t.Helper()
+	suite.SkipIfShort(t)
 	suite.RequireTool(t, "ssh-keygen")
 	s := &Server{t: t, Dir: t.TempDir(), KeyFile: filepath.Join(t.TempDir(), "key")}
 	must.Succeed(t, exec.Command("ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", s.KeyFile).Run())

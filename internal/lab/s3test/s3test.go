@@ -34,6 +34,7 @@ type Service struct {
 // Start runs the service until the end of the test, or skips the test if SeaweedFS is not installed.
 func Start(t *testing.T) *Service {
 	t.Helper()
+	suite.SkipIfShort(t)
 	return StartAt(t, netip.MustParseAddr("127.0.0.1"), func(f func()) { f() }, "", "")
 }
 

@@ -52,6 +52,7 @@ func FormatGroup(name string, members ...string) string {
 // Start provisions a domain, and stops its controller when the test ends.
 func Start(t testing.TB) *Server {
 	t.Helper()
+	suite.SkipIfShort(t)
 	suite.RequireRoot(t)
 	suite.RequireTool(t, "samba")
 	dir := t.TempDir()

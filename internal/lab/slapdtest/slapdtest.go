@@ -98,6 +98,7 @@ func runTool(t testing.TB, input, program string, args ...string) {
 // if slapd is not installed. Each directive is another global line of slapd.conf.
 func Start(t testing.TB, ldif string, directives ...string) *Server {
 	t.Helper()
+	suite.SkipIfShort(t)
 	suite.RequireTool(t, "slapd")
 	dir := t.TempDir()
 	s := &Server{CAFile: filepath.Join(dir, "cert.pem"), PasswordFile: filepath.Join(dir, "password")}

@@ -41,6 +41,7 @@ var model embed.FS
 // Synthesize returns a text as spoken by espeak-ng.
 func Synthesize(t testing.TB, text string) []int16 {
 	t.Helper()
+	suite.SkipIfShort(t)
 	wav := must.Get(exec.Command(suite.RequireTool(t, "espeak-ng"), "-v", "en-us", "-s", "140", "--stdout", text).Output())(t)
 	return audiotest.Unmarshal(audiotest.RunFFmpeg(t, wav, "-i", "-", "-ar", strconv.Itoa(SampleRate), "-f", "s16le", "-"))
 }
@@ -75,6 +76,7 @@ type Recognizer struct {
 // StartRecognizer serves a Recognizer on loopback until the test ends.
 func StartRecognizer(t testing.TB) *Recognizer {
 	t.Helper()
+	suite.SkipIfShort(t)
 	r := &Recognizer{APIKey: rand.Text(), Marker: rand.Text(), program: suite.RequireTool(t, "pocketsphinx_continuous"), dir: t.TempDir()}
 	must.Succeed(t, os.CopyFS(r.dir, model))
 	mux := http.NewServeMux()

@@ -17,6 +17,7 @@ import (
 // get different server connections. The test is skipped if PgBouncer is not installed.
 func PgBouncer(t testing.TB) (fresh func() string) {
 	t.Helper()
+	Need(t)
 	program := suite.RequireTool(t, "pgbouncer")
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {

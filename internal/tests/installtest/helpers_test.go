@@ -4,6 +4,7 @@ package installtest
 
 import (
 	"errors"
+	"flag"
 	"fmt"
 	"os"
 	"os/exec"
@@ -25,12 +26,13 @@ const (
 )
 
 func TestMain(m *testing.M) {
+	flag.Parse()
 	if netns.Inside() {
 		if _, err := netns.Enter(); err != nil {
 			fmt.Fprintln(os.Stderr, err)
 			os.Exit(1)
 		}
-	} else if (suite.Selected(suite.Operations) || suite.Selected(suite.Drill)) && netns.Possible() == nil {
+	} else if !testing.Short() && (suite.Selected(suite.Operations) || suite.Selected(suite.Drill)) && netns.Possible() == nil {
 		if err := buildAndRunInNamespace(); err != nil {
 			fmt.Fprintln(os.Stderr, err)
 			os.Exit(1)

@@ -49,6 +49,7 @@ type lostMachine struct {
 // loseMachine fills an appliance with data and lets it back up to a destination.
 func loseMachine(t *testing.T, to, credentialsFile string) *lostMachine {
 	t.Helper()
+	suite.SkipIfShort(t)
 	dir, key := lab.TempDir(t), must.Get(age.GenerateX25519Identity())(t)
 	m := &lostMachine{to: to, backupKey: lab.WriteFile(t, "backup-key", key.String()+"\n")}
 	m.document = withGateway + fmt.Sprintf("[backup]\nkeys = [%q]\nto = [%q]\ncredentials_file = %q\n", key.Recipient(), to, credentialsFile)

@@ -19,6 +19,7 @@ import (
 )
 
 func findFFmpeg(t *testing.T) *FFmpeg {
+	suite.SkipIfShort(t)
 	suite.RequireTool(t, "ffmpeg")
 	f, err := FindFFmpeg(t.Context())
 	if err != nil {

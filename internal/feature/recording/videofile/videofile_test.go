@@ -17,6 +17,7 @@ import (
 var testKey = bytes.Repeat([]byte{7}, KeyBytes)
 
 func encodeMP4(t testing.TB, output ...string) []byte {
+	suite.SkipIfShort(t)
 	return must.Get(exec.Command(suite.RequireTool(t, "ffmpeg"), slices.Concat([]string{
 		"-v", "error", "-f", "lavfi", "-i", "testsrc=s=32x32:r=25:d=7", "-f", "lavfi", "-i", "sine=d=7:r=8000", "-pix_fmt", "yuv420p", "-g", "50", "-sc_threshold", "0",
 	}, output, []string{"pipe:1"})...).Output())(t)

@@ -160,6 +160,7 @@ func TestReplacementDirectory(t *testing.T) {
 
 // ffmpeg writes to a pipe here, so the files also lack their sizes and have a LIST chunk.
 func TestEncodingsWrittenByFFmpeg(t *testing.T) {
+	suite.SkipIfShort(t)
 	suite.RequireTool(t, "ffmpeg")
 	want := sine(8000, 440, 4000)
 	for _, options := range []string{

@@ -48,6 +48,7 @@ func (m *memory) Truncate(size int64) error {
 
 func tool(t testing.TB, name string, args ...string) []byte {
 	t.Helper()
+	suite.SkipIfShort(t)
 	suite.RequireTool(t, name)
 	var stdout, stderr bytes.Buffer
 	cmd := exec.Command(name, args...)
