@@ -13,6 +13,7 @@ import (
 
 	"github.com/sotto-edge/sotto/client"
 	"github.com/sotto-edge/sotto/internal/lab/must"
+	"github.com/sotto-edge/sotto/internal/lab/suite"
 	"github.com/sotto-edge/sotto/sfu"
 	"github.com/sotto-edge/sotto/sfu/data"
 	"github.com/sotto-edge/sotto/signaling"
@@ -241,6 +242,7 @@ func TestDataLimits(t *testing.T) {
 
 // TestDataSlowReceiver has one receiver who does not read: the others are not held up for longer than the patience, and it is told. Row C6.
 func TestDataSlowReceiver(t *testing.T) {
+	suite.SkipIfShort(t)
 	m := dataMeeting(t, func(c *data.Config) {
 		c.QueueBytes, c.LossyBytes, c.Patience, c.BytesPerSecond = 256<<10, 64<<10, 5*time.Second, 64<<20 // longer than a busy machine stands still
 	})

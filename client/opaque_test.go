@@ -224,6 +224,7 @@ func lossyBy(percent int, seed uint64) func(b []byte) bool {
 // VP8 (and whether it is a key frame) and VP9, and of other codecs nothing but the dependency descriptor. Packets are lost on both
 // ways. Two receivers want something else all the time, and decode what they get by the book. Rows A3 and C1.
 func TestOpaqueLayers(t *testing.T) {
+	suite.SkipIfShort(t)
 	t.Parallel()
 	vp8 := layertest.Publisher{Codec: irtp.VP8, Temporal: 3}
 	h264 := layertest.Publisher{Codec: irtp.H264, Temporal: 3, Descriptor: true, Opaque: true}

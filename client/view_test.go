@@ -8,6 +8,7 @@ import (
 
 	"github.com/sotto-edge/sotto/client"
 	"github.com/sotto-edge/sotto/internal/lab/must"
+	"github.com/sotto-edge/sotto/internal/lab/suite"
 	"github.com/sotto-edge/sotto/sfu"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
@@ -36,6 +37,7 @@ func (m *meeting) track(owner, receiver, id string) (t sfu.TrackInfo, slot sfu.S
 
 // What a receiver shows decides which layer it gets, and which layers the publisher sends at all.
 func TestViews(t *testing.T) {
+	suite.SkipIfShort(t)
 	t.Parallel()
 	m := newMeeting(t)
 	ann := m.join("Ann", publish(client.Publication{Source: wire.Camera, Simulcast: true}))
@@ -107,6 +109,7 @@ func TestViews(t *testing.T) {
 
 // Loss on the way to a receiver is bad for that one alone; on the way from a publisher it is for everybody, the publisher included. Row C5.
 func TestQuality(t *testing.T) {
+	suite.SkipIfShort(t)
 	t.Parallel()
 	m := newMeeting(t)
 	var deaf, mute atomic.Bool

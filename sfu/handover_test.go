@@ -6,6 +6,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/sotto-edge/sotto/internal/lab/suite"
 	"github.com/sotto-edge/sotto/sfu"
 )
 
@@ -129,6 +130,7 @@ func TestHandoverOfLaterPublication(t *testing.T) {
 
 // How receivers show a track goes along, and with it which layers are of use: the new node says it of its own accord.
 func TestHandoverOfViews(t *testing.T) {
+	suite.SkipIfShort(t)
 	f, g := pair(t)
 	a := f.join("a", sfu.Publish{Source: sfu.Camera, Simulcast: true})
 	a.answer(1)

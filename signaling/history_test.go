@@ -170,7 +170,11 @@ func (h *history) moveAndCompare() {
 
 // The harness checks that no client sees a gap or a repetition in its events.
 func TestRandomHistory(t *testing.T) {
-	for seed := range uint64(8) {
+	seeds := uint64(8)
+	if testing.Short() {
+		seeds = 2
+	}
+	for seed := range seeds {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			inBubble(t, func(c *Config) { c.DataBytes = 1000 }, func(t *testing.T, p *nodePair) {
 				h := newHistory(p, seed)

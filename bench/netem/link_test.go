@@ -344,7 +344,11 @@ func TestDropsTakeTheirTurn(t *testing.T) {
 // However the line is changed under way: every packet is accounted for, none arrives before it was sent, and a line with a rate
 // carries no more than that.
 func TestRandomHistories(t *testing.T) {
-	for seed := range uint64(300) {
+	seeds := uint64(300)
+	if testing.Short() {
+		seeds = 30
+	}
+	for seed := range seeds {
 		r := rand.New(rand.NewPCG(seed, 0))
 		l := newLab(seed, netem.Impairment{})
 		sent := map[int]time.Duration{}

@@ -67,6 +67,7 @@ func work(ctx context.Context, database string) error {
 
 // What a killed service has acknowledged is there: accounts, sessions, and that some were ended (row AV5).
 func TestKilledAmidWrites(t *testing.T) {
+	suite.SkipIfShort(t)
 	rounds := 2
 	if suite.Selected(suite.Storage) {
 		rounds = 5

@@ -187,7 +187,7 @@ func TestMailFileOverridesTheConsole(t *testing.T) {
 	eachWithMail(t, func(r mailRig) {
 		must.Succeed(r, r.Close())
 		r.Service = must.Get(identity.Open(r.Context(), identity.Config{
-			Name: domain, Store: r.store, Seed: r.seed, Now: r.clock.Now, MailLinkURL: "https://file.example.org",
+			Name: domain, Store: r.store, Seed: r.seed, Password: quick, Now: r.clock.Now, MailLinkURL: "https://file.example.org",
 			Mail: config.Mail{Server: r.sink.Address, Security: "none", From: "file@example.org"},
 		}))(r)
 		defer r.Close()

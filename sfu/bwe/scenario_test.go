@@ -3,6 +3,8 @@ package bwe_test
 import (
 	"fmt"
 	"testing"
+
+	"github.com/sotto-edge/sotto/internal/lab/suite"
 )
 
 // seeds runs a scenario ten times; nine must hold.
@@ -181,6 +183,7 @@ func TestDeepQueue(t *testing.T) {
 // TestJitter delays each packet and each feedback by up to 60 ms, in order and out of it. In order, 90 of 100 seeds hold; the bound is
 // two standard deviations below that.
 func TestJitter(t *testing.T) {
+	suite.SkipIfShort(t)
 	for order, want := range map[bool]uint64{true: 32, false: 38} {
 		t.Run(fmt.Sprintf("in order %v", order), func(t *testing.T) {
 			holds(t, want, 40, func(w *world) (string, bool) {
@@ -298,6 +301,7 @@ func TestLostFeedback(t *testing.T) {
 // TestTwoCalls lets two calls that want more than there is share a path; the second joins later. They do so within 2:1 with 341 of 400
 // seeds, and any change of the estimator draws anew with which: the bound is two standard deviations below that.
 func TestTwoCalls(t *testing.T) {
+	suite.SkipIfShort(t)
 	steps := []uint64{100_000, 200_000, 300_000, 450_000, 600_000, 800_000, 1_000_000, 1_300_000, 1_600_000, 2_000_000, 2_500_000, 3_000_000}
 	holds(t, 30, 40, func(w *world) (string, bool) {
 		l := w.newLink(2_500_000, 300*ms, 20*ms)
@@ -318,6 +322,7 @@ func TestTwoCalls(t *testing.T) {
 
 // TestGreedyRival shares with a flow that fills the queue and backs off for losses only.
 func TestGreedyRival(t *testing.T) {
+	suite.SkipIfShort(t)
 	steps := []uint64{100_000, 200_000, 300_000, 450_000, 600_000, 800_000, 1_000_000, 1_300_000, 1_600_000, 2_000_000, 2_500_000, 3_000_000}
 	for _, queue := range []int64{60 * ms, 150 * ms, 300 * ms} {
 		t.Run(fmt.Sprintf("queue of %d ms", queue/ms), func(t *testing.T) {

@@ -228,8 +228,8 @@ func (k *call) run(d int64, until func() bool) int64 {
 		k.rig.run(5 * ms)
 		k.p.carry(k.now)
 		k.rate = 0
-		for _, x := range k.c.got[max(0, len(k.c.got)-400):] {
-			if x.SSRC == 1001 && k.now-x.at < sec {
+		for i := max(0, len(k.c.got)-400); i < len(k.c.got); i++ {
+			if x := &k.c.got[i]; x.SSRC == 1001 && k.now-x.at < sec {
 				k.rate += 8 * len(x.raw)
 			}
 		}

@@ -220,7 +220,6 @@ func (c *client) read() {
 
 // run lets time pass.
 func (r *rig) run(d int64) {
-	r.t.Helper()
 	for end := r.now + d; ; {
 		next := min(end, r.mux.NextDeadline(), r.router.NextDeadline())
 		r.now = max(r.now, next)
@@ -329,7 +328,6 @@ func (c *client) source(ssrc, rtx uint32, m forward.CodecMap, ext ...element) *s
 }
 
 func (c *client) seal(ssrc uint32, index uint64, hdr, payload []byte) []byte {
-	c.r.t.Helper()
 	st, err := c.media.Send.Stream(ssrc, 0)
 	if err != nil {
 		c.r.t.Fatal(err)
@@ -463,4 +461,13 @@ func (c *client) pliOf(ssrc uint32) (n int) {
 
 func trackOf(mid string) forward.TrackConfig {
 	return forward.TrackConfig{MID: mid, Kind: rtp.KindVideo, Codecs: []forward.CodecMap{vp8}}
+}
+
+// limitRuns returns the number of variants of a simulation, each of which must pass: one
+// under -short, and otherwise all.
+func limitRuns[N int64 | uint64](all N) N {
+	if testing.Short() {
+		return 1
+	}
+	return all
 }

@@ -65,7 +65,7 @@ var shapedLinks = map[string]shapedLink{
 // paused all the same, and resumes when the limit is lifted.
 func TestOversizedVideoStaysPausedBehindShaper(t *testing.T) {
 	for name, link := range shapedLinks {
-		for i, camera := range []int{30e3, 80e3, 200e3} {
+		for i, camera := range []int{30e3, 80e3, 200e3}[:limitRuns[int64](3)] {
 			t.Run(fmt.Sprint(name, " ", camera), func(t *testing.T) {
 				k := newShapedCall(t, camera)
 				k.p.delay, k.p.back = int64(i)*10*ms, int64(i)*10*ms
@@ -105,7 +105,7 @@ func TestOversizedVideoStaysPausedBehindShaper(t *testing.T) {
 // Without audio, a paused video leaves the path idle, so no feedback shows that congestion has ended.
 func TestOnlyVideoResumesAfterCongestion(t *testing.T) {
 	for name, link := range shapedLinks {
-		for phase := range int64(4) {
+		for phase := range limitRuns[int64](4) {
 			t.Run(fmt.Sprint(name, " ", phase), func(t *testing.T) {
 				k := newShapedCall(t, 0)
 				k.voice, k.m.s, k.p.delay = nil, nil, phase*7*ms
@@ -127,7 +127,7 @@ func TestOnlyVideoResumesAfterCongestion(t *testing.T) {
 func TestOversizedVideoStaysPausedBehindLargeBucket(t *testing.T) {
 	for _, burst := range []int64{256 << 10, 512 << 10, 1 << 20} {
 		for _, camera := range []int{0, 30e3, 200e3} {
-			for phase := range int64(3) {
+			for phase := range limitRuns[int64](3) {
 				t.Run(fmt.Sprint(burst>>10, " KiB ", camera, " ", phase), func(t *testing.T) {
 					k := newShapedCall(t, camera)
 					if k.p.delay = phase * 7 * ms; camera == 0 {

@@ -51,7 +51,7 @@ func TestShortStallKeepsAllVideos(t *testing.T) {
 // A3: the estimate starts at its minimum, and the receiver stays starved.
 func TestStarvedReceiverGetsVideo(t *testing.T) {
 	for _, stall := range []int64{80 * ms, 250 * ms, 700 * ms} {
-		for seed := range uint64(4) {
+		for seed := range limitRuns[uint64](4) {
 			k := newCall(t, 60e3, 150e3, 500e3, 1500e3)
 			k.run(8*sec, nil)
 			k.p.rate = 20e6

@@ -200,7 +200,7 @@ func runLossySwitches(t *testing.T, seed uint64, spacing int64) {
 // Paced frames are held; frames that arrive as a burst are not.
 func TestSimulcastSwitchesUnderLoss(t *testing.T) {
 	for name, spacing := range map[string]int64{"burst": 0, "paced": 4 * ms} {
-		for seed := range uint64(20) {
+		for seed := range limitRuns[uint64](20) {
 			t.Run(fmt.Sprint(name, " ", seed), func(t *testing.T) { runLossySwitches(t, seed, spacing) })
 		}
 	}

@@ -105,7 +105,6 @@ func (w *world) deliver(until int) {
 }
 
 func (w *world) arrive(p *layertest.Packet) {
-	w.t.Helper()
 	in := w.parsers[p.Frame.Stream].Parse(p.Codec, p.DD, p.Payload, p.Marker)
 	v, st := w.sel.Select(p.Frame.Stream, &in)
 	w.changed(p)
@@ -138,7 +137,6 @@ func (w *world) ts(p *layertest.Packet) int { return p.Frame.Stream*1e6 + p.Fram
 
 // rewrite does what a leg does with a Stamp, and sees that the packet is as it was afterwards.
 func (w *world) rewrite(p *layertest.Packet, in *Info, st Stamp) sentPacket {
-	w.t.Helper()
 	s := sentPacket{p: p, stamp: st, marker: st.Marker(in)}
 	was := bytes.Clone(p.Payload)
 	patch := st.Patch(in, p.Payload)
@@ -208,11 +206,19 @@ var kinds = []struct {
 	}},
 }
 
+// countSeeds returns the number of random histories to run for each kind of stream.
+func countSeeds() uint64 {
+	if testing.Short() {
+		return 4
+	}
+	return 20
+}
+
 // TestSwitching changes the target at random over every kind of stream, without loss: nothing may ever stall. Row C1.
 func TestSwitching(t *testing.T) {
 	for _, k := range kinds {
 		t.Run(k.name, func(t *testing.T) {
-			for seed := range uint64(20) {
+			for seed := range countSeeds() {
 				w := newWorld(t, seed, k.pubs...)
 				w.churn = true
 				p := w.pubs[0]
@@ -260,7 +266,7 @@ func TestImpaired(t *testing.T) {
 	for _, k := range kinds {
 		t.Run(k.name, func(t *testing.T) {
 			made, waiting := 0, 0
-			for seed := range uint64(20) {
+			for seed := range countSeeds() {
 				w := newWorld(t, seed, k.pubs...)
 				w.loss, w.reorder, w.recv.Late = 0.02, 0.05, true
 				p := w.pubs[0]

@@ -157,7 +157,10 @@ func TestPlainSTUN(t *testing.T) {
 // 100 000 malformed datagrams of each kind, from a stranger and from the client itself:
 // no crash, every one is counted, and the session goes on.
 func TestMalformedDatagrams(t *testing.T) {
-	const count = 100_000
+	count := uint64(100_000)
+	if testing.Short() {
+		count = 10_000
+	}
 	kinds := map[string]func(*rand.Rand, *client) []byte{
 		"stun": func(r *rand.Rand, c *client) []byte { return mutate(r, c.Request()) },
 		"stun header": func(r *rand.Rand, _ *client) []byte {

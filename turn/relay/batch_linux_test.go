@@ -98,7 +98,7 @@ func write(t testing.TB, c *net.UDPConn, b []byte, to netip.AddrPort) {
 // expect reads a datagram and compares all of it.
 func expect(t testing.TB, c *net.UDPConn, want []byte, from netip.AddrPort) {
 	t.Helper()
-	b := make([]byte, 65536)
+	b := make([]byte, len(want)+1) // a longer datagram differs
 	_ = c.SetReadDeadline(time.Now().Add(patient))
 	n, at, err := c.ReadFromUDPAddrPort(b)
 	if err != nil {

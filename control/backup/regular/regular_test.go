@@ -20,6 +20,7 @@ import (
 	"github.com/sotto-edge/sotto/control/backup"
 	"github.com/sotto-edge/sotto/control/backup/place"
 	"github.com/sotto-edge/sotto/control/backup/regular"
+	"github.com/sotto-edge/sotto/internal/lab/suite"
 	"github.com/sotto-edge/sotto/internal/store"
 )
 
@@ -167,6 +168,7 @@ func (s *site) count(in *store.Store) (rows int) {
 
 // AV6: each hour what has changed, each day everything, in a store elsewhere that cannot read it, for three weeks.
 func TestHourlyAndDaily(t *testing.T) {
+	suite.SkipIfShort(t)
 	s3 := newStore(t)
 	bucket, err := place.NewBucket(s3.URL+"/backups/berlin/core", s3.id+":"+s3.secret, s3.Client().Transport)
 	if err != nil {

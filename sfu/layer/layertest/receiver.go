@@ -85,7 +85,6 @@ func nearest(to int64, v, bits int) int64 {
 
 // Take takes a packet, in the order of arrival.
 func (r *Receiver) Take(g Got) {
-	r.t.Helper()
 	r.markers[g.TS] = append(r.markers[g.TS], g.Marker)
 	a := &arrived{codec: g.Codec}
 	switch g.Codec {
@@ -183,7 +182,6 @@ func (r *Receiver) old(a *arrived) bool {
 
 // ready hands a frame to the decoder if its references are known and there.
 func (r *Receiver) ready(a *arrived) bool {
-	r.t.Helper()
 	switch {
 	case a.described:
 	case a.codec == rtp.VP8:

@@ -36,15 +36,16 @@ func (s signal) render(index, rate int, random *rand.Rand) []int16 {
 	amplitude := func(dBm0 float64) float64 { return 32767 * math.Pow(10, (dBm0-3.14)/20) }
 	audio := make([]int16, random.IntN(rate/50))
 	rowPhase, columnPhase := 7*random.Float64(), 7*random.Float64()
+	row, column, noise := amplitude(s.row), amplitude(s.column), amplitude(s.noise)
 	for part, ms := range s.patternMs {
 		for range ms * rate / 1000 {
 			angle, x := 2*math.Pi*float64(len(audio))/float64(rate), 0.0
 			if part%2 == 0 {
-				x = amplitude(s.row)*math.Sin(rowPhase+angle*frequencies[index/4]*(1+s.rowError)) +
-					amplitude(s.column)*math.Sin(columnPhase+angle*frequencies[4+index%4]*(1+s.columnError))
+				x = row*math.Sin(rowPhase+angle*frequencies[index/4]*(1+s.rowError)) +
+					column*math.Sin(columnPhase+angle*frequencies[4+index%4]*(1+s.columnError))
 			}
 			if s.noise != 0 {
-				x += random.NormFloat64() * amplitude(s.noise) / math.Sqrt2
+				x += random.NormFloat64() * noise / math.Sqrt2
 			}
 			audio = append(audio, int16(max(-32768, min(32767, x))))
 		}
