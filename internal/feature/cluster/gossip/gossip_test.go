@@ -23,6 +23,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/feature/cluster/pki"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/roster"
 	"github.com/sotto-edge/sotto/internal/lab/must"
+	"github.com/sotto-edge/sotto/internal/lab/suite"
 )
 
 // testNode is a process of a node whose state is in dir.
@@ -168,6 +169,7 @@ func TestNodeMissesKeyRotationAndReturnsAtNewAddress(t *testing.T) {
 
 // A failed in-place upgrade pauses and resumes gossip in one process.
 func TestResumeAfterPause(t *testing.T) {
+	suite.SkipIfShort(t)
 	a, b, c := startCluster(t)
 	c.pause()
 	must.GetOrPanic(0, <-c.done)

@@ -3,6 +3,7 @@ package gossip
 import (
 	"net/netip"
 	"testing"
+	"time"
 
 	"github.com/sotto-edge/sotto/internal/feature/cluster/node"
 	"github.com/sotto-edge/sotto/internal/lab/must"
@@ -27,9 +28,14 @@ func TestASuspectThatAnswersHasNotFailed(t *testing.T) {
 	a, b, _ := startCluster(t)
 	changed, name := a.Changed(), b.view.selfProcess().memberlistName()
 	a.view.markSuspect(name)
+	// memberlist has not lost b, so it may never report b's return, which ends the verification.
+	rejoin := time.AfterFunc(exchangeAttempts*tickInterval, func() { a.view.observe(b.view.selfProcess(), false) })
+	defer rejoin.Stop()
+	ctx := must.Context(t)
 	for _, s := range a.view.takeSuspects() {
-		a.agent.Load().verifyFailure(must.Context(t), s)
+		a.agent.Load().verifyFailure(ctx, s)
 	}
+	must.Succeed(t, ctx.Err())
 	select {
 	case <-changed:
 		t.Errorf("the view changed to %+v", a.List())
