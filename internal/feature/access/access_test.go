@@ -131,17 +131,24 @@ func TestWipedGrantIsNotTransferred(t *testing.T) {
 	})
 }
 
-func TestLimitPagesAndPurge(t *testing.T) {
+func TestLimitPerIssuer(t *testing.T) {
 	eachEngine(t, func(f fixture) {
 		f.execute(fillGrants, maxPerIssuer)
 		if anonymous, over := f.issue(grant.HostToken, grant.Lineage{}), f.issue(grant.OpenerToken, ann); anonymous.Grant != "" || over.Grant != "" || over.Account != ann.Account {
 			f.Errorf("anonymous: %+v; over the limit: %+v", anonymous, over)
 		}
+	})
+}
+
+func TestPagesAndPurge(t *testing.T) {
+	eachEngine(t, func(f fixture) {
+		const count = 250 // each page sorts all grants of the account
+		f.execute(fillGrants, count)
 		host := f.issue(grant.HostToken, ann)
 		must.Succeed(f, f.RevokeRoom(f.Context(), "room", ""), f.purgeExpired(f.Context(), time.Now()))
 		f.expect(f.Grants, host, nil)
 		seen := map[string]bool{}
-		for filter := (grant.Filter{Account: ann.Account, Limit: 999}); len(seen) == 0 || filter.Cursor != ""; {
+		for filter := (grant.Filter{Account: ann.Account, Limit: 99}); len(seen) == 0 || filter.Cursor != ""; {
 			page := must.Get(f.List(f.Context(), filter))(f)
 			for _, g := range page.Grants {
 				seen[g.ID] = true
@@ -150,7 +157,7 @@ func TestLimitPagesAndPurge(t *testing.T) {
 				break
 			}
 		}
-		if len(seen) != maxPerIssuer {
+		if len(seen) != count {
 			f.Errorf("listed %d grants", len(seen))
 		}
 		must.Succeed(f, f.purgeExpired(f.Context(), time.Now().Add(2*keepExpired)))
