@@ -13,7 +13,7 @@ export const keys = {
 
 const usesCommand = (): boolean => /^(Mac|iP)/.test(navigator.platform);
 
-export const formatShortcut = (shortcut: string): string => shortcut.replace('Mod', usesCommand() ? '⌘' : 'Ctrl');
+export const formatShortcut = (shortcut: string): string => shortcut.replace('Mod', usesCommand() ? 'Cmd' : 'Ctrl');
 
 export const formatAriaShortcut = (shortcut: string): string => shortcut.replace('Mod', usesCommand() ? 'Meta' : 'Control');
 

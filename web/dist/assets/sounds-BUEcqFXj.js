@@ -1,0 +1,2 @@
+
+export{n as playSound}from"./sounds-BDm0M--C.js";
