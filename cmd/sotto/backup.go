@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/cmd/internal/service"
+	"github.com/sotto-edge/sotto/internal/control/dirlock"
 	"github.com/sotto-edge/sotto/internal/control/kitrecord"
 	"github.com/sotto-edge/sotto/internal/control/supervisor"
 	"github.com/sotto-edge/sotto/internal/feature/backups"
@@ -28,7 +29,7 @@ type backupFlags struct {
 func (f backupFlags) write(env environment, target backups.Target) error {
 	ctx, stop := run.UntilSignal(context.Background())
 	defer stop()
-	return backups.Write(ctx, backups.WriteConfig{Secret: backups.Secret(f.secretFlags), Output: f.Output, Version: version}, target, env.out)
+	return backups.Write(ctx, backups.WriteConfig{Secret: backups.Secret(f.secretFlags), Output: f.Output, Version: version}, target, env.Out)
 }
 
 type backupCommand struct {
@@ -52,7 +53,7 @@ func (c backupCommand) Validate() error {
 
 // Run writes a set, or the appliance's part alone.
 func (c backupCommand) Run(env environment) error {
-	node, err := c.loadNode(env)
+	node, err := loadNode(c.location, env)
 	if err != nil {
 		return err
 	}
@@ -62,19 +63,19 @@ func (c backupCommand) Run(env environment) error {
 	if c.Output != "" {
 		return backupFlags{secret, c.Output}.write(env, node.ListTargets()[0])
 	}
-	defer node.ReportSeparateServices(env.out)
+	defer node.ReportSeparateServices(env.Out)
 	if c.Directory != "" {
-		return node.WriteSet(ctx, backups.Secret(secret), c.Directory, env.out)
+		return node.WriteSet(ctx, backups.Secret(secret), c.Directory, env.Out)
 	}
 	admin, err := (&ctlCommand{location: c.location}).ProvideClient(env).ConnectAdmin()
-	if _, running := supervisor.ReadInstance(node.Core.Dir); !running || err != nil {
+	if _, running := dirlock.ReadInstance(node.Core.Dir); !running || err != nil {
 		return errors.Join(err, errors.New("backup: no running appliance was found; --directory DIR writes a set without one"))
 	}
-	return backups.RequestSet(ctx, admin, env.out)
+	return backups.RequestSet(ctx, admin, env.Out)
 }
 
-func (l location) loadNode(env environment) (backups.Node, error) {
-	cfg, dir, err := l.load(env)
+func loadNode(l location, env environment) (backups.Node, error) {
+	cfg, dir, err := l.Load(env)
 	return service.DescribeNode(cfg, l.Config, dir, version), err
 }
 
@@ -86,19 +87,19 @@ type recoveryKitCommand struct {
 
 // Run prints the kit.
 func (c recoveryKitCommand) Run(env environment) error {
-	node, err := c.loadNode(env)
+	node, err := loadNode(c.location, env)
 	if err != nil {
 		return err
 	}
 	kit, err := node.BuildKit(c.KeyFile, c.OfficerFile)
 	if err == nil {
-		_, err = env.out.Write(kit.Encode())
+		_, err = env.Out.Write(kit.Encode())
 	}
 	if err != nil {
 		return err
 	}
 	if err := kitrecord.Write(node.Core.Dir, kit); err != nil {
-		fmt.Fprintln(env.err, "warning:", err)
+		fmt.Fprintln(env.Err, "warning:", err)
 	}
 	return nil
 }
@@ -115,5 +116,5 @@ type scheduleFlags struct {
 }
 
 func (f scheduleFlags) start(p *service.Process, data *supervisor.Data) error {
-	return backups.Schedule(f).Start(p.Group, backups.TargetOf(data), describeBuild(), p.Log)
+	return backups.Schedule(f).Start(p.Group, backups.TargetOf(data), version, p.Log)
 }

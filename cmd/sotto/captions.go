@@ -5,7 +5,7 @@ import (
 	"context"
 	"log/slog"
 
-	"github.com/sotto-edge/sotto/cmd/internal/appliance"
+	"github.com/sotto-edge/sotto/cmd/internal/daemon"
 	"github.com/sotto-edge/sotto/cmd/internal/streamserver"
 	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/internal/datadir"
@@ -25,12 +25,12 @@ type captionsServe struct {
 
 // Run serves until SIGINT or SIGTERM.
 func (c captionsServe) Run(env environment) error {
-	return location(c).runServer(env, func(opts appliance.Options) error {
+	return location(c).RunServer(env, func(opts daemon.Options) error {
 		s := opts.Config.Captions
 		return streamserver.Run(context.Background(), streamserver.Config{
 			Service: streamlink.Captions, Dir: cmp.Or(c.Data, datadir.Captions(opts.DataDir)),
 			Settings: config.Streaming{ServerURL: s.ServerURL, ServerToken: s.ServerToken, ServerCAFile: s.ServerCAFile},
-			Domain:   opts.Config.KMS.Domain, RootsFile: opts.Config.KMS.RootsFile, Version: describeBuild(), Log: slog.Default(),
+			Domain:   opts.Config.KMS.Domain, RootsFile: opts.Config.KMS.RootsFile, Version: version, Log: slog.Default(),
 		})
 	})
 }
@@ -45,6 +45,6 @@ type captionsChild struct {
 // Run serves until the parent exits, or SIGINT or SIGTERM.
 func (c captionsChild) Run(env environment) error {
 	return streamserver.RunChild(context.Background(), streamserver.Config{
-		Service: streamlink.Captions, Dir: c.Data, Domain: c.Domain, RootsFile: c.KMSRoots, Version: describeBuild(), Stderr: env.err, Backups: backups.Schedule(c.Backups),
+		Service: streamlink.Captions, Dir: c.Data, Domain: c.Domain, RootsFile: c.KMSRoots, Version: version, Stderr: env.Err, Backups: backups.Schedule(c.Backups),
 	})
 }

@@ -12,7 +12,7 @@ import (
 func captureOutput(t *testing.T, args ...string) string {
 	t.Helper()
 	var out, errs strings.Builder
-	if code := execute(args, environment{out: &out, err: &errs, getenv: func(string) string { return "" }}); code != 0 {
+	if code := execute(args, environment{Out: &out, Err: &errs, Getenv: func(string) string { return "" }}); code != 0 {
 		t.Fatalf("sotto %q: status %d: %s", args, code, &errs)
 	}
 	return out.String()

@@ -13,6 +13,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/sotto-edge/sotto/cmd/internal/cli"
 	"github.com/sotto-edge/sotto/cmd/internal/ctl/kmsctl"
 	"github.com/sotto-edge/sotto/cmd/internal/service"
 	"github.com/sotto-edge/sotto/control/tlscert"
@@ -60,7 +61,7 @@ func (c contentServe) Run(env environment) error {
 			return fmt.Errorf("content: %w", err)
 		}
 	}
-	process := service.Config{Dir: c.Dir, ReadySocket: filepath.Join(c.Dir, datadir.ContentOpsSocket), Stderr: env.err}
+	process := service.Config{Dir: c.Dir, ReadySocket: filepath.Join(c.Dir, datadir.ContentOpsSocket), Stderr: env.Err}
 	return service.Run(context.Background(), process, func(_ context.Context, p *service.Process) error {
 		cfg.Log = p.Log
 		status, err := content.Start(p.Group, cfg)
@@ -98,7 +99,7 @@ func (c contentEnable) Run(env environment) error {
 	if c.OfficerFile == "" {
 		return errors.New("content: -officer-file is required; `sotto kms officers add NAME` creates an officer's credential")
 	}
-	if err := c.Call(env.forKMS(), "state", nil, &struct{}{}); err != nil { // before a key is created
+	if err := c.Call(newKMSEnvironment(env), "state", nil, &struct{}{}); err != nil { // before a key is created
 		return err
 	}
 	dir, data, err := findContentDir(env, location(c.Location), c.Dir)
@@ -110,16 +111,16 @@ func (c contentEnable) Run(env environment) error {
 		return err
 	}
 	account := keyring.Account{Name: content.AccountName(c.Service, key), Type: definition.Type, Key: key}
-	approved, err := c.ApproveService(env.forKMS(), account)
+	approved, err := c.ApproveService(newKMSEnvironment(env), account)
 	if err != nil {
 		return err
 	}
-	fmt.Fprintf(env.out, "account %s of type %s, public key %s\n", account.Name, account.Type, kmsctl.FormatPublicKey(key))
+	fmt.Fprintf(env.Out, "account %s of type %s, public key %s\n", account.Name, account.Type, kmsctl.FormatPublicKey(key))
 	if !approved {
-		fmt.Fprintf(env.out, "requested; %s starts when another officer runs the same command\n", c.Service)
+		fmt.Fprintf(env.Out, "requested; %s starts when another officer runs the same command\n", c.Service)
 		return nil
 	}
-	fmt.Fprintf(env.out, "%s is enabled; `sotto kms consent %s off` withdraws the consent\n", c.Service, definition.Type)
+	fmt.Fprintf(env.Out, "%s is enabled; `sotto kms consent %s off` withdraws the consent\n", c.Service, definition.Type)
 	if c.Key != "" {
 		return nil
 	}
@@ -133,7 +134,7 @@ func (c contentEnable) startService(env environment, dir, data string) error {
 	}
 	if datadir.IsSeparated(data) {
 		if err := settings.StartUnits(context.Background()); err != nil {
-			fmt.Fprintf(env.out, "cannot start the content process (%v); unless it is running:\n  systemctl start sotto@content\n", err)
+			fmt.Fprintf(env.Out, "cannot start the content process (%v); unless it is running:\n  systemctl start sotto@content\n", err)
 		}
 	}
 	// The appliance also looks for the process at each health check and at the first request of a client.
@@ -158,7 +159,7 @@ func findContentDir(env environment, appliance location, given string) (dir, dat
 	if given != "" {
 		return given, "", nil
 	}
-	_, data, err = appliance.load(env)
+	_, data, err = appliance.Load(env)
 	return datadir.Content(data), data, err
 }
 
@@ -177,7 +178,7 @@ func (c contentKey) Run(env environment) error {
 	}
 	key, err := content.LoadPublicKey(dir, c.Service)
 	if err == nil {
-		fmt.Fprintln(env.out, base64.StdEncoding.EncodeToString(key))
+		fmt.Fprintln(env.Out, base64.StdEncoding.EncodeToString(key))
 	}
 	return err
 }
@@ -199,8 +200,8 @@ func (c contentStatus) Run(env environment) error {
 		return fmt.Errorf("content: no process is running in %s; `sotto content enable` sets one up: %w", dir, cmp.Or(errors.Unwrap(err), err))
 	}
 	defer response.Body.Close()
-	if _, err := io.Copy(env.out, response.Body); err != nil || response.StatusCode == http.StatusOK {
+	if _, err := io.Copy(env.Out, response.Body); err != nil || response.StatusCode == http.StatusOK {
 		return err
 	}
-	return failed{1}
+	return cli.Failed{Code: 1}
 }

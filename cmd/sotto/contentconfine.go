@@ -3,6 +3,7 @@ package main
 import (
 	"fmt"
 
+	"github.com/sotto-edge/sotto/cmd/internal/cli"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/content/preview"
 )
 
@@ -12,6 +13,6 @@ type contentConfine struct {
 
 // Run returns only if the converter cannot be started.
 func (c contentConfine) Run(env environment) error {
-	fmt.Fprintln(env.err, "sotto:", preview.Confine(c.Command))
-	return failed{preview.ExitNotConfined}
+	fmt.Fprintln(env.Err, "sotto:", preview.Confine(c.Command))
+	return cli.Failed{Code: preview.ExitNotConfined}
 }

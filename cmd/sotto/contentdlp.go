@@ -31,7 +31,7 @@ func (c dlpList) Run(env environment) error {
 	if err != nil {
 		return err
 	}
-	table := tabwriter.NewWriter(env.out, 0, 0, 2, ' ', 0)
+	table := tabwriter.NewWriter(env.Out, 0, 0, 2, ' ', 0)
 	fmt.Fprintln(table, "NAME\tURL\tMAY DELETE\tFILE BYTES")
 	for _, p := range providers {
 		fmt.Fprintf(table, "%s\t%s\t%t\t%d\n", p.Name, p.URL, p.MayDelete, p.FileBytes)
@@ -66,7 +66,7 @@ func (c dlpSet) Run(env environment) error {
 	}
 	secret, err := dlp.SetProvider(dir, provider, c.NewSecret)
 	if err == nil {
-		_, err = fmt.Fprintln(env.out, secret)
+		_, err = fmt.Fprintln(env.Out, secret)
 	}
 	return err
 }

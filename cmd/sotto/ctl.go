@@ -9,7 +9,8 @@ import (
 	"github.com/sotto-edge/sotto/cmd/internal/ctl/operationsctl"
 	"github.com/sotto-edge/sotto/cmd/internal/ctl/sipctl"
 	"github.com/sotto-edge/sotto/cmd/internal/ctl/turnctl"
-	"github.com/sotto-edge/sotto/control/config"
+	"github.com/sotto-edge/sotto/internal/feature/messaging/spaces"
+	"github.com/sotto-edge/sotto/internal/store"
 )
 
 // ctlCommand is the command-line client of the admin API; its subcommands mirror the API.
@@ -17,8 +18,9 @@ type ctlCommand struct {
 	location
 	ctl.Flags
 
-	Identity   identityctl.Commands   `embed:""`
-	Operations operationsctl.Commands `embed:""`
+	Identity     identityctl.Commands               `embed:""`
+	Operations   operationsctl.Commands             `embed:""`
+	Installation operationsctl.InstallationCommands `embed:""`
 
 	Conferences  meetingctl.Conferences  `cmd:"" help:"Manage meetings."`
 	Participants meetingctl.Participants `cmd:"" help:"Manage participants."`
@@ -40,10 +42,12 @@ type ctlCommand struct {
 
 // ProvideClient gives kong the argument of the commands of the admin API.
 func (c *ctlCommand) ProvideClient(env environment) *ctl.Client {
-	return &ctl.Client{
-		Flags: c.Flags, Streams: env.streams(),
-		Locate: func() (config.Config, string, error) { return c.load(env) },
-	}
+	return c.NewClient(env, c.Flags)
+}
+
+// ProvideRepair gives kong the argument of `site promote`.
+func (*ctlCommand) ProvideRepair() clusterctl.Repair {
+	return clusterctl.Repair{Do: spaces.SkipLostChanges, Domains: []*store.Domain{spaces.Domain}}
 }
 
 // ProvideIdentityClient gives kong the argument of the commands of the identity service.

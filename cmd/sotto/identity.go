@@ -56,7 +56,7 @@ func (c identityServe) Run(env environment) error {
 		ListenCert: c.ListenCert, ListenKey: c.ListenKey, SelfSigned: c.SelfSigned, URL: c.URL, ApplianceURL: c.Appliance,
 		VerifierTokenFile: c.TokenFile, Mail: c.Mail, MailLinkURL: c.MailLinkURL,
 		Endpoint: service.Endpoint(c.endpointFlags), Backups: backups.Schedule(c.Backups),
-		Version: describeBuild(), Stdout: env.out, Stderr: env.err,
+		Version: version, Stdout: env.Out, Stderr: env.Err,
 	})
 }
 

@@ -37,14 +37,14 @@ type inboundServe struct {
 func (c inboundServe) Run(env environment) (err error) {
 	cfg := inbound.Config{
 		Dir: c.Dir, Domain: c.Domain, KMSRootsFile: c.KMSRoots, Listen: c.Listen, Certificate: tlscert.Files{Cert: c.Cert, Key: c.Key},
-		SMTPListen: c.SMTPListen, LMTPListen: c.LMTPListen, ServerURL: c.Server, Metrics: obs.NewMetrics(describeBuild()),
+		SMTPListen: c.SMTPListen, LMTPListen: c.LMTPListen, ServerURL: c.Server, Metrics: obs.NewMetrics(version),
 	}
 	if c.Server != "" {
 		if cfg.Token, cfg.Transport, err = loadDialIn([]string{c.Server}, c.TokenFile, c.ServerRoots); err != nil {
 			return fmt.Errorf("inbound: %w", err)
 		}
 	}
-	process := service.Config{Dir: c.Dir, ReadySocket: filepath.Join(c.Dir, datadir.InboundOpsSocket), Stderr: env.err}
+	process := service.Config{Dir: c.Dir, ReadySocket: filepath.Join(c.Dir, datadir.InboundOpsSocket), Stderr: env.Err}
 	return service.Run(context.Background(), process, func(_ context.Context, p *service.Process) error {
 		cfg.Log = p.Log
 		ready, err := inbound.Start(p.Group, cfg)

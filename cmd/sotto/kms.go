@@ -72,7 +72,7 @@ type unsealFlags struct {
 }
 
 func (f unsealFlags) config(env environment, keyFile string) kmsserver.UnsealConfig {
-	return kmsserver.UnsealConfig{KeyFile: keyFile, Shares: f.Shares, Sealed: f.Sealed, Module: f.SealModule, Stdin: env.in, Stderr: env.err}
+	return kmsserver.UnsealConfig{KeyFile: keyFile, Shares: f.Shares, Sealed: f.Sealed, Module: f.SealModule, Stdin: env.In, Stderr: env.Err}
 }
 
 // Run serves until SIGINT or SIGTERM.
@@ -86,6 +86,6 @@ func (c kmsServe) Run(env environment) error {
 		Identity: c.Identity, IdentityTokenFile: c.Token, Issuers: c.Issuers, PeerRoots: c.Peers, Peers: c.Peer,
 		Socket: c.Socket, OpsSocket: c.Ops, AccountsSocket: c.Accounts, RotationDays: c.RotationDays, ServiceKeys: c.ServiceKeys,
 		Endpoint: service.Endpoint(c.endpointFlags), Syslog: kmsserver.Syslog(c.Audit), Backups: backups.Schedule(c.Backups),
-		Pilot: c.PilotFlags, Limits: keyring.Limits(c.Limits), Version: describeBuild(), Stdout: env.out, Stderr: env.err,
+		Pilot: c.PilotFlags, Limits: keyring.Limits(c.Limits), Version: version, Stdout: env.Out, Stderr: env.Err,
 	})
 }

@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 
+	"github.com/sotto-edge/sotto/cmd/internal/cli"
 	"github.com/sotto-edge/sotto/cmd/internal/kmsserver"
 	"github.com/sotto-edge/sotto/internal/run"
 )
@@ -27,7 +28,7 @@ func (c kmsAuditList) Run(env environment) error {
 	if err != nil {
 		return err
 	}
-	return kmsserver.ListAudit(ctx, kmsserver.ListConfig{Data: in.Dir, Database: in.Database, Domain: c.Organization, EventPrefix: c.Event, After: c.After}, env.out)
+	return kmsserver.ListAudit(ctx, kmsserver.ListConfig{Data: in.Dir, Database: in.Database, Domain: c.Organization, EventPrefix: c.Event, After: c.After}, env.Out)
 }
 
 type kmsVerify struct {
@@ -44,9 +45,9 @@ func (c kmsVerify) Run(env environment) error {
 	if err != nil {
 		return err
 	}
-	problems, err := kmsserver.VerifyAudit(ctx, kmsserver.VerifyConfig{Data: in.Dir, Database: in.Database, SealKey: c.SealKey, Anchors: c.Anchor}, env.out)
+	problems, err := kmsserver.VerifyAudit(ctx, kmsserver.VerifyConfig{Data: in.Dir, Database: in.Database, SealKey: c.SealKey, Anchors: c.Anchor}, env.Out)
 	if err == nil && problems > 0 {
-		return failed{1}
+		return cli.Failed{Code: 1}
 	}
 	return err
 }

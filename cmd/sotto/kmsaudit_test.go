@@ -11,7 +11,7 @@ import (
 	"testing/fstest"
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/control/supervisor"
+	"github.com/sotto-edge/sotto/internal/control/dirlock"
 	"github.com/sotto-edge/sotto/internal/datadir"
 	"github.com/sotto-edge/sotto/internal/store"
 	"github.com/sotto-edge/sotto/kms/keyring"
@@ -28,7 +28,7 @@ var (
 // The command finds what was done to the audit, beside a KMS that runs, and says where the chain ends (row AU1).
 func TestAuditVerify(t *testing.T) {
 	data := filepath.Join(t.TempDir(), "kms")
-	if lock, err := supervisor.Lock(data); err != nil {
+	if lock, err := dirlock.Lock(data); err != nil {
 		t.Fatal(err)
 	} else if err := lock.Release(); err != nil {
 		t.Fatal(err)
@@ -64,7 +64,7 @@ func TestAuditVerify(t *testing.T) {
 	verify := func(want int, args ...string) string {
 		t.Helper()
 		var out, errs bytes.Buffer
-		code := execute(append([]string{"kms", "audit", "verify", "-data", data}, args...), environment{out: &out, err: &errs, getenv: func(string) string { return "" }, uid: 1})
+		code := execute(append([]string{"kms", "audit", "verify", "-data", data}, args...), environment{Out: &out, Err: &errs, Getenv: func(string) string { return "" }, UID: 1})
 		if code != want {
 			t.Errorf("exit %d, want %d: %s%s", code, want, out.String(), errs.String())
 		}

@@ -31,7 +31,7 @@ type kmsInit struct {
 func (c kmsInit) Run(env environment) error {
 	ctx, stop := run.UntilSignal(context.Background())
 	defer stop()
-	return kmsserver.Init(ctx, kmsserver.Location(c.kmsLocationFlags), kmsserver.NewSeal(c.newSealFlags), env.out)
+	return kmsserver.Init(ctx, kmsserver.Location(c.kmsLocationFlags), kmsserver.NewSeal(c.newSealFlags), env.Out)
 }
 
 type kmsReshare struct {
@@ -45,5 +45,5 @@ type kmsReshare struct {
 func (c kmsReshare) Run(env environment) error {
 	ctx, stop := run.UntilSignal(context.Background())
 	defer stop()
-	return kmsserver.Reshare(ctx, kmsserver.Location(c.kmsLocationFlags), c.config(env, c.SealKey), kmsserver.NewSeal(c.newSealFlags), env.out)
+	return kmsserver.Reshare(ctx, kmsserver.Location(c.kmsLocationFlags), c.config(env, c.SealKey), kmsserver.NewSeal(c.newSealFlags), env.Out)
 }

@@ -24,7 +24,7 @@ func TestSharesOnTheCommandLine(t *testing.T) {
 	command := func(want int, in string, args ...string) string {
 		t.Helper()
 		var out, errs bytes.Buffer
-		code := execute(append([]string{"kms"}, args...), environment{in: strings.NewReader(in), out: watched{&out, shown}, err: &errs, getenv: func(string) string { return "" }, uid: 1})
+		code := execute(append([]string{"kms"}, args...), environment{In: strings.NewReader(in), Out: watched{&out, shown}, Err: &errs, Getenv: func(string) string { return "" }, UID: 1})
 		if code != want {
 			t.Fatalf("%v: exit %d, want %d: %s%s", args, code, want, out.String(), errs.String())
 		}
@@ -41,7 +41,7 @@ func TestSharesOnTheCommandLine(t *testing.T) {
 				t.Error(err)
 			}
 		}()
-		b, err := c.Unseal.config(environment{in: strings.NewReader(in), err: io.Discard}, c.SealKey).OpenBarrier(t.Context(), s, data, slog.New(slog.DiscardHandler))
+		b, err := c.Unseal.config(environment{In: strings.NewReader(in), Err: io.Discard}, c.SealKey).OpenBarrier(t.Context(), s, data, slog.New(slog.DiscardHandler))
 		if err == nil {
 			err = b.Seal()
 		}

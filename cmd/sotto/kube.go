@@ -32,7 +32,7 @@ func (c kubeSecrets) Run(env environment) error {
 	if err := kube.CreateSecrets(c.Dir, c.Domain, c.Release+"-identity"); err != nil {
 		return err
 	}
-	fmt.Fprintf(env.out, "Keep a copy of %s in a safe place: all keys are lost without kms/seal-key.\n", c.Dir)
+	fmt.Fprintf(env.Out, "Keep a copy of %s in a safe place: all keys are lost without kms/seal-key.\n", c.Dir)
 	return nil
 }
 
@@ -45,7 +45,7 @@ type kubeDatabases struct {
 // Run prepares the databases.
 func (c kubeDatabases) Run(env environment) error {
 	return c.withServer(env, func(ctx context.Context, server *provision.Server) error {
-		return kube.PrepareDatabases(ctx, server, c.Dir, c.For, env.out)
+		return kube.PrepareDatabases(ctx, server, c.Dir, c.For, env.Out)
 	})
 }
 
@@ -60,11 +60,11 @@ type kubeAwaitJoin struct {
 func (c kubeAwaitJoin) Run(env environment) error {
 	ctx, stop := run.UntilSignal(context.Background())
 	defer stop()
-	cfg, dir, err := c.load(env)
+	cfg, dir, err := c.Load(env)
 	if err != nil {
 		return err
 	}
-	return kube.Joiner{Setup: member.Setup{Config: cfg, DataDir: dir}, KeyFile: c.KeyFile, Peers: c.Peers, Founder: c.Founder, Out: env.out}.Await(ctx)
+	return kube.Joiner{Setup: member.Setup{Config: cfg, DataDir: dir}, KeyFile: c.KeyFile, Peers: c.Peers, Founder: c.Founder, Out: env.Out}.Await(ctx)
 }
 
 type kubeSetZone struct {
@@ -78,7 +78,7 @@ type kubeSetZone struct {
 // Run writes the file.
 func (c kubeSetZone) Run(env environment) (err error) {
 	if c.Zone == "" && c.Credentials != "" {
-		address := net.JoinHostPort(env.getenv("KUBERNETES_SERVICE_HOST"), env.getenv("KUBERNETES_SERVICE_PORT"))
+		address := net.JoinHostPort(env.Getenv("KUBERNETES_SERVICE_HOST"), env.Getenv("KUBERNETES_SERVICE_PORT"))
 		if c.Zone, err = kube.FetchZone(address, c.Credentials, c.Node); err != nil {
 			return err
 		}

@@ -8,8 +8,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/google/go-cmp/cmp"
-
 	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/control/doctor"
 )
@@ -18,7 +16,7 @@ import (
 func shell(t *testing.T, args ...string) (code int, out, errs string) {
 	t.Helper()
 	var stdout, stderr bytes.Buffer
-	code = execute(args, environment{out: &stdout, err: &stderr, getenv: func(string) string { return "" }, uid: 1000})
+	code = execute(args, environment{Out: &stdout, Err: &stderr, Getenv: func(string) string { return "" }, UID: 1000})
 	return code, stdout.String(), stderr.String()
 }
 
@@ -29,14 +27,6 @@ func write(t *testing.T, name, text string) string {
 		t.Fatal(err)
 	}
 	return name
-}
-
-func TestLongFlags(t *testing.T) {
-	got := longFlags([]string{"serve", "-data", "-x", "--config=F", "-json=false", "-5s", "-", "--", "-report"})
-	want := []string{"serve", "--data", "-x", "--config=F", "--json=false", "-5s", "-", "--", "-report"}
-	if diff := cmp.Diff(want, got); diff != "" {
-		t.Errorf("(-want +got):\n%s", diff)
-	}
 }
 
 func TestUsage(t *testing.T) {

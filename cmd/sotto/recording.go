@@ -43,7 +43,7 @@ func (c recordingServe) Run(env environment) error {
 	if err != nil {
 		return fmt.Errorf("recording: %w", err)
 	}
-	process := service.Config{Dir: c.Data, ReadySocket: datadir.RecorderSocket(c.Data), Stderr: env.err}
+	process := service.Config{Dir: c.Data, ReadySocket: datadir.RecorderSocket(c.Data), Stderr: env.Err}
 	return service.Run(context.Background(), process, func(ctx context.Context, p *service.Process) error {
 		server, err := recording.OpenServer(ctx, recording.Config{Dir: c.Data, Domain: c.Domain, KMSRootsFile: c.KMSRoots, Name: c.Service}, p.Log)
 		if err != nil {
@@ -80,7 +80,7 @@ func (c recordingExport) Run(env environment) error {
 	defer stop()
 	x := compose.Export{
 		Output: c.Output, Layout: compose.Layout(c.Layout), MaxBytes: c.MaxBytes,
-		Warn: func(err error) { fmt.Fprintln(env.err, "warning:", err) },
+		Warn: func(err error) { fmt.Fprintln(env.Err, "warning:", err) },
 	}
 	var keys recording.KeySource
 	if c.Service != "" {
@@ -103,7 +103,7 @@ func (c recordingExport) Run(env environment) error {
 	}
 	duration, err := recording.ExportVideo(ctx, keys, c.Recording, x)
 	if err == nil {
-		_, err = fmt.Fprintf(env.out, "%s (%.1f s)\n", x.Output, duration.Seconds())
+		_, err = fmt.Fprintf(env.Out, "%s (%.1f s)\n", x.Output, duration.Seconds())
 	}
 	return err
 }
@@ -115,7 +115,7 @@ func (c recordingExport) exportTracks(ctx context.Context, env environment, keys
 		return err
 	}
 	recording.ReportUndecrypted(manifest, warn)
-	w := tabwriter.NewWriter(env.out, 0, 0, 2, ' ', 0)
+	w := tabwriter.NewWriter(env.Out, 0, 0, 2, ' ', 0)
 	fmt.Fprintln(w, "FILE\tPARTICIPANT\tSOURCE\tSECONDS")
 	for _, t := range manifest.Tracks {
 		for _, f := range t.Files {
@@ -127,7 +127,7 @@ func (c recordingExport) exportTracks(ctx context.Context, env environment, keys
 
 // connectKMS returns a client of the KMS on this machine that the configuration names.
 func (c recordingExport) connectKMS(env environment) (*kms.Client, error) {
-	cfg, dir, err := c.load(env)
+	cfg, dir, err := c.Load(env)
 	if err != nil {
 		return nil, err
 	}

@@ -7,6 +7,7 @@ import (
 	"os"
 	"time"
 
+	"github.com/sotto-edge/sotto/cmd/internal/cli"
 	"github.com/sotto-edge/sotto/cmd/internal/service"
 	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/internal/feature/backups"
@@ -43,12 +44,12 @@ func (f restoreFlags) restore(env environment, target backups.Target) error {
 
 func runRestore(env environment, cfg backups.RestoreConfig, targets ...backups.Target) error {
 	if cfg.From == "" {
-		fmt.Fprintln(env.err, "sotto: missing flags: --from=SOURCE")
-		return failed{2}
+		fmt.Fprintln(env.Err, "sotto: missing flags: --from=SOURCE")
+		return cli.Failed{Code: 2}
 	}
 	ctx, stop := run.UntilSignal(context.Background())
 	defer stop()
-	return backups.Restore(ctx, cfg, targets, env.out)
+	return backups.Restore(ctx, cfg, targets, env.Out)
 }
 
 type restoreCommand struct {
@@ -70,22 +71,22 @@ func (c restoreCommand) Run(env environment) error {
 	defer stop()
 	r := backups.RecoverConfig{RestoreConfig: c.config(c.SealKey), NoStart: c.NoStart, Default: service.DescribeNode(config.Default(), "", os.TempDir(), version)}
 	r.FilesOnly, r.Node, r.AllowUnauthenticated = c.FilesOnly, c.Node, c.AllowUnauthenticated
-	switch err := r.ReadKit(c.Kit, env.in); {
+	switch err := r.ReadKit(c.Kit, env.In); {
 	case err != nil:
 		return err
 	case c.ExtractConfig != "":
-		return backups.ExtractConfiguration(ctx, r, c.ExtractConfig, env.out)
+		return backups.ExtractConfiguration(ctx, r, c.ExtractConfig, env.Out)
 	case c.Kit != "" && !c.FilesOnly && c.Node == "":
 		if _, err := os.Stat(systemd.ConfigFile); err == nil && c.location == (location{}) {
 			c.Config = systemd.ConfigFile // the package's placeholder
 		}
 		r.ConfigFile, r.Load = c.Config, func() (backups.Node, error) {
-			env.environ = systemd.AddEnvironment(c.Config, os.Environ())
-			return c.loadNode(env)
+			env.Environ = systemd.AddEnvironment(c.Config, os.Environ())
+			return loadNode(c.location, env)
 		}
-		return backups.Recover(ctx, r, env.out)
+		return backups.Recover(ctx, r, env.Out)
 	}
-	node, err := c.loadNode(env)
+	node, err := loadNode(c.location, env)
 	if err != nil {
 		return err
 	}

@@ -20,6 +20,6 @@ func serviceDir(env environment, dir, name string) (string, error) {
 	if dir != "" {
 		return dir, nil
 	}
-	_, data, err := location{}.load(env)
+	_, data, err := location{}.Load(env)
 	return datadir.OfService(data, name), err
 }

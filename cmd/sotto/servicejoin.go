@@ -6,6 +6,7 @@ import (
 	"os"
 	"time"
 
+	"github.com/sotto-edge/sotto/cmd/internal/cli"
 	"github.com/sotto-edge/sotto/cmd/internal/service"
 	"github.com/sotto-edge/sotto/internal/datadir"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/enrollment"
@@ -27,7 +28,7 @@ func (f instanceFlags) locate(env environment, kind datadir.Kind) (enrollment.In
 	if f.Config == "" && f.Data != "" {
 		return in, nil
 	}
-	cfg, data, err := location{Config: cmp.Or(f.Config, env.getenv(configVariable))}.load(env)
+	cfg, data, err := location{Config: cmp.Or(f.Config, env.Getenv(cli.ConfigVariable))}.Load(env)
 	database, domain := cfg.KMS.Database, cfg.KMS.Domain
 	if kind == datadir.KindIdentity {
 		database, domain = cfg.Identity.Database, cfg.Identity.Domain
@@ -55,7 +56,7 @@ type inviteFlags struct {
 
 func (f inviteFlags) invite(env environment, service datadir.Kind, sealKey string) error {
 	return f.run(env, service, sealKey, func(ctx context.Context, in enrollment.Instance) error {
-		return in.Invite(ctx, f.Lifetime, env.out)
+		return in.Invite(ctx, f.Lifetime, env.Out)
 	})
 }
 
@@ -73,17 +74,17 @@ func (f joinFlags) join(env environment, service datadir.Kind, sealKey string) e
 	case f.ReplaceSecrets:
 	case f.Bundle != "":
 		bundle, err = readBundleFile(f.Bundle)
-	case env.in != nil:
-		bundle, err = enrollment.ReadBundle(env.in)
+	case env.In != nil:
+		bundle, err = enrollment.ReadBundle(env.In)
 	}
 	if err != nil {
 		return err
 	}
 	return f.run(env, service, sealKey, func(ctx context.Context, in enrollment.Instance) error {
 		if f.ReplaceSecrets {
-			return in.ReplaceSecrets(ctx, env.out)
+			return in.ReplaceSecrets(ctx, env.Out)
 		}
-		return in.Join(ctx, string(bundle), f.Force, env.out)
+		return in.Join(ctx, string(bundle), f.Force, env.Out)
 	})
 }
 
@@ -132,9 +133,9 @@ type migrateCommand struct{ location }
 func (c migrateCommand) Run(env environment) error {
 	ctx, stop := run.UntilSignal(context.Background())
 	defer stop()
-	cfg, dir, err := c.load(env)
+	cfg, dir, err := c.Load(env)
 	if err != nil {
 		return err
 	}
-	return service.Migrate(ctx, cfg, dir, version, env.out)
+	return service.Migrate(ctx, cfg, dir, version, env.Out)
 }

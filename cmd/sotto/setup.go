@@ -33,7 +33,7 @@ type setupCommand struct {
 
 // ProvideNode gives kong the argument of the subcommands.
 func (c *setupCommand) ProvideNode(env environment) provision.Node {
-	return provision.Node{ConfigFile: c.Config, Describe: service.Describe, Out: env.err}
+	return provision.Node{ConfigFile: c.Config, Describe: service.Describe, Out: env.Err}
 }
 
 type postgresFlags struct {
@@ -44,10 +44,10 @@ type postgresFlags struct {
 
 func (f postgresFlags) withServer(env environment, work func(context.Context, *provision.Server) error) error {
 	ctx, cfg := context.Background(), provision.ServerConfig{URL: f.URL, Prefix: f.Prefix, ResetPasswords: f.ResetPasswords}
-	if in, ok := env.in.(*os.File); ok && term.IsTerminal(int(in.Fd())) {
+	if in, ok := env.In.(*os.File); ok && term.IsTerminal(int(in.Fd())) {
 		cfg.AskPassword = func() (string, error) {
-			fmt.Fprint(env.err, "Password of the database administrator: ")
-			defer fmt.Fprintln(env.err)
+			fmt.Fprint(env.Err, "Password of the database administrator: ")
+			defer fmt.Fprintln(env.Err)
 			password, err := term.ReadPassword(int(in.Fd()))
 			return string(password), err
 		}
@@ -75,7 +75,7 @@ type setupInvite struct{}
 
 // Run prints an invitation.
 func (setupInvite) Run(env environment, node provision.Node) error {
-	if out, ok := env.out.(*os.File); ok && term.IsTerminal(int(out.Fd())) {
+	if out, ok := env.Out.(*os.File); ok && term.IsTerminal(int(out.Fd())) {
 		return errors.New("the invitation holds secrets: on the new node, run `ssh THIS-NODE sotto setup invite | sotto setup join`")
 	}
 	l, err := node.Load()
@@ -93,7 +93,7 @@ func (setupInvite) Run(env environment, node provision.Node) error {
 		}
 		invitation.Bundles[name] = bundle.String()
 	}
-	client, err := (&ctlCommand{location: location{node.ConfigFile, l.DataDir}}).ProvideClient(env).ConnectAdmin()
+	client, err := (&ctlCommand{location: location{Config: node.ConfigFile, Data: l.DataDir}}).ProvideClient(env).ConnectAdmin()
 	if err != nil {
 		return err
 	}
@@ -106,7 +106,7 @@ func (setupInvite) Run(env environment, node provision.Node) error {
 		return err
 	}
 	invitation.Token = issued.Token
-	return json.NewEncoder(env.out).Encode(invitation)
+	return json.NewEncoder(env.Out).Encode(invitation)
 }
 
 // listInstances returns the KMS and the identity service by name, if the node runs them.
@@ -129,7 +129,7 @@ type setupJoin struct {
 
 // Run joins a cluster.
 func (c setupJoin) Run(env environment, node provision.Node) error {
-	invitation, err := provision.ReadInvitation(env.in)
+	invitation, err := provision.ReadInvitation(env.In)
 	if err != nil {
 		return err
 	}

@@ -16,7 +16,7 @@ func (c setupNew) Run(env environment, parent *setupCommand) error {
 	ctx, stop := run.UntilSignal(context.Background())
 	defer stop()
 	return setup.Run(ctx, setup.Config{
-		Answers: c.Answers, ConfigFile: parent.Config, Stdin: env.in, Stdout: env.out, Stderr: env.err, CheckPassword: password.Check,
+		Answers: c.Answers, ConfigFile: parent.Config, Stdin: env.In, Stdout: env.Out, Stderr: env.Err, CheckPassword: password.Check,
 		HoldsForeignBackups: backups.HoldsForeignBackups,
 	})
 }
@@ -28,9 +28,9 @@ type setupSealKey struct {
 
 // Run moves or prints the seal key.
 func (c setupSealKey) Run(env environment, parent *setupCommand) error {
-	_, dir, err := location{Config: parent.Config}.load(env)
+	_, dir, err := location{Config: parent.Config}.Load(env)
 	if err != nil {
 		return err
 	}
-	return setup.ManageSealKey(context.Background(), c.Action, c.Kit, parent.Config, dir, env.out)
+	return setup.ManageSealKey(context.Background(), c.Action, c.Kit, parent.Config, dir, env.Out)
 }

@@ -5,7 +5,7 @@ import (
 	"context"
 	"log/slog"
 
-	"github.com/sotto-edge/sotto/cmd/internal/appliance"
+	"github.com/sotto-edge/sotto/cmd/internal/daemon"
 	"github.com/sotto-edge/sotto/cmd/internal/service"
 	"github.com/sotto-edge/sotto/cmd/internal/sipserver"
 	"github.com/sotto-edge/sotto/control/config"
@@ -26,8 +26,8 @@ type sipLocation struct {
 	Data   string `help:"Data directory of the gateway (default: sip in server.data_dir)." placeholder:"DIR"`
 }
 
-func (l sipLocation) load(env environment) (config.Config, string, error) {
-	cfg, data, err := location(l).load(env)
+func (l sipLocation) Load(env environment) (config.Config, string, error) {
+	cfg, data, err := location(l).Load(env)
 	return cfg, cmp.Or(l.Data, datadir.SIP(data)), err
 }
 
@@ -38,13 +38,13 @@ type sipServe struct {
 
 // Run serves until SIGINT, SIGTERM or SIGUSR1.
 func (c sipServe) Run(env environment) error {
-	return location(c.sipLocation).runServer(env, func(opts appliance.Options) error {
+	return location(c.sipLocation).RunServer(env, func(opts daemon.Options) error {
 		gateway := sipserver.Config{
-			Dir: cmp.Or(c.Data, datadir.SIP(opts.DataDir)), Backups: backups.ScheduleOf(opts.Config.Backup), Version: describeBuild(), Log: slog.Default(),
+			Dir: cmp.Or(c.Data, datadir.SIP(opts.DataDir)), Backups: backups.ScheduleOf(opts.Config.Backup), Version: version, Log: slog.Default(),
 			CPUProfile: c.CPUProfile,
 		}
 		if opts.Config.Log.Format != "json" {
-			gateway.Stdout = env.out // for the banner
+			gateway.Stdout = env.Out // for the banner
 		}
 		return sipserver.Run(context.Background(), gateway, opts.Config.SIP)
 	})
@@ -58,7 +58,7 @@ type sipChild struct {
 // Run serves until the parent exits, or SIGINT or SIGTERM.
 func (c sipChild) Run(env environment) error {
 	return sipserver.RunChild(context.Background(), sipserver.Config{
-		Dir: c.Data, Backups: backups.Schedule(c.Backups), Version: describeBuild(), Stderr: env.err,
+		Dir: c.Data, Backups: backups.Schedule(c.Backups), Version: version, Stderr: env.Err,
 	})
 }
 
@@ -69,7 +69,7 @@ type sipBackup struct {
 
 // Run backs up a gateway.
 func (c sipBackup) Run(env environment) error {
-	cfg, dir, err := c.load(env)
+	cfg, dir, err := c.Load(env)
 	if err != nil {
 		return err
 	}
@@ -83,7 +83,7 @@ type sipRestore struct {
 
 // Run restores or verifies a backup of a gateway.
 func (c sipRestore) Run(env environment) error {
-	cfg, data, err := location(c.sipLocation).load(env)
+	cfg, data, err := location(c.sipLocation).Load(env)
 	if err != nil {
 		return err
 	}

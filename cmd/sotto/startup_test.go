@@ -10,7 +10,10 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/sotto-edge/sotto/internal/control/supervisor"
+	"github.com/sotto-edge/sotto/cmd/internal/appliance"
+	"github.com/sotto-edge/sotto/cmd/internal/daemon"
+	"github.com/sotto-edge/sotto/cmd/internal/features"
+	"github.com/sotto-edge/sotto/internal/control/dirlock"
 	"github.com/sotto-edge/sotto/internal/lab/must"
 )
 
@@ -27,7 +30,9 @@ func TestServeSaysWhatIsInTheWay(t *testing.T) {
 		"tls":                 fmt.Sprintf(format, free, free, 0) + "tls = {cert_file = '/nowhere/c', key_file = '/nowhere/k'}\n",
 	} {
 		file, dir := write(t, "sotto.toml", document), t.TempDir()
-		err := serveCommand{location: location{Config: file, Data: dir}}.serve(t.Context(), environment{out: io.Discard, err: io.Discard, getenv: os.Getenv, uid: 1000})
+		err := location{Config: file, Data: dir}.RunServer(environment{Out: io.Discard, Err: io.Discard, Getenv: os.Getenv, UID: 1000}, func(opts daemon.Options) error {
+			return appliance.Run(t.Context(), appliance.Options{Options: opts, Plugins: features.All{}})
+		})
 		if key == "tls" {
 			if !errors.Is(err, os.ErrNotExist) {
 				t.Errorf("%s: %v", key, err)
@@ -35,7 +40,7 @@ func TestServeSaysWhatIsInTheWay(t *testing.T) {
 		} else if !errors.Is(err, syscall.EADDRINUSE) || !strings.Contains(err.Error(), key) || !strings.Contains(err.Error(), "sotto doctor") {
 			t.Errorf("%s: %v", key, err)
 		}
-		lock, err := supervisor.Lock(dir)
+		lock, err := dirlock.Lock(dir)
 		if err != nil {
 			t.Fatalf("the data directory is still locked: %v", err)
 		}

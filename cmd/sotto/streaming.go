@@ -7,7 +7,7 @@ import (
 	"fmt"
 	"log/slog"
 
-	"github.com/sotto-edge/sotto/cmd/internal/appliance"
+	"github.com/sotto-edge/sotto/cmd/internal/daemon"
 	"github.com/sotto-edge/sotto/cmd/internal/streamserver"
 	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/internal/datadir"
@@ -27,10 +27,10 @@ type streamingServe struct {
 
 // Run serves until SIGINT or SIGTERM.
 func (c streamingServe) Run(env environment) error {
-	return location(c).runServer(env, func(opts appliance.Options) error {
+	return location(c).RunServer(env, func(opts daemon.Options) error {
 		return streamserver.Run(context.Background(), streamserver.Config{
 			Service: streamlink.Streaming, Dir: cmp.Or(c.Data, datadir.Streaming(opts.DataDir)), Settings: opts.Config.Streaming, PublicAddresses: opts.Config.Media.PublicAddresses,
-			Domain: opts.Config.KMS.Domain, RootsFile: opts.Config.KMS.RootsFile, Version: describeBuild(), Log: slog.Default(),
+			Domain: opts.Config.KMS.Domain, RootsFile: opts.Config.KMS.RootsFile, Version: version, Log: slog.Default(),
 		})
 	})
 }
@@ -53,7 +53,7 @@ type streamingChild struct {
 
 // Run serves until the parent exits, or SIGINT or SIGTERM.
 func (c streamingChild) Run(env environment) error {
-	cfg := streamserver.Config{Service: streamlink.Streaming, Dir: c.Data, Domain: c.Domain, RootsFile: c.KMSRoots, Version: describeBuild(), Stderr: env.err, Backups: backups.Schedule(c.Backups)}
+	cfg := streamserver.Config{Service: streamlink.Streaming, Dir: c.Data, Domain: c.Domain, RootsFile: c.KMSRoots, Version: version, Stderr: env.Err, Backups: backups.Schedule(c.Backups)}
 	cfg.PublicAddresses, cfg.Settings = c.Public, config.Streaming{
 		MaxStreams: c.MaxStreams, IngestListen: c.IngestListen, IngestCertFile: c.IngestCert, IngestKeyFile: c.IngestKey, MaxEncoders: c.MaxEncoders,
 	}

@@ -3,6 +3,7 @@ package main
 import (
 	"io"
 
+	"github.com/sotto-edge/sotto/cmd/internal/cli"
 	"github.com/sotto-edge/sotto/cmd/internal/units"
 	"github.com/sotto-edge/sotto/internal/obs"
 )
@@ -20,11 +21,11 @@ type unitPrepare struct {
 
 // Run prepares the directories and the settings.
 func (c unitPrepare) Run(env environment) error {
-	cfg, dir, err := c.load(env)
+	cfg, dir, err := c.Load(env)
 	if err != nil {
 		return err
 	}
-	log, logs := obs.NewLogger(env.err)
+	log, logs := obs.NewLogger(env.Err)
 	if err := logs.Set(cfg.Log.Format, cfg.Log.Level); err != nil {
 		return err
 	}
@@ -38,13 +39,13 @@ type unitRun struct {
 // Run serves until SIGINT or SIGTERM, or until the appliance is replaced.
 func (c unitRun) Run(env environment) error {
 	code := 0
-	err := units.Run(c.File, env.err, func(args []string, stderr io.Writer) {
+	err := units.Run(c.File, env.Err, func(args []string, stderr io.Writer) {
 		service := env
-		service.err = stderr
+		service.Err = stderr
 		code = execute(args, service)
 	})
 	if err == nil && code != 0 {
-		return failed{code}
+		return cli.Failed{Code: code}
 	}
 	return err
 }

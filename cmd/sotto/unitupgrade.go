@@ -10,9 +10,9 @@ type unitUpgrade struct{ location }
 
 // Run serves one upgrade.
 func (c unitUpgrade) Run(env environment) error {
-	log, _ := obs.NewLogger(env.err)
+	log, _ := obs.NewLogger(env.Err)
 	return update.ServeUnit(func() (config.Update, error) {
-		cfg, _, err := c.load(env) // the console can store neither the feed nor its keys
+		cfg, _, err := c.Load(env) // the console can store neither the feed nor its keys
 		return cfg.Update, err
 	}, log)
 }

@@ -2,15 +2,16 @@ package store
 
 import (
 	"context"
-	"errors"
 	"sync"
 	"time"
+
+	"github.com/sotto-edge/sotto/internal/store/outage"
 )
 
 // ErrUnavailable means that a Monitor refused or interrupted a call because the database is down,
 // or that it stayed unreachable or locked for Config.Patience. An interrupted write may
 // have been committed.
-var ErrUnavailable = errors.New("store: the database is unavailable")
+var ErrUnavailable = outage.ErrUnavailable
 
 const (
 	probeInterval = 500 * time.Millisecond

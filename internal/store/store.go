@@ -27,13 +27,14 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/run"
+	"github.com/sotto-edge/sotto/internal/store/outage"
 	"github.com/sotto-edge/sotto/internal/tracing"
 )
 
 // Errors to match. ErrUnknown is the one to take seriously: the write may be there or not. Once knows how to go on.
 var (
 	ErrNone    = errors.New("store: no such row")
-	ErrUnknown = errors.New("store: commit outcome unknown: retry with the same idempotency key")
+	ErrUnknown = outage.ErrUnknown
 	ErrNewer   = errors.New("store: database was written by a newer version")
 	ErrClosed  = errors.New("store: closed")
 	ErrReused  = errors.New("store: idempotency key was already used for a different request")

@@ -7,21 +7,21 @@ import (
 )
 
 // openAccess opens the store of grants, which the later features check credentials against.
-func (a *appliance) openAccess(ctx context.Context) (err error) {
-	cfg := access.Config{Database: a.core.database, Log: a.log, Metrics: a.metrics}
-	if a.identity != nil {
-		cfg.Accounts, cfg.Domain = a.identity.Follower.Statuses(), a.identity.Domain
+func (a *Appliance) openAccess(ctx context.Context) (err error) {
+	cfg := access.Config{Database: a.Database, Log: a.Log, Metrics: a.Metrics}
+	if a.Identity != nil {
+		cfg.Accounts, cfg.Domain = a.Identity.Follower.Statuses(), a.Identity.Domain
 	}
-	if a.access, err = access.Open(ctx, cfg); err != nil {
+	if a.Access, err = access.Open(ctx, cfg); err != nil {
 		return err
 	}
-	if a.identity != nil {
-		handler := a.identity.Accounts.Middleware(access.NewAccountHandler(a.access, a.core.events.Activity.Add))
-		a.access.AddRoute(a.core.recordRefusals(handler), access.AccountPath, access.AccountPath+"/")
+	if a.Accounts != nil {
+		handler := a.Accounts.Middleware(access.NewAccountHandler(a.Access, a.Events.Activity.Add))
+		a.Access.AddRoute(a.RecordRefusals(handler), access.AccountPath, access.AccountPath+"/")
 	}
-	if a.cluster != nil {
-		a.cluster.Grants = a.access
+	if a.Cluster != nil {
+		a.Cluster.Grants = a.Access
 	}
-	a.add(a.access.Parts)
+	a.Add(a.Access.Parts)
 	return nil
 }

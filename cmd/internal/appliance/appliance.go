@@ -1,43 +1,39 @@
-// Package appliance composes `sotto serve` and `sotto turn`: it opens the database, the listeners and
-// the features, connects them, and closes them in the reverse order. Start with [Run].
+// Package appliance composes the core of `sotto serve` and `sotto-edge serve`: it opens the database, the
+// listeners, meetings, TURN, the cluster, access and operations, and closes them in the reverse order. Start
+// with [Run]. It imports no other feature: a program passes those as [Plugins].
 package appliance
 
 import (
 	"context"
 	"errors"
-	"io"
 	"log/slog"
-	"net/http"
 	"os"
 	"sync/atomic"
 
+	"github.com/sotto-edge/sotto/cmd/internal/daemon"
 	"github.com/sotto-edge/sotto/control/activity"
 	"github.com/sotto-edge/sotto/control/config"
-	"github.com/sotto-edge/sotto/control/tlscert"
+	"github.com/sotto-edge/sotto/internal/control/dirlock"
 	"github.com/sotto-edge/sotto/internal/control/health"
 	"github.com/sotto-edge/sotto/internal/control/supervisor"
 	"github.com/sotto-edge/sotto/internal/control/upgrade"
 	"github.com/sotto-edge/sotto/internal/datadir"
 	"github.com/sotto-edge/sotto/internal/datadir/datamarker"
 	"github.com/sotto-edge/sotto/internal/feature/access"
-	"github.com/sotto-edge/sotto/internal/feature/cluster/enrollment"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/member"
-	"github.com/sotto-edge/sotto/internal/feature/identity/identitylink"
 	"github.com/sotto-edge/sotto/internal/feature/meetings"
-	"github.com/sotto-edge/sotto/internal/feature/messaging"
 	"github.com/sotto-edge/sotto/internal/feature/operations"
+	"github.com/sotto-edge/sotto/internal/feature/operations/preflight"
 	"github.com/sotto-edge/sotto/internal/feature/operations/reconfigure"
 	inplace "github.com/sotto-edge/sotto/internal/feature/operations/upgrade"
-	"github.com/sotto-edge/sotto/internal/feature/recording/library"
-	"github.com/sotto-edge/sotto/internal/feature/sip/attach"
-	"github.com/sotto-edge/sotto/internal/feature/sip/dialin"
 	"github.com/sotto-edge/sotto/internal/feature/turnserver"
+	"github.com/sotto-edge/sotto/internal/feature/turnserver/meetingrelay"
 	"github.com/sotto-edge/sotto/internal/httpserver"
 	"github.com/sotto-edge/sotto/internal/idlememory"
 	"github.com/sotto-edge/sotto/internal/logring"
 	"github.com/sotto-edge/sotto/internal/obs"
+	"github.com/sotto-edge/sotto/internal/signaling/auth"
 	"github.com/sotto-edge/sotto/internal/store"
-	"github.com/sotto-edge/sotto/kms/relay"
 )
 
 // doctorHint is appended to errors that `sotto doctor` can explain.
@@ -45,25 +41,15 @@ const doctorHint = "run `sotto doctor` for details"
 
 // Options configures Run.
 type Options struct {
-	Config  config.Config
-	DataDir string
-	Version string
-	// ConfigFile is the path from which Config was read; empty: none.
-	ConfigFile string
-	// Reload reads the configuration again after SIGHUP.
-	Reload func() (config.Config, error)
-	// Base returns the last valid configuration that was read, without the settings of the console.
-	Base func() *config.Report
+	daemon.Options
+	Plugins Plugins
 	// CPUProfile is the file for CPU profiles, which SIGUSR2 starts and stops; empty: none.
 	CPUProfile string
 	// Process enables in-place upgrades; nil: they are refused.
 	Process *upgrade.Process
-	// recentLogs outlasts the restarts within one process.
-	recentLogs *logring.Ring
-	// Stdout receives the start-up banner, Stderr the log.
-	Stdout, Stderr io.Writer
 
-	recovering bool // see reconfigure.Config
+	recentLogs *logring.Ring // outlasts the restarts within one process
+	recovering bool          // see reconfigure.Config
 }
 
 // Run serves until the context ends or a component fails.
@@ -86,7 +72,7 @@ func Run(ctx context.Context, opts Options) error {
 		case errors.Is(err, member.ErrRestart) || errors.Is(err, member.ErrLeft):
 			return nil
 		default:
-			return explainLowPort(err)
+			return daemon.ExplainLowPort(err)
 		}
 	}
 }
@@ -99,6 +85,9 @@ func runOnce(ctx context.Context, opts Options) (err error) {
 		return err
 	}
 	log = slog.New(activity.NewFailures(opts.recentLogs.Attach(log, logring.Appliance).Handler()))
+	if err := CheckData(ctx, opts.Edition, opts.Config, opts.DataDir); err != nil {
+		return err
+	}
 	lock, err := inplace.LockDataDir(opts.Process, opts.Config, opts.DataDir)
 	if err != nil {
 		return err
@@ -106,9 +95,11 @@ func runOnce(ctx context.Context, opts Options) (err error) {
 	health.AdjustReserve(opts.DataDir)
 	ctx, exit := context.WithCancel(ctx)
 	defer exit()
-	a := &appliance{host: newHost(ctx, opts, log, logs), lock: lock, exit: exit}
+	a := &Appliance{Host: newHost(ctx, opts, log, logs), lock: lock, exit: exit}
+	a.features = opts.Plugins.Attach(a)
+	a.Closers.Add(a.Group.Stop)
 	defer func() {
-		if a.isSuccessor() || a.upgrader != nil && a.upgrader.HandedOver() {
+		if a.IsSuccessor() || a.upgrader != nil && a.upgrader.HandedOver() {
 			err = errors.Join(err, lock.Leave())
 		} else {
 			err = errors.Join(err, lock.Release())
@@ -130,59 +121,60 @@ func runOnce(ctx context.Context, opts Options) (err error) {
 	if a.upgrader != nil {
 		a.upgrader.Enable()
 	}
-	if a.cluster == nil && a.meetings != nil { // a takeover must not wait for page faults
-		defer idlememory.AllowUnmapping(func() bool { return a.meetings.Node.Load().Sessions > 0 || a.turn.HasAllocations() })()
+	if a.Cluster == nil && a.Meetings != nil { // a takeover must not wait for page faults
+		defer idlememory.AllowUnmapping(func() bool { return a.Meetings.Node.Load().Sessions > 0 || a.turn.HasAllocations() })()
 	}
-	notifyReady(opts.Version, log)
-	<-a.group.Context().Done()
+	daemon.NotifyReady(opts.Version, log)
+	<-a.Group.Context().Done()
 	if a.upgrader != nil {
 		a.upgrader.Disable()
 	}
 	return a.stop()
 }
 
-// appliance holds the features of a running process. A witness-only node has only the first group.
-type appliance struct {
-	*host
-	lock    *supervisor.DirLock
-	exit    func() // stops the process without an error
-	ingress *ingress
-	claim   *member.DatabaseClaim
-	cluster *member.Member // nil on a single node
-	admin   *httpserver.Server
+// Appliance is the core of a running process. Its exported fields are for [Features], and each is set
+// before the first of their methods that needs it. A witness-only node has only the first group.
+type Appliance struct {
+	*Host
+	Cluster  *member.Member // nil on a single node
+	features Features
+	lock     *dirlock.DirLock
+	exit     func() // stops the process without an error
+	ingress  *daemon.Ingress
+	claim    *member.DatabaseClaim
+	admin    *httpserver.Server
 
-	https     httpsPort
-	core      core
-	services  *supervisor.Set
-	role      enrollment.Role    // for the child services
-	identity  *identitylink.Link // nil: no identity service
-	kms       *relay.Relay       // nil: no KMS
-	kmsAdmin  http.Handler       // nil: no local KMS
-	access    *access.Grants
-	routing   *member.Routing // nil on a single node
+	State
+	HTTPS HTTPSPort
+	Peers *member.PeerServices // nil on a single node
+
+	// Features.OpenLinks may set these, and State.Pins.
+	Services *supervisor.Set
+	Identity *operations.Identity // nil: no identity service
+	Accounts *auth.Accounts       // likewise
+
+	Access    *access.Grants
+	Routing   *member.Routing // nil on a single node
+	Meetings  *meetings.Meetings
 	turn      *turnserver.Server
-	meetings  *meetings.Meetings
-	phones    *dialin.Phones
-	sipParent *attach.Parent       // nil without a child gateway
-	messaging *messaging.Messaging // nil without messaging
+	relay     *meetingrelay.Link
+	mediaPort turnserver.MediaPort
 	upgrader  *inplace.Upgrader
-	renderer  library.Renderer // nil without a recording connector
-	library   *library.Library
 
 	reloaded atomic.Pointer[config.Config] // nil until the first reload
 }
 
 // open opens the features in dependency order. They close in the reverse order, also if it fails.
-func (a *appliance) open(ctx context.Context) error {
-	a.ingress = newIngress(a.cfg.Server, a.log, a.metrics)
+func (a *Appliance) open(ctx context.Context) error {
+	a.ingress = daemon.NewIngress(a.Settings.Server, a.Log, a.Metrics)
 	// The admin listener opens last, and also closes last, so that it can report the shutdown.
-	a.closers.Add(func() error { return closeServer(a.admin) })
+	a.Closers.Add(func() error { return daemon.CloseServer(a.admin) })
 	steps := []func(context.Context) error{a.openTracing, a.openCluster}
-	if a.cfg.Cluster.WitnessOnly {
+	if a.Settings.Cluster.WitnessOnly {
 		steps = append(steps, a.openWitness)
 	} else {
-		steps = append(steps, a.openCore, a.openServiceLinks, func(ctx context.Context) error { return openSettings(ctx, a) })
-		steps = append(steps, a.openAccess, a.openMeetings, a.openMessaging, a.openCalendars, a.openListeners)
+		steps = append(steps, a.openCore, a.openServiceLinks, a.openSettings)
+		steps = append(steps, a.openAccess, a.openMeetings, a.features.Open, a.openListeners)
 	}
 	for _, step := range steps {
 		if err := step(ctx); err != nil {
@@ -193,19 +185,19 @@ func (a *appliance) open(ctx context.Context) error {
 }
 
 // serve takes over from the predecessor, if there is one, and otherwise just starts serving.
-func (a *appliance) serve() error {
-	if a.isSuccessor() {
-		if err := a.upgrader.Succeed(a.group.Context()); err != nil {
+func (a *Appliance) serve() error {
+	if a.IsSuccessor() {
+		if err := a.upgrader.Succeed(a.Group.Context()); err != nil {
 			return err
 		}
 		a.newBanner().logServing()
 		return nil
 	}
 	a.startExclusive()
-	if a.cluster != nil {
-		a.cluster.Start()
+	if a.Cluster != nil {
+		a.Cluster.Start()
 	}
-	if err := a.writeWhenPossible(a.announce); err != nil {
+	if err := a.WriteWhenPossible(a.announce); err != nil {
 		return err
 	}
 	a.newBanner().print()
@@ -213,44 +205,42 @@ func (a *appliance) serve() error {
 }
 
 // reload applies the reloadable part of the configuration. An invalid file changes nothing.
-func (a *appliance) reload() {
-	cfg, err := a.opts.Reload()
+func (a *Appliance) reload() {
+	cfg, err := a.Options.Reload()
 	if err != nil {
-		a.log.Error("configuration not reloaded", "err", err)
+		a.Log.Error("configuration not reloaded", "err", err)
 		return
 	}
 	applyCredentials, err := a.turn.PrepareCredentials(cfg.TURN)
 	if err != nil {
-		a.log.Error("configuration not reloaded", "err", err)
+		a.Log.Error("configuration not reloaded", "err", err)
 		return
 	}
-	if err := a.https.cert.Reload(certFiles(cfg.TLS)); err != nil {
-		a.log.Error("configuration not reloaded", "err", err)
+	if err := a.HTTPS.Certificate.Reload(daemon.GetCertFiles(cfg.TLS)); err != nil {
+		a.Log.Error("configuration not reloaded", "err", err)
 		return
 	}
 	if err := a.logs.Set(cfg.Log.Format, cfg.Log.Level); err != nil {
-		a.log.Error("configuration not reloaded", "err", err)
+		a.Log.Error("configuration not reloaded", "err", err)
 		return
 	}
 	applyCredentials()
 	a.reloaded.Store(&cfg)
-	a.ingress.retryIssuance()
-	a.log.Info("configuration reloaded")
-	a.core.events.Activity.Add(activity.Entry{Kind: activity.Admin, Event: "configuration.reloaded"})
-	if keys := operations.ListRestartKeys(a.cfg.Static, cfg.Static); len(keys) > 0 {
-		a.log.Warn("some changes need a restart", "keys", keys)
+	a.ingress.RetryIssuance()
+	a.Log.Info("configuration reloaded")
+	a.Events.Activity.Add(activity.Entry{Kind: activity.Admin, Event: "configuration.reloaded"})
+	if keys := preflight.ListRestartKeys(a.Settings.Static, cfg.Static); len(keys) > 0 {
+		a.Log.Warn("some changes need a restart", "keys", keys)
 	}
 }
 
-func certFiles(t config.TLS) tlscert.Files { return tlscert.Files{Cert: t.CertFile, Key: t.KeyFile} }
-
-func (a *appliance) describeInstance() supervisor.Instance {
-	in := supervisor.Instance{PID: os.Getpid(), Admin: supervisor.FormatAdminURL(a.admin.Addr().String())}
-	if a.meetings != nil {
-		in.URL, in.Media = a.https.url, a.meetings.Node.LocalAddr().String()
+func (a *Appliance) describeInstance() dirlock.Instance {
+	in := dirlock.Instance{PID: os.Getpid(), Admin: dirlock.FormatAdminURL(a.admin.Addr().String())}
+	if a.Meetings != nil {
+		in.URL, in.Media = a.HTTPS.URL, a.Meetings.Node.LocalAddr().String()
 	}
 	return in
 }
 
 // announce tells local tools where this process listens.
-func (a *appliance) announce() error { return a.lock.Announce(a.describeInstance()) }
+func (a *Appliance) announce() error { return a.lock.Announce(a.describeInstance()) }

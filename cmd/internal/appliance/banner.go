@@ -5,8 +5,8 @@ import (
 	"net/netip"
 	"strings"
 
-	"github.com/sotto-edge/sotto/cmd/internal/service"
-	"github.com/sotto-edge/sotto/internal/control/supervisor"
+	"github.com/sotto-edge/sotto/cmd/internal/daemon"
+	"github.com/sotto-edge/sotto/internal/control/dirlock"
 	"github.com/sotto-edge/sotto/internal/datadir"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/member"
 	"github.com/sotto-edge/sotto/sfu"
@@ -14,8 +14,8 @@ import (
 
 // banner is what a node prints when it starts.
 type banner struct {
-	*host
-	instance supervisor.Instance
+	*Host
+	instance dirlock.Instance
 	cluster  *member.Member // nil on a single node
 
 	// Unset on a witness-only node.
@@ -25,10 +25,10 @@ type banner struct {
 	certificate string // a note, or empty
 }
 
-func (a *appliance) newBanner() banner {
-	b := banner{host: a.host, instance: a.describeInstance(), cluster: a.cluster, ownerToken: a.core.ownerToken}
-	if a.meetings != nil {
-		b.node, b.listener, b.certificate = a.meetings.Node, a.https.getAddress(), a.ingress.describeCertificate(a.https.cert)
+func (a *Appliance) newBanner() banner {
+	b := banner{Host: a.Host, instance: a.describeInstance(), cluster: a.Cluster, ownerToken: a.ownerToken}
+	if a.Meetings != nil {
+		b.node, b.listener, b.certificate = a.Meetings.Node, a.HTTPS.getAddress(), a.ingress.DescribeCertificate(a.HTTPS.Certificate)
 	}
 	return b
 }
@@ -40,65 +40,65 @@ func (b banner) print() {
 		b.printWitness()
 		return
 	}
-	if b.cfg.Log.Format == "json" {
+	if b.Settings.Log.Format == "json" {
 		b.printJSON()
 		return
 	}
 	var text strings.Builder
-	fmt.Fprintf(&text, "\n  Sotto %s\n\n", b.opts.Version)
+	fmt.Fprintf(&text, "\n  Sotto %s\n\n", b.Options.Version)
 	fmt.Fprintf(&text, "  Meetings     %s\n", b.instance.URL)
 	for _, u := range b.remoteURLs() {
 		fmt.Fprintf(&text, "               %s\n", u)
 	}
-	if file := datadir.OwnerToken(b.dir); b.ownerToken == "" {
+	if file := datadir.OwnerToken(b.DataDir); b.ownerToken == "" {
 		fmt.Fprintf(&text, "  Owner token  in %s\n", file)
 	} else {
 		fmt.Fprintf(&text, "  Owner token  %s\n               printed only once; it is kept in %s\n", b.ownerToken, file)
 	}
-	if b.cfg.Server.LoopbackTrusted() {
+	if b.Settings.Server.LoopbackTrusted() {
 		fmt.Fprintf(&text, "               required to create a meeting from another machine\n")
 	} else {
 		fmt.Fprintf(&text, "               required to create a meeting, also from this machine\n")
 	}
-	fmt.Fprintf(&text, "  Admin        %s, token in %s\n", b.instance.Admin, datadir.AdminToken(b.dir))
+	fmt.Fprintf(&text, "  Admin        %s, token in %s\n", b.instance.Admin, datadir.AdminToken(b.DataDir))
 	fmt.Fprintf(&text, "  Media        UDP port %d\n", b.node.LocalAddr().Port())
 	if b.cluster != nil {
 		fmt.Fprintf(&text, "  Cluster      %s\n", b.cluster.Describe())
 	}
-	fmt.Fprintf(&text, "  Data         %s\n", b.dir)
-	if b.cfg.Server.LoopbackTrusted() {
+	fmt.Fprintf(&text, "  Data         %s\n", b.DataDir)
+	if b.Settings.Server.LoopbackTrusted() {
 		fmt.Fprintf(&text, "\n  Requests from this machine need no token. Behind a reverse proxy on this machine,\n")
-		if b.cfg.Server.TrustLoopback {
+		if b.Settings.Server.TrustLoopback {
 			fmt.Fprintf(&text, "  anyone could create meetings: remove server.trust_loopback and set server.url.\n")
 		} else {
 			fmt.Fprintf(&text, "  anyone could create meetings: set server.url to the public address.\n")
 		}
 	}
 	text.WriteString(b.certificate)
-	fmt.Fprintf(&text, "  Run `sotto doctor` to check this machine. Press Ctrl-C to stop.\n\n")
-	fmt.Fprint(b.opts.Stdout, text.String())
+	fmt.Fprintf(&text, "  Run `%s doctor` to check this machine. Press Ctrl-C to stop.\n\n", b.Options.Edition)
+	fmt.Fprint(b.Options.Stdout, text.String())
 	b.logServing()
 }
 
 // printJSON prints the facts of the banner that the log does not have.
 func (b banner) printJSON() {
-	file := datadir.OwnerToken(b.dir)
+	file := datadir.OwnerToken(b.DataDir)
 	if b.ownerToken != "" {
-		service.PrintJSON(b.opts.Stdout, "owner token created", "owner_token", b.ownerToken, "file", file)
+		daemon.PrintJSON(b.Options.Stdout, "owner token created", "owner_token", b.ownerToken, "file", file)
 	}
-	service.PrintJSON(b.opts.Stdout, "data directory", "data", b.dir, "owner_token_file", file,
-		"admin_token_file", datadir.AdminToken(b.dir), "loopback_trusted", b.cfg.Server.LoopbackTrusted())
+	daemon.PrintJSON(b.Options.Stdout, "data directory", "data", b.DataDir, "owner_token_file", file,
+		"admin_token_file", datadir.AdminToken(b.DataDir), "loopback_trusted", b.Settings.Server.LoopbackTrusted())
 	b.logServing()
 }
 
 func (b banner) logServing() {
-	b.log.Info("serving", "version", b.opts.Version, "url", b.instance.URL, "admin", b.instance.Admin, "media", b.instance.Media)
+	b.Log.Info("serving", "version", b.Options.Version, "url", b.instance.URL, "admin", b.instance.Admin, "media", b.instance.Media)
 }
 
 // remoteURLs returns up to three URLs for other machines, unless the configuration fixes the address.
 func (b banner) remoteURLs() []string {
 	listener := b.listener
-	if b.cfg.Server.URL != "" || !listener.Addr().IsUnspecified() {
+	if b.Settings.Server.URL != "" || !listener.Addr().IsUnspecified() {
 		return nil
 	}
 	var out []string
@@ -112,13 +112,13 @@ func (b banner) remoteURLs() []string {
 
 func (b banner) printWitness() {
 	var text strings.Builder
-	fmt.Fprintf(&text, "\n  Sotto %s, witness only: this node serves no meetings\n\n", b.opts.Version)
+	fmt.Fprintf(&text, "\n  Sotto %s, witness only: this node serves no meetings\n\n", b.Options.Version)
 	fmt.Fprintf(&text, "  Cluster      %s\n", b.cluster.Describe())
-	fmt.Fprintf(&text, "  Admin        %s, token in %s\n", b.instance.Admin, datadir.AdminToken(b.dir))
-	fmt.Fprintf(&text, "  Data         %s\n\n", b.dir)
-	fmt.Fprintf(&text, "  Run `sotto doctor` to check this machine. Press Ctrl-C to stop.\n\n")
-	if b.cfg.Log.Format != "json" {
-		fmt.Fprint(b.opts.Stdout, text.String())
+	fmt.Fprintf(&text, "  Admin        %s, token in %s\n", b.instance.Admin, datadir.AdminToken(b.DataDir))
+	fmt.Fprintf(&text, "  Data         %s\n\n", b.DataDir)
+	fmt.Fprintf(&text, "  Run `%s doctor` to check this machine. Press Ctrl-C to stop.\n\n", b.Options.Edition)
+	if b.Settings.Log.Format != "json" {
+		fmt.Fprint(b.Options.Stdout, text.String())
 	}
-	b.log.Info("serving", "version", b.opts.Version, "admin", b.instance.Admin, "witness_only", true)
+	b.Log.Info("serving", "version", b.Options.Version, "admin", b.instance.Admin, "witness_only", true)
 }

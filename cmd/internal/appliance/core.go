@@ -4,19 +4,19 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"log/slog"
 	"net"
+	"net/http"
 	"net/netip"
 	"net/url"
 	"os"
 	"strconv"
 
-	"github.com/sotto-edge/sotto/cmd/internal/service"
+	"github.com/sotto-edge/sotto/cmd/internal/daemon"
 	"github.com/sotto-edge/sotto/control/tlscert"
+	"github.com/sotto-edge/sotto/internal/control/refusals"
 	"github.com/sotto-edge/sotto/internal/datadir"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/member"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/residency"
-	"github.com/sotto-edge/sotto/internal/feature/messaging/spaces"
 	"github.com/sotto-edge/sotto/internal/feature/operations"
 	"github.com/sotto-edge/sotto/internal/hostaddr"
 	"github.com/sotto-edge/sotto/internal/httpserver"
@@ -28,58 +28,55 @@ import (
 	"github.com/sotto-edge/sotto/signaling"
 )
 
-// core is the state that all features share.
-type core struct {
-	log        *slog.Logger
-	seed       token.Seed // each purpose derives its own key from this one secret
-	tokens     *signaling.Tokens
+// State is the state that all features share.
+type State struct {
+	Seed       token.Seed // each purpose derives its own key from this one secret
+	Tokens     *signaling.Tokens
 	ownerToken string // for the banner; empty unless this start generated it
-	store      *store.Store
-	database   *store.Monitor // of the store
-	roomIDs    *id.Rooms
-	rooms      *signaling.Rooms
-	events     *operations.Events
-	pins       *residency.Pins // nil: no identity service
+	Store      *store.Store
+	Database   *store.Monitor // of the store
+	RoomIDs    *id.Rooms
+	Rooms      *signaling.Rooms
+	Events     *operations.Events
+	Pins       *residency.Pins // nil: no identity service
 }
 
 // openCore opens the HTTPS port, the secrets, the database and the activity log.
-func (a *appliance) openCore(ctx context.Context) (err error) {
-	if a.https, err = openHTTPSPort(a.host, a.ingress, a.cluster); err != nil {
+func (a *Appliance) openCore(ctx context.Context) (err error) {
+	if a.HTTPS, err = openHTTPSPort(a.Host, a.ingress, a.Cluster); err != nil {
 		return err
 	}
-	c := &a.core
-	c.log = a.log
-	if err := c.loadSecrets(a.dir); err != nil {
+	c := &a.State
+	if err := c.loadSecrets(a.DataDir); err != nil {
 		return err
 	}
-	markers := operations.DatabaseMarkers{Store: a.cfg.Store, DataDir: a.dir}
-	database := service.CoreStore(a.dir, a.cfg)
-	database.SmallCache, database.Log = true, a.log
-	if c.store, err = markers.OpenStore(ctx, database); err != nil {
+	markers := operations.DatabaseMarkers{Store: a.Settings.Store, DataDir: a.DataDir}
+	database := DescribeStore(a.Settings, a.DataDir, a.Options.Plugins.ListDomains())
+	database.SmallCache, database.Log = true, a.Log
+	if c.Store, err = markers.OpenStore(ctx, database); err != nil {
 		return err
 	}
-	a.closers.Add(c.store.Close)
-	obs.Expose(a.metrics, "sotto_store", func() (store.Stats, error) { return c.store.Stats(), nil })
-	if err := a.claim.CheckAdmission(ctx, a.cluster, true); err != nil {
+	a.Closers.Add(c.Store.Close)
+	obs.Expose(a.Metrics, "sotto_store", func() (store.Stats, error) { return c.Store.Stats(), nil })
+	if err := a.claim.CheckAdmission(ctx, a.Cluster, true); err != nil {
 		return err
 	}
-	// Clients may have seen versions and keys of spaces that are newer than the backup.
-	if err := markers.FinishRestore(func() error { return c.store.Update(ctx, spaces.SkipLostChanges) }); err != nil {
+	if err := markers.FinishRestore(func() error { return c.Store.Update(ctx, a.features.RepairRestored) }); err != nil {
 		return err
 	}
-	c.database, c.rooms = store.NewMonitor(c.store), signaling.NewRooms(c.roomIDs, c.store)
-	if c.events, err = operations.OpenEvents(operations.EventsConfig{
-		Settings: a.cfg, DataDir: a.dir, Version: a.opts.Version, Store: c.store, Successor: a.isSuccessor(),
-		Cluster: a.cluster, Log: a.log, Metrics: a.metrics,
+	c.Database, c.Rooms = store.NewMonitor(c.Store), signaling.NewRooms(c.RoomIDs, c.Store)
+	if c.Events, err = operations.OpenEvents(operations.EventsConfig{
+		Settings: a.Settings, DataDir: a.DataDir, Version: a.Options.Version, Store: c.Store, Successor: a.IsSuccessor(),
+		Cluster: a.Cluster, Log: a.Log, Metrics: a.Metrics,
 	}); err != nil {
 		return err
 	}
-	a.add(c.events.Parts)
+	a.Add(c.Events.Parts)
 	return nil
 }
 
-func (c *core) loadSecrets(dir string) (err error) {
-	if c.seed, err = token.LoadSeed(datadir.Seed(dir)); err != nil {
+func (c *State) loadSecrets(dir string) (err error) {
+	if c.Seed, err = token.LoadSeed(datadir.Seed(dir)); err != nil {
 		return err
 	}
 	_, statErr := os.Stat(datadir.OwnerToken(dir))
@@ -90,44 +87,44 @@ func (c *core) loadSecrets(dir string) (err error) {
 	if statErr != nil {
 		c.ownerToken = text
 	}
-	c.tokens = &signaling.Tokens{Signer: token.NewSigner(c.seed.Derive("tokens")), Owner: owner}
-	c.roomIDs = id.NewRooms(c.seed.Derive("rooms").Key())
+	c.Tokens = &signaling.Tokens{Signer: token.NewSigner(c.Seed.Derive("tokens")), Owner: owner}
+	c.RoomIDs = id.NewRooms(c.Seed.Derive("rooms").Key())
 	return nil
 }
 
-// httpsPort is the TCP port that carries HTTPS, TURN and ICE-TCP.
-type httpsPort struct {
-	mux  *tcpmux.Mux
-	cert *tlscert.Source
-	// url is the base of meeting links that are not requested through a browser.
-	url string
+// HTTPSPort is the TCP port that carries HTTPS, TURN and ICE-TCP.
+type HTTPSPort struct {
+	Mux         *tcpmux.Mux
+	Certificate *tlscert.Source
+	// URL is the base of meeting links that are not requested through a browser.
+	URL string
 	// publicPort is the port as clients see it, which behind a proxy is not the listening port.
 	publicPort uint16
 }
 
-func openHTTPSPort(h *host, in *ingress, cluster *member.Member) (p httpsPort, err error) {
-	if err := in.decideACME(h.cfg, h.dir); err != nil {
+func openHTTPSPort(h *Host, in *daemon.Ingress, cluster *member.Member) (p HTTPSPort, err error) {
+	if err := in.DecideACME(h.Settings, h.DataDir); err != nil {
 		return p, err
 	}
-	names, public := hostaddr.ListHosts(h.cfg.Media.PublicAddresses), new(url.URL)
-	if u, err := url.Parse(h.cfg.Server.URL); err == nil && u.Hostname() != "" {
+	names, public := hostaddr.ListHosts(h.Settings.Media.PublicAddresses), new(url.URL)
+	if u, err := url.Parse(h.Settings.Server.URL); err == nil && u.Hostname() != "" {
 		names, public = append(names, u.Hostname()), u
 	}
-	if p.cert, err = tlscert.New(tlscert.Config{Files: certFiles(h.cfg.TLS), Dir: datadir.TLS(h.dir), Names: names}, h.log.With("for", "meetings")); err != nil {
+	if p.Certificate, err = tlscert.New(tlscert.Config{Files: daemon.GetCertFiles(h.Settings.TLS), Dir: datadir.TLS(h.DataDir), Names: names}, h.Log.With("for", "meetings")); err != nil {
 		return p, err
 	}
-	l, err := h.opts.Process.Sockets.Listen("https", h.cfg.Server.Listen)
+	l, err := h.Options.Process.Sockets.Listen("https", h.Settings.Server.Listen)
 	if err != nil {
 		return p, fmt.Errorf("server.listen: %w (%s)", err, doctorHint)
 	}
-	secure := httpserver.TLSConfig(p.cert)
+	secure := httpserver.TLSConfig(p.Certificate)
 	if cluster != nil {
 		cluster.Tickets.Configure(secure)
 	}
-	p.mux = tcpmux.New(httpserver.RefusePlainHTTP(in.limiter.Wrap(l)), tcpmux.Config{TLS: secure, TURN: h.cfg.TURN.Enabled && h.cfg.TURN.SharedPorts, ICE: h.cfg.Media.TCP})
-	h.closers.Add(p.mux.Close)
-	obs.Expose(h.metrics, "sotto_port", func() (tcpmux.Stats, error) { return p.mux.Stats(), nil })
-	p.url, p.publicPort = cmp.Or(h.cfg.Server.URL, "https://"+localHostPort(p.mux.Addr())), p.getAddress().Port()
+	p.Mux = tcpmux.New(httpserver.RefusePlainHTTP(in.Limiter.Wrap(l)), tcpmux.Config{TLS: secure, TURN: h.Settings.TURN.Enabled && h.Settings.TURN.SharedPorts, ICE: h.Settings.Media.TCP})
+	h.Closers.Add(p.Mux.Close)
+	obs.Expose(h.Metrics, "sotto_port", func() (tcpmux.Stats, error) { return p.Mux.Stats(), nil })
+	p.URL, p.publicPort = cmp.Or(h.Settings.Server.URL, "https://"+localHostPort(p.Mux.Addr())), p.getAddress().Port()
 	if public.Host != "" {
 		p.publicPort = 443
 		if port, err := strconv.ParseUint(public.Port(), 10, 16); err == nil {
@@ -137,7 +134,15 @@ func openHTTPSPort(h *host, in *ingress, cluster *member.Member) (p httpsPort, e
 	return p, nil
 }
 
-func (p httpsPort) getAddress() netip.AddrPort { return p.mux.Addr().(*net.TCPAddr).AddrPort() }
+func (p HTTPSPort) getAddress() netip.AddrPort { return p.Mux.Addr().(*net.TCPAddr).AddrPort() }
+
+// FindDialAddr returns the address at which a local process reaches the port.
+func (p HTTPSPort) FindDialAddr() string {
+	if tcp, ok := p.Mux.Addr().(*net.TCPAddr); ok && !tcp.IP.IsUnspecified() {
+		return tcp.String()
+	}
+	return localHostPort(p.Mux.Addr())
+}
 
 // localHostPort returns the address at which a local client reaches a listener.
 func localHostPort(listener net.Addr) string {
@@ -146,4 +151,9 @@ func localHostPort(listener net.Addr) string {
 		return listener.String()
 	}
 	return fmt.Sprintf("localhost:%d", ap.Port())
+}
+
+// RecordRefusals writes the requests that a handler refuses to the activity log.
+func (a *Appliance) RecordRefusals(h http.Handler) http.Handler {
+	return refusals.Wrap(h, a.Events.Activity, a.Log)
 }

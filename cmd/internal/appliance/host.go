@@ -13,90 +13,82 @@ import (
 	"github.com/sotto-edge/sotto/internal/control/component"
 	"github.com/sotto-edge/sotto/internal/control/health"
 	"github.com/sotto-edge/sotto/internal/feature/operations/reconfigure"
-	"github.com/sotto-edge/sotto/internal/httpserver"
-	"github.com/sotto-edge/sotto/internal/kms/approvals"
 	"github.com/sotto-edge/sotto/internal/obs"
 	"github.com/sotto-edge/sotto/internal/run"
 )
 
-const (
-	drainTimeout    = 2 * time.Second  // for active requests at shutdown
-	shutdownTimeout = 15 * time.Second // after which the process exits without waiting
-)
+// shutdownTimeout is the time after which a stopping process exits without waiting.
+const shutdownTimeout = 15 * time.Second
 
-// host runs the parts of features: their routes, tasks, health checks and shutdown steps.
-type host struct {
-	opts    Options
-	cfg     config.Config
-	dir     string
-	log     *slog.Logger
-	logs    *obs.LogControl
-	metrics *obs.Metrics
+// Host runs the parts of features: their routes, tasks, health checks and shutdown steps.
+type Host struct {
+	Options  Options
+	Settings config.Config
+	DataDir  string
+	Log      *slog.Logger
+	logs     *obs.LogControl
+	Metrics  *obs.Metrics
 
 	settings *reconfigure.Manager // nil until the database is open, and on a witness
 
-	health      *health.Monitor
-	approvals   *approvals.Reader
-	isRemoteKMS func(domain, token string) bool // nil if no KMS may dial in
+	Health *health.Monitor
 
-	mux   *http.ServeMux // of the HTTPS port
-	group *run.Group
-	// exclusive runs what two processes must not run at once during an upgrade: the child services and
+	Mux   *http.ServeMux // of the HTTPS port
+	Group *run.Group
+	// Exclusive runs what two processes must not run at once during an upgrade: the child services and
 	// the backups. It starts when release is closed.
-	exclusive *run.Group
+	Exclusive *run.Group
 	release   chan struct{}
 	checks    []func() error
-	closers   component.Closers
+	Closers   component.Closers
 	stopping  atomic.Bool
 }
 
-func newHost(ctx context.Context, opts Options, log *slog.Logger, logs *obs.LogControl) *host {
-	h := &host{
-		opts: opts, cfg: opts.Config, dir: opts.DataDir, log: log, logs: logs, metrics: obs.NewMetrics(opts.Version),
-		mux: http.NewServeMux(), group: run.NewGroup(ctx), release: make(chan struct{}),
+func newHost(ctx context.Context, opts Options, log *slog.Logger, logs *obs.LogControl) *Host {
+	h := &Host{
+		Options: opts, Settings: opts.Config, DataDir: opts.DataDir, Log: log, logs: logs, Metrics: obs.NewMetrics(opts.Version),
+		Mux: http.NewServeMux(), Group: run.NewGroup(ctx), release: make(chan struct{}),
 	}
-	h.exclusive = run.NewHeldGroup(h.group.Context(), h.release)
-	h.group.Go("services", func(context.Context) error {
-		<-h.exclusive.Context().Done()
-		return h.exclusive.Wait()
+	h.Exclusive = run.NewHeldGroup(h.Group.Context(), h.release)
+	h.Group.Go("services", func(context.Context) error {
+		<-h.Exclusive.Context().Done()
+		return h.Exclusive.Wait()
 	})
-	h.health, h.approvals = health.NewMonitor(log), approvals.NewReader(locateKMSAccounts(h.cfg.KMS, h.dir))
-	h.closers.AddFunc(h.approvals.Close)
-	h.closers.Add(h.group.Stop)
+	h.Health = health.NewMonitor(log)
 	return h
 }
 
-// add serves the routes of a feature, starts its tasks, and registers its check and its Close.
-func (h *host) add(p component.Parts) {
+// Add serves the routes of a feature, starts its tasks, and registers its check and its Close.
+func (h *Host) Add(p component.Parts) {
 	for pattern, handler := range p.Routes {
-		h.mux.Handle(pattern, handler)
+		h.Mux.Handle(pattern, handler)
 	}
 	for _, task := range p.Tasks {
 		if task.Exclusive {
-			h.exclusive.Go(task.Name, task.Run)
+			h.Exclusive.Go(task.Name, task.Run)
 		} else {
-			h.group.Go(task.Name, task.Run)
+			h.Group.Go(task.Name, task.Run)
 		}
 	}
 	if p.Ready != nil {
 		h.checks = append(h.checks, p.Ready)
 	}
 	if p.Findings != nil {
-		h.health.AddCheck(health.Interval, p.Findings)
+		h.Health.AddCheck(health.Interval, p.Findings)
 	}
 	if p.Close != nil {
-		h.closers.Add(p.Close)
+		h.Closers.Add(p.Close)
 	}
 }
 
-// writeWhenPossible calls write. If the disk is full, it keeps trying in the background instead of failing.
-func (h *host) writeWhenPossible(write func() error) error {
+// WriteWhenPossible calls write. If the disk is full, it keeps trying in the background instead of failing.
+func (h *Host) WriteWhenPossible(write func() error) error {
 	err := write()
 	if !errors.Is(err, syscall.ENOSPC) && !errors.Is(err, syscall.EDQUOT) {
 		return err
 	}
-	h.log.Warn("a file is written once the disk has space", "err", err)
-	h.exclusive.Go("delayed write", func(ctx context.Context) error {
+	h.Log.Warn("a file is written once the disk has space", "err", err)
+	h.Exclusive.Go("delayed write", func(ctx context.Context) error {
 		for err != nil && run.Sleep(ctx, time.Second) {
 			err = write()
 		}
@@ -105,13 +97,13 @@ func (h *host) writeWhenPossible(write func() error) error {
 	return nil
 }
 
-// isSuccessor reports whether this process is the new one of an in-place upgrade.
-func (h *host) isSuccessor() bool { return h.opts.Process.Predecessor() != nil }
+// IsSuccessor reports whether this process is the new one of an in-place upgrade.
+func (h *Host) IsSuccessor() bool { return h.Options.Process.Predecessor() != nil }
 
-func (h *host) startExclusive() { close(h.release) }
+func (h *Host) startExclusive() { close(h.release) }
 
 // checkReady returns the reason why a load balancer should skip this node.
-func (h *host) checkReady() error {
+func (h *Host) checkReady() error {
 	if h.stopping.Load() {
 		return errors.New("stopping")
 	}
@@ -124,29 +116,19 @@ func (h *host) checkReady() error {
 }
 
 // stopWith makes the process stop as if a task had failed with err.
-func (h *host) stopWith(err error) {
-	h.group.Go("cluster", func(context.Context) error { return err })
+func (h *Host) stopWith(err error) {
+	h.Group.Go("cluster", func(context.Context) error { return err })
 }
 
 // stop runs the shutdown steps.
-func (h *host) stop() error {
+func (h *Host) stop() error {
 	h.stopping.Store(true)
-	h.log.Info("stopping")
+	h.Log.Info("stopping")
 	// Exit with an error if shutdown hangs. A second signal also ends the process.
 	limit := time.AfterFunc(shutdownTimeout, func() {
-		h.log.Error("shutdown timed out", "running", h.group.Running())
-		h.opts.Process.Abort()
+		h.Log.Error("shutdown timed out", "running", h.Group.Running())
+		h.Options.Process.Abort()
 	})
 	defer limit.Stop()
-	return h.closers.Close()
-}
-
-// closeServer waits for the active requests of a server, which may be nil.
-func closeServer(s *httpserver.Server) error {
-	if s == nil {
-		return nil
-	}
-	ctx, cancel := context.WithTimeout(context.Background(), drainTimeout)
-	defer cancel()
-	return s.Close(ctx)
+	return h.Closers.Close()
 }

@@ -3,19 +3,26 @@ package appliance
 import (
 	"context"
 
-	"github.com/sotto-edge/sotto/internal/feature/cluster/enrollment"
+	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/member"
-	"github.com/sotto-edge/sotto/internal/feature/operations"
+	"github.com/sotto-edge/sotto/internal/feature/operations/preflight"
 	"github.com/sotto-edge/sotto/internal/feature/operations/reconfigure"
 )
 
 // openSettings opens the settings of the console, before the features that they configure.
-func openSettings(ctx context.Context, a *appliance) (err error) {
+func (a *Appliance) openSettings(ctx context.Context) (err error) {
+	checkMachine := preflight.NewChangeCheck(a.Settings, a.DataDir)
+	check := func(next config.Config) []config.Problem {
+		if problems := a.Options.Edition.ListProblems(next); len(problems) > 0 {
+			return problems
+		}
+		return checkMachine(next)
+	}
 	a.settings, err = reconfigure.Open(ctx, reconfigure.Config{
-		Running: a.cfg, Base: a.opts.Base, Reload: a.opts.Reload, Check: operations.NewChangeCheck(a.cfg, a.dir), Stop: a.stopWith,
-		Successor: a.isSuccessor(), Recovering: a.opts.recovering, Joined: a.role == enrollment.JoinedNode,
-		Node: string(member.GetNodeName(a.cluster, a.cfg.Cluster)), DataDir: a.dir, Seed: a.core.seed, Database: a.core.database,
-		Services: a.services, Activity: a.core.events.Activity, Log: a.log, Metrics: a.metrics,
+		Running: a.Settings, Base: a.Options.Base, Reload: a.Options.Reload, Check: check, Stop: a.stopWith,
+		Successor: a.IsSuccessor(), Recovering: a.Options.recovering, Joined: a.Peers != nil && !a.Peers.First,
+		Node: string(member.GetNodeName(a.Cluster, a.Settings.Cluster)), DataDir: a.DataDir, Seed: a.Seed, Database: a.Database,
+		Services: a.Services, Activity: a.Events.Activity, Log: a.Log, Metrics: a.Metrics,
 	})
 	return err
 }

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"net"
 
+	"github.com/sotto-edge/sotto/cmd/internal/daemon"
 	"github.com/sotto-edge/sotto/control/admin"
 	"github.com/sotto-edge/sotto/internal/datadir"
 	inplace "github.com/sotto-edge/sotto/internal/feature/operations/upgrade"
@@ -13,44 +14,44 @@ import (
 )
 
 // openWitness opens a witness-only node: the cluster port and the admin API, and nothing else.
-func (a *appliance) openWitness(context.Context) error {
-	adminCert, err := openAdminCertificate(a.cfg.Server, a.dir, a.log)
+func (a *Appliance) openWitness(context.Context) error {
+	adminCert, err := daemon.OpenAdminCertificate(a.Settings.Server, a.DataDir, a.Log)
 	if err != nil {
 		return err
 	}
-	adminToken, _, err := token.LoadBearer(datadir.AdminToken(a.dir))
+	adminToken, _, err := token.LoadBearer(datadir.AdminToken(a.DataDir))
 	if err != nil {
 		return err
 	}
-	if err := a.cluster.Replicate(nil, nil); err != nil {
+	if err := a.Cluster.Replicate(nil, nil); err != nil {
 		return err
 	}
-	a.closers.AddFunc(a.cluster.Evacuate)
-	adminPort, err := net.Listen("tcp", a.cfg.Server.AdminListen)
+	a.Closers.AddFunc(a.Cluster.Evacuate)
+	adminPort, err := net.Listen("tcp", a.Settings.Server.AdminListen)
 	if err != nil {
 		return fmt.Errorf("server.admin_listen: %w (%s)", err, doctorHint)
 	}
 	nodes := a.newClusterAdmin(nil)
 	handler := admin.New(admin.Config{
-		Authorized: adminToken.Matches, Ready: a.checkReady, Metrics: a.metrics.Handler(), Cluster: nodes, Membership: nodes, Drains: a.cluster.Drains(),
+		Authorized: adminToken.Matches, Ready: a.checkReady, Metrics: a.Metrics.Handler(), Cluster: nodes, Membership: nodes, Drains: a.Cluster.Drains(),
 		Upgrader: inplace.Witness{},
-	}, a.log)
-	a.admin = a.ingress.newAdminServer(adminPort, adminCert, handler)
-	a.group.Go("admin certificate", adminCert.Watch)
-	a.group.Go("reload", run.OnHangup(a.reloadLog))
-	a.group.Go("admin", a.admin.Serve)
+	}, a.Log)
+	a.admin = a.ingress.NewAdminServer(adminPort, adminCert, handler)
+	a.Group.Go("admin certificate", adminCert.Watch)
+	a.Group.Go("reload", run.OnHangup(a.reloadLog))
+	a.Group.Go("admin", a.admin.Serve)
 	return nil
 }
 
 // reloadLog applies the log settings, which are all that a witness can reload.
-func (h *host) reloadLog() {
-	cfg, err := h.opts.Reload()
+func (h *Host) reloadLog() {
+	cfg, err := h.Options.Reload()
 	if err == nil {
 		err = h.logs.Set(cfg.Log.Format, cfg.Log.Level)
 	}
 	if err != nil {
-		h.log.Error("configuration not reloaded", "err", err)
+		h.Log.Error("configuration not reloaded", "err", err)
 		return
 	}
-	h.log.Info("configuration reloaded")
+	h.Log.Info("configuration reloaded")
 }

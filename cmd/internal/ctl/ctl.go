@@ -13,7 +13,7 @@ import (
 	"github.com/sotto-edge/sotto/cmd/internal/apiclient"
 	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/control/tlscert"
-	"github.com/sotto-edge/sotto/internal/control/supervisor"
+	"github.com/sotto-edge/sotto/internal/control/dirlock"
 	"github.com/sotto-edge/sotto/internal/datadir"
 )
 
@@ -37,6 +37,8 @@ type Client struct {
 	Streams
 	// Locate returns the appliance's configuration and data directory.
 	Locate func() (config.Config, string, error)
+	// CheckData, if not nil, returns an error if this program cannot serve the data directory or its database.
+	CheckData func(cfg config.Config, dir string) error
 }
 
 // Call sends one request to the admin API and prints the response.
@@ -75,8 +77,8 @@ func (c *Client) ConnectAdmin() (*apiclient.Client, error) {
 	if err != nil {
 		return nil, err
 	}
-	base := supervisor.FormatAdminURL(cfg.Server.AdminListen)
-	if running, ok := supervisor.ReadInstance(dir); ok {
+	base := dirlock.FormatAdminURL(cfg.Server.AdminListen)
+	if running, ok := dirlock.ReadInstance(dir); ok {
 		base = running.Admin
 	}
 	return apiclient.Admin(cmp.Or(c.URL, base), cmp.Or(c.Token, datadir.AdminToken(dir)), cmp.Or(c.CA, tlscert.CertFile(datadir.Admin(dir))))

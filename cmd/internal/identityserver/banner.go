@@ -6,7 +6,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"github.com/sotto-edge/sotto/cmd/internal/service"
+	"github.com/sotto-edge/sotto/cmd/internal/daemon"
 	"github.com/sotto-edge/sotto/internal/atomicfile"
 	"github.com/sotto-edge/sotto/internal/run"
 	"github.com/sotto-edge/sotto/kms/known"
@@ -23,7 +23,7 @@ func (c Config) printBanner(claim string) {
 	file, digest := filepath.Join(c.Data, printedClaimFile), fmt.Sprintf("%x\n", sha256.Sum256([]byte(claim)))
 	printed, _ := atomicfile.Read(file, 1<<10) // empty at the first start
 	isNew := claim != "" && string(printed) != digest
-	if service.WantsJSON() {
+	if daemon.WantsJSON() {
 		c.printJSONBanner(claim, isNew)
 	} else {
 		c.printTextBanner(claim, isNew)
@@ -35,12 +35,12 @@ func (c Config) printBanner(claim string) {
 
 func (c Config) printJSONBanner(claim string, isNew bool) {
 	if isNew {
-		service.PrintJSON(c.Stdout, "claim code created", "domain", c.Domain, "claim_code", claim, "hint", claimHint)
+		daemon.PrintJSON(c.Stdout, "claim code created", "domain", c.Domain, "claim_code", claim, "hint", claimHint)
 	} else if claim != "" {
-		service.PrintJSON(c.Stdout, "no account exists yet", "domain", c.Domain, "hint", claimHint)
+		daemon.PrintJSON(c.Stdout, "no account exists yet", "domain", c.Domain, "hint", claimHint)
 	}
 	if !run.Supervised() {
-		service.PrintJSON(c.Stdout, "serving", "service", "identity", "domain", c.Domain, "socket_dir", c.SocketDir, "data", c.Data)
+		daemon.PrintJSON(c.Stdout, "serving", "service", "identity", "domain", c.Domain, "socket_dir", c.SocketDir, "data", c.Data)
 	}
 }
 

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/cmd/internal/service"
-	"github.com/sotto-edge/sotto/internal/control/supervisor"
+	"github.com/sotto-edge/sotto/internal/control/dirlock"
 	"github.com/sotto-edge/sotto/internal/datadir"
 	"github.com/sotto-edge/sotto/internal/store"
 	"github.com/sotto-edge/sotto/kms/keyring"
@@ -69,7 +69,7 @@ func (c Location) openStore(ctx context.Context) (*store.Store, error) {
 
 // Init creates the first root key and prints its shares, if it has any.
 func Init(ctx context.Context, c Location, with NewSeal, out io.Writer) (err error) {
-	lock, err := supervisor.Lock(c.Data)
+	lock, err := dirlock.Lock(c.Data)
 	if err != nil {
 		return err
 	}
@@ -94,7 +94,7 @@ func Init(ctx context.Context, c Location, with NewSeal, out io.Writer) (err err
 // Reshare re-wraps the root key, records that in the audit log, and prints the new shares, if there
 // are any. The KMS must be stopped.
 func Reshare(ctx context.Context, c Location, from UnsealConfig, to NewSeal, out io.Writer) (err error) {
-	lock, err := supervisor.Lock(c.Data)
+	lock, err := dirlock.Lock(c.Data)
 	if err != nil {
 		return fmt.Errorf("%w (stop the KMS first: it keeps using the seal that unsealed it)", err)
 	}

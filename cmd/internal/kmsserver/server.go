@@ -14,6 +14,7 @@ import (
 	"path/filepath"
 	"sync/atomic"
 
+	"github.com/sotto-edge/sotto/cmd/internal/daemon"
 	"github.com/sotto-edge/sotto/cmd/internal/service"
 	"github.com/sotto-edge/sotto/internal/certfile"
 	"github.com/sotto-edge/sotto/internal/control/servicelink"
@@ -332,12 +333,12 @@ func (c Config) acceptClients(group *run.Group, server *kms.Server, keys *keyrin
 		group.Go("relay "+relay.URL(), relay.Serve(serve))
 		addresses = append(addresses, relay.URL())
 	}
-	if service.WantsJSON() {
+	if daemon.WantsJSON() {
 		attributes := []any{"service", "kms", "domain", c.Domain, "addresses", addresses, "data", c.Data}
 		if !c.Unseal.withoutFile() {
 			attributes = append(attributes, "seal_key_file", c.Unseal.KeyFile)
 		}
-		service.PrintJSON(c.Stdout, "serving", attributes...)
+		daemon.PrintJSON(c.Stdout, "serving", attributes...)
 		return nil
 	}
 	fmt.Fprintf(c.Stdout, "\n  KMS for %s\n\n", c.Domain)

@@ -1,17 +1,8 @@
 package service
 
 import (
-	"cmp"
-
-	"github.com/sotto-edge/sotto/control/activity"
+	"github.com/sotto-edge/sotto/cmd/internal/appliance"
 	"github.com/sotto-edge/sotto/control/config"
-	"github.com/sotto-edge/sotto/internal/control/adminaccess"
-	"github.com/sotto-edge/sotto/internal/control/outbox"
-	"github.com/sotto-edge/sotto/internal/control/usage"
-	"github.com/sotto-edge/sotto/internal/datadir"
-	"github.com/sotto-edge/sotto/internal/feature/access"
-	"github.com/sotto-edge/sotto/internal/feature/cluster/dbwitness"
-	"github.com/sotto-edge/sotto/internal/feature/cluster/directory"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/calendar"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/calls"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/compliance"
@@ -29,21 +20,20 @@ import (
 	"github.com/sotto-edge/sotto/internal/feature/messaging/webhooks"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/whiteboards"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/xmpplink"
-	"github.com/sotto-edge/sotto/internal/feature/operations/history"
 	"github.com/sotto-edge/sotto/internal/feature/recording/catalog"
-	"github.com/sotto-edge/sotto/internal/sharedstate"
 	"github.com/sotto-edge/sotto/internal/store"
-	"github.com/sotto-edge/sotto/signaling"
 )
 
-// CoreStore describes the core's database: the configured one, or SQLite in the data directory.
-func CoreStore(data string, cfg config.Config) store.Config {
-	return store.Config{
-		Database: cmp.Or(cfg.Store.Database, datadir.CoreDatabase(data)),
-		Domains: []*store.Domain{
-			signaling.Domain, activity.Domain, history.Domain, directory.Domain, sharedstate.Domain, spaces.Domain, files.Domain, settings.Domain, retention.Domain, contacts.Domain, outbox.Domain,
-			contentlink.Domain, federation.Domain, index.Domain, push.Domain, compliance.Domain, webhooks.Domain, status.Domain, calendar.Domain, xmpplink.Domain,
-			adminaccess.Domain, usage.Domain, catalog.Domain, access.Domain, dbwitness.Domain, calls.Domain, phonecalls.Domain, whiteboards.Domain,
-		},
+// ListFeatureDomains returns the schemas that the features outside the core have in the appliance's database.
+func ListFeatureDomains() []*store.Domain {
+	return []*store.Domain{
+		spaces.Domain, files.Domain, settings.Domain, retention.Domain, contacts.Domain, contentlink.Domain, federation.Domain,
+		index.Domain, push.Domain, compliance.Domain, webhooks.Domain, status.Domain, calendar.Domain, xmpplink.Domain,
+		catalog.Domain, calls.Domain, phonecalls.Domain, whiteboards.Domain,
 	}
+}
+
+// CoreStore describes the appliance's database with all its schemas.
+func CoreStore(data string, cfg config.Config) store.Config {
+	return appliance.DescribeStore(cfg, data, ListFeatureDomains())
 }

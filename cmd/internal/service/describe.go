@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/sotto-edge/sotto/cmd/internal/daemon"
 	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/internal/control/supervisor"
 	"github.com/sotto-edge/sotto/internal/datadir"
@@ -35,7 +36,7 @@ func Describe(cfg config.Config, data string) (all supervisor.Descriptors) {
 		if keySources[d.Name] != "" {
 			d.PublicKeys = supervisor.FileCopy{From: servicekey.Locate(d.Dirs[0]), To: locatePublicKeys(data, d.Name)}
 		}
-		d.Env = append(d.Env, LogFormatVariable+"="+cfg.Log.Format, LogLevelVariable+"="+cfg.Log.Level)
+		d.Env = append(d.Env, daemon.LogFormatVariable+"="+cfg.Log.Format, daemon.LogLevelVariable+"="+cfg.Log.Level)
 		d.Env = append(d.Env, applianceEnv...)
 		if fence.Promotion > 0 {
 			d.Env = append(d.Env, pgconfig.FenceVariable+"="+fence.String())

@@ -20,10 +20,13 @@ import (
 
 	"github.com/sotto-edge/sotto/cmd/internal/apiclient"
 	"github.com/sotto-edge/sotto/cmd/internal/appliance"
+	"github.com/sotto-edge/sotto/cmd/internal/daemon"
+	"github.com/sotto-edge/sotto/cmd/internal/features"
 	"github.com/sotto-edge/sotto/cmd/internal/service"
 	"github.com/sotto-edge/sotto/cmd/internal/units"
 	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/control/tlscert"
+	"github.com/sotto-edge/sotto/internal/control/dirlock"
 	"github.com/sotto-edge/sotto/internal/control/supervisor"
 	"github.com/sotto-edge/sotto/internal/datadir"
 	"github.com/sotto-edge/sotto/internal/feature/backups"
@@ -103,13 +106,15 @@ func runExample(args []string) error {
 func startAppliance(t *testing.T, cfg config.Config, dir string) (get func(path string) string, stop func()) {
 	group := run.NewGroup(t.Context())
 	group.Go("appliance", func(ctx context.Context) error {
-		return appliance.Run(ctx, appliance.Options{Config: cfg, Base: func() *config.Report { return &config.Report{Config: cfg} }, DataDir: dir, Version: "test", Stdout: io.Discard, Stderr: t.Output()})
+		return appliance.Run(ctx, appliance.Options{Plugins: features.All{}, Options: daemon.Options{
+			Config: cfg, Base: func() *config.Report { return &config.Report{Config: cfg} }, DataDir: dir, Version: "test", Stdout: io.Discard, Stderr: t.Output(),
+		}})
 	})
 	stop = func() { must.Succeed(t, group.Stop()) }
 	t.Cleanup(stop)
-	var instance supervisor.Instance
+	var instance dirlock.Instance
 	must.WaitFor(t, "the appliance", func() (running bool) {
-		instance, running = supervisor.ReadInstance(dir)
+		instance, running = dirlock.ReadInstance(dir)
 		return running
 	})
 	client := must.Get(apiclient.Admin(instance.Admin, datadir.AdminToken(dir), tlscert.CertFile(datadir.Admin(dir))))(t)
@@ -196,7 +201,7 @@ func TestRunStopsTasksBeforeClosing(t *testing.T) {
 	var order []string
 	failure := errors.New("cannot start")
 	err := service.Run(t.Context(), cfg, func(_ context.Context, p *service.Process) error {
-		if _, err := supervisor.Lock(cfg.Dir); err == nil {
+		if _, err := dirlock.Lock(cfg.Dir); err == nil {
 			t.Error("the data directory is not locked")
 		}
 		for _, name := range []string{"database", "keyring"} {
@@ -212,5 +217,5 @@ func TestRunStopsTasksBeforeClosing(t *testing.T) {
 	if want := []string{"task", "keyring", "database"}; !errors.Is(err, failure) || !slices.Equal(order, want) {
 		t.Errorf("error %v, order %v; want %v", err, order, want)
 	}
-	must.Succeed(t, must.Get(supervisor.Lock(cfg.Dir))(t).Release())
+	must.Succeed(t, must.Get(dirlock.Lock(cfg.Dir))(t).Release())
 }

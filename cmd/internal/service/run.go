@@ -11,7 +11,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/control/supervisor"
+	"github.com/sotto-edge/sotto/internal/control/dirlock"
 	"github.com/sotto-edge/sotto/internal/httpserver"
 	"github.com/sotto-edge/sotto/internal/run"
 	"github.com/sotto-edge/sotto/kms/door"
@@ -64,7 +64,7 @@ func Run(ctx context.Context, cfg Config, main func(context.Context, *Process) e
 			return err
 		}
 	}
-	lock, err := supervisor.Lock(cfg.Dir)
+	lock, err := dirlock.Lock(cfg.Dir)
 	if err != nil {
 		return err
 	}

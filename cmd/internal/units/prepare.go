@@ -17,7 +17,7 @@ import (
 	"github.com/sotto-edge/sotto/cmd/internal/service"
 	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/internal/atomicfile"
-	"github.com/sotto-edge/sotto/internal/control/supervisor"
+	"github.com/sotto-edge/sotto/internal/control/dirlock"
 	"github.com/sotto-edge/sotto/internal/datadir"
 	"github.com/sotto-edge/sotto/internal/feature/backups"
 	"github.com/sotto-edge/sotto/internal/run"
@@ -177,7 +177,7 @@ func separate(data string, log *slog.Logger) (err error) {
 	if _, err := os.Lstat(root); err == nil {
 		return fmt.Errorf("%s must be a directory that belongs to root", root)
 	}
-	lock, err := supervisor.Lock(data)
+	lock, err := dirlock.Lock(data)
 	if err != nil {
 		return err
 	}

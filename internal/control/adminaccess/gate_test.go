@@ -1,4 +1,4 @@
-package adminaccess
+package adminaccess_test
 
 import (
 	"context"
@@ -13,6 +13,8 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
+	"github.com/sotto-edge/sotto/internal/control/adminaccess"
+	"github.com/sotto-edge/sotto/internal/control/adminaccess/tokentable"
 	"github.com/sotto-edge/sotto/internal/grant"
 	"github.com/sotto-edge/sotto/internal/lab/storetest"
 	"github.com/sotto-edge/sotto/internal/store"
@@ -23,7 +25,7 @@ func TestMain(m *testing.M) { storetest.Main(m) }
 const rootToken = "the unnamed token"
 
 // noGrants stores and ends nothing. The tests of package access use the real store.
-type noGrants struct{ Grants }
+type noGrants struct{ adminaccess.Grants }
 
 func (noGrants) Record(_ context.Context, g grant.Grant) (grant.Grant, error) { return g, nil }
 func (noGrants) Get(context.Context, string) (grant.Grant, error)             { return grant.Grant{}, nil }
@@ -33,27 +35,27 @@ func (noGrants) Watch() <-chan struct{}               { return nil }
 
 // fixture is a Gate in front of a handler that serves every path.
 type fixture struct {
-	*Gate
+	*adminaccess.Gate
 	db      *store.Store
 	now     time.Time
-	records []Record
+	records []adminaccess.Record
 }
 
 func newFixture(t *testing.T, e storetest.Engine) *fixture {
-	f := &fixture{db: storetest.Open(t, e.Fresh(t), Domain), now: time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)}
-	f.Gate = &Gate{
-		AdminToken: rootToken, Tokens: &Tokens{f.db, noGrants{}, func() time.Time { return f.now }},
-		Record: func(r Record) { f.records = append(f.records, r) }, Log: slog.New(slog.DiscardHandler),
+	f := &fixture{db: storetest.Open(t, e.Fresh(t), tokentable.Domain), now: time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)}
+	f.Gate = &adminaccess.Gate{
+		AdminToken: rootToken, Tokens: &adminaccess.Tokens{Table: tokentable.Table{Database: f.db}, Grants: noGrants{}, Now: func() time.Time { return f.now }},
+		Record: func(r adminaccess.Record) { f.records = append(f.records, r) }, Log: slog.New(slog.DiscardHandler),
 	}
 	return f
 }
 
 // listTestRoutes declares two operations, and adds a third without a permission.
-func listTestRoutes() (routes Routes) {
+func listTestRoutes() (routes adminaccess.Routes) {
 	for _, op := range []huma.Operation{
-		Require(StatusRead, huma.Operation{OperationID: "get-health", Method: "GET", Path: Prefix + "/health"}),
-		Require(MeetingsWrite, huma.Operation{OperationID: "remove-participant", Method: "DELETE", Path: Prefix + "/conferences/{room}/participants/{participant}"}),
-		{OperationID: "undeclared", Method: "POST", Path: Prefix + "/future"},
+		adminaccess.Require(adminaccess.StatusRead, huma.Operation{OperationID: "get-health", Method: "GET", Path: adminaccess.Prefix + "/health"}),
+		adminaccess.Require(adminaccess.MeetingsWrite, huma.Operation{OperationID: "remove-participant", Method: "DELETE", Path: adminaccess.Prefix + "/conferences/{room}/participants/{participant}"}),
+		{OperationID: "undeclared", Method: "POST", Path: adminaccess.Prefix + "/future"},
 	} {
 		routes.Add(&op)
 	}
@@ -61,7 +63,7 @@ func listTestRoutes() (routes Routes) {
 }
 
 func (f *fixture) createToken(t *testing.T, role string) string {
-	_, secret, err := f.Tokens.Create(t.Context(), newAdminTokenPrincipal(), role, []string{role}, time.Hour)
+	_, secret, err := f.Tokens.Create(t.Context(), adminaccess.NewAdminTokenPrincipal(), role, []string{role}, time.Hour)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -72,7 +74,7 @@ func (f *fixture) expect(t *testing.T, want int, method, path, bearer string) {
 	t.Helper()
 	w, r := httptest.NewRecorder(), httptest.NewRequest(method, path, nil)
 	r.Header.Set("Authorization", "Bearer "+bearer)
-	r.Header.Set(auditedHeader, "1") // it must mean nothing from a client
+	r.Header.Set(adminaccess.AuditedHeader, "1") // it must mean nothing from a client
 	f.Wrap(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}), listTestRoutes()).ServeHTTP(w, r)
 	if w.Code != want {
 		t.Errorf("%s %s: %d %s, want %d", method, path, w.Code, w.Body, want)
@@ -81,7 +83,7 @@ func (f *fixture) expect(t *testing.T, want int, method, path, bearer string) {
 
 func TestUnlistedRoutesAreDenied(t *testing.T) {
 	f := newFixture(t, storetest.SQLite)
-	operator := f.createToken(t, Operator)
+	operator := f.createToken(t, adminaccess.Operator)
 	for _, path := range []string{"/admin/v1/future", "/admin/v1/sip/future", "/admin/v1/messaging/settings/future", "/admin/v1/health", "/admin/v2/conferences"} {
 		f.expect(t, 401, "POST", path, "")
 		f.expect(t, 403, "POST", path, operator)
@@ -105,7 +107,7 @@ func TestTokenExpiryAndRevocation(t *testing.T) {
 			t.Errorf("list: %+v, %v", list, err)
 		}
 		if err := f.db.Dump(t.Context(), func(_ store.Table, values []any) error {
-			if strings.Contains(fmt.Sprint(values...), strings.TrimPrefix(viewer, tokenPrefix)) {
+			if strings.Contains(fmt.Sprint(values...), strings.TrimPrefix(viewer, adminaccess.TokenPrefix)) {
 				return errors.New("the database holds a secret")
 			}
 			return nil
@@ -138,7 +140,7 @@ func TestDatabaseOutageLeavesTheUnnamedToken(t *testing.T) {
 func TestForwardedRequestIsAuditedOnce(t *testing.T) {
 	f := newFixture(t, storetest.SQLite)
 	owner := f.WrapForwarded(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}), listTestRoutes())
-	for i, entry := range []http.Handler{f.Wrap(owner, listTestRoutes()), owner} { // the second is a node without a Gate
+	for i, entry := range []http.Handler{f.Wrap(owner, listTestRoutes()), owner} { // the second is a node without a adminaccess.Gate
 		r := httptest.NewRequest("DELETE", "/admin/v1/conferences/r/participants/p", nil)
 		r.Header.Set("Authorization", "Bearer "+rootToken)
 		entry.ServeHTTP(httptest.NewRecorder(), r)

@@ -8,7 +8,6 @@ import (
 	"strings"
 
 	"github.com/sotto-edge/sotto/internal/grant"
-	"github.com/sotto-edge/sotto/internal/store"
 )
 
 // Grants is the store in which each named token has a grant.
@@ -19,9 +18,9 @@ type Grants interface {
 	List(context.Context, grant.Filter) (grant.GrantPage, error)
 }
 
-// deriveGrantID names the grant of a token. It depends on the secret, so a later token of the same
+// DeriveGrantID names the grant of a token. It depends on the secret, so a later token of the same
 // name has another grant, and the tokens of nodes that know no grants need no migration.
-func deriveGrantID(hash string) string { return "gr_" + hashToken("sotto admin grant 1 " + hash)[:20] }
+func DeriveGrantID(hash string) string { return "gr_" + hashToken("sotto admin grant 1 " + hash)[:20] }
 
 // ListIssuingRoles returns the account roles whose loss ends what an administrator has issued.
 // tokenRoles are the roles of a named token, or nil for another credential.
@@ -41,15 +40,6 @@ func (p Principal) CheckIssuer(g grant.Grant) error {
 		return p.checkGrant(strings.Fields(g.Scope))
 	}
 	return nil
-}
-
-// DeleteToken deletes the named token of a grant that is being revoked, which frees its name.
-func DeleteToken(tx *store.Tx, g grant.Grant) error {
-	found, err := store.All(tx, selectByName, []any{g.Subject}, scanToken)
-	if err == nil && len(found) > 0 && found[0].Grant == g.ID {
-		_, err = tx.Exec(deleteToken, g.Subject)
-	}
-	return err
 }
 
 func (s *Tokens) recordGrant(ctx context.Context, t Token, creator grant.Caller) error {
@@ -79,7 +69,7 @@ func (s *Tokens) loadGrant(ctx context.Context, t Token) (grant.Grant, error) {
 // or revoked.
 func (s *Tokens) Reconcile(ctx context.Context) error {
 	// A token is stored before its grant, so the grants are read first.
-	page, err := s.Grants.List(ctx, grant.Filter{Kind: grant.AdminToken, Limit: 2 * maxTokens})
+	page, err := s.Grants.List(ctx, grant.Filter{Kind: grant.AdminToken, Limit: 2 * MaxTokens})
 	if err != nil {
 		return err
 	}

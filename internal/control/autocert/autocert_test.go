@@ -2,15 +2,12 @@ package autocert
 
 import (
 	"bytes"
-	"context"
 	"crypto/tls"
 	"errors"
-	"io/fs"
 	"log/slog"
 	"net"
 	"net/http"
 	"path/filepath"
-	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -18,6 +15,7 @@ import (
 
 	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/control/tlscert"
+	"github.com/sotto-edge/sotto/internal/control/autocert/dbstorage"
 	"github.com/sotto-edge/sotto/internal/lab/acmetest"
 	"github.com/sotto-edge/sotto/internal/lab/must"
 	"github.com/sotto-edge/sotto/internal/sharedstate"
@@ -181,12 +179,6 @@ func TestRenewalWithAnotherAccount(t *testing.T) {
 	}
 }
 
-func openStorage(t *testing.T, db *store.Store, key byte) *DatabaseStorage {
-	s, err := NewDatabaseStorage(db, [32]byte{key})
-	must.Succeed(t, err)
-	return s
-}
-
 func openDatabase(t *testing.T) *store.Store {
 	db, err := store.Open(t.Context(), store.Config{Database: filepath.Join(t.TempDir(), "db"), Domains: []*store.Domain{sharedstate.Domain}})
 	must.Succeed(t, err)
@@ -199,7 +191,7 @@ func TestNodesOrderOnce(t *testing.T) {
 	db, nodes := openDatabase(t), []*testNode{newNode(t), newNode(t), newNode(t)}
 	ca := nodes[0].startCA(t, acmetest.Config{})
 	for _, n := range nodes {
-		n.cfg.Storage = openStorage(t, db, 1)
+		n.cfg.Storage = must.Get(dbstorage.New(db, [32]byte{1}))(t)
 		n.start(t, ca)
 	}
 	for _, n := range nodes {
@@ -207,36 +199,6 @@ func TestNodesOrderOnce(t *testing.T) {
 			t.Errorf("the nodes do not share one certificate; %d orders", ca.Orders())
 		}
 	}
-}
-
-func TestDatabaseStorage(t *testing.T) {
-	db, ctx := openDatabase(t), t.Context()
-	s := openStorage(t, db, 1)
-	for _, key := range []string{"a/b/1", "a/b/2", "a/bc"} {
-		must.Succeed(t, s.Store(ctx, key, []byte(key)))
-	}
-	if keys, err := s.List(ctx, "a", false); err != nil || !slices.Equal(keys, []string{"a/b", "a/bc"}) {
-		t.Errorf("List: %q, %v", keys, err)
-	}
-	must.Succeed(t, s.Delete(ctx, "a/b"))
-	if _, err := s.Load(ctx, "a/b/1"); !errors.Is(err, fs.ErrNotExist) || !s.Exists(ctx, "a/bc") {
-		t.Errorf("Delete removed the wrong keys: %v", err)
-	}
-	if value, err := openStorage(t, db, 2).Load(ctx, "a/bc"); err == nil {
-		t.Errorf("another key reads %q", value)
-	}
-
-	// The lease of a failed node expires; a live one excludes the others.
-	must.Succeed(t, db.Update(ctx, func(tx *store.Tx) error {
-		return sharedstate.Put(tx, lockPrefix+"x", "failed", time.Now().Add(-time.Second))
-	}))
-	must.Succeed(t, s.Lock(ctx, "x"))
-	short, cancel := context.WithTimeout(ctx, 100*time.Millisecond)
-	defer cancel()
-	if openStorage(t, db, 1).Lock(short, "x") == nil {
-		t.Error("two nodes hold the lock")
-	}
-	must.Succeed(t, s.Unlock(ctx, "x"))
 }
 
 // Decide contacts nothing, so the public name is never looked up.

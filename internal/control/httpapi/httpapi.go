@@ -21,7 +21,7 @@ import (
 	"github.com/danielgtaylor/huma/v2/adapters/humago"
 
 	"github.com/sotto-edge/sotto/control/problem"
-	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/store/outage"
 )
 
 // Security is the way in which an API's callers authenticate. It only shapes the description.
@@ -140,7 +140,7 @@ func (e Errors) Describe(operation string, err error) *problem.Problem {
 			return described
 		}
 	}
-	if errors.Is(err, store.ErrUnavailable) || errors.Is(err, store.ErrUnknown) || errors.Is(err, context.Canceled) {
+	if errors.Is(err, outage.ErrUnavailable) || errors.Is(err, outage.ErrUnknown) || errors.Is(err, context.Canceled) {
 		return problem.Coded(http.StatusServiceUnavailable, "unavailable", "the database is unavailable", "repeat the request")
 	}
 	if errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT) {

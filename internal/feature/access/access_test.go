@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/control/adminaccess"
+	"github.com/sotto-edge/sotto/internal/control/adminaccess/tokentable"
 	"github.com/sotto-edge/sotto/internal/grant"
 	"github.com/sotto-edge/sotto/internal/issuer"
 	"github.com/sotto-edge/sotto/internal/lab/must"
@@ -38,9 +39,9 @@ type fixture struct {
 
 func eachEngine(t *testing.T, test func(fixture)) {
 	storetest.Each(t, func(t *testing.T, e storetest.Engine) {
-		f := fixture{T: t, db: storetest.Open(t, e.Fresh(t), Domain, adminaccess.Domain)}
+		f := fixture{T: t, db: storetest.Open(t, e.Fresh(t), Domain, tokentable.Domain)}
 		f.Grants = f.openNode(issuer.NewStatuses())
-		f.tokens = &adminaccess.Tokens{Database: f.db, Grants: f.Grants, Now: time.Now}
+		f.tokens = &adminaccess.Tokens{Table: tokentable.Table{Database: f.db}, Grants: f.Grants, Now: time.Now}
 		must.Succeed(t, f.db.Check(t.Context()))
 		test(f)
 	})

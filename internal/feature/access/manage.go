@@ -11,7 +11,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/control/adminaccess"
+	"github.com/sotto-edge/sotto/internal/control/adminaccess/tokentable"
 	"github.com/sotto-edge/sotto/internal/grant"
 	"github.com/sotto-edge/sotto/internal/store"
 )
@@ -117,7 +117,7 @@ func (s *Grants) Revoke(ctx context.Context, id string) error {
 		// Descendants are marked too, so that a node refuses them during an outage without their rows.
 		_, err := tx.Exec(revokeTree, store.Micros(time.Now()), revision, id)
 		if err == nil && g.Kind == grant.AdminToken {
-			err = adminaccess.DeleteToken(tx, g)
+			err = tokentable.DeleteToken(tx, g)
 		}
 		return err
 	})

@@ -15,6 +15,7 @@ import (
 
 	"github.com/sotto-edge/sotto/control/backup"
 	"github.com/sotto-edge/sotto/internal/atomicfile"
+	"github.com/sotto-edge/sotto/internal/control/dirlock"
 	"github.com/sotto-edge/sotto/internal/control/supervisor"
 	"github.com/sotto-edge/sotto/internal/datadir"
 	"github.com/sotto-edge/sotto/internal/store"
@@ -46,7 +47,7 @@ func Migrate(ctx context.Context, core Target, database string, services supervi
 	if datadir.Detect(dir) != datadir.KindCore {
 		return fmt.Errorf("migrate: %s is not the data directory of an appliance", dir)
 	}
-	lock, err := supervisor.Lock(dir)
+	lock, err := dirlock.Lock(dir)
 	if err != nil {
 		return fmt.Errorf("migrate: %w", err)
 	}
@@ -97,7 +98,7 @@ func checkEmptyDatabase(ctx context.Context, cfg store.Config) (err error) {
 
 func (m migration) run(ctx context.Context, version string, out io.Writer) (err error) {
 	if m.from.ownUser { // the service may be running separately
-		lock, err := supervisor.Lock(m.from.Dir)
+		lock, err := dirlock.Lock(m.from.Dir)
 		if err != nil {
 			return err
 		}

@@ -13,8 +13,8 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/sotto-edge/sotto/internal/control/dirlock"
 	"github.com/sotto-edge/sotto/internal/control/kitrecord"
-	"github.com/sotto-edge/sotto/internal/control/supervisor"
 	"github.com/sotto-edge/sotto/internal/datadir"
 	"github.com/sotto-edge/sotto/internal/datadir/datamarker"
 	"github.com/sotto-edge/sotto/internal/kms/sealkey"
@@ -80,7 +80,7 @@ func Recover(ctx context.Context, c RecoverConfig, out io.Writer) error {
 		}
 	}
 	if node, err := c.Load(); err == nil {
-		if running, ok := supervisor.ReadInstance(node.Core.Dir); ok {
+		if running, ok := dirlock.ReadInstance(node.Core.Dir); ok {
 			return fmt.Errorf("restore: process %d serves %s; stop it first (with the package: `systemctl stop sotto`)", running.PID, node.Core.Dir)
 		}
 	}

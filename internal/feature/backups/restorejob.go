@@ -16,7 +16,7 @@ import (
 	"filippo.io/age"
 
 	"github.com/sotto-edge/sotto/control/backup"
-	"github.com/sotto-edge/sotto/internal/control/supervisor"
+	"github.com/sotto-edge/sotto/internal/control/dirlock"
 	"github.com/sotto-edge/sotto/internal/datadir"
 	"github.com/sotto-edge/sotto/internal/kms/restoremark"
 	"github.com/sotto-edge/sotto/internal/store"
@@ -92,7 +92,7 @@ type restoreJob struct {
 	otherNodes []*catalog
 
 	name      string // of the backup
-	lock      *supervisor.DirLock
+	lock      *dirlock.DirLock
 	staged    *backup.Opened
 	inventory inventory
 	sealKey   []byte // to install; nil: none
@@ -130,7 +130,7 @@ func (j *restoreJob) stage(ctx context.Context, identities []age.Identity) (err 
 			if err := checkDestination(ctx, j.target); err != nil {
 				return fmt.Errorf("restore: %w", err)
 			}
-			if j.lock, err = supervisor.Lock(dir); err != nil {
+			if j.lock, err = dirlock.Lock(dir); err != nil {
 				return err
 			}
 		}

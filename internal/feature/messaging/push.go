@@ -3,6 +3,7 @@ package messaging
 import (
 	"cmp"
 
+	"github.com/sotto-edge/sotto/internal/control/egressguard"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/push"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/spaces"
 	"github.com/sotto-edge/sotto/internal/obs"
@@ -15,7 +16,7 @@ func openPush(m *Messaging, service *spaces.Config) (*push.Service, error) {
 	if !cfg.PushEnabled {
 		return nil, nil
 	}
-	guard, err := NewEgressGuard(m.cfg.Settings)
+	guard, err := egressguard.New(m.cfg.Settings)
 	if err != nil {
 		return nil, err
 	}

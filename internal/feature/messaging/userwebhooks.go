@@ -11,12 +11,10 @@ import (
 	"strings"
 	"time"
 
-	"github.com/sotto-edge/sotto/control/config"
 	identitywire "github.com/sotto-edge/sotto/control/identity/wire"
 	"github.com/sotto-edge/sotto/control/webhook"
-	"github.com/sotto-edge/sotto/internal/certfile"
+	"github.com/sotto-edge/sotto/internal/control/egressguard"
 	"github.com/sotto-edge/sotto/internal/control/outbox"
-	"github.com/sotto-edge/sotto/internal/egress"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/spaces"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/webhooks"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/wire"
@@ -34,7 +32,7 @@ type Grants interface {
 
 // openUserWebhooks starts the delivery of the webhooks that users and bots register.
 func openUserWebhooks(m *Messaging, service *spaces.Config) (*webhooks.Service, error) {
-	guard, err := NewEgressGuard(m.cfg.Settings)
+	guard, err := egressguard.New(m.cfg.Settings)
 	if err != nil {
 		return nil, err
 	}
@@ -101,15 +99,4 @@ func fetchAccess(ctx context.Context, identity *http.Client, owner webhooks.Owne
 		return webhooks.Revoked, nil
 	}
 	return 0, fmt.Errorf("identity service: %s", response.Status)
-}
-
-// NewEgressGuard returns the guard for URLs that users register.
-func NewEgressGuard(cfg config.Config) (guard egress.Guard, err error) {
-	guard.Networks = cfg.Messaging.ParseEgressNetworks()
-	if file := cfg.Messaging.EgressRootsFile; file != "" {
-		if guard.Roots, err = certfile.LoadPool(file); err != nil {
-			return guard, fmt.Errorf("messaging.egress_roots_file: %w", err)
-		}
-	}
-	return guard, nil
 }

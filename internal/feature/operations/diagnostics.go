@@ -3,7 +3,6 @@ package operations
 import (
 	"context"
 	"errors"
-	"slices"
 	"sync"
 	"time"
 
@@ -14,6 +13,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/control/supervisor"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/member"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/proxy"
+	"github.com/sotto-edge/sotto/internal/feature/operations/preflight"
 	"github.com/sotto-edge/sotto/internal/oneline"
 )
 
@@ -116,7 +116,7 @@ func (d *diagnostics) ValidateConfig(document string) adminops.ConfigValidation 
 		if report.Config.Server.DataDir == "" { // it may come from the command line
 			report.Config.Server.DataDir = running.Server.DataDir
 		}
-		result.NeedsRestart = ListRestartKeys(running.Static, report.Config.Static)
+		result.NeedsRestart = preflight.ListRestartKeys(running.Static, report.Config.Static)
 	}
 	return result
 }
@@ -126,15 +126,4 @@ func convertProblems(problems []config.Problem) (converted []adminops.ConfigProb
 		converted = append(converted, adminops.ConfigProblem{Line: p.Line, Key: p.Key, Message: p.What})
 	}
 	return converted
-}
-
-// ListRestartKeys returns the changed keys that a reload does not apply.
-func ListRestartKeys(running, wanted config.Static) []string {
-	for _, t := range []*config.TURN{&running.TURN, &wanted.TURN} {
-		t.Users, t.Secrets, t.Realms = nil, nil, slices.Clone(t.Realms)
-		for i := range t.Realms {
-			t.Realms[i].Users, t.Realms[i].Secrets = nil, nil
-		}
-	}
-	return config.NeedsRestart(running, wanted)
 }

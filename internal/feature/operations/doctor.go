@@ -20,6 +20,7 @@ import (
 	"github.com/sotto-edge/sotto/control/tlscert"
 	"github.com/sotto-edge/sotto/internal/certfile"
 	"github.com/sotto-edge/sotto/internal/control/autocert"
+	"github.com/sotto-edge/sotto/internal/control/dirlock"
 	"github.com/sotto-edge/sotto/internal/control/health"
 	"github.com/sotto-edge/sotto/internal/control/supervisor"
 	"github.com/sotto-edge/sotto/internal/datadir"
@@ -34,17 +35,28 @@ const (
 	databaseProbeTimeout = 5 * time.Second
 )
 
-// Examine runs the checks of `sotto doctor`, given the services, the recording connectors and the
-// state of the eBPF programs.
-func Examine(cfg config.Config, dir string, services supervisor.Descriptors, recorders []health.Connector, engine *doctor.Engine, steering doctor.Steering) []doctor.Line {
-	examined := doctor.Config{Config: cfg, DataDir: dir, Machine: doctor.Here{}, Engine: engine, Steering: steering}
-	if running, ok := supervisor.ReadInstance(dir); ok {
+// Examination is what [Examine] cannot read from the configuration and the data directory.
+type Examination struct {
+	Services   supervisor.Descriptors
+	Connectors []health.Connector
+	// HasBackups is false in a program that cannot make backups.
+	HasBackups bool
+	// The state of the eBPF programs.
+	Engine   *doctor.Engine
+	Steering doctor.Steering
+}
+
+// Examine runs the checks of `sotto doctor`.
+func Examine(cfg config.Config, dir string, e Examination) []doctor.Line {
+	services := e.Services
+	examined := doctor.Config{Config: cfg, DataDir: dir, Machine: doctor.Here{}, Engine: e.Engine, Steering: e.Steering}
+	if running, ok := dirlock.ReadInstance(dir); ok {
 		examined.RunningPID = running.PID
 		examined.Services = services.Examine(dir)
 	}
 	examined.Backups = mergeBackupFailures(examineBackups(cfg.Backup, services.ListBackupStates(dir)))
-	lines := append(withACMECheck(doctor.Examine(examined), cfg, dir), examineConnectors(append(listConnectors(services), recorders...))...)
-	for _, finding := range listSetupFindings(cfg, dir, services) {
+	lines := append(withACMECheck(doctor.Examine(examined), cfg, dir), examineConnectors(e.Connectors)...)
+	for _, finding := range listSetupFindings(cfg, dir, services, e.HasBackups) {
 		lines = append(lines, formatFault(finding))
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), databaseProbeTimeout)
@@ -141,7 +153,7 @@ func withFaultChecks(lines []doctor.Line, cfg config.Config, dir string) []docto
 		}
 		lines = append(lines, line)
 	}
-	running, ok := supervisor.ReadInstance(dir)
+	running, ok := dirlock.ReadInstance(dir)
 	if !ok {
 		return lines
 	}
@@ -204,7 +216,7 @@ func probeDatabase(url string) error {
 }
 
 // fetchAdminPage reads a page of the admin listener that needs no token.
-func fetchAdminPage(running supervisor.Instance, dir, path string) (string, error) {
+func fetchAdminPage(running dirlock.Instance, dir, path string) (string, error) {
 	roots, err := certfile.LoadPool(tlscert.CertFile(datadir.Admin(dir)))
 	if err != nil {
 		return "", err

@@ -26,7 +26,7 @@ func addHealthChecks(cfg *Config, monitor *health.Monitor) {
 	monitor.AddCheck(time.Second, func(context.Context) []health.Fault { return listFaults(cfg, time.Now()) })
 	monitor.AddCheck(health.Interval, func(context.Context) []health.Fault {
 		backups := listBackupFindings((&backupAdmin{cfg: cfg}).ListStatus(), cfg.Settings.Backup, time.Now())
-		return append(listSetupFindings(cfg.Settings, cfg.DataDir, cfg.Services.Descriptors()), backups...)
+		return append(listSetupFindings(cfg.Settings, cfg.DataDir, cfg.Services.Descriptors(), cfg.Backups != nil), backups...)
 	})
 	if store.Remote(cfg.Settings.Store.Database) {
 		monitor.AddCheck(lossmarker.CheckInterval, DatabaseMarkers{cfg.Settings.Store, cfg.DataDir}.checkPostgresLoss)

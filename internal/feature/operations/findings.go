@@ -17,6 +17,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/control/kmsdomain"
 	"github.com/sotto-edge/sotto/internal/control/supervisor"
 	"github.com/sotto-edge/sotto/internal/datadir"
+	"github.com/sotto-edge/sotto/internal/feature/operations/preflight"
 	"github.com/sotto-edge/sotto/internal/kms/sealkey"
 	"github.com/sotto-edge/sotto/internal/store"
 )
@@ -25,8 +26,8 @@ import (
 const backupGrace = time.Hour
 
 // listSetupFindings returns the findings that need no running appliance.
-func listSetupFindings(cfg config.Config, dir string, services supervisor.Descriptors) (findings []health.Fault) {
-	for _, p := range FindPortCollisions(cfg, dir) {
+func listSetupFindings(cfg config.Config, dir string, services supervisor.Descriptors, hasBackups bool) (findings []health.Fault) {
+	for _, p := range preflight.FindPortCollisions(cfg, dir) {
 		findings = append(findings, health.Fault{
 			Kind: health.PortCollision, Subject: p.Key, Found: p.What, Remedy: "choose a free port for " + p.Key + ", and restart",
 		})
@@ -35,7 +36,7 @@ func listSetupFindings(cfg config.Config, dir string, services supervisor.Descri
 		return findings
 	}
 	hasSealKey := services.Runs("kms") && !cfg.KMS.Sealed
-	if len(cfg.Backup.To) == 0 {
+	if hasBackups && len(cfg.Backup.To) == 0 {
 		remedy := "set backup.keys and backup.to"
 		if hasSealKey {
 			remedy += ", and keep a copy of the seal key elsewhere: no backup contains it, and no message can be read without it"

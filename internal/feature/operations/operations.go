@@ -15,6 +15,7 @@ import (
 	"github.com/sotto-edge/sotto/control/doctor"
 	"github.com/sotto-edge/sotto/control/tlscert"
 	"github.com/sotto-edge/sotto/internal/control/adminaccess"
+	"github.com/sotto-edge/sotto/internal/control/adminaccess/tokentable"
 	"github.com/sotto-edge/sotto/internal/control/adminops"
 	"github.com/sotto-edge/sotto/internal/control/component"
 	"github.com/sotto-edge/sotto/internal/control/health"
@@ -48,7 +49,7 @@ type Config struct {
 	ListFeatures func() []string
 	// Examine runs doctor's checks with the eBPF programs that are in use, instead of loading new ones.
 	Examine func(config.Config) []doctor.Line
-	Backups BackupCatalog
+	Backups BackupCatalog // nil: this program makes no backups
 
 	// API has the parts of the admin API that other features implement.
 	API admin.Config
@@ -91,7 +92,7 @@ func Open(cfg Config, faults *health.Monitor) (*Operations, error) {
 		return nil, err
 	}
 	gate := &adminaccess.Gate{
-		AdminToken: secret, Tokens: &adminaccess.Tokens{Database: cfg.Database, Grants: cfg.API.Sources.Grants, Now: time.Now},
+		AdminToken: secret, Tokens: &adminaccess.Tokens{Table: tokentable.Table{Database: cfg.Database}, Grants: cfg.API.Sources.Grants, Now: time.Now},
 		Record: cfg.recordAdminRequest, Log: cfg.Log,
 	}
 	if cfg.Identity != nil {
@@ -159,7 +160,10 @@ func completeAPI(cfg *Config, faults *health.Monitor) admin.Config {
 	api.Sources.Installation = func() adminops.Installation {
 		return adminops.Installation{URL: cfg.URL, Version: cfg.Version, Node: cfg.Node, IdentityDomain: cfg.Settings.Identity.Domain, Features: cfg.ListFeatures()}
 	}
-	api.Sources.Diagnostics, api.Sources.Backups = newDiagnostics(cfg, faults), newBackupAdmin(cfg)
+	api.Sources.Diagnostics = newDiagnostics(cfg, faults)
+	if cfg.Backups != nil {
+		api.Sources.Backups = newBackupAdmin(cfg)
+	}
 	api.Sources.Usage = newUsageReader(events.log.usage, cfg.Database)
 	if events.webhooks != nil {
 		api.Webhooks = webhookAdmin{events.webhooks}

@@ -5,13 +5,13 @@ import (
 	"strings"
 
 	"github.com/sotto-edge/sotto/control/doctor"
-	"github.com/sotto-edge/sotto/internal/control/supervisor"
+	"github.com/sotto-edge/sotto/internal/control/dirlock"
 )
 
 // MatchRunningProcess corrects doctor's lines by the process that runs on a data directory, if any. That
 // process may lack doctor's privileges for eBPF, or be only a TURN relay.
 func MatchRunningProcess(lines []doctor.Line, dir string) []doctor.Line {
-	running, ok := supervisor.ReadInstance(dir)
+	running, ok := dirlock.ReadInstance(dir)
 	if !ok {
 		return lines
 	}

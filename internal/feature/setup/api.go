@@ -13,7 +13,7 @@ import (
 	"github.com/sotto-edge/sotto/control/tlscert"
 	"github.com/sotto-edge/sotto/internal/atomicfile"
 	"github.com/sotto-edge/sotto/internal/certfile"
-	"github.com/sotto-edge/sotto/internal/control/supervisor"
+	"github.com/sotto-edge/sotto/internal/control/dirlock"
 	"github.com/sotto-edge/sotto/internal/datadir"
 	"github.com/sotto-edge/sotto/internal/egress"
 	"github.com/sotto-edge/sotto/internal/rpc"
@@ -35,7 +35,7 @@ func callSocket(ctx context.Context, socket, method, path string, in, out any) e
 
 // callAdmin sends a request to the admin listener.
 func callAdmin(ctx context.Context, dataDir, method, path string, in any) error {
-	running, ok := supervisor.ReadInstance(dataDir)
+	running, ok := dirlock.ReadInstance(dataDir)
 	if !ok {
 		return errors.New("the appliance is not running")
 	}

@@ -18,7 +18,7 @@ import (
 	"filippo.io/age"
 
 	"github.com/sotto-edge/sotto/control/doctor"
-	"github.com/sotto-edge/sotto/internal/control/supervisor"
+	"github.com/sotto-edge/sotto/internal/control/dirlock"
 	"github.com/sotto-edge/sotto/internal/datadir"
 	"github.com/sotto-edge/sotto/internal/hostaddr"
 	"github.com/sotto-edge/sotto/internal/systemd"
@@ -192,7 +192,7 @@ func formatRecords(host string, local []netip.Prefix) string {
 // checkPorts returns the failures that `sotto doctor` would report, of the clock and the data
 // directory too. It cannot see a firewall.
 func (p *plan) checkPorts() (err error) {
-	running, _ := supervisor.ReadInstance(p.dataDir)
+	running, _ := dirlock.ReadInstance(p.dataDir)
 	for _, line := range doctor.Examine(doctor.Config{Config: p.appliance, DataDir: p.dataDir, RunningPID: running.PID, Machine: doctor.Here{}}) {
 		if line.Status == doctor.Fail {
 			err = errors.Join(err, fmt.Errorf("%s: %s\n  %s", line.Check, line.Found, line.Do))

@@ -1,7 +1,6 @@
 package turnserver
 
 import (
-	"context"
 	"encoding/hex"
 	"fmt"
 	"strings"
@@ -10,15 +9,9 @@ import (
 	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/internal/datadir"
 	"github.com/sotto-edge/sotto/internal/token"
-	"github.com/sotto-edge/sotto/signaling"
-	"github.com/sotto-edge/sotto/signaling/wire"
 	"github.com/sotto-edge/sotto/turn"
 	"github.com/sotto-edge/sotto/turn/auth"
 )
-
-// credentialTTL is how long a participant's TURN credentials can create allocations. Existing
-// allocations outlive it.
-const credentialTTL = 12 * time.Hour
 
 // IssueCredentials computes time-limited credentials from the seed in the data directory. The
 // appliance does not have to be running.
@@ -93,14 +86,7 @@ func (s *Server) PrepareCredentials(cfg config.TURN) (apply func(), err error) {
 	}, nil
 }
 
-// For implements signaling.ICEServers.
-func (s *Server) For(_ context.Context, p signaling.Principal) ([]wire.ICEServer, error) {
-	if s.server.Load() == nil {
-		return nil, nil
-	}
-	c, err := s.authority.Issue(p.Person(), time.Now().Add(credentialTTL))
-	if err != nil {
-		return nil, err
-	}
-	return []wire.ICEServer{{URLs: s.network.info.Load().clientURLs, Username: c.Username, Credential: c.Password}}, nil
+// Issue returns time-limited credentials of the default realm.
+func (s *Server) Issue(user string, expires time.Time) (auth.Credentials, error) {
+	return s.authority.Issue(user, expires)
 }

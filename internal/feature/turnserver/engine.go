@@ -17,7 +17,6 @@ import (
 	"github.com/sotto-edge/sotto/internal/obs"
 	"github.com/sotto-edge/sotto/internal/oneline"
 	"github.com/sotto-edge/sotto/internal/turn/offload"
-	"github.com/sotto-edge/sotto/sfu"
 	"github.com/sotto-edge/sotto/turn"
 	"github.com/sotto-edge/sotto/turn/relay"
 )
@@ -103,9 +102,9 @@ const (
 	addressesPerSession = 4  // remote addresses that one media session may use
 )
 
-// openFilter attaches the packet filter to the TURN ports, if it is enabled. node is non-nil if the
+// openFilter attaches the packet filter to the TURN ports, if it is enabled. shared is non-nil if the
 // media port also carries TURN and must be filtered too.
-func (e *engine) openFilter(cfg config.Config, ports []netip.AddrPort, node *sfu.Node, log *slog.Logger) error {
+func (e *engine) openFilter(cfg config.Config, ports []netip.AddrPort, shared MediaPort, log *slog.Logger) error {
 	if !cfg.TURN.Guard || e.Kernel == nil {
 		return nil
 	}
@@ -118,7 +117,7 @@ func (e *engine) openFilter(cfg config.Config, ports []netip.AddrPort, node *sfu
 		Sources: filterSources, Rate: filterRate, Burst: filterBurst,
 		Allow: parsePrefixes(cfg.TURN.AllowSources), Deny: parsePrefixes(cfg.TURN.DenySources),
 	}
-	if node != nil {
+	if shared != nil {
 		c.Sessions += addressesPerSession * cfg.Media.MaxSessions
 	}
 	g, err := relay.NewGuard(c)
@@ -126,10 +125,10 @@ func (e *engine) openFilter(cfg config.Config, ports []netip.AddrPort, node *sfu
 		return err
 	}
 	media := uint16(0)
-	if node != nil {
-		media = node.LocalAddr().Port()
+	if shared != nil {
+		media = shared.Port()
 		e.media = &mediaFilter{filter: g, port: netip.AddrPortFrom(netip.Addr{}, media), log: log}
-		node.Guard(e.media) // before filtering starts
+		shared.ReportClients(e.media) // before filtering starts
 	}
 	if err := g.Watch(ports, media); err != nil {
 		return errors.Join(err, g.Close())
@@ -164,7 +163,7 @@ type mediaFilter struct {
 	disabled atomic.Bool
 }
 
-// Admit implements sfu.Guard. If an address cannot be added, filtering of the media port is disabled
+// Admit implements ClientFilter. If an address cannot be added, filtering of the media port is disabled
 // so that no participant loses packets.
 func (d *mediaFilter) Admit(client netip.AddrPort) {
 	if err := d.filter.Admit(client, d.port); err != nil && !d.disabled.Swap(true) {
@@ -174,7 +173,7 @@ func (d *mediaFilter) Admit(client netip.AddrPort) {
 	}
 }
 
-// Forget implements sfu.Guard.
+// Forget implements ClientFilter.
 func (d *mediaFilter) Forget(client netip.AddrPort) {
 	_ = d.filter.Forget(client, d.port) // a stale entry only exempts the address from the filter; the SFU drops its packets
 }

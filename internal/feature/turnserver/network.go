@@ -12,9 +12,7 @@ import (
 
 	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/control/tlscert"
-	"github.com/sotto-edge/sotto/internal/feature/cluster/member"
 	"github.com/sotto-edge/sotto/internal/hostaddr"
-	"github.com/sotto-edge/sotto/sfu"
 	"github.com/sotto-edge/sotto/turn"
 	"github.com/sotto-edge/sotto/turn/policy"
 )
@@ -22,14 +20,14 @@ import (
 // addressPollInterval is how often the machine's addresses are listed.
 const addressPollInterval = 2 * time.Second
 
-// relayInfo is what clients and other nodes need to know about a TURN server.
-type relayInfo struct {
+// Info is what clients and other nodes need to know about a TURN server.
+type Info struct {
 	URLs                []string     // by address, because in a cluster the host name may lead to any node
 	Addresses           []netip.Addr // of allocations, as clients know them
 	FirstPort, LastPort uint16
 	BehindNAT           bool
 
-	clientURLs []string
+	ClientURLs []string `json:"-"` // by host name, if there is one
 }
 
 // network keeps a TURN server in step with the machine's local and public addresses.
@@ -37,13 +35,13 @@ type network struct {
 	cfg       config.Config
 	log       *slog.Logger
 	public    *hostaddr.Public
-	node      *sfu.Node // nil: there is no media port
+	media     MediaPort // nil: there is no media port
 	policies  []*policy.Peers
 	listeners *listenerSet
 
 	applied turn.Addresses
-	issued  bool // clientURLs were built with an ACME certificate
-	info    atomic.Pointer[relayInfo]
+	issued  bool // ClientURLs were built with an ACME certificate
+	info    atomic.Pointer[Info]
 	cancel  context.CancelFunc
 	running sync.WaitGroup
 }
@@ -65,8 +63,8 @@ func (n *network) chooseAddresses(local []netip.Prefix) (a turn.Addresses) {
 // updatePolicies tells the peer policies which addresses are the machine's own.
 func (n *network) updatePolicies(local []netip.Prefix) {
 	var media []netip.AddrPort
-	if n.node != nil {
-		media = member.ListMediaAddresses(n.node)
+	if n.media != nil {
+		media = n.media.ListAddresses()
 	}
 	for _, p := range n.policies {
 		p.Know(local, media)
@@ -107,7 +105,7 @@ func (n *network) refresh(server *turn.Server) {
 	a := n.chooseAddresses(local)
 	if !reflect.DeepEqual(a, n.applied) || n.issued != n.hasIssuedCertificate() {
 		n.apply(server, a, local)
-		n.log.Info("TURN addresses changed", "urls", n.info.Load().clientURLs, "from4", a.Relay4, "from6", a.Relay6)
+		n.log.Info("TURN addresses changed", "urls", n.info.Load().ClientURLs, "from4", a.Relay4, "from6", a.Relay6)
 	}
 	n.listeners.update(server, local, a.Discovery, time.Now())
 }
@@ -125,9 +123,9 @@ func (n *network) apply(server *turn.Server, a turn.Addresses, local []netip.Pre
 		reachable.Relay4 = bound.Unmap() // the only address at which the media port serves TURN
 	}
 	host := chooseURLHost(cfg.Listen, reachable)
-	info := &relayInfo{
+	info := &Info{
 		URLs:       dropDisabledURLs(cfg.TURNAccess, formatURLs(config.Config{}, host, clientPorts{plain: ports.plain}, false)),
-		clientURLs: dropDisabledURLs(cfg.TURNAccess, formatURLs(n.cfg, host, ports, n.issued)),
+		ClientURLs: dropDisabledURLs(cfg.TURNAccess, formatURLs(n.cfg, host, ports, n.issued)),
 		FirstPort:  uint16(cfg.FirstPort), LastPort: uint16(cfg.LastPort),
 	}
 	for _, family := range [][2]netip.Addr{{a.Relay4, a.Public4}, {a.Relay6, a.Public6}} {

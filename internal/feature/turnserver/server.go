@@ -1,9 +1,9 @@
 // Package turnserver runs the TURN server of package turn from the configuration: its listeners,
-// credentials, engine, admin API and links to other nodes. Call [Open], then [Server.Start].
+// credentials, engine and admin API. Call [Open], then [Server.Start]. Package meetingrelay connects it
+// to meetings and to other nodes.
 package turnserver
 
 import (
-	"cmp"
 	"errors"
 	"log/slog"
 	"net"
@@ -21,8 +21,6 @@ import (
 	"github.com/sotto-edge/sotto/internal/oneline"
 	"github.com/sotto-edge/sotto/internal/tcpmux"
 	"github.com/sotto-edge/sotto/internal/token"
-	"github.com/sotto-edge/sotto/internal/udp"
-	"github.com/sotto-edge/sotto/sfu"
 	"github.com/sotto-edge/sotto/turn"
 	"github.com/sotto-edge/sotto/turn/auth"
 	"github.com/sotto-edge/sotto/turn/policy"
@@ -45,15 +43,34 @@ type Attachment struct {
 	// HTTPS is the HTTPS port, and PublicHTTPSPort its number as clients see it.
 	HTTPS           *tcpmux.Mux
 	PublicHTTPSPort uint16
-	Node            *sfu.Node
+	Media           MediaPort
 	// Allocated is called for each new allocation.
 	Allocated func()
 	// PlainPort and SecurePort replace port 0 in turn.listen and turn.tls_listen.
 	PlainPort, SecurePort uint16
 }
 
-// Server is a process's TURN server and the source of the ICE servers given to clients. Until
-// [Server.Start] it has no allocations and offers no ICE servers.
+// MediaPort is the UDP port of an SFU in the same process.
+type MediaPort interface {
+	turn.Media
+	// Port returns its local number, and ListAddresses the addresses at which clients reach it.
+	Port() uint16
+	ListAddresses() []netip.AddrPort
+	// RelayPort returns the socket that has the port's TURN traffic.
+	RelayPort() turn.Socket
+	// ReportClients tells a filter the remote addresses of the media sessions, from now on.
+	ReportClients(ClientFilter)
+	// SendThrough hands the packets for relayed clients to a server.
+	SendThrough(*turn.Server)
+}
+
+// ClientFilter exempts addresses from the packet filter.
+type ClientFilter interface {
+	Admit(client netip.AddrPort)
+	Forget(client netip.AddrPort)
+}
+
+// Server is a process's TURN server. Until [Server.Start] it has no allocations.
 type Server struct {
 	settings  config.Config
 	cfg       config.TURN
@@ -79,7 +96,7 @@ func Open(cfg Config) (*Server, error) {
 
 // Start opens the ports and relays, whatever turn.enabled says.
 func (s *Server) Start(at Attachment) error {
-	cfg, cert, port, node, metrics := s.settings, at.Certificate, at.HTTPS, at.Node, s.metrics
+	cfg, cert, port, media, metrics := s.settings, at.Certificate, at.HTTPS, at.Media, s.metrics
 	s.cfg.Listen, s.cfg.TLSListen = replacePort(s.cfg.Listen, at.PlainPort), replacePort(s.cfg.TLSListen, at.SecurePort)
 	local, err := hostaddr.ListUsable()
 	if err != nil {
@@ -98,7 +115,7 @@ func (s *Server) Start(at Attachment) error {
 	tc := s.newServerConfig()
 	tc.Allocated = at.Allocated
 	listeners := &listenerSet{cfg: s.cfg, log: s.log, cert: cert, sockets: s.sockets, engine: &s.engine}
-	s.network = network{cfg: cfg, log: s.log, public: s.public, node: node, listeners: listeners, policies: []*policy.Peers{tc.Peers}}
+	s.network = network{cfg: cfg, log: s.log, public: s.public, media: media, listeners: listeners, policies: []*policy.Peers{tc.Peers}}
 	for _, realm := range s.realms {
 		s.network.policies = append(s.network.policies, realm.Peers)
 	}
@@ -115,17 +132,15 @@ func (s *Server) Start(at Attachment) error {
 	}
 	tc.Relay4, tc.Relay6, tc.Public4, tc.Public6 = addrs.Relay4, addrs.Relay6, addrs.Public4, addrs.Public6
 	tc.Sockets, tc.Listeners = d.sockets, d.listeners
-	tc.Guard = s.openFilter(cfg, d.listUDPAddresses(), node)
-	if s.cfg.SharedPorts && node != nil && s.cfg.Serves("udp") {
-		tc.Sockets = append(tc.Sockets, s.engine.share(node.RelayPort()))
+	tc.Guard = s.openFilter(cfg, d.listUDPAddresses(), media)
+	if s.cfg.SharedPorts && media != nil && s.cfg.Serves("udp") {
+		tc.Sockets = append(tc.Sockets, s.engine.share(media.RelayPort()))
 	}
 	if s.cfg.SharedPorts && port != nil {
 		listeners.ports.https = at.PublicHTTPSPort
 		tc.Listeners = append(tc.Listeners, listSharedListeners(s.cfg.TURNAccess, port)...)
 	}
-	if node != nil {
-		tc.Media = mediaPort{node}
-	}
+	tc.Media = media
 	server, err := turn.New(tc)
 	if err != nil {
 		return err
@@ -133,14 +148,14 @@ func (s *Server) Start(at Attachment) error {
 	s.network.start(server, local)
 	s.ports = listeners.ports
 	s.server.Store(server)
-	if node != nil {
-		node.Carry(udp.Inside, mediaCarrier{server, s.public, node.LocalAddr().Port()})
+	if media != nil {
+		media.SendThrough(server)
 	}
 	obs.Expose(metrics, "sotto_turn", func() (turn.Stats, error) { return server.Stats(), nil })
 	metrics.CounterFunc("sotto_turn_proxy_refused_total", "Connections from trusted proxies that had no valid PROXY protocol header.",
 		func() float64 { return float64(listeners.proxyRefused.Load()) })
 	s.engine.expose(metrics)
-	s.log.Info("relaying", "urls", s.network.info.Load().clientURLs, "engine", server.Engine(), "on", s.engine.Interfaces, "from4", tc.Relay4, "from6", tc.Relay6)
+	s.log.Info("relaying", "urls", s.network.info.Load().ClientURLs, "engine", server.Engine(), "on", s.engine.Interfaces, "from4", tc.Relay4, "from6", tc.Relay6)
 	return nil
 }
 
@@ -154,6 +169,12 @@ func replacePort(address string, port uint16) string {
 
 // Ports returns the ports of turn.listen and turn.tls_listen, which are 0 until Start.
 func (s *Server) Ports() (plain, secure uint16) { return s.ports.plain, s.ports.secure }
+
+// GetRunning returns the server that Start has created, or nil.
+func (s *Server) GetRunning() *turn.Server { return s.server.Load() }
+
+// Describe returns the server's current addresses, or nil until Start.
+func (s *Server) Describe() *Info { return s.network.info.Load() }
 
 // Stats returns the server's counters, which are 0 until Start.
 func (s *Server) Stats() turn.Stats {
@@ -204,38 +225,17 @@ func (s *Server) newServerConfig() turn.Config {
 
 // openFilter starts the eBPF packet filter if the kernel relays. Without it the server enforces the
 // same limits, at a higher cost.
-func (s *Server) openFilter(cfg config.Config, ports []netip.AddrPort, node *sfu.Node) turn.Guard {
+func (s *Server) openFilter(cfg config.Config, ports []netip.AddrPort, media MediaPort) turn.Guard {
 	if !s.cfg.SharedPorts || !s.cfg.Serves("udp") {
-		node = nil
+		media = nil
 	}
-	if err := s.engine.openFilter(cfg, ports, node, s.log); err != nil {
+	if err := s.engine.openFilter(cfg, ports, media, s.log); err != nil {
 		s.log.Warn("TURN packet filter unavailable", "err", err)
 	}
 	if s.engine.filter == nil {
 		return nil // not an interface that holds a nil pointer
 	}
 	return s.engine.filter
-}
-
-// mediaPort delivers relayed packets to the SFU within the process.
-type mediaPort struct{ node *sfu.Node }
-
-// Deliver implements turn.Media.
-func (m mediaPort) Deliver(from, to netip.AddrPort, b []byte) bool {
-	return m.node.Deliver(udp.Path{Remote: from, Local: to.Addr(), Way: udp.Inside}, b)
-}
-
-// mediaCarrier delivers the SFU's packets to the TURN server within the process.
-type mediaCarrier struct {
-	server *turn.Server
-	public *hostaddr.Public
-	port   uint16
-}
-
-// Send implements sfu.Carrier.
-func (c mediaCarrier) Send(p udp.Path, b []byte) {
-	port := cmp.Or(c.public.FindMediaPort(p.Local), c.port) // the client expects that of the candidate
-	c.server.FromMedia(p.Remote, netip.AddrPortFrom(p.Local, port), b)
 }
 
 // clientPorts are the ports at which clients reach the TURN server. secure is 0 without TLS, and

@@ -12,7 +12,7 @@ import (
 
 	"github.com/sotto-edge/sotto/cmd/internal/ctl"
 	"github.com/sotto-edge/sotto/control/admin"
-	"github.com/sotto-edge/sotto/internal/control/supervisor"
+	"github.com/sotto-edge/sotto/internal/control/dirlock"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/join"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/member"
 )
@@ -139,10 +139,15 @@ func (m membershipCommand) run(c *ctl.Client) error {
 		return err
 	}
 	var change admin.MembershipChange
-	_, running := supervisor.ReadInstance(dir)
+	_, running := dirlock.ReadInstance(dir)
 	if running || c.URL != "" {
 		change, err = m.callNode(c)
 	} else {
+		if m.becomesMember && c.CheckData != nil {
+			if err := c.CheckData(cfg, dir); err != nil {
+				return err
+			}
+		}
 		setup := member.Setup{Config: cfg, DataDir: dir}
 		err = setup.WhileStopped(func() (err error) {
 			change, err = m.whileStopped(setup)

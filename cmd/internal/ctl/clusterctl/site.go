@@ -12,7 +12,6 @@ import (
 	"github.com/sotto-edge/sotto/cmd/internal/ctl"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/member"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/site"
-	"github.com/sotto-edge/sotto/internal/feature/messaging/spaces"
 	"github.com/sotto-edge/sotto/internal/store"
 )
 
@@ -27,8 +26,14 @@ type sitePromote struct {
 	Yes     bool     `help:"Promote, and accept the loss of the writes that the replica lacks. Without it, only check."`
 }
 
+// Repair prepares the data of features for clients that have seen lost writes. The zero value does nothing.
+type Repair struct {
+	Do      func(*store.Tx) error
+	Domains []*store.Domain
+}
+
 // Run promotes the site.
-func (p sitePromote) Run(c *ctl.Client) error {
+func (p sitePromote) Run(c *ctl.Client, repair Repair) error {
 	cfg, dir, err := c.Locate()
 	if err != nil {
 		return err
@@ -36,7 +41,7 @@ func (p sitePromote) Run(c *ctl.Client) error {
 		return errors.New("--url does not apply: run this command on a node")
 	}
 	r, err := member.Setup{Config: cfg, DataDir: dir}.PromoteSite(context.Background(), site.Request{
-		Replica: p.Replica, Lost: p.Lost, Apply: p.Yes, Repair: spaces.SkipLostChanges, Domains: []*store.Domain{spaces.Domain},
+		Replica: p.Replica, Lost: p.Lost, Apply: p.Yes, Repair: repair.Do, Domains: repair.Domains,
 	})
 	if err != nil {
 		return err

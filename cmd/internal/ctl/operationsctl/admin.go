@@ -22,15 +22,9 @@ type Commands struct {
 		Revoke adminTokensRevoke `cmd:"" help:"Revoke a named admin token on all nodes."`
 		Roles  adminTokensRoles  `cmd:"" help:"List the roles and their permissions."`
 	} `cmd:"" help:"Manage named admin tokens, which have roles and expire."`
-	Backups struct {
-		Status backupsStatus `cmd:"" default:"1" help:"Show the last backup of each service and destination."`
-		Create backupsCreate `cmd:"" help:"Start a backup of every service to every destination."`
-	} `cmd:"" help:"Show and start scheduled backups."`
 	ApplicationKeys applicationKeys `cmd:"" help:"Manage the API keys with which applications create rooms and sign join tokens."`
 
 	Settings settingsCommands `cmd:"" help:"Show and change the settings that the console stores."`
-
-	Update updateCommands `cmd:"" help:"Show and install the version that the update feed offers."`
 
 	Usage usageReport `cmd:"" help:"Show usage and engagement by day."`
 
@@ -40,6 +34,15 @@ type Commands struct {
 	} `cmd:"" help:"Show the meeting history."`
 	Logs    recentLogs `cmd:"" help:"Show the recent log records of all nodes and their services."`
 	Storage storageUse `cmd:"" help:"Show the size of the database and the recordings, and the free disk space."`
+}
+
+// InstallationCommands are the commands of the features that only sotto has.
+type InstallationCommands struct {
+	Backups struct {
+		Status backupsStatus `cmd:"" default:"1" help:"Show the last backup of each service and destination."`
+		Create backupsCreate `cmd:"" help:"Start a backup of every service to every destination."`
+	} `cmd:"" help:"Show and start scheduled backups."`
+	Update updateCommands `cmd:"" help:"Show and install the version that the update feed offers."`
 }
 
 type (

@@ -11,7 +11,7 @@ import (
 	"path/filepath"
 
 	"github.com/sotto-edge/sotto/internal/certfile"
-	"github.com/sotto-edge/sotto/internal/control/supervisor"
+	"github.com/sotto-edge/sotto/internal/control/dirlock"
 	"github.com/sotto-edge/sotto/internal/store"
 )
 
@@ -79,7 +79,7 @@ func (in Instance) adoptDomain(ctx context.Context, log *slog.Logger) (err error
 	if previous == "" {
 		return nil
 	}
-	lock, err := supervisor.Lock(in.Dir)
+	lock, err := dirlock.Lock(in.Dir)
 	if err != nil {
 		return err
 	}

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/atomicfile"
+	"github.com/sotto-edge/sotto/internal/control/dirlock"
 	"github.com/sotto-edge/sotto/internal/control/supervisor"
 	"github.com/sotto-edge/sotto/internal/datadir"
 	"github.com/sotto-edge/sotto/internal/id"
@@ -68,7 +69,7 @@ func (in Instance) installBundle(ctx context.Context, b bundle, force bool, out 
 			return err
 		}
 	}
-	lock, err := supervisor.Lock(in.Dir)
+	lock, err := dirlock.Lock(in.Dir)
 	if err != nil {
 		return fmt.Errorf("%s may be running on this node: %w", in.title(), err)
 	}
@@ -148,7 +149,7 @@ func (in Instance) ReplaceSecrets(ctx context.Context, out io.Writer) error {
 			return err
 		}
 		defer func() { err = errors.Join(err, db.Close()) }()
-		lock, err := supervisor.Lock(in.Dir)
+		lock, err := dirlock.Lock(in.Dir)
 		if err != nil {
 			return fmt.Errorf("%s may be running on this node: %w", in.title(), err)
 		}

@@ -11,7 +11,7 @@ import (
 	"github.com/sotto-edge/sotto/control/admin"
 	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/control/doctor"
-	"github.com/sotto-edge/sotto/internal/control/supervisor"
+	"github.com/sotto-edge/sotto/internal/control/dirlock"
 	"github.com/sotto-edge/sotto/internal/datadir"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/pki"
 	"github.com/sotto-edge/sotto/internal/oneline"
@@ -42,7 +42,7 @@ func AddChecks(lines []doctor.Line, cfg config.Config, dir, version string, get 
 	}
 	lines = append(lines, doctor.Line{Status: doctor.OK, Check: "cluster", Found: fmt.Sprintf("node %s of cluster %s", m.identity.Name(), m.id())},
 		checkNodeCertificate(m.identity.Expiry(), time.Now()))
-	if _, ok := supervisor.ReadInstance(dir); ok {
+	if _, ok := dirlock.ReadInstance(dir); ok {
 		return append(lines, examineRunningMember(get)...)
 	}
 	return append(lines, m.examineStoppedMember(cfg.Cluster, version)...)

@@ -7,6 +7,7 @@ import (
 	"log/slog"
 	"slices"
 
+	"github.com/sotto-edge/sotto/internal/control/dirlock"
 	"github.com/sotto-edge/sotto/internal/control/supervisor"
 	"github.com/sotto-edge/sotto/internal/datadir"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/gossip"
@@ -27,7 +28,7 @@ func (s Setup) PromoteSite(ctx context.Context, q site.Request) (report site.Rep
 	} else if s.Config.Cluster.WitnessOnly {
 		return report, errors.New("a witness-only node has no database: run this command on a node that serves meetings")
 	}
-	_, running := supervisor.ReadInstance(s.DataDir)
+	_, running := dirlock.ReadInstance(s.DataDir)
 	promote := func() (err error) {
 		if err := m.loadFiles(); err != nil {
 			return err

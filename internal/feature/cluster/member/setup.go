@@ -16,6 +16,7 @@ import (
 	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/control/webhook"
 	"github.com/sotto-edge/sotto/internal/atomicfile"
+	"github.com/sotto-edge/sotto/internal/control/dirlock"
 	"github.com/sotto-edge/sotto/internal/control/supervisor"
 	"github.com/sotto-edge/sotto/internal/datadir"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/dbclaim"
@@ -47,7 +48,7 @@ func (s Setup) WhileStopped(work func() error) error {
 		return fmt.Errorf("data directory: %w", err)
 	}
 	return supervisor.AsOwner(s.DataDir, func() error {
-		lock, err := supervisor.Lock(s.DataDir)
+		lock, err := dirlock.Lock(s.DataDir)
 		if err != nil {
 			return err
 		}

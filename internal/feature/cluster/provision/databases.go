@@ -12,6 +12,7 @@ import (
 	"path/filepath"
 	"strings"
 
+	"github.com/sotto-edge/sotto/internal/control/dirlock"
 	"github.com/sotto-edge/sotto/internal/control/supervisor"
 	"github.com/sotto-edge/sotto/internal/datadir"
 	"github.com/sotto-edge/sotto/internal/tomledit"
@@ -44,7 +45,7 @@ func (n Node) PrepareDatabases(ctx context.Context, s *Server, migrate func(Layo
 	if err != nil {
 		return err
 	}
-	_, running := supervisor.ReadInstance(l.DataDir)
+	_, running := dirlock.ReadInstance(l.DataDir)
 	databases, hasData := l.listDatabases(), false
 	if sip := l.Config.SIP; !sip.Enabled && sip.Database != "" { // before a restore, the console's settings are missing
 		databases = append(databases, database{service: "sip", key: "sip.database", url: sip.Database})

@@ -16,6 +16,7 @@ import (
 	"golang.org/x/text/transform"
 
 	"github.com/sotto-edge/sotto/control/doctor"
+	"github.com/sotto-edge/sotto/internal/control/dirlock"
 	"github.com/sotto-edge/sotto/internal/control/settings"
 	"github.com/sotto-edge/sotto/internal/control/supervisor"
 	"github.com/sotto-edge/sotto/internal/datadir"
@@ -67,7 +68,7 @@ func ReadInvitation(r io.Reader) (in Invitation, _ error) {
 // Invite returns an invitation of a running member. The caller adds the Token and the Bundles.
 func (n Node) Invite(ctx context.Context, l Layout) (in Invitation, err error) {
 	clearPostgresEnvironment()
-	if _, running := supervisor.ReadInstance(l.DataDir); !running || !pki.Exists(datadir.Cluster(l.DataDir)) || l.Config.Cluster.WitnessOnly {
+	if _, running := dirlock.ReadInstance(l.DataDir); !running || !pki.Exists(datadir.Cluster(l.DataDir)) || l.Config.Cluster.WitnessOnly {
 		return in, errors.New("only a running member that serves meetings can invite: on the first node, run `sotto ctl cluster init` and start it")
 	}
 	for _, db := range l.listDatabases() {

@@ -15,6 +15,7 @@ import (
 
 	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/internal/atomicfile"
+	"github.com/sotto-edge/sotto/internal/control/dirlock"
 	"github.com/sotto-edge/sotto/internal/control/settings"
 	"github.com/sotto-edge/sotto/internal/control/supervisor"
 	"github.com/sotto-edge/sotto/internal/datadir"
@@ -121,7 +122,7 @@ func (l Layout) checkCandidate(text string, force bool) (isMember bool, _ error)
 		}
 		return true, err
 	}
-	if _, running := supervisor.ReadInstance(l.DataDir); running {
+	if _, running := dirlock.ReadInstance(l.DataDir); running {
 		return false, errors.New("stop this node first")
 	}
 	if _, err := os.Lstat(datadir.CoreDatabase(l.DataDir)); err == nil && !force {

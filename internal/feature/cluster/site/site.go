@@ -47,7 +47,7 @@ type Request struct {
 	Replica string   // a host of store.database, with or without its port
 	Lost    []string // names of the nodes to remove
 	Apply   bool     // false: only report
-	// Repair prepares the data of Domains for clients that have seen lost writes.
+	// Repair prepares the data of Domains for clients that have seen lost writes. It may be nil.
 	Repair  func(*store.Tx) error
 	Domains []*store.Domain
 }
@@ -171,8 +171,10 @@ func promoteDatabase(ctx context.Context, url string, target *server, q Request)
 		return err
 	}
 	return errors.Join(db.Update(ctx, func(tx *store.Tx) error {
-		if err := q.Repair(tx); err != nil {
-			return err
+		if q.Repair != nil {
+			if err := q.Repair(tx); err != nil {
+				return err
+			}
 		}
 		return sharedstate.Put(tx, recordName, record{target.timeline, target.lastCommit}, time.Time{})
 	}), db.Close())

@@ -33,7 +33,7 @@ type Cache struct {
 	fetched  time.Time
 }
 
-// NewCache returns a Cache. If identity is nil, the branding is empty.
+// NewCache returns a Cache.
 func NewCache(identity *http.Client, domain string) *Cache {
 	return &Cache{identity: identity, domain: domain, document: []byte("{}"), etag: `"none"`}
 }
@@ -50,7 +50,7 @@ func (c *Cache) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 func (c *Cache) loadDocument(ctx context.Context) (document []byte, etag string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.identity != nil && time.Since(c.fetched) > cacheLifetime {
+	if time.Since(c.fetched) > cacheLifetime {
 		var b Branding
 		client := rpc.Client{Send: c.identity.Do, Timeout: fetchTimeout, MaxResponseBytes: 2 * maxLogoBytes}
 		if client.Call(ctx, http.MethodGet, "http://identity"+Path+"?domain="+c.domain, nil, &b) == nil {

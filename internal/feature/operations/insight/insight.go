@@ -27,7 +27,7 @@ type Config struct {
 	Logs       *logring.Ring
 	Services   *supervisor.Set
 	Database   *store.Monitor
-	Recordings admin.RecordingLibrary
+	Recordings admin.RecordingLibrary // nil: this program has no recordings
 	// SumVideos returns the size of the encrypted videos, which Recordings does not list.
 	SumVideos func(*store.Tx) (int64, error)
 	Routing   *member.Routing // nil on a single node
@@ -107,20 +107,12 @@ func (s *Service) GetStorage(ctx context.Context) (use adminops.StorageUse, err 
 	if use.DatabaseBytes, err = store.ReadSize(ctx, s.cfg.Database); err != nil {
 		return use, err
 	}
-	if err := s.cfg.Database.View(ctx, func(tx *store.Tx) (err error) {
-		use.RecordingBytes, err = s.cfg.SumVideos(tx)
-		return err
-	}); err != nil {
-		return use, err
+	if s.cfg.Recordings != nil {
+		if err := s.sumRecordings(ctx, &use); err != nil {
+			return use, err
+		}
 	}
-	recordings, err := s.cfg.Recordings.ListRecordings(ctx, nil)
-	if use.Unreachable = listUnreachable(err); err != nil && use.Unreachable == nil {
-		return use, err
-	}
-	for _, r := range recordings {
-		use.RecordingBytes += r.Bytes + r.Video.Bytes
-	}
-	use.Recordings, use.Disks = len(recordings), s.listOwnDisks()
+	use.Disks = s.listOwnDisks()
 	if s.cfg.Routing != nil {
 		others, err := member.Gather(ctx, s.cfg.Routing, s.peerDisks, struct{}{})
 		use.Disks, use.Unreachable = append(use.Disks, slices.Concat(others...)...), append(use.Unreachable, listUnreachable(err)...)
@@ -128,6 +120,24 @@ func (s *Service) GetStorage(ctx context.Context) (use adminops.StorageUse, err 
 	slices.Sort(use.Unreachable)
 	use.Unreachable = slices.Compact(use.Unreachable)
 	return use, nil
+}
+
+func (s *Service) sumRecordings(ctx context.Context, use *adminops.StorageUse) error {
+	if err := s.cfg.Database.View(ctx, func(tx *store.Tx) (err error) {
+		use.RecordingBytes, err = s.cfg.SumVideos(tx)
+		return err
+	}); err != nil {
+		return err
+	}
+	recordings, err := s.cfg.Recordings.ListRecordings(ctx, nil)
+	if use.Unreachable = listUnreachable(err); err != nil && use.Unreachable == nil {
+		return err
+	}
+	for _, r := range recordings {
+		use.RecordingBytes += r.Bytes + r.Video.Bytes
+	}
+	use.Recordings = len(recordings)
+	return nil
 }
 
 // listOwnDisks lists each file system once. It skips the directories that do not exist.

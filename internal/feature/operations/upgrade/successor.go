@@ -14,7 +14,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/sotto-edge/sotto/control/config"
-	"github.com/sotto-edge/sotto/internal/control/supervisor"
+	"github.com/sotto-edge/sotto/internal/control/dirlock"
 	process "github.com/sotto-edge/sotto/internal/control/upgrade"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/cascade"
 	"github.com/sotto-edge/sotto/internal/gcdefer"
@@ -60,10 +60,10 @@ func describeInheritance(cfg *Config) process.Inheritance {
 
 // LockDataDir locks the data directory. A successor shares its predecessor's lock, provided that
 // its configuration allows an upgrade.
-func LockDataDir(p *process.Process, cfg config.Config, dir string) (*supervisor.DirLock, error) {
+func LockDataDir(p *process.Process, cfg config.Config, dir string) (*dirlock.DirLock, error) {
 	predecessor := p.Predecessor()
 	if predecessor == nil {
-		return supervisor.Lock(dir)
+		return dirlock.Lock(dir)
 	}
 	settings := listFixedSettings(cfg)
 	changed := slices.DeleteFunc(slices.Sorted(maps.Keys(settings)), func(key string) bool {
@@ -78,7 +78,7 @@ func LockDataDir(p *process.Process, cfg config.Config, dir string) (*supervisor
 	if len(files) != 1 {
 		return nil, errors.New("the lock of the data directory was not inherited")
 	}
-	return supervisor.InheritLock(dir, files[0])
+	return dirlock.InheritLock(dir, files[0])
 }
 
 // succession is the new process's side of an in-place upgrade. It implements process.Handler.

@@ -19,6 +19,7 @@ import (
 	"github.com/sotto-edge/sotto/control/admin"
 	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/internal/control/component"
+	"github.com/sotto-edge/sotto/internal/control/dirlock"
 	"github.com/sotto-edge/sotto/internal/control/supervisor"
 	process "github.com/sotto-edge/sotto/internal/control/upgrade"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/member"
@@ -48,7 +49,7 @@ type Relay interface {
 // Config is the state that an upgrade transfers, and the steps of the process that it triggers.
 type Config struct {
 	Process  *process.Process
-	Lock     *supervisor.DirLock
+	Lock     *dirlock.DirLock
 	Settings config.Config
 	Version  string
 	Node     node.ID

@@ -1,0 +1,50 @@
+package cli
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"os"
+
+	"github.com/sotto-edge/sotto/control/config"
+	"github.com/sotto-edge/sotto/internal/turn/coturn"
+)
+
+type configImport struct {
+	File   string `arg:"" help:"coturn's configuration file."`
+	Output string `short:"o" placeholder:"FILE" help:"Write to this new file, readable only by its owner, instead of standard output."`
+}
+
+// Run writes the converted configuration, and the notes to standard error.
+func (c configImport) Run(env Environment) error {
+	f, err := os.Open(c.File)
+	if err != nil {
+		return err
+	}
+	defer f.Close()
+	text, err := io.ReadAll(io.LimitReader(f, coturn.MaxSize+1))
+	if err != nil {
+		return err
+	}
+	result, err := coturn.Convert(c.File, text)
+	if err == nil {
+		_, err = config.Load("the converted configuration", []byte(result.TOML))
+	}
+	if err != nil {
+		fmt.Fprintln(env.Err, err)
+		return Failed{Code: 1}
+	}
+	for _, note := range result.Notes {
+		fmt.Fprintln(env.Err, note.Format(c.File))
+	}
+	if c.Output == "" {
+		_, err = io.WriteString(env.Out, result.TOML)
+		return err
+	}
+	out, err := os.OpenFile(c.Output, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600) // it holds secrets
+	if err != nil {
+		return err
+	}
+	_, err = out.WriteString(result.TOML)
+	return errors.Join(err, out.Close())
+}

@@ -1,0 +1,64 @@
+package daemon
+
+import (
+	"log/slog"
+	"net"
+	"net/http"
+
+	"go.opentelemetry.io/otel/trace"
+
+	"github.com/sotto-edge/sotto/control/config"
+	"github.com/sotto-edge/sotto/control/tlscert"
+	"github.com/sotto-edge/sotto/internal/control/autocert"
+	"github.com/sotto-edge/sotto/internal/httpserver"
+	"github.com/sotto-edge/sotto/internal/obs"
+	"github.com/sotto-edge/sotto/internal/tracing"
+)
+
+// Ingress holds what the HTTP listeners of a process share: limits, trusted proxies, the admin
+// allow-list and ACME.
+type Ingress struct {
+	log      *slog.Logger
+	Limiter  *httpserver.Limiter
+	Timeouts *httpserver.Timeouts
+	proxies  *httpserver.Proxies
+	allow    *httpserver.AllowList
+	Tracer   trace.Tracer // nil: tracing is off
+
+	ACMEName string            // empty: ACME is off
+	ACME     *autocert.Manager // nil: ACME is off
+}
+
+type ingressStats struct {
+	Unattributed uint64 `metric:"unattributed_requests_total" help:"Requests from server.trusted_proxies without a valid client address in X-Forwarded-For."`
+	AdminRefused uint64 `metric:"admin_refused_total" help:"Connections and forwarded requests to the admin listener from outside server.admin_allow."`
+}
+
+// NewIngress returns the ingress of a process, with ACME off.
+func NewIngress(cfg config.Server, log *slog.Logger, metrics *obs.Metrics) *Ingress {
+	in := &Ingress{
+		log: log, Limiter: httpserver.NewLimiter(cfg.MaxConnectionsPerSource, log), Timeouts: new(httpserver.Timeouts),
+		allow: httpserver.NewAllowList(cfg.AdminNetworks(), log),
+	}
+	in.proxies = &httpserver.Proxies{Trusted: cfg.TrustedProxyNetworks(), Limiter: in.Limiter}
+	in.Limiter.Exempt = in.proxies.Trusted
+	httpserver.Expose(metrics, in.Limiter, in.Timeouts)
+	obs.Expose(metrics, "sotto_http", func() (ingressStats, error) {
+		return ingressStats{Unattributed: in.proxies.Unattributed(), AdminRefused: in.allow.Refused()}, nil
+	})
+	return in
+}
+
+// NewAdminServer serves the admin interface to the addresses of server.admin_allow.
+func (in *Ingress) NewAdminServer(l net.Listener, cert *tlscert.Source, h http.Handler) *httpserver.Server {
+	return httpserver.OnListener(in.Limiter.Wrap(in.allow.Wrap(l)), cert, in.proxies.Handler(in.allow.Handler(tracing.Handler(in.Tracer, tracing.AcceptParent, h))), in.Timeouts, in.log)
+}
+
+// NewPublicHandler adds trusted proxies, tracing and HSTS to the handler of the HTTPS port.
+func (in *Ingress) NewPublicHandler(cfg config.Server, cert *tlscert.Source, h http.Handler) http.Handler {
+	h = in.proxies.Handler(tracing.Handler(in.Tracer, tracing.IgnoreParent, h))
+	if !cfg.HSTS {
+		return h
+	}
+	return (&httpserver.HSTS{URL: cfg.URL, Certificate: cert.TLSConfig().GetCertificate, Proxies: in.proxies.Trusted}).Handler(h)
+}

@@ -1,0 +1,17 @@
+package features
+
+import (
+	"github.com/sotto-edge/sotto/internal/feature/meetings/calendarfeed"
+)
+
+// openCalendars follows openMessaging, but feeds also work without messaging.
+func (a *installation) openCalendars() {
+	if a.identity == nil {
+		return
+	}
+	cfg := calendarfeed.Config{URL: a.Settings.Server.URL, Seed: a.Seed, Grants: a.Access, Accounts: a.identity.Accounts, Log: a.Log, Metrics: a.Metrics}
+	if a.messaging != nil {
+		cfg.ListMeetings = a.messaging.OpenCalendar(a.identity.Accounts).ListForFeed
+	}
+	a.Add(calendarfeed.Open(cfg))
+}

@@ -1,0 +1,25 @@
+package features
+
+import (
+	"slices"
+
+	"github.com/sotto-edge/sotto/cmd/internal/appliance"
+	"github.com/sotto-edge/sotto/internal/control/health"
+	"github.com/sotto-edge/sotto/internal/feature/cluster/member"
+	"github.com/sotto-edge/sotto/internal/feature/identity/branding"
+	"github.com/sotto-edge/sotto/internal/feature/identity/identitylink"
+	"github.com/sotto-edge/sotto/internal/feature/identity/mail/maillink"
+	"github.com/sotto-edge/sotto/internal/store"
+)
+
+// openMailAndBranding connects meeting invitations, alerts, metrics and the public branding to the identity service.
+func openMailAndBranding(h *appliance.Host, identity *identitylink.Link, database *store.Monitor, cluster *member.Member) {
+	h.Mux.Handle(branding.PublicPattern, branding.NewCache(identity.Feed, identity.Domain))
+	identity.ExposeCounters(h.Metrics)
+	link := maillink.Open(maillink.Config{
+		Settings: h.Settings, DataDir: h.DataDir, Node: string(member.GetNodeName(cluster, h.Settings.Cluster)), Send: identity.Send, Database: database,
+		ListFindings: func() []health.Fault { return slices.Concat(h.Health.Faults(), h.Health.Advice()) }, Log: h.Log, Metrics: h.Metrics,
+	})
+	identity.Accounts.Mailer = link
+	h.Add(link.Parts)
+}

@@ -1,0 +1,46 @@
+package features
+
+import (
+	"fmt"
+
+	"github.com/sotto-edge/sotto/control/tlscert"
+	"github.com/sotto-edge/sotto/internal/datadir"
+	"github.com/sotto-edge/sotto/internal/feature/sip/attach"
+	"github.com/sotto-edge/sotto/internal/feature/sip/dialin"
+)
+
+// openPhones opens the link to SIP gateways.
+func (a *installation) openPhones() {
+	c := a.State
+	phones := dialin.Config{
+		Seed: c.Seed, Meetings: a.Meetings.Service, Rooms: c.Rooms, Tokens: c.Tokens, Accounts: a.Accounts, Routing: a.Routing, Cluster: a.Cluster, HasChild: a.Settings.SIP.Enabled,
+		Activity: c.Events.Activity, Usage: c.Events.Usage, SendWebhook: c.Events.SendWebhook, Log: a.Log, Metrics: a.Metrics,
+	}
+	if a.identity != nil {
+		phones.Users = a.identity.Follower.Statuses()
+	}
+	a.phones = dialin.Open(phones)
+	a.Add(a.phones.Parts)
+}
+
+// attachSIPGateway supplies the child gateway, if there is one, with its settings and certificates.
+func attachSIPGateway(a *installation) (err error) {
+	cfg := attach.Config{Dir: datadir.SIP(a.DataDir), Settings: a.Settings.SIP, ServerAddr: a.HTTPS.FindDialAddr(), HTTPS: a.HTTPS.Certificate, SIP: a.HTTPS.Certificate}
+	if !cfg.Settings.Enabled {
+		return nil
+	}
+	cfg.Settings.ServerURL, cfg.Settings.ServerToken = a.HTTPS.URL, a.phones.Token
+	if cfg.Settings.CertFile != "" {
+		files := tlscert.Files{Cert: cfg.Settings.CertFile, Key: cfg.Settings.KeyFile}
+		if cfg.SIP, err = tlscert.New(tlscert.Config{Files: files}, a.Log.With("for", "sip")); err != nil {
+			return fmt.Errorf("sip.cert_file: %w", err)
+		}
+		a.Group.Go("sip certificate", cfg.SIP.Watch)
+	}
+	a.sipParent = attach.NewParent(cfg)
+	a.Services.Attach("sip", a.sipParent.Run)
+	return nil
+}
+
+// AnnounceRestart implements appliance.Features.
+func (a *installation) AnnounceRestart() error { return a.sipParent.AnnounceRestart() }

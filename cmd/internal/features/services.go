@@ -1,0 +1,59 @@
+package features
+
+import (
+	"context"
+
+	"github.com/sotto-edge/sotto/cmd/internal/service"
+	"github.com/sotto-edge/sotto/internal/control/settings"
+	"github.com/sotto-edge/sotto/internal/control/supervisor"
+	"github.com/sotto-edge/sotto/internal/feature/backups"
+	"github.com/sotto-edge/sotto/internal/feature/identity/identitylink"
+	"github.com/sotto-edge/sotto/internal/feature/messaging/retention"
+)
+
+// newServices returns the set of the appliance's services, which Start starts.
+func newServices(a *installation) *supervisor.Set {
+	return supervisor.NewSet(supervisor.Config{
+		Descriptors: service.Describe(a.Settings, a.DataDir), DataDir: a.DataDir, Terminal: a.Options.Stdout, Log: a.Log, Metrics: a.Metrics,
+		Configure: func(d *supervisor.Descriptor) error {
+			d.Env = append(d.Env, service.RoleVariable+"="+string(a.role))
+			return backups.ScheduleOf(a.Settings.Backup).ConfigureService(d, a.DataDir, a.Log)
+		},
+	})
+}
+
+// Start implements appliance.Features.
+func (a *installation) Start() error {
+	if err := a.startServicesAndBackups(); err != nil {
+		return err
+	}
+	if a.identity != nil {
+		a.identity.Child = a.Services.Child("identity")
+		a.Group.Go("identity", a.identity.Follower.Run)
+		holds := identitylink.Holds{View: a.Database.View, IsHeld: retention.IsUserHeld}
+		a.Group.Go("hold checks", func(ctx context.Context) error { return a.identity.AnswerHoldChecks(ctx, holds) })
+		a.Group.Go("minimum encryption", func(ctx context.Context) error { return a.identity.Accounts.EnforceMinimums(ctx, a.Meetings.Service) })
+	}
+	return nil
+}
+
+func (a *installation) startServicesAndBackups() error {
+	sets := backups.NewCoordinator(service.DescribeNode(a.Settings, a.Options.ConfigFile, a.DataDir, a.Options.Version), settings.StartUnits, a.Log)
+	if err := a.announceToUnits(); err != nil {
+		return err
+	}
+	if err := attachSIPGateway(a); err != nil {
+		return err
+	}
+	if a.identity != nil {
+		a.Services.Require("identity", a.identity.CheckSigningKeys)
+	}
+	if err := a.Services.Start(a.Exclusive); err != nil {
+		return err
+	}
+	schedule := backups.ScheduleOf(a.Settings.Backup)
+	for _, process := range a.Services.Descriptors().ListBackupStates(a.DataDir) {
+		schedule.Expose(a.Metrics, process)
+	}
+	return sets.Start(a.Exclusive)
+}

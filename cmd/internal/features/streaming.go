@@ -1,0 +1,35 @@
+package features
+
+import (
+	"context"
+	"path/filepath"
+
+	"github.com/sotto-edge/sotto/control/activity"
+	"github.com/sotto-edge/sotto/internal/datadir"
+	"github.com/sotto-edge/sotto/internal/feature/recording/live"
+	"github.com/sotto-edge/sotto/internal/feature/recording/streamlink"
+	"github.com/sotto-edge/sotto/internal/obs"
+)
+
+// openLiveStreams serves the link of the streaming connectors, and the calls of hosts.
+func (a *installation) openLiveStreams() *live.Manager {
+	m := live.Open(live.Config{
+		Destinations: a.Settings.Streaming.Destinations, Seed: a.Seed, Tokens: a.Tokens, Routing: a.Routing,
+		HasParticipants: a.Meetings.Admin.HasParticipants, Credentials: a.Meetings.Credentials, Log: a.Log,
+		Audit: func(event, room, destination, actor, reason string) {
+			a.Events.Activity.Add(activity.Entry{Kind: activity.Meeting, Event: event, Room: room, Object: destination, Actor: actor, Reason: reason})
+		},
+	})
+	if a.Cluster != nil {
+		a.Cluster.Redundancy.AddCheck(m.Connectors.CheckRedundancy)
+	}
+	m.MountHostAPI(a.Mux, a.RecordRefusals)
+	a.Meetings.Encoders = live.ServeEncoders(m, a.Rooms)
+	a.serveHub(m.Hub, datadir.Streaming(a.DataDir))
+	obs.Expose(a.Metrics, "sotto_stream_link", func() (streamlink.Stats, error) { return m.Hub.Stats(), nil })
+	a.Exclusive.Go("live streams", func(ctx context.Context) error {
+		m.ResumeLegacy(ctx, filepath.Join(a.DataDir, "streams.json"), a.IsSuccessor())
+		return m.RunFailover(ctx)
+	})
+	return m
+}

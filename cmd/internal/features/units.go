@@ -1,0 +1,28 @@
+package features
+
+import (
+	"context"
+
+	"github.com/sotto-edge/sotto/cmd/internal/units"
+	"github.com/sotto-edge/sotto/internal/datadir"
+)
+
+// announceToUnits tells separated services about this process: at once, before systemd starts them,
+// or in an upgrade when the children would restart.
+func (a *installation) announceToUnits() error {
+	if !datadir.IsSeparated(a.DataDir) {
+		return nil
+	}
+	a.Log.Info("services run in their own systemd units", "directory", datadir.SeparatedRoot(a.DataDir))
+	if a.Options.Process.Predecessor() == nil {
+		return a.WriteWhenPossible(func() error { return units.Announce(a.DataDir, a.role) })
+	}
+	a.Exclusive.Go("units", func(ctx context.Context) error {
+		if err := units.Announce(a.DataDir, a.role); err != nil {
+			a.Log.Error("the services were not restarted", "err", err)
+		}
+		<-ctx.Done()
+		return nil
+	})
+	return nil
+}

@@ -1,0 +1,22 @@
+package turnonly
+
+import (
+	"context"
+
+	"github.com/sotto-edge/sotto/cmd/internal/cli"
+	"github.com/sotto-edge/sotto/cmd/internal/daemon"
+	"github.com/sotto-edge/sotto/internal/run"
+)
+
+// Command runs the relay.
+type Command struct {
+	cli.Location
+	Admin bool `help:"Also open server.admin_listen, for health checks, metrics and the ctl commands."`
+}
+
+// Run serves TURN until SIGINT or SIGTERM.
+func (c Command) Run(env cli.Environment) error {
+	ctx, stop := run.UntilSignal(context.Background())
+	defer stop()
+	return c.RunServer(env, func(opts daemon.Options) error { return serve(ctx, opts, c.Admin) })
+}

@@ -1,0 +1,188 @@
+// Package turnonly composes `sotto turn` and `sotto-turn serve`: a TURN relay without meetings and without a
+// database. Start with [Command].
+package turnonly
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"net"
+	"net/netip"
+	"os"
+
+	"github.com/sotto-edge/sotto/cmd/internal/daemon"
+	"github.com/sotto-edge/sotto/control/admin"
+	"github.com/sotto-edge/sotto/control/config"
+	"github.com/sotto-edge/sotto/control/tlscert"
+	"github.com/sotto-edge/sotto/internal/control/autocert"
+	"github.com/sotto-edge/sotto/internal/control/dirlock"
+	"github.com/sotto-edge/sotto/internal/control/upgrade"
+	"github.com/sotto-edge/sotto/internal/datadir"
+	"github.com/sotto-edge/sotto/internal/feature/operations/preflight"
+	"github.com/sotto-edge/sotto/internal/feature/turnserver"
+	"github.com/sotto-edge/sotto/internal/hostaddr"
+	"github.com/sotto-edge/sotto/internal/httpserver"
+	"github.com/sotto-edge/sotto/internal/obs"
+	"github.com/sotto-edge/sotto/internal/run"
+	"github.com/sotto-edge/sotto/internal/token"
+)
+
+// turnProcess holds the components of `sotto turn`.
+type turnProcess struct {
+	opts    daemon.Options
+	log     *slog.Logger
+	logs    *obs.LogControl
+	group   *run.Group
+	cert    *tlscert.Source
+	relay   *turnserver.Server
+	ingress *daemon.Ingress
+	admin   *httpserver.Server // nil: the admin interface is off
+}
+
+// serve serves TURN alone, whatever turn.enabled says, until the context ends or a component
+// fails. It opens the admin interface only if withAdmin is set, and port 80 only for ACME.
+func serve(ctx context.Context, opts daemon.Options, withAdmin bool) (err error) {
+	p := &turnProcess{opts: opts}
+	p.log, p.logs = obs.NewLogger(opts.Stderr)
+	if err := p.logs.Set(opts.Config.Log.Format, opts.Config.Log.Level); err != nil {
+		return err
+	}
+	if err := opts.Edition.CheckDirectory(opts.DataDir); err != nil {
+		return err
+	}
+	lock, err := dirlock.Lock(opts.DataDir)
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, lock.Release()) }()
+	public := hostaddr.TrackPublic(opts.Config.Media.PublicAddresses, p.log)
+	defer public.Close()
+
+	p.group = run.NewGroup(ctx)
+	if err = p.start(public, withAdmin); err == nil {
+		err = p.announce(lock)
+	}
+	if err == nil {
+		daemon.NotifyReady(opts.Version, p.log)
+		<-p.group.Context().Done()
+	}
+	return errors.Join(daemon.ExplainLowPort(err), p.stop())
+}
+
+func (p *turnProcess) start(public *hostaddr.Public, withAdmin bool) error {
+	cfg, dir := p.opts.Config, p.opts.DataDir
+	seed, err := token.LoadSeed(datadir.Seed(dir))
+	if err != nil {
+		return err
+	}
+	metrics := obs.NewMetrics(p.opts.Version)
+	if p.relay, err = turnserver.Open(turnserver.Config{Settings: cfg, Seed: seed, Public: public, Sockets: new(upgrade.Sockets), Log: p.log, Metrics: metrics}); err != nil {
+		return err
+	}
+	if p.cert, err = tlscert.New(tlscert.Config{Files: daemon.GetCertFiles(cfg.TLS), Dir: datadir.TLS(dir), Names: hostaddr.ListHosts(cfg.Media.PublicAddresses)}, p.log.With("for", "turn")); err != nil {
+		return err
+	}
+	if err := p.relay.Start(turnserver.Attachment{Certificate: p.cert}); err != nil {
+		return err
+	}
+	p.ingress = daemon.NewIngress(cfg.Server, p.log, metrics)
+	if err := p.startACME(); err != nil {
+		return err
+	}
+	p.group.Go("certificate", p.cert.Watch)
+	p.group.Go("reload", run.OnHangup(p.reload))
+	if withAdmin {
+		return p.startAdmin(metrics)
+	}
+	return nil
+}
+
+func (p *turnProcess) startAdmin(metrics *obs.Metrics) error {
+	server, dir := p.opts.Config.Server, p.opts.DataDir
+	cert, err := daemon.OpenAdminCertificate(server, dir, p.log)
+	if err != nil {
+		return err
+	}
+	bearer, _, err := token.LoadBearer(datadir.AdminToken(dir))
+	if err != nil {
+		return err
+	}
+	l, err := net.Listen("tcp", server.AdminListen)
+	if err != nil {
+		return fmt.Errorf("server.admin_listen: %w", err)
+	}
+	handler := admin.New(admin.Config{Authorized: bearer.Matches, Metrics: metrics.Handler(), Relay: p.relay}, p.log)
+	p.admin = p.ingress.NewAdminServer(l, cert, handler)
+	p.group.Go("admin certificate", cert.Watch)
+	p.group.Go("admin", p.admin.Serve)
+	return nil
+}
+
+// announce tells `sotto ctl` where the admin interface is, if there is one.
+func (p *turnProcess) announce(lock *dirlock.DirLock) error {
+	adminURL := "off"
+	if p.admin != nil {
+		adminURL = dirlock.FormatAdminURL(p.admin.Addr().String())
+		if err := lock.Announce(dirlock.Instance{PID: os.Getpid(), Admin: adminURL, URL: adminURL}); err != nil {
+			return err
+		}
+	}
+	p.log.Info("serving", "version", p.opts.Version, "admin", adminURL, "turn_only", true)
+	return nil
+}
+
+// reload applies the credentials, the certificate and the log settings.
+func (p *turnProcess) reload() {
+	cfg, err := p.opts.Reload()
+	var applyCredentials func()
+	if err == nil {
+		applyCredentials, err = p.relay.PrepareCredentials(cfg.TURN)
+	}
+	if err == nil {
+		err = p.cert.Reload(daemon.GetCertFiles(cfg.TLS))
+	}
+	if err == nil {
+		err = p.logs.Set(cfg.Log.Format, cfg.Log.Level)
+	}
+	if err != nil {
+		p.log.Error("configuration not reloaded", "err", err)
+		return
+	}
+	applyCredentials()
+	p.ingress.RetryIssuance()
+	p.log.Info("configuration reloaded")
+	if keys := preflight.ListRestartKeys(p.opts.Config.Static, cfg.Static); len(keys) > 0 {
+		p.log.Warn("some changes need a restart", "keys", keys)
+	}
+}
+
+func (p *turnProcess) stop() (err error) {
+	p.log.Info("stopping")
+	if p.relay != nil {
+		err = p.relay.Close()
+	}
+	return errors.Join(err, daemon.CloseServer(p.admin), p.group.Stop())
+}
+
+// startACME obtains the certificate of TURN over TLS. `sotto turn` opens port 80 for that only with
+// acme.mode = "on".
+func (p *turnProcess) startACME() error {
+	cfg := p.opts.Config
+	if cfg.ACME.Mode != config.ACMEOn {
+		return nil
+	}
+	p.ingress.ACMEName = cfg.ACMEName()
+	client := autocert.Config{Dir: datadir.ACME(p.opts.DataDir)}
+	if host, port, _ := net.SplitHostPort(cfg.TURN.TLSListen); port != "" && cfg.TURN.Serves("tls") && (port == "443" || cfg.ACME.Directory != "") {
+		addr, _ := netip.ParseAddr(host) // a name or no host: any address
+		_, secure := p.relay.Ports()
+		client.TLS = netip.AddrPortFrom(cmp.Or(addr, netip.IPv6Unspecified()), secure)
+	}
+	if err := p.ingress.OpenACME(cfg, client, p.cert, 443, new(upgrade.Sockets), p.group); err != nil {
+		return err
+	}
+	p.group.Go("acme", p.ingress.ACME.Run)
+	return nil
+}

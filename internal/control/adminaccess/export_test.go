@@ -1,0 +1,8 @@
+package adminaccess
+
+const (
+	TokenPrefix   = tokenPrefix
+	AuditedHeader = auditedHeader
+)
+
+var NewAdminTokenPrincipal = newAdminTokenPrincipal

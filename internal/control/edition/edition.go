@@ -1,0 +1,44 @@
+// Package edition says which features each of the server programs has, and refuses the configuration and
+// the data of those that it lacks. Call [Edition.Restrict] after reading a configuration, and
+// [Edition.CheckDirectory] before writing to a data directory.
+package edition
+
+// Edition is a server program. Each has a part of the features of the one before it.
+type Edition int
+
+// The editions.
+const (
+	Full Edition = iota
+	Edge
+	TURN
+)
+
+// String returns the name of the program.
+func (e Edition) String() string { return [...]string{"sotto", "sotto-edge", "sotto-turn"}[e] }
+
+// feature is something that not every program has.
+type feature struct {
+	name     string
+	smallest Edition // that has it
+}
+
+var (
+	accounts  = feature{"accounts", Full}
+	keys      = feature{"the key service", Full}
+	messaging = feature{"messaging", Full}
+	telephony = feature{"the SIP gateway", Full}
+	recording = feature{"recording", Full}
+	streaming = feature{"live streams", Full}
+	captions  = feature{"the captions connector", Full}
+	mail      = feature{"mail", Full}
+	backups   = feature{"scheduled backups", Full}
+	updates   = feature{"automatic updates", Full}
+
+	meetings = feature{"meetings", Edge}
+	cluster  = feature{"the cluster", Edge}
+	database = feature{"a database", Edge}
+	webhooks = feature{"webhooks", Edge}
+	tracing  = feature{"tracing", Edge}
+)
+
+func (e Edition) lacks(f feature) bool { return e > f.smallest }
