@@ -10,7 +10,7 @@ GO    ?= go
 BIN   := bin/sotto
 TOOLS := $(CURDIR)/.tools
 
-PROGRAMS := $(wildcard ./cmd/sotto ./cmd/sotto-edge ./cmd/sotto-turn)
+PROGRAMS := ./cmd/sotto ./cmd/sotto-edge ./cmd/sotto-turn
 
 # Every Go command uses the same settings, so that the build, the linters and
 # the tests share one build cache. -trimpath makes that cache independent of

@@ -20,11 +20,11 @@ func (r *release) writeClient(system, arch string) error {
 	if program.content, err = os.ReadFile(path); err != nil {
 		return err
 	}
-	dependencies, err := r.listDependencies(path)
+	dependencies, err := r.listDependencies(path, true)
 	if err != nil {
 		return err
 	}
-	licenses, err := r.collectLicenses(dependencies)
+	licenses, err := r.collectLicenses(dependencies, false)
 	if err != nil {
 		return err
 	}

@@ -1,5 +1,5 @@
 // Command dist builds the files of a release: Debian packages, tarballs, an OCI image, SBOMs, the SDK,
-// sotto-client, and the signed checksums, apt index, update feed and manifest of the web client.
+// sotto-edge, sotto-turn, sotto-client, and the signed checksums, apt index, update feed and manifest of the web client.
 // It is a module of its own, so that its dependencies are not the appliance's.
 //
 // The same commit and Go toolchain give the same bytes. All timestamps are the commit's, or
@@ -42,7 +42,7 @@ func main() {
 	flag.StringVar(&r.root, "root", "../..", "the checkout")
 	flag.StringVar(&r.out, "out", "../../dist", "output directory; the files of an earlier release in it are removed")
 	flag.StringVar(&r.number, "version", "", "semantic version (default: internal/version/VERSION)")
-	flag.StringVar(&r.binary, "binary", "", "for tests: package this native binary, and write no image or sotto-client")
+	flag.StringVar(&r.binary, "binary", "", "for tests: package this native binary, and write no image and no other program")
 	flag.StringVar(&r.aptKey, "apt-key", "", "OpenPGP secret key that signs the apt repository (default without -key: a development key)")
 	flag.IntVar(&r.feedDays, "feed-days", 90, "days until the update feed expires")
 	archs := flag.String("arch", "amd64 arm64", "architectures, separated by spaces or commas")
@@ -64,8 +64,9 @@ func (r *release) build(archs, clientSystems []string) (err error) {
 	if r.feedDays < 1 {
 		return errors.New("the feed must be valid for at least one day")
 	}
+	programs := smallPrograms
 	if r.binary != "" {
-		archs, clientSystems = []string{runtime.GOARCH}, nil
+		archs, programs, clientSystems = []string{runtime.GOARCH}, nil, nil
 	}
 	if len(archs) == 0 {
 		return errors.New("no architecture was given")
@@ -102,6 +103,11 @@ func (r *release) build(archs, clientSystems []string) (err error) {
 			return fmt.Errorf("%s: %w", arch, err)
 		}
 		targets = append(targets, t)
+		for _, program := range programs {
+			if err := r.writeProgram(program, arch); err != nil {
+				return fmt.Errorf("%s for %s: %w", program, arch, err)
+			}
+		}
 		for _, system := range clientSystems {
 			if err := r.writeClient(system, arch); err != nil {
 				return fmt.Errorf("sotto-client for %s/%s: %w", system, arch, err)
@@ -132,11 +138,11 @@ func (r *release) buildTarget(arch string, generated map[string][]byte) (t targe
 	if t.binary, err = os.ReadFile(path); err != nil {
 		return t, err
 	}
-	dependencies, err := r.listDependencies(path)
+	dependencies, err := r.listDependencies(path, true)
 	if err != nil {
 		return t, err
 	}
-	if t.licenses, err = r.collectLicenses(dependencies); err != nil {
+	if t.licenses, err = r.collectLicenses(dependencies, true); err != nil {
 		return t, err
 	}
 	return t, errors.Join(r.writeSBOM(t, dependencies), r.writeDeb(t, generated), r.writeTarball(t, generated))
@@ -191,7 +197,7 @@ func (r *release) compile(command, system, arch string) (string, error) {
 	ldflags := fmt.Sprintf("-s -w -X %s.number=%s -X %[1]s.commit=%[3]s -X %[1]s.commitTime=%[4]s",
 		"github.com/sotto-edge/sotto/internal/version", r.number, r.commit, r.versionTime.Format("20060102150405"))
 	_, err := r.run([]string{"CGO_ENABLED=0", "GOOS=" + system, "GOARCH=" + arch, "GOAMD64=v1", "GOARM64=v8.0"},
-		goCommand(), "build", "-trimpath", "-buildvcs=false", "-ldflags="+ldflags, "-o", path, "./cmd/"+command)
+		goCommand(), "build", "-trimpath", "-gcflags=all=-dwarf=false", "-buildvcs=false", "-ldflags="+ldflags, "-o", path, "./cmd/"+command)
 	return path, err
 }
 

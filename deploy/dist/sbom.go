@@ -25,8 +25,8 @@ type dependency struct {
 }
 
 // listDependencies returns the Go modules that are linked into a binary, and the npm packages of the
-// web client that it embeds.
-func (r *release) listDependencies(binary string) ([]dependency, error) {
+// web client if it embeds that.
+func (r *release) listDependencies(binary string, hasWebClient bool) ([]dependency, error) {
 	info, err := buildinfo.ReadFile(binary)
 	if err != nil {
 		return nil, err
@@ -34,6 +34,9 @@ func (r *release) listDependencies(binary string) ([]dependency, error) {
 	all := []dependency{{"golang", "stdlib", strings.TrimPrefix(info.GoVersion, "go"), "BSD-3-Clause"}}
 	for _, module := range info.Deps {
 		all = append(all, dependency{ecosystem: "golang", name: module.Path, version: module.Version})
+	}
+	if !hasWebClient {
+		return all, nil
 	}
 	text, err := os.ReadFile(filepath.Join(r.root, "web", "package-lock.json"))
 	if err != nil {
@@ -92,9 +95,10 @@ var licenseFile = regexp.MustCompile(`(?i)^(licen[cs]e|copying|notice)`)
 // wordListCredits is the license of the word list that the binary embeds to reject weak passwords.
 const wordListCredits = "internal/feature/identity/strength/CREDITS"
 
-// collectLicenses returns the license texts of the Go modules and the word list. An npm package is
-// listed with the name of its license, because a release is built without installing it.
-func (r *release) collectLicenses(dependencies []dependency) ([]byte, error) {
+// collectLicenses returns the license texts of the Go modules, and of the word list and the prompts that
+// the services embed. An npm package is listed with the name of its license, because a release is built
+// without installing it.
+func (r *release) collectLicenses(dependencies []dependency, hasServices bool) ([]byte, error) {
 	args := []string{"list", "-m", "-f", "{{.Path}} {{.Dir}}"}
 	for _, d := range dependencies {
 		if d.ecosystem == "golang" && d.name != "stdlib" {
@@ -133,6 +137,9 @@ func (r *release) collectLicenses(dependencies []dependency) ([]byte, error) {
 				fmt.Fprintf(&text, "%s\n", content)
 			}
 		}
+	}
+	if !hasServices {
+		return text.Bytes(), nil
 	}
 	credits, err := os.ReadFile(filepath.Join(r.root, wordListCredits))
 	if err != nil {

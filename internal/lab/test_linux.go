@@ -69,25 +69,40 @@ func Binary(t T) string {
 	if binary := os.Getenv("SOTTO_BIN"); binary != "" {
 		return binary
 	}
-	return must.Get(buildBinary())(t)
+	return Program(t, "sotto")
 }
 
-// startProgramReaper returns the reaper of what belongs to no lab: the result of buildBinary, and
+// Program returns the path of sotto-edge or sotto-turn, which are beside SOTTO_BIN. Without that variable,
+// the first call builds the program.
+func Program(t T, name string) string {
+	t.Helper()
+	skipIfShort(t)
+	if binary := os.Getenv("SOTTO_BIN"); binary != "" {
+		return filepath.Join(filepath.Dir(binary), name)
+	}
+	build, _ := builds.LoadOrStore(name, sync.OnceValues(func() (string, error) { return buildProgram(name) }))
+	return must.Get(build.(func() (string, error))())(t)
+}
+
+// startProgramReaper returns the reaper of what belongs to no lab: the results of buildProgram, and
 // the processes of StartProcess if the program crashes. It runs when the program exits.
 var startProgramReaper = sync.OnceValues(startReaper)
 
-var buildBinary = sync.OnceValues(func() (string, error) {
+// builds has a function for each program, which builds it at the first call.
+var builds sync.Map
+
+func buildProgram(name string) (string, error) {
 	r, err := startProgramReaper()
 	if err != nil {
 		return "", err
 	}
-	binary := filepath.Join(r.dir, "sotto")
-	build := exec.Command("go", "build", "-ldflags=-s -w", "-o", binary, "github.com/sotto-edge/sotto/cmd/sotto")
+	binary := filepath.Join(r.dir, name)
+	build := exec.Command("go", "build", "-ldflags=-s -w", "-o", binary, "github.com/sotto-edge/sotto/cmd/"+name)
 	if out, err := build.CombinedOutput(); err != nil {
-		return "", fmt.Errorf("lab: build sotto: %w\n%s", err, out)
+		return "", fmt.Errorf("lab: build %s: %w\n%s", name, err, out)
 	}
 	return binary, nil
-})
+}
 
 // TempDir returns a directory whose path is short enough for Unix sockets, and removes it when the
 // test ends.

@@ -3,17 +3,16 @@ import assert from 'node:assert/strict'
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { connect, createServer } from 'node:net'
-import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { pipeline } from 'node:stream'
-import { root } from './lab.mjs'
+import { binary as sotto } from './lab.mjs'
 import { buildProgram } from './programs.mjs'
 
 export const buildRig = (binary) => buildProgram('./internal/tests/clustertest/rig', binary)
 
 /** Returns the description of the cluster, with `call` to send the rig a request and `stop` to end it. */
-export async function startRig(binary, config, { services = false, env = {} } = {}) {
-  const rig = spawn(binary, [process.env.SOTTO_BIN ?? join(root, 'bin/sotto'), config, String(services)], {
+export async function startRig(binary, config, { services = false, program = sotto, env = {} } = {}) {
+  const rig = spawn(binary, [program, config, String(services)], {
     env: { ...process.env, ...env, SOTTO_BENCH_NAMESPACE: '1' }, stdio: ['pipe', 'pipe', 'inherit'], // run.mjs has set up the namespace
   })
   const exited = once(rig, 'exit')

@@ -46,7 +46,7 @@ export const suites = {
     'unread.test.mjs',
     'workday.test.mjs',
   ],
-  cluster: ['caddy.test.mjs', 'cluster.test.mjs', 'failover.test.mjs', 'upgrade.test.mjs'],
+  cluster: ['caddy.test.mjs', 'cluster.test.mjs', 'edge.test.mjs', 'failover.test.mjs', 'upgrade.test.mjs'],
   codecs: ['svc.test.mjs', 'codecs.test.mjs'],
   compat: ['compat.test.mjs'],
   console: [
@@ -128,7 +128,7 @@ export const unless = (name) => !selected(name) && `runs with SOTTO_SUITE=${name
  */
 export const exclusive = [
   'meeting.test.mjs', 'layers.test.mjs', 'workday.test.mjs', 'e2ee.test.mjs', 'devices.test.mjs', 'largegroup.test.mjs', 'secrecy.test.mjs',
-  'cluster.test.mjs', 'failover.test.mjs', 'upgrade.test.mjs', 'handover.test.mjs', 'captions-cluster.test.mjs', 'dialpad-cluster.test.mjs',
+  'cluster.test.mjs', 'edge.test.mjs', 'failover.test.mjs', 'upgrade.test.mjs', 'handover.test.mjs', 'captions-cluster.test.mjs', 'dialpad-cluster.test.mjs',
   'codecs.test.mjs', 'svc.test.mjs', 'effects.test.mjs', 'engines.test.mjs', 'poornetwork.test.mjs', 'speaker.test.mjs', 'oldbrowsers.test.mjs',
   'encoders.test.mjs', 'together.test.mjs', 'video.test.mjs', 'roomsystem.test.mjs', 'assistant.test.mjs',
 ]

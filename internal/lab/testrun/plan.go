@@ -55,13 +55,14 @@ func planCI() plan {
 			// A node's failure, and media through eBPF.
 			testPackage("internal/tests/clustertest", "TestSecondFailure", "TestKernelFanOutFallsBackAndReturns").withSuites("cluster"),
 			// TURN and its packet filter in eBPF.
-			testPackage("internal/tests/turntest", "TestKernelOfAppliance", "TestGuardOfAppliance"),
+			testPackage("internal/tests/turntest", "TestKernelOfAppliance", "TestGuardOfAppliance", "TestRelayProgram"),
 			testPackage("internal/tests/phonetest", "TestSoftphoneJoinsMeeting"),
 		},
 		{
 			testBrowserFile("web/e2e/meeting.test.mjs", alone),
 			testBrowserFile("web/e2e/secrecy.test.mjs", alone),
 			testBrowserFile("web/e2e/workday.test.mjs", alone),
+			testBrowserFile("web/e2e/edge.test.mjs", alone), // a node's failure, through sotto-edge
 		},
 	}
 }

@@ -23,7 +23,7 @@ import (
 	client "github.com/sotto-edge/sotto/client/kms"
 	"github.com/sotto-edge/sotto/control/tlscert"
 	"github.com/sotto-edge/sotto/internal/certfile"
-	"github.com/sotto-edge/sotto/internal/control/supervisor"
+	"github.com/sotto-edge/sotto/internal/control/dirlock"
 	"github.com/sotto-edge/sotto/internal/datadir"
 	"github.com/sotto-edge/sotto/internal/lab"
 	"github.com/sotto-edge/sotto/internal/lab/appliancelab"
@@ -357,7 +357,7 @@ func TestServeRunsKMS(t *testing.T) {
 	if err := r.Shutdown(); err != nil {
 		t.Fatal(err)
 	}
-	lock, err := supervisor.Lock(datadir.KMS(dir))
+	lock, err := dirlock.Lock(datadir.KMS(dir))
 	if err != nil {
 		t.Fatalf("it still runs: %v", err)
 	}

@@ -1,6 +1,7 @@
 package turntest
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"errors"
@@ -37,6 +38,7 @@ type topology struct {
 	server, router, clients *netlab.Namespace
 	process                 *lab.Process // the server
 	wrapper                 []string     // runs the server
+	program                 string       // of the server; empty: sotto
 }
 
 func newTopology(t *testing.T) *topology {
@@ -80,7 +82,7 @@ func (l *topology) run(host *netlab.Namespace, program string, args ...string) s
 // package are about complete configuration files, so they do not use the nodes of a lab.
 func (l *topology) startServer(args ...string) {
 	l.t.Helper()
-	line := slices.Concat(l.wrapper, []string{lab.Binary(l.t)}, args)
+	line := slices.Concat(l.wrapper, []string{cmp.Or(l.program, lab.Binary(l.t))}, args)
 	l.process = lab.StartProcess(l.t, l.server, exec.Command(line[0], line[1:]...))
 	l.waitForLog("msg=serving")
 }

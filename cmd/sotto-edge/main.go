@@ -1,0 +1,53 @@
+// Command sotto-edge is the core of Sotto in one process: encrypted meetings with the web client, WHIP and
+// WHEP, TURN, the cluster and the admin API. It reads the configuration file of sotto.
+package main
+
+import (
+	"context"
+	"time"
+
+	"github.com/sotto-edge/sotto/cmd/internal/appliance"
+	"github.com/sotto-edge/sotto/cmd/internal/cli"
+	"github.com/sotto-edge/sotto/control/doctor"
+	"github.com/sotto-edge/sotto/internal/control/edition"
+	"github.com/sotto-edge/sotto/internal/oneline"
+	"github.com/sotto-edge/sotto/internal/version"
+)
+
+func main() {
+	cli.Main(func(args []string, env cli.Environment) int {
+		return appliance.Execute(cli.Program{
+			Edition: edition.Edge, Grammar: new(commands),
+			Description: "Encrypted video meetings and a TURN relay in one process, alone or in a cluster.",
+		}, appliance.NoPlugins{}, args, env)
+	})
+}
+
+// commands is the root of the command line.
+type commands struct {
+	Serve   appliance.ServeCommand `cmd:"" help:"Run the server. No flags are needed on a laptop."`
+	Doctor  doctorCommand          `cmd:"" help:"Check this machine's ports, buffers, clock, certificate and addresses, and suggest fixes."`
+	Ctl     ctlCommand             `cmd:"" help:"Manage a running server: meetings, TURN, the cluster and logs."`
+	Config  cli.ConfigCommand      `cmd:"" help:"Print the annotated default configuration, validate a file, or convert coturn's."`
+	Version cli.VersionCommand     `cmd:"" help:"Print the version and the revision. The same as --version."`
+}
+
+type doctorCommand struct{ cli.DoctorFlags }
+
+// Run prints the results. It fails if the server cannot run.
+func (c doctorCommand) Run(env cli.Environment, plugins appliance.Plugins) error {
+	cfg, dir, err := c.Load(env)
+	if err != nil {
+		return err
+	}
+	lines := appliance.Examine(plugins, cfg, dir, version.String())
+	// Another line reports a database that does not answer.
+	ctx, cancel := context.WithTimeout(context.Background(), dataCheckTimeout)
+	defer cancel()
+	if err := appliance.CheckData(ctx, env.Edition, cfg, dir); err != nil && ctx.Err() == nil {
+		lines = append(lines, doctor.Line{Status: doctor.Fail, Check: "stored data", Found: oneline.Format(err), Do: "correct that; the server does not start with this data"})
+	}
+	return c.Report(env, lines)
+}
+
+const dataCheckTimeout = 5 * time.Second
