@@ -11,8 +11,8 @@ import (
 
 	"github.com/sotto-edge/sotto/client/identity"
 	"github.com/sotto-edge/sotto/client/internal/e2ee"
-	"github.com/sotto-edge/sotto/internal/attestation"
-	"github.com/sotto-edge/sotto/internal/e2eeformat"
+	"github.com/sotto-edge/sotto/internal/auth/attestation"
+	"github.com/sotto-edge/sotto/internal/format/e2eeformat"
 	"github.com/sotto-edge/sotto/internal/issuer"
 	"github.com/sotto-edge/sotto/internal/token"
 )

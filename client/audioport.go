@@ -13,7 +13,7 @@ import (
 	"github.com/sotto-edge/sotto/client/internal/audiotransport"
 	"github.com/sotto-edge/sotto/client/internal/e2ee"
 	"github.com/sotto-edge/sotto/internal/client/audioport"
-	"github.com/sotto-edge/sotto/internal/rtpframe"
+	"github.com/sotto-edge/sotto/internal/media/rtpframe"
 	"github.com/sotto-edge/sotto/perc/frame"
 	"github.com/sotto-edge/sotto/perc/sframe"
 	"github.com/sotto-edge/sotto/signaling/wire"

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/client/internal/e2ee"
-	"github.com/sotto-edge/sotto/internal/e2eeformat"
+	"github.com/sotto-edge/sotto/internal/format/e2eeformat"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 

@@ -14,7 +14,7 @@ import (
 	"github.com/pion/rtp"
 
 	"github.com/sotto-edge/sotto/client/internal/e2ee"
-	"github.com/sotto-edge/sotto/internal/rtpframe"
+	"github.com/sotto-edge/sotto/internal/media/rtpframe"
 	"github.com/sotto-edge/sotto/perc/frame"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )

@@ -15,7 +15,7 @@ import (
 	"github.com/sotto-edge/sotto/client/internal/e2ee"
 	"github.com/sotto-edge/sotto/internal/client/audioport"
 	"github.com/sotto-edge/sotto/internal/client/connectorauth"
-	"github.com/sotto-edge/sotto/internal/e2eeformat"
+	"github.com/sotto-edge/sotto/internal/format/e2eeformat"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 

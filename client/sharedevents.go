@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strconv"
 
-	"github.com/sotto-edge/sotto/internal/memo"
+	"github.com/sotto-edge/sotto/internal/system/memo"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 

@@ -15,7 +15,7 @@ import (
 
 	"github.com/sotto-edge/sotto/client"
 	"github.com/sotto-edge/sotto/internal/client/viewerkeys"
-	"github.com/sotto-edge/sotto/internal/e2eeformat"
+	"github.com/sotto-edge/sotto/internal/format/e2eeformat"
 	"github.com/sotto-edge/sotto/internal/lab/must"
 	"github.com/sotto-edge/sotto/perc/frame"
 	"github.com/sotto-edge/sotto/signaling/whip"

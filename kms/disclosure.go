@@ -3,7 +3,7 @@ package kms
 import (
 	"context"
 
-	"github.com/sotto-edge/sotto/internal/connectorcert"
+	"github.com/sotto-edge/sotto/internal/auth/connectorcert"
 	"github.com/sotto-edge/sotto/internal/issuer"
 	"github.com/sotto-edge/sotto/internal/token"
 	"github.com/sotto-edge/sotto/kms/wire"

@@ -15,7 +15,7 @@ import (
 
 	client "github.com/sotto-edge/sotto/client/kms"
 	"github.com/sotto-edge/sotto/internal/lab/must"
-	"github.com/sotto-edge/sotto/internal/run"
+	"github.com/sotto-edge/sotto/internal/system/run"
 	"github.com/sotto-edge/sotto/kms"
 	"github.com/sotto-edge/sotto/kms/door"
 	"github.com/sotto-edge/sotto/kms/link"

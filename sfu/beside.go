@@ -6,9 +6,9 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"github.com/sotto-edge/sotto/internal/offheap"
 	"github.com/sotto-edge/sotto/internal/pktbuf"
-	"github.com/sotto-edge/sotto/internal/spsc"
+	"github.com/sotto-edge/sotto/internal/system/offheap"
+	"github.com/sotto-edge/sotto/internal/system/spsc"
 	"github.com/sotto-edge/sotto/internal/udp"
 	"github.com/sotto-edge/sotto/sfu/transport"
 )

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/grant"
+	"github.com/sotto-edge/sotto/internal/auth/grant"
 	"github.com/sotto-edge/sotto/internal/signaling/credential"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )

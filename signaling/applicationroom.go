@@ -3,7 +3,7 @@ package signaling
 import (
 	"context"
 
-	"github.com/sotto-edge/sotto/internal/grant"
+	"github.com/sotto-edge/sotto/internal/auth/grant"
 	"github.com/sotto-edge/sotto/internal/signaling/apptoken"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )

@@ -3,7 +3,7 @@ package signaling
 import (
 	"slices"
 
-	"github.com/sotto-edge/sotto/internal/e2eeformat"
+	"github.com/sotto-edge/sotto/internal/format/e2eeformat"
 	"github.com/sotto-edge/sotto/signaling/internal/group"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )

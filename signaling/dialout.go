@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/featureswitch"
+	"github.com/sotto-edge/sotto/internal/auth/featureswitch"
 	"github.com/sotto-edge/sotto/internal/signaling/dialprogress"
 	"github.com/sotto-edge/sotto/signaling/internal/group"
 	"github.com/sotto-edge/sotto/signaling/wire"

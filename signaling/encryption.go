@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/run"
+	"github.com/sotto-edge/sotto/internal/system/run"
 	"github.com/sotto-edge/sotto/signaling/internal/group"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )

@@ -10,8 +10,8 @@ import (
 
 	"golang.org/x/time/rate"
 
-	"github.com/sotto-edge/sotto/internal/ratelimit"
-	"github.com/sotto-edge/sotto/internal/tracing"
+	"github.com/sotto-edge/sotto/internal/net/ratelimit"
+	"github.com/sotto-edge/sotto/internal/telemetry/tracing"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/run"
 	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/system/run"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 

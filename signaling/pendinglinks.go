@@ -1,6 +1,6 @@
 package signaling
 
-import "github.com/sotto-edge/sotto/internal/ratelimit"
+import "github.com/sotto-edge/sotto/internal/net/ratelimit"
 
 // pendingLinks counts the links that have not joined yet, in total and by source. Service.mu guards it.
 type pendingLinks struct {

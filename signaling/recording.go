@@ -4,7 +4,7 @@ import (
 	"context"
 	"log/slog"
 
-	"github.com/sotto-edge/sotto/internal/featureswitch"
+	"github.com/sotto-edge/sotto/internal/auth/featureswitch"
 	"github.com/sotto-edge/sotto/sfu"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )

@@ -9,7 +9,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/ical"
+	"github.com/sotto-edge/sotto/internal/format/ical"
 	"github.com/sotto-edge/sotto/internal/id"
 	"github.com/sotto-edge/sotto/signaling/internal/recurrence"
 	"github.com/sotto-edge/sotto/signaling/internal/text"

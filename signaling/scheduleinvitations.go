@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/ical"
+	"github.com/sotto-edge/sotto/internal/format/ical"
 	"github.com/sotto-edge/sotto/internal/store"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )

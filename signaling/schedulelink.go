@@ -8,7 +8,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/grant"
+	"github.com/sotto-edge/sotto/internal/auth/grant"
 	"github.com/sotto-edge/sotto/internal/signaling/schedulelink"
 	"github.com/sotto-edge/sotto/internal/store"
 	"github.com/sotto-edge/sotto/signaling/internal/recurrence"

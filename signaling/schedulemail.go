@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/ical"
+	"github.com/sotto-edge/sotto/internal/format/ical"
 	"github.com/sotto-edge/sotto/internal/store"
 )
 

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/grant"
+	"github.com/sotto-edge/sotto/internal/auth/grant"
 	"github.com/sotto-edge/sotto/internal/id"
 	"github.com/sotto-edge/sotto/internal/signaling/apptoken"
 	"github.com/sotto-edge/sotto/internal/signaling/credential"

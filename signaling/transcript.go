@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/transcript"
+	"github.com/sotto-edge/sotto/internal/format/transcript"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 

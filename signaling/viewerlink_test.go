@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/e2eeformat"
+	"github.com/sotto-edge/sotto/internal/format/e2eeformat"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 

@@ -5,8 +5,8 @@ import (
 	"net/netip"
 	"runtime"
 
-	"github.com/sotto-edge/sotto/internal/offheap"
 	"github.com/sotto-edge/sotto/internal/stun"
+	"github.com/sotto-edge/sotto/internal/system/offheap"
 )
 
 // pion/turn has fixed buffers: it truncates a peer's datagram at 1600 bytes, and drops a client's

@@ -17,9 +17,9 @@ import (
 	"github.com/pion/stun/v4"
 	"golang.org/x/sys/unix"
 
-	"github.com/sotto-edge/sotto/internal/ethtool"
 	"github.com/sotto-edge/sotto/internal/lab/netlab"
 	"github.com/sotto-edge/sotto/internal/lab/suite"
+	"github.com/sotto-edge/sotto/internal/net/ethtool"
 	"github.com/sotto-edge/sotto/internal/udp"
 	"github.com/sotto-edge/sotto/turn"
 	"github.com/sotto-edge/sotto/turn/policy"

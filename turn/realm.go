@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/ratelimit"
+	"github.com/sotto-edge/sotto/internal/net/ratelimit"
 	"github.com/sotto-edge/sotto/turn/auth"
 	"github.com/sotto-edge/sotto/turn/policy"
 )

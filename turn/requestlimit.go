@@ -3,8 +3,8 @@ package turn
 import (
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/run"
 	"github.com/sotto-edge/sotto/internal/stun"
+	"github.com/sotto-edge/sotto/internal/system/run"
 	"github.com/sotto-edge/sotto/turn/policy"
 )
 

@@ -14,7 +14,7 @@ import (
 	pion "github.com/pion/turn/v5"
 
 	"github.com/sotto-edge/sotto/internal/id"
-	"github.com/sotto-edge/sotto/internal/ratelimit"
+	"github.com/sotto-edge/sotto/internal/net/ratelimit"
 	"github.com/sotto-edge/sotto/turn/internal/pionturn"
 )
 

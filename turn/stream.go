@@ -13,9 +13,9 @@ import (
 
 	"github.com/pion/dtls/v3"
 
-	"github.com/sotto-edge/sotto/internal/run"
-	"github.com/sotto-edge/sotto/internal/sendqueue"
+	"github.com/sotto-edge/sotto/internal/net/sendqueue"
 	"github.com/sotto-edge/sotto/internal/stun"
+	"github.com/sotto-edge/sotto/internal/system/run"
 	"github.com/sotto-edge/sotto/internal/udp"
 )
 

@@ -31,7 +31,7 @@ import (
 
 	"github.com/sotto-edge/sotto/client"
 	irtp "github.com/sotto-edge/sotto/internal/rtp"
-	"github.com/sotto-edge/sotto/internal/run"
+	"github.com/sotto-edge/sotto/internal/system/run"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 

@@ -22,7 +22,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/obs"
+	"github.com/sotto-edge/sotto/internal/telemetry/obs"
 )
 
 func main() {

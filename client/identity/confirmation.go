@@ -4,7 +4,7 @@ import (
 	"context"
 	"net/http"
 
-	"github.com/sotto-edge/sotto/internal/confirmation"
+	"github.com/sotto-edge/sotto/internal/auth/confirmation"
 )
 
 // ConfirmationToken returns a KMS token with which this device can only confirm another sign-in of

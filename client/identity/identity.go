@@ -24,7 +24,7 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/control/identity/wire"
-	"github.com/sotto-edge/sotto/internal/dpop"
+	"github.com/sotto-edge/sotto/internal/auth/dpop"
 )
 
 // Config identifies the identity service and the device.

@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/client/internal/chanclient"
-	"github.com/sotto-edge/sotto/internal/httptunnel"
 	"github.com/sotto-edge/sotto/internal/id"
+	"github.com/sotto-edge/sotto/internal/net/httptunnel"
 	"github.com/sotto-edge/sotto/kms/channel"
 	"github.com/sotto-edge/sotto/kms/link"
 )

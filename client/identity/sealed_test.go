@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/client/identity"
-	"github.com/sotto-edge/sotto/internal/httptunnel"
+	"github.com/sotto-edge/sotto/internal/net/httptunnel"
 	"github.com/sotto-edge/sotto/internal/token"
 	"github.com/sotto-edge/sotto/kms/channel"
 	"github.com/sotto-edge/sotto/kms/link"

@@ -5,7 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 
-	"github.com/sotto-edge/sotto/internal/confirmation"
+	"github.com/sotto-edge/sotto/internal/auth/confirmation"
 	"github.com/sotto-edge/sotto/kms/wire"
 )
 

@@ -10,9 +10,9 @@ import (
 	"strings"
 
 	"github.com/sotto-edge/sotto/client/identity"
+	"github.com/sotto-edge/sotto/internal/auth/leaver"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/wire"
-	"github.com/sotto-edge/sotto/internal/leaver"
-	"github.com/sotto-edge/sotto/internal/xmppaddr"
+	"github.com/sotto-edge/sotto/internal/format/xmppaddr"
 	kmswire "github.com/sotto-edge/sotto/kms/wire"
 )
 

@@ -30,8 +30,8 @@ import (
 	"github.com/sotto-edge/sotto/client/kms"
 	identitywire "github.com/sotto-edge/sotto/control/identity/wire"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/wire"
+	"github.com/sotto-edge/sotto/internal/format/xmppaddr"
 	"github.com/sotto-edge/sotto/internal/kms/gatewaymark"
-	"github.com/sotto-edge/sotto/internal/xmppaddr"
 	"github.com/sotto-edge/sotto/kms/link"
 )
 

@@ -6,7 +6,7 @@ import (
 	"errors"
 
 	"github.com/sotto-edge/sotto/client/kms"
-	"github.com/sotto-edge/sotto/internal/confirmation"
+	"github.com/sotto-edge/sotto/internal/auth/confirmation"
 	kmswire "github.com/sotto-edge/sotto/kms/wire"
 )
 

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/client/kms"
-	"github.com/sotto-edge/sotto/internal/mailaddress"
+	"github.com/sotto-edge/sotto/internal/format/mailaddress"
 	kmswire "github.com/sotto-edge/sotto/kms/wire"
 )
 

@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"github.com/sotto-edge/sotto/internal/feature/messaging/wire"
-	"github.com/sotto-edge/sotto/internal/lazyregexp"
+	"github.com/sotto-edge/sotto/internal/format/lazyregexp"
 )
 
 var codeSyntax = lazyregexp.New("(?s)```.*?```|`[^`\n]+`")

@@ -4,7 +4,7 @@ import (
 	"io"
 
 	"github.com/sotto-edge/sotto/internal/feature/messaging/envelope"
-	"github.com/sotto-edge/sotto/internal/thumbnail"
+	"github.com/sotto-edge/sotto/internal/media/thumbnail"
 )
 
 const (

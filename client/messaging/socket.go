@@ -10,9 +10,9 @@ import (
 
 	"github.com/coder/websocket"
 
-	"github.com/sotto-edge/sotto/internal/dpop"
+	"github.com/sotto-edge/sotto/internal/auth/dpop"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/wire"
-	"github.com/sotto-edge/sotto/internal/run"
+	"github.com/sotto-edge/sotto/internal/system/run"
 )
 
 const (

@@ -11,7 +11,7 @@ import (
 
 	"github.com/sotto-edge/sotto/internal/feature/messaging/envelope"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/wire"
-	"github.com/sotto-edge/sotto/internal/xmppaddr"
+	"github.com/sotto-edge/sotto/internal/format/xmppaddr"
 	kmswire "github.com/sotto-edge/sotto/kms/wire"
 )
 

@@ -15,11 +15,11 @@ import (
 
 	"golang.org/x/term"
 
-	"github.com/sotto-edge/sotto/internal/certfile"
-	"github.com/sotto-edge/sotto/internal/egress"
+	"github.com/sotto-edge/sotto/internal/auth/certfile"
 	"github.com/sotto-edge/sotto/internal/feature/localclient"
 	"github.com/sotto-edge/sotto/internal/feature/localclient/proxy"
 	"github.com/sotto-edge/sotto/internal/feature/localclient/trust"
+	"github.com/sotto-edge/sotto/internal/net/egress"
 )
 
 const probeTimeout = 20 * time.Second

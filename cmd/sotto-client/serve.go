@@ -11,10 +11,10 @@ import (
 	"strings"
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/browser"
-	"github.com/sotto-edge/sotto/internal/egress"
 	"github.com/sotto-edge/sotto/internal/feature/identity/samlpost"
 	"github.com/sotto-edge/sotto/internal/feature/localclient"
+	"github.com/sotto-edge/sotto/internal/net/egress"
+	"github.com/sotto-edge/sotto/internal/system/browser"
 	"github.com/sotto-edge/sotto/web"
 )
 

@@ -10,7 +10,7 @@ import (
 	"github.com/sotto-edge/sotto/cmd/internal/cli"
 	"github.com/sotto-edge/sotto/control/doctor"
 	"github.com/sotto-edge/sotto/internal/control/edition"
-	"github.com/sotto-edge/sotto/internal/oneline"
+	"github.com/sotto-edge/sotto/internal/format/oneline"
 	"github.com/sotto-edge/sotto/internal/version"
 )
 

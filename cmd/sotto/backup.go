@@ -11,7 +11,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/control/kitrecord"
 	"github.com/sotto-edge/sotto/internal/control/supervisor"
 	"github.com/sotto-edge/sotto/internal/feature/backups"
-	"github.com/sotto-edge/sotto/internal/run"
+	"github.com/sotto-edge/sotto/internal/system/run"
 )
 
 // secretFlags converts to backups.Secret.

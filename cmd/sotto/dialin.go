@@ -7,8 +7,8 @@ import (
 	"os"
 	"strings"
 
-	"github.com/sotto-edge/sotto/internal/certfile"
-	"github.com/sotto-edge/sotto/internal/egress"
+	"github.com/sotto-edge/sotto/internal/auth/certfile"
+	"github.com/sotto-edge/sotto/internal/net/egress"
 )
 
 // loadDialIn reads what a service on another machine needs to connect to appliances, if it names any.

@@ -9,8 +9,8 @@ import (
 	"github.com/sotto-edge/sotto/control/doctor"
 	"github.com/sotto-edge/sotto/internal/control/dirlock"
 	"github.com/sotto-edge/sotto/internal/feature/setup"
-	"github.com/sotto-edge/sotto/internal/oneline"
-	"github.com/sotto-edge/sotto/internal/systemd"
+	"github.com/sotto-edge/sotto/internal/format/oneline"
+	"github.com/sotto-edge/sotto/internal/system/systemd"
 )
 
 type doctorCommand struct{ cli.DoctorFlags }

@@ -5,7 +5,7 @@ import (
 
 	"github.com/sotto-edge/sotto/cmd/internal/cli"
 	"github.com/sotto-edge/sotto/cmd/internal/kmsserver"
-	"github.com/sotto-edge/sotto/internal/run"
+	"github.com/sotto-edge/sotto/internal/system/run"
 )
 
 type kmsAudit struct {

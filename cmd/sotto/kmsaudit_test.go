@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/control/dirlock"
-	"github.com/sotto-edge/sotto/internal/datadir"
+	"github.com/sotto-edge/sotto/internal/storage/datadir"
 	"github.com/sotto-edge/sotto/internal/store"
 	"github.com/sotto-edge/sotto/kms/keyring"
 	"github.com/sotto-edge/sotto/kms/seal"

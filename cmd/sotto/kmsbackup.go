@@ -2,9 +2,9 @@ package main
 
 import (
 	"github.com/sotto-edge/sotto/cmd/internal/service"
-	"github.com/sotto-edge/sotto/internal/datadir"
 	"github.com/sotto-edge/sotto/internal/feature/backups"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/enrollment"
+	"github.com/sotto-edge/sotto/internal/storage/datadir"
 )
 
 type kmsStorageFlags struct {

@@ -8,7 +8,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/feature/cluster/kube"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/member"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/provision"
-	"github.com/sotto-edge/sotto/internal/run"
+	"github.com/sotto-edge/sotto/internal/system/run"
 )
 
 type kubeCommand struct {

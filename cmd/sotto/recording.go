@@ -11,11 +11,11 @@ import (
 
 	"github.com/sotto-edge/sotto/client/kms"
 	"github.com/sotto-edge/sotto/cmd/internal/service"
-	"github.com/sotto-edge/sotto/internal/certfile"
-	"github.com/sotto-edge/sotto/internal/datadir"
+	"github.com/sotto-edge/sotto/internal/auth/certfile"
 	"github.com/sotto-edge/sotto/internal/feature/recording"
 	"github.com/sotto-edge/sotto/internal/feature/recording/compose"
-	"github.com/sotto-edge/sotto/internal/run"
+	"github.com/sotto-edge/sotto/internal/storage/datadir"
+	"github.com/sotto-edge/sotto/internal/system/run"
 	"github.com/sotto-edge/sotto/kms/door"
 )
 

@@ -1,7 +1,7 @@
 package main
 
 import (
-	"github.com/sotto-edge/sotto/internal/datadir"
+	"github.com/sotto-edge/sotto/internal/storage/datadir"
 )
 
 // endpointFlags are common to the KMS and the identity service. They convert to service.Endpoint.

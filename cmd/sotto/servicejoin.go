@@ -8,9 +8,9 @@ import (
 
 	"github.com/sotto-edge/sotto/cmd/internal/cli"
 	"github.com/sotto-edge/sotto/cmd/internal/service"
-	"github.com/sotto-edge/sotto/internal/datadir"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/enrollment"
-	"github.com/sotto-edge/sotto/internal/run"
+	"github.com/sotto-edge/sotto/internal/storage/datadir"
+	"github.com/sotto-edge/sotto/internal/system/run"
 )
 
 // instanceFlags locate this node's instance of a service.

@@ -14,9 +14,9 @@ import (
 
 	"github.com/sotto-edge/sotto/cmd/internal/service"
 	"github.com/sotto-edge/sotto/control/admin"
-	"github.com/sotto-edge/sotto/internal/datadir"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/enrollment"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/provision"
+	"github.com/sotto-edge/sotto/internal/storage/datadir"
 )
 
 const invitationLifetime = time.Hour

@@ -6,7 +6,7 @@ import (
 	"github.com/sotto-edge/sotto/control/identity/password"
 	"github.com/sotto-edge/sotto/internal/feature/backups"
 	"github.com/sotto-edge/sotto/internal/feature/setup"
-	"github.com/sotto-edge/sotto/internal/run"
+	"github.com/sotto-edge/sotto/internal/system/run"
 )
 
 type setupNew struct{ setup.Answers }

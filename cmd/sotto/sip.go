@@ -9,8 +9,8 @@ import (
 	"github.com/sotto-edge/sotto/cmd/internal/service"
 	"github.com/sotto-edge/sotto/cmd/internal/sipserver"
 	"github.com/sotto-edge/sotto/control/config"
-	"github.com/sotto-edge/sotto/internal/datadir"
 	"github.com/sotto-edge/sotto/internal/feature/backups"
+	"github.com/sotto-edge/sotto/internal/storage/datadir"
 )
 
 type sipCommand struct {

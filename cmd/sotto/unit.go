@@ -5,7 +5,7 @@ import (
 
 	"github.com/sotto-edge/sotto/cmd/internal/cli"
 	"github.com/sotto-edge/sotto/cmd/internal/units"
-	"github.com/sotto-edge/sotto/internal/obs"
+	"github.com/sotto-edge/sotto/internal/telemetry/obs"
 )
 
 type unitCommand struct {

@@ -7,7 +7,7 @@ import (
 	"github.com/sotto-edge/sotto/control/activity"
 	"github.com/sotto-edge/sotto/internal/lab/must"
 	"github.com/sotto-edge/sotto/internal/lab/storetest"
-	"github.com/sotto-edge/sotto/internal/retention"
+	"github.com/sotto-edge/sotto/internal/storage/retention"
 	"github.com/sotto-edge/sotto/internal/store"
 )
 

@@ -10,7 +10,7 @@ import (
 
 	"github.com/sotto-edge/sotto/internal/control/adminaccess"
 	"github.com/sotto-edge/sotto/internal/control/httpapi"
-	"github.com/sotto-edge/sotto/internal/csvexport"
+	"github.com/sotto-edge/sotto/internal/format/csvexport"
 )
 
 // Activity knows what was done on the node.

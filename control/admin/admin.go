@@ -25,7 +25,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/control/adminaccess"
 	"github.com/sotto-edge/sotto/internal/control/adminops"
 	"github.com/sotto-edge/sotto/internal/control/httpapi"
-	"github.com/sotto-edge/sotto/internal/tracing"
+	"github.com/sotto-edge/sotto/internal/telemetry/tracing"
 )
 
 // Config is what the interface shows, and to whom.

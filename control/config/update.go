@@ -5,7 +5,7 @@ import (
 
 	"golang.org/x/crypto/ssh"
 
-	"github.com/sotto-edge/sotto/internal/maintenance"
+	"github.com/sotto-edge/sotto/internal/format/maintenance"
 )
 
 // Update configures the update feed and automatic upgrades.

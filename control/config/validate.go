@@ -16,7 +16,7 @@ import (
 
 	"filippo.io/age"
 
-	"github.com/sotto-edge/sotto/internal/hostaddr"
+	"github.com/sotto-edge/sotto/internal/net/hostaddr"
 )
 
 // validate returns what is wrong with values that have the right type. Lines

@@ -4,7 +4,7 @@ import (
 	"net/url"
 
 	"github.com/sotto-edge/sotto/control/webhook"
-	"github.com/sotto-edge/sotto/internal/lazyregexp"
+	"github.com/sotto-edge/sotto/internal/format/lazyregexp"
 )
 
 // WebhookEndpoint is a receiver that follows the Standard Webhooks specification.

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/control/identity/wire"
-	"github.com/sotto-edge/sotto/internal/attestation"
+	"github.com/sotto-edge/sotto/internal/auth/attestation"
 	"github.com/sotto-edge/sotto/internal/token"
 )
 

@@ -15,8 +15,8 @@ import (
 	"github.com/sotto-edge/sotto/internal/feature/identity/provisioning"
 	"github.com/sotto-edge/sotto/internal/feature/identity/status"
 	"github.com/sotto-edge/sotto/internal/feature/identity/switches"
-	"github.com/sotto-edge/sotto/internal/periodic"
 	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/system/periodic"
 )
 
 const (

@@ -38,7 +38,7 @@ import (
 	"github.com/sotto-edge/sotto/control/identity/password"
 	"github.com/sotto-edge/sotto/control/identity/wire"
 	"github.com/sotto-edge/sotto/control/problem"
-	"github.com/sotto-edge/sotto/internal/dpop"
+	"github.com/sotto-edge/sotto/internal/auth/dpop"
 	"github.com/sotto-edge/sotto/internal/feature/identity/accounts"
 	"github.com/sotto-edge/sotto/internal/feature/identity/auditlog"
 	"github.com/sotto-edge/sotto/internal/feature/identity/authn"
@@ -65,9 +65,9 @@ import (
 	"github.com/sotto-edge/sotto/internal/feature/identity/signin"
 	"github.com/sotto-edge/sotto/internal/feature/identity/switches"
 	"github.com/sotto-edge/sotto/internal/feature/identity/tokens"
-	"github.com/sotto-edge/sotto/internal/run"
-	"github.com/sotto-edge/sotto/internal/sharedstate"
+	"github.com/sotto-edge/sotto/internal/storage/sharedstate"
 	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/system/run"
 	"github.com/sotto-edge/sotto/internal/token"
 )
 

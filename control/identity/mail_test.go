@@ -16,10 +16,10 @@ import (
 	"github.com/sotto-edge/sotto/control/identity/wire"
 	"github.com/sotto-edge/sotto/internal/feature/identity/mail/alerts"
 	"github.com/sotto-edge/sotto/internal/feature/identity/tokens"
-	"github.com/sotto-edge/sotto/internal/ical"
+	"github.com/sotto-edge/sotto/internal/format/ical"
 	"github.com/sotto-edge/sotto/internal/lab/must"
 	"github.com/sotto-edge/sotto/internal/lab/smtptest"
-	"github.com/sotto-edge/sotto/internal/rpc"
+	"github.com/sotto-edge/sotto/internal/net/rpc"
 )
 
 type mailRig struct {

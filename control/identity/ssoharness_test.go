@@ -27,7 +27,7 @@ import (
 
 	client "github.com/sotto-edge/sotto/client/identity"
 	"github.com/sotto-edge/sotto/control/identity/wire"
-	"github.com/sotto-edge/sotto/internal/dpop"
+	"github.com/sotto-edge/sotto/internal/auth/dpop"
 	"github.com/sotto-edge/sotto/internal/feature/identity/samlpost"
 )
 

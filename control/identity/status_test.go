@@ -15,11 +15,11 @@ import (
 
 	"github.com/sotto-edge/sotto/control/identity/wire"
 	"github.com/sotto-edge/sotto/internal/feature/identity/tokens"
-	"github.com/sotto-edge/sotto/internal/httptunnel"
 	"github.com/sotto-edge/sotto/internal/issuer"
 	"github.com/sotto-edge/sotto/internal/lab/must"
 	"github.com/sotto-edge/sotto/internal/lab/storetest"
 	"github.com/sotto-edge/sotto/internal/lab/suite"
+	"github.com/sotto-edge/sotto/internal/net/httptunnel"
 	"github.com/sotto-edge/sotto/internal/store"
 )
 

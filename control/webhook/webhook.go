@@ -23,10 +23,10 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/egress"
 	"github.com/sotto-edge/sotto/internal/id"
+	"github.com/sotto-edge/sotto/internal/net/egress"
 	"github.com/sotto-edge/sotto/internal/redact"
-	"github.com/sotto-edge/sotto/internal/run"
+	"github.com/sotto-edge/sotto/internal/system/run"
 )
 
 // Config configures a Sender. Zero fields get the default in brackets.

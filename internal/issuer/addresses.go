@@ -9,9 +9,9 @@ import (
 	"net/http"
 	"time"
 
+	"github.com/sotto-edge/sotto/internal/auth/x509sign"
 	"github.com/sotto-edge/sotto/internal/id"
 	"github.com/sotto-edge/sotto/internal/token"
-	"github.com/sotto-edge/sotto/internal/x509sign"
 )
 
 // AddressPath is where the issuer tells an organization's KMS the email address of an account, for the

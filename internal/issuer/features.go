@@ -7,7 +7,7 @@ import (
 	"net/url"
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/featureswitch"
+	"github.com/sotto-edge/sotto/internal/auth/featureswitch"
 )
 
 const featureQueryTimeout = 5 * time.Second

@@ -7,7 +7,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/run"
+	"github.com/sotto-edge/sotto/internal/system/run"
 )
 
 // Statuses is a verifier's copy of the issuer's status list. It is safe for concurrent use, and only

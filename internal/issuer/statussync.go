@@ -12,8 +12,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/atomicfile"
 	"github.com/sotto-edge/sotto/internal/id"
+	"github.com/sotto-edge/sotto/internal/storage/atomicfile"
 )
 
 // StatusFileSuffix follows Config.Keep in the name of the stored status list. The file has one

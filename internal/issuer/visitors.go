@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/dpop"
+	"github.com/sotto-edge/sotto/internal/auth/dpop"
 	"github.com/sotto-edge/sotto/internal/token"
 )
 

@@ -18,8 +18,8 @@ package pktbuf
 import (
 	"math/bits"
 
-	"github.com/sotto-edge/sotto/internal/offheap"
 	"github.com/sotto-edge/sotto/internal/prefetch"
+	"github.com/sotto-edge/sotto/internal/system/offheap"
 )
 
 // Headroom is the space in front of the window of a fresh buffer.

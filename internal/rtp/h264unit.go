@@ -3,7 +3,7 @@ package rtp
 import (
 	"encoding/binary"
 
-	"github.com/sotto-edge/sotto/internal/bits"
+	"github.com/sotto-edge/sotto/internal/media/bits"
 )
 
 // NAL unit types (ITU-T H.264 table 7-1, RFC 6184 §5.2).

@@ -1,6 +1,6 @@
 package rtp
 
-import "github.com/sotto-edge/sotto/internal/bits"
+import "github.com/sotto-edge/sotto/internal/media/bits"
 
 // maxSPS bounds what is read of a sequence parameter set: as much as twelve scaling lists take, and more than anybody sends.
 const maxSPS = 1024

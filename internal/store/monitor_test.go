@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/lab/storetest"
-	"github.com/sotto-edge/sotto/internal/run"
 	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/system/run"
 )
 
 func TestMonitorInterruptsCallsDuringOutage(t *testing.T) {

@@ -3,7 +3,7 @@ package store
 import (
 	"os"
 
-	"github.com/sotto-edge/sotto/internal/atomicfile"
+	"github.com/sotto-edge/sotto/internal/storage/atomicfile"
 	"github.com/sotto-edge/sotto/internal/version"
 )
 

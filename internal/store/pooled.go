@@ -9,9 +9,9 @@ import (
 	"github.com/jackc/pgx/v5"
 	"github.com/pressly/goose/v3/lock"
 
-	"github.com/sotto-edge/sotto/internal/run"
 	"github.com/sotto-edge/sotto/internal/store/pgconfig"
 	"github.com/sotto-edge/sotto/internal/store/pooler"
+	"github.com/sotto-edge/sotto/internal/system/run"
 )
 
 // inspectServer reads the operator's timeouts into cfg. It reports whether the database is behind a

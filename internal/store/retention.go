@@ -7,7 +7,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/retention"
+	"github.com/sotto-edge/sotto/internal/storage/retention"
 )
 
 var (

@@ -13,7 +13,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"github.com/sotto-edge/sotto/internal/atomicfile"
+	"github.com/sotto-edge/sotto/internal/storage/atomicfile"
 )
 
 const redacted = "redacted"

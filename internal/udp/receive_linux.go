@@ -8,7 +8,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/sotto-edge/sotto/internal/offheap"
+	"github.com/sotto-edge/sotto/internal/system/offheap"
 )
 
 const (

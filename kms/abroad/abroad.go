@@ -22,7 +22,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/run"
+	"github.com/sotto-edge/sotto/internal/system/run"
 	"github.com/sotto-edge/sotto/kms/recent"
 	"github.com/sotto-edge/sotto/kms/wire"
 )

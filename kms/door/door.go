@@ -22,8 +22,8 @@ import (
 
 	"github.com/coder/websocket"
 
-	"github.com/sotto-edge/sotto/internal/run"
-	"github.com/sotto-edge/sotto/internal/unixsock"
+	"github.com/sotto-edge/sotto/internal/net/unixsock"
+	"github.com/sotto-edge/sotto/internal/system/run"
 	"github.com/sotto-edge/sotto/kms/internal/keepalive"
 	"github.com/sotto-edge/sotto/kms/link"
 	"github.com/sotto-edge/sotto/kms/relay"

@@ -13,7 +13,7 @@ import (
 
 	"github.com/coder/websocket"
 
-	"github.com/sotto-edge/sotto/internal/reversehttp"
+	"github.com/sotto-edge/sotto/internal/net/reversehttp"
 	"github.com/sotto-edge/sotto/kms/link"
 	"github.com/sotto-edge/sotto/kms/relay"
 )

@@ -1,7 +1,7 @@
 package keyring
 
 import (
-	"github.com/sotto-edge/sotto/internal/agendakey"
+	"github.com/sotto-edge/sotto/internal/format/agendakey"
 	"github.com/sotto-edge/sotto/internal/store"
 	"github.com/sotto-edge/sotto/kms/wire"
 )

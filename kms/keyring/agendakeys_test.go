@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"testing"
 
-	"github.com/sotto-edge/sotto/internal/agendakey"
+	"github.com/sotto-edge/sotto/internal/format/agendakey"
 	"github.com/sotto-edge/sotto/internal/lab/must"
 	"github.com/sotto-edge/sotto/internal/lab/storetest"
 	"github.com/sotto-edge/sotto/kms/keyring"

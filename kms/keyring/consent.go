@@ -6,7 +6,7 @@ import (
 	"errors"
 	"slices"
 
-	"github.com/sotto-edge/sotto/internal/connectorcert"
+	"github.com/sotto-edge/sotto/internal/auth/connectorcert"
 	"github.com/sotto-edge/sotto/internal/store"
 )
 

@@ -1,7 +1,7 @@
 package keyring
 
 import (
-	"github.com/sotto-edge/sotto/internal/membership"
+	"github.com/sotto-edge/sotto/internal/auth/membership"
 	"github.com/sotto-edge/sotto/internal/store"
 	"github.com/sotto-edge/sotto/kms/wire"
 )

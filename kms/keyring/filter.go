@@ -4,7 +4,7 @@ import (
 	"context"
 	"slices"
 
-	"github.com/sotto-edge/sotto/internal/connectorcert"
+	"github.com/sotto-edge/sotto/internal/auth/connectorcert"
 	"github.com/sotto-edge/sotto/internal/store"
 	"github.com/sotto-edge/sotto/kms/wire"
 )

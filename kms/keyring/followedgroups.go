@@ -4,8 +4,8 @@ import (
 	"context"
 	"errors"
 
-	"github.com/sotto-edge/sotto/internal/groupsync"
-	"github.com/sotto-edge/sotto/internal/membership"
+	"github.com/sotto-edge/sotto/internal/auth/groupsync"
+	"github.com/sotto-edge/sotto/internal/auth/membership"
 	"github.com/sotto-edge/sotto/internal/store"
 	"github.com/sotto-edge/sotto/kms/audit"
 	"github.com/sotto-edge/sotto/kms/wire"

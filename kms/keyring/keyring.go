@@ -30,8 +30,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/run"
 	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/system/run"
 	"github.com/sotto-edge/sotto/kms/audit"
 	"github.com/sotto-edge/sotto/kms/recent"
 	"github.com/sotto-edge/sotto/kms/seal"

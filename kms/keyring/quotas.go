@@ -5,7 +5,7 @@ import (
 	"errors"
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/quota"
+	"github.com/sotto-edge/sotto/internal/auth/quota"
 	"github.com/sotto-edge/sotto/internal/store"
 	"github.com/sotto-edge/sotto/kms/audit"
 	"github.com/sotto-edge/sotto/kms/wire"

@@ -3,7 +3,7 @@ package keyring
 import (
 	"context"
 
-	"github.com/sotto-edge/sotto/internal/mailaddress"
+	"github.com/sotto-edge/sotto/internal/format/mailaddress"
 	"github.com/sotto-edge/sotto/internal/store"
 	"github.com/sotto-edge/sotto/kms/audit"
 	"github.com/sotto-edge/sotto/kms/seal"

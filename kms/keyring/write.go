@@ -5,7 +5,7 @@ import (
 	"errors"
 	"slices"
 
-	"github.com/sotto-edge/sotto/internal/membership"
+	"github.com/sotto-edge/sotto/internal/auth/membership"
 	"github.com/sotto-edge/sotto/internal/store"
 	"github.com/sotto-edge/sotto/internal/token"
 	"github.com/sotto-edge/sotto/kms/audit"

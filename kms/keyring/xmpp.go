@@ -4,8 +4,8 @@ import (
 	"context"
 	"slices"
 
+	"github.com/sotto-edge/sotto/internal/format/xmppaddr"
 	"github.com/sotto-edge/sotto/internal/store"
-	"github.com/sotto-edge/sotto/internal/xmppaddr"
 	"github.com/sotto-edge/sotto/kms/wire"
 )
 

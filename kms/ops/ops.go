@@ -21,9 +21,9 @@ import (
 	"net/http"
 	"strings"
 
+	"github.com/sotto-edge/sotto/internal/format/lazyregexp"
 	"github.com/sotto-edge/sotto/internal/id"
 	"github.com/sotto-edge/sotto/internal/kms/decision"
-	"github.com/sotto-edge/sotto/internal/lazyregexp"
 	"github.com/sotto-edge/sotto/kms/keyring"
 	"github.com/sotto-edge/sotto/kms/wire"
 )

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/mailaddress"
+	"github.com/sotto-edge/sotto/internal/format/mailaddress"
 )
 
 // SourcePrefix starts the ID of a source.

@@ -16,7 +16,7 @@ import (
 	"github.com/pion/sctp"
 	"golang.org/x/time/rate"
 
-	"github.com/sotto-edge/sotto/internal/pionlog"
+	"github.com/sotto-edge/sotto/internal/telemetry/pionlog"
 )
 
 // Member is one participant's data. Its methods may be called from any goroutine, and none of them blocks.

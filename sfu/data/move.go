@@ -10,8 +10,8 @@ import (
 	"github.com/pion/datachannel"
 	"github.com/pion/sctp"
 
-	"github.com/sotto-edge/sotto/internal/pionlog"
 	"github.com/sotto-edge/sotto/internal/plain"
+	"github.com/sotto-edge/sotto/internal/telemetry/pionlog"
 )
 
 // streamSkip is the number of outgoing streams that a resumed member uses last, because the previous

@@ -5,7 +5,7 @@ import (
 
 	"github.com/pion/datachannel"
 
-	"github.com/sotto-edge/sotto/internal/pionlog"
+	"github.com/sotto-edge/sotto/internal/telemetry/pionlog"
 )
 
 // outgoing is a channel to a member: it carries what another one sends on a channel of its own. It is guarded by the member's lock.

@@ -1,11 +1,11 @@
 package forward
 
 import (
-	"github.com/sotto-edge/sotto/internal/offheap"
 	"github.com/sotto-edge/sotto/internal/pktbuf"
 	"github.com/sotto-edge/sotto/internal/rtp"
 	"github.com/sotto-edge/sotto/internal/sfu/trunk"
-	"github.com/sotto-edge/sotto/internal/spsc"
+	"github.com/sotto-edge/sotto/internal/system/offheap"
+	"github.com/sotto-edge/sotto/internal/system/spsc"
 	"github.com/sotto-edge/sotto/internal/udp"
 	"github.com/sotto-edge/sotto/sfu/transport"
 )

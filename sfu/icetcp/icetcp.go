@@ -24,8 +24,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/ratelimit"
-	"github.com/sotto-edge/sotto/internal/sendqueue"
+	"github.com/sotto-edge/sotto/internal/net/ratelimit"
+	"github.com/sotto-edge/sotto/internal/net/sendqueue"
 	"github.com/sotto-edge/sotto/internal/udp"
 )
 

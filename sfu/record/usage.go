@@ -6,7 +6,7 @@ import (
 	"os"
 	"path/filepath"
 
-	space "github.com/sotto-edge/sotto/internal/atomicfile"
+	space "github.com/sotto-edge/sotto/internal/storage/atomicfile"
 )
 
 // measure adds up what recordings take now: some may have been deleted.

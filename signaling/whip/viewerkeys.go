@@ -7,8 +7,8 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/e2eeformat"
-	"github.com/sotto-edge/sotto/internal/ratelimit"
+	"github.com/sotto-edge/sotto/internal/format/e2eeformat"
+	"github.com/sotto-edge/sotto/internal/net/ratelimit"
 	"github.com/sotto-edge/sotto/signaling"
 	"github.com/sotto-edge/sotto/signaling/internal/frontend"
 )

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	sotto "github.com/sotto-edge/sotto/client"
-	"github.com/sotto-edge/sotto/internal/e2eeformat"
+	"github.com/sotto-edge/sotto/internal/format/e2eeformat"
 	"github.com/sotto-edge/sotto/internal/lab/must"
 	"github.com/sotto-edge/sotto/signaling"
 	"github.com/sotto-edge/sotto/signaling/wire"

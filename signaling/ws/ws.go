@@ -23,7 +23,7 @@ import (
 
 	"github.com/coder/websocket"
 
-	"github.com/sotto-edge/sotto/internal/tracing"
+	"github.com/sotto-edge/sotto/internal/telemetry/tracing"
 	"github.com/sotto-edge/sotto/signaling"
 	"github.com/sotto-edge/sotto/signaling/internal/frontend"
 	"github.com/sotto-edge/sotto/signaling/wire"

@@ -8,7 +8,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/sotto-edge/sotto/internal/netlink"
+	"github.com/sotto-edge/sotto/internal/net/netlink"
 )
 
 var (

@@ -8,7 +8,7 @@ import (
 	"sync"
 
 	"github.com/sotto-edge/sotto/bpf"
-	"github.com/sotto-edge/sotto/internal/netlink"
+	"github.com/sotto-edge/sotto/internal/net/netlink"
 )
 
 // Guard keeps strangers from UDP ports before any socket sees what they send. It stands at all Ethernet interfaces that have an address

@@ -12,7 +12,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/sotto-edge/sotto/bpf"
-	"github.com/sotto-edge/sotto/internal/netlink"
+	"github.com/sotto-edge/sotto/internal/net/netlink"
 )
 
 // Kernel relays in the kernel, where packets come in from the device. Netfilter does not see what it relays, so it refuses

@@ -9,7 +9,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/sotto-edge/sotto/bpf"
-	"github.com/sotto-edge/sotto/internal/netlink"
+	"github.com/sotto-edge/sotto/internal/net/netlink"
 )
 
 // hop is a neighbour at an interface.

@@ -14,7 +14,7 @@ import (
 	"github.com/sotto-edge/sotto/bench/internal/runner"
 	"github.com/sotto-edge/sotto/internal/feature/sip/codec"
 	"github.com/sotto-edge/sotto/internal/feature/sip/ua"
-	"github.com/sotto-edge/sotto/internal/memo"
+	"github.com/sotto-edge/sotto/internal/system/memo"
 )
 
 const (

@@ -20,7 +20,7 @@ import (
 	"github.com/pion/transport/v4/packetio"
 
 	"github.com/sotto-edge/sotto/bench/internal/sink"
-	"github.com/sotto-edge/sotto/internal/pionlog"
+	"github.com/sotto-edge/sotto/internal/telemetry/pionlog"
 	"github.com/sotto-edge/sotto/perc/srtp"
 )
 

@@ -12,7 +12,7 @@ import (
 	"github.com/coder/websocket"
 
 	"github.com/sotto-edge/sotto/internal/lab/crowd"
-	"github.com/sotto-edge/sotto/internal/run"
+	"github.com/sotto-edge/sotto/internal/system/run"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 

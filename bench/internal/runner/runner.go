@@ -24,7 +24,7 @@ import (
 	"github.com/sotto-edge/sotto/bench/internal/proc"
 	"github.com/sotto-edge/sotto/bench/internal/report"
 	"github.com/sotto-edge/sotto/bench/internal/terminal"
-	"github.com/sotto-edge/sotto/internal/run"
+	"github.com/sotto-edge/sotto/internal/system/run"
 )
 
 // Flags are the flags of every benchmark. The commands of importable packages declare the same fields

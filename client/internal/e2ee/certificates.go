@@ -8,9 +8,9 @@ import (
 	"maps"
 	"time"
 
+	"github.com/sotto-edge/sotto/internal/auth/connectorcert"
 	"github.com/sotto-edge/sotto/internal/client/kmstrust"
-	"github.com/sotto-edge/sotto/internal/connectorcert"
-	"github.com/sotto-edge/sotto/internal/memo"
+	"github.com/sotto-edge/sotto/internal/system/memo"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 

@@ -8,7 +8,7 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/sotto-edge/sotto/internal/e2eeformat"
+	"github.com/sotto-edge/sotto/internal/format/e2eeformat"
 	"github.com/sotto-edge/sotto/perc/mls"
 )
 

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/connectorcert"
-	"github.com/sotto-edge/sotto/internal/e2eeformat"
+	"github.com/sotto-edge/sotto/internal/auth/connectorcert"
+	"github.com/sotto-edge/sotto/internal/format/e2eeformat"
 	"github.com/sotto-edge/sotto/perc/mls"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )

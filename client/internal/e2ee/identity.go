@@ -7,8 +7,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/attestation"
-	"github.com/sotto-edge/sotto/internal/e2eeformat"
+	"github.com/sotto-edge/sotto/internal/auth/attestation"
+	"github.com/sotto-edge/sotto/internal/format/e2eeformat"
 )
 
 // maxHeadStart is how long before this client the members that it finds in the meeting may have

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/e2eeformat"
+	"github.com/sotto-edge/sotto/internal/format/e2eeformat"
 )
 
 // A KeyHolder holds a key with which the client sends, or may yet send.

@@ -11,8 +11,8 @@ import (
 	"math"
 	"slices"
 
-	"github.com/sotto-edge/sotto/internal/e2eeformat"
-	"github.com/sotto-edge/sotto/internal/memo"
+	"github.com/sotto-edge/sotto/internal/format/e2eeformat"
+	"github.com/sotto-edge/sotto/internal/system/memo"
 	"github.com/sotto-edge/sotto/perc/mls"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )

@@ -4,7 +4,7 @@ import (
 	"errors"
 	"strings"
 
-	"github.com/sotto-edge/sotto/internal/e2eeformat"
+	"github.com/sotto-edge/sotto/internal/format/e2eeformat"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 

@@ -15,7 +15,7 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/client/audioport"
-	"github.com/sotto-edge/sotto/internal/e2eeformat"
+	"github.com/sotto-edge/sotto/internal/format/e2eeformat"
 	"github.com/sotto-edge/sotto/perc/frame"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/e2eeformat"
+	"github.com/sotto-edge/sotto/internal/format/e2eeformat"
 	roomid "github.com/sotto-edge/sotto/internal/id"
 	"github.com/sotto-edge/sotto/perc/mls"
 	"github.com/sotto-edge/sotto/signaling/wire"

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/sotto-edge/sotto/internal/e2eeformat"
+	"github.com/sotto-edge/sotto/internal/format/e2eeformat"
 	"github.com/sotto-edge/sotto/perc/mls"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )

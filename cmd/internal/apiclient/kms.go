@@ -14,8 +14,8 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/sotto-edge/sotto/internal/recoverykit"
-	"github.com/sotto-edge/sotto/internal/unixsock"
+	"github.com/sotto-edge/sotto/internal/format/recoverykit"
+	"github.com/sotto-edge/sotto/internal/net/unixsock"
 )
 
 // protocolPrefix matches the status and the code with which the text of a wire.Error starts.

@@ -3,7 +3,7 @@ package appliance
 import (
 	"github.com/sotto-edge/sotto/internal/control/autocert"
 	"github.com/sotto-edge/sotto/internal/control/autocert/dbstorage"
-	"github.com/sotto-edge/sotto/internal/datadir"
+	"github.com/sotto-edge/sotto/internal/storage/datadir"
 )
 
 // startACME starts plain HTTP and the ACME client, whose state a cluster keeps in its database.

@@ -17,8 +17,6 @@ import (
 	"github.com/sotto-edge/sotto/internal/control/health"
 	"github.com/sotto-edge/sotto/internal/control/supervisor"
 	"github.com/sotto-edge/sotto/internal/control/upgrade"
-	"github.com/sotto-edge/sotto/internal/datadir"
-	"github.com/sotto-edge/sotto/internal/datadir/datamarker"
 	"github.com/sotto-edge/sotto/internal/feature/access"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/member"
 	"github.com/sotto-edge/sotto/internal/feature/meetings"
@@ -28,12 +26,14 @@ import (
 	inplace "github.com/sotto-edge/sotto/internal/feature/operations/upgrade"
 	"github.com/sotto-edge/sotto/internal/feature/turnserver"
 	"github.com/sotto-edge/sotto/internal/feature/turnserver/meetingrelay"
-	"github.com/sotto-edge/sotto/internal/httpserver"
-	"github.com/sotto-edge/sotto/internal/idlememory"
-	"github.com/sotto-edge/sotto/internal/logring"
-	"github.com/sotto-edge/sotto/internal/obs"
+	"github.com/sotto-edge/sotto/internal/net/httpserver"
 	"github.com/sotto-edge/sotto/internal/signaling/auth"
+	"github.com/sotto-edge/sotto/internal/storage/datadir"
+	"github.com/sotto-edge/sotto/internal/storage/datadir/datamarker"
 	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/system/idlememory"
+	"github.com/sotto-edge/sotto/internal/telemetry/logring"
+	"github.com/sotto-edge/sotto/internal/telemetry/obs"
 )
 
 // doctorHint is appended to errors that `sotto doctor` can explain.

@@ -12,8 +12,8 @@ import (
 	"github.com/sotto-edge/sotto/cmd/internal/daemon"
 	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/internal/control/upgrade"
-	"github.com/sotto-edge/sotto/internal/run"
 	"github.com/sotto-edge/sotto/internal/store/pgconfig"
+	"github.com/sotto-edge/sotto/internal/system/run"
 )
 
 // ServeCommand is `serve`.

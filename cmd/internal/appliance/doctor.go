@@ -10,12 +10,12 @@ import (
 	"github.com/sotto-edge/sotto/control/tlscert"
 	"github.com/sotto-edge/sotto/internal/control/dirlock"
 	"github.com/sotto-edge/sotto/internal/control/kmsdomain"
-	"github.com/sotto-edge/sotto/internal/datadir"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/member"
 	"github.com/sotto-edge/sotto/internal/feature/meetings"
 	"github.com/sotto-edge/sotto/internal/feature/operations"
 	"github.com/sotto-edge/sotto/internal/feature/operations/preflight"
 	"github.com/sotto-edge/sotto/internal/feature/turnserver"
+	"github.com/sotto-edge/sotto/internal/storage/datadir"
 )
 
 // Examine runs the checks of `doctor`.

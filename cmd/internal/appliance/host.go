@@ -13,8 +13,8 @@ import (
 	"github.com/sotto-edge/sotto/internal/control/component"
 	"github.com/sotto-edge/sotto/internal/control/health"
 	"github.com/sotto-edge/sotto/internal/feature/operations/reconfigure"
-	"github.com/sotto-edge/sotto/internal/obs"
-	"github.com/sotto-edge/sotto/internal/run"
+	"github.com/sotto-edge/sotto/internal/system/run"
+	"github.com/sotto-edge/sotto/internal/telemetry/obs"
 )
 
 // shutdownTimeout is the time after which a stopping process exits without waiting.

@@ -3,10 +3,10 @@ package appliance
 import (
 	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/internal/control/egressguard"
-	"github.com/sotto-edge/sotto/internal/datadir"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/member"
 	"github.com/sotto-edge/sotto/internal/feature/operations/history"
 	"github.com/sotto-edge/sotto/internal/feature/operations/insight"
+	"github.com/sotto-edge/sotto/internal/storage/datadir"
 )
 
 // addInsight adds the meeting history, the recent logs and the storage use to the admin API.

@@ -8,7 +8,7 @@ import (
 	inplace "github.com/sotto-edge/sotto/internal/feature/operations/upgrade"
 	"github.com/sotto-edge/sotto/internal/feature/turnserver"
 	"github.com/sotto-edge/sotto/internal/feature/turnserver/meetingrelay"
-	"github.com/sotto-edge/sotto/internal/hostaddr"
+	"github.com/sotto-edge/sotto/internal/net/hostaddr"
 )
 
 // openMeetings opens routing, the media plane, TURN and replication.

@@ -7,9 +7,9 @@ import (
 
 	"github.com/sotto-edge/sotto/cmd/internal/daemon"
 	"github.com/sotto-edge/sotto/control/admin"
-	"github.com/sotto-edge/sotto/internal/datadir"
 	inplace "github.com/sotto-edge/sotto/internal/feature/operations/upgrade"
-	"github.com/sotto-edge/sotto/internal/run"
+	"github.com/sotto-edge/sotto/internal/storage/datadir"
+	"github.com/sotto-edge/sotto/internal/system/run"
 	"github.com/sotto-edge/sotto/internal/token"
 )
 

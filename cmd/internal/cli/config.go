@@ -7,7 +7,7 @@ import (
 	"os"
 
 	"github.com/sotto-edge/sotto/control/config"
-	"github.com/sotto-edge/sotto/internal/systemd"
+	"github.com/sotto-edge/sotto/internal/system/systemd"
 )
 
 // Preflight adds to a report what the server would refuse on this machine. dir is empty if it is not known.

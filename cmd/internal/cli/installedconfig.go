@@ -5,7 +5,7 @@ import (
 
 	"github.com/alecthomas/kong"
 
-	"github.com/sotto-edge/sotto/internal/systemd"
+	"github.com/sotto-edge/sotto/internal/system/systemd"
 )
 
 // selectInstalledConfig sets an empty --config to the installed file, unless the command has been

@@ -9,9 +9,9 @@ import (
 	"github.com/sotto-edge/sotto/control/tlscert"
 	"github.com/sotto-edge/sotto/internal/control/autocert"
 	"github.com/sotto-edge/sotto/internal/control/upgrade"
-	"github.com/sotto-edge/sotto/internal/datadir"
-	"github.com/sotto-edge/sotto/internal/httpserver"
-	"github.com/sotto-edge/sotto/internal/run"
+	"github.com/sotto-edge/sotto/internal/net/httpserver"
+	"github.com/sotto-edge/sotto/internal/storage/datadir"
+	"github.com/sotto-edge/sotto/internal/system/run"
 )
 
 const enableACMEHint = `set acme.mode = "on" if the CA can reach this server on port 443 or 80, or "off" to keep the self-signed certificate`

@@ -10,9 +10,9 @@ import (
 	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/control/tlscert"
 	"github.com/sotto-edge/sotto/internal/control/autocert"
-	"github.com/sotto-edge/sotto/internal/httpserver"
-	"github.com/sotto-edge/sotto/internal/obs"
-	"github.com/sotto-edge/sotto/internal/tracing"
+	"github.com/sotto-edge/sotto/internal/net/httpserver"
+	"github.com/sotto-edge/sotto/internal/telemetry/obs"
+	"github.com/sotto-edge/sotto/internal/telemetry/tracing"
 )
 
 // Ingress holds what the HTTP listeners of a process share: limits, trusted proxies, the admin

@@ -4,9 +4,9 @@ import (
 	"context"
 	"path/filepath"
 
-	"github.com/sotto-edge/sotto/internal/datadir"
 	"github.com/sotto-edge/sotto/internal/feature/recording/captionlink"
 	"github.com/sotto-edge/sotto/internal/feature/recording/streamlink"
+	"github.com/sotto-edge/sotto/internal/storage/datadir"
 )
 
 // serveHub serves the link on which streaming or captions connectors dial in. It also tells the child connector in childDir where to dial.

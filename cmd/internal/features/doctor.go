@@ -11,13 +11,13 @@ import (
 	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/control/doctor"
 	"github.com/sotto-edge/sotto/internal/control/supervisor"
-	"github.com/sotto-edge/sotto/internal/datadir"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/enrollment"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/pki"
 	"github.com/sotto-edge/sotto/internal/feature/operations"
 	"github.com/sotto-edge/sotto/internal/feature/operations/preflight"
 	"github.com/sotto-edge/sotto/internal/feature/operations/servicechecks"
 	"github.com/sotto-edge/sotto/internal/feature/recording"
+	"github.com/sotto-edge/sotto/internal/storage/datadir"
 )
 
 // Examine runs the checks of `sotto doctor`.

@@ -9,7 +9,6 @@ import (
 	"github.com/sotto-edge/sotto/cmd/internal/appliance"
 
 	"github.com/sotto-edge/sotto/cmd/internal/service"
-	"github.com/sotto-edge/sotto/internal/datadir"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/enrollment"
 	"github.com/sotto-edge/sotto/internal/feature/identity/identitylink"
 	"github.com/sotto-edge/sotto/internal/feature/meetings"
@@ -21,6 +20,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/feature/sip/attach"
 	"github.com/sotto-edge/sotto/internal/feature/sip/dialin"
 	"github.com/sotto-edge/sotto/internal/kms/approvals"
+	"github.com/sotto-edge/sotto/internal/storage/datadir"
 	"github.com/sotto-edge/sotto/internal/store"
 	"github.com/sotto-edge/sotto/kms/relay"
 )

@@ -7,7 +7,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/datadir"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/member"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/node"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/proxy"
@@ -15,7 +14,8 @@ import (
 	"github.com/sotto-edge/sotto/internal/feature/messaging/spaces"
 	"github.com/sotto-edge/sotto/internal/feature/recording/bucket"
 	"github.com/sotto-edge/sotto/internal/feature/recording/library"
-	"github.com/sotto-edge/sotto/internal/run"
+	"github.com/sotto-edge/sotto/internal/storage/datadir"
+	"github.com/sotto-edge/sotto/internal/system/run"
 )
 
 // openLibrary serves the stored recordings to hosts and accounts, and to the other nodes of a cluster.

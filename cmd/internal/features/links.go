@@ -6,7 +6,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/feature/identity/identitylink"
 	"github.com/sotto-edge/sotto/internal/feature/identity/scim"
 	"github.com/sotto-edge/sotto/internal/feature/operations"
-	"github.com/sotto-edge/sotto/internal/obs"
+	"github.com/sotto-edge/sotto/internal/telemetry/obs"
 )
 
 // OpenLinks connects to the identity service and the KMS, and in a cluster to those of the

@@ -4,9 +4,9 @@ import (
 	"fmt"
 
 	"github.com/sotto-edge/sotto/control/tlscert"
-	"github.com/sotto-edge/sotto/internal/datadir"
 	"github.com/sotto-edge/sotto/internal/feature/sip/attach"
 	"github.com/sotto-edge/sotto/internal/feature/sip/dialin"
+	"github.com/sotto-edge/sotto/internal/storage/datadir"
 )
 
 // openPhones opens the link to SIP gateways.

@@ -9,7 +9,7 @@ import (
 	"github.com/sotto-edge/sotto/cmd/internal/apiclient"
 	"github.com/sotto-edge/sotto/control/doctor"
 	"github.com/sotto-edge/sotto/control/identity/wire"
-	"github.com/sotto-edge/sotto/internal/datadir"
+	"github.com/sotto-edge/sotto/internal/storage/datadir"
 )
 
 // examineProviders warns of identity providers that identify users by their addresses. It needs the

@@ -6,13 +6,13 @@ import (
 	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/internal/control/health"
 	"github.com/sotto-edge/sotto/internal/control/supervisor"
-	"github.com/sotto-edge/sotto/internal/datadir"
 	"github.com/sotto-edge/sotto/internal/feature/identity/identitylink"
 	"github.com/sotto-edge/sotto/internal/feature/operations/servicechecks"
 	"github.com/sotto-edge/sotto/internal/feature/recording/streamlink"
 	"github.com/sotto-edge/sotto/internal/feature/sip/dialin"
 	"github.com/sotto-edge/sotto/internal/kms/approvals"
 	"github.com/sotto-edge/sotto/internal/kms/pilotlink"
+	"github.com/sotto-edge/sotto/internal/storage/datadir"
 	"github.com/sotto-edge/sotto/kms/relay"
 )
 

@@ -5,10 +5,10 @@ import (
 	"path/filepath"
 
 	"github.com/sotto-edge/sotto/control/activity"
-	"github.com/sotto-edge/sotto/internal/datadir"
 	"github.com/sotto-edge/sotto/internal/feature/recording/live"
 	"github.com/sotto-edge/sotto/internal/feature/recording/streamlink"
-	"github.com/sotto-edge/sotto/internal/obs"
+	"github.com/sotto-edge/sotto/internal/storage/datadir"
+	"github.com/sotto-edge/sotto/internal/telemetry/obs"
 )
 
 // openLiveStreams serves the link of the streaming connectors, and the calls of hosts.

@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"github.com/sotto-edge/sotto/cmd/internal/units"
-	"github.com/sotto-edge/sotto/internal/datadir"
+	"github.com/sotto-edge/sotto/internal/storage/datadir"
 )
 
 // announceToUnits tells separated services about this process: at once, before systemd starts them,

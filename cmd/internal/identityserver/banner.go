@@ -7,8 +7,8 @@ import (
 	"strings"
 
 	"github.com/sotto-edge/sotto/cmd/internal/daemon"
-	"github.com/sotto-edge/sotto/internal/atomicfile"
-	"github.com/sotto-edge/sotto/internal/run"
+	"github.com/sotto-edge/sotto/internal/storage/atomicfile"
+	"github.com/sotto-edge/sotto/internal/system/run"
 	"github.com/sotto-edge/sotto/kms/known"
 )
 

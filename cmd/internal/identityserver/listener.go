@@ -12,8 +12,8 @@ import (
 	"path/filepath"
 
 	"github.com/sotto-edge/sotto/control/tlscert"
-	"github.com/sotto-edge/sotto/internal/httpserver"
-	"github.com/sotto-edge/sotto/internal/run"
+	"github.com/sotto-edge/sotto/internal/net/httpserver"
+	"github.com/sotto-edge/sotto/internal/system/run"
 )
 
 // validateListener checks the options of the HTTPS listener.

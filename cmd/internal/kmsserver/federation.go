@@ -14,7 +14,7 @@ import (
 	"github.com/coder/websocket"
 
 	client "github.com/sotto-edge/sotto/client/kms"
-	"github.com/sotto-edge/sotto/internal/peerclient"
+	"github.com/sotto-edge/sotto/internal/net/peerclient"
 	"github.com/sotto-edge/sotto/kms"
 	"github.com/sotto-edge/sotto/kms/abroad"
 	"github.com/sotto-edge/sotto/kms/audit"

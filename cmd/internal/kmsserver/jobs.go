@@ -7,10 +7,10 @@ import (
 	"github.com/sotto-edge/sotto/cmd/internal/service"
 	"github.com/sotto-edge/sotto/internal/kms/candidate"
 	"github.com/sotto-edge/sotto/internal/kms/rotation"
-	"github.com/sotto-edge/sotto/internal/obs"
-	"github.com/sotto-edge/sotto/internal/periodic"
-	"github.com/sotto-edge/sotto/internal/sharedstate"
+	"github.com/sotto-edge/sotto/internal/storage/sharedstate"
 	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/system/periodic"
+	"github.com/sotto-edge/sotto/internal/telemetry/obs"
 )
 
 // startJobs starts the periodic work of the KMS.

@@ -9,7 +9,7 @@ import (
 
 	client "github.com/sotto-edge/sotto/client/kms"
 	"github.com/sotto-edge/sotto/cmd/internal/service"
-	"github.com/sotto-edge/sotto/internal/certfile"
+	"github.com/sotto-edge/sotto/internal/auth/certfile"
 	"github.com/sotto-edge/sotto/internal/kms/decision"
 	"github.com/sotto-edge/sotto/internal/kms/pilot"
 	"github.com/sotto-edge/sotto/internal/kms/pilotlink"

@@ -13,8 +13,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/atomicfile"
 	"github.com/sotto-edge/sotto/internal/kms/sealkey"
+	"github.com/sotto-edge/sotto/internal/storage/atomicfile"
 	"github.com/sotto-edge/sotto/internal/store"
 	"github.com/sotto-edge/sotto/kms/seal"
 )

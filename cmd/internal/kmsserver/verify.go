@@ -12,8 +12,8 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/cmd/internal/service"
-	"github.com/sotto-edge/sotto/internal/datadir"
 	"github.com/sotto-edge/sotto/internal/kms/sealkey"
+	"github.com/sotto-edge/sotto/internal/storage/datadir"
 	"github.com/sotto-edge/sotto/internal/store"
 	"github.com/sotto-edge/sotto/kms/audit"
 	"github.com/sotto-edge/sotto/kms/seal"

@@ -7,13 +7,13 @@ import (
 	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/internal/control/settings"
 	"github.com/sotto-edge/sotto/internal/control/supervisor"
-	"github.com/sotto-edge/sotto/internal/datadir"
 	"github.com/sotto-edge/sotto/internal/feature/backups"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/pki"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/roster"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/blobs"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/files"
 	"github.com/sotto-edge/sotto/internal/feature/operations"
+	"github.com/sotto-edge/sotto/internal/storage/datadir"
 	"github.com/sotto-edge/sotto/internal/store"
 )
 

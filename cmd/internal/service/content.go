@@ -8,8 +8,8 @@ import (
 
 	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/internal/control/supervisor"
-	"github.com/sotto-edge/sotto/internal/datadir"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/contentlink"
+	"github.com/sotto-edge/sotto/internal/storage/datadir"
 )
 
 // ServesMessaging reports whether the appliance serves messaging, which needs accounts and a KMS.

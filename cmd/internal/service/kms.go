@@ -8,12 +8,12 @@ import (
 	"strings"
 
 	"github.com/sotto-edge/sotto/control/config"
+	"github.com/sotto-edge/sotto/internal/auth/servicekey"
 	"github.com/sotto-edge/sotto/internal/control/supervisor"
-	"github.com/sotto-edge/sotto/internal/datadir"
 	"github.com/sotto-edge/sotto/internal/kms/pilotlink"
 	"github.com/sotto-edge/sotto/internal/kms/servicesettings"
-	"github.com/sotto-edge/sotto/internal/servicekey"
-	"github.com/sotto-edge/sotto/internal/sharedstate"
+	"github.com/sotto-edge/sotto/internal/storage/datadir"
+	"github.com/sotto-edge/sotto/internal/storage/sharedstate"
 	"github.com/sotto-edge/sotto/kms/keyring"
 	"github.com/sotto-edge/sotto/kms/known"
 )

@@ -7,8 +7,8 @@ import (
 	"os"
 
 	"github.com/sotto-edge/sotto/cmd/internal/daemon"
-	"github.com/sotto-edge/sotto/internal/obs"
-	"github.com/sotto-edge/sotto/internal/run"
+	"github.com/sotto-edge/sotto/internal/system/run"
+	"github.com/sotto-edge/sotto/internal/telemetry/obs"
 )
 
 // newLogger returns the logger of a service, and makes it the default of the libraries. An appliance

@@ -3,7 +3,7 @@ package service
 import (
 	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/internal/control/supervisor"
-	"github.com/sotto-edge/sotto/internal/datadir"
+	"github.com/sotto-edge/sotto/internal/storage/datadir"
 )
 
 // RecorderData describes the state of a recording connector: the key of its KMS account.

@@ -15,8 +15,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/certfile"
-	"github.com/sotto-edge/sotto/internal/egress"
+	"github.com/sotto-edge/sotto/internal/auth/certfile"
+	"github.com/sotto-edge/sotto/internal/net/egress"
 	"github.com/sotto-edge/sotto/kms/door"
 )
 

@@ -12,8 +12,8 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/control/dirlock"
-	"github.com/sotto-edge/sotto/internal/httpserver"
-	"github.com/sotto-edge/sotto/internal/run"
+	"github.com/sotto-edge/sotto/internal/net/httpserver"
+	"github.com/sotto-edge/sotto/internal/system/run"
 	"github.com/sotto-edge/sotto/kms/door"
 	"github.com/sotto-edge/sotto/kms/seal"
 )

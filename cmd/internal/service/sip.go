@@ -5,8 +5,8 @@ import (
 
 	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/internal/control/supervisor"
-	"github.com/sotto-edge/sotto/internal/datadir"
 	sipstore "github.com/sotto-edge/sotto/internal/feature/sip/store"
+	"github.com/sotto-edge/sotto/internal/storage/datadir"
 )
 
 // SIPData describes the state of a SIP gateway: its settings, its CDRs, the generated key of its

@@ -8,7 +8,7 @@ import (
 
 	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/internal/control/supervisor"
-	"github.com/sotto-edge/sotto/internal/datadir"
+	"github.com/sotto-edge/sotto/internal/storage/datadir"
 )
 
 // DestinationsVariable passes streaming.destinations, which may have keys, to the child as JSON.

@@ -5,8 +5,8 @@ import (
 	"errors"
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/run"
 	"github.com/sotto-edge/sotto/internal/store/lossmarker"
+	"github.com/sotto-edge/sotto/internal/system/run"
 )
 
 // awaitDatabase makes the child of an appliance wait while its database is lost, and report that in its

@@ -19,13 +19,13 @@ import (
 	"github.com/sotto-edge/sotto/internal/control/autocert"
 	"github.com/sotto-edge/sotto/internal/control/dirlock"
 	"github.com/sotto-edge/sotto/internal/control/upgrade"
-	"github.com/sotto-edge/sotto/internal/datadir"
 	"github.com/sotto-edge/sotto/internal/feature/operations/preflight"
 	"github.com/sotto-edge/sotto/internal/feature/turnserver"
-	"github.com/sotto-edge/sotto/internal/hostaddr"
-	"github.com/sotto-edge/sotto/internal/httpserver"
-	"github.com/sotto-edge/sotto/internal/obs"
-	"github.com/sotto-edge/sotto/internal/run"
+	"github.com/sotto-edge/sotto/internal/net/hostaddr"
+	"github.com/sotto-edge/sotto/internal/net/httpserver"
+	"github.com/sotto-edge/sotto/internal/storage/datadir"
+	"github.com/sotto-edge/sotto/internal/system/run"
+	"github.com/sotto-edge/sotto/internal/telemetry/obs"
 	"github.com/sotto-edge/sotto/internal/token"
 )
 

@@ -5,11 +5,11 @@ import (
 	"os"
 	"slices"
 
-	"github.com/sotto-edge/sotto/internal/datadir"
-	"github.com/sotto-edge/sotto/internal/datadir/datamarker"
 	"github.com/sotto-edge/sotto/internal/feature/backups"
 	"github.com/sotto-edge/sotto/internal/kms/sealkey"
-	"github.com/sotto-edge/sotto/internal/systemd"
+	"github.com/sotto-edge/sotto/internal/storage/datadir"
+	"github.com/sotto-edge/sotto/internal/storage/datadir/datamarker"
+	"github.com/sotto-edge/sotto/internal/system/systemd"
 )
 
 func (cfg Config) preparesUnits() bool { return cfg.SpecDir == "/run/sotto" && systemd.IsBooted() }

@@ -11,7 +11,7 @@ import (
 
 	"github.com/minio/minio-go/v7"
 
-	"github.com/sotto-edge/sotto/internal/s3client"
+	"github.com/sotto-edge/sotto/internal/net/s3client"
 )
 
 // Bucket is a prefix in a bucket of an S3-compatible store.

@@ -12,9 +12,9 @@ import (
 
 	"filippo.io/age"
 
-	"github.com/sotto-edge/sotto/internal/atomicfile"
+	"github.com/sotto-edge/sotto/internal/format/lazyregexp"
 	"github.com/sotto-edge/sotto/internal/id"
-	"github.com/sotto-edge/sotto/internal/lazyregexp"
+	"github.com/sotto-edge/sotto/internal/storage/atomicfile"
 )
 
 // InstallationFile is the name of the file in [Config.Dir] that holds the installation ID: a

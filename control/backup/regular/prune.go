@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/control/backup"
-	"github.com/sotto-edge/sotto/internal/atomicfile"
-	"github.com/sotto-edge/sotto/internal/retention"
+	"github.com/sotto-edge/sotto/internal/storage/atomicfile"
+	"github.com/sotto-edge/sotto/internal/storage/retention"
 )
 
 // minFullBackups is how many of an installation's newest full backups never expire, so that a long

@@ -31,9 +31,9 @@ import (
 	"filippo.io/age"
 
 	"github.com/sotto-edge/sotto/control/backup"
-	"github.com/sotto-edge/sotto/internal/atomicfile"
 	"github.com/sotto-edge/sotto/internal/control/destination"
-	"github.com/sotto-edge/sotto/internal/retention"
+	"github.com/sotto-edge/sotto/internal/storage/atomicfile"
+	"github.com/sotto-edge/sotto/internal/storage/retention"
 )
 
 // A backup is restored for trial once in any month: an incremental one, which proves two files, if there is one within a day.

@@ -12,7 +12,7 @@ import (
 	"github.com/cilium/ebpf/link"
 	"golang.org/x/sys/unix"
 
-	"github.com/sotto-edge/sotto/internal/netlink"
+	"github.com/sotto-edge/sotto/internal/net/netlink"
 )
 
 // plainKinds are the kinds of Ethernet devices that do not route a frame again; hardware has no kind.

@@ -16,7 +16,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/grant"
+	"github.com/sotto-edge/sotto/internal/auth/grant"
 )
 
 // Permission allows a group of operations.

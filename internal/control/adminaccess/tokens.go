@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/control/problem"
-	"github.com/sotto-edge/sotto/internal/grant"
+	"github.com/sotto-edge/sotto/internal/auth/grant"
 )
 
 // MaxTokens limits the number of named tokens.

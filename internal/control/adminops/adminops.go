@@ -14,9 +14,9 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 
 	"github.com/sotto-edge/sotto/control/problem"
+	"github.com/sotto-edge/sotto/internal/auth/grant"
 	"github.com/sotto-edge/sotto/internal/control/adminaccess"
 	"github.com/sotto-edge/sotto/internal/control/httpapi"
-	"github.com/sotto-edge/sotto/internal/grant"
 )
 
 // Sources supplies the operations' data. An operation whose source is nil responds with 404. A source

@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/control/problem"
+	"github.com/sotto-edge/sotto/internal/auth/grant"
 	"github.com/sotto-edge/sotto/internal/control/adminaccess"
-	"github.com/sotto-edge/sotto/internal/grant"
 )
 
 // ApplicationKeys manages the API keys of applications.

@@ -6,8 +6,8 @@ import (
 	"fmt"
 	"net/http"
 
+	"github.com/sotto-edge/sotto/internal/auth/grant"
 	"github.com/sotto-edge/sotto/internal/control/adminaccess"
-	"github.com/sotto-edge/sotto/internal/grant"
 )
 
 // Grants administers the appliance's grants.

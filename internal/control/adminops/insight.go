@@ -5,7 +5,7 @@ import (
 	"net/http"
 
 	"github.com/sotto-edge/sotto/internal/control/adminaccess"
-	"github.com/sotto-edge/sotto/internal/logring"
+	"github.com/sotto-edge/sotto/internal/telemetry/logring"
 )
 
 // Insight reads the logs and the storage use of all nodes.

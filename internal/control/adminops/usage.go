@@ -11,7 +11,7 @@ import (
 	"github.com/sotto-edge/sotto/control/problem"
 	"github.com/sotto-edge/sotto/internal/control/adminaccess"
 	"github.com/sotto-edge/sotto/internal/control/httpapi"
-	"github.com/sotto-edge/sotto/internal/csvexport"
+	"github.com/sotto-edge/sotto/internal/format/csvexport"
 )
 
 const (

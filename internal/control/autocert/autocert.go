@@ -33,9 +33,9 @@ import (
 
 	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/control/tlscert"
-	"github.com/sotto-edge/sotto/internal/atomicfile"
-	"github.com/sotto-edge/sotto/internal/certfile"
-	"github.com/sotto-edge/sotto/internal/egress"
+	"github.com/sotto-edge/sotto/internal/auth/certfile"
+	"github.com/sotto-edge/sotto/internal/net/egress"
+	"github.com/sotto-edge/sotto/internal/storage/atomicfile"
 )
 
 const (

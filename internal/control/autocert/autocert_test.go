@@ -18,7 +18,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/control/autocert/dbstorage"
 	"github.com/sotto-edge/sotto/internal/lab/acmetest"
 	"github.com/sotto-edge/sotto/internal/lab/must"
-	"github.com/sotto-edge/sotto/internal/sharedstate"
+	"github.com/sotto-edge/sotto/internal/storage/sharedstate"
 	"github.com/sotto-edge/sotto/internal/store"
 )
 

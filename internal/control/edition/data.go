@@ -7,7 +7,7 @@ import (
 	"os"
 	"slices"
 
-	"github.com/sotto-edge/sotto/internal/datadir"
+	"github.com/sotto-edge/sotto/internal/storage/datadir"
 )
 
 // CheckDirectory returns an error if a data directory has data of a feature that the program lacks. It

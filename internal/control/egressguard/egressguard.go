@@ -5,8 +5,8 @@ import (
 	"fmt"
 
 	"github.com/sotto-edge/sotto/control/config"
-	"github.com/sotto-edge/sotto/internal/certfile"
-	"github.com/sotto-edge/sotto/internal/egress"
+	"github.com/sotto-edge/sotto/internal/auth/certfile"
+	"github.com/sotto-edge/sotto/internal/net/egress"
 )
 
 // New returns the guard of a configuration.

@@ -7,8 +7,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/obs"
-	"github.com/sotto-edge/sotto/internal/run"
+	"github.com/sotto-edge/sotto/internal/system/run"
+	"github.com/sotto-edge/sotto/internal/telemetry/obs"
 )
 
 // Interval is the pause between two runs of a check that does I/O.

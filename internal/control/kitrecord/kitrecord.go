@@ -14,9 +14,9 @@ import (
 	"filippo.io/age"
 
 	"github.com/sotto-edge/sotto/control/config"
-	"github.com/sotto-edge/sotto/internal/atomicfile"
 	"github.com/sotto-edge/sotto/internal/control/supervisor"
-	"github.com/sotto-edge/sotto/internal/recoverykit"
+	"github.com/sotto-edge/sotto/internal/format/recoverykit"
+	"github.com/sotto-edge/sotto/internal/storage/atomicfile"
 )
 
 const fileName = "kit-record.json"

@@ -8,8 +8,8 @@ import (
 	"filippo.io/age"
 
 	"github.com/sotto-edge/sotto/control/config"
+	"github.com/sotto-edge/sotto/internal/format/recoverykit"
 	"github.com/sotto-edge/sotto/internal/lab/must"
-	"github.com/sotto-edge/sotto/internal/recoverykit"
 )
 
 func TestChangesOutdateTheKit(t *testing.T) {

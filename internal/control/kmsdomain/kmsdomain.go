@@ -8,9 +8,9 @@ import (
 	"path/filepath"
 
 	"github.com/sotto-edge/sotto/control/config"
-	"github.com/sotto-edge/sotto/internal/certfile"
+	"github.com/sotto-edge/sotto/internal/auth/certfile"
 	"github.com/sotto-edge/sotto/internal/control/health"
-	"github.com/sotto-edge/sotto/internal/datadir"
+	"github.com/sotto-edge/sotto/internal/storage/datadir"
 )
 
 const defaultDomain = "localhost"

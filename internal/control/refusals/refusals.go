@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/control/activity"
-	"github.com/sotto-edge/sotto/internal/ratelimit"
+	"github.com/sotto-edge/sotto/internal/net/ratelimit"
 )
 
 // Interval is the minimum time between two entries for a repeated refusal.

@@ -14,9 +14,9 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/control/problem"
-	"github.com/sotto-edge/sotto/internal/run"
+	"github.com/sotto-edge/sotto/internal/net/unixsock"
+	"github.com/sotto-edge/sotto/internal/system/run"
 	"github.com/sotto-edge/sotto/internal/token"
-	"github.com/sotto-edge/sotto/internal/unixsock"
 )
 
 const minTokenLength = 16

@@ -20,7 +20,7 @@ import (
 	"strings"
 
 	"github.com/sotto-edge/sotto/control/config"
-	"github.com/sotto-edge/sotto/internal/atomicfile"
+	"github.com/sotto-edge/sotto/internal/storage/atomicfile"
 )
 
 // FileName is the name of the copy in the data directory.

@@ -9,10 +9,10 @@ import (
 	"path/filepath"
 	"strings"
 
-	"github.com/sotto-edge/sotto/internal/atomicfile"
 	"github.com/sotto-edge/sotto/internal/control/health"
-	"github.com/sotto-edge/sotto/internal/run"
+	"github.com/sotto-edge/sotto/internal/storage/atomicfile"
 	"github.com/sotto-edge/sotto/internal/store/lossmarker"
+	"github.com/sotto-edge/sotto/internal/system/run"
 )
 
 // LossMarker returns the marker of the service's database.

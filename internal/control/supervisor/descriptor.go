@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/control/doctor"
-	"github.com/sotto-edge/sotto/internal/atomicfile"
-	"github.com/sotto-edge/sotto/internal/datadir"
+	"github.com/sotto-edge/sotto/internal/storage/atomicfile"
+	"github.com/sotto-edge/sotto/internal/storage/datadir"
 	"github.com/sotto-edge/sotto/internal/store"
 )
 

@@ -7,9 +7,9 @@ import (
 	"log/slog"
 	"sync/atomic"
 
-	"github.com/sotto-edge/sotto/internal/run"
 	"github.com/sotto-edge/sotto/internal/store"
 	"github.com/sotto-edge/sotto/internal/store/lossmarker"
+	"github.com/sotto-edge/sotto/internal/system/run"
 )
 
 // LossWatcher reports the loss of a database in the readiness of a service. The zero value reports none.

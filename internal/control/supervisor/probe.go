@@ -8,7 +8,7 @@ import (
 	"net/http"
 	"strings"
 
-	"github.com/sotto-edge/sotto/internal/unixsock"
+	"github.com/sotto-edge/sotto/internal/net/unixsock"
 )
 
 // Probe checks the readiness of a service. It keeps its connection open between checks, because a

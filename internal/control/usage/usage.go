@@ -25,9 +25,9 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/id"
-	"github.com/sotto-edge/sotto/internal/periodic"
-	"github.com/sotto-edge/sotto/internal/run"
 	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/system/periodic"
+	"github.com/sotto-edge/sotto/internal/system/run"
 )
 
 //go:embed migrations/*.sql

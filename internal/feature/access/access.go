@@ -19,13 +19,13 @@ import (
 	"sync"
 	"time"
 
+	"github.com/sotto-edge/sotto/internal/auth/grant"
 	"github.com/sotto-edge/sotto/internal/control/component"
-	"github.com/sotto-edge/sotto/internal/grant"
 	"github.com/sotto-edge/sotto/internal/issuer"
-	"github.com/sotto-edge/sotto/internal/obs"
-	"github.com/sotto-edge/sotto/internal/periodic"
-	"github.com/sotto-edge/sotto/internal/run"
 	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/system/periodic"
+	"github.com/sotto-edge/sotto/internal/system/run"
+	"github.com/sotto-edge/sotto/internal/telemetry/obs"
 )
 
 const (

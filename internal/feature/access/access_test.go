@@ -10,14 +10,14 @@ import (
 	"testing"
 	"time"
 
+	"github.com/sotto-edge/sotto/internal/auth/grant"
 	"github.com/sotto-edge/sotto/internal/control/adminaccess"
 	"github.com/sotto-edge/sotto/internal/control/adminaccess/tokentable"
-	"github.com/sotto-edge/sotto/internal/grant"
 	"github.com/sotto-edge/sotto/internal/issuer"
 	"github.com/sotto-edge/sotto/internal/lab/must"
 	"github.com/sotto-edge/sotto/internal/lab/storetest"
-	"github.com/sotto-edge/sotto/internal/obs"
 	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/telemetry/obs"
 )
 
 func TestMain(m *testing.M) { storetest.Main(m) }

@@ -4,7 +4,7 @@ import (
 	"embed"
 	"strings"
 
-	"github.com/sotto-edge/sotto/internal/grant"
+	"github.com/sotto-edge/sotto/internal/auth/grant"
 	"github.com/sotto-edge/sotto/internal/store"
 	"github.com/sotto-edge/sotto/internal/token"
 )

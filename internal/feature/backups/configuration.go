@@ -21,10 +21,10 @@ import (
 
 	"github.com/sotto-edge/sotto/control/backup"
 	"github.com/sotto-edge/sotto/control/config"
-	"github.com/sotto-edge/sotto/internal/atomicfile"
 	"github.com/sotto-edge/sotto/internal/control/supervisor"
-	"github.com/sotto-edge/sotto/internal/datadir"
-	"github.com/sotto-edge/sotto/internal/systemd"
+	"github.com/sotto-edge/sotto/internal/storage/atomicfile"
+	"github.com/sotto-edge/sotto/internal/storage/datadir"
+	"github.com/sotto-edge/sotto/internal/system/systemd"
 )
 
 const (

@@ -14,11 +14,11 @@ import (
 
 	"github.com/sotto-edge/sotto/control/backup/regular"
 	"github.com/sotto-edge/sotto/control/config"
-	"github.com/sotto-edge/sotto/internal/atomicfile"
 	"github.com/sotto-edge/sotto/internal/control/adminops"
 	"github.com/sotto-edge/sotto/internal/control/supervisor"
-	"github.com/sotto-edge/sotto/internal/datadir"
-	"github.com/sotto-edge/sotto/internal/run"
+	"github.com/sotto-edge/sotto/internal/storage/atomicfile"
+	"github.com/sotto-edge/sotto/internal/storage/datadir"
+	"github.com/sotto-edge/sotto/internal/system/run"
 )
 
 const (

@@ -10,9 +10,9 @@ import (
 
 	"github.com/sotto-edge/sotto/control/backup"
 	"github.com/sotto-edge/sotto/control/backup/regular"
-	"github.com/sotto-edge/sotto/internal/atomicfile"
 	"github.com/sotto-edge/sotto/internal/control/supervisor"
-	"github.com/sotto-edge/sotto/internal/datadir"
+	"github.com/sotto-edge/sotto/internal/storage/atomicfile"
+	"github.com/sotto-edge/sotto/internal/storage/datadir"
 )
 
 const inventoryName = "inventory.json"

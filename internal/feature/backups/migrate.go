@@ -14,10 +14,10 @@ import (
 	"filippo.io/age"
 
 	"github.com/sotto-edge/sotto/control/backup"
-	"github.com/sotto-edge/sotto/internal/atomicfile"
 	"github.com/sotto-edge/sotto/internal/control/dirlock"
 	"github.com/sotto-edge/sotto/internal/control/supervisor"
-	"github.com/sotto-edge/sotto/internal/datadir"
+	"github.com/sotto-edge/sotto/internal/storage/atomicfile"
+	"github.com/sotto-edge/sotto/internal/storage/datadir"
 	"github.com/sotto-edge/sotto/internal/store"
 )
 

@@ -17,10 +17,10 @@ import (
 	"filippo.io/age"
 
 	"github.com/sotto-edge/sotto/control/backup/place"
-	"github.com/sotto-edge/sotto/internal/atomicfile"
 	"github.com/sotto-edge/sotto/internal/control/destination"
-	"github.com/sotto-edge/sotto/internal/datadir"
-	"github.com/sotto-edge/sotto/internal/lazyregexp"
+	"github.com/sotto-edge/sotto/internal/format/lazyregexp"
+	"github.com/sotto-edge/sotto/internal/storage/atomicfile"
+	"github.com/sotto-edge/sotto/internal/storage/datadir"
 )
 
 // spoolReserve is the disk space that the temporary copy of a recording leaves free.

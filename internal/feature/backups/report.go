@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/control/supervisor"
-	"github.com/sotto-edge/sotto/internal/datadir"
+	"github.com/sotto-edge/sotto/internal/storage/datadir"
 )
 
 // consequences says what an installation lacks without the backup of a part.

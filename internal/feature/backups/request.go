@@ -15,8 +15,8 @@ import (
 	"github.com/sotto-edge/sotto/internal/control/adminops"
 	"github.com/sotto-edge/sotto/internal/control/health"
 	"github.com/sotto-edge/sotto/internal/control/supervisor"
-	"github.com/sotto-edge/sotto/internal/run"
 	"github.com/sotto-edge/sotto/internal/store/lossmarker"
+	"github.com/sotto-edge/sotto/internal/system/run"
 )
 
 // AdminClient calls the admin API of a running appliance.

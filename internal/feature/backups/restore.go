@@ -14,7 +14,7 @@ import (
 	"filippo.io/age"
 
 	"github.com/sotto-edge/sotto/internal/control/supervisor"
-	"github.com/sotto-edge/sotto/internal/recoverykit"
+	"github.com/sotto-edge/sotto/internal/format/recoverykit"
 	"github.com/sotto-edge/sotto/internal/store"
 )
 

@@ -17,8 +17,8 @@ import (
 
 	"github.com/sotto-edge/sotto/control/backup"
 	"github.com/sotto-edge/sotto/internal/control/dirlock"
-	"github.com/sotto-edge/sotto/internal/datadir"
 	"github.com/sotto-edge/sotto/internal/kms/restoremark"
+	"github.com/sotto-edge/sotto/internal/storage/datadir"
 	"github.com/sotto-edge/sotto/internal/store"
 )
 

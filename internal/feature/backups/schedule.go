@@ -22,10 +22,10 @@ import (
 	"github.com/sotto-edge/sotto/control/backup/regular"
 	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/internal/control/supervisor"
-	"github.com/sotto-edge/sotto/internal/datadir"
-	"github.com/sotto-edge/sotto/internal/obs"
-	"github.com/sotto-edge/sotto/internal/run"
+	"github.com/sotto-edge/sotto/internal/storage/datadir"
 	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/system/run"
+	"github.com/sotto-edge/sotto/internal/telemetry/obs"
 )
 
 // credentialsVariable passes bucket credentials to child services, whose arguments are public.

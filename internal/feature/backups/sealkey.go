@@ -13,10 +13,10 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/control/backup"
-	"github.com/sotto-edge/sotto/internal/atomicfile"
 	"github.com/sotto-edge/sotto/internal/control/supervisor"
+	"github.com/sotto-edge/sotto/internal/format/recoverykit"
 	"github.com/sotto-edge/sotto/internal/kms/sealkey"
-	"github.com/sotto-edge/sotto/internal/recoverykit"
+	"github.com/sotto-edge/sotto/internal/storage/atomicfile"
 	"github.com/sotto-edge/sotto/internal/store"
 	"github.com/sotto-edge/sotto/kms/seal"
 )

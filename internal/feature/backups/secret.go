@@ -10,7 +10,7 @@ import (
 
 	"filippo.io/age"
 
-	"github.com/sotto-edge/sotto/internal/recoverykit"
+	"github.com/sotto-edge/sotto/internal/format/recoverykit"
 )
 
 const maxKeyFileBytes = 16 << 20

@@ -11,7 +11,7 @@ import (
 	"github.com/sotto-edge/sotto/control/backup/regular"
 	"github.com/sotto-edge/sotto/internal/control/adminops"
 	"github.com/sotto-edge/sotto/internal/control/supervisor"
-	"github.com/sotto-edge/sotto/internal/datadir"
+	"github.com/sotto-edge/sotto/internal/storage/datadir"
 )
 
 const kmsName = string(datadir.KindKMS)

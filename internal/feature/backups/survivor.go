@@ -10,8 +10,8 @@ import (
 	"github.com/sotto-edge/sotto/control/backup"
 	"github.com/sotto-edge/sotto/internal/control/settings"
 	"github.com/sotto-edge/sotto/internal/control/supervisor"
-	"github.com/sotto-edge/sotto/internal/datadir"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/pki"
+	"github.com/sotto-edge/sotto/internal/storage/datadir"
 )
 
 // keepNodeIdentity keeps the certificates and secrets of a surviving cluster member when another member has

@@ -17,7 +17,7 @@ import (
 	"github.com/sotto-edge/sotto/control/backup"
 	"github.com/sotto-edge/sotto/control/backup/place"
 	"github.com/sotto-edge/sotto/internal/control/supervisor"
-	"github.com/sotto-edge/sotto/internal/datadir"
+	"github.com/sotto-edge/sotto/internal/storage/datadir"
 )
 
 // WriteConfig configures Write.

@@ -9,7 +9,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"github.com/sotto-edge/sotto/internal/atomicfile"
+	"github.com/sotto-edge/sotto/internal/storage/atomicfile"
 )
 
 const maxProfileBytes = 1 << 20

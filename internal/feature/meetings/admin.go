@@ -11,9 +11,9 @@ import (
 
 	"github.com/sotto-edge/sotto/control/admin"
 	"github.com/sotto-edge/sotto/control/problem"
+	"github.com/sotto-edge/sotto/internal/auth/grant"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/cascade"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/member"
-	"github.com/sotto-edge/sotto/internal/grant"
 	"github.com/sotto-edge/sotto/internal/id"
 	"github.com/sotto-edge/sotto/internal/signaling/credential"
 	"github.com/sotto-edge/sotto/internal/token"

@@ -12,9 +12,9 @@ import (
 
 	"github.com/sotto-edge/sotto/control/doctor"
 	"github.com/sotto-edge/sotto/internal/control/upgrade"
-	"github.com/sotto-edge/sotto/internal/hostaddr"
-	"github.com/sotto-edge/sotto/internal/obs"
-	"github.com/sotto-edge/sotto/internal/tcpmux"
+	"github.com/sotto-edge/sotto/internal/net/hostaddr"
+	"github.com/sotto-edge/sotto/internal/net/tcpmux"
+	"github.com/sotto-edge/sotto/internal/telemetry/obs"
 	"github.com/sotto-edge/sotto/internal/udp"
 	"github.com/sotto-edge/sotto/sfu"
 	"github.com/sotto-edge/sotto/sfu/icetcp"

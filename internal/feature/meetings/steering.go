@@ -12,8 +12,8 @@ import (
 	"github.com/sotto-edge/sotto/bpf"
 	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/control/doctor"
-	"github.com/sotto-edge/sotto/internal/obs"
-	"github.com/sotto-edge/sotto/internal/oneline"
+	"github.com/sotto-edge/sotto/internal/format/oneline"
+	"github.com/sotto-edge/sotto/internal/telemetry/obs"
 	"github.com/sotto-edge/sotto/internal/udp"
 	"github.com/sotto-edge/sotto/sfu"
 )

@@ -6,17 +6,17 @@ import (
 	"slices"
 	"time"
 
+	"github.com/sotto-edge/sotto/internal/auth/leaver"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/admin"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/contentlink"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/federation"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/retention"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/spaces"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/wire"
+	"github.com/sotto-edge/sotto/internal/format/xmppaddr"
 	"github.com/sotto-edge/sotto/internal/issuer"
-	"github.com/sotto-edge/sotto/internal/leaver"
-	"github.com/sotto-edge/sotto/internal/obs"
-	"github.com/sotto-edge/sotto/internal/periodic"
-	"github.com/sotto-edge/sotto/internal/xmppaddr"
+	"github.com/sotto-edge/sotto/internal/system/periodic"
+	"github.com/sotto-edge/sotto/internal/telemetry/obs"
 	kmswire "github.com/sotto-edge/sotto/kms/wire"
 )
 

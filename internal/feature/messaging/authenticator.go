@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/control/config"
+	"github.com/sotto-edge/sotto/internal/auth/dpop"
 	"github.com/sotto-edge/sotto/internal/control/adminaccess"
-	"github.com/sotto-edge/sotto/internal/dpop"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/api"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/contacts"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/wire"

@@ -5,7 +5,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/feature/messaging/federation"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/push"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/spaces"
-	"github.com/sotto-edge/sotto/internal/obs"
+	"github.com/sotto-edge/sotto/internal/telemetry/obs"
 )
 
 // registerCalls serves the calls of spaces. notifications is nil without Web Push, and peers without federation.

@@ -6,11 +6,11 @@ import (
 	"net/http"
 
 	"github.com/sotto-edge/sotto/internal/control/servicelink"
-	"github.com/sotto-edge/sotto/internal/datadir"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/contentlink"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/index"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/spaces"
-	"github.com/sotto-edge/sotto/internal/obs"
+	"github.com/sotto-edge/sotto/internal/storage/datadir"
+	"github.com/sotto-edge/sotto/internal/telemetry/obs"
 	"github.com/sotto-edge/sotto/kms/link"
 )
 

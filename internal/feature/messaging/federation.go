@@ -8,8 +8,8 @@ import (
 	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/federation"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/spaces"
-	"github.com/sotto-edge/sotto/internal/obs"
-	"github.com/sotto-edge/sotto/internal/peerclient"
+	"github.com/sotto-edge/sotto/internal/net/peerclient"
+	"github.com/sotto-edge/sotto/internal/telemetry/obs"
 )
 
 // listPeers returns the https URLs of the installations that share spaces with this one,

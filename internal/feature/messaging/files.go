@@ -3,14 +3,14 @@ package messaging
 import (
 	"fmt"
 
-	"github.com/sotto-edge/sotto/internal/atomicfile"
-	"github.com/sotto-edge/sotto/internal/datadir"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/admin"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/blobs"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/files"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/spaces"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/wire"
-	"github.com/sotto-edge/sotto/internal/obs"
+	"github.com/sotto-edge/sotto/internal/storage/atomicfile"
+	"github.com/sotto-edge/sotto/internal/storage/datadir"
+	"github.com/sotto-edge/sotto/internal/telemetry/obs"
 )
 
 // diskReserve is the free space that files leave to the database and its backups.

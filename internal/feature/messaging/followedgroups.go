@@ -5,15 +5,15 @@ import (
 	"errors"
 	"net/http"
 
+	"github.com/sotto-edge/sotto/internal/auth/groupsync"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/api"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/federation"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/spaces"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/wire"
-	"github.com/sotto-edge/sotto/internal/groupsync"
 	"github.com/sotto-edge/sotto/internal/issuer"
 	"github.com/sotto-edge/sotto/internal/kms/joincheck"
-	"github.com/sotto-edge/sotto/internal/obs"
 	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/telemetry/obs"
 )
 
 // followedGroups routes the messages of a space to the members of the directory group that it follows.

@@ -8,9 +8,9 @@ import (
 	"path/filepath"
 
 	"github.com/sotto-edge/sotto/control/config"
+	"github.com/sotto-edge/sotto/internal/auth/featureswitch"
 	"github.com/sotto-edge/sotto/internal/control/health"
 	"github.com/sotto-edge/sotto/internal/control/servicelink"
-	"github.com/sotto-edge/sotto/internal/datadir"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/member"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/api"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/contacts"
@@ -18,8 +18,8 @@ import (
 	"github.com/sotto-edge/sotto/internal/feature/messaging/spaces"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/webhooks"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/wire"
-	"github.com/sotto-edge/sotto/internal/featureswitch"
-	"github.com/sotto-edge/sotto/internal/obs"
+	"github.com/sotto-edge/sotto/internal/storage/datadir"
+	"github.com/sotto-edge/sotto/internal/telemetry/obs"
 	"github.com/sotto-edge/sotto/internal/token"
 	"github.com/sotto-edge/sotto/kms/keyring"
 )

@@ -12,7 +12,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/feature/messaging/spaces"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/wire"
 	"github.com/sotto-edge/sotto/internal/kms/jointicket"
-	"github.com/sotto-edge/sotto/internal/rpc"
+	"github.com/sotto-edge/sotto/internal/net/rpc"
 	"github.com/sotto-edge/sotto/kms/channel"
 )
 

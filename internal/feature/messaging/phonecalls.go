@@ -5,16 +5,16 @@ import (
 	"errors"
 	"time"
 
+	"github.com/sotto-edge/sotto/internal/auth/featureswitch"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/contacts"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/phonecalls"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/push"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/status"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/wire"
-	"github.com/sotto-edge/sotto/internal/featureswitch"
+	"github.com/sotto-edge/sotto/internal/format/phoneline"
 	"github.com/sotto-edge/sotto/internal/issuer"
-	"github.com/sotto-edge/sotto/internal/obs"
-	"github.com/sotto-edge/sotto/internal/phoneline"
 	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/telemetry/obs"
 )
 
 // registerPhoneCalls serves the telephone calls of web clients. ringer is nil without Web Push.

@@ -12,9 +12,9 @@ import (
 	"github.com/sotto-edge/sotto/internal/feature/messaging/retention"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/spaces"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/whiteboards"
-	"github.com/sotto-edge/sotto/internal/obs"
+	"github.com/sotto-edge/sotto/internal/format/xmppaddr"
 	"github.com/sotto-edge/sotto/internal/store"
-	"github.com/sotto-edge/sotto/internal/xmppaddr"
+	"github.com/sotto-edge/sotto/internal/telemetry/obs"
 )
 
 // policy applies the organizations' settings and legal holds to spaces. Other features add

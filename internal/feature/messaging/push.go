@@ -6,7 +6,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/control/egressguard"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/push"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/spaces"
-	"github.com/sotto-edge/sotto/internal/obs"
+	"github.com/sotto-edge/sotto/internal/telemetry/obs"
 )
 
 // openPush starts Web Push notifications of new messages. It returns nil if they are disabled.

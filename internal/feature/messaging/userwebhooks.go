@@ -13,15 +13,15 @@ import (
 
 	identitywire "github.com/sotto-edge/sotto/control/identity/wire"
 	"github.com/sotto-edge/sotto/control/webhook"
+	"github.com/sotto-edge/sotto/internal/auth/featureswitch"
+	"github.com/sotto-edge/sotto/internal/auth/grant"
 	"github.com/sotto-edge/sotto/internal/control/egressguard"
 	"github.com/sotto-edge/sotto/internal/control/outbox"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/spaces"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/webhooks"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/wire"
-	"github.com/sotto-edge/sotto/internal/featureswitch"
-	"github.com/sotto-edge/sotto/internal/grant"
-	"github.com/sotto-edge/sotto/internal/obs"
 	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/telemetry/obs"
 )
 
 // Grants checks the lineage of webhooks and push subscriptions, and lists webhooks as grants.

@@ -3,11 +3,11 @@ package messaging
 import (
 	"context"
 
+	"github.com/sotto-edge/sotto/internal/auth/featureswitch"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/spaces"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/webhooks"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/xmpplink"
-	"github.com/sotto-edge/sotto/internal/featureswitch"
-	"github.com/sotto-edge/sotto/internal/obs"
+	"github.com/sotto-edge/sotto/internal/telemetry/obs"
 )
 
 // openXMPPLink adds the hooks of the XMPP gateway to the configuration of spaces.

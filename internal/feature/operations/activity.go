@@ -15,8 +15,8 @@ import (
 	"github.com/sotto-edge/sotto/internal/control/adminaccess"
 	"github.com/sotto-edge/sotto/internal/control/refusals"
 	"github.com/sotto-edge/sotto/internal/control/usage"
-	"github.com/sotto-edge/sotto/internal/obs"
 	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/telemetry/obs"
 	"github.com/sotto-edge/sotto/signaling"
 	"github.com/sotto-edge/sotto/turn"
 )

@@ -11,7 +11,7 @@ import (
 	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/internal/control/refusals"
 	"github.com/sotto-edge/sotto/internal/lab/storetest"
-	"github.com/sotto-edge/sotto/internal/obs"
+	"github.com/sotto-edge/sotto/internal/telemetry/obs"
 )
 
 // Row AU2: a handler's panic is recorded as a failure, unless it is http.ErrAbortHandler.

@@ -15,7 +15,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/control/supervisor"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/member"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/proxy"
-	"github.com/sotto-edge/sotto/internal/oneline"
+	"github.com/sotto-edge/sotto/internal/format/oneline"
 )
 
 // BackupCatalog lists the scheduled backups, newest first.

@@ -14,7 +14,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/feature/cluster/member"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/proxy"
 	"github.com/sotto-edge/sotto/internal/feature/operations/preflight"
-	"github.com/sotto-edge/sotto/internal/oneline"
+	"github.com/sotto-edge/sotto/internal/format/oneline"
 )
 
 // diagnostics implements adminops.Diagnostics.

@@ -18,14 +18,14 @@ import (
 	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/control/doctor"
 	"github.com/sotto-edge/sotto/control/tlscert"
-	"github.com/sotto-edge/sotto/internal/certfile"
+	"github.com/sotto-edge/sotto/internal/auth/certfile"
 	"github.com/sotto-edge/sotto/internal/control/autocert"
 	"github.com/sotto-edge/sotto/internal/control/dirlock"
 	"github.com/sotto-edge/sotto/internal/control/health"
 	"github.com/sotto-edge/sotto/internal/control/supervisor"
-	"github.com/sotto-edge/sotto/internal/datadir"
-	"github.com/sotto-edge/sotto/internal/egress"
-	"github.com/sotto-edge/sotto/internal/oneline"
+	"github.com/sotto-edge/sotto/internal/format/oneline"
+	"github.com/sotto-edge/sotto/internal/net/egress"
+	"github.com/sotto-edge/sotto/internal/storage/datadir"
 	"github.com/sotto-edge/sotto/internal/store"
 )
 

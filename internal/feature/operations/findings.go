@@ -16,9 +16,9 @@ import (
 	"github.com/sotto-edge/sotto/internal/control/kitrecord"
 	"github.com/sotto-edge/sotto/internal/control/kmsdomain"
 	"github.com/sotto-edge/sotto/internal/control/supervisor"
-	"github.com/sotto-edge/sotto/internal/datadir"
 	"github.com/sotto-edge/sotto/internal/feature/operations/preflight"
 	"github.com/sotto-edge/sotto/internal/kms/sealkey"
+	"github.com/sotto-edge/sotto/internal/storage/datadir"
 	"github.com/sotto-edge/sotto/internal/store"
 )
 

@@ -6,9 +6,9 @@ import (
 	"strings"
 
 	"github.com/sotto-edge/sotto/control/problem"
+	"github.com/sotto-edge/sotto/internal/auth/dpop"
 	"github.com/sotto-edge/sotto/internal/control/adminaccess"
 	"github.com/sotto-edge/sotto/internal/control/component"
-	"github.com/sotto-edge/sotto/internal/dpop"
 	"github.com/sotto-edge/sotto/internal/issuer"
 	"github.com/sotto-edge/sotto/internal/token"
 )

@@ -7,9 +7,9 @@ import (
 	"sync/atomic"
 
 	"github.com/sotto-edge/sotto/client/kms"
-	"github.com/sotto-edge/sotto/internal/certfile"
+	"github.com/sotto-edge/sotto/internal/auth/certfile"
 	"github.com/sotto-edge/sotto/internal/client/connectorauth"
-	"github.com/sotto-edge/sotto/internal/datadir"
+	"github.com/sotto-edge/sotto/internal/storage/datadir"
 	"github.com/sotto-edge/sotto/kms/keyring"
 	"github.com/sotto-edge/sotto/kms/wire"
 )

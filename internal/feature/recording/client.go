@@ -11,8 +11,8 @@ import (
 
 	"github.com/sotto-edge/sotto/control/admin"
 	"github.com/sotto-edge/sotto/internal/client/connectorauth"
+	"github.com/sotto-edge/sotto/internal/format/transcript"
 	"github.com/sotto-edge/sotto/internal/id"
-	"github.com/sotto-edge/sotto/internal/transcript"
 	"github.com/sotto-edge/sotto/kms/link"
 	"github.com/sotto-edge/sotto/signaling"
 	"github.com/sotto-edge/sotto/signaling/wire"

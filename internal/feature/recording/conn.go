@@ -20,7 +20,7 @@ import (
 
 	"github.com/coder/websocket"
 
-	"github.com/sotto-edge/sotto/internal/transcript"
+	"github.com/sotto-edge/sotto/internal/format/transcript"
 	"github.com/sotto-edge/sotto/signaling"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )

@@ -7,9 +7,9 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/sotto-edge/sotto/internal/auth/connectorcert"
 	"github.com/sotto-edge/sotto/internal/client/connectorauth"
-	"github.com/sotto-edge/sotto/internal/connectorcert"
-	"github.com/sotto-edge/sotto/internal/e2eeformat"
+	"github.com/sotto-edge/sotto/internal/format/e2eeformat"
 	"github.com/sotto-edge/sotto/perc/mls"
 	"github.com/sotto-edge/sotto/signaling"
 )

@@ -9,8 +9,8 @@ import (
 	"path/filepath"
 	"testing"
 
-	"github.com/sotto-edge/sotto/internal/e2eeformat"
-	"github.com/sotto-edge/sotto/internal/transcript"
+	"github.com/sotto-edge/sotto/internal/format/e2eeformat"
+	"github.com/sotto-edge/sotto/internal/format/transcript"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 

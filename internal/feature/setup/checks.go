@@ -19,9 +19,9 @@ import (
 
 	"github.com/sotto-edge/sotto/control/doctor"
 	"github.com/sotto-edge/sotto/internal/control/dirlock"
-	"github.com/sotto-edge/sotto/internal/datadir"
-	"github.com/sotto-edge/sotto/internal/hostaddr"
-	"github.com/sotto-edge/sotto/internal/systemd"
+	"github.com/sotto-edge/sotto/internal/net/hostaddr"
+	"github.com/sotto-edge/sotto/internal/storage/datadir"
+	"github.com/sotto-edge/sotto/internal/system/systemd"
 )
 
 const (

@@ -12,8 +12,8 @@ import (
 
 	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/provision"
-	"github.com/sotto-edge/sotto/internal/systemd"
-	"github.com/sotto-edge/sotto/internal/tomledit"
+	"github.com/sotto-edge/sotto/internal/format/tomledit"
+	"github.com/sotto-edge/sotto/internal/system/systemd"
 )
 
 const (

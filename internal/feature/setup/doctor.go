@@ -6,10 +6,10 @@ import (
 	"strings"
 
 	"github.com/sotto-edge/sotto/control/doctor"
-	"github.com/sotto-edge/sotto/internal/datadir"
-	"github.com/sotto-edge/sotto/internal/datadir/datamarker"
+	"github.com/sotto-edge/sotto/internal/format/oneline"
 	"github.com/sotto-edge/sotto/internal/kms/sealkey"
-	"github.com/sotto-edge/sotto/internal/oneline"
+	"github.com/sotto-edge/sotto/internal/storage/datadir"
+	"github.com/sotto-edge/sotto/internal/storage/datadir/datamarker"
 )
 
 // Examine returns the results of `sotto doctor` for a missing data disk and for the seal credential.

@@ -14,16 +14,16 @@ import (
 
 	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/control/doctor"
-	"github.com/sotto-edge/sotto/internal/atomicfile"
+	"github.com/sotto-edge/sotto/internal/auth/servicekey"
 	"github.com/sotto-edge/sotto/internal/control/kitrecord"
 	"github.com/sotto-edge/sotto/internal/control/settings"
-	"github.com/sotto-edge/sotto/internal/datadir"
-	"github.com/sotto-edge/sotto/internal/datadir/datamarker"
+	"github.com/sotto-edge/sotto/internal/format/recoverykit"
 	"github.com/sotto-edge/sotto/internal/id"
 	"github.com/sotto-edge/sotto/internal/kms/sealkey"
-	"github.com/sotto-edge/sotto/internal/recoverykit"
-	"github.com/sotto-edge/sotto/internal/servicekey"
-	"github.com/sotto-edge/sotto/internal/systemd"
+	"github.com/sotto-edge/sotto/internal/storage/atomicfile"
+	"github.com/sotto-edge/sotto/internal/storage/datadir"
+	"github.com/sotto-edge/sotto/internal/storage/datadir/datamarker"
+	"github.com/sotto-edge/sotto/internal/system/systemd"
 	"github.com/sotto-edge/sotto/kms/ops"
 )
 

@@ -16,8 +16,8 @@ import (
 	"filippo.io/age"
 
 	"github.com/sotto-edge/sotto/control/config"
-	"github.com/sotto-edge/sotto/internal/datadir/datamarker"
-	"github.com/sotto-edge/sotto/internal/systemd"
+	"github.com/sotto-edge/sotto/internal/storage/datadir/datamarker"
+	"github.com/sotto-edge/sotto/internal/system/systemd"
 )
 
 const defaultBackupDir = "/var/backups/sotto"

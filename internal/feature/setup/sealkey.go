@@ -9,12 +9,12 @@ import (
 	"os"
 	"path/filepath"
 
-	"github.com/sotto-edge/sotto/internal/atomicfile"
 	"github.com/sotto-edge/sotto/internal/control/supervisor"
-	"github.com/sotto-edge/sotto/internal/datadir"
+	"github.com/sotto-edge/sotto/internal/format/recoverykit"
 	"github.com/sotto-edge/sotto/internal/kms/sealkey"
-	"github.com/sotto-edge/sotto/internal/recoverykit"
-	"github.com/sotto-edge/sotto/internal/systemd"
+	"github.com/sotto-edge/sotto/internal/storage/atomicfile"
+	"github.com/sotto-edge/sotto/internal/storage/datadir"
+	"github.com/sotto-edge/sotto/internal/system/systemd"
 )
 
 // repairSealKey writes the key of a recovery kit to the key file. Without kitFile, it does so only if a

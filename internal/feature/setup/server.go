@@ -11,8 +11,8 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/run"
-	"github.com/sotto-edge/sotto/internal/systemd"
+	"github.com/sotto-edge/sotto/internal/system/run"
+	"github.com/sotto-edge/sotto/internal/system/systemd"
 )
 
 const (

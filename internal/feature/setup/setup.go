@@ -22,7 +22,7 @@ import (
 	"filippo.io/age"
 
 	"github.com/sotto-edge/sotto/control/config"
-	"github.com/sotto-edge/sotto/internal/systemd"
+	"github.com/sotto-edge/sotto/internal/system/systemd"
 )
 
 // Config configures Run.

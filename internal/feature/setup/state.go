@@ -12,7 +12,7 @@ import (
 
 	"filippo.io/age"
 
-	"github.com/sotto-edge/sotto/internal/atomicfile"
+	"github.com/sotto-edge/sotto/internal/storage/atomicfile"
 )
 
 // state is what a repeated run needs. Its file exists only while the setup is unfinished.

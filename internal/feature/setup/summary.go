@@ -12,7 +12,7 @@ import (
 	"github.com/sotto-edge/sotto/control/doctor"
 	"github.com/sotto-edge/sotto/control/tlscert"
 	"github.com/sotto-edge/sotto/internal/control/autocert"
-	"github.com/sotto-edge/sotto/internal/datadir"
+	"github.com/sotto-edge/sotto/internal/storage/datadir"
 )
 
 const (

@@ -8,7 +8,7 @@ import (
 
 	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/control/tlscert"
-	"github.com/sotto-edge/sotto/internal/tcpmux"
+	"github.com/sotto-edge/sotto/internal/net/tcpmux"
 	"github.com/sotto-edge/sotto/turn"
 	"github.com/sotto-edge/sotto/turn/policy"
 )

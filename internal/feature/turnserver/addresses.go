@@ -6,7 +6,7 @@ import (
 	"strconv"
 
 	"github.com/sotto-edge/sotto/control/config"
-	"github.com/sotto-edge/sotto/internal/hostaddr"
+	"github.com/sotto-edge/sotto/internal/net/hostaddr"
 )
 
 // parseListenAddress parses a listen address from a validated configuration. The address is invalid

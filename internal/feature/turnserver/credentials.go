@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/control/config"
-	"github.com/sotto-edge/sotto/internal/datadir"
+	"github.com/sotto-edge/sotto/internal/storage/datadir"
 	"github.com/sotto-edge/sotto/internal/token"
 	"github.com/sotto-edge/sotto/turn"
 	"github.com/sotto-edge/sotto/turn/auth"

@@ -12,7 +12,7 @@ import (
 
 	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/control/tlscert"
-	"github.com/sotto-edge/sotto/internal/hostaddr"
+	"github.com/sotto-edge/sotto/internal/net/hostaddr"
 	"github.com/sotto-edge/sotto/turn"
 	"github.com/sotto-edge/sotto/turn/policy"
 )

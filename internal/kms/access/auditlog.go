@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/ratelimit"
+	"github.com/sotto-edge/sotto/internal/net/ratelimit"
 	"github.com/sotto-edge/sotto/kms/audit"
 	"github.com/sotto-edge/sotto/kms/keyring"
 	"github.com/sotto-edge/sotto/kms/seal"

@@ -4,7 +4,7 @@ import (
 	"context"
 	"errors"
 
-	"github.com/sotto-edge/sotto/internal/groupsync"
+	"github.com/sotto-edge/sotto/internal/auth/groupsync"
 	"github.com/sotto-edge/sotto/internal/issuer"
 	"github.com/sotto-edge/sotto/internal/kms/joincheck"
 	"github.com/sotto-edge/sotto/internal/store"

@@ -9,11 +9,11 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/sotto-edge/sotto/internal/groupsync"
+	"github.com/sotto-edge/sotto/internal/auth/groupsync"
+	"github.com/sotto-edge/sotto/internal/auth/leaver"
+	"github.com/sotto-edge/sotto/internal/format/xmppaddr"
 	"github.com/sotto-edge/sotto/internal/kms/joincheck"
-	"github.com/sotto-edge/sotto/internal/leaver"
 	"github.com/sotto-edge/sotto/internal/store"
-	"github.com/sotto-edge/sotto/internal/xmppaddr"
 	"github.com/sotto-edge/sotto/kms/keyring"
 	"github.com/sotto-edge/sotto/kms/wire"
 )

@@ -4,8 +4,8 @@ import (
 	"context"
 	"errors"
 
+	"github.com/sotto-edge/sotto/internal/format/mailaddress"
 	"github.com/sotto-edge/sotto/internal/kms/servicesettings"
-	"github.com/sotto-edge/sotto/internal/mailaddress"
 	"github.com/sotto-edge/sotto/kms/keyring"
 	"github.com/sotto-edge/sotto/kms/seal"
 	"github.com/sotto-edge/sotto/kms/wire"

@@ -12,8 +12,8 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/issuer"
+	"github.com/sotto-edge/sotto/internal/net/unixsock"
 	"github.com/sotto-edge/sotto/internal/token"
-	"github.com/sotto-edge/sotto/internal/unixsock"
 	"github.com/sotto-edge/sotto/kms/wire"
 )
 

@@ -5,9 +5,9 @@ import (
 	"encoding/json"
 	"fmt"
 
+	"github.com/sotto-edge/sotto/internal/format/xmppaddr"
 	"github.com/sotto-edge/sotto/internal/issuer"
 	"github.com/sotto-edge/sotto/internal/kms/xmppcommand"
-	"github.com/sotto-edge/sotto/internal/xmppaddr"
 	"github.com/sotto-edge/sotto/kms/wire"
 )
 

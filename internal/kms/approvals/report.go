@@ -6,8 +6,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/rpc"
-	"github.com/sotto-edge/sotto/internal/run"
+	"github.com/sotto-edge/sotto/internal/net/rpc"
+	"github.com/sotto-edge/sotto/internal/system/run"
 	"github.com/sotto-edge/sotto/kms/door"
 	"github.com/sotto-edge/sotto/kms/keyring"
 )

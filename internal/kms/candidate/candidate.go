@@ -9,9 +9,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/connectorcert"
+	"github.com/sotto-edge/sotto/internal/auth/connectorcert"
+	"github.com/sotto-edge/sotto/internal/auth/servicekey"
 	"github.com/sotto-edge/sotto/internal/kms/decision"
-	"github.com/sotto-edge/sotto/internal/servicekey"
 	"github.com/sotto-edge/sotto/internal/store"
 	"github.com/sotto-edge/sotto/kms/keyring"
 )

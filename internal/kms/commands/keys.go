@@ -5,7 +5,7 @@ import (
 	"context"
 	"errors"
 
-	"github.com/sotto-edge/sotto/internal/servicekey"
+	"github.com/sotto-edge/sotto/internal/auth/servicekey"
 	"github.com/sotto-edge/sotto/kms/keyring"
 	"github.com/sotto-edge/sotto/kms/ops"
 	"github.com/sotto-edge/sotto/kms/wire"

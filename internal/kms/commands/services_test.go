@@ -9,10 +9,10 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/sotto-edge/sotto/internal/auth/servicekey"
 	"github.com/sotto-edge/sotto/internal/kms/dlpregistry"
 	"github.com/sotto-edge/sotto/internal/kms/signin"
 	"github.com/sotto-edge/sotto/internal/lab/must"
-	"github.com/sotto-edge/sotto/internal/servicekey"
 	"github.com/sotto-edge/sotto/kms/keyring"
 	"github.com/sotto-edge/sotto/kms/ops"
 	"github.com/sotto-edge/sotto/kms/wire"

@@ -10,9 +10,9 @@ import (
 	"sync"
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/reversehttp"
-	"github.com/sotto-edge/sotto/internal/rpc"
-	"github.com/sotto-edge/sotto/internal/run"
+	"github.com/sotto-edge/sotto/internal/net/reversehttp"
+	"github.com/sotto-edge/sotto/internal/net/rpc"
+	"github.com/sotto-edge/sotto/internal/system/run"
 	"github.com/sotto-edge/sotto/kms/door"
 )
 

@@ -13,9 +13,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/reversehttp"
-	"github.com/sotto-edge/sotto/internal/rpc"
-	"github.com/sotto-edge/sotto/internal/unixsock"
+	"github.com/sotto-edge/sotto/internal/net/reversehttp"
+	"github.com/sotto-edge/sotto/internal/net/rpc"
+	"github.com/sotto-edge/sotto/internal/net/unixsock"
 )
 
 const (

@@ -10,7 +10,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/x509sign"
+	"github.com/sotto-edge/sotto/internal/auth/x509sign"
 	"github.com/sotto-edge/sotto/kms/channel"
 )
 

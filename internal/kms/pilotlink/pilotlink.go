@@ -11,7 +11,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/run"
+	"github.com/sotto-edge/sotto/internal/system/run"
 	"github.com/sotto-edge/sotto/kms/door"
 	"github.com/sotto-edge/sotto/kms/link"
 	"github.com/sotto-edge/sotto/kms/relay"

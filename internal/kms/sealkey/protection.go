@@ -3,8 +3,8 @@ package sealkey
 import (
 	"context"
 
-	"github.com/sotto-edge/sotto/internal/oneline"
-	"github.com/sotto-edge/sotto/internal/systemd"
+	"github.com/sotto-edge/sotto/internal/format/oneline"
+	"github.com/sotto-edge/sotto/internal/system/systemd"
 )
 
 const protectCommand = "run `sotto setup seal-key protect`"

@@ -22,7 +22,7 @@ import (
 	"strings"
 	"unicode"
 
-	"github.com/sotto-edge/sotto/internal/certfile"
+	"github.com/sotto-edge/sotto/internal/auth/certfile"
 	"github.com/sotto-edge/sotto/kms/keyring"
 )
 

@@ -18,9 +18,9 @@ import (
 	"filippo.io/age"
 
 	"github.com/sotto-edge/sotto/control/tlscert"
-	"github.com/sotto-edge/sotto/internal/datadir"
 	"github.com/sotto-edge/sotto/internal/lab"
 	"github.com/sotto-edge/sotto/internal/lab/must"
+	"github.com/sotto-edge/sotto/internal/storage/datadir"
 )
 
 // Appliance is a running node, with a client that trusts the certificates in its data directory.

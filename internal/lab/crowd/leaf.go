@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/sotto-edge/sotto/internal/e2eeformat"
+	"github.com/sotto-edge/sotto/internal/format/e2eeformat"
 	"github.com/sotto-edge/sotto/perc/mls"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )

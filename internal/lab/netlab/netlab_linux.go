@@ -14,9 +14,9 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/sotto-edge/sotto/internal/ethtool"
 	"github.com/sotto-edge/sotto/internal/lab/netns"
 	"github.com/sotto-edge/sotto/internal/lab/suite"
+	"github.com/sotto-edge/sotto/internal/net/ethtool"
 )
 
 // Namespace is a network of its own.

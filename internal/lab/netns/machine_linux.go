@@ -10,7 +10,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/sotto-edge/sotto/internal/ethtool"
+	"github.com/sotto-edge/sotto/internal/net/ethtool"
 )
 
 // Machine is a network namespace that stands for one host. It lasts until Close, or as long as a

@@ -18,9 +18,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/sotto-edge/sotto/internal/format/release"
 	"github.com/sotto-edge/sotto/internal/lab/must"
 	"github.com/sotto-edge/sotto/internal/lab/suite"
-	"github.com/sotto-edge/sotto/internal/release"
 	"github.com/sotto-edge/sotto/internal/version"
 )
 

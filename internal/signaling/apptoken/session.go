@@ -5,7 +5,7 @@ import (
 	"encoding/json"
 	"math"
 
-	"github.com/sotto-edge/sotto/internal/grant"
+	"github.com/sotto-edge/sotto/internal/auth/grant"
 	"github.com/sotto-edge/sotto/internal/signaling/credential"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )

@@ -15,9 +15,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/dpop"
-	"github.com/sotto-edge/sotto/internal/featureswitch"
-	"github.com/sotto-edge/sotto/internal/grant"
+	"github.com/sotto-edge/sotto/internal/auth/dpop"
+	"github.com/sotto-edge/sotto/internal/auth/featureswitch"
+	"github.com/sotto-edge/sotto/internal/auth/grant"
 	"github.com/sotto-edge/sotto/internal/issuer"
 	"github.com/sotto-edge/sotto/internal/signaling/schedulelink"
 	"github.com/sotto-edge/sotto/internal/token"

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/dpop"
+	"github.com/sotto-edge/sotto/internal/auth/dpop"
 	"github.com/sotto-edge/sotto/internal/issuer"
 	"github.com/sotto-edge/sotto/internal/token"
 )

@@ -4,7 +4,7 @@ import (
 	"context"
 	"net/url"
 
-	"github.com/sotto-edge/sotto/internal/ical"
+	"github.com/sotto-edge/sotto/internal/format/ical"
 )
 
 // Mailer has calendar invitations mailed to accounts.

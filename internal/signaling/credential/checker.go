@@ -5,7 +5,7 @@ import (
 	"errors"
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/grant"
+	"github.com/sotto-edge/sotto/internal/auth/grant"
 	"github.com/sotto-edge/sotto/internal/token"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )

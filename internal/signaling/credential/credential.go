@@ -10,7 +10,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/sotto-edge/sotto/internal/grant"
+	"github.com/sotto-edge/sotto/internal/auth/grant"
 	"github.com/sotto-edge/sotto/internal/plain"
 	"github.com/sotto-edge/sotto/internal/token"
 )

@@ -7,7 +7,7 @@ import (
 	"errors"
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/ical"
+	"github.com/sotto-edge/sotto/internal/format/ical"
 )
 
 // PlaceholderTitle is the stored title of a meeting whose real title is encrypted.

@@ -9,8 +9,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/atomicfile"
-	"github.com/sotto-edge/sotto/internal/sharedstate"
+	"github.com/sotto-edge/sotto/internal/storage/atomicfile"
+	"github.com/sotto-edge/sotto/internal/storage/sharedstate"
 	"github.com/sotto-edge/sotto/internal/store"
 )
 

@@ -15,7 +15,7 @@ import (
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgconn"
 
-	"github.com/sotto-edge/sotto/internal/lazyregexp"
+	"github.com/sotto-edge/sotto/internal/format/lazyregexp"
 )
 
 // FenceVariable passes a Fence to another process.

@@ -21,11 +21,11 @@ import (
 
 	"github.com/sotto-edge/sotto/client/identity"
 	"github.com/sotto-edge/sotto/control/identity/wire"
-	"github.com/sotto-edge/sotto/internal/datadir"
-	"github.com/sotto-edge/sotto/internal/dpop"
+	"github.com/sotto-edge/sotto/internal/auth/dpop"
 	"github.com/sotto-edge/sotto/internal/lab/must"
 	"github.com/sotto-edge/sotto/internal/lab/suite"
-	"github.com/sotto-edge/sotto/internal/unixsock"
+	"github.com/sotto-edge/sotto/internal/net/unixsock"
+	"github.com/sotto-edge/sotto/internal/storage/datadir"
 )
 
 // startProvider adds an OIDC provider, whose authorization codes are the ID tokens. signIn connects a

@@ -14,7 +14,7 @@ import (
 
 	"github.com/sotto-edge/sotto/client/identity"
 	identitywire "github.com/sotto-edge/sotto/control/identity/wire"
-	"github.com/sotto-edge/sotto/internal/grant"
+	"github.com/sotto-edge/sotto/internal/auth/grant"
 	"github.com/sotto-edge/sotto/internal/lab"
 	"github.com/sotto-edge/sotto/internal/lab/appliancelab"
 	"github.com/sotto-edge/sotto/internal/lab/must"

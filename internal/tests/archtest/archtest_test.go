@@ -111,7 +111,7 @@ func TestDirection(t *testing.T) {
 		{"handshake to perc", "sfu/transport/handshake/a.go", m + "perc/srtp", ""},
 		{"forward to perc", "sfu/forward/a.go", m + "perc/srtp", ""},
 		{"perc not to sfu", "perc/srtp/a.go", m + "sfu", "no such edge"},
-		{"library to perc", "internal/rtpframe/a.go", m + "perc/frame", ""},
+		{"library to perc", "internal/media/rtpframe/a.go", m + "perc/frame", ""},
 		{"library not to a feature", "internal/rtp/a.go", m + "internal/feature/sip/codec", "only libraries and perc"},
 		{"feature to a domain", "internal/feature/sip/gateway/a.go", m + "client", ""},
 		{"feature to its root", "internal/feature/recording/live/a.go", m + "internal/feature/recording", ""},

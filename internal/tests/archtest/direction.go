@@ -11,7 +11,7 @@ import (
 type layer int
 
 const (
-	library layer = iota + 1 // directly under internal
+	library layer = iota + 1 // the rest of internal
 	domain                   // importable packages, and their private parts in internal/DOMAIN
 	feature                  // internal/feature/NAME
 	process                  // cmd and bench

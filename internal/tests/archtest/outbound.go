@@ -8,8 +8,8 @@ import (
 
 // ownTransports are the directories, with those below them, that may configure net/http themselves.
 var ownTransports = []string{
-	"internal/egress",
-	"internal/unixsock", "internal/reversehttp", "internal/feature/cluster/link", // not outbound
+	"internal/net/egress",
+	"internal/net/unixsock", "internal/net/reversehttp", "internal/feature/cluster/link", // not outbound
 	"client", // the SDK: the program that imports it chooses the route
 	"internal/lab", "internal/tests", "bench",
 }

@@ -17,7 +17,7 @@ func TestOutbound(t *testing.T) {
 		{"client without a transport", "kms/a.go", "var x = web.Client{Timeout: 1}", "without a Transport"},
 		{"client with a transport", "kms/a.go", "var x = web.Client{Transport: t}", ""},
 		{"pointer", "kms/a.go", "var x *web.Transport", ""},
-		{"allowed directory", "internal/egress/a.go", "var x = &web.Transport{}", ""},
+		{"allowed directory", "internal/net/egress/a.go", "var x = &web.Transport{}", ""},
 		{"directory with a similar name", "internal/egressx/a.go", "var x = &web.Transport{}", "new http.Transport"},
 		{"test", "kms/a_test.go", "var x = web.DefaultClient", ""},
 	} {

@@ -15,10 +15,9 @@ import (
 
 	"github.com/sotto-edge/sotto/client/messaging"
 	"github.com/sotto-edge/sotto/control/tlscert"
-	"github.com/sotto-edge/sotto/internal/datadir"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/envelope"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/wire"
-	"github.com/sotto-edge/sotto/internal/ical"
+	"github.com/sotto-edge/sotto/internal/format/ical"
 	"github.com/sotto-edge/sotto/internal/lab"
 	"github.com/sotto-edge/sotto/internal/lab/messaginglab"
 	"github.com/sotto-edge/sotto/internal/lab/must"
@@ -26,6 +25,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/lab/secretscan"
 	"github.com/sotto-edge/sotto/internal/lab/storetest"
 	"github.com/sotto-edge/sotto/internal/lab/suite"
+	"github.com/sotto-edge/sotto/internal/storage/datadir"
 	signalingwire "github.com/sotto-edge/sotto/signaling/wire"
 )
 
@@ -262,7 +262,7 @@ func checkDialects(t *testing.T, u *user) {
 	location := regexp.MustCompile(`(?m)^LOCATION.*`)
 	before := map[string]string{}
 	for _, name := range []string{"outlook.ics", "google.ics", "apple.ics", "thunderbird.ics"} {
-		u.dav.Send(http.MethodPut, u.locateObject(name), string(must.Get(os.ReadFile(filepath.Join("../../ical/testdata", name)))(t)))
+		u.dav.Send(http.MethodPut, u.locateObject(name), string(must.Get(os.ReadFile(filepath.Join("../../format/ical/testdata", name)))(t)))
 		before[name] = u.readObject(name)
 	}
 	u.connectCalendar(radicaletest.Password)
@@ -271,7 +271,7 @@ func checkDialects(t *testing.T, u *user) {
 		if diff := cmp.Diff(location.ReplaceAllString(text, ""), location.ReplaceAllString(after, "")); diff != "" {
 			t.Errorf("%s changed outside its location:\n%s", name, diff)
 		}
-		original := must.Get(ical.Parse(must.Get(os.ReadFile(filepath.Join("../../ical/testdata", name)))(t)))(t)
+		original := must.Get(ical.Parse(must.Get(os.ReadFile(filepath.Join("../../format/ical/testdata", name)))(t)))(t)
 		next := must.Get(ical.ListOccurrences(original, time.UTC, time.Now(), time.Now().AddDate(1, 0, 0)))(t)[0]
 		u.awaitMeetings(roomPattern.FindStringSubmatch(after)[1] + next.Start.UTC().Format(" 20060102T1504"))
 	}

@@ -11,10 +11,10 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/client/messaging"
-	"github.com/sotto-edge/sotto/internal/agendakey"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/envelope"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/wire"
-	"github.com/sotto-edge/sotto/internal/ical"
+	"github.com/sotto-edge/sotto/internal/format/agendakey"
+	"github.com/sotto-edge/sotto/internal/format/ical"
 	"github.com/sotto-edge/sotto/internal/lab/messaginglab"
 	"github.com/sotto-edge/sotto/internal/lab/must"
 	"github.com/sotto-edge/sotto/internal/lab/radicaletest"

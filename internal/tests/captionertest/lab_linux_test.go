@@ -11,12 +11,12 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/client"
-	"github.com/sotto-edge/sotto/internal/datadir"
 	"github.com/sotto-edge/sotto/internal/lab"
 	"github.com/sotto-edge/sotto/internal/lab/appliancelab"
 	"github.com/sotto-edge/sotto/internal/lab/must"
 	"github.com/sotto-edge/sotto/internal/lab/siptest"
 	"github.com/sotto-edge/sotto/internal/lab/speechtest"
+	"github.com/sotto-edge/sotto/internal/storage/datadir"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 

@@ -21,7 +21,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/lab/must"
 	"github.com/sotto-edge/sotto/internal/lab/netns"
 	"github.com/sotto-edge/sotto/internal/lab/suite"
-	"github.com/sotto-edge/sotto/internal/run"
+	"github.com/sotto-edge/sotto/internal/system/run"
 )
 
 const (

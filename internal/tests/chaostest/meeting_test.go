@@ -18,7 +18,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/lab/netns"
 	"github.com/sotto-edge/sotto/internal/lab/probe"
 	"github.com/sotto-edge/sotto/internal/lab/siptest"
-	"github.com/sotto-edge/sotto/internal/run"
+	"github.com/sotto-edge/sotto/internal/system/run"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 

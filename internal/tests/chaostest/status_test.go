@@ -13,7 +13,7 @@ import (
 	"github.com/sotto-edge/sotto/control/admin"
 	"github.com/sotto-edge/sotto/internal/lab"
 	"github.com/sotto-edge/sotto/internal/lab/must"
-	"github.com/sotto-edge/sotto/internal/run"
+	"github.com/sotto-edge/sotto/internal/system/run"
 )
 
 // detectionLimit is how long the status may take to notice a fault, which only timeouts can reveal.

@@ -17,10 +17,10 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/sotto-edge/sotto/internal/ethtool"
 	"github.com/sotto-edge/sotto/internal/lab"
 	"github.com/sotto-edge/sotto/internal/lab/must"
 	"github.com/sotto-edge/sotto/internal/lab/netns"
+	"github.com/sotto-edge/sotto/internal/net/ethtool"
 	"github.com/sotto-edge/sotto/internal/rtp"
 )
 

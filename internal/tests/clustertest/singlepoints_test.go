@@ -16,10 +16,10 @@ import (
 
 	"github.com/sotto-edge/sotto/client/messaging"
 	"github.com/sotto-edge/sotto/control/admin"
-	"github.com/sotto-edge/sotto/internal/dpop"
+	"github.com/sotto-edge/sotto/internal/auth/dpop"
 	"github.com/sotto-edge/sotto/internal/lab"
 	"github.com/sotto-edge/sotto/internal/lab/must"
-	"github.com/sotto-edge/sotto/internal/run"
+	"github.com/sotto-edge/sotto/internal/system/run"
 )
 
 // awaitSinglePoints waits until a node names exactly these single points of failure, in this order.

@@ -25,7 +25,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/lab/netlab"
 	"github.com/sotto-edge/sotto/internal/lab/storetest"
 	"github.com/sotto-edge/sotto/internal/lab/suite"
-	"github.com/sotto-edge/sotto/internal/obs"
+	"github.com/sotto-edge/sotto/internal/telemetry/obs"
 )
 
 // metric is one metric family of one process.

@@ -16,7 +16,6 @@ import (
 	"testing"
 
 	"github.com/sotto-edge/sotto/client/messaging"
-	"github.com/sotto-edge/sotto/internal/datadir"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/wire"
 	"github.com/sotto-edge/sotto/internal/lab"
 	"github.com/sotto-edge/sotto/internal/lab/acmetest"
@@ -24,6 +23,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/lab/messaginglab"
 	"github.com/sotto-edge/sotto/internal/lab/must"
 	"github.com/sotto-edge/sotto/internal/lab/siptest"
+	"github.com/sotto-edge/sotto/internal/storage/datadir"
 	"github.com/sotto-edge/sotto/kms/channel"
 	"github.com/sotto-edge/sotto/kms/known"
 )

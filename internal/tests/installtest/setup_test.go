@@ -7,9 +7,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/sotto-edge/sotto/internal/format/recoverykit"
 	"github.com/sotto-edge/sotto/internal/lab/must"
 	"github.com/sotto-edge/sotto/internal/lab/netns"
-	"github.com/sotto-edge/sotto/internal/recoverykit"
 )
 
 // addHostName stands in for the DNS record.

@@ -22,9 +22,9 @@ import (
 	identitywire "github.com/sotto-edge/sotto/control/identity/wire"
 	"github.com/sotto-edge/sotto/internal/control/adminaccess"
 	"github.com/sotto-edge/sotto/internal/control/adminops"
-	"github.com/sotto-edge/sotto/internal/datadir"
 	"github.com/sotto-edge/sotto/internal/lab/messaginglab"
 	"github.com/sotto-edge/sotto/internal/lab/must"
+	"github.com/sotto-edge/sotto/internal/storage/datadir"
 )
 
 // adminCaller sends requests to the admin listener.

@@ -22,7 +22,6 @@ import (
 
 	"github.com/sotto-edge/sotto/client/messaging"
 	"github.com/sotto-edge/sotto/control/tlscert"
-	"github.com/sotto-edge/sotto/internal/datadir"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/envelope"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/wire"
 	"github.com/sotto-edge/sotto/internal/lab"
@@ -30,6 +29,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/lab/must"
 	"github.com/sotto-edge/sotto/internal/lab/storetest"
 	"github.com/sotto-edge/sotto/internal/lab/suite"
+	"github.com/sotto-edge/sotto/internal/storage/datadir"
 	kmswire "github.com/sotto-edge/sotto/kms/wire"
 )
 

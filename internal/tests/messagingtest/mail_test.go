@@ -16,12 +16,12 @@ import (
 
 	"github.com/sotto-edge/sotto/client/messaging"
 	"github.com/sotto-edge/sotto/control/tlscert"
-	"github.com/sotto-edge/sotto/internal/datadir"
+	"github.com/sotto-edge/sotto/internal/format/mailaddress"
 	"github.com/sotto-edge/sotto/internal/lab"
 	"github.com/sotto-edge/sotto/internal/lab/messaginglab"
 	"github.com/sotto-edge/sotto/internal/lab/must"
 	"github.com/sotto-edge/sotto/internal/lab/suite"
-	"github.com/sotto-edge/sotto/internal/mailaddress"
+	"github.com/sotto-edge/sotto/internal/storage/datadir"
 )
 
 const mailAccepted = "OK: queued"

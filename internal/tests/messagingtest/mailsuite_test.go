@@ -14,7 +14,6 @@ import (
 
 	"github.com/sotto-edge/sotto/client/messaging"
 	"github.com/sotto-edge/sotto/control/tlscert"
-	"github.com/sotto-edge/sotto/internal/datadir"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/mailformat"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/wire"
 	"github.com/sotto-edge/sotto/internal/lab"
@@ -22,6 +21,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/lab/must"
 	"github.com/sotto-edge/sotto/internal/lab/smtptest"
 	"github.com/sotto-edge/sotto/internal/lab/suite"
+	"github.com/sotto-edge/sotto/internal/storage/datadir"
 )
 
 // Postfix has the manual's configuration, and delivers over each protocol.

@@ -17,7 +17,7 @@ import (
 	"github.com/sotto-edge/sotto/client/identity"
 	"github.com/sotto-edge/sotto/client/messaging"
 	identitywire "github.com/sotto-edge/sotto/control/identity/wire"
-	"github.com/sotto-edge/sotto/internal/dpop"
+	"github.com/sotto-edge/sotto/internal/auth/dpop"
 	"github.com/sotto-edge/sotto/internal/feature/identity/oauth"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/wire"
 	"github.com/sotto-edge/sotto/internal/lab"

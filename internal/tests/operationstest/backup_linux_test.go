@@ -13,12 +13,12 @@ import (
 
 	"github.com/sotto-edge/sotto/control/activity"
 	"github.com/sotto-edge/sotto/control/backup"
-	"github.com/sotto-edge/sotto/internal/datadir"
 	"github.com/sotto-edge/sotto/internal/feature/access"
 	"github.com/sotto-edge/sotto/internal/lab"
 	"github.com/sotto-edge/sotto/internal/lab/appliancelab"
 	"github.com/sotto-edge/sotto/internal/lab/must"
 	"github.com/sotto-edge/sotto/internal/lab/suite"
+	"github.com/sotto-edge/sotto/internal/storage/datadir"
 	"github.com/sotto-edge/sotto/internal/store"
 	"github.com/sotto-edge/sotto/signaling"
 )

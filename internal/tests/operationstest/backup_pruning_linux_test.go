@@ -9,11 +9,11 @@ import (
 	"testing"
 
 	"github.com/sotto-edge/sotto/control/backup/regular"
-	"github.com/sotto-edge/sotto/internal/datadir"
 	"github.com/sotto-edge/sotto/internal/lab"
 	"github.com/sotto-edge/sotto/internal/lab/appliancelab"
 	"github.com/sotto-edge/sotto/internal/lab/must"
 	"github.com/sotto-edge/sotto/internal/lab/suite"
+	"github.com/sotto-edge/sotto/internal/storage/datadir"
 )
 
 // An empty installation removes none of another one's backups. A restored installation prunes

@@ -27,11 +27,11 @@ import (
 	"github.com/sotto-edge/sotto/control/backup/place"
 	"github.com/sotto-edge/sotto/control/backup/regular"
 	identitywire "github.com/sotto-edge/sotto/control/identity/wire"
-	"github.com/sotto-edge/sotto/internal/datadir"
 	"github.com/sotto-edge/sotto/internal/lab"
 	"github.com/sotto-edge/sotto/internal/lab/appliancelab"
 	"github.com/sotto-edge/sotto/internal/lab/must"
 	"github.com/sotto-edge/sotto/internal/lab/suite"
+	"github.com/sotto-edge/sotto/internal/storage/datadir"
 	kmswire "github.com/sotto-edge/sotto/kms/wire"
 )
 

@@ -12,12 +12,12 @@ import (
 	"github.com/sotto-edge/sotto/client/messaging"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/phonecalls"
 	messagingwire "github.com/sotto-edge/sotto/internal/feature/messaging/wire"
+	"github.com/sotto-edge/sotto/internal/format/phoneline"
 	"github.com/sotto-edge/sotto/internal/lab/appliancelab"
 	"github.com/sotto-edge/sotto/internal/lab/messaginglab"
 	"github.com/sotto-edge/sotto/internal/lab/must"
 	"github.com/sotto-edge/sotto/internal/lab/siptest"
 	"github.com/sotto-edge/sotto/internal/lab/suite"
-	"github.com/sotto-edge/sotto/internal/phoneline"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 

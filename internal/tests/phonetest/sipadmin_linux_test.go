@@ -19,11 +19,11 @@ import (
 
 	meeting "github.com/sotto-edge/sotto/client"
 	"github.com/sotto-edge/sotto/control/tlscert"
-	"github.com/sotto-edge/sotto/internal/datadir"
 	sipapi "github.com/sotto-edge/sotto/internal/feature/sip/admin"
 	"github.com/sotto-edge/sotto/internal/lab"
 	"github.com/sotto-edge/sotto/internal/lab/appliancelab"
 	"github.com/sotto-edge/sotto/internal/lab/must"
+	"github.com/sotto-edge/sotto/internal/storage/datadir"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 

@@ -14,11 +14,11 @@ import (
 	"time"
 
 	client "github.com/sotto-edge/sotto/client/kms"
-	"github.com/sotto-edge/sotto/internal/certfile"
-	"github.com/sotto-edge/sotto/internal/datadir"
+	"github.com/sotto-edge/sotto/internal/auth/certfile"
 	"github.com/sotto-edge/sotto/internal/lab"
 	"github.com/sotto-edge/sotto/internal/lab/appliancelab"
 	"github.com/sotto-edge/sotto/internal/lab/must"
+	"github.com/sotto-edge/sotto/internal/storage/datadir"
 	"github.com/sotto-edge/sotto/kms/door"
 	"github.com/sotto-edge/sotto/kms/known"
 	"github.com/sotto-edge/sotto/kms/relay"

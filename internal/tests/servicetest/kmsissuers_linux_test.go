@@ -11,9 +11,9 @@ import (
 	account "github.com/sotto-edge/sotto/client/identity"
 	client "github.com/sotto-edge/sotto/client/kms"
 	"github.com/sotto-edge/sotto/control/identity/wire"
-	"github.com/sotto-edge/sotto/internal/datadir"
 	"github.com/sotto-edge/sotto/internal/lab/appliancelab"
 	"github.com/sotto-edge/sotto/internal/lab/must"
+	"github.com/sotto-edge/sotto/internal/storage/datadir"
 )
 
 // Only the KMS token of a session gives access to keys. A device that is signed out loses access at

@@ -27,11 +27,11 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/sotto-edge/sotto/control/admin"
-	"github.com/sotto-edge/sotto/internal/ethtool"
 	"github.com/sotto-edge/sotto/internal/lab"
 	"github.com/sotto-edge/sotto/internal/lab/must"
 	"github.com/sotto-edge/sotto/internal/lab/netlab"
 	"github.com/sotto-edge/sotto/internal/lab/suite"
+	"github.com/sotto-edge/sotto/internal/net/ethtool"
 )
 
 // box is an appliance in a namespace of its own, between those of its clients and its peers.

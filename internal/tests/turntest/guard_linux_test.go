@@ -9,10 +9,10 @@ import (
 
 	"github.com/pion/stun/v4"
 
-	"github.com/sotto-edge/sotto/internal/datadir"
 	"github.com/sotto-edge/sotto/internal/lab"
 	"github.com/sotto-edge/sotto/internal/lab/must"
 	"github.com/sotto-edge/sotto/internal/lab/suite"
+	"github.com/sotto-edge/sotto/internal/storage/datadir"
 )
 
 // The indexes of the guard's counters.

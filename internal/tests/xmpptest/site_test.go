@@ -16,13 +16,13 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/client/messaging"
-	"github.com/sotto-edge/sotto/internal/datadir"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/wire"
 	"github.com/sotto-edge/sotto/internal/issuer"
 	"github.com/sotto-edge/sotto/internal/lab/messaginglab"
 	"github.com/sotto-edge/sotto/internal/lab/must"
 	"github.com/sotto-edge/sotto/internal/lab/prosodytest"
-	"github.com/sotto-edge/sotto/internal/unixsock"
+	"github.com/sotto-edge/sotto/internal/net/unixsock"
+	"github.com/sotto-edge/sotto/internal/storage/datadir"
 )
 
 const (

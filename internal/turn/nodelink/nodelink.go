@@ -17,8 +17,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/run"
-	"github.com/sotto-edge/sotto/internal/sendqueue"
+	"github.com/sotto-edge/sotto/internal/net/sendqueue"
+	"github.com/sotto-edge/sotto/internal/system/run"
 )
 
 // Protocol is the name of the link protocol.

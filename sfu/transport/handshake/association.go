@@ -12,7 +12,7 @@ import (
 
 	"github.com/pion/dtls/v3"
 
-	"github.com/sotto-edge/sotto/internal/pionlog"
+	"github.com/sotto-edge/sotto/internal/telemetry/pionlog"
 	"github.com/sotto-edge/sotto/perc/srtp"
 	"github.com/sotto-edge/sotto/sfu/transport"
 )

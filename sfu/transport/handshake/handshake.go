@@ -41,7 +41,7 @@ import (
 
 	"github.com/pion/dtls/v3"
 
-	"github.com/sotto-edge/sotto/internal/ratelimit"
+	"github.com/sotto-edge/sotto/internal/net/ratelimit"
 	"github.com/sotto-edge/sotto/perc/srtp"
 	"github.com/sotto-edge/sotto/sfu/transport"
 )

@@ -7,7 +7,7 @@ import (
 	"net/netip"
 	"slices"
 
-	"github.com/sotto-edge/sotto/internal/ratelimit"
+	"github.com/sotto-edge/sotto/internal/net/ratelimit"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 

@@ -7,7 +7,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/ical"
+	"github.com/sotto-edge/sotto/internal/format/ical"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 

@@ -24,7 +24,7 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/bench/netem"
-	"github.com/sotto-edge/sotto/internal/run"
+	"github.com/sotto-edge/sotto/internal/system/run"
 )
 
 func main() {

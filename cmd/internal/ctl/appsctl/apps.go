@@ -16,9 +16,9 @@ import (
 	"github.com/sotto-edge/sotto/client/messaging"
 	"github.com/sotto-edge/sotto/cmd/internal/ctl"
 	"github.com/sotto-edge/sotto/control/identity/wire"
-	"github.com/sotto-edge/sotto/internal/certfile"
-	"github.com/sotto-edge/sotto/internal/egress"
+	"github.com/sotto-edge/sotto/internal/auth/certfile"
 	"github.com/sotto-edge/sotto/internal/feature/identity/signinflags"
+	"github.com/sotto-edge/sotto/internal/net/egress"
 )
 
 // Apps is `sotto apps`. It acts as a user or a bot, from any machine.

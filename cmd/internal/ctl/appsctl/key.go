@@ -10,7 +10,7 @@ import (
 	"os"
 
 	"github.com/sotto-edge/sotto/client/identity"
-	"github.com/sotto-edge/sotto/internal/atomicfile"
+	"github.com/sotto-edge/sotto/internal/storage/atomicfile"
 )
 
 // BotKeyFlag names the key of a bot.

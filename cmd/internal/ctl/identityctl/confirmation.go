@@ -8,7 +8,7 @@ import (
 	"github.com/sotto-edge/sotto/cmd/internal/apiclient"
 	"github.com/sotto-edge/sotto/cmd/internal/ctl"
 	"github.com/sotto-edge/sotto/control/identity/wire"
-	"github.com/sotto-edge/sotto/internal/datadir"
+	"github.com/sotto-edge/sotto/internal/storage/datadir"
 )
 
 const confirmationStep = "sign-ins read no messages until each new code is confirmed, unless the KMS has no officer: " +

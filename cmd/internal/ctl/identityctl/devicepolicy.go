@@ -10,7 +10,7 @@ import (
 
 	"github.com/sotto-edge/sotto/cmd/internal/ctl"
 	"github.com/sotto-edge/sotto/control/identity/wire"
-	"github.com/sotto-edge/sotto/internal/featureswitch"
+	"github.com/sotto-edge/sotto/internal/auth/featureswitch"
 )
 
 type featureCommands struct {

@@ -15,7 +15,7 @@ import (
 	"github.com/sotto-edge/sotto/cmd/internal/apiclient"
 	"github.com/sotto-edge/sotto/cmd/internal/ctl"
 	"github.com/sotto-edge/sotto/control/identity/wire"
-	"github.com/sotto-edge/sotto/internal/grant"
+	"github.com/sotto-edge/sotto/internal/auth/grant"
 	"github.com/sotto-edge/sotto/internal/issuer"
 )
 

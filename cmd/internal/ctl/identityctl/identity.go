@@ -17,7 +17,7 @@ import (
 	"github.com/sotto-edge/sotto/cmd/internal/ctl"
 	"github.com/sotto-edge/sotto/control/identity/wire"
 	"github.com/sotto-edge/sotto/control/policy"
-	"github.com/sotto-edge/sotto/internal/datadir"
+	"github.com/sotto-edge/sotto/internal/storage/datadir"
 )
 
 // Commands manage a local identity service through its operator socket. The appliance's

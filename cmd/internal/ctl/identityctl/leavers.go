@@ -7,7 +7,7 @@ import (
 	"net/url"
 
 	"github.com/sotto-edge/sotto/cmd/internal/ctl"
-	"github.com/sotto-edge/sotto/internal/grant"
+	"github.com/sotto-edge/sotto/internal/auth/grant"
 )
 
 type usersForget struct {

@@ -10,7 +10,7 @@ import (
 
 	"github.com/sotto-edge/sotto/cmd/internal/apiclient"
 	"github.com/sotto-edge/sotto/internal/control/adminops"
-	"github.com/sotto-edge/sotto/internal/datadir"
+	"github.com/sotto-edge/sotto/internal/storage/datadir"
 	"github.com/sotto-edge/sotto/kms/keyring"
 )
 

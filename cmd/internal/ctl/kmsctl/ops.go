@@ -7,7 +7,7 @@ import (
 
 	"github.com/sotto-edge/sotto/cmd/internal/apiclient"
 	"github.com/sotto-edge/sotto/cmd/internal/ctl"
-	"github.com/sotto-edge/sotto/internal/datadir"
+	"github.com/sotto-edge/sotto/internal/storage/datadir"
 	"github.com/sotto-edge/sotto/kms/keyring"
 	"github.com/sotto-edge/sotto/kms/ops"
 	"github.com/sotto-edge/sotto/kms/wire"

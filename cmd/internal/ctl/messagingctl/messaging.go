@@ -18,7 +18,7 @@ import (
 	messagingadmin "github.com/sotto-edge/sotto/internal/feature/messaging/admin"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/retention"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/wire"
-	"github.com/sotto-edge/sotto/internal/xmppaddr"
+	"github.com/sotto-edge/sotto/internal/format/xmppaddr"
 )
 
 // Commands is `sotto ctl messaging`.

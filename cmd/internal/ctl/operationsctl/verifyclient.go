@@ -11,9 +11,9 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/cmd/internal/ctl"
-	"github.com/sotto-edge/sotto/internal/certfile"
-	"github.com/sotto-edge/sotto/internal/egress"
-	"github.com/sotto-edge/sotto/internal/release"
+	"github.com/sotto-edge/sotto/internal/auth/certfile"
+	"github.com/sotto-edge/sotto/internal/format/release"
+	"github.com/sotto-edge/sotto/internal/net/egress"
 )
 
 // VerifyClient is `sotto verify-client`. It needs no credentials.

@@ -14,7 +14,7 @@ import (
 
 	"github.com/sotto-edge/sotto/cmd/internal/ctl"
 	sipapi "github.com/sotto-edge/sotto/internal/feature/sip/admin"
-	"github.com/sotto-edge/sotto/internal/run"
+	"github.com/sotto-edge/sotto/internal/system/run"
 )
 
 // Commands is `sotto ctl sip`.

@@ -33,7 +33,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/feature/cluster/placement"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/replica"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/residency"
-	"github.com/sotto-edge/sotto/internal/rpc"
+	"github.com/sotto-edge/sotto/internal/net/rpc"
 	"github.com/sotto-edge/sotto/internal/sfu/trunk"
 	"github.com/sotto-edge/sotto/sfu"
 	"github.com/sotto-edge/sotto/signaling"

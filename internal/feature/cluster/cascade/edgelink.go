@@ -10,7 +10,7 @@ import (
 
 	"github.com/sotto-edge/sotto/internal/feature/cluster/link"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/node"
-	"github.com/sotto-edge/sotto/internal/run"
+	"github.com/sotto-edge/sotto/internal/system/run"
 	"github.com/sotto-edge/sotto/sfu"
 )
 

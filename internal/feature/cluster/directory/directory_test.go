@@ -17,8 +17,8 @@ import (
 	"github.com/sotto-edge/sotto/internal/feature/cluster/node"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/placement"
 	"github.com/sotto-edge/sotto/internal/lab/storetest"
-	"github.com/sotto-edge/sotto/internal/run"
 	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/system/run"
 )
 
 func TestMain(m *testing.M) { storetest.Main(m) }

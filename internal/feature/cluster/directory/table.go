@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/feature/cluster/node"
-	"github.com/sotto-edge/sotto/internal/run"
+	"github.com/sotto-edge/sotto/internal/system/run"
 )
 
 // takeoverGrace is how long a meeting's successor has to announce itself after the previous owner

@@ -10,7 +10,7 @@ import (
 	"io"
 	"strings"
 
-	"github.com/sotto-edge/sotto/internal/datadir"
+	"github.com/sotto-edge/sotto/internal/storage/datadir"
 )
 
 const (

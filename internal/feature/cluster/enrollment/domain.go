@@ -10,7 +10,7 @@ import (
 	"os"
 	"path/filepath"
 
-	"github.com/sotto-edge/sotto/internal/certfile"
+	"github.com/sotto-edge/sotto/internal/auth/certfile"
 	"github.com/sotto-edge/sotto/internal/control/dirlock"
 	"github.com/sotto-edge/sotto/internal/store"
 )

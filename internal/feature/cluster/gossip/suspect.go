@@ -4,7 +4,7 @@ import (
 	"context"
 	"net"
 
-	"github.com/sotto-edge/sotto/internal/run"
+	"github.com/sotto-edge/sotto/internal/system/run"
 )
 
 // Attempts are counted instead of timed, so that a pause of this process is not blamed on the peer.

@@ -8,7 +8,7 @@ import (
 
 	"github.com/sotto-edge/sotto/internal/feature/cluster/node"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/roster"
-	"github.com/sotto-edge/sotto/internal/run"
+	"github.com/sotto-edge/sotto/internal/system/run"
 )
 
 // observation is what this node knows of a process of another node.

@@ -16,12 +16,12 @@ import (
 
 	"golang.org/x/time/rate"
 
+	"github.com/sotto-edge/sotto/internal/auth/grant"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/gossip"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/link"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/node"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/pki"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/roster"
-	"github.com/sotto-edge/sotto/internal/grant"
 )
 
 // Protocol is the link protocol of admission: one JSON request and one response.

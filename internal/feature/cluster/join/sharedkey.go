@@ -11,9 +11,9 @@ import (
 	"path/filepath"
 	"strings"
 
-	"github.com/sotto-edge/sotto/internal/atomicfile"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/pki"
 	"github.com/sotto-edge/sotto/internal/redact"
+	"github.com/sotto-edge/sotto/internal/storage/atomicfile"
 )
 
 const (

@@ -23,10 +23,10 @@ import (
 	"strings"
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/atomicfile"
+	"github.com/sotto-edge/sotto/internal/auth/grant"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/pki"
-	"github.com/sotto-edge/sotto/internal/grant"
 	"github.com/sotto-edge/sotto/internal/redact"
+	"github.com/sotto-edge/sotto/internal/storage/atomicfile"
 )
 
 const (

@@ -10,8 +10,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/sotto-edge/sotto/internal/auth/grant"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/pki"
-	"github.com/sotto-edge/sotto/internal/grant"
 )
 
 func issue(t testing.TB, dir string, lifetime time.Duration) Token {

@@ -6,7 +6,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/ratelimit"
+	"github.com/sotto-edge/sotto/internal/net/ratelimit"
 )
 
 // maxWaiting limits the connections whose request has not arrived.

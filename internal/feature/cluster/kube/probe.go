@@ -11,8 +11,8 @@ import (
 
 	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/provision"
+	"github.com/sotto-edge/sotto/internal/net/unixsock"
 	"github.com/sotto-edge/sotto/internal/store"
-	"github.com/sotto-edge/sotto/internal/unixsock"
 )
 
 const (

@@ -13,9 +13,9 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/control/config"
-	"github.com/sotto-edge/sotto/internal/certfile"
-	"github.com/sotto-edge/sotto/internal/egress"
-	"github.com/sotto-edge/sotto/internal/tomledit"
+	"github.com/sotto-edge/sotto/internal/auth/certfile"
+	"github.com/sotto-edge/sotto/internal/format/tomledit"
+	"github.com/sotto-edge/sotto/internal/net/egress"
 )
 
 const (

@@ -14,9 +14,9 @@ import (
 
 	"github.com/sotto-edge/sotto/internal/control/outbox"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/directory"
-	"github.com/sotto-edge/sotto/internal/run"
-	"github.com/sotto-edge/sotto/internal/sharedstate"
+	"github.com/sotto-edge/sotto/internal/storage/sharedstate"
 	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/system/run"
 )
 
 const (

@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/feature/cluster/directory"
-	"github.com/sotto-edge/sotto/internal/sharedstate"
+	"github.com/sotto-edge/sotto/internal/storage/sharedstate"
 	"github.com/sotto-edge/sotto/internal/store"
 )
 

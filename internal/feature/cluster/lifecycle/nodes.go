@@ -6,7 +6,7 @@ import (
 
 	"github.com/sotto-edge/sotto/internal/feature/cluster/directory"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/node"
-	"github.com/sotto-edge/sotto/internal/sharedstate"
+	"github.com/sotto-edge/sotto/internal/storage/sharedstate"
 	"github.com/sotto-edge/sotto/internal/store"
 )
 

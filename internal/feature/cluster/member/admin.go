@@ -13,10 +13,10 @@ import (
 	"github.com/sotto-edge/sotto/control/admin"
 	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/control/problem"
+	"github.com/sotto-edge/sotto/internal/auth/grant"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/gossip"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/join"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/node"
-	"github.com/sotto-edge/sotto/internal/grant"
 )
 
 // Reasons for which a process stops after a change of its membership.

@@ -7,7 +7,7 @@ import (
 
 	"github.com/sotto-edge/sotto/internal/feature/cluster/node"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/proxy"
-	"github.com/sotto-edge/sotto/internal/run"
+	"github.com/sotto-edge/sotto/internal/system/run"
 )
 
 const (

@@ -11,8 +11,8 @@ import (
 
 	"github.com/sotto-edge/sotto/internal/control/supervisor"
 	"github.com/sotto-edge/sotto/internal/issuer"
-	"github.com/sotto-edge/sotto/internal/run"
 	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/system/run"
 	"github.com/sotto-edge/sotto/kms/link"
 	"github.com/sotto-edge/sotto/kms/seal"
 )

@@ -15,8 +15,8 @@ import (
 	"github.com/sotto-edge/sotto/internal/feature/cluster/redundancy"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/residency"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/site"
-	"github.com/sotto-edge/sotto/internal/run"
 	"github.com/sotto-edge/sotto/internal/store/pgconfig"
+	"github.com/sotto-edge/sotto/internal/system/run"
 )
 
 // locationRules applies cluster.require_zones and the organizations' regions to replication.

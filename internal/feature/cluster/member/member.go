@@ -22,8 +22,8 @@ import (
 
 	"github.com/sotto-edge/sotto/control/activity"
 	"github.com/sotto-edge/sotto/control/config"
+	"github.com/sotto-edge/sotto/internal/auth/grant"
 	"github.com/sotto-edge/sotto/internal/control/upgrade"
-	"github.com/sotto-edge/sotto/internal/datadir"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/dbwitness"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/gossip"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/join"
@@ -33,11 +33,11 @@ import (
 	"github.com/sotto-edge/sotto/internal/feature/cluster/redundancy"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/roster"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/tickets"
-	"github.com/sotto-edge/sotto/internal/grant"
-	"github.com/sotto-edge/sotto/internal/obs"
-	"github.com/sotto-edge/sotto/internal/periodic"
-	"github.com/sotto-edge/sotto/internal/run"
-	"github.com/sotto-edge/sotto/internal/tracing"
+	"github.com/sotto-edge/sotto/internal/storage/datadir"
+	"github.com/sotto-edge/sotto/internal/system/periodic"
+	"github.com/sotto-edge/sotto/internal/system/run"
+	"github.com/sotto-edge/sotto/internal/telemetry/obs"
+	"github.com/sotto-edge/sotto/internal/telemetry/tracing"
 )
 
 const renewalInterval = time.Hour

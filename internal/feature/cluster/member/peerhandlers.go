@@ -7,7 +7,7 @@ import (
 	"net/url"
 
 	"github.com/sotto-edge/sotto/control/problem"
-	"github.com/sotto-edge/sotto/internal/rpc"
+	"github.com/sotto-edge/sotto/internal/net/rpc"
 )
 
 // ShareHandler returns a handler that uses local, a proxy to this node's KMS or identity service, and

@@ -9,13 +9,13 @@ import (
 
 	"github.com/sotto-edge/sotto/internal/control/dirlock"
 	"github.com/sotto-edge/sotto/internal/control/supervisor"
-	"github.com/sotto-edge/sotto/internal/datadir"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/gossip"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/link"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/node"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/pki"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/roster"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/site"
+	"github.com/sotto-edge/sotto/internal/storage/datadir"
 	"github.com/sotto-edge/sotto/internal/store/pgconfig"
 )
 

@@ -10,7 +10,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/dpop"
+	"github.com/sotto-edge/sotto/internal/auth/dpop"
 	nodelink "github.com/sotto-edge/sotto/internal/feature/cluster/link"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/node"
 )

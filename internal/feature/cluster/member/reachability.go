@@ -13,7 +13,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/feature/cluster/placement"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/proxy"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/reachability"
-	"github.com/sotto-edge/sotto/internal/obs"
+	"github.com/sotto-edge/sotto/internal/telemetry/obs"
 	"github.com/sotto-edge/sotto/sfu/transport"
 )
 

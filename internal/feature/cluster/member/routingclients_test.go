@@ -8,7 +8,7 @@ import (
 
 	"github.com/sotto-edge/sotto/internal/feature/cluster/proxy"
 	"github.com/sotto-edge/sotto/internal/lab/must"
-	"github.com/sotto-edge/sotto/internal/run"
+	"github.com/sotto-edge/sotto/internal/system/run"
 )
 
 // A node that stops waits for its proxied WebSockets while further ones arrive. A sync.WaitGroup

@@ -9,7 +9,7 @@ import (
 
 	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/internal/control/upgrade"
-	"github.com/sotto-edge/sotto/internal/hostaddr"
+	"github.com/sotto-edge/sotto/internal/net/hostaddr"
 )
 
 // clusterSockets are the TCP port of the links and the UDP port of gossip, which have one number.

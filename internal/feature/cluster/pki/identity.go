@@ -9,8 +9,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/atomicfile"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/node"
+	"github.com/sotto-edge/sotto/internal/storage/atomicfile"
 )
 
 // File names in a node's cluster directory. Each file holds a certificate and its key.

@@ -14,8 +14,8 @@ import (
 
 	"github.com/sotto-edge/sotto/internal/control/dirlock"
 	"github.com/sotto-edge/sotto/internal/control/supervisor"
-	"github.com/sotto-edge/sotto/internal/datadir"
-	"github.com/sotto-edge/sotto/internal/tomledit"
+	"github.com/sotto-edge/sotto/internal/format/tomledit"
+	"github.com/sotto-edge/sotto/internal/storage/datadir"
 )
 
 // database is that of the appliance or of one service.

@@ -13,7 +13,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/atomicfile"
+	"github.com/sotto-edge/sotto/internal/storage/atomicfile"
 )
 
 const maxFileBytes = 1 << 20

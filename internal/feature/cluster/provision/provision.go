@@ -27,8 +27,8 @@ import (
 	"github.com/sotto-edge/sotto/internal/control/kmsdomain"
 	"github.com/sotto-edge/sotto/internal/control/settings"
 	"github.com/sotto-edge/sotto/internal/control/supervisor"
-	"github.com/sotto-edge/sotto/internal/datadir"
-	"github.com/sotto-edge/sotto/internal/tomledit"
+	"github.com/sotto-edge/sotto/internal/format/tomledit"
+	"github.com/sotto-edge/sotto/internal/storage/datadir"
 )
 
 // Node is the installation on this machine.

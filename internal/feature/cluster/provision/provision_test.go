@@ -12,12 +12,12 @@ import (
 	"testing"
 	"time"
 
+	"github.com/sotto-edge/sotto/internal/auth/grant"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/join"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/pki"
-	"github.com/sotto-edge/sotto/internal/grant"
+	"github.com/sotto-edge/sotto/internal/format/tomledit"
 	"github.com/sotto-edge/sotto/internal/lab/must"
 	"github.com/sotto-edge/sotto/internal/lab/storetest"
-	"github.com/sotto-edge/sotto/internal/tomledit"
 )
 
 func parseDocument(t *testing.T, text string) *tomledit.Document {

@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"github.com/sotto-edge/sotto/control/config"
-	"github.com/sotto-edge/sotto/internal/tomledit"
+	"github.com/sotto-edge/sotto/internal/format/tomledit"
 )
 
 var (

@@ -6,8 +6,8 @@ import (
 	"sync"
 
 	"github.com/sotto-edge/sotto/internal/feature/cluster/node"
-	"github.com/sotto-edge/sotto/internal/rpc"
-	"github.com/sotto-edge/sotto/internal/tracing"
+	"github.com/sotto-edge/sotto/internal/net/rpc"
+	"github.com/sotto-edge/sotto/internal/telemetry/tracing"
 )
 
 const callPrefix = "/call/"

@@ -29,7 +29,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/feature/cluster/directory"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/link"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/node"
-	"github.com/sotto-edge/sotto/internal/tracing"
+	"github.com/sotto-edge/sotto/internal/telemetry/tracing"
 )
 
 const (

@@ -16,7 +16,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/feature/cluster/directory"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/link/linktest"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/node"
-	"github.com/sotto-edge/sotto/internal/run"
+	"github.com/sotto-edge/sotto/internal/system/run"
 )
 
 // fakeDirectory is one node's view of a single room.

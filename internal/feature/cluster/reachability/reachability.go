@@ -21,7 +21,7 @@ import (
 
 	"github.com/sotto-edge/sotto/internal/feature/cluster/node"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/placement"
-	"github.com/sotto-edge/sotto/internal/run"
+	"github.com/sotto-edge/sotto/internal/system/run"
 	"github.com/sotto-edge/sotto/sfu"
 	"github.com/sotto-edge/sotto/sfu/transport"
 )

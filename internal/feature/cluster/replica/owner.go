@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/feature/cluster/node"
-	"github.com/sotto-edge/sotto/internal/run"
+	"github.com/sotto-edge/sotto/internal/system/run"
 )
 
 var (

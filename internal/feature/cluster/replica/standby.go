@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/feature/cluster/node"
-	"github.com/sotto-edge/sotto/internal/run"
+	"github.com/sotto-edge/sotto/internal/system/run"
 )
 
 // standbys holds this node's copies of the meetings of other nodes.

@@ -8,8 +8,8 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"github.com/sotto-edge/sotto/internal/atomicfile"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/pki"
+	"github.com/sotto-edge/sotto/internal/storage/atomicfile"
 )
 
 // FileName is the name of the state's file in a node's cluster directory.

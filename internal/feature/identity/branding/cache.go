@@ -10,7 +10,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/rpc"
+	"github.com/sotto-edge/sotto/internal/net/rpc"
 )
 
 // PublicPattern is the appliance's route for a Cache.

@@ -20,9 +20,9 @@ import (
 
 	"github.com/sotto-edge/sotto/control/policy"
 	"github.com/sotto-edge/sotto/internal/feature/identity/counters"
-	"github.com/sotto-edge/sotto/internal/ratelimit"
-	"github.com/sotto-edge/sotto/internal/run"
+	"github.com/sotto-edge/sotto/internal/net/ratelimit"
 	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/system/run"
 )
 
 //go:embed migrations/*.sql

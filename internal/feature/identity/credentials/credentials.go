@@ -10,12 +10,12 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 
 	"github.com/sotto-edge/sotto/control/policy"
+	"github.com/sotto-edge/sotto/internal/auth/grant"
 	"github.com/sotto-edge/sotto/internal/feature/identity/core"
 	"github.com/sotto-edge/sotto/internal/feature/identity/devices"
 	"github.com/sotto-edge/sotto/internal/feature/identity/grants"
 	"github.com/sotto-edge/sotto/internal/feature/identity/issuance"
 	"github.com/sotto-edge/sotto/internal/feature/identity/route"
-	"github.com/sotto-edge/sotto/internal/grant"
 	"github.com/sotto-edge/sotto/internal/store"
 )
 

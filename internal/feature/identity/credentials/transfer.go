@@ -10,6 +10,8 @@ import (
 
 	"github.com/sotto-edge/sotto/control/policy"
 	"github.com/sotto-edge/sotto/control/problem"
+	"github.com/sotto-edge/sotto/internal/auth/featureswitch"
+	"github.com/sotto-edge/sotto/internal/auth/grant"
 	"github.com/sotto-edge/sotto/internal/feature/identity/bots"
 	"github.com/sotto-edge/sotto/internal/feature/identity/core"
 	"github.com/sotto-edge/sotto/internal/feature/identity/grants"
@@ -17,8 +19,6 @@ import (
 	"github.com/sotto-edge/sotto/internal/feature/identity/route"
 	"github.com/sotto-edge/sotto/internal/feature/identity/status"
 	"github.com/sotto-edge/sotto/internal/feature/identity/switches"
-	"github.com/sotto-edge/sotto/internal/featureswitch"
-	"github.com/sotto-edge/sotto/internal/grant"
 	"github.com/sotto-edge/sotto/internal/issuer"
 	"github.com/sotto-edge/sotto/internal/store"
 )

@@ -8,7 +8,7 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
-	"github.com/sotto-edge/sotto/internal/confirmation"
+	"github.com/sotto-edge/sotto/internal/auth/confirmation"
 	"github.com/sotto-edge/sotto/internal/feature/identity/core"
 	"github.com/sotto-edge/sotto/internal/feature/identity/provenance"
 	"github.com/sotto-edge/sotto/internal/feature/identity/route"

@@ -5,9 +5,9 @@ import (
 	"fmt"
 
 	"github.com/sotto-edge/sotto/control/policy"
+	"github.com/sotto-edge/sotto/internal/auth/grant"
 	"github.com/sotto-edge/sotto/internal/feature/identity/core"
 	"github.com/sotto-edge/sotto/internal/feature/identity/issuance"
-	"github.com/sotto-edge/sotto/internal/grant"
 	"github.com/sotto-edge/sotto/internal/store"
 )
 

@@ -4,9 +4,9 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/control/identity/wire"
+	"github.com/sotto-edge/sotto/internal/auth/grant"
 	"github.com/sotto-edge/sotto/internal/feature/identity/core"
 	"github.com/sotto-edge/sotto/internal/feature/identity/status"
-	"github.com/sotto-edge/sotto/internal/grant"
 	"github.com/sotto-edge/sotto/internal/issuer"
 	"github.com/sotto-edge/sotto/internal/store"
 )

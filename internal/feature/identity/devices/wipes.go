@@ -12,12 +12,12 @@ import (
 
 	"github.com/sotto-edge/sotto/control/identity/wire"
 	"github.com/sotto-edge/sotto/control/policy"
+	"github.com/sotto-edge/sotto/internal/auth/grant"
 	"github.com/sotto-edge/sotto/internal/feature/identity/core"
 	"github.com/sotto-edge/sotto/internal/feature/identity/issuance"
 	"github.com/sotto-edge/sotto/internal/feature/identity/route"
 	"github.com/sotto-edge/sotto/internal/feature/identity/search"
 	"github.com/sotto-edge/sotto/internal/feature/identity/status"
-	"github.com/sotto-edge/sotto/internal/grant"
 	"github.com/sotto-edge/sotto/internal/issuer"
 	"github.com/sotto-edge/sotto/internal/store"
 )

@@ -10,7 +10,7 @@ import (
 
 	"github.com/sotto-edge/sotto/control/identity/wire"
 	"github.com/sotto-edge/sotto/control/problem"
-	"github.com/sotto-edge/sotto/internal/confirmation"
+	"github.com/sotto-edge/sotto/internal/auth/confirmation"
 	"github.com/sotto-edge/sotto/internal/feature/identity/core"
 	"github.com/sotto-edge/sotto/internal/feature/identity/devices"
 	"github.com/sotto-edge/sotto/internal/feature/identity/input"

@@ -14,7 +14,8 @@ import (
 
 	"github.com/sotto-edge/sotto/control/identity/wire"
 	"github.com/sotto-edge/sotto/control/problem"
-	"github.com/sotto-edge/sotto/internal/confirmation"
+	"github.com/sotto-edge/sotto/internal/auth/confirmation"
+	"github.com/sotto-edge/sotto/internal/auth/featureswitch"
 	"github.com/sotto-edge/sotto/internal/feature/identity/core"
 	"github.com/sotto-edge/sotto/internal/feature/identity/devices"
 	"github.com/sotto-edge/sotto/internal/feature/identity/flow"
@@ -22,7 +23,6 @@ import (
 	"github.com/sotto-edge/sotto/internal/feature/identity/provenance"
 	"github.com/sotto-edge/sotto/internal/feature/identity/route"
 	"github.com/sotto-edge/sotto/internal/feature/identity/switches"
-	"github.com/sotto-edge/sotto/internal/featureswitch"
 	"github.com/sotto-edge/sotto/internal/store"
 )
 

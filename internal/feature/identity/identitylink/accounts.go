@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/control/identity/wire"
-	"github.com/sotto-edge/sotto/internal/rpc"
+	"github.com/sotto-edge/sotto/internal/net/rpc"
 )
 
 const lookupTimeout = 5 * time.Second

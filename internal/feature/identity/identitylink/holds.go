@@ -6,9 +6,9 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/feature/identity/holdcheck"
-	"github.com/sotto-edge/sotto/internal/rpc"
-	"github.com/sotto-edge/sotto/internal/run"
+	"github.com/sotto-edge/sotto/internal/net/rpc"
 	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/system/run"
 )
 
 // The limits of the time between two requests for hold checks.

@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/feature/identity/counters"
-	"github.com/sotto-edge/sotto/internal/obs"
-	"github.com/sotto-edge/sotto/internal/rpc"
+	"github.com/sotto-edge/sotto/internal/net/rpc"
+	"github.com/sotto-edge/sotto/internal/telemetry/obs"
 )
 
 const scrapeTimeout = time.Second

@@ -21,8 +21,8 @@ import (
 	"github.com/sotto-edge/sotto/internal/feature/identity/core"
 	"github.com/sotto-edge/sotto/internal/feature/identity/secrets"
 	"github.com/sotto-edge/sotto/internal/feature/identity/tokens"
-	"github.com/sotto-edge/sotto/internal/run"
 	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/system/run"
 )
 
 // Config configures a Service.

@@ -16,7 +16,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/feature/identity/mail/alerts"
 	"github.com/sotto-edge/sotto/internal/feature/identity/mail/message"
 	"github.com/sotto-edge/sotto/internal/feature/identity/route"
-	"github.com/sotto-edge/sotto/internal/ical"
+	"github.com/sotto-edge/sotto/internal/format/ical"
 	"github.com/sotto-edge/sotto/internal/store"
 )
 

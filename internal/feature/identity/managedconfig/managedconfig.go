@@ -9,7 +9,7 @@ import (
 	"net/http"
 
 	"github.com/sotto-edge/sotto/control/problem"
-	"github.com/sotto-edge/sotto/internal/lazyregexp"
+	"github.com/sotto-edge/sotto/internal/format/lazyregexp"
 )
 
 // Path is the route of ServeDocument, which has the parameter token.

@@ -11,7 +11,7 @@ import (
 	"strings"
 
 	"github.com/sotto-edge/sotto/control/identity/wire"
-	"github.com/sotto-edge/sotto/internal/lazyregexp"
+	"github.com/sotto-edge/sotto/internal/format/lazyregexp"
 )
 
 // The presets whose vendors need rules besides their settings.

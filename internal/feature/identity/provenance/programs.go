@@ -3,7 +3,7 @@ package provenance
 import (
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/confirmation"
+	"github.com/sotto-edge/sotto/internal/auth/confirmation"
 	"github.com/sotto-edge/sotto/internal/feature/identity/core"
 	"github.com/sotto-edge/sotto/internal/store"
 )

@@ -14,6 +14,7 @@ import (
 	"github.com/sotto-edge/sotto/control/identity/wire"
 	"github.com/sotto-edge/sotto/control/policy"
 	"github.com/sotto-edge/sotto/control/problem"
+	"github.com/sotto-edge/sotto/internal/auth/grant"
 	"github.com/sotto-edge/sotto/internal/feature/identity/core"
 	"github.com/sotto-edge/sotto/internal/feature/identity/input"
 	"github.com/sotto-edge/sotto/internal/feature/identity/issuance"
@@ -23,7 +24,6 @@ import (
 	"github.com/sotto-edge/sotto/internal/feature/identity/providers"
 	"github.com/sotto-edge/sotto/internal/feature/identity/route"
 	"github.com/sotto-edge/sotto/internal/feature/identity/secrets"
-	"github.com/sotto-edge/sotto/internal/grant"
 	"github.com/sotto-edge/sotto/internal/id"
 	"github.com/sotto-edge/sotto/internal/store"
 )

@@ -17,8 +17,8 @@ import (
 	"github.com/sotto-edge/sotto/internal/feature/identity/ldapdir"
 	"github.com/sotto-edge/sotto/internal/feature/identity/secrets"
 	"github.com/sotto-edge/sotto/internal/id"
-	"github.com/sotto-edge/sotto/internal/run"
 	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/system/run"
 )
 
 const (

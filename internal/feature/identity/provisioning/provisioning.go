@@ -18,8 +18,8 @@ import (
 	"github.com/sotto-edge/sotto/internal/feature/identity/input"
 	"github.com/sotto-edge/sotto/internal/feature/identity/scim"
 	"github.com/sotto-edge/sotto/internal/feature/identity/secrets"
-	"github.com/sotto-edge/sotto/internal/run"
 	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/system/run"
 )
 
 // Config holds the dependencies of a Service. All fields but Shared are required.

@@ -10,7 +10,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/feature/identity/core"
 	"github.com/sotto-edge/sotto/internal/feature/identity/providers"
 	"github.com/sotto-edge/sotto/internal/feature/identity/scim"
-	"github.com/sotto-edge/sotto/internal/lazyregexp"
+	"github.com/sotto-edge/sotto/internal/format/lazyregexp"
 	"github.com/sotto-edge/sotto/internal/store"
 )
 

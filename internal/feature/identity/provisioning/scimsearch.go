@@ -15,7 +15,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/feature/identity/core"
 	"github.com/sotto-edge/sotto/internal/feature/identity/groups"
 	"github.com/sotto-edge/sotto/internal/feature/identity/scim"
-	"github.com/sotto-edge/sotto/internal/ratelimit"
+	"github.com/sotto-edge/sotto/internal/net/ratelimit"
 	"github.com/sotto-edge/sotto/internal/store"
 )
 

@@ -13,8 +13,8 @@ import (
 
 	"github.com/sotto-edge/sotto/client/identity"
 	"github.com/sotto-edge/sotto/control/identity/wire"
-	"github.com/sotto-edge/sotto/internal/browser"
 	"github.com/sotto-edge/sotto/internal/feature/identity/totp"
+	"github.com/sotto-edge/sotto/internal/system/browser"
 )
 
 var errNoCode = errors.New("the account has a second factor: add --code or --totp-key-file")

@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/control/identity/wire"
-	"github.com/sotto-edge/sotto/internal/certfile"
-	"github.com/sotto-edge/sotto/internal/egress"
+	"github.com/sotto-edge/sotto/internal/auth/certfile"
+	"github.com/sotto-edge/sotto/internal/net/egress"
 )
 
 const (

@@ -10,9 +10,9 @@ import (
 
 	"github.com/sotto-edge/sotto/control/policy"
 	"github.com/sotto-edge/sotto/control/problem"
+	"github.com/sotto-edge/sotto/internal/auth/featureswitch"
 	"github.com/sotto-edge/sotto/internal/feature/identity/core"
 	"github.com/sotto-edge/sotto/internal/feature/identity/route"
-	"github.com/sotto-edge/sotto/internal/featureswitch"
 	"github.com/sotto-edge/sotto/internal/store"
 )
 

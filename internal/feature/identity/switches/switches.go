@@ -16,10 +16,10 @@ import (
 	"github.com/sotto-edge/sotto/control/identity/wire"
 	"github.com/sotto-edge/sotto/control/policy"
 	"github.com/sotto-edge/sotto/control/problem"
+	"github.com/sotto-edge/sotto/internal/auth/featureswitch"
 	"github.com/sotto-edge/sotto/internal/feature/identity/core"
 	"github.com/sotto-edge/sotto/internal/feature/identity/groups"
 	"github.com/sotto-edge/sotto/internal/feature/identity/route"
-	"github.com/sotto-edge/sotto/internal/featureswitch"
 	"github.com/sotto-edge/sotto/internal/store"
 )
 

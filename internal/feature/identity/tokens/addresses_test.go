@@ -4,9 +4,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/sotto-edge/sotto/internal/auth/x509sign"
 	"github.com/sotto-edge/sotto/internal/issuer"
 	"github.com/sotto-edge/sotto/internal/lab/must"
-	"github.com/sotto-edge/sotto/internal/x509sign"
 	"github.com/sotto-edge/sotto/kms/channel"
 )
 

@@ -19,8 +19,8 @@ import (
 	"github.com/sotto-edge/sotto/internal/feature/identity/status"
 	"github.com/sotto-edge/sotto/internal/feature/identity/switches"
 	"github.com/sotto-edge/sotto/internal/issuer"
-	"github.com/sotto-edge/sotto/internal/run"
 	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/system/run"
 	"github.com/sotto-edge/sotto/internal/token"
 )
 

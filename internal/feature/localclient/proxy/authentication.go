@@ -9,7 +9,7 @@ import (
 	"github.com/Azure/go-ntlmssp"
 	"github.com/icholy/digest"
 
-	"github.com/sotto-edge/sotto/internal/egress"
+	"github.com/sotto-edge/sotto/internal/net/egress"
 )
 
 // authentication answers the challenges of a proxy for one tunnel, with NTLM, Digest or Basic in that

@@ -17,7 +17,7 @@ import (
 	"github.com/dop251/goja"
 	"github.com/dop251/goja/parser"
 
-	"github.com/sotto-edge/sotto/internal/egress"
+	"github.com/sotto-edge/sotto/internal/net/egress"
 )
 
 const (

@@ -21,14 +21,14 @@ import (
 	"golang.org/x/time/rate"
 
 	"github.com/sotto-edge/sotto/control/problem"
+	"github.com/sotto-edge/sotto/internal/auth/grant"
 	"github.com/sotto-edge/sotto/internal/control/component"
 	"github.com/sotto-edge/sotto/internal/control/httpapi"
-	"github.com/sotto-edge/sotto/internal/grant"
-	"github.com/sotto-edge/sotto/internal/ical"
-	"github.com/sotto-edge/sotto/internal/obs"
-	"github.com/sotto-edge/sotto/internal/ratelimit"
+	"github.com/sotto-edge/sotto/internal/format/ical"
+	"github.com/sotto-edge/sotto/internal/net/ratelimit"
 	"github.com/sotto-edge/sotto/internal/signaling/auth"
 	"github.com/sotto-edge/sotto/internal/signaling/schedulelink"
+	"github.com/sotto-edge/sotto/internal/telemetry/obs"
 	"github.com/sotto-edge/sotto/internal/token"
 )
 

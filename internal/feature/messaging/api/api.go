@@ -18,16 +18,16 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
+	"github.com/sotto-edge/sotto/internal/auth/dpop"
+	"github.com/sotto-edge/sotto/internal/auth/featureswitch"
 	"github.com/sotto-edge/sotto/internal/control/httpapi"
-	"github.com/sotto-edge/sotto/internal/dpop"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/hub"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/spaces"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/wire"
-	"github.com/sotto-edge/sotto/internal/featureswitch"
-	"github.com/sotto-edge/sotto/internal/gcdefer"
 	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/system/gcdefer"
+	"github.com/sotto-edge/sotto/internal/telemetry/tracing"
 	"github.com/sotto-edge/sotto/internal/token"
-	"github.com/sotto-edge/sotto/internal/tracing"
 )
 
 // maxBodyBytes holds the largest message in base64, and the longest list of members.

@@ -15,7 +15,7 @@ import (
 	"github.com/coder/websocket"
 	"github.com/coder/websocket/wsjson"
 
-	"github.com/sotto-edge/sotto/internal/dpop"
+	"github.com/sotto-edge/sotto/internal/auth/dpop"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/api"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/hub"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/spaces"

@@ -6,7 +6,7 @@ import (
 
 	"golang.org/x/time/rate"
 
-	"github.com/sotto-edge/sotto/internal/ratelimit"
+	"github.com/sotto-edge/sotto/internal/net/ratelimit"
 )
 
 const (

@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/client/messaging"
-	"github.com/sotto-edge/sotto/internal/atomicfile"
+	"github.com/sotto-edge/sotto/internal/storage/atomicfile"
 )
 
 // followWait is how long one request waits for changes.

@@ -9,7 +9,7 @@ import (
 
 	"github.com/minio/minio-go/v7"
 
-	"github.com/sotto-edge/sotto/internal/s3client"
+	"github.com/sotto-edge/sotto/internal/net/s3client"
 )
 
 // maxAttempts is low because clients repeat their requests.

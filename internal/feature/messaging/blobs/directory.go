@@ -9,7 +9,7 @@ import (
 	"os"
 	"path/filepath"
 
-	"github.com/sotto-edge/sotto/internal/atomicfile"
+	"github.com/sotto-edge/sotto/internal/storage/atomicfile"
 )
 
 // Directory is a Store at a path of the local file system. It is created by the first Put.

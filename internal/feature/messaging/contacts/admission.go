@@ -5,8 +5,8 @@ import (
 	"strings"
 
 	"github.com/sotto-edge/sotto/internal/feature/messaging/wire"
+	"github.com/sotto-edge/sotto/internal/format/xmppaddr"
 	"github.com/sotto-edge/sotto/internal/store"
-	"github.com/sotto-edge/sotto/internal/xmppaddr"
 )
 
 // admission checks accounts against the members of one space. Members that no rule can tell apart form a

@@ -4,7 +4,7 @@ import (
 	"errors"
 	"testing"
 
-	"github.com/sotto-edge/sotto/internal/run"
+	"github.com/sotto-edge/sotto/internal/system/run"
 )
 
 func TestStateQuotesOnlyStartupErrors(t *testing.T) {

@@ -15,8 +15,8 @@ import (
 
 	"github.com/sotto-edge/sotto/internal/feature/messaging/contentlink"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/wire"
-	"github.com/sotto-edge/sotto/internal/reversehttp"
-	"github.com/sotto-edge/sotto/internal/run"
+	"github.com/sotto-edge/sotto/internal/net/reversehttp"
+	"github.com/sotto-edge/sotto/internal/system/run"
 	"github.com/sotto-edge/sotto/kms/door"
 )
 

@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/feature/messaging/contentlink"
-	"github.com/sotto-edge/sotto/internal/rpc"
-	"github.com/sotto-edge/sotto/internal/run"
+	"github.com/sotto-edge/sotto/internal/net/rpc"
+	"github.com/sotto-edge/sotto/internal/system/run"
 )
 
 const (

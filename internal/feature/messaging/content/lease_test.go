@@ -15,8 +15,8 @@ import (
 	"github.com/sotto-edge/sotto/internal/feature/messaging/wire"
 	"github.com/sotto-edge/sotto/internal/lab/must"
 	"github.com/sotto-edge/sotto/internal/lab/storetest"
-	"github.com/sotto-edge/sotto/internal/run"
-	"github.com/sotto-edge/sotto/internal/sharedstate"
+	"github.com/sotto-edge/sotto/internal/storage/sharedstate"
+	"github.com/sotto-edge/sotto/internal/system/run"
 )
 
 // busyAppliance always has a change to deliver. It has no leases unless a test adds them.

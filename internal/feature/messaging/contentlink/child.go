@@ -6,10 +6,10 @@ import (
 	"path/filepath"
 
 	"github.com/sotto-edge/sotto/internal/control/servicelink"
-	"github.com/sotto-edge/sotto/internal/datadir"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/redundancy"
-	"github.com/sotto-edge/sotto/internal/reversehttp"
-	"github.com/sotto-edge/sotto/internal/run"
+	"github.com/sotto-edge/sotto/internal/net/reversehttp"
+	"github.com/sotto-edge/sotto/internal/storage/datadir"
+	"github.com/sotto-edge/sotto/internal/system/run"
 )
 
 // ListSockets returns the sockets in the directory of a child content process, by the path of their

@@ -8,9 +8,9 @@ import (
 
 	"github.com/sotto-edge/sotto/internal/feature/cluster/redundancy"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/spaces"
-	"github.com/sotto-edge/sotto/internal/run"
-	"github.com/sotto-edge/sotto/internal/sharedstate"
+	"github.com/sotto-edge/sotto/internal/storage/sharedstate"
 	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/system/run"
 )
 
 const (

@@ -6,7 +6,7 @@ import (
 	"net"
 	"net/http"
 
-	"github.com/sotto-edge/sotto/internal/reversehttp"
+	"github.com/sotto-edge/sotto/internal/net/reversehttp"
 )
 
 // HandleTunnel serves byte streams to a process that calls DialTunnel with the name. serve owns the

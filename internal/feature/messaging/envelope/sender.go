@@ -4,7 +4,7 @@ import (
 	"strings"
 
 	"github.com/sotto-edge/sotto/internal/feature/messaging/wire"
-	"github.com/sotto-edge/sotto/internal/mailaddress"
+	"github.com/sotto-edge/sotto/internal/format/mailaddress"
 	kmswire "github.com/sotto-edge/sotto/kms/wire"
 )
 

@@ -10,7 +10,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/feature/messaging/spaces"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/wire"
 	"github.com/sotto-edge/sotto/internal/issuer"
-	"github.com/sotto-edge/sotto/internal/run"
+	"github.com/sotto-edge/sotto/internal/system/run"
 )
 
 const (

@@ -4,8 +4,8 @@ import (
 	"context"
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/run"
 	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/system/run"
 )
 
 const (

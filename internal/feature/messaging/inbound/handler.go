@@ -17,9 +17,9 @@ import (
 	"github.com/sotto-edge/sotto/internal/feature/messaging/envelope"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/slackformat"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/wire"
-	"github.com/sotto-edge/sotto/internal/lazyregexp"
-	"github.com/sotto-edge/sotto/internal/obs"
-	"github.com/sotto-edge/sotto/internal/ratelimit"
+	"github.com/sotto-edge/sotto/internal/format/lazyregexp"
+	"github.com/sotto-edge/sotto/internal/net/ratelimit"
+	"github.com/sotto-edge/sotto/internal/telemetry/obs"
 	kmswire "github.com/sotto-edge/sotto/kms/wire"
 )
 

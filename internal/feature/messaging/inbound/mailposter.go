@@ -17,8 +17,8 @@ import (
 	"github.com/sotto-edge/sotto/internal/feature/messaging/inboundlink"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/mailformat"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/wire"
-	"github.com/sotto-edge/sotto/internal/mailaddress"
-	"github.com/sotto-edge/sotto/internal/thumbnail"
+	"github.com/sotto-edge/sotto/internal/format/mailaddress"
+	"github.com/sotto-edge/sotto/internal/media/thumbnail"
 	kmswire "github.com/sotto-edge/sotto/kms/wire"
 )
 

@@ -16,9 +16,9 @@ import (
 	"golang.org/x/time/rate"
 
 	"github.com/sotto-edge/sotto/internal/feature/messaging/mailformat"
-	"github.com/sotto-edge/sotto/internal/httpserver"
-	"github.com/sotto-edge/sotto/internal/obs"
-	"github.com/sotto-edge/sotto/internal/run"
+	"github.com/sotto-edge/sotto/internal/net/httpserver"
+	"github.com/sotto-edge/sotto/internal/system/run"
+	"github.com/sotto-edge/sotto/internal/telemetry/obs"
 )
 
 const (

@@ -12,8 +12,8 @@ import (
 
 	"github.com/emersion/go-smtp"
 
-	"github.com/sotto-edge/sotto/internal/mailaddress"
-	"github.com/sotto-edge/sotto/internal/ratelimit"
+	"github.com/sotto-edge/sotto/internal/format/mailaddress"
+	"github.com/sotto-edge/sotto/internal/net/ratelimit"
 )
 
 const readStepBytes = 64 << 10

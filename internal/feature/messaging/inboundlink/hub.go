@@ -16,7 +16,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/feature/messaging/contentlink"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/spaces"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/wire"
-	"github.com/sotto-edge/sotto/internal/reversehttp"
+	"github.com/sotto-edge/sotto/internal/net/reversehttp"
 )
 
 const (

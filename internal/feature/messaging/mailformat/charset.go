@@ -13,7 +13,7 @@ import (
 	"golang.org/x/text/encoding/simplifiedchinese"
 	"golang.org/x/text/encoding/unicode"
 
-	"github.com/sotto-edge/sotto/internal/lazyregexp"
+	"github.com/sotto-edge/sotto/internal/format/lazyregexp"
 )
 
 var japaneseWord = lazyregexp.New(`[ぁ-ー一-龠]{2}`)

@@ -9,7 +9,7 @@ import (
 
 	"github.com/emersion/go-message/textproto"
 
-	"github.com/sotto-edge/sotto/internal/lazyregexp"
+	"github.com/sotto-edge/sotto/internal/format/lazyregexp"
 )
 
 // entity is a message or a body part (RFC 2045 §2.4). Unlike go-message's, it converts the charset of no

@@ -18,7 +18,7 @@ import (
 
 	"github.com/sotto-edge/sotto/internal/feature/messaging/spaces"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/wire"
-	"github.com/sotto-edge/sotto/internal/phoneline"
+	"github.com/sotto-edge/sotto/internal/format/phoneline"
 	"github.com/sotto-edge/sotto/internal/store"
 )
 

@@ -11,9 +11,9 @@ import (
 	"github.com/sotto-edge/sotto/internal/feature/messaging/retention"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/settings"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/wire"
+	"github.com/sotto-edge/sotto/internal/format/phoneline"
 	"github.com/sotto-edge/sotto/internal/lab/must"
 	"github.com/sotto-edge/sotto/internal/lab/storetest"
-	"github.com/sotto-edge/sotto/internal/phoneline"
 	"github.com/sotto-edge/sotto/internal/store"
 )
 

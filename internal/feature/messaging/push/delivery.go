@@ -8,9 +8,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/egress"
+	"github.com/sotto-edge/sotto/internal/auth/grant"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/wire"
-	"github.com/sotto-edge/sotto/internal/grant"
+	"github.com/sotto-edge/sotto/internal/net/egress"
 	"github.com/sotto-edge/sotto/internal/store"
 )
 

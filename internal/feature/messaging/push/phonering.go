@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/feature/messaging/wire"
-	"github.com/sotto-edge/sotto/internal/phoneline"
+	"github.com/sotto-edge/sotto/internal/format/phoneline"
 )
 
 // RingPhone announces a telephone call, as a call without a space. It does not block.

@@ -6,7 +6,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/run"
+	"github.com/sotto-edge/sotto/internal/system/run"
 )
 
 const (

@@ -9,8 +9,8 @@ import (
 	"github.com/sotto-edge/sotto/internal/feature/messaging/calls"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/status"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/wire"
-	"github.com/sotto-edge/sotto/internal/run"
 	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/system/run"
 )
 
 const maxPendingRings = 256

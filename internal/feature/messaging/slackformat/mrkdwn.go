@@ -8,7 +8,7 @@ import (
 
 	"github.com/yuin/goldmark-emoji/definition"
 
-	"github.com/sotto-edge/sotto/internal/lazyregexp"
+	"github.com/sotto-edge/sotto/internal/format/lazyregexp"
 )
 
 var (

@@ -3,7 +3,7 @@ package spaces
 import (
 	"context"
 
-	"github.com/sotto-edge/sotto/internal/groupsync"
+	"github.com/sotto-edge/sotto/internal/auth/groupsync"
 	"github.com/sotto-edge/sotto/internal/store"
 )
 

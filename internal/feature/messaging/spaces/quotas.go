@@ -4,8 +4,8 @@ import (
 	"context"
 	"errors"
 
+	"github.com/sotto-edge/sotto/internal/auth/quota"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/wire"
-	"github.com/sotto-edge/sotto/internal/quota"
 )
 
 var quotaTable = quota.NewTable(Domain, "msg_quota")

@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"github.com/sotto-edge/sotto/internal/feature/messaging/wire"
-	"github.com/sotto-edge/sotto/internal/lazyregexp"
+	"github.com/sotto-edge/sotto/internal/format/lazyregexp"
 	"github.com/sotto-edge/sotto/internal/store"
 	kmswire "github.com/sotto-edge/sotto/kms/wire"
 )

@@ -9,7 +9,7 @@ import (
 	"sync"
 	"unicode"
 
-	"github.com/sotto-edge/sotto/internal/lazyregexp"
+	"github.com/sotto-edge/sotto/internal/format/lazyregexp"
 )
 
 // Limits of an Expression.

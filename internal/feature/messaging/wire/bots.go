@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/membership"
+	"github.com/sotto-edge/sotto/internal/auth/membership"
 )
 
 // IsBot reports whether an account is a bot.

@@ -3,7 +3,7 @@ package wire
 import (
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/lazyregexp"
+	"github.com/sotto-edge/sotto/internal/format/lazyregexp"
 )
 
 // Names of the compliance services and their operations (docs/compliance.md).

@@ -1,7 +1,7 @@
 package wire
 
 import (
-	"github.com/sotto-edge/sotto/internal/lazyregexp"
+	"github.com/sotto-edge/sotto/internal/format/lazyregexp"
 )
 
 // Limits and sizes of files (docs/reference/messaging-api.md#files).

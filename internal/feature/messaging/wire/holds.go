@@ -4,7 +4,7 @@ import (
 	"regexp"
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/xmppaddr"
+	"github.com/sotto-edge/sotto/internal/format/xmppaddr"
 )
 
 // DeletedByPolicy is the DeletedBy of a message that has expired or whose sender was erased.

@@ -5,7 +5,7 @@ package wire
 import (
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/membership"
+	"github.com/sotto-edge/sotto/internal/auth/membership"
 )
 
 // BasePath is the prefix of all routes.

@@ -7,8 +7,8 @@ import (
 
 	"github.com/sotto-edge/sotto/internal/feature/messaging/spaces"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/wire"
+	"github.com/sotto-edge/sotto/internal/format/xmppaddr"
 	"github.com/sotto-edge/sotto/internal/store"
-	"github.com/sotto-edge/sotto/internal/xmppaddr"
 )
 
 var (

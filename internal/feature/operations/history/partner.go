@@ -12,8 +12,8 @@ import (
 	"github.com/sotto-edge/sotto/control/webhook"
 	"github.com/sotto-edge/sotto/internal/control/adminops"
 	"github.com/sotto-edge/sotto/internal/control/outbox"
-	"github.com/sotto-edge/sotto/internal/obs"
 	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/telemetry/obs"
 )
 
 // sharedSession is everything that a partner learns of a participant. The console and

@@ -13,11 +13,11 @@ import (
 	"github.com/sotto-edge/sotto/control/admin"
 	"github.com/sotto-edge/sotto/internal/control/adminops"
 	"github.com/sotto-edge/sotto/internal/control/supervisor"
-	"github.com/sotto-edge/sotto/internal/datadir"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/member"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/proxy"
-	"github.com/sotto-edge/sotto/internal/logring"
+	"github.com/sotto-edge/sotto/internal/storage/datadir"
 	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/telemetry/logring"
 )
 
 // Config configures [New].

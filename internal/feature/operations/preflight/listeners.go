@@ -14,9 +14,9 @@ import (
 
 	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/internal/control/dirlock"
-	"github.com/sotto-edge/sotto/internal/datadir"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/pki"
-	"github.com/sotto-edge/sotto/internal/hostaddr"
+	"github.com/sotto-edge/sotto/internal/net/hostaddr"
+	"github.com/sotto-edge/sotto/internal/storage/datadir"
 )
 
 // listenAddress is a socket that the appliance or one of its services opens.

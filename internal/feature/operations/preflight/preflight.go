@@ -16,11 +16,11 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/sotto-edge/sotto/control/config"
-	"github.com/sotto-edge/sotto/internal/certfile"
+	"github.com/sotto-edge/sotto/internal/auth/certfile"
 	"github.com/sotto-edge/sotto/internal/control/kmsdomain"
 	"github.com/sotto-edge/sotto/internal/control/servicelink"
-	"github.com/sotto-edge/sotto/internal/datadir"
-	"github.com/sotto-edge/sotto/internal/oneline"
+	"github.com/sotto-edge/sotto/internal/format/oneline"
+	"github.com/sotto-edge/sotto/internal/storage/datadir"
 )
 
 // Test is the check of a feature. Its error is reported under the first key, and it does not run if one of

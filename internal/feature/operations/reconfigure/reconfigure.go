@@ -30,9 +30,9 @@ import (
 	"github.com/sotto-edge/sotto/internal/feature/cluster/member"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/proxy"
 	"github.com/sotto-edge/sotto/internal/feature/operations/upgrade"
-	"github.com/sotto-edge/sotto/internal/obs"
-	"github.com/sotto-edge/sotto/internal/oneline"
+	"github.com/sotto-edge/sotto/internal/format/oneline"
 	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/telemetry/obs"
 	"github.com/sotto-edge/sotto/internal/token"
 )
 

@@ -10,7 +10,7 @@ import (
 
 	"github.com/sotto-edge/sotto/control/problem"
 	"github.com/sotto-edge/sotto/internal/control/settings"
-	"github.com/sotto-edge/sotto/internal/sharedstate"
+	"github.com/sotto-edge/sotto/internal/storage/sharedstate"
 	"github.com/sotto-edge/sotto/internal/store"
 	"github.com/sotto-edge/sotto/internal/token"
 )

@@ -14,8 +14,8 @@ import (
 	"github.com/sotto-edge/sotto/internal/control/health"
 	"github.com/sotto-edge/sotto/internal/control/supervisor"
 	"github.com/sotto-edge/sotto/internal/feature/operations"
-	"github.com/sotto-edge/sotto/internal/rpc"
-	"github.com/sotto-edge/sotto/internal/unixsock"
+	"github.com/sotto-edge/sotto/internal/net/rpc"
+	"github.com/sotto-edge/sotto/internal/net/unixsock"
 )
 
 const approvalTimeout = 5 * time.Second

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/connectorcert"
+	"github.com/sotto-edge/sotto/internal/auth/connectorcert"
 	"github.com/sotto-edge/sotto/internal/control/health"
 	"github.com/sotto-edge/sotto/internal/kms/approvals"
 )

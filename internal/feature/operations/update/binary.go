@@ -15,8 +15,8 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/sotto-edge/sotto/internal/atomicfile"
-	"github.com/sotto-edge/sotto/internal/release"
+	"github.com/sotto-edge/sotto/internal/format/release"
+	"github.com/sotto-edge/sotto/internal/storage/atomicfile"
 )
 
 // installer puts a version on trial, and then keeps or discards it. commit and revert may be

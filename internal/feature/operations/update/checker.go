@@ -7,7 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/release"
+	"github.com/sotto-edge/sotto/internal/format/release"
 	"github.com/sotto-edge/sotto/internal/version"
 )
 

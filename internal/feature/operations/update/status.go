@@ -9,7 +9,7 @@ import (
 	"github.com/sotto-edge/sotto/control/problem"
 	"github.com/sotto-edge/sotto/internal/control/adminops"
 	"github.com/sotto-edge/sotto/internal/control/health"
-	"github.com/sotto-edge/sotto/internal/oneline"
+	"github.com/sotto-edge/sotto/internal/format/oneline"
 	"github.com/sotto-edge/sotto/internal/version"
 )
 

@@ -15,8 +15,8 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/control/config"
-	"github.com/sotto-edge/sotto/internal/atomicfile"
-	"github.com/sotto-edge/sotto/internal/release"
+	"github.com/sotto-edge/sotto/internal/format/release"
+	"github.com/sotto-edge/sotto/internal/storage/atomicfile"
 	"github.com/sotto-edge/sotto/internal/version"
 )
 

@@ -7,8 +7,8 @@ import (
 	"fmt"
 	"os"
 
-	"github.com/sotto-edge/sotto/internal/release"
-	"github.com/sotto-edge/sotto/internal/unixsock"
+	"github.com/sotto-edge/sotto/internal/format/release"
+	"github.com/sotto-edge/sotto/internal/net/unixsock"
 )
 
 // The paths of deploy/systemd.

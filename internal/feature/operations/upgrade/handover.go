@@ -14,8 +14,8 @@ import (
 
 	"github.com/sotto-edge/sotto/control/admin"
 	process "github.com/sotto-edge/sotto/internal/control/upgrade"
-	"github.com/sotto-edge/sotto/internal/gcdefer"
-	"github.com/sotto-edge/sotto/internal/oneline"
+	"github.com/sotto-edge/sotto/internal/format/oneline"
+	"github.com/sotto-edge/sotto/internal/system/gcdefer"
 	"github.com/sotto-edge/sotto/kms/seal"
 	"github.com/sotto-edge/sotto/sfu"
 	"github.com/sotto-edge/sotto/signaling"

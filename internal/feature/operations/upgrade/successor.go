@@ -17,8 +17,8 @@ import (
 	"github.com/sotto-edge/sotto/internal/control/dirlock"
 	process "github.com/sotto-edge/sotto/internal/control/upgrade"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/cascade"
-	"github.com/sotto-edge/sotto/internal/gcdefer"
-	"github.com/sotto-edge/sotto/internal/oneline"
+	"github.com/sotto-edge/sotto/internal/format/oneline"
+	"github.com/sotto-edge/sotto/internal/system/gcdefer"
 	"github.com/sotto-edge/sotto/signaling"
 )
 

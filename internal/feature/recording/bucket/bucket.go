@@ -17,7 +17,7 @@ import (
 
 	"github.com/minio/minio-go/v7"
 
-	"github.com/sotto-edge/sotto/internal/s3client"
+	"github.com/sotto-edge/sotto/internal/net/s3client"
 )
 
 const (

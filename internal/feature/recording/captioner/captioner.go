@@ -24,8 +24,8 @@ import (
 	"github.com/sotto-edge/sotto/internal/client/connectorauth"
 	"github.com/sotto-edge/sotto/internal/feature/recording/captionlink"
 	"github.com/sotto-edge/sotto/internal/feature/recording/streamlink"
-	"github.com/sotto-edge/sotto/internal/rpc"
-	"github.com/sotto-edge/sotto/internal/run"
+	"github.com/sotto-edge/sotto/internal/net/rpc"
+	"github.com/sotto-edge/sotto/internal/system/run"
 )
 
 // refreshTimeout is the time for asking the KMS, within that of a status call.

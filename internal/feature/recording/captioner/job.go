@@ -14,7 +14,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/client/connectorauth"
 	"github.com/sotto-edge/sotto/internal/feature/recording/captionlink"
 	"github.com/sotto-edge/sotto/internal/feature/recording/speech"
-	"github.com/sotto-edge/sotto/internal/run"
+	"github.com/sotto-edge/sotto/internal/system/run"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 

@@ -13,8 +13,8 @@ import (
 	"github.com/sotto-edge/sotto/client/kms"
 	"github.com/sotto-edge/sotto/internal/client/connectorauth"
 	"github.com/sotto-edge/sotto/internal/feature/recording/speech"
+	"github.com/sotto-edge/sotto/internal/format/lazyregexp"
 	"github.com/sotto-edge/sotto/internal/kms/servicesettings"
-	"github.com/sotto-edge/sotto/internal/lazyregexp"
 	"github.com/sotto-edge/sotto/kms/keyring"
 )
 

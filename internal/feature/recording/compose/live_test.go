@@ -8,7 +8,7 @@ import (
 
 	"github.com/sotto-edge/sotto/internal/lab/mediatest"
 	"github.com/sotto-edge/sotto/internal/lab/suite"
-	"github.com/sotto-edge/sotto/internal/rtpframe"
+	"github.com/sotto-edge/sotto/internal/media/rtpframe"
 	media "github.com/sotto-edge/sotto/perc/frame"
 )
 

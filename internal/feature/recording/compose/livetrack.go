@@ -6,8 +6,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/rtpframe"
-	"github.com/sotto-edge/sotto/internal/run"
+	"github.com/sotto-edge/sotto/internal/media/rtpframe"
+	"github.com/sotto-edge/sotto/internal/system/run"
 )
 
 const (

@@ -6,7 +6,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/rtpframe"
+	"github.com/sotto-edge/sotto/internal/media/rtpframe"
 	media "github.com/sotto-edge/sotto/perc/frame"
 )
 

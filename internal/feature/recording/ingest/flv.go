@@ -12,7 +12,7 @@ import (
 	"github.com/bluenviron/gortmplib/pkg/message"
 
 	"github.com/sotto-edge/sotto/internal/feature/recording/compose"
-	"github.com/sotto-edge/sotto/internal/run"
+	"github.com/sotto-edge/sotto/internal/system/run"
 )
 
 const (

@@ -23,7 +23,7 @@ import (
 
 	"github.com/sotto-edge/sotto/internal/client/connectorauth"
 	"github.com/sotto-edge/sotto/internal/feature/recording/streamlink"
-	"github.com/sotto-edge/sotto/internal/rpc"
+	"github.com/sotto-edge/sotto/internal/net/rpc"
 )
 
 // The limits of encoders that no host has admitted. They are apart from Config.MaxEncoders, because

@@ -19,8 +19,8 @@ import (
 
 	"github.com/sotto-edge/sotto/internal/feature/recording/compose"
 	"github.com/sotto-edge/sotto/internal/feature/recording/streamlink"
-	"github.com/sotto-edge/sotto/internal/ratelimit"
-	"github.com/sotto-edge/sotto/internal/run"
+	"github.com/sotto-edge/sotto/internal/net/ratelimit"
+	"github.com/sotto-edge/sotto/internal/system/run"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 

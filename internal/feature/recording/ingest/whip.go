@@ -16,8 +16,8 @@ import (
 	"github.com/pion/webrtc/v4"
 
 	"github.com/sotto-edge/sotto/internal/feature/recording/streamlink"
-	"github.com/sotto-edge/sotto/internal/hostaddr"
-	"github.com/sotto-edge/sotto/internal/pionlog"
+	"github.com/sotto-edge/sotto/internal/net/hostaddr"
+	"github.com/sotto-edge/sotto/internal/telemetry/pionlog"
 )
 
 // whipServer terminates the peer connections of WHIP encoders, as an ICE-lite agent on one socket.

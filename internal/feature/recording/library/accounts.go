@@ -13,7 +13,7 @@ import (
 	"github.com/sotto-edge/sotto/control/admin"
 	"github.com/sotto-edge/sotto/internal/feature/recording/catalog"
 	"github.com/sotto-edge/sotto/internal/feature/recording/hostapi"
-	"github.com/sotto-edge/sotto/internal/lazyregexp"
+	"github.com/sotto-edge/sotto/internal/format/lazyregexp"
 	"github.com/sotto-edge/sotto/internal/signaling/credential"
 	"github.com/sotto-edge/sotto/internal/store"
 	kmswire "github.com/sotto-edge/sotto/kms/wire"

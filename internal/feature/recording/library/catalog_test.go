@@ -25,8 +25,8 @@ import (
 	"github.com/sotto-edge/sotto/internal/lab/s3test"
 	"github.com/sotto-edge/sotto/internal/lab/storetest"
 	"github.com/sotto-edge/sotto/internal/lab/suite"
-	"github.com/sotto-edge/sotto/internal/obs"
 	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/telemetry/obs"
 	"github.com/sotto-edge/sotto/internal/token"
 	"github.com/sotto-edge/sotto/sfu/record"
 )

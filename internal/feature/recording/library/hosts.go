@@ -10,9 +10,9 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/control/admin"
+	"github.com/sotto-edge/sotto/internal/auth/grant"
 	"github.com/sotto-edge/sotto/internal/feature/recording/catalog"
 	"github.com/sotto-edge/sotto/internal/feature/recording/hostapi"
-	"github.com/sotto-edge/sotto/internal/grant"
 	"github.com/sotto-edge/sotto/internal/signaling/credential"
 	"github.com/sotto-edge/sotto/internal/store"
 	"github.com/sotto-edge/sotto/internal/token"

@@ -31,10 +31,10 @@ import (
 	"github.com/sotto-edge/sotto/internal/feature/cluster/residency"
 	"github.com/sotto-edge/sotto/internal/feature/recording/bucket"
 	"github.com/sotto-edge/sotto/internal/feature/recording/catalog"
-	"github.com/sotto-edge/sotto/internal/obs"
-	"github.com/sotto-edge/sotto/internal/periodic"
 	"github.com/sotto-edge/sotto/internal/signaling/credential"
 	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/system/periodic"
+	"github.com/sotto-edge/sotto/internal/telemetry/obs"
 )
 
 // Cluster reaches the libraries of the other nodes.

@@ -18,7 +18,7 @@ import (
 
 	"github.com/sotto-edge/sotto/internal/feature/recording/catalog"
 	"github.com/sotto-edge/sotto/internal/lab/storetest"
-	"github.com/sotto-edge/sotto/internal/obs"
+	"github.com/sotto-edge/sotto/internal/telemetry/obs"
 	"github.com/sotto-edge/sotto/internal/token"
 	"github.com/sotto-edge/sotto/sfu/record"
 )

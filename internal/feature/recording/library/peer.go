@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/control/admin"
-	"github.com/sotto-edge/sotto/internal/rpc"
+	"github.com/sotto-edge/sotto/internal/net/rpc"
 )
 
 // PeerPrefix is the path of PeerHandler on the links between nodes.

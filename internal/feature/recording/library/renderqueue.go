@@ -16,11 +16,11 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/control/admin"
-	"github.com/sotto-edge/sotto/internal/atomicfile"
 	"github.com/sotto-edge/sotto/internal/feature/recording/catalog"
 	"github.com/sotto-edge/sotto/internal/feature/recording/compose"
-	"github.com/sotto-edge/sotto/internal/run"
+	"github.com/sotto-edge/sotto/internal/storage/atomicfile"
 	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/system/run"
 )
 
 const (

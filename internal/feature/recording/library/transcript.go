@@ -10,8 +10,8 @@ import (
 	"strconv"
 
 	"github.com/sotto-edge/sotto/internal/feature/recording/catalog"
+	"github.com/sotto-edge/sotto/internal/format/transcript"
 	"github.com/sotto-edge/sotto/internal/store"
-	"github.com/sotto-edge/sotto/internal/transcript"
 )
 
 // transcriptAPI serves the transcript of a recording to those who may play it.

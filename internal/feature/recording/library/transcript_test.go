@@ -8,7 +8,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"github.com/sotto-edge/sotto/internal/transcript"
+	"github.com/sotto-edge/sotto/internal/format/transcript"
 )
 
 // handlerCluster has one peer.

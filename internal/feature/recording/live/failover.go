@@ -14,7 +14,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/feature/cluster/member"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/proxy"
 	"github.com/sotto-edge/sotto/internal/feature/recording/streamlink"
-	"github.com/sotto-edge/sotto/internal/run"
+	"github.com/sotto-edge/sotto/internal/system/run"
 )
 
 const (

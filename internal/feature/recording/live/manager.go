@@ -23,10 +23,10 @@ import (
 	"github.com/sotto-edge/sotto/internal/feature/cluster/member"
 	"github.com/sotto-edge/sotto/internal/feature/recording/streamlink"
 	"github.com/sotto-edge/sotto/internal/id"
-	"github.com/sotto-edge/sotto/internal/rpc"
-	"github.com/sotto-edge/sotto/internal/run"
+	"github.com/sotto-edge/sotto/internal/net/rpc"
 	"github.com/sotto-edge/sotto/internal/signaling/credential"
 	"github.com/sotto-edge/sotto/internal/signaling/streamtoken"
+	"github.com/sotto-edge/sotto/internal/system/run"
 	"github.com/sotto-edge/sotto/internal/token"
 	"github.com/sotto-edge/sotto/signaling"
 )

@@ -18,8 +18,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/egress"
-	"github.com/sotto-edge/sotto/internal/run"
+	"github.com/sotto-edge/sotto/internal/net/egress"
+	"github.com/sotto-edge/sotto/internal/system/run"
 )
 
 // Undetermined is the language tag with which the recognizer chooses the language (RFC 5646 §4.1).

@@ -4,8 +4,8 @@ import (
 	"strings"
 	"unicode"
 
-	"github.com/sotto-edge/sotto/internal/e2eeformat"
-	"github.com/sotto-edge/sotto/internal/lazyregexp"
+	"github.com/sotto-edge/sotto/internal/format/e2eeformat"
+	"github.com/sotto-edge/sotto/internal/format/lazyregexp"
 )
 
 // maxTextBytes is the limit of a caption. Only a model that repeats itself reaches it.

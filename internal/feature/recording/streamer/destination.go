@@ -6,9 +6,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/sotto-edge/sotto/internal/e2eeformat"
 	"github.com/sotto-edge/sotto/internal/feature/recording/streamlink"
-	"github.com/sotto-edge/sotto/internal/lazyregexp"
+	"github.com/sotto-edge/sotto/internal/format/e2eeformat"
+	"github.com/sotto-edge/sotto/internal/format/lazyregexp"
 )
 
 // maxKeyLength is not part of the pattern, where the repetition would allocate 400 kB in every process.

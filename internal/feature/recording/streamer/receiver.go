@@ -10,7 +10,7 @@ import (
 	"github.com/sotto-edge/sotto/client"
 	"github.com/sotto-edge/sotto/internal/feature/recording/compose"
 	"github.com/sotto-edge/sotto/internal/feature/recording/streamlink"
-	"github.com/sotto-edge/sotto/internal/rtpframe"
+	"github.com/sotto-edge/sotto/internal/media/rtpframe"
 	"github.com/sotto-edge/sotto/perc/frame"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )

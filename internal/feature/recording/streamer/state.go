@@ -9,8 +9,8 @@ import (
 	"os"
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/atomicfile"
 	"github.com/sotto-edge/sotto/internal/feature/recording/streamlink"
+	"github.com/sotto-edge/sotto/internal/storage/atomicfile"
 )
 
 // stateLifetime is how long a restart may take without ending the streams.

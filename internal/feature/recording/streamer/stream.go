@@ -10,10 +10,10 @@ import (
 
 	"github.com/sotto-edge/sotto/client"
 	"github.com/sotto-edge/sotto/internal/client/connectorauth"
-	"github.com/sotto-edge/sotto/internal/e2eeformat"
 	"github.com/sotto-edge/sotto/internal/feature/recording/compose"
 	"github.com/sotto-edge/sotto/internal/feature/recording/streamlink"
-	"github.com/sotto-edge/sotto/internal/run"
+	"github.com/sotto-edge/sotto/internal/format/e2eeformat"
+	"github.com/sotto-edge/sotto/internal/system/run"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 

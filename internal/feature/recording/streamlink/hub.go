@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/id"
-	"github.com/sotto-edge/sotto/internal/reversehttp"
+	"github.com/sotto-edge/sotto/internal/net/reversehttp"
 	"github.com/sotto-edge/sotto/internal/token"
 )
 

@@ -12,9 +12,9 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/client"
-	"github.com/sotto-edge/sotto/internal/certfile"
-	"github.com/sotto-edge/sotto/internal/egress"
-	"github.com/sotto-edge/sotto/internal/reversehttp"
+	"github.com/sotto-edge/sotto/internal/auth/certfile"
+	"github.com/sotto-edge/sotto/internal/net/egress"
+	"github.com/sotto-edge/sotto/internal/net/reversehttp"
 )
 
 const requestTimeout = 10 * time.Second

@@ -13,7 +13,7 @@ import (
 	"net/http"
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/rpc"
+	"github.com/sotto-edge/sotto/internal/net/rpc"
 )
 
 // Pattern is the route of the streaming connectors' Hub on the appliance's HTTPS port.

@@ -11,8 +11,8 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 
 	"github.com/sotto-edge/sotto/internal/control/adminaccess"
-	"github.com/sotto-edge/sotto/internal/csvexport"
 	"github.com/sotto-edge/sotto/internal/feature/sip/store"
+	"github.com/sotto-edge/sotto/internal/format/csvexport"
 )
 
 // CDRPage is one page of CDRs, newest first.

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/sotto-edge/sotto/internal/feature/sip/phonelink"
-	"github.com/sotto-edge/sotto/internal/phoneline"
+	"github.com/sotto-edge/sotto/internal/format/phoneline"
 )
 
 // SetClients lets web clients place and answer calls. Call it before the node serves.

@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"github.com/sotto-edge/sotto/internal/feature/sip/phonelink"
-	"github.com/sotto-edge/sotto/internal/phoneline"
+	"github.com/sotto-edge/sotto/internal/format/phoneline"
 )
 
 // lineFixture has one prepared call, of Alice, and records what reaches the gateways.

@@ -7,12 +7,12 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/sotto-edge/sotto/internal/egress"
 	"github.com/sotto-edge/sotto/internal/feature/sip/phonelink"
 	"github.com/sotto-edge/sotto/internal/feature/sip/rtpleg"
 	"github.com/sotto-edge/sotto/internal/feature/sip/sipmsg"
 	"github.com/sotto-edge/sotto/internal/feature/sip/store"
 	"github.com/sotto-edge/sotto/internal/feature/sip/ua"
+	"github.com/sotto-edge/sotto/internal/net/egress"
 )
 
 // minAddressPort keeps calls to SIP addresses away from the ports of system services.

@@ -6,7 +6,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/feature/sip/dialplan"
 	"github.com/sotto-edge/sotto/internal/feature/sip/phonelink"
 	"github.com/sotto-edge/sotto/internal/feature/sip/prompt"
-	"github.com/sotto-edge/sotto/internal/run"
+	"github.com/sotto-edge/sotto/internal/system/run"
 )
 
 const (

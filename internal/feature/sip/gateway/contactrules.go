@@ -7,7 +7,7 @@ import (
 	"sync/atomic"
 
 	"github.com/sotto-edge/sotto/internal/feature/sip/phonelink"
-	"github.com/sotto-edge/sotto/internal/phoneline"
+	"github.com/sotto-edge/sotto/internal/format/phoneline"
 )
 
 // contactRules applies the contact rules of messaging, which the appliance evaluates.

@@ -12,8 +12,8 @@ import (
 	"github.com/sotto-edge/sotto/internal/feature/sip/phonelink"
 	"github.com/sotto-edge/sotto/internal/feature/sip/store"
 	"github.com/sotto-edge/sotto/internal/feature/sip/ua"
+	"github.com/sotto-edge/sotto/internal/format/phoneline"
 	"github.com/sotto-edge/sotto/internal/id"
-	"github.com/sotto-edge/sotto/internal/phoneline"
 )
 
 const (

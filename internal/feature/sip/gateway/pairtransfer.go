@@ -11,7 +11,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/feature/sip/store"
 	"github.com/sotto-edge/sotto/internal/feature/sip/ua"
 	"github.com/sotto-edge/sotto/internal/id"
-	"github.com/sotto-edge/sotto/internal/run"
+	"github.com/sotto-edge/sotto/internal/system/run"
 )
 
 // maxTransfers stops devices that pass a call back and forth.

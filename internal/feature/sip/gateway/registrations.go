@@ -10,8 +10,8 @@ import (
 
 	"github.com/sotto-edge/sotto/internal/feature/sip/store"
 	"github.com/sotto-edge/sotto/internal/feature/sip/ua"
-	"github.com/sotto-edge/sotto/internal/phoneline"
-	"github.com/sotto-edge/sotto/internal/run"
+	"github.com/sotto-edge/sotto/internal/format/phoneline"
+	"github.com/sotto-edge/sotto/internal/system/run"
 )
 
 const (

@@ -6,7 +6,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/feature/sip/bridge"
 	"github.com/sotto-edge/sotto/internal/feature/sip/rtpleg"
 	"github.com/sotto-edge/sotto/internal/feature/sip/ua"
-	"github.com/sotto-edge/sotto/internal/obs"
+	"github.com/sotto-edge/sotto/internal/telemetry/obs"
 )
 
 // Stats are the gateway's own metrics.

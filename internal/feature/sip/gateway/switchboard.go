@@ -8,7 +8,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/feature/sip/phonelink"
 	"github.com/sotto-edge/sotto/internal/feature/sip/rtpleg"
 	"github.com/sotto-edge/sotto/internal/feature/sip/store"
-	"github.com/sotto-edge/sotto/internal/phoneline"
+	"github.com/sotto-edge/sotto/internal/format/phoneline"
 )
 
 const reasonPartnerLeft = "the other party left"

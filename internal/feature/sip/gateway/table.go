@@ -6,7 +6,7 @@ import (
 	"sync"
 
 	"github.com/sotto-edge/sotto/internal/feature/sip/store"
-	"github.com/sotto-edge/sotto/internal/ratelimit"
+	"github.com/sotto-edge/sotto/internal/net/ratelimit"
 )
 
 var (

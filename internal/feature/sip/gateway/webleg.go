@@ -17,8 +17,8 @@ import (
 	"github.com/sotto-edge/sotto/internal/feature/sip/dialplan"
 	"github.com/sotto-edge/sotto/internal/feature/sip/phonelink"
 	"github.com/sotto-edge/sotto/internal/feature/sip/store"
-	"github.com/sotto-edge/sotto/internal/phoneline"
-	"github.com/sotto-edge/sotto/internal/run"
+	"github.com/sotto-edge/sotto/internal/format/phoneline"
+	"github.com/sotto-edge/sotto/internal/system/run"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 

@@ -6,8 +6,8 @@ import (
 	"net/http"
 	"sync"
 
-	"github.com/sotto-edge/sotto/internal/phoneline"
-	"github.com/sotto-edge/sotto/internal/rpc"
+	"github.com/sotto-edge/sotto/internal/format/phoneline"
+	"github.com/sotto-edge/sotto/internal/net/rpc"
 	"github.com/sotto-edge/sotto/internal/signaling/dialprogress"
 )
 

@@ -12,8 +12,8 @@ import (
 	"sync"
 
 	"github.com/sotto-edge/sotto/internal/id"
-	"github.com/sotto-edge/sotto/internal/reversehttp"
-	"github.com/sotto-edge/sotto/internal/rpc"
+	"github.com/sotto-edge/sotto/internal/net/reversehttp"
+	"github.com/sotto-edge/sotto/internal/net/rpc"
 	"github.com/sotto-edge/sotto/internal/token"
 )
 

@@ -12,7 +12,7 @@ import (
 	"errors"
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/phoneline"
+	"github.com/sotto-edge/sotto/internal/format/phoneline"
 	"github.com/sotto-edge/sotto/internal/token"
 )
 

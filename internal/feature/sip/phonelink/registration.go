@@ -7,7 +7,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/rpc"
+	"github.com/sotto-edge/sotto/internal/net/rpc"
 )
 
 const (

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/id"
-	"github.com/sotto-edge/sotto/internal/rpc"
+	"github.com/sotto-edge/sotto/internal/net/rpc"
 )
 
 const (

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/sharedstate"
+	"github.com/sotto-edge/sotto/internal/storage/sharedstate"
 	db "github.com/sotto-edge/sotto/internal/store"
 )
 

@@ -28,7 +28,7 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/id"
-	"github.com/sotto-edge/sotto/internal/sharedstate"
+	"github.com/sotto-edge/sotto/internal/storage/sharedstate"
 	db "github.com/sotto-edge/sotto/internal/store"
 )
 

@@ -14,7 +14,7 @@ import (
 
 	"github.com/sotto-edge/sotto/internal/lab/must"
 	"github.com/sotto-edge/sotto/internal/lab/storetest"
-	"github.com/sotto-edge/sotto/internal/sharedstate"
+	"github.com/sotto-edge/sotto/internal/storage/sharedstate"
 	db "github.com/sotto-edge/sotto/internal/store"
 )
 

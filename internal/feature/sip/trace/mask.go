@@ -10,8 +10,8 @@ import (
 	"strings"
 
 	"github.com/sotto-edge/sotto/internal/feature/sip/sipmsg"
+	"github.com/sotto-edge/sotto/internal/format/lazyregexp"
 	"github.com/sotto-edge/sotto/internal/id"
-	"github.com/sotto-edge/sotto/internal/lazyregexp"
 )
 
 const (

@@ -11,7 +11,7 @@ import (
 	"github.com/emiago/sipgo/sip"
 
 	"github.com/sotto-edge/sotto/internal/feature/sip/sipmsg"
-	"github.com/sotto-edge/sotto/internal/run"
+	"github.com/sotto-edge/sotto/internal/system/run"
 )
 
 // endBadAnswer ends a call whose SDP answer is unusable, because an answer cannot be rejected.

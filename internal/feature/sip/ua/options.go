@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/feature/sip/sipmsg"
-	"github.com/sotto-edge/sotto/internal/run"
+	"github.com/sotto-edge/sotto/internal/system/run"
 )
 
 // PingOptions describes an OPTIONS request.

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/feature/sip/sipmsg"
-	"github.com/sotto-edge/sotto/internal/run"
+	"github.com/sotto-edge/sotto/internal/system/run"
 )
 
 const (

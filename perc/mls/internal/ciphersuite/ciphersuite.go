@@ -21,7 +21,7 @@ import (
 	"errors"
 	"fmt"
 
-	"github.com/sotto-edge/sotto/internal/memo"
+	"github.com/sotto-edge/sotto/internal/system/memo"
 	"github.com/sotto-edge/sotto/perc/mls/internal/codec"
 )
 

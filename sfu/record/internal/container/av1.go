@@ -3,7 +3,7 @@ package container
 import (
 	"bytes"
 
-	"github.com/sotto-edge/sotto/internal/bits"
+	"github.com/sotto-edge/sotto/internal/media/bits"
 	"github.com/sotto-edge/sotto/internal/rtp"
 )
 

@@ -1,7 +1,7 @@
 package container
 
 import (
-	"github.com/sotto-edge/sotto/internal/bits"
+	"github.com/sotto-edge/sotto/internal/media/bits"
 	"github.com/sotto-edge/sotto/internal/rtp"
 )
 

@@ -5,7 +5,7 @@ import (
 	"encoding/binary"
 	"slices"
 
-	"github.com/sotto-edge/sotto/internal/bits"
+	"github.com/sotto-edge/sotto/internal/media/bits"
 	"github.com/sotto-edge/sotto/internal/rtp"
 )
 

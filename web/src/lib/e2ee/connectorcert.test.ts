@@ -14,7 +14,7 @@ interface Vector {
   name: string; proof: string; kind: string; room: string; participant: string; signatureKey: string; chain: string[]; seenAt: number; wasPresent: boolean; verdict: string;
 }
 
-const file = new URL('../../../../internal/connectorcert/testdata/vectors.json', import.meta.url);
+const file = new URL('../../../../internal/auth/connectorcert/testdata/vectors.json', import.meta.url);
 const vectors = JSON.parse(readFileSync(file, 'utf8')) as {
   domain: string; roots: string[]; cases: Vector[]; secret: Record<'encryptionKey' | 'hostKey' | 'purpose' | 'secret' | 'sealedByGo' | 'sealedByWeb', string>;
 };

@@ -73,7 +73,7 @@ test('a valid proof is verified once, and a guest causes no request', async () =
 });
 
 test('the proof that the Go client produces is verified', async () => {
-  const { issuerKey, leaf, proof, claims } = JSON.parse(readFileSync(new URL('../../../../internal/attestation/testdata/proof.json', import.meta.url), 'utf8'));
+  const { issuerKey, leaf, proof, claims } = JSON.parse(readFileSync(new URL('../../../../internal/auth/attestation/testdata/proof.json', import.meta.url), 'utf8'));
   expect(await verifyLeaf(proof, { ...leaf, signatureKey: fromBase64(leaf.signatureKey) }, [fromBase64(issuerKey)])).toEqual(claims);
 });
 

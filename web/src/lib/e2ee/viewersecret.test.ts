@@ -11,7 +11,7 @@ interface Vector {
 }
 
 // The Go client's tests read the same file.
-const vector = JSON.parse(readFileSync(new URL('../../../../internal/e2eeformat/testdata/viewerlink.json', import.meta.url), 'utf8')) as Vector;
+const vector = JSON.parse(readFileSync(new URL('../../../../internal/format/e2eeformat/testdata/viewerlink.json', import.meta.url), 'utf8')) as Vector;
 const decode = (text: string) => Uint8Array.from(atob(text), (c) => c.charCodeAt(0));
 const epoch = () => ({ epoch: vector.epoch, baseKey: decode(vector.baseKey), senders: new Map(Object.entries(vector.senders).map(([leaf, name]) => [Number(leaf), name])) });
 

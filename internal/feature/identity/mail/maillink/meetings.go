@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/feature/identity/mail/alerts"
-	"github.com/sotto-edge/sotto/internal/ical"
-	"github.com/sotto-edge/sotto/internal/sharedstate"
+	"github.com/sotto-edge/sotto/internal/format/ical"
+	"github.com/sotto-edge/sotto/internal/storage/sharedstate"
 	"github.com/sotto-edge/sotto/internal/store"
 )
 

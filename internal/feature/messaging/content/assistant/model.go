@@ -17,9 +17,9 @@ import (
 
 	"golang.org/x/sync/semaphore"
 
-	"github.com/sotto-edge/sotto/internal/egress"
 	"github.com/sotto-edge/sotto/internal/kms/servicesettings"
-	"github.com/sotto-edge/sotto/internal/run"
+	"github.com/sotto-edge/sotto/internal/net/egress"
+	"github.com/sotto-edge/sotto/internal/system/run"
 )
 
 const (

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/feature/messaging/calendar"
-	"github.com/sotto-edge/sotto/internal/ical"
+	"github.com/sotto-edge/sotto/internal/format/ical"
 	"github.com/sotto-edge/sotto/internal/id"
 	"github.com/sotto-edge/sotto/internal/signaling/schedulelink"
 )

@@ -13,8 +13,8 @@ import (
 	"github.com/sotto-edge/sotto/internal/feature/messaging/content"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/content/caldav"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/envelope"
-	"github.com/sotto-edge/sotto/internal/ical"
-	"github.com/sotto-edge/sotto/internal/lazyregexp"
+	"github.com/sotto-edge/sotto/internal/format/ical"
+	"github.com/sotto-edge/sotto/internal/format/lazyregexp"
 	"github.com/sotto-edge/sotto/internal/signaling/schedulelink"
 	kmswire "github.com/sotto-edge/sotto/kms/wire"
 )

@@ -12,8 +12,8 @@ import (
 
 	"github.com/sotto-edge/sotto/internal/feature/messaging/calendar"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/envelope"
-	"github.com/sotto-edge/sotto/internal/ical"
-	"github.com/sotto-edge/sotto/internal/lazyregexp"
+	"github.com/sotto-edge/sotto/internal/format/ical"
+	"github.com/sotto-edge/sotto/internal/format/lazyregexp"
 )
 
 const (

@@ -13,9 +13,9 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/control/webhook"
-	"github.com/sotto-edge/sotto/internal/certfile"
-	"github.com/sotto-edge/sotto/internal/egress"
+	"github.com/sotto-edge/sotto/internal/auth/certfile"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/wire"
+	"github.com/sotto-edge/sotto/internal/net/egress"
 )
 
 const (

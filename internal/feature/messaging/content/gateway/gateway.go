@@ -26,10 +26,10 @@ import (
 	"github.com/sotto-edge/sotto/control/tlscert"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/content"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/wire"
-	"github.com/sotto-edge/sotto/internal/httpserver"
+	"github.com/sotto-edge/sotto/internal/format/lazyregexp"
 	"github.com/sotto-edge/sotto/internal/id"
-	"github.com/sotto-edge/sotto/internal/lazyregexp"
-	"github.com/sotto-edge/sotto/internal/run"
+	"github.com/sotto-edge/sotto/internal/net/httpserver"
+	"github.com/sotto-edge/sotto/internal/system/run"
 	"github.com/sotto-edge/sotto/kms/keyring"
 	kmswire "github.com/sotto-edge/sotto/kms/wire"
 )

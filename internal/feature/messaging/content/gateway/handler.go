@@ -14,7 +14,7 @@ import (
 	"github.com/sotto-edge/sotto/control/problem"
 	"github.com/sotto-edge/sotto/internal/control/httpapi"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/wire"
-	"github.com/sotto-edge/sotto/internal/ratelimit"
+	"github.com/sotto-edge/sotto/internal/net/ratelimit"
 	kmswire "github.com/sotto-edge/sotto/kms/wire"
 )
 

@@ -15,7 +15,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/feature/messaging/index"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/terms"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/wire"
-	"github.com/sotto-edge/sotto/internal/run"
+	"github.com/sotto-edge/sotto/internal/system/run"
 )
 
 const (

@@ -3,7 +3,7 @@ package search
 import (
 	"strings"
 
-	"github.com/sotto-edge/sotto/internal/lazyregexp"
+	"github.com/sotto-edge/sotto/internal/format/lazyregexp"
 )
 
 // quoteFallback is the paragraph that stands for a quote in clients that do not show quotes. If it

@@ -23,7 +23,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/feature/messaging/contentlink"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/index"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/wire"
-	"github.com/sotto-edge/sotto/internal/rpc"
+	"github.com/sotto-edge/sotto/internal/net/rpc"
 	"github.com/sotto-edge/sotto/kms/keyring"
 )
 

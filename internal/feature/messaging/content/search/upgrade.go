@@ -9,7 +9,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/feature/messaging/content"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/contentlink"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/index"
-	"github.com/sotto-edge/sotto/internal/run"
+	"github.com/sotto-edge/sotto/internal/system/run"
 )
 
 // upgradeIndex rebuilds the blocks that the index key does not authenticate, and then enforces the key.

@@ -11,16 +11,16 @@ import (
 
 	"golang.org/x/time/rate"
 
-	"github.com/sotto-edge/sotto/internal/confirmation"
+	"github.com/sotto-edge/sotto/internal/auth/confirmation"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/content"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/contentlink"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/envelope"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/wire"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/xmpplink"
+	"github.com/sotto-edge/sotto/internal/format/xmppaddr"
 	"github.com/sotto-edge/sotto/internal/issuer"
 	"github.com/sotto-edge/sotto/internal/kms/xmppcommand"
-	"github.com/sotto-edge/sotto/internal/ratelimit"
-	"github.com/sotto-edge/sotto/internal/xmppaddr"
+	"github.com/sotto-edge/sotto/internal/net/ratelimit"
 	kmswire "github.com/sotto-edge/sotto/kms/wire"
 )
 

@@ -10,9 +10,9 @@ import (
 	"golang.org/x/time/rate"
 
 	"github.com/sotto-edge/sotto/internal/feature/messaging/content/xmpp/component"
-	"github.com/sotto-edge/sotto/internal/ratelimit"
-	"github.com/sotto-edge/sotto/internal/run"
-	"github.com/sotto-edge/sotto/internal/xmppaddr"
+	"github.com/sotto-edge/sotto/internal/format/xmppaddr"
+	"github.com/sotto-edge/sotto/internal/net/ratelimit"
+	"github.com/sotto-edge/sotto/internal/system/run"
 )
 
 const (

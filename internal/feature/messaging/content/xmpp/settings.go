@@ -9,8 +9,8 @@ import (
 
 	"github.com/sotto-edge/sotto/internal/feature/messaging/content/xmpp/component"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/wire"
+	"github.com/sotto-edge/sotto/internal/format/xmppaddr"
 	"github.com/sotto-edge/sotto/internal/kms/servicesettings"
-	"github.com/sotto-edge/sotto/internal/xmppaddr"
 	"github.com/sotto-edge/sotto/kms/keyring"
 )
 

@@ -7,7 +7,7 @@ import (
 
 	"github.com/sotto-edge/sotto/internal/feature/messaging/content/xmpp/component"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/envelope"
-	"github.com/sotto-edge/sotto/internal/lazyregexp"
+	"github.com/sotto-edge/sotto/internal/format/lazyregexp"
 )
 
 const (

@@ -1,0 +1,60 @@
+// Package s3client sets up the client of an S3-compatible object store. Call [Open].
+package s3client
+
+import (
+	"errors"
+	"net/http"
+	"net/url"
+	"strings"
+	"time"
+
+	"github.com/minio/minio-go/v7"
+	"github.com/minio/minio-go/v7/pkg/credentials"
+
+	"github.com/sotto-edge/sotto/internal/net/egress"
+)
+
+// Config names a location in a store and says how to reach it.
+type Config struct {
+	// URL is https://HOST/BUCKET/PREFIX?region=REGION. The prefix and the region are optional.
+	URL         string
+	Credentials string            // ID:SECRET
+	MaxAttempts int               // of each request
+	Transport   http.RoundTripper // default: egress.NewTransport
+}
+
+// Location is a prefix in a bucket, with the client of its store.
+type Location struct {
+	Client         *minio.Client
+	Bucket, Prefix string
+}
+
+// errURL does not quote the URL, which may contain a password.
+var errURL = errors.New("want https://host/bucket or https://host/bucket/prefix")
+
+// Open checks the configuration and creates the client. It makes no request.
+func Open(cfg Config) (Location, error) {
+	u, err := url.Parse(cfg.URL)
+	if err != nil {
+		return Location{}, errURL
+	}
+	bucket, prefix, _ := strings.Cut(strings.Trim(u.Path, "/"), "/")
+	if bucket == "" {
+		return Location{}, errURL
+	}
+	id, secret, _ := strings.Cut(strings.TrimSpace(cfg.Credentials), ":")
+	if id == "" || secret == "" {
+		return Location{}, errors.New("credentials: want ID:SECRET")
+	}
+	if cfg.Transport == nil {
+		transport := egress.NewTransport(nil)
+		transport.ResponseHeaderTimeout = time.Minute
+		transport.DisableCompression = true // an object is returned as it is stored
+		cfg.Transport = transport
+	}
+	client, err := minio.New(u.Host, &minio.Options{
+		Creds: credentials.NewStaticV4(id, secret, ""), Secure: u.Scheme == "https", Region: u.Query().Get("region"),
+		Transport: cfg.Transport, MaxRetries: cfg.MaxAttempts,
+	})
+	return Location{client, bucket, prefix}, err
+}
