@@ -12,7 +12,11 @@ if [ ! "$root/bin/isolate" -nt "$root/internal/lab/isolate/main_linux.go" ]; the
   mv "$root/bin/isolate.$$" "$root/bin/isolate"
 fi
 
-# For the script `go` in this directory.
+# A command named go must be the real one: the script `go` in this directory leaves the namespace.
+program=$(type -P "$1")
+shift
+
+# For that script.
 export SOTTO_OUTER_NETNS=/proc/$PPID/ns/net SOTTO_OUTER_PATH=$PATH
 PATH=$root/scripts/isolate:$PATH
-exec "$root/bin/isolate" "$@"
+exec "$root/bin/isolate" "$program" "$@"
