@@ -17,7 +17,7 @@ import (
 func TestEdgeAnswersEveryAdminOperation(t *testing.T) {
 	t.Parallel()
 	a, ctx := startEdge(t, lab.Config{TOML: "turn = {enabled = true, guard = false}"}), must.Context(t)
-	room, _ := a.CreateAndJoin(t, a.URL, "")
+	room, _ := a.CreateAndJoin(t, a.URL, a.ReadOwnerToken(t))
 	var description struct{ Paths map[string]map[string]any }
 	must.Succeed(t, a.Admin(ctx, http.MethodGet, "/admin/v1/openapi.json", nil, &description))
 	parameter, served := regexp.MustCompile(`\{\w+\}`), 0
@@ -67,7 +67,7 @@ func TestEdgeIsOneProcessWithoutFindingsOfMissingFeatures(t *testing.T) {
 func TestEdgeUpgradesInPlace(t *testing.T) {
 	t.Parallel()
 	a := startEdge(t, lab.Config{TOML: `cluster.name = "n1"`})
-	room, _ := a.CreateAndJoin(t, a.URL, "")
+	room, _ := a.CreateAndJoin(t, a.URL, a.ReadOwnerToken(t))
 	before := a.PID()
 	a.ExpectCtl(t, 0, "", "node", "upgrade", "n1")
 	a.ExpectCtl(t, 0, room, "conferences", "list")
