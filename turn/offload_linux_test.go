@@ -215,6 +215,7 @@ var capabilities = []uintptr{unix.CAP_SYS_ADMIN, unix.CAP_NET_ADMIN, unix.CAP_BP
 // TestWithoutCapabilities: where eBPF is not allowed, the same tests pass, or say what they would need, and all is relayed by the
 // engines that are left.
 func TestWithoutCapabilities(t *testing.T) {
+	suite.SkipIfShort(t)
 	c := exec.Command(os.Args[0], "-test.run=^(TestEveryByte|TestLives)$", "-test.v")
 	c.Env = append(os.Environ(), "CI=") // the skips are what is tested
 	var out []byte

@@ -101,6 +101,7 @@ func TestDiskFull(t *testing.T) {
 // A file that may not grow any more is followed by another one. If that takes nothing either, though the manifest can be written, the
 // recording is given up.
 func TestFileLimit(t *testing.T) {
+	suite.SkipIfShort(t)
 	const inside = "SOTTO_RECORD_FILE_LIMIT"
 	if os.Getenv(inside) == "" { // the limit is one of the process, and this one has files of its own to write
 		cmd := exec.Command(os.Args[0], "-test.run=^TestFileLimit$")
