@@ -357,6 +357,28 @@ func testRelayRoom(t *testing.T, r probe) {
 	}
 }
 
+// The server accepts the channel numbers of RFC 5766 §11.
+func TestRelayChannelNumbers(t *testing.T) { loaded(t, testRelayChannelNumbers) }
+
+func testRelayChannelNumbers(t *testing.T, r probe) {
+	client, server, relayed, peer, payload := flow4[0], flow4[1], flow4[2], flow4[3], content(20, 1)
+	for number, isChannel := range map[uint16]bool{0x3fff: false, 0x4000: true, 0x5000: true, 0x7fff: true, 0x8000: false} {
+		key := Key{Local: server, Remote: client, Channel: number}
+		if err := r.Put(key, Way{Source: relayed, Dest: peer, Hop: peer.Addr(), MTU: 1500, Interface: 1, Next: 1}); err != nil {
+			t.Fatal(err)
+		}
+		in := datagram{client, server, channelData(payload), 64, false}
+		if binary.BigEndian.PutUint16(in.payload, number); isChannel {
+			run(t, r, in.frame(), datagram{relayed, peer, payload, 63, false}.frame(), "relayed-up")
+		} else {
+			run(t, r, in.frame(), nil, "miss")
+		}
+		if err := r.Delete(key); err != nil {
+			t.Fatal(err)
+		}
+	}
+}
+
 func TestRelayForgets(t *testing.T) { loaded(t, testRelayForgets) }
 
 func testRelayForgets(t *testing.T, r probe) {

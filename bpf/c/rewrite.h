@@ -134,7 +134,8 @@ static __always_inline enum verdict find(void *data, void *end, __u32 frame, str
 	if (v != MISS)
 		return v;
 	out = bpf_map_lookup_elem(&flows, &j->in.key);
-	if (!out && is_channel(j->in.word[0])) {
+	/* The server also binds the channels up to 0x7fff of RFC 5766 §11, which coturn's clients use. */
+	if (!out && bpf_ntohs(j->in.word[0]) >> 14 == 1) {
 		j->in.key.channel = j->in.word[0];
 		out = bpf_map_lookup_elem(&flows, &j->in.key);
 	}
