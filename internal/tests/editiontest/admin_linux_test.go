@@ -19,7 +19,7 @@ func TestEdgeAnswersEveryAdminOperation(t *testing.T) {
 	a, ctx := startEdge(t, lab.Config{TOML: "turn = {enabled = true, guard = false}"}), must.Context(t)
 	room, _ := a.CreateAndJoin(t, a.URL, a.ReadOwnerToken(t))
 	var description struct{ Paths map[string]map[string]any }
-	must.Succeed(t, a.Admin(ctx, http.MethodGet, "/admin/v1/openapi.json", nil, &description))
+	must.Succeed(t, a.Admin(ctx, http.MethodGet, "/openapi.json", nil, &description))
 	parameter, served := regexp.MustCompile(`\{\w+\}`), 0
 	for path, methods := range description.Paths {
 		for method := range methods {
