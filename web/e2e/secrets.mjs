@@ -137,7 +137,6 @@ export async function keysOf(p, sources) {
 
 /** What a tapped page has kept, with the frame keys for a source: 0 is the microphone, 1 the camera. */
 export async function secretsOf(p, chat, source) {
-  const keys = await keysOf(p, [source])
   const frames = await until('frames are kept', () => p.do(() => window.kept.frames.length === 30 && window.kept.frames.map((bytes) => [...bytes])))
-  return { chat: [Buffer.from(chat)], frames: selectRandom(frames), ...keys }
+  return { chat: [Buffer.from(chat)], frames: selectRandom(frames), ...await keysOf(p, [source]) }
 }
