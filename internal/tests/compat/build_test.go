@@ -12,6 +12,7 @@ import (
 	"sync"
 	"testing"
 
+	"github.com/sotto-edge/sotto/internal/lab/compatlist"
 	"github.com/sotto-edge/sotto/internal/lab/must"
 	"github.com/sotto-edge/sotto/internal/lab/suite"
 	"github.com/sotto-edge/sotto/internal/tests/archtest"
@@ -33,7 +34,13 @@ func TestMain(m *testing.M) {
 		os.Exit(1)
 	}
 	defer os.RemoveAll(scratch)
-	m.Run()
+	if m.Run(); *compatlist.Update {
+		if _, err := command(*tree, "go", "test", "./cmd/sotto", "-run", "^TestReleasedCommandLine$", "-update"); err != nil {
+			fmt.Fprintln(os.Stderr, err)
+			os.RemoveAll(scratch)
+			os.Exit(1)
+		}
+	}
 }
 
 // shared returns a function that computes a value once for all tests.
@@ -67,12 +74,12 @@ var buildCurrent = shared(func() (string, error) {
 	return binary, buildProgram(*tree, "./cmd/sotto", binary)
 })
 
-// command runs a program in dir and returns its standard output. Go commands use the flags of
-// `make build`, so that they share its build cache.
+// command runs a program in dir and returns its standard output. Go commands inherit GOFLAGS, so
+// that they share the build cache of the tests.
 func command(dir, program string, args ...string) (string, error) {
 	c := exec.Command(program, args...)
 	c.Dir = dir
-	c.Env = append(os.Environ(), "GOFLAGS=-trimpath -buildvcs=false", "CGO_ENABLED=0", "COLUMNS=10000")
+	c.Env = append(os.Environ(), "CGO_ENABLED=0")
 	var stderr bytes.Buffer
 	c.Stderr = &stderr
 	out, err := c.Output()

@@ -8,6 +8,7 @@ import (
 
 	"github.com/pelletier/go-toml/v2"
 
+	"github.com/sotto-edge/sotto/internal/lab/compatlist"
 	"github.com/sotto-edge/sotto/internal/lab/suite"
 )
 
@@ -22,7 +23,7 @@ func TestConfiguration(t *testing.T) {
 	var current, comment []string
 	section := ""
 	for line := range strings.SplitSeq(run(t, binary, "config"), "\n") {
-		description := escapeMarkdown(strings.Join(comment, " "))
+		description := compatlist.EscapeMarkdown(strings.Join(comment, " "))
 		switch {
 		case strings.HasPrefix(line, "#"):
 			comment = append(comment, strings.TrimSpace(line[1:]))
@@ -37,8 +38,8 @@ func TestConfiguration(t *testing.T) {
 		}
 		comment = nil
 	}
-	checkList(t, "config.txt", current, nil)
-	checkReference(t, "configuration.md", reference.String())
+	compatlist.Check(t, "config.txt", current, nil)
+	compatlist.CheckReference(t, "configuration.md", reference.String())
 
 	// The list is itself a configuration file.
 	run(t, binary, "config", "check", "testdata/config.txt")
@@ -72,7 +73,7 @@ func TestReleasedConfigurationsAreComplete(t *testing.T) {
 	suite.Require(t, suite.Compat)
 	forEachRelease(t, releases[1], func(t *testing.T, r release) { // the first has no `config check -offline`
 		binary := r.buildBinary(t)
-		if missing := subtract(listKeys(t, run(t, binary, "config")), r.checkConfigurations(t, binary)); len(missing) > 0 {
+		if missing := compatlist.Subtract(listKeys(t, run(t, binary, "config")), r.checkConfigurations(t, binary)); len(missing) > 0 {
 			t.Errorf("no file in %s sets %q", r.path(), missing)
 		}
 	})

@@ -37,12 +37,12 @@ type generation struct {
 // startInstallation starts a server with all features of a release enabled.
 func startInstallation(t *testing.T, r release, binary, client, dir, config string) *server {
 	t.Helper()
-	sip := lab.ReserveAddress(t)
+	sip, inbound := lab.ReserveAddress(t), lab.ReserveAddress(t)
 	for _, f := range r.listFeatures() {
-		config += strings.ReplaceAll(f.config, freeSIPAddress, sip)
+		config += strings.NewReplacer(freeSIPAddress, sip, freeInboundAddress, inbound).Replace(f.config)
 	}
 	s := startServer(t, lab.Config{Binary: binary, DataDir: dir, Services: true, TOML: "activity.keep_days = 0\n" + config})
-	s.client, s.sip = client, sip
+	s.client, s.sip, s.inbound = client, sip, inbound
 	return s
 }
 

@@ -10,7 +10,8 @@
 // That command only adds to the lists, because every commit on main is a release. To withdraw an
 // entry that has not reached main, restore the list from main and run the command again.
 // Hidden flags, and routes whose path is assembled at run time, cannot be discovered: add them to
-// the list by hand, and the tests probe for them.
+// the list by hand, and the tests probe for them. The test of the commands and flags is
+// TestReleasedCommandLine in cmd/sotto, which has their grammar; -update runs it too.
 //
 // Each directory in testdata/releases holds what one release wrote: a data directory, backups, a
 // recovery kit, a record of their contents, and configuration files with all of its keys. The current

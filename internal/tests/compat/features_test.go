@@ -1,6 +1,7 @@
 package compat
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"net/http"
@@ -74,6 +75,20 @@ var features = []feature{
 		name: "sip", since: "812db1cf", write: writeSIP, check: checkSIP, config: sipConfig,
 		reports: []string{"sip trunks list", "sip routes list", "sip accounts list", "sip blocks list", "sip policy get", "sip cdrs"},
 	},
+	{
+		name: "office", since: "bf7ea736", write: writeOffice, check: checkOffice,
+		reports: []string{"sip extensions list", "sip access get", "sip calling get"},
+	},
+	{
+		name: "applications", since: "bf7ea736", write: writeApplications, check: checkWithClient("check-applications"),
+		reports: []string{"catalog list"},
+	},
+	{
+		name: "spaces", since: "bf7ea736", write: writeTeamSpace, check: checkTeamSpace,
+		config: "messaging.inbound_listen = '" + freeInboundAddress + "'\n", reports: []string{"groups members Sales", "features get"},
+		undate: map[string]string{"core.db": fmt.Sprintf("UPDATE msg_agenda SET starts = %d", time.Date(2099, 1, 15, 0, 30, 0, 0, time.UTC).UnixMicro())},
+	},
+	{name: "library", since: "bf7ea736", write: writeLibrary, check: checkWithClient("check-library")},
 }
 
 // listFeatures returns the features that a release has.
@@ -169,7 +184,10 @@ func checkMessages(t *testing.T, s *server, text string) {
 	s.runClient(t, "check-messages", string(r.Client))
 }
 
-type recordingRecord struct{ ExportKey string }
+type recordingRecord struct {
+	ExportKey string
+	Directory string // empty if it is the only one
+}
 
 func writeRecording(t *testing.T, s *server) string {
 	officers, exportKey := s.appointOfficers(t), filepath.Join(lab.TempDir(t), "legal.key")
@@ -187,13 +205,14 @@ func writeRecording(t *testing.T, s *server) string {
 		manifest, err := record.ReadManifest(globOne(t, s.DataDir, "recordings", "*"))
 		return err == nil && manifest.State == "finished"
 	})
-	return encodeJSON(t, recordingRecord{readFile(t, exportKey)})
+	return encodeJSON(t, recordingRecord{readFile(t, exportKey), filepath.Base(globOne(t, s.DataDir, "recordings", "*"))})
 }
 
 // checkRecording decrypts the recording, and finds the frames that testdata/client sends in it.
 func checkRecording(t *testing.T, s *server, text string) {
-	stored, exported := globOne(t, s.DataDir, "recordings", "*"), filepath.Join(lab.TempDir(t), "exported")
-	s.operate(t, "recording", "export", stored, exported, "-service", "ediscovery", "-key-file", lab.WriteFile(t, "secret", decodeJSON[recordingRecord](t, text).ExportKey))
+	r := decodeJSON[recordingRecord](t, text)
+	stored, exported := globOne(t, s.DataDir, "recordings", cmp.Or(r.Directory, "*")), filepath.Join(lab.TempDir(t), "exported")
+	s.operate(t, "recording", "export", stored, exported, "-service", "ediscovery", "-key-file", lab.WriteFile(t, "secret", r.ExportKey))
 	manifest, err := record.ReadManifest(exported)
 	if err != nil || len(manifest.Tracks) != 2 {
 		t.Fatalf("exported manifest: %+v, %v", manifest, err)

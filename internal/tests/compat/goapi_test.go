@@ -17,6 +17,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/sotto-edge/sotto/internal/lab/compatlist"
 	"github.com/sotto-edge/sotto/internal/lab/suite"
 	"github.com/sotto-edge/sotto/internal/tests/archtest"
 )
@@ -105,7 +106,7 @@ func TestGoNames(t *testing.T) {
 	for name, object := range exported {
 		current = append(current, describeObject(name, object)...)
 	}
-	checkList(t, "go.txt", current, nil)
+	compatlist.Check(t, "go.txt", current, nil)
 	t.Run("no further internal types", func(t *testing.T) { checkInternalTypes(t, exported) })
 }
 

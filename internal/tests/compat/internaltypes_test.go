@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/sotto-edge/sotto/internal/lab/compatlist"
 	"github.com/sotto-edge/sotto/internal/tests/archtest"
 )
 
@@ -37,7 +38,7 @@ var releasedInternalTypes = strings.Fields(`
 
 func checkInternalTypes(t *testing.T, exported map[string]types.Object) {
 	found := findInternalTypes(exported)
-	for _, name := range subtract(slices.Collect(maps.Keys(found)), releasedInternalTypes) {
+	for _, name := range compatlist.Subtract(slices.Collect(maps.Keys(found)), releasedInternalTypes) {
 		t.Errorf("%s exposes the internal type %s: use a type of an importable package", found[name], name)
 	}
 }

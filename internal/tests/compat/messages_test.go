@@ -3,6 +3,8 @@ package compat
 import (
 	"go/ast"
 	"testing"
+
+	"github.com/sotto-edge/sotto/internal/lab/compatlist"
 )
 
 // TestSignalingMessages checks the message types, which are the results of the Kind methods in
@@ -26,5 +28,5 @@ func TestSignalingMessages(t *testing.T) {
 			})
 		}
 	}
-	checkList(t, "messages.txt", current, nil)
+	compatlist.Check(t, "messages.txt", current, nil)
 }

@@ -21,6 +21,7 @@ import (
 	"golang.org/x/crypto/ssh"
 
 	"github.com/sotto-edge/sotto/internal/lab"
+	"github.com/sotto-edge/sotto/internal/lab/compatlist"
 	"github.com/sotto-edge/sotto/internal/lab/must"
 	"github.com/sotto-edge/sotto/internal/lab/netlab"
 	"github.com/sotto-edge/sotto/internal/lab/storetest"
@@ -166,9 +167,9 @@ func TestMetrics(t *testing.T) {
 			t.Errorf("%s is a counter without the suffix _total; the field of a gauge has the type int (see obs.Expose)", m.name)
 		}
 	}
-	checkList(t, "metrics.txt", current, unavailable)
+	compatlist.Check(t, "metrics.txt", current, unavailable)
 	if complete {
-		checkReference(t, "metrics.md", formatMetricsReference(all))
+		compatlist.CheckReference(t, "metrics.md", formatMetricsReference(all))
 	}
 
 	// A metric that only an optional feature registers would otherwise escape the list.
@@ -251,7 +252,7 @@ func formatMetricsReference(all metrics) string {
 		if len(labels) > 0 {
 			name += "{" + strings.Join(labels, ",") + "}"
 		}
-		rows[section] += fmt.Sprintf("| `%s` | %s | %s |\n", name, m.kind, escapeMarkdown(m.help))
+		rows[section] += fmt.Sprintf("| `%s` | %s | %s |\n", name, m.kind, compatlist.EscapeMarkdown(m.help))
 	}
 	var b strings.Builder
 	b.WriteString("# Metrics reference\n\n" +

@@ -17,7 +17,7 @@ import (
 type release string
 
 // releases lists the releases under test, oldest first.
-var releases = []release{"996f668", "812db1cf", "5493bb0e"}
+var releases = []release{"996f668", "812db1cf", "5493bb0e", "bf7ea736"}
 
 // The first releases that have a capability.
 const (
@@ -144,6 +144,6 @@ func (r release) formatBuildTags() string {
 }
 
 func buildProgram(dir, pkg, output string, flags ...string) error {
-	_, err := command(dir, "go", slices.Concat([]string{"build", "-ldflags=-s -w", "-o", output}, flags, []string{pkg})...)
+	_, err := command(dir, "go", slices.Concat([]string{"build", "-buildvcs=false", "-ldflags=-s -w", "-o", output}, flags, []string{pkg})...)
 	return err
 }

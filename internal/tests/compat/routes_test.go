@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/sotto-edge/sotto/internal/lab"
+	"github.com/sotto-edge/sotto/internal/lab/compatlist"
 )
 
 var (
@@ -36,7 +37,7 @@ func TestRoutes(t *testing.T) {
 		moreRoutes, moreSchemas := readOpenAPI(t, api.name, api.document)
 		routes, schemas = append(routes, moreRoutes...), append(schemas, moreSchemas...)
 	}
-	checkList(t, "schemas.txt", schemas, nil)
+	compatlist.Check(t, "schemas.txt", schemas, nil)
 
 	for _, literal := range routeLiterals(t) {
 		m := routeLiteral.FindStringSubmatch(literal)
@@ -46,7 +47,7 @@ func TestRoutes(t *testing.T) {
 			}
 		}
 	}
-	checkList(t, "routes.txt", routes, func(entry string) bool {
+	compatlist.Check(t, "routes.txt", routes, func(entry string) bool {
 		f := strings.Fields(entry)
 		e, probed := listeners[f[0]]
 		return probed && slices.Contains(probeMethods(t, e, f[2], f[1]), f[2])

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/sotto-edge/sotto/internal/lab/compatlist"
 	"github.com/sotto-edge/sotto/internal/lab/suite"
 )
 
@@ -69,5 +70,5 @@ func TestSDKNames(t *testing.T) {
 		}
 	}
 	readFile(t, *tree, "web", "sdk", "src", "index.ts") // for the test cache
-	checkList(t, "sdk.txt", current, nil)
+	compatlist.Check(t, "sdk.txt", current, nil)
 }

@@ -22,6 +22,7 @@ type server struct {
 	// For the tests of stored data.
 	client   string   // a build of testdata/client
 	sip      string   // address of the SIP gateway
+	inbound  string   // address for incoming webhooks
 	officers []string // see appointOfficers
 
 	lacksContentKeys bool // the data comes from backups of the databases alone

@@ -48,6 +48,25 @@ func writeSIP(t *testing.T, s *server) string {
 	return "null"
 }
 
+func writeOffice(t *testing.T, s *server) string {
+	for _, args := range []string{
+		"extensions set 201 user=" + administrator + " number=+12125550201 displayName=Alice",
+		"access set directRequireTls=true",
+		"calling set emergencyTrunks=spare emergencyCallback=+12125550201",
+	} {
+		s.operate(t, append([]string{"ctl", "sip"}, strings.Fields(args)...)...)
+	}
+	return "null"
+}
+
+// checkOffice expects the stored extension to keep its number from another one.
+func checkOffice(t *testing.T, s *server, _ string) {
+	s.awaitGateway(t)
+	if out, err := s.Ctl(must.Context(t), "sip", "extensions", "set", "202", "number=+12125550201"); !strings.Contains(fmt.Sprint(out, err), "201") || err == nil {
+		t.Errorf("a second extension with the number: %s, %v", out, err)
+	}
+}
+
 func (s *server) awaitGateway(t *testing.T) {
 	t.Helper()
 	must.WaitFor(t, "the SIP gateway", func() bool {

@@ -1,4 +1,4 @@
-package compat
+package main
 
 import (
 	"cmp"
@@ -7,6 +7,11 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/alecthomas/kong"
+
+	"github.com/sotto-edge/sotto/internal/lab/compatlist"
+	"github.com/sotto-edge/sotto/internal/lab/must"
 )
 
 // helpPage is the parsed --help output of one command.
@@ -29,11 +34,39 @@ var (
 	defaultPattern = regexp.MustCompile(`^(".+"|-?\d.*)$`)
 )
 
-// readHelp returns the help of a command and of all commands below it.
-func readHelp(t *testing.T, binary, command string, inherited []helpRow) []helpPage {
+// helpPrinted stops the parser where the program would exit.
+type helpPrinted struct{}
+
+// printHelp returns the output of --help for a command. Building the grammar takes far longer than
+// printing a page, so all pages share one parser, apart from the root's and those of the servers,
+// which the program parses with a grammar of their own.
+func printHelp(t *testing.T, parser *kong.Kong, words []string) (text string) {
 	t.Helper()
-	words := strings.Fields(command)[1:]
-	usage, rest, _ := strings.Cut(run(t, binary, append(words, "--help")...), "\n")
+	args := append(slices.Clip(words), "--help")
+	if len(words) == 0 || slices.Contains(words, "serve") {
+		code, out, errs := shell(t, args...)
+		if code != 0 {
+			t.Fatalf("sotto %q: exit code %d: %s", args, code, errs)
+		}
+		return out
+	}
+	var out strings.Builder
+	parser.Stdout, parser.Exit = &out, func(int) { panic(helpPrinted{}) }
+	defer func() {
+		if r := recover(); r != nil && r != (helpPrinted{}) {
+			panic(r)
+		}
+		text = out.String()
+	}()
+	_, err := parser.Parse(args)
+	t.Fatalf("sotto %q has printed no help: %v", args, err)
+	return ""
+}
+
+// readHelp returns the help of a command and of all commands below it.
+func readHelp(t *testing.T, parser *kong.Kong, command string, inherited []helpRow) []helpPage {
+	t.Helper()
+	usage, rest, _ := strings.Cut(printHelp(t, parser, strings.Fields(command)[1:]), "\n")
 	page := helpPage{command: command, usage: strings.TrimPrefix(usage, "Usage: "), inherited: inherited}
 	inRows := false
 	for line := range strings.SplitSeq(rest, "\n") {
@@ -53,7 +86,7 @@ func readHelp(t *testing.T, binary, command string, inherited []helpRow) []helpP
 	}
 	pages := []helpPage{page}
 	for _, sub := range page.subcommands {
-		pages = append(pages, readHelp(t, binary, sub.name, page.flags)...)
+		pages = append(pages, readHelp(t, parser, sub.name, page.flags)...)
 	}
 	return pages
 }
@@ -88,30 +121,38 @@ func (p helpPage) entries() []string {
 	return out
 }
 
-func TestCommandLine(t *testing.T) {
-	binary := currentBinary(t)
-	t.Parallel()
-	pages := readHelp(t, binary, "sotto", nil)
+// TestReleasedCommandLine belongs to the compatibility tests of internal/tests/compat. It is here
+// because only this package has the grammar.
+func TestReleasedCommandLine(t *testing.T) {
+	t.Setenv("COLUMNS", "10000") // one line for each row
+	parser := must.Get(kong.New(new(commands), kong.Name("sotto"), kong.ConfigureHelp(kong.HelpOptions{Compact: true, NoExpandSubcommands: true})))(t)
+	for _, command := range []string{"ctl sip", "ctl participants remove"} {
+		_, want, _ := shell(t, strings.Fields(command+" --help")...)
+		if got := printHelp(t, parser, strings.Fields(command)); got != want {
+			t.Fatalf("the test's parser prints\n%s\nand the program's\n%s", got, want)
+		}
+	}
+	pages := readHelp(t, parser, "sotto", nil)
 	var current []string
 	for _, p := range pages {
 		current = append(current, p.entries()...)
 	}
 	// Hidden flags and aliases are not in the help, so they are added to the list by hand. The
 	// parser rejects an unknown flag or command before it acts on --help.
-	checkList(t, "cli.txt", current, func(entry string) bool {
+	compatlist.Check(t, "cli.txt", current, func(entry string) bool {
 		if name, value, ok := strings.Cut(entry, " default "); ok {
 			return helpStatesDefault(pages, name, value)
 		}
 		if strings.HasSuffix(entry, "=") {
 			entry += "1"
 		}
-		out, err := command("", binary, append(strings.Fields(entry)[1:], "--help")...)
+		code, out, _ := shell(t, append(strings.Fields(entry)[1:], "--help")...)
 		// Without a flag, the last word may have been taken as an argument of the parent command.
 		parent := entry[:max(strings.LastIndexByte(entry, ' '), 0)]
 		usage := regexp.MustCompile(`^Usage: ` + regexp.QuoteMeta(parent) + ` [a-z]`)
-		return err == nil && !strings.Contains(entry, "<") && (strings.Contains(entry, " --") || usage.MatchString(out))
+		return code == 0 && !strings.Contains(entry, "<") && (strings.Contains(entry, " --") || usage.MatchString(out))
 	})
-	checkReference(t, "cli.md", formatCLIReference(pages))
+	compatlist.CheckReference(t, "cli.md", formatCLIReference(pages))
 }
 
 // helpStatesDefault reports whether a flag's help text, rather than its placeholder, has the default.
@@ -178,10 +219,10 @@ The exit status is 0 on success, 1 on failure and 2 for a usage error.
 			fmt.Fprintf(&b, "\n| %s | Description |\n|---|---|\n", title)
 		}
 		for _, r := range rows {
-			fmt.Fprintf(&b, "| %s | %s |\n", format(r.name), escapeMarkdown(r.help))
+			fmt.Fprintf(&b, "| %s | %s |\n", format(r.name), compatlist.EscapeMarkdown(r.help))
 		}
 	}
-	code := func(name string) string { return escapeMarkdown("`" + name + "`") }
+	code := func(name string) string { return compatlist.EscapeMarkdown("`" + name + "`") }
 	anchor := func(command string) string { return "#" + strings.ReplaceAll(command, " ", "-") }
 	table("Command", pages[0].subcommands, func(name string) string { return fmt.Sprintf("[%s](%s)", code(name), anchor(name)) })
 	table("Flag", pages[0].flags, code)
@@ -191,7 +232,7 @@ The exit status is 0 on success, 1 on failure and 2 for a usage error.
 	for _, p := range pages[1:] {
 		depth := strings.Count(p.command, " ")
 		fmt.Fprintf(&b, "\n%s %s\n\n```\n%s\n```\n\n%s\n",
-			strings.Repeat("#", depth+1), p.command, p.formatUsage(), escapeMarkdown(strings.TrimSpace(p.description)))
+			strings.Repeat("#", depth+1), p.command, p.formatUsage(), compatlist.EscapeMarkdown(strings.TrimSpace(p.description)))
 		table("Argument", p.arguments, code)
 		if depth == 1 {
 			group, shared = p.command, findSharedFlags(pages, p.command)
