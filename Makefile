@@ -192,10 +192,10 @@ cross:
 	for os in darwin windows; do for arch in amd64 arm64; do GOOS=$$os GOARCH=$$arch $(GO) build -o /dev/null ./cmd/sotto-client; done; done
 	GOOS=darwin $(GO) vet ./internal/udp
 
-# The committed generated files match their generators, and web/dist its sources.
+# The committed generated files match their generators, and the web client's build its sources.
 generated:
 	@scripts/unchanged.sh . $(GO) generate ./...
-	@scripts/unchanged.sh web/dist npm --prefix web run build
+	@scripts/unchanged.sh web/dist scripts/unchanged.sh web/dist-gzip npm --prefix web run build
 
 # The web client passes its linter, type checks and unit tests.
 web:
