@@ -99,7 +99,7 @@ func (a *Appliance) openOperations(api API) (*operations.Operations, error) {
 		c.Redundancy.AddCheck(redundancy.NewBackupCheck(a.Settings.Backup.To, c.Links.Self()))
 	}
 	return operations.Open(operations.Config{
-		Settings: a.Settings, ConfigFile: a.Options.ConfigFile, DataDir: a.DataDir, Version: a.Options.Version, URL: a.HTTPS.URL,
+		Settings: a.Settings, ConfigFile: a.Options.ConfigFile, DataDir: a.DataDir, Program: a.Options.Edition.String(), Version: a.Options.Version, URL: a.HTTPS.URL,
 		Node: string(member.GetNodeName(a.Cluster, a.Settings.Cluster)), Reloaded: a.reloaded.Load, Ready: a.checkReady,
 		ListFeatures: func() []string { return a.listFeatures(api.ListFeatures()) },
 		Examine: func(cfg config.Config) []doctor.Line {

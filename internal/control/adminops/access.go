@@ -13,6 +13,7 @@ import (
 type Installation struct {
 	URL            string   `json:"url" doc:"Base URL of meeting links."`
 	Version        string   `json:"version"`
+	Program        string   `json:"program" required:"false" doc:"sotto, or sotto-edge, which has fewer features."`
 	Node           string   `json:"node"`
 	IdentityDomain string   `json:"identityDomain" doc:"Empty if there are no accounts."`
 	Features       []string `json:"features" nullable:"false" enum:"accounts,kms,messaging,turn,recording,cluster,backups,sip"`

@@ -38,6 +38,7 @@ type Config struct {
 	Settings   config.Config
 	ConfigFile string // empty: none
 	DataDir    string
+	Program    string
 	Version    string
 	Node       string
 	URL        string
@@ -158,7 +159,9 @@ func completeAPI(cfg *Config, faults *health.Monitor) admin.Config {
 	api.Metrics = cfg.Services.IncludeMetrics(cfg.Metrics.Handler())
 	api.Activity = monitoredActivity{events.log, cfg.Database}
 	api.Sources.Installation = func() adminops.Installation {
-		return adminops.Installation{URL: cfg.URL, Version: cfg.Version, Node: cfg.Node, IdentityDomain: cfg.Settings.Identity.Domain, Features: cfg.ListFeatures()}
+		return adminops.Installation{
+			URL: cfg.URL, Program: cfg.Program, Version: cfg.Version, Node: cfg.Node, IdentityDomain: cfg.Settings.Identity.Domain, Features: cfg.ListFeatures(),
+		}
 	}
 	api.Sources.Diagnostics = newDiagnostics(cfg, faults)
 	if cfg.Backups != nil {

@@ -45,3 +45,8 @@ export function adminPermissions({ read, write = read, feature }: { read: string
     return permissions.includes(write) ? 'write' : 'read';
   };
 }
+
+/** Hides the page of a feature that sotto-edge does not include. */
+export function unlessEdge(access: Page['access']): Page['access'] {
+  return (principal) => (principal.program === 'sotto-edge' ? 'none' : access(principal));
+}

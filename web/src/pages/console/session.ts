@@ -17,6 +17,8 @@ export interface Principal {
   readonly permissions: readonly string[];
   /** The parts that this installation runs, such as `sip`. */
   readonly features: readonly string[];
+  /** The server's program, such as `sotto-edge`. */
+  readonly program?: string | undefined;
 }
 
 export interface SessionEnd {
@@ -70,7 +72,7 @@ async function openSession(): Promise<void> {
   sessionEnd.set(null);
   principal.set({
     kind: user ? 'account' : 'token', name: user?.name ?? (session.kind === 'namedToken' ? session.name : ''), roles: user?.roles ?? session.roles ?? [],
-    permissions: session.permissions ?? [], features: session.features,
+    permissions: session.permissions ?? [], features: session.features, program: session.program,
   });
 }
 

@@ -1,6 +1,7 @@
 import type { VNode } from 'preact';
 import { consoleText } from '../../../ui/text/console';
 import type { Admin } from '../api/schema';
+import { unlessEdge } from '../page';
 import { hasFeature } from '../session';
 import {
   Badge, Button, Card, DataTable, Dialog, Loaded, PageHeader, adminPermissions, api, common, definePage, formatBytes, formatDateTime, missing, openDialog, showToast, useQuery,
@@ -100,5 +101,5 @@ function Backups(): VNode {
 
 export default definePage({
   id: 'backups', section: 'system', order: 20, title: () => t('title'), component: Backups,
-  access: adminPermissions({ read: 'status:read', write: 'backups:write' }),
+  access: unlessEdge(adminPermissions({ read: 'status:read', write: 'backups:write' })),
 });

@@ -1,6 +1,7 @@
 import type { VNode } from 'preact';
 import { consoleText } from '../../../ui/text/console';
 import type { Admin } from '../api/schema';
+import { unlessEdge } from '../page';
 import { hasPermission } from '../session';
 import { SettingsCard } from '../settings/card';
 import {
@@ -84,5 +85,5 @@ function Updates(): VNode {
 
 export default definePage({
   id: 'updates', section: 'system', order: 15, title: () => t('title'), component: Updates,
-  access: adminPermissions({ read: 'status:read', write: 'nodes:write' }),
+  access: unlessEdge(adminPermissions({ read: 'status:read', write: 'nodes:write' })),
 });

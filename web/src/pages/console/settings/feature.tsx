@@ -2,6 +2,7 @@
 
 import type { ComponentChildren, VNode } from 'preact';
 import { consoleText } from '../../../ui/text/console';
+import { unlessEdge } from '../page';
 import type { Page } from '../page';
 import { PageHeader, definePage } from '../ui';
 import { SettingsCard } from './card';
@@ -34,5 +35,5 @@ export function defineFeaturePage({ id, name, order, listFields, above }: Featur
       <SettingsCard title={t('settings')} description={t('effect')} fields={listFields()} above={above} />
     </>
   );
-  return definePage({ id, section: 'settings', order, title, component, access: settingsAccess });
+  return definePage({ id, section: 'settings', order, title, component, access: name === 'turn' ? settingsAccess : unlessEdge(settingsAccess) });
 }
