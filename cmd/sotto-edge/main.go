@@ -4,7 +4,6 @@ package main
 
 import (
 	"context"
-	"time"
 
 	"github.com/sotto-edge/sotto/cmd/internal/appliance"
 	"github.com/sotto-edge/sotto/cmd/internal/cli"
@@ -41,13 +40,8 @@ func (c doctorCommand) Run(env cli.Environment, plugins appliance.Plugins) error
 		return err
 	}
 	lines := appliance.Examine(plugins, cfg, dir, version.String())
-	// Another line reports a database that does not answer.
-	ctx, cancel := context.WithTimeout(context.Background(), dataCheckTimeout)
-	defer cancel()
-	if err := appliance.CheckData(ctx, env.Edition, cfg, dir); err != nil && ctx.Err() == nil {
+	if err := appliance.ProbeData(context.Background(), env.Edition, cfg, dir); err != nil {
 		lines = append(lines, doctor.Line{Status: doctor.Fail, Check: "stored data", Found: oneline.Format(err), Do: "correct that; the server does not start with this data"})
 	}
 	return c.Report(env, lines)
 }
-
-const dataCheckTimeout = 5 * time.Second

@@ -3,23 +3,18 @@
 package main
 
 import (
-	"context"
-
 	"github.com/alecthomas/kong"
 
 	"github.com/sotto-edge/sotto/cmd/internal/cli"
 	"github.com/sotto-edge/sotto/cmd/internal/ctl"
 	"github.com/sotto-edge/sotto/cmd/internal/ctl/turnctl"
 	"github.com/sotto-edge/sotto/cmd/internal/turnonly"
-	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/internal/control/edition"
-	"github.com/sotto-edge/sotto/internal/feature/operations/preflight"
 )
 
 func main() {
-	check := func(_ context.Context, report *config.Report, dir string) { preflight.CheckRelay(report, dir) }
 	cli.Main(cli.Program{
-		Edition: edition.TURN, Grammar: new(commands), Bindings: []kong.Option{kong.Bind(cli.Preflight(check))},
+		Edition: edition.TURN, Grammar: new(commands), Bindings: []kong.Option{kong.Bind(cli.Preflight(turnonly.Preflight))},
 		Description: "A TURN relay (RFC 8656) that forwards in the kernel.",
 	}.Execute)
 }

@@ -48,6 +48,6 @@ func (c ServeCommand) Run(env cli.Environment, plugins Plugins) error {
 // Execute runs the command line of a program with an appliance, whose commands get its plugins.
 func Execute(p cli.Program, plugins Plugins, args []string, env cli.Environment) int {
 	env.NoteConfig = func(cfg config.Config) { pgconfig.SetApplianceDatabase(cfg.Store.Database) }
-	p.Bindings = append(p.Bindings, kong.BindTo(plugins, (*Plugins)(nil)), kong.Bind(NewPreflight(plugins)))
+	p.Bindings = append(p.Bindings, kong.BindTo(plugins, (*Plugins)(nil)), kong.Bind(NewPreflight(p.Edition, plugins)))
 	return p.Execute(args, env)
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/sotto-edge/sotto/control/doctor"
 	"github.com/sotto-edge/sotto/control/tlscert"
 	"github.com/sotto-edge/sotto/internal/control/dirlock"
+	"github.com/sotto-edge/sotto/internal/control/edition"
 	"github.com/sotto-edge/sotto/internal/control/kmsdomain"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/member"
 	"github.com/sotto-edge/sotto/internal/feature/meetings"
@@ -40,9 +41,15 @@ func examineWith(plugins Plugins, cfg config.Config, dir, version string, engine
 // NewPreflight returns the check of what Run would refuse on this machine. It is safe while the appliance
 // runs. The tests of plugins may switch the user of the process, so call it only from a command that does
 // nothing else.
-func NewPreflight(plugins Plugins) cli.Preflight {
+func NewPreflight(e edition.Edition, plugins Plugins) cli.Preflight {
 	return func(ctx context.Context, report *config.Report, dir string) {
 		kmsdomain.Inherit(report, dir)
-		preflight.Check(report, dir, plugins.ListTests(ctx, report.Config, dir)...)
+		tests := plugins.ListTests(ctx, report.Config, dir)
+		if dir != "" {
+			tests = append(tests, preflight.Test{
+				Keys: []string{"server.data_dir", "store.database"}, Run: func() error { return ProbeData(ctx, e, report.Config, dir) },
+			})
+		}
+		preflight.Check(report, dir, tests...)
 	}
 }

@@ -3,7 +3,6 @@ package appliance
 import (
 	"context"
 
-	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/member"
 	"github.com/sotto-edge/sotto/internal/feature/operations/preflight"
 	"github.com/sotto-edge/sotto/internal/feature/operations/reconfigure"
@@ -11,15 +10,8 @@ import (
 
 // openSettings opens the settings of the console, before the features that they configure.
 func (a *Appliance) openSettings(ctx context.Context) (err error) {
-	checkMachine := preflight.NewChangeCheck(a.Settings, a.DataDir)
-	check := func(next config.Config) []config.Problem {
-		if problems := a.Options.Edition.ListProblems(next); len(problems) > 0 {
-			return problems
-		}
-		return checkMachine(next)
-	}
 	a.settings, err = reconfigure.Open(ctx, reconfigure.Config{
-		Running: a.Settings, Base: a.Options.Base, Reload: a.Options.Reload, Check: check, Stop: a.stopWith,
+		Running: a.Settings, Base: a.Options.Base, Reload: a.Options.Reload, Edition: a.Options.Edition, Check: preflight.NewChangeCheck(a.Settings, a.DataDir), Stop: a.stopWith,
 		Successor: a.IsSuccessor(), Recovering: a.Options.recovering, Joined: a.Peers != nil && !a.Peers.First,
 		Node: string(member.GetNodeName(a.Cluster, a.Settings.Cluster)), DataDir: a.DataDir, Seed: a.Seed, Database: a.Database,
 		Services: a.Services, Activity: a.Events.Activity, Log: a.Log, Metrics: a.Metrics,

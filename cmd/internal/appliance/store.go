@@ -3,11 +3,8 @@ package appliance
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
-	"maps"
-	"os"
-	"slices"
+	"time"
 
 	"github.com/sotto-edge/sotto/control/activity"
 	"github.com/sotto-edge/sotto/control/config"
@@ -22,8 +19,11 @@ import (
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
 	"github.com/sotto-edge/sotto/internal/storage/sharedstate"
 	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/store/readonly"
 	"github.com/sotto-edge/sotto/signaling"
 )
+
+const probeTimeout = 5 * time.Second
 
 // DescribeStore describes the appliance's database, with the schemas of the core and those of features: the
 // configured one, or SQLite in the data directory.
@@ -43,21 +43,23 @@ func CheckData(ctx context.Context, e edition.Edition, cfg config.Config, dir st
 	if err := e.CheckDirectory(dir); err != nil || e == edition.Full || cfg.Cluster.WitnessOnly {
 		return err
 	}
-	name, inspected := "store.database", store.Config{Database: DescribeStore(cfg, dir, nil).Database, Connections: 1}
-	if !store.Remote(inspected.Database) {
-		name = inspected.Database
-		if info, err := os.Stat(name); err != nil || info.Size() == 0 { // opening the store reports an error or a loss
-			return nil
-		}
+	name, database := "store.database", DescribeStore(cfg, dir, nil).Database
+	if !store.Remote(database) {
+		name = database
 	}
-	db, err := store.Inspect(ctx, inspected)
+	schemas, err := readonly.ListSchemas(ctx, database)
 	if err != nil {
 		return fmt.Errorf("%s: %w", name, err)
 	}
-	// A backup leaves empty schemas of version 0, which are not listed.
-	versions, err := db.ReadNewerVersions(ctx)
-	if err = errors.Join(err, db.Close()); err != nil {
-		return fmt.Errorf("%s: %w", name, err)
+	return e.CheckSchemas(name, schemas)
+}
+
+// ProbeData is CheckData for a tool. It does not wait long for the database, and reports no outage.
+func ProbeData(ctx context.Context, e edition.Edition, cfg config.Config, dir string) error {
+	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
+	defer cancel()
+	if err := CheckData(ctx, e, cfg, dir); ctx.Err() == nil {
+		return err
 	}
-	return e.CheckSchemas(name, slices.Collect(maps.Keys(versions)))
+	return nil
 }

@@ -24,7 +24,7 @@ type configPrint struct{}
 
 // Run prints the default configuration.
 func (configPrint) Run(env Environment) error {
-	fmt.Fprint(env.Out, config.Document(env.Edition.Default()))
+	fmt.Fprint(env.Out, env.Edition.FormatDefaults())
 	return nil
 }
 
@@ -51,9 +51,6 @@ func (c configCheck) Run(env Environment, preflight Preflight) error {
 		dir, _ := config.ResolveDataDir(cmp.Or(c.Data, report.Config.Server.DataDir), env.Getenv, env.UID)
 		report = loadStored(env, report, dir)
 		preflight(context.Background(), report, dir)
-		if err := env.Edition.CheckDirectory(dir); dir != "" && err != nil {
-			report.Refuse(config.Problem{Key: "server.data_dir", What: err.Error()})
-		}
 		if err := systemd.CheckDirectory(dir); err != nil && systemd.Manages(c.File) {
 			report.Warn(config.Problem{Key: "server.data_dir", What: err.Error()})
 		}

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"strings"
 
 	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/internal/turn/coturn"
@@ -35,8 +36,10 @@ func (c configImport) Run(env Environment) error {
 		return Failed{Code: 1}
 	}
 	for _, note := range result.Notes {
-		fmt.Fprintln(env.Err, note.Format(c.File))
+		fmt.Fprintln(env.Err, env.Edition.RenameCommands(note.Format(c.File)))
 	}
+	header, settings, _ := strings.Cut(result.TOML, "\n") // the settings have secrets, which may contain anything
+	result.TOML = env.Edition.RenameCommands(header) + "\n" + settings
 	if c.Output == "" {
 		_, err = io.WriteString(env.Out, result.TOML)
 		return err

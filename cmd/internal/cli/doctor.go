@@ -15,6 +15,9 @@ type DoctorFlags struct {
 
 // Report prints the results of the checks. It fails if the server cannot run.
 func (c DoctorFlags) Report(env Environment, lines []doctor.Line) error {
+	for i, line := range lines {
+		lines[i].Found, lines[i].Do = env.Edition.RenameCommands(line.Found), env.Edition.RenameCommands(line.Do)
+	}
 	if c.JSON {
 		if err := printJSON(env, lines); err != nil {
 			return err

@@ -33,7 +33,9 @@ func (l Location) addStored(env Environment, base *config.Report) *config.Report
 func loadStored(env Environment, base *config.Report, dir string) *config.Report {
 	report := settings.Load(base, dir)
 	if report != base {
-		report.Refuse(env.Edition.ListProblems(report.Config)...)
+		for _, p := range env.Edition.ListProblems(report.Config) {
+			report.Refuse(config.Problem{Key: p.Key, What: p.What + " (set in the console of sotto)"})
+		}
 	}
 	return report
 }
@@ -67,5 +69,8 @@ func (l Location) resolve(env Environment, report *config.Report) (config.Config
 
 // NewClient returns the client of the admin API for the commands of `ctl`.
 func (l Location) NewClient(env Environment, flags ctl.Flags) *ctl.Client {
-	return &ctl.Client{Flags: flags, Streams: env.Streams(), Locate: func() (config.Config, string, error) { return l.Load(env) }}
+	return &ctl.Client{
+		Edition: env.Edition, Flags: flags, Streams: env.Streams(),
+		Locate: func() (config.Config, string, error) { return l.Load(env) },
+	}
 }

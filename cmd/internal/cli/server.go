@@ -69,11 +69,12 @@ func (l Location) RunServer(env Environment, serve func(daemon.Options) error) e
 // printError reports the error that ends a command. A server with a JSON log writes it as a record;
 // the appliance does that for its children.
 func printError(env Environment, command string, err error) {
+	message := env.Edition.RenameCommands(err.Error())
 	_, isJSON := errors.AsType[jsonLogError](err)
 	isServer := strings.HasSuffix(command, "serve") || command == "turn" || strings.HasPrefix(command, "unit ")
 	if !isJSON && (!isServer || !daemon.WantsJSON() || run.Supervised()) {
-		fmt.Fprintf(env.Err, "%s: %v\n", env.Edition, err)
+		fmt.Fprintf(env.Err, "%s: %s\n", env.Edition, message)
 		return
 	}
-	slog.New(slog.NewJSONHandler(env.Err, nil)).Error("exiting", "err", err.Error())
+	slog.New(slog.NewJSONHandler(env.Err, nil)).Error("exiting", "err", message)
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/control/tlscert"
 	"github.com/sotto-edge/sotto/internal/control/dirlock"
+	"github.com/sotto-edge/sotto/internal/control/edition"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
 )
 
@@ -35,6 +36,7 @@ type Streams struct {
 type Client struct {
 	Flags
 	Streams
+	Edition edition.Edition
 	// Locate returns the appliance's configuration and data directory.
 	Locate func() (config.Config, string, error)
 	// CheckData, if not nil, returns an error if this program cannot serve the data directory or its database.

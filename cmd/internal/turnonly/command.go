@@ -5,6 +5,9 @@ import (
 
 	"github.com/sotto-edge/sotto/cmd/internal/cli"
 	"github.com/sotto-edge/sotto/cmd/internal/daemon"
+	"github.com/sotto-edge/sotto/control/config"
+	"github.com/sotto-edge/sotto/internal/control/edition"
+	"github.com/sotto-edge/sotto/internal/feature/operations/preflight"
 	"github.com/sotto-edge/sotto/internal/system/run"
 )
 
@@ -19,4 +22,15 @@ func (c Command) Run(env cli.Environment) error {
 	ctx, stop := run.UntilSignal(context.Background())
 	defer stop()
 	return c.RunServer(env, func(opts daemon.Options) error { return serve(ctx, opts, c.Admin) })
+}
+
+// Preflight is the cli.Preflight of sotto-turn.
+func Preflight(_ context.Context, report *config.Report, dir string) {
+	preflight.CheckRelay(report, dir)
+	if err := edition.TURN.CheckDirectory(dir); dir != "" && err != nil {
+		report.Refuse(config.Problem{Key: "server.data_dir", What: err.Error()})
+	}
+	if isACMESkipped(report.Config) {
+		report.Warn(config.Problem{Key: "acme.mode", What: acmeRemedy})
+	}
 }

@@ -3,20 +3,16 @@
 package turnonly
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"log/slog"
 	"net"
-	"net/netip"
 	"os"
 
 	"github.com/sotto-edge/sotto/cmd/internal/daemon"
 	"github.com/sotto-edge/sotto/control/admin"
-	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/control/tlscert"
-	"github.com/sotto-edge/sotto/internal/control/autocert"
 	"github.com/sotto-edge/sotto/internal/control/dirlock"
 	"github.com/sotto-edge/sotto/internal/control/upgrade"
 	"github.com/sotto-edge/sotto/internal/feature/operations/preflight"
@@ -164,25 +160,4 @@ func (p *turnProcess) stop() (err error) {
 		err = p.relay.Close()
 	}
 	return errors.Join(err, daemon.CloseServer(p.admin), p.group.Stop())
-}
-
-// startACME obtains the certificate of TURN over TLS. `sotto turn` opens port 80 for that only with
-// acme.mode = "on".
-func (p *turnProcess) startACME() error {
-	cfg := p.opts.Config
-	if cfg.ACME.Mode != config.ACMEOn {
-		return nil
-	}
-	p.ingress.ACMEName = cfg.ACMEName()
-	client := autocert.Config{Dir: datadir.ACME(p.opts.DataDir)}
-	if host, port, _ := net.SplitHostPort(cfg.TURN.TLSListen); port != "" && cfg.TURN.Serves("tls") && (port == "443" || cfg.ACME.Directory != "") {
-		addr, _ := netip.ParseAddr(host) // a name or no host: any address
-		_, secure := p.relay.Ports()
-		client.TLS = netip.AddrPortFrom(cmp.Or(addr, netip.IPv6Unspecified()), secure)
-	}
-	if err := p.ingress.OpenACME(cfg, client, p.cert, 443, new(upgrade.Sockets), p.group); err != nil {
-		return err
-	}
-	p.group.Go("acme", p.ingress.ACME.Run)
-	return nil
 }

@@ -58,14 +58,6 @@ type request struct {
 	feature
 }
 
-// Default returns the configuration that an empty file gives the program.
-func (e Edition) Default() config.Config {
-	report := config.Report{Config: config.Default()}
-	e.Restrict(&report)
-	report.Config.TURN.Enabled = e == TURN
-	return report.Config
-}
-
 // Restrict turns off the defaults that the program lacks, and refuses the keys that ask for such a feature.
 func (e Edition) Restrict(report *config.Report) {
 	if e == Full {

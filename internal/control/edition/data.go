@@ -23,11 +23,19 @@ func (e Edition) CheckDirectory(dir string) error {
 		path string
 		feature
 	}{
-		{datadir.Identity(dir), accounts}, {datadir.KMS(dir), keys},
-		{datadir.Files(dir), messaging}, {datadir.Content(dir), messaging}, {datadir.Inbound(dir), messaging},
-		{datadir.SIP(dir), telephony}, {datadir.Streaming(dir), streaming}, {datadir.Captions(dir), captions},
-		{datadir.Recordings(dir, ""), recording}, {datadir.Recorder(dir), recording},
-		{datadir.Cluster(dir), cluster}, {datadir.CoreDatabase(dir), meetings}, {datadir.OwnerToken(dir), meetings},
+		{datadir.Identity(dir), accounts},
+		{datadir.KMS(dir), keys},
+		{datadir.Files(dir), messaging},
+		{datadir.Content(dir), messaging},
+		{datadir.Inbound(dir), messaging},
+		{datadir.SIP(dir), telephony},
+		{datadir.Streaming(dir), streaming},
+		{datadir.Captions(dir), captions},
+		{datadir.Recordings(dir, ""), recording},
+		{datadir.Recorder(dir), recording},
+		{datadir.Cluster(dir), cluster},
+		{datadir.CoreDatabase(dir), meetings},
+		{datadir.OwnerToken(dir), meetings},
 	} {
 		if e.lacks(place.feature) && hasData(place.path) {
 			program := Full.String()

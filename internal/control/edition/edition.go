@@ -3,6 +3,10 @@
 // [Edition.CheckDirectory] before writing to a data directory.
 package edition
 
+import (
+	"strings"
+)
+
 // Edition is a server program. Each has a part of the features of the one before it.
 type Edition int
 
@@ -15,6 +19,19 @@ const (
 
 // String returns the name of the program.
 func (e Edition) String() string { return [...]string{"sotto", "sotto-edge", "sotto-turn"}[e] }
+
+// RenameCommands replaces the commands of sotto that a message quotes by those of this program. Following
+// the original could start sotto, which takes the data over for good.
+func (e Edition) RenameCommands(message string) string {
+	var pairs []string
+	switch e {
+	case Edge:
+		pairs = []string{"`sotto serve", "`sotto-edge serve", "`sotto doctor", "`sotto-edge doctor"}
+	case TURN: // messages quote `sotto serve` where they need the admin listener
+		pairs = []string{"`sotto serve", "`sotto-turn serve --admin", "`sotto turn", "`sotto-turn serve"}
+	}
+	return strings.NewReplacer(append(pairs, "`sotto ctl", "`"+e.String()+" ctl", "`sotto config", "`"+e.String()+" config")...).Replace(message)
+}
 
 // feature is something that not every program has.
 type feature struct {

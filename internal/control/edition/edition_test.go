@@ -81,26 +81,46 @@ func TestServicesAreOffByDefault(t *testing.T) {
 		if cfg := readRestricted(t, e, "").Config; cfg.KMS.Domain != "" || cfg.Identity.Domain != "" || cfg.Messaging.Enabled {
 			t.Errorf("%s runs services: %+v", e, cfg)
 		}
-		if err := readRestricted(t, e, config.Document(e.Default())).Err(); err != nil {
+		if err := readRestricted(t, e, e.FormatDefaults()).Err(); err != nil {
 			t.Errorf("%s refuses its own default file: %v", e, err)
 		}
 	}
-	if config.Document(Full.Default()) != config.Document(config.Default()) {
+	if Full.FormatDefaults() != config.Document(config.Default()) {
 		t.Error("the defaults of sotto have changed")
 	}
 }
 
 // A new section of the configuration must be given to an edition.
-func TestEverySectionIsAssigned(t *testing.T) {
-	shared := " server acme media encryption turn activity tls log " // have no key that enables a feature that a program lacks
+func TestEverySectionIsReadOrHasASwitch(t *testing.T) {
 	for line := range strings.Lines(config.Document(config.Default())) {
 		section, isHeader := strings.CutPrefix(strings.TrimSuffix(line, "]\n"), "[")
-		isAssigned := strings.Contains(shared, " "+section+" ")
-		for _, s := range switches {
-			isAssigned = isAssigned || strings.HasPrefix(s.key, section+".")
+		if !isHeader {
+			continue
 		}
-		if isHeader && !isAssigned {
-			t.Errorf("no switch is in the section [%s]", section)
+		hasSwitch := false
+		for _, s := range switches {
+			hasSwitch = hasSwitch || strings.HasPrefix(s.key, section+".")
+		}
+		if !hasSwitch && !Edge.Reads(section) {
+			t.Errorf("sotto-edge neither reads nor refuses [%s]", section)
+		}
+		for _, e := range []Edition{Edge, TURN} {
+			if isPrinted := strings.Contains(e.FormatDefaults(), "\n"+line); isPrinted != e.Reads(section) {
+				t.Errorf("%s prints [%s]: %t", e, section, isPrinted)
+			}
+		}
+	}
+}
+
+func TestRenameCommands(t *testing.T) {
+	const message = "is `sotto serve` running? Try `sotto ctl turn`, or `sotto restore`"
+	for e, want := range map[Edition]string{
+		Full: message,
+		Edge: "is `sotto-edge serve` running? Try `sotto-edge ctl turn`, or `sotto restore`",
+		TURN: "is `sotto-turn serve --admin` running? Try `sotto-turn ctl turn`, or `sotto restore`",
+	} {
+		if got := e.RenameCommands(message); got != want {
+			t.Errorf("%s: %s", e, got)
 		}
 	}
 }

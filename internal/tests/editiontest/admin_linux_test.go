@@ -60,7 +60,10 @@ func TestEdgeIsOneProcessWithoutFindingsOfMissingFeatures(t *testing.T) {
 	if status, text := a.Send(t, http.MethodGet, a.URL+"/api/v1/branding", ""); status != http.StatusOK || text != "{}" {
 		t.Errorf("branding: %d %s", status, text)
 	}
-	a.ExpectCtl(t, 1, "sotto-edge does not include recording", "settings", "set", "recording.enabled=true")
+	a.ExpectCtl(t, 1, "sotto-edge does not have this setting", "settings", "set", "recording.enabled=true")
+	if list := a.ExpectCtl(t, 0, "turn.enabled", "settings"); strings.Contains(list, "sip.") {
+		t.Errorf("settings of a missing feature are offered:\n%s", list)
+	}
 	a.ExpectCtl(t, 0, "", "settings", "set", "history.keep_days=5")
 }
 

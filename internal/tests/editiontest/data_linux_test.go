@@ -64,19 +64,25 @@ func TestKeyOfMissingFeatureIsRefused(t *testing.T) {
 
 func TestDataOfSottoIsLeftUntouched(t *testing.T) {
 	t.Parallel()
-	for name, services := range map[string]bool{"with services": true, "only a database": false} {
+	for _, name := range []string{"with services", "only a database", "killed"} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
+			services := name == "with services"
 			a := appliancelab.Start(t, lab.Config{Services: services, TOML: withoutEBPF})
 			if services {
 				a.AwaitServices(t)
 			}
-			must.Succeed(t, a.Stop())
+			if name == "killed" { // all tables are still in the write-ahead log
+				must.Succeed(t, a.Kill())
+			} else {
+				must.Succeed(t, a.Stop())
+			}
 			before := hashFiles(t, a.DataDir)
 			for _, program := range []string{"sotto-edge", "sotto-turn"} {
 				expectRefusal(t, program, []string{"serve", "--config", a.ConfigFile}, a.DataDir, program+" does not include", " sotto,")
 			}
 			expectRefusal(t, "sotto-edge", []string{"doctor", "--config", a.ConfigFile}, "use the program sotto,")
+			expectRefusal(t, "sotto-edge", []string{"config", "check", a.ConfigFile}, "use the program sotto,")
 			if diff := cmp.Diff(before, hashFiles(t, a.DataDir)); diff != "" {
 				t.Errorf("the data directory has changed (-before +after):\n%s", diff)
 			}
@@ -98,7 +104,7 @@ func TestEachProgramOpensTheDataOfTheSmallerOne(t *testing.T) {
 	must.Succeed(t, n.Start(ctx))
 	room := appliancelab.FindRoom(t, must.Get(n.Ctl(ctx, "conferences", "open", "--encryption", "required"))(t))
 	must.Get(n.Ctl(ctx, "admin-tokens", "create", "monitor", "--role", "viewer"))(t)
-	must.Succeed(t, n.Stop())
+	must.Succeed(t, n.Kill(), n.Start(ctx), n.Stop())
 	expectRefusal(t, "sotto-turn", []string{"serve", "--config", n.ConfigFile}, "use the program sotto-edge")
 
 	n.Binary = lab.Binary(t)

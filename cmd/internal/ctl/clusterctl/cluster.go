@@ -13,6 +13,7 @@ import (
 	"github.com/sotto-edge/sotto/cmd/internal/ctl"
 	"github.com/sotto-edge/sotto/control/admin"
 	"github.com/sotto-edge/sotto/internal/control/dirlock"
+	"github.com/sotto-edge/sotto/internal/control/edition"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/join"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/member"
 )
@@ -52,9 +53,13 @@ type clusterInit struct {
 
 // Run creates a cluster.
 func (i clusterInit) Run(c *ctl.Client) error {
+	invite := "pipe `sotto setup invite` here into `sotto setup join` there"
+	if c.Edition != edition.Full {
+		invite = "run `sotto ctl cluster token` here and `sotto ctl cluster join` there"
+	}
 	return membershipCommand{
 		path: "/cluster" + forceQuery(i.Force), whileStopped: member.Setup.Init, becomesMember: true,
-		summary: "Node %s created cluster %s. To add a node, pipe `sotto setup invite` here into `sotto setup join` there.",
+		summary: "Node %s created cluster %s. To add a node, " + invite + ".",
 	}.run(c)
 }
 
@@ -154,18 +159,25 @@ func (m membershipCommand) run(c *ctl.Client) error {
 			return err
 		})
 		if m.becomesMember {
-			change.Notes = append(change.Notes, "Start this node with `sotto serve`, or with the package `systemctl enable --now sotto`.")
+			start := "Start this node with `sotto serve`"
+			if c.Edition == edition.Full {
+				start += ", or with the package `systemctl enable --now sotto`"
+			}
+			change.Notes = append(change.Notes, start+".")
 		}
 	}
 	if err != nil {
 		return err
+	}
+	for i, note := range change.Notes {
+		change.Notes[i] = c.Edition.RenameCommands(note)
 	}
 	if c.JSON {
 		encoder := json.NewEncoder(c.Stdout)
 		encoder.SetIndent("", "  ")
 		err = encoder.Encode(change)
 	} else {
-		fmt.Fprintf(c.Stdout, m.summary+"\n", change.Node, change.Cluster)
+		fmt.Fprintf(c.Stdout, c.Edition.RenameCommands(m.summary)+"\n", change.Node, change.Cluster)
 		for _, note := range change.Notes {
 			fmt.Fprintln(c.Stdout, note)
 		}

@@ -37,6 +37,9 @@ func (m *Manager) ListSettings(ctx context.Context) (adminops.SettingList, error
 	}
 	choices := map[string][]string{"backup.to": report.Config.Console.BackupDirectories, destinationsKey: report.Config.Console.StreamTargets}
 	for _, s := range report.ListSettings() {
+		if !m.cfg.Edition.Reads(s.Key) {
+			continue
+		}
 		masked := adminops.Setting{Key: s.Key, Value: maskValue(s), Source: s.Source, Secret: s.Secret, Choices: choices[s.Key]}
 		list.Settings = append(list.Settings, masked)
 	}
@@ -62,6 +65,10 @@ func (m *Manager) loadState(ctx context.Context) (settings.State, error) {
 func (m *Manager) ChangeSettings(ctx context.Context, change adminops.SettingsChange) (result adminops.SettingsRevision, _ error) {
 	keys := slices.Sorted(maps.Keys(change.Values))
 	adminaccess.SetObject(ctx, strings.Join(keys, " "))
+	if i := slices.IndexFunc(keys, func(key string) bool { return !m.cfg.Edition.Reads(key) }); i >= 0 {
+		m.refused.Add(1)
+		return result, refuseValues([]config.Problem{{Key: keys[i], What: m.cfg.Edition.String() + " does not have this setting; the program sotto has all features"}})
+	}
 	m.changing.Lock()
 	defer m.changing.Unlock()
 	stored, err := m.loadState(ctx)

@@ -25,6 +25,7 @@ import (
 	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/internal/control/adminops"
 	"github.com/sotto-edge/sotto/internal/control/component"
+	"github.com/sotto-edge/sotto/internal/control/edition"
 	"github.com/sotto-edge/sotto/internal/control/settings"
 	"github.com/sotto-edge/sotto/internal/control/supervisor"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/member"
@@ -49,6 +50,8 @@ type Config struct {
 	Base   func() *config.Report
 	Reload func() (config.Config, error)
 	Check  MachineCheck
+	// Edition decides which settings are offered and accepted.
+	Edition edition.Edition
 	// Stop stops the server with member.ErrRestart.
 	Stop func(error)
 
