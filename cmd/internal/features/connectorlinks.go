@@ -9,7 +9,8 @@ import (
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
 )
 
-// serveHub serves the link on which streaming or captions connectors dial in. It also tells the child connector in childDir where to dial.
+// serveHub serves the link on which streaming or captions connectors dial in. It also tells the child
+// connector in childDir where to dial.
 func (a *installation) serveHub(hub *streamlink.Hub, childDir string) {
 	a.Mux.Handle(hub.Service.Pattern(), hub)
 	a.Closers.AddFunc(hub.Close)

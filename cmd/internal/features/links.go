@@ -19,12 +19,12 @@ func (a *installation) OpenLinks() (err error) {
 	if a.identity != nil {
 		defer a.shareIdentity() // JoinCluster changes the link
 		a.identity.Mount(a.Mux)
-		openMailAndBranding(a.Host, a.identity, a.Database, a.Cluster)
 		a.Closers.Add(a.identity.Close)
 		a.Pins = residency.New(residency.Config{
 			Policies: a.identity.Follower, Organization: a.Settings.Identity.Domain, Region: a.Settings.Cluster.Region, StorageRegion: a.Settings.Cluster.StorageRegion,
 		})
 		obs.Expose(a.Metrics, "sotto_region", func() (residency.Stats, error) { return a.Pins.Stats(), nil })
+		openMailAndBranding(a.Host, a.identity, a.Database, a.Cluster)
 	}
 	if a.kms, err = newKMSRelay(a, a.Pins); err != nil {
 		return err

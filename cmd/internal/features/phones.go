@@ -11,10 +11,10 @@ import (
 
 // openPhones opens the link to SIP gateways.
 func (a *installation) openPhones() {
-	c := a.State
 	phones := dialin.Config{
-		Seed: c.Seed, Meetings: a.Meetings.Service, Rooms: c.Rooms, Tokens: c.Tokens, Accounts: a.Accounts, Routing: a.Routing, Cluster: a.Cluster, HasChild: a.Settings.SIP.Enabled,
-		Activity: c.Events.Activity, Usage: c.Events.Usage, SendWebhook: c.Events.SendWebhook, Log: a.Log, Metrics: a.Metrics,
+		Seed: a.Seed, Meetings: a.Meetings.Service, Rooms: a.Rooms, Tokens: a.Tokens, Accounts: a.Accounts,
+		Routing: a.Routing, Cluster: a.Cluster, HasChild: a.Settings.SIP.Enabled,
+		Activity: a.Events.Activity, Usage: a.Events.Usage, SendWebhook: a.Events.SendWebhook, Log: a.Log, Metrics: a.Metrics,
 	}
 	if a.identity != nil {
 		phones.Users = a.identity.Follower.Statuses()
