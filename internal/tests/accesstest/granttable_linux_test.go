@@ -159,7 +159,7 @@ func listStringConstants(t *testing.T, library, typeName string) (values []strin
 // No kind of credential escapes the table or the manual (N12).
 func TestGrantTableIsComplete(t *testing.T) {
 	manual := string(must.Get(os.ReadFile("../../../docs/access.md"))(t))
-	for _, kind := range listStringConstants(t, "grant", "Kind") {
+	for _, kind := range listStringConstants(t, "auth/grant", "Kind") {
 		if !slices.ContainsFunc(grantTable, func(r grantRow) bool { return string(r.kind) == kind }) {
 			t.Errorf("add the kind %s to grantTable", kind)
 		}
