@@ -88,6 +88,8 @@ func TestRangesAndValidatorsInBothEncodings(t *testing.T) {
 			{[]string{"Range", "bytes=1000-1099", "If-Range", etag}, http.StatusPartialContent, whole[1000:1100]},
 			{[]string{"Range", "bytes=-7"}, http.StatusPartialContent, whole[len(whole)-7:]},
 			{[]string{"Range", "bytes=0-9", "If-Range", `"other"`}, http.StatusOK, whole},
+			{[]string{"Range", "bytes=0-9,20-29"}, http.StatusOK, whole},
+			{[]string{"Range", "bytes=20-29,0-9"}, http.StatusOK, whole},
 			{[]string{"If-None-Match", etag}, http.StatusNotModified, ""},
 		} {
 			response, body := do(t, "GET", target, append(c.header, "Accept-Encoding", encoding)...)
@@ -95,9 +97,6 @@ func TestRangesAndValidatorsInBothEncodings(t *testing.T) {
 				t.Errorf("GET with %q and %q: status %d and %d bytes, want %d and %d", encoding, c.header, response.StatusCode, len(body), c.status, len(c.body))
 			}
 		}
-	}
-	if response, _ := do(t, "GET", target, "Range", "bytes=20-29,0-9"); response.StatusCode != http.StatusOK {
-		t.Errorf("several ranges of a decompressed file: status %d, want the whole file", response.StatusCode)
 	}
 	if len(etags) != 2 {
 		t.Errorf("both encodings have the ETag %v", etags)

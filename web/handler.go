@@ -223,8 +223,10 @@ func (a asset) serve(w http.ResponseWriter, r *http.Request) {
 	if takesGzip(r) {
 		content, etag = a.file.openCompressed(), etag+"-gzip" // other bytes (RFC 9110 §8.8.3)
 		w.Header().Set("Content-Encoding", "gzip")
-	} else if strings.Contains(r.Header.Get("Range"), ",") {
-		// Each of several ranges could decompress the file again. A server may ignore them (RFC 9110 §14.2).
+	}
+	if strings.Contains(r.Header.Get("Range"), ",") {
+		// Each of several ranges could decompress the file again, and clients apply Content-Encoding to
+		// the whole multipart body. A server may ignore them (RFC 9110 §14.2).
 		r = r.Clone(r.Context())
 		r.Header.Del("Range")
 	}
