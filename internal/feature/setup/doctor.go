@@ -32,6 +32,6 @@ func Examine(configFile, dataDir string) []doctor.Line {
 	}
 	return []doctor.Line{{
 		Status: doctor.Fail, Check: "seal key", Found: "cannot decrypt " + sealkey.LocateCredential(file).File + ": " + oneline.Format(err),
-		Do: "run `sotto setup seal-key protect --kit FILE` with the recovery kit, and restart Sotto",
+		Do: sealkey.AdviseRecovery(file) + "; then restart Sotto",
 	}}
 }

@@ -61,7 +61,7 @@ func ManageSealKey(ctx context.Context, action, kitFile, configFile, dataDir str
 	}
 	key, err := sealkey.Read(file)
 	if err != nil {
-		return fmt.Errorf("read the seal key: %w; `sotto setup seal-key protect --kit FILE` takes it from the recovery kit", err)
+		return fmt.Errorf("read the seal key: %w; %s", err, sealkey.AdviseRecovery(file))
 	}
 	defer clear(key)
 	switch {

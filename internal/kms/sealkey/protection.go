@@ -7,7 +7,10 @@ import (
 	"github.com/sotto-edge/sotto/internal/system/systemd"
 )
 
-const protectCommand = "run `sotto setup seal-key protect`"
+const (
+	protectCommand = "run `sotto setup seal-key protect`"
+	repairTPM      = "make the TPM usable (install the libraries libtss2-esys, libtss2-rc and libtss2-tcti-device if one is missing)"
+)
 
 // Protection tells an operator what a credential protects the key from.
 type Protection struct {
@@ -45,9 +48,18 @@ func Describe(ctx context.Context, file string) Protection {
 	}
 	p := Protection{"in a systemd credential that is not bound to this machine's TPM,\nso an image of the whole disk reveals it", protectCommand}
 	if err := credential.CheckTPM(ctx); err != nil {
-		p.Remedy = "make the TPM usable (systemd needs the libraries libtss2-esys and libtss2-rc), and " + protectCommand + "; " + oneline.Format(err)
+		p.Remedy = repairTPM + ", and " + protectCommand + "; " + oneline.Format(err)
 	}
 	return p
+}
+
+// AdviseRecovery tells an operator what to do about a key that Read cannot return.
+func AdviseRecovery(file string) string {
+	const useKit = "run `sotto setup seal-key protect --kit FILE` with the recovery kit"
+	if binding, err := LocateCredential(file).ReadBinding(); err != nil || binding != systemd.BoundToTPM || !IsProtected(file) {
+		return useKit
+	}
+	return "the credential needs the TPM and may be intact, so first " + repairTPM + "; only if that does not help, " + useKit
 }
 
 // strengthenCredential encrypts the key again if that adds the host key or the TPM.

@@ -51,6 +51,7 @@ func TestSealCredentialStatesItsBinding(t *testing.T) {
 
 		tpm.Kill()
 		before := must.Get(os.ReadFile(m.credential))(t)
+		m.expectDoctor(doctor.Fail, "cannot decrypt", "libtss2-esys")
 		m.expectDoctor(doctor.Fail, "cannot decrypt", "--kit")
 		if code, _ := m.run(m.socket, "setup", "seal-key", "protect"); code == 0 || string(must.Get(os.ReadFile(m.credential))(t)) != string(before) {
 			t.Error("protect has succeeded, or has replaced the credential, without its TPM")
