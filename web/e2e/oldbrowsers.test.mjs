@@ -85,6 +85,12 @@ test('Firefox ESR 140 takes part in an encrypted meeting, shares its screen, and
   const bob = await join(old, 'Bob', '', { viewport: null }) // Puppeteer cannot resize this version
   assert.match(await bob.do(() => navigator.userAgent), /Firefox\/140\./)
   await sameSecurityCode([ann, bob])
+  // Only the commit that removes a member has a path.
+  const cy = await join(cr, 'Cy', '&camera=off&microphone=off')
+  await sameSecurityCode([ann, bob, cy])
+  await cy.do(() => window.sotto.leave())
+  await sameSecurityCode([ann, bob])
+  await cy.close()
   await bob.do(listenByRecording)
   await bob.do(useNativeMicrophone)
   await checkMedia(ann, bob)

@@ -3585,8 +3585,29 @@ var vi = "MLS_128_DHKEMX25519_AES128GCM_SHA256_Ed25519", yi = (e) => e, bi = {
 }, Si = {
 	encrypt: xi("encrypt"),
 	decrypt: xi("decrypt")
-};
-async function Ci() {
+}, Ci = h(m("HPKE-v1KEM"), g(32, 2));
+function wi(e) {
+	let t = /* @__PURE__ */ new WeakMap();
+	return {
+		...e,
+		async deriveKeyPair(n) {
+			let r = await e.deriveKeyPair(n), i = h(Ci, m("dkp_prk"), n);
+			return t.set(r.privateKey, await crypto.subtle.importKey("raw", i, "HKDF", !1, ["deriveBits"]).finally(() => i.fill(0))), r;
+		},
+		async exportPrivateKey(n) {
+			let r = t.get(n);
+			if (!r) return e.exportPrivateKey(n);
+			let i = h(g(32, 2), Ci, m("sk"));
+			return new Uint8Array(await crypto.subtle.deriveBits({
+				name: "HKDF",
+				hash: "SHA-256",
+				salt: /* @__PURE__ */ new Uint8Array(32),
+				info: i
+			}, r, 256));
+		}
+	};
+}
+async function Ti() {
 	let e = new Yr({
 		kem: new ni(),
 		kdf: new Zr(),
@@ -3596,16 +3617,16 @@ async function Ci() {
 		name: vi,
 		kdf: ui(new Zr()),
 		hash: ci(crypto.subtle, "SHA-256"),
-		hpke: await gi({
+		hpke: wi(await gi({
 			kem: "DHKEM-X25519-HKDF-SHA256",
 			kdf: "HKDF-SHA256",
 			aead: "AES128GCM"
-		}, Si, e),
+		}, Si, e)),
 		signature: bi,
 		rng: di
 	};
 }
-async function wi({ hpke: e }, t) {
+async function Ei({ hpke: e }, t) {
 	let n = await e.importPublicKey(Uint8Array.from({ length: 32 }, (e, t) => t === 0 ? 9 : 0));
 	return new Uint8Array(await crypto.subtle.deriveBits({
 		name: "X25519",
@@ -3613,26 +3634,26 @@ async function wi({ hpke: e }, t) {
 	}, await e.importPrivateKey(t), 256));
 }
 // src/lib/e2ee/chatkeys.ts
-var Ti = 16, Ei = 12, Di = 1024, Oi = /* @__PURE__ */ new Uint8Array();
-async function ki(e, t, n) {
-	let r = crypto.getRandomValues(new Uint8Array(Ei));
+var Di = 16, Oi = 12, ki = 1024, Ai = /* @__PURE__ */ new Uint8Array();
+async function ji(e, t, n) {
+	let r = crypto.getRandomValues(new Uint8Array(Oi));
 	return h(r, await Si.encrypt(e, r, t, n));
 }
-var Ai = class {
+var Mi = class {
 	keys = /* @__PURE__ */ new Map();
 	add(e, t) {
-		if (this.keys.has(e) || this.keys.set(e, t), this.keys.size <= Di) return;
+		if (this.keys.has(e) || this.keys.set(e, t), this.keys.size <= ki) return;
 		let n = Math.min(...this.keys.keys());
 		this.keys.get(n)?.fill(0), this.keys.delete(n);
 	}
 	async wrap(e) {
-		let t = h(...[...this.keys].flatMap(([e, t]) => [g(e, 4), t])), n = await ki(e, Oi, t);
+		let t = h(...[...this.keys].flatMap(([e, t]) => [g(e, 4), t])), n = await ji(e, Ai, t);
 		return t.fill(0), y(n);
 	}
 	async unwrap(e, t, n) {
-		let r = new C(b(t)), i = await Si.decrypt(e, r.take(Ei), Oi, r.take(r.left));
+		let r = new C(b(t)), i = await Si.decrypt(e, r.take(Oi), Ai, r.take(r.left));
 		for (let e = new C(i); e.left > 0;) {
-			let [t, r] = [e.integer(4), e.take(Ti)];
+			let [t, r] = [e.integer(4), e.take(Di)];
 			t < n && this.add(t, r);
 		}
 		i.fill(0);
@@ -3641,10 +3662,10 @@ var Ai = class {
 		let r = this.keys.get(e);
 		if (!r) throw Error("e2ee: no chat key");
 		let i = g(e, 4);
-		return y(h(i, await ki(r, h(i, m(t)), m(JSON.stringify(n)))));
+		return y(h(i, await ji(r, h(i, m(t)), m(JSON.stringify(n)))));
 	}
 	async open(e, t) {
-		let n = new C(b(t)), r = n.integer(4), i = n.take(Ei), a = this.keys.get(r);
+		let n = new C(b(t)), r = n.integer(4), i = n.take(Oi), a = this.keys.get(r);
 		return a ? {
 			fields: pt(await Si.decrypt(a, i, h(g(r, 4), m(e)), n.take(n.left))),
 			nonce: x(i)
@@ -3672,7 +3693,7 @@ var Ai = class {
 	permitted: 160,
 	excluded: 161
 };
-function ji(e) {
+function Ni(e) {
 	let t = [];
 	for (let n = 0; n < e.length;) {
 		let r = n, i = e[n++], a = e[n++] ?? 128;
@@ -3691,67 +3712,67 @@ function ji(e) {
 	return t;
 }
 function M(e, t) {
-	return ji(N(e, t));
+	return Ni(N(e, t));
 }
 function N(e, t) {
 	if (e?.tag !== t) throw S();
 	return e.content;
 }
-function Mi(e) {
+function Pi(e) {
 	let t = [], n = 0;
 	for (let r of N(e, j.oid)) n = n * 128 + (r & 127), r < 128 && (t.length === 0 ? t.push(Math.min(2, Math.floor(n / 40)), n - 40 * Math.min(2, Math.floor(n / 40))) : t.push(n), n = 0);
 	return t.join(".");
 }
-var Ni = (e) => String.fromCharCode(...e);
-function Pi(e) {
-	let t = Ni(N(e, e?.tag === j.time ? j.time : j.utcTime)), n = e?.tag === j.time ? t : (Number(t.slice(0, 2)) < 50 ? "20" : "19") + t, r = /^(\d{4})(\d\d)(\d\d)(\d\d)(\d\d)(\d\d)Z$/.exec(n)?.slice(1).map(Number);
+var Fi = (e) => String.fromCharCode(...e);
+function Ii(e) {
+	let t = Fi(N(e, e?.tag === j.time ? j.time : j.utcTime)), n = e?.tag === j.time ? t : (Number(t.slice(0, 2)) < 50 ? "20" : "19") + t, r = /^(\d{4})(\d\d)(\d\d)(\d\d)(\d\d)(\d\d)Z$/.exec(n)?.slice(1).map(Number);
 	if (!r) throw S();
 	let [i = 0, a = 0, o, s, c, l] = r;
 	return Date.UTC(i, a - 1, o, s, c, l);
 }
-function Fi(e) {
+function Li(e) {
 	if (e.length === 0 || e[0] >= 128) throw S();
 	return e.reduce((e, t) => e * 256 + t, 0);
 }
 // src/lib/account/constraints.ts
-var Ii = [
+var Ri = [
 	j.email,
 	j.dns,
 	j.uri,
 	j.address
 ];
-function Li(e, t) {
+function zi(e, t) {
 	let n = e.filter((e) => e.base.tag === t.tag);
 	if (n.length === 0) return !0;
 	let r = n.filter((e) => e.permitted);
-	return t.tag !== j.address && !Ri(t) ? !1 : (r.length === 0 || r.some((e) => zi(t, e))) && !n.some((e) => !e.permitted && zi(t, e));
+	return t.tag !== j.address && !Bi(t) ? !1 : (r.length === 0 || r.some((e) => Vi(t, e))) && !n.some((e) => !e.permitted && Vi(t, e));
 }
-function Ri(e) {
-	let t = Ni(e.content).toLowerCase(), n = e.tag === j.uri ? /^[a-z][a-z0-9+.-]*:\/\/(?:[^/?#]*@)?([\w.-]+)(?::\d*)?(?:[/?#]|$)/.exec(t)?.[1] : e.tag === j.email ? /^.+@([^@]+)$/.exec(t)?.[1] : t, r = e.tag === j.uri && /^[\d.]+$/.test(n ?? "");
+function Bi(e) {
+	let t = Fi(e.content).toLowerCase(), n = e.tag === j.uri ? /^[a-z][a-z0-9+.-]*:\/\/(?:[^/?#]*@)?([\w.-]+)(?::\d*)?(?:[/?#]|$)/.exec(t)?.[1] : e.tag === j.email ? /^.+@([^@]+)$/.exec(t)?.[1] : t, r = e.tag === j.uri && /^[\d.]+$/.test(n ?? "");
 	return n?.split(".").every((e) => /^[!-~]+$/.test(e)) && !r ? n : "";
 }
-function zi(e, { permitted: t, base: n }) {
+function Vi(e, { permitted: t, base: n }) {
 	if (e.tag === j.address) {
 		let { length: t } = e.content;
 		return n.content.length === 2 * t && e.content.every((e, r) => ((e ^ n.content[r]) & n.content[t + r]) === 0);
 	}
-	let r = Ri(e), i = Ni(n.content), a = i.lastIndexOf("@"), o = i.slice(e.tag === j.email ? a + 1 : 0).toLowerCase();
-	if (e.tag === j.email && a >= 0) return r === o && Ni(e.content).slice(0, -r.length) === i.slice(0, a + 1);
+	let r = Bi(e), i = Fi(n.content), a = i.lastIndexOf("@"), o = i.slice(e.tag === j.email ? a + 1 : 0).toLowerCase();
+	if (e.tag === j.email && a >= 0) return r === o && Fi(e.content).slice(0, -r.length) === i.slice(0, a + 1);
 	let s = (e) => e.replace(/^[^.]*/, "");
 	return !t && r.startsWith("*") && s(r) !== "" && s(r) === s(o) ? !0 : o === "" || r === o || r.endsWith(o.startsWith(".") ? o : `.${o}`);
 }
-var Bi = "2.5.29.32.0";
-function Vi(e) {
+var Hi = "2.5.29.32.0";
+function Ui(e) {
 	let [t, n, r] = [
 		Infinity,
 		Infinity,
 		Infinity
-	], i = [Bi];
+	], i = [Hi];
 	for (let a = e.length - 1; a >= 0; a--) {
-		let { policies: o, selfIssued: s } = e[a], c = o.asserted.filter((e) => e !== Bi && (i.includes(e) || i.includes(Bi)));
-		if (o.asserted.includes(Bi) && (r > 0 || a > 0 && s) && c.push(...i), a === 0) return c.length > 0 || t > 1 && o.requireExplicit > 0;
-		if (t <= 0 && c.length === 0 || o.mappings.some((e) => e.issuer === Bi || e.subject === Bi)) return !1;
-		let l = o.mappings.filter((e) => n > 0 && (c.includes(e.issuer) || c.includes(Bi)));
+		let { policies: o, selfIssued: s } = e[a], c = o.asserted.filter((e) => e !== Hi && (i.includes(e) || i.includes(Hi)));
+		if (o.asserted.includes(Hi) && (r > 0 || a > 0 && s) && c.push(...i), a === 0) return c.length > 0 || t > 1 && o.requireExplicit > 0;
+		if (t <= 0 && c.length === 0 || o.mappings.some((e) => e.issuer === Hi || e.subject === Hi)) return !1;
+		let l = o.mappings.filter((e) => n > 0 && (c.includes(e.issuer) || c.includes(Hi)));
 		i = [.../* @__PURE__ */ new Set([...c.filter((e) => !o.mappings.some((t) => t.issuer === e)), ...l.map((e) => e.subject)])];
 		let u = +!s;
 		t = Math.min(t - u, o.requireExplicit), n = Math.min(n - u, o.inhibitMapping), r = Math.min(r - u, o.inhibitAny);
@@ -3759,23 +3780,23 @@ function Vi(e) {
 	return !0;
 }
 // src/lib/account/signature.ts
-var { subtle: Hi } = crypto, Ui = 1024, Wi = {
+var { subtle: Wi } = crypto, Gi = 1024, Ki = {
 	"1.2.840.10045.3.1.7": "P-256",
 	"1.3.132.0.34": "P-384",
 	"1.3.132.0.35": "P-521"
-}, Gi = {
+}, qi = {
 	"P-256": 32,
 	"P-384": 48,
 	"P-521": 66
-}, Ki = {
+}, Ji = {
 	"2.16.840.1.101.3.4.2.1": "SHA-256",
 	"2.16.840.1.101.3.4.2.2": "SHA-384",
 	"2.16.840.1.101.3.4.2.3": "SHA-512"
-}, qi = {
+}, Yi = {
 	"SHA-256": 32,
 	"SHA-384": 48,
 	"SHA-512": 64
-}, Ji = {
+}, Xi = {
 	"1.2.840.10045.4.3.2": {
 		name: "ECDSA",
 		hash: "SHA-256"
@@ -3802,19 +3823,19 @@ var { subtle: Hi } = crypto, Ui = 1024, Wi = {
 	},
 	"1.3.101.112": { name: "Ed25519" }
 };
-function Yi(e) {
+function Zi(e) {
 	if (!e) throw S();
 	let [t, n] = M(e, j.sequence), [r, i] = M(t, j.sequence), a;
-	switch (Mi(r)) {
+	switch (Pi(r)) {
 		case "1.2.840.10045.2.1":
-			a = Wi[Mi(i)];
+			a = Ki[Pi(i)];
 			break;
 		case "1.3.101.112":
 			a = "Ed25519";
 			break;
 		case "1.2.840.113549.1.1.1": {
-			let [e] = M(ji(N(n, j.bits).slice(1))[0], j.sequence);
-			Xi(N(e, j.integer)) >= Ui && (a = "RSA");
+			let [e] = M(Ni(N(n, j.bits).slice(1))[0], j.sequence);
+			Qi(N(e, j.integer)) >= Gi && (a = "RSA");
 		}
 	}
 	return a ? {
@@ -3822,15 +3843,15 @@ function Yi(e) {
 		kind: a
 	} : null;
 }
-function Xi(e) {
+function Qi(e) {
 	let t = e.findIndex((e) => e !== 0);
 	return t < 0 ? 0 : (e.length - t - 1) * 8 + 32 - Math.clz32(e[t]);
 }
-function Zi(e) {
+function $i(e) {
 	let [t, n] = M(e, j.sequence);
-	return Mi(t) === "1.2.840.113549.1.1.10" ? Qi(n) : Ji[Mi(t)] ?? null;
+	return Pi(t) === "1.2.840.113549.1.1.10" ? ea(n) : Xi[Pi(t)] ?? null;
 }
-function Qi(e) {
+function ea(e) {
 	let [t, n, r, i] = [
 		160,
 		161,
@@ -3838,51 +3859,51 @@ function Qi(e) {
 		163
 	].map((t) => {
 		let n = M(e, j.sequence).find((e) => e.tag === t);
-		return n && ji(n.content)[0];
+		return n && Ni(n.content)[0];
 	});
 	if (!t || !n || !r || i) return null;
-	let a = (e) => Ki[Mi(M(e, j.sequence)[0])], [o, s] = M(n, j.sequence), c = a(t);
-	return !c || Mi(o) !== "1.2.840.113549.1.1.8" || a(s) !== c ? null : Fi(N(r, j.integer)) === qi[c] ? {
+	let a = (e) => Ji[Pi(M(e, j.sequence)[0])], [o, s] = M(n, j.sequence), c = a(t);
+	return !c || Pi(o) !== "1.2.840.113549.1.1.8" || a(s) !== c ? null : Li(N(r, j.integer)) === Yi[c] ? {
 		name: "RSA-PSS",
 		hash: c
 	} : null;
 }
-function $i(e, t) {
+function ta(e, t) {
 	let n = new Uint8Array(2 * t);
-	return M(ji(e)[0], j.sequence).forEach((e, r) => {
+	return M(Ni(e)[0], j.sequence).forEach((e, r) => {
 		let i = N(e, j.integer), a = i.slice(+(i[0] === 0));
 		if (r > 1 || a.length > t) throw S();
 		n.set(a, (r + 1) * t - a.length);
 	}), n;
 }
-async function ea({ spki: e, kind: t }, n, r, i) {
-	let a = (t) => Hi.importKey("spki", e, t, !1, ["verify"]);
+async function na({ spki: e, kind: t }, n, r, i) {
+	let a = (t) => Wi.importKey("spki", e, t, !1, ["verify"]);
 	switch (n.name) {
-		case "Ed25519": return t === "Ed25519" && Hi.verify(t, await a(t), i, r);
-		case "ECDSA": return t !== "Ed25519" && t !== "RSA" && Hi.verify(n, await a({
+		case "Ed25519": return t === "Ed25519" && Wi.verify(t, await a(t), i, r);
+		case "ECDSA": return t !== "Ed25519" && t !== "RSA" && Wi.verify(n, await a({
 			name: "ECDSA",
 			namedCurve: t
-		}), $i(i, Gi[t]), r);
-		default: return t === "RSA" && Hi.verify({
+		}), ta(i, qi[t]), r);
+		default: return t === "RSA" && Wi.verify({
 			name: n.name,
-			saltLength: qi[n.hash]
+			saltLength: Yi[n.hash]
 		}, await a(n), i, r);
 	}
 }
 // src/lib/account/certificate.ts
-var ta = 100;
-function na(e, t, n) {
+var ra = 100;
+function ia(e, t, n) {
 	switch (e) {
 		case "2.5.29.15": {
 			let e = N(t, j.bits).slice(1);
 			return n.signsCertificates = e.every((e) => e === 0) || !!(e[0] & 4), !0;
 		}
-		case "2.5.29.17": return n.altNames = M(t, j.sequence).filter((e) => Ii.includes(e.tag)), n.altNames.length > 0;
+		case "2.5.29.17": return n.altNames = M(t, j.sequence).filter((e) => Ri.includes(e.tag)), n.altNames.length > 0;
 		case "2.5.29.19":
-			for (let e of M(t, j.sequence)) e.tag === j.boolean ? n.isCA = e.content[0] !== 0 : n.maxPathLength = Fi(N(e, j.integer));
+			for (let e of M(t, j.sequence)) e.tag === j.boolean ? n.isCA = e.content[0] !== 0 : n.maxPathLength = Li(N(e, j.integer));
 			return !0;
 		case "2.5.29.30": {
-			let e = M(t, j.sequence).flatMap((e) => ji(e.content).map((t) => {
+			let e = M(t, j.sequence).flatMap((e) => Ni(e.content).map((t) => {
 				let [n] = M(t, j.sequence);
 				if (!n || e.tag !== j.permitted && e.tag !== j.excluded) throw S();
 				return {
@@ -3890,26 +3911,26 @@ function na(e, t, n) {
 					base: n
 				};
 			}));
-			return n.subtrees = e, e.every((e) => Ii.includes(e.base.tag));
+			return n.subtrees = e, e.every((e) => Ri.includes(e.base.tag));
 		}
 		case "2.5.29.31": return !0;
-		case "2.5.29.32": return n.policies.asserted = M(t, j.sequence).map((e) => Mi(M(e, j.sequence)[0])), !0;
+		case "2.5.29.32": return n.policies.asserted = M(t, j.sequence).map((e) => Pi(M(e, j.sequence)[0])), !0;
 		case "2.5.29.33": return n.policies.mappings = M(t, j.sequence).map((e) => {
 			let [t, n] = M(e, j.sequence);
 			return {
-				issuer: Mi(t),
-				subject: Mi(n)
+				issuer: Pi(t),
+				subject: Pi(n)
 			};
 		}), !0;
 		case "2.5.29.36":
-			for (let e of M(t, j.sequence)) n.policies[e.tag === 128 ? "requireExplicit" : "inhibitMapping"] = Fi(e.content);
+			for (let e of M(t, j.sequence)) n.policies[e.tag === 128 ? "requireExplicit" : "inhibitMapping"] = Li(e.content);
 			return !0;
-		case "2.5.29.37": return n.allowsServerAuth = M(t, j.sequence).some((e) => ["1.3.6.1.5.5.7.3.1", "2.5.29.37.0"].includes(Mi(e))), !0;
-		case "2.5.29.54": return n.policies.inhibitAny = Fi(N(t, j.integer)), !0;
+		case "2.5.29.37": return n.allowsServerAuth = M(t, j.sequence).some((e) => ["1.3.6.1.5.5.7.3.1", "2.5.29.37.0"].includes(Pi(e))), !0;
+		case "2.5.29.54": return n.policies.inhibitAny = Li(N(t, j.integer)), !0;
 		default: return !1;
 	}
 }
-function ra(e) {
+function aa(e) {
 	let t = {
 		altNames: [],
 		subtrees: [],
@@ -3927,36 +3948,36 @@ function ra(e) {
 		}
 	}, n = /* @__PURE__ */ new Set();
 	for (let r of e ? M(M(e, j.extensions)[0], j.sequence) : []) {
-		let [e, ...i] = M(r, j.sequence), a = Mi(e);
+		let [e, ...i] = M(r, j.sequence), a = Pi(e);
 		if (n.has(a)) throw S();
 		n.add(a);
-		let o = i[0]?.tag === j.boolean && i[0].content[0] !== 0, s = N(i.at(-1), j.octets), c = a.startsWith("2.5.29.") && na(a, ji(s)[0], t);
+		let o = i[0]?.tag === j.boolean && i[0].content[0] !== 0, s = N(i.at(-1), j.octets), c = a.startsWith("2.5.29.") && ia(a, Ni(s)[0], t);
 		o && !c && (t.understood = !1);
 	}
 	return t;
 }
-function ia(e) {
-	let t = ji(e), [n, r, i] = M(t[0], j.sequence), a = M(n, j.sequence), o = a[0]?.tag === j.version ? Fi(N(M(a.shift(), j.version)[0], j.integer)) + 1 : 1, [s, c, l, u, d, f, ...p] = a;
+function oa(e) {
+	let t = Ni(e), [n, r, i] = M(t[0], j.sequence), a = M(n, j.sequence), o = a[0]?.tag === j.version ? Li(N(M(a.shift(), j.version)[0], j.integer)) + 1 : 1, [s, c, l, u, d, f, ...p] = a;
 	if (t.length !== 1 || !n || o > 3 || !l || !d || !v(N(r, j.sequence), N(c, j.sequence))) throw S();
-	Fi(N(s, j.integer));
-	let [m, h] = M(u, j.sequence), g = ra(o === 3 ? p.find((e) => e.tag === j.extensions) : void 0);
+	Li(N(s, j.integer));
+	let [m, h] = M(u, j.sequence), g = aa(o === 3 ? p.find((e) => e.tag === j.extensions) : void 0);
 	return {
 		...g,
 		der: e,
 		version: o,
-		names: g.altNames.filter((e) => e.tag === j.dns).map((e) => Ni(e.content)),
-		from: Pi(m),
-		until: Pi(h),
-		publicKey: Yi(f),
+		names: g.altNames.filter((e) => e.tag === j.dns).map((e) => Fi(e.content)),
+		from: Ii(m),
+		until: Ii(h),
+		publicKey: Zi(f),
 		issuer: l.whole,
 		subject: d.whole,
 		selfIssued: v(l.whole, d.whole),
 		signed: n.whole,
-		scheme: Zi(r),
+		scheme: $i(r),
 		signature: N(i, j.bits).slice(1)
 	};
 }
-var aa = {
+var sa = {
 	"P-256": {
 		name: "ECDSA",
 		hash: "SHA-256"
@@ -3971,58 +3992,58 @@ var aa = {
 		hash: "SHA-256"
 	}
 };
-async function oa({ publicKey: e }, t, n) {
-	let r = e && aa[e.kind];
-	return e && r ? ea(e, r, t, n) : !1;
+async function ca({ publicKey: e }, t, n) {
+	let r = e && sa[e.kind];
+	return e && r ? na(e, r, t, n) : !1;
 }
-function sa(e, t) {
+function la(e, t) {
 	return e.understood && e.allowsServerAuth && t >= e.from && t <= e.until;
 }
-function ca(e, t, n) {
-	return (t.isCA || n && t.version < 3) && t.signsCertificates && t.maxPathLength >= e.length - 1 && !e.some((e) => v(e.der, t.der)) && e.every((e) => e.altNames.every((e) => Li(t.subtrees, e))) && (!n || Vi(e));
+function ua(e, t, n) {
+	return (t.isCA || n && t.version < 3) && t.signsCertificates && t.maxPathLength >= e.length - 1 && !e.some((e) => v(e.der, t.der)) && e.every((e) => e.altNames.every((e) => zi(t.subtrees, e))) && (!n || Ui(e));
 }
-async function la(e, t, n) {
-	let [r, ...i] = e.map(ia);
-	if (!r || !sa(r, n)) return null;
+async function da(e, t, n) {
+	let [r, ...i] = e.map(oa);
+	if (!r || !la(r, n)) return null;
 	if (t.some((e) => v(e, r.der))) return r;
 	let a = t.flatMap((e) => {
 		try {
-			return [ia(e)];
+			return [oa(e)];
 		} catch {
 			return [];
 		}
-	}), o = [...a, ...i].filter((e) => sa(e, n)), s = 0, c = async (e) => {
+	}), o = [...a, ...i].filter((e) => la(e, n)), s = 0, c = async (e) => {
 		let { issuer: t, scheme: n, signed: r, signature: i } = e.at(-1);
 		for (let l of o) {
 			let o = a.includes(l);
-			if (!(!n || !l.publicKey || !v(l.subject, t) || ++s > ta || !ca(e, l, o)) && await ea(l.publicKey, n, r, i).catch(() => !1) && (o || await c([...e, l]))) return !0;
+			if (!(!n || !l.publicKey || !v(l.subject, t) || ++s > ra || !ua(e, l, o)) && await na(l.publicKey, n, r, i).catch(() => !1) && (o || await c([...e, l]))) return !0;
 		}
 		return !1;
 	};
 	return await c([r]) ? r : null;
 }
 // src/lib/account/hpke.ts
-var ua = new br(), da = new xr();
-async function fa(e, t, n, r) {
-	let { enc: i, secret: a } = await e.encapsulate(n), o = await ha(e, t, a, i).createSenderContext({
-		recipientPublicKey: ma,
+var fa = new br(), pa = new xr();
+async function ma(e, t, n, r) {
+	let { enc: i, secret: a } = await e.encapsulate(n), o = await _a(e, t, a, i).createSenderContext({
+		recipientPublicKey: ga,
 		info: r
 	});
 	return a.fill(0), {
 		enc: i,
-		context: ga(o)
+		context: va(o)
 	};
 }
-async function pa(e, t, n, r, i) {
-	let a = await n.decapsulate(r), o = await ha(e, t, a, r).createRecipientContext({
-		recipientKey: ma,
+async function ha(e, t, n, r, i) {
+	let a = await n.decapsulate(r), o = await _a(e, t, a, r).createRecipientContext({
+		recipientKey: ga,
 		enc: r,
 		info: i
 	});
-	return a.fill(0), ga(o);
+	return a.fill(0), va(o);
 }
-var ma = {};
-function ha({ id: e }, t, n, r) {
+var ga = {};
+function _a({ id: e }, t, n, r) {
 	return new Yr({
 		kem: {
 			id: e,
@@ -4036,7 +4057,7 @@ function ha({ id: e }, t, n, r) {
 		aead: t
 	});
 }
-function ga(e) {
+function va(e) {
 	return {
 		seal: async (t) => new Uint8Array(await e.seal(t)),
 		open: async (t) => new Uint8Array(await e.open(t)),
@@ -4044,82 +4065,82 @@ function ga(e) {
 	};
 }
 // node_modules/@noble/hashes/_u64.js
-var _a = /* @__PURE__ */ BigInt(2 ** 32 - 1), va = /* @__PURE__ */ BigInt(32);
-function ya(e, t = !1) {
+var ya = /* @__PURE__ */ BigInt(2 ** 32 - 1), ba = /* @__PURE__ */ BigInt(32);
+function xa(e, t = !1) {
 	return t ? {
-		h: Number(e & _a),
-		l: Number(e >> va & _a)
+		h: Number(e & ya),
+		l: Number(e >> ba & ya)
 	} : {
-		h: Number(e >> va & _a) | 0,
-		l: Number(e & _a) | 0
+		h: Number(e >> ba & ya) | 0,
+		l: Number(e & ya) | 0
 	};
 }
-function ba(e, t = !1) {
+function Sa(e, t = !1) {
 	let n = e.length, r = new Uint32Array(n), i = new Uint32Array(n);
 	for (let a = 0; a < n; a++) {
-		let { h: n, l: o } = ya(e[a], t);
+		let { h: n, l: o } = xa(e[a], t);
 		[r[a], i[a]] = [n, o];
 	}
 	return [r, i];
 }
-var xa = (e, t, n) => e << n | t >>> 32 - n, Sa = (e, t, n) => t << n | e >>> 32 - n, Ca = (e, t, n) => t << n - 32 | e >>> 64 - n, wa = (e, t, n) => e << n - 32 | t >>> 64 - n;
+var Ca = (e, t, n) => e << n | t >>> 32 - n, wa = (e, t, n) => t << n | e >>> 32 - n, Ta = (e, t, n) => t << n - 32 | e >>> 64 - n, Ea = (e, t, n) => e << n - 32 | t >>> 64 - n;
 // node_modules/@noble/hashes/utils.js
-function Ta(e) {
+function Da(e) {
 	return e instanceof Uint8Array || ArrayBuffer.isView(e) && e.constructor.name === "Uint8Array";
 }
-function Ea(e, t = "") {
+function Oa(e, t = "") {
 	if (!Number.isSafeInteger(e) || e < 0) {
 		let n = t && `"${t}" `;
 		throw Error(`${n}expected integer >= 0, got ${e}`);
 	}
 }
-function Da(e, t, n = "") {
-	let r = Ta(e), i = e?.length, a = t !== void 0;
+function ka(e, t, n = "") {
+	let r = Da(e), i = e?.length, a = t !== void 0;
 	if (!r || a && i !== t) {
 		let o = n && `"${n}" `, s = a ? ` of length ${t}` : "", c = r ? `length=${i}` : `type=${typeof e}`;
 		throw Error(o + "expected Uint8Array" + s + ", got " + c);
 	}
 	return e;
 }
-function Oa(e) {
+function Aa(e) {
 	if (typeof e != "function" || typeof e.create != "function") throw Error("Hash must wrapped by utils.createHasher");
-	Ea(e.outputLen), Ea(e.blockLen);
+	Oa(e.outputLen), Oa(e.blockLen);
 }
-function ka(e, t = !0) {
+function ja(e, t = !0) {
 	if (e.destroyed) throw Error("Hash instance has been destroyed");
 	if (t && e.finished) throw Error("Hash#digest() has already been called");
 }
-function Aa(e, t) {
-	Da(e, void 0, "digestInto() output");
+function Ma(e, t) {
+	ka(e, void 0, "digestInto() output");
 	let n = t.outputLen;
 	if (e.length < n) throw Error("\"digestInto() output\" expected to be of length >=" + n);
 }
-function ja(e) {
+function Na(e) {
 	return new Uint32Array(e.buffer, e.byteOffset, Math.floor(e.byteLength / 4));
 }
-function Ma(...e) {
+function Pa(...e) {
 	for (let t = 0; t < e.length; t++) e[t].fill(0);
 }
-function Na(e) {
+function Fa(e) {
 	return new DataView(e.buffer, e.byteOffset, e.byteLength);
 }
-function Pa(e, t) {
+function Ia(e, t) {
 	return e << 32 - t | e >>> t;
 }
-var Fa = new Uint8Array(new Uint32Array([287454020]).buffer)[0] === 68;
-function Ia(e) {
+var La = new Uint8Array(new Uint32Array([287454020]).buffer)[0] === 68;
+function Ra(e) {
 	return e << 24 & 4278190080 | e << 8 & 16711680 | e >>> 8 & 65280 | e >>> 24 & 255;
 }
-function La(e) {
-	for (let t = 0; t < e.length; t++) e[t] = Ia(e[t]);
+function za(e) {
+	for (let t = 0; t < e.length; t++) e[t] = Ra(e[t]);
 	return e;
 }
-var Ra = Fa ? (e) => e : La;
-function za(e, t = {}) {
+var Ba = La ? (e) => e : za;
+function Va(e, t = {}) {
 	let n = (t, n) => e(n).update(t).digest(), r = e(void 0);
 	return n.outputLen = r.outputLen, n.blockLen = r.blockLen, n.create = (t) => e(t), Object.assign(n, t), Object.freeze(n);
 }
-var Ba = (e) => ({ oid: Uint8Array.from([
+var Ha = (e) => ({ oid: Uint8Array.from([
 	6,
 	9,
 	96,
@@ -4131,36 +4152,36 @@ var Ba = (e) => ({ oid: Uint8Array.from([
 	4,
 	2,
 	e
-]) }), Va = BigInt(0), Ha = BigInt(1), Ua = BigInt(2), Wa = BigInt(7), Ga = BigInt(256), Ka = BigInt(113), qa = [], Ja = [], Ya = [];
-for (let e = 0, t = Ha, n = 1, r = 0; e < 24; e++) {
-	[n, r] = [r, (2 * n + 3 * r) % 5], qa.push(2 * (5 * r + n)), Ja.push((e + 1) * (e + 2) / 2 % 64);
-	let i = Va;
-	for (let e = 0; e < 7; e++) t = (t << Ha ^ (t >> Wa) * Ka) % Ga, t & Ua && (i ^= Ha << (Ha << BigInt(e)) - Ha);
-	Ya.push(i);
+]) }), Ua = BigInt(0), Wa = BigInt(1), Ga = BigInt(2), Ka = BigInt(7), qa = BigInt(256), Ja = BigInt(113), Ya = [], Xa = [], Za = [];
+for (let e = 0, t = Wa, n = 1, r = 0; e < 24; e++) {
+	[n, r] = [r, (2 * n + 3 * r) % 5], Ya.push(2 * (5 * r + n)), Xa.push((e + 1) * (e + 2) / 2 % 64);
+	let i = Ua;
+	for (let e = 0; e < 7; e++) t = (t << Wa ^ (t >> Ka) * Ja) % qa, t & Ga && (i ^= Wa << (Wa << BigInt(e)) - Wa);
+	Za.push(i);
 }
-var Xa = ba(Ya, !0), Za = Xa[0], Qa = Xa[1], $a = (e, t, n) => n > 32 ? Ca(e, t, n) : xa(e, t, n), eo = (e, t, n) => n > 32 ? wa(e, t, n) : Sa(e, t, n);
-function to(e, t = 24) {
+var Qa = Sa(Za, !0), $a = Qa[0], eo = Qa[1], to = (e, t, n) => n > 32 ? Ta(e, t, n) : Ca(e, t, n), no = (e, t, n) => n > 32 ? Ea(e, t, n) : wa(e, t, n);
+function ro(e, t = 24) {
 	let n = /* @__PURE__ */ new Uint32Array(10);
 	for (let r = 24 - t; r < 24; r++) {
 		for (let t = 0; t < 10; t++) n[t] = e[t] ^ e[t + 10] ^ e[t + 20] ^ e[t + 30] ^ e[t + 40];
 		for (let t = 0; t < 10; t += 2) {
-			let r = (t + 8) % 10, i = (t + 2) % 10, a = n[i], o = n[i + 1], s = $a(a, o, 1) ^ n[r], c = eo(a, o, 1) ^ n[r + 1];
+			let r = (t + 8) % 10, i = (t + 2) % 10, a = n[i], o = n[i + 1], s = to(a, o, 1) ^ n[r], c = no(a, o, 1) ^ n[r + 1];
 			for (let n = 0; n < 50; n += 10) e[t + n] ^= s, e[t + n + 1] ^= c;
 		}
 		let t = e[2], i = e[3];
 		for (let n = 0; n < 24; n++) {
-			let r = Ja[n], a = $a(t, i, r), o = eo(t, i, r), s = qa[n];
+			let r = Xa[n], a = to(t, i, r), o = no(t, i, r), s = Ya[n];
 			t = e[s], i = e[s + 1], e[s] = a, e[s + 1] = o;
 		}
 		for (let t = 0; t < 50; t += 10) {
 			for (let r = 0; r < 10; r++) n[r] = e[t + r];
 			for (let r = 0; r < 10; r++) e[t + r] ^= ~n[(r + 2) % 10] & n[(r + 4) % 10];
 		}
-		e[0] ^= Za[r], e[1] ^= Qa[r];
+		e[0] ^= $a[r], e[1] ^= eo[r];
 	}
-	Ma(n);
+	Pa(n);
 }
-var no = class e {
+var io = class e {
 	state;
 	pos = 0;
 	posOut = 0;
@@ -4173,17 +4194,17 @@ var no = class e {
 	enableXOF = !1;
 	rounds;
 	constructor(e, t, n, r = !1, i = 24) {
-		if (this.blockLen = e, this.suffix = t, this.outputLen = n, this.enableXOF = r, this.rounds = i, Ea(n, "outputLen"), !(0 < e && e < 200)) throw Error("only keccak-f1600 function is supported");
-		this.state = /* @__PURE__ */ new Uint8Array(200), this.state32 = ja(this.state);
+		if (this.blockLen = e, this.suffix = t, this.outputLen = n, this.enableXOF = r, this.rounds = i, Oa(n, "outputLen"), !(0 < e && e < 200)) throw Error("only keccak-f1600 function is supported");
+		this.state = /* @__PURE__ */ new Uint8Array(200), this.state32 = Na(this.state);
 	}
 	clone() {
 		return this._cloneInto();
 	}
 	keccak() {
-		Ra(this.state32), to(this.state32, this.rounds), Ra(this.state32), this.posOut = 0, this.pos = 0;
+		Ba(this.state32), ro(this.state32, this.rounds), Ba(this.state32), this.posOut = 0, this.pos = 0;
 	}
 	update(e) {
-		ka(this), Da(e);
+		ja(this), ka(e);
 		let { blockLen: t, state: n } = this, r = e.length;
 		for (let i = 0; i < r;) {
 			let a = Math.min(t - this.pos, r - i);
@@ -4199,7 +4220,7 @@ var no = class e {
 		e[n] ^= t, t & 128 && n === r - 1 && this.keccak(), e[r - 1] ^= 128, this.keccak();
 	}
 	writeInto(e) {
-		ka(this, !1), Da(e), this.finish();
+		ja(this, !1), ka(e), this.finish();
 		let t = this.state, { blockLen: n } = this;
 		for (let r = 0, i = e.length; r < i;) {
 			this.posOut >= n && this.keccak();
@@ -4213,51 +4234,51 @@ var no = class e {
 		return this.writeInto(e);
 	}
 	xof(e) {
-		return Ea(e), this.xofInto(new Uint8Array(e));
+		return Oa(e), this.xofInto(new Uint8Array(e));
 	}
 	digestInto(e) {
-		if (Aa(e, this), this.finished) throw Error("digest() was already called");
+		if (Ma(e, this), this.finished) throw Error("digest() was already called");
 		return this.writeInto(e), this.destroy(), e;
 	}
 	digest() {
 		return this.digestInto(new Uint8Array(this.outputLen));
 	}
 	destroy() {
-		this.destroyed = !0, Ma(this.state);
+		this.destroyed = !0, Pa(this.state);
 	}
 	_cloneInto(t) {
 		let { blockLen: n, suffix: r, outputLen: i, rounds: a, enableXOF: o } = this;
 		return t ||= new e(n, r, i, o, a), t.state32.set(this.state32), t.pos = this.pos, t.posOut = this.posOut, t.finished = this.finished, t.rounds = a, t.suffix = r, t.outputLen = i, t.enableXOF = o, t.destroyed = this.destroyed, t;
 	}
-}, ro = /* @__PURE__ */ ((e, t, n, r = {}) => za(() => new no(t, e, n), r))(6, 136, 32, /* @__PURE__ */ Ba(8)), { subtle: io } = crypto, ao = io, oo = { name: "ML-KEM-768" }, so = "raw-public", co = async (e, t) => new Uint8Array(await io.deriveBits({
+}, ao = /* @__PURE__ */ ((e, t, n, r = {}) => Va(() => new io(t, e, n), r))(6, 136, 32, /* @__PURE__ */ Ha(8)), { subtle: oo } = crypto, so = oo, co = { name: "ML-KEM-768" }, lo = "raw-public", uo = async (e, t) => new Uint8Array(await oo.deriveBits({
 	name: "X25519",
 	public: t
-}, e, 256)), lo = async (e, t = "raw") => new Uint8Array(await io.exportKey(t, e)), uo = new Xr(), fo = {
+}, e, 256)), fo = async (e, t = "raw") => new Uint8Array(await oo.exportKey(t, e)), po = new Xr(), mo = {
 	id: 16,
 	async generate() {
-		let e = await io.generateKey({
+		let e = await oo.generateKey({
 			name: "ECDH",
 			namedCurve: "P-256"
 		}, !1, ["deriveBits"]);
-		return po(e.privateKey, await lo(e.publicKey));
+		return ho(e.privateKey, await fo(e.publicKey));
 	},
 	async encapsulate(e) {
-		let { enc: t, sharedSecret: n } = await uo.encap({ recipientPublicKey: await mo(e) });
+		let { enc: t, sharedSecret: n } = await po.encap({ recipientPublicKey: await go(e) });
 		return {
 			enc: new Uint8Array(t),
 			secret: new Uint8Array(n)
 		};
 	}
 };
-function po(e, t) {
+function ho(e, t) {
 	return {
 		publicKey: t,
 		async decapsulate(n) {
 			let r = {
 				privateKey: e,
-				publicKey: await mo(t)
+				publicKey: await go(t)
 			};
-			return new Uint8Array(await uo.decap({
+			return new Uint8Array(await po.decap({
 				enc: n,
 				recipientKey: r
 			}).catch(() => {
@@ -4266,41 +4287,41 @@ function po(e, t) {
 		}
 	};
 }
-var mo = (e) => uo.deserializePublicKey(e).catch(() => {
+var go = (e) => po.deserializePublicKey(e).catch(() => {
 	throw S();
-}), ho = 1184, go = 1088, _o = {
+}), _o = 1184, vo = 1088, yo = {
 	id: 25722,
 	async generate() {
-		let [e, t] = await Promise.all([io.generateKey(oo, !1, ["encapsulateBits", "decapsulateBits"]), io.generateKey("X25519", !1, ["deriveBits"])]);
-		return vo(async (t) => new Uint8Array(await ao.decapsulateBits("ML-KEM-768", e.privateKey, t)), t.privateKey, h(await lo(e.publicKey, so), await lo(t.publicKey)));
+		let [e, t] = await Promise.all([oo.generateKey(co, !1, ["encapsulateBits", "decapsulateBits"]), oo.generateKey("X25519", !1, ["deriveBits"])]);
+		return bo(async (t) => new Uint8Array(await so.decapsulateBits("ML-KEM-768", e.privateKey, t)), t.privateKey, h(await fo(e.publicKey, lo), await fo(t.publicKey)));
 	},
 	async encapsulate(e) {
 		if (e.length !== 1216) throw S();
-		let t = e.slice(ho), [n, r, i] = await Promise.all([
-			io.importKey(so, e.slice(0, ho), oo, !0, ["encapsulateBits"]).catch(() => {
+		let t = e.slice(_o), [n, r, i] = await Promise.all([
+			oo.importKey(lo, e.slice(0, _o), co, !0, ["encapsulateBits"]).catch(() => {
 				throw S();
 			}),
-			io.importKey("raw", t, "X25519", !0, []),
-			io.generateKey("X25519", !1, ["deriveBits"])
-		]), { sharedKey: a, ciphertext: o } = await ao.encapsulateBits("ML-KEM-768", n), s = await lo(i.publicKey), c = yo(new Uint8Array(a), await co(i.privateKey, r), s, t);
+			oo.importKey("raw", t, "X25519", !0, []),
+			oo.generateKey("X25519", !1, ["deriveBits"])
+		]), { sharedKey: a, ciphertext: o } = await so.encapsulateBits("ML-KEM-768", n), s = await fo(i.publicKey), c = xo(new Uint8Array(a), await uo(i.privateKey, r), s, t);
 		return {
 			enc: h(new Uint8Array(o), s),
 			secret: c
 		};
 	}
 };
-function vo(e, t, n) {
+function bo(e, t, n) {
 	return {
 		publicKey: n,
 		async decapsulate(r) {
 			if (r.length !== 1120) throw S();
-			let i = r.slice(go), a = await io.importKey("raw", i, "X25519", !0, []);
-			return yo(await e(r.slice(0, go)), await co(t, a), i, n.slice(ho));
+			let i = r.slice(vo), a = await oo.importKey("raw", i, "X25519", !0, []);
+			return xo(await e(r.slice(0, vo)), await uo(t, a), i, n.slice(_o));
 		}
 	};
 }
-function yo(e, t, n, r) {
-	let i = h(e, t, n, r, m("\\.//^\\")), a = ro(i);
+function xo(e, t, n, r) {
+	let i = h(e, t, n, r, m("\\.//^\\")), a = ao(i);
 	for (let n of [
 		e,
 		t,
@@ -4308,18 +4329,18 @@ function yo(e, t, n, r) {
 	]) n.fill(0);
 	return a;
 }
-var bo;
-function xo() {
-	return bo ??= _o.generate().then(() => !0, () => !1), bo;
+var So;
+function Co() {
+	return So ??= yo.generate().then(() => !0, () => !1), So;
 }
 // src/lib/e2ee/connectorcert.ts
-var So = 2400, Co = 5, wo = 2 ** 40, To = 8192, Eo = 3e5, Do = 864e5, Oo = [
+var wo = 2400, To = 5, Eo = 2 ** 40, Do = 8192, Oo = 3e5, ko = 864e5, Ao = [
 	"recorder",
 	"telephone",
 	"streaming",
 	"captions"
-], ko = (e, ...t) => h(m(`${e}\0`), ...t.map(_));
-function Ao(e) {
+], jo = (e, ...t) => h(m(`${e}\0`), ...t.map(_));
+function Mo(e) {
 	let t = new C(e), [n, r] = [t.bytes16(), t.bytes16()], i = Array.from({ length: t.integer(1) }, () => t.bytes16());
 	t.end();
 	let a = new C(n), o = a.integer(1), s = () => String.fromCharCode(...a.take(a.integer(1) + 1)), [c, l, u] = [
@@ -4332,8 +4353,8 @@ function Ao(e) {
 		a.integer(8)
 	];
 	a.end();
-	let m = f < p && p < wo && (p - f) * 1e3 <= Do;
-	if (o !== 1 || !m || i.length > Co || e.length > So) throw Error("e2ee: malformed connector certificate");
+	let m = f < p && p < Eo && (p - f) * 1e3 <= ko;
+	if (o !== 1 || !m || i.length > To || e.length > wo) throw Error("e2ee: malformed connector certificate");
 	return {
 		domain: c,
 		type: l,
@@ -4346,19 +4367,19 @@ function Ao(e) {
 		signature: r
 	};
 }
-async function jo(e, t) {
+async function No(e, t) {
 	try {
 		let n = b(e), r = new C(n), [i, a, o] = [
-			Ao(r.bytes16()),
+			Mo(r.bytes16()),
 			r.bytes16(),
 			r.take(64)
 		];
-		if (r.end(), y(n) !== e || i.type !== t.kind || !Oo.includes(t.kind) || a.length !== 65) return null;
+		if (r.end(), y(n) !== e || i.type !== t.kind || !Ao.includes(t.kind) || a.length !== 65) return null;
 		await crypto.subtle.importKey("raw", a, {
 			name: "ECDH",
 			namedCurve: "P-256"
 		}, !1, []);
-		let s = ko("sotto connector 1 leaf", m(t.room), m(t.participant), t.signatureKey, a), c = await crypto.subtle.importKey("raw", i.key, "Ed25519", !1, ["verify"]);
+		let s = jo("sotto connector 1 leaf", m(t.room), m(t.participant), t.signatureKey, a), c = await crypto.subtle.importKey("raw", i.key, "Ed25519", !1, ["verify"]);
 		return await crypto.subtle.verify("Ed25519", c, o, s) ? {
 			subject: t,
 			encryptionKey: a,
@@ -4368,30 +4389,30 @@ async function jo(e, t) {
 		return null;
 	}
 }
-async function Mo({ statement: e, signature: t, from: n }, r, { domain: i, roots: a }) {
+async function Po({ statement: e, signature: t, from: n }, r, { domain: i, roots: a }) {
 	try {
-		let o = await la(r, a, n);
-		return o !== null && o.names.includes(i) && await oa(o, h(m("sotto kms 1 connector\0"), e), t);
+		let o = await da(r, a, n);
+		return o !== null && o.names.includes(i) && await ca(o, h(m("sotto kms 1 connector\0"), e), t);
 	} catch {
 		return !1;
 	}
 }
-async function No({ certificate: e }, t, n, r) {
+async function Fo({ certificate: e }, t, n, r) {
 	let i = e.chain.length > 0;
-	return e.domain === t.domain ? await Mo(e, i ? e.chain : t.chain, t) ? !(n >= e.from - Eo) || !r && n > e.until + Eo ? "invalid" : n > e.until + Do ? "uncertified" : "certified" : i ? "invalid" : "uncertified" : "invalid";
+	return e.domain === t.domain ? await Po(e, i ? e.chain : t.chain, t) ? !(n >= e.from - Oo) || !r && n > e.until + Oo ? "invalid" : n > e.until + ko ? "uncertified" : "certified" : i ? "invalid" : "uncertified" : "invalid";
 }
-async function Po({ subject: e, encryptionKey: t }, n, r, a) {
-	if (r.length > To) throw new i("too_large");
-	let o = ko(`sotto connector 1 ${a ? "" : "unsigned "}secret`, m(e.room), m(e.participant), m(n), t), s = h(o, r), c = a ? h(await a(s), r) : h(r);
+async function Io({ subject: e, encryptionKey: t }, n, r, a) {
+	if (r.length > Do) throw new i("too_large");
+	let o = jo(`sotto connector 1 ${a ? "" : "unsigned "}secret`, m(e.room), m(e.participant), m(n), t), s = h(o, r), c = a ? h(await a(s), r) : h(r);
 	try {
-		let { enc: e, context: n } = await fa(fo, ua, t, o);
+		let { enc: e, context: n } = await ma(mo, fa, t, o);
 		return h(e, await n.seal(c));
 	} finally {
 		for (let e of [s, c]) e.fill(0);
 	}
 }
 // src/lib/e2ee/certifications.ts
-var Fo = 5e3, Io = 6e4, Lo = 6e4, Ro = 1e3, zo = 15e3, Bo = 3e4, Vo = 3e3, Ho = ({ connector: e }) => e !== void 0 && e.kind !== "viewers", Uo = ({ participant: e, connector: t }) => JSON.stringify([e, t?.key]), Wo = class {
+var Lo = 5e3, Ro = 6e4, zo = 6e4, Bo = 1e3, Vo = 15e3, Ho = 3e4, Uo = 3e3, Wo = ({ connector: e }) => e !== void 0 && e.kind !== "viewers", Go = ({ participant: e, connector: t }) => JSON.stringify([e, t?.key]), Ko = class {
 	provider;
 	room;
 	changed;
@@ -4404,30 +4425,30 @@ var Fo = 5e3, Io = 6e4, Lo = 6e4, Ro = 1e3, zo = 15e3, Bo = 3e4, Vo = 3e3, Ho = 
 		this.provider = e, this.room = t, this.changed = n;
 	}
 	prefetch() {
-		this.fetchTrust(performance.now() - Bo, !1);
+		this.fetchTrust(performance.now() - Ho, !1);
 	}
 	async verify(e, t) {
 		await Promise.all(e.map((e) => this.startCheck(e, t)));
 	}
 	describe(e) {
-		return !e.connector || !Ho(e) ? e : {
+		return !e.connector || !Wo(e) ? e : {
 			...e,
 			connector: {
 				...e.connector,
-				certification: this.checks.get(Uo(e))?.result ?? { state: "checking" }
+				certification: this.checks.get(Go(e))?.result ?? { state: "checking" }
 			}
 		};
 	}
 	findProof(e) {
-		let t = this.checks.get(Uo(e));
+		let t = this.checks.get(Go(e));
 		return t?.result.state === "certified" ? t.proof : null;
 	}
 	isUnverified(e) {
-		let t = this.checks.get(Uo(e));
+		let t = this.checks.get(Go(e));
 		return t?.result.state === "uncertified" && t.proof !== null;
 	}
 	retain(e) {
-		let t = new Set(e.filter(Ho).map(Uo));
+		let t = new Set(e.filter(Wo).map(Go));
 		for (let e of this.checks.keys()) t.has(e) || this.checks.delete(e);
 	}
 	close() {
@@ -4435,8 +4456,8 @@ var Fo = 5e3, Io = 6e4, Lo = 6e4, Ro = 1e3, zo = 15e3, Bo = 3e4, Vo = 3e3, Ho = 
 	}
 	startCheck(e, t) {
 		let n = yt(e);
-		if (!n.connector || !Ho(n)) return null;
-		let r = this.checks.get(Uo(n));
+		if (!n.connector || !Wo(n)) return null;
+		let r = this.checks.get(Go(n));
 		if (r && (r.result.state === "invalid" || v(r.credential, e.credential))) return r.done;
 		let i = {
 			credential: e.credential,
@@ -4446,9 +4467,9 @@ var Fo = 5e3, Io = 6e4, Lo = 6e4, Ro = 1e3, zo = 15e3, Bo = 3e4, Vo = 3e3, Ho = 
 			result: { state: "uncertified" },
 			done: Promise.resolve()
 		};
-		this.checks.set(Uo(n), i);
+		this.checks.set(Go(n), i);
 		let { kind: a } = n.connector, { certificate: o } = pt(e.credential);
-		return typeof o != "string" || o === "" || !Oo.includes(a) ? null : (i.result = r?.result ?? { state: "checking" }, i.done = jo(o, {
+		return typeof o != "string" || o === "" || !Ao.includes(a) ? null : (i.result = r?.result ?? { state: "checking" }, i.done = No(o, {
 			kind: a,
 			room: this.room,
 			participant: n.participant,
@@ -4463,7 +4484,7 @@ var Fo = 5e3, Io = 6e4, Lo = 6e4, Ro = 1e3, zo = 15e3, Bo = 3e4, Vo = 3e3, Ho = 
 		}
 		let a = y(t.certificate.key), o = async (e) => {
 			if (!e) return null;
-			let i = await No(t, e, e.clockAtZero + n, r);
+			let i = await Fo(t, e, e.clockAtZero + n, r);
 			i === "certified" && this.trustByServiceKey.set(a, e);
 			let { basis: o, fingerprint: s } = e.service;
 			return i === "certified" ? {
@@ -4474,9 +4495,9 @@ var Fo = 5e3, Io = 6e4, Lo = 6e4, Ro = 1e3, zo = 15e3, Bo = 3e4, Vo = 3e3, Ho = 
 				fingerprint: s
 			} : { state: i };
 		}, s = async (e) => o(await this.fetchTrust(e, t.certificate.chain.length === 0)), c = await o(this.trustByServiceKey.get(a));
-		if (c?.state !== "certified" && (c = await s(n - Lo)), c?.state !== "certified" && (c = await s(c ? n : n - zo) ?? c), !c && e.result !== i) return;
+		if (c?.state !== "certified" && (c = await s(n - zo)), c?.state !== "certified" && (c = await s(c ? n : n - Vo) ?? c), !c && e.result !== i) return;
 		e.result = c ?? { state: "uncertified" };
-		let l = !c && performance.now() - n < Bo ? Vo : Bo;
+		let l = !c && performance.now() - n < Ho ? Uo : Ho;
 		e.result.state === "uncertified" && !this.closed && (this.retryTimer ??= setTimeout(() => void this.retry(), l));
 	}
 	async retry() {
@@ -4490,19 +4511,19 @@ var Fo = 5e3, Io = 6e4, Lo = 6e4, Ro = 1e3, zo = 15e3, Bo = 3e4, Vo = 3e3, Ho = 
 		let n = performance.now(), r = new Promise((e) => {
 			let i = !1, o = setTimeout(() => {
 				i = !0, e(null);
-			}, Fo);
+			}, Lo);
 			Promise.resolve(this.provider.fetchKmsTrust?.(t)).then((r) => {
 				let a = r ? {
 					...r,
 					clockAtZero: Date.now() + r.clockOffsetMs - performance.now()
 				} : null;
-				e(a), !a || !i || this.closed || performance.now() - n > Io || (this.request = {
+				e(a), !a || !i || this.closed || performance.now() - n > Ro || (this.request = {
 					at: n,
 					withChain: t,
 					trust: Promise.resolve(a)
 				}, this.settleUnverified());
 			}).catch((t) => {
-				w("KMS roots unavailable", a(t).code), this.request?.trust === r && performance.now() - n < Ro && (this.request = null), e(null);
+				w("KMS roots unavailable", a(t).code), this.request?.trust === r && performance.now() - n < Bo && (this.request = null), e(null);
 			}).finally(() => clearTimeout(o));
 		});
 		return this.request = {
@@ -4511,11 +4532,11 @@ var Fo = 5e3, Io = 6e4, Lo = 6e4, Ro = 1e3, zo = 15e3, Bo = 3e4, Vo = 3e3, Ho = 
 			trust: r
 		}, r;
 	}
-}, Go = 6e4, Ko = 2e4, qo = (e) => e.connector?.certification?.state, Jo = (e) => ({
+}, qo = 6e4, Jo = 2e4, Yo = (e) => e.connector?.certification?.state, Xo = (e) => ({
 	topic: "uncertified",
 	id: Bt(e) ?? "",
 	name: e.name
-}), Yo = class {
+}), Zo = class {
 	certifications;
 	self;
 	hooks;
@@ -4525,21 +4546,21 @@ var Fo = 5e3, Io = 6e4, Lo = 6e4, Ro = 1e3, zo = 15e3, Bo = 3e4, Vo = 3e3, Ho = 
 	forged = /* @__PURE__ */ new Set();
 	requiredKinds = null;
 	constructor(e, t, n) {
-		this.self = t, this.hooks = n, this.certifications = new Wo(n.identity, e, n.changed);
+		this.self = t, this.hooks = n, this.certifications = new Ko(n.identity, e, n.changed);
 	}
 	async mayAdd(e, t) {
 		await this.certifications.verify([t], !1);
-		let { participant: n, name: r } = e, i = qo(this.certifications.describe(e));
+		let { participant: n, name: r } = e, i = Yo(this.certifications.describe(e));
 		if (i === "invalid" && this.hooks.alarm({
 			kind: "certificate",
 			name: r
 		}), i === "invalid" || this.declined.has(n)) return this.stopWaiting(n), !1;
-		if (i !== "uncertified" || this.hooks.sendConsent.hasAgreed(Jo(e))) return this.stopWaiting(n), !0;
+		if (i !== "uncertified" || this.hooks.sendConsent.hasAgreed(Xo(e))) return this.stopWaiting(n), !0;
 		if (this.certifications.isUnverified(e)) {
 			let e = this.unverifiedSince.get(n) ?? performance.now();
-			if (this.unverifiedSince.set(n, e), performance.now() - e < Ko) return !1;
+			if (this.unverifiedSince.set(n, e), performance.now() - e < Jo) return !1;
 		}
-		return this.waiting.has(n) || this.waiting.set(n, setTimeout(() => this.decline(n), Go)), this.hooks.sendConsent.askToAdd(Jo(e), () => [...this.waiting.keys()].forEach((e) => this.decline(e))), !1;
+		return this.waiting.has(n) || this.waiting.set(n, setTimeout(() => this.decline(n), qo)), this.hooks.sendConsent.askToAdd(Xo(e), () => [...this.waiting.keys()].forEach((e) => this.decline(e))), !1;
 	}
 	isDeferred(e) {
 		return this.waiting.has(e) || this.unverifiedSince.has(e);
@@ -4548,20 +4569,20 @@ var Fo = 5e3, Io = 6e4, Lo = 6e4, Ro = 1e3, zo = 15e3, Bo = 3e4, Vo = 3e3, Ho = 
 		this.unverifiedSince.delete(e), clearTimeout(this.waiting.get(e)), this.waiting.delete(e) && this.waiting.size === 0 && this.hooks.sendConsent.endAsking();
 	}
 	review(e) {
-		let t = e.filter((e) => qo(e) === "invalid"), n = this.forged;
+		let t = e.filter((e) => Yo(e) === "invalid"), n = this.forged;
 		this.forged = new Set(t.map((e) => e.participant));
 		for (let { participant: e, name: r } of t) n.has(e) || this.hooks.alarm({
 			kind: "certificate",
 			name: r
 		});
-		let r = new Map(e.filter((e) => qo(e) === "uncertified").map(Jo).map((e) => [e.id, e])), i = [...r.keys()].join();
+		let r = new Map(e.filter((e) => Yo(e) === "uncertified").map(Xo).map((e) => [e.id, e])), i = [...r.keys()].join();
 		return i !== this.requiredKinds && (this.requiredKinds = i, this.hooks.sendConsent.require("uncertified", [...r.values()])), t.length > 0;
 	}
 	seal(e, t, n) {
 		return this.hooks.withEpoch(async ({ members: r, mls: a }) => {
 			let o = [...r.values()].find((t) => t.participant === e && t.connector?.admittedBy === this.self), s = o && this.certifications.findProof(o);
 			if (!s) throw new i("connector_uncertified");
-			return Po(s, t, n, (e) => a.sign(e));
+			return Io(s, t, n, (e) => a.sign(e));
 		});
 	}
 	close() {
@@ -4571,7 +4592,7 @@ var Fo = 5e3, Io = 6e4, Lo = 6e4, Ro = 1e3, zo = 15e3, Bo = 3e4, Vo = 3e3, Ho = 
 	decline(e) {
 		this.stopWaiting(e), this.declined.add(e), this.hooks.remove(e);
 	}
-}, Xo = 3, Zo = 10, Qo = 3, $o = 30, es = class {
+}, Qo = 3, $o = 10, es = 3, ts = 30, ns = class {
 	history = [];
 	undecryptable = [];
 	observe(e, t) {
@@ -4580,11 +4601,11 @@ var Fo = 5e3, Io = 6e4, Lo = 6e4, Ro = 1e3, zo = 15e3, Bo = 3e4, Vo = 3e3, Ho = 
 			owner: t
 		})));
 		return this.history = [...this.history, n].slice(-30), n.flatMap((e) => {
-			let { participant: t } = e.owner, n = this.history.map((t) => t.find((t) => t.report.mid === e.report.mid && ts(t.owner, e.owner))), r = (e) => n.slice(-10).reduce((t, n) => t + (n?.report[e] ?? 0), 0), i = (e, t) => n.length >= e && n.slice(-e).every((e) => e !== void 0 && t(e)), a = i($o, ({ report: e, owner: t }) => t.connected && e.undecryptable > 0 && e.decrypted + e.plaintext === 0);
-			return a && !this.undecryptable.some((t) => ts(t, e.owner)) && this.undecryptable.push(e.owner), [
-				["tampered", e.report.forged > 0 && r("forged") >= Xo],
-				["replayed", e.report.replayed > 0 && r("replayed") >= Zo],
-				["swapped", i(Qo, (t) => rs(t) && t.report.origin?.participant === e.report.origin?.participant)],
+			let { participant: t } = e.owner, n = this.history.map((t) => t.find((t) => t.report.mid === e.report.mid && rs(t.owner, e.owner))), r = (e) => n.slice(-10).reduce((t, n) => t + (n?.report[e] ?? 0), 0), i = (e, t) => n.length >= e && n.slice(-e).every((e) => e !== void 0 && t(e)), a = i(ts, ({ report: e, owner: t }) => t.connected && e.undecryptable > 0 && e.decrypted + e.plaintext === 0);
+			return a && !this.undecryptable.some((t) => rs(t, e.owner)) && this.undecryptable.push(e.owner), [
+				["tampered", e.report.forged > 0 && r("forged") >= Qo],
+				["replayed", e.report.replayed > 0 && r("replayed") >= $o],
+				["swapped", i(es, (t) => as(t) && t.report.origin?.participant === e.report.origin?.participant)],
 				["undecryptable", a]
 			].filter(([, e]) => e).map(([e]) => ({
 				kind: e,
@@ -4593,31 +4614,31 @@ var Fo = 5e3, Io = 6e4, Lo = 6e4, Ro = 1e3, zo = 15e3, Bo = 3e4, Vo = 3e3, Ho = 
 		});
 	}
 	listDroppedSlots() {
-		let [e = [], ...t] = this.history.slice(-2).map((e) => e.filter(ns).map((e) => e.report.mid));
+		let [e = [], ...t] = this.history.slice(-2).map((e) => e.filter(is).map((e) => e.report.mid));
 		return e.filter((e) => t.length > 0 && t.every((t) => t.includes(e)));
 	}
 	takeRecovered() {
 		let e = this.undecryptable;
-		return this.undecryptable = e.filter((e) => !this.history.at(-1)?.some((t) => ts(t.owner, e) && t.report.decrypted > 0)), e.map((e) => e.participant).filter((e) => !this.undecryptable.some((t) => t.participant === e));
+		return this.undecryptable = e.filter((e) => !this.history.at(-1)?.some((t) => rs(t.owner, e) && t.report.decrypted > 0)), e.map((e) => e.participant).filter((e) => !this.undecryptable.some((t) => t.participant === e));
 	}
-}, ts = (e, t) => e.participant === t.participant && e.source === t.source, ns = ({ report: e }) => e.undecryptable + e.forged > 0 && e.decrypted + e.plaintext === 0;
-function rs({ report: { origin: e }, owner: t }) {
-	return e !== null && !ts(e, t);
+}, rs = (e, t) => e.participant === t.participant && e.source === t.source, is = ({ report: e }) => e.undecryptable + e.forged > 0 && e.decrypted + e.plaintext === 0;
+function as({ report: { origin: e }, owner: t }) {
+	return e !== null && !rs(e, t);
 }
 // src/lib/account/device.ts
-var { subtle: is } = crypto;
-async function as() {
+var { subtle: os } = crypto;
+async function ss() {
 	try {
-		return await os(await is.generateKey("Ed25519", !1, ["sign", "verify"]));
+		return await cs(await os.generateKey("Ed25519", !1, ["sign", "verify"]));
 	} catch {
-		return os(await is.generateKey({
+		return cs(await os.generateKey({
 			name: "ECDSA",
 			namedCurve: "P-256"
 		}, !1, ["sign", "verify"]));
 	}
 }
-async function os({ privateKey: e, publicKey: t }) {
-	let { x: n = "", y: r = "" } = await is.exportKey("jwk", t);
+async function cs({ privateKey: e, publicKey: t }) {
+	let { x: n = "", y: r = "" } = await os.exportKey("jwk", t);
 	return {
 		key: e,
 		jwk: r ? {
@@ -4632,18 +4653,18 @@ async function os({ privateKey: e, publicKey: t }) {
 		}
 	};
 }
-async function ss({ key: e }, t) {
-	return new Uint8Array(await is.sign(e.algorithm.name === "ECDSA" ? {
+async function ls({ key: e }, t) {
+	return new Uint8Array(await os.sign(e.algorithm.name === "ECDSA" ? {
 		name: "ECDSA",
 		hash: "SHA-256"
 	} : "Ed25519", e, t));
 }
-function cs(e, t) {
-	return ss(e, h(m("sotto kms 1 client"), g(0, 1), t));
+function us(e, t) {
+	return ls(e, h(m("sotto kms 1 client"), g(0, 1), t));
 }
-async function ls(e, { method: t, url: n, token: r, nonce: i }, a = Date.now()) {
+async function ds(e, { method: t, url: n, token: r, nonce: i }, a = Date.now()) {
 	let o = {
-		jti: us(),
+		jti: fs(),
 		htm: t,
 		htu: n.replace(/[?#].*$/, ""),
 		iat: Math.floor(a / 1e3)
@@ -4654,56 +4675,56 @@ async function ls(e, { method: t, url: n, token: r, nonce: i }, a = Date.now()) 
 		alg: e.jwk.kty === "EC" ? "ES256" : "EdDSA",
 		jwk: e.jwk
 	}, o].map((e) => y(m(JSON.stringify(e)))).join(".");
-	return `${s}.${y(await ss(e, m(s)))}`;
+	return `${s}.${y(await ls(e, m(s)))}`;
 }
-function us() {
+function fs() {
 	return y(crypto.getRandomValues(/* @__PURE__ */ new Uint8Array(18)));
 }
-async function ds(e) {
+async function ps(e) {
 	let t = /-----BEGIN PRIVATE KEY-----([\s\w+/=]+)-----END/.exec(e)?.[1];
 	if (!t) throw TypeError("the key must be in PKCS #8 and PEM");
-	let n = Uint8Array.from(atob(t), (e) => e.charCodeAt(0)), r = await is.importKey("pkcs8", n, "Ed25519", !0, ["sign"]).catch(() => is.importKey("pkcs8", n, {
+	let n = Uint8Array.from(atob(t), (e) => e.charCodeAt(0)), r = await os.importKey("pkcs8", n, "Ed25519", !0, ["sign"]).catch(() => os.importKey("pkcs8", n, {
 		name: "ECDSA",
 		namedCurve: "P-256"
 	}, !0, ["sign"]));
-	return os({
-		privateKey: await is.importKey("pkcs8", n, r.algorithm, !1, ["sign"]),
+	return cs({
+		privateKey: await os.importKey("pkcs8", n, r.algorithm, !1, ["sign"]),
 		publicKey: r
 	});
 }
 // src/lib/account/attestation.ts
-var { subtle: fs } = crypto, ps = ({ room: e, participant: t, signatureKey: n }) => h(m("sotto e2ee 1 leaf"), g(0, 1), _(m(e)), _(m(t)), _(n));
-async function ms(e, t, n) {
+var { subtle: ms } = crypto, hs = ({ room: e, participant: t, signatureKey: n }) => h(m("sotto e2ee 1 leaf"), g(0, 1), _(m(e)), _(m(t)), _(n));
+async function gs(e, t, n) {
 	return {
 		attestation: t,
 		key: e.jwk,
-		signature: y(await ss(e, ps(n)))
+		signature: y(await ls(e, hs(n)))
 	};
 }
-async function hs(e, t, n) {
+async function _s(e, t, n) {
 	try {
-		let { attestation: r, key: i, signature: a } = e, o = await gs(r, n), s = _s(i);
+		let { attestation: r, key: i, signature: a } = e, o = await vs(r, n), s = ys(i);
 		if (!o || o.jkt !== y(await ee(m(JSON.stringify(s))))) return null;
 		let c = s.kty === "EC" ? {
 			name: "ECDSA",
 			namedCurve: "P-256",
 			hash: "SHA-256"
-		} : { name: "Ed25519" }, l = await fs.importKey("jwk", s, c, !1, ["verify"]);
-		return await fs.verify(c, l, b(a), ps(t)) ? o : null;
+		} : { name: "Ed25519" }, l = await ms.importKey("jwk", s, c, !1, ["verify"]);
+		return await ms.verify(c, l, b(a), hs(t)) ? o : null;
 	} catch {
 		return null;
 	}
 }
-async function gs(e, t) {
+async function vs(e, t) {
 	let [n, r = "", i = "", ...a] = e.split(".");
 	if (n !== "sa1" || a.length > 0) return null;
 	for (let e of t) {
-		let t = await fs.importKey("raw", e, "Ed25519", !1, ["verify"]);
-		if (await fs.verify("Ed25519", t, b(i), m(`${n}.${r}`))) return JSON.parse(new TextDecoder().decode(b(r)));
+		let t = await ms.importKey("raw", e, "Ed25519", !1, ["verify"]);
+		if (await ms.verify("Ed25519", t, b(i), m(`${n}.${r}`))) return JSON.parse(new TextDecoder().decode(b(r)));
 	}
 	return null;
 }
-function _s(e) {
+function ys(e) {
 	return e.kty === "EC" ? {
 		crv: "P-256",
 		kty: "EC",
@@ -4716,7 +4737,7 @@ function _s(e) {
 	};
 }
 // src/lib/e2ee/identities.ts
-var vs = 6e4, ys = 2e3, bs = 6e4, xs = 864e5, Ss = class {
+var bs = 6e4, xs = 2e3, Ss = 6e4, Cs = 864e5, ws = class {
 	service = null;
 	provider;
 	room;
@@ -4727,7 +4748,7 @@ var vs = 6e4, ys = 2e3, bs = 6e4, xs = 864e5, Ss = class {
 	pending = /* @__PURE__ */ new Set();
 	issuer = null;
 	running = !1;
-	retryMs = ys;
+	retryMs = xs;
 	retryTimer;
 	constructor(e, t, n) {
 		this.provider = e, this.room = t, this.changed = n;
@@ -4773,7 +4794,7 @@ var vs = 6e4, ys = 2e3, bs = 6e4, xs = 864e5, Ss = class {
 		clearTimeout(this.retryTimer), this.pending.clear();
 	}
 	noteJoins(e, t) {
-		let n = Date.now() - (this.sources.has(e) ? 0 : xs);
+		let n = Date.now() - (this.sources.has(e) ? 0 : Cs);
 		this.sources.add(e);
 		for (let e of t) this.joinTimes.has(e) || this.joinTimes.set(e, n);
 	}
@@ -4782,7 +4803,7 @@ var vs = 6e4, ys = 2e3, bs = 6e4, xs = 864e5, Ss = class {
 			this.running = !0;
 			try {
 				for (let e of this.pending) e.result = await this.verify(e), this.pending.delete(e);
-				this.retryMs = ys;
+				this.retryMs = xs;
 			} catch (e) {
 				let { code: t } = a(e);
 				w("identity service unavailable", t), this.service = t === "identity_changed" || t === "untrusted" ? "mismatch" : "unreachable", this.markPendingUnverified(), this.pending.size > 0 && this.scheduleRetry();
@@ -4793,14 +4814,14 @@ var vs = 6e4, ys = 2e3, bs = 6e4, xs = 864e5, Ss = class {
 	scheduleRetry() {
 		this.retryTimer = setTimeout(() => {
 			this.retryTimer = void 0, this.run();
-		}, this.retryMs), this.retryMs = Math.min(2 * this.retryMs, bs);
+		}, this.retryMs), this.retryMs = Math.min(2 * this.retryMs, Ss);
 	}
 	markPendingUnverified() {
 		for (let e of this.pending) e.result = { state: "unverified" };
 	}
 	async verify({ leaf: e, proof: t, seenAt: n }) {
-		let r = await this.issuerSince(n - vs), i = await hs(t, e, r.keys);
-		i ||= (r = await this.issuerSince(n), await hs(t, e, r.keys));
+		let r = await this.issuerSince(n - bs), i = await _s(t, e, r.keys);
+		i ||= (r = await this.issuerSince(n), await _s(t, e, r.keys));
 		let a = (this.joinTimes.get(e.participant) ?? n) + r.clockOffsetMs;
 		return !i || !(a < i.exp * 1e3) ? { state: "unverified" } : {
 			state: "verified",
@@ -4819,7 +4840,7 @@ var vs = 6e4, ys = 2e3, bs = 6e4, xs = 864e5, Ss = class {
 		}
 		return this.issuer;
 	}
-}, Cs = class {
+}, Ts = class {
 	epochs = [];
 	beforeOff = /* @__PURE__ */ new Set();
 	enter(e, t) {
@@ -4828,8 +4849,8 @@ var vs = 6e4, ys = 2e3, bs = 6e4, xs = 864e5, Ss = class {
 			number: e,
 			members: r
 		}), {
-			added: ws(r, n),
-			removed: ws(n, r)
+			added: Es(r, n),
+			removed: Es(n, r)
 		};
 	}
 	invite(e) {
@@ -4849,8 +4870,8 @@ var vs = 6e4, ys = 2e3, bs = 6e4, xs = 864e5, Ss = class {
 		let t = this.list();
 		return e && t.every(({ participant: e }) => this.beforeOff.has(e)) ? [] : (this.beforeOff = new Set(e ? [] : t.map(({ participant: e }) => e)), t);
 	}
-}, ws = (e, t) => [...e.values()].filter((e) => !t.has(e.participant));
-function Ts(e, t, n = !1) {
+}, Es = (e, t) => [...e.values()].filter((e) => !t.has(e.participant));
+function Ds(e, t, n = !1) {
 	let r = t.connector && !Lt(t) && {
 		connector: !0,
 		connectorKind: t.connector.kind
@@ -4864,23 +4885,23 @@ function Ts(e, t, n = !1) {
 	};
 }
 // src/lib/e2ee/viewersecret.ts
-var Es = 32, Ds = m("sottovl2"), Os = 32, ks = 16, As = 12, js = 16384, Ms = (e) => /^vl_[\w-]{43}$/.test(e), Ns = (e) => crypto.subtle.importKey("raw", e, "AES-GCM", !1, ["encrypt", "decrypt"]).finally(() => e.fill(0));
-async function Ps(e, t, n) {
-	let r = crypto.getRandomValues(new Uint8Array(As));
+var Os = 32, ks = m("sottovl2"), As = 32, js = 16, Ms = 12, Ns = 16384, Ps = (e) => /^vl_[\w-]{43}$/.test(e), Fs = (e) => crypto.subtle.importKey("raw", e, "AES-GCM", !1, ["encrypt", "decrypt"]).finally(() => e.fill(0));
+async function Is(e, t, n) {
+	let r = crypto.getRandomValues(new Uint8Array(Ms));
 	return h(r, new Uint8Array(await crypto.subtle.encrypt({
 		name: "AES-GCM",
 		iv: r,
 		additionalData: t
 	}, e, n)));
 }
-async function Fs(e, t, n) {
+async function Ls(e, t, n) {
 	return new Uint8Array(await crypto.subtle.decrypt({
 		name: "AES-GCM",
-		iv: n.slice(0, As),
+		iv: n.slice(0, Ms),
 		additionalData: t
-	}, e, n.slice(As)));
+	}, e, n.slice(Ms)));
 }
-var Is = class e {
+var Rs = class e {
 	token;
 	id;
 	room;
@@ -4890,14 +4911,14 @@ var Is = class e {
 	}
 	static async parse(t, n) {
 		let r = b(n);
-		return r.length === 48 ? e.import("", r) : (await Ls.parse(t, n)).access;
+		return r.length === 48 ? e.import("", r) : (await zs.parse(t, n)).access;
 	}
 	static async import(t, n) {
-		let r = `vl1.${y(n.slice(0, Os))}`, i = `vl_${y(new Uint8Array(await crypto.subtle.digest("SHA-256", m(r))))}`;
-		return new e(t, r, i, await Ns(n.slice(Os)));
+		let r = `vl1.${y(n.slice(0, As))}`, i = `vl_${y(new Uint8Array(await crypto.subtle.digest("SHA-256", m(r))))}`;
+		return new e(t, r, i, await Fs(n.slice(As)));
 	}
 	async wrap({ epoch: e, baseKey: t, senders: n }) {
-		let r = js, i = h(t, ...[...n].sort(([e], [t]) => e - t).flatMap(([e, t]) => {
+		let r = Ns, i = h(t, ...[...n].sort(([e], [t]) => e - t).flatMap(([e, t]) => {
 			r -= m(t).length;
 			let n = m(r < 0 ? "" : t);
 			return [
@@ -4907,11 +4928,11 @@ var Is = class e {
 			];
 		}));
 		t.fill(0);
-		let a = await Ps(this.wrappingKey, this.bindEpoch(e), i);
+		let a = await Is(this.wrappingKey, this.bindEpoch(e), i);
 		return i.fill(0), y(h(g(e, 4), a));
 	}
 	async unwrap(e) {
-		let t = Rs(e), n = await Fs(this.wrappingKey, this.bindEpoch(t), b(e).slice(4)), r = new C(n), i = r.take(ks), a = /* @__PURE__ */ new Map();
+		let t = Bs(e), n = await Ls(this.wrappingKey, this.bindEpoch(t), b(e).slice(4)), r = new C(n), i = r.take(js), a = /* @__PURE__ */ new Map();
 		for (; r.left > 0;) a.set(r.integer(2), ht(new TextDecoder().decode(r.bytes16())));
 		return n.fill(0), {
 			epoch: t,
@@ -4922,7 +4943,7 @@ var Is = class e {
 	bindEpoch(e) {
 		return h(g(e, 4), m(this.id), m(this.room));
 	}
-}, Ls = class e {
+}, zs = class e {
 	text;
 	access;
 	keyV2;
@@ -4933,38 +4954,38 @@ var Is = class e {
 		return this.access.id;
 	}
 	static generate(t, n = 2) {
-		let r = crypto.getRandomValues(new Uint8Array(Es));
-		return n === 2 && r.set(Ds), e.parse(t, y(r));
+		let r = crypto.getRandomValues(new Uint8Array(Os));
+		return n === 2 && r.set(ks), e.parse(t, y(r));
 	}
 	static async parse(t, n) {
 		let r = b(n);
-		if (r.length !== Es || y(r) !== n) throw Error("e2ee: the secret of the viewer link is incomplete");
+		if (r.length !== Os || y(r) !== n) throw Error("e2ee: the secret of the viewer link is incomplete");
 		let i = await crypto.subtle.importKey("raw", r, "HKDF", !1, ["deriveBits"]), a = async (e, n) => new Uint8Array(await crypto.subtle.deriveBits({
 			name: "HKDF",
 			hash: "SHA-256",
 			salt: m(t),
 			info: m(e)
-		}, i, 8 * n)), o = Ds.every((e, t) => r[t] === e), s = h(await a("sotto viewer link 1 token", Os), await a(o ? "sotto viewer link 2 key" : "sotto viewer link 1 key", ks));
-		return new e(n, await Is.import(o ? "" : t, s), o ? y(s) : "");
+		}, i, 8 * n)), o = ks.every((e, t) => r[t] === e), s = h(await a("sotto viewer link 1 token", As), await a(o ? "sotto viewer link 2 key" : "sotto viewer link 1 key", js));
+		return new e(n, await Rs.import(o ? "" : t, s), o ? y(s) : "");
 	}
 	static async open(t, n, r) {
-		return e.parse(t, y(await Fs(await Ns(n), /* @__PURE__ */ new Uint8Array(), b(r))));
+		return e.parse(t, y(await Ls(await Fs(n), /* @__PURE__ */ new Uint8Array(), b(r))));
 	}
 	async seal(e) {
-		return y(await Ps(await Ns(e), /* @__PURE__ */ new Uint8Array(), b(this.text)));
+		return y(await Is(await Fs(e), /* @__PURE__ */ new Uint8Array(), b(this.text)));
 	}
 	formatPath(e) {
 		let t = `r_${e.replaceAll("-", "").slice(0, 16)}`;
 		return this.keyV2 ? `/watch/${t}#key=${this.keyV2}` : `/watch/${e}#key=${this.text}`;
 	}
-}, Rs = (e) => new C(b(e)).integer(4), zs = ({ participant: e, connector: t }) => t?.kind === "viewers" || Ms(e), Bs = (e) => vt(e, "viewers") || ["recorder", "viewers"].includes(yt(e).connector?.kind ?? "");
-async function Vs(e, t, n, r, i) {
+}, Bs = (e) => new C(b(e)).integer(4), Vs = ({ participant: e, connector: t }) => t?.kind === "viewers" || Ps(e), Hs = (e) => vt(e, "viewers") || ["recorder", "viewers"].includes(yt(e).connector?.kind ?? "");
+async function Us(e, t, n, r, i) {
 	if (!i || n.link !== i) return { active: !1 };
 	let a = t.leaves.map((e) => ({
 		...e,
 		member: yt(e)
 	})), o = a.filter(({ index: e, member: r }) => e === t.ownLeaf || n.keep.includes(r.participant));
-	if (!o.every(Bs)) return { active: !1 };
+	if (!o.every(Hs)) return { active: !1 };
 	let s = a.find(({ member: e }) => e.participant === i && o.some((t) => t.member.participant === e.connector?.admittedBy));
 	if (s) return {
 		active: !0,
@@ -4984,18 +5005,18 @@ async function Vs(e, t, n, r, i) {
 		}
 	};
 }
-function Hs(e) {
-	let t = e.filter(zs);
-	return t.length <= 1 && t.every(({ participant: t, connector: n }) => Ms(t) && n?.kind === "viewers" && e.some((e) => e.participant === n.admittedBy && !e.connector));
+function Ws(e) {
+	let t = e.filter(Vs);
+	return t.length <= 1 && t.every(({ participant: t, connector: n }) => Ps(t) && n?.kind === "viewers" && e.some((e) => e.participant === n.admittedBy && !e.connector));
 }
 // src/lib/e2ee/membership.ts
-var Us = 4096, P = class extends Error {
+var Gs = 4096, P = class extends Error {
 	kind;
 	member;
 	constructor(e, t, n = "") {
 		super(t), this.member = n, this.kind = e;
 	}
-}, Ws = class {
+}, Ks = class {
 	mls;
 	room;
 	self;
@@ -5024,9 +5045,9 @@ var Us = 4096, P = class extends Error {
 			epochOffset: e.epoch - 1
 		})) : this.entered?.mls;
 		if (!n || !e.create && e.epoch !== this.lastEpoch + 1) throw new P("handshake", "the task does not fit the group");
-		let r = Ks(n), i = await Vs(this.mls, n, e, this.self.participant, t);
+		let r = Js(n), i = await Us(this.mls, n, e, this.self.participant, t);
 		i.added && this.sponsored.set(t, i.added.member.connector?.key ?? "");
-		let a = new Set(e.keep), o = (e, t) => zs(t) ? e === i.keptLeaf : e === n.ownLeaf || a.has(t.participant), s = [...r].filter(([e, t]) => !o(e, t)).map(([e]) => e), c = new Set([...r].filter(([e]) => !s.includes(e)).map(([, e]) => e.participant)), l = (e) => n.commit(s, [...i.added ? [i.added.keyPackage] : [], ...e.map((e) => b(e.keyPackage))]), u = [];
+		let a = new Set(e.keep), o = (e, t) => Vs(t) ? e === i.keptLeaf : e === n.ownLeaf || a.has(t.participant), s = [...r].filter(([e, t]) => !o(e, t)).map(([e]) => e), c = new Set([...r].filter(([e]) => !s.includes(e)).map(([, e]) => e.participant)), l = (e) => n.commit(s, [...i.added ? [i.added.keyPackage] : [], ...e.map((e) => b(e.keyPackage))]), u = [];
 		for (let t of e.add) !c.has(t.participant) && await this.isAcceptable(t, i.active) && (u.push(t), c.add(t.participant));
 		let d = await l(u).catch(async () => {
 			let e = u;
@@ -5065,14 +5086,14 @@ var Us = 4096, P = class extends Error {
 	async isAcceptable({ participant: e, keyPackage: t }, n) {
 		try {
 			let r = await this.mls.inspect(b(t)), i = yt(r);
-			return zs(i) || n && !Bs(r) || (this.isImpostor(r) && this.hooks.refusedImpostor(i), i.participant !== e || this.isImpostor(r) || !await this.hooks.mayAdd(i, r)) ? !1 : (i.connector && this.sponsored.set(e, i.connector.key), !0);
+			return Vs(i) || n && !Hs(r) || (this.isImpostor(r) && this.hooks.refusedImpostor(i), i.participant !== e || this.isImpostor(r) || !await this.hooks.mayAdd(i, r)) ? !1 : (i.connector && this.sponsored.set(e, i.connector.key), !0);
 		} catch {
 			return !1;
 		}
 	}
 	isImpostor({ credential: e, signatureKey: t }) {
 		let { participant: n } = _t(e), r = this.signatureKeys.get(n);
-		return r !== void 0 && !Ms(n) && !v(r, t);
+		return r !== void 0 && !Ps(n) && !v(r, t);
 	}
 	enter(e, t) {
 		try {
@@ -5090,15 +5111,15 @@ var Us = 4096, P = class extends Error {
 		let o = {
 			number: e,
 			mls: t,
-			members: Ks(t)
+			members: Js(t)
 		};
-		if (Gs(this.entered, o, r), !Hs([...o.members.values()])) throw new P("connector", "the leaf of a viewer link is invalid");
+		if (qs(this.entered, o, r), !Ws([...o.members.values()])) throw new P("connector", "the leaf of a viewer link is invalid");
 		for (let { participant: e, connector: t } of o.members.values()) if (t?.admittedBy === this.self.participant && this.sponsored.get(e) !== t.key) throw new P("connector", "a connector names this client, which did not add it");
 		for (let e of t.leaves) this.signatureKeys.set(_t(e.credential).participant, e.signatureKey);
 		return this.leave(), this.entered = o, this.lastEpoch = e, o;
 	}
 };
-function Gs(e, { mls: t, members: n }, r) {
+function qs(e, { mls: t, members: n }, r) {
 	let i = t.committer === null ? void 0 : n.get(t.committer);
 	for (let [t, { participant: a, connector: o }] of n) {
 		if (!o) continue;
@@ -5107,21 +5128,21 @@ function Gs(e, { mls: t, members: n }, r) {
 		if (i && (i.connector || s && i.participant !== o.admittedBy)) throw new P("connector", "a connector commits, or was added by another member than its host");
 	}
 }
-function Ks({ leaves: e }) {
+function Js({ leaves: e }) {
 	let t = new Map(e.map((e) => [e.index, yt(e)]));
 	if (new Set([...t.values()].map((e) => e.participant)).size < t.size) throw new P("hidden", "two leaves name one participant");
-	if (e.some((e) => e.index >= Us)) throw new P("handshake", "the group is too large");
+	if (e.some((e) => e.index >= Gs)) throw new P("handshake", "the group is too large");
 	return t;
 }
 // src/lib/wire.ts
-var qs = "sotto.v1", Js = {
+var Ys = "sotto.v1", Xs = {
 	frameBytes: 65536,
 	chatBytes: 2048,
 	nameChars: 64,
 	publications: 8,
 	tracksPerRequest: 64,
 	viewPixels: 16384
-}, Ys = {
+}, Zs = {
 	normal: 1e3,
 	goingAway: 1001,
 	violation: 1008,
@@ -5131,7 +5152,7 @@ var qs = "sotto.v1", Js = {
 	removed: 4003,
 	expired: 4004,
 	moved: 4005
-}, Xs = 4096, Zs = class {
+}, Qs = 4096, $s = class {
 	keys;
 	hooks;
 	nonces = /* @__PURE__ */ new Map();
@@ -5201,7 +5222,7 @@ var qs = "sotto.v1", Js = {
 	async seal(e, t, n) {
 		let r = await this.hooks.sendEpoch();
 		if (r === null) return { text: t };
-		if (m(t).length > Js.chatBytes) throw new i("too_large");
+		if (m(t).length > Xs.chatBytes) throw new i("too_large");
 		if (mt(t) !== t || t.trim() === "") throw new i("bad_request", "the text is empty or has control characters");
 		return {
 			text: "",
@@ -5221,12 +5242,12 @@ var qs = "sotto.v1", Js = {
 		}), null) : this.nonces.has(a.nonce) && this.nonces.get(a.nonce) !== n ? (this.hooks.alarm({
 			kind: "replayed",
 			name: r
-		}), null) : (this.nonces.set(a.nonce, n ?? ""), this.nonces.size > Xs && this.nonces.delete(this.nonces.keys().next().value ?? ""), {
+		}), null) : (this.nonces.set(a.nonce, n ?? ""), this.nonces.size > Qs && this.nonces.delete(this.nonces.keys().next().value ?? ""), {
 			...a.fields,
-			text: mt(o.slice(0, Js.chatBytes))
+			text: mt(o.slice(0, Xs.chatBytes))
 		});
 	}
-}, Qs = 15e3, $s = 2e3, ec = .25, tc = ({ connector: e }) => e?.kind !== "viewers", nc = class {
+}, ec = 15e3, tc = 2e3, nc = .25, rc = ({ connector: e }) => e?.kind !== "viewers", ic = class {
 	listed = /* @__PURE__ */ new Set();
 	accounts = /* @__PURE__ */ new Map();
 	services = /* @__PURE__ */ new Set();
@@ -5261,28 +5282,28 @@ var qs = "sotto.v1", Js = {
 	}
 	locate(e, t) {
 		let { participant: n, connector: r } = e;
-		if (!tc(e)) return "here";
+		if (!rc(e)) return "here";
 		if (!r && this.services.has(n)) return "unlisted";
 		if (this.listed.has(n)) return "here";
 		this.chargeGrace(t), this.accounts.has(n) || this.accounts.set(n, {
 			departed: !1,
-			graceUsedMs: t - this.breakoutsSeenAt <= Qs ? 0 : Infinity
+			graceUsedMs: t - this.breakoutsSeenAt <= ec ? 0 : Infinity
 		});
 		let { departed: i, graceUsedMs: a } = this.accounts.get(n);
-		return a > Qs ? "unlisted" : i ? "leaving" : "elsewhere";
+		return a > ec ? "unlisted" : i ? "leaving" : "elsewhere";
 	}
 	isExcused({ participant: e, connector: t }) {
 		let n = this.accounts.get(e);
-		return !n?.departed || !t && this.services.has(e) ? !1 : n.graceUsedMs - (n.stalledMs ?? 0) <= Qs;
+		return !n?.departed || !t && this.services.has(e) ? !1 : n.graceUsedMs - (n.stalledMs ?? 0) <= ec;
 	}
 	chargeGrace(e) {
 		let t = e - this.chargedAt;
 		if (this.breakoutsOpen && (this.breakoutsSeenAt = e), !(t <= 0)) {
 			this.chargedAt = e;
-			for (let [e, n] of this.accounts) this.listed.has(e) ? n.graceUsedMs = Math.max(0, Math.min(n.graceUsedMs, Qs) - t) : this.sendsNoCiphertext || !n.departed && this.breakoutsOpen || (n.graceUsedMs += t, n.stalledMs = (n.stalledMs ?? 0) + t - Math.min(t, $s) * (this.isBusy ? ec : 1));
+			for (let [e, n] of this.accounts) this.listed.has(e) ? n.graceUsedMs = Math.max(0, Math.min(n.graceUsedMs, ec) - t) : this.sendsNoCiphertext || !n.departed && this.breakoutsOpen || (n.graceUsedMs += t, n.stalledMs = (n.stalledMs ?? 0) + t - Math.min(t, tc) * (this.isBusy ? nc : 1));
 		}
 	}
-}, rc = class {
+}, ac = class {
 	messages;
 	send;
 	state;
@@ -5348,7 +5369,7 @@ var qs = "sotto.v1", Js = {
 			lines: r.filter((e) => e !== null)
 		};
 	}
-}, ic = 5e3, ac = 1e3, oc = class {
+}, oc = 5e3, sc = 1e3, cc = class {
 	frames;
 	consent;
 	changed;
@@ -5373,7 +5394,7 @@ var qs = "sotto.v1", Js = {
 	async follow({ phase: e, epoch: t, fallback: n }) {
 		if (this.closed) return;
 		let r = n.length > 0;
-		r && (clearTimeout(this.drainTimer), this.drainTimer = void 0, this.acceptsPlaintext = !0, this.consent.requirePlaintext(n.map((e) => e.kind)), await this.frames.acceptPlaintext(!0)), this.sendsPlaintext && (this.sendEpoch = Math.max(this.sendEpoch, t)), e === "execute" && (this.sendsPlaintext = r, this.sendEpoch = Math.max(this.sendEpoch, t), !r && this.acceptsPlaintext && (this.drainTimer ??= setTimeout(() => void this.endPlaintext().then(this.changed), ac))), !r && !this.sendsPlaintext && this.consent.requirePlaintext(null), await this.applySendMode();
+		r && (clearTimeout(this.drainTimer), this.drainTimer = void 0, this.acceptsPlaintext = !0, this.consent.requirePlaintext(n.map((e) => e.kind)), await this.frames.acceptPlaintext(!0)), this.sendsPlaintext && (this.sendEpoch = Math.max(this.sendEpoch, t)), e === "execute" && (this.sendsPlaintext = r, this.sendEpoch = Math.max(this.sendEpoch, t), !r && this.acceptsPlaintext && (this.drainTimer ??= setTimeout(() => void this.endPlaintext().then(this.changed), sc))), !r && !this.sendsPlaintext && this.consent.requirePlaintext(null), await this.applySendMode();
 	}
 	async endPlaintext() {
 		clearTimeout(this.drainTimer), this.drainTimer = void 0, this.acceptsPlaintext = this.sendsPlaintext = !1, this.consent.requirePlaintext(null), await Promise.all([this.frames.acceptPlaintext(!1), this.applySendMode()]);
@@ -5382,7 +5403,7 @@ var qs = "sotto.v1", Js = {
 		(e !== this.lastEpoch + 1 || this.firstEpoch === Infinity) && (this.firstEpoch = e), this.lastEpoch = e;
 		let t = setTimeout(() => {
 			this.switchTimers.delete(t), this.sendEpoch >= e || (this.sendEpoch = e, this.mode === "encrypted" && this.consent.requirePlaintext(null), this.applySendMode().then(this.changed));
-		}, ic);
+		}, oc);
 		return this.switchTimers.add(t), this.applySendMode();
 	}
 	pause(e) {
@@ -5401,7 +5422,7 @@ var qs = "sotto.v1", Js = {
 	get sendMode() {
 		return this.sendsPlaintext ? this.consent.allowsPlaintext ? "plaintext" : "nothing" : this.hasSendKey && !this.paused && !this.consent.holds ? this.sendEpoch : "nothing";
 	}
-}, sc = 75e3, cc = /* @__PURE__ */ new Uint8Array(), lc = (e) => e.exportSecret("sotto viewer link 1", cc, 16), uc = (e) => [...e?.members.values() ?? []].find(zs)?.participant, dc = class {
+}, lc = 75e3, uc = /* @__PURE__ */ new Uint8Array(), dc = (e) => e.exportSecret("sotto viewer link 1", uc, 16), fc = (e) => [...e?.members.values() ?? []].find(Vs)?.participant, pc = class {
 	room;
 	version;
 	hooks;
@@ -5421,39 +5442,39 @@ var qs = "sotto.v1", Js = {
 	obtainPath() {
 		return this.creating ??= this.findOrCreate().finally(() => this.creating = null);
 	}
-	async revoke(e = uc(this.hooks.currentEpoch()) ?? this.heldId) {
+	async revoke(e = fc(this.hooks.currentEpoch()) ?? this.heldId) {
 		if (!e) return;
 		await this.hooks.request("viewerLink", {
 			link: e,
 			revoke: !0
 		}), this.revoked.add(e), this.secret?.id === e && (this.secret = null);
-		let t = () => this.hooks.currentEpoch() !== null && uc(this.hooks.currentEpoch()) !== e;
+		let t = () => this.hooks.currentEpoch() !== null && fc(this.hooks.currentEpoch()) !== e;
 		if (await this.hooks.waitFor(t), !t()) throw new i("viewer_link_stays");
 	}
 	hasRevoked(e) {
 		return this.revoked.has(e);
 	}
 	handle(e) {
-		e.type === "left" && Ms(e.participant) && (this.endedId = e.participant), e.type === "closing" && (this.isInterrupted = this.keepUntil === Infinity && this.heldId !== this.endedId);
+		e.type === "left" && Ps(e.participant) && (this.endedId = e.participant), e.type === "closing" && (this.isInterrupted = this.keepUntil === Infinity && this.heldId !== this.endedId);
 	}
 	async wrapKeys(e, t) {
 		let { secret: n } = this, r = t.leaves.map((e) => [e.index, yt(e)]);
 		if (!n || !r.some(([, e]) => e.participant === n.id)) return {};
-		let i = new Map(r.filter(([, e]) => !zs(e)).map(([e, { name: t }]) => [e, t]));
+		let i = new Map(r.filter(([, e]) => !Vs(e)).map(([e, { name: t }]) => [e, t]));
 		return {
 			viewerKey: await n.access.wrap({
 				epoch: e,
-				baseKey: await t.exportSecret("SFrame 1.0 Base Key", cc, 16),
+				baseKey: await t.exportSecret("SFrame 1.0 Base Key", uc, 16),
 				senders: i
 			}),
-			linkSecret: await n.seal(await lc(t))
+			linkSecret: await n.seal(await dc(t))
 		};
 	}
 	async enter(e, t, n = "") {
-		let r = uc(e);
+		let r = fc(e);
 		if (r === void 0 || r !== this.secret?.id) {
-			if (this.keepUntil === Infinity && (this.keepUntil = t ? 0 : Date.now() + sc), r === void 0 || this.revoked.has(r)) return;
-			let i = await Ls.open(this.room, await lc(e.mls), n).catch(() => null);
+			if (this.keepUntil === Infinity && (this.keepUntil = t ? 0 : Date.now() + lc), r === void 0 || this.revoked.has(r)) return;
+			let i = await zs.open(this.room, await dc(e.mls), n).catch(() => null);
 			if (i?.id !== r) return this.hooks.alarm({
 				kind: "key",
 				name: ""
@@ -5465,28 +5486,28 @@ var qs = "sotto.v1", Js = {
 	async restore(e) {
 		try {
 			let [t = "", n, r] = sessionStorage.getItem(this.storageKey)?.split(" ") ?? [];
-			if (sessionStorage.removeItem(this.storageKey), !t || (this.secret = await Ls.parse(this.room, t), this.keepUntil = Number(n) || 0, this.isResumed = e && r === "true" && this.heldId !== "", !this.isResumed)) return;
-			this.keepUntil = Date.now() + sc, this.hooks.request("viewerLink", { link: this.heldId }).catch(() => this.isResumed = !1);
+			if (sessionStorage.removeItem(this.storageKey), !t || (this.secret = await zs.parse(this.room, t), this.keepUntil = Number(n) || 0, this.isResumed = e && r === "true" && this.heldId !== "", !this.isResumed)) return;
+			this.keepUntil = Date.now() + lc, this.hooks.request("viewerLink", { link: this.heldId }).catch(() => this.isResumed = !1);
 		} catch {}
 	}
 	close() {
 		let { heldId: e, secret: t, storageKey: n } = this;
 		if (this.secret = null, e && t) try {
-			let e = `${t.text} ${Math.min(this.keepUntil, Date.now() + sc)} ${this.isInterrupted}`;
-			sessionStorage.setItem(n, e), setTimeout(() => sessionStorage.getItem(n) === e && sessionStorage.removeItem(n), sc);
+			let e = `${t.text} ${Math.min(this.keepUntil, Date.now() + lc)} ${this.isInterrupted}`;
+			sessionStorage.setItem(n, e), setTimeout(() => sessionStorage.getItem(n) === e && sessionStorage.removeItem(n), lc);
 		} catch {}
 	}
 	get storageKey() {
 		return `sotto.viewerLink.${this.room}`;
 	}
 	async findOrCreate() {
-		let { hooks: e } = this, t = () => this.heldId !== "" && uc(e.currentEpoch()) === this.heldId;
-		if (await e.waitFor(() => e.status().mode === "fallback" || e.currentEpoch() !== null), await e.waitFor(() => !this.isResumed || this.heldId === ""), uc(e.currentEpoch()) === void 0 && (this.checkGroup(), await this.requestLink(), await e.waitFor(() => t() || e.currentEpoch()?.mls.leaves.every(Bs) === !1)), t() && this.secret) return this.secret.formatPath(this.room);
+		let { hooks: e } = this, t = () => this.heldId !== "" && fc(e.currentEpoch()) === this.heldId;
+		if (await e.waitFor(() => e.status().mode === "fallback" || e.currentEpoch() !== null), await e.waitFor(() => !this.isResumed || this.heldId === ""), fc(e.currentEpoch()) === void 0 && (this.checkGroup(), await this.requestLink(), await e.waitFor(() => t() || e.currentEpoch()?.mls.leaves.every(Hs) === !1)), t() && this.secret) return this.secret.formatPath(this.room);
 		throw this.heldId && await this.revoke(this.heldId).catch(() => void 0), this.checkGroup(), new i("viewer_link_pending");
 	}
 	async requestLink() {
-		let e = await Ls.generate(this.room, this.version);
-		uc(this.hooks.currentEpoch()) === void 0 && (this.secret = e, this.keepUntil = Date.now() + sc, await this.hooks.request("viewerLink", { link: e.id }).catch((t) => {
+		let e = await zs.generate(this.room, this.version);
+		fc(this.hooks.currentEpoch()) === void 0 && (this.secret = e, this.keepUntil = Date.now() + lc, await this.hooks.request("viewerLink", { link: e.id }).catch((t) => {
 			if (a(t).code !== "conflict" || this.hooks.status().mode === "fallback") throw this.secret === e && (this.secret = null), t;
 		}));
 	}
@@ -5495,16 +5516,16 @@ var qs = "sotto.v1", Js = {
 		if (e === "zero-trust") throw new i("viewer_link_zero_trust");
 		if (t === "fallback") throw new i("viewer_link_unencrypted");
 		if (!n) throw new i("viewer_link_pending");
-		if (!n.mls.leaves.every(Bs)) throw new i("viewer_link_outdated");
+		if (!n.mls.leaves.every(Hs)) throw new i("viewer_link_outdated");
 	}
-}, fc = 6e4, pc = 15e3, mc = 5e3, hc = 1e3, gc = [
+}, mc = 6e4, hc = 15e3, gc = 5e3, _c = 1e3, vc = [
 	"policy",
 	"client",
 	"whip",
 	"whep",
 	"recording",
 	"telephone"
-], _c = /* @__PURE__ */ new Uint8Array(), vc = (e) => e.exportSecret("sotto chat history 1", _c, 16), yc = class {
+], yc = /* @__PURE__ */ new Uint8Array(), bc = (e) => e.exportSecret("sotto chat history 1", yc, 16), xc = class {
 	frames;
 	text;
 	consent;
@@ -5518,13 +5539,13 @@ var qs = "sotto.v1", Js = {
 	transitions;
 	identities;
 	alarmReporter;
-	chatKeys = new Ai();
-	rosterWatch = new nc();
-	keyHolders = new Cs();
+	chatKeys = new Mi();
+	rosterWatch = new ic();
+	keyHolders = new Ts();
 	shownHolders = "[]";
 	withholdsCiphertext = !1;
 	isCatchingUp = !1;
-	frameWatch = new es();
+	frameWatch = new ns();
 	rosterTimer;
 	queue = Promise.resolve();
 	state = null;
@@ -5538,7 +5559,7 @@ var qs = "sotto.v1", Js = {
 			report: (e) => this.checkFrames(e),
 			unencryptable: r.unencryptable,
 			failed: r.failed
-		}), this.transitions = new oc(this.frames, r.sendConsent, () => this.publish()), r.sendConsent.onChange(() => void this.transitions.applySendMode()), this.identities = new Ss(r.identity, i, () => this.enqueue(async () => {})), this.connectors = new Yo(i, a, {
+		}), this.transitions = new cc(this.frames, r.sendConsent, () => this.publish()), r.sendConsent.onChange(() => void this.transitions.applySendMode()), this.identities = new ws(r.identity, i, () => this.enqueue(async () => {})), this.connectors = new Zo(i, a, {
 			identity: r.identity,
 			sendConsent: r.sendConsent,
 			alarm: (e) => this.alarm(e),
@@ -5548,7 +5569,7 @@ var qs = "sotto.v1", Js = {
 				participant: e
 			})),
 			withEpoch: (e) => this.withEpoch(e)
-		}), this.membership = new Ws(e.mls, i, {
+		}), this.membership = new Ks(e.mls, i, {
 			participant: a,
 			name: o.find((e) => e.id === a)?.name ?? ""
 		}, {
@@ -5563,23 +5584,23 @@ var qs = "sotto.v1", Js = {
 				kind: "impostor",
 				name: e
 			})
-		}), this.viewerLinks = new dc(n, {
+		}), this.viewerLinks = new pc(n, {
 			request: r.request,
 			currentEpoch: () => this.membership.current,
 			status: () => t.get().encryption,
 			waitFor: (e) => this.waitFor(e),
 			alarm: (e) => this.alarm(e)
 		});
-		let s = new Zs(this.chatKeys, {
+		let s = new $s(this.chatKeys, {
 			sendEpoch: (e) => this.chatEpoch(e === "whiteboard" && t.get().encryption.policy !== "off"),
 			keysSettled: () => this.waitFor(() => this.membership.current !== null),
 			plaintextAllowed: async (e) => (await this.queue, this.pin === "" && (!e || this.transitions.mode === "fallback")),
 			alarm: (e) => this.alarm(e)
 		});
-		this.text = new rc(s, r.request, () => t.get());
+		this.text = new ac(s, r.request, () => t.get());
 	}
 	start(e) {
-		this.rosterTimer = setInterval(() => this.checkRoster(), hc), this.noteRoster(), this.enqueue(() => this.follow(e));
+		this.rosterTimer = setInterval(() => this.checkRoster(), _c), this.noteRoster(), this.enqueue(() => this.follow(e));
 		let { role: t, me: n, people: r } = this.store.get();
 		this.enqueue(() => this.viewerLinks.restore(t === "host" && !r.some((e) => e.broadcast || e.role === "host" && e.id !== n && yn(e)))), this.enqueue(() => this.offerKeyPackage());
 	}
@@ -5611,7 +5632,7 @@ var qs = "sotto.v1", Js = {
 				this.alarm({
 					kind: "refused",
 					name: ""
-				}), setTimeout(() => this.enqueue(() => this.offerKeyPackage()), mc);
+				}), setTimeout(() => this.enqueue(() => this.offerKeyPackage()), gc);
 				return;
 		}
 	}
@@ -5671,7 +5692,7 @@ var qs = "sotto.v1", Js = {
 			name: ""
 		}), this.state = this.pin === "" ? {
 			...e,
-			fallback: bc(e)
+			fallback: Sc(e)
 		} : {
 			...e,
 			policy: "required",
@@ -5707,10 +5728,10 @@ var qs = "sotto.v1", Js = {
 		let o = i.filter((e) => this.connectors.isDeferred(e)), s = {
 			commit: y(t),
 			welcome: n ? y(n) : "",
-			chatKeys: n ? await this.chatKeys.wrap(await vc(r)) : ""
+			chatKeys: n ? await this.chatKeys.wrap(await bc(r)) : ""
 		}, c = await this.viewerLinks.wrapKeys(e.epoch, r);
 		for (let t = !0; t;) {
-			let n = { ...s }, r = fc - (c.viewerKey?.length ?? 0);
+			let n = { ...s }, r = mc - (c.viewerKey?.length ?? 0);
 			for (let e of [
 				"commit",
 				"welcome",
@@ -5738,19 +5759,19 @@ var qs = "sotto.v1", Js = {
 			name: ""
 		}] });
 		let { added: l, removed: u } = this.keyHolders.enter(e, s.values());
-		this.telephones.noteEpoch(s.values(), performance.now()), this.lastEpoch = e, this.logChanges(l, u), await c, this.connectors.certifications.retain(this.keyHolders.list()), this.checkRoster(), this.chatKeys.add(e, await o.exportSecret("sotto chat 1", _c, 16)), n && await this.chatKeys.unwrap(await vc(o), n, e).catch(() => this.alarm({
+		this.telephones.noteEpoch(s.values(), performance.now()), this.lastEpoch = e, this.logChanges(l, u), await c, this.connectors.certifications.retain(this.keyHolders.list()), this.checkRoster(), this.chatKeys.add(e, await o.exportSecret("sotto chat 1", yc, 16)), n && await this.chatKeys.unwrap(await bc(o), n, e).catch(() => this.alarm({
 			kind: "message",
 			name: ""
 		})), await this.hooks.entered?.(a, (e) => this.alarm(e)), await this.viewerLinks.enter(a, i, r), await this.frames.addEpoch({
 			epoch: e,
 			ownLeaf: o.ownLeaf,
-			baseKey: await o.exportSecret("SFrame 1.0 Base Key", _c, 16),
+			baseKey: await o.exportSecret("SFrame 1.0 Base Key", yc, 16),
 			senders: new Map([...s].map(([e, t]) => [e, t.participant]))
 		}), w("e2ee epoch", e), await this.transitions.entered(e);
 	}
 	logChanges(e, t) {
 		let n = (e) => ["elsewhere", "unlisted"].includes(this.rosterWatch.locate(e, performance.now()));
-		this.update({ log: [...t.map((e) => Ts("removed", e)), ...e.map((e) => Ts("added", e, n(e)))] }), this.checkRoster();
+		this.update({ log: [...t.map((e) => Ds("removed", e)), ...e.map((e) => Ds("added", e, n(e)))] }), this.checkRoster();
 	}
 	async chatEpoch(e) {
 		await this.waitFor(() => this.inFallback || this.membership.current !== null);
@@ -5763,7 +5784,7 @@ var qs = "sotto.v1", Js = {
 		return r.number;
 	}
 	async waitFor(e) {
-		let t = performance.now() + pc;
+		let t = performance.now() + hc;
 		for (await this.queue; !e() && !this.closed && performance.now() < t; await this.queue) await new Promise((e) => {
 			this.waiting.push(e), setTimeout(e, t - performance.now());
 		});
@@ -5843,49 +5864,49 @@ var qs = "sotto.v1", Js = {
 		});
 	}
 };
-function bc({ fallback: e }) {
+function Sc({ fallback: e }) {
 	return Array.from(e.slice(0, 16), (e) => ({
-		kind: gc.find((t) => t === e?.kind) ?? "policy",
+		kind: vc.find((t) => t === e?.kind) ?? "policy",
 		name: typeof e?.name == "string" ? e.name : ""
 	}));
 }
 // src/lib/e2ee/sframe/worker.ts?worker&inline
-var xc = "(function(){function e(e){let t=new Uint8Array(e.reduce((e,t)=>e+t.length,0)),n=0;for(let r of e)t.set(r,n),n+=r.length;return t}function t(e,t){let n=new Uint8Array(t);for(let r=t-1;e>0&&r>=0;r--,e=Math.floor(e/256))n[r]=e%256;return n}function n(e){return Uint8Array.from(e.match(/../g)??[],e=>parseInt(e,16))}let r=1023;function i(e){let t=0;for(;e[4*t]===239;)t++;if(e[4*t]!==111||t>32)return null;let n=[],i=4*t+1;for(let a=0;a<t;a++){let t=e[4*a+1]<<16|e[4*a+2]<<8|e[4*a+3],o=i+(t&r);if(o>e.length)return null;n.push({offset:t>>10,data:e.subarray(i,o)}),i=o}return{redundant:n,primary:e.subarray(i)}}function a({redundant:t,primary:n}){let i=t.filter(({data:e})=>e.length<=r);return e([i.flatMap(({offset:e,data:t})=>{let n=e<<10|t.length;return[239,n>>16,n>>8&255,n&255]}),[111],...i.map(({data:e})=>e),n])}let o=[`opus`,`red`,`vp8`,`vp9`,`h264`,`av1`],s=e=>o.find(t=>t===e?.toLowerCase())??null;function c(e){return new Map(e.split(/^m=/m).slice(1).map(e=>{let t=e.split(/\\r?\\n/,1)[0].split(` `).slice(3).map(Number).flatMap(t=>{let n=s(RegExp(`^a=rtpmap:${t} (\\\\w+)/`,`m`).exec(e)?.[1]);return n&&(n!==`red`||e.startsWith(`audio`))?[{payloadType:t,codec:n}]:[]});return[/^a=mid:(\\S+)/m.exec(e)?.[1]??``,t]}))}let l=e=>e[3]===157&&e[4]===1&&e[5]===42;var u=class{direction;sendsVP8;constructor(e){this.direction=e}identify({data:e,type:t},{mimeType:n,payloadType:r},a){if(n){let e=n.toLowerCase()===`video/red`?null:s(n.split(`/`)[1]);return e===`opus`&&r===63?`red`:e}return r===void 0?t===`audio`?a.some(({codec:e})=>e===`red`)&&i(e)?`red`:`opus`:this.direction===`receive`?`unlabeled`:(t===`key`&&(this.sendsVP8=l(e)),a.find(({codec:e})=>this.sendsVP8===void 0||this.sendsVP8===(e===`vp8`))?.codec??null):a.find(e=>e.payloadType===r)?.codec??null}};function d(n,r){let i=f(n),a=f(r);return e([[(i?7+i:n)<<4|(a?7+a:r)],t(n,i),t(r,a)])}function f(e){if(e<8)return 0;let t=1;for(;e>=256**t;)t++;return t}function p(e){let t=e[0];if(t===void 0)return null;let n=1,r=t=>{if(t<8)return t;let r=0;for(let i=7;i<t;i++)r=r*256+(e[n++]??NaN);return r},i=r(t>>4),a=r(t&15);return Number.isSafeInteger(i)&&Number.isSafeInteger(a)?{kid:i,counter:a,length:n}:null}function m(e){let t=crypto.subtle.importKey(`raw`,e,`HKDF`,!1,[`deriveKey`,`deriveBits`]);return e.fill(0),t}var h=class n{kid;key;salt;constructor(e,t,n){this.kid=e,this.key=t,this.salt=n}static async derive(r,i){let a=n=>({name:`HKDF`,hash:`SHA-256`,salt:/* @__PURE__ */ new Uint8Array,info:e([new TextEncoder().encode(n),t(i,8),t(4,2)])}),[o,s]=await Promise.all([crypto.subtle.deriveKey(a(`SFrame 1.0 Secret key `),r,{name:`AES-GCM`,length:128},!1,[`encrypt`,`decrypt`]),crypto.subtle.deriveBits(a(`SFrame 1.0 Secret salt `),r,96)]);return new n(i,o,new Uint8Array(s))}async encrypt(t,n,r){let i=d(this.kid,t),a=await crypto.subtle.encrypt(this.buildParameters(t,i,n),this.key,r);return e([i,new Uint8Array(a)])}async decrypt(e,t,n){let r=this.buildParameters(e.counter,n.subarray(0,e.length),t);try{return new Uint8Array(await crypto.subtle.decrypt(r,this.key,n.subarray(e.length)))}catch{return null}}buildParameters(n,r,i){let a=t(n,12);for(let e=0;e<12;e++)a[e]^=this.salt[e];return{name:`AES-GCM`,iv:a,additionalData:e([r,i])}}};let g=4096;var _=class{highest=-1;seen=new Uint8Array(g);arrivals=[];isFresh(e){return e>this.highest||e>this.highest-4096&&!this.seen[e%4096]}accept(e,t){if(!this.isFresh(e))return!1;for(let t=Math.max(this.highest+1,e-g);t<e;t++)this.seen[t%g]=0;return this.highest=Math.max(this.highest,e),this.seen[e%g]=1,e>this.highest-512&&(this.arrivals[e%512]=t),!0}findArrival(e){return e>this.highest-512?this.arrivals[e%512]:void 0}};let v=[`microphone`,`camera`,`screen`,`screen-audio`],y=4095;function b(e){let t=v[Math.floor(e/2**20)];return t===`camera`||t===`screen`}var x=class{sendMode=`nothing`;acceptsPlaintext=!1;epochs=/* @__PURE__ */ new Map;counters=/* @__PURE__ */ new Map;latest=-1;nextEpoch=null;addEpoch({epoch:e,baseKey:t,ownLeaf:n,senders:r}){e<=this.latest?t.fill(0):(this.latest=e,this.nextEpoch?.notify(),this.nextEpoch=null,this.epochs.set(e%256,{epoch:e,ownLeaf:n,senders:r,baseKey:m(t),contexts:/* @__PURE__ */ new Map}),setTimeout(()=>{for(let[t,n]of this.epochs)n.epoch<e&&this.epochs.delete(t)},1e4))}findContext(e){let t=this.epochs.get(e%256);if(!t)return null;let n=t.contexts.get(e);if(!n){let r=v[Math.floor(e/2**20)],i=t.senders.get(e>>8&y);if(r===void 0||i===void 0)return null;let a=t.baseKey.then(t=>h.derive(t,e));n={origin:{participant:i,source:r},key:a,window:new _},t.contexts.set(e,n)}return n}async awaitContext(e){let t=e-this.latest&255;if(this.epochs.get(this.latest%256)?.ownLeaf!==-1||t===0||t>8)return null;if(!this.nextEpoch){let e;this.nextEpoch={added:new Promise(t=>{e=t}),notify:e},setTimeout(e,2e3)}return await this.nextEpoch.added,this.findContext(e)}async encrypt(e,t,n){let r=typeof this.sendMode==`number`?this.epochs.get(this.sendMode%256):void 0;if(!r||r.epoch!==this.sendMode||r.ownLeaf>y)return null;let i=v.indexOf(e)<<20|r.ownLeaf<<8|r.epoch%256,a=this.findContext(i);if(!a)return null;let o=this.counters.get(i)??0;return this.counters.set(i,o+1),(await a.key).encrypt(o,t,n)}};function S(e){let t=[];for(let n=0;n<e.length;){let r=e[n++],i=e.subarray(n,r&4?++n:n),a=e.length-n;if(r&2){a=0;for(let t=0,r=!0;r;t++){let i=e[n++];if(i===void 0||t===4)return[];a|=(i&127)<<7*t,r=i>127}}if(a<0||n+a>e.length)return[];t.push({type:r>>3&15,extension:i,payload:e.subarray(n,n+a)}),n+=a}return t}function C({type:e,extension:t,payload:n}){let r=[e<<3|(t.length?4:0)|2,...t],i=n.length;for(;i>127;i>>=7)r.push(i&127|128);return r.push(i),[r,n]}let w={id:5,split(t){let n=S(t),r=n.at(-1);if(!r)return null;let i=n.find(e=>e.type===1);return{plaintext:t,wrap:t=>e([...i?C(i):[],...C({type:6,extension:r.extension,payload:t})])}},extract:e=>S(e).filter(e=>e.type===6).map(e=>({ciphertext:e.payload}))},T=[0,0,0,1];function E(e,t){for(let n=e.indexOf(1,t+2);n>=0;n=e.indexOf(1,n+1))if(e[n-1]===0&&e[n-2]===0)return n+1;return-1}function D(e){let t=[];for(let n=E(e,0);n>=0;){let r=E(e,n),i=r<0?e.length:r-3;for(;i>n&&e[i-1]===0;)i--;let a=e.subarray(n,i),o=(a[0]??0)&31;if(o===1||o===5)return{parameterSets:t,slice:a};(o===7||o===8)&&t.push(a),n=r}return null}function O(e){let t=0;for(let n=1;n<=4;n++)t=t<<8|(e[n]??0);let n=0;for(let e=0;e<3;e++){if(n>=32)return 0;n+=2*Math.clz32(t<<n)+1}let r=1+Math.ceil(n/8);return n>32||r>e.length?0:r}function k(e){let t=[],n=0;for(let r=e.indexOf(0);r>=0;r=e.indexOf(0,r+1))e[r+1]!==0||(e[r+2]??4)>3||(t.push(e.subarray(n,r+2),Uint8Array.of(3)),n=++r+1);return t.push(e.subarray(n)),t}function A(t){let n=[],r=0;for(let e=t.indexOf(3,2);e>=0;e=t.indexOf(3,e+1))t[e-1]===0&&t[e-2]===0&&(n.push(t.subarray(r,e)),r=e+1);return r===0?t:e([...n,t.subarray(r)])}let j={id:4,split(t){let n=D(t),r=n?O(n.slice):0;return!n||r===0?null:{plaintext:t,wrap:t=>e([...n.parameterSets.flatMap(e=>[T,e]),T,...k(e([n.slice.subarray(0,r),t,[128]]))])}},extract(e){let t=D(e);if(!t)return[];let n=A(t.slice),r=O(n);return r>0&&n.at(-1)===128?[{ciphertext:n.subarray(r,-1)}]:[]}};function M(e){return{id:e,split:e=>({plaintext:e,wrap:e=>e}),extract:e=>[{ciphertext:e}]}}function N(e){let t=(e[0]??0)&1?1:10;return e.length<t?null:e.subarray(0,t)}let P={opus:M(1),vp8:{id:2,split(t){let n=N(t);return n&&{prefix:n,plaintext:t.subarray(n.length),wrap:t=>e([n,t])}},extract(e){let t=N(e);return t?[{prefix:t,ciphertext:e.subarray(t.length)}]:[]}},vp9:M(3),h264:j,av1:w};function F(t,n){return e([[t.id],n??[]])}var I=class{request;interrupted=!1;requestedAt=-1/0;constructor(e){this.request=e}noteDropped(e){e.type!==`audio`&&(this.interrupted=!0)}checkDecodable(e){if(e.type!==`delta`&&(this.interrupted=!1),!this.interrupted)return!0;let t=performance.now();return t-this.requestedAt>=500&&(this.requestedAt=t,this.request()),!1}};let L={kind:`forged`},R={kind:`undecryptable`},z=()=>({decrypted:0,plaintext:0,forged:0,replayed:0,undecryptable:0}),B=(e,t)=>e.participant===t.participant&&e.source===t.source,V=0;var H=class{ring;mid;slot=V++;recovery;counts=z();origin=null;keyFrameRepeatedAt=-1/0;constructor(e,t,n){this.ring=e,this.mid=t,this.recovery=new I(n)}async process(e){if(e.data.length===0)return null;let t={slot:this.slot,rtpTimestamp:e.rtpTimestamp,time:performance.now()},n=await this.decryptFrame(e,t);if(n.kind===`repeat`)return this.classifyRepeat(e,t,n.first),null;let r=e.data;if(n.kind===`decrypted`)this.counts.decrypted++,this.origin=n.origin,r=n.data;else if(this.ring.acceptsPlaintext)this.counts.plaintext++;else return this.counts[n.kind]++,this.recovery.noteDropped(e),null;return this.recovery.checkDecodable(e)?r:null}takeReport(){if(Object.values(this.counts).every(e=>e===0))return null;let e={mid:this.mid,origin:this.origin,...this.counts};return this.counts=z(),this.origin=null,e}classifyRepeat(e,t,n){if(n?.slot===t.slot&&n.rtpTimestamp===t.rtpTimestamp)return;this.recovery.noteDropped(e);let r=n!==void 0&&t.time-n.time<=2e3;r&&e.type===`key`&&(this.keyFrameRepeatedAt=t.time);let i=t.time-this.keyFrameRepeatedAt<=2e3;(!r||n.slot===t.slot&&!i)&&this.counts.replayed++}async decryptFrame({codec:e,data:t},n){return e===null?R:e===`red`?this.decryptRED(t,n):e===`unlabeled`?this.decryptUnlabeled(t,n):this.decryptUnits(P[e],P[e].extract(t),n)}async decryptUnlabeled(e,t){let n=R;for(let r of[P.vp8,P.vp9,P.av1,P.h264]){let i=r.extract(e),a=i[0]&&p(i[0].ciphertext);if(!a||!b(a.kid))continue;let o=await this.decryptUnits(r,i,t);if(o.kind===`decrypted`||o.kind===`repeat`)return o;o.kind===`forged`&&(n=o)}return n}async decryptUnits(t,n,r){let i=R;for(let a of n){let n=await this.decryptUnit(t,a,r);if(n.kind!==`decrypted`)return n;if(i.kind!==`decrypted`)i=n;else if(B(i.origin,n.origin))i={...n,data:e([i.data,n.data])};else return L}return i}async decryptRED(e,t){let n=i(e);if(!n)return R;let r=await this.decryptUnit(P.opus,{ciphertext:n.primary},t);if(r.kind!==`decrypted`)return r;let o=[];for(let{offset:e,data:i}of n.redundant){let n=p(i),a=n&&this.ring.findContext(n.kid);if(!a||!B(a.origin,r.origin)||!a.window.isFresh(n.counter))continue;let s=await this.decryptUnit(P.opus,{ciphertext:i},{...t,rtpTimestamp:t.rtpTimestamp-e>>>0});s.kind===`decrypted`?o.push({offset:e,data:s.data}):s.kind===`forged`&&this.counts.forged++}return{...r,data:a({redundant:o,primary:r.data})}}async decryptUnit(t,{ciphertext:n,prefix:r},i){let a=p(n),o=a&&(this.ring.findContext(a.kid)??await this.ring.awaitContext(a.kid));if(!o)return R;let s=await(await o.key).decrypt(a,F(t,r),n);return s?o.window.accept(a.counter,i)?{kind:`decrypted`,origin:o.origin,data:r?e([r,s]):s}:{kind:`repeat`,first:o.window.findArrival(a.counter)}:L}};async function U(){let e=new TextEncoder().encode(`IETF SFrame WG`),t=new TextEncoder().encode(`draft-ietf-sframe-enc`),r=n(`9901234567b7412c2513a1b66dbb48841bbaf17f598751176ad847681a69c6d0b091c07018ce4adb34eb`),i=await h.derive(await m(n(`000102030405060708090a0b0c0d0e0f`)),291),a=p(r);return a!==null&&(await i.encrypt(17767,e,t)).join()===r.join()&&(await i.decrypt(a,e,r))?.join()===t.join()&&await i.decrypt(a,t,r)===null}var W=class{ring;recovery;sentBlocks=[];sentCiphertext=!1;paused=!1;resumedAt=null;malformed=0;constructor(e,t){this.ring=e,this.recovery=new I(t)}async process(e,t){if(e.data.length===0)return null;let n=this.ring.sendMode===`plaintext`;if(n&&this.awaitsKeyFrame(e))return null;this.paused=this.ring.sendMode===`nothing`,this.resumedAt=null,n&&this.sentCiphertext&&this.recovery.noteDropped(e),this.sentCiphertext=!n;let r=n?e.data:await this.encryptFrame(e,t);return r?this.recovery.checkDecodable(e):this.recovery.noteDropped(e),r}takeFailure(){return this.malformed<50?!1:(this.malformed=0,!0)}awaitsKeyFrame(e){return!this.paused||this.recovery.checkDecodable(e)?!1:(this.resumedAt??=performance.now(),performance.now()-this.resumedAt<2e3)}async encryptFrame(e,t){return e.codec===null||e.codec===`unlabeled`?this.dropMalformed():e.codec===`red`?this.encryptRED(e,t):this.encryptWithLayout(P[e.codec],e.data,t)}dropMalformed(){return this.malformed++,null}async encryptWithLayout(e,t,n){let r=e.split(t);if(!r)return this.dropMalformed();this.malformed=0;let i=await this.ring.encrypt(n,F(e,r.prefix),r.plaintext);return i&&r.wrap(i)}async encryptRED({data:e,rtpTimestamp:t},n){let r=i(e);if(!r)return this.dropMalformed();if(r.primary.length===0)return null;let o=await this.encryptWithLayout(P.opus,r.primary,n);if(!o)return null;let s=r.redundant.flatMap(({offset:e})=>{let n=this.sentBlocks.findLast(n=>n.rtpTimestamp===t-e>>>0);return n?[{offset:e,data:n.data}]:[]});return this.sentBlocks.push({rtpTimestamp:t,data:o})>16&&this.sentBlocks.shift(),a({redundant:s,primary:o})}};let G=self,K=new x,q=/* @__PURE__ */ new Set,J=/* @__PURE__ */ new Map,Y=/* @__PURE__ */ new Map;function X(e,t,n){let r=e.getMetadata(),i=new Uint8Array(e.data),a=`type`in e?e.type===`key`?`key`:`delta`:`audio`;return{data:i,codec:t.identify({data:i,type:a},r,Y.get(n)??[]),type:a,rtpTimestamp:r.rtpTimestamp??e.timestamp}}async function Z({options:e,readable:t,writable:n},r){let i=new u(`sender`in e?`send`:`receive`),a=t.getReader(),o=n.getWriter();for(;;){let t=(await a.read().catch(()=>null))?.value;if(!t)return;let n=await r(X(t,i,e.mid));n&&(t.data=n.buffer,o.write(t).catch(()=>void 0))}}async function Q(e){let{options:t}=e;if(!(`sender`in t)){let n=new H(K,t.mid,()=>void e.sendKeyFrameRequest?.().catch(()=>void 0));q.add(n),await Z(e,e=>n.process(e)),q.delete(n);return}let n=new W(K,()=>{let n=()=>G.postMessage({type:`keyFrameNeeded`,sender:t.sender});e.generateKeyFrame?e.generateKeyFrame().catch(n):n()});await Z(e,async e=>{let r=J.get(t.sender)??t.source,i=await n.process(e,r);return n.takeFailure()&&G.postMessage({type:`unencryptable`,source:r}),i})}G.onrtctransform=({transformer:e})=>{Q(e).catch(e=>G.postMessage({type:`failed`,reason:String(e)}))},G.onmessage=({data:e})=>{switch(e.type){case`addEpoch`:K.addEpoch(e.keys);break;case`setSendMode`:K.sendMode=e.mode;break;case`acceptPlaintext`:K.acceptsPlaintext=e.accept;break;case`setSource`:J.set(e.sender,e.source);break;case`setAnswer`:Y=c(e.sdp);break;case`selfTest`:U().catch(()=>!1).then(e=>G.postMessage({type:`selfTested`,passed:e}))}G.postMessage({type:`done`})},setInterval(()=>{G.postMessage({type:`report`,slots:[...q].flatMap(e=>e.takeReport()??[])})},1e3)})();", Sc = typeof self < "u" && self.Blob && new Blob(["(self.URL || self.webkitURL).revokeObjectURL(self.location.href);", xc], { type: "text/javascript;charset=utf-8" });
-function Cc(e) {
+var Cc = "(function(){function e(e){let t=new Uint8Array(e.reduce((e,t)=>e+t.length,0)),n=0;for(let r of e)t.set(r,n),n+=r.length;return t}function t(e,t){let n=new Uint8Array(t);for(let r=t-1;e>0&&r>=0;r--,e=Math.floor(e/256))n[r]=e%256;return n}function n(e){return Uint8Array.from(e.match(/../g)??[],e=>parseInt(e,16))}let r=1023;function i(e){let t=0;for(;e[4*t]===239;)t++;if(e[4*t]!==111||t>32)return null;let n=[],i=4*t+1;for(let a=0;a<t;a++){let t=e[4*a+1]<<16|e[4*a+2]<<8|e[4*a+3],o=i+(t&r);if(o>e.length)return null;n.push({offset:t>>10,data:e.subarray(i,o)}),i=o}return{redundant:n,primary:e.subarray(i)}}function a({redundant:t,primary:n}){let i=t.filter(({data:e})=>e.length<=r);return e([i.flatMap(({offset:e,data:t})=>{let n=e<<10|t.length;return[239,n>>16,n>>8&255,n&255]}),[111],...i.map(({data:e})=>e),n])}let o=[`opus`,`red`,`vp8`,`vp9`,`h264`,`av1`],s=e=>o.find(t=>t===e?.toLowerCase())??null;function c(e){return new Map(e.split(/^m=/m).slice(1).map(e=>{let t=e.split(/\\r?\\n/,1)[0].split(` `).slice(3).map(Number).flatMap(t=>{let n=s(RegExp(`^a=rtpmap:${t} (\\\\w+)/`,`m`).exec(e)?.[1]);return n&&(n!==`red`||e.startsWith(`audio`))?[{payloadType:t,codec:n}]:[]});return[/^a=mid:(\\S+)/m.exec(e)?.[1]??``,t]}))}let l=e=>e[3]===157&&e[4]===1&&e[5]===42;var u=class{direction;sendsVP8;constructor(e){this.direction=e}identify({data:e,type:t},{mimeType:n,payloadType:r},a){if(n){let e=n.toLowerCase()===`video/red`?null:s(n.split(`/`)[1]);return e===`opus`&&r===63?`red`:e}return r===void 0?t===`audio`?a.some(({codec:e})=>e===`red`)&&i(e)?`red`:`opus`:this.direction===`receive`?`unlabeled`:(t===`key`&&(this.sendsVP8=l(e)),a.find(({codec:e})=>this.sendsVP8===void 0||this.sendsVP8===(e===`vp8`))?.codec??null):a.find(e=>e.payloadType===r)?.codec??null}};function d(n,r){let i=f(n),a=f(r);return e([[(i?7+i:n)<<4|(a?7+a:r)],t(n,i),t(r,a)])}function f(e){if(e<8)return 0;let t=1;for(;e>=256**t;)t++;return t}function p(e){let t=e[0];if(t===void 0)return null;let n=1,r=t=>{if(t<8)return t;let r=0;for(let i=7;i<t;i++)r=r*256+(e[n++]??NaN);return r},i=r(t>>4),a=r(t&15);return Number.isSafeInteger(i)&&Number.isSafeInteger(a)?{kid:i,counter:a,length:n}:null}function m(e){let t=crypto.subtle.importKey(`raw`,e,`HKDF`,!1,[`deriveKey`,`deriveBits`]);return e.fill(0),t}var h=class n{kid;key;salt;constructor(e,t,n){this.kid=e,this.key=t,this.salt=n}static async derive(r,i){let a=n=>({name:`HKDF`,hash:`SHA-256`,salt:/* @__PURE__ */ new Uint8Array,info:e([new TextEncoder().encode(n),t(i,8),t(4,2)])}),[o,s]=await Promise.all([crypto.subtle.deriveKey(a(`SFrame 1.0 Secret key `),r,{name:`AES-GCM`,length:128},!1,[`encrypt`,`decrypt`]),crypto.subtle.deriveBits(a(`SFrame 1.0 Secret salt `),r,96)]);return new n(i,o,new Uint8Array(s))}async encrypt(t,n,r){let i=d(this.kid,t),a=await crypto.subtle.encrypt(this.buildParameters(t,i,n),this.key,r);return e([i,new Uint8Array(a)])}async decrypt(e,t,n){let r=this.buildParameters(e.counter,n.subarray(0,e.length),t);try{return new Uint8Array(await crypto.subtle.decrypt(r,this.key,n.subarray(e.length)))}catch{return null}}buildParameters(n,r,i){let a=t(n,12);for(let e=0;e<12;e++)a[e]^=this.salt[e];return{name:`AES-GCM`,iv:a,additionalData:e([r,i])}}};let g=4096;var _=class{highest=-1;seen=new Uint8Array(g);arrivals=[];isFresh(e){return e>this.highest||e>this.highest-4096&&!this.seen[e%4096]}accept(e,t){if(!this.isFresh(e))return!1;for(let t=Math.max(this.highest+1,e-g);t<e;t++)this.seen[t%g]=0;return this.highest=Math.max(this.highest,e),this.seen[e%g]=1,e>this.highest-512&&(this.arrivals[e%512]=t),!0}findArrival(e){return e>this.highest-512?this.arrivals[e%512]:void 0}};let v=[`microphone`,`camera`,`screen`,`screen-audio`],y=4095;function b(e){let t=v[Math.floor(e/2**20)];return t===`camera`||t===`screen`}var x=class{sendMode=`nothing`;acceptsPlaintext=!1;epochs=/* @__PURE__ */ new Map;counters=/* @__PURE__ */ new Map;latest=-1;nextEpoch=null;addEpoch({epoch:e,baseKey:t,ownLeaf:n,senders:r}){e<=this.latest?t.fill(0):(this.latest=e,this.nextEpoch?.notify(),this.nextEpoch=null,this.epochs.set(e%256,{epoch:e,ownLeaf:n,senders:r,baseKey:m(t),contexts:/* @__PURE__ */ new Map}),setTimeout(()=>{for(let[t,n]of this.epochs)n.epoch<e&&this.epochs.delete(t)},1e4))}findContext(e){let t=this.epochs.get(e%256);if(!t)return null;let n=t.contexts.get(e);if(!n){let r=v[Math.floor(e/2**20)],i=t.senders.get(e>>8&y);if(r===void 0||i===void 0)return null;let a=t.baseKey.then(t=>h.derive(t,e));n={origin:{participant:i,source:r},key:a,window:new _},t.contexts.set(e,n)}return n}async awaitContext(e){let t=e-this.latest&255;if(this.epochs.get(this.latest%256)?.ownLeaf!==-1||t===0||t>8)return null;if(!this.nextEpoch){let e;this.nextEpoch={added:new Promise(t=>{e=t}),notify:e},setTimeout(e,2e3)}return await this.nextEpoch.added,this.findContext(e)}async encrypt(e,t,n){let r=typeof this.sendMode==`number`?this.epochs.get(this.sendMode%256):void 0;if(!r||r.epoch!==this.sendMode||r.ownLeaf>y)return null;let i=v.indexOf(e)<<20|r.ownLeaf<<8|r.epoch%256,a=this.findContext(i);if(!a)return null;let o=this.counters.get(i)??0;return this.counters.set(i,o+1),(await a.key).encrypt(o,t,n)}};function S(e){let t=[];for(let n=0;n<e.length;){let r=e[n++],i=e.subarray(n,r&4?++n:n),a=e.length-n;if(r&2){a=0;for(let t=0,r=!0;r;t++){let i=e[n++];if(i===void 0||t===4)return[];a|=(i&127)<<7*t,r=i>127}}if(a<0||n+a>e.length)return[];t.push({type:r>>3&15,extension:i,payload:e.subarray(n,n+a)}),n+=a}return t}function C({type:e,extension:t,payload:n}){let r=[e<<3|(t.length?4:0)|2,...t],i=n.length;for(;i>127;i>>=7)r.push(i&127|128);return r.push(i),[r,n]}let w={id:5,split(t){let n=S(t),r=n.at(-1);if(!r)return null;let i=n.find(e=>e.type===1);return{plaintext:t,wrap:t=>e([...i?C(i):[],...C({type:6,extension:r.extension,payload:t})])}},extract:e=>S(e).filter(e=>e.type===6).map(e=>({ciphertext:e.payload}))},T=[0,0,0,1];function E(e,t){for(let n=e.indexOf(1,t+2);n>=0;n=e.indexOf(1,n+1))if(e[n-1]===0&&e[n-2]===0)return n+1;return-1}function D(e){let t=[];for(let n=E(e,0);n>=0;){let r=E(e,n),i=r<0?e.length:r-3;for(;i>n&&e[i-1]===0;)i--;let a=e.subarray(n,i),o=(a[0]??0)&31;if(o===1||o===5)return{parameterSets:t,slice:a};(o===7||o===8)&&t.push(a),n=r}return null}function O(e){let t=0;for(let n=1;n<=4;n++)t=t<<8|(e[n]??0);let n=0;for(let e=0;e<3;e++){if(n>=32)return 0;n+=2*Math.clz32(t<<n)+1}let r=1+Math.ceil(n/8);return n>32||r>e.length?0:r}function k(e){let t=[],n=0;for(let r=e.indexOf(0);r>=0;r=e.indexOf(0,r+1))e[r+1]!==0||(e[r+2]??4)>3||(t.push(e.subarray(n,r+2),Uint8Array.of(3)),n=++r+1);return t.push(e.subarray(n)),t}function A(t){let n=[],r=0;for(let e=t.indexOf(3,2);e>=0;e=t.indexOf(3,e+1))t[e-1]===0&&t[e-2]===0&&(n.push(t.subarray(r,e)),r=e+1);return r===0?t:e([...n,t.subarray(r)])}let j={id:4,split(t){let n=D(t),r=n?O(n.slice):0;return!n||r===0?null:{plaintext:t,wrap:t=>e([...n.parameterSets.flatMap(e=>[T,e]),T,...k(e([n.slice.subarray(0,r),t,[128]]))])}},extract(e){let t=D(e);if(!t)return[];let n=A(t.slice),r=O(n);return r>0&&n.at(-1)===128?[{ciphertext:n.subarray(r,-1)}]:[]}};function M(e){return{id:e,split:e=>({plaintext:e,wrap:e=>e}),extract:e=>[{ciphertext:e}]}}function N(e){let t=(e[0]??0)&1?1:10;return e.length<t?null:e.subarray(0,t)}let P={opus:M(1),vp8:{id:2,split(t){let n=N(t);return n&&{prefix:n,plaintext:t.subarray(n.length),wrap:t=>e([n,t])}},extract(e){let t=N(e);return t?[{prefix:t,ciphertext:e.subarray(t.length)}]:[]}},vp9:M(3),h264:j,av1:w};function F(t,n){return e([[t.id],n??[]])}var I=class{request;interrupted=!1;requestedAt=-1/0;constructor(e){this.request=e}noteDropped(e){e.type!==`audio`&&(this.interrupted=!0)}checkDecodable(e){if(e.type!==`delta`&&(this.interrupted=!1),!this.interrupted)return!0;let t=performance.now();return t-this.requestedAt>=500&&(this.requestedAt=t,this.request()),!1}};let L={kind:`forged`},R={kind:`undecryptable`},z=()=>({decrypted:0,plaintext:0,forged:0,replayed:0,undecryptable:0}),B=(e,t)=>e.participant===t.participant&&e.source===t.source,V=0;var H=class{ring;mid;slot=V++;recovery;counts=z();origin=null;keyFrameRepeatedAt=-1/0;constructor(e,t,n){this.ring=e,this.mid=t,this.recovery=new I(n)}async process(e){if(e.data.length===0)return null;let t={slot:this.slot,rtpTimestamp:e.rtpTimestamp,time:performance.now()},n=await this.decryptFrame(e,t);if(n.kind===`repeat`)return this.classifyRepeat(e,t,n.first),null;let r=e.data;if(n.kind===`decrypted`)this.counts.decrypted++,this.origin=n.origin,r=n.data;else if(this.ring.acceptsPlaintext)this.counts.plaintext++;else return this.counts[n.kind]++,this.recovery.noteDropped(e),null;return this.recovery.checkDecodable(e)?r:null}takeReport(){if(Object.values(this.counts).every(e=>e===0))return null;let e={mid:this.mid,origin:this.origin,...this.counts};return this.counts=z(),this.origin=null,e}classifyRepeat(e,t,n){if(n?.slot===t.slot&&n.rtpTimestamp===t.rtpTimestamp)return;this.recovery.noteDropped(e);let r=n!==void 0&&t.time-n.time<=2e3;r&&e.type===`key`&&(this.keyFrameRepeatedAt=t.time);let i=t.time-this.keyFrameRepeatedAt<=2e3;(!r||n.slot===t.slot&&!i)&&this.counts.replayed++}async decryptFrame({codec:e,data:t},n){return e===null?R:e===`red`?this.decryptRED(t,n):e===`unlabeled`?this.decryptUnlabeled(t,n):this.decryptUnits(P[e],P[e].extract(t),n)}async decryptUnlabeled(e,t){let n=R;for(let r of[P.vp8,P.vp9,P.av1,P.h264]){let i=r.extract(e),a=i[0]&&p(i[0].ciphertext);if(!a||!b(a.kid))continue;let o=await this.decryptUnits(r,i,t);if(o.kind===`decrypted`||o.kind===`repeat`)return o;o.kind===`forged`&&(n=o)}return n}async decryptUnits(t,n,r){let i=R;for(let a of n){let n=await this.decryptUnit(t,a,r);if(n.kind!==`decrypted`)return n;if(i.kind!==`decrypted`)i=n;else if(B(i.origin,n.origin))i={...n,data:e([i.data,n.data])};else return L}return i}async decryptRED(e,t){let n=i(e);if(!n)return R;let r=await this.decryptUnit(P.opus,{ciphertext:n.primary},t);if(r.kind!==`decrypted`)return r;let o=[];for(let{offset:e,data:i}of n.redundant){let n=p(i),a=n&&this.ring.findContext(n.kid);if(!a||!B(a.origin,r.origin)||!a.window.isFresh(n.counter))continue;let s=await this.decryptUnit(P.opus,{ciphertext:i},{...t,rtpTimestamp:t.rtpTimestamp-e>>>0});s.kind===`decrypted`?o.push({offset:e,data:s.data}):s.kind===`forged`&&this.counts.forged++}return{...r,data:a({redundant:o,primary:r.data})}}async decryptUnit(t,{ciphertext:n,prefix:r},i){let a=p(n),o=a&&(this.ring.findContext(a.kid)??await this.ring.awaitContext(a.kid));if(!o)return R;let s=await(await o.key).decrypt(a,F(t,r),n);return s?o.window.accept(a.counter,i)?{kind:`decrypted`,origin:o.origin,data:r?e([r,s]):s}:{kind:`repeat`,first:o.window.findArrival(a.counter)}:L}};async function U(){let e=new TextEncoder().encode(`IETF SFrame WG`),t=new TextEncoder().encode(`draft-ietf-sframe-enc`),r=n(`9901234567b7412c2513a1b66dbb48841bbaf17f598751176ad847681a69c6d0b091c07018ce4adb34eb`),i=await h.derive(await m(n(`000102030405060708090a0b0c0d0e0f`)),291),a=p(r);return a!==null&&(await i.encrypt(17767,e,t)).join()===r.join()&&(await i.decrypt(a,e,r))?.join()===t.join()&&await i.decrypt(a,t,r)===null}var W=class{ring;recovery;sentBlocks=[];sentCiphertext=!1;paused=!1;resumedAt=null;malformed=0;constructor(e,t){this.ring=e,this.recovery=new I(t)}async process(e,t){if(e.data.length===0)return null;let n=this.ring.sendMode===`plaintext`;if(n&&this.awaitsKeyFrame(e))return null;this.paused=this.ring.sendMode===`nothing`,this.resumedAt=null,n&&this.sentCiphertext&&this.recovery.noteDropped(e),this.sentCiphertext=!n;let r=n?e.data:await this.encryptFrame(e,t);return r?this.recovery.checkDecodable(e):this.recovery.noteDropped(e),r}takeFailure(){return this.malformed<50?!1:(this.malformed=0,!0)}awaitsKeyFrame(e){return!this.paused||this.recovery.checkDecodable(e)?!1:(this.resumedAt??=performance.now(),performance.now()-this.resumedAt<2e3)}async encryptFrame(e,t){return e.codec===null||e.codec===`unlabeled`?this.dropMalformed():e.codec===`red`?this.encryptRED(e,t):this.encryptWithLayout(P[e.codec],e.data,t)}dropMalformed(){return this.malformed++,null}async encryptWithLayout(e,t,n){let r=e.split(t);if(!r)return this.dropMalformed();this.malformed=0;let i=await this.ring.encrypt(n,F(e,r.prefix),r.plaintext);return i&&r.wrap(i)}async encryptRED({data:e,rtpTimestamp:t},n){let r=i(e);if(!r)return this.dropMalformed();if(r.primary.length===0)return null;let o=await this.encryptWithLayout(P.opus,r.primary,n);if(!o)return null;let s=r.redundant.flatMap(({offset:e})=>{let n=this.sentBlocks.findLast(n=>n.rtpTimestamp===t-e>>>0);return n?[{offset:e,data:n.data}]:[]});return this.sentBlocks.push({rtpTimestamp:t,data:o})>16&&this.sentBlocks.shift(),a({redundant:s,primary:o})}};let G=self,K=new x,q=/* @__PURE__ */ new Set,J=/* @__PURE__ */ new Map,Y=/* @__PURE__ */ new Map;function X(e,t,n){let r=e.getMetadata(),i=new Uint8Array(e.data),a=`type`in e?e.type===`key`?`key`:`delta`:`audio`;return{data:i,codec:t.identify({data:i,type:a},r,Y.get(n)??[]),type:a,rtpTimestamp:r.rtpTimestamp??e.timestamp}}async function Z({options:e,readable:t,writable:n},r){let i=new u(`sender`in e?`send`:`receive`),a=t.getReader(),o=n.getWriter();for(;;){let t=(await a.read().catch(()=>null))?.value;if(!t)return;let n=await r(X(t,i,e.mid));n&&(t.data=n.buffer,o.write(t).catch(()=>void 0))}}async function Q(e){let{options:t}=e;if(!(`sender`in t)){let n=new H(K,t.mid,()=>void e.sendKeyFrameRequest?.().catch(()=>void 0));q.add(n),await Z(e,e=>n.process(e)),q.delete(n);return}let n=new W(K,()=>{let n=()=>G.postMessage({type:`keyFrameNeeded`,sender:t.sender});e.generateKeyFrame?e.generateKeyFrame().catch(n):n()});await Z(e,async e=>{let r=J.get(t.sender)??t.source,i=await n.process(e,r);return n.takeFailure()&&G.postMessage({type:`unencryptable`,source:r}),i})}G.onrtctransform=({transformer:e})=>{Q(e).catch(e=>G.postMessage({type:`failed`,reason:String(e)}))},G.onmessage=({data:e})=>{switch(e.type){case`addEpoch`:K.addEpoch(e.keys);break;case`setSendMode`:K.sendMode=e.mode;break;case`acceptPlaintext`:K.acceptsPlaintext=e.accept;break;case`setSource`:J.set(e.sender,e.source);break;case`setAnswer`:Y=c(e.sdp);break;case`selfTest`:U().catch(()=>!1).then(e=>G.postMessage({type:`selfTested`,passed:e}))}G.postMessage({type:`done`})},setInterval(()=>{G.postMessage({type:`report`,slots:[...q].flatMap(e=>e.takeReport()??[])})},1e3)})();", wc = typeof self < "u" && self.Blob && new Blob(["(self.URL || self.webkitURL).revokeObjectURL(self.location.href);", Cc], { type: "text/javascript;charset=utf-8" });
+function Tc(e) {
 	let t;
 	try {
-		if (t = Sc && (self.URL || self.webkitURL).createObjectURL(Sc), !t) throw "";
+		if (t = wc && (self.URL || self.webkitURL).createObjectURL(wc), !t) throw "";
 		let n = new Worker(t, { name: e?.name });
 		return n.addEventListener("error", () => {
 			(self.URL || self.webkitURL).revokeObjectURL(t);
 		}), n;
 	} catch {
-		return new Worker("data:text/javascript;charset=utf-8," + encodeURIComponent(xc), { name: e?.name });
+		return new Worker("data:text/javascript;charset=utf-8," + encodeURIComponent(Cc), { name: e?.name });
 	}
 }
 // src/lib/e2ee/transform.ts
-var wc = 1e4, Tc = { encodedInsertableStreams: !0 };
-function Ec(e) {
-	return new Oc(e);
+var Ec = 1e4, Dc = { encodedInsertableStreams: !0 };
+function Oc(e) {
+	return new Ac(e);
 }
-async function Dc() {
+async function kc() {
 	if (typeof RTCRtpScriptTransform != "function") return !1;
 	let e;
 	try {
-		e = new Cc();
+		e = new Tc();
 	} catch {
 		return !1;
 	}
 	let t, n = await new Promise((n) => {
-		t = setTimeout(() => n(!0), wc), e.onerror = () => n(!1), e.onmessage = ({ data: e }) => {
+		t = setTimeout(() => n(!0), Ec), e.onerror = () => n(!1), e.onmessage = ({ data: e }) => {
 			e.type === "selfTested" && n(e.passed);
 		}, e.postMessage({ type: "selfTest" });
 	});
 	return clearTimeout(t), e.terminate(), n;
 }
-var Oc = class {
+var Ac = class {
 	hooks;
-	worker = new Cc();
+	worker = new Tc();
 	senders = [];
 	receivers = /* @__PURE__ */ new WeakSet();
 	pending = [];
@@ -5951,13 +5972,13 @@ var Oc = class {
 		});
 	}
 	handleEvent(e) {
-		this.closed || (e.type === "done" ? this.pending.shift()?.() : e.type === "report" ? this.hooks.report(e.slots) : e.type === "unencryptable" ? this.hooks.unencryptable?.(e.source) : e.type === "failed" ? this.fail(e.reason) : e.type === "keyFrameNeeded" && kc(this.senders[e.sender]).catch(() => void 0));
+		this.closed || (e.type === "done" ? this.pending.shift()?.() : e.type === "report" ? this.hooks.report(e.slots) : e.type === "unencryptable" ? this.hooks.unencryptable?.(e.source) : e.type === "failed" ? this.fail(e.reason) : e.type === "keyFrameNeeded" && jc(this.senders[e.sender]).catch(() => void 0));
 	}
 	fail(e) {
 		this.closed || (this.close(), this.hooks.failed(e));
 	}
 };
-async function kc(e) {
+async function jc(e) {
 	let t = e.getParameters();
 	await e.setParameters(t, { encodingOptions: t.encodings.map(() => ({ keyFrame: !0 })) });
 }
@@ -6001,12 +6022,12 @@ function L(e, t) {
 	};
 }
 function R(e, t) {
-	return jc(e, t, (e, t) => t);
+	return Nc(e, t, (e, t) => t);
 }
-function Ac(e, t) {
+function Mc(e, t) {
 	return (n, r) => e(n, r) || t(n, r);
 }
-function jc(e, t, n) {
+function Nc(e, t, n) {
 	return (r, i) => {
 		let a = e(r, i);
 		if (a !== void 0) {
@@ -6018,10 +6039,10 @@ function jc(e, t, n) {
 		}
 	};
 }
-function Mc(e) {
+function Pc(e) {
 	return () => [e, 0];
 }
-function Nc() {
+function Fc() {
 	return () => void 0;
 }
 // node_modules/ts-mls/dist/src/codec/tlsEncoder.js
@@ -6046,35 +6067,35 @@ function V(e, t) {
 		return [i, a];
 	};
 }
-function Pc(e) {
+function Ic(e) {
 	return (t) => V(e, (e) => e)(t);
 }
-var Fc = [0, () => {}], Ic = (e) => [1, (t, n) => {
+var Lc = [0, () => {}], Rc = (e) => [1, (t, n) => {
 	new DataView(n).setUint8(t, e);
-}], Lc = (e, t) => {
+}], zc = (e, t) => {
 	let n = e.at(t);
 	return n === void 0 ? void 0 : [n, 1];
-}, Rc = (e) => [2, (t, n) => {
+}, Bc = (e) => [2, (t, n) => {
 	new DataView(n).setUint16(t, e);
-}], zc = (e, t) => {
+}], Vc = (e, t) => {
 	let n = new DataView(e.buffer, e.byteOffset, e.byteLength);
 	try {
 		return [n.getUint16(t), 2];
 	} catch {
 		return;
 	}
-}, Bc = (e) => [4, (t, n) => {
+}, Hc = (e) => [4, (t, n) => {
 	new DataView(n).setUint32(t, e);
-}], Vc = (e, t) => {
+}], Uc = (e, t) => {
 	let n = new DataView(e.buffer, e.byteOffset, e.byteLength);
 	try {
 		return [n.getUint32(t), 4];
 	} catch {
 		return;
 	}
-}, Hc = (e) => [8, (t, n) => {
+}, Wc = (e) => [8, (t, n) => {
 	new DataView(n).setBigUint64(t, e);
-}], Uc = (e, t) => {
+}], Gc = (e, t) => {
 	let n = new DataView(e.buffer, e.byteOffset, e.byteLength);
 	try {
 		return [n.getBigUint64(t), 8];
@@ -6082,12 +6103,12 @@ var Fc = [0, () => {}], Ic = (e) => [1, (t, n) => {
 		return;
 	}
 }, H = (e) => {
-	let [t, n] = Wc(e.length);
+	let [t, n] = Kc(e.length);
 	return [t + e.length, (r, i) => {
 		n(r, i), new Uint8Array(i).set(e, r + t);
 	}];
 };
-function Wc(e) {
+function Kc(e) {
 	if (e < 64) return [1, (t, n) => {
 		new DataView(n).setUint8(t, e & 63);
 	}];
@@ -6101,7 +6122,7 @@ function Wc(e) {
 	}];
 	throw new k("Length too large to encode (max is 2^30 - 1)");
 }
-function Gc(e, t = 0) {
+function qc(e, t = 0) {
 	if (t >= e.length) throw new k("Offset beyond buffer");
 	let n = e[t], r = n >> 6;
 	if (r === 0) return {
@@ -6126,7 +6147,7 @@ function Gc(e, t = 0) {
 }
 var U = (e, t) => {
 	if (t >= e.length) throw new k("Offset beyond buffer");
-	let { length: n, lengthFieldSize: r } = Gc(e, t), i = r + n;
+	let { length: n, lengthFieldSize: r } = qc(e, t), i = r + n;
 	if (t + i > e.length) throw new k("Data length exceeds buffer");
 	return [e.subarray(t + r, t + i), i];
 };
@@ -6139,7 +6160,7 @@ function W(e) {
 				s(e, t), o(e + c, t);
 			}, n += a;
 		}
-		let [i, a] = Wc(n);
+		let [i, a] = Kc(n);
 		return [i + n, (e, t) => {
 			a(e, t), r(e + i, t);
 		}];
@@ -6159,42 +6180,42 @@ function G(e) {
 		return [s, a];
 	};
 }
-function Kc(e) {
+function Jc(e) {
 	return V([W(V([B(H, ai), e], ([e, t]) => [e, t]))], (e) => [Object.entries(e)]);
 }
-function qc(e) {
+function Yc(e) {
 	return F(G(I([F(U, ii), e], (e, t) => [e, t])), (e) => {
 		let t = {};
 		for (let [n, r] of e) t[n] = r;
 		return t;
 	});
 }
-function Jc(e, t) {
+function Xc(e, t) {
 	return B(W(V([e, t], ([e, t]) => [e, t])), (e) => Object.entries(e).map(([e, t]) => [Number(e), t]));
 }
-function Yc(e, t) {
+function Zc(e, t) {
 	return F(G(I([e, t], (e, t) => [e, t])), (e) => {
 		let t = {};
 		for (let [n, r] of e) t[n] = r;
 		return t;
 	});
 }
-function Xc(e) {
-	return B(W(V([Hc, e], ([e, t]) => [e, t])), (e) => Array.from(e.entries()));
+function Qc(e) {
+	return B(W(V([Wc, e], ([e, t]) => [e, t])), (e) => Array.from(e.entries()));
 }
-function Zc(e) {
-	return F(G(I([Uc, e], (e, t) => [e, t])), (e) => new Map(e));
+function $c(e) {
+	return F(G(I([Gc, e], (e, t) => [e, t])), (e) => new Map(e));
 }
 // node_modules/ts-mls/dist/src/crypto/hash.js
-function Qc(e, t, n) {
-	return n.digest($c(e, t));
+function el(e, t, n) {
+	return n.digest(tl(e, t));
 }
-function $c(e, t) {
+function tl(e, t) {
 	let n = new TextEncoder().encode(e);
-	return z(Pc([H, H]))([n, t]);
+	return z(Ic([H, H]))([n, t]);
 }
 // node_modules/ts-mls/dist/src/codec/optional.js
-function el(e) {
+function nl(e) {
 	return (t) => {
 		if (t) {
 			let [n, r] = e(t);
@@ -6207,9 +6228,9 @@ function el(e) {
 		}];
 	};
 }
-function tl(e) {
+function rl(e) {
 	return (t, n) => {
-		if (Lc(t, n)?.[0] == 1) {
+		if (zc(t, n)?.[0] == 1) {
 			let r = e(t, n + 1);
 			return r === void 0 ? void 0 : [r[0], r[1] + 1];
 		}
@@ -6217,29 +6238,29 @@ function tl(e) {
 	};
 }
 // node_modules/ts-mls/dist/src/util/enumHelpers.js
-function nl(e) {
-	return (t) => Object.values(e).includes(t) ? rl(e)[t] : void 0;
+function il(e) {
+	return (t) => Object.values(e).includes(t) ? al(e)[t] : void 0;
 }
-function rl(e) {
+function al(e) {
 	return Object.entries(e).reduce((e, [t, n]) => ({
 		...e,
 		[n]: t
 	}), {});
 }
-function il(e) {
+function ol(e) {
 	return (t) => {
-		let n = nl(e)(t);
+		let n = il(e)(t);
 		return n === void 0 ? t.toString() : n;
 	};
 }
-function al(e) {
+function sl(e) {
 	return (t) => {
 		let n = e[t];
 		return n === void 0 ? Number(t) : n;
 	};
 }
 // node_modules/ts-mls/dist/src/crypto/ciphersuite.js
-var ol = {
+var cl = {
 	MLS_128_DHKEMX25519_AES128GCM_SHA256_Ed25519: 1,
 	MLS_128_DHKEMP256_AES128GCM_SHA256_P256: 2,
 	MLS_128_DHKEMX25519_CHACHA20POLY1305_SHA256_Ed25519: 3,
@@ -6259,219 +6280,219 @@ var ol = {
 	MLS_256_MLKEM1024_CHACHA20POLY1305_SHA512_MLDSA87: 86,
 	MLS_256_XWING_AES256GCM_SHA512_MLDSA87: 87,
 	MLS_256_XWING_CHACHA20POLY1305_SHA512_MLDSA87: 88
-}, sl = B(Rc, al(ol)), cl = L(zc, il(ol)), ll = {
+}, ll = B(Bc, sl(cl)), ul = L(Vc, ol(cl)), dl = {
 	application_id: 1,
 	ratchet_tree: 2,
 	required_capabilities: 3,
 	external_pub: 4,
 	external_senders: 5
-}, ul = B(Rc, (e) => ll[e]), dl = L(zc, nl(ll));
+}, fl = B(Bc, (e) => dl[e]), pl = L(Vc, il(dl));
 // node_modules/ts-mls/dist/src/util/constantTimeCompare.js
-function fl(e, t) {
+function ml(e, t) {
 	if (e.length !== t.length) return !1;
 	let n = 0;
 	for (let r = 0; r < e.length; r++) n |= e[r] ^ t[r];
 	return n === 0;
 }
 // node_modules/ts-mls/dist/src/extension.js
-var pl = (e) => typeof e == "number" ? Rc(e) : ul(e), ml = Ac(dl, zc), hl = V([pl, H], (e) => [e.extensionType, e.extensionData]), gl = I([ml, U], (e, t) => ({
+var hl = (e) => typeof e == "number" ? Bc(e) : fl(e), gl = Mc(pl, Vc), _l = V([hl, H], (e) => [e.extensionType, e.extensionData]), vl = I([gl, U], (e, t) => ({
 	extensionType: e,
 	extensionData: t
 }));
-function _l(e, t) {
-	return e.filter((e) => !vl(e.extensionType)).every((e) => t.extensions.includes(yl(e.extensionType)));
+function yl(e, t) {
+	return e.filter((e) => !bl(e.extensionType)).every((e) => t.extensions.includes(xl(e.extensionType)));
 }
-function vl(e) {
+function bl(e) {
 	return typeof e != "number";
 }
-function yl(e) {
-	return typeof e == "number" ? e : ll[e];
+function xl(e) {
+	return typeof e == "number" ? e : dl[e];
 }
 // node_modules/ts-mls/dist/src/crypto/signature.js
-async function bl(e, t, n, r) {
-	return r.sign(e, z(Pc([H, H]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]));
+async function Sl(e, t, n, r) {
+	return r.sign(e, z(Ic([H, H]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]));
 }
-async function xl(e, t, n, r, i) {
-	return i.verify(e, z(Pc([H, H]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]), r);
+async function Cl(e, t, n, r, i) {
+	return i.verify(e, z(Ic([H, H]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]), r);
 }
 // node_modules/ts-mls/dist/src/protocolVersion.js
-var Sl = { mls10: 1 }, Cl = B(Rc, (e) => Sl[e]), wl = L(zc, nl(Sl)), Tl = {
+var wl = { mls10: 1 }, Tl = B(Bc, (e) => wl[e]), El = L(Vc, il(wl)), Dl = {
 	basic: 1,
 	x509: 2
-}, El = B(Rc, al(Tl)), Dl = L(zc, il(Tl)), Ol = V([
-	W(Cl),
-	W(sl),
-	W(Rc),
-	W(Rc),
-	W(El)
+}, Ol = B(Bc, sl(Dl)), kl = L(Vc, ol(Dl)), Al = V([
+	W(Tl),
+	W(ll),
+	W(Bc),
+	W(Bc),
+	W(Ol)
 ], (e) => [
 	e.versions,
 	e.ciphersuites,
 	e.extensions,
 	e.proposals,
 	e.credentials
-]), kl = I([
-	G(wl),
-	G(cl),
-	G(zc),
-	G(zc),
-	G(Dl)
+]), jl = I([
+	G(El),
+	G(ul),
+	G(Vc),
+	G(Vc),
+	G(kl)
 ], (e, t, n, r, i) => ({
 	versions: e,
 	ciphersuites: t,
 	extensions: n,
 	proposals: r,
 	credentials: i
-})), Al = V([El, H], (e) => [e.credentialType, e.identity]), jl = V([El, W(H)], (e) => [e.credentialType, e.certificates]), Ml = V([El, H], (e) => [e.credentialType, e.data]), Nl = (e) => {
+})), Ml = V([Ol, H], (e) => [e.credentialType, e.identity]), Nl = V([Ol, W(H)], (e) => [e.credentialType, e.certificates]), Pl = V([Ol, H], (e) => [e.credentialType, e.data]), Fl = (e) => {
 	switch (e.credentialType) {
-		case "basic": return Al(e);
-		case "x509": return jl(e);
-		default: return Ml(e);
+		case "basic": return Ml(e);
+		case "x509": return Nl(e);
+		default: return Pl(e);
 	}
-}, Pl = F(U, (e) => ({
+}, Il = F(U, (e) => ({
 	credentialType: "basic",
 	identity: e
-})), Fl = F(G(U), (e) => ({
+})), Ll = F(G(U), (e) => ({
 	credentialType: "x509",
 	certificates: e
-})), Il = R(Dl, (e) => {
+})), Rl = R(kl, (e) => {
 	switch (e) {
-		case "basic": return Pl;
-		case "x509": return Fl;
+		case "basic": return Il;
+		case "x509": return Ll;
 	}
-}), Ll = {
+}), zl = {
 	key_package: 1,
 	update: 2,
 	commit: 3
-}, Rl = B(Ic, (e) => Ll[e]), zl = L(Lc, nl(Ll)), Bl = V([Hc, Hc], (e) => [e.notBefore, e.notAfter]), Vl = I([Uc, Uc], (e, t) => ({
+}, Bl = B(Rc, (e) => zl[e]), Vl = L(zc, il(zl)), Hl = V([Wc, Wc], (e) => [e.notBefore, e.notAfter]), Ul = I([Gc, Gc], (e, t) => ({
 	notBefore: e,
 	notAfter: t
-})), Hl = {
+})), Wl = {
 	notBefore: 0n,
 	notAfter: 9223372036854775807n
-}, Ul = V([
+}, Gl = V([
 	H,
 	H,
-	Nl,
-	Ol
+	Fl,
+	Al
 ], (e) => [
 	e.hpkePublicKey,
 	e.signaturePublicKey,
 	e.credential,
 	e.capabilities
-]), Wl = I([
+]), Kl = I([
 	U,
 	U,
-	Il,
-	kl
+	Rl,
+	jl
 ], (e, t, n, r) => ({
 	hpkePublicKey: e,
 	signaturePublicKey: t,
 	credential: n,
 	capabilities: r
-})), Gl = V([
-	Rl,
+})), ql = V([
 	Bl,
-	W(hl)
+	Hl,
+	W(_l)
 ], (e) => [
 	"key_package",
 	e.lifetime,
 	e.extensions
-]), Kl = V([Rl, W(hl)], (e) => [e.leafNodeSource, e.extensions]), ql = V([
-	Rl,
+]), Jl = V([Bl, W(_l)], (e) => [e.leafNodeSource, e.extensions]), Yl = V([
+	Bl,
 	H,
-	W(hl)
+	W(_l)
 ], (e) => [
 	e.leafNodeSource,
 	e.parentHash,
 	e.extensions
-]), Jl = (e) => {
+]), Xl = (e) => {
 	switch (e.leafNodeSource) {
-		case "key_package": return Gl(e);
-		case "update": return Kl(e);
-		case "commit": return ql(e);
+		case "key_package": return ql(e);
+		case "update": return Jl(e);
+		case "commit": return Yl(e);
 	}
-}, Yl = I([Vl, G(gl)], (e, t) => ({
+}, Zl = I([Ul, G(vl)], (e, t) => ({
 	leafNodeSource: "key_package",
 	lifetime: e,
 	extensions: t
-})), Xl = F(G(gl), (e) => ({
+})), Ql = F(G(vl), (e) => ({
 	leafNodeSource: "update",
 	extensions: e
-})), Zl = I([U, G(gl)], (e, t) => ({
+})), $l = I([U, G(vl)], (e, t) => ({
 	leafNodeSource: "commit",
 	parentHash: e,
 	extensions: t
-})), Ql = R(zl, (e) => {
+})), eu = R(Vl, (e) => {
 	switch (e) {
-		case "key_package": return Yl;
-		case "update": return Xl;
-		case "commit": return Zl;
+		case "key_package": return Zl;
+		case "update": return Ql;
+		case "commit": return $l;
 	}
-}), $l = V([
-	Kl,
+}), tu = V([
+	Jl,
 	H,
-	Bc
+	Hc
 ], (e) => [
 	e,
 	e.groupId,
 	e.leafIndex
-]), eu = V([
-	ql,
+]), nu = V([
+	Yl,
 	H,
-	Bc
+	Hc
 ], (e) => [
 	e,
 	e.groupId,
 	e.leafIndex
-]), tu = (e) => {
+]), ru = (e) => {
 	switch (e.leafNodeSource) {
-		case "key_package": return Gl(e);
-		case "update": return $l(e);
-		case "commit": return eu(e);
+		case "key_package": return ql(e);
+		case "update": return tu(e);
+		case "commit": return nu(e);
 	}
-}, nu = I([
-	Xl,
+}, iu = I([
+	Ql,
 	U,
-	Vc
+	Uc
 ], (e, t, n) => ({
 	...e,
 	groupId: t,
 	leafIndex: n
-})), ru = I([
-	Zl,
+})), au = I([
+	$l,
 	U,
-	Vc
+	Uc
 ], (e, t, n) => ({
 	...e,
 	groupId: t,
 	leafIndex: n
 }));
-R(zl, (e) => {
+R(Vl, (e) => {
 	switch (e) {
-		case "key_package": return Yl;
-		case "update": return nu;
-		case "commit": return ru;
+		case "key_package": return Zl;
+		case "update": return iu;
+		case "commit": return au;
 	}
 });
-var iu = V([Ul, tu], (e) => [e, e]), au = V([
-	Ul,
-	Jl,
+var ou = V([Gl, ru], (e) => [e, e]), su = V([
+	Gl,
+	Xl,
 	H
 ], (e) => [
 	e,
 	e,
 	e.signature
-]), ou = I([
-	Wl,
-	Ql,
+]), cu = I([
+	Kl,
+	eu,
 	U
 ], (e, t, n) => ({
 	...e,
 	...t,
 	signature: n
-})), su = L(ou, (e) => e.leafNodeSource === "key_package" ? e : void 0), cu = L(ou, (e) => e.leafNodeSource === "commit" ? e : void 0), lu = L(ou, (e) => e.leafNodeSource === "update" ? e : void 0);
-function uu(e, t, n) {
+})), lu = L(cu, (e) => e.leafNodeSource === "key_package" ? e : void 0), uu = L(cu, (e) => e.leafNodeSource === "commit" ? e : void 0), du = L(cu, (e) => e.leafNodeSource === "update" ? e : void 0);
+function fu(e, t, n) {
 	switch (e.leafNodeSource) {
 		case "key_package": return {
 			...e,
@@ -6491,66 +6512,66 @@ function uu(e, t, n) {
 		};
 	}
 }
-async function du(e, t, n) {
+async function pu(e, t, n) {
 	return {
 		...e,
-		signature: await bl(t, "LeafNodeTBS", z(iu)(e), n)
+		signature: await Sl(t, "LeafNodeTBS", z(ou)(e), n)
 	};
 }
-async function fu(e, t, n) {
+async function mu(e, t, n) {
 	return {
 		...e,
-		signature: await bl(t, "LeafNodeTBS", z(iu)(e), n)
+		signature: await Sl(t, "LeafNodeTBS", z(ou)(e), n)
 	};
 }
-function pu(e, t, n, r) {
-	return xl(e.signaturePublicKey, "LeafNodeTBS", z(iu)(uu(e, t, n)), e.signature, r);
+function hu(e, t, n, r) {
+	return Cl(e.signaturePublicKey, "LeafNodeTBS", z(ou)(fu(e, t, n)), e.signature, r);
 }
-function mu(e, t) {
-	return xl(e.signaturePublicKey, "LeafNodeTBS", z(iu)(e), e.signature, t);
+function gu(e, t) {
+	return Cl(e.signaturePublicKey, "LeafNodeTBS", z(ou)(e), e.signature, t);
 }
 // node_modules/ts-mls/dist/src/keyPackage.js
-var hu = V([
-	Cl,
-	sl,
+var _u = V([
+	Tl,
+	ll,
 	H,
-	au,
-	W(hl)
+	su,
+	W(_l)
 ], (e) => [
 	e.version,
 	e.cipherSuite,
 	e.initKey,
 	e.leafNode,
 	e.extensions
-]), gu = I([
-	wl,
-	cl,
+]), vu = I([
+	El,
+	ul,
 	U,
-	su,
-	G(gl)
+	lu,
+	G(vl)
 ], (e, t, n, r, i) => ({
 	version: e,
 	cipherSuite: t,
 	initKey: n,
 	leafNode: r,
 	extensions: i
-})), _u = V([hu, H], (e) => [e, e.signature]), vu = I([gu, U], (e, t) => ({
+})), yu = V([_u, H], (e) => [e, e.signature]), bu = I([vu, U], (e, t) => ({
 	...e,
 	signature: t
 }));
-async function yu(e, t, n) {
+async function xu(e, t, n) {
 	return {
 		...e,
-		signature: await bl(t, "KeyPackageTBS", z(hu)(e), n)
+		signature: await Sl(t, "KeyPackageTBS", z(_u)(e), n)
 	};
 }
-async function bu(e, t) {
-	return xl(e.leafNode.signaturePublicKey, "KeyPackageTBS", z(hu)(e), e.signature, t);
+async function Su(e, t) {
+	return Cl(e.leafNode.signaturePublicKey, "KeyPackageTBS", z(_u)(e), e.signature, t);
 }
-function xu(e, t) {
-	return Qc("MLS 1.0 KeyPackage Reference", z(_u)(e), t);
+function Cu(e, t) {
+	return el("MLS 1.0 KeyPackage Reference", z(yu)(e), t);
 }
-async function Su(e, t, n, r, i, a, o) {
+async function wu(e, t, n, r, i, a, o) {
 	let s = await a.hpke.generateKeyPair(), c = await a.hpke.generateKeyPair(), l = {
 		initPrivateKey: await a.hpke.exportPrivateKey(s.privateKey),
 		hpkePrivateKey: await a.hpke.exportPrivateKey(c.privateKey),
@@ -6565,20 +6586,20 @@ async function Su(e, t, n, r, i, a, o) {
 		lifetime: n
 	};
 	return {
-		publicPackage: await yu({
+		publicPackage: await xu({
 			version: "mls10",
 			cipherSuite: a.name,
 			initKey: await a.hpke.exportPublicKey(s.publicKey),
-			leafNode: await fu(u, i.signKey, a.signature),
+			leafNode: await mu(u, i.signKey, a.signature),
 			extensions: r
 		}, i.signKey, a.signature),
 		privatePackage: l
 	};
 }
 // node_modules/ts-mls/dist/src/crypto/kdf.js
-function Cu(e, t, n, r, i) {
-	return i.expand(e, z(Pc([
-		Rc,
+function Tu(e, t, n, r, i) {
+	return i.expand(e, z(Ic([
+		Bc,
 		H,
 		H
 	]))([
@@ -6588,72 +6609,72 @@ function Cu(e, t, n, r, i) {
 	]), r);
 }
 async function K(e, t, n) {
-	return Cu(e, t, /* @__PURE__ */ new Uint8Array(), n.size, n);
+	return Tu(e, t, /* @__PURE__ */ new Uint8Array(), n.size, n);
 }
 // node_modules/ts-mls/dist/src/presharedkey.js
-var wu = {
+var Eu = {
 	external: 1,
 	resumption: 2
-}, Tu = B(Ic, (e) => wu[e]), Eu = L(Lc, nl(wu)), Du = {
+}, Du = B(Rc, (e) => Eu[e]), Ou = L(zc, il(Eu)), ku = {
 	application: 1,
 	reinit: 2,
 	branch: 3
-}, Ou = B(Ic, (e) => Du[e]), ku = L(Lc, nl(Du)), Au = V([Tu, H], (e) => [e.psktype, e.pskId]), ju = V([
-	Tu,
-	Ou,
+}, Au = B(Rc, (e) => ku[e]), ju = L(zc, il(ku)), Mu = V([Du, H], (e) => [e.psktype, e.pskId]), Nu = V([
+	Du,
+	Au,
 	H,
-	Hc
+	Wc
 ], (e) => [
 	e.psktype,
 	e.usage,
 	e.pskGroupId,
 	e.pskEpoch
-]), Mu = I([
-	ku,
+]), Pu = I([
+	ju,
 	U,
-	Uc
+	Gc
 ], (e, t, n) => ({
 	usage: e,
 	pskGroupId: t,
 	pskEpoch: n
-})), Nu = (e) => {
+})), Fu = (e) => {
 	switch (e.psktype) {
-		case "external": return Au(e);
-		case "resumption": return ju(e);
+		case "external": return Mu(e);
+		case "resumption": return Nu(e);
 	}
-}, Pu = R(Eu, (e) => {
+}, Iu = R(Ou, (e) => {
 	switch (e) {
 		case "external": return F(U, (t) => ({
 			psktype: e,
 			pskId: t
 		}));
-		case "resumption": return F(Mu, (t) => ({
+		case "resumption": return F(Pu, (t) => ({
 			psktype: e,
 			...t
 		}));
 	}
-}), Fu = V([Nu, H], (e) => [e, e.pskNonce]), Iu = I([Pu, U], (e, t) => ({
+}), Lu = V([Fu, H], (e) => [e, e.pskNonce]), Ru = I([Iu, U], (e, t) => ({
 	...e,
 	pskNonce: t
-})), Lu = V([
-	Fu,
-	Rc,
-	Rc
+})), zu = V([
+	Lu,
+	Bc,
+	Bc
 ], (e) => [
 	e.id,
 	e.index,
 	e.count
 ]);
-async function Ru(e, t, n, r, i, a) {
+async function Bu(e, t, n, r, i, a) {
 	let o = new Uint8Array(a.kdf.size);
-	return a.kdf.extract(await Cu(await a.kdf.extract(o, n), "derived psk", z(Lu)({
+	return a.kdf.extract(await Tu(await a.kdf.extract(o, n), "derived psk", z(zu)({
 		id: t,
 		index: r,
 		count: i
 	}), a.kdf.size, a.kdf), e);
 }
 // node_modules/ts-mls/dist/src/defaultProposalType.js
-var zu = {
+var Vu = {
 	add: 1,
 	update: 2,
 	remove: 3,
@@ -6661,86 +6682,86 @@ var zu = {
 	reinit: 5,
 	external_init: 6,
 	group_context_extensions: 7
-}, Bu = B(Rc, (e) => zu[e]), Vu = L(zc, nl(zu)), Hu = B(_u, (e) => e.keyPackage), Uu = F(vu, (e) => ({ keyPackage: e })), Wu = B(au, (e) => e.leafNode), Gu = F(lu, (e) => ({ leafNode: e })), Ku = B(Bc, (e) => e.removed), qu = F(Vc, (e) => ({ removed: e })), Ju = B(Fu, (e) => e.preSharedKeyId), Yu = F(Iu, (e) => ({ preSharedKeyId: e })), Xu = V([
+}, Hu = B(Bc, (e) => Vu[e]), Uu = L(Vc, il(Vu)), Wu = B(yu, (e) => e.keyPackage), Gu = F(bu, (e) => ({ keyPackage: e })), Ku = B(su, (e) => e.leafNode), qu = F(du, (e) => ({ leafNode: e })), Ju = B(Hc, (e) => e.removed), Yu = F(Uc, (e) => ({ removed: e })), Xu = B(Lu, (e) => e.preSharedKeyId), Zu = F(Ru, (e) => ({ preSharedKeyId: e })), Qu = V([
 	H,
-	Cl,
-	sl,
-	W(hl)
+	Tl,
+	ll,
+	W(_l)
 ], (e) => [
 	e.groupId,
 	e.version,
 	e.cipherSuite,
 	e.extensions
-]), Zu = I([
+]), $u = I([
 	U,
-	wl,
-	cl,
-	G(gl)
+	El,
+	ul,
+	G(vl)
 ], (e, t, n, r) => ({
 	groupId: e,
 	version: t,
 	cipherSuite: n,
 	extensions: r
-})), Qu = B(H, (e) => e.kemOutput), $u = F(U, (e) => ({ kemOutput: e })), ed = B(W(hl), (e) => e.extensions), td = F(G(gl), (e) => ({ extensions: e })), nd = V([Bu, Hu], (e) => [e.proposalType, e.add]), rd = V([Bu, Wu], (e) => [e.proposalType, e.update]), id = V([Bu, Ku], (e) => [e.proposalType, e.remove]), ad = V([Bu, Ju], (e) => [e.proposalType, e.psk]), od = V([Bu, Xu], (e) => [e.proposalType, e.reinit]), sd = V([Bu, Qu], (e) => [e.proposalType, e.externalInit]), cd = V([Bu, ed], (e) => [e.proposalType, e.groupContextExtensions]), ld = V([Rc, H], (e) => [e.proposalType, e.proposalData]), ud = (e) => {
+})), ed = B(H, (e) => e.kemOutput), td = F(U, (e) => ({ kemOutput: e })), nd = B(W(_l), (e) => e.extensions), rd = F(G(vl), (e) => ({ extensions: e })), id = V([Hu, Wu], (e) => [e.proposalType, e.add]), ad = V([Hu, Ku], (e) => [e.proposalType, e.update]), od = V([Hu, Ju], (e) => [e.proposalType, e.remove]), sd = V([Hu, Xu], (e) => [e.proposalType, e.psk]), cd = V([Hu, Qu], (e) => [e.proposalType, e.reinit]), ld = V([Hu, ed], (e) => [e.proposalType, e.externalInit]), ud = V([Hu, nd], (e) => [e.proposalType, e.groupContextExtensions]), dd = V([Bc, H], (e) => [e.proposalType, e.proposalData]), fd = (e) => {
 	switch (e.proposalType) {
-		case "add": return nd(e);
-		case "update": return rd(e);
-		case "remove": return id(e);
-		case "psk": return ad(e);
-		case "reinit": return od(e);
-		case "external_init": return sd(e);
-		case "group_context_extensions": return cd(e);
-		default: return ld(e);
+		case "add": return id(e);
+		case "update": return ad(e);
+		case "remove": return od(e);
+		case "psk": return sd(e);
+		case "reinit": return cd(e);
+		case "external_init": return ld(e);
+		case "group_context_extensions": return ud(e);
+		default: return dd(e);
 	}
-}, dd = F(Uu, (e) => ({
+}, pd = F(Gu, (e) => ({
 	proposalType: "add",
 	add: e
-})), fd = F(Gu, (e) => ({
+})), md = F(qu, (e) => ({
 	proposalType: "update",
 	update: e
-})), pd = F(qu, (e) => ({
+})), hd = F(Yu, (e) => ({
 	proposalType: "remove",
 	remove: e
-})), md = F(Yu, (e) => ({
+})), gd = F(Zu, (e) => ({
 	proposalType: "psk",
 	psk: e
-})), hd = F(Zu, (e) => ({
+})), _d = F($u, (e) => ({
 	proposalType: "reinit",
 	reinit: e
-})), gd = F($u, (e) => ({
+})), vd = F(td, (e) => ({
 	proposalType: "external_init",
 	externalInit: e
-})), _d = F(td, (e) => ({
+})), yd = F(rd, (e) => ({
 	proposalType: "group_context_extensions",
 	groupContextExtensions: e
 }));
-function vd(e) {
+function bd(e) {
 	return F(U, (t) => ({
 		proposalType: e,
 		proposalData: t
 	}));
 }
-var yd = Ac(R(Vu, (e) => {
+var xd = Mc(R(Uu, (e) => {
 	switch (e) {
-		case "add": return dd;
-		case "update": return fd;
-		case "remove": return pd;
-		case "psk": return md;
-		case "reinit": return hd;
-		case "external_init": return gd;
-		case "group_context_extensions": return _d;
+		case "add": return pd;
+		case "update": return md;
+		case "remove": return hd;
+		case "psk": return gd;
+		case "reinit": return _d;
+		case "external_init": return vd;
+		case "group_context_extensions": return yd;
 	}
-}), R(zc, (e) => vd(e))), bd = {
+}), R(Vc, (e) => bd(e))), Sd = {
 	proposal: 1,
 	reference: 2
-}, xd = B(Ic, (e) => bd[e]), Sd = L(Lc, nl(bd)), Cd = V([xd, ud], (e) => [e.proposalOrRefType, e.proposal]), wd = V([xd, H], (e) => [e.proposalOrRefType, e.reference]), Td = (e) => {
+}, Cd = B(Rc, (e) => Sd[e]), wd = L(zc, il(Sd)), Td = V([Cd, fd], (e) => [e.proposalOrRefType, e.proposal]), Ed = V([Cd, H], (e) => [e.proposalOrRefType, e.reference]), Dd = (e) => {
 	switch (e.proposalOrRefType) {
-		case "proposal": return Cd(e);
-		case "reference": return wd(e);
+		case "proposal": return Td(e);
+		case "reference": return Ed(e);
 	}
-}, Ed = R(Sd, (e) => {
+}, Od = R(wd, (e) => {
 	switch (e) {
-		case "proposal": return F(yd, (t) => ({
+		case "proposal": return F(xd, (t) => ({
 			proposalOrRefType: e,
 			proposal: t
 		}));
@@ -6751,21 +6772,21 @@ var yd = Ac(R(Vu, (e) => {
 	}
 });
 // node_modules/ts-mls/dist/src/crypto/hpke.js
-function Dd(e, t, n, r, i) {
-	return i.seal(e, r, z(Pc([H, H]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]), /* @__PURE__ */ new Uint8Array());
+function kd(e, t, n, r, i) {
+	return i.seal(e, r, z(Ic([H, H]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]), /* @__PURE__ */ new Uint8Array());
 }
-function Od(e, t, n, r, i, a) {
-	return a.open(e, r, i, z(Pc([H, H]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]));
+function Ad(e, t, n, r, i, a) {
+	return a.open(e, r, i, z(Ic([H, H]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]));
 }
 // node_modules/ts-mls/dist/src/groupContext.js
-var kd = V([
-	Cl,
-	sl,
+var jd = V([
+	Tl,
+	ll,
 	H,
-	Hc,
+	Wc,
 	H,
 	H,
-	W(hl)
+	W(_l)
 ], (e) => [
 	e.version,
 	e.cipherSuite,
@@ -6774,14 +6795,14 @@ var kd = V([
 	e.treeHash,
 	e.confirmedTranscriptHash,
 	e.extensions
-]), Ad = I([
-	wl,
-	cl,
+]), Md = I([
+	El,
+	ul,
 	U,
-	Uc,
+	Gc,
 	U,
 	U,
-	G(gl)
+	G(vl)
 ], (e, t, n, r, i, a, o) => ({
 	version: e,
 	cipherSuite: t,
@@ -6791,29 +6812,29 @@ var kd = V([
 	confirmedTranscriptHash: a,
 	extensions: o
 }));
-async function jd(e, t, n, r) {
+async function Nd(e, t, n, r) {
 	let i = r === void 0 ? new Uint8Array(n.size) : r;
-	return Cu(await n.extract(t, i), "epoch", z(kd)(e), n.size, n);
+	return Tu(await n.extract(t, i), "epoch", z(jd)(e), n.size, n);
 }
-async function Md(e, t, n, r) {
-	return Cu(await r.extract(t, n), "joiner", z(kd)(e), r.size, r);
+async function Pd(e, t, n, r) {
+	return Tu(await r.extract(t, n), "joiner", z(jd)(e), r.size, r);
 }
 // node_modules/ts-mls/dist/src/nodeType.js
-var Nd = {
+var Fd = {
 	leaf: 1,
 	parent: 2
-}, Pd = B(Ic, (e) => Nd[e]), Fd = L(Lc, nl(Nd)), Id = V([
+}, Id = B(Rc, (e) => Fd[e]), Ld = L(zc, il(Fd)), Rd = V([
 	H,
 	H,
-	W(Bc)
+	W(Hc)
 ], (e) => [
 	e.hpkePublicKey,
 	e.parentHash,
 	e.unmergedLeaves
-]), Ld = I([
+]), zd = I([
 	U,
 	U,
-	G(Vc)
+	G(Uc)
 ], (e, t, n) => ({
 	hpkePublicKey: e,
 	parentHash: t,
@@ -6826,119 +6847,119 @@ function q(e) {
 function J(e) {
 	return e;
 }
-function Rd(e) {
+function Bd(e) {
 	if (e === 0) return 0;
 	let t = 0;
 	for (; e >> t > 0;) t++;
 	return t - 1;
 }
-function zd(e) {
+function Vd(e) {
 	if (!(e & 1)) return 0;
 	let t = 0;
 	for (; (e >> t & 1) == 1;) t++;
 	return t;
 }
-function Bd(e) {
+function Hd(e) {
 	return e % 2 == 0;
 }
 function Y(e) {
 	return q(e * 2);
 }
-function Vd(e) {
+function Ud(e) {
 	return J(e / 2);
 }
 function X(e) {
 	return e == 0 ? 0 : (e - 1) / 2 + 1;
 }
-function Hd(e) {
+function Wd(e) {
 	return e === 0 ? 0 : 2 * (e - 1) + 1;
 }
-function Ud(e) {
-	return q((1 << Rd(e)) - 1);
-}
-function Wd(e) {
-	return Ud(Hd(e));
-}
 function Gd(e) {
-	let t = zd(e);
+	return q((1 << Bd(e)) - 1);
+}
+function Kd(e) {
+	return Gd(Wd(e));
+}
+function qd(e) {
+	let t = Vd(e);
 	if (t === 0) throw new A("leaf node has no children");
 	return q(e ^ 1 << t - 1);
 }
-function Kd(e) {
-	let t = zd(e);
+function Jd(e) {
+	let t = Vd(e);
 	if (t === 0) throw new A("leaf node has no children");
 	return q(e ^ 3 << t - 1);
 }
-function qd(e, t) {
-	if (e === Wd(t)) throw new A("root node has no parent");
-	let n = zd(e), r = e >> n + 1 & 1;
+function Yd(e, t) {
+	if (e === Kd(t)) throw new A("root node has no parent");
+	let n = Vd(e), r = e >> n + 1 & 1;
 	return q((e | 1 << n) ^ r << n + 1);
 }
-function Jd(e, t) {
-	let n = qd(e, t);
-	return e < n ? Kd(n) : Gd(n);
+function Xd(e, t) {
+	let n = Yd(e, t);
+	return e < n ? Jd(n) : qd(n);
 }
-function Yd(e, t) {
-	let n = Wd(t);
+function Zd(e, t) {
+	let n = Kd(t);
 	if (e === n) return [];
 	let r = [];
-	for (; e !== n;) e = qd(e, t), r.push(e);
+	for (; e !== n;) e = Yd(e, t), r.push(e);
 	return r;
 }
-function Xd(e, t) {
-	if (e === Wd(t)) return [];
-	let n = Yd(e, t);
-	return n.unshift(e), n.pop(), n.map((e) => Jd(e, t));
+function Qd(e, t) {
+	if (e === Kd(t)) return [];
+	let n = Zd(e, t);
+	return n.unshift(e), n.pop(), n.map((e) => Xd(e, t));
 }
-function Zd(e, t, n) {
-	return Yd(e, X(n)).includes(t);
+function $d(e, t, n) {
+	return Zd(e, X(n)).includes(t);
 }
 // node_modules/ts-mls/dist/src/ratchetTree.js
-var Qd = (e) => {
+var ef = (e) => {
 	switch (e.nodeType) {
-		case "parent": return V([Pd, Id], (e) => [e.nodeType, e.parent])(e);
-		case "leaf": return V([Pd, au], (e) => [e.nodeType, e.leaf])(e);
+		case "parent": return V([Id, Rd], (e) => [e.nodeType, e.parent])(e);
+		case "leaf": return V([Id, su], (e) => [e.nodeType, e.leaf])(e);
 	}
-}, $d = R(Fd, (e) => {
+}, tf = R(Ld, (e) => {
 	switch (e) {
-		case "parent": return F(Ld, (t) => ({
+		case "parent": return F(zd, (t) => ({
 			nodeType: e,
 			parent: t
 		}));
-		case "leaf": return F(ou, (t) => ({
+		case "leaf": return F(cu, (t) => ({
 			nodeType: e,
 			leaf: t
 		}));
 	}
 });
-function ef(e) {
+function nf(e) {
 	switch (e.nodeType) {
 		case "parent": return e.parent.hpkePublicKey;
 		case "leaf": return e.leaf.hpkePublicKey;
 	}
 }
-function tf(e) {
+function rf(e) {
 	if (e[e.length - 1] === void 0) throw new A("The last node in the ratchet tree must be non-blank.");
-	let t = nf(e.length), n = e.slice();
+	let t = af(e.length), n = e.slice();
 	for (; n.length < t;) n.push(void 0);
 	return n;
 }
-function nf(e) {
+function af(e) {
 	let t = 0;
 	for (; (1 << t + 1) - 1 < e;) t++;
 	return (1 << t + 1) - 1;
 }
-function rf(e) {
+function of(e) {
 	let t = e.length - 1;
 	for (; t >= 0 && e[t] === void 0;) t--;
 	return e.slice(0, t + 1);
 }
-var af = B(W(el(Qd)), rf), of = F(G(tl($d)), tf);
-function sf(e) {
-	let t = e.findIndex((e, t) => e === void 0 && Bd(q(t)));
+var sf = B(W(nl(ef)), of), cf = F(G(rl(tf)), rf);
+function lf(e) {
+	let t = e.findIndex((e, t) => e === void 0 && Hd(q(t)));
 	if (!(t < 0)) return q(t);
 }
-function cf(e, t) {
+function uf(e, t) {
 	let n = q(e.length + 1);
 	return [[
 		...e,
@@ -6950,10 +6971,10 @@ function cf(e, t) {
 		...Array(e.length - 1)
 	], n];
 }
-function lf(e, t) {
-	let n = sf(e);
-	if (n === void 0) return cf(e, t);
-	let r = Vd(n), i = Yd(n, X(e.length)), a = e.slice();
+function df(e, t) {
+	let n = lf(e);
+	if (n === void 0) return uf(e, t);
+	let r = Ud(n), i = Zd(n, X(e.length)), a = e.slice();
 	for (let t of i) {
 		let n = e[t];
 		if (n !== void 0) {
@@ -6972,53 +6993,53 @@ function lf(e, t) {
 		leaf: t
 	}, [a, n];
 }
-function uf(e, t, n) {
-	let r = Y(n), i = Yd(r, X(e.length)), a = e.slice();
+function ff(e, t, n) {
+	let r = Y(n), i = Zd(r, X(e.length)), a = e.slice();
 	for (let t of i) e[t] !== void 0 && (a[t] = void 0);
 	return a[r] = {
 		nodeType: "leaf",
 		leaf: t
 	}, a;
 }
-function df(e, t) {
-	let n = Y(t), r = Yd(n, X(e.length)), i = e.slice();
-	for (let t of r) e[t] !== void 0 && (i[t] = void 0);
-	return i[n] = void 0, ff(i);
-}
-function ff(e) {
-	return tf(rf(e));
-}
 function pf(e, t) {
-	let n = e[t];
-	if (n === void 0) {
-		if (Bd(t)) return [];
-		let n = Gd(t), r = Kd(t), i = pf(e, n), a = pf(e, r);
-		return [...i, ...a];
-	}
-	return Bd(t) ? [t] : [t, ...(n.nodeType === "parent" ? n.parent.unmergedLeaves : []).map((e) => Y(J(e)))];
+	let n = Y(t), r = Zd(n, X(e.length)), i = e.slice();
+	for (let t of r) e[t] !== void 0 && (i[t] = void 0);
+	return i[n] = void 0, mf(i);
 }
-function mf(e, t) {
-	let n = Y(e), r = Vd(q(t.length)), i = Xd(n, r);
-	return Yd(n, r).filter((e, n) => pf(t, i[n]).length !== 0);
+function mf(e) {
+	return rf(of(e));
 }
 function hf(e, t) {
-	let n = Y(e), r = X(t.length), i = Xd(n, r);
-	return Yd(n, r).reduce((e, n, r) => {
-		let a = pf(t, i[r]);
+	let n = e[t];
+	if (n === void 0) {
+		if (Hd(t)) return [];
+		let n = qd(t), r = Jd(t), i = hf(e, n), a = hf(e, r);
+		return [...i, ...a];
+	}
+	return Hd(t) ? [t] : [t, ...(n.nodeType === "parent" ? n.parent.unmergedLeaves : []).map((e) => Y(J(e)))];
+}
+function gf(e, t) {
+	let n = Y(e), r = Ud(q(t.length)), i = Qd(n, r);
+	return Zd(n, r).filter((e, n) => hf(t, i[n]).length !== 0);
+}
+function _f(e, t) {
+	let n = Y(e), r = X(t.length), i = Qd(n, r);
+	return Zd(n, r).reduce((e, n, r) => {
+		let a = hf(t, i[r]);
 		return a.length === 0 ? e : [...e, {
 			nodeIndex: n,
 			resolution: a
 		}];
 	}, []);
 }
-function gf(e, t) {
+function vf(e, t) {
 	let n = e.slice();
 	function r(e) {
 		return t.find((t) => e === t) !== void 0;
 	}
 	for (let [t, i] of e.entries()) if (i !== void 0) {
 		let e = q(t);
-		Bd(e) && r(Vd(e)) ? n[t] = void 0 : i.nodeType === "parent" && (n[t] = {
+		Hd(e) && r(Ud(e)) ? n[t] = void 0 : i.nodeType === "parent" && (n[t] = {
 			...i,
 			parent: {
 				...i.parent,
@@ -7026,12 +7047,12 @@ function gf(e, t) {
 			}
 		});
 	}
-	return ff(n);
+	return mf(n);
 }
-function _f(e, t, n) {
-	let r = Wd(X(e.length)), i = Y(t);
+function yf(e, t, n) {
+	let r = Kd(X(e.length)), i = Y(t);
 	for (; i != r;) {
-		i = qd(i, X(e.length));
+		i = Yd(i, X(e.length));
 		let t = e[i];
 		if (t !== void 0) {
 			if (t.nodeType === "leaf") throw new A("Expected parent node");
@@ -7040,40 +7061,40 @@ function _f(e, t, n) {
 		}
 	}
 }
-function vf(e, t) {
-	return _f(e, Vd(t), (e, t) => e)?.[0] ?? Wd(X(e.length));
+function bf(e, t) {
+	return yf(e, Ud(t), (e, t) => e)?.[0] ?? Kd(X(e.length));
 }
-function yf(e, t) {
+function xf(e, t) {
 	let n = e.findIndex((e, n) => {
-		if (Bd(q(n)) && e !== void 0) {
+		if (Hd(q(n)) && e !== void 0) {
 			if (e.nodeType === "parent") throw new A("Found parent node in leaf node position");
-			return fl(z(au)(e.leaf), z(au)(t));
+			return ml(z(su)(e.leaf), z(su)(t));
 		}
 		return !1;
 	});
-	return n === -1 ? void 0 : Vd(q(n));
+	return n === -1 ? void 0 : Ud(q(n));
 }
-function bf(e, t) {
+function Sf(e, t) {
 	let n = e[Y(t)];
 	if (n === void 0 || n.nodeType === "parent") throw new O("Unable to find leafnode for leafIndex");
 	return n.leaf.signaturePublicKey;
 }
 // node_modules/ts-mls/dist/src/treeHash.js
-var xf = V([
-	Pd,
-	Bc,
-	el(au)
+var Cf = V([
+	Id,
+	Hc,
+	nl(su)
 ], (e) => [
 	e.nodeType,
 	e.leafIndex,
 	e.leafNode
-]), Sf = I([Vc, tl(ou)], (e, t) => ({
+]), wf = I([Uc, rl(cu)], (e, t) => ({
 	nodeType: "leaf",
 	leafIndex: e,
 	leafNode: t
-})), Cf = V([
-	Pd,
-	el(Id),
+})), Tf = V([
+	Id,
+	nl(Rd),
 	H,
 	H
 ], (e) => [
@@ -7081,8 +7102,8 @@ var xf = V([
 	e.parentNode,
 	e.leftHash,
 	e.rightHash
-]), wf = I([
-	tl(Ld),
+]), Ef = I([
+	rl(zd),
 	U,
 	U
 ], (e, t, n) => ({
@@ -7091,40 +7112,40 @@ var xf = V([
 	leftHash: t,
 	rightHash: n
 }));
-R(Fd, (e) => {
+R(Ld, (e) => {
 	switch (e) {
-		case "leaf": return Sf;
-		case "parent": return wf;
+		case "leaf": return wf;
+		case "parent": return Ef;
 	}
 });
-async function Tf(e, t) {
-	return Of(e, Ud(e.length), t);
+async function Df(e, t) {
+	return Af(e, Gd(e.length), t);
 }
-var Ef = [];
-async function Df(e, t, n, r) {
-	let i = [r, ...Object.values(n)], a = Ef[e];
+var Of = [];
+async function kf(e, t, n, r) {
+	let i = [r, ...Object.values(n)], a = Of[e];
 	if (a?.inputs.every((e, t) => e === i[t])) return a.hash;
 	let o = await r.digest(z(t)(n));
-	return Ef[e] = {
+	return Of[e] = {
 		inputs: i,
 		hash: o
 	}, o;
 }
-async function Of(e, t, n) {
-	if (Bd(t)) {
+async function Af(e, t, n) {
+	if (Hd(t)) {
 		let r = e[t];
 		if (r?.nodeType === "parent") throw new A("Somehow found parent node in leaf position");
-		return await Df(t, xf, {
+		return await kf(t, Cf, {
 			nodeType: "leaf",
-			leafIndex: Vd(t),
+			leafIndex: Ud(t),
 			leafNode: r?.leaf
 		}, n);
 	}
 	{
 		let r = e[t];
 		if (r?.nodeType === "leaf") throw new A("Somehow found leaf node in parent position");
-		let i = await Of(e, Gd(t), n), a = await Of(e, Kd(t), n);
-		return await Df(t, Cf, {
+		let i = await Af(e, qd(t), n), a = await Af(e, Jd(t), n);
+		return await kf(t, Tf, {
 			nodeType: "parent",
 			parentNode: r?.parent,
 			leftHash: i,
@@ -7133,7 +7154,7 @@ async function Of(e, t, n) {
 	}
 }
 // node_modules/ts-mls/dist/src/parentHash.js
-var kf = V([
+var jf = V([
 	H,
 	H,
 	H
@@ -7142,26 +7163,26 @@ var kf = V([
 	e.parentHash,
 	e.originalSiblingTreeHash
 ]);
-function Af(e, t) {
+function Mf(e, t) {
 	for (let n of e) if ((t[n] ?? 0) !== 1) return !1;
 	return !0;
 }
-async function jf(e, t) {
+async function Nf(e, t) {
 	let n = e.reduce((e, t, n) => t !== void 0 && t.nodeType === "parent" ? [...e, n] : e, []);
-	return n.length === 0 || Af(n, await Mf(e, t));
+	return n.length === 0 || Mf(n, await Pf(e, t));
 }
-function Mf(e, t) {
+function Pf(e, t) {
 	return e.reduce(async (n, r, i) => {
 		let a = q(i);
-		if (!Bd(a) || r === void 0 || Nf(r) === void 0) return n;
-		let o = { ...await n }, s = Wd(X(e.length));
+		if (!Hd(a) || r === void 0 || Ff(r) === void 0) return n;
+		let o = { ...await n }, s = Kd(X(e.length));
 		for (; a !== s;) {
 			let n = e[a];
 			if (n === void 0) continue;
-			let [r, i] = await Pf(e, a, t);
+			let [r, i] = await If(e, a, t);
 			if (i === void 0) throw new A("Reached root before completing parent hash coeverage");
-			let s = Nf(n);
-			if (s !== void 0 && fl(r, s)) {
+			let s = Ff(n);
+			if (s !== void 0 && ml(r, s)) {
 				let e = (o[i] ?? 0) + 1;
 				o = {
 					...o,
@@ -7173,41 +7194,41 @@ function Mf(e, t) {
 		return o;
 	}, Promise.resolve({}));
 }
-function Nf(e) {
+function Ff(e) {
 	if (e.nodeType === "parent") return e.parent.parentHash;
 	if (e.leaf.leafNodeSource === "commit") return e.leaf.parentHash;
 }
-async function Pf(e, t, n) {
-	let r = Wd(X(e.length));
+async function If(e, t, n) {
+	let r = Kd(X(e.length));
 	if (t === r) return [/* @__PURE__ */ new Uint8Array(), void 0];
-	let i = vf(e, t), a = e[i];
+	let i = bf(e, t), a = e[i];
 	if (i === r && a === void 0) return [/* @__PURE__ */ new Uint8Array(), i];
-	let o = t < i ? Kd(i) : Gd(i);
+	let o = t < i ? Jd(i) : qd(i);
 	if (a === void 0 || a.nodeType === "leaf") throw new A("Expected non-blank parent Node");
-	let s = await Of(a.parent.unmergedLeaves.length === 0 ? e : gf(e, a.parent.unmergedLeaves), o, n), c = {
+	let s = await Af(a.parent.unmergedLeaves.length === 0 ? e : vf(e, a.parent.unmergedLeaves), o, n), c = {
 		encryptionKey: a.parent.hpkePublicKey,
 		parentHash: a.parent.parentHash,
 		originalSiblingTreeHash: s
 	};
-	return [await n.digest(z(kf)(c)), i];
+	return [await n.digest(z(jf)(c)), i];
 }
 // node_modules/ts-mls/dist/src/hpkeCiphertext.js
-var Ff = V([H, H], (e) => [e.kemOutput, e.ciphertext]), If = I([U, U], (e, t) => ({
+var Lf = V([H, H], (e) => [e.kemOutput, e.ciphertext]), Rf = I([U, U], (e, t) => ({
 	kemOutput: e,
 	ciphertext: t
-})), Lf = V([H, W(Ff)], (e) => [e.hpkePublicKey, e.encryptedPathSecret]), Rf = I([U, G(If)], (e, t) => ({
+})), zf = V([H, W(Lf)], (e) => [e.hpkePublicKey, e.encryptedPathSecret]), Bf = I([U, G(Rf)], (e, t) => ({
 	hpkePublicKey: e,
 	encryptedPathSecret: t
-})), zf = V([au, W(Lf)], (e) => [e.leafNode, e.nodes]), Bf = I([cu, G(Rf)], (e, t) => ({
+})), Vf = V([su, W(zf)], (e) => [e.leafNode, e.nodes]), Hf = I([uu, G(Bf)], (e, t) => ({
 	leafNode: e,
 	nodes: t
 }));
-async function Vf(e, t, n, r, i, a = []) {
+async function Uf(e, t, n, r, i, a = []) {
 	let o = e[Y(t)];
 	if (o === void 0 || o.nodeType === "parent") throw new A("Expected non-blank leaf node");
-	let s = i.rng.randomBytes(i.kdf.size), c = await K(s, "node", i.kdf), l = await i.hpke.deriveKeyPair(c), u = hf(t, e), d = e.slice();
-	Gf(d, t);
-	let [f, p] = await Wf(u, s, t, d, i, new Set(a)), m = await Uf(u, p, i), h = await Pf(m, Y(t), i.hash), g = await du({
+	let s = i.rng.randomBytes(i.kdf.size), c = await K(s, "node", i.kdf), l = await i.hpke.deriveKeyPair(c), u = _f(t, e), d = e.slice();
+	qf(d, t);
+	let [f, p] = await Kf(u, s, t, d, i, new Set(a)), m = await Gf(u, p, i), h = await If(m, Y(t), i.hash), g = await pu({
 		leafNodeSource: "commit",
 		hpkePublicKey: await i.hpke.exportPublicKey(l.publicKey),
 		extensions: o.leaf.extensions,
@@ -7222,7 +7243,7 @@ async function Vf(e, t, n, r, i, a = []) {
 		nodeType: "leaf",
 		leaf: g
 	};
-	let _ = await Tf(m, i.hash), v = {
+	let _ = await Df(m, i.hash), v = {
 		...n,
 		treeHash: _,
 		epoch: n.epoch + 1n
@@ -7231,17 +7252,17 @@ async function Vf(e, t, n, r, i, a = []) {
 		m,
 		{
 			leafNode: g,
-			nodes: await Promise.all(y.map(Hf(e, m, v, i)))
+			nodes: await Promise.all(y.map(Wf(e, m, v, i)))
 		},
 		y,
 		l.privateKey
 	];
 }
-function Hf(e, t, n, r) {
+function Wf(e, t, n, r) {
 	return async (i) => ({
-		hpkePublicKey: ef(t[i.nodeIndex]),
+		hpkePublicKey: nf(t[i.nodeIndex]),
 		encryptedPathSecret: await Promise.all(i.sendTo.map(async (t) => {
-			let { ct: a, enc: o } = await Dd(await r.hpke.importPublicKey(ef(e[t])), "UpdatePathNode", z(kd)(n), i.secret, r.hpke);
+			let { ct: a, enc: o } = await kd(await r.hpke.importPublicKey(nf(e[t])), "UpdatePathNode", z(jd)(n), i.secret, r.hpke);
 			return {
 				ciphertext: a,
 				kemOutput: o
@@ -7249,9 +7270,9 @@ function Hf(e, t, n, r) {
 		}))
 	});
 }
-async function Uf(e, t, n) {
+async function Gf(e, t, n) {
 	for (let r = e.length - 1; r >= 0; r--) {
-		let { nodeIndex: i } = e[r], a = await Pf(t, i, n.hash), o = t[i];
+		let { nodeIndex: i } = e[r], a = await If(t, i, n.hash), o = t[i];
 		if (o === void 0 || o.nodeType === "leaf") throw new A("Expected non-blank parent node");
 		t[i] = {
 			nodeType: "parent",
@@ -7263,7 +7284,7 @@ async function Uf(e, t, n) {
 	}
 	return t;
 }
-async function Wf(e, t, n, r, i, a = /* @__PURE__ */ new Set()) {
+async function Kf(e, t, n, r, i, a = /* @__PURE__ */ new Set()) {
 	return await e.reduce(async (e, { nodeIndex: t, resolution: n }) => {
 		let [r, o] = await e, s = r[0], c = await K(s.secret, "path", i.kdf), l = await K(c, "node", i.kdf), { publicKey: u } = await i.hpke.deriveKeyPair(l);
 		return o[t] = {
@@ -7284,27 +7305,27 @@ async function Wf(e, t, n, r, i, a = /* @__PURE__ */ new Set()) {
 		sendTo: []
 	}], r]));
 }
-function Gf(e, t) {
-	for (let n of Yd(Y(t), X(e.length))) e[n] = void 0;
+function qf(e, t) {
+	for (let n of Zd(Y(t), X(e.length))) e[n] = void 0;
 }
-async function Kf(e, t, n, r, i = !1) {
+async function Jf(e, t, n, r, i = !1) {
 	if (!i) {
 		let r = e[Y(t)];
 		if (r === void 0 || r.nodeType === "parent") throw new A("Leaf node not defined or is parent");
-		if (fl(r.leaf.hpkePublicKey, n.leafNode.hpkePublicKey)) throw new O("Public key in the LeafNode is the same as the committer's current leaf node");
+		if (ml(r.leaf.hpkePublicKey, n.leafNode.hpkePublicKey)) throw new O("Public key in the LeafNode is the same as the committer's current leaf node");
 	}
-	if (n.nodes.some((t) => e.some((e) => e?.nodeType === "parent" && fl(e.parent.hpkePublicKey, t.hpkePublicKey)))) throw new O("Public keys in the UpdatePath may not appear in a node of the new ratchet tree");
+	if (n.nodes.some((t) => e.some((e) => e?.nodeType === "parent" && ml(e.parent.hpkePublicKey, t.hpkePublicKey)))) throw new O("Public keys in the UpdatePath may not appear in a node of the new ratchet tree");
 	let a = e.slice();
 	a[Y(t)] = {
 		nodeType: "leaf",
 		leaf: n.leafNode
 	};
-	let o = mf(t, e).reverse();
-	Gf(a, t);
+	let o = gf(t, e).reverse();
+	qf(a, t);
 	let s = n.nodes.slice().reverse();
 	if (s.length !== o.length) throw new O("Invalid length of UpdatePath");
 	for (let [e, t] of o.entries()) {
-		let n = await Pf(a, t, r);
+		let n = await If(a, t, r);
 		a[t] = {
 			nodeType: "parent",
 			parent: {
@@ -7314,17 +7335,17 @@ async function Kf(e, t, n, r, i = !1) {
 			}
 		};
 	}
-	if (!fl((await Pf(a, Y(t), r))[0], n.leafNode.parentHash)) throw new O("Parent hash did not match the UpdatePath");
+	if (!ml((await If(a, Y(t), r))[0], n.leafNode.parentHash)) throw new O("Parent hash did not match the UpdatePath");
 	return a;
 }
-function qf(e, t, n) {
-	let r = hf(n, e);
-	for (let { nodeIndex: n } of r) if (Zd(Y(t), n, e.length)) return n;
+function Yf(e, t, n) {
+	let r = _f(n, e);
+	for (let { nodeIndex: n } of r) if ($d(Y(t), n, e.length)) return n;
 	throw new O("Could not find common ancestor");
 }
-function Jf(e, t, n, r) {
-	let i = hf(n, e);
-	for (let [n, { nodeIndex: a, resolution: o }] of i.entries()) if (Zd(Y(t), a, e.length)) return {
+function Xf(e, t, n, r) {
+	let i = _f(n, e);
+	for (let [n, { nodeIndex: a, resolution: o }] of i.entries()) if ($d(Y(t), a, e.length)) return {
 		nodeIndex: a,
 		resolution: o,
 		updateNode: r.nodes[n]
@@ -7332,38 +7353,38 @@ function Jf(e, t, n, r) {
 	throw new O("Could not find common ancestor");
 }
 // node_modules/ts-mls/dist/src/commit.js
-var Yf = V([W(Td), el(zf)], (e) => [e.proposals, e.path]), Xf = I([G(Ed), tl(Bf)], (e, t) => ({
+var Zf = V([W(Dd), nl(Vf)], (e) => [e.proposals, e.path]), Qf = I([G(Od), rl(Hf)], (e, t) => ({
 	proposals: e,
 	path: t
-})), Zf = {
+})), $f = {
 	application: 1,
 	proposal: 2,
 	commit: 3
-}, Qf = B(Ic, (e) => Zf[e]), $f = L(Lc, nl(Zf)), ep = {
+}, ep = B(Rc, (e) => $f[e]), tp = L(zc, il($f)), np = {
 	mls_public_message: 1,
 	mls_private_message: 2,
 	mls_welcome: 3,
 	mls_group_info: 4,
 	mls_key_package: 5
-}, tp = (e) => B(Rc, (e) => ep[e])(e), np = L(zc, nl(ep)), rp = {
+}, rp = (e) => B(Bc, (e) => np[e])(e), ip = L(Vc, il(np)), ap = {
 	member: 1,
 	external: 2,
 	new_member_proposal: 3,
 	new_member_commit: 4
-}, ip = B(Ic, (e) => rp[e]), ap = L(Lc, nl(rp)), op = (e) => {
+}, op = B(Rc, (e) => ap[e]), sp = L(zc, il(ap)), cp = (e) => {
 	switch (e.senderType) {
-		case "member": return V([ip, Bc], (e) => [e.senderType, e.leafIndex])(e);
-		case "external": return V([ip, Bc], (e) => [e.senderType, e.senderIndex])(e);
+		case "member": return V([op, Hc], (e) => [e.senderType, e.leafIndex])(e);
+		case "external": return V([op, Hc], (e) => [e.senderType, e.senderIndex])(e);
 		case "new_member_proposal":
-		case "new_member_commit": return ip(e.senderType);
+		case "new_member_commit": return op(e.senderType);
 	}
-}, sp = R(ap, (e) => {
+}, lp = R(sp, (e) => {
 	switch (e) {
-		case "member": return F(Vc, (t) => ({
+		case "member": return F(Uc, (t) => ({
 			senderType: e,
 			leafIndex: t
 		}));
-		case "external": return F(Vc, (t) => ({
+		case "external": return F(Uc, (t) => ({
 			senderType: e,
 			senderIndex: t
 		}));
@@ -7371,32 +7392,32 @@ var Yf = V([W(Td), el(zf)], (e) => [e.proposals, e.path]), Xf = I([G(Ed), tl(Bf)
 		case "new_member_commit": return F(() => [void 0, 0], () => ({ senderType: e }));
 	}
 });
-function cp(e) {
+function up(e) {
 	return e.senderType === "member" ? e.leafIndex : void 0;
 }
-var lp = V([Qf, H], (e) => [e.contentType, e.applicationData]), up = V([Qf, ud], (e) => [e.contentType, e.proposal]), dp = V([Qf, Yf], (e) => [e.contentType, e.commit]), fp = (e) => {
+var dp = V([ep, H], (e) => [e.contentType, e.applicationData]), fp = V([ep, fd], (e) => [e.contentType, e.proposal]), pp = V([ep, Zf], (e) => [e.contentType, e.commit]), mp = (e) => {
 	switch (e.contentType) {
-		case "application": return lp(e);
-		case "proposal": return up(e);
-		case "commit": return dp(e);
+		case "application": return dp(e);
+		case "proposal": return fp(e);
+		case "commit": return pp(e);
 	}
-}, pp = F(U, (e) => ({
+}, hp = F(U, (e) => ({
 	contentType: "application",
 	applicationData: e
-})), mp = F(yd, (e) => ({
+})), gp = F(xd, (e) => ({
 	contentType: "proposal",
 	proposal: e
-})), hp = F(Xf, (e) => ({
+})), _p = F(Qf, (e) => ({
 	contentType: "commit",
 	commit: e
-})), gp = R($f, (e) => {
+})), vp = R(tp, (e) => {
 	switch (e) {
-		case "application": return pp;
-		case "proposal": return mp;
-		case "commit": return hp;
+		case "application": return hp;
+		case "proposal": return gp;
+		case "commit": return _p;
 	}
 });
-function _p(e, t, n) {
+function yp(e, t, n) {
 	return {
 		protocolVersion: n.version,
 		wireformat: t,
@@ -7405,40 +7426,40 @@ function _p(e, t, n) {
 		context: n
 	};
 }
-var vp = V([
+var bp = V([
 	H,
-	Hc,
-	op,
+	Wc,
+	cp,
 	H,
-	fp
+	mp
 ], (e) => [
 	e.groupId,
 	e.epoch,
 	e.sender,
 	e.authenticatedData,
 	e
-]), yp = I([
+]), xp = I([
 	U,
-	Uc,
-	sp,
+	Gc,
+	lp,
 	U,
-	gp
+	vp
 ], (e, t, n, r, i) => ({
 	groupId: e,
 	epoch: t,
 	sender: n,
 	authenticatedData: r,
 	...i
-})), bp = V([
-	Cl,
-	tp,
-	vp,
+})), Sp = V([
+	Tl,
+	rp,
+	bp,
 	(e) => {
 		switch (e.senderType) {
 			case "member":
-			case "new_member_commit": return kd(e.context);
+			case "new_member_commit": return jd(e.context);
 			case "external":
-			case "new_member_proposal": return Fc;
+			case "new_member_proposal": return Lc;
 		}
 	}
 ], (e) => [
@@ -7446,19 +7467,19 @@ var vp = V([
 	e.wireformat,
 	e.content,
 	e
-]), xp = (e) => {
+]), Cp = (e) => {
 	switch (e.contentType) {
-		case "commit": return Sp(e);
+		case "commit": return wp(e);
 		case "application":
-		case "proposal": return Fc;
+		case "proposal": return Lc;
 	}
-}, Sp = B(H, (e) => e.confirmationTag), Cp = V([H, xp], (e) => [e.signature, e]), wp = F(U, (e) => ({
+}, wp = B(H, (e) => e.confirmationTag), Tp = V([H, Cp], (e) => [e.signature, e]), Ep = F(U, (e) => ({
 	contentType: "commit",
 	confirmationTag: e
 }));
-function Tp(e) {
+function Dp(e) {
 	switch (e) {
-		case "commit": return I([U, wp], (e, t) => ({
+		case "commit": return I([U, Ep], (e, t) => ({
 			signature: e,
 			...t
 		}));
@@ -7469,19 +7490,19 @@ function Tp(e) {
 		}));
 	}
 }
-async function Ep(e, t, n, r, i, a) {
-	return xl(e, "FramedContentTBS", z(bp)(_p(n, t, i)), r.signature, a);
+async function Op(e, t, n, r, i, a) {
+	return Cl(e, "FramedContentTBS", z(Sp)(yp(n, t, i)), r.signature, a);
 }
-function Dp(e, t, n) {
-	return bl(e, "FramedContentTBS", z(bp)(t), n);
+function kp(e, t, n) {
+	return Sl(e, "FramedContentTBS", z(Sp)(t), n);
 }
-function Op(e, t, n) {
+function Ap(e, t, n) {
 	return n.mac(e, t);
 }
-function kp(e, t, n, r) {
+function jp(e, t, n, r) {
 	return r.verifyMac(e, t, n);
 }
-async function Ap(e, t, n, r, i, a, o) {
+async function Mp(e, t, n, r, i, a, o) {
 	let s = {
 		protocolVersion: e.version,
 		wireformat: t,
@@ -7495,94 +7516,94 @@ async function Ap(e, t, n, r, i, a, o) {
 		},
 		senderType: "member",
 		context: e
-	}, c = await Dp(a, s, o);
+	}, c = await kp(a, s, o);
 	return {
 		framedContent: s.content,
 		signature: c
 	};
 }
 // node_modules/ts-mls/dist/src/authenticatedContent.js
-var jp = V([
-	tp,
-	vp,
-	Cp
+var Np = V([
+	rp,
+	bp,
+	Tp
 ], (e) => [
 	e.wireformat,
 	e.content,
 	e.auth
 ]);
-R(yp, (e) => F(Tp(e.contentType), (t) => ({
+R(xp, (e) => F(Dp(e.contentType), (t) => ({
 	content: e,
 	auth: t
 })));
-var Mp = V([bp, Cp], (e) => [e.contentTbs, e.auth]);
-function Np(e, t, n) {
-	return n.mac(e, z(Mp)(t));
+var Pp = V([Sp, Tp], (e) => [e.contentTbs, e.auth]);
+function Fp(e, t, n) {
+	return n.mac(e, z(Pp)(t));
 }
-function Pp(e, t, n, r) {
-	return r.verifyMac(e, n, z(Mp)(t));
+function Ip(e, t, n, r) {
+	return r.verifyMac(e, n, z(Pp)(t));
 }
-function Fp(e, t) {
-	return Qc("MLS 1.0 Proposal Reference", z(jp)(e), t);
+function Lp(e, t) {
+	return el("MLS 1.0 Proposal Reference", z(Np)(e), t);
 }
 // node_modules/ts-mls/dist/src/groupInfo.js
-var Ip = V([
-	kd,
-	W(hl),
+var Rp = V([
+	jd,
+	W(_l),
 	H,
-	Bc
+	Hc
 ], (e) => [
 	e.groupContext,
 	e.extensions,
 	e.confirmationTag,
 	e.signer
-]), Lp = I([
-	Ad,
-	G(gl),
+]), zp = I([
+	Md,
+	G(vl),
 	U,
-	Vc
+	Uc
 ], (e, t, n, r) => ({
 	groupContext: e,
 	extensions: t,
 	confirmationTag: n,
 	signer: r
-})), Rp = V([Ip, H], (e) => [e, e.signature]), zp = I([Lp, U], (e, t) => ({
+})), Bp = V([Rp, H], (e) => [e, e.signature]), Vp = I([zp, U], (e, t) => ({
 	...e,
 	signature: t
 }));
-function Bp(e) {
+function Hp(e) {
 	let t = e.extensions.find((e) => e.extensionType === "ratchet_tree");
 	if (t !== void 0) {
-		let e = of(t.extensionData, 0);
+		let e = cf(t.extensionData, 0);
 		if (e === void 0) throw new k("Could not decode RatchetTree");
 		return e[0];
 	}
 }
-async function Vp(e, t, n) {
-	let r = await bl(t, "GroupInfoTBS", z(Ip)(e), n);
+async function Up(e, t, n) {
+	let r = await Sl(t, "GroupInfoTBS", z(Rp)(e), n);
 	return {
 		...e,
 		signature: r
 	};
 }
-function Hp(e, t, n) {
-	return xl(t, "GroupInfoTBS", z(Ip)(e), e.signature, n);
+function Wp(e, t, n) {
+	return Cl(t, "GroupInfoTBS", z(Rp)(e), e.signature, n);
 }
-async function Up(e, t, n, r) {
-	let i = await K(await jd(e.groupContext, t, r.kdf, n), "confirm", r.kdf);
+async function Gp(e, t, n, r) {
+	let i = await K(await Nd(e.groupContext, t, r.kdf, n), "confirm", r.kdf);
 	return r.hash.verifyMac(i, e.confirmationTag, e.groupContext.confirmedTranscriptHash);
 }
-async function Wp(e, t, n) {
+async function Kp(e, t, n) {
 	return K(await n.extract(e, t), "welcome", n);
 }
-async function Gp(e, t, n, r, i) {
-	return Cu(await K(e, t, i.kdf), "exported", await i.hash.digest(n), r, i.kdf);
+async function qp(e, t, n, r, i) {
+	return Tu(await K(e, t, i.kdf), "exported", await i.hash.digest(n), r, i.kdf);
 }
-async function Kp(e, t, n, r) {
-	let i = await jd(n, e, r, t), a = await K(i, "encryption", r);
-	return [await qp(i, r), a];
+async function Jp(e, t, n, r) {
+	let i = await Nd(n, e, r, t), a = await K(i, "encryption", r);
+	return [await Yp(i, r), a];
 }
-async function qp(e, t) {
+async function Yp(e, t) {
 	return {
 		initSecret: await K(e, "init", t),
 		senderDataSecret: await K(e, "sender data", t),
@@ -7594,8 +7615,8 @@ async function qp(e, t) {
 		epochAuthenticator: await K(e, "authentication", t)
 	};
 }
-async function Jp(e, t, n, r, i) {
-	let a = await Md(n, e, t, i), o = await Wp(a, r, i), [s, c] = await Kp(a, r, n, i);
+async function Xp(e, t, n, r, i) {
+	let a = await Pd(n, e, t, i), o = await Kp(a, r, i), [s, c] = await Jp(a, r, n, i);
 	return {
 		welcomeSecret: o,
 		joinerSecret: a,
@@ -7604,27 +7625,27 @@ async function Jp(e, t, n, r, i) {
 	};
 }
 // node_modules/ts-mls/dist/src/secretTree.js
-var Yp = V([
+var Zp = V([
 	H,
-	Bc,
-	Jc(Bc, H)
+	Hc,
+	Xc(Hc, H)
 ], (e) => [
 	e.secret,
 	e.generation,
 	e.unusedGenerations
-]), Xp = I([
+]), Qp = I([
 	U,
-	Vc,
-	Yc(Vc, U)
+	Uc,
+	Zc(Uc, U)
 ], (e, t, n) => ({
 	secret: e,
 	generation: t,
 	unusedGenerations: n
-})), Zp = V([Yp, Yp], (e) => [e.handshake, e.application]), Qp = I([Xp, Xp], (e, t) => ({
+})), $p = V([Zp, Zp], (e) => [e.handshake, e.application]), em = I([Qp, Qp], (e, t) => ({
 	handshake: e,
 	application: t
-})), $p = W(Zp), em = G(Qp);
-function tm(e) {
+})), tm = W($p), nm = G(em);
+function rm(e) {
 	let t = Array(e.length * 2);
 	for (let n of e) {
 		t.push(n.application.secret), t.push(n.handshake.secret);
@@ -7633,121 +7654,121 @@ function tm(e) {
 	}
 	return t;
 }
-async function nm(e, t, n) {
+async function im(e, t, n) {
 	return await Promise.all([].map(async (e) => {
-		let t = await rm(e, "application", n);
+		let t = await am(e, "application", n);
 		return {
-			handshake: await rm(e, "handshake", n),
+			handshake: await am(e, "handshake", n),
 			application: t
 		};
 	}));
 }
-async function rm(e, t, n) {
+async function am(e, t, n) {
 	return {
-		secret: await Cu(e, t, /* @__PURE__ */ new Uint8Array(), n.size, n),
+		secret: await Tu(e, t, /* @__PURE__ */ new Uint8Array(), n.size, n),
 		generation: 0,
 		unusedGenerations: {}
 	};
 }
 // node_modules/ts-mls/dist/src/transcriptHash.js
-var im = V([
-	tp,
-	vp,
+var om = V([
+	rp,
+	bp,
 	H
 ], (e) => [
 	e.wireformat,
 	e.content,
 	e.signature
 ]);
-function am(e, t, n) {
-	let [r, i] = im(t), a = new ArrayBuffer(e.byteLength + r), o = new Uint8Array(a);
+function sm(e, t, n) {
+	let [r, i] = om(t), a = new ArrayBuffer(e.byteLength + r), o = new Uint8Array(a);
 	return o.set(e, 0), i(e.byteLength, a), n.digest(o);
 }
-function om(e, t, n) {
+function cm(e, t, n) {
 	let [r, i] = H(t), a = new ArrayBuffer(e.byteLength + r), o = new Uint8Array(a);
 	return o.set(e, 0), i(e.byteLength, a), n.digest(o);
 }
 // node_modules/ts-mls/dist/src/groupSecrets.js
-var sm = V([
+var lm = V([
 	H,
-	el(H),
-	W(Fu)
+	nl(H),
+	W(Lu)
 ], (e) => [
 	e.joinerSecret,
 	e.pathSecret,
 	e.psks
-]), cm = I([
+]), um = I([
 	U,
-	tl(U),
-	G(Iu)
+	rl(U),
+	G(Ru)
 ], (e, t, n) => ({
 	joinerSecret: e,
 	pathSecret: t,
 	psks: n
-})), lm = V([H, Ff], (e) => [e.newMember, e.encryptedGroupSecrets]), um = I([U, If], (e, t) => ({
+})), dm = V([H, Lf], (e) => [e.newMember, e.encryptedGroupSecrets]), fm = I([U, Rf], (e, t) => ({
 	newMember: e,
 	encryptedGroupSecrets: t
-})), dm = V([
-	sl,
-	W(lm),
+})), pm = V([
+	ll,
+	W(dm),
 	H
 ], (e) => [
 	e.cipherSuite,
 	e.secrets,
 	e.encryptedGroupInfo
-]), fm = I([
-	cl,
-	G(um),
+]), mm = I([
+	ul,
+	G(fm),
 	U
 ], (e, t, n) => ({
 	cipherSuite: e,
 	secrets: t,
 	encryptedGroupInfo: n
 }));
-function pm(e, t) {
-	return Cu(e, "nonce", /* @__PURE__ */ new Uint8Array(), t.hpke.nonceLength, t.kdf);
+function hm(e, t) {
+	return Tu(e, "nonce", /* @__PURE__ */ new Uint8Array(), t.hpke.nonceLength, t.kdf);
 }
-function mm(e, t) {
-	return Cu(e, "key", /* @__PURE__ */ new Uint8Array(), t.hpke.keyLength, t.kdf);
+function gm(e, t) {
+	return Tu(e, "key", /* @__PURE__ */ new Uint8Array(), t.hpke.keyLength, t.kdf);
 }
-async function hm(e, t, n) {
-	let r = await mm(t, n), i = await pm(t, n);
-	return await n.hpke.encryptAead(r, i, void 0, z(Rp)(e));
-}
-async function gm(e, t, n, r) {
-	let i = await Wp(t, n, r.kdf), a = await mm(i, r), o = await pm(i, r);
-	return zp(await r.hpke.decryptAead(a, o, void 0, e.encryptedGroupInfo), 0)?.[0];
-}
-function _m(e, t, n, r) {
-	return Dd(e, "Welcome", t, z(sm)(n), r);
+async function _m(e, t, n) {
+	let r = await gm(t, n), i = await hm(t, n);
+	return await n.hpke.encryptAead(r, i, void 0, z(Bp)(e));
 }
 async function vm(e, t, n, r) {
-	let i = n.secrets.find((e) => fl(e.newMember, t));
+	let i = await Kp(t, n, r.kdf), a = await gm(i, r), o = await hm(i, r);
+	return Vp(await r.hpke.decryptAead(a, o, void 0, e.encryptedGroupInfo), 0)?.[0];
+}
+function ym(e, t, n, r) {
+	return kd(e, "Welcome", t, z(lm)(n), r);
+}
+async function bm(e, t, n, r) {
+	let i = n.secrets.find((e) => ml(e.newMember, t));
 	if (i === void 0) throw new O("No matching secret found");
-	return cm(await Od(e, "Welcome", n.encryptedGroupInfo, i.encryptedGroupSecrets.kemOutput, i.encryptedGroupSecrets.ciphertext, r), 0)?.[0];
+	return um(await Ad(e, "Welcome", n.encryptedGroupInfo, i.encryptedGroupSecrets.kemOutput, i.encryptedGroupSecrets.ciphertext, r), 0)?.[0];
 }
 // node_modules/ts-mls/dist/src/pathSecrets.js
-function ym(e) {
+function xm(e) {
 	return e.reduce((e, t) => ({
 		...e,
 		[t.nodeIndex]: t.secret
 	}), {});
 }
-async function bm(e, t, n, r) {
-	let i = Wd(X(e.length)), a = (await xm(e, t, n, r))[i];
+async function Sm(e, t, n, r) {
+	let i = Kd(X(e.length)), a = (await Cm(e, t, n, r))[i];
 	if (a === void 0) throw new A("Could not find secret for root");
 	return K(a, "path", r);
 }
-async function xm(e, t, n, r) {
-	let i = Wd(X(e.length)), a = t, o = { [t]: n };
+async function Cm(e, t, n, r) {
+	let i = Kd(X(e.length)), a = t, o = { [t]: n };
 	for (; a != i;) {
-		let t = vf(e, a);
+		let t = bf(e, a);
 		o[t] = e[t] === void 0 ? o[a] : await K(o[a], "path", r), a = t;
 	}
 	return o;
 }
-Jc(Bc, H), Yc(Vc, U);
-function Sm(e, t) {
+Xc(Hc, H), Zc(Uc, U);
+function wm(e, t) {
 	return {
 		...e,
 		privateKeys: {
@@ -7756,7 +7777,7 @@ function Sm(e, t) {
 		}
 	};
 }
-function Cm(e, t) {
+function Tm(e, t) {
 	return {
 		...e,
 		privateKeys: {
@@ -7765,7 +7786,7 @@ function Cm(e, t) {
 		}
 	};
 }
-async function wm(e, t, n) {
+async function Em(e, t, n) {
 	let r = await Promise.all(Object.entries(e).map(async ([e, t]) => {
 		let r = await K(t, "node", n.kdf), { privateKey: i } = await n.hpke.deriveKeyPair(r);
 		return [Number(e), await n.hpke.exportPrivateKey(i)];
@@ -7776,12 +7797,12 @@ async function wm(e, t, n) {
 	};
 }
 // node_modules/ts-mls/dist/src/unappliedProposals.js
-var Tm = V([ud, el(Bc)], (e) => [e.proposal, e.senderLeafIndex]), Em = I([yd, tl(Vc)], (e, t) => ({
+var Dm = V([fd, nl(Hc)], (e) => [e.proposal, e.senderLeafIndex]), Om = I([xd, rl(Uc)], (e, t) => ({
 	proposal: e,
 	senderLeafIndex: t
 }));
-Kc(Tm), qc(Em);
-function Dm(e, t, n, r) {
+Jc(Dm), Yc(Om);
+function km(e, t, n, r) {
 	let i = ii(e);
 	return {
 		...t,
@@ -7792,28 +7813,28 @@ function Dm(e, t, n, r) {
 	};
 }
 // node_modules/ts-mls/dist/src/pskIndex.js
-var Om = { findPsk(e) {} };
-async function km(e, t, n, r) {
+var Am = { findPsk(e) {} };
+async function jm(e, t, n, r) {
 	return e.reduce(async (r, i, a) => {
 		let [o, s] = await r, c = t.findPsk(i);
 		if (c === void 0) throw new O("Could not find pskId referenced in proposal");
-		return [await Ru(o, i, c, a, e.length, n), [...s, i]];
+		return [await Bu(o, i, c, a, e.length, n), [...s, i]];
 	}, Promise.resolve([r, []]));
 }
 // node_modules/ts-mls/dist/src/util/addToMap.js
-function Am(e, t, n) {
+function Mm(e, t, n) {
 	let r = new Map(e);
 	return r.set(t, n), r;
 }
-var jm = I([
-	G(zc),
-	G(zc),
-	G(Dl)
+var Nm = I([
+	G(Vc),
+	G(Vc),
+	G(kl)
 ], (e, t, n) => ({
 	extensionTypes: e,
 	proposalTypes: t,
 	credentialTypes: n
-})), Mm = {
+})), Pm = {
 	keyRetentionConfig: {
 		retainKeysForGenerations: 10,
 		retainKeysForEpochs: 4,
@@ -7825,10 +7846,10 @@ var jm = I([
 	},
 	keyPackageEqualityConfig: {
 		compareKeyPackages(e, t) {
-			return fl(e.leafNode.signaturePublicKey, t.leafNode.signaturePublicKey);
+			return ml(e.leafNode.signaturePublicKey, t.leafNode.signaturePublicKey);
 		},
 		compareKeyPackageToLeafNode(e, t) {
-			return fl(e.leafNode.signaturePublicKey, t.signaturePublicKey);
+			return ml(e.leafNode.signaturePublicKey, t.signaturePublicKey);
 		}
 	},
 	paddingConfig: {
@@ -7838,39 +7859,39 @@ var jm = I([
 	authService: { async validateCredential(e, t) {
 		return !0;
 	} }
-}, Nm = I([U, Il], (e, t) => ({
+}, Fm = I([U, Rl], (e, t) => ({
 	signaturePublicKey: e,
 	credential: t
 }));
 R(F(U, (e) => new TextDecoder().decode(e)), (e) => {
 	switch (e) {
-		case "active": return Mc({ kind: "active" });
-		case "suspendedPendingReinit": return F(Zu, (e) => ({
+		case "active": return Pc({ kind: "active" });
+		case "suspendedPendingReinit": return F($u, (e) => ({
 			kind: "suspendedPendingReinit",
 			reinit: e
 		}));
-		case "removedFromGroup": return Mc({ kind: "removedFromGroup" });
-		default: return Nc();
+		case "removedFromGroup": return Pc({ kind: "removedFromGroup" });
+		default: return Fc();
 	}
 });
-var Pm = V([
+var Im = V([
 	H,
-	$p,
-	af,
+	tm,
+	sf,
 	H,
-	kd
+	jd
 ], (e) => [
 	e.resumptionPsk,
 	e.secretTree,
 	e.ratchetTree,
 	e.senderDataSecret,
 	e.groupContext
-]), Fm = I([
+]), Lm = I([
 	U,
-	em,
-	of,
+	nm,
+	cf,
 	U,
-	Ad
+	Md
 ], (e, t, n, r, i) => ({
 	resumptionPsk: e,
 	secretTree: t,
@@ -7878,12 +7899,12 @@ var Pm = V([
 	senderDataSecret: r,
 	groupContext: i
 }));
-Xc(Pm), Zc(Fm), Xc(Pm);
-function Im(e) {
+Qc(Im), $c(Lm), Qc(Im);
+function Rm(e) {
 	if (e.groupActiveState.kind === "suspendedPendingReinit") throw new pi("Cannot send messages while Group is suspended pending reinit");
 	if (e.groupActiveState.kind === "removedFromGroup") throw new pi("Cannot send messages after being removed from group");
 }
-var Lm = {
+var zm = {
 	add: [],
 	update: [],
 	remove: [],
@@ -7892,59 +7913,59 @@ var Lm = {
 	external_init: [],
 	group_context_extensions: []
 };
-function Rm(e) {
+function Bm(e) {
 	return e.reduce((e, { proposal: t }) => [...e, ...t.groupContextExtensions.extensions], []);
 }
-async function zm(e, t, n, r, i, a) {
+async function Vm(e, t, n, r, i, a) {
 	if (e.update.some((e) => e.senderLeafIndex !== void 0 && e.senderLeafIndex === t)) return new O("Commit cannot contain an update proposal sent by committer");
 	if (e.remove.some((e) => e.proposal.remove.removed === t)) return new O("Commit cannot contain a remove proposal removing committer");
 	if (e.update.some(({ senderLeafIndex: t }, n) => e.update.some(({ senderLeafIndex: e }, r) => t === e && n !== r) || e.remove.some((e) => e.proposal.remove.removed === t)) || e.remove.some((t, n) => e.remove.some((e, r) => e.proposal.remove.removed === t.proposal.remove.removed && n !== r) || e.update.some(({ senderLeafIndex: e }) => t.proposal.remove.removed === e))) return new O("Commit cannot contain multiple update and/or remove proposals that apply to the same leaf");
 	if (e.add.some(({ proposal: t }, n) => e.add.some(({ proposal: e }, i) => r.compareKeyPackages(t.add.keyPackage, e.add.keyPackage) && n !== i))) return new O("Commit cannot contain multiple Add proposals that contain KeyPackages that represent the same client");
-	if (e.add.some(({ proposal: t }) => a.some((n, i) => n !== void 0 && n.nodeType === "leaf" && r.compareKeyPackageToLeafNode(t.add.keyPackage, n.leaf) && e.remove.every((e) => e.proposal.remove.removed !== Vd(q(i)))))) return new O("Commit cannot contain an Add proposal for someone already in the group");
-	if (!e.add.every(({ proposal: e }) => _l(n.extensions, e.add.keyPackage.leafNode.capabilities))) return new O("Added leaf node that doesn't support extension in GroupContext");
-	if (e.psk.some((t, n) => e.psk.some((e, r) => fl(z(Fu)(t.proposal.psk.preSharedKeyId), z(Fu)(e.proposal.psk.preSharedKeyId)) && n !== r))) return new O("Commit cannot contain PreSharedKey proposals that reference the same PreSharedKeyID");
+	if (e.add.some(({ proposal: t }) => a.some((n, i) => n !== void 0 && n.nodeType === "leaf" && r.compareKeyPackageToLeafNode(t.add.keyPackage, n.leaf) && e.remove.every((e) => e.proposal.remove.removed !== Ud(q(i)))))) return new O("Commit cannot contain an Add proposal for someone already in the group");
+	if (!e.add.every(({ proposal: e }) => yl(n.extensions, e.add.keyPackage.leafNode.capabilities))) return new O("Added leaf node that doesn't support extension in GroupContext");
+	if (e.psk.some((t, n) => e.psk.some((e, r) => ml(z(Lu)(t.proposal.psk.preSharedKeyId), z(Lu)(e.proposal.psk.preSharedKeyId)) && n !== r))) return new O("Commit cannot contain PreSharedKey proposals that reference the same PreSharedKeyID");
 	if (e.group_context_extensions.length > 1) return new O("Commit cannot contain multiple GroupContextExtensions proposals");
-	let o = Rm(e.group_context_extensions), s = o.find((e) => e.extensionType === "required_capabilities");
+	let o = Bm(e.group_context_extensions), s = o.find((e) => e.extensionType === "required_capabilities");
 	if (s !== void 0) {
-		let t = jm(s.extensionData, 0);
+		let t = Nm(s.extensionData, 0);
 		if (t === void 0) return new k("Could not decode required_capabilities");
-		if (!a.filter((e) => e !== void 0 && e.nodeType === "leaf").every((e) => Vm(t[0], e.leaf.capabilities))) return new O("Not all members support required capabilities");
-		if (!e.add.every((e) => Vm(t[0], e.proposal.add.keyPackage.leafNode.capabilities))) return new O("Commit contains add proposals of member without required capabilities");
+		if (!a.filter((e) => e !== void 0 && e.nodeType === "leaf").every((e) => Um(t[0], e.leaf.capabilities))) return new O("Not all members support required capabilities");
+		if (!e.add.every((e) => Um(t[0], e.proposal.add.keyPackage.leafNode.capabilities))) return new O("Commit contains add proposals of member without required capabilities");
 	}
-	return await Bm(o, i);
+	return await Hm(o, i);
 }
-async function Bm(e, t) {
+async function Hm(e, t) {
 	let n = e.filter((e) => e.extensionType === "external_senders");
 	for (let e of n) {
-		let n = Nm(e.extensionData, 0);
+		let n = Fm(e.extensionData, 0);
 		if (n === void 0) return new k("Could not decode external_senders");
 		if (!await t.validateCredential(n[0].credential, n[0].signaturePublicKey)) return new O("Could not validate external credential");
 	}
 }
-function Vm(e, t) {
+function Um(e, t) {
 	return e.credentialTypes.every((e) => t.credentials.includes(e)) && e.extensionTypes.every((e) => t.extensions.includes(e)) && e.proposalTypes.every((e) => t.proposals.includes(e));
 }
-async function Hm(e, t, n, r, i, a) {
+async function Wm(e, t, n, r, i, a) {
 	let o = /* @__PURE__ */ new Set(), s = /* @__PURE__ */ new Set(), c = /* @__PURE__ */ new Set();
 	for (let [i, l] of e.entries()) {
 		let u = q(i);
 		if (l?.nodeType === "leaf") {
-			if (!Bd(u)) return new O("Received Ratchet Tree is not structurally sound");
+			if (!Hd(u)) return new O("Received Ratchet Tree is not structurally sound");
 			let e = ii(l.leaf.hpkePublicKey);
 			if (o.has(e)) return new O("hpke keys not unique");
 			o.add(e);
 			let i = ii(l.leaf.signaturePublicKey);
 			if (s.has(i)) return new O("signature keys not unique");
 			s.add(i), c.add(l.leaf.credential.credentialType);
-			let d = l.leaf.leafNodeSource === "key_package" ? await Km(l.leaf, t, !1, n, r, a.signature) : await Um(l.leaf, Vd(u), t, r, a.signature);
+			let d = l.leaf.leafNodeSource === "key_package" ? await Jm(l.leaf, t, !1, n, r, a.signature) : await Gm(l.leaf, Ud(u), t, r, a.signature);
 			if (d !== void 0) return d;
 		} else if (l?.nodeType === "parent") {
-			if (Bd(u)) return new O("Received Ratchet Tree is not structurally sound");
+			if (Hd(u)) return new O("Received Ratchet Tree is not structurally sound");
 			let t = ii(l.parent.hpkePublicKey);
 			if (o.has(t)) return new O("hpke keys not unique");
 			o.add(t);
 			for (let t of l.parent.unmergedLeaves) {
-				let n = J(t), r = Yd(Y(n), X(e.length));
+				let n = J(t), r = Zd(Y(n), X(e.length));
 				if (e[Y(n)]?.nodeType !== "leaf" || !r.includes(q(i))) return new O("Unmerged leaf did not represent a non-blank descendant leaf node");
 				for (let n of r.slice(0, r.indexOf(q(i)))) {
 					let r = e[n];
@@ -7959,37 +7980,37 @@ async function Hm(e, t, n, r, i, a) {
 	for (let t of e) if (t?.nodeType === "leaf") {
 		for (let e of c) if (!t.leaf.capabilities.credentials.includes(e)) return new O("LeafNode has credential that is not supported by member of the group");
 	}
-	if (!await jf(e, a.hash)) return new mi("Unable to verify parent hash");
-	if (!fl(i, await Tf(e, a.hash))) return new O("Unable to verify tree hash");
+	if (!await Nf(e, a.hash)) return new mi("Unable to verify parent hash");
+	if (!ml(i, await Df(e, a.hash))) return new O("Unable to verify tree hash");
 }
-async function Um(e, t, n, r, i) {
-	if (!await pu(e, n.groupId, t, i)) return new mi("Could not verify leaf node signature");
-	let a = await Gm(e, n, r);
+async function Gm(e, t, n, r, i) {
+	if (!await hu(e, n.groupId, t, i)) return new mi("Could not verify leaf node signature");
+	let a = await qm(e, n, r);
 	if (a !== void 0) return a;
 }
-function Wm(e) {
+function Km(e) {
 	if (e !== void 0) throw e;
 }
-async function Gm(e, t, n) {
+async function qm(e, t, n) {
 	if (!await n.validateCredential(e.credential, e.signaturePublicKey)) return new O("Could not validate credential");
 	let r = t.extensions.find((e) => e.extensionType === "required_capabilities");
 	if (r !== void 0) {
-		let t = jm(r.extensionData, 0);
+		let t = Nm(r.extensionData, 0);
 		if (t === void 0) return new k("Could not decode required_capabilities");
-		if (!Vm(t[0], e.capabilities)) return new O("LeafNode does not support required capabilities");
+		if (!Um(t[0], e.capabilities)) return new O("LeafNode does not support required capabilities");
 	}
-	if (!_l(e.extensions, e.capabilities)) return new O("LeafNode contains extension not listed in capabilities");
+	if (!yl(e.extensions, e.capabilities)) return new O("LeafNode contains extension not listed in capabilities");
 }
-async function Km(e, t, n, r, i, a) {
-	if (!await mu(e, a)) return new mi("Could not verify leaf node signature");
+async function Jm(e, t, n, r, i, a) {
+	if (!await gu(e, a)) return new mi("Could not verify leaf node signature");
 	if ((n || r.validateLifetimeOnReceive) && e.leafNodeSource === "key_package") {
 		let t = BigInt(Math.floor(Date.now() / 1e3));
 		if (e.lifetime.notBefore > t || e.lifetime.notAfter < t) return new O("Current time not within Lifetime");
 	}
-	let o = await Gm(e, t, i);
+	let o = await qm(e, t, i);
 	if (o !== void 0) return o;
 }
-async function qm(e, t, n) {
+async function Ym(e, t, n) {
 	let r = /* @__PURE__ */ new Set(), i = /* @__PURE__ */ new Set();
 	for (let [a, o] of e.entries()) if (o?.nodeType === "leaf") {
 		if (!o.leaf.capabilities.credentials.includes(t.credential.credentialType)) return new O("LeafNode has credential that is not supported by member of the group");
@@ -7997,7 +8018,7 @@ async function qm(e, t, n) {
 		if (r.has(e)) return new O("hpke keys not unique");
 		r.add(e);
 		let s = ii(o.leaf.signaturePublicKey);
-		if (i.has(s) && n !== Vd(q(a))) return new O("signature keys not unique");
+		if (i.has(s) && n !== Ud(q(a))) return new O("signature keys not unique");
 		i.add(s);
 	} else if (o?.nodeType === "parent") {
 		let e = ii(o.parent.hpkePublicKey);
@@ -8005,20 +8026,20 @@ async function qm(e, t, n) {
 		r.add(e);
 	}
 }
-async function Jm(e, t, n, r, i, a, o) {
+async function Xm(e, t, n, r, i, a, o) {
 	if (e.cipherSuite !== t.cipherSuite) return new O("Invalid CipherSuite");
 	if (e.version !== t.version) return new O("Invalid mls version");
-	let s = await qm(n, e.leafNode);
+	let s = await Ym(n, e.leafNode);
 	if (s !== void 0) return s;
-	let c = await Km(e.leafNode, t, r, i, a, o);
+	let c = await Jm(e.leafNode, t, r, i, a, o);
 	if (c !== void 0) return c;
-	if (!await bu(e, o)) return new mi("Invalid keypackage signature");
-	if (fl(e.initKey, e.leafNode.hpkePublicKey)) return new O("Cannot have identicial init and encryption keys");
+	if (!await Su(e, o)) return new mi("Invalid keypackage signature");
+	if (ml(e.initKey, e.leafNode.hpkePublicKey)) return new O("Cannot have identicial init and encryption keys");
 }
-function Ym(e, t) {
+function Zm(e, t) {
 	if (t[Y(J(e.removed))] === void 0) return new O("Tried to remove empty leaf node");
 }
-async function Xm(e, t, n, r, i, a) {
+async function Qm(e, t, n, r, i, a) {
 	let o = t.reduce((t, r) => {
 		if (r.proposalOrRefType === "proposal") return [...t, {
 			proposal: r.proposal,
@@ -8034,11 +8055,11 @@ async function Xm(e, t, n, r, i, a) {
 			...e,
 			[t.proposal.proposalType]: [...n, t]
 		};
-	}, Lm), c = new Uint8Array(a.kdf.size);
+	}, zm), c = new Uint8Array(a.kdf.size);
 	if (s.external_init.length > 0 || s.reinit.length > 0) throw new O("Unsupported proposal");
 	{
-		Wm(await zm(s, n, e.groupContext, e.clientConfig.keyPackageEqualityConfig, e.clientConfig.authService, e.ratchetTree));
-		let t = Rm(s.group_context_extensions), [l, u] = await nh(e.ratchetTree, s, e.groupContext, i, e.clientConfig.authService, e.clientConfig.lifetimeConfig, a.signature), [d, f] = await km(s.psk.map((e) => e.proposal.psk.preSharedKeyId), r, a, c), p = l[Y(J(e.privatePath.leafIndex))] === void 0, m = o.length === 0 || Object.values(s.update).length > 0 || Object.values(s.remove).length > 0;
+		Km(await Vm(s, n, e.groupContext, e.clientConfig.keyPackageEqualityConfig, e.clientConfig.authService, e.ratchetTree));
+		let t = Bm(s.group_context_extensions), [l, u] = await ih(e.ratchetTree, s, e.groupContext, i, e.clientConfig.authService, e.clientConfig.lifetimeConfig, a.signature), [d, f] = await jm(s.psk.map((e) => e.proposal.psk.preSharedKeyId), r, a, c), p = l[Y(J(e.privatePath.leafIndex))] === void 0, m = o.length === 0 || Object.values(s.update).length > 0 || Object.values(s.remove).length > 0;
 		return {
 			tree: l,
 			pskSecret: d,
@@ -8054,14 +8075,14 @@ async function Xm(e, t, n, r, i, a) {
 		};
 	}
 }
-function Zm(e, t) {
+function $m(e, t) {
 	return { findPsk(n) {
 		if (n.psktype === "external") return t[ii(n.pskId)];
-		if (e !== void 0 && fl(n.pskGroupId, e.groupContext.groupId)) return n.pskEpoch === e.groupContext.epoch ? e.keySchedule.resumptionPsk : e.historicalReceiverData.get(n.pskEpoch)?.resumptionPsk;
+		if (e !== void 0 && ml(n.pskGroupId, e.groupContext.groupId)) return n.pskEpoch === e.groupContext.epoch ? e.keySchedule.resumptionPsk : e.historicalReceiverData.get(n.pskEpoch)?.resumptionPsk;
 	} };
 }
-async function Qm(e, t, n, r, i, a, o) {
-	let s = await am(await om(e.confirmedTranscriptHash, a, o), {
+async function eh(e, t, n, r, i, a, o) {
+	let s = await sm(await cm(e.confirmedTranscriptHash, a, o), {
 		wireformat: t,
 		content: n,
 		signature: r
@@ -8073,33 +8094,33 @@ async function Qm(e, t, n, r, i, a, o) {
 		confirmedTranscriptHash: s
 	};
 }
-async function $m(e, t, n, r, i, a, o, s = Mm) {
-	return (await eh(e, t, n, r, i, a, o, s))[0];
+async function th(e, t, n, r, i, a, o, s = Pm) {
+	return (await nh(e, t, n, r, i, a, o, s))[0];
 }
-async function eh(e, t, n, r, i, a, o, s = Mm) {
-	let c = await xu(t, i.hash), l = await vm(await i.hpke.importPrivateKey(n.initPrivateKey), c, e, i.hpke);
+async function nh(e, t, n, r, i, a, o, s = Pm) {
+	let c = await Cu(t, i.hash), l = await bm(await i.hpke.importPrivateKey(n.initPrivateKey), c, e, i.hpke);
 	if (l === void 0) throw new k("Could not decode group secrets");
-	let u = new Uint8Array(i.kdf.size), [d, f] = await km(l.psks, r, i, u), p = await gm(e, l.joinerSecret, d, i);
+	let u = new Uint8Array(i.kdf.size), [d, f] = await jm(l.psks, r, i, u), p = await vm(e, l.joinerSecret, d, i);
 	if (p === void 0) throw new k("Could not decode group info");
 	if (f.find((e) => e.psktype === "resumption") !== void 0) throw new O("No prior state passed for resumption");
-	if (!_l(p.groupContext.extensions, t.leafNode.capabilities)) throw new pi("client does not support every extension in the GroupContext");
-	let m = Bp(p) ?? a;
+	if (!yl(p.groupContext.extensions, t.leafNode.capabilities)) throw new pi("client does not support every extension in the GroupContext");
+	let m = Hp(p) ?? a;
 	if (m === void 0) throw new pi("No RatchetTree passed and no ratchet_tree extension");
 	let h = m[Y(J(p.signer))];
 	if (h === void 0) throw new O("Could not find signer leafNode");
 	if (h.nodeType === "parent") throw new O("Expected non blank leaf node");
 	if (!await s.authService.validateCredential(h.leaf.credential, h.leaf.signaturePublicKey)) throw new O("Could not validate credential");
-	if (!await Hp(p, h.leaf.signaturePublicKey, i.signature)) throw new mi("Could not verify groupInfo signature");
+	if (!await Wp(p, h.leaf.signaturePublicKey, i.signature)) throw new mi("Could not verify groupInfo signature");
 	if (p.groupContext.cipherSuite !== t.cipherSuite) throw new O("cipher suite in the GroupInfo does not match the cipher_suite in the KeyPackage");
-	Wm(await Hm(m, p.groupContext, s.lifetimeConfig, s.authService, p.groupContext.treeHash, i));
-	let g = yf(m, t.leafNode);
+	Km(await Wm(m, p.groupContext, s.lifetimeConfig, s.authService, p.groupContext.treeHash, i));
+	let g = xf(m, t.leafNode);
 	if (g === void 0) throw new O("Could not find own leaf when processing welcome");
 	let _ = {
 		leafIndex: g,
 		privateKeys: { [Y(g)]: n.hpkePrivateKey }
-	}, v = qf(m, g, J(p.signer)), y = l.pathSecret === void 0 ? _ : Sm(await wm(await xm(m, v, l.pathSecret, i.kdf), g, i), _), [b, x] = await Kp(l.joinerSecret, d, p.groupContext, i.kdf);
-	if (!await Up(p, l.joinerSecret, d, i)) throw new mi("Could not verify confirmation tag");
-	let ee = await nm(X(m.length), x, i.kdf);
+	}, v = Yf(m, g, J(p.signer)), y = l.pathSecret === void 0 ? _ : wm(await Em(await Cm(m, v, l.pathSecret, i.kdf), g, i), _), [b, x] = await Jp(l.joinerSecret, d, p.groupContext, i.kdf);
+	if (!await Gp(p, l.joinerSecret, d, i)) throw new mi("Could not verify confirmation tag");
+	let ee = await im(X(m.length), x, i.kdf);
 	return si(x), si(l.joinerSecret), [{
 		groupContext: p.groupContext,
 		ratchetTree: m,
@@ -8114,7 +8135,7 @@ async function eh(e, t, n, r, i, a, o, s = Mm) {
 		clientConfig: s
 	}, p.extensions];
 }
-async function th(e, t, n, r, i, a = Mm) {
+async function rh(e, t, n, r, i, a = Pm) {
 	let o = [{
 		nodeType: "leaf",
 		leaf: t.leafNode
@@ -8125,13 +8146,13 @@ async function th(e, t, n, r, i, a = Mm) {
 		version: "mls10",
 		cipherSuite: i.name,
 		epoch: 0n,
-		treeHash: await Tf(o, i.hash),
+		treeHash: await Df(o, i.hash),
 		groupId: e,
 		extensions: r,
 		confirmedTranscriptHash: c
 	};
-	Wm(await Bm(r, a.authService));
-	let u = i.rng.randomBytes(i.kdf.size), d = await qp(u, i.kdf), f = await Op(d.confirmationKey, c, i.hash), p = await nm(1, await K(u, "encryption", i.kdf), i.kdf);
+	Km(await Hm(r, a.authService));
+	let u = i.rng.randomBytes(i.kdf.size), d = await Yp(u, i.kdf), f = await Ap(d.confirmationKey, c, i.hash), p = await im(1, await K(u, "encryption", i.kdf), i.kdf);
 	return si(u), {
 		ratchetTree: o,
 		keySchedule: d,
@@ -8146,52 +8167,52 @@ async function th(e, t, n, r, i, a = Mm) {
 		clientConfig: a
 	};
 }
-async function nh(e, t, n, r, i, a, o) {
+async function ih(e, t, n, r, i, a, o) {
 	let s = await t.update.reduce(async (t, { senderLeafIndex: r, proposal: a }) => {
 		if (r === void 0) throw new A("No sender index found for update proposal");
-		return Wm(await Um(a.update.leafNode, r, n, i, o)), Wm(await qm(e, a.update.leafNode, r)), uf(await t, a.update.leafNode, J(r));
-	}, Promise.resolve(e)), c = t.remove.reduce((t, { proposal: n }) => (Wm(Ym(n.remove, e)), df(t, J(n.remove.removed))), s), [l, u] = await t.add.reduce(async (t, { proposal: s }) => {
-		Wm(await Jm(s.add.keyPackage, n, e, r, a, i, o));
-		let [c, l] = await t, [u, d] = lf(c, s.add.keyPackage.leafNode);
-		return [u, [...l, [Vd(d), s.add.keyPackage]]];
+		return Km(await Gm(a.update.leafNode, r, n, i, o)), Km(await Ym(e, a.update.leafNode, r)), ff(await t, a.update.leafNode, J(r));
+	}, Promise.resolve(e)), c = t.remove.reduce((t, { proposal: n }) => (Km(Zm(n.remove, e)), pf(t, J(n.remove.removed))), s), [l, u] = await t.add.reduce(async (t, { proposal: s }) => {
+		Km(await Xm(s.add.keyPackage, n, e, r, a, i, o));
+		let [c, l] = await t, [u, d] = df(c, s.add.keyPackage.leafNode);
+		return [u, [...l, [Ud(d), s.add.keyPackage]]];
 	}, Promise.resolve([c, []]));
 	return [l, u];
 }
-async function rh(e, t, n, r) {
-	let i = await Fp(t, r);
+async function ah(e, t, n, r) {
+	let i = await Lp(t, r);
 	return {
 		...e,
-		unappliedProposals: Dm(i, e.unappliedProposals, n, cp(t.content.sender))
+		unappliedProposals: km(i, e.unappliedProposals, n, up(t.content.sender))
 	};
 }
-function ih(e) {
-	let t = Am(e.historicalReceiverData, e.groupContext.epoch, {
+function oh(e) {
+	let t = Mm(e.historicalReceiverData, e.groupContext.epoch, {
 		secretTree: e.secretTree,
 		ratchetTree: e.ratchetTree,
 		senderDataSecret: e.keySchedule.senderDataSecret,
 		groupContext: e.groupContext,
 		resumptionPsk: e.keySchedule.resumptionPsk
 	});
-	return [...t.keys()].length >= e.clientConfig.keyRetentionConfig.retainKeysForEpochs ? ah(t, e.clientConfig.keyRetentionConfig.retainKeysForEpochs) : [t, []];
+	return [...t.keys()].length >= e.clientConfig.keyRetentionConfig.retainKeysForEpochs ? sh(t, e.clientConfig.keyRetentionConfig.retainKeysForEpochs) : [t, []];
 }
-function ah(e, t) {
+function sh(e, t) {
 	let n = [...e.keys()].sort((e, t) => e < t ? -1 : 1), r = n.length - t, i = [], a = /* @__PURE__ */ new Map();
 	for (let [t, o] of n.entries()) {
 		let n = e.get(o);
-		t < r ? i.push(...tm(n.secretTree)) : a.set(o, n);
+		t < r ? i.push(...rm(n.secretTree)) : a.set(o, n);
 	}
 	return [new Map(n.slice(-t).map((t) => [t, e.get(t)])), []];
 }
 // node_modules/ts-mls/dist/src/publicMessage.js
-var oh = (e) => {
+var ch = (e) => {
 	switch (e.senderType) {
 		case "member": return H(e.membershipTag);
 		case "external":
 		case "new_member_proposal":
-		case "new_member_commit": return Fc;
+		case "new_member_commit": return Lc;
 	}
 };
-function sh(e) {
+function lh(e) {
 	switch (e) {
 		case "member": return F(U, (t) => ({
 			senderType: e,
@@ -8199,27 +8220,27 @@ function sh(e) {
 		}));
 		case "external":
 		case "new_member_proposal":
-		case "new_member_commit": return Mc({ senderType: e });
+		case "new_member_commit": return Pc({ senderType: e });
 	}
 }
-var ch = V([
-	vp,
-	Cp,
-	oh
+var uh = V([
+	bp,
+	Tp,
+	ch
 ], (e) => [
 	e.content,
 	e.auth,
 	e
-]), lh = R(yp, (e) => I([Tp(e.contentType), sh(e.sender.senderType)], (t, n) => ({
+]), dh = R(xp, (e) => I([Dp(e.contentType), lh(e.sender.senderType)], (t, n) => ({
 	...n,
 	content: e,
 	auth: t
 })));
-function uh(e, t, n) {
+function fh(e, t, n) {
 	switch (n.sender.senderType) {
-		case "member": return bf(e, J(n.sender.leafIndex));
+		case "member": return Sf(e, J(n.sender.leafIndex));
 		case "external": {
-			let e = dh(t.extensions, n.sender.senderIndex);
+			let e = ph(t.extensions, n.sender.senderIndex);
 			if (e === void 0) throw new O("Received external but no external_sender extension");
 			return e.signaturePublicKey;
 		}
@@ -8233,20 +8254,20 @@ function uh(e, t, n) {
 			return n.commit.path.leafNode.signaturePublicKey;
 	}
 }
-function dh(e, t) {
+function ph(e, t) {
 	let n = e.filter((e) => e.extensionType === "external_senders")[t];
 	if (n !== void 0) {
-		let e = Nm(n.extensionData, 0);
+		let e = Fm(n.extensionData, 0);
 		if (e === void 0) throw new k("Could not decode ExternalSender");
 		return e[0];
 	}
 }
 // node_modules/ts-mls/dist/src/messageProtectionPublic.js
-async function fh(e, t, n, r) {
+async function mh(e, t, n, r) {
 	if (n.content.contentType === "application") throw new pi("Can't make an application message public");
 	if (n.content.sender.senderType == "member") {
-		let i = await Np(e, {
-			contentTbs: _p(n.content, "mls_public_message", t),
+		let i = await Fp(e, {
+			contentTbs: yp(n.content, "mls_public_message", t),
 			auth: n.auth
 		}, r.hash);
 		return {
@@ -8262,13 +8283,13 @@ async function fh(e, t, n, r) {
 		senderType: n.content.sender.senderType
 	};
 }
-async function ph(e, t, n, r, i, a) {
+async function hh(e, t, n, r, i, a) {
 	if (r.content.contentType === "application") throw new pi("Can't make an application message public");
-	if (r.senderType === "member" && !await Pp(e, {
-		contentTbs: _p(r.content, "mls_public_message", t),
+	if (r.senderType === "member" && !await Ip(e, {
+		contentTbs: yp(r.content, "mls_public_message", t),
 		auth: r.auth
 	}, r.membershipTag, i.hash)) throw new mi("Could not verify membership");
-	if (!await Ep(a === void 0 ? uh(n, t, r.content) : a, "mls_public_message", r.content, r.auth, t, i.signature)) throw new mi("Signature invalid");
+	if (!await Op(a === void 0 ? fh(n, t, r.content) : a, "mls_public_message", r.content, r.auth, t, i.signature)) throw new mi("Signature invalid");
 	return {
 		wireformat: "mls_public_message",
 		content: r.content,
@@ -8276,15 +8297,15 @@ async function ph(e, t, n, r, i, a) {
 	};
 }
 // node_modules/ts-mls/dist/src/createCommit.js
-var mh = () => {
+var gh = () => {
 	throw Error("mls: PrivateMessage is not supported");
 };
-async function hh(e, t) {
-	let { state: n, pskIndex: r = Zm(n, {}), cipherSuite: i } = e, { wireAsPublicMessage: a = !1, extraProposals: o = [], ratchetTreeExtension: s = !1, authenticatedData: c = /* @__PURE__ */ new Uint8Array(), groupInfoExtensions: l = [] } = t ?? {};
-	Im(n);
-	let u = a ? "mls_public_message" : "mls_private_message", d = gh(n, o), f = await Xm(n, d, J(n.privatePath.leafIndex), r, !0, i);
+async function _h(e, t) {
+	let { state: n, pskIndex: r = $m(n, {}), cipherSuite: i } = e, { wireAsPublicMessage: a = !1, extraProposals: o = [], ratchetTreeExtension: s = !1, authenticatedData: c = /* @__PURE__ */ new Uint8Array(), groupInfoExtensions: l = [] } = t ?? {};
+	Rm(n);
+	let u = a ? "mls_public_message" : "mls_private_message", d = vh(n, o), f = await Qm(n, d, J(n.privatePath.leafIndex), r, !0, i);
 	if (f.additionalResult.kind === "externalCommit") throw new pi("Cannot create externalCommit as a member");
-	let p = f.additionalResult.kind === "reinit" ? f.additionalResult.reinit : void 0, m = f.additionalResult.kind === "memberCommit" ? f.additionalResult.addedLeafNodes.map(([e]) => Y(e)) : [], [h, g, _, v] = f.needsUpdatePath ? await Vf(f.tree, J(n.privatePath.leafIndex), n.groupContext, n.signaturePrivateKey, i, m) : [
+	let p = f.additionalResult.kind === "reinit" ? f.additionalResult.reinit : void 0, m = f.additionalResult.kind === "memberCommit" ? f.additionalResult.addedLeafNodes.map(([e]) => Y(e)) : [], [h, g, _, v] = f.needsUpdatePath ? await Uf(f.tree, J(n.privatePath.leafIndex), n.groupContext, n.signaturePrivateKey, i, m) : [
 		f.tree,
 		void 0,
 		[],
@@ -8292,23 +8313,23 @@ async function hh(e, t) {
 	], y = f.additionalResult.kind === "memberCommit" && f.additionalResult.extensions.length > 0 ? f.additionalResult.extensions : n.groupContext.extensions, b = {
 		...n.groupContext,
 		extensions: y
-	}, x = Sm(v === void 0 ? n.privatePath : Cm(n.privatePath, await i.hpke.exportPrivateKey(v)), await wm(ym(_), n.privatePath.leafIndex, i)), ee = _.at(-1), S = ee === void 0 ? g ? i.rng.randomBytes(i.kdf.size) : new Uint8Array(i.kdf.size) : await bm(h, q(ee.nodeIndex), ee.secret, i.kdf), { signature: C, framedContent: te } = await Ap(n.groupContext, u, {
+	}, x = wm(v === void 0 ? n.privatePath : Tm(n.privatePath, await i.hpke.exportPrivateKey(v)), await Em(xm(_), n.privatePath.leafIndex, i)), ee = _.at(-1), S = ee === void 0 ? g ? i.rng.randomBytes(i.kdf.size) : new Uint8Array(i.kdf.size) : await Sm(h, q(ee.nodeIndex), ee.secret, i.kdf), { signature: C, framedContent: te } = await Mp(n.groupContext, u, {
 		proposals: d,
 		path: g
 	}, {
 		senderType: "member",
 		leafIndex: n.privatePath.leafIndex
-	}, c, n.signaturePrivateKey, i.signature), ne = await Qm(b, u, te, C, await Tf(h, i.hash), n.confirmationTag, i.hash), re = await Jp(n.keySchedule.initSecret, S, ne, f.pskSecret, i.kdf), ie = await Op(re.keySchedule.confirmationKey, ne.confirmedTranscriptHash, i.hash), [ae, oe, se] = await xh(a, n, c, te, {
+	}, c, n.signaturePrivateKey, i.signature), ne = await eh(b, u, te, C, await Df(h, i.hash), n.confirmationTag, i.hash), re = await Xp(n.keySchedule.initSecret, S, ne, f.pskSecret, i.kdf), ie = await Ap(re.keySchedule.confirmationKey, ne.confirmedTranscriptHash, i.hash), [ae, oe, se] = await Ch(a, n, c, te, {
 		contentType: te.contentType,
 		signature: C,
 		confirmationTag: ie
-	}, i), ce = await _h(s, ne, ie, n, h, i, re, f, _, l), le = f.selfRemoved ? { kind: "removedFromGroup" } : p === void 0 ? { kind: "active" } : {
+	}, i), ce = await yh(s, ne, ie, n, h, i, re, f, _, l), le = f.selfRemoved ? { kind: "removedFromGroup" } : p === void 0 ? { kind: "active" } : {
 		kind: "suspendedPendingReinit",
 		reinit: p
-	}, [ue, de] = ih(n), fe = {
+	}, [ue, de] = oh(n), fe = {
 		groupContext: ne,
 		ratchetTree: h,
-		secretTree: await nm(X(h.length), re.encryptionSecret, i.kdf),
+		secretTree: await im(X(h.length), re.encryptionSecret, i.kdf),
 		keySchedule: re.keySchedule,
 		privatePath: x,
 		unappliedProposals: {},
@@ -8329,7 +8350,7 @@ async function hh(e, t) {
 		]
 	};
 }
-function gh(e, t) {
+function vh(e, t) {
 	let n = Object.keys(e.unappliedProposals).map((e) => ({
 		proposalOrRefType: "reference",
 		reference: ai(e)
@@ -8339,44 +8360,44 @@ function gh(e, t) {
 	}));
 	return [...n, ...r];
 }
-async function _h(e, t, n, r, i, a, o, s, c, l) {
-	let u = await hm(e ? await bh(t, n, r, i, l, a) : await yh(t, n, r, l, a), o.welcomeSecret, a), d = s.additionalResult.kind === "memberCommit" ? await Promise.all(s.additionalResult.addedLeafNodes.map(([e, t]) => vh(i, e, r, c, a, t, u, o, s))) : [];
+async function yh(e, t, n, r, i, a, o, s, c, l) {
+	let u = await _m(e ? await Sh(t, n, r, i, l, a) : await xh(t, n, r, l, a), o.welcomeSecret, a), d = s.additionalResult.kind === "memberCommit" ? await Promise.all(s.additionalResult.addedLeafNodes.map(([e, t]) => bh(i, e, r, c, a, t, u, o, s))) : [];
 	return d.length > 0 ? {
 		cipherSuite: t.cipherSuite,
 		secrets: d,
 		encryptedGroupInfo: u
 	} : void 0;
 }
-async function vh(e, t, n, r, i, a, o, s, c) {
-	let l = qf(e, t, J(n.privatePath.leafIndex)), u = r.find((e) => e.nodeIndex === l), d = await _m(await i.hpke.importPublicKey(a.initKey), o, {
+async function bh(e, t, n, r, i, a, o, s, c) {
+	let l = Yf(e, t, J(n.privatePath.leafIndex)), u = r.find((e) => e.nodeIndex === l), d = await ym(await i.hpke.importPublicKey(a.initKey), o, {
 		joinerSecret: s.joinerSecret,
 		pathSecret: u?.secret,
 		psks: c.pskIds
 	}, i.hpke);
 	return {
-		newMember: await xu(a, i.hash),
+		newMember: await Cu(a, i.hash),
 		encryptedGroupSecrets: {
 			kemOutput: d.enc,
 			ciphertext: d.ct
 		}
 	};
 }
-async function yh(e, t, n, r, i) {
-	return Vp({
+async function xh(e, t, n, r, i) {
+	return Up({
 		groupContext: e,
 		extensions: r,
 		confirmationTag: t,
 		signer: n.privatePath.leafIndex
 	}, n.signaturePrivateKey, i.signature);
 }
-async function bh(e, t, n, r, i, a) {
-	let o = z(af)(r);
-	return await yh(e, t, n, [...i, {
+async function Sh(e, t, n, r, i, a) {
+	let o = z(sf)(r);
+	return await xh(e, t, n, [...i, {
 		extensionType: "ratchet_tree",
 		extensionData: o
 	}], a);
 }
-async function xh(e, t, n, r, i, a) {
+async function Ch(e, t, n, r, i, a) {
 	let o = {
 		wireformat: e ? "mls_public_message" : "mls_private_message",
 		content: r,
@@ -8386,13 +8407,13 @@ async function xh(e, t, n, r, i, a) {
 		{
 			version: "mls10",
 			wireformat: "mls_public_message",
-			publicMessage: await fh(t.keySchedule.membershipKey, t.groupContext, o, a)
+			publicMessage: await mh(t.keySchedule.membershipKey, t.groupContext, o, a)
 		},
 		t.secretTree,
 		[]
 	];
 	{
-		let e = await mh(t.keySchedule.senderDataSecret, n, t.groupContext, t.secretTree, {
+		let e = await gh(t.keySchedule.senderDataSecret, n, t.groupContext, t.secretTree, {
 			...r,
 			auth: i
 		}, t.privatePath.leafIndex, t.clientConfig.paddingConfig, a);
@@ -8407,26 +8428,26 @@ async function xh(e, t, n, r, i, a) {
 		];
 	}
 }
-async function Sh(e, t, n, r, i, a, o) {
-	let { nodeIndex: s, resolution: c, updateNode: l } = Jf(e, J(t.leafIndex), n, i);
-	for (let [e, n] of Ch(c, a).entries()) if (t.privateKeys[n] !== void 0) {
+async function wh(e, t, n, r, i, a, o) {
+	let { nodeIndex: s, resolution: c, updateNode: l } = Xf(e, J(t.leafIndex), n, i);
+	for (let [e, n] of Th(c, a).entries()) if (t.privateKeys[n] !== void 0) {
 		let i = await o.hpke.importPrivateKey(t.privateKeys[n]), a = l.encryptedPathSecret[e];
 		return {
 			nodeIndex: s,
-			pathSecret: await Od(i, "UpdatePathNode", z(kd)(r), a.kemOutput, a.ciphertext, o.hpke)
+			pathSecret: await Ad(i, "UpdatePathNode", z(jd)(r), a.kemOutput, a.ciphertext, o.hpke)
 		};
 	}
 	throw new A("No overlap between provided private keys and update path");
 }
-function Ch(e, t) {
+function Th(e, t) {
 	let n = new Set(t);
 	return e.filter((e) => !n.has(e));
 }
 // node_modules/ts-mls/dist/src/privateMessage.js
-var wh = V([
+var Eh = V([
 	H,
-	Hc,
-	Qf,
+	Wc,
+	ep,
 	H,
 	H,
 	H
@@ -8437,10 +8458,10 @@ var wh = V([
 	e.authenticatedData,
 	e.encryptedSenderData,
 	e.ciphertext
-]), Th = I([
+]), Dh = I([
 	U,
-	Uc,
-	$f,
+	Gc,
+	tp,
 	U,
 	U,
 	U
@@ -8451,51 +8472,51 @@ var wh = V([
 	authenticatedData: r,
 	encryptedSenderData: i,
 	ciphertext: a
-})), Eh = V([tp, ch], (e) => [e.wireformat, e.publicMessage]), Dh = V([tp, dm], (e) => [e.wireformat, e.welcome]), Oh = V([tp, wh], (e) => [e.wireformat, e.privateMessage]), kh = V([tp, Rp], (e) => [e.wireformat, e.groupInfo]), Ah = V([tp, _u], (e) => [e.wireformat, e.keyPackage]), jh = (e) => {
+})), Oh = V([rp, uh], (e) => [e.wireformat, e.publicMessage]), kh = V([rp, pm], (e) => [e.wireformat, e.welcome]), Ah = V([rp, Eh], (e) => [e.wireformat, e.privateMessage]), jh = V([rp, Bp], (e) => [e.wireformat, e.groupInfo]), Mh = V([rp, yu], (e) => [e.wireformat, e.keyPackage]), Nh = (e) => {
 	switch (e.wireformat) {
-		case "mls_public_message": return Eh(e);
-		case "mls_welcome": return Dh(e);
-		case "mls_private_message": return Oh(e);
-		case "mls_group_info": return kh(e);
-		case "mls_key_package": return Ah(e);
+		case "mls_public_message": return Oh(e);
+		case "mls_welcome": return kh(e);
+		case "mls_private_message": return Ah(e);
+		case "mls_group_info": return jh(e);
+		case "mls_key_package": return Mh(e);
 	}
-}, Mh = R(np, (e) => {
+}, Ph = R(ip, (e) => {
 	switch (e) {
-		case "mls_public_message": return F(lh, (t) => ({
+		case "mls_public_message": return F(dh, (t) => ({
 			wireformat: e,
 			publicMessage: t
 		}));
-		case "mls_welcome": return F(fm, (t) => ({
+		case "mls_welcome": return F(mm, (t) => ({
 			wireformat: e,
 			welcome: t
 		}));
-		case "mls_private_message": return F(Th, (t) => ({
+		case "mls_private_message": return F(Dh, (t) => ({
 			wireformat: e,
 			privateMessage: t
 		}));
-		case "mls_group_info": return F(zp, (t) => ({
+		case "mls_group_info": return F(Vp, (t) => ({
 			wireformat: e,
 			groupInfo: t
 		}));
-		case "mls_key_package": return F(vu, (t) => ({
+		case "mls_key_package": return F(bu, (t) => ({
 			wireformat: e,
 			keyPackage: t
 		}));
 	}
-}), Nh = z(V([Cl, jh], (e) => [e.version, e])), Ph = I([wl, Mh], (e, t) => ({
+}), Fh = z(V([Tl, Nh], (e) => [e.version, e])), Ih = I([El, Ph], (e, t) => ({
 	...t,
 	version: e
-})), Fh = () => "accept";
+})), Lh = () => "accept";
 // node_modules/ts-mls/dist/src/processMessages.js
-async function Ih(e, t, n, r, i = Fh) {
+async function Rh(e, t, n, r, i = Lh) {
 	if (t.content.epoch < e.groupContext.epoch) throw new O("Cannot process message, epoch too old");
-	let a = await ph(e.keySchedule.membershipKey, e.groupContext, e.ratchetTree, t, r);
+	let a = await hh(e.keySchedule.membershipKey, e.groupContext, e.ratchetTree, t, r);
 	if (a.content.contentType === "proposal") {
 		let t = i({
 			kind: "proposal",
 			proposal: {
 				proposal: a.content.proposal,
-				senderLeafIndex: cp(a.content.sender)
+				senderLeafIndex: up(a.content.sender)
 			}
 		});
 		return t === "reject" ? {
@@ -8503,16 +8524,16 @@ async function Ih(e, t, n, r, i = Fh) {
 			actionTaken: t,
 			consumed: []
 		} : {
-			newState: await rh(e, a, a.content.proposal, r.hash),
+			newState: await ah(e, a, a.content.proposal, r.hash),
 			actionTaken: t,
 			consumed: []
 		};
 	}
-	return Lh(e, a, "mls_public_message", n, i, r);
+	return zh(e, a, "mls_public_message", n, i, r);
 }
-async function Lh(e, t, n, r, i, a) {
+async function zh(e, t, n, r, i, a) {
 	if (t.content.epoch !== e.groupContext.epoch) throw new O("Could not validate epoch");
-	let o = t.content.sender.senderType === "member" ? J(t.content.sender.leafIndex) : void 0, s = await Xm(e, t.content.commit.proposals, o, r, !1, a), c = i({
+	let o = t.content.sender.senderType === "member" ? J(t.content.sender.leafIndex) : void 0, s = await Qm(e, t.content.commit.proposals, o, r, !1, a), c = i({
 		kind: "commit",
 		senderLeafIndex: o,
 		proposals: s.allProposals
@@ -8525,7 +8546,7 @@ async function Lh(e, t, n, r, i, a) {
 	if (t.content.commit.path !== void 0) {
 		let n = o ?? (s.additionalResult.kind === "externalCommit" ? s.additionalResult.newMemberLeafIndex : void 0);
 		if (n === void 0) throw new O("Cannot verify commit leaf node because no commiter leaf index found");
-		Wm(await Um(t.content.commit.path.leafNode, n, e.groupContext, e.clientConfig.authService, a.signature)), Wm(await qm(s.tree, t.content.commit.path.leafNode, n));
+		Km(await Gm(t.content.commit.path.leafNode, n, e.groupContext, e.clientConfig.authService, a.signature)), Km(await Ym(s.tree, t.content.commit.path.leafNode, n));
 	}
 	if (s.needsUpdatePath && t.content.commit.path === void 0) throw new O("Update path is required");
 	if (s.selfRemoved) return {
@@ -8541,14 +8562,14 @@ async function Lh(e, t, n, r, i, a) {
 	let l = s.additionalResult.kind === "memberCommit" && s.additionalResult.extensions.length > 0 ? {
 		...e.groupContext,
 		extensions: s.additionalResult.extensions
-	} : e.groupContext, [u, d, f] = await Rh(t.content.commit.path, t.content.sender, s.tree, a, e, l, s.additionalResult.kind === "memberCommit" ? s.additionalResult.addedLeafNodes.map((e) => Y(J(e[0]))) : [sf(s.tree) ?? q(s.tree.length + 1)], a.kdf), p = await Tf(f, a.hash);
+	} : e.groupContext, [u, d, f] = await Bh(t.content.commit.path, t.content.sender, s.tree, a, e, l, s.additionalResult.kind === "memberCommit" ? s.additionalResult.addedLeafNodes.map((e) => Y(J(e[0]))) : [lf(s.tree) ?? q(s.tree.length + 1)], a.kdf), p = await Df(f, a.hash);
 	if (t.auth.contentType !== "commit") throw new O("Received content as commit, but not auth");
-	let m = await Qm(l, n, t.content, t.auth.signature, p, e.confirmationTag, a.hash), h = s.additionalResult.kind === "externalCommit" ? s.additionalResult.externalInitSecret : e.keySchedule.initSecret, g = await Jp(h, d, m, s.pskSecret, a.kdf);
-	if (!await kp(g.keySchedule.confirmationKey, t.auth.confirmationTag, m.confirmedTranscriptHash, a.hash)) throw new mi("Could not verify confirmation tag");
-	let _ = await nm(X(f.length), g.encryptionSecret, a.kdf), v = s.additionalResult.kind === "reinit" ? s.additionalResult.reinit : void 0, y = s.selfRemoved ? { kind: "removedFromGroup" } : v === void 0 ? { kind: "active" } : {
+	let m = await eh(l, n, t.content, t.auth.signature, p, e.confirmationTag, a.hash), h = s.additionalResult.kind === "externalCommit" ? s.additionalResult.externalInitSecret : e.keySchedule.initSecret, g = await Xp(h, d, m, s.pskSecret, a.kdf);
+	if (!await jp(g.keySchedule.confirmationKey, t.auth.confirmationTag, m.confirmedTranscriptHash, a.hash)) throw new mi("Could not verify confirmation tag");
+	let _ = await im(X(f.length), g.encryptionSecret, a.kdf), v = s.additionalResult.kind === "reinit" ? s.additionalResult.reinit : void 0, y = s.selfRemoved ? { kind: "removedFromGroup" } : v === void 0 ? { kind: "active" } : {
 		kind: "suspendedPendingReinit",
 		reinit: v
-	}, [b, x] = ih(e);
+	}, [b, x] = oh(e);
 	si(d), si(g.joinerSecret), si(g.encryptionSecret);
 	let ee = [...x, h];
 	return {
@@ -8568,16 +8589,16 @@ async function Lh(e, t, n, r, i, a) {
 		consumed: ee
 	};
 }
-async function Rh(e, t, n, r, i, a, o, s) {
+async function Bh(e, t, n, r, i, a, o, s) {
 	if (e === void 0) return [
 		i.privatePath,
 		new Uint8Array(s.size),
 		n
 	];
 	if (t.senderType === "member") {
-		let s = await Kf(n, J(t.leafIndex), e, r.hash), [c, l] = await zh(s, i, J(t.leafIndex), {
+		let s = await Jf(n, J(t.leafIndex), e, r.hash), [c, l] = await Vh(s, i, J(t.leafIndex), {
 			...a,
-			treeHash: await Tf(s, r.hash),
+			treeHash: await Df(s, r.hash),
 			epoch: a.epoch + 1n
 		}, e, o, r);
 		return [
@@ -8587,9 +8608,9 @@ async function Rh(e, t, n, r, i, a, o, s) {
 		];
 	}
 	{
-		let [t, s] = lf(n, e.leafNode), c = Vd(s), l = await Kf(t, c, e, r.hash, !0), [u, d] = await zh(l, i, c, {
+		let [t, s] = df(n, e.leafNode), c = Ud(s), l = await Jf(t, c, e, r.hash, !0), [u, d] = await Vh(l, i, c, {
 			...a,
-			treeHash: await Tf(l, r.hash),
+			treeHash: await Df(l, r.hash),
 			epoch: a.epoch + 1n
 		}, e, o, r);
 		return [
@@ -8599,37 +8620,37 @@ async function Rh(e, t, n, r, i, a, o, s) {
 		];
 	}
 }
-async function zh(e, t, n, r, i, a, o) {
-	let s = await Sh(e, t.privatePath, n, r, i, a, o), c = await xm(e, q(s.nodeIndex), s.pathSecret, o.kdf), l = Sm(t.privatePath, await wm(c, t.privatePath.leafIndex, o)), u = c[Wd(X(e.length))];
+async function Vh(e, t, n, r, i, a, o) {
+	let s = await wh(e, t.privatePath, n, r, i, a, o), c = await Cm(e, q(s.nodeIndex), s.pathSecret, o.kdf), l = wm(t.privatePath, await Em(c, t.privatePath.leafIndex, o)), u = c[Kd(X(e.length))];
 	if (u === void 0) throw new A("Could not find secret for root");
 	return [l, await K(u, "path", o.kdf)];
 }
 // src/lib/e2ee/tsmls.ts
-var Bh = (e) => new Uint8Array(Nh(e));
-function Vh(e, t) {
-	let [n, r] = Ph(e, 0) ?? [];
+var Hh = (e) => new Uint8Array(Fh(e));
+function Uh(e, t) {
+	let [n, r] = Ih(e, 0) ?? [];
 	if (n?.wireformat !== t || r !== e.length) throw Error(`mls: malformed ${t}`);
 	return n;
 }
-function Hh({ credential: e, capabilities: t, signaturePublicKey: n }) {
+function Wh({ credential: e, capabilities: t, signaturePublicKey: n }) {
 	if (e.credentialType !== "basic" || !t.credentials.includes("basic")) throw Error("mls: the credential is not basic");
 	return {
 		credential: e.identity,
 		signatureKey: n
 	};
 }
-function Uh(e) {
-	e instanceof Uint8Array ? e.fill(0) : typeof e == "object" && e && Object.values(e).forEach(Uh);
+function Gh(e) {
+	e instanceof Uint8Array ? e.fill(0) : typeof e == "object" && e && Object.values(e).forEach(Gh);
 }
-var Wh = (e) => (e?.nodeType === "leaf" ? e.leaf : e?.parent)?.hpkePublicKey;
-async function Gh(e, t, n, r = null) {
+var Kh = (e) => (e?.nodeType === "leaf" ? e.leaf : e?.parent)?.hpkePublicKey;
+async function qh(e, t, n, r = null) {
 	let i = Object.entries(e.privatePath.privateKeys), a = Object.fromEntries(i.filter(([t]) => e.ratchetTree[Number(t)]).map(([e, t]) => [e, t.slice()])), o = i.filter(([, e]) => !n.includes(e));
 	try {
 		for (let [n, r] of o) {
-			let i = Wh(e.ratchetTree[Number(n)]);
-			if (i && !v(await wi(t, r), i)) throw Error("mls: a path secret does not match the public key of its node");
+			let i = Kh(e.ratchetTree[Number(n)]);
+			if (i && !v(await Ei(t, r), i)) throw Error("mls: a path secret does not match the public key of its node");
 		}
-		return new Kh({
+		return new Jh({
 			...e,
 			privatePath: {
 				...e.privatePath,
@@ -8638,16 +8659,16 @@ async function Gh(e, t, n, r = null) {
 			historicalReceiverData: /* @__PURE__ */ new Map()
 		}, t, r);
 	} catch (t) {
-		throw Uh([
+		throw Gh([
 			e.keySchedule,
 			e.secretTree,
 			a
 		]), t;
 	} finally {
-		Uh(o);
+		Gh(o);
 	}
 }
-var Kh = class {
+var Jh = class {
 	groupId;
 	epoch;
 	ownLeaf;
@@ -8659,14 +8680,14 @@ var Kh = class {
 	constructor(e, t, n) {
 		this.state = e, this.suite = t, this.committer = n, this.groupId = e.groupContext.groupId, this.epoch = Number(e.groupContext.epoch), this.ownLeaf = e.privatePath.leafIndex, this.leaves = e.ratchetTree.flatMap((e, t) => e?.nodeType === "leaf" ? [{
 			index: t / 2,
-			...Hh(e.leaf)
+			...Wh(e.leaf)
 		}] : []);
 		let r = e.ratchetTree.flatMap((e) => e ? [x((e.nodeType === "leaf" ? e.leaf : e.parent).hpkePublicKey)] : []);
 		if (new Set(r).size < r.length) throw Error("mls: two nodes have one encryption key");
 		this.authenticator = e.keySchedule.epochAuthenticator.slice();
 	}
 	async exportSecret(e, t, n) {
-		return await Gp(this.state.keySchedule.exporterSecret, e, t, n, this.suite);
+		return await qp(this.state.keySchedule.exporterSecret, e, t, n, this.suite);
 	}
 	sign(e) {
 		return this.suite.signature.sign(this.state.signaturePrivateKey, e);
@@ -8677,8 +8698,8 @@ var Kh = class {
 			remove: { removed: e }
 		})), ...t.map((e) => ({
 			proposalType: "add",
-			add: { keyPackage: Vh(e, "mls_key_package").keyPackage }
-		}))], { commit: r, welcome: i, newState: a } = await hh({
+			add: { keyPackage: Uh(e, "mls_key_package").keyPackage }
+		}))], { commit: r, welcome: i, newState: a } = await _h({
 			state: this.state,
 			cipherSuite: this.suite
 		}, {
@@ -8687,28 +8708,28 @@ var Kh = class {
 			ratchetTreeExtension: !0
 		});
 		return {
-			commit: Bh(r),
-			welcome: i ? Bh({
+			commit: Hh(r),
+			welcome: i ? Hh({
 				version: "mls10",
 				wireformat: "mls_welcome",
 				welcome: i
 			}) : null,
-			next: await Gh(a, this.suite, this.privateKeys)
+			next: await qh(a, this.suite, this.privateKeys)
 		};
 	}
 	async process(e) {
-		let { publicMessage: t } = Vh(e, "mls_public_message"), { content: n } = t;
+		let { publicMessage: t } = Uh(e, "mls_public_message"), { content: n } = t;
 		if (n.contentType !== "commit" || n.sender.senderType !== "member") throw Error("mls: not a commit of a member");
 		if (Number(n.epoch) !== this.epoch || !v(n.groupId, this.groupId)) throw Error("mls: the commit is for another epoch");
 		if (!n.commit.proposals.every((e) => e.proposalOrRefType === "proposal" && ["add", "remove"].includes(String(e.proposal.proposalType)))) throw Error("mls: the commit has a proposal other than Add and Remove");
-		let { newState: r } = await Ih(this.state, t, Om, this.suite);
+		let { newState: r } = await Rh(this.state, t, Am, this.suite);
 		if (r.groupActiveState.kind !== "active") throw Error("mls: the commit removes this member");
-		let { leafIndex: i } = n.sender, a = await Gh(r, this.suite, this.privateKeys, i), [o, s] = [this, a].map((e) => e.leaves.find((e) => e.index === i));
+		let { leafIndex: i } = n.sender, a = await qh(r, this.suite, this.privateKeys, i), [o, s] = [this, a].map((e) => e.leaves.find((e) => e.index === i));
 		if (!o || !s || !v(o.credential, s.credential) || !v(o.signatureKey, s.signatureKey)) throw a.erase(), Error("mls: the committer changes its identity");
 		return a;
 	}
 	erase() {
-		Uh([
+		Gh([
 			this.state.keySchedule,
 			this.state.secretTree,
 			this.privateKeys
@@ -8718,13 +8739,13 @@ var Kh = class {
 		return Object.values(this.state.privatePath.privateKeys);
 	}
 };
-async function qh(e, t) {
-	if (e.cipherSuite !== "MLS_128_DHKEMX25519_AES128GCM_SHA256_Ed25519" || !await bu(e, t.signature)) throw Error("mls: invalid KeyPackage");
+async function Yh(e, t) {
+	if (e.cipherSuite !== "MLS_128_DHKEMX25519_AES128GCM_SHA256_Ed25519" || !await Su(e, t.signature)) throw Error("mls: invalid KeyPackage");
 	let n = /* @__PURE__ */ new Uint8Array();
-	return await t.hpke.seal(await t.hpke.importPublicKey(e.leafNode.hpkePublicKey), n, n), Hh(e.leafNode);
+	return await t.hpke.seal(await t.hpke.importPublicKey(e.leafNode.hpkePublicKey), n, n), Wh(e.leafNode);
 }
-async function Jh(e, t, n) {
-	let { publicPackage: r, privatePackage: i } = await Su({
+async function Xh(e, t, n) {
+	let { publicPackage: r, privatePackage: i } = await wu({
 		credentialType: "basic",
 		identity: await n(t.publicKey)
 	}, {
@@ -8733,44 +8754,44 @@ async function Jh(e, t, n) {
 		extensions: [],
 		proposals: [],
 		credentials: ["basic"]
-	}, Hl, [], t, e), a = [i.initPrivateKey, i.hpkePrivateKey];
+	}, Wl, [], t, e), a = [i.initPrivateKey, i.hpkePrivateKey];
 	return {
-		keyPackage: Bh({
+		keyPackage: Hh({
 			version: "mls10",
 			wireformat: "mls_key_package",
 			keyPackage: r
 		}),
-		createGroup: async (t) => Gh(await th(t, r, i, [], e), e, a),
-		join: async (t) => Gh(await $m(Vh(t, "mls_welcome").welcome, r, i, Om, e), e, a),
-		erase: () => Uh(a),
-		renew: () => Jh(e, t, n)
+		createGroup: async (t) => qh(await rh(t, r, i, [], e), e, a),
+		join: async (t) => qh(await th(Uh(t, "mls_welcome").welcome, r, i, Am, e), e, a),
+		erase: () => Gh(a),
+		renew: () => Xh(e, t, n)
 	};
 }
-async function Yh() {
-	let e = await Ci();
+async function Zh() {
+	let e = await Ti();
 	return {
-		newApplicant: async (t) => Jh(e, await e.signature.keygen(), t),
-		inspect: async (t) => qh(Vh(t, "mls_key_package").keyPackage, e)
+		newApplicant: async (t) => Xh(e, await e.signature.keygen(), t),
+		inspect: async (t) => Yh(Uh(t, "mls_key_package").keyPackage, e)
 	};
 }
 // src/lib/e2ee/support.ts
-var Xh;
-function Zh() {
-	return Xh ??= Qh().catch((e) => (w("e2ee unsupported", String(e)), Xh = void 0, null)), Xh;
+var Qh;
+function $h() {
+	return Qh ??= eg().catch((e) => (w("e2ee unsupported", String(e)), Qh = void 0, null)), Qh;
 }
-async function Qh() {
+async function eg() {
 	let [e, t] = await Promise.all([(async () => {
-		let e = await Yh();
+		let e = await Zh();
 		return await e.inspect((await e.newApplicant(async () => m("self-test"))).keyPackage), e;
-	})(), Dc()]);
+	})(), kc()]);
 	if (!t) throw Error("no encoded transforms");
 	return {
 		mls: e,
-		createFrames: Ec
+		createFrames: Oc
 	};
 }
 // src/lib/e2ee/withholding.ts
-function $h(e, t) {
+function tg(e, t) {
 	let n = !1, r, i = () => {
 		let o = e.get().consent.pending.length > 0;
 		o !== n && (n = o, t("withhold", { withheld: o }).catch((e) => {
@@ -8783,12 +8804,12 @@ function $h(e, t) {
 	};
 }
 // src/lib/filekey.ts
-var eg = (e) => `recording file key ${e}`, tg = 200, ng = 6, rg = 2e4, ig = [
+var ng = (e) => `recording file key ${e}`, rg = 200, ig = 6, ag = 2e4, og = [
 	150,
 	300,
 	1500,
 	3500
-], ag = 6e3, og = class {
+], sg = 6e3, cg = class {
 	seen = !1;
 	intervalMs = 0;
 	hooks;
@@ -8804,20 +8825,20 @@ var eg = (e) => `recording file key ${e}`, tg = 200, ng = 6, rg = 2e4, ig = [
 		this.openMs = Math.min(Math.max(0, e), this.openMs);
 	}
 	getOpenTimeout(e) {
-		return Math.min((ig[e] ?? Infinity) + 2 * this.openMs, ag);
+		return Math.min((og[e] ?? Infinity) + 2 * this.openMs, sg);
 	}
 	restart(e) {
-		this.stop(), this.intervalMs <= 0 || (this.seen = !0, this.doublings > 0 && Date.now() - this.changedAt > rg && this.adjustTolerance(-1), this.timer = setTimeout(() => {
+		this.stop(), this.intervalMs <= 0 || (this.seen = !0, this.doublings > 0 && Date.now() - this.changedAt > ag && this.adjustTolerance(-1), this.timer = setTimeout(() => {
 			this.timer = setTimeout(() => {
 				w("keepalive overdue"), this.adjustTolerance(1), this.openSpare(0);
-			}, tg * 2 ** this.doublings - tg / 2 + e);
-		}, this.intervalMs + tg / 2));
+			}, rg * 2 ** this.doublings - rg / 2 + e);
+		}, this.intervalMs + rg / 2));
 	}
 	stop() {
 		clearTimeout(this.timer), this.spare?.close(1e3), this.spare = null;
 	}
 	adjustTolerance(e) {
-		this.doublings = Math.min(this.doublings + e, ng), this.changedAt = Date.now();
+		this.doublings = Math.min(this.doublings + e, ig), this.changedAt = Date.now();
 	}
 	openSpare(e) {
 		this.stop();
@@ -8826,36 +8847,36 @@ var eg = (e) => `recording file key ${e}`, tg = 200, ng = 6, rg = 2e4, ig = [
 			this.spare === t && (this.spare = null, this.stop(), this.hooks.replace(t));
 		});
 	}
-}, sg = /* @__PURE__ */ new Map([
-	[Ys.takenOver, "replaced"],
-	[Ys.violation, "refused"],
-	[Ys.removed, "removed"],
-	[Ys.expired, "expired"],
-	[Ys.goingAway, "expired"]
-]), cg = [qs, "sotto.keepalive"], lg = 6e3, ug = 15e3, dg = 10, fg = 3, pg = [1500, 3500], mg = 3e3, hg = 2e3, gg = 2e3, _g = 1e3, vg = [0, 100], yg = 5e3, bg = 64, xg = [
+}, lg = /* @__PURE__ */ new Map([
+	[Zs.takenOver, "replaced"],
+	[Zs.violation, "refused"],
+	[Zs.removed, "removed"],
+	[Zs.expired, "expired"],
+	[Zs.goingAway, "expired"]
+]), ug = [Ys, "sotto.keepalive"], dg = 6e3, fg = 15e3, pg = 10, mg = 3, hg = [1500, 3500], gg = 3e3, _g = 2e3, vg = 2e3, yg = 1e3, bg = [0, 100], xg = 5e3, Sg = 64, Cg = [
 	300,
 	1e3,
 	2e3,
 	4e3
-], Sg = /* @__PURE__ */ new Set([
+], wg = /* @__PURE__ */ new Set([
 	"network",
 	"internal",
 	"rate_limited",
 	"too_many",
 	"unavailable"
-]), Cg = [1012, Ys.moved];
-function wg(e, t) {
-	let n = xg[Math.min(e, xg.length - 1)] ?? 0;
+]), Tg = [1012, Zs.moved];
+function Eg(e, t) {
+	let n = Cg[Math.min(e, Cg.length - 1)] ?? 0;
 	return Math.round(n * (.8 + .4 * t()));
 }
-function Tg(e, t) {
-	let n = vg[e];
-	return n === void 0 ? wg(e - vg.length, t) : Math.round(n * (.5 + t()));
+function Dg(e, t) {
+	let n = bg[e];
+	return n === void 0 ? Eg(e - bg.length, t) : Math.round(n * (.5 + t()));
 }
-function Eg(e) {
-	return e.retryAfterMs > 0 || Sg.has(e.code);
+function Og(e) {
+	return e.retryAfterMs > 0 || wg.has(e.code);
 }
-var Dg = class {
+var kg = class {
 	url;
 	handler;
 	random;
@@ -8880,14 +8901,14 @@ var Dg = class {
 	retryTimer;
 	attemptTimer;
 	heartbeatTimer;
-	keepalive = new og({
-		open: () => new WebSocket(this.url, cg),
+	keepalive = new cg({
+		open: () => new WebSocket(this.url, ug),
 		replace: (e) => this.dropped(0, e)
 	});
 	constructor(e, t, n = Math.random) {
 		this.url = e, this.handler = t, this.random = n;
 	}
-	join(e, t = lg) {
+	join(e, t = dg) {
 		return new Promise((n, r) => {
 			this.state = "joining";
 			let a = (e) => {
@@ -8912,7 +8933,7 @@ var Dg = class {
 			};
 			this.pending.set(o, s), this.connect(t, {
 				opened: () => this.send(o, s),
-				failed: (e) => a(new i("network", "", Cg.includes(e) ? 100 : 0))
+				failed: (e) => a(new i("network", "", Tg.includes(e) ? 100 : 0))
 			});
 		});
 	}
@@ -8922,7 +8943,7 @@ var Dg = class {
 				r(new i("session_gone"));
 				return;
 			}
-			if (this.pending.size >= bg) {
+			if (this.pending.size >= Sg) {
 				r(new i("rate_limited"));
 				return;
 			}
@@ -8939,13 +8960,13 @@ var Dg = class {
 	}
 	nudge() {
 		if (this.awaitingTurn) return this.hurry();
-		this.state === "resuming" ? (clearTimeout(this.retryTimer), this.resume()) : this.probe(mg);
+		this.state === "resuming" ? (clearTimeout(this.retryTimer), this.resume()) : this.probe(gg);
 	}
 	probe(e) {
 		this.ping(Math.min(this.extendTimeout(e) * 2 ** this.failedProbes, this.heartbeatMs));
 	}
 	extendTimeout(e) {
-		return Math.max(e, Math.min(dg * this.roundTripMs, ug));
+		return Math.max(e, Math.min(pg * this.roundTripMs, fg));
 	}
 	get heartbeatMs() {
 		return this.seat?.heartbeatMs || 1e4;
@@ -8969,7 +8990,7 @@ var Dg = class {
 		n || this.detach(1e3);
 		let r;
 		try {
-			r = n ?? new WebSocket(this.url, cg);
+			r = n ?? new WebSocket(this.url, ug);
 		} catch {
 			t.failed(0);
 			return;
@@ -8982,21 +9003,21 @@ var Dg = class {
 				this.timeouts++, i("timeout", 0);
 			}, e);
 		}, o = () => {
-			a(this.state === "joining" ? ug : this.extendTimeout(lg)), t.opened(r);
+			a(this.state === "joining" ? fg : this.extendTimeout(dg)), t.opened(r);
 		};
 		if (r.onmessage = (e) => {
 			let t = this.receive(String(e.data));
-			t === "" ? this.socket === r && this.state === "open" && this.keepalive.restart(Math.min(this.spreadMs, yg) * this.random()) : i(t, 0);
+			t === "" ? this.socket === r && this.state === "open" && this.keepalive.restart(Math.min(this.spreadMs, xg) * this.random()) : i(t, 0);
 		}, r.onclose = (e) => i("closed", e.code), n) return o();
 		let s = Date.now();
 		r.onopen = () => {
-			this.keepalive.addOpenTime(Date.now() - s), this.roundTripMs = (Date.now() - s) / fg, o();
+			this.keepalive.addOpenTime(Date.now() - s), this.roundTripMs = (Date.now() - s) / mg, o();
 		}, a(e);
 	}
 	getResumeOpenTimeout() {
-		if (!this.keepalive.seen) return this.extendTimeout(pg[this.timeouts] ?? lg);
+		if (!this.keepalive.seen) return this.extendTimeout(hg[this.timeouts] ?? dg);
 		let e = this.keepalive.getOpenTimeout(this.timeouts);
-		return this.timeouts < vg.length ? e : this.extendTimeout(e);
+		return this.timeouts < bg.length ? e : this.extendTimeout(e);
 	}
 	closeReplaced() {
 		this.replaced?.close(1e3), this.replaced = null;
@@ -9014,11 +9035,11 @@ var Dg = class {
 	}
 	dropped(e, t) {
 		this.detach(1e3, !!t);
-		let n = sg.get(e);
+		let n = lg.get(e);
 		if (n) return this.end(n);
-		if (this.state = "resuming", this.droppedAt = Date.now(), this.timeouts = 0, this.droppedAt - this.resumedAt > _g && (this.attempt = 0), t) return this.handler.status("resuming"), this.resume(t);
+		if (this.state = "resuming", this.droppedAt = Date.now(), this.timeouts = 0, this.droppedAt - this.resumedAt > yg && (this.attempt = 0), t) return this.handler.status("resuming"), this.resume(t);
 		if (this.awaitingTurn = !0, this.spreadMs <= 0 || this.pending.size > 0) return this.hurry();
-		this.retryTimer = setTimeout(() => this.hurry(), Math.min(this.spreadMs, yg) * (1 + 7 * this.random()) / 8);
+		this.retryTimer = setTimeout(() => this.hurry(), Math.min(this.spreadMs, xg) * (1 + 7 * this.random()) / 8);
 	}
 	hurry() {
 		this.awaitingTurn && this.state === "resuming" && (this.awaitingTurn = !1, this.handler.status("resuming"), this.retryLater());
@@ -9026,7 +9047,7 @@ var Dg = class {
 	retryLater(e = 0) {
 		let t = this.seat;
 		if (!t || this.state !== "resuming") return;
-		let n = Math.max(e, Tg(this.attempt++, this.random));
+		let n = Math.max(e, Dg(this.attempt++, this.random));
 		if (Date.now() + n - this.droppedAt > t.resumeWindowMs) return this.end("expired");
 		clearTimeout(this.retryTimer), n === 0 ? this.resume() : this.retryTimer = setTimeout(() => this.resume(), n);
 	}
@@ -9043,7 +9064,7 @@ var Dg = class {
 						this.handler.status("open");
 					},
 					reject: (e) => {
-						w("resume refused", e.code), this.detach(1e3), e.code === "unavailable" && e.retryAfterMs > 0 && e.retryAfterMs < 1e3 && (this.attempt = Math.min(this.attempt, vg.length)), Eg(e) ? this.retryLater(e.retryAfterMs) : this.end("expired");
+						w("resume refused", e.code), this.detach(1e3), e.code === "unavailable" && e.retryAfterMs > 0 && e.retryAfterMs < 1e3 && (this.attempt = Math.min(this.attempt, bg.length)), Og(e) ? this.retryLater(e.retryAfterMs) : this.end("expired");
 					}
 				}), e.send(JSON.stringify({
 					id: n,
@@ -9055,7 +9076,7 @@ var Dg = class {
 				}));
 			},
 			failed: (e) => {
-				let t = sg.get(e);
+				let t = lg.get(e);
 				t ? this.end(t) : this.retryLater();
 			}
 		}, e);
@@ -9094,8 +9115,8 @@ var Dg = class {
 		if (this.overdueTimer !== void 0) return;
 		let e = [...this.pending].filter(([, e]) => e.body !== null).map(([e]) => e);
 		e.length !== 0 && (this.overdueTimer = setTimeout(() => {
-			this.overdueTimer = void 0, e.some((e) => this.pending.has(e)) && this.probe(gg), this.watchRequests();
-		}, hg));
+			this.overdueTimer = void 0, e.some((e) => this.pending.has(e)) && this.probe(vg), this.watchRequests();
+		}, _g));
 	}
 	ping(e) {
 		let t = this.socket;
@@ -9123,7 +9144,7 @@ var Dg = class {
 		};
 		a();
 	}
-}, Og = 1e4, kg = 4e3, Ag = 100, jg = class {
+}, Ag = 1e4, jg = 4e3, Mg = 100, Ng = class {
 	url;
 	name;
 	hooks;
@@ -9165,7 +9186,7 @@ var Dg = class {
 			return this.again(a(e));
 		}
 		if (this.ended) return;
-		let t = new WebSocket(this.url, qs);
+		let t = new WebSocket(this.url, Ys);
 		this.socket = t, t.onopen = () => {
 			clearTimeout(this.openTimer), t.send(JSON.stringify({
 				id: 1,
@@ -9176,7 +9197,7 @@ var Dg = class {
 				resumeToken: this.resumeToken,
 				e2ee: this.hooks.e2ee
 			}));
-		}, t.onmessage = (e) => this.receive(JSON.parse(String(e.data))), t.onclose = () => this.again(new i("network")), this.openTimer = setTimeout(() => this.again(new i("network")), Math.min(kg * 2 ** this.tries, ug)), this.heard = !0, this.beat(t, 2);
+		}, t.onmessage = (e) => this.receive(JSON.parse(String(e.data))), t.onclose = () => this.again(new i("network")), this.openTimer = setTimeout(() => this.again(new i("network")), Math.min(jg * 2 ** this.tries, fg)), this.heard = !0, this.beat(t, 2);
 	}
 	beat(e, t) {
 		clearTimeout(this.timer), this.timer = setTimeout(() => {
@@ -9185,7 +9206,7 @@ var Dg = class {
 				id: t,
 				type: "ping"
 			})), this.beat(e, t + 1);
-		}, Og);
+		}, Ag);
 	}
 	receive(e) {
 		if (this.heard = !0, e.type === "error") return this.again(new i(e.error.code, e.error.message, e.error.retryAfterMs));
@@ -9194,8 +9215,8 @@ var Dg = class {
 	again(e) {
 		if (!this.ended) {
 			if (this.drop(), e.code === "conflict") return this.end("");
-			if (!Eg(e) || this.tries >= Ag) return this.end(e);
-			this.hooks.disconnected(), this.timer = setTimeout(() => void this.knock(), Math.max(e.retryAfterMs, Tg(this.tries++, Math.random)));
+			if (!Og(e) || this.tries >= Mg) return this.end(e);
+			this.hooks.disconnected(), this.timer = setTimeout(() => void this.knock(), Math.max(e.retryAfterMs, Dg(this.tries++, Math.random)));
 		}
 	}
 	end(e) {
@@ -9206,7 +9227,7 @@ var Dg = class {
 		let e = this.socket;
 		this.socket = null, e && (e.onopen = e.onmessage = e.onclose = null, e.close(1e3));
 	}
-}, Mg = 1e3, Ng = class {
+}, Pg = 1e3, Fg = class {
 	pc;
 	moved;
 	stopped = new AbortController();
@@ -9235,7 +9256,7 @@ var Dg = class {
 			let e = await this.pc.getStats().catch(() => null), t = /* @__PURE__ */ new Map();
 			e?.forEach((e, n) => t.set(n, e));
 			let n = [...t.values()].find((e) => e.type === "candidate-pair" && e.selected);
-			this.update(t.get(n?.remoteCandidateId ?? "")), await new Promise((e) => setTimeout(e, Mg));
+			this.update(t.get(n?.remoteCandidateId ?? "")), await new Promise((e) => setTimeout(e, Pg));
 		}
 	}
 	update(e) {
@@ -9243,30 +9264,30 @@ var Dg = class {
 		let t = this.current;
 		this.current = `${e.address ?? ""}:${e.port ?? 0}`, t !== "" && t !== this.current && (w("server address changed", this.current), this.moved());
 	}
-}, Pg = 2e3, Fg = 1e5, Ig = .3, Lg = 3, Rg = 30, zg = 150, Bg = 1e4, Vg = class {
+}, Ig = 2e3, Lg = 1e5, Rg = .3, zg = 3, Bg = 30, Vg = 150, Hg = 1e4, Ug = class {
 	congested = 0;
-	hold = Rg;
+	hold = Bg;
 	remaining = 0;
 	get maxBitrate() {
-		return this.remaining > 0 ? Bg : void 0;
+		return this.remaining > 0 ? Hg : void 0;
 	}
 	update({ availableOutgoingBitrate: e = Infinity, currentRoundTripTime: t = 0 }) {
-		this.remaining > 0 ? this.remaining = e > 2 * Fg ? 0 : this.remaining - 1 : (this.congested = e < Fg && t > Ig ? this.congested + 1 : 0, this.congested < Lg || (this.congested = 0, this.remaining = this.hold, this.hold = Math.min(2 * this.hold, zg)));
+		this.remaining > 0 ? this.remaining = e > 2 * Lg ? 0 : this.remaining - 1 : (this.congested = e < Lg && t > Rg ? this.congested + 1 : 0, this.congested < zg || (this.congested = 0, this.remaining = this.hold, this.hold = Math.min(2 * this.hold, Vg)));
 	}
 	async watch(e, t, n) {
 		for (; e.signalingState !== "closed";) {
 			let e = this.maxBitrate, r = [...(await t()?.getStats().catch(() => void 0))?.values() ?? []].find((e) => e.availableOutgoingBitrate !== void 0);
-			this.update(r ?? {}), this.maxBitrate !== e && n(), await new Promise((e) => setTimeout(e, Pg));
+			this.update(r ?? {}), this.maxBitrate !== e && n(), await new Promise((e) => setTimeout(e, Ig));
 		}
 	}
-}, Hg = class {
+}, Wg = class {
 	pc;
 	hooks;
 	stream = new MediaStream();
 	sections = /* @__PURE__ */ new Map();
 	wanted = /* @__PURE__ */ new Map();
 	serverAddress;
-	audioLimit = new Vg();
+	audioLimit = new Ug();
 	chain = Promise.resolve();
 	end = () => {};
 	ended = new Promise((e) => {
@@ -9277,8 +9298,8 @@ var Dg = class {
 			iceServers: e,
 			bundlePolicy: "max-bundle",
 			rtcpMuxPolicy: "require",
-			...t.frames && Tc
-		}), this.serverAddress = new Ng(this.pc, () => t.serverMoved()), this.audioLimit.watch(this.pc, () => this.sender("microphone"), () => void this.after(() => this.limitAudio())), this.pc.oniceconnectionstatechange = () => {
+			...t.frames && Dc
+		}), this.serverAddress = new Fg(this.pc, () => t.serverMoved()), this.audioLimit.watch(this.pc, () => this.sender("microphone"), () => void this.after(() => this.limitAudio())), this.pc.oniceconnectionstatechange = () => {
 			this.pc.iceConnectionState === "connected" && this.serverAddress.start(), w("ice", this.pc.iceConnectionState), t.iceState(this.pc.iceConnectionState);
 		}, this.pc.ontrack = ({ receiver: e, transceiver: n }) => t.frames?.attachReceiver(e, n.mid ?? ""), this.pc.onconnectionstatechange = () => {
 			w("connection", this.pc.connectionState), this.pc.connectionState === "connected" && t.iceState("connected"), this.pc.getReceivers()[0]?.transport?.state === "failed" && t.failed();
@@ -9373,7 +9394,7 @@ var Dg = class {
 		let t = this.chain.then(e);
 		return this.chain = t.catch(() => void 0), Promise.race([t, this.ended]);
 	}
-}, Ug = 12e3, Wg = 5e3, Gg = 6, Kg = class {
+}, Gg = 12e3, Kg = 5e3, qg = 6, Jg = class {
 	hooks;
 	connected = !1;
 	wasConnected = !1;
@@ -9387,7 +9408,7 @@ var Dg = class {
 	ice(e) {
 		if (!this.stopped) switch (e) {
 			case "checking":
-				this.wasConnected || this.later(Ug);
+				this.wasConnected || this.later(Gg);
 				break;
 			case "connected":
 			case "completed":
@@ -9411,25 +9432,25 @@ var Dg = class {
 	}
 	ask() {
 		this.asking || this.stopped || (this.asking = !0, w("ask for ICE restart"), this.hooks.restart().catch(() => void 0).finally(() => {
-			this.asking = !1, this.connected || this.later(Wg);
+			this.asking = !1, this.connected || this.later(Kg);
 		}));
 	}
 	later(e) {
 		clearTimeout(this.timer), this.stopped || (this.timer = setTimeout(() => {
-			this.connected || this.stopped || (++this.asks > Gg ? (this.stop(), this.hooks.rejoin()) : this.lost());
+			this.connected || this.stopped || (++this.asks > qg ? (this.stop(), this.hooks.rejoin()) : this.lost());
 		}, e));
 	}
-}, qg = {
+}, Yg = {
 	width: 0,
 	height: 0,
 	pinned: !1
-}, Jg = 200, Yg = 1e3, Xg = 16;
-function Zg(e, t) {
+}, Xg = 200, Zg = 1e3, Qg = 16;
+function $g(e, t) {
 	let n = /* @__PURE__ */ new Map();
-	for (let r of e.people) if (r.id !== e.me) for (let e of r.tracks) e.kind === "video" && n.set(e.id, t.get(e.source === "screen" ? `${r.id}/screen` : r.id) ?? qg);
+	for (let r of e.people) if (r.id !== e.me) for (let e of r.tracks) e.kind === "video" && n.set(e.id, t.get(e.source === "screen" ? `${r.id}/screen` : r.id) ?? Yg);
 	return n;
 }
-var Qg = class {
+var e_ = class {
 	send;
 	wanted = /* @__PURE__ */ new Map();
 	told = /* @__PURE__ */ new Map();
@@ -9445,7 +9466,7 @@ var Qg = class {
 		let t = this.changes();
 		if (t.length === 0) return;
 		let n = t.some((e) => e.width > 0 && this.told.get(e.track)?.width === 0);
-		this.schedule(n ? this.sentAt + Jg - performance.now() : Jg);
+		this.schedule(n ? this.sentAt + Xg - performance.now() : Xg);
 	}
 	close() {
 		clearTimeout(this.timer), this.wanted = /* @__PURE__ */ new Map();
@@ -9453,7 +9474,7 @@ var Qg = class {
 	changes() {
 		let e = [];
 		for (let [t, n] of this.wanted) {
-			let r = $g(t, n), i = this.told.get(t);
+			let r = t_(t, n), i = this.told.get(t);
 			(i?.width !== r.width || i.height !== r.height || i.pinned !== r.pinned) && e.push(r);
 		}
 		return e;
@@ -9465,8 +9486,8 @@ var Qg = class {
 	flush() {
 		this.due = Infinity, this.sentAt = performance.now();
 		let e = this.changes();
-		for (let t = 0; t < e.length; t += Js.tracksPerRequest) {
-			let n = e.slice(t, t + Js.tracksPerRequest);
+		for (let t = 0; t < e.length; t += Xs.tracksPerRequest) {
+			let n = e.slice(t, t + Xs.tracksPerRequest);
 			for (let e of n) this.told.set(e.track, e);
 			this.send(n).catch((e) => this.failed(n, a(e)));
 		}
@@ -9474,12 +9495,12 @@ var Qg = class {
 	failed(e, t) {
 		if (w("view failed", t.code), t.code !== "session_gone") {
 			for (let t of e) this.told.get(t.track) === t && this.told.delete(t.track);
-			this.schedule(t.retryAfterMs || Yg);
+			this.schedule(t.retryAfterMs || Zg);
 		}
 	}
 };
-function $g(e, { width: t, height: n, pinned: r }) {
-	let i = (e) => Math.min(Math.ceil(e / Xg) * Xg, Js.viewPixels), a = {
+function t_(e, { width: t, height: n, pinned: r }) {
+	let i = (e) => Math.min(Math.ceil(e / Qg) * Qg, Xs.viewPixels), a = {
 		track: e,
 		width: i(t),
 		height: i(n)
@@ -9487,7 +9508,7 @@ function $g(e, { width: t, height: n, pinned: r }) {
 	return r && (a.pinned = !0), a;
 }
 // src/lib/meeting/room.ts
-var e_ = {
+var n_ = {
 	came() {},
 	went() {},
 	mutedByHost() {},
@@ -9496,7 +9517,7 @@ var e_ = {
 	recordingOver() {},
 	raised() {},
 	role() {}
-}, t_ = 1, n_ = 4e3, r_ = 3e5, i_ = 3, a_ = /* @__PURE__ */ new Set([
+}, r_ = 1, i_ = 4e3, a_ = 3e5, o_ = 3, s_ = /* @__PURE__ */ new Set([
 	"bad_request",
 	"unsupported_version",
 	"unauthorized",
@@ -9510,11 +9531,11 @@ var e_ = {
 	"misdirected",
 	"e2ee_unsupported",
 	"e2ee_downgrade"
-]), o_ = 6, s_ = 2, c_ = 5e3, l_ = 1500, u_ = 500, d_ = (e) => new Promise((t) => setTimeout(t, e)), f_ = ({ code: e, retryAfterMs: t }) => t > 0 && t < 1e3 && e !== "rate_limited", p_ = ({ code: e, retryAfterMs: t }) => t >= 1e3 && [
+]), c_ = 6, l_ = 2, u_ = 5e3, d_ = 1500, f_ = 500, p_ = (e) => new Promise((t) => setTimeout(t, e)), m_ = ({ code: e, retryAfterMs: t }) => t > 0 && t < 1e3 && e !== "rate_limited", h_ = ({ code: e, retryAfterMs: t }) => t >= 1e3 && [
 	"unavailable",
 	"too_many",
 	"network"
-].includes(e), m_ = class {
+].includes(e), g_ = class {
 	sendConsent;
 	eventListeners = /* @__PURE__ */ new Set();
 	store;
@@ -9556,14 +9577,14 @@ var e_ = {
 		for (let r = this.entry.pass(n), o = 0, s = 0;;) {
 			let n = Date.now();
 			try {
-				return await this.openSession(r, s > 0 ? ug : void 0);
+				return await this.openSession(r, s > 0 ? fg : void 0);
 			} catch (c) {
 				if (t !== this.stay) throw new i("interrupted");
 				let l = a(c);
 				if (l.code === "lobby") r = await this.knock();
-				else if (f_(l) && o++ < o_) await d_(Math.max(l.retryAfterMs, Tg(o, Math.random)));
-				else if (e && p_(l)) await this.countDown(l.retryAfterMs);
-				else if (l.code === "network" && Date.now() - n > c_ && s++ < s_) w("join timed out");
+				else if (m_(l) && o++ < c_) await p_(Math.max(l.retryAfterMs, Dg(o, Math.random)));
+				else if (e && h_(l)) await this.countDown(l.retryAfterMs);
+				else if (l.code === "network" && Date.now() - n > u_ && s++ < l_) w("join timed out");
 				else throw c;
 			}
 			if (t !== this.stay) throw new i("interrupted");
@@ -9574,16 +9595,16 @@ var e_ = {
 		for (let e = n - Date.now(); e > 0 && t === this.stay; e = n - Date.now()) this.store.dispatch({
 			type: "retryIn",
 			seconds: Math.ceil(e / 1e3)
-		}), await d_(e % 1e3 || 1e3);
+		}), await p_(e % 1e3 || 1e3);
 		t === this.stay && this.store.dispatch({
 			type: "retryIn",
 			seconds: 0
 		});
 	}
 	async knock() {
-		let { room: e, name: t } = this.store.get(), n = new jg(this.entry.socket, t, {
+		let { room: e, name: t } = this.store.get(), n = new Ng(this.entry.socket, t, {
 			token: () => this.entry.token(e, t),
-			e2ee: this.encrypts ? t_ : void 0,
+			e2ee: this.encrypts ? r_ : void 0,
 			waiting: (e, t) => this.lobby === n && this.store.dispatch({
 				type: "lobby",
 				lobby: e ? "hosted" : "waiting",
@@ -9607,10 +9628,10 @@ var e_ = {
 	async openSession(e, t) {
 		let n = this.stay, { room: r, name: o } = this.store.get(), s = await this.entry.token(r, o);
 		n === this.stay && this.publishing.applyToken(s);
-		let [c, l] = await Promise.all([this.publishing.publications(), Zh()]);
+		let [c, l] = await Promise.all([this.publishing.publications(), $h()]);
 		if (n !== this.stay) throw new i("interrupted");
 		if (!l && this.store.get().encryption.pin) throw new i("e2ee_unsupported");
-		let u = (e) => this.signaling === d && this.event(e), d = new Dg(this.entry.socket, {
+		let u = (e) => this.signaling === d && this.event(e), d = new kg(this.entry.socket, {
 			joined: (e) => this.joined(d, e, c, l),
 			event: (e) => this.signaling === d && (this.encryption?.text ?? this.plain)?.receive(e, u),
 			status: (e) => this.signaling === d && this.status(e),
@@ -9626,7 +9647,7 @@ var e_ = {
 			callMember: this.entry.findCallMember?.(),
 			...e && { pass: e },
 			...l && {
-				e2ee: t_,
+				e2ee: r_,
 				features: [
 					...ut,
 					"call-resumption",
@@ -9680,11 +9701,11 @@ var e_ = {
 		let n = this.store.get().knocks, r = !t && n.some((e) => e.telephone || e.connector), i = r && e.length === 0 ? n.map((e) => e.knock) : e, a = 0;
 		do
 			await this.ask("admit", {
-				knocks: i.slice(a, a + Js.tracksPerRequest),
+				knocks: i.slice(a, a + Xs.tracksPerRequest),
 				refuse: t,
 				...r && { connectors: r }
 			});
-		while ((a += Js.tracksPerRequest) < i.length);
+		while ((a += Xs.tracksPerRequest) < i.length);
 	}
 	async setDoor(e) {
 		await this.need().request("door", { door: e });
@@ -9749,7 +9770,7 @@ var e_ = {
 	}
 	async sendFileKey(e, t, n) {
 		if (!this.encryption) throw new i("e2ee_no_key");
-		let r = await this.encryption.connectors.seal(e, eg(t), n);
+		let r = await this.encryption.connectors.seal(e, ng(t), n);
 		await this.need().request("record.key", {
 			connector: e,
 			recording: t,
@@ -9779,11 +9800,11 @@ var e_ = {
 		if (this.signaling !== e) return;
 		let a = t.encryption;
 		if (Nt(a ? Ft(a) : "", this.store.get().encryption.pin)) throw new i("e2ee_downgrade");
-		w("joined", t.participant), this.subscribed = /* @__PURE__ */ new Set(), this.views = new Qg((t) => e.request("view", { views: t })), this.inVain++;
-		let o = new Kg({
+		w("joined", t.participant), this.subscribed = /* @__PURE__ */ new Set(), this.views = new e_((t) => e.request("view", { views: t })), this.inVain++;
+		let o = new Jg({
 			restart: () => e.request("restart", {}),
 			rejoin: () => {
-				this.signaling === e && (this.inVain < i_ ? this.rejoin(0) : this.over("failed", "media"));
+				this.signaling === e && (this.inVain < o_ ? this.rejoin(0) : this.over("failed", "media"));
 			},
 			media: (e) => {
 				e === "connected" && ["new", "connecting"].includes(l.pc.connectionState) || (e === "connected" && (this.inVain = 0), this.store.dispatch({
@@ -9793,16 +9814,16 @@ var e_ = {
 			}
 		});
 		this.encryption = r && a ? this.encrypt(e, r, t) : null;
-		let s = this.encryption ? null : new Ct(this.sendConsent, (t, n) => e.request(t, n)), c = (e) => !s || s.maySend ? e : null, l = new Hg(t.iceServers, {
+		let s = this.encryption ? null : new Ct(this.sendConsent, (t, n) => e.request(t, n)), c = (e) => !s || s.maySend ? e : null, l = new Wg(t.iceServers, {
 			frames: this.encryption?.frames,
 			trackFor: (e) => c(this.publishing.trackFor(e)),
 			modeFor: (e) => this.publishing.modeFor(e),
 			changed: () => this.receiversChanged(l),
 			iceState: (e) => this.peerNow === l && o.ice(e),
-			serverMoved: () => e.probe(u_),
+			serverMoved: () => e.probe(f_),
 			failed: () => o.server("failed")
 		});
-		this.recovery = o, this.peerNow = l, this.plain = s, this.stopReporting = $h(this.store, (t, n) => e.request(t, n));
+		this.recovery = o, this.peerNow = l, this.plain = s, this.stopReporting = tg(this.store, (t, n) => e.request(t, n));
 		for (let e of [this.store.get().room, t.room]) this.entry.keep(e, t.pass);
 		this.store.dispatch({
 			type: "joined",
@@ -9823,7 +9844,7 @@ var e_ = {
 		u && e.request("captions", { language: u }).catch(() => void 0);
 	}
 	encrypt(e, t, n) {
-		return new yc(t, this.store, n, {
+		return new xc(t, this.store, n, {
 			request: (t, n) => e.request(t, n),
 			identity: this.entry.identity,
 			sendConsent: this.sendConsent,
@@ -9877,7 +9898,7 @@ var e_ = {
 				setTimeout(() => this.store.dispatch({
 					type: "reactionGone",
 					id: e
-				}), n_);
+				}), i_);
 				return;
 			}
 			case "moved":
@@ -9933,7 +9954,7 @@ var e_ = {
 		}
 	}
 	show() {
-		this.views?.show(Zg(this.store.get(), this.sizes));
+		this.views?.show($g(this.store.get(), this.sizes));
 	}
 	subscribe() {
 		this.show(), queueMicrotask(() => {
@@ -9942,8 +9963,8 @@ var e_ = {
 			let t = new Set((this.entry.selectTracks ?? xn)(this.store.get()));
 			for (let e of this.subscribed) t.has(e) || this.subscribed.delete(e);
 			let n = [...t].filter((e) => !this.subscribed.has(e));
-			for (let t = 0; t < n.length; t += Js.tracksPerRequest) {
-				let r = n.slice(t, t + Js.tracksPerRequest);
+			for (let t = 0; t < n.length; t += Xs.tracksPerRequest) {
+				let r = n.slice(t, t + Xs.tracksPerRequest);
 				for (let e of r) this.subscribed.add(e);
 				e.request("subscribe", { tracks: r }).catch((t) => {
 					if (w("subscribe failed", a(t).code), this.signaling !== e) return;
@@ -9969,7 +9990,7 @@ var e_ = {
 		clearTimeout(this.resumeGrace), e === "resuming" ? this.resumeGrace = setTimeout(() => this.store.dispatch({
 			type: "link",
 			link: "resuming"
-		}), l_) : (this.counts.resumes++, this.store.get().link === "resuming" && (this.store.dispatch({
+		}), d_) : (this.counts.resumes++, this.store.get().link === "resuming" && (this.store.dispatch({
 			type: "link",
 			link: "open"
 		}), this.hooks.back()));
@@ -9997,8 +10018,8 @@ var e_ = {
 			type: "media",
 			media: "connecting"
 		});
-		let s = Date.now() + r_;
-		await d_(e);
+		let s = Date.now() + a_;
+		await p_(e);
 		for (let e = 0;; e++) {
 			if (t !== this.stay) return;
 			try {
@@ -10008,8 +10029,8 @@ var e_ = {
 				if (t !== this.stay) return;
 				let i = a(r);
 				if (w("rejoin failed", i.code), i.code === "room_closed") return this.over("ended");
-				if (a_.has(i.code) || i.problem === "application_token" || Date.now() > s) return this.over("failed", i.problem);
-				p_(i) && n !== "closing" ? await this.countDown(i.retryAfterMs) : await d_(Math.max(i.retryAfterMs, wg(e, Math.random)));
+				if (s_.has(i.code) || i.problem === "application_token" || Date.now() > s) return this.over("failed", i.problem);
+				h_(i) && n !== "closing" ? await this.countDown(i.retryAfterMs) : await p_(Math.max(i.retryAfterMs, Eg(e, Math.random)));
 			}
 		}
 	}
@@ -10029,12 +10050,12 @@ var e_ = {
 			seconds: 0
 		}), this.lobby?.leave(), this.lobby = null, this.recovery?.stop(), this.recovery = null, this.views?.close(), this.views = null, this.stopReporting(), this.publishing.detach(), this.peerNow?.close(), this.peerNow = null, this.encryption?.close(), this.encryption = this.plain = null, this.signaling = null, this.sinks.sync(/* @__PURE__ */ new Map());
 	}
-}, h_ = {
+}, __ = {
 	vp9: ["L3T3_KEY", "L1T3"],
 	av1: ["L3T3_KEY", "L1T3"]
 };
-async function g_(e, t) {
-	for (let n of (t && h_[e]) ?? []) {
+async function v_(e, t) {
+	for (let n of (t && __[e]) ?? []) {
 		let r = {
 			contentType: `video/${e.toUpperCase()}`,
 			width: 1280,
@@ -10055,7 +10076,7 @@ async function g_(e, t) {
 	return "";
 }
 // src/lib/store.ts
-function __(e, t) {
+function y_(e, t) {
 	let n = e, r = e, i = !1, a = /* @__PURE__ */ new Set(), o = () => {
 		if (i = !1, n !== r) {
 			r = n;
@@ -10077,7 +10098,7 @@ function __(e, t) {
 	};
 }
 // src/lib/meeting/picture.ts
-var v_ = class {
+var b_ = class {
 	video;
 	live;
 	shown = "";
@@ -10086,20 +10107,20 @@ var v_ = class {
 	}
 	show(e, t) {
 		let n = e && t ? `${e} ${t.id}` : "";
-		if (n === this.shown || (this.shown = n, this.live(!1), b_(this.video, null), !n)) return;
-		b_(this.video, t);
+		if (n === this.shown || (this.shown = n, this.live(!1), S_(this.video, null), !n)) return;
+		S_(this.video, t);
 		let r = () => this.shown === n && this.live(!0);
 		"requestVideoFrameCallback" in this.video ? this.video.requestVideoFrameCallback(r) : this.video.addEventListener("playing", r, { once: !0 });
 	}
 };
-function y_(e, { mode: t }) {
+function x_(e, { mode: t }) {
 	return e && (t === "fallback" || t === "unsupported") ? `${e} plaintext` : e;
 }
-function b_(e, t) {
+function S_(e, t) {
 	(e.srcObject instanceof MediaStream ? e.srcObject.getVideoTracks()[0] ?? null : null) !== t && (e.srcObject = t ? new MediaStream([t]) : null, t && e.play().catch(() => void 0));
 }
 // src/lib/meeting/sizes.ts
-var x_ = class {
+var C_ = class {
 	changed;
 	tiles = /* @__PURE__ */ new Map();
 	keys = /* @__PURE__ */ new Map();
@@ -10177,7 +10198,7 @@ var x_ = class {
 	tell() {
 		let e = /* @__PURE__ */ new Map();
 		for (let [t, n] of this.tiles) {
-			let { video: r, inside: i, pinned: a } = n, { width: o, height: s } = S_(n), c = document.pictureInPictureElement === r || i && !this.covered && document.visibilityState === "visible", l = this.other.key === t ? this.other : {
+			let { video: r, inside: i, pinned: a } = n, { width: o, height: s } = w_(n), c = document.pictureInPictureElement === r || i && !this.covered && document.visibilityState === "visible", l = this.other.key === t ? this.other : {
 				width: 0,
 				height: 0
 			};
@@ -10190,7 +10211,7 @@ var x_ = class {
 		this.changed(e);
 	}
 };
-function S_({ video: e, width: t, height: n }) {
+function w_({ video: e, width: t, height: n }) {
 	let { videoWidth: r, videoHeight: i } = e;
 	return !r || !i || getComputedStyle(e).objectFit !== "cover" ? {
 		width: t,
@@ -10201,25 +10222,25 @@ function S_({ video: e, width: t, height: n }) {
 	};
 }
 // src/lib/meeting/wake.ts
-var C_ = {
+var T_ = {
 	meeting: !1,
 	call: !1
-}, w_ = !1, T_ = null, E_ = !1;
-function D_(e, t = "meeting") {
-	C_[t] !== e && (C_[t] = e, w_ = C_.meeting || C_.call, O_());
+}, E_ = !1, D_ = null, O_ = !1;
+function k_(e, t = "meeting") {
+	T_[t] !== e && (T_[t] = e, E_ = T_.meeting || T_.call, A_());
 }
-async function O_() {
-	E_ || (w_ ? T_ || document.hidden || !("wakeLock" in navigator) || (E_ = !0, T_ = await navigator.wakeLock.request("screen").catch(() => null), E_ = !1, T_?.addEventListener("release", () => {
-		T_ = null;
-	}), w_ || await O_()) : (await T_?.release().catch(() => void 0), T_ = null));
+async function A_() {
+	O_ || (E_ ? D_ || document.hidden || !("wakeLock" in navigator) || (O_ = !0, D_ = await navigator.wakeLock.request("screen").catch(() => null), O_ = !1, D_?.addEventListener("release", () => {
+		D_ = null;
+	}), E_ || await A_()) : (await D_?.release().catch(() => void 0), D_ = null));
 }
-globalThis.document?.addEventListener("visibilitychange", () => void O_());
+globalThis.document?.addEventListener("visibilitychange", () => void A_());
 // src/lib/captions/passages.ts
-var k_ = 330;
-function A_(e) {
+var j_ = 330;
+function M_(e) {
 	return (mt(e).replace(/\s+/g, " ").trim().match(/.{1,200}$|.{100,199}[ \u3001\u3002]|.{200}/gu) ?? []).map((e) => e.trim());
 }
-var j_ = class {
+var N_ = class {
 	send;
 	utterance = crypto.randomUUID();
 	pieces = [];
@@ -10230,7 +10251,7 @@ var j_ = class {
 		this.send = e;
 	}
 	write(e, t) {
-		this.pieces = A_(e), this.startTimes = this.pieces.map((e, t) => this.startTimes[t] ?? performance.now()), t ? this.finish() : this.throttle === void 0 && this.sendInterim();
+		this.pieces = M_(e), this.startTimes = this.pieces.map((e, t) => this.startTimes[t] ?? performance.now()), t ? this.finish() : this.throttle === void 0 && this.sendInterim();
 	}
 	finish() {
 		clearTimeout(this.throttle), this.pieces.forEach((e, t) => this.sendPiece(t, !0)), this.throttle = void 0, this.utterance = crypto.randomUUID(), [this.pieces, this.startTimes, this.sent] = [
@@ -10242,7 +10263,7 @@ var j_ = class {
 	sendInterim() {
 		let e = [...this.pieces.keys()].slice(-2).filter((e) => this.pieces[e] !== this.sent[e]);
 		for (let t of e) this.sendPiece(t, !1);
-		this.sent = this.pieces, this.throttle = e.length > 0 ? setTimeout(() => this.sendInterim(), k_) : void 0;
+		this.sent = this.pieces, this.throttle = e.length > 0 ? setTimeout(() => this.sendInterim(), j_) : void 0;
 	}
 	sendPiece(e, t) {
 		this.send({
@@ -10254,24 +10275,24 @@ var j_ = class {
 	}
 };
 // src/lib/captions/recognizer.ts
-function M_() {
+function P_() {
 	let { SpeechRecognition: e } = globalThis;
 	return typeof e?.available == "function" && "processLocally" in e.prototype ? e : void 0;
 }
-async function N_(e) {
-	return await M_()?.available({
+async function F_(e) {
+	return await P_()?.available({
 		langs: [e],
 		processLocally: !0
 	}).catch(() => void 0) ?? "unavailable";
 }
-async function P_(e) {
-	return await M_()?.install({
+async function I_(e) {
+	return await P_()?.install({
 		langs: [e],
 		processLocally: !0
 	}).catch(() => !1) ?? !1;
 }
-function F_(e, t, n, r) {
-	let i = M_();
+function L_(e, t, n, r) {
+	let i = P_();
 	if (!i || n.aborted) return Promise.resolve("aborted");
 	let a = Object.assign(new i(), {
 		lang: t,
@@ -10296,16 +10317,16 @@ function F_(e, t, n, r) {
 	});
 }
 // src/lib/captions/owncaptions.ts
-var I_ = 500, L_ = 3, R_ = 20, z_ = 6e4, B_ = /* @__PURE__ */ new Set([
+var R_ = 500, z_ = 3, B_ = 20, V_ = 6e4, H_ = /* @__PURE__ */ new Set([
 	"rate_limited",
 	"unavailable",
 	"session_gone",
 	"e2ee_no_key"
-]), V_ = (e) => new Promise((t) => setTimeout(t, e)), H_ = ({ screen: e, link: t }) => e === "meeting" && (t === "open" || t === "resuming");
-function U_({ own: e, consent: t, encryption: n, recording: r, people: i }) {
+]), U_ = (e) => new Promise((t) => setTimeout(t, e)), W_ = ({ screen: e, link: t }) => e === "meeting" && (t === "open" || t === "resuming");
+function G_({ own: e, consent: t, encryption: n, recording: r, people: i }) {
 	return e.microphone.on && t.pending.length === 0 && !n.paused && n.mode !== "starting" && (r.active || i.some((e) => e.readsCaptions));
 }
-var W_ = class {
+var K_ = class {
 	context;
 	language;
 	onFailure;
@@ -10317,7 +10338,7 @@ var W_ = class {
 	};
 	current = null;
 	constructor(e, t, n) {
-		this.context = e, this.language = t, this.onFailure = n, N_(t).then((t) => {
+		this.context = e, this.language = t, this.onFailure = n, F_(t).then((t) => {
 			t !== "available" && this.fail(new i("speech_unavailable")), this.isStopped || (this.unsubscribe = e.store.subscribe(() => this.update()), this.update());
 		});
 	}
@@ -10330,8 +10351,8 @@ var W_ = class {
 	update() {
 		if (this.isStopped) return;
 		let e = this.context.store.get(), t = `${e.me} ${e.role}`;
-		H_(e) && t !== this.announcement.sender && this.announce(t);
-		let n = H_(e) && this.announcement.isAccepted && U_(e) ? this.context.publishing.trackFor("microphone") : null, r = `${e.me} ${e.breakout} ${e.recording.active}`;
+		W_(e) && t !== this.announcement.sender && this.announce(t);
+		let n = W_(e) && this.announcement.isAccepted && G_(e) ? this.context.publishing.trackFor("microphone") : null, r = `${e.me} ${e.breakout} ${e.recording.active}`;
 		(this.current?.track !== n || this.current.scope !== r) && (this.current?.stop(), this.current = n && {
 			track: n,
 			scope: r,
@@ -10346,21 +10367,21 @@ var W_ = class {
 		try {
 			await this.repeatRequest(() => this.announcement === t, () => this.context.room.ask("captions.own", { language: this.language })), t.isAccepted = !0, this.update();
 		} catch (e) {
-			this.announcement === t && H_(this.context.store.get()) && this.fail(a(e));
+			this.announcement === t && W_(this.context.store.get()) && this.fail(a(e));
 		}
 	}
 	startRecognition(e, t) {
-		let n = new AbortController(), r = new j_((e) => this.sendCaption(e, t));
+		let n = new AbortController(), r = new N_((e) => this.sendCaption(e, t));
 		return this.keepRecognizing(e, r, n.signal), () => {
 			n.abort(), r.finish();
 		};
 	}
 	async keepRecognizing(e, t, n) {
 		for (let r = 0; !n.aborted;) {
-			let a = V_(I_ << r), o = await F_(e, this.language, n, (e, n) => {
+			let a = U_(R_ << r), o = await L_(e, this.language, n, (e, n) => {
 				r = 0, t.write(e, n);
 			});
-			if (t.finish(), r = o ? r + 1 : 0, r === L_) return this.fail(new i("speech_failed", o));
+			if (t.finish(), r = o ? r + 1 : 0, r === z_) return this.fail(new i("speech_failed", o));
 			await a;
 		}
 	}
@@ -10368,7 +10389,7 @@ var W_ = class {
 		let { store: n, room: r } = this.context, o = performance.now(), s = 0;
 		this.repeatRequest(() => {
 			let r = n.get();
-			return r.screen === "meeting" && r.room === t.room && r.breakout === t.breakout && (e.final ? performance.now() - o < z_ : s++ === 0);
+			return r.screen === "meeting" && r.room === t.room && r.breakout === t.breakout && (e.final ? performance.now() - o < V_ : s++ === 0);
 		}, async () => {
 			if (!this.announcement.isAccepted) throw new i("unavailable");
 			let t = e.ageMs + Math.round(performance.now() - o);
@@ -10388,11 +10409,11 @@ var W_ = class {
 			return;
 		} catch (e) {
 			let { code: t, retryAfterMs: r } = a(e);
-			if (n === R_ || !B_.has(t)) throw e;
-			await V_(Math.max(r, n * 1e3));
+			if (n === B_ || !H_.has(t)) throw e;
+			await U_(Math.max(r, n * 1e3));
 		}
 	}
-}, G_ = class {
+}, q_ = class {
 	context;
 	own = null;
 	stops = 0;
@@ -10408,25 +10429,25 @@ var W_ = class {
 	async start(e, t = (e) => reportError(e)) {
 		this.stop();
 		let { stops: n } = this;
-		if (await N_(e) !== "available" && !await P_(e)) throw new i("speech_unavailable");
-		n === this.stops && (this.own = new W_(this.context, e, t));
+		if (await F_(e) !== "available" && !await I_(e)) throw new i("speech_unavailable");
+		n === this.stops && (this.own = new K_(this.context, e, t));
 	}
 	stop() {
 		this.stops++, this.own?.stop(), this.own = null;
 	}
-}, K_ = "sotto data 1", q_ = 6e4, J_ = 3e4, Y_ = 12, X_ = 64, Z_ = new TextDecoder("utf-8", {
+}, J_ = "sotto data 1", Y_ = 6e4, X_ = 3e4, Z_ = 12, Q_ = 64, $_ = new TextDecoder("utf-8", {
 	fatal: !0,
 	ignoreBOM: !0
-}), Q_ = ({ mls: e, members: t }, n) => e.leaves.find(({ index: e }) => t.get(e)?.participant === n);
-function $_({ mls: e }, { label: t, sender: n }, r) {
-	return h(m(K_), e.authenticator, _(m(t)), _(m(n)), r);
+}), ev = ({ mls: e, members: t }, n) => e.leaves.find(({ index: e }) => t.get(e)?.participant === n);
+function tv({ mls: e }, { label: t, sender: n }, r) {
+	return h(m(J_), e.authenticator, _(m(t)), _(m(n)), r);
 }
-async function ev(e, t, n) {
+async function nv(e, t, n) {
 	let r = new Uint8Array(await crypto.subtle.decrypt({
 		name: "AES-GCM",
-		iv: n.take(Y_)
-	}, e.key, n.take(n.left))), [i, a] = [r.subarray(0, X_), r.subarray(X_)], o = await crypto.subtle.importKey("raw", new Uint8Array(Q_(e, t.sender)?.signatureKey ?? []), "Ed25519", !1, ["verify"]);
-	if (!await crypto.subtle.verify("Ed25519", o, i, $_(e, t, a))) throw Error("invalid signature");
+		iv: n.take(Z_)
+	}, e.key, n.take(n.left))), [i, a] = [r.subarray(0, Q_), r.subarray(Q_)], o = await crypto.subtle.importKey("raw", new Uint8Array(ev(e, t.sender)?.signatureKey ?? []), "Ed25519", !1, ["verify"]);
+	if (!await crypto.subtle.verify("Ed25519", o, i, tv(e, t, a))) throw Error("invalid signature");
 	let s = new C(a), [c, l, u] = [
 		s.integer(6),
 		s.bytes16(),
@@ -10435,20 +10456,20 @@ async function ev(e, t, n) {
 	if (l.length > 128 || s.left > 6e4) throw Error("too large");
 	return {
 		sequence: c,
-		topic: Z_.decode(l),
-		to: Z_.decode(u),
+		topic: $_.decode(l),
+		to: $_.decode(u),
 		payload: s.take(s.left)
 	};
 }
-var tv = class {
+var rv = class {
 	epochs = /* @__PURE__ */ new Map();
 	newest = 0;
 	sequence = 0;
 	async enter(e, t) {
-		let n = await e.mls.exportSecret("sotto application 1", m(K_), 32), r = await crypto.subtle.importKey("raw", n, "AES-GCM", !1, ["encrypt", "decrypt"]);
+		let n = await e.mls.exportSecret("sotto application 1", m(J_), 32), r = await crypto.subtle.importKey("raw", n, "AES-GCM", !1, ["encrypt", "decrypt"]);
 		n.fill(0);
 		let i = this.newest;
-		setTimeout(() => this.epochs.delete(i), J_), this.epochs.set(e.number, {
+		setTimeout(() => this.epochs.delete(i), X_), this.epochs.set(e.number, {
 			...e,
 			key: r,
 			alarm: t,
@@ -10464,8 +10485,8 @@ var tv = class {
 	async seal(e, t, { topic: n, to: r, payload: a }) {
 		let o = this.epochs.get(e);
 		if (!o) throw new i("e2ee_no_key");
-		if (r && !Q_(o, r)) throw new i("not_found", "the recipient does not have the meeting's keys");
-		let s = h(g(++this.sequence, 6), _(m(n)), _(m(r)), a), c = await o.mls.sign($_(o, t, s)), l = crypto.getRandomValues(new Uint8Array(Y_));
+		if (r && !ev(o, r)) throw new i("not_found", "the recipient does not have the meeting's keys");
+		let s = h(g(++this.sequence, 6), _(m(n)), _(m(r)), a), c = await o.mls.sign(tv(o, t, s)), l = crypto.getRandomValues(new Uint8Array(Z_));
 		return h(g(e, 4), l, new Uint8Array(await crypto.subtle.encrypt({
 			name: "AES-GCM",
 			iv: l
@@ -10474,30 +10495,30 @@ var tv = class {
 	async open(e, t) {
 		let n = new C(t), r = n.left >= 4 && this.epochs.get(n.integer(4));
 		if (!r) return null;
-		let i = `${e.sender}/${e.label}`, a = await ev(r, e, n).catch(() => null);
+		let i = `${e.sender}/${e.label}`, a = await nv(r, e, n).catch(() => null);
 		if (!a || a.sequence <= (r.received.get(i) ?? 0)) return r.alarm({
 			kind: a ? "replayed" : "message",
-			name: r.members.get(Q_(r, e.sender)?.index ?? -1)?.name ?? ""
+			name: r.members.get(ev(r, e.sender)?.index ?? -1)?.name ?? ""
 		}), null;
 		let { sequence: o, ...s } = a;
 		return r.received.set(i, o), s;
 	}
-}, nv = 59e3, rv = 16, iv = 16 << 20, av = 6e4;
-async function* ov(e) {
+}, iv = 59e3, av = 16, ov = 16 << 20, sv = 6e4;
+async function* cv(e) {
 	let t = e.getReader();
 	try {
 		for (let e = await t.read(); !e.done; e = await t.read()) {
 			let t = typeof e.value == "string" ? m(e.value) : new Uint8Array(e.value);
-			for (let e = 0; e < t.length; e += nv) yield t.subarray(e, e + nv);
+			for (let e = 0; e < t.length; e += iv) yield t.subarray(e, e + iv);
 		}
 	} finally {
 		t.cancel().catch(() => void 0);
 	}
 }
-var sv = class {
+var lv = class {
 	streams = /* @__PURE__ */ new Map();
 	open(e, t) {
-		let n = e + t, r = this.streams.has(n) || [...this.streams.values()].filter((t) => t.from === e).length >= rv;
+		let n = e + t, r = this.streams.has(n) || [...this.streams.values()].filter((t) => t.from === e).length >= av;
 		return new ReadableStream({
 			start: (t) => {
 				r ? t.error(new i("interrupted", "the sender has too many open streams")) : this.streams.set(n, {
@@ -10508,7 +10529,7 @@ var sv = class {
 				});
 			},
 			cancel: () => this.remove(n)
-		}, new ByteLengthQueuingStrategy({ highWaterMark: iv }));
+		}, new ByteLengthQueuingStrategy({ highWaterMark: ov }));
 	}
 	append(e, t, n, r) {
 		let i = e + t, a = this.streams.get(i);
@@ -10523,7 +10544,7 @@ var sv = class {
 		for (let [t, { from: n }] of this.streams) n === e && this.fail(t, "the sender has left");
 	}
 	startTimer(e) {
-		return setTimeout(() => this.fail(e, "the stream was idle for a minute"), av);
+		return setTimeout(() => this.fail(e, "the stream was idle for a minute"), sv);
 	}
 	fail(e, t) {
 		this.streams.get(e)?.controller.error(new i("interrupted", t)), this.remove(e);
@@ -10531,35 +10552,35 @@ var sv = class {
 	remove(e) {
 		clearTimeout(this.streams.get(e)?.timer), this.streams.delete(e);
 	}
-}, cv = 8, lv = new TextDecoder("utf-8", { ignoreBOM: !0 }), uv = () => crypto.getRandomValues(new Uint8Array(cv));
-function dv(e) {
+}, uv = 8, dv = new TextDecoder("utf-8", { ignoreBOM: !0 }), fv = () => crypto.getRandomValues(new Uint8Array(uv));
+function pv(e) {
 	let t = m(e);
 	if (t.length === 0 || t.length > 128 || e.startsWith("sotto.")) throw new i("bad_request", "a topic has 1 to 128 bytes, and does not start with \"sotto.\"");
 	return _(t);
 }
-function fv(e, t) {
+function mv(e, t) {
 	if (typeof e != "string" && !(e instanceof Uint8Array)) throw TypeError("the payload must be a string or a Uint8Array");
 	let n = typeof e == "string" ? m(e) : new Uint8Array(e);
 	if (n.length > t) throw new i("too_large", `the payload exceeds ${t} bytes`);
 	return n;
 }
-function pv(e, t) {
+function hv(e, t) {
 	let [n] = Object.keys(t);
 	if (n) throw TypeError(`unknown option ${n}`);
 	if (typeof e != "string") throw TypeError("option to: want one participant ID");
 }
-function mv(e, t, n) {
+function gv(e, t, n) {
 	return e.set(t, n), () => {
 		e.get(t) === n && e.delete(t);
 	};
 }
-var hv = class {
+var _v = class {
 	channels;
 	listeners = /* @__PURE__ */ new Set();
 	requestHandlers = /* @__PURE__ */ new Map();
 	streamHandlers = /* @__PURE__ */ new Map();
 	pending = /* @__PURE__ */ new Map();
-	streams = new sv();
+	streams = new lv();
 	constructor(e) {
 		this.channels = e, e.endSender = (e) => this.streams.endSender(e), e.deliver = (t) => {
 			try {
@@ -10573,10 +10594,10 @@ var hv = class {
 		return this.channels.dropped;
 	}
 	async send(e, t, { to: n = "", lossy: r = !1, ...i } = {}) {
-		pv(n, i), dv(e), await this.channels.send({
+		hv(n, i), pv(e), await this.channels.send({
 			topic: e,
 			to: n,
-			payload: fv(t, q_)
+			payload: mv(t, Y_)
 		}, r);
 	}
 	flush() {
@@ -10591,7 +10612,7 @@ var hv = class {
 	}
 	async request(e, t, n = "", { timeoutMs: r = 15e3 } = {}) {
 		if (!e) throw new i("bad_request", "a request needs a recipient");
-		let a = uv(), o = h(a, dv(t), fv(n, nv)), s;
+		let a = fv(), o = h(a, pv(t), mv(n, iv)), s;
 		try {
 			return await new Promise((n, c) => {
 				s = setTimeout(() => c(new i("timeout", `no answer to ${t}`)), r), this.pending.set(e + x(a), (e, r) => {
@@ -10607,19 +10628,19 @@ var hv = class {
 		}
 	}
 	onRequest(e, t) {
-		return mv(this.requestHandlers, e, t);
+		return gv(this.requestHandlers, e, t);
 	}
 	async sendStream(e, t, { to: n = "", ...r } = {}) {
-		pv(n, r);
-		let a = uv(), o = (e, ...t) => this.channels.send({
+		hv(n, r);
+		let a = fv(), o = (e, ...t) => this.channels.send({
 			topic: `sotto.${e}`,
 			to: n,
 			payload: h(a, ...t)
 		});
-		await o("stream", dv(e), fv(t instanceof File ? t.name : "", nv));
+		await o("stream", pv(e), mv(t instanceof File ? t.name : "", iv));
 		let { interruptions: s } = this.channels, c = 0;
 		try {
-			for await (let e of ov(t instanceof Blob ? t.stream() : t)) if (await o("chunk", g(c++, 4), e), this.channels.interruptions !== s) break;
+			for await (let e of cv(t instanceof Blob ? t.stream() : t)) if (await o("chunk", g(c++, 4), e), this.channels.interruptions !== s) break;
 			if (this.channels.interruptions !== s) throw new i("interrupted", "a failover or a rejoin interrupted the stream");
 		} catch (e) {
 			throw o("chunk", g(c + 1, 4)).catch(() => void 0), e;
@@ -10627,7 +10648,7 @@ var hv = class {
 		await o("chunk", g(c, 4));
 	}
 	onStream(e, t) {
-		return mv(this.streamHandlers, e, t);
+		return gv(this.streamHandlers, e, t);
 	}
 	dispatch(e) {
 		let { topic: t, from: n, payload: r } = e;
@@ -10635,9 +10656,9 @@ var hv = class {
 			for (let n of this.listeners) n.topic === t && queueMicrotask(() => n.listener(e));
 			return;
 		}
-		let i = new C(r), a = i.take(cv);
+		let i = new C(r), a = i.take(uv);
 		if (t === "sotto.chunk") return this.streams.append(n, x(a), i.integer(4), i.take(i.left));
-		let [o, s] = [lv.decode(i.bytes16()), lv.decode(i.take(i.left))];
+		let [o, s] = [dv.decode(i.bytes16()), dv.decode(i.take(i.left))];
 		t === "sotto.response" && this.pending.get(n + x(a))?.(o, s), t === "sotto.request" && this.answerRequest(n, a, o, s);
 		let c = t === "sotto.stream" && this.streamHandlers.get(o);
 		if (!c) return;
@@ -10651,7 +10672,7 @@ var hv = class {
 	async answerRequest(e, t, n, r) {
 		let i = this.requestHandlers.get(n), a = i ? "" : "not_found", o = /* @__PURE__ */ new Uint8Array();
 		try {
-			o = fv(await i?.(r, e) ?? "", nv);
+			o = mv(await i?.(r, e) ?? "", iv);
 		} catch (e) {
 			a = "internal", reportError(e);
 		}
@@ -10661,16 +10682,16 @@ var hv = class {
 			payload: h(t, _(m(a)), o)
 		}).catch(() => void 0);
 	}
-}, gv = {
+}, vv = {
 	reliable: "sotto.reliable.1/",
 	lossy: "sotto.lossy.1/"
-}, _v = 262144, vv = 16 << 20, yv = 15e3, bv = 1e4, xv = 20;
-function Sv(e) {
+}, yv = 262144, bv = 16 << 20, xv = 15e3, Sv = 1e4, Cv = 20;
+function wv(e) {
 	return new Promise((t) => {
-		setTimeout(t, xv), e && (e.onbufferedamountlow = t);
+		setTimeout(t, Cv), e && (e.onbufferedamountlow = t);
 	});
 }
-var Cv = class {
+var Tv = class {
 	deliver = () => {};
 	endSender = () => {};
 	dropped = 0;
@@ -10687,7 +10708,7 @@ var Cv = class {
 		this.store = e, this.room = t, this.isRequested = n;
 	}
 	startSession() {
-		let e = this.cipher = new tv();
+		let e = this.cipher = new rv();
 		return (t, n) => e.enter(t, n);
 	}
 	handleAction(e) {
@@ -10700,22 +10721,22 @@ var Cv = class {
 		}
 	}
 	send(e, t = !1) {
-		let n = t ? gv.lossy : gv.reliable, r = performance.now() + yv, a = t ? 0 : performance.now() + bv;
+		let n = t ? vv.lossy : vv.reliable, r = performance.now() + xv, a = t ? 0 : performance.now() + Sv;
 		return this.enqueue(n, async () => {
 			for (; !await this.trySend(n, e, performance.now() < a);) {
 				if (performance.now() > r) throw new i("network", "the data channel was not writable within 15 seconds");
-				await Sv(this.channels.get(n));
+				await wv(this.channels.get(n));
 			}
 		});
 	}
 	flush() {
 		let { interruptions: e } = this;
-		return this.enqueue(gv.reliable, async () => {
-			let t = this.channels.get(gv.reliable), { peer: n } = this.room, r = performance.now() + yv;
+		return this.enqueue(vv.reliable, async () => {
+			let t = this.channels.get(vv.reliable), { peer: n } = this.room, r = performance.now() + xv;
 			if (t) {
 				for (t.close(); t.readyState !== "closed" && this.room.peer === n;) {
 					if (performance.now() > r) throw new i("network", "the server did not take the queued data within 15 seconds");
-					await Sv();
+					await wv();
 				}
 				if (!n || this.room.peer !== n) throw new i("session_gone");
 				if (this.interruptions !== e) throw new i("interrupted", "a failover may have lost queued data");
@@ -10739,8 +10760,8 @@ var Cv = class {
 		if (s.policy === "off") throw new i("e2ee_no_key", "data messages need keys; create the room with the encryption preferred or required, not off");
 		if (!c) throw new i("e2ee_unsupported");
 		let l = this.obtainChannel(e);
-		if (l?.readyState !== "open" || l.bufferedAmount > _v) return !1;
-		let { epoch: u, key: d } = await this.room.exportKey(K_);
+		if (l?.readyState !== "open" || l.bufferedAmount > yv) return !1;
+		let { epoch: u, key: d } = await this.room.exportKey(J_);
 		if (d.fill(0), this.store.get().consent.pending.length > 0) throw new i("e2ee_consent");
 		if (n && this.hasJoiningRecipient(c, u, t.to)) return !1;
 		let f = await c.seal(u, {
@@ -10753,18 +10774,18 @@ var Cv = class {
 		let t = this.room.peer?.pc;
 		if (t?.connectionState !== "connected") return;
 		let n = this.channels.get(e);
-		return n && n.readyState !== "closed" || (n = t.createDataChannel(e + crypto.randomUUID(), e === gv.lossy ? { maxRetransmits: 0 } : {}), n.bufferedAmountLowThreshold = _v / 2, this.channels.set(e, n)), n;
+		return n && n.readyState !== "closed" || (n = t.createDataChannel(e + crypto.randomUUID(), e === vv.lossy ? { maxRetransmits: 0 } : {}), n.bufferedAmountLowThreshold = yv / 2, this.channels.set(e, n)), n;
 	}
 	async detectDeparture(e, t) {
-		let n = performance.now() + bv, r = () => this.store.get().people.some(({ id: t }) => t === e);
-		for (; r() && performance.now() < n;) await Sv();
+		let n = performance.now() + Sv, r = () => this.store.get().people.some(({ id: t }) => t === e);
+		for (; r() && performance.now() < n;) await wv();
 		this.received.get(e) === t && (this.received.delete(e), r() || this.endSender(e));
 	}
 	receive(e) {
 		let { cipher: t } = this, { label: n, protocol: r } = e;
-		if (!t || !Object.values(gv).some((e) => n.startsWith(e))) return;
+		if (!t || !Object.values(vv).some((e) => n.startsWith(e))) return;
 		let i = Promise.resolve(), a = 0, o = async (e, i) => {
-			for (; t.isEarly(e) && performance.now() < i;) await Sv();
+			for (; t.isEarly(e) && performance.now() < i;) await wv();
 			let o = await t.open({
 				label: n,
 				sender: r
@@ -10777,17 +10798,17 @@ var Cv = class {
 				}
 			}) : this.dropped++;
 		};
-		n.startsWith(gv.reliable) && (this.received.set(r, e), e.onclose = () => void i.then(() => this.detectDeparture(r, e))), e.binaryType = "arraybuffer", e.onmessage = ({ data: e }) => {
-			if (typeof e == "string" || a > vv) {
+		n.startsWith(vv.reliable) && (this.received.set(r, e), e.onclose = () => void i.then(() => this.detectDeparture(r, e))), e.binaryType = "arraybuffer", e.onmessage = ({ data: e }) => {
+			if (typeof e == "string" || a > bv) {
 				this.dropped++;
 				return;
 			}
 			a += e.byteLength;
-			let t = performance.now() + yv;
+			let t = performance.now() + xv;
 			i = i.then(() => o(new Uint8Array(e), t)).catch(reportError);
 		};
 	}
-}, wv = class {
+}, Ev = class {
 	oHash;
 	iHash;
 	blockLen;
@@ -10795,20 +10816,20 @@ var Cv = class {
 	finished = !1;
 	destroyed = !1;
 	constructor(e, t) {
-		if (Oa(e), Da(t, void 0, "key"), this.iHash = e.create(), typeof this.iHash.update != "function") throw Error("Expected instance of class which extends utils.Hash");
+		if (Aa(e), ka(t, void 0, "key"), this.iHash = e.create(), typeof this.iHash.update != "function") throw Error("Expected instance of class which extends utils.Hash");
 		this.blockLen = this.iHash.blockLen, this.outputLen = this.iHash.outputLen;
 		let n = this.blockLen, r = new Uint8Array(n);
 		r.set(t.length > n ? e.create().update(t).digest() : t);
 		for (let e = 0; e < r.length; e++) r[e] ^= 54;
 		this.iHash.update(r), this.oHash = e.create();
 		for (let e = 0; e < r.length; e++) r[e] ^= 106;
-		this.oHash.update(r), Ma(r);
+		this.oHash.update(r), Pa(r);
 	}
 	update(e) {
-		return ka(this), this.iHash.update(e), this;
+		return ja(this), this.iHash.update(e), this;
 	}
 	digestInto(e) {
-		ka(this), Da(e, this.outputLen, "output"), this.finished = !0, this.iHash.digestInto(e), this.oHash.update(e), this.oHash.digestInto(e), this.destroy();
+		ja(this), ka(e, this.outputLen, "output"), this.finished = !0, this.iHash.digestInto(e), this.oHash.update(e), this.oHash.digestInto(e), this.destroy();
 	}
 	digest() {
 		let e = new Uint8Array(this.oHash.outputLen);
@@ -10825,31 +10846,31 @@ var Cv = class {
 	destroy() {
 		this.destroyed = !0, this.oHash.destroy(), this.iHash.destroy();
 	}
-}, Tv = (e, t, n) => new wv(e, t).update(n).digest();
-Tv.create = (e, t) => new wv(e, t);
+}, Dv = (e, t, n) => new Ev(e, t).update(n).digest();
+Dv.create = (e, t) => new Ev(e, t);
 // node_modules/@noble/hashes/hkdf.js
-function Ev(e, t, n) {
-	return Oa(e), n === void 0 && (n = new Uint8Array(e.outputLen)), Tv(e, n, t);
+function Ov(e, t, n) {
+	return Aa(e), n === void 0 && (n = new Uint8Array(e.outputLen)), Dv(e, n, t);
 }
-var Dv = /* @__PURE__ */ Uint8Array.of(0), Ov = /* @__PURE__ */ Uint8Array.of();
-function kv(e, t, n, r = 32) {
-	Oa(e), Ea(r, "length");
+var kv = /* @__PURE__ */ Uint8Array.of(0), Av = /* @__PURE__ */ Uint8Array.of();
+function jv(e, t, n, r = 32) {
+	Aa(e), Oa(r, "length");
 	let i = e.outputLen;
 	if (r > 255 * i) throw Error("Length must be <= 255*HashLen");
 	let a = Math.ceil(r / i);
-	n === void 0 ? n = Ov : Da(n, void 0, "info");
-	let o = new Uint8Array(a * i), s = Tv.create(e, t), c = s._cloneInto(), l = new Uint8Array(s.outputLen);
-	for (let e = 0; e < a; e++) Dv[0] = e + 1, c.update(e === 0 ? Ov : l).update(n).update(Dv).digestInto(l), o.set(l, i * e), s._cloneInto(c);
-	return s.destroy(), c.destroy(), Ma(l, Dv), o.slice(0, r);
+	n === void 0 ? n = Av : ka(n, void 0, "info");
+	let o = new Uint8Array(a * i), s = Dv.create(e, t), c = s._cloneInto(), l = new Uint8Array(s.outputLen);
+	for (let e = 0; e < a; e++) kv[0] = e + 1, c.update(e === 0 ? Av : l).update(n).update(kv).digestInto(l), o.set(l, i * e), s._cloneInto(c);
+	return s.destroy(), c.destroy(), Pa(l, kv), o.slice(0, r);
 }
 // node_modules/@noble/hashes/_md.js
-function Av(e, t, n) {
+function Mv(e, t, n) {
 	return e & t ^ ~e & n;
 }
-function jv(e, t, n) {
+function Nv(e, t, n) {
 	return e & t ^ e & n ^ t & n;
 }
-var Mv = class {
+var Pv = class {
 	blockLen;
 	outputLen;
 	padOffset;
@@ -10861,27 +10882,27 @@ var Mv = class {
 	pos = 0;
 	destroyed = !1;
 	constructor(e, t, n, r) {
-		this.blockLen = e, this.outputLen = t, this.padOffset = n, this.isLE = r, this.buffer = new Uint8Array(e), this.view = Na(this.buffer);
+		this.blockLen = e, this.outputLen = t, this.padOffset = n, this.isLE = r, this.buffer = new Uint8Array(e), this.view = Fa(this.buffer);
 	}
 	update(e) {
-		ka(this), Da(e);
+		ja(this), ka(e);
 		let { view: t, buffer: n, blockLen: r } = this, i = e.length;
 		for (let a = 0; a < i;) {
 			let o = Math.min(r - this.pos, i - a);
 			if (o === r) {
-				let t = Na(e);
+				let t = Fa(e);
 				for (; r <= i - a; a += r) this.process(t, a);
 			} else n.set(e.subarray(a, a + o), this.pos), this.pos += o, a += o, this.pos === r && (this.process(t, 0), this.pos = 0);
 		}
 		return this.length += e.length, this.roundClean(), this;
 	}
 	digestInto(e) {
-		ka(this), Aa(e, this), this.finished = !0;
+		ja(this), Ma(e, this), this.finished = !0;
 		let { buffer: t, view: n, blockLen: r, isLE: i } = this, { pos: a } = this;
-		t[a++] = 128, Ma(this.buffer.subarray(a)), this.padOffset > r - a && (this.process(n, 0), a = 0);
+		t[a++] = 128, Pa(this.buffer.subarray(a)), this.padOffset > r - a && (this.process(n, 0), a = 0);
 		for (let e = a; e < r; e++) t[e] = 0;
 		n.setBigUint64(r - 8, BigInt(this.length * 8), i), this.process(n, 0);
-		let o = Na(e), s = this.outputLen;
+		let o = Fa(e), s = this.outputLen;
 		if (s % 4) throw Error("_sha2: outputLen must be aligned to 32bit");
 		let c = s / 4, l = this.get();
 		if (c > l.length) throw Error("_sha2: outputLen bigger than state");
@@ -10901,7 +10922,7 @@ var Mv = class {
 	clone() {
 		return this._cloneInto();
 	}
-}, Nv = /* @__PURE__ */ Uint32Array.from([
+}, Fv = /* @__PURE__ */ Uint32Array.from([
 	1779033703,
 	3144134277,
 	1013904242,
@@ -10910,7 +10931,7 @@ var Mv = class {
 	2600822924,
 	528734635,
 	1541459225
-]), Pv = /* @__PURE__ */ Uint32Array.from([
+]), Iv = /* @__PURE__ */ Uint32Array.from([
 	1116352408,
 	1899447441,
 	3049323471,
@@ -10975,7 +10996,7 @@ var Mv = class {
 	2756734187,
 	3204031479,
 	3329325298
-]), Fv = /* @__PURE__ */ new Uint32Array(64), Iv = class extends Mv {
+]), Lv = /* @__PURE__ */ new Uint32Array(64), Rv = class extends Pv {
 	constructor(e) {
 		super(64, e, 8, !1);
 	}
@@ -10996,63 +11017,63 @@ var Mv = class {
 		this.A = e | 0, this.B = t | 0, this.C = n | 0, this.D = r | 0, this.E = i | 0, this.F = a | 0, this.G = o | 0, this.H = s | 0;
 	}
 	process(e, t) {
-		for (let n = 0; n < 16; n++, t += 4) Fv[n] = e.getUint32(t, !1);
+		for (let n = 0; n < 16; n++, t += 4) Lv[n] = e.getUint32(t, !1);
 		for (let e = 16; e < 64; e++) {
-			let t = Fv[e - 15], n = Fv[e - 2], r = Pa(t, 7) ^ Pa(t, 18) ^ t >>> 3, i = Pa(n, 17) ^ Pa(n, 19) ^ n >>> 10;
-			Fv[e] = i + Fv[e - 7] + r + Fv[e - 16] | 0;
+			let t = Lv[e - 15], n = Lv[e - 2], r = Ia(t, 7) ^ Ia(t, 18) ^ t >>> 3, i = Ia(n, 17) ^ Ia(n, 19) ^ n >>> 10;
+			Lv[e] = i + Lv[e - 7] + r + Lv[e - 16] | 0;
 		}
 		let { A: n, B: r, C: i, D: a, E: o, F: s, G: c, H: l } = this;
 		for (let e = 0; e < 64; e++) {
-			let t = Pa(o, 6) ^ Pa(o, 11) ^ Pa(o, 25), u = l + t + Av(o, s, c) + Pv[e] + Fv[e] | 0, d = (Pa(n, 2) ^ Pa(n, 13) ^ Pa(n, 22)) + jv(n, r, i) | 0;
+			let t = Ia(o, 6) ^ Ia(o, 11) ^ Ia(o, 25), u = l + t + Mv(o, s, c) + Iv[e] + Lv[e] | 0, d = (Ia(n, 2) ^ Ia(n, 13) ^ Ia(n, 22)) + Nv(n, r, i) | 0;
 			l = c, c = s, s = o, o = a + u | 0, a = i, i = r, r = n, n = u + d | 0;
 		}
 		n = n + this.A | 0, r = r + this.B | 0, i = i + this.C | 0, a = a + this.D | 0, o = o + this.E | 0, s = s + this.F | 0, c = c + this.G | 0, l = l + this.H | 0, this.set(n, r, i, a, o, s, c, l);
 	}
 	roundClean() {
-		Ma(Fv);
+		Pa(Lv);
 	}
 	destroy() {
-		this.set(0, 0, 0, 0, 0, 0, 0, 0), Ma(this.buffer);
+		this.set(0, 0, 0, 0, 0, 0, 0, 0), Pa(this.buffer);
 	}
-}, Lv = class extends Iv {
-	A = Nv[0] | 0;
-	B = Nv[1] | 0;
-	C = Nv[2] | 0;
-	D = Nv[3] | 0;
-	E = Nv[4] | 0;
-	F = Nv[5] | 0;
-	G = Nv[6] | 0;
-	H = Nv[7] | 0;
+}, zv = class extends Rv {
+	A = Fv[0] | 0;
+	B = Fv[1] | 0;
+	C = Fv[2] | 0;
+	D = Fv[3] | 0;
+	E = Fv[4] | 0;
+	F = Fv[5] | 0;
+	G = Fv[6] | 0;
+	H = Fv[7] | 0;
 	constructor() {
 		super(32);
 	}
-}, Rv = /* @__PURE__ */ za(() => new Lv(), /* @__PURE__ */ Ba(1)), { subtle: zv } = crypto, Bv = {
+}, Bv = /* @__PURE__ */ Va(() => new zv(), /* @__PURE__ */ Ha(1)), { subtle: Vv } = crypto, Hv = {
 	identify: 1,
 	identity: 2,
 	open: 3,
 	accept: 4,
 	data: 5,
 	reset: 6
-}, Vv = {
+}, Uv = {
 	unknown: 1,
 	identity: 2,
 	version: 3,
 	refused: 4,
 	expired: 5,
 	busy: 6
-}, Hv = 1, Uv = 204800, Wv = 7948800, Gv = 16, Kv = 25, qv = 16, Jv = (e, t) => m(`sotto ${e} 1 ${t}`), Yv = g(0, 1);
-async function Xv(e, t, n) {
+}, Wv = 1, Gv = 204800, Kv = 7948800, qv = 16, Jv = 25, Yv = 16, Xv = (e, t) => m(`sotto ${e} 1 ${t}`), Zv = g(0, 1);
+async function Qv(e, t, n) {
 	let r = new C(t);
-	if (r.integer(1) !== Bv.identity) throw S();
+	if (r.integer(1) !== Hv.identity) throw S();
 	let a = r.bytes16(), o = r.integer(1);
 	if (o < 1 || o > 5) throw S();
 	let s = Array.from({ length: o }, () => r.bytes16()), c = r.bytes16();
 	r.end();
-	let l = await la(s, e.roots, n);
+	let l = await da(s, e.roots, n);
 	if (!l?.names.includes(e.domain)) throw new i("untrusted", "certificate not trusted for the domain");
-	if (!await oa(l, h(Jv(e.service, "identity"), Yv, a), c)) throw new i("untrusted", "invalid identity signature");
+	if (!await ca(l, h(Xv(e.service, "identity"), Zv, a), c)) throw new i("untrusted", "invalid identity signature");
 	let u = new C(a);
-	if (u.integer(1) !== Hv) throw S();
+	if (u.integer(1) !== Wv) throw S();
 	let d = String.fromCharCode(...u.take(u.integer(1) + 1)), [f, p] = [u.integer(8), u.integer(8)], m = /* @__PURE__ */ new Map();
 	for (let e = u.integer(1); e > 0; e--) {
 		let e = u.integer(2);
@@ -11060,7 +11081,7 @@ async function Xv(e, t, n) {
 		m.set(e, u.bytes16());
 	}
 	if (u.end(), d !== e.domain) throw new i("untrusted", "identity is for a different domain");
-	if (n < f * 1e3 || n >= p * 1e3 || p - f > Wv) throw new i("stale", "identity out of date");
+	if (n < f * 1e3 || n >= p * 1e3 || p - f > Kv) throw new i("stale", "identity out of date");
 	return {
 		service: e.service,
 		domain: d,
@@ -11070,38 +11091,38 @@ async function Xv(e, t, n) {
 		chain: s
 	};
 }
-async function Zv(e) {
-	if (e.keys.has(1) && await xo()) return {
+async function $v(e) {
+	if (e.keys.has(1) && await Co()) return {
 		suite: 1,
-		kem: _o
+		kem: yo
 	};
 	if (e.keys.has(2)) return {
 		suite: 2,
-		kem: fo
+		kem: mo
 	};
 	throw new i("untrusted", "no common cipher suite");
 }
-async function Qv(e, t, n) {
-	let r = await n.generate(), i = h(g(Bv.open, 1), g(Hv, 1), g(t, 2), e.hash), { enc: a, context: o } = await fa(n, ua, e.keys.get(t), h(Jv(e.service, "open"), Yv, i)), s = h(i, _(a), _(await o.seal(r.publicKey))), c = await o.export(`sotto ${e.service} 1 static`, 32);
+async function ey(e, t, n) {
+	let r = await n.generate(), i = h(g(Hv.open, 1), g(Wv, 1), g(t, 2), e.hash), { enc: a, context: o } = await ma(n, fa, e.keys.get(t), h(Xv(e.service, "open"), Zv, i)), s = h(i, _(a), _(await o.seal(r.publicKey))), c = await o.export(`sotto ${e.service} 1 static`, 32);
 	return {
 		frame: s,
-		finish: (t) => $v(e.service, n, r, c, s, t)
+		finish: (t) => ty(e.service, n, r, c, s, t)
 	};
 }
-async function $v(e, t, n, r, a, o) {
+async function ty(e, t, n, r, a, o) {
 	let s = new C(o);
-	if (s.integer(1) !== Bv.accept) throw S();
-	let c = s.take(Gv), l = s.bytes16(), u = s.take(32);
+	if (s.integer(1) !== Hv.accept) throw S();
+	let c = s.take(qv), l = s.bytes16(), u = s.take(32);
 	s.end();
-	let d = await ey(e, r, await (await pa(t, da, n, l, h(Jv(e, "accept"), Yv, await ee(a), c))).export(`sotto ${e} 1 ephemeral`, 32), a, o.slice(0, -32));
+	let d = await ny(e, r, await (await ha(t, pa, n, l, h(Xv(e, "accept"), Zv, await ee(a), c))).export(`sotto ${e} 1 ephemeral`, 32), a, o.slice(0, -32));
 	if (!v(u, d.confirm)) throw new i("untrusted", "key confirmation failed");
-	return new ty(e, c, d.binding, d.toService, d.toClient);
+	return new ry(e, c, d.binding, d.toService, d.toClient);
 }
-async function ey(e, t, n, r, i) {
-	let a = [r, i].flatMap((e) => [g(e.length, 4), e]), o = await ee(h(Jv(e, "transcript"), Yv, ...a)), s = Ev(Rv, n, t);
+async function ny(e, t, n, r, i) {
+	let a = [r, i].flatMap((e) => [g(e.length, 4), e]), o = await ee(h(Xv(e, "transcript"), Zv, ...a)), s = Ov(Bv, n, t);
 	for (let e of [t, n]) e.fill(0);
-	let c = (t, n) => kv(Rv, s, h(Jv(e, t), Yv, o), n), l = async (e) => {
-		let t = c(`${e} key`, 32), n = await zv.importKey("raw", t, "AES-GCM", !1, ["encrypt", "decrypt"]);
+	let c = (t, n) => jv(Bv, s, h(Xv(e, t), Zv, o), n), l = async (e) => {
+		let t = c(`${e} key`, 32), n = await Vv.importKey("raw", t, "AES-GCM", !1, ["encrypt", "decrypt"]);
 		return t.fill(0), {
 			key: n,
 			iv: c(`${e} iv`, 12)
@@ -11114,7 +11135,7 @@ async function ey(e, t, n, r, i) {
 	};
 	return s.fill(0), u;
 }
-var ty = class {
+var ry = class {
 	id;
 	binding;
 	service;
@@ -11126,15 +11147,15 @@ var ty = class {
 		this.service = e, this.id = t, this.binding = n, this.out = r, this.in = i;
 	}
 	async seal(e) {
-		let t = h(g(Bv.data, 1), this.id, g(this.sent++, 8));
-		if (t.length + e.length + qv > Uv) throw new i("too_large");
-		return h(t, new Uint8Array(await zv.encrypt(this.parameters(1, this.out, t), this.out.key, e)));
+		let t = h(g(Hv.data, 1), this.id, g(this.sent++, 8));
+		if (t.length + e.length + Yv > Gv) throw new i("too_large");
+		return h(t, new Uint8Array(await Vv.encrypt(this.parameters(1, this.out, t), this.out.key, e)));
 	}
 	async open(e) {
-		let t = e.slice(0, Kv);
-		if (!v(t, h(g(Bv.data, 1), this.id, g(this.came++, 8)))) throw S();
+		let t = e.slice(0, Jv);
+		if (!v(t, h(g(Hv.data, 1), this.id, g(this.came++, 8)))) throw S();
 		try {
-			return new Uint8Array(await zv.decrypt(this.parameters(2, this.in, t), this.in.key, e.slice(Kv)));
+			return new Uint8Array(await Vv.decrypt(this.parameters(2, this.in, t), this.in.key, e.slice(Jv)));
 		} catch {
 			throw S();
 		}
@@ -11146,21 +11167,21 @@ var ty = class {
 		}), {
 			name: "AES-GCM",
 			iv: r,
-			additionalData: h(Jv(this.service, "frame"), Yv, g(e, 1), n)
+			additionalData: h(Xv(this.service, "frame"), Zv, g(e, 1), n)
 		};
 	}
 };
-function ny(e) {
+function iy(e) {
 	let t = m(e), n = new Uint8Array(Math.ceil(t.length / 256) * 256).fill(32);
 	return n.set(t), n;
 }
 // src/lib/account/line.ts
-var ry = 2e4, iy = 6e4, ay = 33e5, oy = class extends i {
+var ay = 2e4, oy = 6e4, sy = 33e5, cy = class extends i {
 	reason;
 	constructor(e) {
-		super(e === Vv.busy ? "busy" : e === Vv.version ? "unsupported_version" : "interrupted", `reset ${e}`), this.reason = e;
+		super(e === Uv.busy ? "busy" : e === Uv.version ? "unsupported_version" : "interrupted", `reset ${e}`), this.reason = e;
 	}
-}, sy = class {
+}, ly = class {
 	socket;
 	queue = [];
 	wake = () => {};
@@ -11188,7 +11209,7 @@ var ry = 2e4, iy = 6e4, ay = 33e5, oy = class extends i {
 	}
 	async expect(e) {
 		let t = await this.receive();
-		if (t[0] === Bv.reset) throw new oy(t[t.length - 1] ?? 0);
+		if (t[0] === Hv.reset) throw new cy(t[t.length - 1] ?? 0);
 		if (t[0] !== e) throw new i("sealed", "unexpected frame type");
 		return t;
 	}
@@ -11199,7 +11220,7 @@ var ry = 2e4, iy = 6e4, ay = 33e5, oy = class extends i {
 	close() {
 		this.socket.close();
 	}
-}, cy = class {
+}, uy = class {
 	session;
 	since = Date.now();
 	received = 0;
@@ -11213,7 +11234,7 @@ var ry = 2e4, iy = 6e4, ay = 33e5, oy = class extends i {
 		this.frames = e, this.session = t, this.id = n, this.read();
 	}
 	get usable() {
-		return !this.over && Date.now() - this.since < ay;
+		return !this.over && Date.now() - this.since < sy;
 	}
 	ask(e) {
 		return new Promise((t, n) => {
@@ -11221,7 +11242,7 @@ var ry = 2e4, iy = 6e4, ay = 33e5, oy = class extends i {
 			this.waiting.set(String(e[this.id]), {
 				resolve: t,
 				reject: n
-			}), clearTimeout(this.idle), this.sending = this.sending.then(async () => this.frames.send(await this.session.seal(ny(JSON.stringify(e))))).catch((e) => this.end(e instanceof i ? e : new i("interrupted", String(e))));
+			}), clearTimeout(this.idle), this.sending = this.sending.then(async () => this.frames.send(await this.session.seal(iy(JSON.stringify(e))))).catch((e) => this.end(e instanceof i ? e : new i("interrupted", String(e))));
 		});
 	}
 	end(e) {
@@ -11232,14 +11253,14 @@ var ry = 2e4, iy = 6e4, ay = 33e5, oy = class extends i {
 	async read() {
 		try {
 			for (;;) {
-				let e = await this.session.open(await this.frames.expect(Bv.data)), t = JSON.parse(new TextDecoder().decode(e)), n = String(t[this.id]);
-				this.received++, this.waiting.get(n)?.resolve(t), this.waiting.delete(n), this.waiting.size > 0 || (clearTimeout(this.idle), this.idle = setTimeout(() => this.end(new i("interrupted", "idle")), iy));
+				let e = await this.session.open(await this.frames.expect(Hv.data)), t = JSON.parse(new TextDecoder().decode(e)), n = String(t[this.id]);
+				this.received++, this.waiting.get(n)?.resolve(t), this.waiting.delete(n), this.waiting.size > 0 || (clearTimeout(this.idle), this.idle = setTimeout(() => this.end(new i("interrupted", "idle")), oy));
 			}
 		} catch (e) {
 			this.end(e instanceof i ? e : new i("sealed", String(e)));
 		}
 	}
-}, ly = class {
+}, dy = class {
 	way;
 	peer = null;
 	line = null;
@@ -11260,11 +11281,11 @@ var ry = 2e4, iy = 6e4, ay = 33e5, oy = class extends i {
 		this.keepsAlive = !1, this.pending === 0 && this.close();
 	}
 	async sendRequest(e, t) {
-		let n = Date.now() + ry;
+		let n = Date.now() + ay;
 		for (let r = 0;; r++) {
-			let a = await dy(n, this.open()), o = a.received;
+			let a = await py(n, this.open()), o = a.received;
 			try {
-				return await dy(n, a.ask(typeof e == "function" ? await e() : e));
+				return await py(n, a.ask(typeof e == "function" ? await e() : e));
 			} catch (e) {
 				if (e instanceof i && e.code === "network" && a.received === o && a.end(new i("interrupted", "no response")), !t || r > 0 || !(e instanceof i) || e.code !== "interrupted") throw e;
 			}
@@ -11281,33 +11302,33 @@ var ry = 2e4, iy = 6e4, ay = 33e5, oy = class extends i {
 		for (let e = 0;; e++) try {
 			return await this.handshake();
 		} catch (t) {
-			if (!(t instanceof oy) || t.reason !== Vv.identity || e > 0) throw t;
+			if (!(t instanceof cy) || t.reason !== Uv.identity || e > 0) throw t;
 			this.peer = null;
 		}
 	}
 	async handshake() {
 		let { url: e, protocol: t, trust: n, greet: r, id: i, connect: a = (e, t) => new WebSocket(e, t) } = this.way, o = a(e, t);
 		try {
-			let e = new sy(o);
-			await dy(Date.now() + ry, e.opened()), (!this.peer || Date.now() >= this.peer.until) && (e.send(new Uint8Array([Bv.identify])), this.peer = await Xv(n, await e.expect(Bv.identity), Date.now()));
-			let { suite: t, kem: a } = await Zv(this.peer), s = await Qv(this.peer, t, a);
+			let e = new ly(o);
+			await py(Date.now() + ay, e.opened()), (!this.peer || Date.now() >= this.peer.until) && (e.send(new Uint8Array([Hv.identify])), this.peer = await Qv(n, await e.expect(Hv.identity), Date.now()));
+			let { suite: t, kem: a } = await $v(this.peer), s = await ey(this.peer, t, a);
 			e.send(s.frame);
-			let c = new cy(e, await s.finish(await e.expect(Bv.accept)), i);
+			let c = new uy(e, await s.finish(await e.expect(Hv.accept)), i);
 			return await r?.(c), c;
 		} catch (e) {
 			throw o.close(), e;
 		}
 	}
 };
-async function uy(e, t, n = (e, t) => new WebSocket(e, t)) {
-	let r = new sy(n(e, t));
+async function fy(e, t, n = (e, t) => new WebSocket(e, t)) {
+	let r = new ly(n(e, t));
 	try {
-		return await dy(Date.now() + ry, r.opened().then(() => (r.send(new Uint8Array([Bv.identify])), r.expect(Bv.identity))));
+		return await py(Date.now() + ay, r.opened().then(() => (r.send(new Uint8Array([Hv.identify])), r.expect(Hv.identity))));
 	} finally {
 		r.close();
 	}
 }
-async function dy(e, t) {
+async function py(e, t) {
 	let n, r = new Promise((t, r) => {
 		n = setTimeout(() => r(new i("network", "request timed out")), Math.max(0, e - Date.now()));
 	});
@@ -11318,15 +11339,15 @@ async function dy(e, t) {
 	}
 }
 // src/lib/account/identity.ts
-function fy(e) {
+function my(e) {
 	return e.startsWith("b_");
 }
-var py = class extends i {}, my = class {
+var hy = class extends i {}, gy = class {
 	domain;
 	asking;
 	nonce = "";
 	constructor(e, t, n) {
-		this.domain = e.domain, this.asking = new ly({
+		this.domain = e.domain, this.asking = new dy({
 			url: `${t.replace(/^http/, "ws")}/identity/${e.domain}`,
 			protocol: "sotto.identity.v1",
 			id: "id",
@@ -11344,9 +11365,9 @@ var py = class extends i {}, my = class {
 		if (s === "use_dpop_nonce" && o && n.device) {
 			let r = await this.send(e, t, n);
 			if (r.status < 400) return r.body;
-			throw hy(r);
+			throw _y(r);
 		}
-		throw hy({
+		throw _y({
 			status: r,
 			headers: i,
 			body: a
@@ -11360,16 +11381,16 @@ var py = class extends i {}, my = class {
 	}
 	async send(e, t, { body: n, device: r, token: i, once: a = !1 }) {
 		let o = {};
-		i && (o.authorization = `DPoP ${i}`), i && e === "POST" && (o["idempotency-key"] = us());
+		i && (o.authorization = `DPoP ${i}`), i && e === "POST" && (o["idempotency-key"] = fs());
 		let s = await this.asking.ask(async () => {
-			let a = r && await ls(r, {
+			let a = r && await ds(r, {
 				method: e,
 				url: `identity://${this.domain}${t}`,
 				...i ? { token: i } : {},
 				...this.nonce ? { nonce: this.nonce } : {}
 			});
 			return {
-				id: us(),
+				id: fs(),
 				method: e,
 				path: t,
 				headers: {
@@ -11386,26 +11407,26 @@ var py = class extends i {}, my = class {
 		};
 	}
 };
-function hy({ headers: e, body: t }) {
+function _y({ headers: e, body: t }) {
 	let { type: n, code: r = "internal", detail: a = "" } = t ?? {};
-	return n === "/problems/device-unmanaged" ? new py(r, a) : new i(n === "/problems/sso-address-subject" ? "sso_address_subject" : r, a, 1e3 * (Number(e["retry-after"]) || 0));
+	return n === "/problems/device-unmanaged" ? new hy(r, a) : new i(n === "/problems/sso-address-subject" ? "sso_address_subject" : r, a, 1e3 * (Number(e["retry-after"]) || 0));
 }
 // src/lib/account/issuer.ts
-var gy = 16, _y = ({ domain: e, roots: t }) => Promise.all(t.map(async (t) => y((await ee(h(m(e), g(0, 1), t))).subarray(0, gy))));
-async function vy(e) {
-	return (await _y(e)).join(".");
+var vy = 16, yy = ({ domain: e, roots: t }) => Promise.all(t.map(async (t) => y((await ee(h(m(e), g(0, 1), t))).subarray(0, vy))));
+async function by(e) {
+	return (await yy(e)).join(".");
 }
-function yy(e) {
-	return by(e, async (e, t) => t);
+function xy(e) {
+	return Sy(e, async (e, t) => t);
 }
-async function by({ known: e, pinned: t, expected: n, origin: r, connect: i }, a) {
-	let o = t ? "account" : n ? "fingerprint" : "server", s = o === "fingerprint" ? await xy(e, n) : e, c = new my(s, r, i);
+async function Sy({ known: e, pinned: t, expected: n, origin: r, connect: i }, a) {
+	let o = t ? "account" : n ? "fingerprint" : "server", s = o === "fingerprint" ? await Cy(e, n) : e, c = new gy(s, r, i);
 	try {
 		let [, e = ""] = (await c.request("GET", "/v1/issuer")).split("."), { at: t, keys: n } = JSON.parse(new TextDecoder().decode(b(e))), r = Date.parse(t) - Date.now();
 		return await a(c, {
 			service: {
 				domain: s.domain,
-				fingerprint: await vy(s),
+				fingerprint: await by(s),
 				basis: o
 			},
 			keys: n.map(b),
@@ -11415,8 +11436,8 @@ async function by({ known: e, pinned: t, expected: n, origin: r, connect: i }, a
 		c.close();
 	}
 }
-async function xy(e, t) {
-	let n = await _y(e), r = e.roots.filter((e, r) => t.split(".").includes(n[r]));
+async function Cy(e, t) {
+	let n = await yy(e), r = e.roots.filter((e, r) => t.split(".").includes(n[r]));
 	if (r.length === 0) throw new i("identity_changed", "the identity service does not have the expected fingerprint");
 	return {
 		domain: e.domain,
@@ -11424,7 +11445,7 @@ async function xy(e, t) {
 	};
 }
 // src/lib/account/trust.ts
-async function Sy(e) {
+async function wy(e) {
 	let t;
 	try {
 		t = await e("/api/v1/identity", {
@@ -11437,9 +11458,9 @@ async function Sy(e) {
 	}
 	if (t.status === 404) return null;
 	if (!t.ok) throw new i("network", `status ${t.status}`);
-	return Cy(await t.json().catch(() => null));
+	return Ty(await t.json().catch(() => null));
 }
-function Cy(e) {
+function Ty(e) {
 	let { domain: t, roots: n } = e ?? {};
 	if (typeof t != "string" || !Array.isArray(n) || n.length === 0) throw new i("internal", "no identity");
 	return {
@@ -11447,22 +11468,22 @@ function Cy(e) {
 		roots: n.map((e) => b(String(e)))
 	};
 }
-function wy(e, t) {
+function Ey(e, t) {
 	return e.domain === t.domain && e.roots.some((e) => t.roots.some((t) => v(e, t)));
 }
-async function Ty({ domain: e, roots: t }) {
-	return [e, ...await Promise.all(t.map(async (e) => Ey(await ee(e))))];
+async function Dy({ domain: e, roots: t }) {
+	return [e, ...await Promise.all(t.map(async (e) => Oy(await ee(e))))];
 }
-function Ey(e) {
+function Oy(e) {
 	return x(e).toUpperCase().replace(/..(?=.)/g, "$&:");
 }
 // src/lib/account/kmstrust.ts
-async function Dy(e, t) {
-	let n = await by(e, async (e, { service: t, clockOffsetMs: n }) => {
+async function ky(e, t) {
+	let n = await Sy(e, async (e, { service: t, clockOffsetMs: n }) => {
 		let r = `connector@${t.domain}.bot.invalid`, { kms: a } = await e.request("GET", `/v1/bootstrap?email=${encodeURIComponent(r)}`);
 		if (!a) throw new i("no_keys");
 		return {
-			...Cy(a),
+			...Ty(a),
 			service: t,
 			clockOffsetMs: n,
 			chain: []
@@ -11470,10 +11491,10 @@ async function Dy(e, t) {
 	});
 	if (!t) return n;
 	try {
-		let t = await uy(`${e.origin.replace(/^http/, "ws")}/kms/${n.domain}`, "sotto.kms.v1", e.connect);
+		let t = await fy(`${e.origin.replace(/^http/, "ws")}/kms/${n.domain}`, "sotto.kms.v1", e.connect);
 		return {
 			...n,
-			chain: (await Xv({
+			chain: (await Qv({
 				service: "kms",
 				domain: n.domain,
 				roots: n.roots
@@ -11484,9 +11505,9 @@ async function Dy(e, t) {
 	}
 }
 // sdk/src/identity.ts
-function Oy(e, t) {
+function Ay(e, t) {
 	let { origin: n } = new URL(e), r = async () => {
-		let e = await Sy((e, t) => fetch(n + String(e), t));
+		let e = await wy((e, t) => fetch(n + String(e), t));
 		if (!e) throw new i("no_accounts");
 		return {
 			known: e,
@@ -11497,14 +11518,14 @@ function Oy(e, t) {
 	};
 	return {
 		prove: async () => null,
-		fetchIssuer: async () => yy(await r()),
-		fetchKmsTrust: async (e) => Dy(await r(), e)
+		fetchIssuer: async () => xy(await r()),
+		fetchKmsTrust: async (e) => ky(await r(), e)
 	};
 }
-function ky(e, t) {
+function jy(e, t) {
 	if (!(e instanceof MediaStreamTrack) || e.kind !== t || e.readyState !== "live") throw TypeError(`want a live ${t} MediaStreamTrack`);
 }
-function Ay(e, t = e) {
+function My(e, t = e) {
 	if (e.readyState === "ended") throw new we("missing", "the track has ended");
 	let n = e.clone();
 	n.enabled = !0;
@@ -11517,7 +11538,7 @@ function Ay(e, t = e) {
 	}, 100);
 	return n;
 }
-var jy = class extends Te {
+var Ny = class extends Te {
 	supplied = /* @__PURE__ */ new Map();
 	processors = /* @__PURE__ */ new Map();
 	async open(e, t = !1) {
@@ -11530,13 +11551,13 @@ var jy = class extends Te {
 	async acquireDevice(e, t, n) {
 		let r = this.supplied.get(e)?.[0];
 		return r ? {
-			device: Ay(r),
+			device: My(r),
 			problem: ""
 		} : super.acquireDevice(e, t, n);
 	}
 	async acquireScreen() {
 		let e = this.supplied.get("screen")?.filter(({ kind: e, readyState: t, enabled: n }) => e === "video" || t === "live" && n);
-		return e ? new MediaStream(e.map((e) => Ay(e))) : super.acquireScreen();
+		return e ? new MediaStream(e.map((e) => My(e))) : super.acquireScreen();
 	}
 	async applyEffects(e, t, n) {
 		let r = this.processors.get(e);
@@ -11548,8 +11569,8 @@ var jy = class extends Te {
 		return n.addEventListener("abort", () => i.abort()), this.awaitEffect(t, n, async () => {
 			try {
 				let e = await r(t, i.signal);
-				ky(e, t.kind);
-				let n = Ay(e, t);
+				jy(e, t.kind);
+				let n = My(e, t);
 				return i.signal.addEventListener("abort", () => n.stop()), {
 					track: n,
 					stop: () => i.abort()
@@ -11563,17 +11584,17 @@ var jy = class extends Te {
 	}
 };
 // sdk/src/origin.ts
-function My(e) {
+function Py(e) {
 	return (t) => {
 		throw globalThis.WebSocket ? !(t instanceof i) || t.code !== "network" || t.retryAfterMs > 0 || !globalThis.location ? t : new i("network", `cannot connect to ${e}: check that its setting server.embedders lists "${location.origin}", that it is reachable, and that this browser trusts its certificate`) : new i("network", "there is no WebSocket: use Node.js 22, or node --experimental-websocket");
 	};
 }
 // src/lib/meeting/audio.ts
-var Ny = [
+var Fy = [
 	523.25,
 	659.25,
 	783.99
-], Py = 1400, Fy = class {
+], Iy = 1400, Ly = class {
 	holder;
 	sinks = /* @__PURE__ */ new Map();
 	tracks = /* @__PURE__ */ new WeakMap();
@@ -11598,44 +11619,44 @@ var Ny = [
 		for (let t of this.sinks.values()) t.muted = e;
 	}
 	async selectSpeaker(e) {
-		Ae() && await document.createElement("audio").setSinkId(e), be("speaker", e), await Promise.all([...this.sinks.values()].map((e) => Ly(e)));
+		Ae() && await document.createElement("audio").setSinkId(e), be("speaker", e), await Promise.all([...this.sinks.values()].map((e) => zy(e)));
 	}
 	async updateSpeaker() {
 		let e = (await je()).speaker.some((e) => e.id === ye("speaker"));
-		await Promise.all([...this.sinks.values()].map((t) => Ly(t, e)));
+		await Promise.all([...this.sinks.values()].map((t) => zy(t, e)));
 	}
-	async chime(e = Ny) {
+	async chime(e = Fy) {
 		let t = new AudioContext(), n = t.createMediaStreamDestination(), r = document.createElement("audio");
-		await Ly(r);
+		await zy(r);
 		let i = t.currentTime + .05;
 		e.forEach((e, r) => {
 			let a = t.createOscillator(), o = t.createGain(), s = i + r * .18;
 			a.frequency.value = e, o.gain.setValueAtTime(0, s), o.gain.linearRampToValueAtTime(.22, s + .02), o.gain.exponentialRampToValueAtTime(.001, s + .9), a.connect(o).connect(n), a.start(s), a.stop(s + .9);
-		}), r.srcObject = n.stream, await r.play().catch(() => void 0), await new Promise((e) => setTimeout(e, Py)), r.srcObject = null, await t.close();
+		}), r.srcObject = n.stream, await r.play().catch(() => void 0), await new Promise((e) => setTimeout(e, Iy)), r.srcObject = null, await t.close();
 	}
 	add(e) {
 		let t = document.createElement("audio");
 		return t.autoplay = !0, t.muted = this.muted, t.dataset.mid = e, this.holder.append(t), this.sinks.set(e, t), t;
 	}
 	async attachTrack(e, t) {
-		this.tracks.set(e, t), await Ly(e), this.tracks.get(e) === t && (e.srcObject = new MediaStream([t]), this.play(e));
+		this.tracks.set(e, t), await zy(e), this.tracks.get(e) === t && (e.srcObject = new MediaStream([t]), this.play(e));
 	}
 	play(e) {
 		e.play().catch((e) => {
 			e instanceof DOMException && e.name === "NotAllowedError" && this.blocked(!0);
 		});
 	}
-}, Iy = /* @__PURE__ */ new WeakMap();
-async function Ly(e, t = !0) {
+}, Ry = /* @__PURE__ */ new WeakMap();
+async function zy(e, t = !0) {
 	if (!Ae()) return;
-	let n = Promise.resolve(Iy.get(e)).then(() => {
+	let n = Promise.resolve(Ry.get(e)).then(() => {
 		let n = t ? ye("speaker") : "";
 		return n === e.sinkId ? void 0 : e.setSinkId(n);
 	}).catch(() => void 0);
-	Iy.set(e, n), await n, Iy.get(e) !== n && await Iy.get(e);
+	Ry.set(e, n), await n, Ry.get(e) !== n && await Ry.get(e);
 }
 // sdk/src/playback.ts
-var Ry = (e, t) => `${e}/${t}`, zy = class extends Fy {
+var By = (e, t) => `${e}/${t}`, Vy = class extends Ly {
 	volumes = /* @__PURE__ */ new Map();
 	container;
 	store;
@@ -11649,7 +11670,7 @@ var Ry = (e, t) => `${e}/${t}`, zy = class extends Fy {
 		super.sync(e), this.volumes.size > 0 && this.applyVolumes();
 	}
 	applyVolumes() {
-		let { slots: e, people: t } = this.store.get(), n = new Map(t.flatMap(({ id: e, tracks: t }) => t.map((t) => [t.id, Ry(e, t.source)])));
+		let { slots: e, people: t } = this.store.get(), n = new Map(t.flatMap(({ id: e, tracks: t }) => t.map((t) => [t.id, By(e, t.source)])));
 		for (let t of this.container.querySelectorAll("audio")) {
 			let r = e.find(({ mid: e }) => e === t.dataset.mid)?.track ?? "", i = this.volumes.get(n.get(r) ?? "") ?? 1;
 			t.volume = i, t.muted = i === 0;
@@ -11657,7 +11678,7 @@ var Ry = (e, t) => `${e}/${t}`, zy = class extends Fy {
 	}
 };
 // sdk/src/trackstats.ts
-function By(e, t) {
+function Hy(e, t) {
 	let n = (...e) => [...t.values()].filter(({ type: t }) => e.includes(t)), r = (e, t) => Math.max(0, ...e.map((e) => Number(e[t] ?? 0))), i = (t, n) => {
 		let r = e.get(t.id);
 		return r && Math.max(0, Number(t[n]) - Number(r[n])) * 1e3 / (t.timestamp - r.timestamp) || 0;
@@ -11676,7 +11697,7 @@ function By(e, t) {
 		audioLevel: r(n("inbound-rtp", "media-source"), "audioLevel")
 	};
 }
-function Vy(e, t) {
+function Uy(e, t) {
 	if ([...t.values()].some((e) => e.type === "media-source" && "audioLevel" in e) || !("replaceTrack" in e) || e.track?.kind !== "audio") return null;
 	let n = new AudioContext(), r = new AnalyserNode(n, { fftSize: 8192 }), i = n.createMediaStreamSource(new MediaStream([e.track]));
 	return i.connect(r), () => {
@@ -11685,15 +11706,15 @@ function Vy(e, t) {
 	};
 }
 // sdk/src/tracks.ts
-var Hy = [
+var Wy = [
 	"microphone",
 	"camera",
 	"screen"
-], Uy = 1e3;
-function Wy(e, t = [...Hy, "screen-audio"]) {
+], Gy = 1e3;
+function Ky(e, t = [...Wy, "screen-audio"]) {
 	if (!t.includes(e)) throw TypeError(`source ${e}: want one of ${t.join(", ")}`);
 }
-var Gy = class {
+var qy = class {
 	parts;
 	subscriptions = /* @__PURE__ */ new Map();
 	subscribing = Promise.resolve();
@@ -11702,45 +11723,45 @@ var Gy = class {
 	}
 	async publish(e, t, n) {
 		let { store: r, media: a, publishing: o } = this.parts;
-		Wy(e, n ? ["screen"] : Hy), ky(t, e === "microphone" ? "audio" : "video"), n && ky(n, "audio");
+		Ky(e, n ? ["screen"] : Wy), jy(t, e === "microphone" ? "audio" : "video"), n && jy(n, "audio");
 		for (let t of n ? [e, "screen-audio"] : [e]) if (!Ie(r.get(), t)) throw new i("forbidden", `the token does not allow the source ${t}`);
 		let s = n ? [t, n] : [t];
 		if (a.supplied.set(e, s), this.closeSource(e), this.followTracks(e, t, s), e !== "screen" && t.enabled || await o.set(e, !1), t.enabled && (a.supplied.get(e) === s && await o.set(e, !0), !r.get().own[e].on)) throw new i("interrupted", `the source ${e} was turned off or refused`);
 	}
 	async unpublish(e) {
-		Wy(e, Hy), this.parts.media.supplied.delete(e), this.closeSource(e), await this.parts.publishing.set(e, !1);
+		Ky(e, Wy), this.parts.media.supplied.delete(e), this.closeSource(e), await this.parts.publishing.set(e, !1);
 	}
 	async setProcessor(e, t) {
-		Wy(e, ["microphone", "camera"]), t ? this.parts.media.processors.set(e, t) : this.parts.media.processors.delete(e), await this.parts.publishing.reopen(e);
+		Ky(e, ["microphone", "camera"]), t ? this.parts.media.processors.set(e, t) : this.parts.media.processors.delete(e), await this.parts.publishing.reopen(e);
 	}
 	async setSubscribed(e, t, n) {
 		let { store: r, room: a } = this.parts;
-		if (Wy(t), n && !Ie(r.get(), "subscribe")) throw new i("forbidden", "the token does not allow subscribing");
+		if (Ky(t), n && !Ie(r.get(), "subscribe")) throw new i("forbidden", "the token does not allow subscribing");
 		let o = this.subscribing.then(async () => {
-			this.subscriptions.set(Ry(e, t), n), a.subscribe();
+			this.subscriptions.set(By(e, t), n), a.subscribe();
 			let r = this.findTrackId(e, t);
 			!n && r && a.peer && await a.ask("unsubscribe", { tracks: [r] });
 		});
 		this.subscribing = o.catch(() => void 0), await o;
 	}
 	setVolume(e, t, n) {
-		if (Wy(t, ["microphone", "screen-audio"]), !(n >= 0 && n <= 1)) throw RangeError("the volume must be from 0 to 1");
-		this.parts.playback.volumes.set(Ry(e, t), n), this.parts.playback.applyVolumes();
+		if (Ky(t, ["microphone", "screen-audio"]), !(n >= 0 && n <= 1)) throw RangeError("the volume must be from 0 to 1");
+		this.parts.playback.volumes.set(By(e, t), n), this.parts.playback.applyVolumes();
 	}
 	async measure(e, t) {
-		Wy(t);
+		Ky(t);
 		let n = this.findCarrier(e, t);
 		if (!n) return null;
-		let r = await n.getStats(), i = Vy(n, r);
-		await new Promise((e) => setTimeout(e, Uy));
-		let a = i?.(), o = n === this.findCarrier(e, t) ? By(r, await n.getStats()) : null;
+		let r = await n.getStats(), i = Uy(n, r);
+		await new Promise((e) => setTimeout(e, Gy));
+		let a = i?.(), o = n === this.findCarrier(e, t) ? Hy(r, await n.getStats()) : null;
 		return o && {
 			...o,
 			audioLevel: a ?? o.audioLevel
 		};
 	}
 	listSubscribed(e) {
-		let t = Ie(e, "subscribe") ? e.people.filter(({ id: t }) => t !== e.me) : [], n = (e, t) => this.subscriptions.get(Ry(e, t)) ?? this.parts.autoSubscribe;
+		let t = Ie(e, "subscribe") ? e.people.filter(({ id: t }) => t !== e.me) : [], n = (e, t) => this.subscriptions.get(By(e, t)) ?? this.parts.autoSubscribe;
 		return t.flatMap(({ id: e, tracks: t }) => t.filter(({ source: t }) => n(e, t))).map(({ id: e }) => e);
 	}
 	handleEnded(e) {
@@ -11773,11 +11794,11 @@ var Gy = class {
 	}
 };
 // sdk/src/meeting.ts
-async function Ky(e) {
-	let t = new qy(e);
+async function Jy(e) {
+	let t = new Yy(e);
 	return await t.join(), t;
 }
-var qy = class {
+var Yy = class {
 	tracks;
 	data;
 	captions;
@@ -11801,7 +11822,7 @@ var qy = class {
 			microphone: r,
 			camera: i
 		}, this.server = e;
-		let { get: d, subscribe: f, dispatch: p } = __(sn(n, "en"), cn);
+		let { get: d, subscribe: f, dispatch: p } = y_(sn(n, "en"), cn);
 		this.store = {
 			get: d,
 			subscribe: f,
@@ -11809,11 +11830,11 @@ var qy = class {
 		}, p({
 			type: "encryption",
 			update: { set: { pin: c ?? "" } }
-		}), this.media = new jy((e) => void this.tracks.handleEnded(e));
+		}), this.media = new Ny((e) => void this.tracks.handleEnded(e));
 		let m = navigator.mediaCapabilities;
 		this.publishing = new Re(this.store, this.media, {
 			codec: s,
-			scalability: g_(s, m?.encodingInfo.bind(m)),
+			scalability: v_(s, m?.encodingInfo.bind(m)),
 			failed: (e, t) => this.emit("problem", {
 				source: e,
 				problem: t
@@ -11823,11 +11844,11 @@ var qy = class {
 				problem: t
 			}),
 			refused: (e) => reportError(e)
-		}), Ze(this.store, this.publishing), this.speakers.hidden = !0, this.sinks = new zy(this.speakers, this.store), this.stay = new m_(this.store, this.publishing, this.sinks, {
+		}), Ze(this.store, this.publishing), this.speakers.hidden = !0, this.sinks = new Vy(this.speakers, this.store), this.stay = new g_(this.store, this.publishing, this.sinks, {
 			socket: xe(e),
 			client: "sdk/1",
 			asksConsent: l,
-			identity: Oy(e, u),
+			identity: Ay(e, u),
 			token: async () => typeof t == "function" ? t() : t,
 			pass: () => this.pass,
 			keep: (e, t) => {
@@ -11838,31 +11859,31 @@ var qy = class {
 				data: a,
 				observeEpochs: () => this.channels.startSession()
 			}
-		}, e_), this.tracks = new Gy({
+		}, n_), this.tracks = new qy({
 			store: this.store,
 			room: this.stay,
 			media: this.media,
 			publishing: this.publishing,
 			playback: this.sinks,
 			autoSubscribe: o
-		}), this.captions = new G_({
+		}), this.captions = new q_({
 			store: this.store,
 			room: this.stay,
 			publishing: this.publishing
-		}), this.channels = new Cv(this.store, this.stay, a), this.data = new hv(this.channels), f((e) => {
-			this.draw(e), D_(e.screen === "meeting"), this.emit("change", this);
+		}), this.channels = new Tv(this.store, this.stay, a), this.data = new _v(this.channels), f((e) => {
+			this.draw(e), k_(e.screen === "meeting"), this.emit("change", this);
 		});
 	}
 	join() {
 		return this.joining ??= this.enter();
 	}
 	async enter() {
-		this.sizes = new x_((e) => this.stay.showing(e)), this.life = new AbortController();
+		this.sizes = new C_((e) => this.stay.showing(e)), this.life = new AbortController();
 		let { signal: e } = this.life;
 		addEventListener("online", () => this.stay.networkChanged(), { signal: e }), addEventListener("pagehide", () => this.leave(), { signal: e }), navigator.mediaDevices?.addEventListener("devicechange", () => void this.sinks.updateSpeaker(), { signal: e }), document.body.append(this.speakers), this.publishing.applyToken("");
 		for (let e of ["microphone", "camera"]) this.wished[e] && this.set(e, !0);
 		try {
-			await this.stay.enter().catch(My(this.server));
+			await this.stay.enter().catch(Py(this.server));
 		} catch (t) {
 			throw e.aborted || this.store.dispatch({
 				type: "over",
@@ -11926,7 +11947,7 @@ var qy = class {
 		return this.stay.stats;
 	}
 	get connection() {
-		return Yy(this.store.get());
+		return Zy(this.store.get());
 	}
 	get encryption() {
 		return this.store.get().encryption;
@@ -11948,7 +11969,7 @@ var qy = class {
 		e === "speaker" ? await this.sinks.selectSpeaker(t).catch((e) => reportError(e)) : await this.publishing.selectDevice(e, t);
 	}
 	show(e, t, n = "camera") {
-		let r = Jy(t, n), i = new v_(e, (t) => {
+		let r = Xy(t, n), i = new b_(e, (t) => {
 			e.style.visibility = t ? "" : "hidden";
 		});
 		return e.style.visibility = "hidden", this.pictures.get(r)?.show("", null), this.pictures.set(r, i), t !== this.me && this.sizes?.watch(r, e, e, !1), this.draw(this.store.get()), () => {
@@ -11956,7 +11977,7 @@ var qy = class {
 		};
 	}
 	track(e, t = "camera") {
-		return this.find(Cn(this.store.get()), Jy(e, t))?.track ?? null;
+		return this.find(Cn(this.store.get()), Xy(e, t))?.track ?? null;
 	}
 	agree(e) {
 		this.stay.sendConsent.agree(e);
@@ -11983,7 +12004,7 @@ var qy = class {
 		let n = this.store.get();
 		t(e);
 		let r = this.store.get();
-		this.channels.handleAction(e), e.type === "event" && e.event.type !== "lobby" && this.emit(e.event.type, e.event), n.lobby !== r.lobby && this.emit("lobby", r.lobby), (n.link !== r.link || n.media !== r.media) && this.emit("connection", Yy(r)), n.soundBlocked !== r.soundBlocked && this.emit("soundBlocked", r.soundBlocked), n.encryption.mode !== r.encryption.mode && r.screen === "meeting" && this.emit("encryptionMode", r.encryption);
+		this.channels.handleAction(e), e.type === "event" && e.event.type !== "lobby" && this.emit(e.event.type, e.event), n.lobby !== r.lobby && this.emit("lobby", r.lobby), (n.link !== r.link || n.media !== r.media) && this.emit("connection", Zy(r)), n.soundBlocked !== r.soundBlocked && this.emit("soundBlocked", r.soundBlocked), n.encryption.mode !== r.encryption.mode && r.screen === "meeting" && this.emit("encryptionMode", r.encryption);
 		for (let e of r.encryption.alarms) n.encryption.alarms.includes(e) || this.emit("encryptionAlarm", e);
 		if (e.type === "consent" && (n.consent.pending !== r.consent.pending || n.consent.adding !== r.consent.adding) && this.emit("consent", this.pendingConsent), n.encryption.keyHolders !== r.encryption.keyHolders) {
 			let e = new Set(n.encryption.keyHolders.map((e) => e.participant));
@@ -12006,7 +12027,7 @@ var qy = class {
 		let t = Cn(e);
 		for (let [n, r] of this.pictures) {
 			let i = this.find(t, n);
-			r.show(y_(i?.of ?? "", e.encryption), i?.track ?? null);
+			r.show(x_(i?.of ?? "", e.encryption), i?.track ?? null);
 		}
 	}
 	find(e, t) {
@@ -12020,35 +12041,35 @@ var qy = class {
 	}
 };
 for (let [e, { prototype: t }] of Object.entries({
-	Meeting: qy,
-	Tracks: Gy,
-	DataExchange: hv,
-	Captions: G_
+	Meeting: Yy,
+	Tracks: qy,
+	DataExchange: _v,
+	Captions: q_
 })) Object.defineProperty(t, Symbol.toStringTag, { value: e });
-var Jy = (e, t) => t === "screen" ? `${e}/screen` : e, Yy = ({ link: e, media: t }) => ({
+var Xy = (e, t) => t === "screen" ? `${e}/screen` : e, Zy = ({ link: e, media: t }) => ({
 	signaling: e,
 	media: t
 });
 // sdk/src/links.ts
-async function Xy({ server: e, room: t, hostToken: n }) {
-	return (await c(new URL(`/api/v1/meetings/${encodeURIComponent(t)}/reset-links`, e).href, { hostToken: n }).catch(My(e))).hostToken;
+async function Qy({ server: e, room: t, hostToken: n }) {
+	return (await c(new URL(`/api/v1/meetings/${encodeURIComponent(t)}/reset-links`, e).href, { hostToken: n }).catch(Py(e))).hostToken;
 }
 // src/lib/account/accountstate.ts
-var Zy = {
+var $y = {
 	service: "unknown",
 	user: null,
 	device: "",
 	fingerprint: "",
 	ended: "",
 	changed: null
-}, Qy = 18e5, $y = class {
+}, eb = 18e5, tb = class {
 	last = {
 		subject: "",
 		at: 0
 	};
 	async enrollKey(e, t, n = "", r) {
 		let i = n + t.jwk.x;
-		!n || i === this.last.subject && Date.now() - this.last.at < Qy || (await e.request("PUT", "/v1/session/enrollment", {
+		!n || i === this.last.subject && Date.now() - this.last.at < eb || (await e.request("PUT", "/v1/session/enrollment", {
 			body: { token: n },
 			device: t
 		}).catch((e) => {
@@ -12063,8 +12084,8 @@ var Zy = {
 			at: Date.now()
 		});
 	}
-}, eb = (e) => Math.min(6e4, 1e3 * e / 3);
-function tb(e, t, n = globalThis) {
+}, nb = (e) => Math.min(6e4, 1e3 * e / 3);
+function rb(e, t, n = globalThis) {
 	for (let r of [
 		"pointerdown",
 		"keydown",
@@ -12076,7 +12097,7 @@ function tb(e, t, n = globalThis) {
 	});
 }
 // src/lib/account/keybatch.ts
-var nb = 100, rb = 20, ib = class {
+var ib = 100, ab = 20, ob = class {
 	prefix;
 	sendMany;
 	collecting = null;
@@ -12094,7 +12115,7 @@ var nb = 100, rb = 20, ib = class {
 		}
 	}
 	joinBatch(e) {
-		if (!this.collecting || this.collecting.uris.length === nb) {
+		if (!this.collecting || this.collecting.uris.length === ib) {
 			let e = [];
 			this.collecting = {
 				uris: e,
@@ -12104,7 +12125,7 @@ var nb = 100, rb = 20, ib = class {
 		return this.collecting.uris.push(e), this.collecting.results;
 	}
 	async sendBatch(e) {
-		await new Promise((e) => setTimeout(e, rb)), this.collecting?.uris === e && (this.collecting = null);
+		await new Promise((e) => setTimeout(e, ab)), this.collecting?.uris === e && (this.collecting = null);
 		try {
 			return await this.sendMany(e);
 		} catch (e) {
@@ -12113,15 +12134,15 @@ var nb = 100, rb = 20, ib = class {
 		}
 	}
 };
-function ab(e, t) {
-	let n = new ib(`kms://${e}/keys/`, async (e) => {
+function sb(e, t) {
+	let n = new ob(`kms://${e}/keys/`, async (e) => {
 		let n = (await t("/keys", { keyUris: e })).keys;
 		return new Map(n?.map((e) => [e.uri, e]));
 	});
 	return (e) => n.request(e, async () => (await t(e)).key);
 }
-function ob(e, t) {
-	let n = `kms://${e}/resources/`, r = (e) => e.slice(n.length).replaceAll("-", ""), i = new ib(n, async (e) => {
+function cb(e, t) {
+	let n = `kms://${e}/resources/`, r = (e) => e.slice(n.length).replaceAll("-", ""), i = new ob(n, async (e) => {
 		let { resourceIds: n = "" } = await t("/resources", {
 			mark: "direct",
 			resourceIds: y(Uint8Array.from(e.map(r).join("").match(/../g) ?? [], (e) => parseInt(e, 16)))
@@ -12131,7 +12152,7 @@ function ob(e, t) {
 	return (e) => i.request(e, () => t(e, { mark: "direct" }));
 }
 // src/lib/account/kms.ts
-var sb = {
+var lb = {
 	400: "bad_request",
 	401: "unauthorized",
 	403: "forbidden",
@@ -12141,7 +12162,7 @@ var sb = {
 	429: "busy",
 	499: "interrupted",
 	503: "busy"
-}, cb = class {
+}, ub = class {
 	caller;
 	asking;
 	fetchKey;
@@ -12149,7 +12170,7 @@ var sb = {
 	shown = "";
 	refused = "";
 	constructor(e, t, n, r) {
-		this.caller = n, this.markDirect = ob(e.domain, (e, t) => this.ask("update", e, t)), this.fetchKey = ab(e.domain, (e, t) => this.ask("retrieve", e, t)), this.asking = new ly({
+		this.caller = n, this.markDirect = cb(e.domain, (e, t) => this.ask("update", e, t)), this.fetchKey = sb(e.domain, (e, t) => this.ask("retrieve", e, t)), this.asking = new dy({
 			url: `${t.replace(/^http/, "ws")}/kms/${e.domain}`,
 			protocol: "sotto.kms.v1",
 			id: "requestId",
@@ -12162,13 +12183,13 @@ var sb = {
 		});
 	}
 	async createKeys(e, t) {
-		return pb(await this.ask("create", "/keys", {
+		return hb(await this.ask("create", "/keys", {
 			count: e,
 			...t ? { resourceUri: t } : {}
 		}));
 	}
 	async key(e) {
-		return mb((await this.ask("retrieve", e)).key);
+		return gb((await this.ask("retrieve", e)).key);
 	}
 	async derivationKey(e) {
 		let { jwk: t, resourceUri: n = "", ...r } = await this.fetchKey(e), i = b(t.k ?? ""), a = await crypto.subtle.importKey("raw", i, "HKDF", !1, ["deriveKey"]);
@@ -12179,12 +12200,12 @@ var sb = {
 		};
 	}
 	async bindKey(e, t) {
-		return mb((await this.ask("update", e, { resourceUri: t })).key);
+		return gb((await this.ask("update", e, { resourceUri: t })).key);
 	}
 	async createResource(e) {
 		let t = await this.ask("create", "/resources", { ...e });
 		return this.whole(t).catch(() => ({
-			...ub(t),
+			...fb(t),
 			more: !0
 		}));
 	}
@@ -12197,7 +12218,7 @@ var sb = {
 			after: t
 		} : n);
 		return {
-			...ub(r),
+			...fb(r),
 			changes: r.changes ?? []
 		};
 	}
@@ -12205,7 +12226,7 @@ var sb = {
 		await this.ask("update", `${e}/group`, t ? { groupId: t } : {});
 	}
 	async resourceKeys(e, t = {}) {
-		return pb(await this.ask("retrieve", `${e}/keys`, t));
+		return hb(await this.ask("retrieve", `${e}/keys`, t));
 	}
 	async authorize(e, t, n) {
 		return (await this.ask("create", "/authorizations", {
@@ -12247,13 +12268,13 @@ var sb = {
 	async runCommand(e) {
 		await this.ask("update", "/ping");
 		let t = await this.asking.ask({
-			requestId: us(),
+			requestId: fs(),
 			method: "create",
 			uri: "/commands",
 			command: e
 		}, !1), [, n, r] = /^([a-z_]+): (.*)$/s.exec(String(t.reason ?? "")) ?? [];
 		if (n) throw new i(n, r);
-		return String(lb(t).output);
+		return String(db(t).output);
 	}
 	close() {
 		this.asking.close();
@@ -12262,10 +12283,10 @@ var sb = {
 		this.asking.disableKeepAlive();
 	}
 	async whole(e) {
-		let t = ub(e), n = [...t.authorizations];
+		let t = fb(e), n = [...t.authorizations];
 		for (let { more: r } = e; r && n.length > 0;) {
-			let e = await this.ask("retrieve", t.uri, { afterUri: n.at(-1).uri }), a = ub(e).authorizations;
-			if (n.push(...a), n.length > db) throw new i("internal", `more than ${db} users`);
+			let e = await this.ask("retrieve", t.uri, { afterUri: n.at(-1).uri }), a = fb(e).authorizations;
+			if (n.push(...a), n.length > pb) throw new i("internal", `more than ${pb} users`);
 			r = e.more && a.length > 0;
 		}
 		return {
@@ -12290,10 +12311,10 @@ var sb = {
 	}
 	async send(e) {
 		let t = {
-			requestId: us(),
+			requestId: fs(),
 			...e
 		}, n = await this.reach(t);
-		return n.status === 499 ? (this.asking.close(), lb(await this.reach(t))) : lb(n);
+		return n.status === 499 ? (this.asking.close(), db(await this.reach(t))) : db(n);
 	}
 	async reach(e) {
 		let { refused: t } = this;
@@ -12305,8 +12326,8 @@ var sb = {
 		}
 	}
 	async greet(e) {
-		let { id: t, device: n, token: r } = this.caller, i = await r(this.refused), a = y(await cs(n, e.session.binding)), o = await e.ask({
-			requestId: us(),
+		let { id: t, device: n, token: r } = this.caller, i = await r(this.refused), a = y(await us(n, e.session.binding)), o = await e.ask({
+			requestId: fs(),
 			method: "create",
 			uri: "/session",
 			client: {
@@ -12318,23 +12339,23 @@ var sb = {
 				}
 			}
 		});
-		this.refused = o.status === 401 ? i : "", lb(o), this.shown = i;
+		this.refused = o.status === 401 ? i : "", db(o), this.shown = i;
 	}
 };
-function lb(e) {
+function db(e) {
 	let t = Number(e.status);
 	if (t < 400) return e;
 	let n = String(e.reason ?? ""), [r = "", a] = /^(daily_limit|unknown_account|account_gone): /.exec(n) ?? [];
-	throw new i(a ?? sb[t] ?? "internal", n.slice(r.length));
+	throw new i(a ?? lb[t] ?? "internal", n.slice(r.length));
 }
-var ub = (e) => ({
-	...fb,
+var fb = (e) => ({
+	...mb,
 	...e.resource
-}), db = 5e4, fb = {
+}), pb = 5e4, mb = {
 	keyUris: [],
 	authorizations: []
-}, pb = (e) => Promise.all((e.keys ?? []).map(mb));
-async function mb(e) {
+}, hb = (e) => Promise.all((e.keys ?? []).map(gb));
+async function gb(e) {
 	let { jwk: t, ...n } = e;
 	return {
 		...n,
@@ -12342,7 +12363,7 @@ async function mb(e) {
 	};
 }
 // src/lib/account/pending.ts
-var hb = class {
+var _b = class {
 	host;
 	device = null;
 	reserved = null;
@@ -12354,10 +12375,10 @@ var hb = class {
 		return this.host.deviceName;
 	}
 	async reserveKey() {
-		return this.reserved ??= await as(), this.reserved;
+		return this.reserved ??= await ss(), this.reserved;
 	}
 	async start() {
-		this.withheld = null, this.device = this.reserved ?? await as(), await this.host.vault.put("signIn", this.device);
+		this.withheld = null, this.device = this.reserved ?? await ss(), await this.host.vault.put("signIn", this.device);
 	}
 	async post(e, t, n = !1) {
 		if (this.device ??= await this.host.vault.get("signIn") ?? null, !this.device) throw new i("flow_expired");
@@ -12375,7 +12396,7 @@ var hb = class {
 		let { withheld: e, device: t } = this;
 		e && t && (this.withheld = this.device = this.reserved = null, await this.host.vault.delete("signIn"), await this.host.openSession(e, t));
 	}
-}, gb = "/v1/session/wipe", _b = class {
+}, vb = "/v1/session/wipe", yb = class {
 	host;
 	running = Promise.resolve();
 	constructor(e) {
@@ -12400,20 +12421,20 @@ var hb = class {
 	}
 	async isPending() {
 		let e = new Map((await this.listRetiredKeys()).map(({ user: e, device: t }) => [e, t])), t = [(await this.host.vault.get("session"))?.device, ...[...e.values()].slice(-5)];
-		for (let e of t) if (e && (await this.host.request("GET", gb, { device: e })).pending) return !0;
+		for (let e of t) if (e && (await this.host.request("GET", vb, { device: e })).pending) return !0;
 		return !1;
 	}
 	async wipe() {
 		let { vault: e } = this.host;
 		await this.host.erase(), await e.delete("signIn"), await e.delete("hosts");
-		for (let { device: e } of await this.listRetiredKeys()) await this.host.request("PUT", gb, { device: e });
+		for (let { device: e } of await this.listRetiredKeys()) await this.host.request("PUT", vb, { device: e });
 		await e.delete("retiredKeys"), this.host.finish();
 	}
-}, vb = 1e4, yb = 2e3, bb = 6e5, xb = class {
+}, bb = 1e4, xb = 2e3, Sb = 6e5, Cb = class {
 	pendingSignIn;
 	confirmationHost;
 	with;
-	state = Zy;
+	state = $y;
 	known = null;
 	doubted = null;
 	chosen = null;
@@ -12425,10 +12446,10 @@ var hb = class {
 	isStopped = !1;
 	lastActivity = 0;
 	wipe;
-	enrollment = new $y();
+	enrollment = new tb();
 	learning = null;
 	constructor(e) {
-		this.with = e, this.wipe = new _b({
+		this.with = e, this.wipe = new yb({
 			vault: e.vault,
 			request: (e, t, n) => this.request(e, t, n),
 			erase: async () => {
@@ -12440,7 +12461,7 @@ var hb = class {
 			request: (e, t, n) => this.request(e, t, n),
 			keys: () => this.keys(),
 			connectKms: (e, t) => this.connectKms(e, t)
-		}, this.pendingSignIn = new hb({
+		}, this.pendingSignIn = new _b({
 			vault: e.vault,
 			deviceName: e.deviceName,
 			request: (e, t, n) => this.request(e, t, n),
@@ -12460,7 +12481,7 @@ var hb = class {
 		return this.request("GET", `/v1/bootstrap?email=${encodeURIComponent(e)}`);
 	}
 	async signIn(e, t) {
-		let n = await as(), r = {
+		let n = await ss(), r = {
 			email: e,
 			password: t,
 			deviceName: this.with.deviceName
@@ -12477,7 +12498,7 @@ var hb = class {
 		}), t);
 	}
 	async signUp({ code: e, ...t }) {
-		let n = await as(), r = {
+		let n = await ss(), r = {
 			...t,
 			...e ? { code: e } : {},
 			deviceName: this.with.deviceName
@@ -12547,7 +12568,7 @@ var hb = class {
 		let { code: n } = await this.authorized("POST", "/v1/invitations", {
 			email: e,
 			...t.length > 0 ? { roles: t } : {}
-		}), { domain: r, roots: i } = await this.learn(), a = (await Sb(i)).join(".");
+		}), { domain: r, roots: i } = await this.learn(), a = (await wb(i)).join(".");
 		return `/sign-up#${new URLSearchParams({
 			email: e,
 			code: n,
@@ -12558,8 +12579,8 @@ var hb = class {
 	async invited(e, t) {
 		let n = await this.learn();
 		if (this.state.changed || n === this.chosen) return;
-		let r = e.split("."), i = await Sb(n.roots), a = n.roots.filter((e, t) => r.includes(i[t]));
-		a.length === 0 || t && t !== n.domain ? await this.doubt([...t ? [t] : [], ...r.map((e) => Ey(b(e)))], n) : a.length < n.roots.length && this.trust({
+		let r = e.split("."), i = await wb(n.roots), a = n.roots.filter((e, t) => r.includes(i[t]));
+		a.length === 0 || t && t !== n.domain ? await this.doubt([...t ? [t] : [], ...r.map((e) => Oy(b(e)))], n) : a.length < n.roots.length && this.trust({
 			domain: n.domain,
 			roots: a
 		});
@@ -12569,7 +12590,7 @@ var hb = class {
 		let { grant: r, device: i } = await this.fresh(n && !n.nonce ? n.authorization.replace("DPoP ", "") : ""), a = (this.with.appliance ?? this.with.origin) + t;
 		return {
 			authorization: `DPoP ${r.cloudToken}`,
-			dpop: await ls(i, {
+			dpop: await ds(i, {
 				method: e,
 				url: a,
 				token: r.cloudToken,
@@ -12579,13 +12600,13 @@ var hb = class {
 	}
 	async proveLeaf(e) {
 		let { kept: t } = this;
-		return !t?.grant.attestation || Date.now() > t.renewAt + bb ? null : ms(t.device, t.grant.attestation, e);
+		return !t?.grant.attestation || Date.now() > t.renewAt + Sb ? null : gs(t.device, t.grant.attestation, e);
 	}
 	async fetchIssuer(e) {
-		return yy(await this.describeIssuerSource(e));
+		return xy(await this.describeIssuerSource(e));
 	}
 	async fetchKmsTrust(e, t = !0) {
-		return Dy(await this.describeIssuerSource(e), t);
+		return ky(await this.describeIssuerSource(e), t);
 	}
 	async describeIssuerSource(e) {
 		let t = await this.with.vault.get("trust"), { origin: n, connect: r } = this.with;
@@ -12598,7 +12619,7 @@ var hb = class {
 		};
 	}
 	async check() {
-		if (!(Date.now() - this.checked < vb)) {
+		if (!(Date.now() - this.checked < bb)) {
 			if (!this.kept) return this.wipe.check();
 			this.checked = Date.now(), await this.checkDevicePolicy().catch(() => this.authorized("GET", "/v1/me")).catch(() => {});
 		}
@@ -12616,7 +12637,7 @@ var hb = class {
 	}
 	async active() {
 		let e = Date.now();
-		if (!(!this.kept?.grant.idleSeconds || e - this.lastActivity < yb)) {
+		if (!(!this.kept?.grant.idleSeconds || e - this.lastActivity < xb)) {
 			if (e >= this.findIdleDeadline(this.kept)) return this.leave("idle");
 			this.lastActivity = e, this.plan(), await this.with.alone(async () => {
 				let t = await this.with.vault.get("session");
@@ -12650,7 +12671,7 @@ var hb = class {
 	async connectKms(e, t) {
 		let { kms: n } = await this.organisation(e);
 		if (!n) throw new i("no_keys");
-		let r = new cb(Cy(n), this.with.origin, t, this.with.connect);
+		let r = new ub(Ty(n), this.with.origin, t, this.with.connect);
 		return this.isStopped && r.disableKeepAlive(), r;
 	}
 	look(e) {
@@ -12664,16 +12685,16 @@ var hb = class {
 		}), this.learning);
 	}
 	async ask() {
-		let e = await Sy(this.with.fetch);
+		let e = await wy(this.with.fetch);
 		if (!e) throw this.show({ service: "none" }), new i("no_accounts");
 		this.known || this.trust(await this.with.vault.get("trust") ?? e);
 		let t = this.known;
-		return wy(t, e) || await this.doubt(await Ty(t), e), this.show({ service: "there" }), t;
+		return Ey(t, e) || await this.doubt(await Dy(t), e), this.show({ service: "there" }), t;
 	}
 	async doubt(e, t) {
 		let n = {
 			known: e,
-			offered: await Ty(t)
+			offered: await Dy(t)
 		};
 		this.doubted = t, this.show({ changed: n });
 	}
@@ -12684,7 +12705,7 @@ var hb = class {
 		e === "POST" && n.device && !n.token && await this.enrollKey(n.device);
 		let r = await this.learn();
 		if (this.state.changed) throw new i("identity_changed");
-		return this.identity ??= new my(r, this.with.origin, this.with.connect), this.identity.request(e, t, n);
+		return this.identity ??= new gy(r, this.with.origin, this.with.connect), this.identity.request(e, t, n);
 	}
 	async authorized(e, t, n) {
 		let r = ({ grant: r, device: i }) => this.request(e, t, {
@@ -12708,7 +12729,7 @@ var hb = class {
 			try {
 				return await this.keep(await this.renewed(e));
 			} catch (t) {
-				throw ["unauthorized", "sign_in_failed"].includes(a(t).code) && (await this.end(t instanceof py ? "unmanaged" : Date.now() >= this.findIdleDeadline(e) ? "idle" : "revoked"), this.wipe.check()), t;
+				throw ["unauthorized", "sign_in_failed"].includes(a(t).code) && (await this.end(t instanceof hy ? "unmanaged" : Date.now() >= this.findIdleDeadline(e) ? "idle" : "revoked"), this.wipe.check()), t;
 			}
 		});
 	}
@@ -12724,18 +12745,18 @@ var hb = class {
 		}).catch(() => {});
 	}
 	async renewed({ grant: e, device: t, seen: n }) {
-		if (fy(e.user.id)) return Cb(await this.request("POST", "/v1/session/key", {
+		if (my(e.user.id)) return Tb(await this.request("POST", "/v1/session/key", {
 			body: { id: e.user.id },
 			device: t
 		}), t, n);
 		let r = e.idleSeconds ? Math.max(n, this.lastActivity) : Date.now(), i = Math.floor((Date.now() - r) / 1e3), a = `/v1/session/refresh${i > 0 ? `?idleSeconds=${i}` : ""}`;
-		return Cb(await this.request("POST", a, {
+		return Tb(await this.request("POST", a, {
 			body: { refreshToken: e.refreshToken },
 			device: t
 		}), t, r);
 	}
 	async begin(e, t) {
-		await this.with.vault.put("trust", this.known), await this.loadFingerprint(), await this.with.vault.delete("lock"), await this.keep(Cb(e, t, Date.now()));
+		await this.with.vault.put("trust", this.known), await this.loadFingerprint(), await this.with.vault.delete("lock"), await this.keep(Tb(e, t, Date.now()));
 	}
 	async keep(e) {
 		return await this.with.vault.put("session", e), this.take(e), this.with.tell(), e;
@@ -12762,18 +12783,18 @@ var hb = class {
 	}
 	plan() {
 		clearTimeout(this.timer);
-		let { kept: e } = this, t = e ? this.findIdleDeadline(e) : Infinity, n = t - eb(e?.grant.idleSeconds ?? 0), r = Date.now() >= n;
+		let { kept: e } = this, t = e ? this.findIdleDeadline(e) : Infinity, n = t - nb(e?.grant.idleSeconds ?? 0), r = Date.now() >= n;
 		r !== (this.state.idleWarning ?? !1) && this.show({ idleWarning: r }), e && !this.isStopped && (this.timer = setTimeout(() => {
 			if (Date.now() >= t) return void this.leave("idle");
 			if (Date.now() < e.renewAt) return this.plan();
-			this.timer = setTimeout(() => this.plan(), vb), this.fresh().catch(() => void 0);
+			this.timer = setTimeout(() => this.plan(), bb), this.fresh().catch(() => void 0);
 		}, Math.max(0, Math.min(e.renewAt, r ? t : n) - Date.now())));
 	}
 	async loadFingerprint() {
 		let e = await this.with.vault.get("trust");
 		this.state = {
 			...this.state,
-			fingerprint: e ? await vy(e) : ""
+			fingerprint: e ? await by(e) : ""
 		};
 	}
 	show(e) {
@@ -12782,8 +12803,8 @@ var hb = class {
 			...e
 		}, this.with.changed(this.state);
 	}
-}, Sb = (e) => Promise.all(e.map(async (e) => y(await ee(e))));
-function Cb(e, t, n) {
+}, wb = (e) => Promise.all(e.map(async (e) => y(await ee(e))));
+function Tb(e, t, n) {
 	return {
 		grant: e,
 		device: t,
@@ -12792,17 +12813,17 @@ function Cb(e, t, n) {
 	};
 }
 // src/lib/account/confirmationservice.ts
-async function wb(e, t, n = {}) {
+async function Eb(e, t, n = {}) {
 	return JSON.parse(await e.runCommand({
 		name: t,
 		bearer: "-",
 		input: JSON.stringify(n)
 	}));
 }
-function Tb(e) {
+function Db(e) {
 	return new TextDecoder().decode(b(e.split(".")[1] ?? "")).includes("\"unc\":");
 }
-var Eb = class {
+var Ob = class {
 	host;
 	triedCode = "";
 	constructor(e) {
@@ -12810,8 +12831,8 @@ var Eb = class {
 	}
 	async readOwn() {
 		let e = await this.host.vault.get("session");
-		if (!e || !Tb(e.grant.kmsToken)) return null;
-		let { code: t, cause: n = "", address: r = "" } = await wb(await this.host.keys(), "get-sign-in");
+		if (!e || !Db(e.grant.kmsToken)) return null;
+		let { code: t, cause: n = "", address: r = "" } = await Eb(await this.host.keys(), "get-sign-in");
 		if (!t) return null;
 		if (t !== this.triedCode) {
 			let e = await this.confirm(t).then(() => "", (e) => a(e).code);
@@ -12829,7 +12850,7 @@ var Eb = class {
 	}
 	async confirm(e) {
 		let t = e.normalize("NFKC").replace(/[^a-z0-9]/gi, "");
-		if (!await this.useConfirmer((e) => wb(e, "confirm-own-sign-in", { code: t }))) throw new i("wrong_code");
+		if (!await this.useConfirmer((e) => Eb(e, "confirm-own-sign-in", { code: t }))) throw new i("wrong_code");
 	}
 	async useConfirmer(e) {
 		for (let t of await this.listDevices()) {
@@ -12843,7 +12864,7 @@ var Eb = class {
 				token: () => Promise.resolve(n.kmsToken)
 			});
 			try {
-				if ((await wb(r, "get-sign-in")).waiting === 0) continue;
+				if ((await Eb(r, "get-sign-in")).waiting === 0) continue;
 				return await e(r), n.email;
 			} finally {
 				r.close();
@@ -12855,7 +12876,7 @@ var Eb = class {
 		let e = await this.host.vault.get("session");
 		return [...(await this.host.vault.get("retiredKeys") ?? []).filter(({ user: t }) => !e || t === e.grant.user.id), ...e ? [e] : []].slice(-3).reverse().map(({ device: e }) => e);
 	}
-}, Db = class {
+}, kb = class {
 	pending;
 	constructor(e) {
 		this.pending = e;
@@ -12899,7 +12920,7 @@ var Eb = class {
 	finish() {
 		return this.pending.finish();
 	}
-}, Ob = "/api/v1/messaging", kb = 65536, Ab = 1e4, jb = 1e3, Mb = (e) => /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/.test(e), Nb = (e) => e.slice(e.lastIndexOf("@") + 1), Pb = ({ domain: e, id: t }) => `kms://${e}/resources/${t}`, Fb = (e, t) => e.includes(t) || e.includes("all@mention.invalid"), Ib = 3e3, Lb = 5e3, Rb = (e, t) => `${e}/${t}`, zb = class {
+}, Ab = "/api/v1/messaging", jb = 65536, Mb = 1e4, Nb = 1e3, Pb = (e) => /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/.test(e), Fb = (e) => e.slice(e.lastIndexOf("@") + 1), Ib = ({ domain: e, id: t }) => `kms://${e}/resources/${t}`, Lb = (e, t) => e.includes(t) || e.includes("all@mention.invalid"), Rb = 3e3, zb = 5e3, Bb = (e, t) => `${e}/${t}`, Vb = class {
 	socket;
 	changed;
 	states = /* @__PURE__ */ new Map();
@@ -12918,17 +12939,17 @@ var Eb = class {
 	}
 	announceTyping(e, t = 0) {
 		let n = {
-			key: Rb(e, t),
+			key: Bb(e, t),
 			at: Date.now()
 		};
-		n.key === this.announced.key && n.at - this.announced.at < Ib || (this.announced = n, this.socket.send({
+		n.key === this.announced.key && n.at - this.announced.at < Rb || (this.announced = n, this.socket.send({
 			type: "typing",
 			space: e,
 			thread: t
 		}));
 	}
 	listTyping(e, t = 0) {
-		return [...this.typists.get(Rb(e, t))?.keys() ?? []];
+		return [...this.typists.get(Bb(e, t))?.keys() ?? []];
 	}
 	setAway(e) {
 		this.socket.sendStanding({
@@ -12973,13 +12994,13 @@ var Eb = class {
 		}), this.changed();
 	}
 	noteTyping(e, t, n, r) {
-		let i = Rb(e, t), a = this.typists.get(i) ?? /* @__PURE__ */ new Map();
-		clearTimeout(a.get(n)), r ? a.set(n, setTimeout(() => this.noteTyping(e, t, n, !1), Lb)) : a.delete(n), a.size > 0 ? this.typists.set(i, a) : this.typists.delete(i), this.changed();
+		let i = Bb(e, t), a = this.typists.get(i) ?? /* @__PURE__ */ new Map();
+		clearTimeout(a.get(n)), r ? a.set(n, setTimeout(() => this.noteTyping(e, t, n, !1), zb)) : a.delete(n), a.size > 0 ? this.typists.set(i, a) : this.typists.delete(i), this.changed();
 	}
 	reset() {
 		this.states.clear();
 	}
-}, Bb = 3e4, Vb = 4e3, Hb = 6, Ub = /* @__PURE__ */ new Set([
+}, Hb = 3e4, Ub = 4e3, Wb = 6, Gb = /* @__PURE__ */ new Set([
 	"network",
 	"interrupted",
 	"busy",
@@ -12988,19 +13009,19 @@ var Eb = class {
 	"internal",
 	"stale_epoch",
 	"use_dpop_nonce"
-]), Z = (e, t) => a(e).code === t, Wb = (e) => Ub.has(a(e).code);
-function Gb(e) {
-	return Math.min(200 * 2 ** e, Vb) * (.5 + Math.random() / 2);
+]), Z = (e, t) => a(e).code === t, Kb = (e) => Gb.has(a(e).code);
+function qb(e) {
+	return Math.min(200 * 2 ** e, Ub) * (.5 + Math.random() / 2);
 }
 async function Q(e) {
 	for (let t = 0;; t++) try {
 		return await e();
 	} catch (e) {
-		if (!Wb(e) || t + 1 === Hb) throw e;
-		await new Promise((e) => setTimeout(e, Gb(t)));
+		if (!Kb(e) || t + 1 === Wb) throw e;
+		await new Promise((e) => setTimeout(e, qb(t)));
 	}
 }
-var Kb = class {
+var Jb = class {
 	backend;
 	nonce = "";
 	constructor(e) {
@@ -13021,8 +13042,8 @@ var Kb = class {
 		}
 	}
 	async fetch(e, t, n, r = null) {
-		let a = await this.authorize(e, t, r), o = await fetch(this.backend.origin + Ob + t, {
-			signal: AbortSignal.timeout(Bb),
+		let a = await this.authorize(e, t, r), o = await fetch(this.backend.origin + Ab + t, {
+			signal: AbortSignal.timeout(Hb),
 			...n,
 			method: e,
 			credentials: "omit",
@@ -13044,7 +13065,7 @@ var Kb = class {
 	}
 	async authorize(e, t, n) {
 		n && (this.nonce = n.nonce);
-		let r = await this.backend.agent.authorization(e, Ob + t, n ?? (this.nonce ? {
+		let r = await this.backend.agent.authorization(e, Ab + t, n ?? (this.nonce ? {
 			authorization: "",
 			nonce: this.nonce
 		} : null));
@@ -13054,22 +13075,22 @@ var Kb = class {
 			dpop: r.dpop ?? ""
 		};
 	}
-}, qb = "@xmpp.invalid", Jb = 256, Yb = (e) => e.endsWith(qb);
-function Xb(e) {
+}, Yb = "@xmpp.invalid", Xb = 256, Zb = (e) => e.endsWith(Yb);
+function Qb(e) {
 	let t = e.normalize("NFKC").trim().toLowerCase().replace(/^xmpp:|\.?(\/.*)?$/g, "");
 	if (!/^[^\s\p{C}"&':<>@]+@[\p{L}\p{M}\d-]+(\.[\p{L}\p{M}\d-]+)*$/u.test(t)) return "";
-	let n = `x_${encodeURIComponent(t).replace(/[!()*~]/g, (e) => `%${e.charCodeAt(0).toString(16)}`).toLowerCase().replaceAll("%", ":")}${qb}`;
-	return n.length > Jb ? "" : n;
+	let n = `x_${encodeURIComponent(t).replace(/[!()*~]/g, (e) => `%${e.charCodeAt(0).toString(16)}`).toLowerCase().replaceAll("%", ":")}${Yb}`;
+	return n.length > Xb ? "" : n;
 }
-function Zb(e) {
+function $b(e) {
 	try {
 		let t = decodeURIComponent(e.slice(2, -13).replaceAll(":", "%"));
-		return Yb(e) && Xb(t) === e ? t : "";
+		return Zb(e) && Qb(t) === e ? t : "";
 	} catch {
 		return "";
 	}
 }
-function Qb(e) {
+function ex(e) {
 	let { condition: t, detail: n } = e ?? {};
 	return typeof t == "string" && typeof n == "string" ? {
 		condition: t,
@@ -13077,7 +13098,7 @@ function Qb(e) {
 	} : void 0;
 }
 // src/lib/messaging/directory.ts
-var $b = 200, ex = 320, tx = 16, nx = 5e3, rx = class {
+var tx = 200, nx = 320, rx = 16, ix = 5e3, ax = class {
 	services;
 	suffix;
 	cache = /* @__PURE__ */ new Map();
@@ -13085,7 +13106,7 @@ var $b = 200, ex = 320, tx = 16, nx = 5e3, rx = class {
 	requested = /* @__PURE__ */ new Set();
 	batch = [];
 	constructor(e) {
-		this.services = e, this.suffix = `@${Nb(e.backend.account)}`;
+		this.services = e, this.suffix = `@${Fb(e.backend.account)}`;
 	}
 	async find(e) {
 		return this.remember(await Q(() => this.services.backend.agent.findPeople(e)));
@@ -13094,13 +13115,13 @@ var $b = 200, ex = 320, tx = 16, nx = 5e3, rx = class {
 		return this.remember(await this.services.backend.agent.findPeople(e, 100, t));
 	}
 	async lookUp(...e) {
-		let t = e.filter((e) => e.length <= ex && !Yb(e)).map((e) => e.endsWith(this.suffix) ? e.slice(0, -this.suffix.length) : e), n = e.filter(Zb).map((e) => ({
+		let t = e.filter((e) => e.length <= nx && !Zb(e)).map((e) => e.endsWith(this.suffix) ? e.slice(0, -this.suffix.length) : e), n = e.filter($b).map((e) => ({
 			account: e,
-			name: Zb(e),
+			name: $b(e),
 			email: ""
 		}));
 		for (let e of n) this.cache.set(e.account, e);
-		for (let e = 0; e < t.length; e += $b) n.push(...this.remember(await Q(() => this.services.backend.agent.lookUpPeople(t.slice(e, e + $b)))));
+		for (let e = 0; e < t.length; e += tx) n.push(...this.remember(await Q(() => this.services.backend.agent.lookUpPeople(t.slice(e, e + tx)))));
 		for (let t of e) this.cache.has(t) || this.cache.set(t, null);
 		return this.services.changed(), n;
 	}
@@ -13118,8 +13139,8 @@ var $b = 200, ex = 320, tx = 16, nx = 5e3, rx = class {
 	}
 	async findRemoved(e) {
 		let t = e.filter((e) => e.endsWith(this.suffix)).map((e) => e.slice(0, -this.suffix.length)), n = new Set(t);
-		for (let e = 0; e < t.length; e += $b) {
-			let r = await Q(() => this.services.backend.agent.lookUpPeople(t.slice(e, e + $b)));
+		for (let e = 0; e < t.length; e += tx) {
+			let r = await Q(() => this.services.backend.agent.lookUpPeople(t.slice(e, e + tx)));
 			for (let e of r) e.removed || n.delete(e.id);
 		}
 		return [...n].map((e) => e + this.suffix);
@@ -13127,13 +13148,13 @@ var $b = 200, ex = 320, tx = 16, nx = 5e3, rx = class {
 	lookUpBatch() {
 		let { batch: e } = this;
 		this.batch = [];
-		let t = [.../* @__PURE__ */ new Set([this.suffix.slice(1), ...e.map(Nb)])].slice(0, tx), n = (e) => t.indexOf(Nb(e));
+		let t = [.../* @__PURE__ */ new Set([this.suffix.slice(1), ...e.map(Fb)])].slice(0, rx), n = (e) => t.indexOf(Fb(e));
 		for (let t of new Set(e.map(n))) {
 			let r = e.filter((e) => n(e) === t);
 			this.lookUp(...r).catch(() => setTimeout(() => {
 				for (let e of r) this.requested.delete(e);
 				this.services.changed();
-			}, nx));
+			}, ix));
 		}
 	}
 	remember(e) {
@@ -13150,9 +13171,9 @@ var $b = 200, ex = 320, tx = 16, nx = 5e3, rx = class {
 		for (let e of t) this.cache.set(e.account, e);
 		return t;
 	}
-}, ix = 65535, ax = 4294967295, ox = 20, sx = 45, cx = 8, lx = 2056, ux;
-function dx(e, t) {
-	let n = ux ??= Int32Array.from({ length: 256 }, (e, t) => {
+}, ox = 65535, sx = 4294967295, cx = 20, lx = 45, ux = 8, dx = 2056, fx;
+function px(e, t) {
+	let n = fx ??= Int32Array.from({ length: 256 }, (e, t) => {
 		for (let e = 0; e < 8; e++) t = t >>> 1 ^ (t & 1 ? 3988292384 : 0);
 		return t;
 	}), r = ~e;
@@ -13160,7 +13181,7 @@ function dx(e, t) {
 	return ~r >>> 0;
 }
 var $ = (e, ...t) => Uint8Array.from(t.flatMap((t) => Array.from({ length: e }, (e, n) => Math.floor(t / 256 ** n) % 256)));
-function fx(e) {
+function mx(e) {
 	let t = e[Symbol.asyncIterator]();
 	return new ReadableStream({
 		async pull(e) {
@@ -13170,7 +13191,7 @@ function fx(e) {
 		cancel: () => void t.return?.().catch(() => void 0)
 	}, { highWaterMark: 0 });
 }
-async function* px(e) {
+async function* hx(e) {
 	let t = e.getReader();
 	try {
 		for (let e = await t.read(); !e.done; e = await t.read()) yield e.value;
@@ -13178,41 +13199,41 @@ async function* px(e) {
 		t.cancel().catch(() => void 0);
 	}
 }
-async function* mx(e, t) {
-	let n = $(2, lx, cx, t.getHours() << 11 | t.getMinutes() << 5 | t.getSeconds() >> 1, Math.max(0, t.getFullYear() - 1980) << 9 | t.getMonth() + 1 << 5 | t.getDate()), r = [], a = 0;
+async function* gx(e, t) {
+	let n = $(2, dx, ux, t.getHours() << 11 | t.getMinutes() << 5 | t.getSeconds() >> 1, Math.max(0, t.getFullYear() - 1980) << 9 | t.getMonth() + 1 << 5 | t.getDate()), r = [], a = 0;
 	for await (let t of e) {
-		let e = m(t.name), o = h($(4, 67324752), $(2, ox), n, $(4, 0, 0, 0), $(2, e.length, 0), e);
+		let e = m(t.name), o = h($(4, 67324752), $(2, cx), n, $(4, 0, 0, 0), $(2, e.length, 0), e);
 		yield o;
 		let [s, c, l] = [
 			0,
 			0,
 			0
 		], u = async function* () {
-			for await (let e of t.content) s = dx(s, e), c += e.length, e.length > 0 && (yield e);
+			for await (let e of t.content) s = px(s, e), c += e.length, e.length > 0 && (yield e);
 		};
-		for await (let e of px(fx(u()).pipeThrough(new CompressionStream("deflate-raw")))) l += e.length, yield e;
-		if (Math.max(c, l) >= ax) throw new i("too_large", "an entry of the archive exceeds 4 GiB");
+		for await (let e of hx(mx(u()).pipeThrough(new CompressionStream("deflate-raw")))) l += e.length, yield e;
+		if (Math.max(c, l) >= sx) throw new i("too_large", "an entry of the archive exceeds 4 GiB");
 		let d = $(4, 134695760, s, l, c);
 		yield d;
-		let f = a >= ax ? h($(2, 1, 8), $(8, a)) : /* @__PURE__ */ new Uint8Array(), p = f.length > 0 ? sx : ox;
-		r.push(h($(4, 33639248), $(2, p, p), n, $(4, s, l, c), $(2, e.length, f.length, 0, 0, 0), $(4, 0, Math.min(a, ax)), e, f)), a += o.length + l + d.length;
+		let f = a >= sx ? h($(2, 1, 8), $(8, a)) : /* @__PURE__ */ new Uint8Array(), p = f.length > 0 ? lx : cx;
+		r.push(h($(4, 33639248), $(2, p, p), n, $(4, s, l, c), $(2, e.length, f.length, 0, 0, 0), $(4, 0, Math.min(a, sx)), e, f)), a += o.length + l + d.length;
 	}
-	yield* r, yield hx(r.length, r.reduce((e, t) => e + t.length, 0), a);
+	yield* r, yield _x(r.length, r.reduce((e, t) => e + t.length, 0), a);
 }
-function hx(e, t, n) {
-	let r = Math.min(e, ix), i = h($(4, 101010256), $(2, 0, 0, r, r), $(4, Math.min(t, ax), Math.min(n, ax)), $(2, 0));
-	return e < ix && t < ax && n < ax ? i : h($(4, 101075792), $(8, 44), $(2, sx, sx), $(4, 0, 0), $(8, e, e, t, n), $(4, 117853008, 0), $(8, n + t), $(4, 1), i);
+function _x(e, t, n) {
+	let r = Math.min(e, ox), i = h($(4, 101010256), $(2, 0, 0, r, r), $(4, Math.min(t, sx), Math.min(n, sx)), $(2, 0));
+	return e < ox && t < sx && n < sx ? i : h($(4, 101075792), $(8, 44), $(2, lx, lx), $(4, 0, 0), $(8, e, e, t, n), $(4, 117853008, 0), $(8, n + t), $(4, 1), i);
 }
 // src/lib/messaging/export.ts
-var gx = 1, _x = "the content cannot be decrypted";
-function vx(e) {
+var vx = 1, yx = "the content cannot be decrypted";
+function bx(e) {
 	return [...e.replaceAll("..", "_")].slice(-50).join("").replace(/[^\p{L}\p{N}\p{M}.-]/gu, "_").replace(/\.+$/, "");
 }
-var yx = (e) => e.length > 0 ? e : void 0;
-async function* bx(e, t = []) {
+var xx = (e) => e.length > 0 ? e : void 0;
+async function* Sx(e, t = []) {
 	e.done || (yield e.value), yield* t;
 }
-var xx = class {
+var Cx = class {
 	services;
 	directory;
 	started = /* @__PURE__ */ new Date(Math.floor(Date.now() / 1e3) * 1e3);
@@ -13222,7 +13243,7 @@ var xx = class {
 		this.services = e, this.directory = t;
 	}
 	write(e, t) {
-		return fx(mx(this.listEntries(e, t), this.started));
+		return mx(gx(this.listEntries(e, t), this.started));
 	}
 	async *listEntries(e, t) {
 		let { account: n } = this.services.backend, r = (await e()).sort((e, t) => e.id < t.id ? -1 : 1), i = [], a = () => t?.({
@@ -13250,7 +13271,7 @@ var xx = class {
 				}), a = await n.next();
 				t.failedFiles?.[r] || (yield {
 					name: r,
-					content: bx(a, n)
+					content: Sx(a, n)
 				});
 			}
 			t.error && this.gaps++, i.push(t);
@@ -13260,7 +13281,7 @@ var xx = class {
 			name: e.name,
 			email: e.email
 		})), s = {
-			format: gx,
+			format: vx,
 			account: n,
 			exported: this.started.toJSON().replace(".000", ""),
 			spaces: i,
@@ -13268,7 +13289,7 @@ var xx = class {
 		};
 		yield {
 			name: "export.json",
-			content: bx({ value: m(`${JSON.stringify(s, null, 2)}\n`) })
+			content: Sx({ value: m(`${JSON.stringify(s, null, 2)}\n`) })
 		}, a();
 	}
 	async *readSpace(e, t, n) {
@@ -13279,7 +13300,7 @@ var xx = class {
 			Object.assign(t, {
 				title: i || void 0,
 				peer: s || void 0,
-				error: o ? _x : void 0
+				error: o ? yx : void 0
 			}), t.members = (await e.members.list().catch((e) => {
 				if (s && a(e).code === "forbidden") return [];
 				throw e;
@@ -13296,10 +13317,10 @@ var xx = class {
 	}
 	async *readFile(e, t, n) {
 		try {
-			yield* px(e.files.open(t));
+			yield* hx(e.files.open(t));
 		} catch (e) {
 			let { code: t, message: r } = a(e);
-			if (Wb(e) || t === "unauthorized") throw e;
+			if (Kb(e) || t === "unauthorized") throw e;
 			this.gaps++, n(r);
 		}
 	}
@@ -13309,7 +13330,7 @@ var xx = class {
 		for (let e of [o, ...p ?? []].flat()) e && this.accounts.add(e);
 		t.unreadable && this.gaps++;
 		let h = (d?.files ?? []).map((t, i) => {
-			let a = `spaces/${e.id}/files/${r}-${i + 1}-${vx(t.name)}`;
+			let a = `spaces/${e.id}/files/${r}-${i + 1}-${bx(t.name)}`;
 			return n.set(a, t), {
 				name: t.name,
 				type: t.type || void 0,
@@ -13329,14 +13350,14 @@ var xx = class {
 			text: d?.text || void 0,
 			meeting: d?.meeting,
 			quote: d?.quote?.sequence,
-			accounts: yx(f),
+			accounts: xx(f),
 			changedBy: p && Object.fromEntries(p),
 			reactions: m.size > 0 ? Object.fromEntries(m) : void 0,
-			files: yx(h),
-			error: t.unreadable ? _x : void 0
+			files: xx(h),
+			error: t.unreadable ? yx : void 0
 		};
 	}
-}, Sx = class {
+}, wx = class {
 	space;
 	transport;
 	report;
@@ -13397,7 +13418,7 @@ var xx = class {
 	}
 };
 // src/lib/messaging/marks.ts
-async function Cx({ kms: e }, t, n) {
+async function Tx({ kms: e }, t, n) {
 	try {
 		return await e.markResource(t, n), !0;
 	} catch (e) {
@@ -13406,8 +13427,8 @@ async function Cx({ kms: e }, t, n) {
 	}
 }
 // src/lib/messaging/attachment.ts
-var wx = 2 ** 31, Tx = 4 << 20, Ex = 12, Dx = 255, Ox = (e) => Math.max(1, Math.ceil(e / Tx));
-function kx(e) {
+var Ex = 2 ** 31, Dx = 4 << 20, Ox = 12, kx = 255, Ax = (e) => Math.max(1, Math.ceil(e / Dx));
+function jx(e) {
 	let [t, n] = [16, 32].map((e) => crypto.getRandomValues(new Uint8Array(e)));
 	return {
 		id: x(t),
@@ -13415,68 +13436,68 @@ function kx(e) {
 		size: e
 	};
 }
-function Ax(e = []) {
+function Mx(e = []) {
 	return e.flatMap(({ id: e, preview: t }) => t ? [e, t.id] : [e]);
 }
-function jx(e) {
-	let t = [...e.replace(/[\p{Cc}\p{Cs}\p{Zl}\p{Zp}\p{Bidi_Control}/\\]/gu, "_").trim()], n = t.length > Dx ? [
+function Nx(e) {
+	let t = [...e.replace(/[\p{Cc}\p{Cs}\p{Zl}\p{Zp}\p{Bidi_Control}/\\]/gu, "_").trim()], n = t.length > kx ? [
 		...t.slice(0, 234),
 		"…",
 		...t.slice(-20)
 	] : t;
 	return n.every((e) => e === ".") ? "file" : n.join("");
 }
-var Mx = (e) => typeof e == "object" && e ? e : {}, Nx = (e, t, n) => typeof e == "number" && Number.isInteger(e) && e >= t && e <= n;
-function Px(e) {
-	let { id: t, key: n, size: r } = Mx(e);
-	return typeof t == "string" && /^[0-9a-f]{32}$/.test(t) && typeof n == "string" && /^[A-Za-z0-9+/]{43}=$/.test(n) && Nx(r, 0, wx) ? {
+var Px = (e) => typeof e == "object" && e ? e : {}, Fx = (e, t, n) => typeof e == "number" && Number.isInteger(e) && e >= t && e <= n;
+function Ix(e) {
+	let { id: t, key: n, size: r } = Px(e);
+	return typeof t == "string" && /^[0-9a-f]{32}$/.test(t) && typeof n == "string" && /^[A-Za-z0-9+/]{43}=$/.test(n) && Fx(r, 0, Ex) ? {
 		id: t,
 		key: n,
 		size: r
 	} : null;
 }
-function Fx(e) {
-	let [t, { width: n, height: r }] = [Px(e), Mx(e)];
-	return t && t.size <= 524288 && Nx(n, 1, 1024) && Nx(r, 1, 1024) ? {
+function Lx(e) {
+	let [t, { width: n, height: r }] = [Ix(e), Px(e)];
+	return t && t.size <= 524288 && Fx(n, 1, 1024) && Fx(r, 1, 1024) ? {
 		...t,
 		width: n,
 		height: r
 	} : null;
 }
-function Ix(e) {
+function Rx(e) {
 	return (Array.isArray(e) ? e : []).slice(0, 10).flatMap((e) => {
-		let { name: t, type: n, preview: r } = Mx(e), [i, a] = [Px(e), Fx(r)];
+		let { name: t, type: n, preview: r } = Px(e), [i, a] = [Ix(e), Lx(r)];
 		return !i || typeof t != "string" ? [] : [{
 			...i,
-			name: jx(t),
+			name: Nx(t),
 			...typeof n == "string" && n ? { type: n } : {},
 			...a ? { preview: a } : {}
 		}];
 	});
 }
-function Lx({ id: e, size: t }, n) {
+function zx({ id: e, size: t }, n) {
 	return h(...["sotto messaging 1 file", e].map(m).flatMap((e) => [g(e.length, 4), e]), g(t, 8), g(n, 8));
 }
-var Rx = ({ key: e }, t) => crypto.subtle.importKey("raw", b(e), "AES-GCM", !1, [t]);
-async function zx(e, t, n) {
-	let r = crypto.getRandomValues(new Uint8Array(Ex));
+var Bx = ({ key: e }, t) => crypto.subtle.importKey("raw", b(e), "AES-GCM", !1, [t]);
+async function Vx(e, t, n) {
+	let r = crypto.getRandomValues(new Uint8Array(Ox));
 	return h(r, new Uint8Array(await crypto.subtle.encrypt({
 		name: "AES-GCM",
 		iv: r,
-		additionalData: Lx(e, t)
-	}, await Rx(e, "encrypt"), n)));
+		additionalData: zx(e, t)
+	}, await Bx(e, "encrypt"), n)));
 }
-async function Bx(e, t, n) {
+async function Hx(e, t, n) {
 	let r = {
 		name: "AES-GCM",
-		iv: n.subarray(0, Ex),
-		additionalData: Lx(e, t)
-	}, a = await crypto.subtle.decrypt(r, await Rx(e, "decrypt"), n.subarray(Ex)).catch(() => null);
+		iv: n.subarray(0, Ox),
+		additionalData: zx(e, t)
+	}, a = await crypto.subtle.decrypt(r, await Bx(e, "decrypt"), n.subarray(Ox)).catch(() => null);
 	if (a?.byteLength !== Math.min(4194304, e.size - t * 4194304)) throw new i("file_damaged", `chunk ${t} fails authentication`);
 	return new Uint8Array(a);
 }
 // src/lib/messaging/callcontent.ts
-function Vx(e) {
+function Ux(e) {
 	let { kind: t, lines: n, parts: r, id: i, key: a } = e ?? {};
 	return t === "card" ? { kind: t } : t === "chat" && Array.isArray(n) ? {
 		kind: t,
@@ -13484,17 +13505,17 @@ function Vx(e) {
 	} : t === "transcript" && typeof r == "number" ? {
 		kind: t,
 		parts: r
-	} : t !== "recording" || typeof i != "string" || typeof a != "string" ? null : (a === "" ? /^\d{8}T\d{6}Z-[a-z2-7]{16}$/.test(i) : Mb(i) && /^[\w-]{43}$/.test(a)) ? {
+	} : t !== "recording" || typeof i != "string" || typeof a != "string" ? null : (a === "" ? /^\d{8}T\d{6}Z-[a-z2-7]{16}$/.test(i) : Pb(i) && /^[\w-]{43}$/.test(a)) ? {
 		kind: t,
 		id: i,
 		key: a
 	} : null;
 }
 // src/lib/messaging/envelope.ts
-var Hx = "sotto messaging 1", Ux = 128, Wx = 12, Gx = 16, Kx = 64;
-function qx({ purpose: e, resource: t, key: n, sender: r, message: i = "", thread: a = 0, revision: o = 0 }) {
+var Wx = "sotto messaging 1", Gx = 128, Kx = 12, qx = 16, Jx = 64;
+function Yx({ purpose: e, resource: t, key: n, sender: r, message: i = "", thread: a = 0, revision: o = 0 }) {
 	return h(...[
-		Hx,
+		Wx,
 		e,
 		t,
 		n,
@@ -13502,19 +13523,19 @@ function qx({ purpose: e, resource: t, key: n, sender: r, message: i = "", threa
 		i
 	].map(m).flatMap((e) => [g(e.length, 4), e]), g(a, 8), g(o, 8));
 }
-function Jx(e) {
+function Xx(e) {
 	let t = {
 		name: "HKDF",
 		hash: "SHA-256",
 		salt: /* @__PURE__ */ new Uint8Array(),
-		info: m(`${Hx} content`)
+		info: m(`${Wx} content`)
 	};
 	return crypto.subtle.deriveKey(t, e, {
 		name: "AES-GCM",
 		length: 256
 	}, !1, ["encrypt", "decrypt"]);
 }
-async function Yx(e) {
+async function Zx(e) {
 	let t = {
 		name: "HKDF",
 		hash: "SHA-256",
@@ -13526,22 +13547,22 @@ async function Yx(e) {
 	}, !0, ["encrypt"]);
 	return crypto.subtle.importKey("raw", await crypto.subtle.exportKey("raw", n), "HKDF", !1, ["deriveKey"]);
 }
-function Xx(e) {
-	let t = m(JSON.stringify(e)), n = new Uint8Array(Math.ceil(t.length / Ux) * Ux).fill(32);
+function Qx(e) {
+	let t = m(JSON.stringify(e)), n = new Uint8Array(Math.ceil(t.length / Gx) * Gx).fill(32);
 	return n.set(t), n;
 }
-function Zx(e) {
-	return Wx + Xx(e).length + Gx;
+function $x(e) {
+	return Kx + Qx(e).length + qx;
 }
-async function Qx(e, t, n) {
-	let r = crypto.getRandomValues(new Uint8Array(Wx)), i = await crypto.subtle.encrypt({
+async function eS(e, t, n) {
+	let r = crypto.getRandomValues(new Uint8Array(Kx)), i = await crypto.subtle.encrypt({
 		name: "AES-GCM",
 		iv: r,
-		additionalData: qx(t)
-	}, e, Xx(n));
+		additionalData: Yx(t)
+	}, e, Qx(n));
 	return btoa(Array.from(h(r, new Uint8Array(i)), (e) => String.fromCharCode(e)).join(""));
 }
-function $x(e) {
+function tS(e) {
 	let t = new TextDecoder("utf-8", { ignoreBOM: !0 }).decode(e), n;
 	try {
 		n = JSON.parse(t);
@@ -13550,54 +13571,54 @@ function $x(e) {
 	}
 	let r = 0;
 	for (let e of t.replace(/"(?:[^"\\]|\\.)*"/g, "")) {
-		if ("[{".includes(e) && ++r > Kx) return null;
+		if ("[{".includes(e) && ++r > Jx) return null;
 		"]}".includes(e) && r--;
 	}
 	return typeof n == "object" && !Array.isArray(n) ? n : null;
 }
-async function eS(e, t, n) {
+async function nS(e, t, n) {
 	try {
 		let r = b(n), i = {
 			name: "AES-GCM",
-			iv: r.subarray(0, Wx),
-			additionalData: qx(t)
+			iv: r.subarray(0, Kx),
+			additionalData: Yx(t)
 		};
-		return $x(await crypto.subtle.decrypt(i, e, r.subarray(Wx)));
+		return tS(await crypto.subtle.decrypt(i, e, r.subarray(Kx)));
 	} catch {
 		return null;
 	}
 }
 // src/lib/messaging/quote.ts
-var tS = (e) => Number.isSafeInteger(e) && Number(e) >= 0;
-function nS(e) {
+var rS = (e) => Number.isSafeInteger(e) && Number(e) >= 0;
+function iS(e) {
 	let { sequence: t, thread: n = 0, sender: r, id: i } = e ?? {};
-	return tS(t) && tS(n) && n < t && typeof r == "string" && typeof i == "string" ? {
+	return rS(t) && rS(n) && n < t && typeof r == "string" && typeof i == "string" ? {
 		sequence: t,
 		thread: n,
 		sender: r,
 		id: i
 	} : void 0;
 }
-function rS({ sender: e, thread: t, sequence: n }, r, i) {
+function aS({ sender: e, thread: t, sequence: n }, r, i) {
 	return `> \u21a9 <@${e}> ${i}/messages/${r}?${t ? `thread=${t}&` : ""}message=${n}`;
 }
-function iS(e, t) {
+function oS(e, t) {
 	let { text: n, quote: r } = e;
 	if (!r) return e;
 	let i = n.slice(n.lastIndexOf("\n") + 1), a = /^> \u21a9 <@[\w.:-]+@[a-z0-9.-]+> (https?:\/\/[\w.:[\]-]{1,260})\//.exec(i)?.[1];
-	return !a || i !== rS(r, t, a) ? e : {
+	return !a || i !== aS(r, t, a) ? e : {
 		...e,
 		text: n.slice(0, -i.length).replace(/\n\n$/, "")
 	};
 }
 // src/lib/messaging/source.ts
-var aS = 80, oS = 320, sS = (e = "") => /^src_[a-z2-7]{16}(@|$)/.test(e);
-function cS({ sender: e, purpose: t, thread: n, revision: r }, { userId: i }) {
-	return sS(i) ? e === i && t === "message" && !n && !r : !sS(e);
+var sS = 80, cS = 320, lS = (e = "") => /^src_[a-z2-7]{16}(@|$)/.test(e);
+function uS({ sender: e, purpose: t, thread: n, revision: r }, { userId: i }) {
+	return lS(i) ? e === i && t === "message" && !n && !r : !lS(e);
 }
-function lS(e, { userId: t, clientId: n = "" }) {
-	if (!e || !sS(t)) return e;
-	let { text: r, username: i, files: a } = e, o = n.endsWith(" "), s = typeof i == "string" && i ? { username: Array.from(i).slice(0, o ? oS : aS).join("") } : {};
+function dS(e, { userId: t, clientId: n = "" }) {
+	if (!e || !lS(t)) return e;
+	let { text: r, username: i, files: a } = e, o = n.endsWith(" "), s = typeof i == "string" && i ? { username: Array.from(i).slice(0, o ? cS : sS).join("") } : {};
 	return {
 		text: r,
 		...o && { files: a },
@@ -13609,14 +13630,14 @@ function lS(e, { userId: t, clientId: n = "" }) {
 	};
 }
 // src/lib/messaging/message.ts
-var uS = 32, dS = (e) => Array.isArray(e) ? e.filter((e) => typeof e == "string") : [];
-function fS(e) {
+var fS = 32, pS = (e) => Array.isArray(e) ? e.filter((e) => typeof e == "string") : [];
+function mS(e) {
 	let { text: t = "", mentions: n, meeting: r } = e ?? {};
 	if (!e || typeof t != "string") return null;
-	let i = Vx(e.call), a = Ix(e.files), o = nS(e.quote), s = Qb(e.undelivered);
+	let i = Ux(e.call), a = Rx(e.files), o = iS(e.quote), s = ex(e.undelivered);
 	return {
 		text: t,
-		mentions: dS(n),
+		mentions: pS(n),
 		...i && { call: i },
 		...o && { quote: o },
 		...s && { undelivered: s },
@@ -13625,18 +13646,18 @@ function fS(e) {
 		...typeof r == "string" && r ? { meeting: r } : {}
 	};
 }
-function pS(e) {
-	if (Zx(e) > 65536) throw new i("too_large", `a message has at most ${kb} bytes of ciphertext`);
+function hS(e) {
+	if ($x(e) > 65536) throw new i("too_large", `a message has at most ${jb} bytes of ciphertext`);
 	if ((e.files?.length ?? 0) > 10) throw new i("too_large", "a message has at most 10 files");
 	if ((e.mentions?.length ?? 0) > 100) throw new i("too_large", "a message has at most 100 mentions");
 }
-function mS(e) {
+function gS(e) {
 	return {
 		purpose: "reactions",
 		message: `${e.sender}/${e.id}`
 	};
 }
-async function hS(e, t, n) {
+async function _S(e, t, n) {
 	let { sequence: r, version: i, id: a, kind: o, sender: s, thread: c = 0, replies: l = 0, revision: u = 0 } = n, [d, f] = await Promise.all([n.content ? e.open({
 		purpose: "message",
 		resource: t,
@@ -13646,14 +13667,14 @@ async function hS(e, t, n) {
 		revision: u
 	}, n.content) : null, Promise.all((n.reactions ?? []).map(async (r) => ({
 		account: r.sender,
-		emoji: dS((await e.open({
-			...mS(n),
+		emoji: pS((await e.open({
+			...gS(n),
 			resource: t,
 			sender: r.sender
 		}, r.content))?.emoji)
 	})))]), p = /* @__PURE__ */ new Map();
-	for (let { account: e, emoji: t } of f) for (let n of new Set(t)) n && n.length <= uS && p.set(n, [...p.get(n) ?? [], e]);
-	let m = fS(d), h = !!n.deletedBy;
+	for (let { account: e, emoji: t } of f) for (let n of new Set(t)) n && n.length <= fS && p.set(n, [...p.get(n) ?? [], e]);
+	let m = mS(d), h = !!n.deletedBy;
 	return {
 		sequence: r,
 		version: i,
@@ -13670,21 +13691,21 @@ async function hS(e, t, n) {
 		...n.omitted ? { omitted: n.omitted } : {},
 		created: new Date(n.created),
 		unreadable: o === "text" && !h && !m,
-		...d && sS(s) && { webhook: d.webhook }
+		...d && lS(s) && { webhook: d.webhook }
 	};
 }
 // src/lib/messaging/refusal.ts
-function gS(e) {
+function vS(e) {
 	let { code: t, message: n } = a(e);
 	return t === "forbidden" && n.includes("a contact rule of ") ? "contact_rule" : void 0;
 }
 // src/lib/messaging/outbox.ts
-var _S = /* @__PURE__ */ new Set([
+var yS = /* @__PURE__ */ new Set([
 	"unauthorized",
 	"identity_changed",
 	"sealed",
 	"no_messaging"
-]), vS = (e) => Wb(e) || _S.has(a(e).code), yS = class {
+]), bS = (e) => Kb(e) || yS.has(a(e).code), xS = class {
 	store;
 	submit;
 	changed;
@@ -13740,8 +13761,8 @@ var _S = /* @__PURE__ */ new Set([
 		let r = null;
 		try {
 			r = await this.submit(e).then(() => this.store.remove(t), (e) => {
-				if (vS(e)) throw e;
-				return this.store.setError(t, a(e).code, gS(e));
+				if (bS(e)) throw e;
+				return this.store.setError(t, a(e).code, vS(e));
 			}), this.backoffs.delete(n);
 		} catch {
 			this.backOff(n);
@@ -13756,9 +13777,9 @@ var _S = /* @__PURE__ */ new Set([
 		};
 		this.backoffs.set(e, t), t.timer = setTimeout(() => {
 			t.timer = null, this.store.list().then((e) => this.adopt(e), () => this.backOff(e));
-		}, Gb(t.failures++));
+		}, qb(t.failures++));
 	}
-}, bS = class {
+}, SS = class {
 	transport;
 	constructor(e) {
 		this.transport = e;
@@ -13787,17 +13808,17 @@ var _S = /* @__PURE__ */ new Set([
 			if (!Z(e, "not_found")) throw e;
 		});
 	}
-}, xS = new Map("髙高 﨑崎 嵜崎 碕崎 𠮷吉 濵浜 濱浜 邊辺 邉辺 齋斉 齊斉 斎斉 嶋島 嶌島 冨富 峯峰 舘館 桒桑 栁柳 槇槙 籔薮 藪薮\n檜桧 曾曽 埜野 淵渕 德徳 瀨瀬 賴頼 黑黒 龍竜 瀧滝 澤沢 廣広 國国 櫻桜 眞真 惠恵 榮栄 條条 萬万 與与 壽寿 豐豊\n藏蔵 龜亀 關関 鹽塩 橫横 淺浅 增増 淸清 靑青 寬寛 來来 彌弥 禮礼 實実 將将 晉晋 亞亜 惡悪 壓圧 圍囲 爲為 醫医\n壹壱 稻稲 飮飲 隱隠 營営 衞衛 驛駅 圓円 緣縁 艷艶 應応 歐欧 毆殴 奧奥 溫温 穩穏 假仮 價価 畫画 會会 繪絵 壞壊\n懷懐 擴拡 殼殻 覺覚 學学 嶽岳 樂楽 渴渇 卷巻 陷陥 勸勧 歡歓 觀観 巖巌 顏顔 氣気 歸帰 僞偽 戲戯 犧犠 舊旧 據拠\n擧挙 虛虚 峽峡 挾挟 狹狭 鄕郷 曉暁 區区 驅駆 勳勲 薰薫 徑径 莖茎 揭掲 溪渓 經経 螢蛍 輕軽 繼継 鷄鶏 藝芸 擊撃\n缺欠 硏研 縣県 儉倹 劍剣 險険 圈圏 檢検 獻献 權権 顯顕 驗験 嚴厳 效効 恆恒 黃黄 鑛鉱 號号 碎砕 濟済 劑剤 雜雑\n參参 棧桟 蠶蚕 慘惨 贊賛 殘残 絲糸 齒歯 兒児 辭辞 濕湿 寫写 舍舎 釋釈 收収 從従 澁渋 獸獣 縱縦 肅粛 處処 緖緒\n敍叙 稱称 涉渉 燒焼 證証 奬奨 狀状 乘乗 淨浄 剩剰 疊畳 繩縄 壤壌 孃嬢 讓譲 釀醸 觸触 囑嘱 寢寝 愼慎 盡尽 圖図\n粹粋 醉酔 穗穂 隨随 髓髄 樞枢 數数 聲声 靜静 竊窃 攝摂 專専 戰戦 踐践 錢銭 潛潜 纖繊 禪禅 雙双 壯壮 爭争 莊荘\n搜捜 插挿 巢巣 裝装 總総 騷騒 臟臓 卽即 屬属 續続 墮堕 對対 體体 帶帯 滯滞 臺台 擇択 擔担 單単 膽胆 團団 斷断\n彈弾 遲遅 癡痴 蟲虫 晝昼 鑄鋳 廳庁 徵徴 聽聴 鎭鎮 遞逓 鐵鉄 點点 轉転 傳伝 燈灯 當当 黨党 盜盗 鬭闘 獨独 讀読\n屆届 貳弐 惱悩 腦脳 霸覇 拜拝 廢廃 賣売 麥麦 發発 髮髪 拔抜 晚晩 蠻蛮 祕秘 甁瓶 拂払 佛仏 倂併 竝並 變変 辨弁\n瓣弁 辯弁 步歩 舖舗 寶宝 沒没 飜翻 每毎 滿満 默黙 譯訳 藥薬 豫予 餘余 譽誉 搖揺 樣様 謠謡 遙遥 亂乱 覽覧 兩両\n獵猟 綠緑 淚涙 壘塁 勵励 戾戻 靈霊 齡齢 曆暦 歷歴 戀恋 鍊錬 爐炉 勞労 郞郎 樓楼 錄録 灣湾 內内 戶戸 吳呉 彥彦\n產産 歲歳 稅税 說説 悅悦 尙尚 聰聡 鷗鴎 凜凛 堯尭 剝剥 頰頬 塡填 𠮟叱\nぁあ ぃい ぅう ぇえ ぉお ゎわ ゕか ゖけ ぢじ づず ゐい ゑえ ςσ ёе øo łl đd ıi ’'".split(/\s/).map((e) => [...e])), SS = /[\u0300-\u036f]|[\u200b-\u200d]|\p{Variation_Selector}|\p{Emoji_Modifier}/u, CS = 96, wS = 4, TS = "(?:[わもがら]?[いきぎしちびみりえけげせてべめれ]|っ)", ES = RegExp(`(\\p{Script=Han})(${TS}?)`, "gu"), DS = "에서는 에서 에게 에는 으로 까지 부터 은 는 을 를 에".split(" "), OS = RegExp(`(?<=..)(?:${DS.join("|")})$`, "u");
-function kS(e) {
-	if (SS.test(e)) return "";
-	let t = /\p{Script=Latin}/u.test(e) ? [...e.normalize("NFD")][0] : e;
-	return /[ァ-ヶ]/.test(t) && (t = String.fromCharCode(t.charCodeAt(0) - CS)), xS.get(t) ?? t.replace("ß", "ss");
-}
-var AS = (e) => e.toLowerCase().replace(/\P{ASCII}/gu, kS);
+}, CS = new Map("髙高 﨑崎 嵜崎 碕崎 𠮷吉 濵浜 濱浜 邊辺 邉辺 齋斉 齊斉 斎斉 嶋島 嶌島 冨富 峯峰 舘館 桒桑 栁柳 槇槙 籔薮 藪薮\n檜桧 曾曽 埜野 淵渕 德徳 瀨瀬 賴頼 黑黒 龍竜 瀧滝 澤沢 廣広 國国 櫻桜 眞真 惠恵 榮栄 條条 萬万 與与 壽寿 豐豊\n藏蔵 龜亀 關関 鹽塩 橫横 淺浅 增増 淸清 靑青 寬寛 來来 彌弥 禮礼 實実 將将 晉晋 亞亜 惡悪 壓圧 圍囲 爲為 醫医\n壹壱 稻稲 飮飲 隱隠 營営 衞衛 驛駅 圓円 緣縁 艷艶 應応 歐欧 毆殴 奧奥 溫温 穩穏 假仮 價価 畫画 會会 繪絵 壞壊\n懷懐 擴拡 殼殻 覺覚 學学 嶽岳 樂楽 渴渇 卷巻 陷陥 勸勧 歡歓 觀観 巖巌 顏顔 氣気 歸帰 僞偽 戲戯 犧犠 舊旧 據拠\n擧挙 虛虚 峽峡 挾挟 狹狭 鄕郷 曉暁 區区 驅駆 勳勲 薰薫 徑径 莖茎 揭掲 溪渓 經経 螢蛍 輕軽 繼継 鷄鶏 藝芸 擊撃\n缺欠 硏研 縣県 儉倹 劍剣 險険 圈圏 檢検 獻献 權権 顯顕 驗験 嚴厳 效効 恆恒 黃黄 鑛鉱 號号 碎砕 濟済 劑剤 雜雑\n參参 棧桟 蠶蚕 慘惨 贊賛 殘残 絲糸 齒歯 兒児 辭辞 濕湿 寫写 舍舎 釋釈 收収 從従 澁渋 獸獣 縱縦 肅粛 處処 緖緒\n敍叙 稱称 涉渉 燒焼 證証 奬奨 狀状 乘乗 淨浄 剩剰 疊畳 繩縄 壤壌 孃嬢 讓譲 釀醸 觸触 囑嘱 寢寝 愼慎 盡尽 圖図\n粹粋 醉酔 穗穂 隨随 髓髄 樞枢 數数 聲声 靜静 竊窃 攝摂 專専 戰戦 踐践 錢銭 潛潜 纖繊 禪禅 雙双 壯壮 爭争 莊荘\n搜捜 插挿 巢巣 裝装 總総 騷騒 臟臓 卽即 屬属 續続 墮堕 對対 體体 帶帯 滯滞 臺台 擇択 擔担 單単 膽胆 團団 斷断\n彈弾 遲遅 癡痴 蟲虫 晝昼 鑄鋳 廳庁 徵徴 聽聴 鎭鎮 遞逓 鐵鉄 點点 轉転 傳伝 燈灯 當当 黨党 盜盗 鬭闘 獨独 讀読\n屆届 貳弐 惱悩 腦脳 霸覇 拜拝 廢廃 賣売 麥麦 發発 髮髪 拔抜 晚晩 蠻蛮 祕秘 甁瓶 拂払 佛仏 倂併 竝並 變変 辨弁\n瓣弁 辯弁 步歩 舖舗 寶宝 沒没 飜翻 每毎 滿満 默黙 譯訳 藥薬 豫予 餘余 譽誉 搖揺 樣様 謠謡 遙遥 亂乱 覽覧 兩両\n獵猟 綠緑 淚涙 壘塁 勵励 戾戻 靈霊 齡齢 曆暦 歷歴 戀恋 鍊錬 爐炉 勞労 郞郎 樓楼 錄録 灣湾 內内 戶戸 吳呉 彥彦\n產産 歲歳 稅税 說説 悅悦 尙尚 聰聡 鷗鴎 凜凛 堯尭 剝剥 頰頬 塡填 𠮟叱\nぁあ ぃい ぅう ぇえ ぉお ゎわ ゕか ゖけ ぢじ づず ゐい ゑえ ςσ ёе øo łl đd ıi ’'".split(/\s/).map((e) => [...e])), wS = /[\u0300-\u036f]|[\u200b-\u200d]|\p{Variation_Selector}|\p{Emoji_Modifier}/u, TS = 96, ES = 4, DS = "(?:[わもがら]?[いきぎしちびみりえけげせてべめれ]|っ)", OS = RegExp(`(\\p{Script=Han})(${DS}?)`, "gu"), kS = "에서는 에서 에게 에는 으로 까지 부터 은 는 을 를 에".split(" "), AS = RegExp(`(?<=..)(?:${kS.join("|")})$`, "u");
 function jS(e) {
+	if (wS.test(e)) return "";
+	let t = /\p{Script=Latin}/u.test(e) ? [...e.normalize("NFD")][0] : e;
+	return /[ァ-ヶ]/.test(t) && (t = String.fromCharCode(t.charCodeAt(0) - TS)), CS.get(t) ?? t.replace("ß", "ss");
+}
+var MS = (e) => e.toLowerCase().replace(/\P{ASCII}/gu, jS);
+function NS(e) {
 	let t = "", n = "", r = [];
 	for (let { 0: i, 1: a, index: o } of e.matchAll(/([ケヶ](?=[月所国年]))|ヴ[ァィェォアイエオ]|[^]/gu)) {
-		let e = a ? "か" : AS(i).replace(/ゔ(.?)/, (e, t) => "ばびぶべぼ"["あいうえお".indexOf(t || "う")]);
+		let e = a ? "か" : MS(i).replace(/ゔ(.?)/, (e, t) => "ばびぶべぼ"["あいうえお".indexOf(t || "う")]);
 		for (e === "々" && n || (n = e), t += n; r.length < t.length;) r.push(o);
 	}
 	return {
@@ -13805,12 +13826,12 @@ function jS(e) {
 		offsets: [...r, e.length]
 	};
 }
-function MS(e) {
-	let t = e.replace(OS, "");
-	return t.length >= wS && (t = t.replace(/(?<!^|\p{Script=Han}.?)(\p{Script=Hiragana})ー?/gu, "$1ー?")), (e.match(ES)?.length ?? 0) < 2 ? t : t.replace(ES, (e, n, r, i) => r ? `${n}(?:[わもがら]?${r.at(-1)})?` : i + e.length < t.length ? `${n}${TS}?` : n);
+function PS(e) {
+	let t = e.replace(AS, "");
+	return t.length >= ES && (t = t.replace(/(?<!^|\p{Script=Han}.?)(\p{Script=Hiragana})ー?/gu, "$1ー?")), (e.match(OS)?.length ?? 0) < 2 ? t : t.replace(OS, (e, n, r, i) => r ? `${n}(?:[わもがら]?${r.at(-1)})?` : i + e.length < t.length ? `${n}${DS}?` : n);
 }
 // src/lib/messaging/localquery.ts
-var NS = 3, PS = 7, FS = 4, IS = 7, LS = `${[
+var FS = 3, IS = 7, LS = 4, RS = 7, zS = `${[
 	"Han",
 	"Hiragana",
 	"Katakana",
@@ -13819,30 +13840,30 @@ var NS = 3, PS = 7, FS = 4, IS = 7, LS = `${[
 	"Lao",
 	"Khmer",
 	"Myanmar"
-].map((e) => `\\p{Script=${e}}`).join("")}\\u30fc`, RS = `(?:(?![${LS}])[\\p{L}\\p{Nd}]\\p{M}*)`, zS = "\\p{So}[\\p{Variation_Selector}\\p{Emoji_Modifier}\\u{e0020}-\\u{e007f}]*", BS = new RegExp([
-	`([${LS}][${LS}\\p{Variation_Selector}\\u200b]*)`,
+].map((e) => `\\p{Script=${e}}`).join("")}\\u30fc`, BS = `(?:(?![${zS}])[\\p{L}\\p{Nd}]\\p{M}*)`, VS = "\\p{So}[\\p{Variation_Selector}\\p{Emoji_Modifier}\\u{e0020}-\\u{e007f}]*", HS = new RegExp([
+	`([${zS}][${zS}\\p{Variation_Selector}\\u200b]*)`,
 	"[1-9]\\d{0,2}(?:,\\d{3})+\\b",
 	"[A-Za-z](?:\\+\\+|#)",
-	`${RS}+(?:['\\u2019]${RS}+)*`,
+	`${BS}+(?:['\\u2019]${BS}+)*`,
 	"\\p{Regional_Indicator}{2}",
-	`${zS}(?:\\u200d${zS})*`
-].join("|"), "gu"), VS = /,|(?<=\d)(?=[^\d,])|(?<=[^\d,])(?=\d)|(?<!\p{Lu})(?=\p{Lu})|(?=\p{Lu}\p{Ll})(?!.s$)/u, HS = /\[([^[\]]+)\]\(((?:https?:\/\/|mailto:)(?:[^\s()]|\([^\s()]*\))+)\)/g, US = (e) => [e.replace(HS, "$1"), ...Array.from(e.matchAll(HS), (e) => e[2])].join("\n"), WS = RegExp(`(?<=[${LS}])(?:[*\`]|~~)+(?=[${LS}])`, "gu"), GS = (e) => US(e.replace(/<@[^\s<>]+>|™/g, " ").normalize("NFKC")).replace(WS, ""), KS = (e) => AS(e.replaceAll(",", "")), qS = (e) => e.length >= PS && /^\d*[a-f][\da-f]*$/.test(e);
-function JS(e) {
-	return [...e.matchAll(BS)].map(({ 0: e, 1: t, index: n }) => ({
+	`${VS}(?:\\u200d${VS})*`
+].join("|"), "gu"), US = /,|(?<=\d)(?=[^\d,])|(?<=[^\d,])(?=\d)|(?<!\p{Lu})(?=\p{Lu})|(?=\p{Lu}\p{Ll})(?!.s$)/u, WS = /\[([^[\]]+)\]\(((?:https?:\/\/|mailto:)(?:[^\s()]|\([^\s()]*\))+)\)/g, GS = (e) => [e.replace(WS, "$1"), ...Array.from(e.matchAll(WS), (e) => e[2])].join("\n"), KS = RegExp(`(?<=[${zS}])(?:[*\`]|~~)+(?=[${zS}])`, "gu"), qS = (e) => GS(e.replace(/<@[^\s<>]+>|™/g, " ").normalize("NFKC")).replace(KS, ""), JS = (e) => MS(e.replaceAll(",", "")), YS = (e) => e.length >= IS && /^\d*[a-f][\da-f]*$/.test(e);
+function XS(e) {
+	return [...e.matchAll(HS)].map(({ 0: e, 1: t, index: n }) => ({
 		written: e,
 		start: n,
 		end: n + e.length,
 		isRun: !!t
 	}));
 }
-function YS(e, t) {
+function ZS(e, t) {
 	let n = 0;
 	return t.flatMap(({ end: r, isRun: i }, a) => {
 		let o = t[a + 1];
 		if (o && !i && !o.isRun && /^[-\u2010\u2212]$/.test(e.slice(r, o.start))) return [];
 		let s = t.slice(n, a + 1);
-		if (n = a + 1, i || s.length > FS) return [];
-		let c = s.map((e) => KS(e.written)).join("-"), l = c.replace(/['-]/g, ""), u = /'(?:d|ll)$/.test(c) || /\d-\d/.test(c) && l.length < IS;
+		if (n = a + 1, i || s.length > LS) return [];
+		let c = s.map((e) => JS(e.written)).join("-"), l = c.replace(/['-]/g, ""), u = /'(?:d|ll)$/.test(c) || /\d-\d/.test(c) && l.length < RS;
 		return l === c || u ? [] : [{
 			written: l,
 			start: s[0].start,
@@ -13851,46 +13872,46 @@ function YS(e, t) {
 		}];
 	});
 }
-function XS({ written: e, start: t }, n) {
-	return !n || n.isRun || n.end !== t ? !1 : DS.includes(e) || /^[이가의와과도로만]$/.test(e) && /[^\d,]/.test(n.written);
+function QS({ written: e, start: t }, n) {
+	return !n || n.isRun || n.end !== t ? !1 : kS.includes(e) || /^[이가의와과도로만]$/.test(e) && /[^\d,]/.test(n.written);
 }
-function ZS(e) {
-	return GS(e).split(/["“”„]/).flatMap((e, t) => {
-		let n = [], r = JS(e);
+function $S(e) {
+	return qS(e).split(/["“”„]/).flatMap((e, t) => {
+		let n = [], r = XS(e);
 		for (let [i, a] of r.entries()) {
 			let o = {
 				...a,
 				exact: t % 2 == 1,
 				prefix: e[a.end] === "*"
 			}, s = r[i - 1];
-			s && (o.exact || !s.isRun && !o.isRun && /^[^\s,;、。]+$/.test(e.slice(s.end, o.start))) ? n.at(-1).push(o) : XS(a, s) || n.push([o]);
+			s && (o.exact || !s.isRun && !o.isRun && /^[^\s,;、。]+$/.test(e.slice(s.end, o.start))) ? n.at(-1).push(o) : QS(a, s) || n.push([o]);
 		}
-		let i = YS(e, r);
+		let i = ZS(e, r);
 		return n.map((e) => ({
 			terms: e,
 			joined: i.find(({ start: t, end: n }) => t === e[0].start && n === e.at(-1).end)?.written
 		}));
 	});
 }
-function QS({ written: e, exact: t, prefix: n }) {
-	let r = KS(e), i = !t && /^[\p{L}\p{Nd}]/u.test(r) && r.length >= (/^\d+$/.test(r) ? PS : NS), a = (e) => e.startsWith(r) && (n || i && (qS(e) || !/^\d\d/.test(e.slice(r.length - 1))));
+function eC({ written: e, exact: t, prefix: n }) {
+	let r = JS(e), i = !t && /^[\p{L}\p{Nd}]/u.test(r) && r.length >= (/^\d+$/.test(r) ? IS : FS), a = (e) => e.startsWith(r) && (n || i && (YS(e) || !/^\d\d/.test(e.slice(r.length - 1))));
 	return (e) => {
-		let n = KS(e.written);
+		let n = JS(e.written);
 		if (e.isRun || !n.includes(r)) return [];
-		let i = qS(n) ? [n] : e.written.split(VS).map(KS);
+		let i = YS(n) ? [n] : e.written.split(US).map(JS);
 		return n === r || !t && i.includes(r) || i.some((e, t) => a(i.slice(t).join(""))) ? [[e.start, e.end]] : [];
 	};
 }
-function $S({ written: e, exact: t, prefix: n }, r, i) {
-	let a = jS(e).folded, o = RegExp((r ? "^" : "") + (t ? a : MS(a)) + (i && !n ? "$" : ""), "gu");
+function tC({ written: e, exact: t, prefix: n }, r, i) {
+	let a = NS(e).folded, o = RegExp((r ? "^" : "") + (t ? a : PS(a)) + (i && !n ? "$" : ""), "gu");
 	return (e) => {
 		if (!e.isRun) return [];
-		let { folded: t, offsets: n } = jS(e.written);
+		let { folded: t, offsets: n } = NS(e.written);
 		return [...t.matchAll(o)].map(({ 0: t, index: r }) => [e.start + n[r], e.start + n[r + t.length]]);
 	};
 }
-function eC(e) {
-	let t = e.map((t, n) => t.isRun ? $S(t, n > 0, n < e.length - 1) : QS(t));
+function nC(e) {
+	let t = e.map((t, n) => t.isRun ? tC(t, n > 0, n < e.length - 1) : eC(t));
 	return (n, r) => r.slice(e.length - 1).flatMap((e, i) => {
 		let a = [];
 		for (let [e, o] of t.entries()) {
@@ -13901,41 +13922,41 @@ function eC(e) {
 		return a.map((e) => n.slice(...e));
 	});
 }
-function tC({ terms: e, joined: t }, n, r) {
+function rC({ terms: e, joined: t }, n, r) {
 	let i = e[0];
 	if (i.exact || !t && e.length > 1) return [];
-	let a = t ?? KS(i.written);
-	return (t ? [...r, ...n] : r).filter(({ written: e }) => [a, `${a}s`].includes(KS(e)));
+	let a = t ?? JS(i.written);
+	return (t ? [...r, ...n] : r).filter(({ written: e }) => [a, `${a}s`].includes(JS(e)));
 }
-function nC(e) {
-	let t = ZS(e).map((e) => ({
+function iC(e) {
+	let t = $S(e).map((e) => ({
 		...e,
-		findMatches: eC(e.terms)
+		findMatches: nC(e.terms)
 	}));
 	return (e) => {
-		let n = GS(e), r = JS(n), i = YS(n, r), a = t.map((e) => e.findMatches(n, r).concat(tC(e, r, i).map(({ start: e, end: t }) => n.slice(e, t))));
+		let n = qS(e), r = XS(n), i = ZS(n, r), a = t.map((e) => e.findMatches(n, r).concat(rC(e, r, i).map(({ start: e, end: t }) => n.slice(e, t))));
 		return a.length > 0 && a.every((e) => e.length > 0) ? [...new Set(a.flat())] : null;
 	};
 }
 // src/lib/messaging/search.ts
-var rC = 1024, iC = 50;
-async function aC(e, t, n) {
+var aC = 1024, oC = 50;
+async function sC(e, t, n) {
 	let { text: r, limit: a = 20 } = n;
-	if (new TextEncoder().encode(r).length > rC) throw new i("too_large", `a query has at most ${rC} bytes`);
-	if (!Number.isInteger(a) || a < 1 || a > iC) throw new i("bad_request", `limit must be 1 to ${iC}`);
+	if (new TextEncoder().encode(r).length > aC) throw new i("too_large", `a query has at most ${aC} bytes`);
+	if (!Number.isInteger(a) || a < 1 || a > oC) throw new i("bad_request", `limit must be 1 to ${oC}`);
 	if (n.before && Number.isNaN(new Date(n.before).getTime())) throw new i("bad_request", "before is not a valid time");
-	if (t.some(({ id: e, info: t }) => e === n.space && t.host)) return sC(t, n, a);
+	if (t.some(({ id: e, info: t }) => e === n.space && t.host)) return lC(t, n, a);
 	try {
-		if ((await e.list()).includes("search")) return await oC(e, t, {
+		if ((await e.list()).includes("search")) return await cC(e, t, {
 			...n,
 			limit: a
 		});
 	} catch (e) {
 		if (!Z(e, "no_consent")) throw e;
 	}
-	return sC(t, n, a);
+	return lC(t, n, a);
 }
-async function oC(e, t, { text: n, space: r, sender: i, before: a, limit: o, aliases: s }) {
+async function cC(e, t, { text: n, space: r, sender: i, before: a, limit: o, aliases: s }) {
 	let c = await e.call("search", "query", {
 		text: n,
 		space: r,
@@ -13959,8 +13980,8 @@ async function oC(e, t, { text: n, space: r, sender: i, before: a, limit: o, ali
 		...c.indexing && { indexing: !0 }
 	};
 }
-function sC(e, t, n) {
-	let r = t.before ? new Date(t.before).getTime() : Infinity, i = nC(t.text), a = [];
+function lC(e, t, n) {
+	let r = t.before ? new Date(t.before).getTime() : Infinity, i = iC(t.text), a = [];
 	for (let n of e.filter(({ id: e }) => !t.space || e === t.space)) for (let e of n.listLoaded()) {
 		let { content: o, sender: s, created: c, webhook: l } = e;
 		if (!o || c.getTime() >= r || t.sender && s !== t.sender) continue;
@@ -13987,10 +14008,10 @@ function sC(e, t, n) {
 	};
 }
 // src/lib/messaging/servicechannel.ts
-var cC = 429e5, lC = {
+var uC = 429e5, dC = {
 	assistant: "summarizer",
 	caldav: "caldav"
-}, uC = class {
+}, fC = class {
 	services;
 	scope;
 	channels = /* @__PURE__ */ new Map();
@@ -14005,7 +14026,7 @@ var cC = 429e5, lC = {
 		return Q(() => r().catch((e) => Z(e, "stale_channel") ? r() : Promise.reject(e)));
 	}
 	async attempt(e, t, n) {
-		let { transport: r, backend: { keyring: a, account: o } } = this.services, s = lC[e], c = this.channels.get(s) ?? this.createChannel(s);
+		let { transport: r, backend: { keyring: a, account: o } } = this.services, s = dC[e], c = this.channels.get(s) ?? this.createChannel(s);
 		this.channels.set(s, c);
 		let l = () => {
 			this.channels.get(s) === c && this.channels.delete(s);
@@ -14014,8 +14035,8 @@ var cC = 429e5, lC = {
 		});
 		try {
 			let s = Date.now() - f;
-			if (s < 0 || s > cC) throw new i("stale_channel");
-			let c = us(), l = {
+			if (s < 0 || s > uC) throw new i("stale_channel");
+			let c = fs(), l = {
 				scope: this.scope,
 				resource: u,
 				key: d,
@@ -14057,7 +14078,7 @@ var cC = 429e5, lC = {
 			createdAt: Date.now()
 		};
 	}
-}, dC = "/events", fC = 2e4, pC = 3e4, mC = class {
+}, pC = "/events", mC = 2e4, hC = 3e4, gC = class {
 	url;
 	transport;
 	listener;
@@ -14068,7 +14089,7 @@ var cC = 429e5, lC = {
 	failures = 0;
 	ready = !1;
 	constructor(e, t, n) {
-		this.url = e.replace(/^http/, "ws") + Ob + dC, this.transport = t, this.listener = n;
+		this.url = e.replace(/^http/, "ws") + Ab + pC, this.transport = t, this.listener = n;
 	}
 	get connected() {
 		return this.ready;
@@ -14076,7 +14097,7 @@ var cC = 429e5, lC = {
 	connect() {
 		this.close();
 		let e = new WebSocket(this.url, "sotto.messaging.v1");
-		this.socket = e, e.onopen = () => void this.authenticate(null), e.onclose = () => this.reconnectLater(), e.onmessage = ({ data: e }) => this.handleEvent(JSON.parse(e)), this.schedule(fC, () => this.reconnectLater());
+		this.socket = e, e.onopen = () => void this.authenticate(null), e.onclose = () => this.reconnectLater(), e.onmessage = ({ data: e }) => this.handleEvent(JSON.parse(e)), this.schedule(mC, () => this.reconnectLater());
 	}
 	send(e) {
 		this.ready && this.socket?.send(JSON.stringify(e));
@@ -14093,12 +14114,12 @@ var cC = 429e5, lC = {
 		clearTimeout(this.timer), this.timer = setTimeout(t, e);
 	}
 	reconnectLater() {
-		this.close(), this.schedule(Gb(this.failures++), () => this.connect()), this.listener.disconnected();
+		this.close(), this.schedule(qb(this.failures++), () => this.connect()), this.listener.disconnected();
 	}
 	async authenticate(e) {
 		let { socket: t } = this;
-		this.schedule(fC, () => this.reconnectLater());
-		let n = await this.transport.authorize("GET", dC, e).catch(() => null);
+		this.schedule(mC, () => this.reconnectLater());
+		let n = await this.transport.authorize("GET", pC, e).catch(() => null);
 		if (t === this.socket) {
 			if (!n) return this.reconnectLater();
 			this.authorization = n.authorization, t?.send(JSON.stringify({
@@ -14109,19 +14130,19 @@ var cC = 429e5, lC = {
 		}
 	}
 	handleEvent(e) {
-		if (e.type === "refused") return e.error.code !== "unauthorized" && e.error.code !== "use_dpop_nonce" ? this.reconnectLater() : this.schedule(Gb(this.failures++), () => void this.authenticate({
+		if (e.type === "refused") return e.error.code !== "unauthorized" && e.error.code !== "use_dpop_nonce" ? this.reconnectLater() : this.schedule(qb(this.failures++), () => void this.authenticate({
 			authorization: this.authorization,
 			nonce: e.nonce ?? ""
 		}));
 		if (e.type !== "ready") return this.listener.received(e);
-		if (this.failures = 0, this.schedule(pC, () => void this.authenticate(null)), !this.ready) {
+		if (this.failures = 0, this.schedule(hC, () => void this.authenticate(null)), !this.ready) {
 			this.ready = !0;
 			for (let e of this.standing.values()) this.send(e);
 			this.listener.connected();
 		}
 	}
-}, hC = 2e3;
-function gC({ floor: e, expired: t, messages: n }, { thread: r, before: i, after: a, limit: o }) {
+}, _C = 2e3;
+function vC({ floor: e, expired: t, messages: n }, { thread: r, before: i, after: a, limit: o }) {
 	let s = n.filter((e) => e.thread === r && e.sequence > a && (!i || e.sequence < i)), c = e <= Math.max(r && t, r, a);
 	return a ? c ? {
 		messages: s.slice(0, o),
@@ -14131,14 +14152,14 @@ function gC({ floor: e, expired: t, messages: n }, { thread: r, before: i, after
 		more: !c || s.length > o
 	} : void 0;
 }
-function _C(e, t) {
+function yC(e, t) {
 	let n = e.messages.filter((e) => e.sequence === t);
 	return n.length > 0 ? {
 		messages: n,
 		more: !1
 	} : void 0;
 }
-function vC(e, t) {
+function bC(e, t) {
 	let n = (e) => JSON.stringify([
 		e.content,
 		e.deleted,
@@ -14147,7 +14168,7 @@ function vC(e, t) {
 	]);
 	return t?.id === e.id ? t.version > e.version || t.version === e.version && n(t) === n(e) : !1;
 }
-var yC = class {
+var xC = class {
 	isRestored = !1;
 	hasFetched = !1;
 	generation = 0;
@@ -14160,13 +14181,13 @@ var yC = class {
 	}
 	async load(e, t) {
 		return this.source ? (this.isRestored || !this.source.isConnected ? await this.readPage(t) : void 0) || (this.hasFetched = !0, new Promise((n, r) => {
-			let i = setTimeout(() => void this.readPage(t).then((e) => e && n(e)), hC);
+			let i = setTimeout(() => void this.readPage(t).then((e) => e && n(e)), _C);
 			e().then(n, r).finally(() => clearTimeout(i));
 		})) : e();
 	}
 	async verify(e) {
 		if (this.floor === Infinity) return [];
-		let { messages: t, more: n } = await e(this.floor), r = new Map(t.map((e) => [e.sequence, e])), i = !n && [...this.unverified.values()].every((e) => vC(e, r.get(e.sequence)));
+		let { messages: t, more: n } = await e(this.floor), r = new Map(t.map((e) => [e.sequence, e])), i = !n && [...this.unverified.values()].every((e) => bC(e, r.get(e.sequence)));
 		return this.unverified.clear(), this.floor = Infinity, i ? t : null;
 	}
 	async readPage(e) {
@@ -14175,32 +14196,32 @@ var yC = class {
 		for (let e of n?.messages ?? []) this.unverified.set(e.sequence, e);
 		return n;
 	}
-}, bC = 6e5;
-async function xC({ signal: e, waiting: t }, n) {
+}, SC = 6e5;
+async function CC({ signal: e, waiting: t }, n) {
 	for (let r = 0; !e.aborted; r++) try {
-		let r = await n(AbortSignal.any([e, AbortSignal.timeout(bC)]));
+		let r = await n(AbortSignal.any([e, AbortSignal.timeout(SC)]));
 		return t?.(!1), r;
 	} catch (n) {
 		if (e.aborted) break;
-		if (!Wb(n)) throw n;
-		t?.(!0), await new Promise((e) => setTimeout(e, Gb(r)));
+		if (!Kb(n)) throw n;
+		t?.(!0), await new Promise((e) => setTimeout(e, qb(r)));
 	}
 	throw new i("cancelled");
 }
-var SC = class {
+var wC = class {
 	transport;
 	path;
 	constructor(e, t) {
 		this.transport = e, this.path = `/spaces/${t}/files`;
 	}
 	async store(e, t, n, r) {
-		let a = `${this.path}/${e.id}`, { received: o } = await xC(n, () => this.transport.attempt("PUT", a, { size: e.size }));
+		let a = `${this.path}/${e.id}`, { received: o } = await CC(n, () => this.transport.attempt("PUT", a, { size: e.size }));
 		for (let s = o;; s++) {
-			if (r?.(Math.min(e.size, s * Tx)), s >= Ox(e.size)) return;
-			let o = await t.slice(s * Tx, (s + 1) * Tx).arrayBuffer().catch((e) => {
+			if (r?.(Math.min(e.size, s * Dx)), s >= Ax(e.size)) return;
+			let o = await t.slice(s * Dx, (s + 1) * Dx).arrayBuffer().catch((e) => {
 				throw new i("file_unreadable", String(e));
-			}), c = await zx(e, s, o);
-			await xC(n, (e) => this.transport.fetch("PUT", `${a}/chunks/${s}`, {
+			}), c = await Vx(e, s, o);
+			await CC(n, (e) => this.transport.fetch("PUT", `${a}/chunks/${s}`, {
 				body: c,
 				signal: e,
 				headers: { "content-type": "application/octet-stream" }
@@ -14208,27 +14229,27 @@ var SC = class {
 		}
 	}
 	async fetch(e, t, n) {
-		let r = await xC(n, async (n) => (await this.transport.fetch("GET", `${this.path}/${e.id}/chunks/${t}`, { signal: n })).arrayBuffer().catch((e) => {
+		let r = await CC(n, async (n) => (await this.transport.fetch("GET", `${this.path}/${e.id}/chunks/${t}`, { signal: n })).arrayBuffer().catch((e) => {
 			throw new i("network", String(e));
 		}));
-		return Bx(e, t, new Uint8Array(r));
+		return Hx(e, t, new Uint8Array(r));
 	}
 	async discard(e) {
 		await this.transport.call("DELETE", `${this.path}/${e.id}`).catch(() => {});
 	}
-}, CC = "image/jpeg", wC = 640, TC = .8, EC = 50 << 20;
-async function DC(e) {
-	if (!/^image\/(jpeg|png|gif|webp|avif|bmp|heic)$/.test(e.type) || e.size > EC) return null;
+}, TC = "image/jpeg", EC = 640, DC = .8, OC = 50 << 20;
+async function kC(e) {
+	if (!/^image\/(jpeg|png|gif|webp|avif|bmp|heic)$/.test(e.type) || e.size > OC) return null;
 	let t;
 	try {
 		t = await createImageBitmap(e);
-		let n = Math.min(1, wC / Math.max(t.width, t.height)), [r, i] = [Math.max(1, Math.round(t.width * n)), Math.max(1, Math.round(t.height * n))], a = new OffscreenCanvas(r, i), o = a.getContext("2d");
+		let n = Math.min(1, EC / Math.max(t.width, t.height)), [r, i] = [Math.max(1, Math.round(t.width * n)), Math.max(1, Math.round(t.height * n))], a = new OffscreenCanvas(r, i), o = a.getContext("2d");
 		return o.fillStyle = "#fff", o.fillRect(0, 0, r, i), o.imageSmoothingQuality = "high", o.drawImage(t, 0, 0, r, i), {
 			width: r,
 			height: i,
 			image: await a.convertToBlob({
-				type: CC,
-				quality: TC
+				type: TC,
+				quality: DC
 			})
 		};
 	} catch {
@@ -14237,7 +14258,7 @@ async function DC(e) {
 		t?.close();
 	}
 }
-function OC(e) {
+function AC(e) {
 	let t = new DataView(e.buffer, e.byteOffset, e.byteLength);
 	if (e.length < 2 || t.getUint16(0) !== 65496) return null;
 	for (let n = 2; n + 9 <= e.length; n += 2 + t.getUint16(n + 2)) {
@@ -14256,7 +14277,7 @@ function OC(e) {
 	return null;
 }
 // src/lib/messaging/documentpreview.ts
-var kC = 3, AC = 20, jC = class extends EventTarget {
+var jC = 3, MC = 20, NC = class extends EventTarget {
 	transport;
 	space;
 	cache = /* @__PURE__ */ new Map();
@@ -14269,25 +14290,25 @@ var kC = 3, AC = 20, jC = class extends EventTarget {
 	async fetchPages(e) {
 		let t = this.cache.get(e.id);
 		if (t) return t;
-		let n = await Jx(await crypto.subtle.importKey("raw", b(e.key), "HKDF", !1, ["deriveKey"])), r = [];
-		for (let t = 1; r.length < Math.min(t, kC);) {
+		let n = await Xx(await crypto.subtle.importKey("raw", b(e.key), "HKDF", !1, ["deriveKey"])), r = [];
+		for (let t = 1; r.length < Math.min(t, jC);) {
 			let { data: a } = await this.transport.call("GET", `/spaces/${this.space}/files/${e.id}/previews/${r.length}`);
 			if (!a) return [];
-			let o = await eS(n, {
+			let o = await nS(n, {
 				purpose: "preview",
 				resource: "",
 				key: "",
 				sender: "",
 				message: e.id,
 				thread: r.length
-			}, a), s = b(typeof o?.image == "string" ? o.image : ""), c = OC(s);
+			}, a), s = b(typeof o?.image == "string" ? o.image : ""), c = AC(s);
 			if (!c || Math.max(c.width, c.height) > 1024) throw new i("file_damaged", "the preview is not a small JPEG image");
-			r.push(new Blob([s], { type: CC })), t = Number(o?.pages);
+			r.push(new Blob([s], { type: TC })), t = Number(o?.pages);
 		}
 		let [a] = this.cache.set(e.id, r).keys();
-		return a && this.cache.size > AC && this.cache.delete(a), r;
+		return a && this.cache.size > MC && this.cache.delete(a), r;
 	}
-}, MC = class {
+}, PC = class {
 	name;
 	size;
 	host;
@@ -14302,7 +14323,7 @@ var kC = 3, AC = 20, jC = class extends EventTarget {
 	preview = null;
 	result;
 	constructor(e, t) {
-		this.host = e, this.source = t, this.name = jx(t.name), this.size = t.size, this.result = this.start();
+		this.host = e, this.source = t, this.name = Nx(t.name), this.size = t.size, this.result = this.start();
 	}
 	get state() {
 		return this.status.state;
@@ -14342,10 +14363,10 @@ var kC = 3, AC = 20, jC = class extends EventTarget {
 	}
 	async run(e) {
 		let { name: t, source: { type: n } } = this;
-		if (this.size > wx) throw new i("file_too_large", `a file has at most ${wx} bytes`);
-		let r = await this.storeFile(e), a = await DC(this.source);
+		if (this.size > Ex) throw new i("file_too_large", `a file has at most ${Ex} bytes`);
+		let r = await this.storeFile(e), a = await kC(this.source);
 		return a && a.image.size <= 524288 && (this.preview && await this.host.chunks.discard(this.preview), this.preview = {
-			...kx(a.image.size),
+			...jx(a.image.size),
 			width: a.width,
 			height: a.height
 		}, await this.host.chunks.store(this.preview, a.image, e), this.host.cachePreview(this.preview.id, a.image)), {
@@ -14363,19 +14384,19 @@ var kC = 3, AC = 20, jC = class extends EventTarget {
 			if (!Z(e, "upload_missing")) throw e;
 			r.remove(this.file);
 		}
-		return this.file = kx(this.size), await r.add(this.file, t), i(this.file);
+		return this.file = jx(this.size), await r.add(this.file, t), i(this.file);
 	}
-}, NC = "sotto.upload ", PC = 1728e5, FC = ({ name: e, size: t, lastModified: n }) => JSON.stringify([
+}, FC = "sotto.upload ", IC = 1728e5, LC = ({ name: e, size: t, lastModified: n }) => JSON.stringify([
 	e,
 	t,
 	n
 ]);
-function IC() {
+function RC() {
 	try {
-		for (let e of Object.keys(localStorage)) e.startsWith(NC) && localStorage.removeItem(e);
+		for (let e of Object.keys(localStorage)) e.startsWith(FC) && localStorage.removeItem(e);
 	} catch {}
 }
-var LC = class {
+var zC = class {
 	backend;
 	writer;
 	resource;
@@ -14386,15 +14407,15 @@ var LC = class {
 	async take(e) {
 		let { resource: t, backend: { keyring: n, account: r } } = this;
 		try {
-			for (let i of Object.keys(localStorage).filter((e) => e.startsWith(NC))) {
+			for (let i of Object.keys(localStorage).filter((e) => e.startsWith(FC))) {
 				let a = JSON.parse(localStorage.getItem(i) ?? "{}");
-				if (!(Date.now() - a.created < PC)) localStorage.removeItem(i);
+				if (!(Date.now() - a.created < IC)) localStorage.removeItem(i);
 				else if (a.resource === t) {
 					let i = await n.open({
 						purpose: "upload",
 						resource: t,
 						sender: r
-					}, a.sealed), o = i?.source === FC(e) ? Px(i) : null;
+					}, a.sealed), o = i?.source === LC(e) ? Ix(i) : null;
 					if (!o || this.active.has(o.id)) continue;
 					return this.active.add(o.id), o;
 				}
@@ -14408,9 +14429,9 @@ var LC = class {
 			try {
 				let n = await this.writer.prepare({ purpose: "upload" }, {
 					...e,
-					source: FC(t)
+					source: LC(t)
 				}, async (e) => e)();
-				this.active.has(e.id) && localStorage.setItem(NC + e.id, JSON.stringify({
+				this.active.has(e.id) && localStorage.setItem(FC + e.id, JSON.stringify({
 					created: Date.now(),
 					resource: this.resource,
 					sealed: n
@@ -14421,29 +14442,29 @@ var LC = class {
 	remove({ id: e }) {
 		this.active.delete(e);
 		try {
-			localStorage.removeItem(NC + e);
+			localStorage.removeItem(FC + e);
 		} catch {}
 	}
-}, RC = 50, zC = 3e5, BC = class {
+}, BC = 50, VC = 3e5, HC = class {
 	documents;
 	host;
 	previews = /* @__PURE__ */ new Map();
 	constructor({ backend: e, transport: t, changed: n }, r, i) {
-		this.documents = new jC(t, r.id), this.host = {
+		this.documents = new NC(t, r.id), this.host = {
 			changed: n,
-			chunks: new SC(t, r.id),
-			log: new LC(e, i, Pb(r)),
+			chunks: new wC(t, r.id),
+			log: new zC(e, i, Ib(r)),
 			cachePreview: (e, t) => this.cachePreview(e, t)
 		};
 	}
 	upload(e) {
-		return new MC(this.host, e);
+		return new PC(this.host, e);
 	}
 	open(e) {
 		let t = new AbortController(), n = 0;
 		return new ReadableStream({
 			pull: async (r) => {
-				r.enqueue(await this.host.chunks.fetch(e, n, t)), ++n === Ox(e.size) && r.close();
+				r.enqueue(await this.host.chunks.fetch(e, n, t)), ++n === Ax(e.size) && r.close();
 			},
 			cancel: () => t.abort()
 		}, { highWaterMark: 0 });
@@ -14451,9 +14472,9 @@ var LC = class {
 	async fetchPreview(e) {
 		let t = this.previews.get(e.id);
 		if (t) return t;
-		let n = await this.host.chunks.fetch(e, 0, { signal: AbortSignal.timeout(zC) }), r = OC(n);
+		let n = await this.host.chunks.fetch(e, 0, { signal: AbortSignal.timeout(VC) }), r = AC(n);
 		if (!r || Math.max(r.width, r.height) > 1024) throw new i("file_damaged", "the preview is not a small JPEG image");
-		let a = new Blob([n], { type: CC });
+		let a = new Blob([n], { type: TC });
 		return this.cachePreview(e.id, a), a;
 	}
 	fetchDocumentPreview(e) {
@@ -14467,9 +14488,9 @@ var LC = class {
 	}
 	cachePreview(e, t) {
 		let [n] = this.previews.set(e, t).keys();
-		n && this.previews.size > RC && this.previews.delete(n);
+		n && this.previews.size > BC && this.previews.delete(n);
 	}
-}, VC = 64, HC = 1e6, UC = 6e4, WC = 16, GC = ({ kind: e }) => e === "joined" || e === "left", KC = class e {
+}, UC = 64, WC = 1e6, GC = 6e4, KC = 16, qC = ({ kind: e }) => e === "joined" || e === "left", JC = class e {
 	kms;
 	resource;
 	byAccount = /* @__PURE__ */ new Map();
@@ -14496,7 +14517,7 @@ var LC = class {
 					let t = this.byAccount.get(e.authId) ?? [];
 					this.byAccount.set(e.authId, t), t.push(e), this.suspensions.delete(e.authId), e.suspendedUri && this.suspensions.set(e.authId, this.count), this.count++;
 				}
-				e = n.length === VC && t < HC;
+				e = n.length === UC && t < WC;
 			}
 		}
 	}
@@ -14521,11 +14542,11 @@ var LC = class {
 		return this.byAccount.get(e)?.findLast(({ removed: t, actorId: n }) => !t && n && n !== e)?.actorId ?? "";
 	}
 	async attributeNotices(e, t = !1) {
-		let n = e.filter(GC);
+		let n = e.filter(qC);
 		if (n.length === 0) return e;
 		let r = t ? await this.fetchLatest([...new Set(n.flatMap(({ accounts: e }) => e))]) : null;
 		return r || await this.refresh(), e.map((e) => {
-			if (!GC(e)) return e;
+			if (!qC(e)) return e;
 			let t = new Map(e.accounts.map((t) => [t, this.findActor(t, e, r ?? this.byAccount)])), [n = e.sender, i] = new Set(t.values());
 			return {
 				...e,
@@ -14536,8 +14557,8 @@ var LC = class {
 	}
 	async fetchLatest(e) {
 		let t = /* @__PURE__ */ new Map();
-		for (let n = 0; n < e.length; n += WC) {
-			let r = e.slice(n, n + WC), i = await Q(async () => this.kms.queryMembers?.(this.resource, { authIds: r })).catch((e) => {
+		for (let n = 0; n < e.length; n += KC) {
+			let r = e.slice(n, n + KC), i = await Q(async () => this.kms.queryMembers?.(this.resource, { authIds: r })).catch((e) => {
 				if (!Z(e, "bad_request") && !Z(e, "forbidden")) throw e;
 			});
 			if (!i) return null;
@@ -14553,16 +14574,16 @@ var LC = class {
 	}
 	findActor(e, { kind: t, created: n, sender: r }, i) {
 		if (e === r && t === "left") return r;
-		let a = i.get(e) ?? [], o = ({ date: e }) => Date.parse(e) - n.getTime(), s = a.findLastIndex((e) => o(e) <= 0), c = a.slice(Math.max(s, 0), s + 2).findLast((e) => !!e.removed == (t === "left") && o(e) <= UC);
+		let a = i.get(e) ?? [], o = ({ date: e }) => Date.parse(e) - n.getTime(), s = a.findLastIndex((e) => o(e) <= 0), c = a.slice(Math.max(s, 0), s + 2).findLast((e) => !!e.removed == (t === "left") && o(e) <= GC);
 		return c ? c.actorId ?? e : r.startsWith("unknown@") ? e : r;
 	}
-}, qC = {
+}, YC = {
 	added: [],
 	removed: []
-}, JC = 2592e6, YC = ({ restoreDate: e, confirmedBy: t }) => !t && Date.now() - Date.parse(e) < JC;
-async function XC(e, { routed: t, authorized: n, changes: r, fetchTimes: i }) {
-	let a = new Set(t.members.map(({ account: e }) => e)), o = new Set(n), s = YC(e) ? [...a].filter((e) => !o.has(e)) : [], c = n.filter((e) => !a.has(e) && !t.departed?.includes(e));
-	if (s.length + c.length === 0) return qC;
+}, XC = 2592e6, ZC = ({ restoreDate: e, confirmedBy: t }) => !t && Date.now() - Date.parse(e) < XC;
+async function QC(e, { routed: t, authorized: n, changes: r, fetchTimes: i }) {
+	let a = new Set(t.members.map(({ account: e }) => e)), o = new Set(n), s = ZC(e) ? [...a].filter((e) => !o.has(e)) : [], c = n.filter((e) => !a.has(e) && !t.departed?.includes(e));
+	if (s.length + c.length === 0) return YC;
 	let { changed: l } = await i(), u = (t) => {
 		let n = Date.parse(l[t] ?? "");
 		return n > r.findLastChange(t) && n < Date.parse(e.restoreDate);
@@ -14573,10 +14594,10 @@ async function XC(e, { routed: t, authorized: n, changes: r, fetchTimes: i }) {
 	};
 }
 // src/lib/messaging/access.ts
-function ZC({ uri: e, authorizations: t }, { authIds: n, after: r = 0, count: i = 0 }) {
+function $C({ uri: e, authorizations: t }, { authIds: n, after: r = 0, count: i = 0 }) {
 	return n ? t.filter(({ authId: t }) => n.includes(t) || n.includes(`${t}@${e.split("/")[2]}`)) : t.toSorted((e, t) => e.role.localeCompare(t.role) || Date.parse(e.createDate) - Date.parse(t.createDate)).slice(r, r + i);
 }
-var QC = class {
+var ew = class {
 	current = null;
 	recovery;
 	isRefused = !1;
@@ -14597,7 +14618,7 @@ var QC = class {
 			let r = await t.resource(this.uri);
 			return {
 				...r,
-				authorizations: ZC(r, e)
+				authorizations: $C(r, e)
 			};
 		}));
 	}
@@ -14617,11 +14638,11 @@ var QC = class {
 		}
 		return n;
 	}
-}, $C = 1e4;
-function ew({ authId: e }, t) {
+}, tw = 1e4;
+function nw({ authId: e }, t) {
 	return e.includes("@") ? e : `${e}@${t.domain}`;
 }
-var tw = class {
+var rw = class {
 	access;
 	services;
 	space;
@@ -14629,7 +14650,7 @@ var tw = class {
 	current = null;
 	marked = !1;
 	constructor(e, t, n) {
-		this.repairMembers = n, this.services = e, this.space = t, this.access = new QC(e, Pb(t));
+		this.repairMembers = n, this.services = e, this.space = t, this.access = new ew(e, Ib(t));
 	}
 	prepare(e, t, n) {
 		let { keyring: r, account: i } = this.services.backend, a;
@@ -14637,7 +14658,7 @@ var tw = class {
 			let { uri: o, epoch: s } = await this.fetchSendingKey();
 			a?.key !== o && (a = await r.seal({
 				...e,
-				resource: Pb(this.space),
+				resource: Ib(this.space),
 				key: o,
 				sender: i
 			}, t));
@@ -14649,28 +14670,28 @@ var tw = class {
 		};
 	}
 	async markDirect() {
-		this.space.peer && !this.marked && (this.marked = await Cx(this.services.backend, Pb(this.space), "direct"));
+		this.space.peer && !this.marked && (this.marked = await Tx(this.services.backend, Ib(this.space), "direct"));
 	}
 	forgetKey() {
 		this.current = null;
 	}
 	async fetchSendingKey() {
 		let e = Date.now();
-		if (this.current && Math.abs(e - this.current.fetchedAt) < $C) return this.current;
+		if (this.current && Math.abs(e - this.current.fetchedAt) < tw) return this.current;
 		let { space: t, services: { transport: n, backend: r } } = this;
-		if (t.peer && ![t.peer, r.account].map(Nb).includes(t.domain)) throw new i("foreign_member", "the KMS of a third organization holds the keys of this direct space");
-		let { epoch: a, members: o } = await n.attempt("GET", `/spaces/${t.id}`), s = !t.peer && o > 1e3, c = () => s ? this.access.queryResource() : this.access.fetchResource(), l = await c(), u = t.domain === Nb(r.account);
+		if (t.peer && ![t.peer, r.account].map(Fb).includes(t.domain)) throw new i("foreign_member", "the KMS of a third organization holds the keys of this direct space");
+		let { epoch: a, members: o } = await n.attempt("GET", `/spaces/${t.id}`), s = !t.peer && o > 1e3, c = () => s ? this.access.queryResource() : this.access.fetchResource(), l = await c(), u = t.domain === Fb(r.account);
 		!t.peer && u && (s ? l.memberCount ?? Infinity : l.authorizations.length) > o && (await this.repairMembers(), l = await c());
 		let { authorizations: d, currentKeyUri: f = "" } = l;
-		if (t.peer && d.some((e) => ![t.peer, r.account].includes(ew(e, t)))) throw new i("foreign_member", "a third account has access to this direct space");
-		if (l.services?.includes("xmpp") && !Yb(t.peer ?? "")) throw new i("foreign_member", "the appliance conceals that this space has an XMPP contact");
+		if (t.peer && d.some((e) => ![t.peer, r.account].includes(nw(e, t)))) throw new i("foreign_member", "a third account has access to this direct space");
+		if (l.services?.includes("xmpp") && !Zb(t.peer ?? "")) throw new i("foreign_member", "the appliance conceals that this space has an XMPP contact");
 		return await this.markDirect(), this.current = {
 			uri: f,
 			epoch: a,
 			fetchedAt: e
 		}, this.current;
 	}
-}, nw = 200, rw = class {
+}, iw = 200, aw = class {
 	recent = [];
 	summary = null;
 	revision = 0;
@@ -14690,23 +14711,23 @@ var tw = class {
 	async listAccounts(e) {
 		let t = [];
 		if (!e && !this.summary?.foreignCount) return t;
-		for (let n = 0;; n += nw) {
+		for (let n = 0;; n += iw) {
 			let { authorizations: r } = await Q(() => this.access.queryResource({
 				after: n,
-				count: nw
+				count: iw
 			}));
 			for (let n of r) {
-				let r = ew(n, this.space);
-				if (e || Nb(r) !== this.domain) t.push(r);
+				let r = nw(n, this.space);
+				if (e || Fb(r) !== this.domain) t.push(r);
 				else if (n.role !== "moderator") return t;
 			}
-			if (r.length < nw) return t;
+			if (r.length < iw) return t;
 		}
 	}
 	async select(e) {
 		if (e.authIds?.length === 0) return [];
 		let { authorizations: t } = await Q(() => this.access.queryResource(e)), n = t.map((e) => ({
-			account: ew(e, this.space),
+			account: nw(e, this.space),
 			moderator: e.role === "moderator",
 			read: 0,
 			addedBy: e.addedBy ?? "",
@@ -14714,11 +14735,11 @@ var tw = class {
 		})), r = new Set(n.map(({ account: e }) => e));
 		return this.recent = [...n.filter(({ suspended: e }) => !e), ...this.recent.filter(({ account: e }) => !r.has(e))].slice(0, 200), this.changed(), n;
 	}
-}, iw = 200, aw = class {
+}, ow = 200, sw = class {
 	changes;
 	pages;
 	restored = null;
-	disputes = qC;
+	disputes = YC;
 	services;
 	space;
 	writer;
@@ -14730,7 +14751,7 @@ var tw = class {
 	readState;
 	checkedRestore = null;
 	constructor(e, t, n, r) {
-		this.readState = r, this.pages = new rw(t, n.access, e.changed), this.services = e, this.space = t, this.writer = n, this.changes = new KC(e.backend.kms, Pb(t)), this.path = `/spaces/${t.id}/members`;
+		this.readState = r, this.pages = new aw(t, n.access, e.changed), this.services = e, this.space = t, this.writer = n, this.changes = new JC(e.backend.kms, Ib(t)), this.path = `/spaces/${t.id}/members`;
 	}
 	get current() {
 		return this.isPaged ? this.pages.recent : this.listed?.map((e) => ({
@@ -14752,14 +14773,14 @@ var tw = class {
 	}
 	get hasExternal() {
 		if (this.isPaged) return !!this.pages.summary?.foreignCount;
-		let e = Nb(this.services.backend.account);
-		return this.listed?.some(({ account: t }) => Nb(t) !== e) ?? !1;
+		let e = Fb(this.services.backend.account);
+		return this.listed?.some(({ account: t }) => Fb(t) !== e) ?? !1;
 	}
 	async list() {
 		let e = ++this.requests, t = await this.services.transport.call("GET", this.path), n = await this.confirmDepartures(t.departed ?? []), r = await this.completeDepartures(n), i = (await this.fetchAuthorizations()).toSorted((e, t) => Date.parse(e.createDate) - Date.parse(t.createDate));
 		this.changes.noteRestore(this.writer.access.recovery?.restoreDate), await this.changes.refresh();
 		let a = this.space.peer ? [] : await this.changes.listSuspended(), o = i.map((e) => ({
-			account: ew(e, this.space),
+			account: nw(e, this.space),
 			role: e.role
 		}));
 		for (let { account: e, read: n = 0 } of t.members) this.noteRead(e, n);
@@ -14782,11 +14803,11 @@ var tw = class {
 		if (this.disputes.added.length + this.disputes.removed.length > 0) return void await this.list();
 		if (r !== "moderator" || this.isGuest || this.checkedRestore === a) return;
 		let o = await this.fetchSummary();
-		(((e ?? i) !== i || o.group !== t?.id || o.departed) && !this.listed || n && YC(n)) && await this.list(), this.checkedRestore = a;
+		(((e ?? i) !== i || o.group !== t?.id || o.departed) && !this.listed || n && ZC(n)) && await this.list(), this.checkedRestore = a;
 	}
 	async settleDepartures() {
 		if (!this.isLarge) return void await this.list();
-		let { epoch: e, departed: t } = await this.fetchSummary(), n = await this.completeDepartures((t ?? []).filter((e) => Nb(e) !== this.space.domain));
+		let { epoch: e, departed: t } = await this.fetchSummary(), n = await this.completeDepartures((t ?? []).filter((e) => Fb(e) !== this.space.domain));
 		n.length > 0 && await this.submitRepair({
 			epoch: e,
 			remove: n
@@ -14812,13 +14833,13 @@ var tw = class {
 		this.positions.set(e, Math.max(t, this.positions.get(e) ?? 0));
 	}
 	get isGuest() {
-		return this.space.domain !== Nb(this.services.backend.account);
+		return this.space.domain !== Fb(this.services.backend.account);
 	}
 	checkHost() {
 		if (this.isGuest) throw new i("forbidden", `only accounts of ${this.space.domain} can change the members of this space`);
 	}
 	async confirmDepartures(e) {
-		let t = (e) => Nb(e) === this.space.domain;
+		let t = (e) => Fb(e) === this.space.domain;
 		return e.some(t) && await this.changes.refresh(), e.filter((e) => !t(e) || !this.space.peer && e !== this.services.backend.account && this.changes.isLeaver(e));
 	}
 	async completeDepartures(e) {
@@ -14834,7 +14855,7 @@ var tw = class {
 	}
 	async prepareChange(e) {
 		let t = await this.writer.access.queryResource({ authIds: e });
-		return t.fixed && await Cx(this.services.backend, t.uri, "group"), t;
+		return t.fixed && await Tx(this.services.backend, t.uri, "group"), t;
 	}
 	async repair({ epoch: e, members: t, departed: n, group: r = "" }, i, a) {
 		let o = this.writer.access.current?.group?.id ?? "";
@@ -14842,7 +14863,7 @@ var tw = class {
 			await this.services.transport.attempt("PUT", `/spaces/${this.space.id}/group`, { group: o }).catch(() => void 0);
 			return;
 		}
-		let s = new Map(t.map((e) => [e.account, e.role])), c = new Set(i.map((e) => e.account)), { recovery: l } = this.writer.access, u = l ? await XC(l, {
+		let s = new Map(t.map((e) => [e.account, e.role])), c = new Set(i.map((e) => e.account)), { recovery: l } = this.writer.access, u = l ? await QC(l, {
 			routed: {
 				epoch: e,
 				members: t,
@@ -14851,16 +14872,16 @@ var tw = class {
 			authorized: [...c],
 			changes: this.changes,
 			fetchTimes: () => this.services.transport.call("GET", `${this.path}/times`)
-		}).catch(() => null) : qC;
+		}).catch(() => null) : YC;
 		if (!u) return;
 		u !== this.disputes && this.services.changed(), this.disputes = u;
 		let d = [...n ?? [], ...u.removed], f = [...s.keys()].filter((e) => !c.has(e) && !u.added.includes(e)).concat(a), p = i.filter(({ account: e, role: t }) => s.has(e) ? t === "moderator" && s.get(e) !== t : !d.includes(e));
 		f.length > 0 && await this.submitRepair({
 			epoch: e,
-			remove: f.slice(0, jb)
+			remove: f.slice(0, Nb)
 		}), p.length > 0 && await this.submitRepair({
 			epoch: e,
-			add: p.slice(0, jb)
+			add: p.slice(0, Nb)
 		});
 	}
 	submitRepair(e) {
@@ -14868,19 +14889,19 @@ var tw = class {
 	}
 	async authorize(e, t) {
 		this.checkGroup(), this.checkHost();
-		for (let n = 0; n < t.length; n += iw) await this.authorizeBatch(e, t.slice(n, n + iw));
+		for (let n = 0; n < t.length; n += ow) await this.authorizeBatch(e, t.slice(n, n + ow));
 	}
 	async authorizeBatch(e, t) {
-		let { authorizations: n, memberCount: r = 0 } = await Q(() => this.prepareChange(t)), a = new Set(n.map((e) => ew(e, this.space))), o = t.length - a.size;
-		if (o > 0 && r + o > 1e4) throw new i("too_large", `a space has at most ${Ab} members`);
-		await Q(() => this.services.backend.kms.authorize(Pb(this.space), t, e));
+		let { authorizations: n, memberCount: r = 0 } = await Q(() => this.prepareChange(t)), a = new Set(n.map((e) => nw(e, this.space))), o = t.length - a.size;
+		if (o > 0 && r + o > 1e4) throw new i("too_large", `a space has at most ${Mb} members`);
+		await Q(() => this.services.backend.kms.authorize(Ib(this.space), t, e));
 		try {
 			await this.change({ add: t.map((t) => ({
 				account: t,
 				role: e
 			})) });
 		} catch (e) {
-			if (!Wb(e)) for (let e of t) a.has(e) || await this.deauthorize(e);
+			if (!Kb(e)) for (let e of t) a.has(e) || await this.deauthorize(e);
 			throw e;
 		}
 	}
@@ -14895,19 +14916,19 @@ var tw = class {
 		return this.writer.forgetKey(), this.services.transport.call("PATCH", this.path, e);
 	}
 	async appointSuccessor() {
-		let e = await (this.isLarge ? this.pages.select({ count: iw }) : this.list()), { account: t } = this.services.backend, n = e.filter((e) => e.account !== t && !fy(e.account) && Nb(e.account) === this.space.domain);
+		let e = await (this.isLarge ? this.pages.select({ count: ow }) : this.list()), { account: t } = this.services.backend, n = e.filter((e) => e.account !== t && !my(e.account) && Fb(e.account) === this.space.domain);
 		n[0] && e.some((e) => e.moderator && e.account === t) && !n.some((e) => e.moderator) && await this.promote(n[0].account);
 	}
 };
 // src/lib/messaging/unread.ts
-function ow(e, t) {
+function cw(e, t) {
 	return {
 		read: Math.max(t.read, e?.read ?? 0),
 		mentions: [.../* @__PURE__ */ new Set([...e?.mentions ?? [], ...t.mentions])].slice(-200),
 		latest: e && e.latest.sequence >= t.latest.sequence ? e.latest : t.latest
 	};
 }
-function sw({ unread: e, read: t, sequence: n, mentioned: r }) {
+function lw({ unread: e, read: t, sequence: n, mentioned: r }) {
 	return e ?? {
 		threads: n > t ? [{
 			thread: 0,
@@ -14921,7 +14942,7 @@ function sw({ unread: e, read: t, sequence: n, mentioned: r }) {
 		}] : []
 	};
 }
-function cw(e, t, n) {
+function uw(e, t, n) {
 	let r = ({ sequence: t, version: r, thread: i }, a) => t === e.sequence + a + 1 && r === e.version + a + 1 && t <= (n.get(i)?.read ?? 0), i = t.at(-1);
 	return !i || !e.unread || e.unread.threads.some(({ thread: e }) => n.has(e)) || !t.every(r) ? null : {
 		...e,
@@ -14929,8 +14950,8 @@ function cw(e, t, n) {
 		version: i.version
 	};
 }
-function lw(e, t, n) {
-	let r = sw(e), i = new Map(r.threads.map((e) => [e.thread, e])), a = new Map(r.mentions.map((e) => [e.sequence, e]));
+function dw(e, t, n) {
+	let r = lw(e), i = new Map(r.threads.map((e) => [e.thread, e])), a = new Map(r.mentions.map((e) => [e.sequence, e]));
 	for (let [e, { read: t }] of n) {
 		let n = i.get(e);
 		n && t < n.last ? i.set(e, {
@@ -14961,10 +14982,10 @@ function lw(e, t, n) {
 	};
 }
 // src/lib/messaging/reads.ts
-var uw = 300, dw = 3e4, fw = 2e3, pw = ({ sequence: e, updated: t }) => ({
+var fw = 300, pw = 3e4, mw = 2e3, hw = ({ sequence: e, updated: t }) => ({
 	sequence: e,
 	createdAt: Date.parse(t)
-}), mw = class {
+}), gw = class {
 	held = /* @__PURE__ */ new Set();
 	services;
 	path;
@@ -14981,10 +15002,10 @@ var uw = 300, dw = 3e4, fw = 2e3, pw = ({ sequence: e, updated: t }) => ({
 	needsFetch = !1;
 	hasFetched = !1;
 	constructor(e, t) {
-		this.services = e, this.state = t, this.path = `/spaces/${t.id}`, this.latest = pw(t), this.marks = new Map(e.backend.marks?.get(t.id)), this.unverified = new Map(this.marks);
+		this.services = e, this.state = t, this.path = `/spaces/${t.id}`, this.latest = hw(t), this.marks = new Map(e.backend.marks?.get(t.id)), this.unverified = new Map(this.marks);
 	}
 	get snapshot() {
-		return this.computed ??= lw(this.state, this.arrivals.values(), this.marks), this.computed;
+		return this.computed ??= dw(this.state, this.arrivals.values(), this.marks), this.computed;
 	}
 	get isPerThread() {
 		return this.state.unread !== void 0;
@@ -15003,7 +15024,7 @@ var uw = 300, dw = 3e4, fw = 2e3, pw = ({ sequence: e, updated: t }) => ({
 		return this.snapshot.mentions.some((t) => t.thread === (e ?? t.thread));
 	}
 	markRead(e, t, n = []) {
-		this.marks.set(e, ow(this.marks.get(e), {
+		this.marks.set(e, cw(this.marks.get(e), {
 			read: t,
 			mentions: n,
 			latest: this.latest
@@ -15025,13 +15046,13 @@ var uw = 300, dw = 3e4, fw = 2e3, pw = ({ sequence: e, updated: t }) => ({
 		this.needsFetch = !0, this.enqueueSync();
 	}
 	noteEvent() {
-		return this.awaitedEvents = this.awaitedEvents.filter((e) => Date.now() - e < fw), !this.awaitedEvents.shift() && (this.scheduleSync(), !0);
+		return this.awaitedEvents = this.awaitedEvents.filter((e) => Date.now() - e < mw), !this.awaitedEvents.shift() && (this.scheduleSync(), !0);
 	}
 	enqueueSync() {
 		!this.isSyncQueued && this.services.backend.tracksThreads && (this.isSyncQueued = !0, this.queue = this.queue.then(async () => {
 			this.isSyncQueued = !1, (this.needsFetch || this.marks.size !== 0) && (clearTimeout(this.retryTimer), await this.synchronize().catch((e) => {
-				this.needsFetch = !0, this.unverified = new Map([...this.marks, ...this.unverified]), Wb(e) && (this.retryTimer = setTimeout(() => this.scheduleSync(), dw));
-			}), await new Promise((e) => setTimeout(e, uw)));
+				this.needsFetch = !0, this.unverified = new Map([...this.marks, ...this.unverified]), Kb(e) && (this.retryTimer = setTimeout(() => this.scheduleSync(), pw));
+			}), await new Promise((e) => setTimeout(e, fw)));
 		}));
 	}
 	noteMessage({ sequence: e, version: t, thread: n = 0, kind: r, sender: i, accounts: a, revision: o, created: s }) {
@@ -15040,7 +15061,7 @@ var uw = 300, dw = 3e4, fw = 2e3, pw = ({ sequence: e, updated: t }) => ({
 			sequence: e,
 			createdAt: Date.parse(s)
 		}), t <= (this.arrivals.get(e)?.version ?? this.state.version) || i === c)) return;
-		let l = r === "text" && Fb(a ?? [], c);
+		let l = r === "text" && Lb(a ?? [], c);
 		this.arrivals.set(e, {
 			sequence: e,
 			version: t,
@@ -15049,10 +15070,10 @@ var uw = 300, dw = 3e4, fw = 2e3, pw = ({ sequence: e, updated: t }) => ({
 		}), l && o && e <= this.state.sequence && this.findThread(n) && this.scheduleSync(), this.invalidate();
 	}
 	noteState(e) {
-		e.sequence === this.latest.sequence && (this.latest = pw(e)), !this.hasFetched && e.version >= this.state.version && this.adoptState(e), (this.hasFetched && JSON.stringify(sw(e)) !== JSON.stringify(sw(this.state)) || this.marks.size > 0 || this.hasFetched && this.arrivals.size > 0) && this.scheduleSync();
+		e.sequence === this.latest.sequence && (this.latest = hw(e)), !this.hasFetched && e.version >= this.state.version && this.adoptState(e), (this.hasFetched && JSON.stringify(lw(e)) !== JSON.stringify(lw(this.state)) || this.marks.size > 0 || this.hasFetched && this.arrivals.size > 0) && this.scheduleSync();
 	}
 	rewind(e) {
-		this.arrivals.clear(), this.unverified = new Map([...this.marks, ...this.unverified]), this.latest = pw(e), this.adoptState(e), this.marks.size > 0 && this.scheduleSync();
+		this.arrivals.clear(), this.unverified = new Map([...this.marks, ...this.unverified]), this.latest = hw(e), this.adoptState(e), this.marks.size > 0 && this.scheduleSync();
 	}
 	enqueueWrite(e) {
 		let t = this.queue.then(() => this.synchronize(e));
@@ -15063,7 +15084,7 @@ var uw = 300, dw = 3e4, fw = 2e3, pw = ({ sequence: e, updated: t }) => ({
 		let t = [...this.marks];
 		for (let [e, n] of t) await this.sendMark(e, n);
 		await e?.();
-		let n = e || this.needsFetch ? null : cw(this.state, [...this.arrivals.values()], new Map(t));
+		let n = e || this.needsFetch ? null : uw(this.state, [...this.arrivals.values()], new Map(t));
 		this.needsFetch = !1;
 		let r = n ?? await this.services.transport.call("GET", this.path);
 		for (let [e, n] of t) this.marks.get(e) === n && this.marks.delete(e);
@@ -15099,7 +15120,7 @@ var uw = 300, dw = 3e4, fw = 2e3, pw = ({ sequence: e, updated: t }) => ({
 	}
 	adoptState(e) {
 		let t = this.computed && JSON.stringify([this.computed, this.isPerThread]);
-		this.state = e, e.sequence > this.latest.sequence && (this.latest = pw(e));
+		this.state = e, e.sequence > this.latest.sequence && (this.latest = hw(e));
 		for (let { sequence: t, version: n } of this.arrivals.values()) n <= e.version && this.arrivals.delete(t);
 		this.computed = null, t && t === JSON.stringify([this.snapshot, this.isPerThread]) || this.services.changed();
 	}
@@ -15108,7 +15129,7 @@ var uw = 300, dw = 3e4, fw = 2e3, pw = ({ sequence: e, updated: t }) => ({
 	}
 };
 // src/lib/messaging/timeline.ts
-function hw(e, t) {
+function _w(e, t) {
 	let n = 0;
 	for (let r = e.length; n < r;) {
 		let i = n + r >> 1;
@@ -15116,7 +15137,7 @@ function hw(e, t) {
 	}
 	return n;
 }
-var gw = class {
+var vw = class {
 	fetchPage;
 	changed;
 	known = [];
@@ -15143,20 +15164,20 @@ var gw = class {
 		}), this.loading) : Promise.resolve();
 	}
 	find(e) {
-		let t = this.known[hw(this.known, e)];
+		let t = this.known[_w(this.known, e)];
 		return t?.sequence === e ? t : void 0;
 	}
 	listKnown(e = 0, t = Infinity) {
-		return this.known.slice(hw(this.known, e), hw(this.known, t + 1));
+		return this.known.slice(_w(this.known, e), _w(this.known, t + 1));
 	}
 	merge(e) {
 		if (e.sequence <= this.expired && !e.deleted) return;
 		let t = this.find(e.sequence);
-		(t?.version ?? 0) >= e.version || (this.known.splice(hw(this.known, e.sequence), +!!t, e), this.sorted = null);
+		(t?.version ?? 0) >= e.version || (this.known.splice(_w(this.known, e.sequence), +!!t, e), this.sorted = null);
 	}
 	expire(e) {
 		this.expired = Math.max(this.expired, e);
-		let t = this.known.splice(0, hw(this.known, e + 1));
+		let t = this.known.splice(0, _w(this.known, e + 1));
 		return this.sorted = null, t.filter((e) => e.replies > 0);
 	}
 	reload() {
@@ -15168,7 +15189,7 @@ var gw = class {
 		for (let e of t) this.merge(e);
 		this.floor = n ? t[0]?.sequence ?? 0 : 0, this.sorted = null, this.changed();
 	}
-}, _w = class {
+}, yw = class {
 	webhooks = /* @__PURE__ */ new Map();
 	id;
 	resource;
@@ -15192,10 +15213,10 @@ var gw = class {
 		at: 0
 	};
 	constructor(e, t) {
-		this.services = e, this.state = t, this.id = t.id, this.peer = t.peer ?? "", this.domain = t.domain, this.resource = Pb(t), this.path = `/spaces/${t.id}`, this.reads = new mw(e, t), this.offline = new yC(t.id, e.backend.cache), this.writer = new tw(e, t, () => this.members.settleDepartures()), this.members = new aw(e, t, this.writer, () => this.state), this.files = new BC(e, t, this.writer);
+		this.services = e, this.state = t, this.id = t.id, this.peer = t.peer ?? "", this.domain = t.domain, this.resource = Ib(t), this.path = `/spaces/${t.id}`, this.reads = new gw(e, t), this.offline = new xC(t.id, e.backend.cache), this.writer = new rw(e, t, () => this.members.settleDepartures()), this.members = new sw(e, t, this.writer, () => this.state), this.files = new HC(e, t, this.writer);
 	}
 	get info() {
-		let { peer: e, title: { text: t }, state: { moderated: n, role: r, external: i, members: a, sequence: o, expired: s, read: c, mentioned: l, notify: u } } = this, d = this.domain === Nb(this.services.backend.account) ? "" : this.domain;
+		let { peer: e, title: { text: t }, state: { moderated: n, role: r, external: i, members: a, sequence: o, expired: s, read: c, mentioned: l, notify: u } } = this, d = this.domain === Fb(this.services.backend.account) ? "" : this.domain;
 		return {
 			host: d,
 			unreachable: this.state.unreachable === !0,
@@ -15218,14 +15239,14 @@ var gw = class {
 		};
 	}
 	timeline(e = 0) {
-		let t = this.timelines.get(e) ?? new gw((t) => this.history({
+		let t = this.timelines.get(e) ?? new vw((t) => this.history({
 			thread: e,
 			before: t
 		}), this.services.changed);
 		return this.timelines.set(e, t), t;
 	}
 	async history({ thread: e = 0, before: t = 0, after: n = 0, limit: r = 50 } = {}) {
-		return this.loadPage(() => this.services.transport.call("GET", `${this.path}/messages?thread=${e}&before=${t}&after=${n}&limit=${r}`), (i) => gC(i, {
+		return this.loadPage(() => this.services.transport.call("GET", `${this.path}/messages?thread=${e}&before=${t}&after=${n}&limit=${r}`), (i) => vC(i, {
 			thread: e,
 			before: t,
 			after: n,
@@ -15236,14 +15257,14 @@ var gw = class {
 		return (await this.loadPage(async () => ({
 			messages: [await this.services.transport.call("GET", `${this.path}/messages/${e}`)],
 			more: !1
-		}), (t) => _C(t, e))).messages[0];
+		}), (t) => yC(t, e))).messages[0];
 	}
 	async edit(e, t) {
 		let n = {
 			...t,
 			files: e.content?.files ?? []
 		};
-		pS(n);
+		hS(n);
 		let r = e.revision + 1;
 		return this.absorbOne(await Q(this.writer.prepare({
 			purpose: "message",
@@ -15265,7 +15286,7 @@ var gw = class {
 			epoch: n,
 			content: t
 		});
-		return this.absorbOne(await Q(t.length === 0 ? n : this.writer.prepare(mS(e), { emoji: t }, n)));
+		return this.absorbOne(await Q(t.length === 0 ? n : this.writer.prepare(gS(e), { emoji: t }, n)));
 	}
 	setTitle(e) {
 		return Q(this.writer.prepare({ purpose: "title" }, { text: e }, (e, t) => this.services.transport.attempt("PUT", `${this.path}/title`, {
@@ -15321,7 +15342,7 @@ var gw = class {
 			thread: t,
 			content: r,
 			mentions: n.mentions,
-			files: Ax(n.files)
+			files: Mx(n.files)
 		}))());
 	}
 	async update(e) {
@@ -15396,14 +15417,14 @@ var gw = class {
 		for (let e of this.timelines.values()) e.reload();
 	}
 	async decryptMessages(e) {
-		let { keyring: t, showsQuotes: n } = this.services.backend, r = await Promise.all(e.map((e) => Q(() => hS(t, this.resource, e))));
+		let { keyring: t, showsQuotes: n } = this.services.backend, r = await Promise.all(e.map((e) => Q(() => _S(t, this.resource, e))));
 		for (let { sender: e, webhook: t, sequence: n } of r) t && n > (this.webhooks.get(e)?.sequence ?? 0) && this.webhooks.set(e, {
 			...t,
 			sequence: n
 		});
 		let i = r.map((e) => n && e.content?.quote ? {
 			...e,
-			content: iS(e.content, this.id)
+			content: oS(e.content, this.id)
 		} : e);
 		return this.members.changes.attributeNotices(i, this.members.isLarge);
 	}
@@ -15415,7 +15436,7 @@ var gw = class {
 				...this.state,
 				sequence: n,
 				updated: a.toJSON()
-			}), r === "text" && Fb(i, t) && (this.state = {
+			}), r === "text" && Lb(i, t) && (this.state = {
 				...this.state,
 				mentioned: Math.max(this.state.mentioned, n)
 			});
@@ -15456,7 +15477,7 @@ var gw = class {
 	async absorbOne(e) {
 		return (await this.absorb([e]))[0];
 	}
-}, vw = 6e4, yw = class {
+}, bw = 6e4, xw = class {
 	services;
 	known = /* @__PURE__ */ new Map();
 	timer;
@@ -15497,12 +15518,12 @@ var gw = class {
 	reportChange() {
 		clearTimeout(this.timer);
 		let e = [...this.known.values()].map(({ silencedUntil: e }) => e - Date.now()).filter((e) => e > 0);
-		e.length > 0 && (this.timer = setTimeout(() => this.reportChange(), Math.min(vw, ...e))), this.services.changed();
+		e.length > 0 && (this.timer = setTimeout(() => this.reportChange(), Math.min(bw, ...e))), this.services.changed();
 	}
-}, bw = (e) => e.map((e) => ({
+}, Sw = (e) => e.map((e) => ({
 	account: e,
 	role: "participant"
-})), xw = class e {
+})), Cw = class e {
 	account;
 	directory;
 	outbox;
@@ -15531,15 +15552,15 @@ var gw = class {
 		let t = () => this.scheduleChange();
 		this.account = e.account, this.services = {
 			backend: e,
-			transport: new Kb(e),
+			transport: new Jb(e),
 			changed: t
-		}, this.channel = new uC(this.services), this.statuses = new yw(this.services), this.push = new bS(this.services.transport), this.directory = new rx(this.services), this.outbox = new yS(e.outbox, async (e) => (await this.fetchSpace(e.space)).submit(e), t), this.socket = new mC(e.origin, this.services.transport, {
+		}, this.channel = new fC(this.services), this.statuses = new xw(this.services), this.push = new SS(this.services.transport), this.directory = new ax(this.services), this.outbox = new xS(e.outbox, async (e) => (await this.fetchSpace(e.space)).submit(e), t), this.socket = new gC(e.origin, this.services.transport, {
 			connected: () => this.resync(),
 			disconnected: () => {
 				this.activity.reset(), t();
 			},
 			received: (e) => this.handleEvent(e)
-		}), this.activity = new zb(this.socket, t);
+		}), this.activity = new Vb(this.socket, t);
 	}
 	static async start(t) {
 		let n = new e(t);
@@ -15573,13 +15594,13 @@ var gw = class {
 		return this.followers.get(e)?.version ?? 0;
 	}
 	async createGroup({ title: e, members: t, moderated: n = !1 }) {
-		if (t.length >= 1e4) throw new i("too_large", `a space has at most ${Ab} members`);
-		let r = t.slice(0, jb - 1), { kms: a, keyring: o } = this.services.backend, { uri: s, currentKeyUri: c = "" } = await Q(() => a.createResource({
+		if (t.length >= 1e4) throw new i("too_large", `a space has at most ${Mb} members`);
+		let r = t.slice(0, Nb - 1), { kms: a, keyring: o } = this.services.backend, { uri: s, currentKeyUri: c = "" } = await Q(() => a.createResource({
 			authIds: r,
 			moderated: n,
 			count: 1
 		}));
-		n && r.length === 1 && await Q(() => Cx(this.services.backend, s, "group"));
+		n && r.length === 1 && await Q(() => Tx(this.services.backend, s, "group"));
 		let l = await Q(() => o.seal({
 			purpose: "title",
 			resource: s,
@@ -15590,7 +15611,7 @@ var gw = class {
 			kind: "group",
 			moderated: n,
 			title: l,
-			members: bw(r)
+			members: Sw(r)
 		});
 		return await u.members.add(...t.slice(r.length)), u;
 	}
@@ -15602,15 +15623,15 @@ var gw = class {
 			moderated: !0,
 			count: 1
 		}));
-		return await Q(() => Cx(this.services.backend, n, "direct")), this.register({
+		return await Q(() => Tx(this.services.backend, n, "direct")), this.register({
 			id: n.slice(-36),
 			kind: "direct",
-			members: bw([e])
+			members: Sw([e])
 		});
 	}
 	async send(e, { thread: t = 0, ...n }) {
-		pS(n);
-		let r = us();
+		hS(n);
+		let r = fs();
 		return await this.outbox.add({
 			id: r,
 			space: e.id,
@@ -15620,10 +15641,10 @@ var gw = class {
 		}), e.files.noteQueued(n.files), r;
 	}
 	search(e) {
-		return aC(this.channel, this.spaces, e);
+		return sC(this.channel, this.spaces, e);
 	}
 	export(e) {
-		return new xx(this.services, this.directory).write(() => this.listSpaces().then(() => this.spaces), e);
+		return new Cx(this.services, this.directory).write(() => this.listSpaces().then(() => this.spaces), e);
 	}
 	reconnect() {
 		this.closed || (this.socket.connect(), this.activity.reset(), this.scheduleChange());
@@ -15667,8 +15688,8 @@ var gw = class {
 	follow(e) {
 		let t = this.followers.get(e.id);
 		if (t) return t;
-		if (!Mb(e.id)) throw new i("sealed", "malformed space ID");
-		let n = new _w(this.services, e), r = new Sx(n, this.isListed ? {
+		if (!Pb(e.id)) throw new i("sealed", "malformed space ID");
+		let n = new yw(this.services, e), r = new wx(n, this.isListed ? {
 			version: e.joinedVersion,
 			sequence: e.joinedSequence
 		} : {
@@ -15709,7 +15730,7 @@ var gw = class {
 		}, () => this.resyncLater());
 	}
 	resyncLater() {
-		!this.closed && this.socket.connected && (this.resyncTimer ??= setTimeout(() => this.resync(), Gb(this.resyncFailures++)));
+		!this.closed && this.socket.connected && (this.resyncTimer ??= setTimeout(() => this.resync(), qb(this.resyncFailures++)));
 	}
 	guard(e, t) {
 		return t.catch((t) => {
@@ -15732,7 +15753,7 @@ var gw = class {
 			}
 		}
 	}
-}, Sw = 4096, Cw = class {
+}, ww = 4096, Tw = class {
 	connect;
 	caches = /* @__PURE__ */ new WeakMap();
 	constructor(e) {
@@ -15743,7 +15764,7 @@ var gw = class {
 		if (!n) throw new i("forbidden", "the KMS does not release the key for this space");
 		return {
 			key: e.key,
-			data: await Qx(n, e, t)
+			data: await eS(n, e, t)
 		};
 	}
 	async open(e, t) {
@@ -15751,7 +15772,7 @@ var gw = class {
 			...e,
 			key: t.key
 		}, r = await this.findKey(n);
-		return r && lS(await eS(r.key, n, t.data), r.origin);
+		return r && dS(await nS(r.key, n, t.data), r.origin);
 	}
 	async findKey(e) {
 		let { key: t, resource: n, scope: r = "" } = e, i = /^(kms:\/\/[a-z0-9.-]+\/)keys\/[0-9a-f-]{36}$/.exec(t)?.[1];
@@ -15759,20 +15780,20 @@ var gw = class {
 		let o = await this.connect(), s = this.caches.get(o) ?? /* @__PURE__ */ new Map();
 		this.caches.set(o, s);
 		let c = s.get(r + t);
-		c || (s.size >= Sw && s.clear(), c = o.derivationKey(t).then(async ({ resourceUri: e, key: t, origin: n = {} }) => ({
+		c || (s.size >= ww && s.clear(), c = o.derivationKey(t).then(async ({ resourceUri: e, key: t, origin: n = {} }) => ({
 			resource: e,
 			origin: n,
-			key: await Jx(r ? await Yx(t) : t)
+			key: await Xx(r ? await Zx(t) : t)
 		})), s.set(r + t, c));
 		try {
 			let t = await c;
-			return t.resource === n && cS(e, t.origin) ? t : null;
+			return t.resource === n && uS(e, t.origin) ? t : null;
 		} catch (e) {
 			if (s.delete(r + t), ["forbidden", "bad_request"].includes(a(e).code)) return null;
 			throw e;
 		}
 	}
-}, ww = class {
+}, Ew = class {
 	vault;
 	lock;
 	constructor(e, t) {
@@ -15831,22 +15852,22 @@ var gw = class {
 			}), n;
 		});
 	}
-}, Tw = 3e3, Ew = /* @__PURE__ */ new Map();
-async function Dw(e, t, n) {
+}, Dw = 3e3, Ow = /* @__PURE__ */ new Map();
+async function kw(e, t, n) {
 	let r = `sotto ${e}`, i = (e) => (t) => navigator.locks.request(`${r} ${e}`, t), a = (t, n) => fetch(e + String(t), n), o = await ce(r);
-	t && await jw(o, a, t);
+	t && await Nw(o, a, t);
 	let s = new BroadcastChannel(r), c = {
-		state: Zy,
+		state: $y,
 		device: "",
 		client: null
-	}, l = new xb({
+	}, l = new Cb({
 		origin: e,
 		vault: o,
 		deviceName: f(navigator.userAgent),
 		fetch: a,
 		alone: i("account"),
 		tell: () => s.postMessage(""),
-		eraseSiteData: async () => IC(),
+		eraseSiteData: async () => RC(),
 		readEnrollmentToken: async () => n,
 		changed(e) {
 			c.state = e, e.device !== c.device && c.client?.close();
@@ -15859,43 +15880,43 @@ async function Dw(e, t, n) {
 		session: c
 	};
 }
-async function Ow({ server: e, credentials: t, secondFactorCode: n, showConfirmationCode: r, identityFingerprint: i, enrollmentToken: a }) {
-	let { origin: o } = new URL(e), { agent: s, vault: c, lock: l, session: u } = await Dw(o, i, a);
+async function Aw({ server: e, credentials: t, secondFactorCode: n, showConfirmationCode: r, identityFingerprint: i, enrollmentToken: a }) {
+	let { origin: o } = new URL(e), { agent: s, vault: c, lock: l, session: u } = await kw(o, i, a);
 	if (await s.check(), !u.state.user) {
 		let { email: r, password: i } = await t();
-		await (n ? new Db(s.pendingSignIn).signInWithCode(r, i, n) : s.signIn(r, i)).catch(My(e));
+		await (n ? new kb(s.pendingSignIn).signInWithCode(r, i, n) : s.signIn(r, i)).catch(Py(e));
 	}
-	await kw(s, r), u.device = u.state.device;
-	let d = await Mw(o, s, c, l("outbox"));
-	return u.client = d, addEventListener("online", () => d.reconnect()), tb(() => void s.active()), d;
+	await jw(s, r), u.device = u.state.device;
+	let d = await Pw(o, s, c, l("outbox"));
+	return u.client = d, addEventListener("online", () => d.reconnect()), rb(() => void s.active()), d;
 }
-async function kw(e, t) {
-	let n = new Eb(e.confirmationHost);
+async function jw(e, t) {
+	let n = new Ob(e.confirmationHost);
 	if (!t) return void await n.readOwn().catch(() => null);
 	let r = await n.readOwn();
 	if (r) {
 		t(r.code);
 		do
-			await new Promise((e) => setTimeout(e, Tw));
+			await new Promise((e) => setTimeout(e, Dw));
 		while (await n.readOwn().catch(() => r));
 	}
 }
-async function Aw({ server: e, code: t }) {
-	let { origin: n } = new URL(e), r = Ew.get(n) ?? new Eb((await Dw(n)).agent.confirmationHost);
-	Ew.set(n, r), await r.confirm(t);
+async function Mw({ server: e, code: t }) {
+	let { origin: n } = new URL(e), r = Ow.get(n) ?? new Ob((await kw(n)).agent.confirmationHost);
+	Ow.set(n, r), await r.confirm(t);
 }
-async function jw(e, t, n) {
-	let r = await e.get("trust") ?? await Sy(t);
+async function Nw(e, t, n) {
+	let r = await e.get("trust") ?? await wy(t);
 	if (!r) throw new i("no_accounts");
-	await e.put("trust", await xy(r, n));
+	await e.put("trust", await Cy(r, n));
 }
-async function Mw(e, t, n, r) {
-	return xw.start({
+async function Pw(e, t, n, r) {
+	return Cw.start({
 		origin: e,
 		agent: t,
 		account: await t.accountName(),
-		keyring: new Cw(() => t.keys()),
-		outbox: new ww(n, r),
+		keyring: new Tw(() => t.keys()),
+		outbox: new Ew(n, r),
 		kms: {
 			resource: async (e) => (await t.keys()).resource(e),
 			queryMembers: async (e, n) => (await t.keys()).queryMembers(e, n),
@@ -15908,51 +15929,51 @@ async function Mw(e, t, n, r) {
 	});
 }
 // sdk/src/bot.ts
-function Nw() {
+function Fw() {
 	let e = Promise.resolve();
 	return (t) => {
 		let n = e.then(t);
 		return e = n.catch(() => void 0), n;
 	};
 }
-async function Pw({ server: e, id: t, key: n, identityFingerprint: r }) {
-	return Fw(e, r, async (e) => e.signInWithKey(t, await ds(n)));
+async function Iw({ server: e, id: t, key: n, identityFingerprint: r }) {
+	return Lw(e, r, async (e) => e.signInWithKey(t, await ps(n)));
 }
-async function Fw(e, t, n) {
+async function Lw(e, t, n) {
 	let { origin: r } = new URL(e), i = (e, t) => fetch(r + String(e), t), a = fe();
-	t && await jw(a, i, t);
-	let o = null, s = new xb({
+	t && await Nw(a, i, t);
+	let o = null, s = new Cb({
 		origin: r,
 		vault: a,
 		deviceName: "",
 		fetch: i,
-		alone: Nw(),
+		alone: Fw(),
 		tell: () => void 0,
 		changed({ user: e }) {
 			e || o?.close();
 		}
 	});
 	try {
-		await s.start(), await n(s).catch(My(e)), o = await Mw(r, s, a, Nw());
+		await s.start(), await n(s).catch(Py(e)), o = await Pw(r, s, a, Fw());
 	} catch (e) {
 		throw s.stop(), e;
 	}
 	return o.on("close", () => s.stop()), o;
 }
 // sdk/src/signed.ts
-function Iw({ server: e, assertion: t, identityFingerprint: n }) {
-	return Fw(e, n, async (e) => {
+function Rw({ server: e, assertion: t, identityFingerprint: n }) {
+	return Lw(e, n, async (e) => {
 		await e.pendingSignIn.start(), await e.pendingSignIn.step("/v1/session/signed", { assertion: t });
 		for (let t of ["pointerdown", "keydown"]) globalThis.addEventListener?.(t, () => void e.active(), { passive: !0 });
 	});
 }
 // src/lib/messaging/matches.ts
-var Lw = "[\\p{Script=Latin}\\p{Nd}]", Rw = RegExp(`^${Lw}`, "u"), zw = RegExp(`${Lw}$`, "u"), Bw = /[^][\p{M}\uff9e\uff9f]*/gu, Vw = (e) => e.replace(/™/g, " ").normalize("NFKC").toLowerCase().replaceAll("ς", "σ"), Hw = (e) => e.replace(/[\\^$.*+?()[\]{}|]/g, "\\$&");
-function Uw(e, t) {
-	let n = t.map(Vw).filter(Boolean).sort((e, t) => t.length - e.length).map((e) => (Rw.test(e) ? `(?<!${Lw})` : "") + Hw(e) + (zw.test(e) ? `(?!${Lw})` : ""));
+var zw = "[\\p{Script=Latin}\\p{Nd}]", Bw = RegExp(`^${zw}`, "u"), Vw = RegExp(`${zw}$`, "u"), Hw = /[^][\p{M}\uff9e\uff9f]*/gu, Uw = (e) => e.replace(/™/g, " ").normalize("NFKC").toLowerCase().replaceAll("ς", "σ"), Ww = (e) => e.replace(/[\\^$.*+?()[\]{}|]/g, "\\$&");
+function Gw(e, t) {
+	let n = t.map(Uw).filter(Boolean).sort((e, t) => t.length - e.length).map((e) => (Bw.test(e) ? `(?<!${zw})` : "") + Ww(e) + (Vw.test(e) ? `(?!${zw})` : ""));
 	if (n.length === 0) return [];
 	let r = "", i = [];
-	for (let { 0: t, index: n } of e.matchAll(Bw)) for (r += Vw(t); i.length < r.length;) i.push({
+	for (let { 0: t, index: n } of e.matchAll(Hw)) for (r += Uw(t); i.length < r.length;) i.push({
 		start: n,
 		end: n + t.length
 	});
@@ -15966,4 +15987,4 @@ function Uw(e, t) {
 	}
 	return a;
 }
-export { i as Failure, qy as Meeting, r as SottoRoom, Aw as confirmSignIn, Pw as connectBot, Ow as connectMessaging, Iw as connectSignedUser, fy as isBot, Ky as join, Uw as locateMatches, Xy as resetLinks };
+export { i as Failure, Yy as Meeting, r as SottoRoom, Mw as confirmSignIn, Iw as connectBot, Aw as connectMessaging, Rw as connectSignedUser, my as isBot, Jy as join, Gw as locateMatches, Qy as resetLinks };

@@ -1,8 +1,9 @@
 // MLS cipher suite 1 for ts-mls, on WebCrypto alone. The library's own providers would pull every
 // other suite into the bundle.
 
+import { concat, integer, utf8 } from '../account/bytes';
 import { Aes128Gcm, CipherSuite, DhkemX25519HkdfSha256, HkdfSha256 } from '../hpkecore';
-import type { CiphersuiteImpl, Signature } from 'ts-mls';
+import type { CiphersuiteImpl, Hpke, Signature } from 'ts-mls';
 import { makeHashImpl } from 'ts-mls/crypto/implementation/default/makeHashImpl.js';
 import { makeKdfImpl } from 'ts-mls/crypto/implementation/default/makeKdfImpl.js';
 import { defaultRng } from 'ts-mls/crypto/implementation/default/rng.js';
@@ -38,13 +39,38 @@ const aesGcm = (operation: 'encrypt' | 'decrypt') => async (key: Uint8Array, non
 
 export const aead = { encrypt: aesGcm('encrypt'), decrypt: aesGcm('decrypt') };
 
+const kemLabel = concat(utf8('HPKE-v1KEM'), integer(0x0020, 2));
+
+/**
+ * Older Firefox cannot export a derived private key, which every commit with a path requires. The
+ * export therefore repeats DeriveKeyPair (RFC 9180 §7.1.3) from a seed that lives as long as the key.
+ */
+function makeDerivedKeysExportable(hpke: Hpke): Hpke {
+  const seeds = new WeakMap<object, CryptoKey>();
+  return {
+    ...hpke,
+    async deriveKeyPair(ikm) {
+      const pair = await hpke.deriveKeyPair(ikm);
+      const labeledIkm = concat(kemLabel, utf8('dkp_prk'), ikm);
+      seeds.set(pair.privateKey, await crypto.subtle.importKey('raw', labeledIkm, 'HKDF', false, ['deriveBits']).finally(() => labeledIkm.fill(0)));
+      return pair;
+    },
+    async exportPrivateKey(key) {
+      const seed = seeds.get(key);
+      if (!seed) return hpke.exportPrivateKey(key);
+      const info = concat(integer(32, 2), kemLabel, utf8('sk'));
+      return new Uint8Array(await crypto.subtle.deriveBits({ name: 'HKDF', hash: 'SHA-256', salt: new Uint8Array(32), info }, seed, 256));
+    },
+  };
+}
+
 export async function loadSuite(): Promise<CiphersuiteImpl> {
   const hpke = new CipherSuite({ kem: new DhkemX25519HkdfSha256(), kdf: new HkdfSha256(), aead: new Aes128Gcm() });
   return {
     name: suiteName,
     kdf: makeKdfImpl(new HkdfSha256()),
     hash: makeHashImpl(crypto.subtle, 'SHA-256'),
-    hpke: await makeGenericHpke({ kem: 'DHKEM-X25519-HKDF-SHA256', kdf: 'HKDF-SHA256', aead: 'AES128GCM' }, aead, hpke),
+    hpke: makeDerivedKeysExportable(await makeGenericHpke({ kem: 'DHKEM-X25519-HKDF-SHA256', kdf: 'HKDF-SHA256', aead: 'AES128GCM' }, aead, hpke)),
     signature: ed25519,
     rng: defaultRng,
   };

@@ -1,2 +1,0 @@
-
-export{r as StartScreen}from"./startscreen-64o7NjXU.js";
