@@ -22,7 +22,13 @@ after(async () => {
   await server.stop()
 })
 
-const sources = ['camera', 'microphone', 'screen', 'screen-audio']
+// The node reuses the buffer of an audio packet at once, so a second source of audio would hide the first. Each round has one.
+const rounds = [['camera', 'microphone'], ['screen', 'screen-audio']]
+
+const startSources = (person, sources) => person.do(async (isSharing) => {
+  await window.sotto.microphone(!isSharing)
+  await window.sotto.screen(isSharing)
+}, sources.includes('screen'))
 
 /** In the frame worker: reports a piece of each own frame as the encoder made it. */
 function reportSamples() {
@@ -68,14 +74,14 @@ function nodeContents() {
 }
 
 /** Lets Ann's chat and sources reach Ben. Returns a copy of the node's contents, and what to search it for. */
-async function sampleMeeting(ann, ben) {
+async function sampleMeeting(ann, ben, sources) {
   const text = randomUUID()
   await ann.do((line) => {
     window.samples = {}
     return window.sotto.chat(line)
   }, text)
   await until('Ben reads it', async () => (await ben.state()).chat.includes(`Ann: ${text}`))
-  await ben.seesAndHears([ann])
+  if (sources.includes('microphone')) await ben.seesAndHears([ann])
   const countReceived = async () => {
     const received = await ben.received()
     return sources.map((source) => received[`Ann ${source}`]?.[source === 'camera' || source === 'screen' ? 'frames' : 'packets'] ?? 0)
@@ -106,28 +112,41 @@ test('the search finds a value at every offset, in every encoding', () => {
 })
 
 // Rows A6, TD3 and ME1.
-test('the node holds no secret of an encrypted meeting (ME6, ME10)', { timeout: 400_000 }, async () => {
+test('the node holds no secret of an encrypted meeting (ME6, ME10)', { timeout: 400_000 }, async (t) => {
   const small = { width: 320, height: 180 }
   const ann = await cr.person('Ann', `${server.url}/?lang=en&name=Ann`, { tone: 523, hue: 200, ...small, prepare: tapWith(reportSamples) })
   await ann.do(keepSamples)
   await ann.do(async () => {
     await window.sotto.newMeeting()
     await window.sotto.join()
-    await window.sotto.screen(true)
   })
   const room = await ann.do(() => window.sotto.state.room)
   const ben = await cr.person('Ben', link(server, room, 'Ben', '&microphone=off&camera=off'), { tone: 784, hue: 30, ...small })
   await sameSecurityCode([ann, ben])
 
-  const { contents, secrets } = await sampleMeeting(ann, ben)
-  assert.ok(secrets.groupSecrets.length > 20)
-  assert.deepEqual(search(contents, secrets), [])
-  const { frameKeys, groupSecrets } = secrets
+  for (const sources of rounds) {
+    await startSources(ann, sources)
+    for (let copy = 0; copy < 2; copy++) { // video may have taken the buffer of the last audio packet
+      const { contents, secrets } = await sampleMeeting(ann, ben, sources)
+      assert.ok(secrets.groupSecrets.length > 20)
+      assert.deepEqual(search(contents, secrets), [])
+    }
+  }
+  const { frameKeys, groupSecrets } = await keysOf(ann, [0, 1, 2, 3])
   const renderers = descendants(process.pid).filter((pid) => readFileSync(`/proc/${pid}/cmdline`, 'utf8').includes('--type=renderer'))
   assert.deepEqual(search(memoryOf(renderers), { frameKeys, groupSecrets }), ['frameKeys', 'groupSecrets'])
 
   await ann.do(() => window.sotto.setEncryption('off'))
   await agree(ann, ben)
-  const plaintext = await sampleMeeting(ann, ben)
-  assert.deepEqual(search(plaintext.contents, plaintext.secrets), ['chat', ...sources].sort())
+  for (const sources of rounds) {
+    await startSources(ann, sources)
+    const expected = ['chat', ...sources].sort()
+    let found = []
+    for (let copy = 1; copy <= 20 && found.length < expected.length; copy++) {
+      const { contents, secrets } = await sampleMeeting(ann, ben, sources)
+      found = search(contents, secrets)
+      t.diagnostic(`copy ${copy} without encryption holds: ${found.join(', ')}`)
+    }
+    assert.deepEqual(found, expected)
+  }
 })

@@ -107,7 +107,7 @@ export function search(contents, needles) {
       const hash = hashBlock(view, at)
       if (!hashes[hash]) continue
       for (const { kind, form, offset } of byHash.get(hash)) {
-        if (form.every((byte, i) => byte === bytes[at - offset + i])) found.add(kind)
+        if (!found.has(kind) && form.every((byte, i) => byte === bytes[at - offset + i])) found.add(kind)
       }
     }
     if (found.size === Object.keys(needles).length) break
@@ -123,8 +123,8 @@ function frameKey({ baseKey, epoch }, leaf, source) {
   return Buffer.from(hkdfSync('sha256', Buffer.from(baseKey), '', Buffer.concat([Buffer.from('SFrame 1.0 Secret key '), context]), 16))
 }
 
-/** Leaves out the values that could occur by chance. */
-export const selectRandom = (list) => list.map((bytes) => Buffer.from(bytes)).filter((bytes) => new Set(bytes).size > 12)
+/** Leaves out the values that could occur by chance, and those with padding, which `search` would compare with every empty block. */
+export const selectRandom = (list) => list.map((bytes) => Buffer.from(bytes)).filter((bytes) => new Set(bytes).size > 12 && !bytes.includes(Buffer.alloc(block)))
 
 /** The keys that a tapped page has kept, with the frame keys of the first two leaves for the sources, by their numbers in the KID. */
 export async function keysOf(p, sources) {
