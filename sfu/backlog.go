@@ -7,7 +7,7 @@ import "time"
 const maxCatchUp = int64(50 * time.Millisecond)
 
 // backlogMeter measures how long a shard is behind its input. Utilization does not tell: a shard
-// that polls stops sleeping as soon as a round takes pollInterval, although it still keeps up.
+// that polls stops sleeping as soon as a round takes its interval, although it still keeps up.
 type backlogMeter struct {
 	caughtUpAt int64
 	behind     int64 // in total, until caughtUpAt

@@ -114,6 +114,12 @@ type Config struct {
 	ReceiveBuffer, SendBuffer int
 	// NoGSO and NoGRO turn segmentation offload off.
 	NoGSO, NoGRO bool
+
+	// Internal is for Sotto's own services, and may change in any release. Leave it zero.
+	Internal struct {
+		// PollInterval makes the shards poll at a fixed interval under any load, for tests.
+		PollInterval time.Duration
+	}
 }
 
 func (c *Config) defaults() {
@@ -188,7 +194,8 @@ type Node struct {
 	placement   Placement
 	closed      bool
 
-	unsettled atomic.Int64 // shards with a session that is about to find its way
+	unsettled    atomic.Int64 // shards with a session that is about to find its way
+	quotaPercent atomic.Int64 // used share of the CPU quota
 
 	closing   chan struct{}
 	steered   atomic.Int64 // addresses

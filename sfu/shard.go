@@ -53,9 +53,11 @@ type shard struct {
 
 // receiveState is what a shard knows of its main receive queue.
 type receiveState struct {
-	backlog   backlogMeter
-	coalescer udp.Coalescer
-	polledAt  int64 // when the socket was read last
+	backlog      backlogMeter
+	coalescer    udp.Coalescer
+	tuner        pollTuner
+	polledAt     int64 // when the socket was read last
+	pollInterval int64 // 0: each datagram wakes the shard
 }
 
 // asideState is what a shard knows of its low-priority queue.
@@ -71,7 +73,7 @@ func (s *shard) open(cands []transport.Candidate, cert tls.Certificate) error {
 	cfg := &s.node.cfg
 	s.pool = pktbuf.NewPool(cfg.Buffers)
 	s.router = forward.New(forward.Config{Observer: s, Warner: s, Pool: s.pool, Epoch: rtcp.NTP(s.node.epoch)})
-	s.coalescer.Interval = pollInterval
+	s.coalescer.Interval, s.tuner.buffers = minPollInterval, s.sock.Features()
 	var err error
 	if s.dtls, err = handshake.NewPool(handshake.Config{Post: s.reply, Certificate: cert}); err != nil {
 		return err
@@ -96,8 +98,12 @@ func (s *shard) open(cands []transport.Candidate, cert tls.Certificate) error {
 // trimInterval is how long buffers are kept at least that nobody needs: pictures come and go, and memory that is new has to be cleared.
 const trimInterval = int64(20 * time.Second)
 
-// batchSize is how many datagrams, and how many parcels of each other shard, are taken in before what they cause goes out.
-const batchSize = 64
+const (
+	// batchSize is how many datagrams are read from one queue at a time.
+	batchSize = 64
+	// roundSize is the number of datagrams after which a shard forwards although more are waiting.
+	roundSize = 8 * batchSize
+)
 
 // What can wait (udp.Socket.ReceiveAside) is looked at when the thread is awake for something else, but not more often than every
 // asideLeast, and at the latest after asidePatience: the shard with fifty receivers is told of arrivals 500 times a second, and each time
@@ -110,52 +116,38 @@ const (
 	asideMost     = 4 * batchSize // in one go
 )
 
-// pollInterval is the longest that a packet waits in the socket of a shard that would otherwise wake
-// more than 1250 times a second.
-const pollInterval = int64(2 * time.Millisecond)
-
-// run is the shard's thread: a batch in, from the network and from other shards, what is for those handed over at once, everything
-// else that it causes out, then what could wait and the timers, then sleep until there is more.
+// run is the shard's thread. A round reads the socket and the other queues, forwards what they held,
+// handles the low-priority queue, commands and timers, and sleeps until there is more.
 func (s *shard) run() {
 	defer s.node.threads.Done()
 	batch := make([]udp.Datagram, batchSize)
 	slept := int64(0) // when, if it did since the last round
-	readable, drained := true, true
+	readable := true
 	for {
-		n := 0
-		if readable {
-			n = s.sock.Receive(batch)
-		}
 		now := s.node.now()
-		s.polledAt = now
 		if slept != 0 {
-			if n > 0 {
-				s.coalescer.Observe()
-			}
 			s.asleep.Store(0)
 			s.waited.Add(now - slept)
-			if drained {
-				s.backlog.recordPause(slept, now)
-			}
-			slept = 0
+			s.backlog.recordPause(slept, now)
+			readable = readable && now >= s.polledAt+s.pollInterval // other wake-ups do not shorten the batches
 		}
-		drained = n == 0 || !batch[n-1].More
-		if n > 0 {
-			s.mux.Receive(batch[:n], now)
+		if readable {
+			s.polledAt = now
 		}
-		n += s.inlet.receive(s.mux, batchSize, now)
-		n += s.links(now)
+		datagrams, n, more := s.readQueues(batch, readable)
+		if slept != 0 && datagrams > 0 {
+			s.coalescer.Observe()
+		}
+		now = s.node.now()
 		if in := s.mux.Media(); in != s.media {
 			s.media, s.mediaAt = in, now
 		}
 		if n > 0 {
-			s.publish() // before this shard's own sending, so that others work beside it
 			s.router.Flush(now)
-			s.sock.Flush() // a picture that has come does not wait for reports to be read
+			s.sock.Flush() // media does not wait for reports to be read
 			now = s.node.now()
 		}
-		if got := s.aside(batch, now); got > 0 {
-			n += got
+		if s.aside(batch, now) > 0 {
 			s.router.Flush(now)
 		}
 		stop := s.commands(now)
@@ -166,11 +158,30 @@ func (s *shard) run() {
 		if stop {
 			break
 		}
-		if readable = true; n < batchSize {
+		if slept, readable = 0, true; !more && !s.part {
 			slept, readable = s.wait()
 		}
 	}
 	_ = s.sock.Close()
+}
+
+// readQueues empties the socket and the rings, so that each subscriber is visited once for all their
+// packets. It returns the number from the socket, the total, and whether it stopped at roundSize.
+func (s *shard) readQueues(batch []udp.Datagram, readable bool) (datagrams, total int, more bool) {
+	for more = true; more && total < roundSize; {
+		n := 0
+		if readable {
+			n = s.sock.Receive(batch)
+		}
+		now := s.node.now()
+		if readable = n > 0 && batch[n-1].More; n > 0 {
+			s.mux.Receive(batch[:n], now)
+		}
+		others := s.inlet.receive(s.mux, batchSize, now) + s.links(now)
+		s.publish() // before this shard's own sending, so that the others work concurrently
+		datagrams, total, more = datagrams+n, total+n+others, readable || others >= batchSize
+	}
+	return datagrams, total, more
 }
 
 // links takes in a batch from each of the other shards, and returns how much it was.
@@ -256,9 +267,9 @@ func (s *shard) wait() (since int64, readable bool) {
 // rest sleeps until something is due or comes.
 func (s *shard) rest(now int64) (readable bool) {
 	wait := s.sleep(now)
-	polls := s.coalescer.Polls(now)
-	if udp.Mute(s.sock, polls); polls {
-		wait = max(0, time.Duration(s.polledAt+pollInterval-now)) // timers too are at most an interval late
+	s.pollInterval = s.choosePollInterval(now)
+	if udp.Mute(s.sock, s.pollInterval > 0); s.pollInterval > 0 {
+		wait = max(0, time.Duration(s.polledAt+s.pollInterval-now)) // timers too are at most an interval late
 	}
 	quiet := now-s.mediaAt > asidePatience
 	s.pressing = s.node.unsettled.Load() > 0 || quiet && !s.found

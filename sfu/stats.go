@@ -3,6 +3,7 @@ package sfu
 import (
 	"context"
 	"reflect"
+	"time"
 
 	"github.com/sotto-edge/sotto/internal/udp"
 	"github.com/sotto-edge/sotto/sfu/data"
@@ -27,6 +28,8 @@ type Stats struct {
 	StandbyEndpoints   int `metric:"standby_endpoints" help:"Media endpoints of other nodes for which this node is a standby."`
 
 	OverloadStage int `metric:"overload_stage" help:"0: not overloaded. 1: new meetings are refused. 2: video is reduced too. 3: joins are refused too."`
+
+	PollIntervalSeconds float64 `metric:"poll_interval_seconds" help:"Longest interval at which a shard reads its socket. It grows with the load; 0 means that each datagram is read at once."`
 }
 
 // ShardStats are the figures of one shard.
@@ -54,6 +57,7 @@ func (n *Node) Stats(ctx context.Context) (Stats, error) {
 		err := s.do(ctx, func(now int64) error {
 			add(&st.Forward, s.router.Counters)
 			add(&st.Transport, s.mux.Counters())
+			st.PollIntervalSeconds = max(st.PollIntervalSeconds, time.Duration(s.pollInterval).Seconds())
 			st.BuffersInUse += s.pool.InUse()
 			x.PacketsOut, x.PacketsMirrored = s.router.Counters.PacketsOut, s.router.Counters.Mirrored
 			x.DatagramsForOthers = s.mux.Counters().Passed

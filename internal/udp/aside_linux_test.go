@@ -46,7 +46,7 @@ func TestAside(t *testing.T) {
 		if !s.Wait(-1) {
 			t.Error("media does not end a wait")
 		}
-		if n := s.Receive(batch); n != 1 || batch[0].Waited != 0 {
+		if n := s.Receive(batch); n != 1 || batch[0].Waited > int64(patience) {
 			t.Errorf("%d datagrams, waited %v", n, time.Duration(batch[0].Waited))
 		}
 		say(c, to, 0, 1, 0, 0)

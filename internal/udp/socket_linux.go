@@ -128,7 +128,9 @@ func setUpAside(s *Socket, cfg Config) error {
 	setBuffer(fd, unix.SO_RCVBUFFORCE, unix.SO_RCVBUF, cfg.ReceiveBuffer)
 	gro := s.features.GRO && unix.SetsockoptInt(fd, unix.SOL_UDP, unix.UDP_GRO, 1) == nil
 	s.late.init(s, fd, gro)
-	s.late.stamped = unix.SetsockoptInt(fd, unix.SOL_SOCKET, unix.SO_TIMESTAMPNS, 1) == nil
+	for _, r := range []*receiver{&s.rx, &s.late} {
+		r.stamped = unix.SetsockoptInt(r.fd, unix.SOL_SOCKET, unix.SO_TIMESTAMPNS, 1) == nil
+	}
 	return nil
 }
 

@@ -54,7 +54,7 @@ const (
 type Datagram struct {
 	Data []byte
 	Path Path
-	// Waited is how long it has been here, in nanoseconds, where it was let wait (ReceiveAside); else 0.
+	// Waited is its time in the kernel's queue, in nanoseconds. Only the sockets of a group measure it.
 	Waited int64
 	// More marks the last datagram of a Receive that probably left others in the socket. With GRO,
 	// that happens before the argument of Receive is full.

@@ -54,7 +54,7 @@ type parcel struct {
 	late  bool // a packet that was missing
 	ssrc  uint32
 	rtp   uint32 // of a report
-	ext   int64  // of a packet: its extended number; of a report: when it came
+	ext   int64  // of a packet: its extended number; of a report: when it came; of a datagram: Waited
 	ntp   uint64
 	ids   Extensions
 	to    *Mirror
@@ -91,7 +91,7 @@ func (l *Link) Forward(d *udp.Datagram) {
 		l.Counters.Dropped++ // longer than anything that is a packet
 		return
 	}
-	p.from.Path = d.Path
+	p.from.Path, p.ext = d.Path, d.Waited
 	l.ring.Push()
 	l.Counters.Datagrams++
 }
@@ -111,7 +111,7 @@ func (l *Link) Receive(r *Router, m *transport.Mux, limit int, now int64) int {
 		}
 		switch p.kind {
 		case parcelDatagram:
-			l.one[0] = udp.Datagram{Data: p.data[:p.size:p.size], Path: p.from.Path}
+			l.one[0] = udp.Datagram{Data: p.data[:p.size:p.size], Path: p.from.Path, Waited: p.ext}
 			m.Receive(l.one[:], now)
 		case parcelTrunk:
 			r.trunks.handleRelayed(p.data[:p.size], p.from, now)

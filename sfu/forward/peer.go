@@ -286,7 +286,7 @@ func (p *Peer) arrived(seq uint16, now int64) {
 	if p.twcc == nil {
 		p.twcc = new(rtcp.TWCCRecorder)
 	}
-	p.twcc.Received(seq, now)
+	p.twcc.Received(seq, p.sess.Arrived()) // polling must not look like a queue on the path
 	if p.feedbackAt == 0 {
 		p.feedbackAt = transport.Coarse(now + feedbackInterval - transport.Grain/2)
 		p.router.timers.sooner(p, p.feedbackAt)

@@ -213,7 +213,7 @@ func (r *Router) RTP(s *transport.Session, b *pktbuf.Buf, h *rtp.Header, _ uint6
 		}
 		ext, status = l.reception.Repaired(h.SequenceNumber)
 	} else {
-		ext, status = l.reception.Update(h.SequenceNumber, h.Timestamp, l.track.codec.ClockRate(), now)
+		ext, status = l.reception.Update(h.SequenceNumber, h.Timestamp, l.track.codec.ClockRate(), s.Arrived())
 	}
 	if status == rtcp.Duplicate {
 		r.Counters.Duplicates++

@@ -32,6 +32,7 @@ func (m *Mux) media(d *udp.Datagram, now int64) {
 		m.counters.UnknownAddress++
 		return
 	}
+	s.arrived = now - d.Waited
 	if rtp.IsRTCP(d.Data) {
 		m.rtcpIn(s, i, d, now)
 	} else {
@@ -86,7 +87,6 @@ func (m *Mux) rtcpIn(s *Session, i int, d *udp.Datagram, now int64) {
 	m.counters.RTCPIn++
 	m.counters.BytesIn += uint64(len(b))
 	s.listen(i, now)
-	s.arrived = now - d.Waited
 	m.handler.RTCP(s, plain, now)
 }
 

@@ -38,15 +38,15 @@ type Session struct {
 	role role
 
 	// Every received one also uses these.
-	heard  int64 // last authenticated packet on any path
-	header rtp.Header
+	heard   int64 // last authenticated packet on any path
+	arrived int64 // when the current packet reached the host
+	header  rtp.Header
 
 	id SessionID
 
 	// Timers.
 	timer     int // place in Mux.timers, 0 for none
 	deadline  int64
-	arrived   int64 // when the RTCP at hand came in
 	connectBy int64 // when connecting is given up; 0 before SetRemote
 
 	// ICE.
@@ -226,7 +226,7 @@ func (s *Session) RTT() int64 {
 	return s.paths[s.selected].rtt
 }
 
-// Arrived returns when the RTCP that the handler is given came in, which may have waited since.
+// Arrived returns when the packet that the handler is given reached the host. It may have been queued since.
 func (s *Session) Arrived() int64 { return s.arrived }
 
 // Cipher names the SRTP profile in use, "" before the handshake is done.

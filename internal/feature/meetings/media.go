@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"log/slog"
 	"net"
+	"os"
 	"strconv"
 	"sync"
 	"time"
@@ -89,6 +90,7 @@ func newNodeConfig(cfg Config) (sfu.Config, error) {
 		Shards:        media.Shards,
 		ReceiveBuffer: media.ReceiveBuffer, SendBuffer: media.SendBuffer,
 	}
+	node.Internal.PollInterval, _ = time.ParseDuration(os.Getenv("SOTTO_TEST_POLL_INTERVAL")) // 0 if it is not set
 	if err := hostaddr.CheckNotBroadcast(node.Listen.Addr()); err != nil {
 		return node, fmt.Errorf("media.bind_address: %w", err)
 	}

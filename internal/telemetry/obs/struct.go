@@ -18,8 +18,8 @@ import (
 //	PacketsIn uint64  `metric:"packets_in_total" help:"Packets received."`
 //	Shards    []Shard `metric:"shards" label:"shard"`
 //
-// The metric tag is appended to prefix. An int field is a gauge; an int64 or uint64 field is a
-// counter. A nested struct extends the prefix, and its help, if any, follows that of each of its
+// The metric tag is appended to prefix. An int or float64 field is a gauge; an int64 or uint64 field
+// is a counter. A nested struct extends the prefix, and its help, if any, follows that of each of its
 // fields. A slice of structs, which must be short, also adds a label with the element's index. A
 // map[string]int64 with a fixed set of keys is a counter whose label has the key.
 //
@@ -69,7 +69,7 @@ func (c *exposed) addFields(t reflect.Type, prefix, outerHelp string, in list, i
 		case reflect.Map:
 			c.fields = append(c.fields, field{index: at, desc: prometheus.NewDesc(name, help, []string{f.Tag.Get("label")}, nil), kind: kind})
 			continue
-		case reflect.Int:
+		case reflect.Int, reflect.Float64:
 			kind = prometheus.GaugeValue
 		case reflect.Int64, reflect.Uint64:
 		default:
@@ -115,6 +115,9 @@ func (f field) collectValue(out chan<- prometheus.Metric, v reflect.Value) {
 }
 
 func number(x reflect.Value) float64 {
+	if x.CanFloat() {
+		return x.Float()
+	}
 	if x.CanUint() {
 		return float64(x.Uint())
 	}

@@ -1,0 +1,70 @@
+package sfu
+
+import (
+	"time"
+
+	"github.com/sotto-edge/sotto/internal/udp"
+)
+
+// The polling interval grows with a shard's load, because larger batches cost less per packet; see
+// docs/design/media.md#minimizing-system-calls-and-wake-ups.
+const (
+	minPollInterval = int64(2 * time.Millisecond)
+	maxPollInterval = int64(10 * time.Millisecond)
+
+	// The utilizations between which the interval grows. They exclude the cost of sleeping and waking,
+	// with which the first is about a third of a core.
+	minBatchingLoad = 0.25
+	maxBatchingLoad = 0.40
+
+	pollTuningWindow = int64(100 * time.Millisecond)
+	pollSmoothing    = int64(time.Second)
+
+	// queuedDatagramSize is what the kernel typically charges to a receive buffer for one datagram.
+	queuedDatagramSize = 2304
+)
+
+// pollTuner derives a shard's polling interval from its totals.
+type pollTuner struct {
+	buffers udp.Features
+
+	at, busy int64     // at the last call of tuneInterval
+	stats    udp.Stats // the same
+	load     float64   // smoothed
+}
+
+// tuneInterval returns the interval for the next window. quotaUsed is the used share of the node's CPU
+// quota, which counts like the thread's own utilization.
+func (p *pollTuner) tuneInterval(now, busy int64, quotaUsed float64, stats udp.Stats) int64 {
+	elapsed := float64(now - p.at)
+	p.load += (max(float64(busy-p.busy)/elapsed, quotaUsed) - p.load) * min(1, elapsed/float64(pollSmoothing))
+	share := min(1, (p.load-minBatchingLoad)/(maxBatchingLoad-minBatchingLoad))
+	interval := float64(minPollInterval) + share*float64(maxPollInterval-minPollInterval)
+
+	// One interval's datagrams must fit the socket's buffers, of which Linux grants twice the nominal size.
+	fitBuffer := func(size int, bytes uint64) {
+		if size > 0 && bytes > 0 {
+			interval = min(interval, elapsed*float64(size)/float64(bytes))
+		}
+	}
+	fitBuffer(p.buffers.ReceiveBuffer, queuedDatagramSize*(stats.ReceivedDatagrams-p.stats.ReceivedDatagrams))
+	fitBuffer(p.buffers.SendBuffer, stats.SentBytes-p.stats.SentBytes)
+
+	p.at, p.busy, p.stats = now, busy, stats
+	return max(minPollInterval, int64(interval))
+}
+
+// choosePollInterval returns the time between two reads of the socket, or 0 if each datagram is to
+// wake the shard.
+func (s *shard) choosePollInterval(now int64) int64 {
+	if fixed := s.node.cfg.Internal.PollInterval; fixed > 0 {
+		return int64(fixed)
+	}
+	if now-s.tuner.at >= pollTuningWindow {
+		s.coalescer.Interval = s.tuner.tuneInterval(now, s.busy(now), float64(s.node.quotaPercent.Load())/100, s.sock.Stats())
+	}
+	if !s.coalescer.Polls(now) {
+		return 0
+	}
+	return s.coalescer.Interval
+}
