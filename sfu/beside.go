@@ -220,7 +220,9 @@ func (o *outbound) close() {
 // gate is a shard's output by all ways.
 type gate struct {
 	*udp.Socket
+	shard  *shard
 	beside *chute
+	queued uint
 	last   []byte
 }
 
@@ -234,6 +236,10 @@ func (g *gate) Reserve(n int) []byte {
 func (g *gate) Commit(n int, p udp.Path) {
 	if p.Way != udp.Wire {
 		g.beside.put(p, g.last[:n]) // counted when it is lost
+		g.shard.carriedBytes.Add(uint64(n + frameOverhead))
+		if g.queued++; g.queued%batchSize == 0 { // a whole round may not fit the ring
+			g.shard.node.carried.publish(g.shard.index)
+		}
 		n = 0
 	}
 	g.Socket.Commit(n, p)

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"sort"
 	"sync"
+	"time"
 
 	"github.com/sotto-edge/sotto/sfu/data"
 	"github.com/sotto-edge/sotto/sfu/forward"
@@ -57,6 +58,7 @@ func (c *Conference) Close(ctx context.Context) error {
 type conference struct {
 	node *Node
 	id   string
+	age  conferenceAge
 
 	mu           sync.Mutex
 	endpoints    map[ParticipantID]*endpoint
@@ -86,7 +88,8 @@ type conference struct {
 
 func newConference(n *Node, id string) *conference {
 	c := &conference{
-		node: n, id: id, endpoints: make(map[ParticipantID]*endpoint), publications: make(map[TrackID]*publication),
+		node: n, id: id, age: conferenceAge{startedAt: time.Now()},
+		endpoints: make(map[ParticipantID]*endpoint), publications: make(map[TrackID]*publication),
 		speakers: make(map[uint64]*endpoint), cast: newCast(n), data: n.data.Room(id), succession: succession{ranking: &ranking{}},
 	}
 	c.data.Watch(func() { n.notices.put(notice{dirty: c}) })

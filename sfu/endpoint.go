@@ -257,6 +257,8 @@ type endpoint struct {
 	slotsAt int64            // when it was said last
 	restN   uint64           // counts slots that came to rest
 
+	videoReduction float64 // as last given to the peer
+
 	told     map[TrackID]Grade // what the participant was told last of tracks that are not good
 	restored bool              // another node has told things that are not known here
 	moved    bool              // it began on another node, which has its DTLS association

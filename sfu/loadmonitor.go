@@ -8,12 +8,14 @@ import (
 // quietUtilization is the utilization below which the monitor leaves the shards asleep.
 const quietUtilization = 0.2
 
-// loadMonitor samples the shards, applies the decisions of their governors and balances them.
+// loadMonitor samples the node's resources, applies the decisions of their governors and balances the shards.
 type loadMonitor struct {
 	node      *Node
 	governors []governor      // by shard
 	last      []shardCounters // by shard
-	balanceAt int64           // earliest time of the next move
+	shared    sharedResources
+	sheds     bool  // some endpoint may have its video reduced
+	balanceAt int64 // earliest time of the next move
 }
 
 // shardCounters are a shard's totals at the last sample.
@@ -27,7 +29,10 @@ type shardCounters struct {
 
 // StartLoadShedding turns on overload protection: the node moves sessions off a busy shard, reduces
 // video, and reports its stage in Load. Call it at most once, before Close.
-func (n *Node) StartLoadShedding() { n.assessor.Go((&loadMonitor{node: n}).run) }
+func (n *Node) StartLoadShedding() {
+	shared := newSharedResources(n.cfg.UplinkRate, func() int { return findReserve(listVideoLoads(n)) })
+	n.assessor.Go((&loadMonitor{node: n, shared: shared}).run)
+}
 
 // run samples until the node closes.
 func (m *loadMonitor) run() {
@@ -39,11 +44,13 @@ func (m *loadMonitor) run() {
 			return
 		case <-time.After(wait):
 		}
-		m.governShards(m.sampleShards())
+		samples := m.sampleShards()
+		m.shared.govern(n, samples, before.Sessions == 0)
+		m.governShards(samples)
 		m.balanceShards()
 		load := n.Load()
 		m.logChange(before, load)
-		if before, wait = load, governorInterval; load.Sessions == 0 && !m.isOverloaded() {
+		if before, wait = load, governorInterval; load.Sessions == 0 && isRelieved(load) && !m.isOverloaded() {
 			wait = time.Second
 		}
 	}
@@ -78,20 +85,27 @@ func (m *loadMonitor) sampleShards() []loadSample {
 	return samples
 }
 
+// governShards publishes the node's state, and reduces or restores video.
 func (m *loadMonitor) governShards(samples []loadSample) {
-	n := m.node
-	for i, s := range n.shards {
+	n, shared := m.node, max(m.shared.quota.reduction, m.shared.uplink.reduction)
+	shares, used := make([]float64, len(samples)), 0.0
+	n.mu.Lock()
+	for i, sample := range samples {
 		g := &m.governors[i]
-		before := g.reduction
-		g.addSample(samples[i])
-		if g.reduction != before {
-			share := float64(g.reduction) / maxReduction
-			s.post(func(now int64) { s.router.ReduceVideo(share, now) })
-		}
-		n.mu.Lock()
-		n.loads[i].overload, n.loads[i].videoReduction = g.stage, g.reduction
-		n.mu.Unlock()
+		g.addSample(sample)
+		n.loads[i].overload, n.loads[i].videoReduction = g.stage, max(g.reduction, shared)
+		shares[i], used = float64(g.reduction)/maxReduction, used+g.utilization/float64(len(samples))
 	}
+	n.overload, n.budget = m.shared.findScarcest(findLeastOverload(n.loads), used)
+	n.used = BudgetStats{Threads: used, CPUQuota: m.shared.quota.utilization, Uplink: m.shared.uplink.utilization}
+	n.mu.Unlock()
+	n.quotaPercent.Store(int64(100 * m.shared.quota.utilization))
+
+	sheds := shared > 0 || slices.Max(shares) > 0
+	if sheds || m.sheds {
+		shedVideo(n, shared, shares)
+	}
+	m.sheds = sheds
 }
 
 // isRelieved reports whether a node refuses nothing and none of its shards reduces video.
@@ -105,11 +119,11 @@ func (m *loadMonitor) logChange(before, load Load) {
 		if before.Overload != OverloadNone || before.VideoReduction == 0 {
 			log.Warn("sfu: video is reduced on a busy shard; others have capacity", "sessions", load.Sessions)
 		}
-	case load.Overload == before.Overload:
-	case load.Overload > before.Overload:
-		log.Warn("sfu: node overloaded", "effect", load.Overload.String(), "sessions", load.Sessions)
+	case load.Overload == before.Overload && (load.Overload == OverloadNone || load.Budget.Resource == before.Budget.Resource):
+	case load.Overload >= before.Overload:
+		log.Warn("sfu: node overloaded", "resource", load.Budget.Resource, "limit", load.Budget.Limit, "effect", load.Overload.String(), "sessions", load.Sessions)
 	default:
-		log.Info("sfu: overload eased", "effect", load.Overload.String(), "sessions", load.Sessions)
+		log.Info("sfu: overload eased", "resource", load.Budget.Resource, "effect", load.Overload.String(), "sessions", load.Sessions)
 	}
 }
 

@@ -114,11 +114,15 @@ type Config struct {
 	ReceiveBuffer, SendBuffer int
 	// NoGSO and NoGRO turn segmentation offload off.
 	NoGSO, NoGRO bool
+	// UplinkRate is what the node can send, in bit/s; 0: the rate of its network device. See StartLoadShedding.
+	UplinkRate int64
 
 	// Internal is for Sotto's own services, and may change in any release. Leave it zero.
 	Internal struct {
 		// PollInterval makes the shards poll at a fixed interval under any load, for tests.
 		PollInterval time.Duration
+		// FindFirstJoin tells the age of a conference, which may have begun in another process.
+		FindFirstJoin func(conference string) (time.Time, bool)
 	}
 }
 
@@ -190,6 +194,9 @@ type Node struct {
 	sessions    int
 	loads       []load
 	sampled     busySample
+	overload    Overload
+	budget      Budget
+	used        BudgetStats
 	standbys    standbyCount
 	placement   Placement
 	closed      bool

@@ -11,7 +11,7 @@ type Overload uint8
 const (
 	OverloadNone            Overload = iota
 	OverloadRefusesMeetings          // no new meeting should start
-	OverloadReducesVideo             // subscribers get lower layers and fewer videos
+	OverloadReducesVideo             // the newest meetings get lower layers and fewer videos
 	OverloadRefusesJoins             // no participant should be added
 )
 
@@ -84,6 +84,10 @@ func (g *governor) addSample(s loadSample) {
 	g.utilization += (s.utilization - g.utilization) / 4
 	g.adjustReduction(s)
 	g.reserveHeadroom()
+	g.updateStage()
+}
+
+func (g *governor) updateStage() {
 	if g.calmSamples++; g.reduction > 0 || g.utilization >= relaxed {
 		g.calmSamples = 0
 	}
@@ -109,22 +113,31 @@ func (g *governor) reserveHeadroom() {
 	}
 }
 
-// adjustReduction sheds in growing steps, because the receive buffer fills within a second, and
-// restores in single steps at a rate proportional to the headroom.
+// adjustReduction sheds in growing steps, because the receive buffer fills within a second. They shrink
+// again toward the end, where the oldest meetings are.
 func (g *governor) adjustReduction(s loadSample) {
 	if !s.needsShedding() {
 		g.saturatedSamples = 0
-		if g.headroom += max(0, relaxed-max(s.utilization, g.utilization)); g.headroom >= 1 {
-			g.reduction, g.headroom = max(0, g.reduction-1), 0
-		}
+		g.restoreVideo(s.utilization, relaxed)
 		return
 	}
 	g.saturatedSamples++
-	step := 1 << min(g.saturatedSamples, 3)
+	step := min(1<<min(g.saturatedSamples, 3), 1+(maxReduction-g.reduction)/4)
 	if s.overflowed {
 		step *= 2
 	}
 	if g.stage != OverloadNone || g.saturatedSamples > 2 { // a single stall spans up to two samples
-		g.reduction, g.headroom = min(maxReduction, g.reduction+step), -restoreDebt
+		g.reduceVideo(step)
+	}
+}
+
+func (g *governor) reduceVideo(steps int) {
+	g.reduction, g.headroom = min(maxReduction, g.reduction+steps), -restoreDebt
+}
+
+// restoreVideo restores in single steps, at a rate proportional to the headroom.
+func (g *governor) restoreVideo(utilization, limit float64) {
+	if g.headroom += max(0, limit-max(utilization, g.utilization)); g.headroom >= 1 {
+		g.reduction, g.headroom = max(0, g.reduction-1), 0
 	}
 }

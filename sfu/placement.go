@@ -26,7 +26,7 @@ type load struct {
 	videoReduction int
 }
 
-// findLeastOverload returns the stage of the least overloaded shard, which is the node's.
+// findLeastOverload returns the stage of the least overloaded shard, which would get the next endpoint.
 func findLeastOverload(loads []load) Overload {
 	least := OverloadRefusesJoins
 	for _, l := range loads {
@@ -134,10 +134,11 @@ type Load struct {
 	Conferences, Sessions int
 	// StandbyConferences and StandbySessions count what it stands by for, with or without keys.
 	StandbyConferences, StandbySessions int
-	// Overload is the stage of the least overloaded shard, which would get the next endpoint.
-	// VideoReduction is that of the most overloaded one, from 0 to 40 (audio only). Both need StartLoadShedding.
+	// Overload is the stage of the scarcest resource, which Budget describes. VideoReduction is that of the most
+	// overloaded shard, from 0 to 40 (audio only). They need StartLoadShedding.
 	Overload       Overload
 	VideoReduction int
+	Budget         Budget
 }
 
 // Load returns the node's load without involving the media threads.
@@ -146,7 +147,7 @@ func (n *Node) Load() Load {
 	defer n.mu.Unlock()
 	n.sampled.updateLoads(n.loads, n.shards, n.now())
 	l := Load{Conferences: len(n.conferences) - n.standbys.conferences, Sessions: n.sessions, StandbyConferences: n.standbys.conferences}
-	l.Overload = findLeastOverload(n.loads)
+	l.Overload, l.Budget = n.overload, n.budget
 	for i := range n.loads {
 		l.VideoReduction = max(l.VideoReduction, n.loads[i].videoReduction)
 		l.Utilization += min(max(n.loads[i].busy, 0), 1) / float64(len(n.loads))

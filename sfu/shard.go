@@ -32,6 +32,8 @@ type shard struct {
 	waited atomic.Int64 // how long it has waited, all in all
 	born   int64
 
+	carriedBytes atomic.Uint64 // sent through TURN and ICE-TCP, with headers
+
 	mu      sync.Mutex
 	queue   []func(now int64)
 	stopped bool
@@ -86,7 +88,7 @@ func (s *shard) open(cands []transport.Candidate, cert tls.Certificate) error {
 	}
 	var out transport.Output = s.sock
 	if s.node.carried != nil {
-		out = &gate{Socket: s.sock, beside: s.node.carried.from[s.index]}
+		out = &gate{Socket: s.sock, shard: s, beside: s.node.carried.from[s.index]}
 	}
 	if s.node.relayed != nil {
 		tc.Relay = s.node.relayed.from[s.index]

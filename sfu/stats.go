@@ -27,9 +27,17 @@ type Stats struct {
 	StandbyConferences int `metric:"standby_conferences" help:"Conferences of other nodes for which this node is a standby."`
 	StandbyEndpoints   int `metric:"standby_endpoints" help:"Media endpoints of other nodes for which this node is a standby."`
 
-	OverloadStage int `metric:"overload_stage" help:"0: not overloaded. 1: new meetings are refused. 2: video is reduced too. 3: joins are refused too."`
+	OverloadStage int         `metric:"overload_stage" help:"0: not overloaded. 1: new meetings are refused. 2: video is reduced too. 3: joins are refused too."`
+	Budget        BudgetStats `metric:"budget" help:"New meetings are refused from 0.8."`
 
 	PollIntervalSeconds float64 `metric:"poll_interval_seconds" help:"Longest interval at which a shard reads its socket. It grows with the load; 0 means that each datagram is read at once."`
+}
+
+// BudgetStats holds the used share of each Resource.
+type BudgetStats struct {
+	Threads  float64 `metric:"threads_used_ratio" help:"Mean utilization of the media threads, counting those below 10 000 packets a second as idle."`
+	CPUQuota float64 `metric:"cpu_quota_used_ratio" help:"Used share of the cgroup's CPU quota; 0 without one."`
+	Uplink   float64 `metric:"uplink_used_ratio" help:"Used share of the uplink; 0 if its rate is unknown."`
 }
 
 // ShardStats are the figures of one shard.
@@ -79,7 +87,7 @@ func (n *Node) Stats(ctx context.Context) (Stats, error) {
 	defer n.mu.Unlock()
 	st.Conferences, st.Endpoints, st.Placement = len(n.conferences)-n.standbys.conferences, n.sessions, n.placement
 	st.StandbyConferences = n.standbys.conferences
-	st.OverloadStage = int(findLeastOverload(n.loads))
+	st.OverloadStage, st.Budget = int(n.overload), n.used
 	st.Steered = int(n.steered.Load())
 	for i, l := range n.loads {
 		st.Shards[i].Sessions, st.Shards[i].VideoReduction = l.sessions, l.videoReduction

@@ -19,6 +19,17 @@ func (m *NodeMedia) FindOverload(_ context.Context, _ string, ownerOnly bool) sf
 	return m.Node.Load().Overload
 }
 
+func (m *NodeMedia) findScarceResource() sfu.Resource { return m.Node.Load().Budget.Resource }
+
+// explainOverload names what is short, without the details that only operators should see.
+func explainOverload(media overloadReporter) string {
+	node, ok := media.(interface{ findScarceResource() sfu.Resource })
+	if !ok {
+		return ""
+	}
+	return ": it is short of " + node.findScarceResource().Describe()
+}
+
 // overloadRefusals refuses new sessions on an overloaded node, and counts them.
 type overloadRefusals struct{ meetings, joins atomic.Int64 }
 
@@ -35,10 +46,10 @@ func (o *overloadRefusals) checkJoin(ctx context.Context, r *room, p Principal, 
 	switch stage := media.FindOverload(ctx, r.id, ownerOnly || starts); {
 	case starts && stage >= sfu.OverloadRefusesMeetings:
 		o.meetings.Add(1)
-		return refuseOverload("the server is overloaded and accepts no new meetings")
+		return refuseOverload("the server is overloaded and accepts no new meetings" + explainOverload(media))
 	case stage >= sfu.OverloadRefusesJoins:
 		o.joins.Add(1)
-		return refuseOverload("the server is overloaded and accepts no more participants")
+		return refuseOverload("the server is overloaded and accepts no more participants" + explainOverload(media))
 	}
 	return nil
 }

@@ -71,6 +71,9 @@ func (c Config) validate() []Problem {
 	if n := c.Media.MaxAccountRooms; n < 0 {
 		wrong("media.max_rooms_per_account", "%d: want 0 or more", n)
 	}
+	if n := c.Media.UplinkMbps; n < 0 || n > 1_000_000 {
+		wrong("media.uplink_mbps", "%d: want 0 to 1000000, in Mbit/s", n)
+	}
 	if n := c.Media.Shards; n < 0 || n > 256 {
 		wrong("media.shards", "%d: want 0 to 256", n)
 	}

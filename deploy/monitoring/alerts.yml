@@ -23,7 +23,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "The node is overloaded and refuses new meetings."
-          description: "Add cores or nodes. /readyz says whether it also reduces video and refuses joins."
+          description: "/readyz names the resource that is short, and says whether the node also reduces video and refuses joins."
       - alert: SottoDatabaseUnavailable
         expr: sotto_store_available == 0
         for: 1m

@@ -44,7 +44,7 @@ tests:
         eval_time: 30m
         exp_alerts:
           - exp_labels: {severity: critical}
-            exp_annotations: {summary: "The node is overloaded and refuses new meetings.", description: "Add cores or nodes. /readyz says whether it also reduces video and refuses joins."}
+            exp_annotations: {summary: "The node is overloaded and refuses new meetings.", description: "/readyz names the resource that is short, and says whether the node also reduces video and refuses joins."}
   - name: SottoOverloaded is quiet
     interval: 1m
     input_series:

@@ -90,7 +90,7 @@ func (f *FanOut) Confirm(flow *Flow, now int64) {
 	}
 }
 
-// Flush sends the queued messages. The socket sends those that the program did not.
+// Flush sends the queued messages. The socket sends them if the program does not run.
 func (f *FanOut) Flush() {
 	if f.queued > 0 {
 		f.groupMessages()
@@ -213,19 +213,23 @@ func (m *outgoing) canFollow(other *outgoing) bool {
 		m.length <= maxSharedBatch && m.egress.isIPv6() == other.egress.isIPv6()
 }
 
-// settleMessages counts the messages that the program has sent, and gives the others to the socket.
+// settleMessages counts the messages that the program has handled, and gives the others to the socket.
 func (f *FanOut) settleMessages() {
 	var datagrams, bytes, segments uint64
 	for i := range f.queued {
 		e, m := &f.entries[i], &f.memory.messages[i]
 		e.flow.queued, e.flow.group = false, 0
-		if m.sent == 0 {
+		if m.sent == messageRefused {
+			f.dropMessage(e, m)
+			continue
+		}
+		if m.sent != messageSent {
 			f.resendMessage(e, f.memory.arena[m.offset:][:m.length])
 			continue
 		}
 		datagrams, bytes = datagrams+uint64(e.count), bytes+uint64(m.length)
 		if e.count > 1 {
-			segments += uint64(e.count)
+			segments, e.flow.refusedBatches = segments+uint64(e.count), 0
 		}
 		if !e.probe {
 			f.pending[InKernel] += uint64(e.count)
@@ -235,6 +239,19 @@ func (f *FanOut) settleMessages() {
 	c.sentDatagrams.Add(datagrams)
 	c.sentBytes.Add(bytes)
 	c.gsoSegments.Add(segments)
+}
+
+// dropMessage counts a message that found the device's queue full. The socket would offer it to the same
+// queue. The program does not say why it failed, but a lasting fault still ends the flow: its probes
+// stay unanswered, or all its GSO batches fail.
+func (f *FanOut) dropMessage(e *entry, m *outgoing) {
+	f.socket.counters.sendDrops.Add(uint64(e.count))
+	f.socket.counters.droppedBytes.Add(uint64(m.length))
+	if e.count > 1 {
+		if e.flow.refusedBatches++; e.flow.refusedBatches%maxRefusedBatches == 0 {
+			e.flow.suspend(SendFailed, f.now)
+		}
+	}
 }
 
 func (f *FanOut) resendMessage(e *entry, payload []byte) {

@@ -24,12 +24,13 @@ func NewFanOut(memory *FanOutMemory, host *FanOutHost, s *Socket, ipv4, ipv6 int
 // FanOut returns the socket's FanOut, or nil.
 func (s *Socket) FanOut() *FanOut { return s.tx.fanOut }
 
-// send sends one trigger for each group, with the payload of the group's first message. It stops at
-// the first failure.
+// send sends one trigger for each group, with the payload of the group's first message. It skips the
+// messages that the device refuses, and stops if the program does not run.
 func (t *triggers) send(memory *FanOutMemory, c *counters) {
+	limit := fanOutMessages
 	for group := uint16(0); group < memory.groups && memory.nextGroup == group; {
 		fd, n := t.selectSocket(&memory.messages[memory.first[group]]), 0
-		for ; group < memory.groups; group, n = group+1, n+1 {
+		for ; group < memory.groups && n < limit; group, n = group+1, n+1 {
 			m := &memory.messages[memory.first[group]]
 			if t.selectSocket(m) != fd {
 				break
@@ -46,6 +47,10 @@ func (t *triggers) send(memory *FanOutMemory, c *counters) {
 		// The program reports its progress in the shared memory.
 		_, _, _ = unix.RawSyscall6(unix.SYS_SENDMMSG, uintptr(fd), uintptr(unsafe.Pointer(&t.headers[0])), uintptr(n), unix.MSG_DONTWAIT, 0, 0)
 		c.sendCalls.Add(1)
+		if memory.nextGroup == fanOutMessages {
+			group, limit = memory.skipRefused(group-uint16(n)), 1 // the triggers after a refusal are wasted
+			memory.nextGroup = group
+		}
 	}
 }
 

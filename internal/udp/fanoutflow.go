@@ -13,7 +13,7 @@ const (
 	NoEthernet                // the flow is local, in a tunnel, under IPsec, or blocked
 	Translated                // the host's NAT rewrites the flow
 	SmallMTU                  // the flow needs fragmentation
-	SendFailed                // the program did not run, or the device's queue was full
+	SendFailed                // the program did not run, or cannot send the flow's GSO batches
 	Outcomes                  // the number of outcomes
 )
 
@@ -36,6 +36,8 @@ const (
 	probeInterval      = int64(2 * time.Second)
 	probeRetryInterval = int64(250 * time.Millisecond)
 	probeAttempts      = 4
+
+	maxRefusedBatches = 64
 )
 
 // Flow is the fan-out state of one path. The zero value is a new flow. Times are nanoseconds on a
@@ -49,6 +51,7 @@ type Flow struct {
 	queued            bool  // the batch holds a message of this flow
 	group             uint8 // of its latest message, during a flush
 	unanswered        uint8 // probes
+	refusedBatches    uint8 // in a row
 	backoff, samples  uint8
 	template          egress // valid if it has a device
 }

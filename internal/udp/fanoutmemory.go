@@ -26,6 +26,29 @@ type FanOutMemory struct {
 	arena             [fanOutArena + fanOutMaxCopy]byte // the excess is for the verifier
 }
 
+// The values of outgoing.sent.
+const (
+	messagePending = iota
+	messageSent
+	messageRefused // set by the shard
+)
+
+// skipRefused marks the message at which the program has stopped, searching from a group. It returns the
+// group with which to continue.
+func (m *FanOutMemory) skipRefused(group uint16) uint16 {
+	for ; group < m.groups; group++ {
+		for i := m.first[group]; i < fanOutMessages; i = m.messages[i].next {
+			if message := &m.messages[i]; message.sent == messagePending {
+				if message.sent, m.first[group] = messageRefused, message.next; message.next == fanOutMessages {
+					group++
+				}
+				return group
+			}
+		}
+	}
+	return group
+}
+
 // FanOutHost is the memory that all shards share with the fan-out programs.
 type FanOutHost struct {
 	// Changes counts changes of the host's routes, neighbors and devices.

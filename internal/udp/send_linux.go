@@ -181,6 +181,7 @@ func (s *Socket) refused(i int, errno unix.Errno) int {
 	case errno == unix.EAGAIN || errno == unix.ENOBUFS:
 		for _, r := range t.runs[i:t.queue] {
 			s.counters.sendDrops.Add(uint64(r.count))
+			s.counters.droppedBytes.Add(uint64(r.bytes))
 		}
 		return t.queue - i
 	case r.count > 1 && errno == unix.EIO:

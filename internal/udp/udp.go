@@ -136,7 +136,7 @@ type Stats struct {
 	GSOSegments       uint64 `metric:"gso_segments_total" help:"Datagrams sent in GSO batches of two or more."`
 	GSORefusals       uint64 `metric:"gso_refusals_total" help:"GSO batches that the kernel rejected and that were then sent one datagram at a time."`
 	SendErrors        uint64 `metric:"send_errors_total" help:"Datagrams rejected by the kernel or the network path."`
-	SendDrops         uint64 `metric:"send_drops_total" help:"Datagrams dropped because the send buffer was full."`
+	SendDrops         uint64 `metric:"send_drops_total" help:"Datagrams dropped because the send buffer was full, or on the kernel path the device's queue."`
 	ReceiveErrors     uint64 `metric:"receive_errors_total" help:"Failed receive system calls."`
 	ReceiveDrops      uint64 `metric:"receive_drops_total" help:"Datagrams dropped because the receive buffer was full, as of the last datagram received."`
 	Truncated         uint64 `metric:"truncated_total" help:"Datagrams dropped because they were larger than a packet buffer."`
@@ -148,10 +148,13 @@ type counters struct {
 	sentDatagrams, sentBytes               atomic.Uint64
 	receiveCalls, sendCalls, waitCalls     atomic.Uint64
 	groSegments, gsoSegments               atomic.Uint64
-	gsoRefusals                            atomic.Uint64
+	gsoRefusals, droppedBytes              atomic.Uint64
 	sendErrors, sendDrops                  atomic.Uint64
 	receiveErrors, receiveDrops, truncated atomic.Uint64
 }
+
+// CountDroppedBytes returns the size of the batched datagrams in Stats.SendDrops. Any goroutine may call it.
+func (s *Socket) CountDroppedBytes() uint64 { return s.counters.droppedBytes.Load() }
 
 func (c *counters) snapshot() Stats {
 	return Stats{

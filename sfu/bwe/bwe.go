@@ -85,6 +85,7 @@ type Estimator struct {
 	loss  loss
 	ctl   control
 	stall stallDetector
+	local localQueue
 
 	shaper shaperDetector
 

@@ -140,6 +140,10 @@ func (e *Estimator) finish(now int64) {
 	e.ctl.lossy = e.loss.ratio(now) > lossyShare && e.delay.newest() < e.threshold()
 
 	e.judgeProbe(now)
+	if e.local.noteTarget(e.target, now); now < e.local.excusedUntil {
+		e.forgetCongestion(now)
+		return
+	}
 	if !e.stall.excuseDelay(e, now) {
 		e.update(now)
 	}

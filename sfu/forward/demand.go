@@ -18,7 +18,7 @@ func (t *Track) review(now int64) {
 	}
 	top := 0
 	for _, l := range t.legs {
-		limit := l.peer.router.reduction.findLimit(l.peer)
+		limit := findLimit(l.peer)
 		top = max(top, l.useful(limit.capPixels(l.view.Pixels, l.view.Screen)))
 	}
 	for _, m := range t.mirrors {

@@ -44,6 +44,7 @@ type Peer struct {
 	reportAt  int64
 	greetAt   int64 // when its legs begin, once it has connected
 	skips     skips
+	reduction videoReduction
 }
 
 // inbound is one received stream.

@@ -6,7 +6,7 @@ import (
 	"github.com/sotto-edge/sotto/sfu/bwe"
 )
 
-// videoLimit bounds the video that one subscriber gets from an overloaded shard.
+// videoLimit bounds the video that one subscriber gets from an overloaded node.
 type videoLimit struct {
 	pixels uint32 // of a camera
 	videos int
@@ -19,14 +19,44 @@ var videoLimits = [...]videoLimit{{math.MaxUint32, math.MaxInt}, {640 * 360, mat
 // load changes in small steps.
 const cohorts = 8
 
-// videoReduction counts the steps by which a Router reduces video.
+// videoReduction counts the steps by which video is reduced.
 type videoReduction uint32
 
 // ReduceVideo sheds load. As the share rises from 0 to 1, subscribers get lower layers, then fewer
 // videos, and finally only audio. Publishers are told to stop the layers that become unused.
 func (r *Router) ReduceVideo(share float64, now int64) {
-	r.reduction = videoReduction(math.Round(min(max(share, 0), 1) * float64(cohorts*(len(videoLimits)-1))))
+	r.reduction = convertShare(share)
 	r.reviewDemand(now)
+}
+
+// ReduceVideo is Router.ReduceVideo for one subscriber. The larger of the two shares applies.
+func (p *Peer) ReduceVideo(share float64, now int64) {
+	before := findLimit(p)
+	if p.reduction = convertShare(share); findLimit(p) == before {
+		return
+	}
+	p.out.adaptAt = now
+	for _, l := range p.legs {
+		if l.track != nil && len(l.track.layers) > 1 && l.track.lowerAt == 0 {
+			l.track.look(now + demandPatience/4) // one review covers all subscribers
+		}
+	}
+}
+
+// ExcuseCongestion keeps a queue on the node's own uplink from lowering the subscribers' estimates, while
+// the caller removes it with ReduceVideo.
+func (r *Router) ExcuseCongestion(now int64) {
+	for p := range r.peers {
+		if p.out.est != nil {
+			p.out.est.ExcuseCongestion(now)
+			p.out.adaptAt = now
+			r.timers.sooner(p, now)
+		}
+	}
+}
+
+func convertShare(share float64) videoReduction {
+	return videoReduction(math.Round(min(max(share, 0), 1) * float64(cohorts*(len(videoLimits)-1))))
 }
 
 // reviewDemand reviews each track that has a subscriber on this shard.
@@ -41,8 +71,8 @@ func (r *Router) reviewDemand(now int64) {
 }
 
 // findLimit returns a subscriber's limit. Its random SSRC selects its cohort.
-func (v videoReduction) findLimit(p *Peer) videoLimit {
-	return videoLimits[(uint32(v)+p.localSSRC%cohorts)/cohorts]
+func findLimit(p *Peer) videoLimit {
+	return videoLimits[(uint32(max(p.reduction, p.router.reduction))+p.localSSRC%cohorts)/cohorts]
 }
 
 // capPixels returns the displayed size to serve. A screen share keeps its size, to stay legible.

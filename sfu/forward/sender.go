@@ -375,8 +375,8 @@ func (p *Peer) adapt(now int64) {
 	for len(r.choice) < len(r.streams) {
 		r.choice = append(r.choice, 0)
 	}
-	if r.reduction > 0 {
-		r.reduction.findLimit(p).restrictStreams(r.streams)
+	if r.reduction > 0 || p.reduction > 0 {
+		findLimit(p).restrictStreams(r.streams)
 	}
 	a := bwe.Allocate(budget, r.streams, r.choice[:len(r.streams)])
 	draining := p.out.est.Draining()

@@ -155,10 +155,28 @@ func TestBlockedTriggerLosesNothing(t *testing.T) {
 	})
 }
 
-func TestFullQueueReturnsTheFlowToTheSocket(t *testing.T) {
+func TestFullQueueDropsOnlyWhatDoesNotFit(t *testing.T) {
+	n := newNetwork(t)
+	s, other := n.subscribe(ipv4).prove(), n.subscribe(ipv4).prove()
+	s.run("tc qdisc add dev s0 root tbf rate 1gbit burst 100k limit 700")
+	for range 3 {
+		s.queue(100, 200, 200, 50)
+		other.queue(900, 1000, 1000)
+	}
+	other.expected = nil
+	s.exchange(300)
+	other.exchange(100)
+	if drops := s.socket.Stats().SendDrops; drops != 9 || !other.flow.UsesKernel() || s.engine.Count(udp.SendFailed) > 0 {
+		t.Errorf("%d packets were dropped, want 9, and %d left the kernel path", drops, s.engine.Count(udp.SendFailed))
+	}
+}
+
+func TestFlowWhoseBatchesAllFailReturnsToTheSocket(t *testing.T) {
 	s := newNetwork(t).subscribe(ipv4).prove()
 	s.run("tc qdisc add dev s0 root pfifo limit 0")
-	s.lose(500, 500, 500)
+	for range 70 {
+		s.lose(500, 500, 500)
+	}
 	s.run("tc qdisc del dev s0 root")
 	s.awaitOutcome(udp.SendFailed, 500)
 	s.prove()

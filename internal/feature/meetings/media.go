@@ -21,6 +21,7 @@ import (
 	"github.com/sotto-edge/sotto/sfu/icetcp"
 	"github.com/sotto-edge/sotto/sfu/record"
 	"github.com/sotto-edge/sotto/sfu/transport"
+	"github.com/sotto-edge/sotto/signaling"
 )
 
 // inheritedPrefix, followed by the index of a shard, names its sockets in the inheritance of a
@@ -40,13 +41,19 @@ type Media struct {
 }
 
 // openMedia starts the SFU on a new group of sockets, or paused on the predecessor's.
-func openMedia(cfg Config, observer sfu.Observer, recorder *record.Recorder) (*Media, error) {
+func openMedia(cfg Config, service *signaling.Service, observer sfu.Observer, recorder *record.Recorder) (*Media, error) {
 	m := &Media{metrics: cfg.Metrics, steering: steering{sessions: cfg.Settings.Media.MaxSessions}}
 	node, err := newNodeConfig(cfg)
 	if err != nil {
 		return nil, err
 	}
 	node.Observer, node.Recorder, node.Steering = observer, recorder, m.steering.open
+	node.Internal.FindFirstJoin = func(room string) (time.Time, bool) {
+		if info, _ := service.Room(room); len(info.Participants) > 0 {
+			return info.Participants[0].Joined, true
+		}
+		return time.Time{}, false
+	}
 	if err = m.openSockets(cfg.Sockets, node); err == nil {
 		m.fanOut = openFanOut(cfg.Settings.Media, m.sockets)
 		m.Node, err = sfu.NewNodeOn(m.sockets, node, cfg.Log)
@@ -87,6 +94,7 @@ func newNodeConfig(cfg Config) (sfu.Config, error) {
 		NoData:        !media.Data,
 		Beside:        turn.Enabled || media.TCP,
 		Relay:         turn.Enabled && turn.SharedPorts && turn.Serves("udp"),
+		UplinkRate:    int64(media.UplinkMbps) * 1e6,
 		Shards:        media.Shards,
 		ReceiveBuffer: media.ReceiveBuffer, SendBuffer: media.SendBuffer,
 	}

@@ -132,7 +132,7 @@ func Open(cfg Config) (_ *Meetings, err error) {
 	if cfg.Routing == nil {
 		cfg.Rooms.SetEnvironment(signaling.RoomEnvironment{Monitor: cfg.Database, HasMeeting: func(room string) bool { return signaling.HasMeeting(m.Service, room) }})
 	}
-	if m.Media, err = openMedia(cfg, m.releaser, m.Recorder); err != nil {
+	if m.Media, err = openMedia(cfg, m.Service, m.releaser, m.Recorder); err != nil {
 		return nil, err
 	}
 	closers.Add(m.Media.close)

@@ -72,16 +72,20 @@ func listFaults(cfg *Config, now time.Time) []health.Fault {
 // listOverloadFaults never makes the node unready: a load balancer would cut off its meetings, and
 // their load would overload the other nodes in turn.
 func listOverloadFaults(load sfu.Load) []health.Fault {
-	found := "the media threads are at their CPU limit: " + load.Overload.String()
-	switch {
+	fault := health.Fault{Found: "the media threads are at their CPU limit", Remedy: "add cores or nodes, or stop other processes that use this machine's CPU"}
+	effect := load.Overload.String()
+	switch budget := load.Budget; {
 	case load.VideoReduction > 0 && load.Overload == sfu.OverloadNone:
-		found = "a media thread is at its CPU limit: its video is reduced"
+		fault.Found, effect = "a media thread is at its CPU limit", "its video is reduced"
 	case load.Overload == sfu.OverloadNone:
 		return nil
+	case budget.Resource == sfu.ResourceCPUQuota:
+		fault = health.Fault{Found: "the CPU quota is nearly used up (" + budget.Limit + ")", Remedy: "raise the CPU limit of the container or service, or add nodes"}
+	case budget.Resource == sfu.ResourceUplink:
+		fault = health.Fault{Found: "the uplink is nearly full (" + budget.Limit + ")", Remedy: "add bandwidth or nodes; if the link is faster than this, set media.uplink_mbps"}
 	}
-	return []health.Fault{{
-		Kind: health.Overloaded, Subject: "media", Found: found, Remedy: "add cores or nodes, or stop other processes that use this machine's CPU",
-	}}
+	fault.Kind, fault.Subject, fault.Found = health.Overloaded, "media", fault.Found+": "+effect
+	return []health.Fault{fault}
 }
 
 // checkDataDisks returns the least free space, or -1 if it is unknown, and the first fault of the

@@ -1,4 +1,4 @@
 // Package netlink receives Linux's notifications of network changes and parses netlink attributes.
 //
-// Start with [Subscribe].
+// Start with [Subscribe], or with [Dump] for the current state.
 package netlink

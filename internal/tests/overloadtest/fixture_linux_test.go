@@ -14,6 +14,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/lab"
 	"github.com/sotto-edge/sotto/internal/lab/appliancelab"
 	"github.com/sotto-edge/sotto/internal/lab/must"
+	"github.com/sotto-edge/sotto/internal/lab/netns"
 	"github.com/sotto-edge/sotto/internal/lab/probe"
 	"github.com/sotto-edge/sotto/internal/lab/suite"
 	"github.com/sotto-edge/sotto/internal/udp"
@@ -24,6 +25,23 @@ const (
 	stageMetric = "sotto_sfu_overload_stage"
 	quotaPeriod = 50_000 // microseconds
 )
+
+// hideQuota runs a node that cannot see its cgroup. The quota then acts like a slow or shared core.
+var hideQuota = []string{"unshare", "--mount", "sh", "-c", `mount -t tmpfs none /sys/fs/cgroup && exec "$@"`, "sh"}
+
+func TestMain(m *testing.M) {
+	if netns.Possible() == nil {
+		done, err := netns.Enter()
+		if err != nil {
+			fmt.Fprintln(os.Stderr, err)
+			os.Exit(1)
+		}
+		if done {
+			return
+		}
+	}
+	m.Run()
+}
 
 // limitedNode is a node in a cgroup of its own.
 type limitedNode struct {

@@ -63,7 +63,7 @@ func (c *audioCounter) awaitFrames(t *testing.T, frames int64) (lost int64) {
 func TestOverloadSparesRunningMeetings(t *testing.T) {
 	suite.Require(t, suite.Media)
 	suite.RequireRoot(t)
-	a := appliancelab.Start(t, lab.Config{TOML: "media = {shards = 1}"})
+	a := appliancelab.Start(t, lab.Config{TOML: "media = {shards = 1}", Wrapper: hideQuota})
 	n := limitNode(t, a.Node, a.URL)
 	first, later := n.createRoom(), n.createRoom()
 	var audio audioCounter
@@ -124,7 +124,7 @@ func (n *limitedNode) refuseJoins() {
 func TestSessionsLeaveABusyShard(t *testing.T) {
 	suite.Require(t, suite.Media)
 	suite.RequireRoot(t)
-	a := appliancelab.Start(t, lab.Config{TOML: "media = {shards = 2}"})
+	a := appliancelab.Start(t, lab.Config{TOML: "media = {shards = 2}", Wrapper: hideQuota})
 	n := limitNode(t, a.Node, a.URL)
 	var audio audioCounter
 	audio.startMeeting(n, n.createRoom())

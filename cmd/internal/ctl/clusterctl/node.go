@@ -39,6 +39,9 @@ func printNodes(w io.Writer, nodes []admin.Node) {
 		if n.WitnessOnly {
 			n.State += " (witness)"
 		}
+		if n.ResourceUsed >= 0.5 && n.Resource != "threads" { // which have a column
+			n.State += fmt.Sprintf(" (%s %.0f%%)", n.Resource, 100*n.ResourceUsed)
+		}
 		if n.StrandedClients > 0 {
 			n.State += " (unreachable for clients)"
 		}

@@ -13,8 +13,8 @@ import (
 )
 
 const (
-	// A node whose media threads are busier than busyCPU counts as full for a meeting that has at
-	// least busyEndpoints there. A smaller meeting would gain less than its trunks cost.
+	// A node whose media threads are busier than busyCPU, or that is overloaded, counts as full for a
+	// meeting that has at least busyEndpoints there. A smaller meeting would gain less than its trunks cost.
 	busyCPU       = 0.9
 	busyEndpoints = 25
 	// failurePenalty is how long a lost edge gets no endpoints. Gossip may still show it as alive.
@@ -119,7 +119,7 @@ func chooseNode(nodes []node.Info, owner, entry node.ID, counts map[node.ID]int,
 	}
 	rank := func(n node.Info) []int {
 		count, load := counts[n.ID], n.Load
-		full := load.MaxSessions > 0 && load.Sessions >= load.MaxSessions || load.CPU >= busyCPU && count >= busyEndpoints
+		full := load.MaxSessions > 0 && load.Sessions >= load.MaxSessions || (load.CPU >= busyCPU || load.Overload > 0) && count >= busyEndpoints
 		full = full || load.Overload > 0 && count == 0 && n.ID != owner // a new edge costs as much as a new meeting
 		return []int{
 			last(sfu.Overload(load.Overload) >= sfu.OverloadRefusesJoins), last(full), last(n.Region != region), max(0, count-threshold+1), last(n.ID != owner), last(count == 0),

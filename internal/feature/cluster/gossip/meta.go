@@ -41,6 +41,8 @@ type meta struct {
 	Load        [5]uint32        `json:"l"`           // meetings, sessions, standby sessions, capacity, CPU in thousandths
 	Stranded    uint32           `json:"u,omitempty"` // not a state, because older releases refuse unknown states
 	Overload    uint8            `json:"o,omitempty"`
+	Resource    string           `json:"e,omitempty"`
+	Used        uint8            `json:"b,omitempty"` // percent
 	Key         pki.KeyID        `json:"k"`
 	Started     int64            `json:"t"`
 	Digest      string           `json:"d"`
@@ -56,6 +58,7 @@ func encodeMeta(p process) []byte {
 		ID: p.ID, Incarnation: p.Incarnation, State: p.State, Version: label(p.Version), Region: label(p.Region), Zone: label(p.Zone),
 		WitnessOnly: p.WitnessOnly, Link: p.Link, Media: p.Media, Key: p.key, Started: p.started, Digest: p.digest,
 		Stranded: count(p.Load.StrandedClients), Overload: p.Load.Overload,
+		Resource: p.Load.Resource, Used: uint8(math.Round(100 * min(max(p.Load.Used, 0), 1))),
 		Load: [5]uint32{
 			count(p.Load.Meetings), count(p.Load.Sessions), count(p.Load.StandbySessions), count(p.Load.MaxSessions),
 			min(count(int(math.Round(p.Load.CPU*1000))), 1000),
@@ -81,9 +84,9 @@ func parseMeta(text []byte) (process, error) {
 	if err := pki.CheckName(m.ID); err != nil {
 		return process{}, fmt.Errorf("node metadata: %w", err)
 	}
-	valid := m.Key.Valid() && m.Link.IsValid() && m.Load[4] <= 1000 &&
+	valid := m.Key.Valid() && m.Link.IsValid() && m.Load[4] <= 1000 && m.Used <= 100 &&
 		(m.State == node.Alive || m.State == node.Draining || m.State == node.Left) &&
-		!strings.ContainsFunc(m.Version+m.Region+m.Zone, unicode.IsControl)
+		!strings.ContainsFunc(m.Version+m.Region+m.Zone+m.Resource, unicode.IsControl)
 	for _, addr := range m.Media {
 		valid = valid && addr.IsValid()
 	}
@@ -96,6 +99,7 @@ func parseMeta(text []byte) (process, error) {
 		Load: node.Load{
 			Meetings: int(m.Load[0]), Sessions: int(m.Load[1]), StandbySessions: int(m.Load[2]), MaxSessions: int(m.Load[3]),
 			CPU: float64(m.Load[4]) / 1000, StrandedClients: int(m.Stranded), Overload: m.Overload,
+			Resource: m.Resource, Used: float64(m.Used) / 100,
 		},
 	}}, nil
 }

@@ -78,7 +78,7 @@ func describeNode(n node.Info, self node.ID) admin.Node {
 	out := admin.Node{
 		Name: string(n.ID), State: string(n.State), Self: n.ID == self, Version: n.Version, Region: n.Region, Zone: n.Zone, WitnessOnly: n.WitnessOnly,
 		Media: []string{}, Meetings: n.Load.Meetings, Sessions: n.Load.Sessions, StandbySessions: n.Load.StandbySessions, MaxSessions: n.Load.MaxSessions, CPU: n.Load.CPU,
-		StrandedClients: n.Load.StrandedClients,
+		StrandedClients: n.Load.StrandedClients, Resource: n.Load.Resource, ResourceUsed: n.Load.Used,
 	}
 	if n.Link.IsValid() {
 		out.Address = n.Link.String()

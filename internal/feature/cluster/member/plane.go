@@ -44,7 +44,8 @@ func (m *loadMeter) measure(load *node.Load) {
 	ctx, cancel := context.WithTimeout(context.Background(), 250*time.Millisecond)
 	defer cancel()
 	m.last.Meetings = m.plane.Service.Stats().Rooms
-	m.last.Overload = uint8(m.plane.Node.Load().Overload)
+	media := m.plane.Node.Load()
+	m.last.Overload, m.last.Resource, m.last.Used = uint8(media.Overload), string(media.Budget.Resource), media.Budget.Used
 	if stats, err := m.plane.Node.Stats(ctx); err == nil { // otherwise the last figures stand
 		var busy, lifetime uint64
 		for _, shard := range stats.Shards {

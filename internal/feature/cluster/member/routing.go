@@ -23,6 +23,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/store"
 	"github.com/sotto-edge/sotto/internal/system/run"
 	"github.com/sotto-edge/sotto/internal/telemetry/obs"
+	"github.com/sotto-edge/sotto/sfu"
 	"github.com/sotto-edge/sotto/signaling"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
@@ -167,7 +168,11 @@ func (r *Routing) toRefusal(err error) error {
 	case errors.As(err, &pinned):
 		return r.Pins.Refuse(pinned.Region, "no node there can take a new meeting")
 	case errors.Is(err, placement.ErrOverloaded):
-		return unavailable("the cluster has no capacity for a new meeting", placement.RetryAfter)
+		message := "the cluster has no capacity for a new meeting"
+		if resource := placement.FindScarceResource(r.Members.List()); resource != "" {
+			message += ": it is short of " + sfu.Resource(resource).Describe()
+		}
+		return unavailable(message, placement.RetryAfter)
 	case errors.Is(err, store.ErrUnavailable):
 		return signaling.ErrDatabaseUnavailable
 	case errors.Is(err, directory.ErrNotOwner):

@@ -51,6 +51,9 @@ type Load struct {
 	StrandedClients int
 	// Overload is its sfu.Overload: above 0, it takes no new meeting.
 	Overload uint8
+	// Resource is its scarcest sfu.Resource, and Used the used share of that. Older releases send neither.
+	Resource string
+	Used     float64
 }
 
 // Reachable reports whether the node is believed to be running.

@@ -27,8 +27,8 @@ const (
 	// A placed meeting counts as rampSessions for rampTime, until gossip reports its real load.
 	rampSessions = 2
 	rampTime     = 3 * time.Second
-	// cpuSteps quantizes CPU utilization, so that noise does not decide between idle nodes.
-	cpuSteps = 10
+	// loadSteps quantizes utilization, so that noise does not decide between idle nodes.
+	loadSteps = 10
 )
 
 // RetryAfter is how long a client should wait after ErrOverloaded.
@@ -157,16 +157,31 @@ func hasHeadroom(l node.Load) bool {
 	return utilization(l) < 1
 }
 
-// utilization returns the used share of a node's scarcer resource, sessions or CPU.
+// utilization returns the used share of a node's scarcest resource, of which its sessions are one.
 func utilization(l node.Load) float64 {
-	cpu := math.Floor(l.CPU*cpuSteps) / cpuSteps
-	if l.Overload > 0 { // reducing video lowers the CPU load without freeing capacity
-		cpu = max(cpu, maxUtilization)
+	used := math.Floor(max(l.CPU, l.Used)*loadSteps) / loadSteps
+	if l.Overload > 0 { // reducing video lowers the load without freeing capacity
+		used = max(used, maxUtilization)
 	}
 	if l.MaxSessions <= 0 {
-		return cpu
+		return used
 	}
-	return max(cpu, float64(l.Sessions)/float64(l.MaxSessions))
+	return max(used, float64(l.Sessions)/float64(l.MaxSessions))
+}
+
+// FindScarceResource returns the Resource of the fullest node, or "" if that is short of sessions.
+func FindScarceResource(members []node.Info) string {
+	var fullest node.Load
+	for _, n := range members {
+		if n.Eligible() && utilization(n.Load) > utilization(fullest) {
+			fullest = n.Load
+		}
+	}
+	used := utilization(fullest)
+	if fullest.Sessions = 0; utilization(fullest) < used {
+		return ""
+	}
+	return fullest.Resource
 }
 
 func failureDomain(n node.Info) string {

@@ -31,6 +31,7 @@ func TestPlace(t *testing.T) {
 		{"least loaded", []int{5, 5, 4}, nil, "c"},
 		{"relative to capacity", []int{5, 8, 5}, func(m []node.Info, _ *Placer) { m[1].Load.MaxSessions = 200 }, "b"},
 		{"CPU noise", []int{0, 0}, func(m []node.Info, _ *Placer) { m[0].Load.CPU = 0.09 }, "a"},
+		{"uplink or quota", []int{0, 10}, func(m []node.Info, _ *Placer) { m[0].Load.Used = 0.3 }, "b"},
 		{"CPU load", []int{0, 10}, func(m []node.Info, _ *Placer) { m[0].Load.CPU = 0.3 }, "b"},
 		{"own region", []int{50, 40, 0}, func(m []node.Info, _ *Placer) { m[2].Region = "eu" }, "b"},
 		{"other region when full", []int{80, 0, 10}, func(m []node.Info, _ *Placer) { m[1].Region, m[2].Region = "eu", "eu" }, "b"},

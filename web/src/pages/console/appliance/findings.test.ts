@@ -12,6 +12,8 @@ test('findings are translated with their names, and unknown ones are kept', () =
   expect(findings.map(translateFinding)).toEqual([
     'トランク「the KMS $&」：ノード n1 でのみ動作しています', 'a, b の会議には、「リージョン eu への限定」の条件を満たすスタンバイがありません', 'node n1 is new',
   ]);
+  expect(translateFinding('the uplink is nearly full (eth0, 30 Mbit/s): new meetings are refused'))
+    .toBe('上り回線（eth0, 30 Mbit/s）の帯域が不足しています。新しい会議の受け付けを停止しています');
   setLanguage('en');
   expect(findings.map(translateFinding)).toEqual(findings);
 });

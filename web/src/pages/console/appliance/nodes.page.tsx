@@ -22,6 +22,12 @@ function NodeState({ node: { state, strandedClients } }: { node: Node }): VNode 
   return strandedClients ? <Badge tone="danger">{t('state.stranded')}</Badge> : <Badge tone={stateTones[state]}>{t(`state.${state}`)}</Badge>;
 }
 
+/** Names the node's scarcest resource with its used share. */
+function describeLoad({ cpu, resource, resourceUsed = 0 }: Node): string {
+  const isShared = (resource === 'uplink' || resource === 'cpu_quota') && resourceUsed > cpu;
+  return isShared ? t(`load.${resource}`, { share: formatPercent(resourceUsed) }) : t('load.threads', { share: formatPercent(cpu) });
+}
+
 function NodeActions({ node: { name, state, witnessOnly } }: { node: Node }): VNode | null {
   const drain = (): void => confirmAction({
     title: t('drainTitle', { name }), message: t('drainMessage'), label: t('drain'), danger: false,
@@ -68,7 +74,7 @@ function Cluster({ cluster: { member, nodes, redundant, redundancy, singlePoints
           { header: t('meetings'), kind: 'number', cell: (node) => formatNumber(node.meetings) },
           { header: t('sessions'), kind: 'number', cell: (node) => `${formatNumber(node.sessions)} / ${formatNumber(node.maxSessions)}` },
           member && { header: t('standby'), kind: 'number', cell: (node) => formatNumber(node.standbySessions) },
-          { header: t('cpu'), kind: 'number', cell: (node) => formatPercent(node.cpu) },
+          { header: t('load'), kind: 'number', cell: describeLoad },
           { header: t('version'), cell: (node) => node.version || missing },
         ]}
         actions={member ? (node) => <NodeActions node={node} /> : undefined} />

@@ -1,0 +1,5 @@
+//go:build !linux
+
+package uplink
+
+func readRate(string) float64 { return 0 }

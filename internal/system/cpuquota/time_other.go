@@ -1,0 +1,7 @@
+//go:build !linux
+
+package cpuquota
+
+import "time"
+
+func readProcessTime() time.Duration { return 0 }

@@ -1,0 +1,192 @@
+package sfu
+
+import (
+	"fmt"
+	"math"
+	"os"
+	"time"
+
+	"github.com/sotto-edge/sotto/internal/net/uplink"
+	"github.com/sotto-edge/sotto/internal/system/cpuquota"
+)
+
+// Resource is something that a node can run short of. The nodes of a cluster exchange these values.
+type Resource string
+
+// The resources of a node's budget.
+const (
+	ResourceThreads  Resource = "threads"
+	ResourceCPUQuota Resource = "cpu_quota"
+	ResourceUplink   Resource = "uplink"
+)
+
+// Describe returns the resource's name in a sentence.
+func (r Resource) Describe() string {
+	switch r {
+	case ResourceCPUQuota:
+		return "CPU quota"
+	case ResourceUplink:
+		return "uplink bandwidth"
+	}
+	return "CPU time"
+}
+
+// Budget describes the resource of which a node has the least to spare.
+type Budget struct {
+	Resource Resource
+	// Used is its used share, from 0 to 1. New meetings are refused from 0.8.
+	Used float64
+	// Limit tells operators its size, such as "eth0, 1000 Mbit/s". It is empty for the threads.
+	Limit string
+}
+
+const (
+	// maxOtherShare is the most that other work counts against a shared resource. A backup or a transcoder
+	// takes whatever is left, so that no amount of shedding would make the resource look free.
+	maxOtherShare = 0.5
+
+	// Video is reduced from one share of a shared resource to the other, before a queue forms. A queue would
+	// lower the bandwidth estimates in all meetings, and a throttled quota delays all audio.
+	sharedShedFrom = 0.9
+	sharedShedTo   = 0.82
+
+	// The numbers of samples above that share before video is reduced. A garbage collection or a few joins
+	// can use up a small quota for a while.
+	uplinkPatience = 2
+	quotaPatience  = 4
+	// reservePatience is the same for the oldest meeting, so that a backlog can drain first.
+	reservePatience = 15
+
+	// excuseInterval is the least number of samples between two excuses that no reduction accompanies.
+	excuseInterval = 25
+
+	// frameOverhead is the size of the Ethernet, IPv4 and UDP headers.
+	frameOverhead = 42
+)
+
+// sharedGovernor governs a resource that all shards draw on.
+type sharedGovernor struct {
+	governor
+	patience int
+	// findReserve returns the level beyond which the oldest meeting loses video, or 0 if it is alone.
+	findReserve func() int
+
+	limit   string
+	reduced bool // by the last sample; the next one shows only a part of the effect
+}
+
+// addSample takes the share of the resource that was asked for, the part of it that is media, and whether
+// packets were lost for lack of it.
+func (g *sharedGovernor) addSample(demand, media float64, overflowed bool) {
+	demand = min(demand, media+maxOtherShare)
+	g.utilization += (min(demand, 1) - g.utilization) / 4
+	before := g.reduction
+	if g.saturatedSamples++; demand < sharedShedFrom {
+		g.saturatedSamples = 0
+		g.restoreVideo(demand, sharedShedTo)
+	} else if !g.reduced && (g.saturatedSamples >= g.patience || overflowed) {
+		g.shedExcess(1-sharedShedTo/demand, overflowed)
+	}
+	g.reduced = g.reduction > before
+	g.updateStage()
+}
+
+// shedExcess takes a share of the remaining video.
+func (g *sharedGovernor) shedExcess(share float64, overflowed bool) {
+	steps := int(math.Ceil(share * float64(maxReduction-g.reduction)))
+	switch reserve := g.findReserve(); {
+	case g.reduction < reserve && g.reduction+steps >= reserve:
+		steps, g.saturatedSamples = reserve-g.reduction, 0
+	case g.reduction == reserve && reserve > 0 && g.saturatedSamples < reservePatience && (!overflowed || g.saturatedSamples < g.patience):
+		steps = 0
+	}
+	g.reduceVideo(steps)
+}
+
+// sharedResources measures and governs a node's CPU quota and its uplink.
+type sharedResources struct {
+	quota, uplink sharedGovernor
+	quotaMeter    cpuquota.Meter
+	uplinkMeter   *uplink.Meter
+	excuseIn      int // samples
+}
+
+func newSharedResources(uplinkRate int64, findReserve func() int) sharedResources {
+	return sharedResources{
+		quota:       sharedGovernor{patience: quotaPatience, findReserve: findReserve},
+		uplink:      sharedGovernor{patience: uplinkPatience, findReserve: findReserve},
+		quotaMeter:  cpuquota.Meter{Root: os.DirFS("/")},
+		uplinkMeter: uplink.NewMeter(float64(uplinkRate)),
+	}
+}
+
+// governQuota also corrects the shards' samples: a throttled thread looks busy and behind, but it is
+// the quota that is short.
+func (r *sharedResources) governQuota(u cpuquota.Usage, shards []loadSample) {
+	var media float64
+	var overflowed bool
+	for i, s := range shards {
+		if u.Cores > 0 {
+			media, overflowed = media+s.utilization/u.Cores, overflowed || s.overflowed
+		}
+		if u.Throttled {
+			shards[i] = loadSample{utilization: min(s.utilization, u.Cores, cool), packetRate: s.packetRate}
+		}
+	}
+	if u.Cores > 0 {
+		r.quota.limit = fmt.Sprintf("%.3g CPUs", u.Cores)
+	}
+	r.quota.addSample(u.Share, media, overflowed)
+}
+
+// governUplink reports whether the bandwidth estimators should ignore the uplink's queue. Otherwise they
+// would take video from all meetings alike, and hide the overload.
+func (r *sharedResources) governUplink(u uplink.Usage) (excuse bool) {
+	if u.Rate > 0 {
+		r.uplink.limit = fmt.Sprintf("%s, %g Mbit/s", u.Device, math.Round(u.Rate/1e5)/10)
+	}
+	r.uplink.addSample(u.Share, u.MediaShare, u.Full)
+	r.excuseIn = max(0, r.excuseIn-1)
+	if excuse = r.uplink.reduced || r.excuseIn == 0 && (u.Full || r.uplink.saturatedSamples == 1); excuse {
+		r.excuseIn = excuseInterval
+	}
+	return excuse
+}
+
+// govern measures both resources, unless the node has no sessions.
+func (r *sharedResources) govern(n *Node, shards []loadSample, idle bool) {
+	if idle {
+		r.governQuota(cpuquota.Usage{}, nil)
+		r.governUplink(uplink.Usage{})
+		return
+	}
+	r.governQuota(r.quotaMeter.Measure(time.Now()), shards)
+	if r.governUplink(r.uplinkMeter.Measure(time.Now(), countOfferedMedia(n))) {
+		for _, s := range n.shards {
+			s.post(s.router.ExcuseCongestion)
+		}
+	}
+}
+
+func countOfferedMedia(n *Node) (m uplink.Media) {
+	for _, s := range n.shards {
+		stats := s.sock.Stats()
+		packets := stats.SentDatagrams + stats.SendDrops
+		m.Packets, m.Dropped = m.Packets+packets, m.Dropped+stats.SendDrops
+		m.Bytes += stats.SentBytes + s.sock.CountDroppedBytes() + frameOverhead*packets + s.carriedBytes.Load()
+	}
+	return m
+}
+
+// findScarcest returns the node's stage and budget, given those of its threads.
+func (r *sharedResources) findScarcest(stage Overload, used float64) (Overload, Budget) {
+	budget := Budget{Resource: ResourceThreads, Used: used}
+	compare := func(resource Resource, g *sharedGovernor) {
+		if g.stage > stage || g.stage == stage && g.utilization > budget.Used {
+			stage, budget = g.stage, Budget{resource, g.utilization, g.limit}
+		}
+	}
+	compare(ResourceCPUQuota, &r.quota)
+	compare(ResourceUplink, &r.uplink)
+	return stage, budget
+}

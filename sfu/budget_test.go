@@ -1,0 +1,111 @@
+package sfu
+
+import (
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/sotto-edge/sotto/internal/net/uplink"
+	"github.com/sotto-edge/sotto/internal/system/cpuquota"
+)
+
+func TestSharedResourceSettles(t *testing.T) {
+	for _, c := range []struct {
+		name          string
+		media, others float64
+		want          Overload
+		maxReduction  int
+	}{
+		{"below the limit", 0.78, 0, OverloadNone, 0},
+		{"above 80 %", 0.85, 0, OverloadRefusesMeetings, 0},
+		{"with relayed traffic", 0.45, 0.4, OverloadRefusesMeetings, 0},
+		{"beside a backup", 0.2, 0.8, OverloadNone, 0},
+		{"twice the capacity", 2, 0, OverloadReducesVideo, 25},
+		{"four times", 4, 0, OverloadRefusesJoins, 33},
+	} {
+		for _, ceiling := range []float64{1, 9} { // a quota does not show by how much it is exceeded
+			g := sharedGovernor{patience: quotaPatience, findReserve: func() int { return 30 }}
+			peak := 0
+			for range 100 {
+				media := c.media * (1 - float64(g.reduction)/maxReduction)
+				g.addSample(min(media+c.others, ceiling), media, false)
+				peak = max(peak, g.reduction)
+			}
+			if g.stage != c.want || peak > c.maxReduction || g.utilization >= sharedShedFrom {
+				t.Errorf("%s: stage %d at %.2f, after a reduction of %d", c.name, g.stage, g.utilization, peak)
+			}
+			for range 150 {
+				g.addSample(0, 0, false)
+			}
+			if g.stage != OverloadNone {
+				t.Errorf("%s: stage %d half a minute after the load", c.name, g.stage)
+			}
+		}
+	}
+}
+
+func TestOldestConferenceOutlastsABacklog(t *testing.T) {
+	g := sharedGovernor{patience: quotaPatience, findReserve: func() int { return 20 }}
+	levels := map[int]int{}
+	for range 60 {
+		g.addSample(1, 1, false)
+		levels[g.reduction]++
+	}
+	if levels[20] < reservePatience || g.reduction != maxReduction {
+		t.Errorf("samples by level: %v", levels)
+	}
+}
+
+func TestBudgetNamesTheScarcestResource(t *testing.T) {
+	r := newSharedResources(0, func() int { return 0 })
+	var thread governor
+	for _, step := range []struct {
+		quota, uplink float64
+		want          Budget
+	}{
+		{0.2, 0.1, Budget{Resource: ResourceThreads}},
+		{0.4, 0.6, Budget{Resource: ResourceUplink, Limit: "eth0, 30 Mbit/s"}},
+		{1, 0.85, Budget{Resource: ResourceCPUQuota, Limit: "0.25 CPUs"}},
+	} {
+		for range 20 {
+			shards := []loadSample{{utilization: max(0.3, step.quota), backlog: step.quota, packetRate: 50_000}}
+			r.governQuota(cpuquota.Usage{Cores: 0.25, Share: step.quota, Throttled: step.quota == 1}, shards)
+			r.governUplink(uplink.Usage{Device: "eth0", Rate: 30e6, Share: step.uplink, MediaShare: step.uplink})
+			thread.addSample(shards[0])
+		}
+		_, got := r.findScarcest(thread.stage, thread.utilization)
+		if got.Used = 0; got != step.want || thread.reduction > 0 {
+			t.Errorf("%+v: got %+v, and the thread reduces by %d", step, got, thread.reduction)
+		}
+	}
+}
+
+func TestNewestConferencesLoseVideoFirst(t *testing.T) {
+	for _, c := range []struct {
+		level  int
+		shards []float64
+		want   []float64 // the newest conference first
+	}{
+		{0, []float64{0, 0}, []float64{0, 0, 0, 0}},
+		{5, []float64{0, 0}, []float64{0.5, 0, 0, 0}},
+		{25, []float64{0, 0}, []float64{1, 1, 0.5, 0}},
+		{40, []float64{0, 0}, []float64{1, 1, 1, 1}},
+		{0, []float64{0.75, 0}, []float64{0, 1, 0, 0.5}},
+		{10, []float64{0.25, 0}, []float64{1, 0.5, 0, 0}},
+	} {
+		var loads []videoLoad
+		for _, i := range []int64{3, 2, 1, 0} {
+			l := videoLoad{startedAt: time.Unix(i, 0), total: 90, slots: make([]float64, 2)}
+			l.slots[i%2] = 90
+			loads = append(loads, l)
+		}
+		planShedding(loads, c.level, c.shards)
+		var got []float64
+		for _, l := range loads {
+			got = append(got, l.reduction[l.startedAt.Unix()%2])
+		}
+		if !slices.Equal(got, c.want) {
+			t.Errorf("%+v: got %v", c, got)
+		}
+	}
+}

@@ -1,0 +1,114 @@
+package sfu
+
+import (
+	"math"
+	"slices"
+	"time"
+)
+
+// conferenceAge belongs to the load monitor.
+type conferenceAge struct {
+	startedAt time.Time
+	settled   bool // it includes the time before a takeover or an upgrade
+}
+
+// videoLoad is the video that one conference's subscribers ask for.
+type videoLoad struct {
+	conf      *conference
+	startedAt time.Time
+	total     float64   // video slots
+	slots     []float64 // by shard
+	reduction []float64 // by shard, from 0 to 1 (audio only)
+}
+
+// shedVideo takes video from the newest conferences: for the node's level of reduction, and a share of
+// each shard's.
+func shedVideo(n *Node, level int, ofShards []float64) {
+	loads := listVideoLoads(n)
+	planShedding(loads, level, ofShards)
+	for _, l := range loads {
+		l.applyReduction()
+	}
+}
+
+// listVideoLoads lists the conferences from the newest.
+func listVideoLoads(n *Node) (loads []videoLoad) {
+	for _, c := range n.live() {
+		loads = append(loads, measureVideoLoad(c))
+	}
+	slices.SortFunc(loads, func(a, b videoLoad) int { return b.startedAt.Compare(a.startedAt) })
+	return loads
+}
+
+func measureVideoLoad(c *conference) videoLoad {
+	n := c.node
+	if find := n.cfg.Internal.FindFirstJoin; find != nil && !c.age.settled {
+		var at time.Time
+		if at, c.age.settled = find(c.id); c.age.settled && at.Before(c.age.startedAt) {
+			c.age.startedAt = at
+		}
+	}
+	l := videoLoad{conf: c, startedAt: c.age.startedAt, slots: make([]float64, len(n.shards))}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for _, e := range c.endpoints {
+		for _, s := range e.sections {
+			if s.shows != nil && s.kind == Video && !s.rests && !s.shows.muted {
+				l.slots[e.shard.index]++
+				l.total++
+			}
+		}
+	}
+	return l
+}
+
+// countSlots counts the slots of the oldest conference that has any, and those of the others.
+func countSlots(loads []videoLoad) (oldest, newer float64) {
+	for _, l := range loads {
+		if l.total > 0 {
+			oldest, newer = l.total, newer+oldest
+		}
+	}
+	return oldest, newer
+}
+
+// findReserve returns the level of reduction at which only the oldest conference has video.
+func findReserve(loads []videoLoad) int {
+	oldest, newer := countSlots(loads)
+	return min(int(math.Ceil(maxReduction*newer/max(1, newer+oldest))), maxReduction-minReserveLevels)
+}
+
+// minReserveLevels lets even a small conference pass through each limit on video.
+const minReserveLevels = 5
+
+// planShedding sets the reductions. A conference loses video only after all newer ones have lost theirs.
+func planShedding(loads []videoLoad, level int, ofShards []float64) {
+	oldest, newer := countSlots(loads)
+	reserve := findReserve(loads)
+	nodeExcess := newer*float64(min(level, reserve))/float64(max(1, reserve)) + oldest*float64(max(0, level-reserve))/float64(maxReduction-reserve)
+	shardExcess := make([]float64, len(ofShards))
+	for _, l := range loads {
+		for i, slots := range l.slots {
+			shardExcess[i] += ofShards[i] * slots
+		}
+	}
+	for j := range loads {
+		l := &loads[j]
+		for i, slots := range l.slots {
+			l.reduction = append(l.reduction, min(1, max(0, nodeExcess/max(l.total, 1), shardExcess[i]/max(slots, 1))))
+			shardExcess[i] -= slots
+		}
+		nodeExcess -= l.total
+	}
+}
+
+func (l videoLoad) applyReduction() {
+	l.conf.mu.Lock()
+	defer l.conf.mu.Unlock()
+	for _, e := range l.conf.endpoints {
+		if share, peer := l.reduction[e.shard.index], e.peer; share != e.videoReduction {
+			e.videoReduction = share
+			e.shard.post(func(now int64) { peer.ReduceVideo(share, now) })
+		}
+	}
+}
