@@ -27,7 +27,7 @@ import (
 
 // Command is `sotto bench sfu`. Numbers that are negative are the scenario's.
 type Command struct {
-	Scenario     string        `enum:"fan,fan-4m,fan-8m,meeting,pairs,audio,rooms,simulcast,idle,storm,large,residence" default:"fan" help:"Load to apply: fan (1 to 50 at 1 Mbit/s), fan-4m (1 to 20, bursts), fan-8m (1 to 50, bursts), meeting (10 participants, all to all), pairs (20 rooms of 2), audio (3 speakers to 60, no video), rooms (8 rooms of 4), simulcast (three layers over changing links), idle (100 participants without media), storm (60 joins in 6 s), large (1 to 500), residence (packet time in the server at half a core)."`
+	Scenario     string        `enum:"fan,fan-4m,fan-8m,meeting,gallery,pairs,audio,rooms,simulcast,idle,storm,large,residence" default:"fan" help:"Load to apply: fan (1 to 50 at 1 Mbit/s), fan-4m (1 to 20, bursts), fan-8m (1 to 50, bursts), meeting (10 participants, all to all), gallery (8 meetings of 10 cameras at 200 kbit/s and 3 voices), pairs (20 rooms of 2), audio (3 speakers to 60, no video), rooms (8 rooms of 4), simulcast (three layers over changing links), idle (100 participants without media), storm (60 joins in 6 s), large (1 to 500), residence (packet time in the server at half a core)."`
 	Target       string        `enum:"sotto,plain-pion,bare-pion,janus" default:"sotto" help:"Server to measure: sotto, plain-pion or bare-pion (both require --peer), or janus (from apt; requires root)."`
 	Rooms        int           `default:"-1" placeholder:"N" help:"Number of rooms, each with the same load."`
 	Publishers   int           `default:"-1" placeholder:"N" help:"Publishers per room."`
@@ -39,6 +39,7 @@ type Command struct {
 	Burst        bool          `help:"Send the packets of a frame at once."`
 	Veth         bool          `help:"Send media over a veth pair instead of loopback (requires root)."`
 	Protected    bool          `help:"Use end-to-end encryption and a cluster with a hot standby (requires PostgreSQL). Frames are sent as bursts, and latency is not measured."`
+	Unprivileged bool          `help:"If started by root, run the server as the user nobody, so that it sends through sockets."`
 	Duration     time.Duration `default:"0s" placeholder:"D" help:"Measurement time after all participants have joined (default: 20s, or the scenario's)."`
 	Warmup       time.Duration `default:"3s" help:"Time for which media flows before the measurement."`
 	Joining      int           `default:"-1" placeholder:"N" help:"Concurrent joins (default: 4, or the scenario's)."`
@@ -87,6 +88,9 @@ func (c *Command) load() (load, error) {
 	if c.Protected && c.Target != "sotto" {
 		return l, errors.New("--protected requires --target sotto")
 	}
+	if c.Unprivileged && (c.Target != "sotto" || c.Protected || c.Profile != "") {
+		return l, errors.New("--unprivileged requires --target sotto, and cannot be combined with --protected or --profile")
+	}
 	l.paced, l.veth, l.protected = c.Paced || !(l.burst || c.Burst || c.Protected), c.Veth, c.Protected
 	l.duration, l.warmup = cmp.Or(c.Duration, l.duration, defaultDuration), c.Warmup
 	return l, l.validate()
@@ -134,7 +138,7 @@ func (c *Command) Run(t terminal.Terminal) error {
 		if err != nil {
 			return nil, err
 		}
-		r, err = measure(ctx, l, subject{name: c.Target, binary: binary, profile: c.Profile, command: c}, env.Progress)
+		r, err = measure(ctx, l, subject{name: c.Target, binary: binary, profile: c.Profile, unprivileged: c.Unprivileged, command: c}, env.Progress)
 		return r, err
 	})
 	if err != nil {
@@ -149,5 +153,6 @@ func (c *Command) Run(t terminal.Terminal) error {
 // subject is the server to measure.
 type subject struct {
 	name, binary, profile string
+	unprivileged          bool
 	command               *Command // for processes of its own that the bench starts
 }

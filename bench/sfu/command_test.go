@@ -48,7 +48,7 @@ func TestForwarded(t *testing.T) {
 		came, sent  uint64
 		ratio       float64
 		short       bool
-		hears       int
+		hears       float64
 		got, enough uint64 // by one receiver, and how much it takes to be everything
 	}{
 		{"fan", 50_000, 1000, 1, false, 1, 1000, 980},
@@ -70,23 +70,46 @@ func TestForwarded(t *testing.T) {
 	}
 }
 
+func TestGalleryLoad(t *testing.T) {
+	c := scenario("gallery")
+	l, err := c.load()
+	if err != nil || !l.paced || l.legs() != 80 || l.rate() != 8*(10*30+3*50) {
+		t.Fatalf("%+v, %v", l, err)
+	}
+	for publisher, packets := range map[int]uint64{2: 9*30 + 2*50, 3: 9*30 + 3*50} {
+		sent, others := uint64(l.rate()), l.weighOthers(publisher)
+		if !l.whole(packets, sent, others) || l.whole(packets-30, sent, others) {
+			t.Errorf("participant %d is not expected to receive %d packets a second", publisher, packets)
+		}
+	}
+	drifts := map[float64]bool{}
+	for n := range l.legs() {
+		drifts[l.computeDrift(n/10, n%10)] = true
+	}
+	if len(drifts) != l.legs() {
+		t.Errorf("%d publishers have %d different clocks", l.legs(), len(drifts))
+	}
+}
+
 func TestValidate(t *testing.T) {
 	good := scenario("fan")
 	if err := good.Validate(); err != nil {
 		t.Error(err)
 	}
 	for name, spoil := range map[string]func(*Command){
-		"nobody publishes": func(c *Command) { c.Publishers = 0 },
-		"nobody receives":  func(c *Command) { c.Receivers = 0 },
-		"a crowd":          func(c *Command) { c.Receivers = maxPeople },
-		"no scenario":      func(c *Command) { c.Scenario = "unheard of" },
-		"no pictures":      func(c *Command) { c.FPS = 0 },
-		"nothing":          func(c *Command) { c.VideoBitrate, c.Audio = 0, false },
-		"tiny pictures":    func(c *Command) { c.VideoBitrate = 1000 },
-		"no time":          func(c *Command) { c.Duration = time.Millisecond },
-		"paced bursts":     func(c *Command) { c.Paced, c.Burst = true, true },
-		"protected peer":   func(c *Command) { c.Protected, c.Target = true, "janus" },
-		"nobody joins":     func(c *Command) { c.Joining = 0 },
+		"nobody publishes":      func(c *Command) { c.Publishers = 0 },
+		"nobody receives":       func(c *Command) { c.Receivers = 0 },
+		"a crowd":               func(c *Command) { c.Receivers = maxPeople },
+		"no scenario":           func(c *Command) { c.Scenario = "unheard of" },
+		"no pictures":           func(c *Command) { c.FPS = 0 },
+		"nothing":               func(c *Command) { c.VideoBitrate, c.Audio = 0, false },
+		"tiny pictures":         func(c *Command) { c.VideoBitrate = 1000 },
+		"no time":               func(c *Command) { c.Duration = time.Millisecond },
+		"paced bursts":          func(c *Command) { c.Paced, c.Burst = true, true },
+		"protected peer":        func(c *Command) { c.Protected, c.Target = true, "janus" },
+		"gallery without video": func(c *Command) { c.Scenario, c.VideoBitrate = "gallery", 0 },
+		"unprivileged peer":     func(c *Command) { c.Unprivileged, c.Target = true, "janus" },
+		"nobody joins":          func(c *Command) { c.Joining = 0 },
 	} {
 		c := good
 		spoil(&c)

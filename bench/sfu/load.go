@@ -20,6 +20,8 @@ type load struct {
 	bitrate    int  // of each one's pictures; 0: none
 	fps        int
 	audio      bool
+	voices     int // publishers in each room that send audio; 0: all
+	stride     int // a receiver's socket is read in one of so many rounds; 0: in each
 	paced      bool
 	burst      bool          // the scenario sends each video frame as a burst
 	veth       bool          // the clients' media sockets are in another network namespace
@@ -42,6 +44,7 @@ var scenarios = map[string]load{
 	"fan-4m":    {rooms: 1, publishers: 1, receivers: 20, bitrate: 4_000_000, burst: true},
 	"fan-8m":    {rooms: 1, publishers: 1, receivers: 50, bitrate: 8_000_000, burst: true},
 	"meeting":   {rooms: 1, publishers: 10, everybody: true, bitrate: 1_000_000},
+	"gallery":   {rooms: 8, publishers: 10, voices: 3, everybody: true, bitrate: 200_000, stride: 5},
 	"pairs":     {rooms: 20, publishers: 2, everybody: true, bitrate: 1_000_000},
 	"audio":     {rooms: 1, publishers: 3, receivers: 60},
 	"rooms":     {rooms: 8, publishers: 4, everybody: true, bitrate: 500_000},
@@ -115,11 +118,11 @@ func (l load) forwarded(came, sent uint64) float64 {
 
 // whole says whether a receiver got about what those whom it hears have sent, as a part of what all publishers have. Numbers without a
 // gap do not say so: a server may leave out a stream, and number the packets that it does send anew.
-func (l load) whole(came, sent uint64, hears int) bool {
+func (l load) whole(came, sent uint64, hears float64) bool {
 	if l.simulcast {
 		return came > 0
 	}
-	return float64(came) >= enough*float64(sent)*float64(hears)/float64(l.publishers*l.rooms)
+	return float64(came) >= enough*float64(sent)*hears/float64(l.publishers*l.rooms)
 }
 
 func (l load) validate() error {
@@ -130,6 +133,8 @@ func (l load) validate() error {
 		return errors.New("the video bitrate must not be negative, and the frame rate must be between 1 and 240")
 	case l.bitrate == 0 && !l.audio:
 		return errors.New("audio and video are both disabled")
+	case l.bitrate == 0 && !l.sendsAudio(l.publishers-1):
+		return fmt.Errorf("the scenario %s needs video, because only %d publishers in a room send audio", l.scenario, l.voices)
 	case l.bitrate > 0 && l.bitrate/8/l.fps < 2*stampSize:
 		return fmt.Errorf("%d bit/s at %d frames per second makes frames too small for a timestamp", l.bitrate, l.fps)
 	case l.duration < time.Second || l.warmup < 0 || l.joining < 1 || l.over < 0:
@@ -138,8 +143,8 @@ func (l load) validate() error {
 		return errors.New("frames of the lowest layer are too small for a timestamp")
 	case l.apart && (l.everybody || l.rooms > 1):
 		return errors.New("publishers in a separate process need a single room and cannot receive")
-	case l.veth && (l.apart || l.lines || l.protected):
-		return errors.New("--veth cannot be combined with --protected or the scenarios large and simulcast")
+	case l.veth && (l.apart || l.lines):
+		return errors.New("--veth cannot be combined with the scenarios large and simulcast")
 	case l.protected && (l.apart || l.simulcast || l.idle || l.aim > 0):
 		return errors.New("--protected cannot be combined with the scenarios large, simulcast, idle and residence")
 	}
@@ -167,8 +172,35 @@ func (l load) cut(bitrate int, n uint32) (packets, size int) {
 
 // rate returns how many packets all publishers should send in a second.
 func (l load) rate() float64 {
+	sum := 0.0
+	for i := range l.publishers {
+		sum += l.computePacketRate(i)
+	}
+	return sum * float64(l.rooms)
+}
+
+// sendsAudio reports whether the publisher with that index in its room sends audio.
+func (l load) sendsAudio(publisher int) bool {
+	return l.audio && (l.voices == 0 || publisher < l.voices)
+}
+
+// weighOthers returns what the others in a publisher's room send, in units of an average publisher.
+func (l load) weighOthers(publisher int) float64 {
+	return float64(l.publishers) * (1 - l.computePacketRate(publisher)*float64(l.rooms)/l.rate())
+}
+
+// computeDrift returns the clock error of a publisher. No two publishers have the same, so their
+// frames pass through all relative phases, within a room and between rooms.
+func (l load) computeDrift(room, publisher int) float64 {
+	const maxDrift = 0.01
+	all := l.rooms * l.publishers
+	return maxDrift * float64(2*(publisher*l.rooms+room)-(all-1)) / float64(all)
+}
+
+// computePacketRate returns the packets per second of the publisher with that index in its room.
+func (l load) computePacketRate(publisher int) float64 {
 	each := 0.0
-	if l.audio {
+	if l.sendsAudio(publisher) {
 		each += float64(time.Second / audioEvery)
 	}
 	if l.bitrate > 0 {
@@ -179,7 +211,7 @@ func (l load) rate() float64 {
 			}
 		}
 	}
-	return each * float64(l.publishers*l.rooms)
+	return each
 }
 
 // String says it in words.
@@ -193,6 +225,9 @@ func (l load) String() string {
 		if l.audio {
 			media += " and audio"
 		}
+	}
+	if l.audio && !l.sendsAudio(l.publishers-1) {
+		media += fmt.Sprintf(" (%d voices)", l.voices)
 	}
 	where := ""
 	if l.rooms > 1 {

@@ -103,6 +103,12 @@ func (r *Result) figures() []report.Figure {
 	for _, l := range r.Lines {
 		f = append(f, report.Figure{Name: l.Line + ": longest gap, layer, recovery time", Value: fmt.Sprintf("%s, %d, %s", seconds(l.PictureGap), l.LayerBad+1, l.up())})
 	}
+	if r.Protected {
+		f = append(f, report.Figure{Name: "other two nodes' CPU (of one core)", Value: percent(r.StandbyCPURatio)})
+	}
+	if r.Veth && r.Server == "sotto" {
+		f = append(f, report.Figure{Name: "packets sent through kernel fan-out", Value: percent(r.KernelRatio)})
+	}
 	f = append(f, report.Figure{Name: "load generator CPU (of one core)", Value: percent(r.LoadCPURatio)},
 		report.Figure{Name: "other processes' CPU (of one core)", Value: percent(r.OthersCPURatio)},
 		report.Figure{Name: "CPU steal time (of one core)", Value: percent(r.StolenCPURatio)})

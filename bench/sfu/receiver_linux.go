@@ -15,8 +15,8 @@ type receiver struct {
 	began time.Time
 	turns *sink.Turns
 	left  *departures
-	line  *line // that it is behind; nil: none
-	hears int   // publishers
+	line  *line   // that it is behind; nil: none
+	hears float64 // what it subscribes to, in units of an average publisher
 
 	encrypted bool // end to end
 

@@ -42,6 +42,10 @@ type Result struct {
 	OthersCPURatio          float64 `json:"others_cpu_ratio"` // of one core: what else ran on the machine
 	StolenCPURatio          float64 `json:"stolen_cpu_ratio"` // of one core: what the host of a virtual machine kept from it
 
+	BusiestThreadRatio float64 `json:"busiest_thread_cpu_ratio"` // of one core
+	StandbyCPURatio    float64 `json:"standby_cpu_ratio"`        // of one core: the other two nodes of a protected run together
+	KernelRatio        float64 `json:"kernel_packets_ratio"`     // share of the packets that Sotto sent through kernel fan-out
+
 	LossRatio        float64 `json:"loss_ratio"`
 	PacketsLost      uint64  `json:"packets_lost"`
 	PacketsRepaired  uint64  `json:"packets_repaired"`
@@ -68,7 +72,8 @@ type Result struct {
 	// The residence time of the last packets of video frames, which the frame hold does not delay.
 	FrameResidenceP99 float64 `json:"frame_residence_seconds_p99"`
 
-	RSS             int64   `json:"rss_bytes"` // with everybody there
+	RSS             int64   `json:"rss_bytes"`       // with everybody there
+	FinalRSS        int64   `json:"final_rss_bytes"` // at the end of the measurement
 	RSSPerLeg       float64 `json:"rss_bytes_per_leg"`
 	JoinCPU         float64 `json:"server_cpu_seconds_per_join"` // without what was forwarded meanwhile
 	JoinP50         float64 `json:"join_seconds_p50"`            // from the first request to the first packet

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math/rand/v2"
 	"net/netip"
 	"sync"
 	"sync/atomic"
@@ -20,8 +21,8 @@ import (
 // Times of a run.
 const (
 	joinLimit = 30 * time.Second
-	settling  = time.Second // before memory is read
-	clocks    = 0.01        // by so much at most the publishers of a room are faster and slower than they should be
+	settling  = time.Second            // before memory is read
+	maxPhase  = 100 * time.Millisecond // of a publisher: whole numbers of audio and video frames
 	pollEvery = time.Millisecond
 	costLook  = 2 * time.Second
 )
@@ -65,7 +66,7 @@ type run struct {
 func measure(ctx context.Context, l load, s subject, tell func(format string, args ...any)) (_ *Result, err error) {
 	r := &run{load: l, tell: tell, failed: make(chan error, l.rooms*(l.people()+1))}
 	r.rate.Store(int64(l.bitrate))
-	cfg := target.Config{Name: s.name, Binary: s.binary, People: l.people() + 1, Profile: s.profile, Cluster: l.protected}
+	cfg := target.Config{Name: s.name, Binary: s.binary, People: l.people() + 1, Profile: s.profile, Cluster: l.protected, Unprivileged: s.unprivileged}
 	if l.veth {
 		if r.remote, err = netns.NewNeighbor(); err != nil {
 			return nil, err
@@ -77,6 +78,7 @@ func measure(ctx context.Context, l load, s subject, tell func(format string, ar
 		return nil, err
 	}
 	r.pool = sink.NewPool(l.sampled())
+	r.pool.SetStride(l.stride)
 	var working context.Context
 	working, r.stop = context.WithCancel(ctx)
 	defer func() { err = errors.Join(err, r.close()) }()
@@ -225,12 +227,12 @@ func (r *run) rest(ctx context.Context) (proc.Usage, error) {
 	if err := r.pause(ctx, settling); err != nil {
 		return proc.Usage{}, err
 	}
-	return proc.Of(r.server.PID())
+	return target.ReadUsage(r.server)
 }
 
 // cost finds out what forwarding a packet costs now, in nanoseconds.
 func (r *run) cost(ctx context.Context) (float64, error) {
-	from, err := proc.Of(r.server.PID())
+	from, err := target.ReadUsage(r.server)
 	if err != nil {
 		return 0, err
 	}
@@ -238,7 +240,7 @@ func (r *run) cost(ctx context.Context) (float64, error) {
 	if err := r.pause(ctx, costLook); err != nil {
 		return 0, err
 	}
-	to, err := proc.Of(r.server.PID())
+	to, err := target.ReadUsage(r.server)
 	if err != nil {
 		return 0, err
 	}
@@ -291,7 +293,7 @@ func (r *run) publish(ctx, working context.Context) error {
 			return err
 		}
 		r.rooms = append(r.rooms, at)
-		if err := r.occupy(ctx, working, at, r.server.Local(), i*r.load.publishers); err != nil {
+		if err := r.occupy(ctx, working, at, r.server.Local(), i); err != nil {
 			return err
 		}
 	}
@@ -300,12 +302,13 @@ func (r *run) publish(ctx, working context.Context) error {
 }
 
 // occupy lets the publishers of one room join, and begin.
-func (r *run) occupy(ctx, working context.Context, at target.Room, local netip.Addr, first int) error {
+func (r *run) occupy(ctx, working context.Context, at target.Room, local netip.Addr, room int) error {
 	ctx, cancel := context.WithTimeout(ctx, joinLimit+time.Duration(r.load.publishers)*time.Second)
 	defer cancel()
-	media := target.Media{Sound: r.load.audio, Pictures: r.load.bitrate > 0, Simulcast: r.load.simulcast}
-	for n := first; n < first+r.load.publishers; n++ {
-		v := &receiver{left: &r.left, hears: r.load.publishers - 1}
+	for i := range r.load.publishers {
+		n := room*r.load.publishers + i
+		media := target.Media{Sound: r.load.sendsAudio(i), Pictures: r.load.bitrate > 0, Simulcast: r.load.simulcast}
+		v := &receiver{left: &r.left, hears: r.load.weighOthers(i)}
 		s, err := r.seat(ctx, at, local, fmt.Sprintf("Publisher %d", n+1), media, v)
 		if err != nil {
 			return err
@@ -318,10 +321,10 @@ func (r *run) occupy(ctx, working context.Context, at target.Room, local netip.A
 			r.waiting = append(r.waiting, v)
 		}
 		p := &publisher{load: r.load, seat: s, left: &r.left, rate: &r.rate, quiet: &r.quiet}
-		p.drift = clocks * float64(2*(n-first)-(r.load.publishers-1)) / float64(r.load.publishers)
+		p.drift = r.load.computeDrift(room, i)
 		r.publishers = append(r.publishers, p)
 		r.work.Go(func() {
-			if err := p.run(working, time.Duration(n)*7*time.Millisecond); err != nil {
+			if err := p.run(working, rand.N(maxPhase)); err != nil {
 				r.failed <- err
 			}
 		})
@@ -409,7 +412,7 @@ func (r *run) receive(ctx context.Context, result *Result) error {
 func (r *run) arrive(ctx context.Context, a arrival) (err error) {
 	v := a.v
 	if v == nil {
-		v = &receiver{began: time.Now(), left: &r.left, line: a.line, hears: r.load.publishers}
+		v = &receiver{began: time.Now(), left: &r.left, line: a.line, hears: float64(r.load.publishers)}
 		if a.line == nil { // a line's delay passes before the server's messages, and would count as its time
 			v.turns = sink.NewTurns()
 		}

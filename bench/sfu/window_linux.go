@@ -6,6 +6,7 @@ import (
 
 	"github.com/sotto-edge/sotto/bench/internal/proc"
 	"github.com/sotto-edge/sotto/bench/internal/quantile"
+	"github.com/sotto-edge/sotto/bench/internal/target"
 )
 
 // Times of the measure.
@@ -33,6 +34,10 @@ func (r *run) window(ctx context.Context, result *Result, profile bool) (err err
 		if err := r.server.Profile(); err != nil {
 			return err
 		}
+	}
+	countersBefore, err := r.readCounters(ctx)
+	if err != nil {
+		return err
 	}
 	loadBefore, err := proc.Of(0)
 	if err != nil {
@@ -89,6 +94,11 @@ func (r *run) window(ctx context.Context, result *Result, profile bool) (err err
 	for _, v := range r.present() {
 		v.measure(false)
 	}
+	countersAfter, err := r.readCounters(ctx)
+	if err != nil {
+		return err
+	}
+	result.compareCounters(countersBefore, countersAfter)
 	repairTime := grace
 	if !r.load.lines {
 		repairTime /= 4 // there is no delay on the way
@@ -150,7 +160,7 @@ func (r *run) aim(ctx context.Context) error {
 	}
 	kept := r.load.bitrate // the last that the generator kept up with
 	for range aimTries {
-		from, err := proc.Of(r.server.PID())
+		from, err := target.ReadUsage(r.server)
 		if err != nil {
 			return err
 		}
@@ -158,7 +168,7 @@ func (r *run) aim(ctx context.Context) error {
 		if err := r.pause(ctx, aimLook); err != nil {
 			return err
 		}
-		to, err := proc.Of(r.server.PID())
+		to, err := target.ReadUsage(r.server)
 		if err != nil {
 			return err
 		}
@@ -195,7 +205,7 @@ func (r *run) look(result *Result, begin time.Time, t totals) error {
 }
 
 func (r *run) moment(begin time.Time, t totals) (moment, error) {
-	u, err := proc.Of(r.server.PID())
+	u, err := target.ReadUsage(r.server)
 	return moment{at: time.Since(begin), server: u, packets: t.Packets}, err
 }
 
@@ -250,7 +260,8 @@ func (result *Result) fill(first, last totals, lost uint64, load, busy, stolen t
 	result.BitsForwardedPerSecond = 8 * float64(last.Bytes-first.Bytes) / took
 	result.ServerCPURatio = cpu.Seconds() / took
 	result.LoadCPURatio = load.Seconds() / took
-	result.OthersCPURatio = max(0, (busy-load-cpu).Seconds()/took)
+	result.OthersCPURatio = max(0, (busy-load-cpu).Seconds()/took-result.StandbyCPURatio)
+	result.FinalRSS = to.server.RSS
 	result.StolenCPURatio = stolen.Seconds() / took
 	if packets > 0 {
 		result.ServerCPUNSPerPacket = float64(cpu) / packets

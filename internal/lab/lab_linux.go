@@ -68,6 +68,8 @@ type NodeConfig struct {
 	TOML string
 	// Env holds further environment variables, as "NAME=value".
 	Env []string
+	// Args holds further arguments of `sotto serve`.
+	Args []string
 }
 
 // Lab is a set of nodes and what they depend on.

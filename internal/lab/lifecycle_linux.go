@@ -56,7 +56,7 @@ func (n *Node) Start(ctx context.Context) error {
 		return err
 	}
 	defer log.Close()
-	cmd := n.command(context.Background(), slices.Concat(n.lab.cfg.Wrapper, []string{n.Binary, "serve", "--config", n.ConfigFile}))
+	cmd := n.command(context.Background(), slices.Concat(n.lab.cfg.Wrapper, []string{n.Binary, "serve", "--config", n.ConfigFile}, n.args))
 	cmd.Stdout, cmd.Stderr = log, log
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true} // an interrupt from the terminal is for the lab
 	if err := startCommand(n, cmd); err != nil {

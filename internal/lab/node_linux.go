@@ -42,6 +42,7 @@ type Node struct {
 
 	lab      *Lab
 	env      []string
+	args     []string
 	config   map[string]any
 	process  nodeProcess
 	finalLog atomic.Pointer[string] // outlives the lab's files
@@ -55,7 +56,7 @@ func (l *Lab) AddNode(cfg NodeConfig) (n *Node, err error) {
 	}
 	n = &Node{
 		Name: "n" + strconv.Itoa(number), Binary: cmp.Or(cfg.Binary, l.cfg.Binary),
-		lab: l, env: slices.Concat(l.cfg.Env, cfg.Env), config: map[string]any{},
+		lab: l, env: slices.Concat(l.cfg.Env, cfg.Env), args: cfg.Args, config: map[string]any{},
 	}
 	base := filepath.Join(l.Dir, n.Name)
 	n.ConfigFile, n.DataDir, n.LogFile = base+".toml", base, base+".log"

@@ -61,6 +61,8 @@ type Options struct {
 	// DefaultLoudest keeps the default of media.loudest. Otherwise all audio is forwarded, as it is by
 	// the servers that Sotto is compared with.
 	DefaultLoudest bool
+	// Unprivileged runs the appliance as the user nobody if this process is root.
+	Unprivileged bool
 	// Env holds further environment variables, as "NAME=value".
 	Env []string
 	// Inside calls a function where the appliance is to run, in a namespace for instance; nil: here.
@@ -103,6 +105,9 @@ func Start(ctx context.Context, o Options) (*Server, error) {
 			cmd.Env = slices.Concat([]string{"SOTTO_MEDIA_SHED_LOAD=false"}, o.Env, os.Environ())
 			if cmp.Or(o.Public, "127.0.0.1") == "127.0.0.1" { // loopback needs no tc programs on the host's devices
 				cmd.Env = append(cmd.Env, "SOTTO_MEDIA_KERNEL_FAN_OUT=false")
+			}
+			if o.Unprivileged && os.Geteuid() == 0 {
+				return cmd, dropPrivileges(cmd, dir, file)
 			}
 			return cmd, nil
 		})

@@ -50,7 +50,11 @@ func Run(command func(dir string) (*exec.Cmd, error)) (*Process, error) {
 	}
 	p.cmd.Stdout, p.cmd.Stderr = &p.output, &p.output
 	// A group of its own: an interrupt from the terminal is for the bench, which stops the server in its time.
-	p.cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
+	p.cmd.SysProcAttr = cmp.Or(p.cmd.SysProcAttr, &syscall.SysProcAttr{})
+	p.cmd.SysProcAttr.Setpgid = true
+	for _, f := range p.cmd.ExtraFiles {
+		defer f.Close()
+	}
 	if err := p.cmd.Start(); err != nil {
 		return nil, errors.Join(fmt.Errorf("bench: start the server: %w", err), os.RemoveAll(dir))
 	}
@@ -60,6 +64,21 @@ func Run(command func(dir string) (*exec.Cmd, error)) (*Process, error) {
 		close(p.gone)
 	}()
 	return p, nil
+}
+
+// dropPrivileges makes a command run as the user nobody, and gives that user a directory and a file.
+func dropPrivileges(cmd *exec.Cmd, dir, file string) error {
+	const nobody = 65534
+	if err := errors.Join(os.Chown(file, nobody, nobody), os.Chown(dir, nobody, nobody)); err != nil {
+		return err
+	}
+	program, err := os.Open(cmd.Path) // that user may have no access to the program's directory
+	if err != nil {
+		return err
+	}
+	cmd.Path, cmd.ExtraFiles, cmd.Dir = "/proc/self/fd/3", []*os.File{program}, dir
+	cmd.SysProcAttr = &syscall.SysProcAttr{Credential: &syscall.Credential{Uid: nobody, Gid: nobody}}
+	return nil
 }
 
 // Await calls ready until it says true, the process has ended or startLimit is over.

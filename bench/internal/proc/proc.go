@@ -161,31 +161,42 @@ func Here() Machine {
 // Ran is the CPU time of a process's threads, to the nanosecond; what ended threads had is not in it. Where the kernel does not count
 // so, it is that of Of.
 func Ran(pid int) (time.Duration, error) {
+	threads, err := ReadThreadTimes(pid)
+	var sum time.Duration
+	for _, t := range threads {
+		sum += t
+	}
+	return sum, err
+}
+
+// ReadThreadTimes returns the CPU time of each of a process's threads, by thread ID. On a kernel
+// without scheduler statistics, the process counts as one thread.
+func ReadThreadTimes(pid int) (map[string]time.Duration, error) {
 	dir := "/proc/" + strconv.Itoa(pid)
 	if _, err := os.Stat(dir + "/schedstat"); errors.Is(err, os.ErrNotExist) {
 		u, err := Of(pid)
-		return u.CPU(), err
+		return map[string]time.Duration{strconv.Itoa(pid): u.CPU()}, err
 	}
 	list, err := os.ReadDir(dir + "/task")
 	if err != nil {
-		return 0, fmt.Errorf("bench: %w", err)
+		return nil, fmt.Errorf("bench: %w", err)
 	}
-	var sum time.Duration
+	times := map[string]time.Duration{}
 	for _, t := range list {
 		text, err := os.ReadFile(dir + "/task/" + t.Name() + "/schedstat")
 		if errors.Is(err, os.ErrNotExist) {
 			continue // it has just ended
 		}
 		if err != nil {
-			return 0, fmt.Errorf("bench: %w", err)
+			return nil, fmt.Errorf("bench: %w", err)
 		}
 		ns, err := parseRan(text)
 		if err != nil {
-			return 0, err
+			return nil, err
 		}
-		sum += ns
+		times[t.Name()] = ns
 	}
-	return sum, nil
+	return times, nil
 }
 
 // parseRan is /proc/PID/schedstat: the time that the thread ran comes first.

@@ -27,10 +27,11 @@ const (
 // milliseconds, so that the server's sendmmsg does not pay for waking anybody: on loopback the sender's system time includes what the
 // receiver's wake-up costs, which no network card would make it pay. Arrival is the kernel's time stamp, and does not suffer.
 type Pool struct {
-	every uint16 // packets of a stream go by for one that is opened
-	quiet atomic.Bool
-	ended atomic.Bool
-	work  sync.WaitGroup
+	every  uint16 // packets of a stream go by for one that is opened
+	quiet  atomic.Bool
+	stride atomic.Int64
+	ended  atomic.Bool
+	work   sync.WaitGroup
 
 	mu      sync.Mutex // may be taken under a socket's
 	all     []*Sink
@@ -77,6 +78,10 @@ func NewManualPool(every uint16) *Pool {
 // Quiet says whether datagrams may wait a few milliseconds.
 func (s *Pool) Quiet(on bool) { s.quiet.Store(on) }
 
+// SetStride makes a quiet pool read each socket in only one of so many rounds. That saves system
+// calls if there are many sockets with few packets each.
+func (s *Pool) SetStride(rounds int) { s.stride.Store(int64(rounds)) }
+
 // Guard has sockets that are opened from now on watch the indices that the server seals under.
 func (s *Pool) Guard() {
 	s.mu.Lock()
@@ -109,11 +114,17 @@ func (s *Pool) run() {
 	runtime.LockOSThread()
 	var polled []unix.PollFd
 	var all []*Sink
-	for !s.ended.Load() {
+	for round := 0; !s.ended.Load(); round++ {
+		quiet, timeout, stride := s.quiet.Load(), int(quietEvery/time.Millisecond), 1
+		if quiet {
+			stride = max(1, int(s.stride.Load()))
+		}
+		all = all[:0]
 		s.mu.Lock()
-		all = append(all[:0], s.all...)
+		for i := round % stride; i < len(s.all); i += stride {
+			all = append(all, s.all[i])
+		}
 		s.mu.Unlock()
-		quiet, timeout := s.quiet.Load(), int(quietEvery/time.Millisecond)
 		if quiet || len(all) == 0 {
 			time.Sleep(quietEvery)
 			timeout = 0

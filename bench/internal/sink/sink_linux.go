@@ -30,7 +30,7 @@ type Sink struct {
 	fd       int        // -1: closed
 	server   netip.AddrPort
 	standbys bool // the socket is not connected, and reaches other nodes too
-	anyHost  bool // those nodes need not be on loopback
+	anyHost  bool // those nodes need not have the server's address
 	via      func(server netip.AddrPort) (netip.AddrPort, error)
 	turns    *Turns
 	account  account
@@ -164,7 +164,7 @@ func (k *Sink) WriteToAddrPort(b []byte, to netip.AddrPort) (int, error) {
 	if k.fd < 0 {
 		return 0, net.ErrClosed
 	}
-	if to != k.server && !(k.standbys && (k.anyHost || to.Addr().IsLoopback()) && to.Addr().Is4()) {
+	if to != k.server && !(k.standbys && (k.anyHost || to.Addr() == k.server.Addr()) && to.Addr().Is4()) {
 		return len(b), nil
 	}
 	now := time.Now().UnixNano()

@@ -2,37 +2,41 @@ package target
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"net/netip"
+	"syscall"
 
 	"github.com/sotto-edge/sotto/client"
 	"github.com/sotto-edge/sotto/internal/lab"
 )
 
-// cluster is three Sotto nodes on loopback. The first one owns all meetings and is measured; the
+// cluster is three Sotto nodes on one host. The first one owns all meetings and is measured; the
 // others are its standbys.
 type cluster struct {
-	lab   *lab.Lab
-	owner *lab.Node
-	pid   int
+	lab     *lab.Lab
+	owner   *lab.Node
+	pid     int
+	address netip.Addr // for media
 }
 
 func startCluster(ctx context.Context, c Config) (Server, error) {
+	var owner lab.NodeConfig
 	if c.Profile != "" {
-		return nil, errors.New("bench: a node of a cluster cannot be profiled")
+		owner.Args = []string{"--cpu-profile", c.Profile}
 	}
-	l, err := lab.Launch(ctx, lab.Config{Cluster: true, Binary: c.Binary, Nodes: 3, TOML: fmt.Sprintf(`
+	l, err := lab.Launch(ctx, lab.Config{Cluster: true, Binary: c.Binary, Nodes: 3, Node: map[int]lab.NodeConfig{0: owner}, TOML: fmt.Sprintf(`
+log.level = "warn"
+media.shed_load = false
 server.max_connections_per_source = 0
 cluster.placement = "entry"
 media.max_participants = %[1]d
 media.loudest = %[1]d
-media.public_addresses = ["127.0.0.1"]
-`, max(100, c.People))})
+media.public_addresses = ["%[2]s"]
+`, max(100, c.People), c.Address)})
 	if err != nil {
 		return nil, fmt.Errorf("bench: start the cluster: %w", err)
 	}
-	return &cluster{lab: l, owner: l.Nodes[0], pid: l.Nodes[0].PID()}, nil
+	return &cluster{lab: l, owner: l.Nodes[0], pid: l.Nodes[0].PID(), address: c.Address}, nil
 }
 
 // WaitUntilProtected waits until a standby is ready to take over each of so many meetings. It
@@ -54,7 +58,7 @@ func (c *cluster) Open(ctx context.Context) (Room, error) {
 	if err != nil {
 		return nil, fmt.Errorf("bench: open a meeting: %w", err)
 	}
-	return &sottoRoom{at: place{url: c.owner.URL, tls: c.lab.TLS, media: netip.AddrPortFrom(loopback, c.owner.Ports.HTTPS), cluster: true}, meeting: m, tracks: map[string]string{}}, nil
+	return &sottoRoom{at: place{url: c.owner.URL, tls: c.lab.TLS, media: netip.AddrPortFrom(c.address, c.owner.Ports.HTTPS), cluster: true}, meeting: m, tracks: map[string]string{}}, nil
 }
 
 // Local implements Server.
@@ -64,7 +68,7 @@ func (c *cluster) Local() netip.Addr { return loopback }
 func (c *cluster) PID() int { return c.pid }
 
 // Profile implements Server.
-func (c *cluster) Profile() error { return errors.ErrUnsupported }
+func (c *cluster) Profile() error { return c.owner.Signal(syscall.SIGUSR2) }
 
 // Gone implements Server. The channel is never closed: reading the usage of a node that has exited fails.
 func (c *cluster) Gone() <-chan struct{} { return nil }

@@ -109,14 +109,17 @@ func ClientConfig(r Room) client.Config {
 
 // Metrics reads what Sotto says of itself, by the names of its metrics without labels; nil: it is another server.
 func Metrics(ctx context.Context, s Server) (map[string]float64, error) {
-	if own, ok := s.(*sotto); ok {
+	switch own := s.(type) {
+	case *sotto:
 		return own.Server.Metrics(ctx)
+	case *cluster:
+		return own.owner.Metrics(ctx)
 	}
 	return nil, nil
 }
 
 func startSotto(ctx context.Context, c Config) (Server, error) {
-	s, err := child.Start(ctx, child.Options{Binary: c.Binary, People: c.People, Profile: c.Profile, Public: c.Address.String()})
+	s, err := child.Start(ctx, child.Options{Binary: c.Binary, People: c.People, Profile: c.Profile, Public: c.Address.String(), Unprivileged: c.Unprivileged})
 	if err != nil {
 		return nil, err
 	}

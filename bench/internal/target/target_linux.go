@@ -40,6 +40,8 @@ type Config struct {
 	Address netip.Addr
 	// Cluster runs Sotto as a cluster, in which the measured node has hot standbys.
 	Cluster bool
+	// Unprivileged runs a single Sotto node without root.
+	Unprivileged bool
 }
 
 // Server is a media server, running.
