@@ -36,6 +36,9 @@ func (p *publisher) sendEncrypted(ctx context.Context, source wire.Source) error
 		case <-track.KeyFrames():
 			key = true
 		case <-tick.C:
+			if p.quiet.Load() {
+				continue
+			}
 			if err := p.writeFrame(track, source, key, interval); err != nil && ctx.Err() == nil {
 				return err
 			}

@@ -95,6 +95,7 @@ func measure(ctx context.Context, l load, s subject, tell func(format string, ar
 	if err != nil {
 		return nil, err
 	}
+	r.pool.Quiet(l.stride > 0) // waking up for each datagram of such a load would take a core
 	before, err := r.rest(ctx)
 	if err != nil {
 		return nil, err
@@ -287,6 +288,8 @@ func (r *run) join(ctx context.Context, at target.Room, local netip.Addr, name s
 
 // publish opens the rooms and lets the publishers join, and begin.
 func (r *run) publish(ctx, working context.Context) error {
+	r.quiet.Store(true) // media would only slow down the remaining joins
+	defer r.quiet.Store(false)
 	for i := range r.load.rooms {
 		at, err := r.server.Open(ctx)
 		if err != nil {
