@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"log/slog"
 	"os"
 	"path/filepath"
 	"strings"
@@ -15,6 +16,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/feature/recording"
 	"github.com/sotto-edge/sotto/internal/feature/recording/compose"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
+	"github.com/sotto-edge/sotto/internal/system/capability"
 	"github.com/sotto-edge/sotto/internal/system/run"
 	"github.com/sotto-edge/sotto/kms/door"
 )
@@ -76,6 +78,7 @@ type recordingExport struct {
 
 // Run exports a recording and lists the files.
 func (c recordingExport) Run(env environment) error {
+	capability.Limit(capability.Files|capability.Users, 0, slog.New(slog.DiscardHandler)) // the appliance runs this command
 	ctx, stop := run.UntilSignal(context.Background())
 	defer stop()
 	x := compose.Export{

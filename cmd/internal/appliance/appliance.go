@@ -31,6 +31,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
 	"github.com/sotto-edge/sotto/internal/storage/datadir/datamarker"
 	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/system/capability"
 	"github.com/sotto-edge/sotto/internal/system/idlememory"
 	"github.com/sotto-edge/sotto/internal/telemetry/logring"
 	"github.com/sotto-edge/sotto/internal/telemetry/obs"
@@ -85,6 +86,7 @@ func runOnce(ctx context.Context, opts Options) (err error) {
 		return err
 	}
 	log = slog.New(activity.NewFailures(opts.recentLogs.Attach(log, logring.Appliance).Handler()))
+	capability.Limit(capability.All, 0, log) // activates the reserved ones, and keeps them from children
 	if err := CheckData(ctx, opts.Edition, opts.Config, opts.DataDir); err != nil {
 		return err
 	}
@@ -118,6 +120,7 @@ func runOnce(ctx context.Context, opts Options) (err error) {
 	if err != nil {
 		return errors.Join(err, a.stop())
 	}
+	a.dropCapabilities()
 	if a.upgrader != nil {
 		a.upgrader.Enable()
 	}

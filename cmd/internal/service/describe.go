@@ -12,6 +12,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/kms/pilotlink"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
 	"github.com/sotto-edge/sotto/internal/store/pgconfig"
+	"github.com/sotto-edge/sotto/internal/system/capability"
 )
 
 // The appliance passes these to its child services in the environment, because arguments are public
@@ -33,6 +34,7 @@ func Describe(cfg config.Config, data string) (all supervisor.Descriptors) {
 	applianceEnv := pgconfig.FormatApplianceEnv(cfg.Store.Database)
 	for _, describe := range descriptors {
 		d := describe(cfg, data)
+		d.Capabilities = capability.SelectForListening(listListenAddresses(cfg)[d.Name]...)
 		if keySources[d.Name] != "" {
 			d.PublicKeys = supervisor.FileCopy{From: servicekey.Locate(d.Dirs[0]), To: locatePublicKeys(data, d.Name)}
 		}
@@ -45,6 +47,18 @@ func Describe(cfg config.Config, data string) (all supervisor.Descriptors) {
 		all = append(all, d)
 	}
 	return all
+}
+
+// listListenAddresses returns the configured addresses of the services that have ports of their own.
+func listListenAddresses(cfg config.Config) map[string][]string {
+	m := cfg.Messaging
+	return map[string][]string{
+		"content":   {m.GatewayListen},
+		"identity":  {cfg.Identity.Listen},
+		"inbound":   {m.InboundListen, m.InboundSMTPListen, m.InboundLMTPListen},
+		"sip":       {cfg.SIP.Listen, cfg.SIP.TLSListen, cfg.SIP.MetricsListen},
+		"streaming": {cfg.Streaming.IngestListen},
+	}
 }
 
 // LocateKMSRoots returns the file with which other processes authenticate the KMS.

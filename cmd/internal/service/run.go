@@ -13,6 +13,7 @@ import (
 
 	"github.com/sotto-edge/sotto/internal/control/dirlock"
 	"github.com/sotto-edge/sotto/internal/net/httpserver"
+	"github.com/sotto-edge/sotto/internal/system/capability"
 	"github.com/sotto-edge/sotto/internal/system/run"
 	"github.com/sotto-edge/sotto/kms/door"
 	"github.com/sotto-edge/sotto/kms/seal"
@@ -59,6 +60,7 @@ func Run(ctx context.Context, cfg Config, main func(context.Context, *Process) e
 	if p.Log == nil {
 		p.Log = newLogger(cfg.Stderr)
 	}
+	capability.Limit(capability.Files|capability.LockedMemory|capability.LowPorts|capability.Users, 0, p.Log)
 	if cfg.Admit != nil {
 		if err := cfg.Admit(ctx, p.Log); err != nil || ctx.Err() != nil {
 			return err

@@ -9,6 +9,7 @@ import (
 	"log/slog"
 	"net"
 	"os"
+	"slices"
 
 	"github.com/sotto-edge/sotto/cmd/internal/daemon"
 	"github.com/sotto-edge/sotto/control/admin"
@@ -20,6 +21,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/net/hostaddr"
 	"github.com/sotto-edge/sotto/internal/net/httpserver"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
+	"github.com/sotto-edge/sotto/internal/system/capability"
 	"github.com/sotto-edge/sotto/internal/system/run"
 	"github.com/sotto-edge/sotto/internal/telemetry/obs"
 	"github.com/sotto-edge/sotto/internal/token"
@@ -58,6 +60,7 @@ func serve(ctx context.Context, opts daemon.Options, withAdmin bool) (err error)
 
 	p.group = run.NewGroup(ctx)
 	if err = p.start(public, withAdmin); err == nil {
+		p.dropCapabilities()
 		err = p.announce(lock)
 	}
 	if err == nil {
@@ -114,6 +117,15 @@ func (p *turnProcess) startAdmin(metrics *obs.Metrics) error {
 	p.group.Go("admin certificate", cert.Watch)
 	p.group.Go("admin", p.admin.Serve)
 	return nil
+}
+
+// dropCapabilities keeps what a started relay needs. It loads no further eBPF program, but listens on
+// addresses that appear later.
+func (p *turnProcess) dropCapabilities() {
+	t := p.opts.Config.TURN
+	addresses := slices.Concat(t.AdditionalListen, t.AdditionalTLSListen, []string{t.Listen, t.TLSListen, fmt.Sprint(":", t.NATDiscoveryPort)})
+	_, use := capability.SelectForEBPF()
+	capability.Limit(use|capability.Files|capability.Network|capability.SelectForListening(addresses...), 0, p.log)
 }
 
 // announce tells `sotto ctl` where the admin interface is, if there is one.

@@ -12,6 +12,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/storage/atomicfile"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
 	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/system/capability"
 )
 
 // Core is the name of the appliance itself, wherever it is listed with its services.
@@ -30,6 +31,8 @@ type Descriptor struct {
 	Service
 	// Configured reports whether the configuration makes the appliance run the service.
 	Configured bool
+	// Capabilities are passed to the service if it shares the appliance's user, or has a PrivilegedPort.
+	Capabilities capability.Set
 	// EnableFile, if set, must also exist. It may be created while the appliance runs, and a failure
 	// to start such a service does not stop the appliance.
 	EnableFile string

@@ -163,7 +163,10 @@ func (s *Set) startMember(group *run.Group, m *member) (err error) {
 	}
 	cfg := run.ChildConfig{
 		Name: d.Name, Args: d.Args, Env: d.Env, User: uid, Ready: m.addRequirement(d.newProbe(s.cfg.DataDir).Check), Log: log,
-		Prepare: func() error { return errors.Join(d.RestoreLossMarker(s.cfg.DataDir), d.AdoptFiles(uid)) }, PrivilegedPorts: d.PrivilegedPort != 0,
+		Prepare: func() error { return errors.Join(d.RestoreLossMarker(s.cfg.DataDir), d.AdoptFiles(uid)) },
+	}
+	if uid == 0 || d.PrivilegedPort != 0 {
+		cfg.Capabilities = d.Capabilities
 	}
 	if d.Console {
 		cfg.Out, _ = s.cfg.Terminal.(*os.File) // nil if the output is not a file

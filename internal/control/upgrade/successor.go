@@ -13,6 +13,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/sotto-edge/sotto/internal/system/capability"
 )
 
 // Step is a request to the successor. The predecessor makes them in this order.
@@ -78,6 +80,8 @@ func (p *Process) StartSuccessor(ctx context.Context, in Inheritance) (*Successo
 	cmd.Args[0] = p.executable
 	cmd.Stdout, cmd.Stderr = os.Stdout, os.Stderr
 	cmd.Env, cmd.ExtraFiles = append(os.Environ(), predecessorVariable+"=3"), []*os.File{theirs}
+	cmd.SysProcAttr = new(syscall.SysProcAttr)
+	capability.Pass(capability.All, cmd.SysProcAttr)
 	err = cmd.Start()
 	_ = theirs.Close() // the successor has its own
 	if err != nil {

@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"log/slog"
 	"net"
 	"os"
 	"os/signal"
@@ -13,6 +14,8 @@ import (
 	"syscall"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/sotto-edge/sotto/internal/system/capability"
 )
 
 // The supervisor and the serving processes share a socket. A process that has handed over writes its
@@ -72,6 +75,7 @@ func supervise(ctx context.Context, socket *net.UnixConn, pid int) error {
 	signals, exits, stops := make(chan os.Signal, 8), make(chan os.Signal, 1), make(chan os.Signal, 1)
 	signal.Notify(signals, forwardedSignals...)
 	signal.Notify(exits, syscall.SIGCHLD)
+	capability.Limit(0, 0, slog.New(slog.DiscardHandler)) // the server logs the same failure
 	for stopping := ctx.Done(); ; {
 		var status unix.WaitStatus
 		exited, err := unix.Wait4(-1, &status, unix.WNOHANG, nil)

@@ -53,7 +53,7 @@ func planCI() plan {
 		},
 		{
 			// A node's failure, and media through eBPF.
-			testPackage("internal/tests/clustertest", "TestSecondFailure", "TestKernelFanOutFallsBackAndReturns").withSuites("cluster"),
+			testPackage("internal/tests/clustertest", "TestSecondFailure", "TestKernelFanOutFallsBackAndReturns", "TestCapabilitiesAreDropped").withSuites("cluster"),
 			// TURN and its packet filter in eBPF.
 			testPackage("internal/tests/turntest", "TestKernelOfAppliance", "TestGuardOfAppliance", "TestRelayProgram"),
 			testPackage("internal/tests/phonetest", "TestSoftphoneJoinsMeeting"),

@@ -11,6 +11,8 @@ import (
 	"sync"
 	"syscall"
 	"time"
+
+	"github.com/sotto-edge/sotto/internal/system/capability"
 )
 
 // Times in the life of a child.
@@ -37,8 +39,8 @@ type ChildConfig struct {
 	Env  []string // NAME=VALUE, besides the few variables of this process that every child gets: for what others must not see in Args
 	// User is the number of the user and group that it runs as. 0: as this process does; only root can choose.
 	User int
-	// PrivilegedPorts lets that user listen on ports below 1024.
-	PrivilegedPorts bool
+	// Capabilities are passed to the child, as far as this process has them.
+	Capabilities capability.Set
 	// Ready says why the child does not do its work now; nil if it does. It is asked every second. Nil: it is ready once it runs.
 	Ready func(ctx context.Context) error
 	Log   *slog.Logger // gets the child's own lines, too
@@ -144,10 +146,8 @@ func (c *Child) live(ctx context.Context) error {
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	if c.cfg.User != 0 {
 		cmd.SysProcAttr.Credential = &syscall.Credential{Uid: uint32(c.cfg.User), Gid: uint32(c.cfg.User)}
-		if c.cfg.PrivilegedPorts {
-			grantPrivilegedPorts(cmd.SysProcAttr)
-		}
 	}
+	capability.Pass(c.cfg.Capabilities, cmd.SysProcAttr)
 	said := &logLines{log: c.log}
 	cmd.Stderr = said
 	if c.cfg.Out != nil {
