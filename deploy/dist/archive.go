@@ -18,6 +18,7 @@ type entry struct {
 	mode    fs.FileMode
 	content []byte
 	owner   int
+	records map[string]string // of the PAX header
 }
 
 func newFile(path string, content []byte) entry {
@@ -82,6 +83,7 @@ func (r *release) createTar(dir string, entries []entry) ([]byte, error) {
 	for _, e := range entries {
 		header := &tar.Header{
 			Name: path.Join(dir, e.path), Mode: int64(e.mode.Perm()), Size: int64(len(e.content)), Uid: e.owner, Gid: e.owner, ModTime: r.time,
+			PAXRecords: e.records,
 		}
 		if e.mode.IsDir() {
 			header.Typeflag, header.Name = tar.TypeDir, header.Name+"/"

@@ -2,6 +2,7 @@ package main
 
 import (
 	"bytes"
+	"encoding/binary"
 	"encoding/pem"
 	"fmt"
 	"io"
@@ -69,6 +70,10 @@ func (r *release) writeImage(targets []target) error {
 }
 
 func (r *release) createImage(t target) (v1.Image, error) {
+	launcher, err := r.buildLauncher(t.arch)
+	if err != nil {
+		return nil, err
+	}
 	var entries []entry
 	for _, dir := range []string{"etc", "etc/ssl", "etc/ssl/certs", "usr", "usr/bin", "usr/share", "var", "var/lib"} {
 		entries = append(entries, entry{path: dir, mode: fs.ModeDir | 0o755})
@@ -77,6 +82,7 @@ func (r *release) createImage(t target) (v1.Image, error) {
 		entry{path: "tmp", mode: fs.ModeDir | fs.ModeSticky | 0o777},
 		entry{path: "var/lib/sotto", mode: fs.ModeDir | 0o700, owner: imageUser},
 		entry{path: "usr/bin/sotto", mode: 0o755, content: t.binary},
+		launcher,
 		newFile("usr/share/THIRD-PARTY-LICENSES", t.licenses),
 		newFile("etc/passwd", fmt.Appendf(nil, "root:x:0:0::/:\nsotto:x:%d:%[1]d::/var/lib/sotto:\n", imageUser)),
 		newFile("etc/group", fmt.Appendf(nil, "root:x:0:\nsotto:x:%d:\n", imageUser)),
@@ -109,6 +115,23 @@ func (r *release) createImage(t target) (v1.Image, error) {
 		return nil, err
 	}
 	return mutate.Append(image, mutate.Addendum{Layer: layer, History: v1.History{Created: v1.Time{Time: r.time}, CreatedBy: "make dist"}})
+}
+
+// buildLauncher returns sotto-with-ebpf with its file capabilities. They are permitted but not effective,
+// so that it also starts in a container that lacks them, and can say so.
+func (r *release) buildLauncher(arch string) (entry, error) {
+	path, err := r.compile("sotto-with-ebpf", "linux", arch)
+	if err != nil {
+		return entry{}, err
+	}
+	const revision2, netAdmin, perfmon, bpf = 2 << 24, 1 << 12, 1 << 38, 1 << 39
+	var attribute []byte // struct vfs_cap_data of linux/capability.h
+	for _, word := range []uint32{revision2, netAdmin, 0, (perfmon | bpf) >> 32, 0} {
+		attribute = binary.LittleEndian.AppendUint32(attribute, word)
+	}
+	e := entry{path: "usr/bin/sotto-with-ebpf", mode: 0o755, records: map[string]string{"SCHILY.xattr.security.capability": string(attribute)}}
+	e.content, err = os.ReadFile(path)
+	return e, err
 }
 
 // encodeRoots returns Mozilla's root certificates as go.mod pins them, so that the image trusts no

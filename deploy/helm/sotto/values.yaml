@@ -36,6 +36,7 @@ core:
   adminAddress: 127.0.0.1   # 0.0.0.0 lets Prometheus scrape; restrict it with server.admin_allow
   drainSeconds: 120         # time for moving meetings before a pod stops
   zoneLookup: false         # before Kubernetes 1.35: ask the API server for the zone, with a ClusterRole
+  kernelForwarding: false   # forward media and TURN with eBPF; adds BPF, NET_ADMIN and PERFMON
   # Further keys of the configuration file by table, such as {turn: {enabled: true}}.
   config: {}
   env: []

@@ -1,7 +1,6 @@
 {{- $core := list . "core" }}
 {{- $name := printf "%s-core" .Release.Name }}
-{{- define "sotto.coreContainer" -}}
-{{ include "sotto.container" (list . "core") }}
+{{- define "sotto.coreSettings" -}}
 env:
   - name: SOTTO_CONFIG
     value: /etc/sotto/sotto.toml
@@ -110,11 +109,19 @@ spec:
             {{- end }}
         - name: join
           args: [kube, await-join, --key-file=/run/secret/join-key, --peers={{ $name }}, --founder={{ $name }}-0]
-          {{- include "sotto.coreContainer" . | nindent 10 }}
+          {{- include "sotto.container" $core | nindent 10 }}
+          {{- include "sotto.coreSettings" . | nindent 10 }}
       containers:
         - name: sotto
           args: [serve]
-          {{- include "sotto.coreContainer" . | nindent 10 }}
+          {{- $container := include "sotto.container" $core | fromYaml }}
+          {{- if .Values.core.kernelForwarding }}
+          {{- $_ := set $container.securityContext.capabilities "add" (list "BPF" "NET_ADMIN" "PERFMON") }}
+          # A user other than root gets added capabilities only through this file's own.
+          command: [/usr/bin/sotto-with-ebpf]
+          {{- end }}
+          {{- toYaml $container | nindent 10 }}
+          {{- include "sotto.coreSettings" . | nindent 10 }}
           ports:
             - {name: https, containerPort: {{ .Values.core.port }}}
             - {name: media, containerPort: {{ .Values.core.port }}, protocol: UDP}
