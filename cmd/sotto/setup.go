@@ -29,6 +29,8 @@ type setupCommand struct {
 	Databases setupDatabases `cmd:"" help:"Create the PostgreSQL roles, databases and passfiles of the appliance and its services, configure them, and move any data from SQLite."`
 	Invite    setupInvite    `cmd:"" help:"Print what a new node needs: the configuration, its files and the secrets of all services. Pipe it into 'sotto setup join'."`
 	Join      setupJoin      `cmd:"" help:"Join a cluster with all services, using the invitation on standard input. On a member, update the configuration and its files."`
+
+	KernelForwarding setupKernelForwarding `cmd:"" help:"Let this machine forward media and TURN with eBPF from its next start, or stop that."`
 }
 
 // ProvideNode gives kong the argument of the subcommands.

@@ -34,3 +34,12 @@ func (c setupSealKey) Run(env environment, parent *setupCommand) error {
 	}
 	return setup.ManageSealKey(context.Background(), c.Action, c.Kit, parent.Config, dir, env.Out)
 }
+
+type setupKernelForwarding struct {
+	State string `arg:"" enum:"on,off" help:"on grants sotto.service CAP_BPF, CAP_NET_ADMIN and CAP_PERFMON, and off revokes them."`
+}
+
+// Run grants or revokes the capabilities.
+func (c setupKernelForwarding) Run(env environment, parent *setupCommand) error {
+	return setup.SetKernelForwarding(context.Background(), c.State == "on", parent.Config, env.Out)
+}

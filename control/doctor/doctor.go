@@ -411,7 +411,7 @@ func steering(s Steering) Line {
 
 // turnEngine says who relays; no line without a relay.
 func turnEngine(e *Engine) Line {
-	const allow = "run it as root, or with CAP_BPF, CAP_NET_ADMIN and CAP_PERFMON, on Linux 6.6 or later, with an address on an Ethernet interface"
+	const allow = "run it with CAP_BPF, CAP_NET_ADMIN and CAP_PERFMON, on Linux 6.6 or later, with an address on an Ethernet interface"
 	switch {
 	case e == nil:
 		return Line{}

@@ -11,13 +11,14 @@ import (
 	"github.com/sotto-edge/sotto/control/doctor"
 	"github.com/sotto-edge/sotto/internal/bpf/fanout"
 	"github.com/sotto-edge/sotto/internal/format/oneline"
+	"github.com/sotto-edge/sotto/internal/system/capability"
 	"github.com/sotto-edge/sotto/internal/telemetry/obs"
 	"github.com/sotto-edge/sotto/internal/udp"
 )
 
 var (
 	errFanOutDisabled   = errors.New("media.kernel_fan_out is false")
-	errFanOutPrivileges = errors.New("kernel fan-out needs CAP_BPF, CAP_NET_ADMIN and CAP_PERFMON")
+	errFanOutPrivileges = errors.New("this process is not permitted to use eBPF; " + capability.KernelForwardingRemedy)
 	errFanOutNoDevice   = errors.New("no Ethernet interface has an address")
 )
 

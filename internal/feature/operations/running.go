@@ -6,10 +6,11 @@ import (
 
 	"github.com/sotto-edge/sotto/control/doctor"
 	"github.com/sotto-edge/sotto/internal/control/dirlock"
+	"github.com/sotto-edge/sotto/internal/system/capability"
 )
 
 // MatchRunningProcess corrects doctor's lines by the process that runs on a data directory, if any. That
-// process may lack doctor's privileges for eBPF, or be only a TURN relay.
+// process may have other privileges for eBPF than doctor, or be only a TURN relay.
 func MatchRunningProcess(lines []doctor.Line, dir string) []doctor.Line {
 	running, ok := dirlock.ReadInstance(dir)
 	if !ok {
@@ -20,7 +21,8 @@ func MatchRunningProcess(lines []doctor.Line, dir string) []doctor.Line {
 }
 
 func matchMetrics(lines []doctor.Line, metrics string) (out []doctor.Line) {
-	const reason = " in the running process; eBPF needs CAP_BPF, CAP_NET_ADMIN and CAP_PERFMON"
+	const running = " in the running process"
+	const reason = running + "; for eBPF, " + capability.KernelForwardingRemedy + ", and restart"
 	readLabel := func(series string) string {
 		_, rest, _ := strings.Cut(metrics, "\n"+series+`="`)
 		value, _, _ := strings.Cut(rest, `"`)
@@ -31,9 +33,16 @@ func matchMetrics(lines []doctor.Line, metrics string) (out []doctor.Line) {
 	relayOnly := engine != "" && !strings.Contains(metrics, "\nsotto_sfu_")
 	relayChecks := []string{"clock", "data folder", "admin port", "addresses", "certificate", "open files", "turn engine", "turn firewall", "disk", "readiness"}
 	for _, l := range lines {
+		unprivileged := strings.Contains(l.Found, "not permitted to use eBPF")
 		switch {
 		case relayOnly && !slices.Contains(relayChecks, l.Check), l.Check == "turn firewall" && inUserSpace:
 			continue
+		case l.Check == "turn engine" && engine != "" && !inUserSpace && unprivileged:
+			l = doctor.Line{Status: doctor.OK, Check: l.Check, Found: engine + running}
+		case l.Check == "media steering" && steering == "ebpf" && unprivileged:
+			l.Found = steering + running
+		case l.Check == "media fan-out" && strings.Contains(metrics, "\nsotto_sfu_kernel_fan_out 1\n") && unprivileged:
+			l.Found = "kernel" + running
 		case l.Status != doctor.OK:
 		case l.Check == "turn engine" && inUserSpace && (strings.HasPrefix(l.Found, "tcx") || strings.HasPrefix(l.Found, "xdp")):
 			l.Found = engine + reason

@@ -26,6 +26,7 @@ type Answers struct {
 
 	Name              string            `help:"Display name of the administrator (default: the first part of the address)." placeholder:"NAME"`
 	BackupCredentials string            `name:"backup-credentials-file" type:"existingfile" help:"File with the ID:SECRET of the bucket in --backup-to." placeholder:"FILE"`
+	KernelForwarding  *bool             `negatable:"" help:"Forward media and TURN with eBPF, which saves CPU time and gives the appliance more privileges (default: no)."`
 	Data              string            `type:"path" help:"Data directory, for example on another disk (default: /var/lib/sotto)." placeholder:"DIR"`
 	Set               map[string]string `mapsep:"none" json:"-" help:"Key of the configuration file, such as media.public_addresses=203.0.113.10. Repeatable." placeholder:"KEY=VALUE"`
 	KitFile           string            `type:"path" json:"-" help:"Write the recovery kit to this new file instead of standard output." placeholder:"FILE"`
@@ -37,6 +38,7 @@ type Answers struct {
 func (a *Answers) inherit(earlier Answers) {
 	a.BackupTo, a.BackupCredentials = cmp.Or(a.BackupTo, earlier.BackupTo), cmp.Or(a.BackupCredentials, earlier.BackupCredentials)
 	a.Search, a.PublicConsole = cmp.Or(a.Search, earlier.Search), cmp.Or(a.PublicConsole, earlier.PublicConsole)
+	a.KernelForwarding = cmp.Or(a.KernelForwarding, earlier.KernelForwarding)
 	a.Name, a.NoDNSCheck = cmp.Or(a.Name, earlier.Name), a.NoDNSCheck || earlier.NoDNSCheck
 }
 

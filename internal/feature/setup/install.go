@@ -45,6 +45,7 @@ func (in installer) install(ctx context.Context) error {
 	}{
 		{"write the configuration", in.writeConfig},
 		{"create the seal key", in.createSealKey},
+		{"set kernel forwarding", in.configureForwarding},
 		{"start Sotto", in.startServices},
 		{"appoint the officer", in.appointOfficer},
 		{"create the administrator", func(ctx context.Context) (err error) {

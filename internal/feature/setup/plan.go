@@ -29,6 +29,9 @@ func makePlan(ctx context.Context, cfg Config) (_ *plan, err error) {
 		return nil, err
 	}
 	p := &plan{Config: cfg, managed: systemd.Manages(cfg.ConfigFile)}
+	if !p.managed && cfg.KernelForwarding != nil {
+		return nil, errForwardingUnmanaged
+	}
 	if p.state, err = loadState(cfg.ConfigFile); err != nil {
 		return nil, err
 	}
@@ -80,7 +83,7 @@ func (p *plan) locateData(file *configFile, domain string) error {
 		}
 		if dir != p.state.DataDir && hasData(dir) {
 			return fmt.Errorf("%s already holds an installation, which was left unchanged; "+
-				"check it with `sotto doctor`, and change it in the console or in %s", dir, p.ConfigFile)
+				"check it with `sotto doctor`, and change it in the console or in %s; `sotto setup --help` lists further changes", dir, p.ConfigFile)
 		}
 	}
 	if p.state.loaded == nil || !hasData(p.state.DataDir) {

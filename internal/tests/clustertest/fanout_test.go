@@ -153,8 +153,8 @@ func TestMediaWithoutKernelFanOut(t *testing.T) {
 	suite.Require(t, suite.Cluster)
 	needNamespaces(t)
 	for reason, cfg := range map[string]lab.Config{
-		"kernel fan-out needs CAP_BPF":  {Wrapper: []string{"setpriv", "--bounding-set=-all,+net_bind_service"}},
-		"media.kernel_fan_out is false": {TOML: "[media]\nkernel_fan_out = false"},
+		"sotto setup kernel-forwarding on": {Wrapper: []string{"setpriv", "--bounding-set=-all,+net_bind_service"}},
+		"media.kernel_fan_out is false":    {TOML: "[media]\nkernel_fan_out = false"},
 	} {
 		cluster := startLab(t, cfg)
 		startMeeting(t, cluster, 2)

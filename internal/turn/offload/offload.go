@@ -10,6 +10,7 @@ import (
 	"runtime"
 	"slices"
 
+	"github.com/sotto-edge/sotto/internal/system/capability"
 	"github.com/sotto-edge/sotto/turn/relay"
 )
 
@@ -82,7 +83,7 @@ func Select(cfg Config) (Selection, error) {
 func (s *Selection) openKernel(cfg Config) {
 	k, err := cfg.LoadKernel(min(flowsPerAllocation*cfg.Allocations, maxKernelFlows))
 	if errors.Is(err, os.ErrPermission) {
-		err = errors.New("this process is not permitted to use eBPF")
+		err = errors.New("this process is not permitted to use eBPF; " + capability.KernelForwardingRemedy)
 	}
 	if err != nil {
 		s.Degraded = err
