@@ -47,7 +47,7 @@ func TestReleaseIsSignedAndReproducible(t *testing.T) {
 }
 
 func unpackTarball(t *testing.T, programs ...string) (dir string) {
-	tarball := findArtifact(t, runtime.GOARCH+".tar.gz", programs...)
+	tarball := findArtifact(t, "linux_"+runtime.GOARCH+".tar.gz", programs...)
 	dir = t.TempDir()
 	run(t, "tar", "-xf", tarball, "-C", dir, "--strip-components=1")
 	return dir
