@@ -203,12 +203,6 @@ func TestPackageAdoptsData(t *testing.T) {
 	s.expectKey(key)
 	s.holdMeeting(m.run("cat /var/lib/sotto/owner-token")).leave()
 	m.expectDenied("sotto", "cat /var/lib/sotto-services/kms-seal/key")
-
-	// The manual's override lets TURN relay in the kernel; with this engine, start-up fails otherwise.
-	m.configure("[turn]\nenabled = true\nengine = \"tcx\"")
-	m.run(`mkdir /etc/systemd/system/sotto.service.d
-		printf '[Service]\nAmbientCapabilities=%s\nCapabilityBoundingSet=%s\n' 'CAP_BPF CAP_NET_ADMIN CAP_PERFMON'{,} > /etc/systemd/system/sotto.service.d/override.conf
-		systemctl daemon-reload; systemctl restart sotto`)
 }
 
 // TestUnitsFromTarball installs the units as the manual says for other distributions.

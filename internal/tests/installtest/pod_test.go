@@ -6,6 +6,7 @@ import (
 	"cmp"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"io"
 	"os"
 	"os/exec"
@@ -49,13 +50,14 @@ type podSpec struct {
 }
 
 type container struct {
-	Args []string
-	Env  []struct {
+	Command, Args []string
+	Env           []struct {
 		Name, Value string
 		ValueFrom   struct{ FieldRef struct{ FieldPath string } }
 	}
-	VolumeMounts []struct{ Name, MountPath string }
-	Resources    struct{ Requests map[string]string }
+	VolumeMounts    []struct{ Name, MountPath string }
+	SecurityContext struct{ Capabilities struct{ Add []string } }
+	Resources       struct{ Requests map[string]string }
 
 	StartupProbe, LivenessProbe, ReadinessProbe action
 	Lifecycle                                   struct{ PreStop action }
@@ -101,7 +103,7 @@ func unpackImage(t *testing.T) (i image) {
 	must.Succeed(t, json.Unmarshal(must.Get(os.ReadFile(blob(manifest.Config.Digest)))(t), &i))
 	i.root = t.TempDir()
 	for _, layer := range manifest.Layers {
-		run(t, "tar", "--numeric-owner", "-xf", blob(layer.Digest), "-C", i.root)
+		run(t, "tar", "--numeric-owner", "--xattrs", "--xattrs-include=security.capability", "-xf", blob(layer.Digest), "-C", i.root)
 	}
 	return i
 }
@@ -173,7 +175,22 @@ func (p *pod) ctl(args ...string) (string, error) {
 }
 
 func (p *pod) start(c container) *lab.Process {
-	return lab.StartProcess(p.t, p.network, p.command(c, append([]string{"sotto"}, c.Args...)...))
+	cmd := p.command(c, append([]string{"sotto"}, c.Args...)...)
+	if c.Command != nil {
+		p.overrideEntrypoint(cmd, c)
+	}
+	return lab.StartProcess(p.t, p.network, cmd)
+}
+
+// overrideEntrypoint runs a container's own command, with the bounding set that limits its file
+// capabilities, and with the file systems that loading eBPF reads.
+func (p *pod) overrideEntrypoint(cmd *exec.Cmd, c container) {
+	added := strings.ToLower(strings.Join(append([]string{""}, c.SecurityContext.Capabilities.Add...), ",+"))
+	script := fmt.Sprintf(`mount -m -t proc -o ro proc $0/proc; mount -m -t sysfs -o ro sysfs $0/sys
+		exec setpriv --bounding-set=-all,+sys_chroot,+setuid,+setgid%s /usr/sbin/chroot --userspec=%d:%[2]d $0 "$@"`,
+		added, p.spec.SecurityContext.RunAsUser)
+	cmd.Path, cmd.Args = "/bin/sh", slices.Concat([]string{"sh", "-ec", script, p.root}, c.Command, c.Args)
+	cmd.SysProcAttr = &syscall.SysProcAttr{Unshareflags: syscall.CLONE_NEWNS}
 }
 
 // initialize starts the init containers in order, and returns the last one, if any.
