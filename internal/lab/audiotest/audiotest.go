@@ -1,4 +1,4 @@
-// Package audiotest generates and measures PCM audio for the tests of the SIP gateway.
+// Package audiotest generates and measures PCM audio for tests.
 package audiotest
 
 import (

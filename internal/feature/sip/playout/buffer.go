@@ -27,6 +27,9 @@ const (
 	overflowFrames = 20
 	// maxConcealedFrames is the length of a gap beyond which the output is silence.
 	maxConcealedFrames = 6
+	// maxComfortNoiseFrames replaces it in a pause of Opus DTX, whose packets are 400 ms apart. Silence
+	// between them would make the background noise pulse.
+	maxComfortNoiseFrames = 25
 	// A timestamp is a discontinuity if it is this far ahead of its arrival time, or this far behind
 	// the newest timestamp.
 	forwardJumpFrames  = 15
@@ -39,6 +42,8 @@ const (
 	maxPackets = 64
 	// quietLevel is the level in -dBov below which a frame can be dropped unnoticed.
 	quietLevel = 50
+	// maxDTXBytes is the size up to which an Opus packet has no audio and announces a pause.
+	maxDTXBytes = 2
 )
 
 // Stats counts the events of a Buffer.
@@ -64,6 +69,7 @@ type packet struct {
 type Buffer struct {
 	decoder codec.Decoder
 	frame   int64 // samples in 20 ms
+	isOpus  bool
 	stats   Stats
 
 	isolation isolation
@@ -77,6 +83,7 @@ type Buffer struct {
 	next       int64 // position of the sample that follows pcm
 	decodedEnd int64 // end of the last decoded packet
 	concealed  int64 // samples since then
+	inDTX      bool  // that packet announced a pause
 	splicedAt  int64 // local time of the last cut, or of the last time that none was needed
 }
 
@@ -88,7 +95,7 @@ func New(c codec.Codec, sampleRate int) (*Buffer, error) {
 	}
 	frame := int64(sampleRate / codec.FramesPerSecond)
 	return &Buffer{
-		decoder: decoder, frame: frame, pcm: make([]int16, 0, 8*frame),
+		decoder: decoder, frame: frame, isOpus: c == codec.Opus, pcm: make([]int16, 0, 8*frame),
 		timeline: timeline{sampleRate: int64(sampleRate), clockRate: int64(c.ClockRate())},
 		isolation: isolation{newDecoder: func() codec.Decoder {
 			d, _ := codec.NewDecoder(c, sampleRate) // it has accepted these arguments
@@ -107,7 +114,7 @@ func (b *Buffer) Push(timestamp uint32, payload []byte) {
 	first := !b.timeline.started
 	position := b.timeline.place(timestamp, int64(samples), b.now)
 	if first { // start with one frame in reserve
-		b.next, b.decodedEnd, b.concealed = position-b.frame, position-b.frame, maxConcealedFrames*b.frame
+		b.next, b.decodedEnd, b.concealed = position-b.frame, position-b.frame, maxComfortNoiseFrames*b.frame
 		b.transits.add(b.now - b.next)
 	}
 	i := len(b.queue)
@@ -178,7 +185,11 @@ func (b *Buffer) Delay() time.Duration {
 func (b *Buffer) Stats() Stats { return b.stats }
 
 func (b *Buffer) isActive() bool {
-	return len(b.pcm) > 0 || len(b.queue) > 0 || b.concealed < maxConcealedFrames*b.frame
+	return len(b.pcm) > 0 || len(b.queue) > 0 || b.canConceal()
+}
+
+func (b *Buffer) canConceal() bool {
+	return b.concealed < maxConcealedFrames*b.frame || b.inDTX && b.concealed < maxComfortNoiseFrames*b.frame
 }
 
 func (b *Buffer) countBuffered() int64 {
@@ -217,7 +228,7 @@ func (b *Buffer) decodePacket() bool {
 		b.pcm = b.pcm[:n]
 	} else {
 		b.next = p.position + int64(p.samples)
-		b.decodedEnd, b.concealed = b.next, 0
+		b.decodedEnd, b.concealed, b.inDTX = b.next, 0, b.isOpus && len(p.payload) <= maxDTXBytes
 	}
 	b.removePacket()
 	return true
@@ -241,7 +252,7 @@ func (b *Buffer) concealGap() {
 	}
 	n := len(b.pcm)
 	b.pcm = b.pcm[:n+int(samples)]
-	if b.concealed < maxConcealedFrames*b.frame {
+	if b.canConceal() {
 		b.decoder.Conceal(b.pcm[n:], following)
 	} else {
 		clear(b.pcm[n:])

@@ -44,13 +44,14 @@ func (i *isolation) warmUp(p packet, scratch []int16) {
 	i.packets++
 }
 
-// replaceDecoder completes Isolate once the successor is ready or the stream is idle.
+// replaceDecoder completes Isolate once the successor is ready or the stream is idle. Comfort noise
+// needs no warm-up.
 func (b *Buffer) replaceDecoder() {
 	switch i := &b.isolation; {
 	case !i.pending:
 	case !b.isActive():
 		b.decoder, i.successor, i.pending = i.newDecoder(), nil, false
-	case i.packets >= warmUpPackets && !slices.ContainsFunc(b.queue, func(p packet) bool { return p.isEarlier }):
+	case (i.packets >= warmUpPackets || i.packets > 0 && b.inDTX) && !slices.ContainsFunc(b.queue, func(p packet) bool { return p.isEarlier }):
 		b.decoder, i.successor, i.pending, i.residue = i.successor, nil, false, len(b.pcm)+int(b.frame)
 	}
 }
