@@ -27,7 +27,7 @@ const (
 
 	minPower   = 60 * 60 // -55 dBFS
 	noiseRatio = 4       // 6 dB above the noise floor
-	// unknownPower marks a window that was not received, which says nothing about the noise floor.
+	// unknownPower marks a window of a gap or of DTX, which says nothing about the noise floor.
 	unknownPower = -1
 )
 
@@ -58,12 +58,12 @@ type segmenter struct {
 	received int
 }
 
-// addSamples takes decoded audio, or silence in place of audio that was not received.
-func (s *segmenter) addSamples(pcm []int16, received bool) {
+// addSamples takes audio. Unless it is to be measured, it counts as a pause.
+func (s *segmenter) addSamples(pcm []int16, measure bool) {
 	s.pcm = append(s.pcm, pcm...)
 	for len(s.pcm) >= (len(s.powers)+1)*windowSamples {
 		power := float64(unknownPower)
-		if received {
+		if measure {
 			power = measurePower(s.pcm[len(s.powers)*windowSamples:][:windowSamples])
 			s.recent[s.received%floorWindows] = power
 			s.received++

@@ -11,6 +11,8 @@ const (
 	ticksPerSample   = 48000 / SampleRate      // RFC 7587 §4.1
 	maxPacketSamples = SampleRate * 120 / 1000 // RFC 6716 §3.2.5
 	maxPacketBytes   = 1500
+	// maxDTXBytes is the size up to which a packet has no audio.
+	maxDTXBytes = 2
 	// maxConcealedSamples separates packet loss from discontinuous transmission.
 	maxConcealedSamples = 3 * windowSamples
 	// maxLateSamples separates a reordered packet from a jump of the timestamps.
@@ -45,6 +47,9 @@ func (t *Track) AddPacket(timestamp uint32, packet []byte) (err error) {
 			err = errors.New("decode Opus: the decoder panicked")
 		}
 	}()
+	// In a pause, DTX sends packets without audio and single frames of background noise. They are too
+	// few for a noise floor, and would pass for speech. The first frame of a talkspurt is kept as lead.
+	measure := len(packet) > maxDTXBytes
 	switch gap := int(int32(timestamp-t.expected)) / ticksPerSample; {
 	case len(packet) == 0:
 		return errors.New("decode Opus: the packet is empty")
@@ -53,22 +58,23 @@ func (t *Track) AddPacket(timestamp uint32, packet []byte) (err error) {
 		return nil
 	case gap > maxConcealedSamples:
 		t.segmenter.addSamples(silence[:min(gap, len(silence))], false)
+		measure = false
 	default:
 		for range gap / windowSamples {
-			_, _ = t.decodePacket(nil, t.pcm[:windowSamples]) // a short gap can also be left out
+			_, _ = t.decodePacket(nil, t.pcm[:windowSamples], true) // a short gap can also be left out
 		}
 	}
-	samples, err := t.decodePacket(packet, t.pcm[:])
+	samples, err := t.decodePacket(packet, t.pcm[:], measure)
 	t.started, t.expected = true, timestamp+uint32(samples*ticksPerSample)
 	return err
 }
 
-func (t *Track) decodePacket(packet []byte, pcm []int16) (int, error) {
+func (t *Track) decodePacket(packet []byte, pcm []int16, measure bool) (int, error) {
 	samples, err := t.decoder.DecodeInt16(packet, pcm)
 	if err != nil {
 		return 0, fmt.Errorf("decode Opus: %w", err)
 	}
-	t.segmenter.addSamples(pcm[:samples], true)
+	t.segmenter.addSamples(pcm[:samples], measure)
 	return samples, nil
 }
 

@@ -102,3 +102,24 @@ func FuzzTrack(f *testing.F) {
 		}
 	})
 }
+
+func TestDTXNoiseNeitherOpensNorProlongsASegment(t *testing.T) {
+	const frameDuration = 20 * time.Millisecond
+	var now time.Duration
+	segments := 0
+	track := must.Get(NewTrack(func(s Segment) {
+		segments++
+		start := time.Duration(segments) * audiotest.DTXPeriod * frameDuration
+		if end := start + audiotest.DTXTalkspurt*frameDuration; (now-s.Age-start).Abs() > 2*frameDuration || now-end > 1100*time.Millisecond {
+			t.Errorf("the speech from %v to %v is a segment from %v to %v", start, end, now-s.Age, now)
+		}
+	}))(t)
+	for i, packet := range audiotest.EncodeDTX(t) {
+		if now = time.Duration(i) * frameDuration; packet != nil {
+			must.Succeed(t, track.AddPacket(uint32(960*i), packet))
+		}
+	}
+	if segments != 2 {
+		t.Errorf("%d segments, want 2", segments)
+	}
+}
