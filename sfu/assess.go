@@ -14,6 +14,15 @@ import (
 // assessEvery is how often it is looked how everybody fares (docs/design/media.md#quality-scores). Browsers report on pictures about once a second, on sound every five.
 const assessEvery = 2 * time.Second
 
+// minLossSample is the least number of packets over which loss is measured. With DTX a silent microphone sends about ten in an
+// interval, and the loss of one says little about the path.
+const minLossSample = 50
+
+// measureLoss returns the fraction of packets that were lost.
+func measureLoss(expected, received uint64) float64 {
+	return float64(expected-min(expected, received)) / float64(max(expected, minLossSample))
+}
+
 // sent is how a publication fares on its way to the node, received how a track fares in a slot, on its way to the participant. The last
 // figures are kept, because counts are judged by how they grow.
 type sent struct {
@@ -127,7 +136,7 @@ func sampleSent(source Source, last, h *forward.TrackHealth) (quality.Sample, bo
 	switch {
 	case expected == 0:
 	case s.Sound:
-		s.Loss = 1 - float64(got)/float64(expected)
+		s.Loss = measureLoss(expected, got)
 	default:
 		s.Loss = float64(h.GaveUp-last.GaveUp) / float64(expected)
 	}
@@ -148,7 +157,7 @@ func sampleReceived(k Kind, last, h *forward.LegHealth) (quality.Sample, bool) {
 	case packets == 0:
 		s.Stalled = 1
 	case s.Sound: // a report is of more packets than these, and not each time is there a new one
-		s.Loss = float64(h.Fraction) / 256
+		s.Loss = float64(h.Fraction) / 256 * min(1, float64(packets)/minLossSample)
 	default:
 		lost := float64(h.Lost-last.Lost) - float64(h.Resent-last.Resent)
 		s.Loss = max(0, lost) / float64(packets)

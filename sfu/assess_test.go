@@ -23,3 +23,23 @@ func TestSteadyLossOfSound(t *testing.T) {
 		}
 	}
 }
+
+func TestAudioScoreWithDTX(t *testing.T) {
+	for _, c := range []struct {
+		name           string
+		sent, received uint64
+		good           bool
+	}{
+		{"silence", 5, 5, true},
+		{"one packet lost in silence", 10, 9, true},
+		{"half of the packets lost in silence", 10, 5, false},
+		{"a tenth of the speech lost", 100, 90, false},
+	} {
+		up, _ := sampleSent(Microphone, &forward.TrackHealth{}, &forward.TrackHealth{Expected: c.sent, Received: c.received})
+		leg := forward.LegHealth{Due: true, Packets: uint32(c.sent), Fraction: uint8(256 * (c.sent - c.received) / c.sent)}
+		down, _ := sampleReceived(Audio, &forward.LegHealth{Due: true}, &leg)
+		if up.Score() >= 4 != c.good || down.Score() >= 4 != c.good {
+			t.Errorf("%s: the uplink scores %.1f and the downlink %.1f", c.name, up.Score(), down.Score())
+		}
+	}
+}

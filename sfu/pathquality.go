@@ -42,9 +42,7 @@ func (q *PathQuality) measure(e *endpoint) {
 			lower(&q.UplinkJitter, m.jitter)
 		}
 	}
-	if expected > received {
-		q.UplinkLoss = 1 - float64(received)/float64(expected)
-	}
+	q.UplinkLoss = measureLoss(expected, received)
 	for _, s := range e.sections {
 		if s.fares != nil && s.fares.latest.score > 0 {
 			q.DownlinkLoss, q.DownlinkLimited = s.fares.last.PathLoss, q.DownlinkLimited || s.fares.latest.limited

@@ -33,3 +33,9 @@ test('without a connection nothing is made up', () => {
   expect(line).toMatchObject({ connected: false, rttMs: NaN, streams: [] });
   expect(verdictOf(line)).toBe('none');
 });
+
+test('one lost packet of a silent microphone is no poor connection', () => {
+  const rateSilence = (packetsLost: number) =>
+    verdictOf(lineOf([...stats(2).slice(0, 4), { id: 'I', type: 'inbound-rtp', kind: 'audio', packetsReceived: 10 - packetsLost, packetsLost }]));
+  expect([rateSilence(1), rateSilence(4)]).toEqual(['good', 'lossDown']);
+});

@@ -87,8 +87,11 @@ export function lineOf(now: Stats, before: Stats = []): Line {
   };
 }
 
+/** With DTX a silent microphone sends so few packets that the loss of one says little about the path. */
+const minLossSample = 50;
+
 function share(lost: number, arrived: number): number {
-  return lost > 0 ? lost / (lost + arrived) : 0;
+  return lost / Math.max(lost + arrived, minLossSample);
 }
 
 function at(candidate: Stat | undefined): string {
