@@ -11,7 +11,9 @@ import (
 var (
 	videoFeedback = []string{"nack", "nack pli", "ccm fir", "transport-cc"}
 
-	opus = Codec{PayloadType: 111, Name: "opus", ClockRate: 48000, Channels: 2, FMTP: "minptime=10;useinbandfec=1", Feedback: []string{"transport-cc"}}
+	// usedtx asks the publisher to pause in silence (RFC 7587 §3.1.3). Screen audio cannot be exempted, because a payload type
+	// has one configuration in a BUNDLE group (RFC 8843 §9.1.1).
+	opus = Codec{PayloadType: 111, Name: "opus", ClockRate: 48000, Channels: 2, FMTP: "minptime=10;useinbandfec=1;usedtx=1", Feedback: []string{"transport-cc"}}
 	// What was said is said again in the next packet, or the next two. Before Opus: Chromium sends what comes first. Where it is not
 	// needed, the node takes it off again (sfu/forward).
 	red  = Codec{PayloadType: 63, Name: "red", ClockRate: 48000, Channels: 2, FMTP: "111/111", Feedback: []string{"transport-cc"}}

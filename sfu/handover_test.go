@@ -120,6 +120,14 @@ func TestHandoverOfLaterPublication(t *testing.T) {
 	if len(offers) != 1 || offers[0].Offer.Number != 3 {
 		t.Fatalf("%+v", offers)
 	}
+	// A checkpoint names only the codecs, so their parameters are those of the node that restores it.
+	for _, s := range offers[0].Offer.Sections {
+		for _, c := range s.Codecs {
+			if c.Name == "opus" && c.FMTP != "minptime=10;useinbandfec=1;usedtx=1" {
+				t.Errorf("m-section %s has the Opus parameters %q", s.MID, c.FMTP)
+			}
+		}
+	}
 	if err := ends["a"].Answer(g.ctx, 3, accept(offers[0].Offer)); err != nil {
 		t.Fatal(err)
 	}

@@ -28,7 +28,7 @@ func TestRedundancyOffered(t *testing.T) {
 	}
 	f := start(t)
 	o := f.join("a", mic, sfu.Publish{Source: sfu.ScreenAudio, Encrypted: true}).offer(1)
-	plain := "111 opus minptime=10;useinbandfec=1"
+	plain := "111 opus minptime=10;useinbandfec=1;usedtx=1"
 	for i, want := range [][]string{{"63 red 111/111", plain}, {plain}, {"63 red 111/111", plain}} {
 		if d := cmp.Diff(want, names(&o.Sections[i])); d != "" {
 			t.Errorf("section %d: %s", i, d)

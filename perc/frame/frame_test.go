@@ -257,6 +257,18 @@ func TestRED(t *testing.T) {
 	expectDecrypt(t, bob, RED, encodeRED([]redundantBlock{{960, foreign}}, primary), encodeRED(nil, blocks[5]), nil)
 }
 
+// A pause of Opus DTX can exceed the 14 bits of a RED timestamp offset (RFC 2198 §3).
+func TestREDAcrossDTX(t *testing.T) {
+	const maxOffset = 1<<14 - 1
+	dtx, speech := []byte{0x78}, []byte("speech")
+	for pause, recovered := range map[uint32][]redundantBlock{17 * 960: {{17 * 960, dtx}}, 20 * 960: nil} {
+		ann, bob := NewSender(newRing(t, 0, 1), Microphone), newRing(t, 1, 1)
+		mustEncrypt(t, ann, 1, RED, 0, encodeRED(nil, dtx)) // lost
+		sent := mustEncrypt(t, ann, 1, RED, pause, encodeRED([]redundantBlock{{pause & maxOffset, dtx}}, speech))
+		expectDecrypt(t, bob, RED, sent, encodeRED(recovered, speech), nil)
+	}
+}
+
 func TestJoinedAV1Layers(t *testing.T) {
 	low, high := []byte{0x36, 0x00, 1, 0xaa}, []byte{0x36, 0x08, 1, 0xbb}
 	ann, bob := NewSender(newRing(t, 0, 1), Camera), NewSender(newRing(t, 1, 1), Camera)

@@ -2,10 +2,12 @@ package compose
 
 import (
 	"encoding/binary"
+	"math"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/sotto-edge/sotto/internal/lab/audiotest"
 	"github.com/sotto-edge/sotto/internal/lab/mediatest"
 	"github.com/sotto-edge/sotto/internal/lab/suite"
 	"github.com/sotto-edge/sotto/internal/media/rtpframe"
@@ -55,6 +57,30 @@ func TestLiveVideoFollowsCodecChange(t *testing.T) {
 				t.Fatalf("%s at %s was not decoded", c.encoder, c.size)
 			}
 		}
+	}
+}
+
+func TestDTXDoesNotShiftLiveAudio(t *testing.T) {
+	packets := audiotest.EncodeDTX(t)
+	l := findFFmpeg(t).NewLive(Grid)
+	defer l.Close()
+	for i, packet := range packets {
+		if packet != nil {
+			arrived := l.start.Add(time.Duration(i) * 20 * time.Millisecond)
+			l.WriteAudio("0", "ann", rtpframe.Frame{Codec: media.Opus, Data: packet, Timestamp: uint32(960 * i), Arrived: arrived})
+		}
+	}
+	pcm := make([]int16, 10*sampleRate*channels)
+	for tick := (audioTick{}); tick.at < 9*time.Second; {
+		select {
+		case tick = <-l.audio["0"].decoded:
+			copy(pcm[tick.at*sampleRate*channels/time.Second:], tick.samples)
+		case <-time.After(time.Minute):
+			t.Fatalf("no audio after %v", tick.at)
+		}
+	}
+	if starts := audiotest.FindTalkspurts(pcm, sampleRate*channels); len(starts) != 2 || math.Abs(starts[0]-4) > 0.02 || math.Abs(starts[1]-8) > 0.02 {
+		t.Errorf("talkspurts start at %v s, want 4 and 8", starts)
 	}
 }
 

@@ -230,3 +230,15 @@ test('a sender that resumes requests a key frame', async () => {
   await ann.send(video('delta'));
   expect(ann.requestKeyFrame).toHaveBeenCalledTimes(1);
 });
+
+test.each(['opus', 'red'] as const)('DTX in %s sends only the frames that have data, and counts no fault', async (codec) => {
+  const [ann, bob] = createPair();
+  const frames = [payload, Uint8Array.of(0x78), ...Array.from({ length: MAX_MALFORMED_FRAMES }, () => new Uint8Array(0)), Uint8Array.of(0x7b, 3)];
+  for (const [i, primary] of frames.entries()) {
+    const frame = audio(960 * i, codec === 'red' ? encodeRED({ redundant: [], primary }) : primary, codec);
+    const data = await ann.send(frame);
+    expect(data && await bob.receiver.process({ ...frame, data })).toEqual(primary.length > 0 ? frame.data : null);
+    expect([data === null, ann.sender.takeFailure()]).toEqual([primary.length === 0, false]);
+  }
+  expect(bob.receiver.takeReport()).toMatchObject({ decrypted: 3, plaintext: 0, forged: 0, replayed: 0, undecryptable: 0 });
+});
