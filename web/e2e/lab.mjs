@@ -374,7 +374,7 @@ export const chromiumFlags = [
  * Starts Chromium. With `silent`, the autoplay policy applies. With `devices`, pages keep the browser's media API, which offers that many
  * fake devices of each kind. That needs the full browser without its fake permission prompt: only then are devices selected as for users.
  */
-export async function chromium({ silent = false, devices = 0, more = [], executable = (!devices && process.env.SOTTO_CHROMIUM) || '/usr/bin/chromium' } = {}) {
+export async function chromium({ silent = false, devices = 0, more = /** @type {string[]} */ ([]), executable = (!devices && process.env.SOTTO_CHROMIUM) || '/usr/bin/chromium' } = {}) {
   let flags = silent ? chromiumFlags.filter((f) => !f.startsWith('--autoplay-policy')) : chromiumFlags
   if (devices) flags = [...flags.filter((f) => !f.startsWith('--use-fake-')), `--use-fake-device-for-media-stream=device-count=${devices}`]
   const { chromium: launcher } = await import('playwright-core')
