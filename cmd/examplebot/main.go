@@ -140,9 +140,14 @@ func (b *bot) mirror(ctx context.Context, s *client.Stream) {
 		if err != nil {
 			return
 		}
-		duration := audioFrameDuration
+		duration, pause := audioFrameDuration, time.Duration(0)
 		if video {
 			duration = min(time.Duration(f.Timestamp-previous)*time.Second/90000, time.Second)
+		} else if active { // with DTX, a silent microphone leaves frames out
+			pause = time.Duration(int32(f.Timestamp-previous))*time.Second/48000 - duration
+		}
+		if pause < -duration { // reordered
+			continue
 		}
 		previous = f.Timestamp
 		if b.mirrored.Load() != f.Participant {
@@ -154,6 +159,9 @@ func (b *bot) mirror(ctx context.Context, s *client.Stream) {
 		case <-track.KeyFrames():
 			err = s.RequestKeyFrame()
 		default:
+		}
+		if pause > 0 {
+			err = errors.Join(err, track.WriteFrame(nil, pause))
 		}
 		if active {
 			err = errors.Join(err, track.WriteFrame(f.Data, duration))
