@@ -23,17 +23,14 @@ for p in "${apt_packages[@]}"; do
   installed "$p" || missing+=("$p")
 done
 # Any installation of Node.js is accepted, not only the apt package.
-if [ "$suite" != compare ]; then
-  command -v node >/dev/null || missing+=(nodejs)
-  command -v npm >/dev/null || missing+=(npm)
-fi
+command -v node >/dev/null || missing+=(nodejs)
+command -v npm >/dev/null || missing+=(npm)
 
-if [ ${#missing[@]} -gt 0 ]; then
-  if [ "$(id -u)" != 0 ]; then
-    echo "deps: missing: ${missing[*]}" >&2
-    echo "deps: run as root: apt-get install -y ${missing[*]}" >&2
-    exit 1
-  fi
+if [ ${#missing[@]} -gt 0 ] && [ "$(id -u)" != 0 ]; then
+  echo "deps: missing: ${missing[*]}" >&2
+  echo "deps: run as root: apt-get install -y ${missing[*]}" >&2
+  [ "$suite" = compare ] || exit 1 # mediasoup needs no root
+elif [ ${#missing[@]} -gt 0 ]; then
   export DEBIAN_FRONTEND=noninteractive
   made=() # temporary files
   trap 'rm -f "${made[@]}"' EXIT
@@ -58,7 +55,28 @@ if [ ${#missing[@]} -gt 0 ]; then
   apt-get -o DPkg::Lock::Timeout=500 install -q -y --no-install-recommends "${missing[@]}"
 fi
 
-[ "$suite" != compare ] || exit 0
+# install_npm_packages DIR runs npm ci if the lock file has changed since the last installation.
+install_npm_packages() {
+  local stamp=$1/node_modules/.sotto-lock
+  if [ -f "$1/package-lock.json" ] && ! cmp -s "$1/package-lock.json" "$stamp"; then
+    npm --prefix "$1" ci --prefer-offline --no-audit --no-fund
+    mkdir -p "$1/node_modules"
+    cp "$1/package-lock.json" "$stamp"
+  fi
+}
+
+build_mediasoup_server() {
+  install_npm_packages bench/mediasoup
+  npm --prefix bench/mediasoup run --silent build
+}
+
+if [ "$suite" = compare ]; then
+  build_mediasoup_server
+  # mediasoup's install script downloads or builds a worker, unless MEDIASOUP_WORKER_BIN is set.
+  node bench/mediasoup/dist/server.js --check &>/dev/null ||
+    npm --prefix bench/mediasoup rebuild --ignore-scripts=false mediasoup
+  exit 0
+fi
 
 # bootstrap_debian DIR installs a minimal system of this machine's Debian release.
 bootstrap_debian() {
@@ -87,14 +105,7 @@ if [ "$major" -lt 20 ]; then
   exit 1
 fi
 
-# Run npm ci only if the lock file has changed since the last installation.
-for dir in web web/e2e; do
-  [ -f "$dir/package-lock.json" ] || continue
-  stamp=$dir/node_modules/.sotto-lock
-  if ! cmp -s "$dir/package-lock.json" "$stamp"; then
-    npm --prefix "$dir" ci --prefer-offline --no-audit --no-fund
-    mkdir -p "$dir/node_modules"
-    cp "$dir/package-lock.json" "$stamp"
-  fi
-done
+install_npm_packages web
+install_npm_packages web/e2e
+build_mediasoup_server
 echo "deps: done"

@@ -28,7 +28,7 @@ import (
 // Command is `sotto bench sfu`. Numbers that are negative are the scenario's.
 type Command struct {
 	Scenario     string        `enum:"fan,fan-4m,fan-8m,meeting,gallery,pairs,audio,rooms,simulcast,idle,storm,large,residence" default:"fan" help:"Load to apply: fan (1 to 50 at 1 Mbit/s), fan-4m (1 to 20, bursts), fan-8m (1 to 50, bursts), meeting (10 participants, all to all), gallery (8 meetings of 10 cameras at 200 kbit/s and 3 voices), pairs (20 rooms of 2), audio (3 speakers to 60, no video), rooms (8 rooms of 4), simulcast (three layers over changing links), idle (100 participants without media), storm (60 joins in 6 s), large (1 to 500), residence (packet time in the server at half a core)."`
-	Target       string        `enum:"sotto,plain-pion,bare-pion,janus" default:"sotto" help:"Server to measure: sotto, plain-pion or bare-pion (both require --peer), or janus (from apt; requires root)."`
+	Target       string        `enum:"sotto,mediasoup,plain-pion,bare-pion,janus" default:"sotto" help:"Server to measure: sotto; mediasoup, plain-pion or bare-pion (see --peer); or janus (from apt; requires root)."`
 	Rooms        int           `default:"-1" placeholder:"N" help:"Number of rooms, each with the same load."`
 	Publishers   int           `default:"-1" placeholder:"N" help:"Publishers per room."`
 	Receivers    int           `default:"-1" placeholder:"N" help:"Receivers per room; each subscribes to all publishers."`
@@ -49,7 +49,8 @@ type Command struct {
 	JSON         bool          `help:"Print one JSON object instead of the table."`
 	Report       string        `placeholder:"F.html" help:"Write an HTML report with charts to this file."`
 	Profile      string        `placeholder:"F.pprof" help:"Write a CPU profile of the server to this file, covering the measurement or the joins of the storm scenario."`
-	Peer         string        `type:"path" placeholder:"FILE" help:"Binary of the pion SFU to compare with, built with go build ./bench/peer (default: sotto-peer next to this program)."`
+	Peer         string        `type:"path" placeholder:"FILE" help:"Binary of the pion SFU to compare with, built with go build ./bench/peer (default: sotto-peer next to this program), or the script of mediasoup's signaling server (default: bench/mediasoup/dist/server.js)."`
+	Workers      int           `placeholder:"N" help:"Worker processes of mediasoup (default: one for every 20 000 forwarded packets a second, and at most one per core and per room)."`
 
 	Server string `hidden:"" help:"Server binary to measure (default: this one)." type:"path"`
 	Ticket string `hidden:"" help:"Only publish, in a room that another process created, and take commands from standard input."`
@@ -91,6 +92,9 @@ func (c *Command) load() (load, error) {
 	if c.Unprivileged && (c.Target != "sotto" || c.Protected || c.Profile != "") {
 		return l, errors.New("--unprivileged requires --target sotto, and cannot be combined with --protected or --profile")
 	}
+	if c.Workers < 0 || c.Workers > max(0, l.rooms) || c.Workers > 0 && c.Target != "mediasoup" {
+		return l, errors.New("--workers requires --target mediasoup, and must be between 1 and the number of rooms")
+	}
 	l.paced, l.veth, l.protected = c.Paced || !(l.burst || c.Burst || c.Protected), c.Veth, c.Protected
 	l.duration, l.warmup = cmp.Or(c.Duration, l.duration, defaultDuration), c.Warmup
 	return l, l.validate()
@@ -105,6 +109,8 @@ func (c *Command) Validate() error {
 // findBinary returns the program of the target server.
 func (c *Command) findBinary() (string, error) {
 	switch {
+	case c.Target == "mediasoup":
+		return c.Peer, nil
 	case c.Target != "plain-pion" && c.Target != "bare-pion":
 		return c.Server, nil
 	case c.Peer != "":
@@ -138,7 +144,7 @@ func (c *Command) Run(t terminal.Terminal) error {
 		if err != nil {
 			return nil, err
 		}
-		r, err = measure(ctx, l, subject{name: c.Target, binary: binary, profile: c.Profile, unprivileged: c.Unprivileged, command: c}, env.Progress)
+		r, err = measure(ctx, l, subject{name: c.Target, binary: binary, profile: c.Profile, unprivileged: c.Unprivileged, workers: c.Workers, command: c}, env.Progress)
 		return r, err
 	})
 	if err != nil {
@@ -154,5 +160,6 @@ func (c *Command) Run(t terminal.Terminal) error {
 type subject struct {
 	name, binary, profile string
 	unprivileged          bool
+	workers               int      // of mediasoup; 0: as many as the load needs
 	command               *Command // for processes of its own that the bench starts
 }

@@ -82,6 +82,9 @@ func TestGalleryLoad(t *testing.T) {
 			t.Errorf("participant %d is not expected to receive %d packets a second", publisher, packets)
 		}
 	}
+	if l.countWorkers(1) != 1 || l.countWorkers(64) != 2 {
+		t.Errorf("%d workers on one core, %d on 64", l.countWorkers(1), l.countWorkers(64))
+	}
 	drifts := map[float64]bool{}
 	for n := range l.legs() {
 		drifts[l.computeDrift(n/10, n%10)] = true
@@ -109,6 +112,7 @@ func TestValidate(t *testing.T) {
 		"protected peer":        func(c *Command) { c.Protected, c.Target = true, "janus" },
 		"gallery without video": func(c *Command) { c.Scenario, c.VideoBitrate = "gallery", 0 },
 		"unprivileged peer":     func(c *Command) { c.Unprivileged, c.Target = true, "janus" },
+		"workers of Sotto":      func(c *Command) { c.Workers = 1 },
 		"nobody joins":          func(c *Command) { c.Joining = 0 },
 	} {
 		c := good

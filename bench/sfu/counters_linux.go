@@ -3,6 +3,7 @@ package sfu
 import (
 	"context"
 	"errors"
+	"strings"
 	"time"
 
 	"github.com/sotto-edge/sotto/bench/internal/target"
@@ -21,10 +22,18 @@ func (r *run) readCounters(ctx context.Context) (counters, error) {
 	metrics, metricsErr := target.Metrics(ctx, r.server)
 	threads, threadsErr := target.ReadThreadTimes(r.server)
 	standbys, standbysErr := target.ReadStandbyUsage(r.server)
+	if err := errors.Join(metricsErr, threadsErr, standbysErr); err != nil {
+		return counters{}, err
+	}
+	for name, value := range metrics { // a shard moves between threads, so it counts as one itself
+		if strings.HasPrefix(name, "sotto_sfu_shards_busy_nanoseconds_total{") {
+			threads[name] = time.Duration(value)
+		}
+	}
 	return counters{
 		at: time.Now(), threads: threads, standbys: standbys.CPU(),
 		packets: r.totals().Packets, kernelPackets: metrics["sotto_sfu_kernel_packets_total"],
-	}, errors.Join(metricsErr, threadsErr, standbysErr)
+	}, nil
 }
 
 func (result *Result) compareCounters(before, after counters) {

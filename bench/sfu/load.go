@@ -179,6 +179,13 @@ func (l load) rate() float64 {
 	return sum * float64(l.rooms)
 }
 
+// countWorkers returns how many single-threaded workers carry the load without saturation. More
+// than that would cost more wake-ups per packet.
+func (l load) countWorkers(cores int) int {
+	const packetsPerWorker = 20_000 // a second
+	return min(1+int(l.rate())*l.fan()/packetsPerWorker, l.rooms, cores)
+}
+
 // sendsAudio reports whether the publisher with that index in its room sends audio.
 func (l load) sendsAudio(publisher int) bool {
 	return l.audio && (l.voices == 0 || publisher < l.voices)

@@ -14,6 +14,7 @@ type Result struct {
 
 	Scenario        string  `json:"scenario"`
 	Server          string  `json:"server"`
+	Workers         int     `json:"workers,omitempty"` // of mediasoup
 	Rooms           int     `json:"rooms"`
 	Publishers      int     `json:"publishers"` // in each room
 	Everybody       bool    `json:"publishers_receive"`

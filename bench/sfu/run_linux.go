@@ -1,11 +1,13 @@
 package sfu
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"math/rand/v2"
 	"net/netip"
+	"runtime"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -67,6 +69,9 @@ func measure(ctx context.Context, l load, s subject, tell func(format string, ar
 	r := &run{load: l, tell: tell, failed: make(chan error, l.rooms*(l.people()+1))}
 	r.rate.Store(int64(l.bitrate))
 	cfg := target.Config{Name: s.name, Binary: s.binary, People: l.people() + 1, Profile: s.profile, Cluster: l.protected, Unprivileged: s.unprivileged}
+	if s.name == target.Mediasoup {
+		cfg.Binary, cfg.Workers = cmp.Or(s.binary, target.MediasoupScript), cmp.Or(s.workers, l.countWorkers(runtime.NumCPU()))
+	}
 	if l.veth {
 		if r.remote, err = netns.NewNeighbor(); err != nil {
 			return nil, err
@@ -84,6 +89,7 @@ func measure(ctx context.Context, l load, s subject, tell func(format string, ar
 	defer func() { err = errors.Join(err, r.close()) }()
 	tell("%s: process %d", s.name, r.server.PID())
 	result := newResult(l, s.name)
+	result.Workers = cfg.Workers
 	if result.Loopback, err = r.loopback(); err != nil {
 		return nil, err
 	}

@@ -15,6 +15,7 @@ type Layout struct {
 	Transport uint8 // header extension with the transport-wide sequence number
 	Sound     uint8 // payload type of Opus; every other one is pictures
 	Repair    uint8 // payload type of retransmissions (RFC 4588)
+	Probe     uint8 // payload type of bandwidth probes, which are acknowledged but not counted
 }
 
 // account is what one receiver knows of what it is sent, from clear headers alone: which sequence numbers came, which are to be asked
@@ -75,6 +76,9 @@ func (a *account) take(b []byte, at int64) (on bool) {
 	}
 	if v := h.Extension(a.layout.Transport); a.layout.Transport != 0 && len(v) == 2 {
 		a.arrived.Received(binary.BigEndian.Uint16(v), at)
+	}
+	if a.layout.Probe != 0 && h.PayloadType == a.layout.Probe {
+		return false
 	}
 	if a.layout.Repair != 0 && h.PayloadType == a.layout.Repair {
 		return true // counted when it is opened: only then is it known what it repairs

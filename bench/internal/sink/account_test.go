@@ -240,3 +240,10 @@ func FuzzAccount(f *testing.F) {
 		a.report(a.feedback(a.requests(nil, ms)), ms)
 	})
 }
+
+func TestProbesAreAcknowledgedButNotCounted(t *testing.T) {
+	a := &account{layout: Layout{Transport: sotto.Transport, Probe: 127}, every: 1}
+	if a.take(packet(t, 1234, 127, 1, 1), ms) || a.packets > 0 || len(a.streams) > 0 || !a.arrived.Pending() {
+		t.Errorf("%d packets in %d streams, feedback pending: %t", a.packets, len(a.streams), a.arrived.Pending())
+	}
+}

@@ -38,13 +38,15 @@ type connection struct {
 	sink *sink.Sink
 	work sync.WaitGroup
 
+	probeType uint8
+
 	once      sync.Once
 	connected chan struct{}
 	failed    chan struct{}
 }
 
 func connect(s SeatConfig) (_ *connection, err error) {
-	c := &connection{connected: make(chan struct{}), failed: make(chan struct{})}
+	c := &connection{probeType: s.probeType, connected: make(chan struct{}), failed: make(chan struct{})}
 	if c.sink, err = s.Open(); err != nil {
 		return nil, err
 	}
@@ -52,6 +54,9 @@ func connect(s SeatConfig) (_ *connection, err error) {
 	engine, registry := &webrtc.MediaEngine{}, &interceptor.Registry{}
 	var settings webrtc.SettingEngine
 	err = errors.Join(register(engine), intercept(registry), settings.SetAnsweringDTLSRole(webrtc.DTLSRoleClient))
+	if s.extendEngine != nil {
+		err = errors.Join(err, s.extendEngine(engine))
+	}
 	if err != nil {
 		return nil, errors.Join(fmt.Errorf("bench: %w", err), c.sink.Close())
 	}
@@ -218,6 +223,7 @@ func (c *connection) point(text string) error {
 	if err != nil {
 		return err
 	}
+	layout.Probe = c.probeType
 	return c.sink.Connect(at, layout)
 }
 
@@ -241,6 +247,10 @@ func understand(text string) (netip.AddrPort, sink.Layout, error) {
 			port, err2 := strconv.ParseUint(f[5], 10, 16)
 			if err == nil && err2 == nil && addr.Is4() {
 				at = netip.AddrPortFrom(addr, uint16(port))
+			}
+		case a.Key == "fmtp" && len(f) == 2 && f[1] == "apt="+strconv.Itoa(pictureType): // RFC 4588 §8.1
+			if n, err := strconv.ParseUint(f[0], 10, 7); err == nil {
+				l.Repair = uint8(n)
 			}
 		case a.Key == "extmap" && len(f) >= 2 && f[1] == irtp.URITransportCC:
 			id, _, _ := strings.Cut(f[0], "/")

@@ -13,12 +13,12 @@ func TestUnderstand(t *testing.T) {
 	at, l, err := understand(head +
 		"a=candidate:1 1 tcp 1 127.0.0.1 9 typ host tcptype passive\r\na=candidate:2 1 udp 1 fe80::1 5 typ host\r\n" +
 		"a=candidate:3 1 udp 2130706431 198.18.0.1 20001 typ host\r\na=candidate:4 1 UDP 1 10.0.0.1 7 typ host\r\n" +
-		"a=extmap:1 urn:ietf:params:rtp-hdrext:sdes:mid\r\n" +
+		"a=extmap:1 urn:ietf:params:rtp-hdrext:sdes:mid\r\na=fmtp:100 apt=96\r\n" +
 		"a=extmap:5/sendonly http://www.ietf.org/id/draft-holmer-rmcat-transport-wide-cc-extensions-01\r\n")
 	if err != nil || at.String() != "198.18.0.1:20001" {
 		t.Errorf("at %s, %v", at, err)
 	}
-	if diff := cmp.Diff(sink.Layout{Transport: 5, Sound: 111}, l); diff != "" {
+	if diff := cmp.Diff(sink.Layout{Transport: 5, Sound: 111, Repair: 100}, l); diff != "" {
 		t.Error(diff)
 	}
 	for _, bad := range []string{"", head, "v=0\r\n", head + "a=candidate:3 1 udp 1 nowhere 20001 typ host\r\n"} {
@@ -40,7 +40,7 @@ func FuzzUnderstand(f *testing.F) {
 
 // What cannot be started says what to do.
 func TestStartRefuses(t *testing.T) {
-	for _, c := range []Config{{Name: "unheard of"}, {Name: PlainPion}, {Name: Janus, Profile: "x"}, {Name: BarePion, Binary: "/bin/false"}} {
+	for _, c := range []Config{{Name: "unheard of"}, {Name: PlainPion}, {Name: Mediasoup}, {Name: Janus, Profile: "x"}, {Name: BarePion, Binary: "/bin/false"}} {
 		if s, err := Start(t.Context(), c); err == nil {
 			t.Errorf("%+v starts", c)
 			_ = s.Stop()

@@ -37,12 +37,21 @@ func startPion(ctx context.Context, c Config) (Server, error) {
 	if c.Profile != "" {
 		args = append(args, "-cpu-profile", c.Profile)
 	}
-	p, err := child.Run(func(string) (*exec.Cmd, error) { return exec.Command(c.Binary, args...), nil })
+	s, err := startHTTPPeer(ctx, exec.Command(c.Binary, args...))
+	if err != nil {
+		return nil, err
+	}
+	return s, nil
+}
+
+// startHTTPPeer starts a server that has the HTTP protocol of bench/peer and prints its URL.
+func startHTTPPeer(ctx context.Context, cmd *exec.Cmd) (*pionServer, error) {
+	p, err := child.Run(func(string) (*exec.Cmd, error) { return cmd, nil })
 	if err != nil {
 		return nil, err
 	}
 	s := &pionServer{Process: p}
-	err = p.Await(ctx, func() (bool, error) { // its first line is its address
+	err = p.Await(ctx, func() (bool, error) {
 		for line := range strings.Lines(p.Log()) {
 			if at := strings.TrimSpace(line); strings.HasPrefix(at, "http://") {
 				s.url = at

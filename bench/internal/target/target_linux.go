@@ -1,8 +1,8 @@
 // Package target gives the load generator one interface to several media servers: Sotto through its
-// signaling protocol, the pion SFU of bench/peer through HTTP, and Janus through the videoroom API
-// over WebSocket. It works on Linux only.
+// signaling protocol, the pion SFU of bench/peer and mediasoup through HTTP, and Janus through the
+// videoroom API over WebSocket. It works on Linux only.
 //
-// Each server is a separate process, whose PID is the one to measure. Every server is offered the
+// Each server runs in processes of its own, which ReadUsage measures. Every server is offered the
 // same media over the same kind of socket. Stop returns after the process has exited.
 package target
 
@@ -16,6 +16,7 @@ import (
 
 	"github.com/pion/dtls/v3"
 	"github.com/pion/rtp"
+	"github.com/pion/webrtc/v4"
 
 	"github.com/sotto-edge/sotto/bench/internal/sink"
 	"github.com/sotto-edge/sotto/client"
@@ -27,21 +28,24 @@ const (
 	Sotto     = "sotto"
 	PlainPion = "plain-pion" // pion/webrtc with its default interceptors, a socket for each connection
 	BarePion  = "bare-pion"  // without interceptors, one socket
+	Mediasoup = "mediasoup"  // behind bench/mediasoup
 	Janus     = "janus"      // two event loops, ICE-lite
 )
 
 // Config says which server to start, and how.
 type Config struct {
 	Name    string
-	Binary  string // of Sotto, or of bench/peer; Janus is found by its name
+	Binary  string // of Sotto or bench/peer, or the script of bench/mediasoup; Janus is found by its name
 	People  int    // in one room at most
 	Profile string // file for a CPU profile of the server; empty: none can be taken
-	// Address is where Sotto or the pion SFU receives media; the zero value is 127.0.0.1.
+	// Address is where a server other than Janus receives media; the zero value is 127.0.0.1.
 	Address netip.Addr
 	// Cluster runs Sotto as a cluster, in which the measured node has hot standbys.
 	Cluster bool
 	// Unprivileged runs a single Sotto node without root.
 	Unprivileged bool
+	// Workers is the number of mediasoup's worker processes.
+	Workers int
 }
 
 // Server is a media server, running.
@@ -50,7 +54,7 @@ type Server interface {
 	Open(ctx context.Context) (Room, error)
 	// Local is the address that its clients' sockets are on.
 	Local() netip.Addr
-	// PID is the process that does the work.
+	// PID is the main process.
 	PID() int
 	// Profile begins or ends the CPU profile.
 	Profile() error
@@ -77,6 +81,9 @@ type SeatConfig struct {
 	Opened  func(Packet)               // is handed each packet that was decrypted, by several goroutines
 	Turns   *sink.Turns                // counts the join, if not nil
 	E2EE    client.E2EELevel           // only Sotto supports it
+
+	extendEngine func(*webrtc.MediaEngine) error // registers what only this server negotiates; may be nil
+	probeType    uint8                           // see sink.Layout
 }
 
 // Media is what a seat publishes.
@@ -127,6 +134,8 @@ func Start(ctx context.Context, c Config) (Server, error) {
 		return startSotto(ctx, c)
 	case PlainPion, BarePion:
 		return startPion(ctx, c)
+	case Mediasoup:
+		return startMediasoup(ctx, c)
 	case Janus:
 		return startJanus(ctx, c)
 	}

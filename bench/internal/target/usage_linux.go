@@ -10,6 +10,9 @@ import (
 
 // listProcesses returns the IDs of the processes that make up a server.
 func listProcesses(s Server) []int {
+	if m, ok := s.(*mediasoupServer); ok {
+		return append([]int{s.PID()}, m.workers...)
+	}
 	return []int{s.PID()}
 }
 

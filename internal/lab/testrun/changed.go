@@ -98,6 +98,8 @@ func (m impact) addFile(name string) {
 		}
 	case isWithin(name, "web") && !strings.HasSuffix(name, ".go"):
 		m.addWebFile(name)
+	case isWithin(name, "bench/mediasoup"):
+		m.affected["bench/sfu"], m.affected["make web"] = true, true
 	case isWithin(name, "deploy"):
 		m.addUnits(func(u *unit) bool { return u.isInSuite("operations") || strings.Contains(u.source, "deploy") })
 	case pkg == "": // such as go.mod
