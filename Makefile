@@ -38,9 +38,10 @@ SOAKTIME ?= 10m
 
 # `make compare`: runs per server and scenario, seconds per run, the report
 # file, and further flags (`-scenarios fan,idle -servers sotto,bare-pion`).
+# MEDIASOUP_WORKER_BIN names a mediasoup worker where npm cannot download one.
 COMPARE_RUNS    ?= 3
-COMPARE_SECONDS ?= 10
-COMPARE_RELEASE ?= 812db1cf
+COMPARE_SECONDS ?= 8
+COMPARE_RELEASE ?= bf7ea736
 COMPARE_REPORT  ?= bin/compare.html
 COMPARE_FLAGS   ?=
 
@@ -143,14 +144,14 @@ bench: $(BIN)
 timing: SUITE = timing
 timing: FRESH = 1
 
-## compare: benchmark Sotto and other servers in one interleaved run
+## compare: benchmark Sotto and mediasoup in one interleaved run, and draw bin/compare.svg
 compare: $(BIN)
-	@scripts/deps.sh compare || echo "compare: Janus and coturn may be left out" >&2
+	@scripts/deps.sh compare || echo "compare: servers that are not installed are left out" >&2
 	$(GO) build -o bin/sotto-peer ./bench/peer
 	$(GO) build -o bin/sotto-compare ./bench/compare
 	@$(MAKE) --no-print-directory bin/sotto-$(COMPARE_RELEASE)
 	@exec bin/sotto-compare -sotto $(BIN) -release bin/sotto-$(COMPARE_RELEASE) -peer bin/sotto-peer -runs $(COMPARE_RUNS) -seconds $(COMPARE_SECONDS) \
-	  -report $(COMPARE_REPORT) -results bin/compare.jsonl $(COMPARE_FLAGS)
+	  -report $(COMPARE_REPORT) -chart bin/compare.svg -results bin/compare.jsonl $(COMPARE_FLAGS)
 
 # The baseline of `make compare`, built from the repository's history.
 bin/sotto-$(COMPARE_RELEASE):
@@ -197,9 +198,12 @@ generated:
 	@scripts/unchanged.sh . $(GO) generate ./...
 	@scripts/unchanged.sh web/dist scripts/unchanged.sh web/dist-gzip npm --prefix web run build
 
-# The web client passes its linter, type checks and unit tests.
+# The web client passes its linter, type checks and unit tests, and the
+# benchmark's signaling server for mediasoup the first two.
 web:
 	npm --prefix web test
+	web/node_modules/.bin/oxlint -c web/.oxlintrc.json --deny-warnings bench/mediasoup/*.ts
+	npm --prefix bench/mediasoup run build
 
 define tool
 $(TOOLS)/$(1)-$(2):

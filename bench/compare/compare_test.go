@@ -66,7 +66,7 @@ func TestRun(t *testing.T) {
 	for _, line := range []string{
 		"ratio_bare_pion=0.550 scenario=fan\n", "ratio_plain_pion=0.275 scenario=fan\n", "ratio_plain_pion=1.000 scenario=idle\n",
 		"11.0 (10.0..12.0)", "packets/s 8500", "idle, bare-pion: exit status 1: no such luck",
-		"fan, Sotto: incomplete forwarding in 3 of 3 runs (minimum 70 % of the packets sent)",
+		"fan, sotto, run 3: only 70.0 % of the packets were delivered",
 	} {
 		if !strings.Contains(out.String(), line) {
 			t.Errorf("%q is not said:\n%s", line, out.String())
@@ -125,31 +125,33 @@ func TestRelay(t *testing.T) {
 	}
 }
 
-// N8: the earlier release is a baseline in the same rotation, and only our build runs protected.
+// N8: the earlier release is a baseline in the same rotation, and only the gallery runs protected.
 func TestRelease(t *testing.T) {
 	const script = `#!/bin/sh
 case "$*" in
-*-protected*) cpu=12000 ;;
 *"-server old"*) cpu=10000 ;;
 *) cpu=6000 ;;
 esac
 echo "{\"server_cpu_ns_per_packet\":$cpu,\"forwarded_ratio\":1}"
 `
-	binary := filepath.Join(t.TempDir(), "sotto")
+	binary, chart := filepath.Join(t.TempDir(), "sotto"), filepath.Join(t.TempDir(), "chart.svg")
 	if err := os.WriteFile(binary, []byte(script), 0o755); err != nil {
 		t.Fatal(err)
 	}
 	var out, progress bytes.Buffer
-	if err := run(t.Context(), []string{"-sotto", binary, "-release", "old", "-runs", "1", "-scenarios", "pairs,protected"}, &out, &progress); err != nil {
+	if err := run(t.Context(), []string{"-sotto", binary, "-release", "old", "-runs", "1", "-scenarios", "gallery,pairs", "-servers", "sotto,protected,release,bare-pion", "-chart", chart}, &out, &progress); err != nil {
 		t.Fatal(err)
 	}
-	for _, line := range []string{"ratio_release=0.600 scenario=pairs\n", "ratio_release=1.200 scenario=protected\n", "ratio_bare_pion=1.000 scenario=pairs\n"} {
+	for _, line := range []string{"ratio_release=0.600 scenario=pairs\n", "ratio_release=0.600 scenario=gallery\n", "ratio_bare_pion=1.000 scenario=pairs\n"} {
 		if !strings.Contains(out.String(), line) {
 			t.Errorf("%q is missing:\n%s", line, out.String())
 		}
 	}
-	if strings.Contains(progress.String(), "protected, bare-pion") {
-		t.Errorf("a peer was measured with end-to-end encryption:\n%s", progress.String())
+	if strings.Contains(progress.String(), "pairs, protected") {
+		t.Errorf("a paced load was compared with its bursts:\n%s", progress.String())
+	}
+	if text, err := os.ReadFile(chart); err != nil || !bytes.Contains(text, []byte(">bare pion<")) {
+		t.Errorf("chart: %s, %v", text, err)
 	}
 }
 
@@ -160,7 +162,7 @@ func TestParse(t *testing.T) {
 		}
 	}
 	o, err := parse(nil, &bytes.Buffer{})
-	if err != nil || len(o.scenarios) != 7 || len(o.servers) != 3 || o.runs != 3 || o.seconds != 10 {
+	if err != nil || len(o.scenarios) != 3 || len(o.servers) != 5 || o.runs != 3 || o.seconds != 8 {
 		t.Errorf("%+v, %v", o, err)
 	}
 }
@@ -211,12 +213,8 @@ func TestMedian(t *testing.T) {
 // Every load of the comparison is one of the bench.
 func TestScenarios(t *testing.T) {
 	for _, s := range scenarios {
-		load := s.load
-		if load == "" {
-			load = s.name
-		}
 		c := sfu.Command{
-			Scenario: load, Rooms: -1, Publishers: -1, Receivers: -1, VideoBitrate: -1, FPS: 30, Audio: true, Joining: -1, Over: -1, Duration: 1e9,
+			Scenario: s.name, Rooms: -1, Publishers: -1, Receivers: -1, VideoBitrate: -1, FPS: 30, Audio: true, Joining: -1, Over: -1, Duration: 1e9,
 		}
 		if err := c.Validate(); err != nil {
 			t.Errorf("%s: %v", s.name, err)

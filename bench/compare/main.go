@@ -1,16 +1,15 @@
-// Command compare benchmarks Sotto and other servers in one run: the SFU against an earlier
-// release, both variants of the pion SFU (bench/peer) and Janus, and the TURN relay against coturn.
-// docs/performance.md describes the method.
+// Command compare benchmarks Sotto and other servers in one run: the SFU against mediasoup, an
+// earlier release, both variants of the pion SFU (bench/peer) and Janus, and the TURN relay against
+// coturn. docs/reference/benchmarks.md describes the method.
 //
 // Each measurement is a separate `sotto bench sfu` process with a fresh server. The servers
 // alternate under each load, so that a change in the machine's speed affects all of them. For the
 // relay, `sotto bench turn -beside coturn` alternates between two running servers. Measurements
-// that cannot run (Janus is not installed, or the user is not root) are reported and skipped.
+// that cannot run (a server is not installed, or the user is not root) are reported and skipped.
 package main
 
 import (
 	"bytes"
-	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -33,27 +32,26 @@ import (
 	"github.com/sotto-edge/sotto/internal/lab/netns"
 )
 
-// release is the Sotto binary that -release names.
-const release = "release"
-
-// servers are compared in this order.
-var servers = []string{target.Sotto, release, target.BarePion, target.PlainPion, target.Janus}
-
-// The defaults fit into 15 minutes. Bare pion is the fastest of the other servers.
+// The defaults fit into 12 minutes.
 const (
-	defaultServers   = "sotto,release,bare-pion"
-	defaultScenarios = "pairs,audio,fan,meeting,fan-8m,protected,turn"
+	defaultServers   = "sotto,sockets,protected,release,mediasoup"
+	defaultScenarios = "gallery,meeting,turn"
 )
+
+// warmup lets bandwidth estimates, packet histories and the heap settle after the joins.
+const warmup = 5 * time.Second
 
 // options are the command line.
 type options struct {
 	sotto, peer string
 	release     string
+	mediasoup   string
 	runs        int
 	seconds     int
 	scenarios   []string
 	servers     []string
 	report      string
+	chartFile   string
 	results     string
 }
 
@@ -71,44 +69,33 @@ func run(ctx context.Context, args []string, out, progress io.Writer) error {
 	if err != nil {
 		return err
 	}
-	var missing []string
-	if o.release == "" && slices.Contains(o.servers, release) {
-		missing = append(missing, "no earlier release is compared: -release is not set")
-		o.servers = slices.DeleteFunc(o.servers, func(s string) bool { return s == release })
-	}
-	if slices.Contains(o.servers, target.Janus) {
-		if err := target.Missing(target.Janus); err != nil {
-			missing = append(missing, fmt.Sprintf("Janus is not compared: %v", err))
-			o.servers = slices.DeleteFunc(o.servers, func(s string) bool { return s == target.Janus })
-		} else if done, err := netns.Enter(); done || err != nil {
-			return err // all of it runs again in a network namespace
-		}
-	}
-	if slices.ContainsFunc(scenarios, func(s scenario) bool { return s.veth && slices.Contains(o.scenarios, s.name) }) {
-		if err := netns.Possible(); err != nil {
-			missing = append(missing, fmt.Sprintf("media runs over loopback instead of veth: %v", err))
-		}
-	}
-	if slices.Contains(o.scenarios, relaying) {
+	t := &table{options: o, cells: map[cell][]*sfu.Result{}}
+	t.selectServers(ctx, netns.Possible())
+	if slices.Contains(t.scenarios, relaying) {
 		if err := turn.Missing(turn.Coturn); err != nil {
-			missing = append(missing, fmt.Sprintf("coturn is not compared: %v", err))
-			o.scenarios = slices.DeleteFunc(o.scenarios, func(s string) bool { return s == relaying })
+			t.missing = append(t.missing, fmt.Sprintf("coturn is not compared: %v", err))
+			t.scenarios = slices.DeleteFunc(t.scenarios, func(s string) bool { return s == relaying })
 		}
 	}
-	for _, m := range missing {
+	for _, m := range t.missing {
 		fmt.Fprintln(progress, m)
 	}
-	t := &table{options: o, missing: missing, cells: map[cell][]*sfu.Result{}}
 	if err := t.measure(ctx, progress); err != nil {
 		return err
 	}
-	if slices.Contains(o.scenarios, relaying) {
+	if slices.Contains(t.scenarios, relaying) {
 		if err := t.relay(ctx, progress); err != nil {
 			return err
 		}
 	}
 	t.print(out)
 	t.printRelay(out)
+	if chart := t.drawChart(gallery); chart != nil && o.chartFile != "" {
+		if err := os.WriteFile(o.chartFile, chart, 0o644); err != nil {
+			return err
+		}
+		fmt.Fprintf(out, "\nchart: %s\n", o.chartFile)
+	}
 	if o.report == "" {
 		return t.verdict()
 	}
@@ -131,11 +118,13 @@ func parse(args []string, errs io.Writer) (options, error) {
 	set.StringVar(&o.sotto, "sotto", "bin/sotto", "the sotto binary")
 	set.StringVar(&o.peer, "peer", "bin/sotto-peer", "the pion SFU (go build ./bench/peer)")
 	set.StringVar(&o.release, "release", "", "the sotto binary of an earlier release")
+	set.StringVar(&o.mediasoup, "mediasoup", target.MediasoupScript, "the script of mediasoup's signaling server")
 	set.IntVar(&o.runs, "runs", 3, "runs per server and scenario")
-	set.IntVar(&o.seconds, "seconds", 10, "duration of each run in seconds")
+	set.IntVar(&o.seconds, "seconds", 8, "duration of each run in seconds")
 	list := set.String("scenarios", defaultScenarios, "scenarios to run, of "+strings.Join(names, ","))
 	who := set.String("servers", defaultServers, "servers to compare, of "+strings.Join(servers, ","))
 	set.StringVar(&o.report, "report", "", "file for an HTML report with charts")
+	set.StringVar(&o.chartFile, "chart", "", "file for an SVG chart of the gallery")
 	set.StringVar(&o.results, "results", "", "file to which each result is appended as one line of JSON")
 	if err := set.Parse(args); err != nil {
 		return o, err
@@ -190,29 +179,11 @@ func (t *table) measure(ctx context.Context, progress io.Writer) error {
 				t.machine = r.Machine
 				at := cell{s.name, server}
 				t.cells[at] = append(t.cells[at], r)
-				fmt.Fprintf(progress, "%d/%d %s, %s: %s (%s)\n", n, all, s.name, server, s.brief(r), time.Since(begin).Round(time.Second))
+				fmt.Fprintf(progress, "%d/%d %s, %s: %s (%s)\n", n, all, s.name, server, t.describeRun(s, server, r), time.Since(begin).Round(time.Second))
 			}
 		}
 	}
 	return nil
-}
-
-// arguments returns the command line of one measurement.
-func (t *table) arguments(s scenario, server string) []string {
-	name, flags := server, s.flags
-	switch server {
-	case release:
-		name, flags = target.Sotto, slices.Concat(flags, []string{"-server", t.release})
-	case target.Sotto:
-		flags = slices.Concat(flags, s.ownFlags)
-	}
-	if s.veth && netns.Possible() == nil {
-		flags = slices.Concat(flags, []string{"-veth"})
-	}
-	return append([]string{
-		"bench", "sfu", "-scenario", cmp.Or(s.load, s.name), "-target", name, "-json",
-		"-duration", fmt.Sprintf("%ds", t.seconds), "-warmup", "1s", "-peer", t.peer,
-	}, flags...)
 }
 
 // one runs one measure.

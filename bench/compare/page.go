@@ -11,11 +11,6 @@ import (
 	"github.com/sotto-edge/sotto/bench/sfu"
 )
 
-// names are how the page calls the servers.
-var names = map[string]string{
-	target.Sotto: "Sotto", release: "earlier release", target.BarePion: "bare pion", target.PlainPion: "plain pion", target.Janus: "Janus",
-}
-
 // page is the report.
 func (t *table) page() report.Page {
 	p := report.Page{
@@ -27,7 +22,7 @@ func (t *table) page() report.Page {
 		t.pageMedia(&p)
 	}
 	t.pageRelay(&p)
-	p.Notes = append(p.Notes, "docs/performance.md has the method.")
+	p.Notes = append(p.Notes, "docs/reference/benchmarks.md has the method.")
 	p.Notes = append(p.Notes, t.remarks()...)
 	return p
 }
@@ -36,7 +31,7 @@ func (t *table) page() report.Page {
 func (t *table) pageMedia(p *report.Page) {
 	targets := report.Table{Title: "Targets", Head: []string{"load"}}
 	for _, server := range t.servers {
-		targets.Head = append(targets.Head, names[server])
+		targets.Head = append(targets.Head, t.nameServer(server))
 	}
 	targets.Head = append(targets.Head, "at most")
 	for _, s := range t.measured() {
@@ -44,8 +39,8 @@ func (t *table) pageMedia(p *report.Page) {
 			targets.Rows = append(targets.Rows, t.row(s, r))
 		}
 		for _, r := range s.rows {
-			if v, ok := t.ratio(s, r, target.BarePion); ok && r.ratio {
-				p.Figures = append(p.Figures, report.Figure{Name: fmt.Sprintf("of bare pion's CPU: %s", s.title), Value: fmt.Sprintf("%.2f", v), Main: true})
+			if v, ok := t.ratio(s, r, target.Mediasoup); ok && r.ratio {
+				p.Figures = append(p.Figures, report.Figure{Name: fmt.Sprintf("of mediasoup's CPU: %s", s.title), Value: fmt.Sprintf("%.2f", v), Main: true})
 			}
 		}
 	}
@@ -53,7 +48,7 @@ func (t *table) pageMedia(p *report.Page) {
 	packets := scenariosWith(t.measured(), "CPU per packet")
 	p.Charts = append(p.Charts,
 		t.chart("Server CPU per forwarded packet", "µs", packets, 0),
-		t.latency(slices.DeleteFunc(slices.Clone(packets), func(s scenario) bool { return s.noPeers }))) // encrypted frames carry no timestamp
+		t.latency(packets))
 	if fan := scenariosWith(t.measured(), "memory per receive-only leg"); len(fan) > 0 {
 		p.Charts = append(p.Charts, t.chart("Memory per receive-only leg", "kB", fan, 2))
 	}
@@ -61,11 +56,11 @@ func (t *table) pageMedia(p *report.Page) {
 		p.Charts = append(p.Charts, t.chart("CPU of 100 idle connections", "% of a core", t.measured()[idle:idle+1], 0))
 	}
 	p.Notes = append(p.Notes,
-		"CPU is user and system time of the server's process from /proc. Over loopback, a sender's system time includes the receiver's network stack, "+
+		"CPU is user and system time of the server's process from /proc. Over loopback and veth, a sender's system time includes the receiver's network stack, "+
 			"for every server alike. Error bars and small numbers show the minimum and maximum of the runs; × is Sotto's value divided by the other server's.",
 		"Sotto runs with all features enabled: transport-wide feedback, RTX, history, layers, pacer, metrics. The other servers use the features that they negotiate. "+
 			"Plain pion has pion's default interceptors and a socket for each connection, bare pion none and one socket; Janus has event_loops=2 and ICE-lite.",
-		"In the load with E2EE and a standby, the earlier release carries the same media without either.")
+		"mediasoup's CPU and memory are those of its workers and Node.js. With E2EE and a standby, Sotto's are those of the meetings' owner.")
 }
 
 // scenariosWith are those that have a row of that name.
@@ -116,7 +111,7 @@ func (t *table) chart(title, unit string, list []scenario, row int) report.Chart
 		c.Labels = append(c.Labels, s.title)
 	}
 	for _, server := range t.servers {
-		line := report.Series{Name: names[server]}
+		line := report.Series{Name: t.nameServer(server)}
 		for i, s := range list {
 			if f := t.figure(s, s.rows[row], server); f.n > 0 {
 				p := report.Point{X: float64(i), Y: f.median}
@@ -140,7 +135,7 @@ func (t *table) chart(title, unit string, list []scenario, row int) report.Chart
 func (t *table) latency(list []scenario) report.Chart {
 	var own []scenario
 	for _, s := range list {
-		s.rows = []row{{value: func(r *sfu.Result) float64 { return cmp.Or(r.FrameCompletionP99, r.LatencyP99) * 1e3 }}}
+		s.rows = []row{{unit: "ms", value: func(r *sfu.Result) float64 { return cmp.Or(r.FrameCompletionP99, r.LatencyP99) * 1e3 }}}
 		own = append(own, s)
 	}
 	return t.chart("Frame completion, p99", "ms", own, 0)

@@ -20,13 +20,8 @@ import (
 type scenario struct {
 	name, title string
 	rows        []row
-	alone       bool // only ours is measured
-	noPeers     bool // only ours and the earlier release are
-
-	load     string   // the scenario of `sotto bench sfu`; empty: name
-	flags    []string // for every server
-	ownFlags []string // for ours only
-	veth     bool
+	alone       bool     // only ours is measured
+	flags       []string // for every server
 }
 
 // row is one figure of a scenario.
@@ -37,7 +32,7 @@ type row struct {
 	ratio bool // its ratios are printed as those of the scenario
 
 	// What is aimed at: shares of the peers' figures, or a value. 0: nothing.
-	ofRelease, ofBare, ofJanus, most float64
+	ofMediasoup, ofBare, ofJanus, most float64
 	// overRelease is the most that may be added to the earlier release's value.
 	overRelease float64
 }
@@ -50,39 +45,54 @@ var (
 
 var perPacket = func(r *sfu.Result) float64 { return r.ServerCPUNSPerPacket / 1e3 }
 
-// scenarios are the loads of docs/performance.md, in its order.
+var (
+	cpuPerPacket = row{name: "CPU per packet", unit: "µs", value: perPacket, ratio: true}
+	cores        = row{value: func(r *sfu.Result) float64 { return r.ServerCPURatio }}
+	standbyCores = row{value: func(r *sfu.Result) float64 { return r.StandbyCPURatio }}
+	delivered    = row{value: func(r *sfu.Result) float64 { return min(1, r.ForwardedRatio) * 100 }}
+	loss         = row{name: "packet loss", unit: "%", value: func(r *sfu.Result) float64 { return r.LossRatio * 100 }}
+	memory       = row{name: "memory", unit: "MB", value: func(r *sfu.Result) float64 { return float64(r.FinalRSS) / 1e6 }}
+)
+
+// gallery is the load of the README's chart. Its video frames are one packet each, so it is the
+// only load that is the same with end-to-end encryption, whose frames are not paced.
+var gallery = scenario{name: "gallery", title: "8 meetings of 10 cameras and 3 voices", rows: []row{
+	{name: cpuPerPacket.name, unit: "µs", value: perPacket, ratio: true, ofMediasoup: 0.32},
+	{name: slowFrameCompletion.name, unit: "ms", value: slowFrameCompletion.value, most: 12},
+	loss,
+	memory,
+}}
+
+// scenarios are the loads that can be compared.
 var scenarios = []scenario{
-	{name: "pairs", title: "20 rooms of 2", veth: true, rows: []row{
-		{name: "CPU per packet", unit: "µs", value: perPacket, ratio: true, ofRelease: 0.85},
+	gallery,
+	{name: "pairs", title: "20 rooms of 2", rows: []row{
+		cpuPerPacket,
 		frameCompletion,
 		slowFrameCompletion,
 	}},
-	{name: "audio", title: "audio, 3 to 60", veth: true, rows: []row{
-		{name: "CPU per packet", unit: "µs", value: perPacket, ratio: true, ofRelease: 0.7},
+	{name: "audio", title: "audio, 3 to 60", rows: []row{
+		cpuPerPacket,
 	}},
-	{name: "fan", title: "1 to 50, 1 Mbit/s", veth: true, rows: []row{
-		{name: "CPU per packet", unit: "µs", value: perPacket, ratio: true, ofRelease: 0.65},
+	{name: "fan", title: "1 to 50, 1 Mbit/s", rows: []row{
+		cpuPerPacket,
 		{name: "CPU in user space", unit: "µs", value: func(r *sfu.Result) float64 { return r.ServerUserNSPerPacket / 1e3 }, most: 4},
 		{name: "memory per receive-only leg", unit: "kB", value: func(r *sfu.Result) float64 { return r.RSSPerLeg / 1e3 }, most: 70},
 		frameCompletion,
 		slowFrameCompletion,
 	}},
-	{name: "meeting", title: "10 × 10, 1 Mbit/s", veth: true, rows: []row{
-		{name: "CPU per packet", unit: "µs", value: perPacket, ratio: true, ofRelease: 0.7},
+	{name: "meeting", title: "10 × 10, 1 Mbit/s", rows: []row{
+		cpuPerPacket,
 		frameCompletion,
 		{name: slowFrameCompletion.name, unit: "ms", value: slowFrameCompletion.value, ofBare: 0.5},
 	}},
 	{name: "fan-4m", title: "1 to 20, 4 Mbit/s", rows: []row{
 		{name: "CPU per packet", unit: "µs", value: perPacket, ratio: true, ofJanus: 0.4},
 	}},
-	{name: "fan-8m", title: "1 to 50, 8 Mbit/s", flags: []string{"-paced"}, veth: true, rows: []row{
-		{name: "CPU per packet", unit: "µs", value: perPacket, ratio: true, ofRelease: 1, ofBare: 0.35},
+	{name: "fan-8m", title: "1 to 50, 8 Mbit/s", flags: []string{"-paced"}, rows: []row{
+		{name: "CPU per packet", unit: "µs", value: perPacket, ratio: true, ofBare: 0.35},
 		frameCompletion,
 		slowFrameCompletion,
-	}},
-	// The earlier release carries the same media without end-to-end encryption and without a standby.
-	{name: "protected", title: "10 × 10, E2EE and standby", load: "meeting", flags: []string{"-burst"}, ownFlags: []string{"-protected"}, noPeers: true, rows: []row{
-		{name: "CPU per packet", unit: "µs", value: perPacket, ratio: true},
 	}},
 	{name: "idle", title: "100 idle connections", rows: []row{
 		{name: "CPU, of one core", unit: "%", value: func(r *sfu.Result) float64 { return r.ServerCPURatio * 100 }, ratio: true, most: 2},
@@ -96,26 +106,19 @@ var scenarios = []scenario{
 
 // of returns which of the servers are measured under the load.
 func (s scenario) of(list []string) []string {
-	if !s.alone && !s.noPeers {
-		return list
-	}
-	return slices.DeleteFunc(slices.Clone(list), func(name string) bool { return name != target.Sotto && (s.alone || name != release) })
+	return slices.DeleteFunc(slices.Clone(list), func(name string) bool {
+		return s.alone && name != target.Sotto || name == protected && s.name != gallery.name
+	})
 }
 
-// brief says one measure in a line.
-func (s scenario) brief(r *sfu.Result) string {
+// describeRun returns the progress line of one run.
+func (t *table) describeRun(s scenario, server string, r *sfu.Result) string {
 	v := s.rows[0]
 	text := fmt.Sprintf("%s %s %s", v.name, number(v.value(r)), v.unit)
 	if r.PacketsForwarded > 0 {
 		text += fmt.Sprintf(", %.0f packets/s, %d lost", r.PacketsForwardedPerSecond, r.PacketsLost)
 	}
-	if reached := r.LoadReachedRatio; reached > 0 && reached < 0.95 {
-		text += fmt.Sprintf(", only %.0f %% of the requested load was achieved", 100*reached)
-	}
-	if r.Short() {
-		text += fmt.Sprintf(", only %.0f %% of the packets sent were forwarded", 100*r.ForwardedRatio)
-	}
-	return text
+	return strings.Join(append([]string{text}, t.listWarnings(server, r)...), ", ")
 }
 
 // cell is where measures belong.
@@ -124,6 +127,9 @@ type cell struct{ scenario, server string }
 // table is everything that was measured.
 type table struct {
 	options
+	privileged       bool // media runs over veth, where Sotto can take the kernel path
+	mediasoupVersion string
+
 	missing []string
 	failed  []string
 	machine proc.Machine
@@ -141,6 +147,9 @@ type figure struct {
 func (t *table) figure(s scenario, r row, server string) figure {
 	var values, packets quantile.Samples
 	for _, m := range t.cells[cell{s.name, server}] {
+		if m.Protected && r.unit == "ms" {
+			continue // encrypted frames carry no timestamp
+		}
 		values = append(values, r.value(m))
 		packets = append(packets, m.PacketsForwardedPerSecond)
 	}
@@ -163,7 +172,12 @@ func median(s quantile.Samples) float64 {
 
 // ratio is of the medians; false: one of them is not there.
 func (t *table) ratio(s scenario, r row, peer string) (float64, bool) {
-	own, other := t.figure(s, r, target.Sotto), t.figure(s, r, peer)
+	return t.divideMedians(s, r, target.Sotto, peer)
+}
+
+// divideMedians returns a server's median divided by a peer's, and whether both were measured.
+func (t *table) divideMedians(s scenario, r row, server, peer string) (float64, bool) {
+	own, other := t.figure(s, r, server), t.figure(s, r, peer)
 	if own.n == 0 || other.n == 0 || other.median <= 0 {
 		return 0, false
 	}
@@ -176,7 +190,7 @@ func (t *table) limit(s scenario, r row) float64 {
 	if f := t.figure(s, r, release); r.overRelease > 0 && f.n > 0 {
 		limit = f.median + r.overRelease
 	}
-	for peer, share := range map[string]float64{release: r.ofRelease, target.BarePion: r.ofBare, target.Janus: r.ofJanus} {
+	for peer, share := range map[string]float64{target.Mediasoup: r.ofMediasoup, target.BarePion: r.ofBare, target.Janus: r.ofJanus} {
 		if f := t.figure(s, r, peer); share > 0 && f.n > 0 && (limit == 0 || share*f.median < limit) {
 			limit = share * f.median
 		}
@@ -187,8 +201,8 @@ func (t *table) limit(s scenario, r row) float64 {
 // aim says what is aimed at.
 func (r row) aim() string {
 	var parts []string
-	if r.ofRelease > 0 {
-		parts = append(parts, fmt.Sprintf("%g of the earlier release", r.ofRelease))
+	if r.ofMediasoup > 0 {
+		parts = append(parts, fmt.Sprintf("%g of mediasoup", r.ofMediasoup))
 	}
 	if r.overRelease > 0 {
 		parts = append(parts, fmt.Sprintf("the earlier release + %g %s", r.overRelease, r.unit))
@@ -237,10 +251,13 @@ func (t *table) measured() []scenario {
 	return slices.DeleteFunc(slices.Clone(scenarios), func(s scenario) bool { return !slices.Contains(t.scenarios, s.name) })
 }
 
-// print writes the table, then the ratios one a line.
+// print writes the table, the ratios, a summary of each load, and the remarks.
 func (t *table) print(out io.Writer) {
 	if len(t.measured()) > 0 {
 		t.printMedia(out)
+	}
+	for _, s := range scenariosWith(t.measured(), cpuPerPacket.name) {
+		t.printSummary(out, s)
 	}
 	for _, m := range t.remarks() {
 		fmt.Fprintf(out, "\n%s\n", m)
@@ -252,16 +269,7 @@ func (t *table) remarks() []string {
 	list := slices.Concat(t.missing, t.failed)
 	for _, s := range t.measured() {
 		for _, server := range t.servers {
-			all, least, short := t.cells[cell{s.name, server}], 1.0, 0
-			for _, r := range all {
-				if r.Short() {
-					least, short = min(least, r.ForwardedRatio), short+1
-				}
-			}
-			if short > 0 {
-				list = append(list, fmt.Sprintf("%s, %s: incomplete forwarding in %d of %d runs (minimum %.0f %% of the packets sent): the results reflect a smaller load",
-					s.name, names[server], short, len(all), 100*least))
-			}
+			list = append(list, t.collectWarnings(s, server)...)
 		}
 	}
 	return list
@@ -294,7 +302,7 @@ func (t *table) printMedia(out io.Writer) {
 			}
 			fmt.Fprintf(out, "\n%s, %s, packets/s %s:\n", s.title, r.name, t.packets(s))
 			for _, peer := range t.servers {
-				if v, ok := t.ratio(s, r, peer); ok && peer != target.Sotto {
+				if v, ok := t.ratio(s, r, peer); ok && !isThisBuild(peer) {
 					fmt.Fprintf(out, "ratio_%s=%.3f scenario=%s\n", strings.ReplaceAll(peer, "-", "_"), v, s.name)
 				}
 			}
