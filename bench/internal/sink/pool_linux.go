@@ -143,7 +143,7 @@ func (s *Pool) run() {
 				continue
 			}
 			s.Drain(k)
-			if quiet && len(all) <= maxYielding {
+			if quiet && stride == 1 && len(all) <= maxYielding {
 				_, _, _ = unix.RawSyscall(unix.SYS_SCHED_YIELD, 0, 0, 0) // a server that waits for this core need not wait for all of them
 			}
 		}
