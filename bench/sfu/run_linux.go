@@ -444,7 +444,7 @@ func (r *run) arrive(ctx context.Context, a arrival) (err error) {
 		select {
 		case <-tick.C:
 		case <-ctx.Done():
-			return fmt.Errorf("bench: %s has %d of %d streams, or no video frame: %w", a.name, v.state().Streams, streams, ctx.Err())
+			return fmt.Errorf("bench: %s has %d of %d streams, or no video frame (is the machine overloaded?): %w", a.name, v.state().Streams, streams, ctx.Err())
 		}
 		if st := v.state(); st.Streams >= streams && (st.Picture > 0 || r.load.bitrate == 0 || v.hears == 0) {
 			return nil
