@@ -85,3 +85,6 @@ func Connected(t testing.TB, h Handover, client func() netip.AddrPort) Handover 
 	}
 	return Handover{b: b}
 }
+
+// EncodeHeld encodes the state that a standby would activate.
+func EncodeHeld(s *Standby) ([]byte, error) { return s.state.encode(0) }

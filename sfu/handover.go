@@ -10,6 +10,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/sotto-edge/sotto/internal/system/bufpool"
 	"github.com/sotto-edge/sotto/sfu/record"
 	"github.com/sotto-edge/sotto/sfu/transport"
 	"github.com/sotto-edge/sotto/sfu/transport/handshake"
@@ -110,7 +111,7 @@ func (c *Conference) Export(ctx context.Context, mode HandoverMode) (Handover, e
 		conf.succession.lastCopy = h.copy
 	}
 	st, err := captureState(conf, mode)
-	defer st.wipe()
+	defer st.releaseCapture()
 	if err != nil {
 		return Handover{}, err
 	}
@@ -208,7 +209,8 @@ func captureState(c *conference, mode HandoverMode) (*conferenceState, error) {
 	if mode == Freeze {
 		c.node.Candidates() // refreshes them: a successor process recognizes the socket by them
 	}
-	st := &conferenceState{ID: c.id, Media: mode != ICEOnly, SpeakerN: c.speakerN, Origin: ownAddresses(c.node)}
+	st := newConferenceState(c.succession.lastSize)
+	st.ID, st.Media, st.SpeakerN, st.Origin = c.id, mode != ICEOnly, c.speakerN, ownAddresses(c.node)
 	if c.recording != nil {
 		st.Recording = recordingHandover{RecordOptions: c.recordedAs, ID: c.recording.Info().ID, CheckpointAt: time.Now().UnixNano()}
 	}
@@ -219,9 +221,8 @@ func captureState(c *conference, mode HandoverMode) (*conferenceState, error) {
 		c.freeze()
 	}
 	type captured struct {
-		e     *endpoint
-		ice   sessionState
-		state *endpointState
+		e   *endpoint
+		ice sessionState
 	}
 	all := make([]captured, 0, len(c.endpoints))
 	err := c.shards(func(_ *shard, es []*endpoint, now int64) error {
@@ -231,7 +232,7 @@ func captureState(c *conference, mode HandoverMode) (*conferenceState, error) {
 			}
 			x := captured{e: e, ice: e.shared.captureSession(e)}
 			if st.Media {
-				x.state = captureMedia(e, x.ice, st.Lease, now)
+				captureMedia(st, e, x.ice, now)
 			}
 			all = append(all, x)
 		}
@@ -239,31 +240,32 @@ func captureState(c *conference, mode HandoverMode) (*conferenceState, error) {
 	})
 	slices.SortFunc(all, func(a, b captured) int { return cmp.Compare(a.e.speakerID, b.e.speakerID) })
 	if st.Media {
-		st.Tracks, st.Endpoints = make([]TrackID, 0, len(c.publications)), make([]endpointState, 0, len(all))
+		// Speaker IDs are unique, so both lists get the same order.
+		slices.SortFunc(st.Endpoints, func(a, b endpointState) int { return cmp.Compare(a.SpeakerID, b.SpeakerID) })
 		for id, p := range c.publications {
 			p.index, st.Tracks = len(st.Tracks), append(st.Tracks, id)
 		}
 		st.Standbys, st.Bridge = st.indexRanking(c.succession.ranking), c.bridge.encode()
 	}
-	for _, x := range all {
+	for i, x := range all {
 		st.Sessions = append(st.Sessions, x.ice)
 		if st.Media {
-			x.state.Ranking = st.indexRanking(x.e.ranking)
-			captureControl(x.e, x.state)
-			st.Endpoints = append(st.Endpoints, *x.state)
+			st.Endpoints[i].Ranking = st.indexRanking(x.e.ranking)
+			captureControl(x.e, &st.Endpoints[i])
 		}
 	}
 	return st, err
 }
 
-// captureMedia reads an endpoint's session, tracks and legs on the shard's thread, and sets the lease.
-func captureMedia(e *endpoint, ice sessionState, lease uint64, now int64) *endpointState {
-	es := &endpointState{
-		Session: ice.ID, Transport: ice.Transport,
-		Peer: e.peer.State(), Own: make([]publicationState, len(e.own)), Sections: make([]sectionState, len(e.sections)),
-	}
+// captureMedia appends an endpoint's session, tracks and legs on the shard's thread, and sets the lease.
+func captureMedia(st *conferenceState, e *endpoint, ice sessionState, now int64) {
+	st.Endpoints = append(st.Endpoints, endpointState{SpeakerID: e.speakerID, Session: ice.ID, Transport: ice.Transport, Peer: e.peer.State()})
+	es := &st.Endpoints[len(st.Endpoints)-1]
+	st.reuseLists(es)
+	es.Own = append(es.Own, make([]publicationState, len(e.own))...)
+	es.Sections = append(es.Sections, make([]sectionState, len(e.sections))...)
 	if e.shared.isFirst(e) {
-		es.Transport = transport.AppendCheckpoint(make([]byte, 0, 768+96*len(e.sections)+e.shared.estimateStateBytes()), e.sess, now, lease)
+		es.Transport = transport.AppendCheckpoint(bufpool.Get(768+96*len(e.sections)+e.shared.estimateStateBytes()), e.sess, now, st.Lease)
 	}
 	for i, p := range e.own {
 		if p.media != nil {
@@ -275,13 +277,12 @@ func captureMedia(e *endpoint, ice sessionState, lease uint64, now int64) *endpo
 			es.Sections[i].Leg = s.leg.State(now)
 		}
 	}
-	return es
 }
 
 // captureControl adds what the conference's lock guards.
 func captureControl(e *endpoint, es *endpointState) {
 	es.ID, es.Label, es.State, es.Videos = e.id, e.label, e.state, e.videos
-	es.SpeakerID, es.Circle, es.Stage = e.speakerID, e.circle.name, slices.Index(e.circle.stage, e)+1
+	es.Circle, es.Stage = e.circle.name, slices.Index(e.circle.stage, e)+1
 	es.Answers, es.Number, es.Offered, es.Outstanding, es.Dirty, es.Restart = e.answers, e.number, e.offered, e.outstanding, e.dirty, e.restart
 	es.Certificate, es.Ufrag, es.Pwd = e.fingerprint, e.remote.Ufrag, e.remote.Pwd
 	es.Client = Fingerprint{Algorithm: e.remote.Fingerprint.Algorithm(), Value: e.remote.Fingerprint.Value()}
@@ -294,13 +295,13 @@ func captureControl(e *endpoint, es *endpointState) {
 		es.Data = e.data.Export()
 	}
 
-	es.Wants = make([]int, 0, len(e.wants[Audio])+len(e.wants[Video]))
+	es.Wants = slices.Grow(es.Wants, len(e.wants[Audio])+len(e.wants[Video]))
 	for _, wants := range e.wants {
 		for p := range wants {
 			es.Wants = append(es.Wants, p.index)
 		}
 	}
-	es.Views = make([]viewState, 0, len(e.views))
+	es.Views = slices.Grow(es.Views, len(e.views))
 	for _, p := range e.pinned {
 		v := e.views[p.id]
 		es.Views = append(es.Views, viewState{Track: p.index, Width: v.Width, Height: v.Height, Pinned: true})

@@ -4,8 +4,10 @@ import (
 	"fmt"
 	"net/netip"
 	"slices"
+	"sync"
 
 	"github.com/sotto-edge/sotto/internal/plain"
+	"github.com/sotto-edge/sotto/internal/system/bufpool"
 	"github.com/sotto-edge/sotto/sfu/forward"
 	"github.com/sotto-edge/sotto/sfu/transport"
 )
@@ -48,6 +50,10 @@ type conferenceState struct {
 	Tracks    []TrackID // subscriptions, views and slots refer to tracks by their index here
 	Endpoints []endpointState
 	Bridge    []byte // the participants on other nodes; empty unless the conference is cascaded
+
+	// Not encoded; see statePools.
+	pool  *sync.Pool
+	spare []endpointLists
 }
 
 // sessionState is what every standby knows of a session.
@@ -138,24 +144,25 @@ func (s *conferenceState) indexRanking(r *ranking) int {
 	return len(s.Rankings) - 1
 }
 
-// wipe overwrites the keys.
-func (s *conferenceState) wipe() {
+// releaseCapture zeroizes the keys of a result of captureState, and recycles it.
+func (s *conferenceState) releaseCapture() {
 	for i := range s.Endpoints {
-		clear(s.Endpoints[i].Transport)
+		bufpool.Put(s.Endpoints[i].Transport)
 		clear(s.Endpoints[i].DTLS)
 	}
+	recycleState(s)
 }
 
 // encode serializes the state. A good guess of its size avoids leaving keys in outgrown buffers.
 func (s *conferenceState) encode(size int) ([]byte, error) {
-	w := plain.NewWriter(make([]byte, 0, max(size+size/8, 4096)))
+	w := plain.NewWriter(bufpool.Get(max(size+size/8, 4096)))
 	s.code(w)
 	return w.Bytes(), w.Err()
 }
 
 // decodeHandover parses and validates b. The result aliases b.
 func decodeHandover(b []byte) (*conferenceState, error) {
-	s := new(conferenceState)
+	s := newConferenceState(len(b))
 	r := plain.NewReader(b)
 	version := s.code(r)
 	err := r.End()
@@ -264,10 +271,11 @@ func (s *conferenceState) codeSessions(c *plain.Coder) {
 		code(plain.NewReader(blob))
 		return
 	}
-	w := plain.NewWriter(make([]byte, 0, 256*len(s.Sessions)))
+	w := plain.NewWriter(bufpool.Get(256 * len(s.Sessions)))
 	code(w)
 	blob = w.Bytes()
 	c.Blob(&blob)
+	bufpool.Put(blob)
 }
 
 // codeTrack codes a reference to a track, which version 11 spells out.
@@ -282,6 +290,9 @@ func (s *conferenceState) codeTrack(c *plain.Coder, index *int) {
 }
 
 func (s *conferenceState) codeEndpoint(c *plain.Coder, e *endpointState) {
+	if c.Reading() {
+		s.reuseLists(e)
+	}
 	plain.Text(c, &e.ID)
 	plain.Text(c, &e.Label)
 	plain.Int(c, &e.Session)

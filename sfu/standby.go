@@ -1,12 +1,12 @@
 package sfu
 
 import (
-	"bytes"
 	"context"
 	"fmt"
 	"slices"
 	"time"
 
+	"github.com/sotto-edge/sotto/internal/system/bufpool"
 	"github.com/sotto-edge/sotto/sfu/transport"
 )
 
@@ -54,9 +54,13 @@ func (n *Node) Import(ctx context.Context, h Handover) (*Standby, error) {
 // of the previous Handover are wiped. If h cannot be parsed nothing changes; if one of its sessions is
 // refused the Standby is closed, and a further Update imports the conference again.
 func (s *Standby) Update(ctx context.Context, h Handover) error {
-	raw := bytes.Clone(h.b)
-	defer func() { clear(raw) }()
+	raw := append(bufpool.Get(len(h.b)), h.b...)
 	st, err := decodeHandover(raw)
+	defer func() { // of this Handover, or of the one that it has replaced
+		if bufpool.Put(raw); st != nil {
+			recycleState(st)
+		}
+	}()
 	if err != nil {
 		return err
 	}
@@ -79,9 +83,11 @@ func (s *Standby) Update(ctx context.Context, h Handover) error {
 		s.discard()
 		return err
 	}
-	s.wipe()
 	if st.Media {
-		s.raw, s.state, raw = raw, st, nil
+		s.raw, raw = raw, s.raw
+		s.state, st = st, s.state
+	} else {
+		s.wipe()
 	}
 	return nil
 }

@@ -3,8 +3,10 @@ package signaling
 import (
 	"errors"
 	"fmt"
+	"sync/atomic"
 
 	"github.com/sotto-edge/sotto/internal/plain"
+	"github.com/sotto-edge/sotto/internal/system/bufpool"
 	"github.com/sotto-edge/sotto/sfu"
 	"github.com/sotto-edge/sotto/sfu/transport"
 )
@@ -42,6 +44,7 @@ type Checkpoint struct {
 	number  uint64
 	mode    sfu.HandoverMode
 	media   sfu.Handover
+	wiped   *atomic.Bool // shared by the copies of this value
 }
 
 // NewCheckpoint takes bytes that came from Expose. Import and Update copy what they keep.
@@ -49,6 +52,18 @@ func NewCheckpoint(b []byte) Checkpoint { return Checkpoint{b: b} }
 
 // Expose returns the bytes, for the transfer to another node.
 func (c Checkpoint) Expose() []byte { return c.b }
+
+// Wipe zeroizes the checkpoint, and lets later exports reuse its memory. Afterwards neither the
+// checkpoint nor the result of Expose may be used. Calling it is optional, and may be repeated.
+func (c Checkpoint) Wipe() {
+	switch {
+	case c.wiped == nil: // the memory is the caller's
+		clear(c.b)
+	case !c.wiped.Swap(true):
+		bufpool.Put(c.b)
+		bufpool.Put(c.media.Expose())
+	}
+}
 
 // ICE returns the part of the checkpoint that a standby needs to answer ICE checks. It has neither
 // SRTP keys nor signaling state, and cannot be activated. Of a malformed checkpoint it is empty.

@@ -7,9 +7,11 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/plain"
+	"github.com/sotto-edge/sotto/internal/system/bufpool"
 	"github.com/sotto-edge/sotto/sfu"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
@@ -55,6 +57,7 @@ func (m *Meeting) Export(ctx context.Context, mode sfu.HandoverMode) (Checkpoint
 	var c Checkpoint
 	if err == nil {
 		c, err = m.assembleCheckpoint(x, media)
+		bufpool.Put(x.state)
 	}
 	if err != nil {
 		return Checkpoint{}, fmt.Errorf("signaling: export %s: %w", r.id, err)
@@ -136,11 +139,11 @@ func (m *Meeting) takeState() {
 
 func (m *Meeting) assembleCheckpoint(x *export, media sfu.Handover) (Checkpoint, error) {
 	e := envelope{version: x.version, room: m.room.id, sessions: uint32(x.sessions), media: media.Expose(), state: x.state}
-	w := plain.NewWriter(make([]byte, 0, len(e.room)+len(e.media)+len(e.state)+32))
+	w := plain.NewWriter(bufpool.Get(len(e.room) + len(e.media) + len(e.state) + 32))
 	if e.code(w); len(w.Bytes()) > MaxCheckpointBytes {
 		return Checkpoint{}, fmt.Errorf("%d bytes exceed the limit of %d", len(w.Bytes()), MaxCheckpointBytes)
 	}
-	return Checkpoint{b: w.Bytes(), meeting: m, number: x.number, mode: x.mode, media: media}, w.Err()
+	return Checkpoint{b: w.Bytes(), meeting: m, number: x.number, mode: x.mode, media: media, wiped: new(atomic.Bool)}, w.Err()
 }
 
 // writeRoomState encodes a room. The room's lock is held.
@@ -150,9 +153,10 @@ func writeRoomState(r *room, sizeHint int, now time.Time) (state []byte, version
 	if size > maxStateBytes/2 {
 		st, _ = captureRoom(r, maxStateBytes/2/len(r.seated))
 	}
-	w := plain.NewWriter(make([]byte, 0, sizeHint+sizeHint/8))
+	w := plain.NewWriter(bufpool.Get(sizeHint + sizeHint/8))
 	version = st.chooseVersion()
 	st.code(w, version, now)
+	recycleSessionList(st.sessions)
 	return w.Bytes(), version, w.Err()
 }
 
@@ -163,7 +167,7 @@ func captureRoom(r *room, logBytes int) (*roomState, int) {
 		closed: r.closed, speakers: r.speakers, recording: r.recording, metadata: r.metadata, group: r.encryption.group,
 		lobby: r.lobby.queue, chat: r.chat.log, restrictions: r.chat.restrictions, decisions: r.lobby.decisions,
 		reactions: r.reactions.board, breakouts: r.breakouts.set, broadcast: r.broadcast.state,
-		sessions: make([]sessionState, 0, len(r.seated)),
+		sessions: slices.Grow(getSessionList(), len(r.seated)),
 	}
 	st.extensions = map[string]string{}
 	r.admission.guard.capture(st.extensions)

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/plain"
@@ -77,6 +78,17 @@ type sessionState struct {
 	stream      []byte // see Stream.Commit
 
 	log logState
+}
+
+// sessionLists recycles roomState.sessions, the largest allocation of a room's checkpoint.
+var sessionLists = sync.Pool{New: func() any { return new([]sessionState) }}
+
+func getSessionList() []sessionState { return *sessionLists.Get().(*[]sessionState) }
+
+func recycleSessionList(list []sessionState) {
+	clear(list)
+	list = list[:0]
+	sessionLists.Put(&list)
 }
 
 // logState is a session's event log and reply cache.
@@ -232,7 +244,7 @@ func codeTrack(c *plain.Coder, t *wire.Track) {
 
 // readRoomState decodes and validates a state. Its byte slices share memory with b.
 func readRoomState(b []byte, version int, now time.Time) (*roomState, error) {
-	st, r := &roomState{}, plain.NewReader(b)
+	st, r := &roomState{sessions: getSessionList()}, plain.NewReader(b)
 	st.code(r, version, now)
 	err := r.End()
 	if err == nil {

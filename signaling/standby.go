@@ -109,7 +109,10 @@ type Standby struct {
 func (s *Standby) Update(ctx context.Context, c Checkpoint) error {
 	e, err := readEnvelope(c.b)
 	if err == nil && len(e.state) > 0 {
-		_, err = readRoomState(e.state, e.version, time.Now())
+		var st *roomState
+		if st, err = readRoomState(e.state, e.version, time.Now()); err == nil {
+			recycleSessionList(st.sessions)
+		}
 	}
 	if err != nil {
 		return err

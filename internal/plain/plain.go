@@ -108,6 +108,9 @@ type Number interface {
 func Int[T Number](c *Coder, v *T) {
 	var u uint64
 	switch {
+	case !c.reading && c.compact && uint64(*v) < 64: // most values take one byte
+		c.w = append(c.w, byte(*v)<<1)
+		return
 	case !c.reading && c.compact:
 		c.w = binary.AppendVarint(c.w, int64(*v))
 		return
@@ -165,7 +168,7 @@ func (c *Coder) Blob(v *[]byte) {
 }
 
 // List codes a list, each element by each. Every element takes at least one byte, so that a count cannot promise more than there
-// is to read.
+// is to read. Reading into an empty list reuses its capacity.
 func List[T any](c *Coder, v *[]T, each func(c *Coder, e *T)) {
 	n := c.count(len(*v))
 	if !c.reading {
@@ -177,8 +180,10 @@ func List[T any](c *Coder, v *[]T, each func(c *Coder, e *T)) {
 	if !c.r.OK() {
 		return
 	}
-	*v = nil
-	if n > 0 {
+	if len(*v) > 0 {
+		*v = nil
+	}
+	if cap(*v) < min(n, 16) {
 		*v = make([]T, 0, min(n, 16)) // not n: an element may be far larger than its encoding
 	}
 	for i := range n {

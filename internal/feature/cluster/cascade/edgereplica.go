@@ -8,6 +8,7 @@ import (
 
 	"github.com/sotto-edge/sotto/internal/feature/cluster/node"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/replica"
+	"github.com/sotto-edge/sotto/internal/system/bufpool"
 	"github.com/sotto-edge/sotto/sfu"
 )
 
@@ -183,7 +184,7 @@ func (k *edgeCheckpoint) ICE() []byte {
 func (k *edgeCheckpoint) Sessions() int { return len(k.state.Endpoints) }
 
 func (k *edgeCheckpoint) Commit(ctx context.Context) error {
-	defer clear(k.Expose())
+	defer bufpool.Put(k.Expose())
 	return k.conference.useConference(func(conference *sfu.Conference) error {
 		k.stream.commit(k.state.Stream)
 		if !k.leased {

@@ -196,6 +196,7 @@ func (c meetingCheckpoint) Full() []byte { return c.Expose() }
 func (c meetingCheckpoint) ICE() []byte { return c.Checkpoint.ICE().Expose() }
 
 func (c meetingCheckpoint) Commit(ctx context.Context) error {
+	defer c.Wipe()
 	return c.meeting.Commit(ctx, c.Checkpoint)
 }
 

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/feature/cluster/node"
+	"github.com/sotto-edge/sotto/internal/system/bufpool"
 )
 
 var (
@@ -86,7 +87,10 @@ func (c *conn) read(handle func(*conn, *message) *message, wg *sync.WaitGroup) e
 		case handle == nil:
 			return errMalformed
 		default:
-			wg.Go(func() { c.reply(m.Call, handle(c, m)) })
+			wg.Go(func() {
+				c.reply(m.Call, handle(c, m))
+				bufpool.Put(m.body)
+			})
 		}
 	}
 }
@@ -120,6 +124,9 @@ func (c *conn) write() error {
 		select {
 		case frame := <-c.out:
 			_, err := w.Write(frame)
+			if len(frame) > len(heartbeatFrame) { // that one is shared
+				bufpool.Put(frame)
+			}
 			if err == nil && len(c.out) == 0 {
 				err = w.Flush()
 			}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/sotto-edge/sotto/internal/feature/cluster/node"
 	"github.com/sotto-edge/sotto/internal/plain"
+	"github.com/sotto-edge/sotto/internal/system/bufpool"
 )
 
 // maxFrameBytes bounds a message, and so a checkpoint.
@@ -70,6 +71,8 @@ type message struct {
 	Status    status
 	Detail    string
 	Unreached []string
+
+	body []byte // from which it was decoded; Data is part of it
 }
 
 func (m *message) code(c *plain.Coder) {
@@ -94,7 +97,7 @@ func (m *message) code(c *plain.Coder) {
 }
 
 func encodeFrame(m *message) ([]byte, error) {
-	w := plain.NewWriter(make([]byte, 4, 256+len(m.Data)))
+	w := plain.NewWriter(bufpool.Get(256 + len(m.Data))[:4])
 	m.code(w)
 	frame := w.Bytes()
 	if w.Err() != nil {
@@ -120,7 +123,7 @@ func readFrame(r io.Reader) (*message, error) {
 	if size > maxFrameBytes {
 		return nil, fmt.Errorf("%w: %d bytes exceed the limit of %d", errMalformed, size, maxFrameBytes)
 	}
-	body := make([]byte, size)
+	body := bufpool.Get(int(size))[:size]
 	if _, err := io.ReadFull(r, body); err != nil {
 		return nil, err
 	}
@@ -128,7 +131,7 @@ func readFrame(r io.Reader) (*message, error) {
 }
 
 func decodeMessage(body []byte) (*message, error) {
-	m, c := new(message), plain.NewReader(body)
+	m, c := &message{body: body}, plain.NewReader(body)
 	if m.code(c); c.End() != nil {
 		return nil, errMalformed
 	}

@@ -94,12 +94,14 @@ type Checkpoint interface {
 	ICE() []byte
 	ICEDigest() [32]byte
 	Sessions() int
-	// Commit sends the output that the checkpoint covers, and renews the lease.
+	// Commit sends the output that the checkpoint covers, and renews the lease. It is the last
+	// use of the checkpoint and its bytes.
 	Commit(context.Context) error
 }
 
 // Standby is this node's copy of a meeting that another node owns.
 type Standby interface {
+	// Update copies what it keeps of the checkpoint, as Config.Import does.
 	Update(ctx context.Context, checkpoint []byte) error
 	// Unreached lists the participants that have no validated candidate pair with this node.
 	Unreached() []string
