@@ -102,6 +102,7 @@ func (a *agent) run(ctx context.Context) error {
 
 	tick := time.NewTicker(tickInterval)
 	defer tick.Stop()
+	var announced announcement
 	confirm := time.After(confirmTimeout)
 	changed, last := a.m.Changed(), a.m.List()
 	a.contactPeers(ctx)
@@ -109,12 +110,16 @@ func (a *agent) run(ctx context.Context) error {
 		select {
 		case <-tick.C:
 			a.measureLoad()
-			a.announce(time.Millisecond)
+			if self := a.m.view.selfProcess(); announced.isOutdated(self, time.Now()) {
+				announced = announcement{self, time.Now()}
+				a.announce(time.Millisecond)
+			}
 			a.contactPeers(ctx)
 		case <-a.m.wake:
 			if a.m.cfg.Roster.Removed(a.m.cfg.Identity.KeyID()) {
 				return ErrRemoved
 			}
+			announced = announcement{} // the next tick repeats it
 			a.announce(time.Millisecond)
 		case <-changed:
 			changed = a.m.Changed()
