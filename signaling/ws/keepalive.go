@@ -1,6 +1,8 @@
 package ws
 
 import (
+	"context"
+	"math"
 	"runtime"
 	"strconv"
 	"time"
@@ -30,13 +32,27 @@ func (s *socket) startKeepalives() {
 	}
 	s.wantsKeepalives = false
 	s.h.keepalives.Add(1)
-	time.AfterFunc(0, s.sendKeepalive)
+	k := &keepaliveSender{socket: s, timeout: time.AfterFunc(math.MaxInt64, s.end)}
+	k.next = time.AfterFunc(math.MaxInt64, k.sendFrame)
+	k.next.Reset(0) // only now, because sendFrame reads k.next
 }
 
-func (s *socket) sendKeepalive() {
+// keepaliveSender sends the keepalive frames of one connection without allocating.
+type keepaliveSender struct {
+	socket  *socket
+	next    *time.Timer
+	timeout *time.Timer // of a write; a context with a deadline would allocate
+	frame   []byte
+}
+
+func (k *keepaliveSender) sendFrame() {
+	s := k.socket
 	interval := chooseKeepaliveInterval(s.h.keepalives.Load(), runtime.GOMAXPROCS(0))
-	frame := `{"type":"keepalive","nextMs":` + strconv.FormatInt(interval.Milliseconds(), 10) + "}"
-	if s.ctx.Err() != nil || s.writeFrame(s.ctx, s.conn, websocket.MessageText, []byte(frame)) != nil {
+	k.frame = append(k.frame[:0], `{"type":"keepalive","nextMs":`...)
+	k.frame = append(strconv.AppendInt(k.frame, interval.Milliseconds(), 10), '}')
+	k.timeout.Reset(s.h.cfg.WriteTimeout)
+	err := s.conn.Write(context.Background(), websocket.MessageText, k.frame)
+	if k.timeout.Stop(); err != nil {
 		s.h.keepalives.Add(-1)
 		return
 	}
@@ -44,5 +60,5 @@ func (s *socket) sendKeepalive() {
 		// A wake-up costs a quiet node more than a frame does, so all connections share one.
 		interval -= time.Since(keepaliveEpoch) % interval
 	}
-	time.AfterFunc(interval, s.sendKeepalive)
+	k.next.Reset(interval)
 }
