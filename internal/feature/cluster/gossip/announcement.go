@@ -23,5 +23,8 @@ func (a announcement) isOutdated(current process, now time.Time) bool {
 	if math.Abs(current.Load.CPU-a.Load.CPU) < minLoadChange {
 		current.Load.CPU = a.Load.CPU
 	}
+	if math.Abs(current.Load.Used-a.Load.Used) < minLoadChange && current.Load.Overload == 0 {
+		current.Load.Used, current.Load.Resource = a.Load.Used, a.Load.Resource
+	}
 	return now.Sub(a.at) >= maxAnnouncementAge || !bytes.Equal(encodeMeta(current), encodeMeta(a.process))
 }
