@@ -61,6 +61,7 @@ func TestWarnings(t *testing.T) {
 	}{
 		{target.Sotto, "", func(r *sfu.Result) { r.KernelRatio = 0.99 }},
 		{target.Sotto, "only 50 % of the packets took the kernel path", func(r *sfu.Result) { r.KernelRatio = 0.5 }},
+		{sockets, "other work used 25 % of the machine", func(r *sfu.Result) { r.OthersCPURatio = 0.5 }},
 		{sockets, "50 % of the packets took the kernel path", func(r *sfu.Result) { r.KernelRatio = 0.5 }},
 		{target.Mediasoup, "only 98.5 % of the packets were delivered", func(r *sfu.Result) { r.ForwardedRatio = 0.985 }},
 		{target.Mediasoup, "the server was saturated: one thread used 95 % of a core", func(r *sfu.Result) { r.BusiestThreadRatio = 0.95 }},

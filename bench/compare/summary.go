@@ -10,7 +10,7 @@ import (
 )
 
 // suspectNote explains the mark that labelServer adds.
-const suspectNote = "† At least one run was saturated, incomplete or not on the stated path."
+const suspectNote = "† At least one run was saturated, disturbed, incomplete or not on the stated path."
 
 // listMeasured returns the servers that have a result under a load.
 func (t *table) listMeasured(s scenario) []string {
