@@ -50,7 +50,7 @@ func (p *publisher) sendEncrypted(ctx context.Context, source wire.Source) error
 func (p *publisher) writeFrame(track *client.LocalTrack, source wire.Source, key bool, interval time.Duration) error {
 	header, size := opusHeader, audioPayload
 	if source == wire.Camera {
-		header, size = vp8DeltaHeader, p.load.bitrate/8/p.load.fps
+		header, size = vp8DeltaHeader, p.load.varySize(p.load.bitrate/8/p.load.fps)
 		if key {
 			header = vp8KeyHeader
 		}

@@ -3,6 +3,7 @@ package sfu
 import (
 	"errors"
 	"fmt"
+	"math/rand/v2"
 	"time"
 
 	"github.com/pion/dtls/v3"
@@ -23,6 +24,7 @@ type load struct {
 	voices     int // publishers in each room that send audio; 0: all
 	stride     int // a receiver's socket is read in one of so many rounds; 0: in each
 	paced      bool
+	varied     bool          // frames differ in size
 	burst      bool          // the scenario sends each video frame as a burst
 	veth       bool          // the clients' media sockets are in another network namespace
 	protected  bool          // with end-to-end encryption and a hot standby
@@ -44,7 +46,7 @@ var scenarios = map[string]load{
 	"fan-4m":    {rooms: 1, publishers: 1, receivers: 20, bitrate: 4_000_000, burst: true},
 	"fan-8m":    {rooms: 1, publishers: 1, receivers: 50, bitrate: 8_000_000, burst: true},
 	"meeting":   {rooms: 1, publishers: 10, everybody: true, bitrate: 1_000_000},
-	"gallery":   {rooms: 8, publishers: 10, voices: 3, everybody: true, bitrate: 200_000, stride: 5},
+	"gallery":   {rooms: 8, publishers: 10, voices: 3, everybody: true, bitrate: 200_000, stride: 5, varied: true},
 	"pairs":     {rooms: 20, publishers: 2, everybody: true, bitrate: 1_000_000},
 	"audio":     {rooms: 1, publishers: 3, receivers: 60},
 	"rooms":     {rooms: 8, publishers: 4, everybody: true, bitrate: 500_000},
@@ -168,6 +170,16 @@ func (l load) cut(bitrate int, n uint32) (packets, size int) {
 	}
 	packets = (size + maxPayload - 1) / maxPayload
 	return packets, max(size/packets, stampSize)
+}
+
+// varySize changes a frame's size by up to a quarter, as an encoder does. With equal sizes, the packets of
+// all cameras would share one GSO batch, which would flatter the server.
+func (l load) varySize(size int) int {
+	if !l.varied {
+		return size
+	}
+	spread := max(0, min(size/4, size-stampSize, maxPayload-size))
+	return size - spread + rand.IntN(2*spread+1)
 }
 
 // rate returns how many packets all publishers should send in a second.

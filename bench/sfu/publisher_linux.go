@@ -114,6 +114,7 @@ func (p *publisher) pictures(ctx context.Context, out target.Outlet) error {
 		start, left := time.Now(), frame/2 // for pacing
 		for layer := range seqs {
 			packets, size := p.load.cut(p.load.layer(int(p.rate.Load()), layer), n)
+			size = p.load.varySize(size)
 			gap := left / time.Duration(packets*(len(seqs)-layer))
 			for i := range packets {
 				if p.load.paced && (i > 0 || layer > 0) {
