@@ -292,8 +292,10 @@ func (n *Node) start(group []*udp.Socket) error {
 		go n.carry()
 	}
 	for _, s := range n.shards {
-		n.threads.Add(1)
 		s.born = n.now()
+	}
+	for _, s := range n.shards {
+		n.threads.Add(1)
 		go s.run()
 	}
 	return nil

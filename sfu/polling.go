@@ -6,16 +6,16 @@ import (
 	"github.com/sotto-edge/sotto/internal/udp"
 )
 
-// The polling interval grows with a shard's load, because larger batches cost less per packet; see
+// The polling interval grows with the node's load, because larger batches cost less per packet; see
 // docs/design/media.md#minimizing-system-calls-and-wake-ups.
 const (
 	minPollInterval = int64(2 * time.Millisecond)
 	maxPollInterval = int64(10 * time.Millisecond)
 
-	// The utilizations between which the interval grows. They exclude the cost of sleeping and waking,
-	// with which the first is about a third of a core.
+	// The loads of all shards together, in cores, between which the interval grows. They exclude the cost
+	// of sleeping and waking, and that of signaling.
 	minBatchingLoad = 0.25
-	maxBatchingLoad = 0.40
+	maxBatchingLoad = 0.35
 
 	pollTuningWindow = int64(100 * time.Millisecond)
 	pollSmoothing    = int64(time.Second)
@@ -24,7 +24,7 @@ const (
 	queuedDatagramSize = 2304
 )
 
-// pollTuner derives a shard's polling interval from its totals.
+// pollTuner derives a shard's polling interval from the node's busy time and its own socket's counters.
 type pollTuner struct {
 	buffers udp.Features
 
@@ -34,7 +34,7 @@ type pollTuner struct {
 }
 
 // tuneInterval returns the interval for the next window. quotaUsed is the used share of the node's CPU
-// quota, which counts like the thread's own utilization.
+// quota, which counts like the share of a core.
 func (p *pollTuner) tuneInterval(now, busy int64, quotaUsed float64, stats udp.Stats) int64 {
 	elapsed := float64(now - p.at)
 	p.load += (max(float64(busy-p.busy)/elapsed, quotaUsed) - p.load) * min(1, elapsed/float64(pollSmoothing))
@@ -61,7 +61,11 @@ func (s *shard) choosePollInterval(now int64) int64 {
 		return int64(fixed)
 	}
 	if now-s.tuner.at >= pollTuningWindow {
-		s.coalescer.Interval = s.tuner.tuneInterval(now, s.busy(now), float64(s.node.quotaPercent.Load())/100, s.sock.Stats())
+		var busy int64
+		for _, other := range s.node.shards {
+			busy += other.busy(now)
+		}
+		s.coalescer.Interval = s.tuner.tuneInterval(now, busy, float64(s.node.quotaPercent.Load())/100, s.sock.Stats())
 	}
 	if !s.coalescer.Polls(now) {
 		return 0

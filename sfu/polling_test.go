@@ -30,7 +30,7 @@ func TestPollIntervalFollowsTheLoad(t *testing.T) {
 		for range 60 {
 			stats := udp.Stats{ReceivedDatagrams: p.stats.ReceivedDatagrams + step.datagrams, SentBytes: p.stats.SentBytes + step.bytes}
 			got := p.tuneInterval(p.at+pollTuningWindow, p.busy+int64(step.load*float64(pollTuningWindow)), step.quota, stats)
-			if jump := time.Duration(got - last).Abs(); step.buffer == large && jump > 2*time.Millisecond {
+			if jump := time.Duration(got - last).Abs(); step.buffer == large && jump > 3*time.Millisecond {
 				t.Errorf("%s: the interval jumped by %v", step.name, jump)
 			}
 			last = got
