@@ -80,12 +80,13 @@ type Estimator struct {
 
 	keys []key // beside flight.ring, where packets are told by SentStream
 
-	acked meter // what arrived, by the receiver's clock
-	delay delay
-	loss  loss
-	ctl   control
-	stall stallDetector
-	local localQueue
+	acked  meter // what arrived, by the receiver's clock
+	delay  delay
+	loss   loss
+	ctl    control
+	stall  stallDetector
+	local  localQueue
+	review holdReview
 
 	shaper shaperDetector
 

@@ -175,6 +175,9 @@ func (e *Estimator) mayQueue(now int64) bool {
 // ours is faster, and who sends little learns little from one packet.
 func (e *Estimator) slower(now, newest int64) bool {
 	trail, sent := e.delay.trail(), e.sent.rate(now/1000, 300_000)
+	if newest < moment && collapse*trail < sent {
+		return false // one of the hosts has paused
+	}
 	return trail > 0 && trail < 0.75*sent && sent*float64(newest) > 8e6*lateEnough
 }
 
@@ -192,6 +195,7 @@ func (e *Estimator) hold(now int64) {
 	c := &e.ctl
 	c.held, c.heldAt, c.pressed, c.deepest = true, now, span{}, 0
 	c.silent = false
+	e.review = holdReview{before: e.target, queue: e.delay.newest()}
 	// What is seen at this moment may be one packet; the measure replaces it.
 	seen := e.delay.trail()
 	if seen == 0 {

@@ -97,6 +97,7 @@ func (e *Estimator) arrived(ext, arrival int64, timed bool, now int64) {
 	}
 	e.delay.add(sent, arrival, int(r.size))
 	e.stall.addPacket(sent, arrival, e.delay.newest(), int(r.size))
+	e.review.addPacket(e.delay.newest(), int(r.size), sent <= e.ctl.heldAt/1000)
 	e.bursts.AddPacket(ext, sent, arrival, int(r.size))
 	e.acked.add(arrival, int(r.size))
 	e.probe.arrived(r.probe, sent, arrival, int(r.size))
@@ -144,7 +145,7 @@ func (e *Estimator) finish(now int64) {
 		e.forgetCongestion(now)
 		return
 	}
-	if !e.stall.excuseDelay(e, now) {
+	if refuted := e.review.refuteHold(e, now); !e.stall.excuseDelay(e, now) && !refuted {
 		e.update(now)
 	}
 	if !e.ctl.rivalry {

@@ -32,8 +32,12 @@ func (e *Estimator) ExcuseCongestion(now int64) {
 }
 
 func (e *Estimator) forgetCongestion(now int64) {
+	e.forgetQueue(now)
+	e.loss = loss{inherent: e.loss.inherent}
+}
+
+func (e *Estimator) forgetQueue(now int64) {
 	c := &e.ctl
 	c.held, c.doubt, c.silent, c.over, c.rivalry = false, false, false, false, false
 	c.slow, c.heldAt, c.cutAt, c.clearAt = 0, 0, 0, now
-	e.loss = loss{inherent: e.loss.inherent}
 }

@@ -52,6 +52,8 @@ type prober struct {
 	rate    float64
 	startAt int64
 	doneAt  int64
+	askedAt int64 // last call of Probe
+	lead    int64 // by which the probe is sent ahead
 	shadow  int64 // until when its queue may be seen
 
 	// What left, in microseconds and bytes.
@@ -91,7 +93,10 @@ func (e *Estimator) Probe(now int64) (Probe, bool) {
 		e.abandonProbe(e.now)
 		return Probe{}, false
 	}
-	due := int(p.rate/8*float64(e.now-p.startAt+probeQuantum)/float64(second)) - p.sent
+	if e.now > p.askedAt { // a sender that comes round less often sends further ahead, or it would prove less
+		p.lead, p.askedAt = min(max(e.now-max(p.askedAt, p.startAt), probeQuantum), 3*probeQuantum), e.now
+	}
+	due := int(p.rate/8*float64(e.now-p.startAt+p.lead)/float64(second)) - p.sent
 	if due = min(due, p.bytes-p.sent); due <= 0 {
 		return Probe{}, false
 	}
@@ -152,6 +157,7 @@ func (e *Estimator) beginProbe(now int64) bool {
 	// Jitter blurs a short probe.
 	length := e.shaper.startProbe(now, isNearlyIdle(&e.sent, e.target, e.now)) + int64(1500*e.spread())
 	p.id, p.rate, p.startAt, p.active = id, rate, now, true
+	p.lead = probeQuantum
 	p.bytes = max(probeBytes, int(rate/8*float64(length)/float64(second)))
 	p.sent, p.burstBytes, p.got, p.gotFirst, p.lost = 0, 0, 0, 0, 0
 	p.headLeast, p.endLeast = unknownBase, unknownBase

@@ -59,6 +59,8 @@ type rig struct {
 	waited  int64 // how long datagrams have lain in the socket
 	n       int   // datagrams out
 
+	socket []queuedDatagram // not nil: datagrams wait here for a poll
+
 	live   []*forward.Track
 	states []transport.State
 	demand []int
@@ -166,6 +168,12 @@ func (c *client) deliver(data ...[]byte) {
 	batch := make([]udp.Datagram, 0, len(data))
 	for _, b := range data {
 		batch = append(batch, udp.Datagram{Data: slices.Clone(b), Path: udp.Path{Remote: c.Addr, Local: serverAddr.Addr()}, Waited: c.r.waited})
+	}
+	if c.r.socket != nil {
+		for _, d := range batch {
+			c.r.socket = append(c.r.socket, queuedDatagram{d, c.r.now})
+		}
+		return
 	}
 	c.r.mux.Receive(batch, c.r.now)
 	c.r.router.Flush(c.r.now)

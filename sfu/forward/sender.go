@@ -42,9 +42,12 @@ type sender struct {
 	holdBudget int            // bytes; see frameHold
 	pace       pacer
 
-	heard  int64 // when the first report came; 0: there was none
-	told   int64 // when the last one came
-	full   int64 // when a queue of ours stood on the path last; 0: never
+	heard int64 // when the first report came; 0: there was none
+	told  int64 // when the last one came
+	full  int64 // when a queue of ours stood on the path last; 0: never
+
+	heldReports int // since video began to wait for a queue to drain
+
 	parity allowance
 	brake  redundancyBrake
 	probes uint8   // packets of the history that the last probes have used
@@ -177,6 +180,9 @@ func (p *Peer) onStreamFeedback(f rtcp.CCFB, now int64) {
 func (p *Peer) reported(now int64) {
 	if p.out.told = now; p.out.heard == 0 {
 		p.out.heard = now
+	}
+	if p.out.heldReports++; !p.out.est.Draining() {
+		p.out.heldReports = 0
 	}
 	p.repairLost(now)
 	if at := p.out.adaptAt; now >= at || p.out.est.Congested() && now >= at-adaptInterval+adaptAtOnce {
@@ -402,6 +408,9 @@ func (p *Peer) adapt(now int64) {
 		}
 		if c < 0 && r.streams[i].Pixels > 0 && o.leg.slides && o.leg.waits > 0 {
 			continue // the slide takes only what others leave, and to give it up now would cost everybody another one
+		}
+		if c < 0 && r.streams[i].Pixels > 0 && draining && p.out.heldReports <= 1 {
+			continue // video waits anyway, and the next feedback may restore the estimate
 		}
 		if c < 0 {
 			o.leg.sel.SetTarget(layer.None)
