@@ -56,7 +56,7 @@ var (
 
 // gallery is the load of the README's chart. Its video frames are one packet each, so it is the
 // only load that is the same with end-to-end encryption, whose frames are not paced.
-var gallery = scenario{name: "gallery", title: "8 meetings of 10 cameras and 3 voices", rows: []row{
+var gallery = scenario{name: "gallery", title: "10 meetings of 10 cameras and 3 voices", rows: []row{
 	{name: cpuPerPacket.name, unit: "µs", value: perPacket, ratio: true, ofMediasoup: 0.32},
 	{name: slowFrameCompletion.name, unit: "ms", value: slowFrameCompletion.value, most: 12},
 	loss,

@@ -73,7 +73,7 @@ func TestForwarded(t *testing.T) {
 func TestGalleryLoad(t *testing.T) {
 	c := scenario("gallery")
 	l, err := c.load()
-	if err != nil || !l.paced || l.legs() != 80 || l.rate() != 8*(10*30+3*50) {
+	if err != nil || !l.paced || l.legs() != 100 || l.rate() != 10*(10*30+3*50) {
 		t.Fatalf("%+v, %v", l, err)
 	}
 	for publisher, packets := range map[int]uint64{2: 9*30 + 2*50, 3: 9*30 + 3*50} {
@@ -82,7 +82,7 @@ func TestGalleryLoad(t *testing.T) {
 			t.Errorf("participant %d is not expected to receive %d packets a second", publisher, packets)
 		}
 	}
-	if l.countWorkers(1) != 1 || l.countWorkers(64) != 2 {
+	if l.countWorkers(1) != 1 || l.countWorkers(64) != 3 {
 		t.Errorf("%d workers on one core, %d on 64", l.countWorkers(1), l.countWorkers(64))
 	}
 	drifts := map[float64]bool{}

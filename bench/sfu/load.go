@@ -46,7 +46,7 @@ var scenarios = map[string]load{
 	"fan-4m":    {rooms: 1, publishers: 1, receivers: 20, bitrate: 4_000_000, burst: true},
 	"fan-8m":    {rooms: 1, publishers: 1, receivers: 50, bitrate: 8_000_000, burst: true},
 	"meeting":   {rooms: 1, publishers: 10, everybody: true, bitrate: 1_000_000},
-	"gallery":   {rooms: 8, publishers: 10, voices: 3, everybody: true, bitrate: 200_000, stride: 5, varied: true},
+	"gallery":   {rooms: 10, publishers: 10, voices: 3, everybody: true, bitrate: 200_000, stride: 5, varied: true},
 	"pairs":     {rooms: 20, publishers: 2, everybody: true, bitrate: 1_000_000},
 	"audio":     {rooms: 1, publishers: 3, receivers: 60},
 	"rooms":     {rooms: 8, publishers: 4, everybody: true, bitrate: 500_000},
