@@ -44,6 +44,10 @@ const (
 	// maxOtherShare is the most that other work counts against a shared resource. A backup or a transcoder
 	// takes whatever is left, so that no amount of shedding would make the resource look free.
 	maxOtherShare = 0.5
+	// minMediaShare keeps a burst of joins on an otherwise idle node from counting as overload.
+	minMediaShare = 0.1
+	// backlogDemand is assumed while a shard is behind, because a quota does not show how much more is needed.
+	backlogDemand = 1.4
 
 	// Video is reduced from one share of a shared resource to the other, before a queue forms. A queue would
 	// lower the bandwidth estimates in all meetings, and a throttled quota delays all audio.
@@ -54,6 +58,7 @@ const (
 	// can use up a small quota for a while.
 	uplinkPatience = 2
 	quotaPatience  = 4
+	urgentDemand   = 1.2 // needs none
 	// reservePatience is the same for the oldest meeting, so that a backlog can drain first.
 	reservePatience = 15
 
@@ -84,7 +89,7 @@ func (g *sharedGovernor) addSample(demand, media float64, overflowed bool) {
 	if g.saturatedSamples++; demand < sharedShedFrom {
 		g.saturatedSamples = 0
 		g.restoreVideo(demand, sharedShedTo)
-	} else if !g.reduced && (g.saturatedSamples >= g.patience || overflowed) {
+	} else if !g.reduced && (g.saturatedSamples >= g.patience || overflowed || demand > urgentDemand) {
 		g.shedExcess(1-sharedShedTo/demand, overflowed)
 	}
 	g.reduced = g.reduction > before
@@ -97,7 +102,7 @@ func (g *sharedGovernor) shedExcess(share float64, overflowed bool) {
 	switch reserve := g.findReserve(); {
 	case g.reduction < reserve && g.reduction+steps >= reserve:
 		steps, g.saturatedSamples = reserve-g.reduction, 0
-	case g.reduction == reserve && reserve > 0 && g.saturatedSamples < reservePatience && (!overflowed || g.saturatedSamples < g.patience):
+	case g.reduction == reserve && reserve > 0 && g.saturatedSamples < reservePatience && (!overflowed || g.saturatedSamples < reservePatience/3):
 		steps = 0
 	}
 	g.reduceVideo(steps)
@@ -123,19 +128,23 @@ func newSharedResources(uplinkRate int64, findReserve func() int) sharedResource
 // governQuota also corrects the shards' samples: a throttled thread looks busy and behind, but it is
 // the quota that is short.
 func (r *sharedResources) governQuota(u cpuquota.Usage, shards []loadSample) {
+	if u.Cores == 0 {
+		r.quota.addSample(0, 0, false)
+		return
+	}
 	var media float64
 	var overflowed bool
 	for i, s := range shards {
-		if u.Cores > 0 {
-			media, overflowed = media+s.utilization/u.Cores, overflowed || s.overflowed
-		}
+		media, overflowed = media+s.utilization/u.Cores, overflowed || s.overflowed
 		if u.Throttled {
+			u.Share = max(u.Share, backlogDemand*s.backlog)
 			shards[i] = loadSample{utilization: min(s.utilization, u.Cores, cool), packetRate: s.packetRate}
 		}
 	}
-	if u.Cores > 0 {
-		r.quota.limit = fmt.Sprintf("%.3g CPUs", u.Cores)
+	if media >= minMediaShare { // signaling and replication then belong to it
+		media = max(media, u.OwnShare)
 	}
+	r.quota.limit = fmt.Sprintf("%.3g CPUs", u.Cores)
 	r.quota.addSample(u.Share, media, overflowed)
 }
 
@@ -161,7 +170,7 @@ func (r *sharedResources) govern(n *Node, shards []loadSample, idle bool) {
 		return
 	}
 	r.governQuota(r.quotaMeter.Measure(time.Now()), shards)
-	if r.governUplink(r.uplinkMeter.Measure(time.Now(), countOfferedMedia(n))) {
+	if r.governUplink(r.uplinkMeter.Measure(time.Now(), countOfferedMedia(n))) || r.quota.reduced {
 		for _, s := range n.shards {
 			s.post(s.router.ExcuseCongestion)
 		}

@@ -20,6 +20,11 @@ const (
 	pollTuningWindow = int64(100 * time.Millisecond)
 	pollSmoothing    = int64(time.Second)
 
+	// A round reads as many datagrams as cause about roundOutput packets, because those all get the same
+	// send time.
+	minRoundSize, maxRoundSize = 32, 512
+	roundOutput                = 2000
+
 	// queuedDatagramSize is what the kernel typically charges to a receive buffer for one datagram.
 	queuedDatagramSize = 2304
 )
@@ -31,12 +36,14 @@ type pollTuner struct {
 	at, busy int64     // at the last call of tuneInterval
 	stats    udp.Stats // the same
 	load     float64   // smoothed
+
+	roundSize int
 }
 
 // tuneInterval returns the interval for the next window. quotaUsed is the used share of the node's CPU
 // quota, which counts like the share of a core.
 func (p *pollTuner) tuneInterval(now, busy int64, quotaUsed float64, stats udp.Stats) int64 {
-	elapsed := float64(now - p.at)
+	elapsed, received := float64(now-p.at), stats.ReceivedDatagrams-p.stats.ReceivedDatagrams
 	p.load += (max(float64(busy-p.busy)/elapsed, quotaUsed) - p.load) * min(1, elapsed/float64(pollSmoothing))
 	share := min(1, (p.load-minBatchingLoad)/(maxBatchingLoad-minBatchingLoad))
 	interval := float64(minPollInterval) + share*float64(maxPollInterval-minPollInterval)
@@ -47,9 +54,10 @@ func (p *pollTuner) tuneInterval(now, busy int64, quotaUsed float64, stats udp.S
 			interval = min(interval, elapsed*float64(size)/float64(bytes))
 		}
 	}
-	fitBuffer(p.buffers.ReceiveBuffer, queuedDatagramSize*(stats.ReceivedDatagrams-p.stats.ReceivedDatagrams))
+	fitBuffer(p.buffers.ReceiveBuffer, queuedDatagramSize*received)
 	fitBuffer(p.buffers.SendBuffer, stats.SentBytes-p.stats.SentBytes)
 
+	p.roundSize = int(min(maxRoundSize, roundOutput*received/max(1, stats.SentDatagrams-p.stats.SentDatagrams)))
 	p.at, p.busy, p.stats = now, busy, stats
 	return max(minPollInterval, int64(interval))
 }
@@ -57,15 +65,15 @@ func (p *pollTuner) tuneInterval(now, busy int64, quotaUsed float64, stats udp.S
 // choosePollInterval returns the time between two reads of the socket, or 0 if each datagram is to
 // wake the shard.
 func (s *shard) choosePollInterval(now int64) int64 {
-	if fixed := s.node.cfg.Internal.PollInterval; fixed > 0 {
-		return int64(fixed)
-	}
 	if now-s.tuner.at >= pollTuningWindow {
 		var busy int64
 		for _, other := range s.node.shards {
 			busy += other.busy(now)
 		}
 		s.coalescer.Interval = s.tuner.tuneInterval(now, busy, float64(s.node.quotaPercent.Load())/100, s.sock.Stats())
+	}
+	if fixed := s.node.cfg.Internal.PollInterval; fixed > 0 {
+		return int64(fixed)
 	}
 	if !s.coalescer.Polls(now) {
 		return 0

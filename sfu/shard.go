@@ -100,12 +100,8 @@ func (s *shard) open(cands []transport.Candidate, cert tls.Certificate) error {
 // trimInterval is how long buffers are kept at least that nobody needs: pictures come and go, and memory that is new has to be cleared.
 const trimInterval = int64(20 * time.Second)
 
-const (
-	// batchSize is how many datagrams are read from one queue at a time.
-	batchSize = 64
-	// roundSize is the number of datagrams after which a shard forwards although more are waiting.
-	roundSize = 8 * batchSize
-)
+// batchSize is how many datagrams are read from one queue at a time.
+const batchSize = 64
 
 // What can wait (udp.Socket.ReceiveAside) is looked at when the thread is awake for something else, but not more often than every
 // asideLeast, and at the latest after asidePatience: the shard with fifty receivers is told of arrivals 500 times a second, and each time
@@ -168,9 +164,9 @@ func (s *shard) run() {
 }
 
 // readQueues empties the socket and the rings, so that each subscriber is visited once for all their
-// packets. It returns the number from the socket, the total, and whether it stopped at roundSize.
+// packets. It returns the number from the socket, the total, and whether it left some for the next round.
 func (s *shard) readQueues(batch []udp.Datagram, readable bool) (datagrams, total int, more bool) {
-	for more = true; more && total < roundSize; {
+	for more = true; more && total < max(minRoundSize, s.tuner.roundSize); {
 		n := 0
 		if readable {
 			n = s.sock.Receive(batch)

@@ -487,6 +487,9 @@ func (l *Leg) again(number int64, least int, probe bwe.ProbeID, now int64) bool 
 	if sp == nil || sp.layer == nil || l.repair == nil || sp.layer.ring == nil || sp.layer.id != sp.id || l.track == nil || l.repair.Spent() {
 		return false
 	}
+	if isShed(l) {
+		return false
+	}
 	if sp.parameterSets {
 		return least == 0 && resendParameterSets(l, sp, now)
 	}

@@ -4,6 +4,7 @@ import (
 	"math"
 
 	"github.com/sotto-edge/sotto/sfu/bwe"
+	"github.com/sotto-edge/sotto/sfu/layer"
 )
 
 // videoLimit bounds the video that one subscriber gets from an overloaded node.
@@ -43,7 +44,7 @@ func (p *Peer) ReduceVideo(share float64, now int64) {
 	}
 }
 
-// ExcuseCongestion keeps a queue on the node's own uplink from lowering the subscribers' estimates, while
+// ExcuseCongestion keeps a queue in the node or on its uplink from lowering the subscribers' estimates, while
 // the caller removes it with ReduceVideo.
 func (r *Router) ExcuseCongestion(now int64) {
 	for p := range r.peers {
@@ -73,6 +74,12 @@ func (r *Router) reviewDemand(now int64) {
 // findLimit returns a subscriber's limit. Its random SSRC selects its cohort.
 func findLimit(p *Peer) videoLimit {
 	return videoLimits[(uint32(max(p.reduction, p.router.reduction))+p.localSSRC%cohorts)/cohorts]
+}
+
+// isShed reports whether a leg's video is stopped during an overload. Its queued packets and its
+// retransmissions would keep the uplink full.
+func isShed(l *Leg) bool {
+	return l.sel.Target() == layer.None && findLimit(l.peer) != videoLimits[0]
 }
 
 // capPixels returns the displayed size to serve. A screen share keeps its size, to stay legible.

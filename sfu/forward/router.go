@@ -308,7 +308,11 @@ func (l *Layer) take(b *pktbuf.Buf, h *rtp.Header, ext int64, codec rtp.Codec, l
 	if h.Marker {
 		l.ended()
 	}
-	l.meter.add(pkt.info.Spatial, pkt.info.Temporal, len(b.Bytes()), now)
+	arrived := now
+	if s := l.peer.sess; s != nil { // a backlog must not look like a higher bitrate
+		arrived = s.Arrived()
+	}
+	l.meter.add(pkt.info.Spatial, pkt.info.Temporal, len(b.Bytes()), arrived)
 	l.hold.addPacket(&pkt, late, now)
 	l.pending = append(l.pending, pkt)
 }

@@ -414,6 +414,10 @@ func (p *Peer) adapt(now int64) {
 		}
 		if c < 0 {
 			o.leg.sel.SetTarget(layer.None)
+			if isShed(o.leg) && o.leg.waits > 0 {
+				r.Counters.PacerDropped += uint64(p.out.pace.drop(o.leg, now))
+				o.leg.restart(now)
+			}
 			continue
 		}
 		t := r.targets[o.from+c]

@@ -21,6 +21,7 @@ const (
 type Usage struct {
 	Cores     float64 // the quota; 0: there is none
 	Share     float64 // of the quota that was used
+	OwnShare  float64 // the part of it that this process used
 	Throttled bool    // the kernel stopped the cgroup in at least one period
 }
 
@@ -36,9 +37,9 @@ type Meter struct {
 }
 
 type counters struct {
-	dir                         string
-	at                          time.Time
-	seconds, periods, throttled float64
+	dir                                     string
+	at                                      time.Time
+	seconds, ownSeconds, periods, throttled float64
 }
 
 // Measure returns the usage since the last call.
@@ -55,8 +56,9 @@ func (m *Meter) Measure(now time.Time) Usage {
 		return Usage{Cores: m.cores}
 	}
 	used := (m.last.seconds - before.seconds) / now.Sub(before.at).Seconds() / m.cores
+	own := (m.last.ownSeconds - before.ownSeconds) / now.Sub(before.at).Seconds() / m.cores
 	throttled := (m.last.throttled - before.throttled) / max(1, m.last.periods-before.periods)
-	return Usage{Cores: m.cores, Share: min(max(used, throttled), 1), Throttled: throttled > 0}
+	return Usage{Cores: m.cores, Share: min(max(used, throttled), 1), OwnShare: own, Throttled: throttled > 0}
 }
 
 // findQuota searches the process's cgroup and its ancestors. In a container that sees the host's paths,
@@ -92,8 +94,8 @@ func (m *Meter) readCounters(now time.Time) counters {
 	if c.seconds == 0 {
 		c.seconds = parseField(m.readFields(m.dir, "cpuacct.usage"), 0) / 1e9
 	}
-	if c.seconds == 0 { // cgroup v1 with a separate hierarchy for accounting
-		c.seconds = readProcessTime().Seconds()
+	if c.ownSeconds = readProcessTime().Seconds(); c.seconds == 0 { // cgroup v1 with a separate hierarchy for accounting
+		c.seconds = c.ownSeconds
 	}
 	return c
 }

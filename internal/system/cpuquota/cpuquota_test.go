@@ -17,6 +17,7 @@ func measure(cgroup string, before, after map[string]string) (u Usage) {
 		}
 		u = m.Measure(time.Unix(int64(i), 0))
 	}
+	u.OwnShare = 0 // it is that of the real process
 	return u
 }
 

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"net/http"
 	"os/exec"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -74,7 +75,7 @@ func (n *limitedNode) expectProtection(first []*probe.Participant, from time.Tim
 	}
 }
 
-// A3: meetings that were admitted while they were small grow to twice the uplink's rate.
+// A3: meetings that were admitted without video turn their cameras on, and ask for twice the uplink's rate.
 func TestFullUplinkSparesTheFirstMeeting(t *testing.T) {
 	const shaper = "tbf rate 20mbit burst 128k latency 50ms"
 	for _, c := range []struct{ name, settings, tc, found string }{
@@ -92,11 +93,16 @@ func TestFullUplinkSparesTheFirstMeeting(t *testing.T) {
 			must.Succeed(t, err)
 
 			first, later := n.startFirstMeeting(), []string{n.createRoom(), n.createRoom(), n.createRoom()}
+			var others []*probe.Participant
+			for _, room := range slices.Repeat(later, 4) {
+				p := must.Get(n.join(room, probe.Config{VideoBitrate: 950_000}))(t)
+				must.Succeed(t, p.Mute(must.Context(t), p.Local(wire.Camera), true))
+				others = append(others, p)
+			}
 			from := time.Now()
-			for range 4 {
-				for _, room := range later {
-					must.Get(n.join(room, probe.Config{VideoBitrate: 950_000}))(t)
-				}
+			for _, p := range others {
+				must.Succeed(t, p.Mute(must.Context(t), p.Local(wire.Camera), false))
+				time.Sleep(200 * time.Millisecond)
 			}
 			n.expectProtection(first, from, sfu.ResourceUplink, "the uplink is nearly full (eth0, "+c.found)
 			if kernel, other := n.readMetric("sotto_sfu_kernel_packets_total"), n.readMetric("sotto_sfu_kernel_fallback_packets_total"); c.name == "kernel" && kernel <= 20*other {

@@ -74,8 +74,7 @@ func TestOverloadSparesRunningMeetings(t *testing.T) {
 	must.Succeed(t, leaver.Close())
 
 	n.lowerQuotaUntil("video is reduced")
-	capacity := n.cores / 1.5 // larger batches carry a saturated node this far before it drops packets
-	n.setQuota(capacity / 1.5)
+	n.setQuota(n.cores / 1.5)
 	const frames = 750
 	lost := audio.awaitFrames(t, frames)
 	t.Logf("lost %d of %d audio frames; video reduction %v", lost, frames, n.readMetric("sotto_sfu_shards_video_reduction_level"))
