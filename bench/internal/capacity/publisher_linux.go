@@ -38,6 +38,7 @@ type stream struct {
 
 	frames   uint16 // begun
 	pending  int    // packets of the current frame
+	size     int    // of their payloads
 	wantsKey bool
 }
 
@@ -102,6 +103,8 @@ func (p *publisher) sendVideoPacket(layer int) {
 	s, l := &p.video[layer], videoLayers[layer]
 	b := binary.BigEndian.AppendUint16(append(p.scratch[:0], 0x80, 0x80), 0x8000|s.frames)
 	if s.pending == l.packets {
+		mean := l.bitrate / 8 / framesPerSecond / l.packets
+		s.size = mean - mean/8 + rand.IntN(mean/4) // equal sizes would put all cameras into one GSO batch
 		b[0] |= 0x10
 		b = append(b, 0x11, 0x02, 0x00)
 		if s.wantsKey {
@@ -110,7 +113,7 @@ func (p *publisher) sendVideoPacket(layer int) {
 		}
 	}
 	s.pending--
-	p.sendPacket(s, layer, convertClock(p.frameAt, 90_000), b[:l.bitrate/8/framesPerSecond/l.packets])
+	p.sendPacket(s, layer, convertClock(p.frameAt, 90_000), b[:s.size])
 }
 
 // sendPacket sends audio if layer is negative.
