@@ -39,11 +39,23 @@ func (n *limitedNode) startFirstMeeting() (members []*probe.Participant) {
 	return members
 }
 
+// awaitMedia waits for a frame that arrives after the given time.
+func awaitMedia(t *testing.T, p *probe.Participant, after time.Time) {
+	must.WaitFor(t, "media", func() bool {
+		for _, arrivals := range p.Arrivals() {
+			if arrivals[len(arrivals)-1].After(after) {
+				return true
+			}
+		}
+		return false
+	})
+}
+
 // expectProtection checks the first meeting for half a minute from the start of an overload, and that the
 // node refuses another and tells everyone why.
 func (n *limitedNode) expectProtection(first []*probe.Participant, from time.Time, resource sfu.Resource, found string) {
 	t, until := n.t, from.Add(30*time.Second)
-	time.Sleep(time.Until(until))
+	awaitMedia(t, first[0], until)
 	frames := map[wire.Source]int{}
 	for _, p := range first {
 		for track, arrivals := range p.Arrivals() {
@@ -102,7 +114,7 @@ func TestFullUplinkSparesTheFirstMeeting(t *testing.T) {
 			from := time.Now()
 			for _, p := range others {
 				must.Succeed(t, p.Mute(must.Context(t), p.Local(wire.Camera), false))
-				time.Sleep(200 * time.Millisecond)
+				awaitMedia(t, first[0], time.Now().Add(200*time.Millisecond))
 			}
 			n.expectProtection(first, from, sfu.ResourceUplink, "the uplink is nearly full (eth0, "+c.found)
 			if kernel, other := n.readMetric("sotto_sfu_kernel_packets_total"), n.readMetric("sotto_sfu_kernel_fallback_packets_total"); c.name == "kernel" && kernel <= 20*other {
@@ -118,11 +130,10 @@ func TestCPUQuotaSparesTheFirstMeeting(t *testing.T) {
 	first := n.startFirstMeeting()
 	n.startLoad()
 	n.startLoad()
-	time.Sleep(3 * time.Second)
-	const window = 3
-	before := n.readMetric("process_cpu_seconds_total")
-	time.Sleep(window * time.Second)
-	n.setQuota((n.readMetric("process_cpu_seconds_total") - before) / window / 2)
+	awaitMedia(t, first[0], time.Now().Add(3*time.Second))
+	before, from := n.readMetric("process_cpu_seconds_total"), time.Now()
+	awaitMedia(t, first[0], from.Add(3*time.Second))
+	n.setQuota((n.readMetric("process_cpu_seconds_total") - before) / time.Since(from).Seconds() / 2)
 	t.Logf("the quota is %.3f cores", n.cores)
 	n.expectProtection(first, time.Now(), sfu.ResourceCPUQuota, "the CPU quota is nearly used up")
 }

@@ -20,6 +20,18 @@ func newMembers(sessions ...int) []node.Info {
 	return members
 }
 
+func TestFindScarceResource(t *testing.T) {
+	members := []node.Info{
+		{State: node.Alive, Load: node.Load{MaxSessions: 100, Resource: "threads", Used: 0.3}},
+		{State: node.Alive, Load: node.Load{MaxSessions: 100, Resource: "uplink", Used: 0.6, Overload: 2}},
+	}
+	for sessions, want := range map[int]string{10: "uplink", 95: ""} {
+		if members[0].Load.Sessions = sessions; FindScarceResource(members) != want {
+			t.Errorf("with %d sessions: %q, want %q", sessions, FindScarceResource(members), want)
+		}
+	}
+}
+
 func TestPlace(t *testing.T) {
 	for _, c := range []struct {
 		name     string
