@@ -2,6 +2,7 @@
 // Chromium from which both fields are hidden, as Safari 17 and 18 lack them.
 import assert from 'node:assert/strict'
 import { after, before, test } from 'node:test'
+import { agree } from './consent.mjs'
 import { chromium, firefox, link, sameSecurityCode, Server, until } from './lab.mjs'
 import { needsTool, toolPath } from './require.mjs'
 import { tapWith } from './secrets.mjs'
@@ -77,6 +78,21 @@ async function checkMedia(ann, bob) {
   await Promise.all([ann.seesAndHears([bob]), bob.seesAndHears([ann])])
   for (const person of [ann, bob]) assert.deepEqual((await person.encryption()).alarmCounts, {})
 }
+
+test('Firefox ESR 140 keeps its media when encryption is turned off', { timeout, skip: needsTool('firefox140') }, async (t) => {
+  const old = await firefox({ executable: toolPath('firefox140') })
+  const { ann, join } = await openMeeting(t)
+  t.after(() => old.close())
+  const bob = await join(old, 'Bob', '', { viewport: null })
+  await sameSecurityCode([ann, bob])
+  await ann.do(() => window.sotto.setEncryption('off'))
+  await agree(ann, bob)
+  for (const [viewer, track] of [[ann, 'Bob camera'], [bob, 'Ann camera']]) {
+    const countFrames = async () => (await viewer.received())[track]?.frames ?? 0
+    const earlier = await countFrames()
+    await until(`${viewer.name} decodes ${track}`, async () => await countFrames() > earlier + 30)
+  }
+})
 
 test('Firefox ESR 140 takes part in an encrypted meeting, shares its screen, and plays a viewer link', { timeout, skip: needsTool('firefox140') }, async (t) => {
   const old = await firefox({ executable: toolPath('firefox140'), prefs: { 'media.navigator.audio.fake_frequency': 784 } })

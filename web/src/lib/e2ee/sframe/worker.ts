@@ -53,7 +53,7 @@ async function pipeFrames({ options, readable, writable }: Transformer, process:
     if (!frame) return;
     const data = await process(describeFrame(frame, identifier, options.mid));
     if (!data) continue;
-    frame.data = data.buffer;
+    if (data.buffer !== frame.data) frame.data = data.buffer; // assigning its own buffer empties a frame in Firefox 140
     writer.write(frame).catch(() => undefined);
   }
 }
