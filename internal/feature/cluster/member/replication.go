@@ -17,6 +17,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/system/gcdefer"
 	"github.com/sotto-edge/sotto/internal/system/run"
 	"github.com/sotto-edge/sotto/internal/telemetry/obs"
+	"github.com/sotto-edge/sotto/sfu"
 	"github.com/sotto-edge/sotto/signaling"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
@@ -50,7 +51,10 @@ func (m *Member) Replicate(plane *MediaPlane, events *activity.Log) (err error) 
 		Rank: func(room string) []node.Info {
 			return placement.Standbys(cascade.RoomOf(room), m.Members.Self(), m.Members.List())
 		},
-		IsDetoured: func(room string, id node.ID) bool { return r.routing.Detours().Avoids(cascade.RoomOf(room), id) },
+		IsDetoured: func(room string, id node.ID) bool {
+			standby, _ := m.Members.Get(id) // one that already reduces video could not carry a takeover
+			return sfu.Overload(standby.Load.Overload) >= sfu.OverloadReducesVideo || r.routing.Detours().Avoids(cascade.RoomOf(room), id)
+		},
 		Changed: func(o replica.Ownership, owned bool) {
 			if !cascade.IsEdgeConference(o.Room) {
 				r.routing.directory.Update(directory.Ownership(o), owned)

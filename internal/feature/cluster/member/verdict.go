@@ -39,7 +39,8 @@ func measureCapacity(nodes []node.Info) (c capacity) {
 			c.running, c.sessions = c.running+1, c.sessions+n.Load.Sessions
 		}
 		if n.Eligible() && !n.LastResort {
-			c.eligible, c.remaining, largest = c.eligible+1, c.remaining+n.Load.MaxSessions, max(largest, n.Load.MaxSessions)
+			sessions := placement.EstimateCapacity(n.Load)
+			c.eligible, c.remaining, largest = c.eligible+1, c.remaining+sessions, max(largest, sessions)
 		}
 	}
 	c.remaining -= largest

@@ -154,7 +154,7 @@ func Standbys(room string, self node.Info, members []node.Info) []node.Info {
 // hasHeadroom reports whether a node could take over more sessions than it already stands by for.
 func hasHeadroom(l node.Load) bool {
 	l.Sessions += l.StandbySessions
-	return utilization(l) < 1
+	return utilization(l) < 1 && l.Overload == 0
 }
 
 // utilization returns the used share of a node's scarcest resource, of which its sessions are one.
@@ -167,6 +167,18 @@ func utilization(l node.Load) float64 {
 		return used
 	}
 	return max(used, float64(l.Sessions)/float64(l.MaxSessions))
+}
+
+// EstimateCapacity returns how many sessions a node can serve. Once half of a resource is used, the
+// current sessions show what each one needs.
+func EstimateCapacity(l node.Load) int {
+	switch {
+	case l.Overload > 0:
+		return min(l.MaxSessions, l.Sessions)
+	case l.Used >= 0.5:
+		return min(l.MaxSessions, int(float64(l.Sessions)/l.Used))
+	}
+	return l.MaxSessions
 }
 
 // FindScarceResource returns the Resource of the fullest node, or "" if that is short of sessions.

@@ -20,6 +20,21 @@ func newMembers(sessions ...int) []node.Info {
 	return members
 }
 
+func TestOverloadedNodeIsNoReserve(t *testing.T) {
+	members := newMembers(10, 10, 10)
+	members[1].Load.Overload, members[2].Load.Used = 1, 0.5
+	for _, room := range []string{"a", "b", "c", "d", "e", "f"} {
+		if got := Standbys(room, members[0], members)[0].ID; got != members[2].ID {
+			t.Errorf("room %s has the standby %s", room, got)
+		}
+	}
+	for i, want := range []int{members[0].Load.MaxSessions, 10, 20} {
+		if got := EstimateCapacity(members[i].Load); got != want {
+			t.Errorf("%+v: capacity for %d, want %d", members[i].Load, got, want)
+		}
+	}
+}
+
 func TestFindScarceResource(t *testing.T) {
 	members := []node.Info{
 		{State: node.Alive, Load: node.Load{MaxSessions: 100, Resource: "threads", Used: 0.3}},

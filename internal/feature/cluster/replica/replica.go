@@ -131,8 +131,8 @@ type Config struct {
 	Import func(ctx context.Context, checkpoint []byte) (Standby, error)
 	// Rank returns the nodes that could stand by for a room, best first.
 	Rank func(room string) []node.Info
-	// IsDetoured, if set, reports whether a room's clients could not reach a node. That node is then
-	// the hot standby only if no other can be.
+	// IsDetoured, if set, reports whether a room's clients could not reach a node, or it is overloaded.
+	// That node is then the hot standby only if no other can be.
 	IsDetoured func(room string, id node.ID) bool
 	// Changed reports that this node has become the owner of a meeting, or no longer is. In the
 	// second case, Owner is this node if the meeting has ended, and otherwise the next owner or
