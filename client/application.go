@@ -59,7 +59,7 @@ func (a Application) SignToken(room string, q wire.TokenRequest) (string, error)
 		return "", fmt.Errorf("client: sign token: %w", refusal)
 	}
 	claims := apptoken.Claims{Room: room, Subject: q.Subject, Name: q.Name, Role: q.Role, Metadata: q.Metadata, Permissions: q.Permissions}
-	token, err := key.Sign(secret, claims, rand.Text(), time.Now().Add(time.Duration(cmp.Or(q.LifetimeSeconds, 300))*time.Second))
+	token, err := key.Sign(secret, claims, rand.Text(), time.Now(), time.Now().Add(time.Duration(cmp.Or(q.LifetimeSeconds, 300))*time.Second))
 	if err != nil {
 		return "", fmt.Errorf("client: sign token: %w", err)
 	}

@@ -12,6 +12,7 @@ import (
 const (
 	accessKey     = "access"
 	credentialKey = "credential/" // followed by the ID of a participant, viewer or knock
+	subjectKey    = "subject/"    // likewise
 )
 
 func (a *accessRecord) code(c *plain.Coder) {
@@ -54,6 +55,9 @@ func (a *roomAccess) capture(extensions map[string]string) {
 		if *c != (credential.Credential{}) {
 			write(credentialKey+id, c.Code)
 		}
+		if c.Subject != "" {
+			extensions[subjectKey+id] = c.Subject
+		}
 	})
 }
 
@@ -68,7 +72,10 @@ func (a *roomAccess) restore(extensions map[string]string) {
 		return ok && r.End() == nil
 	}
 	a.loaded = read(accessKey, a.code)
-	a.visitCredentials(func(id string, c *credential.Credential) { read(credentialKey+id, c.Code) })
+	a.visitCredentials(func(id string, c *credential.Credential) {
+		read(credentialKey+id, c.Code)
+		c.Subject = extensions[subjectKey+id]
+	})
 	for _, sess := range a.room.seated {
 		sess.principal.deriveLineage(sess.since)
 	}

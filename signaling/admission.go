@@ -29,7 +29,7 @@ const endedPrefix = "ended:"
 // appendBarred adds entries to Door.Barred. Beyond the limit it drops the oldest ones, those of ended
 // meetings first, so that ending a large meeting does not let a removed participant back in.
 func appendBarred(barred []string, entries ...string) []string {
-	barred = append(barred, entries...)
+	subjects, barred := splitBarred(append(barred, entries...))
 	excess := len(barred) - maxBarred
 	barred = slices.DeleteFunc(barred, func(entry string) bool {
 		drop := excess > 0 && strings.HasPrefix(entry, endedPrefix)
@@ -38,7 +38,7 @@ func appendBarred(barred []string, entries ...string) []string {
 		}
 		return drop
 	})
-	return barred[max(0, excess):]
+	return append(subjects, barred[max(0, excess):]...)
 }
 
 func (d Door) bars(p Pass) bool {
@@ -189,6 +189,9 @@ func (a *roomAdmission) checkEntry(p Principal) *wire.Error {
 		return &wire.Error{Code: wire.Unavailable, Message: "the rejoin token was used or revoked during the join", Hint: "try again", RetryAfterMs: 250}
 	case a.policy.Locked && !p.admitted:
 		return refuse(wire.RoomLocked, "the room is locked", "ask a host to unlock it")
+	}
+	if refusal := a.policy.checkRemoval(p.application); refusal != nil { // removed during the join
+		return refusal
 	}
 	if p.isStreaming() {
 		if refusal := p.checkStreaming(a.room); refusal != nil {

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"slices"
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/id"
@@ -104,29 +103,52 @@ func (c *Config) checkApplication(ctx context.Context, room, application string)
 }
 
 // issueApplicationToken serves a request for a join token that has an API key.
-func (c *Config) issueApplicationToken(ctx context.Context, bearer, room string, q wire.TokenRequest) (wire.TokenReply, error) {
-	key, refusal := c.authenticateKey(ctx, bearer)
-	if refusal != nil {
-		return wire.TokenReply{}, refusal
+func (s *Service) issueApplicationToken(ctx context.Context, bearer, room string, q wire.TokenRequest) (wire.TokenReply, error) {
+	a, err := AuthenticateApplication(ctx, s, bearer)
+	if err != nil {
+		return wire.TokenReply{}, err
 	}
-	claims := apptoken.Claims{Room: room, Subject: q.Subject, Name: q.Name, Role: q.Role, Metadata: q.Metadata, Permissions: q.Permissions}
-	if refusal := cmp.Or(c.checkApplication(ctx, room, key.Application), normalizeClaims(&claims)); refusal != nil {
+	own, err := a.lookUpRoom(ctx, room)
+	if errors.Is(err, ErrDatabaseUnavailable) { // a meeting on another node checks the token itself
+		own, err = s.cfg.Directory.Lookup(ctx, room)
+	}
+	if err != nil {
+		return wire.TokenReply{}, s.public(err, "look up the room")
+	}
+	claims := apptoken.Claims{Room: own, Subject: q.Subject, Name: q.Name, Role: q.Role, Metadata: q.Metadata, Permissions: q.Permissions}
+	if refusal := normalizeClaims(&claims); refusal != nil {
 		return wire.TokenReply{}, refusal
 	}
 	if q.LifetimeSeconds < 0 || q.LifetimeSeconds > int(apptoken.MaxLifetime/time.Second) {
 		return wire.TokenReply{}, refuse(wire.BadRequest, "field lifetimeSeconds: want 1 to 86400", "")
 	}
-	tokens := findTokens(c.Auth)
+	tokens := findTokens(s.cfg.Auth)
 	expires := tokens.now().Add(cmp.Or(time.Duration(q.LifetimeSeconds)*time.Second, SeatLife)).Truncate(time.Second)
-	text, err := apptoken.Keys{Signer: tokens.Signer}.Sign(key, claims, id.New(""), expires)
+	text, err := apptoken.Keys{Signer: tokens.Signer}.Sign(a.key, claims, id.New(""), tokens.now(), expires)
 	if err != nil {
 		return wire.TokenReply{}, refuse(wire.TooLarge, err.Error(), "shorten the name, subject or metadata")
 	}
 	return wire.TokenReply{Token: text, Role: claims.Role, ExpiresAt: expires.UnixMilli()}, nil
 }
 
-// checkApplication refuses a principal that the room's application has not admitted. Every
-// participant, waiting client, publisher and viewer passes here. It takes the room's lock.
+// admitApplication refuses a principal that the room's application has not admitted, and applies what
+// its API key requires. Every participant, waiting client, publisher and viewer passes here. It takes
+// the room's lock.
+func (a *roomAdmission) admitApplication(ctx context.Context, p *Principal) *wire.Error {
+	if refusal := a.checkApplication(*p); refusal != nil || p.application == nil {
+		return refusal
+	}
+	p.credential.Subject = apptoken.HashSubject(p.application.Subject)
+	if !(apptoken.Key{Grant: p.credential.Lineages[0].Grant}).RequiresEncryption() {
+		return nil
+	}
+	refusal := a.room.encryption.raisePolicy(ctx, EncryptionPolicy{Level: wire.EncryptionRequired}) // another key may have created the room
+	if refusal != nil && refusal.Code == wire.Conflict {
+		return refuse(wire.Conflict, "the token's API key requires end-to-end encryption, but "+refusal.Message, "end the meeting first")
+	}
+	return refusal
+}
+
 func (a *roomAdmission) checkApplication(p Principal) *wire.Error {
 	a.room.mu.Lock()
 	defer a.room.mu.Unlock()
@@ -135,10 +157,8 @@ func (a *roomAdmission) checkApplication(p Principal) *wire.Error {
 		return nil
 	case p.application == nil:
 		return checkOwner(a.guard.origin.application, "")
-	case slices.Contains(a.policy.Barred, p.application.TokenID):
-		return refuseApplicationToken(wire.Unauthorized, "its participant was removed")
 	}
-	return checkOwner(a.guard.origin.application, p.application.Application)
+	return cmp.Or(checkOwner(a.guard.origin.application, p.application.Application), a.policy.checkRemoval(p.application))
 }
 
 // captureApplication adds the room's application and the sessions' permissions to a checkpoint.

@@ -41,17 +41,16 @@ func withKeyCaller(ctx context.Context, key apptoken.Key) context.Context {
 
 // resetAsApplication ends the room's host tokens, and returns one that derives from an API key of
 // the room's application.
-func (t roomTokens) resetAsApplication(ctx context.Context, bearer string) (string, error) {
-	key, refusal := t.svc.cfg.authenticateKey(ctx, bearer)
-	if refusal != nil {
-		return "", refusal
+func resetAsApplication(ctx context.Context, s *Service, bearer, room string) (reply wire.ResetLinksReply, _ error) {
+	a, err := AuthenticateApplication(ctx, s, bearer)
+	if err == nil {
+		room, err = a.lookUpRoom(ctx, room)
 	}
-	origin, err := t.svc.cfg.findRooms().loadOrigin(ctx, t.room)
+	if err == nil {
+		reply.HostToken, err = roomTokens{s, room}.resetAsOwner(withKeyCaller(ctx, a.key))
+	}
 	if err != nil {
-		return "", err
+		return reply, s.public(err, "reset the links")
 	}
-	if refusal := checkOwner(origin.application, key.Application); refusal != nil {
-		return "", refusal
-	}
-	return t.resetAsOwner(withKeyCaller(ctx, key))
+	return reply, nil
 }

@@ -103,7 +103,7 @@ func (s *Service) Watch(ctx context.Context, r StreamRequest) (*Stream, *sfu.Off
 	if refusal != nil {
 		return nil, nil, refusal
 	}
-	if refusal := cmp.Or(room.admission.checkApplication(p), permitRequest(p.application, &wire.Subscribe{})); refusal != nil {
+	if refusal := cmp.Or(room.admission.admitApplication(ctx, &p), permitRequest(p.application, &wire.Subscribe{})); refusal != nil {
 		s.exit(room)
 		return nil, nil, refusal
 	}
@@ -187,7 +187,7 @@ func (b *roomBroadcast) reserveSlot(v *viewer, p Principal, link string) (starte
 	if link != "" {
 		p.credential = b.audience.session.principal.credential
 	}
-	if refusal := r.admission.access.checkViewer(p); refusal != nil {
+	if refusal := cmp.Or(r.admission.policy.checkRemoval(p.application), r.admission.access.checkViewer(p)); refusal != nil {
 		return false, refusal
 	}
 	if link == "" {

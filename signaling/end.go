@@ -14,6 +14,11 @@ func (r *room) prepareEnd(ctx context.Context, host *Session) (wire.Reply, *wire
 	if refusal := host.authorizeModeration(ctx); refusal != nil {
 		return nil, refusal
 	}
+	r.revokeRejoinTokens(ctx)
+	return &wire.EndMeetingOK{}, nil
+}
+
+func (r *room) revokeRejoinTokens(ctx context.Context) {
 	var holders []string
 	r.mu.Lock()
 	for _, sess := range r.seated {
@@ -26,7 +31,6 @@ func (r *room) prepareEnd(ctx context.Context, host *Session) (wire.Reply, *wire
 	if refusal := r.admission.revokeHolder(ctx, holders...); refusal != nil {
 		r.log.Warn("signaling: rejoin tokens not revoked", slog.String("room", r.id), slog.String("error", refusal.Message))
 	}
-	return &wire.EndMeetingOK{}, nil
 }
 
 // endMeeting disconnects all participants, viewers and waiting clients. The next join starts a new
@@ -37,6 +41,10 @@ func (r *room) endMeeting(ctx context.Context, host *Session) {
 	}
 	host.moderated("end", nil)
 	r.log.Info("signaling: meeting ended by a host", slog.String("room", r.id), slog.String("by", string(host.participant)))
+	r.endForAll(ctx)
+}
+
+func (r *room) endForAll(ctx context.Context) {
 	r.admission.access.endMeeting(ctx)
 	r.encryption.dismissJoiningConnector()
 	r.disconnectAll(ctx, wire.LobbyEnded, ending{

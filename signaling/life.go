@@ -28,6 +28,8 @@ type LifeEvent struct {
 	Why  string        // a wire.LeftReason or a wire.RecordingEnd; for other events see their types
 	For  time.Duration // how long the participant was present
 	From string        // address of the client that created the meeting or was refused
+
+	Application string // that owns the room, in the events of a meeting or recording
 }
 
 // Person identifies a participant in a LifeEvent.
@@ -70,6 +72,7 @@ const waitingLife = 4096
 // is something to tell there is a goroutine that does.
 type lives struct {
 	to     Witness // nil: there is none
+	rooms  *Rooms  // nil: no room has an application
 	missed atomic.Int64
 
 	mu      sync.Mutex // a leaf, as that of a Link
@@ -111,6 +114,12 @@ func (l *lives) tell(done chan struct{}) {
 		e := l.waiting[0]
 		l.waiting = l.waiting[1:]
 		l.mu.Unlock()
+		if e.Type == RecordingEnded && e.Application == "" { // it can outlast its meeting
+			ctx, cancel := context.WithTimeout(context.Background(), 2*time.Second)
+			origin, _ := l.rooms.loadOrigin(ctx, e.Room) // the other receivers must not wait for the database
+			cancel()
+			e.Application = origin.application
+		}
 		l.to.Witness(e)
 	}
 }
@@ -125,6 +134,12 @@ func (l *lives) finish() {
 	}
 }
 
+// noteLife reports an event of the room's meeting. The lock is held.
+func (r *room) noteLife(e LifeEvent) {
+	e.Application = r.admission.guard.origin.application
+	r.output.noteLife(e)
+}
+
 // arrived notes that the session has its seat. The room's lock is held.
 func (sess *Session) arrived() {
 	r := sess.room
@@ -134,9 +149,9 @@ func (sess *Session) arrived() {
 	}
 	if r.people() == 1 {
 		r.admission.access.noteArrival(sess.principal)
-		r.output.noteLife(LifeEvent{Type: MeetingStarted, Room: r.id})
+		r.noteLife(LifeEvent{Type: MeetingStarted, Room: r.id})
 	}
-	r.output.noteLife(LifeEvent{Type: ParticipantJoined, Room: r.id, Who: sess.person()})
+	r.noteLife(LifeEvent{Type: ParticipantJoined, Room: r.id, Who: sess.person()})
 }
 
 // departed notes that it has none any more. The room's lock is held.
@@ -146,10 +161,10 @@ func (sess *Session) departed(why wire.LeftReason) {
 	if isAudience(sess.broadcast, sess.principal) {
 		return
 	}
-	r.output.noteLife(LifeEvent{Type: ParticipantLeft, Room: r.id, Who: sess.person(), Why: string(why), For: time.Since(sess.since)})
+	r.noteLife(LifeEvent{Type: ParticipantLeft, Room: r.id, Who: sess.person(), Why: string(why), For: time.Since(sess.since)})
 	if r.people() == 0 {
 		r.admission.access.noteEmpty(sess, why)
-		r.output.noteLife(LifeEvent{Type: MeetingEnded, Room: r.id})
+		r.noteLife(LifeEvent{Type: MeetingEnded, Room: r.id})
 	}
 }
 
@@ -166,7 +181,7 @@ func (sess *Session) moderated(what string, whom *Session) {
 	if whom != nil {
 		e.Who = whom.person()
 	}
-	sess.room.output.noteLife(e)
+	sess.room.noteLife(e)
 }
 
 // opened notes that somebody has got the link of a meeting.

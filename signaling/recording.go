@@ -127,7 +127,7 @@ func (s *Service) recorded(r *room, room string, v *sfu.Recording) {
 	if starter := r.members[sfu.ParticipantID(life.By.ID)]; starter != nil {
 		life.By.Account = starter.principal.Account
 	}
-	r.output.noteLife(life)
+	r.noteLife(life)
 	r.recording, r.encryption.unrecorded = state, nil
 	r.sendToAll(everywhere, &wire.Recording{Recording: state})
 	r.encryption.setRecording(state.Active)

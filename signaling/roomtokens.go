@@ -202,12 +202,13 @@ func (t roomTokens) resetAsHost(ctx context.Context, hostToken string) (string, 
 // token. Participants stay in a running meeting; its viewers and encoders are disconnected. The
 // caller needs a host token, or is the room's signed-in owner or its application.
 func ResetLinks(ctx context.Context, s *Service, room string, q wire.ResetLinksRequest) (reply wire.ResetLinksReply, err error) {
+	if bearer := apptoken.GetBearer(ctx); q.HostToken == "" && apptoken.IsKey(bearer) {
+		return resetAsApplication(ctx, s, bearer, room)
+	}
 	if room, err = s.cfg.Directory.Lookup(ctx, room); err != nil {
 		return reply, s.public(err, "look up the room")
 	}
-	switch t, bearer := (roomTokens{s, room}), apptoken.GetBearer(ctx); {
-	case q.HostToken == "" && apptoken.IsKey(bearer):
-		reply.HostToken, err = t.resetAsApplication(ctx, bearer)
+	switch t := (roomTokens{s, room}); {
 	case t.isOwner(ctx, false):
 		reply.HostToken, err = t.resetAsOwner(ctx)
 	default:

@@ -48,7 +48,7 @@ type Service struct {
 }
 
 type counters struct {
-	guardRefusals, credentialsEnded, whiteboardBytes                              atomic.Int64
+	guardRefusals, credentialsEnded, whiteboardBytes, applicationRefusals         atomic.Int64
 	joins, resumes, expired, slow, violations, ingests, views, whiteboardRefusals atomic.Int64
 
 	overload overloadRefusals
@@ -72,6 +72,8 @@ type Stats struct {
 	Missed     int64 `metric:"missed_total" help:"Meeting lifecycle events dropped because the event listener was too slow."`
 
 	QuotaRefusals int64 `metric:"quota_refusals_total" help:"Rooms, scheduled meetings and meeting codes refused because an account had reached its limit."`
+
+	ApplicationRefusals int64 `metric:"application_refusals_total" help:"Calls of applications that were refused for their API key, room or participant."`
 
 	CredentialsEnded int64 `metric:"credentials_ended_total" help:"Participants, viewers and waiting clients disconnected because their credential ended."`
 
@@ -103,7 +105,7 @@ func New(cfg Config, log *slog.Logger) (*Service, error) {
 		idle: make(chan struct{}), transfers: newTransfers(),
 	}
 	s.access = accessStore{svc: s, unsaved: map[string]meetingRecord{}, links: map[string]int64{}}
-	s.lives.to = cfg.Witness
+	s.lives.to, s.lives.rooms = cfg.Witness, cfg.findRooms()
 	return s, nil
 }
 
@@ -271,6 +273,7 @@ func (s *Service) Stats() Stats {
 	st.WhiteboardRefusals = s.counters.whiteboardRefusals.Load()
 	st.WhiteboardBytes = int(s.counters.whiteboardBytes.Load())
 	st.Viewers, st.Ingests, st.Views = int(s.viewers.Load()), s.counters.ingests.Load(), s.counters.views.Load()
+	st.ApplicationRefusals = s.counters.applicationRefusals.Load()
 	st.Missed = s.lives.missed.Load()
 	st.CredentialsEnded = s.counters.credentialsEnded.Load()
 	st.GuardRefusals = s.counters.guardRefusals.Load()
@@ -395,6 +398,9 @@ func (s *Service) OpenMeeting(ctx context.Context, c Caller, q wire.MeetingReque
 	if err := s.cfg.Policy.Open(ctx, c, authorised); err != nil {
 		return wire.Meeting{}, s.public(err, "check the permission to create a meeting")
 	}
+	if key.RequiresEncryption() && q.Encryption != "" && q.Encryption != wire.EncryptionRequired {
+		return wire.Meeting{}, refuse(wire.Forbidden, "the API key requires end-to-end encryption", "omit the field encryption, or use a key without that setting")
+	}
 	if q.RoomName != "" {
 		return namedRoom{s, key.Application, q}.open(ctx, c)
 	}
@@ -403,6 +409,9 @@ func (s *Service) OpenMeeting(ctx context.Context, c Caller, q wire.MeetingReque
 		return wire.Meeting{}, refusal
 	}
 	encryption := EncryptionPolicy{Level: q.Encryption, ZeroTrust: q.ZeroTrust}
+	if key.RequiresEncryption() {
+		encryption.Level = wire.EncryptionRequired
+	}
 	if refusal := group.CheckChange(group.Policy{}, group.Policy(encryption)); refusal != nil {
 		return wire.Meeting{}, refusal
 	}
@@ -453,12 +462,12 @@ func (s *Service) OpenMeeting(ctx context.Context, c Caller, q wire.MeetingReque
 
 // JoinToken issues a token that lets its bearer join the room.
 func (s *Service) JoinToken(ctx context.Context, room string, r wire.TokenRequest) (wire.TokenReply, error) {
+	if bearer := apptoken.GetBearer(ctx); apptoken.IsKey(bearer) {
+		return s.issueApplicationToken(ctx, bearer, room, r)
+	}
 	proper, err := s.cfg.Directory.Lookup(ctx, room)
 	if err != nil {
 		return wire.TokenReply{}, s.public(err, "look up the room")
-	}
-	if bearer := apptoken.GetBearer(ctx); apptoken.IsKey(bearer) {
-		return s.cfg.issueApplicationToken(ctx, bearer, proper, r)
 	}
 	if refusal := s.cfg.checkApplication(ctx, proper, ""); refusal != nil {
 		return wire.TokenReply{}, refusal

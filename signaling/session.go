@@ -214,7 +214,7 @@ func (s *Service) authenticate(ctx context.Context, token, pass string) (Princip
 	if refusal != nil {
 		return p, nil, refusal
 	}
-	if refusal := r.admission.checkApplication(p); refusal != nil {
+	if refusal := r.admission.admitApplication(ctx, &p); refusal != nil {
 		s.exit(r)
 		return p, nil, refusal
 	}

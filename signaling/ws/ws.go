@@ -48,6 +48,9 @@ type Config struct {
 	Schedule *signaling.Schedule
 	// ShareAddress returns the origin at which other devices can reach this server. Optional.
 	ShareAddress func() wire.ShareAddress
+
+	// Internal is for Sotto's own programs, and may change in any release. Leave it zero.
+	Internal struct{ Webhooks applicationWebhooks }
 }
 
 // Handler serves /ws and /api/v1/meetings.
@@ -95,6 +98,7 @@ func New(svc *signaling.Service, cfg Config, log *slog.Logger) *Handler {
 		h.mux.HandleFunc(call.path, wrongMethod(call.method))
 	}
 	h.mux.HandleFunc("OPTIONS /api/v1/meetings/{room}/reset-links", embedders(cfg.Embedders).answerPreflight)
+	h.mountApplication()
 	if cfg.Schedule != nil {
 		h.mountSchedule()
 	}
@@ -104,7 +108,7 @@ func New(svc *signaling.Service, cfg Config, log *slog.Logger) *Handler {
 
 // Patterns are the paths to mount the Handler at.
 func Patterns() []string {
-	return []string{"/ws", "/api/v1/meetings", "/api/v1/meetings/", "/api/v1/codes", "/api/v1/schedule", "/api/v1/schedule/invitations", "/api/v1/address", "/api/v1/dial-in", "/api/v1/access"}
+	return []string{"/ws", "/api/v1/meetings", "/api/v1/meetings/", "/api/v1/codes", "/api/v1/schedule", "/api/v1/schedule/invitations", "/api/v1/address", "/api/v1/dial-in", "/api/v1/access", webhookPath}
 }
 
 // ServeHTTP implements http.Handler.

@@ -13,9 +13,11 @@ import (
 
 	"github.com/sotto-edge/sotto/cmd/internal/daemon"
 	"github.com/sotto-edge/sotto/control/tlscert"
+	"github.com/sotto-edge/sotto/internal/control/egressguard"
 	"github.com/sotto-edge/sotto/internal/control/refusals"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/member"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/residency"
+	"github.com/sotto-edge/sotto/internal/feature/meetings/appwebhook"
 	"github.com/sotto-edge/sotto/internal/feature/operations"
 	"github.com/sotto-edge/sotto/internal/id"
 	"github.com/sotto-edge/sotto/internal/net/hostaddr"
@@ -39,6 +41,8 @@ type State struct {
 	Rooms      *signaling.Rooms
 	Events     *operations.Events
 	Pins       *residency.Pins // nil: no identity service
+
+	applicationWebhooks *appwebhook.Registry
 }
 
 // openCore opens the HTTPS port, the secrets, the database and the activity log.
@@ -65,9 +69,16 @@ func (a *Appliance) openCore(ctx context.Context) (err error) {
 		return err
 	}
 	c.Database, c.Rooms = store.NewMonitor(c.Store), signaling.NewRooms(c.RoomIDs, c.Store)
+	guard, err := egressguard.New(a.Settings)
+	if err != nil {
+		return err
+	}
+	c.applicationWebhooks = appwebhook.New(appwebhook.Config{
+		Store: c.Store, Database: c.Database, Shared: a.Cluster != nil, Guard: guard, Signer: c.Tokens.Signer, Log: a.Log, Metrics: a.Metrics,
+	})
 	if c.Events, err = operations.OpenEvents(operations.EventsConfig{
 		Settings: a.Settings, DataDir: a.DataDir, Version: a.Options.Version, Store: c.Store, Successor: a.IsSuccessor(),
-		Cluster: a.Cluster, Log: a.Log, Metrics: a.Metrics,
+		Cluster: a.Cluster, Applications: c.applicationWebhooks, Log: a.Log, Metrics: a.Metrics,
 	}); err != nil {
 		return err
 	}

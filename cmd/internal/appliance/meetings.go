@@ -26,6 +26,8 @@ func (a *Appliance) openMeetings(context.Context) (err error) {
 		HTTPS: a.HTTPS.Mux, PublicHTTPSPort: a.HTTPS.publicPort, Certificate: a.HTTPS.Certificate, Public: public, Sockets: &a.Options.Process.Sockets,
 		Grants: a.Access, ICE: a.relay, Accounts: a.Accounts, Events: c.Events, Activity: c.Events.Activity, Log: a.Log, Metrics: a.Metrics,
 	}
+	cfg.Webhooks = c.applicationWebhooks
+	a.Add(cfg.Webhooks.Attach(a.Access))
 	routing := member.RoutingConfig{Settings: a.Settings, Pins: a.Pins, Database: c.Database, Rooms: c.Rooms, RoomIDs: c.RoomIDs, Tokens: c.Tokens}
 	if a.Identity != nil {
 		routing.Accounts = a.Identity.Follower

@@ -6,18 +6,19 @@ type Kind string
 
 // The kinds of the appliance.
 const (
-	AdminToken       Kind = "admin-token" // a named one
-	OpenerToken      Kind = "opener-token"
-	HostToken        Kind = "host-token"
-	JoinToken        Kind = "join-token"
-	RejoinToken      Kind = "rejoin-token"
-	ViewerToken      Kind = "viewer-token"
-	IngestToken      Kind = "ingest-token"
-	ClusterToken     Kind = "cluster-token"
-	ApplicationKey   Kind = "application-key"
-	ApplicationToken Kind = "application-token"
-	Webhook          Kind = "webhook"
-	CalendarFeed     Kind = "calendar-feed"
+	AdminToken         Kind = "admin-token" // a named one
+	OpenerToken        Kind = "opener-token"
+	HostToken          Kind = "host-token"
+	JoinToken          Kind = "join-token"
+	RejoinToken        Kind = "rejoin-token"
+	ViewerToken        Kind = "viewer-token"
+	IngestToken        Kind = "ingest-token"
+	ClusterToken       Kind = "cluster-token"
+	ApplicationKey     Kind = "application-key"
+	ApplicationToken   Kind = "application-token"
+	ApplicationWebhook Kind = "application-webhook"
+	Webhook            Kind = "webhook"
+	CalendarFeed       Kind = "calendar-feed"
 )
 
 // The kinds of the identity service.

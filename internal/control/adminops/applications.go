@@ -15,7 +15,7 @@ import (
 // ApplicationKeys manages the API keys of applications.
 type ApplicationKeys interface {
 	ListKeys(ctx context.Context) ([]ApplicationKey, error)
-	CreateKey(ctx context.Context, application string) (CreatedApplicationKey, error)
+	CreateKey(ctx context.Context, application string, requireEncryption bool) (CreatedApplicationKey, error)
 	// RevokeKey returns grant.ErrNotFound for an unknown ID.
 	RevokeKey(ctx context.Context, id string, keepHostTokens bool) error
 }
@@ -28,6 +28,8 @@ type ApplicationKey struct {
 	CreatedAt   time.Time   `json:"createdAt"`
 	Issuer      string      `json:"issuer" doc:"Name of the account or token with which the key ends."`
 	Ended       grant.Cause `json:"ended,omitempty" doc:"Why the key is refused until it is transferred."`
+
+	RequireEncryption bool `json:"requireEncryption,omitempty"`
 }
 
 // ApplicationKeyList is the response of list-application-keys.
@@ -38,6 +40,8 @@ type ApplicationKeyList struct {
 // ApplicationKeyRequest is the body of create-application-key.
 type ApplicationKeyRequest struct {
 	Application string `json:"application" pattern:"^[a-z0-9][a-z0-9-]{0,23}$" patternDescription:"up to 24 lowercase letters, digits and hyphens" doc:"All keys with this name control the same rooms, so a second key rotates the first."`
+
+	RequireEncryption bool `json:"requireEncryption,omitempty" doc:"Every room that the key creates, or that one of its tokens enters, requires end-to-end encryption from then on."`
 }
 
 // CreatedApplicationKey is the response of create-application-key.
@@ -56,7 +60,7 @@ func (h handlers) registerApplications() {
 	create := describe(adminaccess.TokensCreate, "create-application-key", http.MethodPost, "/application-keys", "Create an API key for a new or existing application")
 	create.DefaultStatus = http.StatusCreated
 	register(h, keys != nil, create, func(ctx context.Context, in *body[ApplicationKeyRequest]) (*body[CreatedApplicationKey], error) {
-		created, err := keys.CreateKey(ctx, in.Body.Application)
+		created, err := keys.CreateKey(ctx, in.Body.Application, in.Body.RequireEncryption)
 		adminaccess.SetObject(ctx, created.ID)
 		return &body[CreatedApplicationKey]{created}, err
 	})

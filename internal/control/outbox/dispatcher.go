@@ -40,6 +40,8 @@ type DispatcherConfig struct {
 	Prefix    string
 	Store     *store.Store // has Domain
 	Transport http.RoundTripper
+	// Shared makes an idle Dispatcher poll for the events that a failed process has left.
+	Shared bool
 	// Resolve returns the URL and the secrets of an endpoint before each request. ErrNoEndpoint
 	// discards its queue.
 	Resolve func(ctx context.Context, name string) (Endpoint, error)
@@ -47,7 +49,7 @@ type DispatcherConfig struct {
 }
 
 // Dispatcher delivers to endpoints that users register at run time, by the same rules as to a named
-// Endpoint. While no event is queued it has one goroutine and makes no query.
+// Endpoint. While no event is queued it has one goroutine and, unless it is Shared, makes no query.
 type Dispatcher struct {
 	cfg    DispatcherConfig
 	shared *Outbox // the configuration and the counters of the couriers
@@ -64,6 +66,14 @@ func NewDispatcher(cfg DispatcherConfig) *Dispatcher {
 // Enqueue adds an event in the transaction of its cause, or counts it as given up if the queue is
 // full. Call Wake after the commit.
 func (d *Dispatcher) Enqueue(tx *store.Tx, name, kind string, at time.Time, data any) error {
+	body, err := json.Marshal(payload{kind, at.UTC(), data})
+	if err != nil {
+		return err
+	}
+	return d.enqueueEvent(tx, name, event{id: id.New("msg_"), created: store.Micros(at), body: body})
+}
+
+func (d *Dispatcher) enqueueEvent(tx *store.Tx, name string, e event) error {
 	var queued int
 	if err := tx.One(countEvents, []any{d.cfg.Prefix + name}, &queued); err != nil {
 		return err
@@ -72,10 +82,7 @@ func (d *Dispatcher) Enqueue(tx *store.Tx, name, kind string, at time.Time, data
 		d.shared.givenUp.Add(1)
 		return nil
 	}
-	body, err := json.Marshal(payload{kind, at.UTC(), data})
-	if err == nil {
-		_, err = tx.Exec(insertEvent, d.cfg.Prefix+name, id.New("msg_"), store.Micros(at), store.Micros(at), body)
-	}
+	_, err := tx.Exec(insertEvent, d.cfg.Prefix+name, e.id, e.created, e.created, e.body)
 	return err
 }
 
@@ -127,7 +134,7 @@ func (d *Dispatcher) Run(ctx context.Context) error {
 				})
 			}
 		}
-		if err != nil || len(queues) > 0 {
+		if err != nil || len(queues) > 0 || d.cfg.Shared {
 			timer = time.After(pause)
 		}
 		select {

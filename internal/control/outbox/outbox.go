@@ -20,6 +20,7 @@ import (
 	"fmt"
 	"log/slog"
 	"net/http"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -60,6 +61,20 @@ type Config struct {
 	Endpoints []Endpoint
 	Transport http.RoundTripper // default: egress.NewTransport
 	Log       *slog.Logger
+
+	Subscribers Subscribers // nil: none
+}
+
+// AllSubscribers addresses an event to every subscriber.
+const AllSubscribers = "*"
+
+// Subscribers are receivers that get only the events addressed to them. An implementation embeds the
+// Dispatcher that delivers to them.
+type Subscribers interface {
+	// ListEndpoints returns the Dispatcher's endpoints for a subscriber, or for AllSubscribers.
+	ListEndpoints(tx *store.Tx, subscriber string) ([]string, error)
+	Wake()
+	enqueueEvent(tx *store.Tx, name string, e event) error
 }
 
 // Outbox queues and delivers events. It is safe for concurrent use.
@@ -94,6 +109,7 @@ type event struct {
 	created, attempts int64
 	body              []byte
 	condition         Condition // nil: always
+	subscriber        string    // empty: none
 }
 
 // New starts to deliver, beginning with the events that earlier processes have left.
@@ -137,6 +153,15 @@ func (o *Outbox) Send(kind string, at time.Time, data any) error {
 // SendIf is Send with a condition. Conditions run in the order of the calls, whether or not an
 // endpoint subscribes to the event.
 func (o *Outbox) SendIf(kind string, at time.Time, data any, condition Condition) error {
+	return o.SendTo("", kind, at, data, condition)
+}
+
+// SendTo is SendIf for an event that a subscriber also gets. Without a subscriber and without endpoints,
+// it does nothing.
+func (o *Outbox) SendTo(subscriber, kind string, at time.Time, data any, condition Condition) error {
+	if subscriber == "" && len(o.couriers) == 0 {
+		return nil
+	}
 	body, err := json.Marshal(payload{kind, at.UTC(), data})
 	if err != nil {
 		return fmt.Errorf("outbox: %w", err)
@@ -148,7 +173,7 @@ func (o *Outbox) SendIf(kind string, at time.Time, data any, condition Condition
 		return nil
 	}
 	o.last = max(o.last+1, store.Micros(time.Now())) // distinct, because it orders the queue
-	o.unwritten = append(o.unwritten, event{id: id.New("msg_"), kind: kind, created: o.last, body: body, condition: condition})
+	o.unwritten = append(o.unwritten, event{id: id.New("msg_"), kind: kind, created: o.last, body: body, condition: condition, subscriber: subscriber})
 	signal(o.queued)
 	return nil
 }
@@ -218,6 +243,9 @@ func (o *Outbox) flush(ctx context.Context) error {
 	for _, c := range o.couriers {
 		signal(c.wake)
 	}
+	if slices.ContainsFunc(events, o.hasSubscriber) {
+		o.cfg.Subscribers.Wake()
+	}
 	return nil
 }
 
@@ -235,8 +263,22 @@ func (o *Outbox) writeEvent(tx *store.Tx, e event) error {
 			return err
 		}
 	}
-	return nil
+	if !o.hasSubscriber(e) {
+		return nil
+	}
+	names, err := o.cfg.Subscribers.ListEndpoints(tx, e.subscriber)
+	for _, name := range names {
+		if err == nil {
+			err = o.cfg.Subscribers.enqueueEvent(tx, name, e)
+		}
+	}
+	return err
 }
+
+func (o *Outbox) hasSubscriber(e event) bool { return e.subscriber != "" && o.cfg.Subscribers != nil }
+
+// HasEndpoints reports whether any receiver gets all events.
+func (o *Outbox) HasEndpoints() bool { return len(o.couriers) > 0 }
 
 // Status is the state of an endpoint.
 type Status struct {

@@ -8,7 +8,6 @@ import (
 	"github.com/sotto-edge/sotto/control/problem"
 	"github.com/sotto-edge/sotto/internal/auth/grant"
 	"github.com/sotto-edge/sotto/internal/control/adminops"
-	"github.com/sotto-edge/sotto/internal/id"
 	"github.com/sotto-edge/sotto/internal/signaling/apptoken"
 	"github.com/sotto-edge/sotto/internal/token"
 )
@@ -35,6 +34,7 @@ type ApplicationKeys struct {
 func describeKey(g grant.Grant) adminops.ApplicationKey {
 	return adminops.ApplicationKey{
 		ID: g.Subject, Application: g.Scope, Grant: g.ID, CreatedAt: g.CreatedAt, Issuer: cmp.Or(g.Issuer.Name, g.Issuer.Account), Ended: g.Ended,
+		RequireEncryption: apptoken.Key{Grant: g.ID}.RequiresEncryption(),
 	}
 }
 
@@ -53,7 +53,7 @@ func (a ApplicationKeys) ListKeys(ctx context.Context) (keys []adminops.Applicat
 }
 
 // CreateKey creates a key whose issuer is the context's caller.
-func (a ApplicationKeys) CreateKey(ctx context.Context, application string) (none adminops.CreatedApplicationKey, _ error) {
+func (a ApplicationKeys) CreateKey(ctx context.Context, application string, requireEncryption bool) (none adminops.CreatedApplicationKey, _ error) {
 	keys, err := a.ListKeys(ctx)
 	if err != nil {
 		return none, err
@@ -61,7 +61,7 @@ func (a ApplicationKeys) CreateKey(ctx context.Context, application string) (non
 	if len(keys) >= maxApplicationKeys {
 		return none, problem.New(http.StatusConflict, "there are too many API keys", "revoke the keys that are no longer used")
 	}
-	key := apptoken.Key{Application: application, Grant: id.New("gr_")}
+	key := apptoken.NewKey(application, requireEncryption)
 	g, err := a.Grants.Record(ctx, grant.Grant{ID: key.Grant, Kind: grant.ApplicationKey, Subject: key.FormatID(), Scope: application})
 	if err != nil {
 		return none, err

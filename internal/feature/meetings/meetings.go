@@ -21,6 +21,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/control/upgrade"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/cascade"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/member"
+	"github.com/sotto-edge/sotto/internal/feature/meetings/appwebhook"
 	"github.com/sotto-edge/sotto/internal/net/hostaddr"
 	"github.com/sotto-edge/sotto/internal/net/tcpmux"
 	"github.com/sotto-edge/sotto/internal/signaling/auth"
@@ -66,6 +67,7 @@ type Config struct {
 	Routing   *member.Routing     // nil on a single node
 
 	Events   signaling.Witness
+	Webhooks *appwebhook.Registry
 	Activity *activity.Log
 	Log      *slog.Logger
 	Metrics  *obs.Metrics
@@ -200,6 +202,7 @@ func (m *Meetings) addRoutes(cfg Config) (err error) {
 	if cfg.Routing != nil {
 		socketConfig.Cluster = cfg.Routing
 	}
+	socketConfig.Internal.Webhooks = cfg.Webhooks
 	m.Schedule = socketConfig.Schedule
 	sockets := ws.New(m.Service, socketConfig, cfg.Log)
 	var frontend http.Handler = sockets

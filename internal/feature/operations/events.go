@@ -34,6 +34,8 @@ type EventsConfig struct {
 	Cluster   *member.Member // nil on a single node
 	Log       *slog.Logger
 	Metrics   *obs.Metrics
+
+	Applications outbox.Subscribers // get the events of their own rooms
 }
 
 // Events passes what happens on a node to the activity log, the usage counters and the webhooks.
@@ -45,7 +47,7 @@ type Events struct {
 	History signaling.Witness
 
 	log      activityLog
-	webhooks *outbox.Outbox // nil: no webhooks
+	webhooks *outbox.Outbox
 	listener webhookListener
 }
 
@@ -56,11 +58,11 @@ func OpenEvents(cfg EventsConfig) (_ *Events, err error) {
 	// A crash of a single node ends all meetings without an event; receivers learn of it from the next
 	// start. Meetings outlive an upgrade, and the processes of a cluster.
 	announceStart := !cfg.Successor && cfg.Cluster == nil
-	if e.webhooks, err = newWebhooks(cfg.Settings.Webhooks, cfg.Store, cfg.DataDir, announceStart, cfg.Log, cfg.Metrics); err != nil {
+	if e.webhooks, err = newWebhooks(cfg, announceStart); err != nil {
 		return nil, errors.Join(fmt.Errorf("webhooks: %w", err), e.close())
 	}
 	e.listener = webhookListener{sender: e.webhooks, log: cfg.Log}
-	if e.webhooks != nil && cfg.Cluster != nil {
+	if cfg.Cluster != nil {
 		e.listener.cluster = lifecycle.New(lifecycle.Config{
 			Members: cfg.Cluster.Members, Successor: cfg.Successor, Outbox: e.webhooks, Store: cfg.Store, Log: cfg.Log,
 		})
@@ -68,7 +70,7 @@ func OpenEvents(cfg EventsConfig) (_ *Events, err error) {
 	return e, nil
 }
 
-// watchCluster reports failed nodes and lost meetings, if this is a cluster with webhooks.
+// watchCluster reports failed nodes and lost meetings, if this is a cluster.
 func (e *Events) watchCluster(routing *member.Routing) {
 	if reporter := e.listener.cluster; reporter != nil {
 		routing.AddClusterTask("cluster webhooks", func(ctx context.Context) error { return reporter.Run(ctx, routing.Directory()) })
@@ -81,16 +83,11 @@ func (e *Events) Witness(event signaling.LifeEvent) {
 	if e.History != nil {
 		e.History.Witness(event)
 	}
-	if e.webhooks != nil {
-		e.listener.Witness(event)
-	}
+	e.listener.Witness(event)
 }
 
 // SendWebhook queues an event for the configured receivers, if there are any.
 func (e *Events) SendWebhook(kind string, at time.Time, data any) error {
-	if e.webhooks == nil {
-		return nil
-	}
 	return e.webhooks.Send(kind, at, data)
 }
 

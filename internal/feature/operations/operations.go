@@ -168,7 +168,7 @@ func completeAPI(cfg *Config, faults *health.Monitor) admin.Config {
 		api.Sources.Backups = newBackupAdmin(cfg)
 	}
 	api.Sources.Usage = newUsageReader(events.log.usage, cfg.Database)
-	if events.webhooks != nil {
+	if events.webhooks.HasEndpoints() {
 		api.Webhooks = webhookAdmin{events.webhooks}
 	}
 	return api

@@ -13,7 +13,6 @@ import (
 	"github.com/sotto-edge/sotto/internal/control/outbox"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/lifecycle"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
-	"github.com/sotto-edge/sotto/internal/store"
 	"github.com/sotto-edge/sotto/internal/telemetry/obs"
 	"github.com/sotto-edge/sotto/internal/token"
 	"github.com/sotto-edge/sotto/signaling"
@@ -42,20 +41,20 @@ func listWebhookEndpoints(cfg config.Webhooks, dir string) (endpoints []outbox.E
 	return endpoints, nil
 }
 
-// newWebhooks returns the webhook queue, or nil if no receiver is configured.
-func newWebhooks(cfg config.Webhooks, db *store.Store, dir string, announceStart bool, log *slog.Logger, metrics *obs.Metrics) (*outbox.Outbox, error) {
-	endpoints, err := listWebhookEndpoints(cfg, dir)
-	if err != nil || len(endpoints) == 0 {
+// newWebhooks returns the webhook queue.
+func newWebhooks(cfg EventsConfig, announceStart bool) (*outbox.Outbox, error) {
+	endpoints, err := listWebhookEndpoints(cfg.Settings.Webhooks, cfg.DataDir)
+	if err != nil {
 		return nil, err
 	}
-	s := outbox.New(outbox.Config{Store: db, Endpoints: endpoints, Log: log})
-	if announceStart {
-		if err := s.Send("server.started", time.Now(), struct{}{}); err != nil {
-			return s, err
-		}
+	s := outbox.New(outbox.Config{Store: cfg.Store, Endpoints: endpoints, Subscribers: cfg.Applications, Log: cfg.Log})
+	if s.HasEndpoints() {
+		obs.Expose(cfg.Metrics, "sotto_webhooks", func() (webhook.Stats, error) { return s.Stats(), nil })
 	}
-	obs.Expose(metrics, "sotto_webhooks", func() (webhook.Stats, error) { return s.Stats(), nil })
-	return s, nil
+	if announceStart {
+		err = s.SendTo(outbox.AllSubscribers, "server.started", time.Now(), struct{}{}, nil)
+	}
+	return s, err
 }
 
 // webhookAdmin implements admin.Webhooks.
@@ -115,17 +114,17 @@ func (w webhookListener) Witness(e signaling.LifeEvent) {
 	}
 	switch {
 	case w.cluster != nil && e.Type == signaling.MeetingStarted:
-		w.cluster.ReportMeetingStart(e.Room, e.At)
+		w.cluster.ReportMeetingStart(e.Room, e.Application, e.At)
 		return
 	case w.cluster != nil && e.Type == signaling.MeetingEnded:
-		w.cluster.ReportMeetingEnd(e.Room, e.At)
+		w.cluster.ReportMeetingEnd(e.Room, e.Application, e.At)
 		return
 	}
 	data := webhookData{Room: e.Room, Reason: e.Why, Seconds: int(e.For.Seconds())}
 	if p := e.Who; p.ID != "" {
 		data.Participant = &webhookParticipant{ID: p.ID, Name: p.Name, Role: string(p.Role), Domain: p.Domain, Metadata: p.Metadata, Subject: p.Subject}
 	}
-	if err := w.sender.Send(kind, e.At, data); err != nil {
+	if err := w.sender.SendTo(e.Application, kind, e.At, data, nil); err != nil {
 		w.log.Error("webhook not sent", "err", err)
 	}
 }

@@ -16,12 +16,14 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"math"
 	"strings"
 	"time"
 
 	"github.com/go-jose/go-jose/v4"
 	"github.com/go-jose/go-jose/v4/jwt"
 
+	"github.com/sotto-edge/sotto/internal/id"
 	"github.com/sotto-edge/sotto/internal/token"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
@@ -29,11 +31,14 @@ import (
 const (
 	// MaxLifetime bounds a token's lifetime.
 	MaxLifetime = 24 * time.Hour
-	// maxSkew is how far an application's clock may be ahead.
-	maxSkew = time.Minute
+	// MaxSkew is how far an application's clock may be ahead.
+	MaxSkew = time.Minute
 
 	audience  = "sotto"
 	keyPrefix = "ak_"
+	// encryptedPrefix starts the grant ID of a key that requires encryption. The key's secret derives from
+	// its ID, so every token proves the setting without a lookup.
+	encryptedPrefix = "gr_e2ee_"
 )
 
 // ErrExpired is the error of an authentic token that has expired. Every error of this package may be
@@ -45,6 +50,18 @@ type Key struct {
 	Application string // has no underscore
 	Grant       string // ID of the key's grant
 }
+
+// NewKey returns a key with a new grant ID.
+func NewKey(application string, requireEncryption bool) Key {
+	if requireEncryption {
+		return Key{application, id.New(encryptedPrefix)}
+	}
+	return Key{application, id.New("gr_")}
+}
+
+// RequiresEncryption reports whether the rooms that the key creates, or that its tokens enter, get the
+// encryption policy required.
+func (k Key) RequiresEncryption() bool { return strings.HasPrefix(k.Grant, encryptedPrefix) }
 
 // FormatID returns the key's public ID, which is the claim iss of its tokens.
 func (k Key) FormatID() string { return keyPrefix + k.Application + "_" + k.Grant }
@@ -78,6 +95,8 @@ type Token struct {
 	Key Key
 	// ID is a hash of the claims, and so the same for every spelling of the token.
 	ID string
+	// IssuedAtMs is the claim iat in Unix milliseconds; 0 without it.
+	IssuedAtMs int64
 }
 
 // Keys derives the secrets of API keys.
@@ -101,21 +120,28 @@ func (ks Keys) Authenticate(bearer string) (Key, error) {
 }
 
 // Sign returns the token that the application could also sign itself. id is the claim jti.
-func (ks Keys) Sign(k Key, c Claims, id string, expires time.Time) (string, error) {
-	return k.Sign(ks.DeriveSecret(k), c, id, expires)
+func (ks Keys) Sign(k Key, c Claims, id string, issued, expires time.Time) (string, error) {
+	return k.Sign(ks.DeriveSecret(k), c, id, issued, expires)
 }
 
 // Sign returns a token that is signed with the key's secret. id is the claim jti.
-func (k Key) Sign(secret string, c Claims, id string, expires time.Time) (string, error) {
+func (k Key) Sign(secret string, c Claims, id string, issued, expires time.Time) (string, error) {
 	signer, err := jose.NewSigner(jose.SigningKey{Algorithm: jose.HS256, Key: []byte(secret)}, new(jose.SignerOptions).WithType("JWT"))
 	if err != nil {
 		return "", err
 	}
-	text, err := jwt.Signed(signer).Claims(c).Claims(jwt.Claims{Issuer: k.FormatID(), ID: id, Expiry: jwt.NewNumericDate(expires)}).Serialize()
+	text, err := jwt.Signed(signer).Claims(c).Claims(issueTime{float64(issued.UnixMilli()) / 1000}).
+		Claims(jwt.Claims{Issuer: k.FormatID(), ID: id, Expiry: jwt.NewNumericDate(expires)}).Serialize()
 	if err == nil {
 		err = checkLength(text)
 	}
 	return text, err
+}
+
+// issueTime is the claim iat with its fraction (RFC 7519 §2), which orders a token and a removal within
+// one second.
+type issueTime struct {
+	Seconds float64 `json:"iat"`
 }
 
 func checkLength(text string) error {
@@ -153,7 +179,12 @@ func (ks Keys) Verify(text string, now time.Time) (Token, error) {
 		return Token{}, err
 	}
 	sum := sha256.Sum256(payload)
-	t := Token{Key: key, ID: "a_" + hex.EncodeToString(sum[:10])}
+	var issued issueTime
+	_ = json.Unmarshal(payload, &issued)                     // head has the same claim
+	if issued.Seconds > float64(now.Add(MaxSkew).Unix()+1) { // one that overflows an integer
+		return Token{}, errors.New("the token is not valid yet")
+	}
+	t := Token{Key: key, ID: "a_" + hex.EncodeToString(sum[:10]), IssuedAtMs: int64(math.Round(max(issued.Seconds, 0) * 1000))}
 	if refusal := wire.DecodeBody(payload, &t.Claims); refusal != nil {
 		return Token{}, errors.New("invalid claims: " + refusal.Message)
 	}
@@ -169,13 +200,13 @@ func (ks Keys) Verify(text string, now time.Time) (Token, error) {
 
 // validateRegistered checks the claims of RFC 7519 §4.1.
 func validateRegistered(c jwt.Claims, now time.Time) error {
-	expires, latest := c.Expiry.Time(), now.Add(maxSkew)
+	expires, latest := c.Expiry.Time(), now.Add(MaxSkew)
 	switch {
 	case c.Expiry == nil:
 		return errors.New("the claim exp is missing")
 	case !now.Before(expires):
 		return ErrExpired
-	case expires.Sub(latest) > MaxLifetime || c.IssuedAt != nil && expires.Sub(c.IssuedAt.Time()) > MaxLifetime+maxSkew:
+	case expires.Sub(latest) > MaxLifetime || c.IssuedAt != nil && expires.Sub(c.IssuedAt.Time()) > MaxLifetime+MaxSkew:
 		return errors.New("the token's lifetime exceeds 24 hours; exp is in seconds since 1970")
 	case c.NotBefore.Time().After(latest) || c.IssuedAt.Time().After(latest):
 		return errors.New("the token is not valid yet")

@@ -82,7 +82,7 @@ func TestTokensOfAnotherLibrary(t *testing.T) {
 func TestSign(t *testing.T) {
 	for _, permissions := range []*wire.Permissions{nil, {}, {Publish: []wire.Source{wire.Screen}, Data: true}} {
 		want := apptoken.Claims{Room: "room", Subject: "17", Name: "田中", Role: wire.RoleHost, Metadata: "{}", Permissions: permissions}
-		text, _ := keys.Sign(key, want, "j_1", time.Now().Add(time.Hour))
+		text, _ := keys.Sign(key, want, "j_1", time.Now(), time.Now().Add(time.Hour))
 		if _, err := jwt.Parse(text, func(*jwt.Token) (any, error) { return secret, nil }); err != nil {
 			t.Error(err)
 		}

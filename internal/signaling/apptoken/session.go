@@ -2,6 +2,8 @@ package apptoken
 
 import (
 	"context"
+	"crypto/sha256"
+	"encoding/base64"
 	"encoding/json"
 	"math"
 
@@ -16,6 +18,7 @@ type Session struct {
 	TokenID     string           `json:"id"`
 	Subject     string           `json:"sub,omitempty"`
 	Permissions wire.Permissions `json:"may"`
+	IssuedAtMs  int64            `json:"iat,omitempty"`
 }
 
 // NewSession returns the token's session, in which the permissions are explicit.
@@ -25,7 +28,16 @@ func (t Token) NewSession() *Session {
 		p = *t.Permissions
 	}
 	p.ReadChat = p.ReadChat || p.Chat
-	return &Session{t.Key.Application, t.ID, t.Subject, p}
+	return &Session{t.Key.Application, t.ID, t.Subject, p, t.IssuedAtMs}
+}
+
+// HashSubject returns the form in which a room stores a subject; "" for none.
+func HashSubject(subject string) string {
+	if subject == "" {
+		return ""
+	}
+	sum := sha256.Sum256([]byte(subject))
+	return base64.RawURLEncoding.EncodeToString(sum[:12])
 }
 
 // Encode returns the form that checkpoints and the tickets of encoders hold; "" for nil.

@@ -22,6 +22,8 @@ type Credential struct {
 	// Links is the generation of the room's links: the Unix time of their last reset in milliseconds.
 	Links   int64   `json:"lnk,omitempty"`
 	Meeting Meeting `json:"-"`
+	// Subject is the hash of the subject of an application's token. Neither derived tokens nor Code have it.
+	Subject string `json:"-"`
 }
 
 // Meeting ties a token to one meeting of its room.

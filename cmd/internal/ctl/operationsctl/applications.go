@@ -22,10 +22,12 @@ type (
 	}
 	applicationKeysList   struct{}
 	applicationKeysCreate struct {
-		Application string `arg:"" help:"Name of the application: up to 24 lowercase letters, digits and hyphens."`
+		Application       string `arg:"" help:"Name of the application: up to 24 lowercase letters, digits and hyphens."`
+		RequireEncryption bool   `help:"Require end-to-end encryption in every room that the key creates or its tokens enter."`
 	}
 	applicationKeysRotate struct {
-		ID string `arg:"" help:"ID of the old key."`
+		ID                string `arg:"" help:"ID of the old key."`
+		RequireEncryption bool   `help:"Require end-to-end encryption, even if the old key does not."`
 	}
 	applicationKeysRevoke struct {
 		ID             string `arg:"" help:"ID of the key."`
@@ -37,9 +39,13 @@ type (
 func (applicationKeysList) Run(c *ctl.Client) error {
 	var list adminops.ApplicationKeyList
 	return c.Call(http.MethodGet, "/application-keys", nil, &list, func(w io.Writer) {
-		fmt.Fprintln(w, "APPLICATION\tID\tCREATED\tISSUER\tSTATE")
+		fmt.Fprintln(w, "APPLICATION\tID\tCREATED\tISSUER\tSTATE\tENCRYPTION")
 		for _, k := range list.Keys {
-			fmt.Fprintf(w, "%s\t%s\t%s\t%s\t%s\n", k.Application, k.ID, formatTimeOrNever(k.CreatedAt), k.Issuer, cmp.Or(string(k.Ended), "valid"))
+			encryption := "optional"
+			if k.RequireEncryption {
+				encryption = "required"
+			}
+			fmt.Fprintf(w, "%s\t%s\t%s\t%s\t%s\t%s\n", k.Application, k.ID, formatTimeOrNever(k.CreatedAt), k.Issuer, cmp.Or(string(k.Ended), "valid"), encryption)
 		}
 	})
 }
@@ -62,7 +68,7 @@ func (v applicationKeysRotate) Run(c *ctl.Client) error {
 	}
 	for _, k := range list.Keys {
 		if k.ID == v.ID {
-			return applicationKeysCreate{k.Application}.Run(c)
+			return applicationKeysCreate{k.Application, k.RequireEncryption || v.RequireEncryption}.Run(c)
 		}
 	}
 	return errors.New("no API key has that ID; `sotto ctl application-keys` lists them")

@@ -38,6 +38,7 @@ type record struct {
 	State       string `json:"state"`
 	Since       int64  `json:"since"`                 // microseconds since 1970
 	Incarnation uint64 `json:"incarnation,omitempty"` // of a node
+	Application string `json:"application,omitempty"` // that owns a meeting's room
 }
 
 func readRecord(tx *store.Tx, key string) (r record, err error) {
@@ -59,6 +60,8 @@ type eventData struct {
 	Room   string `json:"room,omitempty"`
 	Node   string `json:"node,omitempty"`
 	Reason string `json:"reason,omitempty"`
+
+	application string // also gets the event
 }
 
 // Config configures a Reporter.
@@ -103,7 +106,10 @@ func (r *Reporter) findTransitions(ctx context.Context, d *directory.Directory) 
 	defer cancel()
 	var nodes, meetings []transition
 	if err := r.cfg.Store.View(ctx, func(tx *store.Tx) (err error) {
-		if nodes, err = r.findNodeTransitions(tx, d); err == nil {
+		if r.cfg.Outbox.HasEndpoints() {
+			nodes, err = r.findNodeTransitions(tx, d)
+		}
+		if err == nil {
 			meetings, err = findLostMeetings(tx, d)
 		}
 		return err
@@ -131,7 +137,7 @@ func (r *Reporter) reportTransition(t transition) {
 
 // sendIf queues an event whose condition depends on the record with the given key.
 func (r *Reporter) sendIf(kind string, at time.Time, data eventData, key string, condition func(*store.Tx, record) (bool, error)) {
-	if err := r.cfg.Outbox.SendIf(kind, at, data, func(tx *store.Tx) (bool, error) {
+	if err := r.cfg.Outbox.SendTo(data.application, kind, at, data, func(tx *store.Tx) (bool, error) {
 		old, err := readRecord(tx, key)
 		if err != nil {
 			return false, err

@@ -16,13 +16,13 @@ const (
 )
 
 // ReportMeetingStart sends meeting.started, after meeting.ended if the room's previous meeting had none.
-func (r *Reporter) ReportMeetingStart(room string, at time.Time) {
-	key, started := meetingPrefix+room, record{State: stateRunning, Since: store.Micros(at)}
+func (r *Reporter) ReportMeetingStart(room, application string, at time.Time) {
+	key, started := meetingPrefix+room, record{State: stateRunning, Since: store.Micros(at), Application: application}
 	// The earlier timestamp keeps the order for receivers that sort events.
-	r.sendIf("meeting.ended", at.Add(-time.Millisecond), eventData{Room: room, Reason: reasonLost}, key, func(_ *store.Tx, old record) (bool, error) {
+	r.sendIf("meeting.ended", at.Add(-time.Millisecond), eventData{Room: room, Reason: reasonLost, application: application}, key, func(_ *store.Tx, old record) (bool, error) {
 		return old.State == stateRunning && old.Since < started.Since, nil
 	})
-	r.sendIf("meeting.started", at, eventData{Room: room}, key, func(tx *store.Tx, old record) (bool, error) {
+	r.sendIf("meeting.started", at, eventData{Room: room, application: application}, key, func(tx *store.Tx, old record) (bool, error) {
 		if old.State == stateRunning && old.Since > started.Since { // delayed past the next meeting's start
 			return false, nil
 		}
@@ -31,9 +31,9 @@ func (r *Reporter) ReportMeetingStart(room string, at time.Time) {
 }
 
 // ReportMeetingEnd sends meeting.ended, unless another node has since reported the meeting as lost.
-func (r *Reporter) ReportMeetingEnd(room string, at time.Time) {
+func (r *Reporter) ReportMeetingEnd(room, application string, at time.Time) {
 	key := meetingPrefix + room
-	r.sendIf("meeting.ended", at, eventData{Room: room}, key, func(tx *store.Tx, old record) (bool, error) {
+	r.sendIf("meeting.ended", at, eventData{Room: room, application: application}, key, func(tx *store.Tx, old record) (bool, error) {
 		if old.Since > store.Micros(at) {
 			return false, nil
 		}
@@ -60,6 +60,7 @@ func findLostMeetings(tx *store.Tx, d *directory.Directory) (lost []transition, 
 		if t.from, err = readRecord(tx, t.key); err != nil {
 			return nil, err
 		}
+		t.data.application = t.from.Application
 		lost = append(lost, t)
 	}
 	return lost, nil

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/feature/cluster/proxy"
+	"github.com/sotto-edge/sotto/internal/signaling/apptoken"
 	"github.com/sotto-edge/sotto/internal/token"
 	"github.com/sotto-edge/sotto/signaling"
 	"github.com/sotto-edge/sotto/signaling/whip"
@@ -99,7 +100,7 @@ func (r *Routing) RouteAPI(sockets *ws.Handler, api http.Handler) http.Handler {
 		}
 		if !ok {
 			api.ServeHTTP(w, req)
-		} else if err := r.Proxy.Serve(w, req, serviceAPI, proxy.Target{Room: room}, api); err != nil {
+		} else if err := r.Proxy.Serve(w, req, serviceAPI, proxy.Target{Room: room, Place: r.isRemoval(req)}, api); err != nil {
 			refusal := r.describeFailure(err)
 			writeUnavailable(w, "application/json", refusal, wire.HTTPError{Error: *refusal})
 		}
@@ -129,10 +130,20 @@ func (r *Routing) findPersonalRoom(req *http.Request) (room string, ok bool) {
 func (r *Routing) findMeetingRoom(req *http.Request) (room string, ok bool) {
 	rest, isMeeting := strings.CutPrefix(req.URL.Path, "/api/v1/meetings/")
 	room, call, _ := strings.Cut(rest, "/")
-	if !isMeeting || !slices.Contains([]string{"GET encryption", "POST watch-token", "POST reset-links"}, req.Method+" "+call) {
+	if !isMeeting || !slices.Contains([]string{"GET encryption", "POST watch-token", "POST reset-links", "GET participants", "POST mute", "POST remove", "POST end"}, req.Method+" "+call) {
 		return "", false
 	}
 	return r.cfg.RoomIDs.Parse(room)
+}
+
+// isRemoval reports whether an application asks to remove a participant. That opens a room without a
+// meeting, so that a concurrent join on another node cannot miss the removal.
+func (r *Routing) isRemoval(req *http.Request) bool {
+	if !strings.HasSuffix(req.URL.Path, "/remove") {
+		return false
+	}
+	_, err := apptoken.Keys{Signer: r.cfg.Tokens.Signer}.Authenticate(readCredentials(req))
+	return err == nil
 }
 
 // readCredentials returns the token of the Authorization header, whatever its scheme.
