@@ -71,7 +71,7 @@ type recordingExport struct {
 	Output    string `arg:"" help:"File to create, if the name ends in .mp4. Otherwise a directory to create: with --service for the decrypted tracks of this part, and without it for meeting.mp4."`
 	Layout    string `default:"grid" enum:"grid,speaker" help:"Layout of the cameras: grid or speaker. A shared screen always takes the main area."`
 	MaxBytes  int64  `help:"Fail if the video reaches this size (default: no limit)." placeholder:"N"`
-	Service   string `and:"account" help:"Name of the KMS service account to decrypt as. Only an end-to-end encrypted recording needs one." placeholder:"NAME"`
+	Service   string `and:"account" help:"Name of the KMS service account to decrypt as. Only an encrypted recording needs one." placeholder:"NAME"`
 	Type      string `default:"ediscovery" help:"Service type of that account. The organization must consent to it."`
 	KeyFile   string `and:"account" type:"existingfile" help:"File with the account's private key." placeholder:"FILE"`
 }

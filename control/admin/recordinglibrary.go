@@ -52,7 +52,7 @@ type StoredRecording struct {
 	Video      RecordingVideoState `json:"video"`
 	Parts      []RecordingPart     `json:"parts,omitempty" nullable:"false" doc:"A takeover or an in-place upgrade begins a new part."`
 	Owner      string              `json:"owner,omitempty" doc:"ID of the account that started it, if any."`
-	Title      string              `json:"title,omitempty" doc:"Only in lists, and never for an end-to-end encrypted recording."`
+	Title      string              `json:"title,omitempty" doc:"Only in lists, and never for an encrypted recording."`
 	Lost       uint64              `json:"lost,omitempty" doc:"Packets that are missing from the tracks: lost on the network, dropped under overload, or not written."`
 
 	EncryptedVideo EncryptedVideoState `json:"encryptedVideo,omitzero" doc:"The video that the recording connector makes for the owner. The admin API does not serve it."`

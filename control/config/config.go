@@ -37,7 +37,7 @@ type Static struct {
 	Recording  Recording  `toml:"recording" doc:"Recording of meetings to disk at the request of a host. All participants see that a meeting is being recorded."`
 	Streaming  Streaming  `toml:"streaming" doc:"Live streams of meetings to RTMP and HLS destinations, which need ffmpeg. All participants see that a meeting is being broadcast."`
 	Captions   Captions   `toml:"captions" doc:"The captions connector, which sends the speech of a meeting to the organization's recognizer when a host asks for it."`
-	Messaging  Messaging  `toml:"messaging" doc:"Persistent, end-to-end encrypted spaces. Their ciphertext is kept in store.database."`
+	Messaging  Messaging  `toml:"messaging" doc:"Persistent spaces, encrypted with your organization's keys. Their ciphertext is kept in store.database."`
 	SIP        SIP        `toml:"sip" doc:"The SIP gateway, through which telephones join meetings. Trunks, routes and the dial-out policy are managed with sotto ctl sip."`
 	Backup     Backup     `toml:"backup" doc:"Scheduled, encrypted backups of the server and the services that it runs."`
 	Tracing    Tracing    `toml:"tracing" doc:"OpenTelemetry traces of API requests, signaling and database transactions. Media packets are never traced."`

@@ -57,7 +57,7 @@ test('the owner plays and renames it', options, async () => {
   await record(alice)
   await openList(alice.page) // no card is shown, so Play has the video made
   await hangUp(alice)
-  await alice.see('.recordings li', 'Not end-to-end encrypted');
+  await alice.see('.recordings li', 'Stored unencrypted');
   [{ id, room }] = await list(alice)
   await alice.click('play')
   await alice.see('dialog', 'is making the video')

@@ -93,7 +93,7 @@ test('a viewer decrypts through a join and a leave, causes no rekey, and is told
   const before = await commits()
   const vic = await open(t, cr, 'Vic', url, { prepare: record })
   await watches(vic, [ann])
-  await showsText(vic, 'End-to-end encrypted')
+  await showsText(vic, 'Encrypted')
   await until('the video has a name', async () => (await viewerState(vic)).sender === 'Ann')
   assert.equal(await commits(), before)
   const joinToken = await vic.page.request.post(url.replace(/watch\/(\w+).*/, 'api/v1/meetings/$1/token'), { data: {} })

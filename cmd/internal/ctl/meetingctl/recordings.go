@@ -67,7 +67,7 @@ type recordingDownload struct {
 // noVideoReasons explains admin.RecordingVideoState.Reason.
 var noVideoReasons = map[string]string{
 	"running":   "the recording is still running",
-	"encrypted": "the recording is end-to-end encrypted, and only its owner or `sotto recording export` decrypts it",
+	"encrypted": "the recording is encrypted with your organization's keys, and only its owner or `sotto recording export` decrypts it",
 	"empty":     "the recording has no playable audio or video",
 	"no_ffmpeg": "the server lacks ffmpeg 5.1 or later with an H.264 encoder",
 	"no_space":  "the server has too little space for it (recording.max_bytes)",

@@ -30,7 +30,7 @@ type Verdict = 'checking' | 'encrypted' | 'unencrypted' | 'changed' | 'refused' 
 
 const looks: Record<Verdict, { tone: string; glyph: IconName; title: Key }> = {
   checking: { tone: 'neutral', glyph: 'clock', title: 'consent.pre.checking' },
-  encrypted: { tone: '', glyph: 'lock', title: 'e2ee.state.encrypted' },
+  encrypted: { tone: '', glyph: 'lock', title: 'consent.pre.encrypted' }, // a connector may hold the keys
   unencrypted: { tone: 'fair', glyph: 'unlock', title: 'e2ee.state.fallback' },
   changed: { tone: 'poor', glyph: 'unlock', title: 'e2ee.state.fallback' },
   refused: { tone: 'poor', glyph: 'warning', title: 'e2ee.state.alarm' },

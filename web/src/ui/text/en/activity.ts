@@ -17,7 +17,7 @@ export default {
   setStatus: 'Status and do not disturb',
   endSilence: 'Turn off do not disturb',
   statusText: 'Status',
-  statusHelp: 'Everyone in your organization can see it. It is not end-to-end encrypted.',
+  statusHelp: 'Everyone in your organization can see it. It is stored unencrypted.',
   silenceHelp: 'Silences notifications and calls on all your devices.',
   off: 'Off',
   halfHour: 'For 30 minutes',

@@ -9,7 +9,7 @@ export default {
   newDirect: 'New direct message',
   newGroup: 'New space',
   welcome: 'Your conversations',
-  welcomeText: 'Messages are end-to-end encrypted, and their history follows you to every device. If a service of your organization can read a conversation, the conversation says so.',
+  welcomeText: 'Messages are encrypted with your organization’s keys, so their history follows you to every device. Those who run its key and sign-in services can access them. If another service, such as search, can read a conversation, the conversation says so.',
   notMember: 'This conversation does not exist, or you are not a member.',
   loading: 'Loading…',
   unreadCount: '{count} unread',

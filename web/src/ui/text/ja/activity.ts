@@ -19,7 +19,7 @@ export default {
   setStatus: 'ステータスと応答不可',
   endSilence: '応答不可を解除',
   statusText: 'ステータスメッセージ',
-  statusHelp: '組織内の全員に表示されます。エンドツーエンド暗号化の対象外です。',
+  statusHelp: '組織内の全員に表示されます。暗号化せずに保存されます。',
   silenceHelp: 'すべてのデバイスで通知と着信を停止します。',
   off: 'オフ',
   halfHour: '30 分間',

@@ -1,7 +1,7 @@
 // Encrypted viewer links, for hosts and for viewers.
 
 export default {
-  'viewerLink.note': 'View only, end-to-end encrypted',
+  'viewerLink.note': 'View only, encrypted',
   'viewerLink.copied': 'Link copied. Anyone with this link can watch until you revoke it or the meeting ends.',
   'viewerLink.revoke': 'Revoke link',
   'viewerLink.revoke.ask': 'Revoke the viewer link? All viewers are disconnected. You can then create a new link.',

@@ -30,6 +30,7 @@ export default {
   'consent.confirm.cancel': 'キャンセル',
   'consent.pre.price': '送信する内容は、サーバーが見聞きしたり記録したりできます。',
   'consent.pre.checking': '暗号化の状態を確認しています…',
+  'consent.pre.encrypted': 'この端末で暗号化して送信します',
   'consent.pre.asks': '送信する前に確認が表示されます。',
   'consent.pre.unknown': '暗号化の状態を確認できません',
   'consent.pre.unknown.help': 'エンドツーエンド暗号化なしで送信する場合は、事前に確認が表示されます。',

@@ -1,7 +1,7 @@
 import type english from '../../en/client/viewerlink';
 
 export default {
-  'viewerLink.note': '視聴専用・エンドツーエンド暗号化',
+  'viewerLink.note': '視聴専用・暗号化',
   'viewerLink.copied': 'リンクをコピーしました。リンクを無効にするか会議が終了するまで、リンクを知っている人は誰でも視聴できます。',
   'viewerLink.revoke': 'リンクを無効にする',
   'viewerLink.revoke.ask': '視聴リンクを無効にしますか？すべての視聴者の接続が切れます。その後、新しいリンクを作成できます。',

@@ -6,7 +6,7 @@ export default {
   participants: 'Participants',
   names: 'Names',
   encryption: 'Encryption',
-  endToEnd: 'End-to-end',
+  endToEnd: 'Encrypted by participants',
   transportOnly: 'In transit only',
   node: 'Node',
   firstJoin: 'Earliest join',

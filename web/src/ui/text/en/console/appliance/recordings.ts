@@ -23,7 +23,7 @@ export default {
   'state.preparing': 'Creating video',
   'state.ready': 'Video ready',
   'reason.running': 'Recording',
-  'reason.encrypted': 'End-to-end encrypted',
+  'reason.encrypted': 'Encrypted with your organization’s keys',
   'reason.empty': 'No media',
   'reason.no_ffmpeg': 'Video needs ffmpeg',
   'reason.no_space': 'Not enough disk space',

@@ -6,7 +6,7 @@ export default {
   'title.inbound': 'Inbound service',
   'description.inbound': 'Receives incoming webhooks in Slack’s format, and email for spaces. It cannot read the messages of members. Email also needs a domain and the officers’ consent, under Connected services.',
   'title.recording': 'Recording',
-  'description.recording': 'Lets hosts record meetings. Once the recorder is approved, a meeting stays end-to-end encrypted while it is recorded.',
+  'description.recording': 'Lets hosts record meetings. Once the recorder is approved, it gets the keys of the meetings that it records, and recordings are encrypted with your organization’s keys.',
   'title.sip': 'SIP gateway',
   'description.sip': 'Lets telephones join meetings. While the gateway is on, its trunks and routes are under Telephony.',
   'title.turn': 'TURN server',

@@ -8,7 +8,7 @@ export default {
   participants: '参加者',
   names: '参加者名',
   encryption: '暗号化',
-  endToEnd: 'エンドツーエンド',
+  endToEnd: '参加者の端末で暗号化',
   transportOnly: '通信経路のみ',
   node: 'ノード',
   firstJoin: '最初の参加',

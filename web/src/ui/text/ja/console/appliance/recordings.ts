@@ -25,7 +25,7 @@ export default {
   'state.preparing': '動画を作成中',
   'state.ready': '動画作成済み',
   'reason.running': '録画中',
-  'reason.encrypted': 'エンドツーエンド暗号化',
+  'reason.encrypted': '組織の鍵で暗号化',
   'reason.empty': 'メディアなし',
   'reason.no_ffmpeg': '動画の作成には ffmpeg が必要',
   'reason.no_space': 'ディスク容量不足',

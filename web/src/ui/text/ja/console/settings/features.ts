@@ -8,7 +8,7 @@ export default {
   'title.inbound': '受信サービス',
   'description.inbound': 'Slack 形式の Webhook と、スペース宛てのメールを受信します。メンバーのメッセージは読み取れません。メールを受信するには、「連携サービス」でのドメインの設定と同意も必要です。',
   'title.recording': '録画の設定',
-  'description.recording': 'ホストが会議を録画できるようにします。レコーダーを承認すると、録画中もエンドツーエンド暗号化が維持されます。',
+  'description.recording': 'ホストが会議を録画できるようにします。レコーダーを承認すると、録画する会議の鍵がレコーダーに渡され、録画は組織の鍵で暗号化されます。',
   'title.sip': 'SIP ゲートウェイ',
   'description.sip': '電話から会議に参加できるようにします。有効にすると、「電話」でトランクとルートを設定できます。',
   'title.turn': 'TURN サーバー',
