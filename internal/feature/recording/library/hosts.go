@@ -73,7 +73,7 @@ type Callers interface {
 }
 
 // hostAPI serves the recordings that have no entry, to their owners and to the holders of their
-// rooms' host tokens.
+// rooms' host tokens. A transfer ends the access of host tokens, because the former owner has one.
 type hostAPI struct {
 	*Library
 	signer  *token.Signer
@@ -151,10 +151,14 @@ func (h hostAPI) list(r *http.Request, in listRequest) (_ any, err error) {
 	accessible, err := h.findAccessibleKeyless(r.Context(), h.getAccount(r), chains)
 	for _, c := range chains {
 		k, isAccessible := accessible[c[0].ID]
-		view, ok := h.authorize(r, c, hosts)
-		if !ok && isAccessible && in.Shared {
+		view, err := h.authorize(r, c, hosts)
+		switch {
+		case err == nil:
+		case !errors.Is(err, admin.ErrNotFound):
+			return nil, err
+		case isAccessible && in.Shared:
 			view = describeShared(c)
-		} else if !ok {
+		default:
 			continue
 		}
 		if view.Title = k.Title; view.Owned {
@@ -167,20 +171,37 @@ func (h hostAPI) list(r *http.Request, in listRequest) (_ any, err error) {
 	return out, err
 }
 
-// authorize returns the caller's view of a recording. hosts has the claims of the caller's host tokens, by room.
-func (h hostAPI) authorize(r *http.Request, c chain, hosts map[string]token.Claims) (view hostRecording, ok bool) {
+// authorize returns the caller's view of a recording, or admin.ErrNotFound. hosts has the claims of
+// the caller's host tokens, by room.
+func (h hostAPI) authorize(r *http.Request, c chain, hosts map[string]token.Claims) (view hostRecording, err error) {
 	host, isHost := hosts[c[0].Room]
 	actor, from := host.ID, credential.FromClaims(host)
 	if view.Owned = c[0].owner != "" && c[0].owner == h.getAccount(r); view.Owned {
 		actor, from = c[0].owner, getSignIn(r.Context())
 	}
 	if c[0].encryptedVideo.State != "" || !isHost && !view.Owned {
-		return hostRecording{}, false
+		return hostRecording{}, admin.ErrNotFound
+	}
+	if !view.Owned {
+		if err := h.checkTransfers(r.Context(), c[0].ID, actor); err != nil {
+			return hostRecording{}, err
+		}
 	}
 	view.StoredRecording = c.describe()
 	view.Parts, view.Owner = nil, "" // nodes and accounts are for the operator
 	view.VideoURL, view.ArchiveURL = h.formatLink(view.Room, view.ID, admin.RecordingVideo, actor, from), h.formatLink(view.Room, view.ID, admin.RecordingArchive, actor, from)
-	return view, true
+	return view, nil
+}
+
+// checkTransfers returns admin.ErrNotFound if a transfer has ended the access of an account or a host token.
+func (h hostAPI) checkTransfers(ctx context.Context, recording, actor string) error {
+	return h.view(ctx, func(tx *store.Tx) error {
+		transferred, err := catalog.IsTransferredToOther(tx, recording, actor)
+		if transferred {
+			return admin.ErrNotFound
+		}
+		return err
+	})
 }
 
 // getSignIn returns the credential of the calling account, which no reset of links ends.
@@ -208,9 +229,9 @@ func (h hostAPI) prepare(r *http.Request, in prepareRequest) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	view, ok := h.authorize(r, c, hosts)
-	if !ok {
-		return nil, admin.ErrNotFound
+	view, err := h.authorize(r, c, hosts)
+	if err != nil {
+		return nil, err
 	}
 	prepared, err := h.prepareVideo(r.Context(), c)
 	view.Video = prepared.Video
@@ -225,6 +246,10 @@ func (h hostAPI) download(w http.ResponseWriter, r *http.Request, format string)
 		return
 	}
 	if err := h.cfg.Credentials.Check(r.Context(), t.Room, t.Credential); err != nil {
+		hostapi.WriteError(w, h.cfg.Log, err)
+		return
+	}
+	if err := h.checkTransfers(r.Context(), t.Recording, t.Actor); err != nil {
 		hostapi.WriteError(w, h.cfg.Log, err)
 		return
 	}

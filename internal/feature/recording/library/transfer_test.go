@@ -1,0 +1,54 @@
+package library
+
+import (
+	"fmt"
+	"net/http"
+	"testing"
+	"time"
+
+	"github.com/sotto-edge/sotto/internal/lab/must"
+	"github.com/sotto-edge/sotto/internal/lab/storetest"
+	"github.com/sotto-edge/sotto/internal/token"
+	"github.com/sotto-edge/sotto/sfu/record"
+)
+
+func TestTransferEndsLinksAndHostTokens(t *testing.T) {
+	storetest.Each(t, func(t *testing.T, e storetest.Engine) {
+		c, a, b := newTestCluster(t, e, nil)
+		a.recordEntry(time.Minute, record.Manifest{})
+		id := a.record(2, time.Minute, record.Manifest{By: "p_ann"})
+		a.work()
+		host := must.Get(c.signer.Sign(token.Claims{Audience: token.Host, Room: "room", ID: "h_1", Expires: time.Now().Add(time.Hour)}))(t)
+		listLinks := func(account string) (links []string) {
+			for _, r := range post[listResponse](b, hostPath, account, fmt.Sprintf(`{"owned":true,"hostTokens":[%q]}`, host)).Recordings {
+				links = append(links, r.ArchiveURL)
+			}
+			if account != "" {
+				for _, entry := range post[entryList](b, accountPath, account, "{}").Entries {
+					links = append(links, entry.ArchiveURL)
+				}
+			}
+			return links
+		}
+		expectLinks := func(links []string, count, status int) {
+			t.Helper()
+			if len(links) != count {
+				t.Fatalf("%d links, want %d", len(links), count)
+			}
+			for _, link := range links {
+				b.send(http.MethodGet, link, "", "", status)
+			}
+		}
+		earlier := append(listLinks("ann"), listLinks("")...)
+		expectLinks(earlier, 3, http.StatusOK)
+
+		must.Get(a.TransferAll(t.Context(), "ann", "ben"))(t)
+		expectLinks(earlier, 3, http.StatusNotFound)
+		expectLinks(append(listLinks("ann"), listLinks("")...), 0, 0)
+		b.send(http.MethodPost, hostPath+"/"+id+"/video", "ann", fmt.Sprintf(`{"hostToken":%q}`, host), http.StatusNotFound)
+		expectLinks(listLinks("ben"), 2, http.StatusOK)
+
+		must.Get(a.TransferAll(t.Context(), "ben", "ann"))(t)
+		expectLinks(listLinks("ann"), 2, http.StatusOK)
+	})
+}
