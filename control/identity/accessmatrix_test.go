@@ -93,6 +93,7 @@ var accessRules = map[string]accessRule{
 
 	"list-grants":          {path: "/v1/grants?all=true", roles: accountOfficers},
 	"revoke-grant":         {path: "/v1/grants/{invitation}", roles: accountOfficers},
+	"revoke-user-grants":   {path: "/v1/users/{user}/grants", roles: accountOfficers},
 	"transfer-grant":       {path: "/v1/grants/{client}/transfer", body: transferBody, roles: accountAdmins},
 	"transfer-bot":         {path: "/v1/bots/{bot}/transfer", body: transferBody, roles: accountAdmins},
 	"transfer-user-grants": {path: "/v1/users/{user}/grants/transfer", body: transferBody, roles: accountAdmins},

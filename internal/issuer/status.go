@@ -54,6 +54,8 @@ type AccountStatus struct {
 	// Disabled is when the account last stopped being active or, once it is active again, when it was
 	// enabled. That also covers credentials which a verifier issued before it learned of the change.
 	Disabled time.Time `json:"disabled,omitzero"`
+	// Revoked is when everything that the account had issued was last revoked.
+	Revoked time.Time `json:"revoked,omitzero"`
 	// SignedOut is when all devices except KeptDevice were last signed out.
 	SignedOut  time.Time `json:"signedOut,omitzero"`
 	KeptDevice string    `json:"keptDevice,omitempty"`

@@ -61,7 +61,7 @@ func (s Sources) releaseKey(ctx context.Context, who wire.Caller, resource wire.
 	}
 	err = k.do(ctx, &job{again: true, run: func(tx *store.Tx) error {
 		key.Wipe() // of an earlier attempt
-		rows, err := store.All(tx, findSource, []any{k.local(resource), hashSecret(wanted)}, scanSource)
+		rows, err := store.All(tx, findSource, []any{k.local(resource), hashSecret(wanted)}, s.scanSource)
 		if err != nil {
 			return err
 		} else if len(rows) == 0 {
@@ -75,7 +75,7 @@ func (s Sources) releaseKey(ctx context.Context, who wire.Caller, resource wire.
 			return err
 		}
 		if source = rows[0].Source; source.Paused {
-			return refuse(e, wire.Refuse(wire.StatusConflict, "the owner of the source is not a member"), source.ID+" is paused")
+			return refuse(e, wire.Refuse(wire.StatusConflict, "the owner of the source is not a member, or its secret has ended"), source.ID+" is paused")
 		}
 		row, err := s.ensureKey(tx, r, rows[0])
 		if err != nil {

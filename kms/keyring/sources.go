@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 	"unicode"
 	"unicode/utf8"
 
@@ -30,7 +31,7 @@ const (
 	// that knows nothing of mail.
 	mailDigestPrefix = "mail:"
 
-	selectSources = `SELECT s.id, s.resource, s.name, s.digest, s.owner, s.created, s.used, s.key_id, s.senders,
+	selectSources = `SELECT s.id, s.resource, s.name, s.digest, s.owner, s.created, s.used, s.key_id, s.senders, s.device, s.issued,
 		NOT EXISTS (SELECT 1 FROM kr_member m WHERE m.resource = s.resource AND m.subject = s.owner) FROM kr_source s `
 )
 
@@ -39,8 +40,9 @@ var (
 	listAllSources = Domain.Query(selectSources + `JOIN kr_resource r ON r.id = s.resource WHERE r.org = ? AND s.id > ? ORDER BY s.id LIMIT ?`)
 	deleteSource   = Domain.Query(`DELETE FROM kr_source WHERE resource = ? AND id = ?`)
 	deleteSources  = Domain.Query(`DELETE FROM kr_source WHERE resource = ?`)
-	putSource      = Domain.Query(`INSERT INTO kr_source (id, resource, name, digest, owner, senders, created, used, key_id) VALUES (?, ?, ?, ?, ?, ?, ?, 0, '')
-		ON CONFLICT (id) DO UPDATE SET name = excluded.name, digest = excluded.digest, owner = excluded.owner, senders = excluded.senders, key_id = ''`)
+	putSource      = Domain.Query(`INSERT INTO kr_source (id, resource, name, digest, owner, senders, device, issued, created, used, key_id) VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, 0, '')
+		ON CONFLICT (id) DO UPDATE SET name = excluded.name, digest = excluded.digest, owner = excluded.owner, senders = excluded.senders,
+		device = excluded.device, issued = excluded.issued, key_id = ''`)
 
 	errNoSource = wire.Refuse(wire.StatusNotFound, "no such source")
 )
@@ -50,21 +52,30 @@ type Sources struct {
 	Keyring *Keyring
 	// CatchUp, if not nil, removes the leavers of a resource before a key is released.
 	CatchUp func(ctx context.Context, resource wire.URI) error
+	// FindEnd, if not nil, returns why the secret that an owner set on a device has ended, or "". Its
+	// source is then paused until it gets a new secret. FindEnd must not block.
+	FindEnd func(owner, device string, issued time.Time) (cause string)
 }
 
 type sourceRow struct {
 	wire.Source
 	resource, digest, key string
+	device, ended         string
+	issued                int64
 }
 
-func scanSource(row store.Row) (s sourceRow, err error) {
+func (s Sources) scanSource(in store.Row) (row sourceRow, err error) {
 	var created, used int64
-	err = row.Scan(&s.ID, &s.resource, &s.Name, &s.digest, &s.Owner, &created, &used, &s.key, &s.Senders, &s.Paused)
-	s.Mail = strings.HasPrefix(s.digest, mailDigestPrefix)
-	if s.Created = store.Time(created); used != 0 {
-		s.Used = store.Time(used)
+	err = in.Scan(&row.ID, &row.resource, &row.Name, &row.digest, &row.Owner, &created, &used, &row.key, &row.Senders, &row.device, &row.issued, &row.Paused)
+	row.Mail = strings.HasPrefix(row.digest, mailDigestPrefix)
+	if row.Created = store.Time(created); used != 0 {
+		row.Used = store.Time(used)
 	}
-	return s, err
+	if s.FindEnd != nil {
+		row.ended = s.FindEnd(row.Owner, row.device, store.Time(max(created, row.issued)))
+	}
+	row.Paused = row.Paused || row.ended != ""
+	return row, err
 }
 
 // hashSecret returns "" for no secret.
@@ -110,7 +121,7 @@ func (s Sources) ListSources(ctx context.Context, who wire.Caller, resource wire
 	err = k.cfg.Store.View(ctx, func(tx *store.Tx) error {
 		r, err := k.mayFetch(tx, who, k.local(resource), e)
 		if err == nil {
-			rows, err = store.All(tx, listSources, []any{r.id}, scanSource)
+			rows, err = store.All(tx, listSources, []any{r.id}, s.scanSource)
 		}
 		return err
 	})
@@ -197,7 +208,7 @@ func (s Sources) changeSource(ctx context.Context, who wire.Caller, resource wir
 		if err := r.checkChange(who, membership.Manage, e); err != nil {
 			return out, err
 		}
-		all, err := store.All(tx, listSources, []any{r.id}, scanSource)
+		all, err := store.All(tx, listSources, []any{r.id}, s.scanSource)
 		if err != nil {
 			return out, err
 		}
@@ -227,11 +238,12 @@ func (s Sources) storeSource(tx *store.Tx, who wire.Caller, all []sourceRow, row
 			return wire.Source{}, refuse(e, wire.Refuse(wire.StatusConflict, "the secret is in use"), "the secret is in use")
 		}
 		row.digest, row.Owner, row.Paused = digest, e.Actor, false
+		row.device, row.issued = who.Device, store.Micros(s.Keyring.now())
 	}
 	if err := s.Keyring.Quotas.charge(tx, who, usage{keys: 1}, e); err != nil {
 		return wire.Source{}, err
 	}
-	_, err := tx.Exec(putSource, row.ID, row.resource, row.Name, row.digest, row.Owner, row.Senders, store.Micros(row.Created))
+	_, err := tx.Exec(putSource, row.ID, row.resource, row.Name, row.digest, row.Owner, row.Senders, row.device, row.issued, store.Micros(row.Created))
 	return row.Source, err
 }
 
@@ -239,6 +251,8 @@ func (s Sources) storeSource(tx *store.Tx, who wire.Caller, all []sourceRow, row
 type SourceEntry struct {
 	wire.Source
 	Resource wire.URI `json:"resource"`
+	Device   string   `json:"deviceId,omitempty"` // that set the secret
+	Ended    string   `json:"ended,omitempty"`    // see Sources.FindEnd
 }
 
 // InspectSources lists sources for an administrator: those of a resource or, for the zero URI, up to
@@ -251,7 +265,7 @@ func (s Sources) InspectSources(ctx context.Context, actor string, resource wire
 	}
 	var rows []sourceRow
 	err := k.update(ctx, func(tx *store.Tx) (err error) {
-		if rows, err = store.All(tx, query, args, scanSource); err == nil {
+		if rows, err = store.All(tx, query, args, s.scanSource); err == nil {
 			_, err = k.log.Append(tx, k.official(actor, "sources.look", resource.String(), ""))
 		}
 		return err
@@ -259,7 +273,7 @@ func (s Sources) InspectSources(ctx context.Context, actor string, resource wire
 	entries := make([]SourceEntry, len(rows))
 	for i, row := range rows {
 		row.Senders = "" // they are for members
-		entries[i] = SourceEntry{row.Source, k.uri(wire.Resources, row.resource)}
+		entries[i] = SourceEntry{row.Source, k.uri(wire.Resources, row.resource), row.device, row.ended}
 	}
 	return entries, k.answer(ctx, err)
 }
@@ -270,7 +284,7 @@ func (s Sources) RevokeSource(ctx context.Context, actor string, resource wire.U
 	e := k.official(actor, "source.delete", id, "")
 	e.Resource = resource.String()
 	return k.answer(ctx, k.update(ctx, func(tx *store.Tx) error {
-		all, err := store.All(tx, listSources, []any{k.local(resource)}, scanSource)
+		all, err := store.All(tx, listSources, []any{k.local(resource)}, s.scanSource)
 		if err != nil {
 			return err
 		}

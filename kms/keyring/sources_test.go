@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/sotto-edge/sotto/internal/lab/must"
 	"github.com/sotto-edge/sotto/internal/lab/storetest"
@@ -80,6 +81,27 @@ func TestSourceKeys(t *testing.T) {
 		r.key(alice, first.URI)
 		r.whole(ctx)
 	})
+}
+
+func TestEndedSourceNeedsNewSecret(t *testing.T) {
+	r, ctx := start(t, storetest.SQLite.Fresh(t), nil), t.Context()
+	causes := map[string]string{"d_lost": "device-wiped"}
+	sources := keyring.Sources{Keyring: r.Keyring, FindEnd: func(_, device string, _ time.Time) string { return causes[device] }}
+	callFrom := func(device string) wire.Caller {
+		caller := user("alice")
+		caller.Device = device
+		return caller
+	}
+	space, in := r.space(user("alice"), wire.NewResource{}).URI, newSource("Alerts")
+	id := must.Get(sources.CreateSource(ctx, callFrom("d_lost"), space, in))(t).ID
+	renamed := must.Get(sources.UpdateSource(ctx, callFrom("d_new"), space, wire.Source{ID: id, Name: "Builds"}))(t)
+	if _, _, err := sources.ReleaseSourceKey(ctx, service(keyring.Inbound), space, in.Secret); !renamed.Paused || status(t, err) != wire.StatusConflict {
+		t.Errorf("after a change of the name: %+v, %v", renamed, err)
+	}
+	next := wire.Source{ID: id, Secret: wire.NewBearer(rand.Text())}
+	must.Get(sources.UpdateSource(ctx, callFrom("d_new"), space, next))(t)
+	_, _, err := sources.ReleaseSourceKey(ctx, service(keyring.Inbound), space, next.Secret)
+	must.Succeed(t, err)
 }
 
 func TestSourceRefusals(t *testing.T) {

@@ -26,7 +26,7 @@ type Source struct {
 	Owner   string    `json:"ownerId"` // USER@DOMAIN of the member who set the secret
 	Created time.Time `json:"createDate"`
 	Used    time.Time `json:"useDate,omitzero"` // of the last release of a key to it; zero: never
-	Paused  bool      `json:"paused,omitempty"` // the owner is not a member, so it gets no key
+	Paused  bool      `json:"paused,omitempty"` // the owner is not a member or the secret has ended, so it gets no key
 }
 
 // IsSource reports whether an ID, with or without its domain, is that of a source: the prefix and

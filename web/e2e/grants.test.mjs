@@ -83,3 +83,31 @@ test('an administrator transfers and revokes the grants of both services', optio
   await ui.rowGone('grafana')
   assert.deepEqual((await lab.admin('GET', '/admin/v1/admin-tokens')).tokens, [])
 })
+
+test('the console lists incoming webhooks, and revokes all that an account has issued', options, async () => {
+  const dana = await lab.addUser('Dana Weiss', ['admin'])
+  const client = await lab.browser.person(dana.name, lab.server.url, { tone: 440, hue: 200, kiosk: false })
+  await until('the web client', () => client.do(() => Boolean(window.sotto?.account)))
+  const id = await client.do(async ({ email, password }) => {
+    const { account } = window.sotto
+    await account.do.signIn(email, password)
+    await account.do.invite('erin@example.org')
+    const { uri } = await account.keys.createResource({ count: 1 })
+    for (const name of ['Builds', 'Deploys']) await account.keys.changeSource('create', uri, { name, secret: name.repeat(5) })
+    return account.state.user.id
+  }, dana)
+  const listIssued = async () => JSON.parse(await lab.run('ctl', '--json', 'grants', '--user', id)).grants.map(({ kind }) => kind).sort()
+  const ui = await lab.signIn()
+  await ui.open('grants')
+  await ui.action('revoke', await ui.row(/Incoming webhook.*Builds.*Dana Weiss/)).click()
+  await ui.confirm()
+  await ui.rowGone('Builds')
+  assert.deepEqual((await listIssued()).filter((kind) => kind !== 'device'), ['incoming-webhook', 'invitation'])
+  await ui.open('users', id)
+  await ui.action('revoke-all').click()
+  await ui.see('dialog[open]')
+  await ui.review('revoke-all')
+  await ui.confirm()
+  await until('the end of all grants', async () => (await listIssued()).length === 0)
+  await client.close()
+})

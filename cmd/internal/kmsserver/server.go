@@ -199,7 +199,7 @@ func (c Config) start(ctx context.Context, p *service.Process, instance enrollme
 	signIns := signin.New(signin.Config{Host: c.Domain, Keyring: keys, Store: database, Sink: sink, Log: log})
 	runner := &commands.Runner{
 		Host: c.Domain, Keyring: keys, Store: database, Barrier: barrier, Lifetime: ctx, Refused: auditLog.AdminRefused,
-		ServiceRemoved: hooks.endSessions, SignIns: signIns, Transfers: transfers, RunXMPPCommand: members.RunXMPPCommand,
+		ServiceRemoved: hooks.endSessions, SignIns: signIns, Transfers: transfers, RunXMPPCommand: members.RunXMPPCommand, FindSourceEnd: members.FindSourceEnd,
 		Candidates: candidates, Providers: dlpregistry.Registry{Ledger: ledger, Prepare: dlp.PrepareProvider},
 		Settings: servicesettings.Registry{Ledger: ledger, Barrier: barrier, Schemas: service.ListSchemas()},
 	}

@@ -1,5 +1,5 @@
 // Package grant describes every bearer credential in the same terms: a kind, an issuer, a subject, a
-// scope and an end. The appliance and the identity service each store their own.
+// scope and an end. The appliance, the identity service and the KMS each store their own.
 //
 // Authentication puts a [Caller] into the context with [WithCaller]. Code that signs a token calls
 // [Authority.Issue] and puts the resulting [Lineage] into the claims. Code that accepts a token, or
@@ -135,5 +135,6 @@ func (c Cause) Error() string {
 
 // FormatRevocationID returns the device ID under which the identity service's status list records
 // that the OAuth grant or approval of a device was revoked. The device's own record is not enough:
-// it expires before a host token does, and also appears when a grant is only replaced.
+// it expires before a host token does, and also appears when a grant is only replaced. If the
+// record is marked as wiped, it ends all that the device has issued, under every binding.
 func FormatRevocationID(device string) string { return "revoked:" + device }

@@ -21,24 +21,12 @@ func findAccountEnd(ctx context.Context, accounts *issuer.Statuses, l grant.Line
 	if accounts == nil || l.Account == "" {
 		return ""
 	}
-	account, device, issued := accounts.Account(l.Account), accounts.Device(l.Device), time.UnixMilli(l.IssuedAt)
-	isLost := func(role string) bool { return account.HasLostRoleSince(role, issued) }
-	switch {
-	case device == issuer.DeviceWiped:
-		return grant.DeviceWiped
-	case l.Binding == grant.BindSignIns && account.IsBot() && account.State != issuer.AccountGone:
-		// A bot's webhooks pause and resume with its key, so the sign-out that is part of a pause does not count.
-		if account.IsActive() && account.SignedOut.After(account.Disabled) && account.WasSignedOutSince(issued, l.Device) {
-			return grant.SignedOut
-		}
-	case account.WasDisabledSince(issued):
-		return grant.AccountEnded
-	case l.Binding == grant.BindDevice && accounts.IsKeySignedOut(ctx, l.Device),
-		l.Binding == grant.BindSignIns && account.WasSignedOutSince(issued, l.Device):
-		return grant.SignedOut
-	case l.Binding == grant.BindAccount && accounts.Device(grant.FormatRevocationID(l.Device)) != issuer.DeviceActive:
-		return grant.Revoked
-	case l.Binding == grant.BindRoles && slices.ContainsFunc(adminaccess.ListIssuingRoles(tokenRoles), isLost):
+	if cause := accounts.FindEnd(ctx, l); cause != "" || l.Binding != grant.BindRoles {
+		return cause
+	}
+	account := accounts.Account(l.Account)
+	isLost := func(role string) bool { return account.HasLostRoleSince(role, time.UnixMilli(l.IssuedAt)) }
+	if slices.ContainsFunc(adminaccess.ListIssuingRoles(tokenRoles), isLost) {
 		return grant.RoleLost
 	}
 	return ""

@@ -12,6 +12,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/auth/groupsync"
 	"github.com/sotto-edge/sotto/internal/auth/leaver"
 	"github.com/sotto-edge/sotto/internal/format/xmppaddr"
+	"github.com/sotto-edge/sotto/internal/issuer"
 	"github.com/sotto-edge/sotto/internal/kms/joincheck"
 	"github.com/sotto-edge/sotto/internal/store"
 	"github.com/sotto-edge/sotto/kms/keyring"
@@ -41,6 +42,7 @@ type Members struct {
 	cfg       MembersConfig
 	directory *leaver.Directory
 	roster    keyring.Roster
+	statuses  *issuer.Statuses
 }
 
 // FollowMembers returns nil unless the users are those of an identity service.
@@ -52,7 +54,7 @@ func FollowMembers(cfg MembersConfig) *Members {
 	directory := leaver.NewDirectory(users.Follower)
 	roster := keyring.Roster{Keyring: cfg.Keyring, Actor: "identity-service"}
 	m := &Members{Keyring: cfg.Keyring, Reconciler: leaver.New(directory, roster, cfg.Log), cfg: cfg, directory: directory, roster: roster}
-	m.Groups = m.newGroupSyncer(users.Follower)
+	m.Groups, m.statuses = m.newGroupSyncer(users.Follower), users.Statuses()
 	return m
 }
 

@@ -3,7 +3,10 @@ package access
 import (
 	"context"
 	"errors"
+	"time"
 
+	"github.com/sotto-edge/sotto/internal/auth/grant"
+	"github.com/sotto-edge/sotto/internal/auth/leaver"
 	"github.com/sotto-edge/sotto/internal/format/mailaddress"
 	"github.com/sotto-edge/sotto/internal/kms/servicesettings"
 	"github.com/sotto-edge/sotto/kms/keyring"
@@ -27,13 +30,26 @@ type Sources struct {
 // NewSources returns sources that never get a key that a leaver has. members is nil if the KMS follows
 // no identity service.
 func NewSources(ring *keyring.Keyring, members *Members, settings servicesettings.Registry) Sources {
-	sources := Sources{keyring.Sources{Keyring: ring}, settings}
+	sources := Sources{keyring.Sources{Keyring: ring, FindEnd: members.FindSourceEnd}, settings}
 	if members != nil {
 		sources.CatchUp = func(ctx context.Context, resource wire.URI) error {
 			return members.catchUp(ctx, wire.Caller{}, resource)
 		}
 	}
 	return sources
+}
+
+// FindSourceEnd is keyring.Sources.FindEnd. On nil Members it ends nothing.
+func (m *Members) FindSourceEnd(owner, device string, issued time.Time) string {
+	if m == nil {
+		return ""
+	}
+	user, _ := leaver.SplitAccount(owner)
+	l := grant.Lineage{Account: user, Device: device, IssuedAt: issued.UnixMilli(), Binding: grant.BindAccount}
+	if m.statuses.Account(user).IsBot() { // its sources pause, resume and end with its key
+		l.Binding = grant.BindSignIns
+	}
+	return string(m.statuses.FindEnd(context.Background(), l)) // these bindings need no request
 }
 
 // ReadMailDomain returns "" unless the officers have consented to mail and approved a domain.

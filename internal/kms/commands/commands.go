@@ -15,6 +15,7 @@ import (
 	"errors"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/sotto-edge/sotto/internal/issuer"
 	"github.com/sotto-edge/sotto/internal/kms/candidate"
@@ -44,6 +45,8 @@ type Runner struct {
 	ServiceRemoved func(account string)
 	// Transfers is zero if there is no identity service.
 	Transfers keyring.Transfers
+	// FindSourceEnd is keyring.Sources.FindEnd, and may be nil.
+	FindSourceEnd func(owner, device string, issued time.Time) string
 	// RunXMPPCommand answers the XMPP gateway, once it has consent.
 	RunXMPPCommand func(context.Context, wire.Caller, wire.Command) (any, error)
 

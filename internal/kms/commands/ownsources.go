@@ -9,7 +9,7 @@ import (
 )
 
 var (
-	selectOwnSources = keyring.Domain.Query(`SELECT id, resource, name, created, digest LIKE 'mail:%' FROM kr_source WHERE owner = ? AND id > ? ORDER BY id LIMIT ?`)
+	selectOwnSources = keyring.Domain.Query(`SELECT id, resource, name, created, device, issued, digest LIKE 'mail:%' FROM kr_source WHERE owner = ? AND id > ? ORDER BY id LIMIT ?`)
 	countOwnSource   = keyring.Domain.Query(`SELECT count(*) FROM kr_source WHERE owner = ? AND id = ?`)
 )
 
@@ -21,8 +21,11 @@ func listOwnSources(ctx context.Context, c call, in ownSourcesQuery) (page Sourc
 	err = c.Store.View(ctx, func(tx *store.Tx) (err error) {
 		page.Sources, err = store.All(tx, selectOwnSources, []any{c.actor, in.After, sourcesPerPage}, func(row store.Row) (s keyring.SourceEntry, err error) {
 			var resource string
-			var created int64
-			err = row.Scan(&s.ID, &resource, &s.Name, &created, &s.Mail)
+			var created, issued int64
+			err = row.Scan(&s.ID, &resource, &s.Name, &created, &s.Device, &issued, &s.Mail)
+			if c.FindSourceEnd != nil {
+				s.Ended = c.FindSourceEnd(c.actor, s.Device, store.Time(max(created, issued)))
+			}
 			id, _ := wire.ParseID(resource)
 			s.Owner, s.Created, s.Resource = c.actor, store.Time(created), wire.URI{Host: c.Host, Kind: wire.Resources, ID: id}
 			return s, err

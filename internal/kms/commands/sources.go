@@ -35,8 +35,18 @@ type SourceRemoval struct {
 	ID       string   `json:"id"`
 }
 
+// FetchSources returns all pages of ListSources to a client, whose function send runs a command.
+func FetchSources(send func(name string, in, out any) error) (all []keyring.SourceEntry, err error) {
+	for query, more := (SourcesQuery{}), true; more && err == nil; more = query.After != "" {
+		var page SourcesPage
+		err = send(ListSources, query, &page)
+		all, query.After = append(all, page.Sources...), page.Next
+	}
+	return all, err
+}
+
 func listSources(ctx context.Context, c call, in SourcesQuery) (SourcesPage, error) {
-	sources, err := keyring.Sources{Keyring: c.Keyring}.InspectSources(ctx, c.actor, in.Resource, in.After, sourcesPerPage+1)
+	sources, err := keyring.Sources{Keyring: c.Keyring, FindEnd: c.FindSourceEnd}.InspectSources(ctx, c.actor, in.Resource, in.After, sourcesPerPage+1)
 	if len(sources) > sourcesPerPage {
 		return SourcesPage{sources[:sourcesPerPage], sources[sourcesPerPage-1].ID}, err
 	}

@@ -13,6 +13,7 @@ import (
 	"testing"
 
 	"github.com/sotto-edge/sotto/client/identity"
+	"github.com/sotto-edge/sotto/client/messaging"
 	identitywire "github.com/sotto-edge/sotto/control/identity/wire"
 	"github.com/sotto-edge/sotto/internal/auth/grant"
 	"github.com/sotto-edge/sotto/internal/lab"
@@ -92,10 +93,12 @@ type grantScenario struct {
 	near, far   grantNode // issue and end credentials; accept or refuse them
 	colleague   identitywire.Person
 	integration string
+	inbound     inboundPorts // of the far node
 
 	name, account, device string
 	user                  *identity.Client
-	parent                grantReply // the user's named token
+	messaging             *messaging.Client // of the same device
+	parent                grantReply        // the user's named token
 	meetings              map[string]*grantMeeting
 }
 
@@ -107,7 +110,11 @@ type grantMeeting struct {
 }
 
 func startGrantCluster(t *testing.T) grantScenario {
-	cluster := lab.Start(t, lab.Config{Nodes: 2, Cluster: true, Services: true, TOML: "cluster.placement = 'entry'\nmessaging.egress_networks = ['127.0.0.1']"})
+	inbound := reserveInboundPorts(t)
+	cluster := lab.Start(t, lab.Config{
+		Nodes: 2, Cluster: true, Services: true, TOML: "cluster.placement = 'entry'\nmessaging.egress_networks = ['127.0.0.1']",
+		Node: map[int]lab.NodeConfig{0: reserveInboundPorts(t).configureNode(), 1: inbound.configureNode()},
+	})
 	reach := func(n *lab.Node) grantNode {
 		must.Succeed(t, lab.WaitForServices(must.Context(t), n))
 		client := appliancelab.NewClient(func(ctx context.Context, network, _ string) (net.Conn, error) {
@@ -124,7 +131,7 @@ func startGrantCluster(t *testing.T) grantScenario {
 			grantCaller{transport: appliancelab.NewClient(nil).HTTP.Transport, base: n.AdminURL + "/admin/v1"},
 		}
 	}
-	s := grantScenario{t: t, near: reach(cluster.Nodes[0]), far: reach(cluster.Nodes[1])}
+	s := grantScenario{t: t, inbound: inbound, near: reach(cluster.Nodes[0]), far: reach(cluster.Nodes[1])}
 	var session identitywire.Session
 	s.user, session = s.signUp("colleague", (&appliancelab.Appliance{Node: s.near.Node}).AwaitClaimCode(t))
 	s.colleague, s.integration = session.User, s.createAtIdentity("/v1/integrations", `{"name":"Notes"}`).ID
@@ -134,7 +141,18 @@ func startGrantCluster(t *testing.T) grantScenario {
 
 func (s grantScenario) beginScenario(t *testing.T, name string) grantScenario {
 	s.t, s.near.public.t, s.near.admin.t, s.far.public.t, s.far.admin.t = t, t, t, t, t
-	user, session := s.signUp(name, strings.Fields(s.runCtl("users", "invite", name+"@mail.example", "--role", "admin,operator"))[1])
+	request := identitywire.SignUp{Email: name + "@mail.example", Name: name, Password: appliancelab.Password}
+	request.Code = strings.Fields(s.runCtl("users", "invite", request.Email, "--role", "admin,operator"))[1]
+	var session identitywire.Session
+	s.messaging = must.Get(messaging.Connect(must.Context(t), messaging.Config{
+		URL: s.near.public.base, Transport: s.near.public.transport,
+		SignIn: func(ctx context.Context, c *identity.Client) (err error) {
+			session, err = c.SignUp(ctx, request)
+			return err
+		},
+	}))(t)
+	t.Cleanup(func() { _ = s.messaging.Close() })
+	user := s.messaging.Identity()
 	s.name, s.user, s.account, s.device, s.meetings = name, user, session.User.ID, session.Device.ID, map[string]*grantMeeting{}
 	s.parent = s.near.admin.withAccount(user).create("/admin-tokens", `{"name":%q,"roles":["operator"]}`, name)
 	return s

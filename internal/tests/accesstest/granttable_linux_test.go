@@ -18,7 +18,8 @@ import (
 )
 
 // grantRow is one way to issue a kind of credential. Every credential ends when its issuer is disabled
-// or deleted. endedBy names its other endings, and it must survive the rest.
+// or deleted, and with all of its issuer's grants. endedBy names its other endings, and it
+// must survive the rest.
 type grantRow struct {
 	kind    grant.Kind
 	issuer  string
@@ -50,6 +51,8 @@ var grantTable = []grantRow{
 	{grant.OAuthGrant, "account", "revoked all-signed-out", issueApproval},
 	{grant.ClientSecret, "account", "wiped revoked demoted", issueClientSecret},
 	{grant.SCIMToken, "account", "wiped revoked demoted", issueSCIMToken},
+	{grant.IncomingWebhook, "account", "wiped revoked", issueIncomingWebhook},
+	{grant.SpaceAddress, "account", "wiped revoked", issueSpaceAddress},
 }
 
 // audienceKinds assigns each audience of a signed token to its kind.
@@ -66,6 +69,7 @@ var grantEndings = map[string]func(grantScenario){
 		s.runCtl("users", "enable", s.account)
 	},
 	"deleted":        func(s grantScenario) { s.runCtl("users", "remove", s.account) },
+	"all-revoked":    func(s grantScenario) { s.runCtl("grants", "revoke-all", s.account) },
 	"demoted":        func(s grantScenario) { s.runCtl("users", "roles", s.account, "member") },
 	"wiped":          func(s grantScenario) { s.runCtl("devices", "wipe", s.account, s.device) },
 	"signed-out":     func(s grantScenario) { s.runCtl("grants", "revoke", s.device) },
@@ -80,7 +84,7 @@ var grantEndings = map[string]func(grantScenario){
 }
 
 func (r grantRow) isEndedBy(ending string) bool {
-	return slices.Contains(strings.Fields("disabled deleted "+r.endedBy), ending)
+	return slices.Contains(strings.Fields("disabled deleted all-revoked "+r.endedBy), ending)
 }
 
 // watchRemoval reads in the background, so that the socket answers pings during a slow ending.
@@ -102,6 +106,7 @@ func (s roomSocket) watchRemoval() (isRemoved func() bool) {
 func TestEveryCredentialEnds(t *testing.T) {
 	suite.Require(t, suite.Access)
 	cluster := startGrantCluster(t)
+	cluster.enableMail()
 	for ending, end := range grantEndings {
 		t.Run(ending, func(t *testing.T) {
 			s := cluster.beginScenario(t, ending)

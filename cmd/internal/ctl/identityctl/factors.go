@@ -43,7 +43,7 @@ func (v factorsList) Run(c *Client) error {
 
 // Run removes the factors.
 func (v factorsReset) Run(c *Client) error {
-	return c.callUser(v.userArg, http.MethodDelete, "/factors", nil, nil, ctl.PrintLine("second factors removed, and signed out on all devices\n"+confirmationNote))
+	return c.callUser(v.userArg, http.MethodDelete, "/factors", nil, nil, ctl.PrintLine("second factors removed, and signed out on all devices\n"+confirmationNote+"\n"+compromiseNote))
 }
 
 // Run shows or sets the policy.

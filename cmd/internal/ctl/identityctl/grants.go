@@ -17,25 +17,30 @@ import (
 	"github.com/sotto-edge/sotto/control/identity/wire"
 	"github.com/sotto-edge/sotto/internal/auth/grant"
 	"github.com/sotto-edge/sotto/internal/issuer"
+	kmswire "github.com/sotto-edge/sotto/kms/wire"
 )
 
-// grantCommands present the grants of the appliance and of the identity service as one list.
+// grantCommands present the grants of the appliance, the identity service and the KMS as one list.
 type grantCommands struct {
-	List     grantsList     `cmd:"" default:"withargs" help:"List grants, newest first."`
-	Revoke   grantsRevoke   `cmd:"" help:"Revoke a grant and all that derive from it."`
-	Transfer grantsTransfer `cmd:"" help:"Make another user the issuer of a grant."`
+	List      grantsList      `cmd:"" default:"withargs" help:"List grants, newest first."`
+	Revoke    grantsRevoke    `cmd:"" help:"Revoke a grant and all that derive from it."`
+	RevokeAll grantsRevokeAll `cmd:"" help:"Sign a user out, and revoke everything that the account and its bots have issued."`
+	Transfer  grantsTransfer  `cmd:"" help:"Make another user the issuer of a grant."`
 }
 
 type (
 	grantsList struct {
 		organisationFlag
+		sourceGrants
 		User string `help:"Only the grants that this user has issued: an account ID or email address."`
 		Kind string `help:"Only this kind, such as admin-token, host-token or invitation."`
 	}
 	grantsRevoke struct {
+		sourceGrants
 		ID string `arg:"" help:"ID of the grant."`
 	}
-	grantsTransfer struct {
+	grantsRevokeAll struct{ userArg }
+	grantsTransfer  struct {
 		ID string `arg:"" help:"ID of the grant."`
 		userArg
 	}
@@ -54,7 +59,7 @@ func fetchGrants(connect func() (*apiclient.Client, error), path string) (all []
 	return all, err
 }
 
-// Run lists the grants. The two services may be on different machines, so one of them is enough.
+// Run lists the grants. The services may be on different machines, so one of them is enough.
 func (v grantsList) Run(c *Client) error {
 	account, err := userArg{v.User}.resolveID(c)
 	if err != nil {
@@ -63,14 +68,19 @@ func (v grantsList) Run(c *Client) error {
 	query := v.query("account", account, "kind", v.Kind)
 	ofAppliance, applianceErr := fetchGrants(c.ConnectAdmin, "/admin/v1/grants"+query+"&limit=1000&cursor")
 	ofIdentity, identityErr := fetchGrants(c.Connect, "/v1/grants"+query+"&all=true&after")
-	if applianceErr != nil && identityErr != nil {
+	ofKMS, kmsErr := v.listSources(c, account, grant.Kind(v.Kind))
+	if applianceErr != nil && identityErr != nil && len(ofKMS) == 0 {
 		return errors.Join(applianceErr, identityErr)
-	} else if applianceErr != nil {
-		fmt.Fprintln(c.Stderr, "the appliance's grants are not listed:", applianceErr)
-	} else if identityErr != nil {
-		fmt.Fprintln(c.Stderr, "the identity service's grants are not listed:", identityErr)
 	}
-	all := append(append([]grant.Grant{}, ofAppliance...), ofIdentity...)
+	reportGap := func(service string, err error) {
+		if err != nil {
+			fmt.Fprintf(c.Stderr, "the %s's grants are not listed: %v\n", service, err)
+		}
+	}
+	reportGap("appliance", applianceErr)
+	reportGap("identity service", identityErr)
+	reportGap("KMS", kmsErr)
+	all := append([]grant.Grant{}, slices.Concat(ofAppliance, ofIdentity, ofKMS)...)
 	if account != "" && len(all) == 0 { // grants can outlast the identity service's record of their issuer
 		if _, err := c.FindOrganization(account); errors.Is(err, errUnknownID) {
 			return err
@@ -134,11 +144,25 @@ func (c *Client) callGrant(method, id, subpath string, body any, done string) er
 
 // Run revokes a grant.
 func (v grantsRevoke) Run(c *Client) error {
+	if kmswire.IsSource(v.ID) {
+		return v.revokeSource(c, v.ID)
+	}
 	return c.callGrant(http.MethodDelete, v.ID, "", nil, "revoked")
+}
+
+const compromiseNote = "note\tthe account's links, tokens, keys and webhooks still work; after a compromise, run sotto ctl grants revoke-all"
+
+// Run revokes the grants of an account. The other services learn of it from the identity service.
+func (v grantsRevokeAll) Run(c *Client) error {
+	return c.callUser(v.userArg, http.MethodDelete, "/grants", nil, nil, ctl.PrintLine("signed out on all devices, and all grants revoked\n"+
+		"note\tthe password and the second factors still sign in; after a compromise, reset both and repeat this command"))
 }
 
 // Run transfers a grant.
 func (v grantsTransfer) Run(c *Client) error {
+	if kmswire.IsSource(v.ID) {
+		return fmt.Errorf("ctl: %w: a member of its space takes it over by regenerating it", grant.ErrNotTransferable)
+	}
 	to, err := v.resolveID(c)
 	if err != nil {
 		return err

@@ -152,6 +152,7 @@ func (v usersReset) Run(c *Client) error {
 		fmt.Fprintf(w, "code\t%s\nexpires\t%s\n", out.Code, out.Expires.Local().Format(time.DateTime))
 		fmt.Fprintln(w, "use\tat /reset-password; until then devices stay signed in, unless you run sotto ctl devices remove")
 		fmt.Fprintln(w, confirmationNote)
+		fmt.Fprintln(w, compromiseNote)
 	})
 }
 

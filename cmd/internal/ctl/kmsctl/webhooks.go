@@ -24,13 +24,8 @@ type (
 	}
 )
 
-func (f Flags) listSources(env Environment) (all []keyring.SourceEntry, err error) {
-	for query, more := (kmscommands.SourcesQuery{}), true; more && err == nil; more = query.After != "" {
-		var page kmscommands.SourcesPage
-		err = f.Call(env, kmscommands.ListSources, query, &page)
-		all, query.After = append(all, page.Sources...), page.Next
-	}
-	return all, err
+func (f Flags) listSources(env Environment) ([]keyring.SourceEntry, error) {
+	return kmscommands.FetchSources(func(name string, in, out any) error { return f.Call(env, name, in, out) })
 }
 
 // Run lists the webhooks.

@@ -11,6 +11,7 @@ import (
 
 	"github.com/sotto-edge/sotto/control/policy"
 	"github.com/sotto-edge/sotto/internal/auth/grant"
+	"github.com/sotto-edge/sotto/internal/feature/identity/bots"
 	"github.com/sotto-edge/sotto/internal/feature/identity/core"
 	"github.com/sotto-edge/sotto/internal/feature/identity/devices"
 	"github.com/sotto-edge/sotto/internal/feature/identity/grants"
@@ -53,6 +54,10 @@ func (s *Service) Register(api huma.API) {
 	huma.Register(api, route.Describe("revoke-grant", http.MethodDelete, "/v1/grants/{id}", "Revoke a credential", member, 204, 403, 404),
 		func(ctx context.Context, in *route.IDPath) (*route.Empty, error) {
 			return nil, s.core.UpdateAsCaller(ctx, policy.Nothing, func(tx *store.Tx, c *core.Caller) (core.Entry, error) { return s.revokeGrant(tx, c, in.ID) })
+		})
+	huma.Register(api, route.Describe("revoke-user-grants", http.MethodDelete, "/v1/users/{user}/grants", "Sign a user out, and revoke everything that the account and its bots have issued", route.Needs{Level: route.SignedInOrOperator, Right: policy.ShutOut}, 204, 404),
+		func(ctx context.Context, in *route.UserPath) (*route.Empty, error) {
+			return nil, s.core.UpdateAsCaller(ctx, policy.ShutOut, func(tx *store.Tx, c *core.Caller) (core.Entry, error) { return s.revokeGrantsOf(tx, c, in.User) })
 		})
 	s.registerTransfers(api)
 }
@@ -107,6 +112,24 @@ func (s *Service) revokeGrant(tx *store.Tx, c *core.Caller, id string) (core.Ent
 		return e, s.signOutDevice(tx, c, id, e)
 	}
 	return e, s.sessions.EndCredential(tx, found, grant.Revoked)
+}
+
+func (s *Service) revokeGrantsOf(tx *store.Tx, c *core.Caller, account string) (core.Entry, error) {
+	a, err := c.FindAccount(tx, account)
+	if err != nil {
+		return core.Entry{}, err
+	}
+	e := c.NewEntry("grant.revoke.all", a.Organisation, a.ID)
+	if err := c.CheckSuspension(a, e); err != nil {
+		return e, err
+	}
+	owned, err := bots.ListOwned(tx, a.ID)
+	for _, id := range append(owned, a.ID) {
+		if err == nil {
+			err = s.sessions.RevokeIssued(tx, id)
+		}
+	}
+	return e, err
 }
 
 func (s *Service) signOutDevice(tx *store.Tx, c *core.Caller, id string, e core.Entry) error {

@@ -35,14 +35,14 @@ export async function listGrants(account: Account): Promise<{ grants: OwnGrant[]
   };
 }
 
-/** Returns the incoming webhooks and the mail addresses whose secrets the user has set. */
+/** Returns the incoming webhooks and the mail addresses whose secrets the user has set, unless those have ended. */
 export async function listOwnSources(account: Account): Promise<OwnGrant[]> {
   const runCommand = async (name: string, input: object): Promise<string> => account.keys.runCommand({ name, bearer: await readCloudToken(account.do), input: JSON.stringify(input) });
   const all: OwnGrant[] = [];
   for (let after: string | undefined = ''; after !== undefined;) {
-    const page = JSON.parse(await runCommand('list-own-sources', { after })) as { sources: (Source & { resource: string })[] | null; next?: string };
-    for (const { id, resource, name, mail } of page.sources ?? []) {
-      all.push({ id, kind: mail ? 'space-address' : 'incoming-webhook', subject: name, revoke: () => runCommand('remove-own-source', { resource, id }) });
+    const page = JSON.parse(await runCommand('list-own-sources', { after })) as { sources: (Source & { resource: string; ended?: string })[] | null; next?: string };
+    for (const { id, resource, name, mail, ended } of page.sources ?? []) {
+      if (!ended) all.push({ id, kind: mail ? 'space-address' : 'incoming-webhook', subject: name, revoke: () => runCommand('remove-own-source', { resource, id }) });
     }
     after = page.next;
   }

@@ -56,6 +56,13 @@ function deleteUser({ id, name }: User): void {
   });
 }
 
+function revokeAllGrants({ id, name }: User): void {
+  confirmAction({
+    title: t('revokeAllTitle', { name }), message: t('revokeAllMessage'), label: t('revokeAll'), done: t('revokedAll'),
+    run: () => api.delete('/v1/users/{user}/grants', { path: { user: id } }),
+  });
+}
+
 function resetPassword({ id, name, email, roles }: User): void {
   confirmAction({
     title: t('resetTitle', { name }), message: t('resetMessage'), label: t('createCode'), danger: false,
@@ -126,6 +133,7 @@ function Profile({ user }: { user: User }): VNode {
           ? <Button action="disable" onClick={() => disableUser(user)}>{t('disable')}</Button>
           : <Button action="enable" onClick={() => setState(user, 'active')}>{t('enable')}</Button>)}
         {isAdministrator() && !isBot(user) && user.state !== 'active' && <Button action="transfer" onClick={() => navigate('users', 'transfer', user.id)}>{transfer('title')}</Button>}
+        <Button variant="danger" action="revoke-all" onClick={() => revokeAllGrants(user)}>{t('revokeAll')}</Button>
         {isAdministrator() && !isSelf(user) && <Button variant="danger" action="delete" onClick={() => deleteUser(user)}>{common('delete')}</Button>}
       </PageHeader>
       <div class="columns">

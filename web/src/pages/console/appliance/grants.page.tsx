@@ -1,10 +1,11 @@
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
 import { consoleText } from '../../../ui/text/console';
-import { accountChoices, useNames } from '../accounts/names';
+import { accountChoices, isAdministrator, useNames } from '../accounts/names';
 import { Picker } from '../accounts/picker';
 import type { Admin } from '../api/schema';
-import { hasFeature, hasPermission, principal } from '../session';
+import { runCommand } from '../keys/commands';
+import { account as session, hasFeature, hasPermission, principal } from '../session';
 import {
   Badge, Button, DataTable, ErrorNotice, FormDialog, Loaded, Notice, PageHeader, SelectField, adminPermissions, api, common, confirmAction, definePage,
   formatDate, formatDateTime, openDialog, showToast, useForm, useQuery,
@@ -12,7 +13,9 @@ import {
 
 const t = consoleText('appliance/grants');
 
-type Grant = Admin['Grant'] & { readonly path: '/admin/v1/grants/{id}' | '/v1/grants/{id}' };
+type ServedGrant = Admin['Grant'] & { readonly path: '/admin/v1/grants/{id}' | '/v1/grants/{id}' };
+/** The grants of the KMS belong to a resource, and have no REST path. */
+type Grant = ServedGrant | (Admin['Grant'] & { readonly resource: string });
 interface GrantList { readonly grants: readonly Grant[]; readonly truncated: boolean }
 
 /** The number of grants that are loaded from each service. */
@@ -22,7 +25,7 @@ const kinds = t.keys.filter((key) => key.startsWith('kind.')).map((key) => key.s
 const toAccountId = (picked: readonly string[]): string => picked[0]?.split('@')[0] ?? '';
 const describeGrant = ({ kind, subject }: Grant): string => [t.value('kind', kind), subject].filter(Boolean).join(' ');
 
-async function fetchGrants(path: Grant['path'], fetchPage: (cursor: string) => Promise<Admin['GrantPage']>): Promise<GrantList> {
+async function fetchGrants(path: ServedGrant['path'], fetchPage: (cursor: string) => Promise<Admin['GrantPage']>): Promise<GrantList> {
   const grants: Grant[] = [];
   let cursor = '';
   do {
@@ -33,7 +36,22 @@ async function fetchGrants(path: Grant['path'], fetchPage: (cursor: string) => P
   return { grants, truncated: cursor !== '' };
 }
 
-function TransferDialog({ grant }: { grant: Grant }): VNode {
+async function fetchSources(filter: { kind: string; account: string }): Promise<GrantList> {
+  const grants: Grant[] = [];
+  let after = '';
+  do {
+    const page = await runCommand(session, 'list-sources', { after });
+    for (const { id, resource, name, mail, ownerId, createDate, ended } of page.sources) {
+      const [kind, account] = [mail ? 'space-address' : 'incoming-webhook', toAccountId([ownerId])];
+      if (ended || !['', kind].includes(filter.kind) || !['', account].includes(filter.account)) continue;
+      grants.push({ id, kind, resource, issuer: { account }, subject: name, scope: resource.split('/').at(-1) ?? '', createdAt: createDate });
+    }
+    after = page.next ?? '';
+  } while (after && grants.length < maxLoaded);
+  return { grants, truncated: after !== '' };
+}
+
+function TransferDialog({ grant }: { grant: ServedGrant }): VNode {
   const [recipient, setRecipient] = useState<readonly string[]>([]);
   const transfer = async (): Promise<void> => {
     await api.post(`${grant.path}/transfer`, { path: { id: grant.id }, body: { to: toAccountId(recipient) } });
@@ -49,7 +67,7 @@ function TransferDialog({ grant }: { grant: Grant }): VNode {
 function revokeGrant(grant: Grant): void {
   confirmAction({
     title: t('revokeTitle', { name: describeGrant(grant) }), message: t('revokeMessage'), label: t('revoke'), done: t('revoked'),
-    run: () => api.delete(grant.path, { path: { id: grant.id } }),
+    run: () => ('path' in grant ? api.delete(grant.path, { path: { id: grant.id } }) : runCommand(session, 'remove-source', { resource: grant.resource, id: grant.id })),
   });
 }
 
@@ -71,7 +89,7 @@ function GrantTable({ grants, canTransfer }: { grants: readonly Grant[]; canTran
       ]}
       actions={(grant) => (
         <>
-          {canTransfer && grant.transferable && <Button small action="transfer" onClick={() => openDialog(<TransferDialog grant={grant} />)}>{t('transfer')}</Button>}
+          {canTransfer && grant.transferable && 'path' in grant && <Button small action="transfer" onClick={() => openDialog(<TransferDialog grant={grant} />)}>{t('transfer')}</Button>}
           {grant.ended !== 'revoked' && <Button small write variant="danger" action="revoke" onClick={() => revokeGrant(grant)}>{t('revoke')}</Button>}
         </>
       )} />
@@ -85,6 +103,7 @@ function Grants(): VNode {
   const isAccount = principal.get()?.kind === 'account';
   const ofAppliance = useQuery(() => fetchGrants('/admin/v1/grants/{id}', (cursor) => api.get('/admin/v1/grants', { query: { ...filter, cursor, limit: maxLoaded } })), [filter]);
   const ofIdentity = useQuery(async () => (isAccount ? fetchGrants('/v1/grants/{id}', (after) => api.get('/v1/grants', { query: { ...filter, after, all: true } })) : null), [filter]);
+  const ofKms = useQuery(async () => (isAccount && isAdministrator() && hasFeature('messaging') ? fetchSources(filter) : null), [filter]);
   return (
     <>
       <PageHeader title={t('title')} description={t('description')} />
@@ -93,11 +112,11 @@ function Grants(): VNode {
         {isAccount && <Picker label={t('issuer')} name="issuer" source={accountChoices} value={issuer} onChange={(picked) => setIssuer(picked.slice(-1))} />}
       </div>
       {!isAccount && hasFeature('accounts') && <Notice>{t('applianceOnly')}</Notice>}
-      {(ofAppliance.data?.truncated || ofIdentity.data?.truncated) && <Notice>{t('truncated')}</Notice>}
-      <ErrorNotice error={ofIdentity.error} />
+      {[ofAppliance, ofIdentity, ofKms].some(({ data }) => data?.truncated) && <Notice>{t('truncated')}</Notice>}
+      <ErrorNotice error={ofIdentity.error || ofKms.error} />
       <Loaded query={ofAppliance}>{({ grants }) => (
         <GrantTable canTransfer={isAccount && hasPermission('tokens:create')}
-          grants={[...grants, ...ofIdentity.data?.grants ?? []].sort((a, b) => (b.createdAt ?? '').localeCompare(a.createdAt ?? ''))} />
+          grants={[...grants, ...ofIdentity.data?.grants ?? [], ...ofKms.data?.grants ?? []].sort((a, b) => (b.createdAt ?? '').localeCompare(a.createdAt ?? ''))} />
       )}</Loaded>
     </>
   );

@@ -50,7 +50,7 @@ export interface Resource {
 }
 
 export interface ResourceMember { account: string; role: 'participant' | 'moderator'; acting?: boolean }
-export interface SourceEntry extends Source { resource: string }
+export interface SourceEntry extends Source { resource: string; ended?: string }
 
 interface AuditQuery { before: number; limit: number; event: string; actor: string; outcome: string; search?: string; since?: string; until?: string; hideReads?: boolean }
 

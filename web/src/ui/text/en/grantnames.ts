@@ -10,6 +10,8 @@ export default {
   'kind.application-key': 'Application key',
   'kind.calendar-feed': 'Calendar feed',
   'kind.webhook': 'Webhook',
+  'kind.incoming-webhook': 'Incoming webhook',
+  'kind.space-address': 'Email address of a space',
   'kind.device': 'Device',
   'kind.invitation': 'Invitation',
   'kind.reset-code': 'Password reset code',

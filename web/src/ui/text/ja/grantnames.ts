@@ -10,6 +10,8 @@ export default {
   'kind.application-key': 'アプリケーションキー',
   'kind.calendar-feed': 'カレンダーの購読用 URL',
   'kind.webhook': 'Webhook',
+  'kind.incoming-webhook': '受信 Webhook',
+  'kind.space-address': 'スペースのメールアドレス',
   'kind.device': 'デバイス',
   'kind.invitation': '招待',
   'kind.reset-code': 'パスワード再設定コード',

@@ -3,8 +3,6 @@ import grantNames from './grantnames';
 
 export default {
   ...grantNames,
-  'kind.incoming-webhook': '受信 Webhook',
-  'kind.space-address': 'スペースのメールアドレス',
   title: 'リンクとトークン',
   help: 'あなたが発行したアクセス権です。不要になったものは失効させてください。',
   expires: '有効期限：',

@@ -1,3 +1,4 @@
+const compromise = 'If the account was compromised, also choose “Revoke all access”.';
 const confirmation = 'If the key service has officers, the new sign-in reads no messages until one of the user’s devices or an officer confirms it.';
 
 export default {
@@ -33,9 +34,13 @@ export default {
   deleteTitle: 'Delete {name}?',
   deleteMessage: 'This cannot be undone. Messages stay, without the name. A new account with the same address cannot read them.',
   deleted: 'User deleted',
+  revokeAll: 'Revoke all access',
+  revokeAllTitle: 'Revoke everything that {name} has issued?',
+  revokeAllMessage: 'All devices are signed out. Every host link, token, key, code and webhook of this account and its bots stops working. This cannot be undone. The password and the second factors still sign in: after a compromise, reset both, and then do this again.',
+  revokedAll: 'All access revoked',
   resetPassword: 'Reset password',
   resetTitle: 'Reset the password of {name}?',
-  resetMessage: `You get a code with which the user sets a new password. Using it signs out all devices. ${confirmation}`,
+  resetMessage: `You get a code with which the user sets a new password. Using it signs out all devices. ${compromise} ${confirmation}`,
   createCode: 'Create code',
   resetCode: 'Password reset code',
   resetHelp: 'The user enters it at {url}. It expires on {expires}.',
@@ -59,5 +64,5 @@ export default {
   recoveryCodes: 'Unused recovery codes: {count}',
   resetFactors: 'Reset',
   resetFactorsTitle: 'Reset the second factors of {name}?',
-  resetFactorsMessage: `Confirm the user’s identity first. All second factors and recovery codes are removed, and all devices are signed out. ${confirmation}`,
+  resetFactorsMessage: `Confirm the user’s identity first. All second factors and recovery codes are removed, and all devices are signed out. ${compromise} ${confirmation}`,
 };

@@ -11,7 +11,7 @@ export default {
   created: 'Issued',
   expires: 'Expires',
   truncated: 'Only part of the list is shown. Select a kind or an issuer to see the rest.',
-  applianceOnly: 'Sign in with an account to also see invitations, reset codes and bot keys.',
+  applianceOnly: 'Sign in with an account to also see invitations, reset codes, bot keys and incoming webhooks.',
   revokeTitle: 'Revoke “{name}”?',
   transfer: 'Transfer',
   transferTitle: 'Transfer “{name}”',

@@ -7,7 +7,7 @@ export default {
   'owner': 'Owner',
   'used': 'Last used',
   'active': 'Active',
-  'paused': 'Paused: the owner has left',
+  'paused': 'Paused: the owner has left or lost access',
   'delete': 'Delete',
   'deleteTitle': 'Delete {name}?',
   'deleteMessage': 'Its URL or address stops working at once. Its messages remain.',

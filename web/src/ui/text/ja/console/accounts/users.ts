@@ -1,5 +1,6 @@
 import type english from '../../../en/console/accounts/users';
 
+const compromise = '不正アクセスを受けた場合は、「アクセス権をすべて失効」も実行してください。';
 const confirmation = '鍵管理サービスにオフィサーがいる場合、本人のデバイスまたはオフィサーが承認するまで、新しいサインインではメッセージを読めません。';
 
 export default {
@@ -35,9 +36,13 @@ export default {
   deleteTitle: '{name} を削除しますか？',
   deleteMessage: 'この操作は元に戻せません。メッセージは名前のない状態で残ります。同じアドレスでアカウントを作り直しても、以前のメッセージは読めません。',
   deleted: 'ユーザーを削除しました',
+  revokeAll: 'アクセス権をすべて失効',
+  revokeAllTitle: '{name} が発行したアクセス権をすべて失効させますか？',
+  revokeAllMessage: 'すべてのデバイスがサインアウトされ、このアカウントとそのボットが発行した主催者用リンク、トークン、鍵、コード、Webhook は使えなくなります。この操作は取り消せません。パスワードと 2 段階認証は引き続き有効です。不正アクセスを受けた場合は、両方をリセットしてから、もう一度この操作を行ってください。',
+  revokedAll: 'アクセス権をすべて失効させました',
   resetPassword: 'パスワードをリセット',
   resetTitle: '{name} のパスワードをリセットしますか？',
-  resetMessage: `新しいパスワードを設定するためのコードを発行します。コードを使用すると、すべてのデバイスがサインアウトされます。${confirmation}`,
+  resetMessage: `新しいパスワードを設定するためのコードを発行します。コードを使用すると、すべてのデバイスがサインアウトされます。${compromise}${confirmation}`,
   createCode: 'コードを発行',
   resetCode: 'パスワードリセットコード',
   resetHelp: 'ユーザーは {url} でこのコードを入力します。有効期限は {expires} です。',
@@ -61,5 +66,5 @@ export default {
   recoveryCodes: '未使用のリカバリーコード: {count} 個',
   resetFactors: 'リセット',
   resetFactorsTitle: '{name} の 2 段階認証をリセットしますか？',
-  resetFactorsMessage: `必ず先に本人確認を行ってください。すべての認証方法とリカバリーコードが削除され、すべてのデバイスがサインアウトされます。${confirmation}`,
+  resetFactorsMessage: `必ず先に本人確認を行ってください。すべての認証方法とリカバリーコードが削除され、すべてのデバイスがサインアウトされます。${compromise}${confirmation}`,
 } satisfies typeof english;

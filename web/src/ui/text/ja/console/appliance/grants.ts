@@ -12,7 +12,7 @@ export default {
   created: '発行日',
   expires: '有効期限',
   truncated: '一覧の一部のみを表示しています。種類または発行者で絞り込んでください。',
-  applianceOnly: '招待、再設定コード、ボットの鍵も表示するには、アカウントでサインインしてください。',
+  applianceOnly: '招待、再設定コード、ボットの鍵、受信 Webhook も表示するには、アカウントでサインインしてください。',
   revokeTitle: '「{name}」を失効させますか？',
   transfer: '移管',
   transferTitle: '「{name}」の移管',

@@ -9,7 +9,7 @@ export default {
   'owner': '所有者',
   'used': '最終使用',
   'active': '有効',
-  'paused': '停止中（所有者が退出）',
+  'paused': '停止中（所有者の退出または失効）',
   'delete': '削除',
   'deleteTitle': '{name} を削除しますか？',
   'deleteMessage': 'URL またはアドレスはすぐに使えなくなります。投稿済みのメッセージは残ります。',
