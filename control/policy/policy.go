@@ -142,6 +142,8 @@ type Policy struct {
 	IdleSeconds    int64  `json:"idleSeconds" minimum:"0" maximum:"31536000" doc:"Seconds of inactivity after which a device is signed out; 0 means never."`
 	InactiveDays   int    `json:"inactiveDays,omitempty" minimum:"0" maximum:"3650" doc:"Days of inactivity after which an account is disabled; 0 means never."`
 
+	FixedNames bool `json:"fixedNames,omitempty" doc:"Whether only administrators, directories and identity providers may change the names of users."`
+
 	MinimumEncryption string `json:"minimumEncryption,omitempty" enum:"off,preferred,required,zero-trust" doc:"Weakest end-to-end encryption policy of the organization's rooms and of those that members host; omitted means off. A room that has become required or zero-trust stays so."`
 	SupportAccess     string `json:"supportAccess,omitempty" enum:"off,account,devices" doc:"Metadata that the support role can look up: none, that of the account, or also its devices and times of activity. Omitted means off."`
 	Region            string `json:"region,omitempty" maxLength:"32" doc:"Region (cluster.region) to which the organization's meetings, files, recordings and keys are pinned. Omitted means any."`

@@ -8,6 +8,7 @@ export const suites = {
     'leavers.test.mjs',
     'membership.test.mjs',
     'grants.test.mjs',
+    'namesakes.test.mjs',
     'console-issuers.test.mjs',
     'hostlinks.test.mjs',
     'confirmation.test.mjs',

@@ -10,11 +10,16 @@ type DirectoryEntry struct {
 	Email string `json:"email"`
 	Bot   bool   `json:"bot,omitempty"`
 
+	SharedName bool `json:"sharedName,omitempty" doc:"Another account of the organization has the same name, so show the address with it."`
+
 	Removed bool `json:"removed,omitempty" doc:"The account is deleted, and another may have its address. Only compliance officers get such entries."`
 
 	Domain       string `json:"domain,omitempty" doc:"Set for an account of a federated installation."`
 	Organization string `json:"organization,omitempty" doc:"Name that the organization of domain gives itself."`
 }
+
+// CodeNameFixed refuses a change of a name that a directory or the policy has fixed.
+const CodeNameFixed = "name_fixed"
 
 // Directory is the result of a directory search or lookup.
 type Directory struct {

@@ -82,7 +82,7 @@ func control(r rune) bool {
 }
 
 // blank are characters that count as letters or symbols, and show nothing.
-const blank = "\u115f\u1160\u2800\u3164\uffa0"
+const blank = "\u115f\u1160\u2800\u3164\uffa0\U0001d159"
 
 // visible goes by the tables of this program, which are older than some pictures that phones have already.
 func visible(r rune) bool {

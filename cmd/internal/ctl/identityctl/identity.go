@@ -107,6 +107,8 @@ type (
 		Region   *string        `help:"Region to which meetings, files, recordings and keys are pinned; an empty value removes the pin."`
 		Force    bool           `help:"Pin to a region even if no running node is known to be in it."`
 
+		FixedNames *bool `help:"Keep users from changing their own names." negatable:""`
+
 		MinimumEncryption string `help:"Weakest encryption policy of the organization's rooms and of those that members host: off, preferred, required or zero-trust." enum:",off,preferred,required,zero-trust" default:""`
 		SupportAccess     string `help:"Metadata that the support role can look up: off, account, or devices (also devices and times of activity)." enum:",off,account,devices" default:""`
 	}
@@ -245,6 +247,7 @@ func showPolicy(p *policy.Policy) func(io.Writer) {
 		fmt.Fprintf(w, "minimum encryption\t%s\n", cmp.Or(p.MinimumEncryption, "off"))
 		fmt.Fprintf(w, "region\t%s\n", cmp.Or(p.Region, "not pinned"))
 		fmt.Fprintf(w, "support access\t%s\n", cmp.Or(p.SupportAccess, policy.SupportOff))
+		fmt.Fprintf(w, "fixed names\t%t\n", p.FixedNames)
 	}
 }
 
@@ -271,6 +274,7 @@ func (v policySet) Run(c *Client) error {
 		}
 	}
 	p.Region = *cmp.Or(v.Region, &p.Region)
+	p.FixedNames = *cmp.Or(v.FixedNames, &p.FixedNames)
 	if v.Guests != nil {
 		p.Guests = *v.Guests
 	}

@@ -30,6 +30,8 @@ var (
 type Provisioning interface {
 	// ClearSuspension keeps a directory from enabling an account that it had disabled.
 	ClearSuspension(tx *store.Tx, account string) error
+	// IsManaged reports whether a directory has a record of an account.
+	IsManaged(tx *store.Tx, account string) (bool, error)
 }
 
 type (
@@ -67,7 +69,7 @@ func (s *Users) Register(api huma.API) {
 		func(ctx context.Context, _ *route.Empty) (*route.Body[wire.Person], error) {
 			return route.Respond(core.CallerOf(ctx).Account.ToPerson(), nil)
 		})
-	huma.Register(api, route.Describe("rename-me", http.MethodPut, "/v1/me", "Change your name", route.Needs{Level: route.SignedIn}, 200, 400),
+	huma.Register(api, route.Describe("rename-me", http.MethodPut, "/v1/me", "Change your name", route.Needs{Level: route.SignedIn}, 200, 400, 403),
 		func(ctx context.Context, in *route.Body[wire.Rename]) (*route.Body[wire.Person], error) {
 			return route.Respond(s.renameSelf(ctx, core.CallerOf(ctx), in.Body.Name))
 		})
@@ -108,9 +110,15 @@ func (s *Users) renameSelf(ctx context.Context, c *core.Caller, to string) (wire
 	var out wire.Person
 	err = s.core.Update(ctx, func(tx *store.Tx) error {
 		e := c.NewEntry("account.change", c.Account.Organisation, c.Account.ID)
-		_, a, _, err := core.VerifySession(tx, c.Device.ID, &e)
+		_, a, p, err := core.VerifySession(tx, c.Device.ID, &e)
 		if err != nil {
 			return err
+		}
+		managed, err := s.provisioning.IsManaged(tx, a.ID)
+		if err != nil {
+			return err
+		} else if name != a.Name && (managed || p.FixedNames) {
+			return core.Refuse(e, core.CauseRight+" change own name", problem.Coded(http.StatusForbidden, wire.CodeNameFixed, "your organization manages your name", "ask an administrator"))
 		}
 		a.Name = name
 		out = a.ToPerson()

@@ -27,6 +27,8 @@ import (
 var searchDirectory = core.Domain.Query(`SELECT ` + core.AccountColumns + ` FROM id_account WHERE organisation = ? AND state = 'active'
 	AND (email LIKE ? ESCAPE '\' OR ` + matchName + ` OR ` + matchName + ` OR ` + matchName + `) ORDER BY email LIMIT ? OFFSET ?`)
 
+var hasNamesake = core.Domain.Query(`SELECT EXISTS (SELECT 1 FROM id_account WHERE lower(name) = lower(?) AND organisation = ? AND id <> ?)`)
+
 const (
 	ideographicSpace = "\u3000"
 	matchName        = `? <> '' AND replace(replace(replace(lower(name), ' ', ''), '` + ideographicSpace + `', ''), '’', '''') LIKE lower(?) ESCAPE '\'`
@@ -133,14 +135,17 @@ func (d *Service) lookUp(ctx context.Context, organisation string, ids []string)
 }
 
 func (d *Service) read(ctx context.Context, query func(*store.Tx) ([]core.Account, error)) (wire.Directory, error) {
-	var accounts []core.Account
-	err := d.core.View(ctx, func(tx *store.Tx) (err error) {
-		accounts, err = query(tx)
+	var out wire.Directory
+	err := d.core.View(ctx, func(tx *store.Tx) error {
+		accounts, err := query(tx)
+		out.Entries = make([]wire.DirectoryEntry, len(accounts))
+		for i, a := range accounts {
+			out.Entries[i] = wire.DirectoryEntry{ID: a.ID, Name: a.Name, Email: a.Email, Bot: core.IsBot(a.ID), Removed: a.State == removedState}
+			if err == nil {
+				err = tx.One(hasNamesake, []any{a.Name, a.Organisation, a.ID}, &out.Entries[i].SharedName)
+			}
+		}
 		return err
 	})
-	out := wire.Directory{Entries: []wire.DirectoryEntry{}}
-	for _, a := range accounts {
-		out.Entries = append(out.Entries, wire.DirectoryEntry{ID: a.ID, Name: a.Name, Email: a.Email, Bot: core.IsBot(a.ID), Removed: a.State == removedState})
-	}
 	return out, d.core.ReportError(ctx, err)
 }

@@ -52,7 +52,17 @@ func ParseName(text string) (string, error) {
 			return "", fmt.Errorf("%w; character %d is %U", errName, i+1, r)
 		}
 	}
+	if !strings.ContainsFunc(text, IsVisible) {
+		return "", errors.New("want at least one visible character")
+	}
 	return text, nil
+}
+
+// IsVisible reports whether a rune shows something by itself. The Hangul fillers, the blank Braille
+// pattern and the null notehead count as letters or symbols, but do not.
+func IsVisible(r rune) bool {
+	return unicode.In(r, unicode.L, unicode.N, unicode.P, unicode.S) && !unicode.Is(unicode.Other_Default_Ignorable_Code_Point, r) &&
+		r != '\u2800' && r != '\U0001d159'
 }
 
 // isJoinerInContext reports whether a rune is a zero-width joiner or non-joiner where it affects the

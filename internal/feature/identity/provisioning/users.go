@@ -165,7 +165,10 @@ func chooseName(name, email string) string {
 		return valid // with the joiners that its script needs
 	}
 	local, _, _ := strings.Cut(email, "@")
-	return cmp.Or(cleanText(name, 64), cleanText(local, 64))
+	if name = cleanText(name, 64); strings.ContainsFunc(name, input.IsVisible) {
+		return name
+	}
+	return cleanText(local, 64)
 }
 
 // chooseAddress returns the first candidate that belongs to the organisation.

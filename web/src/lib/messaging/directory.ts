@@ -1,6 +1,7 @@
 // The organization's directory, with a cache of names.
 
 import type { DirectoryEntry } from '../account/identity';
+import { Namesakes } from '../namesakes';
 import type { Services } from './services';
 import { retry } from './transport';
 import { domainOf } from './wire';
@@ -34,6 +35,8 @@ export class Directory {
   private readonly cache = new Map<string, Person | null>();
   private restored = new Map<string, Person>();
   private readonly requested = new Set<string>();
+  private readonly namesakes = new Namesakes();
+  private readonly withSharedName = new Set<string>();
   private batch: string[] = [];
 
   /** @internal */
@@ -74,6 +77,11 @@ export class Directory {
     return (this.cache.has(account) ? this.cache : this.restored).get(account);
   }
 
+  /** @internal Reports whether the name alone does not identify a person. */
+  isAmbiguous({ account, name }: Person): boolean {
+    return this.withSharedName.has(account) || this.namesakes.isAmbiguous(name);
+  }
+
   /** @internal */
   isCached(account: string): boolean {
     return this.cache.has(account);
@@ -87,6 +95,7 @@ export class Directory {
   /** @internal Sets the entries that `get` returns until their lookup succeeds. */
   restore(people: readonly Person[]): void {
     this.restored = new Map(people.map((person) => [person.account, person]));
+    for (const { account, name } of people) this.namesakes.add(account, name);
   }
 
   /** @internal Returns the accounts of the own organization that are permanently deleted. It bypasses the cache. */
@@ -118,7 +127,11 @@ export class Directory {
   private remember(entries: readonly DirectoryEntry[]): Person[] {
     const people = entries.map(({ id, name, email, domain, organization }): Person =>
       (domain ? { account: `${id}@${domain}`, name, email, organization: organization ?? domain } : { account: id + this.suffix, name, email }));
-    for (const person of people) this.cache.set(person.account, person);
+    for (const [i, person] of people.entries()) {
+      this.cache.set(person.account, person);
+      this.namesakes.add(person.account, person.name);
+      if (entries[i]?.sharedName) this.withSharedName.add(person.account);
+    }
     return people;
   }
 }

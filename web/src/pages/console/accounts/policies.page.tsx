@@ -19,7 +19,7 @@ const secondsPerHour = 3600;
 
 async function loadPolicy(): Promise<Policy> {
   const policy = await api.get('/v1/policies/{domain}', { path: { domain: await readDomain() } });
-  return { inactiveDays: 0, minimumEncryption: 'off', supportAccess: 'off', region: '', ...policy };
+  return { inactiveDays: 0, fixedNames: false, minimumEncryption: 'off', supportAccess: 'off', region: '', ...policy };
 }
 
 /** A pin to a region without a node, such as a misspelled one, would stop the organization's meetings and keys. */
@@ -76,6 +76,7 @@ function General({ policy }: { policy: Policy }): VNode {
           <SelectField label={t('meetings')} options={[['everybody', t('meetings.everybody')], ['moderators', t('meetings.moderators')]]} {...form.bind('meetings')} />
           <SelectField label={t('encryption')} options={(['off', 'preferred', 'required', 'zero-trust'] as const).map((level) => [level, t(`encryption.${level}`)])} {...form.bind('minimumEncryption')} />
           <Checkbox label={t('guests')} {...form.bind('guests')} />
+          <Checkbox label={t('fixedNames')} {...form.bind('fixedNames')} />
         </>
       )}</PolicyCard>
     </div>

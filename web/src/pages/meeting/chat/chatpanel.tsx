@@ -12,6 +12,7 @@ import { SidePanel } from '../screen/sidepanel';
 import type { ViewProps } from '../viewprops';
 import { Composer } from './composer';
 import { ChatMessage } from './message';
+import { useQualifiers } from './qualifiers';
 
 /** A sender's consecutive messages within this time share a header. */
 const groupWithinMs = 3 * 60_000;
@@ -34,6 +35,7 @@ export function ChatPanel({ app, state }: ViewProps): VNode {
 function ChatLog({ app, state }: ViewProps): VNode {
   const { chat, passages, mine, role, encryption: { mode } } = state;
   const [firstUnread] = useState(state.unreadFrom); // as it was when the panel opened
+  const findQualifier = useQualifiers(state);
   const list = useMemo(() => {
     const all = timeline(state);
     const entries = chat.length > 0 ? all.slice(all.findIndex(isMessage)) : []; // without the joins before the first message
@@ -43,13 +45,13 @@ function ChatLog({ app, state }: ViewProps): VNode {
       const continuesGroup = isMessage(previous) && previous.from === entry.from && entry.at - previous.at < groupWithinMs;
       return (
         <ChatMessage
-          key={entry.id} app={app} message={entry} isOwn={mine.includes(entry.from)} canModerate={role === 'host'}
+          key={entry.id} app={app} message={entry} qualifier={findQualifier(entry)} isOwn={mine.includes(entry.from)} canModerate={role === 'host'}
           isFirstUnread={entry.id === firstUnread} continuesGroup={continuesGroup} warnsOfPlaintext={mode === 'encrypted' && !entry.sealed}
         />
       );
     });
     return <ol>{items}</ol>;
-  }, [app, chat, passages, mine, role, mode]);
+  }, [app, chat, passages, mine, role, mode, findQualifier]);
 
   const element = useRef<HTMLDivElement>(null);
   // Measured during the render, before new messages change the height.

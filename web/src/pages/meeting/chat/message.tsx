@@ -11,6 +11,7 @@ import type { App } from '../app';
 interface ChatMessageProps {
   readonly app: App;
   readonly message: ChatLine;
+  readonly qualifier: string;
   readonly isOwn: boolean;
   readonly canModerate: boolean;
   readonly isFirstUnread: boolean;
@@ -18,7 +19,7 @@ interface ChatMessageProps {
   readonly warnsOfPlaintext: boolean;
 }
 
-export const ChatMessage = memo(({ app, message, isOwn, canModerate, isFirstUnread, continuesGroup, warnsOfPlaintext }: ChatMessageProps) => {
+export const ChatMessage = memo(({ app, message, qualifier, isOwn, canModerate, isFirstUnread, continuesGroup, warnsOfPlaintext }: ChatMessageProps) => {
   const sentAt = new Date(message.at);
   const listActions = (): MenuEntry[] => {
     const remove: MenuEntry = { action: 'delete', glyph: 'close', danger: true, label: t('chat.delete'), run: () => void app.deleteLine(message.id) };
@@ -33,6 +34,7 @@ export const ChatMessage = memo(({ app, message, isOwn, canModerate, isFirstUnre
           <time dateTime={sentAt.toISOString()}>{clock(sentAt)}</time>
         </div>
       )}
+      {qualifier && !isOwn && !continuesGroup && <bdi class="help chat-qualifier">{qualifier}</bdi>}
       <div class="line-body">
         <div class="bubble" dir="auto">
           {pieces(message.text).map(({ text, href }) => (href ? <a href={localizeLink(href)} target="_blank" rel="noopener noreferrer">{text}</a> : text))}

@@ -8,7 +8,7 @@ import type { Messaging } from '../context';
 import { confirmRemoval, visitDirect } from '../dialogs';
 import { memoByContent } from '../memo';
 import { Affiliation, BotTag, ExternalTag, PresenceAvatar } from '../people/labels';
-import { isExternal, nameOf } from '../people/names';
+import { findBareName, isExternal, nameOf } from '../people/names';
 import { canManageMembers } from '../permissions';
 import { StatusLine } from '../presence/labels';
 
@@ -27,7 +27,7 @@ export const MemberRow = memoByContent((member: MemberProps) => {
   const { space, account, moderator, addedBy, inactive } = member;
   const own = account === client.account;
   const { name, person, inviter, hasActions } = useSelector(() => ({
-    name: nameOf(client, account), person: client.directory.get(account), inviter: addedBy && nameOf(client, addedBy),
+    name: findBareName(client, account), person: client.directory.get(account), inviter: addedBy && nameOf(client, addedBy),
     hasActions: !own && (!inactive || canManageMembers(space)),
   }));
   return (

@@ -28,7 +28,7 @@ import { isMentioned } from '../mentions';
 import { EmojiButton } from '../emoji/button';
 import { WebhookSender } from '../incoming/sender';
 import { BotTag, ExternalTag } from '../people/labels';
-import { isExternal, nameOf } from '../people/names';
+import { findBareName, findQualifier, isExternal } from '../people/names';
 import { AccountAvatar } from '../people/photo';
 import { isReadOnly } from '../permissions';
 import { PinMark, listPinActions } from '../pins/actions';
@@ -115,11 +115,13 @@ export function PendingRow({ space, entry, continued }: { space: Space | null; e
 function MessageHeader({ sender, webhook, created }: Pick<Message, 'sender' | 'webhook'> & { created?: Date }): VNode {
   const { client } = useMessaging();
   const person = useSelector(() => client.directory.get(sender));
-  const name = nameOf(client, sender);
+  const qualifier = useSelector(() => findQualifier(client, sender));
+  const name = findBareName(client, sender);
   const time = created && formatMessageTime(created);
   return (
     <div class="msg-head">
       {isSource(sender) ? <WebhookSender webhook={webhook} /> : <><AccountAvatar name={name} account={sender} /><strong title={person?.email}>{name}</strong></>}
+      {qualifier && <bdi class="help msg-qualifier">{qualifier}</bdi>}
       <BotTag account={sender} />
       {isExternal(client, sender) && <ExternalTag account={sender} />}
       {time && <time title={time.full}>{time.short}</time>}

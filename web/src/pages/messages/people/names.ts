@@ -4,6 +4,7 @@ import type { MessagingClient } from '../../../lib/messaging/client';
 import { isSource } from '../../../lib/messaging/source';
 import type { Space } from '../../../lib/messaging/space';
 import { domainOf } from '../../../lib/messaging/wire';
+import { isXmppContact } from '../../../lib/messaging/xmpp';
 import { language } from '../../../ui/i18n';
 import { t } from '../../../ui/text/incoming';
 import { m } from '../../../ui/text/messaging';
@@ -18,7 +19,22 @@ function nameWebhook(client: MessagingClient, account: string): string {
   return source ? t(source.mail ? 'mail.sender' : 'sender', { name: source.name }) : t('unknownSender');
 }
 
+/** Returns the address that tells an account from others with a similar name, or '' if the name is enough. */
+export function findQualifier({ directory }: MessagingClient, account: string): string {
+  const person = isSource(account) || isXmppContact(account) ? null : directory.get(account);
+  if (!person || !directory.isAmbiguous(person)) return '';
+  // Another organization chooses its users' addresses freely.
+  if (person.organization !== undefined && domainOf(person.email) !== domainOf(account)) return `${person.email} · ${domainOf(account)}`;
+  return person.name === person.email ? '' : person.email || account;
+}
+
 export function nameOf(client: MessagingClient, account: string): string {
+  const [name, qualifier] = [findBareName(client, account), findQualifier(client, account)];
+  return qualifier ? `${name} (${qualifier})` : name;
+}
+
+/** For places that show the address themselves. */
+export function findBareName(client: MessagingClient, account: string): string {
   if (isSource(account)) return nameWebhook(client, account);
   const person = client.directory.get(account);
   if (person) return person.name;

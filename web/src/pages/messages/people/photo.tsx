@@ -7,6 +7,7 @@ import { isExternal } from './names';
 /** The photo or the initials of an account. A group, whose `account` is empty, and a foreign account have no photo. */
 export function AccountAvatar({ name, account }: { name: string; account: string }): VNode {
   const { app, client } = useMessaging();
-  if (isExternal(client, account)) return <Avatar name={name} />;
-  return <UserAvatar account={app.account} user={{ id: account.slice(0, account.lastIndexOf('@')), name }} />;
+  const bareName = (client.directory.isCached(account) && client.directory.get(account)?.name) || name; // an address has no initials
+  if (isExternal(client, account)) return <Avatar name={bareName} />;
+  return <UserAvatar account={app.account} user={{ id: account.slice(0, account.lastIndexOf('@')), name: bareName }} />;
 }

@@ -154,6 +154,8 @@ export default {
   'hint.reauthentication_required': 'Sign out, sign in, and try again.',
   'error.last_factor': 'Your organization requires two-factor authentication.',
   'hint.last_factor': 'Add another method before you remove this one.',
+  'error.name_fixed': 'Your organization manages your name.',
+  'hint.name_fixed': 'Ask an administrator to change it.',
   'error.enroll_first': 'This policy would sign you out.',
   'hint.enroll_first': 'Set up two-factor authentication for your own account first.',
   'error.factor_limit': 'You cannot add more sign-in methods.',

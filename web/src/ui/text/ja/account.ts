@@ -156,6 +156,8 @@ export default {
   'hint.reauthentication_required': 'サインインし直してから、もう一度お試しください。',
   'error.last_factor': '組織のポリシーにより、2 段階認証は必須です。',
   'hint.last_factor': '別の方法を追加してから削除してください。',
+  'error.name_fixed': '名前は組織によって管理されています。',
+  'hint.name_fixed': '変更が必要な場合は、管理者にお問い合わせください。',
   'error.enroll_first': 'このポリシーを適用すると、ご自身がサインアウトされます。',
   'hint.enroll_first': '先にご自身のアカウントで 2 段階認証を設定してください。',
   'error.factor_limit': 'これ以上、認証方法を追加できません。',

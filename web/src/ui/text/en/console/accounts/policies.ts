@@ -25,6 +25,7 @@ export default {
   'encryption.preferred': 'Preferred',
   'encryption.required': 'Required',
   'encryption.zero-trust': 'Zero trust (no connectors)',
+  fixedNames: 'Keep users from changing their own names',
   guests: 'Allow guests to join meetings by link',
   sessions: 'Devices and sessions',
   sessionsDescription: 'These limits apply to every device, including this console.',

@@ -27,6 +27,7 @@ export default {
   'encryption.preferred': '優先',
   'encryption.required': '必須',
   'encryption.zero-trust': 'ゼロトラスト（コネクター不可）',
+  fixedNames: 'ユーザーが自分の名前を変更できないようにする',
   guests: 'ゲストがリンクから会議に参加できるようにする',
   sessions: 'デバイスとセッション',
   sessionsDescription: 'これらの制限は、このコンソールを含むすべてのデバイスに適用されます。',
