@@ -33,6 +33,12 @@ const (
 	SCIMToken    Kind = "scim-token"
 )
 
+// The kinds of the KMS, which stores them as the sources of resources.
+const (
+	IncomingWebhook Kind = "incoming-webhook"
+	SpaceAddress    Kind = "space-address" // a mail address
+)
+
 // IsTransferable reports whether an administrator can give a grant of this kind another issuer.
 func (k Kind) IsTransferable() bool {
 	switch k {
