@@ -16,7 +16,7 @@ import (
 
 // A laptop gets a new address in each network. Replacing the self-signed certificate would
 // invalidate every browser's exception for it, so a client that connects to an address which it
-// does not name receives a second certificate, signed by the first.
+// does not name receives a second certificate with the same key.
 
 // maxAddressCertificates limits the cache of such certificates.
 const maxAddressCertificates = 16
@@ -77,7 +77,7 @@ func issueForAddress(root *tls.Certificate, addr netip.Addr) (*tls.Certificate, 
 		return nil, fmt.Errorf("a %T cannot sign", root.PrivateKey)
 	}
 	serial := sha256.Sum256(slices.Concat(root.Leaf.Raw, addr.AsSlice()))
-	der, err := x509.CreateCertificate(nil, &x509.Certificate{
+	template := &x509.Certificate{
 		SerialNumber: new(big.Int).SetBytes(serial[:16]),
 		Subject:      pkix.Name{CommonName: "Sotto at " + addr.String()},
 		NotBefore:    root.Leaf.NotBefore, NotAfter: root.Leaf.NotAfter,
@@ -85,7 +85,14 @@ func issueForAddress(root *tls.Certificate, addr netip.Addr) (*tls.Certificate, 
 		ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth},
 		DNSNames:    root.Leaf.DNSNames,
 		IPAddresses: append(slices.Clone(root.Leaf.IPAddresses), addr.AsSlice()),
-	}, root.Leaf, key.Public(), deterministicSigner{key})
+
+		BasicConstraintsValid: !root.Leaf.IsCA,
+	}
+	issuer := template
+	if root.Leaf.IsCA { // from version 1.0.0 or earlier, and kept until its renewal because clients have copies
+		issuer = root.Leaf
+	}
+	der, err := x509.CreateCertificate(nil, template, issuer, key.Public(), deterministicSigner{key})
 	if err != nil {
 		return nil, err
 	}

@@ -34,7 +34,7 @@ func TestCertificateNamesNewAddress(t *testing.T) {
 	}
 	source, presented := start(Config{Dir: dir})
 	roots := x509.NewCertPool()
-	roots.AddCert(source.Leaf())
+	roots.AddCert(presented)
 	for _, name := range []string{addr.String(), "127.0.0.1"} {
 		if _, err := presented.Verify(x509.VerifyOptions{Roots: roots, DNSName: name}); err != nil {
 			t.Errorf("%s: %v", name, err)

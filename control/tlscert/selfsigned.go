@@ -79,8 +79,8 @@ func makeKey(name string) (crypto.Signer, error) {
 	return key, nil
 }
 
-// issue signs a certificate for the names with the key itself. It may sign
-// others, so that a client that has added it as a root accepts it as one.
+// issue signs a certificate for the names with the key itself. It is no CA, so a
+// client that trusts it trusts the key for these names only.
 func issue(key crypto.Signer, names []string, now time.Time) ([]byte, error) {
 	serial, err := rand.Int(rand.Reader, serialLimit)
 	if err != nil {
@@ -91,11 +91,9 @@ func issue(key crypto.Signer, names []string, now time.Time) ([]byte, error) {
 		Subject:               pkix.Name{CommonName: "Sotto", Organization: []string{"Sotto, self-signed"}},
 		NotBefore:             now.Add(-skew),
 		NotAfter:              now.Add(lifetime),
-		KeyUsage:              x509.KeyUsageDigitalSignature | x509.KeyUsageCertSign,
+		KeyUsage:              x509.KeyUsageDigitalSignature,
 		ExtKeyUsage:           []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth},
 		BasicConstraintsValid: true,
-		IsCA:                  true,
-		MaxPathLenZero:        true,
 	}
 	slices.Sort(names)
 	for _, name := range slices.Compact(names) {

@@ -10,8 +10,8 @@ import (
 const applianceOrganization = "Sotto, self-signed"
 
 // LoadPeerPool returns the trust roots for the KMSes and identity services of other installations.
-// It omits the self-signed HTTPS certificates of appliances, which the file holds for TLS: they are
-// CA certificates, so an appliance could otherwise certify a service of any domain.
+// It omits the self-signed HTTPS certificates of appliances, which the file holds for TLS: those of
+// 1.0.0 are CA certificates, so an appliance could otherwise certify a service of any domain.
 func LoadPeerPool(file string) (*x509.CertPool, error) {
 	all, err := Load(file)
 	if err != nil {
