@@ -24,7 +24,9 @@ import (
 
 const probeTimeout = 20 * time.Second
 
-func (o *options) changesPins() bool { return o.Repin || len(o.Pin) > 0 || o.CAFile != "" }
+func (o *options) changesPins() bool { return o.changesTLSPins() || len(o.IdentityPin) > 0 }
+
+func (o *options) changesTLSPins() bool { return o.Repin || len(o.Pin) > 0 || o.CAFile != "" }
 
 // loadProfile returns the port's profile with the flags applied, its appliance and the page to open.
 func (o *options) loadProfile() (p *localclient.Profile, appliance url.URL, page string, err error) {
@@ -49,7 +51,15 @@ func (o *options) loadProfile() (p *localclient.Profile, appliance url.URL, page
 }
 
 func (o *options) replacePins(p *localclient.Profile) (err error) {
-	if !o.changesPins() {
+	if len(o.IdentityPin) > 0 {
+		p.IdentityPins = make([]string, len(o.IdentityPin))
+	}
+	for i, text := range o.IdentityPin {
+		if p.IdentityPins[i], err = localclient.ParseIdentityPin(text); err != nil {
+			return fmt.Errorf("--identity-pin: %w", err)
+		}
+	}
+	if !o.changesTLSPins() {
 		return nil
 	}
 	p.Pins, p.CAs = nil, nil

@@ -26,17 +26,18 @@ import (
 type options struct {
 	Link string `arg:"" optional:"" help:"The appliance's address, or a link to a meeting or another of its pages. Needed once."`
 
-	Port      int      `default:"${port}" help:"Loopback port. Each appliance needs its own."`
-	NoBrowser bool     `help:"Print the address instead of opening it in the default browser."`
-	Pin       []string `placeholder:"sha256/BASE64" help:"Accept this key of the appliance or of its CA. Repeatable; replaces the stored pins."`
-	CAFile    string   `name:"ca-file" type:"existingfile" placeholder:"FILE" help:"Accept the CAs in this PEM file; replaces the stored pins."`
-	Repin     bool     `help:"Forget the stored pins, and pin the public CA that the appliance uses now."`
-	PinsOnly  bool     `help:"Do not accept CAs that an administrator has installed on this machine."`
-	Proxy     string   `placeholder:"URL" xor:"proxy" help:"Use this proxy instead of the system's; \"direct\" for none."`
-	ProxyPAC  string   `name:"proxy-pac" placeholder:"URL" xor:"proxy" help:"Use this proxy auto-configuration file instead of the system's settings."`
-	ProxyUser string   `placeholder:"NAME" env:"SOTTO_PROXY_USER" help:"User name for the proxy. The password is asked for, or read from SOTTO_PROXY_PASSWORD."`
-	ConfigDir string   `placeholder:"DIR" help:"Where the appliance's address and pins are stored (default: sotto-client in the user's configuration directory)."`
-	Version   bool     `help:"Print the version and the digest of the embedded web client."`
+	Port        int      `default:"${port}" help:"Loopback port. Each appliance needs its own."`
+	NoBrowser   bool     `help:"Print the address instead of opening it in the default browser."`
+	Pin         []string `placeholder:"sha256/BASE64" help:"Accept this key of the appliance or of its CA. Repeatable; replaces the stored pins."`
+	CAFile      string   `name:"ca-file" type:"existingfile" placeholder:"FILE" help:"Accept the CAs in this PEM file; replaces the stored pins."`
+	Repin       bool     `help:"Forget the stored pins, and pin the public CA that the appliance uses now."`
+	PinsOnly    bool     `help:"Do not accept CAs that an administrator has installed on this machine."`
+	IdentityPin []string `placeholder:"DOMAIN/FINGERPRINT" help:"Sign in only at the identity service with this domain and SHA-256 certificate fingerprint. Repeatable; replaces the stored ones."`
+	Proxy       string   `placeholder:"URL" xor:"proxy" help:"Use this proxy instead of the system's; \"direct\" for none."`
+	ProxyPAC    string   `name:"proxy-pac" placeholder:"URL" xor:"proxy" help:"Use this proxy auto-configuration file instead of the system's settings."`
+	ProxyUser   string   `placeholder:"NAME" env:"SOTTO_PROXY_USER" help:"User name for the proxy. The password is asked for, or read from SOTTO_PROXY_PASSWORD."`
+	ConfigDir   string   `placeholder:"DIR" help:"Where the appliance's address and pins are stored (default: sotto-client in the user's configuration directory)."`
+	Version     bool     `help:"Print the version and the digest of the embedded web client."`
 }
 
 func main() {

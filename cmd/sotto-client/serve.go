@@ -43,7 +43,9 @@ func (o *options) serve(ctx context.Context, log *slog.Logger) error {
 	pages.Handle("/", web.Handler(web.Config{}))
 	pages.Handle("POST "+samlpost.Path, samlpost.Handler())
 	server := &http.Server{
-		Handler:           localclient.NewHandler(localclient.Config{Port: o.Port, Appliance: appliance, Transport: transport, Pages: pages, Log: log}),
+		Handler: localclient.NewHandler(localclient.Config{
+			Port: o.Port, Appliance: appliance, Transport: transport, Pages: pages, Log: log, IdentityPins: profile.IdentityPins,
+		}),
 		ReadHeaderTimeout: time.Minute,
 	}
 	defer server.Close()

@@ -9,7 +9,7 @@ import { setTimeout as pause } from 'node:timers/promises'
 import { approveConnector } from './approval.mjs'
 import { chromium, firefox, pictures, Server, until } from './lab.mjs'
 import { call, click, closeDialog, fetchKey, listTitles, openList, play, see, seek, signIn, writePart } from './library.mjs'
-import { startLocalClient } from './localclient.mjs'
+import { readIdentityPin, startLocalClient } from './localclient.mjs'
 import { Device } from './messaging.mjs'
 import { needsTool, toolPath } from './require.mjs'
 import { unless } from './suites.mjs'
@@ -143,7 +143,8 @@ test('the owner renames it, shares it and takes that back', extended, async () =
 })
 
 test('it plays in Firefox, and through sotto-client', extended, async (t) => {
-  const [ff, client] = await Promise.all([firefox(), startLocalClient(server.url, join(server.data, 'tls/cert.pem'))])
+  const pin = await readIdentityPin(server)
+  const [ff, client] = await Promise.all([firefox(), startLocalClient(server.url, join(server.data, 'tls/cert.pem'), '--identity-pin', pin)])
   t.after(() => Promise.all([ff.close(), client.stop()]))
   for (const [browser, site] of [[ff, server], [cr, client]]) {
     const page = await signIn(browser, site, 'ann@example.org')

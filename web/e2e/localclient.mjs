@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { spawn } from 'node:child_process'
 import { createHash, X509Certificate } from 'node:crypto'
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
+import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { until } from './lab.mjs'
@@ -11,6 +11,14 @@ import { buildProgram } from './programs.mjs'
 /** The pin of a PEM certificate's key. */
 export const computePin = (file) =>
   `sha256/${createHash('sha256').update(new X509Certificate(readFileSync(file)).publicKey.export({ type: 'spki', format: 'der' })).digest('base64')}`
+
+/** The value of --identity-pin for a server. */
+export async function readIdentityPin(server) {
+  const file = join(server.data, 'identity/certificate.pem')
+  await until('the identity service has a certificate', () => existsSync(file))
+  const { subjectAltName, fingerprint256 } = new X509Certificate(readFileSync(file))
+  return `${subjectAltName.replace('DNS:', '')}/${fingerprint256}`
+}
 
 /** Starts sotto-client for an appliance. The result has the `url` that it prints, so it can stand in for a Server. */
 export async function startLocalClient(appliance, certificateFile, ...flags) {

@@ -6,8 +6,8 @@ import { createServer } from 'node:https'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, before, test } from 'node:test'
-import { chromium, firefox, sameSecurityCode, Server, until } from './lab.mjs'
-import { startLocalClient } from './localclient.mjs'
+import { chromium, firefox, pictures, sameSecurityCode, Server, until } from './lab.mjs'
+import { readIdentityPin, startLocalClient } from './localclient.mjs'
 import { Device } from './messaging.mjs'
 import { startOidcProvider, startSimpleSaml } from './providers.mjs'
 import { needsTool } from './require.mjs'
@@ -38,7 +38,7 @@ const signedInUser = ({ page }) => until('a signed-in user', () => page.evaluate
 before(async () => {
   server.binary = alterBinary(server.binary)
   ;[browser] = await Promise.all([chromium(), server.start()])
-  client = await startLocalClient(server.url, certificate)
+  client = await startLocalClient(server.url, certificate, '--identity-pin', await readIdentityPin(server))
   alice = await Device.open(browser, client, 'Alice Moreau')
   await alice.claim(server)
 }, { timeout })
@@ -88,6 +88,28 @@ test('a meeting through sotto-client runs none of the altered script', { timeout
   assert.deepEqual([...origins], [client.url])
   assert.doesNotMatch(client.log, /WARN/)
   await Promise.all([host.close(), guest.close()])
+})
+
+test('without an identity pin the first sign-in asks, and with another pin there is none', { timeout }, async (t) => {
+  const [domain, fingerprint] = (await readIdentityPin(server)).split('/')
+  const openSignIn = async (name, ...flags) => {
+    const local = await startLocalClient(server.url, certificate, ...flags)
+    t.after(() => local.stop())
+    const device = await Device.open(browser, local, 'Alice Moreau')
+    await device.page.goto(`${local.url}/sign-in`)
+    assert.ok((await device.page.textContent('.prints')).includes(domain + fingerprint))
+    assert.equal(await device.page.locator('input').count(), 0)
+    await device.page.screenshot({ path: join(pictures, `localclient-${name}.png`) })
+    return device
+  }
+  const unpinned = await openSignIn('unpinned', '--port', '8472')
+  await unpinned.page.click('[data-action=trust]')
+  await unpinned.signIn()
+  await signedInUser(unpinned)
+
+  const { page } = await openSignIn('substituted', '--port', '8473', '--identity-pin', `${domain}/${'00'.repeat(32)}`)
+  assert.equal(await page.locator('[data-action=trust]').count(), 0)
+  await Promise.all([page.close(), unpinned.page.close()])
 })
 
 test('no response of a hostile appliance runs on the local origin', { timeout, skip: unless('browsers') }, async (t) => {

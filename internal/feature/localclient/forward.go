@@ -1,6 +1,7 @@
 package localclient
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -40,10 +41,11 @@ var extensions = map[string]string{
 
 // forwarder passes API requests to the appliance, and makes its responses inert.
 type forwarder struct {
-	origin    string
-	appliance url.URL
-	proxy     httputil.ReverseProxy
-	log       *slog.Logger
+	origin       string
+	identityPins string
+	appliance    url.URL
+	proxy        httputil.ReverseProxy
+	log          *slog.Logger
 
 	mu     sync.Mutex
 	warned map[string]time.Time // by message
@@ -51,6 +53,7 @@ type forwarder struct {
 
 func newForwarder(cfg Config) *forwarder {
 	f := &forwarder{origin: FormatOrigin(cfg.Port), appliance: cfg.Appliance, log: cfg.Log, warned: map[string]time.Time{}}
+	f.identityPins = cmp.Or(strings.Join(cfg.IdentityPins, " "), "none")
 	f.proxy = httputil.ReverseProxy{
 		Transport: cfg.Transport, Rewrite: f.rewriteRequest, ModifyResponse: f.filterResponse, ErrorHandler: f.reportFailure,
 		ErrorLog: slog.NewLogLogger(cfg.Log.Handler(), slog.LevelDebug),
@@ -126,6 +129,9 @@ func (f *forwarder) filterResponse(r *http.Response) error {
 	r.Header.Set("Cache-Control", "no-store")
 	if location, err := url.Parse(theirs.Get("Location")); err == nil && r.StatusCode == http.StatusCreated && location.Path != "" {
 		r.Header.Set("Location", f.origin+r.Request.URL.ResolveReference(location).RequestURI())
+	}
+	if r.Request.URL.Path == identityPath {
+		r.Header.Set(identityPinHeader, f.identityPins)
 	}
 	if strings.HasPrefix(r.Request.URL.Path, "/whep/") { // ICE servers, RFC 9725 §4.6
 		r.Header["Link"] = theirs["Link"]

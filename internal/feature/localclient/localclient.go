@@ -38,6 +38,8 @@ type Config struct {
 	Transport http.RoundTripper // to the appliance
 	Pages     http.Handler      // all that is served from the binary
 	Log       *slog.Logger
+
+	IdentityPins []string // see ParseIdentityPin; without any, the web client asks before the first sign-in
 }
 
 // FormatOrigin returns the origin at which browsers open the client.

@@ -21,6 +21,8 @@ type Profile struct {
 	Pins      []string `json:"pins"`          // of the appliance's key, or of CAs
 	CAs       [][]byte `json:"cas,omitempty"` // DER certificates of private CAs
 
+	IdentityPins []string `json:"identityPins,omitempty"`
+
 	path string
 }
 

@@ -24,7 +24,9 @@ export interface AccountState {
   /** The idle timeout is about to end the session. */
   readonly idleWarning?: boolean;
   /** Domains and fingerprints, when the service that answers is not the one that this browser knows. */
-  readonly changed: { readonly known: readonly string[]; readonly offered: readonly string[] } | null;
+  readonly changed: { readonly known: readonly string[]; readonly offered: readonly string[]; readonly isPinned?: boolean } | null;
+  /** Under sotto-client without a pin: the domain and fingerprints that the user must confirm before the first sign-in. */
+  readonly unverifiedService?: readonly string[] | null;
 }
 
 export const nobody: AccountState = { service: 'unknown', user: null, device: '', fingerprint: '', ended: '', changed: null };

@@ -1,5 +1,6 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { Agent } from './agent';
+import { inWords } from './trust';
 import type { AccountState } from './agent';
 import { fingerprintOf } from './issuer';
 import { deviceName } from './name';
@@ -240,6 +241,46 @@ test('another service than the known one gets nothing until a person says so', a
   expect(tab.state).toMatchObject({ changed: null, user: null });
   await expect(tab.agent.signIn(alice.email, alice.password)).rejects.toMatchObject({ code: 'untrusted' }); // it is certified by another one
   expect(people.asked).toEqual([]);
+});
+
+/** Adds the header of sotto-client to the appliance's responses. */
+function forwardWithPins(people: People, getPins: () => string): void {
+  const direct = people.fetch;
+  const forward: typeof fetch = async (...request) => new Response((await direct(...request)).body, { headers: { 'sotto-identity-pins': getPins() } });
+  Object.assign(people, { fetch: forward });
+}
+
+test('under sotto-client without a pin, the first sign-in needs a confirmation', async () => {
+  const people = new People();
+  forwardWithPins(people, () => 'none');
+  const a = browser(people);
+  const [first, second] = [await a.tab(), await a.tab()];
+  await expect(first.agent.signUp(alice)).rejects.toMatchObject({ code: 'identity_changed' });
+  expect([people.asked, first.state.unverifiedService]).toEqual([[], await inWords({ domain: 'example.org', roots: [der('root')] })]);
+  await first.agent.trustChanged();
+  await first.agent.signUp(alice);
+  await eventually(() => expect(second.state.unverifiedService).toBeNull());
+  expect((await a.tab()).state.unverifiedService).toBeUndefined();
+});
+
+test('a pin of sotto-client excludes other roots and domains', async () => {
+  const people = new People();
+  const right = (await inWords({ domain: 'example.org', roots: [der('root')] })).join('/');
+  let pins = '';
+  forwardWithPins(people, () => pins);
+  for (pins of [right.replace('.org', '.net'), right.replace(/:../, ':XX')]) {
+    const tab = await browser(people).tab();
+    await tab.agent.trustChanged();
+    await expect(tab.agent.signUp(alice)).rejects.toMatchObject({ code: 'identity_changed' });
+    expect([people.asked, tab.state.changed?.isPinned]).toEqual([[], true]);
+    tab.agent.stop();
+  }
+  pins = right;
+  people.roots = [der('other'), der('root')];
+  const a = browser(people);
+  await a.vault.put('trust', { domain: 'example.org', roots: people.roots });
+  await (await a.tab()).agent.signUp(alice);
+  expect((await a.vault.get('trust'))!.roots).toEqual([der('root')]);
 });
 
 test('an invitation names the service that it is for', async () => {

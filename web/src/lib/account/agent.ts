@@ -25,7 +25,7 @@ import { fetchKmsTrust } from './kmstrust';
 import type { KmsTrust } from './kmstrust';
 import type { Way } from './line';
 import { PendingSignIn } from './pending';
-import { inPairs, inWords, offered, readKnown, same } from './trust';
+import { fetchOffer, inPairs, inWords, readKnown, same } from './trust';
 import type { Known } from './trust';
 import type { Kept, Vault } from './vaultrecords';
 import { RemoteWipe } from './wipe';
@@ -315,7 +315,7 @@ export class Agent {
 
   /** A person has decided that the service that he was shown is the right one. What was kept was for the other one. */
   async trustChanged(): Promise<void> {
-    const { doubted } = this;
+    const doubted = this.doubted ?? (this.state.unverifiedService ? this.known : null);
     if (!doubted) return;
     await this.end('');
     this.trust(doubted);
@@ -323,7 +323,7 @@ export class Agent {
     this.doubted = null;
     await this.with.vault.put('trust', doubted);
     await this.loadFingerprint();
-    this.show({ changed: null });
+    this.show({ changed: null, unverifiedService: null });
   }
 
   /** The key service of the user's organisation. */
@@ -367,12 +367,23 @@ export class Agent {
   }
 
   private async ask(): Promise<Known> {
-    const now = await offered(this.with.fetch);
-    if (!now) {
+    const offer = await fetchOffer(this.with.fetch);
+    if (!offer) {
       this.show({ service: 'none' });
       throw new Failure('no_accounts');
     }
-    if (!this.known) this.trust(await this.with.vault.get('trust') ?? now); // the lock screen does not wait for start()
+    const { service: now, pin, pinned } = offer;
+    if (pin === 'differs') {
+      this.show({ service: 'there', changed: { known: pinned, offered: await inWords(now), isPinned: true } });
+      throw new Failure('identity_changed');
+    }
+    const stored = await this.with.vault.get('trust');
+    if (!this.known) this.trust(stored ?? now); // the lock screen does not wait for start()
+    if (pin === 'matches' && stored && same(stored, now)) { // an earlier sign-in may have stored other roots too
+      this.trust(now);
+      await this.with.vault.put('trust', now);
+    }
+    if (pin === 'unset' && !stored) this.show({ unverifiedService: await inWords(this.known!) });
     const known = this.known!;
     if (!same(known, now)) await this.doubt(await inWords(known), now);
     this.show({ service: 'there' });
@@ -395,7 +406,7 @@ export class Agent {
   private async request<T>(method: string, path: string, request: Request = {}): Promise<T> {
     if (method === 'POST' && request.device && !request.token) await this.enrollKey(request.device); // a sign-in, a refresh or a PIN
     const known = await this.learn();
-    if (this.state.changed) throw new Failure('identity_changed');
+    if (this.state.changed || this.state.unverifiedService) throw new Failure('identity_changed');
     this.identity ??= new Identity(known, this.with.origin, this.with.connect);
     return this.identity.request<T>(method, path, request);
   }
@@ -515,6 +526,10 @@ export class Agent {
 
   private async loadFingerprint(): Promise<void> {
     const pin = await this.with.vault.get('trust');
+    if (pin && this.state.unverifiedService) { // confirmed, perhaps in another tab
+      this.trust(pin);
+      this.show({ unverifiedService: null });
+    }
     this.state = { ...this.state, fingerprint: pin ? await fingerprintOf(pin) : '' }; // reported with the next change
   }
 

@@ -8,8 +8,25 @@ import type { Bytes } from './bytes';
 
 export interface Known { readonly domain: string; readonly roots: readonly Bytes[] }
 
-/** What the appliance says about its identity service; null if it has none. */
+/** The identity service that the appliance names. */
+export interface Offer {
+  /** If one of the pins matches, it has only the pinned roots. */
+  readonly service: Known;
+  /** How it compares with the pins of sotto-client; `absent` if the appliance serves the page. */
+  readonly pin: 'absent' | 'unset' | 'matches' | 'differs';
+  /** The domain and the fingerprint of each pin, for display. */
+  readonly pinned: readonly string[];
+}
+
+/** What the appliance says about its identity service; null if it has none. Rejects a service that sotto-client's pins exclude. */
 export async function offered(get: typeof fetch): Promise<Known | null> {
+  const offer = await fetchOffer(get);
+  if (offer?.pin === 'differs') throw new Failure('identity_changed');
+  return offer?.service ?? null;
+}
+
+/** Resolves to null if the appliance has no identity service. */
+export async function fetchOffer(get: typeof fetch): Promise<Offer | null> {
   let response: Response;
   try {
     response = await get('/api/v1/identity', { credentials: 'omit', cache: 'no-store', signal: AbortSignal.timeout(10_000) });
@@ -18,7 +35,15 @@ export async function offered(get: typeof fetch): Promise<Known | null> {
   }
   if (response.status === 404) return null;
   if (!response.ok) throw new Failure('network', `status ${response.status}`);
-  return readKnown(await response.json().catch(() => null));
+  return applyPins(readKnown(await response.json().catch(() => null)), response.headers.get('sotto-identity-pins'));
+}
+
+async function applyPins(service: Known, header: string | null): Promise<Offer> {
+  if (!header || header === 'none') return { service, pin: header ? 'unset' : 'absent', pinned: [] };
+  const [, ...fingerprints] = await inWords(service);
+  const roots = service.roots.filter((_, i) => header.split(' ').includes(`${service.domain}/${fingerprints[i]}`));
+  const pinned = header.split(/[ /]/);
+  return roots.length > 0 ? { service: { ...service, roots }, pin: 'matches', pinned } : { service, pin: 'differs', pinned };
 }
 
 /** A service as JSON names it: a domain, and certificates in base64. */

@@ -19,21 +19,23 @@ import type { AccountHost, HostProps } from './host';
 import { saveFragment } from './oauth/api';
 import { AuthorizationPage } from './oauth/page';
 import { ProfilePage } from './profile/page';
-import { Fingerprints } from './signin/fingerprints';
+import { Fingerprints, OfferedFingerprints } from './signin/fingerprints';
 import type { ServiceChange } from './signin/fingerprints';
 import { SignInPage } from './signin/page';
 
-type Content = AccountPage | 'loading' | 'unavailable' | 'changed';
+type Content = AccountPage | 'loading' | 'unavailable' | 'changed' | 'verify';
 
 const titles: Record<Exclude<Content, 'loading'>, Key> = {
   'mine': 'account.title', 'sign-in': 'account.signIn', 'sign-up': 'account.signUp', 'reset': 'account.reset.title',
   'consent': 'oauth.title', 'device': 'oauth.device.title', 'unavailable': 'account.signIn', 'changed': 'account.changed.title',
+  'verify': 'account.verify.title',
 };
 
 const isAuthorization = (content: Content): content is 'consent' | 'device' => content === 'consent' || content === 'device';
 
-function selectContent({ service, user, changed }: AccountState, page: AccountPage): Content {
+function selectContent({ service, user, changed, unverifiedService }: AccountState, page: AccountPage): Content {
   if (changed) return 'changed';
+  if (unverifiedService) return 'verify';
   if (user) return isAuthorization(page) ? page : 'mine';
   if (service !== 'there') return service === 'none' ? 'unavailable' : 'loading';
   return page === 'mine' ? 'sign-in' : page;
@@ -51,20 +53,35 @@ function ChangedServicePage({ app, change }: HostProps<'account' | 'goHome'> & {
     <div class="card stack">
       <div class="over-mark failed"><Icon name="warning" /></div>
       <h1>{t('account.changed.title')}</h1>
-      <p>{t('account.changed.text')}</p>
+      <p>{t(change.isPinned ? 'account.changed.pinned' : 'account.changed.text')}</p>
       <Fingerprints change={change} />
       <div class="row">
         <Button variant="primary" onClick={() => app.goHome()}>{t('account.changed.no')}</Button>
-        <Button action="trust" onClick={() => app.account.do.trustChanged()}>{t('account.changed.yes')}</Button>
+        {!change.isPinned && <Button action="trust" onClick={() => app.account.do.trustChanged()}>{t('account.changed.yes')}</Button>}
       </div>
     </div>
   );
 }
 
-function Page({ app, content, accountState: { user, changed } }: { app: AccountHost; content: Content; accountState: AccountState }): VNode | null {
+function VerifyServicePage({ app, lines }: HostProps<'account' | 'goHome'> & { lines: readonly string[] }): VNode {
+  return (
+    <div class="card stack">
+      <h1>{t('account.verify.title')}</h1>
+      <p>{t('account.verify.text')}</p>
+      <OfferedFingerprints lines={lines} />
+      <div class="row">
+        <Button onClick={() => app.goHome()}>{t('account.changed.no')}</Button>
+        <Button action="trust" onClick={() => app.account.do.trustChanged()}>{t('account.verify.yes')}</Button>
+      </div>
+    </div>
+  );
+}
+
+function Page({ app, content, accountState: { user, changed, unverifiedService } }: { app: AccountHost; content: Content; accountState: AccountState }): VNode | null {
   switch (content) {
     case 'loading': return null;
     case 'unavailable': return <div class="card"><h1>{t('error.no_accounts')}</h1><p class="help">{t('hint.no_accounts')}</p></div>;
+    case 'verify': return <VerifyServicePage app={app} lines={unverifiedService ?? []} />;
     case 'changed': return changed && <ChangedServicePage app={app} change={changed} />;
     case 'mine': return user && <ProfilePage app={app} user={user} />;
     case 'consent':

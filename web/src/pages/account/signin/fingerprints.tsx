@@ -8,6 +8,11 @@ export type ServiceChange = NonNullable<AccountState['changed']>;
 /** Breaks a SHA-256 fingerprint after 16 bytes. */
 const wrapLine = (line: string): string[] => line.match(/.{1,48}/g) ?? [];
 
+/** The certificates of an identity service that this browser has not used yet. */
+export function OfferedFingerprints({ lines }: { lines: readonly string[] }): VNode {
+  return <dl class="prints"><div><dt>{t('account.verify.offered')}</dt><dd>{lines.flatMap(wrapLine).map((line) => <span>{line}</span>)}</dd></div></dl>;
+}
+
 /** The pinned and the offered certificate of an identity service that has changed. */
 export function Fingerprints({ change }: { change: ServiceChange }): VNode {
   return (
