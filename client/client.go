@@ -34,6 +34,7 @@ import (
 
 	"github.com/sotto-edge/sotto/internal/client/audioport"
 	"github.com/sotto-edge/sotto/internal/client/connectorauth"
+	"github.com/sotto-edge/sotto/internal/client/testhooks"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
@@ -67,6 +68,9 @@ type Config struct {
 	// HostToken, the token is for a host.
 	Room, HostToken string
 	Token           string
+	// FetchToken, if set, replaces Token. It is called for each attempt to join or rejoin, so its tokens
+	// can be short-lived. After an error a rejoin tries again, unless the error is a final *wire.Error.
+	FetchToken func(ctx context.Context) (string, error)
 	// Role is the role to request with HostToken. The default is host.
 	Role wire.Role
 	// Name is the participant's display name.
@@ -84,7 +88,8 @@ type Config struct {
 	// It keeps its local tracks, data channels, subscriptions, views, name, role and encryption
 	// level. The participant ID and the IDs of local tracks change, and remote tracks arrive as new
 	// Streams. Requests that were unanswered fail, and later ones wait for the new session. A Token
-	// is used again, so it must still be valid. See the events *Rejoining and *Rejoined.
+	// is used again, so set FetchToken if it can expire. See the events
+	// *Rejoining and *Rejoined.
 	Rejoin bool
 	// TLS configures the HTTPS and WebSocket connections. If nil, the system roots are trusted.
 	TLS *tls.Config
@@ -134,6 +139,7 @@ type Config struct {
 	Internal struct {
 		Connector *connectorauth.Member
 		Port      *audioport.Port
+		Hooks     *testhooks.Hooks
 	}
 }
 
@@ -199,6 +205,9 @@ func Join(ctx context.Context, cfg Config) (*Client, error) {
 		return nil, errors.Join(err, c.closeSockets())
 	}
 	c.current.Store(s)
+	if hooks := cfg.Internal.Hooks; hooks != nil {
+		*hooks = testHooks{c}
+	}
 	ctx, c.cancel = context.WithCancel(context.Background())
 	s.start(ctx)
 	go c.run(ctx)

@@ -13,6 +13,8 @@ import (
 
 	"github.com/coder/websocket"
 
+	"github.com/sotto-edge/sotto/client/internal/dial"
+	"github.com/sotto-edge/sotto/client/internal/rest"
 	"github.com/sotto-edge/sotto/internal/system/run"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
@@ -223,7 +225,7 @@ func handshakeRefusal(resp *http.Response) error {
 		return nil
 	}
 	body, _ := io.ReadAll(resp.Body) // the library has buffered it
-	return parseRefusal(resp.Header, body)
+	return rest.ParseRefusal(resp.Header, body)
 }
 
 // resume reconnects until the server has reattached the session or no longer keeps it.
@@ -279,8 +281,8 @@ func (l *link) tryResume(ctx context.Context, timeout time.Duration) (conn *webs
 // redial opens a WebSocket with overlapping handshakes, each to the next address.
 func (l *link) redial(ctx context.Context, stagger time.Duration) (*websocket.Conn, error) {
 	defer l.session.http.CloseIdleConnections() // cancels the dials that lost
-	return race(ctx, maxRedials, stagger, false, func(ctx context.Context, _ int) (*websocket.Conn, error) {
-		l.session.dialer.rotate()
+	return dial.Race(ctx, maxRedials, stagger, false, func(ctx context.Context, _ int) (*websocket.Conn, error) {
+		l.session.dialer.Rotate()
 		return l.dial(ctx)
 	}, (*websocket.Conn).CloseNow)
 }

@@ -3,33 +3,26 @@ package client_test
 import (
 	"context"
 	"fmt"
-	"log/slog"
+	"os"
 	"time"
 
 	"github.com/sotto-edge/sotto/client"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
-// Two participants join one meeting: Ann publishes audio and Bob receives it. To use a running
-// server, set URL and TLS for it and pass its owner token to client.OpenMeeting.
+// Two participants join one meeting: Ann publishes audio and Bob receives it.
 func ExampleJoin() {
-	server, err := startServer(slog.New(slog.DiscardHandler), nil)
-	if err != nil {
-		fmt.Println(err)
-		return
-	}
-	defer server.stop()
 	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 	defer cancel()
 
-	meeting, err := client.OpenMeeting(ctx, server.http.URL, server.tls, "")
+	meeting, err := client.OpenMeeting(ctx, "https://meet.example.org", nil, os.Getenv("OWNER_TOKEN"))
 	if err != nil {
 		fmt.Println(err)
 		return
 	}
 	join := func(name string, publish ...client.Publication) *client.Client {
 		c, err := client.Join(ctx, client.Config{
-			URL: meeting.URL, Room: meeting.Room, Name: name, TLS: server.tls, Publish: publish, AutoSubscribe: true,
+			URL: meeting.URL, Room: meeting.Room, Name: name, Publish: publish, AutoSubscribe: true,
 		})
 		if err != nil {
 			panic(err)
@@ -79,8 +72,4 @@ func ExampleJoin() {
 	if err := bob.Leave(ctx); err != nil {
 		fmt.Println(err)
 	}
-
-	// Output:
-	// Bob hears the microphone in opus: 3 bytes of payload type 111
-	// Bob writes: Loud and clear.
 }

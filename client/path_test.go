@@ -1,8 +1,6 @@
 package client
 
 import (
-	"context"
-	"net"
 	"testing"
 
 	"github.com/pion/ice/v4"
@@ -28,33 +26,5 @@ func TestRenominationsAreFollowedInOrder(t *testing.T) {
 		if got := n.follow(check, nil, nil, nil); got != step.follow {
 			t.Errorf("step %d: follow is %t", i, got)
 		}
-	}
-}
-
-func TestDialerSkipsDeadAddressesAndRotates(t *testing.T) {
-	first, err := net.Listen("tcp", "127.0.0.2:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer first.Close()
-	_, port, _ := net.SplitHostPort(first.Addr().String())
-	second, err := net.Listen("tcp", "127.0.0.3:"+port)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer second.Close()
-	d := &dialer{lookup: func(context.Context, string) ([]string, error) {
-		return []string{"127.0.0.4", "127.0.0.2", "127.0.0.3"}, nil
-	}}
-	for _, want := range []net.Listener{first, second, first} {
-		conn, err := d.dial(t.Context(), "tcp", "cluster.test:"+port)
-		if err != nil {
-			t.Fatal(err)
-		}
-		if got := conn.RemoteAddr().String(); got != want.Addr().String() {
-			t.Errorf("connected to %s, want %s", got, want.Addr())
-		}
-		_ = conn.Close()
-		d.rotate()
 	}
 }

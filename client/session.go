@@ -12,6 +12,7 @@ import (
 
 	"github.com/pion/ice/v4"
 
+	"github.com/sotto-edge/sotto/client/internal/dial"
 	"github.com/sotto-edge/sotto/client/internal/e2ee"
 	"github.com/sotto-edge/sotto/internal/client/audioport"
 	"github.com/sotto-edge/sotto/internal/client/connectorauth"
@@ -23,7 +24,7 @@ import (
 type shared struct {
 	base   *url.URL
 	http   *http.Client
-	dialer *dialer
+	dialer *dial.Dialer
 	mux    ice.UDPMux // nil without Config.Conn
 
 	events  *queue[Event]
@@ -44,12 +45,12 @@ type shared struct {
 func newShared(cfg Config, server *url.URL) *shared {
 	port := cfg.Internal.Port
 	s := &shared{
-		base: &url.URL{Scheme: server.Scheme, Host: server.Host}, dialer: newDialer(), connector: cfg.Internal.Connector, port: port,
+		base: &url.URL{Scheme: server.Scheme, Host: server.Host}, dialer: dial.New(), connector: cfg.Internal.Connector, port: port,
 		events: newQueue[Event](scaleQueue(queuedEvents, port)), streams: newQueue[*Stream](queuedStreams), data: make(chan DataMessage, queuedData),
 	}
-	transport := &http.Transport{TLSClientConfig: enableResumption(cfg.TLS), DialContext: cfg.Dial}
+	transport := &http.Transport{TLSClientConfig: dial.EnableResumption(cfg.TLS), DialContext: cfg.Dial}
 	if cfg.Dial == nil {
-		transport.DialContext = s.dialer.dial
+		transport.DialContext = s.dialer.Dial
 	}
 	s.http = &http.Client{Transport: transport}
 	if cfg.Conn != nil {

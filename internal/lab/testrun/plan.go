@@ -19,7 +19,7 @@ var racePackages = []string{
 // moreRacePackages are the others in which much state is shared between goroutines. `make test-all`
 // runs the packages of both lists a second time, with the race detector and without suites.
 var moreRacePackages = []string{
-	"client", "client/internal/e2ee", "client/kms", "client/messaging", "kms", "kms/abroad", "kms/link",
+	"client", "internal/tests/clienttest", "client/internal/e2ee", "client/kms", "client/messaging", "kms", "kms/abroad", "kms/link",
 	"internal/feature/cluster/directory", "internal/feature/cluster/link", "internal/feature/cluster/proxy", "internal/feature/cluster/replica",
 	"internal/feature/messaging/api", "internal/feature/messaging/calls", "internal/feature/messaging/hub",
 	"internal/feature/sip/bridge", "internal/feature/sip/gateway", "internal/feature/sip/rtpleg", "internal/feature/sip/ua",
@@ -151,7 +151,7 @@ func planRace(t *tree) plan {
 	for _, u := range t.listUnits() {
 		switch {
 		case u.name == "internal/tests/archtest" || u.name == "internal/tests/compat": // examine names and formats
-		case u.isEndToEnd() || u.isInSuite("race"):
+		case u.isEndToEnd() && !slices.Contains(moreRacePackages, u.name) || u.isInSuite("race"):
 			j := u.newJob()
 			j.wrapper, j.env = "scripts/racecheck.sh", []string{"SOTTO_BIN=" + toAbsolute(binary)}
 			j.slots, j.flags = alone, []string{longTimeout} // this binary is CPU-bound

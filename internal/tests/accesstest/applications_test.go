@@ -161,7 +161,7 @@ func TestApplicationControlsItsRoom(t *testing.T) {
 	app.post(http.StatusForbidden, path+"/token", "", hostToken, nil)
 	app.post(http.StatusForbidden, path+"/watch-token", "", hostToken, nil)
 	app.post(http.StatusForbidden, path+"/code", "", "{}", nil)
-	app.post(http.StatusForbidden, path+"/token", other.formatBearer(), "{}", nil)
+	app.post(http.StatusNotFound, path+"/token", other.formatBearer(), "{}", nil)
 	app.post(http.StatusUnauthorized, path+"/token", app.id+"."+other.secret, "{}", nil)
 	app.post(http.StatusBadRequest, path+"/token", app.formatBearer(), `{"lifetimeSeconds":86401}`, nil)
 	foreign := other.sign(jwt.MapClaims{"room": app.Room})
@@ -305,8 +305,8 @@ func TestHostTokensFollowAKeyRotation(t *testing.T) {
 	var renewed, ordinary wire.Meeting
 	reset := "/" + first.Room + "/reset-links"
 	first.post(http.StatusCreated, "", "", "{}", &ordinary)
-	first.post(http.StatusForbidden, "/"+ordinary.Room+"/reset-links", third.formatBearer(), "{}", nil)
-	first.post(http.StatusForbidden, reset, other.formatBearer(), "{}", nil)
+	first.post(http.StatusNotFound, "/"+ordinary.Room+"/reset-links", third.formatBearer(), "{}", nil)
+	first.post(http.StatusNotFound, reset, other.formatBearer(), "{}", nil)
 	first.post(http.StatusUnauthorized, reset, second.formatBearer(), "{}", nil)
 	first.post(http.StatusOK, reset, third.formatBearer(), "{}", &renewed)
 	present(http.StatusOK, renewed.HostToken)

@@ -42,6 +42,7 @@ var grantTable = []grantRow{
 	{grant.IngestToken, "named token", "wiped revoked demoted parent-revoked links-reset", issueStreamToken("publish", "whip")},
 	{grant.ApplicationKey, "account", "wiped revoked demoted", issueApplicationKey},
 	{grant.ApplicationToken, "key", "wiped revoked demoted", issueApplicationToken},
+	{grant.ApplicationWebhook, "key", "wiped revoked demoted", issueApplicationWebhook},
 	{grant.Webhook, "account", "wiped revoked all-signed-out", issueWebhook},
 	{grant.CalendarFeed, "account", "wiped revoked", issueCalendarFeed},
 	{grant.Device, "account", "wiped signed-out all-signed-out", issueDeviceToken},

@@ -1,0 +1,276 @@
+package accesstest
+
+import (
+	"encoding/json"
+	"encoding/pem"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/golang-jwt/jwt/v5"
+
+	"github.com/sotto-edge/sotto/client"
+	"github.com/sotto-edge/sotto/client/backend"
+	"github.com/sotto-edge/sotto/control/webhook"
+	"github.com/sotto-edge/sotto/internal/lab"
+	"github.com/sotto-edge/sotto/internal/lab/appliancelab"
+	"github.com/sotto-edge/sotto/internal/lab/must"
+	"github.com/sotto-edge/sotto/internal/lab/probe"
+	"github.com/sotto-edge/sotto/internal/lab/suite"
+	"github.com/sotto-edge/sotto/signaling/wire"
+)
+
+// appReceiver is an application's receiver of webhooks.
+type appReceiver struct {
+	t        *testing.T
+	url      string
+	settings string // let the appliance reach it
+
+	mu     sync.Mutex
+	secret webhook.Secret
+	events []string // room, type, subject and reason
+	isGone bool
+}
+
+func startAppReceiver(t *testing.T) *appReceiver {
+	r := &appReceiver{t: t}
+	server := httptest.NewTLSServer(r)
+	t.Cleanup(server.Close)
+	roots := lab.WriteFile(t, "receiver.pem", string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: server.Certificate().Raw})))
+	r.url, r.settings = server.URL, fmt.Sprintf("[messaging]\negress_networks = ['127.0.0.1']\negress_roots_file = %q\n", roots)
+	return r
+}
+
+func (r *appReceiver) ServeHTTP(w http.ResponseWriter, request *http.Request) {
+	var e struct {
+		Type string
+		Data struct {
+			Room, Reason string
+			Participant  struct{ Subject string }
+		}
+	}
+	body, err := io.ReadAll(request.Body)
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.isGone {
+		w.WriteHeader(http.StatusGone)
+	} else if errors.Join(err, r.secret.Verify(request.Header, body), json.Unmarshal(body, &e)) == nil {
+		r.events = append(r.events, strings.Join(strings.Fields(fmt.Sprintln(e.Data.Room, e.Type, e.Data.Participant.Subject, e.Data.Reason)), " "))
+	}
+}
+
+func (r *appReceiver) register(app backend.Application) wire.Webhook {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	w := must.Get(app.SetWebhook(must.Context(r.t), r.url))(r.t)
+	r.secret, r.isGone = must.Get(webhook.ParseSecret(w.Secret))(r.t), false
+	return w
+}
+
+func (r *appReceiver) hasEvent(prefix string) bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return slices.ContainsFunc(r.events, func(e string) bool { return strings.HasPrefix(e, prefix) })
+}
+
+func (r *appReceiver) awaitEvent(prefix string) {
+	r.t.Helper()
+	must.WaitFor(r.t, prefix, func() bool { return r.hasEvent(prefix) })
+}
+
+func expectErrorCode(t *testing.T, code wire.Code, err error) {
+	t.Helper()
+	if !errors.Is(err, &wire.Error{Code: code}) {
+		t.Errorf("got %v, want %s", err, code)
+	}
+}
+
+func dropResult(_ any, err error) error { return err }
+
+func (b appBackEnd) signSubject(subject string) client.Config {
+	return client.Config{Token: must.Get(b.connect(b.node).SignToken(b.Room, wire.TokenRequest{Subject: subject}))(b.t)}
+}
+
+func (b appBackEnd) awaitRemoval(participants ...*probe.Participant) {
+	b.t.Helper()
+	for _, p := range participants {
+		must.WaitFor(b.t, "the removal", func() bool { return errors.Is(p.Err(), client.ErrRemoved) })
+	}
+}
+
+// checkModeration runs a meeting. afterRemoval may replace the node that b and the calls use.
+func (b *appBackEnd) checkModeration(afterJoin, afterRemoval func()) {
+	t, ctx := b.t, b.t.Context()
+	app := func() backend.Application { return b.connect(b.node) }
+	remove := func(q wire.RemoveRequest) int { return len(must.Get(app().RemoveParticipant(ctx, b.Room, q))(t)) }
+	list := func() []wire.Participant { return must.Get(app().ListParticipants(ctx, b.Room))(t) }
+	absent, unused, undated := b.signSubject("absent"), b.signSubject("mio"), client.Config{Token: b.sign(jwt.MapClaims{"sub": "mio"})}
+	if remove(wire.RemoveRequest{Subject: "absent"})+len(list()) != 0 {
+		t.Error("the empty room has participants")
+	}
+	b.expectRefusal(wire.Unauthorized, absent)
+
+	laptop := b.join(b.signSubject("mio"), true)
+	afterJoin()
+	host := b.join(client.Config{Token: b.sign(jwt.MapClaims{"role": "host"})}, true)
+	phone := b.join(b.signSubject("mio"), true)
+	must.Get(app().MuteParticipant(ctx, b.Room, wire.MuteRequest{Subject: "mio"}))(t)
+	if got := list(); len(got) != 3 || !got[0].Tracks[0].Muted || got[1].Tracks[0].Muted || !got[2].Tracks[0].Muted {
+		t.Errorf("after the mute: %+v", got)
+	}
+	if n := remove(wire.RemoveRequest{Participant: phone.Participant()}); n != 2 {
+		t.Errorf("%d sessions of the subject were removed", n)
+	}
+	later := b.signSubject("mio")
+	b.awaitRemoval(laptop, phone)
+
+	b.offer(http.StatusCreated, "whep", b.signSubject("viewer").Token)
+	afterRemoval()
+	remove(wire.RemoveRequest{Subject: "viewer"})
+	if got := list(); len(got) != 1 {
+		t.Errorf("after the removal of the viewer: %+v", got)
+	}
+	b.expectRefusal(wire.Unauthorized, unused)
+	b.expectRefusal(wire.Unauthorized, undated)
+	b.offer(http.StatusUnauthorized, "whip", unused.Token)
+	b.offer(http.StatusUnauthorized, "whep", unused.Token)
+	returned := b.join(later, false)
+
+	ahead := time.Now().Add(50 * time.Second)
+	remove(wire.RemoveRequest{Subject: "early", Now: ahead.UnixMilli()})
+	b.expectRefusal(wire.Unauthorized, client.Config{Token: b.sign(jwt.MapClaims{"sub": "early", "iat": ahead.Unix()})})
+
+	must.Succeed(t, host.SetDoor(ctx, wire.Door{Lobby: true}))
+	waiting, outcome := b.configure(b.signSubject("waiting")), make(chan error, 1)
+	waiting.Knock = true
+	go func() { outcome <- dropResult(client.Join(must.Context(t), waiting)) }()
+	must.WaitFor(t, "the knock", func() bool { return len(probe.EventsOf[*wire.Knocked](host)) > 0 })
+	if remove(wire.RemoveRequest{Subject: "waiting"}); !errors.Is(<-outcome, client.ErrTurnedAway) {
+		t.Error("the removed subject stayed in the lobby")
+	}
+
+	must.Succeed(t, host.SetDoor(ctx, wire.Door{}), app().EndMeeting(ctx, b.Room), app().EndMeeting(ctx, b.Room))
+	b.awaitRemoval(host, returned)
+	b.expectRefusal(wire.Unauthorized, unused)
+}
+
+func TestApplicationModeratesItsMeeting(t *testing.T) {
+	b := newAppBackEnd(t, lab.Start(t, lab.Config{}).Nodes[0], "clinic")
+	b.checkModeration(func() {}, func() {})
+}
+
+// The calls go to a node that does not have the meeting, and removals outlast a failover.
+func TestApplicationModeratesInACluster(t *testing.T) {
+	suite.Require(t, suite.Access)
+	receiver := startAppReceiver(t)
+	cluster := lab.Start(t, lab.Config{Nodes: 3, Cluster: true, TOML: receiver.settings + "[cluster]\ncascade_threshold = 2\n"})
+	b := newAppBackEnd(t, cluster.Nodes[0], "clinic")
+	receiver.register(b.connect(b.node))
+	var owner *lab.Node
+	b.checkModeration(func() {
+		owner = must.Get(cluster.FindOwner(must.Context(t), b.Room))(t)
+		b.node = cluster.Others(owner)[0]
+	}, func() {
+		receiver.awaitEvent(b.Room + " participant.left mio removed")
+		must.Succeed(t, owner.WaitUntilProtected(must.Context(t), 1), owner.Kill())
+		must.WaitFor(t, "the host's resume", func() bool {
+			list, _ := b.connect(b.node).ListParticipants(must.Context(t), b.Room)
+			return len(list) == 2 && list[0].Connected
+		})
+	})
+	receiver.awaitEvent(b.Room + " meeting.started")
+	receiver.awaitEvent(b.Room + " meeting.ended")
+
+	b.join(b.signSubject("last"), false)
+	receiver.awaitEvent(b.Room + " participant.joined last")
+	survivors := cluster.Others(owner)
+	must.Succeed(t, survivors[0].Kill(), survivors[1].Kill(), survivors[0].Start(must.Context(t)), survivors[1].Start(must.Context(t)))
+	receiver.awaitEvent(b.Room + " meeting.ended lost")
+	if receiver.hasEvent("node.") {
+		t.Error("the application got an event of the operator")
+	}
+}
+
+func TestApplicationWebhook(t *testing.T) {
+	receiver, ctx := startAppReceiver(t), t.Context()
+	node := lab.Start(t, lab.Config{TOML: receiver.settings}).Nodes[0]
+	b, other := newAppBackEnd(t, node, "clinic"), newAppBackEnd(t, node, "shop")
+	if first := receiver.register(b.connect(node)); receiver.register(b.connect(node)).Secret != first.Secret {
+		t.Error("a repeated registration changed the secret")
+	}
+	other.join(other.signSubject("stranger"), false)
+	b.join(b.signSubject("ann"), false)
+	if receiver.awaitEvent(b.Room + " participant.joined ann"); receiver.hasEvent(other.Room) {
+		t.Error("the application got an event of another one")
+	}
+	expectErrorCode(t, wire.NotFound, dropResult(other.connect(node).GetWebhook(ctx)))
+	must.Succeed(t, node.Admin(ctx, http.MethodPut, "/conferences/"+b.Room+"/recording", nil, nil), b.connect(node).EndMeeting(ctx, b.Room))
+	receiver.awaitEvent(b.Room + " recording.ended")
+
+	second := b.withKey("rotate", b.id)
+	b.runCtl("revoke", "--keep-host-tokens", b.id)
+	must.Succeed(t, node.Kill(), node.Start(must.Context(t)))
+	receiver.awaitEvent("server.started")
+
+	receiver.mu.Lock()
+	receiver.isGone = true
+	receiver.mu.Unlock()
+	second.join(second.signSubject("ben"), false)
+	must.WaitFor(t, "the disabled webhook", func() bool { return must.Get(second.connect(node).GetWebhook(ctx))(t).Disabled })
+	receiver.register(second.connect(node))
+	second.join(second.signSubject("cleo"), false)
+	receiver.awaitEvent(b.Room + " participant.joined cleo")
+
+	third := b.withKey("rotate", second.id).connect(node)
+	b.runCtl("revoke", second.id)
+	expectErrorCode(t, wire.NotFound, dropResult(third.GetWebhook(ctx)))
+	receiver.register(third)
+	must.Succeed(t, third.DeleteWebhook(ctx), third.DeleteWebhook(ctx))
+	expectErrorCode(t, wire.NotFound, dropResult(third.GetWebhook(ctx)))
+}
+
+func TestApplicationKeyRequiresEncryption(t *testing.T) {
+	lenient := newAppBackEnd(t, lab.Start(t, lab.Config{}).Nodes[0], "clinic")
+	b := lenient.withKey("rotate", lenient.withKey("create", "clinic", "--require-encryption").id)
+	app, ctx := b.connect(b.node), must.Context(t)
+	expectErrorCode(t, wire.Forbidden, dropResult(app.CreateRoom(ctx, wire.MeetingRequest{Encryption: wire.EncryptionPreferred})))
+	created := must.Get(app.CreateRoom(ctx, wire.MeetingRequest{RoomName: "visit"}))(t)
+	if !strings.HasSuffix(created.URL, "#e2ee=required") {
+		t.Errorf("link %s", created.URL)
+	}
+
+	lenient.offer(http.StatusCreated, "whep", lenient.sign(nil))
+	b.expectRefusal(wire.Conflict, b.signSubject("ann"))
+	must.Succeed(t, app.EndMeeting(ctx, b.Room))
+	for _, b.Room = range []string{lenient.Room, created.Room} {
+		ann := b.join(b.signSubject("ann"), false)
+		b.offer(http.StatusForbidden, "whep", b.sign(jwt.MapClaims{"permissions": map[string]bool{"subscribe": true}}))
+		plain := b.configure(client.Config{Token: lenient.sign(jwt.MapClaims{"room": b.Room, "permissions": map[string]bool{"readChat": true}})})
+		plain.E2EE = ""
+		expectErrorCode(t, wire.Forbidden, dropResult(client.Join(ctx, plain)))
+		if status := client.EncryptionOf(ann.Client).Status(); status.Mode == client.EncryptionFallback {
+			t.Errorf("status %+v", status)
+		}
+	}
+}
+
+func issueApplicationWebhook(s grantScenario) issuedCredential {
+	key := s.near.admin.withAccount(s.user).create("/application-keys", `{"application":"w-%s"}`, s.name)
+	app := backend.Application{URL: s.near.URL, Key: key.ID + "." + key.Secret, TLS: appliancelab.InsecureTLS()}
+	must.Get(app.SetWebhook(must.Context(s.t), fmt.Sprintf("https://%s/hook", s.near.HTTPS())))(s.t)
+	observer := appBackEnd{t: s.t, node: s.far.Node}.withKey("create", "w-"+s.name).connect(s.far.Node)
+	return issuedCredential{present: func() (bool, error) {
+		_, err := observer.GetWebhook(must.Context(s.t))
+		if errors.Is(err, &wire.Error{Code: wire.NotFound}) {
+			return false, nil
+		}
+		return err == nil, err
+	}}
+}
