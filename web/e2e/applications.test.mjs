@@ -17,7 +17,7 @@ let room
 let ann
 
 before(async () => {
-  lab = await ConsoleLab.start({ config: `[server]\nembedders = ["${site}"]\n` })
+  lab = await ConsoleLab.start({ config: `[server]\nembedders = ["${site}"]\n[messaging]\negress_networks = ["127.0.0.1"]\n` })
   pages.listen(5180, '127.0.0.1')
 }, options)
 
@@ -35,10 +35,12 @@ test('the example of the manual works with a key from the console', options, asy
   ui = await lab.signIn(administrator)
   await ui.open('application-keys')
   await ui.press('create')
+  await ui.review('application-keys-create')
   await ui.confirm({ application: 'clinic' })
   const key = await (await ui.see('dialog .copy code')).innerText()
   await ui.press('close')
   await ui.row('Alice Moreau')
+  await ui.row('Required')
   await lab.run('ctl', 'policy', 'set', '--no-guests')
 
   Object.assign(process.env, { SOTTO_URL: lab.server.url, SOTTO_API_KEY: key, NODE_TLS_REJECT_UNAUTHORIZED: '0' })
@@ -105,6 +107,39 @@ test('the SDK and <sotto-room> follow the token', options, async () => {
   await cleo.close()
 })
 
+test('the server entry manages its room', options, async () => {
+  const { Application } = await import(join(root, 'web/dist/sdk/server.js'))
+  const application = new Application({ server: lab.server.url, apiKey: process.env.SOTTO_API_KEY })
+  const { room: visit, url } = await application.createRoom({ roomName: 'visit' })
+  const enter = async () => {
+    const person = await open('Mio', `${url}&token=${await application.signToken({ room: visit, subject: '42', name: 'Mio' })}`)
+    await person.page.click('[data-action=join]')
+    await person.page.waitForSelector('.lock[data-protection=encrypted]')
+    return person
+  }
+  const removed = await enter()
+  await until('both tracks', async () => (await application.listParticipants(visit))[0].tracks.length === 2)
+  const [{ tracks }] = await application.muteParticipant(visit, { subject: '42', source: 'camera' })
+  assert.deepEqual(tracks.filter(({ muted }) => muted).map(({ source }) => source), ['camera'])
+  await application.removeParticipant(visit, { subject: '42' })
+  await removed.page.waitForSelector('.page.over')
+  const returned = await enter()
+  await application.endMeeting(visit)
+  await returned.page.waitForSelector('.page.over')
+  await Promise.all([removed.close(), returned.close()])
+
+  const next = await application.replaceLink(visit)
+  assert.equal((await application.createRoom({ roomName: 'visit' })).room, next.room)
+  await assert.rejects(application.listParticipants(visit), { code: 'room_closed', message: /replaced/ })
+  await application.closeRoom(next.room)
+  await assert.rejects(application.endMeeting(next.room), { code: 'room_closed' })
+
+  assert.match((await application.setWebhook(lab.server.url)).secret, /^whsec_/)
+  assert.equal((await application.getWebhook()).url, lab.server.url)
+  await application.deleteWebhook()
+  await assert.rejects(application.getWebhook(), { code: 'not_found' })
+})
+
 test('revoking a rotated key ends its sessions', options, async () => {
   await ui.press('rotate')
   await ui.confirm()
@@ -115,7 +150,7 @@ test('revoking a rotated key ends its sessions', options, async () => {
   await (await ui.see('dialog input[type=checkbox]')).check()
   await ui.review('application-keys-revoke')
   await ui.confirm()
-  assert.equal((await lab.admin('GET', '/admin/v1/grants?kind=host-token')).grants.length, 1)
+  assert.equal((await lab.admin('GET', '/admin/v1/grants?kind=host-token')).grants.filter(({ scope }) => scope === room).length, 1)
   await ann.page.waitForSelector('.page.over')
   await shoot(ann, 'revoked')
   await ann.page.reload()

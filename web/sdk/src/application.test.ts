@@ -18,6 +18,12 @@ test('createRoom refuses an unknown option', async () => {
   await expect(application.createRoom({ room } as RoomOptions)).rejects.toThrow('unknown option room; the options are roomName');
 });
 
+test('the calls about a room refuse bad arguments before any request', async () => {
+  await expect(application.closeRoom('../application/webhook')).rejects.toThrow('the ID that createRoom returns');
+  await expect(application.removeParticipant(room, { subject: '' })).rejects.toThrow('option subject');
+  await expect(application.muteParticipant(room, { subject: '17', source: 'video' as 'camera' })).rejects.toThrow('option source');
+});
+
 test('verifyWebhook checks the body, the ID and the age', async () => {
   const [key, body] = [Buffer.alloc(32, 1), '{"type":"会議"}'];
   const secret = `whsec_${key.toString('base64')}\n`;

@@ -1,6 +1,6 @@
 // The server entry. It imports only types, because a shared module would split the browser's bundle.
 
-import type { HTTPError, Meeting, Permissions, Role } from '../../src/lib/wire';
+import type { HTTPError, Meeting, Participant, ParticipantList, Permissions, Role, Source, Webhook } from '../../src/lib/wire';
 
 /** The options of {@link Application}. */
 export interface ApplicationOptions {
@@ -14,7 +14,7 @@ export interface ApplicationOptions {
 export interface RoomOptions {
   /** Your name for the room, of up to 256 bytes. Without it, each call creates a room. */
   roomName?: string;
-  /** Default: the server's policy. */
+  /** Default: `required` if the API key requires encryption, and otherwise the server's policy. */
   encryption?: 'off' | 'preferred' | 'required';
   /** Refuses connectors. Needs the encryption `required`. */
   zeroTrust?: boolean;
@@ -51,6 +51,9 @@ export interface TokenOptions {
   /** From 1 to 86 400. Default: 300. */
   lifetimeSeconds?: number;
 }
+
+/** Selects one participant by ID, or every session of one of your users. */
+export type ParticipantSelection = { participant: string; subject?: never } | { subject: string; participant?: never };
 
 /** A verified webhook. */
 export interface WebhookEvent {
@@ -108,6 +111,8 @@ const permissionRules: Record<keyof Permissions, Rule> = {
   publish: [`a list of ${sources}`, (value) => Array.isArray(value) && value.every(isSource)], subscribe: flag, chat: flag, readChat: flag, data: flag,
 };
 
+const selectionRules: Record<keyof ParticipantSelection, Rule> = { participant: limitBytes(1, 64), subject: limitBytes(1, 128) };
+
 // A misspelled `permissions` would otherwise allow everything.
 function validateOptions(options: object, rules: Record<string, Rule>): void {
   for (const [name, value] of Object.entries(options)) {
@@ -116,6 +121,11 @@ function validateOptions(options: object, rules: Record<string, Rule>): void {
     const [want, test] = rule;
     if (value !== undefined && !test(value)) throw new TypeError(`option ${name}: want ${want}`);
   }
+}
+
+function validateRoom(room: string): string {
+  validateOptions({ room: room ?? '' }, tokenRules);
+  return room;
 }
 
 /** An application with an API key. Its rooms admit only the tokens that it signs. */
@@ -135,13 +145,8 @@ export class Application {
   /** Creates a room, or returns the one with that name. Rejects with `conflict` if it was created with other options. */
   async createRoom(options: RoomOptions = {}): Promise<CreatedRoom> {
     validateOptions(options, roomRules);
-    const response = await fetch(new URL('/api/v1/meetings', this.#server), {
-      method: 'POST', body: JSON.stringify(options), signal: AbortSignal.timeout(requestTimeoutMs),
-      headers: { authorization: `Bearer ${this.#keyId}.${this.#secret}`, 'content-type': 'application/json' },
-    });
-    const { error, room, roomName, url, hostToken } = await response.json().catch(() => ({})) as Meeting & Partial<HTTPError>;
-    if (error) throw new ServerError(error.code, [error.message, error.hint].filter(Boolean).join('; '));
-    if (!room) throw new ServerError('unavailable', `the server answered with status ${response.status} and no room`);
+    const { room, roomName, url, hostToken } = await this.#callApi<Meeting>('POST', '/meetings', options);
+    if (!room) throw new ServerError('unavailable', 'the server answered without a room');
     if (options.roomName && !roomName) throw new ServerError('unsupported_version', 'the server is too old for room names');
     return { room, url, hostToken };
   }
@@ -151,12 +156,71 @@ export class Application {
     validateOptions({ ...options, room: options.room ?? '' }, tokenRules);
     validateOptions(options.permissions ?? {}, permissionRules);
     const { subject, lifetimeSeconds = 300, ...rest } = options;
-    const claims = { ...rest, sub: subject, iss: this.#keyId, jti: crypto.randomUUID(), exp: Math.floor(Date.now() / 1000) + lifetimeSeconds };
+    const iat = Date.now() / 1000; // the fraction orders a token and a removal within one second
+    const claims = { ...rest, sub: subject, iss: this.#keyId, jti: crypto.randomUUID(), iat, exp: Math.floor(iat) + lifetimeSeconds };
     const signed = [{ alg: 'HS256', typ: 'JWT' }, claims].map((part) => encodeBase64Url(utf8(JSON.stringify(part)))).join('.');
     const signature = await crypto.subtle.sign('HMAC', await importKey(utf8(this.#secret)), utf8(signed));
     const token = `${signed}.${encodeBase64Url(new Uint8Array(signature))}`;
     if (token.length > maxTokenBytes) throw new TypeError(`the token exceeds ${maxTokenBytes} bytes; shorten the name, subject or metadata`);
     return token;
+  }
+
+  /** Lists the participants of a room's meeting; none if the room is empty. */
+  async listParticipants(room: string): Promise<readonly Participant[]> {
+    return (await this.#callApi<ParticipantList>('GET', `/meetings/${validateRoom(room)}/participants`)).participants;
+  }
+
+  /** Mutes a `source`, or else all audio, and resolves to the participants that it found. They can unmute themselves. */
+  async muteParticipant(room: string, options: ParticipantSelection & { source?: Source }): Promise<readonly Participant[]> {
+    validateOptions(options, { ...selectionRules, source: [sources, isSource] });
+    return (await this.#callApi<ParticipantList>('POST', `/meetings/${validateRoom(room)}/mute`, options)).participants;
+  }
+
+  /** Disconnects a user, and resolves to the participants that it found. The room then refuses the subject's earlier tokens. */
+  async removeParticipant(room: string, options: ParticipantSelection): Promise<readonly Participant[]> {
+    validateOptions(options, selectionRules);
+    return (await this.#callApi<ParticipantList>('POST', `/meetings/${validateRoom(room)}/remove`, { ...options, now: Date.now() })).participants;
+  }
+
+  /** Disconnects everyone from a room. A token that is still valid can start another meeting. */
+  async endMeeting(room: string): Promise<void> {
+    await this.#callApi('POST', `/meetings/${validateRoom(room)}/end`);
+  }
+
+  /** Ends a room's meeting, and closes the room permanently. */
+  async closeRoom(room: string): Promise<void> {
+    await this.#callApi('DELETE', `/rooms/${validateRoom(room)}`);
+  }
+
+  /** Closes a room, and resolves to a new one with the same name and options. */
+  async replaceLink(room: string): Promise<CreatedRoom> {
+    return this.#callApi('POST', `/rooms/${validateRoom(room)}/replace-link`);
+  }
+
+  /** Makes an HTTPS URL the one receiver of your rooms' events. The `secret` is the same for the same key and URL. */
+  async setWebhook(url: string): Promise<Webhook & { secret: string }> {
+    return this.#callApi('PUT', '/application/webhook', { url });
+  }
+
+  /** Resolves to the state of the webhook, or rejects with `not_found`. */
+  async getWebhook(): Promise<Webhook> {
+    return this.#callApi('GET', '/application/webhook');
+  }
+
+  /** Deletes the webhook and its queued events. */
+  async deleteWebhook(): Promise<void> {
+    await this.#callApi('DELETE', '/application/webhook');
+  }
+
+  async #callApi<Reply>(method: string, path: string, body?: object): Promise<Reply> {
+    const response = await fetch(new URL(`/api/v1${path}`, this.#server), {
+      method, ...(body && { body: JSON.stringify(body) }), signal: AbortSignal.timeout(requestTimeoutMs),
+      headers: { authorization: `Bearer ${this.#keyId}.${this.#secret}`, 'content-type': 'application/json' },
+    });
+    const reply = await response.json().catch(() => null) as (Reply & Partial<HTTPError>) | null;
+    if (reply?.error) throw new ServerError(reply.error.code, [reply.error.message, reply.error.hint].filter(Boolean).join('; '));
+    if (!reply || !response.ok) throw new ServerError('unavailable', `the server answered with status ${response.status} and no result`);
+    return reply;
   }
 }
 

@@ -1,9 +1,10 @@
 /**
- * The back end of an application: creates rooms, signs join tokens and verifies webhooks. Never load
- * it in a page, because it takes the API key.
+ * The back end of an application: creates and manages rooms, signs join tokens and verifies webhooks.
+ * Never load it in a page, because it takes the API key.
  *
  * @packageDocumentation
  */
 
 export { Application, ServerError, verifyWebhook } from './application';
-export type { ApplicationOptions, CreatedRoom, RoomOptions, TokenOptions, WebhookEvent } from './application';
+export type { ApplicationOptions, CreatedRoom, ParticipantSelection, RoomOptions, TokenOptions, WebhookEvent } from './application';
+export type { Participant, Webhook } from '../../src/lib/wire';

@@ -8,22 +8,31 @@ import {
 
 const t = consoleText('appliance/applications');
 
-async function createKey(application: string): Promise<void> {
-  const { id, secret } = await api.post('/admin/v1/application-keys', { body: { application } });
+interface KeySettings { application: string; requireEncryption: boolean }
+
+async function createKey({ application, requireEncryption }: KeySettings): Promise<void> {
+  const { id, secret } = await api.post('/admin/v1/application-keys', { body: { application, ...(requireEncryption && { requireEncryption }) } });
   showSecret(t('secretTitle', { application }), `${id}.${secret}`, t('secretHelp'));
 }
 
 function CreateDialog(): VNode {
-  const form = useForm({ application: '' });
+  const form = useForm({ application: '', requireEncryption: true });
   return (
-    <FormDialog title={t('create')} submitLabel={common('create')} onSubmit={() => createKey(form.values.application)}>
+    <FormDialog title={t('create')} submitLabel={common('create')} onSubmit={() => createKey(form.values)}>
       <TextField label={t('application')} help={t('applicationHelp')} required pattern="[a-z0-9][a-z0-9\-]*" maxLength={24} {...form.bind('application')} />
+      <Checkbox label={t('requireEncryption')} help={t('requireEncryptionHelp')} {...form.bind('requireEncryption')} />
     </FormDialog>
   );
 }
 
-function rotateKey(application: string): void {
-  openDialog(<FormDialog title={t('rotateTitle', { application })} submitLabel={t('create')} onSubmit={() => createKey(application)}><p>{t('rotateMessage')}</p></FormDialog>);
+function RotateDialog({ application, requireEncryption }: KeySettings): VNode {
+  const form = useForm({ application, requireEncryption });
+  return (
+    <FormDialog title={t('rotateTitle', { application })} submitLabel={t('create')} onSubmit={() => createKey(form.values)}>
+      <p>{t('rotateMessage')}</p>
+      <Checkbox label={t('requireEncryption')} help={t('requireEncryptionHelp')} {...form.bind('requireEncryption')} />
+    </FormDialog>
+  );
 }
 
 function revokeKey(id: string, rotated: boolean): void {
@@ -61,12 +70,13 @@ function ApplicationKeys(): VNode {
           columns={[
             { header: t('application'), cell: ({ application, ended }) => <div class="row"><strong>{application}</strong>{ended && <Badge tone="danger">{t('ended')}</Badge>}</div> },
             { header: t('id'), kind: 'code', cell: ({ id }) => id },
+            { header: t('encryption'), kind: 'nowrap', cell: ({ requireEncryption }) => t(requireEncryption ? 'required' : 'optional') },
             { header: t('created'), kind: 'nowrap', cell: ({ createdAt }) => formatDateTime(createdAt) },
             { header: t('issuer'), cell: ({ issuer }) => issuer },
           ]}
-          actions={({ id, application }) => (
+          actions={({ id, application, requireEncryption = false }) => (
             <>
-              {mayCreate && <Button small action="rotate" onClick={() => rotateKey(application)}>{t('rotate')}</Button>}
+              {mayCreate && <Button small action="rotate" onClick={() => openDialog(<RotateDialog application={application} requireEncryption={requireEncryption} />)}>{t('rotate')}</Button>}
               <Button small write variant="danger" action="revoke" onClick={() => revokeKey(id, keys.some((k) => k.application === application && k.id !== id && !k.ended))}>{t('revoke')}</Button>
             </>
           )} />

@@ -8,6 +8,7 @@ export default {
   'kind.ingest-token': 'Encoder token',
   'kind.cluster-token': 'Cluster join token',
   'kind.application-key': 'Application key',
+  'kind.application-webhook': 'Application webhook',
   'kind.calendar-feed': 'Calendar feed',
   'kind.webhook': 'Webhook',
   'kind.incoming-webhook': 'Incoming webhook',

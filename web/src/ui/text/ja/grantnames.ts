@@ -8,6 +8,7 @@ export default {
   'kind.ingest-token': 'エンコーダー用トークン',
   'kind.cluster-token': 'クラスター参加トークン',
   'kind.application-key': 'アプリケーションキー',
+  'kind.application-webhook': 'アプリケーションの Webhook',
   'kind.calendar-feed': 'カレンダーの購読用 URL',
   'kind.webhook': 'Webhook',
   'kind.incoming-webhook': '受信 Webhook',
