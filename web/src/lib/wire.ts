@@ -2367,6 +2367,27 @@ export interface RoomEncryption {
   applicationOnly?: boolean;
 }
 
+/**
+ * ParticipantList is the response to GET /api/v1/meetings/{room}/participants. The responses to mute and remove list
+ * the participants that the request selected.
+ */
+export interface ParticipantList {
+  participants: Participant[];
+}
+
+/** Webhook is an application's receiver of the events of its rooms. */
+export interface Webhook {
+  url: string;
+  /** Signs the events. Only the response to PUT has it, and it is the same for the same key and URL. */
+  secret?: string;
+  /** Number of events that wait for delivery. */
+  queued: number;
+  /** Whether the receiver has answered 410. Registering it again resumes the delivery. */
+  disabled?: boolean;
+  /** Why the last delivery failed; omitted after a success. */
+  lastError?: string;
+}
+
 /** HTTPError is the body of every HTTP response with status 400 or above. */
 export interface HTTPError {
   error: WireError;
