@@ -67,6 +67,7 @@ func (a *roomAccess) startTimer() {
 		}
 		ctx, cancel := context.WithTimeout(context.Background(), requestTimeout)
 		defer cancel()
+		r.admission.owner.enforce(ctx)
 		a.sweep(ctx)
 		_ = a.load(ctx) // repeated at the next tick
 		a.refreshLinks(ctx)
@@ -175,7 +176,7 @@ func (a *roomAccess) issueRejoinToken(ctx context.Context, pass Pass, c credenti
 // meeting admits its viewers, and issuing it while the room is locked exempts them from the lock.
 func (a *roomAccess) checkViewer(p Principal) *wire.Error {
 	admission, invited := &a.room.admission, a.meeting.includes(p.credential.Meeting)
-	switch cause := a.findEnd(p.credential); {
+	switch cause := cmp.Or(a.findEnd(p.credential), admission.owner.findEnd(&p)); {
 	case cause != "":
 		return credential.Refuse(cause)
 	case p.admitted:
@@ -205,9 +206,9 @@ type credentialUse struct {
 
 func (a *roomAccess) listUses() (uses []credentialUse) {
 	r := a.room
-	add := func(c credential.Credential, endsWithLinks bool, end func(grant.Cause)) {
-		use := credentialUse{credential: c, end: end}
-		if endsWithLinks {
+	add := func(c credential.Credential, cause grant.Cause, endsWithLinks bool, end func(grant.Cause)) {
+		use := credentialUse{credential: c, cause: cause, end: end}
+		if endsWithLinks && cause == "" {
 			use.cause = a.findEnd(c)
 		}
 		if use.cause != "" || c.Lineages[0] != (grant.Lineage{}) {
@@ -215,18 +216,18 @@ func (a *roomAccess) listUses() (uses []credentialUse) {
 		}
 	}
 	for _, sess := range r.seated {
-		add(sess.principal.credential, a.endsWithLinks(sess), func(cause grant.Cause) {
+		add(sess.principal.credential, r.admission.owner.findEnd(&sess.principal), a.endsWithLinks(sess), func(cause grant.Cause) {
 			final := &wire.Removed{Reason: wire.RemovedByAdmin, Cause: string(cause)}
 			sess.end(ending{reason: wire.LeftRemoved, final: final, code: wire.CloseRemoved, text: string(cause)})
 		})
 	}
 	if audience := r.broadcast.audience; audience != nil && !audience.isEncrypted() {
 		for _, v := range audience.viewers {
-			add(v.credential, true, func(grant.Cause) { r.broadcast.removeViewer(v) })
+			add(v.credential, r.admission.owner.findEnd(&Principal{credential: v.credential}), true, func(grant.Cause) { r.broadcast.removeViewer(v) })
 		}
 	}
 	for _, k := range r.lobby.queue.Knockers() {
-		add(a.knocks[k.Knock], k.Connector == wire.ConnectorStreaming, func(grant.Cause) {
+		add(a.knocks[k.Knock], "", k.Connector == wire.ConnectorStreaming, func(grant.Cause) {
 			r.lobby.dequeue(k.Knock, nil, &wire.Lobby{State: wire.LobbyRefused}, decider{})
 		})
 	}
@@ -240,7 +241,7 @@ func (a *roomAccess) sweep(ctx context.Context) {
 	uses := a.listUses()
 	r.mu.Unlock()
 	for _, use := range uses {
-		if cause := cmp.Or(use.cause, use.credential.FindEnd(ctx, r.svc.cfg.findGrants())); cause != "" && !r.departed.Load() {
+		if cause := cmp.Or(use.credential.FindEnd(ctx, r.svc.cfg.findGrants()), use.cause); cause != "" && !r.departed.Load() {
 			r.log.Info("signaling: disconnecting a client whose credential has ended", slog.String("room", r.id), slog.String("cause", string(cause)))
 			r.svc.counters.credentialsEnded.Add(1)
 			use.end(cause)

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"log/slog"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/store"
@@ -18,7 +19,6 @@ var (
 		phase = excluded.phase, ends_ms = excluded.ends_ms WHERE room_access.first_epoch <= excluded.first_epoch`)
 	upsertLinks = Domain.Query(`INSERT INTO room_access (room, links) VALUES (?, ?) ON CONFLICT (room) DO UPDATE SET links = excluded.links`)
 	upsertOwner = Domain.Query(`INSERT INTO room_access (room, owner) VALUES (?, ?) ON CONFLICT (room) DO UPDATE SET owner = excluded.owner`)
-	selectOwner = Domain.Query(`SELECT COALESCE((SELECT account FROM scheduled_meeting WHERE room = ?), (SELECT owner FROM room_access WHERE room = ?), '')`)
 )
 
 // accessRecord is the state of a room against which its tokens are checked.
@@ -27,10 +27,11 @@ type accessRecord struct {
 	meeting meetingRecord
 }
 
-// accessStore keeps the accessRecords and owners of rooms. Meetings are written in the background,
+// accessStore keeps the accessRecords of rooms. Meetings are written in the background,
 // so that joining and leaving neither wait for the database nor fail with it.
 type accessStore struct {
-	svc *Service
+	svc           *Service
+	ownerRevision atomic.Int64 // see ownerStore.RefreshMeetings
 
 	mu      sync.Mutex               // a leaf
 	unsaved map[string]meetingRecord // each has a goroutine in flushMeeting, if there is a database
@@ -154,12 +155,4 @@ func (s *accessStore) advanceLinks(ctx context.Context, room string) (links int6
 		return err
 	})
 	return links, err
-}
-
-// findOwner returns the organizer of a scheduled room or the creator of another; "" if it has none.
-func (s *accessStore) findOwner(ctx context.Context, room string) (account string, err error) {
-	if db := s.findDatabase(); db != nil {
-		err = db.View(ctx, func(tx *store.Tx) error { return tx.One(selectOwner, []any{room, room}, &account) })
-	}
-	return account, err
 }

@@ -62,6 +62,9 @@ func scheduled(until int64) (time.Time, *wire.Error) {
 // until the given time, and for at least CodeLife.
 func (s *Service) RoomCode(ctx context.Context, room string, q wire.CodeRequest) (wire.CodeReply, error) {
 	proper, err := s.cfg.Directory.Lookup(ctx, room)
+	if err == nil {
+		err = ownerStore{s}.checkActive(ctx, proper)
+	}
 	if err != nil {
 		return wire.CodeReply{}, s.public(err, "look up the room")
 	}
@@ -93,6 +96,9 @@ func (s *Service) FindRoom(ctx context.Context, q wire.FindRequest) (wire.FindRe
 	if err == nil {
 		room, err = s.cfg.Directory.Lookup(ctx, room)
 	}
+	if err == nil {
+		err = ownerStore{s}.checkActive(ctx, room)
+	}
 	if err != nil {
 		return wire.FindReply{}, s.public(err, "look up the room")
 	}
@@ -121,11 +127,7 @@ func (s *Service) personal(ctx context.Context) (string, error) {
 	if a, ok := s.cfg.Accounts.(interface{ IsApplication(context.Context) bool }); ok && a.IsApplication(ctx) {
 		return "", refuse(wire.Forbidden, "an application cannot open a personal room", "create or schedule a meeting instead")
 	}
-	room, err := s.cfg.Addresses.Personal(ctx, account)
-	if err != nil {
-		return "", err
-	}
-	return s.cfg.Directory.Lookup(ctx, room)
+	return ownerStore{s}.openPersonal(ctx, account)
 }
 
 var (
@@ -227,8 +229,12 @@ func (r *Rooms) Find(ctx context.Context, code string) (string, error) {
 }
 
 // Personal implements Addresses.
-func (r *Rooms) Personal(_ context.Context, account string) (string, error) {
-	return r.ids.Personal(account), nil
+func (r *Rooms) Personal(ctx context.Context, account string) (string, error) {
+	room, _, err := r.readPersonal(ctx, account)
+	if errors.Is(err, ErrDatabaseUnavailable) { // the account's first room may have a running meeting
+		err = nil
+	}
+	return room, err
 }
 
 // Invite returns the canonical form of the room id and the optional code of an invitation.

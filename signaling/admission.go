@@ -86,6 +86,7 @@ type roomAdmission struct {
 	loaded bool
 	guard  roomGuard
 	access roomAccess
+	owner  ownerRules
 }
 
 // open takes a reference to a room, like enter, and loads its admission and encryption policies. The
@@ -106,6 +107,10 @@ func (s *Service) open(ctx context.Context, id string) (*room, *wire.Error) {
 	if err := r.admission.access.load(ctx); err != nil {
 		s.exit(r)
 		return nil, s.public(err, "load the admission policy")
+	}
+	if refusal := r.admission.owner.refresh(ctx); refusal != nil {
+		s.exit(r)
+		return nil, refusal
 	}
 	if err := r.encryption.load(ctx); err != nil {
 		s.exit(r)
@@ -142,6 +147,9 @@ func (a *roomAdmission) loadPolicy(ctx context.Context) error {
 // the principal keeps its holder id, role and lineages, and skips the lobby.
 func (a *roomAdmission) applyRejoinToken(ctx context.Context, p *Principal, text string) {
 	r := a.room
+	r.mu.Lock()
+	a.owner.limitRole(p)
+	r.mu.Unlock()
 	p.admitted = p.admitted || p.Role != wire.RoleParticipant // only a host grants other roles
 	p.pass = Pass{Room: r.id, Role: p.Role, Holder: id.New("h_"), ID: id.New("v_")}
 	if text == "" {
@@ -160,7 +168,7 @@ func (a *roomAdmission) applyRejoinToken(ctx context.Context, p *Principal, text
 	if p.telephone.is && !p.isIngest() { // a gateway keeps its first rejoin token through a reset
 		earlier.Links = a.access.links
 	}
-	if a.policy.bars(old) || a.access.findEnd(earlier) != "" {
+	if a.policy.bars(old) || a.access.findEnd(earlier) != "" || !a.owner.acceptsRejoin(p, old, earlier) {
 		return
 	}
 	// A participant who stayed through a reset of the links may have only the earlier join token.
@@ -174,6 +182,9 @@ func (a *roomAdmission) applyRejoinToken(ctx context.Context, p *Principal, text
 		p.Role, p.pass.Role, p.credential = old.Role, old.Role, inherited
 	}
 	p.admitted, p.rejoined, p.pass.Holder = true, true, old.Holder
+	if old.isInvited() {
+		p.pass.ID = a.owner.markInvited(p.pass.ID, p.Account)
+	}
 }
 
 // checkEntry returns the reason why a principal may not join, or nil. The room's lock is held.
@@ -187,6 +198,8 @@ func (a *roomAdmission) checkEntry(p Principal) *wire.Error {
 		return credential.Refuse(grant.LinksReset)
 	case p.rejoined && (a.policy.bars(p.pass) || len(a.access.listSessions(p.Person())) > 0):
 		return &wire.Error{Code: wire.Unavailable, Message: "the rejoin token was used or revoked during the join", Hint: "try again", RetryAfterMs: 250}
+	case p.admitted && a.owner.findEnd(&p) != "":
+		return credential.Refuse(grant.MembershipEnded)
 	case a.policy.Locked && !p.admitted:
 		return refuse(wire.RoomLocked, "the room is locked", "ask a host to unlock it")
 	}
@@ -225,6 +238,7 @@ func (a *roomAdmission) updatePolicy(ctx context.Context, change func(*Door)) *w
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	a.policy = policy
+	a.owner.restrictPolicy()
 	return nil
 }
 
@@ -253,6 +267,9 @@ func (a *roomAdmission) removeParticipant(ctx context.Context, target *Session, 
 func (a *roomAdmission) setPolicy(ctx context.Context, sess *Session, q *wire.SetDoor) (wire.Reply, *wire.Error) {
 	if refusal := sess.authorizeModeration(ctx); refusal != nil {
 		return nil, refusal
+	}
+	if a.owner.hasSpace() {
+		q.Door.Lobby = true
 	}
 	if refusal := a.updatePolicy(ctx, func(d *Door) { d.Door = mergePolicy(d.Door, q.Door) }); refusal != nil {
 		return nil, refusal

@@ -20,16 +20,17 @@ const (
 	knockAccountExtension = "knock.account/" // followed by a knock ID; the domain and the account ID
 )
 
-// colleagueRules lets the signed-in users of a room's organization skip its lobby. It is valid while
-// the room's lock is held.
+// colleagueRules lets the signed-in users of a room's organization, or the members of its space, skip its
+// lobby. It is valid while the room's lock is held.
 type colleagueRules struct {
 	organization string
 	policy       *Door
 	queue        *lobby.Queue
+	owner        *ownership
 }
 
 func (a *roomAdmission) getColleagueRules() colleagueRules {
-	c := colleagueRules{a.guard.origin.organization, &a.policy, &a.room.lobby.queue}
+	c := colleagueRules{a.guard.origin.organization, &a.policy, &a.room.lobby.queue, &a.owner.ownership}
 	if rooms := a.room.svc.cfg.findRooms(); rooms != nil {
 		c.organization = cmp.Or(c.organization, rooms.organization)
 	}
@@ -43,7 +44,8 @@ func (c colleagueRules) includes(account, domain string) bool {
 
 // admits reports whether an account may join without a host's decision.
 func (c colleagueRules) admits(account, domain string) bool {
-	return c.policy.Colleagues == wire.ColleaguesAdmit && !c.policy.Locked && c.includes(account, domain) && !c.isRemoved(account)
+	skipsLobby := c.owner.members.Includes(account) || c.policy.Colleagues == wire.ColleaguesAdmit && c.includes(account, domain)
+	return skipsLobby && !c.policy.Locked && !c.isRemoved(account)
 }
 
 func (c colleagueRules) isRemoved(account string) bool {
@@ -124,6 +126,7 @@ func mergePolicy(current, requested wire.Door) wire.Door {
 	if requested.Colleagues = cmp.Or(requested.Colleagues, current.Colleagues); requested.Colleagues == wire.ColleaguesWait {
 		requested.Colleagues = ""
 	}
+	requested.Space = current.Space
 	return requested
 }
 

@@ -173,6 +173,7 @@ func captureRoom(r *room, logBytes int) (*roomState, int) {
 	r.admission.guard.capture(st.extensions)
 	r.admission.captureApplication(st.extensions)
 	r.admission.access.capture(st.extensions)
+	r.admission.owner.capture(st.extensions)
 	r.admission.getColleagueRules().capture(st.extensions)
 	r.chat.capture(st.extensions)
 	r.broadcast.link.capture(st.extensions)

@@ -30,7 +30,9 @@ var checkpointFields = map[string]string{
 	"signaling.telephone":           "is sponsor admission |",
 	"signaling.Pass":                "Room Role Holder ID | credential",
 	"signaling.Door":                "Door Barred |",
-	"signaling.roomAdmission":       "policy loaded guard access | room updating",
+	"signaling.roomAdmission":       "policy loaded guard access owner | room updating",
+	"signaling.ownerRules":          "ownership removed | room readAt revision",
+	"signaling.ownership":           "account space | members closure", // read again at once
 	"signaling.roomAccess":          "accessRecord loaded knocks | room timer revision",
 	"signaling.accessRecord":        "links meeting |",
 	"signaling.meetingRecord":       "firstEpoch lastEpoch phase endsAtMs |",
@@ -88,7 +90,7 @@ var checkpointFields = map[string]string{
 	"wire.Body":           "text |",
 	"wire.Track":          "ID Source Kind Codec Muted Simulcast Live Encrypted |",
 	"wire.RecordingState": "Active Since By Ended |",
-	"wire.Door":           "Lobby Locked Colleagues |",
+	"wire.Door":           "Lobby Locked Colleagues Space |",
 	"wire.Knocker":        "Knock Name Since Telephone Unencrypted Connector Domain Colleague | Authenticated", // derived from Knock
 	"wire.ChatLine":       "ID From Name Text At Edited Everywhere Sealed Archivable User |",
 	"wire.Breakout":       "ID Name | Members", // never stored

@@ -130,6 +130,9 @@ func (p roomPIN) dropIfEnded(ctx context.Context, record hostpin.Record) (hostpi
 	if err != nil || record.Credential.Links < access.links || record.Credential.FindEnd(ctx, s.cfg.findGrants()) != "" {
 		return hostpin.Record{}, err
 	}
+	if owner, err := (ownerStore{s}).load(ctx, p.tokens.room); err != nil || owner.excludesIssuer(record.Credential) {
+		return hostpin.Record{}, err
+	}
 	return record, nil
 }
 

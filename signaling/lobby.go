@@ -214,11 +214,14 @@ func (lb *roomLobby) resolveKnocks(ctx context.Context, knocks []string, state w
 	if state == wire.LobbyAdmitted {
 		entries, refusal = r.admission.guard.filterAdmissions(entries, by, len(knocks) > 0)
 	}
-	credentials := maps.Clone(r.admission.access.knocks)
+	credentials, owner := maps.Clone(r.admission.access.knocks), r.admission.owner.ownership
 	r.mu.Unlock()
 	for _, e := range entries {
 		outcome := &wire.Lobby{State: state, Hosted: true}
 		if state == wire.LobbyAdmitted {
+			if by.host != "" {
+				e.PassID = owner.markInvited(e.PassID, e.Account)
+			}
 			var err error
 			outcome.Pass, err = r.admission.access.issueRejoinToken(ctx, Pass{Room: r.id, Role: e.Role, Holder: e.Holder, ID: e.PassID}, credentials[e.Knock])
 			if err != nil {

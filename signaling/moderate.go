@@ -140,6 +140,9 @@ func (m moderation) changeRole(ctx context.Context, target *Session, role wire.R
 		}
 	}
 	pass := Pass{Room: r.id, Role: role, Holder: id.New("h_"), ID: id.New("v_")}
+	if old.pass.isInvited() {
+		pass.ID = invitedPrefix + pass.ID
+	}
 	token, err := r.admission.access.issueRejoinToken(ctx, pass, old.credential)
 	if err != nil {
 		return r.svc.public(err, "issue a rejoin token")

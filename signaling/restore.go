@@ -58,6 +58,7 @@ func newRestoration(s *Service, id string, st *roomState, endpoints map[sfu.Part
 	}
 	x.restoreViewers()
 	r.admission.access.restore(st.extensions)
+	r.admission.owner.restore(st.extensions)
 	x.restoreGroup()
 	r.encryption.fallback.restore(st.extensions)
 	x.lost = append(x.lost, r.broadcast.link.restore(st.extensions)...)

@@ -58,7 +58,7 @@ func newRoom(s *Service, id string) *room {
 		output: newOutputHold(&s.lives), gate: semaphore.NewWeighted(gateSize),
 	}
 	r.meeting = &Meeting{room: r, done: make(chan struct{})}
-	r.admission = roomAdmission{room: r, updating: make(chan struct{}, 1), guard: roomGuard{room: r}}
+	r.admission = roomAdmission{room: r, updating: make(chan struct{}, 1), guard: roomGuard{room: r}, owner: ownerRules{room: r}}
 	r.admission.access = roomAccess{room: r, knocks: map[string]credential.Credential{}}
 	r.lobby = roomLobby{room: r, links: map[string]*Link{}}
 	r.encryption = roomEncryption{room: r, updating: make(chan struct{}, 1), capable: map[string]*Session{}}

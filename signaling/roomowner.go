@@ -6,22 +6,31 @@ import "context"
 // implements it.
 type creationLog interface {
 	IsCreator(ctx context.Context, account, room string) bool
+	ListCreated(ctx context.Context, account string) ([]string, error)
 }
 
-// isOwner reports whether the context's caller has the room as a personal room, organizes it or
-// created it. An OAuth client does not get that right from its user. isHost means that the caller
-// has presented a valid host token.
+// findOwnerAccount returns the account whose rooms the context's caller may manage, or "". An OAuth
+// client does not get that right from its user.
+func (c *Config) findOwnerAccount(ctx context.Context) string {
+	if a, ok := c.Accounts.(interface{ IsApplication(context.Context) bool }); ok && a.IsApplication(ctx) {
+		return ""
+	}
+	return c.Accounts.Account(ctx)
+}
+
+// isOwner reports whether the context's caller hosts the room without a host token. isHost means that
+// the caller has presented a valid one.
 func (t roomTokens) isOwner(ctx context.Context, isHost bool) bool {
 	cfg := &t.svc.cfg
-	account := cfg.Accounts.Account(ctx)
-	if a, ok := cfg.Accounts.(interface{ IsApplication(context.Context) bool }); account == "" || ok && a.IsApplication(ctx) {
+	account := cfg.findOwnerAccount(ctx)
+	if account == "" {
 		return false
 	}
 	if personal, err := cfg.Addresses.Personal(ctx, account); err == nil && personal == t.room {
 		return cfg.Policy.Open(ctx, Caller{}, false) == nil
 	}
-	owner, err := t.svc.access.findOwner(ctx, t.room)
-	return err == nil && (owner == account || owner == "" && t.recoverOwner(ctx, account, isHost))
+	owner, err := ownerStore{t.svc}.load(ctx, t.room)
+	return err == nil && (owner.isHost(account) || owner.account == "" && owner.space == "" && t.recoverOwner(ctx, account, isHost))
 }
 
 // recoverOwner stores an account as the owner if it created the room, and reports whether it did.

@@ -23,7 +23,7 @@ var Domain = store.NewDomain("signaling", migrations)
 
 var (
 	closeRoom  = Domain.Query(`INSERT INTO closed_room (room, closed) VALUES (?, ?) ON CONFLICT (room) DO NOTHING`)
-	roomClosed = Domain.Query(`SELECT closed FROM closed_room WHERE room = ?`)
+	roomClosed = Domain.Query(`SELECT reason FROM closed_room WHERE room = ?`)
 	getDoor    = Domain.Query(`SELECT lobby, locked, barred, colleagues FROM door WHERE room = ?`)
 	setDoor    = Domain.Query(`INSERT INTO door (room, lobby, locked, barred, colleagues) VALUES (?, ?, ?, ?, ?)
 		ON CONFLICT (room) DO UPDATE SET lobby = excluded.lobby, locked = excluded.locked, barred = excluded.barred, colleagues = excluded.colleagues`)
@@ -128,9 +128,9 @@ func (r *Rooms) checkCreation() error {
 func (r *Rooms) Lookup(ctx context.Context, room string) (string, error) {
 	proper, ok := r.ids.Parse(room)
 	if !ok {
-		return "", refuse(wire.NotFound, "room not found on this server", "check the link, or create a new meeting")
+		return "", errRoomNotFound
 	}
-	closed, err := r.isClosed(ctx, proper)
+	closed, reason, err := r.readClosure(ctx, proper)
 	if err == nil {
 		err = r.checkApplicationStored(ctx, proper)
 	}
@@ -141,25 +141,25 @@ func (r *Rooms) Lookup(ctx context.Context, room string) (string, error) {
 		return "", err
 	}
 	if closed {
-		return "", refuse(wire.RoomClosed, "the room was closed", "create a new meeting")
+		return "", refuseClosed(reason)
 	}
 	return proper, nil
 }
 
-func (r *Rooms) isClosed(ctx context.Context, room string) (bool, error) {
+func (r *Rooms) readClosure(ctx context.Context, room string) (closed bool, reason string, err error) {
 	if r.db == nil {
 		r.mu.Lock()
 		defer r.mu.Unlock()
-		return r.closed[room], nil
+		return r.closed[room], "", nil
 	}
-	err := r.db.View(ctx, func(tx *store.Tx) error { return tx.One(roomClosed, []any{room}, new(int64)) })
+	err = r.db.View(ctx, func(tx *store.Tx) error { return tx.One(roomClosed, []any{room}, &reason) })
 	if errors.Is(err, store.ErrNone) {
-		return false, nil
+		return false, "", nil
 	}
 	if err != nil {
-		return false, fmt.Errorf("signaling: access closed rooms: %w", err)
+		return false, "", fmt.Errorf("signaling: access closed rooms: %w", err)
 	}
-	return true, nil
+	return true, reason, nil
 }
 
 // Close implements Directory. To close a room again changes nothing: a repetition needs no key.

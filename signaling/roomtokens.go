@@ -79,7 +79,11 @@ func (t roomTokens) verifyHost(ctx context.Context, text string, links int64) (t
 	if claims.Links < links {
 		return claims, credential.Refuse(grant.LinksReset)
 	}
-	return claims, credential.Checker{Grants: t.svc.cfg.findGrants()}.Check(ctx, "", credential.FromClaims(claims))
+	c := credential.FromClaims(claims)
+	if refusal := credential.Refuse(c.FindEnd(ctx, t.svc.cfg.findGrants())); refusal != nil {
+		return claims, refusal
+	}
+	return claims, ownerStore{t.svc}.CheckIssuers(ctx, t.room, c)
 }
 
 var errTooManyLineages = refuse(wire.Forbidden, "the host token derives from too many other credentials", "ask the room's owner for a new host link")

@@ -95,6 +95,9 @@ func (s *Schedule) List(ctx context.Context) (wire.Schedule, error) {
 		return wire.Schedule{}, err
 	}
 	entries, err := s.store.listUpcoming(ctx, account)
+	if err == nil {
+		entries, err = s.omitFormerSpaces(ctx, entries)
+	}
 	if err != nil {
 		return wire.Schedule{}, s.svc.public(err, "read the schedule")
 	}
@@ -123,7 +126,7 @@ func (s *Schedule) Cancel(ctx context.Context, room string) error {
 	switch {
 	case isUnscheduled(err):
 		return errUnscheduled
-	case err == nil && e.account != account:
+	case err == nil && !s.isOrganizer(ctx, account, e):
 		return refuse(wire.Forbidden, "only the organizer may cancel the meeting", "")
 	case err == nil:
 		err = s.store.cancel(ctx, e.room)
@@ -142,7 +145,7 @@ var errUnscheduled = refuse(wire.NotFound, "no meeting is scheduled in this room
 func (s *Schedule) JoinToken(ctx context.Context, room string, q wire.TokenRequest) (wire.TokenReply, error) {
 	if account := s.svc.cfg.Accounts.Account(ctx); account != "" && q.HostToken == "" {
 		// Errors are left to Service.JoinToken, which admits to a running meeting without the database.
-		if e, err := s.lookup(ctx, room); err == nil && e.account == account {
+		if e, err := s.lookup(ctx, room); err == nil && s.isOrganizer(ctx, account, e) {
 			if q.HostToken, err = (roomTokens{s.svc, e.room}).issueHost(ctx, e.ends); err != nil {
 				return wire.TokenReply{}, s.svc.public(err, "issue a token")
 			}
@@ -235,7 +238,7 @@ func (s *Schedule) describe(ctx context.Context, e scheduleEntry) (wire.Schedule
 		Room: e.room, Title: e.Title, At: series.Next(time.Now(), e.length()).UnixMilli(), Minutes: e.Minutes, TimeZone: e.TimeZone,
 		Repeat: e.Repeat, LastAt: series.Last().UnixMilli(), Code: e.code,
 	}
-	if e.account == s.svc.cfg.Accounts.Account(ctx) {
+	if s.isOrganizer(ctx, s.svc.cfg.Accounts.Account(ctx), e) {
 		if m.HostToken, err = (roomTokens{s.svc, e.room}).issueHost(ctx, e.ends); err != nil {
 			return wire.ScheduledMeeting{}, s.svc.public(err, "issue a token")
 		}

@@ -79,7 +79,7 @@ func (s *Schedule) loadForEditing(ctx context.Context, room string) (e scheduleE
 	switch e, err = s.lookup(ctx, room); {
 	case isUnscheduled(err):
 		err = errUnscheduled
-	case err == nil && e.account != account:
+	case err == nil && !s.isOrganizer(ctx, account, e):
 		err = refuse(wire.Forbidden, "only the organizer may edit the meeting", "")
 	case err == nil:
 		err = s.store.rooms.db.View(ctx, func(tx *store.Tx) (err error) {

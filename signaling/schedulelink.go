@@ -35,10 +35,11 @@ func (l calendarLink) ListMeetings(ctx context.Context, rooms []string) ([]sched
 	if err != nil {
 		return nil, err
 	}
-	var entries, invited []scheduleEntry
+	var organized, entries, invited []scheduleEntry
 	since := store.Micros(time.Now().Add(-scheduleRetention))
 	if err := l.db.View(ctx, func(tx *store.Tx) (err error) {
-		if entries, err = store.All(tx, selectScheduledAccount, []any{account, since}, scanScheduleEntry); err != nil {
+		entries = nil
+		if organized, err = store.All(tx, selectScheduledAccount, []any{account, since}, scanScheduleEntry); err != nil {
 			return err
 		}
 		for _, room := range rooms {
@@ -53,6 +54,10 @@ func (l calendarLink) ListMeetings(ctx context.Context, rooms []string) ([]sched
 	}); err != nil {
 		return nil, err
 	}
+	if organized, err = l.schedule.omitFormerSpaces(ctx, organized); err != nil {
+		return nil, err
+	}
+	entries = append(entries, organized...)
 	var organizers []string
 	for _, e := range invited {
 		organizers = append(organizers, e.account)

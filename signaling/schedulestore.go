@@ -78,7 +78,7 @@ func (s scheduleStore) insert(ctx context.Context, e scheduleEntry) error {
 		if err := makeScheduleSpace(tx, e.account); err != nil {
 			return err
 		}
-		if _, err := tx.Exec(upsertOwner, e.room, ""); err != nil { // the organizer, who may change, is the owner
+		if _, err := tx.Exec(upsertOwner, e.room, e.account); err != nil { // the room outlasts the meeting
 			return err
 		}
 		_, err := tx.Exec(insertScheduled, e.room, e.account, e.uid, e.code, e.Title, e.Start, e.TimeZone, int64(e.Minutes),

@@ -35,8 +35,10 @@ func (s *Schedule) Transfer(ctx context.Context, room, to string) error {
 	switch {
 	case isUnscheduled(err):
 		return errUnscheduled
-	case err == nil && e.account != account:
+	case err == nil && !s.isOrganizer(ctx, account, e):
 		return errNotOrganizer
+	case err == nil && !s.canOrganize(ctx, to, e.room):
+		return refuse(wire.BadRequest, "the new organizer must be a member of the meeting's space", "")
 	case err == nil:
 		err = accounts.CheckTransfer(ctx, account, to)
 	}
@@ -73,6 +75,9 @@ func (s *Schedule) replaceOrganizer(ctx context.Context, to string, entries ...s
 				return err
 			} else if changed == 0 {
 				return errNotOrganizer
+			}
+			if _, err := tx.Exec(upsertOwner, e.room, to); err != nil {
+				return err
 			}
 		}
 		return nil

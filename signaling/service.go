@@ -51,6 +51,8 @@ type counters struct {
 	guardRefusals, credentialsEnded, whiteboardBytes, applicationRefusals         atomic.Int64
 	joins, resumes, expired, slow, violations, ingests, views, whiteboardRefusals atomic.Int64
 
+	ownerRefusals atomic.Int64
+
 	overload overloadRefusals
 	e2ee     [group.Occurrences]atomic.Int64
 	alarms   alarmCounters
@@ -74,6 +76,8 @@ type Stats struct {
 	QuotaRefusals int64 `metric:"quota_refusals_total" help:"Rooms, scheduled meetings and meeting codes refused because an account had reached its limit."`
 
 	ApplicationRefusals int64 `metric:"application_refusals_total" help:"Calls of applications that were refused for their API key, room or participant."`
+
+	OwnerRefusals int64 `metric:"owner_refusals_total" help:"HTTP requests refused because the caller does not own the room or is not in its space, or because the room is suspended."`
 
 	CredentialsEnded int64 `metric:"credentials_ended_total" help:"Participants, viewers and waiting clients disconnected because their credential ended."`
 
@@ -106,6 +110,9 @@ func New(cfg Config, log *slog.Logger) (*Service, error) {
 	}
 	s.access = accessStore{svc: s, unsaved: map[string]meetingRecord{}, links: map[string]int64{}}
 	s.lives.to, s.lives.rooms = cfg.Witness, cfg.findRooms()
+	if directory, ok := cfg.Accounts.(ownerDirectory); ok {
+		directory.AttachOwners(ownerStore{s})
+	}
 	return s, nil
 }
 
@@ -276,6 +283,7 @@ func (s *Service) Stats() Stats {
 	st.ApplicationRefusals = s.counters.applicationRefusals.Load()
 	st.Missed = s.lives.missed.Load()
 	st.CredentialsEnded = s.counters.credentialsEnded.Load()
+	st.OwnerRefusals = s.counters.ownerRefusals.Load()
 	st.GuardRefusals = s.counters.guardRefusals.Load()
 	if rooms := s.cfg.findRooms(); rooms != nil {
 		st.QuotaRefusals = rooms.quota.refusals.Load()
@@ -401,6 +409,9 @@ func (s *Service) OpenMeeting(ctx context.Context, c Caller, q wire.MeetingReque
 	if key.RequiresEncryption() && q.Encryption != "" && q.Encryption != wire.EncryptionRequired {
 		return wire.Meeting{}, refuse(wire.Forbidden, "the API key requires end-to-end encryption", "omit the field encryption, or use a key without that setting")
 	}
+	if err := (ownerStore{s}).checkCreation(ctx, q); err != nil {
+		return wire.Meeting{}, s.public(err, "read the members of the space")
+	}
 	if q.RoomName != "" {
 		return namedRoom{s, key.Application, q}.open(ctx, c)
 	}
@@ -436,7 +447,7 @@ func (s *Service) OpenMeeting(ctx context.Context, c Caller, q wire.MeetingReque
 	if err != nil {
 		return wire.Meeting{}, s.public(err, "create a room")
 	}
-	if q.Lobby && !q.Personal { // a personal room keeps its admission policy
+	if (q.Lobby || q.Space != "") && !q.Personal { // a personal room keeps its admission policy
 		if err := s.cfg.Directory.SetDoor(ctx, room, newLobbyPolicy(q)); err != nil {
 			return wire.Meeting{}, s.public(err, "create a room")
 		}
@@ -448,7 +459,7 @@ func (s *Service) OpenMeeting(ctx context.Context, c Caller, q wire.MeetingReque
 		return wire.Meeting{}, s.public(err, "set the encryption policy")
 	}
 	if account := s.cfg.Accounts.Account(ctx); account != "" && !q.Personal {
-		if err := s.access.execute(ctx, upsertOwner, room, account); err != nil {
+		if err := s.access.execute(ctx, insertOwnership, room, account, q.Space); err != nil {
 			return wire.Meeting{}, s.public(err, "create a room")
 		}
 	}
@@ -484,6 +495,9 @@ func (s *Service) JoinToken(ctx context.Context, room string, r wire.TokenReques
 		r.HostToken = ownerToken
 	}
 	derived, err := tokens.deriveJoin(ctx, r.HostToken)
+	if err == nil {
+		err = ownerStore{s}.checkActive(ctx, proper)
+	}
 	if err != nil {
 		return wire.TokenReply{}, s.public(err, "verify the host token")
 	}

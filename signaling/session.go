@@ -546,6 +546,7 @@ func (sess *Session) describe() wire.Participant {
 		Withheld: sess.room.encryption.fallback.withheld[sess], Subject: sess.principal.getSubject(), ArchivesSince: sess.room.chat.archivers[sess],
 		Colleague: sess.room.admission.getColleagueRules().includes(sess.principal.Account, sess.principal.Domain), CallMember: sess.principal.callMember,
 		Authenticated: sess.principal.isAuthenticatedTelephone(), Video: sess.media.video.report, ReadsCaptions: sess.captions.reads != "",
+		NonMember: sess.room.admission.owner.isOutsider(&sess.principal),
 	}
 	if sess.principal.telephone.sponsor != "" {
 		p.Connector = wire.ConnectorTelephone

@@ -32,7 +32,7 @@ func TestAttestationBindsAccountToDeviceKey(t *testing.T) {
 		}
 		want := attestation.Claims{
 			Name: session.User.Name, Email: "alice@" + domain, Organization: domain, Thumbprint: deviceKey.Thumbprint(),
-			Expires: cloud.Expires.Add(10 * time.Minute).Unix(),
+			Account: session.User.ID, Expires: cloud.Expires.Add(10 * time.Minute).Unix(),
 		}
 		if got != want {
 			r.Errorf("claims = %+v, want %+v", got, want)

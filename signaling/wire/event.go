@@ -188,7 +188,8 @@ type UnrecordedTrack struct {
 type Removed struct {
 	Reason RemovedReason `json:"reason"`
 	// With the reason admin, why the client's credential ended, if it did: account-ended,
-	// device-wiped, signed-out, revoked or links-reset.
+	// device-wiped, signed-out, revoked, links-reset or membership-ended. With the reason room_closed,
+	// link-replaced if the room has a new link.
 	Cause string `json:"cause,omitempty"`
 }
 
@@ -251,6 +252,8 @@ type Participant struct {
 	Domain string `json:"domain,omitempty"`
 	// Whether the participant is a signed-in user of the room's organization. A bot is not.
 	Colleague bool `json:"colleague,omitempty"`
+	// In the room of a space: the participant is not signed in as one of its members.
+	NonMember bool `json:"nonMember,omitempty"`
 	// Application-defined metadata from the join token.
 	Metadata string `json:"metadata,omitempty"`
 	// The user's ID in the application that signed the join token.

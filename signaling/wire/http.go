@@ -6,7 +6,7 @@ type MeetingRequest struct {
 	Lobby bool `json:"lobby,omitempty"`
 	// With lobby: signed-in users of the room's organization join without knocking.
 	AdmitColleagues bool `json:"admitColleagues,omitempty"`
-	// Return the calling account's personal room, which is always the same, instead of a new room.
+	// Return the calling account's personal room instead of a new room.
 	Personal bool `json:"personal,omitempty"`
 	// Keep the host token valid until at least this time, in Unix milliseconds. The default is 30
 	// days.
@@ -21,6 +21,9 @@ type MeetingRequest struct {
 	// The application's name for the room. A repeated request returns the same room. Requires an API
 	// key.
 	RoomName string `json:"roomName,omitempty" limit:"256 bytes"`
+	// ID of a space of the calling account, which then owns the room: its members join directly, and
+	// everyone else knocks.
+	Space string `json:"space,omitempty" limit:"64 bytes"`
 }
 
 // Meeting is the response to POST /api/v1/meetings.

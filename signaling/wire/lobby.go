@@ -71,6 +71,9 @@ type Door struct {
 	// Whether colleagues skip the lobby. A request that omits it keeps the room's setting. The server
 	// omits it instead of sending "wait".
 	Colleagues ColleagueAdmission `json:"colleagues,omitempty"`
+	// ID of the space that owns the room. Its lobby is always on, and only members skip it. The server
+	// ignores this field in a request.
+	Space string `json:"space,omitempty" limit:"64 bytes"`
 }
 
 // ColleagueAdmission is how the lobby treats colleagues: signed-in users of the room's organization.

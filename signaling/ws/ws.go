@@ -99,6 +99,7 @@ func New(svc *signaling.Service, cfg Config, log *slog.Logger) *Handler {
 	}
 	h.mux.HandleFunc("OPTIONS /api/v1/meetings/{room}/reset-links", embedders(cfg.Embedders).answerPreflight)
 	h.mountApplication()
+	ownerRoutes{signaling.OwnedRooms{Service: svc}, h.body}.mount(h.mux)
 	if cfg.Schedule != nil {
 		h.mountSchedule()
 	}
@@ -108,7 +109,7 @@ func New(svc *signaling.Service, cfg Config, log *slog.Logger) *Handler {
 
 // Patterns are the paths to mount the Handler at.
 func Patterns() []string {
-	return []string{"/ws", "/api/v1/meetings", "/api/v1/meetings/", "/api/v1/codes", "/api/v1/schedule", "/api/v1/schedule/invitations", "/api/v1/address", "/api/v1/dial-in", "/api/v1/access", webhookPath}
+	return []string{"/ws", "/api/v1/meetings", "/api/v1/meetings/", "/api/v1/rooms", "/api/v1/rooms/", "/api/v1/codes", "/api/v1/schedule", "/api/v1/schedule/invitations", "/api/v1/address", "/api/v1/dial-in", "/api/v1/access", webhookPath}
 }
 
 // ServeHTTP implements http.Handler.

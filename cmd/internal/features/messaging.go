@@ -23,6 +23,7 @@ func (a *installation) openMessaging() (err error) {
 		return err
 	}
 	a.identity.Accounts.Colleagues = a.messaging.Colleagues
+	a.identity.Accounts.Spaces = a.messaging.RoomSpaces
 	a.identity.Accounts.AllowsAllFiles = a.messaging.AllowsAllFiles
 	answerJoinChecks(a, a.messaging.ListRefusedJoiners)
 	a.phones.SetClients(a.messaging.PhoneClients)

@@ -26,6 +26,9 @@ func (t leaverTransfers) TransferMeetings(ctx context.Context, from, to string) 
 	if err = t.accounts.CheckLeaverTransfer(ctx, from, to); err == nil {
 		out.Transferred, err = t.schedule.TransferAll(ctx, from, to)
 	}
+	if err == nil {
+		out.Rooms, err = t.accounts.Owners.TransferRooms(ctx, from, to)
+	}
 	return out, convertTransferError(err)
 }
 

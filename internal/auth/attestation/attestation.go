@@ -20,6 +20,7 @@ const documentKind = "sa1"
 
 // Claims is the content of an attestation.
 type Claims struct {
+	Account      string `json:"sub,omitempty"`
 	Name         string `json:"name"`
 	Email        string `json:"email"`
 	Organization string `json:"org"` // the organization's domain

@@ -112,6 +112,8 @@ const (
 	RoleLost     Cause = "role-lost"
 	MeetingEnded Cause = "meeting-ended"
 	LinksReset   Cause = "links-reset"
+
+	MembershipEnded Cause = "membership-ended" // in the space that owns the room
 )
 
 // Error implements error with a message for the credential's bearer.
@@ -127,6 +129,8 @@ func (c Cause) Error() string {
 		return "the account that issued the credential has lost a role"
 	case MeetingEnded:
 		return "the credential's meeting has ended"
+	case MembershipEnded:
+		return "the account that issued the credential is not a member of the room's space"
 	case LinksReset:
 		return "the room's links were reset"
 	}

@@ -18,9 +18,10 @@ type NewOwner struct {
 	To string `json:"to" pattern:"^[A-Za-z0-9_-]{1,64}$" doc:"ID of an active user of the same organization."`
 }
 
-// TransferredMeetings is the result of a transfer of scheduled meetings.
+// TransferredMeetings is the result of a transfer of scheduled meetings and rooms.
 type TransferredMeetings struct {
 	Transferred int `json:"transferred"`
+	Rooms       int `json:"rooms,omitempty" doc:"Further rooms, which have no upcoming meeting."`
 }
 
 // TransferredRecordings is the result of a transfer of recordings.

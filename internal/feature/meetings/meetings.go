@@ -147,6 +147,12 @@ func Open(cfg Config) (_ *Meetings, err error) {
 	m.Credentials = credential.Checker{Grants: cfg.Grants, ReadLinks: func(ctx context.Context, room string) (int64, error) {
 		return signaling.ReadLinksGeneration(ctx, m.Service, room)
 	}}
+	if accounts := cfg.Accounts; accounts != nil {
+		m.Credentials.CheckIssuers = accounts.Owners.CheckIssuers
+		m.AddTask("leavers' rooms", func(ctx context.Context) error {
+			return recordLeaversRooms(ctx, accounts.GetStatuses(), accounts.Owners, cfg.Log)
+		})
+	}
 	obs.Expose(cfg.Metrics, "sotto_signaling", func() (signaling.Stats, error) { return m.Service.Stats(), nil })
 	obs.Expose(cfg.Metrics, "sotto_signaling", func() (alarmStats, error) { return alarmStats{signaling.AlarmCounts(m.Service)}, nil })
 	return m, m.addRoutes(cfg)

@@ -33,6 +33,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/issuer"
 	"github.com/sotto-edge/sotto/internal/kms/approvals"
 	"github.com/sotto-edge/sotto/internal/kms/joincheck"
+	"github.com/sotto-edge/sotto/internal/signaling/ownerlink"
 	"github.com/sotto-edge/sotto/internal/store"
 	"github.com/sotto-edge/sotto/internal/telemetry/obs"
 	"github.com/sotto-edge/sotto/internal/token"
@@ -82,6 +83,8 @@ type Messaging struct {
 	Admin http.Handler
 	// Colleagues serves scheduled meetings.
 	Colleagues Colleagues
+	// RoomSpaces serves the rooms that belong to spaces.
+	RoomSpaces ownerlink.Spaces
 	// PhoneClients serves the SIP gateways.
 	PhoneClients phoneline.Clients
 	// ListRefusedJoiners serves the KMS.
@@ -116,6 +119,7 @@ func Open(cfg Config) (_ *Messaging, err error) {
 	if err != nil {
 		return nil, err
 	}
+	m.RoomSpaces = newRoomSpaces(m, peers)
 	notifications, err := openPush(m, &service)
 	if err != nil {
 		return nil, err

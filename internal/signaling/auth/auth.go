@@ -19,6 +19,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/auth/featureswitch"
 	"github.com/sotto-edge/sotto/internal/auth/grant"
 	"github.com/sotto-edge/sotto/internal/issuer"
+	"github.com/sotto-edge/sotto/internal/signaling/ownerlink"
 	"github.com/sotto-edge/sotto/internal/signaling/schedulelink"
 	"github.com/sotto-edge/sotto/internal/token"
 	"github.com/sotto-edge/sotto/signaling"
@@ -39,6 +40,10 @@ type Accounts struct {
 	Mailer Mailer
 	// Schedule is set when the meetings are opened.
 	Schedule schedulelink.Schedule
+	// Owners is set when the meetings are opened.
+	Owners ownerlink.Owners
+	// Spaces may be set before the first request. It is nil without messaging.
+	Spaces ownerlink.Spaces
 
 	domain   string // of the organisation that owns this appliance
 	issuer   *issuer.Follower

@@ -49,6 +49,8 @@ type Checker struct {
 	Grants Grants
 	// ReadLinks returns the generation of a room's links.
 	ReadLinks func(ctx context.Context, room string) (int64, error)
+	// CheckIssuers applies the rules of a room's owner. It may be nil.
+	CheckIssuers func(ctx context.Context, room string, c Credential) error
 }
 
 // Check returns a *wire.Error if the credential has ended. Without a room, it checks only the lineages.
@@ -62,6 +64,9 @@ func (k Checker) Check(ctx context.Context, room string, c Credential) error {
 	links, err := k.ReadLinks(ctx, room)
 	if err == nil && c.Links < links {
 		return Refuse(grant.LinksReset)
+	}
+	if err == nil && k.CheckIssuers != nil {
+		return k.CheckIssuers(ctx, room, c)
 	}
 	return err
 }

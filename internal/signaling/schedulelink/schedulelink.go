@@ -16,6 +16,9 @@ const PlaceholderTitle = "Sotto meeting"
 // ErrRoomClosed is the error of Reserve for a meeting that was canceled in Sotto.
 var ErrRoomClosed = errors.New("schedulelink: the room is closed")
 
+// ErrOtherSpace is the error of AssignSpace for a room that belongs to another space.
+var ErrOtherSpace = errors.New("schedulelink: the room belongs to another space")
+
 // Schedule acts for the account of the context; see auth.Accounts.ActFor.
 type Schedule interface {
 	// ListMeetings returns the meetings that the account organizes or is invited to, and those in the
@@ -29,6 +32,8 @@ type Schedule interface {
 	// Release removes a reserved meeting from the schedule. The room stays open, unless the meeting has
 	// invitees: then it is canceled.
 	Release(ctx context.Context, room string) error
+	// AssignSpace makes a space the owner of a room, permanently. The caller authorizes that.
+	AssignSpace(ctx context.Context, room, space string) error
 }
 
 // Meeting is a scheduled meeting or series.

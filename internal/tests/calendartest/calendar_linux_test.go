@@ -177,11 +177,11 @@ func checkSpaceMeetings(t *testing.T, alice, bob *user) {
 	alice.awaitObject("", "Members only")
 	must.Succeed(t, matchText(bob.awaitObject("", room), "!Members only"), space.Members().Remove(must.Context(t), bob.Account()))
 
-	t.Log("a meeting leaves the space with its organizer")
-	alice.awaitMeetings(room, "!"+ofBob)
-	alice.awaitObject("", room, "!"+ofBob)
-	bob.callAPI(http.MethodDelete, "/meetings/"+ofBob+"/schedule", struct{}{}, nil)
+	t.Log("a meeting stays in the space without its organizer, until a moderator closes its room")
 	bob.awaitObject("", "!/m/")
+	alice.awaitMeetings(room, ofBob)
+	alice.callAPI(http.MethodDelete, "/rooms/"+ofBob, struct{}{}, nil)
+	alice.awaitObject("", room, "!"+ofBob)
 }
 
 func TestKeywordEventsInCluster(t *testing.T) {

@@ -33,6 +33,7 @@ const (
 type transferResponse struct {
 	adminops.TransferredRecordings
 	Skipped int `json:"skipped"`
+	Rooms   int `json:"rooms"`
 }
 
 // Run transfers each part, also if another fails. It can be repeated.
@@ -63,6 +64,9 @@ func (v usersTransfer) Run(c *Client) (err error) {
 			return err
 		}
 		counts[grantsSkipped] += out.Skipped
+		if out.Rooms > 0 {
+			counts["rooms"] = out.Rooms
+		}
 		if counts[part.name] += out.Transferred; err == nil {
 			err = v.transferKeys(c, out.Encrypted, counts)
 		}
@@ -112,6 +116,9 @@ func (v usersTransfer) printCounts(c *Client, counts map[string]int) error {
 	}
 	for _, name := range v.Only {
 		fmt.Fprintf(c.Stdout, "%s transferred: %d\n", name, counts[name])
+	}
+	if n := counts["rooms"]; n > 0 {
+		fmt.Fprintf(c.Stdout, "other rooms transferred: %d\n", n)
 	}
 	if n := counts[grantsSkipped]; n > 0 {
 		fmt.Fprintf(c.Stdout, "grants that need a role which the new owner lacks: %d\n", n)

@@ -122,7 +122,8 @@ func (r *Routing) findPersonalRoom(req *http.Request) (room string, ok bool) {
 	if body, ok := proxy.BufferBody(req); !ok || wire.DecodeBody(body, &request) != nil || !request.Personal {
 		return "", false
 	}
-	return r.cfg.RoomIDs.Personal(claims.Subject), true
+	room, err = r.cfg.Rooms.Personal(req.Context(), claims.Subject)
+	return room, err == nil
 }
 
 // findMeetingRoom returns the room of a request that reads or changes what only the node with its

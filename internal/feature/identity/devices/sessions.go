@@ -159,7 +159,7 @@ func (s *Sessions) IssueTokens(tx *store.Tx, a core.Account, d core.Device, p po
 		return nil, err
 	}
 	attested, err := attestation.Claims{
-		Name: a.Name, Email: a.Email, Organization: a.Organisation, Thumbprint: d.Thumbprint, Expires: now.Add(attestation.Lifetime).Unix(),
+		Account: a.ID, Name: a.Name, Email: a.Email, Organization: a.Organisation, Thumbprint: d.Thumbprint, Expires: now.Add(attestation.Lifetime).Unix(),
 	}.Sign(keys.Signer)
 	if err != nil {
 		return nil, err

@@ -2,6 +2,7 @@ package calendar
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"time"
 
@@ -21,9 +22,6 @@ var (
 		FROM msg_member m JOIN msg_space s ON s.id = m.space JOIN msg_agenda a ON a.space = m.space
 		LEFT JOIN msg_message g ON g.space = a.space AND g.sequence = a.sequence
 		WHERE m.account = ? AND s.domain = ? ORDER BY a.starts DESC, a.room LIMIT 1000`)
-	// A disabled account counts, so that its meetings stay until they are transferred.
-	countMemberships = Domain.Query(`SELECT (SELECT count(*) FROM msg_member WHERE space = ? AND account IN (?, ?))
-		+ (SELECT count(*) FROM msg_leaver WHERE space = ? AND account IN (?, ?))`)
 	selectAnnouncements   = Domain.Query(`SELECT sequence FROM msg_agenda WHERE space = ? AND key_uri <> ''`)
 	clearAgenda           = Domain.Query(`UPDATE msg_agenda SET key_uri = '', content = NULL WHERE space = ? AND sequence = ?`)
 	deleteAgenda          = Domain.Query(`DELETE FROM msg_agenda WHERE room = ?`)
@@ -66,7 +64,7 @@ func (s *Service) setAgenda(ctx context.Context, actor string, in *agendaInput) 
 	if meeting.Organizer != trimDomain(actor) {
 		return nil, wire.Errorf(wire.CodeForbidden, "you have not scheduled a meeting in this room")
 	}
-	return nil, s.cfg.Database.Update(ctx, func(tx *store.Tx) error {
+	checkAnnouncement := func(tx *store.Tx) error {
 		space, err := spaces.ReadSpace(tx, actor, in.Space)
 		if err != nil {
 			return err
@@ -83,7 +81,21 @@ func (s *Service) setAgenda(ctx context.Context, actor string, in *agendaInput) 
 		case space.Epoch != in.Body.Epoch:
 			return wire.Errorf(wire.CodeStaleEpoch, "the members have changed; encrypt under the current key")
 		}
-		_, err = tx.Exec(upsertAgenda, in.Room, space.ID, in.Body.Sequence, actor, in.Body.Content.Key, in.Body.Content.Data, store.Micros(meeting.Last))
+		return nil
+	}
+	if err := s.cfg.Database.View(ctx, checkAnnouncement); err != nil {
+		return nil, err
+	}
+	if err := s.cfg.Schedule.AssignSpace(ctx, in.Room, in.Space); errors.Is(err, schedulelink.ErrOtherSpace) {
+		return nil, wire.Errorf(wire.CodeForbidden, "the meeting belongs to another space")
+	} else if err != nil {
+		return nil, err
+	}
+	return nil, s.cfg.Database.Update(ctx, func(tx *store.Tx) error {
+		if err := checkAnnouncement(tx); err != nil {
+			return err
+		}
+		_, err := tx.Exec(upsertAgenda, in.Room, in.Space, in.Body.Sequence, actor, in.Body.Content.Key, in.Body.Content.Data, store.Micros(meeting.Last))
 		return err
 	})
 }
@@ -126,37 +138,11 @@ func (s *Service) addMeetings(ctx context.Context, to *Snapshot) (err error) {
 			err = s.executeQuery(ctx, deleteAgenda, room)
 		}
 	}
-	if err != nil || len(rooms) == 0 {
-		return err
-	}
-	if to.Agendas, err = s.listAgendasOfMembers(ctx, *to); err != nil || len(to.Agendas) == len(rooms) {
-		return err
-	}
-	return s.addMeetings(ctx, to) // the account may also be invited in person
-}
-
-// listAgendasOfMembers omits a meeting whose announcer and organizer have both left its space, because no
-// member could cancel it.
-func (s *Service) listAgendasOfMembers(ctx context.Context, from Snapshot) (kept []wire.Agenda, err error) {
-	err = s.cfg.Database.View(ctx, func(tx *store.Tx) error {
-		kept = nil
-		counts := map[[3]any]int{}
-		for _, a := range from.Agendas {
-			m, _ := from.FindMeeting(a.Room)
-			key := [3]any{a.Space, a.Sender, wire.AccountName(m.Organizer, wire.DomainOf(a.Sender))}
-			count, known := counts[key]
-			if !known {
-				if err := tx.One(countMemberships, slices.Repeat(key[:], 2), &count); err != nil {
-					return err
-				}
-			}
-			if counts[key] = count; count > 0 {
-				kept = append(kept, a)
-			}
-		}
-		return nil
+	to.Agendas = slices.DeleteFunc(to.Agendas, func(a wire.Agenda) bool {
+		_, found := to.FindMeeting(a.Room)
+		return !found
 	})
-	return kept, err
+	return err
 }
 
 // ListForFeed returns the meetings of the account of the context, with those of its spaces, and without

@@ -69,7 +69,7 @@ func listDestinations(connectors []streamlink.Connector) []hostDestination {
 
 // MountHostAPI registers the calls of hosts. wrap is applied to each handler.
 func (m *Manager) MountHostAPI(mux *http.ServeMux, wrap func(http.Handler) http.Handler) {
-	checker := credential.Checker{Grants: m.cfg.Credentials.Grants, ReadLinks: m.Connectors.readLinks}
+	checker := credential.Checker{Grants: m.cfg.Credentials.Grants, CheckIssuers: m.cfg.Credentials.CheckIssuers, ReadLinks: m.Connectors.readLinks}
 	for _, action := range []string{"status", "start", "order", "stop"} {
 		mux.Handle("POST /api/v1/stream/"+action, wrap(hostapi.Handle(m.cfg.Log, func(r *http.Request, in hostRequest) (any, error) {
 			host, err := hostapi.VerifyHost(r.Context(), m.cfg.Tokens.Signer, checker, in.HostToken)

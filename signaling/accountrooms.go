@@ -1,0 +1,122 @@
+package signaling
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/signaling/wire"
+)
+
+var (
+	selectPersonal = Domain.Query(`SELECT room FROM personal_room WHERE account = ?`)
+	insertPersonal = Domain.Query(`INSERT INTO personal_room (account, room) VALUES (?, ?) ON CONFLICT DO NOTHING`)
+	movePersonal   = Domain.Query(`UPDATE personal_room SET room = ? WHERE room = ?`)
+	// A reset of the links may have been part of a transfer, so such a room does not go to its creator.
+	claimForCreator = Domain.Query(`INSERT INTO room_access (room, owner) VALUES (?, ?)
+		ON CONFLICT (room) DO UPDATE SET owner = excluded.owner WHERE room_access.owner = '' AND room_access.links = 0`)
+	transferRooms = Domain.Query(`UPDATE room_access SET owner = ?, links = ? WHERE owner = ? AND space = ''
+		AND NOT EXISTS (SELECT 1 FROM personal_room p WHERE p.room = room_access.room)
+		AND NOT EXISTS (SELECT 1 FROM closed_room c WHERE c.room = room_access.room)
+		AND NOT EXISTS (SELECT 1 FROM scheduled_meeting s WHERE s.room = room_access.room AND s.account <> room_access.owner)`)
+	transferPastMeetings = Domain.Query(`UPDATE scheduled_meeting SET account = ? WHERE account = ? AND ends <= ?`)
+)
+
+// readPersonal returns an account's personal room. The first one derives from the account's ID.
+func (r *Rooms) readPersonal(ctx context.Context, account string) (room string, stored bool, err error) {
+	if room = r.ids.Personal(account); r.db == nil {
+		return room, false, nil
+	}
+	err = r.db.View(ctx, func(tx *store.Tx) error { return tx.One(selectPersonal, []any{account}, &room) })
+	if errors.Is(err, store.ErrNone) {
+		return room, false, nil
+	}
+	return room, err == nil, err
+}
+
+// RecordRooms stores an account as the owner of its personal room, and of the rooms that only the
+// activity log attributes to it. The row in personal_room marks that as done.
+func (s ownerStore) RecordRooms(ctx context.Context, account string) error {
+	db := s.svc.access.findDatabase()
+	if db == nil {
+		return nil
+	}
+	personal, stored, err := s.svc.cfg.findRooms().readPersonal(ctx, account)
+	if err != nil || stored {
+		return err
+	}
+	var created []string
+	if log, ok := s.svc.cfg.Passes.(creationLog); ok {
+		if created, err = log.ListCreated(ctx, account); err != nil {
+			return fmt.Errorf("signaling: find an account's rooms in the activity log: %w", err)
+		}
+	}
+	return db.Update(ctx, func(tx *store.Tx) error {
+		for _, room := range created {
+			if _, err := tx.Exec(claimForCreator, room, account); err != nil {
+				return err
+			}
+		}
+		_, err := tx.Exec(upsertOwner, personal, account)
+		if err == nil {
+			_, err = tx.Exec(insertPersonal, account, personal)
+		}
+		return err
+	})
+}
+
+// RefreshMeetings makes the meetings on this node read their owners again, after RecordRooms for a leaver.
+func (s ownerStore) RefreshMeetings() { s.svc.access.ownerRevision.Add(1) }
+
+// openPersonal returns an account's personal room. One that was closed gets a successor.
+func (s ownerStore) openPersonal(ctx context.Context, account string) (string, error) {
+	cfg := &s.svc.cfg
+	if err := s.RecordRooms(ctx, account); err != nil && !errors.Is(err, ErrDatabaseUnavailable) {
+		return "", err
+	}
+	room, err := cfg.Addresses.Personal(ctx, account)
+	if err != nil {
+		return "", err
+	}
+	canonical, err := cfg.Directory.Lookup(ctx, room)
+	rooms, ok := cfg.Addresses.(*Rooms)
+	if !ok || rooms.db == nil || !errors.Is(err, &wire.Error{Code: wire.RoomClosed}) {
+		return canonical, err
+	}
+	successor, err := rooms.createSuccessor(ctx, room, account)
+	if err != nil {
+		return "", err
+	}
+	err = rooms.db.Update(ctx, func(tx *store.Tx) error {
+		moved, err := tx.Exec(movePersonal, successor, room)
+		if err == nil && moved > 0 { // otherwise a concurrent request has won
+			_, err = tx.Exec(insertOwnership, successor, account, "")
+		}
+		if err != nil {
+			return err
+		}
+		return tx.One(selectPersonal, []any{account}, &canonical)
+	})
+	return canonical, err
+}
+
+// TransferRooms gives a leaver's rooms to another account, ends their tokens, and returns their
+// number. It omits the personal room and those of spaces. Call Schedule.TransferAll first.
+func (s ownerStore) TransferRooms(ctx context.Context, from, to string) (int, error) {
+	var count int64
+	err := s.RecordRooms(ctx, from)
+	if err == nil {
+		err = s.svc.access.findDatabase().Update(ctx, func(tx *store.Tx) (err error) {
+			if count, err = tx.Exec(transferRooms, to, nextGeneration(0), from); err == nil {
+				_, err = tx.Exec(transferPastMeetings, to, from, store.Micros(time.Now()))
+			}
+			return err
+		})
+	}
+	if err != nil {
+		return 0, s.svc.public(err, "transfer the rooms")
+	}
+	return int(count), nil
+}

@@ -1,0 +1,190 @@
+package signaling
+
+import (
+	"context"
+	"log/slog"
+	"time"
+
+	"github.com/sotto-edge/sotto/internal/signaling/apptoken"
+	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/signaling/wire"
+)
+
+const ownedRoomsPage = 100
+
+const (
+	ownedColumns = `SELECT a.room, p.room IS NOT NULL AS personal, COALESCE(s.title, ''), COALESCE(NULLIF(a.ends_ms, 0), c.created / 1000, 0) AS used
+		FROM room_access a LEFT JOIN personal_room p ON p.room = a.room LEFT JOIN scheduled_meeting s ON s.room = a.room
+		LEFT JOIN room_creation c ON c.room = a.room `
+)
+
+var (
+	selectOwnedRoom  = Domain.Query(ownedColumns + `WHERE a.room = ?`)
+	selectOwnedRooms = Domain.Query(ownedColumns + `WHERE a.owner = ? AND a.space = '' AND COALESCE(s.account, a.owner) = a.owner
+		AND NOT EXISTS (SELECT 1 FROM closed_room x WHERE x.room = a.room) ORDER BY personal DESC, used DESC, a.room LIMIT ? OFFSET ?`)
+	closeWithReason = Domain.Query(`INSERT INTO closed_room (room, closed, reason) VALUES (?, ?, ?) ON CONFLICT (room) DO NOTHING`)
+	setCloseReason  = Domain.Query(`UPDATE closed_room SET reason = ? WHERE room = ? AND reason = ''`)
+)
+
+// OwnedRooms lets the context's caller manage its rooms, on any node. The caller is an account, also as
+// the moderator of a space, or an application. Another owner's room is refused like an unknown one.
+type OwnedRooms struct{ Service *Service }
+
+// List returns a page of the calling account's open rooms, without those of spaces.
+func (m OwnedRooms) List(ctx context.Context, offset int) (wire.OwnedRooms, error) {
+	s := m.Service
+	account, db := s.cfg.findOwnerAccount(ctx), s.access.findDatabase()
+	if account == "" || db == nil {
+		return wire.OwnedRooms{}, refuse(wire.Unauthorized, "the list of rooms requires an account", "sign in")
+	}
+	var rooms []wire.OwnedRoom
+	err := ownerStore{s}.RecordRooms(ctx, account)
+	if err == nil {
+		err = db.View(ctx, func(tx *store.Tx) (err error) {
+			rooms, err = store.All(tx, selectOwnedRooms, []any{account, int64(ownedRoomsPage + 1), int64(max(offset, 0))}, scanOwnedRoom)
+			return err
+		})
+	}
+	if err != nil {
+		return wire.OwnedRooms{}, s.public(err, "list the rooms")
+	}
+	return wire.OwnedRooms{Rooms: append([]wire.OwnedRoom{}, rooms[:min(len(rooms), ownedRoomsPage)]...), More: len(rooms) > ownedRoomsPage}, nil
+}
+
+func scanOwnedRoom(row store.Row) (r wire.OwnedRoom, err error) {
+	err = row.Scan(&r.Room, &r.Personal, &r.Title, &r.UsedAt)
+	r.UsedAt = min(r.UsedAt, time.Now().UnixMilli())
+	return r, err
+}
+
+// Get describes an open room.
+func (m OwnedRooms) Get(ctx context.Context, room string) (wire.OwnedRoom, error) {
+	ctx, r, err := m.authorizeCaller(ctx, room)
+	if err == nil {
+		_, err = r.rooms.Lookup(ctx, r.id)
+	}
+	var found []wire.OwnedRoom
+	if err == nil {
+		err = r.rooms.db.View(ctx, func(tx *store.Tx) (err error) {
+			found, err = store.All(tx, selectOwnedRoom, []any{r.id}, scanOwnedRoom)
+			return err
+		})
+	}
+	if err != nil {
+		return wire.OwnedRoom{}, m.Service.public(err, "look up the room")
+	}
+	described := append(found, wire.OwnedRoom{Room: r.id})[0] // an application's unused room has no row
+	described.Space = r.owner.space
+	return described, nil
+}
+
+// Close closes a room permanently, cancels what is scheduled in it, and ends its meeting. It can be
+// repeated.
+func (m OwnedRooms) Close(ctx context.Context, room string) error {
+	ctx, r, err := m.authorizeCaller(ctx, room)
+	if err == nil {
+		err = r.close(ctx)
+	}
+	if err != nil {
+		return m.Service.public(err, "close the room")
+	}
+	return nil
+}
+
+// ReplaceLink moves a room's settings and schedule to a new room ID and code, and ends its meeting.
+// The earlier link, code and tokens admit nobody. The frontend fills in the URL.
+func (m OwnedRooms) ReplaceLink(ctx context.Context, room string) (link wire.ReplacedLink, err error) {
+	ctx, r, err := m.authorizeCaller(ctx, room)
+	if err == nil {
+		link, err = r.replaceLink(ctx)
+	}
+	if err != nil {
+		return wire.ReplacedLink{}, m.Service.public(err, "replace the link")
+	}
+	return link, nil
+}
+
+// authorizeCaller also returns a context in which new credentials derive from the caller.
+func (m OwnedRooms) authorizeCaller(ctx context.Context, room string) (_ context.Context, r managedRoom, err error) {
+	s, owners := m.Service, ownerStore{m.Service}
+	r = managedRoom{svc: s, rooms: s.cfg.findRooms(), caller: s.cfg.findOwnerAccount(ctx)}
+	var key apptoken.Key
+	if bearer := apptoken.GetBearer(ctx); apptoken.IsKey(bearer) {
+		var refusal *wire.Error
+		if key, refusal = s.cfg.authenticateKey(ctx, bearer); refusal != nil {
+			return ctx, r, refusal
+		}
+		ctx = withKeyCaller(ctx, key)
+	} else if r.caller == "" {
+		return ctx, r, refuse(wire.Unauthorized, "only a room's owner can manage it", "sign in, or send the application's API key")
+	} else if err := owners.RecordRooms(ctx, r.caller); err != nil {
+		return ctx, r, err
+	}
+	var allowed bool
+	if s.access.findDatabase() != nil {
+		r.id, allowed = r.rooms.ids.Parse(room)
+	}
+	if allowed && key.Application != "" {
+		var origin roomOrigin
+		origin, err = r.rooms.loadOrigin(ctx, r.id)
+		allowed = origin.application == key.Application
+	} else if allowed {
+		r.owner, err = owners.load(ctx, r.id)
+		allowed = r.owner.isManager(r.caller)
+	}
+	if err == nil && !allowed {
+		err = owners.countRefusal(errRoomNotFound)
+	}
+	return ctx, r, err
+}
+
+// managedRoom is a room that the caller of a request may manage.
+type managedRoom struct {
+	svc    *Service
+	rooms  *Rooms
+	id     string
+	owner  ownership
+	caller string // empty for an application
+}
+
+func (r managedRoom) getSchedule() *Schedule { return &Schedule{r.svc, scheduleStore{r.rooms}} }
+
+func (r managedRoom) close(ctx context.Context) error {
+	schedule := r.getSchedule()
+	scheduled, err := schedule.store.findRoom(ctx, r.id)
+	if err != nil && !isUnscheduled(err) {
+		return err
+	}
+	var closed int64
+	if err := r.rooms.db.Update(ctx, func(tx *store.Tx) (err error) {
+		if closed, err = tx.Exec(closeWithReason, r.id, store.Micros(time.Now()), reasonClosed); err == nil && closed > 0 {
+			_, err = tx.Exec(advanceRevision, r.id)
+		} else if err == nil { // a canceled meeting may still be running
+			_, err = tx.Exec(setCloseReason, reasonClosed, r.id)
+		}
+		return err
+	}); err != nil {
+		return err
+	}
+	r.announceClosure(ctx, "close-room")
+	if closed > 0 && scheduled.room != "" {
+		schedule.notifyInvitees(ctx, r.id)
+		schedule.mailCancellation(ctx, scheduled)
+	}
+	return nil
+}
+
+// announceClosure advances the revision of the grants, at which the room's meeting, on whichever node,
+// reads that it has to end.
+func (r managedRoom) announceClosure(ctx context.Context, action string) {
+	s := r.svc
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), requestTimeout)
+	defer cancel()
+	if grants := s.cfg.findGrants(); grants != nil {
+		if err := grants.RevokeRoom(ctx, r.id, ""); err != nil { // the meeting then ends within renewalInterval
+			_ = s.public(err, "update the list of grants")
+		}
+	}
+	s.log.Info("signaling: room closed by its owner", slog.String("room", r.id), slog.String("action", action))
+	s.lives.note(LifeEvent{Type: Moderated, Room: r.id, By: Person{Account: r.caller}, Why: action})
+}

@@ -1,0 +1,207 @@
+package signaling
+
+import (
+	"context"
+	"log/slog"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/sotto-edge/sotto/internal/auth/grant"
+	"github.com/sotto-edge/sotto/internal/signaling/credential"
+	"github.com/sotto-edge/sotto/internal/signaling/ownerlink"
+	"github.com/sotto-edge/sotto/signaling/wire"
+)
+
+const (
+	// ownerExtension is the checkpoint extension with the account and the space.
+	ownerExtension = "owner"
+	// invitedPrefix starts the Pass.ID of a non-member whom a host has admitted to a space's meeting.
+	// Every checkpoint format has that ID.
+	invitedPrefix = "i"
+	// ownerTimeout bounds the wait for the database in a meeting that already knows its owner.
+	ownerTimeout = time.Second
+)
+
+// ownerRules applies the rules of a room's owner to its meeting. In an outage the last known rules hold.
+// The room's lock guards the state. Methods with a context take it; callers of the others hold it.
+type ownerRules struct {
+	room *room
+
+	ownership
+	readAt   time.Time // when the last successful read began
+	revision int64     // see readRevision
+	// removed has the holders of rejoin tokens whose membership ended during their session.
+	removed []string
+}
+
+// readRevision returns a number that changes when a room may have been closed or got another owner.
+func (o *ownerRules) readRevision() int64 {
+	revision := o.room.svc.access.ownerRevision.Load()
+	if grants := o.room.svc.cfg.findGrants(); grants != nil {
+		revision += grants.GetRevision()
+	}
+	return revision
+}
+
+// refresh reads the rules, and returns the reason why the room admits nobody, or nil.
+func (o *ownerRules) refresh(ctx context.Context) *wire.Error {
+	r, owners := o.room, ownerStore{o.room.svc}
+	r.mu.Lock()
+	known := !o.readAt.IsZero() || len(r.seated)+r.lobby.queue.Len() > 0
+	r.mu.Unlock()
+	if known {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(ctx, ownerTimeout)
+		defer cancel()
+	}
+	began, revision := time.Now(), o.readRevision()
+	current, err := owners.load(ctx, r.id)
+	if err != nil && !known {
+		return r.svc.public(err, "read the room's owner")
+	}
+	r.mu.Lock()
+	if err == nil && !began.Before(o.readAt) {
+		o.readAt, o.revision = began, revision
+		o.applyOwnership(current)
+	}
+	current = o.ownership
+	r.mu.Unlock()
+	switch {
+	case current.closure != "":
+		return refuseClosed(current.closure)
+	case owners.isSuspended(current):
+		return errRoomSuspended
+	}
+	return nil
+}
+
+func (o *ownerRules) applyOwnership(current ownership) {
+	r, before := o.room, o.ownership
+	if o.ownership = current; current.space == "" {
+		return
+	}
+	if o.restrictPolicy(); before.space == "" {
+		r.sendToAll(everywhere, &wire.DoorChanged{Door: r.admission.policy.Door})
+	}
+	for _, sess := range r.seated {
+		p, member := &sess.principal, sess.principal.Account
+		if member == "" && p.callMember != "" { // an unverified claim, which therefore only ends a session
+			member = ownerlink.ForeignPrefix + p.callMember
+		}
+		if before.members.Includes(member) && current.excludes(member) {
+			o.removed = appendBarred(o.removed, p.Person())
+		} else if before.isOutsider(p) != current.isOutsider(p) {
+			sess.report(&wire.Updated{Participant: sess.describe()})
+		}
+	}
+}
+
+// hasSpace reports whether a space owns the room. It takes the room's lock.
+func (o *ownerRules) hasSpace() bool {
+	o.room.mu.Lock()
+	defer o.room.mu.Unlock()
+	return o.space != ""
+}
+
+// restrictPolicy keeps the lobby of a space's room on for all but the members.
+func (o *ownerRules) restrictPolicy() {
+	if policy := &o.room.admission.policy; o.space != "" {
+		policy.Space, policy.Lobby, policy.Colleagues = o.space, true, ""
+	}
+}
+
+// enforce runs before each sweep. It ends a meeting whose room is closed or suspended. The members of a
+// space are polled, so that no way of ending a membership has to notify the meeting's node.
+func (o *ownerRules) enforce(ctx context.Context) {
+	r := o.room
+	r.mu.Lock()
+	last, readAt, revision := o.ownership, o.readAt, o.revision
+	r.mu.Unlock()
+	isCurrent := revision == o.readRevision() && time.Since(readAt) < renewalInterval
+	if isCurrent && last.space == "" && last.closure == "" && !(ownerStore{r.svc}).isSuspended(last) {
+		return
+	}
+	switch refusal := o.refresh(ctx); {
+	case r.departed.Load():
+	case refusal != nil && refusal.Code == wire.RoomClosed:
+		o.endMeeting(ctx, refusal)
+	case last.space != "":
+		_ = r.admission.admitColleagues(ctx, decider{}) // new members; repeated at the next tick
+	}
+}
+
+func (o *ownerRules) endMeeting(ctx context.Context, why *wire.Error) {
+	r, final := o.room, &wire.Removed{Reason: wire.RemovedClosed}
+	switch why.Message {
+	case errRoomSuspended.Message:
+		final = &wire.Removed{Reason: wire.RemovedByAdmin, Cause: string(grant.AccountEnded)}
+	case errLinkReplaced.Message:
+		final.Cause = "link-replaced"
+	}
+	r.log.Info("signaling: ending a meeting whose room is closed or suspended", slog.String("room", r.id), slog.String("cause", why.Message))
+	r.admission.access.endMeeting(ctx)
+	r.encryption.dismissJoiningConnector()
+	r.disconnectAll(ctx, wire.LobbyClosed, ending{reason: wire.LeftRemoved, final: final, code: wire.CloseRemoved, text: "room closed"})
+}
+
+// isPerson reports whether a principal has joined with a join token, unlike a stream or a telephone.
+func (p Principal) isPerson() bool { return p.pass.ID != "" && !p.telephone.is }
+
+func (p Pass) isInvited() bool { return strings.HasPrefix(p.ID, invitedPrefix) }
+
+// isOutsider reports whether a person or a caller is in the meeting of a space without being a member.
+func (o ownership) isOutsider(p *Principal) bool {
+	return o.excludes(p.Account) && (p.isPerson() || p.telephone.is && !p.isStreaming())
+}
+
+// limitRole takes from a non-member what a host link grants, so that it has to knock.
+func (o *ownerRules) limitRole(p *Principal) {
+	if o.space != "" && !p.telephone.is && !o.members.Includes(p.Account) {
+		p.Role = wire.RoleParticipant
+	}
+}
+
+// acceptsRejoin reports whether a valid rejoin token still admits. One that a member got by being a
+// member is of no use to anyone who is not.
+func (o *ownerRules) acceptsRejoin(p *Principal, old Pass, c credential.Credential) bool {
+	if slices.Contains(o.removed, old.Holder) {
+		return false
+	}
+	return !o.excludes(p.Account) || p.telephone.is || old.isInvited() || p.Account == "" && c.Lineages[0].Account == ""
+}
+
+// markInvited returns the ID of a rejoin token that a host's decision gives to an account or a guest.
+func (o ownership) markInvited(passID, account string) string {
+	if o.space != "" && !o.members.Includes(account) {
+		return invitedPrefix + passID
+	}
+	return passID
+}
+
+// findEnd returns the reason why a space no longer has a session, stream or viewer in its meeting, or "".
+func (o *ownerRules) findEnd(p *Principal) grant.Cause {
+	ended := o.excludesIssuer(p.credential)
+	if p.isPerson() { // a guest can have entered only by a host's decision
+		ended = p.Account != "" && o.excludes(p.Account) && !p.pass.isInvited() || slices.Contains(o.removed, p.Person())
+	}
+	if ended {
+		return grant.MembershipEnded
+	}
+	return ""
+}
+
+// capture adds the owner to the extensions of a checkpoint. The next node reads the members itself.
+func (o *ownerRules) capture(extensions map[string]string) {
+	if o.account != "" || o.space != "" {
+		extensions[ownerExtension] = strings.Join(append([]string{o.account, o.space}, o.removed...), " ")
+	}
+}
+
+// restore reads what capture wrote. The admission policy is restored already.
+func (o *ownerRules) restore(extensions map[string]string) {
+	if fields := strings.Split(extensions[ownerExtension], " "); len(fields) >= 2 {
+		o.account, o.space, o.removed = fields[0], fields[1], fields[2:]
+		o.restrictPolicy()
+	}
+}

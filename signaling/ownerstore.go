@@ -1,0 +1,179 @@
+package signaling
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/sotto-edge/sotto/internal/auth/grant"
+	"github.com/sotto-edge/sotto/internal/signaling/credential"
+	"github.com/sotto-edge/sotto/internal/signaling/ownerlink"
+	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/signaling/wire"
+)
+
+// The values of closed_room.reason.
+const (
+	reasonClosed   = "closed"
+	reasonReplaced = "replaced"
+)
+
+var (
+	selectOwnership = Domain.Query(`SELECT COALESCE(s.account, a.owner, ''), COALESCE(a.space, ''), COALESCE(c.reason, '')
+		FROM (SELECT CAST(? AS TEXT) AS room) r LEFT JOIN scheduled_meeting s ON s.room = r.room
+		LEFT JOIN room_access a ON a.room = r.room LEFT JOIN closed_room c ON c.room = r.room`)
+	insertOwnership = Domain.Query(`INSERT INTO room_access (room, owner, space) VALUES (?, ?, ?)`)
+	claimForSpace   = Domain.Query(`INSERT INTO room_access (room, space) VALUES (?, ?)
+		ON CONFLICT (room) DO UPDATE SET space = excluded.space WHERE room_access.space = ''`)
+)
+
+// The web client selects its texts by the messages of the first two.
+var (
+	errLinkReplaced  = refuse(wire.RoomClosed, "the link was replaced", "ask the room's owner for the new link")
+	errRoomSuspended = refuse(wire.RoomClosed, "the room is suspended because its owner's account is disabled or deleted", "ask an administrator to transfer the room")
+	errRoomClosed    = refuse(wire.RoomClosed, "the room was closed", "create a new meeting")
+	errRoomNotFound  = refuse(wire.NotFound, "room not found on this server", "check the link, or create a new meeting")
+)
+
+func refuseClosed(reason string) *wire.Error {
+	if reason == reasonReplaced {
+		return errLinkReplaced
+	}
+	return errRoomClosed
+}
+
+// ownerDirectory is an Accounts that knows the state of the accounts and spaces that own rooms.
+type ownerDirectory interface {
+	AttachOwners(ownerlink.Owners)
+	IsLeaver(account string) bool
+	GetSpaces() ownerlink.Spaces // nil without messaging
+}
+
+// ownership names the account or the space that owns a room. An application is in the roomOrigin.
+type ownership struct {
+	account string // in the room of a space: the organizer
+	space   string
+	members ownerlink.Members // of the space; nil if they have not been read
+	closure string            // reasonClosed or reasonReplaced; otherwise empty
+}
+
+// excludes reports whether the room is that of a space in which the account is known not to be.
+func (o ownership) excludes(account string) bool {
+	return o.members != nil && !o.members.Includes(account)
+}
+
+// excludesIssuer reports whether a credential derives from a non-member, other than an administrator.
+func (o ownership) excludesIssuer(c credential.Credential) bool {
+	return slices.ContainsFunc(c.Lineages[:], func(l grant.Lineage) bool {
+		return l.Account != "" && l.Binding != grant.BindRoles && o.excludes(l.Account)
+	})
+}
+
+// isManager reports whether an account may close the room or replace its link.
+func (o ownership) isManager(account string) bool {
+	return account != "" && account == o.account && !o.excludes(account) || o.members[account] == ownerlink.Moderator
+}
+
+// isHost reports whether an account hosts without a host token. A space's moderators stand in for an
+// organizer who is no longer a member.
+func (o ownership) isHost(account string) bool {
+	return o.isManager(account) && (account == o.account || o.excludes(o.account))
+}
+
+// ownerStore reads and writes the owners of rooms, on any node. Room IDs must be canonical. Without a
+// database, no room has an owner.
+type ownerStore struct{ svc *Service }
+
+// read returns the ownership without the members.
+func (s ownerStore) read(ctx context.Context, room string) (o ownership, err error) {
+	db, spaces := s.svc.access.findDatabase(), s.findSpaces()
+	if db == nil {
+		return o, nil
+	}
+	var announcedIn string
+	if err := db.View(ctx, func(tx *store.Tx) (err error) {
+		if err = tx.One(selectOwnership, []any{room}, &o.account, &o.space, &o.closure); err == nil && o.space == "" && spaces != nil {
+			announcedIn, err = spaces.FindAnnouncement(tx, room)
+		}
+		return err
+	}); err != nil {
+		return o, fmt.Errorf("signaling: read the room's owner: %w", err)
+	}
+	if announcedIn != "" { // by a node that stores no spaces; the ownership must outlast the announcement
+		o.space = announcedIn
+		_ = s.svc.access.execute(ctx, claimForSpace, room, o.space) // the next read repeats it
+	}
+	return o, nil
+}
+
+// load returns the ownership with the members.
+func (s ownerStore) load(ctx context.Context, room string) (ownership, error) {
+	o, err := s.read(ctx, room)
+	if err == nil && o.space != "" {
+		o.members, err = s.listMembers(ctx, o.space)
+	}
+	return o, err
+}
+
+func (s ownerStore) findSpaces() ownerlink.Spaces {
+	if directory, ok := s.svc.cfg.Accounts.(ownerDirectory); ok {
+		return directory.GetSpaces()
+	}
+	return nil
+}
+
+func (s ownerStore) listMembers(ctx context.Context, space string) (ownerlink.Members, error) {
+	spaces := s.findSpaces()
+	if spaces == nil {
+		return ownerlink.Members{}, nil
+	}
+	members, err := spaces.ListMembers(ctx, space)
+	return members, refuseOutage(err)
+}
+
+func (s ownerStore) isSuspended(o ownership) bool {
+	directory, ok := s.svc.cfg.Accounts.(ownerDirectory)
+	return ok && o.space == "" && o.account != "" && directory.IsLeaver(o.account)
+}
+
+// checkActive refuses early to issue a token or code of a suspended room. Without the database it
+// refuses nothing, because a meeting knows its owner.
+func (s ownerStore) checkActive(ctx context.Context, room string) error {
+	if o, err := s.read(ctx, room); err == nil && s.isSuspended(o) {
+		return s.countRefusal(errRoomSuspended)
+	}
+	return nil
+}
+
+// checkCreation refuses a room for a space unless a member asks for it.
+func (s ownerStore) checkCreation(ctx context.Context, q wire.MeetingRequest) error {
+	if q.Space == "" {
+		return nil
+	}
+	if q.Personal {
+		return refuse(wire.BadRequest, "fields space and personal exclude each other", "")
+	}
+	members, err := s.listMembers(ctx, q.Space)
+	if err == nil && !members.Includes(s.svc.cfg.Accounts.Account(ctx)) {
+		return s.countRefusal(refuse(wire.NotFound, "field space: no such space, or you are not a member of it", ""))
+	}
+	return err
+}
+
+func (s ownerStore) countRefusal(refusal *wire.Error) *wire.Error {
+	s.svc.counters.ownerRefusals.Add(1)
+	return refusal
+}
+
+// CheckIssuers refuses a credential for a space's room that derives from a former member.
+func (s ownerStore) CheckIssuers(ctx context.Context, room string, c credential.Credential) error {
+	o, err := s.load(ctx, room)
+	switch {
+	case errors.Is(err, ErrDatabaseUnavailable): // the meeting applies the members that it knows
+		return nil
+	case o.excludesIssuer(c):
+		return s.countRefusal(credential.Refuse(grant.MembershipEnded))
+	}
+	return err
+}

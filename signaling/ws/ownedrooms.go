@@ -1,0 +1,68 @@
+package ws
+
+import (
+	"cmp"
+	"context"
+	"net/http"
+	"strconv"
+
+	"github.com/sotto-edge/sotto/internal/signaling/apptoken"
+	"github.com/sotto-edge/sotto/signaling"
+	"github.com/sotto-edge/sotto/signaling/internal/frontend"
+	"github.com/sotto-edge/sotto/signaling/wire"
+)
+
+// ownerRoutes serves /api/v1/rooms, where owners manage their rooms.
+type ownerRoutes struct {
+	rooms    signaling.OwnedRooms
+	readBody func(http.ResponseWriter, *http.Request, any) bool
+}
+
+func (o ownerRoutes) mount(mux *http.ServeMux) {
+	mux.HandleFunc("GET /api/v1/rooms", o.listRooms)
+	mux.HandleFunc("/api/v1/rooms", wrongMethod("GET"))
+	mux.HandleFunc("GET /api/v1/rooms/{room}", o.getRoom)
+	mux.HandleFunc("DELETE /api/v1/rooms/{room}", o.closeRoom)
+	mux.HandleFunc("/api/v1/rooms/{room}", wrongMethod("GET, DELETE"))
+	mux.HandleFunc("POST /api/v1/rooms/{room}/replace-link", o.replaceLink)
+	mux.HandleFunc("/api/v1/rooms/{room}/replace-link", wrongMethod("POST"))
+}
+
+func (ownerRoutes) addBearer(r *http.Request) context.Context {
+	bearer, _ := frontend.Bearer(r)
+	return apptoken.WithBearer(r.Context(), bearer)
+}
+
+func (o ownerRoutes) listRooms(w http.ResponseWriter, r *http.Request) {
+	offset, err := strconv.ParseUint(cmp.Or(r.URL.Query().Get("offset"), "0"), 10, 31)
+	if err != nil {
+		refuse(w, http.StatusBadRequest, &wire.Error{Code: wire.BadRequest, Message: "parameter offset: want a number of rooms"})
+		return
+	}
+	list, err := o.rooms.List(r.Context(), int(offset))
+	respondOrRefuse(w, http.StatusOK, list, err)
+}
+
+func (o ownerRoutes) getRoom(w http.ResponseWriter, r *http.Request) {
+	room, err := o.rooms.Get(o.addBearer(r), r.PathValue("room"))
+	respondOrRefuse(w, http.StatusOK, room, err)
+}
+
+func (o ownerRoutes) closeRoom(w http.ResponseWriter, r *http.Request) {
+	if o.readBody(w, r, &struct{}{}) {
+		respondOrRefuse(w, http.StatusOK, struct{}{}, o.rooms.Close(o.addBearer(r), r.PathValue("room")))
+	}
+}
+
+func (o ownerRoutes) replaceLink(w http.ResponseWriter, r *http.Request) {
+	if !o.readBody(w, r, &struct{}{}) {
+		return
+	}
+	link, err := o.rooms.ReplaceLink(o.addBearer(r), r.PathValue("room"))
+	if err == nil {
+		var policy signaling.EncryptionPolicy
+		policy, err = signaling.Encryption{Service: o.rooms.Service}.Policy(r.Context(), link.Room)
+		link.URL = "https://" + r.Host + "/m/" + link.Room + policy.LinkFragment()
+	}
+	respondOrRefuse(w, http.StatusOK, link, err)
+}
