@@ -281,10 +281,10 @@ test('the SDK verifies members from another origin', { timeout: 300_000, skip: u
     window.meeting = await joinMeeting(options)
   }, { server: server.url, token, name: 'App', identityFingerprint })
   await until('the SDK has verified Alice', async () => !assert.deepEqual(
-    await app.do(() => [window.meeting.encryption.identityService, window.meeting.encryption.members.map((m) => m.identity ?? null)]),
+    await app.do(() => [window.meeting.encryption.identityService, window.meeting.encryption.members.map((m) => (m.identity ? { ...m.identity, account: /^u_\w+@localhost$/.test(m.identity.account) } : null))]),
     [
       { domain: 'localhost', fingerprint: identityFingerprint, basis: 'fingerprint' },
-      [{ state: 'verified', name: 'Alice Moreau', email: 'alice@localhost', organization: 'localhost' }, null],
+      [{ state: 'verified', name: 'Alice Moreau', email: 'alice@localhost', organization: 'localhost', account: true }, null],
     ]))
   await app.close()
 })

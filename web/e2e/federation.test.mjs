@@ -131,7 +131,7 @@ test('a user of another installation reads, writes and leaves, and is marked as 
   await page.fill('#name', bob.name)
   await tab.click('camera')
   const awaitReport = (action) => alice.page.waitForResponse((r) => r.ok() && r.request().postData()?.startsWith(`{"action":"${action}","account"`))
-  await Promise.all([awaitReport('renew'), tab.click('join')])
+  await Promise.all([awaitReport('renew'), tab.click('join').then(() => alice.click('admit'))])
   await Promise.all([awaitReport('renew'), inCall(tab, 2)])
   await bob.see('[data-call=active] .help', /Alice Moreau.*Bob Ito/)
   await Promise.all([awaitReport('leave'), hangUp(tab)])

@@ -24,6 +24,7 @@ export const suites = {
     'callrestore.test.mjs',
     'calls.test.mjs',
     'contactrules.test.mjs',
+    'owners.test.mjs',
     'devices.test.mjs',
     'effects.test.mjs',
     'engines.test.mjs',

@@ -24,6 +24,8 @@ export class Failure extends Error {
   get problem(): string {
     if (this.code === 'forbidden' && this.message.includes('requires end-to-end encryption')) return 'e2ee_required';
     if (this.code === 'forbidden' && /admits no connector/.test(this.message)) return 'e2ee_zero_trust';
+    if (this.code === 'room_closed' && this.message.includes('link was replaced')) return 'link_replaced';
+    if (this.code === 'room_closed' && this.message.includes('room is suspended')) return 'room_suspended';
     if (this.message.includes('admits only the tokens of its application')) return 'application_only';
     if (this.message.startsWith('application token:')) return this.code === 'forbidden' ? 'not_permitted' : 'application_token';
     const address = this.code === 'misdirected' && /https:\/\/\S+/.exec(this.message)?.[0];

@@ -141,7 +141,7 @@ export class Identities {
     }
     const joinedAt = (this.joinTimes.get(leaf.participant) ?? seenAt) + issuer.clockOffsetMs;
     if (!claims || !(joinedAt < claims.exp * 1000)) return { state: 'unverified' };
-    return { state: 'verified', name: sanitizeName(claims.name), email: claims.email, organization: claims.org };
+    return { state: 'verified', name: sanitizeName(claims.name), email: claims.email, organization: claims.org, ...(claims.sub && { account: `${claims.sub}@${claims.org}` }) };
   }
 
   private async issuerSince(time: number): Promise<Issuer> {

@@ -27,12 +27,12 @@ export type EncryptionMode = 'starting' | 'encrypted' | 'fallback' | 'unsupporte
 
 /**
  * The result of verifying a member's proof of an account.
- * - `verified`: the identity service attests the name, address and organization.
+ * - `verified`: the identity service attests the name, address, organization and account (`ID@DOMAIN`).
  * - `checking`: there is no result yet.
  * - `unverified`: the proof is invalid or expired, or the service cannot be reached.
  */
 export type MemberIdentity =
-  | { readonly state: 'verified'; readonly name: string; readonly email: string; readonly organization: string }
+  | { readonly state: 'verified'; readonly name: string; readonly email: string; readonly organization: string; readonly account?: string }
   | { readonly state: 'checking' | 'unverified' };
 
 /**

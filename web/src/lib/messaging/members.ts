@@ -117,6 +117,16 @@ export class Members {
     return listed.map((member) => ({ ...member, read: this.positions.get(member.account) ?? 0 }));
   }
 
+  /** @internal Returns those of the accounts that the KMS does not list. */
+  async selectUnlisted(accounts: readonly string[]): Promise<string[]> {
+    const listed = new Set<string>();
+    for (let i = 0; i < accounts.length; i += memberBatch) {
+      const { authorizations } = await this.writer.access.queryResource({ authIds: accounts.slice(i, i + memberBatch) });
+      for (const authorization of authorizations) listed.add(accountOf(authorization, this.space));
+    }
+    return accounts.filter((account) => !listed.has(account));
+  }
+
   /** @internal Brings `current` up to date. Only a moderator lists a large space, once, if it needs a repair. */
   async load(): Promise<void> {
     if (!this.isPaged) return void await this.list();

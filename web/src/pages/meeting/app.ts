@@ -176,19 +176,20 @@ export class App {
     const [token] = await Promise.all([this.entry.previewToken?.(room), this.account.unlocked()]); // no camera behind the lock screen
     if (this.state.linkedRoom !== room || this.state.screen === 'over') return;
     if (token) this.publishing.applyToken(token);
-    else if (token === '') void this.refuseApplicationRoom(room);
+    else if (token === '') void this.refuseUnusableLink(room);
     void this.publishing.set('screen', false); // nothing on this page shows or ends it
     const wasOn = (source: 'microphone' | 'camera'): boolean => this.before[source] && !wasInputOff(room, source);
     await Promise.all([this.publishing.set('microphone', options.microphone ?? wasOn('microphone')), this.publishing.set('camera', options.camera ?? wasOn('camera'))]);
     await this.refreshDevices();
   }
 
-  // Replaces the preview of a room that needs an application's token. Other rooms do not wait for the answer.
-  private async refuseApplicationRoom(room: string): Promise<void> {
-    const described = await fetchRoomEncryption(room).catch(() => null); // the join reports a failure
+  // Replaces the preview of a replaced link, or of a room that needs an application's token. Other rooms do not wait for the answer.
+  private async refuseUnusableLink(room: string): Promise<void> {
+    const code = await fetchRoomEncryption(room).then(({ applicationOnly }) => applicationOnly && 'application_only', (e: unknown) => failureOf(e).problem);
+    if (code !== 'application_only' && code !== 'link_replaced') return; // the join reports other failures
     const { linkedRoom, screen, application, busy } = this.state;
-    if (!described?.applicationOnly || linkedRoom !== room || screen !== 'preview' || application || busy) return;
-    this.store.dispatch({ type: 'over', over: 'failed', code: 'application_only' });
+    if (linkedRoom !== room || screen !== 'preview' || application || busy) return;
+    this.store.dispatch({ type: 'over', over: 'failed', code });
   }
 
   /** Opens again what could not be opened. */

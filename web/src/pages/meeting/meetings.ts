@@ -50,9 +50,9 @@ export class Meetings {
     await this.app.go(meeting.room);
   }
 
-  /** Creates a meeting hosted by this browser, and returns its room and its link for others. */
-  async createShared(): Promise<{ room: string; link: string }> {
-    const [{ room, hostToken: token }] = await Promise.all([openMeeting(), refreshShareOrigin()]);
+  /** Creates a meeting of a space, hosted by this browser, and returns its room and its link for others. */
+  async createShared(space: string): Promise<{ room: string; link: string }> {
+    const [{ room, hostToken: token }] = await Promise.all([openMeeting(undefined, { space }), refreshShareOrigin()]);
     await rememberHost(room, token);
     return { room, link: this.addFingerprint(linkOf(room)) };
   }
@@ -162,6 +162,10 @@ export class Meetings {
   async copyLink(): Promise<void> {
     const { room, when, encryption } = this.app.state;
     await this.copyShared(() => this.addFingerprint(linkOf(room, when, encryption.pin)), t('notice.copied'));
+  }
+
+  async copyRoomLink(room: string): Promise<void> {
+    await this.copyShared(() => this.addFingerprint(linkOf(room, null, rememberedPin(room))), t('notice.copied'));
   }
 
   /** Copies the title, time, link and code of a scheduled meeting. */

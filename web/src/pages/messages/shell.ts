@@ -11,5 +11,5 @@ export interface Shell extends Pick<AccountHost, 'account' | 'open' | 'visit' | 
   readonly state: State;
   readonly room: Pick<Room, 'ask'>;
   leave(): void;
-  readonly meetings: { invitations?: { refresh(): Promise<void> }; refresh(): void; createShared(): Promise<{ room: string; link: string }> };
+  readonly meetings: { invitations?: { refresh(): Promise<void> }; refresh(): void; createShared(space: string): Promise<{ room: string; link: string }> };
 }

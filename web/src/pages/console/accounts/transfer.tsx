@@ -47,7 +47,10 @@ export function OwnershipTransfer({ leaver }: { leaver: string }): VNode {
     const [from, to, counts] = [readId(values.from), readId(values.to), {} as Counts];
     const [appliance, identity] = [{ path: { account: from }, body: { to } }, { path: { user: from }, body: { to } }];
     try {
-      if (values.meetings) counts.meetings = (await api.post('/admin/v1/accounts/{account}/meetings/transfer', appliance)).transferred;
+      if (values.meetings) {
+        const { transferred, rooms = 0 } = await api.post('/admin/v1/accounts/{account}/meetings/transfer', appliance);
+        counts.meetings = transferred + rooms;
+      }
       if (values.bots) counts.bots = (await api.post('/v1/users/{user}/bots/transfer', identity)).transferred;
       if (values.grants) {
         counts.grants = (await api.post('/admin/v1/accounts/{account}/grants/transfer', appliance)).transferred;

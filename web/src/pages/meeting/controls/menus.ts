@@ -104,7 +104,9 @@ function listHostActions(app: App, { door, people, me }: State): MenuEntry[] {
     { action: 'lobby', glyph: 'people', label: t('door.lobby'), checked: door.lobby, toggle: true, run: () => void app.setDoor({ lobby: !door.lobby }) },
     { action: 'lock', glyph: 'lock', label: t('door.locked'), checked: door.locked, toggle: true, run: () => void app.setDoor({ locked: !door.locked }) },
   ];
-  if (door.lobby && app.account.state.service === 'there') {
+  if (door.space) {
+    entries.splice(1, 1); // the space's members decide who waits
+  } else if (door.lobby && app.account.state.service === 'there') {
     const checked = door.colleagues === 'admit';
     entries.splice(2, 0, { action: 'admit-colleagues', glyph: 'verified', label: t('door.colleagues'), checked, toggle: true, run: () => void app.setDoor({ colleagues: checked ? 'wait' : 'admit' }) });
   }

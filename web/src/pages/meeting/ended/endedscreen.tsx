@@ -14,7 +14,7 @@ import type { ViewProps } from '../viewprops';
 import { Outcome } from './outcome';
 
 const icons = { left: 'leave', removed: 'remove', ended: 'check', replaced: 'screen' } as const;
-const revocationCauses = ['account-ended', 'device-wiped', 'signed-out'] as const;
+const revocationCauses = ['account-ended', 'device-wiped', 'signed-out', 'membership-ended'] as const;
 
 export function EndedScreen({ app, state }: ViewProps): VNode {
   const [problem] = useState(state.problem); // a sign-out or a dialog clears it in the state
@@ -35,6 +35,7 @@ export function EndedScreen({ app, state }: ViewProps): VNode {
 }
 
 function describeEnd(reason: State['over'], problem: string): { icon: IconName; title: string; text: ComponentChildren; rejoinLabel?: string } {
+  if (problem === 'link_replaced' || problem === 'link-replaced') return { icon: 'link', title: t('error.link_replaced'), text: t('hint.link_replaced') };
   if (reason === 'failed') {
     const { message, hint } = errorText(problem);
     const text = <>{message}<br />{hint}</>;

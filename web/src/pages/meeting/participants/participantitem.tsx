@@ -34,6 +34,7 @@ export interface ListedParticipant extends ParticipantRow {
   readonly ownName: string;
   readonly isSelf: boolean;
   readonly isExternal: boolean;
+  readonly isNonMember: boolean;
   readonly isMuted: boolean;
 }
 
@@ -67,6 +68,7 @@ function Person(props: ItemProps): VNode {
         <div class="person-words">
           <span class="person-title"><bdi class="person-name">{isSelf ? t('meeting.you', { name }) : name}</bdi><IdentityBadge identity={identity} /></span>
           {identity?.email && <bdi class="person-account">{identity.email}</bdi>}
+          {participant.isNonMember && <span class="person-notes"><span class="affiliation" data-affiliation="guest" data-non-member><Icon name="warning" /><span>{t('space.nonMember')}</span></span></span>}
           {kind === 'telephone' && <span class="person-notes"><AffiliationBadges clients={[{ ...entry, telephone: true }]} /></span>}
           <ErrorBoundary><PersonNotes participant={participant} identity={identity} /></ErrorBoundary>
           {entry?.video && <VideoProblem video={entry.video} />}

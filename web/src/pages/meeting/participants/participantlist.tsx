@@ -9,9 +9,11 @@ import { isOutside } from '../../../lib/meeting/state';
 import type { State } from '../../../lib/meeting/state';
 import { Icon } from '../../../ui/components/icon';
 import { isShallowEqual } from '../../../ui/components/memo';
+import { useStore } from '../../../ui/hooks';
 import { t } from '../../../ui/i18n';
 import type { ViewProps } from '../viewprops';
 import { titleOfRow } from './kinds';
+import { isNonMember, unlistedAccounts } from './membership';
 import { ParticipantItem } from './participantitem';
 import type { ListedParticipant } from './participantitem';
 
@@ -47,6 +49,7 @@ export function ParticipantList({ app, state }: ViewProps): VNode {
 function useListedParticipants(s: State): readonly ListedParticipant[] {
   const known = useRef(new Map<string, ListedParticipant>()).current; // in the order of arrival
   const rows = participantRows(s);
+  const unlisted = useStore(unlistedAccounts);
   return useMemo(() => {
     const ids = new Set(rows.map((row) => row.id));
     for (const id of known.keys()) if (!ids.has(id)) known.delete(id);
@@ -58,13 +61,13 @@ function useListedParticipants(s: State): readonly ListedParticipant[] {
       // A row that is about to go keeps its appearance.
       const next = row.presence === 'leaving' && previous?.kind === row.kind ? { ...previous, presence: row.presence } : {
         ...row, isSelf, ownName, member: memberOf(s.encryption, id), rosterName: findParticipant(s.people, id)?.name,
-        encryptionMode: s.encryption.mode, isExternal: !!entry && isOutside(s, entry),
+        encryptionMode: s.encryption.mode, isExternal: !!entry && isOutside(s, entry), isNonMember: isNonMember(s, unlisted, id),
         isMuted: isSelf ? !s.own.microphone.on : !!(entry?.tracks.find((track) => track.source === 'microphone')?.muted ?? true),
       };
       if (!previous || !isShallowEqual(previous, next)) known.set(id, next);
     }
     return [...known.values()].sort((a, b) => rankParticipant(a) - rankParticipant(b) || readHand(a) - readHand(b));
-  }, [rows, s.encryption.members, s.encryption.mode, s.me, s.name, s.own.microphone.on]);
+  }, [rows, unlisted, s.door.space, s.encryption.members, s.encryption.mode, s.me, s.name, s.own.microphone.on]);
 }
 
 const readHand = ({ entry }: ListedParticipant): number => (typeof entry?.hand === 'number' ? entry.hand : 0);

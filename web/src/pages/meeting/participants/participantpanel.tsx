@@ -11,6 +11,7 @@ import { countPeople, t } from '../../../ui/i18n';
 import type { App } from '../app';
 import { SidePanel } from '../screen/sidepanel';
 import { askToResetLinks } from '../links/asktoreset';
+import { openRoomsDialog } from '../rooms/open';
 import { PhoneButton } from '../telephone/buttons';
 import { CallList } from '../telephone/lazy';
 import { encryptsViewerLink } from '../viewerlink';
@@ -52,5 +53,6 @@ function listInviteActions(app: App): MenuEntry[] {
     entries.push({ action: 'watch-link', glyph: 'broadcast', label: t('people.watch'), note: t(encrypted ? 'viewerLink.note' : 'people.watch.note'), run: () => void app.meetings.copyWatchLink() });
   }
   if (hostToken(room)) entries.push({ action: 'reset-links', glyph: 'remove', label: t('links.reset'), note: t('links.reset.note'), run: () => askToResetLinks(app) });
+  if (app.account.state.user && hostToken(room)) entries.push({ action: 'manage-room', glyph: 'link', label: t('rooms.manage'), note: t('rooms.manage.note'), run: () => openRoomsDialog(app, room) });
   return entries;
 }

@@ -14,6 +14,7 @@ import { describeSeries, period, t } from '../../../ui/i18n';
 import { RoomEncryptionStatus, useRoomEncryption } from '../encryption/roomencryption';
 import { askToResetLinks } from '../links/asktoreset';
 import { isOpenInOtherTab, moveCallOnJoin } from '../othertabs';
+import { openRoomsDialog } from '../rooms/open';
 import { NameField } from '../start/fields';
 import { DialInButton } from '../telephone/buttons';
 import type { ViewProps } from '../viewprops';
@@ -80,6 +81,7 @@ export function JoinForm({ app, state }: ViewProps): VNode {
       {!state.application && <Button icon="link" action="copy" onClick={() => void app.meetings.copyLink()}>{t('people.invite')}</Button>}
       <ErrorBoundary><DialInButton app={app} state={state} /></ErrorBoundary>
       {!!hostToken(state.room) && <Button small action="reset-links" onClick={() => askToResetLinks(app)}>{t('links.reset')}</Button>}
+      {account.user && !!hostToken(state.room) && <Button small action="manage-room" onClick={() => openRoomsDialog(app, state.room)}>{t('rooms.manage')}</Button>}
     </form>
   );
 }

@@ -5,7 +5,9 @@ import { countParticipants, destinationOf, participantRows } from '../../../lib/
 import { isOutside } from '../../../lib/meeting/state';
 import type { State } from '../../../lib/meeting/state';
 import { Icon } from '../../../ui/components/icon';
+import { useStore } from '../../../ui/hooks';
 import { t } from '../../../ui/i18n';
+import { isNonMember, unlistedAccounts } from '../participants/membership';
 import { hasViewerLink } from '../viewerlink';
 import type { ViewProps } from '../viewprops';
 import { isArchived } from '../../../lib/meeting/archive';
@@ -22,6 +24,8 @@ function describeStreams(s: State): string {
 export function KeyHolderMarks({ app, state }: ViewProps): VNode {
   const count = countParticipants(state);
   const elsewhere = participantRows(state).filter((row) => row.presence === 'elsewhere').length;
+  const unlisted = useStore(unlistedAccounts);
+  const nonMembers = participantRows(state).filter((row) => row.presence !== 'leaving' && isNonMember(state, unlisted, row.id)).length;
   const toggleList = (): void => app.panel('people');
   return (
     <div class="holder-marks">
@@ -30,6 +34,9 @@ export function KeyHolderMarks({ app, state }: ViewProps): VNode {
       </button>
       <button class="recording-mark outside" type="button" data-mark="elsewhere" hidden={elsewhere === 0} onClick={toggleList}>
         <Icon name="tiles" /><span>{t('holder.mark.elsewhere', { count: elsewhere })}</span>
+      </button>
+      <button class="recording-mark outside" type="button" data-mark="non-members" hidden={nonMembers === 0} onClick={toggleList}>
+        <Icon name="warning" /><span>{t('space.nonMembers', { count: nonMembers })}</span>
       </button>
     </div>
   );

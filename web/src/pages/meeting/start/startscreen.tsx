@@ -17,6 +17,7 @@ import { useInitialLoad } from '../../account/initialload';
 import { Link } from '../../account/link';
 import type { App } from '../app';
 import { RecordingsButton } from '../recordings/recordingsbutton';
+import { openRoomsDialog } from '../rooms/open';
 import { ScheduleDialog } from '../schedule/scheduledialog';
 import { UpcomingMeetings } from '../schedule/upcoming';
 import type { ViewProps } from '../viewprops';
@@ -93,6 +94,7 @@ export function NewMeetingForm({ app, state }: ViewProps): VNode {
           </div>
         </>
       ) : <p class="help" data-feature="meetings">{t('policy.noMeetings')}</p>}
+      {user && <Button small action="rooms" onClick={() => openRoomsDialog(app)}>{t('rooms.title')}</Button>}
       <ErrorNotice error={state.problem} />
     </form>
   );

@@ -17,6 +17,7 @@ import { nameParty } from '../telephone/labels';
 import { Line } from '../telephone/line';
 import { listParties } from './call';
 import type { Call } from './call';
+import { checkMeetingMembers } from './membercheck';
 import { Phone } from './phone';
 import { tagCall } from './pushnotification';
 
@@ -25,6 +26,7 @@ const readElsewhereMs = 1500;
 
 export function startCalls(app: Shell, client: MessagingClient, signal: AbortSignal): void {
   const phone = new Phone(app, client, signal);
+  checkMeetingMembers(app, client, phone, signal);
   const line = new Line(app, client, signal);
   const setSound = runWhileSet<Sound>(signal, repeatSound);
   const setIncoming = runWhileSet<Call>(signal, (call, ended) => notifyOfCall(client, call, ended).catch(() => undefined));

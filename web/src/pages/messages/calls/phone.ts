@@ -68,7 +68,7 @@ export class Phone {
   start(space: Space, camera?: boolean): Promise<void> {
     if (this.attendance?.isInMeeting && this.attendance.call.spaceId === space.id) return this.join(this.attendance.call);
     return this.dial(space.id, false, async () => {
-      const [{ room, link }] = await Promise.all([this.app.meetings.createShared(), retry(() => space.writer.fetchSendingKey())]);
+      const [{ room, link }] = await Promise.all([this.app.meetings.createShared(space.id), retry(() => space.writer.fetchSendingKey())]);
       const state = await this.postCard(space, link);
       if (!state) {
         await this.client.send(space, { text: '', meeting: link });

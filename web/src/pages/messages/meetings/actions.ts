@@ -10,11 +10,13 @@ import type { MessagingClient } from '../../../lib/messaging/client';
 import type { Message } from '../../../lib/messaging/message';
 import type { Space } from '../../../lib/messaging/space';
 import { hasCode, retry } from '../../../lib/messaging/transport';
+import { closeRoom, replaceLink } from '../../../lib/ownedrooms';
 import { linkOf } from '../../../lib/route';
 import { refreshShareOrigin } from '../../../lib/sharing';
 import type { ScheduleRequest, ScheduleSettings, ScheduledMeeting } from '../../../lib/wire';
 import { describeSeries, period, zone } from '../../../ui/i18n';
 import { t } from '../../../ui/text/calendar';
+import { roomsText } from '../../../ui/text/rooms';
 import { TranslatedError } from '../../../ui/translatederror';
 import { acceptMeeting, cleanTitle, formatLocalTime } from '../../meeting/schedule/accountschedule';
 import { isReadOnly } from '../permissions';
@@ -49,7 +51,7 @@ async function announceMeeting(client: MessagingClient, space: Space, change: 's
 
 /** The appliance gets a placeholder for the title. A meeting that cannot be announced is canceled. */
 export async function createMeeting(client: MessagingClient, space: Space, content: Agenda, times: MeetingTimes): Promise<{ room: string; link: string }> {
-  const plan = acceptMeeting(await scheduleMeeting({ ...times, title: t('meeting.placeholder'), admitColleagues: true }));
+  const plan = acceptMeeting(await scheduleMeeting({ ...times, title: t('meeting.placeholder') }));
   await guardUnload(announceMeeting(client, space, 'scheduled', plan, content)).catch(async (e: unknown) => {
     await cancelScheduled(plan.room).catch(() => undefined); // it then stays on the home page
     throw e;
@@ -74,7 +76,15 @@ export async function editMeeting(client: MessagingClient, space: Space, room: s
   });
 }
 
+/** The encrypted title is bound to the room, so the meeting is announced again. */
+export async function replaceMeetingLink(client: MessagingClient, space: Space, meeting: TitledMeeting): Promise<void> {
+  const { room } = await replaceLink(meeting.room);
+  await guardUnload(announceMeeting(client, space, 'changed', toPlan({ ...meeting, room }), meeting)).catch(() => {
+    throw new TranslatedError(roomsText('replace.unannounced'));
+  });
+}
+
 export async function cancelMeeting(space: Space, plan: Plan): Promise<void> {
-  await cancelScheduled(plan.room);
+  await closeRoom(plan.room);
   if (!isReadOnly(space)) await guardUnload(postMessage(space, t('announce.canceled', { title: plan.title }), plan));
 }

@@ -1,4 +1,4 @@
-// The upcoming meetings of a space, with the organizer's actions.
+// The upcoming meetings of a space, with the actions of organizers and moderators.
 
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
@@ -12,12 +12,13 @@ import { Loaded } from '../../../ui/components/feedback';
 import { useQuery } from '../../../ui/components/query';
 import { describeSeries, period } from '../../../ui/i18n';
 import { t } from '../../../ui/text/calendar';
+import { roomsText } from '../../../ui/text/rooms';
 import { t as scheduleText } from '../../../ui/text/schedule';
 import { t as startText } from '../../../ui/text/start';
 import { useMessaging, useSelector } from '../context';
 import { nameOf } from '../people/names';
 import { isReadOnly } from '../permissions';
-import { cancelMeeting, fetchSettings, toPlan } from './actions';
+import { cancelMeeting, fetchSettings, replaceMeetingLink, toPlan } from './actions';
 import { MeetingForm } from './form';
 import type { EditedMeeting } from './form';
 
@@ -47,6 +48,7 @@ function MeetingItem({ space, meeting, onEdit }: { space: Space; meeting: Titled
   const name = useSelector(() => nameOf(client, meeting.organizer));
   const plan = toPlan(meeting);
   const isOrganizer = meeting.organizer === client.account;
+  const canManage = isOrganizer || space.info.moderator || space.members.current?.every((member) => !member.moderator);
   const joinMeeting = (): void => {
     close();
     app.visit(pathOf(plan.room, null));
@@ -55,6 +57,11 @@ function MeetingItem({ space, meeting, onEdit }: { space: Space; meeting: Titled
     name: 'cancel-space-meeting', title: startText('plan.cancel'), label: startText('plan.cancel.confirm'),
     message: t(plan.series ? 'meetings.cancel.series' : 'meetings.cancel.single', { title: plan.title }),
     run: () => cancelMeeting(space, plan).finally(() => app.meetings.refresh()),
+  });
+  const confirmReplacement = (): void => confirmAction({
+    name: 'replace-link', title: roomsText('replace'), label: roomsText('replace'),
+    message: <>{roomsText('replace.warning')} {roomsText('replace.space')}</>,
+    run: () => replaceMeetingLink(client, space, meeting).finally(() => app.meetings.refresh()),
   });
   return (
     <li data-room={plan.room}>
@@ -68,7 +75,8 @@ function MeetingItem({ space, meeting, onEdit }: { space: Space; meeting: Titled
       <div class="row">
         <Button small icon="camera" action="join-scheduled" onClick={joinMeeting}>{startText('start.join')}</Button>
         {isOrganizer && !isReadOnly(space) && <Button small action="edit-meeting" onClick={onEdit}>{scheduleText('edit.title')}</Button>}
-        {isOrganizer && <Button small action="cancel-meeting" onClick={confirmCancellation}>{startText('plan.cancel')}</Button>}
+        {canManage && !isReadOnly(space) && app.account.allows('meetings') && <Button small action="replace-link" onClick={confirmReplacement}>{roomsText('replace')}</Button>}
+        {canManage && <Button small action="cancel-meeting" onClick={confirmCancellation}>{startText('plan.cancel')}</Button>}
       </div>
     </li>
   );

@@ -3,7 +3,7 @@ export default {
   from: 'Former owner',
   fromHelp: 'A disabled account. For a deleted one, enter its ID from the audit log.',
   to: 'New owner',
-  meetings: 'Scheduled meetings',
+  meetings: 'Scheduled meetings and rooms',
   recordings: 'Recordings',
   bots: 'Bots',
   grants: 'Tokens and other grants',

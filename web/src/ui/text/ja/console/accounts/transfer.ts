@@ -5,7 +5,7 @@ export default {
   from: '引き継ぎ元',
   fromHelp: '無効化されたアカウントを選びます。削除済みの場合は、監査ログにある ID を入力してください。',
   to: '引き継ぎ先',
-  meetings: '予約済みの会議',
+  meetings: '予約済みの会議とルーム',
   recordings: '録画',
   bots: 'ボット',
   grants: 'トークンなどの認証情報',
