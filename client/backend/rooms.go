@@ -48,3 +48,14 @@ func (a Application) RemoveParticipant(ctx context.Context, room string, q wire.
 func (a Application) EndMeeting(ctx context.Context, room string) error {
 	return a.callRoom(ctx, http.MethodPost, "/meetings/%s/end", room, nil, new(struct{}))
 }
+
+// CloseRoom ends a room's meeting, and closes the room permanently.
+func (a Application) CloseRoom(ctx context.Context, room string) error {
+	return a.callRoom(ctx, http.MethodDelete, "/rooms/%s", room, nil, new(struct{}))
+}
+
+// ReplaceLink closes a room, and returns a new one with the same name and settings.
+func (a Application) ReplaceLink(ctx context.Context, room string) (link wire.ReplacedLink, err error) {
+	err = a.callRoom(ctx, http.MethodPost, "/rooms/%s/replace-link", room, nil, &link)
+	return link, err
+}

@@ -164,6 +164,14 @@ func (b *appBackEnd) checkModeration(afterJoin, afterRemoval func()) {
 func TestApplicationModeratesItsMeeting(t *testing.T) {
 	b := newAppBackEnd(t, lab.Start(t, lab.Config{}).Nodes[0], "clinic")
 	b.checkModeration(func() {}, func() {})
+
+	app, ctx, earlier := b.connect(b.node), must.Context(t), b.signSubject("ann")
+	b.Room = must.Get(app.ReplaceLink(ctx, b.Room))(t).Room
+	b.expectRefusal(wire.RoomClosed, earlier)
+	ann := b.join(b.signSubject("ann"), false)
+	must.Succeed(t, app.CloseRoom(ctx, b.Room))
+	b.awaitRemoval(ann)
+	expectErrorCode(t, wire.RoomClosed, app.EndMeeting(ctx, b.Room))
 }
 
 // The calls go to a node that does not have the meeting, and removals outlast a failover.
@@ -198,9 +206,43 @@ func TestApplicationModeratesInACluster(t *testing.T) {
 	}
 }
 
+func TestApplicationSeesNoOtherRoom(t *testing.T) {
+	node := lab.Start(t, lab.Config{}).Nodes[0]
+	b, other, closed := newAppBackEnd(t, node, "clinic"), newAppBackEnd(t, node, "shop"), newAppBackEnd(t, node, "school")
+	app, ctx := b.connect(node), must.Context(t)
+	other.join(other.signSubject("17"), false)
+	must.Succeed(t, closed.connect(node).CloseRoom(ctx, closed.Room))
+	var ordinary wire.Meeting
+	b.post(http.StatusCreated, "", "", "{}", &ordinary)
+	callAll := func(room string) (answers string) {
+		for _, call := range []string{"mute", "remove", "end", "token", "reset-links"} {
+			answers += b.send(http.StatusNotFound, "/api/v1/meetings/"+room+"/"+call, b.formatBearer(), "application/json", `{"subject":"17"}`)
+		}
+		return fmt.Sprintln(answers, dropResult(app.ListParticipants(ctx, room)), dropResult(app.ReplaceLink(ctx, room)), app.CloseRoom(ctx, room))
+	}
+	want := callAll("aaaaa-aaaaa-aaaaa-aaaaa-aaaaaa")
+	for _, room := range []string{other.Room, closed.Room, ordinary.Room} {
+		if got := callAll(room); got != want {
+			t.Errorf("another owner's room:\n%s\nan unknown room:\n%s", got, want)
+		}
+	}
+	if len(must.Get(other.connect(node).ListParticipants(ctx, other.Room))(t)) != 1 {
+		t.Error("the other application lost its participant")
+	}
+	for _, bearer := range []string{"", b.HostToken, b.sign(nil), b.id + "." + other.secret} {
+		b.post(http.StatusUnauthorized, "/"+b.Room+"/end", bearer, "", nil)
+	}
+	for _, body := range []string{"", `{"sub":"17"}`, `{"subject":17}`, `{"subject":"17","participant":"p_1"}`, `{"subject":"17","source":"video","now":""}`} {
+		b.post(http.StatusBadRequest, "/"+b.Room+"/mute", b.formatBearer(), body, nil)
+		b.post(http.StatusBadRequest, "/"+b.Room+"/remove", b.formatBearer(), body, nil)
+	}
+	expectErrorCode(t, wire.BadRequest, dropResult(app.SetWebhook(ctx, node.URL))) // not in egress_networks
+	expectErrorCode(t, wire.BadRequest, dropResult(app.SetWebhook(ctx, "")))
+}
+
 func TestApplicationWebhook(t *testing.T) {
 	receiver, ctx := startAppReceiver(t), t.Context()
-	node := lab.Start(t, lab.Config{TOML: receiver.settings}).Nodes[0]
+	node := lab.Start(t, lab.Config{TOML: receiver.settings + "[recording]\nenabled = true\n"}).Nodes[0]
 	b, other := newAppBackEnd(t, node, "clinic"), newAppBackEnd(t, node, "shop")
 	if first := receiver.register(b.connect(node)); receiver.register(b.connect(node)).Secret != first.Secret {
 		t.Error("a repeated registration changed the secret")
