@@ -22,7 +22,7 @@ func (c doctorCommand) Run(env environment) error {
 		return err
 	}
 	lines := features.Examine(cfg, dir, version)
-	lines = append(lines, setup.Examine(c.Config, dir)...)
+	lines = append(lines, setup.Examine(context.Background(), describeSetupNode(cfg, c.Config, dir))...)
 	if _, running := dirlock.ReadInstance(dir); !running && systemd.Manages(c.Config) {
 		lines = append(lines, examineStoppedUnit())
 	} else if packaged, _ := os.ReadFile(systemd.ConfigFile); !running && c.Config == "" && systemd.IsPlaceholder(packaged) {

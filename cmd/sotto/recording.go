@@ -16,6 +16,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/feature/recording"
 	"github.com/sotto-edge/sotto/internal/feature/recording/compose"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
+	"github.com/sotto-edge/sotto/internal/storage/secretfile"
 	"github.com/sotto-edge/sotto/internal/system/capability"
 	"github.com/sotto-edge/sotto/internal/system/run"
 	"github.com/sotto-edge/sotto/kms/door"
@@ -138,7 +139,7 @@ func (c recordingExport) connectKMS(env environment) (*kms.Client, error) {
 	if err != nil {
 		return nil, err
 	}
-	keyFile, err := os.ReadFile(c.KeyFile)
+	keyFile, err := secretfile.Read(c.KeyFile)
 	if err != nil {
 		return nil, err
 	}

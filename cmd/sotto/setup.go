@@ -25,7 +25,7 @@ type setupCommand struct {
 	Config string `env:"SOTTO_CONFIG" type:"path" default:"/etc/sotto/sotto.toml" help:"Configuration file (default: /etc/sotto/sotto.toml)." placeholder:"FILE"`
 
 	New       setupNew       `cmd:"" default:"withargs" help:"Set up a new installation and print its recovery kit. 'new' may be omitted; 'sotto setup new --help' lists the flags."`
-	SealKey   setupSealKey   `cmd:"" help:"Keep the seal key of an existing installation in an encrypted systemd credential, or print it."`
+	SealKey   setupSealKey   `cmd:"" help:"Protect the seal key and the services' keys of an existing installation with systemd credentials, or print the seal key."`
 	Databases setupDatabases `cmd:"" help:"Create the PostgreSQL roles, databases and passfiles of the appliance and its services, configure them, and move any data from SQLite."`
 	Invite    setupInvite    `cmd:"" help:"Print what a new node needs: the configuration, its files and the secrets of all services. Pipe it into 'sotto setup join'."`
 	Join      setupJoin      `cmd:"" help:"Join a cluster with all services, using the invitation on standard input. On a member, update the configuration and its files."`

@@ -3,6 +3,8 @@ package main
 import (
 	"context"
 
+	"github.com/sotto-edge/sotto/cmd/internal/service"
+	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/control/identity/password"
 	"github.com/sotto-edge/sotto/internal/feature/backups"
 	"github.com/sotto-edge/sotto/internal/feature/setup"
@@ -17,22 +19,26 @@ func (c setupNew) Run(env environment, parent *setupCommand) error {
 	defer stop()
 	return setup.Run(ctx, setup.Config{
 		Answers: c.Answers, ConfigFile: parent.Config, Stdin: env.In, Stdout: env.Out, Stderr: env.Err, CheckPassword: password.Check,
-		HoldsForeignBackups: backups.HoldsForeignBackups,
+		HoldsForeignBackups: backups.HoldsForeignBackups, Describe: service.Describe,
 	})
 }
 
 type setupSealKey struct {
-	Action string `arg:"" enum:"protect,unprotect,print" help:"protect moves the key into the credential, unprotect moves it back to its file, and print shows it."`
+	Action string `arg:"" enum:"protect,unprotect,print" help:"protect encrypts the seal key and the services' keys, and restarts the services that need it. unprotect puts the keys back into plain files, and print shows the seal key."`
 	Kit    string `type:"existingfile" placeholder:"FILE" help:"Recovery kit whose seal key replaces a damaged or missing one."`
 }
 
 // Run moves or prints the seal key.
 func (c setupSealKey) Run(env environment, parent *setupCommand) error {
-	_, dir, err := location{Config: parent.Config}.Load(env)
+	cfg, dir, err := location{Config: parent.Config}.Load(env)
 	if err != nil {
 		return err
 	}
-	return setup.ManageSealKey(context.Background(), c.Action, c.Kit, parent.Config, dir, env.Out)
+	return setup.ManageSealKey(context.Background(), c.Action, c.Kit, describeSetupNode(cfg, parent.Config, dir), env.Out)
+}
+
+func describeSetupNode(cfg config.Config, configFile, dir string) setup.Node {
+	return setup.Node{ConfigFile: configFile, DataDir: dir, Services: service.Describe(cfg, dir), UsesShares: cfg.KMS.Sealed}
 }
 
 type setupKernelForwarding struct {

@@ -36,6 +36,7 @@ import (
 
 	"filippo.io/age"
 
+	"github.com/sotto-edge/sotto/internal/storage/secretfile"
 	"github.com/sotto-edge/sotto/internal/store"
 )
 
@@ -215,7 +216,7 @@ func (a *archive) addTree(dir, name string) error {
 		if err != nil {
 			return err
 		}
-		content, err := os.ReadFile(file)
+		content, err := secretfile.Read(file) // a backup must open on another machine
 		if err != nil {
 			return err
 		}
@@ -403,6 +404,10 @@ func (o *Opened) unpack(t *tar.Reader) (found []Entry, err error) {
 
 // writeFile writes and syncs a file that is not there yet.
 func writeFile(name string, content []byte, mode fs.FileMode) error {
+	content, err := secretfile.Encode(name, content)
+	if err != nil {
+		return err
+	}
 	f, err := os.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_EXCL, mode)
 	if err != nil {
 		return err

@@ -10,7 +10,6 @@ package known
 import (
 	"context"
 	"crypto"
-	"crypto/tls"
 	"crypto/x509"
 	"encoding/pem"
 	"errors"
@@ -21,8 +20,7 @@ import (
 	"path/filepath"
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/storage/atomicfile"
-	"github.com/sotto-edge/sotto/internal/token"
+	"github.com/sotto-edge/sotto/internal/storage/secretfile"
 	"github.com/sotto-edge/sotto/kms/channel"
 )
 
@@ -57,7 +55,7 @@ func Load(cfg Config) (*channel.Identity, error) {
 		cfg.Now = time.Now
 	}
 	now := cfg.Now()
-	seed, err := token.LoadSeed(filepath.Join(cfg.Dir, "static-seed"))
+	seed, err := secretfile.LoadSeed(filepath.Join(cfg.Dir, "static-seed"))
 	if err != nil {
 		return nil, fmt.Errorf("server identity: %w", err)
 	}
@@ -91,7 +89,7 @@ func Certificate(cfg Config) ([][]byte, crypto.Signer, error) {
 			return nil, nil, err
 		}
 	}
-	pair, err := tls.LoadX509KeyPair(cfg.CertFile, cfg.KeyFile)
+	pair, err := secretfile.LoadKeyPair(cfg.CertFile, cfg.KeyFile)
 	if err != nil {
 		return nil, nil, fmt.Errorf("server identity: %w", err)
 	}
@@ -129,7 +127,7 @@ func certify(cfg Config, now time.Time) error {
 func write(path, kind string, der []byte) error {
 	text := pem.EncodeToMemory(&pem.Block{Type: kind, Bytes: der})
 	defer clear(text)
-	if err := atomicfile.Put(path, text, 0o600); err != nil {
+	if err := secretfile.Put(path, text, 0o600); err != nil {
 		return fmt.Errorf("server identity: %w", err)
 	}
 	return nil

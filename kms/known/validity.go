@@ -3,10 +3,11 @@ package known
 import (
 	"crypto"
 	"crypto/rand"
-	"crypto/tls"
 	"crypto/x509"
 	"fmt"
 	"time"
+
+	"github.com/sotto-edge/sotto/internal/storage/secretfile"
 )
 
 var (
@@ -33,7 +34,7 @@ func chooseValidity(now time.Time) (from, until time.Time) {
 // backdateCertificate reissues a generated certificate that is not valid yet, because an earlier
 // version dated it by a clock that was ahead. The key stays, and the old file is kept as NAME.replaced.
 func backdateCertificate(cfg Config, now time.Time) error {
-	pair, err := tls.LoadX509KeyPair(cfg.CertFile, cfg.KeyFile)
+	pair, err := secretfile.LoadKeyPair(cfg.CertFile, cfg.KeyFile)
 	if err != nil {
 		return fmt.Errorf("server identity: %w", err)
 	}

@@ -24,10 +24,10 @@ import (
 	"github.com/sotto-edge/sotto/internal/feature/identity/tokens"
 	"github.com/sotto-edge/sotto/internal/net/httptunnel"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
+	"github.com/sotto-edge/sotto/internal/storage/secretfile"
 	"github.com/sotto-edge/sotto/internal/storage/sharedstate"
 	"github.com/sotto-edge/sotto/internal/store"
 	"github.com/sotto-edge/sotto/internal/system/idlememory"
-	"github.com/sotto-edge/sotto/internal/token"
 	"github.com/sotto-edge/sotto/kms/channel"
 	"github.com/sotto-edge/sotto/kms/door"
 	"github.com/sotto-edge/sotto/kms/known"
@@ -100,7 +100,7 @@ func Run(ctx context.Context, c Config) error {
 // start opens the components and starts their tasks.
 func (c Config) start(ctx context.Context, p *service.Process, instance enrollment.Instance) error {
 	group, log := p.Group, p.Log
-	seed, err := token.LoadSeed(datadir.Seed(c.Data))
+	seed, err := secretfile.LoadSeed(datadir.Seed(c.Data))
 	if err != nil {
 		return err
 	}

@@ -35,12 +35,12 @@ import (
 	"github.com/sotto-edge/sotto/internal/feature/sip/store"
 	"github.com/sotto-edge/sotto/internal/id"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
+	"github.com/sotto-edge/sotto/internal/storage/secretfile"
 	db "github.com/sotto-edge/sotto/internal/store"
 	"github.com/sotto-edge/sotto/internal/store/lossmarker"
 	"github.com/sotto-edge/sotto/internal/system/memo"
 	"github.com/sotto-edge/sotto/internal/system/run"
 	"github.com/sotto-edge/sotto/internal/telemetry/obs"
-	"github.com/sotto-edge/sotto/internal/token"
 )
 
 // Config configures a gateway process.
@@ -224,7 +224,7 @@ func (p *process) openStore(ctx context.Context, marker lossmarker.Marker) (data
 	secret, source := p.settings.SecretKey, "sip.secret_key"
 	if secret == "" {
 		source = filepath.Join(p.Dir, datadir.SIPSecretKey)
-		if secret, err = token.LoadLine(source, func() string { return id.Secret() + id.Secret() }); err != nil {
+		if secret, err = secretfile.LoadLine(source, func() string { return id.Secret() + id.Secret() }); err != nil {
 			return nil, err
 		}
 	}

@@ -9,6 +9,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/kms/sealkey"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
 	"github.com/sotto-edge/sotto/internal/storage/datadir/datamarker"
+	"github.com/sotto-edge/sotto/internal/storage/secretfile"
 	"github.com/sotto-edge/sotto/internal/system/systemd"
 )
 
@@ -33,8 +34,8 @@ func (cfg Config) awaitDataDisk() error {
 	return nil
 }
 
-// applyOverrides opens each unit's sandbox to the configured directories, and passes the seal key's
-// credential to the KMS.
+// applyOverrides opens each unit's sandbox to the configured directories, and passes each service its
+// credentials.
 func (cfg Config) applyOverrides(specs []Spec) error {
 	if !cfg.preparesUnits() {
 		return nil
@@ -47,6 +48,9 @@ func (cfg Config) applyOverrides(specs []Spec) error {
 		override := systemd.Override{Writable: slices.Concat(shared, spec.Outputs), PrivilegedPort: spec.PrivilegedPort}
 		if file := datadir.KMSSealKey(spec.Dirs[0]); spec.Name == "kms" && sealkey.IsProtected(file) {
 			override.Credentials = []systemd.Credential{sealkey.LocateCredential(file)}
+		}
+		if credential := secretfile.LocateCredential(spec.Dirs[0]); credential.IsInstalled() {
+			override.Credentials = append(override.Credentials, credential)
 		}
 		overrides["sotto@"+spec.Name+".service"] = override
 	}

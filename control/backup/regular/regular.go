@@ -34,6 +34,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/control/destination"
 	"github.com/sotto-edge/sotto/internal/storage/atomicfile"
 	"github.com/sotto-edge/sotto/internal/storage/retention"
+	"github.com/sotto-edge/sotto/internal/storage/secretfile"
 )
 
 // A backup is restored for trial once in any month: an incremental one, which proves two files, if there is one within a day.
@@ -127,7 +128,7 @@ func Open(cfg Config) (*Keeper, error) {
 	if err := k.loadInstallationID(); err != nil {
 		return nil, fmt.Errorf("backup: installation ID: %w", err)
 	}
-	text, err := os.ReadFile(k.file)
+	text, err := secretfile.Read(k.file)
 	if err == nil {
 		err = json.Unmarshal(text, &k.known)
 	}
@@ -326,7 +327,7 @@ func (k *Keeper) room(more int64) error {
 func (k *Keeper) remember(m memory) error {
 	text, err := json.Marshal(m)
 	if err == nil {
-		err = atomicfile.Put(k.file, text, 0o600)
+		err = secretfile.Put(k.file, text, 0o600)
 	}
 	if err == nil {
 		k.known = m

@@ -29,6 +29,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/auth/connectorcert"
 	"github.com/sotto-edge/sotto/internal/auth/servicekey"
 	"github.com/sotto-edge/sotto/internal/client/kmstrust"
+	"github.com/sotto-edge/sotto/internal/storage/secretfile"
 	"github.com/sotto-edge/sotto/internal/system/run"
 	"github.com/sotto-edge/sotto/internal/token"
 	"github.com/sotto-edge/sotto/kms/link"
@@ -94,7 +95,7 @@ func Open(cfg Config) (*Account, error) {
 	if !connectorcert.IsType(cfg.Type) {
 		return nil, fmt.Errorf("unknown connector type %q", cfg.Type)
 	}
-	seed, err := token.LoadSeed(cfg.KeyFile)
+	seed, err := secretfile.LoadSeed(cfg.KeyFile)
 	if err != nil {
 		return nil, err
 	}

@@ -124,8 +124,17 @@ func (c RecoverConfig) restoreNode(ctx context.Context, managed bool, out io.Wri
 		return fmt.Errorf("%w\nno data was restored; correct that and repeat the command", err)
 	}
 	c.protectSealKey = managed
+	// With the storage keys in place, no secret is restored unencrypted. A restore that is refused
+	// must not change the protection of existing data.
+	protectsFirst := isNew || c.Force && node.describeSecrets(nil).HasCredentials()
+	if managed && protectsFirst {
+		c.protectServiceKeys(ctx, node, out)
+	}
 	if err := Restore(ctx, c.RestoreConfig, node.ListTargets(), out); err != nil {
 		return err
+	}
+	if managed && !protectsFirst {
+		c.protectServiceKeys(ctx, node, out)
 	}
 	if isNew && node.Config.Server.DataDir != "" && datamarker.IsOnRootFileSystem(node.Core.Dir) {
 		fmt.Fprintf(out, "warning: %s was created on the root file system. If it belongs on another disk, "+

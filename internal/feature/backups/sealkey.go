@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/control/backup"
+	"github.com/sotto-edge/sotto/internal/control/servicesecrets"
 	"github.com/sotto-edge/sotto/internal/control/supervisor"
 	"github.com/sotto-edge/sotto/internal/format/recoverykit"
 	"github.com/sotto-edge/sotto/internal/kms/sealkey"
@@ -98,6 +99,26 @@ func installSealKey(file string, key []byte, protect bool, out io.Writer) error 
 	}
 	fmt.Fprintf(out, "%s: installed the seal key\n", file)
 	return nil
+}
+
+func (n Node) describeSecrets(sealKey []byte) servicesecrets.Machine {
+	return servicesecrets.Machine{DataDir: n.Core.Dir, Services: n.Services, SealKey: sealKey}
+}
+
+// protectServiceKeys only warns, because a machine without systemd credentials must still be restored.
+func (c RestoreConfig) protectServiceKeys(ctx context.Context, node Node, out io.Writer) {
+	var key []byte
+	var err error
+	if c.hasSealKey() {
+		key, err = c.readSealKey()
+		defer clear(key)
+	}
+	if err == nil {
+		err = node.describeSecrets(key).Protect(ctx)
+	}
+	if err != nil {
+		fmt.Fprintf(out, "warning: cannot protect the services' keys with systemd credentials: %v\n", err)
+	}
 }
 
 // writeSealKey writes the key as the owner of its directory. A different key is renamed and never

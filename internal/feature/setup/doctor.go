@@ -12,26 +12,42 @@ import (
 	"github.com/sotto-edge/sotto/internal/storage/datadir/datamarker"
 )
 
-// Examine returns the results of `sotto doctor` for a missing data disk and for the seal credential.
-func Examine(configFile, dataDir string) []doctor.Line {
+// Examine returns the results of `sotto doctor` for a missing data disk and for the protection of the
+// seal key and the services' keys.
+func Examine(ctx context.Context, node Node) (lines []doctor.Line) {
+	configFile, dataDir := node.ConfigFile, node.DataDir
 	if err := datamarker.Check(configFile, dataDir); err != nil {
 		return []doctor.Line{{Status: doctor.Fail, Check: "data disk", Found: "no data in " + dataDir, Do: err.Error()}}
 	}
-	file := datadir.KMSSealKey(datadir.KMS(dataDir))
-	if os.Geteuid() != 0 || !sealkey.IsProtected(file) {
+	if os.Geteuid() != 0 {
 		return nil
 	}
+	file := datadir.KMSSealKey(datadir.KMS(dataDir))
 	key, err := sealkey.Read(file)
-	if clear(key); err == nil {
-		p := sealkey.Describe(context.Background(), file)
-		line := doctor.Line{Status: doctor.OK, Check: "seal key", Found: strings.ReplaceAll(p.Summary, "\n", " "), Do: p.Remedy}
-		if p.Remedy != "" {
-			line.Status = doctor.Warn
-		}
-		return []doctor.Line{line}
+	defer clear(key)
+	if sealkey.IsProtected(file) {
+		lines = append(lines, examineSealCredential(ctx, file, err))
 	}
-	return []doctor.Line{{
-		Status: doctor.Fail, Check: "seal key", Found: "cannot decrypt " + sealkey.LocateCredential(file).File + ": " + oneline.Format(err),
-		Do: sealkey.AdviseRecovery(file) + "; then restart Sotto",
-	}}
+	if line := examineServiceKeys(ctx, node.describeSecrets(key)); line.Found != "" {
+		lines = append(lines, line)
+	}
+	for i := range lines {
+		lines[i].Found = strings.ReplaceAll(lines[i].Found, "\n", " ")
+	}
+	return lines
+}
+
+func examineSealCredential(ctx context.Context, file string, unreadable error) doctor.Line {
+	if unreadable != nil {
+		return doctor.Line{
+			Status: doctor.Fail, Check: "seal key", Found: "cannot decrypt " + sealkey.LocateCredential(file).File + ": " + oneline.Format(unreadable),
+			Do: sealkey.AdviseRecovery(file) + "; then restart Sotto",
+		}
+	}
+	p := sealkey.Describe(ctx, file)
+	line := doctor.Line{Status: doctor.OK, Check: "seal key", Found: p.Summary, Do: p.Remedy}
+	if p.Remedy != "" {
+		line.Status = doctor.Warn
+	}
+	return line
 }

@@ -45,6 +45,7 @@ func (in installer) install(ctx context.Context) error {
 	}{
 		{"write the configuration", in.writeConfig},
 		{"create the seal key", in.createSealKey},
+		{"protect the services' keys", in.protectServiceKeys},
 		{"set kernel forwarding", in.configureForwarding},
 		{"start Sotto", in.startServices},
 		{"appoint the officer", in.appointOfficer},
@@ -194,7 +195,7 @@ func (in installer) approveRecorder(ctx context.Context) error {
 	key := base64.StdEncoding.EncodeToString(keys[0].Key)
 	_, err = in.server.runCommand(ctx, p.state.OfficerKey, "kms", "approve", "recorder", key, "--officer-file=-")
 	if err == nil {
-		p.report("Recording", "on; recorded meetings stay end-to-end encrypted")
+		p.report("Recording", "on; recordings are encrypted with your organization's keys")
 	}
 	return err
 }

@@ -22,6 +22,7 @@ import (
 	"filippo.io/age"
 
 	"github.com/sotto-edge/sotto/control/config"
+	"github.com/sotto-edge/sotto/internal/control/supervisor"
 	"github.com/sotto-edge/sotto/internal/system/systemd"
 )
 
@@ -33,6 +34,8 @@ type Config struct {
 	Stdin io.Reader
 	// Stdout receives only the recovery kit, and Stderr everything else.
 	Stdout, Stderr io.Writer
+	// Describe lists the services of an appliance.
+	Describe func(cfg config.Config, dataDir string) supervisor.Descriptors
 	// CheckPassword applies the identity service's rules, given the user's name and address.
 	CheckPassword func(password string, own ...string) error
 	// HoldsForeignBackups reports whether a destination has backups that the key does not decrypt.

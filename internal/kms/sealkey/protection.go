@@ -28,7 +28,11 @@ func (p Protection) String() string {
 
 // Describe returns the protection that the header of the credential states. Only root can call it.
 func Describe(ctx context.Context, file string) Protection {
-	credential := LocateCredential(file)
+	return DescribeCredential(ctx, LocateCredential(file))
+}
+
+// DescribeCredential is Describe for any credential that `sotto setup seal-key protect` writes.
+func DescribeCredential(ctx context.Context, credential systemd.Credential) Protection {
 	binding, err := credential.ReadBinding()
 	switch {
 	case err != nil:
@@ -60,20 +64,4 @@ func AdviseRecovery(file string) string {
 		return useKit
 	}
 	return "the credential needs the TPM and may be intact, so first " + repairTPM + "; only if that does not help, " + useKit
-}
-
-// strengthenCredential encrypts the key again if that adds the host key or the TPM.
-func strengthenCredential(file string) error {
-	ctx, credential := context.Background(), LocateCredential(file)
-	binding, err := credential.ReadBinding()
-	canAddTPM := binding == systemd.BoundToHostKey && systemd.HasTPM(ctx) && credential.CheckTPM(ctx) == nil
-	if !canAddTPM && binding != systemd.BoundToNothing {
-		return err
-	}
-	key, err := readCredential(file)
-	if err != nil {
-		return err
-	}
-	defer clear(key)
-	return Store(file, key)
 }

@@ -6,7 +6,6 @@
 package sealkey
 
 import (
-	"bytes"
 	"context"
 	"crypto/rand"
 	"encoding/base32"
@@ -16,7 +15,6 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"time"
 
 	"github.com/sotto-edge/sotto/internal/storage/atomicfile"
 	"github.com/sotto-edge/sotto/internal/system/systemd"
@@ -108,41 +106,14 @@ func Store(file string, key []byte) error {
 	if err := checkFormat(key); err != nil {
 		return err
 	}
-	ctx, credential := context.Background(), LocateCredential(file)
-	encrypted, err := credential.Encrypt(ctx, key)
-	if err != nil {
-		return err
-	}
-	staged := systemd.Credential{Name: credential.Name, File: credential.File + ".staged"}
-	if err := atomicfile.Put(staged.File, encrypted, 0o600); err != nil {
-		return err
-	}
-	defer os.Remove(staged.File)
-	if !holdsKey(staged, key) {
-		return errors.New("systemd-creds cannot decrypt what it has encrypted")
-	}
-	if err := staged.CheckDelivery(ctx, "sotto-kms"); err != nil {
-		return err
-	}
-	if HasCredential(file) && !holdsKey(credential, key) {
-		if err := os.Rename(credential.File, credential.File+".replaced-"+time.Now().UTC().Format("20060102T150405.000Z")); err != nil {
-			return err
-		}
-	}
-	return errors.Join(os.Rename(staged.File, credential.File), atomicfile.Sync(filepath.Dir(credential.File)))
-}
-
-func holdsKey(credential systemd.Credential, key []byte) bool {
-	stored, err := credential.Decrypt(context.Background())
-	defer clear(stored)
-	return err == nil && bytes.Equal(stored, key)
+	return LocateCredential(file).Store(context.Background(), key)
 }
 
 // Protect moves the key from the file into the credential, or binds a credential to a TPM that it
 // does not use yet. The KMS may be running.
 func Protect(file string) error {
 	if IsProtected(file) {
-		return strengthenCredential(file)
+		return LocateCredential(file).Strengthen(context.Background())
 	}
 	key, err := atomicfile.Read(file, maxKeyBytes)
 	if err != nil {

@@ -70,7 +70,7 @@ func addJournal(ctx context.Context, err error) error {
 func runTool(ctx context.Context, input []byte, name string, args ...string) ([]byte, error) {
 	var stderr bytes.Buffer
 	cmd := exec.CommandContext(ctx, name, args...)
-	cmd.Stdin, cmd.Stderr = bytes.NewReader(input), &stderr
+	cmd.Stdin, cmd.Stderr, cmd.SysProcAttr = bytes.NewReader(input), &stderr, selectToolUser()
 	out, err := cmd.Output()
 	if err != nil {
 		return nil, fmt.Errorf("%s %s: %w: %s", name, strings.Join(args, " "), err, bytes.TrimSpace(stderr.Bytes()))

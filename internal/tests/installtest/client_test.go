@@ -116,6 +116,12 @@ func (s server) dialService(ctx context.Context, service string) (link.Conn, err
 
 // connectKMS signs in on a new device, or signs up if there is a claim code.
 func (s server) connectKMS(claimCode string) *kms.Client {
+	s.t.Helper()
+	return s.connectKMSOf(s, claimCode)
+}
+
+// connectKMSOf signs in at s, and presents its tokens to the KMS of target.
+func (s server) connectKMSOf(target server, claimCode string) *kms.Client {
 	t := s.t
 	t.Helper()
 	var service struct{ Roots [][]byte }
@@ -149,7 +155,7 @@ func (s server) connectKMS(claimCode string) *kms.Client {
 	}
 	keys := must.Get(kms.New(kms.Config{
 		Domain: domain, Roots: parseRoots(t, about.KMS.Roots), Client: "test", Key: key, Token: account.KMSToken,
-		Dial: func(ctx context.Context) (kms.Conn, error) { return s.dialService(ctx, "kms") },
+		Dial: func(ctx context.Context) (kms.Conn, error) { return target.dialService(ctx, "kms") },
 	}))(t)
 	t.Cleanup(func() { _ = keys.Close() })
 	return keys
@@ -162,7 +168,11 @@ func (s server) createAccountAndKey(organisationsJSON string) (key kmswire.Key) 
 	if claim == nil {
 		s.t.Fatalf("no claim code in %s", organisationsJSON)
 	}
-	keys := s.connectKMS(claim[1])
+	return s.createKey(s.connectKMS(claim[1]))
+}
+
+func (s server) createKey(keys *kms.Client) kmswire.Key {
+	s.t.Helper()
 	var resource kmswire.Resource
 	must.Eventually(s.t, func() (err error) { // the KMS may still be connecting to the identity service
 		resource, err = keys.CreateResource(must.Context(s.t), kmswire.NewResource{})

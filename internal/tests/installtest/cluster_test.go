@@ -60,7 +60,7 @@ func TestDebianCluster(t *testing.T) {
 	roots := loadRoots(t, shared+"/meet/ca.crt")
 	first.await("sotto ctl organisations list && sotto ctl sip trunks list && sotto kms state")
 	key := server{t, "198.18.1.10:443", roots}.createAccountAndKey(first.run("sotto ctl -json organisations list"))
-	first.run("sotto setup seal-key protect") // the invitation must still carry the key
+	first.run("sotto setup seal-key protect") // the invitation must still carry the keys
 	first.run(`for o in first second; do sotto kms officers add $o > /root/$o; done
 		for o in first second; do sotto content enable search --officer-file /root/$o; done`)
 
@@ -88,12 +88,11 @@ func TestDebianCluster(t *testing.T) {
 	second.run(overSSH())
 	checkInterruptedJoins(third, overSSH)
 
-	const services = "cd /var/lib/sotto-services; sha256sum recorder/service.key sip/service.key content/search.key /etc/sotto/files-key"
+	const services = "cd /var/lib/sotto-services; sha256sum kms/static-seed identity/seed recorder/service.key sip/service.key content/search.key /etc/sotto/files-key"
 	for _, m := range nodes {
 		m.await(status, "N+1 holds", "zone-a", "zone-c")
 		m.await("sotto content status", "search: running")
 		m.await("sotto kms state && sotto ctl users list", email)
-		m.await(services, first.run(services))
 		for _, secret := range []string{"/etc/sotto/kms.pgpass", "/etc/sotto/identity.pgpass", "/etc/sotto/sip.pgpass", "/var/lib/sotto-services/kms-seal/key", "/var/lib/sotto-services/content/search.key"} {
 			m.expectDenied("sotto", "cat "+secret)
 		}
@@ -103,7 +102,13 @@ func TestDebianCluster(t *testing.T) {
 		m.await("sotto ctl sip status", m.run("hostname"))
 	}
 
+	second.run("sotto setup seal-key protect")
 	checkClusterMaintenance(t, first, second)
+	first.run("sotto setup seal-key unprotect")
+	second.run("sotto setup seal-key unprotect")
+	for _, m := range nodes {
+		m.await(services, first.run(services))
+	}
 
 	// A join of a running member updates its configuration.
 	first.configure("[log]\nlevel = 'warn'")
@@ -131,7 +136,7 @@ func checkClusterMaintenance(t *testing.T, first, second *machine) {
 		second.run("cat /mnt/test/bundle |" + local)
 	}
 	second.run("systemctl start sotto")
-	second.await("sotto kms state; sotto ctl users list; sha256sum "+seeds, email, first.run("sha256sum "+seeds))
+	second.await("sotto kms state; sotto ctl users list; grep -c sotto-encrypted "+seeds, email, "static-seed:1", "/seed:1")
 	first.await("sotto ctl cluster status", "N+1 holds")
 
 	drain, status, _ := strings.Cut(readBlock(t, "cluster.md", "node drain"), "\n")

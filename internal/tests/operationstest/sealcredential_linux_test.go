@@ -37,11 +37,13 @@ func TestSealCredentialStatesItsBinding(t *testing.T) {
 		m.listTPM()
 		m.expectProtect("libtss2", true)
 		m.expectDoctor(doctor.Warn, "not bound to this machine's TPM", "libtss2")
+		m.expectCheck("service keys", doctor.Warn, "not bound to this machine's TPM", "libtss2")
 
 		m.startTPM()
 		m.expectDoctor(doctor.Warn, "not bound to this machine's TPM", "seal-key protect")
 		m.expectProtect(needsTPM, false)
 		m.expectDoctor(doctor.OK, needsTPM, "")
+		m.expectCheck("service keys", doctor.OK, needsTPM, "")
 	})
 	t.Run("a TPM that works, and then fails", func(t *testing.T) {
 		m := newCredentialMachine(t)
@@ -181,10 +183,15 @@ func (m *credentialMachine) expectProtect(message string, readableWithoutTPM boo
 
 func (m *credentialMachine) expectDoctor(status doctor.Status, found, remedy string) {
 	m.t.Helper()
+	m.expectCheck("seal key", status, found, remedy)
+}
+
+func (m *credentialMachine) expectCheck(check string, status doctor.Status, found, remedy string) {
+	m.t.Helper()
 	var lines []doctor.Line
 	_, out := m.run(m.socket, "doctor", "--json")
 	must.Succeed(m.t, json.Unmarshal([]byte(out), &lines))
-	lines = slices.DeleteFunc(lines, func(l doctor.Line) bool { return l.Check != "seal key" })
+	lines = slices.DeleteFunc(lines, func(l doctor.Line) bool { return l.Check != check })
 	if len(lines) != 1 || lines[0].Status != status || !strings.Contains(lines[0].Found, found) || !strings.Contains(lines[0].Do, remedy) {
 		m.t.Errorf("doctor says %+v, want %s with %q and %q", lines, status, found, remedy)
 	}

@@ -37,7 +37,7 @@ func TestSetupWithoutSystemd(t *testing.T) {
 	}
 	code, kit, report := lab.Run(t, setup...)
 	link := regexp.MustCompile(`/sign-up#(\S+)`).FindStringSubmatch(report)
-	if code != 0 || link == nil || !strings.Contains(report, "/console/") || !strings.Contains(report, "stay end-to-end encrypted") {
+	if code != 0 || link == nil || !strings.Contains(report, "/console/") || !strings.Contains(report, "encrypted with your organization's keys") {
 		t.Fatalf("exit code %d:\n%s", code, report)
 	}
 	if out, err := lab.RunCombined(t, setup...); err == nil || !strings.Contains(out, "already holds an installation") {

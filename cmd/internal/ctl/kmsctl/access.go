@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/auth/connectorcert"
+	"github.com/sotto-edge/sotto/internal/storage/secretfile"
 	"github.com/sotto-edge/sotto/internal/token"
 	"github.com/sotto-edge/sotto/kms/keyring"
 	"github.com/sotto-edge/sotto/kms/ops"
@@ -95,7 +96,7 @@ func (c kmsServicesAdd) Run(env Environment) error {
 		}
 		fmt.Fprintf(env.Stderr, "creating a new key in %s\n", c.KeyFile)
 	}
-	seed, err := token.LoadSeed(c.KeyFile)
+	seed, err := secretfile.LoadSeed(c.KeyFile)
 	if err != nil {
 		return err
 	}

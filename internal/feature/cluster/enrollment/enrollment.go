@@ -23,6 +23,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/control/supervisor"
 	"github.com/sotto-edge/sotto/internal/storage/atomicfile"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
+	"github.com/sotto-edge/sotto/internal/storage/secretfile"
 	"github.com/sotto-edge/sotto/internal/storage/sharedstate"
 	"github.com/sotto-edge/sotto/internal/store"
 )
@@ -111,7 +112,7 @@ func (in Instance) pinnedFiles() (names []string) {
 func (in Instance) readFingerprints() (map[string]string, error) {
 	fingerprints := map[string]string{}
 	for _, name := range in.pinnedFiles() {
-		switch content, err := os.ReadFile(filepath.Join(in.Dir, name)); {
+		switch content, err := secretfile.Read(filepath.Join(in.Dir, name)); {
 		case err == nil:
 			sum := sha256.Sum256([]byte("sotto enrollment 1\x00" + strings.TrimSpace(string(content))))
 			fingerprints[name] = hex.EncodeToString(sum[:])

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
-	"os"
 	"path/filepath"
 	"strings"
 	"time"
@@ -16,6 +15,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/id"
 	"github.com/sotto-edge/sotto/internal/kms/sealkey"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
+	"github.com/sotto-edge/sotto/internal/storage/secretfile"
 	"github.com/sotto-edge/sotto/internal/storage/sharedstate"
 	"github.com/sotto-edge/sotto/internal/store"
 	"github.com/sotto-edge/sotto/kms/seal"
@@ -112,7 +112,7 @@ func (in Instance) readSecrets(ctx context.Context, db *store.Store) (map[string
 				continue
 			}
 		}
-		switch content, err := os.ReadFile(in.pathOf(name)); {
+		switch content, err := secretfile.Read(in.pathOf(name)); {
 		case errors.Is(err, fs.ErrNotExist):
 		case err != nil:
 			return nil, err

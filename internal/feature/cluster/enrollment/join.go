@@ -17,6 +17,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/id"
 	"github.com/sotto-edge/sotto/internal/storage/atomicfile"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
+	"github.com/sotto-edge/sotto/internal/storage/secretfile"
 	"github.com/sotto-edge/sotto/internal/storage/sharedstate"
 	"github.com/sotto-edge/sotto/internal/store"
 )
@@ -99,7 +100,7 @@ func (in Instance) installBundle(ctx context.Context, b bundle, force bool, out 
 // findConflicts returns the files that a join would replace or leave unused.
 func (in Instance) findConflicts(files map[string][]byte) (paths []string, err error) {
 	for _, name := range in.bundledFiles() {
-		switch current, err := os.ReadFile(in.pathOf(name)); {
+		switch current, err := secretfile.Read(in.pathOf(name)); {
 		case errors.Is(err, fs.ErrNotExist):
 		case err != nil:
 			return nil, err
@@ -132,7 +133,7 @@ func (in Instance) writeSecrets(files map[string][]byte, conflicts []string, out
 			mode = 0o400
 		}
 		if content := files[name]; content != nil {
-			if err := atomicfile.Put(in.pathOf(name), content, mode); err != nil {
+			if err := secretfile.Put(in.pathOf(name), content, mode); err != nil {
 				return err
 			}
 		}

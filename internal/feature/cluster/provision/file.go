@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/storage/atomicfile"
+	"github.com/sotto-edge/sotto/internal/storage/secretfile"
 )
 
 const maxFileBytes = 1 << 20
@@ -99,6 +100,9 @@ func (l Layout) readFile(path string) (file, error) {
 		if f.Content, err = io.ReadAll(io.LimitReader(source, maxFileBytes)); err != nil {
 			return err
 		}
+		if f.Content, err = secretfile.Decode(path, f.Content); err != nil {
+			return err
+		}
 		for _, dir := range listParents(path) {
 			if f.Parents[dir], err = readPermissions(dir); err != nil {
 				return err
@@ -140,12 +144,16 @@ func (f file) write() error {
 			return err
 		}
 	}
+	content, err := secretfile.Encode(f.Path, f.Content)
+	if err != nil {
+		return err
+	}
 	temp, err := os.CreateTemp(filepath.Dir(f.Path), ".new-*")
 	if err != nil {
 		return err
 	}
 	defer os.Remove(temp.Name()) // unless it was renamed
-	_, err = temp.Write(f.Content)
+	_, err = temp.Write(content)
 	f.Mode &^= 0o111
 	if err := errors.Join(err, f.applyTo(temp), temp.Sync(), temp.Close()); err != nil {
 		return err

@@ -19,6 +19,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/feature/messaging/wire"
 	"github.com/sotto-edge/sotto/internal/format/oneline"
 	"github.com/sotto-edge/sotto/internal/kms/servicesettings"
+	"github.com/sotto-edge/sotto/internal/storage/secretfile"
 	"github.com/sotto-edge/sotto/internal/system/run"
 	"github.com/sotto-edge/sotto/kms/link"
 	kmswire "github.com/sotto-edge/sotto/kms/wire"
@@ -183,7 +184,7 @@ func (r *serviceRunner) findFailure() error {
 }
 
 func (r *serviceRunner) newKMSClient() (*kms.Client, error) {
-	keyFile, err := os.ReadFile(KeyFile(r.cfg.Dir, r.Name))
+	keyFile, err := secretfile.Read(KeyFile(r.cfg.Dir, r.Name))
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, errNoKeyFile
 	} else if err != nil {

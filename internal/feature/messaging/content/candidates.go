@@ -12,6 +12,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/auth/servicekey"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/contentlink"
 	"github.com/sotto-edge/sotto/internal/storage/atomicfile"
+	"github.com/sotto-edge/sotto/internal/storage/secretfile"
 	"github.com/sotto-edge/sotto/internal/system/run"
 	"github.com/sotto-edge/sotto/internal/token"
 	kmswire "github.com/sotto-edge/sotto/kms/wire"
@@ -40,7 +41,7 @@ func (h *host) offerServices(group *run.Group) {
 		if _, err := os.Stat(file); err != nil {
 			file = locateCandidate(h.cfg.Dir, d.Name)
 		}
-		seed, err := token.LoadSeed(file)
+		seed, err := secretfile.LoadSeed(file)
 		if err != nil {
 			h.cfg.Log.Warn("cannot load the key of a service", "service", d.Name, "err", err)
 			continue

@@ -9,6 +9,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/control/supervisor"
 	"github.com/sotto-edge/sotto/internal/storage/atomicfile"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
+	"github.com/sotto-edge/sotto/internal/storage/secretfile"
 	"github.com/sotto-edge/sotto/internal/token"
 )
 
@@ -27,7 +28,7 @@ func LoadPublicKey(dir, service string) (key ed25519.PublicKey, err error) {
 		if err := promoteCandidate(dir, service); err != nil {
 			return err
 		}
-		seed, err := token.LoadSeed(KeyFile(dir, service))
+		seed, err := secretfile.LoadSeed(KeyFile(dir, service))
 		if err == nil {
 			key = token.NewSigner(seed).Public()
 		}

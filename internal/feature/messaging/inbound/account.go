@@ -18,6 +18,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/feature/messaging/contentlink"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/inboundlink"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
+	"github.com/sotto-edge/sotto/internal/storage/secretfile"
 	"github.com/sotto-edge/sotto/internal/system/run"
 	"github.com/sotto-edge/sotto/internal/token"
 	"github.com/sotto-edge/sotto/kms/keyring"
@@ -44,7 +45,7 @@ type account struct {
 
 // openAccount loads or creates the account's key, and publishes it for a KMS on this machine.
 func openAccount(cfg Config, appliance http.RoundTripper) (*account, error) {
-	seed, err := token.LoadSeed(filepath.Join(cfg.Dir, datadir.InboundKey))
+	seed, err := secretfile.LoadSeed(filepath.Join(cfg.Dir, datadir.InboundKey))
 	if err != nil {
 		return nil, err
 	}
