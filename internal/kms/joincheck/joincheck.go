@@ -1,5 +1,5 @@
 // Package joincheck lets a KMS ask the appliance which joiners of a directory group its contact rules
-// refuse (docs/security.md#followed-groups).
+// refuse (docs/reference/security.md#followed-groups).
 //
 // The KMS has a [Client], and the appliance a [Responder]. An answer can only keep joiners waiting: it
 // neither adds nor removes a member.

@@ -24,7 +24,8 @@ const (
 )
 
 // TestCopyOfDataDirectories takes the data of an installation to another machine, which must get no
-// key, recording or token from it. After `unprotect`, and with the recovery kit, it gets all three.
+// key, recording or token from it. After `unprotect`, and with the recovery kit, it gets all three
+// (row AR2).
 func TestCopyOfDataDirectories(t *testing.T) {
 	m, shared := installPackage(t)
 	m.addHostName()
