@@ -2,7 +2,6 @@ package uplink
 
 import (
 	"encoding/binary"
-	"net"
 
 	"golang.org/x/sys/unix"
 
@@ -15,26 +14,22 @@ const (
 	sizeofTcMsg = 20
 	rootHandle  = 0xffffffff
 
-	tcaKind, tcaOptions          = 1, 2
-	tbfParms, tbfRate64          = 1, 4
-	htbParms, htbInit, htbCeil64 = 1, 2, 7
-	cakeBaseRate64               = 2
+	tcaKind, tcaOptions, tcaStats = 1, 2, 3
+	tbfParms, tbfRate64           = 1, 4
+	htbParms, htbInit, htbCeil64  = 1, 2, 7
+	cakeBaseRate64                = 2
 
-	// Offsets in tc_tbf_qopt, tc_htb_opt and tc_htb_glob.
-	tbfRateAt, htbCeilAt, htbDefaultAt = 8, 20, 8
+	// Offsets in tc_tbf_qopt, tc_htb_opt, tc_htb_glob and tc_stats.
+	tbfRateAt, htbCeilAt, htbDefaultAt, backlogAt = 8, 20, 8, 32
 )
 
 // readRate returns the lower of a device's speed and its shaper's rate, in bit/s, or 0.
 func readRate(device string) float64 {
-	found, err := net.InterfaceByName(device)
-	if err != nil {
-		return 0
-	}
 	speed := ethtool.ReadSpeed(device)
 	if speed <= 10e6 { // the placeholder of TUN and TAP devices on older kernels
 		speed = 0
 	}
-	return findLowest(speed, 8*float64(readShaperRate(uint32(found.Index))))
+	return findLowest(speed, 8*float64(readShaperRate(findIndex(device))))
 }
 
 // readShaperRate returns the bytes per second that the root queueing discipline lets pass, or 0.
@@ -57,9 +52,35 @@ func readShaperRate(index uint32) (rate uint64) {
 	return rate
 }
 
+// readBacklog returns the bytes that wait for a device's link.
+func readBacklog(device string) (bytes uint32) {
+	for _, q := range dumpTrafficControl(unix.RTM_GETQDISC, findIndex(device)) {
+		if q.kind == "netem" { // it holds packets on an idle link too
+			return 0
+		}
+		bytes = max(bytes, q.backlog)
+	}
+	return bytes
+}
+
+// findIndex returns a device's index, or 0. net.InterfaceByName would dump all devices.
+func findIndex(device string) uint32 {
+	fd, err := unix.Socket(unix.AF_INET, unix.SOCK_DGRAM|unix.SOCK_CLOEXEC, 0)
+	if err != nil {
+		return 0
+	}
+	defer unix.Close(fd)
+	request, err := unix.NewIfreq(device)
+	if err != nil || unix.IoctlIfreq(fd, unix.SIOCGIFINDEX, request) != nil {
+		return 0
+	}
+	return request.Uint32()
+}
+
 // tcObject is a queueing discipline or a class.
 type tcObject struct {
 	index, parent uint32
+	backlog       uint32 // bytes, with those of its children
 	kind          string
 	options       map[uint16][]byte
 }
@@ -86,6 +107,10 @@ func parseTrafficControl(b []byte) tcObject {
 		switch kind &^ unix.NLA_F_NESTED {
 		case tcaKind:
 			o.kind = unix.ByteSliceToString(value)
+		case tcaStats:
+			if len(value) >= backlogAt+4 {
+				o.backlog = binary.NativeEndian.Uint32(value[backlogAt:])
+			}
 		case tcaOptions:
 			for option, value := range netlink.Attributes(value) {
 				o.options[option] = value

@@ -15,6 +15,8 @@ const (
 	rateLifetime = time.Second
 	// fullShare is the share of the media packets that a queue must drop to count as full.
 	fullShare = 0.005
+	// A queue of this length also counts as full, because the bandwidth estimators may keep it from overflowing.
+	longQueue, longQueueBytes = 20 * time.Millisecond, 32 << 10
 	// fullSamples is the number of consecutive measurements with a full queue that show the link's rate.
 	// A burst can overflow a queue once, on a link that is mostly idle.
 	fullSamples = 2
@@ -35,7 +37,7 @@ type Usage struct {
 	Rate       float64 // in bit/s; 0: unknown
 	Share      float64 // of the rate that all senders offered, which may exceed 1
 	MediaShare float64 // the part of it that is the process's media
-	Full       bool    // the send queue dropped packets
+	Full       bool    // the send queue dropped packets or was long
 }
 
 // Meter measures the uplink.
@@ -43,6 +45,7 @@ type Meter struct {
 	configured   float64
 	readCounters func() counters
 	readRate     func(device string) float64
+	readBacklog  func(device string) uint32
 
 	at       time.Time
 	media    Media
@@ -65,7 +68,7 @@ type link struct {
 
 // NewMeter returns a meter. rate is the configured rate in bit/s, or 0.
 func NewMeter(rate float64) *Meter {
-	return &Meter{configured: rate, readCounters: readCounters, readRate: readRate, links: map[string]link{}}
+	return &Meter{configured: rate, readCounters: readCounters, readRate: readRate, readBacklog: readBacklog, links: map[string]link{}}
 }
 
 // Measure returns the usage of the fullest device that has carried the media since the last call.
@@ -76,11 +79,12 @@ func (m *Meter) Measure(now time.Time, media Media) (fullest Usage) {
 		return Usage{}
 	}
 	dropped := max(media.Dropped-sent.Dropped, m.counters.udpDropped-min(before.udpDropped, m.counters.udpDropped))
-	if m.fullRun++; float64(dropped) <= fullShare*float64(media.Packets-sent.Packets) {
+	carriers := findCarriers(before, m.counters, media.Bytes-sent.Bytes)
+	if m.fullRun++; float64(dropped) <= fullShare*float64(media.Packets-sent.Packets) && !m.hasUnexplainedQueue(carriers, elapsed) {
 		m.fullRun = 0
 	}
 	offered := 8 * float64(media.Bytes-sent.Bytes) / elapsed.Seconds()
-	for device, bytes := range findCarriers(before, m.counters, media.Bytes-sent.Bytes) {
+	for device, bytes := range carriers {
 		throughput := 8 * float64(bytes) / elapsed.Seconds()
 		u := Usage{Device: device, Rate: m.updateRate(device, throughput, elapsed)}
 		if u.Rate == 0 {
@@ -95,6 +99,17 @@ func (m *Meter) Measure(now time.Time, media Media) (fullest Usage) {
 	}
 	fullest.Full = m.fullRun > 0
 	return fullest
+}
+
+// hasUnexplainedQueue reports whether a long queue waits for a link whose rate is unknown or far from reached.
+func (m *Meter) hasUnexplainedQueue(carriers map[string]uint64, elapsed time.Duration) bool {
+	for device, bytes := range carriers {
+		perSecond, rate := float64(bytes)/elapsed.Seconds(), cmp.Or(m.configured, m.links[device].nominal, maxRate)
+		if 8*perSecond < rate/10 && perSecond >= longQueueBytes && float64(m.readBacklog(device)) >= max(longQueueBytes, perSecond*longQueue.Seconds()) {
+			return true
+		}
+	}
+	return false
 }
 
 // findCarriers returns the bytes of the devices that have sent enough to be carrying a good part of the

@@ -30,6 +30,7 @@ func newTestMeter(configured float64) *Meter {
 	m := NewMeter(configured)
 	m.counters.sentBytes = map[string]uint64{"eth0": 0, "slow": 0, "virtio": 0, "lo": 0}
 	m.readRate = func(device string) float64 { return map[string]float64{"eth0": 1000e6, "slow": 100e6}[device] }
+	m.readBacklog = func(string) uint32 { return 0 }
 	return m
 }
 
@@ -54,6 +55,20 @@ func TestMeasure(t *testing.T) {
 	} {
 		if got := repeat(newTestMeter(c.configured), c.seconds, c.traffic); got != c.want {
 			t.Errorf("%s: %+v, want %+v", c.name, got, c.want)
+		}
+	}
+}
+
+func TestLongQueueShowsTheRate(t *testing.T) {
+	for _, c := range []struct {
+		device  string
+		backlog uint32
+		want    float64
+	}{{"virtio", 100_000, 20e6}, {"eth0", 100_000, 20e6}, {"eth0", 40_000, 1000e6}, {"slow", 100_000, 100e6}} {
+		m := newTestMeter(0)
+		m.readBacklog = func(string) uint32 { return c.backlog }
+		if u := repeat(m, 3, traffic{20, map[string]uint64{c.device: 20}, 0}); u.Rate != c.want {
+			t.Errorf("%+v: %+v", c, u)
 		}
 	}
 }
