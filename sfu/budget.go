@@ -88,7 +88,7 @@ func (g *sharedGovernor) addSample(demand, media float64, overflowed bool) {
 	before := g.reduction
 	if g.saturatedSamples++; demand < sharedShedFrom {
 		g.saturatedSamples = 0
-		g.restoreVideo(demand, sharedShedTo)
+		g.restoreVideo(demand, sharedShedTo, 1)
 	} else if !g.reduced && (g.saturatedSamples >= g.patience || overflowed || demand > urgentDemand) {
 		g.shedExcess(1-sharedShedTo/demand, overflowed)
 	}

@@ -3,6 +3,8 @@ package sfu
 import (
 	"slices"
 	"time"
+
+	"github.com/sotto-edge/sotto/internal/system/gcdefer"
 )
 
 // quietUtilization is the utilization below which the monitor leaves the shards asleep.
@@ -100,6 +102,9 @@ func (m *loadMonitor) governShards(samples []loadSample) {
 	n.used = BudgetStats{Threads: used, CPUQuota: m.shared.quota.utilization, Uplink: m.shared.uplink.utilization}
 	n.mu.Unlock()
 	n.quotaPercent.Store(int64(100 * m.shared.quota.utilization))
+	if max(used, m.shared.quota.utilization) >= cool {
+		gcdefer.Relax()
+	}
 
 	sheds := shared > 0 || slices.Max(shares) > 0
 	if sheds || m.sheds {

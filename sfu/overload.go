@@ -34,7 +34,8 @@ const (
 
 	saturated  = 0.93 // utilization from which video is reduced, quickly if the shard also falls behind
 	maxBacklog = 0.5  // share of the time for which a saturated shard may be behind
-	relaxed    = 0.75 // utilization below which video is restored and new meetings are accepted again
+	restorable = 0.85 // utilization below which video is restored; above hot, so that all admitted meetings fit
+	relaxed    = 0.75 // utilization below which new meetings are accepted again
 
 	// A shard that handles fewer packets a second, about a tenth of a core's capacity, looks busy only
 	// because it is scheduled late, and shedding would not help it. Shedding lowers the rate, so the
@@ -47,7 +48,7 @@ const (
 	refuseJoinsReduction = 28
 	acceptJoinsReduction = 24
 
-	restoreDebt   = 5  // delays the first restoring step by 1.3 s on an idle shard, and longer on a busy one
+	restoreDebt   = 5  // delays the first restoring step by the time of so many steps
 	easeSamples   = 25 // saturated, before a shard that keeps up is reduced by one step
 	reopenSamples = 15 // below relaxed, before new meetings are accepted
 )
@@ -72,8 +73,9 @@ type governor struct {
 	utilization float64 // smoothed over about a second
 	packetRate  float64 // the same
 
-	saturatedSamples, busySamples, calmSamples int     // consecutive
-	headroom                                   float64 // accumulated toward the next restoring step
+	saturatedSamples, busySamples int     // consecutive
+	calmSamples                   int     // since the utilization was hot or video was reduced
+	headroom                      float64 // accumulated toward the next restoring step
 }
 
 func (g *governor) addSample(s loadSample) {
@@ -88,8 +90,10 @@ func (g *governor) addSample(s loadSample) {
 }
 
 func (g *governor) updateStage() {
-	if g.calmSamples++; g.reduction > 0 || g.utilization >= relaxed {
+	if g.reduction > 0 || g.utilization >= hot {
 		g.calmSamples = 0
+	} else if g.utilization < relaxed {
+		g.calmSamples++
 	}
 	switch {
 	case g.reduction >= refuseJoinsReduction, g.stage == OverloadRefusesJoins && g.reduction > acceptJoinsReduction:
@@ -118,7 +122,8 @@ func (g *governor) reserveHeadroom() {
 func (g *governor) adjustReduction(s loadSample) {
 	if !s.needsShedding() {
 		g.saturatedSamples = 0
-		g.restoreVideo(s.utilization, relaxed)
+		// The more video is left, the smaller is the share of the load that one step adds.
+		g.restoreVideo(s.utilization, restorable, max(1, float64(maxReduction-g.reduction)/10))
 		return
 	}
 	g.saturatedSamples++
@@ -126,7 +131,7 @@ func (g *governor) adjustReduction(s loadSample) {
 	if s.overflowed {
 		step *= 2
 	}
-	if g.stage != OverloadNone || g.saturatedSamples > 2 { // a single stall spans up to two samples
+	if g.reduction > 0 || g.stage != OverloadNone && s.overflowed || g.saturatedSamples > 2 { // a single stall spans up to two samples
 		g.reduceVideo(step)
 	}
 }
@@ -136,8 +141,8 @@ func (g *governor) reduceVideo(steps int) {
 }
 
 // restoreVideo restores in single steps, at a rate proportional to the headroom.
-func (g *governor) restoreVideo(utilization, limit float64) {
-	if g.headroom += max(0, limit-max(utilization, g.utilization)); g.headroom >= 1 {
+func (g *governor) restoreVideo(utilization, limit, gain float64) {
+	if g.headroom += gain * max(0, limit-max(utilization, g.utilization)); g.headroom >= 1 {
 		g.reduction, g.headroom = max(0, g.reduction-1), 0
 	}
 }

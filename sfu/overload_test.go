@@ -37,13 +37,28 @@ func TestGovernorStages(t *testing.T) {
 		{"near the limit", 50, 0.85, 85_000, []Overload{0, 1}},
 		{"never asleep for 4 s, but keeping up", 20, 0.97, 90_000, []Overload{1}},
 		{"hysteresis", 300, 0.77, 75_000, []Overload{1}},
-		{"saturated", 7, 1, 100_000, []Overload{2, 3}},
-		{"without headroom", 300, 0.8, 5000, []Overload{3}},
+		{"one stall near the limit", 2, 1, 75_000, []Overload{1}},
+		{"a longer one", 1, 1, 75_000, []Overload{2}},
+		{"as full as admission allows", 60, 0.77, 75_000, []Overload{2, 1}},
+		{"saturated", 8, 1, 100_000, []Overload{1, 2, 3}},
+		{"without headroom", 300, 0.87, 5000, []Overload{3}},
 		{"emptied, and scheduled late", 150, 1, 0, []Overload{3, 2, 1, 0}},
 	} {
 		if got := g.feed(step.samples, step.utilization, step.rate); !slices.Equal(got, step.want) {
 			t.Fatalf("%s: stages %d, want %d", step.name, got, step.want)
 		}
+	}
+}
+
+func TestShortPeaksDoNotKeepANodeClosed(t *testing.T) {
+	var g governor
+	g.feed(20, 0.85, 85_000)
+	for range 4 {
+		g.feed(9, 0.68, 70_000)
+		g.feed(1, 0.99, 70_000)
+	}
+	if g.stage != OverloadNone {
+		t.Errorf("stage %d at a mean utilization of 0.71", g.stage)
 	}
 }
 

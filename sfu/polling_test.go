@@ -40,3 +40,17 @@ func TestPollIntervalFollowsTheLoad(t *testing.T) {
 		}
 	}
 }
+
+func TestSaturatedShardKeepsPolling(t *testing.T) {
+	const ms = int64(time.Millisecond)
+	s := &shard{node: &Node{}}
+	s.coalescer.Interval = maxPollInterval
+	for round := range int64(5000) { // of 14 ms of work and 1 ms of sleep
+		s.waited.Add(ms)
+		s.coalescer.Observe()
+		s.tuner.at = round * 15 * ms
+		if got := s.choosePollInterval(s.tuner.at); round > 1000 && got != maxPollInterval {
+			t.Fatalf("round %d: interval %d ns", round, got)
+		}
+	}
+}

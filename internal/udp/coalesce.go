@@ -2,7 +2,7 @@ package udp
 
 // Coalescer decides when a thread stops waking for each datagram and polls at a fixed interval
 // instead. It polls only while that saves wake-ups, so a light load and a load of separate bursts
-// are never delayed. Times are nanoseconds on a monotonic clock.
+// are never delayed. Times are nanoseconds on a monotonic clock, which may stop while the thread works.
 type Coalescer struct {
 	// Interval is the time between two polls, and so the longest delay that is added.
 	Interval int64

@@ -29,6 +29,9 @@ var state struct {
 // Begin lets the heap grow for a while, for work that media waits for. Further calls in that time do nothing.
 func Begin() { raisePercent(percent) }
 
+// Relax lets the heap grow as by Go's default for a while, because CPU time is scarce.
+func Relax() { raisePercent(busyPercent) }
+
 func raisePercent(to int) {
 	state.Lock()
 	defer state.Unlock()
@@ -65,6 +68,6 @@ func (l *Load) CountRequest() {
 		return
 	}
 	if now := time.Now(); now.Sub(time.UnixMilli(l.sampled.Swap(now.UnixMilli()))) < time.Second {
-		raisePercent(busyPercent)
+		Relax()
 	}
 }
