@@ -75,7 +75,10 @@ func (s *shard) choosePollInterval(now int64) int64 {
 	if fixed := s.node.cfg.Internal.PollInterval; fixed > 0 {
 		return int64(fixed)
 	}
-	if !s.coalescer.Polls(s.waited.Load()) { // by the clock, a shard that rarely sleeps would seem to find nothing
+	if s.tuner.load >= minBatchingLoad { // a shard that rarely sleeps would seem to have few datagrams
+		s.uncounted += now - s.backlog.caughtUpAt
+	}
+	if !s.coalescer.Polls(now - s.uncounted) {
 		return 0
 	}
 	return s.coalescer.Interval

@@ -41,16 +41,20 @@ func TestPollIntervalFollowsTheLoad(t *testing.T) {
 	}
 }
 
-func TestSaturatedShardKeepsPolling(t *testing.T) {
-	const ms = int64(time.Millisecond)
-	s := &shard{node: &Node{}}
-	s.coalescer.Interval = maxPollInterval
-	for round := range int64(5000) { // of 14 ms of work and 1 ms of sleep
-		s.waited.Add(ms)
-		s.coalescer.Observe()
-		s.tuner.at = round * 15 * ms
-		if got := s.choosePollInterval(s.tuner.at); round > 1000 && got != maxPollInterval {
-			t.Fatalf("round %d: interval %d ns", round, got)
+func TestShardPollsWhenSaturatedAndNotWhenLight(t *testing.T) {
+	for _, c := range []struct{ work, sleep, interval, want int64 }{
+		{14e6, 1e6, maxPollInterval, maxPollInterval},
+		{0.1e6, 0.75e6, minPollInterval, 0},
+	} {
+		s := &shard{node: &Node{}}
+		s.coalescer.Interval, s.tuner.load = c.interval, float64(c.work)/float64(c.work+c.sleep)
+		for round := range 5000 {
+			s.backlog.recordPause(s.tuner.at, s.tuner.at+c.sleep)
+			s.coalescer.Observe()
+			s.tuner.at += c.sleep + c.work
+			if got := s.choosePollInterval(s.tuner.at); round > 1000 && got != c.want {
+				t.Fatalf("%+v, round %d: interval %d ns", c, round, got)
+			}
 		}
 	}
 }

@@ -58,6 +58,7 @@ type receiveState struct {
 	backlog      backlogMeter
 	coalescer    udp.Coalescer
 	tuner        pollTuner
+	uncounted    int64 // working time for which the coalescer's clock stood still
 	polledAt     int64 // when the socket was read last
 	pollInterval int64 // 0: each datagram wakes the shard
 }
