@@ -178,6 +178,18 @@ func TestADrainingStandbyIsReplaced(t *testing.T) {
 	})
 }
 
+func TestAnOverloadedStandbyDoesNotTakeOver(t *testing.T) {
+	simulate(t, 3, func(s *simulation) {
+		s.mu.Lock()
+		s.detoured = []node.ID{"b"}
+		s.mu.Unlock()
+		s.run(2 * time.Second)
+		s.want("a", "c")
+		s.kill("a")
+		s.want("c", "")
+	})
+}
+
 func TestAMoveWaitsForParticipantsThatCannotFollow(t *testing.T) {
 	simulate(t, 3, func(s *simulation) {
 		s.live()[0].locked(func() { s.unreached = []string{"p"} })

@@ -39,6 +39,7 @@ type simulation struct {
 	announced map[node.ID]bool // the last report of Config.Changed
 	meetings  []*fakeMeeting
 	refusing  map[node.ID]bool
+	detoured  []node.ID
 	unreached []string
 	refreshed []string
 	failing   map[string]bool // "freeze" or "activate"
@@ -86,6 +87,11 @@ func (s *simulation) start(id node.ID) {
 		Members: p, Listener: s.net.listen(id), Import: p.importCopy, Database: databaseClient{s.db, id},
 		Dial: func(ctx context.Context, to node.ID) (net.Conn, error) { return s.net.dial(ctx, id, to) },
 		Rank: func(string) []node.Info { return p.List() },
+		IsDetoured: func(_ string, id node.ID) bool {
+			s.mu.Lock()
+			defer s.mu.Unlock()
+			return slices.Contains(s.detoured, id)
+		},
 		Changed: func(o Ownership, owned bool) {
 			s.mu.Lock()
 			defer s.mu.Unlock()
