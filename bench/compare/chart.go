@@ -12,8 +12,8 @@ const (
 	chartWidth  = 880
 	chartMargin = 20
 	panelsLeft  = 310
-	panelWidth  = 190
-	maxBarWidth = 125
+	panelWidth  = 140
+	maxBarWidth = 85
 	barsTop     = 100
 	barPitch    = 30
 	lineHeight  = 18
@@ -50,9 +50,10 @@ func (t *table) drawChart(s scenario) []byte {
 	for i, server := range shown {
 		c.drawText(chartMargin, barsTop+i*barPitch+15, "label", t.labelServer(s, server))
 	}
-	t.drawPanel(&c, panelsLeft, "CPU per packet, µs", s, cpuPerPacket, shown)
-	t.drawPanel(&c, panelsLeft+panelWidth, "Frame delay p99, ms", s, slowFrameCompletion, shown)
-	t.drawPanel(&c, panelsLeft+2*panelWidth, "Memory, MB", s, memory, shown)
+	t.drawPanel(&c, panelsLeft, "CPU, µs/packet", s, cpuPerPacket, shown)
+	t.drawPanel(&c, panelsLeft+panelWidth, "Delay p50, ms", s, frameCompletion, shown)
+	t.drawPanel(&c, panelsLeft+2*panelWidth, "Delay p99, ms", s, slowFrameCompletion, shown)
+	t.drawPanel(&c, panelsLeft+3*panelWidth, "Memory, MB", s, memory, shown)
 	for i, note := range notes {
 		c.drawText(chartMargin, notesTop+i*lineHeight, "note", note)
 	}

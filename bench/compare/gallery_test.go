@@ -37,6 +37,12 @@ func TestGallerySummaryAndChart(t *testing.T) {
 		}
 	}
 
+	tab.scenarios = []string{gallery.name}
+	page := tab.page()
+	if peer := page.Tables[0].Rows[0][1+slices.Index(servers, target.Mediasoup)]; peer.Text != "25.0 †" || peer.Small != "×2.50" || !strings.Contains(page.Lead, "†") || len(page.Figures) > 0 {
+		t.Errorf("the report hides the saturated server: %+v, %q, %v", peer, page.Lead, page.Figures)
+	}
+
 	var chart struct {
 		Texts []string `xml:"text"`
 		Rects []struct {
@@ -46,7 +52,7 @@ func TestGallerySummaryAndChart(t *testing.T) {
 	if err := xml.Unmarshal(tab.drawChart(gallery), &chart); err != nil {
 		t.Fatal(err)
 	}
-	if bars := chart.Rects[1:]; len(bars) != 7 || bars[0].Width/bars[2].Width != 0.4 {
+	if bars := chart.Rects[1:]; len(bars) != 8 || bars[0].Width/bars[2].Width != 0.4 {
 		t.Errorf("bars: %v", bars)
 	}
 	if !slices.Contains(chart.Texts, "mediasoup 3.32.2 †") || !slices.Contains(chart.Texts, suspectNote) {

@@ -80,6 +80,7 @@ func run(ctx context.Context, args []string, out, progress io.Writer) error {
 	for _, m := range t.missing {
 		fmt.Fprintln(progress, m)
 	}
+	fmt.Fprintln(progress, "Each run takes up to a minute. Other work on the machine spoils the results.")
 	if err := t.measure(ctx, progress); err != nil {
 		return err
 	}

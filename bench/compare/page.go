@@ -18,6 +18,9 @@ func (t *table) page() report.Page {
 		Lead: fmt.Sprintf("Medians of %d interleaved runs of %d s per server, each in a separate process, under the same load from the same generator. "+
 			"%s, %d cores, Linux %s, %s.", t.runs, t.seconds, t.machine.CPU, t.machine.Cores, t.machine.Kernel, t.machine.Go),
 	}
+	if len(t.failed) > 0 || slices.ContainsFunc(t.measured(), t.hasWarnings) {
+		p.Lead = "Some runs failed or were disturbed (†), so do not rely on these figures; the notes at the end say why. " + p.Lead
+	}
 	if len(t.measured()) > 0 {
 		t.pageMedia(&p)
 	}
@@ -29,22 +32,21 @@ func (t *table) page() report.Page {
 
 // pageMedia adds the loads of the media node.
 func (t *table) pageMedia(p *report.Page) {
-	targets := report.Table{Title: "Targets", Head: []string{"load"}}
+	results := report.Table{Title: "SFU", Head: []string{"load"}}
 	for _, server := range t.servers {
-		targets.Head = append(targets.Head, t.nameServer(server))
+		results.Head = append(results.Head, t.nameServer(server))
 	}
-	targets.Head = append(targets.Head, "at most")
 	for _, s := range t.measured() {
 		for _, r := range s.rows {
-			targets.Rows = append(targets.Rows, t.row(s, r))
+			results.Rows = append(results.Rows, t.row(s, r))
 		}
 		for _, r := range s.rows {
-			if v, ok := t.ratio(s, r, target.Mediasoup); ok && r.ratio {
+			if v, ok := t.ratio(s, r, target.Mediasoup); ok && r.ratio && !t.hasWarnings(s) {
 				p.Figures = append(p.Figures, report.Figure{Name: fmt.Sprintf("of mediasoup's CPU: %s", s.title), Value: fmt.Sprintf("%.2f", v), Main: true})
 			}
 		}
 	}
-	p.Tables = append(p.Tables, targets)
+	p.Tables = append(p.Tables, results)
 	packets := scenariosWith(t.measured(), "CPU per packet")
 	p.Charts = append(p.Charts,
 		t.chart("Server CPU per forwarded packet", "µs", packets, 0),
@@ -57,7 +59,7 @@ func (t *table) pageMedia(p *report.Page) {
 	}
 	p.Notes = append(p.Notes,
 		"CPU is user and system time of the server's process from /proc. Over loopback and veth, a sender's system time includes the receiver's network stack, "+
-			"for every server alike. Error bars and small numbers show the minimum and maximum of the runs; × is Sotto's value divided by the other server's.",
+			"for every server alike. Error bars and small numbers show the minimum and maximum of the runs; in the SFU table, × is a server's value divided by Sotto's.",
 		"Sotto runs with all features enabled: transport-wide feedback, RTX, history, layers, pacer, metrics. The other servers use the features that they negotiate. "+
 			"Plain pion has pion's default interceptors and a socket for each connection, bare pion none and one socket; Janus has event_loops=2 and ICE-lite.",
 		"mediasoup's CPU and memory are those of its workers and Node.js. With E2EE and a standby, Sotto's are those of the meetings' owner.")
@@ -72,7 +74,6 @@ func scenariosWith(list []scenario, name string) []scenario {
 
 // row is one of the table.
 func (t *table) row(s scenario, r row) []report.Cell {
-	own, known := t.met(s, r)
 	cells := []report.Cell{{Text: fmt.Sprintf("%s: %s, %s", s.title, r.name, r.unit), Small: t.packets(s) + " packets/s"}}
 	for _, server := range t.servers {
 		f := t.figure(s, r, server)
@@ -80,28 +81,18 @@ func (t *table) row(s scenario, r row) []report.Cell {
 		if f.n > 0 {
 			c.Text = number(f.median)
 		}
+		if len(t.collectWarnings(s, server)) > 0 {
+			c.Text += " †"
+		}
 		if f.n > 1 {
 			c.Small = fmt.Sprintf("%s to %s", number(f.low), number(f.high))
 		}
-		if v, ok := t.ratio(s, r, server); ok && server != target.Sotto {
+		if v, ok := t.divideMedians(s, r, server, target.Sotto); ok && server != target.Sotto {
 			c.Small = strings.TrimSpace(fmt.Sprintf("%s\n×%.2f", c.Small, v))
-		}
-		if server == target.Sotto && known {
-			c.Mark = report.Bad
-			if own {
-				c.Mark = report.Good
-			}
 		}
 		cells = append(cells, c)
 	}
-	return append(cells, report.Cell{Text: limitText(t.limit(s, r)), Small: r.aim()})
-}
-
-func limitText(v float64) string {
-	if v == 0 {
-		return ""
-	}
-	return number(v)
+	return cells
 }
 
 // chart shows one row of several scenarios, server beside server.

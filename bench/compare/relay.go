@@ -94,6 +94,7 @@ func (t *table) pageRelay(p *report.Page) {
 		name := "TURN relay, " + r.Servers[0].Engine + ": "
 		for i := range own.Tables {
 			own.Tables[i].Title = name + own.Tables[i].Title
+			clearGoodMarks(own.Tables[i])
 		}
 		for i := range own.Charts {
 			own.Charts[i].Title = name + own.Charts[i].Title
@@ -108,4 +109,15 @@ func (t *table) pageRelay(p *report.Page) {
 		}
 	}
 	p.Notes = append(p.Notes, notes...)
+}
+
+// clearGoodMarks removes the marks of met targets, which would read as wins over the other server.
+func clearGoodMarks(t report.Table) {
+	for _, row := range t.Rows {
+		for i := range row {
+			if row[i].Mark == report.Good {
+				row[i].Mark = report.Plain
+			}
+		}
+	}
 }

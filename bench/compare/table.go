@@ -58,6 +58,7 @@ var (
 // only load that is the same with end-to-end encryption, whose frames are not paced.
 var gallery = scenario{name: "gallery", title: "10 meetings of 10 cameras and 3 voices", rows: []row{
 	{name: cpuPerPacket.name, unit: "µs", value: perPacket, ratio: true, ofMediasoup: 0.32},
+	{name: frameCompletion.name, unit: "ms", value: frameCompletion.value},
 	{name: slowFrameCompletion.name, unit: "ms", value: slowFrameCompletion.value, most: 12},
 	loss,
 	memory,

@@ -129,6 +129,9 @@ func mark(good bool) report.Mark {
 func (r *Result) row(l *Load, i int) []report.Cell {
 	f := &l.Servers[i]
 	spent := report.Cell{Text: microseconds(f.ServerCPUNSPerPacket), Small: fmt.Sprintf("%.0f %% system time", 100*f.ServerSystemRatio)}
+	if engine := r.Servers[i].Engine; engine == "tcx" || engine == "xdp" {
+		spent.Small = "without the kernel's relaying"
+	}
 	ends := report.Cell{Text: microseconds(f.EndsCPUNSPerPacket)}
 	if server, whole := r.Aim(l); i == 0 && len(l.Servers) > 1 {
 		spent.Small += fmt.Sprintf(" · ×%.2f", l.Ratio)
@@ -152,7 +155,7 @@ func (r *Result) row(l *Load, i int) []report.Cell {
 	return []report.Cell{
 		{Text: l.Label(), Small: f.Server},
 		spent,
-		{Text: microseconds(f.EndsCPUNSPerPacket)},
+		ends,
 		load, lost,
 		{Text: fmt.Sprintf("%.2f ms", f.LatencyP50*1e3)},
 		{Text: fmt.Sprintf("%.2f ms", f.LatencyP99*1e3)},
