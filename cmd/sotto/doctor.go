@@ -23,6 +23,7 @@ func (c doctorCommand) Run(env environment) error {
 	}
 	lines := features.Examine(cfg, dir, version)
 	lines = append(lines, setup.Examine(context.Background(), describeSetupNode(cfg, c.Config, dir))...)
+	lines = append(lines, setup.ExamineForwarding(context.Background(), c.Config)...)
 	if _, running := dirlock.ReadInstance(dir); !running && systemd.Manages(c.Config) {
 		lines = append(lines, examineStoppedUnit())
 	} else if packaged, _ := os.ReadFile(systemd.ConfigFile); !running && c.Config == "" && systemd.IsPlaceholder(packaged) {

@@ -5,7 +5,11 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"os"
+	"strings"
 
+	"github.com/sotto-edge/sotto/control/config"
+	"github.com/sotto-edge/sotto/control/doctor"
 	"github.com/sotto-edge/sotto/internal/system/systemd"
 )
 
@@ -20,6 +24,11 @@ func SetKernelForwarding(ctx context.Context, on bool, configFile string, out io
 	if !systemd.Manages(configFile) {
 		return errForwardingUnmanaged
 	}
+	if report, err := config.Read(configFile, systemd.AddEnvironment(configFile, os.Environ())); err == nil && !on {
+		if engine := report.Config.TURN.Engine; engine == "tcx" || engine == "xdp" {
+			return fmt.Errorf("TURN cannot start without kernel forwarding while turn.engine is %q; set it to \"auto\" first", engine)
+		}
+	}
 	if err := systemd.SetKernelForwarding(ctx, on); err != nil {
 		return err
 	}
@@ -30,6 +39,21 @@ func SetKernelForwarding(ctx context.Context, on bool, configFile string, out io
 		fmt.Fprintf(out, result, "off")
 	}
 	return nil
+}
+
+// ExamineForwarding warns if another file of the unit undoes `sotto setup kernel-forwarding on`.
+func ExamineForwarding(ctx context.Context, configFile string) []doctor.Line {
+	if !systemd.Manages(configFile) {
+		return nil
+	}
+	missing := systemd.ListOverriddenCapabilities(ctx)
+	if len(missing) == 0 {
+		return nil
+	}
+	return []doctor.Line{{
+		Status: doctor.Warn, Check: "kernel forwarding", Found: "on, but sotto.service lacks " + strings.Join(missing, ", "),
+		Do: "find the file that removes capabilities with `systemctl cat sotto`, correct it, and restart",
+	}}
 }
 
 // configureForwarding keeps the unit's present setting unless a flag names one.

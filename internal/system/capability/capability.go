@@ -60,7 +60,7 @@ const (
 
 // KernelForwardingRemedy tells an operator how to grant [KernelForwarding].
 const KernelForwardingRemedy = "run `sotto setup kernel-forwarding on`, set core.kernelForwarding in the Helm chart, " +
-	"or grant CAP_BPF, CAP_NET_ADMIN and CAP_PERFMON"
+	"or grant CAP_BPF, CAP_NET_ADMIN and CAP_PERFMON (in the image, with the entry point sotto-with-ebpf)"
 
 // Limit keeps the capabilities in active, suspends those in reserved until a later call activates them,
 // and drops all others for good. A failure is only logged, because the process can still do its work.

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"strings"
 
 	"github.com/sotto-edge/sotto/internal/storage/atomicfile"
 )
@@ -43,6 +44,28 @@ func SetKernelForwarding(ctx context.Context, on bool) (err error) {
 
 // GrantsKernelForwarding reports whether the appliance's unit may use eBPF.
 func GrantsKernelForwarding(ctx context.Context) (bool, error) {
+	missing, err := listMissingCapabilities(ctx)
+	return len(missing) == 0, err
+}
+
+// ListOverriddenCapabilities returns what the appliance's unit lacks although kernel forwarding is on.
+func ListOverriddenCapabilities(ctx context.Context) []string {
+	if _, err := os.Stat(forwardingFile); err != nil {
+		return nil
+	}
+	missing, err := listMissingCapabilities(ctx)
+	if err != nil {
+		return nil
+	}
+	return missing
+}
+
+func listMissingCapabilities(ctx context.Context) (missing []string, err error) {
 	out, err := runTool(ctx, nil, "systemctl", "show", "--property=AmbientCapabilities,CapabilityBoundingSet", "sotto.service")
-	return bytes.Count(out, []byte("cap_bpf")) == 2, err
+	for _, name := range []string{"cap_bpf", "cap_net_admin", "cap_perfmon"} {
+		if bytes.Count(out, []byte(name)) != 2 {
+			missing = append(missing, strings.ToUpper(name))
+		}
+	}
+	return missing, err
 }

@@ -55,6 +55,12 @@ func TestSetupKernelForwarding(t *testing.T) {
 	held.expectMedia()
 	held.leave()
 
+	m.expectFailure("SOTTO_TURN_ENGINE=tcx sotto setup kernel-forwarding off", "turn.engine")
+	const override = "/etc/systemd/system/sotto.service.d/override.conf"
+	m.run(`printf '[Service]\nCapabilityBoundingSet=~CAP_PERFMON\n' > ` + override + "; systemctl daemon-reload")
+	m.await("sotto doctor || true", "sotto.service lacks CAP_PERFMON")
+	m.run("rm " + override)
+
 	m.run("sotto setup kernel-forwarding off; systemctl restart sotto")
 	m.awaitCapabilities(lab.CapBind, lab.CapBind)
 	const remedy = "sotto setup kernel-forwarding on"

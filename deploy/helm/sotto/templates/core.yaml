@@ -115,7 +115,7 @@ spec:
         - name: sotto
           args: [serve]
           {{- $container := include "sotto.container" $core | fromYaml }}
-          {{- if .Values.core.kernelForwarding }}
+          {{- if eq (toString .Values.core.kernelForwarding) "true" }}
           {{- $_ := set $container.securityContext.capabilities "add" (list "BPF" "NET_ADMIN" "PERFMON") }}
           # A user other than root gets added capabilities only through this file's own.
           command: [/usr/bin/sotto-with-ebpf]
