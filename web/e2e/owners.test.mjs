@@ -1,9 +1,9 @@
 // Owners replace links and close rooms, and the call of a space follows its members.
 import assert from 'node:assert/strict'
 import { after, before, test } from 'node:test'
-import { answerCall, hangUp, inCall, startCall } from './calls.mjs'
+import { answerCall, hangUp, inCall } from './calls.mjs'
 import { chromium, Server, until } from './lab.mjs'
-import { checkScreen, laptop, phone } from './meetingui.mjs'
+import { checkScreen, phone } from './meetingui.mjs'
 import { Device } from './messaging.mjs'
 
 const server = new Server()
@@ -11,11 +11,12 @@ const options = { timeout: 200_000 }
 let browser, alice, bob
 
 const readRoom = ({ page }) => page.evaluate(() => window.sotto.state.room)
+const confirmDialog = ({ page }) => page.click('dialog[open] [type=submit]')
 const visitRoom = ({ page }, room) => page.goto(`${server.url}/m/${room}?camera=off`)
 
 before(async () => {
   [browser] = await Promise.all([chromium({ devices: 1 }), server.start()])
-  alice = await Device.open(browser, server, 'Alice Moreau', '/?camera=off', { viewport: laptop })
+  alice = await Device.open(browser, server, 'Alice Moreau', '/?camera=off', { viewport: { width: 1280, height: 720 } })
   bob = await Device.open(browser, server, 'Bob Ito', '/?camera=off', { viewport: phone, locale: 'ja' })
   await alice.claim(server)
   await bob.signUp(await alice.invite(bob.email))
@@ -35,7 +36,7 @@ test('an owner replaces the link of the personal room, and closes the room', opt
   await alice.click('join')
   await inCall(alice)
   await bob.click('replace-link')
-  await bob.click('confirm')
+  await confirmDialog(bob)
   await alice.see('h1', 'This link has been replaced')
   await visitRoom(alice, first)
   await alice.see('h1', 'This link has been replaced')
@@ -46,7 +47,7 @@ test('an owner replaces the link of the personal room, and closes the room', opt
   await bob.see('.owned-rooms', second)
   await checkScreen(bob, 'owners-rooms')
   await bob.click('close-room')
-  await bob.click('confirm')
+  await confirmDialog(bob)
   await bob.see('[data-dialog=rooms]', '利用中のルームはありません')
 })
 
@@ -59,7 +60,7 @@ test('the meeting of a space keeps its title under a new link', options, async (
   await alice.click('plan')
   const first = await (await alice.see('.space-meetings li', 'Budget')).getAttribute('data-room')
   await alice.click('replace-link')
-  await alice.click('confirm')
+  await confirmDialog(alice)
   await alice.click('space-meetings')
   const second = await (await alice.see(`.space-meetings li:not([data-room="${first}"])`, 'Budget')).getAttribute('data-room')
   await alice.page.keyboard.press('Escape')
@@ -73,7 +74,8 @@ test('a removed member leaves the call, must knock, and is marked even if the no
   })
   await alice.page.reload()
   const conversation = alice.page.url()
-  await startCall(alice)
+  await alice.click('start-audio-call')
+  await inCall(alice)
   await answerCall(bob)
   const room = await readRoom(alice)
   await alice.click('people')
@@ -85,7 +87,7 @@ test('a removed member leaves the call, must knock, and is marked even if the no
   await tab.click('member-menu', await tab.see('.msg-members li', 'Bob Ito'))
   await tab.click('remove')
   assert.equal(await alice.page.locator('[data-non-member]').count(), 0)
-  await tab.click('confirm')
+  await confirmDialog(tab)
   await bob.see('main', 'メンバーではなくなりました')
   await tab.page.close()
 

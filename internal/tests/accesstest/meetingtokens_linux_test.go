@@ -272,7 +272,11 @@ func TestMeetingTokensEndWithAccountAndDevice(t *testing.T) {
 			awaitSignalingMetric(t, a.Node, "viewers", 0)
 			guest.open("session_gone", fmt.Sprintf(`"type":"resume","session":%q,"resumeToken":%q,"lastSeq":0`, session.Session, session.ResumeToken))
 			guest.joinWith("unauthorized", joinToken, "")
-			guest.join("room_locked", "", session.Pass)
+			if cause == "account-ended" { // the room is suspended
+				guest.call(410, "token", "")
+			} else {
+				guest.join("room_locked", "", session.Pass)
+			}
 			guest.offer(401, "whep", viewer)
 			guest.offer(401, "whip", joinToken)
 			if command == nil { // a host link that was sent to others outlasts a sign-out

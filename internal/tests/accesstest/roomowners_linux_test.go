@@ -14,6 +14,7 @@ import (
 	"github.com/sotto-edge/sotto/client"
 	"github.com/sotto-edge/sotto/internal/lab"
 	"github.com/sotto-edge/sotto/internal/lab/appliancelab"
+	"github.com/sotto-edge/sotto/internal/lab/messaginglab"
 	"github.com/sotto-edge/sotto/internal/lab/must"
 	"github.com/sotto-edge/sotto/internal/lab/suite"
 )
@@ -111,6 +112,7 @@ func checkRemovedOrganizer(t *testing.T, l ownerLab) {
 	m := organizer.scheduleInSpace(space.ID())
 	organizer.announceMeeting(organizer.createSpace(member).ID(), m.Room, http.StatusForbidden)
 	session, withHostToken := organizer.join(asHost, m.Room, "", ""), fmt.Sprintf(`{"hostToken":%q}`, m.HostToken)
+	member.join("join.ok", m.Room, "", "").watchRemoval() // or the viewer token would end with the meeting
 	viewer := organizer.api.create("/meetings/"+m.Room+"/watch-token", "%s", withHostToken).Token
 	must.Succeed(t, space.Members().Remove(must.Context(t), organizer.Account()))
 	session.expect("removed", "membership-ended")
@@ -250,4 +252,26 @@ func TestRoomsFindTheirOwners(t *testing.T) {
 	session.expect("removed", "account-ended")
 	guest.awaitTokenStatus(instant.Room, 410)
 	ownerless.join(asHost, hostToken, "")
+}
+
+// The caller's appliance holds the room, and learns the members from the space's home.
+func TestCallInAForeignSpace(t *testing.T) {
+	suite.Require(t, suite.Access)
+	t.Parallel()
+	home, away := leaverLab{messaginglab.StartOrganization(t, "a.example"), t}, leaverLab{messaginglab.StartOrganization(t, "b.example"), t}
+	must.Succeed(t, messaginglab.Federate(must.Context(t), home.Lab, away.Lab))
+	for _, site := range []leaverLab{home, away} {
+		site.runCtl("messaging", "settings", "set", "contacts", "external=*")
+	}
+	l := ownerLab{t, away.URL, away.Node, []appliancelab.Client{appliancelab.NewClient(nil)}}
+	caller, member, lee := l.newGuest(), l.newGuest(), away.addUser("Lee")
+	caller.api, member.api = caller.api.withAccount(away.Admin.Identity()), member.api.withAccount(lee.Identity())
+	space := home.createGroup(home.Admin, away.Admin, lee)
+	caller.api.awaitStatus(200, http.MethodGet, "/messaging/spaces/"+space, "")
+	room := caller.api.create("/meetings", `{"space":%q}`, space).Room
+	host, session := caller.join(asHost, room, "", ""), member.join("join.ok", room, "", "")
+	must.Succeed(t, home.openSpace(home.Admin, space).Members().Remove(must.Context(t), lee.Account()))
+	session.expect("removed", "membership-ended")
+	member.join(mustKnock, room, "", session.Pass)
+	host.request(2, "history", "")
 }
