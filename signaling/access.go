@@ -69,6 +69,7 @@ func (a *roomAccess) startTimer() {
 		defer cancel()
 		r.admission.owner.enforce(ctx)
 		a.sweep(ctx)
+		r.broadcast.removeExcludedViewers()
 		_ = a.load(ctx) // repeated at the next tick
 		a.refreshLinks(ctx)
 		r.mu.Lock()
@@ -179,6 +180,8 @@ func (a *roomAccess) checkViewer(p Principal) *wire.Error {
 	switch cause := cmp.Or(a.findEnd(p.credential), admission.owner.findEnd(&p)); {
 	case cause != "":
 		return credential.Refuse(cause)
+	case a.room.broadcast.excludesViewer(p.credential):
+		return refuseViewers()
 	case p.admitted:
 	case admission.policy.Locked && (!invited || !p.credential.Meeting.Locked):
 		return refuse(wire.RoomLocked, "the room is locked", "ask a host to unlock it, or for a new viewer link")

@@ -542,6 +542,9 @@ func (s *Service) WatchToken(ctx context.Context, room string, r wire.WatchReque
 	if err != nil {
 		return wire.WatchReply{}, s.public(err, "verify the host token")
 	}
+	if err := s.cfg.authorizeViewerToken(ctx); err != nil {
+		return wire.WatchReply{}, s.public(err, "check the policy on viewers")
+	}
 	text, expires, err := s.cfg.Streams.IssueView(credential.NewContext(ctx, derived), s.cfg.formatViewerClaim(proper))
 	if err != nil {
 		return wire.WatchReply{}, s.public(err, "issue a token")

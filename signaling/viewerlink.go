@@ -5,7 +5,9 @@ import (
 	"slices"
 	"time"
 
+	"github.com/sotto-edge/sotto/internal/auth/featureswitch"
 	"github.com/sotto-edge/sotto/internal/format/e2eeformat"
+	"github.com/sotto-edge/sotto/internal/signaling/credential"
 	"github.com/sotto-edge/sotto/sfu"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
@@ -51,6 +53,9 @@ func (l *roomViewerLink) handleRequest(ctx context.Context, host *Session, q *wi
 		}
 		return &wire.ViewerLinkOK{}, nil
 	}
+	if refusal := authorizeFeature(ctx, host, featureswitch.Broadcasts); refusal != nil {
+		return nil, refusal
+	}
 	l.revoke(l.findOrphan())
 	if refusal := l.create(host, q.Link); refusal != nil {
 		return nil, refusal
@@ -92,6 +97,8 @@ func (l *roomViewerLink) openAudience(host *Session, id string) (*audience, *wir
 	switch refusal := link.CheckCreate(string(host.participant)); {
 	case r.closed:
 		return nil, refuseEnding()
+	case r.broadcast.excludesViewer(credential.Credential{}):
+		return nil, refuseViewers()
 	case refusal != nil:
 		return nil, refusal
 	case r.broadcast.audience != nil || r.members[sfu.ParticipantID(id)] != nil:

@@ -95,7 +95,7 @@ func TestFeatureSwitches(t *testing.T) {
 		r.do(alice, http.MethodDelete, groups[1], nil, nil)
 		var got wire.Features
 		r.do(alice, http.MethodGet, user, nil, &got)
-		effective := switches{"meetings": true, "captions": true, "recording": true, "telephone": false, "messaging": true, "files": false, "bots": true}
+		effective := switches{"meetings": true, "captions": true, "broadcasts": true, "recording": true, "telephone": false, "messaging": true, "files": false, "bots": true}
 		if diff := cmp.Diff(wire.Features{Switches: switches{}, Effective: effective}, got); diff != "" {
 			r.Error(diff)
 		}

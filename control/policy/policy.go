@@ -136,7 +136,7 @@ const (
 // Policy is what an organisation allows.
 type Policy struct {
 	SignUp         string `json:"signUp" enum:"invitation,open" doc:"Sign-up mode: by invitation, or open to any address in one of the organisation's mail domains. Ownership of the address is not verified, so use open only where it cannot be faked or does not matter."`
-	Guests         bool   `json:"guests" doc:"Whether people without an account may join meetings by link."`
+	Guests         bool   `json:"guests" doc:"Whether people without an account may join or watch meetings by link."`
 	Meetings       string `json:"meetings" enum:"everybody,moderators" doc:"Accounts that may create meetings: all, or only moderators and administrators."`
 	SessionSeconds int64  `json:"sessionSeconds" minimum:"300" maximum:"31536000" doc:"Session lifetime in seconds, after which the user must sign in again."`
 	IdleSeconds    int64  `json:"idleSeconds" minimum:"0" maximum:"31536000" doc:"Seconds of inactivity after which a device is signed out; 0 means never."`

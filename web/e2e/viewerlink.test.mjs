@@ -9,6 +9,7 @@ import { after, before, test } from 'node:test'
 import { setTimeout as pause } from 'node:timers/promises'
 import { chromium, firefox, link, pictures, root, sameSecurityCode, Server, until } from './lab.mjs'
 import { needsCommit } from './require.mjs'
+import { runCtl } from './spaces.mjs'
 import { unless } from './suites.mjs'
 import { clickCopyViewerLink, copyViewerLink, hearTones, showsText, videoStats, viewerState, watches } from './viewers.mjs'
 
@@ -322,4 +323,24 @@ test('a link and the released client exclude each other, as the SDK reports', { 
   await showsText(vic, 'A host has revoked this viewer link.')
   assert.equal(await enter(released, '/released.js', {}), 'joined')
   await hasMembers(2)
+})
+
+test('the policy on guests ends a viewer link, and it and the switch refuse a new one', { timeout }, async (t) => {
+  const { ann } = await hostMeeting(t)
+  const viewer = await open(t, cr, 'Viewer', await copyViewerLink(ann))
+  await watches(viewer, [ann])
+  t.after(() => Promise.all([runCtl(server, 'policy', 'set', '--guests'), runCtl(server, 'features', 'set', 'broadcasts=inherit')]))
+  const expectRefusal = async () => {
+    const notice = ann.page.getByText('does not allow you to create a viewer link').first()
+    await notice.waitFor({ state: 'detached' })
+    await clickCopyViewerLink(ann)
+    await notice.waitFor()
+  }
+  await runCtl(server, 'policy', 'set', '--no-guests')
+  await showsText(viewer, 'revoked')
+  await until('the link leaves the group', async () => !await linkOf(ann))
+  await expectRefusal()
+  await runCtl(server, 'features', 'set', 'broadcasts=off')
+  await runCtl(server, 'policy', 'set', '--guests')
+  await expectRefusal()
 })

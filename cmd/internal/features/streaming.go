@@ -13,8 +13,12 @@ import (
 
 // openLiveStreams serves the link of the streaming connectors, and the calls of hosts.
 func (a *installation) openLiveStreams() *live.Manager {
+	var callers live.Callers
+	if a.identity != nil {
+		callers = a.identity.Accounts
+	}
 	m := live.Open(live.Config{
-		Destinations: a.Settings.Streaming.Destinations, Seed: a.Seed, Tokens: a.Tokens, Routing: a.Routing,
+		Destinations: a.Settings.Streaming.Destinations, Seed: a.Seed, Tokens: a.Tokens, Routing: a.Routing, Callers: callers,
 		HasParticipants: a.Meetings.Admin.HasParticipants, Credentials: a.Meetings.Credentials, Log: a.Log,
 		Audit: func(event, room, destination, actor, reason string) {
 			a.Events.Activity.Add(activity.Entry{Kind: activity.Meeting, Event: event, Room: room, Object: destination, Actor: actor, Reason: reason})

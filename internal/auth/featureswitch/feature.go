@@ -17,11 +17,13 @@ const (
 	Files     = "files"    // upload and download in spaces
 	Bots      = "bots"     // own bots, register and approve integrations
 	Captions  = "captions" // caption one's own speech, and start the captions connector
+
+	Broadcasts = "broadcasts" // create a viewer link, and start a live stream
 )
 
 // Names returns all features.
 func Names() []string {
-	return []string{Meetings, Recording, Telephone, Messaging, Files, Bots, Captions}
+	return []string{Meetings, Recording, Telephone, Messaging, Files, Bots, Captions, Broadcasts}
 }
 
 // IsListed reports whether a space-separated list contains a feature.

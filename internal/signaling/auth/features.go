@@ -21,6 +21,18 @@ func (a *Accounts) AuthorizeFeature(ctx context.Context, p signaling.Principal, 
 	return errFeatureDisabled(name)
 }
 
+// AuthorizeCaller is AuthorizeFeature for the sender of a request that has passed Middleware.
+func (a *Accounts) AuthorizeCaller(ctx context.Context, name string) error {
+	var p signaling.Principal
+	if v, _ := callerFrom(ctx); v.account != nil {
+		p.Account, p.Domain = v.account.Subject, v.account.Domain
+	}
+	return a.AuthorizeFeature(ctx, p, name)
+}
+
+// AllowsViewers reports whether hosts may share viewer links. A viewer has no account, and so is a guest.
+func (a *Accounts) AllowsViewers() bool { return a.guestsAllowed() }
+
 // HasOptedIn reports whether an organization has turned an opt-in feature on. An empty one stands for
 // the appliance's own.
 func (a *Accounts) HasOptedIn(organization, feature string) bool {

@@ -28,7 +28,7 @@ type (
 	featuresGet struct{ featureSubject }
 	featuresSet struct {
 		featureSubject
-		Switches []string `arg:"" name:"switch" help:"FEATURE=on, off or inherit. The features are meetings, recording, telephone, messaging, files, bots, captions and whiteboard."`
+		Switches []string `arg:"" name:"switch" help:"FEATURE=on, off or inherit. The features are meetings, recording, telephone, messaging, files, bots, captions, broadcasts and whiteboard."`
 	}
 
 	devicesWipe struct {

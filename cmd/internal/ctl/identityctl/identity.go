@@ -99,7 +99,7 @@ type (
 	policySet struct {
 		organisationFlag
 		SignUp   string         `help:"Sign-up mode: invitation, or open (any email address of the organization; addresses are not verified)." enum:",invitation,open" default:""`
-		Guests   *bool          `help:"Allow guests without an account to join by link." negatable:""`
+		Guests   *bool          `help:"Allow guests without an account to join or watch by link." negatable:""`
 		Meetings string         `help:"Users allowed to create meetings: everybody or moderators." enum:",everybody,moderators" default:""`
 		Session  time.Duration  `help:"Time after which a user must sign in again."`
 		Idle     *time.Duration `help:"Idle time after which a device is signed out; 0 means never."`

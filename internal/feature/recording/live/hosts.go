@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/sotto-edge/sotto/control/admin"
+	"github.com/sotto-edge/sotto/internal/auth/featureswitch"
 	"github.com/sotto-edge/sotto/internal/feature/recording/hostapi"
 	"github.com/sotto-edge/sotto/internal/feature/recording/streamlink"
 	"github.com/sotto-edge/sotto/internal/format/lazyregexp"
@@ -15,6 +16,12 @@ import (
 )
 
 var validID = lazyregexp.New(`^[\w-]{0,32}$`)
+
+// Callers applies feature switches to the accounts of requests, as an *auth.Accounts does.
+type Callers interface {
+	Middleware(next http.Handler) http.Handler
+	AuthorizeCaller(ctx context.Context, feature string) error
+}
 
 type hostRequest struct {
 	HostToken   string `json:"hostToken"`
@@ -71,7 +78,8 @@ func listDestinations(connectors []streamlink.Connector) []hostDestination {
 func (m *Manager) MountHostAPI(mux *http.ServeMux, wrap func(http.Handler) http.Handler) {
 	checker := credential.Checker{Grants: m.cfg.Credentials.Grants, CheckIssuers: m.cfg.Credentials.CheckIssuers, ReadLinks: m.Connectors.readLinks}
 	for _, action := range []string{"status", "start", "order", "stop"} {
-		mux.Handle("POST /api/v1/stream/"+action, wrap(hostapi.Handle(m.cfg.Log, func(r *http.Request, in hostRequest) (any, error) {
+		hasSwitch := action == "start" && m.cfg.Callers != nil
+		var handler http.Handler = hostapi.Handle(m.cfg.Log, func(r *http.Request, in hostRequest) (any, error) {
 			host, err := hostapi.VerifyHost(r.Context(), m.cfg.Tokens.Signer, checker, in.HostToken)
 			if err != nil && action == "status" && len(m.cfg.Destinations) == 0 {
 				return hostResponse{Destinations: listDestinations(nil)}, nil
@@ -79,11 +87,18 @@ func (m *Manager) MountHostAPI(mux *http.ServeMux, wrap func(http.Handler) http.
 			if err == nil {
 				err = in.validate()
 			}
+			if err == nil && hasSwitch {
+				err = m.cfg.Callers.AuthorizeCaller(r.Context(), featureswitch.Broadcasts)
+			}
 			if err != nil {
 				return nil, err
 			}
 			return m.serveHost(r.Context(), action, host, in)
-		})))
+		})
+		if hasSwitch {
+			handler = m.cfg.Callers.Middleware(handler)
+		}
+		mux.Handle("POST /api/v1/stream/"+action, wrap(handler))
 	}
 }
 

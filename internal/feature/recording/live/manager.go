@@ -41,6 +41,7 @@ type Config struct {
 	Seed         token.Seed
 	Tokens       *signaling.Tokens
 	Credentials  credential.Checker
+	Callers      Callers         // nil: there are no accounts
 	Routing      *member.Routing // nil on a single node
 	// HasParticipants reports whether people are in a meeting of this node.
 	HasParticipants func(ctx context.Context, room string) bool

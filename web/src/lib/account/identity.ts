@@ -20,7 +20,7 @@ export function isBot(account: string): boolean {
 export type DirectoryEntry = IdentityApi['DirectoryEntry'];
 
 /** What an administrator can turn off for an account. */
-export type Feature = 'meetings' | 'recording' | 'telephone' | 'messaging' | 'files' | 'bots' | 'captions';
+export type Feature = 'meetings' | 'recording' | 'telephone' | 'messaging' | 'files' | 'bots' | 'captions' | 'broadcasts';
 
 /** A service of an earlier release omits these. */
 type LaterMembers = 'attestation' | 'idleSeconds';

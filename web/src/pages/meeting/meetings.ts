@@ -215,7 +215,9 @@ export class Meetings {
       const compose = await obtainViewerLink(this.app, encrypted);
       if (compose) await this.copyShared(compose, t(encrypted ? 'viewerLink.copied' : 'notice.copied.watch'));
     } catch (e) {
-      this.app.problem(failureOf(e).code);
+      const { code } = failureOf(e);
+      if (code === 'forbidden') this.app.notice(t('viewerLink.forbidden'), 'warn');
+      else this.app.problem(code);
     }
   }
 

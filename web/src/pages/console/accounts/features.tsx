@@ -15,7 +15,7 @@ type Features = Identity['Features'];
 type Setting = 'inherit' | 'on' | 'off';
 interface Target { readonly scope: 'organization' | 'group' | 'user'; readonly id?: string }
 
-export const featureOrder = ['meetings', 'recording', 'captions', 'telephone', 'messaging', 'files', 'bots'];
+export const featureOrder = ['meetings', 'recording', 'captions', 'broadcasts', 'telephone', 'messaging', 'files', 'bots'];
 const organizationOnly = ['whiteboard'];
 
 function loadFeatures({ scope, id = '' }: Target): Promise<Features> {

@@ -92,7 +92,7 @@ function listRecordingActions(app: App, { role, room, canRecord, recording, reco
     entries.push(null, createItem('record', 'record', t(recording.active ? 'control.record.stop' : 'control.record.start'), () => void app.record(!recording.active)));
   }
   if (canRecord && (hostToken(room) || (isHost && app.account.state.user))) entries.push(createItem('recordings', 'play', t('recordings.title'), () => app.dialog('recordings')));
-  if (isHost && app.streaming.available && hostToken(room)) entries.push(createItem('stream', 'broadcast', t('stream.title'), () => app.dialog('stream')));
+  if (isHost && app.streaming.available && hostToken(room) && app.account.allows('broadcasts')) entries.push(createItem('stream', 'broadcast', t('stream.title'), () => app.dialog('stream')));
   return entries;
 }
 

@@ -49,7 +49,7 @@ function listInviteActions(app: App): MenuEntry[] {
   if (code) entries.push({ action: 'code', glyph: 'keyboard', label: t('people.code', { code }), note: t('people.code.note'), run: () => void app.copy(code, t('people.code.copied')) });
   if (hostToken(room)) entries.push({ action: 'host-link', glyph: 'crown', label: t('people.hostLink'), note: t('people.hostLink.note'), run: () => void app.meetings.copyHostLink() });
   const encrypted = encryptsViewerLink(app.state);
-  if (encrypted || hostToken(room)) {
+  if ((encrypted || hostToken(room)) && app.account.allows('broadcasts')) {
     entries.push({ action: 'watch-link', glyph: 'broadcast', label: t('people.watch'), note: t(encrypted ? 'viewerLink.note' : 'people.watch.note'), run: () => void app.meetings.copyWatchLink() });
   }
   if (hostToken(room)) entries.push({ action: 'reset-links', glyph: 'remove', label: t('links.reset'), note: t('links.reset.note'), run: () => askToResetLinks(app) });

@@ -6,6 +6,7 @@ export default {
   'viewerLink.revoke': 'Revoke link',
   'viewerLink.revoke.ask': 'Revoke the viewer link? All viewers are disconnected. You can then create a new link.',
   'viewerLink.revoked': 'The viewer link was revoked, and the keys were changed.',
+  'viewerLink.forbidden': 'The policy of your organization or of this meeting does not allow you to create a viewer link.',
   'viewerLink.ended': 'The viewer link has ended, and its viewers can no longer watch. To continue the broadcast, copy and send a new link.',
   'viewerLink.removed': '{name} can still watch with the viewer link. To prevent that, revoke the link and create a new one.',
   'viewerLink.blocks.recording': '{reason} To record without end-to-end encryption, first revoke the viewer link in the participant list.',

@@ -6,6 +6,7 @@ export default {
   'viewerLink.revoke': 'リンクを無効にする',
   'viewerLink.revoke.ask': '視聴リンクを無効にしますか？すべての視聴者の接続が切れます。その後、新しいリンクを作成できます。',
   'viewerLink.revoked': '視聴リンクを無効にし、鍵を更新しました。',
+  'viewerLink.forbidden': '組織またはこの会議のポリシーにより、視聴リンクは作成できません。',
   'viewerLink.ended': '視聴リンクが無効になり、視聴者は配信を見られなくなりました。配信を続けるには、新しいリンクをコピーして共有してください。',
   'viewerLink.removed': '{name} さんは視聴リンクで引き続き視聴できます。防ぐには、リンクを無効にして作成し直してください。',
   'viewerLink.blocks.recording': '{reason}エンドツーエンド暗号化なしで録画するには、先に参加者リストで視聴リンクを無効にしてください。',

@@ -26,7 +26,7 @@ export default {
   'encryption.required': 'Required',
   'encryption.zero-trust': 'Zero trust (no connectors)',
   fixedNames: 'Keep users from changing their own names',
-  guests: 'Allow guests to join meetings by link',
+  guests: 'Allow guests to join or watch meetings by link',
   sessions: 'Devices and sessions',
   sessionsDescription: 'These limits apply to every device, including this console.',
   idle: 'Idle timeout (minutes)',

@@ -28,7 +28,7 @@ export default {
   'encryption.required': '必須',
   'encryption.zero-trust': 'ゼロトラスト（コネクター不可）',
   fixedNames: 'ユーザーが自分の名前を変更できないようにする',
-  guests: 'ゲストがリンクから会議に参加できるようにする',
+  guests: 'ゲストがリンクから会議に参加したり、視聴したりできるようにする',
   sessions: 'デバイスとセッション',
   sessionsDescription: 'これらの制限は、このコンソールを含むすべてのデバイスに適用されます。',
   idle: 'アイドルタイムアウト（分）',
