@@ -21,6 +21,7 @@ type roomChat struct {
 	room         *room
 	log          chat.Log
 	restrictions chat.Restrictions
+	history      historyFilter
 	polls        roomPolls
 	whiteboards  roomWhiteboards
 	archivers    map[*Session]int64 // see wire.Participant.ArchivesSince
@@ -29,6 +30,7 @@ type roomChat struct {
 // capture adds the state that earlier releases lack to the extensions of a checkpoint.
 func (c *roomChat) capture(extensions map[string]string) {
 	c.polls.capture(extensions)
+	c.history.capture(c.room.admission.policy, extensions)
 	c.log.CaptureArchivable(extensions)
 	for _, sess := range c.room.seated {
 		if member := sess.principal.callMember; member != "" {
@@ -113,8 +115,13 @@ func (c *roomChat) deleteMessage(ctx context.Context, sess *Session, q *wire.Cha
 func (c *roomChat) listHistory(sess *Session) (wire.Reply, *wire.Error) {
 	c.room.mu.Lock()
 	defer c.room.mu.Unlock()
+	if sess.ended { // the filter may have forgotten it
+		return nil, sessionGone()
+	}
 	lines, truncated := c.log.History(sess.breakoutID)
-	lines = slices.DeleteFunc(lines, func(l wire.ChatLine) bool { return !c.room.encryption.canRead(sess, l.Sealed) })
+	lines = slices.DeleteFunc(lines, func(l wire.ChatLine) bool {
+		return !c.history.showsMessage(sess, l.ID) || !c.room.encryption.canRead(sess, l.Sealed)
+	})
 	return &wire.HistoryOK{Lines: lines, Cut: truncated}, nil
 }
 
@@ -150,7 +157,8 @@ func (c *roomChat) sendToReaders(m chat.Message, e wire.Event) {
 	body, ok := c.room.encode(e)
 	_, deleted := e.(*wire.ChatDeleted) // a client may have seen the message before it was encrypted by an edit
 	for _, sess := range c.room.seated {
-		if ok && sess.principal.mayReadChat() && (m.Everywhere || sess.breakoutID == m.Breakout) && (deleted || c.room.encryption.canRead(sess, m.Sealed)) {
+		isReader := sess.principal.mayReadChat() && (m.Everywhere || sess.breakoutID == m.Breakout) && c.history.showsMessage(sess, m.ID)
+		if ok && isReader && (deleted || c.room.encryption.canRead(sess, m.Sealed)) {
 			sess.enqueueEvent(body, true)
 		}
 	}

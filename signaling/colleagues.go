@@ -127,6 +127,9 @@ func mergePolicy(current, requested wire.Door) wire.Door {
 		requested.Colleagues = ""
 	}
 	requested.Space = current.Space
+	if requested.History = cmp.Or(requested.History, current.History); requested.History == wire.HistoryShown {
+		requested.History = ""
+	}
 	return requested
 }
 

@@ -41,6 +41,9 @@ type roomEncryption struct {
 
 // Send implements group.Outbox.
 func (e *roomEncryption) Send(event wire.Event, participants ...string) {
+	if e.room.admission.policy.History == wire.HistoryHidden {
+		event = withholdChatKeys(event)
+	}
 	if body, ok := e.room.encode(event); ok {
 		for _, id := range participants {
 			sess := e.capable[id]

@@ -45,7 +45,7 @@ var checkpointFields = map[string]string{
 	"wire.Permissions":              "Publish Subscribe Chat ReadChat Data |",
 	"wire.Guard":                    "Publishers Viewers |",
 	"signaling.roomLobby":           "queue decisions | room links timer",
-	"signaling.roomChat":            "log restrictions polls | room archivers whiteboards",
+	"signaling.roomChat":            "log restrictions polls history | room archivers whiteboards",
 	"signaling.roomPolls":           "set | room",
 	"signaling.roomReactions":       "board | room",
 	"signaling.roomBreakouts":       "set | room timer timerID",
@@ -90,12 +90,12 @@ var checkpointFields = map[string]string{
 	"wire.Body":           "text |",
 	"wire.Track":          "ID Source Kind Codec Muted Simulcast Live Encrypted |",
 	"wire.RecordingState": "Active Since By Ended |",
-	"wire.Door":           "Lobby Locked Colleagues Space |",
+	"wire.Door":           "Lobby Locked Colleagues History Space |",
 	"wire.Knocker":        "Knock Name Since Telephone Unencrypted Connector Domain Colleague | Authenticated", // derived from Knock
 	"wire.ChatLine":       "ID From Name Text At Edited Everywhere Sealed Archivable User |",
 	"wire.Breakout":       "ID Name | Members", // never stored
 	"wire.FallbackCause":  "Kind Name |",
-	"wire.E2EETask":       "Task Epoch Create Remove Keep Add Link |",
+	"wire.E2EETask":       "Task Epoch Create Remove Keep Add Link | OmitChatKeys", // set when the task is sent
 	"wire.E2EEAdd":        "Participant KeyPackage |",
 }
 

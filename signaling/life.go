@@ -144,6 +144,7 @@ func (r *room) noteLife(e LifeEvent) {
 func (sess *Session) arrived() {
 	r := sess.room
 	r.broadcast.captioner.noteArrival(sess.principal)
+	r.chat.history.noteArrival(sess)
 	if sess.principal.isStreamOut() {
 		return
 	}

@@ -58,7 +58,8 @@ func (rp *roomPolls) createPoll(sess *Session, q *wire.PollCreate) (wire.Reply, 
 	if err := rp.set.Add(p); err != nil {
 		return nil, convertPollError(err)
 	}
-	rp.sendToReaders(sess, func(reader string) wire.Event { return &wire.PollCreated{Poll: p.Describe(reader)} })
+	r.chat.history.notePoll(r, p.ID)
+	rp.sendToReaders(sess, p.ID, func(reader string) wire.Event { return &wire.PollCreated{Poll: p.Describe(reader)} })
 	return &wire.PollCreateOK{Poll: p.ID}, nil
 }
 
@@ -76,7 +77,7 @@ func (rp *roomPolls) castVote(sess *Session, q *wire.PollVote) (wire.Reply, *wir
 	if err := rp.set.AddVote(p, poll.Entry{Author: sess.principal.identifyVoter(), Text: q.Text, Sealed: q.Sealed}); err != nil {
 		return nil, convertPollError(err)
 	}
-	rp.sendToReaders(sess, func(reader string) wire.Event {
+	rp.sendToReaders(sess, q.Poll, func(reader string) wire.Event {
 		return &wire.PollVoted{Poll: p.ID, Index: index, Vote: p.DescribeVote(index, reader)}
 	})
 	return &wire.PollVoteOK{}, nil
@@ -99,7 +100,7 @@ func (rp *roomPolls) endPoll(ctx context.Context, sess *Session, q *wire.PollEnd
 	default:
 		p.Ended = true
 	}
-	rp.sendToReaders(sess, func(string) wire.Event { return &wire.PollEnded{Poll: q.Poll, Deleted: q.Delete} })
+	rp.sendToReaders(sess, q.Poll, func(string) wire.Event { return &wire.PollEnded{Poll: q.Poll, Deleted: q.Delete} })
 	return &wire.PollEndOK{}, nil
 }
 
@@ -111,7 +112,7 @@ func (rp *roomPolls) listPolls(sess *Session) (wire.Reply, *wire.Error) {
 	defer rp.room.mu.Unlock()
 	reply := &wire.PollListOK{}
 	for _, p := range rp.set {
-		if p.Breakout == sess.breakoutID {
+		if !sess.ended && p.Breakout == sess.breakoutID && rp.room.chat.history.showsPoll(sess, p.ID) {
 			reply.Polls = append(reply.Polls, p.Describe(sess.principal.identifyVoter()))
 		}
 	}
@@ -133,7 +134,7 @@ func (rp *roomPolls) findPoll(sess *Session, pollID string) (*poll.Poll, *wire.E
 	if sess.ended {
 		return nil, sessionGone()
 	}
-	if p := rp.set.Find(pollID, sess.breakoutID); p != nil {
+	if p := rp.set.Find(pollID, sess.breakoutID); p != nil && rp.room.chat.history.showsPoll(sess, pollID) {
 		return p, nil
 	}
 	return nil, refuse(wire.NotFound, "poll not found", "")
@@ -146,12 +147,12 @@ func (rp *roomPolls) deleteBreakoutPolls() {
 
 // sendToReaders sends an event to the sender's breakout, in one form for the sender's own sessions
 // and one for all others. The room's lock is held.
-func (rp *roomPolls) sendToReaders(sender *Session, describe func(reader string) wire.Event) {
+func (rp *roomPolls) sendToReaders(sender *Session, pollID string, describe func(reader string) wire.Event) {
 	author := sender.principal.identifyVoter()
 	body, ok := rp.room.encode(describe(""))
 	for _, sess := range rp.room.seated {
 		switch {
-		case !ok || sess.breakoutID != sender.breakoutID || !sess.principal.mayReadChat():
+		case !ok || sess.breakoutID != sender.breakoutID || !sess.principal.mayReadChat() || !rp.room.chat.history.showsPoll(sess, pollID):
 		case sess.principal.identifyVoter() == author:
 			sess.sendEvent(describe(author))
 		default:

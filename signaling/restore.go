@@ -52,6 +52,7 @@ func newRestoration(s *Service, id string, st *roomState, endpoints map[sfu.Part
 	r.chat.log, r.chat.restrictions = st.chat, st.restrictions
 	r.chat.log.RestoreArchivable(st.extensions)
 	r.chat.polls.restore(st.extensions)
+	r.chat.history.restore(&r.admission.policy, st.extensions)
 	r.reactions.board, r.breakouts.set, r.broadcast.state = st.reactions, st.breakouts, st.broadcast
 	for i := range st.sessions {
 		x.restoreSession(&st.sessions[i])

@@ -24,9 +24,9 @@ var Domain = store.NewDomain("signaling", migrations)
 var (
 	closeRoom  = Domain.Query(`INSERT INTO closed_room (room, closed) VALUES (?, ?) ON CONFLICT (room) DO NOTHING`)
 	roomClosed = Domain.Query(`SELECT reason FROM closed_room WHERE room = ?`)
-	getDoor    = Domain.Query(`SELECT lobby, locked, barred, colleagues FROM door WHERE room = ?`)
-	setDoor    = Domain.Query(`INSERT INTO door (room, lobby, locked, barred, colleagues) VALUES (?, ?, ?, ?, ?)
-		ON CONFLICT (room) DO UPDATE SET lobby = excluded.lobby, locked = excluded.locked, barred = excluded.barred, colleagues = excluded.colleagues`)
+	getDoor    = Domain.Query(`SELECT lobby, locked, barred, colleagues, history FROM door WHERE room = ?`)
+	setDoor    = Domain.Query(`INSERT INTO door (room, lobby, locked, barred, colleagues, history) VALUES (?, ?, ?, ?, ?, ?)
+		ON CONFLICT (room) DO UPDATE SET lobby = excluded.lobby, locked = excluded.locked, barred = excluded.barred, colleagues = excluded.colleagues, history = excluded.history`)
 )
 
 // Rooms is the Directory of the nodes that share a room key and a store. Room ids are
@@ -191,15 +191,17 @@ func (r *Rooms) Door(ctx context.Context, room string) (Door, error) {
 		return r.doors[room], nil
 	}
 	var lobby, locked int64
-	var barred, colleagues string
-	err := r.db.View(ctx, func(tx *store.Tx) error { return tx.One(getDoor, []any{room}, &lobby, &locked, &barred, &colleagues) })
+	var barred, colleagues, history string
+	err := r.db.View(ctx, func(tx *store.Tx) error {
+		return tx.One(getDoor, []any{room}, &lobby, &locked, &barred, &colleagues, &history)
+	})
 	if errors.Is(err, store.ErrNone) {
 		return Door{}, nil
 	}
 	if err != nil {
 		return Door{}, fmt.Errorf("signaling: access the admission policy: %w", err)
 	}
-	return Door{wire.Door{Lobby: lobby != 0, Locked: locked != 0, Colleagues: wire.ColleagueAdmission(colleagues)}, strings.Fields(barred)}, nil
+	return Door{wire.Door{Lobby: lobby != 0, Locked: locked != 0, Colleagues: wire.ColleagueAdmission(colleagues), History: wire.ChatHistory(history)}, strings.Fields(barred)}, nil
 }
 
 // SetDoor implements Directory.
@@ -212,7 +214,7 @@ func (r *Rooms) SetDoor(ctx context.Context, room string, d Door) error {
 	}
 	number := map[bool]int64{true: 1}
 	if err := r.db.Update(ctx, func(tx *store.Tx) error {
-		_, err := tx.Exec(setDoor, room, number[d.Lobby], number[d.Locked], strings.Join(d.Barred, " "), string(d.Colleagues))
+		_, err := tx.Exec(setDoor, room, number[d.Lobby], number[d.Locked], strings.Join(d.Barred, " "), string(d.Colleagues), string(d.History))
 		return err
 	}); err != nil {
 		return fmt.Errorf("signaling: access the admission policy: %w", err)

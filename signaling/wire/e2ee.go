@@ -131,6 +131,8 @@ type E2EETask struct {
 	Add  []E2EEAdd `json:"add"`
 	// ID of the viewer link that is to have a leaf in the new epoch.
 	Link string `json:"link,omitempty"`
+	// The new members must not get the chat keys of earlier epochs.
+	OmitChatKeys bool `json:"omitChatKeys,omitempty"`
 }
 
 // E2EECommit answers a task. Values that exceed one frame are sent in several requests, whose

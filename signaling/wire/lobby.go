@@ -71,6 +71,9 @@ type Door struct {
 	// Whether colleagues skip the lobby. A request that omits it keeps the room's setting. The server
 	// omits it instead of sending "wait".
 	Colleagues ColleagueAdmission `json:"colleagues,omitempty"`
+	// Whether those who join, including hosts, get the earlier chat and polls. A request that omits it
+	// keeps the room's setting. The server omits it instead of sending "shown".
+	History ChatHistory `json:"history,omitempty"`
 	// ID of the space that owns the room. Its lobby is always on, and only members skip it. The server
 	// ignores this field in a request.
 	Space string `json:"space,omitempty" limit:"64 bytes"`
@@ -89,6 +92,18 @@ const (
 func (ColleagueAdmission) Values() []string {
 	return []string{string(ColleaguesWait), string(ColleaguesAdmit)}
 }
+
+// ChatHistory is whether a new participant session gets the earlier chat and polls of its meeting.
+type ChatHistory string
+
+// The settings of the chat history.
+const (
+	HistoryShown  ChatHistory = "shown"
+	HistoryHidden ChatHistory = "hidden"
+)
+
+// Values returns the known settings.
+func (ChatHistory) Values() []string { return []string{string(HistoryShown), string(HistoryHidden)} }
 
 // DoorChanged reports a new admission policy.
 type DoorChanged struct {

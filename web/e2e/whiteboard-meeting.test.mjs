@@ -254,3 +254,40 @@ test('a meeting accepts no images while the organization restricts files', optio
   await press(ann, 'board-undo')
   await waitUntilSaved(ann)
 })
+
+test('with the chat history hidden, a newcomer gets no earlier message or key, and still sees the whiteboard', options, async () => {
+  const welcomes = []
+  const collectWelcomes = (page) => page.on('websocket', (socket) => socket.on('framesent', ({ payload }) => {
+    if (payload.includes('e2ee.commit') && JSON.parse(payload).welcome) welcomes.push(JSON.parse(payload).chatKeys)
+  }))
+  const host = await addParticipant('Hana', { host: undefined, prepare: collectWelcomes })
+  const send = async (text) => {
+    await host.page.locator('textarea').fill(text)
+    await host.page.keyboard.press('Enter')
+    await host.page.locator('.bubble', { hasText: text }).waitFor()
+  }
+  await openMeetingBoard(host)
+  await addText(host, 'note', [0, 0], 'Agenda')
+  await press(host, 'chat')
+  await send('About the first candidate')
+  await press(host, 'more')
+  await checkScreen(host, 'hide-history')
+  await press(host, 'hide-history')
+  await host.page.getByText('do not see earlier messages').waitFor()
+
+  const guest = await addParticipant('次郎', { host, lang: 'ja' })
+  await press(guest, 'open-board')
+  await expectSameDrawing([host, guest], 'note')
+  await send('Welcome')
+  await press(guest, 'chat')
+  await guest.page.locator('.bubble', { hasText: 'Welcome' }).waitFor()
+  assert.deepEqual(await guest.page.locator('.bubble').allTextContents(), ['Welcome'])
+  assert.deepEqual(welcomes, [''])
+  await checkScreen(guest, 'history-hidden')
+
+  await press(guest, 'leave')
+  await host.page.reload()
+  await joinMeeting(host)
+  assert.equal(await host.do(() => window.sotto.state.door.history), 'hidden')
+  await Promise.all([host.close(), guest.close()])
+})

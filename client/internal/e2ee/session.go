@@ -332,6 +332,8 @@ func (s *Session) commit(task *wire.E2EETask) error {
 		}
 		s.holders.invite(invited)
 		s.publish() // before the chat keys leave
+	}
+	if welcome != "" && !task.OmitChatKeys {
 		if chatKeys, err = s.messages.keys.wrap(pending.Next); err != nil {
 			return err
 		}

@@ -10,6 +10,7 @@ import (
 	"maps"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/sotto-edge/sotto/signaling/wire"
@@ -63,6 +64,19 @@ func (l *Log) Append(m Message, now time.Time) Message {
 	l.textBytes += m.size()
 	l.trim()
 	return m
+}
+
+// MarkPosition returns a number above those of all earlier messages and marks, and below those of
+// all later ones.
+func (l *Log) MarkPosition() int64 {
+	l.lastID++
+	return l.lastID
+}
+
+// ParsePosition returns the number in a message ID.
+func ParsePosition(id string) int64 {
+	position, _ := strconv.ParseInt(strings.TrimPrefix(id, "c"), 10, 64) // Append has made the ID
+	return position
 }
 
 // Edit replaces the text or ciphertext of a message and returns the result. Only its author may edit a message.

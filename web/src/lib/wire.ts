@@ -302,6 +302,11 @@ export interface Door {
    */
   colleagues?: ColleagueAdmission;
   /**
+   * Whether those who join, including hosts, get the earlier chat and polls. A request that omits it keeps the room's
+   * setting. The server omits it instead of sending "shown".
+   */
+  history?: ChatHistory;
+  /**
    * ID of the space that owns the room. Its lobby is always on, and only members skip it. The server ignores this field
    * in a request. At most 64 bytes.
    */
@@ -312,6 +317,11 @@ export interface Door {
 export type ColleagueAdmission =
   | "wait"
   | "admit";
+
+/** ChatHistory is whether a new participant session gets the earlier chat and polls of its meeting. */
+export type ChatHistory =
+  | "shown"
+  | "hidden";
 
 /**
  * SetGuardRequest allows or refuses further unencrypted publishers and viewers in a guarded room, until the meeting
@@ -1978,6 +1988,8 @@ export interface E2EETaskEvent {
   add: E2EEAdd[];
   /** ID of the viewer link that is to have a leaf in the new epoch. */
   link?: string;
+  /** The new members must not get the chat keys of earlier epochs. */
+  omitChatKeys?: boolean;
 }
 
 /** E2EEAdd is a participant that a commit is to add. */

@@ -290,7 +290,7 @@ export class EncryptionSession {
     const rest = {
       commit: base64url(commit),
       welcome: welcome ? base64url(welcome) : '',
-      chatKeys: welcome ? await this.chatKeys.wrap(await historyKey(next)) : '',
+      chatKeys: welcome && !task.omitChatKeys ? await this.chatKeys.wrap(await historyKey(next)) : '',
     };
     const link = await this.viewerLinks.wrapKeys(task.epoch, next);
     for (let more = true; more;) {

@@ -20,6 +20,9 @@ const findPeriod = (epoch: number): number => Math.floor(epoch / 400);
 /** When this changes, other entries become readable or expire, so all are compared again. */
 const describeKeys = ({ me, encryption: { policy, epoch } }: State): string => `${me}/${policy === 'off'}/${epoch > 0}/${findPeriod(epoch)}/`;
 
+/** One client is enough to encrypt the entries again. Every two seconds, twice as many check whether one has. */
+const findRenewalDelayMs = ({ me, people }: State): number => 2000 * Math.log2(1 + Math.max(0, people.findIndex(({ id }) => id === me)));
+
 export class MeetingChannel implements Channel {
   readonly pollIntervalMs = 5000;
   private readonly room: Room;
@@ -29,6 +32,8 @@ export class MeetingChannel implements Channel {
   hasSecrets = false;
   /** A node before 0.6.0 disconnects a client that keeps sending unknown requests, so writes wait until a read succeeds. */
   private isUnsupported = false;
+  /** While the chat history is hidden, new members get no earlier keys, so the entries before this epoch are encrypted again. */
+  private minEpoch = 0;
 
   constructor(room: Room, states: States) {
     this.room = room;
@@ -38,7 +43,7 @@ export class MeetingChannel implements Channel {
 
   async read({ log, position }: Position): ReturnType<Channel['read']> {
     this.requireConnection();
-    const keys = describeKeys(this.states.get());
+    const keys = `${describeKeys(this.states.get())}${this.minEpoch}/`;
     const page = await this.room.ask('whiteboard.read', { breakout: this.breakout, log: log.startsWith(keys) ? log.slice(keys.length) : '', after: position })
       .catch((e: unknown) => this.explainRefusal(e));
     this.isUnsupported = false;
@@ -64,15 +69,28 @@ export class MeetingChannel implements Channel {
     const handleEvent = (e: ServerEvent): void => {
       if (e.type === 'whiteboard' && e.breakout === this.breakout) listener.receiveEntries(this.wrapEntries(e.entries, e.from), e.transient ?? false);
     };
+    let renewal: ReturnType<typeof setTimeout> | undefined;
+    const scheduleRenewal = (state: State): void => {
+      const { epoch } = state.encryption;
+      if (renewal !== undefined || state.door.history !== 'hidden' || epoch === this.minEpoch) return;
+      renewal = setTimeout(() => {
+        [renewal, this.minEpoch] = [undefined, epoch];
+        listener.refresh();
+        scheduleRenewal(this.states.get());
+      }, findRenewalDelayMs(state));
+    };
+    scheduleRenewal(this.states.get());
     let previous = '';
     const unsubscribe = this.states.subscribe((state) => {
       const current = describeKeys(state) + state.link + state.breakout;
       if (current !== previous) listener.refresh();
       previous = current;
+      scheduleRenewal(state);
     });
     this.room.eventListeners.add(handleEvent);
     return () => {
       unsubscribe();
+      clearTimeout(renewal);
       this.room.eventListeners.delete(handleEvent);
     };
   }
@@ -107,7 +125,8 @@ export class MeetingChannel implements Channel {
   private isExpiring({ sealed = '' }: WhiteboardEntry): boolean {
     const header = /^[\w-]{8}/.exec(sealed)?.[0];
     if (!header || this.isUnencrypted) return false;
-    return findPeriod(new Reader(fromBase64(header)).integer(4)) + 2 <= findPeriod(this.states.get().encryption.epoch) && this.mayDraw;
+    const [epoch, current] = [new Reader(fromBase64(header)).integer(4), this.states.get().encryption.epoch];
+    return (epoch < Math.min(this.minEpoch, current) || findPeriod(epoch) + 2 <= findPeriod(current)) && this.mayDraw;
   }
 
   private async openEntry({ text, sealed }: WhiteboardEntry): Promise<Fields | null> {

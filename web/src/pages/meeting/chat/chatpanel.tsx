@@ -27,6 +27,7 @@ export function ChatPanel({ app, state }: ViewProps): VNode {
       {state.chat.length === 0 && <div class="empty"><Icon name="chat" /><strong>{t('chat.empty.title')}</strong>{!isArchived(state) && <p>{t(state.breakout ? 'chat.empty.breakout' : 'chat.empty.text')}</p>}</div>}
       <ErrorBoundary><ChatLog app={app} state={state} /></ErrorBoundary>
       {isArchived(state) && <p class="help chat-archived">{t('archive.said')}</p>}
+      {state.door.history === 'hidden' && <p class="help chat-archived">{t('chat.historyHidden')}</p>}
       <Composer app={app} state={state} />
     </SidePanel>
   );

@@ -99,10 +99,12 @@ function listRecordingActions(app: App, { role, room, canRecord, recording, reco
 /** The admission policy, and the actions that apply to all other participants. */
 function listHostActions(app: App, { door, people, me }: State): MenuEntry[] {
   const others = people.filter((p) => p.id !== me && isPerson(p));
+  const hidesHistory = door.history === 'hidden';
   const entries: MenuEntry[] = [
     { head: t('door.title') },
     { action: 'lobby', glyph: 'people', label: t('door.lobby'), checked: door.lobby, toggle: true, run: () => void app.setDoor({ lobby: !door.lobby }) },
     { action: 'lock', glyph: 'lock', label: t('door.locked'), checked: door.locked, toggle: true, run: () => void app.setDoor({ locked: !door.locked }) },
+    { action: 'hide-history', glyph: 'chat', label: t('door.history'), checked: hidesHistory, toggle: true, run: () => void app.setDoor({ history: hidesHistory ? 'shown' : 'hidden' }) },
   ];
   if (door.space) {
     entries.splice(1, 1); // the space's members decide who waits

@@ -1,0 +1,96 @@
+package signaling
+
+import (
+	"maps"
+	"strconv"
+	"strings"
+
+	"github.com/sotto-edge/sotto/sfu"
+	"github.com/sotto-edge/sotto/signaling/internal/chat"
+	"github.com/sotto-edge/sotto/signaling/wire"
+)
+
+// Checkpoint extensions.
+const (
+	historyExtension  = "history"
+	positionExtension = "history.position/" // followed by a participant ID or a poll ID
+)
+
+// historyFilter keeps earlier messages and polls from the sessions that joined while the room hid its
+// history. It holds the positions in the chat log at which they joined, and at which polls were
+// created since, by ID. Any other session or poll is at position 0. The room's lock guards it.
+type historyFilter map[string]int64
+
+func (f historyFilter) showsMessage(sess *Session, id string) bool {
+	return chat.ParsePosition(id) >= f[string(sess.participant)]
+}
+
+func (f historyFilter) showsPoll(sess *Session, id string) bool {
+	return f[id] >= f[string(sess.participant)]
+}
+
+func (f *historyFilter) noteArrival(sess *Session) {
+	if sess.room.admission.policy.History == wire.HistoryHidden {
+		f.markPosition(sess.room, string(sess.participant))
+	}
+}
+
+func (f *historyFilter) notePoll(r *room, id string) {
+	if len(*f) > 0 {
+		f.markPosition(r, id)
+	}
+}
+
+// markPosition also forgets the sessions and polls that are gone.
+func (f *historyFilter) markPosition(r *room, id string) {
+	polls := map[string]bool{}
+	for _, p := range r.chat.polls.set {
+		polls[p.ID] = true
+	}
+	maps.DeleteFunc(*f, func(known string, _ int64) bool { return r.members[sfu.ParticipantID(known)] == nil && !polls[known] })
+	f.setPosition(id, r.chat.log.MarkPosition())
+}
+
+func (f *historyFilter) setPosition(id string, position int64) {
+	if *f == nil {
+		*f = historyFilter{}
+	}
+	(*f)[id] = position
+}
+
+// capture adds the setting and the positions to the extensions of a checkpoint.
+func (f historyFilter) capture(policy Door, extensions map[string]string) {
+	if policy.History != "" {
+		extensions[historyExtension] = string(policy.History)
+	}
+	for id, position := range f {
+		extensions[positionExtension+id] = strconv.FormatInt(position, 10)
+	}
+}
+
+func (f *historyFilter) restore(policy *Door, extensions map[string]string) {
+	policy.History = wire.ChatHistory(extensions[historyExtension])
+	for key, value := range extensions {
+		if id, ok := strings.CutPrefix(key, positionExtension); ok {
+			if position, err := strconv.ParseInt(value, 10, 64); err == nil {
+				f.setPosition(id, position)
+			}
+		}
+	}
+}
+
+// withholdChatKeys returns a group's event for a room that hides its history. It also drops the keys
+// from a committer that does not know OmitChatKeys.
+func withholdChatKeys(event wire.Event) wire.Event {
+	switch e := event.(type) {
+	case *wire.E2EETask:
+		task := *e
+		task.OmitChatKeys = true
+		return &task
+	case *wire.E2EEWelcome:
+		welcome := *e
+		welcome.ChatKeys = ""
+		return &welcome
+	}
+	return event
+}
