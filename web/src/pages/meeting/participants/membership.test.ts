@@ -6,7 +6,7 @@ import { isNonMember } from './membership';
 const ann: MemberIdentity = { state: 'verified', name: 'Ann', email: 'ann@example.org', organization: 'example.org', account: 'u_ann@example.org' };
 
 function isMarked(space: string, identity: MemberIdentity | undefined, unlisted: string[] | null, nonMember = false): boolean {
-  const state = { door: { space }, people: [{ id: 'p', nonMember }], encryption: { members: [{ participant: 'p', name: 'Ann', identity }] } };
+  const state = { door: { space }, people: [{ id: 'p', nonMember }], encryption: { mode: 'encrypted', members: [{ participant: 'p', name: 'Ann', identity }] } };
   return isNonMember(state as unknown as State, unlisted, 'p');
 }
 
