@@ -6,7 +6,8 @@ import { createServer } from 'node:https'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, before, test } from 'node:test'
-import { chromium, firefox, pictures, sameSecurityCode, Server, until } from './lab.mjs'
+import { gzip } from 'pako'
+import { chromium, firefox, pictures, root, sameSecurityCode, Server, until } from './lab.mjs'
 import { readIdentityPin, startLocalClient } from './localclient.mjs'
 import { Device } from './messaging.mjs'
 import { startOidcProvider, startSimpleSaml } from './providers.mjs'
@@ -25,8 +26,14 @@ let alice
 /** Returns a copy of the binary in which a statement of the web client's script is replaced. */
 function alterBinary(original) {
   const bytes = readFileSync(original)
-  const statement = /addEventListener\(.pageshow.,\w+=>\w+\.persisted&&[\w$]+\(\)\)/.exec(bytes.toString('latin1'))
-  bytes.write('Reflect.set(window,"altered",true)'.padEnd(statement[0].length), statement.index, 'latin1')
+  const [script] = /assets\/index-[\w-]+\.js/.exec(readFileSync(join(root, 'web/dist/index.html'), 'utf8'))
+  const embedded = readFileSync(join(root, 'web/dist-gzip', `${script}.gz`))
+  const source = readFileSync(join(root, 'web/dist', script), 'utf8')
+  const altered = gzip(source.replace(/addEventListener\(.pageshow.,\w+=>\w+\.persisted&&[\w$]+\(\)\)/, 'window.altered=!0'), { level: 9 })
+  assert.ok(altered.length < embedded.length && bytes.includes(embedded), 'the altered script fits into the binary')
+  altered[3] |= 8 // a file name pads it to the same length (RFC 1952 §2.3.1)
+  const name = Buffer.from('\0'.padStart(embedded.length - altered.length, 'x'))
+  Buffer.concat([altered.subarray(0, 10), name, altered.subarray(10)]).copy(bytes, bytes.indexOf(embedded))
   writeFileSync(join(dir, 'sotto'), bytes, { mode: 0o755 })
   return join(dir, 'sotto')
 }
