@@ -25,7 +25,7 @@ export class Project {
     cpSync(join(modules, '@sotto-edge/sdk/example'), project.dir, { recursive: true })
     mkdirSync(join(modules, '@types'))
     for (const [dir, names] of Object.entries(tools)) for (const name of names) symlinkSync(join(root, dir, 'node_modules', name), join(modules, name))
-    const { stdout: key } = await project.run(server.binary, 'ctl', '-data', server.data, 'application-keys', 'create', 'example', '--require-encryption')
+    const { stdout: key } = await project.run(server.binary, 'ctl', '-data', server.data, 'application-keys', 'create', 'example')
     Object.assign(project.env, { SOTTO_URL: server.url, SOTTO_API_KEY: key.trim(), NODE_EXTRA_CA_CERTS: join(server.data, 'tls/cert.pem') })
     return project
   }
