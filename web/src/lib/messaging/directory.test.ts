@@ -3,7 +3,7 @@ import { Directory } from './directory';
 import type { Services } from './services';
 
 test('a permanently deleted account is told from a disabled one, although its name is cached', async () => {
-  let entries: { id: string; removed?: boolean }[] = [{ id: 'gone' }];
+  let entries: { id: string; name?: string; removed?: boolean }[] = [{ id: 'gone', name: 'Ann' }];
   const agent = { lookUpPeople: () => Promise.resolve(entries) };
   const directory = new Directory({ backend: { account: 'u1@x.org', agent }, changed() {} } as unknown as Services);
   await directory.lookUp('gone@x.org');
