@@ -141,7 +141,7 @@ func (d *Service) read(ctx context.Context, query func(*store.Tx) ([]core.Accoun
 		out.Entries = make([]wire.DirectoryEntry, len(accounts))
 		for i, a := range accounts {
 			out.Entries[i] = wire.DirectoryEntry{ID: a.ID, Name: a.Name, Email: a.Email, Bot: core.IsBot(a.ID), Removed: a.State == removedState}
-			if err == nil {
+			if err == nil && a.State != removedState { // a successor may have its address too
 				err = tx.One(hasNamesake, []any{a.Name, a.Organisation, a.ID}, &out.Entries[i].SharedName)
 			}
 		}

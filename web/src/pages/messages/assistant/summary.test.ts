@@ -11,7 +11,7 @@ import { formatSummary, parseSummary } from './summarycard';
 // The components of a message need a browser.
 vi.mock('../history/body', () => ({ toTypedText: (_: unknown, { text }: Content) => text }));
 
-const client = { directory: { lookUp: async () => [], get: () => ({ name: 'Ann' }) } } as unknown as MessagingClient;
+const client = { directory: { isAmbiguous: () => false, lookUp: async () => [], get: () => ({ name: 'Ann' }) } } as unknown as MessagingClient;
 const recording: Content = { text: '', call: { kind: 'recording', id: '', key: '' } };
 
 function createSpace(rows: readonly (readonly [thread: number, content: Content | null])[]): Space {
