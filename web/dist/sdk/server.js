@@ -27,8 +27,11 @@ var e = class extends Error {
 	chat: c,
 	readChat: c,
 	data: c
+}, g = {
+	participant: l(1, 64),
+	subject: l(1, 128)
 };
-function g(e, t) {
+function _(e, t) {
 	for (let [n, r] of Object.entries(e)) {
 		let e = Object.hasOwn(t, n) && t[n];
 		if (!e) throw TypeError(`unknown option ${n}; the options are ${Object.keys(t).join(", ")}`);
@@ -36,7 +39,10 @@ function g(e, t) {
 		if (r !== void 0 && !a(r)) throw TypeError(`option ${n}: want ${i}`);
 	}
 }
-var _ = class {
+function v(e) {
+	return _({ room: e ?? "" }, m), e;
+}
+var y = class {
 	#e;
 	#t;
 	#n;
@@ -45,32 +51,23 @@ var _ = class {
 		if (!n || !r) throw TypeError("option apiKey: want ID.SECRET, as `sotto ctl application-keys create` prints it");
 		this.#e = new URL(e), this.#t = n, this.#n = r;
 	}
-	async createRoom(n = {}) {
-		g(n, p);
-		let r = await fetch(new URL("/api/v1/meetings", this.#e), {
-			method: "POST",
-			body: JSON.stringify(n),
-			signal: AbortSignal.timeout(t),
-			headers: {
-				authorization: `Bearer ${this.#t}.${this.#n}`,
-				"content-type": "application/json"
-			}
-		}), { error: i, room: a, roomName: o, url: s, hostToken: c } = await r.json().catch(() => ({}));
-		if (i) throw new e(i.code, [i.message, i.hint].filter(Boolean).join("; "));
-		if (!a) throw new e("unavailable", `the server answered with status ${r.status} and no room`);
-		if (n.roomName && !o) throw new e("unsupported_version", "the server is too old for room names");
+	async createRoom(t = {}) {
+		_(t, p);
+		let { room: n, roomName: r, url: i, hostToken: a } = await this.#r("POST", "/meetings", t);
+		if (!n) throw new e("unavailable", "the server answered without a room");
+		if (t.roomName && !r) throw new e("unsupported_version", "the server is too old for room names");
 		return {
-			room: a,
-			url: s,
-			hostToken: c
+			room: n,
+			url: i,
+			hostToken: a
 		};
 	}
 	async signToken(e) {
-		g({
+		_({
 			...e,
 			room: e.room ?? ""
-		}, m), g(e.permissions ?? {}, h);
-		let { subject: t, lifetimeSeconds: n = 300, ...a } = e, c = [{
+		}, m), _(e.permissions ?? {}, h);
+		let { subject: t, lifetimeSeconds: n = 300, ...a } = e, c = Date.now() / 1e3, l = [{
 			alg: "HS256",
 			typ: "JWT"
 		}, {
@@ -78,13 +75,61 @@ var _ = class {
 			sub: t,
 			iss: this.#t,
 			jti: crypto.randomUUID(),
-			exp: Math.floor(Date.now() / 1e3) + n
-		}].map((e) => o(i(JSON.stringify(e)))).join("."), l = await crypto.subtle.sign("HMAC", await s(i(this.#n)), i(c)), u = `${c}.${o(new Uint8Array(l))}`;
-		if (u.length > r) throw TypeError(`the token exceeds ${r} bytes; shorten the name, subject or metadata`);
-		return u;
+			iat: c,
+			exp: Math.floor(c) + n
+		}].map((e) => o(i(JSON.stringify(e)))).join("."), u = await crypto.subtle.sign("HMAC", await s(i(this.#n)), i(l)), d = `${l}.${o(new Uint8Array(u))}`;
+		if (d.length > r) throw TypeError(`the token exceeds ${r} bytes; shorten the name, subject or metadata`);
+		return d;
+	}
+	async listParticipants(e) {
+		return (await this.#r("GET", `/meetings/${v(e)}/participants`)).participants;
+	}
+	async muteParticipant(e, t) {
+		return _(t, {
+			...g,
+			source: [d, f]
+		}), (await this.#r("POST", `/meetings/${v(e)}/mute`, t)).participants;
+	}
+	async removeParticipant(e, t) {
+		return _(t, g), (await this.#r("POST", `/meetings/${v(e)}/remove`, {
+			...t,
+			now: Date.now()
+		})).participants;
+	}
+	async endMeeting(e) {
+		await this.#r("POST", `/meetings/${v(e)}/end`);
+	}
+	async closeRoom(e) {
+		await this.#r("DELETE", `/rooms/${v(e)}`);
+	}
+	async replaceLink(e) {
+		return this.#r("POST", `/rooms/${v(e)}/replace-link`);
+	}
+	async setWebhook(e) {
+		return this.#r("PUT", "/application/webhook", { url: e });
+	}
+	async getWebhook() {
+		return this.#r("GET", "/application/webhook");
+	}
+	async deleteWebhook() {
+		await this.#r("DELETE", "/application/webhook");
+	}
+	async #r(n, r, i) {
+		let a = await fetch(new URL(`/api/v1${r}`, this.#e), {
+			method: n,
+			...i && { body: JSON.stringify(i) },
+			signal: AbortSignal.timeout(t),
+			headers: {
+				authorization: `Bearer ${this.#t}.${this.#n}`,
+				"content-type": "application/json"
+			}
+		}), o = await a.json().catch(() => null);
+		if (o?.error) throw new e(o.error.code, [o.error.message, o.error.hint].filter(Boolean).join("; "));
+		if (!o || !a.ok) throw new e("unavailable", `the server answered with status ${a.status} and no result`);
+		return o;
 	}
 };
-async function v(t, r, o) {
+async function b(t, r, o) {
 	let c = /^\s*whsec_([A-Za-z0-9+/]{32,}=*)\s*$/.exec(t)?.[1];
 	if (!c) throw TypeError("the secret must be whsec_ followed by at least 24 bytes in base64");
 	if (typeof o != "string" && !ArrayBuffer.isView(o)) throw TypeError("the body must be the unparsed text or bytes of the request");
@@ -98,4 +143,4 @@ async function v(t, r, o) {
 	};
 	throw new e("unauthorized", "no signature of the webhook matches the secret and the body");
 }
-export { _ as Application, e as ServerError, v as verifyWebhook };
+export { y as Application, e as ServerError, b as verifyWebhook };

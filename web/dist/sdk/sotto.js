@@ -108,6 +108,8 @@ var i = class extends Error {
 	get problem() {
 		if (this.code === "forbidden" && this.message.includes("requires end-to-end encryption")) return "e2ee_required";
 		if (this.code === "forbidden" && /admits no connector/.test(this.message)) return "e2ee_zero_trust";
+		if (this.code === "room_closed" && this.message.includes("link was replaced")) return "link_replaced";
+		if (this.code === "room_closed" && this.message.includes("room is suspended")) return "room_suspended";
 		if (this.message.includes("admits only the tokens of its application")) return "application_only";
 		if (this.message.startsWith("application token:")) return this.code === "forbidden" ? "not_permitted" : "application_token";
 		let e = this.code === "misdirected" && /https:\/\/\S+/.exec(this.message)?.[0];
@@ -4827,7 +4829,8 @@ var bs = 6e4, xs = 2e3, Ss = 6e4, Cs = 864e5, ws = class {
 			state: "verified",
 			name: ht(i.name),
 			email: i.email,
-			organization: i.org
+			organization: i.org,
+			...i.sub && { account: `${i.sub}@${i.org}` }
 		};
 	}
 	async issuerSince(e) {
@@ -5728,7 +5731,7 @@ var Ys = "sotto.v1", Xs = {
 		let o = i.filter((e) => this.connectors.isDeferred(e)), s = {
 			commit: y(t),
 			welcome: n ? y(n) : "",
-			chatKeys: n ? await this.chatKeys.wrap(await bc(r)) : ""
+			chatKeys: n && !e.omitChatKeys ? await this.chatKeys.wrap(await bc(r)) : ""
 		}, c = await this.viewerLinks.wrapKeys(e.epoch, r);
 		for (let t = !0; t;) {
 			let n = { ...s }, r = mc - (c.viewerKey?.length ?? 0);
@@ -11446,6 +11449,11 @@ async function Cy(e, t) {
 }
 // src/lib/account/trust.ts
 async function wy(e) {
+	let t = await Ty(e);
+	if (t?.pin === "differs") throw new i("identity_changed");
+	return t?.service ?? null;
+}
+async function Ty(e) {
 	let t;
 	try {
 		t = await e("/api/v1/identity", {
@@ -11458,9 +11466,29 @@ async function wy(e) {
 	}
 	if (t.status === 404) return null;
 	if (!t.ok) throw new i("network", `status ${t.status}`);
-	return Ty(await t.json().catch(() => null));
+	return Ey(Dy(await t.json().catch(() => null)), t.headers.get("sotto-identity-pins"));
 }
-function Ty(e) {
+async function Ey(e, t) {
+	if (!t || t === "none") return {
+		service: e,
+		pin: t ? "unset" : "absent",
+		pinned: []
+	};
+	let [, ...n] = await ky(e), r = e.roots.filter((r, i) => t.split(" ").includes(`${e.domain}/${n[i]}`)), i = t.split(/[ /]/);
+	return r.length > 0 ? {
+		service: {
+			...e,
+			roots: r
+		},
+		pin: "matches",
+		pinned: i
+	} : {
+		service: e,
+		pin: "differs",
+		pinned: i
+	};
+}
+function Dy(e) {
 	let { domain: t, roots: n } = e ?? {};
 	if (typeof t != "string" || !Array.isArray(n) || n.length === 0) throw new i("internal", "no identity");
 	return {
@@ -11468,22 +11496,22 @@ function Ty(e) {
 		roots: n.map((e) => b(String(e)))
 	};
 }
-function Ey(e, t) {
+function Oy(e, t) {
 	return e.domain === t.domain && e.roots.some((e) => t.roots.some((t) => v(e, t)));
 }
-async function Dy({ domain: e, roots: t }) {
-	return [e, ...await Promise.all(t.map(async (e) => Oy(await ee(e))))];
+async function ky({ domain: e, roots: t }) {
+	return [e, ...await Promise.all(t.map(async (e) => Ay(await ee(e))))];
 }
-function Oy(e) {
+function Ay(e) {
 	return x(e).toUpperCase().replace(/..(?=.)/g, "$&:");
 }
 // src/lib/account/kmstrust.ts
-async function ky(e, t) {
+async function jy(e, t) {
 	let n = await Sy(e, async (e, { service: t, clockOffsetMs: n }) => {
 		let r = `connector@${t.domain}.bot.invalid`, { kms: a } = await e.request("GET", `/v1/bootstrap?email=${encodeURIComponent(r)}`);
 		if (!a) throw new i("no_keys");
 		return {
-			...Ty(a),
+			...Dy(a),
 			service: t,
 			clockOffsetMs: n,
 			chain: []
@@ -11505,7 +11533,7 @@ async function ky(e, t) {
 	}
 }
 // sdk/src/identity.ts
-function Ay(e, t) {
+function My(e, t) {
 	let { origin: n } = new URL(e), r = async () => {
 		let e = await wy((e, t) => fetch(n + String(e), t));
 		if (!e) throw new i("no_accounts");
@@ -11519,13 +11547,13 @@ function Ay(e, t) {
 	return {
 		prove: async () => null,
 		fetchIssuer: async () => xy(await r()),
-		fetchKmsTrust: async (e) => ky(await r(), e)
+		fetchKmsTrust: async (e) => jy(await r(), e)
 	};
 }
-function jy(e, t) {
+function Ny(e, t) {
 	if (!(e instanceof MediaStreamTrack) || e.kind !== t || e.readyState !== "live") throw TypeError(`want a live ${t} MediaStreamTrack`);
 }
-function My(e, t = e) {
+function Py(e, t = e) {
 	if (e.readyState === "ended") throw new we("missing", "the track has ended");
 	let n = e.clone();
 	n.enabled = !0;
@@ -11538,7 +11566,7 @@ function My(e, t = e) {
 	}, 100);
 	return n;
 }
-var Ny = class extends Te {
+var Fy = class extends Te {
 	supplied = /* @__PURE__ */ new Map();
 	processors = /* @__PURE__ */ new Map();
 	async open(e, t = !1) {
@@ -11551,13 +11579,13 @@ var Ny = class extends Te {
 	async acquireDevice(e, t, n) {
 		let r = this.supplied.get(e)?.[0];
 		return r ? {
-			device: My(r),
+			device: Py(r),
 			problem: ""
 		} : super.acquireDevice(e, t, n);
 	}
 	async acquireScreen() {
 		let e = this.supplied.get("screen")?.filter(({ kind: e, readyState: t, enabled: n }) => e === "video" || t === "live" && n);
-		return e ? new MediaStream(e.map((e) => My(e))) : super.acquireScreen();
+		return e ? new MediaStream(e.map((e) => Py(e))) : super.acquireScreen();
 	}
 	async applyEffects(e, t, n) {
 		let r = this.processors.get(e);
@@ -11569,8 +11597,8 @@ var Ny = class extends Te {
 		return n.addEventListener("abort", () => i.abort()), this.awaitEffect(t, n, async () => {
 			try {
 				let e = await r(t, i.signal);
-				jy(e, t.kind);
-				let n = My(e, t);
+				Ny(e, t.kind);
+				let n = Py(e, t);
 				return i.signal.addEventListener("abort", () => n.stop()), {
 					track: n,
 					stop: () => i.abort()
@@ -11584,17 +11612,17 @@ var Ny = class extends Te {
 	}
 };
 // sdk/src/origin.ts
-function Py(e) {
+function Iy(e) {
 	return (t) => {
 		throw globalThis.WebSocket ? !(t instanceof i) || t.code !== "network" || t.retryAfterMs > 0 || !globalThis.location ? t : new i("network", `cannot connect to ${e}: check that its setting server.embedders lists "${location.origin}", that it is reachable, and that this browser trusts its certificate`) : new i("network", "there is no WebSocket: use Node.js 22, or node --experimental-websocket");
 	};
 }
 // src/lib/meeting/audio.ts
-var Fy = [
+var Ly = [
 	523.25,
 	659.25,
 	783.99
-], Iy = 1400, Ly = class {
+], Ry = 1400, zy = class {
 	holder;
 	sinks = /* @__PURE__ */ new Map();
 	tracks = /* @__PURE__ */ new WeakMap();
@@ -11619,44 +11647,44 @@ var Fy = [
 		for (let t of this.sinks.values()) t.muted = e;
 	}
 	async selectSpeaker(e) {
-		Ae() && await document.createElement("audio").setSinkId(e), be("speaker", e), await Promise.all([...this.sinks.values()].map((e) => zy(e)));
+		Ae() && await document.createElement("audio").setSinkId(e), be("speaker", e), await Promise.all([...this.sinks.values()].map((e) => Vy(e)));
 	}
 	async updateSpeaker() {
 		let e = (await je()).speaker.some((e) => e.id === ye("speaker"));
-		await Promise.all([...this.sinks.values()].map((t) => zy(t, e)));
+		await Promise.all([...this.sinks.values()].map((t) => Vy(t, e)));
 	}
-	async chime(e = Fy) {
+	async chime(e = Ly) {
 		let t = new AudioContext(), n = t.createMediaStreamDestination(), r = document.createElement("audio");
-		await zy(r);
+		await Vy(r);
 		let i = t.currentTime + .05;
 		e.forEach((e, r) => {
 			let a = t.createOscillator(), o = t.createGain(), s = i + r * .18;
 			a.frequency.value = e, o.gain.setValueAtTime(0, s), o.gain.linearRampToValueAtTime(.22, s + .02), o.gain.exponentialRampToValueAtTime(.001, s + .9), a.connect(o).connect(n), a.start(s), a.stop(s + .9);
-		}), r.srcObject = n.stream, await r.play().catch(() => void 0), await new Promise((e) => setTimeout(e, Iy)), r.srcObject = null, await t.close();
+		}), r.srcObject = n.stream, await r.play().catch(() => void 0), await new Promise((e) => setTimeout(e, Ry)), r.srcObject = null, await t.close();
 	}
 	add(e) {
 		let t = document.createElement("audio");
 		return t.autoplay = !0, t.muted = this.muted, t.dataset.mid = e, this.holder.append(t), this.sinks.set(e, t), t;
 	}
 	async attachTrack(e, t) {
-		this.tracks.set(e, t), await zy(e), this.tracks.get(e) === t && (e.srcObject = new MediaStream([t]), this.play(e));
+		this.tracks.set(e, t), await Vy(e), this.tracks.get(e) === t && (e.srcObject = new MediaStream([t]), this.play(e));
 	}
 	play(e) {
 		e.play().catch((e) => {
 			e instanceof DOMException && e.name === "NotAllowedError" && this.blocked(!0);
 		});
 	}
-}, Ry = /* @__PURE__ */ new WeakMap();
-async function zy(e, t = !0) {
+}, By = /* @__PURE__ */ new WeakMap();
+async function Vy(e, t = !0) {
 	if (!Ae()) return;
-	let n = Promise.resolve(Ry.get(e)).then(() => {
+	let n = Promise.resolve(By.get(e)).then(() => {
 		let n = t ? ye("speaker") : "";
 		return n === e.sinkId ? void 0 : e.setSinkId(n);
 	}).catch(() => void 0);
-	Ry.set(e, n), await n, Ry.get(e) !== n && await Ry.get(e);
+	By.set(e, n), await n, By.get(e) !== n && await By.get(e);
 }
 // sdk/src/playback.ts
-var By = (e, t) => `${e}/${t}`, Vy = class extends Ly {
+var Hy = (e, t) => `${e}/${t}`, Uy = class extends zy {
 	volumes = /* @__PURE__ */ new Map();
 	container;
 	store;
@@ -11670,7 +11698,7 @@ var By = (e, t) => `${e}/${t}`, Vy = class extends Ly {
 		super.sync(e), this.volumes.size > 0 && this.applyVolumes();
 	}
 	applyVolumes() {
-		let { slots: e, people: t } = this.store.get(), n = new Map(t.flatMap(({ id: e, tracks: t }) => t.map((t) => [t.id, By(e, t.source)])));
+		let { slots: e, people: t } = this.store.get(), n = new Map(t.flatMap(({ id: e, tracks: t }) => t.map((t) => [t.id, Hy(e, t.source)])));
 		for (let t of this.container.querySelectorAll("audio")) {
 			let r = e.find(({ mid: e }) => e === t.dataset.mid)?.track ?? "", i = this.volumes.get(n.get(r) ?? "") ?? 1;
 			t.volume = i, t.muted = i === 0;
@@ -11678,7 +11706,7 @@ var By = (e, t) => `${e}/${t}`, Vy = class extends Ly {
 	}
 };
 // sdk/src/trackstats.ts
-function Hy(e, t) {
+function Wy(e, t) {
 	let n = (...e) => [...t.values()].filter(({ type: t }) => e.includes(t)), r = (e, t) => Math.max(0, ...e.map((e) => Number(e[t] ?? 0))), i = (t, n) => {
 		let r = e.get(t.id);
 		return r && Math.max(0, Number(t[n]) - Number(r[n])) * 1e3 / (t.timestamp - r.timestamp) || 0;
@@ -11697,7 +11725,7 @@ function Hy(e, t) {
 		audioLevel: r(n("inbound-rtp", "media-source"), "audioLevel")
 	};
 }
-function Uy(e, t) {
+function Gy(e, t) {
 	if ([...t.values()].some((e) => e.type === "media-source" && "audioLevel" in e) || !("replaceTrack" in e) || e.track?.kind !== "audio") return null;
 	let n = new AudioContext(), r = new AnalyserNode(n, { fftSize: 8192 }), i = n.createMediaStreamSource(new MediaStream([e.track]));
 	return i.connect(r), () => {
@@ -11706,15 +11734,15 @@ function Uy(e, t) {
 	};
 }
 // sdk/src/tracks.ts
-var Wy = [
+var Ky = [
 	"microphone",
 	"camera",
 	"screen"
-], Gy = 1e3;
-function Ky(e, t = [...Wy, "screen-audio"]) {
+], qy = 1e3;
+function Jy(e, t = [...Ky, "screen-audio"]) {
 	if (!t.includes(e)) throw TypeError(`source ${e}: want one of ${t.join(", ")}`);
 }
-var qy = class {
+var Yy = class {
 	parts;
 	subscriptions = /* @__PURE__ */ new Map();
 	subscribing = Promise.resolve();
@@ -11723,45 +11751,45 @@ var qy = class {
 	}
 	async publish(e, t, n) {
 		let { store: r, media: a, publishing: o } = this.parts;
-		Ky(e, n ? ["screen"] : Wy), jy(t, e === "microphone" ? "audio" : "video"), n && jy(n, "audio");
+		Jy(e, n ? ["screen"] : Ky), Ny(t, e === "microphone" ? "audio" : "video"), n && Ny(n, "audio");
 		for (let t of n ? [e, "screen-audio"] : [e]) if (!Ie(r.get(), t)) throw new i("forbidden", `the token does not allow the source ${t}`);
 		let s = n ? [t, n] : [t];
 		if (a.supplied.set(e, s), this.closeSource(e), this.followTracks(e, t, s), e !== "screen" && t.enabled || await o.set(e, !1), t.enabled && (a.supplied.get(e) === s && await o.set(e, !0), !r.get().own[e].on)) throw new i("interrupted", `the source ${e} was turned off or refused`);
 	}
 	async unpublish(e) {
-		Ky(e, Wy), this.parts.media.supplied.delete(e), this.closeSource(e), await this.parts.publishing.set(e, !1);
+		Jy(e, Ky), this.parts.media.supplied.delete(e), this.closeSource(e), await this.parts.publishing.set(e, !1);
 	}
 	async setProcessor(e, t) {
-		Ky(e, ["microphone", "camera"]), t ? this.parts.media.processors.set(e, t) : this.parts.media.processors.delete(e), await this.parts.publishing.reopen(e);
+		Jy(e, ["microphone", "camera"]), t ? this.parts.media.processors.set(e, t) : this.parts.media.processors.delete(e), await this.parts.publishing.reopen(e);
 	}
 	async setSubscribed(e, t, n) {
 		let { store: r, room: a } = this.parts;
-		if (Ky(t), n && !Ie(r.get(), "subscribe")) throw new i("forbidden", "the token does not allow subscribing");
+		if (Jy(t), n && !Ie(r.get(), "subscribe")) throw new i("forbidden", "the token does not allow subscribing");
 		let o = this.subscribing.then(async () => {
-			this.subscriptions.set(By(e, t), n), a.subscribe();
+			this.subscriptions.set(Hy(e, t), n), a.subscribe();
 			let r = this.findTrackId(e, t);
 			!n && r && a.peer && await a.ask("unsubscribe", { tracks: [r] });
 		});
 		this.subscribing = o.catch(() => void 0), await o;
 	}
 	setVolume(e, t, n) {
-		if (Ky(t, ["microphone", "screen-audio"]), !(n >= 0 && n <= 1)) throw RangeError("the volume must be from 0 to 1");
-		this.parts.playback.volumes.set(By(e, t), n), this.parts.playback.applyVolumes();
+		if (Jy(t, ["microphone", "screen-audio"]), !(n >= 0 && n <= 1)) throw RangeError("the volume must be from 0 to 1");
+		this.parts.playback.volumes.set(Hy(e, t), n), this.parts.playback.applyVolumes();
 	}
 	async measure(e, t) {
-		Ky(t);
+		Jy(t);
 		let n = this.findCarrier(e, t);
 		if (!n) return null;
-		let r = await n.getStats(), i = Uy(n, r);
-		await new Promise((e) => setTimeout(e, Gy));
-		let a = i?.(), o = n === this.findCarrier(e, t) ? Hy(r, await n.getStats()) : null;
+		let r = await n.getStats(), i = Gy(n, r);
+		await new Promise((e) => setTimeout(e, qy));
+		let a = i?.(), o = n === this.findCarrier(e, t) ? Wy(r, await n.getStats()) : null;
 		return o && {
 			...o,
 			audioLevel: a ?? o.audioLevel
 		};
 	}
 	listSubscribed(e) {
-		let t = Ie(e, "subscribe") ? e.people.filter(({ id: t }) => t !== e.me) : [], n = (e, t) => this.subscriptions.get(By(e, t)) ?? this.parts.autoSubscribe;
+		let t = Ie(e, "subscribe") ? e.people.filter(({ id: t }) => t !== e.me) : [], n = (e, t) => this.subscriptions.get(Hy(e, t)) ?? this.parts.autoSubscribe;
 		return t.flatMap(({ id: e, tracks: t }) => t.filter(({ source: t }) => n(e, t))).map(({ id: e }) => e);
 	}
 	handleEnded(e) {
@@ -11794,11 +11822,11 @@ var qy = class {
 	}
 };
 // sdk/src/meeting.ts
-async function Jy(e) {
-	let t = new Yy(e);
+async function Xy(e) {
+	let t = new Zy(e);
 	return await t.join(), t;
 }
-var Yy = class {
+var Zy = class {
 	tracks;
 	data;
 	captions;
@@ -11830,7 +11858,7 @@ var Yy = class {
 		}, p({
 			type: "encryption",
 			update: { set: { pin: c ?? "" } }
-		}), this.media = new Ny((e) => void this.tracks.handleEnded(e));
+		}), this.media = new Fy((e) => void this.tracks.handleEnded(e));
 		let m = navigator.mediaCapabilities;
 		this.publishing = new Re(this.store, this.media, {
 			codec: s,
@@ -11844,11 +11872,11 @@ var Yy = class {
 				problem: t
 			}),
 			refused: (e) => reportError(e)
-		}), Ze(this.store, this.publishing), this.speakers.hidden = !0, this.sinks = new Vy(this.speakers, this.store), this.stay = new g_(this.store, this.publishing, this.sinks, {
+		}), Ze(this.store, this.publishing), this.speakers.hidden = !0, this.sinks = new Uy(this.speakers, this.store), this.stay = new g_(this.store, this.publishing, this.sinks, {
 			socket: xe(e),
 			client: "sdk/1",
 			asksConsent: l,
-			identity: Ay(e, u),
+			identity: My(e, u),
 			token: async () => typeof t == "function" ? t() : t,
 			pass: () => this.pass,
 			keep: (e, t) => {
@@ -11859,7 +11887,7 @@ var Yy = class {
 				data: a,
 				observeEpochs: () => this.channels.startSession()
 			}
-		}, n_), this.tracks = new qy({
+		}, n_), this.tracks = new Yy({
 			store: this.store,
 			room: this.stay,
 			media: this.media,
@@ -11883,7 +11911,7 @@ var Yy = class {
 		addEventListener("online", () => this.stay.networkChanged(), { signal: e }), addEventListener("pagehide", () => this.leave(), { signal: e }), navigator.mediaDevices?.addEventListener("devicechange", () => void this.sinks.updateSpeaker(), { signal: e }), document.body.append(this.speakers), this.publishing.applyToken("");
 		for (let e of ["microphone", "camera"]) this.wished[e] && this.set(e, !0);
 		try {
-			await this.stay.enter().catch(Py(this.server));
+			await this.stay.enter().catch(Iy(this.server));
 		} catch (t) {
 			throw e.aborted || this.store.dispatch({
 				type: "over",
@@ -11947,7 +11975,7 @@ var Yy = class {
 		return this.stay.stats;
 	}
 	get connection() {
-		return Zy(this.store.get());
+		return $y(this.store.get());
 	}
 	get encryption() {
 		return this.store.get().encryption;
@@ -11969,7 +11997,7 @@ var Yy = class {
 		e === "speaker" ? await this.sinks.selectSpeaker(t).catch((e) => reportError(e)) : await this.publishing.selectDevice(e, t);
 	}
 	show(e, t, n = "camera") {
-		let r = Xy(t, n), i = new b_(e, (t) => {
+		let r = Qy(t, n), i = new b_(e, (t) => {
 			e.style.visibility = t ? "" : "hidden";
 		});
 		return e.style.visibility = "hidden", this.pictures.get(r)?.show("", null), this.pictures.set(r, i), t !== this.me && this.sizes?.watch(r, e, e, !1), this.draw(this.store.get()), () => {
@@ -11977,7 +12005,7 @@ var Yy = class {
 		};
 	}
 	track(e, t = "camera") {
-		return this.find(Cn(this.store.get()), Xy(e, t))?.track ?? null;
+		return this.find(Cn(this.store.get()), Qy(e, t))?.track ?? null;
 	}
 	agree(e) {
 		this.stay.sendConsent.agree(e);
@@ -12004,7 +12032,7 @@ var Yy = class {
 		let n = this.store.get();
 		t(e);
 		let r = this.store.get();
-		this.channels.handleAction(e), e.type === "event" && e.event.type !== "lobby" && this.emit(e.event.type, e.event), n.lobby !== r.lobby && this.emit("lobby", r.lobby), (n.link !== r.link || n.media !== r.media) && this.emit("connection", Zy(r)), n.soundBlocked !== r.soundBlocked && this.emit("soundBlocked", r.soundBlocked), n.encryption.mode !== r.encryption.mode && r.screen === "meeting" && this.emit("encryptionMode", r.encryption);
+		this.channels.handleAction(e), e.type === "event" && e.event.type !== "lobby" && this.emit(e.event.type, e.event), n.lobby !== r.lobby && this.emit("lobby", r.lobby), (n.link !== r.link || n.media !== r.media) && this.emit("connection", $y(r)), n.soundBlocked !== r.soundBlocked && this.emit("soundBlocked", r.soundBlocked), n.encryption.mode !== r.encryption.mode && r.screen === "meeting" && this.emit("encryptionMode", r.encryption);
 		for (let e of r.encryption.alarms) n.encryption.alarms.includes(e) || this.emit("encryptionAlarm", e);
 		if (e.type === "consent" && (n.consent.pending !== r.consent.pending || n.consent.adding !== r.consent.adding) && this.emit("consent", this.pendingConsent), n.encryption.keyHolders !== r.encryption.keyHolders) {
 			let e = new Set(n.encryption.keyHolders.map((e) => e.participant));
@@ -12041,35 +12069,35 @@ var Yy = class {
 	}
 };
 for (let [e, { prototype: t }] of Object.entries({
-	Meeting: Yy,
-	Tracks: qy,
+	Meeting: Zy,
+	Tracks: Yy,
 	DataExchange: _v,
 	Captions: q_
 })) Object.defineProperty(t, Symbol.toStringTag, { value: e });
-var Xy = (e, t) => t === "screen" ? `${e}/screen` : e, Zy = ({ link: e, media: t }) => ({
+var Qy = (e, t) => t === "screen" ? `${e}/screen` : e, $y = ({ link: e, media: t }) => ({
 	signaling: e,
 	media: t
 });
 // sdk/src/links.ts
-async function Qy({ server: e, room: t, hostToken: n }) {
-	return (await c(new URL(`/api/v1/meetings/${encodeURIComponent(t)}/reset-links`, e).href, { hostToken: n }).catch(Py(e))).hostToken;
+async function eb({ server: e, room: t, hostToken: n }) {
+	return (await c(new URL(`/api/v1/meetings/${encodeURIComponent(t)}/reset-links`, e).href, { hostToken: n }).catch(Iy(e))).hostToken;
 }
 // src/lib/account/accountstate.ts
-var $y = {
+var tb = {
 	service: "unknown",
 	user: null,
 	device: "",
 	fingerprint: "",
 	ended: "",
 	changed: null
-}, eb = 18e5, tb = class {
+}, nb = 18e5, rb = class {
 	last = {
 		subject: "",
 		at: 0
 	};
 	async enrollKey(e, t, n = "", r) {
 		let i = n + t.jwk.x;
-		!n || i === this.last.subject && Date.now() - this.last.at < eb || (await e.request("PUT", "/v1/session/enrollment", {
+		!n || i === this.last.subject && Date.now() - this.last.at < nb || (await e.request("PUT", "/v1/session/enrollment", {
 			body: { token: n },
 			device: t
 		}).catch((e) => {
@@ -12084,8 +12112,8 @@ var $y = {
 			at: Date.now()
 		});
 	}
-}, nb = (e) => Math.min(6e4, 1e3 * e / 3);
-function rb(e, t, n = globalThis) {
+}, ib = (e) => Math.min(6e4, 1e3 * e / 3);
+function ab(e, t, n = globalThis) {
 	for (let r of [
 		"pointerdown",
 		"keydown",
@@ -12097,7 +12125,7 @@ function rb(e, t, n = globalThis) {
 	});
 }
 // src/lib/account/keybatch.ts
-var ib = 100, ab = 20, ob = class {
+var ob = 100, sb = 20, cb = class {
 	prefix;
 	sendMany;
 	collecting = null;
@@ -12115,7 +12143,7 @@ var ib = 100, ab = 20, ob = class {
 		}
 	}
 	joinBatch(e) {
-		if (!this.collecting || this.collecting.uris.length === ib) {
+		if (!this.collecting || this.collecting.uris.length === ob) {
 			let e = [];
 			this.collecting = {
 				uris: e,
@@ -12125,7 +12153,7 @@ var ib = 100, ab = 20, ob = class {
 		return this.collecting.uris.push(e), this.collecting.results;
 	}
 	async sendBatch(e) {
-		await new Promise((e) => setTimeout(e, ab)), this.collecting?.uris === e && (this.collecting = null);
+		await new Promise((e) => setTimeout(e, sb)), this.collecting?.uris === e && (this.collecting = null);
 		try {
 			return await this.sendMany(e);
 		} catch (e) {
@@ -12134,15 +12162,15 @@ var ib = 100, ab = 20, ob = class {
 		}
 	}
 };
-function sb(e, t) {
-	let n = new ob(`kms://${e}/keys/`, async (e) => {
+function lb(e, t) {
+	let n = new cb(`kms://${e}/keys/`, async (e) => {
 		let n = (await t("/keys", { keyUris: e })).keys;
 		return new Map(n?.map((e) => [e.uri, e]));
 	});
 	return (e) => n.request(e, async () => (await t(e)).key);
 }
-function cb(e, t) {
-	let n = `kms://${e}/resources/`, r = (e) => e.slice(n.length).replaceAll("-", ""), i = new ob(n, async (e) => {
+function ub(e, t) {
+	let n = `kms://${e}/resources/`, r = (e) => e.slice(n.length).replaceAll("-", ""), i = new cb(n, async (e) => {
 		let { resourceIds: n = "" } = await t("/resources", {
 			mark: "direct",
 			resourceIds: y(Uint8Array.from(e.map(r).join("").match(/../g) ?? [], (e) => parseInt(e, 16)))
@@ -12152,7 +12180,7 @@ function cb(e, t) {
 	return (e) => i.request(e, () => t(e, { mark: "direct" }));
 }
 // src/lib/account/kms.ts
-var lb = {
+var db = {
 	400: "bad_request",
 	401: "unauthorized",
 	403: "forbidden",
@@ -12162,7 +12190,7 @@ var lb = {
 	429: "busy",
 	499: "interrupted",
 	503: "busy"
-}, ub = class {
+}, fb = class {
 	caller;
 	asking;
 	fetchKey;
@@ -12170,7 +12198,7 @@ var lb = {
 	shown = "";
 	refused = "";
 	constructor(e, t, n, r) {
-		this.caller = n, this.markDirect = cb(e.domain, (e, t) => this.ask("update", e, t)), this.fetchKey = sb(e.domain, (e, t) => this.ask("retrieve", e, t)), this.asking = new dy({
+		this.caller = n, this.markDirect = ub(e.domain, (e, t) => this.ask("update", e, t)), this.fetchKey = lb(e.domain, (e, t) => this.ask("retrieve", e, t)), this.asking = new dy({
 			url: `${t.replace(/^http/, "ws")}/kms/${e.domain}`,
 			protocol: "sotto.kms.v1",
 			id: "requestId",
@@ -12183,13 +12211,13 @@ var lb = {
 		});
 	}
 	async createKeys(e, t) {
-		return hb(await this.ask("create", "/keys", {
+		return _b(await this.ask("create", "/keys", {
 			count: e,
 			...t ? { resourceUri: t } : {}
 		}));
 	}
 	async key(e) {
-		return gb((await this.ask("retrieve", e)).key);
+		return vb((await this.ask("retrieve", e)).key);
 	}
 	async derivationKey(e) {
 		let { jwk: t, resourceUri: n = "", ...r } = await this.fetchKey(e), i = b(t.k ?? ""), a = await crypto.subtle.importKey("raw", i, "HKDF", !1, ["deriveKey"]);
@@ -12200,12 +12228,12 @@ var lb = {
 		};
 	}
 	async bindKey(e, t) {
-		return gb((await this.ask("update", e, { resourceUri: t })).key);
+		return vb((await this.ask("update", e, { resourceUri: t })).key);
 	}
 	async createResource(e) {
 		let t = await this.ask("create", "/resources", { ...e });
 		return this.whole(t).catch(() => ({
-			...fb(t),
+			...mb(t),
 			more: !0
 		}));
 	}
@@ -12218,7 +12246,7 @@ var lb = {
 			after: t
 		} : n);
 		return {
-			...fb(r),
+			...mb(r),
 			changes: r.changes ?? []
 		};
 	}
@@ -12226,7 +12254,7 @@ var lb = {
 		await this.ask("update", `${e}/group`, t ? { groupId: t } : {});
 	}
 	async resourceKeys(e, t = {}) {
-		return hb(await this.ask("retrieve", `${e}/keys`, t));
+		return _b(await this.ask("retrieve", `${e}/keys`, t));
 	}
 	async authorize(e, t, n) {
 		return (await this.ask("create", "/authorizations", {
@@ -12274,7 +12302,7 @@ var lb = {
 			command: e
 		}, !1), [, n, r] = /^([a-z_]+): (.*)$/s.exec(String(t.reason ?? "")) ?? [];
 		if (n) throw new i(n, r);
-		return String(db(t).output);
+		return String(pb(t).output);
 	}
 	close() {
 		this.asking.close();
@@ -12283,10 +12311,10 @@ var lb = {
 		this.asking.disableKeepAlive();
 	}
 	async whole(e) {
-		let t = fb(e), n = [...t.authorizations];
+		let t = mb(e), n = [...t.authorizations];
 		for (let { more: r } = e; r && n.length > 0;) {
-			let e = await this.ask("retrieve", t.uri, { afterUri: n.at(-1).uri }), a = fb(e).authorizations;
-			if (n.push(...a), n.length > pb) throw new i("internal", `more than ${pb} users`);
+			let e = await this.ask("retrieve", t.uri, { afterUri: n.at(-1).uri }), a = mb(e).authorizations;
+			if (n.push(...a), n.length > hb) throw new i("internal", `more than ${hb} users`);
 			r = e.more && a.length > 0;
 		}
 		return {
@@ -12314,7 +12342,7 @@ var lb = {
 			requestId: fs(),
 			...e
 		}, n = await this.reach(t);
-		return n.status === 499 ? (this.asking.close(), db(await this.reach(t))) : db(n);
+		return n.status === 499 ? (this.asking.close(), pb(await this.reach(t))) : pb(n);
 	}
 	async reach(e) {
 		let { refused: t } = this;
@@ -12339,23 +12367,23 @@ var lb = {
 				}
 			}
 		});
-		this.refused = o.status === 401 ? i : "", db(o), this.shown = i;
+		this.refused = o.status === 401 ? i : "", pb(o), this.shown = i;
 	}
 };
-function db(e) {
+function pb(e) {
 	let t = Number(e.status);
 	if (t < 400) return e;
 	let n = String(e.reason ?? ""), [r = "", a] = /^(daily_limit|unknown_account|account_gone): /.exec(n) ?? [];
-	throw new i(a ?? lb[t] ?? "internal", n.slice(r.length));
+	throw new i(a ?? db[t] ?? "internal", n.slice(r.length));
 }
-var fb = (e) => ({
-	...mb,
+var mb = (e) => ({
+	...gb,
 	...e.resource
-}), pb = 5e4, mb = {
+}), hb = 5e4, gb = {
 	keyUris: [],
 	authorizations: []
-}, hb = (e) => Promise.all((e.keys ?? []).map(gb));
-async function gb(e) {
+}, _b = (e) => Promise.all((e.keys ?? []).map(vb));
+async function vb(e) {
 	let { jwk: t, ...n } = e;
 	return {
 		...n,
@@ -12363,7 +12391,7 @@ async function gb(e) {
 	};
 }
 // src/lib/account/pending.ts
-var _b = class {
+var yb = class {
 	host;
 	device = null;
 	reserved = null;
@@ -12396,7 +12424,7 @@ var _b = class {
 		let { withheld: e, device: t } = this;
 		e && t && (this.withheld = this.device = this.reserved = null, await this.host.vault.delete("signIn"), await this.host.openSession(e, t));
 	}
-}, vb = "/v1/session/wipe", yb = class {
+}, bb = "/v1/session/wipe", xb = class {
 	host;
 	running = Promise.resolve();
 	constructor(e) {
@@ -12421,20 +12449,20 @@ var _b = class {
 	}
 	async isPending() {
 		let e = new Map((await this.listRetiredKeys()).map(({ user: e, device: t }) => [e, t])), t = [(await this.host.vault.get("session"))?.device, ...[...e.values()].slice(-5)];
-		for (let e of t) if (e && (await this.host.request("GET", vb, { device: e })).pending) return !0;
+		for (let e of t) if (e && (await this.host.request("GET", bb, { device: e })).pending) return !0;
 		return !1;
 	}
 	async wipe() {
 		let { vault: e } = this.host;
 		await this.host.erase(), await e.delete("signIn"), await e.delete("hosts");
-		for (let { device: e } of await this.listRetiredKeys()) await this.host.request("PUT", vb, { device: e });
+		for (let { device: e } of await this.listRetiredKeys()) await this.host.request("PUT", bb, { device: e });
 		await e.delete("retiredKeys"), this.host.finish();
 	}
-}, bb = 1e4, xb = 2e3, Sb = 6e5, Cb = class {
+}, Sb = 1e4, Cb = 2e3, wb = 6e5, Tb = class {
 	pendingSignIn;
 	confirmationHost;
 	with;
-	state = $y;
+	state = tb;
 	known = null;
 	doubted = null;
 	chosen = null;
@@ -12446,10 +12474,10 @@ var _b = class {
 	isStopped = !1;
 	lastActivity = 0;
 	wipe;
-	enrollment = new tb();
+	enrollment = new rb();
 	learning = null;
 	constructor(e) {
-		this.with = e, this.wipe = new yb({
+		this.with = e, this.wipe = new xb({
 			vault: e.vault,
 			request: (e, t, n) => this.request(e, t, n),
 			erase: async () => {
@@ -12461,7 +12489,7 @@ var _b = class {
 			request: (e, t, n) => this.request(e, t, n),
 			keys: () => this.keys(),
 			connectKms: (e, t) => this.connectKms(e, t)
-		}, this.pendingSignIn = new _b({
+		}, this.pendingSignIn = new yb({
 			vault: e.vault,
 			deviceName: e.deviceName,
 			request: (e, t, n) => this.request(e, t, n),
@@ -12568,7 +12596,7 @@ var _b = class {
 		let { code: n } = await this.authorized("POST", "/v1/invitations", {
 			email: e,
 			...t.length > 0 ? { roles: t } : {}
-		}), { domain: r, roots: i } = await this.learn(), a = (await wb(i)).join(".");
+		}), { domain: r, roots: i } = await this.learn(), a = (await Eb(i)).join(".");
 		return `/sign-up#${new URLSearchParams({
 			email: e,
 			code: n,
@@ -12579,8 +12607,8 @@ var _b = class {
 	async invited(e, t) {
 		let n = await this.learn();
 		if (this.state.changed || n === this.chosen) return;
-		let r = e.split("."), i = await wb(n.roots), a = n.roots.filter((e, t) => r.includes(i[t]));
-		a.length === 0 || t && t !== n.domain ? await this.doubt([...t ? [t] : [], ...r.map((e) => Oy(b(e)))], n) : a.length < n.roots.length && this.trust({
+		let r = e.split("."), i = await Eb(n.roots), a = n.roots.filter((e, t) => r.includes(i[t]));
+		a.length === 0 || t && t !== n.domain ? await this.doubt([...t ? [t] : [], ...r.map((e) => Ay(b(e)))], n) : a.length < n.roots.length && this.trust({
 			domain: n.domain,
 			roots: a
 		});
@@ -12600,13 +12628,13 @@ var _b = class {
 	}
 	async proveLeaf(e) {
 		let { kept: t } = this;
-		return !t?.grant.attestation || Date.now() > t.renewAt + Sb ? null : gs(t.device, t.grant.attestation, e);
+		return !t?.grant.attestation || Date.now() > t.renewAt + wb ? null : gs(t.device, t.grant.attestation, e);
 	}
 	async fetchIssuer(e) {
 		return xy(await this.describeIssuerSource(e));
 	}
 	async fetchKmsTrust(e, t = !0) {
-		return ky(await this.describeIssuerSource(e), t);
+		return jy(await this.describeIssuerSource(e), t);
 	}
 	async describeIssuerSource(e) {
 		let t = await this.with.vault.get("trust"), { origin: n, connect: r } = this.with;
@@ -12619,7 +12647,7 @@ var _b = class {
 		};
 	}
 	async check() {
-		if (!(Date.now() - this.checked < bb)) {
+		if (!(Date.now() - this.checked < Sb)) {
 			if (!this.kept) return this.wipe.check();
 			this.checked = Date.now(), await this.checkDevicePolicy().catch(() => this.authorized("GET", "/v1/me")).catch(() => {});
 		}
@@ -12637,7 +12665,7 @@ var _b = class {
 	}
 	async active() {
 		let e = Date.now();
-		if (!(!this.kept?.grant.idleSeconds || e - this.lastActivity < xb)) {
+		if (!(!this.kept?.grant.idleSeconds || e - this.lastActivity < Cb)) {
 			if (e >= this.findIdleDeadline(this.kept)) return this.leave("idle");
 			this.lastActivity = e, this.plan(), await this.with.alone(async () => {
 				let t = await this.with.vault.get("session");
@@ -12649,8 +12677,11 @@ var _b = class {
 		}
 	}
 	async trustChanged() {
-		let { doubted: e } = this;
-		e && (await this.end(""), this.trust(e), this.chosen = e, this.doubted = null, await this.with.vault.put("trust", e), await this.loadFingerprint(), this.show({ changed: null }));
+		let e = this.doubted ?? (this.state.unverifiedService ? this.known : null);
+		e && (await this.end(""), this.trust(e), this.chosen = e, this.doubted = null, await this.with.vault.put("trust", e), await this.loadFingerprint(), this.show({
+			changed: null,
+			unverifiedService: null
+		}));
 	}
 	async keys() {
 		return this.kms ??= this.openKms().catch((e) => {
@@ -12671,7 +12702,7 @@ var _b = class {
 	async connectKms(e, t) {
 		let { kms: n } = await this.organisation(e);
 		if (!n) throw new i("no_keys");
-		let r = new ub(Ty(n), this.with.origin, t, this.with.connect);
+		let r = new fb(Dy(n), this.with.origin, t, this.with.connect);
 		return this.isStopped && r.disableKeepAlive(), r;
 	}
 	look(e) {
@@ -12685,16 +12716,26 @@ var _b = class {
 		}), this.learning);
 	}
 	async ask() {
-		let e = await wy(this.with.fetch);
+		let e = await Ty(this.with.fetch);
 		if (!e) throw this.show({ service: "none" }), new i("no_accounts");
-		this.known || this.trust(await this.with.vault.get("trust") ?? e);
-		let t = this.known;
-		return Ey(t, e) || await this.doubt(await Dy(t), e), this.show({ service: "there" }), t;
+		let { service: t, pin: n, pinned: r } = e;
+		if (n === "differs") throw this.show({
+			service: "there",
+			changed: {
+				known: r,
+				offered: await ky(t),
+				isPinned: !0
+			}
+		}), new i("identity_changed");
+		let a = await this.with.vault.get("trust");
+		this.known || this.trust(a ?? t), n === "matches" && a && Oy(a, t) && (this.trust(t), await this.with.vault.put("trust", t)), n === "unset" && !a && this.show({ unverifiedService: await ky(this.known) });
+		let o = this.known;
+		return Oy(o, t) || await this.doubt(await ky(o), t), this.show({ service: "there" }), o;
 	}
 	async doubt(e, t) {
 		let n = {
 			known: e,
-			offered: await Dy(t)
+			offered: await ky(t)
 		};
 		this.doubted = t, this.show({ changed: n });
 	}
@@ -12704,7 +12745,7 @@ var _b = class {
 	async request(e, t, n = {}) {
 		e === "POST" && n.device && !n.token && await this.enrollKey(n.device);
 		let r = await this.learn();
-		if (this.state.changed) throw new i("identity_changed");
+		if (this.state.changed || this.state.unverifiedService) throw new i("identity_changed");
 		return this.identity ??= new gy(r, this.with.origin, this.with.connect), this.identity.request(e, t, n);
 	}
 	async authorized(e, t, n) {
@@ -12745,18 +12786,18 @@ var _b = class {
 		}).catch(() => {});
 	}
 	async renewed({ grant: e, device: t, seen: n }) {
-		if (my(e.user.id)) return Tb(await this.request("POST", "/v1/session/key", {
+		if (my(e.user.id)) return Db(await this.request("POST", "/v1/session/key", {
 			body: { id: e.user.id },
 			device: t
 		}), t, n);
 		let r = e.idleSeconds ? Math.max(n, this.lastActivity) : Date.now(), i = Math.floor((Date.now() - r) / 1e3), a = `/v1/session/refresh${i > 0 ? `?idleSeconds=${i}` : ""}`;
-		return Tb(await this.request("POST", a, {
+		return Db(await this.request("POST", a, {
 			body: { refreshToken: e.refreshToken },
 			device: t
 		}), t, r);
 	}
 	async begin(e, t) {
-		await this.with.vault.put("trust", this.known), await this.loadFingerprint(), await this.with.vault.delete("lock"), await this.keep(Tb(e, t, Date.now()));
+		await this.with.vault.put("trust", this.known), await this.loadFingerprint(), await this.with.vault.delete("lock"), await this.keep(Db(e, t, Date.now()));
 	}
 	async keep(e) {
 		return await this.with.vault.put("session", e), this.take(e), this.with.tell(), e;
@@ -12783,16 +12824,16 @@ var _b = class {
 	}
 	plan() {
 		clearTimeout(this.timer);
-		let { kept: e } = this, t = e ? this.findIdleDeadline(e) : Infinity, n = t - nb(e?.grant.idleSeconds ?? 0), r = Date.now() >= n;
+		let { kept: e } = this, t = e ? this.findIdleDeadline(e) : Infinity, n = t - ib(e?.grant.idleSeconds ?? 0), r = Date.now() >= n;
 		r !== (this.state.idleWarning ?? !1) && this.show({ idleWarning: r }), e && !this.isStopped && (this.timer = setTimeout(() => {
 			if (Date.now() >= t) return void this.leave("idle");
 			if (Date.now() < e.renewAt) return this.plan();
-			this.timer = setTimeout(() => this.plan(), bb), this.fresh().catch(() => void 0);
+			this.timer = setTimeout(() => this.plan(), Sb), this.fresh().catch(() => void 0);
 		}, Math.max(0, Math.min(e.renewAt, r ? t : n) - Date.now())));
 	}
 	async loadFingerprint() {
 		let e = await this.with.vault.get("trust");
-		this.state = {
+		e && this.state.unverifiedService && (this.trust(e), this.show({ unverifiedService: null })), this.state = {
 			...this.state,
 			fingerprint: e ? await by(e) : ""
 		};
@@ -12803,8 +12844,8 @@ var _b = class {
 			...e
 		}, this.with.changed(this.state);
 	}
-}, wb = (e) => Promise.all(e.map(async (e) => y(await ee(e))));
-function Tb(e, t, n) {
+}, Eb = (e) => Promise.all(e.map(async (e) => y(await ee(e))));
+function Db(e, t, n) {
 	return {
 		grant: e,
 		device: t,
@@ -12813,17 +12854,17 @@ function Tb(e, t, n) {
 	};
 }
 // src/lib/account/confirmationservice.ts
-async function Eb(e, t, n = {}) {
+async function Ob(e, t, n = {}) {
 	return JSON.parse(await e.runCommand({
 		name: t,
 		bearer: "-",
 		input: JSON.stringify(n)
 	}));
 }
-function Db(e) {
+function kb(e) {
 	return new TextDecoder().decode(b(e.split(".")[1] ?? "")).includes("\"unc\":");
 }
-var Ob = class {
+var Ab = class {
 	host;
 	triedCode = "";
 	constructor(e) {
@@ -12831,8 +12872,8 @@ var Ob = class {
 	}
 	async readOwn() {
 		let e = await this.host.vault.get("session");
-		if (!e || !Db(e.grant.kmsToken)) return null;
-		let { code: t, cause: n = "", address: r = "" } = await Eb(await this.host.keys(), "get-sign-in");
+		if (!e || !kb(e.grant.kmsToken)) return null;
+		let { code: t, cause: n = "", address: r = "" } = await Ob(await this.host.keys(), "get-sign-in");
 		if (!t) return null;
 		if (t !== this.triedCode) {
 			let e = await this.confirm(t).then(() => "", (e) => a(e).code);
@@ -12850,7 +12891,7 @@ var Ob = class {
 	}
 	async confirm(e) {
 		let t = e.normalize("NFKC").replace(/[^a-z0-9]/gi, "");
-		if (!await this.useConfirmer((e) => Eb(e, "confirm-own-sign-in", { code: t }))) throw new i("wrong_code");
+		if (!await this.useConfirmer((e) => Ob(e, "confirm-own-sign-in", { code: t }))) throw new i("wrong_code");
 	}
 	async useConfirmer(e) {
 		for (let t of await this.listDevices()) {
@@ -12864,7 +12905,7 @@ var Ob = class {
 				token: () => Promise.resolve(n.kmsToken)
 			});
 			try {
-				if ((await Eb(r, "get-sign-in")).waiting === 0) continue;
+				if ((await Ob(r, "get-sign-in")).waiting === 0) continue;
 				return await e(r), n.email;
 			} finally {
 				r.close();
@@ -12876,7 +12917,7 @@ var Ob = class {
 		let e = await this.host.vault.get("session");
 		return [...(await this.host.vault.get("retiredKeys") ?? []).filter(({ user: t }) => !e || t === e.grant.user.id), ...e ? [e] : []].slice(-3).reverse().map(({ device: e }) => e);
 	}
-}, kb = class {
+}, jb = class {
 	pending;
 	constructor(e) {
 		this.pending = e;
@@ -12920,7 +12961,7 @@ var Ob = class {
 	finish() {
 		return this.pending.finish();
 	}
-}, Ab = "/api/v1/messaging", jb = 65536, Mb = 1e4, Nb = 1e3, Pb = (e) => /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/.test(e), Fb = (e) => e.slice(e.lastIndexOf("@") + 1), Ib = ({ domain: e, id: t }) => `kms://${e}/resources/${t}`, Lb = (e, t) => e.includes(t) || e.includes("all@mention.invalid"), Rb = 3e3, zb = 5e3, Bb = (e, t) => `${e}/${t}`, Vb = class {
+}, Mb = "/api/v1/messaging", Nb = 65536, Pb = 1e4, Fb = 1e3, Ib = (e) => /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/.test(e), Lb = (e) => e.slice(e.lastIndexOf("@") + 1), Rb = ({ domain: e, id: t }) => `kms://${e}/resources/${t}`, zb = (e, t) => e.includes(t) || e.includes("all@mention.invalid"), Bb = 3e3, Vb = 5e3, Hb = (e, t) => `${e}/${t}`, Ub = class {
 	socket;
 	changed;
 	states = /* @__PURE__ */ new Map();
@@ -12939,17 +12980,17 @@ var Ob = class {
 	}
 	announceTyping(e, t = 0) {
 		let n = {
-			key: Bb(e, t),
+			key: Hb(e, t),
 			at: Date.now()
 		};
-		n.key === this.announced.key && n.at - this.announced.at < Rb || (this.announced = n, this.socket.send({
+		n.key === this.announced.key && n.at - this.announced.at < Bb || (this.announced = n, this.socket.send({
 			type: "typing",
 			space: e,
 			thread: t
 		}));
 	}
 	listTyping(e, t = 0) {
-		return [...this.typists.get(Bb(e, t))?.keys() ?? []];
+		return [...this.typists.get(Hb(e, t))?.keys() ?? []];
 	}
 	setAway(e) {
 		this.socket.sendStanding({
@@ -12994,13 +13035,51 @@ var Ob = class {
 		}), this.changed();
 	}
 	noteTyping(e, t, n, r) {
-		let i = Bb(e, t), a = this.typists.get(i) ?? /* @__PURE__ */ new Map();
-		clearTimeout(a.get(n)), r ? a.set(n, setTimeout(() => this.noteTyping(e, t, n, !1), zb)) : a.delete(n), a.size > 0 ? this.typists.set(i, a) : this.typists.delete(i), this.changed();
+		let i = Hb(e, t), a = this.typists.get(i) ?? /* @__PURE__ */ new Map();
+		clearTimeout(a.get(n)), r ? a.set(n, setTimeout(() => this.noteTyping(e, t, n, !1), Vb)) : a.delete(n), a.size > 0 ? this.typists.set(i, a) : this.typists.delete(i), this.changed();
 	}
 	reset() {
 		this.states.clear();
 	}
-}, Hb = 3e4, Ub = 4e3, Wb = 6, Gb = /* @__PURE__ */ new Set([
+}, Wb = /[\p{Default_Ignorable_Code_Point}\s\u2800\u{1d159}]/gu, Gb = new Map(Object.entries({
+	a: "АаΑαɑ",
+	b: "ВвΒ",
+	c: "Сс",
+	d: "ԁ",
+	e: "ЕеΕ",
+	g: "ɡ",
+	h: "НнһΗ",
+	j: "Јј",
+	k: "КкΚκ",
+	l: "1IiıІіӀӏΙι|",
+	m: "МмΜ",
+	n: "Ν",
+	o: "0ОоΟο",
+	p: "РрΡρ",
+	s: "Ѕѕ",
+	t: "ТтΤ",
+	v: "ν",
+	x: "ХхΧ",
+	y: "УуΥ",
+	z: "Ζ"
+}).flatMap(([e, t]) => [...t].map((t) => [t, e])));
+function Kb(e) {
+	return [...e.normalize("NFKD").replace(Wb, "").replace(/[\u0300-\u036f\p{P}]/gu, "")].map((e) => Gb.get(e) ?? e).join("").toLowerCase();
+}
+function qb(e) {
+	let t = /\p{sc=Latin}/u.test(e) && /[\p{sc=Cyrillic}\p{sc=Greek}\p{sc=Armenian}\p{sc=Cherokee}]/u.test(e), n = /[\u115f\u1160\u2800\u3164\uffa0\u{1d159}]| {2}|(?:^|[\p{sc=Latin} ])\p{Default_Ignorable_Code_Point}/u.test(e);
+	return t || n || /@\S+\.\S/.test(e.normalize("NFKC")) || !Kb(e);
+}
+var Jb = class {
+	bearers = /* @__PURE__ */ new Map();
+	add(e, t) {
+		let n = Kb(t);
+		this.bearers.set(n, (this.bearers.get(n) ?? /* @__PURE__ */ new Set()).add(e));
+	}
+	isAmbiguous(e) {
+		return (this.bearers.get(Kb(e))?.size ?? 0) > 1 || qb(e);
+	}
+}, Yb = 3e4, Xb = 4e3, Zb = 6, Qb = /* @__PURE__ */ new Set([
 	"network",
 	"interrupted",
 	"busy",
@@ -13009,19 +13088,19 @@ var Ob = class {
 	"internal",
 	"stale_epoch",
 	"use_dpop_nonce"
-]), Z = (e, t) => a(e).code === t, Kb = (e) => Gb.has(a(e).code);
-function qb(e) {
-	return Math.min(200 * 2 ** e, Ub) * (.5 + Math.random() / 2);
+]), Z = (e, t) => a(e).code === t, $b = (e) => Qb.has(a(e).code);
+function ex(e) {
+	return Math.min(200 * 2 ** e, Xb) * (.5 + Math.random() / 2);
 }
 async function Q(e) {
 	for (let t = 0;; t++) try {
 		return await e();
 	} catch (e) {
-		if (!Kb(e) || t + 1 === Wb) throw e;
-		await new Promise((e) => setTimeout(e, qb(t)));
+		if (!$b(e) || t + 1 === Zb) throw e;
+		await new Promise((e) => setTimeout(e, ex(t)));
 	}
 }
-var Jb = class {
+var tx = class {
 	backend;
 	nonce = "";
 	constructor(e) {
@@ -13042,8 +13121,8 @@ var Jb = class {
 		}
 	}
 	async fetch(e, t, n, r = null) {
-		let a = await this.authorize(e, t, r), o = await fetch(this.backend.origin + Ab + t, {
-			signal: AbortSignal.timeout(Hb),
+		let a = await this.authorize(e, t, r), o = await fetch(this.backend.origin + Mb + t, {
+			signal: AbortSignal.timeout(Yb),
 			...n,
 			method: e,
 			credentials: "omit",
@@ -13065,7 +13144,7 @@ var Jb = class {
 	}
 	async authorize(e, t, n) {
 		n && (this.nonce = n.nonce);
-		let r = await this.backend.agent.authorization(e, Ab + t, n ?? (this.nonce ? {
+		let r = await this.backend.agent.authorization(e, Mb + t, n ?? (this.nonce ? {
 			authorization: "",
 			nonce: this.nonce
 		} : null));
@@ -13075,22 +13154,22 @@ var Jb = class {
 			dpop: r.dpop ?? ""
 		};
 	}
-}, Yb = "@xmpp.invalid", Xb = 256, Zb = (e) => e.endsWith(Yb);
-function Qb(e) {
+}, nx = "@xmpp.invalid", rx = 256, ix = (e) => e.endsWith(nx);
+function ax(e) {
 	let t = e.normalize("NFKC").trim().toLowerCase().replace(/^xmpp:|\.?(\/.*)?$/g, "");
 	if (!/^[^\s\p{C}"&':<>@]+@[\p{L}\p{M}\d-]+(\.[\p{L}\p{M}\d-]+)*$/u.test(t)) return "";
-	let n = `x_${encodeURIComponent(t).replace(/[!()*~]/g, (e) => `%${e.charCodeAt(0).toString(16)}`).toLowerCase().replaceAll("%", ":")}${Yb}`;
-	return n.length > Xb ? "" : n;
+	let n = `x_${encodeURIComponent(t).replace(/[!()*~]/g, (e) => `%${e.charCodeAt(0).toString(16)}`).toLowerCase().replaceAll("%", ":")}${nx}`;
+	return n.length > rx ? "" : n;
 }
-function $b(e) {
+function ox(e) {
 	try {
 		let t = decodeURIComponent(e.slice(2, -13).replaceAll(":", "%"));
-		return Zb(e) && Qb(t) === e ? t : "";
+		return ix(e) && ax(t) === e ? t : "";
 	} catch {
 		return "";
 	}
 }
-function ex(e) {
+function sx(e) {
 	let { condition: t, detail: n } = e ?? {};
 	return typeof t == "string" && typeof n == "string" ? {
 		condition: t,
@@ -13098,15 +13177,17 @@ function ex(e) {
 	} : void 0;
 }
 // src/lib/messaging/directory.ts
-var tx = 200, nx = 320, rx = 16, ix = 5e3, ax = class {
+var cx = 200, lx = 320, ux = 16, dx = 5e3, fx = class {
 	services;
 	suffix;
 	cache = /* @__PURE__ */ new Map();
 	restored = /* @__PURE__ */ new Map();
 	requested = /* @__PURE__ */ new Set();
+	namesakes = new Jb();
+	withSharedName = /* @__PURE__ */ new Set();
 	batch = [];
 	constructor(e) {
-		this.services = e, this.suffix = `@${Fb(e.backend.account)}`;
+		this.services = e, this.suffix = `@${Lb(e.backend.account)}`;
 	}
 	async find(e) {
 		return this.remember(await Q(() => this.services.backend.agent.findPeople(e)));
@@ -13115,18 +13196,21 @@ var tx = 200, nx = 320, rx = 16, ix = 5e3, ax = class {
 		return this.remember(await this.services.backend.agent.findPeople(e, 100, t));
 	}
 	async lookUp(...e) {
-		let t = e.filter((e) => e.length <= nx && !Zb(e)).map((e) => e.endsWith(this.suffix) ? e.slice(0, -this.suffix.length) : e), n = e.filter($b).map((e) => ({
+		let t = e.filter((e) => e.length <= lx && !ix(e)).map((e) => e.endsWith(this.suffix) ? e.slice(0, -this.suffix.length) : e), n = e.filter(ox).map((e) => ({
 			account: e,
-			name: $b(e),
+			name: ox(e),
 			email: ""
 		}));
 		for (let e of n) this.cache.set(e.account, e);
-		for (let e = 0; e < t.length; e += tx) n.push(...this.remember(await Q(() => this.services.backend.agent.lookUpPeople(t.slice(e, e + tx)))));
+		for (let e = 0; e < t.length; e += cx) n.push(...this.remember(await Q(() => this.services.backend.agent.lookUpPeople(t.slice(e, e + cx)))));
 		for (let t of e) this.cache.has(t) || this.cache.set(t, null);
 		return this.services.changed(), n;
 	}
 	get(e) {
 		return !this.cache.has(e) && !this.requested.has(e) && (this.requested.add(e), this.batch.push(e) === 1 && queueMicrotask(() => this.lookUpBatch())), (this.cache.has(e) ? this.cache : this.restored).get(e);
+	}
+	isAmbiguous({ account: e, name: t }) {
+		return this.withSharedName.has(e) || this.namesakes.isAmbiguous(t);
 	}
 	isCached(e) {
 		return this.cache.has(e);
@@ -13136,11 +13220,12 @@ var tx = 200, nx = 320, rx = 16, ix = 5e3, ax = class {
 	}
 	restore(e) {
 		this.restored = new Map(e.map((e) => [e.account, e]));
+		for (let { account: t, name: n } of e) this.namesakes.add(t, n);
 	}
 	async findRemoved(e) {
 		let t = e.filter((e) => e.endsWith(this.suffix)).map((e) => e.slice(0, -this.suffix.length)), n = new Set(t);
-		for (let e = 0; e < t.length; e += tx) {
-			let r = await Q(() => this.services.backend.agent.lookUpPeople(t.slice(e, e + tx)));
+		for (let e = 0; e < t.length; e += cx) {
+			let r = await Q(() => this.services.backend.agent.lookUpPeople(t.slice(e, e + cx)));
 			for (let e of r) e.removed || n.delete(e.id);
 		}
 		return [...n].map((e) => e + this.suffix);
@@ -13148,13 +13233,13 @@ var tx = 200, nx = 320, rx = 16, ix = 5e3, ax = class {
 	lookUpBatch() {
 		let { batch: e } = this;
 		this.batch = [];
-		let t = [.../* @__PURE__ */ new Set([this.suffix.slice(1), ...e.map(Fb)])].slice(0, rx), n = (e) => t.indexOf(Fb(e));
+		let t = [.../* @__PURE__ */ new Set([this.suffix.slice(1), ...e.map(Lb)])].slice(0, ux), n = (e) => t.indexOf(Lb(e));
 		for (let t of new Set(e.map(n))) {
 			let r = e.filter((e) => n(e) === t);
 			this.lookUp(...r).catch(() => setTimeout(() => {
 				for (let e of r) this.requested.delete(e);
 				this.services.changed();
-			}, ix));
+			}, dx));
 		}
 	}
 	remember(e) {
@@ -13168,12 +13253,12 @@ var tx = 200, nx = 320, rx = 16, ix = 5e3, ax = class {
 			name: t,
 			email: n
 		});
-		for (let e of t) this.cache.set(e.account, e);
+		for (let [n, r] of t.entries()) this.cache.set(r.account, r), this.namesakes.add(r.account, r.name), e[n]?.sharedName && this.withSharedName.add(r.account);
 		return t;
 	}
-}, ox = 65535, sx = 4294967295, cx = 20, lx = 45, ux = 8, dx = 2056, fx;
-function px(e, t) {
-	let n = fx ??= Int32Array.from({ length: 256 }, (e, t) => {
+}, px = 65535, mx = 4294967295, hx = 20, gx = 45, _x = 8, vx = 2056, yx;
+function bx(e, t) {
+	let n = yx ??= Int32Array.from({ length: 256 }, (e, t) => {
 		for (let e = 0; e < 8; e++) t = t >>> 1 ^ (t & 1 ? 3988292384 : 0);
 		return t;
 	}), r = ~e;
@@ -13181,7 +13266,7 @@ function px(e, t) {
 	return ~r >>> 0;
 }
 var $ = (e, ...t) => Uint8Array.from(t.flatMap((t) => Array.from({ length: e }, (e, n) => Math.floor(t / 256 ** n) % 256)));
-function mx(e) {
+function xx(e) {
 	let t = e[Symbol.asyncIterator]();
 	return new ReadableStream({
 		async pull(e) {
@@ -13191,7 +13276,7 @@ function mx(e) {
 		cancel: () => void t.return?.().catch(() => void 0)
 	}, { highWaterMark: 0 });
 }
-async function* hx(e) {
+async function* Sx(e) {
 	let t = e.getReader();
 	try {
 		for (let e = await t.read(); !e.done; e = await t.read()) yield e.value;
@@ -13199,41 +13284,41 @@ async function* hx(e) {
 		t.cancel().catch(() => void 0);
 	}
 }
-async function* gx(e, t) {
-	let n = $(2, dx, ux, t.getHours() << 11 | t.getMinutes() << 5 | t.getSeconds() >> 1, Math.max(0, t.getFullYear() - 1980) << 9 | t.getMonth() + 1 << 5 | t.getDate()), r = [], a = 0;
+async function* Cx(e, t) {
+	let n = $(2, vx, _x, t.getHours() << 11 | t.getMinutes() << 5 | t.getSeconds() >> 1, Math.max(0, t.getFullYear() - 1980) << 9 | t.getMonth() + 1 << 5 | t.getDate()), r = [], a = 0;
 	for await (let t of e) {
-		let e = m(t.name), o = h($(4, 67324752), $(2, cx), n, $(4, 0, 0, 0), $(2, e.length, 0), e);
+		let e = m(t.name), o = h($(4, 67324752), $(2, hx), n, $(4, 0, 0, 0), $(2, e.length, 0), e);
 		yield o;
 		let [s, c, l] = [
 			0,
 			0,
 			0
 		], u = async function* () {
-			for await (let e of t.content) s = px(s, e), c += e.length, e.length > 0 && (yield e);
+			for await (let e of t.content) s = bx(s, e), c += e.length, e.length > 0 && (yield e);
 		};
-		for await (let e of hx(mx(u()).pipeThrough(new CompressionStream("deflate-raw")))) l += e.length, yield e;
-		if (Math.max(c, l) >= sx) throw new i("too_large", "an entry of the archive exceeds 4 GiB");
+		for await (let e of Sx(xx(u()).pipeThrough(new CompressionStream("deflate-raw")))) l += e.length, yield e;
+		if (Math.max(c, l) >= mx) throw new i("too_large", "an entry of the archive exceeds 4 GiB");
 		let d = $(4, 134695760, s, l, c);
 		yield d;
-		let f = a >= sx ? h($(2, 1, 8), $(8, a)) : /* @__PURE__ */ new Uint8Array(), p = f.length > 0 ? lx : cx;
-		r.push(h($(4, 33639248), $(2, p, p), n, $(4, s, l, c), $(2, e.length, f.length, 0, 0, 0), $(4, 0, Math.min(a, sx)), e, f)), a += o.length + l + d.length;
+		let f = a >= mx ? h($(2, 1, 8), $(8, a)) : /* @__PURE__ */ new Uint8Array(), p = f.length > 0 ? gx : hx;
+		r.push(h($(4, 33639248), $(2, p, p), n, $(4, s, l, c), $(2, e.length, f.length, 0, 0, 0), $(4, 0, Math.min(a, mx)), e, f)), a += o.length + l + d.length;
 	}
-	yield* r, yield _x(r.length, r.reduce((e, t) => e + t.length, 0), a);
+	yield* r, yield wx(r.length, r.reduce((e, t) => e + t.length, 0), a);
 }
-function _x(e, t, n) {
-	let r = Math.min(e, ox), i = h($(4, 101010256), $(2, 0, 0, r, r), $(4, Math.min(t, sx), Math.min(n, sx)), $(2, 0));
-	return e < ox && t < sx && n < sx ? i : h($(4, 101075792), $(8, 44), $(2, lx, lx), $(4, 0, 0), $(8, e, e, t, n), $(4, 117853008, 0), $(8, n + t), $(4, 1), i);
+function wx(e, t, n) {
+	let r = Math.min(e, px), i = h($(4, 101010256), $(2, 0, 0, r, r), $(4, Math.min(t, mx), Math.min(n, mx)), $(2, 0));
+	return e < px && t < mx && n < mx ? i : h($(4, 101075792), $(8, 44), $(2, gx, gx), $(4, 0, 0), $(8, e, e, t, n), $(4, 117853008, 0), $(8, n + t), $(4, 1), i);
 }
 // src/lib/messaging/export.ts
-var vx = 1, yx = "the content cannot be decrypted";
-function bx(e) {
+var Tx = 1, Ex = "the content cannot be decrypted";
+function Dx(e) {
 	return [...e.replaceAll("..", "_")].slice(-50).join("").replace(/[^\p{L}\p{N}\p{M}.-]/gu, "_").replace(/\.+$/, "");
 }
-var xx = (e) => e.length > 0 ? e : void 0;
-async function* Sx(e, t = []) {
+var Ox = (e) => e.length > 0 ? e : void 0;
+async function* kx(e, t = []) {
 	e.done || (yield e.value), yield* t;
 }
-var Cx = class {
+var Ax = class {
 	services;
 	directory;
 	started = /* @__PURE__ */ new Date(Math.floor(Date.now() / 1e3) * 1e3);
@@ -13243,7 +13328,7 @@ var Cx = class {
 		this.services = e, this.directory = t;
 	}
 	write(e, t) {
-		return mx(gx(this.listEntries(e, t), this.started));
+		return xx(Cx(this.listEntries(e, t), this.started));
 	}
 	async *listEntries(e, t) {
 		let { account: n } = this.services.backend, r = (await e()).sort((e, t) => e.id < t.id ? -1 : 1), i = [], a = () => t?.({
@@ -13271,7 +13356,7 @@ var Cx = class {
 				}), a = await n.next();
 				t.failedFiles?.[r] || (yield {
 					name: r,
-					content: Sx(a, n)
+					content: kx(a, n)
 				});
 			}
 			t.error && this.gaps++, i.push(t);
@@ -13281,7 +13366,7 @@ var Cx = class {
 			name: e.name,
 			email: e.email
 		})), s = {
-			format: vx,
+			format: Tx,
 			account: n,
 			exported: this.started.toJSON().replace(".000", ""),
 			spaces: i,
@@ -13289,7 +13374,7 @@ var Cx = class {
 		};
 		yield {
 			name: "export.json",
-			content: Sx({ value: m(`${JSON.stringify(s, null, 2)}\n`) })
+			content: kx({ value: m(`${JSON.stringify(s, null, 2)}\n`) })
 		}, a();
 	}
 	async *readSpace(e, t, n) {
@@ -13300,7 +13385,7 @@ var Cx = class {
 			Object.assign(t, {
 				title: i || void 0,
 				peer: s || void 0,
-				error: o ? yx : void 0
+				error: o ? Ex : void 0
 			}), t.members = (await e.members.list().catch((e) => {
 				if (s && a(e).code === "forbidden") return [];
 				throw e;
@@ -13317,10 +13402,10 @@ var Cx = class {
 	}
 	async *readFile(e, t, n) {
 		try {
-			yield* hx(e.files.open(t));
+			yield* Sx(e.files.open(t));
 		} catch (e) {
 			let { code: t, message: r } = a(e);
-			if (Kb(e) || t === "unauthorized") throw e;
+			if ($b(e) || t === "unauthorized") throw e;
 			this.gaps++, n(r);
 		}
 	}
@@ -13330,7 +13415,7 @@ var Cx = class {
 		for (let e of [o, ...p ?? []].flat()) e && this.accounts.add(e);
 		t.unreadable && this.gaps++;
 		let h = (d?.files ?? []).map((t, i) => {
-			let a = `spaces/${e.id}/files/${r}-${i + 1}-${bx(t.name)}`;
+			let a = `spaces/${e.id}/files/${r}-${i + 1}-${Dx(t.name)}`;
 			return n.set(a, t), {
 				name: t.name,
 				type: t.type || void 0,
@@ -13350,14 +13435,14 @@ var Cx = class {
 			text: d?.text || void 0,
 			meeting: d?.meeting,
 			quote: d?.quote?.sequence,
-			accounts: xx(f),
+			accounts: Ox(f),
 			changedBy: p && Object.fromEntries(p),
 			reactions: m.size > 0 ? Object.fromEntries(m) : void 0,
-			files: xx(h),
-			error: t.unreadable ? yx : void 0
+			files: Ox(h),
+			error: t.unreadable ? Ex : void 0
 		};
 	}
-}, wx = class {
+}, jx = class {
 	space;
 	transport;
 	report;
@@ -13418,7 +13503,7 @@ var Cx = class {
 	}
 };
 // src/lib/messaging/marks.ts
-async function Tx({ kms: e }, t, n) {
+async function Mx({ kms: e }, t, n) {
 	try {
 		return await e.markResource(t, n), !0;
 	} catch (e) {
@@ -13427,8 +13512,8 @@ async function Tx({ kms: e }, t, n) {
 	}
 }
 // src/lib/messaging/attachment.ts
-var Ex = 2 ** 31, Dx = 4 << 20, Ox = 12, kx = 255, Ax = (e) => Math.max(1, Math.ceil(e / Dx));
-function jx(e) {
+var Nx = 2 ** 31, Px = 4 << 20, Fx = 12, Ix = 255, Lx = (e) => Math.max(1, Math.ceil(e / Px));
+function Rx(e) {
 	let [t, n] = [16, 32].map((e) => crypto.getRandomValues(new Uint8Array(e)));
 	return {
 		id: x(t),
@@ -13436,68 +13521,68 @@ function jx(e) {
 		size: e
 	};
 }
-function Mx(e = []) {
+function zx(e = []) {
 	return e.flatMap(({ id: e, preview: t }) => t ? [e, t.id] : [e]);
 }
-function Nx(e) {
-	let t = [...e.replace(/[\p{Cc}\p{Cs}\p{Zl}\p{Zp}\p{Bidi_Control}/\\]/gu, "_").trim()], n = t.length > kx ? [
+function Bx(e) {
+	let t = [...e.replace(/[\p{Cc}\p{Cs}\p{Zl}\p{Zp}\p{Bidi_Control}/\\]/gu, "_").trim()], n = t.length > Ix ? [
 		...t.slice(0, 234),
 		"…",
 		...t.slice(-20)
 	] : t;
 	return n.every((e) => e === ".") ? "file" : n.join("");
 }
-var Px = (e) => typeof e == "object" && e ? e : {}, Fx = (e, t, n) => typeof e == "number" && Number.isInteger(e) && e >= t && e <= n;
-function Ix(e) {
-	let { id: t, key: n, size: r } = Px(e);
-	return typeof t == "string" && /^[0-9a-f]{32}$/.test(t) && typeof n == "string" && /^[A-Za-z0-9+/]{43}=$/.test(n) && Fx(r, 0, Ex) ? {
+var Vx = (e) => typeof e == "object" && e ? e : {}, Hx = (e, t, n) => typeof e == "number" && Number.isInteger(e) && e >= t && e <= n;
+function Ux(e) {
+	let { id: t, key: n, size: r } = Vx(e);
+	return typeof t == "string" && /^[0-9a-f]{32}$/.test(t) && typeof n == "string" && /^[A-Za-z0-9+/]{43}=$/.test(n) && Hx(r, 0, Nx) ? {
 		id: t,
 		key: n,
 		size: r
 	} : null;
 }
-function Lx(e) {
-	let [t, { width: n, height: r }] = [Ix(e), Px(e)];
-	return t && t.size <= 524288 && Fx(n, 1, 1024) && Fx(r, 1, 1024) ? {
+function Wx(e) {
+	let [t, { width: n, height: r }] = [Ux(e), Vx(e)];
+	return t && t.size <= 524288 && Hx(n, 1, 1024) && Hx(r, 1, 1024) ? {
 		...t,
 		width: n,
 		height: r
 	} : null;
 }
-function Rx(e) {
+function Gx(e) {
 	return (Array.isArray(e) ? e : []).slice(0, 10).flatMap((e) => {
-		let { name: t, type: n, preview: r } = Px(e), [i, a] = [Ix(e), Lx(r)];
+		let { name: t, type: n, preview: r } = Vx(e), [i, a] = [Ux(e), Wx(r)];
 		return !i || typeof t != "string" ? [] : [{
 			...i,
-			name: Nx(t),
+			name: Bx(t),
 			...typeof n == "string" && n ? { type: n } : {},
 			...a ? { preview: a } : {}
 		}];
 	});
 }
-function zx({ id: e, size: t }, n) {
+function Kx({ id: e, size: t }, n) {
 	return h(...["sotto messaging 1 file", e].map(m).flatMap((e) => [g(e.length, 4), e]), g(t, 8), g(n, 8));
 }
-var Bx = ({ key: e }, t) => crypto.subtle.importKey("raw", b(e), "AES-GCM", !1, [t]);
-async function Vx(e, t, n) {
-	let r = crypto.getRandomValues(new Uint8Array(Ox));
+var qx = ({ key: e }, t) => crypto.subtle.importKey("raw", b(e), "AES-GCM", !1, [t]);
+async function Jx(e, t, n) {
+	let r = crypto.getRandomValues(new Uint8Array(Fx));
 	return h(r, new Uint8Array(await crypto.subtle.encrypt({
 		name: "AES-GCM",
 		iv: r,
-		additionalData: zx(e, t)
-	}, await Bx(e, "encrypt"), n)));
+		additionalData: Kx(e, t)
+	}, await qx(e, "encrypt"), n)));
 }
-async function Hx(e, t, n) {
+async function Yx(e, t, n) {
 	let r = {
 		name: "AES-GCM",
-		iv: n.subarray(0, Ox),
-		additionalData: zx(e, t)
-	}, a = await crypto.subtle.decrypt(r, await Bx(e, "decrypt"), n.subarray(Ox)).catch(() => null);
+		iv: n.subarray(0, Fx),
+		additionalData: Kx(e, t)
+	}, a = await crypto.subtle.decrypt(r, await qx(e, "decrypt"), n.subarray(Fx)).catch(() => null);
 	if (a?.byteLength !== Math.min(4194304, e.size - t * 4194304)) throw new i("file_damaged", `chunk ${t} fails authentication`);
 	return new Uint8Array(a);
 }
 // src/lib/messaging/callcontent.ts
-function Ux(e) {
+function Xx(e) {
 	let { kind: t, lines: n, parts: r, id: i, key: a } = e ?? {};
 	return t === "card" ? { kind: t } : t === "chat" && Array.isArray(n) ? {
 		kind: t,
@@ -13505,17 +13590,17 @@ function Ux(e) {
 	} : t === "transcript" && typeof r == "number" ? {
 		kind: t,
 		parts: r
-	} : t !== "recording" || typeof i != "string" || typeof a != "string" ? null : (a === "" ? /^\d{8}T\d{6}Z-[a-z2-7]{16}$/.test(i) : Pb(i) && /^[\w-]{43}$/.test(a)) ? {
+	} : t !== "recording" || typeof i != "string" || typeof a != "string" ? null : (a === "" ? /^\d{8}T\d{6}Z-[a-z2-7]{16}$/.test(i) : Ib(i) && /^[\w-]{43}$/.test(a)) ? {
 		kind: t,
 		id: i,
 		key: a
 	} : null;
 }
 // src/lib/messaging/envelope.ts
-var Wx = "sotto messaging 1", Gx = 128, Kx = 12, qx = 16, Jx = 64;
-function Yx({ purpose: e, resource: t, key: n, sender: r, message: i = "", thread: a = 0, revision: o = 0 }) {
+var Zx = "sotto messaging 1", Qx = 128, $x = 12, eS = 16, tS = 64;
+function nS({ purpose: e, resource: t, key: n, sender: r, message: i = "", thread: a = 0, revision: o = 0 }) {
 	return h(...[
-		Wx,
+		Zx,
 		e,
 		t,
 		n,
@@ -13523,19 +13608,19 @@ function Yx({ purpose: e, resource: t, key: n, sender: r, message: i = "", threa
 		i
 	].map(m).flatMap((e) => [g(e.length, 4), e]), g(a, 8), g(o, 8));
 }
-function Xx(e) {
+function rS(e) {
 	let t = {
 		name: "HKDF",
 		hash: "SHA-256",
 		salt: /* @__PURE__ */ new Uint8Array(),
-		info: m(`${Wx} content`)
+		info: m(`${Zx} content`)
 	};
 	return crypto.subtle.deriveKey(t, e, {
 		name: "AES-GCM",
 		length: 256
 	}, !1, ["encrypt", "decrypt"]);
 }
-async function Zx(e) {
+async function iS(e) {
 	let t = {
 		name: "HKDF",
 		hash: "SHA-256",
@@ -13547,22 +13632,22 @@ async function Zx(e) {
 	}, !0, ["encrypt"]);
 	return crypto.subtle.importKey("raw", await crypto.subtle.exportKey("raw", n), "HKDF", !1, ["deriveKey"]);
 }
-function Qx(e) {
-	let t = m(JSON.stringify(e)), n = new Uint8Array(Math.ceil(t.length / Gx) * Gx).fill(32);
+function aS(e) {
+	let t = m(JSON.stringify(e)), n = new Uint8Array(Math.ceil(t.length / Qx) * Qx).fill(32);
 	return n.set(t), n;
 }
-function $x(e) {
-	return Kx + Qx(e).length + qx;
+function oS(e) {
+	return $x + aS(e).length + eS;
 }
-async function eS(e, t, n) {
-	let r = crypto.getRandomValues(new Uint8Array(Kx)), i = await crypto.subtle.encrypt({
+async function sS(e, t, n) {
+	let r = crypto.getRandomValues(new Uint8Array($x)), i = await crypto.subtle.encrypt({
 		name: "AES-GCM",
 		iv: r,
-		additionalData: Yx(t)
-	}, e, Qx(n));
+		additionalData: nS(t)
+	}, e, aS(n));
 	return btoa(Array.from(h(r, new Uint8Array(i)), (e) => String.fromCharCode(e)).join(""));
 }
-function tS(e) {
+function cS(e) {
 	let t = new TextDecoder("utf-8", { ignoreBOM: !0 }).decode(e), n;
 	try {
 		n = JSON.parse(t);
@@ -13571,54 +13656,54 @@ function tS(e) {
 	}
 	let r = 0;
 	for (let e of t.replace(/"(?:[^"\\]|\\.)*"/g, "")) {
-		if ("[{".includes(e) && ++r > Jx) return null;
+		if ("[{".includes(e) && ++r > tS) return null;
 		"]}".includes(e) && r--;
 	}
 	return typeof n == "object" && !Array.isArray(n) ? n : null;
 }
-async function nS(e, t, n) {
+async function lS(e, t, n) {
 	try {
 		let r = b(n), i = {
 			name: "AES-GCM",
-			iv: r.subarray(0, Kx),
-			additionalData: Yx(t)
+			iv: r.subarray(0, $x),
+			additionalData: nS(t)
 		};
-		return tS(await crypto.subtle.decrypt(i, e, r.subarray(Kx)));
+		return cS(await crypto.subtle.decrypt(i, e, r.subarray($x)));
 	} catch {
 		return null;
 	}
 }
 // src/lib/messaging/quote.ts
-var rS = (e) => Number.isSafeInteger(e) && Number(e) >= 0;
-function iS(e) {
+var uS = (e) => Number.isSafeInteger(e) && Number(e) >= 0;
+function dS(e) {
 	let { sequence: t, thread: n = 0, sender: r, id: i } = e ?? {};
-	return rS(t) && rS(n) && n < t && typeof r == "string" && typeof i == "string" ? {
+	return uS(t) && uS(n) && n < t && typeof r == "string" && typeof i == "string" ? {
 		sequence: t,
 		thread: n,
 		sender: r,
 		id: i
 	} : void 0;
 }
-function aS({ sender: e, thread: t, sequence: n }, r, i) {
+function fS({ sender: e, thread: t, sequence: n }, r, i) {
 	return `> \u21a9 <@${e}> ${i}/messages/${r}?${t ? `thread=${t}&` : ""}message=${n}`;
 }
-function oS(e, t) {
+function pS(e, t) {
 	let { text: n, quote: r } = e;
 	if (!r) return e;
 	let i = n.slice(n.lastIndexOf("\n") + 1), a = /^> \u21a9 <@[\w.:-]+@[a-z0-9.-]+> (https?:\/\/[\w.:[\]-]{1,260})\//.exec(i)?.[1];
-	return !a || i !== aS(r, t, a) ? e : {
+	return !a || i !== fS(r, t, a) ? e : {
 		...e,
 		text: n.slice(0, -i.length).replace(/\n\n$/, "")
 	};
 }
 // src/lib/messaging/source.ts
-var sS = 80, cS = 320, lS = (e = "") => /^src_[a-z2-7]{16}(@|$)/.test(e);
-function uS({ sender: e, purpose: t, thread: n, revision: r }, { userId: i }) {
-	return lS(i) ? e === i && t === "message" && !n && !r : !lS(e);
+var mS = 80, hS = 320, gS = (e = "") => /^src_[a-z2-7]{16}(@|$)/.test(e);
+function _S({ sender: e, purpose: t, thread: n, revision: r }, { userId: i }) {
+	return gS(i) ? e === i && t === "message" && !n && !r : !gS(e);
 }
-function dS(e, { userId: t, clientId: n = "" }) {
-	if (!e || !lS(t)) return e;
-	let { text: r, username: i, files: a } = e, o = n.endsWith(" "), s = typeof i == "string" && i ? { username: Array.from(i).slice(0, o ? cS : sS).join("") } : {};
+function vS(e, { userId: t, clientId: n = "" }) {
+	if (!e || !gS(t)) return e;
+	let { text: r, username: i, files: a } = e, o = n.endsWith(" "), s = typeof i == "string" && i ? { username: Array.from(i).slice(0, o ? hS : mS).join("") } : {};
 	return {
 		text: r,
 		...o && { files: a },
@@ -13630,14 +13715,14 @@ function dS(e, { userId: t, clientId: n = "" }) {
 	};
 }
 // src/lib/messaging/message.ts
-var fS = 32, pS = (e) => Array.isArray(e) ? e.filter((e) => typeof e == "string") : [];
-function mS(e) {
+var yS = 32, bS = (e) => Array.isArray(e) ? e.filter((e) => typeof e == "string") : [];
+function xS(e) {
 	let { text: t = "", mentions: n, meeting: r } = e ?? {};
 	if (!e || typeof t != "string") return null;
-	let i = Ux(e.call), a = Rx(e.files), o = iS(e.quote), s = ex(e.undelivered);
+	let i = Xx(e.call), a = Gx(e.files), o = dS(e.quote), s = sx(e.undelivered);
 	return {
 		text: t,
-		mentions: pS(n),
+		mentions: bS(n),
 		...i && { call: i },
 		...o && { quote: o },
 		...s && { undelivered: s },
@@ -13646,18 +13731,18 @@ function mS(e) {
 		...typeof r == "string" && r ? { meeting: r } : {}
 	};
 }
-function hS(e) {
-	if ($x(e) > 65536) throw new i("too_large", `a message has at most ${jb} bytes of ciphertext`);
+function SS(e) {
+	if (oS(e) > 65536) throw new i("too_large", `a message has at most ${Nb} bytes of ciphertext`);
 	if ((e.files?.length ?? 0) > 10) throw new i("too_large", "a message has at most 10 files");
 	if ((e.mentions?.length ?? 0) > 100) throw new i("too_large", "a message has at most 100 mentions");
 }
-function gS(e) {
+function CS(e) {
 	return {
 		purpose: "reactions",
 		message: `${e.sender}/${e.id}`
 	};
 }
-async function _S(e, t, n) {
+async function wS(e, t, n) {
 	let { sequence: r, version: i, id: a, kind: o, sender: s, thread: c = 0, replies: l = 0, revision: u = 0 } = n, [d, f] = await Promise.all([n.content ? e.open({
 		purpose: "message",
 		resource: t,
@@ -13667,14 +13752,14 @@ async function _S(e, t, n) {
 		revision: u
 	}, n.content) : null, Promise.all((n.reactions ?? []).map(async (r) => ({
 		account: r.sender,
-		emoji: pS((await e.open({
-			...gS(n),
+		emoji: bS((await e.open({
+			...CS(n),
 			resource: t,
 			sender: r.sender
 		}, r.content))?.emoji)
 	})))]), p = /* @__PURE__ */ new Map();
-	for (let { account: e, emoji: t } of f) for (let n of new Set(t)) n && n.length <= fS && p.set(n, [...p.get(n) ?? [], e]);
-	let m = mS(d), h = !!n.deletedBy;
+	for (let { account: e, emoji: t } of f) for (let n of new Set(t)) n && n.length <= yS && p.set(n, [...p.get(n) ?? [], e]);
+	let m = xS(d), h = !!n.deletedBy;
 	return {
 		sequence: r,
 		version: i,
@@ -13691,21 +13776,21 @@ async function _S(e, t, n) {
 		...n.omitted ? { omitted: n.omitted } : {},
 		created: new Date(n.created),
 		unreadable: o === "text" && !h && !m,
-		...d && lS(s) && { webhook: d.webhook }
+		...d && gS(s) && { webhook: d.webhook }
 	};
 }
 // src/lib/messaging/refusal.ts
-function vS(e) {
+function TS(e) {
 	let { code: t, message: n } = a(e);
 	return t === "forbidden" && n.includes("a contact rule of ") ? "contact_rule" : void 0;
 }
 // src/lib/messaging/outbox.ts
-var yS = /* @__PURE__ */ new Set([
+var ES = /* @__PURE__ */ new Set([
 	"unauthorized",
 	"identity_changed",
 	"sealed",
 	"no_messaging"
-]), bS = (e) => Kb(e) || yS.has(a(e).code), xS = class {
+]), DS = (e) => $b(e) || ES.has(a(e).code), OS = class {
 	store;
 	submit;
 	changed;
@@ -13761,8 +13846,8 @@ var yS = /* @__PURE__ */ new Set([
 		let r = null;
 		try {
 			r = await this.submit(e).then(() => this.store.remove(t), (e) => {
-				if (bS(e)) throw e;
-				return this.store.setError(t, a(e).code, vS(e));
+				if (DS(e)) throw e;
+				return this.store.setError(t, a(e).code, TS(e));
 			}), this.backoffs.delete(n);
 		} catch {
 			this.backOff(n);
@@ -13777,9 +13862,9 @@ var yS = /* @__PURE__ */ new Set([
 		};
 		this.backoffs.set(e, t), t.timer = setTimeout(() => {
 			t.timer = null, this.store.list().then((e) => this.adopt(e), () => this.backOff(e));
-		}, qb(t.failures++));
+		}, ex(t.failures++));
 	}
-}, SS = class {
+}, kS = class {
 	transport;
 	constructor(e) {
 		this.transport = e;
@@ -13808,17 +13893,17 @@ var yS = /* @__PURE__ */ new Set([
 			if (!Z(e, "not_found")) throw e;
 		});
 	}
-}, CS = new Map("髙高 﨑崎 嵜崎 碕崎 𠮷吉 濵浜 濱浜 邊辺 邉辺 齋斉 齊斉 斎斉 嶋島 嶌島 冨富 峯峰 舘館 桒桑 栁柳 槇槙 籔薮 藪薮\n檜桧 曾曽 埜野 淵渕 德徳 瀨瀬 賴頼 黑黒 龍竜 瀧滝 澤沢 廣広 國国 櫻桜 眞真 惠恵 榮栄 條条 萬万 與与 壽寿 豐豊\n藏蔵 龜亀 關関 鹽塩 橫横 淺浅 增増 淸清 靑青 寬寛 來来 彌弥 禮礼 實実 將将 晉晋 亞亜 惡悪 壓圧 圍囲 爲為 醫医\n壹壱 稻稲 飮飲 隱隠 營営 衞衛 驛駅 圓円 緣縁 艷艶 應応 歐欧 毆殴 奧奥 溫温 穩穏 假仮 價価 畫画 會会 繪絵 壞壊\n懷懐 擴拡 殼殻 覺覚 學学 嶽岳 樂楽 渴渇 卷巻 陷陥 勸勧 歡歓 觀観 巖巌 顏顔 氣気 歸帰 僞偽 戲戯 犧犠 舊旧 據拠\n擧挙 虛虚 峽峡 挾挟 狹狭 鄕郷 曉暁 區区 驅駆 勳勲 薰薫 徑径 莖茎 揭掲 溪渓 經経 螢蛍 輕軽 繼継 鷄鶏 藝芸 擊撃\n缺欠 硏研 縣県 儉倹 劍剣 險険 圈圏 檢検 獻献 權権 顯顕 驗験 嚴厳 效効 恆恒 黃黄 鑛鉱 號号 碎砕 濟済 劑剤 雜雑\n參参 棧桟 蠶蚕 慘惨 贊賛 殘残 絲糸 齒歯 兒児 辭辞 濕湿 寫写 舍舎 釋釈 收収 從従 澁渋 獸獣 縱縦 肅粛 處処 緖緒\n敍叙 稱称 涉渉 燒焼 證証 奬奨 狀状 乘乗 淨浄 剩剰 疊畳 繩縄 壤壌 孃嬢 讓譲 釀醸 觸触 囑嘱 寢寝 愼慎 盡尽 圖図\n粹粋 醉酔 穗穂 隨随 髓髄 樞枢 數数 聲声 靜静 竊窃 攝摂 專専 戰戦 踐践 錢銭 潛潜 纖繊 禪禅 雙双 壯壮 爭争 莊荘\n搜捜 插挿 巢巣 裝装 總総 騷騒 臟臓 卽即 屬属 續続 墮堕 對対 體体 帶帯 滯滞 臺台 擇択 擔担 單単 膽胆 團団 斷断\n彈弾 遲遅 癡痴 蟲虫 晝昼 鑄鋳 廳庁 徵徴 聽聴 鎭鎮 遞逓 鐵鉄 點点 轉転 傳伝 燈灯 當当 黨党 盜盗 鬭闘 獨独 讀読\n屆届 貳弐 惱悩 腦脳 霸覇 拜拝 廢廃 賣売 麥麦 發発 髮髪 拔抜 晚晩 蠻蛮 祕秘 甁瓶 拂払 佛仏 倂併 竝並 變変 辨弁\n瓣弁 辯弁 步歩 舖舗 寶宝 沒没 飜翻 每毎 滿満 默黙 譯訳 藥薬 豫予 餘余 譽誉 搖揺 樣様 謠謡 遙遥 亂乱 覽覧 兩両\n獵猟 綠緑 淚涙 壘塁 勵励 戾戻 靈霊 齡齢 曆暦 歷歴 戀恋 鍊錬 爐炉 勞労 郞郎 樓楼 錄録 灣湾 內内 戶戸 吳呉 彥彦\n產産 歲歳 稅税 說説 悅悦 尙尚 聰聡 鷗鴎 凜凛 堯尭 剝剥 頰頬 塡填 𠮟叱\nぁあ ぃい ぅう ぇえ ぉお ゎわ ゕか ゖけ ぢじ づず ゐい ゑえ ςσ ёе øo łl đd ıi ’'".split(/\s/).map((e) => [...e])), wS = /[\u0300-\u036f]|[\u200b-\u200d]|\p{Variation_Selector}|\p{Emoji_Modifier}/u, TS = 96, ES = 4, DS = "(?:[わもがら]?[いきぎしちびみりえけげせてべめれ]|っ)", OS = RegExp(`(\\p{Script=Han})(${DS}?)`, "gu"), kS = "에서는 에서 에게 에는 으로 까지 부터 은 는 을 를 에".split(" "), AS = RegExp(`(?<=..)(?:${kS.join("|")})$`, "u");
-function jS(e) {
-	if (wS.test(e)) return "";
+}, AS = new Map("髙高 﨑崎 嵜崎 碕崎 𠮷吉 濵浜 濱浜 邊辺 邉辺 齋斉 齊斉 斎斉 嶋島 嶌島 冨富 峯峰 舘館 桒桑 栁柳 槇槙 籔薮 藪薮\n檜桧 曾曽 埜野 淵渕 德徳 瀨瀬 賴頼 黑黒 龍竜 瀧滝 澤沢 廣広 國国 櫻桜 眞真 惠恵 榮栄 條条 萬万 與与 壽寿 豐豊\n藏蔵 龜亀 關関 鹽塩 橫横 淺浅 增増 淸清 靑青 寬寛 來来 彌弥 禮礼 實実 將将 晉晋 亞亜 惡悪 壓圧 圍囲 爲為 醫医\n壹壱 稻稲 飮飲 隱隠 營営 衞衛 驛駅 圓円 緣縁 艷艶 應応 歐欧 毆殴 奧奥 溫温 穩穏 假仮 價価 畫画 會会 繪絵 壞壊\n懷懐 擴拡 殼殻 覺覚 學学 嶽岳 樂楽 渴渇 卷巻 陷陥 勸勧 歡歓 觀観 巖巌 顏顔 氣気 歸帰 僞偽 戲戯 犧犠 舊旧 據拠\n擧挙 虛虚 峽峡 挾挟 狹狭 鄕郷 曉暁 區区 驅駆 勳勲 薰薫 徑径 莖茎 揭掲 溪渓 經経 螢蛍 輕軽 繼継 鷄鶏 藝芸 擊撃\n缺欠 硏研 縣県 儉倹 劍剣 險険 圈圏 檢検 獻献 權権 顯顕 驗験 嚴厳 效効 恆恒 黃黄 鑛鉱 號号 碎砕 濟済 劑剤 雜雑\n參参 棧桟 蠶蚕 慘惨 贊賛 殘残 絲糸 齒歯 兒児 辭辞 濕湿 寫写 舍舎 釋釈 收収 從従 澁渋 獸獣 縱縦 肅粛 處処 緖緒\n敍叙 稱称 涉渉 燒焼 證証 奬奨 狀状 乘乗 淨浄 剩剰 疊畳 繩縄 壤壌 孃嬢 讓譲 釀醸 觸触 囑嘱 寢寝 愼慎 盡尽 圖図\n粹粋 醉酔 穗穂 隨随 髓髄 樞枢 數数 聲声 靜静 竊窃 攝摂 專専 戰戦 踐践 錢銭 潛潜 纖繊 禪禅 雙双 壯壮 爭争 莊荘\n搜捜 插挿 巢巣 裝装 總総 騷騒 臟臓 卽即 屬属 續続 墮堕 對対 體体 帶帯 滯滞 臺台 擇択 擔担 單単 膽胆 團団 斷断\n彈弾 遲遅 癡痴 蟲虫 晝昼 鑄鋳 廳庁 徵徴 聽聴 鎭鎮 遞逓 鐵鉄 點点 轉転 傳伝 燈灯 當当 黨党 盜盗 鬭闘 獨独 讀読\n屆届 貳弐 惱悩 腦脳 霸覇 拜拝 廢廃 賣売 麥麦 發発 髮髪 拔抜 晚晩 蠻蛮 祕秘 甁瓶 拂払 佛仏 倂併 竝並 變変 辨弁\n瓣弁 辯弁 步歩 舖舗 寶宝 沒没 飜翻 每毎 滿満 默黙 譯訳 藥薬 豫予 餘余 譽誉 搖揺 樣様 謠謡 遙遥 亂乱 覽覧 兩両\n獵猟 綠緑 淚涙 壘塁 勵励 戾戻 靈霊 齡齢 曆暦 歷歴 戀恋 鍊錬 爐炉 勞労 郞郎 樓楼 錄録 灣湾 內内 戶戸 吳呉 彥彦\n產産 歲歳 稅税 說説 悅悦 尙尚 聰聡 鷗鴎 凜凛 堯尭 剝剥 頰頬 塡填 𠮟叱\nぁあ ぃい ぅう ぇえ ぉお ゎわ ゕか ゖけ ぢじ づず ゐい ゑえ ςσ ёе øo łl đd ıi ’'".split(/\s/).map((e) => [...e])), jS = /[\u0300-\u036f]|[\u200b-\u200d]|\p{Variation_Selector}|\p{Emoji_Modifier}/u, MS = 96, NS = 4, PS = "(?:[わもがら]?[いきぎしちびみりえけげせてべめれ]|っ)", FS = RegExp(`(\\p{Script=Han})(${PS}?)`, "gu"), IS = "에서는 에서 에게 에는 으로 까지 부터 은 는 을 를 에".split(" "), LS = RegExp(`(?<=..)(?:${IS.join("|")})$`, "u");
+function RS(e) {
+	if (jS.test(e)) return "";
 	let t = /\p{Script=Latin}/u.test(e) ? [...e.normalize("NFD")][0] : e;
-	return /[ァ-ヶ]/.test(t) && (t = String.fromCharCode(t.charCodeAt(0) - TS)), CS.get(t) ?? t.replace("ß", "ss");
+	return /[ァ-ヶ]/.test(t) && (t = String.fromCharCode(t.charCodeAt(0) - MS)), AS.get(t) ?? t.replace("ß", "ss");
 }
-var MS = (e) => e.toLowerCase().replace(/\P{ASCII}/gu, jS);
-function NS(e) {
+var zS = (e) => e.toLowerCase().replace(/\P{ASCII}/gu, RS);
+function BS(e) {
 	let t = "", n = "", r = [];
 	for (let { 0: i, 1: a, index: o } of e.matchAll(/([ケヶ](?=[月所国年]))|ヴ[ァィェォアイエオ]|[^]/gu)) {
-		let e = a ? "か" : MS(i).replace(/ゔ(.?)/, (e, t) => "ばびぶべぼ"["あいうえお".indexOf(t || "う")]);
+		let e = a ? "か" : zS(i).replace(/ゔ(.?)/, (e, t) => "ばびぶべぼ"["あいうえお".indexOf(t || "う")]);
 		for (e === "々" && n || (n = e), t += n; r.length < t.length;) r.push(o);
 	}
 	return {
@@ -13826,12 +13911,12 @@ function NS(e) {
 		offsets: [...r, e.length]
 	};
 }
-function PS(e) {
-	let t = e.replace(AS, "");
-	return t.length >= ES && (t = t.replace(/(?<!^|\p{Script=Han}.?)(\p{Script=Hiragana})ー?/gu, "$1ー?")), (e.match(OS)?.length ?? 0) < 2 ? t : t.replace(OS, (e, n, r, i) => r ? `${n}(?:[わもがら]?${r.at(-1)})?` : i + e.length < t.length ? `${n}${DS}?` : n);
+function VS(e) {
+	let t = e.replace(LS, "");
+	return t.length >= NS && (t = t.replace(/(?<!^|\p{Script=Han}.?)(\p{Script=Hiragana})ー?/gu, "$1ー?")), (e.match(FS)?.length ?? 0) < 2 ? t : t.replace(FS, (e, n, r, i) => r ? `${n}(?:[わもがら]?${r.at(-1)})?` : i + e.length < t.length ? `${n}${PS}?` : n);
 }
 // src/lib/messaging/localquery.ts
-var FS = 3, IS = 7, LS = 4, RS = 7, zS = `${[
+var HS = 3, US = 7, WS = 4, GS = 7, KS = `${[
 	"Han",
 	"Hiragana",
 	"Katakana",
@@ -13840,30 +13925,30 @@ var FS = 3, IS = 7, LS = 4, RS = 7, zS = `${[
 	"Lao",
 	"Khmer",
 	"Myanmar"
-].map((e) => `\\p{Script=${e}}`).join("")}\\u30fc`, BS = `(?:(?![${zS}])[\\p{L}\\p{Nd}]\\p{M}*)`, VS = "\\p{So}[\\p{Variation_Selector}\\p{Emoji_Modifier}\\u{e0020}-\\u{e007f}]*", HS = new RegExp([
-	`([${zS}][${zS}\\p{Variation_Selector}\\u200b]*)`,
+].map((e) => `\\p{Script=${e}}`).join("")}\\u30fc`, qS = `(?:(?![${KS}])[\\p{L}\\p{Nd}]\\p{M}*)`, JS = "\\p{So}[\\p{Variation_Selector}\\p{Emoji_Modifier}\\u{e0020}-\\u{e007f}]*", YS = new RegExp([
+	`([${KS}][${KS}\\p{Variation_Selector}\\u200b]*)`,
 	"[1-9]\\d{0,2}(?:,\\d{3})+\\b",
 	"[A-Za-z](?:\\+\\+|#)",
-	`${BS}+(?:['\\u2019]${BS}+)*`,
+	`${qS}+(?:['\\u2019]${qS}+)*`,
 	"\\p{Regional_Indicator}{2}",
-	`${VS}(?:\\u200d${VS})*`
-].join("|"), "gu"), US = /,|(?<=\d)(?=[^\d,])|(?<=[^\d,])(?=\d)|(?<!\p{Lu})(?=\p{Lu})|(?=\p{Lu}\p{Ll})(?!.s$)/u, WS = /\[([^[\]]+)\]\(((?:https?:\/\/|mailto:)(?:[^\s()]|\([^\s()]*\))+)\)/g, GS = (e) => [e.replace(WS, "$1"), ...Array.from(e.matchAll(WS), (e) => e[2])].join("\n"), KS = RegExp(`(?<=[${zS}])(?:[*\`]|~~)+(?=[${zS}])`, "gu"), qS = (e) => GS(e.replace(/<@[^\s<>]+>|™/g, " ").normalize("NFKC")).replace(KS, ""), JS = (e) => MS(e.replaceAll(",", "")), YS = (e) => e.length >= IS && /^\d*[a-f][\da-f]*$/.test(e);
-function XS(e) {
-	return [...e.matchAll(HS)].map(({ 0: e, 1: t, index: n }) => ({
+	`${JS}(?:\\u200d${JS})*`
+].join("|"), "gu"), XS = /,|(?<=\d)(?=[^\d,])|(?<=[^\d,])(?=\d)|(?<!\p{Lu})(?=\p{Lu})|(?=\p{Lu}\p{Ll})(?!.s$)/u, ZS = /\[([^[\]]+)\]\(((?:https?:\/\/|mailto:)(?:[^\s()]|\([^\s()]*\))+)\)/g, QS = (e) => [e.replace(ZS, "$1"), ...Array.from(e.matchAll(ZS), (e) => e[2])].join("\n"), $S = RegExp(`(?<=[${KS}])(?:[*\`]|~~)+(?=[${KS}])`, "gu"), eC = (e) => QS(e.replace(/<@[^\s<>]+>|™/g, " ").normalize("NFKC")).replace($S, ""), tC = (e) => zS(e.replaceAll(",", "")), nC = (e) => e.length >= US && /^\d*[a-f][\da-f]*$/.test(e);
+function rC(e) {
+	return [...e.matchAll(YS)].map(({ 0: e, 1: t, index: n }) => ({
 		written: e,
 		start: n,
 		end: n + e.length,
 		isRun: !!t
 	}));
 }
-function ZS(e, t) {
+function iC(e, t) {
 	let n = 0;
 	return t.flatMap(({ end: r, isRun: i }, a) => {
 		let o = t[a + 1];
 		if (o && !i && !o.isRun && /^[-\u2010\u2212]$/.test(e.slice(r, o.start))) return [];
 		let s = t.slice(n, a + 1);
-		if (n = a + 1, i || s.length > LS) return [];
-		let c = s.map((e) => JS(e.written)).join("-"), l = c.replace(/['-]/g, ""), u = /'(?:d|ll)$/.test(c) || /\d-\d/.test(c) && l.length < RS;
+		if (n = a + 1, i || s.length > WS) return [];
+		let c = s.map((e) => tC(e.written)).join("-"), l = c.replace(/['-]/g, ""), u = /'(?:d|ll)$/.test(c) || /\d-\d/.test(c) && l.length < GS;
 		return l === c || u ? [] : [{
 			written: l,
 			start: s[0].start,
@@ -13872,46 +13957,46 @@ function ZS(e, t) {
 		}];
 	});
 }
-function QS({ written: e, start: t }, n) {
-	return !n || n.isRun || n.end !== t ? !1 : kS.includes(e) || /^[이가의와과도로만]$/.test(e) && /[^\d,]/.test(n.written);
+function aC({ written: e, start: t }, n) {
+	return !n || n.isRun || n.end !== t ? !1 : IS.includes(e) || /^[이가의와과도로만]$/.test(e) && /[^\d,]/.test(n.written);
 }
-function $S(e) {
-	return qS(e).split(/["“”„]/).flatMap((e, t) => {
-		let n = [], r = XS(e);
+function oC(e) {
+	return eC(e).split(/["“”„]/).flatMap((e, t) => {
+		let n = [], r = rC(e);
 		for (let [i, a] of r.entries()) {
 			let o = {
 				...a,
 				exact: t % 2 == 1,
 				prefix: e[a.end] === "*"
 			}, s = r[i - 1];
-			s && (o.exact || !s.isRun && !o.isRun && /^[^\s,;、。]+$/.test(e.slice(s.end, o.start))) ? n.at(-1).push(o) : QS(a, s) || n.push([o]);
+			s && (o.exact || !s.isRun && !o.isRun && /^[^\s,;、。]+$/.test(e.slice(s.end, o.start))) ? n.at(-1).push(o) : aC(a, s) || n.push([o]);
 		}
-		let i = ZS(e, r);
+		let i = iC(e, r);
 		return n.map((e) => ({
 			terms: e,
 			joined: i.find(({ start: t, end: n }) => t === e[0].start && n === e.at(-1).end)?.written
 		}));
 	});
 }
-function eC({ written: e, exact: t, prefix: n }) {
-	let r = JS(e), i = !t && /^[\p{L}\p{Nd}]/u.test(r) && r.length >= (/^\d+$/.test(r) ? IS : FS), a = (e) => e.startsWith(r) && (n || i && (YS(e) || !/^\d\d/.test(e.slice(r.length - 1))));
+function sC({ written: e, exact: t, prefix: n }) {
+	let r = tC(e), i = !t && /^[\p{L}\p{Nd}]/u.test(r) && r.length >= (/^\d+$/.test(r) ? US : HS), a = (e) => e.startsWith(r) && (n || i && (nC(e) || !/^\d\d/.test(e.slice(r.length - 1))));
 	return (e) => {
-		let n = JS(e.written);
+		let n = tC(e.written);
 		if (e.isRun || !n.includes(r)) return [];
-		let i = YS(n) ? [n] : e.written.split(US).map(JS);
+		let i = nC(n) ? [n] : e.written.split(XS).map(tC);
 		return n === r || !t && i.includes(r) || i.some((e, t) => a(i.slice(t).join(""))) ? [[e.start, e.end]] : [];
 	};
 }
-function tC({ written: e, exact: t, prefix: n }, r, i) {
-	let a = NS(e).folded, o = RegExp((r ? "^" : "") + (t ? a : PS(a)) + (i && !n ? "$" : ""), "gu");
+function cC({ written: e, exact: t, prefix: n }, r, i) {
+	let a = BS(e).folded, o = RegExp((r ? "^" : "") + (t ? a : VS(a)) + (i && !n ? "$" : ""), "gu");
 	return (e) => {
 		if (!e.isRun) return [];
-		let { folded: t, offsets: n } = NS(e.written);
+		let { folded: t, offsets: n } = BS(e.written);
 		return [...t.matchAll(o)].map(({ 0: t, index: r }) => [e.start + n[r], e.start + n[r + t.length]]);
 	};
 }
-function nC(e) {
-	let t = e.map((t, n) => t.isRun ? tC(t, n > 0, n < e.length - 1) : eC(t));
+function lC(e) {
+	let t = e.map((t, n) => t.isRun ? cC(t, n > 0, n < e.length - 1) : sC(t));
 	return (n, r) => r.slice(e.length - 1).flatMap((e, i) => {
 		let a = [];
 		for (let [e, o] of t.entries()) {
@@ -13922,41 +14007,41 @@ function nC(e) {
 		return a.map((e) => n.slice(...e));
 	});
 }
-function rC({ terms: e, joined: t }, n, r) {
+function uC({ terms: e, joined: t }, n, r) {
 	let i = e[0];
 	if (i.exact || !t && e.length > 1) return [];
-	let a = t ?? JS(i.written);
-	return (t ? [...r, ...n] : r).filter(({ written: e }) => [a, `${a}s`].includes(JS(e)));
+	let a = t ?? tC(i.written);
+	return (t ? [...r, ...n] : r).filter(({ written: e }) => [a, `${a}s`].includes(tC(e)));
 }
-function iC(e) {
-	let t = $S(e).map((e) => ({
+function dC(e) {
+	let t = oC(e).map((e) => ({
 		...e,
-		findMatches: nC(e.terms)
+		findMatches: lC(e.terms)
 	}));
 	return (e) => {
-		let n = qS(e), r = XS(n), i = ZS(n, r), a = t.map((e) => e.findMatches(n, r).concat(rC(e, r, i).map(({ start: e, end: t }) => n.slice(e, t))));
+		let n = eC(e), r = rC(n), i = iC(n, r), a = t.map((e) => e.findMatches(n, r).concat(uC(e, r, i).map(({ start: e, end: t }) => n.slice(e, t))));
 		return a.length > 0 && a.every((e) => e.length > 0) ? [...new Set(a.flat())] : null;
 	};
 }
 // src/lib/messaging/search.ts
-var aC = 1024, oC = 50;
-async function sC(e, t, n) {
+var fC = 1024, pC = 50;
+async function mC(e, t, n) {
 	let { text: r, limit: a = 20 } = n;
-	if (new TextEncoder().encode(r).length > aC) throw new i("too_large", `a query has at most ${aC} bytes`);
-	if (!Number.isInteger(a) || a < 1 || a > oC) throw new i("bad_request", `limit must be 1 to ${oC}`);
+	if (new TextEncoder().encode(r).length > fC) throw new i("too_large", `a query has at most ${fC} bytes`);
+	if (!Number.isInteger(a) || a < 1 || a > pC) throw new i("bad_request", `limit must be 1 to ${pC}`);
 	if (n.before && Number.isNaN(new Date(n.before).getTime())) throw new i("bad_request", "before is not a valid time");
-	if (t.some(({ id: e, info: t }) => e === n.space && t.host)) return lC(t, n, a);
+	if (t.some(({ id: e, info: t }) => e === n.space && t.host)) return gC(t, n, a);
 	try {
-		if ((await e.list()).includes("search")) return await cC(e, t, {
+		if ((await e.list()).includes("search")) return await hC(e, t, {
 			...n,
 			limit: a
 		});
 	} catch (e) {
 		if (!Z(e, "no_consent")) throw e;
 	}
-	return lC(t, n, a);
+	return gC(t, n, a);
 }
-async function cC(e, t, { text: n, space: r, sender: i, before: a, limit: o, aliases: s }) {
+async function hC(e, t, { text: n, space: r, sender: i, before: a, limit: o, aliases: s }) {
 	let c = await e.call("search", "query", {
 		text: n,
 		space: r,
@@ -13980,8 +14065,8 @@ async function cC(e, t, { text: n, space: r, sender: i, before: a, limit: o, ali
 		...c.indexing && { indexing: !0 }
 	};
 }
-function lC(e, t, n) {
-	let r = t.before ? new Date(t.before).getTime() : Infinity, i = iC(t.text), a = [];
+function gC(e, t, n) {
+	let r = t.before ? new Date(t.before).getTime() : Infinity, i = dC(t.text), a = [];
 	for (let n of e.filter(({ id: e }) => !t.space || e === t.space)) for (let e of n.listLoaded()) {
 		let { content: o, sender: s, created: c, webhook: l } = e;
 		if (!o || c.getTime() >= r || t.sender && s !== t.sender) continue;
@@ -14008,10 +14093,10 @@ function lC(e, t, n) {
 	};
 }
 // src/lib/messaging/servicechannel.ts
-var uC = 429e5, dC = {
+var _C = 429e5, vC = {
 	assistant: "summarizer",
 	caldav: "caldav"
-}, fC = class {
+}, yC = class {
 	services;
 	scope;
 	channels = /* @__PURE__ */ new Map();
@@ -14026,7 +14111,7 @@ var uC = 429e5, dC = {
 		return Q(() => r().catch((e) => Z(e, "stale_channel") ? r() : Promise.reject(e)));
 	}
 	async attempt(e, t, n) {
-		let { transport: r, backend: { keyring: a, account: o } } = this.services, s = dC[e], c = this.channels.get(s) ?? this.createChannel(s);
+		let { transport: r, backend: { keyring: a, account: o } } = this.services, s = vC[e], c = this.channels.get(s) ?? this.createChannel(s);
 		this.channels.set(s, c);
 		let l = () => {
 			this.channels.get(s) === c && this.channels.delete(s);
@@ -14035,7 +14120,7 @@ var uC = 429e5, dC = {
 		});
 		try {
 			let s = Date.now() - f;
-			if (s < 0 || s > uC) throw new i("stale_channel");
+			if (s < 0 || s > _C) throw new i("stale_channel");
 			let c = fs(), l = {
 				scope: this.scope,
 				resource: u,
@@ -14078,7 +14163,7 @@ var uC = 429e5, dC = {
 			createdAt: Date.now()
 		};
 	}
-}, pC = "/events", mC = 2e4, hC = 3e4, gC = class {
+}, bC = "/events", xC = 2e4, SC = 3e4, CC = class {
 	url;
 	transport;
 	listener;
@@ -14089,7 +14174,7 @@ var uC = 429e5, dC = {
 	failures = 0;
 	ready = !1;
 	constructor(e, t, n) {
-		this.url = e.replace(/^http/, "ws") + Ab + pC, this.transport = t, this.listener = n;
+		this.url = e.replace(/^http/, "ws") + Mb + bC, this.transport = t, this.listener = n;
 	}
 	get connected() {
 		return this.ready;
@@ -14097,7 +14182,7 @@ var uC = 429e5, dC = {
 	connect() {
 		this.close();
 		let e = new WebSocket(this.url, "sotto.messaging.v1");
-		this.socket = e, e.onopen = () => void this.authenticate(null), e.onclose = () => this.reconnectLater(), e.onmessage = ({ data: e }) => this.handleEvent(JSON.parse(e)), this.schedule(mC, () => this.reconnectLater());
+		this.socket = e, e.onopen = () => void this.authenticate(null), e.onclose = () => this.reconnectLater(), e.onmessage = ({ data: e }) => this.handleEvent(JSON.parse(e)), this.schedule(xC, () => this.reconnectLater());
 	}
 	send(e) {
 		this.ready && this.socket?.send(JSON.stringify(e));
@@ -14114,12 +14199,12 @@ var uC = 429e5, dC = {
 		clearTimeout(this.timer), this.timer = setTimeout(t, e);
 	}
 	reconnectLater() {
-		this.close(), this.schedule(qb(this.failures++), () => this.connect()), this.listener.disconnected();
+		this.close(), this.schedule(ex(this.failures++), () => this.connect()), this.listener.disconnected();
 	}
 	async authenticate(e) {
 		let { socket: t } = this;
-		this.schedule(mC, () => this.reconnectLater());
-		let n = await this.transport.authorize("GET", pC, e).catch(() => null);
+		this.schedule(xC, () => this.reconnectLater());
+		let n = await this.transport.authorize("GET", bC, e).catch(() => null);
 		if (t === this.socket) {
 			if (!n) return this.reconnectLater();
 			this.authorization = n.authorization, t?.send(JSON.stringify({
@@ -14130,19 +14215,19 @@ var uC = 429e5, dC = {
 		}
 	}
 	handleEvent(e) {
-		if (e.type === "refused") return e.error.code !== "unauthorized" && e.error.code !== "use_dpop_nonce" ? this.reconnectLater() : this.schedule(qb(this.failures++), () => void this.authenticate({
+		if (e.type === "refused") return e.error.code !== "unauthorized" && e.error.code !== "use_dpop_nonce" ? this.reconnectLater() : this.schedule(ex(this.failures++), () => void this.authenticate({
 			authorization: this.authorization,
 			nonce: e.nonce ?? ""
 		}));
 		if (e.type !== "ready") return this.listener.received(e);
-		if (this.failures = 0, this.schedule(hC, () => void this.authenticate(null)), !this.ready) {
+		if (this.failures = 0, this.schedule(SC, () => void this.authenticate(null)), !this.ready) {
 			this.ready = !0;
 			for (let e of this.standing.values()) this.send(e);
 			this.listener.connected();
 		}
 	}
-}, _C = 2e3;
-function vC({ floor: e, expired: t, messages: n }, { thread: r, before: i, after: a, limit: o }) {
+}, wC = 2e3;
+function TC({ floor: e, expired: t, messages: n }, { thread: r, before: i, after: a, limit: o }) {
 	let s = n.filter((e) => e.thread === r && e.sequence > a && (!i || e.sequence < i)), c = e <= Math.max(r && t, r, a);
 	return a ? c ? {
 		messages: s.slice(0, o),
@@ -14152,14 +14237,14 @@ function vC({ floor: e, expired: t, messages: n }, { thread: r, before: i, after
 		more: !c || s.length > o
 	} : void 0;
 }
-function yC(e, t) {
+function EC(e, t) {
 	let n = e.messages.filter((e) => e.sequence === t);
 	return n.length > 0 ? {
 		messages: n,
 		more: !1
 	} : void 0;
 }
-function bC(e, t) {
+function DC(e, t) {
 	let n = (e) => JSON.stringify([
 		e.content,
 		e.deleted,
@@ -14168,7 +14253,7 @@ function bC(e, t) {
 	]);
 	return t?.id === e.id ? t.version > e.version || t.version === e.version && n(t) === n(e) : !1;
 }
-var xC = class {
+var OC = class {
 	isRestored = !1;
 	hasFetched = !1;
 	generation = 0;
@@ -14181,13 +14266,13 @@ var xC = class {
 	}
 	async load(e, t) {
 		return this.source ? (this.isRestored || !this.source.isConnected ? await this.readPage(t) : void 0) || (this.hasFetched = !0, new Promise((n, r) => {
-			let i = setTimeout(() => void this.readPage(t).then((e) => e && n(e)), _C);
+			let i = setTimeout(() => void this.readPage(t).then((e) => e && n(e)), wC);
 			e().then(n, r).finally(() => clearTimeout(i));
 		})) : e();
 	}
 	async verify(e) {
 		if (this.floor === Infinity) return [];
-		let { messages: t, more: n } = await e(this.floor), r = new Map(t.map((e) => [e.sequence, e])), i = !n && [...this.unverified.values()].every((e) => bC(e, r.get(e.sequence)));
+		let { messages: t, more: n } = await e(this.floor), r = new Map(t.map((e) => [e.sequence, e])), i = !n && [...this.unverified.values()].every((e) => DC(e, r.get(e.sequence)));
 		return this.unverified.clear(), this.floor = Infinity, i ? t : null;
 	}
 	async readPage(e) {
@@ -14196,32 +14281,32 @@ var xC = class {
 		for (let e of n?.messages ?? []) this.unverified.set(e.sequence, e);
 		return n;
 	}
-}, SC = 6e5;
-async function CC({ signal: e, waiting: t }, n) {
+}, kC = 6e5;
+async function AC({ signal: e, waiting: t }, n) {
 	for (let r = 0; !e.aborted; r++) try {
-		let r = await n(AbortSignal.any([e, AbortSignal.timeout(SC)]));
+		let r = await n(AbortSignal.any([e, AbortSignal.timeout(kC)]));
 		return t?.(!1), r;
 	} catch (n) {
 		if (e.aborted) break;
-		if (!Kb(n)) throw n;
-		t?.(!0), await new Promise((e) => setTimeout(e, qb(r)));
+		if (!$b(n)) throw n;
+		t?.(!0), await new Promise((e) => setTimeout(e, ex(r)));
 	}
 	throw new i("cancelled");
 }
-var wC = class {
+var jC = class {
 	transport;
 	path;
 	constructor(e, t) {
 		this.transport = e, this.path = `/spaces/${t}/files`;
 	}
 	async store(e, t, n, r) {
-		let a = `${this.path}/${e.id}`, { received: o } = await CC(n, () => this.transport.attempt("PUT", a, { size: e.size }));
+		let a = `${this.path}/${e.id}`, { received: o } = await AC(n, () => this.transport.attempt("PUT", a, { size: e.size }));
 		for (let s = o;; s++) {
-			if (r?.(Math.min(e.size, s * Dx)), s >= Ax(e.size)) return;
-			let o = await t.slice(s * Dx, (s + 1) * Dx).arrayBuffer().catch((e) => {
+			if (r?.(Math.min(e.size, s * Px)), s >= Lx(e.size)) return;
+			let o = await t.slice(s * Px, (s + 1) * Px).arrayBuffer().catch((e) => {
 				throw new i("file_unreadable", String(e));
-			}), c = await Vx(e, s, o);
-			await CC(n, (e) => this.transport.fetch("PUT", `${a}/chunks/${s}`, {
+			}), c = await Jx(e, s, o);
+			await AC(n, (e) => this.transport.fetch("PUT", `${a}/chunks/${s}`, {
 				body: c,
 				signal: e,
 				headers: { "content-type": "application/octet-stream" }
@@ -14229,27 +14314,27 @@ var wC = class {
 		}
 	}
 	async fetch(e, t, n) {
-		let r = await CC(n, async (n) => (await this.transport.fetch("GET", `${this.path}/${e.id}/chunks/${t}`, { signal: n })).arrayBuffer().catch((e) => {
+		let r = await AC(n, async (n) => (await this.transport.fetch("GET", `${this.path}/${e.id}/chunks/${t}`, { signal: n })).arrayBuffer().catch((e) => {
 			throw new i("network", String(e));
 		}));
-		return Hx(e, t, new Uint8Array(r));
+		return Yx(e, t, new Uint8Array(r));
 	}
 	async discard(e) {
 		await this.transport.call("DELETE", `${this.path}/${e.id}`).catch(() => {});
 	}
-}, TC = "image/jpeg", EC = 640, DC = .8, OC = 50 << 20;
-async function kC(e) {
-	if (!/^image\/(jpeg|png|gif|webp|avif|bmp|heic)$/.test(e.type) || e.size > OC) return null;
+}, MC = "image/jpeg", NC = 640, PC = .8, FC = 50 << 20;
+async function IC(e) {
+	if (!/^image\/(jpeg|png|gif|webp|avif|bmp|heic)$/.test(e.type) || e.size > FC) return null;
 	let t;
 	try {
 		t = await createImageBitmap(e);
-		let n = Math.min(1, EC / Math.max(t.width, t.height)), [r, i] = [Math.max(1, Math.round(t.width * n)), Math.max(1, Math.round(t.height * n))], a = new OffscreenCanvas(r, i), o = a.getContext("2d");
+		let n = Math.min(1, NC / Math.max(t.width, t.height)), [r, i] = [Math.max(1, Math.round(t.width * n)), Math.max(1, Math.round(t.height * n))], a = new OffscreenCanvas(r, i), o = a.getContext("2d");
 		return o.fillStyle = "#fff", o.fillRect(0, 0, r, i), o.imageSmoothingQuality = "high", o.drawImage(t, 0, 0, r, i), {
 			width: r,
 			height: i,
 			image: await a.convertToBlob({
-				type: TC,
-				quality: DC
+				type: MC,
+				quality: PC
 			})
 		};
 	} catch {
@@ -14258,7 +14343,7 @@ async function kC(e) {
 		t?.close();
 	}
 }
-function AC(e) {
+function LC(e) {
 	let t = new DataView(e.buffer, e.byteOffset, e.byteLength);
 	if (e.length < 2 || t.getUint16(0) !== 65496) return null;
 	for (let n = 2; n + 9 <= e.length; n += 2 + t.getUint16(n + 2)) {
@@ -14277,7 +14362,7 @@ function AC(e) {
 	return null;
 }
 // src/lib/messaging/documentpreview.ts
-var jC = 3, MC = 20, NC = class extends EventTarget {
+var RC = 3, zC = 20, BC = class extends EventTarget {
 	transport;
 	space;
 	cache = /* @__PURE__ */ new Map();
@@ -14290,25 +14375,25 @@ var jC = 3, MC = 20, NC = class extends EventTarget {
 	async fetchPages(e) {
 		let t = this.cache.get(e.id);
 		if (t) return t;
-		let n = await Xx(await crypto.subtle.importKey("raw", b(e.key), "HKDF", !1, ["deriveKey"])), r = [];
-		for (let t = 1; r.length < Math.min(t, jC);) {
+		let n = await rS(await crypto.subtle.importKey("raw", b(e.key), "HKDF", !1, ["deriveKey"])), r = [];
+		for (let t = 1; r.length < Math.min(t, RC);) {
 			let { data: a } = await this.transport.call("GET", `/spaces/${this.space}/files/${e.id}/previews/${r.length}`);
 			if (!a) return [];
-			let o = await nS(n, {
+			let o = await lS(n, {
 				purpose: "preview",
 				resource: "",
 				key: "",
 				sender: "",
 				message: e.id,
 				thread: r.length
-			}, a), s = b(typeof o?.image == "string" ? o.image : ""), c = AC(s);
+			}, a), s = b(typeof o?.image == "string" ? o.image : ""), c = LC(s);
 			if (!c || Math.max(c.width, c.height) > 1024) throw new i("file_damaged", "the preview is not a small JPEG image");
-			r.push(new Blob([s], { type: TC })), t = Number(o?.pages);
+			r.push(new Blob([s], { type: MC })), t = Number(o?.pages);
 		}
 		let [a] = this.cache.set(e.id, r).keys();
-		return a && this.cache.size > MC && this.cache.delete(a), r;
+		return a && this.cache.size > zC && this.cache.delete(a), r;
 	}
-}, PC = class {
+}, VC = class {
 	name;
 	size;
 	host;
@@ -14323,7 +14408,7 @@ var jC = 3, MC = 20, NC = class extends EventTarget {
 	preview = null;
 	result;
 	constructor(e, t) {
-		this.host = e, this.source = t, this.name = Nx(t.name), this.size = t.size, this.result = this.start();
+		this.host = e, this.source = t, this.name = Bx(t.name), this.size = t.size, this.result = this.start();
 	}
 	get state() {
 		return this.status.state;
@@ -14363,10 +14448,10 @@ var jC = 3, MC = 20, NC = class extends EventTarget {
 	}
 	async run(e) {
 		let { name: t, source: { type: n } } = this;
-		if (this.size > Ex) throw new i("file_too_large", `a file has at most ${Ex} bytes`);
-		let r = await this.storeFile(e), a = await kC(this.source);
+		if (this.size > Nx) throw new i("file_too_large", `a file has at most ${Nx} bytes`);
+		let r = await this.storeFile(e), a = await IC(this.source);
 		return a && a.image.size <= 524288 && (this.preview && await this.host.chunks.discard(this.preview), this.preview = {
-			...jx(a.image.size),
+			...Rx(a.image.size),
 			width: a.width,
 			height: a.height
 		}, await this.host.chunks.store(this.preview, a.image, e), this.host.cachePreview(this.preview.id, a.image)), {
@@ -14384,19 +14469,19 @@ var jC = 3, MC = 20, NC = class extends EventTarget {
 			if (!Z(e, "upload_missing")) throw e;
 			r.remove(this.file);
 		}
-		return this.file = jx(this.size), await r.add(this.file, t), i(this.file);
+		return this.file = Rx(this.size), await r.add(this.file, t), i(this.file);
 	}
-}, FC = "sotto.upload ", IC = 1728e5, LC = ({ name: e, size: t, lastModified: n }) => JSON.stringify([
+}, HC = "sotto.upload ", UC = 1728e5, WC = ({ name: e, size: t, lastModified: n }) => JSON.stringify([
 	e,
 	t,
 	n
 ]);
-function RC() {
+function GC() {
 	try {
-		for (let e of Object.keys(localStorage)) e.startsWith(FC) && localStorage.removeItem(e);
+		for (let e of Object.keys(localStorage)) e.startsWith(HC) && localStorage.removeItem(e);
 	} catch {}
 }
-var zC = class {
+var KC = class {
 	backend;
 	writer;
 	resource;
@@ -14407,15 +14492,15 @@ var zC = class {
 	async take(e) {
 		let { resource: t, backend: { keyring: n, account: r } } = this;
 		try {
-			for (let i of Object.keys(localStorage).filter((e) => e.startsWith(FC))) {
+			for (let i of Object.keys(localStorage).filter((e) => e.startsWith(HC))) {
 				let a = JSON.parse(localStorage.getItem(i) ?? "{}");
-				if (!(Date.now() - a.created < IC)) localStorage.removeItem(i);
+				if (!(Date.now() - a.created < UC)) localStorage.removeItem(i);
 				else if (a.resource === t) {
 					let i = await n.open({
 						purpose: "upload",
 						resource: t,
 						sender: r
-					}, a.sealed), o = i?.source === LC(e) ? Ix(i) : null;
+					}, a.sealed), o = i?.source === WC(e) ? Ux(i) : null;
 					if (!o || this.active.has(o.id)) continue;
 					return this.active.add(o.id), o;
 				}
@@ -14429,9 +14514,9 @@ var zC = class {
 			try {
 				let n = await this.writer.prepare({ purpose: "upload" }, {
 					...e,
-					source: LC(t)
+					source: WC(t)
 				}, async (e) => e)();
-				this.active.has(e.id) && localStorage.setItem(FC + e.id, JSON.stringify({
+				this.active.has(e.id) && localStorage.setItem(HC + e.id, JSON.stringify({
 					created: Date.now(),
 					resource: this.resource,
 					sealed: n
@@ -14442,29 +14527,29 @@ var zC = class {
 	remove({ id: e }) {
 		this.active.delete(e);
 		try {
-			localStorage.removeItem(FC + e);
+			localStorage.removeItem(HC + e);
 		} catch {}
 	}
-}, BC = 50, VC = 3e5, HC = class {
+}, qC = 50, JC = 3e5, YC = class {
 	documents;
 	host;
 	previews = /* @__PURE__ */ new Map();
 	constructor({ backend: e, transport: t, changed: n }, r, i) {
-		this.documents = new NC(t, r.id), this.host = {
+		this.documents = new BC(t, r.id), this.host = {
 			changed: n,
-			chunks: new wC(t, r.id),
-			log: new zC(e, i, Ib(r)),
+			chunks: new jC(t, r.id),
+			log: new KC(e, i, Rb(r)),
 			cachePreview: (e, t) => this.cachePreview(e, t)
 		};
 	}
 	upload(e) {
-		return new PC(this.host, e);
+		return new VC(this.host, e);
 	}
 	open(e) {
 		let t = new AbortController(), n = 0;
 		return new ReadableStream({
 			pull: async (r) => {
-				r.enqueue(await this.host.chunks.fetch(e, n, t)), ++n === Ax(e.size) && r.close();
+				r.enqueue(await this.host.chunks.fetch(e, n, t)), ++n === Lx(e.size) && r.close();
 			},
 			cancel: () => t.abort()
 		}, { highWaterMark: 0 });
@@ -14472,9 +14557,9 @@ var zC = class {
 	async fetchPreview(e) {
 		let t = this.previews.get(e.id);
 		if (t) return t;
-		let n = await this.host.chunks.fetch(e, 0, { signal: AbortSignal.timeout(VC) }), r = AC(n);
+		let n = await this.host.chunks.fetch(e, 0, { signal: AbortSignal.timeout(JC) }), r = LC(n);
 		if (!r || Math.max(r.width, r.height) > 1024) throw new i("file_damaged", "the preview is not a small JPEG image");
-		let a = new Blob([n], { type: TC });
+		let a = new Blob([n], { type: MC });
 		return this.cachePreview(e.id, a), a;
 	}
 	fetchDocumentPreview(e) {
@@ -14488,9 +14573,9 @@ var zC = class {
 	}
 	cachePreview(e, t) {
 		let [n] = this.previews.set(e, t).keys();
-		n && this.previews.size > BC && this.previews.delete(n);
+		n && this.previews.size > qC && this.previews.delete(n);
 	}
-}, UC = 64, WC = 1e6, GC = 6e4, KC = 16, qC = ({ kind: e }) => e === "joined" || e === "left", JC = class e {
+}, XC = 64, ZC = 1e6, QC = 6e4, $C = 16, ew = ({ kind: e }) => e === "joined" || e === "left", tw = class e {
 	kms;
 	resource;
 	byAccount = /* @__PURE__ */ new Map();
@@ -14517,7 +14602,7 @@ var zC = class {
 					let t = this.byAccount.get(e.authId) ?? [];
 					this.byAccount.set(e.authId, t), t.push(e), this.suspensions.delete(e.authId), e.suspendedUri && this.suspensions.set(e.authId, this.count), this.count++;
 				}
-				e = n.length === UC && t < WC;
+				e = n.length === XC && t < ZC;
 			}
 		}
 	}
@@ -14542,11 +14627,11 @@ var zC = class {
 		return this.byAccount.get(e)?.findLast(({ removed: t, actorId: n }) => !t && n && n !== e)?.actorId ?? "";
 	}
 	async attributeNotices(e, t = !1) {
-		let n = e.filter(qC);
+		let n = e.filter(ew);
 		if (n.length === 0) return e;
 		let r = t ? await this.fetchLatest([...new Set(n.flatMap(({ accounts: e }) => e))]) : null;
 		return r || await this.refresh(), e.map((e) => {
-			if (!qC(e)) return e;
+			if (!ew(e)) return e;
 			let t = new Map(e.accounts.map((t) => [t, this.findActor(t, e, r ?? this.byAccount)])), [n = e.sender, i] = new Set(t.values());
 			return {
 				...e,
@@ -14557,8 +14642,8 @@ var zC = class {
 	}
 	async fetchLatest(e) {
 		let t = /* @__PURE__ */ new Map();
-		for (let n = 0; n < e.length; n += KC) {
-			let r = e.slice(n, n + KC), i = await Q(async () => this.kms.queryMembers?.(this.resource, { authIds: r })).catch((e) => {
+		for (let n = 0; n < e.length; n += $C) {
+			let r = e.slice(n, n + $C), i = await Q(async () => this.kms.queryMembers?.(this.resource, { authIds: r })).catch((e) => {
 				if (!Z(e, "bad_request") && !Z(e, "forbidden")) throw e;
 			});
 			if (!i) return null;
@@ -14574,16 +14659,16 @@ var zC = class {
 	}
 	findActor(e, { kind: t, created: n, sender: r }, i) {
 		if (e === r && t === "left") return r;
-		let a = i.get(e) ?? [], o = ({ date: e }) => Date.parse(e) - n.getTime(), s = a.findLastIndex((e) => o(e) <= 0), c = a.slice(Math.max(s, 0), s + 2).findLast((e) => !!e.removed == (t === "left") && o(e) <= GC);
+		let a = i.get(e) ?? [], o = ({ date: e }) => Date.parse(e) - n.getTime(), s = a.findLastIndex((e) => o(e) <= 0), c = a.slice(Math.max(s, 0), s + 2).findLast((e) => !!e.removed == (t === "left") && o(e) <= QC);
 		return c ? c.actorId ?? e : r.startsWith("unknown@") ? e : r;
 	}
-}, YC = {
+}, nw = {
 	added: [],
 	removed: []
-}, XC = 2592e6, ZC = ({ restoreDate: e, confirmedBy: t }) => !t && Date.now() - Date.parse(e) < XC;
-async function QC(e, { routed: t, authorized: n, changes: r, fetchTimes: i }) {
-	let a = new Set(t.members.map(({ account: e }) => e)), o = new Set(n), s = ZC(e) ? [...a].filter((e) => !o.has(e)) : [], c = n.filter((e) => !a.has(e) && !t.departed?.includes(e));
-	if (s.length + c.length === 0) return YC;
+}, rw = 2592e6, iw = ({ restoreDate: e, confirmedBy: t }) => !t && Date.now() - Date.parse(e) < rw;
+async function aw(e, { routed: t, authorized: n, changes: r, fetchTimes: i }) {
+	let a = new Set(t.members.map(({ account: e }) => e)), o = new Set(n), s = iw(e) ? [...a].filter((e) => !o.has(e)) : [], c = n.filter((e) => !a.has(e) && !t.departed?.includes(e));
+	if (s.length + c.length === 0) return nw;
 	let { changed: l } = await i(), u = (t) => {
 		let n = Date.parse(l[t] ?? "");
 		return n > r.findLastChange(t) && n < Date.parse(e.restoreDate);
@@ -14594,10 +14679,10 @@ async function QC(e, { routed: t, authorized: n, changes: r, fetchTimes: i }) {
 	};
 }
 // src/lib/messaging/access.ts
-function $C({ uri: e, authorizations: t }, { authIds: n, after: r = 0, count: i = 0 }) {
+function ow({ uri: e, authorizations: t }, { authIds: n, after: r = 0, count: i = 0 }) {
 	return n ? t.filter(({ authId: t }) => n.includes(t) || n.includes(`${t}@${e.split("/")[2]}`)) : t.toSorted((e, t) => e.role.localeCompare(t.role) || Date.parse(e.createDate) - Date.parse(t.createDate)).slice(r, r + i);
 }
-var ew = class {
+var sw = class {
 	current = null;
 	recovery;
 	isRefused = !1;
@@ -14618,7 +14703,7 @@ var ew = class {
 			let r = await t.resource(this.uri);
 			return {
 				...r,
-				authorizations: $C(r, e)
+				authorizations: ow(r, e)
 			};
 		}));
 	}
@@ -14638,11 +14723,11 @@ var ew = class {
 		}
 		return n;
 	}
-}, tw = 1e4;
-function nw({ authId: e }, t) {
+}, cw = 1e4;
+function lw({ authId: e }, t) {
 	return e.includes("@") ? e : `${e}@${t.domain}`;
 }
-var rw = class {
+var uw = class {
 	access;
 	services;
 	space;
@@ -14650,7 +14735,7 @@ var rw = class {
 	current = null;
 	marked = !1;
 	constructor(e, t, n) {
-		this.repairMembers = n, this.services = e, this.space = t, this.access = new ew(e, Ib(t));
+		this.repairMembers = n, this.services = e, this.space = t, this.access = new sw(e, Rb(t));
 	}
 	prepare(e, t, n) {
 		let { keyring: r, account: i } = this.services.backend, a;
@@ -14658,7 +14743,7 @@ var rw = class {
 			let { uri: o, epoch: s } = await this.fetchSendingKey();
 			a?.key !== o && (a = await r.seal({
 				...e,
-				resource: Ib(this.space),
+				resource: Rb(this.space),
 				key: o,
 				sender: i
 			}, t));
@@ -14670,28 +14755,28 @@ var rw = class {
 		};
 	}
 	async markDirect() {
-		this.space.peer && !this.marked && (this.marked = await Tx(this.services.backend, Ib(this.space), "direct"));
+		this.space.peer && !this.marked && (this.marked = await Mx(this.services.backend, Rb(this.space), "direct"));
 	}
 	forgetKey() {
 		this.current = null;
 	}
 	async fetchSendingKey() {
 		let e = Date.now();
-		if (this.current && Math.abs(e - this.current.fetchedAt) < tw) return this.current;
+		if (this.current && Math.abs(e - this.current.fetchedAt) < cw) return this.current;
 		let { space: t, services: { transport: n, backend: r } } = this;
-		if (t.peer && ![t.peer, r.account].map(Fb).includes(t.domain)) throw new i("foreign_member", "the KMS of a third organization holds the keys of this direct space");
-		let { epoch: a, members: o } = await n.attempt("GET", `/spaces/${t.id}`), s = !t.peer && o > 1e3, c = () => s ? this.access.queryResource() : this.access.fetchResource(), l = await c(), u = t.domain === Fb(r.account);
+		if (t.peer && ![t.peer, r.account].map(Lb).includes(t.domain)) throw new i("foreign_member", "the KMS of a third organization holds the keys of this direct space");
+		let { epoch: a, members: o } = await n.attempt("GET", `/spaces/${t.id}`), s = !t.peer && o > 1e3, c = () => s ? this.access.queryResource() : this.access.fetchResource(), l = await c(), u = t.domain === Lb(r.account);
 		!t.peer && u && (s ? l.memberCount ?? Infinity : l.authorizations.length) > o && (await this.repairMembers(), l = await c());
 		let { authorizations: d, currentKeyUri: f = "" } = l;
-		if (t.peer && d.some((e) => ![t.peer, r.account].includes(nw(e, t)))) throw new i("foreign_member", "a third account has access to this direct space");
-		if (l.services?.includes("xmpp") && !Zb(t.peer ?? "")) throw new i("foreign_member", "the appliance conceals that this space has an XMPP contact");
+		if (t.peer && d.some((e) => ![t.peer, r.account].includes(lw(e, t)))) throw new i("foreign_member", "a third account has access to this direct space");
+		if (l.services?.includes("xmpp") && !ix(t.peer ?? "")) throw new i("foreign_member", "the appliance conceals that this space has an XMPP contact");
 		return await this.markDirect(), this.current = {
 			uri: f,
 			epoch: a,
 			fetchedAt: e
 		}, this.current;
 	}
-}, iw = 200, aw = class {
+}, dw = 200, fw = class {
 	recent = [];
 	summary = null;
 	revision = 0;
@@ -14711,23 +14796,23 @@ var rw = class {
 	async listAccounts(e) {
 		let t = [];
 		if (!e && !this.summary?.foreignCount) return t;
-		for (let n = 0;; n += iw) {
+		for (let n = 0;; n += dw) {
 			let { authorizations: r } = await Q(() => this.access.queryResource({
 				after: n,
-				count: iw
+				count: dw
 			}));
 			for (let n of r) {
-				let r = nw(n, this.space);
-				if (e || Fb(r) !== this.domain) t.push(r);
+				let r = lw(n, this.space);
+				if (e || Lb(r) !== this.domain) t.push(r);
 				else if (n.role !== "moderator") return t;
 			}
-			if (r.length < iw) return t;
+			if (r.length < dw) return t;
 		}
 	}
 	async select(e) {
 		if (e.authIds?.length === 0) return [];
 		let { authorizations: t } = await Q(() => this.access.queryResource(e)), n = t.map((e) => ({
-			account: nw(e, this.space),
+			account: lw(e, this.space),
 			moderator: e.role === "moderator",
 			read: 0,
 			addedBy: e.addedBy ?? "",
@@ -14735,11 +14820,11 @@ var rw = class {
 		})), r = new Set(n.map(({ account: e }) => e));
 		return this.recent = [...n.filter(({ suspended: e }) => !e), ...this.recent.filter(({ account: e }) => !r.has(e))].slice(0, 200), this.changed(), n;
 	}
-}, ow = 200, sw = class {
+}, pw = 200, mw = class {
 	changes;
 	pages;
 	restored = null;
-	disputes = YC;
+	disputes = nw;
 	services;
 	space;
 	writer;
@@ -14751,7 +14836,7 @@ var rw = class {
 	readState;
 	checkedRestore = null;
 	constructor(e, t, n, r) {
-		this.readState = r, this.pages = new aw(t, n.access, e.changed), this.services = e, this.space = t, this.writer = n, this.changes = new JC(e.backend.kms, Ib(t)), this.path = `/spaces/${t.id}/members`;
+		this.readState = r, this.pages = new fw(t, n.access, e.changed), this.services = e, this.space = t, this.writer = n, this.changes = new tw(e.backend.kms, Rb(t)), this.path = `/spaces/${t.id}/members`;
 	}
 	get current() {
 		return this.isPaged ? this.pages.recent : this.listed?.map((e) => ({
@@ -14773,14 +14858,14 @@ var rw = class {
 	}
 	get hasExternal() {
 		if (this.isPaged) return !!this.pages.summary?.foreignCount;
-		let e = Fb(this.services.backend.account);
-		return this.listed?.some(({ account: t }) => Fb(t) !== e) ?? !1;
+		let e = Lb(this.services.backend.account);
+		return this.listed?.some(({ account: t }) => Lb(t) !== e) ?? !1;
 	}
 	async list() {
 		let e = ++this.requests, t = await this.services.transport.call("GET", this.path), n = await this.confirmDepartures(t.departed ?? []), r = await this.completeDepartures(n), i = (await this.fetchAuthorizations()).toSorted((e, t) => Date.parse(e.createDate) - Date.parse(t.createDate));
 		this.changes.noteRestore(this.writer.access.recovery?.restoreDate), await this.changes.refresh();
 		let a = this.space.peer ? [] : await this.changes.listSuspended(), o = i.map((e) => ({
-			account: nw(e, this.space),
+			account: lw(e, this.space),
 			role: e.role
 		}));
 		for (let { account: e, read: n = 0 } of t.members) this.noteRead(e, n);
@@ -14797,17 +14882,25 @@ var rw = class {
 			read: this.positions.get(e.account) ?? 0
 		}));
 	}
+	async selectUnlisted(e) {
+		let t = /* @__PURE__ */ new Set();
+		for (let n = 0; n < e.length; n += pw) {
+			let { authorizations: r } = await this.writer.access.queryResource({ authIds: e.slice(n, n + pw) });
+			for (let e of r) t.add(lw(e, this.space));
+		}
+		return e.filter((e) => !t.has(e));
+	}
 	async load() {
 		if (!this.isPaged) return void await this.list();
 		let { memberCount: e, group: t, recovery: n } = await this.pages.refresh(), { role: r, members: i } = this.readState(), a = n?.restoreDate ?? "";
 		if (this.disputes.added.length + this.disputes.removed.length > 0) return void await this.list();
 		if (r !== "moderator" || this.isGuest || this.checkedRestore === a) return;
 		let o = await this.fetchSummary();
-		(((e ?? i) !== i || o.group !== t?.id || o.departed) && !this.listed || n && ZC(n)) && await this.list(), this.checkedRestore = a;
+		(((e ?? i) !== i || o.group !== t?.id || o.departed) && !this.listed || n && iw(n)) && await this.list(), this.checkedRestore = a;
 	}
 	async settleDepartures() {
 		if (!this.isLarge) return void await this.list();
-		let { epoch: e, departed: t } = await this.fetchSummary(), n = await this.completeDepartures((t ?? []).filter((e) => Fb(e) !== this.space.domain));
+		let { epoch: e, departed: t } = await this.fetchSummary(), n = await this.completeDepartures((t ?? []).filter((e) => Lb(e) !== this.space.domain));
 		n.length > 0 && await this.submitRepair({
 			epoch: e,
 			remove: n
@@ -14833,13 +14926,13 @@ var rw = class {
 		this.positions.set(e, Math.max(t, this.positions.get(e) ?? 0));
 	}
 	get isGuest() {
-		return this.space.domain !== Fb(this.services.backend.account);
+		return this.space.domain !== Lb(this.services.backend.account);
 	}
 	checkHost() {
 		if (this.isGuest) throw new i("forbidden", `only accounts of ${this.space.domain} can change the members of this space`);
 	}
 	async confirmDepartures(e) {
-		let t = (e) => Fb(e) === this.space.domain;
+		let t = (e) => Lb(e) === this.space.domain;
 		return e.some(t) && await this.changes.refresh(), e.filter((e) => !t(e) || !this.space.peer && e !== this.services.backend.account && this.changes.isLeaver(e));
 	}
 	async completeDepartures(e) {
@@ -14855,7 +14948,7 @@ var rw = class {
 	}
 	async prepareChange(e) {
 		let t = await this.writer.access.queryResource({ authIds: e });
-		return t.fixed && await Tx(this.services.backend, t.uri, "group"), t;
+		return t.fixed && await Mx(this.services.backend, t.uri, "group"), t;
 	}
 	async repair({ epoch: e, members: t, departed: n, group: r = "" }, i, a) {
 		let o = this.writer.access.current?.group?.id ?? "";
@@ -14863,7 +14956,7 @@ var rw = class {
 			await this.services.transport.attempt("PUT", `/spaces/${this.space.id}/group`, { group: o }).catch(() => void 0);
 			return;
 		}
-		let s = new Map(t.map((e) => [e.account, e.role])), c = new Set(i.map((e) => e.account)), { recovery: l } = this.writer.access, u = l ? await QC(l, {
+		let s = new Map(t.map((e) => [e.account, e.role])), c = new Set(i.map((e) => e.account)), { recovery: l } = this.writer.access, u = l ? await aw(l, {
 			routed: {
 				epoch: e,
 				members: t,
@@ -14872,16 +14965,16 @@ var rw = class {
 			authorized: [...c],
 			changes: this.changes,
 			fetchTimes: () => this.services.transport.call("GET", `${this.path}/times`)
-		}).catch(() => null) : YC;
+		}).catch(() => null) : nw;
 		if (!u) return;
 		u !== this.disputes && this.services.changed(), this.disputes = u;
 		let d = [...n ?? [], ...u.removed], f = [...s.keys()].filter((e) => !c.has(e) && !u.added.includes(e)).concat(a), p = i.filter(({ account: e, role: t }) => s.has(e) ? t === "moderator" && s.get(e) !== t : !d.includes(e));
 		f.length > 0 && await this.submitRepair({
 			epoch: e,
-			remove: f.slice(0, Nb)
+			remove: f.slice(0, Fb)
 		}), p.length > 0 && await this.submitRepair({
 			epoch: e,
-			add: p.slice(0, Nb)
+			add: p.slice(0, Fb)
 		});
 	}
 	submitRepair(e) {
@@ -14889,19 +14982,19 @@ var rw = class {
 	}
 	async authorize(e, t) {
 		this.checkGroup(), this.checkHost();
-		for (let n = 0; n < t.length; n += ow) await this.authorizeBatch(e, t.slice(n, n + ow));
+		for (let n = 0; n < t.length; n += pw) await this.authorizeBatch(e, t.slice(n, n + pw));
 	}
 	async authorizeBatch(e, t) {
-		let { authorizations: n, memberCount: r = 0 } = await Q(() => this.prepareChange(t)), a = new Set(n.map((e) => nw(e, this.space))), o = t.length - a.size;
-		if (o > 0 && r + o > 1e4) throw new i("too_large", `a space has at most ${Mb} members`);
-		await Q(() => this.services.backend.kms.authorize(Ib(this.space), t, e));
+		let { authorizations: n, memberCount: r = 0 } = await Q(() => this.prepareChange(t)), a = new Set(n.map((e) => lw(e, this.space))), o = t.length - a.size;
+		if (o > 0 && r + o > 1e4) throw new i("too_large", `a space has at most ${Pb} members`);
+		await Q(() => this.services.backend.kms.authorize(Rb(this.space), t, e));
 		try {
 			await this.change({ add: t.map((t) => ({
 				account: t,
 				role: e
 			})) });
 		} catch (e) {
-			if (!Kb(e)) for (let e of t) a.has(e) || await this.deauthorize(e);
+			if (!$b(e)) for (let e of t) a.has(e) || await this.deauthorize(e);
 			throw e;
 		}
 	}
@@ -14916,19 +15009,19 @@ var rw = class {
 		return this.writer.forgetKey(), this.services.transport.call("PATCH", this.path, e);
 	}
 	async appointSuccessor() {
-		let e = await (this.isLarge ? this.pages.select({ count: ow }) : this.list()), { account: t } = this.services.backend, n = e.filter((e) => e.account !== t && !my(e.account) && Fb(e.account) === this.space.domain);
+		let e = await (this.isLarge ? this.pages.select({ count: pw }) : this.list()), { account: t } = this.services.backend, n = e.filter((e) => e.account !== t && !my(e.account) && Lb(e.account) === this.space.domain);
 		n[0] && e.some((e) => e.moderator && e.account === t) && !n.some((e) => e.moderator) && await this.promote(n[0].account);
 	}
 };
 // src/lib/messaging/unread.ts
-function cw(e, t) {
+function hw(e, t) {
 	return {
 		read: Math.max(t.read, e?.read ?? 0),
 		mentions: [.../* @__PURE__ */ new Set([...e?.mentions ?? [], ...t.mentions])].slice(-200),
 		latest: e && e.latest.sequence >= t.latest.sequence ? e.latest : t.latest
 	};
 }
-function lw({ unread: e, read: t, sequence: n, mentioned: r }) {
+function gw({ unread: e, read: t, sequence: n, mentioned: r }) {
 	return e ?? {
 		threads: n > t ? [{
 			thread: 0,
@@ -14942,7 +15035,7 @@ function lw({ unread: e, read: t, sequence: n, mentioned: r }) {
 		}] : []
 	};
 }
-function uw(e, t, n) {
+function _w(e, t, n) {
 	let r = ({ sequence: t, version: r, thread: i }, a) => t === e.sequence + a + 1 && r === e.version + a + 1 && t <= (n.get(i)?.read ?? 0), i = t.at(-1);
 	return !i || !e.unread || e.unread.threads.some(({ thread: e }) => n.has(e)) || !t.every(r) ? null : {
 		...e,
@@ -14950,8 +15043,8 @@ function uw(e, t, n) {
 		version: i.version
 	};
 }
-function dw(e, t, n) {
-	let r = lw(e), i = new Map(r.threads.map((e) => [e.thread, e])), a = new Map(r.mentions.map((e) => [e.sequence, e]));
+function vw(e, t, n) {
+	let r = gw(e), i = new Map(r.threads.map((e) => [e.thread, e])), a = new Map(r.mentions.map((e) => [e.sequence, e]));
 	for (let [e, { read: t }] of n) {
 		let n = i.get(e);
 		n && t < n.last ? i.set(e, {
@@ -14982,10 +15075,10 @@ function dw(e, t, n) {
 	};
 }
 // src/lib/messaging/reads.ts
-var fw = 300, pw = 3e4, mw = 2e3, hw = ({ sequence: e, updated: t }) => ({
+var yw = 300, bw = 3e4, xw = 2e3, Sw = ({ sequence: e, updated: t }) => ({
 	sequence: e,
 	createdAt: Date.parse(t)
-}), gw = class {
+}), Cw = class {
 	held = /* @__PURE__ */ new Set();
 	services;
 	path;
@@ -15002,10 +15095,10 @@ var fw = 300, pw = 3e4, mw = 2e3, hw = ({ sequence: e, updated: t }) => ({
 	needsFetch = !1;
 	hasFetched = !1;
 	constructor(e, t) {
-		this.services = e, this.state = t, this.path = `/spaces/${t.id}`, this.latest = hw(t), this.marks = new Map(e.backend.marks?.get(t.id)), this.unverified = new Map(this.marks);
+		this.services = e, this.state = t, this.path = `/spaces/${t.id}`, this.latest = Sw(t), this.marks = new Map(e.backend.marks?.get(t.id)), this.unverified = new Map(this.marks);
 	}
 	get snapshot() {
-		return this.computed ??= dw(this.state, this.arrivals.values(), this.marks), this.computed;
+		return this.computed ??= vw(this.state, this.arrivals.values(), this.marks), this.computed;
 	}
 	get isPerThread() {
 		return this.state.unread !== void 0;
@@ -15024,7 +15117,7 @@ var fw = 300, pw = 3e4, mw = 2e3, hw = ({ sequence: e, updated: t }) => ({
 		return this.snapshot.mentions.some((t) => t.thread === (e ?? t.thread));
 	}
 	markRead(e, t, n = []) {
-		this.marks.set(e, cw(this.marks.get(e), {
+		this.marks.set(e, hw(this.marks.get(e), {
 			read: t,
 			mentions: n,
 			latest: this.latest
@@ -15046,13 +15139,13 @@ var fw = 300, pw = 3e4, mw = 2e3, hw = ({ sequence: e, updated: t }) => ({
 		this.needsFetch = !0, this.enqueueSync();
 	}
 	noteEvent() {
-		return this.awaitedEvents = this.awaitedEvents.filter((e) => Date.now() - e < mw), !this.awaitedEvents.shift() && (this.scheduleSync(), !0);
+		return this.awaitedEvents = this.awaitedEvents.filter((e) => Date.now() - e < xw), !this.awaitedEvents.shift() && (this.scheduleSync(), !0);
 	}
 	enqueueSync() {
 		!this.isSyncQueued && this.services.backend.tracksThreads && (this.isSyncQueued = !0, this.queue = this.queue.then(async () => {
 			this.isSyncQueued = !1, (this.needsFetch || this.marks.size !== 0) && (clearTimeout(this.retryTimer), await this.synchronize().catch((e) => {
-				this.needsFetch = !0, this.unverified = new Map([...this.marks, ...this.unverified]), Kb(e) && (this.retryTimer = setTimeout(() => this.scheduleSync(), pw));
-			}), await new Promise((e) => setTimeout(e, fw)));
+				this.needsFetch = !0, this.unverified = new Map([...this.marks, ...this.unverified]), $b(e) && (this.retryTimer = setTimeout(() => this.scheduleSync(), bw));
+			}), await new Promise((e) => setTimeout(e, yw)));
 		}));
 	}
 	noteMessage({ sequence: e, version: t, thread: n = 0, kind: r, sender: i, accounts: a, revision: o, created: s }) {
@@ -15061,7 +15154,7 @@ var fw = 300, pw = 3e4, mw = 2e3, hw = ({ sequence: e, updated: t }) => ({
 			sequence: e,
 			createdAt: Date.parse(s)
 		}), t <= (this.arrivals.get(e)?.version ?? this.state.version) || i === c)) return;
-		let l = r === "text" && Lb(a ?? [], c);
+		let l = r === "text" && zb(a ?? [], c);
 		this.arrivals.set(e, {
 			sequence: e,
 			version: t,
@@ -15070,10 +15163,10 @@ var fw = 300, pw = 3e4, mw = 2e3, hw = ({ sequence: e, updated: t }) => ({
 		}), l && o && e <= this.state.sequence && this.findThread(n) && this.scheduleSync(), this.invalidate();
 	}
 	noteState(e) {
-		e.sequence === this.latest.sequence && (this.latest = hw(e)), !this.hasFetched && e.version >= this.state.version && this.adoptState(e), (this.hasFetched && JSON.stringify(lw(e)) !== JSON.stringify(lw(this.state)) || this.marks.size > 0 || this.hasFetched && this.arrivals.size > 0) && this.scheduleSync();
+		e.sequence === this.latest.sequence && (this.latest = Sw(e)), !this.hasFetched && e.version >= this.state.version && this.adoptState(e), (this.hasFetched && JSON.stringify(gw(e)) !== JSON.stringify(gw(this.state)) || this.marks.size > 0 || this.hasFetched && this.arrivals.size > 0) && this.scheduleSync();
 	}
 	rewind(e) {
-		this.arrivals.clear(), this.unverified = new Map([...this.marks, ...this.unverified]), this.latest = hw(e), this.adoptState(e), this.marks.size > 0 && this.scheduleSync();
+		this.arrivals.clear(), this.unverified = new Map([...this.marks, ...this.unverified]), this.latest = Sw(e), this.adoptState(e), this.marks.size > 0 && this.scheduleSync();
 	}
 	enqueueWrite(e) {
 		let t = this.queue.then(() => this.synchronize(e));
@@ -15084,7 +15177,7 @@ var fw = 300, pw = 3e4, mw = 2e3, hw = ({ sequence: e, updated: t }) => ({
 		let t = [...this.marks];
 		for (let [e, n] of t) await this.sendMark(e, n);
 		await e?.();
-		let n = e || this.needsFetch ? null : uw(this.state, [...this.arrivals.values()], new Map(t));
+		let n = e || this.needsFetch ? null : _w(this.state, [...this.arrivals.values()], new Map(t));
 		this.needsFetch = !1;
 		let r = n ?? await this.services.transport.call("GET", this.path);
 		for (let [e, n] of t) this.marks.get(e) === n && this.marks.delete(e);
@@ -15120,7 +15213,7 @@ var fw = 300, pw = 3e4, mw = 2e3, hw = ({ sequence: e, updated: t }) => ({
 	}
 	adoptState(e) {
 		let t = this.computed && JSON.stringify([this.computed, this.isPerThread]);
-		this.state = e, e.sequence > this.latest.sequence && (this.latest = hw(e));
+		this.state = e, e.sequence > this.latest.sequence && (this.latest = Sw(e));
 		for (let { sequence: t, version: n } of this.arrivals.values()) n <= e.version && this.arrivals.delete(t);
 		this.computed = null, t && t === JSON.stringify([this.snapshot, this.isPerThread]) || this.services.changed();
 	}
@@ -15129,7 +15222,7 @@ var fw = 300, pw = 3e4, mw = 2e3, hw = ({ sequence: e, updated: t }) => ({
 	}
 };
 // src/lib/messaging/timeline.ts
-function _w(e, t) {
+function ww(e, t) {
 	let n = 0;
 	for (let r = e.length; n < r;) {
 		let i = n + r >> 1;
@@ -15137,7 +15230,7 @@ function _w(e, t) {
 	}
 	return n;
 }
-var vw = class {
+var Tw = class {
 	fetchPage;
 	changed;
 	known = [];
@@ -15164,20 +15257,20 @@ var vw = class {
 		}), this.loading) : Promise.resolve();
 	}
 	find(e) {
-		let t = this.known[_w(this.known, e)];
+		let t = this.known[ww(this.known, e)];
 		return t?.sequence === e ? t : void 0;
 	}
 	listKnown(e = 0, t = Infinity) {
-		return this.known.slice(_w(this.known, e), _w(this.known, t + 1));
+		return this.known.slice(ww(this.known, e), ww(this.known, t + 1));
 	}
 	merge(e) {
 		if (e.sequence <= this.expired && !e.deleted) return;
 		let t = this.find(e.sequence);
-		(t?.version ?? 0) >= e.version || (this.known.splice(_w(this.known, e.sequence), +!!t, e), this.sorted = null);
+		(t?.version ?? 0) >= e.version || (this.known.splice(ww(this.known, e.sequence), +!!t, e), this.sorted = null);
 	}
 	expire(e) {
 		this.expired = Math.max(this.expired, e);
-		let t = this.known.splice(0, _w(this.known, e + 1));
+		let t = this.known.splice(0, ww(this.known, e + 1));
 		return this.sorted = null, t.filter((e) => e.replies > 0);
 	}
 	reload() {
@@ -15189,7 +15282,7 @@ var vw = class {
 		for (let e of t) this.merge(e);
 		this.floor = n ? t[0]?.sequence ?? 0 : 0, this.sorted = null, this.changed();
 	}
-}, yw = class {
+}, Ew = class {
 	webhooks = /* @__PURE__ */ new Map();
 	id;
 	resource;
@@ -15213,10 +15306,10 @@ var vw = class {
 		at: 0
 	};
 	constructor(e, t) {
-		this.services = e, this.state = t, this.id = t.id, this.peer = t.peer ?? "", this.domain = t.domain, this.resource = Ib(t), this.path = `/spaces/${t.id}`, this.reads = new gw(e, t), this.offline = new xC(t.id, e.backend.cache), this.writer = new rw(e, t, () => this.members.settleDepartures()), this.members = new sw(e, t, this.writer, () => this.state), this.files = new HC(e, t, this.writer);
+		this.services = e, this.state = t, this.id = t.id, this.peer = t.peer ?? "", this.domain = t.domain, this.resource = Rb(t), this.path = `/spaces/${t.id}`, this.reads = new Cw(e, t), this.offline = new OC(t.id, e.backend.cache), this.writer = new uw(e, t, () => this.members.settleDepartures()), this.members = new mw(e, t, this.writer, () => this.state), this.files = new YC(e, t, this.writer);
 	}
 	get info() {
-		let { peer: e, title: { text: t }, state: { moderated: n, role: r, external: i, members: a, sequence: o, expired: s, read: c, mentioned: l, notify: u } } = this, d = this.domain === Fb(this.services.backend.account) ? "" : this.domain;
+		let { peer: e, title: { text: t }, state: { moderated: n, role: r, external: i, members: a, sequence: o, expired: s, read: c, mentioned: l, notify: u } } = this, d = this.domain === Lb(this.services.backend.account) ? "" : this.domain;
 		return {
 			host: d,
 			unreachable: this.state.unreachable === !0,
@@ -15239,14 +15332,14 @@ var vw = class {
 		};
 	}
 	timeline(e = 0) {
-		let t = this.timelines.get(e) ?? new vw((t) => this.history({
+		let t = this.timelines.get(e) ?? new Tw((t) => this.history({
 			thread: e,
 			before: t
 		}), this.services.changed);
 		return this.timelines.set(e, t), t;
 	}
 	async history({ thread: e = 0, before: t = 0, after: n = 0, limit: r = 50 } = {}) {
-		return this.loadPage(() => this.services.transport.call("GET", `${this.path}/messages?thread=${e}&before=${t}&after=${n}&limit=${r}`), (i) => vC(i, {
+		return this.loadPage(() => this.services.transport.call("GET", `${this.path}/messages?thread=${e}&before=${t}&after=${n}&limit=${r}`), (i) => TC(i, {
 			thread: e,
 			before: t,
 			after: n,
@@ -15257,14 +15350,14 @@ var vw = class {
 		return (await this.loadPage(async () => ({
 			messages: [await this.services.transport.call("GET", `${this.path}/messages/${e}`)],
 			more: !1
-		}), (t) => yC(t, e))).messages[0];
+		}), (t) => EC(t, e))).messages[0];
 	}
 	async edit(e, t) {
 		let n = {
 			...t,
 			files: e.content?.files ?? []
 		};
-		hS(n);
+		SS(n);
 		let r = e.revision + 1;
 		return this.absorbOne(await Q(this.writer.prepare({
 			purpose: "message",
@@ -15286,7 +15379,7 @@ var vw = class {
 			epoch: n,
 			content: t
 		});
-		return this.absorbOne(await Q(t.length === 0 ? n : this.writer.prepare(gS(e), { emoji: t }, n)));
+		return this.absorbOne(await Q(t.length === 0 ? n : this.writer.prepare(CS(e), { emoji: t }, n)));
 	}
 	setTitle(e) {
 		return Q(this.writer.prepare({ purpose: "title" }, { text: e }, (e, t) => this.services.transport.attempt("PUT", `${this.path}/title`, {
@@ -15342,7 +15435,7 @@ var vw = class {
 			thread: t,
 			content: r,
 			mentions: n.mentions,
-			files: Mx(n.files)
+			files: zx(n.files)
 		}))());
 	}
 	async update(e) {
@@ -15417,14 +15510,14 @@ var vw = class {
 		for (let e of this.timelines.values()) e.reload();
 	}
 	async decryptMessages(e) {
-		let { keyring: t, showsQuotes: n } = this.services.backend, r = await Promise.all(e.map((e) => Q(() => _S(t, this.resource, e))));
+		let { keyring: t, showsQuotes: n } = this.services.backend, r = await Promise.all(e.map((e) => Q(() => wS(t, this.resource, e))));
 		for (let { sender: e, webhook: t, sequence: n } of r) t && n > (this.webhooks.get(e)?.sequence ?? 0) && this.webhooks.set(e, {
 			...t,
 			sequence: n
 		});
 		let i = r.map((e) => n && e.content?.quote ? {
 			...e,
-			content: oS(e.content, this.id)
+			content: pS(e.content, this.id)
 		} : e);
 		return this.members.changes.attributeNotices(i, this.members.isLarge);
 	}
@@ -15436,7 +15529,7 @@ var vw = class {
 				...this.state,
 				sequence: n,
 				updated: a.toJSON()
-			}), r === "text" && Lb(i, t) && (this.state = {
+			}), r === "text" && zb(i, t) && (this.state = {
 				...this.state,
 				mentioned: Math.max(this.state.mentioned, n)
 			});
@@ -15477,7 +15570,7 @@ var vw = class {
 	async absorbOne(e) {
 		return (await this.absorb([e]))[0];
 	}
-}, bw = 6e4, xw = class {
+}, Dw = 6e4, Ow = class {
 	services;
 	known = /* @__PURE__ */ new Map();
 	timer;
@@ -15518,12 +15611,12 @@ var vw = class {
 	reportChange() {
 		clearTimeout(this.timer);
 		let e = [...this.known.values()].map(({ silencedUntil: e }) => e - Date.now()).filter((e) => e > 0);
-		e.length > 0 && (this.timer = setTimeout(() => this.reportChange(), Math.min(bw, ...e))), this.services.changed();
+		e.length > 0 && (this.timer = setTimeout(() => this.reportChange(), Math.min(Dw, ...e))), this.services.changed();
 	}
-}, Sw = (e) => e.map((e) => ({
+}, kw = (e) => e.map((e) => ({
 	account: e,
 	role: "participant"
-})), Cw = class e {
+})), Aw = class e {
 	account;
 	directory;
 	outbox;
@@ -15552,15 +15645,15 @@ var vw = class {
 		let t = () => this.scheduleChange();
 		this.account = e.account, this.services = {
 			backend: e,
-			transport: new Jb(e),
+			transport: new tx(e),
 			changed: t
-		}, this.channel = new fC(this.services), this.statuses = new xw(this.services), this.push = new SS(this.services.transport), this.directory = new ax(this.services), this.outbox = new xS(e.outbox, async (e) => (await this.fetchSpace(e.space)).submit(e), t), this.socket = new gC(e.origin, this.services.transport, {
+		}, this.channel = new yC(this.services), this.statuses = new Ow(this.services), this.push = new kS(this.services.transport), this.directory = new fx(this.services), this.outbox = new OS(e.outbox, async (e) => (await this.fetchSpace(e.space)).submit(e), t), this.socket = new CC(e.origin, this.services.transport, {
 			connected: () => this.resync(),
 			disconnected: () => {
 				this.activity.reset(), t();
 			},
 			received: (e) => this.handleEvent(e)
-		}), this.activity = new Vb(this.socket, t);
+		}), this.activity = new Ub(this.socket, t);
 	}
 	static async start(t) {
 		let n = new e(t);
@@ -15594,13 +15687,13 @@ var vw = class {
 		return this.followers.get(e)?.version ?? 0;
 	}
 	async createGroup({ title: e, members: t, moderated: n = !1 }) {
-		if (t.length >= 1e4) throw new i("too_large", `a space has at most ${Mb} members`);
-		let r = t.slice(0, Nb - 1), { kms: a, keyring: o } = this.services.backend, { uri: s, currentKeyUri: c = "" } = await Q(() => a.createResource({
+		if (t.length >= 1e4) throw new i("too_large", `a space has at most ${Pb} members`);
+		let r = t.slice(0, Fb - 1), { kms: a, keyring: o } = this.services.backend, { uri: s, currentKeyUri: c = "" } = await Q(() => a.createResource({
 			authIds: r,
 			moderated: n,
 			count: 1
 		}));
-		n && r.length === 1 && await Q(() => Tx(this.services.backend, s, "group"));
+		n && r.length === 1 && await Q(() => Mx(this.services.backend, s, "group"));
 		let l = await Q(() => o.seal({
 			purpose: "title",
 			resource: s,
@@ -15611,7 +15704,7 @@ var vw = class {
 			kind: "group",
 			moderated: n,
 			title: l,
-			members: Sw(r)
+			members: kw(r)
 		});
 		return await u.members.add(...t.slice(r.length)), u;
 	}
@@ -15623,14 +15716,14 @@ var vw = class {
 			moderated: !0,
 			count: 1
 		}));
-		return await Q(() => Tx(this.services.backend, n, "direct")), this.register({
+		return await Q(() => Mx(this.services.backend, n, "direct")), this.register({
 			id: n.slice(-36),
 			kind: "direct",
-			members: Sw([e])
+			members: kw([e])
 		});
 	}
 	async send(e, { thread: t = 0, ...n }) {
-		hS(n);
+		SS(n);
 		let r = fs();
 		return await this.outbox.add({
 			id: r,
@@ -15641,10 +15734,10 @@ var vw = class {
 		}), e.files.noteQueued(n.files), r;
 	}
 	search(e) {
-		return sC(this.channel, this.spaces, e);
+		return mC(this.channel, this.spaces, e);
 	}
 	export(e) {
-		return new Cx(this.services, this.directory).write(() => this.listSpaces().then(() => this.spaces), e);
+		return new Ax(this.services, this.directory).write(() => this.listSpaces().then(() => this.spaces), e);
 	}
 	reconnect() {
 		this.closed || (this.socket.connect(), this.activity.reset(), this.scheduleChange());
@@ -15688,8 +15781,8 @@ var vw = class {
 	follow(e) {
 		let t = this.followers.get(e.id);
 		if (t) return t;
-		if (!Pb(e.id)) throw new i("sealed", "malformed space ID");
-		let n = new yw(this.services, e), r = new wx(n, this.isListed ? {
+		if (!Ib(e.id)) throw new i("sealed", "malformed space ID");
+		let n = new Ew(this.services, e), r = new jx(n, this.isListed ? {
 			version: e.joinedVersion,
 			sequence: e.joinedSequence
 		} : {
@@ -15730,7 +15823,7 @@ var vw = class {
 		}, () => this.resyncLater());
 	}
 	resyncLater() {
-		!this.closed && this.socket.connected && (this.resyncTimer ??= setTimeout(() => this.resync(), qb(this.resyncFailures++)));
+		!this.closed && this.socket.connected && (this.resyncTimer ??= setTimeout(() => this.resync(), ex(this.resyncFailures++)));
 	}
 	guard(e, t) {
 		return t.catch((t) => {
@@ -15753,7 +15846,7 @@ var vw = class {
 			}
 		}
 	}
-}, ww = 4096, Tw = class {
+}, jw = 4096, Mw = class {
 	connect;
 	caches = /* @__PURE__ */ new WeakMap();
 	constructor(e) {
@@ -15764,7 +15857,7 @@ var vw = class {
 		if (!n) throw new i("forbidden", "the KMS does not release the key for this space");
 		return {
 			key: e.key,
-			data: await eS(n, e, t)
+			data: await sS(n, e, t)
 		};
 	}
 	async open(e, t) {
@@ -15772,7 +15865,7 @@ var vw = class {
 			...e,
 			key: t.key
 		}, r = await this.findKey(n);
-		return r && dS(await nS(r.key, n, t.data), r.origin);
+		return r && vS(await lS(r.key, n, t.data), r.origin);
 	}
 	async findKey(e) {
 		let { key: t, resource: n, scope: r = "" } = e, i = /^(kms:\/\/[a-z0-9.-]+\/)keys\/[0-9a-f-]{36}$/.exec(t)?.[1];
@@ -15780,20 +15873,20 @@ var vw = class {
 		let o = await this.connect(), s = this.caches.get(o) ?? /* @__PURE__ */ new Map();
 		this.caches.set(o, s);
 		let c = s.get(r + t);
-		c || (s.size >= ww && s.clear(), c = o.derivationKey(t).then(async ({ resourceUri: e, key: t, origin: n = {} }) => ({
+		c || (s.size >= jw && s.clear(), c = o.derivationKey(t).then(async ({ resourceUri: e, key: t, origin: n = {} }) => ({
 			resource: e,
 			origin: n,
-			key: await Xx(r ? await Zx(t) : t)
+			key: await rS(r ? await iS(t) : t)
 		})), s.set(r + t, c));
 		try {
 			let t = await c;
-			return t.resource === n && uS(e, t.origin) ? t : null;
+			return t.resource === n && _S(e, t.origin) ? t : null;
 		} catch (e) {
 			if (s.delete(r + t), ["forbidden", "bad_request"].includes(a(e).code)) return null;
 			throw e;
 		}
 	}
-}, Ew = class {
+}, Nw = class {
 	vault;
 	lock;
 	constructor(e, t) {
@@ -15852,22 +15945,22 @@ var vw = class {
 			}), n;
 		});
 	}
-}, Dw = 3e3, Ow = /* @__PURE__ */ new Map();
-async function kw(e, t, n) {
+}, Pw = 3e3, Fw = /* @__PURE__ */ new Map();
+async function Iw(e, t, n) {
 	let r = `sotto ${e}`, i = (e) => (t) => navigator.locks.request(`${r} ${e}`, t), a = (t, n) => fetch(e + String(t), n), o = await ce(r);
-	t && await Nw(o, a, t);
+	t && await Bw(o, a, t);
 	let s = new BroadcastChannel(r), c = {
-		state: $y,
+		state: tb,
 		device: "",
 		client: null
-	}, l = new Cb({
+	}, l = new Tb({
 		origin: e,
 		vault: o,
 		deviceName: f(navigator.userAgent),
 		fetch: a,
 		alone: i("account"),
 		tell: () => s.postMessage(""),
-		eraseSiteData: async () => RC(),
+		eraseSiteData: async () => GC(),
 		readEnrollmentToken: async () => n,
 		changed(e) {
 			c.state = e, e.device !== c.device && c.client?.close();
@@ -15880,43 +15973,43 @@ async function kw(e, t, n) {
 		session: c
 	};
 }
-async function Aw({ server: e, credentials: t, secondFactorCode: n, showConfirmationCode: r, identityFingerprint: i, enrollmentToken: a }) {
-	let { origin: o } = new URL(e), { agent: s, vault: c, lock: l, session: u } = await kw(o, i, a);
+async function Lw({ server: e, credentials: t, secondFactorCode: n, showConfirmationCode: r, identityFingerprint: i, enrollmentToken: a }) {
+	let { origin: o } = new URL(e), { agent: s, vault: c, lock: l, session: u } = await Iw(o, i, a);
 	if (await s.check(), !u.state.user) {
 		let { email: r, password: i } = await t();
-		await (n ? new kb(s.pendingSignIn).signInWithCode(r, i, n) : s.signIn(r, i)).catch(Py(e));
+		await (n ? new jb(s.pendingSignIn).signInWithCode(r, i, n) : s.signIn(r, i)).catch(Iy(e));
 	}
-	await jw(s, r), u.device = u.state.device;
-	let d = await Pw(o, s, c, l("outbox"));
-	return u.client = d, addEventListener("online", () => d.reconnect()), rb(() => void s.active()), d;
+	await Rw(s, r), u.device = u.state.device;
+	let d = await Vw(o, s, c, l("outbox"));
+	return u.client = d, addEventListener("online", () => d.reconnect()), ab(() => void s.active()), d;
 }
-async function jw(e, t) {
-	let n = new Ob(e.confirmationHost);
+async function Rw(e, t) {
+	let n = new Ab(e.confirmationHost);
 	if (!t) return void await n.readOwn().catch(() => null);
 	let r = await n.readOwn();
 	if (r) {
 		t(r.code);
 		do
-			await new Promise((e) => setTimeout(e, Dw));
+			await new Promise((e) => setTimeout(e, Pw));
 		while (await n.readOwn().catch(() => r));
 	}
 }
-async function Mw({ server: e, code: t }) {
-	let { origin: n } = new URL(e), r = Ow.get(n) ?? new Ob((await kw(n)).agent.confirmationHost);
-	Ow.set(n, r), await r.confirm(t);
+async function zw({ server: e, code: t }) {
+	let { origin: n } = new URL(e), r = Fw.get(n) ?? new Ab((await Iw(n)).agent.confirmationHost);
+	Fw.set(n, r), await r.confirm(t);
 }
-async function Nw(e, t, n) {
+async function Bw(e, t, n) {
 	let r = await e.get("trust") ?? await wy(t);
 	if (!r) throw new i("no_accounts");
 	await e.put("trust", await Cy(r, n));
 }
-async function Pw(e, t, n, r) {
-	return Cw.start({
+async function Vw(e, t, n, r) {
+	return Aw.start({
 		origin: e,
 		agent: t,
 		account: await t.accountName(),
-		keyring: new Tw(() => t.keys()),
-		outbox: new Ew(n, r),
+		keyring: new Mw(() => t.keys()),
+		outbox: new Nw(n, r),
 		kms: {
 			resource: async (e) => (await t.keys()).resource(e),
 			queryMembers: async (e, n) => (await t.keys()).queryMembers(e, n),
@@ -15929,51 +16022,51 @@ async function Pw(e, t, n, r) {
 	});
 }
 // sdk/src/bot.ts
-function Fw() {
+function Hw() {
 	let e = Promise.resolve();
 	return (t) => {
 		let n = e.then(t);
 		return e = n.catch(() => void 0), n;
 	};
 }
-async function Iw({ server: e, id: t, key: n, identityFingerprint: r }) {
-	return Lw(e, r, async (e) => e.signInWithKey(t, await ps(n)));
+async function Uw({ server: e, id: t, key: n, identityFingerprint: r }) {
+	return Ww(e, r, async (e) => e.signInWithKey(t, await ps(n)));
 }
-async function Lw(e, t, n) {
+async function Ww(e, t, n) {
 	let { origin: r } = new URL(e), i = (e, t) => fetch(r + String(e), t), a = fe();
-	t && await Nw(a, i, t);
-	let o = null, s = new Cb({
+	t && await Bw(a, i, t);
+	let o = null, s = new Tb({
 		origin: r,
 		vault: a,
 		deviceName: "",
 		fetch: i,
-		alone: Fw(),
+		alone: Hw(),
 		tell: () => void 0,
 		changed({ user: e }) {
 			e || o?.close();
 		}
 	});
 	try {
-		await s.start(), await n(s).catch(Py(e)), o = await Pw(r, s, a, Fw());
+		await s.start(), await n(s).catch(Iy(e)), o = await Vw(r, s, a, Hw());
 	} catch (e) {
 		throw s.stop(), e;
 	}
 	return o.on("close", () => s.stop()), o;
 }
 // sdk/src/signed.ts
-function Rw({ server: e, assertion: t, identityFingerprint: n }) {
-	return Lw(e, n, async (e) => {
+function Gw({ server: e, assertion: t, identityFingerprint: n }) {
+	return Ww(e, n, async (e) => {
 		await e.pendingSignIn.start(), await e.pendingSignIn.step("/v1/session/signed", { assertion: t });
 		for (let t of ["pointerdown", "keydown"]) globalThis.addEventListener?.(t, () => void e.active(), { passive: !0 });
 	});
 }
 // src/lib/messaging/matches.ts
-var zw = "[\\p{Script=Latin}\\p{Nd}]", Bw = RegExp(`^${zw}`, "u"), Vw = RegExp(`${zw}$`, "u"), Hw = /[^][\p{M}\uff9e\uff9f]*/gu, Uw = (e) => e.replace(/™/g, " ").normalize("NFKC").toLowerCase().replaceAll("ς", "σ"), Ww = (e) => e.replace(/[\\^$.*+?()[\]{}|]/g, "\\$&");
-function Gw(e, t) {
-	let n = t.map(Uw).filter(Boolean).sort((e, t) => t.length - e.length).map((e) => (Bw.test(e) ? `(?<!${zw})` : "") + Ww(e) + (Vw.test(e) ? `(?!${zw})` : ""));
+var Kw = "[\\p{Script=Latin}\\p{Nd}]", qw = RegExp(`^${Kw}`, "u"), Jw = RegExp(`${Kw}$`, "u"), Yw = /[^][\p{M}\uff9e\uff9f]*/gu, Xw = (e) => e.replace(/™/g, " ").normalize("NFKC").toLowerCase().replaceAll("ς", "σ"), Zw = (e) => e.replace(/[\\^$.*+?()[\]{}|]/g, "\\$&");
+function Qw(e, t) {
+	let n = t.map(Xw).filter(Boolean).sort((e, t) => t.length - e.length).map((e) => (qw.test(e) ? `(?<!${Kw})` : "") + Zw(e) + (Jw.test(e) ? `(?!${Kw})` : ""));
 	if (n.length === 0) return [];
 	let r = "", i = [];
-	for (let { 0: t, index: n } of e.matchAll(Hw)) for (r += Uw(t); i.length < r.length;) i.push({
+	for (let { 0: t, index: n } of e.matchAll(Yw)) for (r += Xw(t); i.length < r.length;) i.push({
 		start: n,
 		end: n + t.length
 	});
@@ -15987,4 +16080,4 @@ function Gw(e, t) {
 	}
 	return a;
 }
-export { i as Failure, Yy as Meeting, r as SottoRoom, Mw as confirmSignIn, Iw as connectBot, Aw as connectMessaging, Rw as connectSignedUser, my as isBot, Jy as join, Gw as locateMatches, Qy as resetLinks };
+export { i as Failure, Zy as Meeting, r as SottoRoom, zw as confirmSignIn, Uw as connectBot, Lw as connectMessaging, Gw as connectSignedUser, my as isBot, Xy as join, Qw as locateMatches, eb as resetLinks };

@@ -1,4 +1,4 @@
-import type { Permissions, Role } from '../../src/lib/wire.js';
+import type { Participant, Permissions, Role, Source, Webhook } from '../../src/lib/wire.js';
 /** The options of {@link Application}. */
 export interface ApplicationOptions {
     /** The appliance's URL, such as `https://meet.example.org`. */
@@ -10,7 +10,7 @@ export interface ApplicationOptions {
 export interface RoomOptions {
     /** Your name for the room, of up to 256 bytes. Without it, each call creates a room. */
     roomName?: string;
-    /** Default: the server's policy. */
+    /** Default: `required` if the API key requires encryption, and otherwise the server's policy. */
     encryption?: 'off' | 'preferred' | 'required';
     /** Refuses connectors. Needs the encryption `required`. */
     zeroTrust?: boolean;
@@ -45,6 +45,14 @@ export interface TokenOptions {
     /** From 1 to 86 400. Default: 300. */
     lifetimeSeconds?: number;
 }
+/** Selects one participant by ID, or every session of one of your users. */
+export type ParticipantSelection = {
+    participant: string;
+    subject?: never;
+} | {
+    subject: string;
+    participant?: never;
+};
 /** A verified webhook. */
 export interface WebhookEvent {
     /** The same in each delivery of the event. */
@@ -68,6 +76,28 @@ export declare class Application {
     createRoom(options?: RoomOptions): Promise<CreatedRoom>;
     /** Signs a join token, without a request to the appliance. */
     signToken(options: TokenOptions): Promise<string>;
+    /** Lists the participants of a room's meeting; none if the room is empty. */
+    listParticipants(room: string): Promise<readonly Participant[]>;
+    /** Mutes a `source`, or else all audio, and resolves to the participants that it found. They can unmute themselves. */
+    muteParticipant(room: string, options: ParticipantSelection & {
+        source?: Source;
+    }): Promise<readonly Participant[]>;
+    /** Disconnects a user, and resolves to the participants that it found. The room then refuses the subject's earlier tokens. */
+    removeParticipant(room: string, options: ParticipantSelection): Promise<readonly Participant[]>;
+    /** Disconnects everyone from a room. A token that is still valid can start another meeting. */
+    endMeeting(room: string): Promise<void>;
+    /** Ends a room's meeting, and closes the room permanently. */
+    closeRoom(room: string): Promise<void>;
+    /** Closes a room, and resolves to a new one with the same name and options. */
+    replaceLink(room: string): Promise<CreatedRoom>;
+    /** Makes an HTTPS URL the one receiver of your rooms' events. The `secret` is the same for the same key and URL. */
+    setWebhook(url: string): Promise<Webhook & {
+        secret: string;
+    }>;
+    /** Resolves to the state of the webhook, or rejects with `not_found`. */
+    getWebhook(): Promise<Webhook>;
+    /** Deletes the webhook and its queued events. */
+    deleteWebhook(): Promise<void>;
 }
 /**
  * Verifies a webhook's signature and age (Standard Webhooks), and resolves to its event. Pass the body

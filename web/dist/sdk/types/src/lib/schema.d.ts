@@ -195,6 +195,7 @@ export interface Identity {
         readonly "name": string;
         readonly "organization"?: string;
         readonly "removed"?: boolean;
+        readonly "sharedName"?: boolean;
     };
     "DirectoryLookup": {
         readonly "ids": readonly (string)[];
@@ -650,6 +651,7 @@ export interface Identity {
         readonly "verifier": string;
     };
     "Policy": {
+        readonly "fixedNames"?: boolean;
         readonly "guests": boolean;
         readonly "idleSeconds": number;
         readonly "inactiveDays"?: number;

@@ -259,9 +259,21 @@ export interface Door {
      * sending "wait".
      */
     colleagues?: ColleagueAdmission;
+    /**
+     * Whether those who join, including hosts, get the earlier chat and polls. A request that omits it keeps the room's
+     * setting. The server omits it instead of sending "shown".
+     */
+    history?: ChatHistory;
+    /**
+     * ID of the space that owns the room. Its lobby is always on, and only members skip it. The server ignores this field
+     * in a request. At most 64 bytes.
+     */
+    space?: string;
 }
 /** ColleagueAdmission is how the lobby treats colleagues: signed-in users of the room's organization. */
 export type ColleagueAdmission = "wait" | "admit";
+/** ChatHistory is whether a new participant session gets the earlier chat and polls of its meeting. */
+export type ChatHistory = "shown" | "hidden";
 /**
  * SetGuardRequest allows or refuses further unencrypted publishers and viewers in a guarded room, until the meeting
  * ends. Those that are connected stay. Hosts only.
@@ -809,6 +821,8 @@ export interface Participant {
     domain?: string;
     /** Whether the participant is a signed-in user of the room's organization. A bot is not. */
     colleague?: boolean;
+    /** In the room of a space: the participant is not signed in as one of its members. */
+    nonMember?: boolean;
     /** Application-defined metadata from the join token. */
     metadata?: string;
     /** The user's ID in the application that signed the join token. */
@@ -1520,7 +1534,7 @@ export interface RemovedEvent {
     reason: RemovedReason;
     /**
      * With the reason admin, why the client's credential ended, if it did: account-ended, device-wiped, signed-out,
-     * revoked or links-reset.
+     * revoked, links-reset or membership-ended. With the reason room_closed, link-replaced if the room has a new link.
      */
     cause?: string;
 }
@@ -1670,6 +1684,8 @@ export interface E2EETaskEvent {
     add: E2EEAdd[];
     /** ID of the viewer link that is to have a leaf in the new epoch. */
     link?: string;
+    /** The new members must not get the chat keys of earlier epochs. */
+    omitChatKeys?: boolean;
 }
 /** E2EEAdd is a participant that a commit is to add. */
 export interface E2EEAdd {
@@ -1750,7 +1766,7 @@ export interface MeetingRequest {
     lobby?: boolean;
     /** With lobby: signed-in users of the room's organization join without knocking. */
     admitColleagues?: boolean;
-    /** Return the calling account's personal room, which is always the same, instead of a new room. */
+    /** Return the calling account's personal room instead of a new room. */
     personal?: boolean;
     /** Keep the host token valid until at least this time, in Unix milliseconds. The default is 30 days. */
     until?: number;
@@ -1768,6 +1784,11 @@ export interface MeetingRequest {
      * bytes.
      */
     roomName?: string;
+    /**
+     * ID of a space of the calling account, which then owns the room: its members join directly, and everyone else
+     * knocks. At most 64 bytes.
+     */
+    space?: string;
 }
 /** Meeting is the response to POST /api/v1/meetings. */
 export interface Meeting {
@@ -1859,6 +1880,37 @@ export interface ResetLinksRequest {
 export interface ResetLinksReply {
     /** Replaces all earlier host tokens of the room. Keep it secret. */
     hostToken: string;
+}
+/** OwnedRooms is the response to GET /api/v1/rooms. */
+export interface OwnedRooms {
+    /** At most 100 open rooms: the personal one, and then the most recently used. */
+    rooms: OwnedRoom[];
+    /** Whether there are more, which the query parameter offset selects. */
+    more?: boolean;
+}
+/** OwnedRoom is the response to GET /api/v1/rooms/{room}. */
+export interface OwnedRoom {
+    /** Room id. */
+    room: string;
+    /** Whether it is the account's personal room. */
+    personal?: boolean;
+    /** ID of the space that owns the room. */
+    space?: string;
+    /** Title of the meeting that is scheduled in the room. */
+    title?: string;
+    /** When the room was last used, to within ten minutes, or else created, in Unix milliseconds. Omitted if unknown. */
+    usedAt?: number;
+}
+/** ReplacedLink is the response to POST /api/v1/rooms/{room}/replace-link. */
+export interface ReplacedLink {
+    /** The new room id. */
+    room: string;
+    /** The new meeting link. */
+    url: string;
+    /** Grants the host role in the new room. Keep it secret. */
+    hostToken: string;
+    /** The new meeting code, if the room had one. */
+    code?: string;
 }
 /** HostPINRequest is the body of POST /api/v1/meetings/{room}/host-pin. */
 export interface HostPINRequest {
@@ -1997,6 +2049,25 @@ export interface RoomEncryption {
     fallback: FallbackKind[];
     /** Whether the room admits only the tokens of its application. */
     applicationOnly?: boolean;
+}
+/**
+ * ParticipantList is the response to GET /api/v1/meetings/{room}/participants. The responses to mute and remove list
+ * the participants that the request selected.
+ */
+export interface ParticipantList {
+    participants: Participant[];
+}
+/** Webhook is an application's receiver of the events of its rooms. */
+export interface Webhook {
+    url: string;
+    /** Signs the events. Only the response to PUT has it, and it is the same for the same key and URL. */
+    secret?: string;
+    /** Number of events that wait for delivery. */
+    queued: number;
+    /** Whether the receiver has answered 410. Registering it again resumes the delivery. */
+    disabled?: boolean;
+    /** Why the last delivery failed; omitted after a success. */
+    lastError?: string;
 }
 /** HTTPError is the body of every HTTP response with status 400 or above. */
 export interface HTTPError {

@@ -24,6 +24,9 @@ export interface AccountState {
     readonly changed: {
         readonly known: readonly string[];
         readonly offered: readonly string[];
+        readonly isPinned?: boolean;
     } | null;
+    /** Under sotto-client without a pin: the domain and fingerprints that the user must confirm before the first sign-in. */
+    readonly unverifiedService?: readonly string[] | null;
 }
 export declare const nobody: AccountState;

@@ -16,6 +16,8 @@ export interface Claims {
     readonly name: string;
     readonly email: string;
     readonly org: string;
+    /** The account's ID. An identity service of version 1.0.0 omits it. */
+    readonly sub?: string;
     readonly jkt: string;
     /** Unix seconds. */
     readonly exp: number;

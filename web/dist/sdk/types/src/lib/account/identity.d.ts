@@ -9,7 +9,7 @@ export declare function isBot(account: string): boolean;
 /** `domain` and `organization` are set for an account of a federated installation. */
 export type DirectoryEntry = IdentityApi['DirectoryEntry'];
 /** What an administrator can turn off for an account. */
-export type Feature = 'meetings' | 'recording' | 'telephone' | 'messaging' | 'files' | 'bots' | 'captions';
+export type Feature = 'meetings' | 'recording' | 'telephone' | 'messaging' | 'files' | 'bots' | 'captions' | 'broadcasts';
 /** A service of an earlier release omits these. */
 type LaterMembers = 'attestation' | 'idleSeconds';
 /** The response to a sign-up, a sign-in or a refresh. */

@@ -18,7 +18,7 @@ export declare function pinOfPolicy({ policy, zeroTrust }: {
 export type EncryptionMode = 'starting' | 'encrypted' | 'fallback' | 'unsupported';
 /**
  * The result of verifying a member's proof of an account.
- * - `verified`: the identity service attests the name, address and organization.
+ * - `verified`: the identity service attests the name, address, organization and account (`ID@DOMAIN`).
  * - `checking`: there is no result yet.
  * - `unverified`: the proof is invalid or expired, or the service cannot be reached.
  */
@@ -27,6 +27,7 @@ export type MemberIdentity = {
     readonly name: string;
     readonly email: string;
     readonly organization: string;
+    readonly account?: string;
 } | {
     readonly state: 'checking' | 'unverified';
 };

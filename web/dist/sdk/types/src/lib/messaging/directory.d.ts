@@ -16,6 +16,8 @@ export declare class Directory {
     private readonly cache;
     private restored;
     private readonly requested;
+    private readonly namesakes;
+    private readonly withSharedName;
     private batch;
     /** Returns up to 20 active accounts whose name or address contains the text. A whole address also finds a federated account. */
     find(text: string): Promise<Person[]>;

@@ -1,2 +1,0 @@
-
-import{_ as e,h as t,n}from"./playerdialog-BhwgD-44.js";import{Qt as r,Tn as i,Un as a,xn as o}from"./index-Cd--Ny86.js";function s(s,c,l,u){i(a(o,{name:`recording-player`,title:s,children:a(n,{source:l?{id:c,openVideo:async n=>e.open(await t(c,!1),r(l),u,n),getFileKey:async()=>r(l)}:c,title:s})}))}export{s as playPostedRecording};

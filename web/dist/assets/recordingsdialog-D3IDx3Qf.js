@@ -1,2 +1,0 @@
-
-import"./playerdialog-BhwgD-44.js";import{Un as e,ar as t,xn as n}from"./index-Cd--Ny86.js";import{n as r,t as i}from"./recordinglist-DjBp6Hbp.js";function a({app:a,state:o}){let s=r(a,o.room);return o.dialog===`recordings`?e(n,{name:`recordings`,title:t(`recordings.title`),onClose:()=>a.dialog(``),children:e(i,{model:s})}):null}export{a as RecordingsDialog};

@@ -1,0 +1,2 @@
+
+export{r as StartScreen}from"./startscreen-DGG5neZb.js";
