@@ -122,13 +122,8 @@ func (s *Schedule) Cancel(ctx context.Context, room string) error {
 	if err != nil {
 		return err
 	}
-	e, err := s.lookup(ctx, room)
-	switch {
-	case isUnscheduled(err):
-		return errUnscheduled
-	case err == nil && !s.isOrganizer(ctx, account, e):
-		return refuse(wire.Forbidden, "only the organizer may cancel the meeting", "")
-	case err == nil:
+	e, err := s.authorizeOrganizer(ctx, account, room, "cancel")
+	if err == nil {
 		err = s.store.cancel(ctx, e.room)
 	}
 	if err != nil {

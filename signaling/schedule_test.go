@@ -121,7 +121,7 @@ func TestScheduleAcrossNodesAfterMigration(t *testing.T) {
 			t.Error("a UID must be the same on all nodes, and differ between meetings")
 		}
 
-		for ctx, want := range map[context.Context]wire.Code{bo: wire.Forbidden, guest: wire.Unauthorized} {
+		for ctx, want := range map[context.Context]wire.Code{bo: wire.NotFound, guest: wire.Unauthorized} {
 			if err := other.Cancel(ctx, series.Room); code(err) != want {
 				t.Errorf("cancel: %v, want %s", err, want)
 			}

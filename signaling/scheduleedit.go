@@ -76,12 +76,7 @@ func (s *Schedule) loadForEditing(ctx context.Context, room string) (e scheduleE
 	if err != nil {
 		return e, nil, err
 	}
-	switch e, err = s.lookup(ctx, room); {
-	case isUnscheduled(err):
-		err = errUnscheduled
-	case err == nil && !s.isOrganizer(ctx, account, e):
-		err = refuse(wire.Forbidden, "only the organizer may edit the meeting", "")
-	case err == nil:
+	if e, err = s.authorizeOrganizer(ctx, account, room, "edit"); err == nil {
 		err = s.store.rooms.db.View(ctx, func(tx *store.Tx) (err error) {
 			invitees, err = readInvitees(tx, e)
 			return err

@@ -88,6 +88,9 @@ func (s *Schedule) Reply(ctx context.Context, room string, q wire.InvitationRepl
 	if err != nil {
 		return err
 	}
+	if _, err := s.refuseStranger(ctx, account, room); err != nil {
+		return s.svc.public(err, "read the schedule")
+	}
 	e, err := s.lookupEvenIfClosed(ctx, room)
 	if err != nil {
 		return err

@@ -31,12 +31,8 @@ func (s *Schedule) Transfer(ctx context.Context, room, to string) error {
 	if !ok {
 		return refuse(wire.Forbidden, "this server does not support transfers", "")
 	}
-	e, err := s.lookup(ctx, room)
+	e, err := s.authorizeOrganizer(ctx, account, room, "transfer")
 	switch {
-	case isUnscheduled(err):
-		return errUnscheduled
-	case err == nil && !s.isOrganizer(ctx, account, e):
-		return errNotOrganizer
 	case err == nil && !s.canOrganize(ctx, to, e.room):
 		return refuse(wire.BadRequest, "the new organizer must be a member of the meeting's space", "")
 	case err == nil:

@@ -184,7 +184,7 @@ func TestScheduledMeetingTransfer(t *testing.T) {
 		t.Helper()
 		by.post("meetings/"+room+"/schedule/transfer", fmt.Sprintf(`{"to":%q}`, to), want)
 	}
-	transfer(ben, ben.account, "only the organizer")
+	transfer(ben, ben.account, "not_found")
 	for _, to := range []string{"", "u_invented", l.Email("Ben"), ann.account, outsider.account} {
 		transfer(ann, to, "bad_request")
 	}

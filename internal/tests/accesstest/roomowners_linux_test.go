@@ -118,7 +118,8 @@ func checkRemovedOrganizer(t *testing.T, l ownerLab) {
 	session.expect("removed", "membership-ended")
 	organizer.join(mustKnock, m.Room, "", session.Pass)
 	organizer.expect("GET /schedule", "", 200, `"meetings":[]`)
-	organizer.expect("DELETE /meetings/"+m.Room+"/schedule", "", 403, "")
+	organizer.expect("DELETE /meetings/"+m.Room+"/schedule", "", 404, "")
+	member.expect("DELETE /meetings/"+m.Room+"/schedule", "", 403, "only the organizer")
 	for _, route := range []string{"token", "watch-token", "reset-links"} {
 		guest.expect("POST /meetings/"+m.Room+"/"+route, withHostToken, 401, "not a member")
 	}
