@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/control/identity/wire"
+	"github.com/sotto-edge/sotto/internal/auth/grant"
 	"github.com/sotto-edge/sotto/internal/feature/identity/tokens"
 	"github.com/sotto-edge/sotto/internal/issuer"
 	"github.com/sotto-edge/sotto/internal/lab/must"
@@ -143,6 +144,37 @@ func TestStatusOfDevices(t *testing.T) {
 		for name, s := range map[string]*issuer.Statuses{"running": s, "offline": offline, "truncated": r.followStatus(file, r.Open())} {
 			if s.Device(earlier.Device.ID) != issuer.DeviceWiped || s.Device(later.Device.ID) != issuer.DeviceWiped {
 				r.Errorf("the %s copy lacks a session of the wiped device", name)
+			}
+		}
+	})
+}
+
+// Incoming webhooks and mail addresses never expire, so neither may the records that end them.
+func TestEndedGrantsStayEnded(t *testing.T) {
+	each(t, func(r *rig) {
+		alice := r.first()
+		_, wiped := r.join(alice, "bob")
+		_, disabled := r.join(alice, "carol")
+		issued := r.clock.Now().UnixMilli()
+		r.do(alice, http.MethodPost, "/v1/users/"+wiped.User.ID+"/wipes", wire.NewWipe{}, nil)
+		r.setState(alice, disabled.User.ID, "disabled")
+		r.setState(alice, disabled.User.ID, "active")
+		r.execute(`INSERT INTO id_device_status VALUES ('` + grant.FormatRevocationID("d_integration") + `', 1, FALSE, 1)`)
+
+		r.clock.advance(10 * 365 * 24 * time.Hour)
+		must.Succeed(r, r.Tidy(r.Context()))
+		fresh := r.followStatus("", r.Open())
+		if fresh.Device(disabled.Device.ID) != issuer.DeviceActive {
+			r.Error("the record of a sign-out has not expired")
+		}
+		for want, l := range map[grant.Cause]grant.Lineage{
+			grant.DeviceWiped:  {Account: wiped.User.ID, Device: wiped.Device.ID},
+			grant.AccountEnded: {Account: disabled.User.ID, Device: disabled.Device.ID},
+			grant.Revoked:      {Account: wiped.User.ID, Device: "d_integration"},
+		} {
+			l.IssuedAt, l.Binding = issued, grant.BindAccount
+			if got := fresh.FindEnd(r.Context(), l); got != want {
+				r.Errorf("cause %q, want %q", got, want)
 			}
 		}
 	})

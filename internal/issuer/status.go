@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/sotto-edge/sotto/internal/auth/grant"
 	"github.com/sotto-edge/sotto/internal/token"
 )
 
@@ -115,7 +116,13 @@ const (
 type DeviceStatus struct {
 	ID    string    `json:"id"`
 	Wiped bool      `json:"wiped,omitempty"`
-	Until time.Time `json:"until"` // when the record may be dropped
+	Until time.Time `json:"until"` // when the record may be dropped, unless it is permanent
+}
+
+// isPermanent reports whether the record is a wipe or a revocation. Those end credentials that never
+// expire, such as incoming webhooks.
+func (d DeviceStatus) isPermanent() bool {
+	return d.Wiped || strings.HasPrefix(d.ID, grant.FormatRevocationID(""))
 }
 
 // StatusPage holds the records of the status list whose numbers are above After and at most Last.

@@ -138,7 +138,7 @@ func (s *Statuses) isContinuedBy(page StatusPage) bool {
 // compactRecords drops the expired records, and returns all others as one page.
 func (s *Statuses) compactRecords(now time.Time) StatusPage {
 	s.mu.Lock()
-	maps.DeleteFunc(s.devices, func(_ string, d DeviceStatus) bool { return d.Until.Before(now) })
+	maps.DeleteFunc(s.devices, func(_ string, d DeviceStatus) bool { return !d.isPermanent() && d.Until.Before(now) })
 	s.mu.Unlock()
 	s.mu.RLock()
 	defer s.mu.RUnlock()

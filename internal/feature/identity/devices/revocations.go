@@ -11,7 +11,8 @@ import (
 	"github.com/sotto-edge/sotto/internal/store"
 )
 
-// revocationRetention exceeds the longest lifetime of a host token.
+// revocationRetention is for verifiers of releases that let revocations expire. It exceeds the longest
+// lifetime of a host token.
 const revocationRetention = wipeRetention
 
 var listGrantDevices = core.Domain.Query(`SELECT ` + core.DeviceColumns + ` FROM id_device WHERE account = ? AND proof = ?

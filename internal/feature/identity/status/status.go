@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/control/policy"
+	"github.com/sotto-edge/sotto/internal/auth/grant"
 	"github.com/sotto-edge/sotto/internal/feature/identity/core"
 	"github.com/sotto-edge/sotto/internal/issuer"
 	"github.com/sotto-edge/sotto/internal/store"
@@ -45,7 +46,7 @@ var (
 	putDevice = core.Domain.Query(`INSERT INTO id_device_status (device, number, wiped, until) VALUES (?, ?, ?, ?) ON CONFLICT (device) DO UPDATE
 		SET number = excluded.number, wiped = excluded.wiped, until = excluded.until WHERE NOT id_device_status.wiped`)
 	countDevice = core.Domain.Query(`SELECT count(*) FROM id_device_status WHERE device = ?`)
-	dropDevices = core.Domain.Query(`DELETE FROM id_device_status WHERE until < ?`)
+	dropDevices = core.Domain.Query(`DELETE FROM id_device_status WHERE until < ? AND NOT wiped AND device NOT LIKE ?`)
 )
 
 func scanRecord(row store.Row) (a issuer.AccountStatus, err error) {
@@ -212,8 +213,9 @@ func ListUnrecorded(tx *store.Tx) ([]string, error) {
 	return store.All(tx, listUnrecorded, nil, core.ScanText)
 }
 
-// DeleteExpired deletes the records of devices whose credentials have all expired.
+// DeleteExpired deletes the records of devices whose credentials have all expired. It keeps wipes and
+// revocations, which end credentials that never expire.
 func DeleteExpired(tx *store.Tx, now time.Time) error {
-	_, err := tx.Exec(dropDevices, store.Micros(now))
+	_, err := tx.Exec(dropDevices, store.Micros(now), grant.FormatRevocationID("%"))
 	return err
 }
