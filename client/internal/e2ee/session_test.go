@@ -21,6 +21,8 @@ type node struct {
 	roster []wire.Participant
 	peers  []*peer
 	epoch  int64
+
+	omitChatKeys bool // in its tasks
 }
 
 // A peer is a Session and its Owner.
@@ -82,7 +84,7 @@ func (n *node) broadcast(e wire.Event) {
 
 // order has a member make the next commit, and joins its parts.
 func (n *node) order(committer *peer, create bool, joiners ...*peer) (commit wire.E2EECommit) {
-	task := &wire.E2EETask{Epoch: n.epoch + 1, Create: create}
+	task := &wire.E2EETask{Epoch: n.epoch + 1, Create: create, OmitChatKeys: n.omitChatKeys}
 	for _, p := range n.roster {
 		task.Keep = append(task.Keep, p.ID)
 	}
@@ -372,6 +374,37 @@ func TestLargeWelcomeAndEarlyChat(t *testing.T) {
 			t.Errorf("the joiner has %+v", line)
 		}
 	})
+}
+
+func TestOmittedChatKeysHideEarlierChat(t *testing.T) {
+	for omit, want := range map[bool][]string{false: {"earlier", "later"}, true: {"later"}} {
+		withMeeting(t, func(t *testing.T, n *node, ann, _ *peer) {
+			sealLine := func(text string) *wire.ChatLine {
+				return &wire.ChatLine{ID: text, From: "ann", Sealed: must(ann.Seal(t.Context(), &wire.Chat{Text: text})).(*wire.Chat).Sealed}
+			}
+			earlier, cem := sealLine("earlier"), n.connect("cem", wire.EncryptionRequired)
+			n.omitChatKeys = omit
+			commit := n.order(ann, false, cem)
+			if (commit.ChatKeys == "") != omit {
+				t.Errorf("omit %t: the commit has the chat keys %q", omit, commit.ChatKeys)
+			}
+			n.distribute(commit, cem)
+			n.announce(wire.EncryptionRequired, 2)
+			cem.expectAlarms()
+
+			cem.Handle(earlier) // from a node that does not withhold it
+			cem.Handle(sealLine("later"))
+			var read []string
+			for _, e := range cem.delivered {
+				if line, ok := e.(*wire.ChatLine); ok {
+					read = append(read, line.Text)
+				}
+			}
+			if !slices.Equal(read, want) {
+				t.Errorf("omit %t: the newcomer reads %q, want %q", omit, read, want)
+			}
+		})
+	}
 }
 
 func TestMediaAlarms(t *testing.T) {
